@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -195,7 +196,7 @@ func (c *checker) freeMap(n *node, f *field) bool {
 			if f.sealed { // a secret may stand in the place of the key
 				d.Message = c.name(f) + ": this value must be a text"
 			} else {
-				d.Message = c.name(f) + ": the value of " + quote(e.key) + " must be a text"
+				d.Message = c.name(f) + ": the value of " + quote(e.key) + " must be " + cmp.Or(f.elem, freeValue).noun()
 			}
 			c.out.add(e.value.pos, d)
 			ok = false

@@ -37,6 +37,7 @@ func (l *loader) cluster(s *node) *Cluster {
 		l.gossip(c, s)
 		return c
 	}
+	l.leaseBackend = c.Backend
 	if block := s.get(c.Backend); block == nil || block.kind == mapping {
 		map[string]func(c *Cluster, s, block *node){backendKubernetes: l.kubernetes, backendEtcd: l.etcd, backendConsul: l.consul}[c.Backend](c, s, block)
 	}

@@ -84,6 +84,7 @@ func (b *jobBuilder) build() *scheduler.Job {
 	b.environment()
 	b.parameters()
 	b.nodes()
+	b.uses()
 	b.resources()
 	b.account()
 	if as := b.job.RunAs; as != nil && as.UID != nil && !b.host.IsSelf(*as.UID) {

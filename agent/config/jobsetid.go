@@ -91,6 +91,7 @@ type canonical struct {
 	Parameters          []canonicalParameter  `json:"parameters,omitempty"`
 	Nice                int                   `json:"nice,omitempty"`
 	Nodes               []string              `json:"nodes,omitempty"`
+	Uses                []scheduler.Limit     `json:"uses,omitempty"`
 	MemoryLimit         int64                 `json:"memoryLimit,omitempty"`
 	CPULimit            float64               `json:"cpuLimit,omitempty"`
 	MissedWithin        time.Duration         `json:"startingDeadlineSeconds,omitempty,string"`
@@ -149,7 +150,7 @@ func canonicalJob(j *scheduler.Job) canonical {
 	}
 	c.MissedWithin, c.CatchupJitter, c.OnlyIfLastSucceeded = j.MissedWithin, j.CatchupJitter, j.OnlyIfLastSucceeded
 	c.Nice, c.MemoryLimit, c.CPULimit = j.Nice, j.MemoryLimit, j.CPULimit
-	c.Nodes = slices.Sorted(slices.Values(j.Nodes))
+	c.Nodes, c.Uses = slices.Sorted(slices.Values(j.Nodes)), j.Uses
 	for _, p := range j.Parameters {
 		c.Parameters = append(c.Parameters, canonicalParameter{p.Name, p.Default, p.Expression(), p.Values})
 	}

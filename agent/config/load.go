@@ -88,6 +88,10 @@ type loader struct {
 	electing  bool  // the cluster section has election on
 	now       time.Time
 
+	limits        map[string]sharedLimit
+	unknownLimits int    // how often uses has named an unknown limit
+	leaseBackend  string // "" without a cluster and with gossip
+
 	startingDeadline time.Duration  // of the whole file set
 	plainJob         *scheduler.Job // with the built-in values
 	clusterAt        pos            // of the key cluster
@@ -101,6 +105,7 @@ func newLoader(sources Sources) *loader {
 		out:       &collector{},
 		files:     map[string]*file{},
 		watched:   map[string]bool{},
+		limits:    map[string]sharedLimit{},
 		zones:     map[string]zone{},
 		envFiles:  map[string]envFile{},
 		users:     map[string]account{},
@@ -155,7 +160,8 @@ func (l *loader) watch(path string) {
 // assemble turns everything that was read into the configuration.
 func (l *loader) assemble(roots []*file) *Config {
 	var jobs []rawJob
-	all := &node{kind: mapping} // the top-level keys of all files, but for jobs
+	limits := &node{kind: mapping}
+	all := &node{kind: mapping, entries: []entry{{key: "limits", value: limits}}} // the top-level keys of all files, but for jobs
 	done := map[*file]bool{}
 	var visit func(f *file)
 	visit = func(f *file) {
@@ -168,6 +174,11 @@ func (l *loader) assemble(roots []*file) *Config {
 		}
 		jobs = append(jobs, f.jobs...)
 		for _, e := range f.sections {
+			if e.key == "limits" {
+				l.addLimits(e.value)
+				limits.entries = append(limits.entries, e.value.entries...)
+				continue
+			}
 			if first := all.find(e.key); first != nil {
 				l.fail(e.pos, e.key, "a second "+spell(e.value, e.key)+" in one configuration, the first one is in "+place(first.pos),
 					"keep one of the two")

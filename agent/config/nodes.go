@@ -22,17 +22,22 @@ func (b *jobBuilder) nodes() {
 	if n == nil || n.kind != list {
 		return
 	}
-	var seen []string
+	if len(n.items) > 0 && b.leaseBackend != "" && b.job.ClusterPolicy != election.EveryNode {
+		b.fail(n.pos, "nodes", "nodes needs the gossip backend: with "+b.leaseBackend+", the holder of the lease runs every "+string(b.job.ClusterPolicy)+" job",
+			"remove the key, set "+spell(n, "clusterPolicy")+" to EveryNode, or set cluster.backend to gossip")
+	}
+	seen := map[string]bool{}
 	for _, item := range n.items {
 		switch name := strings.TrimPrefix(item.text, "!"); {
+		case item.bad || item.kind != scalar:
 		case name == "":
 			b.fail(item.pos, "nodes", quote(item.text)+" names no node", "write the name or a tag of a node")
 		case strings.ContainsFunc(name, election.Misleads):
 			b.fail(item.pos, "nodes", quote(item.text)+" holds control characters", "remove them")
-		case slices.Contains(seen, name):
+		case seen[name]:
 			b.fail(item.pos, "nodes", quote(name)+" is listed twice", "remove one of them")
 		default:
-			seen = append(seen, name)
+			seen[name] = true
 		}
 	}
 }

@@ -45,6 +45,8 @@ func (f *field) typeName() string {
 		return orList(f.enum)
 	case f.kind == listKind && f.elem.kind != enumKind && f.elem.kind != textKind:
 		return "list of " + f.elem.typeName() + "s"
+	case f.kind == freeMapKind && f.elem != nil:
+		return "mapping of " + f.elem.typeName() + "s"
 	case f.kind == eitherKind:
 		return f.elem.typeName() + " or " + f.other.typeName()
 	}

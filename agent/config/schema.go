@@ -51,7 +51,7 @@ type field struct {
 	enum     []string // of enumKind
 	keys     []*field // of mapKind and secretKind
 	byName   map[string]*field
-	elem     *field // of listKind; the scalar form of eitherKind
+	elem     *field // of listKind; the values of freeMapKind, unless texts; the scalar form of eitherKind
 	other    *field // the list or mapping form of eitherKind
 	merge    mergeRule
 	// block is the name of an HCL block that stands for one element of a list or
@@ -151,6 +151,7 @@ func (f *field) inSeconds() *field             { f.seconds = true; return f }
 func (f *field) calls(names ...string) *field  { f.aliases = names; return f }
 func (f *field) or(text string) *field         { f.fallback = &text; return f }
 func (f *field) orEmpty() *field               { f.empty = true; return f }
+func (f *field) of(value *field) *field        { f.elem = value; return f }
 func (f *field) always() *field                { f.implied = true; return f }
 func (f *field) to(target string) *field       { f.target = target; return f }
 

@@ -210,7 +210,12 @@ func (c *yamlConverter) convert(n *yaml.Node) (*node, int) {
 	}
 	out := &node{pos: c.pos(n)}
 	size := 1
-	if n.Style&yaml.TaggedStyle != 0 {
+	switch {
+	case n.Style&yaml.TaggedStyle == 0:
+	case n.Kind == yaml.ScalarNode && !strings.HasPrefix(n.Tag, "!!") && n.Value == "":
+		c.fail(n, "a value that begins with ! is a tag in YAML", `put it in quotes, e.g. "!gpu"`)
+		out.bad = true
+	default:
 		c.fail(n, "the tag "+quote(n.Tag)+" has no meaning here", "remove it: the schema knows the type of each key")
 	}
 	if c.depth >= maxDepth {
