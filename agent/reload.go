@@ -26,7 +26,7 @@ const (
 
 // sources returns the sources that the options name.
 func sources(opts Options) config.Sources {
-	s := config.Sources{Files: opts.ConfigFiles, Dirs: opts.ConfigDirs,
+	s := config.Sources{Files: opts.ConfigFiles, Dirs: opts.ConfigDirs, NodeName: opts.NodeName,
 		CheckTemplate: report.CheckTemplate, CheckTLS: checkTLS}
 	if opts.Dev {
 		s.Inline = append(s.Inline, config.Inline{Name: "dev.yaml", Text: devConfig})

@@ -39,9 +39,10 @@ type Cluster struct {
 	// The rest is absent where it does not apply.
 
 	// Error says why a configured cluster does not take part.
-	Error      string `json:"error,omitempty"`
-	InstanceID string `json:"instance_id,omitempty"` // of this process
-	Stopping   bool   `json:"stopping,omitempty"`    // this node hands over
+	Error      string   `json:"error,omitempty"`
+	InstanceID string   `json:"instance_id,omitempty"` // of this process
+	Stopping   bool     `json:"stopping,omitempty"`    // this node hands over
+	Tags       []string `json:"tags,omitempty"`        // cluster.tags of this node (gossip)
 	// Agreeing counts the nodes in mutual agreement, this one included: what quorum
 	// is made of. It is not the number of peers with status agreed.
 	Agreeing int `json:"agreeing,omitempty"`
@@ -87,8 +88,9 @@ type Peer struct {
 	MismatchStreak int        `json:"mismatch_streak"` // rounds with another job-set id
 
 	// The rest is absent where it is not known.
-	InstanceID string `json:"instance_id,omitempty"`
-	Stopping   bool   `json:"stopping,omitempty"`
+	InstanceID string   `json:"instance_id,omitempty"`
+	Stopping   bool     `json:"stopping,omitempty"`
+	Tags       []string `json:"tags,omitempty"`
 	// Clock compares the peer's clock with that of the answering node. Versions that
 	// can't be asked for the time have none.
 	Clock *Clock `json:"clock,omitempty"`

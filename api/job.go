@@ -30,9 +30,12 @@ type Job struct {
 	History []HistoryEntry `json:"history"`
 	// ClusterPolicy is absent unless leader election is configured.
 	ClusterPolicy string `json:"clusterPolicy,omitempty"`
-	// ClusterOwner is absent (nil) unless jobs are spread over the nodes by a
-	// running backend and the policy gates this one; null (empty) without an owner.
+	// ClusterOwner is absent (nil) unless a running backend chooses a node for this job, because
+	// jobs are spread or it has Nodes; null (empty) without an owner.
 	ClusterOwner *NullString `json:"clusterOwner,omitempty"`
+	// Nodes has the names and tags of the nodes on which the job may run, with "!" before those
+	// that it excludes; absent: all nodes.
+	Nodes []string `json:"nodes,omitempty"`
 	// Paused is absent unless a pause keeps the job from firing on this node.
 	Paused *Pause `json:"paused,omitempty"`
 	// Overdue has the limits of the job's sla that are passed: maxTimeSinceSuccess, lateAfter, maxRuntime.

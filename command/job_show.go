@@ -68,6 +68,9 @@ func (c *jobShowCommand) run(ctx context.Context) int {
 	if job.ClusterPolicy != "" {
 		rows = append(rows, [2]string{"Policy", job.ClusterPolicy})
 	}
+	if len(job.Nodes) > 0 {
+		rows = append(rows, [2]string{"Nodes", strings.Join(job.Nodes, ", ")})
+	}
 	if job.ClusterOwner != nil {
 		owner := string(*job.ClusterOwner)
 		if owner == "" {

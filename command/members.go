@@ -5,6 +5,7 @@ import (
 	"flag"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/yacron2/yacron2/api"
 )
@@ -46,6 +47,7 @@ type member struct {
 	LastSeen  api.Instant    `json:"last_seen"`
 	LastError api.NullString `json:"last_error"`
 	Stopping  bool           `json:"stopping"`
+	Tags      []string       `json:"tags,omitempty"`
 	Clock     *api.Clock     `json:"clock"` // null while it is not known
 }
 
@@ -99,7 +101,15 @@ func (c *membersCommand) run(ctx context.Context) int {
 		}
 		rows[i] = []string{host, string(m.Node), status, shortID(string(m.JobSetID)), seen, clockText(m.Clock), string(m.LastError)}
 	}
-	table(c.Stdout, []string{"HOST", "NODE", "STATUS", "JOB SET", "LAST SEEN", "CLOCK", "LAST ERROR"}, rows)
+	head := []string{"HOST", "NODE", "STATUS", "JOB SET", "LAST SEEN", "CLOCK", "LAST ERROR"}
+	if slices.ContainsFunc(members, func(m member) bool { return len(m.Tags) > 0 }) {
+		last := len(head) - 1
+		head = slices.Insert(head, last, "TAGS")
+		for i, m := range members {
+			rows[i] = slices.Insert(rows[i], last, strings.Join(m.Tags, ","))
+		}
+	}
+	table(c.Stdout, head, rows)
 	c.advise(advice(&cluster))
 	return code
 }
@@ -114,13 +124,13 @@ func (c *membersCommand) members(cluster *api.Cluster) []member {
 	if !slices.ContainsFunc(cluster.Peers, func(p api.Peer) bool { return p.Status == api.PeerSelf }) {
 		list = append(list, member{
 			Node: api.NullString(cluster.NodeName), Status: api.PeerSelf,
-			JobSetID: api.NullString(cluster.JobSetID), Stopping: cluster.Stopping,
+			JobSetID: api.NullString(cluster.JobSetID), Stopping: cluster.Stopping, Tags: cluster.Tags,
 		})
 	}
 	for _, p := range cluster.Peers {
 		list = append(list, member{
 			Host: api.NullString(p.Host), Node: p.NodeName, Status: p.Status, JobSetID: p.JobSetID,
-			LastSeen: p.LastSeen, LastError: p.LastError, Stopping: p.Stopping, Clock: p.Clock,
+			LastSeen: p.LastSeen, LastError: p.LastError, Stopping: p.Stopping, Clock: p.Clock, Tags: p.Tags,
 		})
 	}
 	return list

@@ -86,7 +86,7 @@ func (c *whyCommand) show(why *api.Why) {
 // clusterAtFault reports whether the state of the cluster keeps a firing from running.
 func clusterAtFault(v *api.WhyNow) bool {
 	switch v.Code {
-	case "no-quorum", "no-leader", "no-manager", "conflict":
+	case "no-quorum", "no-leader", "no-node", "no-manager", "conflict":
 		return v.Action != "run"
 	}
 	return false

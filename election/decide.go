@@ -40,10 +40,12 @@ const (
 	CodeConflict      = "conflict"       // a conflict pauses Leader jobs
 	CodeNoQuorum      = "no-quorum"      // no majority (gossip), no fresh read (lease)
 	CodeNoLeader      = "no-leader"      // quorate, but no node can lead or own
+	CodeNoNode        = "no-node"        // no available node matches the job's Selector
+	CodeExcluded      = "excluded"       // this node does not match it
 	CodeLeader        = "leader"         // this node leads
-	CodeOwner         = "owner"          // this node owns the job (spread)
+	CodeOwner         = "owner"          // this node owns the job (spread, or a Selector)
 	CodeNotLeader     = "not-leader"     // another node leads
-	CodeNotOwner      = "not-owner"      // another node owns the job (spread)
+	CodeNotOwner      = "not-owner"      // another node owns the job
 	CodeHold          = "hold"           // the view of a fresh manager still converges
 	CodeTwin          = "twin"           // a lower instance of this node's name runs it
 	CodeNoHolder      = "no-holder"      // lease: no holder to be seen, so never skip
@@ -137,6 +139,8 @@ func (v *View) decideLeader(job string) Decision {
 	case v.Lease() != nil && !v.IsLeader() && owner == v.NodeName():
 		// A namesake, or this process past its own deadline.
 		return Decision{Code: CodeNotLeader, Reason: "this process does not hold the lease", Owner: owner}
+	case owner == "" && v.selector != nil:
+		return v.selector.Unavailable()
 	case owner == "":
 		return Decision{Code: CodeNoLeader, Reason: "no node can lead at the moment"}
 	}
@@ -162,6 +166,8 @@ func (v *View) decidePreferLeader(job string) Decision {
 			Reason: "no other node holds the lease; a PreferLeader job runs anyway"}
 	case !v.Settled():
 		return Decision{Code: CodeHold, Reason: holdReason, Owner: owner}
+	case owner == "" && v.selector != nil:
+		return v.selector.Unavailable()
 	case v.isMe(owner) && twin != "":
 		return Decision{Code: CodeTwin, Owner: owner,
 			Reason: fmt.Sprintf("another process bears the name %s and a lower instance id (%s): it runs the job", owner, twin)}
@@ -172,12 +178,12 @@ func (v *View) decidePreferLeader(job string) Decision {
 // owned is the verdict once it is clear whose job it is.
 func (v *View) owned(owner string) Decision {
 	d := Decision{Owner: owner}
-	switch mine := v.isMe(owner); {
-	case mine && v.spreads():
+	switch mine, perJob := v.isMe(owner), v.spreads() || v.selector != nil; {
+	case mine && perJob:
 		d.Action, d.Code, d.Reason = Run, CodeOwner, "this node owns the job"
 	case mine:
 		d.Action, d.Code, d.Reason = Run, CodeLeader, "this node leads"
-	case v.spreads():
+	case perJob:
 		d.Code, d.Reason = CodeNotOwner, owner+" owns the job"
 	default:
 		d.Code, d.Reason = CodeNotLeader, owner+" leads"

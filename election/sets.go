@@ -75,6 +75,7 @@ func (v *View) compute() {
 	v.computeSets(mutual)
 	v.settled = v.converged()
 	v.computeTwins()
+	v.computeTags()
 }
 
 func (v *View) computeSize() {

@@ -50,6 +50,9 @@ type Lease struct {
 type View struct {
 	state State
 
+	tags     map[string][]string // by node name
+	selector Selector            // to which Among has narrowed the electorates
+
 	size, claimSize, quorum int
 
 	mutual               []string // sorted; a name twice if two instances bear it

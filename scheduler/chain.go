@@ -49,7 +49,7 @@ func (d *Dispatcher) linkSteps() {
 // mu is held.
 func (d *Dispatcher) follow(job string, at, since time.Time) {
 	for _, e := range d.steps[job] {
-		if held := d.table.HeldSince(e.job); e.job.Enabled && !held.IsZero() && since.After(held.Add(-election.ClockSkew)) && !d.settledStep(e, at) {
+		if held := d.table.HeldSince(e.job); e.job.Enabled && !d.ignores(e.job) && !held.IsZero() && since.After(held.Add(-election.ClockSkew)) && !d.settledStep(e, at) {
 			d.owe(e, at, at)
 		}
 	}

@@ -139,7 +139,7 @@ func (d *Dispatcher) claimable(batch []*firing) (ask, wait []*firing, c Coordina
 			continue
 		}
 		until := deadline(job, f.at)
-		v := election.Decide(job.ClusterPolicy, d.elect, d.view, job.Name)
+		v := job.Decide(d.elect, d.view)
 		prefer := job.ClusterPolicy == election.PreferLeader
 		if prefer && !f.asked.IsZero() {
 			until = earlier(until, now.Add(d.patience(job, v)-time.Since(f.asked)))

@@ -307,6 +307,9 @@ func (d *Dispatcher) Apply(plan Plan) {
 		if !job.Enabled {
 			d.abandonRetry(e, abandonedDisabled)
 		}
+		if job.Excluded && (!plan.Elect || job.ClusterPolicy == election.EveryNode) {
+			d.abandonRetry(e, abandonedMoved)
+		}
 		d.reloadOpen(e, job)
 		d.reloadOwed(e, job)
 		e.job, e.subject = job, job

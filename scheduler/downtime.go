@@ -172,7 +172,7 @@ func (d *Dispatcher) makeUp(shared bool, from, to time.Time) {
 	}
 	for _, e := range d.jobs {
 		job := e.job
-		if !job.Enabled || job.Schedule.Reboot() || job.step() || d.needsClaim(job) != shared || !d.before.Knows(job.ScheduleSum()) {
+		if !job.Enabled || job.Schedule.Reboot() || job.step() || d.ignores(job) || d.needsClaim(job) != shared || !d.before.Knows(job.ScheduleSum()) {
 			continue
 		}
 		since := from

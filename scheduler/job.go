@@ -98,8 +98,9 @@ type Job struct {
 
 	ConcurrencyPolicy ConcurrencyPolicy
 	ClusterPolicy     election.Policy
-	Nodes             []string // names and tags of the nodes where it may run, "!" before those left out; none: all
-	Uses              []Limit  // a run takes one slot of each; sorted by name, at most 8
+	Uses              []Limit           // a run takes one slot of each; sorted by name, at most 8
+	Nodes             election.Selector // where it may run
+	Excluded          bool              // this node does not match Nodes; RunAs is then not resolved
 
 	CaptureStdout bool
 	CaptureStderr bool

@@ -115,6 +115,14 @@ func (d *Dispatcher) admit(l *launch) (inst *instance, replaced []*instance) {
 	case job == nil || !job.Enabled:
 		d.turnDown(l, verdict{outcome: DecidedSkipped, code: CodeRemoved, reason: "the job was removed or disabled meanwhile"})
 		return nil, nil
+	case job.Excluded: // by a reload, after the launch was decided
+		d.abandonRetry(e, abandonedMoved)
+		v := of(DecidedMissed, job.Nodes.Excluded())
+		if l.trigger == TriggerRetry || l.trigger == TriggerReboot {
+			v.outcome = DecidedSkipped
+		}
+		d.turnDown(l, v)
+		return nil, nil
 	case d.phase == phaseStopped && l.firing != nil && l.firing.owed && d.cfg.Durable && !d.needsClaim(job):
 		l.kept = true // for the next agent
 		return nil, nil

@@ -195,6 +195,8 @@ func (d *Dispatcher) startableLocked(name string) error {
 		return ErrStopping
 	case !e.job.Enabled:
 		return ErrDisabled
+	case e.job.Excluded && !e.job.Approval:
+		return &NotStartedError{fmt.Sprintf("node %s does not match %s: start it on a node that does, for example with -node owner", d.node(), e.job.Nodes)}
 	}
 	return nil
 }

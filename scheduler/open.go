@@ -296,10 +296,13 @@ func (d *Dispatcher) reviewOpen(now time.Time, viewChanged bool) (claims []*firi
 	var losses []*openFiring
 	for _, x := range o.inOrder() {
 		job := x.entry.job
-		v := election.Decide(job.ClusterPolicy, d.elect, d.view, job.Name)
+		v := job.Decide(d.elect, d.view)
 		over, again := false, x.until
 		if v.Owner != "" && v.Owner != d.node() {
 			x.other = v.Owner
+		}
+		if v.Code == election.CodeNoNode && x.lost.code == CodeUnclaimed {
+			x.lost = unclaimed(v) // its owner was already gone when it was due
 		}
 		switch {
 		case x.at.After(now.Add(election.ClockSkew)):
@@ -369,8 +372,11 @@ func (d *Dispatcher) overdue(x *openFiring, v election.Decision, now time.Time, 
 		return false, since.Add(noticeWithin) // a record may be on its way
 	case x.holder == "" && x.number == 0 && x.count == 0 && d.owes(&x.firing):
 		d.owe(x.entry, x.at, x.at)
+		if x.entry.job.Excluded { // the node that is to run it may have started since the last reminder
+			d.cfg.History.Remind(x.entry.name, x.at)
+		}
 		return true, time.Time{}
-	case x.count > 0 && v.Action != election.Run && d.view != nil && d.view.Quorate():
+	case x.count > 0 && v.Action != election.Run && v.Code != election.CodeNoNode && d.view != nil && d.view.Quorate():
 		return false, now.Add(noticeWithin) // another node records them all at once
 	case !x.record.IsZero():
 		if now.Before(x.record) {

@@ -154,7 +154,7 @@ func (d *Dispatcher) reviewOwed(now time.Time) {
 func (d *Dispatcher) owedWaits(e *entry, upstream string, now time.Time) string {
 	o, r := e.owed, e.retry
 	shared := d.needsClaim(e.job)
-	v := election.Decide(e.job.ClusterPolicy, d.elect, d.view, e.name)
+	v := e.job.Decide(d.elect, d.view)
 	paused, held := d.pausedNow(e.name, now)
 	switch {
 	case o.busy:

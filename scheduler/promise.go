@@ -113,7 +113,7 @@ func (d *Dispatcher) reviewPromised(now time.Time) (next time.Duration) {
 			next = min(next, clockCheck)
 		case now.Before(run.RetryAt):
 			next = min(next, run.RetryAt.Sub(now))
-		case d.view != nil && d.view.Quorate() && election.Decide(e.job.ClusterPolicy, d.elect, d.view, name).Action == election.Run:
+		case d.view != nil && d.view.Quorate() && e.job.Decide(d.elect, d.view).Action == election.Run:
 			delete(d.promised, name)
 			d.keepPromise(e, run)
 		}

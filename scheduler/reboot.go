@@ -30,7 +30,7 @@ func (d *Dispatcher) boot() {
 	for _, e := range d.jobs {
 		job := e.job
 		switch {
-		case !job.Enabled || !job.Schedule.Reboot():
+		case !job.Enabled || !job.Schedule.Reboot() || d.ignores(job):
 		case job.Crontab != nil && d.bootRan[job.Crontab.Root]:
 			d.decide(&firing{entry: e, trigger: TriggerReboot}, verdict{outcome: DecidedRetired, code: CodeBootRan,
 				reason: "the @reboot jobs of " + job.Crontab.Root + " have run since this machine booted"})
@@ -45,7 +45,7 @@ func (d *Dispatcher) boot() {
 			if d.skipPaused(&firing{entry: e, trigger: TriggerReboot}, d.now()) {
 				continue
 			}
-			v := election.Decide(job.ClusterPolicy, d.elect, d.view, job.Name)
+			v := job.Decide(d.elect, d.view)
 			d.fireReboot(e, 0, of(DecidedRun, v))
 		}
 	}
@@ -108,7 +108,7 @@ func (d *Dispatcher) settleReboots(ran map[string]bool) {
 			continue
 		}
 		job := e.job
-		v := election.DecideReboot(job.ClusterPolicy, d.elect, d.view, job.Name, ran[job.Name])
+		v := job.confine(election.DecideReboot(job.ClusterPolicy, d.elect, d.view.Among(job.Nodes), job.Name, ran[job.Name]), election.Defer)
 		switch {
 		case !job.Enabled:
 			d.retireReboot(e, verdict{outcome: DecidedRetired, code: CodeRemoved, reason: "the job was disabled before it could run"})

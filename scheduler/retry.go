@@ -174,7 +174,7 @@ func (d *Dispatcher) relaunch(r *retryState) {
 		d.abandonRetry(e, abandonedTaken)
 		return
 	}
-	v := election.DecideRetry(e.job.ClusterPolicy, d.elect, d.view, e.name)
+	v := e.job.confine(election.DecideRetry(e.job.ClusterPolicy, d.elect, d.view.Among(e.job.Nodes), e.name), election.Defer)
 	f := &firing{entry: e, at: r.at, trigger: TriggerRetry}
 	if held, paused := d.pausedNow(e.name, d.now()); paused && v.Action == election.Run {
 		v.Action, v.Code, v.Reason = election.Defer, held.code, held.reason

@@ -47,8 +47,10 @@ func (d *Dispatcher) due(f *firing, now time.Time) bool {
 		}
 	}
 	e.newest = f.at
-	v := election.Decide(job.ClusterPolicy, d.elect, d.view, job.Name)
+	v := job.Decide(d.elect, d.view)
 	switch {
+	case d.ignores(job):
+		d.skipExcluded(f, now)
 	case !d.mayClaim(job, v):
 		d.decide(f, of(DecidedSkipped, v))
 		silent := v.Owner != "" && d.cfg.Silent(v.Owner)
@@ -119,7 +121,7 @@ func (d *Dispatcher) fire(f *firing, v verdict) {
 // jobs are left open: other nodes may have run them. mu is held.
 func (d *Dispatcher) supersede(m *Missed, now time.Time) {
 	e := d.entries[m.Job.Name]
-	if e == nil || e.job != m.Job || len(m.At) == 0 {
+	if e == nil || e.job != m.Job || len(m.At) == 0 || d.ignores(m.Job) {
 		return
 	}
 	if m.Job.makesUp() && d.owes(&firing{entry: e, at: m.At[0]}) {
@@ -130,7 +132,7 @@ func (d *Dispatcher) supersede(m *Missed, now time.Time) {
 		return
 	}
 	shared := d.needsClaim(m.Job)
-	mine := d.mayClaim(m.Job, election.Decide(m.Job.ClusterPolicy, d.elect, d.view, m.Job.Name))
+	mine := d.mayClaim(m.Job, m.Job.Decide(d.elect, d.view))
 	if shared && !mine {
 		window := deadline(e.job, now).Sub(now)
 		m.At = append(m.At, d.table.Past(e.job, now.Add(-window-1), m.At[0].Add(-1))...)

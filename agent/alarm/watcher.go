@@ -120,6 +120,9 @@ func (w *Watcher) Apply(s Settings) {
 			continue
 		}
 		j := &watched{state: state{job: job, sum: job.ScheduleSum()}, shared: s.Elect && job.ClusterPolicy != election.EveryNode && job.Crontab == nil}
+		if job.Excluded && !j.shared {
+			continue
+		}
 		if old := before[job.Name]; old != nil {
 			j.late, j.counts = old.late, old.counts
 		} else {

@@ -32,6 +32,15 @@ func (b *jobBuilder) account() {
 	if at == nil || at.text == "" || gn != nil && gn.text == "" {
 		return
 	}
+	if un != nil {
+		b.job.User = identityOf(un.text)
+	}
+	if gn != nil {
+		b.job.Group = identityOf(gn.text)
+	}
+	if b.job.Excluded {
+		return // only the nodes that run the job need its account
+	}
 	if runtime.GOOS == "windows" {
 		b.fail(at.pos, key, key+" cannot be set on Windows", "")
 		return
@@ -40,7 +49,6 @@ func (b *jobBuilder) account() {
 	b.watch(groupFile)
 	var as scheduler.RunAs
 	if un != nil {
-		b.job.User = identityOf(un.text)
 		acc := b.lookupUser(b.job.User)
 		if acc.err != nil {
 			b.disable(un, "user", "there is no user "+quote(un.text)+" on this machine", acc.err)
@@ -56,7 +64,6 @@ func (b *jobBuilder) account() {
 		}
 	}
 	if gn != nil {
-		b.job.Group = identityOf(gn.text)
 		g := b.lookupGroup(b.job.Group)
 		if g.err != nil {
 			b.disable(gn, "group", "there is no group "+quote(gn.text)+" on this machine", g.err)

@@ -20,6 +20,9 @@ type Sources struct {
 	// Inline are texts that are no files; they are read before all others.
 	Inline []Inline
 
+	// NodeName is the name of this node if it is not the configured one.
+	NodeName string
+
 	// Explain fills Config.Explanation, at the price of memory.
 	Explain bool
 
@@ -85,6 +88,7 @@ type loader struct {
 	templates map[string]error
 	schedules map[scheduleKey]*schedule.Schedule
 	local     *zone // of jobs with utc: false; nil until asked
+	self      self  // for the key nodes of jobs
 	electing  bool  // the cluster section has election on
 	now       time.Time
 
@@ -210,6 +214,7 @@ func (l *loader) assemble(roots []*file) *Config {
 	cfg.Heartbeat = l.healthchecks("heartbeat", fileKeys, all.get("heartbeat"))
 	l.startingDeadline = cfg.StartingDeadline
 	l.electing = cfg.Cluster != nil && cfg.Cluster.ElectLeader
+	l.self = l.selfOf(cfg.Cluster)
 	l.secretEnv = secretVariables(jobs, all)
 	cfg.Jobs = l.jobs(jobs)
 	cfg.Web = l.web(all.get("web"))

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -16,7 +17,22 @@ const (
 	maxTagsLength = 256
 )
 
-// nodes checks where the job may run.
+// self is what the key nodes of a job is compared with.
+type self struct {
+	name  string
+	tags  []string
+	alone bool // there is no cluster section
+}
+
+func (l *loader) selfOf(c *Cluster) self {
+	if c != nil {
+		return self{name: cmp.Or(l.sources.NodeName, c.NodeName), tags: c.Tags}
+	}
+	host, _ := l.host.Hostname() // an agent without a name does not start
+	return self{name: cmp.Or(l.sources.NodeName, host), alone: true}
+}
+
+// nodes reads where the job may run.
 func (b *jobBuilder) nodes() {
 	n := b.all.get("nodes")
 	if n == nil || n.kind != list {
@@ -38,7 +54,12 @@ func (b *jobBuilder) nodes() {
 			b.fail(item.pos, "nodes", quote(name)+" is listed twice", "remove one of them")
 		default:
 			seen[name] = true
+			b.job.Nodes = append(b.job.Nodes, item.text)
 		}
+	}
+	b.job.Excluded = !b.job.Nodes.Matches(b.self.name, b.self.tags)
+	if b.job.Excluded && b.self.alone {
+		b.warn(n.pos, "nodes", "this node ("+b.self.name+") does not match, and there is no cluster: the job never runs", "add the name of this node, or remove the key")
 	}
 }
 

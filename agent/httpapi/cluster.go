@@ -51,6 +51,7 @@ func apiCluster(v *election.View) api.Cluster {
 		Quorate:             v.Quorate(),
 		InstanceID:          v.InstanceID(),
 		Stopping:            v.Stopping(),
+		Tags:                v.State().Tags,
 		Peers:               []api.Peer{},
 	}
 	c.SizeConflict = len(c.ConflictingSizes) > 0
@@ -85,6 +86,7 @@ func apiCluster(v *election.View) api.Cluster {
 			MismatchStreak: p.MismatchStreak,
 			InstanceID:     p.InstanceID,
 			Stopping:       p.Stopping,
+			Tags:           p.Tags,
 			Clock:          apiClock(p.Skew),
 
 			CertificateExpires: api.At(p.CertificateExpires),

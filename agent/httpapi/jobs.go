@@ -98,6 +98,7 @@ func apiJob(j scheduler.JobStatus, now time.Time, elect bool, view *election.Vie
 		UTC:           j.Job.UTC,
 		Overdue:       j.Late,
 		Timezone:      api.NullString(j.Job.Timezone),
+		Nodes:         j.Job.Nodes,
 		After:         j.Job.After,
 		Running:       j.Running,
 		PIDs:          append([]int{}, j.PIDs...),
@@ -128,18 +129,12 @@ func apiJob(j scheduler.JobStatus, now time.Time, elect bool, view *election.Vie
 	return out
 }
 
-// clusterOwner returns the node that owns a job under spread, nil otherwise.
+// clusterOwner returns the node that owns a job under spread or among certain nodes, nil otherwise.
 func clusterOwner(j *scheduler.Job, view *election.View) *api.NullString {
-	if view == nil || view.Distribution() != election.Spread || view.Lease() != nil {
+	if view == nil || j.ClusterPolicy == election.EveryNode || view.Distribution() != election.Spread && len(j.Nodes) == 0 {
 		return nil
 	}
-	switch j.ClusterPolicy {
-	case election.Leader:
-		return new(api.NullString(view.JobOwner(j.Name)))
-	case election.PreferLeader:
-		return new(api.NullString(view.AvailableOwner(j.Name)))
-	}
-	return nil
+	return new(api.NullString(j.Decide(true, view).Owner))
 }
 
 func commandText(c scheduler.Command) string {

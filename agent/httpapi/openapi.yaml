@@ -1087,6 +1087,7 @@ components:
               outcome: {$ref: "#/components/schemas/Outcome"}
               duration: {$ref: "#/components/schemas/NumberOrNull"}
         overdue: {type: array, minItems: 1, description: Limits of the job's sla that are passed., items: {type: string, enum: [maxTimeSinceSuccess, lateAfter, maxRuntime]}}
+        nodes: {type: array, minItems: 1, description: 'Names and tags of the nodes on which it may run; ! excludes.', items: {type: string}}
         clusterPolicy: {type: string, enum: [Leader, PreferLeader, EveryNode]}
         clusterOwner: {$ref: "#/components/schemas/StringOrNull"}
         paused: {$ref: "#/components/schemas/Pause"}
@@ -1365,6 +1366,7 @@ components:
             expiry: {type: [string, "null"], description: While this node leads.}
         instance_id: {type: string}
         stopping: {type: boolean}
+        tags: {type: array, minItems: 1, description: cluster.tags of this node., items: {type: string}}
         agreeing: {type: integer, description: "Nodes in mutual agreement, this one included."}
         certificates:
           type: array
@@ -1395,6 +1397,7 @@ components:
         mismatch_streak: {type: integer, minimum: 0}
         instance_id: {type: string}
         stopping: {type: boolean}
+        tags: {type: array, minItems: 1, items: {type: string}}
         clock: {$ref: "#/components/schemas/Clock"}
         certificate_expires: {$ref: "#/components/schemas/Instant"}
         members:

@@ -92,14 +92,10 @@ func (h *handler) elsewhere(w http.ResponseWriter, r *http.Request, o Order) (do
 func (h *handler) ownerOf(job *scheduler.Job) string {
 	view := h.view()
 	switch {
-	case view == nil || !h.elects() || job.ClusterPolicy == election.EveryNode:
-		return h.Node()
-	case job.ClusterPolicy == election.PreferLeader && view.Distribution() == election.Spread:
-		return view.AvailableOwner(job.Name)
-	case job.ClusterPolicy == election.PreferLeader:
-		return view.AvailableLeader()
-	case view.Distribution() == election.Spread:
-		return view.JobOwner(job.Name)
+	case view != nil && h.elects() && job.ClusterPolicy != election.EveryNode:
+		return job.Decide(true, view).Owner
+	case view != nil && view.Lease() == nil && job.Excluded:
+		return view.Among(job.Nodes).AvailableLeader()
 	}
-	return view.Leader()
+	return h.Node()
 }

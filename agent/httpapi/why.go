@@ -58,7 +58,7 @@ func (h *handler) whyNow(job scheduler.JobStatus) *api.WhyNow {
 	if p, ok := h.History.Pause(job.Job.Name); ok && p.Active(time.Now()) {
 		return &api.WhyNow{Action: election.Skip.String(), Code: scheduler.CodePaused, Reason: scheduler.PauseText(p)}
 	}
-	d := election.Decide(job.Job.ClusterPolicy, h.elects(), h.view(), job.Job.Name)
+	d := job.Job.Decide(h.elects(), h.view())
 	if d.Action == election.Run && job.Running {
 		switch job.Job.ConcurrencyPolicy {
 		case scheduler.Forbid:

@@ -18,6 +18,7 @@ type Settings struct {
 	Socket   string   // of the API, instead of a port; a path
 	Peers    []string // host:port of every other node
 
+	Tags         []string
 	ElectLeader  bool
 	Distribution string // "" leaves it out, as the zero values below do
 	Interval     int    // seconds
@@ -66,6 +67,9 @@ func (s Settings) yaml(tls string) string {
 	}
 	b.WriteString("cluster:\n")
 	line(1, "nodeName", strconv.Quote(s.NodeName))
+	if len(s.Tags) > 0 {
+		line(1, "tags", "["+strings.Join(s.Tags, ", ")+"]")
+	}
 	if s.Store != "" {
 		for l := range strings.Lines(s.Store) {
 			b.WriteString("  " + l)

@@ -1,0 +1,75 @@
+package election
+
+import (
+	"slices"
+	"strings"
+)
+
+// Selector says on which nodes a job may run. Each term is the name or a tag of a node; "!" before
+// a term excludes the nodes that have it. The empty Selector matches all nodes.
+type Selector []string
+
+// Matches reports whether a node has none of the excluding terms, and one of the other terms if
+// there are any.
+func (s Selector) Matches(name string, tags []string) bool {
+	restricted, listed := false, false
+	for _, term := range s {
+		term, excludes := strings.CutPrefix(term, "!")
+		has := term == name || slices.Contains(tags, term)
+		if excludes && has {
+			return false
+		}
+		restricted, listed = restricted || !excludes, listed || has
+	}
+	return listed || !restricted
+}
+
+// String returns the Selector as it is configured: nodes: [db, !gpu].
+func (s Selector) String() string { return "nodes: [" + strings.Join(s, ", ") + "]" }
+
+// Excluded returns the decision of a node that does not match.
+func (s Selector) Excluded() Decision {
+	return Decision{Code: CodeExcluded, Reason: "this node does not match " + s.String()}
+}
+
+// Unavailable returns the decision while no matching node is available.
+func (s Selector) Unavailable() Decision {
+	return Decision{Code: CodeNoNode, Reason: "no node that matches " + s.String() + " is available"}
+}
+
+// Among returns the view in which only the nodes that match s can lead or own a job. All nodes
+// still count for the quorum. A nil view, and that of a lease backend, are returned unchanged.
+func (v *View) Among(s Selector) *View {
+	if v == nil || len(s) == 0 || v.state.Lease != nil {
+		return v
+	}
+	matching := func(nodes []string) []string {
+		return slices.DeleteFunc(slices.Clone(nodes), func(name string) bool { return !s.Matches(name, v.tags[name]) })
+	}
+	among := *v
+	among.selector = s
+	among.electorate, among.availableElectorate = matching(v.electorate), matching(v.availableElectorate)
+	among.twins = nil
+	for _, t := range v.twins {
+		among.twins = append(among.twins, twin{t.instanceID, matching(t.electorate)})
+	}
+	return &among
+}
+
+// computeTags collects the tags of the nodes. A node's own word replaces what others report of it.
+func (v *View) computeTags() {
+	v.tags = make(map[string][]string)
+	for i := range v.state.Peers {
+		for _, m := range v.state.Peers[i].members() {
+			if len(m.Tags) > 0 {
+				v.tags[m.NodeName] = m.Tags
+			}
+		}
+	}
+	for i := range v.state.Peers {
+		if p := &v.state.Peers[i]; p.Status.Fresh() {
+			v.tags[p.NodeName] = p.Tags
+		}
+	}
+	v.tags[v.state.NodeName] = v.state.Tags
+}
