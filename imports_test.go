@@ -52,7 +52,8 @@ var mayImport = map[string][]string{
 
 	"scheduler/run":      {},
 	"scheduler/schedule": {},
-	"scheduler/history":  {"scheduler/run", "internal/newfile"},
+	"scheduler/slots":    {"election"},
+	"scheduler/history":  {"scheduler/slots", "scheduler/run", "internal/newfile"},
 	"scheduler/report":   {"scheduler/run", "scheduler/history", "internal/readfile"},
 
 	"ui":                  {},

@@ -13,10 +13,12 @@ import (
 	"github.com/yacron2/yacron2/agent/httpapi"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/slots"
 )
 
 // question is what a node asks another one. One of its fields is set.
 type question struct {
+	Slots  *slots.Sheet   `json:"slots,omitempty"`  // who holds the slots of shared limits?
 	Jobs   config.JobSums `json:"jobs,omitempty"`   // in which jobs does the node differ?
 	Search string         `json:"search,omitempty"` // which lines of output have this text?
 	Order  *httpapi.Order `json:"order,omitempty"`  // what is to be done
@@ -24,6 +26,7 @@ type question struct {
 
 // reply is the answer to a question.
 type reply struct {
+	Slots       []slots.Sheet          `json:"slots,omitempty"`
 	Differences *config.JobDifferences `json:"differences,omitempty"`
 	Found       []httpapi.Found        `json:"found,omitempty"`
 	Start       *api.Start             `json:"start,omitempty"` // what came of the order
@@ -36,6 +39,12 @@ func (a *Agent) answer(asked json.RawMessage) (json.RawMessage, error) {
 		return nil, err
 	}
 	var out reply
+	if q.Slots != nil {
+		var err error
+		if out.Slots, err = a.dispatcher.AnswerSlots(*q.Slots); err != nil {
+			return nil, err
+		}
+	}
 	if q.Jobs != nil {
 		out.Differences = new(config.Differ(a.config.Load().Jobs, q.Jobs))
 	}
@@ -84,6 +93,12 @@ func (a *Agent) ask(ctx context.Context, node string, q question) (out reply, er
 		return out, fmt.Errorf("node %s is too old to be asked", node)
 	}
 	return out, json.Unmarshal(data, &out)
+}
+
+// askSlots exchanges the slots of shared limits with another node.
+func (a *Agent) askSlots(ctx context.Context, node string, own slots.Sheet) ([]slots.Sheet, error) {
+	out, err := a.ask(ctx, node, question{Slots: &own})
+	return out.Slots, err
 }
 
 // Differences implements httpapi.Records.

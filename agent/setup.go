@@ -80,6 +80,8 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 		Silent:   func(node string) bool { return a.ledger.Silent(node) },
 		Others:   func() (history.Seen, bool) { return a.ledger.Others() },
 		Late:     a.alarms.Late,
+		AskSlots: a.askSlots,
+		Slots:    hist,
 		Durable:  a.dataInUse != "",
 		Events: func(e scheduler.Event) {
 			a.reports.observe(e)

@@ -36,6 +36,10 @@ type Job struct {
 	// Nodes has the names and tags of the nodes on which the job may run, with "!" before those
 	// that it excludes; absent: all nodes.
 	Nodes []string `json:"nodes,omitempty"`
+	// Uses names the shared limits of which each run takes a slot. Waiting says for which slot a
+	// start waits, and who has it; absent if none waits.
+	Uses    []string `json:"uses,omitempty"`
+	Waiting string   `json:"waiting,omitempty"`
 	// Paused is absent unless a pause keeps the job from firing on this node.
 	Paused *Pause `json:"paused,omitempty"`
 	// Overdue has the limits of the job's sla that are passed: maxTimeSinceSuccess, lateAfter, maxRuntime.

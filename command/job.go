@@ -45,6 +45,8 @@ func jobNames(jobs []api.Job) []string {
 // stateText says what a job does now, or when it will do something.
 func stateText(j *api.Job) string {
 	switch {
+	case j.Waiting != "" && len(j.PIDs)+len(j.RunningOn) == 0:
+		return "waiting for a slot of " + strings.Join(j.Uses, ", ")
 	case j.Running:
 		return runningText(j)
 	case j.Owed != nil && j.Enabled && len(j.After) > 0:

@@ -68,6 +68,12 @@ func (c *jobShowCommand) run(ctx context.Context) int {
 	if job.ClusterPolicy != "" {
 		rows = append(rows, [2]string{"Policy", job.ClusterPolicy})
 	}
+	if job.Waiting != "" && job.Owed == nil {
+		rows = append(rows, [2]string{"Waiting", job.Waiting})
+	}
+	if len(job.Uses) > 0 {
+		rows = append(rows, [2]string{"Uses", strings.Join(job.Uses, ", ")})
+	}
 	if len(job.Nodes) > 0 {
 		rows = append(rows, [2]string{"Nodes", strings.Join(job.Nodes, ", ")})
 	}

@@ -38,6 +38,7 @@ const (
 	CodeDisabled         = "disabled"          // this machine cannot run the job, see Job.DisabledReason
 	CodeDown             = "down"              // no agent was running when it was due
 	CodeOwed             = "owed"              // it could not run when it was due, and is still to run
+	CodeSlot             = "slot"              // it got a slot of each of its shared limits
 	CodeCovered          = "covered"           // a newer firing ran in its place
 	CodeAfter            = "after"             // the jobs before it have ended
 	CodeUpstream         = "upstream-failed"   // a job before it did not succeed

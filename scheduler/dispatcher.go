@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"runtime"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -15,6 +16,7 @@ import (
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/slots"
 )
 
 // The errors of manual requests.
@@ -100,6 +102,10 @@ type DispatcherConfig struct {
 	// Late returns the limits of a job's SLA that are passed, by their names. It must not call the
 	// Dispatcher; nil: nobody watches them.
 	Late func(job string) []string
+	// AskSlots passes a sheet to AnswerSlots of another node. It is needed for shared limits under
+	// election. Slots keeps the sheets of other nodes; nil: nothing does.
+	AskSlots func(ctx context.Context, node string, own slots.Sheet) ([]slots.Sheet, error)
+	Slots    slots.Store
 	// Durable: the history outlives this process.
 	Durable bool
 	// Events receives what happens, in order, from one goroutine, never while the
@@ -139,6 +145,7 @@ type Dispatcher struct {
 	cfg     DispatcherConfig
 	log     hclog.Logger
 	records *recorder
+	slots   *slots.Table
 	live    liveCounts
 	environ []string
 	name    atomic.Pointer[string] // of this node
@@ -168,8 +175,9 @@ type Dispatcher struct {
 	clock       clock
 	consumed    consumed
 	opened      openFirings
-	steps       map[string][]*entry          // by job: all that come after it in its chain
-	indebted    map[string]*entry            // those that have firings to make up for
+	steps       map[string][]*entry // by job: all that come after it in its chain
+	indebted    map[string]*entry   // those that have firings to make up for
+	reserved    map[reservationKey]reservation
 	flights     instants                     // of firings that are being claimed or started
 	leap        struct{ from, to time.Time } // what the clock has jumped over
 
@@ -247,6 +255,7 @@ func NewDispatcher(cfg DispatcherConfig) (*Dispatcher, error) {
 		consumed: newConsumed(),
 		opened:   newOpenFirings(),
 		indebted: make(map[string]*entry),
+		reserved: make(map[reservationKey]reservation),
 		flights:  make(instants),
 		promised: make(map[string]history.Run),
 		reboots:  make(map[string]*pendingReboot),
@@ -255,6 +264,7 @@ func NewDispatcher(cfg DispatcherConfig) (*Dispatcher, error) {
 	}
 	d.name.Store(&cfg.Node)
 	d.live.running = make(map[string]int)
+	d.slots = d.newSlots()
 	d.logs.limit = logBytes
 	d.records = newRecorder(cfg.History, cfg.Events, d.log)
 	d.launcher = newLauncher(max(4, runtime.GOMAXPROCS(0)))
@@ -279,6 +289,7 @@ func (d *Dispatcher) Start(ctx context.Context) error {
 		d.recall()
 	}
 	d.records.start()
+	d.slots.Start(slices.ContainsFunc(d.plannedJobs(), (*Job).limited))
 	d.workers.Go(func() { d.loop(ctx) })
 	return nil
 }

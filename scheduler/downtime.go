@@ -146,7 +146,7 @@ func (d *Dispatcher) reviewDowntime(others history.Seen, complete bool) (again t
 // mu is held.
 func (d *Dispatcher) debtor(o history.Owed) *entry {
 	e := d.entries[o.Job]
-	if e == nil || e.job == nil || !e.job.Enabled || !e.job.makesUp() || e.job.ScheduleSum() != o.Schedule {
+	if e == nil || e.job == nil || !e.job.Enabled || !e.job.makesUp() && !e.job.limited() || e.job.ScheduleSum() != o.Schedule {
 		return nil
 	}
 	return e

@@ -45,6 +45,7 @@ func (d *Dispatcher) finish(inst *instance) {
 		e.instances = slices.Delete(e.instances, i, i+1)
 	}
 	d.live.add(e.name, -1)
+	inst.ticket.Release()
 	event := inst.event(RunReplaced, d.now())
 	event.Run, event.Result, event.Environ = record, &result, environ
 	switch {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/slots"
 )
 
 // launch is one attempt to start a job, on its way to become an instance.
@@ -41,7 +42,8 @@ type instance struct {
 	job     *Job // as it was started
 	id      string
 	started time.Time
-	process Process // nil until it was started
+	process Process       // nil until it was started
+	ticket  *slots.Ticket // nil without shared limits
 	ending  ending
 	via     string        // what cancelled it
 	begun   chan struct{} // closed when process is set or will never be
@@ -80,6 +82,9 @@ func (d *Dispatcher) launchQueued() {
 			return
 		}
 		inst, old := d.admit(l)
+		if inst == nil {
+			d.unreserve(l).Release()
+		}
 		if inst == nil && !l.kept {
 			d.landed(l, false)
 		}
@@ -91,16 +96,18 @@ func (d *Dispatcher) launchQueued() {
 	}
 }
 
-// carry starts an admitted instance, after the old ones that it replaces have ended.
+// carry starts an admitted instance, after the old ones that it replaces have ended, and once it
+// has its slots.
 func (d *Dispatcher) carry(inst *instance, old []*instance) {
-	if len(old) == 0 {
+	if len(old) == 0 && inst.ticket.Granted() {
 		d.start(inst)
 		go d.await(inst) // counted in d.runs by admit
 		return
 	}
-	// Old instances may take their time to end: no launcher waits for them.
+	// Both can take long, so no launcher waits for them.
 	go func() { // likewise
 		d.replace(old)
+		d.awaitSlots(inst)
 		d.start(inst)
 		d.await(inst)
 	}()
@@ -149,7 +156,7 @@ func (d *Dispatcher) admit(l *launch) (inst *instance, replaced []*instance) {
 			return nil, nil
 		}
 	}
-	if len(e.instances) > 0 && l.firing != nil && l.firing.owed {
+	if len(e.instances) > 0 && l.firing != nil && l.firing.owed && job.inTurn() && e.owed != nil {
 		e.owed.granted, e.owed.busy, l.kept = l, false, true
 		return nil, nil
 	}
@@ -173,7 +180,7 @@ func (d *Dispatcher) admit(l *launch) (inst *instance, replaced []*instance) {
 			}
 		}
 	}
-	inst = &instance{launch: *l, job: job, id: newRunID(d.now()),
+	inst = &instance{launch: *l, job: job, id: newRunID(d.now()), ticket: d.ticketFor(l, job),
 		begun: make(chan struct{}), done: make(chan struct{})}
 	d.beginRetries(inst)
 	e.instances = append(e.instances, inst)
@@ -207,6 +214,9 @@ func (d *Dispatcher) replace(old []*instance) {
 func (d *Dispatcher) end(inst *instance) {
 	d.mu.Lock()
 	process := inst.process
+	if !inst.ticket.Granted() {
+		d.announceChange() // wakes awaitSlots
+	}
 	d.mu.Unlock()
 	if process != nil {
 		process.Cancel()

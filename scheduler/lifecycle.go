@@ -86,6 +86,7 @@ func (d *Dispatcher) Stop(ctx context.Context) error {
 		d.CancelAll() // what a launcher had in hand
 	}
 	d.runs.Wait()
+	d.slots.Stop()
 	d.records.stop()
 	return err
 }

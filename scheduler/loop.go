@@ -67,6 +67,7 @@ func (d *Dispatcher) pass() (updates <-chan struct{}, sleep time.Duration) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.phase != phaseRunning || !d.planned {
+		d.sweepReserved()
 		return updates, clockCheck
 	}
 	if coordinator != d.coordinator {
@@ -91,6 +92,7 @@ func (d *Dispatcher) pass() (updates <-chan struct{}, sleep time.Duration) {
 	d.tick(now, d.reviewOpen(now, changed))
 	d.dueRetries(time.Now())
 	d.reviewOwed(now)
+	d.sweepReserved()
 	d.settleReboots(ran)
 	return updates, min(again, d.untilNext(now))
 }

@@ -35,8 +35,8 @@ func (e *NotStartedError) Error() string { return "the job did not start: " + e.
 
 // StartJob starts the job now, whatever schedule and election say, and returns the ID of
 // the run. It then watches the process for at most watch, because a shell reports a missing
-// program only by its exit code. The error is ErrUnknownJob, ErrDisabled, ErrStopping or a
-// *NotStartedError. With concurrencyPolicy Replace the old instances end first; if ctx ends
+// program only by its exit code. The error is ErrUnknownJob, ErrDisabled, ErrStopping, a
+// *WaitingError or a *NotStartedError. With concurrencyPolicy Replace the old instances end first; if ctx ends
 // before that, StartJob returns the ID with the error of ctx, and the start goes on.
 func (d *Dispatcher) StartJob(ctx context.Context, name string, watch time.Duration) (runID string, err error) {
 	if err := d.startable(name); err != nil {
@@ -127,6 +127,9 @@ func (d *Dispatcher) startNow(ctx context.Context, name string, at time.Time, wa
 	inst, old := d.admit(l)
 	d.mu.Unlock()
 	go d.carry(inst, old) // admit counted it in d.runs
+	if err := d.awaitManual(inst); err != nil {
+		return inst.id, err
+	}
 	select {
 	case <-inst.begun:
 	case <-ctx.Done():

@@ -270,6 +270,12 @@ func (d *Dispatcher) reminded(job string, at time.Time) {
 	if !e.job.firesAt(at) || !d.unchanged(&f) || d.consumed.has(job, at) || d.opened.has(&f) || d.cfg.History.Settled(job, at) {
 		return
 	}
+	if d.queues(&f, e.job.Decide(d.elect, d.view), d.now()) {
+		if !d.yetToCome(job, at) {
+			d.owe(e, f.at, f.at)
+		}
+		return
+	}
 	if d.owes(&f) { // it may be among what was due while this node was down, and must not run twice
 		d.owe(e, f.at, f.at)
 		return
@@ -319,6 +325,9 @@ func (d *Dispatcher) reviewOpen(now time.Time, viewChanged bool) (claims []*firi
 			again = x.missing.Add(noticeWithin / 2)
 		case job.ClusterPolicy == election.PreferLeader && x.holder == "" && x.other != "" && d.cfg.Silent(x.other):
 			over = true // that node starts it without a claim and without telling the others
+		case x.holder == "" && d.queues(&x.firing, v, now):
+			over = true
+			d.queue(&x.firing, v, now)
 		case !d.mayClaim(job, v):
 		default:
 			over = true

@@ -47,8 +47,11 @@ func (j *Job) makesUp() bool { return j.OnMissed == MissedRunOnce || j.OnMissed 
 // over are not: they were never due. mu is held.
 func (d *Dispatcher) owes(f *firing) bool {
 	job := f.entry.job
-	return job != nil && job.Enabled && job.makesUp() && d.unchanged(f) && !(f.at.After(d.leap.from) && !f.at.After(d.leap.to))
+	return job != nil && job.Enabled && job.makesUp() && d.unchanged(f) && !d.leapt(f.at)
 }
+
+// leapt reports whether the clock has jumped over an instant. mu is held.
+func (d *Dispatcher) leapt(at time.Time) bool { return at.After(d.leap.from) && !at.After(d.leap.to) }
 
 // owe adds firings to those that a job has to run later. mu is held.
 func (d *Dispatcher) owe(e *entry, first, last time.Time) {
@@ -93,7 +96,7 @@ func (d *Dispatcher) settleOwed(e *entry, first, last time.Time) {
 // reloadOwed records what a job owes by a definition that is not in effect any more. It is called
 // before e.job changes. mu is held.
 func (d *Dispatcher) reloadOwed(e *entry, job *Job) {
-	if e.owed == nil || job != nil && job.Enabled && job.makesUp() && identityOf(e.job) == identityOf(job) {
+	if e.owed == nil || job != nil && job.Enabled && (job.makesUp() || job.limited() || e.job.limited()) && identityOf(e.job) == identityOf(job) {
 		return
 	}
 	d.forgive(e, e.owed.list, verdict{code: CodeRemoved, reason: "it was still to run when the job was changed, disabled or removed"}, false)
@@ -123,6 +126,9 @@ func (d *Dispatcher) reviewOwed(now time.Time) {
 	var claims []*firing
 	for _, name := range slices.Sorted(maps.Keys(d.indebted)) {
 		e := d.indebted[name]
+		if d.thinQueue(e); e.owed == nil {
+			continue
+		}
 		upstream := ""
 		if e.job.step() {
 			if upstream = d.skipBlocked(e); e.owed == nil {
@@ -159,13 +165,13 @@ func (d *Dispatcher) owedWaits(e *entry, upstream string, now time.Time) string 
 	switch {
 	case o.busy:
 		return cmp.Or(o.waits, "it is about to start")
-	case len(e.instances) > 0:
+	case len(e.instances) > 0 && e.job.inTurn():
 		return "a run of the job goes on"
 	case upstream != "":
 		return upstream
 	case e.job.Approval:
 		return "it waits for an approval"
-	case r != nil && (r.armed || r.queued):
+	case r != nil && (r.armed || r.queued) && e.job.inTurn():
 		return "a retry of the firing before is pending"
 	case now.Before(o.from):
 		return "it is to start at " + o.from.UTC().Format(time.RFC3339)
@@ -204,12 +210,18 @@ func (d *Dispatcher) takeOwed(e *entry, now time.Time) *firing {
 	f := &firing{entry: e, at: o.list.first(), trigger: TriggerLate, owed: true}
 	if job.step() {
 		f.trigger = TriggerAfter
+	} else if job.limited() && (!job.makesUp() || f.at.After(d.began)) {
+		f.trigger = TriggerSchedule
 	}
 	if job.OnMissed == MissedRunOnce {
 		f.at = o.list.last()
 	}
 	if d.cfg.History.Ran(e.name, f.at, d.ranHere(job)) || d.needsClaim(job) && d.cfg.History.Settled(e.name, f.at) || d.skipFailed(f) {
 		d.settleOwed(e, f.at, f.at)
+		return nil
+	}
+	if !d.reserve(reservationKey{entry: e}, f.at) {
+		o.waits = waitsForSlot
 		return nil
 	}
 	o.busy = true
@@ -234,6 +246,12 @@ func (d *Dispatcher) fireOwed(f *firing, token uint64) {
 	v := verdict{outcome: DecidedRun, code: CodeOwed, owner: d.node(), reason: "it could not run when it was due"}
 	if f.trigger == TriggerAfter {
 		v.code, v.reason = CodeAfter, "the jobs before it have ended"
+	}
+	if f.trigger == TriggerSchedule {
+		v.code, v.reason = CodeSlot, "it was due, and got a slot of its limits"
+		if d.needsClaim(f.entry.job) {
+			d.consumed.add(f.entry.name, f.at)
+		}
 	}
 	d.enqueue(&launch{entry: f.entry, firing: f, trigger: f.trigger, attempt: 1, token: token, verdict: v})
 }

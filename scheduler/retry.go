@@ -39,7 +39,7 @@ type retryState struct {
 
 	queued   bool      // a retry is with the launchers, is being claimed, or is not armed yet
 	armed    bool      // a retry is due at some time; then:
-	waiting  bool      // for the running instances to end; not in the heap
+	waiting  bool      // for the running instances to end, or for a slot; not in the heap
 	due      time.Time // monotonic
 	index    int       // in the heap
 	deferred string    // why it was put off
@@ -180,6 +180,9 @@ func (d *Dispatcher) relaunch(r *retryState) {
 		v.Action, v.Code, v.Reason = election.Defer, held.code, held.reason
 	}
 	switch {
+	case v.Action == election.Run && !d.reserve(reservationKey{entry: e, retry: true}, d.now()):
+		r.deferred = waitsForSlot
+		d.retryWaits(r)
 	case v.Action == election.Run && d.claimsRetries(e.job) && r.promised != nil:
 		r.queued = true
 		d.hold()

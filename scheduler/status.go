@@ -39,6 +39,7 @@ type JobStatus struct {
 	LastDecision  *Decided
 	Retry         *RetryStatus
 	Owed          *OwedStatus    // nil: nothing is owed
+	Waiting       string         // for which slot of a shared limit a start waits; "": none does
 	RebootPending bool           // a deferred @reboot one-shot
 	Pause         *history.Pause // in force now
 	Late          []string       // limits of the SLA that are passed
@@ -127,6 +128,10 @@ func (d *Dispatcher) status(e *entry) JobStatus {
 		LastDecision:  e.decided.newest(),
 		RebootPending: d.reboots[e.name] != nil,
 		Owed:          e.owedStatus(),
+		Waiting:       d.waiting(e),
+	}
+	if s.Owed != nil && s.Waiting != "" {
+		s.Owed.Waits = s.Waiting
 	}
 	for _, inst := range e.instances {
 		if inst.process != nil {

@@ -51,6 +51,8 @@ func (d *Dispatcher) due(f *firing, now time.Time) bool {
 	switch {
 	case d.ignores(job):
 		d.skipExcluded(f, now)
+	case d.queues(f, v, now):
+		d.queue(f, v, now)
 	case !d.mayClaim(job, v):
 		d.decide(f, of(DecidedSkipped, v))
 		silent := v.Owner != "" && d.cfg.Silent(v.Owner)
@@ -124,7 +126,7 @@ func (d *Dispatcher) supersede(m *Missed, now time.Time) {
 	if e == nil || e.job != m.Job || len(m.At) == 0 || d.ignores(m.Job) {
 		return
 	}
-	if m.Job.makesUp() && d.owes(&firing{entry: e, at: m.At[0]}) {
+	if d.owes(&firing{entry: e, at: m.At[0]}) || m.Job.limited() && d.needsClaim(m.Job) && !d.leapt(m.At[0]) {
 		d.owe(e, m.First, m.At[len(m.At)-1])
 		if d.needsClaim(m.Job) {
 			e.owed.from = now.Add(noticeWithin) // other nodes may have run them, and tell of that

@@ -75,7 +75,7 @@ func (l *jobList) encode(jobs []scheduler.JobStatus, now time.Time, elect bool, 
 		if i > 0 {
 			out = append(out, ',')
 		}
-		if j.Running || j.Owed != nil || len(runs.RunningOn(j.Job.Name)) > 0 {
+		if j.Running || j.Owed != nil || j.Waiting != "" || len(runs.RunningOn(j.Job.Name)) > 0 {
 			data, err := api.Marshal(apiJob(*j, now, elect, view, runs))
 			if err != nil {
 				return nil, err

@@ -99,6 +99,7 @@ func apiJob(j scheduler.JobStatus, now time.Time, elect bool, view *election.Vie
 		Overdue:       j.Late,
 		Timezone:      api.NullString(j.Job.Timezone),
 		Nodes:         j.Job.Nodes,
+		Waiting:       j.Waiting,
 		After:         j.Job.After,
 		Running:       j.Running,
 		PIDs:          append([]int{}, j.PIDs...),
@@ -109,6 +110,9 @@ func apiJob(j scheduler.JobStatus, now time.Time, elect bool, view *election.Vie
 		Parameters:    apiParameters(j.Job.Parameters),
 
 		ConcurrencyPolicy: string(j.Job.ConcurrencyPolicy),
+	}
+	for _, l := range j.Job.Uses {
+		out.Uses = append(out.Uses, l.Name)
 	}
 	recent := runs.RecentRuns(j.Job.Name, shownHistory)
 	if n := len(recent); n > 0 {

@@ -1087,6 +1087,8 @@ components:
               outcome: {$ref: "#/components/schemas/Outcome"}
               duration: {$ref: "#/components/schemas/NumberOrNull"}
         overdue: {type: array, minItems: 1, description: Limits of the job's sla that are passed., items: {type: string, enum: [maxTimeSinceSuccess, lateAfter, maxRuntime]}}
+        uses: {type: array, minItems: 1, description: Its shared limits., items: {type: string}}
+        waiting: {type: string, description: For which slot of a shared limit a start waits.}
         nodes: {type: array, minItems: 1, description: 'Names and tags of the nodes on which it may run; ! excludes.', items: {type: string}}
         clusterPolicy: {type: string, enum: [Leader, PreferLeader, EveryNode]}
         clusterOwner: {$ref: "#/components/schemas/StringOrNull"}

@@ -42,7 +42,10 @@ func (o Order) Carry(ctx context.Context, d *scheduler.Dispatcher) api.Start {
 func startOf(id string, err error) (api.Start, error) {
 	answer := api.Start{RunID: id, State: api.StartStarted}
 	not, failed := errors.AsType[*scheduler.NotStartedError](err)
+	waiting, waits := errors.AsType[*scheduler.WaitingError](err)
 	switch {
+	case waits:
+		answer.State, answer.Reason = api.StartWaiting, waiting.Reason
 	case failed:
 		answer.State, answer.Reason = api.StartFailed, not.Reason
 	case errors.Is(err, context.DeadlineExceeded):

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/yacron2/yacron2/scheduler/slots"
 )
 
 // Memory is a Store that forgets everything with its process.
@@ -28,6 +30,7 @@ type Memory struct {
 	recent  recent
 	owed    map[string]Owed // by job
 	alarms  map[string]*kept[Alarm]
+	sheets  []slots.Sheet
 	watch   Watch
 	until   func() time.Time // see OnCommit; nil: nobody tells
 	swept   time.Time        // when records were last checked for their age

@@ -3,6 +3,8 @@ package history
 import (
 	"errors"
 	"time"
+
+	"github.com/yacron2/yacron2/scheduler/slots"
 )
 
 // ErrClosed is what a store answers after Close.
@@ -84,6 +86,8 @@ type Store interface {
 	SetWatched(w Watch)
 	Due()
 	OnCommit(until func() time.Time)
+
+	slots.Store
 
 	// Close writes what is not written yet. The store must not be used afterwards.
 	Close() error

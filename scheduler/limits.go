@@ -1,0 +1,248 @@
+package scheduler
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/scheduler/slots"
+)
+
+// A job with Uses starts only with a ticket of the slot table, and its instance holds that until it
+// ends. Firings and retries wait for the ticket before they are claimed, the firings as owed ones on
+// all nodes. So they survive a restart and move to another node while they wait. Manual and @reboot
+// starts wait as instances without a process.
+
+// Limit is a number of slots that jobs share in the whole cluster.
+type Limit = slots.Limit
+
+// waitsForSlot is the reason for a wait if no limit is known to be used up.
+const waitsForSlot = "waiting for a slot behind runs that were due earlier"
+
+// slotPatience is how long a manual start waits for its slots before it returns a *WaitingError.
+const slotPatience = time.Second
+
+// WaitingError says that a manual start waits for a shared limit. The job starts when it has a slot.
+type WaitingError struct{ Reason string }
+
+func (e *WaitingError) Error() string { return e.Reason }
+
+func (j *Job) limited() bool { return len(j.Uses) > 0 }
+
+// inTurn reports whether an owed firing of the job waits for the end of the one before and of its
+// retries. Firings that are owed only because of a limit follow concurrencyPolicy instead.
+func (j *Job) inTurn() bool { return j.makesUp() || !j.limited() }
+
+// reservation is the ticket of the next owed firing of a job, or of its retry, until that starts.
+type reservation struct {
+	ticket *slots.Ticket
+	due    time.Time
+	wanted bool // it was asked for since the last sweep
+}
+
+type reservationKey struct {
+	entry *entry
+	retry bool
+}
+
+// newSlots returns the slot table of the dispatcher.
+func (d *Dispatcher) newSlots() *slots.Table {
+	return slots.New(slots.Config{
+		Node: d.node, Ask: d.cfg.AskSlots, Store: d.cfg.Slots, Changed: d.poke,
+		Cluster: func() (bool, *election.View) {
+			// This also waits for the end of a pass, whose requests are then served in their order.
+			d.mu.Lock()
+			elect, c := d.elect, d.coordinator
+			d.mu.Unlock()
+			if c == nil {
+				return elect, nil
+			}
+			return elect, c.View()
+		},
+	})
+}
+
+// AnswerSlots answers DispatcherConfig.AskSlots of another node; see slots.Table.Answer.
+func (d *Dispatcher) AnswerSlots(from slots.Sheet) ([]slots.Sheet, error) {
+	return d.slots.Answer(from)
+}
+
+// queue makes a firing of a limited job owed, on its owner and on the nodes that may follow it. mu is held.
+func (d *Dispatcher) queue(f *firing, v election.Decision, now time.Time) {
+	e, mine := f.entry, v.Action == election.Run
+	if closed, _ := d.opened.closed.has(f.key()); closed {
+		return
+	}
+	if pause, _ := d.cfg.History.Pause(e.name); (mine || pause.Everywhere) && d.skipPaused(f, now) {
+		return
+	}
+	if !mine {
+		d.decide(f, of(DecidedSkipped, v))
+		d.cfg.History.Remind(e.name, f.at) // the owner may have started after it was due
+	}
+	first := e.owed == nil
+	d.owe(e, f.at, f.at)
+	if first {
+		e.owed.from = time.Time{} // catchupJitterSeconds is for firings that were missed
+	}
+}
+
+// queues reports whether a firing that is due goes to queue. Otherwise its job has no limits, or it
+// is recorded as missed. mu is held.
+func (d *Dispatcher) queues(f *firing, v election.Decision, now time.Time) bool {
+	job := f.entry.job
+	return job.limited() && job.Enabled && v.Code != election.CodeNoNode && (d.needsClaim(job) || !now.After(deadline(job, f.at)))
+}
+
+// thinQueue applies concurrencyPolicy to the waiting firings of a job that this node owns. Under
+// Forbid only the oldest waits, and none while the job runs. Under Replace only the newest waits,
+// and it ends the runs before it, whose slots it may need. mu is held.
+func (d *Dispatcher) thinQueue(e *entry) {
+	job, o := e.job, e.owed
+	if job.inTurn() || job.ConcurrencyPolicy == Allow || o.busy || len(o.list) == 0 || !d.caughtUp ||
+		job.Decide(d.elect, d.view).Action != election.Run {
+		return
+	}
+	skipped, v := o.list, stillRunning()
+	switch {
+	case job.ConcurrencyPolicy == Replace:
+		skipped = o.list.before(job, o.list.last())
+		v.code, v.reason = CodeReplaced, "a newer firing took its place while it waited for a slot"
+		for _, old := range e.instances {
+			if old.ending == endsItself {
+				old.ending = endReplaced
+				d.workers.Go(func() { d.end(old) })
+			}
+		}
+	case len(e.instances) == 0:
+		skipped = o.list.without(job, o.list.first(), o.list.first())
+		v.reason = "an earlier firing still waits for a slot, and concurrencyPolicy is Forbid"
+	}
+	for _, s := range skipped {
+		f := &firing{entry: e, at: s.Last, trigger: TriggerSchedule}
+		if !s.First.Equal(s.Last) {
+			f.first, f.count = s.First, backlog{s}.count(job)
+		}
+		d.decide(f, v)
+		d.settleOwed(e, s.First, s.Last)
+	}
+}
+
+// reserve reports whether a start has its slots, and requests them if that was not done yet. The
+// request lasts as long as each pass repeats it. mu is held.
+func (d *Dispatcher) reserve(key reservationKey, due time.Time) bool {
+	job := key.entry.job
+	if !job.limited() {
+		return true
+	}
+	r := d.reserved[key]
+	// A firing that takes the place of an older one also takes its place in the queue.
+	if !r.ticket.Covers(job.Uses) || due.Before(r.due) {
+		r.ticket.Release()
+		r = reservation{ticket: d.slots.Request(job.Name, due, job.Uses), due: due}
+	}
+	r.wanted = true
+	d.reserved[key] = r
+	return r.ticket.Granted()
+}
+
+// sweepReserved releases the slots of starts that neither wait for them nor are on their way, and
+// wakes the retries that have theirs or belong to another node now. mu is held.
+func (d *Dispatcher) sweepReserved() {
+	for key, r := range d.reserved {
+		e := key.entry
+		keep := r.wanted || !key.retry && e.owed != nil && e.owed.busy
+		if s := e.retry; key.retry && s != nil {
+			keep = keep || s.queued || s.waiting
+			if s.waiting && (r.ticket.Granted() || !r.ticket.Covers(e.job.Uses) || e.job.Decide(d.elect, d.view).Action != election.Run) {
+				d.arm(s, 0)
+			}
+		}
+		if !keep {
+			r.ticket.Release()
+			delete(d.reserved, key)
+			continue
+		}
+		r.wanted = false
+		d.reserved[key] = r
+	}
+}
+
+// unreserve takes the ticket that was reserved for a launch; nil if there is none. mu is held.
+func (d *Dispatcher) unreserve(l *launch) *slots.Ticket {
+	key := reservationKey{l.entry, l.trigger == TriggerRetry}
+	if !key.retry && (l.firing == nil || !l.firing.owed) {
+		return nil
+	}
+	defer delete(d.reserved, key)
+	return d.reserved[key].ticket
+}
+
+// ticketFor returns the ticket of a launch that becomes an instance. mu is held.
+func (d *Dispatcher) ticketFor(l *launch, job *Job) *slots.Ticket {
+	ticket := d.unreserve(l)
+	if ticket.Covers(job.Uses) {
+		return ticket
+	}
+	ticket.Release()
+	return d.slots.Request(job.Name, d.now(), job.Uses)
+}
+
+// awaitSlots waits until an instance has its slots or is ended. An agent that stops ends it.
+func (d *Dispatcher) awaitSlots(inst *instance) {
+	for !inst.ticket.Granted() {
+		d.mu.Lock()
+		if d.phase > phaseRunning && inst.ending == endsItself {
+			inst.ending = endShutdown
+		}
+		ended, changed := inst.ending != endsItself, d.changed
+		d.mu.Unlock()
+		if ended {
+			return
+		}
+		select {
+		case <-inst.ticket.Ready():
+		case <-changed:
+		}
+	}
+}
+
+// awaitManual returns a *WaitingError if a manual start does not get its slots soon.
+func (d *Dispatcher) awaitManual(inst *instance) error {
+	if inst.ticket == nil {
+		return nil
+	}
+	select {
+	case <-inst.ticket.Ready():
+	case <-inst.begun:
+	case <-time.After(slotPatience):
+		d.mu.Lock()
+		defer d.mu.Unlock()
+		return &WaitingError{d.obstacle(inst.job)}
+	}
+	return nil
+}
+
+// obstacle says why a start of the job has no slots. mu is held.
+func (d *Dispatcher) obstacle(job *Job) string {
+	return cmp.Or(d.slots.Obstacle(job.Uses, d.view), waitsForSlot)
+}
+
+// waiting says for which slot a start of the job waits, on this node or another; "" if none does. mu is held.
+func (d *Dispatcher) waiting(e *entry) string {
+	if !e.job.limited() {
+		return ""
+	}
+	if !d.reserved[reservationKey{e, false}].ticket.Granted() || !d.reserved[reservationKey{e, true}].ticket.Granted() ||
+		slices.ContainsFunc(e.instances, func(i *instance) bool { return !i.ticket.Granted() }) {
+		return d.obstacle(e.job)
+	}
+	if o := e.owed; o == nil || len(o.list) == 0 || e.job.Decide(d.elect, d.view).Action == election.Run {
+		return ""
+	}
+	if upstream, _ := d.upstream(e, e.owed.list.first()); upstream != "" {
+		return ""
+	}
+	return d.slots.Obstacle(e.job.Uses, d.view)
+}

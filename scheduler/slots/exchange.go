@@ -1,0 +1,207 @@
+package slots
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+)
+
+const (
+	// pollEvery is how often a node asks the others while it waits, or while no majority has its
+	// sheet. Changes are sent at once; this makes up for lost messages.
+	pollEvery = time.Second
+	// askTimeout limits one round of messages, and stopTimeout the last one.
+	askTimeout  = 4 * time.Second
+	stopTimeout = time.Second
+)
+
+// ErrNotStarted is returned by Answer before Start, when the node does not know yet what it holds.
+var ErrNotStarted = errors.New("the node has not started yet")
+
+// Start begins to grant tickets. With announce, the other nodes get the sheet of this one even if
+// it is empty, which frees what an earlier process of this node held.
+func (t *Table) Start(announce bool) {
+	ctx, cancel := context.WithCancel(context.Background())
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.started, t.cancel = true, cancel
+	if announce {
+		t.published = 0
+		t.poke()
+	}
+	t.workers.Go(func() { t.run(ctx) })
+}
+
+// Stop frees all slots of this node and ends the goroutines, within about a second. It is called
+// after Start, when no run is left, and is idempotent.
+func (t *Table) Stop() {
+	t.cancel()
+	t.workers.Wait()
+}
+
+func (t *Table) run(ctx context.Context) {
+	var poll <-chan time.Time
+	for {
+		polled := false
+		select {
+		case <-ctx.Done():
+			t.leave()
+			return
+		case <-t.wake:
+		case <-poll:
+			poll, polled = nil, true
+		}
+		granted, again := t.step(ctx, polled)
+		if granted || polled {
+			t.cfg.Changed()
+		}
+		if again && poll == nil {
+			poll = time.After(pollEvery)
+		}
+	}
+}
+
+// leave sends an empty sheet.
+func (t *Table) leave() {
+	t.mu.Lock()
+	t.tickets = nil
+	t.mu.Unlock()
+	ctx, cancel := context.WithTimeout(context.Background(), stopTimeout)
+	defer cancel()
+	t.step(ctx, false)
+}
+
+// step takes the slots whose turn it is and sends the sheet if it has changed, or in any case with
+// poll. again: tickets are still waiting, or no majority has the sheet.
+func (t *Table) step(ctx context.Context, poll bool) (granted, again bool) {
+	m := membersOf(t.cfg.Cluster())
+	t.mu.Lock()
+	t.members = m
+	t.dropRemoved()
+	var marked []*Ticket
+	if m.problem == "" && (poll || !t.failed) {
+		marked = t.next()
+	}
+	for _, k := range marked {
+		k.request.Held = t.own.Revision + 1
+	}
+	own := t.sheet()
+	send := poll || own.Revision != t.published
+	t.mu.Unlock()
+
+	stored := send && t.exchange(ctx, m, own)
+	read := stored && len(marked) > 0 && t.exchange(ctx, m, own)
+
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if stored {
+		t.published = own.Revision
+	}
+	if len(marked) > 0 {
+		t.failed = !read
+		confirmed := t.next()
+		for _, k := range marked {
+			if read && slices.Contains(confirmed, k) {
+				granted = true
+				close(k.ready)
+			} else {
+				k.request.Held = 0
+				t.poke()
+			}
+		}
+	}
+	return granted, t.own.Revision != t.published || slices.ContainsFunc(t.tickets, func(k *Ticket) bool { return !k.Granted() })
+}
+
+// dropRemoved frees the slots of nodes that were removed from the peers. mu is held.
+func (t *Table) dropRemoved() {
+	for node := range t.others {
+		if t.members.removed(node) {
+			delete(t.others, node)
+			delete(t.heard, node)
+			t.changes++
+		}
+	}
+}
+
+// exchange sends a sheet to all reachable nodes and merges their answers. It returns true as soon
+// as a majority has stored the sheet and answered.
+func (t *Table) exchange(ctx context.Context, m members, own Sheet) bool {
+	answers := make(chan bool, len(m.reachable))
+	for _, node := range m.reachable {
+		t.workers.Go(func() {
+			ctx, cancel := context.WithTimeout(ctx, askTimeout)
+			defer cancel()
+			sheets, err := t.cfg.Ask(ctx, node, own)
+			if err == nil {
+				t.merge(node, slices.DeleteFunc(slices.Clone(sheets), func(s Sheet) bool { return s.Node != own.Node && m.removed(s.Node) }))
+			}
+			answers <- err == nil && slices.ContainsFunc(sheets, func(s Sheet) bool { return s.Node == own.Node && covers(s, own) })
+		})
+	}
+	stored := 0
+	for left := len(m.reachable); left > 0 && stored < m.needed; left-- {
+		if <-answers {
+			stored++
+		}
+	}
+	return stored >= m.needed
+}
+
+// covers reports whether a sheet is own, or a later one of the same process: other nodes also learn
+// of changes from the answers of this one.
+func covers(s, own Sheet) bool { return s.Process == own.Process && s.Revision >= own.Revision }
+
+// Answer stores the sheet of another node and returns all sheets that this node has. The error is
+// ErrNotStarted or that of the Store.
+func (t *Table) Answer(from Sheet) ([]Sheet, error) {
+	t.merge(from.Node, []Sheet{from})
+	if err := t.save(); err != nil {
+		return nil, err
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if !t.started {
+		return nil, ErrNotStarted
+	}
+	return t.sheets(t.sheet()), nil
+}
+
+// merge keeps the newer ones of the sheets that a node has sent.
+func (t *Table) merge(sender string, sheets []Sheet) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.heard[sender] = time.Now()
+	for _, s := range sheets {
+		switch known := t.others[s.Node]; {
+		case s.Node == t.cfg.Node():
+			if s.Process != t.own.Process && s.Revision >= t.own.Revision && t.members.problem == "" {
+				t.own.Revision = s.Revision + 1 // an earlier process wrote it, with a clock that was ahead
+			}
+		case s.Revision > known.Revision:
+			if !slices.EqualFunc(s.held(), known.held(), Request.equal) {
+				t.changes++
+			}
+			t.others[s.Node] = s
+			t.poke()
+		}
+	}
+}
+
+// save writes the sheets of the other nodes if the slots that they hold have changed.
+func (t *Table) save() error {
+	t.saving.Lock()
+	defer t.saving.Unlock()
+	t.mu.Lock()
+	changes, sheets := t.changes, t.sheets()
+	t.mu.Unlock()
+	if changes == t.saved || t.cfg.Store == nil {
+		return nil
+	}
+	if err := t.cfg.Store.SetSheets(sheets); err != nil {
+		return err
+	}
+	t.saved = changes
+	return nil
+}
