@@ -65,12 +65,6 @@ type RunAs struct {
 	Shell    string // "" if the account names none
 }
 
-// Limit bounds how many jobs that use it run at a time in the whole cluster.
-type Limit struct {
-	Name  string // 1 to 32 of the characters A-Z a-z 0-9 _ . -
-	Slots int    // 1 to 100
-}
-
 // Job is one job of the effective configuration: everything merged, validated and
 // resolved. A Job is immutable once loaded; a running instance keeps the Job it was
 // started with.

@@ -58,7 +58,7 @@ func (b *jobBuilder) nodes() {
 		}
 	}
 	b.job.Excluded = !b.job.Nodes.Matches(b.self.name, b.self.tags)
-	if b.job.Excluded && b.self.alone {
+	if b.job.Excluded && b.self.alone && b.out.errors == 0 {
 		b.warn(n.pos, "nodes", "this node ("+b.self.name+") does not match, and there is no cluster: the job never runs", "add the name of this node, or remove the key")
 	}
 }

@@ -54,29 +54,30 @@ type account struct {
 	w        *world
 	problems []string
 
-	launches map[election.Firing][]launch // first attempts
-	retries  map[string]launch            // by firing and attempt
-	boots    map[string][]launch          // by job-set id
-	losses   map[election.Firing][]record
-	requests map[string]bool                    // by instance and firing
-	votes    map[election.Firing]map[string]int // holders, and by how many machines
-	majority map[election.Firing]majority
-	refused  map[election.Firing]map[election.Refusal]uint // machines, the newest answer of each
-	final    map[string]map[election.Firing]election.Outcome
-	lives    []*life
-	decided  map[string]int // by outcome and code
-	trace    uint64
-	story    []string         // what trace is made of, if the world is verbose
-	views    []*election.View // at the end; nil for what is down
+	launches  map[election.Firing][]launch // first attempts
+	retries   map[string]launch            // by firing and attempt
+	boots     map[string][]launch          // by job-set id
+	losses    map[election.Firing][]record
+	requests  map[string]bool                    // by instance and firing
+	votes     map[election.Firing]map[string]int // holders, and by how many machines
+	majority  map[election.Firing]majority
+	refused   map[election.Firing]map[election.Refusal]uint // machines, the newest answer of each
+	final     map[string]map[election.Firing]election.Outcome
+	cancelled map[launch]time.Duration // when
+	lives     []*life
+	decided   map[string]int // by outcome and code
+	trace     uint64
+	story     []string         // what trace is made of, if the world is verbose
+	views     []*election.View // at the end; nil for what is down
 }
 
 func newLedger(w *world) *account {
 	return &account{
 		w: w, launches: map[election.Firing][]launch{}, retries: map[string]launch{}, boots: map[string][]launch{},
 		requests: map[string]bool{}, losses: map[election.Firing][]record{}, votes: map[election.Firing]map[string]int{},
-		majority: map[election.Firing]majority{},
-		refused:  map[election.Firing]map[election.Refusal]uint{},
-		final:    map[string]map[election.Firing]election.Outcome{}, decided: map[string]int{},
+		majority: map[election.Firing]majority{}, cancelled: map[launch]time.Duration{},
+		refused: map[election.Firing]map[election.Refusal]uint{},
+		final:   map[string]map[election.Firing]election.Outcome{}, decided: map[string]int{},
 	}
 }
 

@@ -2,6 +2,7 @@ package simcluster
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/yacron2/yacron2/election"
@@ -31,7 +32,9 @@ const simDeadline = 8 * time.Second
 var after = map[string][]string{jobNext: {jobOwed}, jobDone: {jobOwed, jobNext}, jobThen: {jobFlaky}}
 
 // late reports whether firings of a job may run long after their instant.
-func late(job string) bool { return job == jobOwed || after[job] != nil }
+func late(job string) bool {
+	return job == jobOwed || strings.HasPrefix(job, fleetPrefix) || after[job] != nil
+}
 
 // versions is how many versions of the jobs there are. In the second one a Leader job
 // has another schedule, in the third one another name, in the fourth only a job of every
@@ -48,6 +51,8 @@ var period = map[string]time.Duration{
 func jobsOf(version int) []*scheduler.Job {
 	tick, often, all, flaky := jobTick, "*/2", "*/4", true
 	switch version {
+	case fleetVersion:
+		return fleetJobs()
 	case 1:
 		often = "1-59/3"
 	case 2:

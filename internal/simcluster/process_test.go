@@ -64,7 +64,7 @@ func (p *process) run() {
 		// Jitter differs from node to node and from instant to instant, and does not
 		// depend on the order in which goroutines ask.
 		Random: func() float64 { return float64(p.w.roll("jitter", p.m.index)%1000) / 1000 },
-		Events: p.note,
+		Events: p.note, AskSlots: p.askSlots, Slots: p.records,
 		Others: func() (history.Seen, bool) { return p.shared.Others() }, Durable: p.m.durable,
 	})
 	if err != nil {
@@ -72,7 +72,7 @@ func (p *process) run() {
 	}
 	p.w.mu.Lock()
 	p.d = d
-	p.shared = ledger.New(ledger.Config{Node: func() string { return p.m.name }, Store: orderly{p.records}, Learnt: d.Learnt, Seen: d.Seen})
+	p.shared = ledger.New(ledger.Config{Node: func() string { return p.m.name }, Store: orderly{p.records}, Learnt: d.Learnt, Seen: d.Seen, Answer: p.answer})
 	version := p.m.version
 	p.w.mu.Unlock()
 	p.shared.Connect(exchange{p})
@@ -104,6 +104,7 @@ func (p *process) plan(version int) scheduler.Plan {
 		}
 	}
 	for _, j := range jobs {
+		j.Excluded = !j.Nodes.Matches(p.m.name, nil)
 		if !slices.ContainsFunc(p.held, func(h holding) bool { return h.to.IsZero() && same(j, h.job) }) {
 			p.held = append(p.held, holding{job: j, from: now})
 		}

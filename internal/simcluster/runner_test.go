@@ -44,6 +44,9 @@ func (r runner) Start(spec run.Spec) scheduler.Process {
 	l.at = p.w.elapsed()
 	random := p.w.roll("job "+spec.JobName, p.m.index, attempt)
 	lasts := share(random, 300*time.Millisecond)
+	if strings.HasPrefix(spec.JobName, fleetPrefix) {
+		lasts = share(random, 1200*time.Millisecond)
+	}
 	switch spec.JobName {
 	case jobAll:
 		if p.w.sc.Long {
@@ -60,7 +63,7 @@ func (r runner) Start(spec run.Spec) scheduler.Process {
 		}
 	}
 	l.until, l.code = l.at+lasts, x.code
-	x.pid = 1
+	x.pid, x.launch = 1, l
 	p.w.ledger.launched(p, l)
 	x.timer = time.AfterFunc(lasts, func() { x.end(false) })
 	return x
@@ -77,13 +80,14 @@ func variable(env []string, name string) string {
 
 // execution is one run of a job.
 type execution struct {
-	p     *process
-	began time.Time
-	code  int
-	pid   int // 0: nothing was started, since the agent had died
-	timer *time.Timer
-	done  chan struct{}
-	once  sync.Once
+	p      *process
+	launch launch
+	began  time.Time
+	code   int
+	pid    int // 0: nothing was started, since the agent had died
+	timer  *time.Timer
+	done   chan struct{}
+	once   sync.Once
 
 	result run.Result
 }
@@ -104,6 +108,9 @@ func (x *execution) Log() *run.Log         { return nil }
 func (x *execution) Cancel() {
 	if x.timer != nil {
 		x.timer.Stop()
+		x.p.w.mu.Lock()
+		x.p.w.ledger.cancelled[x.launch] = x.p.w.elapsed()
+		x.p.w.mu.Unlock()
 		x.end(true)
 	}
 }

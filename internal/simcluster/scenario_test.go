@@ -15,6 +15,7 @@ import (
 type scenario struct {
 	N       int
 	Seed    uint64
+	Version int // of the jobs, at first
 	Spread  bool
 	Durable uint // the machines that keep votes on disk
 	Free    uint // the machines that take themselves for the leader now and then
@@ -85,7 +86,7 @@ func (w *world) live() {
 	for i := range sc.machines() {
 		m := &machine{
 			w: w, index: i, name: fmt.Sprintf("n%d", i), host: hostOf(i), durable: sc.Durable>>i&1 == 1,
-			busy: make(chan struct{}, 1), disk: map[election.Firing]election.Vote{},
+			version: sc.Version, busy: make(chan struct{}, 1), disk: map[election.Firing]election.Vote{},
 		}
 		if i < len(sc.Offsets) {
 			m.offset.Store(int64(sc.Offsets[i]))

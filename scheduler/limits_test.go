@@ -1,0 +1,191 @@
+package scheduler
+
+import (
+	"errors"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+func uses(name string, slots int) func(*Job) {
+	return func(j *Job) { j.Uses = append(j.Uses, Limit{Name: name, Slots: slots}) }
+}
+
+// takesTenMinutes begins with jobs whose runs all take ten minutes.
+func (h *harness) takesTenMinutes(jobs ...*Job) {
+	h.runner.behave = func(string, int) behaviour { return behaviour{lasts: 10 * time.Minute} }
+	h.begin(false, nil, jobs...)
+}
+
+// started checks all starts so far.
+func (h *harness) started(want string) {
+	h.t.Helper()
+	if got := fmt.Sprint(h.runner.all()); got != "["+want+"]" {
+		h.t.Errorf("starts:\n got %s\nwant [%s]", got, want)
+	}
+}
+
+func TestLimitServesFiringsInTheOrderOfTheirDueTime(t *testing.T) {
+	agents(t, 0, func(h *harness) {
+		db := uses("db", 2)
+		h.takesTenMinutes(testJob(t, "a", "4 0 * * *", db), testJob(t, "b", "3 0 * * *", db),
+			testJob(t, "c", "2 0 * * *", db), testJob(t, "d", "1 0 * * *", db), testJob(t, "free", "5 0 * * *"))
+		wait(6 * time.Minute)
+		if s, _ := h.Job("a"); s.Running || s.Waiting != "waiting for a slot of limit db, in use by d on b, c on b" {
+			t.Errorf("running %v, %q", s.Running, s.Waiting)
+		}
+		wait(time.Hour)
+		h.started("d@00:01:00 c@00:02:00 free@00:05:00 b@00:11:00 a@00:12:00")
+		if s, _ := h.Job("a"); s.Waiting != "" || s.Owed != nil || s.LastRun.Trigger != "schedule" || s.LastRun.Firing.Minute() != 4 {
+			t.Errorf("at the end: %+v", s)
+		}
+	})
+}
+
+func TestJobWithTwoLimitsIsNotOvertaken(t *testing.T) {
+	agents(t, 0, func(h *harness) {
+		db, net := uses("db", 1), uses("net", 1)
+		h.takesTenMinutes(testJob(t, "db", "1 0 * * *", db), testJob(t, "both", "2 0 * * *", db, net), testJob(t, "net", "3 0 * * *", net))
+		wait(time.Hour)
+		h.started("db@00:01:00 both@00:11:00 net@00:21:00")
+	})
+}
+
+func TestWaitingFiringsFollowTheKeysOfTheirJob(t *testing.T) {
+	for name, c := range map[string]struct {
+		change func(*Job)
+		want   []string
+	}{
+		"Allow":                   {concurrency(Allow), []string{"00:02/1", "00:03/1", "00:04/1", "00:15/1"}},
+		"Forbid":                  {concurrency(Forbid), []string{"00:02/1"}},
+		"Replace":                 {concurrency(Replace), []string{"00:04/1", "00:15/1"}},
+		"run-once":                {onMissed(MissedRunOnce), []string{"00:04/1", "00:15/1"}},
+		"startingDeadlineSeconds": {func(j *Job) { j.MissedWithin = 5 * time.Minute }, []string{"00:15/1"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			agents(t, 0, func(h *harness) {
+				h.takesTenMinutes(testJob(t, "first", "1 0 * * *", uses("db", 1)), testJob(t, "j", "2-4,15 0 * * *", uses("db", 1), c.change))
+				wait(time.Hour)
+				equal(t, "firings", h.firings("j"), c.want)
+			})
+		})
+	}
+}
+
+func TestLimitedJobRunsBesideItself(t *testing.T) {
+	agents(t, 0, func(h *harness) {
+		h.takesTenMinutes(testJob(t, "j", "1-3 0 * * *", uses("db", 2)))
+		wait(time.Hour)
+		h.started("j@00:01:00 j@00:02:00 j@00:11:00")
+	})
+}
+
+func TestRetriesAndStepsWaitForASlot(t *testing.T) {
+	agents(t, 0, func(h *harness) {
+		h.runner.behave = func(job string, n int) behaviour {
+			if job == "flaky" && n == 1 {
+				return behaviour{code: 1}
+			}
+			return behaviour{lasts: 10 * time.Minute}
+		}
+		db := uses("db", 1)
+		h.begin(false, nil, testJob(t, "flaky", "1 0 * * *", db, retries(1, 5*time.Minute, time.Hour)),
+			testJob(t, "other", "2 0 * * *", db), testJob(t, "free", "3 0 * * *"), testJob(t, "step", "3 0 * * *", db, after("free")))
+		wait(time.Hour)
+		h.started("flaky@00:01:00 other@00:02:00 free@00:03:00 flaky@00:12:00 step@00:22:00")
+	})
+}
+
+func TestManualStartWaitsForASlot(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		db := uses("db", 1)
+		h.takesTenMinutes(testJob(t, "boot", "@reboot", db), testJob(t, "a", "@yearly", db), testJob(t, "b", "@yearly", db), testJob(t, "c", "@yearly", db))
+		wait(time.Minute)
+		for _, name := range []string{"a", "b", "c"} {
+			if id, err := h.Dispatcher.StartJob(t.Context(), name, 0); id == "" || !errors.As(err, new(*WaitingError)) {
+				t.Errorf("%s: %q, %v", name, id, err)
+			}
+		}
+		if err := h.CancelJob(t.Context(), "a", "a test"); err != nil {
+			t.Error(err)
+		}
+		wait(10 * time.Minute)
+		h.Quiesce()
+		wait(time.Hour)
+		h.started("boot@00:00:00 b@00:10:00")
+		equal(t, "a", h.history.of("a"), []string{"cancelled 1 cancelled via a test"})
+		equal(t, "c", h.history.of("c"), []string{"cancelled 1 cancelled: the agent was stopped"})
+	})
+}
+
+func TestWaitingFiringSurvivesRestartsAndReloads(t *testing.T) {
+	jobs := func(slots int) (jobs []*Job) {
+		for _, name := range []string{"a", "b", "c"} {
+			jobs = append(jobs, testJob(t, name, "1 0 * * *", uses("db", slots)))
+		}
+		return jobs
+	}
+	agents(t, time.Minute, func(h *harness) {
+		h.takesTenMinutes(jobs(1)...)
+		wait(5 * time.Minute)
+		h.started("a@00:01:00")
+	}, func(h *harness) {
+		h.takesTenMinutes(jobs(1)...)
+		wait(time.Minute)
+		h.Apply(Plan{Jobs: jobs(2)})
+		wait(time.Hour)
+		h.started("b@00:06:00 c@00:07:00")
+	})
+}
+
+func TestPausedJobGivesUpItsPlace(t *testing.T) {
+	agents(t, 0, func(h *harness) {
+		db := uses("db", 1)
+		h.takesTenMinutes(testJob(t, "a", "1 0 * * *", db), testJob(t, "b", "2,6 0 * * *", db), testJob(t, "c", "3 0 * * *", db))
+		wait(5 * time.Minute)
+		if err := h.PauseJob(history.Pause{Job: "b", Since: time.Now(), Until: time.Now().Add(10 * time.Minute)}); err != nil {
+			t.Error(err)
+		}
+		wait(time.Hour)
+		h.started("a@00:01:00 c@00:11:00 b@00:21:00")
+	})
+}
+
+// BenchmarkLimitQueue measures what the dispatcher spends on each of many firings that wait for one limit.
+func BenchmarkLimitQueue(b *testing.B) {
+	for _, n := range []int{100, 1000, 10000} {
+		b.Run(fmt.Sprint(n, " jobs"), func(b *testing.B) {
+			jobs := make([]*Job, n)
+			for i := range jobs {
+				jobs[i] = testJob(b, fmt.Sprint("job", i), "@yearly", uses("db", 2))
+			}
+			for b.Loop() {
+				store, runner, started := history.NewMemory(), newFakeRunner(), make(chan struct{}, n)
+				runner.behave = func(string, int) behaviour { started <- struct{}{}; return behaviour{} }
+				for _, j := range jobs {
+					at := j.preceding(time.Now())
+					store.SetOwed(history.Owed{Job: j.Name, Schedule: j.ScheduleSum(), Spans: []history.Span{{First: at, Last: at}}})
+				}
+				d, err := NewDispatcher(DispatcherConfig{Node: me, Runner: runner, History: store, Logger: hclog.NewNullLogger()})
+				if err != nil {
+					b.Fatal(err)
+				}
+				d.Apply(Plan{Jobs: jobs})
+				if err := d.Start(b.Context()); err != nil {
+					b.Fatal(err)
+				}
+				for range n {
+					<-started
+				}
+				if err := d.Stop(b.Context()); err != nil {
+					b.Fatal(err)
+				}
+			}
+			b.ReportMetric(float64(b.Elapsed().Microseconds())/float64(b.N*n), "µs/run")
+		})
+	}
+}
