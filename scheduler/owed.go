@@ -35,9 +35,17 @@ type debt struct {
 	list    backlog
 	from    time.Time // no firing starts before
 	busy    bool      // one is being claimed, or is with the launchers
+	asked   time.Time // the firing that was claimed last
 	granted *launch   // it is claimed, and waits for the end of other runs
 	stale   bool      // other nodes went on while this one was down, and may have run them
 	waits   string    // for what the next one waits, in words
+}
+
+// unanswered reports whether this node has claimed a firing and does not know the result. Voters may
+// have granted it, and then no other node can run it. So this node asks again, even if another node
+// owns the job by now or has run later firings.
+func (o *debt) unanswered(job *Job) bool {
+	return o.list.has(o.asked) && (job.OnMissed != MissedRunOnce || o.asked.Equal(o.list.last()))
 }
 
 // makesUp reports whether the job runs firings later that could not run when they were due.
@@ -161,6 +169,9 @@ func (d *Dispatcher) owedWaits(e *entry, upstream string, now time.Time) string 
 	o, r := e.owed, e.retry
 	shared := d.needsClaim(e.job)
 	v := e.job.Decide(d.elect, d.view)
+	if o.unanswered(e.job) && (v.Code == election.CodeNotLeader || v.Code == election.CodeNotOwner) {
+		v.Action = election.Run
+	}
 	paused, held := d.pausedNow(e.name, now)
 	switch {
 	case o.busy:
@@ -215,6 +226,8 @@ func (d *Dispatcher) takeOwed(e *entry, now time.Time) *firing {
 	}
 	if job.OnMissed == MissedRunOnce {
 		f.at = o.list.last()
+	} else if o.unanswered(job) && !job.step() {
+		f.at = o.asked
 	}
 	if d.cfg.History.Ran(e.name, f.at, d.ranHere(job)) || d.needsClaim(job) && d.cfg.History.Settled(e.name, f.at) || d.skipFailed(f) {
 		d.settleOwed(e, f.at, f.at)
@@ -226,6 +239,7 @@ func (d *Dispatcher) takeOwed(e *entry, now time.Time) *firing {
 	}
 	o.busy = true
 	if d.needsClaim(job) {
+		o.asked = f.at
 		d.hold()
 		return f
 	}
@@ -283,7 +297,7 @@ func (d *Dispatcher) owedClaimed(f *firing, v election.Verdict) {
 	case v.Code == string(election.RefusedTooOld) && d.view != nil && d.view.Lease() != nil && !d.cfg.History.Settled(e.name, f.at):
 		// The store does not keep who had it, and no node has a record.
 		d.forgive(e, backlog{{First: f.at, Last: f.at}}, verdict{code: v.Code, owner: v.Holder, reason: v.Reason}, true)
-	case o.stale || d.cfg.History.Settled(e.name, f.at) || v.Code == string(election.RefusedTooOld):
+	case o.stale && f.at.Before(d.began) || d.cfg.History.Settled(e.name, f.at) || v.Code == string(election.RefusedTooOld):
 		d.decide(f, verdict{outcome: DecidedDenied, code: CodeDenied, owner: v.Holder, reason: "another node has run it or recorded that it was missed"})
 		d.settleOwed(e, f.at, f.at)
 		d.opened.closed.add(f.key(), false, d.now())
@@ -383,6 +397,9 @@ func (d *Dispatcher) learntOwed(n *history.Entry, at time.Time) {
 		first = n.Missed.First
 	case n.Run != nil && !e.job.step() && (n.Run.Owed || e.job.OnMissed == MissedRunOnce):
 		first = e.owed.list.first()
+		if asked := e.owed.asked; e.owed.unanswered(e.job) && asked.Before(at) && e.job.OnMissed != MissedRunOnce {
+			first = e.job.following(asked)
+		}
 	}
 	if !first.After(at) {
 		d.settleOwed(e, first, at)
