@@ -111,7 +111,7 @@ var testsMayImport = map[string][]string{
 	"internal/e2e":         {"internal/testcluster", "internal/netcluster", "internal/smtptest", "api", "election"},
 	"internal/storetest":   {"internal/testcluster", "internal/realstore", "internal/consuldouble", "api"},
 	"internal/nettest":     {"internal/testcluster", "internal/netcluster", "api", "election"},
-	"internal/simcluster":  {"election", "internal/simfault", "ledger", "scheduler", "scheduler/schedule", "scheduler/run", "scheduler/history"},
+	"internal/simcluster":  {"election", "internal/simfault", "ledger", "scheduler", "scheduler/schedule", "scheduler/run", "scheduler/slots", "scheduler/history"},
 	"internal/uitest":      {"internal/testcluster", "internal/browser", "api"},
 	"internal/monitoring":  {"internal/testcluster"},
 	"internal/soak":        {"internal/testcluster", "internal/netcluster"},

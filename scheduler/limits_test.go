@@ -110,7 +110,7 @@ func TestManualStartWaitsForASlot(t *testing.T) {
 				t.Errorf("%s: %q, %v", name, id, err)
 			}
 		}
-		if err := h.CancelJob(t.Context(), "a", "a test"); err != nil {
+		if err := h.Dispatcher.CancelJob(t.Context(), "a", "a test"); err != nil {
 			t.Error(err)
 		}
 		wait(10 * time.Minute)

@@ -297,7 +297,7 @@ func (d *Dispatcher) owedClaimed(f *firing, v election.Verdict) {
 	case v.Code == string(election.RefusedTooOld) && d.view != nil && d.view.Lease() != nil && !d.cfg.History.Settled(e.name, f.at):
 		// The store does not keep who had it, and no node has a record.
 		d.forgive(e, backlog{{First: f.at, Last: f.at}}, verdict{code: v.Code, owner: v.Holder, reason: v.Reason}, true)
-	case o.stale && f.at.Before(d.began) || d.cfg.History.Settled(e.name, f.at) || v.Code == string(election.RefusedTooOld):
+	case d.cfg.History.Settled(e.name, f.at), (o.stale || v.Code == string(election.RefusedTooOld)) && d.beforeRecords(f):
 		d.decide(f, verdict{outcome: DecidedDenied, code: CodeDenied, owner: v.Holder, reason: "another node has run it or recorded that it was missed"})
 		d.settleOwed(e, f.at, f.at)
 		d.opened.closed.add(f.key(), false, d.now())
@@ -309,6 +309,13 @@ func (d *Dispatcher) owedClaimed(f *firing, v election.Verdict) {
 		d.settleOwed(e, f.at, f.at)
 		d.held(f, v)
 	}
+}
+
+// beforeRecords reports whether a firing is older than all runs that are kept of its job, so that
+// its own record may have been dropped. mu is held.
+func (d *Dispatcher) beforeRecords(f *firing) bool {
+	runs := d.cfg.History.ClusterRuns(f.entry.name, history.DefaultLimits().RunsPerJob)
+	return len(runs) > 0 && !slices.ContainsFunc(runs, func(r history.Run) bool { return cmp.Or(r.Firing, r.StartedAt).Before(f.at) })
 }
 
 // flies reports whether nothing but the launch tells of a firing until it has landed.

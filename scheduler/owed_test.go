@@ -250,3 +250,35 @@ func TestBacklog(t *testing.T) {
 		}
 	})
 }
+
+// Voters refuse what was due before their store was created. Unless a node has a record of such a
+// firing, it was missed.
+func TestOwedFiringThatIsTooOldForTheVotersIsRecorded(t *testing.T) {
+	agents(t, 0, func(h *harness) {
+		c := newFakeCoordinator(alone(time.Now()))
+		c.answers(func(election.Firing) election.Verdict {
+			return election.Verdict{Outcome: election.Denied, Code: string(election.RefusedTooOld)}
+		})
+		h.begin(true, c, testJob(t, "j", "1 0 * * *", policy(election.Leader), onMissed(MissedRunAll)))
+		wait(10 * time.Minute)
+		c.set(leading(time.Now()))
+		wait(time.Minute)
+		if missed := h.cfg.History.(*history.Memory).Missed("j", 10); len(missed) != 1 || missed[0].Code != "too-old" {
+			t.Errorf("missed: %+v", missed)
+		}
+	})
+}
+
+func TestUnansweredClaimIsRepeatedAfterTheJobHasMoved(t *testing.T) {
+	agents(t, 0, func(h *harness) {
+		c := newFakeCoordinator(leading(time.Now()))
+		c.answers(func(election.Firing) election.Verdict { return election.Verdict{} })
+		h.begin(true, c, testJob(t, "j", "1,2 0 * * *", policy(election.Leader), onMissed(MissedRunAll)))
+		wait(10 * time.Minute)
+		c.set(following())
+		h.Learnt([]history.Entry{{Run: &history.Run{Job: "j", Firing: time.Now().Add(-8 * time.Minute), Owed: true}}})
+		c.answers(func(election.Firing) election.Verdict { return election.Verdict{Outcome: election.Granted} })
+		wait(time.Minute)
+		equal(t, "firings", h.firings("j"), []string{"00:01/1"})
+	})
+}

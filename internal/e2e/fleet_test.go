@@ -53,9 +53,13 @@ func TestUnreachableNodeKeepsItsSlot(t *testing.T) {
 	t.Parallel()
 	for name, free := range map[string]func(c *testcluster.Cluster){
 		"it is back": func(c *testcluster.Cluster) { c.Nodes[2].Start() },
-		"it is removed": func(c *testcluster.Cluster) {
+		"it is replaced": func(c *testcluster.Cluster) {
+			d, ports := c.Nodes[2], testcluster.FreePorts(t, 1)
+			d.Settings.NodeName, d.Settings.Listen, d.Settings.DataDir = "yacron-d", fmt.Sprint("127.0.0.1:", ports[0]), ""
+			d.WriteConfig()
+			d.Start()
 			for i, n := range c.Nodes[:2] {
-				n.Settings.Peers = []string{c.Nodes[1-i].Settings.PeerAddress()}
+				n.Settings.Peers = []string{c.Nodes[1-i].Settings.PeerAddress(), d.Settings.PeerAddress()}
 				n.WriteConfig()
 				n.Reload()
 			}
@@ -87,6 +91,7 @@ func TestUnreachableNodeKeepsItsSlot(t *testing.T) {
 			}
 			c.Start()
 			c.AwaitAgreement("yacron-a")
+			testcluster.Eventually(t, "a first run", c.Journal.RanOn("tick", "yacron-a", testcluster.NextSecond()))
 			if out, hint, code := c.Nodes[2].Command("job", "run", "long"); code != 0 {
 				t.Fatalf("exit status %d\n%s%s", code, out, hint)
 			}
