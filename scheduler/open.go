@@ -106,6 +106,12 @@ func (c *closedFirings) add(key firingKey, settled bool, now time.Time) {
 	c.newer[key] = settled
 }
 
+// reopen lets a firing be opened again that was closed when it became owed.
+func (c *closedFirings) reopen(key firingKey) {
+	delete(c.newer, key)
+	delete(c.older, key)
+}
+
 func (c *closedFirings) has(key firingKey) (closed, settled bool) {
 	if settled, closed = c.newer[key]; !closed {
 		settled, closed = c.older[key]

@@ -302,11 +302,13 @@ func (d *Dispatcher) owedClaimed(f *firing, v election.Verdict) {
 		d.settleOwed(e, f.at, f.at)
 		d.opened.closed.add(f.key(), false, d.now())
 	case v.Holder == "":
+		d.opened.closed.reopen(f.key())
 		d.settleOwed(e, f.at, f.at)
 		f.refused = true
 		d.lose(f, denied(v))
 	default:
 		d.settleOwed(e, f.at, f.at)
+		d.opened.closed.reopen(f.key())
 		d.held(f, v)
 	}
 }
