@@ -178,6 +178,7 @@ type Dispatcher struct {
 	steps       map[string][]*entry // by job: all that come after it in its chain
 	indebted    map[string]*entry   // those that have firings to make up for
 	reserved    map[reservationKey]reservation
+	reviewedAll time.Time                    // see unparked; monotonic
 	flights     instants                     // of firings that are being claimed or started
 	leap        struct{ from, to time.Time } // what the clock has jumped over
 

@@ -38,7 +38,6 @@ func (j *Job) inTurn() bool { return j.makesUp() || !j.limited() }
 type reservation struct {
 	ticket *slots.Ticket
 	due    time.Time
-	wanted bool // it was asked for since the last sweep
 }
 
 type reservationKey struct {
@@ -129,8 +128,8 @@ func (d *Dispatcher) thinQueue(e *entry) {
 	}
 }
 
-// reserve reports whether a start has its slots, and requests them if that was not done yet. The
-// request lasts as long as each pass repeats it. mu is held.
+// reserve reports whether a start has its slots, and requests them if that was not done yet.
+// mu is held.
 func (d *Dispatcher) reserve(key reservationKey, due time.Time) bool {
 	job := key.entry.job
 	if !job.limited() {
@@ -141,10 +140,27 @@ func (d *Dispatcher) reserve(key reservationKey, due time.Time) bool {
 	if !r.ticket.Covers(job.Uses) || due.Before(r.due) {
 		r.ticket.Release()
 		r = reservation{ticket: d.slots.Request(job.Name, due, job.Uses), due: due}
+		d.reserved[key] = r
 	}
-	r.wanted = true
-	d.reserved[key] = r
 	return r.ticket.Granted()
+}
+
+// unparked returns the names of the jobs whose owed firings need a review, sorted. Each run causes
+// several passes, so those that only wait for a slot get one about once a second, and after the view
+// or the plan has changed. mu is held.
+func (d *Dispatcher) unparked(changed bool) (names []string) {
+	all := changed || time.Since(d.reviewedAll) > time.Second/2
+	if all {
+		d.reviewedAll = time.Now()
+	}
+	for name, e := range d.indebted {
+		if all || e.owed.parked.Granted() {
+			e.owed.parked = nil
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names
 }
 
 // sweepReserved releases the slots of starts that neither wait for them nor are on their way, and
@@ -152,9 +168,9 @@ func (d *Dispatcher) reserve(key reservationKey, due time.Time) bool {
 func (d *Dispatcher) sweepReserved() {
 	for key, r := range d.reserved {
 		e := key.entry
-		keep := r.wanted || !key.retry && e.owed != nil && e.owed.busy
+		keep := !key.retry && e.owed != nil && (e.owed.busy || e.owed.parked != nil && d.phase == phaseRunning)
 		if s := e.retry; key.retry && s != nil {
-			keep = keep || s.queued || s.waiting
+			keep = s.queued || s.waiting
 			if s.waiting && (r.ticket.Granted() || !r.ticket.Covers(e.job.Uses) || e.job.Decide(d.elect, d.view).Action != election.Run) {
 				d.arm(s, 0)
 			}
@@ -162,10 +178,7 @@ func (d *Dispatcher) sweepReserved() {
 		if !keep {
 			r.ticket.Release()
 			delete(d.reserved, key)
-			continue
 		}
-		r.wanted = false
-		d.reserved[key] = r
 	}
 }
 

@@ -91,7 +91,7 @@ func (d *Dispatcher) pass() (updates <-chan struct{}, sleep time.Duration) {
 	d.recheck = false
 	d.tick(now, d.reviewOpen(now, changed))
 	d.dueRetries(time.Now())
-	d.reviewOwed(now)
+	d.reviewOwed(now, changed)
 	d.sweepReserved()
 	d.settleReboots(ran)
 	return updates, min(again, d.untilNext(now))

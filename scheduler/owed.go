@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"fmt"
 	"hash/fnv"
-	"maps"
 	"slices"
 	"time"
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/slots"
 )
 
 // OnMissed says what becomes of firings that could not run when they were due, because no agent
@@ -33,12 +33,13 @@ const owedPause = time.Second
 // the other, the oldest first, and each when the retries of the one before are over.
 type debt struct {
 	list    backlog
-	from    time.Time // no firing starts before
-	busy    bool      // one is being claimed, or is with the launchers
-	asked   time.Time // the firing that was claimed last
-	granted *launch   // it is claimed, and waits for the end of other runs
-	stale   bool      // other nodes went on while this one was down, and may have run them
-	waits   string    // for what the next one waits, in words
+	from    time.Time     // no firing starts before
+	busy    bool          // one is being claimed, or is with the launchers
+	asked   time.Time     // the firing that was claimed last
+	parked  *slots.Ticket // the next one waits for nothing but this
+	granted *launch       // it is claimed, and waits for the end of other runs
+	stale   bool          // other nodes went on while this one was down, and may have run them
+	waits   string        // for what the next one waits, in words
 }
 
 // unanswered reports whether this node has claimed a firing and does not know the result. Voters may
@@ -82,6 +83,7 @@ func spreadOver(d time.Duration, job string) time.Duration {
 // keepOwed stores what a job owes. mu is held.
 func (d *Dispatcher) keepOwed(e *entry) {
 	o := e.owed
+	o.parked = nil
 	d.cfg.History.SetOwed(history.Owed{Job: e.name, Schedule: e.job.ScheduleSum(), Spans: o.list})
 	if len(o.list) == 0 && !o.busy && o.granted == nil {
 		e.owed = nil
@@ -130,9 +132,9 @@ func (d *Dispatcher) forgive(e *entry, list backlog, lost verdict, told bool) {
 }
 
 // reviewOwed starts and claims the owed firings whose turn it is. mu is held.
-func (d *Dispatcher) reviewOwed(now time.Time) {
+func (d *Dispatcher) reviewOwed(now time.Time, changed bool) {
 	var claims []*firing
-	for _, name := range slices.Sorted(maps.Keys(d.indebted)) {
+	for _, name := range d.unparked(changed) {
 		e := d.indebted[name]
 		if d.thinQueue(e); e.owed == nil {
 			continue
@@ -234,7 +236,7 @@ func (d *Dispatcher) takeOwed(e *entry, now time.Time) *firing {
 		return nil
 	}
 	if !d.reserve(reservationKey{entry: e}, f.at) {
-		o.waits = waitsForSlot
+		o.waits, o.parked = waitsForSlot, d.reserved[reservationKey{entry: e}].ticket
 		return nil
 	}
 	o.busy = true
