@@ -28,7 +28,7 @@ const macros = {
  */
 export function fields(schedule) {
   const list = (macros[schedule.trim().toLowerCase()] ?? schedule).trim().split(/\s+/);
-  if (list.length < 5 || list.length > 7) {
+  if (list.length < 5 || list.length > 7 || schedule.includes(';')) {
     return null;
   }
   const second = list.length === 7 ? list.shift() : '0';
@@ -158,9 +158,14 @@ function timeWords(f) {
  * @param {string} schedule
  * @param {string} zone
  * @param {boolean} [either] one of the two day fields is enough
+ * @returns {string}
  */
 export function describe(schedule, zone, either) {
   const text = schedule.trim();
+  if (text.includes(';')) { // several schedules
+    const each = text.split(';').map((one) => describe(one, zone, either));
+    return each.includes('') ? '' : each.join(' ');
+  }
   if (text === '@reboot') {
     return 'Once, when the agent starts.';
   }

@@ -55,6 +55,9 @@ func (c *checker) check(n *node, f *field) bool {
 	case listKind:
 		return c.list(n, f)
 	case eitherKind:
+		if n.kind == list && f.several != nil {
+			return c.list(n, f.several)
+		}
 		if n.kind == scalar && !(n.blank() && f.elem.kind != textKind) {
 			return c.scalarOf(n, f, f.elem)
 		}

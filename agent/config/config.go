@@ -31,7 +31,7 @@ type Config struct {
 	ShutdownTimeout  time.Duration // 0: running jobs are awaited without limit
 
 	// Files are the absolute paths of everything that was read: configuration files,
-	// directories that were listed, env_files, and secret files of the cluster
+	// directories that were listed, env_files, except files, and secret files of the cluster
 	// section. A change of one of them can change the result of Load.
 	Files []string
 

@@ -81,6 +81,7 @@ func (b *jobBuilder) build() *scheduler.Job {
 	b.replacedLists()
 	b.zone()
 	b.schedule()
+	b.except()
 	b.environment()
 	b.parameters()
 	b.nodes()

@@ -87,6 +87,7 @@ type loader struct {
 	trusted   map[string]bool // see trust
 	templates map[string]error
 	schedules map[scheduleKey]*schedule.Schedule
+	excepted  exceptions
 	local     *zone // of jobs with utc: false; nil until asked
 	self      self  // for the key nodes of jobs
 	electing  bool  // the cluster section has election on
@@ -110,6 +111,7 @@ func newLoader(sources Sources) *loader {
 		files:     map[string]*file{},
 		watched:   map[string]bool{},
 		limits:    map[string]sharedLimit{},
+		excepted:  exceptions{byNode: map[*node]*schedule.Dates{}, byText: map[string]*schedule.Dates{}, files: map[string]*schedule.DateSet{}},
 		zones:     map[string]zone{},
 		envFiles:  map[string]envFile{},
 		users:     map[string]account{},

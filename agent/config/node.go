@@ -70,6 +70,14 @@ func (n *node) get(key string) *node {
 	return nil
 }
 
+// oneOrMany returns the items of a list, or else the value itself.
+func (n *node) oneOrMany() []*node {
+	if n.kind == list {
+		return n.items
+	}
+	return []*node{n}
+}
+
 // blank reports whether n is a scalar without text: a key with nothing behind it.
 func (n *node) blank() bool { return n.kind == scalar && n.text == "" }
 

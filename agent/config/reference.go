@@ -47,6 +47,8 @@ func (f *field) typeName() string {
 		return "list of " + f.elem.typeName() + "s"
 	case f.kind == freeMapKind && f.elem != nil:
 		return "mapping of " + f.elem.typeName() + "s"
+	case f.several != nil:
+		return f.several.elem.typeName() + ", or a list of them"
 	case f.kind == eitherKind:
 		return f.elem.typeName() + " or " + f.other.typeName()
 	}

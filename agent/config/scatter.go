@@ -1,6 +1,7 @@
 package config
 
 import (
+	"fmt"
 	"hash/fnv"
 	"regexp"
 	"strconv"
@@ -22,31 +23,38 @@ func scattered(text, job string) string {
 		ranges = ranges[1:] // the line begins with minutes
 	}
 	for i, field := range fields {
-		parts := scatteredField.FindStringSubmatch(field)
-		if parts == nil {
-			continue
-		}
-		first, last := ranges[i][0], ranges[i][1]
-		if parts[1] != "" {
-			low, _ := strconv.ParseUint(parts[1], 10, 16)
-			high, _ := strconv.ParseUint(parts[2], 10, 16)
-			if low < first || high > last || low > high {
-				continue // the parser says what is wrong
-			}
-			first, last = low, high
-		}
-		end := ""
-		if step, _ := strconv.ParseUint(parts[3], 10, 16); parts[3] != "" {
-			if step == 0 || step > last-first {
-				continue
-			}
-			top := last
-			last = first + step - 1
-			end = "-" + strconv.FormatUint(top, 10) + "/" + parts[3]
-		}
 		h := fnv.New32a()
 		_, _ = h.Write([]byte(job + "\x00" + strconv.Itoa(i-len(fields)))) // never fails
-		fields[i] = strconv.FormatUint(first+uint64(h.Sum32())%(last-first+1), 10) + end
+		elements := strings.Split(field, ",")
+		for k, element := range elements {
+			elements[k] = scatteredElement(element, ranges[i][0], ranges[i][1], uint64(h.Sum32()))
+		}
+		fields[i] = strings.Join(elements, ",")
 	}
 	return strings.Join(fields, " ")
+}
+
+// scatteredElement replaces H in one element of a field with the values first to last. An
+// invalid element stays as it is, for the parser to report.
+func scatteredElement(element string, first, last, hash uint64) string {
+	parts := scatteredField.FindStringSubmatch(element)
+	if parts == nil {
+		return element
+	}
+	if parts[1] != "" {
+		low, _ := strconv.ParseUint(parts[1], 10, 16)
+		high, _ := strconv.ParseUint(parts[2], 10, 16)
+		if low < first || high > last || low > high {
+			return element
+		}
+		first, last = low, high
+	}
+	if parts[3] == "" {
+		return strconv.FormatUint(first+hash%(last-first+1), 10)
+	}
+	step, _ := strconv.ParseUint(parts[3], 10, 16)
+	if step == 0 || step > last-first {
+		return element
+	}
+	return fmt.Sprintf("%d-%d/%d", first+hash%step, last, step)
 }

@@ -3,6 +3,7 @@ package config
 import (
 	"errors"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -17,36 +18,57 @@ type scheduleKey struct {
 	rule schedule.DayMatch
 }
 
-// schedule parses the schedule and points at what is wrong with it.
+// schedule reads the schedule of the job, or its list of schedules.
 func (b *jobBuilder) schedule() {
 	n := b.own.get("schedule")
-	if n == nil || n.bad || n.kind == list {
+	if n == nil || n.bad {
 		return
 	}
-	text, ok := n.text, true
+	if n.kind != list {
+		b.job.Schedule, b.job.ScheduleText = b.oneSchedule(n)
+		return
+	}
+	if len(n.items) == 0 || len(n.items) > schedule.MaxUnion {
+		b.fail(n.pos, "schedule", "the list has "+strconv.Itoa(len(n.items))+" schedules", "write 1 to "+strconv.Itoa(schedule.MaxUnion))
+		return
+	}
+	parts, texts := make([]*schedule.Schedule, len(n.items)), make([]string, len(n.items))
+	for i, item := range n.items {
+		if parts[i], texts[i] = b.oneSchedule(item); parts[i] == nil {
+			return
+		}
+	}
+	var err error
+	if b.job.Schedule, err = schedule.Union(parts...); err != nil {
+		b.fail(n.pos, "schedule", err.Error(), "write fields such as \"*/5 * * * *\", or use a second job")
+	}
+	b.job.ScheduleText = strings.Join(slices.Compact(texts), schedule.Separator)
+}
+
+// oneSchedule parses a line or a mapping, and returns its text too. It returns nil after an error.
+func (b *jobBuilder) oneSchedule(n *node) (*schedule.Schedule, string) {
+	text, ok := n.text, !n.bad && n.kind == scalar
 	if n.kind == mapping {
 		text, ok = b.scheduleLine(n)
 	}
 	if !ok {
-		return
+		return nil, ""
 	}
 	line := scattered(text, b.job.Name)
 	key := scheduleKey{line, schedule.DayMatchAnd}
 	if d := b.all.get("dayMatch"); d != nil && d.text == string(schedule.DayMatchOr) {
 		key.rule = schedule.DayMatchOr
 	}
-	b.job.ScheduleText = strings.Join(strings.Fields(text), " ")
 	b.job.DayMatch = key.rule
 	s, known := b.schedules[key]
 	if !known {
 		var err error
 		if s, err = schedule.Parse(line, key.rule); err != nil {
 			b.scheduleError(n, text, err)
-			return
+			return nil, ""
 		}
 		b.schedules[key] = s
 	}
-	b.job.Schedule = s
 	for _, w := range s.Warnings() {
 		if strings.Contains(w, "dayMatch") && b.all.get("dayMatch") != nil {
 			continue // the rule was chosen
@@ -55,6 +77,7 @@ func (b *jobBuilder) schedule() {
 	}
 	b.neverAgain(n, s)
 	b.scheduleNotes(n, text)
+	return s, strings.Join(strings.Fields(text), " ")
 }
 
 // neverAgain warns of a schedule whose firings are all in the past, or stand at times
@@ -152,6 +175,9 @@ func (b *jobBuilder) scheduleError(n *node, text string, err error) {
 	hint := se.Hint
 	if trimmed := strings.Trim(text, quotationMarks); trimmed != text && n.kind == scalar {
 		hint = "remove the quotes inside the value: write " + quote(trimmed)
+	}
+	if strings.Contains(text, ";") {
+		hint = `write several schedules as a list: ["0 6 * * *", "0 12 * * sat"]`
 	}
 	b.fail(at, key, "the schedule "+quote(text)+" cannot be read: "+message, hint)
 }

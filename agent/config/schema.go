@@ -53,6 +53,7 @@ type field struct {
 	byName   map[string]*field
 	elem     *field // of listKind; the values of freeMapKind, unless texts; the scalar form of eitherKind
 	other    *field // the list or mapping form of eitherKind
+	several  *field // of eitherKind: a list of such values, if that is allowed too
 	merge    mergeRule
 	// block is the name of an HCL block that stands for one element of a list or
 	// for the mapping itself; label is the key that the block's label holds.
@@ -165,6 +166,12 @@ func (f *field) limits(text string) *field { f.page.Limits = text; return f }
 func (f *field) absent(text string) *field { f.page.Absent = text; return f }
 func (f *field) inID(text string) *field   { f.page.ID = text; return f }
 
+// orSeveral allows a list of the values of an eitherKind.
+func (f *field) orSeveral() *field {
+	f.several = listOf("", either("", f.elem, f.other))
+	return f
+}
+
 // without returns a mapping like f, less some keys.
 func (f *field) without(names ...string) *field {
 	out := *f
@@ -209,7 +216,7 @@ func (f *field) holdsSecret() bool {
 
 // listElem returns the field of an element if f is or can be a list, else that of free values.
 func (f *field) listElem() *field {
-	for _, form := range []*field{f, f.other} {
+	for _, form := range []*field{f, f.other, f.several} {
 		if form != nil && form.kind == listKind {
 			return form.elem
 		}

@@ -3,8 +3,10 @@ package config
 import (
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/schedule"
 )
 
 // trialKeys are the keys of a job that say when it fires.
@@ -65,8 +67,22 @@ func (t *trial) take(g Given) {
 	default:
 		c := checker{out: t.out, src: at.src, path: []step{{key: g.Key, index: -1}}}
 		n.bad = !c.check(n, trialKeys.key(g.Key))
+		if g.Key == "schedule" && strings.Contains(g.Text, ";") {
+			e.value = splitSchedules(n)
+		}
 		t.all.entries = append(t.all.entries, e)
 	}
+}
+
+// splitSchedules turns the text that the API shows for several schedules into their list.
+func splitSchedules(n *node) *node {
+	out, at := &node{kind: list, pos: n.pos}, n.pos
+	for _, part := range strings.SplitN(n.text, ";", schedule.MaxUnion+1) {
+		text := strings.TrimSpace(part)
+		out.items = append(out.items, &node{pos: at.moved(strings.Index(part, text)), text: text})
+		at = at.moved(utf8.RuneCountInString(part) + 1)
+	}
+	return out
 }
 
 func (t *trial) unknown(e entry) {

@@ -43,6 +43,7 @@ func (h *handler) why(w http.ResponseWriter, r *http.Request, job scheduler.JobS
 	answer.Runs, answer.Missed = h.recorded(name, cluster)
 	answer.Runs = slices.DeleteFunc(answer.Runs, func(r api.Run) bool { return !asked(r.Firing.Time, r.Firing.Time) })
 	answer.Missed = slices.DeleteFunc(answer.Missed, func(m api.Missed) bool { return !asked(m.Firing.Time, m.Firing.Time) })
+	explainExcept(&answer, job.Job, at)
 	h.json(w, answer)
 }
 
@@ -54,6 +55,9 @@ func (h *handler) whyNow(job scheduler.JobStatus) *api.WhyNow {
 	}
 	if !job.Job.Enabled {
 		return &api.WhyNow{Action: election.Skip.String(), Code: "disabled", Reason: "the job is disabled"}
+	}
+	if j, now := job.Job, time.Now(); len(j.After) == 0 && j.Schedule.Excludes(now, j.Location) {
+		return &api.WhyNow{Action: election.Skip.String(), Code: codeExcept, Reason: exceptReason(j, now)}
 	}
 	if p, ok := h.History.Pause(job.Job.Name); ok && p.Active(time.Now()) {
 		return &api.WhyNow{Action: election.Skip.String(), Code: scheduler.CodePaused, Reason: scheduler.PauseText(p)}

@@ -1,6 +1,9 @@
 package schedule
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // Moment is an instant for which many schedules are asked whether they fire. It keeps the
 // offsets of zones, because looking them up takes longer than the answer.
@@ -19,6 +22,12 @@ func At(instant time.Time) *Moment {
 func (m *Moment) Fires(s *Schedule, loc *time.Location) bool {
 	if s.reboot {
 		return false
+	}
+	if s.except != nil {
+		return m.Fires(s.except.base, loc) && !s.Excludes(time.Unix(m.t, 0), loc)
+	}
+	if s.parts != nil {
+		return slices.ContainsFunc(s.parts, func(p *Schedule) bool { return m.Fires(p, loc) })
 	}
 	if s.every > 0 {
 		return m.t >= 0 && m.t%s.every == 0

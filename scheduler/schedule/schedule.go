@@ -35,6 +35,10 @@ type Schedule struct {
 	fixed     bool
 	canonical string
 	warnings  []string
+
+	// At most one of these is set, in place of reboot, every and calendar.
+	parts  union
+	except *exception
 }
 
 // String returns the text that the schedule was parsed from.
@@ -44,14 +48,20 @@ func (s *Schedule) String() string { return s.text }
 func (s *Schedule) Reboot() bool { return s.reboot }
 
 // FixedTime reports whether both hour and minute are fixed. A field is not fixed if
-// it holds "*" or an open step (*/5, 3/5), or if it lists every value.
+// it holds "*" or an open step (*/5, 3/5), or if it lists every value. A union is fixed
+// if one of its schedules is.
 func (s *Schedule) FixedTime() bool { return s.fixed }
 
 // Next returns the first firing strictly after the instant, in UTC, or the zero time
 // if there is none. A nil location means UTC.
 func (s *Schedule) Next(after time.Time, loc *time.Location) time.Time {
-	if s.reboot {
+	switch {
+	case s.reboot:
 		return time.Time{}
+	case s.except != nil:
+		return s.except.next(after, loc)
+	case s.parts != nil:
+		return s.parts.next(after, loc)
 	}
 	from := max(after.Unix()+1, earliest)
 	if s.every > 0 {
@@ -71,8 +81,13 @@ func (s *Schedule) Next(after time.Time, loc *time.Location) time.Time {
 // Prev returns the last firing at or before the instant, in UTC, or the zero time if
 // there is none. A nil location means UTC.
 func (s *Schedule) Prev(until time.Time, loc *time.Location) time.Time {
-	if s.reboot {
+	switch {
+	case s.reboot:
 		return time.Time{}
+	case s.except != nil:
+		return s.except.prev(until, loc)
+	case s.parts != nil:
+		return s.parts.prev(until, loc)
 	}
 	to := min(until.Unix(), latest-1)
 	if s.every > 0 {
@@ -94,10 +109,14 @@ func (s *Schedule) Count(after, until time.Time, loc *time.Location) int64 {
 		return 0
 	}
 	from, to := max(after.Unix()+1, earliest), min(until.Unix(), latest-1)
-	if from > to {
+	switch {
+	case from > to:
 		return 0
-	}
-	if s.every > 0 {
+	case s.except != nil:
+		return s.except.count(from, to, loc)
+	case s.parts != nil:
+		return s.parts.count(from, to, loc)
+	case s.every > 0:
 		return to/s.every - ceilDiv(max(from, 0), s.every) + 1
 	}
 	return s.count(from, to, loc)

@@ -3,6 +3,7 @@ package schedule
 import (
 	"fmt"
 	"math"
+	"strings"
 	"time"
 )
 
@@ -10,7 +11,7 @@ import (
 type Occurrence struct {
 	At    time.Time // UTC
 	Local time.Time // the same instant in the job's zone
-	Note  string    // what a clock change does to this firing; mostly ""
+	Note  string    // what a clock change does to this firing, and dates left out before it; mostly ""
 }
 
 // Upcoming lists the next n firings after an instant, fewer if there are no more.
@@ -22,15 +23,25 @@ func Upcoming(s *Schedule, loc *time.Location, from time.Time, n int) []Occurren
 	}
 	var list []Occurrence
 	for at := s.Next(from, loc); !at.IsZero() && len(list) < n; at = s.Next(at, loc) {
-		list = append(list, Occurrence{At: at, Local: at.In(loc), Note: s.note(at.Unix(), loc)})
+		note := s.note(at.Unix(), loc)
+		if s.except != nil {
+			note = strings.Trim(s.except.note(from, at, loc)+"; "+note, "; ")
+		}
+		list = append(list, Occurrence{At: at, Local: at.In(loc), Note: note})
+		from = at
 	}
 	return list
 }
 
 // note says what is special about the firing at the instant t.
 func (s *Schedule) note(t int64, loc *time.Location) string {
-	if s.every > 0 {
+	switch {
+	case s.every > 0:
 		return ""
+	case s.except != nil:
+		return s.except.base.note(t, loc)
+	case s.parts != nil:
+		return s.parts.note(t, loc)
 	}
 	seg := segmentAt(t, loc)
 	w := t + seg.offset

@@ -1,0 +1,116 @@
+package config
+
+import (
+	"errors"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"time"
+	"unicode"
+
+	"github.com/yacron2/yacron2/internal/readfile"
+	"github.com/yacron2/yacron2/scheduler/schedule"
+)
+
+// Bounds of `except` in a whole configuration. Equal lists count once.
+const (
+	maxExceptEntries = 10_000
+	maxExceptFiles   = 100
+)
+
+// exceptions holds what was read for the key `except`, which many jobs share.
+type exceptions struct {
+	byNode  map[*node]*schedule.Dates
+	byText  map[string]*schedule.Dates
+	files   map[string]*schedule.DateSet
+	entries int
+}
+
+// except removes the job's excepted dates from its schedule.
+func (b *jobBuilder) except() {
+	n, s := b.all.get("except"), b.job.Schedule
+	if n == nil {
+		return
+	}
+	dates, known := b.excepted.byNode[n]
+	if !known {
+		dates = b.exceptDates(n)
+		b.excepted.byNode[n] = dates
+	}
+	switch own := b.own.get("except") != nil; {
+	case dates == nil:
+	case own && len(b.job.After) > 0:
+		b.warn(n.pos, "except", "except has no effect on a job with after", "set it for the first job of the chain")
+	case s == nil:
+	case own && s.Reboot():
+		b.warn(n.pos, "except", "except has no effect on a job that runs @reboot", "remove it")
+	default:
+		b.job.Schedule = s.Except(dates)
+		if b.job.Schedule.NeverFires(b.now, b.job.Location) && !s.NeverFires(b.now, b.job.Location) {
+			b.warn(n.pos, "except", "except leaves out all coming firings", "")
+		}
+	}
+}
+
+// exceptDates reads the dates and files of one value. An entry with a letter names a file.
+func (l *loader) exceptDates(n *node) *schedule.Dates {
+	dir := filepath.Dir(n.src.name)
+	texts := []string{dir}
+	for _, item := range n.oneOrMany() {
+		texts = append(texts, item.text)
+	}
+	key := strings.Join(texts, "\x00")
+	if dates, known := l.excepted.byText[key]; known || l.excepted.entries > maxExceptEntries {
+		return dates
+	}
+	if l.excepted.entries += len(n.oneOrMany()); l.excepted.entries > maxExceptEntries {
+		l.fail(n.pos, "except", "all except lists together have more than "+strconv.Itoa(maxExceptEntries)+" entries", "use ranges, or move the dates to a file")
+		return nil
+	}
+	var set schedule.DateSet
+	for _, item := range n.oneOrMany() {
+		switch {
+		case item.bad || item.kind != scalar:
+		case filepath.IsAbs(item.text):
+			set.Merge(l.exceptFile(item, filepath.Clean(item.text)))
+		case strings.ContainsFunc(item.text, unicode.IsLetter):
+			set.Merge(l.exceptFile(item, filepath.Join(dir, item.text)))
+		default:
+			if bad, ok := errors.AsType[*schedule.DateError](set.Add(item.text)); ok {
+				l.fail(item.pos, "except", "except: "+bad.Reason, bad.Hint)
+			}
+		}
+	}
+	l.excepted.byText[key] = set.Dates()
+	return l.excepted.byText[key]
+}
+
+// exceptFile reads a file of dates once. n is the value that names it.
+func (l *loader) exceptFile(n *node, path string) *schedule.DateSet {
+	if set, known := l.excepted.files[path]; known {
+		return set
+	}
+	set := &schedule.DateSet{}
+	if len(l.excepted.files) == maxExceptFiles {
+		l.fail(n.pos, "except", "the configuration names more than "+strconv.Itoa(maxExceptFiles)+" except files", "let jobs share their files")
+		return set
+	}
+	l.excepted.files[path] = set
+	l.watch(path)
+	text, err := readfile.Regular(path, schedule.MaxDateFile)
+	if err != nil {
+		l.fail(n.pos, "except", "cannot read the except file "+quote(withoutLogin(n.text))+": "+reason(err),
+			"write a date such as 2030-12-25, or the path of a local file, relative to the folder of this one")
+		return set
+	}
+	if bad, ok := errors.AsType[*schedule.DateError](set.AddFile(string(unixLines(decodeUTF16(text))))); ok {
+		at := inFile(path) // without its text: the path may lead to a secret by mistake
+		at.line = int32(bad.Line)
+		l.fail(at, "except", "except: "+bad.Reason, bad.Hint)
+	} else if last := set.Last(); last.IsZero() {
+		l.warn(n.pos, "except", "the except file "+quote(n.text)+" has no dates", "")
+	} else if last.Year() < l.now.Year() {
+		l.warn(n.pos, "except", "the last date in the except file "+quote(n.text)+" is "+last.Format(time.DateOnly), "add the dates of this year")
+	}
+	return set
+}

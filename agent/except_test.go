@@ -1,0 +1,36 @@
+package agent
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+)
+
+// A chain with two schedules stays idle on excepted dates, and runs once the file has changed.
+func TestExceptFileIsReloaded(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "holidays.txt")
+	write := func(text string) {
+		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	write("2020-01-01..2098-12-31\n")
+	a := startAgent(t, `
+jobs:
+  - {name: first, command: "true", schedule: ["*/2 * * * * * *", "1/2 * * * * * *"], except: '`+file+`'}
+  - {name: second, command: "true", after: [first]}
+`, "")
+	if why, err := a.client.Why(t.Context(), "first", time.Time{}); err != nil || why.Now.Code != "except" || len(why.Runs) > 0 {
+		t.Fatalf("now: %+v, %v", why, err)
+	}
+	why, err := a.client.Why(t.Context(), "second", time.Date(2020, 5, 1, 0, 0, 0, 0, time.UTC))
+	if err != nil || len(why.Decisions) != 1 || why.Decisions[0].Code != "except" {
+		t.Fatalf("of one instant: %+v, %v", why, err)
+	}
+	write("2098-12-31\n")
+	eventually(t, "the chain has run", func() bool {
+		why, err := a.client.Why(t.Context(), "second", time.Time{})
+		return err == nil && len(why.Runs) > 0
+	})
+}
