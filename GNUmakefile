@@ -105,11 +105,11 @@ bench: ## Run the benchmarks (BENCH, BENCHTIME, BENCHCOUNT) and print one table
 		-count $(BENCHCOUNT) -benchmem -timeout 0 $(BENCHPKGS)
 
 .PHONY: figures
-figures: ## Run the benchmarks and put their table into website/figures.md
+figures: ## Run the benchmarks and put their table into internal/benchtable/README.md
 	@mkdir -p bin
 	@$(MAKE) -s bench >bin/figures.md
-	@sed '/^## The table$$/q' website/figures.md >bin/figures.head
-	@{ cat bin/figures.head; echo; cat bin/figures.md; } >website/figures.md
+	@sed '/^## The table$$/q' internal/benchtable/README.md >bin/figures.head
+	@{ cat bin/figures.head; echo; cat bin/figures.md; } >internal/benchtable/README.md
 
 .PHONY: scale
 scale: ## Measure what a node costs in clusters of SCALE nodes, all in one process

@@ -119,7 +119,8 @@ func TestSnippets(t *testing.T) {
 					continue
 				}
 				group = append(group, s)
-				if s.language == "hcl" { // closes its group
+				// HCL closes its group. The README shows only YAML.
+				if s.language == "hcl" || filepath.Base(page) == "README.md" {
 					checkGroup(t, group)
 					group = nil
 				}

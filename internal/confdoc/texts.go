@@ -54,7 +54,7 @@ var parts = []part{
 	{title: "cluster.etcd", path: "cluster.etcd"},
 	{title: "cluster.consul", path: "cluster.consul"},
 	{title: "crontabs", path: "crontabs",
-		intro: "The crontabs that cron reads, in their places and with [cron's rules](from-others.md#replace-cron-in-place). Their jobs belong to this machine: they run on every node that has them, and are not part of the job-set id."},
+		intro: "The crontabs that cron reads, in their places and with [cron's rules](from-cron.md#replace-cron-in-place). Their jobs belong to this machine: they run on every node that has them, and are not part of the job-set id."},
 	{title: "logging", path: "logging",
 		intro: "Either our own keys, or with `version: 1` a section of yacron2 1.2 (a Python dictConfig), of which level, stream and file are taken."},
 }

@@ -10,12 +10,12 @@ type chapter struct {
 // build.
 func contents() []chapter {
 	return []chapter{
-		{"Start", []string{"index", "install", "quickstart", "growing"}},
-		{"Jobs", []string{"jobs", "schedules", "chains", "reporting"}},
-		{"Configuration", []string{"configuration", "reference", "hcl", "crontab", "reload"}},
-		{"Clusters", []string{"guarantees", "backends", "lease-backends", "certificates", "sizing"}},
-		{"Operation", []string{"commands", "dashboard", "http-api", "metrics", "shared-machines", "troubleshooting"}},
-		{"Moving here", []string{"from-yacron2", "from-others"}},
-		{"Inside", []string{"architecture", "figures", "contributing", "changelog"}},
+		{"Get started", []string{"index", "install", "quickstart"}},
+		{"Migrate", []string{"from-cron", "from-yacron2", "from-others"}},
+		{"Jobs", []string{"jobs", "schedules", "chains", "configuration", "reload"}},
+		{"Clusters", []string{"cluster", "certificates", "backends", "sizing", "guarantees"}},
+		{"Operate", []string{"reporting", "metrics", "dashboard", "upgrade", "shared-machines", "troubleshooting"}},
+		{"Reference", []string{"reference", "hcl", "crontab", "commands", "http-api", "go-api", "performance"}},
+		{"Project", []string{"architecture", "contributing", "changelog"}},
 	}
 }
