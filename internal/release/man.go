@@ -41,13 +41,16 @@ func manual(ctx context.Context, program, version string, date time.Time) ([]byt
 	b.WriteString(`.SH FILES
 .TP
 .I /etc/yacron2.d
-Configuration of the agent that the package's service runs: YAML, HCL and crontab files.
+Default configuration directory, with YAML, HCL and crontab files.
 .TP
 .I /run/yacron2/api.sock
-Its API, where commands look first if neither \-address nor YACRON2_HTTP_ADDR is set.
+API socket. Commands try it first if neither \-address nor YACRON2_HTTP_ADDR is set.
 .TP
 .I /var/lib/yacron2
-Its data: votes, history and pauses.
+Data directory of the Debian package: votes, history and pauses.
+.SH SEE ALSO
+.BR crontab (5),
+.BR systemctl (1)
 `)
 	var page bytes.Buffer
 	z, err := gzip.NewWriterLevel(&page, gzip.BestCompression)

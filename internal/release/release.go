@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -10,10 +11,11 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/yacron2/yacron2/internal/version"
 )
 
 // release is what is to be built.
@@ -34,12 +36,7 @@ func (r *release) build(ctx context.Context) error {
 	if err := r.empty(); err != nil {
 		return err
 	}
-	var err error
-	if r.version == "" {
-		if r.version, err = r.sourceVersion(); err != nil {
-			return err
-		}
-	}
+	r.version = cmp.Or(r.version, version.Source)
 	work, err := os.MkdirTemp("", "yacron2-release-")
 	if err != nil {
 		return err
@@ -81,21 +78,6 @@ func (r *release) empty() error {
 		return err
 	}
 	return os.MkdirAll(r.out, 0o755)
-}
-
-var versionLine = regexp.MustCompile(`(?m)^var Version = "(.*)"$`)
-
-// sourceVersion is the version that the source has.
-func (r *release) sourceVersion() (string, error) {
-	text, err := os.ReadFile(filepath.Join(r.root, "internal", "version", "version.go"))
-	if err != nil {
-		return "", err
-	}
-	m := versionLine.FindSubmatch(text)
-	if m == nil {
-		return "", errors.New("the source has no version")
-	}
-	return string(m[1]), nil
 }
 
 // compile builds the agent for a target, below work and at most once, and returns its path.

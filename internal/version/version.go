@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// development is the version of a build from a working copy.
-const development = "0.2.0-dev"
+// Source is the version of this source tree. Builds from a working copy report it.
+const Source = "0.2.0"
 
 // release is set by the linker for releases.
 var release string
@@ -38,5 +38,5 @@ func versionOf(release, module string) string {
 	case module != "" && module != "(devel)":
 		return strings.TrimPrefix(module, "v")
 	}
-	return development
+	return Source
 }

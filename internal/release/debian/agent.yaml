@@ -1,4 +1,4 @@
-# Settings of this machine's agent. Jobs can stand in this file or in others of this folder:
+# Settings of this machine's agent. Add jobs here or in other files in this directory:
 #
 #     jobs:
 #       - name: backup
@@ -7,11 +7,11 @@
 #
 # "yacron2 validate -config-dir /etc/yacron2.d" checks all of them.
 
-# History, pauses and votes are kept here, and outlive the agent.
+# History, pauses and votes are stored here and survive restarts.
 dataDir: /var/lib/yacron2
 
-# The API that commands such as "yacron2 job list" ask. Root alone can open the socket. For
-# the dashboard, make a token, and add it and an address:
+# The API for commands such as "yacron2 job list". Only root and its group can open the socket.
+# For the dashboard, create a token and add an HTTP address:
 #
 #     (umask 077; od -An -N16 -tx1 /dev/urandom | tr -d ' ' >/etc/yacron2.token)
 #
