@@ -72,7 +72,7 @@ var mayImport = map[string][]string{
 	"internal/demo":       {"api"},
 	"internal/confdoc":    {"agent/config"},
 	"internal/site":       {},
-	"internal/release":    {},
+	"internal/release":    {"internal/version"},
 	"internal/peers":      {},
 
 	"internal/consuldouble":    {},
@@ -81,6 +81,7 @@ var mayImport = map[string][]string{
 	"internal/realstore/cache": {},
 	"internal/testcluster":     {"agent", "api", "internal/pki", "internal/testutil"},
 	"internal/netcluster":      {"api", "gossip/votes", "internal/testcluster"},
+	"internal/doctest":         {},
 	"internal/e2e":             {},
 	"internal/simcluster":      {},
 	"internal/soak":            {},
@@ -117,6 +118,8 @@ var testsMayImport = map[string][]string{
 	"internal/soak":        {"internal/testcluster", "internal/netcluster"},
 	"internal/deploy":      {"internal/testcluster", "internal/netcluster"},
 	"internal/testcluster": {"election"},
+	"internal/doctest":     {"internal/testcluster", "internal/realstore", "internal/consuldouble", "internal/version", "api"},
+	"internal/site":        {"internal/browser"},
 }
 
 // electionImports are the only packages that package election may name: no clock, no

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bytes"
 	"fmt"
 	"html"
 
@@ -142,10 +141,5 @@ func (b *blocks) table(w util.BufWriter, _ []byte, _ ast.Node, entering bool) (a
 
 // lines is the text of a block of code.
 func lines(n ast.Node, source []byte) string {
-	var b bytes.Buffer
-	for i := range n.Lines().Len() {
-		line := n.Lines().At(i)
-		b.Write(line.Value(source))
-	}
-	return b.String()
+	return string(n.Lines().Value(source))
 }

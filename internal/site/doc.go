@@ -1,4 +1,4 @@
 // Command site builds the documentation as a static website: the pages of website/, the
-// examples that they link to, and the description of the API. What it writes needs no
-// script and asks no other host for anything; the same sources give the same bytes.
+// examples and the OpenAPI description. The output is reproducible and loads nothing from
+// other hosts. Only the search page needs JavaScript.
 package main

@@ -28,6 +28,8 @@ type page struct {
 	anchors map[string]bool
 	links   []string // as they stand in the source, but for those to other hosts
 	body    template.HTML
+
+	sections []section // for the search index
 }
 
 // head is a heading below the title.
@@ -64,6 +66,7 @@ func newPage(to, source string, markdown []byte) (*page, error) {
 // take notes what the page needs to know of a node, and turns links to sources into links
 // to pages.
 func (p *page) take(n ast.Node, source []byte) error {
+	p.index(n, source)
 	switch n := n.(type) {
 	case *ast.Heading:
 		id, _ := n.AttributeString("id")
@@ -83,6 +86,7 @@ func (p *page) take(n ast.Node, source []byte) error {
 		case n.Level == 2:
 			p.heads = append(p.heads, head{string(name), title})
 		}
+		p.sections = append(p.sections, section{Page: p.title, Heading: title, Href: p.path + "#" + string(name)})
 	case *ast.Paragraph:
 		if p.summary == "" {
 			p.summary = plain(n, source)

@@ -53,7 +53,15 @@ func build(root string) (*site, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.files["style.css"], s.files["icon.svg"] = theme.style, theme.icon
+	for _, name := range []string{"style.css", "icon.svg", "search.js"} {
+		if s.files[name], err = themeFiles.ReadFile("theme/" + name); err != nil {
+			return nil, err
+		}
+	}
+	search, err := newPage("search.html", "internal/site/search.go", []byte(searchPage))
+	if err != nil {
+		return nil, err
+	}
 	for i, p := range all {
 		var before, after *page
 		if i > 0 {
@@ -66,7 +74,7 @@ func build(root string) (*site, error) {
 			return nil, err
 		}
 	}
-	for _, p := range examples {
+	for _, p := range append(examples, search) {
 		if err := s.add(theme, p, all, nil, nil); err != nil {
 			return nil, err
 		}

@@ -63,9 +63,8 @@ func elements(t *testing.T, text []byte) []element {
 	return all
 }
 
-// checkPage looks at the whole page, navigation included: no script and nothing of other
-// hosts, every link leads somewhere, and a reader with a keyboard or a screen reader finds
-// around.
+// checkPage checks a page and its navigation for broken links, scripts, resources from other
+// hosts, and markup that keyboards and screen readers need.
 func checkPage(t *testing.T, s *site, name string) {
 	t.Helper()
 	p := s.pages[name]
@@ -96,7 +95,11 @@ func checkPage(t *testing.T, s *site, name string) {
 			}
 		}
 		switch e.name {
-		case "script", "iframe", "form", "object", "embed":
+		case "script":
+			if name != "search.html" {
+				t.Errorf("%s needs a script", name)
+			}
+		case "iframe", "object", "embed":
 			t.Errorf("%s has a <%s>", name, e.name)
 		case "img":
 			if _, has := e.attr["alt"]; !has {

@@ -10,22 +10,11 @@ import (
 var themeFiles embed.FS
 
 // theme is what all pages look like.
-type theme struct {
-	template    *template.Template
-	style, icon []byte
-}
+type theme struct{ template *template.Template }
 
 func newTheme() (*theme, error) {
-	t := &theme{}
-	var err error
-	if t.style, err = themeFiles.ReadFile("theme/style.css"); err != nil {
-		return nil, err
-	}
-	if t.icon, err = themeFiles.ReadFile("theme/icon.svg"); err != nil {
-		return nil, err
-	}
-	t.template, err = template.ParseFS(themeFiles, "theme/page.html")
-	return t, err
+	t, err := template.ParseFS(themeFiles, "theme/page.html")
+	return &theme{t}, err
 }
 
 // view is what the template shows.
@@ -38,6 +27,7 @@ type view struct {
 	Heads          []head
 	Chapters       []chapterView
 	Before, After  *link
+	Index          []section // only on the search page
 }
 
 type chapterView struct {
@@ -63,6 +53,9 @@ func (t *theme) page(p *page, all []*page, before, after *page) ([]byte, error) 
 		}
 		c := &v.Chapters[len(v.Chapters)-1]
 		c.Pages = append(c.Pages, *p.linkTo(other))
+		if p.path == "search.html" {
+			v.Index = append(v.Index, other.sections...)
+		}
 	}
 	var b bytes.Buffer
 	if err := t.template.ExecuteTemplate(&b, "page.html", v); err != nil {
