@@ -1,0 +1,13 @@
+// Package doctest tests the instructions in website/ by following them with real agents.
+//
+// Every indented code block of a page runs in "sh -e" and must succeed. A YAML block whose
+// first line is a comment with a path in /etc is written to that path on every node, with
+// the node's name and yacron-a swapped. A block after the comment
+//
+//	<!-- prints: REGEXP -->
+//
+// is a check: it is repeated until it succeeds with matching output.
+//
+// Each machine is a directory. System paths, host names and ports are mapped to it and to
+// loopback, and ssh, scp and systemctl are shell functions that act on these directories.
+package doctest

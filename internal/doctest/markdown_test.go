@@ -1,0 +1,57 @@
+package doctest
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"testing"
+
+	"github.com/yuin/goldmark"
+	"github.com/yuin/goldmark/ast"
+	"github.com/yuin/goldmark/text"
+)
+
+// block is a code block of a page.
+type block struct {
+	heading  string // the nearest one above it
+	language string // "sh" for an indented block
+	text     string
+	prints   *regexp.Regexp // nil unless the block is a check
+}
+
+var printsComment = regexp.MustCompile(`^<!-- prints: (.*) -->`)
+
+// readBlocks returns the code blocks of a page in website/, in order.
+func readBlocks(t *testing.T, page string) []block {
+	t.Helper()
+	source, err := os.ReadFile(filepath.Join("..", "..", "website", page))
+	must(t, err)
+	var blocks []block
+	var next block
+	must(t, ast.Walk(goldmark.DefaultParser().Parse(text.NewReader(source)), func(n ast.Node, entering bool) (ast.WalkStatus, error) {
+		if !entering || n.Type() != ast.TypeBlock {
+			return ast.WalkContinue, nil
+		}
+		next.text = string(n.Lines().Value(source))
+		switch n := n.(type) {
+		case *ast.Heading:
+			next.heading = next.text
+		case *ast.HTMLBlock:
+			if m := printsComment.FindStringSubmatch(next.text); m != nil {
+				next.prints = regexp.MustCompile("(?s)" + m[1])
+			}
+		case *ast.CodeBlock:
+			next.language = "sh"
+		case *ast.FencedCodeBlock:
+			next.language = string(n.Language(source))
+		}
+		if next.language != "" {
+			blocks, next = append(blocks, next), block{heading: next.heading}
+		}
+		return ast.WalkContinue, nil
+	}))
+	if len(blocks) == 0 {
+		t.Fatalf("%s has no code", page)
+	}
+	return blocks
+}
