@@ -31,9 +31,9 @@ func advice(c *api.Cluster) []string {
 	}
 	switch {
 	case c.Lease != nil && !c.Quorate:
-		list = append(list, "The store does not answer: look at it, at the way to it, and at this agent's log. Leader jobs stand down here until it does.")
+		list = append(list, "The store does not answer: check the store, the network and this agent's log. Until then, Leader jobs do not run here.")
 	case c.Lease == nil && c.ElectLeader && !c.Quorate:
-		list = append(list, fmt.Sprintf("Leader jobs stand down on this node until it agrees with %s. PreferLeader and EveryNode jobs go on.",
+		list = append(list, fmt.Sprintf("Leader jobs do not run on this node until it agrees with %s. PreferLeader and EveryNode jobs still run.",
 			count(max(c.Quorum-1, 1), "other node")))
 	}
 	return list
@@ -121,7 +121,7 @@ func adviceOnJobs(c *api.Cluster) []string {
 	if len(others) == 0 {
 		return nil
 	}
-	const compare = "Compare `yacron2 validate -job-set-id` there and here, and ask both with `yacron2 reload` whether they refuse their files."
+	const compare = "Compare `yacron2 validate -job-set-id` on both nodes, and check `yacron2 reload` for errors."
 	if len(others) > 1 && len(ids) == 1 && !agreeing {
 		return []string{fmt.Sprintf("This node has other jobs (%s) than the %d others that it reaches (%s): bring its files up to date. %s",
 			shortID(c.JobSetID), len(others), shortID(string(others[0].JobSetID)), compare)}
@@ -134,7 +134,7 @@ func adviceOnJobs(c *api.Cluster) []string {
 	if len(others) > 1 {
 		verb = "have"
 	}
-	return []string{fmt.Sprintf("%s %s other jobs than this node. While files are being copied that passes. %s", strings.Join(names, ", "), verb, compare)}
+	return []string{fmt.Sprintf("%s %s other jobs than this node. This is normal during a rollout. %s", strings.Join(names, ", "), verb, compare)}
 }
 
 // adviceOnPeer returns why a peer does not count towards the quorum, or "".
@@ -143,16 +143,16 @@ func adviceOnPeer(c *api.Cluster, p *api.Peer) string {
 	switch p.Status {
 	case api.PeerUnreachable:
 		if p.Stopping {
-			return name + " was stopped. Start its agent when it is to take part again."
+			return name + " was stopped. Start its agent to rejoin the cluster."
 		}
 		return fmt.Sprintf("%s can't be reached: %s. %s", name, cmp.Or(string(p.LastError), "no reason is known"), adviceOnError(string(p.LastError)))
 	case api.PeerUntrusted:
-		return fmt.Sprintf("%s and this node don't trust each other: %s. Look with `yacron2 tls inspect` at the three files of both (cluster.tls), and at both clocks.",
+		return fmt.Sprintf("%s and this node don't trust each other: %s. On both nodes, check the clock and run `yacron2 tls inspect` on the files of cluster.tls.",
 			name, cmp.Or(string(p.LastError), "no reason is known"))
 	case api.PeerAgreed:
 		i := slices.IndexFunc(p.Members, func(m api.ToldMember) bool { return m.InstanceID == c.InstanceID })
 		if len(p.Members) > 0 && c.InstanceID != "" && (i < 0 || !p.Members[i].Agreed) {
-			return name + " has the same jobs, but does not count this node. Ask it why: `yacron2 members` over there."
+			return name + " has the same jobs, but does not count this node. Run `yacron2 members` there to see why."
 		}
 		if p.Clock != nil && p.Clock.Excessive {
 			return fmt.Sprintf("The clock of %s differs from this node's by %s: claims of firings are refused from 2 s on. Set both by NTP.", name, clockText(p.Clock))
@@ -168,10 +168,10 @@ func adviceOnError(text string) string {
 		advice string
 	}{
 		{[]string{"connection refused"}, "Nothing listens there: is the agent running, and does its cluster.listen have that port?"},
-		{[]string{"lookup ", "no such host"}, "The name leads nowhere from here: DNS, /etc/hosts, or a mistake in cluster.peers?"},
+		{[]string{"lookup ", "no such host"}, "The name does not resolve: check DNS, /etc/hosts and cluster.peers."},
 		{[]string{"does not look like a TLS handshake"}, "Something else answers on that port: cluster.peers must have the port of cluster.listen, not that of the API."},
-		{[]string{"timed out", "timeout", "no route to host", "unreachable"}, "The machine, the network or a firewall in between?"},
-		{[]string{"closed the session", "closed the connection", "connection reset", "broken pipe"}, "Its agent has just ended or refused: see its log."},
+		{[]string{"timed out", "timeout", "no route to host", "unreachable"}, "Check the machine, the network and any firewall."},
+		{[]string{"closed the session", "closed the connection", "connection reset", "broken pipe"}, "Its agent exited or rejected the connection: see its log."},
 	} {
 		if slices.ContainsFunc(known.words, func(w string) bool { return strings.Contains(text, w) }) {
 			return known.advice

@@ -30,34 +30,33 @@ type agentCommand struct {
 
 func (c *agentCommand) flags(fs *flag.FlagSet) {
 	c.source.add(fs, &c.Env)
-	fs.BoolVar(&c.dev, "dev", false, "Run a sample: one node, everything in memory, jobs of its own, the API on "+api.DefaultAddress+". Reads no files.")
-	fs.StringVar(&c.dataDir, "data-dir", "", "`DIR` for what outlives the process, over dataDir of the configuration. Without either everything is in memory.")
-	fs.StringVar(&c.logLevel, "log-level", "", "Lowest `LEVEL` that is logged, over logLevel of the configuration: "+strings.Join(api.LogLevels(), ", ")+".")
-	fs.StringVar(&c.logFormat, "log-format", "", "`FORM` of the log, over logFormat of the configuration: text or json.")
-	fs.StringVar(&c.nodeName, "node-name", "", "`NAME` of this node, over nodeName of the cluster section; the host's name if neither is given.")
+	fs.BoolVar(&c.dev, "dev", false, "Run sample jobs in memory, with the API on "+api.DefaultAddress+". Reads no files.")
+	fs.StringVar(&c.dataDir, "data-dir", "", "`DIR` for persistent state. Overrides dataDir. Without either, state is kept in memory.")
+	fs.StringVar(&c.logLevel, "log-level", "", "Lowest `LEVEL` to log, overriding logLevel: "+strings.Join(api.LogLevels(), ", ")+".")
+	fs.StringVar(&c.logFormat, "log-format", "", "`FORMAT` of the log, overriding logFormat: text or json.")
+	fs.StringVar(&c.nodeName, "node-name", "", "`NAME` of this node. Overrides cluster.nodeName. The default is the host name.")
 }
 
 func (c *agentCommand) about() (synopsis, usage, text string) {
 	return "Run the agent", "[options]", `
-Runs the agent in the foreground. It logs to standard error; what jobs print and the
-agent captures goes to standard output and standard error.
+Runs the agent in the foreground and logs to standard error. Job output goes to
+standard output and standard error.
 
-  SIGINT, SIGTERM  stop: nothing new starts, leadership is handed over, running
-                   jobs are awaited
-  the same again   running jobs are cancelled
-  once more        the process ends at once and leaves them behind
-  SIGHUP           the configuration is read again: all of it is taken, or nothing
+  SIGINT, SIGTERM  start no more jobs, hand over leadership, wait for running jobs
+  a second one     cancel running jobs
+  a third one      exit immediately and leave jobs running
+  SIGHUP           reload the configuration
 
-Under systemd it works with Type=notify and a watchdog.
+Supports systemd's Type=notify and watchdog.
 
-Exit codes: 0 stopped by a signal, 1 could not start or broke down, 2 misuse.`
+Exit codes: 0 stopped by a signal, 1 startup or runtime error, 2 invalid usage.`
 }
 
 // check reports misuse that parsing does not see, and returns its exit code then.
 func (c *agentCommand) check() int {
 	switch {
 	case c.dev && (len(c.source.dirs)+len(c.source.files) > 0 || c.dataDir != ""):
-		return c.misuse("-dev reads and keeps no files: leave -config-dir, -config-file and -data-dir away")
+		return c.misuse("-dev reads and keeps no files: omit -config-dir, -config-file and -data-dir")
 	case c.logLevel != "" && !slices.Contains(api.LogLevels(), c.logLevel):
 		return c.misuse("unknown log level %q: write %s", c.logLevel, strings.Join(api.LogLevels(), ", "))
 	case c.logFormat != "" && c.logFormat != "text" && c.logFormat != "json":
@@ -71,7 +70,7 @@ func (c *agentCommand) run(ctx context.Context) int {
 		return code
 	}
 	if !c.dev && !c.source.fill(&c.Meta) {
-		c.hintf("or see what it does without any: yacron2 agent -dev")
+		c.hintf("or try the sample jobs: yacron2 agent -dev")
 		return exitFailed
 	}
 	// Before the start, so that a signal during it is not lost.
@@ -110,7 +109,7 @@ func (c *agentCommand) run(ctx context.Context) int {
 func (c *agentCommand) attend(a *agent.Agent, signals <-chan os.Signal) error {
 	manager, err := newNotifier(c.Getenv)
 	if err != nil {
-		c.errorf("systemd is not told of this agent: %s", plain(err.Error()))
+		c.errorf("cannot notify systemd: %s", plain(err.Error()))
 	}
 	defer manager.close()
 	ctx, cancel := context.WithCancel(context.Background())

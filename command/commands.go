@@ -44,7 +44,7 @@ const (
 // The headings of the list of commands, in order.
 const (
 	sectionRun     = "Run"
-	sectionCluster = "Ask a running agent" // these commands have a client
+	sectionCluster = "With a running agent" // these commands have a client
 	sectionFiles   = "Without an agent"
 )
 
@@ -59,9 +59,9 @@ func entries(env Env) []entry {
 		{"events", sectionCluster, &eventsCommand{}, argNone},
 		{"monitor", sectionCluster, &monitorCommand{}, argNone},
 		{"reload", sectionCluster, &reloadCommand{}, argNone},
-		{"report", "", &group{synopsis: "Try the reports of jobs"}, argSubcommand},
+		{"report", "", &group{synopsis: "Test notifications"}, argSubcommand},
 		{"report test", sectionCluster, &reportTestCommand{}, argJob},
-		{"job", "", &group{synopsis: "Look at the jobs of an agent, start, cancel and pause them"}, argSubcommand},
+		{"job", "", &group{synopsis: "Inspect, start, cancel and pause jobs"}, argSubcommand},
 		{"job list", sectionCluster, &jobListCommand{}, argNone},
 		{"job show", sectionCluster, &jobShowCommand{}, argJob},
 		{"job history", sectionCluster, &jobHistoryCommand{}, argJob},
@@ -70,20 +70,20 @@ func entries(env Env) []entry {
 		{"job cancel", sectionCluster, &jobCancelCommand{}, argJob},
 		{"job pause", sectionCluster, &jobPauseCommand{}, argJobs},
 		{"job resume", sectionCluster, &jobResumeCommand{}, argJobs},
-		{"chain", "", &group{synopsis: "Look at chains of jobs, start them and go on with them"}, argSubcommand},
+		{"chain", "", &group{synopsis: "Inspect, start, retry and approve chains of jobs"}, argSubcommand},
 		{"chain list", sectionCluster, &chainListCommand{}, argNone},
 		{"chain show", sectionCluster, &chainShowCommand{}, argJob},
 		{"chain run", sectionCluster, &chainRunCommand{}, argJob},
 		{"chain retry", sectionCluster, &chainRetryCommand{}, argJob},
 		{"chain approve", sectionCluster, &chainApproveCommand{}, argJob},
 		{"validate", sectionFiles, &validateCommand{}, argPaths},
-		{"config", "", &group{synopsis: "Look at a configuration"}, argSubcommand},
+		{"config", "", &group{synopsis: "Inspect a configuration"}, argSubcommand},
 		{"config show", sectionFiles, &configShowCommand{}, argPaths},
 		{"next", sectionFiles, &nextCommand{}, argPaths},
-		{"tls", "", &group{synopsis: "Make certificates for a cluster, and look into them"}, argSubcommand},
-		{"tls ca", "", &group{synopsis: "Make the authority that a cluster's certificates come from"}, argSubcommand},
+		{"tls", "", &group{synopsis: "Create and inspect certificates"}, argSubcommand},
+		{"tls ca", "", &group{synopsis: "Manage the cluster's certificate authority"}, argSubcommand},
 		{"tls ca create", sectionFiles, &tlsCACreateCommand{}, argNone},
-		{"tls cert", "", &group{synopsis: "Make the certificate of a node"}, argSubcommand},
+		{"tls cert", "", &group{synopsis: "Manage node certificates"}, argSubcommand},
 		{"tls cert create", sectionFiles, &tlsCertCreateCommand{}, argNone},
 		{"tls inspect", sectionFiles, &tlsInspectCommand{}, argPaths},
 		{"size", sectionFiles, &sizeCommand{}, argNone},

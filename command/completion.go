@@ -34,9 +34,9 @@ complete -f -c yacron2 -a "(__complete_yacron2)"
 }
 
 func (c *completionCommand) about() (synopsis, usage, text string) {
-	return "Let a shell complete commands, options and jobs", "bash|zsh|fish", `
-Prints what lets a shell complete commands, options and names of jobs, which come
-from the agent at ` + envAddress + `. For all shells that you start from now on:
+	return "Print a shell completion script", "bash|zsh|fish", `
+Prints a script that completes commands, options and job names. Job names come
+from the agent at ` + envAddress + `. To enable it in new shells:
 
   echo 'source <(yacron2 completion bash)' >> ~/.bashrc
   echo 'source <(yacron2 completion zsh)' >> ~/.zshrc

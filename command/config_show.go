@@ -19,18 +19,16 @@ type configShowCommand struct {
 
 func (c *configShowCommand) flags(fs *flag.FlagSet) {
 	c.source.add(fs, &c.Env)
-	fs.StringVar(&c.job, "job", "", "Show this `JOB` alone.")
+	fs.StringVar(&c.job, "job", "", "Show only this `JOB`.")
 	c.formatFlag(fs)
 }
 
 func (c *configShowCommand) about() (synopsis, usage, text string) {
-	return "Show each value, and where it came from", "[options] [PATH...]", `
-Shows what a configuration comes to when includes and defaults are applied: each
-value that is in effect, and the file and line that it came from, or that it is
-built in. Secrets, and what may be one, show as ***. PATH is a file or a folder,
-like -config-file and -config-dir.
+	return "Show the effective configuration", "[options] [PATH...]", `
+Shows each value after includes and defaults are applied, with the file and line
+that set it. Possible secrets appear as ***. PATH is a file or a directory.
 
-Exit codes: 0 shown, 1 the configuration is not valid or has no such job, 2 misuse.`
+Exit codes: 0 success, 1 invalid configuration or unknown job, 2 invalid usage.`
 }
 
 func (c *configShowCommand) run(ctx context.Context) int {

@@ -17,10 +17,10 @@ type eventsCommand struct {
 }
 
 func (c *eventsCommand) flags(fs *flag.FlagSet) {
-	fs.StringVar(&c.filter.Job, "job", "", "Tell of this `JOB` alone.")
-	fs.Func("kind", "`KINDS` of events to tell of, separated by commas; all by default. "+
+	fs.StringVar(&c.filter.Job, "job", "", "Show only events of this `JOB`.")
+	fs.Func("kind", "`KINDS` of events to show, separated by commas; all by default. "+
 		"They are "+strings.Join(api.EventKinds(), ", ")+".", c.addKinds)
-	fs.StringVar(&c.filter.After, "after", "", "Begin after the event of this `ID`, which -format=json shows, as far as the agent still knows what followed it.")
+	fs.StringVar(&c.filter.After, "after", "", "Resume after the event with this `ID` (see -format=json), if later events are still buffered.")
 	c.formatFlag(fs)
 }
 
@@ -35,13 +35,12 @@ func (c *eventsCommand) addKinds(value string) error {
 }
 
 func (c *eventsCommand) about() (synopsis, usage, text string) {
-	return "Follow what happens on a node", "[options]", `
-Tells what happens on the node of the agent asked, from now on and until it is
-interrupted: runs that start and end, firings that are missed, changes of leader,
-quorum, conflicts and peers, and reloads. One line each, with -format=json one
-object a line.
+	return "Follow a node's events", "[options]", `
+Prints the agent's events until interrupted: runs, missed firings, reloads, and
+changes of leader, quorum, conflicts and peers. Each event is one line, also
+with -format=json.
 
-Exit codes: 1 the agent could not be asked or went away, 2 misuse.`
+Exit codes: 1 the connection failed or was lost, 2 invalid usage.`
 }
 
 func (c *eventsCommand) run(ctx context.Context) int {

@@ -18,18 +18,18 @@ type fleetCommand struct {
 }
 
 func (c *fleetCommand) flags(fs *flag.FlagSet) {
-	fs.StringVar(&c.job, "job", "", "Show each node's state of this `JOB` alone.")
+	fs.StringVar(&c.job, "job", "", "Show each node's state of this `JOB` only.")
 	c.formatFlag(fs)
 }
 
 func (c *fleetCommand) about() (synopsis, usage, text string) {
-	return "List what runs on all nodes of the cluster", "[options]", `
-Lists the jobs of all nodes and how their newest runs ended, as the nodes last told
-the agent asked: no other node is contacted for it. Of a job that ran somewhere, the
-nodes on which it did not are left out, unless -job names it.
+	return "List the jobs of all nodes", "[options]", `
+Lists each node's jobs and latest results, as last received by the connected
+agent. If a job has run somewhere, nodes where it has not are shown only with
+-job.
 
-With -format=json the answer is that of GET /fleet, whole. An agent without a
-cluster, and one whose cluster is a lease in a store, knows of no other nodes.`
+With -format=json, prints the response of GET /fleet. Other nodes are listed
+only with the gossip backend.`
 }
 
 func (c *fleetCommand) run(ctx context.Context) int {
@@ -48,7 +48,7 @@ func (c *fleetCommand) run(ctx context.Context) int {
 	names := fleetJobNames(fleet.Nodes)
 	if c.job != "" {
 		if !slices.Contains(names, c.job) {
-			c.errorf("no node tells of a job %q%s", c.job, didYouMean(c.job, names))
+			c.errorf("no node has a job %q%s", c.job, didYouMean(c.job, names))
 			return exitFailed
 		}
 		names = []string{c.job}

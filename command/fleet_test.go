@@ -44,7 +44,7 @@ func TestFleet(t *testing.T) {
 	if err := json.Unmarshal([]byte(r.out), &back); err != nil || len(back.Nodes) != 3 || len(back.Nodes[0].Jobs) != 5 {
 		t.Errorf("reads back as %+v (%v)", back, err)
 	}
-	run(t, env, "fleet", "-job=feeed").expect(t, exitFailed, []string{"NODE"}, []string{`no node tells of a job "feeed", did you mean "feed"?`})
+	run(t, env, "fleet", "-job=feeed").expect(t, exitFailed, []string{"NODE"}, []string{`no node has a job "feeed", did you mean "feed"?`})
 }
 
 func TestFleetOfNobody(t *testing.T) {

@@ -14,17 +14,16 @@ type jobCancelCommand struct {
 }
 
 func (c *jobCancelCommand) flags(fs *flag.FlagSet) {
-	fs.StringVar(&c.node, "node", "", "End those on the `NODE` with this name.")
+	fs.StringVar(&c.node, "node", "", "Cancel the runs on this `NODE`.")
 }
 
 func (c *jobCancelCommand) about() (synopsis, usage, text string) {
 	return "Cancel a running job", "[options] JOB", `
-Ends all instances of a job that run on the node of the agent asked, or on another
-one with -node, and waits until they have ended: SIGTERM, and SIGKILL after the
-job's killTimeout. Pending retries of the job are dropped.
+Terminates all runs of a job on the connected node, or on -node, and waits for
+them to end. They get SIGTERM, then SIGKILL after killTimeout. Pending retries
+are dropped.
 
-Exit codes: 0 they have ended, 1 there was none or the agent could not be asked,
-2 misuse.`
+Exit codes: 0 cancelled, 1 not running or the request failed, 2 invalid usage.`
 }
 
 func (c *jobCancelCommand) run(ctx context.Context) int {

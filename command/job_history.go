@@ -16,17 +16,16 @@ type jobHistoryCommand struct {
 }
 
 func (c *jobHistoryCommand) flags(fs *flag.FlagSet) {
-	fs.IntVar(&c.newest, "n", 10, "How many of the newest runs, and of the missed firings, to list: `COUNT`, 10 by default.")
+	fs.IntVar(&c.newest, "n", 10, "List the latest `COUNT` runs and missed firings, 10 by default.")
 	c.clusterFlag(fs)
 	c.formatFlag(fs)
 }
 
 func (c *jobHistoryCommand) about() (synopsis, usage, text string) {
-	return "List the runs of a job, and what it missed", "[options] JOB", `
-Lists the runs of a job that have ended on any node of the cluster, oldest first,
-and the firings that did not run, with their reasons. With -format=json the answer
-is that of GET /jobs/JOB/runs, whole, which covers the node of the agent asked alone
-without -cluster.`
+	return "List a job's runs and missed firings", "[options] JOB", `
+Lists a job's finished runs on all nodes, oldest first, and its missed firings
+with their reasons. With -format=json, prints the response of GET
+/jobs/JOB/runs, which covers other nodes only with -cluster.`
 }
 
 func (c *jobHistoryCommand) run(ctx context.Context) int {

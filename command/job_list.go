@@ -17,10 +17,9 @@ func (c *jobListCommand) flags(fs *flag.FlagSet) {
 
 func (c *jobListCommand) about() (synopsis, usage, text string) {
 	return "List the jobs", "[options]", `
-Lists the jobs of the agent asked in the order of its configuration, where they run
-now, and how their newest run on any node of the cluster ended. With -format=json
-the answer is that of GET /jobs, which covers that agent's node alone without
--cluster.`
+Lists the jobs in configuration order, with their current runs and latest
+results on all nodes. With -format=json, prints the response of GET /jobs, which
+covers other nodes only with -cluster.`
 }
 
 func (c *jobListCommand) run(ctx context.Context) int {

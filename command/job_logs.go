@@ -16,24 +16,21 @@ type jobLogsCommand struct {
 }
 
 func (c *jobLogsCommand) flags(fs *flag.FlagSet) {
-	fs.BoolVar(&c.follow, "f", false, "Go on with what the run prints until it ends.")
+	fs.BoolVar(&c.follow, "f", false, "Follow the output until the run ends.")
 	c.clusterFlag(fs)
-	fs.BoolVar(&c.raw, "raw", false, "Let the terminal obey the control sequences in the output, such as colours.")
+	fs.BoolVar(&c.raw, "raw", false, "Pass control sequences, such as colours, to the terminal.")
 }
 
 func (c *jobLogsCommand) about() (synopsis, usage, text string) {
-	return "Show the output of a job's newest run, or follow it", "[options] JOB", `
-Writes what the newest run of a job on any node of the cluster has printed so far.
-With -f it goes on until the run ends, if that is on the node of the agent asked.
-The two streams of the run go to those of this command. Only what the job captures
-is kept, and of a long output the last lines.
+	return "Show or follow a job's output", "[options] JOB", `
+Prints the last captured lines of a job's latest run on any node, to standard
+output and standard error. With -f, follows a run on the connected node until it
+ends.
 
-On a terminal, control sequences show as text such as \x1b[1m: a job could
-otherwise change what the terminal shows or does. Files and pipes get the output
-unchanged.
+On a terminal, control sequences appear as text such as \x1b[1m, so that a job
+cannot control your terminal. Files and pipes get the output unchanged.
 
-Exit codes: 0 all was written, 1 the agent could not be asked or went away,
-2 misuse.`
+Exit codes: 0 success, 1 the request failed or was interrupted, 2 invalid usage.`
 }
 
 // pass returns what writes lines of a job to the streams of this command, on a terminal as harmless text unless
@@ -67,7 +64,7 @@ func (c *jobLogsCommand) run(ctx context.Context) int {
 	case end.Reason == api.LogEndNoOutput:
 		c.hintf("%s has not run at %s yet", plain(c.args[0]), c.client.Address())
 	case end.Node != "" && end.Reason == api.LogEndRunning:
-		c.hintf("%s goes on at node %s: only the agent there can follow it", plain(c.args[0]), plain(end.Node))
+		c.hintf("%s is running on node %s: only the agent there can follow it", plain(c.args[0]), plain(end.Node))
 	case end.Node != "":
 		c.hintf("this run was on node %s", plain(end.Node))
 	}

@@ -63,10 +63,10 @@ type jobPauseCommand struct {
 }
 
 func (c *jobPauseCommand) flags(fs *flag.FlagSet) {
-	fs.Func("for", "How long: a `TIME` such as 90s, 45m, 8h or 7d, an hour by default, 30d at most.", c.setLength)
-	fs.Func("until", "The `INSTANT` at which it fires again, like 2026-03-29T01:30:00Z, instead of -for.", setInstant(&c.until))
-	fs.StringVar(&c.note, "note", "", "Why: a `TEXT` that job show and why print.")
-	fs.StringVar(&c.by, "by", "", "`NAME` of who pauses it; yours by default, by the variable USER.")
+	fs.Func("for", "`DURATION` of the pause, such as 90s, 45m, 8h or 7d, an hour by default, 30d at most.", c.setLength)
+	fs.Func("until", "End the pause at this `TIME`, such as 2026-03-29T01:30:00Z, instead of -for.", setInstant(&c.until))
+	fs.StringVar(&c.note, "note", "", "`TEXT` that explains the pause, shown by job show and why.")
+	fs.StringVar(&c.by, "by", "", "`NAME` to record as the author of the pause, $USER by default.")
 	c.choiceFlags(fs)
 	c.everywhereFlag(fs)
 	c.formatFlag(fs)
@@ -99,24 +99,22 @@ func (c *jobPauseCommand) lasts() (time.Duration, error) {
 	}
 	length := c.until.Sub(c.Now())
 	if length < time.Second || length > longestPause {
-		return 0, fmt.Errorf("-until=%s: write an instant that is to come, within 30 days", c.until.Format(time.RFC3339))
+		return 0, fmt.Errorf("-until=%s: write a time within the next 30 days", c.until.Format(time.RFC3339))
 	}
 	return length, nil
 }
 
 func (c *jobPauseCommand) about() (synopsis, usage, text string) {
-	return "Keep a job, or many, from firing for a time", "[options] [JOB]", `
-Keeps a job from firing on the node of the agent asked, until the time is over or it
-is resumed. What is skipped is not made up for. A running instance goes on, and
-yacron2 job run starts the job as ever. With a data directory a pause outlives the
-agent.
+	return "Pause one or more jobs", "[options] [JOB]", `
+Skips a job's firings until the pause expires or you resume the job. Skipped
+firings do not run later. Current runs continue, and yacron2 job run still
+works. With a data directory, a pause survives restarts.
 
-A pause holds on one node: what that node skips is not taken over by others. With
--cluster it holds on all nodes, and ends on all of them. So does the pause of many
-jobs (-all, -match), which also holds for jobs that are added meanwhile. To take one
-of them out, use job resume -cluster JOB.
+By default, a pause applies to the connected node, and other nodes do not take
+over. With -cluster, -all or -match, it applies to all nodes. -all and -match
+also cover jobs added later; to exempt one, use job resume -cluster JOB.
 
-Exit codes: 0 paused, 1 refused or the agent could not be asked, 2 misuse.`
+Exit codes: 0 paused, 1 the request failed, 2 invalid usage.`
 }
 
 func (c *jobPauseCommand) run(ctx context.Context) int {
@@ -181,16 +179,15 @@ func (c *jobResumeCommand) flags(fs *flag.FlagSet) {
 }
 
 func (c *jobResumeCommand) about() (synopsis, usage, text string) {
-	return "Let a paused job, or many, fire again", "[options] [JOB]", `
-Ends the pause of a job on the node of the agent asked, or with -cluster all its
-pauses on all nodes. It fires again at its next instant; what was skipped is not
-made up for.
+	return "Resume one or more jobs", "[options] [JOB]", `
+Ends a job's pause on the connected node, or all its pauses on all nodes with
+-cluster. The job runs again at its next scheduled time.
 
--all and -match end what job pause has begun with the same option. Jobs that are
-also paused for themselves stay paused.
+-all and -match end a pause that was created with the same option. Jobs that
+were also paused individually stay paused.
 
-Exit codes: 0 resumed, 1 it was not paused or the agent could not be asked,
-2 misuse. With -cluster it is no error if the job was not paused.`
+Exit codes: 0 resumed, 1 the request failed or, without -cluster, the job was
+not paused, 2 invalid usage.`
 }
 
 func (c *jobResumeCommand) run(ctx context.Context) int {

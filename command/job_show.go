@@ -19,9 +19,9 @@ func (c *jobShowCommand) flags(fs *flag.FlagSet) {
 
 func (c *jobShowCommand) about() (synopsis, usage, text string) {
 	return "Show one job", "[options] JOB", `
-Shows one job of the agent asked, where it runs now, and how its newest run on any
-node of the cluster ended. With -format=json the answer is that of GET /jobs/JOB,
-which covers that agent's node alone without -cluster.`
+Shows a job with its current runs and latest result on all nodes. With
+-format=json, prints the response of GET /jobs/JOB, which covers other nodes
+only with -cluster.`
 }
 
 func (c *jobShowCommand) run(ctx context.Context) int {

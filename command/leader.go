@@ -15,20 +15,18 @@ type leaderCommand struct {
 }
 
 func (c *leaderCommand) flags(fs *flag.FlagSet) {
-	fs.BoolVar(&c.self, "self", false, "Exit with 0 only if the agent asked is the leader itself, else with 2. Prints nothing with -format=table.")
+	fs.BoolVar(&c.self, "self", false, "Exit with 0 only if the connected agent is the leader, otherwise with 2. Prints nothing with -format=table.")
 	c.formatFlag(fs)
 }
 
 func (c *leaderCommand) about() (synopsis, usage, text string) {
-	return "Tell who leads the cluster, by exit code too", "[options]", `
-Tells who leads the cluster as the agent asked sees it, whether there is a quorum,
-and which conflicts keep Leader jobs from running. If none leads, it also says
-what is wrong, and what to do about it.
+	return "Show the cluster's leader", "[options]", `
+Shows the leader, the quorum, and any conflicts that block Leader jobs. If there
+is no leader, it explains why and suggests a fix.
 
-Exit codes: 0 there is a leader, 2 there is none, 1 the agent could not be asked.
-Under distribution: spread no node leads all jobs; the exit code is then 0 with a
-quorum and 2 without. An agent without a cluster, or with leader election off, has
-no leader.`
+Exit codes: 0 there is a leader, 2 there is none, 1 the request failed. With
+distribution: spread, the code is 0 with a quorum and 2 without. An agent
+without a cluster or without electLeader has no leader.`
 }
 
 // leadership is the JSON form of the answer.

@@ -16,26 +16,25 @@ type membersCommand struct{ Meta }
 func (c *membersCommand) flags(fs *flag.FlagSet) { c.formatFlag(fs) }
 
 func (c *membersCommand) about() (synopsis, usage, text string) {
-	return "List the nodes of the cluster and their state", "[options]", `
-Lists the nodes of the cluster as the agent asked sees them.
+	return "List the cluster's nodes and their status", "[options]", `
+Lists the nodes as the connected agent sees them, followed by any problems and
+how to fix them.
 
   unknown      not contacted yet
-  self         the agent asked, or an address at which it answers itself
-  agreed       runs the same jobs
-  syncing      runs other jobs, for a short time so far
-  drifted      runs other jobs, for longer
-  unreachable  no contact
-  untrusted    its certificate, or ours over there, was not accepted
-  conflict     another process with the name of the agent asked
+  self         the connected agent
+  agreed       has the same jobs
+  syncing      has had different jobs for a short time
+  drifted      has had different jobs for longer
+  unreachable  cannot be contacted
+  untrusted    one side rejected the other's certificate
+  conflict     has the same name as the connected agent
 
-CLOCK is by how much the clock of a node is ahead of that of the agent asked.
-Leader jobs need clocks within 2 seconds of each other.
+CLOCK shows how far a node's clock is ahead. Leader jobs need clocks within 2
+seconds of each other. A quorum needs agreement in both directions, so read the
+Quorum line instead of counting rows.
 
-A quorum is made of agreement in both directions: do not derive it by counting.
-If something is wrong, the list ends with what that is, and what to do about it.
-
-An agent without a cluster has no members to list, which is no error. A cluster
-that is configured but does not run is one, and gives exit code 1.`
+Exit codes: 0 listed or no cluster is configured, 1 the request failed or the
+configured cluster is not running, 2 invalid usage.`
 }
 
 // member is one row of the list.
@@ -164,7 +163,7 @@ func (c *membersCommand) headline(cluster *api.Cluster) {
 	}
 	pairs(c.Stdout, rows)
 	if cluster.Lease != nil {
-		c.printf("\nA lease in a store tells who leads, not who else takes part.\n")
+		c.printf("\nA lease backend shows only the leader, not the other nodes.\n")
 	}
 	c.printf("\n")
 }

@@ -59,7 +59,7 @@ func (m *Meta) flags(*flag.FlagSet) {}
 func (m *Meta) clientFlags(fs *flag.FlagSet) {
 	fs.StringVar(&m.address, "address", m.Getenv(envAddress), "`URL` of the agent: http://HOST:PORT, https://HOST:PORT or unix:///PATH. Otherwise "+
 		envAddress+" is used, then "+packageSocket+" if it exists, then "+api.DefaultAddress+".")
-	fs.Func("token", "Bearer `TOKEN` of the agent's API. Others on this machine can see options: better set "+envToken+".", func(token string) error {
+	fs.Func("token", "Bearer `TOKEN` of the agent's API. Other accounts can see command lines, so prefer "+envToken+".", func(token string) error {
 		m.token, m.hasToken = token, true
 		return nil
 	})
@@ -69,7 +69,7 @@ func (m *Meta) clientFlags(fs *flag.FlagSet) {
 
 // formatFlag adds the choice between a table and JSON.
 func (m *Meta) formatFlag(fs *flag.FlagSet) {
-	fs.StringVar(&m.format, "format", formatTable, "`FORM` of the output: table for people, json for programs.")
+	fs.StringVar(&m.format, "format", formatTable, "`FORMAT` of the output: table or json.")
 }
 
 // parse reads the command's arguments and allows at most maxArgs of them beside the
@@ -172,12 +172,12 @@ func (m *Meta) fail(err error) int {
 		m.hintf("only the agent's account and group may open its socket: try sudo")
 	case errors.As(err, &unreachable):
 		m.errorf("no agent answers at %s: %s", unreachable.Address, plain(unreachable.Err.Error()))
-		m.hintf("is it running? set -address or %s if it is elsewhere; without web.listen in its configuration it answers nowhere", envAddress)
+		m.hintf("is it running? set -address or %s if it is elsewhere; an agent without web.listen has no API", envAddress)
 	case errors.Is(err, api.ErrNotAgent):
 		m.errorf("%s", plain(err.Error()))
 		m.hintf("set -address or %s to a yacron2 agent", envAddress)
 	case errors.As(err, &answer) && answer.StatusCode == http.StatusUnauthorized && m.token == "":
-		m.errorf("the agent wants a token")
+		m.errorf("the agent requires a token")
 		m.hintf("set %s or -token", envToken)
 	case errors.As(err, &answer) && answer.StatusCode == http.StatusUnauthorized:
 		m.errorf("the agent does not accept this token")

@@ -26,20 +26,18 @@ type monitorCommand struct {
 
 func (c *monitorCommand) flags(fs *flag.FlagSet) {
 	fs.StringVar(&c.filter.Level, "log-level", "info", "Lowest `LEVEL` to show: "+strings.Join(api.LogLevels(), ", ")+". It may be lower than the agent's own.")
-	fs.IntVar(&c.filter.Last, "last", 0, "Begin with the last `N` lines from before, as far as the agent keeps them (1024 at most).")
-	fs.DurationVar(&c.retry, "retry", 30*time.Second, "`DURATION` to wait for an agent that goes away meanwhile, as in a restart; 0s ends at once.")
+	fs.IntVar(&c.filter.Last, "last", 0, "Start with the last `N` buffered lines (1024 at most).")
+	fs.DurationVar(&c.retry, "retry", 30*time.Second, "`DURATION` to keep trying to reconnect, 30s by default. 0s exits immediately.")
 	c.formatFlag(fs)
 }
 
 func (c *monitorCommand) about() (synopsis, usage, text string) {
-	return "Follow the log of an agent", "[options]", `
-Shows the log of the agent asked as it is written, until it is interrupted, at a
-level of one's own: the agent itself goes on to log what it is configured to. One
-line each, with -format=json one object a line. It takes a token of scope operate
-if the agent has tokens. A connection that ends is made again, and goes on where
-it was; what is missing is told.
+	return "Follow an agent's log", "[options]", `
+Prints the agent's log until interrupted, one entry per line. -log-level does
+not affect the agent's own output. After a lost connection, the command resumes
+and reports any gap. If the agent uses tokens, it needs the scope operate.
 
-Exit codes: 1 the agent could not be asked or stayed away, 2 misuse.`
+Exit codes: 1 could not connect or reconnect, 2 invalid usage.`
 }
 
 func (c *monitorCommand) run(ctx context.Context) int {

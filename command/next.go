@@ -26,14 +26,14 @@ type nextCommand struct {
 
 func (c *nextCommand) flags(fs *flag.FlagSet) {
 	c.source.add(fs, &c.Env)
-	fs.IntVar(&c.count, "n", 10, "How many firings to list: `COUNT`, 10 by default.")
-	fs.StringVar(&c.job, "job", "", "List the firings of this `JOB` alone.")
-	fs.Func("from", "List what fires after this `INSTANT`, in RFC 3339 form or as a date (midnight UTC). Now by default.", setInstant(&c.from))
+	fs.IntVar(&c.count, "n", 10, "List `COUNT` firings, 10 by default.")
+	fs.StringVar(&c.job, "job", "", "List only this `JOB`.")
+	fs.Func("from", "List firings after this `TIME`, in RFC 3339 form or as a date (midnight UTC). Now by default.", setInstant(&c.from))
 	for _, key := range []struct{ option, key, usage string }{
 		{"schedule", "schedule", "Try this `SCHEDULE` instead, which need not be in any file."},
-		{"timezone", "timezone", "With -schedule: the `ZONE` of it, an IANA name. UTC by default."},
+		{"timezone", "timezone", "With -schedule: the IANA time `ZONE`. UTC by default."},
 		{"utc", "utc", "With -schedule: `no` for the zone of this machine, where there is no -timezone."},
-		{"day-match", "dayMatch", "With -schedule: `RULE` for its two day fields, and or or. The former by default."},
+		{"day-match", "dayMatch", "With -schedule: `RULE` for combining the two day fields, \"and\" (default) or \"or\"."},
 	} {
 		fs.Func(key.option, key.usage, func(text string) error {
 			c.given = append(c.given, config.Given{Key: key.key, Text: text})
@@ -44,15 +44,16 @@ func (c *nextCommand) flags(fs *flag.FlagSet) {
 }
 
 func (c *nextCommand) about() (synopsis, usage, text string) {
-	return "List the coming firings of a configuration", "[options] [PATH...]", `
-Lists when the jobs of a configuration will fire, in UTC and in the job's zone, and
-points out what changes of the clock do to them. PATH is a file or a folder, like
--config-file and -config-dir. Disabled jobs are left out, unless named with -job.
+	return "List upcoming firings", "[options] [PATH...]", `
+Lists when jobs will run, in UTC and in each job's time zone, and notes the
+effects of daylight saving time. PATH is a file or a directory. Disabled jobs
+are listed only with -job.
 
-With -schedule it tries a schedule before it is in a file, or says what is wrong
-with it, as in: yacron2 next -schedule "30 2 * * *" -timezone Europe/Berlin
-Where a configuration is named too, it tells of jobs there that have the same
-schedule or start at the same instants.`
+To try a schedule without a configuration:
+
+  yacron2 next -schedule "30 2 * * *" -timezone Europe/Berlin
+
+Add a PATH to also see jobs with the same schedule or start times.`
 }
 
 // firing is one row of the list.

@@ -16,7 +16,7 @@ import (
 func (c *nextCommand) try() int {
 	switch {
 	case !slices.ContainsFunc(c.given, func(g config.Given) bool { return g.Key == "schedule" }):
-		return c.misuse("-timezone, -utc and -day-match go with -schedule: those of jobs stand in the configuration")
+		return c.misuse("-timezone, -utc and -day-match go with -schedule: for jobs, set them in the configuration")
 	case c.job != "":
 		return c.misuse("-job and -schedule exclude each other")
 	}

@@ -16,12 +16,12 @@ type reloadCommand struct{ Meta }
 func (c *reloadCommand) flags(fs *flag.FlagSet) { c.formatFlag(fs) }
 
 func (c *reloadCommand) about() (synopsis, usage, text string) {
-	return "Let the agent read its configuration again", "[options]", `
-Lets the agent asked read its configuration again, and waits for the outcome. All of
-it is put into effect, or nothing if there are errors, which are shown then. Running
-jobs keep the definition that they were started with.
+	return "Reload the configuration", "[options]", `
+Reloads the agent's configuration and waits for the result. If there are errors,
+they are printed and nothing changes. Current runs keep their old definition.
 
-Exit codes: 0 in effect, 1 refused or the agent could not be asked, 2 misuse.`
+Exit codes: 0 reloaded, 1 invalid configuration or the request failed, 2 invalid
+usage.`
 }
 
 func (c *reloadCommand) run(ctx context.Context) int {

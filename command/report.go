@@ -16,12 +16,11 @@ func (c *reportTestCommand) flags(fs *flag.FlagSet) { c.formatFlag(fs) }
 
 func (c *reportTestCommand) about() (synopsis, usage, text string) {
 	return "Send a test to each receiver of a job's reports", "[options] JOB", `
-Lets the agent asked send a test to everybody who is told how a job went, for each
-hook that the job has, and prints what the receivers answered. The job does not run.
-The messages say that they are a test. PagerDuty opens an alert, which wakes people.
+Sends a message marked as a test to each receiver of each of the job's hooks,
+and prints the responses. The job does not run. PagerDuty opens a real alert.
 
-Exit codes: 0 all were delivered, 1 one was not, the job has no receivers, or the
-agent could not be asked, 2 misuse.`
+Exit codes: 0 all delivered, 1 a delivery or the request failed or there are no
+receivers, 2 invalid usage.`
 }
 
 func (c *reportTestCommand) run(ctx context.Context) int {
@@ -53,7 +52,7 @@ func (c *reportTestCommand) run(ctx context.Context) int {
 		table(c.Stdout, []string{"HOOK", "REPORTER", "RESULT", "ANSWER"}, rows)
 	}
 	if len(answers) == 0 {
-		c.errorf("nobody is told how %s went", plain(c.args[0]))
+		c.errorf("%s has no report receivers", plain(c.args[0]))
 		c.hintf("add a report to its onFailure, and reload the agent: yacron2 reload")
 	}
 	if failed || len(answers) == 0 {

@@ -11,12 +11,12 @@ import (
 
 // clusterFlag adds the option to cover all nodes. Without it, tables do and JSON does not.
 func (m *Meta) clusterFlag(fs *flag.FlagSet) {
-	fs.BoolFunc("cluster", "Cover all nodes of the cluster. Tables and texts do so by default; -cluster=false restricts them to the node of the agent asked.", m.setCluster)
+	fs.BoolFunc("cluster", "Cover all nodes of the cluster. This is the default except for JSON; -cluster=false covers only the connected node.", m.setCluster)
 }
 
 // everywhereFlag adds the option to do something on all nodes.
 func (m *Meta) everywhereFlag(fs *flag.FlagSet) {
-	fs.BoolFunc("cluster", "Do so on all nodes of the cluster. Those that are down follow when they are back.", m.setCluster)
+	fs.BoolFunc("cluster", "Apply to all nodes, including those that are down and return later.", m.setCluster)
 }
 
 func (m *Meta) setCluster(value string) error {

@@ -23,16 +23,16 @@ const (
 
 func (c *sizeCommand) flags(fs *flag.FlagSet) {
 	fs.IntVar(&c.nodes, "nodes", 7, "List clusters of up to `COUNT` nodes, 7 by default.")
-	fs.Float64Var(&c.up, "p", 0.99, "The `SHARE` of the time in which a node is up and reached by the others, between 0 and 1. Upgrades and restarts count as well. 0.99 by default.")
-	fs.Float64Var(&c.firings, "firings", hourlyAYear, "How many firings the last column is about: `NUMBER`, 8760 by default, which is a year of an hourly job.")
+	fs.Float64Var(&c.up, "p", 0.99, "`FRACTION` of time that a node is up and reachable, between 0 and 1. Count restarts as downtime. 0.99 by default.")
+	fs.Float64Var(&c.firings, "firings", hourlyAYear, "`NUMBER` of firings for the SKIPPED column, 8760 by default, which is a year of an hourly job.")
 	c.formatFlag(fs)
 }
 
 func (c *sizeCommand) about() (synopsis, usage, text string) {
-	return "Tell how many nodes a cluster should have", "[options]", `
-Lists how often a firing of a Leader job can run, by the number of nodes: a
-majority of them must be there. Nodes are taken to fail independently. Where one
-switch or one mistake takes several at a time, the figures promise too much.`
+	return "Estimate availability by cluster size", "[options]", `
+Lists, for each cluster size, the probability that a majority is up and Leader
+jobs can run. It assumes independent failures, so it is too optimistic if one
+fault can affect several nodes.`
 }
 
 // clusterSize is one row of the list.

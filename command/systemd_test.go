@@ -75,7 +75,7 @@ func TestAgentUnderSystemd(t *testing.T) {
 func TestAgentWithoutItsSystemd(t *testing.T) {
 	dir := configDir(t, map[string]string{"jobs.yaml": "jobs:\n" + daily})
 	p := startWith(t, []string{"NOTIFY_SOCKET=/does/not/exist"}, "agent", "-config-dir", dir)
-	p.await("systemd is not told of this agent: NOTIFY_SOCKET: ")
+	p.await("cannot notify systemd: NOTIFY_SOCKET: ")
 	p.signal(syscall.SIGTERM)
 	p.exits(exitOK)
 }

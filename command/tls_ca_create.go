@@ -15,16 +15,16 @@ type tlsCACreateCommand struct {
 }
 
 func (c *tlsCACreateCommand) flags(fs *flag.FlagSet) {
-	fs.StringVar(&c.commonName, "name", "yacron2 cluster CA", "`NAME` of the authority, for people.")
+	fs.StringVar(&c.commonName, "name", "yacron2 cluster CA", "Common `NAME` of the CA.")
 	c.addTo(fs, 3650)
 }
 
 func (c *tlsCACreateCommand) about() (synopsis, usage, text string) {
-	return "Make a certificate authority", "[options]", `
-Makes an authority for one cluster: ca.pem, which every node gets, and ca-key.pem,
-which no node needs. Whoever has the key can join the cluster, so keep it elsewhere.
+	return "Create a certificate authority (CA)", "[options]", `
+Creates a CA for one cluster. Copy ca.pem to every node. Keep ca-key.pem safe
+and off the nodes: anyone with this key can join the cluster.
 
-The nodes' certificates follow with: yacron2 tls cert create`
+Then create the node certificates with yacron2 tls cert create.`
 }
 
 func (c *tlsCACreateCommand) run(ctx context.Context) int {

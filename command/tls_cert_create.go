@@ -27,7 +27,7 @@ func (c *tlsCertCreateCommand) flags(fs *flag.FlagSet) {
 	fs.StringVar(&c.caFile, "ca", "ca.pem", "`FILE` with the authority's certificate, ca.pem by default.")
 	fs.StringVar(&c.keyFile, "key", "ca-key.pem", "`FILE` with the authority's private key, ca-key.pem by default.")
 	fs.StringVar(&c.node, "name", "", "`NODE` that gets the certificate: its nodeName, and the name of the files. Required.")
-	fs.Func("dns", "`HOST` by which other nodes reach this one, as it stands in their peers. May be repeated. If there is neither -dns nor -ip, the node's name.", c.addDNS)
+	fs.Func("dns", "`HOST` by which other nodes reach this one, as listed in their peers. May be repeated. If there is neither -dns nor -ip, the node's name.", c.addDNS)
 	fs.Func("ip", "`ADDRESS` by which other nodes reach this one, where their peers name an address. May be repeated.", c.addIP)
 	c.addTo(fs, 365)
 }
@@ -62,12 +62,11 @@ func (c *tlsCertCreateCommand) addIP(value string) error {
 }
 
 func (c *tlsCertCreateCommand) about() (synopsis, usage, text string) {
-	return "Make a node's certificate", "-name NODE [options]", `
-Makes the certificate of one node, NODE.pem and NODE-key.pem, signed by the
-authority that yacron2 tls ca create made. It serves both ends of a connection.
+	return "Create a node certificate", "-name NODE [options]", `
+Creates NODE.pem and NODE-key.pem, signed by the CA from yacron2 tls ca create.
+The certificate is valid for both client and server authentication.
 
-Other nodes accept it only under the hosts and addresses it was made for: those
-that stand in the peers of their cluster sections.`
+-dns or -ip must match the host that the other nodes list in cluster.peers.`
 }
 
 func (c *tlsCertCreateCommand) run(ctx context.Context) int {

@@ -40,22 +40,21 @@ const (
 )
 
 func (c *tlsInspectCommand) flags(fs *flag.FlagSet) {
-	fs.IntVar(&c.days, "days", 0, "Also take it for a problem if one ends within so many `DAYS`, 0 by default.")
-	fs.StringVar(&c.use, "for", useNode, "`USE` of the certificates that are no authorities: node of a cluster, or https listener of the API. Node by default.")
-	fs.Func("host", "`HOST` or address that they must be valid for, as it stands in the peers of other nodes. May be repeated.", into(&c.hosts))
+	fs.IntVar(&c.days, "days", 0, "Also fail if a certificate expires within this many `DAYS`, 0 by default.")
+	fs.StringVar(&c.use, "for", useNode, "`USE` to check for: node (default) for a cluster, or https for the API.")
+	fs.Func("host", "`HOST` or address that the certificate must be valid for, as listed in cluster.peers. May be repeated.", into(&c.hosts))
 	c.formatFlag(fs)
 }
 
 func (c *tlsInspectCommand) about() (synopsis, usage, text string) {
-	return "Show certificates, and what is wrong with them", "[options] FILE...", `
-Shows the certificates and private keys of PEM files: whose they are, for which
-hosts, how long, and what they can be used for. Name all files of a node together to
-learn whether they fit: its authority, its certificate and its key.
+	return "Show and check certificates", "[options] FILE...", `
+Shows the subject, hosts, validity and usage of certificates and keys in PEM
+files. Pass a node's CA, certificate and key together to check that they match.
 
-Says what would keep a certificate from working for a node of a cluster, which needs
-a name, and both ends of a connection; for an https listener with -for=https.
+A node certificate needs a host name or address, and both client and server
+authentication. Use -for=https to check a certificate for the API instead.
 
-Exit codes: 0 nothing is wrong, 1 something is, or a file cannot be read, 2 misuse.`
+Exit codes: 0 no problems, 1 a problem or an unreadable file, 2 invalid usage.`
 }
 
 // inspected is one certificate or private key, and what is wrong with it.

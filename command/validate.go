@@ -21,23 +21,22 @@ type validateCommand struct {
 
 func (c *validateCommand) flags(fs *flag.FlagSet) {
 	c.source.add(fs, &c.Env)
-	fs.BoolVar(&c.jobSetID, "job-set-id", false, "Print the job-set id alone, for scripts that compare nodes.")
-	fs.BoolVar(&c.strict, "strict", false, "Let warnings fail the check too.")
-	fs.BoolVar(&c.listen, "check-listen", false, "Also bind the addresses of the web section for a moment and resolve its tokens. Addresses that a running agent serves are taken, which is an error.")
+	fs.BoolVar(&c.jobSetID, "job-set-id", false, "Print only the job-set ID, for scripts that compare nodes.")
+	fs.BoolVar(&c.strict, "strict", false, "Treat warnings as errors.")
+	fs.BoolVar(&c.listen, "check-listen", false, "Also test the addresses and tokens of the web section. Fails if a running agent already uses an address.")
 	c.formatFlag(fs)
 }
 
 func (c *validateCommand) about() (synopsis, usage, text string) {
 	return "Check a configuration", "[options] [PATH...]", `
-Checks a configuration with the loader of the agent and shows every problem of every
-file, with its line and what to write instead. PATH is a file or a folder and stands
-for -config-file or -config-dir.
+Loads a configuration as the agent would, and prints every problem with its
+file, line and a fix. PATH is a file or a directory.
 
-Users, groups, time zones, secrets and certificates are looked up on this machine:
-files that exist only where the agent runs cause warnings. Whether other nodes can
-be reached shows only when an agent runs.
+Users, groups, time zones, secrets and certificates are looked up on this
+machine, so files that exist only on the agent's machine cause warnings. Peers
+are not contacted.
 
-Exit codes: 0 valid, 1 not valid, 2 misuse.`
+Exit codes: 0 valid, 1 invalid, 2 invalid usage.`
 }
 
 // validation is the JSON form of the result.

@@ -10,7 +10,7 @@ import (
 type versionCommand struct{ Meta }
 
 func (c *versionCommand) about() (synopsis, usage, text string) {
-	return "Print the version of this program", "", "Prints the version alone, for scripts. Needs no configuration and no agent."
+	return "Print the version of this program", "", "Prints the version number. Needs no configuration or agent."
 }
 
 func (c *versionCommand) run(ctx context.Context) int {

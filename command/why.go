@@ -16,23 +16,21 @@ type whyCommand struct {
 }
 
 func (c *whyCommand) flags(fs *flag.FlagSet) {
-	fs.Func("at", "Tell of the firing at this `INSTANT` alone, in RFC 3339 form or as the tables show it.", setInstant(&c.at))
+	fs.Func("at", "Explain only the firing at this `TIME`, in RFC 3339 form or as the tables show it.", setInstant(&c.at))
 	c.clusterFlag(fs)
 	c.formatFlag(fs)
 }
 
 func (c *whyCommand) about() (synopsis, usage, text string) {
-	return "Tell why a job ran here, elsewhere or not at all", "[options] JOB", `
-Tells what became of a job's firings, and why: which of them were missed, how the
-runs on all nodes ended, and what the node of the agent asked has decided about
-each. It also says what would become of a firing that was due now. Firings in a row
-that went the same way take one line.
+	return "Explain why a job did or did not run", "[options] JOB", `
+Lists a job's missed firings, its runs on all nodes, and the connected node's
+decision for each firing. Consecutive firings with the same decision share a
+line. It also shows what would happen if the job were due now.
 
-Each node knows only its own decisions: ask the owner of a firing too. With
--format=json and without -cluster, the answer covers the node of the agent asked.
+Each node knows only its own decisions, so also run this on the job's owner.
+-format=json covers other nodes only with -cluster.
 
-Exit codes: 0 answered, 1 the agent could not be asked or has no such job,
-2 misuse.`
+Exit codes: 0 success, 1 unknown job or the request failed, 2 invalid usage.`
 }
 
 func (c *whyCommand) run(ctx context.Context) int {
@@ -64,9 +62,9 @@ func (c *whyCommand) show(why *api.Why) {
 	pairs(c.Stdout, append(head, runningRows(why.Running)...))
 	switch nothing := len(why.Decisions)+len(why.Missed)+len(why.Runs)+len(why.Running) == 0; {
 	case nothing && c.at.IsZero():
-		c.printf("\nNo firing of it has come due yet.\n")
+		c.printf("\nThe job has not been due yet.\n")
 	case nothing:
-		c.printf("\nNothing is known here of this firing: it was not due, or it is too long ago.\n")
+		c.printf("\nThis node has no record of this firing: the job was not due, or the record has expired.\n")
 	}
 	if len(why.Decisions) > 0 {
 		rows := make([][]string, len(why.Decisions))

@@ -102,7 +102,7 @@ func TestWhy(t *testing.T) {
 
 func TestWhyOfNothing(t *testing.T) {
 	address := serve(t, map[string]any{"/jobs": someJobs(), "/jobs/new/why": api.Why{Name: "new", Node: "yacron-a"}})
-	run(t, nil, "why", "new", "-address", address).expect(t, exitOK, []string{"No firing of it has come due yet.\n"}, nil)
+	run(t, nil, "why", "new", "-address", address).expect(t, exitOK, []string{"The job has not been due yet.\n"}, nil)
 	run(t, nil, "why", "feeed", "-address", address).
 		expect(t, exitFailed, nil, []string{`error: the agent has no job "feeed", did you mean "feed"?`, "hint: yacron2 job list"})
 	run(t, nil, "why").expect(t, exitMisuse, nil, []string{"name the job"})
