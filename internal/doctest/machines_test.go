@@ -35,7 +35,7 @@ const (
 
 var (
 	nodes      = []string{"yacron-a", "yacron-b", "yacron-c"}
-	systemPath = regexp.MustCompile(`/(etc|run|usr|var)/`)
+	systemPath = regexp.MustCompile(`/(etc|run|usr/bin|var)/`)
 	hostName   = regexp.MustCompile(`[$\w-]+\.example\.org`)
 	fileName   = regexp.MustCompile(`^# (/etc/\S+)\n`)
 )
