@@ -33,10 +33,10 @@ func TestAdvice(t *testing.T) {
 	}{
 		{"healthy", func(*api.Cluster, *api.Peer) {}, nil},
 		{"not started", unreachable("dial tcp 10.0.0.3:8443: connect: connection refused"), []string{"yacron-c (c.example:8443) can't be reached: dial tcp 10.0.0.3:8443: connect: connection refused. Nothing listens there"}},
-		{"unknown name", unreachable("dial tcp: lookup c.example on 10.0.0.53:53: no such host"), []string{"leads nowhere from here: DNS"}},
-		{"no way to a name server", unreachable("dial tcp: lookup c.example on 10.0.0.53:53: connect: network is unreachable"), []string{"leads nowhere from here: DNS"}},
+		{"unknown name", unreachable("dial tcp: lookup c.example on 10.0.0.53:53: no such host"), []string{"does not resolve: check DNS"}},
+		{"no way to a name server", unreachable("dial tcp: lookup c.example on 10.0.0.53:53: connect: network is unreachable"), []string{"does not resolve: check DNS"}},
 		{"another port", unreachable("tls: first record does not look like a TLS handshake"), []string{"must have the port of cluster.listen"}},
-		{"firewall", unreachable("timed out: context deadline exceeded"), []string{"a firewall in between"}},
+		{"firewall", unreachable("timed out: context deadline exceeded"), []string{"any firewall"}},
 		{"restarts", unreachable("the peer closed the session"), []string{"see its log"}},
 		{"something else", unreachable(""), []string{"no reason is known. See its agent's log"}},
 		{"never seen", func(_ *api.Cluster, p *api.Peer) {
@@ -45,7 +45,7 @@ func TestAdvice(t *testing.T) {
 		{"stopped", func(_ *api.Cluster, p *api.Peer) { p.Status, p.Stopping = api.PeerUnreachable, true }, []string{"was stopped. Start its agent"}},
 		{"untrusted", func(_ *api.Cluster, p *api.Peer) {
 			p.Status, p.LastError = api.PeerUntrusted, "its certificate expired"
-		}, []string{"its certificate expired. Look with `yacron2 tls inspect`"}},
+		}, []string{"its certificate expired. On both nodes, check the clock and run `yacron2 tls inspect`"}},
 		{"not counted there", func(_ *api.Cluster, p *api.Peer) { p.Members[0].Agreed = false }, []string{"yacron-c (c.example:8443) has the same jobs, but does not count this node"}},
 		{"not known there", func(_ *api.Cluster, p *api.Peer) { p.Members[0].InstanceID = "i-c" }, []string{"does not count this node"}},
 		{"tells nothing of others", func(_ *api.Cluster, p *api.Peer) { p.Members = nil }, nil},
@@ -59,7 +59,7 @@ func TestAdvice(t *testing.T) {
 				c.Peers[i].Status, c.Peers[i].JobSetID = api.PeerDrifted, "v1:00ff00ff00ff00ff"
 			}
 			c.Quorate, c.Leader, c.IsLeader, c.Agreeing = false, "", false, 1
-		}, []string{"This node has other jobs (2d27fbdf4e8c) than the 2 others that it reaches (00ff00ff00ff)", "stand down on this node until it agrees with 1 other node."}},
+		}, []string{"This node has other jobs (2d27fbdf4e8c) than the 2 others that it reaches (00ff00ff00ff)", "do not run on this node until it agrees with 1 other node."}},
 		{"all have other jobs", func(c *api.Cluster, p *api.Peer) {
 			c.Peers[0].Status, p.Status, p.JobSetID = api.PeerSyncing, api.PeerSyncing, "v1:00ff"
 		}, []string{"yacron-b (b.example:8443), yacron-c (c.example:8443) have other jobs"}},

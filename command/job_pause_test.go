@@ -87,7 +87,7 @@ func TestJobPause(t *testing.T) {
 		run(t, env, "job", "pause", "backup", "-for="+length).expect(t, exitMisuse, nil, []string{"write 1s to 30d"})
 	}
 	for _, until := range []string{"2026-03-01T12:00:00Z", "2026-02-28", "2026-04-01"} {
-		run(t, env, "job", "pause", "backup", "-until="+until).expect(t, exitMisuse, nil, []string{"write an instant that is to come"})
+		run(t, env, "job", "pause", "backup", "-until="+until).expect(t, exitMisuse, nil, []string{"write a time within the next 30 days"})
 	}
 	run(t, env, "job", "pause", "backup", "-until=tomorrow").expect(t, exitMisuse, nil, []string{"write it like 2026"})
 	run(t, env, "job", "pause", "backup", "-for=1h", "-until=2026-03-01T20:00:00Z").expect(t, exitMisuse, nil, []string{"-for and -until exclude each other"})

@@ -30,7 +30,7 @@ func TestReportTest(t *testing.T) {
 	run(t, env, "report", "test", "good").expect(t, exitOK, []string{"onFailure  slack     delivered  200 OK: ok\n"}, nil)
 	run(t, env, "report", "test", "backup").expect(t, exitFailed, []string{"HOOK", `onSuccess  mail      failed     535 no\x1b[31m`}, nil)
 	run(t, env, "report", "test", "-format=json", "backup").expect(t, exitFailed, []string{`"delivered": false`}, nil)
-	run(t, env, "report", "test", "silent").expect(t, exitFailed, nil, []string{"nobody is told how silent went", "onFailure"})
+	run(t, env, "report", "test", "silent").expect(t, exitFailed, nil, []string{"silent has no report receivers", "onFailure"})
 	run(t, env, "report", "test", "old").expect(t, exitFailed, nil, []string{"too old"})
 	run(t, env, "report", "test", "bakcup").expect(t, exitFailed, nil, []string{`no job "bakcup"`, `"backup"`})
 	run(t, map[string]string{envAddress: nobody}, "report", "test", "good").expect(t, exitFailed, nil, []string{"no agent answers"})

@@ -86,7 +86,7 @@ func TestWhy(t *testing.T) {
 
 	for _, instant := range []string{"2026-03-01T11:00:00Z", "2026-03-01T12:00:00+01:00", "2026-03-01 11:00:00Z"} {
 		r = run(t, env, "why", "backup", "-at", instant)
-		r.expect(t, exitOK, []string{"Firing  2026-03-01 11:00:00Z\n", "Nothing is known here of this firing"}, nil)
+		r.expect(t, exitOK, []string{"Firing  2026-03-01 11:00:00Z\n", "This node has no record of this firing"}, nil)
 		if asked != "/jobs/backup/why?at=2026-03-01T11%3A00%3A00Z&scope=cluster" {
 			t.Errorf("asked for %s", asked)
 		}
