@@ -107,9 +107,9 @@ func (t *Table) step(ctx context.Context, poll bool) (granted, again bool) {
 				close(k.ready)
 			} else {
 				k.request.Held = 0
-				t.poke()
 			}
 		}
+		t.poke() // for the removed marks, and the next batch
 	}
 	return granted, t.own.Revision != t.published || slices.ContainsFunc(t.tickets, func(k *Ticket) bool { return !k.Granted() })
 }
@@ -175,6 +175,7 @@ func (t *Table) merge(sender string, sheets []Sheet) {
 	t.heard[sender] = time.Now()
 	for _, s := range sheets {
 		switch known := t.others[s.Node]; {
+		case !s.valid():
 		case s.Node == t.cfg.Node():
 			if s.Process != t.own.Process && s.Revision >= t.own.Revision && t.members.problem == "" {
 				t.own.Revision = s.Revision + 1 // an earlier process wrote it, with a clock that was ahead

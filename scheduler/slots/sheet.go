@@ -3,7 +3,10 @@ package slots
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
+
+	"github.com/yacron2/yacron2/election"
 )
 
 // Limit is a number of slots that jobs share.
@@ -28,6 +31,18 @@ type Sheet struct {
 	Process  int64     `json:"process"` // its first revision, which tells the processes of a node apart
 	Revision int64     `json:"revision"`
 	Requests []Request `json:"requests,omitempty"`
+}
+
+// batch bounds the waiting requests of a sheet, and those that are marked in one step, so that
+// messages stay small however many jobs are due at once.
+const batch = 200
+
+// valid reports whether the names in the sheet can be shown.
+func (s Sheet) valid() bool {
+	bad := func(name string) bool {
+		return name == "" || len(name) > 1024 || strings.ContainsFunc(name, election.Misleads)
+	}
+	return !bad(s.Node) && !slices.ContainsFunc(s.Requests, func(r Request) bool { return bad(r.Job) })
 }
 
 func (r Request) equal(other Request) bool {

@@ -170,7 +170,7 @@ func (t *Table) next() (next []*Ticket) {
 		for ; len(waiting) > 0 && order(waiting[0], foreign{k.request, me}) < 0; waiting = waiting[1:] {
 			used.add(waiting[0].Request)
 		}
-		if !k.Granted() && used.add(k.request) == len(k.request.Limits) {
+		if !k.Granted() && used.add(k.request) == len(k.request.Limits) && len(next) < batch {
 			next = append(next, k)
 		}
 	}
@@ -188,7 +188,7 @@ func (t *Table) sheet() Sheet {
 	var requests []Request
 	waiting := make(usage)
 	for _, k := range t.tickets {
-		if k.request.Held != 0 || t.members.problem == "" && waiting.add(k.request) > 0 {
+		if k.request.Held != 0 || t.members.problem == "" && len(requests) < batch && waiting.add(k.request) > 0 {
 			requests = append(requests, k.request)
 		}
 	}
