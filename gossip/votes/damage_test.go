@@ -219,7 +219,7 @@ func TestExamine(t *testing.T) {
 			if err := os.WriteFile(path, b, 0o600); err != nil {
 				t.Fatal(err)
 			}
-			check(fmt.Sprintf("without page %d", i), doubtful, nil)
+			check(fmt.Sprintf("without page %d", i), metaDamaged, nil)
 		}
 		if err := os.WriteFile(path, data[:2*size], 0o600); err != nil {
 			t.Fatal(err)

@@ -179,8 +179,8 @@ func openOnce(path string, lockWait time.Duration) (db *file, h health, err erro
 type health int
 
 const (
-	sound    health = iota
-	doubtful        // one of the two is damaged: the newest transaction may be missing
+	sound       health = iota
+	metaDamaged        // one of the two is damaged: the newest transaction may be missing
 )
 
 // The layout of a bbolt file as far as it is looked at here. Pages 0 and 1 describe the
@@ -236,7 +236,7 @@ func examine(f *os.File) (health, error) {
 	case uint64(info.Size()) < size: //nolint:gosec // no file is shorter than nothing
 		return 0, fmt.Errorf("%w: it has %d bytes and should have %d", ErrDamaged, info.Size(), size)
 	case len(metas) == 1:
-		return doubtful, nil
+		return metaDamaged, nil
 	}
 	return sound, nil
 }

@@ -52,7 +52,7 @@ func openFormer(cfg Config, fence time.Time) (*former, error) {
 	if err != nil {
 		return nil, errors.Join(err, db.close(err))
 	}
-	if health == doubtful {
+	if health == metaDamaged {
 		old.head.Complete = fence
 	}
 	old.db = db

@@ -141,7 +141,7 @@ func (s *Store) adopt(db *file, node string, health health, old *former) error {
 	h := s.head
 	h.Complete, h.LowWater = later(h.Complete, old.head.Complete), later(h.LowWater, old.head.LowWater)
 	fence := s.fence()
-	if health == doubtful || h.Complete.After(fence) {
+	if health == metaDamaged || h.Complete.After(fence) {
 		// The newest transaction may be missing; or the clock was ahead when the
 		// file was made, and the mark would deny firings for as long as it was.
 		h.Complete = fence

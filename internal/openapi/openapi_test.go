@@ -34,7 +34,7 @@ func TestOpenAPIIsWhole(t *testing.T) {
 			if ref, ok := v["$ref"].(string); ok {
 				used[ref] = true
 				if len(v) != 1 || c.resolve(v) == nil {
-					t.Errorf("%s: the reference %s leads nowhere, or has company", where, ref)
+					t.Errorf("%s: the reference %s leads nowhere, or has sibling keys", where, ref)
 				}
 			}
 			for key, value := range v {

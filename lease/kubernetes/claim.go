@@ -173,7 +173,7 @@ func (j *judge) verdict(job jobKey, at instant) (v election.Verdict, free bool) 
 	case last.at == at:
 		v.Code = string(election.RefusedTaken)
 		v.Reason = who + " has claimed it"
-	case j.own && j.store.memory.doubts(job, at):
+	case j.own && j.store.memory.isUncertain(job, at):
 		v.Code = string(election.RefusedTooOld)
 		v.Reason = fmt.Sprintf("the answer to this node's claim was lost, and %s has claimed a later firing of the job (%s) since: which of them has this one is not known", who, last.at)
 	default:

@@ -42,17 +42,17 @@ type unsettled struct {
 // memory is which instants are this process's: those between an old watermark and a new
 // one that it wrote. Nobody else can ever claim them.
 type memory struct {
-	spans   map[jobKey][]span
-	lost    []unsettled
-	doubted map[jobKey][]span // of writes of which it can't be known any more
-	swept   time.Duration
+	spans     map[jobKey][]span
+	lost      []unsettled
+	uncertain map[jobKey][]span // of writes of which it can't be known any more
+	swept     time.Duration
 }
 
 // owns reports whether the instant is this process's.
 func (m *memory) owns(job jobKey, at instant) bool { return within(m.spans[job], at) }
 
-// doubts reports whether the instant was in a write of which nothing can be known.
-func (m *memory) doubts(job jobKey, at instant) bool { return within(m.doubted[job], at) }
+// isUncertain reports whether the instant was in a write of which nothing can be known.
+func (m *memory) isUncertain(job jobKey, at instant) bool { return within(m.uncertain[job], at) }
 
 func within(spans []span, at instant) bool {
 	return slices.ContainsFunc(spans, func(s span) bool { return s.from < at && at <= s.to })
@@ -87,7 +87,7 @@ func (m *memory) sweep(now time.Duration) {
 		return
 	}
 	m.swept = now
-	for _, all := range []map[jobKey][]span{m.spans, m.doubted} {
+	for _, all := range []map[jobKey][]span{m.spans, m.uncertain} {
 		for job, s := range all {
 			s = slices.DeleteFunc(s, func(s span) bool { return now-s.added > remember })
 			if all[job] = s; len(s) == 0 {
@@ -115,10 +115,10 @@ func (m *memory) settle(s seen, now time.Duration) {
 		case done:
 			m.add(u.raises, now)
 		case unknown:
-			if m.doubted == nil {
-				m.doubted = make(map[jobKey][]span)
+			if m.uncertain == nil {
+				m.uncertain = make(map[jobKey][]span)
 			}
-			note(m.doubted, u.raises, now)
+			note(m.uncertain, u.raises, now)
 		}
 		return true
 	})

@@ -48,8 +48,8 @@ func TestOutcomeOfALostWrite(t *testing.T) {
 				t.Errorf("settled: %t, want %t", settled, row.settled)
 			}
 			for _, at := range []instant{11, 20} {
-				if m.owns(1, at) != row.mine || m.doubts(1, at) != row.uncertain {
-					t.Errorf("%d is mine: %t, want %t; in doubt: %t, want %t", at, m.owns(1, at), row.mine, m.doubts(1, at), row.uncertain)
+				if m.owns(1, at) != row.mine || m.isUncertain(1, at) != row.uncertain {
+					t.Errorf("%d is mine: %t, want %t; uncertain: %t, want %t", at, m.owns(1, at), row.mine, m.isUncertain(1, at), row.uncertain)
 				}
 			}
 			if m.owns(1, 10) || m.owns(1, 21) || m.owns(3, 20) {
