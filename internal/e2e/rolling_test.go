@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -40,10 +41,22 @@ func missedReports(t *testing.T, j testcluster.Journal) map[string]int {
 	return times
 }
 
+// exception allows each firing of a job in a period to be missed, or to run up to most times.
+type exception struct {
+	job      string
+	from, to time.Time
+	most     int
+}
+
 // mustRunOnce waits for a firing after now, and fails the test unless each firing from an
 // instant on ran once, and no node has a record that one was missed.
-func mustRunOnce(t *testing.T, c *testcluster.Cluster, from time.Time) {
+func mustRunOnce(t *testing.T, c *testcluster.Cluster, from time.Time, exceptions ...exception) {
 	t.Helper()
+	allowed := func(job string, at time.Time, times int) bool {
+		return times == 1 || slices.ContainsFunc(exceptions, func(e exception) bool {
+			return e.job == job && !at.Before(e.from) && !at.After(e.to) && times <= e.most
+		})
+	}
 	from = from.Truncate(everyThree).Add(everyThree)
 	to := time.Now().Truncate(everyThree).Add(everyThree)
 	for _, job := range []string{leaderJob, preferJob} {
@@ -53,7 +66,7 @@ func mustRunOnce(t *testing.T, c *testcluster.Cluster, from time.Time) {
 				return err
 			}
 			for at, times := range entries.Of(job).Times(from, to, everyThree) {
-				if times != 1 {
+				if !allowed(job, at, times) {
 					err = errors.Join(err, fmt.Errorf("%s ran %d times", at.Format(time.TimeOnly), times))
 				}
 			}
@@ -65,7 +78,7 @@ func mustRunOnce(t *testing.T, c *testcluster.Cluster, from time.Time) {
 				t.Fatal(err)
 			}
 			for _, m := range runs.Missed {
-				if !m.Firing.Before(from) {
+				if !m.Firing.Before(from) && !allowed(job, m.Firing.Time, 0) {
 					t.Errorf("%s has on record that %s was missed, which ran: %+v", n.NodeName, job, m)
 				}
 			}

@@ -11,9 +11,9 @@ import (
 	"github.com/yacron2/yacron2/internal/testcluster"
 )
 
-// A cluster of the released version is upgraded node by node. No firing is lost or doubled, and
-// in the end all nodes know all runs, also those from before. Released nodes can report a firing as
-// missed that another node ran, so reports are not looked at.
+// A cluster of the released version is upgraded node by node. Every firing runs once, except for
+// the known faults of that version, and in the end all nodes know all runs, including the old ones.
+// Released nodes can report a firing as missed that another node ran, so reports are not checked.
 func TestUpgrade(t *testing.T) {
 	if testing.Short() {
 		t.Skip("builds the released version")
@@ -36,20 +36,32 @@ func testUpgrade(t *testing.T, order []int) {
 	}
 	c.Start()
 	c.AwaitAgreement("yacron-a")
-	// In the first 10 s, released nodes that miss a peer lose firings of PreferLeader jobs.
-	testcluster.Eventually(t, "a firing when the cluster has settled", c.Journal.RanOn(leaderJob, "yacron-a", time.Now().Add(10*time.Second)))
+	awaitLeaderRun(t, c)
 	from := time.Now()
+	leader := c.Nodes[0]
+	var faults []exception
 	for _, i := range order {
 		n := c.Nodes[i]
 		testcluster.Eventually(t, "a firing", c.Journal.RanOn(leaderJob, "yacron-a", time.Now()))
-		between(t, 3*time.Second/2, 5*time.Second/2) // released nodes repeat a firing whose owner stops right after it
+		between(t, 3*time.Second/2, 5*time.Second/2)
+		stopped := time.Now()
 		n.Stop()
 		n.Prepare = nil
 		n.Start()
 		c.AwaitAgreement("yacron-a")
+		switch {
+		case n == leader:
+			// A released leader can lose a firing as it stops, and released nodes run
+			// PreferLeader jobs without a claim while the leader changes.
+			since := stopped.Add(-5 * time.Second / 4)
+			faults = append(faults, exception{leaderJob, since, time.Now(), 1}, exception{preferJob, since, time.Now(), 2})
+		case leader.Prepare != nil:
+			// In its first minute, a released leader skips PreferLeader jobs while a peer joins.
+			faults = append(faults, exception{preferJob, stopped, time.Now(), 1})
+		}
 	}
 	testcluster.Eventually(t, "a firing", c.Journal.RanOn(leaderJob, "yacron-a", time.Now()))
-	mustRunOnce(t, c, from)
+	mustRunOnce(t, c, from, faults...)
 	for _, job := range []string{leaderJob, preferJob} {
 		testcluster.Eventually(t, "the records of all runs on all nodes", func() (err error) {
 			ran := c.Entries().Of(job)
