@@ -76,7 +76,7 @@ var mayImport = map[string][]string{
 	"internal/peers":      {},
 
 	"internal/consuldouble":    {},
-	"internal/realstore":       {"internal/pki", "internal/realstore/cache", "internal/testcluster"},
+	"internal/realstore":       {"internal/pki", "internal/realstore/cache", "internal/testcluster", "internal/testutil"},
 	"internal/realstore/build": {"internal/realstore/cache"},
 	"internal/realstore/cache": {},
 	"internal/testcluster":     {"agent", "api", "internal/pki", "internal/testutil"},

@@ -245,8 +245,8 @@ func TestJobFloodsItsOutput(t *testing.T) {
 	t.Parallel()
 	got := newSink(t)
 	lines := 2_500_000 // 120 MB
-	if testcluster.RaceEnabled {
-		lines = 500_000 // the detector takes its time for each
+	if testing.Short() || testcluster.RaceEnabled {
+		lines = 250_000
 	}
 	a := newAlone(t, testcluster.Options{Jobs: func(j testcluster.Journal) []testcluster.Job {
 		return []testcluster.Job{

@@ -9,15 +9,14 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/internal/testcluster"
+	"github.com/yacron2/yacron2/internal/testutil"
 )
 
 // A cluster of the released version is upgraded node by node. Every firing runs once, except for
 // the known faults of that version, and in the end all nodes know all runs, including the old ones.
 // Released nodes can report a firing as missed that another node ran, so reports are not checked.
 func TestUpgrade(t *testing.T) {
-	if testing.Short() {
-		t.Skip("builds the released version")
-	}
+	testutil.Long(t, "builds the released version")
 	t.Parallel()
 	for name, order := range map[string][]int{"leader first": {0, 1, 2}, "leader last": {2, 1, 0}} {
 		t.Run(name, func(t *testing.T) {

@@ -30,6 +30,7 @@ func rules(tb testing.TB) ruleFile {
 
 // TestPromtool lets promtool check the files and run the tests of the rules.
 func TestPromtool(t *testing.T) {
+	t.Parallel()
 	promtool := program(t, "promtool")
 	for _, args := range [][]string{
 		{"check", "rules", shipped("yacron2.rules.yml")},

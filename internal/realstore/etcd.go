@@ -15,6 +15,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/yacron2/yacron2/internal/testcluster"
+	"github.com/yacron2/yacron2/internal/testutil"
 )
 
 // EtcdOptions describe an etcd. The zero value is one member of the current release,
@@ -61,7 +62,7 @@ type member struct {
 const (
 	// startLimit is how long a store may take until it answers. On a machine that
 	// builds beside it kube-apiserver needs ten seconds, on one that does much more, minutes.
-	startLimit = 2 * time.Minute
+	startLimit = 5 * time.Minute
 	// callLimit bounds one call of the harness itself.
 	callLimit = 10 * time.Second
 )
@@ -70,6 +71,9 @@ const (
 // logs are shown if the test failed.
 func StartEtcd(tb testing.TB, o EtcdOptions) *Etcd {
 	tb.Helper()
+	if o.Flavour == Debian {
+		testutil.Long(tb, "a second version of etcd")
+	}
 	if o.Flavour == "" {
 		o.Flavour = Current
 	}

@@ -18,6 +18,7 @@ import (
 
 	"github.com/yacron2/yacron2/internal/pki"
 	"github.com/yacron2/yacron2/internal/testcluster"
+	"github.com/yacron2/yacron2/internal/testutil"
 )
 
 // APIServer is a kube-apiserver with an etcd of its own, with RBAC, tokens and client
@@ -41,8 +42,10 @@ const adminToken = "harness"
 // StartAPIServer starts a server for one test, which may kill it. It ends with the test;
 // its log is shown if the test failed. A test that does not harm the server takes the one
 // of a SharedAPIServer.
+// With -short it skips the test.
 func StartAPIServer(tb testing.TB) *APIServer {
 	tb.Helper()
+	testutil.Long(tb, "each start of an API server takes seconds of CPU time")
 	s, err := newAPIServer(tb, tb.TempDir())
 	if err != nil {
 		tb.Fatal(err)
@@ -161,7 +164,7 @@ func (s *APIServer) start(ctx context.Context) error {
 func (s *APIServer) awaitReady(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, startLimit)
 	defer cancel()
-	tick := time.NewTicker(50 * time.Millisecond)
+	tick := time.NewTicker(250 * time.Millisecond) // each request costs the server a TLS handshake
 	defer tick.Stop()
 	for {
 		code, answer, err := s.request(ctx, adminToken, http.MethodGet, "/readyz", nil)

@@ -18,6 +18,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/yacron2/yacron2/internal/testutil"
 )
 
 const sourceTree = "../.."
@@ -56,8 +58,9 @@ func copyTree(t *testing.T, tree string) string {
 }
 
 // The same source gives the same bytes, wherever it lies, and others can install them. Of
-// packages that needs nfpm, which make release builds. With -short there is one build.
+// packages that needs nfpm, which make release builds.
 func TestReproducible(t *testing.T) {
+	testutil.Long(t, "builds and packs two releases")
 	nfpm := filepath.Join(sourceTree, "bin", "nfpm")
 	if !exists(nfpm) {
 		missing(t, nfpm)
@@ -73,10 +76,7 @@ func TestReproducible(t *testing.T) {
 	// Of copies, so that nobody who works on the tree meanwhile makes a difference.
 	first := copyTree(t, sourceTree)
 	here := build(first)
-	there := here
-	if !testing.Short() {
-		there = build(copyTree(t, first))
-	}
+	there := build(copyTree(t, first))
 	list, err := os.ReadFile(filepath.Join(here, sums))
 	if err != nil {
 		t.Fatal(err)

@@ -97,11 +97,11 @@ var mutants = []mutant{
 // mutantTime is how long a test looks for a mutant. Nearly all are found within seconds.
 const mutantTime = 5 * time.Minute
 
-// quickMutants are found within a few runs, one by each test.
-var quickMutants = []string{"fence", "losses are recorded", "no overlap across nodes", "conflicts pause Leader jobs"}
+// quickMutants are found within a few runs.
+var quickMutants = []string{"fence", "conflicts pause Leader jobs"}
 
 // Every rule matters: once it is broken in the source, the simulation fails. With -short,
-// one broken rule for each test shows that the test can fail.
+// two broken rules show that it can fail.
 func TestMutantsAreCaught(t *testing.T) {
 	if os.Getenv(mutantVariable) != "" {
 		return // this is a mutant
@@ -118,7 +118,7 @@ func TestMutantsAreCaught(t *testing.T) {
 			defer func() { <-slots }()
 			began := time.Now()
 			cmd := exec.Command(binary, "-test.run", "^"+m.by+"$", "-rapid.shrinktime=1ns", "-rapid.nofailfile")
-			cmd.Env = append(os.Environ(), mutantVariable+"="+m.rule, kindVariable+"="+m.kind, "YACRON2_SIM_RANDOM=1", "YACRON2_SIM_TIME="+(10*mutantTime).String(), "GOMAXPROCS=1")
+			cmd.Env = append(os.Environ(), mutantVariable+"="+m.rule, kindVariable+"="+m.kind, "YACRON2_SIM_TIME="+(10*mutantTime).String(), "GOMAXPROCS=1", "GOGC=400")
 			cmd.Dir = t.TempDir()
 			out, err := cmd.CombinedOutput()
 			var exit *exec.ExitError

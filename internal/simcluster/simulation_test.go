@@ -12,16 +12,21 @@ import (
 	"time"
 
 	"pgregory.net/rapid"
+
+	"github.com/yacron2/yacron2/internal/testutil"
 )
 
-// explore checks a property with batches of random runs, for its share of the time that
-// all properties together are checked. YACRON2_SIM_TIME sets that time.
+// explore checks a property with batches of random runs: a fixed number, so that fast and slow
+// machines check the same scenarios, or for its share of YACRON2_SIM_TIME. A batch has 100 runs,
+// or 20 with -short.
 func explore(t *testing.T, share float64, property func(*rapid.T)) {
-	total := time.Minute
+	var total time.Duration
+	batches := 2
 	if testing.Short() {
-		total = 5 * time.Second
+		batches = 1
 	}
 	if text := os.Getenv("YACRON2_SIM_TIME"); text != "" {
+		batches = 1
 		var err error
 		if total, err = time.ParseDuration(text); err != nil {
 			t.Fatalf("YACRON2_SIM_TIME: %v", err)
@@ -29,7 +34,7 @@ func explore(t *testing.T, share float64, property func(*rapid.T)) {
 	}
 	end := time.Now().Add(time.Duration(share * float64(total)))
 	seed := repeat(t)
-	for i := 0; i == 0 || time.Now().Before(end); i++ {
+	for i := 0; i < batches || time.Now().Before(end); i++ {
 		seed(i)
 		t.Run(fmt.Sprint(i), func(t *testing.T) { rapid.Check(t, property) })
 		if t.Failed() {
@@ -40,19 +45,19 @@ func explore(t *testing.T, share float64, property func(*rapid.T)) {
 
 // repeat gives each batch the seed that it has in every run of the tests, so that what
 // fails fails again, unless the run is one that searches: with YACRON2_SIM_RANDOM, or with
-// a seed of its own. It returns what to call before a batch.
+// -rapid.seed. It returns what to call before a batch.
 func repeat(t *testing.T) func(batch int) {
 	f := flag.Lookup("rapid.seed")
-	if os.Getenv("YACRON2_SIM_RANDOM") != "" || f.Value.String() != "0" {
+	if os.Getenv("YACRON2_SIM_RANDOM") != "" || f.Value.String() != f.DefValue {
 		return func(int) {}
 	}
-	set := func(seed int) {
-		if err := f.Value.Set(strconv.Itoa(seed)); err != nil {
+	set := func(seed string) {
+		if err := f.Value.Set(seed); err != nil {
 			t.Fatal(err)
 		}
 	}
-	t.Cleanup(func() { set(0) })
-	return func(batch int) { set(1_000_003 * (batch + 1)) }
+	t.Cleanup(func() { set(f.DefValue) })
+	return func(batch int) { set(strconv.Itoa(1_000_003 * (batch + 1))) }
 }
 
 // problems returns what a run must never show.
@@ -116,6 +121,7 @@ func TestTwinsStandDown(t *testing.T) {
 // what goroutines of one node do at the very same instant has no order, which decides
 // about one run in many.
 func TestARunIsItsScenario(t *testing.T) {
+	testutil.Long(t, "needs a hundred runs")
 	repeat(t)(0)
 	const most = 20 // of a hundred
 	differ, example := 0, ""

@@ -166,6 +166,7 @@ printf '{"apiVersion":"client.authentication.k8s.io/v1","kind":"ExecCredential",
 }
 
 func TestCredentialPlugin(t *testing.T) {
+	t.Parallel()
 	r := newRecord(t, kube.Get(t))
 	dir := t.TempDir()
 	user := fmt.Sprintf("{exec: {apiVersion: client.authentication.k8s.io/v1, command: %q, args: [%q], interactiveMode: IfAvailable}}", plugin(t, dir), dir)
@@ -259,6 +260,7 @@ func (r *record) pod(t *testing.T, dir string) func(*Config) {
 }
 
 func TestPod(t *testing.T) {
+	t.Parallel()
 	r := newRecord(t, kube.Get(t))
 	dir := t.TempDir()
 	n := r.start(t, r.pod(t, dir))

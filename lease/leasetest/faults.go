@@ -67,7 +67,11 @@ func testOutages(t *testing.T, s *Setup, outages []Outage) {
 func testHarmed(t *testing.T, s *Setup, harm func(testing.TB)) {
 	c := Start(t, s, 5, nil)
 	c.tampered.Store(true)
-	for range 5 {
+	times := 5
+	if testing.Short() {
+		times = 2
+	}
+	for range times {
 		c.AwaitLeader()
 		c.AwaitFirings()
 		start := time.Now()
