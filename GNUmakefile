@@ -15,15 +15,21 @@ STAMP       := $(if $(VERSION),-X github.com/yacron2/yacron2/internal/version.re
 # How long the tests of one package may take.
 TIMEOUT     ?= 15m
 # How many packages are tested at a time: more than there are cores, since most tests wait.
-PARALLEL    ?= 6
+PARALLEL    ?= 8
+# Packages whose tests wait longest. They start first, and the others run meanwhile.
+SLOW        := ./internal/e2e ./lease/kubernetes ./lease/etcd ./lease/consul ./internal/storetest ./agent
 # Packages whose goroutines share data: their long tests run under the race detector.
-RACED       ?= ./agent ./agent/feed ./agent/httpapi ./agent/logging ./agent/metrics ./api ./command ./gossip/... ./lease/... ./ledger ./scheduler/... ./internal/e2e
+RACED       ?= ./internal/e2e ./lease/... ./agent ./agent/feed ./agent/httpapi ./agent/logging ./agent/metrics ./api ./command ./gossip/... ./ledger
+# Likewise, but their long tests would take minutes there, so the detector gets the short ones.
+RACEDSHORT  ?= ./internal/simcluster ./scheduler/...
+# Packages with long tests that only compute: they pass however little CPU time they get.
+COMPUTING   := ./internal/simcluster ./election ./agent/alarm ./scheduler/schedule ./internal/release
 # Tests that measure the memory of agents, need goroutines in their usual order, or build agents
 # themselves: the race detector would falsify the first two and slow down the last.
 UNRACED     := ^Test(MutantsAreCaught|ARunIsItsScenario|ManyRunsLeaveNothing|ReadersAndReloadsLeaveNothing|JobFloodsItsOutput)$$
 # Packages with tests that have a long version: they ask testing.Short, some of them through
-# rapid or leasetest.
-LONG        ?= $(shell grep -rlE --include='*_test.go' 'testing\.Short\(\)|rapid\.(Make)?Check|leasetest\.Run' . | xargs -n 1 dirname | sort -u)
+# testutil, rapid, leasetest or realstore.
+LONG        ?= $(shell grep -rlE --include='*_test.go' 'testing\.Short\(\)|rapid\.(Make)?Check|leasetest\.Run|testutil\.Long|StartAPIServer' . | xargs -n 1 dirname | sort -u)
 # How long each fuzz target searches, and the folders of packages that have any.
 FUZZTIME    ?= 10s
 FUZZPKGS    ?= $(shell grep -rl --include='*_test.go' '^func Fuzz' . | xargs -n 1 dirname | sort -u)
@@ -82,22 +88,29 @@ demo: build ## Run a cluster of three agents on loopback until Ctrl-C
 	@$(GO) build -o bin/demo ./internal/demo
 	@exec bin/demo -binary $(BIN) -dir demo
 
+# make vet runs all checks of go vet, so go test need not repeat some of them.
+GOTEST = $(GO) test -vet=off -timeout $(TIMEOUT)
+
 .PHONY: test
-test: ## Run every test, long ones in a short version; needs nothing but Go and make
-	$(GO) test -short -p $(PARALLEL) -timeout $(TIMEOUT) $(PKGS)
+test: ## Run the short tests of every package; needs nothing but Go and make
+	$(GOTEST) -short -p $(PARALLEL) $(if $(filter ./...,$(PKGS)),$(SLOW)) $(PKGS)
 
 .PHONY: test-full
-test-full: test race netns ## Run make test, and then every test that has a long version
-	$(GO) test -timeout $(TIMEOUT) -run '$(UNRACED)' ./internal/e2e
-	$(GO) test -p $(PARALLEL) -timeout $(TIMEOUT) \
-		$(filter-out $(shell $(GO) list $(RACED) $(NETPKGS)),$(shell $(GO) list $(LONG)))
+test-full: test test-cpu test-long race netns ## Run make test, and then all long tests
 
-# The simulation runs here for its data races, and in test-full for the rules of the cluster:
-# the detector slows it down.
+.PHONY: test-cpu
+test-cpu: ## Run the long tests that only compute: simulations, mutants, reproducible builds
+	$(GOTEST) $(COMPUTING)
+
+.PHONY: test-long
+test-long: ## Run the long tests that test-cpu, race and netns leave out
+	$(GOTEST) -run '$(UNRACED)' ./internal/e2e
+	$(GOTEST) -p 3 $(filter-out $(shell $(GO) list $(RACED) $(COMPUTING) $(NETPKGS)),$(shell $(GO) list $(LONG)))
+
 .PHONY: race
-race: ## Run long tests under the race detector, agents included; needs a C compiler
-	YACRON2_SIM_TIME=10s CGO_ENABLED=1 $(GO) test -race -timeout $(TIMEOUT) \
-		-skip '$(UNRACED)' $(RACED) ./internal/simcluster
+race: ## Run tests under the race detector, agents included; needs a C compiler
+	CGO_ENABLED=1 $(GOTEST) -race -p 3 -skip '$(UNRACED)' $(RACED)
+	CGO_ENABLED=1 $(GOTEST) -race -short -skip '$(UNRACED)' $(RACEDSHORT)
 
 .PHONY: bench
 bench: ## Run the benchmarks (BENCH, BENCHTIME, BENCHCOUNT) and print one table
