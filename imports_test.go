@@ -36,7 +36,7 @@ var mayImport = map[string][]string{
 	"agent/alarm":   {"election", "scheduler", "scheduler/history", "scheduler/report"},
 	"agent/logging": {"agent/config", "agent/feed", "api"},
 	"agent/feed":    {"api"},
-	"agent/config":  {"scheduler", "scheduler/report", "scheduler/schedule", "gossip", "lease", "election", "internal/readfile"},
+	"agent/config":  {"scheduler", "scheduler/run/cgroup", "scheduler/report", "scheduler/run", "scheduler/schedule", "gossip", "lease", "election", "internal/readfile"},
 
 	// Siblings: each sees the election, none sees another; the agent joins them.
 	"election":         {},
@@ -50,11 +50,12 @@ var mayImport = map[string][]string{
 	"scheduler":        {"election", "scheduler/..."},
 	"ledger":           {"election", "scheduler/history"},
 
-	"scheduler/run":      {},
-	"scheduler/schedule": {},
-	"scheduler/slots":    {"election"},
-	"scheduler/history":  {"scheduler/slots", "scheduler/run", "internal/newfile"},
-	"scheduler/report":   {"scheduler/run", "scheduler/history", "internal/readfile"},
+	"scheduler/run/cgroup": {},
+	"scheduler/run":        {"scheduler/run/cgroup"},
+	"scheduler/schedule":   {},
+	"scheduler/slots":      {"election"},
+	"scheduler/history":    {"scheduler/slots", "scheduler/run", "internal/newfile"},
+	"scheduler/report":     {"scheduler/run", "scheduler/history", "internal/readfile"},
 
 	"ui":                  {},
 	"internal/bind":       {},
@@ -103,7 +104,7 @@ var testsMayImport = map[string][]string{
 	"agent/alarm":          {"scheduler/schedule"},
 	"agent/httpapi":        {"internal/openapi"},
 	"internal/openapi":     {"api"},
-	"internal/confdoc":     {"scheduler/report"},
+	"internal/confdoc":     {"scheduler/report", "scheduler/run/cgroup"},
 	"scheduler/report":     {"internal/smtptest"},
 	"gossip/votes":         {"gossip"}, // whose VoteStore it is
 	"lease/etcd":           {"lease/leasetest", "internal/realstore", "internal/testcluster"},
@@ -194,8 +195,8 @@ func TestImportClosures(t *testing.T) {
 			continue
 		}
 		for _, dep := range p.Deps {
-			if to := local(dep); to != "" {
-				t.Errorf("%s depends on %s; it must depend on nothing of this module", p.path(), to)
+			if to := local(dep); to != "" && !strings.HasPrefix(to, p.path()+"/") {
+				t.Errorf("%s depends on %s; it must depend on nothing of this module outside its folder", p.path(), to)
 			}
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/scheduler/run"
+	"github.com/yacron2/yacron2/scheduler/run/cgroup"
 )
 
 // ownNames are the variables that the agent tells its jobs. What an
@@ -148,6 +149,7 @@ func (d *Dispatcher) spec(inst *instance) run.Spec {
 		Dir:     startDirectory(job),
 		Cred:    credential(job.RunAs),
 		Nice:    job.Nice,
+		Limits:  cgroup.Limits{Memory: job.MemoryLimit, CPU: job.CPULimit},
 
 		CaptureStdout: job.CaptureStdout,
 		CaptureStderr: job.CaptureStderr,

@@ -124,6 +124,8 @@ func (d *Dispatcher) outcome(inst *instance, ending ending, result run.Result) *
 	default:
 		record.FailReason = failReason(inst.job.FailsWhen, result)
 		switch {
+		case record.FailReason != "" && result.OutOfMemory:
+			record.Outcome, record.FailReason = history.Failure, record.FailReason+" (out of memory)"
 		case record.FailReason != "":
 			record.Outcome = history.Failure
 		case result.ExitCode == run.ExitUnknown:
@@ -144,6 +146,8 @@ func causeOf(job *Job, result run.Result) string {
 		return "not started: " + result.StartError
 	case result.TimedOut:
 		return "ended by its executionTimeout of " + job.ExecutionTimeout.String()
+	case result.OutOfMemory:
+		return fmt.Sprintf("out of memory: the kernel killed a process (memoryLimit is %d MiB)", job.MemoryLimit>>20)
 	case result.ExitCode < 0 && result.ExitCode != run.ExitUnknown:
 		return fmt.Sprintf("ended by signal %d (%s)", -result.ExitCode, run.SignalName(-result.ExitCode))
 	}

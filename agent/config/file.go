@@ -303,11 +303,14 @@ func (l *loader) fill(f *file, root *node) {
 				l.include(f, e.value)
 			}
 		case e.key == "defaults":
-			c.check(e.value, k)
-			own = e.value
+			own = ownPriority(e.value)
+			c.check(own, k)
 		default:
 			if e.key == "web" {
 				e.value = ownTokens(e.value)
+			}
+			if k == webKeys || k == clusterKeys {
+				e.value = l.expanded(e.value, k)
 			}
 			// What has a wrong form is passed over by the readers of the sections,
 			// so that the rules for the rest are still checked.
@@ -349,6 +352,7 @@ func (l *loader) checkJobs(c *checker, n *node, k *field) []rawJob {
 		if name := item.get("name"); name != nil && name.kind == scalar {
 			l.out.job = name.text
 		}
+		item = ownPriority(item)
 		sound := c.check(item, k.elem)
 		l.out.job = ""
 		if item.kind == mapping {

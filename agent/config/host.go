@@ -12,6 +12,9 @@ import (
 	"time"
 	// Zones work in an image without zone files.
 	_ "time/tzdata"
+
+	"github.com/yacron2/yacron2/scheduler/run"
+	"github.com/yacron2/yacron2/scheduler/run/cgroup"
 )
 
 // Host is what a load asks of the machine it runs on.
@@ -40,6 +43,8 @@ type Host interface {
 	KnowsZone(name string) bool
 	// LocalZone returns the IANA name of the machine's time zone.
 	LocalZone() (string, error)
+	// CheckLimits returns why runs cannot have these limits, or nil.
+	CheckLimits(limits cgroup.Limits) error
 	// Now is the instant of the load: a schedule may have no firing left.
 	Now() time.Time
 }
@@ -96,6 +101,9 @@ func (System) KnowsZone(name string) bool {
 	_, err := os.Stat(filepath.Join(dir, filepath.FromSlash(name)))
 	return err == nil
 }
+
+// CheckLimits inspects the cgroups of this process.
+func (System) CheckLimits(limits cgroup.Limits) error { return run.CheckLimits(limits) }
 
 // Now reads the clock.
 func (System) Now() time.Time { return time.Now() }

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"os/user"
 	"time"
+
+	"github.com/yacron2/yacron2/scheduler/run/cgroup"
 )
 
 // testHost is a machine with one user, one group and a known name.
@@ -54,6 +56,8 @@ func (h testHost) LoginShell(string) string { return "" }
 func (h testHost) IsSelf(uid uint32) bool { return h.self != 0 && uid == h.self }
 
 func (h testHost) Executable(name string) bool { return name == "sync" || name == "echo" }
+
+func (h testHost) CheckLimits(cgroup.Limits) error { return nil }
 
 func (h testHost) Debian() bool { return h.debian }
 

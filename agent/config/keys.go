@@ -1,5 +1,7 @@
 package config
 
+import "github.com/yacron2/yacron2/scheduler/run/cgroup"
+
 // This table is all that checks, defaults, `config show`, the masking of secrets, HCL and the
 // reference page know of a key. decode stores a value in the struct field of the same name.
 // A new key needs a row here, the field, and two cases in testdata/corpus.golden; a key of a job
@@ -76,8 +78,8 @@ var jobKeys = object("job",
 	identity("group").calls("gid").limits("the agent must be root").absent("the user's").doc("runs it with this group, in place of the user's own"),
 	text("workingDirectory").calls("cwd", "workdir", "working_dir", "dir", "chdir").limits("absolute path").absent("the agent's").doc("where it runs"),
 	integer("nice").or("0").between(-20, 19).saying("-20 to 19").inID("if set").doc("priority of its processes, as of the command nice: below 0 the agent must be root"),
-	text("memoryLimit").limits("bytes, or with K, M, G or T").absent("none").inID("if set").doc("memory that all processes of a run may have together; see [limits](jobs.md#limits)"),
-	float("cpuLimit").to("CPULimit").positive().absent("none").inID("if set").doc("processor time that they may take, in cores: 1.5 is one and a half"),
+	text("memoryLimit").limits("bytes, or with K, M, G or T; at least 1M").absent("none").inID("if set").doc("memory that all processes of a run may have together; see [resources](resources.md)"),
+	float("cpuLimit").to("CPULimit").between(cgroup.MinCPU, cgroup.MaxCPU).absent("none").inID("if set").doc("processor time that they may take, in cores: 1.5 is one and a half"),
 	float("startingDeadline").inSeconds().or("30").between(0, 300).saying("0 (never late) to 300").inID("if set").doc("how late it may start; 0 is never late. The top level's, unless set"),
 	enum("onMissed", "skip", "run-once", "run-all").or("skip").inID("if set").doc("what becomes of firings that were due while no agent was running, or no majority could be had: a record, one run for all of them, or a run for each; see [what was missed](jobs.md#what-was-missed)"),
 	float("startingDeadlineSeconds").inSeconds().to("MissedWithin").positive().absent("no limit").inID("if set").doc("how long after their instant such firings may still run"),

@@ -68,15 +68,16 @@ func Load(sources Sources) (*Config, Diagnostics) {
 
 // loader is the state of one Load.
 type loader struct {
-	sources Sources
-	host    Host
-	out     *collector
-	files   map[string]*file // by absolute path; nil while being read
-	chain   []*source        // the files being read, outermost first
-	size    int64            // of all files, in bytes
-	count   int              // of the jobs in all files
-	full    bool             // a limit was exceeded: nothing more is read
-	watched map[string]bool  // what ends up in Config.Files
+	sources   Sources
+	host      Host
+	out       *collector
+	files     map[string]*file // by absolute path; nil while being read
+	chain     []*source        // the files being read, outermost first
+	size      int64            // of all files, in bytes
+	count     int              // of the jobs in all files
+	expansion int              // bytes that variables have added
+	full      bool             // a limit was exceeded: nothing more is read
+	watched   map[string]bool  // what ends up in Config.Files
 
 	zones     map[string]zone
 	envFiles  map[string]envFile
@@ -94,8 +95,9 @@ type loader struct {
 	now       time.Time
 
 	limits        map[string]sharedLimit
-	unknownLimits int    // how often uses has named an unknown limit
-	leaseBackend  string // "" without a cluster and with gossip
+	unknownLimits int      // how often uses has named an unknown limit
+	checkedLimits []string // see checkLimit
+	leaseBackend  string   // "" without a cluster and with gossip
 
 	startingDeadline time.Duration  // of the whole file set
 	plainJob         *scheduler.Job // with the built-in values

@@ -14,7 +14,7 @@ import (
 // gets its key.
 var insteadOf = map[string]string{
 	"jobs.concurrencyScope":      "remove it: with an elected leader, concurrencyPolicy covers the previous leader's runs too",
-	"jobs.priority":              "write nice, such as nice: 10",
+	"jobs.priority":              "write either nice, such as nice: 10, or one of idle, below-normal, normal, above-normal and high",
 	"jobs.monitorResources":      "remove it: the history has the processor time and memory of each run",
 	"jobs.archiveOutput":         "remove it; saveLimit says how many lines of output are kept",
 	"jobs.redactArchivedSecrets": "remove it: only output up to saveLimit is kept",
@@ -64,6 +64,22 @@ func insteadOfKey(path []step) string {
 	}
 	name := strings.Join(keys[max(0, len(keys)-2):], ".")
 	return insteadOf[strings.NewReplacer("defaults.", "jobs.", "dags.", "jobs.").Replace(name)]
+}
+
+var niceOfPriority = map[string]string{"idle": "19", "below-normal": "10", "normal": "0", "above-normal": "-5", "high": "-10"}
+
+// ownPriority returns a job or defaults with priority written as nice. An unknown priority, or
+// one beside nice, stays and is reported by the checks.
+func ownPriority(job *node) *node {
+	nice, known := niceOfPriority[textOr(job.get("priority"), "")]
+	if !known || job.get("nice") != nil {
+		return job
+	}
+	out := *job // anchors may share the node
+	out.entries = slices.Clone(job.entries)
+	e := out.find("priority")
+	*e = textEntry("nice", e.value.pos, nice)
+	return &out
 }
 
 // stateKeys is what a section `state` may hold: its path is our dataDir.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/scheduler/report"
+	"github.com/yacron2/yacron2/scheduler/run/cgroup"
 )
 
 // The documentation's configuration stands in fenced blocks with the language yaml, hcl
@@ -263,8 +264,9 @@ func TestExamples(t *testing.T) {
 // has the users that it speaks of.
 type docHost struct{ config.System }
 
-func (docHost) Hostname() (string, error) { return "yacron-a", nil }
-func (docHost) Root() bool                { return true }
+func (docHost) Hostname() (string, error)       { return "yacron-a", nil }
+func (docHost) CheckLimits(cgroup.Limits) error { return nil }
+func (docHost) Root() bool                      { return true }
 func (docHost) LookupUser(name string) (*user.User, error) {
 	switch name {
 	case "backup", "www-data":

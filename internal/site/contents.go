@@ -12,7 +12,7 @@ func contents() []chapter {
 	return []chapter{
 		{"Get started", []string{"index", "install", "quickstart"}},
 		{"Migrate", []string{"from-cron", "from-yacron2", "from-others"}},
-		{"Jobs", []string{"jobs", "schedules", "chains", "configuration", "reload"}},
+		{"Jobs", []string{"jobs", "schedules", "chains", "resources", "configuration", "reload"}},
 		{"Clusters", []string{"cluster", "certificates", "backends", "fleet", "sizing", "guarantees"}},
 		{"Operate", []string{"reporting", "metrics", "dashboard", "upgrade", "shared-machines", "troubleshooting"}},
 		{"Reference", []string{"reference", "hcl", "crontab", "commands", "http-api", "go-api", "performance"}},

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/yacron2/yacron2/scheduler/run/cgroup"
 )
 
 // reapWait is how long an adopted process that has ended may stay a zombie before its exit
@@ -24,6 +26,9 @@ func Adopt(spec Spec, id Identity) *Process {
 	p.result.PID = id.PID
 	p.result.StartedAt = time.Now().Add(id.After - sinceBoot())
 	p.child = &child{pid: id.PID, after: id.After, before: id.Before, adopted: &id, pidfd: pollable(openPidfd(id.PID))}
+	var err error
+	p.cgroup, err = cgroup.Open(id.cgroup(), spec.Limits)
+	p.notSet("a resource limit", err)
 	// Only now, since the pidfd may be that of a later process with the same number.
 	if !id.Alive() {
 		p.finish(exit{code: ExitUnknown, at: time.Now()}, nil)

@@ -44,6 +44,11 @@ func startChild(l *launch) (*child, error) {
 		Files: []uintptr{l.files[0].Fd(), l.files[1].Fd(), l.files[2].Fd()},
 		Sys:   l.spec.attributes(),
 	}
+	argv := l.spec.Argv
+	if l.gate != nil {
+		path, argv = gateShell, append([]string{gateShell, "-c", gateScript, "yacron2", path}, argv[1:]...)
+		attr.Files = append(attr.Files, l.gate.Fd())
+	}
 	if attr.Env == nil {
 		attr.Env = []string{} // nil would inherit
 	}
@@ -51,10 +56,10 @@ func startChild(l *launch) (*child, error) {
 		attr.Sys.PidFD = &pidfd
 	}
 	c.after = sinceBoot()
-	c.pid, err = syscall.ForkExec(path, l.spec.Argv, attr) //nolint:gosec // to start what a job says is what this is for
+	c.pid, err = syscall.ForkExec(path, argv, attr) //nolint:gosec // to start what a job says is what this is for
 	if errors.Is(err, syscall.EINVAL) && attr.Sys.PidFD != nil {
 		attr.Sys.PidFD = nil
-		c.pid, err = syscall.ForkExec(path, l.spec.Argv, attr) //nolint:gosec // likewise
+		c.pid, err = syscall.ForkExec(path, argv, attr) //nolint:gosec // likewise
 		noPidfdAtStart.Store(err == nil)
 	}
 	if err != nil {

@@ -10,6 +10,8 @@ type launch struct {
 	spec  *Spec
 	files [3]*os.File // standard input, output and error
 	own   []*os.File  // closed once the child has them
+
+	gate, openGate *os.File // ends of the pipe of gateScript; nil without limits
 }
 
 // open makes the null device the standard files.

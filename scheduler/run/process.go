@@ -5,6 +5,8 @@ import (
 	"os"
 	"sync"
 	"time"
+
+	"github.com/yacron2/yacron2/scheduler/run/cgroup"
 )
 
 const (
@@ -30,6 +32,7 @@ type Process struct {
 	log         *Log
 	streams     [2]*stream // by tag; nil: not captured
 	child       *child     // nil: not started
+	cgroup      cgroup.Group
 
 	done   chan struct{}
 	result Result // complete when done is closed
@@ -77,11 +80,7 @@ func start(spec *Spec, fork func(*launch) (*child, error)) *Process {
 	}
 	p.child = c
 	p.result.PID = c.pid
-	if spec.Nice != 0 {
-		if err := setNice(c.pid, spec.Nice); err != nil {
-			p.result.Notes = append(p.result.Notes, "its nice level was not set: "+err.Error())
-		}
-	}
+	p.restrict(&l)
 	p.limit(spec.ExecutionTimeout)
 	p.watch()
 	return p
@@ -133,7 +132,7 @@ func (p *Process) prepare(l *launch) error {
 			l.files[1+tag] = f
 		}
 	}
-	return nil
+	return p.prepareLimits(l)
 }
 
 // output returns where a stream is re-emitted to.
@@ -227,6 +226,7 @@ func (p *Process) finish(e exit, notes []string) {
 	r.TimedOut, r.Cancelled = p.timedOut, p.cancelled
 	p.mu.Unlock()
 	p.child.release()
+	r.OutOfMemory = p.cgroup.Close()
 
 	r.FinishedAt, r.ExitCode = e.at, e.code
 	if r.TimedOut {
@@ -240,7 +240,7 @@ func (p *Process) finish(e exit, notes []string) {
 			notes = append(notes, more...)
 		}
 	}
-	r.Notes = notes
+	r.Notes = append(r.Notes, notes...)
 	p.log.end()
 	close(p.done)
 }

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+
+	"github.com/yacron2/yacron2/scheduler/run/cgroup"
 )
 
 // Spec describes one run of one command, complete: apart from a bare program name,
@@ -17,6 +19,10 @@ type Spec struct {
 	Cred    *Credential
 	Input   string // standard input; "" is /dev/null
 	Nice    int    // priority of its processes, -20 to 19; 0: the agent's. Not on Windows
+
+	// Limits apply before the command begins. If one cannot be set, the command runs without it,
+	// with a note in the Result.
+	Limits cgroup.Limits
 
 	CaptureStdout bool
 	CaptureStderr bool
@@ -91,6 +97,8 @@ type Result struct {
 	Stdout     Stream
 	Stderr     Stream
 	Notes      []string // e.g. pipes closed under a grandchild
+
+	OutOfMemory bool // the kernel killed one of its processes; known only with a memory limit
 
 	UserCPU, SystemCPU time.Duration // of the process and the descendants it waited for
 	MaxRSS             int64         // bytes, of the largest of them; 0: no more than this process's own

@@ -13,10 +13,13 @@ var dateLike = regexp.MustCompile(`[\d*]+[-./]\d+[-./]\d+(?:\s*\.\.\s*|:\d|[\w*.
 
 // AddFile adds the days of a file: the all-day events of an iCalendar file, or a list. Each line
 // of a list has one date as Add takes it, and may have other text such as a name or further
-// columns. # begins a comment, and the first line may be a heading without digits.
+// columns. # begins a comment, and lines without digits before the first date are headings.
 // The error is a *DateError.
 func (s *DateSet) AddFile(text string) error {
 	text = strings.TrimPrefix(text, "\ufeff")
+	if strings.TrimSpace(text) == "" { // as a failed download leaves it
+		return &DateError{1, "the file is empty", "if it should have no dates, write a comment: # none"}
+	}
 	if upper := strings.ToUpper(text); strings.HasPrefix(strings.TrimSpace(upper), "BEGIN:VCALENDAR") {
 		return s.addCalendar(upper)
 	}
@@ -33,7 +36,7 @@ func (s *DateSet) AddFile(text string) error {
 		case len(dates) > 1:
 			return &DateError{number, "this line has more than one date", "write one on each line, or a range such as 2030-08-01..2030-08-14"}
 		case strings.Trim(line, " \t\r\n,;\"\u00a0") == "":
-		case heading == 0 && !dated && !strings.ContainsAny(line, "0123456789"):
+		case !dated && !strings.ContainsAny(line, "0123456789"):
 			heading = number
 		default:
 			return noDate(number)

@@ -17,7 +17,7 @@ func icalendar(events ...string) string {
 var dateFiles = []struct{ text, want string }{
 	{"# none\n\n", ""},
 	{"\ufeff2030-12-25: Christmas\r\n2030-1-1 # was 2029-01-01", "2030-12-25 2030-01-01"},
-	{"name;date\n\"Day 1\";\"2030-05-01\"\n;\n", "2030-05-01"},
+	{"sep=;\nname;date\n\"Day 1\";\"2030-05-01\"\n;\n", "2030-05-01"},
 	{"2030-02-27 .. 2030-03-01 closed", "2030-02-27 2030-02-28 2030-03-01"},
 	{"*-12-31..*-01-02", "*-12-31 *-01-01 *-01-02"},
 	{icalendar("DTSTART;VALUE=DATE:2030| 1224|DTEND;VALUE=DATE:20301226", "dtstart:20300101"), "2030-12-24 2030-12-25 2030-01-01"},
@@ -48,6 +48,7 @@ func TestAddFileErrors(t *testing.T) {
 		line   int
 		reason string
 	}{
+		{"\n", 1, "empty"},
 		{"Not Found", 1, "no date"},
 		{"25 Dec 2030\n2030-12-26", 1, "no date"},
 		{"2030-12-26\nEaster", 2, "no date"},

@@ -1,0 +1,57 @@
+package config
+
+import (
+	"os"
+	"regexp"
+	"slices"
+)
+
+// maxExpansion is how many bytes variables may add to a configuration.
+const maxExpansion = 1 << 20
+
+var variableReference = regexp.MustCompile(`\$\{[A-Za-z_][A-Za-z0-9_]*\}`)
+
+// expanded returns a value with ${NAME} replaced by the agent's variables, except in secrets and
+// reports. It copies the nodes, because YAML anchors may share them with jobs.
+func (l *loader) expanded(n *node, f *field) *node {
+	if f == nil || f == reportKeys || f.secret() && f.kind != freeMapKind {
+		return n
+	}
+	if f.kind == eitherKind && n.kind != scalar {
+		f = f.other
+	}
+	if n.kind != f.nodeKind() {
+		return n // the checker reports it
+	}
+	out := *n
+	out.text = l.expandedText(n, f)
+	out.items, out.entries = slices.Clone(n.items), slices.Clone(n.entries)
+	for i, item := range n.items {
+		out.items[i] = l.expanded(item, f.elem)
+	}
+	for i, e := range n.entries {
+		k := f.key(e.key)
+		if f.kind == freeMapKind {
+			k = freeValue
+		}
+		out.entries[i].value = l.expanded(e.value, k)
+	}
+	return &out
+}
+
+func (l *loader) expandedText(n *node, f *field) string {
+	return variableReference.ReplaceAllStringFunc(n.text, func(reference string) string {
+		name := reference[2 : len(reference)-1]
+		value, set := os.LookupEnv(name)
+		switch {
+		case !set:
+			l.warn(n.pos, f.name, "the variable "+quote(name)+" is not set, so the text stays as written", "set it where the agent is started")
+		case l.expansion+len(value) > maxExpansion:
+			l.fail(n.pos, f.name, "variables add more than 1 MiB to the configuration", "use fewer or shorter ones")
+		default:
+			l.expansion += len(value)
+			return value
+		}
+		return reference
+	})
+}

@@ -1,0 +1,65 @@
+package cgroup
+
+import (
+	"os"
+	"os/exec"
+	"testing"
+	"time"
+)
+
+func TestLocate(t *testing.T) {
+	const (
+		v2     = "30 23 0:26 / /sys/fs/cgroup rw shared:4 - cgroup2 cgroup2 rw\n"
+		hybrid = "31 23 0:27 / /c/unified rw - cgroup2 cgroup2 rw\n32 23 0:28 / /c/cpuset rw - cgroup cgroup rw,cpuset\n" +
+			"33 23 0:29 /docker/1 /c/cpu rw - cgroup cgroup rw,cpu,cpuacct\n"
+	)
+	for _, c := range []struct {
+		cgroups, mounts, dir string
+		v2                   bool
+	}{
+		{"0::/\n", v2, "/sys/fs/cgroup", true},
+		{"0::/a.service/yacron2-agent\n", v2, "/sys/fs/cgroup/a.service", true},
+		{"0::/a.service/.control\n", v2, "/sys/fs/cgroup/a.service", true},
+		{"0::/../other\n", v2, "", true},
+		{"3:cpuset:/\n2:cpu,cpuacct:/docker/1/a\n0::/b\n", hybrid, "/c/cpu/a", false},
+		{"2:cpu,cpuacct:/docker/12\n", hybrid, "", false},
+		{"", hybrid, "", false},
+	} {
+		if p := locate(cpu, c.cgroups, c.mounts); p.dir != c.dir || p.v2 != c.v2 {
+			t.Errorf("%q: got %+v", c.cgroups, p)
+		}
+	}
+}
+
+// TestSweep checks that a cgroup stays while it is in use, and is removed after its agent has
+// crashed. Without cgroups, Create must return the error that Check predicts.
+func TestSweep(t *testing.T) {
+	cmd := exec.CommandContext(t.Context(), "sleep", "1000")
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	limits := Limits{Memory: 64 << 20}
+	g, err := Create(ID{PID: cmd.Process.Pid}, limits)
+	_ = cmd.Process.Kill()
+	_ = cmd.Wait()
+	if predicted := Check(limits); (err == nil) != (predicted == nil) {
+		t.Fatalf("Create: %v, Check: %v", err, predicted)
+	} else if err != nil {
+		t.Logf("no cgroups: %v", err)
+		return
+	}
+	survives := func() bool {
+		sweep()
+		_, err := os.Stat(g.dirs[0].Name())
+		return err == nil
+	}
+	if !survives() {
+		t.Fatal("an open cgroup was removed")
+	}
+	g.dirs[0].Close()
+	for deadline := time.Now().Add(30 * time.Second); survives(); <-time.After(10 * time.Millisecond) {
+		if time.Now().After(deadline) {
+			t.Fatal("an abandoned cgroup was not removed")
+		}
+	}
+}

@@ -1,0 +1,19 @@
+//go:build !linux
+
+package cgroup
+
+import "errors"
+
+var errUnsupported = errors.New("cgroups need Linux")
+
+// Group is always empty on this system.
+type Group struct{}
+
+// Check always returns an error on this system.
+func Check(Limits) error { return errUnsupported }
+
+// Create always returns an error on this system.
+func Create(ID, Limits) (Group, error) { return Group{}, errUnsupported }
+
+// Close returns false.
+func (Group) Close() (outOfMemory bool) { return false }

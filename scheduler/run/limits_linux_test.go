@@ -1,0 +1,83 @@
+package run
+
+import (
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/yacron2/yacron2/scheduler/run/cgroup"
+)
+
+var testLimits = cgroup.Limits{Memory: 16 << 20, CPU: 0.5}
+
+func limited(script string) Spec {
+	spec := shell(script)
+	spec.Limits = testLimits
+	return spec
+}
+
+// TestLimits uses the cgroups of this machine. Where there are none, it checks the fallback.
+func TestLimits(t *testing.T) {
+	if err := CheckLimits(testLimits); err != nil {
+		t.Logf("no cgroups: %v", err)
+		if r := finish(t, Start(limited("exit 3"))); r.ExitCode != 3 || len(r.Notes) != 1 || !strings.Contains(r.Notes[0], "limit was not set") {
+			t.Errorf("got %+v", r)
+		}
+		return
+	}
+	t.Run("set from the start and removed at the end", testLimitsAreSet)
+	t.Run("out of memory", func(t *testing.T) {
+		const hog = "dd if=/dev/zero of=/dev/null bs=64M count=1"
+		if r := finish(t, Start(limited("exec "+hog))); !r.OutOfMemory || r.ExitCode != -9 {
+			t.Errorf("first process: %+v", r)
+		}
+		if r := finish(t, Start(limited(hog+"; true"))); !r.OutOfMemory {
+			t.Errorf("its child: %+v", r)
+		}
+	})
+	t.Run("arguments, input and descriptors are unchanged", func(t *testing.T) {
+		spec := limited(`cat; printf '[%s]' "$@"; test ! -e /proc/$$/fd/3`)
+		spec.Argv, spec.Input = append(spec.Argv, "sh", "$(id) *", ""), "in"
+		if r := finish(t, Start(spec)); r.ExitCode != 0 || strings.TrimSpace(r.Stdout.Text) != "in[$(id) *][]" {
+			t.Errorf("got %+v", r)
+		}
+	})
+}
+
+func testLimitsAreSet(t *testing.T) {
+	p := Start(limited("grep -c yacron2-run /proc/self/cgroup; exec sleep 1000"))
+	defer p.Cancel()
+	if awaitLines(t, p, 1)[0].Text == "0" {
+		t.Error("the command began outside its cgroup")
+	}
+	id := p.Identity()
+	var dirs []string
+	_ = filepath.WalkDir("/sys/fs/cgroup", func(path string, _ fs.DirEntry, _ error) error {
+		if filepath.Base(path) == fmt.Sprintf("yacron2-run-%d-%d", id.PID, id.After) {
+			dirs = append(dirs, path)
+		}
+		return nil
+	})
+	var values []byte
+	for _, name := range []string{"memory.max", "memory.limit_in_bytes", "cpu.max", "cpu.cfs_quota_us", "cpu.cfs_period_us"} {
+		for _, dir := range dirs {
+			text, _ := os.ReadFile(filepath.Join(dir, name))
+			values = append(values, text...)
+		}
+	}
+	if got := strings.Join(strings.Fields(string(values)), " "); got != "16777216 50000 100000" {
+		t.Errorf("the kernel has the limits %q", got)
+	}
+	p.Cancel()
+	if r := finish(t, p); r.OutOfMemory || len(r.Notes) > 0 {
+		t.Errorf("got %+v", r)
+	}
+	for _, dir := range dirs {
+		if _, err := os.Stat(dir); err == nil {
+			t.Errorf("%s is left", dir)
+		}
+	}
+}
