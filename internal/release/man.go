@@ -28,6 +28,7 @@ func manual(ctx context.Context, program, version string, date time.Time) ([]byt
 	}
 	var b strings.Builder
 	fmt.Fprintf(&b, ".TH YACRON2 1 %s %q\n", date.UTC().Format(time.DateOnly), "yacron2 "+version)
+	b.WriteString(".nh\n.ad l\n") // options must not be hyphenated
 	b.WriteString(".SH NAME\nyacron2 \\- cron agent, alone or as a cluster that runs each job once\n.SH SYNOPSIS\n" +
 		".B yacron2\n.I COMMAND\n[options] [arguments]\n.SH COMMANDS\n")
 	for _, m := range listedCommand.FindAllStringSubmatch(overview, -1) {
