@@ -2,6 +2,7 @@ package schedule
 
 import (
 	"crypto/sha256"
+	"encoding/binary"
 	"encoding/hex"
 	"fmt"
 	"strings"
@@ -20,14 +21,16 @@ type Dates struct {
 }
 
 // DateSet collects days of the years 1970 to 2099. The zero value is empty.
-type DateSet struct{ bits [endDay/8 + 1]byte }
+type DateSet struct{ bits [endDay/64 + 1]uint64 }
 
 // Dates returns the days collected so far, nil if there are none.
 func (s *DateSet) Dates() *Dates {
 	if *s == (DateSet{}) {
 		return nil
 	}
-	sum := sha256.Sum256(s.bits[:])
+	// The sum is part of job-set IDs, so this encoding must not change.
+	data, _ := binary.Append(nil, binary.LittleEndian, s.bits[:]) // cannot fail for integers
+	sum := sha256.Sum256(data)
 	return &Dates{*s, hex.EncodeToString(sum[:16])}
 }
 
@@ -49,14 +52,14 @@ func (s *DateSet) Last() time.Time {
 }
 
 func (s *DateSet) has(day int64) bool {
-	return day >= 0 && day < endDay && s.bits[day/8]&(1<<(day%8)) != 0
+	return day >= 0 && day < endDay && s.bits[day/64]&(1<<(day%64)) != 0
 }
 
 // addDays adds the days from the civil time first to the civil time last, inclusive.
 func (s *DateSet) addDays(first, last int64) {
 	for day, end := max(dayOf(first), 0), min(dayOf(last)+1, endDay); day < end; {
-		n := min(8-day%8, end-day)
-		s.bits[day/8] |= (1<<n - 1) << (day % 8)
+		n := min(64-day%64, end-day)
+		s.bits[day/64] |= (1<<n - 1) << (day % 64)
 		day += n
 	}
 }
