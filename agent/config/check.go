@@ -152,10 +152,13 @@ func (c *checker) scalarOf(n *node, f, kind *field) bool {
 			_, ok = parseFloat(n.text)
 			ok = ok || n.text == "null" && f.fallback == nil && !f.required // as if it was absent
 		case enumKind:
-			ok = slices.Contains(kind.enum, n.text)
-			if near := nearest(n.text, kind.enum); !ok && near != "" {
+			if slices.Contains(kind.enum, n.text) {
+				return true
+			}
+			ok = false
+			if near := nearest(n.text, kind.enum); near != "" {
 				hint = "did you mean " + near + "?"
-			} else if !ok && f.name == "backend" {
+			} else if f.name == "backend" {
 				hint = insteadOf["cluster."+n.text]
 			}
 		case identityKind:

@@ -42,7 +42,6 @@ type file struct {
 type rawJob struct {
 	node     *node
 	defaults *node
-	sound    bool // the form of node was checked without an error
 }
 
 // directory reads the files of one directory, by name.
@@ -353,10 +352,10 @@ func (l *loader) checkJobs(c *checker, n *node, k *field) []rawJob {
 			l.out.job = name.text
 		}
 		item = ownPriority(item)
-		sound := c.check(item, k.elem)
+		c.check(item, k.elem)
 		l.out.job = ""
 		if item.kind == mapping {
-			jobs = append(jobs, rawJob{node: item, sound: sound})
+			jobs = append(jobs, rawJob{node: item})
 		}
 	}
 	c.path = c.path[:1]

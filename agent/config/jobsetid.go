@@ -1,12 +1,12 @@
 package config
 
 import (
-	"bytes"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/yacron2/yacron2/scheduler"
@@ -22,31 +22,22 @@ const jobSetScheme = "v1"
 // and where it came from do not matter. Secrets and the values of environment
 // variables are not part of it; their sources and names are.
 func JobSetID(jobs []*scheduler.Job) string {
-	sums := make([][sha256.Size]byte, 0, len(jobs))
-	var text bytes.Buffer
-	encoder := json.NewEncoder(&text)
+	sums := make([]string, 0, len(jobs))
+	hash := sha256.New()
+	encoder := json.NewEncoder(hash)
 	var c canonical
 	encoder.SetEscapeHTML(false)
 	for _, j := range jobs {
 		if j.Crontab != nil {
 			continue // it belongs to this machine alone
 		}
-		text.Reset()
+		hash.Reset()
 		c = canonicalJob(j)
 		_ = encoder.Encode(&c) // strings, numbers and lists of them cannot fail to encode
-		sums = append(sums, sha256.Sum256(text.Bytes()))
+		sums = append(sums, hex.EncodeToString(hash.Sum(nil)))
 	}
-	slices.SortFunc(sums, func(a, b [sha256.Size]byte) int { return bytes.Compare(a[:], b[:]) })
-	text.Reset()
-	text.WriteString(jobSetScheme)
-	for i := range sums {
-		text.WriteByte('\n')
-		text.Write(hex.AppendEncode(text.AvailableBuffer(), sums[i][:]))
-	}
-	if len(sums) == 0 {
-		text.WriteByte('\n')
-	}
-	sum := sha256.Sum256(text.Bytes())
+	slices.Sort(sums)
+	sum := sha256.Sum256([]byte(jobSetScheme + "\n" + strings.Join(sums, "\n")))
 	return jobSetScheme + ":" + hex.EncodeToString(sum[:])
 }
 

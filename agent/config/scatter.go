@@ -14,9 +14,12 @@ var scatteredField = regexp.MustCompile(`^H(?:\((\d+)-(\d+)\))?(?:/(\d+))?$`)
 // scattered replaces each field H of a schedule by a number that belongs to the job: the same on all nodes and at
 // all times, and for most other jobs another one. Fields of another form stay as they are.
 func scattered(text, job string) string {
+	if job == "" || !strings.Contains(text, "H") {
+		return text
+	}
 	fields := strings.Fields(text)
 	ranges := [][2]uint64{{0, 59}, {0, 59}, {0, 23}, {1, 28}, {1, 12}, {0, 6}, {1970, 2099}}
-	if job == "" || len(fields) < 5 || len(fields) > len(ranges) || !strings.Contains(text, "H") {
+	if len(fields) < 5 || len(fields) > len(ranges) {
 		return text
 	}
 	if len(fields) < len(ranges) {

@@ -76,8 +76,9 @@ func (b *jobBuilder) oneSchedule(n *node) (*schedule.Schedule, string) {
 		b.warn(n.pos, "schedule", w, "")
 	}
 	b.neverAgain(n, s)
-	b.scheduleNotes(n, text)
-	return s, strings.Join(strings.Fields(text), " ")
+	fields := strings.Fields(text)
+	b.scheduleNotes(n, fields)
+	return s, strings.Join(fields, " ")
 }
 
 // neverAgain warns of a schedule whose firings are all in the past, or stand at times
@@ -95,8 +96,8 @@ func (b *jobBuilder) neverAgain(n *node, s *schedule.Schedule) {
 }
 
 // scheduleNotes adds notes about schedules that yacron2 1.2 understood differently.
-func (b *jobBuilder) scheduleNotes(n *node, text string) {
-	if fields := strings.Fields(text); n.kind == scalar && len(fields) == 7 && fields[0] != "0" {
+func (b *jobBuilder) scheduleNotes(n *node, fields []string) {
+	if n.kind == scalar && len(fields) == 7 && fields[0] != "0" {
 		b.note(n.pos, "schedule", "this fires at its seconds; yacron2 until 1.2.2 looked once a minute, at second 0", "")
 	}
 	if y := n.get("year"); y != nil {
