@@ -24,7 +24,7 @@ type Config struct {
 	Logging Logging
 
 	Heartbeat *report.Healthchecks // requested while there is a leader and a majority; nil: none
-	OnTrouble *report.Hooks        // of the cluster; nil: nobody is told
+	OnTrouble *report.Hooks        // of the cluster; nil: no reports
 
 	DataDir          string        // "" keeps everything in memory
 	StartingDeadline time.Duration // of jobs that set none: 0 (never late) to 5 min
@@ -45,7 +45,7 @@ type Logging struct {
 	Format string // text or json
 	File   string // "" logs to the stream
 	Stream string // stderr or stdout
-	// MaxSize is the size in bytes at which File is renamed and begun anew; 0: never.
+	// MaxSize is the size in bytes at which File is rotated; 0: never.
 	MaxSize int64
 	// MaxFiles is how many renamed files are kept.
 	MaxFiles int

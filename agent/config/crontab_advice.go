@@ -31,7 +31,7 @@ func (r *crontabReader) adviseVariable(name, value string, at pos) {
 	}
 }
 
-// adviseEntry tells what an entry does differently than it did elsewhere, or probably
+// adviseEntry reports what an entry does differently than it did elsewhere, or probably
 // should do.
 func (r *crontabReader) adviseEntry(job string, e *crontabEntry) {
 	or, err := schedule.Parse(e.schedule, schedule.DayMatchOr)
@@ -48,7 +48,7 @@ func (r *crontabReader) adviseEntry(job string, e *crontabEntry) {
 	r.out.job = ""
 }
 
-// noteDays tells that a line with both day fields means what it means to cron.
+// noteDays notes that a line with both day fields means what it means to cron.
 func (r *crontabReader) noteDays(e *crontabEntry, or *schedule.Schedule) {
 	if and, err := schedule.Parse(e.schedule, schedule.DayMatchAnd); err == nil && and.Canonical() != or.Canonical() {
 		r.note(e.at, "schedule", "both day fields are restricted: this runs when either matches, as in cron; yacron2 1.2 wanted both",
@@ -56,7 +56,7 @@ func (r *crontabReader) noteDays(e *crontabEntry, or *schedule.Schedule) {
 	}
 }
 
-// noteZone tells, for the first entry of a file that it concerns, that cron took its times
+// noteZone notes, for the first entry of a file that it concerns, that cron took its times
 // for those of the machine's zone: they move when a crontab comes here as it is.
 func (r *crontabReader) noteZone(e *crontabEntry) {
 	if r.zoneTold || e.variable("CRON_TZ") != nil || e.variable("TZ") != nil || !zoned(e.schedule) {

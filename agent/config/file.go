@@ -311,7 +311,7 @@ func (l *loader) fill(f *file, root *node) {
 			if k == webKeys || k == clusterKeys {
 				e.value = l.expanded(e.value, k)
 			}
-			// What has a wrong form is passed over by the readers of the sections,
+			// What has a wrong form is skipped by the readers of the sections,
 			// so that the rules for the rest are still checked.
 			c.check(e.value, k)
 			f.sections = append(f.sections, *e)

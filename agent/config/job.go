@@ -47,7 +47,7 @@ func renameHint(name *node) string {
 }
 
 // jobBuilder turns one merged job into its typed form. What has the wrong form was
-// reported by the checker already and is passed over here.
+// reported by the checker already and is skipped here.
 type jobBuilder struct {
 	*loader
 	own      *node // as written
@@ -118,7 +118,7 @@ func (b *jobBuilder) name(n *node) {
 	}
 }
 
-// key checks what the schema does not tell of one key, and reads those without a field of
+// key checks what the schema cannot express for one key, and reads those without a field of
 // the same name.
 func (b *jobBuilder) key(key string, n *node) {
 	j := b.job
@@ -198,7 +198,7 @@ func (l *loader) noNUL(n *node, key string) {
 	}
 }
 
-// replacedLists tells of shell reports whose list of arguments replaces an inherited
+// replacedLists notes shell reports whose list of arguments replaces an inherited
 // one: yacron2 1.2 appended it.
 func (b *jobBuilder) replacedLists() {
 	for _, hook := range []string{"onFailure", "onPermanentFailure", "onSuccess"} {

@@ -13,7 +13,7 @@ import (
 // Sources says where the configuration comes from.
 type Sources struct {
 	// Files are read in order, then Dirs. A directory is not read recursively; in it,
-	// only names that tell their language are read (see the package's front ends),
+	// only names that show their language are read (see the package's front ends),
 	// and names that begin with _ or . are left to includes.
 	Files []string
 	Dirs  []string

@@ -113,7 +113,7 @@ func (System) LoginShell(login string) string {
 }
 
 // passwdShell returns the shell that /etc/passwd gives an account, and whether it is there:
-// the standard library does not tell it.
+// the standard library does not provide it.
 func passwdShell(login string) (shell string, ok bool) {
 	text, err := os.ReadFile(passwdFile)
 	if err != nil {

@@ -77,7 +77,7 @@ type field struct {
 // Doc is what the reference page says of a key beyond its type and default.
 type Doc struct {
 	About  string
-	Limits string // allowed values, as far as the type does not tell
+	Limits string // allowed values, beyond what the type implies
 	Absent string // what holds without the key, where that is no single value
 	ID     string // of jobs: part of the job-set id; "" is yes
 }

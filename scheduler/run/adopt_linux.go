@@ -102,7 +102,7 @@ func openPipeOf(pid int, inode uint64) (fd int, err error) {
 	return -1, err
 }
 
-// adoptedExit returns how an adopted process ended, which the kernel tells once the process
+// adoptedExit returns how an adopted process ended, which the kernel reports once the process
 // is no zombie any more.
 func (c *child) adoptedExit() exit {
 	fd := int(c.pidfd.Fd()) // -1: none

@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// child is a started process. Its pidfd, where the kernel has them, tells its end without a
+// child is a started process. Its pidfd, where the kernel has them, signals its end without a
 // blocked thread, and signals to the group go through it: they reach no other group, even if
 // the process was reaped and its number given away.
 type child struct {

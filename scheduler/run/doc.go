@@ -37,7 +37,7 @@
 // # Processes that outlive the agent
 //
 // On Linux a captured stream has a reader even if the agent is killed, because the job holds
-// both ends of its pipe. The job goes on, and waits once the pipe is full (64 KiB). A later
+// both ends of its pipe. The job continues, and waits once the pipe is full (64 KiB). A later
 // agent that knows its Identity takes it over with Adopt.
 //
 // # Waiting for children

@@ -3,7 +3,7 @@ package run
 import "time"
 
 // Cancel ends the run: SIGTERM to its group and, after KillTimeout, SIGKILL. It does
-// not wait; Done tells. It has no effect on a run that has ended.
+// not wait; see Done. It has no effect on a run that has ended.
 func (p *Process) Cancel() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -26,7 +26,7 @@ func (p *Process) timeout() {
 	p.endGroup()
 }
 
-// endGroup tells the group to end, once; p.mu is held.
+// endGroup signals the group to end, once; p.mu is held.
 func (p *Process) endGroup() {
 	if p.ending {
 		return
@@ -63,7 +63,7 @@ func (p *Process) announce() {
 	}
 }
 
-// state tells whether the group was told to end and was killed, and when to ask again.
+// state reports whether the group was signalled to end and was killed, and when to ask again.
 func (p *Process) state() (ending, killed bool, changed <-chan struct{}) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -73,8 +73,8 @@ func (p *Process) state() (ending, killed bool, changed <-chan struct{}) {
 	return p.ending, p.killed, p.changed
 }
 
-// awaitGroup waits until a group that was told to end is empty or was killed. A group that
-// was not told to end may live on.
+// awaitGroup waits until a group that was signalled to end is empty or was killed. A group that
+// was not signalled to end may live on.
 func (p *Process) awaitGroup() {
 	for pause := groupPollMin; ; pause = min(2*pause, groupPollMax) {
 		ending, killed, changed := p.state()

@@ -14,7 +14,7 @@ import (
 // clockTick is the unit of start times in /proc/PID/stat, on all architectures of Go.
 const clockTick = 10 * time.Millisecond
 
-// bootID returns the ID of this boot of the machine; "" if /proc does not tell.
+// bootID returns the ID of this boot of the machine; "" if it cannot be read.
 var bootID = sync.OnceValue(func() string {
 	id, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	if err != nil {

@@ -125,7 +125,7 @@ func (l *Log) Subscribe() *Subscription {
 	return &Subscription{log: l, cursor: l.next - uint64(min(l.ring.count, LogLines))} //nolint:gosec // a count of lines
 }
 
-// SubscribeAfter goes on where another subscription to the same log was: after its
+// SubscribeAfter resumes where another subscription to the same log was: after its
 // position. Lines that are no longer held since count as lost. The subscription must be
 // closed.
 func (l *Log) SubscribeAfter(position uint64) *Subscription {

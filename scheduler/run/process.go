@@ -42,14 +42,14 @@ type Process struct {
 	over       bool       // the run has ended
 	timedOut   bool
 	cancelled  bool
-	ending     bool          // the group was told to end
+	ending     bool          // the group was signalled to end
 	killed     bool          // the group was sent SIGKILL
 	changed    chan struct{} // closed when ending or killed changes; nil: nobody waits
 	limitTimer *time.Timer   // ExecutionTimeout
 	killTimer  *time.Timer   // KillTimeout
 }
 
-// exit is what the system tells of an ended process.
+// exit is what the system reports about an ended process.
 type exit struct {
 	code   int
 	at     time.Time

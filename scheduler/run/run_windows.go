@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// Windows has neither signals nor process groups that can be told to end, so both steps of a
+// Windows has neither signals nor process groups that can be signalled to end, so both steps of a
 // cancellation terminate the process itself.
 
 func (c *child) terminateGroup() { _ = c.process.Kill() }

@@ -57,7 +57,7 @@ const (
 	ExitNotFound      = 127  // missing program or directory, or no resources to start one
 	ExitNotExecutable = 126  // may not be executed, or the user switch failed
 	ExitTimeout       = -100 // ExecutionTimeout passed
-	ExitUnknown       = -101 // the process has ended, and the system does not tell how
+	ExitUnknown       = -101 // the process has ended, and the system does not report how
 )
 
 // Stream is what was retained of one captured stream: the first SaveLimit/2 lines
@@ -85,7 +85,7 @@ type Line struct {
 	At     int64  // when it was read, in milliseconds since 1970
 }
 
-// Result tells how a run ended.
+// Result describes how a run ended.
 type Result struct {
 	PID        int // 0 if nothing was started
 	StartedAt  time.Time

@@ -93,3 +93,15 @@ func TestExceptOfEvery(t *testing.T) {
 		t.Errorf("got %v", got)
 	}
 }
+
+// The canonical text is part of job-set IDs, which nodes of different versions compare.
+func TestCanonicalOfUnionAndExcept(t *testing.T) {
+	s, err := Union(mustParse(t, "0 6 * * *", ""), mustParse(t, "@weekly", ""))
+	if err != nil {
+		t.Fatal(err)
+	}
+	const want = "0 0 0 * * 0 *; 0 0 6 * * * * except 8aa3f094bc3a064871c4a7e8313d49bd"
+	if got := s.Except(datesOf(t, "2030-12-25")).Canonical(); got != want {
+		t.Errorf("got %q", got)
+	}
+}
