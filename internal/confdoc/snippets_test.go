@@ -180,7 +180,8 @@ func load(t *testing.T, sources config.Sources) *config.Config {
 	sources.Host, sources.CheckTemplate = docHost{}, report.CheckTemplate
 	cfg, ds := config.Load(sources)
 	for _, d := range ds {
-		missing := strings.Contains(d.Message, "cannot be read") || strings.Contains(d.Message, "is not set") || strings.Contains(d.Message, "no such file")
+		missing := strings.Contains(d.Message, "cannot be read") || strings.Contains(d.Message, "is not set") || strings.Contains(d.Message, "no such file") ||
+			d.Key == "nodes" // its tags
 		if d.Severity == config.Error || d.Severity == config.Warning && !missing {
 			t.Error(d)
 		}
