@@ -249,8 +249,13 @@ ui: uitools ## Check the types and the style of the dashboard's modules
 .PHONY: uicheck
 uicheck:
 	tools/ui/node_modules/.bin/tsc --project tools/ui
-	tools/ui/node_modules/.bin/eslint --config tools/ui/eslint.config.js --max-warnings 0 ui
+	tools/ui/node_modules/.bin/eslint --config tools/ui/eslint.config.js --max-warnings 0 ui/*.js
+	node tools/ui/bundle.js --check
 	node --test tools/ui/test/*.test.js
+
+.PHONY: bundle
+bundle: $(UITOOLS) ## Rebuild ui/bundle after a change to the dashboard; needs Node.js and npm
+	node tools/ui/bundle.js
 
 .PHONY: screenshots
 screenshots: ## Take the pictures of the dashboard for the website; needs chromium

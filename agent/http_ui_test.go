@@ -9,7 +9,7 @@ import (
 )
 
 // dashboardPaths are some of the paths that a browser opens before it has a token.
-var dashboardPaths = []string{"/", "/ui/index.html", "/ui/app.js", "/ui/theme.css"}
+var dashboardPaths = []string{"/", "/ui/index.html", "/ui/app.js", "/ui/app.css"}
 
 // Without a token a browser gets the files that there are, and learns nothing else.
 func TestDashboardNeedsNoToken(t *testing.T) {

@@ -1,10 +1,11 @@
-// What can be done to jobs and to the agent, each with a word about what came of it.
+// Actions on jobs and on the agent. Each reports its result in a toast.
 
-/** @import {Job} from './types.js' */
+/** @import {Approval, Job, Start} from './types.js' */
+import { chainAddress, startAddress } from './addresses.js';
 import * as api from './api.js';
 import { open } from './dialog.js';
 import { h, isolated } from './dom.js';
-import { count, when } from './format.js';
+import { count, errorText, when } from './format.js';
 import { going } from './health.js';
 import { store } from './store.js';
 import { toast } from './toasts.js';
@@ -22,8 +23,7 @@ async function attempt(failed, act) {
     }
     return true;
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
-    toast(`${failed}: ${reason}`, 'bad');
+    toast(`${failed}: ${errorText(error)}`, 'bad');
     if (error instanceof api.APIError && error.status === 401) {
       document.dispatchEvent(new CustomEvent('locked'));
     }
@@ -31,60 +31,76 @@ async function attempt(failed, act) {
   }
 }
 
-/** Whether a start here would add a second copy that the configuration does not allow. @param {Job} job */
-export const doubles = (job) => job.concurrencyPolicy !== 'Allow' && going(job).some((one) => one.node !== store.node);
+/**
+ * Whether a start on a node would overlap a run on another, against the job's concurrencyPolicy.
+ * @param {Job} job
+ * @param {string} node
+ */
+export const overlaps = (job, node) => job.concurrencyPolicy !== 'Allow' && !store.everywhere(job) && going(job).some((one) => one.node !== node);
 
 /**
- * Asks before a second copy is started: the agent knows only of its own.
+ * Asks for confirmation if a start would overlap a run on another node.
  * @param {Job} job
+ * @param {string} node
  * @returns {Promise<boolean>}
  */
-function askDouble(job) {
-  return new Promise((resolve) => {
+export async function confirmCopy(job, node) {
+  return !overlaps(job, node) || new Promise((resolve) => {
     open('Start a second copy?', 'double-dialog', [
-      h('p', {}, isolated(job.name, 'name'), ` runs on ${going(job).map((one) => one.node).join(', ')}, and its configuration allows one copy at a time (concurrencyPolicy: ${job.concurrencyPolicy}). This node would start another one beside it.`),
-    ], 'Start it all the same', () => {
+      h('p', {}, isolated(job.name, 'name'), ` already runs on ${going(job).map((one) => one.node).join(', ')}, and allows one copy at a time (concurrencyPolicy: ${job.concurrencyPolicy}).`),
+    ], 'Start anyway', () => {
       resolve(true);
       return true;
     }).addEventListener('close', () => resolve(false));
   });
 }
 
-/** @param {string} name */
-export async function run(name) {
-  const job = store.entries.get(name)?.job;
-  if (job && doubles(job) && !await askDouble(job)) {
-    return false;
-  }
-  const done = await attempt(`${name} was not started`, async () => {
-    const { state, reason } = await api.start(name);
-    if (state === 'failed') {
-      throw new Error(reason);
-    }
-    return `${name}: ${reason ?? 'started'}`;
+/**
+ * @param {string} name
+ * @param {string} verb past participle
+ * @param {() => Promise<Start|Response>} act
+ */
+async function actOnJob(name, verb, act) {
+  const done = await attempt(`${name} was not ${verb}`, async () => {
+    const answer = await act();
+    return `${name}: ${'reason' in answer ? answer.reason : verb}`;
   });
   await store.touch(name);
   return done;
 }
 
-/** @param {string} name */
-export async function cancel(name) {
-  const on = store.entries.get(name)?.job.running_on ?? [];
-  const away = on.some((one) => one.node === store.node) ? '' : on[0]?.node;
-  const done = await attempt(`${name} was not stopped`, async () => {
-    if (!away) {
-      await api.cancel(name);
-      return `${name}: stopped`;
-    }
-    const { state, reason } = await api.cancelOn(name, away);
-    if (state === 'failed') {
-      throw new Error(reason);
-    }
-    return `${name}: ${reason ?? `stopped on ${away}`}`;
-  });
-  await store.touch(name);
-  return done;
+/** Starts a job on this node, or opens the form if it has parameters or cannot run here. @param {string} name */
+export async function run(name) {
+  const job = store.entries.get(name)?.job;
+  if (!job || job.parameters || !store.allows(job, store.node)) {
+    location.hash = startAddress(name);
+  } else if (await confirmCopy(job, store.node)) {
+    await actOnJob(name, 'started', () => api.start(name, ''));
+  }
 }
+
+/** Cancels the runs of a job on this node, or else on the node with its oldest run. @param {string} name */
+export function sendCancel(name) {
+  const on = store.entries.get(name)?.job.running_on ?? [];
+  return on.length === 0 || on.some((one) => one.node === store.node) ? api.cancel(name) : api.cancelOn(name, on[0].node);
+}
+
+/** @param {string} name */
+export const cancel = (name) => actOnJob(name, 'stopped', () => sendCancel(name));
+
+/** Starts a round and shows it. @param {string} name */
+export async function runChain(name) {
+  const from = location.hash;
+  if (await actOnJob(name, 'started', () => api.startChain(name)) && location.hash === from) {
+    location.hash = chainAddress(name);
+  }
+}
+
+/** @param {string} name @param {string} round */
+export const retryStep = (name, round) => actOnJob(name, 'started', () => api.retryStep(name, round));
+
+/** @param {string} name @param {Approval} approval */
+export const decide = (name, approval) => actOnJob(name, approval.decision === 'approve' ? 'approved' : 'rejected', () => api.decide(name, approval));
 
 /** @param {{job?: string, match?: string}} which */
 const named = ({ job, match }) => job ?? (match === '*' ? 'All jobs' : `Jobs that match ${match}`);

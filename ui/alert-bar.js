@@ -44,7 +44,7 @@ const look = [['Nodes', () => {
 function clusterAlerts(cluster) {
   if (!cluster.enabled) {
     return cluster.error ? [{
-      id: 'cluster-error-banner', kind: 'alarm', title: 'CLUSTER ALERT — this node takes no part',
+      id: 'cluster-error-banner', kind: 'alarm', title: 'CLUSTER ALERT — this node could not join',
       text: `${cluster.error}. Leader jobs stay idle here; PreferLeader and EveryNode jobs run.`,
     }] : [];
   }
@@ -53,7 +53,7 @@ function clusterAlerts(cluster) {
   if (cluster.elect_leader && cluster.conflict) {
     list.push({
       id: 'conflict-banner', kind: 'alarm', title: 'CLUSTER ALERT — conflict',
-      text: `${conflictWords(cluster).join('; ')} — Leader jobs paused on this node until it is settled.`, acts: look,
+      text: `${conflictWords(cluster).join('; ')} — Leader jobs paused on this node until this is resolved.`, acts: look,
     });
   } else if (cluster.elect_leader && !cluster.quorate) {
     list.push(cluster.backend === 'gossip' ? {
@@ -61,7 +61,7 @@ function clusterAlerts(cluster) {
       text: `${cluster.agreeing ?? 1} of ${cluster.cluster_size} nodes agree with this one, ${cluster.quorum} are needed. Leader jobs do not run here.`, acts: look,
     } : {
       id: 'store-banner', kind: 'alarm', title: 'CLUSTER ALERT — lease store unreachable',
-      text: `This node cannot read ${cluster.backend}, and fails closed: Leader jobs do not run here.`, acts: look,
+      text: `This node cannot read ${cluster.backend}: Leader jobs do not run here.`, acts: look,
     });
   }
   return list;
@@ -70,10 +70,10 @@ function clusterAlerts(cluster) {
 /** @returns {Alert[]} */
 function connectionAlerts() {
   if (store.link === 'locked') {
-    return [{ id: 'locked-banner', kind: 'warning', title: 'Token needed', text: 'The agent does not answer without a token.', acts: [['Enter token', () => document.dispatchEvent(new CustomEvent('locked'))]] }];
+    return [{ id: 'locked-banner', kind: 'warning', title: 'Token needed', text: 'This agent requires a token.', acts: [['Enter token', () => document.dispatchEvent(new CustomEvent('locked'))]] }];
   }
   if (store.link === 'paused') {
-    return [{ id: 'paused-banner', kind: 'warning', title: 'Paused', text: 'The page does not follow the agent: what it shows gets old.' }];
+    return [{ id: 'paused-banner', kind: 'warning', title: 'Paused', text: 'Updates are turned off in the settings.' }];
   }
   if (!store.loaded && (store.link === 'lost' || store.linkError)) {
     return [{ id: 'stale-banner', kind: 'alarm', title: 'NO SIGNAL', text: `${store.linkError || 'the agent does not answer'}. Trying again.` }];
@@ -81,7 +81,7 @@ function connectionAlerts() {
   if (store.loaded && (store.link === 'lost' || store.stale)) {
     return [{
       id: 'stale-banner', kind: 'alarm', title: 'STALE DATA',
-      text: `No answer since ${format.clock(store.goodAt)} UTC${store.linkError ? ` (${store.linkError})` : ''}. What is shown below is what was known then.`,
+      text: `No answer since ${format.time(store.goodAt)}${store.linkError ? ` (${store.linkError})` : ''}. The page shows the last known state.`,
       acts: [['Try now', () => store.refresh()]],
     }];
   }
@@ -95,20 +95,20 @@ function agentAlerts() {
   const { cluster, config, notReady, trouble } = store;
   if (trouble.cluster && store.link !== 'lost' && !store.stale) {
     list.push({
-      id: 'cluster-stale-banner', kind: 'bad', title: 'CLUSTER NOT KNOWN',
-      text: `The agent does not tell how the cluster is (${trouble.cluster}). What is shown of it is old.`,
+      id: 'cluster-stale-banner', kind: 'bad', title: 'CLUSTER STATE UNKNOWN',
+      text: `Could not load the cluster state (${trouble.cluster}). The page shows the last known state.`,
     });
   }
   if (cluster?.stopping || notReady) {
     list.push({
       id: 'stopping-banner', kind: 'bad', title: 'AGENT STOPPING',
-      text: `${cluster?.stopping ? 'This node hands over: it starts nothing new and waits for its running jobs' : notReady}.`,
+      text: `${cluster?.stopping ? 'This node starts no new runs and waits for its running jobs' : notReady}.`,
     });
   }
   if (config?.state === 'failed') {
     list.push({
       id: 'reload-banner', kind: 'bad', title: 'RELOAD FAILED',
-      text: `The configuration of ${format.utc(config.at)} has ${format.count(config.errors.length, 'error')}. The one loaded at ${format.utc(config.loaded_at)} stays in effect.`,
+      text: `The configuration of ${format.when(config.at, store.now())} has ${format.count(config.errors.length, 'error')}. The one loaded at ${format.when(config.loaded_at, store.now())} stays in effect.`,
       problems: config.errors,
       acts: [['Reload', () => void actions.reload()]],
     });

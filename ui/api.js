@@ -1,7 +1,7 @@
 // The client of the HTTP API: requests with the token, and server-sent events read by
 // fetch, since EventSource can't send a token.
 
-/** @import {AgentEvent, Calendar, Cluster, ClusterPause, ConfigStatus, Differences, FoundLine, Job, LogLine, Next, Problem, RunOutput, Runs, SchedulePreview, Start, Why} from './types.js' */
+/** @import {AgentEvent, Approval, Calendar, Chain, Cluster, ClusterPause, ConfigStatus, Differences, FoundLine, Job, LogLine, Next, Problem, RunOutput, Runs, SchedulePreview, Start, Why} from './types.js' */
 
 const tokenKey = 'yacron2.token';
 // A request that hangs longer than this counts as failed; streams have their own limit.
@@ -92,7 +92,7 @@ async function whole(body) {
   try {
     return await body;
   } catch (error) {
-    throw new APIError(0, error instanceof SyntaxError ? 'the answer is not of an agent' : 'the answer broke off');
+    throw new APIError(0, error instanceof SyntaxError ? 'the response is not from an agent' : 'the response was cut off');
   }
 }
 
@@ -205,16 +205,39 @@ export async function notReady() {
   return '';
 }
 
-/** @param {string} name @returns {Promise<Start>} */
-export const start = async (name) => whole((await post(jobPath(name, 'start'))).json());
-/** @param {string} name */
-export const cancel = (name) => post(jobPath(name, 'cancel'));
 /**
- * @param {string} name
- * @param {string} node another one, on which it runs
+ * Posts a start or a cancellation, and throws if the agent reports that it failed.
+ * @param {string} path
+ * @param {object} [body]
  * @returns {Promise<Start>}
  */
-export const cancelOn = async (name, node) => whole((await post(jobPath(name, 'cancel', `node=${encodeURIComponent(node)}`))).json());
+async function order(path, body) {
+  const answer = await whole((await post(path, body)).json());
+  if (answer.state === 'failed') {
+    throw new Error(answer.reason);
+  }
+  return answer;
+}
+
+/** @param {string} node '' for this one */
+const onNode = (node) => node && `node=${encodeURIComponent(node)}`;
+
+/** @param {string} name @param {string} node @param {Record<string, string>} [parameters] */
+export const start = (name, node, parameters) => order(jobPath(name, 'start', onNode(node)), parameters && { parameters });
+/** @param {string} name */
+export const cancel = (name) => post(jobPath(name, 'cancel'));
+/** @param {string} name @param {string} node */
+export const cancelOn = (name, node) => order(jobPath(name, 'cancel', onNode(node)));
+
+/** @param {string} name @param {string} round '' for the newest @returns {Promise<Chain>} */
+export const chain = (name, round) => get(jobPath(name, 'chain', round && `at=${encodeURIComponent(round)}`));
+/** @param {string} name */
+export const startChain = (name) => order(jobPath(name, 'chain/start'));
+/** @param {string} name @param {string} round */
+export const retryStep = (name, round) => order(jobPath(name, `firings/${encodeURIComponent(round)}/start`, 'again=true'));
+/** @param {string} name @param {Approval} approval */
+export const decide = (name, approval) => post(jobPath(name, 'decision'), approval);
+
 /**
  * Ends the pause of a job, or of all whose names match a pattern, on all nodes.
  * @param {{job?: string, match?: string}} which

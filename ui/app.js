@@ -1,21 +1,37 @@
 // Starts the page: views, addresses and keys.
 
 import './alert-bar.js';
+import './chain-list.js';
+import './chain-page.js';
+import './cluster-panel.js';
+import './cluster-story.js';
+import './job-schedule.js';
+import './job-why.js';
+import './log-view.js';
+import './maintenance-page.js';
+import './run-timeline.js';
+import './start-page.js';
 import * as actions from './actions.js';
+import { jobAddress, segments } from './addresses.js';
+import { openSandbox } from './cron-sandbox.js';
 import { find } from './dom.js';
 import { HeaderBar } from './header-bar.js';
-import { jobAddress, JobList } from './job-list.js';
+import { openHelp } from './help-sheet.js';
+import { JobList } from './job-list.js';
 import { JobPage } from './job-page.js';
 import { startKeys } from './keys.js';
 import { startNotices } from './notices.js';
-import { loadView, openHelp, openSandbox, openWallboard } from './overlays.js';
 import { pref, setPref } from './prefs.js';
 import { store } from './store.js';
 import { startTheme, themes } from './theme.js';
 import { startTokens } from './token-dialog.js';
+import { openWallboard } from './wallboard.js';
 
 /** The views by their addresses, and the elements that show them. @type {Record<string, string>} */
-const views = { jobs: 'job-list', job: 'job-page', nodes: 'cluster-panel', timeline: 'run-timeline', pause: 'maintenance-page' };
+const views = {
+  jobs: 'job-list', job: 'job-page', start: 'start-page', chains: 'chain-list', chain: 'chain-page',
+  nodes: 'cluster-panel', timeline: 'run-timeline', pause: 'maintenance-page',
+};
 let view = '';
 // Where the page was before something was laid over it, and how far the list was scrolled.
 let [below, scrolled] = ['', 0];
@@ -34,18 +50,9 @@ function go(hash) {
   route();
 }
 
-/** @param {string} text */
-function decoded(text) {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return text; // as it is written, then
-  }
-}
-
 /** Shows what the address says. */
 function route() {
-  const [what = '', name = '', part = '', run = ''] = location.hash.slice(1).split('/');
+  const [what = '', name = '', part = '', run = ''] = segments();
   const over = what === 'tv' ? openWallboard : what === 'sandbox' ? openSandbox : null;
   if (over) {
     over(() => go(below || '#jobs'));
@@ -54,17 +61,19 @@ function route() {
   }
   below = location.hash;
   if (what === 'job' && name) {
-    const job = decoded(name);
+    const job = name;
     const other = page.job !== job;
     list.chosen = job;
     show('job');
-    page.show(job, part === 'run' ? decoded(run) : '', part === 'schedule' || part === 'why' ? part : 'output');
+    page.show(job, part === 'run' ? run : '', part === 'schedule' || part === 'why' ? part : 'output');
     if (other) {
       page.focusName();
     }
     return;
   }
   show(Object.hasOwn(views, what) && what !== 'job' ? what : what === 'cluster' ? 'nodes' : 'jobs');
+  // Shortcuts use pushState, which fires no hashchange.
+  document.dispatchEvent(new Event('route'));
 }
 
 /** @param {string} next */
@@ -77,11 +86,13 @@ function show(next) {
   }
   const before = view;
   view = next;
-  loadView(view);
-  header.current(view === 'job' ? 'jobs' : view);
+  const main = find(document, 'main', HTMLElement);
+  // A view is created at its first visit, so that unused views cost nothing.
+  const shown = main.querySelector(views[view]) ?? main.appendChild(document.createElement(views[view]));
+  header.current({ job: 'jobs', start: 'jobs', chain: 'chains' }[view] ?? view);
   document.body.dataset['view'] = view;
-  for (const [id, tag] of Object.entries(views)) {
-    find(document, tag, HTMLElement).hidden = id !== view;
+  for (const element of main.children) {
+    element.toggleAttribute('hidden', element !== shown);
   }
   if (view !== 'job') {
     page.show('', '', 'output');
@@ -147,15 +158,20 @@ startKeys({
   i: () => go('#timeline'),
   s: () => go('#sandbox'),
   w: () => go('#tv'),
-  '?': () => void openHelp(),
+  '?': () => openHelp(),
   1: () => go('#jobs'),
   2: () => go('#nodes'),
   3: () => go('#pause'),
   4: () => go('#timeline'),
+  5: () => go('#chains'),
   Escape: () => view !== 'jobs' && go('#jobs'),
 });
 
 document.addEventListener('open-job', (event) => go(jobAddress(/** @type {CustomEvent<string>} */ (event).detail)));
+find(document, '.skip', HTMLElement).addEventListener('click', (event) => {
+  event.preventDefault(); // the fragment selects the view
+  find(document, 'main', HTMLElement).focus();
+});
 addEventListener('hashchange', route);
 addEventListener('popstate', route);
 startTokens();

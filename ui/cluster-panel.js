@@ -39,7 +39,7 @@ class ClusterPanel extends HTMLElement {
     this.classList.toggle('old', store.trouble.cluster !== '');
     if (!cluster?.enabled) {
       this.#drawn = '';
-      setText(this.#head, !cluster ? 'Loading …' : cluster.error ? 'The cluster does not take part' : 'This agent is alone');
+      setText(this.#head, !cluster ? 'Loading …' : cluster.error ? 'This node could not join the cluster' : 'This agent runs alone');
       replace(this.#summary);
       replace(this.#body, !cluster ? null : cluster.error ? h('p', { class: 'is-failed', text: cluster.error }) : h('p', { class: 'dim' }, 'No cluster is configured.'));
       return;
@@ -49,7 +49,7 @@ class ClusterPanel extends HTMLElement {
     const key = JSON.stringify([cluster, owned && [...owned]], (name, value) => (name === 'last_seen' || name === 'ahead' || name === 'within' || name === 'expiry' ? undefined : value));
     if (key !== this.#drawn) {
       this.#drawn = key;
-      setText(this.#head, agreement() || 'Nobody leads');
+      setText(this.#head, agreement() || 'There is no leader');
       replace(this.#summary, ...summary(cluster, owned));
       replace(this.#body,
         cluster.peers.length > mostDrawn ? null
@@ -82,6 +82,9 @@ class ClusterPanel extends HTMLElement {
   }
 }
 
+/** @param {Cluster|Peer} node */
+const tags = (node) => (node.tags ?? []).map((tag) => h('bdi', { class: 'chip dim', title: 'Tag' }, tag));
+
 /** How many jobs each node owns. */
 function owners() {
   /** @type {Map<string, number>} */
@@ -99,7 +102,7 @@ function owners() {
  * @param {Map<string, number>|null} owned
  */
 function summary(cluster, owned) {
-  const parts = [isolated(cluster.node_name ?? '')];
+  const parts = [h('span', {}, isolated(cluster.node_name ?? ''), ...tags(cluster))];
   if (cluster.lease) {
     parts.push(h('span', {}, cluster.backend ?? ''));
   } else {
@@ -133,7 +136,7 @@ function notes(cluster) {
     list.push([`⚠ On this node: ${words}`, 'bad']);
   }
   if (cluster.elect_leader && !cluster.lease && !cluster.conflict && !cluster.quorate) {
-    list.push([`${cluster.agreeing ?? 1} of ${cluster.cluster_size} nodes are in mutual agreement, ${cluster.quorum} are needed: Leader jobs wait, PreferLeader jobs run on the first node that is there.`, 'bad']);
+    list.push([`${cluster.agreeing ?? 1} of ${cluster.cluster_size} nodes are in mutual agreement, ${cluster.quorum} are needed: Leader jobs wait, PreferLeader jobs run on the first available node.`, 'bad']);
   }
   const apart = cluster.peers.filter((peer) => peer.clock?.excessive);
   if (apart.length > 0) {
@@ -171,15 +174,15 @@ function peerRow(peer, cluster, owned, skews, certs) {
   const differs = id !== '' && id !== cluster.job_set_id;
   return h('tr', { 'data-host': peer.host, 'data-status': peer.status },
     h('td', { class: 'tight' }, isolated(peer.host, 'mono')),
-    h('td', { class: 'tight' }, peer.node_name === null ? '–' : isolated(peer.node_name), peer.node_name !== null && peer.node_name === cluster.leader && !cluster.conflict ? h('span', { class: 'chip is-running' }, 'leader') : null, peer.stopping ? h('span', { class: 'chip is-warning' }, 'stopping') : null),
+    h('td', { class: 'tight' }, peer.node_name === null ? '–' : isolated(peer.node_name), ...tags(peer), peer.node_name !== null && peer.node_name === cluster.leader && !cluster.conflict ? h('span', { class: 'chip' }, 'leader') : null, peer.stopping ? h('span', { class: 'chip is-warning' }, 'stopping') : null),
     owned ? h('td', { class: 'tight' }, String(owned.get(peer.node_name ?? '') ?? '–')) : null,
     h('td', { class: `${kind} roomy`, title: words },
       h('span', { 'aria-hidden': 'true' }, `${glyph} `), peer.status,
       peer.mismatch_streak > 0 ? h('span', { class: 'dim' }, ` for ${format.count(peer.mismatch_streak, 'round')}`) : null,
       peer.last_error ? h('div', { class: 'dim small-text' }, isolated(peer.last_error)) : null),
-    h('td', { class: 'tight' }, id === '' ? '–' : button(format.shortID(id), () => void actions.copy(id, 'the job-set id'), { class: `plain small mono${differs ? ' is-warning' : ''}`, title: `${id}${differs ? '\nnot the one of this node' : ''}` })),
+    h('td', { class: 'tight' }, id === '' ? '–' : button(format.shortID(id), () => void actions.copy(id, 'the job-set id'), { class: `plain small mono${differs ? ' is-warning' : ''}`, title: `${id}${differs ? '\ndiffers from this node' : ''}` })),
     h('td', { class: 'tight dim', 'data-seen': peer.host }),
-    skews ? h('td', { class: 'tight', 'data-skew': peer.host, title: 'How far its clock is ahead of that of this node' }) : null,
+    skews ? h('td', { class: 'tight', 'data-skew': peer.host, title: 'Clock offset from this node' }) : null,
     certs ? h('td', { class: 'tight' }, peer.certificate_expires ? expiryText(peer.certificate_expires) : '–') : null);
 }
 
@@ -202,7 +205,7 @@ function expiryText(end) {
 }
 
 /** @type {Record<string, string>} */
-const uses = { cluster: 'Certificate of this node', cluster_ca: 'Authority of the cluster', web: 'Certificate of this API' };
+const uses = { cluster: 'Certificate of this node', cluster_ca: 'Cluster CA', web: 'Certificate of this API' };
 
 /** @param {Cluster} cluster */
 function certificates(cluster) {

@@ -1,4 +1,4 @@
-// What happened to the cluster lately: roles, members and configurations, the newest first.
+// Recent events, the newest first: changes of the cluster, and who did what manually.
 
 /** @import {AgentEvent} from './types.js' */
 import { h, isolated, replace } from './dom.js';
@@ -14,7 +14,17 @@ const most = 100;
  * @param {AgentEvent} event
  * @returns {[string, string, string]|null}
  */
-function words({ kind, node, role, member, reload }) {
+function words({ kind, node, role, member, reload, job, trigger, by, run, pause }) {
+  const who = (/** @type {string|null|undefined} */ name) => (name ? ` by ${name}` : '');
+  if (kind === 'run-started' && trigger === 'manual') {
+    return ['', node, `${job} started${who(by)}`];
+  }
+  if (run?.outcome === 'cancelled') {
+    return ['', node, `${job}: ${run.fail_reason}`];
+  }
+  if (pause) {
+    return ['', node, `${job ?? `jobs matching ${pause.match}`} ${kind}${who(pause.by)}${pause.note ? `: ${pause.note}` : ''}`];
+  }
   if (kind === 'role' && role) {
     const [stretch] = roleStretches([{ kind, at: '', node, role }]);
     return [stretch?.kind ?? '', node, stretch?.words ?? ''];
@@ -25,14 +35,15 @@ function words({ kind, node, role, member, reload }) {
   }
   if (kind === 'reload' && reload) {
     return reload.state === 'failed'
-      ? ['is-failed', node, `reload failed: ${format.count(reload.errors, 'error')}`]
-      : ['', node, `configuration loaded (${reload.trigger}): ${format.count(reload.jobs, 'job')}`];
+      ? ['is-failed', node, `reload${who(reload.by)} failed: ${format.count(reload.errors, 'error')}`]
+      : ['', node, `configuration loaded${who(reload.by)} (${reload.trigger}): ${format.count(reload.jobs, 'job')}`];
   }
   return null;
 }
 
 class ClusterStory extends HTMLElement {
-  #shown = -1;
+  /** The newest event that is shown. @type {AgentEvent|null|undefined} */
+  #shown = null;
 
   connectedCallback() {
     store.on('events', () => this.#draw());
@@ -40,19 +51,19 @@ class ClusterStory extends HTMLElement {
   }
 
   #draw() {
-    const told = store.events.flatMap((event) => {
+    const rows = store.events.flatMap((event) => {
       const said = words(event);
       return said ? [{ event, said }] : [];
     });
-    if (told.length === this.#shown) {
+    if (rows.at(-1)?.event === this.#shown) {
       return;
     }
-    this.#shown = told.length;
-    replace(this, h('h2', {}, 'What happened'),
-      told.length === 0 ? h('p', { class: 'dim' }, 'Nothing has changed since the agent started.') : h('table', { class: 'list' },
+    this.#shown = rows.at(-1)?.event;
+    replace(this, h('h2', {}, 'Events'),
+      rows.length === 0 ? h('p', { class: 'dim' }, 'Nothing has changed since the agent started.') : h('table', { class: 'list' },
         h('thead', {}, h('tr', {}, ...['When', 'Node', 'What'].map((label) => h('th', { scope: 'col' }, label)))),
-        h('tbody', {}, ...told.slice(-most).reverse().map(({ event, said: [look, who, what] }) => h('tr', {},
-          h('td', { class: 'tight dim', title: format.local(event.at) }, format.utc(event.at)),
+        h('tbody', {}, ...rows.slice(-most).reverse().map(({ event, said: [look, who, what] }) => h('tr', {},
+          h('td', { class: 'tight dim', title: format.utc(event.at) }, format.when(event.at, store.now(), true)),
           h('td', { class: 'tight' }, isolated(who)),
           h('td', { class: look }, isolated(what)))))));
   }

@@ -34,7 +34,7 @@ let current = null;
 export function openSandbox(closed) {
   const trial = addressed(location.hash);
   if (!trial) {
-    return; // the page has gone on while this was loaded
+    return;
   }
   if (current) {
     current(trial);
@@ -57,7 +57,7 @@ class Sandbox {
     button('Copy', () => this.#copy(this.#trial().schedule, 'the schedule'), { 'data-testid': 'sandbox-copy' }),
     button('as YAML', () => this.#copy(lines(this.#trial(), 'yaml'), 'the schedule as YAML'), {}),
     button('as HCL', () => this.#copy(lines(this.#trial(), 'hcl'), 'the schedule as HCL'), {}),
-    button('as a link', () => this.#copy(location.href, 'a link to this'), {}),
+    button('as a link', () => this.#copy(location.href, 'the link'), {}),
   ];
   #asked = 0;
   #timer = 0;
@@ -158,7 +158,7 @@ class Sandbox {
     this.#answer = null;
     this.#wanted = false;
     if (schedule === '') {
-      this.#show('', 'Minute, hour, day of month, month and day of week; a year behind them, and with it seconds in front; or a macro.');
+      this.#show('', 'Minute, hour, day of month, month and day of week, or a macro such as @daily. Six fields end with the year; seven start with seconds.');
       return;
     }
     this.#timer = setTimeout(() => void this.#ask(), wait);
@@ -201,7 +201,7 @@ class Sandbox {
       return;
     }
     const seldom = rare(trial.schedule);
-    this.#show('holds', describe(trial.schedule, zone, trial.either) || 'This holds, but is not one that the page can put into words.', [
+    this.#show('holds', describe(trial.schedule, zone, trial.either) || 'This schedule is valid.', [
       ...answer.warnings.map(({ message, hint }) => h('p', { class: 'remark' }, sentence(message), hint ? h('span', { class: 'dim' }, ` ${sentence(hint)}`) : null)),
       seldom ? h('p', { class: 'remark', text: seldom }) : null,
     ], [firings], [
@@ -225,7 +225,7 @@ class Sandbox {
       return;
     }
     const first = problems.find(({ key }) => key === 'schedule');
-    this.#show('fails', first ? 'No job can have this schedule.' : 'No job can have this zone.', [], problems.map((problem) => reason(trial, problem)));
+    this.#show('fails', first ? 'Invalid schedule.' : 'Invalid time zone.', [], problems.map((problem) => reason(trial, problem)));
     setAttribute(this.#schedule, 'aria-invalid', first !== undefined);
     setAttribute(this.#zone, 'aria-invalid', problems.some(({ key }) => key === 'timezone'));
   }
@@ -270,7 +270,7 @@ class Sandbox {
 
   #drawTried() {
     const list = tried(pref('tried'));
-    /** @type {HTMLElement} */ (this.#tried.previousElementSibling ?? this.#tried).textContent = list.length > 0 ? 'Tried last' : 'Examples';
+    /** @type {HTMLElement} */ (this.#tried.previousElementSibling ?? this.#tried).textContent = list.length > 0 ? 'Recent' : 'Examples';
     const all = list.length > 0 ? list : examples.map((schedule) => ({ schedule, zone: this.#zone.value, either: false }));
     replace(this.#tried, ...all.map((trial) => button('', () => {
       this.#take(trial);
@@ -309,7 +309,7 @@ function reason(trial, problem) {
 /** @param {SchedulePreview} answer */
 function company({ jobs, jobs_total: total }) {
   if (total === 0) {
-    return h('p', { class: 'dim' }, 'No job of this agent fires at just these instants.');
+    return h('p', { class: 'dim' }, 'No job has this schedule.');
   }
   const some = jobs.slice(0, named);
   return h('div', { class: 'chips' }, ...some.map((name) => h('button', { type: 'button', class: 'chip-button', 'data-open': name }, isolated(name),

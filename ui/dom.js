@@ -141,3 +141,36 @@ export function find(root, selector, kind) {
   }
   return el;
 }
+
+/**
+ * A button for an action that a double click must not do twice.
+ * @param {string} label
+ * @param {() => void} act
+ * @param {Props} [props]
+ */
+export const actionButton = (label, act, props) => button(label, (event) => event.detail > 1 || act(), props);
+
+/** @type {WeakMap<Element, string>} */
+const drawnFrom = new WeakMap();
+
+/**
+ * Replaces the children of an element if their data has changed. The focus moves to the
+ * control with the same ID, label or target.
+ * @param {Element} el
+ * @param {unknown} data compared as JSON
+ * @param {() => Child[]} children
+ */
+export function redraw(el, data, children) {
+  const key = JSON.stringify(data);
+  if (drawnFrom.get(el) === key) {
+    return;
+  }
+  drawnFrom.set(el, key);
+  const identity = (/** @type {Element|null} */ e) => e?.id || e?.getAttribute('aria-label') || e?.getAttribute('href');
+  const focused = el.contains(document.activeElement) && identity(document.activeElement);
+  replace(el, ...children());
+  const same = focused && [...el.querySelectorAll('*')].find((e) => identity(e) === focused);
+  if (same instanceof HTMLElement) {
+    same.focus({ preventScroll: true });
+  }
+}

@@ -27,7 +27,7 @@ const mostCrowds = 3;
 const radius = (wait) => reach * Math.log1p(Math.max(0, Math.min(wait, farthest)) / scale) / Math.log1p(farthest / scale);
 
 /** Where the minute hand points to. @param {number} at */
-const angle = (at) => 2 * Math.PI * ((at % hour) / hour) - Math.PI / 2;
+const angle = (at) => 2 * Math.PI * (((at - new Date(at).getTimezoneOffset() * minute) % hour) / hour) - Math.PI / 2;
 
 /** @param {number} at @param {number} r @param {number} [aside] along the ring */
 const point = (at, r, aside = 0) => {
@@ -91,7 +91,7 @@ class FireRadar extends HTMLElement {
     replace(this.#dots, ...dots.map(({ entry, at }) => svg('circle', {
       class: `is-${entry.failing ? 'failed' : entry.health}`, r: 4.5, 'data-job': entry.job.name, 'data-open': entry.job.name,
     }, svg('title', {}, `${entry.job.name}, ${format.utc(at)}${entry.job.paused ? ', but paused' : ''}`))));
-    setAttribute(this.#drawing, 'aria-label', `${format.count(due.length, 'job')} will fire; the list beside has the next ones.`);
+    setAttribute(this.#drawing, 'aria-label', `${format.count(due.length, 'job')} will fire; the table lists the next ones.`);
     const shown = JSON.stringify(due.slice(0, mostRows).map(({ entry: { job, health, failing }, at }) => [job.name, health, failing, at]));
     if (shown !== this.#shown) {
       this.#shown = shown;
@@ -126,12 +126,12 @@ function list(due) {
   return [
     h('h2', {}, 'Next firings'),
     due.length === 0 ? h('p', { class: 'dim' }, 'No job will fire.') : h('table', { class: 'list', 'data-testid': 'due-table' },
-      h('thead', {}, h('tr', {}, ...['In', 'UTC', 'Job', 'State'].map((label) => h('th', { scope: 'col' }, label)))),
+      h('thead', {}, h('tr', {}, ...['In', 'At', 'Job', 'State'].map((label) => h('th', { scope: 'col' }, label)))),
       h('tbody', {}, ...due.slice(0, mostRows).map(({ entry: { job, health, failing }, at }) => {
         const look = failing ? 'failed' : health;
         return h('tr', {},
           h('td', { class: 'tight', 'data-at': at }),
-          h('td', { class: 'tight dim', title: format.local(at) }, at - now < 20 * hour ? format.clock(at) : format.utc(at).slice(5, 16)),
+          h('td', { class: 'tight dim', title: format.utc(at) }, format.when(at, now, true)),
           h('td', {}, h('button', { type: 'button', class: 'plain', 'data-open': job.name }, isolated(job.name))),
           h('td', { class: `tight is-${look}` }, mark(look, true), ` ${healths[look]}`));
       }))),
@@ -151,7 +151,7 @@ function crowds(due) {
     counts.set(began, (counts.get(began) ?? 0) + 1);
   }
   const busiest = [...counts].filter(([, n]) => n > 2).sort((a, b) => b[1] - a[1] || a[0] - b[0]).slice(0, mostCrowds);
-  return busiest.length === 0 ? [] : [h('h2', {}, 'Crowded minutes'), h('ul', { class: 'results' }, ...busiest.map(([at, n]) => h('li', {}, `${format.utc(at).slice(5, 16)} UTC: ${format.count(n, 'job')}`)))];
+  return busiest.length === 0 ? [] : [h('h2', {}, 'Busiest minutes'), h('ul', { class: 'results' }, ...busiest.map(([at, n]) => h('li', {}, `${format.when(at, store.now())}: ${format.count(n, 'job')}`)))];
 }
 
 customElements.define('fire-radar', FireRadar);

@@ -126,14 +126,6 @@ export function utc(instant) {
 }
 
 /**
- * The time of the day in UTC: "06:00:00".
- * @param {string|number} instant
- */
-export function clock(instant) {
-  return new Date(instant).toISOString().slice(11, 19);
-}
-
-/**
  * The time of the day in the reader's zone, with its seconds: "06:00:00".
  * @param {string|number} instant
  */
@@ -218,3 +210,12 @@ const signals = {
   1: 'SIGHUP', 2: 'SIGINT', 3: 'SIGQUIT', 4: 'SIGILL', 6: 'SIGABRT', 7: 'SIGBUS', 8: 'SIGFPE',
   9: 'SIGKILL', 11: 'SIGSEGV', 13: 'SIGPIPE', 14: 'SIGALRM', 15: 'SIGTERM',
 };
+
+/** A list of names, shortened: "a, b, c and 4 more". @param {string[]} names */
+export const listed = (names) => (names.length > 4 ? `${names.slice(0, 3).join(', ')} and ${names.length - 3} more` : names.join(', '));
+
+/** Quotes text as one word for a POSIX shell. @param {string} text */
+export const shellWord = (text) => (/^[\w./@:=-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`);
+
+/** @param {unknown} error */
+export const errorText = (error) => (error instanceof Error ? error.message : String(error));

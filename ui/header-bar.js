@@ -5,13 +5,15 @@ import { token } from './api.js';
 import * as actions from './actions.js';
 import { button, h, isolated, setAttribute, setText } from './dom.js';
 import { age, coarse, count, shortID, time, utc } from './format.js';
-import { openHelp, openPalette, openSettings } from './overlays.js';
+import { openHelp } from './help-sheet.js';
+import { openPalette } from './palette.js';
+import { openSettings } from './settings-dialog.js';
 import { askToken } from './token-dialog.js';
 import { store } from './store.js';
 import { inTrouble } from './verdict.js';
 
 /** @type {[string, string][]} hash, label */
-const views = [['jobs', 'Jobs'], ['nodes', 'Nodes'], ['timeline', 'Timeline'], ['pause', 'Pause']];
+const views = [['jobs', 'Jobs'], ['chains', 'Chains'], ['nodes', 'Nodes'], ['timeline', 'Timeline'], ['pause', 'Pause']];
 
 /** @type {Record<string, string>} */
 const lights = { starting: 'connecting', live: 'live', polling: 'live, by polling', paused: 'paused', lost: 'no signal', locked: 'token needed' };
@@ -38,12 +40,12 @@ class HeaderBar extends HTMLElement {
       h('div', { class: 'idents' }, this.#version, this.#set),
       h('div', { class: 'state' }, this.#light, this.#clock),
       h('div', { class: 'tools' },
-        button('⌕', () => void openPalette(), { 'aria-label': 'Command palette', title: 'Command palette  Ctrl-K', 'data-testid': 'palette-button' }),
+        button('⌕', () => openPalette(), { 'aria-label': 'Command palette', title: 'Command palette  Ctrl-K', 'data-testid': 'palette-button' }),
         button('◷', () => { location.hash = 'sandbox'; }, { 'aria-label': 'Try a schedule', title: 'Try a schedule  s', 'data-testid': 'sandbox-button' }),
         button('↻', () => store.refresh(), { 'aria-label': 'Refresh', title: 'Refresh  g' }),
         this.#token,
-        button('⚙', () => void openSettings(), { 'aria-label': 'Settings', title: 'Settings', 'data-testid': 'settings-button' }),
-        button('?', () => void openHelp(), { 'aria-label': 'Keys', title: 'Keys  ?' })));
+        button('⚙', () => openSettings(), { 'aria-label': 'Settings', title: 'Settings', 'data-testid': 'settings-button' }),
+        button('?', () => openHelp(), { 'aria-label': 'Keys', title: 'Keys  ?' })));
     for (const topic of /** @type {const} */ (['link', 'cluster', 'config', 'events'])) {
       store.on(topic, () => this.#draw());
     }
@@ -66,7 +68,7 @@ class HeaderBar extends HTMLElement {
     const id = store.config?.job_set_id ?? '';
     this.#set.hidden = id === '';
     setText(this.#set, `#${shortID(id)}`);
-    this.#set.title = `Job-set id, the same on all nodes of a cluster\n${id}`;
+    this.#set.title = `Job-set ID, the same on all nodes of a cluster\n${id}`;
     this.#token.hidden = token() === '' && store.link !== 'locked';
     this.#light.className = `light ${store.stale ? 'is-failed off' : (lightKinds[store.link] ?? 'dim')}`;
     setText(this.#light, store.stale ? 'no signal' : (lights[store.link] ?? store.link));

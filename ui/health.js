@@ -74,6 +74,9 @@ export function failing(job) {
   return job.enabled && (job.last_run?.outcome === 'failure' || (job.failing_on ?? []).length > 0);
 }
 
+/** Whether the reason for which a step waits is a missing approval. @param {string} [reason] */
+export const isApproval = (reason) => /^(it waits|waiting) for (an )?approval/.test(reason ?? '');
+
 /**
  * A failure outranks a pause: who pauses a broken job must still see that it is broken.
  * @param {Job} job
@@ -96,7 +99,7 @@ export function healthOf(job, now) {
   if (job.paused) {
     return 'paused';
   }
-  return (job.owed && !job.after) || job.overdue ? 'late' : job.last_run ? healthOfOutcome(job.last_run.outcome) : 'pending';
+  return (job.owed && !job.after) || isApproval(job.owed?.waits) || job.waiting || job.overdue ? 'late' : job.last_run ? healthOfOutcome(job.last_run.outcome) : 'pending';
 }
 
 /**

@@ -31,7 +31,7 @@ class HeatMap extends HTMLElement {
     this.dataset['testid'] = 'heat-map';
     if (this.childElementCount === 0) {
       this.append(h('div', { class: 'toolbar' }, h('div', { class: 'shows', role: 'group', 'aria-label': 'Span of the outcomes' }, ...this.#spans),
-        h('span', { class: 'dim legend' }, 'colour: the worst outcome · shade: how many runs · grey: no longer kept'), this.#note), this.#rows);
+        h('span', { class: 'dim legend' }, 'tall: a run did not succeed · darker: more runs'), this.#note), this.#rows);
     }
     this.#off = store.on('tick', () => {
       if (Date.now() - this.#loaded > cached) {
@@ -93,9 +93,9 @@ class HeatMap extends HTMLElement {
 
 /** @param {number} from @param {number} to */
 function axis(from, to) {
-  return h('div', { class: 'lane axis-lane', 'aria-hidden': 'true' }, h('span', { class: 'faint' }, 'UTC'),
+  return h('div', { class: 'lane axis-lane', 'aria-hidden': 'true' }, h('span'),
     svg('svg', { class: 'axis-strip' }, ...[0, 1, 2, 3, 4].map((i) => svg('text', { class: i === 4 ? 'now' : undefined, x: `${25 * i}%`, y: 14, 'text-anchor': i === 0 ? 'start' : i === 4 ? 'end' : 'middle' },
-      i === 4 ? 'now' : format.utc(from + (i * (to - from)) / 4).slice(5, 16)))));
+      i === 4 ? 'now' : format.when(from + (i * (to - from)) / 4, to)))));
 }
 
 /**
@@ -111,9 +111,9 @@ function row(name, runs, from, to) {
   return h('div', { class: 'lane', 'data-job': name },
     h('button', { type: 'button', class: 'plain', 'data-open': name }, isolated(name)),
     svg('svg', { class: 'strip', viewBox: `0 0 ${heatBuckets * 10} 16`, preserveAspectRatio: 'none', role: 'img', 'aria-label': `${name}: ${format.count(sum('n'), 'run')} in this time, ${sum('failed')} failed` },
-      unknown > 0 && svg('rect', { class: 'not-kept', width: unknown * 10, y: 1, height: 14 }, svg('title', {}, 'runs of then are no longer kept')),
+      unknown > 0 && svg('rect', { class: 'not-kept', width: unknown * 10, y: 1, height: 14 }, svg('title', {}, 'older runs are no longer kept')),
       ...cells.map(({ n, failed, kind }, i) => n > 0 && svg('rect', {
-        class: `heat is-${kind}`, x: i * 10 + 0.5, y: 1, width: 9, height: 14, 'data-bucket': i, 'data-runs': n, 'fill-opacity': (0.4 + (0.6 * n) / busiest).toFixed(2),
+        class: `heat is-${kind}`, x: i * 10 + 0.5, y: kind === 'ok' ? 5 : 1, width: 9, height: kind === 'ok' ? 6 : 14, 'data-bucket': i, 'data-runs': n, 'fill-opacity': (0.4 + (0.6 * n) / busiest).toFixed(2),
       }, svg('title', {}, `${format.utc(from + (i * (to - from)) / heatBuckets)}: ${format.count(n, 'run')}, ${failed} failed`)))));
 }
 

@@ -23,7 +23,7 @@ export function roleStretches(events) {
   for (const event of events) {
     if (event.kind === 'role' && event.role) {
       const { role } = event;
-      const [kind, words] = !role.enabled ? ['is-failed', role.error ?? 'takes no part']
+      const [kind, words] = !role.enabled ? ['is-failed', role.error ?? 'not in the cluster']
         : role.conflict ? ['is-failed', 'conflict']
         : !role.quorate ? ['is-failed', 'no quorum']
         : role.stopping ? ['is-warning', 'stopping']

@@ -3,7 +3,9 @@
 
 /** @import {Entry} from './store.js' */
 /** @import {Peer} from './types.js' */
+import { jobAddress } from './addresses.js';
 import { plain } from './ansi.js';
+import { drawDayLine } from './day-line.js';
 import { button, h, isolated, replace, setAttribute, setText } from './dom.js';
 import { coarse, count, when } from './format.js';
 import { FoundLines } from './found-lines.js';
@@ -11,7 +13,8 @@ import { runningFor, unusual, usual } from './health.js';
 import { detail, sentence } from './job-words.js';
 import { mark } from './marks.js';
 import { statuses } from './members.js';
-import { openMitigation, openTail } from './overlays.js';
+import { openMitigation } from './mitigation.js';
+import { openTail } from './multi-tail.js';
 import { Places } from './places.js';
 import { holdStray, reaction } from './steady.js';
 import { store } from './store.js';
@@ -26,21 +29,18 @@ const shows = {
   all: ['All', () => true],
   failed: ['Failing', (entry) => entry.failing],
   missed: ['Missed', (entry) => entry.job.missed !== undefined],
-  late: ['Late', (entry) => entry.health === 'late'],
+  late: ['Late', (entry) => entry.health === 'late' || entry.job.overdue !== undefined],
   running: ['Running', (entry) => entry.job.running],
   paused: ['Paused', (entry) => entry.job.paused !== undefined],
 };
 
-const groups = ['', 'Seen', 'Others', 'Switched off'];
+const groups = ['', 'Acknowledged', 'Other jobs', 'Disabled'];
 // Rows made beyond what is in sight, so that scrolling shows no gaps.
 const margin = 400;
 // Rows must not jump away under the hand: their order waits this long after a movement.
 const calm = 1500;
 // The nodes are drawn as squares if they are no more.
 const fewNodes = 5;
-
-/** The address of a job. @param {string} name @param {string} [part] */
-export const jobAddress = (name, part = '') => `#job/${encodeURIComponent(name)}${part && `/${part}`}`;
 
 /**
  * What happened to a job that somebody can acknowledge.
@@ -85,6 +85,7 @@ class NodeMark {
 class JobRow {
   /** @type {Entry|null} */
   entry = null;
+  #cluster = store.cluster;
   #health = '';
   #sign = h('span', { class: 'sign' });
   #text = isolated('', 'text');
@@ -105,10 +106,10 @@ class JobRow {
 
   /** @param {Item} item */
   draw({ entry }) {
-    if (!entry || entry === this.entry) {
+    if (!entry || (entry === this.entry && this.#cluster === store.cluster)) {
       return;
     }
-    this.entry = entry;
+    [this.entry, this.#cluster] = [entry, store.cluster];
     const { job, health, failing } = entry;
     const look = failing ? 'failed' : health;
     if (this.#health !== look) {
@@ -119,7 +120,7 @@ class JobRow {
     const said = plain(detail(job));
     setText(/** @type {Element} */ (this.#detail.firstElementChild), said);
     this.#detail.hidden = said === '' || !inTrouble(entry);
-    this.#nodes.draw(entry.nodes, store.everywhere(job));
+    this.#nodes.draw(store.everywhere(job) ? store.nodes.filter((node) => store.allows(job, node)) : entry.nodes, store.everywhere(job) && !job.nodes);
     drawTrend(this.#trend, job.history);
     this.tick(store.now());
   }
@@ -188,20 +189,21 @@ export class JobList extends HTMLElement {
 
   #head = h('h1', { tabindex: '-1', 'data-testid': 'headline' });
   #lead = h('p', { class: 'lead' });
+  #day = h('div', { class: 'day-line', 'aria-hidden': 'true' });
   #filter = h('input', {
     type: 'search', placeholder: 'Find jobs or output  /', 'aria-label': 'Find by name, command or output', autocomplete: 'off', spellcheck: 'false',
     'data-testid': 'filter-input', oninput: () => this.set({ text: this.#filter.value }),
   });
   #shows = Object.entries(shows).map(([show, [label]]) => button(label, () => this.set({ show }), { class: 'show', 'aria-pressed': 'false', 'data-testid': `show-${show}` }));
   #node = h('select', { 'aria-label': 'Node', 'data-testid': 'node-select', onchange: () => this.set({ node: this.#node.value }) });
-  #tail = button('Tail', () => openTail(this.#failing()), { title: 'Follow the output of what fails', 'data-testid': 'tail-button' });
-  #mitigate = button('Start or stop …', () => openMitigation(this.#failing()), { title: 'Start or cancel what fails, one job after the other', 'data-testid': 'mitigate-button' });
+  #tail = button('Tail', () => openTail(this.#failing()), { title: 'Follow the output of failing jobs', 'data-testid': 'tail-button' });
+  #mitigate = button('Start or stop …', () => openMitigation(this.#failing()), { title: 'Start or cancel failing jobs one by one', 'data-testid': 'mitigate-button' });
   #rowsAt = h('ul', { class: 'rows', 'aria-label': 'Jobs', 'data-testid': 'job-table' });
   #empty = h('p', { class: 'empty', hidden: true });
   #found = new FoundLines();
 
   connectedCallback() {
-    this.append(this.#head, this.#lead,
+    this.append(this.#head, this.#lead, this.#day,
       h('div', { class: 'filters', role: 'toolbar', 'aria-label': 'Filter' }, this.#filter,
         h('div', { class: 'shows', role: 'group', 'aria-label': 'Show' }, ...this.#shows), this.#node, h('span', { class: 'acts' }, this.#tail, this.#mitigate)),
       h('div', { class: 'columns', 'aria-hidden': 'true' }, h('span', {}, 'Ran on'), h('span', {}, 'Last runs'), h('span', {}, 'Next run')),
@@ -216,7 +218,7 @@ export class JobList extends HTMLElement {
       this.chosen = rowJob(event) ?? this.chosen;
     });
     store.on('jobs', (changed) => this.#changed(changed));
-    store.on('cluster', () => this.#changed(null));
+    store.on('cluster', () => this.#changed(performance.now() - this.#moved > calm ? null : new Set()));
     store.on('link', () => this.#summary());
     store.on('tick', () => this.#tick());
     addEventListener('popstate', () => this.#read());
@@ -340,7 +342,7 @@ export class JobList extends HTMLElement {
     const wanted = shows[show]?.[1] ?? (() => true);
     const ranks = ['failed', 'missed', 'late', 'lost'];
     const list = store.list()
-      .filter((entry) => wanted(entry) && (!node || store.everywhere(entry.job) || entry.nodes.includes(node)) && words.every((word) => entry.text.includes(word)))
+      .filter((entry) => wanted(entry) && (!node || (store.everywhere(entry.job) && store.allows(entry.job, node)) || entry.nodes.includes(node)) && words.every((word) => entry.text.includes(word)))
       .map((entry) => ({ entry, group: this.#group(entry) }))
       .sort((a, b) => a.group - b.group
         || (a.group < 2 ? ranks.indexOf(a.entry.failing ? 'failed' : a.entry.health) - ranks.indexOf(b.entry.failing ? 'failed' : b.entry.health) : 0)
@@ -365,7 +367,7 @@ export class JobList extends HTMLElement {
       if (one.group !== group) {
         nodes();
         group = one.group;
-        put({ key: `group ${group}`, height: title ?? 0, title: groups[group] ?? '' });
+        put({ key: `group ${group}`, height: title ?? 0, title: group === 2 && items.length === 0 ? 'Jobs' : groups[group] });
       }
       put({ key: one.entry.job.name, height: (group < 2 ? tall : low) ?? 0, entry: one.entry, at: ++at });
     }
@@ -373,7 +375,7 @@ export class JobList extends HTMLElement {
     this.#items = items;
     this.#rowsAt.style.height = `${top}px`;
     this.#empty.hidden = items.length > 0 || !store.loaded;
-    setText(this.#empty, store.entries.size === 0 ? 'No jobs are configured.' : 'No job fits the filter.');
+    setText(this.#empty, store.entries.size === 0 ? 'No jobs are configured.' : 'No job matches the filter.');
     this.#found.search(text.trim());
     this.#summary();
     this.#draw();
@@ -384,6 +386,7 @@ export class JobList extends HTMLElement {
     const list = store.list();
     const [bad, seen] = [0, 1].map((group) => list.filter((entry) => this.#group(entry) === group).length);
     setText(this.#head, headline(bad ?? 0, seen ?? 0));
+    drawDayLine(this.#day, list, store.now());
     const fine = list.filter((entry) => entry.health === 'ok' || entry.health === 'pending').length;
     setText(this.#lead, !store.loaded ? '' : `${count(fine, 'job')} ${fine === 1 ? 'is' : 'are'} fine. ${agreement().replace(/.$/, '$&.')}`.trim());
     Object.entries(shows).forEach(([show, [label, fits]], i) => {

@@ -4,15 +4,14 @@
 /** @import {Entry} from './store.js' */
 /** @import {Run, Runs} from './types.js' */
 import * as actions from './actions.js';
+import { chainAddress, jobAddress, startAddress } from './addresses.js';
 import * as api from './api.js';
 import { plain } from './ansi.js';
-import { button, h, isolated, replace, setAttribute, setText } from './dom.js';
+import { actionButton, button, h, isolated, replace, setAttribute, setText } from './dom.js';
 import * as format from './format.js';
-import { healthOfOutcome, unusual, usual } from './health.js';
-import { jobAddress } from './job-list.js';
+import { healthOfOutcome, isApproval, unusual, usual } from './health.js';
 import { detail, outcome, sentence, starter } from './job-words.js';
 import { mark } from './marks.js';
-import { loadView } from './overlays.js';
 import { describe } from './schedule-words.js';
 import { store } from './store.js';
 
@@ -42,12 +41,13 @@ export class JobPage extends HTMLElement {
   #lead = h('p', { class: 'lead' }, isolated(''));
   #error = h('code', { class: 'last' }, isolated(''));
   // Each has its own place, whatever the job does: nothing comes to lie under the pointer.
-  #start = button('Run now', () => void actions.run(this.job), { class: 'primary', 'data-testid': 'run-button' });
-  #pause = button('Pause', () => this.pauseOrResume(), { 'data-testid': 'pause-button' });
+  #start = actionButton('Run now', () => void actions.run(this.job), { class: 'primary', 'data-testid': 'run-button' });
+  #pause = actionButton('Pause', () => this.pauseOrResume(), { 'data-testid': 'pause-button' });
   #stop = button('Stop', () => void actions.cancel(this.job), { class: 'danger apart', 'data-testid': 'cancel-button' });
+  #form = button('Run on …', () => { location.hash = startAddress(this.job); }, { 'data-testid': 'start-button' });
+  #chain = h('a', { 'data-testid': 'chain-link' }, 'Chain');
   #parts = parts.map(([id, label]) => h('a', { 'data-testid': `tab-${id}` }, label));
   #lanes = h('div', { class: 'attempts', role: 'group', 'aria-label': 'Attempts by node' });
-  // They are loaded when they are wanted.
   #views = { output: document.createElement('log-view'), schedule: document.createElement('job-schedule'), why: document.createElement('job-why') };
   #facts = h('dl', { class: 'pairs' });
   #list = h('div', { class: 'runs', 'data-testid': 'run-list' });
@@ -55,14 +55,14 @@ export class JobPage extends HTMLElement {
   connectedCallback() {
     this.dataset['testid'] = 'job-page';
     this.append(
-      h('nav', { class: 'crumbs', 'aria-label': 'Where you are' }, h('a', { href: '#jobs' }, 'Jobs'), ' / ', this.#where),
+      h('nav', { class: 'crumbs', 'aria-label': 'Breadcrumb' }, h('a', { href: '#jobs' }, 'Jobs'), ' / ', this.#where),
       h('div', { class: 'title' }, this.#sign, this.#name), this.#lead, this.#error,
-      h('div', { class: 'acts' }, this.#start, this.#pause,
-        button('Copy link', () => void actions.copy(location.href, 'the address of this page')),
+      h('div', { class: 'acts' }, this.#start, this.#form, this.#pause,
+        button('Copy link', () => this.#copyLink()),
         button('Copy command', () => void actions.copy(store.entries.get(this.job)?.job.command ?? '', 'the command')), this.#stop),
       this.#lanes,
       h('div', { class: 'split' },
-        h('section', { class: 'main' }, h('nav', { class: 'parts', 'aria-label': 'About the job' }, ...this.#parts), ...Object.values(this.#views)),
+        h('section', { class: 'main' }, h('nav', { class: 'parts', 'aria-label': 'About the job' }, ...this.#parts, this.#chain), ...Object.values(this.#views)),
         h('aside', {}, this.#facts, this.#list)));
     store.on('jobs', (changed) => {
       if (this.job && (changed === null || changed.has(this.job))) {
@@ -94,6 +94,13 @@ export class JobPage extends HTMLElement {
     this.#name.focus({ preventScroll: true });
   }
 
+  /** The link names the run, so that it still shows that run after the next one. */
+  #copyLink() {
+    const entry = store.entries.get(this.job);
+    const id = entry && this.section === 'output' && this.#shown(entry)?.run_id;
+    void actions.copy(id ? new URL(jobAddress(this.job, `run/${id}`), location.href).href : location.href, 'the link');
+  }
+
   pauseOrResume() {
     if (store.entries.get(this.job)?.job.paused) {
       void actions.resume({ job: this.job });
@@ -111,8 +118,8 @@ export class JobPage extends HTMLElement {
       setAttribute(link, 'aria-current', id === this.section ? 'true' : undefined);
       this.#views[id].hidden = id !== this.section;
     });
+    this.#chain.hidden = !store.list().some(({ job }) => job.after && (job.name === this.job || job.after.includes(this.job)));
     if (there) {
-      loadView(this.section);
       const view = this.#views[this.section];
       setAttribute(view, 'run', this.run || undefined);
       view.setAttribute('job', this.job);
@@ -152,7 +159,7 @@ export class JobPage extends HTMLElement {
     setText(/** @type {Element} */ (this.#name.firstElementChild), this.job);
     setText(/** @type {Element} */ (this.#where.firstElementChild), this.job);
     if (!entry) {
-      setText(/** @type {Element} */ (this.#lead.firstElementChild), store.loaded ? 'There is no such job. It may have another name now.' : 'Loading …');
+      setText(/** @type {Element} */ (this.#lead.firstElementChild), store.loaded ? 'There is no such job. It may have been renamed.' : 'Loading …');
       this.classList.toggle('gone', true);
       return;
     }
@@ -170,12 +177,16 @@ export class JobPage extends HTMLElement {
     const said = older ? run.fail_reason ?? '' : plain(detail(job));
     setText(/** @type {Element} */ (this.#error.firstElementChild), said);
     this.#error.hidden = said === '';
-    this.#start.disabled = !job.enabled;
+    this.#error.classList.toggle('is-failed', look === 'failed');
+    this.#chain.href = chainAddress(this.job, this.run ? run?.firing : isApproval(job.owed?.waits) ? job.owed?.first : '');
+    this.#start.disabled = this.#form.disabled = !job.enabled || !job.command;
+    this.#form.hidden = store.cluster?.backend !== 'gossip';
+    setText(this.#start, job.parameters ? 'Run …' : 'Run now');
     this.#stop.disabled = !job.running;
     setText(this.#pause, job.paused ? 'Resume' : 'Pause');
     this.#pause.disabled = !job.enabled && !job.paused;
     // What only gets older is left out, so that nothing is taken away from under a finger.
-    const key = JSON.stringify([this.job, this.run, this.#runs?.runs.at(-1)?.run_id, this.#runs?.runs.length, run, job.running_on, job.history.length]);
+    const key = JSON.stringify([this.job, this.run, this.#runs?.runs.at(-1)?.run_id, this.#runs?.runs.length, run, job.running_on, facts(entry, run)]);
     if (this.#drawn !== key && !this.#list.matches(':active')) {
       this.#drawn = key;
       replace(this.#facts, ...facts(entry, run).flatMap(([name, value, title]) => [h('dt', { text: name }), h('dd', { title }, isolated(value))]));
@@ -187,7 +198,7 @@ export class JobPage extends HTMLElement {
 
 /** Where a job runs, if that is not only here. @param {Entry} entry */
 function elsewhere({ job, nodes }) {
-  return job.running && store.nodes.length > 1 && nodes.length > 0 ? ` It runs on ${nodes.slice(0, 3).join(', ')}${nodes.length > 3 ? ` and ${nodes.length - 3} more nodes` : ''}.` : '';
+  return job.running && store.nodes.length > 1 && nodes.length > 0 ? ` It runs on ${format.listed(nodes)}.` : '';
 }
 
 /**
@@ -211,16 +222,16 @@ function facts(entry, run) {
     if (run.outcome) {
       const times = unusual(run.duration, usual(job.history));
       list.push(['Took', `${format.duration(run.duration)}${times === null ? '' : `, ${times.toFixed(1)} times as long as usual`}`, '']);
-      list.push(['Ended', run.outcome === 'failure' ? format.exit(run.exit_code) : run.outcome, run.fail_reason ?? '']);
+      list.push(['Ended', run.outcome === 'failure' ? format.exit(run.exit_code) : run.fail_reason ?? run.outcome, run.fail_reason ?? '']);
     }
     if (run.attempt && run.attempt > 1) {
       list.push(['Attempt', String(run.attempt), '']);
     }
     if (run.cpu_seconds !== undefined) {
-      list.push(['Processor', format.duration(run.cpu_seconds), '']);
+      list.push(['CPU time', format.duration(run.cpu_seconds), '']);
     }
     if (run.max_rss_bytes) {
-      list.push(['Memory', `${format.bytes(run.max_rss_bytes)} at most`, '']);
+      list.push(['Peak memory', format.bytes(run.max_rss_bytes), '']);
     }
     if (run.notes?.length) {
       list.push(['Notes', run.notes.join('; '), '']);
@@ -231,8 +242,14 @@ function facts(entry, run) {
     list.push(['Next run', format.when(entry.nextAt, store.now()), format.utc(entry.nextAt)]);
   }
   list.push(['Command', job.command.length > longest ? `${job.command.slice(0, longest)} …` : job.command, job.command]);
+  const owed = job.owed && [`${format.count(job.owed.count, 'run')} since ${format.when(job.owed.first, store.now())}`, job.owed.waits].filter(Boolean).join('; ');
+  for (const [name, value] of Object.entries({ Owed: owed, Nodes: job.nodes?.join(', '), Limits: job.uses?.join(', ') })) {
+    if (value) {
+      list.push([name, value, '']);
+    }
+  }
   if (job.clusterPolicy) {
-    list.push(['Cluster', `${job.clusterPolicy}${job.clusterOwner === undefined ? '' : `, ${job.clusterOwner ?? 'no quorum'}`}`, '']);
+    list.push(['Cluster', `${job.clusterPolicy}${job.clusterOwner === undefined ? '' : `, ${job.clusterOwner ?? 'no owner'}`}`, '']);
   }
   return list;
 }
@@ -257,7 +274,7 @@ function runList({ job }, answer, shown) {
   const now = store.now();
   return [
     h('h2', {}, 'Runs', h('span', { class: 'dim' }, typical === null ? '' : ` usually ${format.duration(typical)}`)),
-    runs.length === 0 ? h('p', { class: 'dim' }, 'No run has ended yet.') : h('p', { class: 'dim' }, `${stats.success} of the last ${stats.total} succeeded`),
+    runs.length === 0 ? h('p', { class: 'dim' }, 'No run has ended yet.') : h('p', { class: 'dim' }, `${stats.success} of the last ${stats.total} succeeded${stats.missed ? `, ${stats.missed} missed` : ''}`),
     runs.length === 0 ? null : h('div', { class: 'bars', role: 'img', 'aria-label': `Durations of the last ${format.count(runs.length, 'run')}; the longest took ${format.duration(most)}` },
       ...runs.slice(-shownBars).map((run) => {
         const bar = h('i', { class: `is-${healthOfOutcome(run.outcome)}${run.run_id === shown?.run_id ? ' shown' : ''}`, title: `${run.outcome}, ${format.duration(run.duration)}` });

@@ -43,7 +43,7 @@ export class JobPart extends HTMLElement {
     try {
       content = this.#draw(await this.#ask(this.#job));
     } catch (error) {
-      content = [h('p', { class: 'is-warning' }, `This can't be shown: ${error instanceof Error ? error.message : error}`)];
+      content = [h('p', { class: 'is-warning' }, `Could not load this: ${error instanceof Error ? error.message : error}`)];
     }
     if (asked === this.#asked) {
       replace(this, ...content);

@@ -15,7 +15,7 @@ import { store } from './store.js';
 const shown = 6;
 
 /** What becomes of a firing while a run goes on. @type {Record<string, string>} */
-const policies = { Allow: 'another run starts beside it (Allow)', Forbid: 'nothing starts (Forbid)', Replace: 'it is stopped, and another starts (Replace)' };
+const policies = { Allow: 'another run starts in parallel (Allow)', Forbid: 'nothing starts (Forbid)', Replace: 'it is stopped, and another starts (Replace)' };
 
 /** @param {Next} next */
 function draw(next) {
@@ -29,7 +29,7 @@ function draw(next) {
   const list = [...remarks(job.schedule, zone), overlaps(next, job.history.map((run) => run.duration ?? 0))].filter(Boolean);
   const when = job.after ? [h('p', {}, 'It runs each time these jobs have ended: ', isolated(job.after.join(', ')), '.')] : [
     h('p', {}, isolated(job.schedule, 'mono'), h('span', { class: 'dim' }, `  ${zone}`)),
-    h('p', { text: describe(job.schedule, zone, either) || 'This schedule is not one that the page can put into words.' }),
+    h('p', { text: describe(job.schedule, zone, either) }),
     ...list.map((text) => h('p', { class: 'remark', text })),
     h('h2', {}, 'Next firings'),
     next.firings.length > 0 ? firingList(next.firings, zone, store.now())

@@ -6,9 +6,13 @@ import * as api from './api.js';
 import { h, isolated } from './dom.js';
 import * as format from './format.js';
 import { JobPart } from './job-part.js';
+import { store } from './store.js';
 
 /** @type {Record<string, string>} */
 const kinds = { run: 'is-ok', missed: 'is-failed', abandoned: 'is-failed', denied: 'is-warning', pending: 'is-warning', deferred: 'is-warning' };
+
+/** @param {string|null} [at] */
+const when = (at) => (at ? format.when(at, store.now(), true) : '–');
 
 /** @param {Why} why */
 function draw({ node, now, owed, decisions, missed }) {
@@ -16,8 +20,8 @@ function draw({ node, now, owed, decisions, missed }) {
     now ? h('p', { class: `verdict would-${now.action}`, 'data-testid': 'why-now' },
       h('strong', {}, `A firing now would ${now.action === 'run' ? 'run' : 'not run'} on `, isolated(node)), ': ', isolated(now.reason), '.',
       now.owner && now.owner !== node ? h('span', {}, ' Its owner is ', isolated(now.owner), '.') : null) : null,
-    owed ? h('p', { class: 'remark' }, `Still to run: ${format.count(owed.count, 'firing')} since ${format.utc(owed.first)}. `, isolated(owed.waits ?? '')) : null,
-    h('h2', {}, `What became of the firings on ${node}`),
+    owed ? h('p', { class: 'remark' }, `Owed: ${format.count(owed.count, 'firing')} since ${when(owed.first)}. `, isolated(owed.waits ?? '')) : null,
+    h('h2', {}, `Recent firings on ${node}`),
     decisions.length === 0
       ? h('p', { class: 'dim' }, 'No firing was due on this node since the agent started.')
       : h('table', { class: 'list', 'data-testid': 'why-table' },
@@ -30,9 +34,9 @@ function draw({ node, now, owed, decisions, missed }) {
 /** @param {Decision} d */
 function row(d) {
   return h('tr', {},
-    h('td', { class: 'tight', title: format.local(d.firing) },
-      format.utc(d.firing ?? d.at),
-      d.count > 1 ? h('div', { class: 'faint loose' }, `and ${d.count - 1} before, since ${format.utc(d.first)}`) : null),
+    h('td', { class: 'tight', title: format.utc(d.firing) },
+      when(d.firing ?? d.at),
+      d.count > 1 ? h('div', { class: 'faint loose' }, `and ${d.count - 1} before, since ${when(d.first)}`) : null),
     h('td', { class: `tight ${kinds[d.outcome] ?? 'dim'}`, text: d.outcome }),
     h('td', {}, isolated(d.reason), h('div', { class: 'faint' }, h('span', { class: 'mono', text: d.code }),
       d.trigger === 'schedule' ? null : ` · ${d.trigger}`, d.owner ? ' · owner ' : null, d.owner ? isolated(d.owner) : null)));
@@ -45,8 +49,8 @@ function missedTable(missed) {
     h('table', { class: 'list', 'data-testid': 'missed-table' },
       h('thead', {}, h('tr', {}, h('th', { scope: 'col' }, 'Firing'), h('th', { scope: 'col' }, 'Why it did not run'))),
       h('tbody', {}, ...[...missed].reverse().map((m) => h('tr', {},
-        h('td', { class: 'tight', title: format.local(m.firing) }, format.utc(m.firing),
-          m.count ? h('div', { class: 'faint loose' }, `and ${(m.count - 1).toLocaleString('en')} before, since ${format.utc(m.first)}`) : null),
+        h('td', { class: 'tight', title: format.utc(m.firing) }, when(m.firing),
+          m.count ? h('div', { class: 'faint loose' }, `and ${(m.count - 1).toLocaleString('en')} before, since ${when(m.first)}`) : null),
         h('td', {}, isolated(m.reason), h('div', { class: 'faint' }, h('span', { class: 'mono', text: m.code }), m.node ? ' · ' : null, m.node ? isolated(m.node) : null)))))));
 }
 

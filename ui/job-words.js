@@ -2,7 +2,7 @@
 
 /** @import {Job, Run} from './types.js' */
 import { count, coarse, duration, exit, span, when } from './format.js';
-import { failing, going, healthOf, runningFor, unusual, usual } from './health.js';
+import { failing, going, healthOf, isApproval, runningFor, unusual, usual } from './health.js';
 
 /** @param {string|null|undefined} text without a full stop */
 const unstopped = (text) => (text ?? '').replace(/\.$/, '');
@@ -42,10 +42,10 @@ function follows(job, last, now) {
   return job.paused ? 'Tries again after the pause.' : wait < 1000 ? 'Tries again now.' : `Tries again in ${coarse(wait / 1000)}${last.node ? ` on ${last.node}` : ''}.`;
 }
 
-/** What passed limits of a job mean. @type {Record<string, string>} */
+/** The checks of a job's sla, in words. @type {Record<string, string>} */
 const limits = {
-  maxTimeSinceSuccess: 'No run has succeeded for longer than is allowed.', lateAfter: 'A run that was due has not started in time.',
-  maxRuntime: 'It runs for longer than is allowed.',
+  maxTimeSinceSuccess: 'Overdue: no recent run has succeeded.', lateAfter: 'Overdue: a run has not started in time.',
+  maxRuntime: 'Overdue: running longer than its limit.',
 };
 
 /**
@@ -57,7 +57,7 @@ const limits = {
 export function sentence(job, now) {
   const last = job.last_run;
   if (last && failing(job)) {
-    return `${failure(job, last, now)} ${follows(job, last, now)}`.trim();
+    return [failure(job, last, now), follows(job, last, now), job.overdue && 'Overdue.', isApproval(job.owed?.waits) && 'Needs approval.'].filter(Boolean).join(' ');
   }
   const took = runningFor(job, now);
   switch (healthOf(job, now)) {
@@ -69,14 +69,20 @@ export function sentence(job, now) {
       if (job.overdue) {
         return job.overdue.map((limit) => limits[limit] ?? limit).join(' ');
       }
-      return took === null ? `Still has to run ${count(job.owed?.count ?? 1, 'time')}, since ${when(job.owed?.first ?? now, now)}.`
+      if (isApproval(job.owed?.waits)) {
+        return `Needs approval for the round of ${when(job.owed?.first ?? now, now)}.`;
+      }
+      if (job.waiting && took === null) {
+        return 'Waiting for a slot of a shared limit.';
+      }
+      return took === null ? `${count(job.owed?.count ?? 1, 'run')} owed since ${when(job.owed?.first ?? now, now)}.`
         : `Running for ${span(took)}, ${ratio(unusual(took, usual(job.history)) ?? 1)} times as long as usual.`;
     case 'running':
       return took === null ? 'Starting.' : `Running since ${when(now - 1000 * took, now)}.`;
     case 'paused':
       return `Paused${job.paused?.until ? ` until ${when(job.paused.until, now)}` : ''}${job.paused?.note ? `: ${unstopped(job.paused.note)}` : ''}.`;
     case 'disabled':
-      return 'Switched off in the configuration.';
+      return 'Disabled in the configuration.';
     case 'pending':
       return 'Has not run yet.';
     default:
@@ -107,11 +113,11 @@ export function detail(job) {
   if (last && failing(job)) {
     return job.last_error || `${exit(last.exit_code)}${last.fail_reason ? `: ${last.fail_reason}` : ''}`;
   }
-  return job.missed?.reason ?? (job.paused ? '' : job.owed?.waits ?? '');
+  return job.waiting ?? job.missed?.reason ?? (job.paused || isApproval(job.owed?.waits) ? '' : job.owed?.waits ?? '');
 }
 
 /** @type {Record<string, string>} */
-const triggers = { schedule: 'the schedule', late: 'the schedule, late', retry: 'a retry', reboot: 'the start of the agent', manual: 'hand', after: 'the end of the jobs before it' };
+const triggers = { schedule: 'the schedule', late: 'the schedule, late', retry: 'a retry', reboot: 'the start of the agent', manual: 'a manual start', after: 'its chain' };
 
 /** Who or what started a run. @param {{trigger?: string, by?: string}} run */
 export const starter = ({ trigger, by }) => by || (triggers[trigger ?? ''] ?? trigger ?? '–');

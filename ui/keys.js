@@ -1,28 +1,16 @@
 // Single keys. None of them acts while somebody types, or while a dialog is open.
 
-import { openPalette } from './overlays.js';
+import { openPalette } from './palette.js';
 
 /** @param {Record<string, () => void>} keys by the name of the key */
 export function startKeys(keys) {
-  // What is typed while the palette is loaded is meant for it, and no key of the page.
-  let [loading, early] = [false, ''];
   document.addEventListener('keydown', (event) => {
     if ((event.ctrlKey || event.metaKey) && !event.altKey && (event.key === 'k' || event.key === 'p')) {
       event.preventDefault();
-      if (!loading) {
-        [loading, early] = [true, ''];
-        void openPalette(() => early).finally(() => {
-          loading = false;
-        });
-      }
+      openPalette();
       return;
     }
-    if (loading && !document.querySelector('dialog[open]')) {
-      event.preventDefault();
-      early += event.key.length === 1 ? event.key : '';
-      return;
-    }
-    if (event.ctrlKey || event.metaKey || event.altKey || event.defaultPrevented || document.querySelector('dialog[open], .menu:popover-open')) {
+    if (event.ctrlKey || event.metaKey || event.altKey || event.defaultPrevented || document.querySelector('dialog[open]')) {
       return;
     }
     const target = /** @type {Element} */ (event.target);
@@ -41,7 +29,10 @@ export function startKeys(keys) {
     const act = Object.hasOwn(keys, event.key) ? keys[event.key] : undefined;
     if (act) {
       event.preventDefault();
-      act();
+      // Holding a key may move through the list, but must not start a job many times.
+      if (!event.repeat || event.key !== 'r') {
+        act();
+      }
     }
   });
 }

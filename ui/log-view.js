@@ -47,12 +47,13 @@ class LogView extends HTMLElement {
   #at = -1;
 
   #text = h('div', { class: 'lines', role: 'log', 'aria-live': 'off', 'aria-label': 'Output', tabindex: '0', 'data-testid': 'log-lines' });
+  #cut = h('p', { class: 'dim' });
   #note = h('div', { class: 'log-note dim', role: 'status', 'data-testid': 'log-note' });
   #search = h('input', { type: 'search', placeholder: 'Search', 'aria-label': 'Search in the output', spellcheck: 'false', maxlength: longestPattern, 'data-testid': 'log-search' });
   #regex = toggle('.*', 'Search is a regular expression', false, () => this.#searched());
   #only = toggle('Matches only', 'Show only lines that match', false, (on) => this.#text.classList.toggle('only', on));
   #hits = h('span', { class: 'dim', role: 'status' });
-  #followButton = toggle('Follow', 'Keep the newest line in sight', true, (on) => this.#setFollow(on));
+  #followButton = toggle('Follow', 'Scroll to new lines', true, (on) => this.#setFollow(on));
 
   connectedCallback() {
     this.dataset['testid'] = 'log-view';
@@ -70,7 +71,7 @@ class LogView extends HTMLElement {
         flag('stamps', 'Times', 'Show when each line was printed'),
         button('Download', () => this.#download()),
         button('Clear', () => this.#clear())),
-      this.#text, this.#note);
+      this.#cut, this.#text, this.#note);
     this.#search.addEventListener('input', () => {
       this.#current(-1);
       this.#searched();
@@ -140,11 +141,12 @@ class LogView extends HTMLElement {
     const { signal } = reading;
     if (this.#run) {
       this.#empty();
+      this.#ended = false;
       try {
         await readRun(this.#job, this.#run, { signal, take: (lines) => this.#take(lines, ''), ended: () => this.#end('') });
       } catch (error) {
         if (!signal.aborted) {
-          this.#say(error instanceof Error ? error.message : String(error), 'is-warning');
+          this.#say(format.errorText(error), 'is-warning');
         }
       }
       return;
@@ -181,7 +183,7 @@ class LogView extends HTMLElement {
     } else if (reason === 'no-output') {
       this.#say('This job has not run yet.');
     } else {
-      const said = this.#number === 0 ? 'This run printed nothing, or that is no longer kept.' : 'End of the output of this run.';
+      const said = this.#number === 0 ? 'This run printed nothing, or its output is no longer stored.' : 'End of the output of this run.';
       this.#say(this.#run ? `${said}${this.#lines.length >= keptLines ? ` Only its last ${keptLines} lines are kept.` : ''}` : `${said} The next one will show here.`);
     }
   }
@@ -242,6 +244,7 @@ class LogView extends HTMLElement {
       this.#dropped += n;
       gone.remove();
     }
+    setText(this.#cut, this.#dropped > 0 ? `${format.count(this.#dropped, 'earlier line')} not shown.` : '');
     if (this.#matches) {
       this.#searched();
     }
@@ -279,6 +282,7 @@ class LogView extends HTMLElement {
     this.#dropped = 0;
     this.#found = [];
     this.#text.replaceChildren();
+    setText(this.#cut, '');
     highlight([]);
     this.#say('');
   }
@@ -287,7 +291,7 @@ class LogView extends HTMLElement {
     const said = this.#number;
     this.#empty();
     this.#number = said;
-    this.#say('Cleared; what comes next will show here.');
+    this.#say('Cleared. New output will appear here.');
   }
 
   /** @param {boolean} on */
@@ -313,7 +317,7 @@ class LogView extends HTMLElement {
         }
         pattern = new RegExp(regex ? text : text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&'), 'giu');
       } catch (error) {
-        this.#search.setCustomValidity(error instanceof SyntaxError ? 'no valid expression' : 'too costly');
+        this.#search.setCustomValidity(error instanceof SyntaxError ? 'invalid expression' : 'expression too complex');
       }
     }
     this.#matches = pattern ? (line) => /** @type {RegExp} */ (pattern).test(line) : null;

@@ -1,8 +1,9 @@
 // Pauses jobs on all nodes, and ends pauses: one job, those whose names match a pattern, or all.
 
 import * as actions from './actions.js';
+import { segments } from './addresses.js';
 import { button, h, isolated, replace, setText } from './dom.js';
-import { count, when } from './format.js';
+import { count, shellWord, when } from './format.js';
 import { mark } from './marks.js';
 import { matches } from './patterns.js';
 import { store } from './store.js';
@@ -20,15 +21,13 @@ const ends = [
   ['7 days', () => 7 * 24 * hour],
 ];
 
-/** A word for a shell. @param {string} text */
-const quoted = (text) => (/^[\w./@:-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`);
-
 class MaintenancePage extends HTMLElement {
   #head = h('h1', { tabindex: '-1' }, 'Pause for maintenance');
   #list = h('ul', { class: 'paused', 'data-testid': 'pauses' });
   #which = h('input', { name: 'which', value: '*', required: true, maxlength: 256, autocomplete: 'off', spellcheck: 'false', list: 'job-names', 'data-testid': 'pause-which' });
   #names = h('datalist', { id: 'job-names' });
-  #ends = h('select', { name: 'end', 'data-testid': 'pause-length' }, ...ends.map(([label], i) => h('option', { value: i, selected: i === 1 }, label)));
+  #ends = h('select', { name: 'end', 'data-testid': 'pause-length' }, ...ends.map(([label], i) => h('option', { value: i, selected: i === 1 }, label)), h('option', { value: 'until' }, 'Until …'));
+  #until = h('input', { type: 'datetime-local', 'aria-label': 'End of the pause', hidden: true, 'data-testid': 'pause-until' });
   #note = h('input', { name: 'note', maxlength: 500, autocomplete: 'off', placeholder: 'New disks', 'data-testid': 'pause-note' });
   #send = h('button', { type: 'submit', class: 'primary', 'data-testid': 'pause-submit' });
   #preview = h('div', { class: 'preview', 'aria-live': 'polite' });
@@ -38,8 +37,8 @@ class MaintenancePage extends HTMLElement {
     this.dataset['testid'] = 'maintenance';
     const form = h('form', { oninput: () => this.#draw() },
       h('label', {}, 'Jobs', this.#which, h('span', { class: 'dim' }, 'A name, or a pattern such as backup-*. * alone means all jobs.')), this.#names,
-      h('label', {}, 'For', this.#ends),
-      h('label', {}, 'Why', this.#note, h('span', { class: 'dim' }, 'Everybody sees this on every page.')),
+      h('label', {}, 'For', this.#ends), this.#until,
+      h('label', {}, 'Reason', this.#note, h('span', { class: 'dim' }, 'Shown at the top of every page.')),
       h('div', { class: 'acts' }, this.#send));
     form.addEventListener('submit', (event) => {
       event.preventDefault();
@@ -51,9 +50,9 @@ class MaintenancePage extends HTMLElement {
         }
       });
     });
-    this.append(this.#head, h('p', { class: 'lead' }, 'Holds on all nodes, and ends by itself. What is left out is not made up for.'), this.#list,
+    this.append(this.#head, h('p', { class: 'lead' }, 'A pause applies to all nodes and ends automatically. Skipped runs are not caught up.'), this.#list,
       h('div', { class: 'halves' }, form, this.#preview));
-    addEventListener('hashchange', () => this.#read());
+    document.addEventListener('route', () => this.#read());
     store.on('jobs', () => this.#draw());
     store.on('tick', () => this.#draw());
     this.#read();
@@ -61,9 +60,9 @@ class MaintenancePage extends HTMLElement {
 
   /** Takes the job from the address. */
   #read() {
-    const [view, job] = location.hash.slice(1).split('/');
+    const [view, job] = segments();
     if (view === 'pause') {
-      this.#which.value = job ? decodeURIComponent(job) : '*';
+      this.#which.value = job || '*';
       this.#draw();
     }
   }
@@ -75,7 +74,7 @@ class MaintenancePage extends HTMLElement {
   }
 
   #seconds() {
-    return Math.round(ends[Number(this.#ends.value)]?.[1](new Date(store.now())) ?? hour);
+    return Math.round(ends[Number(this.#ends.value)]?.[1](new Date(store.now())) ?? (Date.parse(this.#until.value) - store.now()) / 1000) || 0;
   }
 
   #draw() {
@@ -88,11 +87,12 @@ class MaintenancePage extends HTMLElement {
     const chosen = store.list().filter((entry) => (job === undefined ? matches(match ?? '', entry.job.name) : entry.job.name === job));
     const due = chosen.filter((entry) => entry.nextAt !== null && entry.nextAt < end && entry.job.enabled).sort((a, b) => (a.nextAt ?? 0) - (b.nextAt ?? 0));
     const running = chosen.filter((entry) => entry.job.running).length;
-    setText(this.#send, `Pause ${job ?? count(chosen.length, 'job')} until ${when(end, now)}`);
-    this.#send.disabled = chosen.length === 0;
+    setText(this.#send, `Pause ${job ?? count(chosen.length, 'job')} until ${when(end + 500, now)}`); // seconds is rounded
+    this.#send.disabled = chosen.length === 0 || seconds <= 0;
+    this.#until.hidden = this.#ends.value !== 'until';
     const held = pauses();
     // Nothing is taken away from under a finger: what only gets older is no reason to draw.
-    const key = JSON.stringify([held, due.slice(0, shownFirings).map((entry) => entry.job.name), due.length, running, job, match, seconds, this.#note.value, store.entries.size]);
+    const key = JSON.stringify([held, due.slice(0, shownFirings).map((entry) => entry.job.name), due.length, running, job, match, Math.round(seconds / 60), this.#note.value, store.entries.size]);
     if (key === this.#drawn || this.matches(':active')) {
       return;
     }
@@ -102,14 +102,14 @@ class MaintenancePage extends HTMLElement {
       h('span', {}, isolated(pausedWords(pause), 'name'), `${pause.pause.until ? ` until ${when(pause.pause.until, now)}` : ''}${pause.pause.note ? `: ${pause.pause.note}` : ''}${pause.pause.by ? ` (${pause.pause.by})` : ''}`),
       button('Resume', () => void actions.resume(pause.match === undefined ? { job: pause.job ?? '' } : { match: pause.match })))));
     const length = seconds % hour === 0 ? `${seconds / hour}h` : `${Math.round(seconds / 60)}m`;
-    const what = match === '*' ? '-all' : job === undefined ? `-match=${quoted(match ?? '')}` : `-cluster ${quoted(job)}`;
+    const what = match === '*' ? '-all' : job === undefined ? `-match=${shellWord(match ?? '')}` : `-cluster ${shellWord(job)}`;
     replace(this.#preview, h('h2', {}, 'What this does'),
       h('p', {}, chosen.length === 0 ? 'No job matches.' : due.length === 0 ? 'Nothing is due in this time.' : `${count(due.length, 'job')} would have run in this time.`),
       due.length > 0 ? h('ul', {}, ...due.slice(0, shownFirings).map((entry) => h('li', {}, h('strong', {}, when(entry.nextAt ?? now, now)), ' ', isolated(entry.job.name)))) : null,
       due.length > shownFirings ? h('p', { class: 'dim' }, `and ${count(due.length - shownFirings, 'more job')}`) : null,
-      running > 0 ? h('p', {}, `${count(running, 'job')} that ${running === 1 ? 'runs' : 'run'} now ${running === 1 ? 'goes' : 'go'} on to the end.`) : null,
-      h('h2', {}, 'The same as a command'),
-      h('code', { class: 'block' }, `yacron2 job pause -for=${length}${this.#note.value.trim() ? ` -note=${quoted(this.#note.value.trim())}` : ''} ${what}`));
+      running > 0 ? h('p', {}, `${count(running, 'running job')} will not be stopped.`) : null,
+      h('h2', {}, 'On the command line'),
+      h('code', { class: 'command' }, `yacron2 job pause -for=${length}${this.#note.value.trim() ? ` -note=${shellWord(this.#note.value.trim())}` : ''} ${what}`));
   }
 }
 

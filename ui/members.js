@@ -23,14 +23,14 @@
 
 /** How a status looks and what it means. @type {Record<PeerStatus, {kind: string, glyph: string, words: string}>} */
 export const statuses = {
-  self: { kind: 'is-running', glyph: '◉', words: 'this very process answers there' },
+  self: { kind: 'is-running', glyph: '◉', words: 'serves this page' },
   agreed: { kind: 'is-ok', glyph: '●', words: 'runs the same jobs' },
-  syncing: { kind: 'is-warning', glyph: '◐', words: 'has other jobs at the moment, as during a rollout' },
-  drifted: { kind: 'is-failed', glyph: '◧', words: 'has had other jobs for several rounds' },
-  untrusted: { kind: 'is-failed', glyph: '✗', words: 'its certificate, or ours there, is not accepted' },
-  conflict: { kind: 'is-failed', glyph: '⚠', words: 'another process uses the name of this node' },
+  syncing: { kind: 'is-warning', glyph: '◐', words: 'has different jobs, as during a rollout' },
+  drifted: { kind: 'is-failed', glyph: '◧', words: 'has had different jobs for several checks' },
+  untrusted: { kind: 'is-failed', glyph: '✗', words: 'fails the certificate check' },
+  conflict: { kind: 'is-failed', glyph: '⚠', words: 'has the same name as another node' },
   unreachable: { kind: 'is-pending', glyph: '○', words: 'does not answer' },
-  unknown: { kind: 'is-disabled', glyph: '◌', words: 'not asked yet' },
+  unknown: { kind: 'is-disabled', glyph: '◌', words: 'has not been contacted yet' },
 };
 
 /** @param {PeerStatus} status */

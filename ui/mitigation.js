@@ -2,7 +2,7 @@
 // to pass on.
 
 import * as api from './api.js';
-import { copy, doubles } from './actions.js';
+import { copy, overlaps, sendCancel } from './actions.js';
 import { open } from './dialog.js';
 import { button, h, isolated, setText } from './dom.js';
 import * as format from './format.js';
@@ -16,33 +16,39 @@ const stagger = 400;
 // for it, but connections are few.
 const atOnce = 3;
 
+/** @param {string} name */
+function start(name) {
+  const job = store.entries.get(name)?.job;
+  return api.start(name, job && !store.allows(job, store.node) ? 'owner' : '');
+}
+
 /** @param {string[]} names */
 export function openMitigation(names) {
   const rows = names.map((name) => {
     const job = store.entries.get(name)?.job;
-    const twice = job !== undefined && doubles(job); // a second copy is for its own page to start
+    const twice = job !== undefined && overlaps(job, store.node);
     const box = h('input', { type: 'checkbox', checked: !twice, onchange: () => draw() });
     const said = h('span', { class: 'dim' }, twice ? 'runs on another node' : '');
     return { name, box, said, item: h('li', { 'data-job': name }, h('label', { class: 'check' }, box, isolated(name, 'name')), said) };
   });
   /** @typedef {typeof rows[number]} Row */
   const tally = h('p', { role: 'status', tabindex: '-1' });
-  const startAll = button('', () => void all('started', api.start, () => true), { class: 'primary' });
-  const cancelAll = button('', () => void all('cancelled', api.cancel, runs), { class: 'danger' });
+  const startAll = button('', () => void all('started', start, () => true), { class: 'primary' });
+  const cancelAll = button('', () => void all('cancelled', sendCancel, runs), { class: 'danger' });
   const abort = button('Abort', () => busy?.abort());
   /** @type {AbortController|null} */
   let busy = null;
 
   /** @param {Row} row */
-  const runs = ({ name }) => (store.entries.get(name)?.job.pids ?? []).length > 0;
+  const runs = ({ name }) => store.entries.get(name)?.job.running === true;
   /** @param {(row: Row) => boolean} fits */
   const chosen = (fits) => rows.filter((row) => row.box.checked && fits(row));
 
   const draw = () => {
-    const [start, cancel] = [chosen(() => true).length, chosen(runs).length];
-    setText(startAll, start === names.length ? `Start all ${start}` : `Start ${start}`);
+    const [n, cancel] = [chosen(() => true).length, chosen(runs).length];
+    setText(startAll, n === names.length ? `Start all ${n}` : `Start ${n}`);
     setText(cancelAll, `Cancel ${cancel} running`);
-    startAll.disabled = busy !== null || start === 0;
+    startAll.disabled = busy !== null || n === 0;
     cancelAll.disabled = busy !== null || cancel === 0;
     abort.disabled = busy === null;
   };
@@ -75,7 +81,7 @@ export function openMitigation(names) {
       } catch (error) {
         failed++;
         said.className = 'is-failed';
-        setText(said, error instanceof Error ? error.message : String(error));
+        setText(said, format.errorText(error));
         if (error instanceof api.APIError && (error.status === 401 || error.status === 403)) {
           busy?.abort(); // the others would be refused as well
         }
@@ -96,9 +102,9 @@ export function openMitigation(names) {
     }
     await Promise.all(flying);
     const left = queue.length - done - failed;
-    setText(tally, `${done} ${verb}, ${failed} refused${left > 0 ? `, ${left} left alone` : ''}.`);
+    setText(tally, `${done} ${verb}, ${failed} refused${left > 0 ? `, ${left} skipped` : ''}.`);
     if (!dialog.open) {
-      toast(`${done} ${verb}, ${failed} refused, ${left} left alone`, left > 0 ? 'bad' : 'good');
+      toast(`${done} ${verb}, ${failed} refused, ${left} skipped`, left > 0 ? 'bad' : 'good');
     }
     busy = null;
     // Not on a button that starts everything again.
@@ -109,8 +115,8 @@ export function openMitigation(names) {
     draw();
   };
 
-  const dialog = open('Mitigate', 'mitigation-dialog', [
-    h('p', { class: 'dim' }, `On this node, ${stagger} ms apart. Starting ignores schedules and leadership; only what runs here can be cancelled.`),
+  const dialog = open('Start or stop jobs', 'mitigation-dialog', [
+    h('p', { class: 'dim' }, `Jobs start ${stagger} ms apart on this node, or on their owner if they cannot run here.`),
     h('ul', { class: 'results', 'data-testid': 'mitigation-results' }, ...rows.map((row) => row.item)), tally,
     h('div', { class: 'acts' }, startAll, cancelAll, abort,
       button('Copy summary', () => void copy(summary(names), 'the summary as Markdown'))),

@@ -7,9 +7,8 @@ import { open } from './dialog.js';
 import { followOutput } from './follow-output.js';
 import { store } from './store.js';
 
-// Browsers allow six connections to one host; the page needs two itself, and the log of an
-// open job another one.
-const mostStreams = () => (document.querySelector('job-drawer:not([hidden]) .panel:not([hidden]) > log-view') ? 3 : 4);
+// Browsers allow six connections to one host. The page needs two, and the log of an open job one.
+const mostStreams = () => (document.querySelector('job-page:not([hidden]) log-view:not([hidden])') ? 3 : 4);
 const mostLines = 2000;
 
 /**
@@ -47,8 +46,8 @@ export function openTail(names) {
 
   const list = () => {
     chosen.replaceChildren(...[...streams].map(([name, { hue }]) => h('span', { class: `chip hue-${hue}` }, isolated(name),
-      button('✕', () => remove(name), { class: 'plain', 'aria-label': `Leave out ${name}` }))));
-    setText(hint, streams.size >= mostStreams() ? `${mostStreams()} at once are possible` : '');
+      button('✕', () => remove(name), { class: 'plain', 'aria-label': `Remove ${name}` }))));
+    setText(hint, streams.size >= mostStreams() ? `At most ${mostStreams()} jobs` : '');
   };
   const remove = (/** @type {string} */ name) => {
     streams.get(name)?.stop.abort();

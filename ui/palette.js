@@ -1,11 +1,14 @@
 // The command palette: type what you want.
 
 import * as actions from './actions.js';
+import { jobAddress } from './addresses.js';
 import { h, isolated, replace, setAttribute } from './dom.js';
 import { healths } from './health.js';
-import { jobAddress } from './job-list.js';
-import { openHelp, openMitigation, openSettings, openTail } from './overlays.js';
+import { openHelp } from './help-sheet.js';
+import { openMitigation } from './mitigation.js';
+import { openTail } from './multi-tail.js';
 import { pref, setPref } from './prefs.js';
+import { openSettings } from './settings-dialog.js';
 import { themes } from './theme.js';
 import { store } from './store.js';
 
@@ -63,7 +66,7 @@ function commands() {
     { label: 'Reload the configuration of the agent', hint: '', act: () => void actions.reload() },
     { label: pref('density') === 'compact' ? 'Comfortable rows' : 'Compact rows', hint: '', act: () => setPref('density', pref('density') === 'compact' ? 'comfortable' : 'compact') },
     ...themes.map(([theme, label]) => ({ label: `Theme: ${label}`, hint: 't', act: () => setPref('theme', theme) })),
-    ...[['jobs', '1', 'jobs'], ['nodes', '2', 'nodes'], ['pause', '3', 'maintenance: pause jobs'], ['timeline/runs', '4', 'timeline'], ['timeline/outcomes', '', 'outcomes of days (heat map)'], ['timeline/next', '', 'next firings (radar)'], ['timeline/week', '', 'calendar of the week'], ['tv', 'w', 'wallboard']].map(([view = '', hint = '', name = '']) => ({ label: `Go to ${name}`, hint, act: () => go(`#${view}`) })),
+    ...[['jobs', '1', 'jobs'], ['chains', '5', 'chains'], ['nodes', '2', 'nodes'], ['pause', '3', 'maintenance: pause jobs'], ['timeline/runs', '4', 'timeline'], ['timeline/outcomes', '', 'outcomes of days (heat map)'], ['timeline/next', '', 'next firings (radar)'], ['timeline/week', '', 'calendar of the week'], ['tv', 'w', 'wallboard']].map(([view = '', hint = '', name = '']) => ({ label: `Go to ${name}`, hint, act: () => go(`#${view}`) })),
     { label: 'Try a schedule', hint: 's', act: () => go('#sandbox') },
     { label: 'Settings', hint: '', act: openSettings },
     { label: 'Keys', hint: '?', act: openHelp },
@@ -104,9 +107,8 @@ function jobCommands() {
   });
 }
 
-/** @param {string} [typed] what was typed before it opened */
-export function openPalette(typed = '') {
-  if (document.querySelector('[data-testid="palette"]')) {
+export function openPalette() {
+  if (document.querySelector('[data-testid="palette"][open]')) {
     return;
   }
   const all = [...commands(), ...jobCommands()];
@@ -137,7 +139,7 @@ export function openPalette(typed = '') {
     replace(list, ...found.map((command, i) => h('li', { role: 'option', id: `command-${i}`, 'aria-selected': i === 0, 'data-i': i },
       h('span', {}, command.label, command.job === undefined ? null : ' ', command.job === undefined ? null : isolated(command.job, 'name')),
       h('span', { class: 'dim', text: command.hint }))),
-    found.length === 0 ? h('li', { class: 'dim', role: 'option', 'aria-disabled': 'true', 'aria-selected': 'false' }, 'Nothing fits.') : null);
+    found.length === 0 ? h('li', { class: 'dim', role: 'option', 'aria-disabled': 'true', 'aria-selected': 'false' }, 'No matches.') : null);
     mark();
   };
   const choose = () => {
@@ -170,7 +172,6 @@ export function openPalette(typed = '') {
   });
   dialog.addEventListener('close', () => dialog.remove());
   document.body.append(dialog);
-  input.value = typed;
   search();
   dialog.showModal();
 }

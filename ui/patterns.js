@@ -1,4 +1,4 @@
-// Patterns for the names of jobs. Everything is pure.
+// Patterns for the names of jobs and nodes. Everything is pure.
 
 /** As the agent does it: each * stands for any text. @param {string} pattern @param {string} name */
 export function matches(pattern, name) {
@@ -16,4 +16,13 @@ export function matches(pattern, name) {
     at = found + part.length;
   }
   return name.length - at >= last.length && name.endsWith(last);
+}
+
+/**
+ * Whether the key nodes of a job allows a node.
+ * @param {string[]} nodes names and tags; "!" excludes
+ * @param {string[]} labels the name and the tags of the node
+ */
+export function allows(nodes, labels) {
+  return !labels.some((label) => nodes.includes(`!${label}`)) && (nodes.every((item) => item.startsWith('!')) || labels.some((label) => nodes.includes(label)));
 }

@@ -7,7 +7,8 @@
 import './fire-radar.js';
 import './heat-map.js';
 import './week-calendar.js';
-import { button, h, isolated, replace, setAttribute, svg } from './dom.js';
+import { segments } from './addresses.js';
+import { button, h, isolated, replace, setAttribute, setText, svg } from './dom.js';
 import * as format from './format.js';
 import { alike, healthOfOutcome } from './health.js';
 import { jobLanes, memberStretches, roleStretches } from './history-lanes.js';
@@ -16,6 +17,8 @@ import { store } from './store.js';
 
 /** @type {[string, string][]} */
 const parts = [['runs', 'Runs'], ['outcomes', 'Outcomes'], ['next', 'Next firings'], ['week', 'Week']];
+/** @type {Record<string, string>} */
+const titles = { outcomes: 'Outcomes over time', next: 'What runs next', week: 'The next seven days' };
 const minute = 60_000;
 /** @type {[number, string][]} */
 const spans = [[10 * minute, '10 min'], [60 * minute, '1 h'], [6 * 60 * minute, '6 h']];
@@ -41,6 +44,7 @@ class RunTimeline extends HTMLElement {
     setAttribute(this.#only, 'aria-pressed', this.#failing);
     this.#draw();
   } }, 'Failing only');
+  #head = h('h1');
   #lanes = h('div', { class: 'lanes', role: 'group', 'aria-label': 'Timeline' });
   #list = h('div', { class: 'newest' });
   #others = { outcomes: document.createElement('heat-map'), next: document.createElement('fire-radar'), week: document.createElement('week-calendar') };
@@ -54,10 +58,10 @@ class RunTimeline extends HTMLElement {
   connectedCallback() {
     this.dataset['testid'] = 'timeline';
     this.append(
-      h('div', { class: 'toolbar' }, h('h1', {}, 'Timeline'),
+      this.#head, h('div', { class: 'toolbar' },
         h('div', { class: 'shows', role: 'group', 'aria-label': 'What to show' }, ...this.#parts), this.#tools),
       this.#scroll);
-    addEventListener('hashchange', () => this.#choosePart());
+    document.addEventListener('route', () => this.#choosePart());
     this.#choosePart();
     this.addEventListener('click', (event) => {
       const name = /** @type {Element} */ (event.target).closest('[data-open]')?.getAttribute('data-open');
@@ -91,7 +95,7 @@ class RunTimeline extends HTMLElement {
 
   /** Takes the part from the address: #timeline/outcomes. */
   #choosePart() {
-    const [view, id] = location.hash.slice(1).split('/');
+    const [view, id] = segments();
     if (view === 'timeline' && parts.some(([part]) => part === id)) {
       this.#part = id ?? '';
     }
@@ -137,6 +141,8 @@ class RunTimeline extends HTMLElement {
       }
     }
     const jobs = jobLanes(entries, store.events, from, to);
+    const runs = jobs.flatMap((lane) => lane.stretches);
+    setText(this.#head, titles[this.#part] ?? `${format.count(runs.length, 'recent run')}, ${runs.filter((run) => run.kind === 'is-failed').length || 'none'} failed`);
     lanes.push(...jobs.slice(0, mostLanes));
     replace(this.#lanes, axis(from, to, now), ...lanes.map((lane) => laneRow(lane, from, to, now)),
       jobs.length === 0 ? h('p', { class: 'dim padded' }, 'No run in this time.') : null,
@@ -177,9 +183,9 @@ function axis(from, to, now) {
     if (Math.abs(at - now) < (to - from) * 0.08) {
       continue; // "now" stands there
     }
-    ticks.push(svg('text', { x: `${share(at, from, to) * 100}%`, y: 14, 'text-anchor': 'middle' }, format.clock(at).slice(0, 5)));
+    ticks.push(svg('text', { x: `${share(at, from, to) * 100}%`, y: 14, 'text-anchor': 'middle' }, format.time(at).slice(0, 5)));
   }
-  return h('div', { class: 'lane axis-lane', 'aria-hidden': 'true' }, h('span', { class: 'faint' }, 'UTC'),
+  return h('div', { class: 'lane axis-lane', 'aria-hidden': 'true' }, h('span'),
     svg('svg', { class: 'axis-strip' }, ...ticks, svg('text', { class: 'now', x: `${share(now, from, to) * 100}%`, y: 14, 'text-anchor': 'middle' }, 'now')));
 }
 
@@ -212,8 +218,8 @@ function laneRow(lane, from, to, now) {
  */
 function bar(s, x, now, job) {
   const [x1, x2] = [x(s.from), x(s.to ?? now)];
-  return svg('rect', { class: `bar ${s.kind}`, x: x1, width: Math.max(x2 - x1, job ? 2.5 : 1), y: job ? 2 : 4, height: job ? 12 : 8 },
-    svg('title', {}, `${s.words}, ${format.utc(s.from)}${s.to === null ? '' : ` to ${format.clock(s.to)}, ${format.span(Math.max(0, (s.to - s.from) / 1000))}`}`));
+  return svg('rect', { class: `bar ${s.kind}`, x: x1, width: Math.max(x2 - x1, job ? 2.5 : 1), y: s.kind === 'is-failed' ? 0 : 4, height: s.kind === 'is-failed' ? 16 : 8 },
+    svg('title', {}, `${s.words}, ${format.when(s.from, now, true)}${s.to === null ? '' : ` to ${format.time(s.to)}, ${format.span(Math.max(0, (s.to - s.from) / 1000))}`}`));
 }
 
 customElements.define('run-timeline', RunTimeline);

@@ -15,7 +15,7 @@ export function rare(schedule) {
   if (day === 29 && month === 2) {
     return 'This fires in leap years only.';
   }
-  return day !== null && day > 28 && day < 32 && any(f?.month ?? '') ? `Months without a day ${day} are left out.` : '';
+  return day !== null && day > 28 && day < 32 && any(f?.month ?? '') ? `Months without a day ${day} are skipped.` : '';
 }
 
 /**
@@ -37,14 +37,14 @@ export function remarks(schedule, zone) {
     list.push(seldom);
   }
   if (!any(f.day) && !any(f.weekday)) {
-    list.push('Day of the month and day of the week are both restricted: whether either or both must match is up to dayMatch.');
+    list.push('Day of the month and day of the week are both restricted: dayMatch sets whether one or both must match.');
   }
   const hour = number(f.hour);
   if (zone !== 'UTC' && hour !== null && hour <= 3) {
-    list.push('Where clocks change at night, an hour that is left out moves the firing to right after it, and one that is repeated fires once.');
+    list.push('When clocks change, a firing in the skipped hour runs right after it, and one in the repeated hour runs once.');
   }
   if (number(f.minute) === 0 && number(f.second) === 0 && (hour === 0 || any(f.hour))) {
-    list.push('Many jobs start at the full hour: another minute may be calmer.');
+    list.push('Many jobs start at the full hour: another minute spreads the load.');
   }
   return list;
 }

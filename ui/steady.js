@@ -16,6 +16,6 @@ export function holdStray(event, movedAt) {
   if (event.detail > 0 && event.timeStamp - movedAt < reaction) {
     event.preventDefault();
     event.stopPropagation();
-    toast('What was under the pointer has just moved, so nothing was done. Click again.');
+    toast('The page has just moved, so nothing was done. Click again.');
   }
 }

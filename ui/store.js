@@ -5,6 +5,7 @@
 /** @import {Health} from './health.js' */
 import * as api from './api.js';
 import { failing, going, healthOf } from './health.js';
+import { allows } from './patterns.js';
 import { onPref, pref } from './prefs.js';
 
 /**
@@ -85,6 +86,8 @@ class Store {
 
   /** @type {Map<Topic, Set<(changed: Set<string>|null) => void>>} */
   #listeners = new Map();
+  /** @type {string[]|null} */
+  #nodes = null;
   #offset = 0;
   #offsetKnown = false;
   #streaming = false;
@@ -125,7 +128,10 @@ class Store {
    * @param {Topic} topic
    * @param {Set<string>|null} [changed]
    */
-  #tell(topic, changed = null) {
+  #emit(topic, changed = null) {
+    if (topic === 'jobs' || topic === 'cluster') {
+      this.#nodes = null;
+    }
     for (const told of this.#listeners.get(topic) ?? []) {
       told(changed);
     }
@@ -156,14 +162,21 @@ class Store {
     return this.cluster?.enabled === true && (job.clusterPolicy ?? 'EveryNode') === 'EveryNode';
   }
 
-  /** The names of all nodes that are known, sorted. */
+  /** @param {string} node */
+  tags(node) {
+    return (node === this.node ? this.cluster : this.cluster?.peers.find((peer) => peer.node_name === node))?.tags ?? [];
+  }
+
+  /** Whether a job may run on a node. @param {Job} job @param {string} node */
+  allows(job, node) {
+    return !job.nodes || !this.cluster?.enabled || allows(job.nodes, [node, ...this.tags(node)]);
+  }
+
+  /** The names of all known nodes, sorted. Every row needs them, so they are cached. */
   get nodes() {
-    const names = new Set([this.cluster?.enabled ? this.node : '', ...(this.cluster?.peers ?? []).map((peer) => peer.node_name ?? '')]);
-    for (const entry of this.entries.values()) {
-      entry.nodes.forEach((name) => names.add(name));
-    }
-    names.delete('');
-    return [...names].sort();
+    return this.#nodes ??= [...new Set([
+      this.cluster?.enabled ? this.node : '', ...(this.cluster?.peers ?? []).map((peer) => peer.node_name ?? ''), ...this.list().flatMap((entry) => entry.nodes),
+    ])].filter(Boolean).sort();
   }
 
   /** Whether what is shown is older than it should be. */
@@ -210,7 +223,7 @@ class Store {
     if (!this.version) {
       void this.#quiet(async () => {
         this.version = await api.version();
-        this.#tell('link');
+        this.#emit('link');
       });
     }
     if (pref('interval') > 0) {
@@ -238,7 +251,7 @@ class Store {
       const before = this.entries.get(name);
       if (before) {
         this.#put(job, before.order, asked);
-        this.#tell('jobs', new Set([name]));
+        this.#emit('jobs', new Set([name]));
       }
       this.#good();
     } catch (error) {
@@ -261,7 +274,7 @@ class Store {
     if (!document.hidden) {
       this.#overdue();
       this.#review();
-      this.#tell('tick');
+      this.#emit('tick');
     }
   }
 
@@ -274,7 +287,7 @@ class Store {
       return;
     }
     const now = this.now() - overdueEvery / 2;
-    const names = this.list().filter(({ job, nextAt }) => nextAt !== null && nextAt < now && !job.running).map(({ job }) => job.name);
+    const names = this.list().filter(({ job, nextAt }) => job.waiting || (nextAt !== null && nextAt < now && !job.running)).map(({ job }) => job.name);
     if (names.length > 0) {
       this.#overdueAt = Date.now();
       names.forEach((name) => this.#dirty.add(name));
@@ -293,7 +306,7 @@ class Store {
       }
     }
     if (changed.size > 0) {
-      this.#tell('jobs', changed);
+      this.#emit('jobs', changed);
     }
   }
 
@@ -324,11 +337,11 @@ class Store {
     const trouble = await this.#quiet(() => this.#latest[what].run(ask, (answer) => {
       this[what] = answer;
       this.clusterAt = what === 'cluster' ? Date.now() : this.clusterAt;
-      this.#tell(what);
+      this.#emit(what);
     }));
     if (this.trouble[what] !== trouble) {
       this.trouble[what] = trouble;
-      this.#tell(what);
+      this.#emit(what);
     }
   }
 
@@ -421,7 +434,7 @@ class Store {
     if (this.events.length > eventsKept) {
       this.events.splice(0, this.events.length - eventsKept);
     }
-    this.#tell('events');
+    this.#emit('events');
     if (all) {
       void this.#full();
     } else if (this.#dirty.size > 0 && this.#gathering === undefined) {
@@ -431,7 +444,9 @@ class Store {
 
   #flush() {
     this.#gathering = undefined;
-    const names = [...this.#dirty];
+    // The state of a step changes with that of the jobs before it, without an event of its own.
+    const steps = this.list().filter(({ job }) => job.after?.some((name) => this.#dirty.has(name))).map(({ job }) => job.name);
+    const names = [...new Set([...this.#dirty, ...steps])];
     this.#dirty.clear();
     if (names.length > mostSingle || this.#fullBusy) {
       void this.#full();
@@ -499,7 +514,7 @@ class Store {
     } else if (error.status === 0 && this.link !== 'locked' && this.link !== 'paused') {
       this.#setLink('lost', error.message);
     } else {
-      this.#tell('link');
+      this.#emit('link');
     }
   }
 
@@ -511,7 +526,7 @@ class Store {
     if (this.link !== link || this.linkError !== error) {
       this.link = link;
       this.linkError = error;
-      this.#tell('link');
+      this.#emit('link');
     }
   }
 
@@ -574,14 +589,14 @@ class Store {
     });
     this.jobsAt = Date.now();
     this.loaded = true;
-    this.#tell('jobs', list ? null : names);
+    this.#emit('jobs', list ? null : names);
   }
 
   /** @param {string} reason */
   #setReady(reason) {
     if (this.notReady !== reason) {
       this.notReady = reason;
-      this.#tell('link');
+      this.#emit('link');
     }
   }
 }

@@ -18,16 +18,16 @@ export function askToken() {
   const input = h('input', { type: 'password', autocomplete: 'off', spellcheck: 'false', autofocus: true, 'data-testid': 'token-input' });
   shown = open('A token is needed', 'token-dialog', [
     h('p', { class: 'dim' }, store.link === 'locked'
-      ? 'This agent answers only with one of the tokens of its configuration (web.tokens or web.authToken).'
-      : 'The token goes with every request of this tab, and is forgotten when the tab is closed.'),
-    refused ? h('p', { class: 'error', role: 'alert' }, 'The agent did not accept the last one.') : null,
+      ? 'This agent requires a token from its configuration (web.tokens or web.authToken).'
+      : 'The token is sent with every request and kept until you close this tab.'),
+    refused ? h('p', { class: 'error', role: 'alert' }, 'The agent rejected the token.') : null,
     h('label', {}, 'Token', input),
     token() ? button('Forget the token', () => {
       setToken('');
       shown?.close();
       store.unlock();
     }) : null,
-  ], 'Use it', () => {
+  ], 'Use token', () => {
     setToken(input.value.trim());
     store.unlock();
     return true;

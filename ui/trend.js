@@ -1,4 +1,4 @@
-// The bars of the newest runs: height by duration, colour by outcome.
+// The bars of the newest runs: height by duration, with a dot below those that did not succeed.
 
 /** @import {HistoryEntry} from './types.js' */
 import { healthOfOutcome, healths } from './health.js';
@@ -33,7 +33,7 @@ export function drawTrend(drawing, history) {
     // Square roots, or one long run would flatten all others.
     const tall = Math.max(3, Math.round(height * Math.sqrt((run.duration ?? 0) / longest)));
     const x = (most - shown.length + i) * step;
-    paths[kind] = `${paths[kind] ?? ''}M${x} ${height}v${-tall}h${step - 1.5}v${tall}z`;
+    paths[kind] = `${paths[kind] ?? ''}M${x} ${height}v${-tall}h${step - 1.5}v${tall}z${kind === 'ok' ? '' : `m0 2h${step - 1.5}v3h${1.5 - step}z`}`;
     counts[kind] = (counts[kind] ?? 0) + 1;
   });
   kinds.forEach((kind, i) => {

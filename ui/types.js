@@ -57,7 +57,16 @@
  * @property {string} [last_error]
  * @property {string[]} [overdue] limits that are passed
  * @property {string[]} [after] the jobs before it in a chain
+ * @property {Parameter[]} [parameters]
+ * @property {string[]} [nodes] names and tags of the nodes that may run it; "!" excludes
+ * @property {string[]} [uses] shared limits
+ * @property {string} [waiting] for which slot of a shared limit a run waits
  */
+
+/** @typedef {{name: string, default: string, description?: string, pattern?: string, values?: string[]}} Parameter */
+/** @typedef {{name: string, after?: string[], state?: string, reason?: string, run?: Run}} Step */
+/** @typedef {{name: string, firing?: string, rounds: string[], steps: Step[]}} Chain */
+/** @typedef {{decision: string, reason: string, firing: string}} Approval */
 
 /** @typedef {{firing: string, at: string, code: string, reason: string, first?: string, count?: number, node?: string}} Missed */
 
@@ -68,6 +77,7 @@
  * @property {number} failure
  * @property {number} cancelled
  * @property {number} [lost]
+ * @property {number} [missed]
  * @property {number|null} success_rate
  * @property {number|null} avg_duration
  * @property {number|null} min_duration
@@ -122,6 +132,7 @@
  * @property {string|null} last_error
  * @property {number} mismatch_streak
  * @property {string} [instance_id]
+ * @property {string[]} [tags]
  * @property {boolean} [stopping]
  * @property {PeerMember[]} [members] what it tells of the others
  * @property {{ahead: number, within: number, excessive: boolean}} [clock]
@@ -151,6 +162,7 @@
  * @property {boolean} [is_leader]
  * @property {Record<string, unknown>} [lease]
  * @property {string} [instance_id]
+ * @property {string[]} [tags]
  * @property {boolean} [stopping]
  * @property {number} [agreeing]
  * @property {Certificate[]} [certificates]
@@ -202,6 +214,7 @@
  * @property {string} [job]
  * @property {string} [run_id]
  * @property {string} [trigger]
+ * @property {string} [by]
  * @property {number} [pid]
  * @property {boolean} [permanent]
  * @property {string} [retry_at]

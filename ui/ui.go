@@ -12,17 +12,20 @@ import (
 	"embed"
 	"encoding/hex"
 	"fmt"
+	"maps"
 	"net/http"
 	"path"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
 	"time"
 )
 
-// files are those of the dashboard; a test finds one that is forgotten here.
+// files are what browsers load. "make bundle" writes the bundle from the modules and style
+// sheets in this folder.
 //
-//go:embed *.html *.js *.css *.svg
+//go:embed index.html early.js icon.svg bundle
 var files embed.FS
 
 // Index is the name of the page itself.
@@ -44,15 +47,17 @@ const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src
 	"connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; " +
 	"require-trusted-types-for 'script'; trusted-types 'none'"
 
-// Names lists the files of the dashboard, sorted.
-func Names() []string {
-	entries, _ := files.ReadDir(".") // the root is always there
-	names := make([]string, 0, len(entries))
-	for _, e := range entries {
-		names = append(names, e.Name())
-	}
-	return names
+// paths maps the name under which a file is served to its path in files.
+var paths = map[string]string{
+	Index:      Index,
+	"app.css":  "bundle/app.css",
+	"app.js":   "bundle/app.js",
+	"early.js": "early.js",
+	"icon.svg": "icon.svg",
 }
+
+// Names lists the files of the dashboard, sorted.
+func Names() []string { return slices.Sorted(maps.Keys(paths)) }
 
 // Site serves the files of the dashboard.
 type Site struct {
@@ -77,8 +82,8 @@ func New() (*Site, error) {
 			return nil, fmt.Errorf("dashboard: %s has no content type", name)
 		}
 		s.files[name] = sync.OnceValue(func() file {
-			plain, _ := files.ReadFile(name) // embedded, so it is there
-			return prepare(contentType, strip(name, plain))
+			plain, _ := files.ReadFile(paths[name]) // embedded, so it is there
+			return prepare(contentType, plain)
 		})
 	}
 	return s, nil

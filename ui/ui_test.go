@@ -3,76 +3,52 @@ package ui
 import (
 	"bytes"
 	"compress/gzip"
+	"crypto/sha256"
+	"encoding/hex"
 	"io"
 	"net/http"
 	"net/http/httptest"
 	"os"
 	"path"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 	"testing"
 )
 
-// Who opens the page over a bad line at night must not wait for it. What is opened rarely is
-// loaded when it is.
-const (
-	maxFiles  = 250_000 // bytes of all files
-	maxWeight = 150_000 // of those that come when the page is opened
-	maxPacked = 70_000  // of the same in gzip
-)
+func TestWeight(t *testing.T) {
+	const maxPlain, maxPacked = 250_000, 70_000 // bytes of all files together
+	plain, packed := 0, 0
+	for _, load := range theSite(t).files {
+		plain += len(load().plain)
+		packed += len(load().packed)
+	}
+	t.Logf("%d bytes, %d in gzip", plain, packed)
+	if plain > maxPlain || packed > maxPacked {
+		t.Errorf("want at most %d bytes, and %d in gzip", maxPlain, maxPacked)
+	}
+}
 
-// The folder holds the dashboard and the Go code around it, and all of it is embedded.
-func TestEveryFileIsEmbedded(t *testing.T) {
+// The bundle starts with a digest of its sources, so this check needs no Node.js.
+func TestBundleIsCurrent(t *testing.T) {
 	entries, err := os.ReadDir(".")
 	if err != nil {
 		t.Fatal(err)
 	}
-	var want []string
+	digest := sha256.New()
 	for _, e := range entries {
-		if path.Ext(e.Name()) == ".go" {
+		if ext := path.Ext(e.Name()); ext != ".js" && ext != ".css" {
 			continue
 		}
-		if contentTypes[path.Ext(e.Name())] == "" {
-			t.Errorf("%s is of no known type", e.Name())
+		source, err := os.ReadFile(e.Name())
+		if err != nil {
+			t.Fatal(err)
 		}
-		want = append(want, e.Name())
+		digest.Write(source)
 	}
-	if got := Names(); !slices.Equal(got, want) {
-		t.Errorf("embedded are %q, in the folder are %q", got, want)
-	}
-}
-
-func TestWeight(t *testing.T) {
-	weigh := func(what string, names map[string]bool, most, mostPacked int) {
-		total, packed := 0, 0
-		for name := range names {
-			f := theSite(t).files[name]()
-			total += len(f.plain)
-			packed += len(f.packed)
-		}
-		t.Logf("%s: %d files, %d bytes, %d in gzip", what, len(names), total, packed)
-		if total > most || packed > mostPacked {
-			t.Errorf("%s: more than %d bytes, or %d in gzip", what, most, mostPacked)
-		}
-	}
-	weigh("all there is", load(t, true), maxFiles, maxFiles)
-	weigh("what opening the page loads", load(t, false), maxWeight, maxPacked)
-}
-
-// A module is asked for as soon as the page is there, not when the one before it has come
-// and named it: over a slow line each of these steps would be seen.
-func TestModulesArePreloaded(t *testing.T) {
-	page, err := files.ReadFile(Index)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for name := range load(t, false) {
-		link := `<link rel="modulepreload" href="ui/` + name + `">`
-		script := `src="ui/` + name + `"`
-		if path.Ext(name) == ".js" && !strings.Contains(string(page), link) && !strings.Contains(string(page), script) {
-			t.Errorf("%s has no %s", Index, link)
+	for _, name := range []string{"app.js", "app.css"} {
+		if !bytes.Contains(theSite(t).files[name]().plain, hex.AppendEncode(nil, digest.Sum(nil))) {
+			t.Errorf(`bundle/%s is out of date: run "make bundle"`, name)
 		}
 	}
 }
@@ -86,75 +62,15 @@ func theSite(t testing.TB) *Site {
 	return s
 }
 
-// reference finds what a file loads: attributes of the page, imports of modules, and
-// whatever a style sheet names.
-var reference = map[string]*regexp.Regexp{
-	".html": regexp.MustCompile(`(?:src|href)="([^"#]+)"`),
-	".js":   regexp.MustCompile(`(?m)(?:^\s*import\s+(?:[^;'"]*?\bfrom\s+)?|^\s*export\s+(?:\*|\{[^}]*\})\s*from\s+|\bimport\(|\bnew URL\()['"]([^'"]+)['"]`),
-	".css":  regexp.MustCompile(`(?:@import\s+["']|url\(["']?)([^"')]+)`),
-	".svg":  regexp.MustCompile(`(?:src|href)="([^"#]+)"`),
-}
-
-// apiPaths are what the page links to in the API itself.
-var apiPaths = []string{"status"}
-
-// typesOnly is read by the type checker alone.
-const typesOnly = "types.js"
-
-// load returns the names of all files that the page loads, itself included: ever, or when
-// it is opened.
-func load(t *testing.T, ever bool) map[string]bool {
-	t.Helper()
-	loaded := map[string]bool{}
-	var visit func(name string)
-	visit = func(name string) {
-		if loaded[name] {
-			return
-		}
-		data, err := files.ReadFile(name)
-		if err != nil {
-			t.Error(err)
-			return
-		}
-		loaded[name] = true
-		for _, m := range reference[path.Ext(name)].FindAllStringSubmatch(string(data), -1) {
-			target := m[1]
-			if !ever && strings.Contains(m[0], "(") {
-				continue
-			}
-			if strings.HasPrefix(target, "data:") || name == Index && slices.Contains(apiPaths, target) {
-				continue
-			}
-			// The page is at the root, what it is made of a folder below; relative, so that
-			// all of it can be behind a proxy under some path.
-			before := "./"
-			if name == Index {
-				before = "ui/"
-			}
-			file, ok := strings.CutPrefix(target, before)
-			if !ok || strings.Contains(file, "/") {
-				t.Errorf("%s loads %q, want %s and the name of a file", name, target, before)
-				continue
-			}
-			visit(file)
-		}
-	}
-	visit(Index)
-	return loaded
-}
-
-// What the page loads is there, nothing is there that it does not load, and nothing comes
-// from anywhere else.
+// The page loads every file, by a relative path so that it works behind a proxy, and nothing
+// from another host.
 func TestReferences(t *testing.T) {
-	loaded := load(t, true)
+	s := theSite(t)
 	for _, name := range Names() {
-		if !loaded[name] && name != typesOnly {
-			t.Errorf("nothing loads %s", name)
+		if name != Index && !bytes.Contains(s.files[Index]().plain, []byte(`="ui/`+name+`"`)) {
+			t.Errorf("the page does not load %s", name)
 		}
-		data, err := files.ReadFile(name)
-		if err != nil {
-			t.Fatal(err)
-		}
+		data := s.files[name]().plain
 		for _, url := range regexp.MustCompile(`https?://[^\s"'`+"`"+`)]+`).FindAllString(string(data), -1) {
 			if url != "http://www.w3.org/2000/svg" { // the name of a kind of elements; nobody fetches it
 				t.Errorf("%s has the URL %s", name, url)
@@ -192,11 +108,10 @@ func unchanged(http.Header) {}
 func TestServe(t *testing.T) {
 	s := theSite(t)
 	for _, name := range Names() {
-		source, err := files.ReadFile(name)
+		want, err := files.ReadFile(paths[name])
 		if err != nil {
 			t.Fatal(err)
 		}
-		want := strip(name, source)
 		plain := get(s, http.MethodGet, name, nil, unchanged)
 		packed := get(s, http.MethodGet, name, http.Header{"Accept-Encoding": {"br, gzip;q=0.5"}}, unchanged)
 		for _, resp := range []*http.Response{plain, packed} {

@@ -2,7 +2,7 @@
 
 /** @import {Entry} from './store.js' */
 /** @import {Pause, Peer} from './types.js' */
-import { clock, count, when } from './format.js';
+import { count, time, when } from './format.js';
 import { store } from './store.js';
 
 /** Whether somebody has to look at a job. @param {Entry} entry */
@@ -12,19 +12,19 @@ export const inTrouble = ({ health, failing }) => failing || health === 'missed'
 export const strayPeers = () => (store.cluster?.enabled ? store.cluster.peers.filter((peer) => !['self', 'agreed', 'unknown'].includes(peer.status)) : []);
 
 /** Why what is shown is not to be relied on, '' if it is. */
-export function doubt() {
+export function staleness() {
   if (!store.loaded) {
     return 'NO SIGNAL';
   }
-  const since = `since ${clock(store.goodAt)} UTC`;
+  const since = `since ${time(store.goodAt)}`;
   if (store.link === 'paused') {
-    return `PAUSED — not asked ${since}`;
+    return `PAUSED — no updates ${since}`;
   }
   if (store.stale || store.link === 'lost' || store.link === 'locked') {
     return `STALE DATA — no answer ${since}`;
   }
   return store.trouble.cluster && Date.now() - store.clusterAt > store.patience()
-    ? `STALE DATA — the agent has not told of its cluster since ${clock(store.clusterAt)} UTC` : '';
+    ? `STALE DATA — no cluster state since ${time(store.clusterAt)}` : '';
 }
 
 /** Who agrees and who leads, '' if nothing is known of that. */
@@ -80,8 +80,8 @@ export function headline(jobs, seen) {
     return store.link === 'lost' ? 'The agent does not answer' : 'Loading …';
   }
   const all = pauses().find((pause) => pause.match === '*');
-  if (doubt()) {
-    return 'What is shown is old';
+  if (staleness()) {
+    return 'This data is out of date';
   }
   if (all) {
     return `Everything is paused${all.pause.until ? ` until ${when(all.pause.until, store.now())}` : ''}`;

@@ -9,7 +9,7 @@ import { sentence } from './job-words.js';
 import { mark } from './marks.js';
 import { pref } from './prefs.js';
 import { store } from './store.js';
-import { doubt, inTrouble, well } from './verdict.js';
+import { staleness, inTrouble, well } from './verdict.js';
 
 // The width of a tile, and the room between two.
 const smallest = 150;
@@ -61,9 +61,9 @@ export function openWallboard(closed) {
       return;
     }
     const now = store.now();
-    const wrong = doubt();
+    const wrong = staleness();
     setText(head, store.node || 'yacron2');
-    setText(clock, `${format.clock(now)} UTC`);
+    setText(clock, format.time(now));
     signal.hidden = !wrong || store.link === 'starting';
     setText(signal, wrong);
     dialog.classList.toggle('old', wrong !== '');

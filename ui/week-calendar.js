@@ -33,7 +33,7 @@ class WeekCalendar extends HTMLElement {
     try {
       replace(this, ...draw(await api.calendar(), store.now()));
     } catch (error) {
-      replace(this, h('p', { class: 'is-warning' }, `This can't be shown: ${error instanceof Error ? error.message : error}`));
+      replace(this, h('p', { class: 'is-warning' }, `Could not load this: ${error instanceof Error ? error.message : error}`));
     }
   }
 }
@@ -50,6 +50,7 @@ function draw({ firings, frequent, truncated }, now) {
         h('ul', {}, ...due.slice(0, most).map(({ job, at }) => h('li', {}, h('time', { title: utc(at) }, time(at).slice(0, 5)), h('button', { type: 'button', class: 'plain', 'data-open': job }, isolated(job))))),
         due.length > most ? h('p', { class: 'dim' }, `and ${count(due.length - most, 'more firing')}`) : due.length === 0 ? h('p', { class: 'dim' }, 'nothing') : null);
     })),
+    h('p', {}, 'Calendar apps can subscribe to ', h('a', { href: 'calendar.ics' }, 'calendar.ics'), '.'),
     truncated ? h('p', { class: 'dim' }, 'There are more firings than can be shown.') : null,
     frequent.length > 0 ? h('p', { class: 'dim' }, `${count(frequent.length, 'job')} that ${frequent.length === 1 ? 'fires' : 'fire'} more than 24 times a day: `, isolated(frequent.slice(0, 20).join(', ')), frequent.length > 20 ? ' …' : null) : null,
   ];

@@ -44,8 +44,9 @@ func leave(tb testing.TB, err error) {
 
 // executable returns the path of Chromium.
 func executable() (string, error) {
-	// Debian's chromium is a script around the first of these.
-	for _, name := range []string{"/usr/lib/chromium/chromium", "chromium", "chromium-browser", "google-chrome"} {
+	// The headless shell has no windows or toolbars to draw, so it needs much less CPU.
+	// Debian's commands are scripts around the programs in /usr/lib.
+	for _, name := range []string{"/usr/lib/chromium/chromium-headless-shell", "/usr/lib/chromium/chromium", "chromium", "chromium-browser", "google-chrome"} {
 		if path, err := exec.LookPath(name); err == nil {
 			return path, nil
 		}

@@ -163,7 +163,7 @@ func TestOneList(t *testing.T) {
 	// What it prints there can be read here, and no second copy starts without a word.
 	p.Click(row("busy"))
 	p.SeeText(logView, "at work")
-	p.Click(button(drawer, "run-button"))
+	p.Click(button(jobPage, "run-button"))
 	double := browser.TestID("double-dialog")
 	p.SeeText(double, "runs on yacron-b", "concurrencyPolicy: Forbid")
 	p.ClickButton(double, "Cancel")
@@ -171,8 +171,8 @@ func TestOneList(t *testing.T) {
 	if j, err := a.Job("busy"); err != nil || j.Running || j.LastRun != nil {
 		t.Errorf("a second copy has started: %+v, %v", j, err)
 	}
-	p.Click(button(drawer, "cancel-button"))
-	p.SeeText(drawer, "Cancelled at")
+	p.Click(button(jobPage, "cancel-button"))
+	p.SeeText(jobPage, "Cancelled at")
 	g.open(t)
 
 	// So does each run of another node, by an address of its own.
@@ -183,7 +183,7 @@ func TestOneList(t *testing.T) {
 	p.SeeText(logView, "no space left", "End of the output of this run.")
 	p.Visit(c.Nodes[2].API() + "/" + browser.Eval[string](p, "location.hash"))
 	p.SeeText(logView, "no space left")
-	p.SeeText(drawer, "Failed at", "yacron-b", "exit 3", "command line")
+	p.SeeText(jobPage, "Failed at", "yacron-b", "exit 3", "command line")
 }
 
 // A node that has other jobs is named, and what it has configured otherwise.
@@ -193,7 +193,7 @@ func TestDifferences(t *testing.T) {
 	p := open(t, c.Nodes[0], browser.Options{})
 	c.Nodes[1].WriteJobs(testcluster.Job{Name: "backup", Schedule: never, Command: "false", Policy: "Leader"})
 	c.Nodes[1].Reload()
-	p.SeeText(browser.TestID("node-row"), "yacron-b", "other jobs")
+	p.SeeText(browser.TestID("node-row"), "yacron-b", "different jobs")
 	p.SeeText(headline, "1 node needs a look")
 	p.Click(browser.TestID("node-row"))
 	p.SeeText(browser.TestID("differences"), "backup has another command on yacron-b.")

@@ -41,18 +41,18 @@ func TestHostileText(t *testing.T) {
 	unharmed("the table")
 	for _, name := range names {
 		p.Click(row(name))
-		p.SeeText(drawer, name)
+		p.SeeText(jobPage, name)
 		p.Await("the address names it", "decodeURIComponent(location.hash) === "+browser.Quote("#job/"+name))
 		p.Press("\x1b")
-		p.Gone(drawer)
+		p.Gone(jobPage)
 		p.Type(filterBox, name)
 		p.See(row(name))
 		p.Type(filterBox, " ")
 	}
-	unharmed("the drawer and the filter")
+	unharmed("the job page and the filter")
 
 	p.Click(row("print"))
-	p.Click(button(drawer, "run-button"))
+	p.Click(button(jobPage, "run-button"))
 	p.SeeText(logView, attack, "red bold", "moved", "right to left", "end of it", "orange", "a link that is none")
 	unharmed("the log")
 	shown := p.Text(logView)

@@ -107,7 +107,7 @@ func TestMitigationAborted(t *testing.T) {
 	p.Await("as many as may wait at a time", "all("+browser.Quote(results+" li")+").filter((e) => e.innerText.includes('…')).length === 3")
 	p.ClickButton(mitigation, "Abort")
 	g.open(t)
-	p.SeeText(mitigation, "3 cancelled, 0 refused, 1 left alone")
+	p.SeeText(mitigation, "3 cancelled, 0 refused, 1 skipped")
 	for name, outcome := range map[string]string{"one": "cancelled", "two": "cancelled", "three": "cancelled", "four": "success", "five": "success"} {
 		testcluster.Eventually(t, name, lastOutcome(n, name, outcome))
 	}
@@ -142,7 +142,7 @@ func TestTail(t *testing.T) {
 	p.SeeText(lines, "broken speaks", "end of run output")
 	p.ClickButton(tail, "+ running")
 	chips(4)
-	p.SeeText(tail, "4 at once are possible")
+	p.SeeText(tail, "At most 4 jobs")
 	p.SeeText(lines, "one speaks", "two speaks")
 
 	// A run that is over before the page hears of it.
@@ -153,7 +153,7 @@ func TestTail(t *testing.T) {
 	p.Type(tail+" input", "two sp")
 	p.Await("only what was searched", "text("+browser.Quote(lines)+").includes('two speaks') && !text("+browser.Quote(lines)+").includes('one speaks')")
 	p.Type(tail+" input", " ")
-	p.Click(tail + ` [aria-label="Leave out bad"]`)
+	p.Click(tail + ` [aria-label="Remove bad"]`)
 	chips(3)
 	p.ClickButton(tail, "+ running")
 	chips(4)
@@ -187,7 +187,7 @@ func TestMovedUnderThePointer(t *testing.T) {
 	n.WriteJobs(append([]testcluster.Job{{Name: "newer", Schedule: never, Command: "true"}}, jobs...)...)
 	n.Reload()
 	p.Await("the click is held", "document.body.dataset.said?.includes('nothing was done')")
-	p.Gone(drawer)
+	p.Gone(jobPage)
 	p.Click(row("other")) // as late as a person can click
-	p.SeeText(drawer, "other")
+	p.SeeText(jobPage, "other")
 }

@@ -46,14 +46,14 @@ func TestRunAndCancel(t *testing.T) {
 	// Each button has its place: a second click on the first one never stops what it has started.
 	p.Click(row("long"))
 	places := browser.Eval[string](p, `['run', 'cancel'].map((id) => one('[data-testid=' + id + '-button]').getBoundingClientRect().x).join()`)
-	p.Click(button(drawer, "run-button"))
-	p.SeeText(drawer, "running")
+	p.Click(button(jobPage, "run-button"))
+	p.SeeText(jobPage, "running")
 	if got := browser.Eval[string](p, `['run', 'cancel'].map((id) => one('[data-testid=' + id + '-button]').getBoundingClientRect().x).join()`); got != places {
 		t.Errorf("the buttons moved from %s to %s", places, got)
 	}
-	p.Click(button(drawer, "cancel-button"))
+	p.Click(button(jobPage, "cancel-button"))
 	testcluster.Eventually(t, "the end", lastOutcome(b, "long", "cancelled"))
-	p.SeeText(drawer, "cancelled")
+	p.SeeText(jobPage, "cancelled")
 	p.Press("\x1b")
 	p.SeeText(row("long"), "cancelled")
 
@@ -73,9 +73,9 @@ func TestFollowLog(t *testing.T) {
 		Command: "echo first line; echo trouble >&2; " + g.wait() + "; echo last line",
 	})
 	p := openAt(t, n, "/#job/talk", browser.Options{})
-	p.See(drawer)
+	p.See(jobPage)
 	p.See(logView)
-	p.Click(button(drawer, "run-button"))
+	p.Click(button(jobPage, "run-button"))
 	p.SeeText(logView, "first line", "trouble")
 	if got := p.Text(logView); strings.Contains(got, "last line") {
 		t.Errorf("the log tells the future: %q", got)
@@ -83,7 +83,7 @@ func TestFollowLog(t *testing.T) {
 	g.open(t)
 	p.SeeText(logView, "first line", "trouble", "last line")
 	testcluster.Eventually(t, "the end of the run", lastOutcome(n, "talk", "success"))
-	p.SeeText(drawer, "done")
+	p.SeeText(jobPage, "done")
 
 	// The page holds on to the next run without being told.
 	if _, _, code := n.Command("job", "run", "talk"); code != 0 {
@@ -106,7 +106,7 @@ func TestSearchLog(t *testing.T) {
 		Command: "for i in 1 2 3; do echo \"order $i (paid)\"; done; printf 'a%.0s' $(seq 3000); echo; echo 'Order 4 [open]'",
 	})
 	p := openAt(t, n, "/#job/talk", browser.Options{})
-	p.Click(button(drawer, "run-button"))
+	p.Click(button(jobPage, "run-button"))
 	p.SeeText(logView, "order 1", "order 4")
 	search := browser.TestID("log-search")
 	marked := func(want int, hits string) {
@@ -134,9 +134,9 @@ func TestSearchLog(t *testing.T) {
 	p.Type(search, "order [13]|open")
 	marked(3, "3 matches")
 	p.Type(search, "(order")
-	p.SeeText(logView, "no valid expression")
+	p.SeeText(logView, "invalid expression")
 	p.Type(search, "(a+)+b")
-	p.SeeText(logView, "too costly")
+	p.SeeText(logView, "too complex")
 	p.Type(search, "a{20}")
 	marked(1, "1 match")
 
@@ -160,7 +160,7 @@ func TestNothingCaptured(t *testing.T) {
 	t.Parallel()
 	n := alone(t, testcluster.Job{Name: "quiet", Schedule: never, Command: "echo nothing", More: "captureStderr: false"})
 	p := openAt(t, n, "/#job/quiet", browser.Options{})
-	p.SeeText(drawer, "captureStdout", "captureStderr")
+	p.SeeText(jobPage, "captureStdout", "captureStderr")
 }
 
 // A pause holds on all nodes, whether of one job or of many, and every page tells of it.
@@ -186,7 +186,7 @@ func TestPauseAndResume(t *testing.T) {
 		})
 	}
 	p := openAt(t, n, "/#job/pausing", browser.Options{})
-	p.Click(button(drawer, "pause-button"))
+	p.Click(button(jobPage, "pause-button"))
 	form := browser.TestID("maintenance")
 	p.SeeText(form, "yacron2 job pause -for=2h -cluster pausing")
 	p.Type(browser.TestID("pause-note"), "the disk is <full>")
@@ -196,9 +196,9 @@ func TestPauseAndResume(t *testing.T) {
 	p.Press("1")
 	p.SeeText(row("pausing"), "paused until", "the disk is <full>")
 	p.Click(row("pausing"))
-	p.Click(button(drawer, "pause-button"))
+	p.Click(button(jobPage, "pause-button"))
 	paused("pausing", "-")
-	p.SeeText(drawer, "has not run yet")
+	p.SeeText(jobPage, "has not run yet")
 	p.Gone(banner("maintenance"))
 
 	there := open(t, other, browser.Options{})
@@ -232,7 +232,7 @@ func TestOverdue(t *testing.T) {
 		return testcluster.Expect("limits", len(j.Overdue), 1)
 	})
 	p.Reload()
-	p.SeeText(row("long"), "it runs for longer than is allowed")
+	p.SeeText(row("long"), "Overdue: running longer than its limit")
 	p.SeeText(headline, "1 job needs a look")
 	command(t, n, "job", "cancel", "long")
 }
@@ -248,9 +248,9 @@ func TestFollowingJob(t *testing.T) {
 	command(t, n, "chain", "run", "dump")
 	p.SeeText(row("upload"), "done")
 	p.Click(row("upload"))
-	p.SeeText(drawer, "the end of the jobs before it")
+	p.SeeText(jobPage, "its chain")
 	p.Click(browser.TestID("tab-schedule"))
-	p.SeeText(drawer, "each time these jobs have ended: dump")
+	p.SeeText(jobPage, "each time these jobs have ended: dump")
 }
 
 // The filter looks at names and commands, shows what fits, and is part of the address.
@@ -293,36 +293,36 @@ func TestOpenByAddress(t *testing.T) {
 		testcluster.Job{Name: "a/b ü #1", Schedule: never, Command: "true"},
 		testcluster.Job{Name: "plain", Schedule: never, Command: "true"})
 	p := openAt(t, n, "/#job/a%2Fb%20%C3%BC%20%231", browser.Options{})
-	p.SeeText(drawer, "a/b ü #1")
+	p.SeeText(jobPage, "a/b ü #1")
 	p.Press("\x1b")
-	p.Gone(drawer)
+	p.Gone(jobPage)
 	p.Await("the address is of no job", "!location.hash.startsWith('#job/')")
 
 	p.Click(row("plain"))
-	p.SeeText(drawer, "plain")
+	p.SeeText(jobPage, "plain")
 	p.Await("the address is of the job", "location.hash === '#job/plain'")
 	p.Reload()
-	p.SeeText(drawer, "plain", "has not run yet")
+	p.SeeText(jobPage, "plain", "has not run yet")
 
 	// A job that leaves the configuration leaves a word on its page.
 	p.Expect("status 404|status of 404")
 	n.WriteJobs(testcluster.Job{Name: "a/b ü #1", Schedule: never, Command: "true"})
 	n.Reload()
-	p.SeeText(drawer, "There is no such job")
+	p.SeeText(jobPage, "There is no such job")
 	p.Press("\x1b")
 	p.Gone(row("plain"))
 	p.Visit(n.API() + "/#job/none")
-	p.SeeText(drawer, "There is no such job")
+	p.SeeText(jobPage, "There is no such job")
 
 	// Browsers shorten paths that have such names.
 	n.WriteJobs(testcluster.Job{Name: "..", Schedule: never, Command: "echo dots", More: "captureStdout: true"})
 	n.Reload()
 	p.Visit(n.API() + "/")
 	p.Click(row(".."))
-	p.Click(button(drawer, "run-button"))
+	p.Click(button(jobPage, "run-button"))
 	p.SeeText(logView, "dots")
 	p.Click(browser.TestID("run-list") + " a")
 	p.SeeText(logView, "dots", "End of the output of this run.")
 	p.Click(browser.TestID("tab-why"))
-	p.SeeText(drawer, "a firing now would run")
+	p.SeeText(jobPage, "a firing now would run")
 }

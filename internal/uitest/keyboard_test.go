@@ -36,10 +36,10 @@ func TestKeyboard(t *testing.T) {
 		p.Press("k")
 	}
 	p.Press(kb.Enter)
-	p.SeeText(drawer, "one")
-	p.Await("the focus is in the page of the job", "inside(focused(), one("+browser.Quote(drawer)+"))")
+	p.SeeText(jobPage, "one")
+	p.Await("the focus is in the page of the job", "inside(focused(), one("+browser.Quote(jobPage)+"))")
 	p.Press(kb.Escape)
-	p.Gone(drawer)
+	p.Gone(jobPage)
 	on("one")
 
 	p.Press("?")

@@ -20,7 +20,7 @@ func TestMain(m *testing.M) {
 // The parts of the page by the names that they have for tests.
 var (
 	anyRow     = browser.TestID("job-row")
-	drawer     = browser.TestID("job-page")
+	jobPage    = browser.TestID("job-page")
 	logView    = browser.TestID("log-view")
 	filterBox  = browser.TestID("filter-input")
 	panel      = browser.TestID("cluster-panel")
@@ -49,9 +49,9 @@ func banner(kind string) string { return browser.TestID(kind + "-banner") }
 // press opens the page of a job, presses a button there and goes back to the list.
 func press(p *browser.Page, job, id string) {
 	p.Click(row(job))
-	p.Click(button(drawer, id))
+	p.Click(button(jobPage, id))
 	p.Press("\x1b")
-	p.Gone(drawer)
+	p.Gone(jobPage)
 }
 
 // never is a schedule that is far away, on the last day of a year as well.

@@ -33,7 +33,7 @@ func TestHeatMap(t *testing.T) {
 	p := browser.Open(t, browser.Options{})
 	p.Visit(n.API() + "/#timeline/outcomes")
 	heat := browser.TestID("heat-map")
-	p.SeeText(heat, "mixed", "good", "UTC", "now")
+	p.SeeText(heat, "mixed", "good", "now")
 	// Cells are counted back from now: no full hour comes between the runs of some seconds.
 	cells := func(job string) string {
 		return fmt.Sprintf("all(%s).map((e) => e.classList[1] + ' ' + e.dataset.runs).join()", browser.Quote(heat+` [data-job="`+job+`"] .heat`))
@@ -58,7 +58,7 @@ func TestHeatMap(t *testing.T) {
 	}
 	p.Accessible("the heat map")
 	p.ClickButton(heat, "mixed")
-	p.SeeText(drawer, "mixed")
+	p.SeeText(jobPage, "mixed")
 }
 
 // The radar shows what fires next, the soonest first and the sooner the nearer.
@@ -86,7 +86,7 @@ func TestRadar(t *testing.T) {
 	p.Await("the sooner the nearer", away+"('near') < 30 && "+away+"('near') < "+away+"('yearly') && "+away+"('yearly') <= "+away+"('far') + 1")
 	p.Accessible("the radar")
 	p.Click(radar + ` circle[data-job="yearly"]`)
-	p.SeeText(drawer, "yearly")
+	p.SeeText(jobPage, "yearly")
 }
 
 // On the wall all is well only while that is known: not when a job fails, not when the

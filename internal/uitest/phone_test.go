@@ -24,11 +24,11 @@ func TestPhone(t *testing.T) {
 	fits("the table")
 	p.SeeText(row("talk"), "has not run yet", "2099") // when it fires, too
 	p.Click(row("talk"))
-	p.See(drawer)
-	p.Click(button(drawer, "run-button"))
+	p.See(jobPage)
+	p.Click(button(jobPage, "run-button"))
 	p.SeeText(logView, "wordword")
-	fits("the drawer")
-	p.Await("the drawer covers the width", "one("+browser.Quote(drawer)+").getBoundingClientRect().width >= innerWidth - 1")
+	fits("the job page")
+	p.Await("the job page covers the width", "one("+browser.Quote(jobPage)+").getBoundingClientRect().width >= innerWidth - 1")
 	small := browser.Eval[[]string](p, `all('button').filter(visible).filter((b) => { const r = b.getBoundingClientRect(); return r.height < 24 || r.width < 24; }).map((b) => b.outerHTML.slice(0, 150))`)
 	for _, b := range small {
 		t.Errorf("too small for a finger: %s", b)
@@ -36,7 +36,7 @@ func TestPhone(t *testing.T) {
 	g.open(t)
 	testcluster.Eventually(t, "the run", lastOutcome(n, "talk", "success"))
 	p.Click(browser.TestID("view-jobs"))
-	p.Gone(drawer)
+	p.Gone(jobPage)
 	p.SeeText(row("talk"), "done")
 	fits("all of it")
 	for _, v := range []string{"nodes", "timeline"} {

@@ -60,7 +60,7 @@ func TestTenThousandJobs(t *testing.T) {
 	p.SeeText(row("job-07777"), "done")
 	p.Type(filterBox, "last")
 	p.Click(row("the-last-one"))
-	p.SeeText(drawer, "the-last-one")
+	p.SeeText(jobPage, "the-last-one")
 }
 
 // With fifty failing jobs and a hundred nodes, of which most do not answer, the first words still tell how things

@@ -46,7 +46,7 @@ func TestToken(t *testing.T) {
 	// What was entered can be taken back.
 	p.ClickButton("header-bar", "Token")
 	p.ClickButton(tokenBox, "Forget the token")
-	p.SeeText(tokenBox, "answers only with one of the tokens")
+	p.SeeText(tokenBox, "requires a token")
 	p.Press("\x1b")
 	p.Gone(tokenBox)
 	p.See(banner("locked"))

@@ -86,12 +86,12 @@ var views = []struct {
 	{"schedule", func(p *browser.Page) {
 		p.Click(row("invoices"))
 		p.Click(browser.TestID("tab-schedule"))
-		p.SeeText(drawer, "next", "while it still runs", "allow")
+		p.SeeText(jobPage, "next", "while it still runs", "allow")
 	}},
 	{"why", func(p *browser.Page) {
 		p.Click(row("heartbeat"))
 		p.Click(browser.TestID("tab-why"))
-		p.SeeText(drawer, "this node leads")
+		p.SeeText(jobPage, "this node leads")
 	}},
 	{"nodes", func(p *browser.Page) { p.Click(browser.TestID("view-nodes")); p.SeeText(panel, "leader") }},
 	{"timeline", func(p *browser.Page) {

@@ -1,0 +1,21 @@
+// The URL fragments of the views.
+
+/** @param {string} name @param {string} [part] */
+export const jobAddress = (name, part = '') => `#job/${encodeURIComponent(name)}${part && `/${part}`}`;
+
+/** The segments of the current fragment, decoded. */
+export function segments() {
+  return location.hash.slice(1).split('/').map((text) => {
+    try {
+      return decodeURIComponent(text);
+    } catch {
+      return text; // typed by hand, with a bare %
+    }
+  });
+}
+
+/** @param {string} name of any job of the chain @param {string} [round] its start; the newest by default */
+export const chainAddress = (name, round = '') => `#chain/${encodeURIComponent(name)}${round && `/${round}`}`;
+
+/** @param {string} name of a job */
+export const startAddress = (name) => `#start/${encodeURIComponent(name)}`;
