@@ -82,7 +82,7 @@ class ChainPage extends HTMLElement {
           chain.firing !== chain.rounds[0] && h('a', { href: chainAddress(chain.name) }, 'Show the newest round')),
         h('h2', {}, chain.firing ? h('a', { href: chainAddress(chain.name, chain.firing) }, `Round of ${when(chain.firing, now, true)}`) : 'Steps'),
         h('ol', { class: 'stages' }, ...stages(chain.steps).map((stage, i, all) => h('li', {},
-          ...stage.map((step) => stepBox(chain, step, all[i - 1]?.length > 1 || (step.after ?? []).length > 1, now))))),
+          ...stage.map((step) => stepBox(chain, step, i > 0 && Math.max(all[i - 1].length, stage.length, step.after?.length ?? 0) > 1, now))))),
         ...(earlier.length > 0 ? [h('h2', {}, 'Earlier rounds'), roundTable(earlier, now)] : []),
       ];
     });

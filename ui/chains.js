@@ -78,10 +78,11 @@ export function roundWords({ name, firing, steps }, now) {
   if (!firing) {
     return [`${name} has not run yet`, `The chain has ${steps.length} steps.`];
   }
-  const step = steps.find(stopped) ?? steps.find(needsApproval) ?? steps.find(({ state }) => state === 'running') ?? steps.find(({ state }) => state !== 'succeeded');
+  const step = steps.find(stopped) ?? steps.find(needsApproval) ?? steps.find(({ state }) => state === 'running') ?? steps.find(({ state }) => state !== 'succeeded' && state !== 'skipped');
   if (!step) {
     const end = Math.max(...steps.map(({ run }) => Date.parse(run?.finished_at ?? firing)));
-    return [`${name} finished at ${when(end, now)}`, `All ${steps.length} steps succeeded in ${duration(Math.max(0, end - Date.parse(firing)) / 1000)}.`];
+    const good = steps.filter(({ state }) => state === 'succeeded').length;
+    return [`${name} finished at ${when(end, now)}`, `${good === steps.length ? 'All' : `${good} of`} ${steps.length} steps succeeded in ${duration(Math.max(0, end - Date.parse(firing)) / 1000)}.`];
   }
   const place = `step ${steps.indexOf(step) + 1} of ${steps.length}`;
   const pending = downstream(steps, step.name).filter(({ state }) => state === 'blocked' || state === 'waiting').map((one) => one.name);

@@ -12,7 +12,8 @@ export function startNotices() {
     const at = newest ? store.events.lastIndexOf(newest) : store.events.length - 1;
     const fresh = store.events.slice(at + 1);
     newest = store.events.at(-1);
-    if (!pref('notify') || !('Notification' in window) || Notification.permission !== 'granted') {
+    // Without permission, the browser drops the notification.
+    if (!pref('notify') || !('Notification' in window)) {
       return;
     }
     for (const event of fresh) {

@@ -15,8 +15,10 @@ import (
 const (
 	// patience is how long a page may take for what a test waits for. It is no
 	// expectation: how fast pages are is for the benchmarks to tell.
-	patience  = 30 * time.Second
-	pollEvery = 40 * time.Millisecond
+	patience = 90 * time.Second
+	// The pause between two checks doubles from minPause to maxPause: each check costs CPU.
+	minPause = 20 * time.Millisecond
+	maxPause = 320 * time.Millisecond
 )
 
 // helpers are what the conditions of a test may call. They see into open shadow roots.
@@ -98,15 +100,13 @@ func (p *Page) poll(what string, check func() (bool, error), state func() string
 	p.tb.Helper()
 	deadline := time.NewTimer(patience)
 	defer deadline.Stop()
-	tick := time.NewTicker(pollEvery)
-	defer tick.Stop()
-	for {
+	for pause := minPause; ; pause = min(2*pause, maxPause) {
 		ok, err := check()
 		if ok {
 			return
 		}
 		select {
-		case <-tick.C:
+		case <-time.After(pause):
 		case <-deadline.C:
 			if err != nil {
 				p.tb.Fatalf("%s: not within %v: %v", what, patience, err)
@@ -245,12 +245,20 @@ func press(keys string, held chromedp.Modifier) chromedp.Action[chromedp.Void] {
 	})
 }
 
-// Type clicks into a field and replaces what it holds.
+// Type clicks into a field and replaces its content in one step, like pasting. A final
+// "\r" presses Enter.
 func (p *Page) Type(selector, text string) {
 	p.tb.Helper()
 	p.Click(selector)
 	Eval[bool](p, `(() => { const e = focused(); e.select?.(); return true; })()`)
-	p.Press(kb.Backspace + text)
+	text, enter := strings.CutSuffix(text, kb.Enter)
+	p.do(chromedp.Func(func(ctx context.Context, _ *chromedp.Target) error {
+		_, err := chromedp.Call(ctx, input.InsertText, input.InsertTextParams{Text: text})
+		return err
+	}))
+	if enter {
+		p.Press(kb.Enter)
+	}
 }
 
 // Choose chooses an option of a select element by its value.

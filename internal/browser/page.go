@@ -30,8 +30,8 @@ type Options struct {
 	Size  Size // the zero value is Desktop
 	Dark  bool // what the system prefers
 	Touch bool // fingers, and the way phones lay pages out
-	// Still asks for reduced motion.
-	Still bool
+	// Motion allows animations. They are off by default, because drawing them needs much CPU.
+	Motion bool
 	// Contrast asks for more contrast.
 	Contrast bool
 }
@@ -67,12 +67,12 @@ func Open(tb testing.TB, o Options) *Page {
 	if o.Size == (Size{}) {
 		o.Size = Desktop
 	}
-	scheme, motion, contrast := "light", "no-preference", "no-preference"
+	scheme, motion, contrast := "light", "reduce", "no-preference"
 	if o.Dark {
 		scheme = "dark"
 	}
-	if o.Still {
-		motion = "reduce"
+	if o.Motion {
+		motion = "no-preference"
 	}
 	if o.Contrast {
 		contrast = "more"

@@ -111,7 +111,7 @@ func TestMitigationAborted(t *testing.T) {
 	for name, outcome := range map[string]string{"one": "cancelled", "two": "cancelled", "three": "cancelled", "four": "success", "five": "success"} {
 		testcluster.Eventually(t, name, lastOutcome(n, name, outcome))
 	}
-	p.Accessible("the end of the mitigation")
+	accessible(p, "the end of the mitigation")
 }
 
 // No more jobs are tailed than the browser has connections for; each goes on with its next

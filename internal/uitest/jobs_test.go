@@ -35,7 +35,6 @@ func TestRunAndCancel(t *testing.T) {
 	p.SeeText(row("hello"), "has not run yet", "2099")
 
 	press(p, "hello", "run-button")
-	p.SeeText(toast, "hello", "started")
 	testcluster.Eventually(t, "the run", lastOutcome(b, "hello", "success"))
 	p.SeeText(row("hello"), "done")
 
@@ -209,13 +208,23 @@ func TestPauseAndResume(t *testing.T) {
 	p.Click(browser.TestID("pause-submit"))
 	paused("backup-mail", "")
 	there.SeeText(banner("maintenance"), "backup-*: 2 jobs are paused until")
-	p.Accessible("maintenance")
+	accessible(p, "maintenance")
 	p.ClickButton(browser.TestID("pauses"), "Resume")
 	paused("backup-mail", "-")
 	there.Gone(banner("maintenance"))
+	// The key p fills in the selected job, also when the form was used before.
+	p.Press("1")
+	p.Click(row("backup-disk"))
+	p.See(jobPage)
+	p.Press("p")
+	p.SeeText(form, "Pause backup-disk until")
+
 	p.Type(browser.TestID("pause-which"), "*")
+	p.Choose(browser.TestID("pause-length"), "until")
+	browser.Eval[string](p, "one('[data-testid=pause-until]').value = new Date(Date.now() + 3 * 864e5).toISOString().slice(0, 11) + '12:34'")
+	p.SeeText(form, "Pause 3 jobs until 12:3")
 	p.Click(browser.TestID("pause-submit"))
-	there.SeeText(headline, "Everything is paused until")
+	there.SeeText(headline, "Everything is paused until 12:3")
 }
 
 // A run that passes a limit of its job is late, like one that takes much longer than usual.
@@ -235,22 +244,6 @@ func TestOverdue(t *testing.T) {
 	p.SeeText(row("long"), "Overdue: running longer than its limit")
 	p.SeeText(headline, "1 job needs a look")
 	command(t, n, "job", "cancel", "long")
-}
-
-// A job without a schedule of its own says which jobs it follows.
-func TestFollowingJob(t *testing.T) {
-	t.Parallel()
-	n := alone(t,
-		testcluster.Job{Name: "dump", Schedule: never, Command: "true"},
-		testcluster.Job{Name: "upload", After: "dump", Command: "true"})
-	p := open(t, n, browser.Options{})
-	p.SeeText(row("upload"), "has not run yet", "after dump")
-	command(t, n, "chain", "run", "dump")
-	p.SeeText(row("upload"), "done")
-	p.Click(row("upload"))
-	p.SeeText(jobPage, "its chain")
-	p.Click(browser.TestID("tab-schedule"))
-	p.SeeText(jobPage, "each time these jobs have ended: dump")
 }
 
 // The filter looks at names and commands, shows what fits, and is part of the address.

@@ -126,7 +126,7 @@ func newGate(t testing.TB) gate {
 
 // wait is the shell command that waits; it gives up once the test's folder is gone.
 func (g gate) wait() string {
-	return fmt.Sprintf("while [ -d %s ] && [ ! -e %s ]; do sleep 0.05; done", filepath.Dir(string(g)), g)
+	return fmt.Sprintf("while [ -d %s ] && [ ! -e %s ]; do sleep 0.25; done", filepath.Dir(string(g)), g)
 }
 
 // open lets the job go on.
@@ -135,4 +135,12 @@ func (g gate) open(t testing.TB) {
 	if err := os.WriteFile(string(g), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
+}
+
+// budget returns short with -short, and long otherwise.
+func budget(short, long int) int {
+	if testing.Short() {
+		return short
+	}
+	return long
 }

@@ -56,7 +56,7 @@ func TestHeatMap(t *testing.T) {
 	if asked != 1 {
 		t.Errorf("asked %d times for the runs of one job", asked)
 	}
-	p.Accessible("the heat map")
+	accessible(p, "the heat map")
 	p.ClickButton(heat, "mixed")
 	p.SeeText(jobPage, "mixed")
 }
@@ -84,7 +84,7 @@ func TestRadar(t *testing.T) {
 	}
 	const away = `((job) => { const e = one('[data-testid=fire-radar] circle[data-job="' + job + '"]'); return Math.hypot(e.cx.baseVal.value - 230, e.cy.baseVal.value - 230); })`
 	p.Await("the sooner the nearer", away+"('near') < 30 && "+away+"('near') < "+away+"('yearly') && "+away+"('yearly') <= "+away+"('far') + 1")
-	p.Accessible("the radar")
+	accessible(p, "the radar")
 	p.Click(radar + ` circle[data-job="yearly"]`)
 	p.SeeText(jobPage, "yearly")
 }
@@ -110,7 +110,7 @@ func TestWallboard(t *testing.T) {
 	p.Press("w")
 	p.SeeText(wall, "a-calm-one", "worse")
 	p.SeeText(wall, "All clear")
-	p.Accessible("the wallboard when all is clear")
+	accessible(p, "the wallboard when all is clear")
 
 	g.open(t)
 	command(t, n, "job", "run", "worse")

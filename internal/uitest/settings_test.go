@@ -30,15 +30,14 @@ func check(id string) func(p *browser.Page) {
 func TestSettings(t *testing.T) {
 	t.Parallel()
 	g := newGate(t)
-	c := three(t,
+	n := alone(t,
 		testcluster.Job{Name: "busy", Schedule: never, Command: g.wait()},
 		testcluster.Job{Name: "calm", Schedule: never, Command: "true"})
-	n := c.Nodes[0]
-	p := open(t, n, browser.Options{})
+	p := open(t, n, browser.Options{Motion: true})
 	press(p, "busy", "run-button")
 	p.SeeText(row("busy"), "running")
 	const calm = `getComputedStyle(one('.row .sign .is-running')).animationName === 'none'`
-	still := open(t, n, browser.Options{Still: true})
+	still := open(t, n, browser.Options{})
 	still.SeeText(row("busy"), "running")
 	still.Await("the system wants less motion", calm)
 	still.Close()

@@ -22,6 +22,7 @@ func TestToken(t *testing.T) {
 	p.Visit(n.API() + "/")
 	p.See(tokenBox)
 	p.Gone(anyRow)
+	examine(t, p, "token", "light")
 
 	p.Type(tokenInput, "wrong")
 	p.Press("\r")
@@ -62,4 +63,14 @@ func TestToken(t *testing.T) {
 	other.Press("\r")
 	press(other, "guarded", "run-button")
 	testcluster.Eventually(t, "the run", lastOutcome(n, "guarded", "success"))
+
+	// The run and the events name the token.
+	other.Click(row("guarded"))
+	other.SeeText(jobPage+" dl", "work")
+	command(t, n, "job", "pause", "-token", "to-work", "-for", "1h", "guarded")
+	command(t, n, "reload", "-token", "to-work")
+	other.Press("2")
+	for _, event := range []string{"guarded started", "guarded paused", "configuration loaded"} {
+		other.Await(event, "/"+event+" by .*work/.test(text('cluster-story'))")
+	}
 }

@@ -55,7 +55,7 @@ func busy(t *testing.T, g gate) *testcluster.Cluster {
 		}
 	}
 	a := c.Nodes[0]
-	for range 3 {
+	for range budget(1, 12) {
 		for _, job := range []string{"backup-database", "backup-files", "certificates", "invoices"} {
 			do(a, "job", "run", job)
 			testcluster.Eventually(t, job, lastOutcome(a, job, "success"))
@@ -145,11 +145,21 @@ var views = []struct {
 	}},
 }
 
-// examine checks that what the page shows is accessible. If YACRON2_SCREENSHOTS names a
+// accessible runs axe-core, except with -short: one check costs more CPU than most tests.
+func accessible(p *browser.Page, what string) {
+	if !testing.Short() {
+		p.Accessible(what)
+	}
+}
+
+// examine checks that a view is accessible; with -short only the job list.
+// If YACRON2_SCREENSHOTS names a
 // folder, as in make screenshots, it also writes a picture there.
 func examine(t *testing.T, p *browser.Page, name, theme string) {
 	t.Helper()
-	p.Accessible(name + ", " + theme)
+	if !testing.Short() || name == "jobs" {
+		p.Accessible(name + ", " + theme)
+	}
 	dir := os.Getenv("YACRON2_SCREENSHOTS")
 	if dir == "" {
 		return
@@ -161,8 +171,20 @@ func examine(t *testing.T, p *browser.Page, name, theme string) {
 	p.Picture(filepath.Join(dir, name+"-"+theme+".png"))
 }
 
-// themes returns the themes in which every view is checked: with -short only one, since
-// TestThemes checks the colours of all themes.
+// examineEverywhere examines the current view, and again at the size of a phone in the dark theme.
+func examineEverywhere(t *testing.T, p *browser.Page, name string) {
+	t.Helper()
+	examine(t, p, name, "light")
+	p.Resize(browser.Phone)
+	p.Await(name+" fits a phone", "document.documentElement.scrollWidth <= innerWidth")
+	if !testing.Short() {
+		browser.Eval[string](p, "document.documentElement.dataset.theme = 'dark'")
+		examine(t, p, "phone-"+name, "dark")
+	}
+	p.Resize(browser.Desktop)
+}
+
+// themes returns the themes in which every view is checked: with -short only one.
 func themes() []string {
 	if testing.Short() {
 		return []string{"light"}
@@ -185,23 +207,28 @@ func TestScreenshots(t *testing.T) {
 		}
 	})
 	g.open(t)
-	alarms(t, c)
+	if !testing.Short() {
+		alarms(t, c)
+	}
 }
 
 // look looks at every view in a theme.
 func look(t *testing.T, n *testcluster.Node, theme string) {
 	t.Helper()
-	p := open(t, n, browser.Options{Dark: theme == "dark", Still: true})
-	for _, v := range views {
-		p.Visit("about:blank")
-		p.Visit(n.API() + "/")
+	p := open(t, n, browser.Options{Dark: theme == "dark"})
+	for _, v := range views[:budget(2, len(views))] {
+		browser.Eval[bool](p, "Promise.all(all('dialog[open]').map((d) => new Promise((done) => { d.addEventListener('close', done); d.close(); }))).then(() => true)")
+		p.Click(browser.TestID("view-jobs"))
 		p.See(row("invoices"))
 		p.SeeText("job-list", "yacron-a leads")
 		v.open(p)
 		examine(t, p, v.name, theme)
 	}
 	p.Close()
-	small := open(t, n, browser.Options{Dark: theme == "dark", Still: true, Size: browser.Phone, Touch: true})
+	if testing.Short() {
+		return
+	}
+	small := open(t, n, browser.Options{Dark: theme == "dark", Size: browser.Phone, Touch: true})
 	examine(t, small, "phone", theme)
 	small.Click(row("import-orders"))
 	small.SeeText(logView, "waiting for the last batch")
@@ -219,7 +246,7 @@ func alarms(t *testing.T, c *testcluster.Cluster) {
 	n := c.Nodes[0]
 	pages := map[string]*browser.Page{}
 	for _, theme := range themes() {
-		pages[theme] = open(t, n, browser.Options{Dark: theme == "dark", Still: true})
+		pages[theme] = open(t, n, browser.Options{Dark: theme == "dark"})
 	}
 	look := func(name string, ready func(p *browser.Page)) {
 		t.Helper()
@@ -244,20 +271,6 @@ func alarms(t *testing.T, c *testcluster.Cluster) {
 	look("no-signal", func(p *browser.Page) { p.See(banner("stale")) })
 }
 
-// The token dialog is the first that people see of a guarded agent.
-func TestTokenIsAccessible(t *testing.T) {
-	t.Parallel()
-	c := start(t, testcluster.Options{Names: []string{"solo"}, Token: "secret", Web: "authToken: {value: secret}"})
-	awaitAPI(t, c.Nodes[0])
-	for _, theme := range themes() {
-		p := browser.Open(t, browser.Options{Dark: theme == "dark", Still: true})
-		p.Expect(`(status 401|status of 401)`)
-		p.Visit(c.Nodes[0].API() + "/")
-		p.See(tokenBox)
-		examine(t, p, "token", theme)
-	}
-}
-
 // A choice of theme holds against what the system prefers, and over a reload. Each theme
 // can be read.
 func TestThemes(t *testing.T) {
@@ -273,16 +286,16 @@ func TestThemes(t *testing.T) {
 		t.Fatalf("the themes are %q", themes)
 	}
 	backgrounds := map[string]string{}
-	for _, theme := range themes {
+	for _, theme := range themes[:budget(3, len(themes))] {
 		p.Choose(browser.TestID("theme-select"), theme)
-		p.Accessible("settings in " + theme)
+		accessible(p, "settings in " + theme)
 		p.Reload()
 		p.See(row("invoices"))
 		if got := browser.Eval[string](p, "document.documentElement.dataset.theme"); got != theme {
 			t.Errorf("after a reload the theme is %q, want %q", got, theme)
 		}
 		backgrounds[theme] = browser.Eval[string](p, "getComputedStyle(document.body).backgroundColor")
-		p.Accessible("the table in " + theme)
+		accessible(p, "the table in " + theme)
 		p.Click(browser.TestID("settings-button"))
 	}
 	if backgrounds["light"] == backgrounds["dark"] || backgrounds["system"] != backgrounds["light"] {

@@ -20,19 +20,19 @@ const cases = {
   "Failed 2 times since 02:15. Tries again now on db1.": job(run("failure", "04:45", { attempt: 2, firing: at("00:15") }), { running: true, running_on: [{ run_id: "x", node: "db1", started_at: at("06:40"), trigger: "retry" }] }),
   "Failed at 04:09.": job(run("failure", "02:09")),
   "Failed 3 times in a row, last at 04:09.": job(run("failure", "02:09"), { history: [{ outcome: "success", duration: 1 }, ...failures(3)] }),
-  "No run has succeeded for longer than is allowed.": job(run("success", "02:09"), { overdue: ["maxTimeSinceSuccess"] }),
+  "Overdue: no recent run has succeeded.": job(run("success", "02:09"), { overdue: ["maxTimeSinceSuccess"] }),
   "Failed on db1, db2.": job(run("success", "02:09"), { failing_on: ["db1", "db2"] }),
   "Failed on n1, n2 and 3 more nodes.": job(run("success", "02:09"), { failing_on: ["n1", "n2", "n3", "n4", "n5"] }),
   "Missed at 05:15.": job(null, { missed: { firing: at("03:15"), reason: "no majority" } }),
   "Missed 1,200 times since 05:15.": job(null, { missed: { first: at("03:15"), firing: at("04:15"), count: 1200, reason: "down" } }),
-  "Still has to run 3 times, since 05:15.": job(null, { owed: { count: 3, first: at("03:15"), last: at("04:15"), waits: "no majority" } }),
+  "3 runs owed since 05:15.": job(null, { owed: { count: 3, first: at("03:15"), last: at("04:15"), waits: "no majority" } }),
   "Running since 08:40.": job(null, { running: true, running_on: [{ run_id: "x", node: "db1", started_at: at("06:40"), trigger: "schedule" }] }),
   "Running for 1 min, 3.0 times as long as usual.": job(null, { running: true, history: [1, 2, 3].map(() => ({ outcome: "success", duration: 20 })), running_on: [{ run_id: "x", node: "db1", started_at: at("06:40"), trigger: "schedule" }] }),
   "Paused until 10:00: new disks.": job(run("success", "02:09"), { paused: { until: at("08:00"), note: "new disks." } }),
   "Done at 04:09 in 12 s.": job(run("success", "02:09")),
   "Done at 04:09 in 12 s, usually 50 s.": job(run("success", "02:09"), { history: [1, 2, 3].map(() => ({ outcome: "success", duration: 50 })) }),
   "Has not run yet.": job(null),
-  "Switched off in the configuration.": job(run("failure", "02:09"), { enabled: false }),
+  "Disabled in the configuration.": job(run("failure", "02:09"), { enabled: false }),
 };
 for (const [want, j] of Object.entries(cases)) {
   test(want, () => assert.equal(sentence(j, now), want));

@@ -3,7 +3,7 @@ import { test } from "node:test";
 
 globalThis.localStorage = { getItem: () => null };
 const { load } = await import("./load.js");
-const { matches } = await load("patterns.js");
+const { allows, matches } = await load("patterns.js");
 
 // As Match of scheduler/history.
 for (const [pattern, yes, no] of [
@@ -19,4 +19,8 @@ for (const [pattern, yes, no] of [
     yes.forEach((name) => assert.ok(matches(pattern, name), name));
     no.forEach((name) => assert.ok(!matches(pattern, name), name));
   });
+}
+
+for (const [nodes, want] of [["db", true], ["web db1", true], ["web", false], ["!gpu", true], ["db !db1", false], ["web !gpu", false]]) {
+  test(`nodes ${nodes} on db1 with the tag db`, () => assert.equal(allows(nodes.split(" "), ["db1", "db"]), want));
 }

@@ -41,7 +41,7 @@ const surprises = {
   "0 0 30 2 *": /never fires/,
   "0 0 31 4 *": /never fires/,
   "0 0 29 2 *": /leap years/,
-  "5 4 31 * *": /left out/,
+  "5 4 31 * *": /skipped/,
   "5 4 1 * mon": /dayMatch/,
   "0 * * * *": /full hour/,
 };
@@ -50,7 +50,7 @@ for (const [schedule, want] of Object.entries(surprises)) {
 }
 
 test("clocks change in zones that have them", () => {
-  assert.match(remarks("30 2 * * *", "Europe/Berlin").join(), /Where clocks change/);
+  assert.match(remarks("30 2 * * *", "Europe/Berlin").join(), /When clocks change/);
   assert.deepEqual(remarks("30 2 * * *", "UTC"), []);
   assert.deepEqual(remarks("@reboot", "UTC"), []);
 });
