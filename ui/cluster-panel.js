@@ -225,7 +225,7 @@ function leaseTable(cluster) {
 
 function legend() {
   return h('p', { class: 'legend faint' },
-    h('span', { class: 'key key-both' }), 'agree with each other ', h('span', { class: 'key key-one' }), 'one way ', h('span', { class: 'key key-none' }), 'do not agree ', h('span', { class: 'key key-unknown' }), 'not known');
+    ...Object.entries({ both: 'agree', one: '→ one way', none: '✕ disagree', unknown: 'unknown' }).map(([kind, label]) => h('span', {}, h('span', { class: `key key-${kind}` }), label)));
 }
 
 customElements.define('cluster-panel', ClusterPanel);

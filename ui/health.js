@@ -88,7 +88,7 @@ export function healthOf(job, now) {
     return 'disabled';
   }
   if (job.running) {
-    return job.overdue || (unusual(runningFor(job, now), usual(job.history)) ?? 0) > 1 ? 'late' : 'running';
+    return job.overdue || (job.waiting && going(job).length === 0) || (unusual(runningFor(job, now), usual(job.history)) ?? 0) > 1 ? 'late' : 'running';
   }
   if (failing(job)) {
     return 'failed';

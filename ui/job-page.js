@@ -176,7 +176,6 @@ export class JobPage extends HTMLElement {
     setText(/** @type {Element} */ (this.#lead.firstElementChild), older ? outcome(/** @type {Run} */ (run), now, usual(job.history)) : `${sentence(job, now)}${elsewhere(entry)}`);
     const said = older ? run.fail_reason ?? '' : plain(detail(job));
     setText(/** @type {Element} */ (this.#error.firstElementChild), said);
-    this.#error.hidden = said === '';
     this.#error.classList.toggle('is-failed', look === 'failed');
     this.#chain.href = chainAddress(this.job, this.run ? run?.firing : isApproval(job.owed?.waits) ? job.owed?.first : '');
     this.#start.disabled = this.#form.disabled = !job.enabled || !job.command;

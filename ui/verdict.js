@@ -42,7 +42,7 @@ export function decides() {
 
 /** Whether nothing wants attention. */
 export function well() {
-  return decides() && !store.trouble.cluster && !store.list().some(inTrouble) && strayPeers().length === 0 && store.config?.state !== 'failed' && !store.notReady;
+  return decides() && !pauses().some((pause) => pause.match === '*') && !store.trouble.cluster && !store.list().some(inTrouble) && strayPeers().length === 0 && store.config?.state !== 'failed' && !store.notReady;
 }
 
 /**

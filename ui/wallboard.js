@@ -9,7 +9,7 @@ import { sentence } from './job-words.js';
 import { mark } from './marks.js';
 import { pref } from './prefs.js';
 import { store } from './store.js';
-import { staleness, inTrouble, well } from './verdict.js';
+import { headline, inTrouble, staleness, well } from './verdict.js';
 
 // The width of a tile, and the room between two.
 const smallest = 150;
@@ -53,7 +53,7 @@ export function openWallboard(closed) {
   const tiles = h('div', { class: 'wall-tiles' });
   const signal = h('p', { class: 'wall-signal', role: 'alert', hidden: true });
   const dialog = shown = h('dialog', { class: 'wall', 'aria-labelledby': 'wall-title', 'data-testid': 'wallboard' },
-    h('div', { class: 'wall-head' }, head, counts, clock, h('button', { type: 'button', class: 'plain', onclick: () => dialog.close() }, 'Leave  Esc')), signal, tiles);
+    h('div', { class: 'wall-head' }, head, counts, clock, h('button', { type: 'button', class: 'plain', onclick: () => dialog.close() }, 'Close')), signal, tiles);
   let wellSince = 0;
 
   const draw = () => {
@@ -62,14 +62,14 @@ export function openWallboard(closed) {
     }
     const now = store.now();
     const wrong = staleness();
-    setText(head, store.node || 'yacron2');
+    setText(head, headline(store.list().filter(inTrouble).length, 0));
     setText(clock, format.time(now));
     signal.hidden = !wrong || store.link === 'starting';
     setText(signal, wrong);
     dialog.classList.toggle('old', wrong !== '');
     wellSince = well() && !wrong ? wellSince || Date.now() : 0;
     const list = store.list();
-    setText(counts, `${format.count(list.length, 'job')} · ${list.filter((entry) => entry.job.running).length} running · ${list.filter((entry) => entry.failing).length} failing`);
+    setText(counts, `${store.node || 'yacron2'} · ${format.count(list.length, 'job')} · ${list.filter((entry) => entry.job.running).length} running · ${list.filter((entry) => entry.failing).length} failing · ${list.filter((entry) => entry.job.paused).length} paused`);
     if (wellSince && Date.now() - wellSince >= 1000 * pref('calm')) {
       const next = list.reduce((/** @type {Entry|null} */ a, b) => (b.nextAt !== null && b.job.enabled && (a?.nextAt ?? Infinity) > b.nextAt ? b : a), null);
       replace(tiles, h('div', { class: 'all-clear' }, h('p', { class: 'is-ok big' }, '● All clear'),
@@ -109,7 +109,7 @@ export function openWallboard(closed) {
 function tile(entry, now) {
   const { job, health, failing, nextAt } = entry;
   const look = failing ? 'failed' : health;
-  const words = inTrouble(entry) ? sentence(job, now) : job.running ? 'running' : nextAt === null ? healths[health] : format.countdown(nextAt - now);
+  const words = inTrouble(entry) || health === 'paused' ? sentence(job, now) : job.running ? 'running' : nextAt === null ? healths[health] : format.countdown(nextAt - now);
   return h('div', { class: `wall-tile is-${look}`, 'data-job': job.name },
     h('span', { class: 'sign' }, mark(look, true)), isolated(job.name, 'name'), h('span', { class: 'words', text: words }));
 }

@@ -32,6 +32,7 @@ func TestReloadError(t *testing.T) {
 // A page that nobody looks at does not cry wolf in its title, and is up to date as soon as
 // somebody does.
 func TestBackground(t *testing.T) {
+	long(t)
 	t.Parallel()
 	n := alone(t, testcluster.Job{Name: "job", Schedule: never, Command: "exit 1"})
 	p := browser.Open(t, browser.Options{})
@@ -64,6 +65,7 @@ func TestBackground(t *testing.T) {
 
 // An agent that waits for its last run says so, and refuses to start another.
 func TestStopping(t *testing.T) {
+	long(t)
 	t.Parallel()
 	g := newGate(t)
 	n := alone(t,

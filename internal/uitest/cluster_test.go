@@ -42,6 +42,7 @@ func TestLeaderKilled(t *testing.T) {
 
 // What somebody has to put right on the very node that is looked at is told, until it is.
 func TestOwnTroubles(t *testing.T) {
+	long(t)
 	t.Parallel()
 	c := three(t, testcluster.Job{Name: "job", Schedule: never, Command: "true", Policy: "Leader"})
 	n := c.Nodes[1]
@@ -63,6 +64,7 @@ func TestOwnTroubles(t *testing.T) {
 
 // A page whose own agent dies says that what it shows is old, and recovers by itself.
 func TestOwnAgentKilled(t *testing.T) {
+	long(t)
 	t.Parallel()
 	n := alone(t, testcluster.Job{Name: "job", Schedule: never, Command: "true"})
 	p := open(t, n, browser.Options{})
@@ -79,6 +81,7 @@ func TestOwnAgentKilled(t *testing.T) {
 
 // Two nodes with one name: the page says so where nobody can miss it, and names the name.
 func TestConflict(t *testing.T) {
+	long(t)
 	t.Parallel()
 	c := three(t, testcluster.Job{Name: "job", Schedule: never, Command: "true", Policy: "Leader"})
 	b, third := c.Nodes[1], c.Nodes[2]
@@ -104,6 +107,7 @@ func TestConflict(t *testing.T) {
 
 // Under spread each job shows its owner, as the API names it.
 func TestSpreadOwners(t *testing.T) {
+	long(t)
 	t.Parallel()
 	var jobs []testcluster.Job
 	for _, name := range []string{"alpha", "beta", "gamma", "delta", "epsilon", "zeta"} {
@@ -188,6 +192,7 @@ func TestOneList(t *testing.T) {
 
 // A node that has other jobs is named, and what it has configured otherwise.
 func TestDifferences(t *testing.T) {
+	long(t)
 	t.Parallel()
 	c := three(t, testcluster.Job{Name: "backup", Schedule: never, Command: "true", Policy: "Leader"})
 	p := open(t, c.Nodes[0], browser.Options{})
@@ -201,6 +206,7 @@ func TestDifferences(t *testing.T) {
 
 // A store that can't be reached stops the Leader jobs, and the page says so and why.
 func TestStoreUnreachable(t *testing.T) {
+	long(t)
 	t.Parallel()
 	browser.Require(t)
 	c := testcluster.New(t, testcluster.Options{

@@ -11,6 +11,7 @@ import (
 // Jobs that fail for one reason are told together, followed together and started again
 // together.
 func TestIncident(t *testing.T) {
+	long(t)
 	t.Parallel()
 	g := newGate(t)
 	job := func(name string) testcluster.Job {
@@ -56,6 +57,7 @@ func TestIncident(t *testing.T) {
 
 // What somebody has seen is no news, until there is something new.
 func TestAcknowledge(t *testing.T) {
+	long(t)
 	t.Parallel()
 	n := alone(t,
 		testcluster.Job{Name: "first", Schedule: never, Command: "exit 1"},
@@ -75,6 +77,7 @@ func TestAcknowledge(t *testing.T) {
 // To cancel many jobs goes on while some of them do not end, and can be left off: the rest
 // is not touched.
 func TestMitigationAborted(t *testing.T) {
+	long(t)
 	t.Parallel()
 	g := newGate(t)
 	failed := t.TempDir()
@@ -111,12 +114,13 @@ func TestMitigationAborted(t *testing.T) {
 	for name, outcome := range map[string]string{"one": "cancelled", "two": "cancelled", "three": "cancelled", "four": "success", "five": "success"} {
 		testcluster.Eventually(t, name, lastOutcome(n, name, outcome))
 	}
-	accessible(p, "the end of the mitigation")
+	p.Accessible("the end of the mitigation")
 }
 
 // No more jobs are tailed than the browser has connections for; each goes on with its next
 // run, however short.
 func TestTail(t *testing.T) {
+	long(t)
 	t.Parallel()
 	g := newGate(t)
 	var jobs []testcluster.Job
@@ -168,6 +172,7 @@ func TestTail(t *testing.T) {
 // A reload puts rows between those that are there. A click in that moment was aimed at the row that
 // had been there, and must not open the job of the one that is there now.
 func TestMovedUnderThePointer(t *testing.T) {
+	long(t)
 	t.Parallel()
 	jobs := []testcluster.Job{{Name: "other", Schedule: never, Command: "true"}}
 	n := alone(t, jobs...)

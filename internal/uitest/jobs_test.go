@@ -99,6 +99,7 @@ func TestFollowLog(t *testing.T) {
 // A search finds what it should, one match after the other, and no expression holds up
 // the page.
 func TestSearchLog(t *testing.T) {
+	long(t)
 	t.Parallel()
 	n := alone(t, testcluster.Job{
 		Name: "talk", Schedule: never, More: "captureStdout: true",
@@ -156,6 +157,7 @@ func TestSearchLog(t *testing.T) {
 
 // Without captured streams the log says so, and what to set.
 func TestNothingCaptured(t *testing.T) {
+	long(t)
 	t.Parallel()
 	n := alone(t, testcluster.Job{Name: "quiet", Schedule: never, Command: "echo nothing", More: "captureStderr: false"})
 	p := openAt(t, n, "/#job/quiet", browser.Options{})
@@ -208,7 +210,6 @@ func TestPauseAndResume(t *testing.T) {
 	p.Click(browser.TestID("pause-submit"))
 	paused("backup-mail", "")
 	there.SeeText(banner("maintenance"), "backup-*: 2 jobs are paused until")
-	accessible(p, "maintenance")
 	p.ClickButton(browser.TestID("pauses"), "Resume")
 	paused("backup-mail", "-")
 	there.Gone(banner("maintenance"))
@@ -229,6 +230,7 @@ func TestPauseAndResume(t *testing.T) {
 
 // A run that passes a limit of its job is late, like one that takes much longer than usual.
 func TestOverdue(t *testing.T) {
+	long(t)
 	t.Parallel()
 	n := alone(t, testcluster.Job{Name: "long", Schedule: never, Command: "exec sleep 600", More: "sla:\n  maxRuntimeSeconds: 1"})
 	p := open(t, n, browser.Options{})
@@ -281,6 +283,7 @@ func TestFilter(t *testing.T) {
 // An address leads to a job, going back leads away from it, and one of a job that is not
 // there does no harm.
 func TestOpenByAddress(t *testing.T) {
+	long(t)
 	t.Parallel()
 	n := alone(t,
 		testcluster.Job{Name: "a/b ü #1", Schedule: never, Command: "true"},

@@ -144,3 +144,12 @@ func budget(short, long int) int {
 	}
 	return long
 }
+
+// long leaves a test to the long version, which CI runs. Each browser test costs one to three
+// seconds of CPU, so -short covers only the main workflows.
+func long(t *testing.T) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("runs without -short")
+	}
+}

@@ -14,6 +14,7 @@ import (
 // The heat map shows of each job that has run how its runs ended when, the worst before
 // all else, and asks for no job again while it knows.
 func TestHeatMap(t *testing.T) {
+	long(t)
 	t.Parallel()
 	g := newGate(t)
 	n := alone(t,
@@ -56,13 +57,14 @@ func TestHeatMap(t *testing.T) {
 	if asked != 1 {
 		t.Errorf("asked %d times for the runs of one job", asked)
 	}
-	accessible(p, "the heat map")
+	p.Accessible("the heat map")
 	p.ClickButton(heat, "mixed")
 	p.SeeText(jobPage, "mixed")
 }
 
 // The radar shows what fires next, the soonest first and the sooner the nearer.
 func TestRadar(t *testing.T) {
+	long(t)
 	t.Parallel()
 	n := alone(t,
 		testcluster.Job{Name: "far", Schedule: "0 0 1 1 * 2099", Command: "true"},
@@ -84,7 +86,7 @@ func TestRadar(t *testing.T) {
 	}
 	const away = `((job) => { const e = one('[data-testid=fire-radar] circle[data-job="' + job + '"]'); return Math.hypot(e.cx.baseVal.value - 230, e.cy.baseVal.value - 230); })`
 	p.Await("the sooner the nearer", away+"('near') < 30 && "+away+"('near') < "+away+"('yearly') && "+away+"('yearly') <= "+away+"('far') + 1")
-	accessible(p, "the radar")
+	p.Accessible("the radar")
 	p.Click(radar + ` circle[data-job="yearly"]`)
 	p.SeeText(jobPage, "yearly")
 }
@@ -92,6 +94,7 @@ func TestRadar(t *testing.T) {
 // On the wall all is well only while that is known: not when a job fails, not when the
 // agent is gone, and not when nobody asks it.
 func TestWallboard(t *testing.T) {
+	long(t)
 	t.Parallel()
 	g := newGate(t)
 	n := alone(t,
@@ -110,7 +113,7 @@ func TestWallboard(t *testing.T) {
 	p.Press("w")
 	p.SeeText(wall, "a-calm-one", "worse")
 	p.SeeText(wall, "All clear")
-	accessible(p, "the wallboard when all is clear")
+	p.Accessible("the wallboard when all is clear")
 
 	g.open(t)
 	command(t, n, "job", "run", "worse")

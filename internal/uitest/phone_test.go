@@ -10,6 +10,7 @@ import (
 
 // On a small phone nothing is cut off, and fingers reach everything.
 func TestPhone(t *testing.T) {
+	long(t)
 	t.Parallel()
 	g := newGate(t)
 	c := three(t,

@@ -137,6 +137,7 @@ func (p *proxy) hold(resp *http.Response) error {
 
 // An answer that comes late changes nothing that is known better by then.
 func TestLateAnswer(t *testing.T) {
+	long(t)
 	t.Parallel()
 	g := newGate(t)
 	n := alone(t, testcluster.Job{Name: "job", Schedule: never, Command: g.wait()})
@@ -165,6 +166,7 @@ func TestLateAnswer(t *testing.T) {
 
 // A refusal that was under way when a token was entered says nothing of that token.
 func TestLateRefusal(t *testing.T) {
+	long(t)
 	t.Parallel()
 	c := start(t, testcluster.Options{Names: []string{"solo"}, Token: "to-work", Web: "authToken: {value: to-work}"}, testcluster.Job{Name: "job", Schedule: never, Command: "true"})
 	awaitAPI(t, c.Nodes[0])
@@ -191,6 +193,7 @@ func TestLateRefusal(t *testing.T) {
 // What the agent does not tell of its cluster is not shown as healthy, although all else
 // comes.
 func TestClusterNotTold(t *testing.T) {
+	long(t)
 	t.Parallel()
 	c := three(t, testcluster.Job{Name: "job", Schedule: never, Command: "true", Policy: "Leader"})
 	x := behind(t, c.Nodes[0])

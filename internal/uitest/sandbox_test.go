@@ -32,6 +32,7 @@ const firings = "all('[data-testid=sandbox-result] tbody tr').filter(visible).le
 // A schedule that no job has is tried while it is typed: what it means, when it fires, what
 // may surprise and which jobs share it, or what is wrong and what would be right.
 func TestSandbox(t *testing.T) {
+	long(t)
 	t.Parallel()
 	n := alone(t,
 		testcluster.Job{Name: "nightly", Schedule: "30 2 * * *", Command: "true", More: "timezone: Europe/Berlin"},
@@ -113,6 +114,7 @@ func TestSandbox(t *testing.T) {
 // What was tried is kept over a reload, ten at most, and a choice brings it back; all of it
 // without a mouse.
 func TestSandboxByKeyboard(t *testing.T) {
+	long(t)
 	t.Parallel()
 	n := alone(t, testcluster.Job{Name: "job", Schedule: never, Command: "true"})
 	p := open(t, n, browser.Options{})

@@ -32,8 +32,9 @@ func isBounded(t *testing.T, p *browser.Page, when string) {
 // Ten thousand jobs make no more elements than a screen can show, and every one of them
 // can be reached.
 func TestTenThousandJobs(t *testing.T) {
+	long(t)
 	t.Parallel()
-	n := alone(t, manyJobs(budget(800, 10_000))...)
+	n := alone(t, manyJobs(10_000)...)
 	p := open(t, n, browser.Options{})
 	bounded := func(when string) {
 		t.Helper()
@@ -52,12 +53,12 @@ func TestTenThousandJobs(t *testing.T) {
 	p.See(anyRow)
 	bounded("in the middle")
 
-	p.Type(filterBox, "job-00777")
-	p.See(row("job-00777"))
+	p.Type(filterBox, "job-07777")
+	p.See(row("job-07777"))
 	p.Await("one row", "all("+browser.Quote(anyRow)+").filter(visible).length === 1")
-	press(p, "job-00777", "run-button")
-	testcluster.Eventually(t, "the run", lastOutcome(n, "job-00777", "success"))
-	p.SeeText(row("job-00777"), "done")
+	press(p, "job-07777", "run-button")
+	testcluster.Eventually(t, "the run", lastOutcome(n, "job-07777", "success"))
+	p.SeeText(row("job-07777"), "done")
 	p.Type(filterBox, "last")
 	p.Click(row("the-last-one"))
 	p.SeeText(jobPage, "the-last-one")
@@ -66,6 +67,7 @@ func TestTenThousandJobs(t *testing.T) {
 // With fifty failing jobs and a hundred nodes, of which most do not answer, the first words still tell how things
 // stand.
 func TestHundredNodes(t *testing.T) {
+	long(t)
 	t.Parallel()
 	var jobs []testcluster.Job
 	for i := range 50 {
@@ -82,11 +84,11 @@ func TestHundredNodes(t *testing.T) {
 	p.SeeText(headline, "50 jobs and 97 nodes need a look")
 	p.SeeText(row("broken-00"), "no disk")
 	isBounded(t, p, "the list")
-	accessible(p, "the list of many problems")
+	p.Accessible("the list of many problems")
 	p.Press("2")
 	p.SeeText(panel, "3 of 100 nodes agree")
 	isBounded(t, p, "the nodes")
-	accessible(p, "a hundred nodes")
+	p.Accessible("a hundred nodes")
 }
 
 // hangsUp returns the address of a server that ends each connection at once.

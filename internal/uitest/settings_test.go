@@ -28,6 +28,7 @@ func check(id string) func(p *browser.Page) {
 // Each setting has its effect at once, and the same after the page is loaded again. What
 // was chosen lies under a key of its own in the browser, and nowhere else.
 func TestSettings(t *testing.T) {
+	long(t)
 	t.Parallel()
 	g := newGate(t)
 	n := alone(t,
@@ -96,6 +97,7 @@ window.Notification = class extends Notification {
 
 // Who wants it is told on the desktop of runs that have failed for good, of each once.
 func TestNotices(t *testing.T) {
+	long(t)
 	t.Parallel()
 	n := alone(t,
 		testcluster.Job{Name: "broken", Schedule: never, Command: "exit 9"},

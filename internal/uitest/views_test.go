@@ -145,13 +145,6 @@ var views = []struct {
 	}},
 }
 
-// accessible runs axe-core, except with -short: one check costs more CPU than most tests.
-func accessible(p *browser.Page, what string) {
-	if !testing.Short() {
-		p.Accessible(what)
-	}
-}
-
 // examine checks that a view is accessible; with -short only the job list.
 // If YACRON2_SCREENSHOTS names a
 // folder, as in make screenshots, it also writes a picture there.
@@ -274,6 +267,7 @@ func alarms(t *testing.T, c *testcluster.Cluster) {
 // A choice of theme holds against what the system prefers, and over a reload. Each theme
 // can be read.
 func TestThemes(t *testing.T) {
+	long(t)
 	t.Parallel()
 	g := newGate(t)
 	g.open(t) // a job that waits for it may be due
@@ -286,16 +280,16 @@ func TestThemes(t *testing.T) {
 		t.Fatalf("the themes are %q", themes)
 	}
 	backgrounds := map[string]string{}
-	for _, theme := range themes[:budget(3, len(themes))] {
+	for _, theme := range themes {
 		p.Choose(browser.TestID("theme-select"), theme)
-		accessible(p, "settings in " + theme)
+		p.Accessible("settings in " + theme)
 		p.Reload()
 		p.See(row("invoices"))
 		if got := browser.Eval[string](p, "document.documentElement.dataset.theme"); got != theme {
 			t.Errorf("after a reload the theme is %q, want %q", got, theme)
 		}
 		backgrounds[theme] = browser.Eval[string](p, "getComputedStyle(document.body).backgroundColor")
-		accessible(p, "the table in " + theme)
+		p.Accessible("the table in " + theme)
 		p.Click(browser.TestID("settings-button"))
 	}
 	if backgrounds["light"] == backgrounds["dark"] || backgrounds["system"] != backgrounds["light"] {
