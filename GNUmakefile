@@ -258,8 +258,9 @@ bundle: $(UITOOLS) ## Rebuild ui/bundle after a change to the dashboard; needs N
 	node tools/ui/bundle.js
 
 .PHONY: screenshots
-screenshots: ## Take the pictures of the dashboard for the website; needs chromium
-	YACRON2_SCREENSHOTS=$(CURDIR)/website/screenshots $(GO) test -count=1 -v -run '^TestScreenshots$$' ./internal/uitest
+screenshots: ## Take pictures of the dashboard into .cache, and update those of the website; needs chromium
+	YACRON2_SCREENSHOTS=$(CURDIR)/.cache/screenshots $(GO) test -count=1 -run '^Test(Screenshots|Chain|StartForm)$$' ./internal/uitest
+	for used in website/screenshots/*.png; do cp .cache/screenshots/$${used##*/} $$used; done
 
 .PHONY: check
 check: imports vet cross lint ui ## Import directions, vet, other systems, lint and the dashboard's modules

@@ -39,16 +39,16 @@ async function attempt(failed, act) {
 export const overlaps = (job, node) => job.concurrencyPolicy !== 'Allow' && !store.everywhere(job) && going(job).some((one) => one.node !== node);
 
 /**
- * Asks for confirmation if a start would overlap a run on another node.
+ * Warns if a start would overlap a run on another node. Except under Forbid, the user can confirm it.
  * @param {Job} job
  * @param {string} node
  * @returns {Promise<boolean>}
  */
 export async function confirmCopy(job, node) {
   return !overlaps(job, node) || new Promise((resolve) => {
-    open('Start a second copy?', 'double-dialog', [
+    open('The job is already running', 'double-dialog', [
       h('p', {}, isolated(job.name, 'name'), ` already runs on ${going(job).map((one) => one.node).join(', ')}, and allows one copy at a time (concurrencyPolicy: ${job.concurrencyPolicy}).`),
-    ], 'Start anyway', () => {
+    ], job.concurrencyPolicy === 'Forbid' ? '' : 'Start a second copy', () => {
       resolve(true);
       return true;
     }).addEventListener('close', () => resolve(false));

@@ -75,7 +75,7 @@ class ChainPage extends HTMLElement {
       }
       const [headline, lead] = roundWords(chain, now);
       return [
-        h('nav', { class: 'crumbs', 'aria-label': 'Breadcrumb' }, h('a', { href: '#chains' }, 'Chains'), ' / ', isolated(chain.name)),
+        h('nav', { class: 'crumbs', 'aria-label': 'Breadcrumb' }, h('a', { href: '#chains' }, 'Chains'), ' / ', isolated(chain.dag ?? chain.name)),
         h('h1', {}, isolated(headline)), h('p', { class: 'lead' }, isolated(this.#error || lead)),
         h('div', { class: 'acts' },
           actionButton('Run the chain', () => void actions.runChain(chain.name), { id: 'run-chain' }),

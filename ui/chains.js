@@ -74,7 +74,8 @@ export function downstream(steps, name) {
  * @param {number} now
  * @returns {[string, string]} a headline and a sentence
  */
-export function roundWords({ name, firing, steps }, now) {
+export function roundWords({ name: first, dag, firing, steps }, now) {
+  const name = dag ?? first;
   if (!firing) {
     return [`${name} has not run yet`, `The chain has ${steps.length} steps.`];
   }
@@ -90,6 +91,6 @@ export function roundWords({ name, firing, steps }, now) {
   if (needsApproval(step)) {
     return [`${name} needs approval at ${place}`, `Approve or reject ${step.name}.${rest}`];
   }
-  const what = step.state === 'failed' && step.run ? `failed at ${when(step.run.finished_at, now)} on ${step.run.node}` : `is ${step.state}`;
+  const what = step.state === 'failed' && step.run ? `failed at ${when(step.run.finished_at, now)} on ${step.run.node}` : `is ${stepState(step)}`;
   return [`${name} ${stopped(step) ? 'stopped' : 'is'} at ${place}`, `${step.name} ${what}.${rest}`];
 }

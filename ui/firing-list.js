@@ -25,7 +25,7 @@ function wall(local) {
 export function firingList(list, zone, now) {
   const foreign = zone !== here;
   const noted = list.some(({ note }) => note);
-  const head = [zone === 'UTC' ? 'UTC' : `Local (${zone})`, 'In', ...(foreign ? [here === 'UTC' ? here : `Here (${here})`] : []), ...(noted ? ['Note'] : [])];
+  const head = [zone === 'local' ? "Agent's time" : zone, 'In', ...(foreign ? [`Your time (${here})`] : []), ...(noted ? ['Note'] : [])];
   return h('table', { class: 'list', 'data-testid': 'next-table' },
     h('thead', {}, h('tr', {}, ...head.map((label) => h('th', { scope: 'col' }, label)))),
     h('tbody', {}, ...list.map(({ at, local, note }) => h('tr', {},

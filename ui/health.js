@@ -75,7 +75,7 @@ export function failing(job) {
 }
 
 /** Whether the reason for which a step waits is a missing approval. @param {string} [reason] */
-export const isApproval = (reason) => /^(it waits|waiting) for (an )?approval/.test(reason ?? '');
+export const isApproval = (reason) => reason === 'it waits for an approval';
 
 /**
  * A failure outranks a pause: who pauses a broken job must still see that it is broken.

@@ -34,7 +34,7 @@ function draw(next) {
     h('h2', {}, 'Next firings'),
     next.firings.length > 0 ? firingList(next.firings, zone, store.now())
       : h('p', { class: 'dim' }, job.schedule === '@reboot' ? 'It runs once, when the agent starts.' : 'None: this schedule never fires again.'),
-    h('p', {}, h('a', { href: address({ schedule: job.schedule, zone: zone === 'UTC' ? '' : zone, either }), 'data-testid': 'try-schedule' }, 'Try another schedule')),
+    h('p', {}, h('a', { href: address({ schedule: job.schedule.split(';')[0], zone: zone === 'UTC' ? '' : zone, either }), 'data-testid': 'try-schedule' }, 'Try another schedule')),
   ];
   return [
     ...when,

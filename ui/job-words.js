@@ -45,7 +45,7 @@ function follows(job, last, now) {
 /** The checks of a job's sla, in words. @type {Record<string, string>} */
 const limits = {
   maxTimeSinceSuccess: 'Overdue: no recent run has succeeded.', lateAfter: 'Overdue: a run has not started in time.',
-  maxRuntime: 'Overdue: running longer than its limit.',
+  maxRuntime: 'Overdue: running longer than its limit.', maxChainRuntime: 'Overdue: its chain has not finished in time.',
 };
 
 /**

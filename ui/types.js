@@ -57,6 +57,7 @@
  * @property {string} [last_error]
  * @property {string[]} [overdue] limits that are passed
  * @property {string[]} [after] the jobs before it in a chain
+ * @property {string} [dag]
  * @property {Parameter[]} [parameters]
  * @property {string[]} [nodes] names and tags of the nodes that may run it; "!" excludes
  * @property {string[]} [uses] shared limits
@@ -65,7 +66,7 @@
 
 /** @typedef {{name: string, default: string, description?: string, pattern?: string, values?: string[]}} Parameter */
 /** @typedef {{name: string, after?: string[], state?: string, reason?: string, run?: Run}} Step */
-/** @typedef {{name: string, firing?: string, rounds: string[], steps: Step[]}} Chain */
+/** @typedef {{name: string, dag?: string, firing?: string, rounds: string[], steps: Step[]}} Chain */
 /** @typedef {{decision: string, reason: string, firing: string}} Approval */
 
 /** @typedef {{firing: string, at: string, code: string, reason: string, first?: string, count?: number, node?: string}} Missed */

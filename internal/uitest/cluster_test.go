@@ -170,7 +170,7 @@ func TestOneList(t *testing.T) {
 	p.Click(button(jobPage, "run-button"))
 	double := browser.TestID("double-dialog")
 	p.SeeText(double, "runs on yacron-b", "concurrencyPolicy: Forbid")
-	p.ClickButton(double, "Cancel")
+	p.ClickButton(double, "Close")
 	p.Gone(double)
 	if j, err := a.Job("busy"); err != nil || j.Running || j.LastRun != nil {
 		t.Errorf("a second copy has started: %+v, %v", j, err)

@@ -50,9 +50,13 @@ func TestRunAndCancel(t *testing.T) {
 	if got := browser.Eval[string](p, `['run', 'cancel'].map((id) => one('[data-testid=' + id + '-button]').getBoundingClientRect().x).join()`); got != places {
 		t.Errorf("the buttons moved from %s to %s", places, got)
 	}
+	browser.Eval[bool](p, "one('[data-testid=run-button]').dispatchEvent(new MouseEvent('click', {detail: 2}))")
 	p.Click(button(jobPage, "cancel-button"))
 	testcluster.Eventually(t, "the end", lastOutcome(b, "long", "cancelled"))
-	p.SeeText(jobPage, "cancelled")
+	p.SeeText(jobPage, "cancelled via")
+	if starts := strings.Count(strings.Join(p.Requests(), " "), "/jobs/long/start"); starts != 1 {
+		t.Errorf("a double click sent %d starts", starts)
+	}
 	p.Press("\x1b")
 	p.SeeText(row("long"), "cancelled")
 

@@ -57,3 +57,13 @@ func BenchmarkDashboardMinute(b *testing.B) {
 	b.ReportMetric(w.All*1000, "ms-browser/min")
 	b.ReportMetric(browser.Eval[float64](p, "performance.memory.usedJSHeapSize"), "heap-bytes")
 }
+
+// The main thread's work for each frame while 10,000 jobs scroll by. At 60 frames a second it has 16 ms.
+func BenchmarkDashboardScroll(b *testing.B) {
+	p := open(b, alone(b, manyJobs(10_000)...), browser.Options{})
+	before := p.Work()
+	for b.Loop() {
+		browser.Eval[bool](p, "new Promise((done) => { scrollTo(0, (scrollY + 120) % 300000); requestAnimationFrame(() => done(true)); })")
+	}
+	b.ReportMetric(p.Work().Minus(before).Page*1000/float64(b.N), "ms-page/frame")
+}

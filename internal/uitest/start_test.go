@@ -12,18 +12,21 @@ func TestStartForm(t *testing.T) {
 	t.Parallel()
 	c := three(t,
 		testcluster.Job{Name: "resize-images", Schedule: never, Command: `echo "resizing $SIZE images of the last $SINCE"`, More: `captureStdout: true
-nodes: ["!yacron-c"]
+nodes: ["!mail"]
 parameters:
   - {name: SINCE, default: 1 hour, description: Images changed since, pattern: "[0-9]+ (hour|day)s?"}
   - {name: SIZE, default: all, description: Sizes to write, values: [small, all]}`},
 		testcluster.Job{Name: "trim", Schedule: never, Command: "true", Policy: "EveryNode"})
+	c.Nodes[2].Tags = []string{"mail"}
+	c.Nodes[2].WriteConfig()
+	c.Nodes[2].Reload()
 	p := openAt(t, c.Nodes[0], "/#job/resize-images", browser.Options{})
 	const form = "start-page"
 	submit := browser.TestID("start-submit")
-	p.SeeText(jobPage, "!yacron-c")
+	p.SeeText(jobPage, "!mail")
 	p.Press("r")
 	p.SeeText(form, "SINCE='1 hour'", "SIZE=all", "job run -node owner -wait resize-images")
-	p.See("#node-yacron-c:disabled")
+	p.SeeText("label:has(#node-yacron-c:disabled)", "does not match")
 
 	p.Click("#node-yacron-b")
 	p.Choose("#parameter-SIZE", "small")
@@ -39,6 +42,8 @@ parameters:
 	p.SeeText(logView, "resizing small images of the last 2 days")
 	testcluster.Eventually(t, "the run", lastOutcome(c.Nodes[1], "resize-images", "success"))
 
+	p.Press("2")
+	p.SeeText(browser.TestID("peer-table"), "mail")
 	p.Press("1")
 	p.Click(row("trim"))
 	p.Click(browser.TestID("start-button"))
