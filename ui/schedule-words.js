@@ -166,9 +166,6 @@ export function describe(schedule, zone, either) {
     const each = text.split(';').map((one) => describe(one, zone, either));
     return each.includes('') ? '' : each.join(' ');
   }
-  if (text.includes(';')) { // the API joins the schedules of a job this way
-    return text.split(';').map((one) => describe(one, zone, either) || `${one.trim()}.`).join(' ');
-  }
   if (text === '@reboot') {
     return 'Once, when the agent starts.';
   }

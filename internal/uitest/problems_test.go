@@ -12,12 +12,14 @@ func TestRetriesMissedAndOwed(t *testing.T) {
 	long(t)
 	t.Parallel()
 	c := start(t, testcluster.Options{Interval: 1, Durable: true},
-		testcluster.Job{Name: "backup", Schedule: "@reboot", Command: "echo 'disk full' >&2; exit 1",
+		testcluster.Job{Name: "backup", After: "idle", Command: "echo 'disk full' >&2; exit 1",
 			More: "onFailure:\n  retry: {maximumRetries: 5, initialDelay: 1, maximumDelay: 3600, backoffMultiplier: 3600}"},
 		testcluster.Job{Name: "poll", Schedule: "*/3 * * * * * *", Command: "true", More: "startingDeadline: 2"},
 		testcluster.Job{Name: "billing", Schedule: "*/3 * * * * * *", Command: "true", More: "startingDeadline: 2\nonMissed: run-all"},
 		testcluster.Job{Name: "idle", Schedule: never, Command: "true"})
 	c.AwaitAgreement("yacron-a")
+	testcluster.Eventually(t, "the new cluster grants firings", lastOutcome(c.Nodes[0], "poll", "success"))
+	command(t, c.Nodes[0], "chain", "run", "idle")
 	p := open(t, c.Nodes[0], browser.Options{})
 	p.SeeText(row("backup"), "Failed 2 times since", "Tries again in", "min on yacron-", "disk full")
 	p.Click(row("backup"))
