@@ -47,7 +47,7 @@ export class JobPage extends HTMLElement {
   #form = button('Run on …', () => { location.hash = startAddress(this.job); }, { 'data-testid': 'start-button' });
   #chain = h('a', { 'data-testid': 'chain-link' }, 'Chain');
   #parts = parts.map(([id, label]) => h('a', { 'data-testid': `tab-${id}` }, label));
-  #lanes = h('div', { class: 'attempts', role: 'group', 'aria-label': 'Attempts by node' });
+  #attempts = h('div', { class: 'attempts', role: 'group', 'aria-label': 'Attempts' });
   #views = { output: document.createElement('log-view'), schedule: document.createElement('job-schedule'), why: document.createElement('job-why') };
   #facts = h('dl', { class: 'pairs' });
   #list = h('div', { class: 'runs', 'data-testid': 'run-list' });
@@ -60,7 +60,7 @@ export class JobPage extends HTMLElement {
       h('div', { class: 'acts' }, this.#start, this.#form, this.#pause,
         button('Copy link', () => this.#copyLink()),
         button('Copy command', () => void actions.copy(store.entries.get(this.job)?.job.command ?? '', 'the command')), this.#stop),
-      this.#lanes,
+      this.#attempts,
       h('div', { class: 'split' },
         h('section', { class: 'main' }, h('nav', { class: 'parts', 'aria-label': 'About the job' }, ...this.#parts, this.#chain), ...Object.values(this.#views)),
         h('aside', {}, this.#facts, this.#list)));
@@ -190,7 +190,7 @@ export class JobPage extends HTMLElement {
       this.#drawn = key;
       replace(this.#facts, ...facts(entry, run).flatMap(([name, value, title]) => [h('dt', { text: name }), h('dd', { title }, isolated(value))]));
       replace(this.#list, ...runList(entry, this.#runs, run));
-      replace(this.#lanes, ...lanes(this.job, [...(this.#runs?.runs ?? []), ...(job.running_on ?? [])], run, now));
+      replace(this.#attempts, ...attempts(this.job, [...(this.#runs?.runs ?? []), ...(job.running_on ?? [])], run, now));
     }
   }
 }
@@ -291,34 +291,24 @@ function runList({ job }, answer, shown) {
 }
 
 /**
- * The attempts of one firing, a line for each node; nothing if there was only one.
+ * The attempts of one firing on all nodes; nothing if there was only one.
  * @param {string} job
  * @param {Any[]} runs
  * @param {Any|null} shown
  * @param {number} now
  */
-function lanes(job, runs, shown, now) {
+function attempts(job, runs, shown, now) {
   const all = runs.filter((run) => shown?.firing && run.firing === shown.firing && run.started_at);
   const retry = all.map((run) => run.retry_at).filter((at) => at && Date.parse(at) > now)[0];
   if (all.length + (retry ? 1 : 0) < 2) {
     return [];
   }
-  const begin = (/** @type {Any} */ run) => Date.parse(run.started_at ?? '');
-  const end = (/** @type {Any} */ run) => (run.finished_at ? Date.parse(run.finished_at) : now);
-  const from = Math.min(...all.map(begin));
-  const to = Math.max(from + 1000, ...all.map(end), retry ? Date.parse(retry) : 0);
-  const place = (/** @type {HTMLElement} */ el, /** @type {number} */ at, /** @type {number} */ until) => {
-    el.style.left = `${(100 * (at - from)) / (to - from)}%`;
-    el.style.width = `${(100 * (until - at)) / (to - from)}%`;
-    return el;
-  };
-  return [...new Set(all.map((run) => run.node ?? ''))].sort().flatMap((node) => [
-    h('span', { class: 'dim' }, isolated(node)),
-    h('div', { class: 'lane' }, ...all.filter((run) => run.node === node).map((run) => place(h('a', {
-      class: `is-${run.outcome ? healthOfOutcome(run.outcome) : 'running'}`, href: jobAddress(job, `run/${run.run_id}`), 'aria-current': run.run_id === shown?.run_id ? 'true' : undefined,
-      title: `Attempt ${run.attempt ?? 1}, ${run.outcome ?? 'running'}, ${format.local(run.started_at)}`, 'aria-label': `Attempt ${run.attempt ?? 1}, ${run.outcome ?? 'running'}`,
-    }), begin(run), end(run)))),
-  ]).concat(retry ? [h('span', {}), h('p', { class: 'dim' }, `The next attempt is due at ${format.when(retry, now)}.`)] : []);
+  return [
+    ...all.map((run) => h('a', { href: jobAddress(job, `run/${run.run_id}`), 'aria-current': run.run_id === shown?.run_id },
+      mark(run.outcome ? healthOfOutcome(run.outcome) : 'running'), ` Attempt ${run.attempt ?? 1}`,
+      h('div', { class: 'dim' }, format.when(run.started_at ?? now, now), ' on ', isolated(run.node ?? '')))),
+    retry && h('p', { class: 'dim' }, `The next attempt is due at ${format.when(retry, now)}.`),
+  ];
 }
 
 customElements.define('job-page', JobPage);

@@ -21,6 +21,7 @@ func TestChain(t *testing.T) {
 	c := testcluster.New(t, testcluster.Options{Interval: 1, Distribution: "spread", Durable: true})
 	for _, n := range c.Nodes {
 		n.WriteFile("jobs.yaml", fmt.Sprintf(`jobs:
+  - {name: probe, schedule: "@every 2s", command: "true"}
   - {name: dump-shop, schedule: %q, command: "true"}
   - {name: copy-dump, after: [dump-shop], command: "true"}
   - {name: check-dump, after: [dump-shop], command: "true"}
@@ -41,6 +42,7 @@ func TestChain(t *testing.T) {
 		p.Type("dialog input", reason+"\r")
 	}
 
+	p.SeeText(row("probe"), "Done") // a new cluster grants no firings in its first seconds
 	p.SeeText(row("copy-dump"), "has not run yet", "after dump-shop")
 	p.Press("5")
 	p.SeeText("chain-list", "All chains are fine", "6 steps")
