@@ -26,7 +26,7 @@ func (p *Page) Work() Work {
 	p.tb.Helper()
 	ctx, cancel := context.WithTimeout(p.ctx, stepLimit)
 	defer cancel()
-	if _, err := chromedp.Call(ctx, performance.Enable, performance.EnableParams{}); err != nil {
+	if _, err := chromedp.Call(ctx, performance.Enable, performance.EnableParams{TimeDomain: performance.EnableTimeDomainThreadTicks}); err != nil {
 		p.tb.Fatal(err)
 	}
 	metrics, err := chromedp.Call(ctx, performance.GetMetrics, struct{}{})

@@ -14,14 +14,15 @@ func TestRetriesMissedAndOwed(t *testing.T) {
 	c := start(t, testcluster.Options{Interval: 1, Durable: true},
 		testcluster.Job{Name: "backup", After: "idle", Command: "echo 'disk full' >&2; exit 1",
 			More: "onFailure:\n  retry: {maximumRetries: 5, initialDelay: 1, maximumDelay: 3600, backoffMultiplier: 3600}"},
-		testcluster.Job{Name: "poll", Schedule: "*/3 * * * * * *", Command: "true", More: "startingDeadline: 2"},
+		testcluster.Job{Name: "train", Schedule: "*/3 * * * * * *", Command: "true", More: "startingDeadline: 2\nnodes: [gpu]"},
 		testcluster.Job{Name: "billing", Schedule: "*/3 * * * * * *", Command: "true", More: "startingDeadline: 2\nonMissed: run-all"},
 		testcluster.Job{Name: "idle", Schedule: never, Command: "true"})
 	c.AwaitAgreement("yacron-a")
-	testcluster.Eventually(t, "the new cluster grants firings", lastOutcome(c.Nodes[0], "poll", "success"))
+	testcluster.Eventually(t, "the new cluster grants firings", lastOutcome(c.Nodes[0], "billing", "success"))
 	command(t, c.Nodes[0], "chain", "run", "idle")
 	p := open(t, c.Nodes[0], browser.Options{})
 	p.SeeText(row("backup"), "Failed 2 times since", "Tries again in", "min on yacron-", "disk full")
+	p.SeeText(row("train"), "Missed")
 	p.Click(row("backup"))
 	p.Click(".attempts a")
 	p.SeeText(".attempts [aria-current=true]", "Attempt 1", "on yacron-a")
@@ -35,12 +36,11 @@ func TestRetriesMissedAndOwed(t *testing.T) {
 	c.Nodes[2].Kill()
 	p.SeeText(jobPage, "would not run on yacron-a")
 	p.Press("1")
-	p.SeeText(row("poll"), "Missed")
 	p.SeeText(row("billing"), "owed since")
 	examine(t, p, "owed", "light")
 	p.Click(browser.TestID("show-missed"))
 	p.Gone(row("idle"))
-	p.See(row("poll"))
+	p.See(row("train"))
 }
 
 // Output that is cut says so.
