@@ -25,7 +25,7 @@ const module = "github.com/yacron2/yacron2"
 var mayImport = map[string][]string{
 	".":       {"command"},
 	"api":     {}, // other programs import it: nothing internal
-	"command": {"api", "agent", "agent/config", "agent/httpapi", "scheduler", "scheduler/schedule", "internal/pki", "internal/readfile", "internal/version"},
+	"command": {"api", "election", "agent", "agent/config", "agent/httpapi", "scheduler", "scheduler/schedule", "internal/pki", "internal/readfile", "internal/version"},
 
 	// Only the agent sees its parts together.
 	"agent": {"agent/...", "api", "election", "gossip", "gossip/votes", "lease/...", "ledger", "scheduler/...",

@@ -134,7 +134,7 @@ func (a *Agent) Start(ctx context.Context) error {
 	if err := a.dispatcher.Start(context.WithoutCancel(ctx)); err != nil {
 		return fmt.Errorf("scheduler: %w", err)
 	}
-	a.reports.resume(a.history, a.config.Load().Jobs, a.log)
+	a.reports.resume(a.history, a.config.Load().Jobs, a.dispatcher.NextAttempt, a.log)
 	a.alarms.Start()
 	a.web.Start() // after the dispatcher: a client that gets an answer can start jobs
 	if !a.opts.Dev {

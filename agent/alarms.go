@@ -65,9 +65,13 @@ func (a *Agent) troubles() (all []alarm.Trouble) {
 		}
 		all = append(all, alarm.Trouble{Check: alarm.NoQuorum, Reason: reason + "; Leader jobs do not run"})
 	}
+	if reason := a.dataDirTrouble(); reason != "" {
+		all = append(all, alarm.Trouble{Check: alarm.NoDataDir, Reason: reason})
+	}
 	var others []string
 	for _, p := range view.Peers() {
 		switch {
+		case p.Status == election.StatusSelf:
 		case !p.Status.Fresh():
 			all = append(all, alarm.Trouble{Check: alarm.MemberMissing, Node: p.Host, Reason: "node " + p.Host + " cannot be reached for 5 minutes"})
 		case p.Status == election.StatusDrifted:

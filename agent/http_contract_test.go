@@ -97,6 +97,7 @@ jobs:
   - name: more
     command: "true"
     after: [many]
+dags: [{name: etl, schedule: "@yearly", tasks: [{id: gate, type: approval}]}]
 `
 
 // mediaJSON is the content type of answers in JSON.
@@ -241,6 +242,17 @@ func (x *contractRun) answers() {
 		{"POST", "/jobs/ask/decision", asJSON, `{"decision": "perhaps"}`, 400, mediaJSON, `{"error":"decision must be`},
 		{"POST", "/jobs/last/decision", asJSON, `{"decision": "approve"}`, 409, mediaJSON, `{"error":"'last': the job does not wait for approvals`},
 		{"POST", "/jobs/none/decision", asJSON, `{"decision": "approve"}`, 404, mediaJSON, `{"error":"Not Found"}`},
+		{"POST", "/jobs/etl._start/firings/2026-01-01T00:00:00Z/start", asJSON, "", 200, mediaJSON, `{"state":"started"`},
+		{"POST", "/dags/etl/trigger", nil, "", 200, mediaJSON, `{"state":"started"`},
+		{"POST", "/dags/many/trigger", nil, "A=b", 400, mediaJSON, `{"error":"the body must be JSON`},
+		{"POST", "/dags/long/trigger", nil, "", 409, mediaJSON, `{"error":"no chain begins`},
+		{"POST", "/dags/none/trigger", nil, "", 404, mediaJSON, `{"error":"Not Found"}`},
+		{"POST", "/dags/etl/runs/7/tasks/gate/decision", asJSON, `{"decision": "approve"}`, 400, mediaJSON, `{"error":"the key of a run`},
+		{"POST", "/dags/etl/runs/2026-01-01T00:00:00Z/tasks/none/decision", asJSON, `{"decision": "approve"}`, 404, mediaJSON, `{"error":"Not Found"}`},
+		{"POST", "/dags/etl/runs/2026-01-02T00:00:00Z/tasks/gate/decision", asJSON, `{"decision": "approve"}`, 409, mediaJSON, `{"error":"'etl.gate': the job does not wait`},
+		{"GET", "/jobs/off/runs/old/logs?node=node-a", nil, "", 200, "text/event-stream", ""},
+		{"GET", "/jobs/off/runs/none/logs", asJSON, "", 404, mediaJSON, `{"error":"no run 'none'`},
+		{"GET", "/jobs/long/runs/going/logs", asJSON, "", 503, mediaJSON, `{"error":"node node-b cannot be asked`},
 		{"GET", "/jobs/last/chain", nil, "", 200, mediaJSON, `{"name":"a/b \u00fc","firing":"`},
 		{"GET", "/jobs/last/chain?at=yesterday", nil, "", 400, "text/plain; charset=utf-8", "at must be an instant"},
 		{"GET", "/jobs/none/chain", asJSON, "", 404, mediaJSON, `{"error":"Not Found"}`},
@@ -317,6 +329,9 @@ func (x *contractRun) answers() {
 	}
 	eventually(t, "a job that waits for an approval", func() bool {
 		return x.exchange(transport, "POST", "/jobs/ask/decision", nil, `{"decision": "approve", "reason": "ü"}`).status == 200
+	})
+	eventually(t, "a task that waits for an approval", func() bool {
+		return x.exchange(transport, "POST", "/dags/etl/runs/2026-01-01T00:00:00Z/tasks/gate/decision", nil, `{"decision": "reject"}`).status == 200
 	})
 	a.write("jobs.yaml", "jobs: 5\n")
 	if got := x.exchange(transport, "POST", "/reload", nil, ""); got.status != 422 || !strings.HasPrefix(got.body, `{"state":"failed"`) {
@@ -446,11 +461,11 @@ func (x *contractRun) whileStopping() {
 	stopped := make(chan error, 1)
 	go func() { stopped <- a.Stop(context.Background()) }()
 	transport := a.transport()
-	for _, route := range []string{"GET /ready", "POST /jobs/other/start", "POST /jobs/other/firings/2026-01-01T00:00:00Z/start", "POST /jobs/other/chain/start", "POST /reload"} {
+	for _, route := range []string{"GET /ready", "POST /jobs/other/start", "POST /jobs/other/firings/2026-01-01T00:00:00Z/start", "POST /jobs/other/chain/start", "POST /dags/other/trigger", "POST /reload"} {
 		method, path, _ := strings.Cut(route, " ")
 		eventually(t, route+" is refused", func() bool {
 			got := x.exchange(transport, method, path, nil, "")
-			return got.status == 503 && strings.HasPrefix(got.body, "the agent is stopping")
+			return got.status == 503 && strings.Contains(got.body, "the agent is stopping")
 		})
 	}
 	if got := x.exchange(transport, "GET", "/jobs", nil, ""); got.status != 200 {

@@ -21,6 +21,7 @@ type question struct {
 	Slots  *slots.Sheet   `json:"slots,omitempty"`  // who holds the slots of shared limits?
 	Jobs   config.JobSums `json:"jobs,omitempty"`   // in which jobs does the node differ?
 	Search string         `json:"search,omitempty"` // which lines of output have this text?
+	Tail   *httpapi.Tail  `json:"tail,omitempty"`   // what has a run printed since?
 	Order  *httpapi.Order `json:"order,omitempty"`  // what is to be done
 }
 
@@ -29,6 +30,7 @@ type reply struct {
 	Slots       []slots.Sheet          `json:"slots,omitempty"`
 	Differences *config.JobDifferences `json:"differences,omitempty"`
 	Found       []httpapi.Found        `json:"found,omitempty"`
+	Tail        httpapi.TailLines      `json:"tail,omitzero"`
 	Start       *api.Start             `json:"start,omitempty"` // what came of the order
 }
 
@@ -51,6 +53,9 @@ func (a *Agent) answer(asked json.RawMessage) (json.RawMessage, error) {
 	if q.Search != "" {
 		out.Found = a.search(q.Search)
 	}
+	if q.Tail != nil {
+		out.Tail = q.Tail.Read(a.dispatcher, a.history)
+	}
 	if q.Order != nil {
 		out.Start = new(a.carry(*q.Order))
 	}
@@ -68,8 +73,8 @@ func (a *Agent) carry(o httpapi.Order) api.Start {
 	return o.Carry(ctx, a.dispatcher)
 }
 
-// orderTime is how long another node waits for what comes of its order.
-const orderTime = 5 * time.Second
+// orderTime is how long an order may take. The node that sent it waits a second longer.
+const orderTime = 4 * time.Second
 
 // Order implements httpapi.Records.
 func (r records) Order(ctx context.Context, node string, o httpapi.Order) (api.Start, error) {
@@ -81,6 +86,15 @@ func (r records) Order(ctx context.Context, node string, o httpapi.Order) (api.S
 		return api.Start{}, err
 	}
 	return *out.Start, nil
+}
+
+// Tail implements httpapi.Records.
+func (r records) Tail(ctx context.Context, node string, t httpapi.Tail) (httpapi.TailLines, error) {
+	if node == r.node() {
+		return t.Read(r.dispatcher, r.history), nil
+	}
+	out, err := r.ask(ctx, node, question{Tail: &t})
+	return out.Tail, err
 }
 
 // ask asks another node.

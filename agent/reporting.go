@@ -61,8 +61,7 @@ func (r reporting) statsd(e scheduler.Event) {
 	r.reporter.RunEnded(e.Job.Statsd, e.Job.Name, success, e.Result.FinishedAt.Sub(e.Result.StartedAt))
 }
 
-// finished reports a finished run, unless it was cancelled. No retry follows a run that
-// was lost with its agent. Healthchecks is told of the last attempt only.
+// finished reports a finished run, unless it was cancelled. Healthchecks is told of the last attempt only.
 func (r reporting) finished(e scheduler.Event) {
 	receipt := r.receipt(e.Run.Unreported, e.Run.ID)
 	defer receipt.Release()
@@ -72,7 +71,7 @@ func (r reporting) finished(e scheduler.Event) {
 		r.check(report.OnSuccess, e, receipt)
 	case history.Failure, history.Lost:
 		r.send(report.OnFailure, e.Job.OnFailure, e, receipt)
-		if e.Permanent || e.Run.Outcome == history.Lost {
+		if e.RetryAt.IsZero() {
 			r.send(report.OnPermanentFailure, e.Job.OnPermanentFailure, e, receipt)
 			r.check(report.OnPermanentFailure, e, receipt)
 		}

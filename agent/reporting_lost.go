@@ -1,6 +1,8 @@
 package agent
 
 import (
+	"time"
+
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/yacron2/yacron2/scheduler"
@@ -10,7 +12,7 @@ import (
 
 // resume sends the reports that an earlier agent did not deliver, and those of the runs that were lost with
 // it, as jobs configure them today. Each is forgotten when it is delivered or given up.
-func (r reporting) resume(store history.Store, jobs []*scheduler.Job, log hclog.Logger) {
+func (r reporting) resume(store history.Store, jobs []*scheduler.Job, nextAttempt func(*history.Run) time.Time, log hclog.Logger) {
 	file, ok := store.(*history.File)
 	if !ok {
 		return // without a data directory nothing is known of earlier agents
@@ -32,7 +34,7 @@ func (r reporting) resume(store history.Store, jobs []*scheduler.Job, log hclog.
 		last.Unreported = true
 		e := scheduler.Event{
 			Job: job, RunID: last.ID, Trigger: scheduler.Trigger(last.Trigger), Firing: last.Firing, Attempt: last.Attempt, Run: &last,
-			Permanent: last.RetryAt.IsZero(), Result: output(store, &last),
+			RetryAt: nextAttempt(&last), Result: output(store, &last),
 		}
 		if last.Outcome == history.Cancelled {
 			r.abandoned(e)

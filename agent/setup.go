@@ -67,6 +67,7 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 	a.reports = reporting{reporter: reporter, node: a.node, reported: hist.Reported}
 	a.alarms = alarm.New(alarm.Config{
 		Process: a.instanceID, Node: a.node, Store: hist, Standing: a.standing, Troubles: a.troubles, Tell: a.tell, Beat: a.heartbeat,
+		Unfinished: func(job string) (time.Time, string) { return a.dispatcher.Unfinished(job) },
 	})
 	dispatcher, err := scheduler.NewDispatcher(scheduler.DispatcherConfig{
 		Node:    a.node(),
@@ -84,6 +85,9 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 		Slots:    hist,
 		Durable:  a.dataInUse != "",
 		Events: func(e scheduler.Event) {
+			if e.Chained {
+				a.ledger.Hurry()
+			}
 			a.reports.observe(e)
 			a.metrics.Observe(e)
 			a.events.Observe(e)
@@ -94,8 +98,13 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 	}
 	a.dispatcher = dispatcher
 	hist.OnCommit(dispatcher.Watched)
+	a.coordination = newCoordination(log.Named("cluster"), func(c scheduler.Coordinator) {
+		a.share(c)
+		dispatcher.SetCoordinator(c)
+		a.events.ViewChanged()
+	}, dispatcher.AwaitClaims)
 	a.ledger = ledger.New(ledger.Config{
-		Node: a.node, Store: hist, Logger: log, Output: a.output, Seen: dispatcher.Seen, Answer: a.answer,
+		Node: a.node, Store: hist, Logger: log, Output: a.output, Seen: dispatcher.Seen, Answer: a.answer, Removed: a.removedNode,
 		Paused: func(news []history.ClusterPause) {
 			dispatcher.PausesChanged()
 			a.events.Paused(news)
@@ -105,11 +114,6 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 			a.events.Learnt(news)
 		},
 	})
-	a.coordination = newCoordination(log.Named("cluster"), func(c scheduler.Coordinator) {
-		a.share(c)
-		dispatcher.SetCoordinator(c)
-		a.events.ViewChanged()
-	}, dispatcher.AwaitClaims)
 	handler, err := httpapi.NewHandler(httpapi.Config{
 		Logger:  log.Named("http"),
 		Node:    a.node,
@@ -122,7 +126,7 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 		Dispatcher:   dispatcher,
 		History:      hist,
 		Records:      records{a},
-		Cluster:      a.coordination,
+		Cluster:      clusterState{a.coordination, a},
 		Certificates: a.certificates,
 		Events:       a.events,
 		Log:          a.logs,
@@ -192,7 +196,11 @@ func (a *Agent) install(ctx context.Context, cfg *config.Config, plan *blueprint
 	})
 	a.dispatcher.Apply(scheduler.Plan{Jobs: cfg.Jobs, Elect: cfg.Cluster != nil && cfg.Cluster.ElectLeader, JobSet: cfg.JobSetID, Node: a.node()})
 	a.voting.begin(cfg)
-	a.coordination.Apply(ctx, plan, newJobSet(cfg))
+	set := newJobSet(cfg)
+	for _, j := range a.dispatcher.Retired() {
+		set.jobs[j.Name] = j
+	}
+	a.coordination.Apply(ctx, plan, set)
 	a.endVoting(cfg)
 	_ = a.web.Apply(web) // it logs addresses that cannot be bound
 }

@@ -14,7 +14,10 @@ const (
 	StepRunning   = "running"
 	StepSucceeded = "succeeded"
 	StepRetrying  = "retrying" // it failed, and is tried again
-	StepFailed    = "failed"   // no attempt is left, or it was cancelled or lost
+	StepFailed    = "failed"   // no attempt is left, or it was cancelled
+	StepUnknown   = "unknown"  // it started on a node that does not answer
+	StepLost      = "lost"     // its result is not known, and no attempt is left
+	StepSkipped   = "skipped"  // it does not run, and that is no failure
 	StepBlocked   = "blocked"  // a job before it did not succeed
 	StepMissed    = "missed"   // it could not run
 )
@@ -22,6 +25,7 @@ const (
 // Chain is the answer to GET /jobs/{name}/chain: one round of the chain to which a job belongs.
 type Chain struct {
 	Name   string    `json:"name"`            // of its first job
+	DAG    string    `json:"dag,omitempty"`   // of which that job is a task
 	Firing Instant   `json:"firing,omitzero"` // with which the round began; absent before the first
 	Rounds []Instant `json:"rounds"`          // those that are known, the newest first
 	Steps  []Step    `json:"steps"`           // in the order in which they run
@@ -31,10 +35,15 @@ type Chain struct {
 type Step struct {
 	Name  string   `json:"name"`
 	After []string `json:"after,omitempty"` // the jobs before it
-	// State is one of the Step constants; absent before the first round.
+	// State is one of the Step constants; absent if the round is not known.
 	State  string `json:"state,omitempty"`
 	Reason string `json:"reason,omitempty"` // why it waits, failed or cannot run, in words
-	Run    *Run   `json:"run,omitempty"`    // its newest attempt that has ended
+	Run    *Run   `json:"run,omitempty"`    // its newest attempt, if that has ended
+	// Node and StartedAt are those of its newest attempt, also while that runs.
+	Node      string  `json:"node,omitempty"`
+	StartedAt Instant `json:"started_at,omitzero"`
+	// Approval: the job runs no command, and waits for a decision.
+	Approval bool `json:"approval,omitempty"`
 }
 
 // Chain returns the newest round of the chain to which a job belongs, or the one that began at an instant unless
@@ -47,7 +56,7 @@ func (c *Client) Chain(ctx context.Context, job string, at time.Time) (Chain, er
 	return get[Chain](ctx, c, jobPath(job, "chain", query))
 }
 
-// StartChain starts the first job of a chain on the agent asked; the others follow.
+// StartChain starts a round of a chain, which is named by a first job or by its DAG.
 func (c *Client) StartChain(ctx context.Context, job string) (Start, error) {
 	return c.start(ctx, jobPath(job, "chain/start", nil))
 }

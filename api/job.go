@@ -15,8 +15,10 @@ type Job struct {
 	// Timezone is an IANA name; null for local time that has no such name.
 	Timezone NullString `json:"timezone"`
 	// After lists the jobs before this one in its chain; absent if it has a schedule of its own.
-	After   []string `json:"after,omitempty"`
-	Running bool     `json:"running"`
+	After []string `json:"after,omitempty"`
+	// DAG is the name of the DAG of which the job is a task; absent for other jobs.
+	DAG     string `json:"dag,omitempty"`
+	Running bool   `json:"running"`
 	// PIDs lists the processes that exist; it may be empty while Running is true. It
 	// must not be nil when written.
 	PIDs []int `json:"pids"`
@@ -42,7 +44,8 @@ type Job struct {
 	Waiting string   `json:"waiting,omitempty"`
 	// Paused is absent unless a pause keeps the job from firing on this node.
 	Paused *Pause `json:"paused,omitempty"`
-	// Overdue has the limits of the job's sla that are passed: maxTimeSinceSuccess, lateAfter, maxRuntime.
+	// Overdue has the limits of the job's sla that are passed: maxTimeSinceSuccess, lateAfter, maxRuntime,
+	// maxChainRuntime.
 	Overdue []string `json:"overdue,omitempty"`
 	// RunningOn lists the runs that go on at any node, the oldest first; absent if there is
 	// none, and unless all nodes are asked about.

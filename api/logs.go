@@ -62,6 +62,12 @@ func (c *Client) LogsSoFar(ctx context.Context, job string, take func(LogLine) e
 	return c.logs(ctx, c.scoped(jobPath(job, "logs", url.Values{"follow": {"false"}})), "", take)
 }
 
+// RunLogs is Logs for one run on any node. node may be "" if the run is in the history. The stream ends with
+// LogEndRunning if that node stops answering.
+func (c *Client) RunLogs(ctx context.Context, job, run, node string, take func(LogLine) error) (LogEnd, error) {
+	return c.logs(ctx, jobPath(job, "runs/"+url.PathEscape(run)+"/logs", onNode(node)), "", take)
+}
+
 func (c *Client) logs(ctx context.Context, path, id string, take func(LogLine) error) (LogEnd, error) {
 	var end LogEnd
 	err := c.events(ctx, path, id, func(m message) error {

@@ -23,6 +23,10 @@ type Start struct {
 	// from an older agent.
 	RunID  string `json:"run_id,omitempty"`
 	Reason string `json:"reason,omitempty"` // in words; "" if it started
+	// Node is where it runs; absent from an agent of version 0.1.
+	Node string `json:"node,omitempty"`
+	// Firing is the instant of the firing or round; absent for a plain start.
+	Firing Instant `json:"firing,omitzero"`
 }
 
 // StartRun runs one job now on the agent asked and returns what came of it. A run that did

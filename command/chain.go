@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"flag"
 	"slices"
@@ -29,7 +30,7 @@ func (c *chainListCommand) run(ctx context.Context) int {
 	known := map[string]bool{}
 	var rows [][]string
 	for _, j := range jobs {
-		if len(j.After) == 0 || known[j.Name] {
+		if len(j.After) == 0 && j.DAG == "" || known[j.Name] {
 			continue
 		}
 		chain, err := c.client.Chain(ctx, j.Name, time.Time{})
@@ -41,7 +42,7 @@ func (c *chainListCommand) run(ctx context.Context) int {
 			names[i] = s.Name
 			known[s.Name] = true
 		}
-		rows = append(rows, []string{chain.Name, instantText(chain.Firing), chainText(&chain), strings.Join(names, ", ")})
+		rows = append(rows, []string{cmp.Or(chain.DAG, chain.Name), instantText(chain.Firing), chainText(&chain), strings.Join(names, ", ")})
 	}
 	if len(rows) == 0 {
 		c.printf("No job comes after another one.\n")
@@ -53,13 +54,16 @@ func (c *chainListCommand) run(ctx context.Context) int {
 
 // chainText says in short how a round stands: by its worst job.
 func chainText(chain *api.Chain) string {
-	for _, state := range []string{api.StepFailed, api.StepMissed, api.StepRetrying, api.StepRunning, api.StepWaiting} {
+	for _, state := range []string{api.StepFailed, api.StepLost, api.StepMissed, api.StepUnknown, api.StepRetrying, api.StepRunning, api.StepWaiting, api.StepBlocked, api.StepSkipped} {
 		if i := slices.IndexFunc(chain.Steps, func(s api.Step) bool { return s.State == state }); i >= 0 {
 			return chain.Steps[i].Name + " " + state
 		}
 	}
 	if chain.Firing.IsZero() {
 		return "no round yet"
+	}
+	if !slices.ContainsFunc(chain.Rounds, func(at api.Instant) bool { return at.Equal(chain.Firing.Time) }) {
+		return "no such round is known"
 	}
 	return api.StepSucceeded
 }
@@ -89,16 +93,9 @@ func (c *chainShowCommand) run(ctx context.Context) int {
 	case c.format == formatJSON:
 		return c.json(chain)
 	}
-	pairs(c.Stdout, [][2]string{{"Chain", chain.Name}, {"Round", instantText(chain.Firing)}, {"State", chainText(&chain)}})
+	pairs(c.Stdout, [][2]string{{"Chain", cmp.Or(chain.DAG, chain.Name)}, {"Round", instantText(chain.Firing)}, {"State", chainText(&chain)}})
 	c.printf("\n")
-	rows := make([][]string, len(chain.Steps))
-	for i, s := range chain.Steps {
-		rows[i] = []string{s.Name, strings.Join(s.After, ", "), s.State, "", "", "", s.Reason}
-		if s.Run != nil {
-			rows[i][3], rows[i][4], rows[i][5] = s.Run.Node, instantText(s.Run.StartedAt), secondsText(s.Run.Duration)
-		}
-	}
-	table(c.Stdout, []string{"JOB", "AFTER", "STATE", "NODE", "STARTED", "TOOK", "REASON"}, rows)
+	table(c.Stdout, []string{"JOB", "STATE", "NODE", "STARTED", "TOOK", "REASON"}, chainRows(chain.Steps))
 	return exitOK
 }
 
@@ -109,8 +106,8 @@ func (c *chainRunCommand) flags(*flag.FlagSet) {}
 
 func (c *chainRunCommand) about() (synopsis, usage, text string) {
 	return "Begin a round of a chain now", "[options] JOB", `
-Starts the first job of a chain now, on the node of the agent asked. The others
-follow as in any other round.
+Starts a round of a chain now. JOB is its first job, or the name of a DAG. Each
+job runs on the node that owns it.
 
 Exit codes: 0 it started; 1 it did not, and why is printed; 2 misuse.`
 }
@@ -129,7 +126,7 @@ func (m *Meta) reportStart(ctx context.Context, start api.Start, err error) int 
 		m.errorf("%s did not start: %s", plain(m.args[0]), plain(start.Reason))
 		return exitFailed
 	}
-	m.printf("Started %s at %s, run %s.\n", plain(m.args[0]), m.client.Address(), plain(start.RunID))
+	m.printf("Started %s on %s in the round of %s, run %s.\n", plain(m.args[0]), plain(start.Node), instantText(start.Firing), plain(start.RunID))
 	return exitOK
 }
 
@@ -141,15 +138,14 @@ type chainRetryCommand struct {
 }
 
 func (c *chainRetryCommand) flags(fs *flag.FlagSet) {
-	fs.Func("at", "Go on with the round that began at this `INSTANT`.", setInstant(&c.at))
-	fs.StringVar(&c.from, "from", "", "Start this `JOB` of the chain, also if it has succeeded.")
+	fs.Func("at", "Repeat the round that began at this `INSTANT`.", setInstant(&c.at))
+	fs.StringVar(&c.from, "from", "", "Repeat this `JOB` and all jobs after it, even if they have succeeded.")
 }
 
 func (c *chainRetryCommand) about() (synopsis, usage, text string) {
-	return "Go on with a round of a chain that has stopped", "[options] JOB", `
-Starts the jobs again that failed or could not run in the newest round of a chain,
-on the node of the agent asked. The jobs that they kept from running follow by
-themselves. Jobs that have succeeded are not repeated.
+	return "Repeat a round of a chain from a job on", "[options] JOB", `
+Repeats the jobs that are failed, lost, missed or unknown in the newest round of a
+chain, and all jobs after them. An unknown job may still be running on its node.
 
 Exit codes: 0 all of them started, or there was nothing to do; 1 one did not, and
 why is printed; 2 misuse.`
@@ -160,24 +156,47 @@ func (c *chainRetryCommand) run(ctx context.Context) int {
 	if err != nil {
 		return c.failJob(ctx, err)
 	}
-	code, found := exitOK, false
-	for _, s := range chain.Steps {
-		if c.from != "" && s.Name != c.from || c.from == "" && s.State != api.StepFailed && s.State != api.StepMissed {
+	steps := c.startingPoints(&chain)
+	switch {
+	case chain.Firing.IsZero():
+		c.errorf("the chain has no round yet")
+		return exitFailed
+	case len(steps) == 0 && c.from != "":
+		c.errorf("%s is not a job of this chain", plain(c.from))
+		return exitFailed
+	case len(steps) == 0:
+		c.printf("No job of the round of %s has failed. -at selects another round.\n", instantText(chain.Firing))
+	}
+	code := exitOK
+	for _, s := range steps {
+		if s.Approval {
+			c.errorf("%s is an approval, and has no command to repeat", plain(s.Name))
+			c.hintf("%s continues a rejected round", shellJoin([]string{"yacron2", "chain", "approve", plain(s.Name), "-at", chain.Firing.UTC().Format(time.RFC3339)}))
+			code = exitFailed
 			continue
 		}
-		found = true
 		start, err := c.client.StartFiring(ctx, s.Name, chain.Firing.Time, true)
 		c.args = []string{s.Name}
 		code = max(code, c.reportStart(ctx, start, err))
 	}
-	switch {
-	case !found && c.from != "":
-		c.errorf("%s is no job of this chain", plain(c.from))
-		return exitFailed
-	case !found:
-		c.printf("No job of the round of %s has failed.\n", instantText(chain.Firing))
-	}
 	return code
+}
+
+// startingPoints returns the jobs to start. Those after them follow by themselves.
+func (c *chainRetryCommand) startingPoints(chain *api.Chain) (steps []api.Step) {
+	repeated := make(map[string]bool)
+	for _, s := range chain.Steps {
+		switch {
+		case slices.ContainsFunc(s.After, func(name string) bool { return repeated[name] }):
+		case s.Name == c.from, s.Name == chain.DAG+"."+c.from,
+			c.from == "" && slices.Contains([]string{api.StepFailed, api.StepLost, api.StepMissed, api.StepUnknown}, s.State):
+			steps = append(steps, s)
+		default:
+			continue
+		}
+		repeated[s.Name] = true
+	}
+	return steps
 }
 
 // chainApproveCommand decides on a job that waits for that.

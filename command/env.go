@@ -17,6 +17,7 @@ const (
 
 // Env is what a command sees of the process around it.
 type Env struct {
+	Stdin          io.Reader
 	Stdout, Stderr io.Writer
 	Getenv         func(string) string
 	Now            func() time.Time
@@ -30,7 +31,7 @@ type Env struct {
 // ProcessEnv returns the environment of this process.
 func ProcessEnv() Env {
 	return Env{
-		Stdout: os.Stdout, Stderr: os.Stderr, Getenv: os.Getenv, Now: time.Now,
+		Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Getenv: os.Getenv, Now: time.Now,
 		ConfigDirs: []string{"/etc/yacron2", "/etc/yacron2.d"}, Terminal: isTerminal,
 	}
 }

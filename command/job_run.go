@@ -1,15 +1,18 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
 	"net/http"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/election"
 )
 
 // jobRunCommand starts a job now, perhaps for firings of the past.
@@ -21,6 +24,7 @@ type jobRunCommand struct {
 	wait     bool
 	set      map[string]string // parameters
 	node     string            // "": that of the agent asked
+	output   sync.Mutex        // held while runs are followed and something is printed
 }
 
 func (c *jobRunCommand) flags(fs *flag.FlagSet) {
@@ -47,18 +51,18 @@ func (c *jobRunCommand) about() (synopsis, usage, text string) {
 	return "Start a job now, or run what it missed", "[options] JOB", `
 Starts a job now, on the node of the agent asked, whatever its schedule says and
 which node leads the cluster, and prints the ID of the run. Its concurrencyPolicy
-holds: with Forbid nothing starts while the job runs there.
+holds: with Forbid nothing starts while the job runs on any node.
 
 With -at it runs a firing of the past, and with -from all firings of a span, unless
 they have run on any node. The job finds the instant in YACRON2_FIRING.
 
 Does not wait for the end, except with -wait and -from: yacron2 job history JOB
-lists how runs ended.
+lists how runs ended. With -wait, Ctrl-C asks whether to cancel the job.
 
 Exit codes: 0 the job started, or starts when the instances that it replaces have
 ended; with -from all firings succeeded or had run; with -wait that of the job, or 1
 if it has none or the run failed with 0; 1 it did not start, or a run did not
-succeed, and why is printed; 2 misuse.`
+succeed, and why is printed; 2 misuse; 130 Ctrl-C, and the job continues.`
 }
 
 func (c *jobRunCommand) run(ctx context.Context) int {
@@ -71,7 +75,10 @@ func (c *jobRunCommand) run(ctx context.Context) int {
 		return c.misuse("-again needs -at or -from")
 	case (len(c.set) > 0 || c.node != "") && !(c.at.IsZero() && c.from.IsZero()):
 		return c.misuse("-set and -node go with a start now, not with -at or -from")
-	case c.node == "all":
+	case len(c.set) > 0 && c.lacksParameters(ctx):
+		c.errorf("%s has no parameters", plain(c.args[0]))
+		return exitFailed
+	case c.node == allNodes:
 		return c.everywhere(ctx)
 	case c.wait && !c.from.IsZero():
 		return c.misuse("-from waits for each run: leave -wait out")
@@ -87,14 +94,27 @@ func (c *jobRunCommand) run(ctx context.Context) int {
 		c.hintf("yacron2 why %s lists the attempt", shellJoin([]string{plain(c.args[0])}))
 		return exitFailed
 	}
-	if c.wait && start.RunID != "" {
-		return c.follow(ctx, start.RunID, "")
+	switch {
+	case c.wait:
+		if start.State == api.StartWaiting {
+			c.hintf("%s", plain(start.Reason))
+		}
+		return c.await(ctx, start)
+	case start.Node != "" && (c.node != "" || !c.at.IsZero()):
+		c.printStart(start, "on "+plain(start.Node))
+	default:
+		c.printStart(start, "at "+c.client.Address())
 	}
+	return exitOK
+}
+
+// printStart says that the job has started, or is waiting to start.
+func (c *jobRunCommand) printStart(start api.Start, where string) {
 	done := "Started"
 	if start.State == api.StartWaiting {
 		done = "Accepted"
 	}
-	c.printf("%s %s at %s", done, plain(c.args[0]), c.client.Address())
+	c.printf("%s %s %s", done, plain(c.args[0]), where)
 	if start.RunID != "" {
 		c.printf(", run %s", plain(start.RunID))
 	}
@@ -102,91 +122,83 @@ func (c *jobRunCommand) run(ctx context.Context) int {
 		c.printf(": %s", plain(start.Reason))
 	}
 	c.printf(".\n")
-	return exitOK
 }
 
-// everywhere starts the job on every node that the agent asked reaches.
+// allNodes is the value of -node for every node.
+const allNodes = "all"
+
+// everywhere starts the job at once on every node on which it may run.
 func (c *jobRunCommand) everywhere(ctx context.Context) int {
+	job, err := c.client.Job(ctx, c.args[0])
+	if err != nil {
+		return c.failJob(ctx, err)
+	}
 	cluster, err := c.client.Cluster(ctx)
 	if err != nil {
 		return c.fail(err)
 	}
-	nodes := []string{string(cluster.NodeName)}
-	for _, p := range cluster.Peers {
-		if p.NodeName != "" {
-			nodes = append(nodes, string(p.NodeName))
+	nodes, err := matchingNodes(&cluster, job.Nodes)
+	if err != nil {
+		return c.fail(err)
+	}
+	if len(nodes) > 1 && job.ConcurrencyPolicy == "Forbid" && job.ClusterPolicy != "" && job.ClusterPolicy != string(election.EveryNode) {
+		c.errorf("%s can't run on all nodes at once: its concurrencyPolicy is Forbid", plain(job.Name))
+		c.hintf("name one node, or give the job the clusterPolicy EveryNode")
+		return exitFailed
+	}
+	starts, errs := make([]api.Start, len(nodes)), make([]error, len(nodes))
+	var asked sync.WaitGroup
+	for i, node := range nodes {
+		asked.Go(func() { starts[i], errs[i] = c.client.StartWith(ctx, job.Name, node, c.set) })
+	}
+	asked.Wait()
+	code := exitOK
+	var running []api.Start
+	for i, start := range starts {
+		switch {
+		case errs[i] != nil:
+			code = c.fail(errs[i])
+		case start.State == api.StartFailed:
+			c.errorf("%s: it did not start: %s", plain(start.Node), plain(start.Reason))
+			code = exitFailed
+		case c.wait:
+			running = append(running, start)
+		default:
+			c.printStart(start, "on "+plain(start.Node))
 		}
 	}
-	code := exitOK
-	for _, node := range nodes {
-		start, err := c.client.StartWith(ctx, c.args[0], node, c.set)
-		switch {
-		case err != nil:
-			c.errorf("%s: %v", plain(node), err)
-			code = exitFailed
-		case start.State == api.StartFailed:
-			c.errorf("%s: it did not start: %s", plain(node), plain(start.Reason))
-			code = exitFailed
-		case c.wait && start.RunID != "":
-			code = max(code, c.follow(ctx, start.RunID, node+": "))
-		default:
-			c.printf("Started %s on %s, run %s.\n", plain(c.args[0]), plain(node), plain(start.RunID))
-		}
+	if len(running) > 0 {
+		code = max(code, c.await(ctx, running...))
 	}
 	return code
 }
 
-// follow prints what a run captures until it ends, each line behind a prefix, and returns its exit code. A run on
-// another node can't be followed, and is printed when it has ended.
-func (c *jobRunCommand) follow(ctx context.Context, id, prefix string) int {
-	write := c.pass(false)
-	if c.node == "" {
-		if _, err := c.client.Logs(ctx, c.args[0], write); err != nil && ctx.Err() == nil {
-			return c.fail(err)
-		}
-	}
-	run, err := c.ended(ctx, id)
-	if err == nil && c.node != "" {
-		output, _ := c.client.Output(ctx, c.args[0], id) // without it, the outcome still counts
-		for _, line := range output.Lines {
-			line.Line = prefix + line.Line
-			if err := write(line); err != nil {
-				return c.fail(err)
-			}
-		}
-	}
+// matchingNodes returns the nodes that a job may run on. One that has never answered is named by its address.
+func matchingNodes(cluster *api.Cluster, selector election.Selector) (nodes []string, err error) {
 	switch {
-	case ctx.Err() != nil:
-		c.hintf("the run goes on: yacron2 job cancel %s ends it", shellJoin([]string{plain(c.args[0])}))
-		return exitFailed
-	case err != nil:
-		return c.fail(err)
-	case run.Outcome != api.OutcomeSuccess:
-		c.errorf("%s: %s", exitText(run.Outcome, run.ExitCode), plain(string(run.FailReason)))
-		if run.ExitCode != nil && *run.ExitCode > 0 {
-			return *run.ExitCode
-		}
-		return exitFailed
+	case !cluster.Enabled:
+		return []string{""}, nil
+	case cluster.Lease != nil:
+		return nil, errors.New("the nodes of a lease backend have no connections to each other: ask each agent with -address")
+	case selector.Matches(cluster.NodeName, cluster.Tags):
+		nodes = append(nodes, cluster.NodeName)
 	}
-	return exitOK
+	for _, p := range cluster.Peers {
+		if name := string(p.NodeName); p.Status != string(election.StatusSelf) && (name == "" || selector.Matches(name, p.Tags)) {
+			nodes = append(nodes, cmp.Or(name, p.Host))
+		}
+	}
+	if len(nodes) == 0 {
+		return nil, errors.New("no node matches the key nodes of the job")
+	}
+	slices.Sort(nodes)
+	return slices.Compact(nodes), nil
 }
 
-// ended waits for the end of a run.
-func (c *jobRunCommand) ended(ctx context.Context, id string) (*api.Run, error) {
-	for {
-		runs, err := c.client.AllNodes().Runs(ctx, c.args[0])
-		if err != nil {
-			return nil, err
-		}
-		if i := slices.IndexFunc(runs.Runs, func(r api.Run) bool { return r.ID == id }); i >= 0 {
-			return &runs.Runs[i], nil
-		}
-		select {
-		case <-ctx.Done():
-			return nil, ctx.Err()
-		case <-time.After(200 * time.Millisecond):
-		}
-	}
+// lacksParameters reports whether the job is known to have no parameters. The agent would ignore them.
+func (c *jobRunCommand) lacksParameters(ctx context.Context) bool {
+	job, err := c.client.Job(ctx, c.args[0])
+	return err == nil && len(job.Parameters) == 0
 }
 
 // start starts the job, for a firing unless at is zero.
@@ -216,7 +228,7 @@ const mostFilled = 1000
 
 // fill lists the firings of a span and runs them, one after the other.
 func (c *jobRunCommand) fill(ctx context.Context) int {
-	if c.to.IsZero() {
+	if c.to.IsZero() || c.to.After(c.Now()) {
 		c.to = c.Now()
 	}
 	next, err := c.client.Next(ctx, c.args[0], mostFilled, c.from.Add(-time.Nanosecond))
@@ -232,11 +244,14 @@ func (c *jobRunCommand) fill(ctx context.Context) int {
 		return c.misuse("there are %d firings or more: name a shorter time", mostFilled)
 	}
 	c.printf("%s of %s, from %s to %s:\n", count(len(firings), "firing"), plain(c.args[0]), instantText(firings[0].At), instantText(firings[len(firings)-1].At))
-	code := exitOK
 	for _, f := range firings {
+		c.printf("  %s\n", instantText(f.At))
+	}
+	code := exitOK
+	for i, f := range firings {
 		c.at = f.At.Time
 		outcome, ok := c.runOne(ctx)
-		c.printf("%s  %s\n", instantText(f.At), plain(outcome))
+		c.printf("[%d/%d] %s  %s\n", i+1, len(firings), instantText(f.At), plain(outcome))
 		if !ok {
 			code = exitFailed
 		}
@@ -251,7 +266,7 @@ func (c *jobRunCommand) fill(ctx context.Context) int {
 func (c *jobRunCommand) runOne(ctx context.Context) (outcome string, ok bool) {
 	start, err := c.start(ctx, c.at)
 	switch {
-	case api.StatusOf(err) == http.StatusConflict:
+	case api.StatusOf(err) == http.StatusConflict && strings.Contains(err.Error(), "has run"):
 		return "has run", true
 	case err != nil:
 		c.failStart(ctx, err)
@@ -259,7 +274,7 @@ func (c *jobRunCommand) runOne(ctx context.Context) (outcome string, ok bool) {
 	case start.State == api.StartFailed:
 		return "did not start: " + start.Reason, false
 	}
-	r, err := c.ended(ctx, start.RunID)
+	r, err := c.ended(ctx, start, func(api.LogLine) error { return nil })
 	switch {
 	case ctx.Err() != nil:
 		return "was started, and goes on", false

@@ -41,6 +41,7 @@ func (c *nextCommand) flags(fs *flag.FlagSet) {
 		})
 	}
 	c.formatFlag(fs)
+	c.clientFlags(fs)
 }
 
 func (c *nextCommand) about() (synopsis, usage, text string) {
@@ -48,6 +49,9 @@ func (c *nextCommand) about() (synopsis, usage, text string) {
 Lists when jobs will run, in UTC and in each job's time zone, and notes the
 effects of daylight saving time. PATH is a file or a directory. Disabled jobs
 are listed only with -job.
+
+With -address or YACRON2_HTTP_ADDR, the table starts with the firings that jobs
+still owe according to that agent.
 
 To try a schedule without a configuration:
 
@@ -94,6 +98,7 @@ func (c *nextCommand) run(ctx context.Context) int {
 	if c.format == formatJSON {
 		return c.json(firings)
 	}
+	c.printOwed(ctx)
 	if len(firings) == 0 {
 		c.printf("Nothing fires.\n")
 		return exitOK
@@ -133,6 +138,9 @@ func (c *nextCommand) firings(jobs []*scheduler.Job) []firing {
 			continue
 		}
 		for _, o := range schedule.Upcoming(j.Schedule, j.Location, c.from, c.count) {
+			if len(j.After) > 0 {
+				o.Note = j.ScheduleText
+			}
 			list = append(list, firing{
 				Job: j.Name, At: api.At(o.At), Local: o.Local.Format(time.RFC3339), Zone: api.NullString(j.Timezone),
 				Note: api.NullString(o.Note), local: o.Local,

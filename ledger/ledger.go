@@ -30,6 +30,7 @@ type Store interface {
 	Newest(limit int) history.Batch
 	Merge(b history.Batch) (news []history.Entry, missing bool)
 	Lose(over func(node, origin string) bool) (lost []history.Run)
+	ClusterStarted() []history.Run
 	Resume(number uint64)
 	PauseEverywhere(pause history.Pause, over bool) (history.ClusterPause, error)
 	MergePauses(pauses []history.ClusterPause) (news []history.ClusterPause)
@@ -71,6 +72,8 @@ type Config struct {
 	Seen func() *history.Seen
 	// Answer answers the questions of other nodes, see Ledger.Question. May be nil.
 	Answer func(question json.RawMessage) (json.RawMessage, error)
+	// Removed reports whether a node is no longer a member, so that its runs are lost. May be nil.
+	Removed func(node string) bool
 	// Paused is called with new decisions on the pauses of all nodes. May be nil.
 	Paused func(news []history.ClusterPause)
 }
@@ -218,12 +221,18 @@ func (l *Ledger) lose(over func(node, origin string) bool) {
 
 // expire records what nodes had running that are gone for good.
 func (l *Ledger) expire() {
-	l.lose(func(_, origin string) bool {
+	removed := make(map[string]bool) // asked outside of the store's lock
+	for _, run := range l.cfg.Store.ClusterStarted() {
+		if _, asked := removed[run.Node]; !asked && l.cfg.Removed != nil {
+			removed[run.Node] = l.cfg.Removed(run.Node)
+		}
+	}
+	l.lose(func(node, origin string) bool {
 		last := l.began
 		if heard, ok := l.heard.Load(origin); ok {
 			last = heard.(time.Time)
 		}
-		return time.Since(last) > goneAfter
+		return removed[node] || time.Since(last) > goneAfter
 	})
 }
 
@@ -269,6 +278,29 @@ func (l *Ledger) Others() (all history.Seen, complete bool) {
 		all.Owed = append(all.Owed, seen.Owed...)
 	}
 	return all, complete
+}
+
+// Volatile returns how many of the reachable nodes have no data directory.
+func (l *Ledger) Volatile() (n int) {
+	peers := l.reachable()
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, p := range peers {
+		if l.seen[p.Process].Volatile {
+			n++
+		}
+	}
+	return n
+}
+
+// Hurry sends the newest records without the usual pause between messages, because another node may
+// be waiting for them.
+func (l *Ledger) Hurry() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, p := range l.peers {
+		signal(p.hurry)
+	}
 }
 
 // hear takes in what another node knows of firings that were due.

@@ -18,6 +18,7 @@ import (
 type peer struct {
 	process string
 	wake    chan struct{}
+	hurry   chan struct{} // ends the pause after a message
 	lacking atomic.Bool   // ask for what this node lacks
 	known   atomic.Bool   // it has told all that it knows
 	told    atomic.Uint64 // up to which number the peer has this node's changes
@@ -38,7 +39,7 @@ func (l *Ledger) peer(process string) *peer {
 	if p := l.peers[process]; p != nil || l.ctx.Err() != nil {
 		return p
 	}
-	p := &peer{process: process, wake: make(chan struct{}, 1)}
+	p := &peer{process: process, wake: make(chan struct{}, 1), hurry: make(chan struct{}, 1)}
 	p.lacking.Store(true)
 	l.peers[process] = p
 	l.done.Go(func() { l.exchange(p) })
@@ -71,8 +72,9 @@ func (l *Ledger) exchange(p *peer) {
 		if errors.Is(err, ErrSilent) {
 			l.silent.Store(p.process, peers[i].Node)
 		}
+		var hurry <-chan struct{}
 		if err == nil {
-			pause = pushGap
+			pause, hurry = pushGap, p.hurry
 		} else {
 			l.log.Debug("a node does not exchange records", "instance", p.process, "error", err)
 			p.greeted = false
@@ -83,6 +85,7 @@ func (l *Ledger) exchange(p *peer) {
 		select {
 		case <-l.ctx.Done():
 			return
+		case <-hurry:
 		case <-time.After(pause):
 		}
 	}

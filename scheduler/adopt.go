@@ -46,14 +46,12 @@ func (d *Dispatcher) outlived(r history.Run) *instance {
 		begun: make(chan struct{}), done: make(chan struct{}),
 	}
 	if !r.Firing.IsZero() {
-		inst.firing = &firing{entry: e, at: r.Firing, trigger: inst.trigger}
+		inst.firing = &firing{entry: e, at: r.Firing, repeat: r.Repeat, trigger: inst.trigger}
 	}
-	if inst.trigger != TriggerManual && inst.job.Enabled && inst.job.Retry.Maximum != 0 {
+	if (inst.trigger != TriggerManual || inst.inRound()) && inst.job.Enabled && inst.job.Retry.Maximum != 0 {
 		d.cancelRetry(e) // of a run that was started before
-		retry := &retryState{entry: e, at: r.Firing, token: r.Token, count: r.Attempt - 1}
-		for n := range retry.count {
-			retry.delay = nextDelay(inst.job.Retry, n, retry.delay)
-		}
+		retry := &retryState{entry: e, at: r.Firing, repeat: r.Repeat, token: r.Token, count: r.Attempt - 1}
+		retry.delay = delayAfter(inst.job.Retry, retry.count)
 		e.retry, inst.retry = retry, retry
 	}
 	return inst

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/scheduler/history"
-	"github.com/yacron2/yacron2/scheduler/run"
 )
 
 // The errors of Decide.
@@ -13,6 +12,17 @@ var (
 	ErrNoApproval = errors.New("the job does not wait for approvals")
 	ErrNotWaiting = errors.New("the job does not wait for an approval now")
 )
+
+// OnReject says what the rejection of an approval means for its round.
+type OnReject string
+
+// The values of OnReject. The jobs after the approval run in neither case, unless their rule is AllDone.
+const (
+	RejectFail OnReject = "fail" // it is recorded and reported as a failure
+	RejectSkip OnReject = "skip" // it is recorded as cancelled, and the round counts as finished
+)
+
+const waitsForApproval = "it waits for an approval"
 
 // Approval is what a person has decided on a round of a job with Approval.
 type Approval struct {
@@ -38,52 +48,36 @@ func (a *Approval) text() string {
 	return text
 }
 
-// Decide ends a round of a job that waits for an approval, and returns the instant of the round. The jobs after it
-// see a run that succeeded or failed. The error is ErrUnknownJob, ErrDisabled, ErrStopping, ErrNoApproval,
-// ErrNotWaiting, or that of the history.
+// Decide ends a round of a job that waits for an approval, and returns the instant of the round. A round
+// that was rejected can be approved later by naming it. The error is ErrUnknownJob, ErrDisabled, ErrStopping,
+// ErrNoApproval, ErrNotWaiting, or that of the history.
 func (d *Dispatcher) Decide(a Approval) (at time.Time, err error) {
-	job, at, err := d.awaited(a)
-	if err != nil {
-		return at, err
-	}
-	now := d.now()
-	record := &history.Run{ID: newRunID(now), Job: job.Name, Firing: at, Trigger: string(TriggerManual), Attempt: 1, Node: d.node(),
-		StartedAt: now, FinishedAt: now, Outcome: history.Success, Notes: []string{a.text()}}
-	if !a.Granted {
-		record.Outcome, record.FailReason, record.Notes = history.Failure, a.text(), nil
-	}
-	record.Unreported = job.tells(record)
-	if err := d.cfg.History.AddRun(*record); err != nil {
-		return at, err
-	}
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.records.event(Event{Kind: RunFinished, At: now, Job: job, RunID: record.ID, Trigger: TriggerManual, Firing: at, Attempt: 1,
-		Run: record, Result: &run.Result{StartedAt: now, FinishedAt: now}, Permanent: !a.Granted})
-	d.settleOwed(d.entries[job.Name], at, at)
-	d.poke()
-	return at, nil
-}
-
-// awaited returns the job and the round that an approval is about.
-func (d *Dispatcher) awaited(a Approval) (job *Job, at time.Time, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if err := d.startableLocked(a.Job); err != nil {
-		return nil, at, err
+		return at, err
 	}
 	e := d.entries[a.Job]
-	switch {
-	case !e.job.Approval:
-		return nil, at, ErrNoApproval
-	case e.owed == nil || len(e.owed.list) == 0:
-		return nil, at, ErrNotWaiting
-	}
-	if at = a.At.UTC(); a.At.IsZero() {
+	if at = a.At.UTC(); at.IsZero() && e.owed != nil && len(e.owed.list) > 0 {
 		at = e.owed.list.first()
 	}
-	if waits, blocked := d.upstream(e, at); waits != "" || blocked != "" || !e.owed.list.has(at) {
-		return nil, at, ErrNotWaiting
+	step := d.survey().step(e.name, at)
+	record := &history.Run{Firing: at, Repeat: step.repeat, Trigger: string(TriggerManual), StartedAt: d.now(), By: a.By}
+	switch {
+	case !step.Job.Approval:
+		return at, ErrNoApproval
+	case a.Granted && !a.At.IsZero() && step.Run != nil && step.State != StepSucceeded:
+		record.Repeat = d.nextRepeat(step)
+	case at.IsZero() || step.State != StepWaiting || len(step.awaits) > 0 || !e.owesRound(at) && !d.wasDue(e, at):
+		return at, ErrNotWaiting
 	}
-	return e.job, at, nil
+	switch {
+	case a.Granted:
+		record.Outcome, record.Notes = history.Success, []string{a.text()}
+	case step.Job.OnReject == RejectSkip:
+		record.Outcome, record.FailReason = history.Cancelled, a.text()
+	default:
+		record.Outcome, record.FailReason = history.Failure, a.text()
+	}
+	return at, d.endRound(e, record)
 }

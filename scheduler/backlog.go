@@ -5,20 +5,41 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/schedule"
 )
 
 // backlog is a set of firings of one job: all those of its schedule from the first to the last of each
 // span. Spans are in order, and there are other firings between them. A backlog is never changed.
 type backlog []history.Span
 
+var everySecond, _ = schedule.Parse("* * * * * * *", schedule.DayMatchAnd) // a valid constant
+
+// grid and gridZone return the schedule by which the spans of a backlog are read. A round of a chain can
+// start at any second, by hand or by a schedule from before a reload.
+func (j *Job) grid() *schedule.Schedule {
+	if j.step() {
+		return everySecond
+	}
+	return j.Schedule
+}
+
+func (j *Job) gridZone() *time.Location {
+	if j.step() {
+		return time.UTC
+	}
+	return j.Location
+}
+
 // following and preceding return the firing after one, and the one before; zero: there is none.
-func (j *Job) following(at time.Time) time.Time { return j.Schedule.Next(at, j.Location) }
+func (j *Job) following(at time.Time) time.Time { return j.grid().Next(at, j.gridZone()) }
 func (j *Job) preceding(at time.Time) time.Time {
-	return j.Schedule.Prev(at.Add(-time.Second), j.Location)
+	return j.grid().Prev(at.Add(-1).Truncate(time.Second), j.gridZone())
 }
 
 // firesAt reports whether a firing of the schedule is due at an instant.
-func (j *Job) firesAt(at time.Time) bool { return j.following(at.Add(-time.Second)).Equal(at) }
+func (j *Job) firesAt(at time.Time) bool {
+	return j.Schedule.Next(at.Add(-time.Second), j.Location).Equal(at)
+}
 
 // with returns the backlog with the firings from first to last.
 func (b backlog) with(j *Job, first, last time.Time) backlog {
@@ -64,6 +85,14 @@ func (b backlog) before(j *Job, at time.Time) backlog {
 	return b.without(j, at, at.AddDate(1000, 0, 0))
 }
 
+// outside returns the firings that were not due during a pause.
+func (b backlog) outside(j *Job, p history.Pause) backlog {
+	if p.Until.IsZero() {
+		return b.before(j, p.Since)
+	}
+	return b.without(j, p.Since, p.Until.Add(-1))
+}
+
 // has reports whether a firing of the job is in the backlog.
 func (b backlog) has(at time.Time) bool {
 	return slices.ContainsFunc(b, func(s history.Span) bool { return !at.Before(s.First) && !at.After(s.Last) })
@@ -76,7 +105,7 @@ func (b backlog) last() time.Time  { return b[len(b)-1].Last }
 // count returns how many firings there are.
 func (b backlog) count(j *Job) (n int64) {
 	for _, s := range b {
-		n += max(1, j.Schedule.Count(s.First.Add(-time.Second), s.Last, j.Location)) // 1: a chain was started by hand
+		n += j.grid().Count(s.First.Add(-time.Second), s.Last, j.gridZone())
 	}
 	return n
 }
@@ -84,7 +113,7 @@ func (b backlog) count(j *Job) (n int64) {
 // newest returns the oldest of the newest n firings.
 func (b backlog) newest(j *Job, n int) (at time.Time) {
 	for i := len(b) - 1; i >= 0 && n > 0; i-- {
-		list, _ := j.Schedule.Newest(b[i].First.Add(-time.Second), b[i].Last, j.Location, n)
+		list, _ := j.grid().Newest(b[i].First.Add(-time.Second), b[i].Last, j.gridZone(), n)
 		at = list[0]
 		n -= len(list)
 	}

@@ -1,12 +1,17 @@
 package scheduler
 
 import (
-	"fmt"
+	"cmp"
+	"slices"
 	"time"
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
+
+// A job with After is a step of a chain. A round is all that follows from one firing of the chain's
+// first jobs, and is identified by the instant of that firing. Each step owes a round from its start,
+// on all nodes, so it is claimed, survives a restart and moves to another node like any owed firing.
 
 // TriggerRule says when a step of a chain runs.
 type TriggerRule string
@@ -17,127 +22,173 @@ const (
 	AllDone    TriggerRule = "all_done"    // they have ended, whatever the outcome
 )
 
-// A job with After is a step of a chain. It owes each firing with which the chain begins, from that
-// moment on, and may start once the jobs before it have ended. So a step is claimed, outlives its agent
-// and moves to another node like any firing that could not run when it was due.
-
 func (j *Job) step() bool { return len(j.After) > 0 }
 
-// linkSteps finds the steps that come after each job, directly or not. mu is held.
-func (d *Dispatcher) linkSteps() {
-	d.steps = make(map[string][]*entry)
-	var link func(name string, e *entry)
-	link = func(name string, e *entry) {
-		for _, before := range d.entries[name].job.After {
-			if x := d.entries[before]; x == nil || x.job == nil {
-				continue // the configuration would not have loaded
+// jobChain is a set of jobs that are connected by After, or that are tasks of one DAG.
+type jobChain struct {
+	members []*entry // each after the jobs that it follows
+	firsts  []*entry // the members that are no steps
+}
+
+// linkChains sets the chain of each job. mu is held.
+func (d *Dispatcher) linkChains() {
+	neighbours := make(map[*entry][]*entry)
+	connect := func(a, b *entry) {
+		neighbours[a], neighbours[b] = append(neighbours[a], b), append(neighbours[b], a)
+	}
+	dags := make(map[string]*entry)
+	for _, e := range d.jobs {
+		e.chain = nil
+		for _, before := range d.jobsBefore(e) {
+			connect(e, before)
+		}
+		if dag := e.job.DAG; dag != "" {
+			dags[dag] = cmp.Or(dags[dag], e)
+			connect(e, dags[dag])
+		}
+	}
+	var join func(*entry, *jobChain)
+	join = func(e *entry, c *jobChain) {
+		if e.chain == nil {
+			e.chain = c
+			for _, other := range neighbours[e] {
+				join(other, c)
 			}
-			if list := d.steps[before]; len(list) == 0 || list[len(list)-1] != e {
-				d.steps[before] = append(list, e)
-				link(before, e)
-			}
+		}
+	}
+	listed := make(map[*entry]bool)
+	var list func(*entry)
+	list = func(e *entry) {
+		if listed[e] {
+			return
+		}
+		listed[e] = true
+		for _, before := range d.jobsBefore(e) {
+			list(before)
+		}
+		e.chain.members = append(e.chain.members, e)
+		if !e.job.step() {
+			e.chain.firsts = append(e.chain.firsts, e)
 		}
 	}
 	for _, e := range d.jobs {
-		if e.job.step() {
-			link(e.name, e)
+		if e.job.step() || len(neighbours[e]) > 0 {
+			join(e, new(jobChain))
+			list(e)
 		}
 	}
 }
 
-// follow makes the steps after a job owe a firing that has begun there. since is when the job was started.
-// mu is held.
-func (d *Dispatcher) follow(job string, at, since time.Time) {
-	for _, e := range d.steps[job] {
-		if held := d.table.HeldSince(e.job); e.job.Enabled && !d.ignores(e.job) && !held.IsZero() && since.After(held.Add(-election.ClockSkew)) && !d.settledStep(e, at) {
-			d.owe(e, at, at)
-		}
-	}
-	if len(d.steps[job]) > 0 {
-		d.poke()
-	}
-}
-
-// elsewhere reports whether another process has a firing, and has not told yet what it did. mu is held.
-func (d *Dispatcher) elsewhere(job string, at time.Time) bool {
-	key := firingKey{job, at.UnixNano()}
-	closed, _ := d.opened.closed.has(key)
-	return closed || d.opened.list[key] != nil
-}
-
-// settledStep reports whether a step has run for a firing, or never will. mu is held.
-func (d *Dispatcher) settledStep(e *entry, at time.Time) bool {
-	if d.elsewhere(e.name, at) {
-		return true
-	}
-	if !d.needsClaim(e.job) {
-		return d.cfg.History.Ran(e.name, at, d.node())
-	}
-	kept := history.DefaultLimits().RunsPerJob
-	runs := d.cfg.History.ClusterRuns(e.name, kept)
-	return d.cfg.History.Settled(e.name, at) || len(runs) == kept && at.Before(runs[0].Firing)
-}
-
-// upstream says for what a step waits, and which job keeps it from running at all. mu is held.
-func (d *Dispatcher) upstream(e *entry, at time.Time) (waits, blocked string) {
+// jobsBefore returns the configured jobs that a job follows directly. mu is held.
+func (d *Dispatcher) jobsBefore(e *entry) (list []*entry) {
 	for _, name := range e.job.After {
-		switch d.stepState(name, at) {
-		case stepPending:
-			waits = name + " has not ended"
-		case stepFailed:
-			if e.job.TriggerRule != AllDone {
-				return "", name
-			}
+		if before := d.entries[name]; before != nil && before.job != nil {
+			list = append(list, before)
 		}
 	}
-	return waits, ""
+	return list
 }
 
-type stepState int
-
-const (
-	stepPending stepState = iota
-	stepDone
-	stepFailed
-)
-
-// stepState tells what became of a job for a firing of its chain. mu is held.
-func (d *Dispatcher) stepState(name string, at time.Time) stepState {
-	x := d.entries[name]
-	if x == nil || x.job == nil {
-		return stepFailed
+// follow takes in a run that has started or ended: the steps of its chain owe its round. mu is held.
+func (s *survey) follow(run *history.Run) {
+	d := s.Dispatcher
+	e := d.entries[run.Job]
+	if e == nil || e.job == nil || e.chain == nil || run.Firing.IsZero() || d.table == nil {
+		return
 	}
-	settled := d.cfg.History.Settled(name, at) // before the run, which may be recorded right now
-	run, goesOn := d.cfg.History.Attempt(name, at, d.ranHere(x.job))
-	switch {
-	case goesOn, run != nil && promises(run):
-		return stepPending
-	case run != nil && run.Outcome == history.Success:
-		return stepDone
-	case run != nil:
-		return stepFailed
-	case settled:
-		return stepFailed
-	case x.owed != nil && x.owed.list.has(at), d.elsewhere(name, at):
-		return stepPending
-	case x.job.step() || d.now().After(deadline(x.job, at).Add(holderWait)):
-		return stepFailed
-	}
-	return stepPending // another first job of the chain, which is about to start
-}
-
-// skipBlocked ends the rounds of a step in which a job before it did not succeed, and says for what the
-// next one waits. The history changes without mu, so each round is looked at once. mu is held.
-func (d *Dispatcher) skipBlocked(e *entry) (waits string) {
-	for e.owed != nil && len(e.owed.list) > 0 && !e.owed.busy && e.owed.granted == nil {
-		at := e.owed.list.first()
-		waits, blocked := d.upstream(e, at)
-		if blocked == "" {
-			return waits
-		}
-		d.decide(&firing{entry: e, at: at, trigger: TriggerAfter}, verdict{outcome: DecidedSkipped, code: CodeUpstream,
-			reason: fmt.Sprintf("%s did not succeed: once it has, this job follows", blocked)})
+	d.poke()
+	at, began := run.Firing.UTC(), roundStart(e.job, run)
+	d.keepOutcome(e, run)
+	if e.job.step() && s.step(e.name, at).State != StepWaiting {
 		d.settleOwed(e, at, at)
 	}
-	return ""
+	key := firingKey{e.chain.members[0].name, at.UnixNano()}
+	if !began.After(s.followed[key]) {
+		return
+	}
+	s.followed[key] = began
+	for _, step := range e.chain.members {
+		if step.job.step() && d.takesPart(step, began) {
+			s.oweRound(step, at)
+		}
+	}
+}
+
+// roundStart returns when the round of a run was started or repeated, as far as that run shows.
+func roundStart(job *Job, run *history.Run) time.Time {
+	if !job.step() && run.Attempt == 1 {
+		return later(run.Firing, run.StartedAt)
+	}
+	return later(run.Firing, run.Repeat)
+}
+
+// takesPart reports whether a step was configured when a round started. mu is held.
+func (d *Dispatcher) takesPart(e *entry, began time.Time) bool {
+	since := d.table.HeldSince(e.job)
+	if since.IsZero() || e.retired {
+		return false
+	}
+	if !since.After(d.began) && !d.before.Until.IsZero() && d.before.Knows(e.job.ScheduleSum()) {
+		since = d.before.Until.Add(-election.ClockSkew) // older rounds are among the stored debts
+	}
+	return !began.Before(since)
+}
+
+// oweRound makes a step owe a round in which it has yet to run. mu is held.
+func (s *survey) oweRound(e *entry, at time.Time) {
+	if e.owesRound(at) || s.ignores(e.job) || s.step(e.name, at).State != StepWaiting {
+		return
+	}
+	if !s.needsClaim(e.job) || !s.forgotten(s.step(e.name, at), at) {
+		s.owe(e, at, at)
+	}
+}
+
+func (e *entry) owesRound(at time.Time) bool { return e.owed != nil && e.owed.list.has(at) }
+
+// recallRounds finds the rounds that the previous agent started, but did not store as debts before it was
+// killed. mu is held.
+func (d *Dispatcher) recallRounds() {
+	s := d.survey()
+	for _, e := range d.jobs {
+		if e.chain == nil {
+			continue
+		}
+		for _, run := range d.knownRuns(e) {
+			s.follow(&run)
+		}
+	}
+}
+
+// knownRuns returns the ended and the running runs of a job that count for this node. mu is held.
+func (d *Dispatcher) knownRuns(e *entry) []history.Run {
+	runs := append(d.cfg.History.ClusterRuns(e.name, history.DefaultLimits().RunsPerJob), d.cfg.History.Running(e.name)...)
+	node := d.ranHere(e.job)
+	return slices.DeleteFunc(runs, func(r history.Run) bool { return node != "" && r.Node != node })
+}
+
+// oldestRound returns the oldest round for which a job of a chain may be claimed without owing it now: one
+// that has yet to start, or one whose run may get lost. It is zero if there is none. mu is held.
+func (d *Dispatcher) oldestRound(e *entry) (oldest time.Time) {
+	if e.chain == nil {
+		return oldest
+	}
+	for _, first := range e.chain.firsts {
+		if first.owed != nil && len(first.owed.list) > 0 {
+			oldest = earlierOf(oldest, first.owed.list.first())
+		}
+	}
+	for _, run := range d.cfg.History.Running(e.name) {
+		if !run.Firing.IsZero() {
+			oldest = earlierOf(oldest, run.Firing)
+		}
+	}
+	return oldest
+}
+
+func later(a, b time.Time) time.Time {
+	if b.After(a) {
+		return b
+	}
+	return a
 }

@@ -1,154 +1,114 @@
 package scheduler
 
 import (
-	"context"
-	"errors"
+	"cmp"
 	"slices"
 	"time"
-
-	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// ErrNoChain is what StartChain returns for a job that no other job follows, or that follows one itself.
-var ErrNoChain = errors.New("no chain begins with this job")
-
-// Chain tells how the jobs of a chain stand in one of its rounds.
+// Chain is one round of a chain.
 type Chain struct {
 	First  string      // the name of its first job, or of one of them
-	At     time.Time   // the firing with which the round began; zero: none is known
+	At     time.Time   // the instant of the round; zero: none is known
 	Rounds []time.Time // all that are known, the newest first
-	Steps  []Step      // in the order in which they run
+	Steps  []Step      // each after the jobs that it follows
 }
 
-// Step is one job in a round of its chain.
-type Step struct {
-	Job     *Job
-	Run     *history.Run // its newest attempt that has ended; nil: none
-	Running bool
-	Waits   string // for what it waits; "" unless it does
-	Blocked string // the job before it that did not succeed; "" unless that keeps it from running
-	Missed  bool   // it could not run, and has a record of that
-}
-
-// Chain returns the round of a job's chain that began with a firing, the newest one if at is the zero time. ok is
-// false if there is no such job.
+// Chain returns a round of the chain of a job, or of a DAG; the newest round if at is zero. A job outside
+// of chains is a chain of its own. ok is false if the name is unknown.
 func (d *Dispatcher) Chain(name string, at time.Time) (c Chain, ok bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	e := d.entries[name]
-	if e == nil || e.job == nil {
+	e := d.jobOrDAG(name)
+	if e == nil {
 		return c, false
 	}
-	for e.job.step() {
-		e = d.entries[e.job.After[0]]
+	members := []*entry{e}
+	if e.chain != nil {
+		members = e.chain.members
 	}
-	c.First, c.At = e.name, at
-	list := append(d.firsts(e), d.steps[e.name]...)
-	depths := make(map[*entry]int)
-	slices.SortStableFunc(list, func(a, b *entry) int { return d.depth(a, depths) - d.depth(b, depths) })
-	rounds := make(map[int64]time.Time)
-	for _, s := range list {
-		for _, r := range d.cfg.History.ClusterRuns(s.name, history.DefaultLimits().RunsPerJob) {
-			rounds[r.Firing.UnixNano()] = r.Firing.UTC()
-		}
-		if s.owed != nil && len(s.owed.list) > 0 {
-			rounds[s.owed.list.last().UnixNano()] = s.owed.list.last().UTC()
-		}
-	}
-	for _, r := range rounds {
-		if !r.IsZero() {
-			c.Rounds = append(c.Rounds, r)
-		}
-	}
-	slices.SortFunc(c.Rounds, func(a, b time.Time) int { return b.Compare(a) })
+	c = Chain{First: members[0].name, At: at.UTC(), Rounds: d.knownRounds(members)}
 	if at.IsZero() && len(c.Rounds) > 0 {
 		c.At = c.Rounds[0]
 	}
-	for _, s := range list {
-		c.Steps = append(c.Steps, d.stepOf(s, c.At))
+	s, known := d.survey(), slices.ContainsFunc(c.Rounds, c.At.Equal)
+	for _, member := range members {
+		step := Step{Job: member.job}
+		if known {
+			step = s.status(member, c.At)
+		}
+		c.Steps = append(c.Steps, step)
 	}
 	return c, true
 }
 
-// firsts returns a job with which a chain begins, and the others with which it begins too. mu is held.
-func (d *Dispatcher) firsts(e *entry) []*entry {
-	list := []*entry{e}
-	for _, s := range d.steps[e.name] {
-		for _, before := range s.job.After {
-			if x := d.entries[before]; !slices.Contains(list, x) && !x.job.step() {
-				list = append(list, x)
-			}
+// jobOrDAG returns the job with a name, else a task of the DAG with that name, else nil. mu is held.
+func (d *Dispatcher) jobOrDAG(name string) *entry {
+	if e := d.entries[name]; e != nil && e.job != nil {
+		return e
+	}
+	for _, e := range d.jobs {
+		if name != "" && e.job.DAG == name {
+			return e
 		}
 	}
-	return list
+	return nil
 }
 
-// depth is how many jobs come before one at most. It keeps what it finds in known: there may be far more ways
-// through a chain than jobs in it. mu is held.
-func (d *Dispatcher) depth(e *entry, known map[*entry]int) int {
-	n, ok := known[e]
-	if !ok {
-		for _, name := range e.job.After {
-			n = max(n, d.depth(d.entries[name], known)+1)
+// knownRounds returns the rounds of some jobs, the newest first. mu is held.
+func (d *Dispatcher) knownRounds(members []*entry) (rounds []time.Time) {
+	for _, e := range members {
+		rounds = append(rounds, d.roundsOf(e)...)
+		for _, r := range d.knownRuns(e) {
+			rounds = append(rounds, r.Firing)
 		}
-		known[e] = n
 	}
-	return n
+	slices.SortFunc(rounds, func(a, b time.Time) int { return b.Compare(a) })
+	return slices.CompactFunc(slices.DeleteFunc(rounds, time.Time.IsZero), time.Time.Equal)
 }
 
-// stepOf tells how a job stands in a round. mu is held.
-func (d *Dispatcher) stepOf(e *entry, at time.Time) Step {
-	s := Step{Job: e.job}
-	if at.IsZero() {
-		return s
-	}
-	s.Run, s.Running = d.cfg.History.Attempt(e.name, at, d.ranHere(e.job))
+// status is step, with what this node knows besides the records.
+func (s *survey) status(e *entry, at time.Time) Step {
+	step := *s.step(e.name, at)
 	switch {
-	case s.Running, s.Run != nil:
-	case d.cfg.History.Settled(e.name, at):
-		s.Missed = true
-	case e.job.step():
-		if s.Waits, s.Blocked = d.upstream(e, at); s.Waits == "" && s.Blocked == "" && e.owed != nil && e.owed.list.has(at) {
-			s.Waits = e.owed.waits
+	case step.Run == nil && e.job.switchedOff():
+		step.State = StepSkipped
+	case step.State != StepWaiting || !step.Job.step():
+	case !e.owesRound(at):
+		if s.caughtUp && !s.takesPart(e, later(at, step.repeat)) {
+			step.State, step.Reason = StepSkipped, "it is not part of this round"
 		}
+	case step.Reason != "":
+	case step.Job.Approval:
+		step.Reason = waitsForApproval
+	case e.owed.list.first().Before(at):
+		step.Reason = "its round of " + e.owed.list.first().Format(time.RFC3339) + " comes first"
+	default:
+		step.Reason = e.owed.waits
 	}
-	return s
+	return step
 }
 
-// StartChain starts the first jobs of a chain by hand; the others follow as usual. at is the instant by which the
-// round is known: YACRON2_FIRING of all its jobs. It waits, and returns errors, like StartJob.
-func (d *Dispatcher) StartChain(ctx context.Context, name string, watch time.Duration) (runID string, at time.Time, err error) {
+// Unfinished returns the oldest round of a job's chain that is in progress or has stopped, and the job that
+// holds it up. Rounds before a finished one do not count. at is zero if there is no such round.
+func (d *Dispatcher) Unfinished(job string) (at time.Time, cause string) {
 	d.mu.Lock()
-	if err := d.startableLocked(name); err != nil {
-		d.mu.Unlock()
-		return "", at, err
+	defer d.mu.Unlock()
+	e := d.entries[job]
+	if e == nil || e.job == nil || e.chain == nil {
+		return at, ""
 	}
-	job := d.entries[name].job
-	if len(d.steps[name]) == 0 || job.step() {
-		d.mu.Unlock()
-		return "", at, ErrNoChain
-	}
-	firsts := d.firsts(d.entries[name])
-	at = d.now().Truncate(time.Second)
-	if job.firesAt(at) {
-		at = at.Add(-time.Second) // this one is a round of its own
-	}
-	d.mu.Unlock()
-	for i, first := range firsts {
-		id, err := d.startNow(ctx, first.name, at, watch)
-		if err != nil {
-			return id, at, err
+	s := d.survey()
+	for _, round := range d.knownRounds(e.chain.members) {
+		i := slices.IndexFunc(e.chain.members, func(m *entry) bool {
+			state := s.status(m, round).State
+			return state != StepSucceeded && state != StepSkipped
+		})
+		if i < 0 {
+			break
 		}
-		if i == 0 {
-			runID = id
-		}
+		step := s.status(e.chain.members[i], round)
+		at, cause = round, step.Job.Name+": "+cmp.Or(step.Reason, string(step.State))
 	}
-	return runID, at, nil
-}
-
-// wasDue reports whether there was a firing of a job: by its schedule, or because its chain was started by hand.
-// mu is held.
-func (d *Dispatcher) wasDue(job *Job, at time.Time) bool {
-	ran := func(name string) bool { return d.cfg.History.Ran(name, at, d.ranHere(job)) }
-	return job.firesAt(at) || ran(job.Name) || slices.ContainsFunc(job.After, ran)
+	return at, cause
 }

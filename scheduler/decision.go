@@ -111,6 +111,7 @@ type firing struct {
 	number  int       // claims of the firing that can't be won any more
 	asked   time.Time // when it was claimed first, with the monotonic reading
 	refused bool      // the claim can't be won, and no other process is known to have the firing
+	repeat  time.Time // see history.Run.Repeat
 	owed    bool      // it could not run when it was due
 
 	// first and count are set if this stands for several firings with one verdict, of which at is

@@ -58,9 +58,11 @@ type History interface {
 	ClearPause(job string) (found bool, err error)
 	// Ran reports whether a run of a firing is known: on any node, or only on the one named.
 	Ran(job string, firing time.Time, node string) bool
-	// Attempt returns the newest ended attempt of a firing, nil if none is known, and whether one goes on: on
-	// any node, or only on the one named.
-	Attempt(job string, firing time.Time, node string) (ended *history.Run, goesOn bool)
+	// Attempt returns the newest attempt of a firing, ended or running, on any node or only on the one
+	// named; nil if none is known.
+	Attempt(job string, firing time.Time, node string) *history.Run
+	// Running returns the runs of a job that have not ended, on any node.
+	Running(job string) []history.Run
 	// ClusterRuns returns the last n ended runs of a job on any node, oldest first.
 	ClusterRuns(job string, n int) []history.Run
 	// Owed and Watched return what jobs still had to run, and what was seen to, when the agent before
@@ -157,7 +159,7 @@ type Dispatcher struct {
 	runs    sync.WaitGroup // one per instance
 
 	// mu guards what follows. No method of the coordinator, the runner, the history
-	// (but Pause and what follows it, which use memory only) or a receiver is called while it is held,
+	// (but Pause and what follows it, which use memory only, and see endRound) or a receiver is called while it is held,
 	// so that any of them may ask back and none can hold up a tick.
 	mu          sync.Mutex
 	phase       phase
@@ -175,8 +177,9 @@ type Dispatcher struct {
 	clock       clock
 	consumed    consumed
 	opened      openFirings
-	steps       map[string][]*entry // by job: all that come after it in its chain
-	indebted    map[string]*entry   // those that have firings to make up for
+	rounds      map[firingKey]keptStep // of chains, while they are in progress
+	swept       time.Time              // see sweepRounds; monotonic
+	indebted    map[string]*entry      // those that have firings to make up for
 	reserved    map[reservationKey]reservation
 	reviewedAll time.Time                    // see unparked; monotonic
 	flights     instants                     // of firings that are being claimed or started
@@ -185,6 +188,7 @@ type Dispatcher struct {
 	// What was due before this agent was started: see reviewDowntime.
 	before           history.Watch
 	madeUp, caughtUp bool      // for the jobs that only this node runs; for all
+	informed         bool      // this node has the records of all reachable nodes; kept up to date while firings are owed
 	quorate          time.Time // since when there is a majority; monotonic
 	retries          retryHeap
 	promised         map[string]history.Run // by job: failures whose next attempt is another node's, so far
@@ -207,6 +211,9 @@ type entry struct {
 	subject   *Job      // the newest one that was, for what is told; never nil
 	newest    time.Time // the latest firing that came due
 	owed      *debt     // nil: nothing is owed
+	chain     *jobChain // nil: the job is not part of one
+	retired   bool      // a removed step that rounds in progress still need
+	abandoned string    // ID of the newest run whose retry was given up here
 	instances []*instance
 	retry     *retryState
 	finished  finishedLog
@@ -257,6 +264,7 @@ func NewDispatcher(cfg DispatcherConfig) (*Dispatcher, error) {
 		opened:   newOpenFirings(),
 		indebted: make(map[string]*entry),
 		reserved: make(map[reservationKey]reservation),
+		rounds:   make(map[firingKey]keptStep),
 		flights:  make(instants),
 		promised: make(map[string]history.Run),
 		reboots:  make(map[string]*pendingReboot),
@@ -268,6 +276,7 @@ func NewDispatcher(cfg DispatcherConfig) (*Dispatcher, error) {
 	d.slots = d.newSlots()
 	d.logs.limit = logBytes
 	d.records = newRecorder(cfg.History, cfg.Events, d.log)
+	d.records.wrote = d.poke // a step may wait for the record
 	d.launcher = newLauncher(max(4, runtime.GOMAXPROCS(0)))
 	return d, nil
 }
@@ -305,6 +314,7 @@ func (d *Dispatcher) Apply(plan Plan) {
 	if d.phase == phaseRunning && d.planned {
 		d.tick(now, nil) // what is due by the old plan is due
 	}
+	plan.Jobs = d.keepRounds(plan.Jobs)
 	before := d.entries
 	d.entries = make(map[string]*entry, len(plan.Jobs))
 	d.jobs = make([]*entry, 0, len(plan.Jobs))
@@ -336,7 +346,7 @@ func (d *Dispatcher) Apply(plan Plan) {
 			d.entries[name] = e
 		}
 	}
-	d.linkSteps()
+	d.linkChains()
 	d.consumed.forget(d.entries)
 	d.elect, d.jobSet = plan.Elect, plan.JobSet
 	if plan.Node != "" {

@@ -57,7 +57,7 @@ func (d *Dispatcher) Watched() time.Time {
 
 // Seen returns what this node tells others that start.
 func (d *Dispatcher) Seen() *history.Seen {
-	seen := &history.Seen{Until: d.Watched()}
+	seen := &history.Seen{Until: d.Watched(), Volatile: !d.cfg.Durable}
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	seen.Since = d.began
@@ -98,6 +98,7 @@ func (d *Dispatcher) recall() {
 		e.owed = &debt{list: o.Spans, from: d.now().Add(spreadOver(e.job.CatchupJitter, e.name))}
 		d.indebted[e.name] = e
 	}
+	d.recallRounds()
 }
 
 // reviewDowntime makes up for what was due while no agent was running: first of jobs that only this
@@ -185,11 +186,7 @@ func (d *Dispatcher) makeUp(shared bool, from, to time.Time) {
 		}
 		list := backlog{{First: first, Last: last}}
 		if p, ok := d.cfg.History.Pause(e.name); ok {
-			end := p.Until
-			if end.IsZero() {
-				end = to
-			}
-			list = list.without(job, p.Since, end.Add(-1))
+			list = list.outside(job, p)
 		}
 		switch {
 		case len(list) == 0:

@@ -42,6 +42,7 @@ type Event struct {
 	Result    *run.Result  // finished: with the output, for reports
 	Environ   []string     // its whole environment, if it is reported and the job sets variables
 	Failed    *history.Run // abandoned: the newest attempt, nil if it is not known
+	Chained   bool         // RunFinished: the run is part of a round of a chain
 	Permanent bool         // failed, and no retry follows
 	RetryAt   time.Time    // when the next attempt is due; zero: none
 

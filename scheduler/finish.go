@@ -65,12 +65,18 @@ func (d *Dispatcher) finish(inst *instance) {
 		if inst.retry != nil && inst.retry == e.retry {
 			d.cancelRetry(e)
 		}
+		if d.expectRetry(e, record) { // it was lost
+			event.RetryAt = d.nextAttempt(e, record)
+		}
+	}
+	if event.Chained = inst.inRound(); event.Chained && record != nil {
+		d.survey().follow(record)
 	}
 	if inst.process != nil {
 		d.logs.keep(e, inst.id, inst.process.Log())
 	}
 	if len(e.instances) == 0 {
-		if e.owed != nil || len(d.steps[e.name]) > 0 {
+		if e.owed != nil || e.chain != nil {
 			d.poke() // the next one may start
 		}
 		if r := e.retry; r != nil && r.waiting {
@@ -94,7 +100,7 @@ func (d *Dispatcher) outcome(inst *instance, ending ending, result run.Result) *
 	}
 	record := &history.Run{
 		ID: inst.id, Job: inst.job.Name, Firing: inst.at(), Trigger: string(inst.trigger),
-		Attempt: inst.attempt, By: inst.by, Node: d.node(), Owed: inst.firing != nil && inst.firing.owed,
+		Attempt: inst.attempt, Repeat: inst.repeat(), By: inst.by, Node: d.node(), Owed: inst.firing != nil && inst.firing.owed,
 	}
 	if inst.process == nil {
 		record.FinishedAt = d.now()
@@ -129,7 +135,7 @@ func (d *Dispatcher) outcome(inst *instance, ending ending, result run.Result) *
 		case record.FailReason != "":
 			record.Outcome = history.Failure
 		case result.ExitCode == run.ExitUnknown:
-			// Not repeated, because it may have succeeded.
+			// Only chains repeat it, because it may have succeeded.
 			record.Outcome, record.FailReason = history.Lost, "the exit code is not known, because the process outlived the agent that started it"
 		default:
 			record.Outcome = history.Success

@@ -232,11 +232,12 @@ func equal[T comparable](t *testing.T, what string, got, want []T) {
 // nothingOwed is what a History of an agent without a past tells.
 type nothingOwed struct{}
 
-func (nothingOwed) Ran(string, time.Time, string) bool                     { return false }
-func (nothingOwed) Attempt(string, time.Time, string) (*history.Run, bool) { return nil, false }
-func (nothingOwed) ClusterRuns(string, int) []history.Run                  { return nil }
-func (nothingOwed) Owed() []history.Owed                                   { return nil }
-func (nothingOwed) SetOwed(history.Owed)                                   {}
-func (nothingOwed) Watched() history.Watch                                 { return history.Watch{} }
-func (nothingOwed) SetWatched(history.Watch)                               {}
-func (nothingOwed) Due()                                                   {}
+func (nothingOwed) Ran(string, time.Time, string) bool             { return false }
+func (nothingOwed) Attempt(string, time.Time, string) *history.Run { return nil }
+func (nothingOwed) Running(string) []history.Run                   { return nil }
+func (nothingOwed) ClusterRuns(string, int) []history.Run          { return nil }
+func (nothingOwed) Owed() []history.Owed                           { return nil }
+func (nothingOwed) SetOwed(history.Owed)                           {}
+func (nothingOwed) Watched() history.Watch                         { return history.Watch{} }
+func (nothingOwed) SetWatched(history.Watch)                       {}
+func (nothingOwed) Due()                                           {}

@@ -88,7 +88,9 @@ type Job struct {
 	// is then that of the first job of the chain, and ScheduleText lists After.
 	After       []string
 	TriggerRule TriggerRule
-	Approval    bool // it runs no Command, and ends when somebody approves or rejects it
+	Approval    bool     // it runs no Command, and ends when somebody approves or rejects it
+	OnReject    OnReject // of an Approval
+	DAG         string   // name of the DAG of which the job is a task; "": none
 
 	ConcurrencyPolicy ConcurrencyPolicy
 	ClusterPolicy     election.Policy
@@ -143,10 +145,18 @@ type SLA struct {
 	MaxTimeSinceSuccess time.Duration // since the end of the newest run that succeeded, pauses left out
 	LateAfter           time.Duration // from when a firing is due to its start
 	MaxRuntime          time.Duration // of a run, which goes on
+	MaxChainRuntime     time.Duration `json:",omitempty"` // from the start of a round of the job's chain until all its jobs have succeeded
 }
 
 // ScheduleSum identifies the job's name, schedule and time zone.
 func (j *Job) ScheduleSum() uint64 { return identityOf(j).sum() }
+
+// TimesSum is ScheduleSum, but for a step it includes the schedule of its chain.
+func (j *Job) TimesSum() uint64 {
+	first := *j
+	first.After = nil
+	return first.ScheduleSum()
+}
 
 // tells reports whether anybody is to be told of a run that ended like this one.
 func (j *Job) tells(r *history.Run) bool {

@@ -180,6 +180,9 @@ func (d *Dispatcher) admit(l *launch) (inst *instance, replaced []*instance) {
 			}
 		}
 	}
+	if l.trigger == TriggerAfter || l.trigger == TriggerRetry {
+		job = d.jobIn(e, l.at())
+	}
 	inst = &instance{launch: *l, job: job, id: newRunID(d.now()), ticket: d.ticketFor(l, job),
 		begun: make(chan struct{}), done: make(chan struct{})}
 	d.beginRetries(inst)
@@ -255,7 +258,7 @@ func (d *Dispatcher) start(inst *instance) {
 	if e.Kind == RunStarted {
 		d.noteHistory(inst.job, d.cfg.History.AddStarted(history.Run{
 			ID: inst.id, Job: inst.job.Name, Firing: inst.at(), Trigger: string(inst.trigger),
-			Attempt: inst.attempt, Node: d.node(), StartedAt: inst.started,
+			Attempt: inst.attempt, Repeat: inst.repeat(), Node: d.node(), StartedAt: inst.started,
 			By: inst.by, Process: processIdentity(process), Token: inst.token, Owed: inst.firing != nil && inst.firing.owed,
 		}))
 		d.log.Info("job started", "job", inst.job.Name, "run", inst.id, "trigger", inst.trigger, "attempt", inst.attempt, "pid", e.PID)

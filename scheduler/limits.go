@@ -82,7 +82,7 @@ func (d *Dispatcher) queue(f *firing, v election.Decision, now time.Time) {
 	}
 	first := e.owed == nil
 	d.owe(e, f.at, f.at)
-	if first {
+	if first && e.owed != nil {
 		e.owed.from = time.Time{} // catchupJitterSeconds is for firings that were missed
 	}
 }
@@ -254,7 +254,7 @@ func (d *Dispatcher) waiting(e *entry) string {
 	if o := e.owed; o == nil || len(o.list) == 0 || e.job.Decide(d.elect, d.view).Action == election.Run {
 		return ""
 	}
-	if upstream, _ := d.upstream(e, e.owed.list.first()); upstream != "" {
+	if len(d.survey().step(e.name, e.owed.list.first()).awaits) > 0 {
 		return ""
 	}
 	return d.slots.Obstacle(e.job.Uses, d.view)

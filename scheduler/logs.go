@@ -65,3 +65,27 @@ func (d *Dispatcher) Logs(name string) (log *run.Log, id string, ok bool) {
 	}
 	return e.finished.log, e.finished.run, e.finished.log != nil
 }
+
+// RunLog returns the output of a run of this node, as long as it is in memory; otherwise log is nil.
+// pending is true if the run has no process yet.
+func (d *Dispatcher) RunLog(name, id string) (log *run.Log, pending bool) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	e := d.entries[name]
+	if e == nil {
+		return nil, false
+	}
+	for _, inst := range e.instances {
+		switch {
+		case inst.id != id:
+		case inst.process == nil:
+			return nil, true
+		default:
+			return inst.process.Log(), false
+		}
+	}
+	if e.finished.run == id {
+		return e.finished.log, false
+	}
+	return nil, false
+}

@@ -45,12 +45,12 @@ func (d *Dispatcher) pass() (updates <-chan struct{}, sleep time.Duration) {
 	d.mu.Lock()
 	coordinator := d.coordinator
 	asking := d.askableReboots()
-	caughtUp := d.caughtUp
+	needsOthers := !d.caughtUp || len(d.indebted) > 0
 	d.mu.Unlock()
 
 	var others history.Seen
 	complete := true
-	if !caughtUp {
+	if needsOthers {
 		others, complete = d.cfg.Others()
 	}
 	var view *election.View
@@ -84,6 +84,7 @@ func (d *Dispatcher) pass() (updates <-chan struct{}, sleep time.Duration) {
 		d.clockStepped(step, now)
 	}
 	d.boot()
+	d.informed = needsOthers && complete
 	again := min(d.reviewDowntime(others, complete), d.reviewPromised(now))
 	// Late firings come before those that are due now, so that a job's firings are
 	// claimed in their order.
@@ -94,7 +95,7 @@ func (d *Dispatcher) pass() (updates <-chan struct{}, sleep time.Duration) {
 	d.reviewOwed(now, changed)
 	d.sweepReserved()
 	d.settleReboots(ran)
-	return updates, min(again, d.untilNext(now))
+	return updates, min(again, d.sweepRounds(), d.untilNext(now))
 }
 
 // clockStepped takes note that the wall clock was set. mu is held.
@@ -131,6 +132,9 @@ func (d *Dispatcher) untilNext(now time.Time) time.Duration {
 	}
 	for _, e := range d.indebted {
 		if wait := e.owed.from.Sub(now); wait > 0 {
+			sleep = min(sleep, wait)
+		}
+		if wait := e.owed.remind.Sub(now); wait > 0 {
 			sleep = min(sleep, wait)
 		}
 	}

@@ -43,12 +43,13 @@ func (d *Dispatcher) StartJob(ctx context.Context, name string, watch time.Durat
 		return "", err
 	}
 	d.takeReboot(ctx, name)
-	return d.startNow(ctx, name, time.Time{}, watch)
+	return d.startNow(ctx, name, nil, false, watch)
 }
 
 // StartFiring starts a job for one of its firings in the past, unless that has run; again starts it all the
 // same. Beside the errors of StartJob it returns ErrNoFiring and ErrRan. Of a clustered job, the cluster
-// must grant the firing, or the run of it that is recorded as missed.
+// must grant the firing, or the run of it that is recorded as missed. In a chain, the steps after the job
+// are repeated too.
 func (d *Dispatcher) StartFiring(ctx context.Context, name string, at time.Time, again bool, watch time.Duration) (runID string, err error) {
 	at = at.UTC()
 	d.mu.Lock()
@@ -56,21 +57,29 @@ func (d *Dispatcher) StartFiring(ctx context.Context, name string, at time.Time,
 		d.mu.Unlock()
 		return "", err
 	}
-	job, c := d.entries[name].job, d.coordinator
-	shared, node, due := d.needsClaim(job), d.ranHere(job), d.wasDue(job, at)
+	e := d.entries[name]
+	job, c := e.job, d.coordinator
+	shared, ran, due := d.needsClaim(job), d.ran(e, at), d.wasDue(e, at)
+	f := &firing{at: at}
+	if e.chain != nil {
+		f.repeat = d.nextRepeat(d.survey().step(name, at))
+	}
+	forbidden := d.forbids(e)
 	d.mu.Unlock()
 	switch {
 	case at.After(d.now()) || !due:
 		return "", ErrNoFiring
 	case again:
-	case d.cfg.History.Ran(name, at, node):
+	case ran:
 		return "", ErrRan
-	case shared:
+	case forbidden != "": // before the claim, which would keep other nodes from running it
+		return "", d.holdManual(job, forbidden)
+	case shared && !job.Approval:
 		if err := d.claimByHand(ctx, c, election.Firing{Job: name, At: at}); err != nil {
 			return "", err
 		}
 	}
-	return d.startNow(ctx, name, at, watch)
+	return d.startNow(ctx, name, f, again, watch)
 }
 
 // handClaim is the number under which a firing is claimed that is on record as missed: whoever recorded that
@@ -97,8 +106,8 @@ func (d *Dispatcher) claimByHand(ctx context.Context, c Coordinator, f election.
 	}
 }
 
-// startNow starts a job by hand, for the firing at an instant unless that is zero.
-func (d *Dispatcher) startNow(ctx context.Context, name string, at time.Time, watch time.Duration) (runID string, err error) {
+// startNow starts a job by hand, for a firing unless f is nil.
+func (d *Dispatcher) startNow(ctx context.Context, name string, f *firing, again bool, watch time.Duration) (runID string, err error) {
 	d.mu.Lock()
 	if err := d.startableLocked(name); err != nil {
 		d.mu.Unlock()
@@ -109,10 +118,14 @@ func (d *Dispatcher) startNow(ctx context.Context, name string, at time.Time, wa
 		d.mu.Unlock()
 		return "", &NotStartedError{"it runs nothing, and waits for an approval"}
 	}
-	if e.job.ConcurrencyPolicy == Forbid && len(e.instances) > 0 {
+	if f != nil && !again && d.ran(e, f.at) {
+		d.mu.Unlock()
+		return "", ErrRan
+	}
+	if reason := d.forbids(e); reason != "" {
 		job := e.job
 		d.mu.Unlock()
-		return "", d.holdManual(job)
+		return "", d.holdManual(job, reason)
 	}
 	set, err := e.job.given(ctx)
 	if err != nil {
@@ -120,8 +133,8 @@ func (d *Dispatcher) startNow(ctx context.Context, name string, at time.Time, wa
 		return "", err
 	}
 	l := &launch{entry: e, trigger: TriggerManual, attempt: 1, by: Origin(ctx), set: set}
-	if !at.IsZero() {
-		l.firing = &firing{entry: e, at: at, trigger: TriggerManual}
+	if f != nil {
+		f.entry, f.trigger, l.firing = e, TriggerManual, f
 		l.verdict = verdict{outcome: DecidedRun, code: CodeManual, owner: d.node(), reason: "it was started by hand"}
 	}
 	inst, old := d.admit(l)
@@ -147,15 +160,40 @@ func (d *Dispatcher) startNow(ctx context.Context, name string, at time.Time, wa
 	return inst.id, inst.notStarted()
 }
 
+// forbids says why concurrencyPolicy Forbid prevents a manual start, "" if it does not. mu is held.
+func (d *Dispatcher) forbids(e *entry) string {
+	switch {
+	case e.job.ConcurrencyPolicy != Forbid:
+	case len(e.instances) > 0:
+		return RunningText
+	case d.needsClaim(e.job):
+		if node := d.runsElsewhere(e.job); node != "" {
+			return runningElsewhere(node, e.job).reason
+		}
+	}
+	return ""
+}
+
+// runsElsewhere returns another node that runs a job and is known to be up, "" if there is none. Under a
+// lease backend, that is only known of the leader. mu is held.
+func (d *Dispatcher) runsElsewhere(job *Job) string {
+	for _, r := range d.cfg.History.Running(job.Name) {
+		if r.Node != d.node() && d.reaches(r.Node) && (d.view.Lease() == nil || d.view.Leader() == r.Node) {
+			return r.Node
+		}
+	}
+	return ""
+}
+
 // holdManual records that concurrencyPolicy Forbid prevented a manual start. It is no
 // missed firing: it emits no event, so that metrics and alerts do not count it.
-func (d *Dispatcher) holdManual(job *Job) error {
+func (d *Dispatcher) holdManual(job *Job, reason string) error {
 	now := d.now()
-	d.log.Warn("manual start refused", "job", job.Name, "reason", RunningText)
+	d.log.Warn("manual start refused", "job", job.Name, "reason", reason)
 	d.noteHistory(job, d.cfg.History.AddMissed(history.Missed{
-		Job: job.Name, Firing: now, At: now, Code: CodeRunning, Reason: "manual start: " + RunningText,
+		Job: job.Name, Firing: now, At: now, Code: CodeRunning, Reason: "manual start: " + reason,
 	}))
-	return &NotStartedError{RunningText}
+	return &NotStartedError{reason}
 }
 
 // notStarted returns a *NotStartedError if no process of a begun instance came to run its

@@ -39,6 +39,10 @@ func (f *firing) key() firingKey { return firingKey{f.entry.name, f.at.UnixNano(
 
 // claim returns what is to be claimed for the firing: see election.Firing.Claim.
 func (f *firing) claim() election.Firing {
+	if !f.repeat.IsZero() {
+		// The votes on the original instant are taken, or forgotten. Some stores round up to a second.
+		return election.Firing{Job: f.entry.name, At: f.repeat.Add(-time.Second)}
+	}
 	return election.Firing{Job: f.entry.name, At: f.at}.Claim(f.number + 1)
 }
 
@@ -218,15 +222,18 @@ func (d *Dispatcher) held(f *firing, v election.Verdict) {
 func (d *Dispatcher) Learnt(news []history.Entry) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	now := d.now()
+	now, chains := d.now(), d.survey()
 	for i := range news {
 		if r := news[i].Run; r != nil && !news[i].Dropped {
 			d.learntRun(r)
-			if e := d.entries[r.Job]; e != nil && e.job != nil && !r.Firing.IsZero() && d.needsClaim(e.job) {
-				d.follow(r.Job, r.Firing, r.StartedAt)
+			if e := d.entries[r.Job]; e != nil && e.job != nil && d.needsClaim(e.job) {
+				chains.follow(r)
 			}
 		}
 		job, at := news[i].Firing()
+		if e := d.entries[job]; e != nil && (e.owed != nil || e.chain != nil) {
+			d.poke() // an owed firing may wait for this record
+		}
 		switch {
 		case at.IsZero():
 			continue
@@ -261,6 +268,10 @@ func (d *Dispatcher) yetToCome(job string, at time.Time) bool {
 func (d *Dispatcher) reminded(job string, at time.Time) {
 	e := d.entries[job]
 	if e == nil || e.job == nil || !e.job.Enabled || d.phase != phaseRunning || !d.needsClaim(e.job) || at.After(d.now()) {
+		return
+	}
+	if e.job.step() {
+		d.survey().oweRound(e, at.UTC())
 		return
 	}
 	f := firing{entry: e, at: at.UTC(), trigger: TriggerSchedule}
@@ -387,6 +398,9 @@ func (d *Dispatcher) overdue(x *openFiring, v election.Decision, now time.Time, 
 		return false, since.Add(noticeWithin) // a record may be on its way
 	case x.holder == "" && x.number == 0 && x.count == 0 && d.owes(&x.firing):
 		d.owe(x.entry, x.at, x.at)
+		if o := x.entry.owed; o != nil && !x.asked.IsZero() && len(o.unsure) < OwedLimit {
+			o.unsure = append(o.unsure, x.at)
+		}
 		if x.entry.job.Excluded { // the node that is to run it may have started since the last reminder
 			d.cfg.History.Remind(x.entry.name, x.at)
 		}
@@ -559,6 +573,9 @@ func (d *Dispatcher) OldestOpen(job string) time.Time {
 	if e := d.entries[job]; e != nil {
 		if e.owed != nil && len(e.owed.list) > 0 {
 			oldest = earlierOf(oldest, e.owed.list.first())
+		}
+		if round := d.oldestRound(e); !round.IsZero() {
+			oldest = earlierOf(oldest, round)
 		}
 		if r := e.retry; r != nil && r.promised != nil {
 			oldest = earlierOf(oldest, claimedAt(r.promised))

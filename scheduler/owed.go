@@ -29,6 +29,8 @@ const OwedLimit = 1000
 // owedPause is how long an owed firing waits before it is claimed again.
 const owedPause = time.Second
 
+const waitsForRecords = "this node does not know yet what others have run"
+
 // debt is what a job owes, and how far this node is with it. The firings of one job start one after
 // the other, the oldest first, and each when the retries of the one before are over.
 type debt struct {
@@ -36,10 +38,13 @@ type debt struct {
 	from    time.Time     // no firing starts before
 	busy    bool          // one is being claimed, or is with the launchers
 	asked   time.Time     // the firing that was claimed last
+	unsure  []time.Time   // further firings whose claims got no final answer; each becomes asked in its turn
 	parked  *slots.Ticket // the next one waits for nothing but this
 	granted *launch       // it is claimed, and waits for the end of other runs
 	stale   bool          // other nodes went on while this one was down, and may have run them
 	waits   string        // for what the next one waits, in words
+	remind  time.Time     // when to remind the other nodes; zero: not planned yet
+	turn    turn          // of a step
 }
 
 // unanswered reports whether this node has claimed a firing and does not know the result. Voters may
@@ -62,13 +67,19 @@ func (d *Dispatcher) owes(f *firing) bool {
 // leapt reports whether the clock has jumped over an instant. mu is held.
 func (d *Dispatcher) leapt(at time.Time) bool { return at.After(d.leap.from) && !at.After(d.leap.to) }
 
-// owe adds firings to those that a job has to run later. mu is held.
+// owe adds firings to those that a job has to run later, except those during a pause. mu is held.
 func (d *Dispatcher) owe(e *entry, first, last time.Time) {
 	if e.owed == nil {
 		e.owed = &debt{from: d.now().Add(spreadOver(e.job.CatchupJitter, e.name))}
 		d.indebted[e.name] = e
 	}
-	e.owed.list = e.owed.list.with(e.job, first, last)
+	list := backlog{{First: first, Last: last}}
+	if p, ok := d.cfg.History.Pause(e.name); ok && !e.job.step() && (p.Everywhere || !d.needsClaim(e.job)) {
+		list = list.outside(e.job, p)
+	}
+	for _, s := range list {
+		e.owed.list = e.owed.list.with(e.job, s.First, s.Last)
+	}
 	d.keepOwed(e)
 	d.poke()
 }
@@ -106,7 +117,7 @@ func (d *Dispatcher) settleOwed(e *entry, first, last time.Time) {
 // reloadOwed records what a job owes by a definition that is not in effect any more. It is called
 // before e.job changes. mu is held.
 func (d *Dispatcher) reloadOwed(e *entry, job *Job) {
-	if e.owed == nil || job != nil && job.Enabled && (job.makesUp() || job.limited() || e.job.limited()) && identityOf(e.job) == identityOf(job) {
+	if e.owed == nil || job != nil && !job.switchedOff() && (job.Enabled || job.step()) && (job.makesUp() || job.limited() || e.job.limited()) && identityOf(e.job) == identityOf(job) {
 		return
 	}
 	d.forgive(e, e.owed.list, verdict{code: CodeRemoved, reason: "it was still to run when the job was changed, disabled or removed"}, false)
@@ -134,24 +145,30 @@ func (d *Dispatcher) forgive(e *entry, list backlog, lost verdict, told bool) {
 // reviewOwed starts and claims the owed firings whose turn it is. mu is held.
 func (d *Dispatcher) reviewOwed(now time.Time, changed bool) {
 	var claims []*firing
+	chains := d.survey()
 	for _, name := range d.unparked(changed) {
 		e := d.indebted[name]
+		if e == nil { // it was settled during this loop
+			continue
+		}
 		if d.thinQueue(e); e.owed == nil {
 			continue
 		}
 		upstream := ""
 		if e.job.step() {
-			if upstream = d.skipBlocked(e); e.owed == nil {
+			if upstream = chains.reviewStep(e, now); e.owed == nil {
 				continue
 			}
-			if len(e.owed.list) > 0 && e.owed.list.first().After(now) { // the clock of the node before is ahead
-				e.owed.from = e.owed.list.first()
+		}
+		if !e.job.step() && e.job.makesUp() && d.needsClaim(e.job) && d.caughtUp {
+			if d.reviewShared(e, now); e.owed == nil {
+				continue
 			}
 		}
 		if e.owed.waits = d.owedWaits(e, upstream, now); e.owed.waits != "" {
 			continue
 		}
-		if f := d.takeOwed(e, now); f != nil {
+		if f := d.takeOwed(e); f != nil {
 			claims = append(claims, f)
 		}
 	}
@@ -165,10 +182,40 @@ func (d *Dispatcher) reviewOwed(now time.Time, changed bool) {
 	})
 }
 
+// reviewShared does what all nodes do for the owed firings of a job, whichever owns it. It may set e.owed
+// to nil. mu is held.
+func (d *Dispatcher) reviewShared(e *entry, now time.Time) {
+	o := e.owed
+	if len(o.list) > 0 && !o.busy && d.cfg.History.Settled(e.name, o.list.first()) { // the record came before the debt
+		d.settleOwed(e, o.list.first(), o.list.first())
+		return
+	}
+	for len(o.unsure) > 0 && !o.busy && !o.unanswered(e.job) {
+		o.asked, o.unsure = o.unsure[0], o.unsure[1:]
+	}
+	// For older firings, the owner may no longer know that it has run them.
+	if recent := o.list.without(e.job, time.Time{}, now.Add(noticeWithin-holderWait)); len(recent) > 0 {
+		d.remindOwed(e, now, recent.first())
+	}
+}
+
+// remindOwed regularly reminds the other nodes of an owed firing: its owner may have been down or cut off
+// when it became due. mu is held.
+func (d *Dispatcher) remindOwed(e *entry, now, at time.Time) {
+	switch o := e.owed; {
+	case o.remind.IsZero():
+		o.remind = now.Add(recordWait)
+	case !now.Before(o.remind):
+		o.remind = now.Add(remindEvery)
+		d.cfg.History.Remind(e.name, at)
+	}
+}
+
 // owedWaits says for what the owed firings of a job wait; "" if the next one may start. upstream is what a
 // step waits for. mu is held.
 func (d *Dispatcher) owedWaits(e *entry, upstream string, now time.Time) string {
-	o, r := e.owed, e.retry
+	o := e.owed
+	_, promised := d.promised[e.name]
 	shared := d.needsClaim(e.job)
 	v := e.job.Decide(d.elect, d.view)
 	if o.unanswered(e.job) && (v.Code == election.CodeNotLeader || v.Code == election.CodeNotOwner) {
@@ -182,17 +229,20 @@ func (d *Dispatcher) owedWaits(e *entry, upstream string, now time.Time) string 
 		return "a run of the job goes on"
 	case upstream != "":
 		return upstream
-	case e.job.Approval:
-		return "it waits for an approval"
-	case r != nil && (r.armed || r.queued) && e.job.inTurn():
+	case (promised || e.retrying()) && e.job.inTurn():
 		return "a retry of the firing before is pending"
+	case shared && e.job.inTurn() && d.runsElsewhere(e.job) != "":
+		return "the job still runs on " + d.runsElsewhere(e.job)
 	case now.Before(o.from):
 		return "it is to start at " + o.from.UTC().Format(time.RFC3339)
 	case held:
 		return paused.reason
 	case shared && !d.caughtUp:
-		return "this node does not know yet what others have run"
+		return waitsForRecords
 	case shared && v.Action != election.Run:
+		if v.Owner != "" && v.Owner != d.node() {
+			return "it is to start on " + v.Owner
+		}
 		return v.Reason
 	case shared && (d.coordinator == nil || d.view == nil || !d.view.Quorate()):
 		return "there is no majority that could grant it"
@@ -201,38 +251,19 @@ func (d *Dispatcher) owedWaits(e *entry, upstream string, now time.Time) string 
 }
 
 // takeOwed starts the next owed firing of a job, or returns it if it has to be claimed. mu is held.
-func (d *Dispatcher) takeOwed(e *entry, now time.Time) *firing {
+func (d *Dispatcher) takeOwed(e *entry) *firing {
 	o, job := e.owed, e.job
 	if l := o.granted; l != nil {
 		o.granted, o.busy = nil, true
 		d.enqueue(l)
 		return nil
 	}
-	if age := job.MissedWithin; age > 0 {
-		oldest := now.Add(-age)
-		d.forgive(e, o.list.without(job, oldest, now), verdict{code: CodeLate, reason: fmt.Sprintf(
-			"no agent could run it when it was due, and it is older than the %s of startingDeadlineSeconds", age)}, true)
-	}
-	if len(o.list) > 0 && o.list.count(job) > OwedLimit {
-		d.forgive(e, o.list.without(job, o.list.newest(job, OwedLimit), now), verdict{code: CodeOwed, reason: fmt.Sprintf(
-			"more than %d firings were to be made up for: only the newest run", OwedLimit)}, true)
-	}
-	if len(o.list) == 0 {
-		return nil
-	}
-	f := &firing{entry: e, at: o.list.first(), trigger: TriggerLate, owed: true}
+	next := d.nextOwed
 	if job.step() {
-		f.trigger = TriggerAfter
-	} else if job.limited() && (!job.makesUp() || f.at.After(d.began)) {
-		f.trigger = TriggerSchedule
+		next = d.nextRound
 	}
-	if job.OnMissed == MissedRunOnce {
-		f.at = o.list.last()
-	} else if o.unanswered(job) && !job.step() {
-		f.at = o.asked
-	}
-	if d.cfg.History.Ran(e.name, f.at, d.ranHere(job)) || d.needsClaim(job) && d.cfg.History.Settled(e.name, f.at) || d.skipFailed(f) {
-		d.settleOwed(e, f.at, f.at)
+	f := next(e)
+	if f == nil {
 		return nil
 	}
 	if !d.reserve(reservationKey{entry: e}, f.at) {
@@ -249,6 +280,42 @@ func (d *Dispatcher) takeOwed(e *entry, now time.Time) *firing {
 	return nil
 }
 
+// nextOwed returns the owed firing of a job that is to run next, nil if there is none now. mu is held.
+func (d *Dispatcher) nextOwed(e *entry) *firing {
+	o, job, now := e.owed, e.job, d.now()
+	if age := job.MissedWithin; age > 0 {
+		oldest := now.Add(-age)
+		d.forgive(e, o.list.without(job, oldest, now), verdict{code: CodeLate, reason: fmt.Sprintf(
+			"no agent could run it when it was due, and it is older than the %s of startingDeadlineSeconds", age)}, true)
+	}
+	if len(o.list) == 0 {
+		return nil
+	}
+	d.limitOwed(e)
+	f := &firing{entry: e, at: o.list.first(), trigger: TriggerLate, owed: true}
+	if job.limited() && (!job.makesUp() || f.at.After(d.began)) {
+		f.trigger = TriggerSchedule
+	}
+	if job.OnMissed == MissedRunOnce {
+		f.at = o.list.last()
+	} else if o.unanswered(job) {
+		f.at = o.asked
+	}
+	if d.cfg.History.Ran(e.name, f.at, d.ranHere(job)) || d.needsClaim(job) && d.cfg.History.Settled(e.name, f.at) || d.skipFailed(f) {
+		d.settleOwed(e, f.at, f.at)
+		return nil
+	}
+	return f
+}
+
+// limitOwed records all but the newest OwedLimit firings as missed. mu is held.
+func (d *Dispatcher) limitOwed(e *entry) {
+	if list, job := e.owed.list, e.job; list.count(job) > OwedLimit {
+		d.forgive(e, list.before(job, list.newest(job, OwedLimit)), verdict{code: CodeOwed, reason: fmt.Sprintf(
+			"more than %d firings were to be made up for: only the newest run", OwedLimit)}, true)
+	}
+}
+
 // ranHere returns the node on which a run of the job counts, "" for all. mu is held.
 func (d *Dispatcher) ranHere(job *Job) string {
 	if d.needsClaim(job) {
@@ -262,6 +329,9 @@ func (d *Dispatcher) fireOwed(f *firing, token uint64) {
 	v := verdict{outcome: DecidedRun, code: CodeOwed, owner: d.node(), reason: "it could not run when it was due"}
 	if f.trigger == TriggerAfter {
 		v.code, v.reason = CodeAfter, "the jobs before it have ended"
+		d.consumed.add(f.entry.name, f.at)
+	} else if d.needsClaim(f.entry.job) {
+		d.opened.closed.add(f.key(), true, d.now()) // so that no reminder makes it owed again
 	}
 	if f.trigger == TriggerSchedule {
 		v.code, v.reason = CodeSlot, "it was due, and got a slot of its limits"
@@ -296,6 +366,8 @@ func (d *Dispatcher) owedClaimed(f *firing, v election.Verdict) {
 		d.fireOwed(f, 0)
 	case v.Outcome == election.Pending:
 		again(cmp.Or(v.Reason, "no majority answered"))
+	case e.job.step():
+		o.asked, o.turn.denial, o.turn.denied = time.Time{}, &v, d.now()
 	case v.Code == string(election.RefusedTooOld) && d.view != nil && d.view.Lease() != nil && !d.cfg.History.Settled(e.name, f.at):
 		// The store does not keep who had it, and no node has a record.
 		d.forgive(e, backlog{{First: f.at, Last: f.at}}, verdict{code: v.Code, owner: v.Holder, reason: v.Reason}, true)
@@ -336,8 +408,8 @@ func (d *Dispatcher) landed(l *launch, started bool) {
 	if l.firing == nil || l.at().IsZero() || l.trigger == TriggerRetry || e.job == nil {
 		return
 	}
-	if started {
-		d.follow(e.name, l.at(), d.now())
+	if started && e.chain != nil {
+		d.survey().follow(&history.Run{Job: e.name, Firing: l.at(), Repeat: l.repeat(), Attempt: l.attempt, StartedAt: d.now()})
 	}
 	if e.owed == nil {
 		return
@@ -351,7 +423,9 @@ func (d *Dispatcher) landed(l *launch, started bool) {
 			reason: "the run of " + l.at().Format(time.RFC3339) + " makes up for it (onMissed: run-once)"}, false)
 	}
 	if e.owed != nil {
-		e.owed.list = e.owed.list.without(e.job, l.at(), l.at())
+		if !started || !e.job.step() { // else follow has settled it, unless the round was repeated meanwhile
+			e.owed.list = e.owed.list.without(e.job, l.at(), l.at())
+		}
 		d.keepOwed(e)
 		d.poke()
 	}
@@ -399,14 +473,16 @@ func (d *Dispatcher) joins(f *firing) bool {
 func (d *Dispatcher) learntOwed(n *history.Entry, at time.Time) {
 	job, _ := n.Firing()
 	e := d.indebted[job]
-	if e == nil || len(e.owed.list) == 0 {
+	if e == nil || len(e.owed.list) == 0 || !d.needsClaim(e.job) {
 		return
 	}
 	first := at
 	switch {
+	case e.job.step() && n.Missed == nil:
+		return // see follow
 	case n.Missed != nil && n.Missed.Count > 0:
 		first = n.Missed.First
-	case n.Run != nil && !e.job.step() && (n.Run.Owed || e.job.OnMissed == MissedRunOnce):
+	case n.Run != nil && (n.Run.Owed && len(e.owed.unsure) == 0 || e.job.OnMissed == MissedRunOnce):
 		first = e.owed.list.first()
 		if asked := e.owed.asked; e.owed.unanswered(e.job) && asked.Before(at) && e.job.OnMissed != MissedRunOnce {
 			first = e.job.following(asked)

@@ -17,8 +17,46 @@ import (
 // retryClaims is the first number under which retries are claimed, far above those of firings.
 const retryClaims = 1000
 
-// promises reports whether the record of a run says that another attempt follows.
-func promises(r *history.Run) bool { return r.Outcome == history.Failure && !r.RetryAt.IsZero() }
+// nextAttempt returns when the attempt after a run is due, zero if none follows. A lost run is retried
+// only in a chain, which would stop otherwise. mu is held.
+func (d *Dispatcher) nextAttempt(e *entry, r *history.Run) (due time.Time) {
+	if e == nil || e.job == nil || e.job.switchedOff() {
+		return due
+	}
+	switch job := d.jobIn(e, r.Firing); {
+	case job.Retry.Maximum >= 0 && r.Attempt > job.Retry.Maximum:
+	case r.Outcome == history.Failure:
+		return r.RetryAt
+	case r.Outcome == history.Lost && e.chain != nil && !r.Firing.IsZero():
+		return later(r.FinishedAt.Add(delayAfter(job.Retry, r.Attempt)), claimedAt(r).Add(time.Second))
+	}
+	return due
+}
+
+// NextAttempt returns when the attempt after a run is due, zero if none follows.
+func (d *Dispatcher) NextAttempt(r *history.Run) time.Time {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.nextAttempt(d.entries[r.Job], r)
+}
+
+// expectRetry prepares this node to make the attempt after a run, and reports whether one follows. mu is held.
+func (d *Dispatcher) expectRetry(e *entry, r *history.Run) bool {
+	run := *r
+	if run.RetryAt = d.nextAttempt(e, r); run.RetryAt.IsZero() || e.abandoned != "" && e.abandoned == r.ID {
+		return false
+	}
+	d.promised[e.name] = run
+	d.poke()
+	return true
+}
+
+// outdated reports whether the history has something newer than a run of a firing. Records of different
+// nodes arrive in any order. mu is held.
+func (d *Dispatcher) outdated(job *Job, r *history.Run) bool {
+	newest := d.cfg.History.Attempt(r.Job, r.Firing, d.ranHere(job))
+	return newest != nil && !r.Firing.IsZero() && (newest.Attempt > r.Attempt || newest.Repeat.After(r.Repeat) || newest.Outcome != r.Outcome)
+}
 
 // claimsRetries reports whether an attempt has to be granted by the cluster. mu is held.
 func (d *Dispatcher) claimsRetries(job *Job) bool {
@@ -28,6 +66,14 @@ func (d *Dispatcher) claimsRetries(job *Job) bool {
 // claimedAt is the instant under which the attempt after a failed run is claimed. It must not be later
 // than that attempt, also where a store rounds it up to a second.
 func claimedAt(failed *history.Run) time.Time {
+	if failed.Outcome == history.Lost {
+		// Several nodes record a loss, with different ends; for a first attempt also without a start.
+		since := later(failed.Firing, failed.Repeat)
+		if failed.Attempt > 1 {
+			since = failed.StartedAt
+		}
+		return since.Truncate(time.Second).Add(time.Second)
+	}
 	return failed.RetryAt.Truncate(time.Second).Add(-time.Second)
 }
 
@@ -68,20 +114,17 @@ func (d *Dispatcher) holdsRoomless(job *Job) bool {
 // made. mu is held.
 func (d *Dispatcher) learntRun(r *history.Run) {
 	e := d.entries[r.Job]
-	if e == nil || e.job == nil || !d.needsClaim(e.job) || r.Trigger == string(TriggerManual) {
+	if e == nil || e.job == nil || !d.needsClaim(e.job) || r.Trigger == string(TriggerManual) && (e.chain == nil || r.Firing.IsZero()) {
 		return
 	}
-	if old, ok := d.promised[r.Job]; ok && (r.Firing.Before(old.Firing) || r.Firing.Equal(old.Firing) && r.Attempt <= old.Attempt) {
+	if old, ok := d.promised[r.Job]; ok && (r.Firing.Before(old.Firing) || r.Firing.Equal(old.Firing) && r.Attempt <= old.Attempt && !r.Repeat.After(old.Repeat)) {
 		return // it is news from before
 	}
-	if s := e.retry; s != nil && len(e.instances) == 0 && (r.Firing.After(s.at) || r.Firing.Equal(s.at) && r.Attempt > s.count) {
+	if s := e.retry; s != nil && len(e.instances) == 0 && (r.Firing.After(s.at) || r.Firing.Equal(s.at) && cmp.Or(r.Repeat.Compare(s.repeat), r.Attempt-s.count) > 0) {
 		d.cancelRetry(e)
 	}
 	delete(d.promised, r.Job)
-	if promises(r) {
-		d.promised[r.Job] = *r
-		d.poke()
-	}
+	d.expectRetry(e, r)
 }
 
 // recallRetries takes over the attempts that were promised when the agent before ended. mu is held.
@@ -91,11 +134,11 @@ func (d *Dispatcher) recallRetries() {
 			continue
 		}
 		if !d.needsClaim(e.job) {
-			if last, ok := d.cfg.History.LastRun(e.name); ok && promises(&last) {
-				d.keepPromise(e, last)
+			if last, ok := d.cfg.History.LastRun(e.name); ok && d.expectRetry(e, &last) {
+				d.keepPromise(e, d.promised[e.name])
 			}
-		} else if last := d.cfg.History.ClusterRuns(e.name, 1); len(last) > 0 && promises(&last[0]) {
-			d.promised[e.name] = last[0]
+		} else if last := d.cfg.History.ClusterRuns(e.name, 1); len(last) > 0 {
+			d.expectRetry(e, &last[0])
 		}
 	}
 }
@@ -107,14 +150,16 @@ func (d *Dispatcher) reviewPromised(now time.Time) (next time.Duration) {
 	for _, name := range slices.Sorted(maps.Keys(d.promised)) {
 		run, e := d.promised[name], d.entries[name]
 		switch {
-		case e == nil || e.job == nil || !e.job.Enabled || e.job.Retry.Maximum >= 0 && run.Attempt > e.job.Retry.Maximum:
+		case d.nextAttempt(e, &run).IsZero() || d.outdated(e.job, &run):
 			delete(d.promised, name)
-		case e.retry != nil || len(e.instances) > 0 || !d.caughtUp:
+		case !e.job.Enabled: // on this node only
+		case e.retrying() || len(e.instances) > 0 || d.needsClaim(e.job) && !d.caughtUp:
 			next = min(next, clockCheck)
+		case !d.needsClaim(e.job):
+			d.keepPromise(e, run)
 		case now.Before(run.RetryAt):
 			next = min(next, run.RetryAt.Sub(now))
 		case d.view != nil && d.view.Quorate() && e.job.Decide(d.elect, d.view).Action == election.Run:
-			delete(d.promised, name)
 			d.keepPromise(e, run)
 		}
 	}
@@ -123,6 +168,7 @@ func (d *Dispatcher) reviewPromised(now time.Time) (next time.Duration) {
 
 // keepPromise arms the attempt that a record promises. mu is held.
 func (d *Dispatcher) keepPromise(e *entry, run history.Run) {
+	delete(d.promised, e.name)
 	r := newRetry(e, run)
 	e.retry = r
 	d.log.Info("a retry goes on that an earlier agent or another node was to make", "job", e.name, "attempt", r.count+1, "due", run.RetryAt)
@@ -131,9 +177,14 @@ func (d *Dispatcher) keepPromise(e *entry, run history.Run) {
 
 // newRetry returns the sequence whose newest attempt has the record.
 func newRetry(e *entry, run history.Run) *retryState {
-	r := &retryState{entry: e, at: run.Firing, token: run.Token, owed: run.Owed, count: run.Attempt, promised: &run}
-	for n := range r.count {
-		r.delay = nextDelay(e.job.Retry, n, r.delay)
+	return &retryState{entry: e, at: run.Firing, repeat: run.Repeat, token: run.Token, owed: run.Owed, count: run.Attempt,
+		delay: delayAfter(e.job.Retry, run.Attempt), promised: &run}
+}
+
+// delayAfter returns the pause after a number of failed attempts.
+func delayAfter(r Retry, attempts int) (delay time.Duration) {
+	for n := range attempts {
+		delay = nextDelay(r, n, delay)
 	}
-	return r
+	return delay
 }

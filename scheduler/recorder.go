@@ -18,6 +18,7 @@ type recorder struct {
 	history History
 	receive func(Event)
 	log     hclog.Logger
+	wrote   func() // called after a run or a missed firing was written; may be nil
 
 	mu      sync.Mutex
 	queue   []record
@@ -128,6 +129,9 @@ func (r *recorder) write(rec *record) {
 	}
 	if err != nil {
 		r.log.Error("history not written", "job", job, "error", err)
+	}
+	if job != "" && r.wrote != nil {
+		r.wrote()
 	}
 	if r.receive != nil && !rec.silent {
 		r.receive(rec.event)

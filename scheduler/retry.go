@@ -26,6 +26,7 @@ const deferMin = time.Second
 type retryState struct {
 	entry     *entry
 	at        time.Time // the firing's instant, for its retries
+	repeat    time.Time // see history.Run.Repeat
 	token     uint64    // of the grant, under which they run
 	owed      bool      // the firing could not run when it was due
 	count     int       // retries that were armed so far
@@ -46,26 +47,30 @@ type retryState struct {
 }
 
 // beginRetries gives a starting instance its sequence. A scheduled launch ends the one
-// before and begins anew; a manual one joins what there is. mu is held.
+// before and begins anew; a manual one joins what there is, unless it is part of a chain.
+// mu is held.
 func (d *Dispatcher) beginRetries(inst *instance) {
 	e := inst.entry
-	switch inst.trigger {
-	case TriggerRetry:
-	case TriggerManual:
+	switch {
+	case inst.trigger == TriggerRetry:
+	case inst.trigger == TriggerManual && !inst.inRound():
 		inst.retry = e.retry
 	default:
-		if run, ok := d.promised[e.name]; ok && e.retry == nil {
+		if run, ok := d.promised[e.name]; ok && !e.retrying() {
 			delete(d.promised, e.name)
 			e.retry = newRetry(e, run)
 			e.retry.queued = true // so that abandonRetry records it
 		}
 		d.abandonRetry(e, abandonedNewer)
 		if inst.job.Retry.Maximum != 0 {
-			e.retry = &retryState{entry: e, at: inst.at(), token: inst.token, owed: inst.firing != nil && inst.firing.owed}
+			e.retry = &retryState{entry: e, at: inst.at(), repeat: inst.repeat(), token: inst.token, owed: inst.firing != nil && inst.firing.owed}
 		}
 		inst.retry = e.retry
 	}
 }
+
+// retrying reports whether this node is going to make another attempt.
+func (e *entry) retrying() bool { return e.retry != nil && (e.retry.armed || e.retry.queued) }
 
 // cancelRetry ends the job's sequence without a word. mu is held.
 func (d *Dispatcher) cancelRetry(e *entry) {
@@ -98,9 +103,12 @@ func (d *Dispatcher) abandonRetry(e *entry, reason string) {
 	if !armed {
 		return
 	}
+	if r.promised != nil {
+		e.abandoned = r.promised.ID
+	}
 	now := d.now()
 	abandoned := &history.Run{
-		ID: newRunID(now), Job: e.name, Firing: r.at, Trigger: string(TriggerRetry),
+		ID: newRunID(now), Job: e.name, Firing: r.at, Repeat: r.repeat, Trigger: string(TriggerRetry),
 		Attempt: r.count + 1, Node: d.node(), Outcome: history.Cancelled,
 		FinishedAt: now, FailReason: reason, Unreported: e.subject.OnPermanentFailure != nil,
 	}
@@ -169,6 +177,10 @@ func (d *Dispatcher) dueRetries(now time.Time) {
 // relaunch asks once more whether the retry belongs here, and launches it. mu is held.
 func (d *Dispatcher) relaunch(r *retryState) {
 	e := r.entry
+	if r.promised != nil && r.promised.Outcome == history.Lost && d.outdated(e.job, r.promised) {
+		d.cancelRetry(e) // the result has arrived after all
+		return
+	}
 	if r.denied {
 		r.queued = true // so that abandonRetry records it
 		d.abandonRetry(e, abandonedTaken)

@@ -30,6 +30,7 @@ type RetryStatus struct {
 // JobStatus is one job as it stands.
 type JobStatus struct {
 	Job           *Job
+	Chained       bool // it is part of a chain
 	Running       bool
 	Instances     int       // running, or bound to start
 	PIDs          []int     // of instances whose process exists, oldest first
@@ -122,6 +123,7 @@ func (d *Dispatcher) lastRun(name string) *history.Run {
 func (d *Dispatcher) status(e *entry) JobStatus {
 	s := JobStatus{
 		Job:           e.job,
+		Chained:       e.chain != nil,
 		Running:       len(e.instances) > 0,
 		Instances:     len(e.instances),
 		LastMissed:    e.missed,

@@ -128,7 +128,7 @@ func (d *Dispatcher) supersede(m *Missed, now time.Time) {
 	}
 	if d.owes(&firing{entry: e, at: m.At[0]}) || m.Job.limited() && d.needsClaim(m.Job) && !d.leapt(m.At[0]) {
 		d.owe(e, m.First, m.At[len(m.At)-1])
-		if d.needsClaim(m.Job) {
+		if e.owed != nil && d.needsClaim(m.Job) {
 			e.owed.from = now.Add(noticeWithin) // other nodes may have run them, and tell of that
 		}
 		return

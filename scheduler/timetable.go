@@ -52,6 +52,9 @@ type Timetable struct {
 type identity struct{ name, schedule, zone string }
 
 func identityOf(job *Job) identity {
+	if job.step() { // its rounds do not depend on the schedule
+		return identity{job.Name, "after", ""}
+	}
 	zone := job.Timezone
 	if zone == "" && job.Location != nil {
 		zone = job.Location.String()

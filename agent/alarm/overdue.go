@@ -11,12 +11,14 @@ import (
 // state is what the nodes know of a job.
 type state struct {
 	job     *scheduler.Job
-	sum     uint64       // job.ScheduleSum
+	sum     uint64       // job.TimesSum
 	success time.Time    // when the newest run that succeeded ended; zero: none is known
 	active  time.Time    // the newest firing that ran, or the start or the end of a run
 	failed  bool         // the newest run did not succeed
 	running *history.Run // the oldest run that goes on; nil: none
 	held    time.Time    // since when the job is paused or disabled; zero: it is not
+	round   time.Time    // the oldest unfinished round of its chain; zero: none, or that is not watched
+	cause   string       // what holds that round up
 }
 
 // problem is what somebody has to be told of.
@@ -40,6 +42,7 @@ var checks = []check{
 	{"maxTimeSinceSuccess", func(j *scheduler.Job) time.Duration { return j.SLA.MaxTimeSinceSuccess }, (*state).sinceSuccess, "a run has succeeded"},
 	{"lateAfter", func(j *scheduler.Job) time.Duration { return j.SLA.LateAfter }, (*state).late, "a run has started"},
 	{"maxRuntime", func(j *scheduler.Job) time.Duration { return j.SLA.MaxRuntime }, (*state).overlong, "the run has ended"},
+	{"maxChainRuntime", func(j *scheduler.Job) time.Duration { return j.SLA.MaxChainRuntime }, (*state).unfinished, "the chain has finished"},
 }
 
 // sinceSuccess measures the time since the last success. The record keeps when that was once a run has
@@ -105,6 +108,15 @@ func (s *state) overlong(limit time.Duration, r history.Alarm, now time.Time) (h
 	}
 	return r, &problem{id: run.ID, limit: limit, observed: now.Sub(run.StartedAt),
 		reason: fmt.Sprintf("a run goes on since %s on node %s; maxRuntimeSeconds allows %s", instant(run.StartedAt), run.Node, limit)}
+}
+
+// unfinished looks for a round of the job's chain that has not finished in time.
+func (s *state) unfinished(limit time.Duration, r history.Alarm, now time.Time) (history.Alarm, *problem) {
+	if s.round.IsZero() || !s.held.IsZero() || now.Sub(s.round) < limit {
+		return r, nil
+	}
+	return r, &problem{id: instant(s.round), limit: limit, observed: now.Sub(s.round),
+		reason: fmt.Sprintf("the chain started at %s has not finished by %s (%s)", instant(s.round), instant(s.round.Add(limit)), s.cause)}
 }
 
 func later(a, b time.Time) time.Time {

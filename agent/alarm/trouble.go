@@ -13,6 +13,7 @@ const (
 	NoQuorum      = "no-quorum"
 	MemberMissing = "member-missing"
 	JobsDiffer    = "jobs-differ"
+	NoDataDir     = "no-data-dir"
 	Certificate   = "certificate"
 )
 
@@ -38,6 +39,7 @@ var ends = map[string]string{
 	NoQuorum:      "a majority of the nodes agrees again",
 	MemberMissing: "node %s is back, or is no longer a member",
 	JobsDiffer:    "all nodes that can be reached have the same jobs again",
+	NoDataDir:     "no majority of the nodes is known to lack a dataDir",
 	Certificate:   "the certificates of node %s no longer end soon",
 }
 

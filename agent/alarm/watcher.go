@@ -46,6 +46,8 @@ type Config struct {
 	// Tell reports a problem with a job, or with the cluster if job is nil, or the end of the problem. It
 	// does not wait, and calls done when the receivers have the message or were given up.
 	Tell func(job *scheduler.Job, what report.Alarm, reason string, done func())
+	// Unfinished is scheduler.Dispatcher.Unfinished.
+	Unfinished func(job string) (round time.Time, cause string)
 	// Beat requests the address of the heartbeat. It does not wait.
 	Beat func()
 }
@@ -119,7 +121,7 @@ func (w *Watcher) Apply(s Settings) {
 		if job.SLA == (scheduler.SLA{}) {
 			continue
 		}
-		j := &watched{state: state{job: job, sum: job.ScheduleSum()}, shared: s.Elect && job.ClusterPolicy != election.EveryNode && job.Crontab == nil}
+		j := &watched{state: state{job: job, sum: job.TimesSum()}, shared: s.Elect && job.ClusterPolicy != election.EveryNode && job.Crontab == nil}
 		if job.Excluded && !j.shared {
 			continue
 		}
@@ -232,6 +234,9 @@ func (w *Watcher) update(j *watched, node string, running []history.Run, now tim
 			j.active = later(later(j.active, r.Firing), later(r.StartedAt, r.FinishedAt))
 		}
 	}
+	if j.job.SLA.MaxChainRuntime > 0 {
+		j.round, j.cause = w.cfg.Unfinished(j.job.Name)
+	}
 	j.running = nil
 	for i := range running { // the oldest comes first
 		if node == "" || running[i].Node == node {
@@ -303,7 +308,7 @@ func (w *Watcher) told(a history.Alarm) {
 
 // Check is how things stand with one limit of a job.
 type Check struct {
-	Name     string // maxTimeSinceSuccess, lateAfter or maxRuntime
+	Name     string // maxTimeSinceSuccess, lateAfter, maxRuntime or maxChainRuntime
 	Late     bool   // the limit is passed, as far as this node knows
 	Problems uint64 // that this process has told of
 }

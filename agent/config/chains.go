@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -29,7 +30,7 @@ const (
 func (l *loader) chains(jobs []*scheduler.Job, raw []rawJob) {
 	c := chains{loader: l, jobs: jobs, raw: raw, index: make(map[string]int, len(jobs)), state: make([]chainState, len(jobs))}
 	for i, j := range jobs {
-		c.index[j.Name] = i
+		c.index[j.Name], j.DAG = i, raw[i].dag
 	}
 	for i := range jobs {
 		c.link(i)
@@ -47,6 +48,10 @@ func (c *chains) link(i int) bool {
 	if a := c.raw[i].node.get("approval"); a != nil && job.Approval != (c.raw[i].node.get("command") == nil) || job.Approval && n == nil {
 		c.out.job = job.Name
 		c.fail(a.pos, "approval", "a job with approval comes after others and has no command, and any other job has one", "write approval: true and after, or a command")
+	}
+	if r := c.raw[i].node.get("onReject"); r != nil && !job.Approval {
+		c.out.job = job.Name
+		c.warn(r.pos, "onReject", spell(r, "onReject")+" has no effect on a job without approval", "remove it")
 	}
 	if n == nil {
 		c.state[i] = chainDone
@@ -70,6 +75,7 @@ func (c *chains) link(i int) bool {
 		c.state[i] = chainDone
 		c.path = c.path[:len(c.path)-1]
 	}()
+	dag := "" // of the jobs before it
 	for _, name := range job.After {
 		k, known := c.index[name]
 		if !known {
@@ -95,9 +101,12 @@ func (c *chains) link(i int) bool {
 			return refuse(quote(name)+" runs when the agent starts, and has no instant by which a chain could be known", "give it a schedule with times")
 		case (before.ClusterPolicy == election.EveryNode) != (job.ClusterPolicy == election.EveryNode):
 			return refuse("of this job and "+quote(name)+", one runs on every node and the other on one", "give them the same clusterPolicy")
+		case dag != "" && before.DAG != "" && dag != before.DAG:
+			return refuse("it follows tasks of the DAGs "+quote(dag)+" and "+quote(before.DAG)+", which have separate rounds", "follow jobs of one chain only")
 		case job.Schedule != nil && (job.Schedule.Canonical() != before.Schedule.Canonical() || job.Timezone != before.Timezone):
-			return refuse(quote(job.After[0])+" and "+quote(name)+" begin at different times, so there is no round in which both end", "follow jobs of one chain only")
+			return refuse(quote(job.After[0])+" and "+quote(name)+" belong to different chains: they begin at different times", "follow jobs of one chain only")
 		}
+		dag = cmp.Or(dag, before.DAG)
 		job.Schedule, job.DayMatch, job.UTC, job.Timezone, job.Location = before.Schedule, before.DayMatch, before.UTC, before.Timezone, before.Location
 	}
 	job.ScheduleText = "after " + strings.Join(job.After, ", ")

@@ -88,6 +88,7 @@ type Scope string
 // The scopes.
 const (
 	ScopeRead    Scope = "read"    // look at everything
+	ScopeApprove Scope = "approve" // also decide on approvals
 	ScopeOperate Scope = "operate" // also start, cancel, reload
 )
 

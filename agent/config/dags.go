@@ -1,136 +1,166 @@
 package config
 
 import (
+	"math"
 	"slices"
 	"strconv"
 )
 
-// The successor's section `dags` has chains in a form of its own. They are translated here: each task becomes a
-// job with the name DAG.TASK. Keys of tasks that have no counterpart stay, and are reported by the checks.
+// The successor's section `dags` is translated here: each task becomes a job named DAG.TASK. Keys that jobs
+// have too, and unknown ones, are passed on and checked as keys of a job.
 
-// onlyByHand is the schedule of a chain without one.
-const onlyByHand = "0 0 1 1 * 2099"
+const (
+	// onlyByHand is the schedule of a DAG without one.
+	onlyByHand = "0 0 1 1 * 2099"
+	// startTask is added before approvals that depend on nothing, because a round starts with a run.
+	startTask = "_start"
+)
 
-// ownJobs returns the tasks of a section `dags` as a list of jobs. What has another form stays as it is.
-func ownJobs(dags *node) *node {
-	jobs := &node{kind: list, pos: dags.pos}
-	if dags.kind != list {
-		return dags
+// The keys that are translated.
+var (
+	dagKeys  = object("", text("name").need(), integer("retainRuns").from(0), listOf("tasks", anything("")).need())
+	taskKeys = object("", text("id").need(), listOf("dependsOn", text("")),
+		integer("retries").from(0), float("retryDelaySeconds").inSeconds().from(0),
+		float("pokeIntervalSeconds").inSeconds().positive(), float("pokeTimeoutSeconds").inSeconds().from(0), float("pokeJitterSeconds").inSeconds().from(0))
+)
+
+// dagJobs returns the tasks of a section `dags` as jobs.
+func (l *loader) dagJobs(c *checker, dags *node) (jobs []rawJob) {
+	if !c.check(dags, listOf("dags", anything(""))) {
+		return nil
 	}
-	for _, dag := range dags.items {
-		tasks := dag.get("tasks")
-		if dag.kind != mapping || tasks == nil || tasks.kind != list {
-			jobs.items = append(jobs.items, dag)
+	for i, dag := range dags.items {
+		c.path = append(c.path[:1], step{index: i})
+		inherited, ok := c.translated(dag, dagKeys)
+		if !ok {
 			continue
 		}
-		shared, begins := dagKeys(dag)
-		for _, task := range tasks.items {
-			if task.kind != mapping {
-				jobs.items = append(jobs.items, task)
-				continue
+		if dag.get("schedule") == nil {
+			inherited = append(inherited, textEntry("schedule", dag.pos, onlyByHand))
+		}
+		name, tasks := dag.get("name").text, dag.get("tasks").items
+		if slices.ContainsFunc(tasks, firstApproval) {
+			start := &node{kind: mapping, pos: dag.pos, entries: []entry{textEntry("id", dag.pos, startTask), textEntry("command", dag.pos, "exit 0")}}
+			tasks = append(slices.Clip(tasks), start)
+		}
+		if l.count += len(tasks); l.count > MaxJobs {
+			l.exceeded(c.src, tooManyJobs)
+			return nil
+		}
+		for k, task := range tasks {
+			c.path = append(c.path[:2], step{key: "tasks", index: -1}, step{index: k})
+			if own, ok := c.translated(task, taskKeys); ok {
+				job := ownPriority(taskJob(name, task, own, inherited))
+				l.out.job = job.get("name").text
+				c.check(job, fileKeys.key("jobs").elem)
+				jobs = append(jobs, rawJob{node: job, dag: name})
+				l.out.job = ""
 			}
-			t := taskKeys{dag: textOr(dag.get("name"), ""), job: &node{kind: mapping, pos: task.pos}}
-			t.translate(task)
-			t.job.entries = append(t.job.entries, shared...)
-			if t.job.get("after") == nil {
-				t.job.entries = append(t.job.entries, begins...)
-			}
-			jobs.items = append(jobs.items, t.job)
 		}
 	}
 	return jobs
 }
 
-// dagKeys returns the keys that a chain gives to all its jobs, and those of its first ones.
-func dagKeys(dag *node) (shared, begins []entry) {
-	for _, e := range dag.entries {
-		switch e.key {
-		case "name", "tasks", "retainRuns": // each job keeps its runs
-		case "clusterPolicy", "enabled":
-			shared = append(shared, e)
+// translated checks those keys of a mapping that f describes, and returns the other ones.
+func (c *checker) translated(n *node, f *field) (rest []entry, ok bool) {
+	known := *n
+	known.entries = nil
+	for _, e := range n.entries {
+		if f.key(e.key) != nil {
+			known.entries = append(known.entries, e)
+		} else {
+			rest = append(rest, e)
+		}
+	}
+	return rest, c.check(&known, f)
+}
+
+func firstApproval(task *node) bool {
+	before := task.get("dependsOn")
+	return textOr(task.get("type"), "") == "approval" && (before == nil || len(before.items) == 0)
+}
+
+// taskJob makes a job of a task. own and inherited are the keys of the task and of its DAG that are passed on.
+func taskJob(dag string, task *node, own, inherited []entry) *node {
+	job := &node{kind: mapping, pos: task.pos}
+	add := func(e entry) {
+		if jobKeys.key(e.key) == nil || job.get(e.key) == nil {
+			job.entries = append(job.entries, e)
+		}
+	}
+	add(textEntry("name", task.get("id").pos, dag+"."+task.get("id").text))
+	after := taskAfter(dag, task)
+	if len(after.items) > 0 {
+		add(entry{"after", after.pos, after})
+	}
+	kind := textOr(task.get("type"), "")
+	onFailure := node{kind: mapping, pos: task.pos}
+	for _, e := range own {
+		switch {
+		case e.key == "type" && kind == "approval":
+			add(textEntry("approval", e.pos, "true"))
+		case e.key == "type" && (kind == "sensor" || kind == "command" || kind == "task"):
+		case e.key == "onFailure" && kind == "sensor": // an attempt that finds nothing is no failure yet
+			add(entry{"onPermanentFailure", e.pos, e.value})
+		case e.key == "onFailure":
+			onFailure = *e.value
 		default:
-			begins = append(begins, e)
+			add(e)
 		}
 	}
-	if dag.get("schedule") == nil {
-		begins = append(begins, textEntry("schedule", dag.pos, onlyByHand))
+	if onFailure.get("retry") == nil {
+		onFailure.entries = append(slices.Clip(onFailure.entries), entry{"retry", task.pos, taskRetry(task, kind == "sensor")})
 	}
-	return shared, begins
-}
-
-// taskKeys makes a job of a task.
-type taskKeys struct {
-	dag string
-	job *node
-}
-
-func (t *taskKeys) add(key string, at pos, value *node) {
-	t.job.entries = append(t.job.entries, entry{key, at, value})
-}
-
-func (t *taskKeys) translate(task *node) {
-	sensor := textOr(task.get("type"), "") == "sensor"
-	for _, e := range task.entries {
-		switch e.key {
-		case "id":
-			t.add("name", e.pos, &node{pos: e.value.pos, text: t.dag + "." + e.value.text})
-		case "dependsOn":
-			after := *e.value
-			after.items = make([]*node, len(e.value.items))
-			for i, id := range e.value.items {
-				after.items[i] = &node{kind: id.kind, pos: id.pos, text: t.dag + "." + id.text}
-			}
-			if e.value.kind != list || len(after.items) > 0 {
-				t.add("after", e.pos, &after)
-			}
-		case "retries", "retryDelaySeconds", "pokeIntervalSeconds", "pokeTimeoutSeconds", "pokeJitterSeconds":
-		case "type":
-			if e.value.text == "approval" {
-				t.add("approval", e.pos, &node{pos: e.value.pos, text: "true"})
-			} else if !sensor && e.value.text != "command" {
-				t.add(e.key, e.pos, e.value)
-			}
-		case "onReject": // what comes after a rejected one does not run either way
-		case "onFailure":
-			if sensor { // an attempt that finds nothing is no failure yet
-				e.key = "onPermanentFailure"
-			}
-			t.add(e.key, e.pos, e.value)
-		default:
-			t.add(e.key, e.pos, e.value)
+	add(entry{"onFailure", task.pos, &onFailure})
+	if kind == "sensor" { // only the exit code counts
+		add(entry{"failsWhen", task.pos, &node{kind: mapping, pos: task.pos, entries: []entry{
+			textEntry("producesStdout", task.pos, "false"), textEntry("producesStderr", task.pos, "false"), textEntry("nonzeroReturn", task.pos, "true")}}})
+	}
+	for _, e := range inherited {
+		if len(after.items) == 0 || e.key == "clusterPolicy" || e.key == "enabled" || e.key == "nodes" {
+			add(e)
 		}
 	}
-	switch {
-	case sensor:
-		t.poke(task)
-	case task.get("retries") != nil:
-		delay := textOr(task.get("retryDelaySeconds"), "0")
-		t.retry(task, task.get("retries").text, delay)
-	}
+	return job
 }
 
-// poke lets a sensor look again until it has success or its time is over.
-func (t *taskKeys) poke(task *node) {
-	every, most := textOr(task.get("pokeIntervalSeconds"), "60"), "-1"
-	if interval, ok := parseFloat(every); ok && interval > 0 {
-		if limit, ok := parseFloat(textOr(task.get("pokeTimeoutSeconds"), "")); ok {
-			most = strconv.Itoa(int(limit / interval))
+// taskAfter returns the list of the jobs that a task follows.
+func taskAfter(dag string, task *node) *node {
+	after := &node{kind: list, pos: task.pos}
+	if firstApproval(task) {
+		after.items = []*node{{pos: task.pos, text: dag + "." + startTask}}
+	} else if before := task.get("dependsOn"); before != nil {
+		after.pos = before.pos
+		for _, id := range before.items {
+			after.items = append(after.items, &node{pos: id.pos, text: dag + "." + id.text})
 		}
 	}
-	t.retry(task, most, every)
+	return after
 }
 
-// retry gives the job retries after a steady delay in seconds.
-func (t *taskKeys) retry(task *node, most, delay string) {
-	retry := &node{kind: mapping, pos: task.pos}
-	for _, pair := range [][2]string{{"maximumRetries", most}, {"initialDelay", delay}, {"maximumDelay", delay}, {"backoffMultiplier", "1"}} {
-		retry.entries = append(retry.entries, textEntry(pair[0], task.pos, pair[1]))
+// taskRetry returns the retry section of a task: a constant delay, whatever the defaults say.
+func taskRetry(task *node, sensor bool) *node {
+	number := func(key string, fallback float64) float64 {
+		if x, ok := parseFloat(textOr(task.get(key), "")); ok {
+			return x
+		}
+		return fallback
 	}
-	hook := &node{kind: mapping, pos: task.pos}
-	if i := slices.IndexFunc(t.job.entries, func(e entry) bool { return e.key == "onFailure" }); i >= 0 {
-		hook.entries = slices.Clone(t.job.entries[i].value.entries)
-		t.job.entries = slices.Delete(t.job.entries, i, i+1)
+	most, delay, jitter := number("retries", 0), number("retryDelaySeconds", 0), 0.0
+	if sensor {
+		interval := number("pokeIntervalSeconds", 60)
+		spread := min(number("pokeJitterSeconds", 0), interval)
+		most = min(math.Floor(number("pokeTimeoutSeconds", -interval)/interval), math.MaxInt32)
+		delay, jitter = interval+spread, 2*spread/(interval+spread) // jitter only shortens a delay
 	}
-	hook.entries = append(hook.entries, entry{"retry", task.pos, retry})
-	t.add("onFailure", task.pos, hook)
+	longest, growth := max(delay, 0.001), 1.0
+	if most == 0 {
+		delay, longest, growth = 1, 300, 2 // the built-in values, for the same job-set ID as a job without retries
+	}
+	value := func(key string, x float64) entry {
+		return textEntry(key, task.pos, strconv.FormatFloat(x, 'f', -1, 64))
+	}
+	return &node{kind: mapping, pos: task.pos, entries: []entry{
+		value("maximumRetries", most), value("initialDelay", delay), value("maximumDelay", longest), value("backoffMultiplier", growth), value("jitter", jitter),
+	}}
 }

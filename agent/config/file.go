@@ -42,6 +42,7 @@ type file struct {
 type rawJob struct {
 	node     *node
 	defaults *node
+	dag      string // name of the DAG of which it is a task
 }
 
 // directory reads the files of one directory, by name.
@@ -292,7 +293,7 @@ func (l *loader) fill(f *file, root *node) {
 				f.sections = append(f.sections, entry{"dataDir", e.pos, e.value.get("path")})
 			}
 		case e.key == "dags":
-			jobs = append(jobs, l.checkJobs(c, ownJobs(e.value), fileKeys.key("jobs"))...)
+			jobs = append(jobs, l.dagJobs(c, e.value)...)
 		case k == nil:
 			c.unknown(e, fileKeys)
 		case e.key == "jobs":

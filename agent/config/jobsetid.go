@@ -79,6 +79,7 @@ type canonical struct {
 	After               []string              `json:"after,omitempty"`
 	TriggerRule         scheduler.TriggerRule `json:"triggerRule,omitempty"`
 	Approval            bool                  `json:"approval,omitempty"`
+	RejectSkips         bool                  `json:"rejectSkips,omitempty"`
 	Parameters          []canonicalParameter  `json:"parameters,omitempty"`
 	Nice                int                   `json:"nice,omitempty"`
 	Nodes               []string              `json:"nodes,omitempty"`
@@ -147,6 +148,7 @@ func canonicalJob(j *scheduler.Job) canonical {
 	}
 	if len(j.After) > 0 {
 		c.After, c.TriggerRule, c.Approval = slices.Sorted(slices.Values(j.After)), j.TriggerRule, j.Approval
+		c.RejectSkips = j.OnReject == scheduler.RejectSkip
 	}
 	if j.SLA != (scheduler.SLA{}) {
 		c.SLA, c.OnLate = &j.SLA, canonicalHook(j.OnLate)

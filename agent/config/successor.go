@@ -63,7 +63,7 @@ func insteadOfKey(path []step) string {
 		}
 	}
 	name := strings.Join(keys[max(0, len(keys)-2):], ".")
-	return insteadOf[strings.NewReplacer("defaults.", "jobs.", "dags.", "jobs.").Replace(name)]
+	return insteadOf[strings.NewReplacer("defaults.", "jobs.", "tasks.", "jobs.").Replace(name)]
 }
 
 var niceOfPriority = map[string]string{"idle": "19", "below-normal": "10", "normal": "0", "above-normal": "-5", "high": "-10"}
@@ -127,8 +127,7 @@ func ownToken(theirs *node, index int, labels map[string]bool) *node {
 	return own
 }
 
-// ownScope returns the scope with the rights of theirs, "" if they are none. There is
-// nothing to approve here.
+// ownScope returns the scope with the rights of theirs, "" if they are none.
 func ownScope(theirs *node) Scope {
 	scope := Scope("")
 	if theirs.kind != list {
@@ -138,7 +137,11 @@ func ownScope(theirs *node) Scope {
 		switch item.text {
 		case "control":
 			scope = ScopeOperate
-		case "view", "approve":
+		case "approve":
+			if scope != ScopeOperate {
+				scope = ScopeApprove
+			}
+		case "view":
 			if scope == "" {
 				scope = ScopeRead
 			}

@@ -49,7 +49,7 @@ web:
   tokens:
     - {name: phone, scope: read, value: a}
     - {name: "authTokens[1]", scope: operate, value: b}
-    - {name: "authTokens[2]", scope: read, value: c}
+    - {name: "authTokens[2]", scope: approve, value: c}
 jobs:
   - {name: pulse, command: x, workingDirectory: /srv, schedule: "*/20 * * * * * *"}
 `))
@@ -145,6 +145,7 @@ jobs:
     timezone: Europe/Berlin
     onMissed: run-once
     command: test -e /srv/ready
+    failsWhen: {producesStdout: false, producesStderr: false}
     onFailure: {retry: {maximumRetries: 20, initialDelay: 30, maximumDelay: 30, backoffMultiplier: 1}}
   - name: nightly.dump
     schedule: "0 2 * * *"
@@ -156,7 +157,7 @@ jobs:
       retry: {maximumRetries: 2, initialDelay: 60, maximumDelay: 60, backoffMultiplier: 1}
   - {name: nightly.upload, command: upload, after: [nightly.ready, nightly.dump]}
   - {name: nightly.tidy, command: tidy, after: [nightly.upload], triggerRule: all_done}
-  - {name: nightly.ask, approval: true, after: [nightly.upload]}
+  - {name: nightly.ask, approval: true, onReject: skip, after: [nightly.upload]}
   - {name: by-hand.only, command: x, schedule: "0 0 1 1 * 2099", clusterPolicy: Leader}
 `))
 	if theirs.JobSetID != ours.JobSetID {

@@ -14,6 +14,7 @@ type scope int
 
 const (
 	scopeRead    scope = iota // GET and HEAD
+	scopeApprove              // also decisions on approvals
 	scopeOperate              // everything
 )
 

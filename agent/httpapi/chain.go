@@ -2,14 +2,12 @@ package httpapi
 
 import (
 	"cmp"
-	"context"
 	"net/http"
 	"time"
 	"unicode/utf8"
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler"
-	"github.com/yacron2/yacron2/scheduler/history"
 )
 
 // chain shows a round of the chain to which a job belongs.
@@ -23,51 +21,66 @@ func (h *handler) chain(w http.ResponseWriter, r *http.Request) {
 		plainStatus(w, r, http.StatusNotFound)
 		return
 	}
-	answer := api.Chain{Name: c.First, Firing: api.At(c.At), Rounds: []api.Instant{}, Steps: make([]api.Step, len(c.Steps))}
+	answer := api.Chain{Name: c.First, DAG: c.Steps[0].Job.DAG, Firing: api.At(c.At), Rounds: []api.Instant{}, Steps: make([]api.Step, len(c.Steps))}
 	for _, round := range c.Rounds {
 		answer.Rounds = append(answer.Rounds, api.At(round))
 	}
 	for i := range c.Steps {
-		answer.Steps[i] = apiStep(&c.Steps[i], !c.At.IsZero())
+		answer.Steps[i] = apiStep(&c.Steps[i])
 	}
 	h.json(w, answer)
 }
 
-func apiStep(s *scheduler.Step, known bool) api.Step {
-	out := api.Step{Name: s.Job.Name, After: s.Job.After}
+func apiStep(s *scheduler.Step) api.Step {
+	out := api.Step{Name: s.Job.Name, After: s.Job.After, Approval: s.Job.Approval, State: string(s.State), Reason: s.Reason}
 	if s.Run != nil {
-		out.Run = new(apiRun(*s.Run))
-	}
-	switch {
-	case !known:
-	case s.Running:
-		out.State = api.StepRunning
-	case s.Run != nil && s.Run.Outcome == history.Success:
-		out.State = api.StepSucceeded
-	case s.Run != nil && !s.Run.RetryAt.IsZero():
-		out.State, out.Reason = api.StepRetrying, "it is tried again at "+s.Run.RetryAt.UTC().Format(time.RFC3339)
-	case s.Run != nil:
-		out.State, out.Reason = api.StepFailed, cmp.Or(s.Run.FailReason, string(s.Run.Outcome))
-	case s.Missed:
-		out.State = api.StepMissed
-	case s.Blocked != "":
-		out.State, out.Reason = api.StepBlocked, s.Blocked+" did not succeed"
-	default:
-		out.State, out.Reason = api.StepWaiting, s.Waits
+		out.Node, out.StartedAt = s.Run.Node, api.At(s.Run.StartedAt)
+		if s.Run.Outcome != "" {
+			out.Run = new(apiRun(*s.Run))
+		}
 	}
 	return out
 }
 
-// startChain starts the first job of a chain.
+// startChain starts a round of a chain.
 func (h *handler) startChain(w http.ResponseWriter, r *http.Request) {
-	h.started(w, r, func(ctx context.Context, name string, watch time.Duration) (string, error) {
-		id, _, err := h.Dispatcher.StartChain(ctx, name, watch)
-		return id, err
-	})
+	at, firsts, err := h.Dispatcher.NewRound(jobName(r))
+	if err != nil {
+		answer, err := startOf("", err)
+		h.ordered(w, r, answer, err)
+		return
+	}
+	orders := make([]Order, len(firsts))
+	for i, job := range firsts {
+		orders[i] = Order{Job: job.Name, Firing: at, NewRound: true}
+	}
+	h.startAll(w, r, orders...)
 }
 
-// decision approves a round of a job that waits for that, or rejects it.
+// triggerDAG is startChain, but always answers in JSON: the caller needs the key of the run.
+func (h *handler) triggerDAG(w http.ResponseWriter, r *http.Request) {
+	r = r.Clone(r.Context())
+	r.Header.Set("Accept", "application/json")
+	h.startChain(w, r)
+}
+
+// decision approves or rejects a round of a job.
 func (h *handler) decision(w http.ResponseWriter, r *http.Request) {
+	h.decide(w, r, jobName(r), time.Time{})
+}
+
+// taskDecision is decision for a task of a DAG. The key of a run is the instant of its round.
+func (h *handler) taskDecision(w http.ResponseWriter, r *http.Request) {
+	at, err := time.Parse(time.RFC3339, r.PathValue("key"))
+	if err != nil || at.IsZero() {
+		h.refuse(w, r, http.StatusBadRequest, "the key of a run is the instant of its round, such as 2026-01-31T06:00:00Z")
+		return
+	}
+	h.decide(w, r, jobName(r)+"."+r.PathValue("id"), at)
+}
+
+// decide decides on the round at an instant; if that is zero, on the round that the body names.
+func (h *handler) decide(w http.ResponseWriter, r *http.Request, name string, at time.Time) {
 	request, problem := readBody[api.DecisionRequest](r.Body, "decision, reason, by and firing")
 	switch {
 	case problem != "":
@@ -80,8 +93,7 @@ func (h *handler) decision(w http.ResponseWriter, r *http.Request) {
 		h.refuse(w, r, http.StatusBadRequest, "the reason may have 500 characters, and by 100")
 		return
 	}
-	name := jobName(r)
-	_, err := h.Dispatcher.Decide(scheduler.Approval{Job: name, At: request.Firing.Time, Granted: request.Decision == api.Approve,
+	_, err := h.Dispatcher.Decide(scheduler.Approval{Job: name, At: cmp.Or(at, request.Firing.Time), Granted: request.Decision == api.Approve,
 		By: cmp.Or(request.By, tokenOf(r)), Reason: request.Reason})
 	h.acted(w, r, name, err)
 }

@@ -2,11 +2,11 @@ package httpapi
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"net/http"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/yacron2/yacron2/api"
@@ -100,6 +100,7 @@ func apiJob(j scheduler.JobStatus, now time.Time, elect bool, view *election.Vie
 		Timezone:      api.NullString(j.Job.Timezone),
 		Nodes:         j.Job.Nodes,
 		Waiting:       j.Waiting,
+		DAG:           j.Job.DAG,
 		After:         j.Job.After,
 		Running:       j.Running,
 		PIDs:          append([]int{}, j.PIDs...),
@@ -220,9 +221,7 @@ const (
 // start starts a job. Clients that ask for JSON get the result, others only learn that the
 // request was valid.
 func (h *handler) start(w http.ResponseWriter, r *http.Request) {
-	h.started(w, r, func(ctx context.Context, name string, watch time.Duration) (string, error) {
-		return h.Dispatcher.StartJob(ctx, name, watch)
-	})
+	h.startAll(w, r, Order{Job: jobName(r)})
 }
 
 // startFiring runs a firing of the past.
@@ -230,60 +229,63 @@ func (h *handler) startFiring(w http.ResponseWriter, r *http.Request) {
 	at, err := time.Parse(time.RFC3339, r.PathValue("at"))
 	again := r.URL.Query().Get("again")
 	switch {
-	case err != nil:
+	case err != nil || at.IsZero():
 		h.refuse(w, r, http.StatusBadRequest, "the firing must be an instant such as 2026-01-31T06:00:00Z")
 		return
 	case again != "" && again != "true" && again != "false":
 		h.refuse(w, r, http.StatusBadRequest, "again must be true or false, not "+quoteName(again))
 		return
 	}
-	h.started(w, r, func(ctx context.Context, name string, watch time.Duration) (string, error) {
-		return h.Dispatcher.StartFiring(ctx, name, at, again == "true", watch)
-	})
+	h.startAll(w, r, Order{Job: jobName(r), Firing: at, Again: again == "true"})
 }
 
-// started answers with what came of a start.
-func (h *handler) started(w http.ResponseWriter, r *http.Request, start func(ctx context.Context, name string, watch time.Duration) (string, error)) {
-	name := jobName(r)
-	ctx, cancel := context.WithTimeout(scheduler.WithOrigin(r.Context(), origin(r)), startLimit)
-	defer cancel()
-	watch := time.Duration(0)
-	if wantsJSON(r) {
-		watch = startWatch
-	}
-	var request api.StartRequest
-	if job, _ := h.Dispatcher.Job(name); job.Job != nil && len(job.Job.Parameters) > 0 {
-		var problem string
-		if request, problem = readBody[api.StartRequest](r.Body, "parameters, or empty"); problem != "" {
+// startAll carries out orders to start jobs. It answers with the result of the first one that failed, or
+// else of the first one. Each job with parameters gets those of the request.
+func (h *handler) startAll(w http.ResponseWriter, r *http.Request, orders ...Order) {
+	body := sync.OnceValues(func() (api.StartRequest, string) { return readBody[api.StartRequest](r.Body, "parameters, or empty") })
+	for i := range orders {
+		job, ok := h.Dispatcher.Job(orders[i].Job)
+		if !ok || len(job.Job.Parameters) == 0 {
+			continue
+		}
+		request, problem := body()
+		if problem != "" {
 			h.refuse(w, r, http.StatusBadRequest, problem)
 			return
 		}
-		ctx = scheduler.WithParameters(ctx, request.Parameters)
+		orders[i].Parameters = request.Parameters
 	}
-	if h.elsewhere(w, r, Order{Job: name, By: origin(r), Parameters: request.Parameters}) {
-		return
+	answers, errs := make([]api.Start, len(orders)), make([]error, len(orders))
+	var placed sync.WaitGroup
+	for i, o := range orders {
+		placed.Go(func() { answers[i], errs[i] = h.place(r, o) })
 	}
-	id, err := start(ctx, name, watch)
-	if wrong, ok := errors.AsType[*scheduler.ParameterError](err); ok {
+	placed.Wait()
+	failed := slices.IndexFunc(answers, func(a api.Start) bool { return a.State == api.StartFailed })
+	h.ordered(w, r, answers[max(0, failed)], cmp.Or(errs...))
+}
+
+// ordered answers with the result of an order. A request that names no node gets a body only if it asks for JSON.
+func (h *handler) ordered(w http.ResponseWriter, r *http.Request, answer api.Start, err error) {
+	wrong, invalid := errors.AsType[*scheduler.ParameterError](err)
+	switch {
+	case invalid:
 		h.refuse(w, r, http.StatusBadRequest, wrong.Reason)
-		return
-	}
-	answer, err := startOf(id, err)
-	if err != nil {
-		h.acted(w, r, name, err)
-		return
-	}
-	if wantsJSON(r) {
-		h.logRequest(r, name)
+	case errors.As(err, new(unavailableError)):
+		h.refuse(w, r, http.StatusServiceUnavailable, err.Error())
+	case err != nil, !wantsJSON(r) && r.URL.Query().Get("node") == "":
+		h.acted(w, r, jobName(r), err)
+	default:
+		h.logRequest(r, jobName(r))
 		h.json(w, answer)
-		return
 	}
-	h.acted(w, r, name, nil)
 }
 
 func (h *handler) cancel(w http.ResponseWriter, r *http.Request) {
 	name := jobName(r)
-	if h.elsewhere(w, r, Order{Job: name, By: origin(r), Cancel: true}) {
+	if r.URL.Query().Get("node") != "" {
+		answer, err := h.place(r, Order{Job: name, Cancel: true})
+		h.ordered(w, r, answer, err)
 		return
 	}
 	h.acted(w, r, name, h.Dispatcher.CancelJob(r.Context(), name, origin(r)))

@@ -361,7 +361,7 @@ paths:
     post:
       operationId: startChain
       tags: [jobs]
-      summary: Start the first job of a chain on this node; the others follow.
+      summary: Start a round of a chain, named by a first job or by its DAG.
       description: 409 if no other job follows it, or if it follows one itself.
       requestBody:
         description: Values for the parameters of the job. Jobs without parameters ignore it.
@@ -401,6 +401,84 @@ paths:
         "409": {$ref: "#/components/responses/Conflict"}
         "421": {$ref: "#/components/responses/Misdirected"}
         "429": {$ref: "#/components/responses/TooMany"}
+
+  /dags/{name}/trigger:
+    parameters:
+      - {name: name, in: path, required: true, description: The name of the DAG., schema: {type: string}}
+    post:
+      operationId: triggerDAG
+      tags: [jobs]
+      summary: Start a round of a DAG.
+      description: The firing of the answer is the key of the run.
+      requestBody:
+        description: Values for the parameters of the job. Jobs without parameters ignore it.
+        required: false
+        content: {application/json: {schema: {$ref: "#/components/schemas/StartRequest"}}}
+      responses:
+        "200":
+          description: The request was valid.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/Start"}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/TooMany"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /dags/{name}/runs/{key}/tasks/{id}/decision:
+    parameters:
+      - {name: name, in: path, required: true, description: The name of the DAG., schema: {type: string}}
+      - {name: key, in: path, required: true, description: The instant of the round., schema: {type: string, format: date-time}}
+      - {name: id, in: path, required: true, description: The id of the task., schema: {type: string}}
+    post:
+      operationId: decideTask
+      tags: [jobs]
+      summary: Approve or reject a round of a job that waits for that.
+      description: 409 if the job does not wait for an approval.
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: "#/components/schemas/DecisionRequest"}}}
+      responses:
+        "200": {description: It is decided., content: {application/octet-stream: {schema: {type: string, maxLength: 0}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/TooMany"}
+
+  /jobs/{name}/runs/{id}/logs:
+    parameters:
+      - {$ref: "#/components/parameters/JobName"}
+      - {name: id, in: path, required: true, description: The run_id of a run on any node., schema: {type: string, minLength: 1}}
+    get:
+      operationId: followRun
+      tags: [jobs]
+      summary: What one run prints, on any node.
+      description: >
+        Server-sent events as of /jobs/{name}/logs. The end has the reason running if the node
+        stops answering. Lines from another node are cut at 100 KiB.
+      parameters:
+        - {name: node, in: query, description: The node of the run. Needed until the run is in the history., schema: {type: string}}
+        - {$ref: "#/components/parameters/LastEventID"}
+      responses:
+        "200":
+          description: The stream.
+          content:
+            text/event-stream:
+              schema:
+                anyOf:
+                  - {$ref: "#/components/schemas/LogLine"}
+                  - {$ref: "#/components/schemas/LogEnd"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/TooMany"}
+        "503": {$ref: "#/components/responses/Unavailable"}
 
   /jobs/{name}/logs:
     parameters: [{$ref: "#/components/parameters/JobName"}]
@@ -580,7 +658,8 @@ paths:
       summary: Run a firing of the past on this node, unless it has run.
       description: >
         YACRON2_FIRING is the instant at which it was due. 409 if the job was not due then, or if the
-        firing has run on any node of the cluster.
+        firing has run on any node of the cluster. A job of a chain runs on its owner, and the jobs
+        after it are repeated.
       parameters:
         - {name: again, in: query, description: Run it although it has run., schema: {type: boolean}}
       requestBody:
@@ -951,6 +1030,8 @@ components:
         state: {type: string, enum: [started, waiting, failed]}
         run_id: {type: string, description: Of the run in the history; absent if concurrencyPolicy prevented it.}
         reason: {type: string, description: Why it waits or did not start.}
+        node: {type: string, description: Where it runs.}
+        firing: {$ref: "#/components/schemas/Instant"}
     DecisionRequest:
       type: object
       required: [decision]
@@ -1011,6 +1092,7 @@ components:
       additionalProperties: false
       properties:
         name: {type: string, description: The first job of the chain.}
+        dag: {type: string, description: The DAG of which that job is a task.}
         firing: {$ref: "#/components/schemas/Instant"}
         rounds: {type: array, description: "The rounds that are known, the newest first.", items: {$ref: "#/components/schemas/Instant"}}
         steps:
@@ -1022,7 +1104,10 @@ components:
             properties:
               name: {type: string}
               after: {type: array, description: The jobs before it., items: {type: string}}
-              state: {type: string, enum: [waiting, running, succeeded, retrying, failed, blocked, missed]}
+              state: {type: string, enum: [waiting, running, succeeded, retrying, failed, blocked, missed, unknown, lost, skipped]}
+              approval: {type: boolean, description: It runs no command and waits for a decision.}
+              node: {type: string}
+              started_at: {$ref: "#/components/schemas/Instant"}
               reason: {type: string}
               run: {$ref: "#/components/schemas/Run"}
     Owed:
@@ -1086,7 +1171,8 @@ components:
             properties:
               outcome: {$ref: "#/components/schemas/Outcome"}
               duration: {$ref: "#/components/schemas/NumberOrNull"}
-        overdue: {type: array, minItems: 1, description: Limits of the job's sla that are passed., items: {type: string, enum: [maxTimeSinceSuccess, lateAfter, maxRuntime]}}
+        overdue: {type: array, minItems: 1, description: Limits of the job's sla that are passed., items: {type: string, enum: [maxTimeSinceSuccess, lateAfter, maxRuntime, maxChainRuntime]}}
+        dag: {type: string, description: The DAG of which the job is a task.}
         uses: {type: array, minItems: 1, description: Its shared limits., items: {type: string}}
         waiting: {type: string, description: For which slot of a shared limit a start waits.}
         nodes: {type: array, minItems: 1, description: 'Names and tags of the nodes on which it may run; ! excludes.', items: {type: string}}

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -17,6 +18,22 @@ type Order struct {
 	By         string            `json:"by"` // who asks, as in the history
 	Cancel     bool              `json:"cancel,omitempty"`
 	Parameters map[string]string `json:"parameters,omitempty"`
+	// Firing is a firing of the past, or with NewRound the instant of a manual round; zero: neither.
+	Firing   time.Time `json:"firing,omitzero"`
+	NewRound bool      `json:"new_round,omitempty"`
+	Again    bool      `json:"again,omitempty"` // run the firing although it has run
+}
+
+// start starts the job on this node.
+func (o Order) start(ctx context.Context, d *scheduler.Dispatcher, watch time.Duration) (api.Start, error) {
+	ctx = scheduler.WithParameters(scheduler.WithOrigin(ctx, o.By), o.Parameters)
+	switch {
+	case o.NewRound:
+		return startOf(d.StartRound(ctx, o.Job, o.Firing, watch))
+	case !o.Firing.IsZero():
+		return startOf(d.StartFiring(ctx, o.Job, o.Firing, o.Again, watch))
+	}
+	return startOf(d.StartJob(ctx, o.Job, watch))
 }
 
 // Carry does on this node what another one asks for. What cannot be done is told as a start that failed.
@@ -30,8 +47,7 @@ func (o Order) Carry(ctx context.Context, d *scheduler.Dispatcher) api.Start {
 		}
 		return api.Start{State: api.StartStarted}
 	}
-	id, err := d.StartJob(scheduler.WithParameters(scheduler.WithOrigin(ctx, o.By), o.Parameters), o.Job, startWatch)
-	answer, err := startOf(id, err)
+	answer, err := o.start(ctx, d, startWatch)
 	if err != nil {
 		return api.Start{State: api.StartFailed, Reason: err.Error()}
 	}
@@ -56,39 +72,49 @@ func startOf(id string, err error) (api.Start, error) {
 	return answer, nil
 }
 
-// elsewhere carries out an order on the node that the parameter node names, if that is not this one. done is
-// false if the request is for this node.
-func (h *handler) elsewhere(w http.ResponseWriter, r *http.Request, o Order) (done bool) {
-	node := r.URL.Query().Get("node")
-	if node == "" {
-		return false
-	}
+// unavailableError says why the node of an order can't be asked.
+type unavailableError struct{ error }
+
+// place carries out an order on the node that the parameter node names, or else on its default node.
+func (h *handler) place(r *http.Request, o Order) (answer api.Start, err error) {
 	job, ok := h.Dispatcher.Job(o.Job)
 	if !ok {
-		return false // which is refused like any other
+		return answer, scheduler.ErrUnknownJob
 	}
+	node := cmp.Or(r.URL.Query().Get("node"), h.defaultNode(job, o), h.Node())
 	if node == api.OwnerNode {
-		if node = h.ownerOf(job.Job); node == "" {
-			h.refuse(w, r, http.StatusServiceUnavailable, "no node owns job "+quoteName(o.Job)+" now")
-			return true
-		}
+		node = h.ownerOf(job.Job)
 	}
-	if node == h.Node() {
-		if o.Cancel {
-			h.json(w, o.Carry(r.Context(), h.Dispatcher))
-		}
-		return o.Cancel
-	}
-	ctx, cancel := context.WithTimeout(r.Context(), startLimit+time.Second)
+	o.By = origin(r)
+	ctx, cancel := context.WithTimeout(r.Context(), startLimit)
 	defer cancel()
-	answer, err := h.Records.Order(ctx, node, o)
-	if err != nil {
-		h.refuse(w, r, http.StatusServiceUnavailable, err.Error())
-		return true
+	switch {
+	case node == "":
+		err = unavailableError{errors.New("no node owns job " + quoteName(o.Job) + " now")}
+	case node != h.Node():
+		if answer, err = h.Records.Order(ctx, node, o); err != nil {
+			err = unavailableError{err}
+		} else if answer.Reason == scheduler.ErrRan.Error() {
+			err = scheduler.ErrRan
+		}
+	case o.Cancel:
+		answer = o.Carry(ctx, h.Dispatcher)
+	case wantsJSON(r):
+		answer, err = o.start(ctx, h.Dispatcher, startWatch)
+	default:
+		answer, err = o.start(ctx, h.Dispatcher, 0)
 	}
-	h.logRequest(r, o.Job)
-	h.json(w, answer)
-	return true
+	answer.Node, answer.Firing = node, api.At(o.Firing)
+	return answer, err
+}
+
+// defaultNode returns the owner of the job for a round of a chain, and for a firing that can't run on this
+// node. Otherwise, and if the owner can't be asked, it returns "".
+func (h *handler) defaultNode(job scheduler.JobStatus, o Order) string {
+	if view := h.view(); o.Firing.IsZero() || !job.Chained && !job.Job.Excluded || view == nil || view.Lease() != nil {
+		return ""
+	}
+	return h.ownerOf(job.Job)
 }
 
 // ownerOf returns the node that runs a job when it is due, "" if there is none.

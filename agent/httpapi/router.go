@@ -17,7 +17,7 @@ type route struct {
 	pattern string // segments; {name} matches one segment and is percent-decoded
 	handler http.HandlerFunc
 	on      func() bool // nil: always there
-	scope   scope       // that a token needs, whatever the method
+	scope   scope       // that a token needs; by default read for GET, and operate for POST
 }
 
 // router matches a request against its routes in order.
@@ -47,8 +47,15 @@ func (rt router) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			allow = strings.Replace(route.method, "GET", "GET,HEAD", 1)
 			continue
 		}
-		if route.scope > scopeOf(r) {
-			plainText(w, r, http.StatusForbidden, mayOnlyRead)
+		if route.method == http.MethodPost && route.scope == scopeRead {
+			route.scope = scopeOperate
+		}
+		if has := scopeOf(r); route.scope > has {
+			reason := mayOnlyRead
+			if has == scopeApprove {
+				reason += " and approve"
+			}
+			plainText(w, r, http.StatusForbidden, reason)
 			return
 		}
 		for i, segment := range strings.Split(route.pattern, "/") {

@@ -27,6 +27,8 @@ type Records interface {
 	Differences(ctx context.Context, node string) (config.JobDifferences, error)
 	// Order lets another node start or cancel a job.
 	Order(ctx context.Context, node string, o Order) (api.Start, error)
+	// Tail returns the next lines of a run on a node, which may be this one.
+	Tail(ctx context.Context, node string, t Tail) (TailLines, error)
 	// Search returns runs of all nodes whose output has a text, with the first such line.
 	Search(ctx context.Context, text string) []Found
 }

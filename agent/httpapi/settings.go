@@ -34,7 +34,10 @@ func NewSettings(web *config.Web, node string) (Settings, error) {
 			continue
 		}
 		s := scopeRead
-		if t.Scope == config.ScopeOperate {
+		switch t.Scope {
+		case config.ScopeApprove:
+			s = scopeApprove
+		case config.ScopeOperate:
 			s = scopeOperate
 		}
 		out.tokens = append(out.tokens, newToken(t.Name, secret, s))

@@ -27,7 +27,10 @@ func (h *handler) why(w http.ResponseWriter, r *http.Request, job scheduler.JobS
 	}
 	answer := api.Why{Name: name, Node: h.Node()}
 	if at.IsZero() {
-		answer.Now, answer.Owed = h.whyNow(job), apiOwed(job.Owed)
+		answer.Now = h.whyNow(job)
+	}
+	if o := job.Owed; o != nil && asked(o.First, o.Last) {
+		answer.Owed = apiOwed(o)
 	}
 	for _, d := range h.Dispatcher.Decisions(name) {
 		if asked(d.First, d.Firing) {
@@ -42,7 +45,12 @@ func (h *handler) why(w http.ResponseWriter, r *http.Request, job scheduler.JobS
 	}
 	answer.Runs, answer.Missed = h.recorded(name, cluster)
 	answer.Runs = slices.DeleteFunc(answer.Runs, func(r api.Run) bool { return !asked(r.Firing.Time, r.Firing.Time) })
-	answer.Missed = slices.DeleteFunc(answer.Missed, func(m api.Missed) bool { return !asked(m.Firing.Time, m.Firing.Time) })
+	answer.Missed = slices.DeleteFunc(answer.Missed, func(m api.Missed) bool {
+		if m.Count > 0 {
+			return !asked(m.First.Time, m.Firing.Time)
+		}
+		return !asked(m.Firing.Time, m.Firing.Time)
+	})
 	explainExcept(&answer, job.Job, at)
 	h.json(w, answer)
 }

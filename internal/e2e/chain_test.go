@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"testing"
 	"time"
 
@@ -37,6 +38,9 @@ func TestChain(t *testing.T) {
 			}
 			return nil
 		})
+		if !testing.Short() {
+			n = c.Nodes[rand.IntN(len(c.Nodes))]
+		}
 		n.Kill()
 		n.Start()
 	}
@@ -44,7 +48,7 @@ func TestChain(t *testing.T) {
 	to := time.Now().Truncate(every)
 	lost := map[string]bool{}
 	// What was granted to a node that was killed before it had started it takes until its deadline to be recorded.
-	testcluster.EventuallyWithin(t, time.Minute, "the end of all rounds", func() error {
+	testcluster.EventuallyWithin(t, 3*time.Minute, "the end of all rounds", func() error {
 		for _, job := range names {
 			runs, err := c.Nodes[0].Client.AllNodes().Runs(t.Context(), job)
 			if err != nil {

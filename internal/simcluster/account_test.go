@@ -241,7 +241,7 @@ func (l *account) asked(p *process, firings []election.Firing) {
 				l.w.complain("%s asks for %v, which was due while the job was another one", p.instance, f)
 			}
 		}
-		if outcome, ok := l.final[p.instance][f]; ok && f.At.Nanosecond() < 900 && (outcome == election.Granted || !p.clockSet) {
+		if outcome, ok := l.final[p.instance][f]; ok && f.At.Nanosecond() < 900 && (outcome == election.Granted || !p.clockSet && !late(f.Job)) {
 			l.w.complain("%s asks for %v again, which was %s", p.instance, f, outcome)
 		}
 		if p.m.wall().Before(f.At) && !p.clockSet {

@@ -33,7 +33,7 @@ var after = map[string][]string{jobNext: {jobOwed}, jobDone: {jobOwed, jobNext},
 
 // late reports whether firings of a job may run long after their instant.
 func late(job string) bool {
-	return job == jobOwed || strings.HasPrefix(job, fleetPrefix) || after[job] != nil
+	return job == jobOwed || inRandomChain(job) || strings.HasPrefix(job, fleetPrefix) || after[job] != nil
 }
 
 // versions is how many versions of the jobs there are. In the second one a Leader job
@@ -49,6 +49,9 @@ var period = map[string]time.Duration{
 
 // jobsOf returns a version of the jobs.
 func jobsOf(version int) []*scheduler.Job {
+	if version >= chainVersions {
+		return randomChains(version)
+	}
 	tick, often, all, flaky := jobTick, "*/2", "*/4", true
 	switch version {
 	case fleetVersion:

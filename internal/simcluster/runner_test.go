@@ -47,6 +47,9 @@ func (r runner) Start(spec run.Spec) scheduler.Process {
 	if strings.HasPrefix(spec.JobName, fleetPrefix) {
 		lasts = share(random, 1200*time.Millisecond)
 	}
+	if inRandomChain(spec.JobName) && random>>40%5 == 0 {
+		x.code = 1
+	}
 	switch spec.JobName {
 	case jobAll:
 		if p.w.sc.Long {

@@ -65,7 +65,7 @@ func problems(w *world) string { return strings.Join(w.ledger.problems, "\n") }
 
 // judge fails a check with the first problem there is. If YACRON2_SIM_STORY names a file, it gets
 // all that happened in the run.
-func judge(t *rapid.T, w *world, found ...string) {
+func judge(t rapid.TB, w *world, found ...string) {
 	for _, problem := range append([]string{problems(w)}, found...) {
 		if problem != "" {
 			if file := os.Getenv(storyVariable); file != "" {

@@ -34,6 +34,8 @@ type Seen struct {
 	Until time.Time `json:"until"`          // see Watch
 	Since time.Time `json:"since"`          // when its agent was started: what was due since then is no other's to make up for
 	Owed  []Owed    `json:"owed,omitempty"` // by jobs of which one node runs each firing
+	// Volatile: the node has no data directory.
+	Volatile bool `json:"volatile,omitempty"`
 }
 
 // Knows reports whether the agent had a job.

@@ -45,6 +45,10 @@ type Run struct {
 	// Owed: the firing could not run when it was due. All older ones that are owed are settled.
 	Owed bool `json:"owed,omitempty"`
 
+	// Repeat is when a user asked to repeat the round of a chain, from this job or one before it on;
+	// zero if nobody did. Runs of the round with an earlier Repeat no longer count.
+	Repeat time.Time `json:"repeat,omitzero"`
+
 	// Process and Token are set while the run goes on: what a later agent needs to take
 	// it over, and the fencing token of its firing.
 	Process *run.Identity `json:"process,omitempty"`

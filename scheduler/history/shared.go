@@ -560,24 +560,38 @@ func (m *Memory) ran(x *Missed) bool {
 		slices.ContainsFunc(m.others.runs.last(x.Job, m.limits.RunsPerJob), same)
 }
 
-// Attempt returns the newest ended attempt of a firing, nil if none is known, and whether one goes on: on any
-// node, or only on the one named.
-func (m *Memory) Attempt(job string, firing time.Time, node string) (ended *Run, goesOn bool) {
+// Attempt returns the newest attempt of a firing, ended or running, on any node or only on the one named;
+// nil if none is known.
+func (m *Memory) Attempt(job string, firing time.Time, node string) *Run {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
-	same := func(k *kept[Run]) bool { return k.value.Firing.Equal(firing) && (node == "" || k.value.Node == node) }
-	goesOn = slices.ContainsFunc(m.started.byJob[job], same) || slices.ContainsFunc(m.others.started.byJob[job], same)
-	for _, runs := range [][]*kept[Run]{m.runs.last(job, m.limits.RunsPerJob), m.others.runs.last(job, m.limits.RunsPerJob)} {
-		for _, k := range slices.Backward(runs) {
-			if same(k) {
-				if ended == nil || compareRuns(ended, &k.value) < 0 {
-					ended = new(k.value)
-				}
-				break
+	var newest *Run
+	for _, runs := range [][]*kept[Run]{
+		m.runs.last(job, m.limits.RunsPerJob), m.others.runs.last(job, m.limits.RunsPerJob), m.started.byJob[job], m.others.started.byJob[job],
+	} {
+		for _, k := range runs {
+			if r := &k.value; r.Firing.Equal(firing) && (node == "" || r.Node == node) && (newest == nil || compareAttempts(newest, r) < 0) {
+				newest = r
 			}
 		}
 	}
-	return ended, goesOn
+	if newest == nil {
+		return nil
+	}
+	return new(*newest)
+}
+
+// compareAttempts orders the runs of one firing. Numbers come before times, because clocks differ. An attempt
+// that started comes after the record that it was given up.
+func compareAttempts(a, b *Run) int {
+	return cmp.Or(a.Repeat.Compare(b.Repeat), cmp.Compare(a.Attempt, b.Attempt), a.StartedAt.Compare(b.StartedAt), compareRuns(a, b))
+}
+
+// Running returns the runs of a job that have not ended, on any node.
+func (m *Memory) Running(job string) []Run {
+	m.mu.RLock()
+	defer m.mu.RUnlock()
+	return slices.Concat(values(m.started.byJob[job]), values(m.others.started.byJob[job]))
 }
 
 // Ran reports whether a run of a firing is known: on any node, or only on the one named.

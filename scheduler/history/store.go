@@ -65,7 +65,8 @@ type Store interface {
 	Remind(job string, firing time.Time)
 	Settled(job string, firing time.Time) bool
 	Ran(job string, firing time.Time, node string) bool
-	Attempt(job string, firing time.Time, node string) (ended *Run, goesOn bool)
+	Attempt(job string, firing time.Time, node string) *Run
+	Running(job string) []Run
 	ClusterRuns(job string, n int) []Run
 	RunsVersion(job string) [4]uint64
 	ClusterMissed(job string, n int) []Missed

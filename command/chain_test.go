@@ -1,0 +1,34 @@
+package command
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/yacron2/yacron2/api"
+)
+
+func TestChainShowAndRetry(t *testing.T) {
+	env := map[string]string{envAddress: serve(t, map[string]any{
+		"/jobs/dump/chain": api.Chain{Name: "dump", Firing: api.At(noon), Steps: []api.Step{
+			{Name: "dump", State: api.StepSucceeded},
+			{Name: "check", After: []string{"dump"}, State: api.StepUnknown},
+			{Name: "mail", After: []string{"dump"}, State: api.StepSucceeded},
+			{Name: "tidy", After: []string{"check", "dump"}, State: api.StepFailed},
+		}},
+		"/jobs/check/firings/2026-03-01T12:00:00Z/start": api.Start{State: api.StartStarted, Node: "b"},
+	})}
+	run(t, env, "chain", "show", "dump").expect(t, exitOK, []string{"\ndump ", "\n├─ check ", "\n│  └─ tidy (also after dump) ", "\n└─ mail "}, nil)
+	run(t, env, "chain", "retry", "dump").expect(t, exitOK, []string{"Started check on b"}, nil) // tidy follows by itself
+	run(t, env, "chain", "retry", "dump", "-from", "x").expect(t, exitFailed, nil, []string{"x is not a job of this chain"})
+}
+
+func TestNextShowsWhatIsOwed(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "jobs.yaml")
+	if err := os.WriteFile(file, []byte(`jobs: [{name: a, schedule: "@daily", command: "true"}, {name: b, after: [a], command: "true"}]`), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	agent := serve(t, map[string]any{"/jobs": []api.Job{{Name: "a", Owed: &api.Owed{Count: 2, First: api.At(noon), Last: api.At(noon), Waits: "no majority"}}}})
+	run(t, nil, "next", file, "-address", agent).expect(t, exitOK, []string{"OWED", "no majority", "after a"}, nil)
+	run(t, nil, "next", file, "-address", nobody).expect(t, exitOK, []string{"2026-03-02"}, []string{"owed firings are left out"})
+}

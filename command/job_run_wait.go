@@ -1,0 +1,139 @@
+package command
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/signal"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/yacron2/yacron2/api"
+)
+
+const (
+	// exitInterrupted is what shells report for a command that Ctrl-C has ended.
+	exitInterrupted = 130
+	// recordPatience is how long a run that is not running may be without a record.
+	recordPatience = 10 * time.Second
+)
+
+// await prints the output of runs until they have ended, and returns the highest exit code. Ctrl-C asks
+// whether to cancel them.
+func (c *jobRunCommand) await(ctx context.Context, runs ...api.Start) int {
+	interrupts := make(chan os.Signal, 1)
+	signal.Notify(interrupts, os.Interrupt)
+	defer signal.Stop(interrupts)
+	if job, err := c.client.Job(ctx, c.args[0]); err == nil && !job.CaptureStdout {
+		c.hintf("the standard output of %s goes to its agent: set captureStdout to see it here", plain(job.Name))
+	}
+	var followers sync.WaitGroup
+	defer followers.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	codes := make(chan int, len(runs))
+	for _, run := range runs {
+		followers.Go(func() { codes <- c.follow(ctx, run) })
+	}
+	worst := exitOK
+	for left := len(runs); left > 0; {
+		select {
+		case code := <-codes:
+			worst, left = max(worst, code), left-1
+		case <-interrupts:
+			signal.Stop(interrupts) // another one ends this process
+			if !c.offerCancel(ctx, runs) {
+				return exitInterrupted
+			}
+		}
+	}
+	return worst
+}
+
+// offerCancel asks whether to cancel the runs, and reports whether the answer was yes.
+func (c *jobRunCommand) offerCancel(ctx context.Context, runs []api.Start) bool {
+	c.output.Lock()
+	defer c.output.Unlock()
+	name := plain(c.args[0])
+	_, _ = fmt.Fprintf(c.Stderr, "\nCancel %s? [y/N] ", name)
+	answer, _ := bufio.NewReader(c.Stdin).ReadString('\n') // without input, the answer is no
+	yes := slices.Contains([]string{"y", "yes"}, strings.ToLower(strings.TrimSpace(answer)))
+	for _, run := range runs {
+		if !yes {
+			c.hintf("the run continues: %s ends it", shellJoin([]string{"yacron2", "job", "cancel", name, "-node", plain(run.Node)}))
+		} else if done, err := c.client.CancelOn(ctx, c.args[0], run.Node); err != nil {
+			c.fail(err)
+		} else if done.State == api.StartFailed {
+			c.warnf("%s: %s", plain(run.Node), plain(done.Reason))
+		}
+	}
+	return yes
+}
+
+// follow prints the output of one run until it ends, and returns its exit code.
+func (c *jobRunCommand) follow(ctx context.Context, start api.Start) int {
+	prefix := ""
+	if c.node == allNodes {
+		prefix = plain(start.Node) + ": "
+	}
+	write, printed := c.pass(false), 0
+	run, err := c.ended(ctx, start, func(line api.LogLine) error {
+		c.output.Lock()
+		defer c.output.Unlock()
+		number, _ := strconv.Atoi(strings.TrimPrefix(line.ID, start.RunID+"-"))
+		if number > printed+1 {
+			c.warnf("%s%s left out: the job prints faster than this command can read", prefix, count(number-printed-1, "line"))
+		}
+		printed, line.Line = number, prefix+line.Line
+		return write(line)
+	})
+	c.output.Lock()
+	defer c.output.Unlock()
+	switch {
+	case ctx.Err() != nil:
+		return exitFailed
+	case err != nil:
+		return c.fail(err)
+	case run.Outcome == api.OutcomeSuccess:
+		return exitOK
+	}
+	c.errorf("%s%s: %s", prefix, exitText(run.Outcome, run.ExitCode), plain(string(run.FailReason)))
+	if run.ExitCode != nil && *run.ExitCode > 0 {
+		return *run.ExitCode
+	}
+	return exitFailed
+}
+
+// ended passes the output of a run to take, and returns its record when it has ended.
+func (c *jobRunCommand) ended(ctx context.Context, start api.Start, take func(api.LogLine) error) (*api.Run, error) {
+	if start.Node == "" {
+		return nil, errors.New("the job was started, but the agent is too old to wait for it")
+	}
+	end, err := c.client.RunLogs(ctx, c.args[0], start.RunID, start.Node, take)
+	switch {
+	case err != nil:
+		return nil, err
+	case end.Reason == api.LogEndRunning:
+		return nil, fmt.Errorf("node %s does not answer: it is not known how run %s ends", start.Node, start.RunID)
+	}
+	for since := time.Now(); time.Since(since) < recordPatience; {
+		runs, err := c.client.AllNodes().Runs(ctx, c.args[0])
+		if err != nil {
+			return nil, err
+		}
+		if i := slices.IndexFunc(runs.Runs, func(r api.Run) bool { return r.ID == start.RunID }); i >= 0 {
+			return &runs.Runs[i], nil
+		}
+		select {
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		case <-time.After(50 * time.Millisecond):
+		}
+	}
+	return nil, fmt.Errorf("run %s has ended without a record: a newer start may have replaced it", start.RunID)
+}

@@ -1,0 +1,165 @@
+package scheduler
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+// StepState is the state of a job in one round of its chain.
+type StepState string
+
+// The values of StepState.
+const (
+	StepWaiting   StepState = "waiting"
+	StepRunning   StepState = "running"
+	StepUnknown   StepState = "unknown" // it started on a node that does not answer
+	StepRetrying  StepState = "retrying"
+	StepSucceeded StepState = "succeeded"
+	StepFailed    StepState = "failed"
+	StepLost      StepState = "lost"    // its result is not known, and no retry is left
+	StepBlocked   StepState = "blocked" // a job before it did not succeed
+	StepSkipped   StepState = "skipped" // it does not run, and that is no failure
+	StepMissed    StepState = "missed"
+)
+
+// ended reports whether the state is final, unless a user repeats the round.
+func (s StepState) ended() bool {
+	return s != StepWaiting && s != StepRunning && s != StepUnknown && s != StepRetrying
+}
+
+// Step is one job in one round of its chain.
+type Step struct {
+	Job    *Job
+	State  StepState    // "" before the first round
+	Reason string       // explains State; may be ""
+	Run    *history.Run // the newest attempt, without an Outcome while it runs; nil: none
+
+	repeat time.Time // the newest history.Run.Repeat of this job and those before it
+	ready  time.Time // when the last job before it ended
+	awaits []*Step   // the jobs before it that have not ended
+}
+
+// survey derives the states of steps from the records. The history changes without mu, so each state is
+// derived once and decisions are consistent. A survey must not be used after mu was released.
+type survey struct {
+	*Dispatcher
+	steps    map[firingKey]*Step
+	followed map[firingKey]time.Time // by chain and round: the newest start that follow has handled
+}
+
+func (d *Dispatcher) survey() *survey {
+	return &survey{d, make(map[firingKey]*Step), make(map[firingKey]time.Time)}
+}
+
+// step returns the state of a job in a round.
+func (s *survey) step(name string, at time.Time) *Step {
+	key := firingKey{name, at.UnixNano()}
+	if step := s.steps[key]; step != nil {
+		return step
+	}
+	e := s.entries[name]
+	if e == nil { // it was removed during the round
+		e = &entry{name: name, subject: &Job{Name: name}}
+	}
+	step := &Step{Job: s.jobIn(e, at), State: StepWaiting, ready: at}
+	s.steps[key] = step
+	obstacle := s.readBefore(step, at)
+	settled := s.cfg.History.Settled(name, at) // before the run, which may be recorded right now
+	run := s.newestAttempt(step.Job, at)
+	if run != nil && !run.Repeat.Before(step.repeat) {
+		step.Run, step.repeat = run, run.Repeat
+	}
+	i := slices.IndexFunc(e.instances, func(i *instance) bool { return i.at().Equal(at) && !i.repeat().Before(step.repeat) })
+	switch {
+	case i >= 0:
+		step.State, step.repeat = StepRunning, e.instances[i].repeat()
+	case step.Run != nil:
+		step.State, step.Reason = s.stateOfRun(e, step)
+	case e.job == nil || e.job.switchedOff():
+		step.State, step.Reason = StepMissed, "the job was removed or disabled"
+	case obstacle != nil && obstacle.State == StepSkipped:
+		step.State, step.Reason = StepSkipped, obstacle.Job.Name+" was skipped"
+	case obstacle != nil:
+		step.State, step.Reason = StepBlocked, obstacle.Job.Name+" did not succeed"
+	case settled && step.repeat.IsZero() && (s.needsClaim(step.Job) || !s.cfg.History.Ran(name, at, "")):
+		step.State = StepMissed
+	case len(step.awaits) > 0:
+		step.Reason = step.awaits[0].Job.Name + " has not ended"
+	case !step.Job.step() && !s.mayStart(e, at):
+		step.State, step.Reason = StepMissed, "there is no record of a run"
+	}
+	return step
+}
+
+// readBefore fills in what follows from the jobs before a step. It returns the one that keeps the step from
+// running, nil if none does.
+func (s *survey) readBefore(step *Step, at time.Time) (obstacle *Step) {
+	for _, name := range step.Job.After {
+		before := s.step(name, at)
+		step.repeat = later(step.repeat, before.repeat)
+		if before.Run != nil {
+			step.ready = later(step.ready, before.Run.FinishedAt)
+		}
+		switch {
+		case !before.State.ended():
+			step.awaits = append(step.awaits, before)
+		case before.State == StepSucceeded, step.Job.TriggerRule == AllDone:
+		case obstacle == nil || obstacle.State == StepSkipped:
+			obstacle = before
+		}
+	}
+	return obstacle
+}
+
+// stateOfRun returns the state of a step that has a run. mu is held.
+func (d *Dispatcher) stateOfRun(e *entry, step *Step) (state StepState, reason string) {
+	run := step.Run
+	switch next := d.nextAttempt(e, run); {
+	case run.Outcome == "" && !d.reaches(run.Node):
+		return StepUnknown, "node " + run.Node + " does not answer"
+	case run.Outcome == "":
+		return StepRunning, ""
+	case run.Outcome == history.Success && step.Job.Approval:
+		return StepSucceeded, cmp.Or(run.Notes...)
+	case run.Outcome == history.Success:
+		return StepSucceeded, ""
+	case !next.IsZero():
+		return StepRetrying, "the next attempt is due at " + next.UTC().Format(time.RFC3339)
+	case run.Outcome == history.Lost:
+		return StepLost, run.FailReason
+	case run.Outcome == history.Cancelled && step.Job.Approval && run.Trigger == string(TriggerManual):
+		return StepSkipped, run.FailReason
+	}
+	return StepFailed, cmp.Or(run.FailReason, string(run.Outcome))
+}
+
+// switchedOff reports whether the configuration disables the job, on all nodes.
+func (j *Job) switchedOff() bool { return !j.Enabled && j.DisabledReason == "" }
+
+// mayStart reports whether a first job without a record may still run in a round. mu is held.
+func (d *Dispatcher) mayStart(e *entry, at time.Time) bool {
+	return e.owesRound(at) || d.opened.list[firingKey{e.name, at.UnixNano()}] != nil ||
+		d.now().Before(later(deadline(e.job, at), d.began).Add(holderWait))
+}
+
+// forgotten reports whether the history is too short to show whether a job ran in a round. mu is held.
+func (d *Dispatcher) forgotten(step *Step, at time.Time) bool {
+	if step.Run != nil {
+		return false
+	}
+	kept := history.DefaultLimits().RunsPerJob
+	runs := d.cfg.History.ClusterRuns(step.Job.Name, kept)
+	dropped := len(runs) == kept || len(runs) > 0 && step.Job.step() && d.consumed.has(step.Job.Name, at) // with many jobs, fewer are kept
+	return dropped && runs[0].FinishedAt.After(later(step.ready, step.repeat)) &&
+		!slices.ContainsFunc(runs, func(r history.Run) bool { return !r.Firing.After(at) })
+}
+
+// reaches reports whether a node answers. Under a lease backend that is not known, and assumed. mu is held.
+func (d *Dispatcher) reaches(node string) bool {
+	return node == d.node() || d.view != nil && (d.view.Lease() != nil ||
+		slices.ContainsFunc(d.view.Peers(), func(p election.Peer) bool { return p.NodeName == node && p.Status.Fresh() }))
+}
