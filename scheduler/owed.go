@@ -301,7 +301,11 @@ func (d *Dispatcher) nextOwed(e *entry) *firing {
 	} else if o.unanswered(job) {
 		f.at = o.asked
 	}
-	if d.cfg.History.Ran(e.name, f.at, d.ranHere(job)) || d.needsClaim(job) && d.cfg.History.Settled(e.name, f.at) || d.skipFailed(f) {
+	ran := d.cfg.History.Ran(e.name, f.at, d.ranHere(job))
+	if ran {
+		d.cover(e, f.at)
+	}
+	if ran || d.needsClaim(job) && d.cfg.History.Settled(e.name, f.at) || d.skipFailed(f) {
 		d.settleOwed(e, f.at, f.at)
 		return nil
 	}
@@ -348,6 +352,9 @@ func (d *Dispatcher) owedClaimed(f *firing, v election.Verdict) {
 	o := e.owed
 	if o == nil || e.job == nil { // the job was changed meanwhile
 		return
+	}
+	if v.Outcome == election.Denied && v.Holder != "" {
+		d.cover(e, f.at)
 	}
 	o.busy = false
 	again := func(why string) {
@@ -417,10 +424,8 @@ func (d *Dispatcher) landed(l *launch, started bool) {
 	if l.firing.owed {
 		e.owed.busy = false
 	}
-	if started && e.job.OnMissed == MissedRunOnce {
-		older := e.owed.list.before(e.job, l.at())
-		d.forgive(e, older, verdict{code: CodeCovered,
-			reason: "the run of " + l.at().Format(time.RFC3339) + " makes up for it (onMissed: run-once)"}, false)
+	if started {
+		d.cover(e, l.at())
 	}
 	if e.owed != nil {
 		if !started || !e.job.step() { // else follow has settled it, unless the round was repeated meanwhile
@@ -428,6 +433,15 @@ func (d *Dispatcher) landed(l *launch, started bool) {
 		}
 		d.keepOwed(e)
 		d.poke()
+	}
+}
+
+// cover records that the run of a firing, on any node, stands for the older ones of a job with run-once.
+// mu is held.
+func (d *Dispatcher) cover(e *entry, at time.Time) {
+	if e.job.OnMissed == MissedRunOnce {
+		d.forgive(e, e.owed.list.before(e.job, at), verdict{code: CodeCovered,
+			reason: "the run of " + at.Format(time.RFC3339) + " makes up for it (onMissed: run-once)"}, false)
 	}
 }
 

@@ -106,7 +106,25 @@ func (d *Dispatcher) abandonRetry(e *entry, reason string) {
 	if r.promised != nil {
 		e.abandoned = r.promised.ID
 	}
-	now := d.now()
+	if reason != abandonedNewer || e.chain == nil || r.promised == nil || !d.claimsRetries(e.job) {
+		d.recordAbandoned(r, reason)
+		return
+	}
+	// Steps act on the record, so it must exclude that another node still makes the attempt.
+	d.hold()
+	d.request([]election.Firing{r.claim()}, func(_ int, v election.Verdict) {
+		if v.Outcome == election.Granted {
+			d.recordAbandoned(r, reason)
+		} else {
+			e.abandoned = "" // the steps that wait resume the retry
+		}
+		d.release()
+	})
+}
+
+// recordAbandoned records that the coming attempt of a sequence is not made. mu is held.
+func (d *Dispatcher) recordAbandoned(r *retryState, reason string) {
+	e, now := r.entry, d.now()
 	abandoned := &history.Run{
 		ID: newRunID(now), Job: e.name, Firing: r.at, Repeat: r.repeat, Trigger: string(TriggerRetry),
 		Attempt: r.count + 1, Node: d.node(), Outcome: history.Cancelled,
