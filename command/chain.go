@@ -17,9 +17,9 @@ type chainListCommand struct{ Meta }
 func (c *chainListCommand) flags(*flag.FlagSet) {}
 
 func (c *chainListCommand) about() (synopsis, usage, text string) {
-	return "List the chains, and how their newest rounds stand", "[options]", `
-Lists each chain by its first job, with the jobs that follow, and how the newest
-round stands.`
+	return "List the chains and their state", "[options]", `
+Lists each chain by its first job, with the jobs that follow, and the state of
+its latest round.`
 }
 
 func (c *chainListCommand) run(ctx context.Context) int {
@@ -75,14 +75,14 @@ type chainShowCommand struct {
 }
 
 func (c *chainShowCommand) flags(fs *flag.FlagSet) {
-	fs.Func("at", "Show the round that began at this `INSTANT`, in RFC 3339 form or as the tables show it.", setInstant(&c.at))
+	fs.Func("at", "Show the round that began at this `TIME`, in RFC 3339 form or as the tables show it.", setInstant(&c.at))
 	c.formatFlag(fs)
 }
 
 func (c *chainShowCommand) about() (synopsis, usage, text string) {
 	return "Show a round of a chain", "[options] JOB", `
-Shows the newest round of the chain to which a job belongs: what became of each of
-its jobs, on which node, and for what the others wait.`
+Shows the latest round of the chain that contains JOB: the state and node of
+each job, and what pending jobs are waiting for.`
 }
 
 func (c *chainShowCommand) run(ctx context.Context) int {
@@ -105,11 +105,11 @@ type chainRunCommand struct{ Meta }
 func (c *chainRunCommand) flags(*flag.FlagSet) {}
 
 func (c *chainRunCommand) about() (synopsis, usage, text string) {
-	return "Begin a round of a chain now", "[options] JOB", `
+	return "Start a round of a chain", "[options] JOB", `
 Starts a round of a chain now. JOB is its first job, or the name of a DAG. Each
 job runs on the node that owns it.
 
-Exit codes: 0 it started; 1 it did not, and why is printed; 2 misuse.`
+Exit codes: 0 started, 1 not started, 2 invalid usage.`
 }
 
 func (c *chainRunCommand) run(ctx context.Context) int {
@@ -138,17 +138,16 @@ type chainRetryCommand struct {
 }
 
 func (c *chainRetryCommand) flags(fs *flag.FlagSet) {
-	fs.Func("at", "Repeat the round that began at this `INSTANT`.", setInstant(&c.at))
+	fs.Func("at", "Repeat the round that began at this `TIME`.", setInstant(&c.at))
 	fs.StringVar(&c.from, "from", "", "Repeat this `JOB` and all jobs after it, even if they have succeeded.")
 }
 
 func (c *chainRetryCommand) about() (synopsis, usage, text string) {
-	return "Repeat a round of a chain from a job on", "[options] JOB", `
+	return "Repeat part of a round of a chain", "[options] JOB", `
 Repeats the jobs that are failed, lost, missed or unknown in the newest round of a
 chain, and all jobs after them. An unknown job may still be running on its node.
 
-Exit codes: 0 all of them started, or there was nothing to do; 1 one did not, and
-why is printed; 2 misuse.`
+Exit codes: 0 started or nothing to do, 1 a job did not start, 2 invalid usage.`
 }
 
 func (c *chainRetryCommand) run(ctx context.Context) int {
@@ -208,15 +207,15 @@ type chainApproveCommand struct {
 }
 
 func (c *chainApproveCommand) flags(fs *flag.FlagSet) {
-	fs.Func("at", "Decide on the round that began at this `INSTANT`.", setInstant(&c.at))
-	fs.BoolVar(&c.reject, "reject", false, "Reject it: the jobs after it do not run.")
-	fs.StringVar(&c.reason, "reason", "", "Why, in a `TEXT` for people.")
+	fs.Func("at", "Decide on the round that began at this `TIME`.", setInstant(&c.at))
+	fs.BoolVar(&c.reject, "reject", false, "Reject the round instead, so that the following jobs do not run.")
+	fs.StringVar(&c.reason, "reason", "", "`TEXT` to record as the reason.")
 }
 
 func (c *chainApproveCommand) about() (synopsis, usage, text string) {
-	return "Approve or reject a round of a job that waits for that", "[options] JOB", `
-Approves the oldest round of a job with approval that waits for that, so that the
-jobs after it run, or rejects it.`
+	return "Approve or reject a waiting round", "[options] JOB", `
+Approves the oldest round that is waiting for the approval job JOB, so that the
+following jobs run.`
 }
 
 func (c *chainApproveCommand) run(ctx context.Context) int {

@@ -28,11 +28,11 @@ type jobRunCommand struct {
 }
 
 func (c *jobRunCommand) flags(fs *flag.FlagSet) {
-	fs.Func("at", "Run the firing at this `INSTANT` in the past, in RFC 3339 form or as the tables show it.", setInstant(&c.at))
-	fs.Func("from", "With -to: run all firings from this `INSTANT` on, one after the other.", setInstant(&c.from))
-	fs.Func("to", "The `INSTANT` of the last firing to run. Now by default.", setInstant(&c.to))
-	fs.BoolVar(&c.again, "again", false, "Run firings of the past although they have run.")
-	fs.Func("set", "Start it with this `NAME=VALUE` of a parameter. Can be repeated.", func(text string) error {
+	fs.Func("at", "Run the firing at this `TIME` in the past, in RFC 3339 form or as the tables show it.", setInstant(&c.at))
+	fs.Func("from", "With -to: run all firings from this `TIME` on, one after the other.", setInstant(&c.from))
+	fs.Func("to", "The `TIME` of the last firing to run. Now by default.", setInstant(&c.to))
+	fs.BoolVar(&c.again, "again", false, "Run past firings even if they have already run.")
+	fs.Func("set", "Set a parameter, as `NAME=VALUE`. Can be repeated.", func(text string) error {
 		name, value, ok := strings.Cut(text, "=")
 		if !ok || name == "" {
 			return errors.New("write NAME=VALUE")
@@ -43,26 +43,29 @@ func (c *jobRunCommand) flags(fs *flag.FlagSet) {
 		c.set[name] = value
 		return nil
 	})
-	fs.StringVar(&c.node, "node", "", "Start it on the `NODE` with this name; owner: where it runs when it is due; all: on every node.")
-	fs.BoolVar(&c.wait, "wait", false, "Print what it captures until it ends, and end with its exit code.")
+	fs.StringVar(&c.node, "node", "", "Start the job on this `NODE`: a name, owner (where it is scheduled to run) or all (every matching node).")
+	fs.BoolVar(&c.wait, "wait", false, "Follow the captured output, and exit with the job's exit code.")
 }
 
 func (c *jobRunCommand) about() (synopsis, usage, text string) {
 	return "Start a job now, or run what it missed", "[options] JOB", `
-Starts a job now, on the node of the agent asked, whatever its schedule says and
-which node leads the cluster, and prints the ID of the run. Its concurrencyPolicy
-holds: with Forbid nothing starts while the job runs on any node.
+Starts a job on the connected node, regardless of its schedule and the leader,
+and prints the run ID. With concurrencyPolicy: Forbid, nothing starts while the
+job is running on any node.
 
-With -at it runs a firing of the past, and with -from all firings of a span, unless
-they have run on any node. The job finds the instant in YACRON2_FIRING.
+-at and -from run past firings that have not run on any node. The job receives
+the scheduled time in YACRON2_FIRING.
 
-Does not wait for the end, except with -wait and -from: yacron2 job history JOB
-lists how runs ended. With -wait, Ctrl-C asks whether to cancel the job.
+The command waits for the result only with -wait or -from. With -wait, Ctrl-C
+asks whether to cancel the job.
 
-Exit codes: 0 the job started, or starts when the instances that it replaces have
-ended; with -from all firings succeeded or had run; with -wait that of the job, or 1
-if it has none or the run failed with 0; 1 it did not start, or a run did not
-succeed, and why is printed; 2 misuse; 130 Ctrl-C, and the job continues.`
+Exit codes:
+  0    started or queued; with -from, all firings succeeded or had already run
+  1    not started, or a run did not succeed
+  2    invalid usage
+  130  interrupted; the job continues
+
+With -wait, a failed job's own exit code is returned, or 1 if it is 0 or missing.`
 }
 
 func (c *jobRunCommand) run(ctx context.Context) int {

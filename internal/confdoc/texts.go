@@ -4,18 +4,15 @@ const head = `<!-- Written by "go generate ./internal/confdoc" from the schema. 
 
 # Reference of all keys
 
-Each key with its type, its default, and what a value must be. What stands in no table is
-refused, with the nearest key that exists. [Configuration](configuration.md) says how files
-become one configuration, [HCL](hcl.md) and [crontab](crontab.md) how those languages
-spell it.
+This page lists each key with its type, default and range. Unknown keys are errors. See also
+[configuration files](configuration.md), [HCL](hcl.md) and [crontab files](crontab.md).
 
 - A *text* is taken as it is written, quoted or not. *True or false* is also yes, on, 1, y
   and no, off, 0, n, in any case. Numbers may hold ` + "`_`" + ` between digits.
-- Times are in seconds, and fractions count where the type is *number*.
-- *Required* keys must be there wherever the mapping around them is written.
-- *id* says whether a key is part of the job-set id, the fingerprint by which nodes see
-  that they have the same jobs: *names* and *source* mean that only the names, or where a
-  secret comes from, are part of it. What is in no table with this column is not part of it.
+- Times are in seconds, and the type *number* allows fractions.
+- *Required* keys must be set if their parent mapping is present.
+- *id* shows whether a key affects the [job-set ID](configuration.md#the-job-set-id). With *names* or
+  *source*, only the names or the source of a secret do. Keys in tables without this column do not.
 `
 
 const tail = `
@@ -41,14 +38,14 @@ var parts = []part{
 		"cluster": "See [cluster](#cluster).", "logging": "See [logging](#logging).", "crontabs": "See [crontabs](#crontabs).",
 	}},
 	{title: "Jobs", path: "jobs", id: true, skip: map[string]string{
-		"onFailure.report": "See [reports](#reports).", "onPermanentFailure": "It holds `report` alone.",
-		"onSuccess": "It holds `report` alone.", "onMiss": "It holds `report` alone.", "onLate": "It holds `report` alone.",
-	}, intro: "The keys of a job. All but `name`, `command` and `schedule` may also stand in `defaults`."},
+		"onFailure.report": "See [reports](#reports).", "onPermanentFailure": "Its only key is `report`.",
+		"onSuccess": "Its only key is `report`.", "onMiss": "Its only key is `report`.", "onLate": "Its only key is `report`.",
+	}, intro: "The keys of a job. All but `name`, `command` and `schedule` can also be set in `defaults`."},
 	{title: "Reports", path: reportPath, id: true,
 		intro: "The keys of `report`, which is the same in `onFailure`, `onPermanentFailure`, `onSuccess`, `onMiss`, `onLate` and `cluster.onTrouble`. Templates are Jinja2; they are compiled when the files are read."},
 	{title: "web", path: "web"},
 	{title: "cluster", path: "cluster", skip: map[string]string{
-		"onTrouble": "It holds `report` alone.", "kubernetes": "See [below](#clusterkubernetes).", "etcd": "See [below](#clusteretcd).", "consul": "See [below](#clusterconsul).",
+		"onTrouble": "Its only key is `report`.", "kubernetes": "See [below](#clusterkubernetes).", "etcd": "See [below](#clusteretcd).", "consul": "See [below](#clusterconsul).",
 	}},
 	{title: "cluster.kubernetes", path: "cluster.kubernetes"},
 	{title: "cluster.etcd", path: "cluster.etcd"},
@@ -56,5 +53,5 @@ var parts = []part{
 	{title: "crontabs", path: "crontabs",
 		intro: "The crontabs that cron reads, in their places and with [cron's rules](from-cron.md#replace-cron-in-place). Their jobs belong to this machine: they run on every node that has them, and are not part of the job-set id."},
 	{title: "logging", path: "logging",
-		intro: "Either our own keys, or with `version: 1` a section of yacron2 1.2 (a Python dictConfig), of which level, stream and file are taken."},
+		intro: "Either the keys below, or with `version: 1` a section of yacron2 1.2 (a Python dictConfig), of which level, stream and file are taken."},
 }
