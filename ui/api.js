@@ -350,28 +350,24 @@ export const runOf = (id) => id.replace(/[-+]\d+$/, '');
 export const linesAt = (id) => Number(/-(\d+)$/.exec(id)?.[1] ?? 0);
 
 /**
- * Follows what the newest run of a job prints, on any node. The answer is that run, and the reason of
- * the end: no-output, running (on another node: it can't be followed there), '' (the run has ended)
- * or cut (the stream has).
+ * Streams the output of a run on any node. Throws if the stream ends before the run does.
  * @param {string} name
- * @param {{signal: AbortSignal, after: string, open: () => void, take: (lines: LogLine[], lastID: string) => void}} options
- * @returns {Promise<{reason: string, run: string}>}
+ * @param {string} run
+ * @param {{signal: AbortSignal, after: string, open?: () => void, take: (lines: LogLine[], lastID: string) => void}} options
  */
-export async function logs(name, { signal, after, open, take }) {
-  const ended = { reason: 'cut', run: '' };
-  await stream(jobPath(name, 'logs', everywhere), {
+export async function logs(name, run, { signal, after, open, take }) {
+  let complete = false;
+  await stream(jobPath(name, `runs/${encodeURIComponent(run)}/logs`), {
     signal, after, open,
     take: (messages) => {
       const lines = messages.filter((m) => m.name === 'line');
       if (lines.length > 0) {
         take(lines.map((m) => JSON.parse(m.data)), lines.at(-1)?.id ?? '');
       }
-      const end = messages.find((m) => m.name === 'end');
-      if (end) {
-        ended.reason = JSON.parse(end.data).reason ?? '';
-        ended.run = runOf(end.id);
-      }
+      complete = messages.some((m) => m.name === 'end' && JSON.parse(m.data).reason !== 'running');
     },
   });
-  return ended;
+  if (!complete) {
+    throw new APIError(0, 'the stream was cut off');
+  }
 }

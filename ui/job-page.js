@@ -174,7 +174,7 @@ export class JobPage extends HTMLElement {
       replace(this.#sign, mark(look));
     }
     setText(/** @type {Element} */ (this.#lead.firstElementChild), older ? outcome(/** @type {Run} */ (run), now, usual(job.history)) : `${sentence(job, now)}${elsewhere(entry)}`);
-    const said = older ? run.fail_reason ?? '' : plain(detail(job));
+    const said = older ? plain((run.run_id === job.last_run?.run_id && job.last_error) || (run.fail_reason ?? '')) : plain(detail(job));
     setText(/** @type {Element} */ (this.#error.firstElementChild), said);
     this.#error.classList.toggle('is-failed', look === 'failed');
     this.#chain.href = chainAddress(this.job, this.run ? run?.firing : isApproval(job.owed?.waits) ? job.owed?.first : '');

@@ -120,7 +120,7 @@ class LogView extends HTMLElement {
     }
     if (job) {
       this.#setFollow(run === '');
-      void this.#read();
+      this.#read();
     }
   }
 
@@ -136,24 +136,11 @@ class LogView extends HTMLElement {
     setText(this.#note, text);
   }
 
-  async #read() {
-    const reading = this.#reading = new AbortController();
-    const { signal } = reading;
-    if (this.#run) {
-      this.#empty();
-      this.#ended = false;
-      try {
-        await readRun(this.#job, this.#run, { signal, take: (lines) => this.#take(lines, ''), ended: () => this.#end('') });
-      } catch (error) {
-        if (!signal.aborted) {
-          this.#say(format.errorText(error), 'is-warning');
-        }
-      }
-      return;
-    }
-    await followOutput(this.#job, {
-      signal,
-      after: this.#lastID,
+  #read() {
+    this.#reading = new AbortController();
+    /** @type {import('./follow-output.js').Reader} */
+    const reader = {
+      signal: this.#reading.signal,
       open: () => {
         this.#ended = false;
         this.#say('');
@@ -162,15 +149,17 @@ class LogView extends HTMLElement {
       take: (lines, lastID) => this.#take(lines, lastID),
       ended: (reason) => this.#end(reason),
       failed: (error) => {
-        if (error instanceof api.APIError && (error.status === 404 || error.status === 401)) {
-          this.#say(error.status === 404 ? 'The job is no longer configured.' : 'A token is needed.', 'is-warning');
-          return false;
-        }
-        const what = error === null ? 'The stream was cut off' : error instanceof Error ? error.message : error;
-        this.#say(`${what}: trying again`, 'is-warning');
-        return true;
+        const again = !(error instanceof api.APIError && error.status === 404);
+        this.#ended = true;
+        this.#say(`Could not read the output: ${format.errorText(error)}.${again ? ' Trying again.' : ''}`, 'is-warning');
+        return again;
       },
-    });
+    };
+    if (this.#run) {
+      void readRun(this.#job, this.#run, reader);
+    } else {
+      followOutput(this.#job, reader);
+    }
   }
 
   /** @param {string} reason of the end of the stream */
@@ -184,7 +173,7 @@ class LogView extends HTMLElement {
       this.#say('This job has not run yet.');
     } else {
       const said = this.#number === 0 ? 'This run printed nothing, or its output is no longer stored.' : 'End of the output of this run.';
-      this.#say(this.#run ? `${said}${this.#lines.length >= keptLines ? ` Only its last ${keptLines} lines are kept.` : ''}` : `${said} The next one will show here.`);
+      this.#say(`${said}${this.#number === keptLines ? ` Only the last ${keptLines} lines are stored.` : ''}${this.#run ? '' : ' The next run will appear here.'}`);
     }
   }
 

@@ -54,7 +54,7 @@ export function openTail(names) {
     streams.delete(name);
     list();
   };
-  const follow = async (/** @type {string} */ name) => {
+  const follow = (/** @type {string} */ name) => {
     if (streams.size >= mostStreams() || streams.has(name)) {
       return;
     }
@@ -64,10 +64,8 @@ export function openTail(names) {
     streams.set(name, { stop, hue });
     list();
     let said = false;
-    await followOutput(name, {
+    followOutput(name, {
       signal: stop.signal,
-      after: '',
-      open() { /* lines follow */ },
       take: (lines) => {
         said = true;
         lines.forEach((line) => add(name, hue, line));
@@ -89,7 +87,7 @@ export function openTail(names) {
     }
   });
   const preset = (/** @type {string} */ label, /** @type {(entry: import('./store.js').Entry) => boolean} */ fit) => button(label, () => {
-    store.list().filter(fit).forEach((entry) => void follow(entry.job.name));
+    store.list().filter(fit).forEach((entry) => follow(entry.job.name));
   }, { class: 'small' });
   const dialog = open('Tail', 'tail-dialog', [
     h('div', { class: 'toolbar' }, chosen, hint, preset('+ failing', (entry) => entry.failing), preset('+ running', (entry) => entry.job.running), search,
@@ -106,5 +104,5 @@ export function openTail(names) {
   ]);
   setAttribute(dialog, 'class', 'wide');
   dialog.addEventListener('close', () => [...streams.keys()].forEach(remove));
-  names.forEach((name) => void follow(name));
+  names.forEach((name) => follow(name));
 }

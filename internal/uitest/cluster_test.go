@@ -188,6 +188,12 @@ func TestOneList(t *testing.T) {
 	p.Visit(c.Nodes[2].API() + "/" + browser.Eval[string](p, "location.hash"))
 	p.SeeText(logView, "no space left")
 	p.SeeText(jobPage, "Failed at", "yacron-b", "exit 3", "command line")
+
+	// The end of a failed run's output is still there when its node is gone.
+	p.Expect(refused)
+	b.Kill()
+	p.Reload()
+	p.SeeText(logView, "sorry", "End of the output of this run.")
 }
 
 // A node that has other jobs is named, and what it has configured otherwise.

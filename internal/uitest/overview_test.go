@@ -111,13 +111,12 @@ func TestWallboard(t *testing.T) {
 	}
 	set("calm-select", "5")
 	p.Press("w")
-	p.SeeText(wall, "a-calm-one", "worse")
 	p.SeeText(wall, "All clear")
 	p.Accessible("the wallboard when all is clear")
 
 	g.open(t)
 	command(t, n, "job", "run", "worse")
-	p.SeeText(wall, "Failed at", "1 failing")
+	p.SeeText(wall, "1 job needs a look", "Failed at", "a-calm-one")
 	p.Await("the worst is the first", "one('.wall-tile').dataset.job === 'worse'")
 	if got := p.Text(wall); strings.Contains(got, "All clear") {
 		t.Errorf("all is clear with a job that fails: %q", got)

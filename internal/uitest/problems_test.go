@@ -43,16 +43,17 @@ func TestRetriesMissedAndOwed(t *testing.T) {
 	p.See(row("train"))
 }
 
-// Output that is cut says so.
+// The output of a run on another node is live, and says where it is cut.
 func TestLongOutput(t *testing.T) {
 	long(t)
 	t.Parallel()
 	g := newGate(t)
-	n := alone(t, testcluster.Job{Name: "talk", Schedule: never, Command: "seq 6000; " + g.wait(), More: "captureStdout: true"})
-	command(t, n, "job", "run", "talk")
-	p := openAt(t, n, "/#job/talk", browser.Options{})
+	c := three(t, testcluster.Job{Name: "talk", Schedule: never, Command: "seq 6000; " + g.wait() + "; echo finished", More: "captureStdout: true"})
+	command(t, c.Nodes[1], "job", "run", "talk")
+	p := openAt(t, c.Nodes[0], "/#job/talk", browser.Options{})
 	p.SeeText(logView, "6000", "earlier lines not shown")
 	g.open(t)
+	p.SeeText(logView, "finished", "End of the output")
 }
 
 // Each schedule of a job is put into words, and dates that are left out are noted.

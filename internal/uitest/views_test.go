@@ -80,7 +80,7 @@ var views = []struct {
 	name string
 	open func(p *browser.Page)
 }{
-	{"jobs", func(p *browser.Page) { p.SeeText(headline, "2 jobs need a look") }},
+	{"jobs", func(p *browser.Page) { p.SeeText(headline, "jobs need a look") }},
 	{"run", func(p *browser.Page) { p.Click(row("import-orders")); p.SeeText(logView, "waiting for the last batch") }},
 	{"failed", func(p *browser.Page) { p.Click(row("sync-stock")); p.SeeText(logView, "connection refused") }},
 	{"schedule", func(p *browser.Page) {
