@@ -175,3 +175,15 @@ func TestApprovalAfterManyRounds(t *testing.T) {
 		equal(t, "send", h.firings("send"), []string{"01:00/1"})
 	})
 }
+
+func TestCleanupWaitsForBranchesBeforeABlockedStep(t *testing.T) {
+	agents(t, 0, func(h *harness) {
+		h.runner.behave = func(job string, _ int) behaviour {
+			return map[string]behaviour{"slow": {lasts: time.Minute}, "broken": {code: 1}}[job]
+		}
+		h.begin(false, nil, testJob(t, "slow", everyHour), testJob(t, "broken", everyHour),
+			testJob(t, "merge", everyHour, after("slow", "broken")), testJob(t, "tidy", everyHour, after("merge"), inAnyCase))
+		wait(90 * time.Minute)
+		equal(t, "tidy", h.runner.of("tidy"), []string{"01:01:00"})
+	})
+}

@@ -103,6 +103,8 @@ func (s *survey) readBefore(step *Step, at time.Time) (obstacle *Step) {
 		step.repeat = later(step.repeat, before.repeat)
 		if before.Run != nil {
 			step.ready = later(step.ready, before.Run.FinishedAt)
+		} else if before.State.ended() && len(before.awaits) > 0 {
+			step.awaits = append(step.awaits, before.awaits[0]) // it is blocked, but another branch before it has not ended
 		}
 		switch {
 		case !before.State.ended():
