@@ -106,11 +106,15 @@ func (d *Dispatcher) abandonRetry(e *entry, reason string) {
 	if r.promised != nil {
 		e.abandoned = r.promised.ID
 	}
-	if reason != abandonedNewer || e.chain == nil || r.promised == nil || !d.claimsRetries(e.job) {
+	if reason != abandonedNewer || !e.awaited(r.at) || r.promised == nil || !d.claimsRetries(e.job) || claimedAt(r.promised).Sub(d.now()) > noticeWithin {
 		d.recordAbandoned(r, reason)
 		return
 	}
-	// Steps act on the record, so it must exclude that another node still makes the attempt.
+	// Steps act on the record, so it must exclude that another node makes the attempt right now.
+	if claimedAt(r.promised).After(d.now()) {
+		e.abandoned = "" // it can't be claimed yet
+		return
+	}
 	d.hold()
 	d.request([]election.Firing{r.claim()}, func(_ int, v election.Verdict) {
 		if v.Outcome == election.Granted {
