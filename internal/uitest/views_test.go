@@ -21,7 +21,7 @@ func shop(g gate) []testcluster.Job {
 		}
 	}
 	return []testcluster.Job{
-		job("backup-database", "15 2 * * *", "Leader", "pg_dump --format=custom shop >/dev/null 2>&1; echo 'dumped 48 tables'"),
+		job("backup-database", "15 2 * * *", "Leader", "echo 'dumped 48 tables'"),
 		job("backup-files", "45 2 * * *", "Leader", "echo 'rsync: 12 files, 3.4 MB'; sleep 0.2"),
 		job("certificates", "0 */12 * * *", "PreferLeader", "echo 'all 7 certificates are good for 30 days'"),
 		job("invoices", "*/15 6-20 * * mon-fri", "Leader", "echo 'sent 14 invoices'"),
