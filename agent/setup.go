@@ -194,7 +194,11 @@ func (a *Agent) install(ctx context.Context, cfg *config.Config, plan *blueprint
 	a.alarms.Apply(alarm.Settings{
 		Jobs: cfg.Jobs, Elect: cfg.Cluster != nil && cfg.Cluster.ElectLeader, Cluster: cfg.OnTrouble != nil, Beats: cfg.Heartbeat != nil,
 	})
-	a.dispatcher.Apply(scheduler.Plan{Jobs: cfg.Jobs, Elect: cfg.Cluster != nil && cfg.Cluster.ElectLeader, JobSet: cfg.JobSetID, Node: a.node()})
+	jobs := scheduler.Plan{Jobs: cfg.Jobs, JobSet: cfg.JobSetID, Node: a.node()}
+	if c := cfg.Cluster; c != nil && c.ElectLeader {
+		jobs.Elect, jobs.Backend = true, c.Backend
+	}
+	a.dispatcher.Apply(jobs)
 	a.voting.begin(cfg)
 	set := newJobSet(cfg)
 	for _, j := range a.dispatcher.Retired() {

@@ -78,7 +78,7 @@ func stateText(j *api.Job) string {
 func owedText(o *api.Owed) string {
 	text := count(int(o.Count), "firing") + ", " + spanText(o.First, o.Last)
 	if o.Waits != "" {
-		text += "; waiting: " + o.Waits
+		text += "; waiting: " + strings.TrimPrefix(o.Waits, "waiting ")
 	}
 	return text
 }

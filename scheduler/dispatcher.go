@@ -120,6 +120,8 @@ type DispatcherConfig struct {
 type Plan struct {
 	Jobs  []*Job // in configuration order, names unique
 	Elect bool   // election is configured
+	// Backend names the cluster backend that grants claims; "" without election.
+	Backend string
 	// JobSet is the ID under which the cluster records which @reboot jobs have run; "" if there is
 	// no election.
 	JobSet string
@@ -167,6 +169,7 @@ type Dispatcher struct {
 	booted      bool      // the @reboot jobs had their chance
 	began       time.Time // what was due before is not in the timetable
 	elect       bool
+	backend     history.Backend
 	jobSet      string
 	coordinator Coordinator
 	view        *election.View // of the newest pass
@@ -348,7 +351,7 @@ func (d *Dispatcher) Apply(plan Plan) {
 	}
 	d.linkChains()
 	d.consumed.forget(d.entries)
-	d.elect, d.jobSet = plan.Elect, plan.JobSet
+	d.elect, d.jobSet, d.backend.Name = plan.Elect, plan.JobSet, plan.Backend
 	if plan.Node != "" {
 		d.name.Store(&plan.Node)
 	}

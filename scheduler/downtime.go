@@ -81,12 +81,16 @@ func (d *Dispatcher) remember() {
 		}
 	}
 	slices.Sort(sums)
-	d.cfg.History.SetWatched(history.Watch{Jobs: sums})
+	d.cfg.History.SetWatched(history.Watch{Jobs: sums, Backend: d.backend})
 }
 
 // recall takes over what jobs owed when the agent before ended. mu is held.
 func (d *Dispatcher) recall() {
 	d.before = d.cfg.History.Watched()
+	d.backend.Since = d.before.Backend.Since
+	if name := d.before.Backend.Name; name != "" && name != d.backend.Name {
+		d.backend.Since = d.began
+	}
 	d.recallRetries()
 	for _, o := range d.cfg.History.Owed() {
 		e := d.debtor(o)

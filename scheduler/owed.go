@@ -283,6 +283,10 @@ func (d *Dispatcher) takeOwed(e *entry) *firing {
 // nextOwed returns the owed firing of a job that is to run next, nil if there is none now. mu is held.
 func (d *Dispatcher) nextOwed(e *entry) *firing {
 	o, job, now := e.owed, e.job, d.now()
+	if since := d.backend.Since; !since.IsZero() && job.ClusterPolicy == election.Leader && !job.step() {
+		d.forgive(e, o.list.before(job, since), verdict{code: CodeDown,
+			reason: "it was due before the cluster backend was changed, and another node may have run it then"}, true)
+	}
 	if age := job.MissedWithin; age > 0 {
 		oldest := now.Add(-age)
 		d.forgive(e, o.list.without(job, oldest, now), verdict{code: CodeLate, reason: fmt.Sprintf(

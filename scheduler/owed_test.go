@@ -282,3 +282,22 @@ func TestUnansweredClaimIsRepeatedAfterTheJobHasMoved(t *testing.T) {
 		equal(t, "firings", h.firings("j"), []string{"00:01/1"})
 	})
 }
+
+// A new backend would grant what other nodes ran under the old one while this node was down.
+func TestLeaderJobsDoNotCatchUpAcrossAChangeOfBackend(t *testing.T) {
+	life := func(backend string, want ...string) func(*harness) {
+		return func(h *harness) {
+			h.Apply(Plan{Elect: true, Backend: backend, Jobs: []*Job{testJob(t, "j", "30 * * * *", policy(election.Leader), onMissed(MissedRunAll))}})
+			h.SetCoordinator(newFakeCoordinator(leading(time.Now())))
+			if err := h.Start(h.t.Context()); err != nil {
+				h.t.Fatal(err)
+			}
+			wait(time.Minute)
+			equal(t, backend, h.firings("j"), want)
+			if missed := h.cfg.History.(*history.Memory).Missed("j", 10); (len(missed) == 1) != (backend == "etcd") {
+				t.Errorf("%s: missed %+v", backend, missed)
+			}
+		}
+	}
+	agents(t, time.Hour, life("gossip"), life("gossip", "00:30/1"), life("etcd"), life("etcd", "02:30/1"))
+}

@@ -27,6 +27,16 @@ type Watch struct {
 	Until time.Time
 	// Jobs identifies the jobs that it had, in ascending order.
 	Jobs []uint64
+	// Backend is the one that granted its claims.
+	Backend Backend
+}
+
+// Backend says where firings were claimed.
+type Backend struct {
+	Name string `json:"name"` // "" without election
+	// Since is when an agent first started with it after another one; zero if there was no other.
+	// Claims from before are not known.
+	Since time.Time `json:"since,omitzero"`
 }
 
 // Seen is what a node tells one that starts, so that it knows what was due before.
@@ -71,11 +81,15 @@ func (m *Memory) Watched() Watch {
 	return m.watch
 }
 
-// SetWatched replaces Until, or the jobs if there are any. A File asks for Until itself: see OnCommit.
+// SetWatched replaces Until, and the rest if Jobs is not nil. A File asks for Until itself: see OnCommit.
 func (m *Memory) SetWatched(w Watch) {
 	_ = m.change(func() {
 		if !w.Until.IsZero() {
 			m.watch.Until = w.Until
+		}
+		if w.Jobs != nil && w.Backend != m.watch.Backend {
+			m.watch.Backend = w.Backend
+			m.journal.shared("b", w.Backend)
 		}
 		if w.Jobs != nil && !slices.Equal(w.Jobs, m.watch.Jobs) {
 			m.watch.Jobs = w.Jobs

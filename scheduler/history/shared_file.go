@@ -10,14 +10,15 @@ import (
 
 // all returns everything that the file has of other nodes, and what is owed. The first letter of a
 // key says what it is: r, a run; m, a missed firing (both by origin and number); h, the mark of an
-// origin; p, the pause of a job on all nodes; w, the owed firings of a job; j, Watch.Jobs; s, Sheets; a, an
+// origin; p, the pause of a job on all nodes; w, the owed firings of a job; j, Watch.Jobs; b, Watch.Backend;
+// s, Sheets; a, an
 // Alarm, of this node too; o, the output of a run, which is kept beside the output of this node's own. mu is held.
 func (m *Memory) all() map[string]any {
 	all, o := make(map[string]any), &m.others
 	for job, owed := range m.owed {
 		all["w"+job] = &owed
 	}
-	all["j"], all["s"] = m.watch.Jobs, m.sheets
+	all["j"], all["b"], all["s"] = m.watch.Jobs, m.watch.Backend, m.sheets
 	for key, k := range m.alarms {
 		all["a"+key] = &storedAlarm{k.origin, k.number, k.value}
 	}
@@ -89,6 +90,8 @@ func (m *Memory) load(key, data []byte) error {
 	switch name := string(key[1:]); key[0] {
 	case 'j':
 		return json.Unmarshal(data, &m.watch.Jobs)
+	case 'b':
+		return json.Unmarshal(data, &m.watch.Backend)
 	case 's':
 		return json.Unmarshal(data, &m.sheets)
 	case 'a':
