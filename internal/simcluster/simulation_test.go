@@ -21,7 +21,7 @@ import (
 // or 20 with -short.
 func explore(t *testing.T, share float64, property func(*rapid.T)) {
 	var total time.Duration
-	batches := 2
+	batches := max(1, int(8*share))
 	if testing.Short() {
 		batches = 1
 	}
