@@ -20,8 +20,8 @@ import (
 const (
 	// noteEvery is the pause between two notes of what agents hold.
 	noteEvery = time.Second
-	// patience bounds the question to an agent, which may be starting.
-	patience = 2 * time.Second
+	// minNotes is how many notes of an agent each round needs.
+	minNotes = int(cycle/noteEvery) / 2
 )
 
 // held is what an agent holds at a moment.
@@ -41,14 +41,15 @@ type notes struct {
 }
 
 func newNotes(c *testcluster.Cluster) *notes {
-	n := &notes{taken: map[string][][]held{}, client: &http.Client{Timeout: patience}}
+	n := &notes{taken: map[string][][]held{}, client: &http.Client{Timeout: testcluster.Patience}}
 	for _, node := range c.Nodes {
 		n.names = append(n.names, node.NodeName)
 	}
 	return n
 }
 
-// take notes what all agents hold, again and again from one instant to another.
+// take notes what all agents hold, again and again from one instant to another, and for
+// longer if a busy machine has not yielded enough notes by then.
 func (n *notes) take(t *testing.T, c *testcluster.Cluster, from, to time.Time) {
 	t.Helper()
 	for _, name := range n.names {
@@ -56,10 +57,11 @@ func (n *notes) take(t *testing.T, c *testcluster.Cluster, from, to time.Time) {
 	}
 	tick := time.NewTicker(noteEvery)
 	defer tick.Stop()
-	for now := time.Now(); now.Before(to); now = <-tick.C {
+	for now, count := time.Now(), 0; now.Before(to) || count < 2*minNotes; now = <-tick.C {
 		if now.Before(from) {
 			continue
 		}
+		count++
 		for _, node := range c.Nodes {
 			n.note(t, node)
 		}
@@ -134,7 +136,7 @@ func (n *notes) quarter(name string, i int) held {
 // enough tells whether a node was noted often enough to compare quarters.
 func (n *notes) enough(name string) bool {
 	return len(n.taken[name]) >= 2 && !slices.ContainsFunc(n.taken[name], func(taking []held) bool {
-		return len(taking) < int(cycle/noteEvery)/2
+		return len(taking) < minNotes
 	})
 }
 
