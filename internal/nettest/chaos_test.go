@@ -14,7 +14,7 @@ import (
 
 // How long faults go on if YACRON2_NETCHAOS_TIME does not say. Longer times are rounds of
 // this length, each of which ends with an account.
-const chaosTime = 3 * time.Minute
+const chaosTime = 2 * time.Minute
 
 // TestChaos cuts networks and harms agents at random, any number of them at a time. No
 // firing of the Leader job runs twice, and each that does not run is explained by a

@@ -7,4 +7,4 @@ import (
 	"github.com/yacron2/yacron2/internal/testcluster"
 )
 
-func TestMain(m *testing.M) { os.Exit(testcluster.Main(m, 8)) }
+func TestMain(m *testing.M) { os.Exit(testcluster.Main(m, 12)) }
