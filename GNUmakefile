@@ -15,7 +15,7 @@ STAMP       := $(if $(VERSION),-X github.com/yacron2/yacron2/internal/version.re
 # How long the tests of one package may take.
 TIMEOUT     ?= 15m
 # How many packages are tested at a time: more than there are cores, since most tests wait.
-PARALLEL    ?= 8
+PARALLEL    ?= 6
 # Packages whose tests wait longest. They start first, and the others run meanwhile.
 SLOW        := ./internal/e2e ./lease/kubernetes ./lease/etcd ./lease/consul ./internal/storetest ./agent
 # Packages whose goroutines share data: their long tests run under the race detector.
