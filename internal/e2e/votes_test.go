@@ -117,29 +117,21 @@ func TestRestartedLeader(t *testing.T) {
 			awaitLeaderRun(t, c)
 			c.Nodes[2].Stop()
 
-			// An agent that takes longer than usual to be back may have no firing to
-			// vote on while it would be fenced.
-			fenced := 0
-			for round := 0; fenced < 2; round++ {
-				if round == 20 {
-					t.Fatal("no firing was due soon enough after a restart")
-				}
-				testcluster.Eventually(t, "a firing", c.Journal.RanOn(leaderJob, leader.NodeName, testcluster.NextSecond()))
-				leader.Kill()
-				started := time.Now()
-				leader.Start()
-				c.AwaitAgreement(leader.NodeName)
-				from, to := testcluster.NextSecond(), started.Add(fence)
-				want := 0
-				if durable {
-					want = 1
-				}
-				testcluster.Eventually(t, "firings after the restart", testcluster.All(
-					c.Journal.RanOn(leaderJob, leader.NodeName, to.Add(time.Second)),
-					func() error { return c.Entries().Of(leaderJob).Each(from, to, want, nil) },
-				))
-				fenced += len(c.Entries().Times(from, to, time.Second))
+			testcluster.Eventually(t, "a firing", c.Journal.RanOn(leaderJob, leader.NodeName, testcluster.NextSecond()))
+			leader.Kill()
+			started := time.Now()
+			leader.Start()
+			c.AwaitAgreement(leader.NodeName)
+			// Firings that are due before the leader is back start late, if it may vote on them.
+			from, to := started.Truncate(time.Second).Add(time.Second), started.Add(fence)
+			want := 0
+			if durable {
+				want = 1
 			}
+			testcluster.Eventually(t, "firings after the restart", testcluster.All(
+				c.Journal.RanOn(leaderJob, leader.NodeName, to.Add(time.Second)),
+				func() error { return c.Entries().Of(leaderJob).Each(from, to, want, nil) },
+			))
 			mustNotDouble(t, c, leaderJob)
 		})
 	}

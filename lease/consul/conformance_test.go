@@ -94,7 +94,8 @@ func TestConformanceOnDouble(t *testing.T) {
 // Sessions end as early as they may: no node leads for longer than that.
 func TestManagersOnDouble(t *testing.T) {
 	t.Parallel()
-	leasetest.RunManagers(t, newDouble(t, doubles["early"]).setup)
+	// A double for each test: on a busy machine, a shared one answers too late.
+	leasetest.RunManagers(t, func(t *testing.T) *leasetest.Setup { return newDouble(t, doubles["early"]).setup(t) })
 }
 
 // Sessions end as late as they may: nobody waits for longer than that.
