@@ -92,7 +92,7 @@ func (d *Dispatcher) retryClaimed(r *retryState, f *firing, answer election.Verd
 		r.token = answer.Token
 	}
 	switch {
-	case answer.Outcome == election.Granted || answer.Outcome == election.Pending && d.holdsRoomless(r.entry.job):
+	case answer.Outcome == election.Granted || answer.Outcome == election.Pending && d.holdsRoomless(r.entry.job) || d.ignoresFence(r, answer):
 		d.retryNow(r, f, run)
 	default:
 		r.denied = answer.Outcome == election.Denied
@@ -102,6 +102,15 @@ func (d *Dispatcher) retryClaimed(r *retryState, f *firing, answer election.Verd
 			d.arm(r, holderWait)
 		}
 	}
+}
+
+// ignoresFence reports whether a retry starts although most voters have only just started and grant it
+// to nobody. @reboot and PreferLeader jobs run at that time, and may run again after such a restart anyway.
+// Only the node of the failed attempt does so. mu is held.
+func (d *Dispatcher) ignoresFence(r *retryState, answer election.Verdict) bool {
+	job := r.entry.job
+	return answer.Outcome == election.Denied && answer.Code == string(election.RefusedFenced) && answer.HolderID == "" &&
+		r.promised.Node == d.node() && (job.Schedule.Reboot() || job.ClusterPolicy == election.PreferLeader)
 }
 
 // holdsRoomless reports whether a claim that stays pending is to be ignored: a lease store has no room for

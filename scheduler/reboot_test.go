@@ -226,3 +226,20 @@ func TestRebootWaitsForTheNewJobSet(t *testing.T) {
 		equal(t, "starts", h.runner.of("boot"), []string{"00:00:02"})
 	})
 }
+
+// When a cluster starts, an @reboot job can fail before the voters grant anything that has a time.
+func TestRebootJobIsRetriedWhileVotersAreFenced(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		c := newFakeCoordinator(leading(time.Now()))
+		c.answers(func(f election.Firing) election.Verdict {
+			if f.Reboot() {
+				return election.Verdict{Outcome: election.Granted}
+			}
+			return election.Verdict{Outcome: election.Denied, Code: string(election.RefusedFenced)}
+		})
+		h.runner.behave = func(string, int) behaviour { return behaviour{code: 1} }
+		h.begin(true, c, testJob(t, "j", "@reboot", policy(election.Leader), retries(1, time.Second, time.Second)))
+		wait(time.Minute)
+		equal(t, "starts", h.runner.of("j"), []string{"00:00:00", "00:00:01"})
+	})
+}
