@@ -146,9 +146,9 @@ func (s *survey) oweRound(e *entry, at time.Time) {
 
 func (e *entry) owesRound(at time.Time) bool { return e.owed != nil && e.owed.list.has(at) }
 
-// awaited reports whether a step that follows the job directly owes a round.
-func (e *entry) awaited(at time.Time) bool {
-	return e.chain != nil && slices.ContainsFunc(e.chain.members, func(m *entry) bool { return m.owesRound(at) && slices.Contains(m.subject.After, e.name) })
+// followed reports whether a step comes after the job.
+func (e *entry) followed() bool {
+	return e.chain != nil && slices.ContainsFunc(e.chain.members, func(m *entry) bool { return slices.Contains(m.subject.After, e.name) })
 }
 
 // recallRounds finds the rounds that the previous agent started, but did not store as debts before it was

@@ -106,7 +106,7 @@ func (d *Dispatcher) abandonRetry(e *entry, reason string) {
 	if r.promised != nil {
 		e.abandoned = r.promised.ID
 	}
-	if reason != abandonedNewer || !e.awaited(r.at) || r.promised == nil || !d.claimsRetries(e.job) || claimedAt(r.promised).Sub(d.now()) > noticeWithin {
+	if reason != abandonedNewer || !e.followed() || r.promised == nil || !d.claimsRetries(e.job) || claimedAt(r.promised).Sub(d.now()) > noticeWithin {
 		d.recordAbandoned(r, reason)
 		return
 	}

@@ -3,6 +3,7 @@ package simcluster
 import (
 	"fmt"
 	"math/rand/v2"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -63,12 +64,20 @@ func drawChains(t *rapid.T) scenario {
 		f.Last = min(f.Last, sc.Length-f.At)
 		sc.Faults = append(sc.Faults, f)
 	}
-	sc.Calm = 7 * time.Minute // a claim without a record is given up after two minutes
+	sc.Calm = 20 * time.Second
 	return sc
 }
 
-// lastAttempt is newest for a job whose first attempt may have been lost before it started. The run ends
-// with its process.
+// drainChains lets time pass while rounds are unfinished. A claim without a record is given up after two
+// minutes, which can happen several times in one chain.
+func (w *world) drainChains() {
+	for jobs := randomChains(w.sc.Version); w.elapsed() < 10*time.Minute && w.unfinished(jobs) != ""; {
+		w.pass(10 * time.Second)
+	}
+}
+
+// lastAttempt is newest for a job whose first attempt may have been lost before it started. A run that
+// was cancelled ends early.
 func (l *account) lastAttempt(job string, at time.Time) *launch {
 	last := l.newest(job, at)
 	for n := 2; n <= 3; n++ {
@@ -128,8 +137,10 @@ func (w *world) unfinished(jobs []*scheduler.Job) string {
 
 // No step runs twice (see account.launched), out of order, or not at all without a record.
 func TestRandomChains(t *testing.T) {
-	chains, starts := 10_000, 0
-	if testing.Short() {
+	chains, starts := 300, 0
+	if os.Getenv("YACRON2_SIM_RANDOM") != "" { // make sim
+		chains = 10_000
+	} else if testing.Short() {
 		chains = 50
 	}
 	for seed := range chains / chainsPerRun {

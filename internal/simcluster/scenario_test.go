@@ -126,6 +126,9 @@ func (w *world) live() {
 		w.pass(sc.Length)
 	}
 	w.pass(sc.Calm)
+	if sc.Version >= chainVersions {
+		w.drainChains()
+	}
 	w.finish()
 }
 
