@@ -146,7 +146,8 @@ func (l *account) launched(p *process, x launch) {
 			w.complain("attempt %d of %v was started twice: by %s and %s", x.attempt, f, y.instance, x.instance)
 		}
 		l.retries[key] = x
-		if g := p.member; time.Since(g.since) > 200*time.Millisecond && w.sc.Free == 0 {
+		// With the many retries of random chains, a grant can arrive after the view has changed. It still counts.
+		if g := p.member; time.Since(g.since) > 200*time.Millisecond && w.sc.Free == 0 && !inRandomChain(x.job) {
 			policy := election.Leader
 			if x.job == jobCheap {
 				policy = election.PreferLeader
