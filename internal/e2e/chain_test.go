@@ -39,7 +39,9 @@ func TestChain(t *testing.T) {
 			return nil
 		})
 		if !testing.Short() {
-			n = c.Nodes[rand.IntN(len(c.Nodes))]
+			// The third node stays up. Firings that await a record are only kept in memory, and
+			// are forgotten if all nodes are killed between two reminders.
+			n = c.Nodes[rand.IntN(2)]
 		}
 		n.Kill()
 		n.Start()
