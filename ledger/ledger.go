@@ -17,7 +17,8 @@ import (
 const (
 	maxBody      = 800_000 // bytes, about
 	askTimeout   = 5 * time.Second
-	pushGap      = 100 * time.Millisecond // between two messages with changes to one node
+	pushGap      = 100 * time.Millisecond // between two bursts of messages with changes to one node
+	pushBurst    = 3                      // messages; without a limit, many jobs due at once would cause one for each change
 	compareEvery = 10 * time.Second
 	retryMax     = 30 * time.Second
 )

@@ -99,7 +99,7 @@ func (l *Ledger) update(ctx context.Context, p *peer) error {
 		}
 		p.greeted = true
 	}
-	for {
+	for range pushBurst {
 		body, upto, err := l.changes(p.told.Load())
 		if err != nil || body == nil {
 			return err
@@ -109,6 +109,8 @@ func (l *Ledger) update(ctx context.Context, p *peer) error {
 		}
 		p.told.Store(upto)
 	}
+	p.tell() // the rest follows after pushGap
+	return nil
 }
 
 // fetch asks the peer for everything that this node lacks, and learns what the peer has.

@@ -77,6 +77,8 @@ type openFirings struct {
 	list   map[firingKey]*openFiring
 	next   time.Time // the earliest instant at which to look at one; meaningless without a list
 	closed closedFirings
+	// progress is the instant of the firing that another node settled last, and when that was heard.
+	progress struct{ at, heard time.Time }
 	// oldest has the oldest open firing of each job; nil: the list has changed since.
 	oldest map[string]time.Time
 }
@@ -249,6 +251,7 @@ func (d *Dispatcher) Learnt(news []history.Entry) {
 		if d.opened.list[key] != nil || at.After(now) || d.yetToCome(job, at) {
 			d.opened.remove(key)
 			d.opened.closed.add(key, true, now)
+			d.opened.progress.at, d.opened.progress.heard = at, now
 		}
 	}
 }
@@ -362,6 +365,9 @@ func (d *Dispatcher) reviewOpen(now time.Time, viewChanged bool) (claims []*firi
 		if over {
 			o.remove(x.key())
 			continue
+		}
+		if quiet := o.progress.heard.Add(remindAfter); x.at.Equal(o.progress.at) && x.remind.Before(quiet) && !now.Before(o.progress.heard) {
+			x.remind = quiet // its owner is still starting the jobs of this instant
 		}
 		if !now.Before(x.remind) {
 			x.remind = now.Add(remindEvery)

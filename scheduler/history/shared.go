@@ -223,7 +223,7 @@ func (m *Memory) Batch(origin string, after uint64, limit int) Batch {
 	var entries []Entry
 	if origin == m.origin && after >= m.recent.before {
 		i, _ := slices.BinarySearchFunc(m.recent.entries, after+1, func(e Entry, n uint64) int { return cmp.Compare(e.Number, n) })
-		entries = m.recent.entries[i:]
+		entries = m.withoutEnded(m.recent.entries[i:])
 	} else {
 		entries = m.search(origin, after, b.Upto)
 		b.Whole = true
@@ -243,6 +243,24 @@ func (m *Memory) Batch(origin string, after uint64, limit int) Batch {
 		slices.Sort(b.Running)
 	}
 	return b
+}
+
+// manyEntries is the size from which a batch leaves out the starts of runs that have ended. That
+// halves it for short jobs, but other nodes then have no event for these starts.
+const manyEntries = 32
+
+// withoutEnded applies manyEntries to the newest changes of this store; mu is held.
+func (m *Memory) withoutEnded(entries []Entry) []Entry {
+	if len(entries) < manyEntries {
+		return entries
+	}
+	ended := make(map[string]bool, len(entries)/2)
+	for _, e := range entries {
+		if e.Run != nil && e.Run.Outcome != "" {
+			ended[e.Run.ID] = true
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(entries), func(e Entry) bool { return e.Run != nil && e.Run.Outcome == "" && ended[e.Run.ID] })
 }
 
 // Newest returns the runs of this store that go on, and as many of its newest changes as fit
