@@ -277,6 +277,12 @@ func (l *Ledger) Others() (all history.Seen, complete bool) {
 			all.Since = seen.Since
 		}
 		all.Owed = append(all.Owed, seen.Owed...)
+		for job, firings := range seen.Open {
+			if all.Open == nil {
+				all.Open = make(map[string][]time.Time)
+			}
+			all.Open[job] = append(all.Open[job], firings...)
+		}
 	}
 	return all, complete
 }

@@ -21,7 +21,6 @@ const (
 
 // The codes of the dispatcher's own verdicts, beside those of package election.
 const (
-	CodeDue              = "due"               // due, and nothing to ask
 	CodeGranted          = "granted"           // a claim was granted
 	CodeDenied           = "denied"            // another instance holds the firing
 	CodeUnsettled        = "unsettled"         // no verdict within the starting deadline

@@ -12,6 +12,9 @@ import (
 // for what was due while it was down.
 const othersWait = 3 * time.Second
 
+// openTold bounds Seen.Open. Later firings reach a new node with the next reminder.
+const openTold = 1000
+
 // instants counts firings by their instant.
 type instants map[int64]int
 
@@ -61,6 +64,14 @@ func (d *Dispatcher) Seen() *history.Seen {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	seen.Since = d.began
+	if d.view != nil && d.view.Lease() == nil { // a store has little room, and its pages are not current
+		seen.Open = make(map[string][]time.Time)
+		for i, x := range d.opened.inOrder() {
+			if i < openTold && x.count == 0 && !x.silent {
+				seen.Open[x.entry.name] = append(seen.Open[x.entry.name], x.at)
+			}
+		}
+	}
 	for _, e := range d.indebted {
 		if d.needsClaim(e.job) {
 			seen.Owed = append(seen.Owed, history.Owed{Job: e.name, Schedule: e.job.ScheduleSum(), Spans: e.owed.list})
@@ -135,6 +146,13 @@ func (d *Dispatcher) reviewDowntime(others history.Seen, complete bool) (again t
 		}
 		for _, o := range others.Owed {
 			d.adopt(o)
+		}
+		for job, firings := range others.Open {
+			for _, at := range firings {
+				if at.Before(d.began) {
+					d.reminded(job, at)
+				}
+			}
 		}
 		to := d.began
 		if !others.Since.IsZero() {

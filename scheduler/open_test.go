@@ -238,3 +238,19 @@ func TestRemovedWhileClaimed(t *testing.T) {
 		equal(t, "missed", h.history.missedOf("j"), nil)
 	})
 }
+
+// Nodes that are restarted in turn pass on what none of them has settled.
+func TestOpenFiringIsPassedToANodeThatStarts(t *testing.T) {
+	job := testJob(t, "j", "1 0 * * *", policy(election.Leader))
+	var seen history.Seen
+	agents(t, time.Second, func(h *harness) {
+		h.begin(true, newFakeCoordinator(following()), job)
+		wait(time.Minute + time.Second)
+		seen = *h.Seen()
+	}, func(h *harness) {
+		h.cfg.Others = func() (history.Seen, bool) { return seen, true }
+		h.begin(true, newFakeCoordinator(leading(time.Now())), job)
+		wait(time.Minute)
+		equal(t, "firings", h.firings("j"), []string{"00:01/1"})
+	})
+}

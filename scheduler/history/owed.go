@@ -44,6 +44,9 @@ type Seen struct {
 	Until time.Time `json:"until"`          // see Watch
 	Since time.Time `json:"since"`          // when its agent was started: what was due since then is no other's to make up for
 	Owed  []Owed    `json:"owed,omitempty"` // by jobs of which one node runs each firing
+	// Open has the oldest firings that no node has settled, by job. They are in memory only, and would be
+	// forgotten if all nodes were restarted in turn.
+	Open map[string][]time.Time `json:"open,omitempty"`
 	// Volatile: the node has no data directory.
 	Volatile bool `json:"volatile,omitempty"`
 }
