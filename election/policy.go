@@ -1,7 +1,5 @@
 package election
 
-import "fmt"
-
 // Policy says how one job behaves when several nodes could run it. It matters only
 // while election is on.
 type Policy string
@@ -17,15 +15,6 @@ const (
 	// EveryNode runs on every node, always.
 	EveryNode Policy = "EveryNode"
 )
-
-// ParsePolicy returns the policy spelled exactly s.
-func ParsePolicy(s string) (Policy, error) {
-	switch p := Policy(s); p {
-	case Leader, PreferLeader, EveryNode:
-		return p, nil
-	}
-	return "", fmt.Errorf("unknown cluster policy %q: write Leader, PreferLeader or EveryNode", s)
-}
 
 // Distribution says whether one leader runs all gated jobs or each job has an owner.
 type Distribution string

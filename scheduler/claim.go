@@ -299,3 +299,57 @@ func unsettled(f *firing, job *Job) verdict {
 	return verdict{outcome: DecidedMissed, code: code, reason: fmt.Sprintf(
 		"not granted within the starting deadline of %s: %s", job.StartingDeadline, reason)}
 }
+
+// claim returns what is to be claimed for the firing: see election.Firing.Claim.
+func (f *firing) claim() election.Firing {
+	if !f.repeat.IsZero() {
+		// The votes on the original instant are taken, or forgotten. Some stores round up to a second.
+		return election.Firing{Job: f.entry.name, At: f.repeat.Add(-time.Second)}
+	}
+	return election.Firing{Job: f.entry.name, At: f.at}.Claim(f.number + 1)
+}
+
+// request asks the cluster for firings once, in goroutines of their own, and calls answered for each,
+// with mu held. mu is held.
+func (d *Dispatcher) request(firings []election.Firing, answered func(i int, v election.Verdict)) {
+	from := 0
+	for batch := range slices.Chunk(firings, claimBatch) {
+		c, first := d.coordinator, from
+		from += len(batch)
+		d.workers.Go(func() {
+			ctx, cancel := context.WithTimeout(d.ctx, claimCall)
+			defer cancel()
+			verdicts := c.Claim(ctx, batch)
+			d.mu.Lock()
+			defer d.mu.Unlock()
+			for i := range batch {
+				var v election.Verdict
+				if i < len(verdicts) {
+					v = verdicts[i]
+				}
+				answered(first+i, v)
+			}
+			d.poke()
+		})
+	}
+}
+
+// needsClaim reports whether one node of the cluster runs the firings of a job. mu is held.
+func (d *Dispatcher) needsClaim(job *Job) bool {
+	return d.elect && job.ClusterPolicy != election.EveryNode
+}
+
+// mustClaim reports whether a firing of the job must be granted by the cluster before it
+// starts. A PreferLeader job starts without that where no majority can be asked. mu is held.
+func (d *Dispatcher) mustClaim(job *Job) bool {
+	return d.needsClaim(job) && (job.ClusterPolicy == election.Leader ||
+		d.coordinator != nil && d.view != nil && d.view.Quorate())
+}
+
+// mayClaim reports whether a firing of the job is this node's according to a decision. The
+// owner of a PreferLeader job claims while its view still converges, and only starts the job
+// if the claim is granted. mu is held.
+func (d *Dispatcher) mayClaim(job *Job, v election.Decision) bool {
+	return v.Action == election.Run ||
+		job.ClusterPolicy == election.PreferLeader && v.Code == election.CodeHold && v.Owner == d.node() && d.mustClaim(job)
+}

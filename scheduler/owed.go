@@ -1,7 +1,6 @@
 package scheduler
 
 import (
-	"cmp"
 	"fmt"
 	"hash/fnv"
 	"slices"
@@ -142,180 +141,6 @@ func (d *Dispatcher) forgive(e *entry, list backlog, lost verdict, told bool) {
 	d.settleOwed(e, list.first(), list.last())
 }
 
-// reviewOwed starts and claims the owed firings whose turn it is. mu is held.
-func (d *Dispatcher) reviewOwed(now time.Time, changed bool) {
-	var claims []*firing
-	chains := d.survey()
-	for _, name := range d.unparked(changed) {
-		e := d.indebted[name]
-		if e == nil { // it was settled during this loop
-			continue
-		}
-		if d.thinQueue(e); e.owed == nil {
-			continue
-		}
-		upstream := ""
-		if e.job.step() {
-			if upstream = chains.reviewStep(e, now); e.owed == nil {
-				continue
-			}
-		}
-		if !e.job.step() && e.job.makesUp() && d.needsClaim(e.job) && d.caughtUp {
-			if d.reviewShared(e, now); e.owed == nil {
-				continue
-			}
-		}
-		if e.owed.waits = d.owedWaits(e, upstream, now); e.owed.waits != "" {
-			continue
-		}
-		if f := d.takeOwed(e); f != nil {
-			claims = append(claims, f)
-		}
-	}
-	request := make([]election.Firing, len(claims))
-	for i, f := range claims {
-		request[i] = f.claim()
-	}
-	d.request(request, func(i int, v election.Verdict) {
-		d.owedClaimed(claims[i], v)
-		d.release()
-	})
-}
-
-// reviewShared does what all nodes do for the owed firings of a job, whichever owns it. It may set e.owed
-// to nil. mu is held.
-func (d *Dispatcher) reviewShared(e *entry, now time.Time) {
-	o := e.owed
-	if len(o.list) > 0 && !o.busy && d.cfg.History.Settled(e.name, o.list.first()) { // the record came before the debt
-		d.settleOwed(e, o.list.first(), o.list.first())
-		return
-	}
-	for len(o.unsure) > 0 && !o.busy && !o.unanswered(e.job) {
-		o.asked, o.unsure = o.unsure[0], o.unsure[1:]
-	}
-	// For older firings, the owner may no longer know that it has run them.
-	if recent := o.list.without(e.job, time.Time{}, now.Add(noticeWithin-holderWait)); len(recent) > 0 {
-		d.remindOwed(e, now, recent.first())
-	}
-}
-
-// remindOwed regularly reminds the other nodes of an owed firing: its owner may have been down or cut off
-// when it became due. mu is held.
-func (d *Dispatcher) remindOwed(e *entry, now, at time.Time) {
-	switch o := e.owed; {
-	case o.remind.IsZero():
-		o.remind = now.Add(recordWait)
-	case !now.Before(o.remind):
-		o.remind = now.Add(remindEvery)
-		d.cfg.History.Remind(e.name, at)
-	}
-}
-
-// owedWaits says for what the owed firings of a job wait; "" if the next one may start. upstream is what a
-// step waits for. mu is held.
-func (d *Dispatcher) owedWaits(e *entry, upstream string, now time.Time) string {
-	o := e.owed
-	_, promised := d.promised[e.name]
-	shared := d.needsClaim(e.job)
-	v := e.job.Decide(d.elect, d.view)
-	if o.unanswered(e.job) && (v.Code == election.CodeNotLeader || v.Code == election.CodeNotOwner) {
-		v.Action = election.Run
-	}
-	paused, held := d.pausedNow(e.name, now)
-	switch {
-	case o.busy:
-		return cmp.Or(o.waits, "it is about to start")
-	case len(e.instances) > 0 && e.job.inTurn():
-		return "a run of the job goes on"
-	case upstream != "":
-		return upstream
-	case (promised || e.retrying()) && e.job.inTurn():
-		return "a retry of the firing before is pending"
-	case shared && e.job.inTurn() && d.runsElsewhere(e.job) != "":
-		return "the job still runs on " + d.runsElsewhere(e.job)
-	case now.Before(o.from):
-		return "it is to start at " + o.from.UTC().Format(time.RFC3339)
-	case held:
-		return paused.reason
-	case shared && !d.caughtUp:
-		return waitsForRecords
-	case shared && v.Action != election.Run:
-		if v.Owner != "" && v.Owner != d.node() {
-			return "it is to start on " + v.Owner
-		}
-		return v.Reason
-	case shared && (d.coordinator == nil || d.view == nil || !d.view.Quorate()):
-		return "there is no majority that could grant it"
-	}
-	return ""
-}
-
-// takeOwed starts the next owed firing of a job, or returns it if it has to be claimed. mu is held.
-func (d *Dispatcher) takeOwed(e *entry) *firing {
-	o, job := e.owed, e.job
-	if l := o.granted; l != nil {
-		o.granted, o.busy = nil, true
-		d.enqueue(l)
-		return nil
-	}
-	next := d.nextOwed
-	if job.step() {
-		next = d.nextRound
-	}
-	f := next(e)
-	if f == nil {
-		return nil
-	}
-	if !d.reserve(reservationKey{entry: e}, f.at) {
-		o.waits, o.parked = waitsForSlot, d.reserved[reservationKey{entry: e}].ticket
-		return nil
-	}
-	o.busy = true
-	if d.needsClaim(job) {
-		o.asked = f.at
-		d.hold()
-		return f
-	}
-	d.fireOwed(f, 0)
-	return nil
-}
-
-// nextOwed returns the owed firing of a job that is to run next, nil if there is none now. mu is held.
-func (d *Dispatcher) nextOwed(e *entry) *firing {
-	o, job, now := e.owed, e.job, d.now()
-	if since := d.backend.Since; !since.IsZero() && job.ClusterPolicy == election.Leader && !job.step() {
-		d.forgive(e, o.list.before(job, since), verdict{code: CodeDown,
-			reason: "it was due before the cluster backend was changed, and another node may have run it then"}, true)
-	}
-	if age := job.MissedWithin; age > 0 {
-		oldest := now.Add(-age)
-		d.forgive(e, o.list.without(job, oldest, now), verdict{code: CodeLate, reason: fmt.Sprintf(
-			"no agent could run it when it was due, and it is older than the %s of startingDeadlineSeconds", age)}, true)
-	}
-	if len(o.list) == 0 {
-		return nil
-	}
-	d.limitOwed(e)
-	f := &firing{entry: e, at: o.list.first(), trigger: TriggerLate, owed: true}
-	if job.limited() && (!job.makesUp() || f.at.After(d.began)) {
-		f.trigger = TriggerSchedule
-	}
-	if job.OnMissed == MissedRunOnce {
-		f.at = o.list.last()
-	} else if o.unanswered(job) {
-		f.at = o.asked
-	}
-	ran := d.cfg.History.Ran(e.name, f.at, d.ranHere(job))
-	if ran {
-		d.cover(e, f.at)
-	}
-	if ran || d.needsClaim(job) && d.cfg.History.Settled(e.name, f.at) || d.skipFailed(f) {
-		d.settleOwed(e, f.at, f.at)
-		return nil
-	}
-	return f
-}
-
 // limitOwed records all but the newest OwedLimit firings as missed. mu is held.
 func (d *Dispatcher) limitOwed(e *entry) {
 	if list, job := e.owed.list, e.job; list.count(job) > OwedLimit {
@@ -330,79 +155,6 @@ func (d *Dispatcher) ranHere(job *Job) string {
 		return ""
 	}
 	return d.node()
-}
-
-// fireOwed hands an owed firing to the launchers. mu is held.
-func (d *Dispatcher) fireOwed(f *firing, token uint64) {
-	v := verdict{outcome: DecidedRun, code: CodeOwed, owner: d.node(), reason: "it could not run when it was due"}
-	if f.trigger == TriggerAfter {
-		v.code, v.reason = CodeAfter, "the jobs before it have ended"
-		d.consumed.add(f.entry.name, f.at)
-	} else if d.needsClaim(f.entry.job) {
-		d.opened.closed.add(f.key(), true, d.now()) // so that no reminder makes it owed again
-	}
-	if f.trigger == TriggerSchedule {
-		v.code, v.reason = CodeSlot, "it was due, and got a slot of its limits"
-		if d.needsClaim(f.entry.job) {
-			d.consumed.add(f.entry.name, f.at)
-		}
-	}
-	d.enqueue(&launch{entry: f.entry, firing: f, trigger: f.trigger, attempt: 1, token: token, verdict: v})
-}
-
-// owedClaimed takes the answer to the claim of an owed firing. mu is held.
-func (d *Dispatcher) owedClaimed(f *firing, v election.Verdict) {
-	e := f.entry
-	o := e.owed
-	if o == nil || e.job == nil { // the job was changed meanwhile
-		return
-	}
-	if v.Outcome == election.Denied && v.Holder != "" {
-		d.cover(e, f.at)
-	}
-	o.busy = false
-	again := func(why string) {
-		o.waits, o.from = why, d.now().Add(owedPause)
-	}
-	switch {
-	case !o.list.has(f.at): // another node has told meanwhile that it is settled
-		d.keepOwed(e)
-	case v.Outcome == election.Granted && v.RunningOn != "" && e.job.ConcurrencyPolicy != Allow:
-		again("the job still runs on " + v.RunningOn)
-	case v.Outcome == election.Granted:
-		o.busy = true
-		d.fireOwed(f, v.Token)
-	case v.Outcome == election.Pending && d.holdsRoomless(e.job):
-		o.busy = true
-		d.fireOwed(f, 0)
-	case v.Outcome == election.Pending:
-		again(cmp.Or(v.Reason, "no majority answered"))
-	case e.job.step():
-		o.asked, o.turn.denial, o.turn.denied = time.Time{}, &v, d.now()
-	case v.Code == string(election.RefusedTooOld) && d.view != nil && d.view.Lease() != nil && !d.cfg.History.Settled(e.name, f.at):
-		// The store does not keep who had it, and no node has a record.
-		d.forgive(e, backlog{{First: f.at, Last: f.at}}, verdict{code: v.Code, owner: v.Holder, reason: v.Reason}, true)
-	case d.cfg.History.Settled(e.name, f.at), (o.stale || v.Code == string(election.RefusedTooOld)) && d.beforeRecords(f):
-		d.decide(f, verdict{outcome: DecidedDenied, code: CodeDenied, owner: v.Holder, reason: "another node has run it or recorded that it was missed"})
-		d.settleOwed(e, f.at, f.at)
-		d.opened.closed.add(f.key(), false, d.now())
-	case v.Holder == "":
-		d.opened.closed.reopen(f.key())
-		d.settleOwed(e, f.at, f.at)
-		f.refused = true
-		d.lose(f, denied(v))
-	default:
-		d.settleOwed(e, f.at, f.at)
-		d.opened.closed.reopen(f.key())
-		d.held(f, v)
-	}
-}
-
-// beforeRecords reports whether a firing is older than all runs that are kept of its job, so that
-// its own record may have been dropped. mu is held.
-func (d *Dispatcher) beforeRecords(f *firing) bool {
-	runs := d.cfg.History.ClusterRuns(f.entry.name, history.DefaultLimits().RunsPerJob)
-	return len(runs) > 0 && !slices.ContainsFunc(runs, func(r history.Run) bool { return cmp.Or(r.Firing, r.StartedAt).Before(f.at) })
 }
 
 // flies reports whether nothing but the launch tells of a firing until it has landed.
@@ -487,30 +239,6 @@ func (d *Dispatcher) joins(f *firing) bool {
 	return true
 }
 
-// learntOwed takes off what another node has settled. mu is held.
-func (d *Dispatcher) learntOwed(n *history.Entry, at time.Time) {
-	job, _ := n.Firing()
-	e := d.indebted[job]
-	if e == nil || len(e.owed.list) == 0 || !d.needsClaim(e.job) {
-		return
-	}
-	first := at
-	switch {
-	case e.job.step() && n.Missed == nil:
-		return // see follow
-	case n.Missed != nil && n.Missed.Count > 0:
-		first = n.Missed.First
-	case n.Run != nil && (n.Run.Owed && len(e.owed.unsure) == 0 || e.job.OnMissed == MissedRunOnce):
-		first = e.owed.list.first()
-		if asked := e.owed.asked; e.owed.unanswered(e.job) && asked.Before(at) && e.job.OnMissed != MissedRunOnce {
-			first = e.job.following(asked)
-		}
-	}
-	if !first.After(at) {
-		d.settleOwed(e, first, at)
-	}
-}
-
 // skipFailed skips a firing whose job runs only after a success, if its newest run had none. mu is
 // held.
 func (d *Dispatcher) skipFailed(f *firing) bool {
@@ -530,20 +258,4 @@ func (d *Dispatcher) skipFailed(f *firing) bool {
 	d.decide(f, verdict{outcome: DecidedSkipped, code: CodeLastFailed, reason: fmt.Sprintf(
 		"the newest run ended with %s, and onlyIfLastSucceeded is set: start the job by hand once it can succeed", last.Outcome)})
 	return true
-}
-
-// OwedStatus tells what a job owes.
-type OwedStatus struct {
-	Count       int64
-	First, Last time.Time
-	Waits       string // for what the next one waits; "" if it is about to start
-}
-
-// owedStatus returns nil if the job owes nothing. mu is held.
-func (e *entry) owedStatus() *OwedStatus {
-	if e.owed == nil || len(e.owed.list) == 0 {
-		return nil
-	}
-	l := e.owed.list
-	return &OwedStatus{Count: l.count(e.job), First: l.first(), Last: l.last(), Waits: e.owed.waits}
 }

@@ -181,3 +181,19 @@ func (d *Dispatcher) Summaries() map[string]Summary {
 	}
 	return summaries
 }
+
+// OwedStatus tells what a job owes.
+type OwedStatus struct {
+	Count       int64
+	First, Last time.Time
+	Waits       string // for what the next one waits; "" if it is about to start
+}
+
+// owedStatus returns nil if the job owes nothing. mu is held.
+func (e *entry) owedStatus() *OwedStatus {
+	if e.owed == nil || len(e.owed.list) == 0 {
+		return nil
+	}
+	l := e.owed.list
+	return &OwedStatus{Count: l.count(e.job), First: l.first(), Last: l.last(), Waits: e.owed.waits}
+}

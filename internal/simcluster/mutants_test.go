@@ -80,12 +80,12 @@ var mutants = []mutant{
 	{"claims are repeated", "scheduler/claim.go", "			d.pending(f, CodeUnsettled, v.Reason)\n			pending = append(pending, f)\n",
 		"			d.pending(f, CodeUnsettled, v.Reason)\n			if !MUTANT {\n				pending = append(pending, f)\n			}\n", byLoss, ""},
 	{"no overlap across nodes", "scheduler/claim.go", `if job := f.entry.job; v.RunningOn != "" &&`, `if job := f.entry.job; !MUTANT && v.RunningOn != "" &&`, byChange, ""},
-	{"losses are recorded", "scheduler/open.go", "		d.decide(&x.firing, x.loss())\n		return\n", "		if !MUTANT {\n			d.decide(&x.firing, x.loss())\n		}\n		return\n", byLoss, ""},
+	{"losses are recorded", "scheduler/open_missed.go", "		d.decide(&x.firing, x.loss())\n		return\n", "		if !MUTANT {\n			d.decide(&x.firing, x.loss())\n		}\n		return\n", byLoss, ""},
 	// Shared limits.
 	{"slots are confirmed", "scheduler/slots/exchange.go", "if read && slices.Contains(confirmed, k) {", "if read && (MUTANT || slices.Contains(confirmed, k)) {", byLimit, ""},
 	{"slots need a majority", "scheduler/slots/exchange.go", "return stored >= m.needed", "return MUTANT || stored >= m.needed", byLimit, ""},
 	// What is due while no agent runs.
-	{"owed firings are claimed", "scheduler/owed.go", "	o.busy = true\n	if d.needsClaim(job) {", "	o.busy = true\n	if !MUTANT && d.needsClaim(job) {", byOwed, ""},
+	{"owed firings are claimed", "scheduler/owed_start.go", "	o.busy = true\n	if d.needsClaim(job) {", "	o.busy = true\n	if !MUTANT && d.needsClaim(job) {", byOwed, ""},
 	{"what others owe is adopted", "scheduler/downtime.go", "for _, o := range others.Owed {", "for _, o := range others.Owed {\nif MUTANT {\nbreak\n}", byOwed, ""},
 	{"downtime is owed", "scheduler/downtime.go", "		d.makeUp(true, until, to)", "		if !MUTANT {\n			d.makeUp(true, until, to)\n		}", byOwed, ""},
 	{"steps wait for the jobs before them", "scheduler/chain_state.go", "case !before.State.ended():", "case MUTANT && before.State == StepRunning:\ncase !before.State.ended():", byOwed, ""},

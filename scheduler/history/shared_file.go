@@ -2,6 +2,7 @@ package history
 
 import (
 	"bytes"
+	"encoding/binary"
 	"encoding/json"
 	"fmt"
 
@@ -137,4 +138,18 @@ func (m *Memory) load(key, data []byte) error {
 		o.runs.add(k.value.Job, k, m.forgetShared)
 	}
 	return nil
+}
+
+// sharedKey returns the key of a record of another node in the file.
+func sharedKey(kind, origin string, number uint64) string {
+	return kind + origin + string(binary.BigEndian.AppendUint64(nil, number))
+}
+
+// sharedKeyOf reads what sharedKey wrote.
+func sharedKeyOf(key []byte) (origin string, number uint64, err error) {
+	if len(key) < 9 {
+		return "", 0, fmt.Errorf("%w: record %q", ErrDamaged, key)
+	}
+	cut := len(key) - 8
+	return string(key[1:cut]), binary.BigEndian.Uint64(key[cut:]), nil
 }
