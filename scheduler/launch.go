@@ -156,6 +156,10 @@ func (d *Dispatcher) admit(l *launch) (inst *instance, replaced []*instance) {
 			return nil, nil
 		}
 	}
+	if l.firing != nil && l.firing.owed && l.firing.repeat.IsZero() && d.ran(e, l.at()) {
+		d.turnDown(l, verdict{outcome: DecidedSkipped, code: CodeManual, reason: "it was started by hand meanwhile"})
+		return nil, nil
+	}
 	if len(e.instances) > 0 && l.firing != nil && l.firing.owed && job.inTurn() && e.owed != nil {
 		e.owed.granted, e.owed.busy, l.kept = l, false, true
 		return nil, nil

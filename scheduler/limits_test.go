@@ -122,6 +122,18 @@ func TestManualStartWaitsForASlot(t *testing.T) {
 	})
 }
 
+func TestWaitingFiringThatIsStartedByHandRunsOnce(t *testing.T) {
+	agents(t, 0, func(h *harness) {
+		h.takesTenMinutes(testJob(t, "a", "1 0 * * *", uses("db", 1)), testJob(t, "b", "1 0 * * *", uses("db", 1)))
+		wait(2 * time.Minute)
+		if _, err := h.StartFiring(h.t.Context(), "b", time.Now().Add(-time.Minute), false, 0); !errors.As(err, new(*WaitingError)) {
+			t.Error(err)
+		}
+		wait(time.Hour)
+		h.started("a@00:01:00 b@00:11:00")
+	})
+}
+
 func TestWaitingFiringSurvivesRestartsAndReloads(t *testing.T) {
 	jobs := func(slots int) (jobs []*Job) {
 		for _, name := range []string{"a", "b", "c"} {
