@@ -1,10 +1,12 @@
 package storetest
 
 import (
+	"cmp"
 	"fmt"
 	"testing"
 
 	"github.com/yacron2/yacron2/internal/testcluster"
+	"github.com/yacron2/yacron2/internal/testutil"
 )
 
 // A leader is told to stop, killed, or frozen for longer than its lease lasts. Each time
@@ -87,5 +89,28 @@ func TestStoreGoes(t *testing.T) {
 			w.awaitRuns(t, leaderJob, w.awaitLeader(t, w.Nodes...))
 		}
 		w.check(t)
+	})
+}
+
+// Rounds of a chain run in order and once, before and after a change of leader.
+func TestChain(t *testing.T) {
+	t.Parallel()
+	testutil.Long(t, "it starts three agents for each store")
+	onEach(t, false, func(t *testing.T, build maker) {
+		w := build(t, steady, func(j testcluster.Journal) []testcluster.Job {
+			return []testcluster.Job{{Name: leaderJob, Command: j.Write()}, {Name: "step", After: leaderJob, Command: j.Write()}}
+		})
+		w.Start()
+		leader := w.awaitLeader(t, w.Nodes...)
+		w.awaitRuns(t, "step", leader)
+		leader.Stop()
+		w.awaitRuns(t, "step", w.awaitLeader(t, w.others(leader)...))
+		next := map[int64]string{}
+		for _, e := range w.Entries() {
+			if want := cmp.Or(next[e.Firing.Unix()], leaderJob); e.Job != want {
+				t.Errorf("%+v ran in place of %s", e, want)
+			}
+			next[e.Firing.Unix()] = map[string]string{leaderJob: "step", "step": "nothing"}[e.Job]
+		}
 	})
 }
