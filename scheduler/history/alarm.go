@@ -8,9 +8,8 @@ import (
 	"time"
 )
 
-// Alarm is what the nodes of a cluster know together of one thing that is watched: whether something
-// is wrong with it, and who tells somebody. Of several records of one thing, the one with the highest
-// Revision counts.
+// Alarm is the cluster-wide state of one check: whether it is failing, and which node reports that.
+// Among the records of a check, the highest Revision wins.
 type Alarm struct {
 	Job   string `json:"job,omitempty"` // "": the cluster
 	Check string `json:"check"`

@@ -1,10 +1,9 @@
-// Package history keeps what ran, and what did not and why.
+// Package history stores runs, and missed firings with their reasons.
 //
-// Everything is kept by job name: a job that was removed and comes back finds its
-// history. What is kept is bounded for each job and in all, so that neither a job
-// that fires every second nor ten thousand names that were used once take all memory;
-// when the whole becomes too much, the job with the most records loses its oldest.
+// Records are keyed by job name, so a job that is removed and added again keeps its history. Retention
+// is limited per job and in total, so that neither frequent jobs nor many short-lived names exhaust
+// memory. At the total limit, the job with the most records loses its oldest.
 //
-// There are two stores with one behaviour: Memory, and File, which is a Memory that
-// writes down what it takes, survives a restart, and knows which runs were cut short.
+// Memory and File behave alike. File is a Memory that also persists its changes, survives a restart and
+// detects interrupted runs.
 package history

@@ -54,10 +54,9 @@ func DefaultFileConfig(path string) FileConfig {
 	}
 }
 
-// File is a Store in a bbolt file. It reads from memory and writes behind: no method
-// but SetPause, ClearPause, Output, Flush and Close waits for the disk. While the disk
-// does not take what is written, the store goes on in memory, says so in the log and
-// tries again.
+// File is a Store in a bbolt file. It reads from memory and writes behind: no method but SetPause,
+// ClearPause, Output, Flush and Close waits for the disk. If writes fail, the store continues in memory,
+// logs the error and retries.
 type File struct {
 	*Memory
 	db     *bolt.DB
@@ -274,7 +273,7 @@ func (f *File) keeps(job, id string) bool {
 // error that kept it from there.
 func (f *File) Flush(ctx context.Context) error { return f.writer.flush(ctx) }
 
-// Close implements Store. Runs that go on will be recorded as Lost.
+// Close implements Store. Runs in progress will be recorded as Lost.
 func (f *File) Close() error {
 	f.Memory.Close()
 	if !f.writer.stop() {

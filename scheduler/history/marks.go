@@ -16,10 +16,10 @@ import (
 // or ended in the last tenth of a second.
 const marksLimit = 4 << 20
 
-// marks is a file beside the database that holds the runs that were started or have ended since
-// its last commit, one JSON object a line. A process goes on when the agent is killed, so it must
-// be known at once; without fsync that costs next to nothing, and a crash of the machine ends
-// the processes anyway. Only its goroutine writes.
+// marks is a file beside the database that holds the runs that were started or have ended since its last
+// commit, one JSON object a line. A process keeps running when the agent is killed, so it must be
+// recorded at once; without fsync that is cheap, and a crash of the machine ends the processes anyway.
+// Only its goroutine writes.
 type marks struct {
 	file *os.File
 	wake chan struct{}

@@ -15,7 +15,7 @@ type Memory struct {
 	limits Limits
 	now    func() time.Time
 
-	// journal is told of every change, under mu; nil: nobody is.
+	// journal receives every change, under mu. It may be nil.
 	journal journal
 
 	mu      sync.RWMutex // guards what follows
@@ -44,7 +44,7 @@ type kept[T any] struct {
 	value  T
 }
 
-// journal writes down what a Memory takes and drops.
+// journal persists the changes to a Memory.
 type journal interface {
 	started(run *Run)
 	dropped(id string) // a started run ended without a record
@@ -53,10 +53,10 @@ type journal interface {
 	missed(missed *kept[Missed])
 	forgotMissed(missed *kept[Missed])
 	paused(job string, pause *Pause) // nil: no more
-	// shared is told of every change to the records of other nodes, and to what is owed; a nil
-	// value deletes.
+	// shared receives every change to the records of other nodes, and to what is owed; a nil value
+	// deletes.
 	shared(key string, value any)
-	// unreported is told what somebody is to be told of, by its key; nil: that was done.
+	// unreported stores a pending notification by key; a nil value marks it as done.
 	unreported(key string, value any)
 	// numbered is told that there were changes without a record: see Due, and many other ones.
 	numbered()

@@ -15,9 +15,9 @@ const (
 	Failure   Outcome = "failure"
 	Cancelled Outcome = "cancelled"
 
-	// Lost is a run that was going on when its agent died, and of which nobody knows how
-	// it ended. Its FinishedAt is when the agent was last known to live, or the end of the
-	// process if a later agent took it over.
+	// Lost is a run that was in progress when its agent died, and whose outcome is unknown. Its
+	// FinishedAt is when the agent was last known to be alive, or the end of the process if a later
+	// agent took it over.
 	Lost Outcome = "lost"
 )
 
@@ -46,15 +46,15 @@ type Run struct {
 	Owed bool `json:"owed,omitempty"`
 
 	// Repeat is when a user asked to repeat the round of a chain, from this job or one before it on;
-	// zero if nobody did. Runs of the round with an earlier Repeat no longer count.
+	// zero otherwise. Runs of the round with an earlier Repeat no longer count.
 	Repeat time.Time `json:"repeat,omitzero"`
 
-	// Process and Token are set while the run goes on: what a later agent needs to take
-	// it over, and the fencing token of its firing.
+	// Process and Token are set while the run is in progress: what a later agent needs to take it over,
+	// and the fencing token of its firing.
 	Process *run.Identity `json:"process,omitempty"`
 	Token   uint64        `json:"token,omitempty"`
 
-	// Unreported: somebody is to be told of the run. See Store.Reported.
+	// Unreported is set while a notification about the run is pending. See Store.Reported.
 	Unreported bool `json:"unreported,omitempty"`
 
 	// Output holds the last lines that the run wrote. Stores keep at most
@@ -84,8 +84,7 @@ func (r *Run) Duration() (time.Duration, bool) {
 	return max(0, r.FinishedAt.Sub(r.StartedAt)), true
 }
 
-// Missed is a firing that did not run on this node although it was this node's to
-// run, or that nobody could run, with the reason.
+// Missed is a firing that this node owned but did not run, or that no node could run, with the reason.
 type Missed struct {
 	Job    string    `json:"job"`
 	Firing time.Time `json:"firing"`
@@ -97,8 +96,8 @@ type Missed struct {
 	// has run it. Otherwise the record is about Node alone.
 	Once bool `json:"once,omitempty"`
 
-	// First and Count tell of several firings that were missed for one reason: Firing is the newest
-	// of them then, and they have one record. Otherwise both are zero.
+	// First and Count describe several firings that were missed for one reason: Firing is the newest of
+	// them then, and they have one record. Otherwise both are zero.
 	First time.Time `json:"first,omitzero"`
 	Count int64     `json:"count,omitempty"`
 

@@ -12,7 +12,7 @@ import (
 // Entry is one change to the records of a store, as the nodes of a cluster exchange it.
 type Entry struct {
 	Number uint64 `json:"n"` // grows from entry to entry of one store
-	// Run is a run that goes on, without an Outcome, or one that has ended.
+	// Run is a run in progress, without an Outcome, or one that has ended.
 	Run    *Run    `json:"run,omitempty"`
 	Missed *Missed `json:"missed,omitempty"`
 	// Output is the end of the output of a run that did not succeed, so that it can be
@@ -53,7 +53,7 @@ type Batch struct {
 	After   uint64  `json:"after"`
 	Upto    uint64  `json:"upto"`
 	Entries []Entry `json:"entries,omitempty"`
-	// Whole: Running lists the IDs of all runs of the store that go on.
+	// Whole: Running lists the IDs of all runs of the store that are in progress.
 	Whole   bool     `json:"whole,omitempty"`
 	Running []string `json:"running,omitempty"`
 }
@@ -99,8 +99,8 @@ func newOrigin() string {
 	return hex.EncodeToString(b[:])
 }
 
-// recent holds the newest changes of this store, so that peers that are up to date can be
-// told of them without a search.
+// recent holds the newest changes of this store, so that peers that are up to date can be sent them
+// without a search.
 type recent struct {
 	entries []Entry
 	before  uint64 // the number of the newest change that is not in entries
@@ -234,8 +234,8 @@ func (m *Memory) withoutEnded(entries []Entry) []Entry {
 	return slices.DeleteFunc(slices.Clone(entries), func(e Entry) bool { return e.Run != nil && e.Run.Outcome == "" && ended[e.Run.ID] })
 }
 
-// Newest returns the runs of this store that go on, and as many of its newest changes as fit
-// into about limit bytes of JSON.
+// Newest returns the active runs of this store, and as many of its newest changes as fit into about
+// limit bytes of JSON.
 func (m *Memory) Newest(limit int) Batch {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
@@ -267,7 +267,7 @@ func (m *Memory) Newest(limit int) Batch {
 	return b
 }
 
-// going iterates over the runs of an origin that go on; mu is held.
+// going iterates over the active runs of an origin; mu is held.
 func (m *Memory) going(origin string) iter.Seq[*kept[Run]] {
 	started := &m.others.started
 	if origin == m.origin {

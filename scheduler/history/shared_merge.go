@@ -106,7 +106,7 @@ func (m *Memory) takeMissed(k *kept[Missed]) bool {
 	return true
 }
 
-// endShared forgets that a run of another node goes on; mu is held.
+// endShared removes a run of another node from the active runs; mu is held.
 func (m *Memory) endShared(id string) bool {
 	k := m.others.started.end(id)
 	if k == nil {
@@ -126,8 +126,8 @@ func (m *Memory) forgetSharedMissed(k *kept[Missed]) {
 	m.journal.shared(sharedKey("m", k.origin, k.number), nil)
 }
 
-// Lose records runs of other nodes as lost that go on according to their last record, if the store
-// that has recorded them is over. It returns the lost runs.
+// Lose marks the active runs of other nodes as lost if over reports that their store is gone. It returns
+// those runs.
 func (m *Memory) Lose(over func(node, origin string) bool) (lost []Run) {
 	_ = m.change(func() {
 		for _, k := range slices.Collect(maps.Values(m.others.started.byID)) {

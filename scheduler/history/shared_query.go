@@ -29,8 +29,7 @@ func compareMissed(a, b *Missed) int {
 	return cmp.Or(a.Firing.Compare(b.Firing), a.At.Compare(b.At), cmp.Compare(a.Node, b.Node))
 }
 
-// Settled reports whether a node has recorded what became of a firing: a run, or that it was
-// missed.
+// Settled reports whether a node has recorded the outcome of a firing: a run, or that it was missed.
 func (m *Memory) Settled(job string, firing time.Time) bool {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
@@ -109,7 +108,7 @@ func (m *Memory) ClusterMissed(job string, n int) []Missed {
 	return all[max(0, len(all)-n):]
 }
 
-// ClusterStarted returns the runs that go on at any node, by their start.
+// ClusterStarted returns the active runs of all nodes, sorted by start time.
 func (m *Memory) ClusterStarted() []Run {
 	runs := m.Started()
 	m.mu.RLock()

@@ -2,7 +2,7 @@ package history
 
 import "slices"
 
-// startedRuns are runs that go on.
+// startedRuns indexes the runs in progress.
 type startedRuns struct {
 	byID  map[string]*kept[Run]
 	byJob map[string][]*kept[Run] // the same: a job that is due asks for its own

@@ -13,11 +13,10 @@ var ErrClosed = errors.New("history is closed")
 // Store keeps runs, missed firings and pauses. Its methods are safe for concurrent
 // use. None of them waits for a disk, apart from those that say so.
 type Store interface {
-	// AddStarted notes a run that goes on. If the agent dies, the next one finds it in
-	// Started while its process exists, otherwise it is recorded as Lost. AddRun or
-	// DropStarted ends it.
+	// AddStarted records a run in progress. If the agent dies, the next one finds it in Started while
+	// its process exists, otherwise it is recorded as Lost. AddRun or DropStarted ends it.
 	AddStarted(run Run) error
-	// Started returns the runs that go on, in no order.
+	// Started returns the runs in progress, unordered.
 	Started() []Run
 	// DropStarted ends a run that leaves no record.
 	DropStarted(id string) error
@@ -75,7 +74,7 @@ type Store interface {
 	MergePauses(pauses []ClusterPause) (news []ClusterPause)
 	ClusterPauses() []ClusterPause
 
-	// What is watched, and who tells of problems; see the methods of Memory.
+	// Alarm state; see the methods of Memory.
 	SetAlarm(a Alarm)
 	Alarm(job, check, node string) Alarm
 	Alarms(job string) []Alarm

@@ -125,8 +125,8 @@ func (w *writer) loop() {
 	}
 }
 
-// await waits for something to write. While runs go on, that includes the sign of
-// life. It reports whether the writer has to end.
+// await waits for something to write. While runs are in progress, that includes the heartbeat. It
+// reports whether the writer has to end.
 func (w *writer) await() (quit bool) {
 	var alive <-chan time.Time
 	w.memory.mu.RLock()
@@ -158,7 +158,7 @@ func (w *writer) pause(d time.Duration) (quit bool) {
 	return false
 }
 
-// commit writes the pending batch and tells who waits for it.
+// commit writes the pending batch and notifies its waiters.
 func (w *writer) commit() bool {
 	b, position := w.take()
 	err := guard(func() error {
