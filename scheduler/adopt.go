@@ -8,10 +8,10 @@ import (
 	"github.com/yacron2/yacron2/scheduler/run"
 )
 
-// Adopt takes over runs of an earlier agent whose processes go on. From now on they are
-// instances of their jobs as these are configured now, with all that follows from it:
-// concurrency policies, time limits, cancellation, retries and the record of their end. It
-// is called once, after the first Apply and before Start, so that no firing comes first.
+// Adopt takes over runs of an earlier agent whose processes are still running. From now on they are
+// instances of their jobs as these are configured now, including concurrency policies, time limits,
+// cancellation, retries and the record of their end. It is called once, after the first Apply and before
+// Start, so that no firing comes first.
 func (d *Dispatcher) Adopt(runs []history.Run) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

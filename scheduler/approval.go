@@ -33,7 +33,7 @@ type Approval struct {
 	Reason  string // why; may be ""
 }
 
-// text says who has decided, and why.
+// text describes the decision, its author and its reason.
 func (a *Approval) text() string {
 	text := "rejected"
 	if a.Granted {

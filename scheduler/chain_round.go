@@ -117,8 +117,8 @@ func (d *Dispatcher) keepRounds(jobs []*Job) []*Job {
 	return jobs
 }
 
-// Retired returns the steps that a reload has removed and that rounds in progress still need. The cluster
-// must go on voting on them.
+// Retired returns the steps that a reload has removed and that rounds in progress still need. The
+// cluster must keep voting on them.
 func (d *Dispatcher) Retired() []*Job {
 	d.mu.Lock()
 	defer d.mu.Unlock()

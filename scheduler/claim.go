@@ -214,8 +214,9 @@ func (d *Dispatcher) askOnce(c Coordinator, ask []*firing, limit time.Duration) 
 			job := f.entry.job
 			switch {
 			case v.Unclaimable && d.unchanged(f) && job.ClusterPolicy == election.PreferLeader:
-				// A Leader job is not claimed again: the proof that nobody has the firing rests on one
-				// cluster size, which a host name that leads to the wrong node can change for a while.
+				// A Leader job is not claimed again: the proof that no process holds the firing depends
+				// on one cluster size, which a host name that resolves to the wrong node can change for
+				// a while.
 				f.number++
 				d.pending(f, v.Code, v.Reason)
 				pending = append(pending, f)
@@ -260,9 +261,8 @@ func runningElsewhere(node string, job *Job) verdict {
 		reason: fmt.Sprintf("the job still runs on %s, and concurrencyPolicy is %s", node, job.ConcurrencyPolicy)}
 }
 
-// denied is the verdict on a firing that the cluster did not grant: another process holds
-// it, or else nobody is known to have it, since votes were split or voters knew too
-// little to vote, and it is lost.
+// denied returns the verdict for a firing that the cluster did not grant. If no holder is known (votes
+// were split, or voters lacked the state to vote), the firing is missed.
 func denied(v election.Verdict) verdict {
 	d := verdict{outcome: DecidedDenied, code: CodeDenied, reason: v.Reason, owner: v.Holder}
 	if v.Holder == "" {

@@ -13,10 +13,9 @@ const (
 	absentKept = 10000
 )
 
-// consumed remembers which firings this process has asked for or started, so that no
-// reload, no new coordinator and no clock that is set back makes it do so again. A
-// voter grants a repeated claim to the same instance again, so nobody else would stop
-// it.
+// consumed records the firings that this process has claimed or started, so that they are not repeated
+// after a reload, a change of coordinator or a backward clock step. Voters would not prevent that: they
+// grant a repeated claim from the same instance.
 //
 // The firings of one job are asked for in ascending order as long as the clock is not
 // set, so that all of them lie in one span; a clock that is set begins a new one. A

@@ -6,15 +6,15 @@ import (
 	"github.com/yacron2/yacron2/election"
 )
 
-// Coordinator is the seam between the dispatcher and whatever decides which node
-// runs a firing: gossip, or a lease in a store. The agent owns its life cycle; the
-// dispatcher only asks. All methods are safe for concurrent use.
+// Coordinator is the interface between the dispatcher and the backend that decides which node runs a
+// firing: gossip, or a lease in a store. The agent owns its life cycle. All methods are safe for
+// concurrent use.
 type Coordinator interface {
 	// Start connects and begins to take part. An error means that this node has
 	// no coordination (the "no manager" rules apply) until a later Start.
 	Start(ctx context.Context) error
-	// Resign tells the cluster that this node stops: leadership moves at once,
-	// while this node goes on answering (and voting) for its running jobs.
+	// Resign tells the cluster that this node is stopping: leadership moves at once, while this node
+	// keeps answering (and voting) for its running jobs.
 	Resign(ctx context.Context) error
 	// Stop resigns, if that was not done yet, and ends every goroutine.
 	Stop(ctx context.Context) error

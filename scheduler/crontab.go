@@ -10,8 +10,8 @@ type Crontab struct {
 	Input string // standard input: the text after the first % of the command
 }
 
-// startDirectory returns where a job starts. Cron runs a command although its directory
-// is missing, as the home of nobody always is.
+// startDirectory returns where a job starts. Cron runs a command even if its directory is missing, as
+// the home of the user "nobody" always is.
 func startDirectory(job *Job) string {
 	if job.Crontab == nil {
 		return job.WorkingDirectory

@@ -46,7 +46,7 @@ const (
 	CodeBootRan          = "boot-ran"          // it has run since the machine booted
 )
 
-// Decided is what became of one firing, or of several in a row with the same verdict.
+// Decided is the outcome of one firing, or of several in a row with the same verdict.
 type Decided struct {
 	Firing  time.Time // scheduled instant (the newest of a row); zero for @reboot
 	First   time.Time // the oldest of a row

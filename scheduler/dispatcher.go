@@ -38,8 +38,8 @@ var (
 
 // History keeps what ran and what did not. Its methods are safe for concurrent use.
 type History interface {
-	// AddStarted notes a run that goes on, so that it is not forgotten if this process
-	// dies; AddRun ends it, or DropStarted where it leaves no record.
+	// AddStarted records a run in progress, so that the record survives a crash. AddRun completes it;
+	// DropStarted removes it without a trace in the history.
 	AddStarted(run history.Run) error
 	DropStarted(id string) error
 	AddRun(run history.Run) error
@@ -52,7 +52,7 @@ type History interface {
 	Skip(job string, firing time.Time)
 	// Remind tells them that no node has settled a firing.
 	Remind(job string, firing time.Time)
-	// Settled reports whether a node has recorded what became of a firing.
+	// Settled reports whether a node has recorded the outcome of a firing.
 	Settled(job string, firing time.Time) bool
 	SetPause(pause history.Pause) error
 	ClearPause(job string) (found bool, err error)
@@ -101,8 +101,8 @@ type DispatcherConfig struct {
 	// Others returns what other nodes know of firings that were due, and whether all that can be asked
 	// have told it. nil: there are no others.
 	Others func() (seen history.Seen, complete bool)
-	// Late returns the limits of a job's SLA that are passed, by their names. It must not call the
-	// Dispatcher; nil: nobody watches them.
+	// Late returns the names of the SLA limits that a job has exceeded. It must not call the Dispatcher.
+	// It is nil if SLAs are not monitored.
 	Late func(job string) []string
 	// AskSlots passes a sheet to AnswerSlots of another node. It is needed for shared limits under
 	// election. Slots keeps the sheets of other nodes; nil: nothing does.
@@ -128,7 +128,7 @@ type Plan struct {
 	Node   string // this node's name from now on; "" keeps it
 }
 
-// phase is where a Dispatcher is in its life.
+// phase is the life-cycle state of a Dispatcher.
 type phase int
 
 const (
@@ -141,10 +141,9 @@ const (
 // Dispatcher owns everything between due and run: gates, claims, late starts, the
 // pending @reboot one-shots, concurrency, retries, cancellation and the record of it.
 //
-// One goroutine, the loop, watches the clock and the coordinator. Nothing slow happens
-// there: processes are started by a few launchers in the order in which they became
-// due, each batch of claims and each running instance has a goroutine of its own, and
-// a recorder writes down what did not run.
+// One goroutine, the loop, watches the clock and the coordinator. Nothing slow happens there: processes
+// are started by a few launchers in the order in which they became due, each batch of claims and each
+// running instance has a goroutine of its own, and a recorder stores what did not run.
 type Dispatcher struct {
 	cfg     DispatcherConfig
 	log     hclog.Logger
@@ -284,8 +283,8 @@ func NewDispatcher(cfg DispatcherConfig) (*Dispatcher, error) {
 	return d, nil
 }
 
-// Start begins to fire. Its end stops new firings like Quiesce; running jobs go on
-// until Stop. @reboot jobs run once, with the first plan.
+// Start begins scheduling. Cancelling ctx stops new firings like Quiesce; running jobs continue until
+// Stop. @reboot jobs run once, with the first plan.
 func (d *Dispatcher) Start(ctx context.Context) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -375,9 +374,8 @@ func (d *Dispatcher) plannedJobs() []*Job {
 	return jobs
 }
 
-// SetCoordinator hands over the coordinator that is up now, or nil when there is none
-// ("no manager"). The Dispatcher is the one reader of its Updates channel and tells of
-// them with an Event of kind ViewChanged.
+// SetCoordinator sets the active coordinator, or nil when there is none ("no manager"). The Dispatcher
+// is the only reader of its Updates channel and reports updates as an Event of kind ViewChanged.
 func (d *Dispatcher) SetCoordinator(c Coordinator) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -10,22 +10,42 @@
 //
 // # Decisions
 //
-// Whether a due firing is this node's is decided by package election alone, from the
-// Coordinator's newest view. A firing of a Leader job that is this node's is claimed
-// before it runs, never before its instant, and asked for again until it is granted,
-// denied or past the job's starting deadline. Each firing that is this node's ends in
-// one way: it is started, denied, skipped because an instance still runs, or missed with
-// a reason. What became of the newest firings of each job is kept; see Decisions.
+// Package election decides which node owns a due firing, from the Coordinator's latest view. The owner
+// claims a firing of a Leader job before running it, never before it is due. It repeats the claim until
+// it is granted or denied, or the starting deadline passes. An owned firing has one outcome: started,
+// denied, skipped or missed with a reason. [Dispatcher.Decisions] returns the recent outcomes.
 //
-// A firing that is another node's stays parked while it may still start. Should this
-// node become its owner meanwhile, it is started late: a Leader firing if the cluster
-// grants it, a PreferLeader firing if its former owner is gone or goes.
+// A firing that another node owns stays open (parked) until its outcome is recorded. If this node
+// becomes the owner before the deadline, it starts the firing late: a Leader firing if the cluster
+// grants it, a PreferLeader firing if the previous owner is gone or stopping.
 //
-// # What may be relied on
+// # Owed firings
 //
-// A firing that this process has claimed is never claimed again, so that a grant leads to
-// one run: reloads, other coordinators and a clock that is set back included. What was
-// granted is started even if the agent begins to stop, because nobody else ever will.
-// Nothing slow holds up a tick: not a peer, a disk, a receiver of events, a process that
-// takes its time to start or to end.
+// An owed firing is due but has yet to run. A firing becomes owed if it could not run on time and the
+// job's [OnMissed] asks for catch-up, or if it waits for a chain or a limit. Owed firings survive a
+// restart and move to the job's next owner. They start oldest first; with [MissedRunOnce] only the
+// newest runs. Beyond [OwedLimit] per job, the oldest are recorded as missed.
+//
+// # Chains
+//
+// A job with After is a step of a chain. One firing of the chain's first jobs starts a round, identified
+// by the time of that firing. Each step owes the round from its start, and runs once the jobs before it
+// satisfy its [TriggerRule].
+//
+// # Nodes
+//
+// Job.Nodes restricts a job to the nodes that match a selector. [Job.Decide] chooses the owner among
+// them.
+//
+// # Limits
+//
+// A job with Uses holds one slot of each [Limit] while it runs; package slots counts them across the
+// cluster. Firings and retries wait for their slots before they are claimed. Manual and @reboot starts
+// wait as instances without a process.
+//
+// # Guarantees
+//
+// A grant leads to one run, even after a reload, a change of coordinator or a backward clock step. A
+// granted firing starts even if the agent is stopping, because no other node can run it. A tick never
+// waits for a peer, a disk, an event receiver, or a process to start or exit.
 package scheduler

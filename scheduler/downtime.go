@@ -187,8 +187,8 @@ func (d *Dispatcher) adopt(o history.Owed) {
 	}
 }
 
-// makeUp sees to the firings between two instants, when no agent was running: of shared jobs, which one
-// node of the cluster runs, or of the others. mu is held.
+// makeUp handles the firings between from and to, when no agent was running. shared selects either the
+// jobs that run on one node of the cluster or all other jobs. mu is held.
 func (d *Dispatcher) makeUp(shared bool, from, to time.Time) {
 	if from.IsZero() {
 		return
@@ -227,7 +227,7 @@ func (d *Dispatcher) makeUp(shared bool, from, to time.Time) {
 	}
 }
 
-// downtime is the verdict on firings that nobody could run.
+// downtime is the verdict on firings that were due while no agent was running.
 var downtime = verdict{outcome: DecidedMissed, code: CodeDown, reason: "no agent was running when it was due"}
 
 // newestFiring returns the newest firing of a job that this node has a record of. mu is held.

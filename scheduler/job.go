@@ -140,7 +140,7 @@ type Job struct {
 	Healthchecks       *report.Healthchecks // start and end of each run; nil: nowhere
 }
 
-// SLA has limits, each of which somebody is told of when it is passed. 0: none.
+// SLA holds time limits that trigger a report when exceeded. Zero disables a limit.
 type SLA struct {
 	MaxTimeSinceSuccess time.Duration // since the end of the newest run that succeeded, pauses left out
 	LateAfter           time.Duration // from when a firing is due to its start
@@ -158,7 +158,7 @@ func (j *Job) TimesSum() uint64 {
 	return first.ScheduleSum()
 }
 
-// tells reports whether anybody is to be told of a run that ended like this one.
+// tells reports whether the job has a notification configured for the outcome of r.
 func (j *Job) tells(r *history.Run) bool {
 	switch r.Outcome {
 	case history.Success:

@@ -50,7 +50,7 @@ type instance struct {
 	done    chan struct{} // closed when it is recorded and gone
 }
 
-// ending says who ended an instance.
+// ending is the reason why an instance ended.
 type ending int
 
 const (
@@ -217,7 +217,7 @@ func (d *Dispatcher) replace(old []*instance) {
 	}
 }
 
-// end cancels the process of an instance, if there is one yet; start sees to the rest.
+// end cancels the process of an instance. If there is no process yet, start handles the cancellation.
 func (d *Dispatcher) end(inst *instance) {
 	d.mu.Lock()
 	process := inst.process
@@ -273,7 +273,7 @@ func (d *Dispatcher) start(inst *instance) {
 	}
 }
 
-// await waits for the end of an instance and sees to what follows.
+// await waits for an instance to end and handles its outcome.
 func (d *Dispatcher) await(inst *instance) {
 	defer d.runs.Done()
 	if inst.process != nil { // else it was ended before it started

@@ -2,9 +2,9 @@ package scheduler
 
 import "context"
 
-// Quiesce stops new firings for good: pending retries and claims end, manual starts
-// get ErrStopping. Running jobs go on, and so does what was granted before. Firings that
-// wait for an owner are left to the other nodes.
+// Quiesce permanently stops new firings: pending retries and claims end, manual starts get ErrStopping.
+// Running jobs continue, and firings already granted still start. Firings that wait for an owner are
+// left to the other nodes.
 func (d *Dispatcher) Quiesce() {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -8,9 +8,9 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// How long the loop sleeps at most. Timers run on the monotonic clock, which knows
-// neither of a wall clock that was set nor, on most systems, of time spent suspended; so
-// the wall clock is read again and again, the less often where somebody tells of that.
+// Maximum sleep times of the loop. Timers use the monotonic clock, which ignores wall-clock steps and,
+// on most systems, time spent suspended. The loop therefore polls the wall clock, less often if it is
+// notified of clock changes.
 const (
 	clockCheck     = 5 * time.Second
 	clockCheckTold = time.Minute

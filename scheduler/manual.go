@@ -14,8 +14,8 @@ import (
 // originKey is the context key of WithOrigin.
 type originKey struct{}
 
-// WithOrigin returns a context for StartJob and StartFiring that says who asks for the start. The
-// record of the run has it.
+// WithOrigin returns a context for StartJob and StartFiring that identifies the requester, for the run's
+// record.
 func WithOrigin(ctx context.Context, by string) context.Context {
 	return context.WithValue(ctx, originKey{}, by)
 }
@@ -33,11 +33,11 @@ type NotStartedError struct{ Reason string }
 // Error implements error.
 func (e *NotStartedError) Error() string { return "the job did not start: " + e.Reason }
 
-// StartJob starts the job now, whatever schedule and election say, and returns the ID of
-// the run. It then watches the process for at most watch, because a shell reports a missing
-// program only by its exit code. The error is ErrUnknownJob, ErrDisabled, ErrStopping, a
-// *WaitingError or a *NotStartedError. With concurrencyPolicy Replace the old instances end first; if ctx ends
-// before that, StartJob returns the ID with the error of ctx, and the start goes on.
+// StartJob starts the job now, regardless of schedule and election, and returns the ID of the run. It
+// then watches the process for at most watch, because a shell reports a missing program only by its exit
+// code. The error is ErrUnknownJob, ErrDisabled, ErrStopping, a *WaitingError or a *NotStartedError.
+// With concurrencyPolicy Replace the old instances end first; if ctx ends before that, StartJob returns
+// the ID with the error of ctx, and the start continues.
 func (d *Dispatcher) StartJob(ctx context.Context, name string, watch time.Duration) (runID string, err error) {
 	if err := d.startable(name); err != nil {
 		return "", err
@@ -82,11 +82,11 @@ func (d *Dispatcher) StartFiring(ctx context.Context, name string, at time.Time,
 	return d.startNow(ctx, name, f, again, watch)
 }
 
-// handClaim is the number under which a firing is claimed that is on record as missed: whoever recorded that
-// has claimed it before.
+// handClaim is the claim number for manually starting a missed firing. A separate number is needed
+// because the node that recorded the miss has already claimed the firing.
 const handClaim = 500
 
-// claimByHand asks the cluster for a firing that somebody wants to run.
+// claimByHand claims a firing for a manual start.
 func (d *Dispatcher) claimByHand(ctx context.Context, c Coordinator, f election.Firing) error {
 	if c == nil {
 		return &NotStartedError{"the cluster backend is not running, so it is not known whether another node has run this firing"}

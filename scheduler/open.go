@@ -15,8 +15,9 @@ const (
 	// holderWait is how long after its deadline a firing is left to a process that has
 	// claimed it and is out of reach. It must be over before voters forget their votes.
 	holderWait = 2 * time.Minute
-	// remindAfter is when other nodes are told of a firing that nobody has settled, and remindEvery
-	// when they are told again: a node that was started, or frozen, meanwhile does not know of it.
+	// remindAfter is the delay before other nodes are reminded of an unsettled firing, and remindEvery
+	// the interval between reminders. A node that was down or frozen when it was due does not know of
+	// it.
 	remindAfter = time.Second / 2
 	remindEvery = 10 * time.Second
 	// recordWait is how long records of other nodes take at most while all is well.
@@ -180,8 +181,8 @@ func (d *Dispatcher) reviewOpen(now time.Time, viewChanged bool) (claims []*firi
 	return claims
 }
 
-// endOpen ends with this node. Firings that another node may still start are left to it; of the
-// others, those are recorded as missed that nobody is known to have. mu is held.
+// endOpen resolves the open firings at shutdown. Those that another node may still start are left to it.
+// The rest are recorded as missed unless they have a known holder. mu is held.
 func (d *Dispatcher) endOpen(now time.Time) {
 	for _, x := range d.opened.inOrder() {
 		if x.holder == "" && x.number == 0 && d.leaves(&x.firing) {
@@ -197,7 +198,7 @@ func (d *Dispatcher) endOpen(now time.Time) {
 	d.opened.oldest = nil
 }
 
-// succeeded reports whether another node goes on when this one stops. mu is held.
+// succeeded reports whether another node takes over when this one stops. mu is held.
 func (d *Dispatcher) succeeded() bool {
 	if d.view == nil {
 		return false

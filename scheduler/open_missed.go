@@ -23,7 +23,7 @@ func (d *Dispatcher) overdue(x *openFiring, v election.Decision, now time.Time, 
 	case d.cfg.History.Settled(x.entry.name, x.at):
 		return true, time.Time{}
 	case x.holder != "" && d.alive(x, now):
-		// As long as it goes on, it records itself what it did not start.
+		// A live holder records its own missed firings.
 		return now.After(since.Add(noticeWithin)), now.Add(noticeWithin)
 	case x.holder != "" && !d.ended(x) && now.Before(since.Add(holderWait)):
 		return false, now.Add(noticeWithin)
@@ -59,7 +59,7 @@ func (d *Dispatcher) overdue(x *openFiring, v election.Decision, now time.Time, 
 	case d.view == nil || !d.view.Quorate() || d.coordinator == nil:
 		return false, since.Add(holderWait)
 	case d.view.Lease() != nil && v.Action != election.Run:
-		// Only the holder of the lease can claim. It was told of the firing.
+		// Only the holder of the lease can claim. It was notified of the firing.
 		return d.succeeded(), since.Add(holderWait)
 	}
 	x.claiming = true
@@ -67,9 +67,9 @@ func (d *Dispatcher) overdue(x *openFiring, v election.Decision, now time.Time, 
 	return false, now.Add(claimCall)
 }
 
-// turn returns how long this node waits before it records what nobody could claim. Of the nodes that
-// reach each other, the one whose name comes first records it, and the others learn of that in time.
-// mu is held.
+// turn returns how long this node waits before it records a firing that no node could claim. Of the
+// nodes that reach each other, the one whose name comes first records it, and the others learn of that
+// in time. mu is held.
 func (d *Dispatcher) turn() time.Duration {
 	if d.view == nil {
 		return 0
@@ -83,8 +83,8 @@ func (d *Dispatcher) turn() time.Duration {
 	return time.Duration(before) * noticeWithin
 }
 
-// alive reports whether the process that has claimed a firing goes on as far as this node
-// knows, and notes since when it does not. mu is held.
+// alive reports whether the holder of a firing appears to be running, and records since when it has not.
+// mu is held.
 func (d *Dispatcher) alive(x *openFiring, now time.Time) bool {
 	alive := false
 	if d.view != nil {
@@ -111,8 +111,7 @@ func (d *Dispatcher) ended(x *openFiring) bool {
 	})
 }
 
-// claimLosses claims firings that nobody may start any more, and records those as missed that
-// the cluster grants. mu is held.
+// claimLosses claims expired firings and records the granted ones as missed. mu is held.
 func (d *Dispatcher) claimLosses(losses []*openFiring) {
 	request := make([]election.Firing, len(losses))
 	for i, x := range losses {
@@ -121,8 +120,7 @@ func (d *Dispatcher) claimLosses(losses []*openFiring) {
 	d.request(request, func(i int, v election.Verdict) { d.lossClaimed(losses[i], v) })
 }
 
-// lossClaimed takes the answer to the claim of a firing that nobody may start any more. mu is
-// held.
+// lossClaimed handles the verdict on the claim of an expired firing. mu is held.
 func (d *Dispatcher) lossClaimed(x *openFiring, v election.Verdict) {
 	x.claiming = false
 	if d.opened.list[x.key()] != x {

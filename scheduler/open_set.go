@@ -16,8 +16,7 @@ type firingKey struct {
 
 func (f *firing) key() firingKey { return firingKey{f.entry.name, f.at.UnixNano()} }
 
-// openFiring was due on this node and did not start here, and no node has recorded yet what
-// became of it.
+// openFiring was due on this node and did not start here, and no node has recorded its outcome yet.
 type openFiring struct {
 	firing
 	since time.Time // when this node began to wait for a record
@@ -39,10 +38,10 @@ type openFiring struct {
 	record   time.Time // when this node records that it was missed, without a claim; zero: not yet decided
 }
 
-// openFirings are firings of jobs that one node of the cluster runs. Each node keeps them
-// until a record shows what became of them. If the node that was to run them fails, the
-// next owner starts them, or claims them and records that they were missed. The claim makes
-// that record the only one, and excludes that the firing runs later.
+// openFirings are firings of jobs that one node of the cluster runs. Each node keeps them until their
+// outcome is recorded. If the node that was to run them fails, the next owner starts them, or claims
+// them and records that they were missed. The claim makes that record the only one, and prevents the
+// firing from running later.
 type openFirings struct {
 	list   map[firingKey]*openFiring
 	next   time.Time // the earliest instant at which to look at one; meaningless without a list
@@ -108,8 +107,8 @@ func (o *openFirings) look(at time.Time) {
 	}
 }
 
-// OldestOpen returns the oldest firing of a job of which this node does not know yet what became
-// of it; the zero time if there is none. Votes on it must be kept.
+// OldestOpen returns the oldest firing of a job whose outcome this node does not know yet; the zero time
+// if there is none. Votes on it must be kept.
 func (d *Dispatcher) OldestOpen(job string) time.Time {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -162,7 +161,7 @@ func earlierOf(a, b time.Time) time.Time {
 	return earlier(a, b)
 }
 
-// loss returns the verdict that is recorded if no node tells of the firing.
+// loss returns the verdict that is recorded if no node has a record of the firing.
 func (x *openFiring) loss() verdict {
 	if x.holder == "" {
 		return x.lost

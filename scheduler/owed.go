@@ -11,8 +11,8 @@ import (
 	"github.com/yacron2/yacron2/scheduler/slots"
 )
 
-// OnMissed says what becomes of firings that could not run when they were due, because no agent
-// was running, or no majority could be had.
+// OnMissed is the policy for firings that could not run on time because no agent was running or there
+// was no quorum.
 type OnMissed string
 
 // The values of OnMissed.
@@ -30,8 +30,8 @@ const owedPause = time.Second
 
 const waitsForRecords = "this node does not know yet what others have run"
 
-// debt is what a job owes, and how far this node is with it. The firings of one job start one after
-// the other, the oldest first, and each when the retries of the one before are over.
+// debt holds a job's owed firings and this node's progress on them. The firings of one job start one
+// after the other, the oldest first, and each when the retries of the one before are over.
 type debt struct {
 	list    backlog
 	from    time.Time     // no firing starts before
@@ -157,7 +157,7 @@ func (d *Dispatcher) ranHere(job *Job) string {
 	return d.node()
 }
 
-// flies reports whether nothing but the launch tells of a firing until it has landed.
+// flies reports whether the launch is the only trace of its firing until the outcome is recorded.
 func (l *launch) flies() bool {
 	return l.firing != nil && !l.at().IsZero() && l.trigger != TriggerRetry && !l.firing.owed
 }
@@ -201,8 +201,8 @@ func (d *Dispatcher) cover(e *entry, at time.Time) {
 	}
 }
 
-// endOwed records what jobs still owe when this agent ends, unless the next one or another node goes on.
-// mu is held.
+// endOwed records what jobs still owe when this agent stops, unless the next agent or another node takes
+// over. mu is held.
 func (d *Dispatcher) endOwed() {
 	for _, e := range d.indebted {
 		if e.owed.granted != nil {

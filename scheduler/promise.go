@@ -11,8 +11,8 @@ import (
 )
 
 // A failed run whose record says when the next attempt is due promises that attempt. In a cluster, the
-// node that owns the job then makes it, whichever had the attempt before. Voters see to it that only one
-// does: the attempt is claimed like a firing of the instant at which it is due.
+// node that owns the job then runs it, regardless of where the previous one ran. Voters ensure that only
+// one does: the attempt is claimed like a firing of the instant at which it is due.
 
 // retryClaims is the first number under which retries are claimed, far above those of firings.
 const retryClaims = 1000
@@ -104,9 +104,9 @@ func (d *Dispatcher) retryClaimed(r *retryState, f *firing, answer election.Verd
 	}
 }
 
-// ignoresFence reports whether a retry starts although most voters have only just started and grant it
-// to nobody. @reboot and PreferLeader jobs run at that time, and may run again after such a restart anyway.
-// Only the node of the failed attempt does so. mu is held.
+// ignoresFence reports whether a retry starts although most voters have only just started and refuse all
+// claims for it. @reboot and PreferLeader jobs run at that time, and may run again after such a restart
+// anyway. Only the node of the failed attempt does so. mu is held.
 func (d *Dispatcher) ignoresFence(r *retryState, answer election.Verdict) bool {
 	job := r.entry.job
 	return answer.Outcome == election.Denied && answer.Code == string(election.RefusedFenced) && answer.HolderID == "" &&
@@ -119,8 +119,8 @@ func (d *Dispatcher) holdsRoomless(job *Job) bool {
 	return job.ClusterPolicy == election.PreferLeader && d.view != nil && d.view.Lease() != nil
 }
 
-// learntRun follows what became of the attempts that other nodes make, and ends the wait for one that was
-// made. mu is held.
+// learntRun tracks the outcomes of attempts on other nodes, and ends the wait for one that was made.
+// mu is held.
 func (d *Dispatcher) learntRun(r *history.Run) {
 	e := d.entries[r.Job]
 	if e == nil || e.job == nil || !d.needsClaim(e.job) || r.Trigger == string(TriggerManual) && (e.chain == nil || r.Firing.IsZero()) {

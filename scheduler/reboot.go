@@ -20,8 +20,8 @@ type pendingReboot struct {
 	notice string
 }
 
-// boot launches the @reboot jobs once in the Dispatcher's life, or makes them pending
-// until the cluster has an owner for them. mu is held.
+// boot launches the @reboot jobs once per Dispatcher, or makes them pending until the cluster has an
+// owner for them. mu is held.
 func (d *Dispatcher) boot() {
 	if d.booted {
 		return

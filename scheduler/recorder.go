@@ -12,8 +12,8 @@ import (
 // 10,000 jobs is decided about fits several times.
 const recorderLimit = 65536
 
-// recorder writes down what did not run and tells of everything, in order, from one
-// goroutine, so that no tick waits for a disk or for a receiver.
+// recorder stores missed firings and delivers events, in order, from one goroutine, so that no tick
+// waits for a disk or for a receiver.
 type recorder struct {
 	history History
 	receive func(Event)

@@ -20,7 +20,7 @@ const (
 	TriggerAfter    Trigger = "after" // the jobs before it have ended
 )
 
-// RetryStatus tells of a pending retry.
+// RetryStatus describes a pending retry.
 type RetryStatus struct {
 	Attempt  int       // number of the coming attempt, from 2
 	At       time.Time // when it is due; zero while it waits for a running instance
@@ -157,7 +157,7 @@ func (d *Dispatcher) status(e *entry) JobStatus {
 	return s
 }
 
-// Decisions returns what became of the job's recent firings, oldest first.
+// Decisions returns the outcomes of the job's recent firings, oldest first.
 func (d *Dispatcher) Decisions(name string) []Decided {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -86,8 +86,8 @@ func unclaimed(v election.Decision) verdict {
 	return lost
 }
 
-// askable reports whether a firing that is this node's is to be claimed, and consumes
-// it. Nobody is asked for a firing that would not start anyway. mu is held.
+// askable reports whether a firing that is this node's is to be claimed, and consumes it. A firing that
+// would not start anyway is not claimed. mu is held.
 func (d *Dispatcher) askable(f *firing) bool {
 	e := f.entry
 	if d.consumed.has(e.name, f.at) {

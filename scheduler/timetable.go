@@ -37,11 +37,10 @@ type Missed struct {
 // Timetable knows which job is due when. It reads no clock: every method that needs
 // the time is told. It is for one goroutine.
 //
-// Instants are compared by the wall clock. A Due or Replace with an earlier instant
-// than the one before means that the clock was set back: a job whose schedule has
-// fixed hour and minute then waits for its first instant that was not handed out
-// yet, any other job goes on from the new time at once. Steps back of less than a
-// minute, and of less than the job's own period, repeat nothing either.
+// Instants are compared by the wall clock. A Due or Replace with an earlier instant than the one before
+// means that the clock was set back: a job whose schedule has fixed hour and minute then waits for its
+// first instant that was not returned yet, any other job continues from the new time at once. Steps back
+// of less than a minute, and of less than the job's own period, repeat nothing either.
 type Timetable struct {
 	now       time.Time
 	positions map[identity]*position // all enabled jobs but @reboot
@@ -70,8 +69,8 @@ func NewTimetable(jobs []*Job, now time.Time) *Timetable {
 	return t
 }
 
-// Next returns the earliest coming firing, or the zero time if there is none. It may
-// lie before the instant of the last Replace: then Due has something to hand out.
+// Next returns the earliest upcoming firing, or the zero time if there is none. It may lie before the
+// instant of the last Replace: then Due has firings to return.
 func (t *Timetable) Next() time.Time {
 	if len(t.queue) == 0 {
 		return time.Time{}

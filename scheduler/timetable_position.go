@@ -129,7 +129,7 @@ func (p *position) record(at time.Time) {
 	}
 }
 
-// setBack finds the place to go on from after the clock was set back to now.
+// setBack recomputes the position after the clock was set back to now.
 func (p *position) setBack(now time.Time) {
 	s, loc := p.job.Schedule, p.job.Location
 	if !s.FixedTime() && p.last.After(now) && p.last.Sub(now) < smallStep {
