@@ -1,11 +1,11 @@
 // Package ledger gives all nodes of a cluster the same record of runs, missed firings and
 // pauses.
 //
-// Every node writes only what it did itself, into its own store, and numbers the changes.
-// A change is sent to all other nodes at once. What got lost on the way, or happened while a
-// node was away, is asked for by number: when two nodes connect, when a change arrives whose
-// predecessor is missing, and once per compareEvery with one node in turn. Any node answers
-// for any other, so the record of a node that is gone for good stays complete.
+// Every node writes only its own records, into its own store, and numbers the changes. A change is sent
+// to all other nodes at once. Changes lost in transit or made while a node was down are requested by
+// number: when two nodes connect, when a change arrives whose predecessor is missing, and once per
+// compareEvery with one node in turn. Any node answers for any other, so the record of a node that has
+// left permanently stays complete.
 //
 // Nothing is decided by these records. A record that arrives late, or not at all, leads to a
 // claim that voters refuse, never to a second run.

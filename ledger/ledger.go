@@ -69,7 +69,7 @@ type Config struct {
 	Output func(job, run string) ([]history.Line, error)
 	// Learnt is called with what other nodes have recorded. It must not block. May be nil.
 	Learnt func(news []history.Entry)
-	// Seen returns what this node knows of firings that were due; nil: it tells nobody.
+	// Seen returns what this node knows of firings that were due; if it is nil, that is not shared.
 	Seen func() *history.Seen
 	// Answer answers the questions of other nodes, see Ledger.Question. May be nil.
 	Answer func(question json.RawMessage) (json.RawMessage, error)
@@ -143,7 +143,7 @@ func (l *Ledger) Stop(ctx context.Context) {
 	l.done.Wait()
 }
 
-// Connect makes n the way to the other nodes; nil: there is none any more.
+// Connect sets the network used to reach other nodes; nil disconnects.
 func (l *Ledger) Connect(n Network) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -195,8 +195,8 @@ func (l *Ledger) run() {
 	}
 }
 
-// goneAfter is how long nothing must be heard of a store until its runs count as lost. Nodes such as
-// pods get a new name with each start, so that nobody takes their place.
+// goneAfter is how long a store must be silent before its runs count as lost. Nodes such as pods get a
+// new name at each start, so no successor replaces them.
 const goneAfter = 24 * time.Hour
 
 // meet notes that everything was taken in that a node has recorded. What earlier stores of the node
@@ -220,7 +220,7 @@ func (l *Ledger) lose(over func(node, origin string) bool) {
 	}
 }
 
-// expire records what nodes had running that are gone for good.
+// expire marks the active runs of permanently departed nodes as lost.
 func (l *Ledger) expire() {
 	removed := make(map[string]bool) // asked outside of the store's lock
 	for _, run := range l.cfg.Store.ClusterStarted() {
@@ -255,8 +255,8 @@ func (l *Ledger) Silent(node string) bool {
 	return found
 }
 
-// Others returns what other nodes have told of firings that were due, and whether all that can be asked have.
-// Nodes that do not share their records count as if they saw to everything.
+// Others returns what other nodes have reported about firings that were due, and whether all reachable
+// nodes have reported. Nodes that do not share their records are assumed to have handled every firing.
 func (l *Ledger) Others() (all history.Seen, complete bool) {
 	peers := l.reachable()
 	l.mu.Lock()

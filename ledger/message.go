@@ -125,7 +125,7 @@ func size(b *history.Batch) int {
 	return len(data)
 }
 
-// take merges changes and tells of the news, unless they are malformed. It reports whether earlier
+// take merges changes and announces the new ones, unless they are malformed. It reports whether earlier
 // ones are missing.
 func (l *Ledger) take(b *history.Batch) (missing bool, err error) {
 	if err := check(b); err != nil {

@@ -12,7 +12,7 @@ type Board interface {
 	PageLimit() int // bytes
 }
 
-// Post makes b the way to the other nodes, in place of a Network; nil: there is none.
+// Post sets the Board used to reach other nodes in place of a Network; nil removes it.
 func (l *Ledger) Post(b Board) {
 	l.mu.Lock()
 	l.board = b
