@@ -62,8 +62,7 @@ func (r Refusal) Final() bool {
 	return final
 }
 
-// describe returns what voters who answered so did, and whether that stands for ever; ""
-// for an unknown code.
+// describe returns a description of the answer and whether it is final; "" for an unknown code.
 func (r Refusal) describe() (text string, final bool) {
 	switch r {
 	case "":

@@ -14,7 +14,7 @@ const (
 	Run
 	// Defer: ask again later (a retry or a pending @reboot one-shot).
 	Defer
-	// Abandon: give the retry or the one-shot up for good.
+	// Abandon drops the retry or one-shot permanently.
 	Abandon
 )
 

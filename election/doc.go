@@ -42,16 +42,14 @@
 //     write fails: votes.Withdraw(b.Cast), and their answers become RefusedStorage.
 //  4. only now send b.Answers, or act on them.
 //
-// Pruning is the same in reverse: p := votes.Expired(clock, oldest), write all of p in one
-// transaction, then votes.Prune(p). A failed write prunes nothing. A vote is forgotten when it
-// is old and its firing, as all before it, is settled. What stands for it then is a closed range
-// of the job ([Ranges]). Firings of any age can be granted otherwise, so that one that nobody
-// ran yesterday can run today.
+// Pruning is the same in reverse: p := votes.Expired(clock, oldest), write all of p in one transaction,
+// then votes.Prune(p). A failed write prunes nothing. A vote is forgotten when it is old and its firing,
+// as all before it, is settled. It is replaced by a closed range of the job ([Ranges]). Firings of any
+// age can be granted otherwise, so that one that no node ran yesterday can run today.
 //
-// [NewVotes] is for a node that may have voted in an earlier life and forgotten it:
-// scheduled firings from before its start are fenced off. [RestoreVotes] lifts the
-// fence, so it is right only for a store that existed before this start, belongs to
-// this node and can't have missed a vote.
+// [NewVotes] is for a node that may have voted before a restart and lost those votes: scheduled firings
+// from before its start are fenced off. [RestoreVotes] lifts the fence, so it is right only for a store
+// that existed before this start, belongs to this node and can't have missed a vote.
 //
 // The claimant never asks before the scheduled instant by its own clock. It asks its
 // peers first, keeps a [Tally] per firing, and casts its own vote through its own Votes
@@ -65,15 +63,14 @@
 //
 // # One-shots
 //
-// The claim of an @reboot job is a firing with the zero instant, under the job-set id.
-// Nothing but the records says whether it ran, so a grant is itself such a record
-// ([Votes.RanJobs], [Votes.RanHolders]), to be told to the peers at once. A voter
-// refuses what its records have for anybody else than the asking process, and refuses
-// everything until it has taken in the state of enough peers since its start. The
-// records live in memory: when all processes that knew are gone, it is a new boot.
+// The claim of an @reboot job is a firing with the zero instant, under the job-set id. Only the records
+// show whether it ran, so a grant is itself such a record ([Votes.RanJobs], [Votes.RanHolders]), to be
+// sent to the peers at once. A voter refuses a job that is recorded for any process but the claimant,
+// and refuses everything until it has merged the state of enough peers since its start. The records live
+// in memory: when all processes that knew are gone, it is a new boot.
 //
-// Two things follow for the claimant. It asks with Probe set first, and in earnest only
-// when a majority would grant: a vote given before the cluster is ready would stand in
-// the way of whoever leads when it is. And it gives a pending one-shot up for what ran
-// elsewhere ([Votes.RanElsewhere]), not for its own votes on record.
+// The claimant must follow two rules. It first asks with Probe set, and claims only when a majority
+// would grant: a vote cast before the cluster is ready would block the eventual leader. And it abandons
+// a pending one-shot only if it ran elsewhere ([Votes.RanElsewhere]), not because of its own recorded
+// votes.
 package election

@@ -15,8 +15,8 @@ type Self struct {
 	DriftAfter int
 }
 
-// Report is what one node tells another in an exchange, already bounded and checked
-// by whoever decoded it. Zero values mean "not told".
+// Report is what one node sends to another in an exchange, already bounded and checked by the decoder.
+// Zero values mean "not reported".
 type Report struct {
 	NodeName       string
 	InstanceID     string
@@ -101,9 +101,9 @@ func (r *Report) tags() []string {
 	return nil
 }
 
-// fail returns row after a failed exchange. What rested on the peer's word at that
-// moment goes; who it was stays, so that N does not change because a node died, and so
-// does that it was stopping, which no process takes back.
+// fail returns row updated for a failed exchange. State reported by the peer is cleared, with two
+// exceptions: its identity, so that N does not change when a node dies, and its stopping flag, which is
+// irreversible.
 func fail(row Peer, f Failure) Peer {
 	row.LastError = f.Text
 	if row.LastError == "" {

@@ -11,8 +11,8 @@ const (
 	maxRanRecords = 10_000 // records under one job-set id that peers may add
 )
 
-// oneShot is the record of one @reboot job under one job-set id: it ran, or a node has
-// voted for somebody who will run it.
+// oneShot is the record of one @reboot job under one job-set id: it ran, or a node has voted for a
+// process that will run it.
 type oneShot struct {
 	holder  string // instance id; "" if it is not known or not one alone
 	granted bool   // by this voter's own vote, which nothing changes
@@ -30,8 +30,7 @@ func newOneShots() oneShots {
 
 func (o *oneShots) current() map[string]oneShot { return o.sets[o.ids[0]] }
 
-// judge answers the claim of one job. The records of other nodes refuse everybody but
-// the process for which they stand.
+// judge answers the claim of one job. A record from another node excludes every process but its holder.
 func (o *oneShots) judge(c VoterContext, r ClaimRequest, job string) (a Answer, isNew bool) {
 	record, known := o.sets[r.JobSetID][job]
 	switch {
@@ -42,7 +41,7 @@ func (o *oneShots) judge(c VoterContext, r ClaimRequest, job string) (a Answer, 
 	case record.granted:
 		return Answer{}, false
 	case 1+c.Exchanged < Quorum(c.Size):
-		// An earlier life may have voted; the others would know.
+		// This node may have voted before its restart; the peers would have that record.
 		return Answer{Refusal: RefusedNotSynced}, false
 	}
 	return Answer{}, true
@@ -110,8 +109,8 @@ func (v *Votes) LearnRan(jobSetID string, jobs []string, holders map[string]stri
 // node starts without a claim, and for peers that tell no holders.
 func (v *Votes) MarkRan(jobSetID string, jobs ...string) { v.LearnRan(jobSetID, jobs, nil) }
 
-// Ran reports whether the job's one-shot is known to have run, or to be granted to
-// somebody, under the current job-set id.
+// Ran reports whether the job's one-shot is known to have run, or to be granted to a process, under the
+// current job-set id.
 func (v *Votes) Ran(job string) bool {
 	_, ok := v.oneShots.current()[job]
 	return ok

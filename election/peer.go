@@ -33,7 +33,7 @@ func (s Status) Fresh() bool {
 	return false
 }
 
-// Member is one entry of a members list: what a node tells of itself and its peers.
+// Member is one entry of a members list: what a node reports about itself and its peers.
 type Member struct {
 	NodeName   string
 	InstanceID string

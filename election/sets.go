@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// maxTold bounds what the sets take from one peer's list, whoever decoded it: a peer
-// is trusted to be a member, not to be well-behaved.
+// maxTold limits the entries taken from one peer's list, independently of the decoder, because even a
+// member may misbehave.
 const maxTold = 4096
 
 // holdRounds is the number of scheduled rounds within which peers must have noticed a
@@ -144,9 +144,9 @@ func (v *View) computeMutual() []*Peer {
 	return rows
 }
 
-// stoppingNames returns the names of the nodes that are known to hand over. What this
-// node heard from a node itself comes before what others tell of it; a namesake that
-// goes on keeps the name electable. No process takes back that it stops.
+// stoppingNames returns the names of the nodes known to be stopping. Direct observations take precedence
+// over reports from others. A name stays electable if another process with that name is not stopping.
+// Stopping is irreversible.
 func (v *View) stoppingNames() names {
 	met, stopping := make(names), make(names) // instance ids
 	for i := range v.state.Peers {

@@ -11,9 +11,9 @@ const skewBack = ClockSkew * 3 / 4
 type Skew struct {
 	Ahead time.Duration // negative: behind
 	Error time.Duration // how far Ahead may be off, at most; not negative
-	// Excessive: beyond doubt, the clocks are further apart than ClockSkew, or were
-	// and have not come clearly closer since. Claims between the two nodes can then be
-	// denied although nobody holds the firing.
+	// Excessive: the clocks are certainly further apart than ClockSkew, or were and have not come
+	// clearly closer since. Claims between the two nodes can then be denied although no process holds
+	// the firing.
 	Excessive bool
 }
 

@@ -29,9 +29,8 @@ const (
 
 // Tally counts the answers on one firing. It is not safe for concurrent use.
 type Tally struct {
-	// Numbered: the answers are votes on a claim that can be made again under the next
-	// number, neither a probe nor a one-shot. Only then the tally looks for a proof that
-	// nobody can win the claim.
+	// Numbered: the answers are votes on a claim that can be made again under the next number, neither a
+	// probe nor a one-shot. Only then does the tally look for a proof that no process can win the claim.
 	Numbered bool
 
 	n       int
@@ -67,8 +66,8 @@ func (t *Tally) Answered(host string) bool {
 	return slices.ContainsFunc(t.answers, func(c counted) bool { return c.voter.Host == host })
 }
 
-// OwnVoteDue reports whether now is the time to cast the claimant's own vote: with the
-// peers' grants it would make a majority, or it would prove that nobody can have one.
+// OwnVoteDue reports whether now is the time to cast the claimant's own vote: with the peers' grants it
+// would make a majority, or it would prove that no process can have one.
 func (t *Tally) OwnVoteDue() bool {
 	if t.Answered("") {
 		return false
@@ -143,8 +142,8 @@ func (t *Tally) unclaimable() bool {
 	return most+unknown < Quorum(t.n)
 }
 
-// Splitting reports whether that many outstanding answers, and the claimant's own vote, may
-// still prove that nobody can win the claim.
+// Splitting reports whether that many outstanding answers, and the claimant's own vote, may still prove
+// that no process can win the claim.
 func (t *Tally) Splitting(outstanding int) bool {
 	_, most, unknown := t.votes()
 	if !t.Answered("") {
@@ -221,7 +220,7 @@ func (t *Tally) explainDenial(v *Verdict, granted int, votes map[string]int, tak
 		return
 	}
 	holder := v.HolderID
-	// Nodes that have not answered, or not for good, may all have voted for it.
+	// Nodes without a final answer may all have voted for it.
 	decided := 0
 	for _, c := range t.answers {
 		if c.answer.Granted() || c.answer.Refusal.Final() {
@@ -255,8 +254,8 @@ func (t *Tally) explainPending(v *Verdict, granted int) {
 	}
 }
 
-// refusers names the voters with a refusal, in brackets: somebody has to look there. What
-// came of a vote that another process has got is no fault of theirs.
+// refusers lists the voters that gave a refusal, in brackets, so that the operator knows where to look.
+// RefusedTaken is omitted because it indicates no fault in the voter.
 func (t *Tally) refusers(refusal Refusal) string {
 	if refusal == RefusedTaken {
 		return ""

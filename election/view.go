@@ -30,12 +30,12 @@ type Lease struct {
 	Full bool
 	// Leading: this node holds the lease and its local deadline has not passed.
 	Leading bool
-	// Own: the observed record names this very process, even if its local deadline
-	// has passed. Nobody else acts as the holder then.
+	// Own: the observed record names this process, even if its local deadline has passed. No other
+	// process acts as the holder then.
 	Own    bool
 	Holder string // observed holder, "" if none
-	// HolderID names the hold, as the HolderID of verdicts on what was granted under
-	// it; different for every process that acquires the lease, "" if nobody holds it.
+	// HolderID names the hold, as the HolderID of verdicts on what was granted under it; different for
+	// every process that acquires the lease, "" if it is not held.
 	HolderID string
 	Expiry   time.Time // local deadline while this node leads, else zero
 	// Detail holds the backend's own fields of the API's lease block.
@@ -274,8 +274,8 @@ func (v *View) heldElsewhere() bool {
 	return l != nil && l.Fresh && !l.Leading && !l.Own && l.Holder != ""
 }
 
-// availableHolder is the lease form of the never-skip rule: whoever can see a holder
-// defers to it, whoever can't runs the job.
+// availableHolder is the lease form of the never-skip rule: a node that sees a holder defers to it, any
+// other node runs the job.
 func (v *View) availableHolder() string {
 	if v.heldElsewhere() {
 		return v.state.Lease.Holder

@@ -111,17 +111,17 @@ type Votes struct {
 	oneShots oneShots
 }
 
-// NewVotes returns the empty memory of a node that may have voted in an earlier life
-// and forgotten: firings from before its start are fenced off.
+// NewVotes returns the empty state of a node that may have voted before a restart and lost those votes:
+// firings from before its start are fenced off.
 func NewVotes() *Votes {
 	v := &Votes{oneShots: newOneShots()}
 	v.Restart()
 	return v
 }
 
-// RestoreVotes returns the memory as an earlier life of this node left it on disk. No
-// fence is needed then, so it is only for a store that existed before this start and
-// was written by this very node. Restored votes age from this start on.
+// RestoreVotes returns the state that a previous process of this node left on disk. No fence is needed
+// then, so it is only for a store that existed before this start and was written by this node. Restored
+// votes age from this start on.
 func RestoreVotes(m Memory) *Votes {
 	v := NewVotes()
 	v.fenced = false
@@ -218,8 +218,8 @@ func (v *Votes) lines(c VoterContext) timeLines {
 		l.latest = last // firingKey has no room for more
 	}
 	if v.fenced {
-		// The earlier life could vote on firings up to ClockSkew ahead of its end, or, if
-		// this node is the only one, the clock may have been set back by that since.
+		// The previous process could vote on firings up to ClockSkew ahead of its end, or, if this node
+		// is the only one, the clock may have been set back by that since.
 		l.fence = now.Add(-c.Clock.Uptime).Add(ClockSkew)
 	}
 	return l
