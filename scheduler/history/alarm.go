@@ -18,19 +18,19 @@ type Alarm struct {
 	Revision uint64    `json:"revision"`
 	At       time.Time `json:"at"` // of this record
 
-	// Since is the instant from which the check counts, and Schedule the schedule by which it does.
-	// Held is set while nothing counts, for example because the job is paused.
+	// Since is the instant from which the check applies, and Schedule the schedule it uses. Held is set
+	// while the check is suspended, for example because the job is paused.
 	Since    time.Time `json:"since,omitzero"`
 	Held     time.Time `json:"held,omitzero"`
 	Schedule uint64    `json:"schedule,omitempty"`
 
 	Problem string `json:"problem,omitempty"` // identifies the newest one; "": there was none
 	Over    bool   `json:"over,omitempty"`
-	By      string `json:"by,omitempty"`   // the process that tells of the problem, or of its end
+	By      string `json:"by,omitempty"`   // the process that reports the problem or the recovery
 	Told    bool   `json:"told,omitempty"` // it has done so
 }
 
-// key tells apart what is watched.
+// key identifies the check.
 func (a *Alarm) key() string { return a.Job + "\x00" + a.Check + "\x00" + a.Node }
 
 // compare orders the records of one thing in the same way on all nodes.
@@ -51,8 +51,7 @@ type storedAlarm struct {
 	Alarm
 }
 
-// SetAlarm replaces what is known of one thing that is watched, on all nodes. Revision and At are filled
-// in.
+// SetAlarm replaces the state of a check on all nodes. Revision and At are filled in.
 func (m *Memory) SetAlarm(a Alarm) {
 	_ = m.change(func() {
 		a.Revision, a.At = 1, m.now()
@@ -91,8 +90,7 @@ func (m *Memory) expireAlarms(oldest time.Time) {
 	})
 }
 
-// Alarm returns what is known of one thing that is watched. Without a record, only the arguments are
-// set.
+// Alarm returns the state of a check. Without a record, only the arguments are set.
 func (m *Memory) Alarm(job, check, node string) Alarm {
 	a := Alarm{Job: job, Check: check, Node: node}
 	m.mu.RLock()

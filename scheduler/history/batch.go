@@ -27,7 +27,7 @@ type batch struct {
 	// there were too many changes: the whole memory is written instead.
 	anew bool
 
-	waiting []chan<- error // to be told the outcome
+	waiting []chan<- error // receive the outcome
 }
 
 // overflow gives up the lists in favour of writing everything.

@@ -14,9 +14,9 @@ import (
 )
 
 var (
-	// ErrLocked tells that another process has the file open.
+	// ErrLocked means that another process has the file open.
 	ErrLocked = errors.New("in use by another process")
-	// ErrDamaged tells that the file is not what was written.
+	// ErrDamaged means that the file is corrupt.
 	ErrDamaged = errors.New("damaged")
 )
 
@@ -87,7 +87,7 @@ func OpenFile(cfg FileConfig) (*File, error) {
 	return f, nil
 }
 
-// advise adds what to do to an error.
+// advise adds a hint for the operator to an error.
 func advise(err error) error {
 	switch {
 	case errors.Is(err, ErrLocked):

@@ -93,8 +93,7 @@ func create(path string) error {
 	return nil
 }
 
-// guard turns what a damaged file does to its reader, panics and memory faults, into
-// an error.
+// guard converts panics and memory faults caused by a corrupt file into an error.
 func guard(do func() error) (err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {

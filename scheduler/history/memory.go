@@ -32,7 +32,7 @@ type Memory struct {
 	alarms  map[string]*kept[Alarm]
 	sheets  []slots.Sheet
 	watch   Watch
-	until   func() time.Time // see OnCommit; nil: nobody tells
+	until   func() time.Time // see OnCommit; may be nil
 	swept   time.Time        // when records were last checked for their age
 	closed  bool
 }
@@ -82,7 +82,7 @@ const sweepEvery = time.Hour
 // NewMemory returns an empty Memory with the default limits.
 func NewMemory() *Memory { return NewMemoryWith(DefaultLimits(), time.Now) }
 
-// NewMemoryWith returns an empty Memory; now tells the age of records.
+// NewMemoryWith returns an empty Memory; now is the clock used to age records.
 func NewMemoryWith(limits Limits, now func() time.Time) *Memory {
 	return &Memory{
 		limits:  limits,

@@ -20,7 +20,7 @@ type Owed struct {
 	Spans    []Span `json:"spans"`    // in order
 }
 
-// Watch tells what an agent has seen to.
+// Watch records an agent's scheduling progress.
 type Watch struct {
 	// Until is the instant up to which everything that was due is on record, running, or owed. Zero:
 	// there was no agent.
@@ -39,7 +39,7 @@ type Backend struct {
 	Since time.Time `json:"since,omitzero"`
 }
 
-// Seen is what a node tells one that starts, so that it knows what was due before.
+// Seen is sent to a starting node so that it knows which firings were due before its start.
 type Seen struct {
 	Until time.Time `json:"until"`          // see Watch
 	Since time.Time `json:"since"`          // when its agent was started: what was due since then is no other's to make up for
@@ -77,7 +77,7 @@ func (m *Memory) Owed() []Owed {
 	return slices.SortedFunc(maps.Values(m.owed), func(a, b Owed) int { return strings.Compare(a.Job, b.Job) })
 }
 
-// Watched returns what the newest agent with this store has seen to.
+// Watched returns the scheduling progress of the last agent that used this store.
 func (m *Memory) Watched() Watch {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
@@ -101,7 +101,7 @@ func (m *Memory) SetWatched(w Watch) {
 	})
 }
 
-// Due tells that firings are due, so that Until has to be written.
+// Due signals that firings are due, so that Until has to be written.
 func (m *Memory) Due() { m.journal.numbered() }
 
 // OnCommit makes a File ask until for Watch.Until before it writes. The function may use the store.

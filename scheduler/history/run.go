@@ -6,7 +6,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler/run"
 )
 
-// Outcome is how a run ended, evaluated once and told to everyone.
+// Outcome is how a run ended, evaluated once and used by all consumers.
 type Outcome string
 
 // The outcomes of a recorded run.
@@ -90,7 +90,7 @@ type Missed struct {
 	Firing time.Time `json:"firing"`
 	At     time.Time `json:"at"`             // when it was given up
 	Code   string    `json:"code"`           // short machine-readable cause, such as no-quorum
-	Reason string    `json:"reason"`         // in words
+	Reason string    `json:"reason"`         // human-readable
 	Node   string    `json:"node,omitempty"` // that recorded it
 	// Once: one node of the cluster was to run the firing, so it was not missed if any node
 	// has run it. Otherwise the record is about Node alone.

@@ -20,12 +20,12 @@ type Entry struct {
 	Output []Line `json:"output,omitempty"`
 	// Dropped: Run has ended and leaves no record.
 	Dropped bool `json:"dropped,omitempty"`
-	// Skipped is a firing that was not to run, for example because its job is paused. It is
-	// told and not kept.
+	// Skipped is a firing that was not to run, for example because its job is paused. It is sent but not
+	// stored.
 	Skipped *Missed `json:"skipped,omitempty"`
-	// Open is a firing that was due and that no node has settled. It is told and not kept.
+	// Open is a firing that was due and that no node has settled. It is sent but not stored.
 	Open *Missed `json:"open,omitempty"`
-	// Alarm is what is known of one thing that is watched.
+	// Alarm is the state of a check.
 	Alarm *Alarm `json:"alarm,omitempty"`
 }
 
@@ -104,7 +104,7 @@ func newOrigin() string {
 type recent struct {
 	entries []Entry
 	before  uint64 // the number of the newest change that is not in entries
-	changed func() // called after each change, with the lock held; nil: nobody listens
+	changed func() // called after each change, with the lock held; may be nil
 }
 
 // recentKept bounds the changes in recent.
@@ -141,8 +141,8 @@ func (m *Memory) Remind(job string, firing time.Time) {
 	})
 }
 
-// OnChange makes the store call changed after every change to what other nodes are told.
-// It must not block and not call the store.
+// OnChange makes the store call changed after every change to the shared records. It must not block or
+// call the store.
 func (m *Memory) OnChange(changed func()) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -168,7 +168,7 @@ func (m *Memory) Resume(number uint64) {
 	})
 }
 
-// Marks tells for each origin up to which number this store has its changes.
+// Marks returns, per origin, the number up to which this store has its changes.
 func (m *Memory) Marks() map[string]uint64 {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
@@ -179,8 +179,8 @@ func (m *Memory) Marks() map[string]uint64 {
 	return marks
 }
 
-// Batch returns the changes of an origin after a number, at most about limit bytes of JSON:
-// then Upto is less than what Marks tells.
+// Batch returns the changes of an origin after a number, at most about limit bytes of JSON: then Upto is
+// less than what Marks returns.
 func (m *Memory) Batch(origin string, after uint64, limit int) Batch {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
@@ -254,7 +254,7 @@ func (m *Memory) Newest(limit int) Batch {
 	slices.Sort(b.Running)
 	for _, e := range slices.Backward(entries) {
 		if e.Run != nil && e.Run.Outcome == "" && !e.Dropped {
-			continue // it is there if it goes on
+			continue // already included if it is still running
 		}
 		e = m.outgoing(e)
 		if limit -= e.size(); limit < 0 {

@@ -5,9 +5,9 @@ import (
 	"slices"
 )
 
-// Merge takes in what another store has recorded, and returns the entries that were new.
-// missing: changes before the batch have not arrived, and must be asked for. Merging a batch
-// again, or batches in another order, gives the same records.
+// Merge adds the records of another store, and returns the entries that were new. missing: changes
+// before the batch have not arrived, and must be requested. Merging a batch again, or batches in another
+// order, gives the same records.
 func (m *Memory) Merge(b Batch) (news []Entry, missing bool) {
 	_ = m.change(func() { // a closed store takes nothing
 		if b.Origin == m.origin || b.Origin == "" {
@@ -39,7 +39,7 @@ func (m *Memory) setMark(origin string, k mark) {
 	m.journal.shared("h"+origin, &k)
 }
 
-// take takes in one entry of another store, and reports whether it was news; mu is held.
+// take merges one entry of another store, and reports whether it was new; mu is held.
 func (m *Memory) take(origin string, e Entry) bool {
 	switch {
 	case e.Skipped != nil, e.Open != nil:

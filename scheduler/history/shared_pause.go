@@ -31,8 +31,8 @@ func (o *others) decide(p ClusterPause) {
 	}
 }
 
-// PauseEverywhere pauses a job on all nodes, or ends its pauses on all nodes, and returns
-// the decision, to be told to them.
+// PauseEverywhere pauses a job on all nodes, or ends its pauses on all nodes, and returns the decision,
+// to be sent to them.
 func (m *Memory) PauseEverywhere(pause Pause, over bool) (ClusterPause, error) {
 	pause.Everywhere = true
 	var p ClusterPause

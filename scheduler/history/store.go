@@ -7,7 +7,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler/slots"
 )
 
-// ErrClosed is what a store answers after Close.
+// ErrClosed is returned after Close.
 var ErrClosed = errors.New("history is closed")
 
 // Store keeps runs, missed firings and pauses. Its methods are safe for concurrent
@@ -79,7 +79,7 @@ type Store interface {
 	Alarm(job, check, node string) Alarm
 	Alarms(job string) []Alarm
 
-	// What is owed, and what the agent before has seen to; see the methods of Memory.
+	// Owed firings and scheduling progress; see the methods of Memory.
 	SetOwed(o Owed)
 	Owed() []Owed
 	Watched() Watch
@@ -89,7 +89,7 @@ type Store interface {
 
 	slots.Store
 
-	// Close writes what is not written yet. The store must not be used afterwards.
+	// Close flushes pending writes. The store must not be used afterwards.
 	Close() error
 }
 
