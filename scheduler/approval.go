@@ -24,7 +24,7 @@ const (
 
 const waitsForApproval = "it waits for an approval"
 
-// Approval is what a person has decided on a round of a job with Approval.
+// Approval is a user's decision on a round of a job with Approval.
 type Approval struct {
 	Job     string
 	At      time.Time // the firing with which the round began; zero: the oldest that waits

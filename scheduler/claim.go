@@ -75,8 +75,8 @@ func (d *Dispatcher) settleClaims(batch []*firing, oldest time.Time) {
 	d.mu.Unlock()
 }
 
-// AwaitClaims waits until no claim is under way, or for ctx. It is called before the
-// coordinator is taken away: what the cluster has granted by then still starts here.
+// AwaitClaims waits until no claim is under way, or for ctx. It is called before the coordinator is
+// removed: firings granted by then still start here.
 func (d *Dispatcher) AwaitClaims(ctx context.Context) {
 	for {
 		d.mu.Lock()
@@ -160,10 +160,9 @@ func (d *Dispatcher) claimable(batch []*firing) (ask, wait []*firing, c Coordina
 		case now.After(deadline(job, f.at)):
 			d.lose(f, unsettled(f, job))
 		case f.refused, d.coordinator == nil, v.Action != election.Run && v.Code == election.CodeConflict:
-			// Ownership that moved is no reason to stop asking: votes that were
-			// given and whose answers were lost can only be used by this node, and
-			// if another one has the firing, the denial says so. A conflict stands
-			// Leader jobs down.
+			// Keep asking even if ownership has moved: only this node can use votes whose responses were
+			// lost, and if another node holds the firing, the denial says so. A conflict suspends Leader
+			// jobs.
 			d.pending(f, v.Code, v.Reason)
 			wait = append(wait, f)
 		default:

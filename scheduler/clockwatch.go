@@ -1,7 +1,7 @@
 package scheduler
 
-// ClockWatch tells when the wall clock was set, or went ahead because the machine
-// slept. Timers run on the monotonic clock and notice neither.
+// ClockWatch signals when the wall clock was set, or jumped ahead because the machine slept. Timers run
+// on the monotonic clock and notice neither.
 type ClockWatch struct {
 	set  chan struct{}
 	stop func()

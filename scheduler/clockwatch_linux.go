@@ -18,7 +18,7 @@ func suspended() time.Duration {
 	return time.Duration(all.Nano() - awake.Nano())
 }
 
-// WatchClock starts to watch the wall clock. It fails where the system does not tell.
+// WatchClock starts to watch the wall clock. It fails on systems without clock-change notifications.
 func WatchClock() (*ClockWatch, error) {
 	fd, err := unix.TimerfdCreate(unix.CLOCK_REALTIME, unix.TFD_NONBLOCK|unix.TFD_CLOEXEC)
 	if err != nil {

@@ -2,9 +2,9 @@ package scheduler
 
 import "os"
 
-// Crontab is what a job has that comes from one of this machine's own crontabs. It runs
-// as under cron: Job.Environment is its whole environment, standard error goes into
-// standard output, and it starts in the root directory if it has no other.
+// Crontab holds the settings of a job from one of this machine's own crontabs. The job runs as under
+// cron: Job.Environment is its whole environment, standard error goes into standard output, and it
+// starts in the root directory if it has no other.
 type Crontab struct {
 	Root  string // the configured path: the crontab itself, or the directory that holds it
 	Input string // standard input: the text after the first % of the command
@@ -22,8 +22,8 @@ func startDirectory(job *Job) string {
 	return job.WorkingDirectory
 }
 
-// SkipReboots tells, before Start, for which values of Crontab.Root the @reboot jobs have
-// run since the machine booted.
+// SkipReboots sets, before Start, for which values of Crontab.Root the @reboot jobs have run since the
+// machine booted.
 func (d *Dispatcher) SkipReboots(ran map[string]bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// late tells how late a firing is.
+// late formats the delay of a firing.
 func late(now, at time.Time) string { return now.Sub(at).Round(time.Millisecond).String() }
 
 // onTime is how late a firing may start even if its job is never to start late: no process

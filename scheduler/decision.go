@@ -29,7 +29,7 @@ const (
 	CodeUntold           = "untold"            // its holder ended without a word on whether it ran
 	CodeSuperseded       = "superseded"        // a newer firing of the job was due as well
 	CodeRunning          = "running"           // an instance runs, and the job forbids another
-	CodeRunningElsewhere = "running-elsewhere" // likewise, on another node
+	CodeRunningElsewhere = "running-elsewhere" // a run is still active on another node
 	CodeReplaced         = "replaced"          // a newer launch took its place before it started
 	CodeCancelled        = "cancelled"         // cancelled before it started
 	CodeAlreadyClaimed   = "already-claimed"   // the clock was set back over a firing that was claimed
@@ -55,7 +55,7 @@ type Decided struct {
 	Trigger Trigger
 	Outcome string // one of the Decided constants
 	Code    string // short and stable
-	Reason  string // in words
+	Reason  string // human-readable
 	Owner   string // node that runs it, as far as known
 }
 
@@ -119,7 +119,7 @@ type firing struct {
 	count int64
 }
 
-// verdict is what the dispatcher makes of a firing.
+// verdict is the dispatcher's decision on a firing.
 type verdict struct {
 	outcome string
 	code    string

@@ -27,16 +27,16 @@ var (
 	ErrStopping   = errors.New("the agent is stopping")
 	ErrNotPaused  = errors.New("the job is not paused")
 
-	// ErrPausedEverywhere is what ResumeJob returns for a job that is paused on all nodes.
+	// ErrPausedEverywhere is returned by ResumeJob for a job that is paused on all nodes.
 	ErrPausedEverywhere = errors.New("the job is paused on all nodes")
 
-	// ErrNoFiring is what StartFiring returns for an instant at which the job was not due.
+	// ErrNoFiring is returned by StartFiring for an instant at which the job was not due.
 	ErrNoFiring = errors.New("the job was not due then")
-	// ErrRan is what StartFiring returns for a firing that has run, or that another process has.
+	// ErrRan is returned by StartFiring for a firing that has run, or that another process holds.
 	ErrRan = errors.New("this firing has run")
 )
 
-// History keeps what ran and what did not. Its methods are safe for concurrent use.
+// History stores runs and missed firings. Its methods are safe for concurrent use.
 type History interface {
 	// AddStarted records a run in progress, so that the record survives a crash. AddRun completes it;
 	// DropStarted removes it without a trace in the history.
@@ -65,8 +65,8 @@ type History interface {
 	Running(job string) []history.Run
 	// ClusterRuns returns the last n ended runs of a job on any node, oldest first.
 	ClusterRuns(job string, n int) []history.Run
-	// Owed and Watched return what jobs still had to run, and what was seen to, when the agent before
-	// this one ended. SetOwed and SetWatched replace that, and Due tells that time has passed.
+	// Owed and Watched return the owed firings and the scheduling progress left by the previous agent.
+	// SetOwed and SetWatched replace them, and Due signals that time has advanced.
 	Owed() []history.Owed
 	SetOwed(o history.Owed)
 	Watched() history.Watch
@@ -74,9 +74,9 @@ type History interface {
 	Due()
 }
 
-// DispatcherConfig is what a Dispatcher needs from outside.
+// DispatcherConfig holds the settings and dependencies of a Dispatcher.
 type DispatcherConfig struct {
-	Node    string // this node's name, told to the jobs; a Plan can change it
+	Node    string // this node's name, passed to the jobs; a Plan can change it
 	Runner  Runner
 	History History
 	Logger  hclog.Logger
@@ -95,11 +95,11 @@ type DispatcherConfig struct {
 	Environ []string
 	// Stdout and Stderr receive the jobs' output; nil means the agent's own.
 	Stdout, Stderr io.Writer
-	// Silent reports whether a node runs a version that tells the others nothing of its runs. It
-	// must not block; nil: none does.
+	// Silent reports whether a node runs a version that does not share its run records. It must not
+	// block; nil: none does.
 	Silent func(node string) bool
-	// Others returns what other nodes know of firings that were due, and whether all that can be asked
-	// have told it. nil: there are no others.
+	// Others returns what other nodes know of firings that were due, and whether all reachable nodes
+	// have reported. nil: there are no others.
 	Others func() (seen history.Seen, complete bool)
 	// Late returns the names of the SLA limits that a job has exceeded. It must not call the Dispatcher.
 	// It is nil if SLAs are not monitored.
@@ -110,9 +110,8 @@ type DispatcherConfig struct {
 	Slots    slots.Store
 	// Durable: the history outlives this process.
 	Durable bool
-	// Events receives what happens, in order, from one goroutine, never while the
-	// Dispatcher holds a lock. What a receiver that is slower than the agent leaves
-	// unread is dropped beyond a bound, with a warning. May be nil.
+	// Events receives events, in order, from one goroutine, never while the Dispatcher holds a lock. If
+	// the receiver is too slow and the queue fills up, events are dropped with a warning. May be nil.
 	Events func(Event)
 }
 
@@ -159,9 +158,9 @@ type Dispatcher struct {
 	workers sync.WaitGroup // the loop, claims and launchers
 	runs    sync.WaitGroup // one per instance
 
-	// mu guards what follows. No method of the coordinator, the runner, the history
-	// (but Pause and what follows it, which use memory only, and see endRound) or a receiver is called while it is held,
-	// so that any of them may ask back and none can hold up a tick.
+	// mu guards what follows. No method of the coordinator, the runner, the history (but Pause and what
+	// follows it, which use memory only, and see endRound) or a receiver is called while it is held, so
+	// that any of them may call back and none can block a tick.
 	mu          sync.Mutex
 	phase       phase
 	planned     bool      // a plan was applied
@@ -210,7 +209,7 @@ type Dispatcher struct {
 type entry struct {
 	name      string
 	job       *Job      // nil while no such job is configured
-	subject   *Job      // the newest one that was, for what is told; never nil
+	subject   *Job      // the last known definition, for events; never nil
 	newest    time.Time // the latest firing that came due
 	owed      *debt     // nil: nothing is owed
 	chain     *jobChain // nil: the job is not part of one

@@ -1,7 +1,7 @@
 // Package scheduler turns jobs into firings and firings into runs.
 //
-// A Schedule says when a job is due, a Timetable keeps the place of every job in time;
-// both are pure. A Dispatcher owns everything between due and run:
+// A Schedule says when a job is due, and a Timetable tracks each job's next firing; both are pure. A
+// Dispatcher handles everything from there to the end of the run:
 //
 //	Timetable ── due ──> decide ── claim ──> launch ──> run ──> outcome
 //	                       │         │         │                   │

@@ -8,8 +8,8 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// othersWait is how long a node waits for what others know, once it sees a majority, before it makes up
-// for what was due while it was down.
+// othersWait is how long a node waits for its peers' state after reaching a quorum, before it catches up
+// on firings that were due while it was down.
 const othersWait = 3 * time.Second
 
 // openTold bounds Seen.Open. Later firings reach a new node with the next reminder.
@@ -58,7 +58,7 @@ func (d *Dispatcher) Watched() time.Time {
 	return until
 }
 
-// Seen returns what this node tells others that start.
+// Seen returns the scheduling state that this node sends to starting nodes.
 func (d *Dispatcher) Seen() *history.Seen {
 	seen := &history.Seen{Until: d.Watched(), Volatile: !d.cfg.Durable}
 	d.mu.Lock()
@@ -95,7 +95,7 @@ func (d *Dispatcher) remember() {
 	d.cfg.History.SetWatched(history.Watch{Jobs: sums, Backend: d.backend})
 }
 
-// recall takes over what jobs owed when the agent before ended. mu is held.
+// recall restores the owed firings left by the previous agent. mu is held.
 func (d *Dispatcher) recall() {
 	d.before = d.cfg.History.Watched()
 	d.backend.Since = d.before.Backend.Since
@@ -116,8 +116,9 @@ func (d *Dispatcher) recall() {
 	d.recallRounds()
 }
 
-// reviewDowntime makes up for what was due while no agent was running: first of jobs that only this
-// node runs, and of the others when others have told what they know; complete: all that can be asked have. It returns how long to wait before it is called again. mu is held.
+// reviewDowntime catches up on firings that were due while no agent was running: first for local jobs,
+// then for clustered jobs once the peers have reported. complete means that all reachable peers have. It
+// returns the delay until the next call. mu is held.
 func (d *Dispatcher) reviewDowntime(others history.Seen, complete bool) (again time.Duration) {
 	if d.caughtUp {
 		return clockCheckTold
@@ -175,8 +176,7 @@ func (d *Dispatcher) debtor(o history.Owed) *entry {
 	return e
 }
 
-// adopt takes over what another node has still to run of what was due before this agent was started. mu is
-// held.
+// adopt copies another node's owed firings from before this agent started. mu is held.
 func (d *Dispatcher) adopt(o history.Owed) {
 	e := d.debtor(o)
 	if e == nil {

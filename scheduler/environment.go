@@ -14,14 +14,14 @@ import (
 	"github.com/yacron2/yacron2/scheduler/run/cgroup"
 )
 
-// ownNames are the variables that the agent tells its jobs. What an
-// agent that was itself started as a job inherited of them says nothing about its jobs.
+// ownNames are the variables that the agent sets for its jobs. If the agent was itself started as a job,
+// the values that it inherited do not apply to its own jobs.
 var ownNames = []string{
 	"YACRON2_JOB_NAME", "YACRON2_FIRING", "YACRON2_ATTEMPT", "YACRON2_RUN_ID", "YACRON2_NODE", "YACRON2_FENCING_TOKEN",
 }
 
-// inheritedEnvironment returns what every job inherits: each name once, HOSTNAME always,
-// and nothing that only a job is told.
+// inheritedEnvironment returns what every job inherits: each name once, HOSTNAME always, and none of the
+// per-job variables.
 func inheritedEnvironment(environ []string) []string {
 	env := environment{index: make(map[string]int, len(environ)+1)}
 	for _, pair := range environ {
@@ -70,8 +70,8 @@ func (e *environment) unset(name string) {
 	}
 }
 
-// environmentOf returns the whole environment of an instance: what the agent has, then
-// the account it runs as, then what is configured, then what the agent tells it.
+// environmentOf returns the full environment of an instance, layered in this order: inherited variables,
+// those of the account, configured ones, and those set by the agent.
 func (d *Dispatcher) environmentOf(inst *instance) []string {
 	job := inst.job
 	own := inst.ownVariables(d.node())
@@ -110,7 +110,7 @@ func (d *Dispatcher) environmentOf(inst *instance) []string {
 	return env.pairs
 }
 
-// ownVariables is what the agent tells an instance about itself.
+// ownVariables returns the variables that describe an instance.
 func (inst *instance) ownVariables(node string) []EnvVar {
 	vars := make([]EnvVar, 0, len(ownNames))
 	vars = append(vars,

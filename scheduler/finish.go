@@ -183,7 +183,7 @@ func failReason(fails FailsWhen, result run.Result) string {
 	return ""
 }
 
-// logFinished tells the log about an ended instance, without any of its output.
+// logFinished logs an ended instance, without any of its output.
 func (d *Dispatcher) logFinished(inst *instance, record *history.Run) {
 	if record == nil {
 		d.log.Info("job replaced", "job", inst.job.Name, "run", inst.id)

@@ -55,8 +55,8 @@ type Identity struct {
 	IsID bool // configured as a number
 }
 
-// RunAs is what a job's user and group resolve to on this machine. A nil id keeps the
-// agent's own; without a login name HOME and its like stay the agent's too.
+// RunAs is what a job's user and group resolve to on this machine. A nil id keeps the agent's own;
+// without a login name HOME and related variables stay the agent's too.
 type RunAs struct {
 	UID, GID *uint32
 	Groups   []uint32 // supplementary groups of Login; none without one
@@ -88,7 +88,7 @@ type Job struct {
 	// is then that of the first job of the chain, and ScheduleText lists After.
 	After       []string
 	TriggerRule TriggerRule
-	Approval    bool     // it runs no Command, and ends when somebody approves or rejects it
+	Approval    bool     // it runs no Command, and ends when a user approves or rejects it
 	OnReject    OnReject // of an Approval
 	DAG         string   // name of the DAG of which the job is a task; "": none
 
@@ -116,8 +116,8 @@ type Job struct {
 	Crontab          *Crontab // set for jobs of this machine's own crontabs
 
 	StartingDeadline time.Duration // how late a firing may start; 0: never late
-	// OnMissed says what becomes of firings that could not run when they were due. They may start
-	// up to MissedWithin after their instant (0: at any time), up to CatchupJitter after the agent.
+	// OnMissed is the policy for firings that could not run when they were due. They may start up to
+	// MissedWithin after their instant (0: at any time), up to CatchupJitter after the agent starts.
 	OnMissed            OnMissed
 	MissedWithin        time.Duration
 	CatchupJitter       time.Duration
@@ -144,7 +144,7 @@ type Job struct {
 type SLA struct {
 	MaxTimeSinceSuccess time.Duration // since the end of the newest run that succeeded, pauses left out
 	LateAfter           time.Duration // from when a firing is due to its start
-	MaxRuntime          time.Duration // of a run, which goes on
+	MaxRuntime          time.Duration // of a run; exceeding it does not stop the run
 	MaxChainRuntime     time.Duration `json:",omitempty"` // from the start of a round of the job's chain until all its jobs have succeeded
 }
 

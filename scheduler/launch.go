@@ -17,7 +17,7 @@ type launch struct {
 	firing  *firing // nil for manual starts
 	trigger Trigger
 	attempt int
-	by      string   // who asked for it, of a manual start
+	by      string   // the requester of a manual start
 	set     []EnvVar // parameters that were given for it
 	token   uint64
 	verdict verdict     // recorded when it starts
@@ -105,7 +105,7 @@ func (d *Dispatcher) carry(inst *instance, old []*instance) {
 		return
 	}
 	// Both can take long, so no launcher waits for them.
-	go func() { // likewise
+	go func() { // counted in d.runs by admit
 		d.replace(old)
 		d.awaitSlots(inst)
 		d.start(inst)

@@ -6,7 +6,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// Learnt takes in what other nodes have recorded. It is safe to be called from any goroutine.
+// Learnt processes records from other nodes. It is safe for concurrent use.
 func (d *Dispatcher) Learnt(news []history.Entry) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -92,7 +92,7 @@ func (d *Dispatcher) reminded(job string, at time.Time) {
 	}
 }
 
-// learntOwed takes off what another node has settled. mu is held.
+// learntOwed removes the owed firings that another node has settled. mu is held.
 func (d *Dispatcher) learntOwed(n *history.Entry, at time.Time) {
 	job, _ := n.Firing()
 	e := d.indebted[job]

@@ -18,7 +18,7 @@ func (d *Dispatcher) quiesce() {
 	d.phase = phaseQuiet
 	for _, e := range d.jobs {
 		if r := e.retry; r != nil && r.promised != nil && d.outlasts(e.job) {
-			d.cancelRetry(e) // the record of the failure tells who makes the next attempt that it is due
+			d.cancelRetry(e) // the next owner finds the pending retry in the failure record
 			continue
 		}
 		d.abandonRetry(e, abandonedStopping)
@@ -83,7 +83,7 @@ func (d *Dispatcher) Stop(ctx context.Context) error {
 	}
 	d.workers.Wait()
 	if err != nil {
-		d.CancelAll() // what a launcher had in hand
+		d.CancelAll() // instances that a launcher was still starting
 	}
 	d.runs.Wait()
 	d.slots.Stop()

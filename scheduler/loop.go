@@ -114,7 +114,7 @@ func (d *Dispatcher) clockStepped(step time.Duration, now time.Time) {
 	d.records.event(Event{Kind: ClockStepped, At: now, Step: step})
 }
 
-// untilNext tells how long the loop may sleep. mu is held.
+// untilNext returns how long the loop may sleep. mu is held.
 func (d *Dispatcher) untilNext(now time.Time) time.Duration {
 	sleep := clockCheckTold
 	if d.cfg.ClockSet == nil || len(d.reboots) > 0 { // nothing tells when another node ran a one-shot
@@ -154,16 +154,16 @@ type clock struct {
 	slept     time.Duration // how much of that lies between the newest two readings
 }
 
-// stepLimit is how far the clocks may part between two readings before it counts as a
-// step. Slewing parts them by at most 0.5 ms a second.
+// stepLimit is how far the clocks may diverge between two readings before it counts as a step. Slewing
+// accounts for at most 0.5 ms a second.
 const stepLimit = time.Second
 
 func (c *clock) reset(wall time.Time) {
 	c.wall, c.mono, c.suspended = wall, time.Now(), suspended()
 }
 
-// read takes a new reading and returns by how much the wall clock was set since the
-// newest one: 0 unless it counts.
+// read takes a new reading and returns by how much the wall clock was set since the previous one, or 0
+// if that is within stepLimit.
 func (c *clock) read(wall time.Time) time.Duration {
 	mono := time.Now()
 	step := wall.Sub(c.wall) - mono.Sub(c.mono)

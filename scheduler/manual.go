@@ -98,7 +98,7 @@ func (d *Dispatcher) claimByHand(ctx context.Context, c Coordinator, f election.
 	defer cancel()
 	switch v := c.Claim(ctx, []election.Firing{f})[0]; {
 	case v.Outcome == election.Granted, v.Outcome == election.Denied && v.Code == string(election.RefusedTooOld):
-		return nil // of what is too old, only the records tell whether it ran
+		return nil // for a firing this old, only the records show whether it ran
 	case v.Outcome == election.Denied && v.Holder != "":
 		return ErrRan
 	default:

@@ -28,7 +28,7 @@ func (d *Dispatcher) overdue(x *openFiring, v election.Decision, now time.Time, 
 	case x.holder != "" && !d.ended(x) && now.Before(since.Add(holderWait)):
 		return false, now.Add(noticeWithin)
 	case x.holder != "" && now.Sub(x.missing) < noticeWithin:
-		return false, x.missing.Add(noticeWithin) // its node may still tell what it did
+		return false, x.missing.Add(noticeWithin) // a record from its node may still arrive
 	case now.Before(since.Add(noticeWithin)):
 		return false, since.Add(noticeWithin) // a record may be on its way
 	case x.holder == "" && x.number == 0 && x.count == 0 && d.owes(&x.firing):
@@ -141,7 +141,7 @@ func (d *Dispatcher) lossClaimed(x *openFiring, v election.Verdict) {
 		d.alive(x, now)
 	case v.Outcome == election.Denied && v.HolderID != "": // several nodes want to record it
 		x.retry = now.Add(d.spread(time.Second))
-	case v.Outcome == election.Denied: // nobody can win it, for example because most voters have just started
+	case v.Outcome == election.Denied: // no process can win it, e.g. because most voters have just started
 		x.record = now.Add(d.turn())
 		x.retry = x.record
 	}

@@ -100,7 +100,7 @@ func (o *openFirings) remove(key firingKey) {
 	o.oldest = nil
 }
 
-// look notes that something is to be done at an instant.
+// look schedules a review at the given time.
 func (o *openFirings) look(at time.Time) {
 	if o.next.IsZero() || at.Before(o.next) {
 		o.next = at

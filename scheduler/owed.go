@@ -41,7 +41,7 @@ type debt struct {
 	parked  *slots.Ticket // the next one waits for nothing but this
 	granted *launch       // it is claimed, and waits for the end of other runs
 	stale   bool          // other nodes went on while this one was down, and may have run them
-	waits   string        // for what the next one waits, in words
+	waits   string        // human-readable reason why the next one waits
 	remind  time.Time     // when to remind the other nodes; zero: not planned yet
 	turn    turn          // of a step
 }
@@ -113,8 +113,8 @@ func (d *Dispatcher) settleOwed(e *entry, first, last time.Time) {
 	}
 }
 
-// reloadOwed records what a job owes by a definition that is not in effect any more. It is called
-// before e.job changes. mu is held.
+// reloadOwed records owed firings as missed if a reload invalidates them. It is called before e.job
+// changes. mu is held.
 func (d *Dispatcher) reloadOwed(e *entry, job *Job) {
 	if e.owed == nil || job != nil && !job.switchedOff() && (job.Enabled || job.step()) && (job.makesUp() || job.limited() || e.job.limited()) && identityOf(e.job) == identityOf(job) {
 		return

@@ -79,8 +79,8 @@ func (d *Dispatcher) remindOwed(e *entry, now, at time.Time) {
 	}
 }
 
-// owedWaits says for what the owed firings of a job wait; "" if the next one may start. upstream is what a
-// step waits for. mu is held.
+// owedWaits returns why a job's owed firings are waiting; "" if the next one may start. upstream is what
+// a step waits for. mu is held.
 func (d *Dispatcher) owedWaits(e *entry, upstream string, now time.Time) string {
 	o := e.owed
 	_, promised := d.promised[e.name]
@@ -217,7 +217,7 @@ func (d *Dispatcher) owedClaimed(f *firing, v election.Verdict) {
 		o.waits, o.from = why, d.now().Add(owedPause)
 	}
 	switch {
-	case !o.list.has(f.at): // another node has told meanwhile that it is settled
+	case !o.list.has(f.at): // another node has settled it meanwhile
 		d.keepOwed(e)
 	case v.Outcome == election.Granted && v.RunningOn != "" && e.job.ConcurrencyPolicy != Allow:
 		again("the job still runs on " + v.RunningOn)

@@ -6,7 +6,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// CodePaused is the code of what a pause keeps from running.
+// CodePaused is the code of a start prevented by a pause.
 const CodePaused = "paused"
 
 // pausedNow returns the pause that keeps a job from firing now, if there is one. A pause
@@ -86,7 +86,7 @@ func (d *Dispatcher) ResumeJob(name string) error {
 	return nil
 }
 
-// PausesChanged tells that jobs were paused or resumed on all nodes.
+// PausesChanged signals that jobs were paused or resumed on all nodes.
 func (d *Dispatcher) PausesChanged() { d.poke() }
 
 // PauseText describes a pause: until when, by whom and why.

@@ -97,7 +97,7 @@ func (d *Dispatcher) retryClaimed(r *retryState, f *firing, answer election.Verd
 	default:
 		r.denied = answer.Outcome == election.Denied
 		d.deferRetry(r, f, election.Decision{Code: CodeUnsettled, Reason: cmp.Or(answer.Reason, "no majority answered"), Owner: answer.Holder})
-		if r.denied { // whoever has it will tell
+		if r.denied { // the holder will share its record
 			d.disarm(r)
 			d.arm(r, holderWait)
 		}

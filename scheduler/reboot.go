@@ -243,8 +243,8 @@ func (d *Dispatcher) markReboot(c Coordinator, p *pendingReboot, v verdict) {
 	d.askAgain(again, p)
 }
 
-// askAgain makes one-shots that are still pending askable again, after a pause if they
-// are to be asked for once more, and ends what their goroutine was held for.
+// askAgain allows pending one-shots to be claimed again, after a delay if pause is set, and releases
+// their goroutine's hold.
 func (d *Dispatcher) askAgain(pause bool, asked ...*pendingReboot) {
 	if pause {
 		d.mu.Lock()

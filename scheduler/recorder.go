@@ -8,8 +8,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// recorderLimit bounds what waits for a slow disk or receiver. A tick in which each of
-// 10,000 jobs is decided about fits several times.
+// recorderLimit bounds the queue for a slow disk or receiver. It fits several ticks of 10,000 jobs each.
 const recorderLimit = 65536
 
 // recorder stores missed firings and delivers events, in order, from one goroutine, so that no tick
@@ -29,12 +28,12 @@ type recorder struct {
 	done chan struct{}
 }
 
-// record is what is written or told: an event, and what of it belongs into the history.
+// record is a queued event with its history entry.
 type record struct {
 	event  Event
 	missed *history.Missed
 	run    *history.Run
-	silent bool // it is written, and nobody is told
+	silent bool // stored without emitting the event
 }
 
 func newRecorder(h History, receive func(Event), log hclog.Logger) *recorder {

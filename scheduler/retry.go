@@ -8,7 +8,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// Reasons why a retry was given up, as they stand in the history.
+// Reasons why a retry was given up, as recorded in the history.
 const (
 	abandonedMoved    = "retry abandoned: cluster ownership moved to another node"
 	abandonedDisabled = "retry abandoned: the job was disabled"
@@ -162,7 +162,7 @@ func (d *Dispatcher) armPlanned(r *retryState, failure *history.Run) {
 	switch {
 	case r.cancelled || r.armed:
 	case d.phase > phaseRunning:
-		d.cancelRetry(r.entry) // the record tells who goes on that there is more to do
+		d.cancelRetry(r.entry) // the next owner finds the pending retry in the record
 	default:
 		r.queued = false
 		d.arm(r, time.Until(r.due))

@@ -27,7 +27,7 @@ type RetryStatus struct {
 	Deferred string    // why it was put off, "" if it was not
 }
 
-// JobStatus is one job as it stands.
+// JobStatus is the current state of a job.
 type JobStatus struct {
 	Job           *Job
 	Chained       bool // it is part of a chain
@@ -119,7 +119,7 @@ func (d *Dispatcher) lastRun(name string) *history.Run {
 	return &last
 }
 
-// status tells all but the last run. mu is held.
+// status returns a job's status without the last run. mu is held.
 func (d *Dispatcher) status(e *entry) JobStatus {
 	s := JobStatus{
 		Job:           e.job,
@@ -182,7 +182,7 @@ func (d *Dispatcher) Summaries() map[string]Summary {
 	return summaries
 }
 
-// OwedStatus tells what a job owes.
+// OwedStatus describes a job's owed firings.
 type OwedStatus struct {
 	Count       int64
 	First, Last time.Time

@@ -57,7 +57,7 @@ func (d *Dispatcher) due(f *firing, now time.Time) bool {
 		d.decide(f, of(DecidedSkipped, v))
 		silent := v.Owner != "" && d.cfg.Silent(v.Owner)
 		if silent && job.ClusterPolicy == election.PreferLeader {
-			break // its owner claims nothing either, so nobody can tell whether it ran
+			break // its owner claims nothing either, so it is unknown whether it ran
 		}
 		if x := d.open(*f, unclaimed(v)); x != nil {
 			x.silent = silent
@@ -129,7 +129,7 @@ func (d *Dispatcher) supersede(m *Missed, now time.Time) {
 	if d.owes(&firing{entry: e, at: m.At[0]}) || m.Job.limited() && d.needsClaim(m.Job) && !d.leapt(m.At[0]) {
 		d.owe(e, m.First, m.At[len(m.At)-1])
 		if e.owed != nil && d.needsClaim(m.Job) {
-			e.owed.from = now.Add(noticeWithin) // other nodes may have run them, and tell of that
+			e.owed.from = now.Add(noticeWithin) // other nodes may have run them: wait for their records
 		}
 		return
 	}
@@ -158,7 +158,7 @@ func (d *Dispatcher) supersede(m *Missed, now time.Time) {
 	}
 }
 
-// RunningText says in words why concurrencyPolicy Forbid prevents a start.
+// RunningText explains why concurrencyPolicy Forbid prevents a start.
 const RunningText = "an instance of the job still runs, and concurrencyPolicy is Forbid"
 
 // stillRunning is the verdict on a firing that concurrencyPolicy Forbid keeps from

@@ -26,7 +26,7 @@ type Batch struct {
 	Missed []Missed
 }
 
-// Missed are the firings of one job that a newer due firing stands for.
+// Missed are the firings of one job that a newer due firing supersedes.
 type Missed struct {
 	Job      *Job
 	First    time.Time   // the oldest of all
@@ -34,8 +34,8 @@ type Missed struct {
 	Unlisted int64       // how many more there were before At[0]
 }
 
-// Timetable knows which job is due when. It reads no clock: every method that needs
-// the time is told. It is for one goroutine.
+// Timetable tracks when each job is due. It reads no clock: the time is passed in. It is not safe for
+// concurrent use.
 //
 // Instants are compared by the wall clock. A Due or Replace with an earlier instant than the one before
 // means that the clock was set back: a job whose schedule has fixed hour and minute then waits for its
@@ -47,7 +47,7 @@ type Timetable struct {
 	queue     positionQueue          // those that have a coming one
 }
 
-// identity tells whether a job of a new configuration is the same to the timetable.
+// identity is the key by which the timetable matches jobs across reloads.
 type identity struct{ name, schedule, zone string }
 
 func identityOf(job *Job) identity {
@@ -86,8 +86,8 @@ func (t *Timetable) NextOf(job *Job) time.Time {
 	return time.Time{}
 }
 
-// Due returns what has come due since the call before, ascending by instant. Whatever
-// the distance to that call, each job is in one batch at most.
+// Due returns the firings that became due since the previous call, oldest first. Each job is in at most
+// one batch, however much time has passed.
 func (t *Timetable) Due(now time.Time) []Batch {
 	now = wallClock(now)
 	t.observe(now)
@@ -121,10 +121,9 @@ func (t *Timetable) Due(now time.Time) []Batch {
 	return batches
 }
 
-// Replace swaps the jobs. A job whose name, schedule and zone stay the same keeps its
-// position, so that a reload neither loses nor doubles a firing; any other begins
-// after now. What is due of jobs that go or change is lost unless Due was called
-// first.
+// Replace swaps the jobs. A job whose name, schedule and zone stay the same keeps its position, so that
+// a reload neither loses nor doubles a firing; any other begins after now. Due firings of removed or
+// changed jobs are lost unless Due was called first.
 func (t *Timetable) Replace(jobs []*Job, now time.Time) {
 	now = wallClock(now)
 	t.observe(now)

@@ -13,9 +13,8 @@ type position struct {
 	next  time.Time // the coming firing; zero: none
 	last  time.Time // the newest firing handed out; zero: none
 
-	// What was handed out of a schedule with fixed times: all its firings within
-	// each stretch. In the usual course of time this is a single growing stretch; a clock
-	// that jumps ahead begins another.
+	// For a schedule with fixed times, the ranges of firings already returned. Normally this is a single
+	// growing stretch; a clock that jumps ahead begins another.
 	had []stretch
 }
 
@@ -35,7 +34,7 @@ type dueFiring struct {
 	missed Missed
 }
 
-// take hands out what is due at now and moves on; p.next is not after now.
+// take returns the firings due at now and advances; p.next is not after now.
 func (p *position) take(now time.Time) dueFiring {
 	s, loc := p.job.Schedule, p.job.Location
 	f := dueFiring{at: p.next, index: p.index, missed: Missed{Job: p.job}}
