@@ -95,7 +95,7 @@ type Ledger struct {
 	read    atomic.Bool // the pages of other nodes were read
 
 	mu        sync.Mutex              // guards what follows
-	seen      map[string]history.Seen // what other nodes have told, by process, or by the node whose page it is
+	seen      map[string]history.Seen // reports of other nodes, by process, or by node for pages
 	network   Network                 // nil: there is none
 	board     Board                   // likewise
 	brief     bool                    // the page on the board has the newest changes only
@@ -134,8 +134,7 @@ func New(cfg Config) *Ledger {
 	return l
 }
 
-// Stop ends the exchange. What was recorded before has been sent to the nodes that take it
-// in time.
+// Stop ends the exchange. Earlier records are first sent to the nodes that respond in time.
 func (l *Ledger) Stop(ctx context.Context) {
 	l.publish(wholePage)
 	l.flush(ctx)
@@ -153,7 +152,7 @@ func (l *Ledger) Connect(n Network) {
 	}
 }
 
-// Met tells that a connection to a process was made.
+// Met signals that a connection to a process was made.
 func (l *Ledger) Met(process string) {
 	if p := l.peer(process); p != nil {
 		p.lacking.Store(true)
@@ -161,7 +160,7 @@ func (l *Ledger) Met(process string) {
 	}
 }
 
-// run tells the peers of changes and compares records with one after the other.
+// run sends changes to the peers and compares records with each peer in turn.
 func (l *Ledger) run() {
 	compare := time.NewTicker(compareEvery)
 	defer compare.Stop()
@@ -199,8 +198,8 @@ func (l *Ledger) run() {
 // new name at each start, so no successor replaces them.
 const goneAfter = 24 * time.Hour
 
-// meet notes that everything was taken in that a node has recorded. What earlier stores of the node
-// had running is lost then: without a data directory it forgets its runs when it is restarted.
+// meet records that all of a node's changes have been merged. Active runs of its earlier stores are then
+// lost: a node without a data directory forgets its runs when it restarts.
 func (l *Ledger) meet(node, origin string) {
 	l.heard.Store(origin, time.Now())
 	own, _ := l.cfg.Store.Origin()
@@ -310,7 +309,7 @@ func (l *Ledger) Hurry() {
 	}
 }
 
-// hear takes in what another node knows of firings that were due.
+// hear stores what another node knows of firings that were due.
 func (l *Ledger) hear(from string, seen *history.Seen) {
 	if seen == nil {
 		return

@@ -89,7 +89,7 @@ func (l *Ledger) Serve(process string, body json.RawMessage) (json.RawMessage, e
 	return json.Marshal(r)
 }
 
-// lacking returns what a node lacks that has the changes up to marks.
+// lacking returns the changes that a node with the given marks is missing.
 func (l *Ledger) lacking(marks map[string]uint64) (batches []history.Batch, more bool) {
 	room := maxBody
 	for origin, upto := range l.cfg.Store.Marks() {
@@ -149,7 +149,7 @@ func (l *Ledger) takePauses(pauses []history.ClusterPause) {
 	}
 }
 
-// The limits of what other nodes may write.
+// Limits on input from other nodes.
 const (
 	maxName = 256     // characters of the name of a job or a node, or of an ID
 	maxText = 4 << 10 // bytes of a reason or a note
@@ -157,7 +157,7 @@ const (
 
 var errMalformed = errors.New("the records are malformed")
 
-// check returns an error if a batch has what no node writes.
+// check returns an error if a batch is malformed.
 func check(b *history.Batch) error {
 	good := printable(b.Origin, maxName) && printable(b.Node, maxName)
 	for i := range b.Entries {

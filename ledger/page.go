@@ -33,8 +33,8 @@ const (
 // owedSize is how many bytes of a page there must be for each job whose owed firings it has.
 const owedSize = 800
 
-// postGap is between two pages with news. A lease backend writes two pages a second at most, and to
-// make one can take a search through the whole history.
+// postGap is the delay between two pages with changes. A lease backend writes two pages a second at
+// most, and building one can take a search through the whole history.
 const postGap = 400 * time.Millisecond
 
 // publish writes the newest changes of this node into its page, at most limit bytes of them. It reports

@@ -20,7 +20,7 @@ type peer struct {
 	wake    chan struct{}
 	hurry   chan struct{} // ends the pause after a message
 	lacking atomic.Bool   // ask for what this node lacks
-	known   atomic.Bool   // it has told all that it knows
+	known   atomic.Bool   // all of its records have been received
 	told    atomic.Uint64 // up to which number the peer has this node's changes
 	greeted bool          // told is known; only for the peer's goroutine
 }
