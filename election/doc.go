@@ -1,6 +1,6 @@
-// Package election decides, and does nothing else: values in, verdicts out. It has no
-// clock, no goroutine, no I/O and no hidden state; instants and randomness are
-// arguments, and the voter's state is a value that its owner keeps.
+// Package election holds the pure logic of leadership, job ownership and claims. It has no clock, no
+// goroutine, no I/O and no hidden state; instants and randomness are arguments, and the voter's state is
+// a value that its owner keeps.
 //
 // # From rows to a decision
 //
@@ -12,7 +12,7 @@
 // whether this node runs a job, always with a stable code and a reason in words.
 // A lease backend fills in [Lease] instead of rows; nothing downstream can tell.
 //
-// The words used:
+// Terms:
 //
 //	N, quorum     the cluster size, and its strict majority N/2 + 1
 //	mutual        a peer that agrees with this node and says the same of this node
@@ -31,9 +31,9 @@
 // runs what a strict majority of N granted. Two majorities of one N share a node, and
 // that node voted once, so no firing runs twice, whatever the views say.
 //
-// [Votes] is the memory of one voter. Judging is pure and recording explicit, so that
-// the owner can make votes durable in between. The owner of a Votes value must keep to
-// this order, and lets nothing else touch the value meanwhile:
+// [Votes] is the state of one voter. Judging is pure and recording explicit, so that the owner can make
+// votes durable in between. The owner of a Votes value must follow this order, and allow no other access
+// to the value meanwhile:
 //
 //  1. b := votes.Judge(context, request)
 //  2. votes.Record(b.Cast, clock)

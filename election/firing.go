@@ -81,6 +81,6 @@ type Verdict struct {
 	// Code is stable and says why a claim is pending or denied: a Refusal, CodeSplit
 	// or CodeUnanswered, or a code of the backend; "" for a grant.
 	Code string
-	// Reason says the same in words.
+	// Reason is the human-readable explanation.
 	Reason string
 }

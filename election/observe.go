@@ -80,8 +80,7 @@ func Observe(row Peer, self Self, o Observation) Peer {
 		Stopping:            r.Stopping,
 	}
 	if next.InstanceID == "" {
-		// A binding that was learnt once is not lost to a peer that falls silent
-		// about it: N would grow.
+		// Keep a known instance ID if the peer stops reporting it; otherwise N would grow.
 		next.InstanceID = row.InstanceID
 	}
 	if next.InstanceID == row.InstanceID {

@@ -57,8 +57,7 @@ func (o *oneShots) withdraw(vote Vote) {
 	}
 }
 
-// learn takes in a record that a peer tells. Records of two holders refuse both: one
-// of them may have run.
+// learn merges a record from a peer. Records of two holders refuse both: one of them may have run.
 func (o *oneShots) learn(job, holder string) {
 	set := o.current()
 	known, ok := set[job]
@@ -80,9 +79,8 @@ func (o *oneShots) touch(id string) map[string]oneShot {
 	return o.sets[id]
 }
 
-// SetJobSet makes id the current job-set id, to which the @reboot records that are
-// read and learnt refer. Records of the last few ids are kept, for a reload that is
-// taken back.
+// SetJobSet makes id the current job-set id, to which the @reboot records that are read and learnt
+// refer. Records of the last few ids are kept, for a reload that is reverted.
 func (v *Votes) SetJobSet(id string) {
 	o := &v.oneShots
 	o.touch(id)
@@ -93,9 +91,8 @@ func (v *Votes) SetJobSet(id string) {
 	}
 }
 
-// LearnRan takes in the @reboot records that a peer tells: the jobs, and for whom the
-// record of each stands, as far as that was told (nil is fine). Records under another
-// job-set id than the current one are ignored, as is what exceeds any sensible number.
+// LearnRan merges a peer's @reboot records: the jobs and, where reported, their holders (may be nil).
+// Records under another job-set id, and those beyond the size limit, are ignored.
 func (v *Votes) LearnRan(jobSetID string, jobs []string, holders map[string]string) {
 	if v.oneShots.ids[0] != jobSetID {
 		return
@@ -105,8 +102,8 @@ func (v *Votes) LearnRan(jobSetID string, jobs []string, holders map[string]stri
 	}
 }
 
-// MarkRan records @reboot jobs as run, without saying by whom: for those that this
-// node starts without a claim, and for peers that tell no holders.
+// MarkRan records @reboot jobs as run, without a holder: for those that this node starts without a
+// claim, and for peers that report no holders.
 func (v *Votes) MarkRan(jobSetID string, jobs ...string) { v.LearnRan(jobSetID, jobs, nil) }
 
 // Ran reports whether the job's one-shot is known to have run, or to be granted to a process, under the
@@ -127,9 +124,8 @@ func (v *Votes) RanElsewhere(job, instanceID string) bool {
 // RanJobs lists the jobs of which Ran is true, sorted: what a node tells its peers.
 func (v *Votes) RanJobs() []string { return slices.Sorted(maps.Keys(v.oneShots.current())) }
 
-// RanHolders returns for whom the records of RanJobs stand, as far as that is known:
-// told along with them, it lets a claimant collect votes although some are on record
-// already.
+// RanHolders returns the known holders of RanJobs. Sending both lets a claimant keep collecting votes
+// after some have been recorded.
 func (v *Votes) RanHolders() map[string]string {
 	holders := make(map[string]string)
 	for job, record := range v.oneShots.current() {

@@ -2,7 +2,7 @@ package election
 
 import "time"
 
-// Status is what this node makes of one configured peer.
+// Status is this node's assessment of one configured peer.
 type Status string
 
 // The statuses of a peer row.
@@ -23,8 +23,8 @@ func Statuses() []Status {
 		StatusUnreachable, StatusUntrusted, StatusConflict}
 }
 
-// Fresh reports whether a row with this status rests on an answer of the peer in
-// the newest exchange (so that what the peer told may be used).
+// Fresh reports whether a row with this status is based on an answer of the peer in the newest exchange
+// (so that the peer's report may be used).
 func (s Status) Fresh() bool {
 	switch s {
 	case StatusAgreed, StatusSyncing, StatusDrifted, StatusConflict, StatusSelf:
@@ -37,13 +37,13 @@ func (s Status) Fresh() bool {
 type Member struct {
 	NodeName   string
 	InstanceID string
-	Agreed     bool // the teller has this node as agreed
-	Stopping   bool // this node told the teller that it hands over
+	Agreed     bool // the reporter lists this node as agreed
+	Stopping   bool // this node announced to the reporter that it is stopping
 	Tags       []string
 }
 
-// Peer is one configured peer as this node sees it. The zero values of the told
-// fields mean "not told".
+// Peer is one configured peer as this node sees it. The zero values of the reported fields mean "not
+// reported".
 type Peer struct {
 	Host           string // as configured, host:port
 	Status         Status
@@ -58,15 +58,15 @@ type Peer struct {
 	// the name leads to the wrong node for a while, and the host still counts for claims.
 	Other bool
 
-	// What the peer told in the newest exchange. A failure drops it.
+	// What the peer reported in the newest exchange. A failure drops it.
 	Members             []Member // nil: the peer does not report members
-	MutualAgreeing      []string // nil: not told
-	QuorateVouched      []string // nil: not told
+	MutualAgreeing      []string // nil: not reported
+	QuorateVouched      []string // nil: not reported
 	RanRebootJobs       []string
 	RebootHolders       map[string]string // job → instance id for which its record stands
-	DeclaredSize        int               // 0: not told
-	DeclaredPolicy      Distribution      // "": not told
-	DeclaredElectLeader *bool             // nil: not told
+	DeclaredSize        int               // 0: not reported
+	DeclaredPolicy      Distribution      // "": not reported
+	DeclaredElectLeader *bool             // nil: not reported
 	Stopping            bool
 
 	// Skew compares the peer's clock with this node's; nil: not measured since the peer

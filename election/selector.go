@@ -56,7 +56,7 @@ func (v *View) Among(s Selector) *View {
 	return &among
 }
 
-// computeTags collects the tags of the nodes. A node's own word replaces what others report of it.
+// computeTags collects the tags of the nodes. A node's own report overrides those of others.
 func (v *View) computeTags() {
 	v.tags = make(map[string][]string)
 	for i := range v.state.Peers {

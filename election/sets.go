@@ -28,8 +28,8 @@ func first(sorted []string) string {
 	return sorted[0]
 }
 
-// told returns the part of a peer's list that counts, sorted: each name once, no empty
-// ones. Peers tell sorted lists as a rule; those are returned as they are.
+// told returns the usable part of a peer's list, sorted: each name once, no empty ones. Peers normally
+// send sorted lists; those are returned as they are.
 func told(list []string) []string {
 	list = list[:min(len(list), maxTold)]
 	ascending := true
@@ -109,9 +109,8 @@ func (v *View) computeSize() {
 // Quorum returns the strict majority of n nodes.
 func Quorum(n int) int { return n/2 + 1 }
 
-// sameTerms reports whether the peer elects by this node's size and policy, as far as
-// it told. Nodes of other sizes must not count for each other: two majorities of
-// different sizes can be disjoint.
+// sameTerms reports whether the peer elects by this node's size and policy, as far as reported. Nodes of
+// other sizes must not count for each other: two majorities of different sizes can be disjoint.
 func (v *View) sameTerms(p *Peer) bool {
 	return (p.DeclaredSize == 0 || p.DeclaredSize == v.size) &&
 		(p.DeclaredPolicy == "" || p.DeclaredPolicy == v.Distribution()) &&
@@ -204,8 +203,8 @@ func (v *View) computeSets(mutual []*Peer) {
 		known.add(p.NodeName)
 	}
 
-	// Two instances of one name are one witness: what they tell could be one node's
-	// word before and after a restart.
+	// Two instances of one name are one witness: their reports could come from one node before and after
+	// a restart.
 	witnesses := make(map[string]int) // per name that is not known
 	testified := make(map[[2]string]bool)
 	available := make(names)
@@ -286,9 +285,9 @@ func (v *View) converged() bool {
 	return true
 }
 
-// converging reports that the electorate may still be about to change because the
-// manager is fresh: a hold applies, or a mutual peer has yet to tell that it sees a
-// quorum, which it will within the rounds of a hold if it does at all.
+// converging reports that the electorate may still be about to change because the manager is fresh: a
+// hold applies, or a mutual peer has yet to report that it sees a quorum, which it will within the
+// rounds of a hold if it does at all.
 func (v *View) converging() bool {
 	if v.state.Lease != nil {
 		return false

@@ -17,7 +17,7 @@ type Skew struct {
 	Excessive bool
 }
 
-// Compare returns what a new measurement makes of the one before, nil if there was none.
+// Compare combines a new measurement with the previous one, before, which may be nil.
 func Compare(before *Skew, ahead, maxError time.Duration) *Skew {
 	s := &Skew{Ahead: ahead, Error: max(maxError, 0)}
 	apart := s.apart()

@@ -93,7 +93,7 @@ func (t *Tally) granted() int {
 	return n
 }
 
-// Outcome says where the claim stands, without the words of Verdict.
+// Outcome returns the state of the claim, without the explanation that Verdict adds.
 func (t *Tally) Outcome() Outcome {
 	refused := 0
 	for _, c := range t.answers {
@@ -110,7 +110,7 @@ func (t *Tally) Outcome() Outcome {
 	return Pending
 }
 
-// Verdict says where the claim stands, and why. name translates an instance id into a node
+// Verdict returns the state of the claim and the reason. name translates an instance id into a node
 // name; nil, or a name of "", leaves the id.
 func (t *Tally) Verdict(name func(instanceID string) string) Verdict {
 	v := Verdict{Outcome: t.Outcome(), RunningOn: t.runningOn()}

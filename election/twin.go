@@ -23,8 +23,8 @@ func (v *View) computeTwins() {
 	}
 }
 
-// lowerTwin returns the twin that is the available leader by what it told, "" if this
-// node is the lowest of its name.
+// lowerTwin returns the twin that is the available leader according to its report, "" if this node is
+// the lowest of its name.
 func (v *View) lowerTwin() string {
 	for _, t := range v.twins {
 		if first(t.electorate) == v.state.NodeName {

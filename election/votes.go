@@ -206,7 +206,7 @@ func judgeRequest(c VoterContext, r ClaimRequest) Refusal {
 // timeLines bound the instants on which a voter votes.
 type timeLines struct {
 	latest time.Time
-	fence  time.Time // before: possibly voted on in an earlier life; zero: no fence
+	fence  time.Time // earlier firings may have been voted on before a restart; zero: no fence
 }
 
 // lines computes the bounds anew for each request, so that a corrected clock corrects
