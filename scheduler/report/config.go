@@ -2,8 +2,8 @@ package report
 
 import "time"
 
-// Hooks says where an outcome is reported. Every reporter that is set reports; one
-// that is nil, or lacks what it cannot do without, does not.
+// Hooks configures where a result is reported. Reporters that are nil or lack a required setting are
+// skipped.
 type Hooks struct {
 	Mail    *Mail
 	Sentry  *Sentry
@@ -16,12 +16,12 @@ type Hooks struct {
 	Ntfy      *Ntfy
 	PagerDuty *PagerDuty
 
-	// Group: reports that follow another one to the same receivers within this time come as one
-	// list. 0: each comes by itself.
+	// Group is the batching window: after a report, further reports to the same receivers within this time
+	// are sent as one list. 0 disables batching.
 	Group time.Duration
 
-	// These two are no keys of a report: what a job tells its check, and the mails of this
-	// machine's crontabs.
+	// These two are not keys of a report block. They configure a job's Healthchecks pings and the mail of
+	// this machine's crontabs.
 	Healthchecks *Healthchecks
 	CronMail     *CronMail
 }

@@ -1,14 +1,11 @@
-// Package report tells people and systems how jobs went: by mail, to Sentry, through a
-// shell command or a webhook, and run by run to statsd.
+// Package report sends job results by mail, to Sentry, to a shell command or to a webhook, and sends
+// metrics for each run to statsd.
 //
-// Nothing here holds up a job. Report and the statsd methods put work into queues and
-// return; deliveries go to lanes, one for each destination, of a few at a time, so that
-// a server which hangs delays only what is meant for it. Queues are bounded in number
-// and bytes; what does not fit is dropped, counted and logged.
+// Reporting never blocks a job: Report and the statsd methods queue their work and return. Each
+// destination has its own queue (a lane) with a few workers, so a server that hangs delays only its own
+// reports. Queues are limited in length and bytes; overflow is dropped, counted and logged.
 //
-// A delivery that failed for a moment, by a refused connection, a busy server or one
-// that asks for patience, is tried again a few times with growing pauses. One that may
-// have arrived, such as after a timeout, is not, since nobody wants it twice. Whatever
-// becomes of it, a failed report is one line in the log, which names job, hook and
-// reporter and holds no secret.
+// Temporary failures (connection refused, server busy, rate limit) are retried a few times with backoff.
+// A delivery that may have arrived, for example after a timeout, is not retried, to avoid duplicates. A
+// failed report produces one log line with the job, hook and reporter, and no secrets.
 package report

@@ -10,14 +10,14 @@ import (
 // maxGroup is how many reports one list names.
 const maxGroup = 200
 
-// groups are the reports that follow another one to the same receivers within Hooks.Group. They are
-// sent as one list when that time is over.
+// groups holds reports that follow another to the same receivers within Hooks.Group. They are sent as
+// one list at the end of that window.
 type groups struct {
 	mu   sync.Mutex           // guards what follows
 	open map[string][]*Report // by receivers; an empty list waits for its first report
 }
 
-// groupKey names the receivers of a report, "" if they put together themselves what belongs together.
+// groupKey identifies the receivers of a report. It returns "" if they do their own grouping.
 func groupKey(d delivery, report *Report) string {
 	key := ""
 	switch d := d.(type) {
@@ -38,7 +38,7 @@ func groupKey(d delivery, report *Report) string {
 	return d.kind() + "\x00" + string(report.Hook) + "\x00" + key
 }
 
-// gather reports whether a report waits for others. The first one does not: it begins a group.
+// gather reports whether the report was held for batching. The first one only opens a group.
 func (r *Reporter) gather(d delivery, every time.Duration, report *Report) bool {
 	key := groupKey(d, report)
 	if key == "" || every <= 0 {
@@ -70,7 +70,7 @@ func withoutOutput(report *Report) *Report {
 	return &short
 }
 
-// follow sends what has been gathered, each time that every is over, until nothing has.
+// follow sends the batched reports after each interval, until an interval has none.
 func (r *Reporter) follow(d delivery, key string, every time.Duration) {
 	for {
 		stopping := r.sleep(r.ctx, every) != nil

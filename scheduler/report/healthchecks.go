@@ -10,9 +10,8 @@ import (
 	"unicode/utf8"
 )
 
-// Healthchecks tells a check of healthchecks.io, or of a server with the same API, of the start and
-// the end of each run. The check notices runs that do not come, and likewise a cluster without
-// heartbeat.
+// Healthchecks pings a check on healthchecks.io, or a compatible server, when a run starts and ends. The
+// check detects missing runs and missing cluster heartbeats.
 type Healthchecks struct {
 	URL Secret // of the check
 }
@@ -20,8 +19,8 @@ type Healthchecks struct {
 // maxPing is how much output goes with a signal, in bytes. Servers keep the first 10,000 bytes at least.
 const maxPing = 9000
 
-// healthchecksDelivery sends one signal. Those of a check are sent one after the other: a start that
-// comes after its end would never end.
+// healthchecksDelivery sends one ping. Pings to a check are sent in order: a start that arrived after
+// its end would look like a run that never finishes.
 type healthchecksDelivery struct{ *Healthchecks }
 
 func (d *healthchecksDelivery) kind() string { return "healthchecks" }

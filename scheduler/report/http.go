@@ -18,11 +18,11 @@ const maxRedirects = 5
 // maxAnswer is how many characters of an error answer get into the log.
 const maxAnswer = 1024
 
-// showAnswer is the key of a context whose owner shows the text of answers that report no error, too.
+// showAnswer is a context key that requests the body of successful responses too.
 type showAnswer struct{}
 
-// request sends a request and returns the server's answer, or why it did not accept the request.
-// repeatable: the server recognises a request that it has got already.
+// request sends req and returns the response text, or an error if it was not accepted. repeatable means
+// that the server deduplicates requests.
 func (r *Reporter) request(req *http.Request, repeatable bool) (string, error) {
 	resp, err := r.exchange(req)
 	if err != nil {

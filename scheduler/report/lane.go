@@ -38,8 +38,8 @@ func newLanes(maxBytes int) *lanes {
 	return &lanes{maxBytes: maxBytes, byKey: make(map[string]*lane)}
 }
 
-// add queues work on the lane called key, of which at most width are done at once, in
-// order. It reports false if there is no room or no more time.
+// add queues work on the lane called key, which runs up to width items concurrently, in order. It
+// returns false if the queue is full or closed.
 func (l *lanes) add(key string, width int, w work) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -85,7 +85,7 @@ func (l *lanes) serve(key string, n *lane) {
 	}
 }
 
-// close takes no more work; wait returns when what was taken is done.
+// close rejects further work. Use wait to block until the accepted work is done.
 func (l *lanes) close() {
 	l.mu.Lock()
 	l.closed = true

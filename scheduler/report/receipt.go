@@ -32,8 +32,8 @@ func (r *Receipt) hold() {
 	}
 }
 
-// keep notes that a report was not delivered because the agent stops. It returns false if nobody sends it
-// later.
+// keep marks a report as undelivered because of shutdown. It returns false if the report will not be
+// resent later.
 func (r *Receipt) keep() bool {
 	if r != nil {
 		r.kept.Store(true)

@@ -13,8 +13,7 @@ const hidden = "(hidden)"
 // libraries and answers of servers.
 type redactor struct{ replace *strings.Replacer }
 
-// newRedactor hides the secrets and, of those that are addresses, each part that may
-// make them secret.
+// newRedactor hides the secrets and, for URLs, each component that may be sensitive.
 func newRedactor(secrets ...string) redactor {
 	var pairs []string
 	add := func(part string) {

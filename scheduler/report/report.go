@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Hook is the occasion of a report, named as its configuration key.
+// Hook is the event that triggers a report. Its value is the configuration key.
 type Hook string
 
 // The hooks of a job.
@@ -22,8 +22,8 @@ const (
 	OnHeartbeat        Hook = "heartbeat" // likewise; Job is ""
 )
 
-// Report is what there is to tell about a run, or about a firing that did not run. It
-// must not be changed once it was handed over.
+// Report describes a run, or a firing that did not run. It must not be modified after it is passed to a
+// Reporter.
 type Report struct {
 	Hook Hook
 
@@ -54,14 +54,13 @@ type Report struct {
 	// Group has the reports that this one lists. Job has their names and FailReason a line for each.
 	Group []*Report
 
-	// Sample: nothing happened, somebody tries whether reports arrive.
+	// Sample marks a test report, sent only to check delivery.
 	Sample bool
 
 	Receipt *Receipt // may be nil
 }
 
-// Alarm is a limit of a job that was passed, or something that is wrong with the cluster, or the end
-// of that.
+// Alarm describes an exceeded job limit or a cluster problem, or the recovery from either.
 type Alarm struct {
 	Check   string // such as lateAfter, or no-quorum
 	Node    string // that it is about; "" if it is about all
@@ -98,7 +97,7 @@ func (r *Report) ID() string {
 	return hex.EncodeToString(sum[:16])
 }
 
-// subject tells apart what can fail and succeed again on its own.
+// subject returns a key for the thing that failed or recovered.
 func (r *Report) subject() string {
 	subject := r.Job
 	if r.Alarm != nil {

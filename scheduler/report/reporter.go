@@ -58,7 +58,7 @@ const (
 	dropEvery = 10 * time.Second
 )
 
-// Config is what a Reporter needs from outside; everything may be left out.
+// Config holds the dependencies of a Reporter. All fields are optional.
 type Config struct {
 	Logger  hclog.Logger
 	Version string // of this program, for User-Agent and the like
@@ -173,7 +173,7 @@ type delivery interface {
 	kind() string
 	// lane returns the queue key. It may contain secrets: do not log it.
 	lane(report *Report) string
-	// secrets resolves what must not appear anywhere. It runs once a delivery.
+	// secrets resolves the values that must be redacted. It is called once per delivery.
 	secrets() ([]string, error)
 	// prepare renders everything and returns what sends it; nil if there is nothing
 	// to send.
@@ -228,7 +228,7 @@ func (r *Reporter) dropped(kind, job string) {
 		"job", job, "reporter", kind, "dropped_so_far", r.lanes.drops())
 }
 
-// Dropped returns how many reports and statsd lines found no room.
+// Dropped returns how many reports and statsd lines were dropped because they could not be queued.
 func (r *Reporter) Dropped() uint64 { return r.lanes.drops() }
 
 // Pending returns how many reports and statsd lines wait or are under way.
@@ -313,7 +313,7 @@ func (r *Reporter) fail(p *parcel, err error) {
 	r.cfg.Logger.Error("a report was not delivered", log...)
 }
 
-// Why there is no other attempt.
+// Reasons why a delivery is not retried.
 var (
 	errStopping = errors.New("not tried again, because the agent is stopping")
 	errTooLate  = errors.New("not tried again, because the report is too old")
@@ -336,8 +336,8 @@ func (r *Reporter) sleep(ctx context.Context, d time.Duration) error {
 	return errTooLate
 }
 
-// Stop takes no more reports, delivers those that are queued, without second
-// attempts, until ctx ends, and gives up the rest.
+// Stop rejects new reports and delivers the queued ones without retries. When ctx ends, it abandons the
+// rest.
 func (r *Reporter) Stop(ctx context.Context) error {
 	r.mu.Lock()
 	if !r.stopped {

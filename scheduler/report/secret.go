@@ -17,7 +17,7 @@ type Secret struct {
 	FromEnvVar string
 }
 
-// ErrSecretEmpty tells that the source of a secret exists but holds nothing.
+// ErrSecretEmpty means that the source of a secret exists but is empty.
 var ErrSecretEmpty = errors.New("the secret is empty")
 
 // IsSet reports whether there is a source at all.
@@ -69,6 +69,5 @@ func (s Secret) GoString() string { return "report.Secret" + s.String() }
 // MarshalText keeps encoders from showing the value.
 func (s Secret) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
 
-// key tells secrets of different sources apart without reading them. It holds the
-// value and is for maps only.
+// key identifies the source without reading it. It may contain the secret: use it only as a map key.
 func (s Secret) key() string { return s.Value + "\x00" + s.FromFile + "\x00" + s.FromEnvVar }

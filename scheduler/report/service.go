@@ -17,7 +17,7 @@ type service struct {
 	compose func(*message) (posting, error)
 }
 
-// message is what a service is told. Its texts have no control characters but line feeds and tabs.
+// message is the content sent to a service. Its only control characters are line feeds and tabs.
 type message struct {
 	report  *Report
 	subject string // one line

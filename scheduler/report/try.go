@@ -5,7 +5,7 @@ import (
 	"sync"
 )
 
-// Answer is what came of a report that Try has sent.
+// Answer is the result of a delivery made by Try.
 type Answer struct {
 	Reporter  string // as the configuration calls it
 	Delivered bool
