@@ -17,9 +17,8 @@ const runningWait = time.Second
 // majority. It returns at a majority without waiting for slow peers, except that jobs
 // for which Config.NeedRunning holds wait for every reachable peer, one second at most.
 //
-// The claim of an @reboot one-shot is asked in earnest only after a probe has shown
-// that a majority would grant it: a vote given too early would stand in the way of
-// whoever leads when the cluster is ready.
+// Votes for an @reboot one-shot are requested only after a probe shows that a majority would grant them.
+// A premature vote would block the node that leads once the cluster is ready.
 func (m *Manager) Claim(ctx context.Context, firings []election.Firing) []election.Verdict {
 	if !m.enter() {
 		return pendingAll(firings, "this node's cluster manager is not running")
@@ -211,10 +210,9 @@ func (m *Manager) castOwn(c *claim) {
 	}
 }
 
-// settled reports whether waiting for more answers can't change a verdict: every
-// firing has its majority or can't get one any more. A patient claim with a majority
-// still waits for whoever might run the job, and one without for the proof that nobody
-// can win it.
+// settled reports whether more answers cannot change a verdict: every firing has a majority or can no
+// longer get one. If patient is set, a claim with a majority still waits for peers that might run the
+// job, and one without waits for proof that no node can win.
 func (c *claim) settled(patient bool) bool {
 	if c.outstanding == 0 {
 		return true

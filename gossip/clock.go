@@ -105,8 +105,7 @@ func (l *link) measureClock(s *session) (best *election.Skew) {
 	return best
 }
 
-// tellTime answers a peer that compares its clock with this node's. Whoever has a
-// session may ask.
+// tellTime answers a clock comparison request. Any peer with a session may send one.
 func (m *Manager) tellTime(stream *muxStream) {
 	defer stream.Close()
 	_ = stream.SetDeadline(time.Now().Add(clockTimeout))

@@ -145,10 +145,9 @@ func (l *link) admit(instance string, leaf *x509.Certificate) error {
 	return nil
 }
 
-// admitUnnamed refuses whoever may be another node that has the peer's address: a host
-// that two names stand for lowers the number of votes that a claim needs, and here no name
-// led to it. It is the peer if it is the same instance as before, or if its certificate is
-// good for no other peer.
+// admitUnnamed checks a connection made without name resolution, since another node may now have the
+// peer's address. Counting one host under two names would lower the votes that a claim needs. The node
+// is accepted if it is the same instance as before, or if its certificate matches no other peer.
 func (l *link) admitUnnamed(instance string, leaf *x509.Certificate) error {
 	if bound, ok := l.table.boundInstance(l.row); !ok || bound != instance {
 		for i := range l.peers {

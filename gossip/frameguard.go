@@ -29,8 +29,8 @@ var errPingFlood = errors.New("the peer floods the session with pings")
 // every ping, so a member that sends them without end could exhaust the memory; the
 // guard ends the session instead. A ping is due once a second.
 //
-// The guard also sends a frame in one piece where yamux writes its header and its body,
-// which would be two TLS records, and it tells of a broken connection before yamux knows.
+// The guard also joins the header and body that yamux writes separately, to send one TLS record instead
+// of two. It reports a broken connection before yamux detects it.
 type frameGuard struct {
 	net.Conn
 	broken func() // called after each failure, with the frames that arrive held up

@@ -254,8 +254,8 @@ func (m *Manager) launch() {
 	r.wg.Go(func() { m.watch(ctx) })
 }
 
-// Resign tells the cluster that this node stops and returns when every reachable peer
-// knows, or ctx ends: leadership moves at once. The node goes on answering and voting.
+// Resign announces that this node is stopping, so that leadership moves immediately. It returns when all
+// reachable peers have been notified or ctx ends. The node continues to answer and vote.
 func (m *Manager) Resign(ctx context.Context) error {
 	m.table.update(func(_ *election.Self, s *election.State) { s.Stopping = true })
 	if !m.enter() {

@@ -32,7 +32,7 @@ func (m *Manager) serveInbound(ctx context.Context, conn *tls.Conn, proved func(
 	if crowded := m.registry.add(s); crowded != nil {
 		crowded.close(errCrowded)
 	}
-	// Whoever called is up: no reason to wait before calling back.
+	// An incoming session proves that the peer is up, so dial it now.
 	for _, l := range m.links {
 		if s.certified(l.server) {
 			signal(l.kick)

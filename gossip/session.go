@@ -44,8 +44,8 @@ const (
 // sessionHandler is what a session does with what arrives.
 type sessionHandler interface {
 	handlePacket(s *session, packet []byte)
-	// handleStream serves a stream of kind m, r or t; it returns when done with it, or
-	// hands it on and returns. Either way, the stream is closed by whoever has it.
+	// handleStream serves a stream of kind m, r or t, or passes it to a new owner. The final owner must
+	// close the stream.
 	handleStream(s *session, kind byte, stream *muxStream)
 }
 

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// Troubles says in words what keeps this node from doing its part in the cluster although
-// it runs, or soon will: what somebody has to put right on this very node.
+// Troubles describes local problems that an operator must fix because they prevent, or soon will
+// prevent, this running node from taking part in the cluster.
 func (m *Manager) Troubles() []string {
 	var list []string
 	if err := m.voter.unstored(); err != nil {
