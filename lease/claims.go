@@ -17,9 +17,9 @@ const (
 	// records of less than 200 kB.
 	claimShards = 8
 
-	// claimAge is how long a record of claims is kept at least: longer than any firing
-	// may start late. It goes only when its holder has seen it for as long by a steady
-	// clock, and the wall clock says that its instant is as old.
+	// claimAge is the minimum retention of a claim record. It exceeds the longest delay of any firing. A
+	// record is deleted only when the holder has observed it for this long by a monotonic clock and its
+	// instant is this old by the wall clock.
 	claimAge = 10 * time.Minute
 )
 

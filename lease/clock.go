@@ -2,9 +2,8 @@ package lease
 
 import "time"
 
-// A clock returns the time since some instant, steadily: nobody sets it, and unlike the
-// monotonic clock of most systems it goes on while the machine sleeps, as the store's
-// does.
+// A clock returns monotonic time since an arbitrary instant. Unlike the monotonic clock of most systems,
+// it advances while the machine is suspended, as the store's clock does.
 type clock func() time.Duration
 
 // since is the clock of systems that have no better one.

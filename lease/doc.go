@@ -1,6 +1,5 @@
-// Package lease coordinates the nodes through a record in a store that they already
-// run: etcd, Kubernetes or Consul. Whoever holds the record leads, everybody else waits
-// for it to become free.
+// Package lease coordinates nodes through a record in an existing store: etcd, Kubernetes or Consul. The
+// node that holds the record is the leader; the others wait for it to become free.
 //
 // [Manager] is the part that all stores share: it acquires, renews and observes the
 // record, lets leadership end by this process's own clock, claims firings, tells which

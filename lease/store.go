@@ -35,10 +35,9 @@ type Store interface {
 	// Read returns the record and its surroundings as they are now: not from a cache
 	// of the store that may be behind.
 	Read(ctx context.Context) (Snapshot, error)
-	// Acquire makes this process the holder of the record, provided that it still is
-	// as seen: free, or unchanged since (of a store whose records do not end by
-	// themselves), or this process's own. It returns ErrHeld if somebody was faster, and
-	// ErrBarred if the store lets nobody have it yet.
+	// Acquire makes this process the holder if the record still matches seen: free, unchanged (in stores
+	// whose records do not expire), or held by this process. It returns ErrHeld if another process acquired
+	// it first, and ErrBarred if the store does not allow acquisition yet.
 	Acquire(ctx context.Context, seen Record) (Hold, error)
 	// Renew prolongs the hold. ErrLost means that it is over. The granted duration may
 	// differ from the one before.
