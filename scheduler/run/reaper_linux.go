@@ -17,8 +17,7 @@ const (
 	// its own to take: its parent is about to.
 	reapAgain = 20 * time.Millisecond
 
-	// strangerGrace is how long a zombie of our own session is left to whoever
-	// started it.
+	// strangerGrace is how long a zombie in our own session is left for the code that started it to reap.
 	strangerGrace = 10 * time.Second
 )
 
