@@ -35,7 +35,7 @@ func (a *Agent) standing() alarm.Standing {
 	}}
 }
 
-// certificateNotice is how long before the end of a certificate somebody is told.
+// certificateNotice is how far in advance the expiry of a certificate is reported.
 const certificateNotice = 14 * 24 * time.Hour
 
 // troubles lists what is wrong with the cluster now, as this node sees it.
@@ -96,7 +96,7 @@ func (a *Agent) tell(job *scheduler.Job, what report.Alarm, reason string, done 
 	a.reports.reporter.Report(hooks, out)
 }
 
-// heartbeat requests the address that somebody outside watches.
+// heartbeat pings the URL of an external monitor.
 func (a *Agent) heartbeat() {
 	a.reports.reporter.Report(&report.Hooks{Healthchecks: a.config.Load().Heartbeat}, &report.Report{Hook: report.OnHeartbeat, Node: a.node(), Success: true})
 }

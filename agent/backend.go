@@ -33,8 +33,7 @@ func (b *gossipBackend) SetJobSet(set jobSet) {
 // Suits implements backend.
 func (b *gossipBackend) Suits(next *config.Cluster) bool { return sameGossip(b.cluster, next) }
 
-// Adopt takes over what concerns this node alone, and looks at the certificates:
-// whoever renewed them may ask for that with a reload.
+// Adopt applies node-local settings and rechecks the certificates, so that a reload picks up renewals.
 func (b *gossipBackend) Adopt(next *config.Cluster) {
 	b.cluster = next
 	if err := b.Retune(next.Gossip.Interval, next.Gossip.DriftAfter); err != nil {

@@ -76,7 +76,7 @@ func newCoordination(log hclog.Logger, install func(scheduler.Coordinator), sett
 	return &coordination{log: log, install: install, settle: settle, kick: make(chan struct{}, 1)}
 }
 
-// Start makes a first attempt, and goes on trying in the background.
+// Start makes a first attempt and retries in the background.
 func (c *coordination) Start() {
 	ctx, cancel := context.WithCancel(context.Background())
 	c.cancel, c.done = cancel, make(chan struct{})

@@ -60,7 +60,7 @@ func (b *leaseBackend) Suits(next *config.Cluster) bool {
 	return reflect.DeepEqual(before, after)
 }
 
-// Adopt looks at the credentials: whoever renewed them may ask for that with a reload.
+// Adopt rechecks the credentials, so that a reload picks up renewals.
 func (b *leaseBackend) Adopt(next *config.Cluster) {
 	b.cluster = next
 	if err := b.Reload(); err != nil {

@@ -109,8 +109,8 @@ func (a *Agent) reload(ctx context.Context) (config.Diagnostics, error) {
 	if err := a.coordination.Check(plan); err != nil {
 		return diags, fmt.Errorf("cluster: %w", err)
 	}
-	// Last, since it opens a file. The one in use is opened anew even if nothing has
-	// changed: whoever renamed it asks for that with a reload.
+	// This comes last because it opens a file. The log is reopened even if nothing has changed, to support
+	// log rotation.
 	target, err := a.logs.Open(logSettings(a.opts, cfg))
 	if err != nil {
 		return diags, err

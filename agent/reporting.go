@@ -61,7 +61,7 @@ func (r reporting) statsd(e scheduler.Event) {
 	r.reporter.RunEnded(e.Job.Statsd, e.Job.Name, success, e.Result.FinishedAt.Sub(e.Result.StartedAt))
 }
 
-// finished reports a finished run, unless it was cancelled. Healthchecks is told of the last attempt only.
+// finished reports a finished run, unless it was cancelled. Healthchecks receives only the last attempt.
 func (r reporting) finished(e scheduler.Event) {
 	receipt := r.receipt(e.Run.Unreported, e.Run.ID)
 	defer receipt.Release()

@@ -100,7 +100,7 @@ func (r records) Pause(ctx context.Context, pause history.Pause, over bool) (unr
 	return unreached, nil
 }
 
-// output returns the end of what a run has printed, also while it goes on at this node.
+// output returns the tail of a run's output. The run may still be in progress on this node.
 func (a *Agent) output(job, id string) ([]history.Line, error) {
 	if log, of, ok := a.dispatcher.Logs(job); ok && of == id {
 		return history.LastLines(log), nil
