@@ -21,7 +21,7 @@ type state struct {
 	cause   string       // what holds that round up
 }
 
-// problem is what somebody has to be told of.
+// problem is a condition that must be reported.
 type problem struct {
 	id       string // the same on all nodes, and for as long as the problem lasts
 	limit    time.Duration
@@ -100,7 +100,7 @@ func (s *state) late(limit time.Duration, r history.Alarm, now time.Time) (histo
 		reason: fmt.Sprintf("the firing of %s has not started; lateAfterSeconds allows %s", instant(due), limit)}
 }
 
-// overlong looks for a run that goes on for too long.
+// overlong checks for a run that has exceeded limit.
 func (s *state) overlong(limit time.Duration, r history.Alarm, now time.Time) (history.Alarm, *problem) {
 	run := s.running
 	if run == nil || !s.held.IsZero() || now.Sub(run.StartedAt) < limit {

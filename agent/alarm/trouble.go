@@ -18,8 +18,7 @@ const (
 )
 
 const (
-	// memberPatience is how long a node must be missing until somebody is told: it may only be
-	// restarted.
+	// memberPatience is how long a node must be missing before it is reported, to allow for a restart.
 	memberPatience = 5 * time.Minute
 
 	// quorumGrace is how long after its start a node does not miss a majority: all may be starting.

@@ -2,7 +2,7 @@ package alarm
 
 import "github.com/yacron2/yacron2/scheduler/history"
 
-// Standing is the part of a node among those that can tell of problems.
+// Standing is a node's position among the nodes that can report problems.
 type Standing struct {
 	// Speaks: this node tells what concerns the whole cluster. Majority: it does so for a majority, or
 	// there is no cluster.
