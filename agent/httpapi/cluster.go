@@ -24,7 +24,7 @@ func (h *handler) cluster(w http.ResponseWriter, _ *http.Request) {
 	h.json(w, answer)
 }
 
-// troubles lists what somebody has to fix on this node.
+// troubles lists the problems on this node that need an operator.
 func (h *handler) troubles() []string {
 	list := h.Cluster.Troubles()
 	if loaded := h.Loaded(); loaded.Failure != nil {

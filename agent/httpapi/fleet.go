@@ -7,7 +7,7 @@ import (
 	"github.com/yacron2/yacron2/gossip"
 )
 
-// fleet tells of the jobs of all nodes as they last told them. Nobody is asked for it.
+// fleet serves the jobs of all nodes as last reported, without contacting peers.
 func (h *handler) fleet(w http.ResponseWriter, r *http.Request) {
 	h.largeJSON(w, r, func() any { return h.apiFleet() })
 }

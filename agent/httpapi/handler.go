@@ -67,7 +67,7 @@ type History interface {
 type Cluster interface {
 	// State returns the newest view, or nil and why a configured cluster does not run.
 	State() (*election.View, error)
-	// Troubles lists what somebody has to put right on this node.
+	// Troubles lists the problems on this node that need an operator.
 	Troubles() []string
 	// Fleet returns what is known of the jobs of all nodes, this one first; false if the
 	// backend does not share that.
