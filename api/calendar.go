@@ -2,8 +2,8 @@ package api
 
 import "context"
 
-// Calendar is the answer to GET /calendar.ics in JSON: what is due in the coming days, by the schedules
-// alone.
+// Calendar is the JSON response to GET /calendar.ics: the firings of the coming days, computed from the
+// schedules only.
 type Calendar struct {
 	From    Instant          `json:"from"`
 	To      Instant          `json:"to"`

@@ -46,8 +46,8 @@ type Step struct {
 	Approval bool `json:"approval,omitempty"`
 }
 
-// Chain returns the newest round of the chain to which a job belongs, or the one that began at an instant unless
-// that is zero. An agent of version 0.1 answers as if there was no such job.
+// Chain returns the round of a job's chain that began at the given time, or the newest round if the time
+// is zero. A version 0.1 agent responds as if the job did not exist.
 func (c *Client) Chain(ctx context.Context, job string, at time.Time) (Chain, error) {
 	var query url.Values
 	if !at.IsZero() {
@@ -61,7 +61,7 @@ func (c *Client) StartChain(ctx context.Context, job string) (Start, error) {
 	return c.start(ctx, jobPath(job, "chain/start", nil))
 }
 
-// What a person can decide on a job that waits for an approval.
+// The possible decisions on a job that awaits approval.
 const (
 	Approve = "approve"
 	Reject  = "reject"
@@ -75,7 +75,7 @@ type DecisionRequest struct {
 	Firing   Instant `json:"firing,omitzero"`  // of the round; the oldest that waits by default
 }
 
-// Decide approves or rejects a round of a job that waits for that.
+// Decide approves or rejects a round of a job that awaits approval.
 func (c *Client) Decide(ctx context.Context, job string, request DecisionRequest) error {
 	body, err := json.Marshal(request)
 	if err != nil {

@@ -21,7 +21,7 @@ import (
 // DefaultAddress is where a client looks for an agent by default.
 const DefaultAddress = "http://127.0.0.1:8080"
 
-// CommandLine begins the UserAgent of the command line yacron2.
+// CommandLine is the UserAgent prefix of the yacron2 CLI.
 const CommandLine = "yacron2/"
 
 const (
@@ -33,16 +33,14 @@ const (
 
 // ClientConfig says where an agent is and how to talk to it.
 type ClientConfig struct {
-	// Address is http://HOST:PORT, https://HOST:PORT or unix:///PATH; HOST:PORT alone
-	// means http. The first two may go on with the path under which a proxy serves
-	// the agent. "" means DefaultAddress.
+	// Address is http://HOST:PORT, https://HOST:PORT or unix:///PATH; HOST:PORT alone means http. HTTP(S)
+	// addresses may include a reverse proxy's path prefix. "" means DefaultAddress.
 	Address string
 	// Token is sent as bearer token, unless it is empty.
 	Token string
 	// UserAgent names the calling program in the agent's log; "" for none.
 	UserAgent string
-	// CAFile names a PEM file of the authorities to trust for https instead of those
-	// of the system; "" for the latter.
+	// CAFile is a PEM file of CAs that replace the system roots for https; "" uses the system roots.
 	CAFile string
 }
 

@@ -43,16 +43,16 @@ type Cluster struct {
 	InstanceID string   `json:"instance_id,omitempty"` // of this process
 	Stopping   bool     `json:"stopping,omitempty"`    // this node hands over
 	Tags       []string `json:"tags,omitempty"`        // cluster.tags of this node (gossip)
-	// Agreeing counts the nodes in mutual agreement, this one included: what quorum
-	// is made of. It is not the number of peers with status agreed.
+	// Agreeing counts the nodes in mutual agreement, including this one. Quorum is based on this count,
+	// which is not the number of peers with status agreed.
 	Agreeing int `json:"agreeing,omitempty"`
 	// Certificates are those that this node uses, whatever the backend.
 	Certificates []Certificate `json:"certificates,omitempty"`
-	// Troubles says in words what keeps this very node from doing its part, or soon will.
+	// Troubles describes problems that keep this node from working, or soon will.
 	Troubles []string `json:"troubles,omitempty"`
 }
 
-// Certificate is when a certificate in use ends.
+// Certificate holds the expiry time of a certificate in use.
 type Certificate struct {
 	Use     string  `json:"use"` // cluster, cluster_ca or web
 	Expires Instant `json:"expires"`
@@ -94,9 +94,9 @@ type Peer struct {
 	// Clock compares the peer's clock with that of the answering node. Versions that
 	// can't be asked for the time have none.
 	Clock *Clock `json:"clock,omitempty"`
-	// CertificateExpires is when the certificate ends that the peer showed last.
+	// CertificateExpires is the expiry time of the certificate that the peer last presented.
 	CertificateExpires Instant `json:"certificate_expires,omitzero"`
-	// Members is what the peer tells of the cluster, itself included.
+	// Members is the peer's view of the cluster, including itself.
 	Members []ToldMember `json:"members,omitempty"`
 	// ClusterSize, Distribution and ElectLeader are those of the peer's configuration.
 	ClusterSize  int    `json:"cluster_size,omitempty"`
@@ -104,7 +104,7 @@ type Peer struct {
 	ElectLeader  *bool  `json:"elect_leader,omitempty"`
 }
 
-// ToldMember is what a peer tells of one node.
+// ToldMember is one node as reported by a peer.
 type ToldMember struct {
 	NodeName   string `json:"node_name"`
 	InstanceID string `json:"instance_id"`
@@ -112,7 +112,7 @@ type ToldMember struct {
 	Stopping   bool   `json:"stopping,omitempty"`
 }
 
-// Clock is by how much the clock of a peer is ahead. Times are in seconds.
+// Clock is a peer's clock offset, positive if the peer is ahead. Times are in seconds.
 type Clock struct {
 	Ahead  float64 `json:"ahead"`  // negative: behind
 	Within float64 `json:"within"` // how far off Ahead may be, at most
@@ -164,7 +164,7 @@ const (
 	leaseExpiry   = "expiry"
 )
 
-// MarshalJSON implements json.Marshaler: the details lie beside the common keys.
+// MarshalJSON implements json.Marshaler. Detail is flattened into the same object as the common keys.
 func (l Lease) MarshalJSON() ([]byte, error) {
 	block := maps.Clone(l.Detail)
 	if block == nil {
@@ -205,13 +205,13 @@ type Differences struct {
 	Error   string       `json:"error,omitempty"` // why that is not known
 }
 
-// ChangedJob is a job that is configured otherwise on another node.
+// ChangedJob is a job that is configured differently on another node.
 type ChangedJob struct {
 	Job  string   `json:"job"`
 	Keys []string `json:"keys"` // that differ
 }
 
-// Differences tells in which jobs nodes differ that have another job set than the agent asked.
+// Differences returns the differing jobs of each node whose job set is not the same as the agent's.
 func (c *Client) Differences(ctx context.Context) ([]Differences, error) {
 	return get[[]Differences](ctx, c, "/cluster/differences")
 }

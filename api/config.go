@@ -14,8 +14,8 @@ const (
 	ConfigFailed = "failed" // the newest files have errors, and an older configuration is in effect
 )
 
-// ConfigStatus is the answer to GET /config/status and to POST /reload: what became of
-// the newest attempt to load the configuration.
+// ConfigStatus is the response to GET /config/status and POST /reload: the result of the latest attempt
+// to load the configuration.
 type ConfigStatus struct {
 	State string `json:"state"`
 	// Trigger says what asked for the newest attempt: start, signal, api, file, check.
@@ -52,13 +52,13 @@ func (s ConfigStatus) MarshalJSON() ([]byte, error) {
 	return encode(configStatusWire(s))
 }
 
-// ConfigStatus returns what became of the newest attempt to load the configuration.
+// ConfigStatus returns the result of the latest attempt to load the configuration.
 func (c *Client) ConfigStatus(ctx context.Context) (ConfigStatus, error) {
 	return get[ConfigStatus](ctx, c, "/config/status")
 }
 
-// Reload asks the agent to read its configuration again. Files with errors are no error
-// here: the status then says ConfigFailed and what is wrong, and nothing has changed.
+// Reload asks the agent to reload its configuration. Invalid files do not cause an error: the status is
+// then ConfigFailed and lists the problems, and the active configuration is unchanged.
 func (c *Client) Reload(ctx context.Context) (ConfigStatus, error) {
 	body, err := c.do(ctx, http.MethodPost, "/reload", "application/json")
 	var refused *Error

@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// ErrNotAgent says that something answered, but not in the words of an agent.
+// ErrNotAgent means that the server's response is not a valid agent response.
 var ErrNotAgent = errors.New("not the answer of a yacron2 agent")
 
 // ErrorBody is the JSON form of an error answer.
@@ -16,7 +16,7 @@ type ErrorBody struct {
 	Error string `json:"error"`
 }
 
-// Error is an answer of an agent that is not a success.
+// Error is an unsuccessful response from an agent.
 type Error struct {
 	Method, Path string
 	StatusCode   int
@@ -53,12 +53,11 @@ func StatusOf(err error) int {
 	return 0
 }
 
-// UnreachableError says that nobody answered at an address.
+// UnreachableError means that the connection to an address failed.
 type UnreachableError struct {
 	Address string
 	Err     error
-	// Began says that the answer, a stream, had begun: the agent was there, and went
-	// away.
+	// Began is set if the connection was lost after a streaming response had started.
 	Began bool
 }
 

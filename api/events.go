@@ -35,8 +35,7 @@ func EventKinds() []string {
 // Event is one thing that happened on the answering node. Its kind says which of the
 // pointers is set.
 type Event struct {
-	// ID lets a client go on after this event, see EventFilter. It is not part of
-	// the data.
+	// ID lets a client resume after this event; see EventFilter. It is not part of the data.
 	ID string `json:"-"`
 
 	Kind string  `json:"kind"`
@@ -60,7 +59,7 @@ type Event struct {
 	Member *Member `json:"member,omitempty"`
 	Reload *Reload `json:"reload,omitempty"`
 	Pause  *Pause  `json:"pause,omitempty"`
-	// Lost is how many events are missing before the next one, 0 if nobody knows.
+	// Lost is the number of events missing before the next one, 0 if unknown.
 	Lost *int `json:"lost,omitempty"`
 }
 
@@ -79,7 +78,7 @@ type Role struct {
 	Error               string   `json:"error,omitempty"` // why a configured cluster does not take part
 }
 
-// Member is a peer whose status changed, or whose clock got too far off or came back.
+// Member is a peer whose status changed, or whose clock skew exceeded the limit or recovered.
 type Member struct {
 	Host      string     `json:"host"`
 	NodeName  NullString `json:"node_name"`
@@ -89,7 +88,7 @@ type Member struct {
 	Clock     *Clock     `json:"clock,omitempty"` // absent if it is not known
 }
 
-// Reload is what became of an attempt to load the configuration.
+// Reload is the result of an attempt to load the configuration.
 type Reload struct {
 	State    string `json:"state"`        // loaded or failed
 	Trigger  string `json:"trigger"`      // what asked for it
@@ -104,16 +103,15 @@ type Reload struct {
 type EventFilter struct {
 	Job   string   // "": of all jobs, and those that are of none
 	Kinds []string // empty: all
-	// After goes on after the event of that ID, as far as the agent still has what
-	// followed it; "" begins with what happens from now on.
+	// After resumes after the event with this ID, replaying later events that the agent still retains. ""
+	// starts with new events.
 	After string
-	// Last begins with so many of the newest events that the agent keeps, 4096 at
-	// most, unless After is set.
+	// Last is the number of recent events to replay first, at most 4096. It is ignored if After is set.
 	Last int
 }
 
-// Events follows what happens on the agent, and what runs on all nodes if c covers them. It returns when take fails, with ctx, or
-// when the agent goes away, and never without an error.
+// Events streams the agent's events, and the runs of all nodes if c has cluster scope. It returns when
+// take fails, ctx is done or the agent disconnects. The error is never nil.
 func (c *Client) Events(ctx context.Context, filter EventFilter, take func(Event) error) error {
 	query := url.Values{}
 	if filter.Job != "" {

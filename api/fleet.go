@@ -1,7 +1,7 @@
 package api
 
-// Fleet is the answer to GET /fleet: the jobs of all nodes as they last told them.
-// While Enabled is false only Enabled and Nodes are on the wire.
+// Fleet is the response to GET /fleet: the jobs of all nodes, as last reported. While Enabled is false
+// only Enabled and Nodes are on the wire.
 type Fleet struct {
 	Enabled      bool        `json:"enabled"`
 	Backend      string      `json:"backend"`
@@ -24,7 +24,7 @@ type FleetNode struct {
 	Truncated bool                  `json:"truncated"` // some jobs were left out
 }
 
-// JobSummary is a job in short.
+// JobSummary summarizes the state of a job.
 type JobSummary struct {
 	Running     bool         `json:"running"`
 	Enabled     bool         `json:"enabled"`
@@ -32,7 +32,7 @@ type JobSummary struct {
 	Last        *LastSummary `json:"last"`
 }
 
-// LastSummary is the newest finished run in short, as its node told it.
+// LastSummary summarizes the newest finished run, as reported by its node.
 type LastSummary struct {
 	Outcome    NullString `json:"outcome"`
 	FinishedAt NullString `json:"finished_at"` // text from a peer: not checked to be an instant

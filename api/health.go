@@ -14,7 +14,7 @@ type Health struct {
 	Reason string `json:"reason,omitempty"` // why not
 }
 
-// Ready asks whether the agent does its work. That it does not is an answer, no error.
+// Ready returns the agent's readiness. An agent that is not ready does not cause an error.
 func (c *Client) Ready(ctx context.Context) (Health, error) {
 	body, err := c.do(ctx, http.MethodGet, "/ready", "application/json")
 	var refused *Error

@@ -44,20 +44,19 @@ type Job struct {
 	Waiting string   `json:"waiting,omitempty"`
 	// Paused is absent unless a pause keeps the job from firing on this node.
 	Paused *Pause `json:"paused,omitempty"`
-	// Overdue has the limits of the job's sla that are passed: maxTimeSinceSuccess, lateAfter, maxRuntime,
+	// Overdue lists the exceeded limits of the job's sla: maxTimeSinceSuccess, lateAfter, maxRuntime,
 	// maxChainRuntime.
 	Overdue []string `json:"overdue,omitempty"`
-	// RunningOn lists the runs that go on at any node, the oldest first; absent if there is
-	// none, and unless all nodes are asked about.
+	// RunningOn lists the active runs on all nodes, oldest first; absent if empty or without cluster scope.
 	RunningOn []RunningRun `json:"running_on,omitempty"`
 	// Owed has the firings that could not run when they were due and are still to run; absent if there
 	// is none.
 	Owed *Owed `json:"owed,omitempty"`
-	// Parameters are those that a start by hand can set; absent if there is none.
+	// Parameters lists the parameters that a manual start can set; absent if empty.
 	Parameters []Parameter `json:"parameters,omitempty"`
-	// ConcurrencyPolicy says what becomes of a start while the job runs: Allow, Forbid or Replace.
+	// ConcurrencyPolicy applies to a start while the job is running: Allow, Forbid or Replace.
 	ConcurrencyPolicy string `json:"concurrencyPolicy,omitempty"`
-	// What follows is absent unless all nodes are asked about.
+	// The remaining fields are present only with cluster scope.
 
 	// Missed is the newest missed firing, unless the job has run since.
 	Missed *Missed `json:"missed,omitempty"`
@@ -81,11 +80,11 @@ type Owed struct {
 	Count int64   `json:"count"`
 	First Instant `json:"first"`
 	Last  Instant `json:"last"`
-	// Waits says for what the next one waits, in words; "" if it is about to start.
+	// Waits describes what the next firing is waiting for; "" if it is about to start.
 	Waits string `json:"waits,omitempty"`
 }
 
-// HistoryEntry is a finished run in short.
+// HistoryEntry summarizes a finished run.
 type HistoryEntry struct {
 	Outcome  string   `json:"outcome"`
 	Duration *float64 `json:"duration"` // as in Run
@@ -96,8 +95,7 @@ const (
 	OutcomeSuccess   = "success"
 	OutcomeFailure   = "failure"
 	OutcomeCancelled = "cancelled"
-	// OutcomeLost is that of a run that went on when the agent died: nobody knows how
-	// it ended.
+	// OutcomeLost marks a run that was in progress when the agent died. Its result is unknown.
 	OutcomeLost = "lost"
 )
 
@@ -121,7 +119,7 @@ type Run struct {
 	By      string   `json:"by,omitempty"` // who asked for a manual start
 	Notes   []string `json:"notes,omitempty"`
 	RetryAt Instant  `json:"retry_at,omitzero"` // when the next attempt is due after this failure
-	// What the process used, with all those that it waited for.
+	// Resource usage of the process and the children that it waited for.
 	CPUSeconds  *float64 `json:"cpu_seconds,omitempty"`
 	MaxRSSBytes int64    `json:"max_rss_bytes,omitempty"` // of the largest of them; known if it is above the agent's own
 }

@@ -19,7 +19,7 @@ const (
 	EventEnd  = "end"
 )
 
-// The reasons of an end that is not the end of a run.
+// Reasons for a log stream to end, other than the end of the run.
 const (
 	LogEndNoOutput = "no-output" // the job has never run
 	LogEndRunning  = "running"   // the run goes on, but only what there was was asked for, or it is on another node
@@ -34,7 +34,7 @@ type LogLine struct {
 	At Instant `json:"at,omitzero"`
 }
 
-// LogEnd tells that the run has no more output.
+// LogEnd marks the end of a run's output.
 type LogEnd struct {
 	Reason string `json:"reason,omitempty"`
 	// Node is set if the run is that of another node than the one asked.
@@ -44,15 +44,14 @@ type LogEnd struct {
 // maxEventSize bounds one line of an event stream, in bytes.
 const maxEventSize = 64 << 20
 
-// Logs follows the output of the newest run of a job: first the lines that are kept,
-// then those that come. It returns after the end of the run, when take fails, or with
-// ctx.
+// Logs streams the output of a job's newest run: retained lines first, then new ones. It returns when
+// the run ends, take fails or ctx is done.
 func (c *Client) Logs(ctx context.Context, job string, take func(LogLine) error) (LogEnd, error) {
 	return c.LogsAfter(ctx, job, "", take)
 }
 
-// LogsAfter is Logs, but goes on after the line of that ID, if the newest run is still
-// the one that it belongs to; "" begins with the lines that are kept.
+// LogsAfter is like Logs, but resumes after the line with the given ID if that line belongs to the
+// newest run. "" starts with the retained lines.
 func (c *Client) LogsAfter(ctx context.Context, job, id string, take func(LogLine) error) (LogEnd, error) {
 	return c.logs(ctx, c.scoped(jobPath(job, "logs", nil)), id, take)
 }

@@ -18,7 +18,7 @@ func Marshal(v any) ([]byte, error) {
 	return ascii(data), nil
 }
 
-// encode is json.Marshal without the escapes that only a page's script block needs.
+// encode is json.Marshal without HTML escaping.
 func encode(v any) ([]byte, error) {
 	var buf bytes.Buffer
 	enc := json.NewEncoder(&buf)

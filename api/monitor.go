@@ -8,13 +8,12 @@ import (
 	"strconv"
 )
 
-// LogLevels lists the levels of an agent's own log, from the one that tells most.
+// LogLevels lists the agent's log levels, most verbose first.
 func LogLevels() []string { return []string{"trace", "debug", "info", "warn", "error"} }
 
 // AgentLine is one line of an agent's own log.
 type AgentLine struct {
-	// ID lets a client go on after this line, see MonitorFilter. It is not part of the
-	// data.
+	// ID lets a client resume after this line; see MonitorFilter. It is not part of the data.
 	ID string `json:"-"`
 
 	At        Instant           `json:"at"`
@@ -22,8 +21,7 @@ type AgentLine struct {
 	Component string            `json:"component"` // of the agent; "" for none in particular
 	Message   string            `json:"message"`
 	Fields    map[string]string `json:"fields,omitempty"`
-	// Lost is set where lines are missing and this one stands in their place: how many
-	// they are, of whatever level, 0 if nobody knows.
+	// Lost is set on a placeholder for missing lines. It counts them across all levels; 0 if unknown.
 	Lost *int `json:"lost,omitempty"`
 }
 
@@ -31,13 +29,13 @@ type AgentLine struct {
 type MonitorFilter struct {
 	Level string // the lowest; "": info
 	Last  int    // so many of the lines before now come first, as far as they are kept
-	// After goes on after the line of that ID, as far as the agent still has what
-	// followed it; Last counts for nothing then.
+	// After resumes after the line with this ID, replaying later lines that the agent still retains. It
+	// overrides Last.
 	After string
 }
 
-// Monitor follows the agent's own log, which takes a token that may operate. It returns
-// when take fails, with ctx, or when the agent goes away, and never without an error.
+// Monitor streams the agent's log, which requires a token with operate permission. It returns when take
+// fails, ctx is done or the agent disconnects. The error is never nil.
 func (c *Client) Monitor(ctx context.Context, filter MonitorFilter, take func(AgentLine) error) error {
 	query := url.Values{}
 	if filter.Level != "" {

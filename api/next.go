@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// Next is the answer to GET /jobs/{name}/next: the coming firings by the schedule alone,
-// whatever cluster and pauses make of them.
+// Next is the response to GET /jobs/{name}/next: the upcoming firings according to the schedule,
+// ignoring cluster state and pauses.
 type Next struct {
 	Name     string     `json:"name"`
 	Enabled  bool       `json:"enabled"`
@@ -18,7 +18,7 @@ type Next struct {
 	// ConcurrencyPolicy says what becomes of a firing while the job still runs: Allow,
 	// Forbid or Replace; "" from an older agent.
 	ConcurrencyPolicy string `json:"concurrencyPolicy"`
-	// Owed is that of Job: firings of before that are still to run.
+	// Owed holds past firings that are still to run, as in Job.
 	Owed *Owed `json:"owed,omitempty"`
 	// DayMatch says how the two day fields of the schedule combine: and, or; "" from an
 	// older agent.

@@ -35,8 +35,8 @@ type FoundLine struct {
 	LogLine
 }
 
-// Search returns up to 100 of the newest runs of all nodes whose output has a text of 3 characters or
-// more, in whatever case.
+// Search returns up to 100 of the newest runs of all nodes whose output contains a text, ignoring case.
+// The text must have at least 3 characters.
 func (c *Client) Search(ctx context.Context, text string) ([]FoundLine, error) {
 	return get[[]FoundLine](ctx, c, "/output?"+url.Values{"text": {text}}.Encode())
 }

@@ -8,7 +8,7 @@ import (
 	"net/url"
 )
 
-// Pause keeps a job from firing on one node, or on all. Manual starts work as ever.
+// Pause keeps a job from firing on one node or on all nodes. Manual starts are not affected.
 type Pause struct {
 	Since Instant    `json:"since"`
 	Until Instant    `json:"until"` // null: until resumed
@@ -22,10 +22,10 @@ type Pause struct {
 	Match string `json:"match,omitempty"`
 }
 
-// ClusterPause is the answer to a pause, or to its end, on all nodes of the cluster.
+// ClusterPause is the response to a cluster-wide pause or resume.
 type ClusterPause struct {
 	Pause *Pause `json:"pause,omitempty"` // absent if the job was resumed
-	// Unreached names the nodes that do not know of it yet. They follow when they are back.
+	// Unreached names the nodes that have not received the change. They apply it when they reconnect.
 	Unreached []string `json:"unreached"`
 }
 
@@ -74,14 +74,13 @@ func (c *Client) PauseMatching(ctx context.Context, pattern string, request Paus
 	return post[ClusterPause](ctx, c, "/pause?"+url.Values{"match": {pattern}}.Encode(), request)
 }
 
-// ResumeMatching ends what PauseMatching has begun with the same pattern. Jobs that are also paused
-// for themselves stay paused.
+// ResumeMatching undoes PauseMatching for the same pattern. Individually paused jobs stay paused.
 func (c *Client) ResumeMatching(ctx context.Context, pattern string) (ClusterPause, error) {
 	return post[ClusterPause](ctx, c, "/resume?"+url.Values{"match": {pattern}}.Encode(), nil)
 }
 
-// postAll sends a request about all nodes. An agent that is too old would apply it to its own
-// node, so it is asked for something harmless first.
+// postAll sends a cluster-wide request. An old agent would apply it to its own node only, so a read-only
+// request checks for support first.
 func (c *Client) postAll(ctx context.Context, job, action string, content any) (ClusterPause, error) {
 	all := c.AllNodes()
 	if _, err := all.Job(ctx, job); err != nil {

@@ -2,7 +2,7 @@ package api
 
 import "context"
 
-// ReportAnswer is what came of a report that was sent as a test.
+// ReportAnswer is the result of sending a test report.
 type ReportAnswer struct {
 	Hook      string `json:"hook"`      // as in the configuration, such as onFailure
 	Reporter  string `json:"reporter"`  // likewise, such as mail

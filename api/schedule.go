@@ -27,12 +27,10 @@ func (p SchedulePreview) MarshalJSON() ([]byte, error) {
 	return encode(schedulePreviewWire(p))
 }
 
-// ScheduleError is the answer, with status 400, to GET /schedule/next for a schedule that no
-// job could have.
+// ScheduleError is the 400 response to GET /schedule/next for an invalid schedule.
 type ScheduleError struct {
 	Error string `json:"error"`
-	// Problems are the single ones: the key that was given, where in its text, what is wrong
-	// and what would be right.
+	// Problems lists each error with its key, position in the value, description and suggested fix.
 	Problems []Problem `json:"problems,omitempty"`
 }
 

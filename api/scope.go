@@ -45,7 +45,7 @@ func checkScope(resp *http.Response) error {
 	return nil
 }
 
-// RunningRun is a run that goes on.
+// RunningRun is a run in progress.
 type RunningRun struct {
 	ID        string  `json:"run_id"`
 	Node      string  `json:"node"`

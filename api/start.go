@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// What came of a manual start.
+// The results of a manual start.
 const (
 	StartStarted = "started"
 	StartWaiting = "waiting" // accepted; it starts later, for the reason given
@@ -29,8 +29,7 @@ type Start struct {
 	Firing Instant `json:"firing,omitzero"`
 }
 
-// StartRun runs one job now on the agent asked and returns what came of it. A run that did
-// not start is no error.
+// StartRun runs a job now on the agent and returns the result. A run that did not start is not an error.
 func (c *Client) StartRun(ctx context.Context, job string) (Start, error) {
 	return c.start(ctx, jobPath(job, "start", nil))
 }
@@ -49,7 +48,8 @@ func (c *Client) StartWith(ctx context.Context, job, node string, parameters map
 	return post[Start](ctx, c, jobPath(job, "start", onNode(node)), StartRequest{parameters})
 }
 
-// CancelOn is Cancel on another node. What could not be done there is no error, but a Start that failed.
+// CancelOn is Cancel on another node. A failure on that node is returned as a failed Start, not an
+// error.
 func (c *Client) CancelOn(ctx context.Context, job, node string) (Start, error) {
 	return post[Start](ctx, c, jobPath(job, "cancel", onNode(node)), nil)
 }
@@ -61,8 +61,8 @@ func onNode(node string) url.Values {
 	return url.Values{"node": {node}}
 }
 
-// StartFiring runs a firing of the past on the agent asked, unless it has run; again runs it all the same. An
-// agent of version 0.1 answers as if there was no such job.
+// StartFiring runs a past firing on the agent. One that has already run is repeated only if again is
+// set. A version 0.1 agent responds as if the job did not exist.
 func (c *Client) StartFiring(ctx context.Context, job string, at time.Time, again bool) (Start, error) {
 	var query url.Values
 	if again {

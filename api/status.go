@@ -68,8 +68,8 @@ func (s *JobStatus) appendText(out []byte) []byte {
 	return s.Paused.Until.UTC().AppendFormat(append(out, ", paused until "...), time.RFC3339)
 }
 
-// In says in words how far away a number of seconds is: "in 14 seconds". The figure
-// is cut, never rounded up, and below zero counts as zero.
+// In formats seconds as a relative time: "in 14 seconds". It truncates, and treats negative values as
+// zero.
 func In(seconds float64) string { return string(appendIn(nil, seconds)) }
 
 func appendIn(out []byte, seconds float64) []byte {

@@ -18,10 +18,9 @@ type Why struct {
 	Owed *Owed `json:"owed,omitempty"`
 	// Decisions are the verdicts that the answering node remembers, oldest first.
 	Decisions []Decision `json:"decisions"`
-	// Running are the runs that go on at any node; absent if there is none, and unless all
-	// nodes are asked about.
+	// Running lists the active runs on all nodes; absent if empty or without cluster scope.
 	Running []RunningRun `json:"running,omitempty"`
-	// Missed are the recorded losses, oldest first.
+	// Missed lists the recorded missed firings, oldest first.
 	Missed []Missed `json:"missed"`
 	// Runs are the recorded runs, oldest first.
 	Runs []Run `json:"runs"`
@@ -35,7 +34,7 @@ type WhyNow struct {
 	Owner  NullString `json:"owner"` // node that would run it, as far as known
 }
 
-// Decision is what became of one firing, or of several in a row that went alike.
+// Decision is the outcome of one firing, or of consecutive firings with the same outcome.
 type Decision struct {
 	First   Instant    `json:"first"`  // oldest of the row; null for @reboot
 	Firing  Instant    `json:"firing"` // newest of the row
