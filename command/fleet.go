@@ -112,8 +112,8 @@ func fleetJobNames(nodes []api.FleetNode) []string {
 	return slices.Sorted(maps.Keys(names))
 }
 
-// jobRows returns one row for each node that has something to tell of the job, or one
-// for all of them if none has.
+// jobRows returns one row per node with something to report for the job, or a single row if there is
+// none.
 func (c *fleetCommand) jobRows(nodes []api.FleetNode, name string) [][]string {
 	var rows, idle [][]string
 	var on []string

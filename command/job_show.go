@@ -100,7 +100,7 @@ func (c *jobShowCommand) run(ctx context.Context) int {
 	return exitOK
 }
 
-// runningRows says for each run that goes on where and since when.
+// runningRows returns the node and start time of each active run.
 func runningRows(runs []api.RunningRun) [][2]string {
 	rows := make([][2]string, len(runs))
 	for i, r := range runs {
