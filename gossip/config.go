@@ -15,19 +15,18 @@ import (
 	"github.com/yacron2/yacron2/election"
 )
 
-// Config describes one node of a gossip cluster. DefaultConfig fills what has a
-// default. All of it is fixed for the life of a Manager, but for what SetJobSet,
-// SetTags and Retune replace.
+// Config describes one node of a gossip cluster; see DefaultConfig for defaults. It is fixed for the
+// lifetime of a Manager, except for the fields that SetJobSet, SetTags and Retune replace.
 type Config struct {
 	// NodeName is the node's stable name, unique in the cluster: 1 to 256 printable
 	// characters.
 	NodeName string
-	// InstanceID tells this process from every other: 32 hex digits in lower case.
-	// New makes one if it is empty.
+	// InstanceID uniquely identifies this process: 32 lower-case hex digits. New generates one if it is
+	// empty.
 	InstanceID string
 
-	// Tags are told to the peers, for jobs that run on certain nodes only. Together they have at
-	// most 256 characters, with a space after each. SetTags replaces them.
+	// Tags are advertised to peers, for jobs restricted to certain nodes. They total at most 256 characters,
+	// counting a space after each. SetTags replaces them.
 	Tags []string
 
 	// Listen is the host:port of the one listener. Port 0 takes a free one.
@@ -64,8 +63,8 @@ type Config struct {
 	// NeedRunning reports whether a claim on this job must learn where the job runs
 	// (its concurrency policy is Forbid or Replace); nil means never.
 	NeedRunning func(job string) bool
-	// Summaries returns the state of this node's jobs for the fleet picture, and
-	// whether it is incomplete; nil tells nothing. What exceeds the caps is cut.
+	// Summaries returns the state of this node's jobs for the fleet view, and whether it is incomplete. If
+	// nil, none are sent. Data over the limits is truncated.
 	Summaries func() (jobs map[string]JobSummary, truncated bool)
 
 	// Serve answers what another node asked with Manager.Ask: instance is the ID of its
@@ -153,7 +152,7 @@ func (c *Config) Validate() error {
 	return errors.Join(errs...)
 }
 
-// maxPeers bounds the peer list: everything is exchanged with everybody.
+// maxPeers limits the peer list, because the cluster is a full mesh.
 const maxPeers = 256
 
 // checkHostPort reports why addr is not host:port. A listen address may leave the

@@ -19,8 +19,7 @@
 //	    'r'            one request and its answer, u32 length before each
 //	    't'            questions of one byte for the time, 16 bytes in answer to each
 //
-// Which instance a configured host is, is learnt from the hello of the session that
-// was dialled to that host, and from nowhere else.
+// The instance ID of a configured host comes only from the hello of the session dialled to that host.
 //
 // # Attestation
 //
@@ -33,10 +32,9 @@
 // its own stream (exchange.go). Signed states would not replace that code, because released
 // peers read and send the current form.
 //
-// A whole state has as many entries as there are nodes. This node fetches one over every new
-// session, and in a scheduled round from one peer after the other. Otherwise it asks for what
-// has changed since the version that it has. Peers of a released version, which do not know
-// that request, send whole states.
+// A full state has one entry per node. This node fetches one on every new session, and from each peer in
+// turn in scheduled rounds. Otherwise it requests the changes since the version it has. Released
+// versions that do not support that request send full states.
 //
 // # Claims
 //
@@ -47,9 +45,9 @@
 //
 // # Clocks
 //
-// Claims rest on clocks that are close to each other. On every session that this node
-// dialled it asks the peer for the time now and then, and shows by how much its clock
-// is ahead, give or take half of what the round trip took. Nothing is decided by that.
+// Claims require closely synchronized clocks. This node periodically requests the peer's time on each
+// outgoing session and reports the offset, accurate to half the round-trip time. The offset is
+// informational only.
 //
 // # Limits on input from peers
 //

@@ -19,9 +19,8 @@ import (
 	"github.com/yacron2/yacron2/internal/bind"
 )
 
-// Manager is one node of a gossip cluster. New makes it, Start brings it up and may be
-// tried again after an error, Stop ends it for good. All other methods may be called
-// at any time, from any goroutine.
+// Manager is one node of a gossip cluster. Create it with New. Start may be retried after an error; Stop
+// is final. All other methods may be called at any time, from any goroutine.
 type Manager struct {
 	cfg     Config
 	log     hclog.Logger
@@ -265,8 +264,8 @@ func (m *Manager) Resign(ctx context.Context) error {
 	return m.push(ctx)
 }
 
-// Stop resigns, if that was not done yet, leaves the cluster and ends every goroutine.
-// No callback is called after it has returned. ctx bounds the farewell only.
+// Stop resigns if necessary, leaves the cluster and stops all goroutines. No callback runs after it
+// returns. ctx limits only the time spent notifying peers.
 func (m *Manager) Stop(ctx context.Context) error {
 	var farewell error
 	if !m.View().Stopping() {
@@ -291,7 +290,7 @@ func (m *Manager) Stop(ctx context.Context) error {
 	return farewell
 }
 
-// leaveTimeout bounds the wait until memberlist has told of the leave.
+// leaveTimeout limits the wait for memberlist to broadcast the leave message.
 const leaveTimeout = 500 * time.Millisecond
 
 // halt stops everything without telling the peers. m.life is held.
@@ -384,8 +383,8 @@ func (m *Manager) SetJobSet(id string, leaderJobs []string) {
 	}
 }
 
-// ReloadCertificates looks at the certificate files now. Sessions are renewed with new
-// ones; files that can't be used change nothing and are the error.
+// ReloadCertificates checks the certificate files now and renews the sessions if they changed. If the
+// files are unusable, it changes nothing and returns an error.
 func (m *Manager) ReloadCertificates() error {
 	if m.creds.get() == nil {
 		return nil // Start will read them
@@ -403,8 +402,8 @@ func (m *Manager) ReloadCertificates() error {
 	return nil
 }
 
-// CertificateExpiry returns when the certificate in use of this node ends, and when the
-// first of the authorities that it trusts does; zero before Start.
+// CertificateExpiry returns the expiry of this node's current certificate and the earliest expiry of its
+// trusted CAs. Both are zero before Start.
 func (m *Manager) CertificateExpiry() (own, authority time.Time) { return m.creds.expiry() }
 
 // linkOf returns the link of a label, nil if there is none.
@@ -423,7 +422,7 @@ func (m *Manager) join(label string) error {
 	return err
 }
 
-// learnt takes over what a peer of the same job set knows to have run.
+// learnt records the one-shots that a peer with the same job set reports as run.
 func (m *Manager) learnt(r *election.Report) {
 	if r.JobSetID == m.jobs.Load().id && m.voter.learnRan(r.JobSetID, r.RanRebootJobs, r.RebootHolders) {
 		m.table.refresh()

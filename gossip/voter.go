@@ -10,10 +10,10 @@ import (
 	"github.com/yacron2/yacron2/election"
 )
 
-// VoteStore makes votes outlive the process. Its methods are called one at a time.
+// VoteStore persists votes across restarts. Its methods are never called concurrently.
 type VoteStore interface {
-	// Load returns what an earlier life of this node voted. known is false if there
-	// was no record that was complete, so that the voter must fence itself off.
+	// Load returns the votes of earlier processes of this node. known is false if there is no complete
+	// record; the voter must then fence itself.
 	Load() (m election.Memory, known bool, err error)
 	// Append makes votes durable before it returns. After an error none of them may
 	// count: the voter denies them.
@@ -41,14 +41,14 @@ type Voter struct {
 	failure atomic.Pointer[error]
 }
 
-// oneShots is what is told of the @reboot jobs of the current job set.
+// oneShots is the advertised state of the @reboot jobs of the current job set.
 type oneShots struct {
 	jobs    []string          // sorted
 	holders map[string]string // job → instance id
 }
 
-// NewVoter returns a voter that starts now, with the votes that store has from an
-// earlier life; a nil store keeps them in memory.
+// NewVoter returns a voter that starts now, with the votes loaded from store. If store is nil, votes are
+// kept in memory only.
 func NewVoter(store VoteStore) (*Voter, error) {
 	v := &Voter{store: store, started: time.Now(), wall: time.Now, votes: election.NewVotes()}
 	if store != nil {
@@ -171,8 +171,7 @@ func (v *Voter) setJobSet(id string) {
 	v.publish()
 }
 
-// learnRan records one-shots as run, and for whom as far as that is known. It reports
-// whether that was news.
+// learnRan records one-shots as run, with their holders if known. It reports whether anything changed.
 func (v *Voter) learnRan(jobSetID string, jobs []string, holders map[string]string) bool {
 	if len(jobs) == 0 {
 		return false
@@ -202,5 +201,5 @@ func (v *Voter) publish() bool {
 	return true
 }
 
-// told returns what peers are told of one-shots.
+// told returns the one-shot state advertised to peers.
 func (v *Voter) told() *oneShots { return v.ran.Load() }
