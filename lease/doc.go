@@ -1,21 +1,19 @@
 // Package lease coordinates nodes through a record in an existing store: etcd, Kubernetes or Consul. The
 // node that holds the record is the leader; the others wait for it to become free.
 //
-// [Manager] is the part that all stores share: it acquires, renews and observes the
-// record, lets leadership end by this process's own clock, claims firings, tells which
-// jobs still run, and produces the [election.View] that the scheduler decides by. A
-// [Store] is what differs between them.
+// [Manager] has the logic common to all stores. It acquires, renews and watches the record, expires
+// leadership by the local clock, claims firings, reports running jobs, and produces the [election.View]
+// for the scheduler. A [Store] implements the store-specific operations.
 //
 // # What makes it safe
 //
-// A holder takes itself for one only until its last successful renewal + the lease's
-// duration - [ClockMargin], counted from before the renewal was sent, by a clock that
-// nobody sets. That keeps two nodes from acting at once. It does not make a firing run
-// once: a process may stand still between its decision and the start. So each Leader
-// firing is claimed in the store, in one operation with the proof that the claimant
-// still holds the record, and no claim is given to two processes.
+// A holder acts as leader only until its last successful renewal + the lease duration - [ClockMargin],
+// measured on a monotonic clock from before the renewal was sent. This prevents two nodes from leading
+// at once. It does not prevent duplicate runs, because a process may be paused between deciding to start
+// a job and starting it. Each Leader firing is therefore claimed in the store, atomically with a check
+// that the claimant still holds the record. No claim is granted to two processes.
 //
-// The rules of observing a record and of taking over one that nobody renews follow the
-// leader election of the Kubernetes client library: a challenger counts from its own
-// first sight of the record as it is, never from a time that another machine wrote.
+// Observing a record and taking over an expired one follow the leader election of the Kubernetes client
+// library: a challenger measures from when it first saw the current version of the record, never from a
+// timestamp written by another machine.
 package lease

@@ -59,8 +59,8 @@ type Manager struct {
 	wasRead  bool
 	stale    bool // something happened since: read before anything else
 	record   sighting
-	// vanished is until when a record counts as held that was removed, but not by its
-	// holder: that may not have noticed yet.
+	// vanished is the time until which a record deleted by a third party still counts as held, because its
+	// holder may not have noticed yet.
 	vanished time.Duration
 
 	others     sightings                // marks of other processes, by instance
@@ -87,8 +87,7 @@ type Manager struct {
 	reloadFailure string // only of the goroutine that passes
 }
 
-// New returns a Manager of cfg. It touches nothing yet. The Manager owns the store from
-// then on.
+// New returns a Manager for cfg without contacting the store. The Manager takes ownership of the store.
 func New(cfg Config) (*Manager, error) {
 	if cfg.Store == nil || cfg.Identity.NodeName == "" || cfg.Identity.InstanceID == "" {
 		return nil, errors.New("lease: a store, a node name and an instance id are needed")
@@ -147,8 +146,8 @@ func (m *Manager) Start(ctx context.Context) error {
 	return nil
 }
 
-// Resign gives leadership up at once, and for good. It returns once the store has freed
-// the lease, or when ctx ends: then the others wait until the lease is over by itself.
+// Resign gives up leadership immediately and permanently. It returns when the store has freed the lease.
+// If ctx ends first, the other nodes must wait for the lease to expire.
 func (m *Manager) Resign(ctx context.Context) error {
 	m.mu.Lock()
 	if m.phase == running {
@@ -208,7 +207,7 @@ func (m *Manager) SetJobSet(id string, unclaimed map[string]bool) {
 	m.wake()
 }
 
-// Reload takes over credentials and certificates whose files changed.
+// Reload loads credentials and certificates whose files changed.
 func (m *Manager) Reload() error { return m.store.Reload() }
 
 // Updates is signalled, never blocking and coalesced, after the view has changed.

@@ -23,17 +23,15 @@ var (
 	ErrFull = errors.New("the store has no space left")
 )
 
-// Store is one record in a coordination store, and what is kept beside it, as one
-// process uses it. All methods are safe for concurrent use, and give up when ctx ends;
-// Acquire, Renew and Release are never called by two goroutines at once. An error that
-// is none of these means that it is not known what the store did: it could not be reached,
-// did not answer in time, or refused this node's credentials. Its text goes to the log and
-// to people: it names what failed and what would be right, and no secret.
+// Store gives one process access to the leader record and related data in a coordination store. All
+// methods are safe for concurrent use and return when ctx ends; Acquire, Renew and Release are never
+// called concurrently. Any error other than the sentinels above means that the outcome is unknown: the
+// store was unreachable, timed out or rejected the credentials. Errors are logged and shown to users, so
+// they must name the failure and the remedy and contain no secrets.
 //
 // A Store keeps no goroutine once its last call has returned, unless Close ends it.
 type Store interface {
-	// Read returns the record and its surroundings as they are now: not from a cache
-	// of the store that may be behind.
+	// Read returns the current record and related data, never from a cache that may be stale.
 	Read(ctx context.Context) (Snapshot, error)
 	// Acquire makes this process the holder if the record still matches seen: free, unchanged (in stores
 	// whose records do not expire), or held by this process. It returns ErrHeld if another process acquired
@@ -42,8 +40,8 @@ type Store interface {
 	// Renew prolongs the hold. ErrLost means that it is over. The granted duration may
 	// differ from the one before.
 	Renew(ctx context.Context, hold Hold) (Hold, error)
-	// Release frees the record for the next holder at once, and tells in the record
-	// that it was given up on purpose. ErrLost if it was over before.
+	// Release frees the record immediately and marks it as released voluntarily. It returns ErrLost if the
+	// hold had already ended.
 	Release(ctx context.Context, hold Hold) error
 	// Watch calls changed, from one goroutine at a time, whenever another process may
 	// have changed the record or its mark, until ctx ends or the store ends the watch
@@ -51,18 +49,15 @@ type Store interface {
 	// takeovers faster; nothing relies on it.
 	Watch(ctx context.Context, changed func()) error
 
-	// Claim gives scheduled firings to this process: each that no other process was
-	// given before, ever. That is one operation in the store with the proof that the
-	// hold stands, for as many firings at once as the store's limits allow; one that
-	// is taken does not fail the others. mark, unless nil, is written in the same
-	// operation, before any of the firings can start; jobs of earlier marks may stay
-	// until SetMark. The verdicts are in the order of the firings; those that could not be
-	// settled are Pending, and then err tells why: ErrLost, or a failure. A write whose answer was lost is read back before it
-	// counts as anything. marks are those of other processes.
+	// Claim grants this process each scheduled firing that was never granted to another. The write is atomic
+	// with a check that the hold is valid, and covers as many firings as the store's limits allow; one that
+	// is already taken does not fail the others. A non-nil mark is written in the same operation, before any
+	// firing can start; jobs of earlier marks may remain until SetMark. Verdicts are in the order of
+	// firings. Undecided ones are Pending, and err gives the reason: ErrLost or a failure. If the response
+	// to a write is lost, the result is read back first. marks are those of other processes.
 	Claim(ctx context.Context, hold Hold, firings []election.Firing, mark *Mark) (verdicts []election.Verdict, marks []Mark, err error)
-	// Claimed tells what would become of scheduled firings: Denied, with the holder and
-	// the hold if they are known, for those that a process was given or that are too old
-	// to tell, else Pending.
+	// Claimed looks up scheduled firings without claiming them. Those already granted or too old to check
+	// are Denied, with the holder and hold if known. The others are Pending.
 	Claimed(ctx context.Context, firings []election.Firing) ([]election.Verdict, error)
 	// ClaimReboot is Claim for @reboot one-shots under the job-set id. A grant is the
 	// record that the job ran.
@@ -84,26 +79,24 @@ type Store interface {
 	// PageLimit returns how many bytes a page may have.
 	PageLimit() int
 
-	// Tidy removes what the holder of the record has to remove from time to time, such
-	// as old claims. now is the wall clock's, clock a steady one's. It is called about
-	// once a minute, never by two goroutines at once.
+	// Tidy does the holder's periodic cleanup, such as deleting old claims. now is wall time and clock is
+	// monotonic time. It is called about once a minute, never concurrently.
 	Tidy(ctx context.Context, hold Hold, now time.Time, clock time.Duration) error
 
-	// Reload takes over credentials and certificates whose files changed, and returns
-	// why it could not; then the ones in use stay. It is called about once a minute, and
-	// does nothing if nothing changed.
+	// Reload loads credentials and certificates whose files changed. On error, the current ones stay in use.
+	// It is called about once a minute and does nothing if no file changed.
 	Reload() error
-	// Close gives back what the store holds. It does not release the record.
+	// Close frees the Store's resources. It does not release the record.
 	Close() error
 }
 
-// Identity is who a process is to its store.
+// Identity identifies a process to its store.
 type Identity struct {
 	NodeName   string // for people; two processes may bear one
 	InstanceID string // of this process alone
 }
 
-// Snapshot is what one Read tells.
+// Snapshot is the result of one Read.
 type Snapshot struct {
 	Record Record
 	Ran    RanRecord
@@ -114,7 +107,7 @@ type Snapshot struct {
 
 // Record is the leader record as it was read.
 type Record struct {
-	// Holder is the name of the holder as people know it, "" if the record is free.
+	// Holder is the holder's display name, or "" if the record is free.
 	Holder string
 	// HolderID is different for every process that acquires the record; "" if it is
 	// free.
@@ -126,8 +119,8 @@ type Record struct {
 	Own bool
 	// Version changes whenever the record is written.
 	Version string
-	// Stands is how long the record keeps its holder although it does not change, if
-	// the store leaves it to challengers to judge that; 0 if the store frees it.
+	// Stands is how long an unchanged record remains held, for stores in which challengers decide on expiry.
+	// It is 0 if the store expires the record itself.
 	Stands time.Duration
 	// Released: the record is free because its last holder gave it up.
 	Released bool
@@ -146,7 +139,7 @@ type Hold struct {
 	// Duration is how long the store grants the hold without a renewal, counted from
 	// when the request was sent.
 	Duration time.Duration
-	// Opaque is the store's own.
+	// Opaque is private data of the Store.
 	Opaque any
 }
 
