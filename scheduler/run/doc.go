@@ -13,10 +13,9 @@
 // written later is discarded on Linux; elsewhere the pipe is closed, and writing to it
 // raises SIGPIPE.
 //
-// Cancel and ExecutionTimeout send SIGTERM (and SIGCONT, for stopped processes) to
-// the whole group and, after KillTimeout, SIGKILL. They are not satisfied by the end
-// of the first process: a cancelled run is over when its group is empty or was sent
-// SIGKILL. Processes that made themselves a session of their own are out of reach.
+// Cancel and ExecutionTimeout send SIGTERM (and SIGCONT, for stopped processes) to the whole group, then
+// SIGKILL after KillTimeout. A cancelled run ends only when its group is empty or was sent SIGKILL, even
+// if the first process exits earlier. Processes that started their own session are not signalled.
 //
 // # What a run costs
 //

@@ -136,8 +136,7 @@ func (l *Log) SubscribeAfter(position uint64) *Subscription {
 	return s
 }
 
-// Position is how many lines of the log came up to the last one that Next returned,
-// lost ones included.
+// Position returns the number of lines up to the last one returned by Next, including lost lines.
 func (s *Subscription) Position() uint64 {
 	s.log.mu.Lock()
 	defer s.log.mu.Unlock()

@@ -14,12 +14,11 @@ const (
 	// has ended before they are closed.
 	DrainWait = 5 * time.Second
 
-	// stuckWait is how long a run waits for a stream whose pipe was closed: it is
-	// over at once unless the shared output does not take what was read.
+	// stuckWait is how long a run waits for a stream after closing its pipe. The stream ends immediately
+	// unless a write to the shared output blocks.
 	stuckWait = time.Second
 
-	// How often a cancelled run looks whether its group is gone after its first
-	// process has ended.
+	// Polling intervals for the process group of a cancelled run after its first process has exited.
 	groupPollMin = 5 * time.Millisecond
 	groupPollMax = 100 * time.Millisecond
 )

@@ -2,11 +2,11 @@ package run
 
 import "sync"
 
-// Reaper collects orphans: processes that a job left behind and that the system made
-// children of this process, because it is PID 1 or a subreaper. Nobody else would.
+// Reaper reaps orphans: processes left by a job and reparented to this process because it is PID 1 or a
+// subreaper. They would otherwise remain zombies.
 //
-// A reaper that waits for any child takes the exit status of children that others
-// wait for. This one looks first, without taking, and then waits for one pid:
+// Waiting for any child would consume exit statuses that other code is waiting for. Reaper therefore
+// peeks first and then waits for a specific pid, but:
 //
 //   - not for a run started through Reaper.Start. A run's fork and the entry of its
 //     pid happen under one lock, so there is no moment at which a run that has ended
@@ -26,7 +26,7 @@ type Reaper struct {
 	logger
 }
 
-// Start is like the function Start, and keeps the reaper away from the run.
+// Start is like the function Start, but excludes the run from reaping.
 func (r *Reaper) Start(spec Spec) *Process {
 	return start(&spec, func(l *launch) (*child, error) {
 		r.forking.RLock()

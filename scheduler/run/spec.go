@@ -9,8 +9,8 @@ import (
 	"github.com/yacron2/yacron2/scheduler/run/cgroup"
 )
 
-// Spec describes one run of one command, complete: apart from a bare program name,
-// which is searched in the PATH of Env, nothing is looked up at start.
+// Spec fully describes one run of one command. The only lookup at start is that of a bare program name
+// in the PATH of Env.
 type Spec struct {
 	JobName string   // for StreamPrefix and texts
 	Argv    []string // program and arguments; never empty
