@@ -144,8 +144,7 @@ func (s *Schedule) NeverFires(from time.Time, loc *time.Location) bool {
 	return !s.reboot && s.Next(from, loc).IsZero()
 }
 
-// Warnings lists, in sentences for a person, what the schedule says but probably
-// does not mean.
+// Warnings returns human-readable descriptions of likely mistakes in the schedule.
 func (s *Schedule) Warnings() []string { return append([]string(nil), s.warnings...) }
 
 // ceilDiv divides rounding up; b > 0.

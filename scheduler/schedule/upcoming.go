@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Occurrence is one coming firing, for people.
+// Occurrence is an upcoming firing, for display.
 type Occurrence struct {
 	At    time.Time // UTC
 	Local time.Time // the same instant in the job's zone

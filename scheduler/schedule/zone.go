@@ -26,19 +26,18 @@ func segmentAt(t int64, loc *time.Location) segment {
 	if !end.IsZero() {
 		s.end = end.Unix()
 		if s.end <= t {
-			// ZoneBounds takes every year that is extrapolated from a rule for
-			// one of 365 days, so the last day of a leap year lies beyond the
-			// end that it reports. A year's last segment does reach to its end.
+			// ZoneBounds assumes 365 days for years extrapolated from a rule, so the last day of a leap year is past
+			// the end it reports. Extend the segment to the end of the year.
 			s.end = t - t%secondsPerDay + secondsPerDay
 		}
 	}
 	return s
 }
 
-// shown returns up to which civil time (exclusive) the clock had got when the segment
-// began. It is later than the segment's first civil time if the clock was set back,
-// earlier if it was set forward. near is an instant of the segment: far away from its
-// start the answer can't matter and is not looked up.
+// shown returns the civil time (exclusive) that the clock had reached when the segment began. It is
+// after the segment's first civil time if the clock was set back, and before it if set forward. near is
+// an instant in the segment; if it is far from the start, the result is irrelevant and the lookup is
+// skipped.
 func (s segment) shown(near int64, loc *time.Location) int64 {
 	if s.start == math.MinInt64 {
 		return math.MinInt64
