@@ -189,7 +189,7 @@ const (
 	outOfService
 )
 
-// ready returns why the agent does not work; nil if it does.
+// ready returns the reason why the agent is not ready, or nil.
 func (a *Agent) ready() error {
 	switch a.service.Load() {
 	case notStarted:

@@ -14,8 +14,8 @@ import (
 	"github.com/yacron2/yacron2/scheduler/report"
 )
 
-// standing tells whether this node reports what concerns the whole cluster: the one that runs
-// PreferLeader jobs does.
+// standing returns whether this node reports cluster-wide problems. The node that runs PreferLeader jobs
+// does.
 func (a *Agent) standing() alarm.Standing {
 	alone := alarm.Standing{Speaks: true, Alive: func(string) bool { return false }}
 	if a.config.Load().Cluster == nil {
@@ -101,7 +101,7 @@ func (a *Agent) heartbeat() {
 	a.reports.reporter.Report(&report.Hooks{Healthchecks: a.config.Load().Heartbeat}, &report.Report{Hook: report.OnHeartbeat, Node: a.node(), Success: true})
 }
 
-// limits gives the metrics what is watched of the jobs.
+// limits returns the monitored limits of each job, for the metrics.
 func (a *Agent) limits() map[string][]metrics.Limit {
 	all := make(map[string][]metrics.Limit)
 	for job, checks := range a.alarms.Checks() {

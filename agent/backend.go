@@ -16,7 +16,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler"
 )
 
-// gossipBackend adapts a gossip manager to what the agent drives.
+// gossipBackend adapts a gossip manager to the backend interface.
 type gossipBackend struct {
 	*gossip.Manager
 	log     hclog.Logger
@@ -25,7 +25,7 @@ type gossipBackend struct {
 
 var _ backend = (*gossipBackend)(nil)
 
-// SetJobSet tells the peers of a new job set.
+// SetJobSet announces a new job set to the peers.
 func (b *gossipBackend) SetJobSet(set jobSet) {
 	b.Manager.SetJobSet(set.id, set.claimedJobs())
 }
@@ -45,9 +45,8 @@ func (b *gossipBackend) Adopt(next *config.Cluster) {
 	}
 }
 
-// sameGossip reports whether a running manager may stay. The others are told what
-// differs otherwise, or it is part of every session. The order of the peers means
-// nothing, and a node's name does not change while the agent runs.
+// sameGossip reports whether a running manager can be kept. The compared settings are announced to peers
+// or are part of every session. Peer order is ignored, and the node name cannot change at run time.
 func sameGossip(a, b *config.Cluster) bool {
 	if a.Gossip == nil || b.Gossip == nil {
 		return false
@@ -55,7 +54,7 @@ func sameGossip(a, b *config.Cluster) bool {
 	return reflect.DeepEqual(essentials(a), essentials(b))
 }
 
-// essentials is a section without what a running manager takes over.
+// essentials returns the section without the settings that a running manager can adopt.
 func essentials(c *config.Cluster) config.Cluster {
 	out, g := *c, *c.Gossip
 	out.NodeName, out.Tags, out.Gossip = "", nil, &g
@@ -64,8 +63,8 @@ func essentials(c *config.Cluster) config.Cluster {
 	return out
 }
 
-// claimedJobs lists the jobs whose firings one node runs. Those that this machine cannot run,
-// for want of an account, are among them: it votes on them all the same.
+// claimedJobs lists the jobs whose firings run on a single node. It includes jobs whose account is
+// missing on this machine, because this node still votes on them.
 func (s jobSet) claimedJobs() []string {
 	var names []string
 	for name, j := range s.jobs {
@@ -97,8 +96,8 @@ func (a *Agent) blueprint(cfg *config.Config) *blueprint {
 	}
 }
 
-// gossipConfig is the section as a manager takes it, without what lives
-// longer than it.
+// gossipConfig converts the cluster section to a manager's config, without state that outlives the
+// manager.
 func (a *Agent) gossipConfig(cluster *config.Cluster) gossip.Config {
 	g := gossip.DefaultConfig()
 	g.NodeName = a.node()
@@ -141,8 +140,8 @@ func (a *Agent) newGossip(cluster *config.Cluster, set jobSet, voter *gossip.Vot
 	return &gossipBackend{Manager: m, log: a.log, cluster: cluster}, nil
 }
 
-// checkGossip returns why a manager of the section could not start now. The port cannot be
-// tried while the manager of the section before (nil: none) still has it.
+// checkGossip checks that a manager for the section could start now. The port cannot be tested while the
+// manager of the previous section (nil if none) is bound to it.
 func (a *Agent) checkGossip(before, cluster *config.Cluster) error {
 	g := a.gossipConfig(cluster)
 	if err := g.Validate(); err != nil {
@@ -159,8 +158,7 @@ func (a *Agent) checkGossip(before, cluster *config.Cluster) error {
 
 func portOf(address string) string { return address[strings.LastIndexByte(address, ':')+1:] }
 
-// needRunning reports whether a firing of the job may start only after the peers have
-// told whether it still runs there.
+// needRunning reports whether a firing must wait for the peers to report if the job is still running.
 func (a *Agent) needRunning(job string) bool {
 	status, ok := a.dispatcher.Job(job)
 	return ok && status.Job.ConcurrencyPolicy != scheduler.Allow && status.Job.ClusterPolicy == election.Leader

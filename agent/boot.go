@@ -19,8 +19,8 @@ type bootRecord struct {
 	boot string // "" if every start of the agent counts as a boot
 }
 
-// newBootRecord returns the record in the data directory, or without one in the folder for
-// what lasts until the next boot.
+// newBootRecord returns the record in the data directory or, without one, in the runtime directory,
+// which is cleared at boot.
 func newBootRecord(dataDir string) bootRecord {
 	if dataDir == "" {
 		dataDir = "/run/yacron2"

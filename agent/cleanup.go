@@ -6,14 +6,14 @@ import (
 	"fmt"
 )
 
-// cleanup is one named step of the way down.
+// cleanup is one named shutdown step.
 type cleanup struct {
 	name string
 	run  func(context.Context) error
 }
 
-// cleanupStack undoes, in reverse order, what was set up. The same stack serves a
-// failed New, a failed Start and an orderly Stop, so that there is one way down.
+// cleanupStack undoes setup steps in reverse order. A failed New, a failed Start and Stop all use it, so
+// there is a single shutdown path.
 type cleanupStack []cleanup
 
 func (s *cleanupStack) push(name string, run func(context.Context) error) {

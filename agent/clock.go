@@ -9,7 +9,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler"
 )
 
-// watchClock returns what tells that the wall clock was set, nil where nothing does.
+// watchClock returns a channel that signals when the wall clock is set, or nil if that is unavailable.
 func (a *Agent) watchClock(log hclog.Logger) <-chan struct{} {
 	watch, err := scheduler.WatchClock()
 	if err != nil {
@@ -23,6 +23,6 @@ func (a *Agent) watchClock(log hclog.Logger) <-chan struct{} {
 	return watch.C()
 }
 
-// releaseMemory gives back to the system what reading a configuration took: much more
-// than it leaves behind, and an idle agent would not need it again for hours.
+// releaseMemory returns free memory to the OS. Loading a configuration allocates much more than it
+// retains, and an idle agent would not reuse that memory for hours.
 func releaseMemory() { debug.FreeOSMemory() }

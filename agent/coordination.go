@@ -18,13 +18,13 @@ const (
 	lastRestart  = 5 * time.Second
 )
 
-// backend is a coordination backend as the agent drives it.
+// backend is the agent's interface to a coordination backend.
 type backend interface {
 	scheduler.Coordinator
-	// SetJobSet tells the cluster of a new job set without a restart.
+	// SetJobSet announces a new job set to the cluster without a restart.
 	SetJobSet(set jobSet)
-	// Suits reports whether the backend may stay under another cluster section; Adopt
-	// puts one that does into effect. Neither is called by two goroutines at once.
+	// Suits reports whether the backend can keep running with a new cluster section; Adopt applies such a
+	// section. Neither is called concurrently.
 	Suits(next *config.Cluster) bool
 	Adopt(next *config.Cluster)
 }
@@ -39,12 +39,12 @@ type jobSet struct {
 type blueprint struct {
 	cluster *config.Cluster
 	build   func(set jobSet) (backend, error)
-	// check returns why what build makes could not start, in the place of a backend that
-	// runs by the section before; nil: there was no section. It changes nothing.
+	// check tests, without side effects, that the new backend could replace one configured by before (nil if
+	// there was no cluster section).
 	check func(before *config.Cluster) error
 }
 
-// claimsLimit bounds how long claims under way hold up the end of coordination.
+// claimsLimit bounds how long in-flight claims delay the shutdown of coordination.
 const claimsLimit = 2 * time.Second
 
 // coordination keeps one backend running: it starts it, tries again while it cannot
@@ -60,8 +60,7 @@ type coordination struct {
 	done   chan struct{}
 
 	change sync.Mutex // held while a backend is started or stopped
-	// gone: what is installed was stopped, and nothing has taken its place yet. Guarded
-	// by change.
+	// gone is set if the installed backend was stopped and not yet replaced. Guarded by change.
 	gone bool
 
 	mu      sync.Mutex // guards what follows, and is never held over a call
@@ -132,8 +131,8 @@ func (c *coordination) Apply(ctx context.Context, plan *blueprint, set jobSet) {
 		old.Adopt(plan.cluster)
 		old.SetJobSet(set)
 	case old != nil && plan != nil:
-		// Its last view, in which this node hands over, stays until the next one: to have
-		// no coordination would let PreferLeader jobs run here and elsewhere.
+		// Keep the old backend's final view (the handover) until there is a new one. Without a coordinator,
+		// PreferLeader jobs could run both here and elsewhere.
 		c.log.Info("cluster section changed: coordination is built anew")
 		c.stopBackend(ctx, old)
 		c.gone = true
@@ -152,7 +151,7 @@ func (c *coordination) Apply(ctx context.Context, plan *blueprint, set jobSet) {
 	c.wake()
 }
 
-// uninstall makes known that nothing coordinates any more, if that is so. change is held.
+// uninstall removes the installed coordinator if its backend has stopped. change is held.
 func (c *coordination) uninstall() {
 	if c.gone {
 		c.gone = false
@@ -231,7 +230,7 @@ func (c *coordination) attempt(ctx context.Context) {
 		c.gone = false
 		c.install(b)
 		if resigned {
-			// While it started: it must not be taken for a node that goes on.
+			// Resign was called during startup. Peers must learn that this node is stopping.
 			if err := b.Resign(ctx); err != nil {
 				c.log.Warn("leadership was not handed over cleanly", "error", err)
 			}
@@ -305,7 +304,7 @@ func (c *coordination) running() backend {
 	return c.current
 }
 
-// Troubles says what keeps the running backend from doing its part, as far as it tells.
+// Troubles returns the problems that the running backend reports, if any.
 func (c *coordination) Troubles() []string {
 	if b, tells := c.running().(interface{ Troubles() []string }); tells {
 		return b.Troubles()
@@ -313,8 +312,8 @@ func (c *coordination) Troubles() []string {
 	return nil
 }
 
-// CertificateExpiry returns when the certificates end that the running backend uses among
-// nodes, its own and the first of its authorities; zero if it uses none.
+// CertificateExpiry returns the expiry of the running backend's node certificate and the earliest expiry
+// of its CAs; zero if it uses none.
 func (c *coordination) CertificateExpiry() (own, authority time.Time) {
 	b, uses := c.running().(interface {
 		CertificateExpiry() (own, authority time.Time)

@@ -12,7 +12,7 @@ import (
 	"github.com/yacron2/yacron2/internal/readfile"
 )
 
-// fileState tells one content of a file from the next.
+// fileState is a fingerprint used to detect changes to a file.
 type fileState struct {
 	exists   bool
 	modified time.Time
@@ -47,7 +47,7 @@ func stateOf(name string) fileState {
 	if err != nil {
 		return fileState{exists: !errors.Is(err, fs.ErrNotExist)}
 	}
-	// A failing EvalSymlinks leaves the target empty: then the rest must tell.
+	// If EvalSymlinks fails, target is empty and only the other fields detect changes.
 	target, _ := filepath.EvalSymlinks(name)
 	owner, _ := config.FileOwner(info)
 	return fileState{exists: true, modified: info.ModTime(), size: info.Size(), mode: info.Mode(), owner: owner, target: target}

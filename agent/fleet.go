@@ -8,7 +8,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler"
 )
 
-// summaries is what this node tells the fleet about its jobs.
+// summaries returns the job summaries that this node sends to its peers.
 func (a *Agent) summaries() (map[string]gossip.JobSummary, bool) {
 	now := time.Now()
 	own := a.dispatcher.Summaries()

@@ -15,7 +15,7 @@ import (
 	"github.com/yacron2/yacron2/lease/kubernetes"
 )
 
-// leaseBackend adapts the manager of a lease to what the agent drives.
+// leaseBackend adapts a lease manager to the backend interface.
 type leaseBackend struct {
 	*lease.Manager
 	log     hclog.Logger
@@ -24,7 +24,7 @@ type leaseBackend struct {
 
 var _ backend = (*leaseBackend)(nil)
 
-// SetJobSet makes the store's record of @reboot jobs the one of a new job set.
+// SetJobSet switches the store's record of @reboot jobs to a new job set.
 func (b *leaseBackend) SetJobSet(set jobSet) { b.Manager.SetJobSet(set.id, set.unclaimed()) }
 
 // unclaimed returns the PreferLeader jobs whose firings are not claimed in a lease store,
@@ -68,7 +68,7 @@ func (b *leaseBackend) Adopt(next *config.Cluster) {
 	}
 }
 
-// openStore returns the store of a lease backend, and how to ask it.
+// openStore returns the store of a lease backend and its timing parameters.
 func (a *Agent) openStore(cluster *config.Cluster) (lease.Store, lease.Timing, error) {
 	id := lease.Identity{NodeName: a.node(), InstanceID: a.instanceID}
 	if cluster.Etcd != nil {
@@ -176,8 +176,7 @@ func (a *Agent) newLease(cluster *config.Cluster, set jobSet) (backend, error) {
 	return &leaseBackend{Manager: m, log: a.log, cluster: cluster}, nil
 }
 
-// checkLease returns why the backend of the section could not start now. A store that
-// does not answer is no reason.
+// checkLease checks that the section's backend could start now. An unreachable store is not an error.
 func (a *Agent) checkLease(cluster *config.Cluster) error {
 	store, _, err := a.openStore(cluster)
 	if err != nil {

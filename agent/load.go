@@ -13,6 +13,5 @@ func Explain(opts Options) (*config.Config, config.Diagnostics) {
 	return config.Load(s)
 }
 
-// Ping returns when the scheduler has answered. An agent whose scheduler hangs does not
-// return from it, which is how a watchdog tells.
+// Ping blocks until the scheduler responds, which lets a watchdog detect a hung scheduler.
 func (a *Agent) Ping() { a.dispatcher.Job("") }

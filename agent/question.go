@@ -16,7 +16,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler/slots"
 )
 
-// question is what a node asks another one. One of its fields is set.
+// question is a request to another node. One of its fields is set.
 type question struct {
 	Slots  *slots.Sheet   `json:"slots,omitempty"`  // who holds the slots of shared limits?
 	Jobs   config.JobSums `json:"jobs,omitempty"`   // in which jobs does the node differ?
@@ -62,7 +62,7 @@ func (a *Agent) answer(asked json.RawMessage) (json.RawMessage, error) {
 	return json.Marshal(out)
 }
 
-// carry does what another node asks for, unless the configuration forbids it.
+// carry executes an order from another node, unless the configuration forbids it.
 func (a *Agent) carry(o httpapi.Order) api.Start {
 	if web := a.config.Load().Web; web != nil && !web.RemoteStart {
 		return api.Start{State: api.StartFailed, Reason: "node " + a.node() + " takes no orders from other nodes (web.remoteStart)"}
@@ -132,7 +132,7 @@ const (
 	mostFoundText = 300 // bytes of a line
 )
 
-// search looks for a text in the output that this node keeps of its own runs, in whatever case.
+// search finds text, ignoring case, in the stored output of this node's runs.
 func (a *Agent) search(text string) (found []httpapi.Found) {
 	text = strings.ToLower(text)
 	end := time.Now().Add(searchTime)

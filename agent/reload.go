@@ -64,8 +64,7 @@ func (a *Agent) ReloadFor(ctx context.Context, trigger Trigger) error {
 	} else {
 		status.LoadedAt = status.At
 		status.Reloads++
-		// The new configuration may read other files. Those that were looked at before
-		// may have changed since.
+		// The new configuration may read other files, and those stamped earlier may have changed since.
 		a.seen = stampFiles(a.watched())
 		for name := range a.seen {
 			if was, ok := stamps[name]; ok {
@@ -80,7 +79,7 @@ func (a *Agent) ReloadFor(ctx context.Context, trigger Trigger) error {
 	return status.Failure
 }
 
-// reload does all that can fail first, and then what cannot.
+// reload performs every step that can fail before it applies any change.
 func (a *Agent) reload(ctx context.Context) (config.Diagnostics, error) {
 	cfg, diags := Load(a.opts)
 	if diags.HasErrors() {
@@ -138,8 +137,8 @@ func (a *Agent) logProblems(err error) {
 	}
 }
 
-// logRemarks logs the warnings and notes of a configuration. What a note says often holds
-// for many jobs, and is read again with each reload: it is logged for the first of them.
+// logRemarks logs the warnings and notes of a configuration. A note often applies to many jobs and
+// recurs on each reload, so it is logged for the first job only.
 func (a *Agent) logRemarks(diags config.Diagnostics) {
 	alike := make(map[string]int)
 	for _, d := range diags {
@@ -165,7 +164,7 @@ func (a *Agent) logRemarks(diags config.Diagnostics) {
 	}
 }
 
-// problemPairs puts a problem into the pairs of a log line.
+// problemPairs converts a diagnostic to key-value pairs for logging.
 func problemPairs(what string, d config.Diagnostic) []any {
 	pairs := []any{"at", d.Position()}
 	for _, p := range []struct{ key, value string }{{"job", d.Job}, {"key", d.Key}, {what, d.Message}, {"hint", d.Hint}} {

@@ -9,13 +9,13 @@ import (
 	"github.com/yacron2/yacron2/scheduler/run"
 )
 
-// reapingRunner starts real processes, and collects the orphans that fall to this one.
+// reapingRunner starts OS processes and reaps orphans that are reparented to this process.
 type reapingRunner struct{ reaper *run.Reaper }
 
 // Start starts what spec says.
 func (r reapingRunner) Start(spec run.Spec) scheduler.Process { return r.reaper.Start(spec) }
 
-// newRunner returns what starts processes. As PID 1, in a container, it also reaps.
+// newRunner returns the process runner. As PID 1 in a container, it also reaps orphans.
 func (a *Agent) newRunner(log hclog.Logger) scheduler.Runner {
 	if !run.IsReaper() {
 		return scheduler.ProcessRunner{}

@@ -17,8 +17,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// recordsLimit bounds how long the end of the agent waits for the other nodes to take its
-// newest records.
+// recordsLimit bounds how long shutdown waits for peers to receive the newest records.
 const recordsLimit = time.Second
 
 // peers connects the ledger to the other nodes through a gossip manager.
@@ -45,7 +44,7 @@ func (p peers) Ask(ctx context.Context, process string, body json.RawMessage) (j
 	return answer, err
 }
 
-// share lets the records of this node travel by the backend that runs now.
+// share replicates this node's records through the current backend.
 func (a *Agent) share(c scheduler.Coordinator) {
 	var network ledger.Network
 	var board ledger.Board
@@ -59,7 +58,7 @@ func (a *Agent) share(c scheduler.Coordinator) {
 	a.ledger.Post(board)
 }
 
-// received takes in what other nodes have written into the store of a lease.
+// received imports the pages that other nodes wrote to the lease store.
 func (a *Agent) received(pages []lease.Page) {
 	for _, p := range pages {
 		if err := a.ledger.Received(p.Data); err != nil {
@@ -68,7 +67,7 @@ func (a *Agent) received(pages []lease.Page) {
 	}
 }
 
-// records gives the HTTP API what is known of all nodes.
+// records exposes the records of all nodes to the HTTP API.
 type records struct{ *Agent }
 
 var _ httpapi.Records = records{}

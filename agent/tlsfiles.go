@@ -13,8 +13,8 @@ import (
 	"github.com/yacron2/yacron2/internal/readfile"
 )
 
-// renewBefore is how long before its end a certificate is reported. One that is issued for
-// a short time is reported in the last third of it.
+// renewBefore is how long before expiry a certificate is reported. A short-lived certificate is reported
+// in the last third of its lifetime.
 const renewBefore = 14 * 24 * time.Hour
 
 // tlsCheck collects what is wrong with the TLS files of one section.

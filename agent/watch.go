@@ -20,10 +20,9 @@ const (
 	// settleTime is how long files must be left alone before they are read: editors and
 	// deployment tools write several, and in several steps.
 	settleTime = 200 * time.Millisecond
-	// settleLimit bounds the wait where something writes all the time.
+	// settleLimit bounds the wait if files change continuously.
 	settleLimit = 2 * time.Second
-	// checkInterval is how often files are compared without any notice: network file
-	// systems give none.
+	// checkInterval is the polling interval. Network file systems send no change notifications.
 	checkInterval = time.Minute
 )
 
@@ -35,7 +34,7 @@ type watcher struct {
 	done   chan struct{}
 }
 
-// watched lists the files of which a change counts.
+// watched lists the files whose changes trigger a reload.
 func (a *Agent) watched() []string { return watchedFiles(a.opts, a.config.Load()) }
 
 // watchedFiles lists what opts name, and what was read for cfg.
@@ -97,9 +96,8 @@ func (a *Agent) rewatch() {
 	}
 }
 
-// foldersOf lists the folders in which something can happen that changes what name
-// leads to: its own, name itself if it is one, and those that hold a symbolic link on
-// the way.
+// foldersOf lists the directories to watch for name: its parent, name itself if it is a directory, and
+// those that contain a symbolic link on its path.
 func foldersOf(name string) []string {
 	folders := []string{filepath.Dir(name)}
 	if info, err := os.Stat(name); err == nil && info.IsDir() {
@@ -168,6 +166,6 @@ func (w *watcher) reloadIfChanged(ctx context.Context, trigger Trigger) {
 		(trigger != TriggerCheck || !failed && !config.AccountsReturned(a.config.Load())) {
 		return
 	}
-	// What fails is logged there.
+	// ReloadFor logs its errors.
 	_ = a.ReloadFor(ctx, trigger)
 }
