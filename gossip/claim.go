@@ -37,8 +37,8 @@ type wireAnswer struct {
 	Running []string `json:"running,omitempty"`
 }
 
-// wireVote is one answer. A grant says so: what a peer leaves out, or writes in the way
-// of a version that this one does not know, grants nothing.
+// wireVote is the answer for one firing. Grants are explicit: missing fields and unknown formats never
+// count as a grant.
 type wireVote struct {
 	Granted bool   `json:"g,omitempty"`
 	Refusal string `json:"r,omitempty"`

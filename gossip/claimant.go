@@ -58,8 +58,8 @@ func pendingAll(firings []election.Firing, reason string) []election.Verdict {
 	return verdicts
 }
 
-// claimThese claims, or probes, the firings at the given places, in as many requests as
-// they need, and puts their verdicts into the same places.
+// claimThese claims or probes the firings at the indexes in places, using as many requests as needed,
+// and stores the verdicts at the same indexes.
 func (m *Manager) claimThese(ctx context.Context, firings []election.Firing, places []int, verdicts []election.Verdict, probe bool) {
 	some := make([]election.Firing, len(places))
 	for k, i := range places {
@@ -277,9 +277,8 @@ func (m *Manager) vote(c election.VoterContext, r election.ClaimRequest) []elect
 	return answers
 }
 
-// voterContext is what the voter needs besides the request and its clock. A node that
-// does not elect is in conflict with every claimant, whatever it has heard of it yet:
-// its votes may be kept nowhere.
+// voterContext returns the voter's inputs other than the request and clock. A node with elections
+// disabled reports a conflict with every claimant, because its votes may not be persisted.
 func (m *Manager) voterContext(bound, conflict bool) election.VoterContext {
 	v, set := m.View(), m.jobs.Load()
 	return election.VoterContext{

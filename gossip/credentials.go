@@ -25,7 +25,7 @@ type material struct {
 	cert tls.Certificate
 	pool *x509.CertPool
 	sum  [sha256.Size]byte // over the three files
-	// poolEnds is when the first of the authorities ends.
+	// poolEnds is the earliest expiry of the CAs.
 	poolEnds time.Time
 }
 
@@ -59,8 +59,8 @@ func (c *credentials) load() error {
 // get returns the newest good material.
 func (c *credentials) get() *material { return c.current.Load() }
 
-// expiry returns when this node's own certificate ends, and when the first of the
-// authorities that it trusts does; zero if none is loaded.
+// expiry returns the expiry of this node's certificate and the earliest expiry of its trusted CAs. Both
+// are zero if nothing is loaded.
 func (c *credentials) expiry() (own, authority time.Time) {
 	m := c.get()
 	if m == nil || m.cert.Leaf == nil {

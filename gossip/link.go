@@ -261,11 +261,10 @@ func (l *link) serve(ctx context.Context, s *session) {
 	}
 }
 
-// reverify checks the certificates on which a session rests again: no session outlives
-// them. If they are no longer good, or soon will not be, or this node's own have
-// changed, a new session is opened before the old one ends, so that a rotation leaves
-// no gap. It returns the session to go on with; after an error, which is recorded, that
-// is none.
+// reverify checks a session's certificates again, so that no session outlives them. If they are invalid
+// or about to expire, or this node's own have changed, it opens a new session before closing the old
+// one, so rotation leaves no gap. It returns the session to use. On failure it records the error, and
+// there is no usable session.
 func (l *link) reverify(ctx context.Context, s *session) (*session, error) {
 	bad := verifyChain(s.chain, l.creds.get().pool, l.server, x509.ExtKeyUsageServerAuth, time.Now())
 	if bad == nil && !l.stale && !expiresSoon(s.chain) {

@@ -69,7 +69,7 @@ func (l *listener) run(ctx context.Context) {
 			if ctx.Err() != nil || errors.Is(err, net.ErrClosed) {
 				break
 			}
-			// Out of descriptors, most likely: they come back.
+			// Most likely out of file descriptors, which is temporary.
 			delay = min(max(2*delay, 5*time.Millisecond), time.Second)
 			l.log.Warn("cannot accept connections", "error", err, "pause", delay)
 			timer := time.NewTimer(delay)
@@ -128,7 +128,7 @@ func (l *listener) serve(ctx context.Context, raw net.Conn, config *tls.Config, 
 	}
 }
 
-// refuse logs why a client was not let in, now and then.
+// refuse logs why a client was rejected, with a rate limit.
 func (l *listener) refuse(conn net.Conn, err error) {
 	if errors.Is(err, io.EOF) || errors.Is(err, net.ErrClosed) || errors.Is(err, context.Canceled) {
 		return // a port probe, or this node stops
@@ -138,8 +138,8 @@ func (l *listener) refuse(conn net.Conn, err error) {
 	}
 }
 
-// linger closes a connection so that the other end gets to read why: a close while its
-// data is still under way would reset the connection and take the alert with it.
+// linger delays closing so that the client can read the TLS alert. Closing with incoming data in flight
+// would reset the connection and discard the alert.
 func linger(conn net.Conn) {
 	if tcp, ok := conn.(*net.TCPConn); ok {
 		_ = tcp.CloseWrite()
@@ -149,8 +149,8 @@ func linger(conn net.Conn) {
 	conn.Close()
 }
 
-// gate bounds the connections that have not proved anything. When there are too many,
-// the oldest has to go: a flood then delays honest clients and does not lock them out.
+// gate limits unauthenticated connections. At the limit it evicts the oldest, so a flood delays
+// legitimate clients but does not lock them out.
 type gate struct {
 	max int
 
@@ -190,14 +190,14 @@ func (g *gate) closeAll() {
 	}
 }
 
-// limiter lets something happen once in a while and counts what it held back.
+// limiter rate-limits an event and counts the suppressed occurrences.
 type limiter struct {
 	mu   sync.Mutex
 	last time.Time
 	held int
 }
 
-// allow reports whether it may happen now, and how often it did not since.
+// allow reports whether the event may occur now, and how many were suppressed since the last one.
 func (l *limiter) allow(now time.Time, every time.Duration) (held int, ok bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -209,7 +209,7 @@ func (l *limiter) allow(now time.Time, every time.Duration) (held int, ok bool) 
 	return held, true
 }
 
-// reset lets it happen again at once.
+// reset allows the next event immediately.
 func (l *limiter) reset() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -234,7 +234,7 @@ func (h *httpListener) Accept() (net.Conn, error) {
 func (h *httpListener) Close() error   { return nil }
 func (h *httpListener) Addr() net.Addr { return h.l.ln.Addr() }
 
-// httpConn gives its place back when it is closed.
+// httpConn releases its connection slot on Close.
 type httpConn struct {
 	net.Conn
 	release func()
@@ -265,7 +265,7 @@ func peerServer(state func() []byte, log hclog.Logger) *http.Server {
 	}
 }
 
-// handshakeInbound says and hears the hello on an accepted connection.
+// handshakeInbound exchanges hellos on an accepted connection.
 func handshakeInbound(conn *tls.Conn, ours hello) (hello, error) {
 	_ = conn.SetDeadline(time.Now().Add(handshakeTimeout))
 	if err := writeHello(conn, ours); err != nil {

@@ -10,8 +10,7 @@ import (
 // checkEvery is how often certificates, clocks and old votes are looked at, at least.
 const checkEvery = time.Minute
 
-// From expiryWarning before its end on, this node's certificate is warned about once in
-// expiryEvery.
+// A warning is logged once per expiryEvery when this node's certificate expires within expiryWarning.
 const (
 	expiryWarning = 14 * 24 * time.Hour
 	expiryEvery   = 24 * time.Hour
@@ -96,8 +95,8 @@ func (m *Manager) round(ctx context.Context) bool {
 // announceGap is the least time between two version announcements, with few peers.
 const announceGap = 10 * time.Millisecond
 
-// announce tells the peers of new versions: at once over the open sessions, and for a
-// while through memberlist's gossip.
+// announce sends new version numbers to the peers: immediately over open sessions, and for a while
+// through memberlist's gossip.
 func (m *Manager) announce(ctx context.Context) {
 	gap := time.Duration(paceShare(len(m.links)) * float64(announceGap))
 	timer := time.NewTimer(gap)

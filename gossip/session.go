@@ -33,9 +33,8 @@ const (
 	kindTimeout = 5 * time.Second
 )
 
-// The time from one keep-alive to the next. The end that dialled rests its view on the
-// session and has to notice soon when the other is gone; the accepting end only has to
-// clean up. An answer may take as long as three keep-alives.
+// Keep-alive intervals. The dialling end must detect a dead peer quickly because its view depends on the
+// session; the accepting end only has to clean up. The response timeout is three intervals.
 const (
 	keepAlive        = time.Second
 	keepAliveInbound = 10 * time.Second
@@ -136,7 +135,7 @@ func startSession(c sessionConfig) (*session, error) {
 	return s, nil
 }
 
-// keepAlive asks the other end for a sign of life, again and again.
+// keepAlive pings the other end periodically.
 func (s *session) keepAlive(every time.Duration) {
 	timer := time.NewTimer(every)
 	defer timer.Stop()
@@ -212,7 +211,7 @@ func (s *session) accept() {
 	}
 }
 
-// endReason turns the reasons of yamux into words.
+// endReason converts yamux errors to readable messages.
 func endReason(err error) error {
 	switch {
 	case errors.Is(err, io.EOF):

@@ -50,7 +50,7 @@ type row struct {
 	snapshot snapshot
 }
 
-// snapshot is a peer's job summaries as last told.
+// snapshot holds the job summaries last received from a peer.
 type snapshot struct {
 	at        time.Time
 	jobs      map[string]JobSummary // nil: none told
@@ -139,8 +139,8 @@ func (t *table) update(change func(self *election.Self, s *election.State)) {
 // refresh computes the view again because something outside the rows changed.
 func (t *table) refresh() { t.update(func(*election.Self, *election.State) {}) }
 
-// close freezes the rows and ends the notifications: what follows is the end of this
-// node, not of its peers.
+// close freezes the rows and stops notifications, so that this node's shutdown is not recorded as a
+// failure of its peers.
 func (t *table) close() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -157,8 +157,7 @@ func (t *table) view() *election.View {
 	return t.current()
 }
 
-// reportSince returns what peers are told now, and what they were told as the given version
-// if that is still known.
+// reportSince returns the current advertised state, and the state at version if it is still retained.
 func (t *table) reportSince(version uint64) (now wireState, then *wireState) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -171,7 +170,7 @@ func (t *table) reportSince(version uint64) (now wireState, then *wireState) {
 	return *t.report(), then
 }
 
-// versionNow returns the version of what peers are told.
+// versionNow returns the version of the advertised state.
 func (t *table) versionNow() uint64 {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -185,7 +184,7 @@ func (t *table) bind(i int, instance string, certEnds time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	r := &t.rows[i]
-	// The same process may have begun to count anew, with a new manager.
+	// A new Manager in the same process restarts the version counter.
 	r.bound, r.certEnds, r.version, r.heard = instance, certEnds, 0, 0
 	bindings := make(map[string][]int, len(t.rows))
 	for i := range t.rows {
@@ -250,8 +249,8 @@ func schemeOf(jobSetID string) string {
 	return jobSetID[:i]
 }
 
-// compared notes what a comparison of this node's clock with that of the peer in row i
-// gave. instance is the one of the session.
+// compared records the measured clock offset of the peer in row i. instance is the session's instance
+// ID.
 func (t *table) compared(i int, instance string, ahead, maxError time.Duration) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -278,8 +277,8 @@ func (t *table) fail(i int, f election.Failure, scheduled bool, now time.Time) {
 	t.touch()
 }
 
-// announced notes that an instance told of a version, and returns the rows to exchange
-// with: those that have an older version.
+// announced records a version announced by an instance. It returns the rows that have an older version
+// and need an exchange.
 func (t *table) announced(instance string, version uint64) []int {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -137,8 +137,8 @@ func (w *watcher) seePeers(v *election.View) {
 	w.degenerate = degenerate
 }
 
-// seeClock logs when a peer's clock gets too far from this node's, and when it is back.
-// While it can't be measured, nothing is known, and nothing said.
+// seeClock logs when a peer's clock offset exceeds the limit and when it recovers. It logs nothing while
+// the offset cannot be measured.
 func (w *watcher) seeClock(i int, p *election.Peer) {
 	if p.Skew == nil || p.Skew.Excessive == w.skewed[i] {
 		return
@@ -159,8 +159,8 @@ func (m *Manager) warnAboutSize() {
 	}
 }
 
-// memberLogger shows what memberlist says at trace level: what matters is reported by
-// this package in its own words, and memberlist calls much an error that is none here.
+// memberLogger logs memberlist's output at trace level. This package logs the relevant events itself,
+// and many of memberlist's errors are harmless here.
 func memberLogger(l hclog.Logger) *log.Logger {
 	return log.New(memberWriter{l.Named("memberlist")}, "", 0)
 }
