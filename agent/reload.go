@@ -53,6 +53,7 @@ func (a *Agent) ReloadFor(ctx context.Context, trigger Trigger) error {
 		Reloads: before.Reloads, Failures: before.Failures,
 	}
 	status.Problems, status.Failure = a.reload(ctx)
+	a.rewatch() // before the reload is visible, so that a change after it is noticed
 	a.seen = stamps
 	if status.Failure != nil {
 		a.endVoting(a.config.Load()) // what was prepared for the rejected configuration
@@ -75,7 +76,6 @@ func (a *Agent) ReloadFor(ctx context.Context, trigger Trigger) error {
 	a.loaded.Store(&status)
 	a.metrics.Reloaded(status.At, !status.Problems.HasErrors(), status.Failure == nil)
 	a.events.Reloaded(status, a.config.Load())
-	a.rewatch()
 	return status.Failure
 }
 
