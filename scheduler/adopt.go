@@ -42,7 +42,7 @@ func (d *Dispatcher) outlived(r history.Run) *instance {
 	}
 	inst := &instance{
 		launch: launch{entry: e, trigger: Trigger(r.Trigger), attempt: r.Attempt, token: r.Token},
-		job:    e.subject, id: r.ID, started: r.StartedAt, ticket: d.slots.Occupy(r.Job, r.StartedAt, e.subject.Uses),
+		job:    e.subject, id: r.ID, started: r.StartedAt, ticket: d.slots.Occupy(r.Job, r.StartedAt, r.Uses),
 		begun: make(chan struct{}), done: make(chan struct{}),
 	}
 	if !r.Firing.IsZero() {

@@ -263,7 +263,8 @@ func (d *Dispatcher) start(inst *instance) {
 		d.noteHistory(inst.job, d.cfg.History.AddStarted(history.Run{
 			ID: inst.id, Job: inst.job.Name, Firing: inst.at(), Trigger: string(inst.trigger),
 			Attempt: inst.attempt, Repeat: inst.repeat(), Node: d.node(), StartedAt: inst.started,
-			By: inst.by, Process: processIdentity(process), Token: inst.token, Owed: inst.firing != nil && inst.firing.owed,
+			By: inst.by, Process: processIdentity(process), Token: inst.token, Uses: inst.job.Uses,
+			Owed: inst.firing != nil && inst.firing.owed,
 		}))
 		d.log.Info("job started", "job", inst.job.Name, "run", inst.id, "trigger", inst.trigger, "attempt", inst.attempt, "pid", e.PID)
 	}

@@ -109,7 +109,7 @@ func (d *Dispatcher) thinQueue(e *entry) {
 		skipped = o.list.before(job, o.list.last())
 		v.code, v.reason = CodeReplaced, "a newer firing took its place while it waited for a slot"
 		for _, old := range e.instances {
-			if old.ending == endsItself {
+			if old.ending == endsItself && old.ticket.Granted() { // a waiting manual start may be newer
 				old.ending = endReplaced
 				d.workers.Go(func() { d.end(old) })
 			}
@@ -130,8 +130,7 @@ func (d *Dispatcher) thinQueue(e *entry) {
 
 // reserve reports whether a start has its slots, and requests them if that was not done yet.
 // mu is held.
-func (d *Dispatcher) reserve(key reservationKey, due time.Time) bool {
-	job := key.entry.job
+func (d *Dispatcher) reserve(key reservationKey, job *Job, due time.Time) bool {
 	if !job.limited() {
 		return true
 	}
@@ -171,7 +170,7 @@ func (d *Dispatcher) sweepReserved() {
 		keep := !key.retry && e.owed != nil && (e.owed.busy || e.owed.parked != nil && d.phase == phaseRunning)
 		if s := e.retry; key.retry && s != nil {
 			keep = s.queued || s.waiting
-			if s.waiting && (r.ticket.Granted() || !r.ticket.Covers(e.job.Uses) || e.job.Decide(d.elect, d.view).Action != election.Run) {
+			if s.waiting && (r.ticket.Granted() || !r.ticket.Covers(d.jobIn(e, s.at).Uses) || e.job.Decide(d.elect, d.view).Action != election.Run) {
 				d.arm(s, 0)
 			}
 		}

@@ -134,7 +134,7 @@ func (d *Dispatcher) takeOwed(e *entry) *firing {
 	if f == nil {
 		return nil
 	}
-	if !d.reserve(reservationKey{entry: e}, f.at) {
+	if !d.reserve(reservationKey{entry: e}, d.jobIn(e, f.at), f.at) {
 		o.waits, o.parked = waitsForSlot, d.reserved[reservationKey{entry: e}].ticket
 		return nil
 	}

@@ -214,7 +214,7 @@ func (d *Dispatcher) relaunch(r *retryState) {
 		v.Action, v.Code, v.Reason = election.Defer, held.code, held.reason
 	}
 	switch {
-	case v.Action == election.Run && !d.reserve(reservationKey{entry: e, retry: true}, d.now()):
+	case v.Action == election.Run && !d.reserve(reservationKey{entry: e, retry: true}, d.jobIn(e, r.at), d.now()):
 		r.deferred = waitsForSlot
 		d.retryWaits(r)
 	case v.Action == election.Run && d.claimsRetries(e.job) && r.promised != nil:

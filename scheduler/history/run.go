@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/scheduler/run"
+	"github.com/yacron2/yacron2/scheduler/slots"
 )
 
 // Outcome is how a run ended, evaluated once and used by all consumers.
@@ -53,6 +54,8 @@ type Run struct {
 	// and the fencing token of its firing.
 	Process *run.Identity `json:"process,omitempty"`
 	Token   uint64        `json:"token,omitempty"`
+	// Uses has the shared limits of which a run in progress holds a slot.
+	Uses []slots.Limit `json:"uses,omitempty"`
 
 	// Unreported is set while a notification about the run is pending. See Store.Reported.
 	Unreported bool `json:"unreported,omitempty"`

@@ -233,6 +233,9 @@ func (t *Table) Obstacle(limits []Limit, view *election.View) string {
 	if len(t.tickets) > 0 && t.members.problem != "" {
 		return "waiting for a slot: " + t.members.problem
 	}
+	if len(t.tickets) > 0 && t.failed {
+		return "waiting for a slot: no majority of the nodes has stored the request"
+	}
 	return ""
 }
 

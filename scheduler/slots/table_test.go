@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -134,6 +135,9 @@ func TestSlotIsStoredBeforeItIsGranted(t *testing.T) {
 		b := c.start(t, "b", store)
 		held := c.start(t, "a", nil).Request("j", time.Now(), db(1))
 		expect(t, "false", held)
+		if why := held.table.Obstacle(db(2), nil); !strings.Contains(why, "has stored") {
+			t.Errorf("obstacle: %q", why)
+		}
 		store.full.Store(false)
 		expect(t, "true", held)
 
