@@ -1,11 +1,11 @@
-// Package alarm notices what did not happen, and reports it once: jobs that are
-// overdue, and what is wrong with the cluster. It also keeps up the heartbeat.
+// Package alarm detects overdue jobs and cluster problems, and reports each once. It also sends the
+// heartbeat.
 //
-// Every node looks at the same record, the runs and the Alarms of the history, so any of them can
-// tell. The one that runs PreferLeader jobs does: there is one as long as a node lives, with a
-// majority or without. Before it tells, it writes into the Alarm that it does, and afterwards that it
-// has. If it dies in between, the next one tells again, with the same ID. So a message arrives once,
-// and again only if its sender died, or if a node tells that cannot reach those that know of it.
+// All nodes share the runs and Alarms in the history, so any node can report. The node that runs
+// PreferLeader jobs does so, because one exists as long as any node is up, even without a majority. It
+// updates the Alarm before and after sending. If it dies in between, its successor resends the message
+// with the same ID. A message is therefore duplicated only if its sender died, or if the reporting node
+// cannot reach the nodes that know it was sent.
 //
-// A node without a majority waits a little longer: the others may have told meanwhile.
+// A node without a majority waits longer, because the others may already have reported the problem.
 package alarm

@@ -29,8 +29,7 @@ type problem struct {
 	reason   string
 }
 
-// check is one limit of a job. look returns the record as it is to go on, and the problem if there is
-// one now.
+// check is one limit of a job. look returns the updated record and the current problem, if any.
 type check struct {
 	name  string // in reports and metrics
 	limit func(*scheduler.Job) time.Duration
@@ -45,8 +44,8 @@ var checks = []check{
 	{"maxChainRuntime", func(j *scheduler.Job) time.Duration { return j.SLA.MaxChainRuntime }, (*state).unfinished, "the chain has finished"},
 }
 
-// sinceSuccess measures the time since the last success. The record keeps when that was once a run has
-// failed, since the history forgets old runs. Pauses do not count.
+// sinceSuccess measures the time since the last success, excluding pauses. After a failure, the record
+// stores the time of that success, because the history drops old runs.
 func (s *state) sinceSuccess(limit time.Duration, r history.Alarm, now time.Time) (history.Alarm, *problem) {
 	start := later(r.Since, s.success)
 	switch {
@@ -74,8 +73,8 @@ func (s *state) sinceSuccess(limit time.Duration, r history.Alarm, now time.Time
 		reason: fmt.Sprintf("no run has succeeded since %s; maxTimeSinceSuccessSeconds allows %s", instant(start), limit)}
 }
 
-// late looks for a firing that was due and has not started. One that was due while a run went on is
-// not late. What was due before the job got its schedule, or during a pause, does not count.
+// late checks for a due firing that has not started. It ignores firings that were due during a run,
+// during a pause or before the job had its schedule.
 func (s *state) late(limit time.Duration, r history.Alarm, now time.Time) (history.Alarm, *problem) {
 	if r.Since.IsZero() || r.Schedule != s.sum {
 		r.Since, r.Schedule, r.Held = now, s.sum, time.Time{}

@@ -21,19 +21,19 @@ const (
 	// memberPatience is how long a node must be missing before it is reported, to allow for a restart.
 	memberPatience = 5 * time.Minute
 
-	// quorumGrace is how long after its start a node does not miss a majority: all may be starting.
+	// quorumGrace is how long after startup a missing majority is ignored: all nodes may be starting.
 	quorumGrace = 30 * time.Second
 )
 
-// Trouble is something that is wrong with the cluster now, as this node sees it.
+// Trouble is a current cluster problem, as seen by this node.
 type Trouble struct {
 	Check string
-	// Node is the one that it is about; "" if it is about all.
+	// Node is the affected node; "" for the whole cluster.
 	Node   string
 	Reason string
 }
 
-// ends says why the troubles of a check are over.
+// ends holds the recovery message of each check.
 var ends = map[string]string{
 	NoQuorum:      "a majority of the nodes agrees again",
 	MemberMissing: "node %s is back, or is no longer a member",
@@ -44,7 +44,7 @@ var ends = map[string]string{
 
 type troubleKey struct{ check, node string }
 
-// clusterTroubles asks for what is wrong with the cluster, if that is watched.
+// clusterTroubles returns the current cluster problems, if the cluster is monitored.
 func (w *Watcher) clusterTroubles() []Trouble {
 	w.mu.Lock()
 	watched := w.settings.Cluster
@@ -55,8 +55,8 @@ func (w *Watcher) clusterTroubles() []Trouble {
 	return w.cfg.Troubles()
 }
 
-// lookAtCluster reports what is wrong with the cluster, and the end of it. Each node reports its own
-// certificates, which the others do not know. It returns what tells. mu is held.
+// lookAtCluster returns the functions that report new and resolved cluster problems. Each node reports
+// its own certificates, which the others do not know. mu is held.
 func (w *Watcher) lookAtCluster(now time.Time, troubles []Trouble, standing Standing, speaks bool) (tell []func()) {
 	wrong, lasting := make(map[troubleKey]*problem), make(map[troubleKey]time.Time)
 	for _, t := range troubles {

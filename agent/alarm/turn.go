@@ -4,18 +4,17 @@ import "github.com/yacron2/yacron2/scheduler/history"
 
 // Standing is a node's position among the nodes that can report problems.
 type Standing struct {
-	// Speaks: this node tells what concerns the whole cluster. Majority: it does so for a majority, or
-	// there is no cluster.
+	// Speaks: this node reports cluster-wide problems. Majority: it does so for a majority, or there is no
+	// cluster.
 	Speaks, Majority bool
 	// Leads: this node leads a cluster whose Leader jobs run, or there is no cluster.
 	Leads bool
-	// Alive reports whether a process of the cluster, by its instance ID, can be expected to finish
-	// what it has begun to tell.
+	// Alive reports whether the process with this instance ID can be expected to finish sending its reports.
 	Alive func(process string) bool
 }
 
-// turn returns what becomes of a record, and whether the process self tells now: of a new problem, of
-// the end of one, or what another process began to tell and did not finish.
+// turn returns the updated record and whether process self must send a report now: for a new problem, a
+// resolved one, or one that another process did not finish reporting.
 func turn(r history.Alarm, wrong *problem, self string, alive func(string) bool) (after history.Alarm, tell bool) {
 	if r.Problem != "" && !r.Told && alive(r.By) {
 		return r, false

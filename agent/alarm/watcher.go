@@ -12,14 +12,13 @@ import (
 )
 
 const (
-	// lookEvery is how often a Watcher looks at its jobs.
+	// lookEvery is the interval between checks.
 	lookEvery = 2 * time.Second
 
-	// startGrace is how long a new process tells nothing: it still starts what was due before, and
-	// learns what other nodes know.
+	// startGrace suppresses reports while a new process catches up on due firings and syncs with its peers.
 	startGrace = 10 * time.Second
 
-	// The pauses between the time at which a node becomes the one that tells, and its first message.
+	// Delays between becoming the reporting node and sending the first message.
 	calmMajority = 2 * time.Second
 	calmMinority = 5 * time.Second
 )
@@ -35,7 +34,7 @@ type Store interface {
 	Pause(job string) (history.Pause, bool)
 }
 
-// Config is what a Watcher needs. Everything must be set.
+// Config holds the dependencies of a Watcher. All fields are required.
 type Config struct {
 	Process  string // the instance ID of this process
 	Node     func() string
@@ -43,12 +42,12 @@ type Config struct {
 	Standing func() Standing
 	// Troubles lists what is wrong with the cluster now.
 	Troubles func() []Trouble
-	// Tell reports a problem with a job, or with the cluster if job is nil, or the end of the problem. It
-	// does not wait, and calls done when the receivers have the message or were given up.
+	// Tell reports a new or resolved problem with a job, or with the cluster if job is nil. It does not
+	// block, and calls done once delivery has succeeded or been abandoned.
 	Tell func(job *scheduler.Job, what report.Alarm, reason string, done func())
 	// Unfinished is scheduler.Dispatcher.Unfinished.
 	Unfinished func(job string) (round time.Time, cause string)
-	// Beat requests the address of the heartbeat. It does not wait.
+	// Beat pings the heartbeat URL without blocking.
 	Beat func()
 }
 
@@ -94,7 +93,7 @@ type watched struct {
 // New returns a Watcher that watches nothing yet.
 func New(cfg Config) *Watcher { return &Watcher{cfg: cfg, wake: make(chan struct{}, 1)} }
 
-// Start looks at the jobs from now on, until Stop.
+// Start runs periodic checks until Stop is called.
 func (w *Watcher) Start() {
 	ctx, cancel := context.WithCancel(context.Background())
 	w.cancel, w.began = cancel, time.Now()
@@ -138,7 +137,7 @@ func (w *Watcher) Apply(s Settings) {
 	}
 }
 
-// run looks regularly, as long as there is anything to watch.
+// run checks periodically while there is anything to watch.
 func (w *Watcher) run(ctx context.Context) {
 	ticker := time.NewTicker(lookEvery)
 	defer ticker.Stop()
@@ -165,7 +164,7 @@ func (w *Watcher) busy() bool {
 	return len(w.jobs) > 0 || w.settings.Cluster || w.settings.Beats
 }
 
-// look looks at everything once.
+// look runs all checks once.
 func (w *Watcher) look(now time.Time) {
 	standing, troubles := w.cfg.Standing(), w.clusterTroubles()
 	wall := now.UTC().Round(0) // what is recorded is compared with what comes from other nodes
@@ -206,7 +205,7 @@ func (w *Watcher) look(now time.Time) {
 	}
 }
 
-// maySpeak reports whether this node tells what concerns the whole cluster. mu is held.
+// maySpeak reports whether this node may report cluster-wide problems. mu is held.
 func (w *Watcher) maySpeak(s Standing, now time.Time) bool {
 	if s.Speaks != w.standing.Speaks || s.Majority != w.standing.Majority || w.since.IsZero() {
 		w.since = now
@@ -219,7 +218,7 @@ func (w *Watcher) maySpeak(s Standing, now time.Time) bool {
 	return s.Speaks && now.Sub(w.since) >= calm && now.Sub(w.began) >= startGrace
 }
 
-// update brings the state of a job up to date: of its runs on a node, or on all if node is "". mu is held.
+// update refreshes a job's state from its runs on node, or on all nodes if node is "". mu is held.
 func (w *Watcher) update(j *watched, node string, running []history.Run, now time.Time) {
 	if version := w.cfg.Store.RunsVersion(j.job.Name); !j.read || version != j.version {
 		j.read, j.version = true, version
@@ -252,8 +251,8 @@ func (w *Watcher) update(j *watched, node string, running []history.Run, now tim
 	}
 }
 
-// check looks at one limit of a job. It returns what reports its problem or the end of that; nil if
-// there is nothing to report. mu is held.
+// check evaluates one limit of a job. It returns a function that reports a new or resolved problem, or
+// nil if there is nothing to report. mu is held.
 func (w *Watcher) check(j *watched, c *check, limit time.Duration, node string, s Standing, speaks bool, now time.Time) func() {
 	before := w.cfg.Store.Alarm(j.job.Name, c.name, node)
 	after, wrong := c.look(&j.state, limit, before, now)
@@ -289,13 +288,13 @@ func (w *Watcher) check(j *watched, c *check, limit time.Duration, node string, 
 	return func() { w.cfg.Tell(job, late, reason, func() { w.told(after) }) }
 }
 
-// turn is what becomes of a record at this node.
+// turn computes the next state of a record for this node.
 func (w *Watcher) turn(r history.Alarm, wrong *problem, s Standing) (after history.Alarm, tell bool) {
 	self := w.cfg.Process
 	return turn(r, wrong, self, func(process string) bool { return process == self || s.Alive(process) })
 }
 
-// told notes that a message was delivered, or given up.
+// told records that a message was delivered or abandoned.
 func (w *Watcher) told(a history.Alarm) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -306,14 +305,14 @@ func (w *Watcher) told(a history.Alarm) {
 	}
 }
 
-// Check is how things stand with one limit of a job.
+// Check is the status of one limit of a job.
 type Check struct {
 	Name     string // maxTimeSinceSuccess, lateAfter, maxRuntime or maxChainRuntime
 	Late     bool   // the limit is passed, as far as this node knows
 	Problems uint64 // that this process has told of
 }
 
-// Late returns the limits of a job that are passed, as far as this node knows.
+// Late returns the limits that a job has exceeded, as far as this node knows.
 func (w *Watcher) Late(job string) (names []string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
