@@ -97,7 +97,7 @@ func (g *guard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // guardContext is the context key of guard.life.
 type guardContext struct{}
 
-// admit returns the token of a request, or answers that it has none that is valid.
+// admit returns the token of a request, or rejects the request if it has no valid token.
 func (g *guard) admit(w http.ResponseWriter, r *http.Request) *token {
 	secret, ok := bearer(r.Header.Get("Authorization"))
 	reads := r.Method == http.MethodGet || r.Method == http.MethodHead

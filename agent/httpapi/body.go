@@ -6,8 +6,8 @@ import (
 	"io"
 )
 
-// readBody reads the body of a request: one JSON object with the fields of T, or nothing. problem says what is
-// wrong; keys says there what it may have.
+// readBody decodes an optional JSON object into T. problem describes an invalid body, and uses keys to
+// list the allowed fields.
 func readBody[T any](body io.Reader, keys string) (request T, problem string) {
 	d := json.NewDecoder(body)
 	d.DisallowUnknownFields()

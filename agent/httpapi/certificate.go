@@ -11,8 +11,8 @@ import (
 	"github.com/yacron2/yacron2/internal/readfile"
 )
 
-// certificates is the certificate of the https listeners. It is read again when its files
-// change. While they do not fit together, as during a renewal, the old one stays in use.
+// certificates holds the certificate of the https listeners and reloads it when its files change. While
+// certificate and key do not match, as during a renewal, the old pair stays in use.
 type certificates struct {
 	mu                sync.Mutex
 	certFile, keyFile string
@@ -50,7 +50,7 @@ func (c *certificates) get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 	return c.current, nil
 }
 
-// stat returns nil for a file that cannot be looked at.
+// stat returns nil on error.
 func stat(name string) os.FileInfo {
 	info, err := os.Stat(name)
 	if err != nil {
@@ -76,8 +76,7 @@ func readPair(certFile, keyFile string) (tls.Certificate, error) {
 	return tls.X509KeyPair(cert, key)
 }
 
-// expiry returns when the certificate ends with which a client would be met now; zero if
-// there is none.
+// expiry returns the expiry time of the certificate currently served; zero if there is none.
 func (c *certificates) expiry() time.Time {
 	c.mu.Lock()
 	configured := c.certFile != ""
@@ -92,6 +91,5 @@ func (c *certificates) expiry() time.Time {
 	return pair.Leaf.NotAfter
 }
 
-// CertificateExpiry returns when the certificate of the https listeners ends; zero without
-// one.
+// CertificateExpiry returns when the certificate of the https listeners expires; zero without one.
 func (s *Server) CertificateExpiry() time.Time { return s.certs.expiry() }

@@ -8,7 +8,7 @@ import (
 
 const (
 	pathPage = "/"
-	// pathFiles is before the name of each file of the dashboard.
+	// pathFiles is the URL prefix of the dashboard's files.
 	pathFiles = "/ui/"
 )
 

@@ -11,10 +11,10 @@ import (
 	"github.com/yacron2/yacron2/scheduler"
 )
 
-// mostCompared is how many nodes are asked for their jobs. With more, the reason is the same on many.
+// mostCompared limits how many nodes are compared. Further nodes usually differ for the same reason.
 const mostCompared = 10
 
-// differences tells in which jobs the nodes differ that have another job set than this one.
+// differences serves the differing jobs of each node whose job set is not the same as this node's.
 func (h *handler) differences(w http.ResponseWriter, r *http.Request) {
 	var nodes []string
 	if view := h.view(); view != nil {

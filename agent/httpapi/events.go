@@ -34,7 +34,7 @@ func NewEvents(epoch string, node func() string, state func() (*election.View, e
 	return &Events{node: node, feed: feed.New(epoch, eventsKept), state: state}
 }
 
-// Observe takes an event of the dispatcher.
+// Observe handles a dispatcher event.
 func (e *Events) Observe(event scheduler.Event) {
 	kind := ""
 	switch event.Kind {
@@ -70,11 +70,11 @@ func (e *Events) Observe(event scheduler.Event) {
 	e.tell(out)
 }
 
-// newsAge is how long ago something may have happened on another node to be an event: a node that was
-// away learns of everything that it has missed.
+// newsAge is the maximum age of a remote record that produces an event. A node that reconnects receives
+// all the old records that it missed.
 const newsAge = time.Minute
 
-// Learnt adds events for what other nodes have recorded, for readers who ask about all nodes.
+// Learnt adds events for the records of other nodes, for clients with cluster scope.
 func (e *Events) Learnt(news []history.Entry) {
 	for i := range news {
 		event, ok := learnt(&news[i])
@@ -154,7 +154,7 @@ func (e *Events) ViewChanged() {
 			LastError: api.NullString(p.LastError), Stopping: p.Stopping, Clock: apiClock(p.Skew),
 		}
 		e.members[p.Host] = m
-		// The text of an error and the clock skew change all the time: they are no events.
+		// Error text and clock skew change constantly, so they do not trigger events.
 		if old, ok := before[p.Host]; !ok || old.Status != m.Status || old.NodeName != m.NodeName || old.Stopping != m.Stopping ||
 			clockOff(&old) != clockOff(&m) {
 			e.tell(api.Event{Kind: api.EventMember, At: at, Member: &m})

@@ -56,7 +56,7 @@ type History interface {
 	Missed(job string, n int) []history.Missed
 	Pause(job string) (history.Pause, bool)
 
-	// The same of all nodes, and the runs that go on.
+	// The cluster-wide equivalents, and the active runs.
 	ClusterRuns(job string, n int) []history.Run
 	RunsVersion(job string) [4]uint64
 	ClusterMissed(job string, n int) []history.Missed

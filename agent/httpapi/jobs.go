@@ -291,7 +291,7 @@ func (h *handler) cancel(w http.ResponseWriter, r *http.Request) {
 	h.acted(w, r, name, h.Dispatcher.CancelJob(r.Context(), name, origin(r)))
 }
 
-// acted answers a request to change something: an empty 200, or why it was refused.
+// acted responds to a mutating request with an empty 200 or the reason for refusal.
 func (h *handler) acted(w http.ResponseWriter, r *http.Request, name string, err error) {
 	switch {
 	case err == nil:

@@ -27,7 +27,7 @@ func newLargeAnswers() *largeAnswers {
 	return &largeAnswers{slots: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2))}
 }
 
-// get returns the result of build, or of that of another request for the same.
+// get returns the result of build, which may be shared with an identical request.
 func (l *largeAnswers) get(what string, build func() ([]byte, error)) ([]byte, error) {
 	body, err, _ := l.waiting.Do(what, func() (any, error) {
 		l.slots <- struct{}{}
@@ -60,8 +60,8 @@ func (h *handler) large(w http.ResponseWriter, r *http.Request, contentType stri
 	h.send(w, http.StatusOK, contentType, data)
 }
 
-// packed compresses the result of build. The entries of jobs are alike, so that little effort makes
-// them a tenth as long.
+// packed compresses the result of build. Job entries are repetitive, so a low compression level reduces
+// them to a tenth.
 func packed(build func() ([]byte, error)) func() ([]byte, error) {
 	return func() ([]byte, error) {
 		data, err := build()

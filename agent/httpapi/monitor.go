@@ -46,7 +46,7 @@ func (h *handler) monitor(w http.ResponseWriter, r *http.Request) {
 	defer s.close()
 	reader, known, release := h.Log.Follow(level, r.Header.Get("Last-Event-ID"), last)
 	defer release()
-	// Logging why it ends would be a line for the others who follow.
+	// Do not log why the stream ended: the line would appear in other clients' streams.
 	_ = s.follow(reader, known, linesMissing)
 }
 

@@ -36,7 +36,7 @@ func (o Order) start(ctx context.Context, d *scheduler.Dispatcher, watch time.Du
 	return startOf(d.StartJob(ctx, o.Job, watch))
 }
 
-// Carry does on this node what another one asks for. What cannot be done is told as a start that failed.
+// Carry executes another node's order on this node. Errors are returned as a failed start.
 func (o Order) Carry(ctx context.Context, d *scheduler.Dispatcher) api.Start {
 	if o.Cancel {
 		switch err := d.CancelJob(ctx, o.Job, o.By); {
@@ -54,7 +54,7 @@ func (o Order) Carry(ctx context.Context, d *scheduler.Dispatcher) api.Start {
 	return answer
 }
 
-// startOf says what came of a start. The error is for a request that could not be tried.
+// startOf converts the result of a start. It returns an error if the start could not be attempted.
 func startOf(id string, err error) (api.Start, error) {
 	answer := api.Start{RunID: id, State: api.StartStarted}
 	not, failed := errors.AsType[*scheduler.NotStartedError](err)

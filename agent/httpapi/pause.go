@@ -87,14 +87,14 @@ func (h *handler) pauseMatching(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// resumeMatching ends what pauseMatching has begun with the same pattern.
+// resumeMatching undoes pauseMatching for the same pattern.
 func (h *handler) resumeMatching(w http.ResponseWriter, r *http.Request) {
 	if pattern, ok := h.pattern(w, r); ok {
 		h.tellAll(w, r, history.Pause{Job: pattern, Pattern: true, Since: time.Now().UTC().Round(0), By: tokenOf(r)}, true)
 	}
 }
 
-// maxPattern is how many characters a pattern may have. Other nodes take no longer ones.
+// maxPattern is the maximum pattern length in characters. Other nodes reject longer patterns.
 const maxPattern = 256
 
 // pattern returns the parameter match; false if the request was refused.

@@ -18,7 +18,7 @@ import (
 
 // Records gives access to what other nodes know and do.
 type Records interface {
-	// Output returns the end of what a run of any node has printed.
+	// Output returns the tail of the output of a run on any node.
 	Output(ctx context.Context, run history.Run) ([]history.Line, error)
 	// Pause pauses a job on all nodes, or resumes it there if over is true. unreached names
 	// the nodes that do not know of it yet.
@@ -33,7 +33,7 @@ type Records interface {
 	Search(ctx context.Context, text string) []Found
 }
 
-// Found is a line of output that has what was searched.
+// Found is a line of output that matches a search.
 type Found struct {
 	Job  string       `json:"job"`
 	Run  string       `json:"run"`
@@ -95,7 +95,7 @@ type jobRuns interface {
 	RecentRuns(job string, n int) []history.Run
 	// RunsVersion returns numbers that differ after each change to them.
 	RunsVersion(job string) [4]uint64
-	// RunningOn lists the runs that go on; none for this node alone.
+	// RunningOn lists the active runs; it is empty with node scope.
 	RunningOn(job string) []api.RunningRun
 	// Troubles adds to the entry of a job what has gone wrong on any node; everywhere says that
 	// the job runs on each node. For this node alone, it adds nothing.
@@ -189,7 +189,7 @@ func (h *handler) runsOf(cluster bool) jobRuns {
 	return nodeRuns{h.History}
 }
 
-// running returns the runs that go on at any node, by job.
+// running returns the active runs of all nodes, by job.
 func (h *handler) running() map[string][]api.RunningRun {
 	view, node := h.view(), h.Node()
 	reached := map[string]bool{node: true}
