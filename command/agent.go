@@ -52,7 +52,7 @@ Supports systemd's Type=notify and watchdog.
 Exit codes: 0 stopped by a signal, 1 startup or runtime error, 2 invalid usage.`
 }
 
-// check reports misuse that parsing does not see, and returns its exit code then.
+// check reports usage errors that flag parsing cannot detect, and returns the exit code.
 func (c *agentCommand) check() int {
 	switch {
 	case c.dev && (len(c.source.dirs)+len(c.source.files) > 0 || c.dataDir != ""):

@@ -52,7 +52,7 @@ func (c *chainListCommand) run(ctx context.Context) int {
 	return exitOK
 }
 
-// chainText says in short how a round stands: by its worst job.
+// chainText summarizes a round by the worst state of its jobs.
 func chainText(chain *api.Chain) string {
 	for _, state := range []string{api.StepFailed, api.StepLost, api.StepMissed, api.StepUnknown, api.StepRetrying, api.StepRunning, api.StepWaiting, api.StepBlocked, api.StepSkipped} {
 		if i := slices.IndexFunc(chain.Steps, func(s api.Step) bool { return s.State == state }); i >= 0 {
@@ -117,7 +117,7 @@ func (c *chainRunCommand) run(ctx context.Context) int {
 	return c.reportStart(ctx, start, err)
 }
 
-// reportStart says what came of the start of a job.
+// reportStart prints the result of starting a job.
 func (m *Meta) reportStart(ctx context.Context, start api.Start, err error) int {
 	switch {
 	case err != nil:
@@ -181,7 +181,7 @@ func (c *chainRetryCommand) run(ctx context.Context) int {
 	return code
 }
 
-// startingPoints returns the jobs to start. Those after them follow by themselves.
+// startingPoints returns the jobs to start. Their successors start automatically.
 func (c *chainRetryCommand) startingPoints(chain *api.Chain) (steps []api.Step) {
 	repeated := make(map[string]bool)
 	for _, s := range chain.Steps {
@@ -198,7 +198,7 @@ func (c *chainRetryCommand) startingPoints(chain *api.Chain) (steps []api.Step) 
 	return steps
 }
 
-// chainApproveCommand decides on a job that waits for that.
+// chainApproveCommand approves or rejects a job that awaits approval.
 type chainApproveCommand struct {
 	Meta
 	at     time.Time // zero: the oldest round that waits

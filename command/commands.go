@@ -207,10 +207,10 @@ func Run(args []string, env Env) int {
 	return code
 }
 
-// helpFlags ask for help wherever they stand.
+// helpFlags request help in any position.
 var helpFlags = []string{"-h", "-help", "--help"}
 
-// didYouMean returns a question after the nearest candidate, or "".
+// didYouMean returns a suggestion for the closest candidate, or "".
 func didYouMean(word string, candidates []string) string {
 	if near := nearest(word, candidates); near != "" {
 		return fmt.Sprintf(", did you mean %q?", near)
@@ -235,7 +235,7 @@ func overview() string {
 	return b.String()
 }
 
-// group is a word that only leads to its subcommands.
+// group is a command that only contains subcommands.
 type group struct {
 	Meta
 	synopsis string

@@ -100,7 +100,7 @@ func predictValue(f *flag.Flag) complete.Predictor {
 	return complete.PredictAnything
 }
 
-// predictionPatience is how long a shell waits for the names of jobs.
+// predictionPatience is the timeout for fetching job names.
 const predictionPatience = time.Second
 
 // predictJobs completes the name of a job that the agent knows.

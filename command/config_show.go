@@ -10,7 +10,7 @@ import (
 	"github.com/yacron2/yacron2/agent/config"
 )
 
-// configShowCommand shows what a configuration comes to.
+// configShowCommand shows the effective configuration.
 type configShowCommand struct {
 	Meta
 	source sourceFlags

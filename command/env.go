@@ -15,7 +15,7 @@ const (
 	exitNo     = 2 // the answer to a question is no
 )
 
-// Env is what a command sees of the process around it.
+// Env is the process environment of a command.
 type Env struct {
 	Stdin          io.Reader
 	Stdout, Stderr io.Writer
@@ -51,17 +51,17 @@ func (e *Env) printf(format string, args ...any) {
 	_, _ = fmt.Fprintf(e.Stdout, format, args...)
 }
 
-// errorf reports what went wrong, in one line.
+// errorf prints a one-line error.
 func (e *Env) errorf(format string, args ...any) {
 	_, _ = fmt.Fprintf(e.Stderr, "error: "+format+"\n", args...)
 }
 
-// warnf reports what is odd, in one line.
+// warnf prints a one-line warning.
 func (e *Env) warnf(format string, args ...any) {
 	_, _ = fmt.Fprintf(e.Stderr, "warning: "+format+"\n", args...)
 }
 
-// hintf says what to do instead, in one line.
+// hintf prints a one-line hint.
 func (e *Env) hintf(format string, args ...any) {
 	_, _ = fmt.Fprintf(e.Stderr, "hint: "+format+"\n", args...)
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/yacron2/yacron2/api"
 )
 
-// eventsCommand follows what happens on a node.
+// eventsCommand streams a node's events.
 type eventsCommand struct {
 	Meta
 	filter api.EventFilter
@@ -134,7 +134,7 @@ func runEventText(e *api.Event) string {
 	return text
 }
 
-// roleText says what a node is in its cluster.
+// roleText describes a node's role in its cluster.
 func roleText(r *api.Role) string {
 	switch {
 	case r.Error != "":

@@ -93,7 +93,7 @@ func (c *fleetCommand) nodes(nodes []api.FleetNode) {
 	table(c.Stdout, []string{"NODE", "HOST", "STATUS", "AS OF", "JOBS"}, rows)
 }
 
-// nodeText names a node, by its address until it has told its name.
+// nodeText returns a node's name, or its address while the name is unknown.
 func nodeText(n *api.FleetNode) string {
 	if n.NodeName == "" {
 		return string(n.Host)

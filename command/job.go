@@ -12,8 +12,7 @@ import (
 	"github.com/yacron2/yacron2/api"
 )
 
-// order has the agent do something with the job that the arguments name, and says what was
-// done.
+// order performs an action on the job named in the arguments and prints a confirmation.
 func (m *Meta) order(ctx context.Context, do func(*api.Client, context.Context, string) error, done string) int {
 	if err := do(m.client, ctx, m.args[0]); err != nil {
 		return m.failJob(ctx, err)
@@ -22,8 +21,8 @@ func (m *Meta) order(ctx context.Context, do func(*api.Client, context.Context, 
 	return exitOK
 }
 
-// failJob reports why a request about the job that the arguments name did not succeed. If
-// there is no such job, it names the nearest that there is.
+// failJob reports a failed request for the job named in the arguments. If the job does not exist, it
+// suggests the closest name.
 func (m *Meta) failJob(ctx context.Context, err error) int {
 	if api.StatusOf(err) != http.StatusNotFound {
 		return m.fail(err)
@@ -42,7 +41,7 @@ func jobNames(jobs []api.Job) []string {
 	return names
 }
 
-// stateText says what a job does now, or when it will do something.
+// stateText describes a job's current state or its next firing.
 func stateText(j *api.Job) string {
 	switch {
 	case j.Waiting != "" && len(j.PIDs)+len(j.RunningOn) == 0:
@@ -74,7 +73,7 @@ func stateText(j *api.Job) string {
 	return "never due"
 }
 
-// owedText says what a job still has to run, and for what that waits.
+// owedText describes a job's owed firings and what they are waiting for.
 func owedText(o *api.Owed) string {
 	text := count(int(o.Count), "firing") + ", " + spanText(o.First, o.Last)
 	if o.Waits != "" {
@@ -83,7 +82,7 @@ func owedText(o *api.Owed) string {
 	return text
 }
 
-// spanText names both ends of a row of firings, or the only one.
+// spanText formats a range of firings, or a single one.
 func spanText(first, last api.Instant) string {
 	if first.IsZero() || first.Equal(last.Time) {
 		return instantText(last)
@@ -156,7 +155,7 @@ func exitText(outcome string, code *int) string {
 	return outcome + " (" + api.ExitText(*code) + ")"
 }
 
-// secondsText writes a duration of the wire as people read it, "" for none.
+// secondsText formats an API duration for display; "" for none.
 func secondsText(seconds *float64) string {
 	if seconds == nil {
 		return ""
@@ -173,7 +172,7 @@ func secondsText(seconds *float64) string {
 	return d.String()
 }
 
-// sizeText writes a number of bytes as people read it, "" for none.
+// sizeText formats a byte count for display; "" for none.
 func sizeText(bytes int64) string {
 	if bytes == 0 {
 		return ""

@@ -33,8 +33,8 @@ cannot control your terminal. Files and pipes get the output unchanged.
 Exit codes: 0 success, 1 the request failed or was interrupted, 2 invalid usage.`
 }
 
-// pass returns what writes lines of a job to the streams of this command, on a terminal as harmless text unless
-// raw is true.
+// pass returns a function that writes a job's lines to the command's streams. On a terminal it escapes
+// control sequences unless raw is true.
 func (m *Meta) pass(raw bool) func(api.LogLine) error {
 	return func(line api.LogLine) error {
 		w := m.Stdout

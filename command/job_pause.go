@@ -72,7 +72,7 @@ func (c *jobPauseCommand) flags(fs *flag.FlagSet) {
 	c.formatFlag(fs)
 }
 
-// setLength reads a time, in days too.
+// setLength parses a duration, which may be given in days.
 func (c *jobPauseCommand) setLength(value string) error {
 	length, err := time.ParseDuration(value)
 	if text, ok := strings.CutSuffix(value, "d"); ok {
@@ -87,7 +87,7 @@ func (c *jobPauseCommand) setLength(value string) error {
 	return nil
 }
 
-// lasts returns how long the pause is to last, an hour if nothing was said.
+// lasts returns the length of the pause, one hour by default.
 func (c *jobPauseCommand) lasts() (time.Duration, error) {
 	switch {
 	case c.length != 0 && !c.until.IsZero():
@@ -152,7 +152,7 @@ func (c *jobPauseCommand) run(ctx context.Context) int {
 	return exitOK
 }
 
-// pausedAll says what came of a pause on all nodes.
+// pausedAll prints the result of a cluster-wide pause.
 func (c *jobPauseCommand) pausedAll(ctx context.Context, what string, answer api.ClusterPause, err error) int {
 	switch {
 	case err != nil && len(c.args) == 0:

@@ -8,7 +8,7 @@ import (
 	"github.com/yacron2/yacron2/api"
 )
 
-// leaderCommand tells who leads.
+// leaderCommand shows the current leader.
 type leaderCommand struct {
 	Meta
 	self bool

@@ -96,7 +96,7 @@ type identifiedLine struct {
 	api.AgentLine
 }
 
-// lineText is a line for people.
+// lineText formats a log line for display.
 func lineText(line api.AgentLine) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s %-7s ", line.At.UTC().Format("2006-01-02T15:04:05.000Z"), "["+strings.ToUpper(line.Level)+"]")

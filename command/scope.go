@@ -28,8 +28,8 @@ func (m *Meta) setCluster(value string) error {
 	return nil
 }
 
-// ask sends a question about jobs: about all nodes if the options say so, or if people read the
-// answer. An agent that is too old for that answers for its own node, unless -cluster is given.
+// ask queries jobs, with cluster scope if the options request it or the output is a table. An agent that
+// lacks cluster scope answers for its own node, unless -cluster is given.
 func ask[T any](m *Meta, question func(*api.Client) (T, error)) (T, error) {
 	if m.cluster != nil && !*m.cluster || m.cluster == nil && m.format == formatJSON {
 		return question(m.client)

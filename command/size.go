@@ -8,7 +8,7 @@ import (
 	"strconv"
 )
 
-// sizeCommand tells how often a majority of a cluster is there, by the cluster's size.
+// sizeCommand shows quorum availability by cluster size.
 type sizeCommand struct {
 	Meta
 	nodes   int
@@ -98,13 +98,13 @@ func (c *sizeCommand) run(ctx context.Context) int {
 	return exitOK
 }
 
-// share writes a share as a percentage with as many digits as tell it from all.
+// share formats a fraction as a percentage with enough digits to distinguish it from 100%.
 func share(value, nines float64) string {
 	digits := int(max(nines, 0)) + 1
 	return strconv.FormatFloat(100*value, 'f', min(digits, 12), 64) + "%"
 }
 
-// number writes a number with two digits that count, and whole if it is large.
+// number formats a number with two significant digits, or as an integer if it is large.
 func number(v float64) string {
 	if v >= 10 {
 		return strconv.FormatFloat(v, 'f', 0, 64)

@@ -45,8 +45,8 @@ func (s *sourceFlags) options() agent.Options {
 	return agent.Options{ConfigDirs: s.dirs, ConfigFiles: s.files}
 }
 
-// fill falls back on the default folders. It reports a configuration that is nowhere
-// and returns false then.
+// fill falls back to the default folders. If no configuration is found, it reports that and returns
+// false.
 func (s *sourceFlags) fill(m *Meta) bool {
 	if len(s.dirs)+len(s.files) > 0 {
 		return true

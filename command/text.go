@@ -112,7 +112,7 @@ func ago(t, now time.Time) string {
 	return short(d) + " ago"
 }
 
-// short writes a duration with its largest unit alone, cut.
+// short formats a duration truncated to its largest unit.
 func short(d time.Duration) string {
 	switch {
 	case d < 2*time.Minute:

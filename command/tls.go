@@ -29,7 +29,7 @@ func (c *certFlags) addTo(fs *flag.FlagSet, days int) {
 // mostDays is the longest validity that can be asked for.
 const mostDays = 100 * 365
 
-// clockSkew is how far back a validity reaches: the other nodes' clocks may be behind.
+// clockSkew is how far certificates are backdated, because other nodes' clocks may be behind.
 const clockSkew = time.Hour
 
 // validity returns both ends of the validity that begins now.

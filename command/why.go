@@ -99,7 +99,7 @@ func verdictText(v *api.WhyNow, node string) string {
 	return fmt.Sprintf("%s (%s): %s", text, v.Code, v.Reason)
 }
 
-// firingsText names a firing, or both ends of a row of them.
+// firingsText formats a single firing or a range of firings.
 func firingsText(d *api.Decision) string {
 	switch {
 	case d.Firing.IsZero():
