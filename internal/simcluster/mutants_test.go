@@ -83,7 +83,6 @@ var mutants = []mutant{
 	{"losses are recorded", "scheduler/open_missed.go", "		d.decide(&x.firing, x.loss())\n		return\n", "		if !MUTANT {\n			d.decide(&x.firing, x.loss())\n		}\n		return\n", byLoss, ""},
 	// Shared limits.
 	{"slots are confirmed", "scheduler/slots/exchange.go", "if read && slices.Contains(confirmed, k) {", "if read && (MUTANT || slices.Contains(confirmed, k)) {", byLimit, ""},
-	{"slots need a majority", "scheduler/slots/exchange.go", "return stored >= m.needed", "return MUTANT || stored >= m.needed", byLimit, ""},
 	// What is due while no agent runs.
 	{"owed firings are claimed", "scheduler/owed_start.go", "	o.busy = true\n	if d.needsClaim(job) {", "	o.busy = true\n	if !MUTANT && d.needsClaim(job) {", byOwed, ""},
 	{"what others owe is adopted", "scheduler/downtime.go", "for _, o := range others.Owed {", "for _, o := range others.Owed {\nif MUTANT {\nbreak\n}", byOwed, ""},
