@@ -178,7 +178,9 @@ func (n *notes) mustBeFlat(t *testing.T) {
 			more        int // that counts as none
 		}{
 			{"descriptors", first.descriptors, last.descriptors, 10},
-			{"threads", first.threads, last.threads, 6},
+			// Go keeps idle threads, so one burst of system calls raises this for good. A leak would
+			// add one for each of about a thousand runs, and a blocked thread also keeps a goroutine.
+			{"threads", first.threads, last.threads, 100},
 			{"goroutines", first.goroutines, last.goroutines, 20},
 		} {
 			if c.last > c.first+c.more {
