@@ -13,6 +13,17 @@ import (
 	"github.com/yacron2/yacron2/internal/testcluster"
 )
 
+// awaitStored returns when the node's history is on disk. A start is written in the background,
+// while a pause waits for everything before it.
+func awaitStored(t *testing.T, n *testcluster.Node, job string) {
+	t.Helper()
+	for _, verb := range []string{"pause", "resume"} {
+		if out, hint, code := n.Command("job", verb, job); code != 0 {
+			t.Fatalf("job %s: exit status %d\n%s%s", verb, code, out, hint)
+		}
+	}
+}
+
 // A job goes on when its agent is killed, and the next agent takes it over.
 func TestJobOutlivesItsAgent(t *testing.T) {
 	t.Parallel()
@@ -26,6 +37,7 @@ func TestJobOutlivesItsAgent(t *testing.T) {
 		return func() error { _, err := os.Stat(filepath.Join(dir, name)); return err }
 	}
 	testcluster.Eventually(t, "the job", exists("starts"))
+	awaitStored(t, a.Node, "long")
 	a.Kill()
 	write(t, filepath.Join(dir, "go"), "", 0o600)
 	testcluster.Eventually(t, "output without an agent", exists("printed"))
@@ -77,6 +89,7 @@ func TestJobOfARestartedNodeRunsNowhereElse(t *testing.T) {
 		t.Fatal(err)
 	}
 	testcluster.Eventually(t, "the job", c.Journal.RanOn("long", "yacron-c", time.Time{}))
+	awaitStored(t, restarted, "long")
 	restarted.Kill()
 	restarted.Start()
 	c.AwaitAgreement("yacron-a")
