@@ -123,7 +123,10 @@ func (w *world) unfinished(jobs []*scheduler.Job) string {
 			}
 			if (succeeded == len(j.After) || ran > 0 && j.TriggerRule == scheduler.AllDone) && !records.Settled(j.Name, at) {
 				round, _ := w.machines[0].proc.d.Chain(j.Name, at)
-				return fmt.Sprintf("forgotten: %s\n%v", w.tell(election.Firing{Job: j.Name, At: at.UTC()}), round.Steps)
+				w.mu.Lock() // drainChains asks while the nodes are running
+				told := w.tell(election.Firing{Job: j.Name, At: at.UTC()})
+				w.mu.Unlock()
+				return fmt.Sprintf("forgotten: %s\n%v", told, round.Steps)
 			}
 		}
 		for _, m := range w.machines {
