@@ -178,8 +178,9 @@ export class JobPage extends HTMLElement {
     setText(/** @type {Element} */ (this.#error.firstElementChild), said);
     this.#error.classList.toggle('is-failed', look === 'failed');
     this.#chain.href = chainAddress(this.job, this.run ? run?.firing : isApproval(job.owed?.waits) ? job.owed?.first : '');
-    this.#start.disabled = this.#form.disabled = !job.enabled || !job.command;
-    this.#form.hidden = store.cluster?.backend !== 'gossip';
+    this.#start.disabled = !job.enabled || !job.command;
+    // Not hidden: the cluster may become known later, and the other buttons would move.
+    this.#form.disabled = this.#start.disabled || store.cluster?.backend !== 'gossip';
     setText(this.#start, job.parameters ? 'Run …' : 'Run now');
     this.#stop.disabled = !job.running;
     setText(this.#pause, job.paused ? 'Resume' : 'Pause');

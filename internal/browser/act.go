@@ -160,7 +160,8 @@ type spot struct {
 
 // Click clicks into the middle of an element as soon as it can be seen, stands still and
 // nothing else lies over it. It clicks again until the element is reached, or the one that
-// has been put in its place: meanwhile it may have moved after all.
+// has been put in its place: meanwhile it may have moved after all. A click that hits
+// another element has no effect.
 func (p *Page) Click(selector string) {
 	p.tb.Helper()
 	p.click("a click on "+selector, "one("+Quote(selector)+")")
@@ -188,6 +189,7 @@ func (p *Page) click(what, element string) {
 			window.addEventListener('click', (event) => {
 				const now = `+element+`;
 				if (now && inside(event.composedPath()[0], now)) now.addEventListener('click', () => { window.reached = true; }, {capture: true, once: true});
+				else { event.stopPropagation(); event.preventDefault(); }
 			}, {capture: true, once: true});
 			return {X, Y, Problem: top && inside(top, e) ? '' : 'over it lies ' + (top ? top.outerHTML.slice(0, 200) : 'the edge')};
 		})()`)
