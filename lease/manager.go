@@ -185,7 +185,10 @@ func (m *Manager) Stop(ctx context.Context) error {
 	if pageErr := m.putPage(ctx); pageErr != nil {
 		m.log.Info("the newest records of this node are not in the store", "error", pageErr)
 	}
-	err = errors.Join(err, m.unmark(ctx), m.store.Close())
+	if markErr := m.unmark(ctx); markErr != nil {
+		m.log.Warn("the running mark of this node stays in the store until it expires", "error", markErr)
+	}
+	err = errors.Join(err, m.store.Close())
 	m.mu.Lock()
 	m.publish()
 	m.mu.Unlock()
