@@ -51,6 +51,21 @@ func told(list []string) []string {
 	return list
 }
 
+// minus returns the names of a that are not in b. Both are sorted, and a has no name twice.
+func minus(a, b []string) (rest []string) {
+	for len(a) > 0 {
+		switch {
+		case len(b) > 0 && a[0] == b[0]:
+			a, b = a[1:], b[1:]
+		case len(b) > 0 && a[0] > b[0]:
+			b = b[1:]
+		default:
+			a, rest = a[1:], append(rest, a[0])
+		}
+	}
+	return rest
+}
+
 // members returns the part of a peer's members list that counts.
 func (p *Peer) members() []Member { return p.Members[:min(len(p.Members), maxTold)] }
 
@@ -197,11 +212,8 @@ func (v *View) stoppingNames() names {
 func (v *View) computeSets(mutual []*Peer) {
 	me := v.state.NodeName
 	stopping := v.stoppingNames()
-	known := make(names, len(mutual)+1) // {me} ∪ mutual
-	known.add(me)
-	for _, p := range mutual {
-		known.add(p.NodeName)
-	}
+	known := append([]string{me}, v.mutual...)
+	slices.Sort(known)
 
 	// Two instances of one name are one witness: their reports could come from one node before and after
 	// a restart.
@@ -219,8 +231,8 @@ func (v *View) computeSets(mutual []*Peer) {
 		default:
 			v.unconfirmedMutual = true
 		}
-		for _, name := range agreeing {
-			if known.has(name) || stopping.has(name) {
+		for _, name := range minus(agreeing, known) {
+			if stopping.has(name) {
 				continue
 			}
 			available.add(name)
@@ -239,8 +251,8 @@ func (v *View) computeSets(mutual []*Peer) {
 	}
 	unconfirmed := make(names)
 	for _, p := range mutual {
-		for _, name := range told(p.QuorateVouched) {
-			if !known.has(name) && !confirmed.has(name) && !stopping.has(name) {
+		for _, name := range minus(told(p.QuorateVouched), known) {
+			if !confirmed.has(name) && !stopping.has(name) {
 				unconfirmed.add(name)
 			}
 		}

@@ -109,14 +109,13 @@ func (d *delegate) NotifyAlive(n *memberlist.Node) error {
 	return nil
 }
 
-// NotifyJoin, NotifyLeave and NotifyUpdate say that memberlist changed its mind about
-// a member: reason to ask that member itself.
-func (d *delegate) NotifyJoin(n *memberlist.Node) { d.notify(n) }
+// NotifyJoin does nothing: a member can only join through a link that is fetching its state.
+func (d *delegate) NotifyJoin(*memberlist.Node) {}
 
-// NotifyLeave is described at NotifyJoin.
+// NotifyLeave starts an exchange with the member, because only its own answer counts.
 func (d *delegate) NotifyLeave(n *memberlist.Node) { d.notify(n) }
 
-// NotifyUpdate is described at NotifyJoin.
+// NotifyUpdate does the same as NotifyLeave.
 func (d *delegate) NotifyUpdate(n *memberlist.Node) { d.notify(n) }
 
 func (d *delegate) notify(n *memberlist.Node) {

@@ -126,7 +126,7 @@ func (l *link) handshake(ctx context.Context, conn *tls.Conn, admit admission) (
 	}
 	_ = conn.SetDeadline(time.Time{})
 	return startSession(sessionConfig{
-		conn: conn, instance: theirs.Instance, outgoing: true, host: l.row,
+		conn: conn, instance: theirs.Instance, outgoing: true, host: l.row, peers: l.peers,
 		chain: cs.PeerCertificates, handler: l.handler, log: l.log,
 	})
 }

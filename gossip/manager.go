@@ -35,8 +35,9 @@ type Manager struct {
 	ranHere  sync.Map // oneShot → struct{}: those that MarkRebootRan was told of
 	links    []*link
 
-	interval atomic.Int64 // time.Duration from one scheduled round to the next
-	turn     int          // of the peer with which the next round exchanges all; of runRounds alone
+	interval  atomic.Int64 // time.Duration from one scheduled round to the next
+	turn      int          // of the peer with which the next round exchanges all; of runRounds alone
+	clockTurn int          // the link whose clock is read next
 
 	updates chan struct{}
 	dirty   chan struct{} // a new view is to be looked at for the log
@@ -211,8 +212,8 @@ func (m *Manager) startMembers() error {
 	c.Transport = m.transport
 	c.BindPort, c.AdvertisePort = labelPort, labelPort
 	c.TCPTimeout = m.cfg.ConnectTimeout
-	c.ProbeInterval = probeInterval
-	c.ProbeTimeout = probeTimeout
+	c.ProbeInterval = pingInterval(len(m.links), probeInterval)
+	c.ProbeTimeout = pingInterval(len(m.links), probeTimeout)
 	c.SuspicionMult = 2
 	c.RetransmitMult = 2
 	c.AwarenessMaxMultiplier = probeSlowdown // slower probes would only delay a question to the member itself

@@ -5,8 +5,8 @@ import "time"
 // Limits on extra exchanges with one peer. Agreement after a change takes a few of them in a
 // row; a peer that announces new versions all the time gets one per paceEvery.
 const (
-	paceGap   = 25 * time.Millisecond // between two
-	paceBurst = 20                    // in a row
+	paceGap   = 2 * time.Millisecond // between two
+	paceBurst = 20                   // in a row
 	paceEvery = 100 * time.Millisecond
 	// These values apply with up to pacePeers peers. With more, the intervals grow in
 	// proportion, so that the work of a node does not, and one exchange covers more changes.
@@ -26,13 +26,27 @@ type pace struct {
 // paceShare returns how many times rarer than with few peers things are done for each.
 func paceShare(peers int) float64 { return max(float64(peers)/pacePeers, 1) }
 
+// perExtraPeers returns d for each pacePeers peers after the first ones: 0 in a small cluster.
+func perExtraPeers(peers int, d time.Duration) time.Duration {
+	return time.Duration((paceShare(peers) - 1) * float64(d))
+}
+
+// pingPeers is the number of peers above which each is pinged, and its clock read, less often, so that
+// the cost of an idle node stays the same.
+const pingPeers = 24
+
+// pingInterval returns d for up to pingPeers peers, and proportionally more above that.
+func pingInterval(peers int, d time.Duration) time.Duration {
+	return max(d, d*time.Duration(peers)/pingPeers)
+}
+
 // newPace returns the pace of one of so many peers.
 func newPace(peers int) pace {
 	share := paceShare(peers)
 	return pace{
-		gap:   time.Duration(share * float64(paceGap)),
+		gap:   paceGap + perExtraPeers(peers, viewGap),
 		every: time.Duration(share * float64(paceEvery)),
-		burst: max(int(paceBurst/share), 2),
+		burst: max(int(paceBurst/share), 4),
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+	"unique"
 
 	"github.com/yacron2/yacron2/election"
 )
@@ -162,25 +163,37 @@ func decodeMembers(raw json.RawMessage) []election.Member {
 		return nil
 	}
 	out := make([]election.Member, 0, len(entries))
-	for _, e := range entries {
-		fields := object(e)
-		name, ok := text(fields["node_name"], maxNameLen)
+	for _, entry := range entries {
+		var e struct {
+			Name                   json.RawMessage `json:"node_name"`
+			Instance               json.RawMessage `json:"instance_id"`
+			Agreed, Stopping, Tags json.RawMessage
+		}
+		if json.Unmarshal(entry, &e) != nil {
+			continue
+		}
+		name, ok := text(e.Name, maxNameLen)
 		if !ok {
 			continue
 		}
-		m := election.Member{NodeName: name}
-		if m.InstanceID, ok = text(fields["instance_id"], maxNameLen); !ok {
+		m := election.Member{NodeName: intern(name)}
+		if m.InstanceID, ok = text(e.Instance, maxNameLen); !ok {
 			continue
 		}
-		m.Agreed, _ = boolean(fields["agreed"])
-		m.Stopping, _ = boolean(fields["stopping"])
-		if tags, ok := text(fields["tags"], maxNameLen); ok {
+		m.InstanceID = intern(m.InstanceID)
+		m.Agreed, _ = boolean(e.Agreed)
+		m.Stopping, _ = boolean(e.Stopping)
+		if tags, ok := text(e.Tags, maxNameLen); ok {
 			m.Tags = strings.Fields(tags)
 		}
 		out = append(out, m)
 	}
 	return out
 }
+
+// intern returns a shared copy of s. Every peer lists every node, and a view reads all those lists:
+// with N² copies it would spend most of its time on cache misses.
+func intern(s string) string { return unique.Make(s).Value() }
 
 // decodeHolders reads for whom the records of one-shots stand.
 func decodeHolders(raw json.RawMessage, jobs []string) map[string]string {
@@ -211,7 +224,7 @@ func decodeSet(raw json.RawMessage, maxLen, maxText int) []string {
 			continue
 		}
 		seen[name] = true
-		out = append(out, name)
+		out = append(out, intern(name))
 	}
 	return out
 }

@@ -101,7 +101,8 @@ func (p *probes) wait(limit time.Duration) {
 	}
 }
 
-// probeLife is how long memberlist waits for an answer, at most, and a little more.
+// probeLife is how long memberlist waits for an answer, at most, and a little more. Stop does not
+// wait for the longer probes of a large cluster; their callbacks are switched off.
 const probeLife = probeSlowdown*probeInterval + 50*time.Millisecond
 
 // rest returns how long the youngest ping is still waited for.

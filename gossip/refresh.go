@@ -16,7 +16,8 @@ import (
 
 // wireNews answers a peer that has a version of this node's state.
 type wireNews struct {
-	// Unchanged: the version is the newest. What follows is there only then.
+	// Unchanged: the version is the newest. Otherwise the response has the changes, if the peer can
+	// compute them.
 	Unchanged          bool            `json:"unchanged"`
 	Summaries          json.RawMessage `json:"job_summaries,omitempty"`
 	SummariesTruncated bool            `json:"job_summaries_truncated,omitempty"`
@@ -49,7 +50,7 @@ func (l *link) refresh(s *session, r *roundCall) (state, error) {
 			return l.known.state, nil
 		}
 	case !r.whole:
-		if l.askNews(s) || l.askChanges(s) && l.askNews(s) {
+		if l.askNews(s) {
 			return l.known.state, nil
 		}
 	}
@@ -60,11 +61,10 @@ func (l *link) refresh(s *session, r *roundCall) (state, error) {
 	return st, err
 }
 
-// askNews asks whether the known state is still the peer's. If so, it takes the newest
-// summaries.
+// askNews brings the known state and its summaries up to date.
 func (l *link) askNews(s *session) bool {
 	r := l.askAbout(s, typeNews, &l.known.noNews)
-	if r == nil || r.News == nil || !r.News.Unchanged || len(r.News.Summaries) > maxStateBytes {
+	if r == nil || r.News == nil || len(r.News.Summaries) > maxStateBytes || !r.News.Unchanged && !l.known.state.apply(r.Changes) {
 		return false
 	}
 	l.count("exchange", "spared")
@@ -128,8 +128,14 @@ func mergeNames(names, gone, more []string) []string {
 	return names
 }
 
-// without returns the elements of a that are not in b; never nil.
+// without returns the elements of a that are not in b; never nil. The lists are usually almost equal.
 func without[T comparable](a, b []T) []T {
+	for len(a) > 0 && len(b) > 0 && a[0] == b[0] {
+		a, b = a[1:], b[1:]
+	}
+	for len(a) > 0 && len(b) > 0 && a[len(a)-1] == b[len(b)-1] {
+		a, b = a[:len(a)-1], b[:len(b)-1]
+	}
 	in := make(map[T]bool, len(b))
 	for _, x := range b {
 		in[x] = true
@@ -143,16 +149,19 @@ func without[T comparable](a, b []T) []T {
 	return rest
 }
 
-// answerNews tells a peer whether it has the newest version of this node's state.
+// answerNews returns the job summaries, and what has changed since a version of this node's state.
 func (m *Manager) answerNews(version uint64) *response {
 	m.takeSummaries()
-	if version == 0 || version != m.table.versionNow() {
-		return &response{News: &wireNews{}}
+	var changes json.RawMessage
+	if now, _ := m.table.reportSince(0); version != now.Version {
+		if changes = m.answerChanges(version).Changes; changes == nil {
+			return &response{News: &wireNews{}}
+		}
 	}
 	l := &m.local
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return &response{News: &wireNews{Unchanged: true, Summaries: l.summariesJSON, SummariesTruncated: l.truncated}}
+	return &response{Changes: changes, News: &wireNews{Unchanged: changes == nil, Summaries: l.summariesJSON, SummariesTruncated: l.truncated}}
 }
 
 // answerChanges tells a peer what has changed since a version of this node's state.

@@ -21,7 +21,7 @@ func (m *Manager) runRounds(ctx context.Context) {
 	rounds := time.NewTimer(0)
 	defer rounds.Stop()
 	interval := time.Duration(m.interval.Load())
-	checks := time.NewTicker(min(checkEvery, interval))
+	checks := time.NewTicker(checkEvery)
 	defer checks.Stop()
 	began := time.Now()
 	for {
@@ -33,9 +33,9 @@ func (m *Manager) runRounds(ctx context.Context) {
 			continue
 		case <-m.retuned:
 			interval = time.Duration(m.interval.Load())
-			checks.Reset(min(checkEvery, interval))
 		case <-rounds.C:
 			began = time.Now()
+			checks.Reset(checkEvery)
 			m.check()
 			if !m.round(ctx) {
 				return
@@ -48,8 +48,9 @@ func (m *Manager) runRounds(ctx context.Context) {
 // check looks at the certificate files and the clocks of the peers, and forgets old
 // votes.
 func (m *Manager) check() {
-	for _, l := range m.links {
-		signal(l.compare)
+	for range min(len(m.links), pingPeers) {
+		signal(m.links[m.clockTurn].compare)
+		m.clockTurn = (m.clockTurn + 1) % len(m.links)
 	}
 	if err := m.ReloadCertificates(); err != nil {
 		m.log.Warn("keeping the certificates in use", "error", err)
@@ -90,44 +91,4 @@ func (m *Manager) round(ctx context.Context) bool {
 	m.table.update(func(_ *election.Self, s *election.State) { s.Rounds++ })
 	m.sample(began, "round")
 	return true
-}
-
-// announceGap is the least time between two version announcements, with few peers.
-const announceGap = 10 * time.Millisecond
-
-// announce sends new version numbers to the peers: immediately over open sessions, and for a while
-// through memberlist's gossip.
-func (m *Manager) announce(ctx context.Context) {
-	gap := time.Duration(paceShare(len(m.links)) * float64(announceGap))
-	timer := time.NewTimer(gap)
-	defer timer.Stop()
-	var last uint64
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-m.told:
-		}
-		version := m.table.versionNow()
-		if version == last {
-			continue
-		}
-		last = version
-		message := appendAnnouncement(nil, m.cfg.InstanceID, version)
-		m.delegate.queue.QueueBroadcast(announcement(message))
-		packet := append([]byte{msgUser}, message...)
-		for _, l := range m.links {
-			if instance, ok := m.table.boundInstance(l.row); ok {
-				if s := m.registry.route(instance); s != nil {
-					s.send(packet)
-				}
-			}
-		}
-		timer.Reset(gap)
-		select {
-		case <-ctx.Done():
-			return
-		case <-timer.C:
-		}
-	}
 }

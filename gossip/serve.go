@@ -21,7 +21,7 @@ func (m *Manager) serveInbound(ctx context.Context, conn *tls.Conn, proved func(
 		return // this node's own dial, which knows by the same hello
 	}
 	s, err := startSession(sessionConfig{
-		conn: conn, instance: theirs.Instance, host: -1,
+		conn: conn, instance: theirs.Instance, host: -1, peers: len(m.links),
 		chain: conn.ConnectionState().PeerCertificates, handler: m, log: m.log,
 	})
 	if err != nil {

@@ -34,7 +34,7 @@ const (
 )
 
 // Keep-alive intervals. The dialling end must detect a dead peer quickly because its view depends on the
-// session; the accepting end only has to clean up. The response timeout is three intervals.
+// session; the accepting end only has to clean up. The response timeout is 3 s.
 const (
 	keepAlive        = time.Second
 	keepAliveInbound = 10 * time.Second
@@ -87,6 +87,7 @@ type sessionConfig struct {
 	instance string
 	outgoing bool
 	host     int
+	peers    int // of this node
 	chain    []*x509.Certificate
 	handler  sessionHandler
 	log      hclog.Logger
@@ -128,9 +129,9 @@ func startSession(c sessionConfig) (*session, error) {
 	s.wg.Go(s.accept)
 	if c.outgoing {
 		s.wg.Go(s.openPackets)
-		s.wg.Go(func() { s.keepAlive(keepAlive) })
+		s.wg.Go(func() { s.keepAlive(pingInterval(c.peers, keepAlive)) })
 	} else {
-		s.wg.Go(func() { s.keepAlive(keepAliveInbound) })
+		s.wg.Go(func() { s.keepAlive(pingInterval(c.peers, keepAliveInbound)) })
 	}
 	return s, nil
 }

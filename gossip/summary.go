@@ -5,6 +5,7 @@ import (
 	"math"
 	"sort"
 	"strconv"
+	"strings"
 	"unicode/utf8"
 )
 
@@ -184,9 +185,12 @@ func array(raw json.RawMessage) []json.RawMessage {
 }
 
 func text(raw json.RawMessage, most int) (string, bool) {
-	var s string
 	// An escaped character can take twelve bytes at most.
-	if len(raw) < 2 || raw[0] != '"' || len(raw) > 12*most+2 || json.Unmarshal(raw, &s) != nil || !printable(s, most) {
+	if len(raw) < 2 || raw[0] != '"' || len(raw) > 12*most+2 {
+		return "", false
+	}
+	s := string(raw[1 : len(raw)-1])
+	if strings.Contains(s, `\`) && json.Unmarshal(raw, &s) != nil || !printable(s, most) {
 		return "", false
 	}
 	return s, true

@@ -24,16 +24,17 @@ type table struct {
 	self     election.Self
 	base     election.State // without peers
 	rows     []row
-	version  uint64                 // of what peers are told
-	reports  [reportsKept]wireState // what peers are told, by version modulo reportsKept
-	newer    chan struct{}          // closed and replaced after every change
+	version  uint64        // of what peers are told
+	reports  []wireState   // what peers are told, by version modulo the length
+	newer    chan struct{} // closed and replaced after every change
 	closed   bool
 	viewNow  atomic.Pointer[election.View]
 	outdated atomic.Bool                      // viewNow does not have the newest change
 	bindings atomic.Pointer[map[string][]int] // instance → rows
 }
 
-// reportsKept is how many versions a peer may miss and still fetch changes only.
+// reportsKept is how many versions a peer may miss and still fetch changes only, plus one for
+// each node that may join.
 const reportsKept = 32
 
 // row is what is known of one configured peer.
@@ -66,8 +67,9 @@ func newTable(c *Config, ran func() *oneShots, changed func()) *table {
 			Backend: "gossip", NodeName: c.NodeName, InstanceID: c.InstanceID, Tags: c.Tags, JobSetID: c.JobSetID,
 			ElectLeader: c.ElectLeader, Distribution: c.Distribution, ConfiguredSize: len(c.Peers) + 1,
 		},
-		rows:  make([]row, len(c.Peers)),
-		newer: make(chan struct{}),
+		rows:    make([]row, len(c.Peers)),
+		reports: make([]wireState, reportsKept+len(c.Peers)),
+		newer:   make(chan struct{}),
 	}
 	for i, host := range c.Peers {
 		t.rows[i] = row{
@@ -126,7 +128,7 @@ func (t *table) compute() {
 }
 
 // report returns what peers are told by the newest view. t.mu is held.
-func (t *table) report() *wireState { return &t.reports[t.version%reportsKept] }
+func (t *table) report() *wireState { return &t.reports[t.version%uint64(len(t.reports))] }
 
 // update changes the node's own part and publishes.
 func (t *table) update(change func(self *election.Self, s *election.State)) {
@@ -164,18 +166,21 @@ func (t *table) reportSince(version uint64) (now wireState, then *wireState) {
 	if len(t.rows) <= pacePeers { // else peers hear of the newest change soon enough
 		t.current()
 	}
-	if old := t.reports[version%reportsKept]; old.Version == version && version > 0 {
+	if old := t.reports[version%uint64(len(t.reports))]; old.Version == version && version > 0 {
 		then = &old
 	}
 	return *t.report(), then
 }
 
 // versionNow returns the version of the advertised state.
-func (t *table) versionNow() uint64 {
+func (t *table) versionNow() uint64 { return t.reportNow().Version }
+
+// reportNow returns the advertised state with the newest change.
+func (t *table) reportNow() wireState {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.current()
-	return t.version
+	return *t.report()
 }
 
 // bind records which instance a configured host is, as the hello on this node's own
@@ -218,6 +223,7 @@ func (t *table) succeed(i int, instance string, s state, scheduled bool, now tim
 		return
 	}
 	r := &t.rows[i]
+	before, version := r.peer.Status, r.version
 	r.peer = election.Observe(r.peer, t.self, election.Observation{At: now, Scheduled: scheduled, Report: s.report})
 	r.peer.LastError = oddity(&r.peer, t.self)
 	if s.report.JobSetID == t.self.JobSetID {
@@ -226,6 +232,10 @@ func (t *table) succeed(i int, instance string, s state, scheduled bool, now tim
 	r.version = s.version
 	if !s.partial {
 		r.snapshot = snapshot{at: now, jobs: s.summaries, truncated: s.truncated}
+	}
+	if version != 0 && version == r.version && before == election.StatusAgreed && r.peer.Status == before {
+		t.outdated.Store(true) // only the time has changed: nobody has to be woken
+		return
 	}
 	t.touch()
 }
@@ -273,8 +283,11 @@ func (t *table) fail(i int, f election.Failure, scheduled bool, now time.Time) {
 		return
 	}
 	r := &t.rows[i]
+	before := r.peer
 	r.peer = election.Observe(r.peer, t.self, election.Observation{At: now, Scheduled: scheduled, Failure: &f})
-	t.touch()
+	if r.peer.Status != before.Status || r.peer.LastError != before.LastError {
+		t.touch()
+	}
 }
 
 // announced records a version announced by an instance. It returns the rows that have an older version

@@ -12,8 +12,11 @@ import (
 	"github.com/yacron2/yacron2/election"
 )
 
-// watch signals Updates and logs what changes from view to view. With many peers it waits
-// between two views, since each takes time in proportion to the square of their number.
+// viewGap is the least time between two views that nobody asked for, per pacePeers peers after the
+// first ones. A view takes time in proportion to the square of their number.
+const viewGap = 20 * time.Millisecond
+
+// watch signals Updates and logs what changes from view to view.
 func (m *Manager) watch(ctx context.Context) {
 	w := &watcher{log: m.log}
 	timer := time.NewTimer(0)
@@ -26,7 +29,7 @@ func (m *Manager) watch(ctx context.Context) {
 			signal(m.updates)
 			w.see(m.View())
 		}
-		timer.Reset(time.Duration((paceShare(len(m.links)) - 1) * float64(announceGap)))
+		timer.Reset(perExtraPeers(len(m.links), viewGap))
 		select {
 		case <-ctx.Done():
 			return
