@@ -211,7 +211,7 @@ func TestExamine(t *testing.T) {
 				t.Errorf("pages of %d bytes, %s: %v, %v; want %v, %v", size, what, got, err, want, fails)
 			}
 		}
-		check("as made", sound, nil)
+		check("as made", intact, nil)
 		data := mustRead(t, path)
 		for i, first := range []int{0, size} {
 			b := bytes.Clone(data)
@@ -224,7 +224,7 @@ func TestExamine(t *testing.T) {
 		if err := os.WriteFile(path, data[:2*size], 0o600); err != nil {
 			t.Fatal(err)
 		}
-		check("cut off", sound, ErrDamaged)
+		check("cut off", intact, ErrDamaged)
 		if err := os.Remove(path); err != nil {
 			t.Fatal(err)
 		}

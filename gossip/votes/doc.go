@@ -1,32 +1,31 @@
-// Package votes keeps a voter's votes on disk, so that a node that is started again
-// knows what it granted before and need not fence itself off.
+// Package votes stores a voter's votes on disk, so that a restarted node knows what it has granted
+// and needs no fence.
 //
-// # The file
+// # File format
 //
-// A Store is one bbolt file of format 2. The bucket "votes" has a record per vote: the key is the
-// firing's instant (nanoseconds since the epoch as eight bytes, big endian, with the
-// sign bit flipped so that keys sort by time) followed by the job's name, the value is
-// the instance id to which it was granted. The bucket "closed" has a record per job with the
-// ranges of instants whose votes were forgotten. The bucket "head" has a single record that
-// every transaction writes anew: what the file is, whose it is, the low-water mark, and
-// the number of records with a sum over all of them. bbolt itself checks little more than
-// the pages that a transaction starts from; with the sum no record can be lost, changed
-// or added without being noticed.
+// A Store is one bbolt file of format 2, with three buckets:
 //
-// # What is promised
+//   - "votes" has one record per vote. The key is the firing's instant followed by the job's name.
+//     The instant is nanoseconds since the epoch as eight bytes, big endian, with the sign bit
+//     flipped so that keys sort by time. The value is the instance ID that got the vote.
+//   - "closed" has one record per job, with the ranges of instants whose votes were pruned.
+//   - "head" has one record that every transaction rewrites: format, node name, low-water mark, and
+//     the number and checksum of all other records. bbolt checksums only its meta pages, so this is
+//     what detects a lost, changed or added record.
 //
-// Append and Prune return after their transaction was synced: all of it is there after a
-// crash, or nothing. After a failed write the Store trusts neither what it wrote nor
-// what the kernel still has of it: the next call writes everything into a new file first.
+// # Guarantees
 //
-// A file that is damaged, in use by another process, or another node's is an error and
-// is left as it is: to vote without knowing what was voted is what the file is there to
-// prevent. If one of the two pages that say which transaction was last is damaged, the
-// votes of that transaction may be missing. Nothing else can be, so the Store then
-// raises the low-water mark over everything that an earlier life could vote on, as the
-// fence of a node without a file does.
+// Append and Prune are atomic and return after the transaction is synced. After a failed write
+// neither the file nor the page cache is trusted: the next call first copies everything to a new
+// file.
 //
-// The mark also covers what was before the file. The process that makes the file fences
-// itself off, because it may have voted in an earlier life that kept no votes; the next
-// one has the file, but not those votes, and must not grant those firings either.
+// A file that is damaged, locked by another process or owned by another node is an error and is
+// left unchanged, because a node must not vote without knowing its earlier votes. The exception is
+// one damaged meta page, which can lose only the last transaction. The Store then raises the
+// low-water mark above every firing that an earlier process could have voted on, like the fence of
+// a node without a file.
+//
+// The mark also covers the time before the file existed. The process that creates the file applies
+// a fence, because an earlier process may have voted without storing its votes. Later processes
+// must not grant those firings either.
 package votes

@@ -10,17 +10,17 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/boltfile"
 )
 
-// former is the votes file of released versions, open and locked. Without one it is the zero
-// value.
+// former is the votes file of format 1, open and locked, if there is one.
 //
-// The file is gone before this version votes. If a released version is started again, it finds
-// no file and fences itself off, instead of voting by what was true before this version ran.
-// When that ends and this version is back, both files have votes of the node, and both count.
+// It is removed before this version votes. After a downgrade, the old version therefore finds no
+// file and applies its fence instead of using outdated votes. After another upgrade both files
+// exist, and the votes of both count.
 type former struct {
 	path  string
-	db    *file // nil: there is no such file
+	db    *boltfile.File // nil: there is no such file
 	head  head
 	votes []election.Vote
 }
@@ -39,7 +39,7 @@ func openFormer(cfg Config, fence time.Time) (*former, error) {
 	if err != nil {
 		return nil, err
 	}
-	err = guard(func() error {
+	err = boltfile.Guard(func() error {
 		return db.View(func(tx *bolt.Tx) error {
 			h, m, err := read(tx, formerFormat)
 			old.head, old.votes = h, m.Votes
@@ -50,7 +50,7 @@ func openFormer(cfg Config, fence time.Time) (*former, error) {
 		err = foreign(old.head.Node, cfg.NodeName)
 	}
 	if err != nil {
-		return nil, errors.Join(err, db.close(err))
+		return nil, errors.Join(err, closeAfter(db, err))
 	}
 	if health == metaDamaged {
 		old.head.Complete = fence
@@ -59,7 +59,6 @@ func openFormer(cfg Config, fence time.Time) (*former, error) {
 	return old, nil
 }
 
-// foreign tells that a file is that of another node.
 func foreign(owner, node string) error {
 	return fmt.Errorf("%w: it belongs to %q, not to %q", ErrForeign, owner, node)
 }
@@ -73,8 +72,8 @@ func (f *former) close() error {
 	return f.db.Close()
 }
 
-// remove removes the file, whose votes are on disk elsewhere. It stays locked meanwhile, so that
-// no other process can take it; on Windows only closed files can be removed.
+// remove deletes the file after its votes were copied. It stays locked until then, so that no other
+// process can open it, except on Windows, which cannot delete open files.
 func (f *former) remove(closeFirst bool) error {
 	if !f.exists() {
 		return nil
@@ -85,7 +84,6 @@ func (f *former) remove(closeFirst bool) error {
 	return errors.Join(os.Remove(f.path), syncDir(f.path), f.close())
 }
 
-// later returns the later instant.
 func later(a, b time.Time) time.Time {
 	if b.After(a) {
 		return b

@@ -26,16 +26,14 @@ var (
 	keyHead      = []byte("head")
 )
 
-// head is the record that seals the others. It is written as JSON, a newline, and the
-// CRC-32 of the JSON as eight hex digits.
+// head holds the metadata and the checksum of all other records. It is stored as JSON, a newline,
+// and the CRC-32 of the JSON as eight hex digits.
 type head struct {
 	Format int    `json:"format"`
 	Node   string `json:"node"`
-	// Complete is the instant from which on the votes are complete: up to it, this
-	// node may have given votes that are not here.
+	// Complete is the instant after which the file has all votes of this node.
 	Complete time.Time `json:"complete"`
-	// LowWater is the highest instant for which neither a vote nor a closed range stands
-	// any more; zero if there is none.
+	// LowWater is the latest instant that was pruned without leaving a closed range, or zero.
 	LowWater time.Time `json:"low_water,omitzero"`
 	// Records is the number of votes and closed ranges, Sum the sum of their hashes.
 	Records int    `json:"votes"`
@@ -43,14 +41,8 @@ type head struct {
 }
 
 // mark returns the instant up to which no firing may be granted.
-func (h *head) mark() time.Time {
-	if h.LowWater.After(h.Complete) {
-		return h.LowWater
-	}
-	return h.Complete
-}
+func (h *head) mark() time.Time { return later(h.Complete, h.LowWater) }
 
-// write puts the head into the file.
 func (h *head) write(tx *bolt.Tx) error {
 	data, err := json.Marshal(h)
 	if err != nil {
@@ -60,13 +52,13 @@ func (h *head) write(tx *bolt.Tx) error {
 	return tx.Bucket(bucketHead).Put(keyHead, sealed)
 }
 
-// parseHead reads what write wrote.
+// parseHead is the inverse of write.
 func parseHead(sealed []byte, format int) (h head, err error) {
 	data, sum, found := bytes.Cut(sealed, []byte("\n"))
 	if !found || fmt.Sprintf("%08x", crc32.ChecksumIEEE(data)) != string(sum) {
 		return h, fmt.Errorf("%w: its head was changed", ErrDamaged)
 	}
-	// The format first: what else another one says need not fit.
+	// Check the format first: the other fields may have different types in another format.
 	var version struct {
 		Format int `json:"format"`
 	}
@@ -84,7 +76,7 @@ func parseHead(sealed []byte, format int) (h head, err error) {
 
 // put writes a record and counts it; nil deletes it.
 func (h *head) put(b *bolt.Bucket, key, value []byte) error {
-	// A vote whose write was reported as failed may be there all the same.
+	// A write that was reported as failed may have succeeded.
 	if old := b.Get(key); old != nil {
 		h.Records--
 		h.Sum -= hashOf(key, old)
@@ -97,10 +89,9 @@ func (h *head) put(b *bolt.Bucket, key, value []byte) error {
 	return b.Put(key, value)
 }
 
-// add writes votes.
 func (h *head) add(tx *bolt.Tx, votes []election.Vote) error {
 	b := tx.Bucket(bucketVotes)
-	b.FillPercent = 0.9 // most keys are the highest ones
+	b.FillPercent = 0.9 // most keys are appended
 	for _, v := range votes {
 		if v.Firing.Reboot() {
 			continue
@@ -113,7 +104,6 @@ func (h *head) add(tx *bolt.Tx, votes []election.Vote) error {
 	return nil
 }
 
-// remove deletes votes.
 func (h *head) remove(tx *bolt.Tx, votes []election.Vote) error {
 	b := tx.Bucket(bucketVotes)
 	for _, v := range votes {
@@ -152,7 +142,7 @@ func (h *head) prune(tx *bolt.Tx, p election.Pruning) error {
 	return h.remove(tx, p.Votes)
 }
 
-// fill makes the buckets of an empty file.
+// fill creates the buckets and records of an empty file.
 func fill(tx *bolt.Tx, h head, m election.Memory) error {
 	for _, name := range [][]byte{bucketHead, bucketVotes, bucketClosed} {
 		if _, err := tx.CreateBucket(name); err != nil {

@@ -128,7 +128,7 @@ func TestReplacedWhileWaiting(t *testing.T) {
 	}()
 	// Whenever the other one began to wait, now or later: it must see all.
 	for batch := 1; batch <= 20; batch++ {
-		s.suspect = true
+		s.writeFailed = true
 		mustAppend(t, s, batchOf(1, batch, 1))
 	}
 	mustClose(t, s)

@@ -7,17 +7,17 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/boltfile"
 )
 
-// renew copies the votes into a new file, which takes the place of the old one. After a
-// failed write or sync the kernel may have dropped what it could not write and still
-// show it as written, so that a sync that succeeds later proves nothing. mu is held.
+// renew copies the votes to a new file that replaces the old one. After a failed write or sync, the
+// kernel may mark unwritten pages as clean, so a later successful sync proves nothing. mu is held.
 func (s *Store) renew() error {
-	fresh, temp, err := newFile(s.path)
+	fresh, temp, err := boltfile.CreateTemp(s.path)
 	if err != nil {
 		return err
 	}
-	defer os.Remove(temp) // unless it has got its name
+	defer os.Remove(temp) // no effect after the rename
 	var h head
 	err = s.do(func() error {
 		return s.db.View(func(old *bolt.Tx) error {
@@ -40,29 +40,28 @@ func (s *Store) renew() error {
 		return err
 	}
 	s.head = h
-	// Without this the old file might be back after a crash, and miss what is
-	// appended from here on.
+	// Otherwise a crash could restore the old file, which lacks later votes.
 	if err := syncDir(s.path); err != nil {
 		return err
 	}
-	s.suspect = false
+	s.writeFailed = false
 	return nil
 }
 
-// replaceOpen gives the new file its name while it is locked, so that no other process can
-// take it. mu is held.
-func (s *Store) replaceOpen(fresh *file, temp string) error {
+// replaceOpen renames the new file while it is locked, so that no other process can open it. mu is
+// held.
+func (s *Store) replaceOpen(fresh *boltfile.File, temp string) error {
 	if err := os.Rename(temp, s.path); err != nil {
 		return errors.Join(err, fresh.Close())
 	}
-	_ = s.db.Close() // nothing of it is used any more
+	_ = s.db.Close() // already replaced
 	s.db = fresh
 	return nil
 }
 
 // replaceClosed does the same on Windows, which renames and replaces only closed files.
 // After an error the old file is in use again. mu is held.
-func (s *Store) replaceClosed(fresh *file, temp string) error {
+func (s *Store) replaceClosed(fresh *boltfile.File, temp string) error {
 	err := errors.Join(fresh.Close(), s.db.Close())
 	if err == nil {
 		err = os.Rename(temp, s.path)

@@ -12,28 +12,28 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/boltfile"
 )
 
-// DefaultLockWait is how long Open waits for another process to let go of the file.
+// DefaultLockWait is how long Open waits for another process to unlock the file.
 const DefaultLockWait = 5 * time.Second
 
-// The reasons for which a file is not opened, or not used any longer.
+// Errors of Open and of a Store's methods.
 var (
-	// ErrLocked tells that another process has the file open.
-	ErrLocked = errors.New("in use by another process")
-	// ErrDamaged tells that the file is not what was written.
-	ErrDamaged = errors.New("damaged")
-	// ErrForeign tells that the file has the votes of another node.
+	// ErrLocked means that another process has the file open.
+	ErrLocked = boltfile.ErrLocked
+	// ErrDamaged means that the file is corrupt.
+	ErrDamaged = boltfile.ErrDamaged
+	// ErrForeign means that the file has the votes of another node.
 	ErrForeign = errors.New("votes of another node")
-	// ErrClosed tells that the Store was closed.
+	// ErrClosed means that the Store was closed.
 	ErrClosed = errors.New("closed")
 )
 
-// Config says which file is opened, and for whom.
+// Config holds the parameters of Open.
 type Config struct {
-	Path string // its directory is made if there is none
-	// Former is where released versions keep their votes. Open takes them over and removes
-	// the file. "" if there is no such place.
+	Path string // its directory is created if necessary
+	// Former is the path of a file of format 1, or "". Open imports its votes and removes it.
 	Former string
 	// NodeName is the node whose votes the file has.
 	NodeName string
@@ -44,23 +44,23 @@ type Config struct {
 	now func() time.Time // for tests; nil: time.Now
 }
 
-// Store keeps votes in a file. Its methods may be called from any goroutine.
+// Store keeps votes in a file. It is safe for concurrent use.
 type Store struct {
 	path       string
 	now        func() time.Time
 	began      time.Time // when this process opened the file, for the monotonic clock
 	closeFirst bool      // files cannot be renamed or replaced while they are open
 
-	mu      sync.Mutex
-	db      *file // nil: closed
-	head    head  // of the newest transaction
-	known   bool  // the file existed before this process
-	suspect bool  // a write failed; see renew
-	broken  error // why the file can't be used any more; nil if it can
+	mu          sync.Mutex
+	db          *boltfile.File // nil: closed
+	head        head           // of the newest transaction
+	known       bool           // the file existed before this process
+	writeFailed bool           // a write failed; see renew
+	broken      error          // why the file can't be used any more; nil if it can
 }
 
-// Open opens the votes of a node, or makes an empty file. The error says what to do; a
-// file that exists is never overwritten.
+// Open opens or creates the votes file of a node. It never overwrites an existing file. Errors
+// include the remedy.
 func Open(cfg Config) (*Store, error) {
 	if cfg.NodeName == "" {
 		return nil, errors.New("votes: no node name")
@@ -85,7 +85,7 @@ func Open(cfg Config) (*Store, error) {
 	return s, nil
 }
 
-// advise adds what to do to an error. other is a second file that may have votes of the node.
+// advise adds the remedy to an error. other is a second file that may have votes of the node.
 func advise(err error, cfg Config, other string) error {
 	var advice string
 	switch {
@@ -118,15 +118,15 @@ func (s *Store) open(cfg Config, old *former) error {
 	if err != nil {
 		return err
 	}
-	if err := guard(func() error { return s.adopt(db, cfg.NodeName, health, old) }); err != nil {
-		return errors.Join(err, db.close(err))
+	if err := boltfile.Guard(func() error { return s.adopt(db, cfg.NodeName, health, old) }); err != nil {
+		return errors.Join(err, closeAfter(db, err))
 	}
 	s.db, s.known = db, !made || old.exists()
 	return nil
 }
 
-// adopt checks a file, takes over its head, and adds what a released version has voted.
-func (s *Store) adopt(db *file, node string, health health, old *former) error {
+// adopt verifies a file, loads its head, and imports the votes of the former file.
+func (s *Store) adopt(db *boltfile.File, node string, health health, old *former) error {
 	var m election.Memory
 	err := db.View(func(tx *bolt.Tx) (err error) {
 		s.head, m, err = read(tx, format)
@@ -142,8 +142,8 @@ func (s *Store) adopt(db *file, node string, health health, old *former) error {
 	h.Complete, h.LowWater = later(h.Complete, old.head.Complete), later(h.LowWater, old.head.LowWater)
 	fence := s.fence()
 	if health == metaDamaged || h.Complete.After(fence) {
-		// The newest transaction may be missing; or the clock was ahead when the
-		// file was made, and the mark would deny firings for as long as it was.
+		// Either the last transaction may be missing, or the clock was ahead when the file was
+		// created and the mark would deny future firings.
 		h.Complete = fence
 	}
 	var covered []election.Vote
@@ -167,16 +167,15 @@ func (s *Store) adopt(db *file, node string, health health, old *former) error {
 	})
 }
 
-// fence returns the instant up to which votes of an earlier life may be missing, as far
-// as the clock knows now: such a life ended before this process began, and could vote
-// on firings a little ahead of its clock.
+// fence returns the latest instant that an earlier process can have voted on: the start of this
+// process by the current wall clock, plus the allowed clock skew.
 func (s *Store) fence() time.Time {
 	now := s.now()
 	return now.Round(0).Add(-now.Sub(s.began)).Add(election.ClockSkew).UTC()
 }
 
-// Load returns what earlier lives of this node voted. known is false if the file was made by
-// this process: the node may then have voted without any record.
+// Load returns the votes of earlier processes of this node. known is false if this process created
+// the file: the node may then have voted without a record.
 func (s *Store) Load() (m election.Memory, known bool, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -195,14 +194,13 @@ func (s *Store) Load() (m election.Memory, known bool, err error) {
 	return m, s.known, nil
 }
 
-// Append returns when all of the votes are on disk. After an error none of them may
-// count; the Store can be used on, and tries to mend what is wrong at the next call.
-// One-shots are not kept.
+// Append returns when all votes are on disk. After an error none of them may be counted, and the
+// next call tries to repair the file. Votes on @reboot firings are not stored.
 func (s *Store) Append(votes []election.Vote) error {
 	return s.update(func(tx *bolt.Tx, h *head) error { return h.add(tx, votes) })
 }
 
-// Prune forgets votes and closes their instants, in one step.
+// Prune atomically deletes votes and closes their instants.
 func (s *Store) Prune(p election.Pruning) error {
 	return s.update(func(tx *bolt.Tx, h *head) error { return h.prune(tx, p) })
 }
@@ -214,7 +212,7 @@ func (s *Store) update(change func(*bolt.Tx, *head) error) error {
 	if err := s.usable(); err != nil {
 		return s.wrap(err)
 	}
-	if s.suspect {
+	if s.writeFailed {
 		if err := s.renew(); err != nil {
 			return s.wrap(fmt.Errorf("writing it anew: %w", err))
 		}
@@ -232,14 +230,14 @@ func (s *Store) update(change func(*bolt.Tx, *head) error) error {
 		})
 	})
 	if err != nil {
-		s.suspect = true
+		s.writeFailed = true
 		return s.wrap(err)
 	}
 	s.head = h
 	return nil
 }
 
-// usable returns why nothing can be done. mu is held.
+// usable returns an error if the Store is closed or broken. mu is held.
 func (s *Store) usable() error {
 	if s.db == nil && s.broken == nil {
 		return ErrClosed
@@ -247,10 +245,9 @@ func (s *Store) usable() error {
 	return s.broken
 }
 
-// do runs what uses the file. What a damaged file does to its reader is an error then,
-// and the file is not touched again. mu is held.
+// do runs an operation on the file. If that finds damage, the file is not used again. mu is held.
 func (s *Store) do(what func() error) error {
-	err := guard(what)
+	err := boltfile.Guard(what)
 	if errors.Is(err, ErrDamaged) {
 		s.broken = err
 	}
@@ -259,7 +256,7 @@ func (s *Store) do(what func() error) error {
 
 func (s *Store) wrap(err error) error { return fmt.Errorf("votes file %s: %w", s.path, err) }
 
-// Close ends the use of the file. Every other method fails from then on.
+// Close closes the file. All other methods fail afterwards.
 func (s *Store) Close() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -268,7 +265,7 @@ func (s *Store) Close() error {
 	if db == nil {
 		return nil
 	}
-	if err := db.close(s.broken); err != nil {
+	if err := closeAfter(db, s.broken); err != nil {
 		return s.wrap(err)
 	}
 	return nil

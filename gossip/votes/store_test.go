@@ -241,7 +241,7 @@ func TestModel(t *testing.T) {
 				}
 			},
 			"renew": func(t *rapid.T) { // as after a failed write
-				s.suspect, s.closeFirst = true, rapid.Bool().Draw(t, "as on Windows")
+				s.writeFailed, s.closeFirst = true, rapid.Bool().Draw(t, "as on Windows")
 			},
 			"reopen": func(t *rapid.T) {
 				mustClose(t, s)

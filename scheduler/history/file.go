@@ -11,13 +11,15 @@ import (
 	"github.com/hashicorp/go-hclog"
 	bolt "go.etcd.io/bbolt"
 	bolterrors "go.etcd.io/bbolt/errors"
+
+	"github.com/yacron2/yacron2/internal/boltfile"
 )
 
 var (
 	// ErrLocked means that another process has the file open.
-	ErrLocked = errors.New("in use by another process")
+	ErrLocked = boltfile.ErrLocked
 	// ErrDamaged means that the file is corrupt.
-	ErrDamaged = errors.New("damaged")
+	ErrDamaged = boltfile.ErrDamaged
 )
 
 // FileConfig says how a File works.
@@ -114,7 +116,7 @@ func openFile(cfg FileConfig) (f *File, err error) {
 		return nil, err
 	}
 	f.writer = newWriter(cfg, db, f.Memory, marks)
-	if err := guard(f.load); err != nil {
+	if err := boltfile.Guard(f.load); err != nil {
 		marks.file.Close()
 		return nil, err
 	}
@@ -249,7 +251,7 @@ func (f *File) Output(job, id string) ([]Line, error) {
 }
 
 func (f *File) readOutput(id string) (lines []Line, err error) {
-	err = guard(func() error {
+	err = boltfile.Guard(func() error {
 		return f.db.View(func(tx *bolt.Tx) error {
 			data := tx.Bucket(bucketOutput).Get([]byte(id))
 			if data == nil {

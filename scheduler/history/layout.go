@@ -6,14 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
-	"runtime/debug"
 	"time"
 
 	bolt "go.etcd.io/bbolt"
-	bolterrors "go.etcd.io/bbolt/errors"
 
-	"github.com/yacron2/yacron2/internal/newfile"
+	"github.com/yacron2/yacron2/internal/boltfile"
 )
 
 // The buckets of the file. Values are JSON; runs and missed firings are keyed by their
@@ -43,65 +40,18 @@ var (
 // format is the version of this layout.
 const format = "1"
 
-// openDB opens the file, and creates it as a whole or not at all.
-func openDB(path string, lockWait time.Duration) (db *bolt.DB, err error) {
+// openDB opens the file, and creates it if necessary.
+func openDB(path string, lockWait time.Duration) (*bolt.DB, error) {
 	if _, err := os.Stat(path); errors.Is(err, os.ErrNotExist) {
-		if err := create(path); err != nil {
+		if _, err := boltfile.Create(path, nil); err != nil {
 			return nil, err
 		}
 	}
-	err = guard(func() (err error) {
-		db, err = open(path, lockWait)
-		return err
-	})
-	if errors.Is(err, bolterrors.ErrTimeout) {
-		return nil, ErrLocked
-	}
-	return db, err
-}
-
-func open(path string, lockWait time.Duration) (*bolt.DB, error) {
-	return bolt.Open(path, 0o600, &bolt.Options{
-		Timeout:      max(lockWait, time.Millisecond), // 0 would wait for ever
-		FreelistType: bolt.FreelistMapType,
-		NoStatistics: true,
-	})
-}
-
-// create makes an empty file under another name first: a crash half way would leave
-// one that cannot be opened.
-func create(path string) error {
-	f, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".new-*")
+	f, err := boltfile.Open(path, os.O_CREATE, lockWait) // path may be a link to a missing file
 	if err != nil {
-		return err
+		return nil, err
 	}
-	temp := f.Name()
-	defer os.Remove(temp)
-	if err := f.Close(); err != nil {
-		return err
-	}
-	db, err := open(temp, time.Second)
-	if err != nil {
-		return err
-	}
-	if err := db.Close(); err != nil {
-		return err
-	}
-	if err := newfile.Publish(temp, path); err != nil && !errors.Is(err, os.ErrExist) {
-		return err
-	}
-	return nil
-}
-
-// guard converts panics and memory faults caused by a corrupt file into an error.
-func guard(do func() error) (err error) {
-	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
-	defer func() {
-		if p := recover(); p != nil {
-			err = fmt.Errorf("%w: %v", ErrDamaged, p)
-		}
-	}()
-	return do()
+	return f.DB, nil
 }
 
 // prepare makes what is missing and checks the format.

@@ -7,12 +7,14 @@ import (
 	"strings"
 
 	bolt "go.etcd.io/bbolt"
+
+	"github.com/yacron2/yacron2/internal/boltfile"
 )
 
 // Unreported returns the runs and missed firings that an earlier agent had to report and did not pass to
 // Reported, and the runs that were lost with it. It reads from the disk.
 func (f *File) Unreported() (runs []Run, missed []Missed, err error) {
-	err = guard(func() error {
+	err = boltfile.Guard(func() error {
 		return f.db.View(func(tx *bolt.Tx) error {
 			return tx.Bucket(bucketUnreported).ForEach(func(key, data []byte) error {
 				var run Run

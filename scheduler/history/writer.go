@@ -6,6 +6,8 @@ import (
 	"time"
 
 	bolt "go.etcd.io/bbolt"
+
+	"github.com/yacron2/yacron2/internal/boltfile"
 )
 
 // How long to wait before a failed write is tried again.
@@ -161,7 +163,7 @@ func (w *writer) pause(d time.Duration) (quit bool) {
 // commit writes the pending batch and notifies its waiters.
 func (w *writer) commit() bool {
 	b, position := w.take()
-	err := guard(func() error {
+	err := boltfile.Guard(func() error {
 		return w.db.Update(func(tx *bolt.Tx) error { return b.write(tx, w.cfg.Now()) })
 	})
 	w.mu.Lock()

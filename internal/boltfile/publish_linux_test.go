@@ -1,4 +1,4 @@
-package newfile
+package boltfile
 
 import (
 	"errors"
@@ -25,7 +25,7 @@ func testPublish(t *testing.T) {
 		if err := os.WriteFile(temp, []byte(content), 0o600); err != nil {
 			t.Error(err)
 		}
-		if err := Publish(temp, path); content == "first" && err != nil || content == "second" && !errors.Is(err, fs.ErrExist) {
+		if err := publish(temp, path); content == "first" && err != nil || content == "second" && !errors.Is(err, fs.ErrExist) {
 			t.Errorf("publishing the %s file: %v", content, err)
 		}
 	}

@@ -1,5 +1,4 @@
-// Package newfile gives a finished file its name without replacing another one.
-package newfile
+package boltfile
 
 import (
 	"errors"
@@ -7,10 +6,10 @@ import (
 	"os"
 )
 
-// Publish gives the closed file temp the name path, which must be on the same file system.
+// publish gives the closed file temp the name path, which must be on the same file system.
 // If there is a file of that name, it stays, and the error is fs.ErrExist. The name temp
 // may remain: the caller removes it.
-func Publish(temp, path string) error {
+func publish(temp, path string) error {
 	err := os.Link(temp, path)
 	if err == nil || errors.Is(err, fs.ErrExist) {
 		return err

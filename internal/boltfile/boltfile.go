@@ -1,0 +1,104 @@
+// Package boltfile creates bbolt files atomically, and opens them so that a corrupt or locked
+// file is an error instead of a crash or an endless wait.
+package boltfile
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"runtime/debug"
+	"time"
+
+	bolt "go.etcd.io/bbolt"
+	bolterrors "go.etcd.io/bbolt/errors"
+)
+
+var (
+	// ErrLocked means that another process has the file open.
+	ErrLocked = errors.New("in use by another process")
+	// ErrDamaged means that the file is corrupt.
+	ErrDamaged = errors.New("damaged")
+	// ErrPanicked is an ErrDamaged after which bbolt may still hold its own locks.
+	ErrPanicked = fmt.Errorf("%w: it cannot be read", ErrDamaged)
+)
+
+// Guard calls do, and converts the panics and memory faults of a corrupt file into ErrPanicked.
+func Guard(do func() error) (err error) {
+	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
+	defer func() {
+		if p := recover(); p != nil {
+			err = fmt.Errorf("%w: %v", ErrPanicked, p)
+		}
+	}()
+	return do()
+}
+
+// File is an open and locked bbolt file.
+type File struct {
+	*bolt.DB
+	Handle *os.File // closed by Close
+}
+
+// Open opens and locks a file. It returns ErrLocked if that takes longer than lockWait. flag is
+// os.O_CREATE, or 0 if the file must exist.
+func Open(path string, flag int, lockWait time.Duration) (*File, error) {
+	f := new(File)
+	err := Guard(func() (err error) {
+		f.DB, err = bolt.Open(path, 0o600, &bolt.Options{
+			Timeout:      max(lockWait, time.Millisecond), // 0 would wait forever
+			FreelistType: bolt.FreelistMapType,
+			NoStatistics: true,
+			OpenFile: func(name string, boltFlag int, mode os.FileMode) (_ *os.File, err error) {
+				f.Handle, err = os.OpenFile(name, boltFlag&^os.O_CREATE|flag, mode)
+				return f.Handle, err
+			},
+		})
+		return err
+	})
+	switch {
+	case errors.Is(err, bolterrors.ErrTimeout):
+		return nil, ErrLocked
+	case err != nil:
+		return nil, err
+	}
+	return f, nil
+}
+
+// CreateTemp creates and opens an empty file with mode 0600 next to path. The caller renames or
+// removes temp.
+func CreateTemp(path string) (f *File, temp string, err error) {
+	empty, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".new-*")
+	if err != nil {
+		return nil, "", err
+	}
+	temp = empty.Name()
+	if err = empty.Close(); err == nil {
+		f, err = Open(temp, 0, 5*time.Second)
+	}
+	if err != nil {
+		return nil, "", errors.Join(err, os.Remove(temp))
+	}
+	return f, temp, nil
+}
+
+// Create creates a file with the content that fill writes; fill may be nil. A crash leaves the
+// whole file or none. If path exists, it is left unchanged and created is false.
+func Create(path string, fill func(*bolt.Tx) error) (created bool, err error) {
+	f, temp, err := CreateTemp(path)
+	if err != nil {
+		return false, err
+	}
+	defer os.Remove(temp)
+	if fill != nil {
+		err = f.Update(fill)
+	}
+	if err := errors.Join(err, f.Close()); err != nil {
+		return false, err
+	}
+	if err = publish(temp, path); errors.Is(err, fs.ErrExist) {
+		return false, nil
+	}
+	return err == nil, err
+}
