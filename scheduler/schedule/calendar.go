@@ -13,11 +13,10 @@ const (
 
 	secondsPerDay = 24 * 60 * 60
 
-	// Offsets of zones lie well within two days of UTC and of each other.
+	// slack exceeds every UTC offset and every difference between two offsets.
 	slack = 2 * secondsPerDay
 
-	// The civil times that schedules range over, as seconds since 1970 that take
-	// the wall clock for UTC.
+	// The range of civil times; see calendar.
 	firstCivil = 0
 	endCivil   = 4102444800 // 2100-01-01
 
@@ -148,7 +147,7 @@ func (c *calendar) count(from, to int64) int64 {
 	if from >= to {
 		return 0
 	}
-	// Count whole days, then take off what lies before from and from to on.
+	// Count whole days, then subtract the times outside [from, to).
 	perDay := int64(c.timesBefore(secondsPerDay))
 	y, m, d := time.Unix(from, 0).UTC().Date()
 	endY, endM, endD := time.Unix(to-1, 0).UTC().Date()
@@ -228,7 +227,7 @@ func (c *calendar) days(y int, m time.Month) uint32 {
 	var dow uint32
 	for wd := range 7 {
 		bit := uint8(1) << wd
-		d := 1 + (wd-int(weekday(1))+7)%7 // its first one
+		d := 1 + (wd-int(weekday(1))+7)%7 // first such weekday of the month
 		// Seven days apart, five at most.
 		all := uint32((1|1<<7|1<<14|1<<21|1<<28)<<uint64(d)) & inMonth //nolint:gosec // d is 1 to 7
 		if uint8(c.values.Dow)&bit != 0 {                              //nolint:gosec // seven days

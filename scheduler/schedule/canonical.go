@@ -6,15 +6,12 @@ import (
 	"time"
 )
 
-// Canonical returns a text that equivalent spellings share: macros and their fields,
-// names and numbers, 0 and 7 for Sunday, blanks, order and repetitions in lists,
-// steps that are spelled out, a day rule that makes no difference. Schedules with one
-// canonical text have the same firings in every zone. The text is for comparing and
-// hashing; it has the seven fields and what they can't express, and is not meant to
-// be parsed.
+// Canonical returns a text that is equal for equivalent schedules. It normalises macros, names, 0
+// and 7 for Sunday, white space, order and duplicates in lists, steps, and a day rule without
+// effect. Schedules with the same text have the same firings in every zone. The text is for
+// comparing and hashing, not for parsing.
 func (s *Schedule) Canonical() string { return s.canonical }
 
-// canonicalText builds what Canonical returns.
 func (s *Schedule) canonicalText() string {
 	switch {
 	case s.reboot:
@@ -46,7 +43,6 @@ func (s *Schedule) canonicalText() string {
 	return string(b)
 }
 
-// canonicalBuffer collects a canonical text.
 type canonicalBuffer []byte
 
 // next separates the elements of a list.
@@ -56,8 +52,7 @@ func (b *canonicalBuffer) next() {
 	}
 }
 
-// element adds an element with up to two numbers: lo if it is not negative, what
-// stands between, hi if it is not negative.
+// element appends lo, between and hi as one list element. Negative numbers are omitted.
 func (b *canonicalBuffer) element(lo int, between string, hi int) {
 	b.next()
 	if lo >= 0 {
@@ -150,7 +145,7 @@ type Key struct{ canonical, zone string }
 // Key returns what the firings of the schedule in a zone depend on.
 func (s *Schedule) Key(zone string) Key {
 	if s.reboot || s.every > 0 {
-		zone = "" // it fires by no zone's clock
+		zone = "" // independent of the zone
 	}
 	return Key{s.canonical, zone}
 }

@@ -8,11 +8,11 @@ import (
 // ClockChange is a change of the clock that leaves out, moves or repeats firings.
 type ClockChange struct {
 	At    time.Time  // of the change, in the zone that it happens in
-	First Occurrence // the first firing that it concerns, with a note
+	First Occurrence // the first affected firing, with a note
 }
 
-// Changes lists what changes of the clock in (from, until] do to a schedule. Schedules that
-// fire in every hour are not surprised by any, and a nil location has none.
+// Changes lists the clock changes in (from, until] that affect a schedule. It returns none for a
+// schedule that fires in every hour, or if loc is nil.
 func Changes(s *Schedule, loc *time.Location, from, until time.Time) []ClockChange {
 	if s.reboot || s.every > 0 || s.calendar.values.Hour == allHours {
 		return nil
@@ -20,7 +20,7 @@ func Changes(s *Schedule, loc *time.Location, from, until time.Time) []ClockChan
 	var list []ClockChange
 	for seg := segmentAt(max(from.Unix(), earliest), loc); seg.end != math.MaxInt64 && seg.end <= min(until.Unix(), latest-1); {
 		after := segmentAt(seg.end, loc)
-		// Of a clock that is set back, the firings before that come twice.
+		// If the clock is set back, start at the first wall time that is repeated.
 		back := max(0, seg.offset-after.offset)
 		at := s.Next(time.Unix(seg.end-back-1, 0), loc)
 		if note := s.noteOf(at, loc); after.offset != seg.offset && note != "" {

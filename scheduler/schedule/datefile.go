@@ -17,7 +17,7 @@ var dateLike = regexp.MustCompile(`[\d*]+[-./]\d+[-./]\d+(?:\s*\.\.\s*|:\d|[\w*.
 // The error is a *DateError.
 func (s *DateSet) AddFile(text string) error {
 	text = strings.TrimPrefix(text, "\ufeff")
-	if strings.TrimSpace(text) == "" { // as a failed download leaves it
+	if strings.TrimSpace(text) == "" { // typical of a failed download
 		return &DateError{1, "the file is empty", "if it should have no dates, write a comment: # none"}
 	}
 	if upper := strings.ToUpper(text); strings.HasPrefix(strings.TrimSpace(upper), "BEGIN:VCALENDAR") {

@@ -71,7 +71,7 @@ func (p *parser) beforeLast(f *field, v *fieldValues, w word, text string) error
 	return nil
 }
 
-// nearest parses what stands before W.
+// nearest parses the n of nW.
 func (p *parser) nearest(f *field, v *fieldValues, w word, text string) error {
 	if text == "" {
 		return p.fail(f, w, `"W" needs a day`, `write for example "15W", or "LW" for the last weekday`)
@@ -105,7 +105,7 @@ func (p *parser) weekdayItem(f *field, v *fieldValues, w word, text string) (boo
 	}
 	if day, ok := strings.CutSuffix(text, "l"); ok {
 		hint := ""
-		if d, ok := p.single(f, day); ok {
+		if d, ok := f.single(day); ok {
 			hint = fmt.Sprintf("write %q for the last one of the month", "L"+strconv.Itoa(d))
 		}
 		return false, p.fail(f, w, "not a day", hint)
@@ -120,7 +120,7 @@ func (p *parser) weekdayItem(f *field, v *fieldValues, w word, text string) (boo
 
 // nthWeekday parses d#n.
 func (p *parser) nthWeekday(f *field, v *fieldValues, w word, day, week string) error {
-	d, ok := p.single(f, day)
+	d, ok := f.single(day)
 	if !ok {
 		return p.fail(f, w, "not one day", `write one day before "#", such as "mon#1" for the first Monday`)
 	}
@@ -143,7 +143,7 @@ func (p *parser) lastWeekdays(f *field, v *fieldValues, w word, text string) err
 	b, okB := digit(to, 7)
 	if !okA || !okB {
 		hint := `write for example "L5" for the last Friday of the month; the last day of the month is "L" in the day of month`
-		if d, ok := p.single(f, text); ok {
+		if d, ok := f.single(text); ok {
 			hint = fmt.Sprintf("write %q", "L"+strconv.Itoa(d))
 		}
 		return p.fail(f, w, `"L" needs the number of a day`, hint)
@@ -158,7 +158,7 @@ func (p *parser) lastWeekdays(f *field, v *fieldValues, w word, text string) err
 }
 
 // single parses one number or name of f.
-func (p *parser) single(f *field, text string) (int, bool) {
+func (f *field) single(text string) (int, bool) {
 	if n, ok := f.named(text); ok {
 		return n, true
 	}

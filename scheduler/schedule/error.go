@@ -33,7 +33,7 @@ func (e *Error) Error() string {
 	return b.String()
 }
 
-// shorten keeps a message readable whatever was given as a schedule.
+// shorten truncates user input for an error message.
 func shorten(s string) string {
 	const most = 80
 	if len(s) <= most {

@@ -59,7 +59,6 @@ func (v *fieldValues) add(f *field, n int) {
 	v.set[n/64] |= 1 << (n % 64)
 }
 
-// field parses one field.
 func (p *parser) field(f *field, w word) (fieldValues, error) {
 	var v fieldValues
 	for offset := w.offset; ; {
@@ -204,18 +203,18 @@ func (f *field) unit() string {
 	return f.name
 }
 
-// value parses a number or a name; w is the item it stands in.
+// value parses a number or a name that is part of the item w.
 func (p *parser) value(f *field, w word, text string) (int, error) {
 	if n, ok := f.named(text); ok {
 		return n, nil
 	}
-	at := p.within(w, text)
+	at := within(w, text)
 	switch {
 	case text == "":
 		hint := fmt.Sprintf("values are %s", f.allowed())
 		return 0, p.fail(f, w, "a value is missing", hint)
 	case !digits(text):
-		return 0, p.fail(f, at, "not a value of this field", p.strangerHint(f, text))
+		return 0, p.fail(f, at, "not a value of this field", unknownValueHint(f, text))
 	}
 	n, err := strconv.Atoi(text)
 	if err != nil || n < f.min || n > f.max {
@@ -224,16 +223,15 @@ func (p *parser) value(f *field, w word, text string) (int, error) {
 	return n, nil
 }
 
-// within finds a (lower-cased) part of an item again, as it was written.
-func (p *parser) within(w word, part string) word {
+// within returns the original text and offset of a lower-cased part of an item.
+func within(w word, part string) word {
 	if i := strings.Index(lower(w.text), part); i >= 0 {
 		return word{w.text[i : i+len(part)], w.offset + i}
 	}
 	return w
 }
 
-// lower lower-cases ASCII letters byte by byte, so that offsets stay what they were
-// even in text that is no UTF-8.
+// lower converts only ASCII letters, so that offsets are preserved even in invalid UTF-8.
 func lower(s string) string {
 	b := []byte(s)
 	for i, c := range b {

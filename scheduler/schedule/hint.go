@@ -10,8 +10,7 @@ import (
 	"github.com/agext/levenshtein"
 )
 
-// suggestSeconds points an error about six fields at their order if the text makes
-// sense with the second in front.
+// suggestSeconds adds a hint to an error in six fields if they are valid with seconds first.
 func (p *parser) suggestSeconds(err error) {
 	var e *Error
 	if !errors.As(err, &e) {
@@ -23,7 +22,7 @@ func (p *parser) suggestSeconds(err error) {
 	}
 }
 
-// rangeHint proposes something for a number that the field does not have.
+// rangeHint returns the hint for a number that is out of range.
 func rangeHint(f *field, n int) string {
 	switch {
 	case f.index == fieldHour && n == 24:
@@ -38,8 +37,8 @@ func rangeHint(f *field, n int) string {
 	return ""
 }
 
-// strangerHint proposes something for a text that is neither number nor name.
-func (p *parser) strangerHint(f *field, text string) string {
+// unknownValueHint returns the hint for a text that is neither a number nor a name of the field.
+func unknownValueHint(f *field, text string) string {
 	for i := range fields {
 		other := &fields[i]
 		if len(text) < 3 || other.names == "" {

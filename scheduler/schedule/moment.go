@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// Moment is an instant for which many schedules are asked whether they fire. It keeps the
-// offsets of zones, because looking them up takes longer than the answer.
+// Moment checks many schedules against one instant. It caches zone offsets, because looking them up
+// takes longer than the check.
 type Moment struct {
 	t        int64
 	segments map[*time.Location]segment
@@ -40,7 +40,7 @@ func (m *Moment) Fires(s *Schedule, loc *time.Location) bool {
 	if m.t-seg.start > slack {
 		return s.calendar.matches(m.t + seg.offset)
 	}
-	// Near a change of the clock there is more to it.
+	// Near a clock change, firings may be moved or skipped.
 	at, ok := s.prev(m.t, loc)
 	return ok && at == m.t
 }

@@ -50,7 +50,6 @@ func Parse(text string, dayMatch DayMatch) (*Schedule, error) {
 	return p.s, nil
 }
 
-// parser holds what the steps of one Parse share.
 type parser struct {
 	text   string // as written, for errors
 	s      *Schedule
@@ -63,7 +62,7 @@ type word struct {
 	offset int
 }
 
-// fail makes an error about w; field is nil if it concerns the whole.
+// fail returns an error about w. f is nil if it concerns the whole schedule.
 func (p *parser) fail(f *field, w word, reason, hint string) error {
 	e := &Error{Text: p.text, Value: w.text, Offset: w.offset, Reason: reason, Hint: hint}
 	if f != nil {
@@ -100,7 +99,7 @@ func (p *parser) parse(dayMatch DayMatch) error {
 	return p.fields(words, dayMatch)
 }
 
-// split cuts a text at its blanks.
+// split is like strings.Fields, but keeps the offsets.
 func split(text string) []word {
 	var words []word
 	begin := -1
@@ -119,8 +118,8 @@ func split(text string) []word {
 	return words
 }
 
-// macro handles schedules that begin with "@": it returns the fields that one stands
-// for, or "" if it has already set what there is to set.
+// macro expands a schedule that begins with "@" into fields. For @every and @reboot it completes
+// the schedule itself and returns "".
 func (p *parser) macro(words []word) (string, error) {
 	whole := word{text: p.text}
 	if strings.TrimSpace(p.text) != p.text {
@@ -261,8 +260,7 @@ func (p *parser) build(dayMatch DayMatch) {
 	}
 }
 
-// simplify removes what other members of the calendar say already, so that
-// schedules that mean the same look the same.
+// simplify removes redundant days, so that equivalent schedules have equal calendars.
 func (c *calendar) simplify() {
 	if c.values.Dom == allDays {
 		c.fromEnd, c.nearWeekday, c.lastWeekday = 0, 0, false
@@ -274,7 +272,7 @@ func (c *calendar) simplify() {
 	for n := range c.nth {
 		c.nth[n] &^= plain
 	}
-	// The fifth of its kind is the last one.
+	// A fifth weekday is always the last of its month.
 	c.lastDow &^= plain
 	c.nth[5] &^= c.lastDow
 }

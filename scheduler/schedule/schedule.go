@@ -125,8 +125,8 @@ func (s *Schedule) Count(after, until time.Time, loc *time.Location) int64 {
 // Newest returns the firings in (after, until], ascending, but only the newest ones
 // if there are more than limit, and how many older ones were left out.
 func (s *Schedule) Newest(after, until time.Time, loc *time.Location, limit int) (at []time.Time, more int64) {
-	for at1 := s.Prev(until, loc); at1.After(after) && len(at) < limit; at1 = s.Prev(at1.Add(-time.Second), loc) {
-		at = append(at, at1)
+	for t := s.Prev(until, loc); t.After(after) && len(at) < limit; t = s.Prev(t.Add(-time.Second), loc) {
+		at = append(at, t)
 	}
 	slices.Reverse(at)
 	if len(at) == limit {
