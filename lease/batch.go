@@ -19,12 +19,12 @@ type batch struct {
 	me       claimant
 	firings  []election.Firing
 	verdicts []election.Verdict
-	records  map[string]*batchRecord // by key: what is not settled yet
+	records  map[string]*batchRecord // by key; only records with undecided firings
 }
 
 type batchRecord struct {
 	asked    []int // indexes of firings
-	given    []int // those of asked that the newest write claims
+	given    []int // the subset of asked that the latest write claims
 	revision uint64
 	claims   claimRecord
 }
@@ -128,8 +128,8 @@ func (c *claimRecord) verdict(f election.Firing, instance string, floor time.Tim
 	return v, false
 }
 
-// told returns the verdicts for Store.Claimed. get returns the record with a key.
-func told(firings []election.Firing, floor time.Time, get func(key string) ([]byte, error)) ([]election.Verdict, error) {
+// lookUpClaims returns the verdicts for Store.Claimed. get returns the record with a key.
+func lookUpClaims(firings []election.Firing, floor time.Time, get func(key string) ([]byte, error)) ([]election.Verdict, error) {
 	known := map[string]claimRecord{}
 	verdicts := make([]election.Verdict, len(firings))
 	for i, f := range firings {

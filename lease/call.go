@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Sleep waits for d, or until ctx ends: then it returns why.
+// Sleep waits for d. It returns ctx.Err() if ctx ends first.
 func Sleep(ctx context.Context, d time.Duration) error {
 	if d <= 0 {
 		return ctx.Err()
@@ -21,12 +21,12 @@ func Sleep(ctx context.Context, d time.Duration) error {
 	}
 }
 
-// OneLine cuts the text of a store, or of something in front of it, to what fits in a log:
-// one line of most bytes, and three dots behind them if there was more.
-func OneLine(text string, most int) string {
+// OneLine shortens a server's message for the log: it collapses white space, truncates the text to
+// limit bytes, and appends "..." if it was longer.
+func OneLine(text string, limit int) string {
 	text = strings.Join(strings.Fields(text), " ")
-	if len(text) > most {
-		text = strings.ToValidUTF8(text[:most], "") + "..."
+	if len(text) > limit {
+		text = strings.ToValidUTF8(text[:limit], "") + "..."
 	}
 	return text
 }

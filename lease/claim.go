@@ -12,13 +12,13 @@ import (
 // voters.
 const (
 	CodeNotHolder = "not-holder" // this process does not hold the lease
-	CodeNoStore   = "no-store"   // the store did not settle it
+	CodeNoStore   = "no-store"   // the store did not decide the claim
 	CodeNoToken   = "no-token"   // the store's indexes give no fencing token
 	CodeNoRoom    = "no-room"    // the store has no room for the claims of the job
 )
 
-// Claim asks the store for firings, one verdict each in their order. It asks once; what
-// stays Pending may be asked for again.
+// Claim returns one verdict per firing, in order. It asks the store once; the caller may retry
+// Pending firings.
 func (m *Manager) Claim(ctx context.Context, firings []election.Firing) []election.Verdict {
 	c := claim{Manager: m, firings: firings, guarded: make([]bool, len(firings)), verdicts: make([]election.Verdict, len(firings))}
 	m.mu.Lock()
@@ -30,7 +30,7 @@ func (m *Manager) Claim(ctx context.Context, firings []election.Firing) []electi
 		case f.Reboot():
 			c.reboots = append(c.reboots, i)
 		case unclaimed[f.Job]:
-			c.pend([]int{i}, CodeNoRoom, "the lease store has no room for the claims of so many jobs")
+			c.setPending([]int{i}, CodeNoRoom, "the lease store has no room for the claims of so many jobs")
 		default:
 			c.scheduled = append(c.scheduled, i)
 		}
@@ -44,14 +44,14 @@ func (m *Manager) Claim(ctx context.Context, firings []election.Firing) []electi
 type claim struct {
 	*Manager
 	firings            []election.Firing
-	guarded            []bool // of the firings: must not overlap
+	guarded            []bool // per firing: its job must not overlap
 	verdicts           []election.Verdict
 	scheduled, reboots []int // indexes of firings
 }
 
 type ask func(ctx context.Context, hold Hold, which []int, mark *Mark) ([]election.Verdict, []Mark, error)
 
-// ask asks for some of the firings.
+// ask claims the firings with the given indexes.
 func (c *claim) ask(ctx context.Context, which []int, do ask) {
 	if len(which) == 0 {
 		return
@@ -71,7 +71,7 @@ func (c *claim) ask(ctx context.Context, which []int, do ask) {
 	until, holds := c.leadsUntil()
 	if !holds || now >= until || c.phase != running {
 		c.mu.Unlock()
-		c.pend(which, CodeNotHolder, "this node does not hold the lease")
+		c.setPending(which, CodeNotHolder, "this node does not hold the lease")
 		return
 	}
 	hold := *c.hold
@@ -87,7 +87,7 @@ func (c *claim) ask(ctx context.Context, which []int, do ask) {
 	}
 	c.mu.Unlock()
 	if hold.Token == 0 {
-		c.pend(which, CodeNoToken, "the store gives no fencing token that grows, so that nothing can be claimed")
+		c.setPending(which, CodeNoToken, "the store gives no fencing token that grows, so that nothing can be claimed")
 		return
 	}
 
@@ -131,8 +131,7 @@ func (c *claim) askReboots(ctx context.Context, hold Hold, which []int, mark *Ma
 	return verdicts, marks, err
 }
 
-// pend makes the verdicts Pending.
-func (c *claim) pend(which []int, code, reason string) {
+func (c *claim) setPending(which []int, code, reason string) {
 	for _, i := range which {
 		c.verdicts[i] = election.Verdict{Outcome: election.Pending, Code: code, Reason: reason}
 	}
@@ -171,7 +170,7 @@ func (c *claim) settle(which []int, hold Hold, verdicts []election.Verdict, mark
 		}
 		c.verdicts[i] = v
 	}
-	if mark != nil && (granted || err != nil) { // after an error it may be there
+	if mark != nil && (granted || err != nil) { // a failed write may have succeeded
 		// Jobs that have ended may stay in the store until SetMark.
 		mark.Jobs = slices.Compact(slices.Sorted(slices.Values(slices.Concat(c.written, mark.Jobs))))
 		c.wrote(*mark, now)
@@ -201,10 +200,7 @@ func (m *Manager) Probe(ctx context.Context, firings []election.Firing) []electi
 		return err
 	})
 	if err != nil {
-		verdicts = make([]election.Verdict, len(firings))
-		for i := range verdicts {
-			verdicts[i] = election.Verdict{Outcome: election.Pending, Code: CodeNoStore, Reason: err.Error()}
-		}
+		return slices.Repeat([]election.Verdict{{Outcome: election.Pending, Code: CodeNoStore, Reason: err.Error()}}, len(firings))
 	}
 	return verdicts
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/fnv"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -60,17 +61,13 @@ func (c *claimRecord) Give(job string, to claimant) {
 }
 
 func (c *claimRecord) Clone() claimRecord {
-	out := claimRecord{Claimants: slices.Clone(c.Claimants), Jobs: make(map[string]int, len(c.Jobs)+1)}
-	for job, i := range c.Jobs {
-		out.Jobs[job] = i
-	}
-	return out
+	return claimRecord{Claimants: slices.Clone(c.Claimants), Jobs: maps.Clone(c.Jobs)}
 }
 
 func (c *claimRecord) Encode() ([]byte, error) { return json.Marshal(c) }
 
-// decodeClaims is the inverse of Encode; nothing at all is an empty record. A record that
-// does not make sense is an error: what it holds must not be given again.
+// decodeClaims is the inverse of Encode. No data is an empty record. A corrupt record is an error,
+// because its firings must not be granted again.
 func decodeClaims(data []byte) (claimRecord, error) {
 	var c claimRecord
 	if len(data) == 0 {
@@ -87,7 +84,7 @@ func decodeClaims(data []byte) (claimRecord, error) {
 	return c, nil
 }
 
-// claimInstant has a fixed width and sorts like the instants it stands for.
+// claimInstant is a time layout of fixed width that sorts chronologically.
 const claimInstant = "20060102T150405.000000000Z"
 
 // claimKey names the record of a firing, relative to those of its store: the instant,
@@ -111,10 +108,9 @@ func parseClaimKey(key string) (time.Time, error) {
 	return at, nil
 }
 
-// formatFloor writes a pruning's floor as it is stored.
 func formatFloor(at time.Time) string { return at.UTC().Format(claimInstant) }
 
-// parseFloor is the inverse of formatFloor; nothing at all is the zero instant.
+// parseFloor is the inverse of formatFloor. "" is the zero time.
 func parseFloor(text string) (time.Time, error) {
 	if text == "" {
 		return time.Time{}, nil
@@ -126,24 +122,24 @@ func parseFloor(text string) (time.Time, error) {
 	return at, nil
 }
 
-// pruning decides which records of claims may go. The highest instant that ever went is
-// the floor, kept in the store: nothing at or below it is given any more, since it may
-// have been before. So no clock that is wrong, however far, makes a firing run twice.
+// pruning decides which claim records can be deleted. The latest instant ever deleted is stored as
+// the floor, and no firing at or before it is granted. A wrong clock therefore cannot make a firing
+// run twice.
 type pruning struct {
 	seen sightings
 }
 
-// Due returns the floor up to which all records may go, of those with the given keys, in
-// ascending order: zero if none may. now is the wall clock's, clock a steady one's.
+// Due returns the instant up to which records can be deleted, or zero if none can. keys must be
+// sorted. now is wall time and clock is monotonic time.
 func (p *pruning) Due(keys []string, now time.Time, clock time.Duration) (floor time.Time, err error) {
-	looks := make(map[string]string, len(keys))
+	present := make(map[string]string, len(keys))
 	for _, key := range keys {
-		looks[key] = ""
+		present[key] = ""
 	}
 	if p.seen == nil {
 		p.seen = sightings{}
 	}
-	p.seen.see(looks, clock)
+	p.seen.see(present, clock)
 	var errs []error
 	for _, key := range keys {
 		at, err := parseClaimKey(key)

@@ -6,7 +6,7 @@ import "time"
 // it advances while the machine is suspended, as the store's clock does.
 type clock func() time.Duration
 
-// since is the clock of systems that have no better one.
+// since returns a fallback clock, which may stop while the machine is suspended.
 func since(start time.Time) clock {
 	return func() time.Duration { return time.Since(start) }
 }

@@ -6,7 +6,6 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// newClock returns a clock that counts the time of a sleeping machine.
 func newClock() clock {
 	var ts unix.Timespec
 	if err := unix.ClockGettime(unix.CLOCK_BOOTTIME, &ts); err != nil {

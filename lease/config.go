@@ -11,7 +11,7 @@ import (
 
 // Config describes one node that coordinates through a store.
 type Config struct {
-	// Backend is the store's kind as people call it: etcd, kubernetes or consul.
+	// Backend is etcd, kubernetes or consul.
 	Backend  string
 	Identity Identity
 	// JobSetID is the fingerprint of this node's jobs. Unclaimed names the jobs whose firings
@@ -21,56 +21,52 @@ type Config struct {
 	Timing    Timing
 	Store     Store
 
-	// NeedRunning reports whether a firing of the job may start only where it is known
-	// that no other node runs it (its concurrency policy is Forbid or Replace); nil
-	// means never. Guarded lists such jobs that run on this node, or are bound to; nil
-	// means that none does. Both are called from several goroutines, with no lock that a
-	// method of the Manager would wait for but Claim's own, and must return quickly.
+	// NeedRunning reports whether the job must not start while another node runs it (concurrency
+	// policy Forbid or Replace); nil means never. Guarded lists such jobs that are running or about
+	// to start on this node; nil means none. Both are called concurrently and must return quickly.
+	// They may call any method of the Manager except Claim.
 	NeedRunning func(job string) bool
 	Guarded     func() []string
 
-	// Oldest returns the oldest instant that may still be claimed although it is long over, the zero time
-	// if there is none. It must not block; nil: there is none.
+	// Oldest returns the oldest past instant that may still be claimed, or the zero time. It must
+	// not block. It may be nil.
 	Oldest func() time.Time
 
-	// Received is called, from one goroutine, with pages that other processes have written
-	// since the call before, and first with all there are. One may be of an earlier process
-	// of this node. May be nil.
+	// Received is called from one goroutine, first with all pages of other processes and then with
+	// those that change. This includes earlier processes of this node. It may be nil.
 	Received func(pages []Page)
 
-	// Metrics takes counters and samples under yacron2.lease: read, renew, claim, page (ms
-	// each, of successful calls), failure, acquired, lost. Nil takes none.
+	// Metrics receives, under yacron2.lease, the durations of successful calls in ms (read, renew,
+	// claim, page) and the counters failure, acquired and lost. It may be nil.
 	Metrics metrics.MetricSink
 	Logger  hclog.Logger // nil: silent
 
-	// Now reads the wall clock, for what people see; nil is time.Now. No decision goes
-	// by it.
+	// Now reads the wall clock; nil means time.Now. Leadership does not depend on it.
 	Now func() time.Time
-	// Clock is steady, and should count the time that the machine sleeps; nil is the
-	// system's. Everything goes by it.
+	// Clock measures all deadlines. It must be monotonic and should advance while the machine is
+	// suspended. nil means the system's clock.
 	Clock func() time.Duration
 }
 
-// Timing is how often and how long a Manager asks its store.
+// Timing holds the intervals and timeouts of a Manager's calls to its store.
 type Timing struct {
-	// Duration is how long the lease is asked to stand without a renewal. A read counts
-	// as fresh for as long.
+	// Duration is the requested lifetime of the lease. A read stays fresh for the same time.
 	Duration time.Duration
-	// Floor is the shortest granted duration that is led on; a shorter one leaves no
-	// time to lead once ClockMargin is taken off.
+	// Floor is the shortest granted duration with which a node leads. A shorter one leaves no time
+	// once ClockMargin is subtracted.
 	Floor time.Duration
-	// Renew is the pause between two renewals; with a shorter grant than Duration it is
-	// shorter in proportion.
+	// Renew is the interval between renewals. It shrinks in proportion if the store grants less
+	// than Duration.
 	Renew time.Duration
 	// Observe is the pause between two reads while another node holds the lease.
 	Observe time.Duration
 	// Retry is the pause from the start of a call that failed to the next one.
 	Retry time.Duration
-	// Call bounds one call; a renewal may take RenewCall.
+	// RenewCall is the timeout of a renewal, and Call that of any other call.
 	Call, RenewCall time.Duration
 }
 
-// Validate reports what cannot work.
+// Validate returns an error for each value that is not positive or leaves no time to lead.
 func (t Timing) Validate() error {
 	var errs []error
 	for _, v := range []struct {

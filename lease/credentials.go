@@ -10,7 +10,7 @@ import (
 	"github.com/yacron2/yacron2/internal/readfile"
 )
 
-// Credentials are where the client of a store finds what it is known by.
+// Credentials locates the certificates and the secret of a store's client.
 type Credentials struct {
 	// CA, Cert and Key are PEM files; "" for none. Without a CA the system's are trusted.
 	CA, Cert, Key string
@@ -20,13 +20,13 @@ type Credentials struct {
 	SecretName string
 }
 
-// Material is what the files and the secret held when they were read.
+// Material is the content of the files and the secret at one time.
 type Material struct {
 	ca, cert, key []byte
 	Secret        string
 }
 
-// Read reads the files and the secret. An error names what is wrong.
+// Read reads the files and the secret. An error names the one that failed.
 func (c Credentials) Read() (m Material, err error) {
 	for _, f := range []struct {
 		path string
@@ -47,7 +47,16 @@ func (c Credentials) Read() (m Material, err error) {
 	return m, nil
 }
 
-// Equal reports whether nothing has changed.
+// Load is like Read, but also returns an error if the certificates are invalid.
+func (c Credentials) Load() (Material, error) {
+	m, err := c.Read()
+	if err == nil {
+		_, err = m.TLS()
+	}
+	return m, err
+}
+
+// Equal reports whether all files and the secret have the same content.
 func (m Material) Equal(other Material) bool {
 	return bytes.Equal(m.ca, other.ca) && bytes.Equal(m.cert, other.cert) && bytes.Equal(m.key, other.key) && m.Secret == other.Secret
 }

@@ -9,17 +9,17 @@ import (
 )
 
 const (
-	// soonest is the shortest pause after a failure.
-	soonest = 100 * time.Millisecond
-	// rewatch and rewatchMax bound the pause before a watch that ended is restarted.
-	rewatch, rewatchMax = 200 * time.Millisecond, 10 * time.Second
-	// tries limits how often in a row a free record is requested.
-	tries = 3
-	// chores is how often old claims are removed and the credentials are checked.
-	chores = time.Minute
-	// unmarked is how soon a process that does not lead removes a finished job from its
+	// minRetryPause is the shortest pause after a failure.
+	minRetryPause = 100 * time.Millisecond
+	// minWatchPause and maxWatchPause bound the pause before a watch is restarted.
+	minWatchPause, maxWatchPause = 200 * time.Millisecond, 10 * time.Second
+	// maxAcquireAttempts limits how often in a row a free record is requested.
+	maxAcquireAttempts = 3
+	// maintenanceInterval is how often old claims are removed and the credentials are checked.
+	maintenanceInterval = time.Minute
+	// unmarkInterval is how soon a process that does not lead removes a finished job from its
 	// mark. The leader waits for that.
-	unmarked = time.Second
+	unmarkInterval = time.Second
 )
 
 // keep runs one pass after another. No other goroutine acquires, renews or releases.
@@ -39,36 +39,39 @@ func (m *Manager) keep(ctx context.Context, pause time.Duration) {
 
 // watch starts the next pass early when the store reports a change.
 func (m *Manager) watch(ctx context.Context) {
-	pause := rewatch
+	pause := minWatchPause
 	for ctx.Err() == nil {
 		start := m.clock()
 		err := m.store.Watch(ctx, func() {
-			m.mu.Lock()
-			m.stale = true
-			m.mu.Unlock()
+			m.invalidate()
 			m.wake()
 		})
 		if ctx.Err() != nil {
 			return
 		}
-		if m.clock()-start > rewatchMax { // a watch that ends at once keeps the longer pause
-			pause = rewatch
+		if m.clock()-start > maxWatchPause { // a watch that ends at once keeps the longer pause
+			pause = minWatchPause
 		}
 		m.log.Debug("the watch of the lease has ended; restarting it", "error", err, "pause", pause)
 		if Sleep(ctx, jitter(pause)) != nil {
 			return
 		}
-		pause = min(2*pause, rewatchMax)
-		m.mu.Lock()
-		m.stale = true // changes since the watch ended were not reported
-		m.mu.Unlock()
+		pause = min(2*pause, maxWatchPause)
+		m.invalidate() // changes since the watch ended were not reported
 		m.wake()
 	}
 }
 
+// invalidate makes the next pass read the record.
+func (m *Manager) invalidate() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.stale = true
+}
+
 // jitter keeps the nodes of a cluster from sending requests at the same moment.
 func jitter(d time.Duration) time.Duration {
-	return d/2 + rand.N(d/2+1) //nolint:gosec // spreads requests and keeps no secret
+	return d/2 + rand.N(d/2+1) //nolint:gosec // not used for security
 }
 
 // pass does everything that is due and returns the pause until the next pass.
@@ -83,19 +86,19 @@ func (m *Manager) pass(ctx context.Context) time.Duration {
 		return wait
 	}
 	m.upkeep(ctx)
-	m.chore(ctx)
-	return m.rest()
+	m.maintain(ctx)
+	return m.untilDue()
 }
 
-// chore reloads credentials, removes old claims and checks the store, once per chores.
-func (m *Manager) chore(ctx context.Context) {
+// maintain reloads credentials, removes old claims and checks the store's space, if that is due.
+func (m *Manager) maintain(ctx context.Context) {
 	m.mu.Lock()
 	now := m.clock()
-	if now-m.choreAt < chores {
+	if now-m.maintainedAt < maintenanceInterval {
 		m.mu.Unlock()
 		return
 	}
-	m.choreAt = now
+	m.maintainedAt = now
 	m.stale = true // a holder does not read otherwise, and learns here that the store is full
 	hold := m.hold
 	m.mu.Unlock()
@@ -123,27 +126,27 @@ func (m *Manager) chore(ctx context.Context) {
 	}
 }
 
-// rest returns the pause until something is due.
-func (m *Manager) rest() time.Duration {
+// untilDue returns the pause until something is due.
+func (m *Manager) untilDue() time.Duration {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	now := m.clock()
 	wait := m.cfg.Timing.Observe - (now - m.read)
 	if m.hold != nil {
 		wait = m.next - now
-	} else if r := m.snapshot.Record; m.phase == running && r.Stands > 0 && r.Holder != "" {
-		wait = min(wait, m.record.since+r.Stands-now)
+	} else if r := m.snapshot.Record; m.phase == running && r.TTL > 0 && r.Holder != "" {
+		wait = min(wait, m.record.since+r.TTL-now)
 	}
 	if len(m.written) > 0 || len(m.granted) > 0 {
-		wait = min(wait, unmarked)
+		wait = min(wait, unmarkInterval)
 	}
 	if m.stale {
 		wait = 0
 	}
-	return min(max(wait, 0), chores)
+	return min(max(wait, 0), maintenanceInterval)
 }
 
-// call runs one call of the store within its limit, and measures it.
+// call calls the store with a timeout and records metrics.
 func (m *Manager) call(ctx context.Context, name string, limit time.Duration, do func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
@@ -152,7 +155,7 @@ func (m *Manager) call(ctx context.Context, name string, limit time.Duration, do
 	switch {
 	case err == nil:
 		m.cfg.Metrics.AddSample([]string{"yacron2", "lease", name}, float32((m.clock()-start).Seconds()*1000))
-	case !errors.Is(err, ErrHeld) && !errors.Is(err, ErrBarred) && !errors.Is(err, ErrLost):
+	case !errors.Is(err, ErrHeld) && !errors.Is(err, ErrLockDelay) && !errors.Is(err, ErrLost):
 		m.cfg.Metrics.IncrCounter([]string{"yacron2", "lease", "failure"}, 1)
 	}
 	return err
@@ -167,7 +170,7 @@ func (m *Manager) failed(ctx context.Context, doing string, err error, started t
 	defer m.mu.Unlock()
 	m.failure = fmt.Sprintf("%s: %v", doing, err)
 	m.failures.warn(m.log, m.clock(), "the lease store does not serve this node; trying again", err, "while", doing)
-	return max(m.cfg.Timing.Retry-(m.clock()-started), soonest) + rand.N(soonest) //nolint:gosec // likewise
+	return max(m.cfg.Timing.Retry-(m.clock()-started), minRetryPause) + rand.N(minRetryPause) //nolint:gosec // not used for security
 }
 
 // served notes that the store has answered a request that was sent at the instant. mu is held.
@@ -215,7 +218,7 @@ func (m *Manager) renew(ctx context.Context) time.Duration {
 	return wait
 }
 
-// held notes that the store grants the hold, as asked for at sent. mu is held.
+// held records a hold that was requested at sent. mu is held.
 func (m *Manager) held(hold Hold, sent time.Duration) {
 	m.hold, m.renewed = &hold, sent
 	t := m.cfg.Timing
@@ -233,7 +236,7 @@ func (m *Manager) held(hold Hold, sent time.Duration) {
 	}
 }
 
-// lose ends the hold with the token, if it is the present one.
+// lose ends the current hold if it has the token.
 func (m *Manager) lose(token uint64, why error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -256,8 +259,8 @@ func (m *Manager) observe(ctx context.Context) time.Duration {
 		now := m.clock()
 		r := m.snapshot.Record
 		// Read again when another holder's record expires.
-		over := m.hold == nil && m.phase == running && r.Stands > 0 && r.Holder != "" && now >= m.record.since+r.Stands
-		due := m.stale || !m.wasRead || m.hold == nil && now >= m.read+m.cfg.Timing.Observe || over
+		expired := m.hold == nil && m.phase == running && r.TTL > 0 && r.Holder != "" && now >= m.record.since+r.TTL
+		due := m.stale || !m.wasRead || m.hold == nil && now >= m.read+m.cfg.Timing.Observe || expired
 		m.stale = false
 		m.mu.Unlock()
 		if !due {
@@ -276,7 +279,7 @@ func (m *Manager) observe(ctx context.Context) time.Duration {
 			m.publish()
 			return wait
 		}
-		free := m.saw(s, now)
+		free := m.applySnapshot(s, now)
 		if !free {
 			return 0
 		}
@@ -285,16 +288,12 @@ func (m *Manager) observe(ctx context.Context) time.Duration {
 		case err == nil:
 			return 0
 		case errors.Is(err, ErrHeld):
-			m.mu.Lock()
-			m.stale = true // to learn who holds it
-			m.mu.Unlock()
-			if try == tries {
+			m.invalidate() // to learn who holds it
+			if try == maxAcquireAttempts {
 				return m.cfg.Timing.Retry
 			}
-		case errors.Is(err, ErrBarred):
-			m.mu.Lock()
-			m.stale = true
-			m.mu.Unlock()
+		case errors.Is(err, ErrLockDelay):
+			m.invalidate()
 			return m.cfg.Timing.Retry
 		default:
 			return m.failed(ctx, "acquiring the lease", err, started)
@@ -302,13 +301,13 @@ func (m *Manager) observe(ctx context.Context) time.Duration {
 	}
 }
 
-// saw stores the result of a read that was sent at the instant, and reports whether to
+// applySnapshot stores the result of a read that was sent at the instant, and reports whether to
 // acquire the record now.
-func (m *Manager) saw(s Snapshot, sent time.Duration) (free bool) {
+func (m *Manager) applySnapshot(s Snapshot, sent time.Duration) (free bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	now := m.clock()
-	m.sawVanish(m.snapshot.Record, s.Record)
+	m.noteDeletion(m.snapshot.Record, s.Record)
 	m.snapshot = s
 	m.served(sent)
 	m.record.see(s.Record.HolderID+"\x00"+s.Record.Version, now)
@@ -323,18 +322,17 @@ func (m *Manager) saw(s Snapshot, sent time.Duration) (free bool) {
 		return false
 	}
 	r := s.Record
-	return r.Holder == "" && now >= m.vanished || r.Own || r.Stands > 0 && now >= m.record.since+r.Stands
+	return r.Holder == "" && now >= m.deletedHeldUntil || r.Own || r.TTL > 0 && now >= m.record.since+r.TTL
 }
 
-// sawVanish notes a record that was removed, but not by its holder. In stores whose records
-// do not expire, the holder may still lead, so that the record counts as held for as long as
-// if it still existed. mu is held.
-func (m *Manager) sawVanish(before, after Record) {
+// noteDeletion handles a record that a third party deleted. In stores whose records do not expire,
+// the holder may still lead, so the record counts as held until it would have expired. mu is held.
+func (m *Manager) noteDeletion(before, after Record) {
 	switch {
 	case after.Holder != "" || after.Released:
-		m.vanished = 0
-	case before.Holder != "" && !before.Own && before.Stands > 0:
-		m.vanished = m.record.since + before.Stands
+		m.deletedHeldUntil = 0
+	case before.Holder != "" && !before.Own && before.TTL > 0:
+		m.deletedHeldUntil = m.record.since + before.TTL
 	}
 }
 
@@ -359,7 +357,7 @@ func (m *Manager) acquire(ctx context.Context, seen Record) error {
 	return nil
 }
 
-// release gives the hold back after this process has resigned. done ends the pass.
+// release frees the record after this process has resigned. done ends the pass.
 func (m *Manager) release(ctx context.Context) (wait time.Duration, done bool) {
 	m.mu.Lock()
 	if m.phase == running {
@@ -377,9 +375,9 @@ func (m *Manager) release(ctx context.Context) (wait time.Duration, done bool) {
 		err := m.call(ctx, "release", m.cfg.Timing.Call, func(ctx context.Context) error { return m.store.Release(ctx, *hold) })
 		if err != nil && !errors.Is(err, ErrLost) {
 			m.mu.Lock()
-			over := m.clock() >= m.renewed+hold.Duration
+			expired := m.clock() >= m.renewed+hold.Duration
 			m.mu.Unlock()
-			if !over {
+			if !expired {
 				return m.failed(ctx, "releasing the lease", err, started), true
 			}
 		}

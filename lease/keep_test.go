@@ -91,7 +91,7 @@ func TestBarredRecordIsAskedForWithPauses(t *testing.T) {
 		m, log := manage(t, &odd{memoryStore: newMemory(false, simTTL).open(0), acquire: func() error {
 			requests.Add(1)
 			if time.Since(start) < barred {
-				return ErrBarred
+				return ErrLockDelay
 			}
 			return nil
 		}})

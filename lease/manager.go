@@ -59,9 +59,9 @@ type Manager struct {
 	wasRead  bool
 	stale    bool // something happened since: read before anything else
 	record   sighting
-	// vanished is the time until which a record deleted by a third party still counts as held, because its
+	// deletedHeldUntil is the time until which a record deleted by a third party still counts as held, because its
 	// holder may not have noticed yet.
-	vanished time.Duration
+	deletedHeldUntil time.Duration
 
 	others     sightings                // marks of other processes, by instance
 	granted    map[string]time.Duration // jobs to be marked, by when they were granted
@@ -79,11 +79,11 @@ type Manager struct {
 	wasFull    bool
 
 	page        []byte // of this node, as of the last Publish
-	pageWaits   bool   // the store does not have it yet
+	pageDirty   bool   // the store does not have it yet
 	unpublished warnings
 	duplicates  warnings // other processes with this node's name
 
-	choreAt       time.Duration
+	maintainedAt  time.Duration
 	reloadFailure string // only of the goroutine that passes
 }
 
@@ -137,7 +137,7 @@ func (m *Manager) Start(ctx context.Context) error {
 		"instance", m.cfg.Identity.InstanceID, "duration", m.cfg.Timing.Duration)
 	run, cancel := context.WithCancel(context.Background())
 	m.cancel = cancel
-	m.choreAt = m.clock()
+	m.maintainedAt = m.clock()
 	pause := m.pass(ctx)
 	m.workers.Go(func() { m.keep(run, pause) })
 	m.workers.Go(func() { m.watch(run) })

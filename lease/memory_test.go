@@ -143,9 +143,9 @@ func (s *memoryStore) Read(ctx context.Context) (out Snapshot, err error) {
 		out.Record = Record{Holder: h.who.NodeName, HolderID: fmt.Sprint(h.who.InstanceID, "/", h.token), HoldID: strconv.FormatUint(h.token, 10), Own: h.who == s.who,
 			Version: strconv.FormatUint(h.version, 10), Opaque: h.token}
 		if s.stands {
-			out.Record.Stands = s.ttl
+			out.Record.TTL = s.ttl
 			if s.mutant == "takes over early" {
-				out.Record.Stands = s.ttl / 2
+				out.Record.TTL = s.ttl / 2
 			}
 		}
 	})
@@ -315,7 +315,7 @@ func (s *memoryStore) others() []Mark {
 
 func (s *memoryStore) Claimed(ctx context.Context, firings []election.Firing) (v []election.Verdict, err error) {
 	err = s.do(ctx, func() {
-		v, err = told(firings, s.floor, func(key string) ([]byte, error) { return s.records[key].data, nil })
+		v, err = lookUpClaims(firings, s.floor, func(key string) ([]byte, error) { return s.records[key].data, nil })
 	})
 	return v, err
 }

@@ -40,7 +40,7 @@ func (m *Manager) Publish(page []byte) {
 		return
 	}
 	m.mu.Lock()
-	m.page, m.pageWaits = page, true
+	m.page, m.pageDirty = page, true
 	m.mu.Unlock()
 	signal(m.published)
 }
@@ -72,7 +72,7 @@ func (m *Manager) receivePages(ctx context.Context) {
 			if m.page == nil && own >= 0 {
 				m.page = pages[own].Data // until Publish is called
 			}
-			m.pageWaits = true
+			m.pageDirty = true
 			m.mu.Unlock()
 			signal(m.published)
 			m.workers.Go(func() { m.sendPages(ctx) })
@@ -102,7 +102,7 @@ func (m *Manager) sendPages(ctx context.Context) {
 		case <-m.published:
 		case <-refresh.C:
 			m.mu.Lock()
-			m.pageWaits = true
+			m.pageDirty = true
 			m.mu.Unlock()
 		}
 		pause := pagePause
@@ -119,13 +119,13 @@ func (m *Manager) sendPages(ctx context.Context) {
 	}
 }
 
-// putPage writes this node's page if it waits.
+// putPage writes this node's page if the store does not have it yet.
 func (m *Manager) putPage(ctx context.Context) error {
 	m.mu.Lock()
-	page, waits := m.page, m.pageWaits
-	m.pageWaits = false
+	page, dirty := m.page, m.pageDirty
+	m.pageDirty = false
 	m.mu.Unlock()
-	if !waits {
+	if !dirty {
 		return nil
 	}
 	data, err := compress(page)
@@ -134,7 +134,7 @@ func (m *Manager) putPage(ctx context.Context) error {
 	}
 	if err != nil {
 		m.mu.Lock()
-		m.pageWaits = true
+		m.pageDirty = true
 		m.mu.Unlock()
 	}
 	return err
@@ -155,10 +155,10 @@ func compress(page []byte) ([]byte, error) {
 	return out.Bytes(), nil
 }
 
-// decompress is the inverse of compress. It returns nil with an error.
+// decompress is the inverse of compress. On error the page is nil.
 func decompress(data []byte) ([]byte, error) {
-	const most = 4 << 20 // far above every PageLimit
-	page, err := io.ReadAll(io.LimitReader(flate.NewReader(bytes.NewReader(data)), most))
+	const limit = 4 << 20 // far above every PageLimit
+	page, err := io.ReadAll(io.LimitReader(flate.NewReader(bytes.NewReader(data)), limit))
 	if err != nil {
 		return nil, err
 	}

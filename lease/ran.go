@@ -3,6 +3,7 @@ package lease
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 )
 
@@ -10,10 +11,10 @@ import (
 // change has two.
 const maxRanSets = 4
 
-// RanRecord tells which @reboot one-shots ran, by job-set id. The zero value is empty.
-// It is a value: Add returns a new one.
+// RanRecord stores which @reboot jobs have run, by job-set ID. The zero value is empty. It is
+// immutable: Add returns a new record.
 type RanRecord struct {
-	sets []ranSet // the one that was added to last is last
+	sets []ranSet // least recently changed first
 }
 
 type ranSet struct {
@@ -33,46 +34,34 @@ func (r RanRecord) Ran(jobSetID, job string) (instance string, ran bool) {
 
 // Jobs returns the names of the one-shots that ran under the job-set id.
 func (r RanRecord) Jobs(jobSetID string) []string {
-	var names []string
 	for _, set := range r.sets {
 		if set.JobSetID == jobSetID {
-			for name := range set.Jobs {
-				names = append(names, name)
-			}
+			return slices.Sorted(maps.Keys(set.Jobs))
 		}
 	}
-	slices.Sort(names)
-	return names
+	return nil
 }
 
-// Add returns the record with one more job. Job sets that were not added to for longest
-// are forgotten.
+// Add returns the record with one more job. Only the four most recently changed job sets are kept.
 func (r RanRecord) Add(jobSetID, job, instance string) RanRecord {
-	set := ranSet{JobSetID: jobSetID, Jobs: map[string]string{job: instance}}
+	jobs := map[string]string{}
 	var sets []ranSet
 	for _, s := range r.sets {
-		if s.JobSetID != jobSetID {
+		if s.JobSetID == jobSetID {
+			maps.Copy(jobs, s.Jobs)
+		} else {
 			sets = append(sets, s)
-			continue
-		}
-		for name, i := range s.Jobs {
-			if name != job {
-				set.Jobs[name] = i
-			}
 		}
 	}
-	sets = append(sets, set)
-	if len(sets) > maxRanSets {
-		sets = sets[len(sets)-maxRanSets:]
-	}
-	return RanRecord{sets: sets}
+	jobs[job] = instance
+	sets = append(sets, ranSet{JobSetID: jobSetID, Jobs: jobs})
+	return RanRecord{sets: sets[max(0, len(sets)-maxRanSets):]}
 }
 
 // Sets returns how many job sets the record remembers.
 func (r RanRecord) Sets() int { return len(r.sets) }
 
-// DropOldest returns the record without the job set that was not added to for longest,
-// for a store without room for all.
+// DropOldest returns the record without the least recently changed job set.
 func (r RanRecord) DropOldest() RanRecord {
 	if len(r.sets) == 0 {
 		return r
@@ -88,7 +77,7 @@ func (r RanRecord) Encode() ([]byte, error) {
 	return json.Marshal(r.sets)
 }
 
-// DecodeRan is the inverse of Encode; nothing at all is an empty record.
+// DecodeRan is the inverse of Encode. No data is an empty record.
 func DecodeRan(data []byte) (RanRecord, error) {
 	if len(data) == 0 {
 		return RanRecord{}, nil

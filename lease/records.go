@@ -36,8 +36,7 @@ type KV interface {
 	List(ctx context.Context, prefix string) ([]KeyValue, error)
 	// Keys returns the names of all keys with the prefix, in ascending order.
 	Keys(ctx context.Context, prefix string) ([]string, error)
-	// Commit does all writes or none, and reports which. With a hold, it returns ErrLost
-	// if that is over.
+	// Commit applies all writes or none. It returns ErrLost if hold is not nil and has ended.
 	Commit(ctx context.Context, hold *Hold, writes []KeyWrite) (done bool, err error)
 }
 
@@ -54,10 +53,9 @@ type Records struct {
 	// MaxWrites and MaxBytes limit the claims of one transaction. It has up to four writes
 	// more.
 	MaxWrites, MaxBytes int
-	// WholeMark is after how long a claim writes this process's whole mark again, instead
-	// of adding to it. It must be less than a lease duration less a third: the Manager
-	// renews a mark a third after the last claim, and others ignore one that has not
-	// changed for all of it.
+	// WholeMark is the age from which a claim rewrites this process's whole mark instead of adding
+	// to it. It must be below two thirds of the lease duration: the Manager renews a mark one third
+	// after the last claim, and other nodes ignore a mark that is unchanged for a whole duration.
 	WholeMark time.Duration
 
 	mu      sync.Mutex
@@ -87,7 +85,7 @@ func (r *Records) Claim(ctx context.Context, hold Hold, firings []election.Firin
 	}
 	b := newBatch(claimant{Token: hold.Token, Instance: r.Identity.InstanceID, Node: r.Identity.NodeName}, firings)
 	for unwritten := mark; ; {
-		floor, err := r.lowest(ctx)
+		floor, err := r.cachedFloor(ctx)
 		if err != nil {
 			return b.Verdicts(), nil, err
 		}
@@ -107,7 +105,7 @@ func (r *Records) Claim(ctx context.Context, hold Hold, firings []election.Firin
 			unwritten = nil
 			continue
 		}
-		// The hold stands, so a record or the floor differs from what was assumed.
+		// The hold is still valid, so a record or the floor differs from what was assumed.
 		r.mu.Lock()
 		r.floor = nil
 		r.mu.Unlock()
@@ -128,7 +126,7 @@ func (r *Records) Claim(ctx context.Context, hold Hold, firings []election.Firin
 	// sees the other's.
 	marks, err := r.listMarks(ctx)
 	if err != nil {
-		return nil, nil, err // what was granted is granted again at the next call
+		return nil, nil, err // a retry grants the same firings again
 	}
 	return b.Verdicts(), marks, nil
 }
@@ -155,9 +153,9 @@ func (r *Records) claim(ctx context.Context, hold Hold, floor floor, claims []cl
 	return done, err
 }
 
-// lowest returns the floor. Only the holder of the record changes it, so it is read once for
+// cachedFloor returns the floor. Only the holder of the record changes it, so it is read once for
 // each hold.
-func (r *Records) lowest(ctx context.Context) (floor, error) {
+func (r *Records) cachedFloor(ctx context.Context) (floor, error) {
 	r.mu.Lock()
 	known := r.floor
 	r.mu.Unlock()
@@ -192,7 +190,7 @@ func (r *Records) Claimed(ctx context.Context, firings []election.Firing) ([]ele
 	if err != nil {
 		return nil, err
 	}
-	return told(firings, f.at, func(key string) ([]byte, error) {
+	return lookUpClaims(firings, f.at, func(key string) ([]byte, error) {
 		kv, err := r.KV.Get(ctx, r.Claims+key)
 		return kv.Value, err
 	})
@@ -211,7 +209,7 @@ func (r *Records) Tidy(ctx context.Context, hold Hold, now time.Time, clock time
 	if err != nil {
 		r.Log.Warn("some keys among the claims are not claims", "error", err)
 	}
-	f, err := r.lowest(ctx)
+	f, err := r.cachedFloor(ctx)
 	if err != nil {
 		return err
 	}
@@ -223,7 +221,7 @@ func (r *Records) Tidy(ctx context.Context, hold Hold, now time.Time, clock time
 		if err != nil || !done {
 			return err
 		}
-		if f, err = r.lowest(ctx); err != nil {
+		if f, err = r.cachedFloor(ctx); err != nil {
 			return err
 		}
 	}
@@ -250,7 +248,7 @@ func (r *Records) ClaimReboot(ctx context.Context, hold Hold, jobSetID string, j
 	})
 	switch {
 	case err != nil:
-		return nil, nil, err // the verdicts are those of a write that was not done
+		return nil, nil, err // the verdicts were not written
 	case mark == nil:
 		return verdicts, nil, nil
 	}
@@ -302,12 +300,11 @@ func (r *Records) updateRan(ctx context.Context, hold *Hold, mark *Mark, change 
 	}
 }
 
-// roomBeside returns how many of most bytes the mark, as JSON, leaves in one write; all of
-// them if it is nil.
-func (m *Mark) roomBeside(most int) (int, error) {
+// roomBeside returns how many of limit bytes remain after the encoded mark. m may be nil.
+func (m *Mark) roomBeside(limit int) (int, error) {
 	if m == nil {
-		return most, nil
+		return limit, nil
 	}
 	data, err := json.Marshal(m)
-	return most - len(data), err
+	return limit - len(data), err
 }

@@ -12,13 +12,11 @@ type sighting struct {
 	since time.Duration
 }
 
-// see stores the newest value and reports whether it changed.
-func (s *sighting) see(state string, now time.Duration) (changed bool) {
-	if s.state == state {
-		return false
+// see stores the newest value.
+func (s *sighting) see(state string, now time.Duration) {
+	if s.state != state {
+		s.state, s.since = state, now
 	}
-	s.state, s.since = state, now
-	return true
 }
 
 // sightings maps a name to its value.

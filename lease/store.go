@@ -15,9 +15,9 @@ const ClockMargin = time.Second
 var (
 	// ErrHeld: another process was faster to acquire the record.
 	ErrHeld = errors.New("another node holds the lease")
-	// ErrBarred: the record is free, and the store lets nobody hold it for now.
-	ErrBarred = errors.New("the store keeps the lease free for now")
-	// ErrLost: this process does not hold the record any more, for certain.
+	// ErrLockDelay: the record is free, but the store does not allow acquiring it yet.
+	ErrLockDelay = errors.New("the store keeps the lease free for now")
+	// ErrLost: this process definitely no longer holds the record.
 	ErrLost = errors.New("the lease is lost")
 	// ErrFull: the store rejects writes for lack of space.
 	ErrFull = errors.New("the store has no space left")
@@ -35,10 +35,10 @@ type Store interface {
 	Read(ctx context.Context) (Snapshot, error)
 	// Acquire makes this process the holder if the record still matches seen: free, unchanged (in stores
 	// whose records do not expire), or held by this process. It returns ErrHeld if another process acquired
-	// it first, and ErrBarred if the store does not allow acquisition yet.
+	// it first, and ErrLockDelay if the store does not allow acquisition yet.
 	Acquire(ctx context.Context, seen Record) (Hold, error)
-	// Renew prolongs the hold. ErrLost means that it is over. The granted duration may
-	// differ from the one before.
+	// Renew extends the hold, possibly by a different duration. It returns ErrLost if the hold has
+	// ended.
 	Renew(ctx context.Context, hold Hold) (Hold, error)
 	// Release frees the record immediately and marks it as released voluntarily. It returns ErrLost if the
 	// hold had already ended.
@@ -69,12 +69,11 @@ type Store interface {
 	// DropMarks removes the marks of processes that are gone.
 	DropMarks(ctx context.Context, instances []string) error
 
-	// PutPage replaces the page of this node, which has at most PageLimit bytes.
+	// PutPage replaces the page of this node, which has 1 to PageLimit bytes.
 	PutPage(ctx context.Context, page []byte) error
-	// Pages waits until other processes have written pages since the last successful call,
-	// and returns those pages. The first call does not wait: it returns all, or none if
-	// there are none. It is never called by two goroutines at once. A store may learn of
-	// new pages only by the other methods that a Manager calls all the time.
+	// Pages waits until other processes have written pages since the last successful call, and
+	// returns those pages. The first call returns all pages without waiting. It is never called
+	// concurrently. A store may rely on the Manager's other calls to notice new pages.
 	Pages(ctx context.Context) ([]Page, error)
 	// PageLimit returns how many bytes a page may have.
 	PageLimit() int
@@ -92,8 +91,8 @@ type Store interface {
 
 // Identity identifies a process to its store.
 type Identity struct {
-	NodeName   string // for people; two processes may bear one
-	InstanceID string // of this process alone
+	NodeName   string // for display; not necessarily unique
+	InstanceID string // unique to this process
 }
 
 // Snapshot is the result of one Read.
@@ -112,21 +111,21 @@ type Record struct {
 	// HolderID is different for every process that acquires the record; "" if it is
 	// free.
 	HolderID string
-	// HoldID names this hold in verdicts on firings that were given under it, as their
-	// HolderID; "" if the record is free.
+	// HoldID is the HolderID in verdicts on firings claimed under this hold; "" if the record is
+	// free.
 	HoldID string
-	// Own: this very process holds it, whatever its local deadline says.
+	// Own is true if this process holds the record, even after its local deadline.
 	Own bool
 	// Version changes whenever the record is written.
 	Version string
-	// Stands is how long an unchanged record remains held, for stores in which challengers decide on expiry.
+	// TTL is how long an unchanged record remains held, for stores in which challengers decide on expiry.
 	// It is 0 if the store expires the record itself.
-	Stands time.Duration
-	// Released: the record is free because its last holder gave it up.
+	TTL time.Duration
+	// Released is true if the last holder freed the record voluntarily.
 	Released bool
 	// Detail holds the store's own fields of the API's lease block.
 	Detail map[string]any
-	// Opaque is the store's own, handed back to Acquire.
+	// Opaque is private data of the Store, passed back to Acquire.
 	Opaque any
 }
 
@@ -143,7 +142,7 @@ type Hold struct {
 	Opaque any
 }
 
-// Mark tells the other nodes which jobs that must not overlap run at a process.
+// Mark lists the jobs that run in a process and must not overlap with runs on other nodes.
 type Mark struct {
 	InstanceID string   `json:"instance,omitempty"` // left out where the store's key has it
 	NodeName   string   `json:"node"`

@@ -24,7 +24,7 @@ func (m *Manager) freshUntil() (until time.Duration, read bool) {
 	return m.read + d, m.wasRead
 }
 
-// publish computes the view anew. mu is held.
+// publish recomputes the view. mu is held.
 func (m *Manager) publish() {
 	now := m.clock()
 	leads, holds := m.leadsUntil()

@@ -7,8 +7,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// A store that fails is asked again all the time. The same failure is logged once per
-// repeatWarning, and another one no sooner than changeWarning after the one before.
+// A failing store is retried continuously. The same error is logged once per repeatWarning, a
+// different one at most once per changeWarning.
 const (
 	changeWarning = 10 * time.Second
 	repeatWarning = 10 * time.Minute
@@ -18,10 +18,10 @@ const (
 type warnings struct {
 	last    string // the newest one that was logged, without digits
 	at      time.Duration
-	omitted int // since
+	omitted int // failures since then
 }
 
-// warn logs a failure unless it has to wait. now is the time of a steady clock.
+// warn logs a failure, subject to the rate limit. now is monotonic time.
 func (w *warnings) warn(log hclog.Logger, now time.Duration, message string, err error, args ...any) {
 	// Times and addresses differ from one attempt to the next.
 	text := strings.Map(func(r rune) rune {

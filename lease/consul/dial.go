@@ -16,7 +16,7 @@ import (
 	"github.com/yacron2/yacron2/lease"
 )
 
-// dialer makes the client, and anew when what it was made with has changed.
+// dialer creates the client, and replaces it when the credentials change.
 type dialer struct {
 	cfg *Config
 
@@ -49,10 +49,10 @@ func (d *dialer) client() (*api.Client, error) {
 	}
 	c, err := api.NewClient(&api.Config{
 		Address:    strings.TrimSuffix(d.cfg.Address, "/"),
-		Scheme:     scheme(d.cfg.Address), // else CONSUL_HTTP_SSL may decide
+		Scheme:     scheme(d.cfg.Address), // overrides CONSUL_HTTP_SSL
 		Datacenter: d.cfg.Datacenter,
-		Token:      "-", // else a file that the environment names is read
-		HttpClient: &http.Client{Transport: &exact{cfg: d.cfg, token: m.Secret, next: transport}, CheckRedirect: noRedirect},
+		Token:      "-", // keeps the library from reading a token file named in the environment
+		HttpClient: &http.Client{Transport: &configTransport{cfg: d.cfg, token: m.Secret, next: transport}, CheckRedirect: noRedirect},
 	})
 	if err != nil {
 		return nil, fmt.Errorf("consul: %w", err)
@@ -61,17 +61,15 @@ func (d *dialer) client() (*api.Client, error) {
 	return c, nil
 }
 
-// exact makes requests say what the configuration says. Where that is silent, the client
-// takes token, namespace and partition from the environment, in which an operator may
-// have those of other programs.
-type exact struct {
+// configTransport sets token, namespace and partition from the configuration only. The library
+// would fill empty values from environment variables, which may be meant for other programs.
+type configTransport struct {
 	cfg   *Config
 	token string
 	next  http.RoundTripper
 }
 
-// RoundTrip implements http.RoundTripper.
-func (e *exact) RoundTrip(r *http.Request) (*http.Response, error) {
+func (e *configTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	r = r.Clone(r.Context())
 	r.Header.Del("X-Consul-Token")
 	if e.token != "" {
@@ -84,18 +82,19 @@ func (e *exact) RoundTrip(r *http.Request) (*http.Response, error) {
 		}
 	}
 	r.URL.RawQuery = query.Encode()
-	answer, err := e.next.RoundTrip(r)
-	if err == nil && answer.StatusCode == http.StatusOK && !strings.HasPrefix(answer.Header.Get("Content-Type"), "application/json") {
-		_ = answer.Body.Close()
+	resp, err := e.next.RoundTrip(r)
+	if err == nil && resp.StatusCode == http.StatusOK && !strings.HasPrefix(resp.Header.Get("Content-Type"), "application/json") {
+		_ = resp.Body.Close()
 		return nil, errNotConsul
 	}
-	return answer, err
+	return resp, err
 }
 
-// errNotConsul: the client would take any page with the word true in it for a yes.
+// errNotConsul rejects responses that are not JSON. The library treats any body that contains
+// "true" as success.
 var errNotConsul = errors.New("something else than Consul answers there, with a page")
 
-// noRedirect keeps the token from going where Consul's address does not point.
+// noRedirect keeps the token from being sent to another address.
 func noRedirect(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
 
 func scheme(address string) string {
@@ -105,13 +104,10 @@ func scheme(address string) string {
 	return "http"
 }
 
-// reload makes the next call use a new client if what the present one was made with has
-// changed. New material that makes no sense leaves it as it is.
+// reload makes the next call use a new client if the credentials have changed. Invalid credentials
+// are an error, and the current client stays.
 func (d *dialer) reload() error {
-	m, err := d.cfg.credentials().Read()
-	if err == nil {
-		_, err = m.TLS()
-	}
+	m, err := d.cfg.credentials().Load()
 	if err != nil {
 		return fmt.Errorf("consul: %w", err)
 	}
@@ -132,31 +128,31 @@ func (d *dialer) close() {
 	}
 }
 
-// The client tells of some answers only by these texts: of a transaction without the
-// status, of a session without what Consul said.
+// The library reports some responses only as text with these prefixes: failed transactions without
+// the status, and failed session calls without the body.
 const (
 	failedRequest  = "Failed request:"
 	unexpectedCode = "Unexpected response code: "
 )
 
-// refusal is what an error tells of an answer, 0 and false if there was none.
-func refusal(err error) (code int, answered bool) {
+// statusOf reports whether an error is a response from the server, and its HTTP status if known.
+func statusOf(err error) (code int, answered bool) {
 	if status := (api.StatusError{}); errors.As(err, &status) {
 		return status.Code, true
 	}
 	text := err.Error()
 	if digits, ok := strings.CutPrefix(text, unexpectedCode); ok {
-		code, _ = strconv.Atoi(strings.TrimSpace(digits)) // 0 is as good as any
+		code, _ = strconv.Atoi(strings.TrimSpace(digits)) // 0 if unknown
 		return code, true
 	}
 	return 0, strings.HasPrefix(text, failedRequest)
 }
 
-// failure puts an error into words: what happened, where, and what would help.
+// failure adds the address and a remedy to an error.
 func (s *Store) failure(err error) error {
-	code, answered := refusal(err)
-	const mostText = 300
-	text := lease.OneLine(strings.TrimPrefix(err.Error(), failedRequest), mostText)
+	code, answered := statusOf(err)
+	const maxMessage = 300
+	text := lease.OneLine(strings.TrimPrefix(err.Error(), failedRequest), maxMessage)
 	at := "consul at " + s.cfg.Address
 	switch {
 	case errors.Is(err, context.DeadlineExceeded):

@@ -287,7 +287,7 @@ func TestAnswerToTheLockIsLost(t *testing.T) {
 	}
 	// Where the session has ended meanwhile, there is nothing to go on with.
 	s.mu.Lock()
-	s.trying = true
+	s.acquiring = true
 	s.mu.Unlock()
 	d.Invalidate(session)
 	if hold, err := s.Acquire(limited(t), seen.Record); !errors.Is(err, lease.ErrHeld) {

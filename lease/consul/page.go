@@ -27,18 +27,12 @@ func (s *Store) PageLimit() int { return 256 << 10 }
 
 // PutPage implements lease.Store.
 func (s *Store) PutPage(ctx context.Context, page []byte) error {
-	c, err := s.dialer.client()
-	if err != nil {
-		return err
-	}
 	info, err := json.Marshal(pageInfo{Instance: s.cfg.Identity.InstanceID, Written: time.Now().UTC()})
 	if err != nil {
 		return err
 	}
 	node := s.cfg.Identity.NodeName
-	done, err := s.commit(ctx, c, false,
-		s.op(api.KVTxnOp{Verb: api.KVSet, Key: s.pageDataPrefix() + node, Value: page}),
-		s.op(api.KVTxnOp{Verb: api.KVSet, Key: s.pageInfoPrefix() + node, Value: info}))
+	done, err := s.KV.Commit(ctx, nil, []lease.KeyWrite{{Key: s.pageDataPrefix() + node, Value: page}, {Key: s.pageInfoPrefix() + node, Value: info}})
 	if err == nil && !done {
 		err = errors.New("consul refused to write this node's page")
 	}
@@ -59,7 +53,7 @@ func (s *Store) Pages(ctx context.Context) ([]lease.Page, error) {
 		first := s.pagesRead == nil
 		pages, err := s.readPages(ctx, infos)
 		if err != nil {
-			s.pageQuery.index = 0 // the same changes again
+			s.pageQuery.index = 0 // read the same changes again
 			return nil, err
 		}
 		if first || len(pages) > 0 {
@@ -71,10 +65,6 @@ func (s *Store) Pages(ctx context.Context) ([]lease.Page, error) {
 // readPages returns the pages of other processes that have changed since the last call, and
 // removes those that are too old.
 func (s *Store) readPages(ctx context.Context, infos api.KVPairs) (pages []lease.Page, err error) {
-	c, err := s.dialer.client()
-	if err != nil {
-		return nil, err
-	}
 	read := make(map[string]uint64, len(infos))
 	for _, p := range infos {
 		var info pageInfo
@@ -83,8 +73,7 @@ func (s *Store) readPages(ctx context.Context, infos api.KVPairs) (pages []lease
 		}
 		node := strings.TrimPrefix(p.Key, s.pageInfoPrefix())
 		if time.Since(info.Written) > lease.PageAge {
-			if _, err := s.commit(ctx, c, false, s.op(api.KVTxnOp{Verb: api.KVDelete, Key: s.pageDataPrefix() + node}),
-				s.op(api.KVTxnOp{Verb: api.KVDelete, Key: p.Key})); err != nil {
+			if _, err := s.KV.Commit(ctx, nil, []lease.KeyWrite{{Key: s.pageDataPrefix() + node}, {Key: p.Key}}); err != nil {
 				return nil, err
 			}
 			continue
@@ -92,11 +81,11 @@ func (s *Store) readPages(ctx context.Context, infos api.KVPairs) (pages []lease
 		if read[node] = p.ModifyIndex; s.pagesRead[node] == p.ModifyIndex {
 			continue
 		}
-		data, _, err := c.KV().Get(s.pageDataPrefix()+node, consistent(ctx))
+		data, err := s.KV.Get(ctx, s.pageDataPrefix()+node)
 		switch {
 		case err != nil:
-			return nil, s.failure(err)
-		case data != nil:
+			return nil, err
+		case data.Key != "":
 			pages = append(pages, lease.Page{NodeName: node, InstanceID: info.Instance, Data: data.Value})
 		}
 	}

@@ -16,7 +16,7 @@ import (
 	"github.com/yacron2/yacron2/lease"
 )
 
-// The range that Consul takes for a session's time to live.
+// The range that Consul allows for a session's TTL.
 const (
 	MinTTL = 10 * time.Second
 	MaxTTL = 86400 * time.Second
@@ -27,8 +27,8 @@ type Config struct {
 	Identity lease.Identity
 	// Address is the URL of a Consul agent, http or https.
 	Address string
-	// Token returns the ACL token; nil where none is asked for. It is called at each
-	// connection, so that a changed secret is found.
+	// Token returns the ACL token; nil if none is needed. It is called again on reload, so that a
+	// changed secret takes effect.
 	Token func() (string, error)
 	// Datacenter, Namespace and Partition are the agent's own if they are empty.
 	Datacenter, Namespace, Partition string
@@ -45,13 +45,12 @@ type Config struct {
 	Logger         hclog.Logger // nil: silent
 }
 
-// credentials are where the connection's material is.
 func (c *Config) credentials() lease.Credentials {
 	return lease.Credentials{CA: c.CA, Cert: c.Cert, Key: c.Key, Secret: c.Token, SecretName: "token"}
 }
 
-// Timing returns how a Manager asks a store with this time to live: the session is
-// renewed at half of it, as Consul advises.
+// Timing returns the Manager's timing for a TTL. The session is renewed after half of it, as Consul
+// recommends.
 func Timing(ttl time.Duration) lease.Timing {
 	call := ttl / 6
 	return lease.Timing{
@@ -73,30 +72,29 @@ type Store struct {
 	key    string
 	dialer dialer
 
-	blocking time.Duration // how long a question for changes may wait
+	blocking time.Duration // wait time of a blocking query
 
-	mu      sync.Mutex
-	session string // of this process; "": none yet
-	trying  bool   // an acquiring write of the session may have been made
-	spent   bool   // the session has held the record: the next hold has one of its own
-	delayed bool   // the lock delay was logged
+	mu        sync.Mutex
+	session   string // of this process; "": none yet
+	acquiring bool   // a request to acquire with this session may have succeeded
+	spent     bool   // the session has held the record, so the next hold needs a new one
+	delayed   bool   // the lock delay was logged
 
-	// Only of Pages: the query for changes, and the indexes of the pages that were read.
+	// Used only by Pages: the query for changes, and the indexes of the pages that were read.
 	pageQuery *blockingQuery
 	pagesRead map[string]uint64
 }
 
 var _ lease.Store = (*Store)(nil)
 
-// value is what the key holds, for people and for the other nodes.
+// value is the content of the election key.
 type value struct {
 	Holder   string `json:"holder"`
 	Instance string `json:"instance,omitempty"`
 	Released bool   `json:"released,omitempty"`
 }
 
-// New returns a Store of cfg. It connects at the first call, but the certificates are
-// read now: an error names what is wrong.
+// New validates cfg and reads the certificates. The Store connects on first use.
 func New(cfg Config) (*Store, error) {
 	switch {
 	case cfg.Address == "":
@@ -122,12 +120,14 @@ func New(cfg Config) (*Store, error) {
 	return s, nil
 }
 
-// consistent are the options of reads that go by what the servers agree on.
+// consistent returns the options of a linearizable read.
 func consistent(ctx context.Context) *api.QueryOptions {
 	return (&api.QueryOptions{RequireConsistent: true}).WithContext(ctx)
 }
 
-func writing(ctx context.Context) *api.WriteOptions { return (&api.WriteOptions{}).WithContext(ctx) }
+func writeOptions(ctx context.Context) *api.WriteOptions {
+	return (&api.WriteOptions{}).WithContext(ctx)
+}
 
 // Read implements lease.Store.
 func (s *Store) Read(ctx context.Context) (lease.Snapshot, error) {
@@ -155,7 +155,7 @@ func (s *Store) Read(ctx context.Context) (lease.Snapshot, error) {
 	return out, nil
 }
 
-// record reads the leader record; nil is none.
+// record decodes the leader record. pair is nil if the key does not exist.
 func (s *Store) record(pair *api.KVPair) lease.Record {
 	r := lease.Record{Detail: map[string]any{"key": s.key, "session": nil}}
 	if pair == nil {
@@ -163,7 +163,7 @@ func (s *Store) record(pair *api.KVPair) lease.Record {
 	}
 	var v value
 	if err := json.Unmarshal(pair.Value, &v); err != nil {
-		v = value{Holder: string(pair.Value)} // somebody else's, or written by hand
+		v = value{Holder: string(pair.Value)} // written by another program or by hand
 	}
 	r.Version = strconv.FormatUint(pair.ModifyIndex, 10)
 	r.Opaque = pair.ModifyIndex
@@ -176,7 +176,7 @@ func (s *Store) record(pair *api.KVPair) lease.Record {
 	r.Holder, r.HolderID, r.Own = v.Holder, pair.Session, pair.Session == s.session
 	r.HoldID = r.Version // nobody writes the key while it is held
 	if r.Holder == "" {
-		r.Holder = "?" // held all the same
+		r.Holder = "?" // an empty name would mean free
 	}
 	r.Detail["session"] = pair.Session
 	return r
@@ -189,21 +189,21 @@ func (s *Store) Acquire(ctx context.Context, seen lease.Record) (lease.Hold, err
 		return lease.Hold{}, err
 	}
 	s.mu.Lock()
-	trying := s.trying
+	acquiring := s.acquiring
 	s.mu.Unlock()
 	if index, ok := seen.Opaque.(uint64); seen.Own && ok {
-		if trying { // a write whose answer was lost, some time ago
-			entry, _, err := c.Session().Renew(seen.HolderID, writing(ctx))
+		if acquiring { // the response to an earlier write was lost
+			entry, _, err := c.Session().Renew(seen.HolderID, writeOptions(ctx))
 			switch {
 			case err != nil:
 				return lease.Hold{}, s.failure(err)
 			case entry == nil:
-				return lease.Hold{}, lease.ErrHeld // or it will be
+				return lease.Hold{}, lease.ErrHeld // the session has expired
 			}
 			return s.acquired(seen.HolderID, index), nil
 		}
-		// A hold that ran out: it ends here for good, and the next one begins.
-		if err := s.forget(ctx, c); err != nil {
+		// The hold is past its local deadline. End it and start a new one.
+		if err := s.endHold(ctx, c); err != nil {
 			return lease.Hold{}, err
 		}
 	}
@@ -216,9 +216,9 @@ func (s *Store) Acquire(ctx context.Context, seen lease.Record) (lease.Hold, err
 		return lease.Hold{}, err
 	}
 	s.mu.Lock()
-	s.trying = true
+	s.acquiring = true
 	s.mu.Unlock()
-	ok, _, err := c.KV().Acquire(&api.KVPair{Key: s.key, Value: data, Session: session}, writing(ctx))
+	ok, _, err := c.KV().Acquire(&api.KVPair{Key: s.key, Value: data, Session: session}, writeOptions(ctx))
 	if err != nil {
 		return lease.Hold{}, s.failure(err)
 	}
@@ -228,7 +228,7 @@ func (s *Store) Acquire(ctx context.Context, seen lease.Record) (lease.Hold, err
 	pair, _, err := c.KV().Get(s.key, consistent(ctx))
 	switch {
 	case err != nil:
-		return lease.Hold{}, s.failure(err) // the next read finds the record its own
+		return lease.Hold{}, s.failure(err) // the next read shows that this process holds the record
 	case pair == nil || pair.Session != session:
 		return lease.Hold{}, lease.ErrHeld
 	}
@@ -239,19 +239,18 @@ func (s *Store) acquired(session string, index uint64) lease.Hold {
 	s.Reset()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.trying, s.spent, s.delayed = false, true, false
+	s.acquiring, s.spent, s.delayed = false, true, false
 	return lease.Hold{Token: index, Duration: s.cfg.TTL, Opaque: session}
 }
 
-// sessionOf is the session of a hold. No two holds have the same, so that it tells them
-// apart like a token.
+// sessionOf returns the session of a hold. Every hold has its own, so it identifies the hold.
 func sessionOf(hold lease.Hold) string {
 	id, _ := hold.Opaque.(string)
 	return id
 }
 
-// refused tells why a key could not be locked, and logs it once if it is free: then Consul
-// keeps it so for the lock delay, of which nobody is told how much is left.
+// refused returns why the key could not be locked. A free key is in its lock delay, which is logged
+// once. Consul does not report the remaining time.
 func (s *Store) refused(ctx context.Context, c *api.Client) error {
 	pair, _, err := c.KV().Get(s.key, consistent(ctx))
 	switch {
@@ -266,11 +265,11 @@ func (s *Store) refused(ctx context.Context, c *api.Client) error {
 		s.delayed = true
 		s.log.Info("Consul keeps the key free for the lock delay after a session that was invalidated", "key", s.key, "lock-delay", s.cfg.LockDelay)
 	}
-	return lease.ErrBarred
+	return lease.ErrLockDelay
 }
 
-// openSession returns a session that has not held the record: this process's, renewed as
-// of now, or a new one.
+// openSession returns a session that has never held the record. It renews the current one or
+// creates a new one.
 func (s *Store) openSession(ctx context.Context, c *api.Client) (string, error) {
 	s.mu.Lock()
 	id, spent := s.session, s.spent
@@ -282,7 +281,7 @@ func (s *Store) openSession(ctx context.Context, c *api.Client) (string, error) 
 		id = ""
 	}
 	if id != "" {
-		entry, _, err := c.Session().Renew(id, writing(ctx))
+		entry, _, err := c.Session().Renew(id, writeOptions(ctx))
 		if err != nil {
 			return "", s.failure(err)
 		}
@@ -295,22 +294,22 @@ func (s *Store) openSession(ctx context.Context, c *api.Client) (string, error) 
 		TTL:       s.cfg.TTL.String(),
 		Behavior:  api.SessionBehaviorRelease,
 		LockDelay: s.lockDelay(),
-	}, writing(ctx))
+	}, writeOptions(ctx))
 	if err != nil {
 		return "", s.failure(err)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.session, s.trying, s.spent = id, false, false
+	s.session, s.acquiring, s.spent = id, false, false
 	return id, nil
 }
 
-// lockDelay is what the session asks for. Consul takes 0 for its own default of 15 s, so
-// that the shortest there is stands for none.
+// lockDelay returns the delay to request. Consul treats 0 as its default of 15 s, so 1 ns is used
+// for no delay.
 func (s *Store) lockDelay() time.Duration { return max(s.cfg.LockDelay, time.Nanosecond) }
 
-// forget unlocks the key, which causes no lock delay, and destroys the session.
-func (s *Store) forget(ctx context.Context, c *api.Client) error {
+// endHold unlocks the key, which causes no lock delay, and destroys the session.
+func (s *Store) endHold(ctx context.Context, c *api.Client) error {
 	s.mu.Lock()
 	id := s.session
 	s.mu.Unlock()
@@ -323,41 +322,40 @@ func (s *Store) forget(ctx context.Context, c *api.Client) error {
 	return s.destroy(ctx, c, id)
 }
 
-// destroy ends the session. Where there are access lists, older servers take one that has
-// ended already for an error.
+// destroy ends the session. Older servers with ACLs return an error if it has already ended.
 func (s *Store) destroy(ctx context.Context, c *api.Client, id string) error {
-	if _, err := c.Session().Destroy(id, writing(ctx)); err != nil && !strings.Contains(err.Error(), "Unknown session") {
+	if _, err := c.Session().Destroy(id, writeOptions(ctx)); err != nil && !strings.Contains(err.Error(), "Unknown session") {
 		return s.failure(err)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.session == id {
-		s.session, s.trying, s.spent = "", false, false
+		s.session, s.acquiring, s.spent = "", false, false
 	}
 	return nil
 }
 
-// unlock frees the key, and tells whether it was given up on purpose.
-func (s *Store) unlock(ctx context.Context, c *api.Client, session string, gave bool) (held bool, err error) {
-	data, err := json.Marshal(value{Holder: s.cfg.Identity.NodeName, Released: gave})
+// unlock frees the key and reports whether the session held it. released is stored in the key.
+func (s *Store) unlock(ctx context.Context, c *api.Client, session string, released bool) (held bool, err error) {
+	data, err := json.Marshal(value{Holder: s.cfg.Identity.NodeName, Released: released})
 	if err != nil {
 		return false, err
 	}
-	held, _, err = c.KV().Release(&api.KVPair{Key: s.key, Value: data, Session: session}, writing(ctx))
+	held, _, err = c.KV().Release(&api.KVPair{Key: s.key, Value: data, Session: session}, writeOptions(ctx))
 	if err != nil {
 		return false, s.failure(err)
 	}
 	return held, nil
 }
 
-// Renew implements lease.Store. A session that lives does not mean that it has the key.
+// Renew implements lease.Store. It also checks the key, which a live session can lose.
 func (s *Store) Renew(ctx context.Context, hold lease.Hold) (lease.Hold, error) {
 	c, err := s.dialer.client()
 	if err != nil {
 		return lease.Hold{}, err
 	}
 	id := sessionOf(hold)
-	entry, _, err := c.Session().Renew(id, writing(ctx))
+	entry, _, err := c.Session().Renew(id, writeOptions(ctx))
 	if err != nil {
 		return lease.Hold{}, s.failure(err)
 	}
@@ -387,7 +385,7 @@ func (s *Store) Release(ctx context.Context, hold lease.Hold) error {
 		return err
 	}
 	if err := s.destroy(ctx, c, id); err != nil {
-		s.log.Debug("the session was not destroyed", "error", err) // it ends by itself
+		s.log.Debug("the session was not destroyed", "error", err) // it will expire
 	}
 	if !held {
 		return lease.ErrLost

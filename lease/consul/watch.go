@@ -6,26 +6,26 @@ import (
 	"time"
 
 	"github.com/hashicorp/consul/api"
+	"golang.org/x/time/rate"
 
 	"github.com/yacron2/yacron2/lease"
 )
 
 const (
-	// blocking is how long Consul may hold one question for changes. It adds up to a
-	// sixteenth; one that is not answered by then, and a grace, never will be.
+	// blocking is the wait time of a blocking query. Consul adds up to a sixteenth as jitter. The
+	// query times out grace after that.
 	blocking = time.Minute
 	grace    = 10 * time.Second
 
-	// Questions that are answered at once follow each other at once for as long as there
-	// are tries, and one is added each pause. Whatever is wrong with the answers, or
-	// happens to the key, that is all it costs.
-	watchTries = 10
+	// Queries are limited to a burst of watchBurst and then one per watchPause, so that a server
+	// that responds immediately does not cause a busy loop.
+	watchBurst = 10
 	watchPause = 5 * time.Second
 )
 
 // Watch implements lease.Store.
 func (s *Store) Watch(ctx context.Context, changed func()) error {
-	var last sight
+	var last keyState
 	query := newBlockingQuery()
 	for {
 		var pair *api.KVPair
@@ -36,7 +36,7 @@ func (s *Store) Watch(ctx context.Context, changed func()) error {
 		if err != nil {
 			return err
 		}
-		if now := see(pair); now != last { // else nothing happened to this key
+		if now := stateOf(pair); now != last {
 			last = now
 			if !s.own(now) {
 				changed()
@@ -48,19 +48,17 @@ func (s *Store) Watch(ctx context.Context, changed func()) error {
 // blockingQuery is a query that Consul answers once the result has changed.
 type blockingQuery struct {
 	index uint64 // of the newest answer; 0: answer at once
-	pace  pace
-	start time.Time
+	limit *rate.Limiter
 }
 
 func newBlockingQuery() *blockingQuery {
-	return &blockingQuery{pace: pace{tries: watchTries}, start: time.Now()}
+	return &blockingQuery{limit: rate.NewLimiter(rate.Every(watchPause), watchBurst)}
 }
 
-// next waits for the next answer. The index of an answer is handed to the next query; one
-// that goes back means that the servers were restored, and starts again, as Consul asks of
-// its clients.
+// next waits for the next result and stores its index for the following query. If the index
+// decreases, the servers were restored, and it is reset as Consul recommends.
 func (s *Store) next(ctx context.Context, q *blockingQuery, ask func(*api.Client, *api.QueryOptions) (*api.QueryMeta, error)) error {
-	if err := q.pace.await(ctx, q.start); err != nil {
+	if err := lease.Sleep(ctx, q.limit.Reserve().Delay()); err != nil {
 		return err
 	}
 	c, err := s.dialer.client()
@@ -80,7 +78,7 @@ func (s *Store) next(ctx context.Context, q *blockingQuery, ask func(*api.Client
 	case err != nil:
 		return s.failure(err)
 	}
-	// Every index is above 0; the least one waits for whatever comes.
+	// An index of 0 would not block.
 	next := max(meta.LastIndex, 1)
 	if next < q.index {
 		next = 0
@@ -89,55 +87,24 @@ func (s *Store) next(ctx context.Context, q *blockingQuery, ask func(*api.Client
 	return nil
 }
 
-// sight is what a watch goes by. The zero value is no key that there is, nor one that
-// there is not.
-type sight struct {
+// keyState is what a watch compares. The zero value differs from every observed state, including
+// that of a missing key.
+type keyState struct {
 	known    bool
 	modified uint64
 	session  string
 }
 
-func see(pair *api.KVPair) sight {
+func stateOf(pair *api.KVPair) keyState {
 	if pair == nil {
-		return sight{known: true}
+		return keyState{known: true}
 	}
-	return sight{known: true, modified: pair.ModifyIndex, session: pair.Session}
+	return keyState{known: true, modified: pair.ModifyIndex, session: pair.Session}
 }
 
 // own reports whether this process holds the key.
-func (s *Store) own(v sight) bool {
+func (s *Store) own(v keyState) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return v.session != "" && v.session == s.session
-}
-
-// pace bounds how often something is tried: tries times at once, and once more for each
-// pause that has passed.
-type pace struct {
-	tries  int
-	gained time.Duration // until when pauses have been counted
-}
-
-// wait returns how long to wait before the next try at the time now.
-func (p *pace) wait(now time.Duration) time.Duration {
-	gain := int((now - p.gained) / watchPause)
-	p.gained += time.Duration(gain) * watchPause
-	if p.tries += gain; p.tries >= watchTries {
-		p.tries, p.gained = watchTries, now
-	}
-	if p.tries > 0 {
-		p.tries--
-		return 0
-	}
-	p.gained += watchPause
-	return p.gained - now
-}
-
-// await waits before the next try.
-func (p *pace) await(ctx context.Context, start time.Time) error {
-	wait := p.wait(time.Since(start))
-	if wait == 0 {
-		return ctx.Err()
-	}
-	return lease.Sleep(ctx, wait)
 }

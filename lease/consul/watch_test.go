@@ -9,8 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"pgregory.net/rapid"
-
 	"github.com/yacron2/yacron2/internal/consuldouble"
 	"github.com/yacron2/yacron2/internal/testcluster"
 )
@@ -61,7 +59,7 @@ func TestWatchDoesNotSpin(t *testing.T) {
 			d.SetBlocking(mode)
 			start := time.Now()
 			w := watch(t, d.open(t, nil))
-			const asked = watchTries + 2
+			const asked = watchBurst + 2
 			testcluster.Eventually(t, "the tries are used up", func() error {
 				if n := questions(d); n < asked {
 					return fmt.Errorf("%d of %d questions", n, asked)
@@ -69,7 +67,7 @@ func TestWatchDoesNotSpin(t *testing.T) {
 				return nil
 			})
 			n, took := questions(d), time.Since(start)
-			if most := watchTries + 1 + int(took/watchPause); n > most {
+			if most := watchBurst + 1 + int(took/watchPause); n > most {
 				t.Errorf("%d questions in %v, want at most %d", n, took, most)
 			}
 			if n := w.heard.Load(); n != 1 {
@@ -159,34 +157,6 @@ func TestWatchIsNotAnswered(t *testing.T) {
 			return nil
 		default:
 			return errors.New("it goes on")
-		}
-	})
-}
-
-// No sequence of tries is faster than the pace allows, and none waits longer than a pause.
-func TestPace(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		p := pace{tries: watchTries}
-		var now time.Duration
-		var tries []time.Duration
-		for _, idle := range rapid.SliceOfN(rapid.Int64Range(0, int64(3*watchPause)), 1, 200).Draw(t, "idle") {
-			now += time.Duration(idle)
-			if rapid.Bool().Draw(t, "at once") {
-				now -= time.Duration(idle)
-			}
-			wait := p.wait(now)
-			if wait < 0 || wait > watchPause {
-				t.Fatalf("a wait of %v", wait)
-			}
-			now += wait
-			tries = append(tries, now)
-		}
-		for i := range tries {
-			for j := i; j < len(tries); j++ {
-				if n, most := j-i+1, watchTries+1+int((tries[j]-tries[i])/watchPause); n > most {
-					t.Fatalf("%d tries in %v, want at most %d", n, tries[j]-tries[i], most)
-				}
-			}
 		}
 	})
 }

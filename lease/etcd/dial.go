@@ -1,6 +1,7 @@
 package etcd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -21,16 +22,15 @@ import (
 )
 
 const (
-	// A silent connection is pinged after probe, the least that gRPC allows, and ends if
-	// there is no answer within probeTimeout. client.silent finds it sooner while calls fail.
+	// An idle connection is pinged after probe, the minimum that gRPC allows, and closed if there
+	// is no response within probeTimeout. health.silent detects this sooner while calls fail.
 	probe, probeTimeout = 10 * time.Second, 3 * time.Second
 
-	// connectPause is the longest pause between two attempts to connect, but for a fifth of
-	// it that is random. gRPC's own grows to two minutes, in which no job would run although
-	// etcd is back.
+	// connectPause is the longest pause between connection attempts, plus or minus 20%. gRPC's
+	// default grows to two minutes, during which no job would run although etcd is back.
 	connectPause = time.Second
-	// connectLimit ends an attempt that nothing answers. TCP repeats an unanswered packet
-	// ever later, so that new attempts notice sooner that the network is back.
+	// connectLimit is the timeout of a connection attempt. TCP retransmits with backoff, so a new
+	// attempt notices sooner that the network is back.
 	connectLimit = 5 * time.Second
 )
 
@@ -45,7 +45,6 @@ type dialer struct {
 	health  health
 }
 
-// client is a connection.
 type client struct {
 	*clientv3.Client
 	login    *login        // nil without a user
@@ -57,19 +56,8 @@ type client struct {
 	cancel context.CancelFunc
 }
 
-// check reports what is wrong with the files and the secret.
-func (d *dialer) check() error {
-	m, err := d.cfg.credentials().Read()
-	if err != nil {
-		return err
-	}
-	_, err = m.TLS()
-	return err
-}
-
-// client returns the connection. It is made now if there is none, or if the one in use has
-// been silent for a third of the lease's time: a new one can then still renew the lease.
-// Nothing is sent yet.
+// client returns the connection without sending anything. It replaces one that has been silent for
+// a third of the TTL, early enough for the new one to renew the lease.
 func (d *dialer) client() (*client, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -135,10 +123,7 @@ func (d *dialer) dial() (*client, lease.Material, error) {
 // reload replaces the connection if the credentials have changed. New ones that are not
 // valid are an error, and the connection stays.
 func (d *dialer) reload() error {
-	m, err := d.cfg.credentials().Read()
-	if err == nil {
-		_, err = m.TLS()
-	}
+	m, err := d.cfg.credentials().Load()
 	if err != nil {
 		return fmt.Errorf("etcd: %w", err)
 	}
@@ -171,7 +156,7 @@ func (c *client) close() error {
 	}
 	err := c.Close() // ends a keepAlive, which holds mu
 	c.mu.Lock()
-	c.drop()
+	c.closeStream()
 	c.mu.Unlock()
 	if err != nil && !errors.Is(err, context.Canceled) {
 		return fmt.Errorf("etcd: %w", err)
@@ -179,7 +164,7 @@ func (c *client) close() error {
 	return nil
 }
 
-// keepAlive prolongs a lease and returns its time to live in seconds, 0 if it is over.
+// keepAlive renews a lease and returns its TTL in seconds, or 0 if it has expired.
 func (c *client) keepAlive(ctx context.Context, id clientv3.LeaseID) (int64, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -188,32 +173,32 @@ func (c *client) keepAlive(ctx context.Context, id clientv3.LeaseID) (int64, err
 		count = c.login.logins()
 	}
 	start := time.Now()
-	ttl, err := c.beat(ctx, id)
-	if c.login != nil && isUnknown(err) {
+	ttl, err := c.sendKeepAlive(ctx, id)
+	if c.login != nil && needsLogin(err) {
 		if err := c.login.renew(ctx, c.ActiveConnection(), count); err != nil {
 			return 0, err
 		}
 		start = time.Now()
-		ttl, err = c.beat(ctx, id)
+		ttl, err = c.sendKeepAlive(ctx, id)
 	}
 	c.health.note(start, err)
 	return ttl, err
 }
 
-// beat is one attempt of keepAlive. One stream serves for as long as it works; an attempt
-// that takes too long ends it. mu is held.
-func (c *client) beat(ctx context.Context, id clientv3.LeaseID) (int64, error) {
+// sendKeepAlive is one attempt of keepAlive. It reuses the stream until an attempt fails or times out. mu is
+// held.
+func (c *client) sendKeepAlive(ctx context.Context, id clientv3.LeaseID) (int64, error) {
 	if c.stream == nil {
 		streaming, cancel := context.WithCancel(c.Ctx())
 		stop := context.AfterFunc(ctx, cancel)
 		stream, err := etcdserverpb.NewLeaseClient(c.ActiveConnection()).
-			LeaseKeepAlive(clientv3.WithRequireLeader(streaming)) // without a connection it tells why
+			LeaseKeepAlive(clientv3.WithRequireLeader(streaming)) // fails with the cause if not connected
 		if !stop() && err == nil {
 			err = ctx.Err()
 		}
 		if err != nil {
 			cancel()
-			return 0, within(ctx, err)
+			return 0, cmp.Or(ctx.Err(), err)
 		}
 		c.stream, c.cancel = stream, cancel
 	}
@@ -223,35 +208,27 @@ func (c *client) beat(ctx context.Context, id clientv3.LeaseID) (int64, error) {
 	if err == nil || errors.Is(err, context.Canceled) {
 		r, err = c.stream.Recv()
 	} else if _, reason := c.stream.Recv(); reason != nil {
-		err = reason // Send only tells that the stream has ended
+		err = reason // Send reports only that the stream has ended
 	}
 	if !stop() && err == nil {
-		err = ctx.Err() // the stream is cancelled all the same
+		err = ctx.Err() // the stream was cancelled
 	}
 	if err != nil {
-		c.drop()
-		return 0, within(ctx, err)
+		c.closeStream()
+		return 0, cmp.Or(ctx.Err(), err)
 	}
 	return r.TTL, nil
 }
 
-// drop ends the stream. mu is held.
-func (c *client) drop() {
+// closeStream ends the stream. mu is held.
+func (c *client) closeStream() {
 	if c.cancel != nil {
 		c.cancel()
 	}
 	c.stream, c.cancel = nil, nil
 }
 
-// within returns the error of ctx if that has ended, else err.
-func within(ctx context.Context, err error) error {
-	if ctx.Err() != nil {
-		return ctx.Err()
-	}
-	return err
-}
-
-// failure puts an error into words: what happened, where, and what would help.
+// failure adds the endpoints and a remedy to an error.
 func (s *Store) failure(err error) error {
 	err = rpctypes.Error(err)
 	endpoints := strings.Join(s.cfg.Endpoints, ", ")

@@ -1,20 +1,18 @@
-// Package etcd keeps the lease of a cluster in etcd, version 3.4 or newer.
+// Package etcd stores the lease of a cluster in etcd 3.4 or newer.
 //
-// The leader record is one key, the election name. Its value is the holder's node name,
-// and it is bound to a lease of the holder's: it exists for as long as that is kept
-// alive. Only a transaction that finds it absent makes it, so its create revision tells
-// one hold from every other and is the fencing token.
+// The leader record is one key, the election name. Its value is the holder's node name, and it is
+// attached to the holder's etcd lease. It is created only if it does not exist, so its create
+// revision identifies the hold and is the fencing token.
 //
-// Everything else lives below the key, so that a role with read and write access to the
-// key and to what begins with it and a slash is enough:
+// All other data is below that key, so a role needs read and write access only to NAME and to the
+// prefix NAME/:
 //
-//	NAME/released       the token of the holder that gave the record up on purpose
-//	NAME/reboot         which @reboot one-shots ran, by job-set id
-//	NAME/running/ID     the running mark of the process with that instance id
-//	NAME/claims/AT/N    what was given to whom of the firings of one instant, in shards
-//	NAME/pages/NODE     the page that the node publishes for the others
-//	NAME/floor          nothing up to this instant is given any more
+//	NAME/released     the token of the holder that released the record
+//	NAME/reboot       which @reboot jobs have run, by job-set ID
+//	NAME/running/ID   the running mark of the process with that instance ID
+//	NAME/claims/AT/N  shard N of the claims for one instant
+//	NAME/pages/NODE   the page that the node publishes for the others
+//	NAME/floor        firings up to this instant can no longer be claimed
 //
-// What the holder writes goes in one transaction with the proof that the record still
-// has its create revision.
+// Each claim is a transaction that also checks the record's create revision.
 package etcd

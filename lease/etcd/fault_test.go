@@ -160,7 +160,7 @@ func TestWrongPassword(t *testing.T) {
 		}
 	}
 	// One login a second at most, and ever fewer.
-	if sent, most := link.Traffic().Messages, uint64(2+time.Since(start)/firstLogin); sent > most {
+	if sent, most := link.Traffic().Messages, uint64(2+time.Since(start)/minLoginPause); sent > most {
 		t.Errorf("%d reads sent %d messages, want at most %d", reads, sent, most)
 	}
 	right.Store(true)

@@ -12,18 +12,17 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// health is what calls show about the connection in use.
+// health tracks the state of the connection from the results of calls.
 type health struct {
 	mu sync.Mutex
-	// unanswered is when the first call was sent that ran out of time with no answer to any
-	// call since; zero if there is none.
+	// unanswered is when the first call that timed out since the last response was sent, or zero.
 	unanswered time.Time
 	// broken is why the newest attempt to connect failed, "" if a call was answered since.
 	broken string
 }
 
-// unary notes the result of each attempt of a call. The client library repeats some calls
-// until their time is over, and returns only that.
+// unary records the result of each attempt. The client library retries some calls until they time
+// out, and then returns only the timeout.
 func (h *health) unary(ctx context.Context, method string, req, reply any, cc *grpc.ClientConn, invoke grpc.UnaryInvoker, opts ...grpc.CallOption) error {
 	start := time.Now()
 	err := invoke(ctx, method, req, reply, cc, opts...)
@@ -31,7 +30,7 @@ func (h *health) unary(ctx context.Context, method string, req, reply any, cc *g
 	return err
 }
 
-// note takes in the result of a call that began at start.
+// note records the result of a call that began at start.
 func (h *health) note(start time.Time, err error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -78,8 +77,8 @@ func codeOf(err error) codes.Code {
 	return status.FromContextError(err).Code()
 }
 
-// connectionCause returns what the network or TLS said about a connection that could not
-// be made or has broken, "" for other errors. gRPC passes it on as text only.
+// connectionCause returns the network or TLS error behind a failed connection, or "" for other
+// errors. gRPC exposes it only as text.
 func connectionCause(err error) string {
 	if code := status.Code(err); code != codes.Unavailable && code != codes.DeadlineExceeded {
 		return ""

@@ -9,8 +9,7 @@ import (
 	"github.com/yacron2/yacron2/lease"
 )
 
-// The limits of one transaction: a server allows 128 operations and 1.5 MiB unless it is
-// told otherwise.
+// Limits of one transaction. By default a server allows 128 operations and 1.5 MiB.
 const (
 	maxWrites = 100
 	maxBytes  = 1 << 20
@@ -19,7 +18,6 @@ const (
 // keys implements lease.KV.
 type keys struct{ *Store }
 
-// Get implements lease.KV.
 func (k keys) Get(ctx context.Context, key string) (lease.KeyValue, error) {
 	found, err := k.find(ctx, key)
 	if err != nil || len(found) == 0 {
@@ -28,12 +26,10 @@ func (k keys) Get(ctx context.Context, key string) (lease.KeyValue, error) {
 	return found[0], nil
 }
 
-// List implements lease.KV.
 func (k keys) List(ctx context.Context, prefix string) ([]lease.KeyValue, error) {
 	return k.find(ctx, prefix, clientv3.WithPrefix())
 }
 
-// Keys implements lease.KV.
 func (k keys) Keys(ctx context.Context, prefix string) ([]string, error) {
 	found, err := k.find(ctx, prefix, clientv3.WithPrefix(), clientv3.WithKeysOnly())
 	names := make([]string, len(found))
@@ -63,7 +59,6 @@ func keyValues(kvs []*mvccpb.KeyValue) []lease.KeyValue {
 	return out
 }
 
-// Commit implements lease.KV.
 func (k keys) Commit(ctx context.Context, hold *lease.Hold, writes []lease.KeyWrite) (done bool, err error) {
 	c, err := k.dialer.client()
 	if err != nil {
@@ -72,7 +67,7 @@ func (k keys) Commit(ctx context.Context, hold *lease.Hold, writes []lease.KeyWr
 	var conditions []clientv3.Cmp
 	var ops []clientv3.Op
 	if hold != nil {
-		conditions = append(conditions, k.proof(*hold))
+		conditions = append(conditions, k.held(*hold))
 	}
 	for _, w := range writes {
 		if w.If != nil {

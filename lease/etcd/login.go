@@ -14,35 +14,33 @@ import (
 )
 
 const (
-	// firstLogin and lastLogin bound the pause between two logins that were refused: a
-	// wrong password must not become a load on the server, which checks it slowly by
-	// design.
-	firstLogin, lastLogin = time.Second, time.Minute
+	// minLoginPause and maxLoginPause bound the backoff after a rejected login. Checking a password
+	// is expensive for the server.
+	minLoginPause, maxLoginPause = time.Second, time.Minute
 
 	authenticate = "/etcdserverpb.Auth/Authenticate"
 )
 
-// login is how a connection is known to a server that has users: by a token, which ends
-// when it was not used for a while, and when the server restarts. The client library can
-// replace one too, but shows the old one while it asks for the new, and servers of the
-// 3.4 line refuse that; it also asks anew for each stream.
+// login maintains the authentication token of a connection. A token expires when it is unused or
+// the server restarts. The client library can refresh it too, but sends the old token with that
+// request, which etcd 3.4 rejects. It also logs in again for each stream.
 type login struct {
 	user     string
 	password func() (string, error)
-	limit    time.Duration // of one login
+	limit    time.Duration // timeout of one login
 
 	// All logins happen in ctx; close ends it and waits for them.
 	ctx    context.Context
 	cancel context.CancelFunc
 	wg     sync.WaitGroup
 
-	mu      sync.Mutex // guards what follows
-	token   string     // "" also if the server turned out to have no users
-	count   uint64     // of successful logins
-	pending chan struct{}
-	err     error     // of the newest login
-	again   time.Time // none before
-	pause   time.Duration
+	mu        sync.Mutex // guards what follows
+	token     string     // "" if authentication is disabled or before the first login
+	count     uint64     // of successful logins
+	pending   chan struct{}
+	err       error     // of the newest login
+	notBefore time.Time // earliest time of the next login
+	pause     time.Duration
 }
 
 var _ credentials.PerRPCCredentials = (*login)(nil)
@@ -53,7 +51,6 @@ func newLogin(cfg *Config) *login {
 	return l
 }
 
-// options are those of a connection that goes by the login.
 func (l *login) options() []grpc.DialOption {
 	return []grpc.DialOption{
 		grpc.WithPerRPCCredentials(l),
@@ -62,10 +59,9 @@ func (l *login) options() []grpc.DialOption {
 	}
 }
 
-// GetRequestMetadata implements credentials.PerRPCCredentials.
 func (l *login) GetRequestMetadata(ctx context.Context, _ ...string) (map[string]string, error) {
 	if info, _ := credentials.RequestInfoFromContext(ctx); info.Method == authenticate {
-		return nil, nil // an old token would have it refused
+		return nil, nil // the server would reject an expired token
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -75,8 +71,7 @@ func (l *login) GetRequestMetadata(ctx context.Context, _ ...string) (map[string
 	return map[string]string{rpctypes.TokenFieldNameGRPC: l.token}, nil
 }
 
-// RequireTransportSecurity implements credentials.PerRPCCredentials. That secrets go to
-// https endpoints alone is for the configuration to see to.
+// RequireTransportSecurity returns false: the configuration already requires https for secrets.
 func (l *login) RequireTransportSecurity() bool { return false }
 
 // unary logs in before the first call, and once more if the server does not know the
@@ -85,11 +80,11 @@ func (l *login) unary(ctx context.Context, method string, req, reply any, cc *gr
 	if method == authenticate {
 		return invoke(ctx, method, req, reply, cc, opts...)
 	}
-	count, err := l.first(ctx, cc)
+	count, err := l.ensure(ctx, cc)
 	if err != nil {
 		return err
 	}
-	if err := invoke(ctx, method, req, reply, cc, opts...); !isUnknown(err) {
+	if err := invoke(ctx, method, req, reply, cc, opts...); !needsLogin(err) {
 		return err
 	}
 	if err := l.renew(ctx, cc, count); err != nil {
@@ -98,24 +93,24 @@ func (l *login) unary(ctx context.Context, method string, req, reply any, cc *gr
 	return invoke(ctx, method, req, reply, cc, opts...)
 }
 
-// stream logs in before the first stream. What becomes of a token later shows only when
-// the stream is read.
+// stream logs in before the first stream. An expired token is detected only when the stream is
+// read.
 func (l *login) stream(ctx context.Context, desc *grpc.StreamDesc, cc *grpc.ClientConn, method string, open grpc.Streamer, opts ...grpc.CallOption) (grpc.ClientStream, error) {
-	if _, err := l.first(ctx, cc); err != nil {
+	if _, err := l.ensure(ctx, cc); err != nil {
 		return nil, err
 	}
 	return open(ctx, desc, cc, method, opts...)
 }
 
-// isUnknown reports whether the server wants to know again who is asking.
-func isUnknown(err error) bool {
+// needsLogin reports whether the token is missing or no longer valid.
+func needsLogin(err error) bool {
 	err = rpctypes.Error(err)
 	return errors.Is(err, rpctypes.ErrInvalidAuthToken) || errors.Is(err, rpctypes.ErrAuthOldRevision) ||
 		errors.Is(err, rpctypes.ErrUserEmpty)
 }
 
-// first sees to it that there was a login, and returns how many there were.
-func (l *login) first(ctx context.Context, cc grpc.ClientConnInterface) (count uint64, err error) {
+// ensure logs in unless that was done before, and returns the number of successful logins.
+func (l *login) ensure(ctx context.Context, cc grpc.ClientConnInterface) (count uint64, err error) {
 	if count = l.logins(); count > 0 {
 		return count, nil
 	}
@@ -129,8 +124,8 @@ func (l *login) logins() uint64 {
 	return l.count
 }
 
-// renew logs in, unless that was done since the count was taken. A login goes on when ctx
-// ends, so that on a slow server the next call finds it done; there is one at a time.
+// renew logs in, unless another login has succeeded since count was read. Concurrent callers share
+// one login. It continues after ctx ends, so that the next call can use it on a slow server.
 func (l *login) renew(ctx context.Context, cc grpc.ClientConnInterface, count uint64) error {
 	l.mu.Lock()
 	if l.count != count {
@@ -138,7 +133,7 @@ func (l *login) renew(ctx context.Context, cc grpc.ClientConnInterface, count ui
 		return nil
 	}
 	if l.pending == nil {
-		if time.Now().Before(l.again) {
+		if time.Now().Before(l.notBefore) {
 			defer l.mu.Unlock()
 			return l.err
 		}
@@ -157,7 +152,6 @@ func (l *login) renew(ctx context.Context, cc grpc.ClientConnInterface, count ui
 	return l.err
 }
 
-// run is one login.
 func (l *login) run(cc grpc.ClientConnInterface) {
 	token, err := l.ask(cc)
 	l.mu.Lock()
@@ -170,8 +164,8 @@ func (l *login) run(cc grpc.ClientConnInterface) {
 		l.token, l.pause = token, 0
 		l.count++
 	case isRefusal(err):
-		l.pause = min(max(2*l.pause, firstLogin), lastLogin)
-		l.again = time.Now().Add(l.pause)
+		l.pause = min(max(2*l.pause, minLoginPause), maxLoginPause)
+		l.notBefore = time.Now().Add(l.pause)
 	}
 }
 
@@ -195,12 +189,12 @@ func (l *login) ask(cc grpc.ClientConnInterface) (token string, err error) {
 	return r.Token, nil
 }
 
-// isRefusal reports whether a server heard the login and refused it.
+// isRefusal reports whether the server rejected the credentials.
 func isRefusal(err error) bool {
 	return errors.Is(err, rpctypes.ErrAuthFailed) || errors.Is(err, rpctypes.ErrPermissionDenied)
 }
 
-// close ends a login under way.
+// close cancels a login in progress and waits for it.
 func (l *login) close() {
 	l.cancel()
 	l.wg.Wait()

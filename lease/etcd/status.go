@@ -17,8 +17,8 @@ const checkSpace = time.Minute
 
 var errFull = fmt.Errorf("%w: etcd has reached its quota. Compact and defragment it, or raise --quota-backend-bytes; then run: etcdctl alarm disarm", lease.ErrFull)
 
-// outOfSpace returns errFull while etcd rejects writes for lack of space. Where it cannot
-// be asked, the newest result counts.
+// outOfSpace returns errFull while etcd rejects writes for lack of space. If the status request
+// fails, the previous result applies.
 func (s *Store) outOfSpace(ctx context.Context, c *client) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()

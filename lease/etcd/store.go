@@ -17,7 +17,7 @@ import (
 	"github.com/yacron2/yacron2/lease"
 )
 
-// MinTTL is the shortest time to live that a lease can be led on with.
+// MinTTL is the shortest TTL that leaves time to lead.
 const MinTTL = 3 * time.Second
 
 // Config describes the record and how to reach it.
@@ -42,13 +42,12 @@ type Config struct {
 	Logger         hclog.Logger // nil: silent
 }
 
-// credentials are where the connection's material is.
 func (c *Config) credentials() lease.Credentials {
 	return lease.Credentials{CA: c.CA, Cert: c.Cert, Key: c.Key, Secret: c.Password, SecretName: "password"}
 }
 
-// Timing returns how a Manager asks a store with this time to live: three renewals in
-// it, and each call short enough for several attempts before leadership ends.
+// Timing returns the Manager's timing for a TTL: three renewals per TTL, with timeouts that allow
+// several attempts before leadership ends.
 func Timing(ttl time.Duration) lease.Timing {
 	call := max(ttl/9, 600*time.Millisecond)
 	return lease.Timing{
@@ -70,20 +69,19 @@ type Store struct {
 	key    string
 	dialer dialer
 
-	mu      sync.Mutex
-	lease   clientv3.LeaseID // of this process; 0: none yet
-	byHand  bool             // the record has no lease, and that was logged
-	full    bool             // etcd rejects writes for lack of space
-	checked time.Time        // when etcd was last asked for its alarms
+	mu            sync.Mutex
+	lease         clientv3.LeaseID // of this process; 0: none yet
+	warnedNoLease bool             // the record has no lease, and that was logged
+	full          bool             // etcd rejects writes for lack of space
+	checked       time.Time        // when etcd was last asked for its alarms
 
-	pageLease int64 // that this node's page is bound to; 0: none yet
-	pagesRead int64 // only of Pages: the revision up to which it has returned pages
+	pageLease int64 // lease of this node's page; 0: none yet
+	pagesRead int64 // the revision up to which Pages has read; used only by Pages
 }
 
 var _ lease.Store = (*Store)(nil)
 
-// New returns a Store of cfg. It connects at the first call, but the certificates are
-// read now: an error names the file that is wrong.
+// New validates cfg and reads the certificates. The Store connects on first use.
 func New(cfg Config) (*Store, error) {
 	switch {
 	case len(cfg.Endpoints) == 0:
@@ -101,7 +99,7 @@ func New(cfg Config) (*Store, error) {
 	s.Records = &lease.Records{KV: keys{s}, Identity: cfg.Identity, Log: s.log,
 		Claims: s.key + "/claims/", Running: s.key + "/running/", Reboot: s.key + "/reboot", Floor: s.key + "/floor",
 		MaxWrites: maxWrites, MaxBytes: maxBytes, WholeMark: cfg.TTL / 5}
-	if err := s.dialer.check(); err != nil {
+	if _, err := cfg.credentials().Load(); err != nil {
 		return nil, fmt.Errorf("etcd: %w", err)
 	}
 	return s, nil
@@ -134,14 +132,14 @@ func (s *Store) Read(ctx context.Context) (lease.Snapshot, error) {
 	return out, nil
 }
 
-// record reads the leader record; nil is none.
+// record decodes the leader record. kv is nil if the key does not exist.
 func (s *Store) record(kv *mvccpb.KeyValue, released bool) lease.Record {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	r := lease.Record{Detail: map[string]any{"electionName": s.key, "leaseId": nil}}
 	if kv == nil {
 		r.Released = released
-		s.byHand = false
+		s.warnedNoLease = false
 		return r
 	}
 	r.Holder = string(kv.Value)
@@ -152,10 +150,10 @@ func (s *Store) record(kv *mvccpb.KeyValue, released bool) lease.Record {
 	r.Detail["leaseId"] = strconv.FormatInt(kv.Lease, 10)
 	r.Opaque = kv.CreateRevision
 	if r.Holder == "" {
-		r.Holder = "?" // held all the same
+		r.Holder = "?" // an empty name would mean free
 	}
-	if kv.Lease == 0 && !s.byHand {
-		s.byHand = true
+	if kv.Lease == 0 && !s.warnedNoLease {
+		s.warnedNoLease = true
 		s.log.Warn("the election key is not bound to a lease: it was written by hand, and nobody can lead until it is deleted",
 			"key", s.key, "value", string(kv.Value))
 	}
@@ -215,7 +213,7 @@ func (s *Store) grant(ctx context.Context, c *client) (clientv3.LeaseID, time.Du
 	return r.ID, granted, nil
 }
 
-// keepAlive prolongs the lease and returns for how long.
+// keepAlive renews the lease and returns its TTL.
 func (s *Store) keepAlive(ctx context.Context, c *client, id clientv3.LeaseID) (time.Duration, error) {
 	ttl, err := c.keepAlive(ctx, id)
 	if err != nil {
@@ -260,8 +258,8 @@ func (s *Store) Renew(ctx context.Context, hold lease.Hold) (lease.Hold, error) 
 	return hold, nil
 }
 
-// proof is the condition that the hold stands.
-func (s *Store) proof(hold lease.Hold) clientv3.Cmp {
+// held is the condition that the hold is still valid.
+func (s *Store) held(hold lease.Hold) clientv3.Cmp {
 	return clientv3.Compare(clientv3.CreateRevision(s.key), "=", int64(hold.Token))
 }
 
@@ -272,10 +270,10 @@ func (s *Store) Release(ctx context.Context, hold lease.Hold) error {
 		return err
 	}
 	free := clientv3.OpDelete(s.key)
-	r, err := c.Txn(ctx).If(s.proof(hold)).
+	r, err := c.Txn(ctx).If(s.held(hold)).
 		Then(clientv3.OpPut(s.releasedKey(), strconv.FormatUint(hold.Token, 10)), free).Commit()
 	if errors.Is(rpctypes.Error(err), rpctypes.ErrNoSpace) {
-		r, err = c.Txn(ctx).If(s.proof(hold)).Then(free).Commit() // a deletion needs no space
+		r, err = c.Txn(ctx).If(s.held(hold)).Then(free).Commit() // a deletion needs no space
 	}
 	if err != nil {
 		return s.failure(err)
@@ -343,7 +341,7 @@ func (s *Store) Reload() error { return s.dialer.reload() }
 // Close implements lease.Store.
 func (s *Store) Close() error { return s.dialer.close() }
 
-// first returns the key of a range of one, nil if it does not exist.
+// first returns the first key of a range response, or nil.
 func first(r *etcdserverpb.ResponseOp) *mvccpb.KeyValue {
 	if kvs := r.GetResponseRange().Kvs; len(kvs) > 0 {
 		return kvs[0]
@@ -351,7 +349,7 @@ func first(r *etcdserverpb.ResponseOp) *mvccpb.KeyValue {
 	return nil
 }
 
-// value is the value of the key of a range of one, nil if it does not exist.
+// value returns the first value of a range response, or nil.
 func value(r *etcdserverpb.ResponseOp) []byte {
 	if kv := first(r); kv != nil {
 		return kv.Value

@@ -92,7 +92,7 @@ func TestForeignHolder(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := seen.Record; got.Holder != foreign || got.Own || got.Stands != 7*time.Second {
+	if got := seen.Record; got.Holder != foreign || got.Own || got.TTL != 7*time.Second {
 		t.Errorf("the record reads %+v", got)
 	}
 	// Whoever has seen it for that long takes it, and its claims are as they were.

@@ -69,9 +69,9 @@ func (s *Store) recordOf(l *coordination.Lease) lease.Record {
 	r.Released = r.HolderID == "" && l.Spec.AcquireTime != nil // and not: never held
 	if r.HolderID != "" {
 		r.HoldID = ownerOf(l).String()
-		r.Stands = s.cfg.Duration
+		r.TTL = s.cfg.Duration
 		if d := l.Spec.LeaseDurationSeconds; d != nil && *d > 0 {
-			r.Stands = max(time.Duration(*d)*time.Second, minDuration)
+			r.TTL = max(time.Duration(*d)*time.Second, minDuration)
 		}
 	}
 	return r

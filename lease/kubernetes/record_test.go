@@ -30,7 +30,7 @@ func TestRecordOfALease(t *testing.T) {
 	s := plain("node-a")
 	l := parse(t, foreign)
 	r := s.recordOf(l)
-	if r.Holder != "node-b" || r.HolderID != "node-b#c0ffee" || r.Own || r.Released || r.Stands != 30*time.Second {
+	if r.Holder != "node-b" || r.HolderID != "node-b#c0ffee" || r.Own || r.Released || r.TTL != 30*time.Second {
 		t.Errorf("the record of another holder: %+v", r)
 	}
 	want := map[string]any{"name": leaseName, "namespace": "jobs", "identity": "node-a"}
@@ -39,20 +39,20 @@ func TestRecordOfALease(t *testing.T) {
 	}
 	// Without a duration, the own one counts.
 	l.Spec.LeaseDurationSeconds = nil
-	if r := s.recordOf(l); r.Stands != 15*time.Second {
-		t.Errorf("a record without a duration stands for %s", r.Stands)
+	if r := s.recordOf(l); r.TTL != 15*time.Second {
+		t.Errorf("a record without a duration stands for %s", r.TTL)
 	}
 	// Its holder renews it less often than a second, by whatever configuration.
 	l.Spec.LeaseDurationSeconds = pointer[int32](1)
-	if r := s.recordOf(l); r.Stands != 4*time.Second {
-		t.Errorf("a record with a duration of 1 s stands for %s", r.Stands)
+	if r := s.recordOf(l); r.TTL != 4*time.Second {
+		t.Errorf("a record with a duration of 1 s stands for %s", r.TTL)
 	}
 	l.Spec.HolderIdentity = pointer(s.id)
 	if r := s.recordOf(l); !r.Own || r.Holder != "node-a" {
 		t.Errorf("the own record: %+v", r)
 	}
 	l.Spec.HolderIdentity = pointer("")
-	if r := s.recordOf(l); r.Holder != "" || r.Own || !r.Released || r.Stands != 0 {
+	if r := s.recordOf(l); r.Holder != "" || r.Own || !r.Released || r.TTL != 0 {
 		t.Errorf("a released record: %+v", r)
 	}
 	l.Spec = coordination.LeaseSpec{}

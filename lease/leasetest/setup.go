@@ -152,7 +152,7 @@ func (c *client) takeOver() lease.Hold {
 		if now.HolderID != seen.HolderID || now.Version != seen.Version || since.IsZero() {
 			seen, since = now, time.Now()
 		}
-		if now.Holder != "" && (now.Stands == 0 || time.Since(since) < now.Stands) {
+		if now.Holder != "" && (now.TTL == 0 || time.Since(since) < now.TTL) {
 			return fmt.Errorf("%s holds it", now.Holder)
 		}
 		var err error
