@@ -17,13 +17,13 @@ import (
 	"github.com/yacron2/yacron2/lease"
 )
 
-// The annotations of a Lease that are ours.
+// The annotations that this package writes.
 const (
 	claimsKey   = "yacron2/claims"
 	holdersKey  = "yacron2/holders"
 	ranKey      = "yacron2/ran"
-	runningKeys = "yacron2/running." // and the instance id
-	pageKeys    = "yacron2/page."    // and the node name
+	runningKeys = "yacron2/running." // prefix, followed by the instance ID
+	pageKeys    = "yacron2/page."    // prefix, followed by the node name
 )
 
 const (
@@ -50,10 +50,9 @@ func keyFor(prefix, name string) string {
 // runningKey names the annotation of a process's running mark.
 func runningKey(instance string) string { return keyFor(runningKeys, instance) }
 
-// storedMark is a running mark as it is stored.
 type storedMark struct {
 	lease.Mark
-	// Written, in seconds since 1970, orders marks by age should they become too many.
+	// Written is in Unix seconds. The oldest marks are dropped first when the Lease is full.
 	Written int64 `json:"written"`
 }
 
@@ -97,10 +96,12 @@ func annotate(l *coordination.Lease, key, text string) {
 	l.Annotations[key] = text
 }
 
-// claimsOf reads the watermarks.
+func (s *Store) annotationError(key string, err error) error {
+	return fmt.Errorf("the annotation %s of the Lease %s/%s: %w", key, s.cfg.LeaseNamespace, s.cfg.LeaseName, err)
+}
+
 func claimsOf(l *coordination.Lease) (*claims, error) { return decodeClaims(l.Annotations[claimsKey]) }
 
-// ranOf reads which one-shots ran.
 func ranOf(l *coordination.Lease) (lease.RanRecord, error) {
 	if l == nil {
 		return lease.RanRecord{}, nil
@@ -116,13 +117,13 @@ func setRan(l *coordination.Lease, ran lease.RanRecord) error {
 	return err
 }
 
-// pastHolder is a holder by the number under which it claimed.
+// pastHolder maps an owner number to a node name.
 type pastHolder struct {
 	Number owner  `json:"number"`
 	Name   string `json:"name"`
 }
 
-// holdersOf returns the last holders, the newest last. Who cannot be read is not known.
+// holdersOf returns the recent holders, oldest first, or nil if they cannot be decoded.
 func holdersOf(l *coordination.Lease) []pastHolder {
 	var holders []pastHolder
 	if json.Unmarshal([]byte(l.Annotations[holdersKey]), &holders) != nil {
@@ -157,7 +158,7 @@ func claimant(l *coordination.Lease, number owner) string {
 	return ""
 }
 
-// errNoRoom: nothing more can be dropped.
+// errNoRoom means that the Lease is too large and nothing more can be dropped.
 var errNoRoom = errors.New("it is full")
 
 // fit drops annotations, least important first, until the Lease is below the size limit:
@@ -191,7 +192,7 @@ func annotationSize(l *coordination.Lease) int {
 	return size
 }
 
-// foreignSize is what annotations that are not ours take of the room.
+// foreignSize returns the size of other programs' annotations.
 func foreignSize(l *coordination.Lease) int {
 	size := 0
 	for key, text := range l.Annotations {

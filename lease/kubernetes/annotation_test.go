@@ -114,13 +114,13 @@ func TestRunningKeysAreNames(t *testing.T) {
 func TestHoldersAreRemembered(t *testing.T) {
 	l := new(coordination.Lease)
 	for i := range maxHolders + 2 {
-		l.Spec.LeaseTransitions = pointer(int32(65530 + i)) // over the edge of 16 bits
-		l.Spec.HolderIdentity = pointer(fmt.Sprintf("node-%d#token", i))
+		l.Spec.LeaseTransitions = new(int32(65530 + i)) // over the edge of 16 bits
+		l.Spec.HolderIdentity = new(fmt.Sprintf("node-%d#token", i))
 		if err := addHolder(l); err != nil {
 			t.Fatal(err)
 		}
 	}
-	l.Spec.HolderIdentity = pointer("renamed#token")
+	l.Spec.HolderIdentity = new("renamed#token")
 	if err := addHolder(l); err != nil {
 		t.Fatal(err)
 	}

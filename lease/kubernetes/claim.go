@@ -1,9 +1,12 @@
 package kubernetes
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"time"
 
 	coordination "k8s.io/api/coordination/v1"
 
@@ -15,14 +18,14 @@ import (
 func (s *Store) Claim(ctx context.Context, hold lease.Hold, firings []election.Firing, mark *lease.Mark) ([]election.Verdict, []lease.Mark, error) {
 	c := claim{Store: s, hold: hold, firings: firings, mark: mark}
 	if hold.Token == 0 {
-		return c.all(election.Verdict{Code: lease.CodeNoToken,
-			Reason: "the versions of this API server are no numbers that grow, so that nothing can be claimed"}), nil, nil
+		return slices.Repeat([]election.Verdict{{Code: lease.CodeNoToken,
+			Reason: "the versions of this API server are no numbers that grow, so that nothing can be claimed"}}, len(firings)), nil, nil
 	}
-	l, err := s.write(ctx, patient, basis{cached: true}, c.compute, c.lost)
+	l, err := s.write(ctx, normal, basis{cached: true}, c.compute, c.lost)
 	if err != nil {
-		return c.unclaimed(), nil, err
+		return c.verdictsAfterFailure(), nil, err
 	}
-	s.tell(c.note)
+	s.logReset(c.reset)
 	s.mu.Lock()
 	s.memory.add(c.raises, s.now())
 	s.mu.Unlock()
@@ -36,28 +39,19 @@ type claim struct {
 	firings []election.Firing
 	mark    *lease.Mark
 
-	// What the last try comes to if it is written.
-	note     notice
+	// The result of the latest attempt, valid once it is written.
+	reset    claimsReset
 	by       owner
 	verdicts []election.Verdict
 	raises   []raise
 }
 
-// all returns the verdict for each firing.
-func (c *claim) all(v election.Verdict) []election.Verdict {
-	verdicts := make([]election.Verdict, len(c.firings))
-	for i := range verdicts {
-		verdicts[i] = v
-	}
-	return verdicts
-}
-
-// unclaimed returns the verdicts after a write that failed: what is known to be this
-// process's is, the rest is not settled.
-func (c *claim) unclaimed() []election.Verdict {
+// verdictsAfterFailure grants the firings that this process is known to own. The others stay
+// Pending.
+func (c *claim) verdictsAfterFailure() []election.Verdict {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	verdicts := c.all(election.Verdict{})
+	verdicts := make([]election.Verdict, len(c.firings))
 	for i, f := range c.firings {
 		// If the claim carried a running mark, that mark was not written, so the job must not start.
 		if c.mark == nil && c.memory.owns(keyOf(f.Job), instantOf(f.At)) {
@@ -67,38 +61,38 @@ func (c *claim) unclaimed() []election.Verdict {
 	return verdicts
 }
 
-// lost notes a write without an answer. mu is held.
+// lost records a write whose response was lost. mu is held.
 func (c *claim) lost(replaced *coordination.Lease) {
 	if len(c.raises) > 0 {
-		c.memory.lost = append(c.memory.lost, unsettled{
+		c.memory.lost = append(c.memory.lost, pendingWrite{
 			uid: replaced.UID, version: replaced.ResourceVersion, by: c.by, raises: c.raises, read: c.reads})
 	}
 }
 
-// compute decides about each firing and raises the watermarks of those that can be given.
+// compute decides each firing and raises the watermarks of those that are free.
 func (c *claim) compute(before *coordination.Lease) (*coordination.Lease, error) {
 	if !c.holds(before, c.hold) {
 		return nil, lost(before)
 	}
 	next := before.DeepCopy()
-	c.note = c.newClaims(next)
+	c.reset = c.ensureClaims(next)
 	table, err := claimsOf(next)
 	if err != nil {
-		return nil, fmt.Errorf("the annotation %s of the Lease %s/%s: %w", claimsKey, c.cfg.LeaseNamespace, c.cfg.LeaseName, err)
+		return nil, c.annotationError(claimsKey, err)
 	}
 	c.mu.Lock()
-	j := judge{store: c.Store, lease: before, table: table, by: ownerOf(before), own: true}
-	c.by, c.verdicts, c.raises = j.by, make([]election.Verdict, len(c.firings)), nil
+	check := claimChecker{store: c.Store, lease: before, table: table, by: ownerOf(before), own: true}
+	c.by, c.verdicts, c.raises = check.by, make([]election.Verdict, len(c.firings)), nil
 	raised := make(map[jobKey]int) // indexes of c.raises
 	granted := false
 	for i, f := range c.firings {
 		job, at := keyOf(f.Job), instantOf(f.At)
-		v, free := j.verdict(job, at)
+		v, free := check.verdict(job, at)
 		switch {
 		case !free:
 			granted = granted || v.Outcome == election.Granted
-		case j.ahead(at):
-			v = j.early(at)
+		case check.ahead(at):
+			v = check.early(at)
 		default:
 			v.Outcome, granted = election.Granted, true
 			if n, again := raised[job]; again {
@@ -106,7 +100,7 @@ func (c *claim) compute(before *coordination.Lease) (*coordination.Lease, error)
 			} else {
 				last, _ := table.last(job)
 				raised[job] = len(c.raises)
-				c.raises = append(c.raises, raise{watermark: watermark{job: job, at: at, by: j.by}, from: last.at})
+				c.raises = append(c.raises, raise{watermark: watermark{job: job, at: at, by: check.by}, from: last.at})
 			}
 		}
 		if v.Outcome == election.Granted {
@@ -116,14 +110,14 @@ func (c *claim) compute(before *coordination.Lease) (*coordination.Lease, error)
 	}
 	c.mu.Unlock()
 
-	changed := len(c.raises) > 0 || c.note.why != nil
+	changed := len(c.raises) > 0 || c.reset.why != nil
 	if len(c.raises) > 0 {
 		marks := make([]watermark, len(c.raises))
 		for i, r := range c.raises {
 			marks[i] = r.watermark
 		}
 		table.raise(marks)
-		table.prune(instantOf(c.cfg.WallClock().Add(-forget)), MaxJobs)
+		table.prune(instantOf(c.cfg.WallClock().Add(-watermarkRetention)), MaxJobs)
 		annotate(next, claimsKey, table.encode())
 	}
 	if c.mark != nil && granted {
@@ -139,41 +133,38 @@ func (c *claim) compute(before *coordination.Lease) (*coordination.Lease, error)
 	return next, nil
 }
 
-// judge decides about firings by one state of the Lease.
-type judge struct {
+// claimChecker checks firings against one version of the Lease.
+type claimChecker struct {
 	store *Store
 	lease *coordination.Lease
 	table *claims
-	by    owner // under which this process claims now
+	by    owner // the number under which this process claims
 	own   bool  // this process holds the Lease
 }
 
-// verdict decides about a firing, unless it is free. The store's mu is held.
-func (j *judge) verdict(job jobKey, at instant) (v election.Verdict, free bool) {
-	last, claimed := j.table.last(job)
+// verdict returns the verdict for a firing, or free if it can be claimed. The store's mu is held.
+func (check *claimChecker) verdict(job jobKey, at instant) (v election.Verdict, free bool) {
+	last, claimed := check.table.last(job)
 	if at > last.at {
 		return v, true
 	}
-	if j.own && (j.store.memory.owns(job, at) || claimed && last.at == at && last.by == j.by) {
+	if check.own && (check.store.memory.owns(job, at) || claimed && last.at == at && last.by == check.by) {
 		return election.Verdict{Outcome: election.Granted}, false
 	}
 	v.Outcome = election.Denied
 	if !claimed {
 		v.Code = string(election.RefusedTooOld)
-		v.Reason = fmt.Sprintf("what was due until %s cannot be claimed by this Lease: it is newer, or does not know any more what was claimed", j.table.floor)
+		v.Reason = fmt.Sprintf("what was due until %s cannot be claimed by this Lease: it is newer, or does not know any more what was claimed", check.table.floor)
 		return v, false
 	}
 	// A process that claimed a later firing has already run this one or recorded it as missed.
-	v.Holder, v.HolderID, v.Held = claimant(j.lease, last.by), last.by.String(), true
-	who := v.Holder
-	if who == "" {
-		who = "a former holder of the Lease"
-	}
+	v.Holder, v.HolderID, v.Held = claimant(check.lease, last.by), last.by.String(), true
+	who := cmp.Or(v.Holder, "a former holder of the Lease")
 	switch {
 	case last.at == at:
 		v.Code = string(election.RefusedTaken)
 		v.Reason = who + " has claimed it"
-	case j.own && j.store.memory.isUncertain(job, at):
+	case check.own && check.store.memory.isUncertain(job, at):
 		v.Code = string(election.RefusedTooOld)
 		v.Reason = fmt.Sprintf("the answer to this node's claim was lost, and %s has claimed a later firing of the job (%s) since: which of them has this one is not known", who, last.at)
 	default:
@@ -183,16 +174,16 @@ func (j *judge) verdict(job jobKey, at instant) (v election.Verdict, free bool) 
 	return v, false
 }
 
-// ahead reports whether the instant lies too far in the future of the server.
-func (j *judge) ahead(at instant) bool {
-	latest, known := j.store.server.latest()
+// ahead reports whether the instant is more than maxAhead after the server's time.
+func (check *claimChecker) ahead(at instant) bool {
+	latest, known := check.store.server.latest()
 	return known && at.time().After(latest.Add(maxAhead))
 }
 
-func (j *judge) early(at instant) election.Verdict {
-	latest, _ := j.store.server.latest()
+func (check *claimChecker) early(at instant) election.Verdict {
+	latest, _ := check.store.server.latest()
 	return election.Verdict{Outcome: election.Pending, Code: string(election.RefusedTooEarly),
-		Reason: fmt.Sprintf("by the clock of the API server it is due in %s: the clock of this node, or that one, is wrong", at.time().Sub(latest).Round(1e9))}
+		Reason: fmt.Sprintf("by the clock of the API server it is due in %s: the clock of this node, or that one, is wrong", at.time().Sub(latest).Round(time.Second))}
 }
 
 // Claimed reads the watermarks of the firings' jobs.
@@ -201,10 +192,7 @@ func (s *Store) Claimed(ctx context.Context, firings []election.Firing) ([]elect
 	if err != nil {
 		return nil, err
 	}
-	verdicts := make([]election.Verdict, len(firings))
-	for i := range verdicts {
-		verdicts[i].Reason = "nobody has claimed it"
-	}
+	verdicts := slices.Repeat([]election.Verdict{{Reason: "nobody has claimed it"}}, len(firings))
 	if l == nil {
 		return verdicts, nil
 	}
@@ -212,13 +200,13 @@ func (s *Store) Claimed(ctx context.Context, firings []election.Firing) ([]elect
 	if errors.Is(err, errNoClaims) {
 		return verdicts, nil
 	} else if err != nil {
-		return nil, fmt.Errorf("the annotation %s of the Lease %s/%s: %w", claimsKey, s.cfg.LeaseNamespace, s.cfg.LeaseName, err)
+		return nil, s.annotationError(claimsKey, err)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	j := judge{store: s, lease: l, table: table}
+	check := claimChecker{store: s, lease: l, table: table}
 	for i, f := range firings {
-		if v, free := j.verdict(keyOf(f.Job), instantOf(f.At)); !free {
+		if v, free := check.verdict(keyOf(f.Job), instantOf(f.At)); !free {
 			verdicts[i] = v
 		}
 	}

@@ -112,7 +112,7 @@ func TestLostAnswerThatNobodyCanFindAgain(t *testing.T) {
 		t.Fatalf("a claim that had no answer: %+v, %v", verdicts, err)
 	}
 	a.proxy.SetFault(nil)
-	r.edit(t, func(l *coordination.Lease) { l.Spec.HolderIdentity = pointer("") })
+	r.edit(t, func(l *coordination.Lease) { l.Spec.HolderIdentity = new("") })
 	next := b.acquire()
 	must(t, "a later claim", b.claim(next, "job", second(-5)), election.Granted)
 	b.release(next)
@@ -244,7 +244,7 @@ func TestClaimsOfMaxJobs(t *testing.T) {
 	if err != nil || len(table.marks) > MaxJobs || table.floor > instantOf(second(0)) {
 		t.Errorf("%d watermarks above %s, %v", len(table.marks), table.floor, err)
 	}
-	if _, free := (&judge{store: plain("x"), lease: l, table: table}).verdict(keyOf(firings[1].Job), instantOf(firings[1].At)); free {
+	if _, free := (&claimChecker{store: plain("x"), lease: l, table: table}).verdict(keyOf(firings[1].Job), instantOf(firings[1].At)); free {
 		t.Error("an instant is free again")
 	}
 	if _, err := a.Renew(a.ctx(), hold); err != nil {

@@ -17,14 +17,14 @@ import (
 	coordination "k8s.io/api/coordination/v1"
 )
 
-// maxAnswer bounds what is read of an answer: an object has 1.5 MiB at most.
-const maxAnswer = 4 << 20
+// maxResponse limits a response body. An object has at most 1.5 MiB.
+const maxResponse = 4 << 20
 
 // maxRequests bounds the requests of a client whose credentials come from a plugin. One
 // that hangs cannot be interrupted.
 const maxRequests = 4
 
-// client speaks with one API server about one Lease, with one state of the credentials.
+// client accesses one Lease on one API server with one set of credentials.
 type client struct {
 	name, namespace string
 	credentials     *credentials
@@ -45,7 +45,7 @@ func (c *Config) dial(cr *credentials, namespace string) (*client, error) {
 		slots: make(chan struct{}, maxRequests)}, nil
 }
 
-// server names the API server to people.
+// server returns the address without credentials, for messages.
 func (c *client) server() string {
 	u := url.URL{Scheme: c.credentials.base.Scheme, Host: c.credentials.base.Host, Path: c.credentials.base.Path}
 	return u.String()
@@ -53,7 +53,7 @@ func (c *client) server() string {
 
 func (c *client) url(v verb) string {
 	path := []string{"apis/coordination.k8s.io/v1/namespaces", c.namespace, "leases"}
-	if v != create && v != watch { // which go to all of them
+	if v != create && v != watch { // these address the collection
 		path = append(path, c.name)
 	}
 	return c.credentials.base.JoinPath(path...).String()
@@ -63,26 +63,25 @@ func (c *client) url(v verb) string {
 type stage int32
 
 const (
-	atPlugin     stage = iota // its credentials are being made
-	atConnecting              // it waits for a connection
-	atServer                  // it may have been sent
+	atPlugin     stage = iota // waiting for credentials
+	atConnecting              // waiting for a connection
+	atServer                  // possibly sent
 )
 
-// answer is what a server said.
-type answer struct {
-	lease *coordination.Lease // nil if it is something else
-	// date is the server's clock in whole seconds, zero if it does not tell; sent is
-	// when it was asked.
+// response is a decoded response of the API server.
+type response struct {
+	lease *coordination.Lease // nil on error
+	// date is the Date header, or zero. sent is when the request was sent.
 	date, sent time.Time
 }
 
-// do sends one request. An answer that is not the Lease is a *refusal.
-func (c *client) do(ctx context.Context, v verb, l *coordination.Lease) (answer, error) {
+// do sends one request. An unsuccessful status is a *statusError.
+func (c *client) do(ctx context.Context, v verb, l *coordination.Lease) (response, error) {
 	var body []byte
 	if l != nil {
 		var err error
 		if body, err = json.Marshal(l); err != nil {
-			return answer{}, unsent{fmt.Errorf("encoding the Lease: %w", err)}
+			return response{}, unsent{fmt.Errorf("encoding the Lease: %w", err)}
 		}
 	}
 	var at atomic.Int32
@@ -92,7 +91,7 @@ func (c *client) do(ctx context.Context, v verb, l *coordination.Lease) (answer,
 	}
 	request, err := http.NewRequestWithContext(httptrace.WithClientTrace(ctx, trace), v.method(), c.url(v), bytes.NewReader(body))
 	if err != nil {
-		return answer{}, unsent{err}
+		return response{}, unsent{err}
 	}
 	request.Header.Set("Accept", "application/json")
 	if body != nil {
@@ -101,12 +100,12 @@ func (c *client) do(ctx context.Context, v verb, l *coordination.Lease) (answer,
 	sent := time.Now()
 	r, err := c.send(ctx, request)
 	if err != nil {
-		return answer{}, c.broken(ctx, v, err, time.Since(sent), stage(at.Load()))
+		return response{}, c.transportError(ctx, v, err, time.Since(sent), stage(at.Load()))
 	}
-	a := answer{sent: sent}
+	a := response{sent: sent}
 	a.date, _ = http.ParseTime(r.header.Get("Date"))
 	if r.code != http.StatusOK && r.code != http.StatusCreated {
-		return a, c.refused(v, r)
+		return a, c.newStatusError(v, r)
 	}
 	lease := new(coordination.Lease)
 	if err := json.Unmarshal(r.body, lease); err != nil {
@@ -119,20 +118,18 @@ func (c *client) do(ctx context.Context, v verb, l *coordination.Lease) (answer,
 	return a, nil
 }
 
-// reply is an answer as it was received.
 type reply struct {
 	code   int
 	header http.Header
 	body   []byte
 }
 
-// send sends a request and reads the answer.
 func (c *client) send(ctx context.Context, request *http.Request) (reply, error) {
 	if !c.credentials.plugin {
 		return c.exchange(request)
 	}
-	// A program that gives credentials knows no context, so that the request is left
-	// behind when the context ends. There are few of them, and Close waits for them.
+	// A credential plugin cannot be cancelled, so the request runs in a goroutine that is abandoned
+	// when ctx ends. slots limits these goroutines, and Close waits for them.
 	select {
 	case c.slots <- struct{}{}:
 	case <-ctx.Done():
@@ -162,21 +159,20 @@ func (c *client) exchange(request *http.Request) (reply, error) {
 		return reply{}, err
 	}
 	defer resp.Body.Close()
-	body, err := io.ReadAll(io.LimitReader(resp.Body, maxAnswer+1))
-	if err == nil && len(body) > maxAnswer {
+	body, err := io.ReadAll(io.LimitReader(resp.Body, maxResponse+1))
+	if err == nil && len(body) > maxResponse {
 		err = errors.New("its answer is too long")
 	}
 	return reply{code: resp.StatusCode, header: resp.Header, body: body}, err
 }
 
-// close gives the connections back. Requests that wait for a plugin end first, for which
-// there is a limit.
+// close waits up to limit for requests that use a plugin, and then closes the connections.
 func (c *client) close(limit time.Duration) {
 	timer := time.NewTimer(limit)
 	defer timer.Stop()
 	for range maxRequests {
 		select {
-		case c.slots <- struct{}{}: // for good: nothing is sent any more
+		case c.slots <- struct{}{}: // never released, which blocks further requests
 		case <-timer.C:
 			return
 		}

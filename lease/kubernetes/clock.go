@@ -6,33 +6,31 @@ import (
 	"github.com/yacron2/yacron2/election"
 )
 
-// maxAhead is how far in the future of the API server an instant may lie that is claimed.
-// A node whose clock is hours ahead would else claim the firings of hours to come. It
-// does no harm to claim a little early, so that there is no need to be strict: clocks
-// that differ that little only make the firings of the one node early.
+// maxAhead is how far after the API server's time a claimed instant may be. Without a limit, a node
+// whose clock is hours ahead would claim hours of future firings. The limit is generous because a
+// small skew only makes that node's jobs start early.
 const maxAhead = time.Minute
 
-// serverClock is what is known of the clock of the API server.
+// serverClock estimates the API server's time from Date headers.
 type serverClock struct {
-	date time.Time // as the newest answer told, in whole seconds; zero: never told
-	sent time.Time // when that was asked for
+	date time.Time // of the newest response, in whole seconds; zero if there was none
+	sent time.Time // when its request was sent
 }
 
-func (c *serverClock) learn(a answer) {
+func (c *serverClock) learn(a response) {
 	if !a.date.IsZero() && a.sent.After(c.sent) {
 		c.date, c.sent = a.date, a.sent
 	}
 }
 
-// latest is what the server's clock shows at most.
+// latest returns an upper bound of the server's current time.
 func (c *serverClock) latest() (t time.Time, known bool) {
 	return c.date.Add(time.Second + time.Since(c.sent)), !c.date.IsZero()
 }
 
-// floor returns the floor of a Lease that is new: nothing that was claimed in one before
-// it can lie above. The clock of this node is believed as far as it agrees with that of
-// the server. Others may be ahead of either by what clocks may differ; and nobody claims
-// what lies further in the future than maxAhead.
+// floor returns the floor of a new Lease, which must cover every claim in a deleted predecessor. It
+// is the later of the local and the server's time plus the allowed skew, but at most maxAhead after
+// the server's time, because nothing later can have been claimed.
 func (c *serverClock) floor(wall time.Time) instant {
 	now, most := wall, wall.Add(maxAhead)
 	if latest, known := c.latest(); known {

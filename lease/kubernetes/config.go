@@ -1,6 +1,7 @@
 package kubernetes
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"regexp"
@@ -12,15 +13,14 @@ import (
 	"github.com/yacron2/yacron2/lease"
 )
 
-// The values of Config.ClientLibrary, which once chose between two clients. There is one
-// now; only a kubeconfig that asks for a plugin tells the values apart.
+// The values of Config.ClientLibrary. They differ only in whether credential plugins are allowed.
 const (
 	libraryAuto = "auto"
 	libraryHTTP = "http"
 	libraryOnly = "library"
 )
 
-// Config says which Lease to use, and how to get at it.
+// Config describes the Lease and how to reach it.
 type Config struct {
 	Identity lease.Identity
 	// HolderIdentity is the name under which this node holds the Lease;
@@ -31,8 +31,8 @@ type Config struct {
 	// LeaseNamespace is, if empty, the pod's own, or that of the kubeconfig's context.
 	LeaseNamespace string
 
-	// Duration is how long the Lease stands without a renewal, in whole seconds.
-	// RenewDeadline bounds a renewal, RetryPeriod is the pause between two of them.
+	// Duration is the lifetime of the Lease without a renewal, in whole seconds. RenewDeadline is
+	// the timeout of a renewal, and RetryPeriod the interval between renewals.
 	Duration, RenewDeadline, RetryPeriod time.Duration
 
 	// Kubeconfig is a file with credentials; if empty, those of the pod are used.
@@ -46,8 +46,8 @@ type Config struct {
 	ConnectTimeout time.Duration
 
 	Logger hclog.Logger // nil: silent
-	// WallClock is what goes into the Lease for people to see, and sets the floor of a
-	// new Lease; nil is time.Now.
+	// WallClock provides the timestamps in the Lease and the floor of a new one; nil means
+	// time.Now.
 	WallClock func() time.Time
 
 	// podFiles replaces the folder of the pod's credentials, and environ os.Getenv.
@@ -60,23 +60,17 @@ var (
 	namespaceName = regexp.MustCompile(`^[a-z0-9]([-a-z0-9]*[a-z0-9])?$`)
 )
 
-// complete fills in what was left to the defaults and reports what cannot work.
+// complete applies the defaults and validates the configuration.
 func (c *Config) complete() error {
-	if c.HolderIdentity == "" {
-		c.HolderIdentity = c.Identity.NodeName
-	}
+	c.HolderIdentity = cmp.Or(c.HolderIdentity, c.Identity.NodeName)
 	if c.Logger == nil {
 		c.Logger = hclog.NewNullLogger()
 	}
 	if c.WallClock == nil {
 		c.WallClock = time.Now
 	}
-	if c.ConnectTimeout == 0 {
-		c.ConnectTimeout = 10 * time.Second
-	}
-	if c.ClientLibrary == "" {
-		c.ClientLibrary = libraryAuto
-	}
+	c.ConnectTimeout = cmp.Or(c.ConnectTimeout, 10*time.Second)
+	c.ClientLibrary = cmp.Or(c.ClientLibrary, libraryAuto)
 	var errs []error
 	fail := func(format string, args ...any) { errs = append(errs, fmt.Errorf(format, args...)) }
 	if c.Identity.InstanceID == "" || c.HolderIdentity == "" {

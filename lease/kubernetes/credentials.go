@@ -28,19 +28,18 @@ import (
 // podFiles is where a pod finds its credentials.
 const podFiles = "/var/run/secrets/kubernetes.io/serviceaccount"
 
-// credentials are how to get at an API server, as they were read from files once.
+// credentials holds the address and credentials of an API server, as read at one time.
 type credentials struct {
 	config    *rest.Config
 	base      *url.URL // without a path of the API
 	namespace string   // "" if the files name none
 	plugin    bool     // a program or a plugin gives the token or the certificate
-	secret    bool     // there is something to show that nobody else may see
-	// print tells two states of the files apart. That of a token belongs to them: the
-	// transport reads it by itself, but only once a minute.
-	print [sha256.Size]byte
+	secret    bool     // there is a token, password or plugin, so TLS is required
+	// digest detects changes of the files. It includes the token file, which the transport itself
+	// reads only once a minute.
+	digest [sha256.Size]byte
 }
 
-// load reads the credentials.
 func (c *Config) load() (*credentials, error) {
 	read := files{}
 	from := c.fromPod
@@ -55,8 +54,8 @@ func (c *Config) load() (*credentials, error) {
 		return nil, err
 	}
 	loaded.config.UserAgent = "yacron2/" + version.Version
-	// Requests to a server that closed its connections or is cut off are to fail one by
-	// one: with HTTP/1 a request that is given up takes its connection with it.
+	// With HTTP/1, a cancelled request closes its connection, so later requests do not reuse a dead
+	// one.
 	loaded.config.NextProtos = []string{"http/1.1"}
 	loaded.config.Dial = (&net.Dialer{Timeout: c.ConnectTimeout, KeepAlive: 15 * time.Second}).DialContext
 	if loaded.base, err = baseURL(loaded.config.Host); err != nil {
@@ -65,11 +64,11 @@ func (c *Config) load() (*credentials, error) {
 	if loaded.base.Scheme == "http" && loaded.secret {
 		return nil, fmt.Errorf("the API server %s is not https: credentials would go over the wire in clear", loaded.base.Host)
 	}
-	loaded.print = read.sum()
+	loaded.digest = read.sum()
 	return loaded, nil
 }
 
-// files remembers what was read, to notice a change.
+// files hashes everything that it reads, to detect changes.
 type files struct{ content []byte }
 
 func (f *files) read(path string) ([]byte, error) {
@@ -83,7 +82,7 @@ func (f *files) read(path string) ([]byte, error) {
 
 func (f *files) sum() [sha256.Size]byte { return sha256.Sum256(f.content) }
 
-// fromPod reads what Kubernetes gives a pod.
+// fromPod reads the pod's service account.
 func (c *Config) fromPod(read *files) (*credentials, error) {
 	dir := cmp.Or(c.podFiles, podFiles)
 	getenv := c.environ
@@ -119,7 +118,6 @@ func (c *Config) fromPod(read *files) (*credentials, error) {
 	}, nil
 }
 
-// fromKubeconfig reads a file as kubectl uses it.
 func (c *Config) fromKubeconfig(read *files) (*credentials, error) {
 	if _, err := read.read(c.Kubeconfig); err != nil {
 		return nil, fmt.Errorf("kubeconfig: %w", err)
@@ -151,8 +149,8 @@ func (c *Config) fromKubeconfig(read *files) (*credentials, error) {
 	return &credentials{config: config, namespace: namespace, plugin: plugin, secret: hasSecret(&raw)}, nil
 }
 
-// hasSecret reports whether the user of the current context has something to show. The
-// client library passes over it where the server is not https.
+// hasSecret reports whether the current user has a token, password or plugin. The client library
+// silently ignores these if the server is not https.
 func hasSecret(raw *clientcmdapi.Config) bool {
 	at := raw.Contexts[raw.CurrentContext]
 	if at == nil || raw.AuthInfos[at.AuthInfo] == nil {
@@ -162,8 +160,8 @@ func hasSecret(raw *clientcmdapi.Config) bool {
 	return u.Token != "" || u.TokenFile != "" || u.Password != "" || u.Exec != nil || u.AuthProvider != nil
 }
 
-// inline takes the certificates out of their files, so that a change is noticed and
-// taken over as a whole, or not at all.
+// inline loads the certificate files into the configuration, so that changes are detected and
+// applied together.
 func (cr *credentials) inline(read *files) error {
 	tls := &cr.config.TLSClientConfig
 	for _, f := range []struct {
@@ -199,7 +197,7 @@ func baseURL(host string) (*url.URL, error) {
 	}
 	u, err := url.Parse(host)
 	if err != nil {
-		// The text of the error would show what may be a password.
+		// The error text could contain a password.
 		return nil, errors.New("the address of the API server is no URL")
 	}
 	if u.Host == "" || !slices.Contains([]string{"http", "https"}, u.Scheme) {
@@ -208,8 +206,7 @@ func baseURL(host string) (*url.URL, error) {
 	return u, nil
 }
 
-// httpClient makes a client of the credentials. It keeps one or two connections, which
-// CloseIdleConnections of the transport that it returns too closes.
+// httpClient returns a client for the credentials, and its transport for closing idle connections.
 func (cr *credentials) httpClient(connect time.Duration) (*http.Client, *http.Transport, error) {
 	config, err := cr.config.TransportConfig()
 	if err != nil {
@@ -221,7 +218,7 @@ func (cr *credentials) httpClient(connect time.Duration) (*http.Client, *http.Tr
 	}
 	base := &http.Transport{
 		Proxy:               config.Proxy,
-		DialContext:         config.DialHolder.Dial, // of a plugin, it closes what has an old certificate
+		DialContext:         config.DialHolder.Dial, // with a plugin, closes connections when the certificate rotates
 		TLSClientConfig:     tlsConfig,
 		TLSHandshakeTimeout: connect,
 		MaxIdleConnsPerHost: 2,
@@ -239,5 +236,5 @@ func (cr *credentials) httpClient(connect time.Duration) (*http.Client, *http.Tr
 	return &http.Client{Transport: rt, CheckRedirect: noRedirect}, base, nil
 }
 
-// noRedirect: an API server answers itself.
+// noRedirect rejects redirects, which an API server never sends.
 func noRedirect(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }

@@ -17,10 +17,10 @@ import (
 	"github.com/yacron2/yacron2/lease"
 )
 
-// mostText is how much of a server's text is shown.
-const mostText = 400
+// maxMessage limits a server's message in errors, in bytes.
+const maxMessage = 400
 
-// verb is what is done to the Lease, as a Role calls it.
+// verb is an operation on the Lease, named as in RBAC.
 type verb string
 
 const (
@@ -30,7 +30,6 @@ const (
 	watch  verb = "watch"
 )
 
-// method is how it is said in HTTP.
 func (v verb) method() string {
 	switch v {
 	case create:
@@ -41,8 +40,8 @@ func (v verb) method() string {
 	return http.MethodGet
 }
 
-// refusal is an answer of the API server other than the Lease.
-type refusal struct {
+// statusError is an unsuccessful response of the API server.
+type statusError struct {
 	verb            verb
 	name, namespace string
 	server          string
@@ -51,12 +50,11 @@ type refusal struct {
 	retryAfter      time.Duration // 0 if the server named none
 }
 
-// refused reads an answer that is not the Lease.
-func (c *client) refused(v verb, got reply) *refusal {
-	r := &refusal{verb: v, name: c.name, namespace: c.namespace, server: c.server(), code: got.code}
+func (c *client) newStatusError(v verb, got reply) *statusError {
+	r := &statusError{verb: v, name: c.name, namespace: c.namespace, server: c.server(), code: got.code}
 	var status meta.Status
 	if json.Unmarshal(got.body, &status) == nil && status.Kind == "Status" {
-		r.reason, r.message = string(status.Reason), lease.OneLine(status.Message, mostText)
+		r.reason, r.message = string(status.Reason), lease.OneLine(status.Message, maxMessage)
 		if d := status.Details; d != nil && d.RetryAfterSeconds > 0 {
 			r.retryAfter = time.Duration(d.RetryAfterSeconds) * time.Second
 		}
@@ -82,17 +80,17 @@ func retryAfter(text string, now time.Time) (d time.Duration, ok bool) {
 	return time.Duration(n) * time.Second, true
 }
 
-// Error says what was refused, and what would be right.
-func (r *refusal) Error() string {
+// Error describes the failure and its remedy.
+func (r *statusError) Error() string {
 	lease := "the Lease " + r.namespace + "/" + r.name
 	server := "the API server " + r.server
-	said := ""
+	detail := ""
 	if r.message != "" {
-		said = ": " + r.message
+		detail = ": " + r.message
 	}
 	switch r.code {
 	case http.StatusUnauthorized:
-		return fmt.Sprintf("%s does not accept the credentials of this node (they are wrong, expired or revoked)%s", server, said)
+		return fmt.Sprintf("%s does not accept the credentials of this node (they are wrong, expired or revoked)%s", server, detail)
 	case http.StatusForbidden:
 		rule := fmt.Sprintf("verbs [get, update], resourceNames [%s]", r.name)
 		switch r.verb {
@@ -102,39 +100,39 @@ func (r *refusal) Error() string {
 			rule = fmt.Sprintf("verbs [get, update, watch], resourceNames [%s]", r.name)
 		}
 		return fmt.Sprintf("%s does not allow this node to %s %s: its account needs a Role in the namespace %s with a rule for apiGroups [coordination.k8s.io], resources [leases], %s%s",
-			server, r.verb, lease, r.namespace, rule, said)
+			server, r.verb, lease, r.namespace, rule, detail)
 	case http.StatusNotFound:
 		if r.verb == create {
-			return fmt.Sprintf("%s cannot create %s: the namespace may not exist%s", server, lease, said)
+			return fmt.Sprintf("%s cannot create %s: the namespace may not exist%s", server, lease, detail)
 		}
-		return fmt.Sprintf("%s does not have %s%s", server, lease, said)
+		return fmt.Sprintf("%s does not have %s%s", server, lease, detail)
 	case http.StatusConflict:
-		return fmt.Sprintf("%s was changed by others each time this node was about to %s it%s", lease, r.verb, said)
+		return fmt.Sprintf("%s was changed by others each time this node was about to %s it%s", lease, r.verb, detail)
 	case http.StatusGone:
-		return fmt.Sprintf("%s has given up the version of %s that was asked for%s", server, lease, said)
+		return fmt.Sprintf("%s has given up the version of %s that was asked for%s", server, lease, detail)
 	case http.StatusUnprocessableEntity, http.StatusBadRequest:
-		return fmt.Sprintf("%s finds %s not valid%s", server, lease, said)
+		return fmt.Sprintf("%s finds %s not valid%s", server, lease, detail)
 	case http.StatusRequestEntityTooLarge:
-		return fmt.Sprintf("%s finds %s too big%s", server, lease, said)
+		return fmt.Sprintf("%s finds %s too big%s", server, lease, detail)
 	case http.StatusTooManyRequests:
-		return fmt.Sprintf("%s has too many requests and asks to wait %s%s", server, r.retryAfter, said)
+		return fmt.Sprintf("%s has too many requests and asks to wait %s%s", server, r.retryAfter, detail)
 	}
-	text := fmt.Sprintf("%s answered %d %s when asked to %s %s%s", server, r.code, http.StatusText(r.code), r.verb, lease, said)
+	text := fmt.Sprintf("%s answered %d %s when asked to %s %s%s", server, r.code, http.StatusText(r.code), r.verb, lease, detail)
 	if r.retryAfter > 0 {
 		text += fmt.Sprintf(" (it asks to wait %s)", r.retryAfter)
 	}
 	return text
 }
 
-// code returns the HTTP status of a refusal, 0 of other errors.
+// code returns the HTTP status of a *statusError, or 0 for other errors.
 func code(err error) int {
-	if r := (*refusal)(nil); errors.As(err, &r) {
+	if r := (*statusError)(nil); errors.As(err, &r) {
 		return r.code
 	}
 	return 0
 }
 
-// ambiguous reports whether the server may have done what it was asked all the same.
+// ambiguous reports whether a failed request may have been applied.
 func ambiguous(err error) bool {
 	if err == nil || errors.Is(err, errNotSent) {
 		return false
@@ -143,16 +141,15 @@ func ambiguous(err error) bool {
 	return c == 0 || c >= http.StatusInternalServerError
 }
 
-// errNotSent: nothing has reached the server.
 var errNotSent = errors.New("not sent")
 
-// unsent is an error that leaves no doubt that the server has not seen the request.
+// unsent marks an error of a request that definitely did not reach the server.
 type unsent struct{ error }
 
 func (e unsent) Unwrap() []error { return []error{e.error, errNotSent} }
 
-// broken describes a request that got no answer.
-func (c *client) broken(ctx context.Context, v verb, err error, took time.Duration, stage stage) error {
+// transportError describes a request that got no response.
+func (c *client) transportError(ctx context.Context, v verb, err error, took time.Duration, stage stage) error {
 	if u := (*url.Error)(nil); errors.As(err, &u) {
 		err = u.Err // its text repeats the address
 	}
@@ -174,8 +171,8 @@ func (c *client) broken(ctx context.Context, v verb, err error, took time.Durati
 	return err
 }
 
-// untrusted reports whether the TLS handshake failed.
-func untrusted(err error) bool {
+// isTLSError reports whether the TLS handshake failed.
+func isTLSError(err error) bool {
 	var (
 		verification *tls.CertificateVerificationError
 		authority    x509.UnknownAuthorityError

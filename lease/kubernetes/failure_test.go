@@ -37,7 +37,7 @@ func TestAnswersThatAreNoLease(t *testing.T) {
 		"nothing":           {200, "", "is no Lease: unexpected end"},
 		"another object":    {200, `{"kind":"Pod","metadata":{"name":"p","resourceVersion":"1"}}`, "is not the Lease jobs/yacron2-leader"},
 		"without a version": {200, `{"metadata":{"name":"yacron2-leader"}}`, "is not the Lease"},
-		"no end":            {200, strings.Repeat(" ", maxAnswer+1), "its answer is too long"},
+		"no end":            {200, strings.Repeat(" ", maxResponse+1), "its answer is too long"},
 	}
 	for name, row := range answers {
 		t.Run(name, func(t *testing.T) {
@@ -133,9 +133,9 @@ func TestAmbiguousErrors(t *testing.T) {
 		"cut off":         {io.ErrUnexpectedEOF, true},
 		"no answer":       {context.DeadlineExceeded, true},
 		"not sent":        {unsent{context.DeadlineExceeded}, false},
-		"conflict":        {&refusal{code: 409}, false},
-		"too many":        {&refusal{code: 429}, false},
-		"gateway timeout": {&refusal{code: 504}, true},
+		"conflict":        {&statusError{code: 409}, false},
+		"too many":        {&statusError{code: 429}, false},
+		"gateway timeout": {&statusError{code: 504}, true},
 	} {
 		if got := ambiguous(row.err); got != row.want {
 			t.Errorf("%s: %t, want %t", name, got, row.want)

@@ -52,8 +52,8 @@ func TestConflictIsRetriedInTheSameCall(t *testing.T) {
 		if err == nil || errors.Is(err, lease.ErrLost) || !strings.Contains(err.Error(), "was changed by others each time") {
 			t.Errorf("renewing in a storm: %v", err)
 		}
-	}); puts != tries {
-		t.Errorf("in a storm, a renewal makes %d writes, want %d", puts, tries)
+	}); puts != maxAttempts {
+		t.Errorf("in a storm, a renewal makes %d writes, want %d", puts, maxAttempts)
 	}
 	n.proxy.SetFault(nil)
 	if _, err := n.Renew(n.ctx(), hold); err != nil {

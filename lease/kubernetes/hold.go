@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	coordination "k8s.io/api/coordination/v1"
 
@@ -14,7 +15,7 @@ import (
 func (s *Store) Acquire(ctx context.Context, seen lease.Record) (lease.Hold, error) {
 	from := basis{given: true}
 	from.lease, _ = seen.Opaque.(*coordination.Lease)
-	var note notice
+	var reset claimsReset
 	l, err := s.write(ctx, urgent, from, func(before *coordination.Lease) (*coordination.Lease, error) {
 		if holder := holderOf(before); holder != "" && holder != s.id && versionOf(before) != seen.Version {
 			return nil, lease.ErrHeld
@@ -23,17 +24,17 @@ func (s *Store) Acquire(ctx context.Context, seen lease.Record) (lease.Hold, err
 		if err != nil {
 			return nil, err
 		}
-		note = s.newClaims(next)
+		reset = s.ensureClaims(next)
 		return next, nil
 	}, nil)
 	if err != nil {
-		if overtaken(err) {
+		if isConflict(err) {
 			return lease.Hold{}, fmt.Errorf("%w: %w", lease.ErrHeld, err)
 		}
 		return lease.Hold{}, err
 	}
-	s.tell(note)
-	hold := lease.Hold{Token: tokenOf(l), Duration: s.cfg.Duration, Opaque: holdingOf(l)}
+	s.logReset(reset)
+	hold := lease.Hold{Token: tokenOf(l), Duration: s.cfg.Duration, Opaque: holdIDOf(l)}
 	if hold.Token == 0 {
 		s.mu.Lock()
 		s.warnOnce("the versions of this API server are no numbers that grow: nothing can be claimed, and Leader jobs stay idle", "resourceVersion", l.ResourceVersion)
@@ -51,41 +52,40 @@ func (s *Store) take(before *coordination.Lease) (*coordination.Lease, error) {
 	now := s.cfg.WallClock()
 	acquired := micro(now)
 	if before != nil && acquired.UnixMicro() == micros(before.Spec.AcquireTime) {
-		acquired = micro(now.Add(1000)) // two holds differ
+		acquired = micro(now.Add(time.Microsecond)) // the acquire time must identify the hold
 	}
 	next.Spec.AcquireTime, next.Spec.RenewTime = acquired, micro(now)
-	next.Spec.LeaseDurationSeconds = pointer(seconds(s.cfg.Duration))
+	next.Spec.LeaseDurationSeconds = new(seconds(s.cfg.Duration))
 	switch {
 	case before == nil:
-		next.Spec.LeaseTransitions = pointer[int32](0)
+		next.Spec.LeaseTransitions = new(int32(0))
 	case holderOf(before) != s.id:
-		next.Spec.LeaseTransitions = pointer((transitionsOf(before) + 1) & 0x7fffffff)
+		next.Spec.LeaseTransitions = new((transitionsOf(before) + 1) & 0x7fffffff)
 	}
-	next.Spec.HolderIdentity = pointer(s.id)
+	next.Spec.HolderIdentity = new(s.id)
 	return next, addHolder(next)
 }
 
-// notice is what is told once a Lease with a new record of claims is written.
-type notice struct {
+// claimsReset describes a new claims annotation. It is logged after the write.
+type claimsReset struct {
 	floor instant
-	why   error // nil: there is none
+	why   error // nil if the annotation was kept
 }
 
-// newClaims gives a Lease that is about to be written a new record of claims, with a
-// floor, unless it has one.
-func (s *Store) newClaims(next *coordination.Lease) notice {
+// ensureClaims replaces a missing or corrupt claims annotation with an empty one that has a floor.
+func (s *Store) ensureClaims(next *coordination.Lease) claimsReset {
 	_, err := claimsOf(next)
-	if err == nil || errors.Is(err, errClaimsForm) {
-		return notice{}
+	if err == nil || errors.Is(err, errClaimsFormat) {
+		return claimsReset{}
 	}
 	s.mu.Lock()
 	c := claims{floor: s.server.floor(s.cfg.WallClock())}
 	s.mu.Unlock()
 	annotate(next, claimsKey, c.encode())
-	return notice{floor: c.floor, why: err}
+	return claimsReset{floor: c.floor, why: err}
 }
 
-func (s *Store) tell(n notice) {
+func (s *Store) logReset(n claimsReset) {
 	switch {
 	case n.why == nil:
 	case errors.Is(n.why, errNoClaims):
@@ -103,7 +103,7 @@ func (s *Store) Renew(ctx context.Context, hold lease.Hold) (lease.Hold, error) 
 		}
 		next := before.DeepCopy()
 		next.Spec.RenewTime = micro(s.cfg.WallClock())
-		next.Spec.LeaseDurationSeconds = pointer(seconds(s.cfg.Duration))
+		next.Spec.LeaseDurationSeconds = new(seconds(s.cfg.Duration))
 		return next, nil
 	}, nil)
 	if err != nil {
@@ -113,7 +113,7 @@ func (s *Store) Renew(ctx context.Context, hold lease.Hold) (lease.Hold, error) 
 	return hold, nil
 }
 
-// lost says by whom a hold was ended.
+// lost returns an ErrLost with its cause.
 func lost(l *coordination.Lease) error {
 	switch holder := holderOf(l); {
 	case l == nil:
@@ -130,13 +130,13 @@ func (s *Store) Release(ctx context.Context, hold lease.Hold) error {
 	unanswered := false
 	_, err := s.write(ctx, urgent, basis{cached: true}, func(before *coordination.Lease) (*coordination.Lease, error) {
 		if !s.holds(before, hold) {
-			if unanswered && before != nil && holderOf(before) == "" && holdingOf(before) == hold.Opaque {
-				return nil, nil // by the write whose answer was lost
+			if unanswered && before != nil && holderOf(before) == "" && holdIDOf(before) == hold.Opaque {
+				return nil, nil // the write whose response was lost has released it
 			}
 			return nil, lost(before)
 		}
 		next := before.DeepCopy()
-		next.Spec.HolderIdentity = pointer("")
+		next.Spec.HolderIdentity = new("")
 		next.Spec.RenewTime = micro(s.cfg.WallClock())
 		return next, nil
 	}, func(*coordination.Lease) { unanswered = true })

@@ -14,8 +14,8 @@ func (s *Store) annotateOnly(ctx context.Context, edit func(next *coordination.L
 	s.mu.Lock()
 	mine := holderOf(s.current) == s.id
 	s.mu.Unlock()
-	// Nobody but the holder has a state that is worth trying with.
-	_, err := s.write(ctx, patient, basis{cached: mine}, func(before *coordination.Lease) (*coordination.Lease, error) {
+	// Only the holder's cached version is likely to be current.
+	_, err := s.write(ctx, normal, basis{cached: mine}, func(before *coordination.Lease) (*coordination.Lease, error) {
 		next := new(coordination.Lease)
 		if before != nil {
 			next = before.DeepCopy()

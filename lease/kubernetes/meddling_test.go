@@ -61,7 +61,7 @@ func TestDurationByHand(t *testing.T) {
 	leader, _ := c.AwaitLeader()
 	token := c.Token(leader)
 	for range 5 {
-		r.meddle(t, func(l *coordination.Lease) { l.Spec.LeaseDurationSeconds = pointer[int32](1) })
+		r.meddle(t, func(l *coordination.Lease) { l.Spec.LeaseDurationSeconds = new(int32(1)) })
 		testcluster.Eventually(t, "the duration is put right", func() error {
 			if d := *r.stored(t).Spec.LeaseDurationSeconds; d != 15 {
 				return fmt.Errorf("it is %d", d)
@@ -83,7 +83,7 @@ func TestForeignHolder(t *testing.T) {
 	hold := n.acquire()
 	const foreign = "another-program-7d9f_0b6e"
 	r.meddle(t, func(l *coordination.Lease) {
-		l.Spec = coordination.LeaseSpec{HolderIdentity: pointer(foreign), LeaseDurationSeconds: pointer[int32](7)}
+		l.Spec = coordination.LeaseSpec{HolderIdentity: new(foreign), LeaseDurationSeconds: new(int32(7))}
 	})
 	if _, err := n.Renew(n.ctx(), hold); !errors.Is(err, lease.ErrLost) || !strings.Contains(err.Error(), foreign) {
 		t.Errorf("renewing a Lease that another program holds: %v", err)

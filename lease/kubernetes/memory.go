@@ -8,9 +8,9 @@ import (
 )
 
 const (
-	// remember is how long this process knows what it claimed: well beyond the time
-	// for which a firing is asked for.
-	remember = 15 * time.Minute
+	// spanRetention is how long this process remembers its claims, far longer than a claim is
+	// retried.
+	spanRetention = 15 * time.Minute
 	// maxSpans bounds what is remembered of one job.
 	maxSpans = 8
 )
@@ -27,47 +27,44 @@ type raise struct {
 	from instant
 }
 
-// unsettled is a write of claims whose answer was lost: it may have been done, or may
-// still be.
-type unsettled struct {
+// pendingWrite is a write of claims whose response was lost. It may have been applied, or may still
+// be.
+type pendingWrite struct {
 	uid     types.UID
 	version string // the resourceVersion that the write replaces
 	by      owner
 	raises  []raise
-	// read is how many reads had begun when it was lost. What an earlier one brings may
-	// be older than the write.
+	// read is the number of reads started before the failure. Their results may predate the write.
 	read uint64
 }
 
-// memory is which instants are this process's: those between an old watermark and a new
-// one that it wrote. Nobody else can ever claim them.
+// memory tracks the instants that this process owns: those between an old watermark and a new one
+// that it wrote. No other process can claim them.
 type memory struct {
 	spans     map[jobKey][]span
-	lost      []unsettled
-	uncertain map[jobKey][]span // of writes of which it can't be known any more
+	lost      []pendingWrite
+	uncertain map[jobKey][]span // of writes whose outcome cannot be determined
 	swept     time.Duration
 }
 
-// owns reports whether the instant is this process's.
 func (m *memory) owns(job jobKey, at instant) bool { return within(m.spans[job], at) }
 
-// isUncertain reports whether the instant was in a write of which nothing can be known.
 func (m *memory) isUncertain(job jobKey, at instant) bool { return within(m.uncertain[job], at) }
 
 func within(spans []span, at instant) bool {
 	return slices.ContainsFunc(spans, func(s span) bool { return s.from < at && at <= s.to })
 }
 
-// add notes what a write has claimed.
+// add records the claims of a successful write.
 func (m *memory) add(raises []raise, now time.Duration) {
 	if m.spans == nil {
 		m.spans = make(map[jobKey][]span)
 	}
-	note(m.spans, raises, now)
+	addSpans(m.spans, raises, now)
 	m.sweep(now)
 }
 
-func note(spans map[jobKey][]span, raises []raise, now time.Duration) {
+func addSpans(spans map[jobKey][]span, raises []raise, now time.Duration) {
 	for _, r := range raises {
 		s := spans[r.job]
 		if n := len(s); n > 0 && s[n-1].to == r.from {
@@ -81,15 +78,15 @@ func note(spans map[jobKey][]span, raises []raise, now time.Duration) {
 	}
 }
 
-// sweep forgets what was claimed long ago.
+// sweep removes spans older than spanRetention.
 func (m *memory) sweep(now time.Duration) {
-	if now-m.swept < remember/4 {
+	if now-m.swept < spanRetention/4 {
 		return
 	}
 	m.swept = now
 	for _, all := range []map[jobKey][]span{m.spans, m.uncertain} {
 		for job, s := range all {
-			s = slices.DeleteFunc(s, func(s span) bool { return now-s.added > remember })
+			s = slices.DeleteFunc(s, func(s span) bool { return now-s.added > spanRetention })
 			if all[job] = s; len(s) == 0 {
 				delete(all, job)
 			}
@@ -97,19 +94,19 @@ func (m *memory) sweep(now time.Duration) {
 	}
 }
 
-// seen is what a read or a write brought.
-type seen struct {
+// observation is the state of the Lease that a read or write returned.
+type observation struct {
 	uid     types.UID // "" if there is no Lease
 	version string
 	claims  *claims // nil if there is no readable record
 	read    uint64  // the number of the read
 }
 
-// settle finds out what became of the writes whose answers were lost.
-func (m *memory) settle(s seen, now time.Duration) {
-	m.lost = slices.DeleteFunc(m.lost, func(u unsettled) bool {
+// settle resolves the writes whose responses were lost.
+func (m *memory) settle(s observation, now time.Duration) {
+	m.lost = slices.DeleteFunc(m.lost, func(u pendingWrite) bool {
 		if s.read <= u.read || s.uid == u.uid && s.version == u.version {
-			return false // it may still be done
+			return false // it may still be applied
 		}
 		switch u.outcome(s) {
 		case done:
@@ -118,7 +115,7 @@ func (m *memory) settle(s seen, now time.Duration) {
 			if m.uncertain == nil {
 				m.uncertain = make(map[jobKey][]span)
 			}
-			note(m.uncertain, u.raises, now)
+			addSpans(m.uncertain, u.raises, now)
 		}
 		return true
 	})
@@ -132,9 +129,9 @@ const (
 	failed
 )
 
-// outcome tells from a later state of the Lease whether the write was done. It was done
-// as a whole or not at all, so that one watermark that tells is enough.
-func (u *unsettled) outcome(s seen) outcome {
+// outcome determines from a later state of the Lease whether the write was applied. Writes are
+// atomic, so one conclusive watermark is enough.
+func (u *pendingWrite) outcome(s observation) outcome {
 	if s.uid != u.uid || s.claims == nil {
 		return unknown
 	}
@@ -143,11 +140,11 @@ func (u *unsettled) outcome(s seen) outcome {
 		switch {
 		case w.at < r.at:
 			return failed
-		case !claimed: // the floor has taken its place
+		case !claimed: // replaced by the floor: inconclusive
 		case w.by == u.by:
-			return done // nobody else writes under this number
+			return done // no other process writes under this number
 		case w.at == r.at:
-			return failed // else it would not have been free for its owner
+			return failed // otherwise the other owner could not have claimed it
 		}
 	}
 	return unknown

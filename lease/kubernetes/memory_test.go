@@ -9,7 +9,7 @@ import (
 
 func TestOutcomeOfALostWrite(t *testing.T) {
 	const me, other = owner(4), owner(5)
-	lost := unsettled{uid: "u", version: "10", by: me, read: 3, raises: []raise{
+	lost := pendingWrite{uid: "u", version: "10", by: me, read: 3, raises: []raise{
 		{watermark: watermark{job: 1, at: 20, by: me}, from: 10},
 		{watermark: watermark{job: 2, at: 30, by: me}, from: 15}}}
 	at := func(floor instant, ws ...watermark) *claims {
@@ -19,30 +19,30 @@ func TestOutcomeOfALostWrite(t *testing.T) {
 	}
 	for _, row := range []struct {
 		name      string
-		seen      seen
+		seen      observation
 		settled   bool
 		mine      bool
 		uncertain bool
 	}{
-		{name: "a read that had begun before", seen: seen{uid: "u", version: "11", read: 3, claims: at(0)}},
-		{name: "nothing has changed: it may still be done", seen: seen{uid: "u", version: "10", read: 4, claims: at(0)}},
-		{name: "done", seen: seen{uid: "u", version: "11", read: 4,
+		{name: "a read that had begun before", seen: observation{uid: "u", version: "11", read: 3, claims: at(0)}},
+		{name: "nothing has changed: it may still be done", seen: observation{uid: "u", version: "10", read: 4, claims: at(0)}},
+		{name: "done", seen: observation{uid: "u", version: "11", read: 4,
 			claims: at(0, watermark{job: 1, at: 20, by: me}, watermark{job: 2, at: 30, by: me})}, settled: true, mine: true},
-		{name: "something else was", seen: seen{uid: "u", version: "12", read: 4, claims: at(0, watermark{job: 1, at: 10, by: other})}, settled: true},
-		{name: "another one has the same instant", seen: seen{uid: "u", version: "12", read: 4,
+		{name: "something else was", seen: observation{uid: "u", version: "12", read: 4, claims: at(0, watermark{job: 1, at: 10, by: other})}, settled: true},
+		{name: "another one has the same instant", seen: observation{uid: "u", version: "12", read: 4,
 			claims: at(0, watermark{job: 1, at: 20, by: other}, watermark{job: 2, at: 30, by: other})}, settled: true},
-		{name: "another one has gone on with one job only", seen: seen{uid: "u", version: "12", read: 4,
+		{name: "another one has gone on with one job only", seen: observation{uid: "u", version: "12", read: 4,
 			claims: at(0, watermark{job: 1, at: 21, by: other}, watermark{job: 2, at: 30, by: me})}, settled: true, mine: true},
-		{name: "another one has gone on with both", seen: seen{uid: "u", version: "12", read: 4,
+		{name: "another one has gone on with both", seen: observation{uid: "u", version: "12", read: 4,
 			claims: at(0, watermark{job: 1, at: 21, by: other}, watermark{job: 2, at: 31, by: other})}, settled: true, uncertain: true},
-		{name: "all of it was dropped", seen: seen{uid: "u", version: "12", read: 4, claims: at(50)}, settled: true, uncertain: true},
-		{name: "the Lease is another one", seen: seen{uid: "v", version: "10", read: 4,
+		{name: "all of it was dropped", seen: observation{uid: "u", version: "12", read: 4, claims: at(50)}, settled: true, uncertain: true},
+		{name: "the Lease is another one", seen: observation{uid: "v", version: "10", read: 4,
 			claims: at(0, watermark{job: 1, at: 20, by: me})}, settled: true, uncertain: true},
-		{name: "there is no Lease", seen: seen{read: 4}, settled: true, uncertain: true},
-		{name: "its claims cannot be read", seen: seen{uid: "u", version: "12", read: 4}, settled: true, uncertain: true},
+		{name: "there is no Lease", seen: observation{read: 4}, settled: true, uncertain: true},
+		{name: "its claims cannot be read", seen: observation{uid: "u", version: "12", read: 4}, settled: true, uncertain: true},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			m := memory{lost: []unsettled{lost}}
+			m := memory{lost: []pendingWrite{lost}}
 			m.settle(row.seen, time.Hour)
 			if settled := len(m.lost) == 0; settled != row.settled {
 				t.Errorf("settled: %t, want %t", settled, row.settled)
@@ -76,9 +76,9 @@ func TestMemoryForgets(t *testing.T) {
 	if n := len(m.spans[3]); n != maxSpans {
 		t.Errorf("%d spans of one job are remembered, want %d", n, maxSpans)
 	}
-	claim(4, 0, 1, time.Minute+remember+time.Second)
+	claim(4, 0, 1, time.Minute+spanRetention+time.Second)
 	if !m.owns(1, 5) || !m.owns(1, 20) || m.owns(2, 5) || !m.owns(3, 35) || !m.owns(4, 1) {
-		t.Errorf("after %s: %+v", remember, m.spans)
+		t.Errorf("after %s: %+v", spanRetention, m.spans)
 	}
 }
 
@@ -97,7 +97,7 @@ func TestNoInstantIsOfTwoProcesses(t *testing.T) {
 		text := func() string { return string(rune('a'+version%26)) + string(rune('a'+version/26)) }
 		look := func(p *process) {
 			p.reads++
-			p.memory.settle(seen{uid: "u", version: text(), claims: table, read: p.reads}, 0)
+			p.memory.settle(observation{uid: "u", version: text(), claims: table, read: p.reads}, 0)
 		}
 		t.Repeat(map[string]func(*rapid.T){
 			"take over": func(t *rapid.T) {
@@ -122,7 +122,7 @@ func TestNoInstantIsOfTwoProcesses(t *testing.T) {
 				if written && rapid.Bool().Draw(t, "answered") {
 					p.memory.add(raises, 0)
 				} else {
-					p.memory.lost = append(p.memory.lost, unsettled{uid: "u", version: before, by: by, raises: raises, read: p.reads})
+					p.memory.lost = append(p.memory.lost, pendingWrite{uid: "u", version: before, by: by, raises: raises, read: p.reads})
 				}
 			},
 			"read": func(t *rapid.T) { look(&processes[rapid.IntRange(0, len(processes)-1).Draw(t, "reader")]) },

@@ -17,7 +17,6 @@ import (
 // a new name with each start. The ledger writes a page again every six hours.
 const pageAge = 24 * time.Hour
 
-// storedPage is a page as it is stored.
 type storedPage struct {
 	Node     string `json:"node"`
 	Instance string `json:"instance"`
@@ -45,8 +44,8 @@ func (s *Store) PutPage(ctx context.Context, page []byte) error {
 	})
 }
 
-// saw notes a state of the Lease, nil if there is none. mu is held.
-func (s *Store) saw(l *coordination.Lease) {
+// setLatest stores the last received Lease, nil if there is none, and wakes Pages. mu is held.
+func (s *Store) setLatest(l *coordination.Lease) {
 	s.latest = l
 	select {
 	case s.updated <- struct{}{}:
@@ -54,8 +53,8 @@ func (s *Store) saw(l *coordination.Lease) {
 	}
 }
 
-// Pages implements lease.Store. It sends requests only at the first call: after that it waits
-// for what the watch, the reads and the renewals bring.
+// Pages implements lease.Store. Only the first call sends a request; later calls use the results of
+// the watch, reads and renewals.
 func (s *Store) Pages(ctx context.Context) ([]lease.Page, error) {
 	first := s.pagesRead == nil
 	if first {

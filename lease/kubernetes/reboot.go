@@ -14,7 +14,7 @@ import (
 // response to a write is lost, the next read shows whether the write succeeded.
 func (s *Store) ClaimReboot(ctx context.Context, hold lease.Hold, jobSetID string, jobs []string, mark *lease.Mark) ([]election.Verdict, []lease.Mark, error) {
 	var verdicts []election.Verdict
-	l, err := s.write(ctx, patient, basis{cached: true}, func(before *coordination.Lease) (*coordination.Lease, error) {
+	l, err := s.write(ctx, normal, basis{cached: true}, func(before *coordination.Lease) (*coordination.Lease, error) {
 		if !s.holds(before, hold) {
 			return nil, lost(before)
 		}

@@ -16,20 +16,19 @@ import (
 	"github.com/yacron2/yacron2/lease"
 )
 
-// tokenMark parts the identity of a holder from the token of its process.
-const tokenMark = "#"
+// tokenSeparator separates a holder's name from the token of its process.
+const tokenSeparator = "#"
 
-// holderID returns what this process writes as holder: the identity that people know and
-// a token of its own.
+// holderID returns this process's holderIdentity: its name and a random token.
 func holderID(identity string) string {
 	token := make([]byte, 8)
 	_, _ = rand.Read(token) // never fails
-	return identity + tokenMark + hex.EncodeToString(token)
+	return identity + tokenSeparator + hex.EncodeToString(token)
 }
 
 // nameOf returns the readable part of a holder.
 func nameOf(holder string) string {
-	if i := strings.LastIndex(holder, tokenMark); i > 0 {
+	if i := strings.LastIndex(holder, tokenSeparator); i > 0 {
 		return holder[:i]
 	}
 	return holder
@@ -50,10 +49,10 @@ func transitionsOf(l *coordination.Lease) int32 {
 	return *l.Spec.LeaseTransitions
 }
 
-// ownerOf is under which number the holder of the Lease claims.
-func ownerOf(l *coordination.Lease) owner { return owner(transitionsOf(l)) } //nolint:gosec // the low bits are meant
+// ownerOf returns the number under which the current holder claims.
+func ownerOf(l *coordination.Lease) owner { return owner(transitionsOf(l)) } //nolint:gosec // truncation is intended
 
-// recordOf reads the leader record off a Lease; nil is one that does not exist.
+// recordOf returns the leader record of a Lease. l is nil if it does not exist.
 func (s *Store) recordOf(l *coordination.Lease) lease.Record {
 	r := lease.Record{
 		Detail: map[string]any{"name": s.cfg.LeaseName, "namespace": s.cfg.LeaseNamespace, "identity": s.cfg.HolderIdentity},
@@ -66,7 +65,7 @@ func (s *Store) recordOf(l *coordination.Lease) lease.Record {
 	r.Holder = nameOf(r.HolderID)
 	r.Own = r.HolderID == s.id
 	r.Version = versionOf(l)
-	r.Released = r.HolderID == "" && l.Spec.AcquireTime != nil // and not: never held
+	r.Released = r.HolderID == "" && l.Spec.AcquireTime != nil // nil if it was never held
 	if r.HolderID != "" {
 		r.HoldID = ownerOf(l).String()
 		r.TTL = s.cfg.Duration
@@ -77,8 +76,8 @@ func (s *Store) recordOf(l *coordination.Lease) lease.Record {
 	return r
 }
 
-// versionOf tells two states of the leader record apart. Annotations are no part of it:
-// the running mark of a follower must not make a dead holder look alive.
+// versionOf identifies a state of the leader record. It excludes annotations, so that a follower's
+// running mark does not make a dead holder look alive.
 func versionOf(l *coordination.Lease) string {
 	duration := int32(0)
 	if d := l.Spec.LeaseDurationSeconds; d != nil {
@@ -94,25 +93,24 @@ func micros(t *meta.MicroTime) int64 {
 	return t.UnixMicro()
 }
 
-// holding identifies one possession of the Lease, beyond the name of the holder: one that
-// lost it and has it again holds anew.
-type holding struct {
+// holdID identifies one hold. It changes even if the same process acquires the Lease again.
+type holdID struct {
 	uid         types.UID
 	transitions int32
 	acquired    int64 // µs since 1970
 }
 
-func holdingOf(l *coordination.Lease) holding {
-	return holding{uid: l.UID, transitions: transitionsOf(l), acquired: micros(l.Spec.AcquireTime)}
+func holdIDOf(l *coordination.Lease) holdID {
+	return holdID{uid: l.UID, transitions: transitionsOf(l), acquired: micros(l.Spec.AcquireTime)}
 }
 
-// holds reports whether this process has the Lease by the very hold.
+// holds reports whether this process still has the given hold.
 func (s *Store) holds(l *coordination.Lease, hold lease.Hold) bool {
-	h, ok := hold.Opaque.(holding)
-	return ok && l != nil && holderOf(l) == s.id && holdingOf(l) == h
+	h, ok := hold.Opaque.(holdID)
+	return ok && l != nil && holderOf(l) == s.id && holdIDOf(l) == h
 }
 
-// seconds is the duration as it stands in a record.
+// seconds converts a duration to leaseDurationSeconds.
 func seconds(d time.Duration) int32 {
 	return int32(min(max(math.Ceil(d.Seconds()), 1), math.MaxInt32))
 }
@@ -123,8 +121,7 @@ func micro(t time.Time) *meta.MicroTime {
 	return &m
 }
 
-// tokenOf returns the fencing token of a write, 0 if the server's versions are no numbers
-// that grow.
+// tokenOf returns the fencing token of a write, or 0 if the resourceVersion is not a number.
 func tokenOf(l *coordination.Lease) uint64 {
 	n, err := strconv.ParseUint(l.ResourceVersion, 10, 64)
 	if err != nil {
@@ -132,5 +129,3 @@ func tokenOf(l *coordination.Lease) uint64 {
 	}
 	return n
 }
-
-func pointer[T any](v T) *T { return &v }

@@ -43,15 +43,15 @@ func TestRecordOfALease(t *testing.T) {
 		t.Errorf("a record without a duration stands for %s", r.TTL)
 	}
 	// Its holder renews it less often than a second, by whatever configuration.
-	l.Spec.LeaseDurationSeconds = pointer[int32](1)
+	l.Spec.LeaseDurationSeconds = new(int32(1))
 	if r := s.recordOf(l); r.TTL != 4*time.Second {
 		t.Errorf("a record with a duration of 1 s stands for %s", r.TTL)
 	}
-	l.Spec.HolderIdentity = pointer(s.id)
+	l.Spec.HolderIdentity = new(s.id)
 	if r := s.recordOf(l); !r.Own || r.Holder != "node-a" {
 		t.Errorf("the own record: %+v", r)
 	}
-	l.Spec.HolderIdentity = pointer("")
+	l.Spec.HolderIdentity = new("")
 	if r := s.recordOf(l); r.Holder != "" || r.Own || !r.Released || r.TTL != 0 {
 		t.Errorf("a released record: %+v", r)
 	}
@@ -75,9 +75,9 @@ func TestVersionIsOfTheRecordAlone(t *testing.T) {
 	for name, change := range map[string]func(*coordination.Lease){
 		"renewTime":   func(l *coordination.Lease) { l.Spec.RenewTime = micro(l.Spec.RenewTime.Add(time.Microsecond)) },
 		"acquireTime": func(l *coordination.Lease) { l.Spec.AcquireTime = micro(l.Spec.AcquireTime.Add(time.Microsecond)) },
-		"holder":      func(l *coordination.Lease) { l.Spec.HolderIdentity = pointer("node-b#cafe") },
-		"transitions": func(l *coordination.Lease) { l.Spec.LeaseTransitions = pointer[int32](8) },
-		"duration":    func(l *coordination.Lease) { l.Spec.LeaseDurationSeconds = pointer[int32](31) },
+		"holder":      func(l *coordination.Lease) { l.Spec.HolderIdentity = new("node-b#cafe") },
+		"transitions": func(l *coordination.Lease) { l.Spec.LeaseTransitions = new(int32(8)) },
+		"duration":    func(l *coordination.Lease) { l.Spec.LeaseDurationSeconds = new(int32(31)) },
 		"uid":         func(l *coordination.Lease) { l.UID = "else" },
 	} {
 		l := parse(t, foreign)
@@ -111,8 +111,8 @@ func TestTakeKeepsWhatIsNotTheRecord(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if transitionsOf(again) != 8 || holdingOf(again) == holdingOf(next) {
-		t.Errorf("taken again: %+v after %+v", holdingOf(again), holdingOf(next))
+	if transitionsOf(again) != 8 || holdIDOf(again) == holdIDOf(next) {
+		t.Errorf("taken again: %+v after %+v", holdIDOf(again), holdIDOf(next))
 	}
 	if first, err := s.take(nil); err != nil || transitionsOf(first) != 0 {
 		t.Errorf("the first holder: %+v, %v", first, err)

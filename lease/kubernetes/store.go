@@ -14,27 +14,26 @@ import (
 
 // Store keeps the record of one cluster in a Lease. It is safe for concurrent use.
 type Store struct {
-	cfg     Config
-	id      string // what this process writes as holder
-	started time.Time
-	turns   turns // to write
+	cfg       Config
+	id        string // this process's holderIdentity
+	started   time.Time
+	writeLock writeLock
 
-	pagesRead map[string]string // only of Pages: the annotations that it has returned
+	pagesRead map[string]string // the annotations that Pages has returned; used only by Pages
 	updated   chan struct{}     // latest was replaced
 
-	mu     sync.Mutex
-	client *client
-	retire []*client // replaced by reloads
-	closed bool
-	// current is the newest state of the object that is known, nil if it is not known
-	// whether it is still that, or that there is none. reads counts reads from their
-	// begin, writes the answers of writes.
+	mu      sync.Mutex
+	client  *client
+	retired []*client // replaced by reloads
+	closed  bool
+	// current caches the Lease for writes; nil if it is missing or possibly outdated. reads counts
+	// started reads, and writes counts finished writes.
 	current       *coordination.Lease
 	reads, writes uint64
 	latest        *coordination.Lease // the state that was received last
 	memory        memory
 	server        serverClock
-	resume        time.Time // before that, the server wants no requests
+	resume        time.Time // end of the server's Retry-After
 	warned        map[string]bool
 	unwatched     bool // the server does not let this node watch the Lease
 }
@@ -66,10 +65,10 @@ func New(cfg Config) (*Store, error) {
 	return &Store{cfg: cfg, id: holderID(cfg.HolderIdentity), started: time.Now(), client: c, warned: make(map[string]bool), updated: make(chan struct{}, 1)}, nil
 }
 
-// now is the time since this store was made, by a clock that nobody sets.
+// now returns monotonic time since the Store was created.
 func (s *Store) now() time.Duration { return time.Since(s.started) }
 
-// Read reads the Lease.
+// Read gets the Lease from the API server, never from a cache.
 func (s *Store) Read(ctx context.Context) (lease.Snapshot, error) {
 	l, err := s.read(ctx)
 	if err != nil {
@@ -77,19 +76,18 @@ func (s *Store) Read(ctx context.Context) (lease.Snapshot, error) {
 	}
 	ran, err := ranOf(l)
 	if err != nil {
-		return lease.Snapshot{}, fmt.Errorf("the annotation %s of the Lease %s/%s: %w", ranKey, s.cfg.LeaseNamespace, s.cfg.LeaseName, err)
+		return lease.Snapshot{}, s.annotationError(ranKey, err)
 	}
 	return lease.Snapshot{Record: s.recordOf(l), Ran: ran, Marks: marksOf(l)}, nil
 }
 
-// Reload takes over a kubeconfig, a token or certificates that have changed on disk. So
-// does a request that the server refuses to hear.
+// Reload loads a kubeconfig, token or certificates that have changed on disk. This also happens
+// after an authentication or TLS failure.
 func (s *Store) Reload() error {
 	_, err := s.reload()
 	return err
 }
 
-// reload reports whether there is anything new.
 func (s *Store) reload() (changed bool, err error) {
 	cr, err := s.cfg.load()
 	if err != nil {
@@ -97,28 +95,28 @@ func (s *Store) reload() (changed bool, err error) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.closed || cr.print == s.client.credentials.print {
+	if s.closed || cr.digest == s.client.credentials.digest {
 		return false, nil
 	}
 	c, err := s.cfg.dial(cr, s.cfg.LeaseNamespace)
 	if err != nil {
 		return false, fmt.Errorf("kubernetes: the credentials in use stay: %w", err)
 	}
-	s.client.transport.CloseIdleConnections() // those in use follow once they are not
+	s.client.transport.CloseIdleConnections() // active ones are closed when they become idle
 	if s.client.credentials.plugin {
-		s.retire = append(s.retire, s.client)
+		s.retired = append(s.retired, s.client)
 	}
 	s.client = c
 	s.cfg.Logger.Info("the credentials for the API server were read again", "server", c.server())
 	return true, nil
 }
 
-// Close gives the connections back.
+// Close closes the connections. It waits a limited time for credential plugins.
 func (s *Store) Close() error {
 	s.mu.Lock()
 	s.closed = true
-	clients := append(s.retire, s.client)
-	s.retire = nil
+	clients := append(s.retired, s.client)
+	s.retired = nil
 	s.mu.Unlock()
 	for _, c := range clients {
 		c.close(s.cfg.ConnectTimeout)

@@ -6,12 +6,12 @@ import (
 	"github.com/yacron2/yacron2/lease"
 )
 
-// minDuration is the shortest lease duration that a configuration may have. A record that
-// says less was written by hand, and its holder does not renew it as often.
+// minDuration is the shortest configurable lease duration. A record with a shorter one was edited
+// by hand, and its holder does not renew it that often.
 const minDuration = 4 * time.Second
 
-// Timing returns how a Manager asks a Lease with these times of a configuration. Both the
-// renewals of a holder and the reads of the others come once every retry period.
+// Timing returns the Manager's timing. The holder renews, and the other nodes read, once per
+// retryPeriod.
 func Timing(duration, renewDeadline, retryPeriod time.Duration) lease.Timing {
 	return lease.Timing{
 		Duration:  duration,

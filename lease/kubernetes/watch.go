@@ -18,15 +18,12 @@ import (
 	"github.com/yacron2/yacron2/lease"
 )
 
-// watchFor is after how long the server ends a watch, which is then begun anew.
-const watchFor = 10 * time.Minute
+// watchTimeout is when the server ends a watch. The Manager then restarts it.
+const watchTimeout = 10 * time.Minute
 
-// Watch tells of other holders as the API server streams the changes of the Lease, where
-// the account may do that. Where it may not, the server is asked once and never again:
-// then the reads of every period find the next holder, as without a watch.
-//
-// A program that gives credentials cannot be interrupted, so that with one there is no
-// watch either.
+// Watch reports changes of the holder. If the account may not watch, it does not try again, and the
+// periodic reads detect changes. There is also no watch with a credential plugin, which cannot be
+// cancelled.
 func (s *Store) Watch(ctx context.Context, changed func()) error {
 	for {
 		s.mu.Lock()
@@ -49,10 +46,10 @@ func (s *Store) Watch(ctx context.Context, changed func()) error {
 	}
 }
 
-// follow is one watch until it ends.
+// follow runs one watch until it ends.
 func (s *Store) follow(ctx context.Context, c *client, changed func()) error {
-	// A holder renews the Lease each period, and each time the server tells. Longer silence
-	// means that nobody holds it, or that the connection is dead.
+	// Every renewal causes an event. A longer silence means that there is no holder or that the
+	// connection is dead.
 	silence := 2 * s.cfg.Duration
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -60,7 +57,7 @@ func (s *Store) follow(ctx context.Context, c *client, changed func()) error {
 	defer timer.Stop()
 	events, err := c.watch(ctx)
 	if err != nil {
-		s.learn(answer{}, err)
+		s.learn(response{}, err)
 		return err
 	}
 	defer events.Close()
@@ -72,9 +69,9 @@ func (s *Store) follow(ctx context.Context, c *client, changed func()) error {
 		}
 		timer.Reset(silence)
 		s.mu.Lock()
-		s.saw(l)
+		s.setLatest(l)
 		s.mu.Unlock()
-		if last != nil && l != nil && holderOf(l) == holderOf(last) && holdingOf(l) == holdingOf(last) {
+		if last != nil && l != nil && holderOf(l) == holderOf(last) && holdIDOf(l) == holdIDOf(last) {
 			continue // renewed, or only annotations are new
 		}
 		last = l
@@ -84,7 +81,7 @@ func (s *Store) follow(ctx context.Context, c *client, changed func()) error {
 	}
 }
 
-// noWatch reports whether an error means that there is no watch to be had, and notes it.
+// noWatch reports whether an error means that watching is not allowed, and remembers that.
 func (s *Store) noWatch(err error) bool {
 	switch code(err) {
 	case http.StatusForbidden, http.StatusMethodNotAllowed, http.StatusNotImplemented:
@@ -99,21 +96,21 @@ func (s *Store) noWatch(err error) bool {
 	return true
 }
 
-// events is a watch under way.
+// events is the stream of a watch.
 type events struct {
 	io.Closer
 	bound   *io.LimitedReader
 	decoder *json.Decoder
 }
 
-// watch begins a watch. An answer that is none is a *refusal.
+// watch starts a watch. An unsuccessful status is a *statusError.
 func (c *client) watch(ctx context.Context) (*events, error) {
 	u, err := url.Parse(c.url(watch))
 	if err != nil {
 		return nil, err
 	}
 	u.RawQuery = url.Values{"watch": {"true"}, "fieldSelector": {"metadata.name=" + c.name},
-		"timeoutSeconds": {strconv.Itoa(int(watchFor / time.Second))}}.Encode()
+		"timeoutSeconds": {strconv.Itoa(int(watchTimeout / time.Second))}}.Encode()
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, u.String(), nil)
 	if err != nil {
 		return nil, err
@@ -122,15 +119,15 @@ func (c *client) watch(ctx context.Context) (*events, error) {
 	sent := time.Now()
 	resp, err := c.http.Do(request)
 	if err != nil {
-		return nil, c.broken(ctx, watch, err, time.Since(sent), atServer)
+		return nil, c.transportError(ctx, watch, err, time.Since(sent), atServer)
 	}
 	if resp.StatusCode != http.StatusOK {
 		defer resp.Body.Close()
-		body, err := io.ReadAll(io.LimitReader(resp.Body, maxAnswer))
+		body, err := io.ReadAll(io.LimitReader(resp.Body, maxResponse))
 		if err != nil {
 			return nil, err
 		}
-		return nil, c.refused(watch, reply{code: resp.StatusCode, header: resp.Header, body: body})
+		return nil, c.newStatusError(watch, reply{code: resp.StatusCode, header: resp.Header, body: body})
 	}
 	bound := &io.LimitedReader{R: resp.Body}
 	return &events{Closer: resp.Body, bound: bound, decoder: json.NewDecoder(bound)}, nil
@@ -143,7 +140,7 @@ func (e *events) next() (*coordination.Lease, error) {
 			Type   string          `json:"type"`
 			Object json.RawMessage `json:"object"`
 		}
-		e.bound.N = maxAnswer
+		e.bound.N = maxResponse
 		if err := e.decoder.Decode(&got); err != nil {
 			return nil, err
 		}
@@ -161,7 +158,7 @@ func (e *events) next() (*coordination.Lease, error) {
 			if err := json.Unmarshal(got.Object, &status); err != nil {
 				return nil, err
 			}
-			return nil, errors.New(lease.OneLine(status.Message, mostText))
+			return nil, errors.New(lease.OneLine(status.Message, maxMessage))
 		}
 	}
 }

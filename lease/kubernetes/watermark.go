@@ -18,19 +18,19 @@ import (
 const MaxJobs = 10_000
 
 const (
-	// forget is the age from which a watermark is not worth its room: no firing that
-	// old is asked for any more, and the floor still refuses it.
-	forget = 24 * time.Hour
+	// watermarkRetention is the age at which a watermark is dropped. The floor still denies its
+	// firings.
+	watermarkRetention = 24 * time.Hour
 
-	// The binary form: the form's version and the floor, then all marks by job.
-	claimsForm   = 1
+	// The binary format: version, floor, and the watermarks sorted by job.
+	claimsFormat = 1
 	claimsHeader = 1 + instantSize
 	instantSize  = 5 // seconds since 1970, big-endian: until the year 36812
 	markSize     = 8 + instantSize + 2
 	maxInstant   = instant(1)<<(8*instantSize) - 1
 )
 
-// instant is a scheduled instant in seconds since 1970. Schedules know no shorter unit.
+// instant is a scheduled time in Unix seconds.
 type instant int64
 
 // instantOf returns the instant of a firing. Further claims of one firing have a few
@@ -50,8 +50,8 @@ func (i instant) time() time.Time { return time.Unix(int64(i), 0).UTC() }
 
 func (i instant) String() string { return i.time().Format(time.RFC3339) }
 
-// jobKey stands for a job's name. Among 10,000 jobs, two have the same key with a
-// probability of 3 in 10^12.
+// jobKey is a hash of a job's name. Among 10,000 jobs, the probability of a collision is 3 in
+// 10^12.
 type jobKey uint64
 
 func keyOf(job string) jobKey {
@@ -59,8 +59,8 @@ func keyOf(job string) jobKey {
 	return jobKey(binary.BigEndian.Uint64(sum[:]))
 }
 
-// owner is the leaseTransitions under which something was claimed, of which the low bits
-// tell holders apart that are at all recent.
+// owner is the low 16 bits of leaseTransitions at the time of a claim, enough to distinguish recent
+// holders.
 type owner uint16
 
 func (o owner) String() string { return strconv.FormatUint(uint64(o), 10) }
@@ -72,7 +72,7 @@ type watermark struct {
 	by  owner
 }
 
-// claims is what was claimed in one Lease. The zero value has claimed nothing, ever.
+// claims holds the watermarks of a Lease. The zero value is empty.
 type claims struct {
 	floor instant
 	marks []watermark // by job, each once
@@ -106,8 +106,8 @@ func (c *claims) raise(ws []watermark) {
 	}
 }
 
-// prune drops watermarks that are older than before, and the oldest ones while there are
-// more than most. The floor takes their place, so that nothing becomes free by it.
+// prune drops watermarks older than before, and the oldest ones in excess of most. It raises the
+// floor to cover them, so that no firing becomes free.
 func (c *claims) prune(before instant, most int) {
 	if n := len(c.marks) - most; n > 0 {
 		at := make([]instant, len(c.marks))
@@ -115,7 +115,7 @@ func (c *claims) prune(before instant, most int) {
 			at[i] = w.at
 		}
 		slices.Sort(at)
-		// All of one instant go together: the floor refuses that instant anyway.
+		// Drop all watermarks of that instant: the floor denies it anyway.
 		before = max(before, at[n-1]+1)
 	}
 	c.marks = slices.DeleteFunc(c.marks, func(w watermark) bool {
@@ -130,7 +130,7 @@ func (c *claims) prune(before instant, most int) {
 // encode returns the text that decodeClaims reads.
 func (c *claims) encode() string {
 	b := make([]byte, 0, claimsHeader+markSize*len(c.marks))
-	b = append(b, claimsForm)
+	b = append(b, claimsFormat)
 	b = appendInstant(b, c.floor)
 	for _, w := range c.marks {
 		b = binary.BigEndian.AppendUint64(b, uint64(w.job))
@@ -149,28 +149,27 @@ func readInstant(b []byte) instant {
 }
 
 var (
-	// errNoClaims: there is no record of claims.
 	errNoClaims = errors.New("the Lease has no record of claims")
-	// errClaimsForm: there is one, which must be left alone.
-	errClaimsForm = errors.New("the record of claims was written by another version")
+	// A record in an unknown format must not be replaced.
+	errClaimsFormat = errors.New("the record of claims was written by another version")
 )
 
-// decodeClaims reads the text of an annotation. Whatever encode cannot have written is an
-// error, since a record that was damaged must not make a firing free again.
+// decodeClaims is the inverse of encode. It rejects anything that encode cannot produce, because a
+// corrupt record must not free a firing.
 func decodeClaims(text string) (*claims, error) {
 	if text == "" {
 		return nil, errNoClaims
 	}
 	b, err := base64.RawStdEncoding.Strict().DecodeString(text)
 	switch {
-	case strings.ContainsAny(text, "\r\n"): // which the decoder passes over
+	case strings.ContainsAny(text, "\r\n"): // the decoder would ignore them
 		return nil, errors.New("the record of claims is damaged: it has line breaks")
 	case err != nil:
 		return nil, fmt.Errorf("the record of claims is damaged: %w", err)
 	case len(b) < claimsHeader:
 		return nil, errors.New("the record of claims is damaged: it is cut off")
-	case b[0] != claimsForm:
-		return nil, fmt.Errorf("%w: its form is %d, and %d is known", errClaimsForm, b[0], claimsForm)
+	case b[0] != claimsFormat:
+		return nil, fmt.Errorf("%w: its form is %d, and %d is known", errClaimsFormat, b[0], claimsFormat)
 	case (len(b)-claimsHeader)%markSize != 0:
 		return nil, errors.New("the record of claims is damaged: it is cut off")
 	}

@@ -57,7 +57,7 @@ func TestDecodeClaimsRefusesDamage(t *testing.T) {
 		"out of order":      encode(swapped),
 		"a job twice":       encode(slices.Concat(raw, raw[claimsHeader+markSize:])),
 	} {
-		if c, err := decodeClaims(text); err == nil || errors.Is(err, errNoClaims) || errors.Is(err, errClaimsForm) {
+		if c, err := decodeClaims(text); err == nil || errors.Is(err, errNoClaims) || errors.Is(err, errClaimsFormat) {
 			t.Errorf("%s: %+v, %v; want it to be damaged", name, c, err)
 		}
 	}
@@ -66,7 +66,7 @@ func TestDecodeClaimsRefusesDamage(t *testing.T) {
 	}
 	newer := slices.Clone(raw)
 	newer[0]++
-	if _, err := decodeClaims(encode(newer)); !errors.Is(err, errClaimsForm) {
+	if _, err := decodeClaims(encode(newer)); !errors.Is(err, errClaimsFormat) {
 		t.Errorf("another form: %v", err)
 	}
 }

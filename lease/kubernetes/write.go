@@ -15,31 +15,30 @@ import (
 )
 
 const (
-	// tries is how often in a row a write is tried that others overtake.
-	tries = 8
-	// retries is how often a write without an answer is tried once more.
-	retries = 2
-	// pauseMin and pauseMax bound the pauses between; the longest write pauses for less
-	// than two seconds.
+	// maxAttempts limits the attempts of a write that meets conflicts.
+	maxAttempts = 8
+	// maxLostRetries limits the retries of a write whose response was lost.
+	maxLostRetries = 2
+	// pauseMin and pauseMax bound the backoff between attempts, less than two seconds in total.
 	pauseMin, pauseMax = 10 * time.Millisecond, 400 * time.Millisecond
 )
 
-// request sends one request once the server wants to hear any. Credentials that are not
-// accepted are read again first, and are tried once more.
-func (s *Store) request(ctx context.Context, v verb, l *coordination.Lease) (answer, error) {
+// request sends one request, after any Retry-After has passed. After an authentication or TLS
+// failure it reloads the credentials, and retries once if they may have changed.
+func (s *Store) request(ctx context.Context, v verb, l *coordination.Lease) (response, error) {
 	if err := s.await(ctx, v); err != nil {
-		return answer{}, err
+		return response{}, err
 	}
 	s.mu.Lock()
 	c := s.client
 	s.mu.Unlock()
 	a, err := c.do(ctx, v, l)
-	if code(err) == http.StatusUnauthorized || untrusted(err) {
+	if code(err) == http.StatusUnauthorized || isTLSError(err) {
 		changed, bad := s.reload()
 		if bad != nil {
 			return a, fmt.Errorf("%w (%w)", err, bad)
 		}
-		if changed || c.credentials.plugin { // which was run again after a refusal
+		if changed || c.credentials.plugin { // a plugin runs again after a rejection
 			s.mu.Lock()
 			c = s.client
 			s.mu.Unlock()
@@ -50,13 +49,13 @@ func (s *Store) request(ctx context.Context, v verb, l *coordination.Lease) (ans
 	return a, err
 }
 
-// learn notes what an answer tells beside the object.
-func (s *Store) learn(a answer, err error) {
+// learn records the server's time and Retry-After from a response.
+func (s *Store) learn(a response, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	var r *refusal
+	var r *statusError
 	refused := errors.As(err, &r)
-	if err == nil || refused && r.reason != "" { // and not a proxy's
+	if err == nil || refused && r.reason != "" { // ignore the clock of a proxy
 		s.server.learn(a)
 	}
 	if refused && r.retryAfter > 0 {
@@ -64,7 +63,7 @@ func (s *Store) learn(a answer, err error) {
 	}
 }
 
-// await waits until the server wants requests again.
+// await waits until the server's Retry-After has passed.
 func (s *Store) await(ctx context.Context, v verb) error {
 	s.mu.Lock()
 	resume := s.resume
@@ -91,21 +90,20 @@ func (s *Store) read(ctx context.Context) (*coordination.Lease, error) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.saw(a.lease)
+	s.setLatest(a.lease)
 	s.settle(a.lease, number)
-	if s.writes == writes { // else it may be the state before
+	if s.writes == writes { // otherwise it may predate a write
 		s.current = a.lease
 	}
 	return a.lease, nil
 }
 
-// settle finds out by a state of the object what became of claims without an answer. mu
-// is held.
+// settle uses a state of the Lease to resolve claims whose responses were lost. mu is held.
 func (s *Store) settle(l *coordination.Lease, read uint64) {
 	if len(s.memory.lost) == 0 {
 		return
 	}
-	saw := seen{read: read}
+	saw := observation{read: read}
 	if l != nil {
 		saw.uid, saw.version = l.UID, l.ResourceVersion
 		saw.claims, _ = claimsOf(l)
@@ -113,41 +111,40 @@ func (s *Store) settle(l *coordination.Lease, read uint64) {
 	s.memory.settle(saw, s.now())
 }
 
-// change computes the object that is to replace the one that there is, nil for none. It
-// returns nil if that may stay. It is called anew for each try, and must not modify what
-// it is given.
+// change computes the new Lease from the current one, which is nil if there is none. It returns nil
+// if no write is needed. It is called for each attempt, and must not modify its argument.
 type change func(*coordination.Lease) (*coordination.Lease, error)
 
-// basis is the state of the object that the first try of a write is computed from.
+// basis selects the Lease from which the first attempt of a write is computed.
 type basis struct {
-	given  bool // lease, even if it is nil
+	given  bool // use lease, even if it is nil
 	lease  *coordination.Lease
-	cached bool // the newest that is known, if any; else it is read
+	cached bool // use Store.current if it is set; otherwise read
 }
 
-// lostWrite is called when the answer to a write was lost.
+// lostWrite is called with mu held when the response to a write was lost.
 type lostWrite func(replaced *coordination.Lease)
 
-// write changes the object, and returns it as it is then. Whoever else changes it
-// meanwhile makes it compute the change again.
-func (s *Store) write(ctx context.Context, u urgency, from basis, do change, lost lostWrite) (*coordination.Lease, error) {
+// write applies a change and returns the resulting Lease. It recomputes the change after a
+// conflict.
+func (s *Store) write(ctx context.Context, u priority, from basis, do change, lost lostWrite) (*coordination.Lease, error) {
 	pause := pauseMin
-	broken := 0
+	lostRetries := 0
 	for try := 1; ; try++ {
 		l, err := s.try(ctx, u, from, do, lost)
 		if err == nil {
 			return l, nil
 		}
-		again := overtaken(err)
+		again := isConflict(err)
 		if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
-			// It ran into its own limit, and the caller has time for another one.
+			// Only this attempt timed out; the caller has time for another.
 			again = true
 			try--
-		} else if broken < retries && ctx.Err() == nil && ambiguous(err) && !errors.Is(err, lease.ErrLost) && !errors.Is(err, lease.ErrHeld) {
+		} else if lostRetries < maxLostRetries && ctx.Err() == nil && ambiguous(err) && !errors.Is(err, lease.ErrLost) && !errors.Is(err, lease.ErrHeld) {
 			again = true
-			broken++
+			lostRetries++
 		}
-		if !again || try == tries || lease.Sleep(ctx, pause/2+rand.N(pause/2)) != nil { //nolint:gosec // spreads attempts and keeps no secret
+		if !again || try == maxAttempts || lease.Sleep(ctx, pause/2+rand.N(pause/2)) != nil { //nolint:gosec // not used for security
 			return nil, err
 		}
 		pause = min(2*pause, pauseMax)
@@ -155,22 +152,22 @@ func (s *Store) write(ctx context.Context, u urgency, from basis, do change, los
 	}
 }
 
-// overtaken reports whether somebody else changed, created or deleted the object before a
-// write.
-func overtaken(err error) bool {
-	r := (*refusal)(nil)
+// isConflict reports whether another process changed, created or deleted the Lease before a write.
+func isConflict(err error) bool {
+	r := (*statusError)(nil)
 	return errors.As(err, &r) && (r.code == http.StatusConflict || r.code == http.StatusNotFound && r.verb == update)
 }
 
-// limit bounds one try, so that no request that hangs keeps the others from theirs.
-func (s *Store) limit(u urgency) time.Duration {
+// attemptTimeout keeps a hanging request from blocking other writes.
+func (s *Store) attemptTimeout(u priority) time.Duration {
 	if u == urgent {
 		return max(s.cfg.RenewDeadline/2, time.Second)
 	}
 	return max(s.cfg.RenewDeadline/3, time.Second)
 }
 
-// compute returns the object that is to replace one, nil if that may stay.
+// compute applies a change and fits the result to the size limit. It returns nil if no write is
+// needed.
 func (s *Store) compute(before *coordination.Lease, do change) (*coordination.Lease, error) {
 	next, err := do(before)
 	if err != nil || next == nil {
@@ -182,21 +179,21 @@ func (s *Store) compute(before *coordination.Lease, do change) (*coordination.Le
 	return next, nil
 }
 
-// try changes the object if nobody else does at the same time.
-func (s *Store) try(ctx context.Context, u urgency, from basis, do change, lost lostWrite) (*coordination.Lease, error) {
+// try makes one attempt of a write.
+func (s *Store) try(ctx context.Context, u priority, from basis, do change, lost lostWrite) (*coordination.Lease, error) {
 	v := update
 	if from.given && from.lease == nil {
 		v = create
 	}
-	// Whoever has to wait for the server leaves the turn to others.
+	// Do not hold the lock while waiting for Retry-After.
 	if err := s.await(ctx, v); err != nil {
 		return nil, err
 	}
-	if err := s.turns.take(ctx, u); err != nil {
+	if err := s.writeLock.lock(ctx, u); err != nil {
 		return nil, unsent{fmt.Errorf("other writes to the Lease are under way: %w", err)}
 	}
-	defer s.turns.give()
-	ctx, cancel := context.WithTimeout(ctx, s.limit(u))
+	defer s.writeLock.unlock()
+	ctx, cancel := context.WithTimeout(ctx, s.attemptTimeout(u))
 	defer cancel()
 
 	before, known := from.lease, from.given
@@ -241,7 +238,7 @@ func (s *Store) try(ctx context.Context, u urgency, from basis, do change, lost 
 		}
 		return nil, err
 	}
-	s.saw(a.lease)
+	s.setLatest(a.lease)
 	s.settle(a.lease, math.MaxUint64)
 	s.current = a.lease
 	return a.lease, nil

@@ -11,8 +11,8 @@ import (
 
 func TestRenewalsGoFirst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var turns turns
-		if err := turns.take(t.Context(), patient); err != nil {
+		var writes writeLock
+		if err := writes.lock(t.Context(), normal); err != nil {
 			t.Fatal(err)
 		}
 		var (
@@ -20,33 +20,33 @@ func TestRenewalsGoFirst(t *testing.T) {
 			order []string
 			wg    sync.WaitGroup
 		)
-		wait := func(ctx context.Context, name string, u urgency) {
+		wait := func(ctx context.Context, name string, u priority) {
 			wg.Go(func() {
-				if turns.take(ctx, u) != nil {
+				if writes.lock(ctx, u) != nil {
 					return
 				}
 				mu.Lock()
 				order = append(order, name)
 				mu.Unlock()
-				turns.give()
+				writes.unlock()
 			})
 			synctest.Wait() // it stands in line
 		}
 		given, giveUp := context.WithCancel(t.Context())
-		wait(t.Context(), "claim 1", patient)
-		wait(given, "claim given up", patient)
+		wait(t.Context(), "claim 1", normal)
+		wait(given, "claim given up", normal)
 		wait(given, "renewal given up", urgent)
-		wait(t.Context(), "claim 2", patient)
+		wait(t.Context(), "claim 2", normal)
 		wait(t.Context(), "renewal 1", urgent)
 		wait(t.Context(), "renewal 2", urgent)
 		giveUp()
 		synctest.Wait()
-		turns.give()
+		writes.unlock()
 		wg.Wait()
 		if want := []string{"renewal 1", "renewal 2", "claim 1", "claim 2"}; !slices.Equal(order, want) {
 			t.Errorf("the turns went to %q, want %q", order, want)
 		}
-		if err := turns.take(t.Context(), urgent); err != nil {
+		if err := writes.lock(t.Context(), urgent); err != nil {
 			t.Errorf("afterwards the turn is not free: %v", err)
 		}
 	})
@@ -56,9 +56,9 @@ func TestRenewalsGoFirst(t *testing.T) {
 // the turn is never lost.
 func TestTurnsAreNeitherSharedNorLost(t *testing.T) {
 	var (
-		turns turns
-		inner int // guarded by the turn: the race detector sees two
-		wg    sync.WaitGroup
+		writes writeLock
+		inner  int // guarded by the turn: the race detector sees two
+		wg     sync.WaitGroup
 	)
 	for i := range 8 {
 		wg.Go(func() {
@@ -67,13 +67,13 @@ func TestTurnsAreNeitherSharedNorLost(t *testing.T) {
 				if n%3 == 0 {
 					go cancel()
 				}
-				err := turns.take(ctx, i%2 == 0)
+				err := writes.lock(ctx, i%2 == 0)
 				if err == nil {
 					if inner++; inner != 1 {
 						t.Errorf("%d have the turn", inner)
 					}
 					inner--
-					turns.give()
+					writes.unlock()
 				} else if !errors.Is(err, context.Canceled) {
 					t.Error(err)
 				}
@@ -82,7 +82,7 @@ func TestTurnsAreNeitherSharedNorLost(t *testing.T) {
 		})
 	}
 	wg.Wait()
-	if turns.busy {
+	if writes.busy {
 		t.Error("nobody has given the turn back")
 	}
 }
