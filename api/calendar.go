@@ -10,7 +10,7 @@ type Calendar struct {
 	Firings []CalendarFiring `json:"firings"` // by time
 	// Frequent names the jobs that are left out, because they fire more than 24 times a day.
 	Frequent []string `json:"frequent"`
-	// Truncated: there are more firings than the answer can have.
+	// Truncated is set if firings were omitted to limit the size of the response.
 	Truncated bool `json:"truncated,omitempty"`
 }
 

@@ -17,17 +17,17 @@ const (
 	StepFailed    = "failed"   // no attempt is left, or it was cancelled
 	StepUnknown   = "unknown"  // it started on a node that does not answer
 	StepLost      = "lost"     // its result is not known, and no attempt is left
-	StepSkipped   = "skipped"  // it does not run, and that is no failure
+	StepSkipped   = "skipped"  // it does not run, which is not a failure
 	StepBlocked   = "blocked"  // a job before it did not succeed
 	StepMissed    = "missed"   // it could not run
 )
 
-// Chain is the answer to GET /jobs/{name}/chain: one round of the chain to which a job belongs.
+// Chain is the response to GET /jobs/{name}/chain: one round of the chain to which a job belongs.
 type Chain struct {
 	Name   string    `json:"name"`            // of its first job
 	DAG    string    `json:"dag,omitempty"`   // of which that job is a task
 	Firing Instant   `json:"firing,omitzero"` // with which the round began; absent before the first
-	Rounds []Instant `json:"rounds"`          // those that are known, the newest first
+	Rounds []Instant `json:"rounds"`          // start times of the known rounds, newest first
 	Steps  []Step    `json:"steps"`           // in the order in which they run
 }
 
@@ -42,7 +42,7 @@ type Step struct {
 	// Node and StartedAt are those of its newest attempt, also while that runs.
 	Node      string  `json:"node,omitempty"`
 	StartedAt Instant `json:"started_at,omitzero"`
-	// Approval: the job runs no command, and waits for a decision.
+	// Approval is set if the job waits for a decision instead of running a command.
 	Approval bool `json:"approval,omitempty"`
 }
 
@@ -70,8 +70,8 @@ const (
 // DecisionRequest is the body of POST /jobs/{name}/decision.
 type DecisionRequest struct {
 	Decision string  `json:"decision"`         // Approve or Reject
-	Reason   string  `json:"reason,omitempty"` // for people: at most 500 characters
-	By       string  `json:"by,omitempty"`     // who; the name of the token by default. At most 100 characters
+	Reason   string  `json:"reason,omitempty"` // free text, at most 500 characters
+	By       string  `json:"by,omitempty"`     // who decides, at most 100 characters; default: the token's name
 	Firing   Instant `json:"firing,omitzero"`  // of the round; the oldest that waits by default
 }
 

@@ -26,12 +26,12 @@ const CommandLine = "yacron2/"
 
 const (
 	dialTimeout   = 5 * time.Second
-	answerTimeout = time.Minute // until an answer begins: an agent may be frozen
-	maxAnswerSize = 256 << 20   // far beyond the answer of ten thousand jobs
+	answerTimeout = time.Minute // for the response headers; an agent may be frozen
+	maxAnswerSize = 256 << 20   // far more than ten thousand jobs need
 	maxErrorSize  = 64 << 10
 )
 
-// ClientConfig says where an agent is and how to talk to it.
+// ClientConfig holds an agent's address and the credentials for it.
 type ClientConfig struct {
 	// Address is http://HOST:PORT, https://HOST:PORT or unix:///PATH; HOST:PORT alone means http. HTTP(S)
 	// addresses may include a reverse proxy's path prefix. "" means DefaultAddress.
@@ -46,7 +46,7 @@ type ClientConfig struct {
 
 // Client talks to one agent. It is safe for concurrent use.
 type Client struct {
-	address string // as configured, for people
+	address string // as configured, for messages
 	base    string // URL without a final slash
 	token   string
 	program string // for the header User-Agent
@@ -217,8 +217,8 @@ func get[T any](ctx context.Context, c *Client, path string) (T, error) {
 	return answer, nil
 }
 
-// do sends a request and returns the body of a successful answer. Other answers are
-// an *Error, no answer is an *UnreachableError.
+// do sends a request and returns the response body. An unsuccessful response is an *Error, and a
+// connection failure an *UnreachableError.
 func (c *Client) do(ctx context.Context, method, path, accept string) ([]byte, error) {
 	return c.send(ctx, method, path, accept, nil)
 }

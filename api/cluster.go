@@ -6,7 +6,7 @@ import (
 	"maps"
 )
 
-// Cluster is the answer to GET /cluster: the cluster as the answering node sees it.
+// Cluster is the response to GET /cluster: the cluster as the answering node sees it.
 // While Enabled is false only Enabled, Peers and Error are on the wire.
 type Cluster struct {
 	Enabled  bool   `json:"enabled"`
@@ -38,10 +38,10 @@ type Cluster struct {
 
 	// The rest is absent where it does not apply.
 
-	// Error says why a configured cluster does not take part.
+	// Error is why this node could not join its configured cluster.
 	Error      string   `json:"error,omitempty"`
 	InstanceID string   `json:"instance_id,omitempty"` // of this process
-	Stopping   bool     `json:"stopping,omitempty"`    // this node hands over
+	Stopping   bool     `json:"stopping,omitempty"`    // this node is shutting down
 	Tags       []string `json:"tags,omitempty"`        // cluster.tags of this node (gossip)
 	// Agreeing counts the nodes in mutual agreement, including this one. Quorum is based on this count,
 	// which is not the number of peers with status agreed.
@@ -91,8 +91,7 @@ type Peer struct {
 	InstanceID string   `json:"instance_id,omitempty"`
 	Stopping   bool     `json:"stopping,omitempty"`
 	Tags       []string `json:"tags,omitempty"`
-	// Clock compares the peer's clock with that of the answering node. Versions that
-	// can't be asked for the time have none.
+	// Clock is the peer's offset from this node's clock; absent if its version does not report it.
 	Clock *Clock `json:"clock,omitempty"`
 	// CertificateExpires is the expiry time of the certificate that the peer last presented.
 	CertificateExpires Instant `json:"certificate_expires,omitzero"`
@@ -108,15 +107,15 @@ type Peer struct {
 type ToldMember struct {
 	NodeName   string `json:"node_name"`
 	InstanceID string `json:"instance_id"`
-	Agreed     bool   `json:"agreed"` // the teller has it as agreed
+	Agreed     bool   `json:"agreed"` // the reporting peer agrees with it
 	Stopping   bool   `json:"stopping,omitempty"`
 }
 
 // Clock is a peer's clock offset, positive if the peer is ahead. Times are in seconds.
 type Clock struct {
 	Ahead  float64 `json:"ahead"`  // negative: behind
-	Within float64 `json:"within"` // how far off Ahead may be, at most
-	// Excessive: the clocks are further apart than claims of firings allow.
+	Within float64 `json:"within"` // maximum error of Ahead
+	// Excessive is set if the offset is larger than claims tolerate.
 	Excessive bool `json:"excessive"`
 }
 
@@ -202,7 +201,7 @@ type Differences struct {
 	Missing []string     `json:"missing,omitempty"` // jobs that it does not have
 	Extra   []string     `json:"extra,omitempty"`   // jobs that only it has
 	Changed []ChangedJob `json:"changed,omitempty"`
-	Error   string       `json:"error,omitempty"` // why that is not known
+	Error   string       `json:"error,omitempty"` // why the comparison failed
 }
 
 // ChangedJob is a job that is configured differently on another node.

@@ -10,7 +10,7 @@ import (
 
 // The states of the configuration.
 const (
-	ConfigLoaded = "loaded" // what the files say is in effect
+	ConfigLoaded = "loaded" // the current files are in effect
 	ConfigFailed = "failed" // the newest files have errors, and an older configuration is in effect
 )
 
@@ -18,11 +18,11 @@ const (
 // to load the configuration.
 type ConfigStatus struct {
 	State string `json:"state"`
-	// Trigger says what asked for the newest attempt: start, signal, api, file, check.
+	// Trigger is the cause of the latest attempt: start, signal, api, file or check.
 	Trigger  string    `json:"trigger"`
-	By       string    `json:"by,omitempty"` // who, by the API
+	By       string    `json:"by,omitempty"` // who requested it through the API
 	At       Instant   `json:"at"`           // of the newest attempt
-	LoadedAt Instant   `json:"loaded_at"`    // since when the configuration in effect is
+	LoadedAt Instant   `json:"loaded_at"`    // when the active configuration was loaded
 	JobSetID string    `json:"job_set_id"`
 	Jobs     int       `json:"jobs"`
 	Reloads  int       `json:"reloads"`  // successful ones since the start

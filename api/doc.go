@@ -1,7 +1,7 @@
-// Package api holds the wire types of an agent's HTTP interface and a client for it.
-// The agent answers with these types, so what the client reads is what it wrote.
+// Package api holds the wire types of an agent's HTTP API and a client for it. The agent encodes
+// its responses from the same types.
 //
-// JSON keys are snake_case but for a few that are older than that rule. Instants are
-// RFC 3339 with the offset +00:00, durations are seconds as numbers. Where a key may
-// be null it is present with that value; where it may be absent its comment says so.
+// JSON keys are snake_case, except for a few in camelCase. Instants are RFC 3339 with the offset
+// +00:00, and durations are numbers of seconds. A key that may be null is always present; one that
+// may be absent is documented as such.
 package api

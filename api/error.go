@@ -23,7 +23,7 @@ type Error struct {
 	Body         string // text of the answer, at most 64 KiB
 }
 
-// Error returns what the agent said, or what its status code stands for.
+// Error returns the request, the agent's message and the status code.
 func (e *Error) Error() string {
 	return fmt.Sprintf("%s %s: %s (%d)", e.Method, e.Path, e.Message(), e.StatusCode)
 }

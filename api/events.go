@@ -63,9 +63,9 @@ type Event struct {
 	Lost *int `json:"lost,omitempty"`
 }
 
-// Role is what this node is in its cluster.
+// Role is this node's state in its cluster.
 type Role struct {
-	Enabled  bool       `json:"enabled"` // a cluster takes part
+	Enabled  bool       `json:"enabled"` // the node is part of a cluster
 	Leader   NullString `json:"leader"`
 	IsLeader bool       `json:"is_leader"`
 	Quorate  bool       `json:"quorate"`
@@ -75,7 +75,7 @@ type Role struct {
 	ConflictNames       []string `json:"conflict_names,omitempty"`
 	ConflictingSizes    []int    `json:"conflicting_sizes,omitempty"`
 	ConflictingPolicies []string `json:"conflicting_policies,omitempty"`
-	Error               string   `json:"error,omitempty"` // why a configured cluster does not take part
+	Error               string   `json:"error,omitempty"` // why the node could not join its configured cluster
 }
 
 // Member is a peer whose status changed, or whose clock skew exceeded the limit or recovered.
@@ -91,8 +91,8 @@ type Member struct {
 // Reload is the result of an attempt to load the configuration.
 type Reload struct {
 	State    string `json:"state"`        // loaded or failed
-	Trigger  string `json:"trigger"`      // what asked for it
-	By       string `json:"by,omitempty"` // who, by the API
+	Trigger  string `json:"trigger"`      // as in ConfigStatus
+	By       string `json:"by,omitempty"` // who requested it through the API
 	JobSetID string `json:"job_set_id"`
 	Jobs     int    `json:"jobs"`
 	Errors   int    `json:"errors"`
@@ -101,7 +101,7 @@ type Reload struct {
 
 // EventFilter says which events to follow.
 type EventFilter struct {
-	Job   string   // "": of all jobs, and those that are of none
+	Job   string   // "": all events, including those without a job
 	Kinds []string // empty: all
 	// After resumes after the event with this ID, replaying later events that the agent still retains. ""
 	// starts with new events.

@@ -10,8 +10,7 @@ var signalNames = map[int]string{
 	24: "SIGXCPU", 25: "SIGXFSZ", 31: "SIGSYS",
 }
 
-// ExitText returns the exit code of a run as people read it: the name of the signal that
-// ended the process, otherwise the number.
+// ExitText formats an exit code: the name of the signal that ended the process, or else the number.
 func ExitText(code int) string {
 	if name := signalNames[-code]; name != "" {
 		return name

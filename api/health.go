@@ -8,7 +8,7 @@ import (
 	"net/http"
 )
 
-// Health is the JSON answer to GET /health and GET /ready.
+// Health is the JSON response to GET /health and GET /ready.
 type Health struct {
 	OK     bool   `json:"ok"`
 	Reason string `json:"reason,omitempty"` // why not

@@ -95,7 +95,7 @@ func (s NullString) MarshalJSON() ([]byte, error) {
 			return encode(string(s))
 		}
 	}
-	return []byte(`"` + s + `"`), nil // as nearly all of them
+	return []byte(`"` + s + `"`), nil // common case: nothing to escape
 }
 
 // UnmarshalJSON implements json.Unmarshaler.

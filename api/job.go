@@ -137,7 +137,7 @@ type Missed struct {
 	Node string `json:"node,omitempty"`
 }
 
-// Runs is the answer to GET /jobs/{name}/runs.
+// Runs is the response to GET /jobs/{name}/runs.
 type Runs struct {
 	Name  string `json:"name"`
 	Runs  []Run  `json:"runs"` // 50 at most, oldest first
@@ -192,7 +192,7 @@ func StatsOf(runs []Run) Stats {
 		s.LastDuration = nil
 		if r.Outcome == OutcomeLost {
 			s.Lost++
-			continue // its end is a guess
+			continue // its end time is unknown
 		}
 		if s.LastDuration = r.Duration; r.Duration == nil {
 			continue
@@ -232,7 +232,7 @@ func (s *Stats) rate() {
 	}
 }
 
-// JobSetID is the JSON answer to GET /job-set-id.
+// JobSetID is the JSON response to GET /job-set-id.
 type JobSetID struct {
 	JobSetID string `json:"job_set_id"` // v1: and 64 hex digits
 	Jobs     int    `json:"jobs"`       // number of configured jobs

@@ -22,12 +22,12 @@ const (
 // Reasons for a log stream to end, other than the end of the run.
 const (
 	LogEndNoOutput = "no-output" // the job has never run
-	LogEndRunning  = "running"   // the run goes on, but only what there was was asked for, or it is on another node
+	LogEndRunning  = "running"   // the run is still active, but was not followed or is on another node
 )
 
 // LogLine is one captured line.
 type LogLine struct {
-	ID     string `json:"-"`      // to go on after it, see LogsAfter
+	ID     string `json:"-"`      // for resuming with LogsAfter
 	Stream string `json:"stream"` // stdout or stderr
 	Line   string `json:"line"`   // without the newline
 	// At is when the line was printed; absent if it is not known.
@@ -37,7 +37,7 @@ type LogLine struct {
 // LogEnd marks the end of a run's output.
 type LogEnd struct {
 	Reason string `json:"reason,omitempty"`
-	// Node is set if the run is that of another node than the one asked.
+	// Node is set if the run is on another node.
 	Node string `json:"node,omitempty"`
 }
 
@@ -83,7 +83,7 @@ func (c *Client) logs(ctx context.Context, path, id string, take func(LogLine) e
 			}
 			return io.EOF
 		}
-		return nil // of a later version
+		return nil // ignore events added by later versions
 	})
 	return end, err
 }
@@ -141,7 +141,7 @@ func (c *Client) events(ctx context.Context, path, after string, take func(messa
 			continue
 		}
 		err := take(m)
-		m = message{id: m.id} // an id stands until the next one
+		m = message{id: m.id} // an ID applies until the next one
 		switch {
 		case errors.Is(err, io.EOF):
 			return nil

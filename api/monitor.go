@@ -28,7 +28,7 @@ type AgentLine struct {
 // MonitorFilter says which lines to follow.
 type MonitorFilter struct {
 	Level string // the lowest; "": info
-	Last  int    // so many of the lines before now come first, as far as they are kept
+	Last  int    // number of retained lines to replay first
 	// After resumes after the line with this ID, replaying later lines that the agent still retains. It
 	// overrides Last.
 	After string

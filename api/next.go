@@ -15,8 +15,8 @@ type Next struct {
 	Schedule string     `json:"schedule"`
 	Timezone NullString `json:"timezone"`
 	Firings  []Firing   `json:"firings"`
-	// ConcurrencyPolicy says what becomes of a firing while the job still runs: Allow,
-	// Forbid or Replace; "" from an older agent.
+	// ConcurrencyPolicy applies to a firing while the job is running: Allow, Forbid or Replace; ""
+	// from an older agent.
 	ConcurrencyPolicy string `json:"concurrencyPolicy"`
 	// Owed holds past firings that are still to run, as in Job.
 	Owed *Owed `json:"owed,omitempty"`

@@ -5,7 +5,7 @@ import (
 	"net/url"
 )
 
-// RunOutput is the answer to GET /jobs/{name}/runs/{id}/output: the last lines that a run of
+// RunOutput is the response to GET /jobs/{name}/runs/{id}/output: the last lines that a run of
 // any node has printed.
 type RunOutput struct {
 	RunID string    `json:"run_id"`
@@ -22,7 +22,7 @@ func (o RunOutput) MarshalJSON() ([]byte, error) {
 	return encode(runOutputWire(o))
 }
 
-// Output returns the last lines that a run has printed, on whatever node that was.
+// Output returns the last lines of output of a run on any node.
 func (c *Client) Output(ctx context.Context, job, run string) (RunOutput, error) {
 	return get[RunOutput](ctx, c, jobPath(job, "runs/"+url.PathEscape(run)+"/output", nil))
 }

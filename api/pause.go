@@ -16,7 +16,7 @@ type Pause struct {
 	By    NullString `json:"by"`
 	// Warning is set in the answer to a new pause that is in effect but was not stored.
 	Warning string `json:"warning,omitempty"`
-	// Everywhere: the pause holds on all nodes of the cluster.
+	// Everywhere is set if the pause applies to all nodes of the cluster.
 	Everywhere bool `json:"everywhere,omitempty"`
 	// Match is set if the pause holds for all jobs whose names match this pattern.
 	Match string `json:"match,omitempty"`
@@ -38,12 +38,12 @@ func (p ClusterPause) MarshalJSON() ([]byte, error) {
 	return encode(clusterPauseWire(p))
 }
 
-// PauseRequest is the body of POST /jobs/{name}/pause. All of it may be left out.
+// PauseRequest is the body of POST /jobs/{name}/pause. All fields are optional.
 type PauseRequest struct {
-	// Seconds is how long; nil means an hour. At most 30 days.
+	// Seconds is the length of the pause, at most 30 days; nil means one hour.
 	Seconds *float64 `json:"seconds,omitempty"`
-	Note    string   `json:"note,omitempty"` // why, for people: at most 500 characters
-	By      string   `json:"by,omitempty"`   // who; the name of the token by default. At most 100 characters
+	Note    string   `json:"note,omitempty"` // the reason, at most 500 characters
+	By      string   `json:"by,omitempty"`   // who pauses, at most 100 characters; default: the token's name
 }
 
 // Pause keeps a job from firing on the agent asked, in place of an earlier pause.

@@ -10,8 +10,8 @@ type ReportAnswer struct {
 	Answer    string `json:"answer"`    // of the receiver, or why the report did not arrive
 }
 
-// TestReports lets the agent asked send a test to each receiver that a job has for its reports, and
-// returns their answers. It takes up to a minute. Agents older than 0.2 answer 404.
+// TestReports makes the agent send a test report to each of a job's receivers, and returns the
+// results. It takes up to a minute. Agents older than 0.2 respond with 404.
 func (c *Client) TestReports(ctx context.Context, job string) ([]ReportAnswer, error) {
 	return post[[]ReportAnswer](ctx, c, jobPath(job, "test-reports", nil), nil)
 }

@@ -5,13 +5,12 @@ import (
 	"net/url"
 )
 
-// SchedulePreview is the answer to GET /schedule/next: when a schedule that no job has
-// would fire.
+// SchedulePreview is the response to GET /schedule/next: when a given schedule would fire.
 type SchedulePreview struct {
-	Schedule string `json:"schedule"` // in single blanks; the map form as its fields
+	Schedule string `json:"schedule"` // with single spaces; the map form as its fields
 	// Canonical is the same for all spellings of one schedule; it is not meant to be parsed.
 	Canonical string     `json:"canonical"`
-	Timezone  NullString `json:"timezone"` // null: the agent does not know the name of its own
+	Timezone  NullString `json:"timezone"` // null if the agent's local zone has no known name
 	Firings   []Firing   `json:"firings"`
 	Warnings  []Problem  `json:"warnings"`   // key, message and hint
 	Jobs      []string   `json:"jobs"`       // that have the same schedule in the same zone; the first 100
@@ -34,8 +33,8 @@ type ScheduleError struct {
 	Problems []Problem `json:"problems,omitempty"`
 }
 
-// SchedulePreview returns when a schedule would fire. The query has what a job would say of
-// it (schedule, or minute to year; timezone, utc, dayMatch), and n and from as for Next.
+// SchedulePreview returns when a schedule would fire. The query takes a job's keys (schedule, or
+// minute to year; timezone, utc, dayMatch), the number of firings n, and the start time from.
 func (c *Client) SchedulePreview(ctx context.Context, query url.Values) (SchedulePreview, error) {
 	return get[SchedulePreview](ctx, c, "/schedule/next?"+query.Encode())
 }

@@ -6,14 +6,14 @@ import (
 	"strings"
 )
 
-// ScopeCluster is the value of the parameter scope of requests about all nodes of the
-// cluster, and of the header HeaderScope of the answers to them.
+// ScopeCluster is the value of the scope parameter in requests that cover all nodes. The response
+// repeats it in the header HeaderScope.
 const (
 	ScopeCluster = "cluster"
 	HeaderScope  = "Yacron2-Scope"
 )
 
-// ErrNodeOnly says that an agent is of a version that answers for its own node only.
+// ErrNodeOnly means that the agent's version does not support cluster scope.
 var ErrNodeOnly = errors.New("the agent is too old to answer for all nodes of the cluster")
 
 // AllNodes returns a client whose Jobs, Job, Runs, Why, Logs and Events cover all nodes of the cluster
@@ -54,6 +54,6 @@ type RunningRun struct {
 	Attempt   int     `json:"attempt"`         // from 1
 	By        string  `json:"by,omitempty"`    // as in Run
 	Firing    Instant `json:"firing,omitzero"` // scheduled instant; absent if there is none
-	// Unreachable: the node cannot be reached, so that the run may have ended.
+	// Unreachable is set if the node cannot be reached. The run may have ended.
 	Unreachable bool `json:"unreachable,omitempty"`
 }

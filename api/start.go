@@ -16,7 +16,7 @@ const (
 	StartFailed  = "failed"  // nothing runs, for the reason given
 )
 
-// Start is the answer to POST /jobs/{name}/start.
+// Start is the response to POST /jobs/{name}/start.
 type Start struct {
 	State string `json:"state"` // started, waiting or failed
 	// RunID is that of the run in the history; "" if concurrencyPolicy prevented it, and
@@ -76,7 +76,7 @@ func (c *Client) start(ctx context.Context, path string) (Start, error) {
 	switch {
 	case err != nil:
 		return Start{}, err
-	case len(body) == 0: // an older agent, which says only that it took the request
+	case len(body) == 0: // older agents respond without a body
 		return Start{State: StartStarted}, nil
 	}
 	var start Start

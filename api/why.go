@@ -6,13 +6,13 @@ import (
 	"time"
 )
 
-// Why is the answer to GET /jobs/{name}/why: what became of the job's recent firings on
-// the answering node, and what would become of one that was due now. For all nodes, it has
-// their runs and missed firings, and the verdicts of the answering node.
+// Why is the response to GET /jobs/{name}/why: this node's decisions on the job's recent firings,
+// and on one that would be due now. With cluster scope, it also has the runs and missed firings of
+// all nodes.
 type Why struct {
 	Name string `json:"name"`
 	Node string `json:"node"`
-	// Now is the verdict on a firing due now; absent if the question names an instant.
+	// Now is the verdict on a firing due now; absent if the request names an instant.
 	Now *WhyNow `json:"now,omitempty"`
 	// Owed is that of Job.
 	Owed *Owed `json:"owed,omitempty"`
@@ -36,8 +36,8 @@ type WhyNow struct {
 
 // Decision is the outcome of one firing, or of consecutive firings with the same outcome.
 type Decision struct {
-	First   Instant    `json:"first"`  // oldest of the row; null for @reboot
-	Firing  Instant    `json:"firing"` // newest of the row
+	First   Instant    `json:"first"`  // oldest of the firings; null for @reboot
+	Firing  Instant    `json:"firing"` // newest of the firings
 	Count   int        `json:"count"`
 	At      Instant    `json:"at"` // when the newest was decided
 	Trigger string     `json:"trigger"`
@@ -57,7 +57,7 @@ func (w Why) MarshalJSON() ([]byte, error) {
 	return encode(whyWire(w))
 }
 
-// Why asks what became of a job's firings; a zero instant asks for all that is known.
+// Why returns the decisions on a job's firing at an instant, or on all known firings if at is zero.
 func (c *Client) Why(ctx context.Context, job string, at time.Time) (Why, error) {
 	var query url.Values
 	if !at.IsZero() {

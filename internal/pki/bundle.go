@@ -10,8 +10,7 @@ import (
 	"strings"
 )
 
-// ErrEncryptedKey says that a private key needs a passphrase, which an agent has
-// nobody to ask for.
+// ErrEncryptedKey means that a private key needs a passphrase, which an agent cannot prompt for.
 var ErrEncryptedKey = errors.New("the private key is encrypted: an agent can not read it")
 
 // Bundle is what one PEM file holds, in the order of the file.
@@ -20,9 +19,8 @@ type Bundle struct {
 	Keys         []crypto.Signer
 }
 
-// ParseBundle reads the text of a PEM file. Unlike the readers of the standard library
-// it passes over nothing but parameters and comments: a block that is cut off, broken
-// or of another kind is an error.
+// ParseBundle parses a PEM file. Unlike the standard library, it skips only parameters and
+// comments: a truncated, corrupt or unknown block is an error.
 func ParseBundle(data []byte) (*Bundle, error) {
 	b := &Bundle{}
 	for {
@@ -90,8 +88,7 @@ func parseKey(block *pem.Block) (crypto.Signer, error) {
 	return signer, nil
 }
 
-// Leaf returns the certificate that a process with this file would show as its own: the
-// first one, unless it is an authority. Nil if there is none.
+// Leaf returns the first certificate, or nil if there is none or it is a CA.
 func (b *Bundle) Leaf() *x509.Certificate {
 	if len(b.Certificates) == 0 || b.Certificates[0].IsCA {
 		return nil

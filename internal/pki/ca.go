@@ -11,22 +11,21 @@ import (
 	"time"
 )
 
-// ErrNotCA says that a loaded certificate may not sign others.
+// ErrNotCA means that a certificate may not sign others.
 var ErrNotCA = errors.New("not a certificate authority")
 
-// CAOptions describes a certificate authority to be made.
+// CAOptions holds the parameters of NewCA.
 type CAOptions struct {
-	CommonName          string    // shown to people; required
+	CommonName          string    // required
 	NotBefore, NotAfter time.Time // required
 }
 
-// CA is a certificate authority that can issue.
+// CA is a certificate authority with its private key.
 type CA struct {
 	Pair
 }
 
-// NewCA makes a self-signed authority with a fresh key. It signs leaf certificates
-// only: it can not make further authorities.
+// NewCA creates a self-signed CA with a new key. It can sign only leaf certificates.
 func NewCA(o CAOptions) (*CA, error) {
 	if o.CommonName == "" {
 		return nil, errors.New("a certificate authority needs a common name")
@@ -47,9 +46,8 @@ func NewCA(o CAOptions) (*CA, error) {
 	return &CA{Pair: *pair}, nil
 }
 
-// LoadCA reads an authority from its PEM files, which need not have been made by
-// this package: any key type of crypto/x509 will do. The error says which file is
-// wrong, and is ErrNotCA for a certificate that may not sign.
+// LoadCA reads a CA from PEM files, with any key type that crypto/x509 supports. An error names the
+// file, and wraps ErrNotCA if the certificate may not sign.
 func LoadCA(certFile, keyFile string) (*CA, error) {
 	certPEM, err := os.ReadFile(certFile)
 	if err != nil {

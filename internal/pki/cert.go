@@ -18,7 +18,7 @@ import (
 
 // CertOptions describes a node's certificate.
 type CertOptions struct {
-	CommonName          string    // shown to people; verification looks at the two lists below only
+	CommonName          string    // for display; verification uses only DNSNames and IPs
 	DNSNames            []string  // host names by which others reach the node
 	IPs                 []net.IP  // addresses by which others reach the node
 	NotBefore, NotAfter time.Time // required
@@ -30,8 +30,7 @@ type Pair struct {
 	Key         crypto.Signer
 }
 
-// Issue makes a certificate with a fresh key for one node, fit for the server's and
-// for the client's end of a session.
+// Issue creates a node certificate with a new key, valid for server and client authentication.
 func (ca *CA) Issue(o CertOptions) (*Pair, error) {
 	if o.CommonName == "" && len(o.DNSNames) == 0 && len(o.IPs) == 0 {
 		return nil, errors.New("a certificate needs a name")
@@ -82,7 +81,7 @@ func sign(template *x509.Certificate, ca *CA) (*Pair, error) {
 	return &Pair{Certificate: cert, Key: key}, nil
 }
 
-// TLS returns the pair in the form that crypto/tls presents to others.
+// TLS converts the pair for crypto/tls.
 func (p *Pair) TLS() tls.Certificate {
 	return tls.Certificate{
 		Certificate: [][]byte{p.Certificate.Raw},

@@ -13,15 +13,15 @@ type Use int
 
 // The uses.
 const (
-	// NodeUse is a node of a cluster: it takes connections and makes them.
+	// NodeUse is a cluster node, which is both server and client.
 	NodeUse Use = iota
-	// ServerUse is a server alone, such as an https listener.
+	// ServerUse is a server only, such as an https listener.
 	ServerUse
-	// ClientUse is a client alone, such as one of a lease store. It needs no host name.
+	// ClientUse is a client only, such as that of a lease store. It needs no host name.
 	ClientUse
 )
 
-// usages lists the ends of a connection that a use needs.
+// usages returns the required extended key usages.
 func (u Use) usages() []x509.ExtKeyUsage {
 	switch u {
 	case ServerUse:
@@ -32,9 +32,8 @@ func (u Use) usages() []x509.ExtKeyUsage {
 	return []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth}
 }
 
-// Check lists, in words, why a certificate would not work for a use at now by itself:
-// its validity, its names, and what its issuer allows it for. Authorities are checked
-// for their validity and their right to sign.
+// Check describes the problems of a certificate without verifying its chain: validity period, names
+// and key usage. For a CA it checks the validity period and the permission to sign.
 func Check(cert *x509.Certificate, use Use, now time.Time) []string {
 	var problems []string
 	bad := func(format string, args ...any) { problems = append(problems, fmt.Sprintf(format, args...)) }
@@ -61,7 +60,7 @@ func Check(cert *x509.Certificate, use Use, now time.Time) []string {
 	return problems
 }
 
-// Allows reports whether a certificate may be used for one end of a connection.
+// Allows reports whether a certificate permits an extended key usage.
 func Allows(cert *x509.Certificate, usage x509.ExtKeyUsage) bool {
 	if len(cert.ExtKeyUsage)+len(cert.UnknownExtKeyUsage) == 0 {
 		return true // not restricted
@@ -81,9 +80,8 @@ func endName(usage x509.ExtKeyUsage) string {
 	return "server"
 }
 
-// Verify lists, in words, why those who trust authorities alone would not take a
-// certificate that is shown together with the chain, each reason once. What Check finds
-// is not repeated here.
+// Verify describes why a certificate with the intermediates in chain does not verify against
+// authorities. It omits the problems that Check reports.
 func Verify(cert *x509.Certificate, chain, authorities []*x509.Certificate, use Use, now time.Time) []string {
 	roots, between := x509.NewCertPool(), x509.NewCertPool()
 	for _, c := range authorities {
@@ -92,7 +90,7 @@ func Verify(cert *x509.Certificate, chain, authorities []*x509.Certificate, use 
 	for _, c := range chain {
 		between.AddCert(c)
 	}
-	// Within its own validity, and for any usage: those are Check's.
+	// Check covers the certificate's own validity period and usage, so ignore them here.
 	at := now
 	if at.After(cert.NotAfter) {
 		at = cert.NotAfter
@@ -124,8 +122,8 @@ func Verify(cert *x509.Certificate, chain, authorities []*x509.Certificate, use 
 	return []string{"it does not verify: " + err.Error()}
 }
 
-// Name is what people call a certificate: its common name, else the first name that it
-// is valid for, else its serial number.
+// Name returns a display name: the common name, else the first alternative name, else the serial
+// number.
 func Name(cert *x509.Certificate) string {
 	switch {
 	case cert.Subject.CommonName != "":

@@ -1,5 +1,3 @@
-// Package pki mints the certificates of a small private cluster: one certificate
-// authority and one certificate per node, ECDSA P-256, good for both ends of a
-// mutual TLS session. It never reads the clock: every validity is an argument, so
-// expired and not yet valid certificates can be made as easily as good ones.
+// Package pki creates and checks the certificates of a private cluster: one CA and one ECDSA P-256
+// certificate per node, for mutual TLS. It never reads the clock; all times are arguments.
 package pki

@@ -8,16 +8,13 @@ import (
 	"path/filepath"
 )
 
-// The modes of written files: everybody may read a certificate, only the owner a key.
 const (
 	certMode fs.FileMode = 0o644
 	keyMode  fs.FileMode = 0o600
 )
 
-// Write puts the pair into two PEM files. A file that exists already is an error
-// that matches fs.ErrExist, and nothing is written then, unless overwrite is set.
-// Each file appears whole or not at all, so that a process that watches it never
-// reads a part; the key is in place before its certificate.
+// Write stores the pair in two PEM files, the key first. Each file is replaced atomically. If one
+// exists and overwrite is false, nothing is written and the error matches fs.ErrExist.
 func (p *Pair) Write(certFile, keyFile string, overwrite bool) error {
 	keyPEM, err := p.KeyPEM()
 	if err != nil {

@@ -84,8 +84,8 @@ func read(path string, limit int64) ([]byte, error) {
 // system call that waits for a dead mount; this keeps retries from adding a thread each.
 var blocked sync.Map
 
-// within returns what f returns, or ErrTimeout after the limit. Then f goes on in the
-// background, and calls for the same path fail at once until it has ended.
+// within returns the result of f, or ErrTimeout after the limit. f then continues in the
+// background, and calls for the same path fail immediately until it has returned.
 func within[T any](limit time.Duration, path string, f func() (T, error)) (T, error) {
 	var none T
 	timeout := &fs.PathError{Op: "read", Path: path, Err: ErrTimeout}
