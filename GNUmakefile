@@ -249,7 +249,7 @@ ui: uitools ## Check the types and the style of the dashboard's modules
 .PHONY: uicheck
 uicheck:
 	tools/ui/node_modules/.bin/tsc --project tools/ui
-	tools/ui/node_modules/.bin/eslint --config tools/ui/eslint.config.js --max-warnings 0 ui/*.js
+	tools/ui/node_modules/.bin/eslint --config tools/ui/eslint.config.js --max-warnings 0 ui/*.js internal/site/theme/*.js
 	node tools/ui/bundle.js --check
 	node --test tools/ui/test/*.test.js
 

@@ -6,20 +6,20 @@ import * as api from './api.js';
 import { open } from './dialog.js';
 import { h, isolated } from './dom.js';
 import { count, errorText, when } from './format.js';
-import { going } from './health.js';
+import { activeRuns } from './health.js';
 import { store } from './store.js';
 import { toast } from './toasts.js';
 
 /**
- * @param {string} failed what to say before the reason
- * @param {() => Promise<string>} act returns what to say of success, '' for nothing
- * @returns {Promise<boolean>} whether it was done
+ * @param {string} failed prefix of the error message
+ * @param {() => Promise<string>} act returns the success message, or '' for none
+ * @returns {Promise<boolean>} whether it succeeded
  */
 async function attempt(failed, act) {
   try {
-    const said = await act();
-    if (said) {
-      toast(said, 'good');
+    const message = await act();
+    if (message) {
+      toast(message, 'good');
     }
     return true;
   } catch (error) {
@@ -36,7 +36,7 @@ async function attempt(failed, act) {
  * @param {Job} job
  * @param {string} node
  */
-export const overlaps = (job, node) => job.concurrencyPolicy !== 'Allow' && !store.everywhere(job) && going(job).some((one) => one.node !== node);
+export const overlaps = (job, node) => job.concurrencyPolicy !== 'Allow' && !store.everywhere(job) && activeRuns(job).some((one) => one.node !== node);
 
 /**
  * Warns if a start would overlap a run on another node. Except under Forbid, the user can confirm it.
@@ -47,7 +47,7 @@ export const overlaps = (job, node) => job.concurrencyPolicy !== 'Allow' && !sto
 export async function confirmCopy(job, node) {
   return !overlaps(job, node) || new Promise((resolve) => {
     open('The job is already running', 'double-dialog', [
-      h('p', {}, isolated(job.name, 'name'), ` already runs on ${going(job).map((one) => one.node).join(', ')}, and allows one copy at a time (concurrencyPolicy: ${job.concurrencyPolicy}).`),
+      h('p', {}, isolated(job.name, 'name'), ` already runs on ${activeRuns(job).map((one) => one.node).join(', ')}, and allows one copy at a time (concurrencyPolicy: ${job.concurrencyPolicy}).`),
     ], job.concurrencyPolicy === 'Forbid' ? '' : 'Start a second copy', () => {
       resolve(true);
       return true;
@@ -105,7 +105,7 @@ export const decide = (name, approval) => actOnJob(name, approval.decision === '
 /** @param {{job?: string, match?: string}} which */
 const named = ({ job, match }) => job ?? (match === '*' ? 'All jobs' : `Jobs that match ${match}`);
 
-/** @param {string[]} nodes that have not been told yet */
+/** @param {string[]} nodes that have not received the change yet */
 const pending = (nodes) => (nodes.length > 0 ? `; not yet on ${nodes.join(', ')}` : '');
 
 /**
@@ -151,7 +151,7 @@ export async function copy(text, what) {
   try {
     await navigator.clipboard.writeText(text);
   } catch {
-    // Without a secure connection there is no clipboard, but the old way works.
+    // The Clipboard API needs a secure context; execCommand does not.
     const area = document.createElement('textarea');
     area.value = text;
     area.className = 'visually-hidden';

@@ -1,16 +1,16 @@
-// What a person must know before anything else, the worst first.
+// Banners at the top of the page, the most severe first.
 
 /** @import {Cluster, Problem} from './types.js' */
 import * as actions from './actions.js';
 import { button, find, h, isolated, replace, setText } from './dom.js';
 import * as format from './format.js';
-import { holdStray } from './steady.js';
+import { ignoreClickAfterMove } from './steady.js';
 import { store } from './store.js';
 import { pausedWords, pauses } from './verdict.js';
 
 /**
  * @typedef {object} Alert
- * @property {string} id of the element, for tests and for bringing it up to date
+ * @property {string} id identifies the element in updates and tests
  * @property {'alarm'|'bad'|'warning'|'note'} kind
  * @property {string} title
  * @property {string} text
@@ -18,9 +18,9 @@ import { pausedWords, pauses } from './verdict.js';
  * @property {Problem[]} [problems]
  */
 
-const mostProblems = 5;
+const maxProblems = 5;
 
-/** What a conflict is about, in words. @param {Cluster} cluster */
+/** Describes each configuration conflict. @param {Cluster} cluster */
 export function conflictWords(cluster) {
   const words = [];
   if (cluster.conflict_names?.length) {
@@ -137,13 +137,13 @@ function pauseAlerts() {
 class AlertBar extends HTMLElement {
   /** @type {Map<string, {element: HTMLElement, problems: string}>} */
   #shown = new Map();
-  #said = '';
+  #json = '';
   #height = 0;
   #movedAt = -Infinity;
 
   connectedCallback() {
     for (const part of [this, find(document, 'main', HTMLElement)]) {
-      part.addEventListener('click', (event) => holdStray(event, this.#movedAt), { capture: true });
+      part.addEventListener('click', (event) => ignoreClickAfterMove(event, this.#movedAt), { capture: true });
     }
     for (const topic of /** @type {const} */ (['link', 'cluster', 'config', 'jobs', 'tick'])) {
       store.on(topic, () => this.#draw());
@@ -167,10 +167,10 @@ class AlertBar extends HTMLElement {
       }
     }
     alerts.forEach((alert, i) => this.#put(alert, i));
-    const said = JSON.stringify(alerts);
-    if (this.#said !== said) {
-      this.#said = said;
-      // To ask for the height costs a layout.
+    const json = JSON.stringify(alerts);
+    if (this.#json !== json) {
+      this.#json = json;
+      // Reading the height forces a layout, so do it only after a change.
       const height = this.offsetHeight;
       if (this.#height !== height) {
         this.#height = height;
@@ -180,9 +180,9 @@ class AlertBar extends HTMLElement {
   }
 
   /**
-   * Makes an alert, or brings it up to date without taking the focus away.
+   * Creates an alert, or updates it in place to keep the focus.
    * @param {Alert} alert
-   * @param {number} i its place
+   * @param {number} i its position
    */
   #put(alert, i) {
     const key = JSON.stringify([alert.problems, (alert.acts ?? []).map(([label]) => label)]);
@@ -212,8 +212,8 @@ class AlertBar extends HTMLElement {
       }
       problems.hidden = !alert.problems?.length;
       const list = alert.problems ?? [];
-      replace(problems, ...list.slice(0, mostProblems).map(problemItem),
-        list.length > mostProblems ? h('li', {}, `… and ${list.length - mostProblems} more`) : null);
+      replace(problems, ...list.slice(0, maxProblems).map(problemItem),
+        list.length > maxProblems ? h('li', {}, `… and ${list.length - maxProblems} more`) : null);
     }
   }
 }

@@ -1,8 +1,7 @@
-// Reading the escape sequences of terminals. Only colours and weights are taken; what
-// moves a cursor or sets a title is left out. Everything is pure.
+// Parses ANSI escape sequences. Colours and text styles are kept; all others are removed.
 
 /**
- * A stretch of text that looks the same.
+ * A run of text with one style.
  * @typedef {{text: string, classes: string}} Piece
  */
 
@@ -13,7 +12,7 @@ const escapes = /\x1b(?:\[([0-9;:]*)[ -/]*([@-~])|\][^\x07\x1b]*(?:\x07|\x1b\\)?
 // eslint-disable-next-line no-control-regex
 const invisible = /[\x00-\x08\x0b-\x1f\x7f]/g;
 
-/** What is set, in the order of the class names. */
+/** The current text attributes, as class names. */
 class Style {
   fg = '';
   bg = '';
@@ -75,8 +74,7 @@ class Style {
 const marks = { 1: 'bold', 2: 'faint-text', 3: 'italic', 4: 'underline', 7: 'inverse', 9: 'strike' };
 
 /**
- * A colour of 256 or of 16 million, as the nearest of the sixteen: these are made to
- * read well in each theme, which a job can't know.
+ * Maps a 256-colour or RGB code to the nearest of the 16 colours, which are legible in every theme.
  * @param {number[]} codes what follows 38 or 48
  * @returns {[number|null, number]} the colour, and how many codes it took
  */
@@ -115,7 +113,7 @@ function nearest(r, g, b) {
   return (r > middle ? 1 : 0) + (g > middle ? 2 : 0) + (b > middle ? 4 : 0) + (high > 200 ? 8 : 0);
 }
 
-/** What a terminal would still show of a line in which parts were overwritten. */
+/** The text after the last carriage return, as in a progress bar. */
 function overwritten(/** @type {string} */ line) {
   const kept = line.replace(/\r+$/, '');
   const at = kept.lastIndexOf('\r');
@@ -123,7 +121,7 @@ function overwritten(/** @type {string} */ line) {
 }
 
 /**
- * Takes a line apart.
+ * Splits a line into styled pieces.
  * @param {string} line
  * @returns {Piece[]}
  */

@@ -4,17 +4,17 @@
 /** @import {AgentEvent, Approval, Calendar, Chain, Cluster, ClusterPause, ConfigStatus, Differences, FoundLine, Job, LogLine, Next, Problem, RunOutput, Runs, SchedulePreview, Start, Why} from './types.js' */
 
 const tokenKey = 'yacron2.token';
-// A request that hangs longer than this counts as failed; streams have their own limit.
-const patience = 10_000;
-// The agent breaks the silence of a stream every 15 s: twice that is a dead connection.
-const silence = 40_000;
+// In milliseconds. It does not apply to streams.
+const requestTimeout = 10_000;
+// The agent sends a keep-alive every 15 s. After two are missed, the connection counts as dead.
+const streamTimeout = 40_000;
 
-/** An answer that is not the one wanted. */
+/** A failed request. */
 export class APIError extends Error {
   /**
    * @param {number} status 0 if there was no answer
    * @param {string} message
-   * @param {Problem[]} [problems] that the message sums up
+   * @param {Problem[]} [problems] details of the message
    */
   constructor(status, message, problems = []) {
     super(message);
@@ -28,7 +28,7 @@ export function token() {
   return sessionStorage.getItem(tokenKey) ?? '';
 }
 
-/** @param {string} value '' forgets it */
+/** @param {string} value '' removes it */
 export function setToken(value) {
   if (value) {
     sessionStorage.setItem(tokenKey, value);
@@ -67,7 +67,7 @@ async function request(path, init) {
     response = await fetch(path, { ...init, headers, cache: 'no-store', credentials: 'same-origin' });
   } catch (error) {
     if (init.signal?.aborted && init.signal.reason?.name === 'TimeoutError') {
-      throw new APIError(0, `no answer within ${patience / 1000} s`);
+      throw new APIError(0, `no answer within ${requestTimeout / 1000} s`);
     }
     if (init.signal?.aborted) {
       throw error;
@@ -75,20 +75,20 @@ async function request(path, init) {
     throw new APIError(0, 'the agent does not answer');
   }
   if (response.status === 401) {
-    const error = await refusal(response);
-    // It says nothing of a token that has been entered since, which is asked with anew.
+    const error = await responseError(response);
+    // If the token has changed since the request was sent, the new one may be valid.
     throw token() === sent ? error : new DOMException('asked with a token that was replaced', 'AbortError');
   }
   return response;
 }
 
 /**
- * Takes the body of an answer; what breaks off on the way is no answer either.
+ * Reads a response body, and converts failures to APIError.
  * @template T
  * @param {Promise<T>} body
  * @returns {Promise<T>}
  */
-async function whole(body) {
+async function readBody(body) {
   try {
     return await body;
   } catch (error) {
@@ -97,7 +97,7 @@ async function whole(body) {
 }
 
 /** @param {Response} response */
-async function refusal(response) {
+async function responseError(response) {
   const text = await response.text().catch(() => '');
   let message = text.replace(/^\d{3}: /, '');
   let problems;
@@ -106,38 +106,38 @@ async function refusal(response) {
     message = body.error ?? body.reason ?? message;
     problems = body.problems;
   } catch {
-    // Plain text it is: a proxy in between knows nothing of our JSON.
+    // Not JSON, probably from a proxy: use the text.
   }
   return new APIError(response.status, message.slice(0, 500) || response.statusText || `status ${response.status}`, problems);
 }
 
-/** Where an instant of the agent's clock comes from: told of the Date of each answer. */
+/** Called with the Date header of responses, to estimate the agent's clock. */
 export const clockListeners = new Set(/** @type {((serverTime: number, from: number, to: number) => void)[]} */ ([]));
 
 /**
- * Asks for JSON.
+ * Fetches JSON.
  * @param {string} path
  * @param {AbortSignal} [signal]
  * @returns {Promise<any>}
  */
 async function get(path, signal) {
-  const limit = AbortSignal.timeout(patience);
+  const limit = AbortSignal.timeout(requestTimeout);
   const from = Date.now();
   const response = await request(path, { signal: signal ? AbortSignal.any([signal, limit]) : limit });
   const date = Date.parse(response.headers.get('Date') ?? '');
-  for (const told of clockListeners) {
+  for (const listener of clockListeners) {
     if (!Number.isNaN(date)) {
-      told(date, from, Date.now());
+      listener(date, from, Date.now());
     }
   }
   if (!response.ok) {
-    throw await refusal(response);
+    throw await responseError(response);
   }
-  return whole(response.json());
+  return readBody(response.json());
 }
 
 /**
- * Orders something. There is no time limit: to cancel a job may take its killTimeout.
+ * Sends a POST without a timeout, because cancelling a job may take its killTimeout.
  * @param {string} path
  * @param {object} [body]
  */
@@ -150,21 +150,21 @@ async function post(path, body) {
   }
   const response = await request(path, init);
   if (!response.ok) {
-    throw await refusal(response);
+    throw await responseError(response);
   }
   return response;
 }
 
 /** @returns {Promise<string>} */
 export async function version() {
-  const response = await request('version', { signal: AbortSignal.timeout(patience) });
+  const response = await request('version', { signal: AbortSignal.timeout(requestTimeout) });
   if (!response.ok) {
-    throw await refusal(response);
+    throw await responseError(response);
   }
-  return whole(response.text());
+  return readBody(response.text());
 }
 
-// What is asked about jobs is asked about all nodes.
+// Job queries cover all nodes.
 const everywhere = 'scope=cluster';
 
 /** @returns {Promise<Job[]>} */
@@ -194,13 +194,13 @@ export const configStatus = () => get('config/status');
 
 /** Why the agent is not ready, '' if it is. */
 export async function notReady() {
-  const response = await request('ready', { signal: AbortSignal.timeout(patience) });
+  const response = await request('ready', { signal: AbortSignal.timeout(requestTimeout) });
   if (response.status === 503) {
     const body = await response.json().catch(() => ({}));
     return String(body.reason ?? 'the agent is not ready');
   }
   if (!response.ok) {
-    throw await refusal(response);
+    throw await responseError(response);
   }
   return '';
 }
@@ -211,8 +211,8 @@ export async function notReady() {
  * @param {object} [body]
  * @returns {Promise<Start>}
  */
-async function order(path, body) {
-  const answer = await whole((await post(path, body)).json());
+async function postAction(path, body) {
+  const answer = await readBody((await post(path, body)).json());
   if (answer.state === 'failed') {
     throw new Error(answer.reason);
   }
@@ -223,18 +223,18 @@ async function order(path, body) {
 const onNode = (node) => node && `node=${encodeURIComponent(node)}`;
 
 /** @param {string} name @param {string} node @param {Record<string, string>} [parameters] */
-export const start = (name, node, parameters) => order(jobPath(name, 'start', onNode(node)), parameters && { parameters });
+export const start = (name, node, parameters) => postAction(jobPath(name, 'start', onNode(node)), parameters && { parameters });
 /** @param {string} name */
 export const cancel = (name) => post(jobPath(name, 'cancel'));
 /** @param {string} name @param {string} node */
-export const cancelOn = (name, node) => order(jobPath(name, 'cancel', onNode(node)));
+export const cancelOn = (name, node) => postAction(jobPath(name, 'cancel', onNode(node)));
 
 /** @param {string} name @param {string} round '' for the newest @returns {Promise<Chain>} */
 export const chain = (name, round) => get(jobPath(name, 'chain', round && `at=${encodeURIComponent(round)}`));
 /** @param {string} name */
-export const startChain = (name) => order(jobPath(name, 'chain/start'));
+export const startChain = (name) => postAction(jobPath(name, 'chain/start'));
 /** @param {string} name @param {string} round */
-export const retryStep = (name, round) => order(jobPath(name, `firings/${encodeURIComponent(round)}/start`, 'again=true'));
+export const retryStep = (name, round) => postAction(jobPath(name, `firings/${encodeURIComponent(round)}/start`, 'again=true'));
 /** @param {string} name @param {Approval} approval */
 export const decide = (name, approval) => post(jobPath(name, 'decision'), approval);
 
@@ -243,25 +243,25 @@ export const decide = (name, approval) => post(jobPath(name, 'decision'), approv
  * @param {{job?: string, match?: string}} which
  * @returns {Promise<ClusterPause>}
  */
-export const resume = async (which) => whole((await post(pausePath(which, 'resume'))).json());
+export const resume = async (which) => readBody((await post(pausePath(which, 'resume'))).json());
 /**
  * Pauses a job, or all whose names match a pattern, on all nodes.
  * @param {{job?: string, match?: string}} which
  * @param {{seconds: number, note?: string}} body
  * @returns {Promise<ClusterPause>}
  */
-export const pause = async (which, body) => whole((await post(pausePath(which, 'pause'), body)).json());
+export const pause = async (which, body) => readBody((await post(pausePath(which, 'pause'), body)).json());
 
 /** @param {{job?: string, match?: string}} which @param {string} action */
 const pausePath = ({ job: name, match = '' }, action) => (name === undefined ? `${action}?match=${encodeURIComponent(match)}` : jobPath(name, action, everywhere));
 
-/** Loads the configuration. Files with errors are an answer too. @returns {Promise<ConfigStatus>} */
+/** Reloads the configuration. Invalid files are reported in the result. @returns {Promise<ConfigStatus>} */
 export async function reload() {
   const response = await request('reload', { method: 'POST' });
   if (!response.ok && response.status !== 422) {
-    throw await refusal(response);
+    throw await responseError(response);
   }
-  return whole(response.json());
+  return readBody(response.json());
 }
 
 /** @typedef {{id: string, name: string, data: string}} Message */
@@ -270,7 +270,7 @@ export async function reload() {
  * Reads server-sent events until the stream ends.
  * @param {string} path
  * @param {{signal: AbortSignal, after?: string, open?: () => void, take: (messages: Message[]) => void}} options
- *   after: the id of the last message known; take gets what came at once together
+ *   after: the ID of the last message received; take gets the messages of one chunk
  */
 export async function stream(path, { signal, after, open, take }) {
   const dead = new AbortController();
@@ -281,13 +281,13 @@ export async function stream(path, { signal, after, open, take }) {
   }
   const response = await request(path, { headers, signal: AbortSignal.any([signal, dead.signal]) });
   if (!response.ok || !response.body) {
-    throw await refusal(response);
+    throw await responseError(response);
   }
   open?.();
   const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
   let rest = '';
   for (;;) {
-    const timer = setTimeout(() => dead.abort(), silence);
+    const timer = setTimeout(() => dead.abort(), streamTimeout);
     let chunk;
     try {
       chunk = await reader.read();
@@ -328,22 +328,21 @@ function message(block) {
   return m;
 }
 
-// How many events of before a page begins with.
-const past = 1000;
+// How many past events the page loads at first.
+const initialEvents = 1000;
 
 /**
- * Follows what happens on the agent, beginning with what happened lately.
+ * Streams the agent's events, starting with recent ones unless it resumes.
  * @param {{signal: AbortSignal, after: string, open: () => void, take: (events: AgentEvent[], lastID: string) => void}} options
  */
 export function events({ signal, after, open, take }) {
-  // Who comes for the first time wants to know what has happened lately.
-  return stream(`events?${everywhere}${after ? '' : `&last=${past}`}`, {
+  return stream(`events?${everywhere}${after ? '' : `&last=${initialEvents}`}`, {
     signal, after, open,
     take: (messages) => take(messages.map((m) => JSON.parse(m.data)), messages.findLast((m) => m.id)?.id ?? ''),
   });
 }
 
-/** The run that the id of a line of its output is of. @param {string} id */
+/** The run ID within the ID of an output line. @param {string} id */
 export const runOf = (id) => id.replace(/[-+]\d+$/, '');
 
 /** How many lines that run had printed by then, 0 if it is not known. @param {string} id */

@@ -33,7 +33,7 @@ const views = {
   nodes: 'cluster-panel', timeline: 'run-timeline', pause: 'maintenance-page',
 };
 let view = '';
-// Where the page was before something was laid over it, and how far the list was scrolled.
+// The fragment to return to when an overlay closes, and the scroll position of the job list.
 let [below, scrolled] = ['', 0];
 
 startTheme();
@@ -50,7 +50,7 @@ function go(hash) {
   route();
 }
 
-/** Shows what the address says. */
+/** Shows the view that the URL fragment selects. */
 function route() {
   const [what = '', name = '', part = '', run = ''] = segments();
   const over = what === 'tv' ? openWallboard : what === 'sandbox' ? openSandbox : null;
@@ -108,7 +108,7 @@ function show(next) {
   }
 }
 
-/** The job that keys are about: the one that is open, or the chosen one. */
+/** The job that shortcuts act on: the open or the selected one. */
 const subject = () => (view === 'job' ? page.job : view === 'jobs' ? list.chosen : '');
 
 /** @param {(name: string) => void} what */

@@ -7,7 +7,7 @@ import { count } from './format.js';
 import { sentence } from './job-words.js';
 import { mark } from './marks.js';
 import { store } from './store.js';
-import { inTrouble } from './verdict.js';
+import { needsAttention } from './verdict.js';
 
 const maxRows = 200;
 
@@ -23,8 +23,8 @@ class ChainList extends HTMLElement {
     }
     const rows = chains(store.list().map((entry) => entry.job)).map((names) => {
       const entries = names.flatMap((name) => store.entries.get(name) ?? []);
-      const entry = entries.find(inTrouble) ?? entries.find(({ job }) => job.running) ?? entries[entries.length - 1];
-      return { name: names[0], label: entries[0].job.dag ?? names[0], size: names.length, problem: inTrouble(entry), look: entry.health, text: `${entry.job.name}: ${sentence(entry.job, store.now())}` };
+      const entry = entries.find(needsAttention) ?? entries.find(({ job }) => job.running) ?? entries[entries.length - 1];
+      return { name: names[0], label: entries[0].job.dag ?? names[0], size: names.length, problem: needsAttention(entry), look: entry.health, text: `${entry.job.name}: ${sentence(entry.job, store.now())}` };
     }).sort((a, b) => Number(b.problem) - Number(a.problem));
     const problems = rows.filter((row) => row.problem).length;
     redraw(this, rows, () => [

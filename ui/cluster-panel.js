@@ -1,5 +1,4 @@
-// The cluster as this node sees it: a line that says how things stand, a drawing, and a
-// table of the peers or of the lease.
+// The cluster as this node sees it: a summary, a graph, and a table of the peers or the lease.
 
 /** @import {Cluster, Peer} from './types.js' */
 import * as actions from './actions.js';
@@ -12,8 +11,8 @@ import './node-differences.js';
 import { store } from './store.js';
 import { agreement } from './verdict.js';
 
-// Lines between more nodes than that tell nothing.
-const mostDrawn = 12;
+// A graph with more nodes is unreadable.
+const maxDrawn = 12;
 
 class ClusterPanel extends HTMLElement {
   #drawn = '';
@@ -45,14 +44,14 @@ class ClusterPanel extends HTMLElement {
       return;
     }
     const owned = cluster.distribution === 'spread' ? owners() : null;
-    // What only gets older is left to #tick, so that nothing flickers.
+    // #tick updates the time-dependent fields in place, to avoid flicker.
     const key = JSON.stringify([cluster, owned && [...owned]], (name, value) => (name === 'last_seen' || name === 'ahead' || name === 'within' || name === 'expiry' ? undefined : value));
     if (key !== this.#drawn) {
       this.#drawn = key;
       setText(this.#head, agreement() || 'There is no leader');
       replace(this.#summary, ...summary(cluster, owned));
       replace(this.#body,
-        cluster.peers.length > mostDrawn ? null
+        cluster.peers.length > maxDrawn ? null
           : h('div', { class: 'drawing' }, cluster.lease ? leaseGraph(cluster) : membersGraph(cluster), cluster.lease ? null : legend()),
         h('div', { class: 'details' },
           ...notes(cluster).map(([text, kind]) => h('p', { class: `remark ${kind}`, text })),
@@ -122,7 +121,7 @@ function summary(cluster, owned) {
 }
 
 /**
- * What wants to be explained.
+ * Warnings and explanations about the cluster's state.
  * @param {Cluster} cluster
  * @returns {[string, string][]}
  */
@@ -187,7 +186,7 @@ function peerRow(peer, cluster, owned, skews, certs) {
 }
 
 /**
- * By how much a clock is ahead, no finer than is known.
+ * Formats a clock offset. One within the measurement error is shown as "same".
  * @param {{ahead: number, within: number}} clock
  */
 function aheadText({ ahead, within }) {

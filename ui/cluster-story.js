@@ -3,14 +3,14 @@
 /** @import {AgentEvent} from './types.js' */
 import { h, isolated, replace } from './dom.js';
 import * as format from './format.js';
-import { roleStretches } from './history-lanes.js';
+import { roleIntervals } from './history-lanes.js';
 import { statuses } from './members.js';
 import { store } from './store.js';
 
-const most = 100;
+const limit = 100;
 
 /**
- * An event in words: what it looks like, who, what.
+ * Describes an event as CSS class, node and text.
  * @param {AgentEvent} event
  * @returns {[string, string, string]|null}
  */
@@ -26,8 +26,8 @@ function words({ kind, node, role, member, reload, job, trigger, by, run, pause 
     return ['', node, `${job ?? `jobs matching ${pause.match}`} ${kind}${who(pause.by)}${pause.note ? `: ${pause.note}` : ''}`];
   }
   if (kind === 'role' && role) {
-    const [stretch] = roleStretches([{ kind, at: '', node, role }]);
-    return [stretch?.kind ?? '', node, stretch?.words ?? ''];
+    const [interval] = roleIntervals([{ kind, at: '', node, role }]);
+    return [interval?.kind ?? '', node, interval?.words ?? ''];
   }
   if (kind === 'member' && member && member.status !== 'unknown') {
     return [statuses[member.status]?.kind ?? '', member.node_name ?? member.host,
@@ -62,7 +62,7 @@ class ClusterStory extends HTMLElement {
     replace(this, h('h2', {}, 'Events'),
       rows.length === 0 ? h('p', { class: 'dim' }, 'Nothing has changed since the agent started.') : h('table', { class: 'list' },
         h('thead', {}, h('tr', {}, ...['When', 'Node', 'What'].map((label) => h('th', { scope: 'col' }, label)))),
-        h('tbody', {}, ...rows.slice(-most).reverse().map(({ event, said: [look, who, what] }) => h('tr', {},
+        h('tbody', {}, ...rows.slice(-limit).reverse().map(({ event, said: [look, who, what] }) => h('tr', {},
           h('td', { class: 'tight dim', title: format.utc(event.at) }, format.when(event.at, store.now(), true)),
           h('td', { class: 'tight' }, isolated(who)),
           h('td', { class: look }, isolated(what)))))));

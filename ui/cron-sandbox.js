@@ -1,9 +1,9 @@
-// The sandbox for schedules: what is typed is tried by the agent at once, with its firings,
-// what it means and what may surprise, before it is in any file.
+// The schedule sandbox. The agent evaluates the input as it is typed, and the dialog shows its
+// description, next firings and warnings.
 
 /** @import {Child, Props} from './dom.js' */
 /** @import {Problem, SchedulePreview} from './types.js' */
-/** @import {Trial} from './schedule-try.js' */
+/** @import {ScheduleInput} from './schedule-try.js' */
 import * as actions from './actions.js';
 import * as api from './api.js';
 import { open } from './dialog.js';
@@ -12,35 +12,35 @@ import { countDown, firingList } from './firing-list.js';
 import { count } from './format.js';
 import { pref, setPref } from './prefs.js';
 import { rare } from './schedule-remarks.js';
-import { address, addressed, bothDays, keep, lines, local, marked, query, tried } from './schedule-try.js';
+import { address, parseAddress, bothDays, keep, lines, local, marked, query, tried } from './schedule-try.js';
 import { describe } from './schedule-words.js';
 import { store } from './store.js';
 
 const shown = 12;
-// How long, in milliseconds, the keys must rest before the agent is asked.
-const rest = 250;
+// Milliseconds between the last keystroke and the request.
+const debounce = 250;
 // How many of the jobs with the same schedule are named.
-const named = 30;
+const maxNamed = 30;
 
 const examples = ['*/15 * * * *', '30 6 * * mon-fri', '0 3 L * *', '0 9 * * mon#1', '@daily', '@every 90s', '*/10 * * * * * *'];
 
-/** The one that is open: it takes another trial. @type {((trial: Trial) => void)|null} */
+/** Replaces the input of the open sandbox. @type {((trial: ScheduleInput) => void)|null} */
 let current = null;
 
 /**
- * Opens the sandbox with what the address says.
- * @param {() => void} closed called when somebody has closed it
+ * Opens the sandbox with the input from the URL fragment.
+ * @param {() => void} closed called when the user closes it
  */
 export function openSandbox(closed) {
-  const trial = addressed(location.hash);
-  if (!trial) {
+  const entered = parseAddress(location.hash);
+  if (!entered) {
     return;
   }
   if (current) {
-    current(trial);
+    current(entered);
     return;
   }
-  new Sandbox(closed).begin(trial);
+  new Sandbox(closed).begin(entered);
 }
 
 class Sandbox {
@@ -54,21 +54,21 @@ class Sandbox {
   #jobs = h('div', {});
   #tried = h('div', { class: 'chips', 'data-testid': 'sandbox-tried' });
   #copies = [
-    button('Copy', () => this.#copy(this.#trial().schedule, 'the schedule'), { 'data-testid': 'sandbox-copy' }),
-    button('as YAML', () => this.#copy(lines(this.#trial(), 'yaml'), 'the schedule as YAML'), {}),
-    button('as HCL', () => this.#copy(lines(this.#trial(), 'hcl'), 'the schedule as HCL'), {}),
+    button('Copy', () => this.#copy(this.#input().schedule, 'the schedule'), { 'data-testid': 'sandbox-copy' }),
+    button('as YAML', () => this.#copy(lines(this.#input(), 'yaml'), 'the schedule as YAML'), {}),
+    button('as HCL', () => this.#copy(lines(this.#input(), 'hcl'), 'the schedule as HCL'), {}),
     button('as a link', () => this.#copy(location.href, 'the link'), {}),
   ];
   #asked = 0;
   #timer = 0;
-  #left = new AbortController();
-  /** The answer to what is typed. @type {SchedulePreview|null} */
+  #listeners = new AbortController();
+  /** The preview of the current input. @type {SchedulePreview|null} */
   #answer = null;
-  /** What is shown beside the firings. */
+  /** The displayed data other than the firings, as JSON. */
   #shown = '';
-  /** Whether what is typed is to be kept, if it holds. */
-  #wanted = false;
-  /** Where to go when it is closed. */
+  /** Whether to save the input once it is known to be valid. */
+  #savePending = false;
+  /** Navigates after the dialog has closed. */
   #leave;
 
   /** @param {() => void} closed */
@@ -76,8 +76,8 @@ class Sandbox {
     this.#leave = closed;
   }
 
-  /** @param {Trial} trial */
-  begin(trial) {
+  /** @param {ScheduleInput} entered */
+  begin(entered) {
     for (const input of [this.#schedule, this.#zone]) {
       input.addEventListener('input', () => this.#changed());
       input.addEventListener('change', () => this.#remember());
@@ -95,21 +95,21 @@ class Sandbox {
     dialog.addEventListener('keydown', (event) => this.#pressed(event));
     const off = store.on('tick', () => this.#tick());
     addEventListener('hashchange', () => {
-      if (!addressed(location.hash)) {
-        this.#leave = () => { /* somebody went elsewhere already */ };
+      if (!parseAddress(location.hash)) {
+        this.#leave = () => { /* the user has already navigated */ };
         dialog.close();
       }
-    }, { signal: this.#left.signal });
+    }, { signal: this.#listeners.signal });
     dialog.addEventListener('close', () => {
       this.#remember();
       off();
       clearTimeout(this.#timer);
       this.#asked++;
-      this.#left.abort();
+      this.#listeners.abort();
       current = null;
       this.#leave();
     });
-    // What leads to a job closes this first.
+    // Close the dialog before navigating to a job.
     dialog.addEventListener('click', (event) => {
       const job = /** @type {Element} */ (event.target).closest('[data-open]')?.getAttribute('data-open');
       if (job !== null && job !== undefined) {
@@ -119,18 +119,18 @@ class Sandbox {
         dialog.close();
       }
     });
-    current = (other) => this.#take(other);
-    this.#take(trial);
+    current = (other) => this.#setInput(other);
+    this.#setInput(entered);
   }
 
-  /** @returns {Trial} */
-  #trial() {
+  /** @returns {ScheduleInput} */
+  #input() {
     const schedule = this.#schedule.value.trim();
     return { schedule, zone: this.#zone.value.trim(), either: bothDays(schedule) && this.#rule.value === 'or' };
   }
 
-  /** @param {Trial} trial */
-  #take({ schedule, zone, either }) {
+  /** @param {ScheduleInput} entered */
+  #setInput({ schedule, zone, either }) {
     this.#schedule.value = schedule;
     this.#zone.value = zone;
     this.#rule.value = either ? 'or' : 'and';
@@ -149,50 +149,51 @@ class Sandbox {
     }
   }
 
-  /** Asks the agent once the keys rest. */
-  #changed(wait = rest) {
-    const { schedule } = this.#trial();
+  /** Requests a preview after a delay. */
+  #changed(wait = debounce) {
+    const { schedule } = this.#input();
     this.#ruleLabel.hidden = !bothDays(schedule);
     this.#asked++;
     clearTimeout(this.#timer);
     this.#answer = null;
-    this.#wanted = false;
+    this.#savePending = false;
     if (schedule === '') {
       this.#show('', 'Minute, hour, day of month, month and day of week, or a macro such as @daily. Six fields end with the year; seven start with seconds.');
       return;
     }
-    this.#timer = setTimeout(() => void this.#ask(), wait);
+    this.#timer = setTimeout(() => void this.#fetchPreview(), wait);
   }
 
-  async #ask() {
+  async #fetchPreview() {
     const asked = ++this.#asked;
-    const trial = this.#trial();
+    const entered = this.#input();
     try {
-      const answer = await api.preview(query(trial, shown));
+      const answer = await api.preview(query(entered, shown));
       if (asked === this.#asked) {
-        this.#hold(trial, answer);
+        this.#showPreview(entered, answer);
       }
     } catch (error) {
       if (asked === this.#asked) {
-        this.#refuse(trial, error);
+        this.#showError(entered, error);
       }
     }
   }
 
-  /** @param {Trial} trial @param {SchedulePreview} answer */
-  #hold(trial, answer) {
+  /** @param {ScheduleInput} entered @param {SchedulePreview} answer */
+  #showPreview(entered, answer) {
     this.#answer = answer;
-    if (this.#wanted) {
+    if (this.#savePending) {
       this.#remember();
     }
-    history.replaceState(null, '', location.pathname + location.search + address(trial));
+    history.replaceState(null, '', location.pathname + location.search + address(entered));
     const zone = answer.timezone ?? local;
     const firings = h('section', {}, h('h3', {}, 'Next firings'),
       answer.firings.length > 0 ? h('div', { class: 'scroll', tabindex: '0', role: 'region', 'aria-label': 'Next firings' }, firingList(answer.firings, zone, store.now()))
-        : h('p', { class: 'dim' }, trial.schedule === '@reboot' ? 'It runs once, when the agent starts.' : 'None.'));
-    const beside = JSON.stringify([trial, answer.timezone, answer.warnings, answer.jobs]);
-    if (beside === this.#shown) {
-      // Only time has passed: nobody is told again, and the focus stays where it is.
+        : h('p', { class: 'dim' }, entered.schedule === '@reboot' ? 'It runs once, when the agent starts.' : 'None.'));
+    const key = JSON.stringify([entered, answer.timezone, answer.warnings, answer.jobs]);
+    if (key === this.#shown) {
+      // Only the firings have changed. Keep the focus, and do not repeat the screen reader's
+      // status.
       const focused = this.#firings.contains(document.activeElement);
       replace(this.#firings, firings);
       if (focused) {
@@ -200,20 +201,20 @@ class Sandbox {
       }
       return;
     }
-    const seldom = rare(trial.schedule);
-    this.#show('holds', describe(trial.schedule, zone, trial.either) || 'This schedule is valid.', [
+    const rareNote = rare(entered.schedule);
+    this.#show('holds', describe(entered.schedule, zone, entered.either) || 'This schedule is valid.', [
       ...answer.warnings.map(({ message, hint }) => h('p', { class: 'remark' }, sentence(message), hint ? h('span', { class: 'dim' }, ` ${sentence(hint)}`) : null)),
-      seldom ? h('p', { class: 'remark', text: seldom }) : null,
+      rareNote ? h('p', { class: 'remark', text: rareNote }) : null,
     ], [firings], [
-      h('section', { 'data-testid': 'sandbox-jobs' }, h('h3', {}, 'Jobs with this schedule'), company(answer)),
+      h('section', { 'data-testid': 'sandbox-jobs' }, h('h3', {}, 'Jobs with this schedule'), matchingJobs(answer)),
     ]);
-    this.#shown = beside;
+    this.#shown = key;
   }
 
-  /** @param {Trial} trial @param {unknown} error */
-  #refuse(trial, error) {
+  /** @param {ScheduleInput} entered @param {unknown} error */
+  #showError(entered, error) {
     if (error instanceof DOMException && error.name === 'AbortError') {
-      void this.#ask(); // with the token that has taken the place of the one before
+      void this.#fetchPreview(); // retry with the new token
       return;
     }
     const problems = error instanceof api.APIError ? error.problems : [];
@@ -225,7 +226,7 @@ class Sandbox {
       return;
     }
     const first = problems.find(({ key }) => key === 'schedule');
-    this.#show('fails', first ? 'Invalid schedule.' : 'Invalid time zone.', [], problems.map((problem) => reason(trial, problem)));
+    this.#show('fails', first ? 'Invalid schedule.' : 'Invalid time zone.', [], problems.map((problem) => reason(entered, problem)));
     setAttribute(this.#schedule, 'aria-invalid', first !== undefined);
     setAttribute(this.#zone, 'aria-invalid', problems.some(({ key }) => key === 'timezone'));
   }
@@ -234,7 +235,7 @@ class Sandbox {
    * @param {'holds'|'fails'|''} verdict
    * @param {string} words
    * @param {Child[]} [notes]
-   * @param {Child[]} [firings] or in their place what is wrong
+   * @param {Child[]} [firings] or the errors
    * @param {Child[]} [jobs]
    */
   #show(verdict, words, notes = [], firings = [], jobs = []) {
@@ -255,15 +256,15 @@ class Sandbox {
     const first = this.#answer?.firings[0];
     if (first && Date.parse(first.at) <= now) {
       this.#answer = null;
-      void this.#ask();
+      void this.#fetchPreview();
     }
   }
 
-  /** Keeps what holds, as soon as that is known. */
+  /** Adds the input to the recent schedules once it is known to be valid. */
   #remember() {
-    this.#wanted = !this.#answer;
+    this.#savePending = !this.#answer;
     if (this.#answer) {
-      setPref('tried', keep(tried(pref('tried')), this.#trial()));
+      setPref('tried', keep(tried(pref('tried')), this.#input()));
       this.#drawTried();
     }
   }
@@ -272,8 +273,8 @@ class Sandbox {
     const list = tried(pref('tried'));
     /** @type {HTMLElement} */ (this.#tried.previousElementSibling ?? this.#tried).textContent = list.length > 0 ? 'Recent' : 'Examples';
     const all = list.length > 0 ? list : examples.map((schedule) => ({ schedule, zone: this.#zone.value, either: false }));
-    replace(this.#tried, ...all.map((trial) => button('', () => {
-      this.#take(trial);
+    replace(this.#tried, ...all.map((entered) => button('', () => {
+      this.#setInput(entered);
       this.#schedule.focus();
     }, { class: 'chip-button' })));
     all.forEach(({ schedule, zone, either }, i) => this.#tried.children[i]?.append(isolated(schedule, 'mono'),
@@ -290,16 +291,16 @@ class Sandbox {
 /** @param {Props} props */
 const field = (props) => h('input', { type: 'text', class: 'mono', autocomplete: 'off', autocapitalize: 'off', spellcheck: 'false', ...props });
 
-/** Sentences of the agent begin small, as its log does. @param {string} text */
+/** Formats a lower-case message of the agent as a sentence. @param {string} text */
 const sentence = (text) => `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
 
 /**
- * What is wrong, with its place in what was typed.
- * @param {Trial} trial
+ * Shows a problem and marks its position in the input.
+ * @param {ScheduleInput} entered
  * @param {Problem} problem
  */
-function reason(trial, problem) {
-  const [before, part, behind] = marked(trial.schedule, problem.key === 'schedule' ? problem : { message: '' });
+function reason(entered, problem) {
+  const [before, part, behind] = marked(entered.schedule, problem.key === 'schedule' ? problem : { message: '' });
   return h('div', { class: 'reason' },
     part ? h('p', { class: 'mono', dir: 'ltr' }, before, h('mark', {}, part), behind) : null,
     h('p', {}, sentence(problem.message.replace(/^the schedule .* cannot be read: /, ''))),
@@ -307,11 +308,11 @@ function reason(trial, problem) {
 }
 
 /** @param {SchedulePreview} answer */
-function company({ jobs, jobs_total: total }) {
+function matchingJobs({ jobs, jobs_total: total }) {
   if (total === 0) {
     return h('p', { class: 'dim' }, 'No job has this schedule.');
   }
-  const some = jobs.slice(0, named);
+  const some = jobs.slice(0, maxNamed);
   return h('div', { class: 'chips' }, ...some.map((name) => h('button', { type: 'button', class: 'chip-button', 'data-open': name }, isolated(name),
     store.entries.get(name)?.job.enabled === false ? h('span', { class: 'dim' }, ' off') : null)),
   total > some.length ? h('span', { class: 'dim' }, `and ${count(total - some.length, 'more job')}`) : null);

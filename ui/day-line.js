@@ -4,7 +4,7 @@
 import { h, redraw } from './dom.js';
 import { time } from './format.js';
 import { mark } from './marks.js';
-import { inTrouble } from './verdict.js';
+import { needsAttention } from './verdict.js';
 
 const hour = 3_600_000;
 const reach = 12 * hour;
@@ -18,7 +18,7 @@ const reach = 12 * hour;
 export function drawDayLine(line, entries, now) {
   // Half a percent holds one mark, which bounds their number. Failures take precedence.
   const percent = (/** @type {number} */ at) => Math.round(100 * (at - now + reach) / reach) / 2;
-  const problems = [...new Map(entries.filter(inTrouble).sort((a, b) => Number(a.failing) - Number(b.failing)).map(({ job, health, failing }) => {
+  const problems = [...new Map(entries.filter(needsAttention).sort((a, b) => Number(a.failing) - Number(b.failing)).map(({ job, health, failing }) => {
     const since = failing || health === 'lost' ? job.last_run?.finished_at : job.missed?.firing ?? job.running_on?.[0]?.started_at ?? job.owed?.first;
     return [Math.max(0, percent(since ? Date.parse(since) : now)), { name: job.name, look: failing ? 'failed' : health }];
   }))];

@@ -1,4 +1,4 @@
-// Modal dialogs on the browser's own element, which keeps the focus in and gives it back.
+// Modal dialogs. The native element traps and restores the focus.
 
 import { button, h, isolated } from './dom.js';
 
@@ -9,8 +9,8 @@ import { button, h, isolated } from './dom.js';
  * @param {string} title
  * @param {string} testid
  * @param {Child[]} content
- * @param {string} [submit] label of the button that does it; without one there is only Close
- * @param {() => boolean} [act] done when the form is sent; false keeps the dialog open
+ * @param {string} [submit] label of the submit button; without one there is only Close
+ * @param {() => boolean} [act] called on submit; false keeps the dialog open
  * @returns {HTMLDialogElement}
  */
 export function open(title, testid, content, submit, act) {
@@ -27,7 +27,7 @@ export function open(title, testid, content, submit, act) {
       dialog.close();
     }
   });
-  // A click beside it closes it.
+  // A click on the backdrop closes it.
   dialog.addEventListener('click', (event) => {
     if (event.target === dialog) {
       dialog.close();

@@ -1,5 +1,5 @@
-// Building elements. Nothing here takes markup: whatever comes from the API ends up in
-// text nodes and attributes, so that it can't become anything else.
+// DOM helpers. None accepts markup: API data goes only into text nodes and attributes, which
+// prevents injection.
 
 /** @typedef {Node|string|number|null|undefined|false} Child */
 /** @typedef {Record<string, unknown>} Props */
@@ -7,8 +7,8 @@
 const svgSpace = 'http://www.w3.org/2000/svg';
 
 /**
- * Makes an element. Of props, class, text and on* (listeners) have a meaning of their
- * own, false and null leave an attribute out, true makes it empty.
+ * Creates an element. In props, text sets the content and on* adds a listener. All other keys are
+ * passed to setAttribute.
  * @template {keyof HTMLElementTagNameMap} K
  * @param {K} tag
  * @param {Props} [props]
@@ -66,14 +66,14 @@ function append(el, children) {
 }
 
 /**
- * Sets an attribute if it differs: writing the same again costs a style recalculation.
- * false, null and undefined take it away, but an ARIA state is false then.
+ * Sets an attribute only if it differs, to avoid a style recalculation. null and undefined remove
+ * it. So does false, except for ARIA attributes.
  * @param {Element} el
  * @param {string} name
  * @param {unknown} value
  */
 export function setAttribute(el, name, value) {
-  // The states of ARIA are words; all other booleans are there or not.
+  // ARIA booleans are "true" or "false"; others are present or absent.
   const word = name.startsWith('aria-');
   if (value === null || value === undefined || (value === false && !word)) {
     el.removeAttribute(name);
@@ -97,7 +97,7 @@ export function setText(el, text) {
 }
 
 /**
- * Puts other children into an element.
+ * Replaces the children of an element.
  * @param {Element} el
  * @param {...Child} children
  */
@@ -107,8 +107,7 @@ export function replace(el, ...children) {
 }
 
 /**
- * A text of unknown origin inside a line: isolated, so that marks for the direction of
- * writing in it turn around nothing else.
+ * Wraps untrusted text in <bdi>, so that its direction marks do not affect the text around it.
  * @param {string} text
  * @param {string} [className]
  */
@@ -117,7 +116,6 @@ export function isolated(text, className) {
 }
 
 /**
- * A button.
  * @param {string} label
  * @param {(event: MouseEvent) => void} act
  * @param {Props} [props]
@@ -127,7 +125,7 @@ export function button(label, act, props) {
 }
 
 /**
- * The first element that matches, which must be there.
+ * Returns the first matching element, and throws if there is none.
  * @template {Element} T
  * @param {ParentNode} root
  * @param {string} selector

@@ -1,6 +1,5 @@
-// What fires next, as a radar: the centre is now, a job comes nearer as its firing does,
-// and stands where the minute hand of a clock will then. What fires together stands
-// together. Beside it is the same as a list.
+// Upcoming firings as a radar chart and a list. A dot's distance from the centre is the time until
+// the firing, and its angle is the minute of the hour.
 
 /** @import {Entry} from './store.js' */
 import { h, isolated, replace, setAttribute, setText, svg } from './dom.js';
@@ -12,21 +11,21 @@ import { store } from './store.js';
 const size = 460;
 const middle = size / 2;
 const reach = middle - 26;
-// Near firings have more room than far ones.
+// The radius is logarithmic, so that near firings have more room.
 const scale = 20_000;
 const minute = 60_000;
 const hour = 60 * minute;
 const farthest = 7 * 24 * hour;
 /** @type {[number, string][]} */
 const rings = [[minute, '1 min'], [10 * minute, '10 min'], [hour, '1 h'], [6 * hour, '6 h'], [24 * hour, '1 d'], [farthest, '7 d']];
-const mostDots = 500;
-const mostRows = 12;
-const mostCrowds = 3;
+const maxDots = 500;
+const maxRows = 12;
+const maxBusiest = 3;
 
 /** How far from the centre. @param {number} wait milliseconds */
 const radius = (wait) => reach * Math.log1p(Math.max(0, Math.min(wait, farthest)) / scale) / Math.log1p(farthest / scale);
 
-/** Where the minute hand points to. @param {number} at */
+/** The angle of a minute hand at an instant. @param {number} at */
 const angle = (at) => 2 * Math.PI * (((at - new Date(at).getTimezoneOffset() * minute) % hour) / hour) - Math.PI / 2;
 
 /** @param {number} at @param {number} r @param {number} [aside] along the ring */
@@ -35,7 +34,7 @@ const point = (at, r, aside = 0) => {
   return [middle + r * Math.cos(a), middle + r * Math.sin(a)].map((n) => n.toFixed(1));
 };
 
-/** The name of a ring, where few jobs fire. @param {number} wait @param {string} text */
+/** Labels a ring at an angle where few jobs fire. @param {number} wait @param {string} text */
 const ringName = (wait, text) => {
   const [x, y] = point(7.5 * minute, radius(wait));
   return svg('text', { x, y, dx: 3, dy: -3 }, text);
@@ -44,7 +43,7 @@ const ringName = (wait, text) => {
 class FireRadar extends HTMLElement {
   /** @type {(() => void)[]} */
   #off = [];
-  /** @type {{at: number, aside: number}[]} what the dots stand for */
+  /** @type {{at: number, aside: number}[]} one per dot */
   #placed = [];
   #shown = '';
   #drawDue = false;
@@ -72,17 +71,17 @@ class FireRadar extends HTMLElement {
   }
 
   #draw() {
-    // Nothing is taken away from under a finger.
+    // Replacing an element while it is pressed would lose the click.
     this.#drawDue = this.matches(':active');
     if (this.#drawDue) {
       return;
     }
     const all = store.list().flatMap((entry) => (entry.nextAt !== null && entry.job.enabled ? [{ entry, at: entry.nextAt }] : [])).sort((a, b) => a.at - b.at);
     const due = all.filter(({ entry }) => !entry.job.paused);
-    // Those of one minute stand side by side, to the right and to the left in turn.
+    // Dots of the same minute are offset alternately to the right and left.
     /** @type {Map<number, number>} */
     const seen = new Map();
-    const dots = all.slice(0, mostDots).map((dot) => {
+    const dots = all.slice(0, maxDots).map((dot) => {
       const n = seen.get(Math.floor(dot.at / minute)) ?? 0;
       seen.set(Math.floor(dot.at / minute), n + 1);
       return { ...dot, aside: 11 * Math.ceil(n / 2) * (n % 2 ? 1 : -1) };
@@ -92,11 +91,11 @@ class FireRadar extends HTMLElement {
       class: `is-${entry.failing ? 'failed' : entry.health}`, r: 4.5, 'data-job': entry.job.name, 'data-open': entry.job.name,
     }, svg('title', {}, `${entry.job.name}, ${format.utc(at)}${entry.job.paused ? ', but paused' : ''}`))));
     setAttribute(this.#drawing, 'aria-label', `${format.count(due.length, 'job')} will fire; the table lists the next ones.`);
-    const shown = JSON.stringify(due.slice(0, mostRows).map(({ entry: { job, health, failing }, at }) => [job.name, health, failing, at]));
+    const shown = JSON.stringify(due.slice(0, maxRows).map(({ entry: { job, health, failing }, at }) => [job.name, health, failing, at]));
     if (shown !== this.#shown) {
       this.#shown = shown;
       const focused = this.#list.contains(document.activeElement) ? document.activeElement?.getAttribute('data-open') : null;
-      replace(this.#list, ...list(due), ...crowds(due));
+      replace(this.#list, ...list(due), ...busiestMinutes(due));
       /** @type {HTMLElement|undefined} */ ([...this.#list.querySelectorAll('button')].find((el) => el.dataset['open'] === focused))?.focus();
     }
     this.#tick();
@@ -127,7 +126,7 @@ function list(due) {
     h('h2', {}, 'Next firings'),
     due.length === 0 ? h('p', { class: 'dim' }, 'No job will fire.') : h('table', { class: 'list', 'data-testid': 'due-table' },
       h('thead', {}, h('tr', {}, ...['In', 'At', 'Job', 'State'].map((label) => h('th', { scope: 'col' }, label)))),
-      h('tbody', {}, ...due.slice(0, mostRows).map(({ entry: { job, health, failing }, at }) => {
+      h('tbody', {}, ...due.slice(0, maxRows).map(({ entry: { job, health, failing }, at }) => {
         const look = failing ? 'failed' : health;
         return h('tr', {},
           h('td', { class: 'tight', 'data-at': at }),
@@ -135,7 +134,7 @@ function list(due) {
           h('td', {}, h('button', { type: 'button', class: 'plain', 'data-open': job.name }, isolated(job.name))),
           h('td', { class: `tight is-${look}` }, mark(look, true), ` ${healths[look]}`));
       }))),
-    due.length > mostRows ? h('p', { class: 'dim' }, `and ${format.count(due.length - mostRows, 'more job')}`) : null,
+    due.length > maxRows ? h('p', { class: 'dim' }, `and ${format.count(due.length - maxRows, 'more job')}`) : null,
   ];
 }
 
@@ -143,14 +142,14 @@ function list(due) {
  * Minutes in which many jobs begin together.
  * @param {{entry: Entry, at: number}[]} due
  */
-function crowds(due) {
+function busiestMinutes(due) {
   /** @type {Map<number, number>} */
   const counts = new Map();
   for (const { at } of due) {
     const began = Math.floor(at / minute) * minute;
     counts.set(began, (counts.get(began) ?? 0) + 1);
   }
-  const busiest = [...counts].filter(([, n]) => n > 2).sort((a, b) => b[1] - a[1] || a[0] - b[0]).slice(0, mostCrowds);
+  const busiest = [...counts].filter(([, n]) => n > 2).sort((a, b) => b[1] - a[1] || a[0] - b[0]).slice(0, maxBusiest);
   return busiest.length === 0 ? [] : [h('h2', {}, 'Busiest minutes'), h('ul', { class: 'results' }, ...busiest.map(([at, n]) => h('li', {}, `${format.when(at, store.now())}: ${format.count(n, 'job')}`)))];
 }
 

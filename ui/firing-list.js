@@ -4,7 +4,7 @@
 import { h, setText } from './dom.js';
 import * as format from './format.js';
 
-// The reader's zone.
+// The browser's time zone.
 const here = Intl.DateTimeFormat().resolvedOptions().timeZone;
 const days = ['Sun', 'Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat'];
 

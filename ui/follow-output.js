@@ -2,7 +2,7 @@
 
 /** @import {LogLine} from './types.js' */
 import * as api from './api.js';
-import { going } from './health.js';
+import { activeRuns } from './health.js';
 import { store } from './store.js';
 
 /**
@@ -57,7 +57,7 @@ export function followOutput(name, reader) {
   let busy = false;
   const newest = () => {
     const job = store.entries.get(name)?.job;
-    return job && (going(job).at(-1) ?? job.last_run)?.run_id;
+    return job && (activeRuns(job).at(-1) ?? job.last_run)?.run_id;
   };
   const next = async () => {
     for (let run = newest(); run && !busy && !read.has(run); run = newest()) {

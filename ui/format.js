@@ -1,11 +1,11 @@
-// How times, lengths of time and numbers are written. Everything is pure.
+// Formatting of times, durations and numbers.
 
 const minute = 60;
 const hour = 60 * minute;
 const day = 24 * hour;
 
 /**
- * A length of time in at most two units: "850 ms", "12 s", "3 min 20 s", "2 d 4 h".
+ * A duration in at most two units: "850 ms", "12 s", "3 min 20 s", "2 d 4 h".
  * @param {number|null|undefined} seconds
  */
 export function duration(seconds) {
@@ -22,7 +22,7 @@ export function duration(seconds) {
 }
 
 /**
- * A length of time in whole seconds, at most two units.
+ * A duration in whole seconds, in at most two units.
  * @param {number} seconds not negative
  */
 export function span(seconds) {
@@ -65,7 +65,7 @@ export function age(ms) {
 }
 
 /**
- * A length of time in its largest unit.
+ * A duration in its largest unit.
  * @param {number} seconds
  */
 export function coarse(seconds) {
@@ -90,7 +90,7 @@ const monthNames = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep
  * "04:09 yesterday", "02:15 on Tue", "02:15 on 3 Jan".
  * @param {string|number} instant
  * @param {number} now
- * @param {boolean} [seconds] too
+ * @param {boolean} [seconds] whether to include seconds
  */
 export function when(instant, now, seconds = false) {
   const [at, today] = [new Date(instant), new Date(now)];
@@ -158,7 +158,7 @@ export function percent(share) {
   if (share === null) {
     return '–';
   }
-  // 99.96 % must not look like all.
+  // Only exactly 0 and 100 are shown without a decimal.
   const value = share * 100;
   return `${value === 100 || value === 0 ? value : value.toFixed(1)} %`;
 }
@@ -189,7 +189,7 @@ export function count(n, noun, plural) {
 }
 
 /**
- * What an exit code says: "exit 1", "signal 15 (SIGTERM)", "timed out".
+ * Describes an exit code: "exit 1", "SIGTERM", "timed out".
  * @param {number|null|undefined} code
  */
 export function exit(code) {

@@ -1,4 +1,4 @@
-// Runs of all nodes whose output has what is typed into the search of the list.
+// Runs on any node whose output contains the search text of the job list.
 
 import * as api from './api.js';
 import { plain } from './ansi.js';
@@ -7,9 +7,9 @@ import { when } from './format.js';
 import { store } from './store.js';
 
 const shortest = 3;
-// Who still types does not wait for an answer.
-const pause = 400;
-const most = 20;
+// Milliseconds between the last keystroke and the request.
+const debounce = 400;
+const limit = 20;
 
 export class FoundLines extends HTMLElement {
   #text = '';
@@ -26,7 +26,7 @@ export class FoundLines extends HTMLElement {
     if (text.length >= shortest) {
       this.#asking = new AbortController();
       const { signal } = this.#asking;
-      setTimeout(() => signal.aborted || void this.#ask(text, signal), pause);
+      setTimeout(() => signal.aborted || void this.#ask(text, signal), debounce);
     }
   }
 
@@ -36,13 +36,13 @@ export class FoundLines extends HTMLElement {
       const found = await api.search(text, signal);
       if (!signal.aborted && found.length > 0) {
         const now = store.now();
-        replace(this, h('h2', {}, 'In the output'), h('ul', {}, ...found.slice(0, most).map((line) => h('li', {},
+        replace(this, h('h2', {}, 'In the output'), h('ul', {}, ...found.slice(0, limit).map((line) => h('li', {},
           h('a', { href: `#job/${encodeURIComponent(line.job)}/run/${encodeURIComponent(line.run_id)}` }, isolated(line.job)),
           h('code', {}, isolated(plain(line.line))), h('span', { class: 'dim' }, isolated(line.node), line.at ? ` ${when(line.at, now)}` : '')))),
-        found.length > most ? h('p', { class: 'dim' }, `and ${found.length - most} more runs`) : null);
+        found.length > limit ? h('p', { class: 'dim' }, `and ${found.length - limit} more runs`) : null);
       }
     } catch {
-      // The head of the page says what is wrong.
+      // The alert bar reports connection errors.
     }
   }
 }

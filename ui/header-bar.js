@@ -1,5 +1,4 @@
-// The head of the page: which agent this is, which view is open, and whether what is
-// shown is live.
+// The page header: node name, navigation and connection state.
 
 import { token } from './api.js';
 import * as actions from './actions.js';
@@ -10,7 +9,7 @@ import { openPalette } from './palette.js';
 import { openSettings } from './settings-dialog.js';
 import { askToken } from './token-dialog.js';
 import { store } from './store.js';
-import { inTrouble } from './verdict.js';
+import { needsAttention } from './verdict.js';
 
 /** @type {[string, string][]} hash, label */
 const views = [['jobs', 'Jobs'], ['chains', 'Chains'], ['nodes', 'Nodes'], ['timeline', 'Timeline'], ['pause', 'Pause']];
@@ -84,9 +83,9 @@ class HeaderBar extends HTMLElement {
     this.#light.title = since + skew;
   }
 
-  /** The title of the window tells the worst, for those who have it in the background. */
+  /** Puts the most severe problem into the title, where a background tab shows it. */
   #title() {
-    const bad = store.list().filter(inTrouble).length;
+    const bad = store.list().filter(needsAttention).length;
     const { cluster } = store;
     const halted = cluster?.enabled && cluster.elect_leader && (cluster.conflict || !cluster.quorate);
     const worst = store.link === 'lost' ? 'no signal · ' : halted ? `${cluster.conflict ? 'conflict' : 'no quorum'} · ` : bad > 0 ? `✗ ${count(bad, 'job')} · ` : '';

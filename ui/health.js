@@ -1,11 +1,11 @@
-// What a job's state is called. Everything is pure.
+// Derives the health of a job from its state.
 
 /** @import {HistoryEntry, Job} from './types.js' */
 
 /** @typedef {'failed'|'missed'|'late'|'lost'|'running'|'paused'|'cancelled'|'pending'|'ok'|'disabled'} Health */
 
 /**
- * The names, the worst first.
+ * Display names, the most severe first.
  * @type {Record<Health, string>}
  */
 export const healths = {
@@ -34,7 +34,7 @@ export function usual(history) {
   return took.length < 3 ? null : (took[Math.floor(took.length / 2)] ?? null);
 }
 
-// Differences of less than that many seconds are nothing to look at.
+// Differences in duration below this many seconds are ignored.
 const notable = 10;
 
 /**
@@ -51,18 +51,18 @@ export function unusual(seconds, typical) {
 }
 
 /**
- * The runs that go on, as far as their nodes can be reached.
+ * The runs in progress on reachable nodes.
  * @param {Job} job
  */
-export const going = (job) => (job.running_on ?? []).filter((run) => !run.unreachable);
+export const activeRuns = (job) => (job.running_on ?? []).filter((run) => !run.unreachable);
 
 /**
- * For how many seconds the oldest run goes on, null if none does.
+ * The age in seconds of the oldest run in progress, or null.
  * @param {Job} job
  * @param {number} now
  */
 export function runningFor(job, now) {
-  const [first] = going(job);
+  const [first] = activeRuns(job);
   return first ? Math.max(0, now - Date.parse(first.started_at)) / 1000 : null;
 }
 
@@ -78,7 +78,7 @@ export function failing(job) {
 export const isApproval = (reason) => reason === 'it waits for an approval';
 
 /**
- * A failure outranks a pause: who pauses a broken job must still see that it is broken.
+ * A failure takes precedence over a pause, so that pausing does not hide it.
  * @param {Job} job
  * @param {number} now
  * @returns {Health}
@@ -88,7 +88,7 @@ export function healthOf(job, now) {
     return 'disabled';
   }
   if (job.running) {
-    return job.overdue || (job.waiting && going(job).length === 0) || (unusual(runningFor(job, now), usual(job.history)) ?? 0) > 1 ? 'late' : 'running';
+    return job.overdue || (job.waiting && activeRuns(job).length === 0) || (unusual(runningFor(job, now), usual(job.history)) ?? 0) > 1 ? 'late' : 'running';
   }
   if (failing(job)) {
     return 'failed';
@@ -107,7 +107,7 @@ export function healthOf(job, now) {
  * @param {Job[]} jobs failing ones
  * @returns {Job[]}
  */
-export function alike(jobs) {
+export function withSameError(jobs) {
   /** @type {Map<string, Job[]>} */
   const groups = new Map();
   for (const job of jobs) {

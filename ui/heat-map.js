@@ -1,4 +1,4 @@
-// How the runs of jobs went over hours and days: a row per job, a cell per stretch of time.
+// A heat map of outcomes, with one row per job and one cell per time interval.
 
 /** @import {Run} from './types.js' */
 import * as api from './api.js';
@@ -10,8 +10,8 @@ import { store } from './store.js';
 const hour = 3_600_000;
 /** @type {[number, string][]} */
 const spans = [[6 * hour, '6 h'], [24 * hour, '24 h'], [7 * 24 * hour, '7 d']];
-const mostJobs = 80;
-const atOnce = 3;
+const maxJobs = 80;
+const maxConcurrent = 3;
 const cached = 60_000;
 
 /** @type {Map<string, {at: number, runs: Run[]}>} */
@@ -53,13 +53,13 @@ class HeatMap extends HTMLElement {
     void this.#load();
   }
 
-  /** Asks for what is not known or old, a few jobs at a time. */
+  /** Fetches missing or outdated runs, a few jobs at a time. */
   async #load() {
     const asking = ++this.#asking;
     this.#loaded = store.loaded ? Date.now() : 0;
     const queue = store.list().filter((entry) => entry.job.last_run).sort((a, b) => Number(b.failing) - Number(a.failing)).map((entry) => entry.job.name);
-    this.#note.textContent = queue.length > mostJobs ? `${mostJobs} of ${format.count(queue.length, 'job')} that have run` : '';
-    queue.length = Math.min(queue.length, mostJobs);
+    this.#note.textContent = queue.length > maxJobs ? `${maxJobs} of ${format.count(queue.length, 'job')} that have run` : '';
+    queue.length = Math.min(queue.length, maxJobs);
     const names = [...queue];
     const work = async () => {
       for (let name = queue.shift(); name !== undefined && asking === this.#asking && this.isConnected; name = queue.shift()) {
@@ -68,12 +68,12 @@ class HeatMap extends HTMLElement {
             const { runs } = await api.runs(name);
             known.set(name, { at: Date.now(), runs });
           } catch {
-            // Its row stays empty; the head of the page says what is wrong.
+            // The row stays empty. The alert bar reports connection errors.
           }
         }
       }
     };
-    await Promise.all(Array.from({ length: atOnce }, work));
+    await Promise.all(Array.from({ length: maxConcurrent }, work));
     if (asking === this.#asking) {
       this.#names = names;
       this.#draw();

@@ -1,4 +1,4 @@
-// The keys.
+// The list of keyboard shortcuts.
 
 import { open } from './dialog.js';
 import { h } from './dom.js';

@@ -1,8 +1,8 @@
-// Marks what a search found, without touching the elements: the browser paints ranges.
+// Highlights search matches with the CSS Custom Highlight API, which leaves the DOM unchanged.
 
-// More than that nobody looks at, and painting would be slow.
-const most = 2000;
-// Of a longer piece of a line only so much is searched.
+// Painting more ranges would be slow.
+const limit = 2000;
+// How many characters of a text node are searched.
 const longest = 2000;
 
 /**
@@ -11,7 +11,7 @@ const longest = 2000;
  */
 export function highlight(lines, pattern = null) {
   if (!('highlights' in CSS)) {
-    return; // the lines themselves are marked all the same
+    return; // matching lines are still marked
   }
   if (!pattern) {
     CSS.highlights.delete('found');
@@ -23,7 +23,7 @@ export function highlight(lines, pattern = null) {
     const walker = document.createTreeWalker(line, NodeFilter.SHOW_TEXT);
     for (let node = walker.nextNode(); node; node = walker.nextNode()) {
       for (const match of (node.nodeValue ?? '').slice(0, longest).matchAll(pattern)) {
-        if (match[0] === '' || ranges.length >= most) {
+        if (match[0] === '' || ranges.length >= limit) {
           break;
         }
         const range = new Range();

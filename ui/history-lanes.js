@@ -1,4 +1,4 @@
-// What happened when, as lanes for the timeline. Everything is pure.
+// Converts events and runs to timeline lanes and heat map cells.
 
 /** @import {AgentEvent, PeerStatus, Run} from './types.js' */
 /** @import {Entry} from './store.js' */
@@ -6,19 +6,19 @@ import { healthOfOutcome } from './health.js';
 import { statuses } from './members.js';
 
 /**
- * A stretch of a lane. Times are milliseconds of the agent's clock; no end: it goes on.
- * @typedef {{from: number, to: number|null, kind: string, words: string}} Stretch
+ * An interval of a lane, in milliseconds of the agent's clock. to is null until it has ended.
+ * @typedef {{from: number, to: number|null, kind: string, words: string}} Interval
  */
 
-/** @typedef {{name: string, job: boolean, stretches: Stretch[], marks: {at: number, kind: string, words: string}[]}} Lane */
+/** @typedef {{name: string, job: boolean, intervals: Interval[], marks: {at: number, kind: string, words: string}[]}} Lane */
 
 /**
  * The role of this node over time.
  * @param {AgentEvent[]} events oldest first
- * @returns {Stretch[]}
+ * @returns {Interval[]}
  */
-export function roleStretches(events) {
-  /** @type {Stretch[]} */
+export function roleIntervals(events) {
+  /** @type {Interval[]} */
   const list = [];
   for (const event of events) {
     if (event.kind === 'role' && event.role) {
@@ -38,25 +38,25 @@ export function roleStretches(events) {
 /**
  * The statuses of each peer over time, by host.
  * @param {AgentEvent[]} events oldest first
- * @returns {Map<string, {name: string, stretches: Stretch[]}>}
+ * @returns {Map<string, {name: string, intervals: Interval[]}>}
  */
-export function memberStretches(events) {
-  /** @type {Map<string, {name: string, stretches: Stretch[]}>} */
+export function memberIntervals(events) {
+  /** @type {Map<string, {name: string, intervals: Interval[]}>} */
   const lanes = new Map();
   for (const { kind, member, at } of events) {
     if (kind === 'member' && member) {
-      const lane = lanes.get(member.host) ?? { name: '', stretches: [] };
+      const lane = lanes.get(member.host) ?? { name: '', intervals: [] };
       lane.name = member.node_name ?? member.host;
       lanes.set(member.host, lane);
-      push(lane.stretches, Date.parse(at), statuses[/** @type {PeerStatus} */ (member.status)]?.kind ?? 'is-disabled', member.stopping ? 'stopping' : member.status);
+      push(lane.intervals, Date.parse(at), statuses[/** @type {PeerStatus} */ (member.status)]?.kind ?? 'is-disabled', member.stopping ? 'stopping' : member.status);
     }
   }
   return lanes;
 }
 
 /**
- * Ends the newest stretch and begins another, unless it is the same.
- * @param {Stretch[]} list
+ * Ends the last interval and starts a new one, unless the state is the same.
+ * @param {Interval[]} list
  * @param {number} at
  * @param {string} kind
  * @param {string} words
@@ -73,8 +73,8 @@ function push(list, at, kind, words) {
 }
 
 /**
- * The runs of each job, what it missed, and when it fires next; jobs without any of it in
- * sight are left out. The lanes with the newest happenings come first.
+ * One lane per job with its runs, missed firings and next firing, the most recently active first.
+ * Empty lanes are omitted.
  * @param {Entry[]} entries
  * @param {AgentEvent[]} events oldest first
  * @param {number} from
@@ -83,7 +83,7 @@ function push(list, at, kind, words) {
  */
 export function jobLanes(entries, events, from, to) {
   /** @type {Map<string, Lane & {ids: Set<string>, newest: number}>} */
-  const lanes = new Map(entries.map(({ job }) => [job.name, { name: job.name, job: true, stretches: [], marks: [], ids: new Set(), newest: 0 }]));
+  const lanes = new Map(entries.map(({ job }) => [job.name, { name: job.name, job: true, intervals: [], marks: [], ids: new Set(), newest: 0 }]));
   /** @type {(name: string, run: import('./types.js').Run) => void} */
   const add = (name, run) => {
     const lane = lanes.get(name);
@@ -92,7 +92,7 @@ export function jobLanes(entries, events, from, to) {
     if (lane && !lane.ids.has(id) && run.started_at !== null && end >= from) {
       lane.ids.add(id);
       lane.newest = Math.max(lane.newest, end);
-      lane.stretches.push({ from: Date.parse(run.started_at), to: end, kind: `is-${healthOfOutcome(run.outcome)}`, words: `${run.outcome}${run.fail_reason ? `: ${run.fail_reason}` : ''}` });
+      lane.intervals.push({ from: Date.parse(run.started_at), to: end, kind: `is-${healthOfOutcome(run.outcome)}`, words: `${run.outcome}${run.fail_reason ? `: ${run.fail_reason}` : ''}` });
     }
   };
   for (const event of events) {
@@ -118,21 +118,21 @@ export function jobLanes(entries, events, from, to) {
     if (job.running) {
       const began = job.running_on?.[0]?.started_at;
       lane.newest = Infinity;
-      lane.stretches.push({ from: began ? Date.parse(began) : from, to: null, kind: 'is-running', words: 'running' });
+      lane.intervals.push({ from: began ? Date.parse(began) : from, to: null, kind: 'is-running', words: 'running' });
     }
     if (nextAt !== null && nextAt <= to && job.enabled) {
       lane.marks.push({ at: nextAt, kind: job.paused ? 'held' : 'next', words: job.paused ? 'due, but paused' : 'next firing' });
     }
   }
   return [...lanes.values()]
-    .filter((lane) => lane.stretches.length > 0 || lane.marks.length > 0)
+    .filter((lane) => lane.intervals.length > 0 || lane.marks.length > 0)
     .sort((a, b) => b.newest - a.newest || (a.name < b.name ? -1 : 1));
 }
 
 export const heatBuckets = 24;
-// So many runs of a job are kept: before the oldest of that many there may have been more.
-const mostKept = 50;
-// The worst of a cell gives its colour.
+// How many runs the agent keeps per job. A full list may lack older runs.
+const maxKept = 50;
+// A cell has the colour of its worst outcome.
 const worst = ['failed', 'lost', 'cancelled', 'ok'];
 
 /**
@@ -155,5 +155,5 @@ export function heatCells(runs, from, to) {
       cell.kind = cell.kind === '' || worst.indexOf(health) < worst.indexOf(cell.kind) ? health : cell.kind;
     }
   }
-  return { cells, unknown: runs.length >= mostKept && runs[0] ? Math.max(0, bucket(runs[0])) : 0 };
+  return { cells, unknown: runs.length >= maxKept && runs[0] ? Math.max(0, bucket(runs[0])) : 0 };
 }

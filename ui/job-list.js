@@ -1,5 +1,5 @@
-// All jobs of the cluster, each once, those that want a look first. Only the rows in sight exist, so
-// that ten thousand jobs cost no more than forty.
+// All jobs of the cluster, those with problems first. Only visible rows are rendered, so the DOM
+// stays small with 10,000 jobs.
 
 /** @import {Entry} from './store.js' */
 /** @import {Peer} from './types.js' */
@@ -15,11 +15,11 @@ import { mark } from './marks.js';
 import { statuses } from './members.js';
 import { openMitigation } from './mitigation.js';
 import { openTail } from './multi-tail.js';
-import { Places } from './places.js';
-import { holdStray, reaction } from './steady.js';
+import { RowMoves } from './places.js';
+import { ignoreClickAfterMove, reactionTime } from './steady.js';
 import { store } from './store.js';
 import { drawTrend, trend } from './trend.js';
-import { agreement, headline, inTrouble, strayPeers } from './verdict.js';
+import { agreement, headline, needsAttention, unhealthyPeers } from './verdict.js';
 
 /** @typedef {{text: string, show: string, node: string}} Query */
 /** @typedef {{key: string, top: number, height: number, title?: string, entry?: Entry, at?: number, peer?: Peer}} Item at: among the jobs, from 1 */
@@ -35,18 +35,18 @@ const shows = {
 };
 
 const groups = ['', 'Acknowledged', 'Other jobs', 'Disabled'];
-// Rows made beyond what is in sight, so that scrolling shows no gaps.
+// Pixels rendered outside the viewport, so that scrolling shows no gaps.
 const margin = 400;
-// Rows must not jump away under the hand: their order waits this long after a movement.
-const calm = 1500;
-// The nodes are drawn as squares if they are no more.
+// Rows are not reordered until the pointer has been still for this many milliseconds.
+const reorderDelay = 1500;
+// Up to this many nodes are drawn as squares.
 const fewNodes = 5;
 
 /**
- * What happened to a job that somebody can acknowledge.
+ * Identifies the current problem of a job, for acknowledging it.
  * @param {Entry} entry
  */
-const trouble = ({ job }) => `${job.name} ${job.last_run?.run_id ?? ''} ${job.missed?.firing ?? ''} ${job.owed?.first ?? ''}`;
+const problemKey = ({ job }) => `${job.name} ${job.last_run?.run_id ?? ''} ${job.missed?.firing ?? ''} ${job.owed?.first ?? ''}`;
 
 /** When a job runs next, and how far away that is. @param {Entry} entry @param {number} now @returns {[string, string]} */
 function next({ job, nextAt }, now) {
@@ -81,7 +81,7 @@ class NodeMark {
   }
 }
 
-/** The row of a job, brought up to date in place. */
+/** The row of a job, updated in place. */
 class JobRow {
   /** @type {Entry|null} */
   entry = null;
@@ -116,10 +116,10 @@ class JobRow {
       this.#health = look;
       replace(this.#sign, mark(look));
     }
-    this.element.classList.toggle('trouble', inTrouble(entry));
-    const said = plain(detail(job));
-    setText(/** @type {Element} */ (this.#detail.firstElementChild), said);
-    this.#detail.hidden = said === '' || !inTrouble(entry);
+    this.element.classList.toggle('trouble', needsAttention(entry));
+    const message = plain(detail(job));
+    setText(/** @type {Element} */ (this.#detail.firstElementChild), message);
+    this.#detail.hidden = message === '' || !needsAttention(entry);
     this.#nodes.draw(store.everywhere(job) ? store.nodes.filter((node) => store.allows(job, node)) : entry.nodes, store.everywhere(job) && !job.nodes);
     drawTrend(this.#trend, job.history);
     this.tick(store.now());
@@ -141,7 +141,7 @@ class JobRow {
   }
 }
 
-/** The row of a node that does not take part as it should. */
+/** The row of an unhealthy peer. */
 class NodeRow {
   element = h('li', { class: 'row trouble', 'data-testid': 'node-row' });
 
@@ -157,7 +157,7 @@ class NodeRow {
   tick() { /* it changes with the cluster alone */ }
 }
 
-/** The head of a group. */
+/** The heading of a group. */
 class TitleRow {
   element = h('li', { class: 'group' }, h('h2', {}));
 
@@ -180,12 +180,12 @@ export class JobList extends HTMLElement {
   #items = [];
   /** @type {Map<string, JobRow|NodeRow|TitleRow>} */
   #rows = new Map();
-  /** The troubles that somebody has acknowledged. */
-  #seen = new Set();
+  /** Keys of the acknowledged problems. */
+  #acknowledged = new Set();
   #moved = -Infinity;
   #due = false;
   #drawing = false;
-  #places = new Places(reaction);
+  #moves = new RowMoves(reactionTime);
 
   #head = h('h1', { tabindex: '-1', 'data-testid': 'headline' });
   #lead = h('p', { class: 'lead' });
@@ -208,17 +208,17 @@ export class JobList extends HTMLElement {
         h('div', { class: 'shows', role: 'group', 'aria-label': 'Show' }, ...this.#shows), this.#node, h('span', { class: 'acts' }, this.#tail, this.#mitigate)),
       h('div', { class: 'columns', 'aria-hidden': 'true' }, h('span', {}, 'Ran on'), h('span', {}, 'Last runs'), h('span', {}, 'Next run')),
       this.#rowsAt, this.#empty, this.#found);
-    document.addEventListener('scroll', () => this.#soon(), { passive: true });
+    document.addEventListener('scroll', () => this.#requestDraw(), { passive: true });
     new ResizeObserver(() => this.#arrange()).observe(this.#head);
     this.#rowsAt.addEventListener('pointermove', () => {
       this.#moved = performance.now();
     }, { passive: true });
-    this.#rowsAt.addEventListener('click', (event) => holdStray(event, this.#places.movedAt(rowJob(event) ?? '')), { capture: true });
+    this.#rowsAt.addEventListener('click', (event) => ignoreClickAfterMove(event, this.#moves.movedAt(rowJob(event) ?? '')), { capture: true });
     this.#rowsAt.addEventListener('focusin', (event) => {
       this.chosen = rowJob(event) ?? this.chosen;
     });
     store.on('jobs', (changed) => this.#changed(changed));
-    store.on('cluster', () => this.#changed(performance.now() - this.#moved > calm ? null : new Set()));
+    store.on('cluster', () => this.#changed(performance.now() - this.#moved > reorderDelay ? null : new Set()));
     store.on('link', () => this.#summary());
     store.on('tick', () => this.#tick());
     addEventListener('popstate', () => this.#read());
@@ -244,14 +244,14 @@ export class JobList extends HTMLElement {
     this.#filter.select();
   }
 
-  /** Puts what is wrong now behind what goes wrong later. */
+  /** Acknowledges all current problems, so that new ones are listed first. */
   acknowledge() {
-    this.#seen = new Set(store.list().filter(inTrouble).map(trouble));
+    this.#acknowledged = new Set(store.list().filter(needsAttention).map(problemKey));
     this.#arrange();
   }
 
   /**
-   * Chooses the next job or the one before, and gives its row the focus.
+   * Selects and focuses the next or previous job.
    * @param {number} by
    */
   move(by) {
@@ -263,7 +263,7 @@ export class JobList extends HTMLElement {
     }
   }
 
-  /** Brings the chosen row into sight and gives it the focus. */
+  /** Scrolls to the selected row and focuses it. */
   focusRow() {
     const item = this.#items.find((one) => one.key === this.chosen && one.entry);
     if (!item || this.hidden) {
@@ -282,7 +282,7 @@ export class JobList extends HTMLElement {
     return store.list().filter((entry) => entry.failing).map((entry) => entry.job.name);
   }
 
-  /** Takes the query of the address. */
+  /** Reads the filter from the URL. */
   #read() {
     const search = new URLSearchParams(location.search);
     const show = search.get('show') ?? '';
@@ -297,7 +297,7 @@ export class JobList extends HTMLElement {
       this.#rearrange();
       return;
     }
-    // The rows in sight show at once what is new; their order waits until the hand is still.
+    // Update visible rows now, and reorder them once the pointer is still.
     this.#due = true;
     for (const name of changed) {
       const [row, entry] = [this.#rows.get(name), store.entries.get(name)];
@@ -311,7 +311,7 @@ export class JobList extends HTMLElement {
     if (this.hidden) {
       return;
     }
-    if (this.#due && performance.now() - this.#moved > calm) {
+    if (this.#due && performance.now() - this.#moved > reorderDelay) {
       this.#rearrange();
     }
     const now = store.now();
@@ -319,22 +319,22 @@ export class JobList extends HTMLElement {
     this.#summary();
   }
 
-  /** Arranges the rows although nobody asked for it. */
+  /** Reorders after a data change, and records which rows moved. */
   #rearrange() {
     const before = this.shown.map((entry) => entry.job.name);
     this.#arrange();
-    this.#places.arranged(before, this.shown.map((entry) => entry.job.name), performance.now());
+    this.#moves.arranged(before, this.shown.map((entry) => entry.job.name), performance.now());
   }
 
-  /** The group of a job. One that just runs stays where it is. @param {Entry} entry */
+  /** The index in groups. Starting a run does not change it. @param {Entry} entry */
   #group(entry) {
-    if (inTrouble(entry)) {
-      return this.#seen.has(trouble(entry)) ? 1 : 0;
+    if (needsAttention(entry)) {
+      return this.#acknowledged.has(problemKey(entry)) ? 1 : 0;
     }
     return entry.health === 'disabled' ? 3 : 2;
   }
 
-  /** Finds out which jobs are shown, and in which order. */
+  /** Filters, sorts and positions the rows. */
   #arrange() {
     this.#due = false;
     const { text, show, node } = this.query;
@@ -361,7 +361,7 @@ export class JobList extends HTMLElement {
       top += item.height;
     };
     let [group, at] = [0, 0];
-    const peers = show === 'all' && !text ? strayPeers().filter((peer) => !node || peer.node_name === node) : [];
+    const peers = show === 'all' && !text ? unhealthyPeers().filter((peer) => !node || peer.node_name === node) : [];
     const nodes = () => peers.splice(0).forEach((peer) => put({ key: `node ${peer.host}`, height: tall ?? 0, peer }));
     for (const one of list) {
       if (one.group !== group) {
@@ -381,7 +381,7 @@ export class JobList extends HTMLElement {
     this.#draw();
   }
 
-  /** The head of the page, and how many jobs each filter has. */
+  /** Updates the headline and the count of each filter. */
   #summary() {
     const list = store.list();
     const [bad, seen] = [0, 1].map((group) => list.filter((entry) => this.#group(entry) === group).length);
@@ -406,7 +406,7 @@ export class JobList extends HTMLElement {
     this.#tail.hidden = this.#mitigate.hidden = !list.some((entry) => entry.failing);
   }
 
-  #soon() {
+  #requestDraw() {
     if (!this.#drawing && !this.hidden) {
       this.#drawing = true;
       requestAnimationFrame(() => {
@@ -416,7 +416,7 @@ export class JobList extends HTMLElement {
     }
   }
 
-  /** Makes the rows in sight. */
+  /** Renders the visible rows. */
   #draw() {
     if (this.hidden) {
       return;
@@ -437,7 +437,7 @@ export class JobList extends HTMLElement {
     const rows = new Map();
     for (let i = first, item = this.#items[i]; item && item.top < to; item = this.#items[++i]) {
       const row = this.#rows.get(item.key) ?? (item.entry ? new JobRow(item.key) : item.peer ? new NodeRow() : new TitleRow());
-      // The store may know the job better than the list as it was arranged.
+      // The store may have a newer entry than the list.
       row.draw({ ...item, entry: item.entry && (store.entries.get(item.key) ?? item.entry) });
       row.element.style.transform = `translateY(${item.top}px)`;
       row.element.style.height = `${item.height}px`;
@@ -447,7 +447,7 @@ export class JobList extends HTMLElement {
       }
       rows.set(item.key, row);
     }
-    // The row with the focus stays, wherever it is scrolled to.
+    // Keep the focused row even outside the viewport.
     const focused = document.activeElement;
     for (const [key, row] of this.#rows) {
       if (!rows.has(key) && row.element.contains(focused) && this.#items.some((item) => item.key === key)) {
@@ -466,13 +466,13 @@ export class JobList extends HTMLElement {
     }
   }
 
-  /** The list was hidden, and is shown again. */
+  /** Recomputes the layout after the list was hidden. */
   measure() {
     this.#arrange();
   }
 }
 
-/** The name of the job whose row an event is about. @param {Event} event */
+/** The job of the row that contains the event's target. @param {Event} event */
 function rowJob(event) {
   return /** @type {HTMLElement|null} */ (/** @type {Element} */ (event.target).closest('.row'))?.dataset['job'];
 }

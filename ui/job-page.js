@@ -1,5 +1,5 @@
-// All about one job: how it is, what a run printed, its attempts on all nodes, its other runs, its
-// schedule, and why it ran or did not. Each run has an address that every node can open.
+// The page of one job: state, output, attempts, runs, schedule and decisions. Each run has a URL
+// that works on every node.
 
 /** @import {Entry} from './store.js' */
 /** @import {Run, Runs} from './types.js' */
@@ -19,10 +19,10 @@ import { store } from './store.js';
 /** @type {[Part, string][]} */
 const parts = [['output', 'Output'], ['schedule', 'Schedule'], ['why', 'Why']];
 
-/** A run that is over or goes on. @typedef {Partial<Run> & {run_id?: string, node?: string, started_at: string|null}} Any */
+/** A finished or active run. @typedef {Partial<Run> & {run_id?: string, node?: string, started_at: string|null}} Any */
 
-/** The time zone in which the schedule of a job counts. @param {Entry} entry */
-export const frame = ({ job }) => job.timezone ?? (job.utc ? 'UTC' : 'local');
+/** The time zone of a job's schedule. @param {Entry} entry */
+export const zoneOf = ({ job }) => job.timezone ?? (job.utc ? 'UTC' : 'local');
 
 export class JobPage extends HTMLElement {
   job = '';
@@ -40,7 +40,7 @@ export class JobPage extends HTMLElement {
   #name = h('h1', { tabindex: '-1', id: 'job-name' }, isolated(''));
   #lead = h('p', { class: 'lead' }, isolated(''));
   #error = h('code', { class: 'last' }, isolated(''));
-  // Each has its own place, whatever the job does: nothing comes to lie under the pointer.
+  // Buttons keep their position in every state, so that none moves under the pointer.
   #start = actionButton('Run now', () => void actions.run(this.job), { class: 'primary', 'data-testid': 'run-button' });
   #pause = actionButton('Pause', () => this.pauseOrResume(), { 'data-testid': 'pause-button' });
   #stop = button('Stop', () => void actions.cancel(this.job), { class: 'danger apart', 'data-testid': 'cancel-button' });
@@ -109,7 +109,7 @@ export class JobPage extends HTMLElement {
     }
   }
 
-  /** Asks for what is shown, as soon as it is known that there is such a job. */
+  /** Loads the current section once the job is known to exist. */
   #fill() {
     const there = store.entries.has(this.job);
     parts.forEach(([id], i) => {
@@ -140,7 +140,7 @@ export class JobPage extends HTMLElement {
         this.#draw();
       }
     } catch {
-      // The head of the page says what is wrong.
+      // The alert bar reports connection errors.
     }
   }
 
@@ -174,8 +174,8 @@ export class JobPage extends HTMLElement {
       replace(this.#sign, mark(look));
     }
     setText(/** @type {Element} */ (this.#lead.firstElementChild), older ? outcome(/** @type {Run} */ (run), now, usual(job.history)) : `${sentence(job, now)}${elsewhere(entry)}`);
-    const said = older ? plain((run.run_id === job.last_run?.run_id && job.last_error) || (run.fail_reason ?? '')) : plain(detail(job));
-    setText(/** @type {Element} */ (this.#error.firstElementChild), said);
+    const message = older ? plain((run.run_id === job.last_run?.run_id && job.last_error) || (run.fail_reason ?? '')) : plain(detail(job));
+    setText(/** @type {Element} */ (this.#error.firstElementChild), message);
     this.#error.classList.toggle('is-failed', look === 'failed');
     this.#chain.href = chainAddress(this.job, this.run ? run?.firing : isApproval(job.owed?.waits) ? job.owed?.first : '');
     this.#start.disabled = !job.enabled || !job.command;
@@ -185,7 +185,7 @@ export class JobPage extends HTMLElement {
     this.#stop.disabled = !job.running;
     setText(this.#pause, job.paused ? 'Resume' : 'Pause');
     this.#pause.disabled = !job.enabled && !job.paused;
-    // What only gets older is left out, so that nothing is taken away from under a finger.
+    // Redraw only if the data has changed, and not during a click.
     const key = JSON.stringify([this.job, this.run, this.#runs?.runs.at(-1)?.run_id, this.#runs?.runs.length, run, job.running_on, facts(entry, run)]);
     if (this.#drawn !== key && !this.#list.matches(':active')) {
       this.#drawn = key;
@@ -210,7 +210,7 @@ function facts(entry, run) {
   const { job } = entry;
   /** @type {[string, string, string][]} */
   const list = [];
-  const zone = frame(entry);
+  const zone = zoneOf(entry);
   if (run) {
     list.push(['Started by', starter(run), '']);
     if (run.node) {
@@ -254,7 +254,7 @@ function facts(entry, run) {
   return list;
 }
 
-// Of a longer command the beginning is shown; the button copies all of it.
+// Longer commands are truncated; the button copies the whole command.
 const longest = 120;
 const shownBars = 50;
 
@@ -270,15 +270,15 @@ function runList({ job }, answer, shown) {
   }
   const { runs, stats } = answer;
   const typical = usual(runs);
-  const most = Math.max(0.001, ...runs.map((run) => run.duration ?? 0));
+  const slowest = Math.max(0.001, ...runs.map((run) => run.duration ?? 0));
   const now = store.now();
   return [
     h('h2', {}, 'Runs', h('span', { class: 'dim' }, typical === null ? '' : ` usually ${format.duration(typical)}`)),
     runs.length === 0 ? h('p', { class: 'dim' }, 'No run has ended yet.') : h('p', { class: 'dim' }, `${stats.success} of the last ${stats.total} succeeded${stats.missed ? `, ${stats.missed} missed` : ''}`),
-    runs.length === 0 ? null : h('div', { class: 'bars', role: 'img', 'aria-label': `Durations of the last ${format.count(runs.length, 'run')}; the longest took ${format.duration(most)}` },
+    runs.length === 0 ? null : h('div', { class: 'bars', role: 'img', 'aria-label': `Durations of the last ${format.count(runs.length, 'run')}; the longest took ${format.duration(slowest)}` },
       ...runs.slice(-shownBars).map((run) => {
         const bar = h('i', { class: `is-${healthOfOutcome(run.outcome)}${run.run_id === shown?.run_id ? ' shown' : ''}`, title: `${run.outcome}, ${format.duration(run.duration)}` });
-        bar.style.height = `${Math.max(4, (100 * (run.duration ?? 0)) / most)}%`;
+        bar.style.height = `${Math.max(4, (100 * (run.duration ?? 0)) / slowest)}%`;
         return bar;
       })),
     h('ul', { tabindex: '0', 'aria-label': 'Runs' }, ...[...runs].reverse().map((run) => {

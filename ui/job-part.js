@@ -1,12 +1,10 @@
-// What the tabs of a job have in common: each asks for one thing whenever its attribute
-// job is set, and draws the newest answer.
+// Base class of a job's tabs. It fetches data whenever the job attribute is set, and draws the
+// latest response.
 
 /** @import {Child} from './dom.js' */
 import { h, replace } from './dom.js';
 
-/**
- * @template T what is asked for
- */
+/** @template T what is asked for */
 export class JobPart extends HTMLElement {
   static observedAttributes = ['job'];
 

@@ -1,11 +1,11 @@
-// When a job fires: its schedule in words, the coming firings, and what may surprise.
+// The schedule tab: description, next firings and warnings.
 
 /** @import {Next} from './types.js' */
 import * as api from './api.js';
 import { h, isolated } from './dom.js';
 import { firingList } from './firing-list.js';
 import * as format from './format.js';
-import { frame } from './job-page.js';
+import { zoneOf } from './job-page.js';
 import { JobPart } from './job-part.js';
 import { remarks } from './schedule-remarks.js';
 import { address } from './schedule-try.js';
@@ -14,7 +14,7 @@ import { store } from './store.js';
 
 const shown = 6;
 
-/** What becomes of a firing while a run goes on. @type {Record<string, string>} */
+/** Descriptions of the concurrency policies. @type {Record<string, string>} */
 const policies = { Allow: 'another run starts in parallel (Allow)', Forbid: 'nothing starts (Forbid)', Replace: 'it is stopped, and another starts (Replace)' };
 
 /** @param {Next} next */
@@ -24,7 +24,7 @@ function draw(next) {
     return [];
   }
   const { job } = entry;
-  const zone = frame(entry);
+  const zone = zoneOf(entry);
   const either = next.dayMatch === 'or';
   const list = [...remarks(job.schedule, zone), overlaps(next, job.history.map((run) => run.duration ?? 0))].filter(Boolean);
   const when = job.after ? [h('p', {}, 'It runs each time these jobs have ended: ', isolated(job.after.join(', ')), '.')] : [

@@ -1,5 +1,4 @@
-// Why a job ran here or did not: what would become of a firing now, and what became of
-// the last ones.
+// The "Why" tab: the decision that a firing would get now, and those of recent firings.
 
 /** @import {Decision, Missed, Why} from './types.js' */
 import * as api from './api.js';

@@ -1,16 +1,16 @@
-// How a job is, in a sentence. Everything is pure.
+// Describes the state of a job in a sentence.
 
 /** @import {Job, Run} from './types.js' */
 import { count, coarse, duration, exit, span, when } from './format.js';
-import { failing, going, healthOf, isApproval, runningFor, unusual, usual } from './health.js';
+import { failing, activeRuns, healthOf, isApproval, runningFor, unusual, usual } from './health.js';
 
-/** @param {string|null|undefined} text without a full stop */
-const unstopped = (text) => (text ?? '').replace(/\.$/, '');
+/** @param {string|null|undefined} text */
+const trimPeriod = (text) => (text ?? '').replace(/\.$/, '');
 
 /** @param {number} times */
 const ratio = (times) => (times < 10 ? times.toFixed(1) : String(Math.round(times)));
 
-/** The newest runs that failed, one after the other. @param {Job} job */
+/** The number of consecutive failures at the end of the history. @param {Job} job */
 function streak({ history }) {
   const good = history.findLastIndex((run) => run.outcome !== 'failure');
   return history.length - 1 - good;
@@ -31,7 +31,7 @@ function failure(job, last, now) {
 
 /** What comes after a failure. @param {Job} job @param {Run} last @param {number} now */
 function follows(job, last, now) {
-  const [run] = going(job);
+  const [run] = activeRuns(job);
   if (run) {
     return `${run.trigger === 'retry' ? 'Tries again now' : 'Runs again'} on ${run.node}.`;
   }
@@ -49,7 +49,7 @@ const limits = {
 };
 
 /**
- * One plain sentence, or two.
+ * The state of a job in one or two sentences.
  * @param {Job} job
  * @param {number} now
  * @returns {string}
@@ -80,7 +80,7 @@ export function sentence(job, now) {
     case 'running':
       return took === null ? 'Starting.' : `Running since ${when(now - 1000 * took, now)}.`;
     case 'paused':
-      return `Paused${job.paused?.until ? ` until ${when(job.paused.until, now)}` : ''}${job.paused?.note ? `: ${unstopped(job.paused.note)}` : ''}.`;
+      return `Paused${job.paused?.until ? ` until ${when(job.paused.until, now)}` : ''}${job.paused?.note ? `: ${trimPeriod(job.paused.note)}` : ''}.`;
     case 'disabled':
       return 'Disabled in the configuration.';
     case 'pending':
@@ -105,7 +105,7 @@ export function outcome(run, now, typical) {
 }
 
 /**
- * What proves it: the last line of the error, or why a firing was missed or waits.
+ * The last line of the error, or why a firing was missed or is waiting.
  * @param {Job} job
  */
 export function detail(job) {

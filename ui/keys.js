@@ -1,4 +1,4 @@
-// Single keys. None of them acts while somebody types, or while a dialog is open.
+// Keyboard shortcuts. Single keys are ignored in input fields and while a dialog is open.
 
 import { openPalette } from './palette.js';
 
@@ -21,7 +21,7 @@ export function startKeys(keys) {
       }
       return;
     }
-    // Buttons, links and what scrolls have their own use of these.
+    // Buttons, links and scrollable regions handle these keys themselves.
     const own = target.closest('a, button, [role="log"], [tabindex="0"]');
     if (own && (event.key === 'Enter' || event.key === ' ' || (event.key.startsWith('Arrow') && !target.closest('.rows')))) {
       return;

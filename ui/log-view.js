@@ -1,5 +1,4 @@
-// What a job prints: first what is kept of its newest run, then what comes, then the
-// same of the next run.
+// Shows the stored output of a job's newest run, then follows that run and later ones.
 
 /** @import {LogLine} from './types.js' */
 import * as api from './api.js';
@@ -11,14 +10,14 @@ import { highlight } from './highlight.js';
 import { pref, setPref } from './prefs.js';
 import { store } from './store.js';
 
-const mostLines = 5000;
-// Of a run that is over, the agent keeps so many lines.
+const maxLines = 5000;
+// How many lines the agent keeps of a finished run.
 const keptLines = 100;
-// Lines live in blocks: one that is out of sight costs the browser nothing, and the
-// oldest go a block at a time.
+// Lines are grouped in blocks. The browser skips off-screen blocks, and old lines are removed one
+// block at a time.
 const blockLines = 100;
-const longestPattern = 200;
-const longestSearched = 2000;
+const maxPattern = 200;
+const maxSearched = 2000;
 
 /** @typedef {{element: HTMLElement, raw: string, text: string}} Shown */
 
@@ -49,7 +48,7 @@ class LogView extends HTMLElement {
   #text = h('div', { class: 'lines', role: 'log', 'aria-live': 'off', 'aria-label': 'Output', tabindex: '0', 'data-testid': 'log-lines' });
   #cut = h('p', { class: 'dim' });
   #note = h('div', { class: 'log-note dim', role: 'status', 'data-testid': 'log-note' });
-  #search = h('input', { type: 'search', placeholder: 'Search', 'aria-label': 'Search in the output', spellcheck: 'false', maxlength: longestPattern, 'data-testid': 'log-search' });
+  #search = h('input', { type: 'search', placeholder: 'Search', 'aria-label': 'Search in the output', spellcheck: 'false', maxlength: maxPattern, 'data-testid': 'log-search' });
   #regex = toggle('.*', 'Search is a regular expression', false, () => this.#searched());
   #only = toggle('Matches only', 'Show only lines that match', false, (on) => this.#text.classList.toggle('only', on));
   #hits = h('span', { class: 'dim', role: 'status' });
@@ -59,7 +58,7 @@ class LogView extends HTMLElement {
     this.dataset['testid'] = 'log-view';
     const flag = (/** @type {'wrap'|'colours'|'stamps'} */ key, /** @type {string} */ label, /** @type {string} */ title) => toggle(label, title, pref(key), (on) => {
       setPref(key, on);
-      this.#look();
+      this.#applyPrefs();
     });
     this.append(
       h('div', { class: 'log-tools', role: 'toolbar', 'aria-label': 'Output' },
@@ -92,7 +91,7 @@ class LogView extends HTMLElement {
         this.#live();
       }
     });
-    this.#look();
+    this.#applyPrefs();
   }
 
   /** Shows the output of the job, and of the run, that the attributes name; '' for none. */
@@ -124,14 +123,14 @@ class LogView extends HTMLElement {
     }
   }
 
-  #look() {
+  #applyPrefs() {
     this.#text.classList.toggle('wrap', pref('wrap'));
     this.#text.classList.toggle('monochrome', !pref('colours'));
     this.#text.classList.toggle('stamped', pref('stamps'));
   }
 
   /** @param {string} text @param {string} [kind] */
-  #say(text, kind = '') {
+  #setNote(text, kind = '') {
     this.#note.className = `log-note ${kind || 'dim'}`;
     setText(this.#note, text);
   }
@@ -143,7 +142,7 @@ class LogView extends HTMLElement {
       signal: this.#reading.signal,
       open: () => {
         this.#ended = false;
-        this.#say('');
+        this.#setNote('');
         this.#live();
       },
       take: (lines, lastID) => this.#take(lines, lastID),
@@ -151,7 +150,7 @@ class LogView extends HTMLElement {
       failed: (error) => {
         const again = !(error instanceof api.APIError && error.status === 404);
         this.#ended = true;
-        this.#say(`Could not read the output: ${format.errorText(error)}.${again ? ' Trying again.' : ''}`, 'is-warning');
+        this.#setNote(`Could not read the output: ${format.errorText(error)}.${again ? ' Trying again.' : ''}`, 'is-warning');
         return again;
       },
     };
@@ -168,19 +167,19 @@ class LogView extends HTMLElement {
     this.#ended = true;
     const job = store.entries.get(this.#job)?.job;
     if (job && !job.captureStdout && !job.captureStderr) {
-      this.#say('The output of this job is not captured: set captureStdout or captureStderr to see it here.');
+      this.#setNote('The output of this job is not captured: set captureStdout or captureStderr to see it here.');
     } else if (reason === 'no-output') {
-      this.#say('This job has not run yet.');
+      this.#setNote('This job has not run yet.');
     } else {
       const said = this.#number === 0 ? 'This run printed nothing, or its output is no longer stored.' : 'End of the output of this run.';
-      this.#say(`${said}${this.#number === keptLines ? ` Only the last ${keptLines} lines are stored.` : ''}${this.#run ? '' : ' The next run will appear here.'}`);
+      this.#setNote(`${said}${this.#number === keptLines ? ` Only the last ${keptLines} lines are stored.` : ''}${this.#run ? '' : ' The next run will appear here.'}`);
     }
   }
 
-  /** Says that what is shown is of now. */
+  /** Shows the "Live" indicator while the job runs. */
   #live() {
     if (!this.#ended && this.#reading && store.entries.get(this.#job)?.job.running) {
-      this.#say('● Live', 'is-running');
+      this.#setNote('● Live', 'is-running');
     }
   }
 
@@ -191,7 +190,7 @@ class LogView extends HTMLElement {
       this.#number = 0;
     }
     this.#lastID = lastID;
-    // A run may have printed more than the agent keeps, or than came through.
+    // Lines may have been dropped by the agent or in the stream.
     const missing = api.linesAt(lastID) - lines.length - this.#number - this.#waiting.length;
     if (missing > 0) {
       this.#rule(`${format.count(missing, 'line')} before ${missing === 1 ? 'is' : 'are'} no longer kept`, true);
@@ -205,8 +204,8 @@ class LogView extends HTMLElement {
     for (const line of lines) {
       this.#waiting.push([line, now]);
     }
-    if (this.#waiting.length > mostLines) {
-      const over = this.#waiting.length - mostLines;
+    if (this.#waiting.length > maxLines) {
+      const over = this.#waiting.length - maxLines;
       this.#waiting.splice(0, over);
       this.#number += over;
       this.#dropped += over;
@@ -226,7 +225,7 @@ class LogView extends HTMLElement {
       this.#lines.push(shown);
       block.append(shown.element);
     }
-    while (this.#lines.length > mostLines && this.#text.firstElementChild) {
+    while (this.#lines.length > maxLines && this.#text.firstElementChild) {
       const gone = this.#text.firstElementChild;
       const n = gone.querySelectorAll('.line').length;
       this.#lines.splice(0, n);
@@ -255,7 +254,7 @@ class LogView extends HTMLElement {
     return { element, raw: line.line, text: plain(line.line) };
   }
 
-  /** Draws a line below what has come. @param {string} text @param {boolean} [first] also if nothing has */
+  /** Appends a separator. @param {string} text @param {boolean} [first] even if there is no output yet */
   #rule(text, first = false) {
     this.#show();
     if (this.#lines.length === 0 && !first) {
@@ -273,14 +272,14 @@ class LogView extends HTMLElement {
     this.#text.replaceChildren();
     setText(this.#cut, '');
     highlight([]);
-    this.#say('');
+    this.#setNote('');
   }
 
   #clear() {
     const said = this.#number;
     this.#empty();
     this.#number = said;
-    this.#say('Cleared. New output will appear here.');
+    this.#setNote('Cleared. New output will appear here.');
   }
 
   /** @param {boolean} on */
@@ -293,14 +292,14 @@ class LogView extends HTMLElement {
   }
 
   #searched() {
-    const text = this.#search.value.slice(0, longestPattern);
+    const text = this.#search.value.slice(0, maxPattern);
     /** @type {RegExp|null} */
     let pattern = null;
     this.#search.setCustomValidity('');
     if (text) {
       try {
         const regex = this.#regex.getAttribute('aria-pressed') === 'true';
-        // A repetition of repetitions may try for years, and the page would stand still.
+        // Nested quantifiers can backtrack exponentially and freeze the page.
         if (regex && /[+*}|][^()]*\)[+*{]/.test(text)) {
           throw new Error();
         }
@@ -315,7 +314,7 @@ class LogView extends HTMLElement {
       if (pattern) {
         pattern.lastIndex = 0;
       }
-      const match = this.#matches?.(line.text.slice(0, longestSearched)) ?? false;
+      const match = this.#matches?.(line.text.slice(0, maxSearched)) ?? false;
       line.element.classList.toggle('match', match);
       if (match) {
         this.#found.push(line);

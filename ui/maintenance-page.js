@@ -58,7 +58,7 @@ class MaintenancePage extends HTMLElement {
     this.#read();
   }
 
-  /** Takes the job from the address. */
+  /** Reads the job from the URL fragment. */
   #read() {
     const [view, job] = segments();
     if (view === 'pause') {
@@ -91,7 +91,7 @@ class MaintenancePage extends HTMLElement {
     this.#send.disabled = chosen.length === 0 || seconds <= 0;
     this.#until.hidden = this.#ends.value !== 'until';
     const held = pauses();
-    // Nothing is taken away from under a finger: what only gets older is no reason to draw.
+    // Redraw only if the data has changed, and not during a click.
     const key = JSON.stringify([held, due.slice(0, shownFirings).map((entry) => entry.job.name), due.length, running, job, match, Math.round(seconds / 60), this.#note.value, store.entries.size]);
     if (key === this.#drawn || this.matches(':active')) {
       return;

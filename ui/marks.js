@@ -1,4 +1,4 @@
-// The signs of the states. Each has a shape of its own, so that none is told by colour alone.
+// Status icons. Each has its own shape, so that none depends on colour alone.
 
 /** @import {Health} from './health.js' */
 /** @import {Props} from './dom.js' */
@@ -21,7 +21,7 @@ const shapes = {
 
 /**
  * @param {Health} health
- * @param {boolean} [quiet] the word stands beside it
+ * @param {boolean} [quiet] hide it from screen readers, because a label is next to it
  */
 export function mark(health, quiet = false) {
   return svg('svg', { class: `mark is-${health}`, viewBox: '0 0 16 16', role: quiet ? undefined : 'img', 'aria-label': quiet ? undefined : healths[health], 'aria-hidden': quiet ? 'true' : undefined },

@@ -1,4 +1,4 @@
-// The drawing of a cluster: who is there, and who agrees with whom.
+// The graph of a cluster's members and their agreement.
 
 /** @import {Cluster} from './types.js' */
 /** @import {Link, Member} from './members.js' */
@@ -28,8 +28,8 @@ function place(i, n) {
   return [width / 2 + (width / 2 - 125) * Math.cos(angle), height / 2 + 8 + (height / 2 - 52) * Math.sin(angle)];
 }
 
-/** @param {string} text @param {number} most */
-const cut = (text, most) => (text.length > most ? `${text.slice(0, most - 1)}…` : text);
+/** @param {string} text @param {number} limit */
+const cut = (text, limit) => (text.length > limit ? `${text.slice(0, limit - 1)}…` : text);
 
 /**
  * Draws the members of a gossip cluster.
@@ -74,7 +74,7 @@ function drawLink({ from, to, kind }, [x1, y1], [x2, y2]) {
 function drawMember(member, [x, y], cluster) {
   const { kind, glyph, words } = statuses[member.status];
   const self = member.peer === null;
-  // Beside the circle where it stands at a side, else above or below it.
+  // The label goes on the outer side of the circle.
   const side = Math.abs(x - width / 2) < 30 ? 0 : Math.sign(x - width / 2);
   const anchor = side === 0 ? 'middle' : side > 0 ? 'start' : 'end';
   const [tx, ty] = side === 0 ? [x, y < height / 2 ? y - radius - 23 : y + radius + 18] : [x + side * (radius + 8), y - 1];
@@ -93,7 +93,7 @@ function drawMember(member, [x, y], cluster) {
 }
 
 /**
- * Draws a lease: this node, the store, and who holds.
+ * Draws a lease: this node, the store and the holder.
  * @param {Cluster} cluster
  */
 export function leaseGraph(cluster) {

@@ -5,8 +5,8 @@
 
 /**
  * @typedef {object} Member
- * @property {string} key of the drawing: unique
- * @property {string} name to show
+ * @property {string} key unique within the graph
+ * @property {string} name for display
  * @property {string} host '' for this node
  * @property {PeerStatus} status
  * @property {boolean} leader
@@ -16,8 +16,8 @@
  */
 
 /**
- * both: each has the other as agreed; one: only from does, or only that is known of;
- * none: neither; unknown: nobody told.
+ * both: each agrees with the other; one: only from is known to agree; none: neither is; unknown:
+ * neither has reported.
  * @typedef {{from: Member, to: Member, kind: 'both'|'one'|'none'|'unknown'}} Link
  */
 
@@ -42,7 +42,7 @@ const fresh = (status) => status === 'agreed' || status === 'syncing' || status 
  * @returns {Member[]}
  */
 export function members(cluster) {
-  // In a conflict nobody leads, whoever would.
+  // There is no leader during a conflict.
   const leader = cluster.conflict ? null : cluster.leader;
   const leads = cluster.is_leader === true && !cluster.conflict;
   /** @type {Member[]} */
@@ -75,8 +75,8 @@ function agrees(a, b) {
   if (!fresh(a.status) || !a.peer.members) {
     return undefined;
   }
-  const told = a.peer.members.find((m) => (m.instance_id && b.instance ? m.instance_id === b.instance : m.node_name === b.name));
-  return told?.agreed ?? false;
+  const reported = a.peer.members.find((m) => (m.instance_id && b.instance ? m.instance_id === b.instance : m.node_name === b.name));
+  return reported?.agreed ?? false;
 }
 
 /**
@@ -93,7 +93,7 @@ export function links(list) {
       if (there && back) {
         found.push({ from: a, to: b, kind: 'both' });
       } else if (there && back === undefined && !a.peer && b.peer && !b.peer.members) {
-        // A peer that tells nothing of others is taken at its own word.
+        // A peer that reports no members is assumed to agree in return.
         found.push({ from: a, to: b, kind: 'both' });
       } else if (there || back) {
         found.push(there ? { from: a, to: b, kind: 'one' } : { from: b, to: a, kind: 'one' });
@@ -106,7 +106,7 @@ export function links(list) {
 }
 
 /**
- * What this node is, in a few words.
+ * Describes the role of this node.
  * @param {Cluster} cluster
  */
 export function role(cluster) {
@@ -129,7 +129,7 @@ export function role(cluster) {
 }
 
 /**
- * How much is left of a certificate.
+ * The days until a certificate expires, and the CSS class for that.
  * @param {string} end
  * @param {number} now
  * @returns {{days: number, kind: string}}

@@ -1,20 +1,18 @@
-// Starting or cancelling several jobs, one after the other, and a summary of the incident
-// to pass on.
+// Starts or cancels several jobs in sequence, and produces an incident summary.
 
 import * as api from './api.js';
 import { copy, overlaps, sendCancel } from './actions.js';
 import { open } from './dialog.js';
 import { button, h, isolated, setText } from './dom.js';
 import * as format from './format.js';
-import { alike } from './health.js';
+import { withSameError } from './health.js';
 import { store } from './store.js';
 import { toast } from './toasts.js';
 
-// Between two jobs, so that what they share is not hit by all at once.
+// Milliseconds between two jobs, to spread the load on shared resources.
 const stagger = 400;
-// A job that does not want to end keeps its request waiting: the next ones must not wait
-// for it, but connections are few.
-const atOnce = 3;
+// A cancellation blocks until the job exits, so requests overlap. Browsers allow few connections.
+const maxConcurrent = 3;
 
 /** @param {string} name */
 function start(name) {
@@ -28,8 +26,8 @@ export function openMitigation(names) {
     const job = store.entries.get(name)?.job;
     const twice = job !== undefined && overlaps(job, store.node);
     const box = h('input', { type: 'checkbox', checked: !twice, onchange: () => draw() });
-    const said = h('span', { class: 'dim' }, twice ? 'runs on another node' : '');
-    return { name, box, said, item: h('li', { 'data-job': name }, h('label', { class: 'check' }, box, isolated(name, 'name')), said) };
+    const status = h('span', { class: 'dim' }, twice ? 'runs on another node' : '');
+    return { name, box, status, item: h('li', { 'data-job': name }, h('label', { class: 'check' }, box, isolated(name, 'name')), status) };
   });
   /** @typedef {typeof rows[number]} Row */
   const tally = h('p', { role: 'status', tabindex: '-1' });
@@ -64,24 +62,24 @@ export function openMitigation(names) {
     const queue = chosen(fits);
     let [done, failed] = [0, 0];
     /** @type {Set<Promise<void>>} */
-    const flying = new Set();
-    rows.forEach(({ said }) => setText(said, ''));
+    const inFlight = new Set();
+    rows.forEach(({ status }) => setText(status, ''));
     draw();
     abort.focus();
 
     /** @param {Row} row */
-    const one = async ({ name, said }) => {
-      said.className = 'dim';
-      setText(said, '…');
+    const one = async ({ name, status }) => {
+      status.className = 'dim';
+      setText(status, '…');
       try {
         await act(name);
         done++;
-        said.className = 'is-ok';
-        setText(said, verb);
+        status.className = 'is-ok';
+        setText(status, verb);
       } catch (error) {
         failed++;
-        said.className = 'is-failed';
-        setText(said, format.errorText(error));
+        status.className = 'is-failed';
+        setText(status, format.errorText(error));
         if (error instanceof api.APIError && (error.status === 401 || error.status === 403)) {
           busy?.abort(); // the others would be refused as well
         }
@@ -93,21 +91,21 @@ export function openMitigation(names) {
       if (signal.aborted) {
         break;
       }
-      const flight = one(row).then(() => {
-        flying.delete(flight);
+      const request = one(row).then(() => {
+        inFlight.delete(request);
       });
-      flying.add(flight);
+      inFlight.add(request);
       const pause = new Promise((resolve) => setTimeout(resolve, stagger));
-      await Promise.race([aborted, flying.size < atOnce ? pause : Promise.race(flying).then(() => pause)]);
+      await Promise.race([aborted, inFlight.size < maxConcurrent ? pause : Promise.race(inFlight).then(() => pause)]);
     }
-    await Promise.all(flying);
+    await Promise.all(inFlight);
     const left = queue.length - done - failed;
     setText(tally, `${done} ${verb}, ${failed} refused${left > 0 ? `, ${left} skipped` : ''}.`);
     if (!dialog.open) {
       toast(`${done} ${verb}, ${failed} refused, ${left} skipped`, left > 0 ? 'bad' : 'good');
     }
     busy = null;
-    // Not on a button that starts everything again.
+    // Move the focus to the result, not to a button that would start everything again.
     if (document.activeElement === abort) {
       tally.focus();
     }
@@ -135,8 +133,8 @@ export function openMitigation(names) {
  */
 function summary(names) {
   const jobs = names.flatMap((name) => store.entries.get(name)?.job ?? []);
-  const same = alike(jobs);
-  // What would be markup is quoted.
+  const same = withSameError(jobs);
+  // Code spans keep the text from being read as Markdown.
   const quote = (/** @type {string} */ text) => `\`${text.replace(/[\x60\r\n|]/g, ' ')}\``;
   return [
     `# ${format.count(jobs.length, 'job')} failing on ${store.node || 'this node'}, ${format.utc(store.now())}`, '',

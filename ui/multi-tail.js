@@ -8,8 +8,8 @@ import { followOutput } from './follow-output.js';
 import { store } from './store.js';
 
 // Browsers allow six connections to one host. The page needs two, and the log of an open job one.
-const mostStreams = () => (document.querySelector('job-page:not([hidden]) log-view:not([hidden])') ? 3 : 4);
-const mostLines = 2000;
+const maxStreams = () => (document.querySelector('job-page:not([hidden]) log-view:not([hidden])') ? 3 : 4);
+const maxLines = 2000;
 
 /**
  * Opens the tail of some jobs.
@@ -30,7 +30,7 @@ export function openTail(names) {
     const below = text.scrollHeight - text.scrollTop - text.clientHeight < 40;
     line.hidden = search.value !== '' && !fits(line);
     text.append(line);
-    while (text.childElementCount > mostLines) {
+    while (text.childElementCount > maxLines) {
       text.firstElementChild?.remove();
       raw.shift();
     }
@@ -47,7 +47,7 @@ export function openTail(names) {
   const list = () => {
     chosen.replaceChildren(...[...streams].map(([name, { hue }]) => h('span', { class: `chip hue-${hue}` }, isolated(name),
       button('✕', () => remove(name), { class: 'plain', 'aria-label': `Remove ${name}` }))));
-    setText(hint, streams.size >= mostStreams() ? `At most ${mostStreams()} jobs` : '');
+    setText(hint, streams.size >= maxStreams() ? `At most ${maxStreams()} jobs` : '');
   };
   const remove = (/** @type {string} */ name) => {
     streams.get(name)?.stop.abort();
@@ -55,7 +55,7 @@ export function openTail(names) {
     list();
   };
   const follow = (/** @type {string} */ name) => {
-    if (streams.size >= mostStreams() || streams.has(name)) {
+    if (streams.size >= maxStreams() || streams.has(name)) {
       return;
     }
     const used = new Set([...streams.values()].map(({ hue }) => hue));
@@ -63,16 +63,16 @@ export function openTail(names) {
     const stop = new AbortController();
     streams.set(name, { stop, hue });
     list();
-    let said = false;
+    let printed = false;
     followOutput(name, {
       signal: stop.signal,
       take: (lines) => {
-        said = true;
+        printed = true;
         lines.forEach((line) => add(name, hue, line));
       },
       ended: () => {
-        if (said) {
-          said = false;
+        if (printed) {
+          printed = false;
           raw.push('');
           put(h('div', { class: 'line rule-line' }, isolated(name, `who hue-${hue}`), h('span', { class: 'faint' }, '── end of run output ──')));
         }

@@ -1,4 +1,4 @@
-// What the nodes that have another job set have configured otherwise, in words.
+// Describes how the jobs of other nodes differ from those of this node.
 
 /** @import {Differences} from './types.js' */
 import * as api from './api.js';
@@ -6,7 +6,7 @@ import { h, isolated, replace } from './dom.js';
 import { count } from './format.js';
 import { store } from './store.js';
 
-const most = 10;
+const limit = 10;
 
 /** @type {Record<string, string>} */
 const words = { timezone: 'time zone', enabled: 'value of enabled' };
@@ -33,7 +33,7 @@ class NodeDifferences extends HTMLElement {
     void this.#load();
   }
 
-  /** Asks whenever the nodes have come to differ in another way. */
+  /** Fetches the differences whenever a job-set ID changes. */
   async #load() {
     const { cluster } = store;
     const sets = (cluster?.enabled ? cluster.peers : []).filter((peer) => peer.job_set_id && peer.job_set_id !== cluster?.job_set_id && peer.status !== 'unreachable');
@@ -48,12 +48,12 @@ class NodeDifferences extends HTMLElement {
       try {
         list = (await api.differences()).flatMap(sentences);
       } catch {
-        this.#known = ''; // the head of the page says what is wrong
+        this.#known = ''; // the alert bar reports connection errors
       }
     }
     if (key === this.#known) {
-      replace(this, ...(list.length === 0 ? [] : [h('h2', {}, 'What differs'), h('ul', {}, ...list.slice(0, most).map((text) => h('li', {}, isolated(text)))),
-        list.length > most ? h('p', { class: 'dim' }, `and ${count(list.length - most, 'more difference')}`) : null]));
+      replace(this, ...(list.length === 0 ? [] : [h('h2', {}, 'What differs'), h('ul', {}, ...list.slice(0, limit).map((text) => h('li', {}, isolated(text)))),
+        list.length > limit ? h('p', { class: 'dim' }, `and ${count(list.length - limit, 'more difference')}`) : null]));
     }
   }
 }

@@ -1,4 +1,4 @@
-// Desktop notifications of failures, for those who want them.
+// Optional desktop notifications of failures.
 
 /** @import {AgentEvent} from './types.js' */
 import { exit } from './format.js';

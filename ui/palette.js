@@ -1,4 +1,4 @@
-// The command palette: type what you want.
+// The command palette.
 
 import * as actions from './actions.js';
 import { jobAddress } from './addresses.js';
@@ -14,11 +14,11 @@ import { store } from './store.js';
 
 /** @typedef {{label: string, hint: string, job?: string, act: () => void}} Command */
 
-const most = 30;
+const limit = 30;
 
 /**
- * How well a text fits what was typed: higher is better, -1 is not at all. The letters
- * must come in order; starts of words and neighbours count more.
+ * Scores a fuzzy match: higher is better, -1 is no match. Letters must occur in order; word starts
+ * and adjacent letters score more.
  * @param {string} typed lower case
  * @param {string} text
  */
@@ -43,7 +43,7 @@ export function fit(typed, text) {
 }
 
 /**
- * To look at a job comes before doing something to it, unless that was typed.
+ * Ranks "Open" above other actions on a job, unless the action was typed.
  * @param {string} typed
  * @param {Command} command
  */
@@ -129,11 +129,11 @@ export function openPalette() {
   };
   const search = () => {
     const text = input.value.trim().toLowerCase();
-    found = text === '' ? all.slice(0, most) : all
+    found = text === '' ? all.slice(0, limit) : all
       .map((command) => ({ command, score: rank(text, command) }))
       .filter(({ score }) => score >= 0)
       .sort((a, b) => b.score - a.score)
-      .slice(0, most)
+      .slice(0, limit)
       .map(({ command }) => command);
     at = 0;
     replace(list, ...found.map((command, i) => h('li', { role: 'option', id: `command-${i}`, 'aria-selected': i === 0, 'data-i': i },

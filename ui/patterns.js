@@ -1,6 +1,6 @@
 // Patterns for the names of jobs and nodes. Everything is pure.
 
-/** As the agent does it: each * stands for any text. @param {string} pattern @param {string} name */
+/** Matches like the agent: each * stands for any text. @param {string} pattern @param {string} name */
 export function matches(pattern, name) {
   const [first = '', ...rest] = pattern.split('*');
   const last = rest.pop();

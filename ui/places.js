@@ -1,8 +1,7 @@
-// Where the rows of a list have just come to be. Everything is pure.
+// Tracks which rows of a list have moved recently.
 
-/** Remembers for a while what came to another place. */
-export class Places {
-  /** @type {Map<string, number>} when each came to where it is */
+export class RowMoves {
+  /** @type {Map<string, number>} when each row last moved */
   #moved = new Map();
   #newest = -Infinity;
 
@@ -12,8 +11,7 @@ export class Places {
   }
 
   /**
-   * Takes in that the list was put in another order, or in the same: what moved a moment ago
-   * has still moved then.
+   * Records the rows whose position has changed. Recent earlier moves are kept.
    * @param {string[]} before
    * @param {string[]} after
    * @param {number} now
@@ -30,7 +28,7 @@ export class Places {
     });
   }
 
-  /** When it came to where it is, -Infinity if that is long ago. @param {string} name */
+  /** When a row last moved, or -Infinity if not recently. @param {string} name */
   movedAt(name) {
     return this.#moved.get(name) ?? -Infinity;
   }

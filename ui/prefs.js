@@ -1,4 +1,4 @@
-// What a person has chosen, one key each in the browser's local storage.
+// User preferences, one key each in localStorage.
 
 /**
  * @typedef {object} Prefs
@@ -6,7 +6,7 @@
  * @property {'comfortable'|'compact'} density
  * @property {number} scale percent
  * @property {number} interval seconds, 0: paused
- * @property {number} calm seconds without trouble before the wallboard says so
+ * @property {number} calm seconds without problems before the wallboard shows "All clear"
  * @property {boolean} reduceMotion
  * @property {boolean} notify
  * @property {boolean} wrap
@@ -42,19 +42,19 @@ const known = {};
  * @returns {Prefs[K]}
  */
 export function pref(key) {
-  const had = known[key];
-  if (had !== undefined) {
-    return /** @type {Prefs[K]} */ (had);
+  const cached = known[key];
+  if (cached !== undefined) {
+    return /** @type {Prefs[K]} */ (cached);
   }
   let value = defaults[key];
   try {
     const stored = JSON.parse(localStorage.getItem(prefix + key) ?? 'null');
-    // What another version has left there may be of another kind.
+    // Another version may have stored a different type.
     if (stored !== null && typeof stored === typeof value && Array.isArray(stored) === Array.isArray(value)) {
       value = stored;
     }
   } catch {
-    // Unreadable, or storage is forbidden: the default it is.
+    // Invalid JSON, or storage is blocked: use the default.
   }
   known[key] = value;
   return value;
@@ -70,14 +70,14 @@ export function setPref(key, value) {
   try {
     localStorage.setItem(prefix + key, JSON.stringify(value));
   } catch {
-    // Storage is full or forbidden: the choice holds for this page.
+    // Storage is full or blocked: the value lasts until the page is closed.
   }
-  for (const told of listeners) {
-    told(key);
+  for (const listener of listeners) {
+    listener(key);
   }
 }
 
-/** @param {(key: keyof Prefs) => void} told called with the key that changed */
-export function onPref(told) {
-  listeners.add(told);
+/** @param {(key: keyof Prefs) => void} listener called with the key that changed */
+export function onPref(listener) {
+  listeners.add(listener);
 }

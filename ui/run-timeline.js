@@ -1,17 +1,16 @@
-// What happened when: roles and members, runs and misses, and what comes next; below it
-// the newest run of every job. More parts show the outcomes of days, what fires next, and the
-// coming week.
+// The timeline of roles, members, runs and missed firings, with the newest run of every job. Other
+// tabs show the heat map, the radar and the week.
 
 /** @import {Entry} from './store.js' */
-/** @import {Lane, Stretch} from './history-lanes.js' */
+/** @import {Lane, Interval} from './history-lanes.js' */
 import './fire-radar.js';
 import './heat-map.js';
 import './week-calendar.js';
 import { segments } from './addresses.js';
 import { button, h, isolated, replace, setAttribute, setText, svg } from './dom.js';
 import * as format from './format.js';
-import { alike, healthOfOutcome } from './health.js';
-import { jobLanes, memberStretches, roleStretches } from './history-lanes.js';
+import { withSameError, healthOfOutcome } from './health.js';
+import { jobLanes, memberIntervals, roleIntervals } from './history-lanes.js';
 import { mark } from './marks.js';
 import { store } from './store.js';
 
@@ -22,10 +21,10 @@ const titles = { outcomes: 'Outcomes over time', next: 'What runs next', week: '
 const minute = 60_000;
 /** @type {[number, string][]} */
 const spans = [[10 * minute, '10 min'], [60 * minute, '1 h'], [6 * 60 * minute, '6 h']];
-// How much of the picture is the future.
+// The fraction of the axis that lies in the future.
 const ahead = 0.12;
-const mostLanes = 60;
-const mostRows = 300;
+const maxLanes = 60;
+const maxRows = 300;
 const width = 1000;
 const redraw = 5000;
 
@@ -75,7 +74,7 @@ class RunTimeline extends HTMLElement {
       });
     }
     store.on('tick', () => {
-      // Nothing is taken away from under a finger.
+      // Replacing an element while it is pressed would lose the click.
       if (!this.hidden && this.#part === 'runs' && !this.matches(':active') && (this.#due || Date.now() - this.#drawn > redraw)) {
         this.#draw();
       }
@@ -86,14 +85,14 @@ class RunTimeline extends HTMLElement {
     if (!this.isConnected || this.childElementCount === 0) {
       return;
     }
-    // The other parts ask when they are put in their place: only while somebody looks.
+    // The other tabs fetch data while attached, so attach only the visible one.
     Object.entries(this.#others).forEach(([id, part]) => (this.hidden || id !== this.#part ? part.remove() : this.#scroll.append(part)));
     if (!this.hidden) {
       this.#draw();
     }
   }
 
-  /** Takes the part from the address: #timeline/outcomes. */
+  /** Reads the tab from the URL fragment, such as #timeline/outcomes. */
   #choosePart() {
     const [view, id] = segments();
     if (view === 'timeline' && parts.some(([part]) => part === id)) {
@@ -112,7 +111,7 @@ class RunTimeline extends HTMLElement {
   }
 
   #draw() {
-    // A person who is in the middle of it by keyboard must not be thrown out.
+    // Restore the keyboard focus after the redraw.
     const focused = this.#list.contains(document.activeElement) || this.#lanes.contains(document.activeElement)
       ? document.activeElement?.getAttribute('data-open') : null;
     const place = this.#list.contains(document.activeElement) ? this.#list : this.#lanes;
@@ -134,31 +133,31 @@ class RunTimeline extends HTMLElement {
     const lanes = [];
     const { cluster } = store;
     if (cluster?.enabled) {
-      const roles = roleStretches(store.events);
-      lanes.push({ name: cluster.node_name ?? 'this node', job: false, stretches: roles, marks: [] });
-      for (const { name, stretches } of memberStretches(store.events).values()) {
-        lanes.push({ name, job: false, stretches, marks: [] });
+      const roles = roleIntervals(store.events);
+      lanes.push({ name: cluster.node_name ?? 'this node', job: false, intervals: roles, marks: [] });
+      for (const { name, intervals } of memberIntervals(store.events).values()) {
+        lanes.push({ name, job: false, intervals, marks: [] });
       }
     }
     const jobs = jobLanes(entries, store.events, from, to);
-    const runs = jobs.flatMap((lane) => lane.stretches);
+    const runs = jobs.flatMap((lane) => lane.intervals);
     setText(this.#head, titles[this.#part] ?? `${format.count(runs.length, 'recent run')}, ${runs.filter((run) => run.kind === 'is-failed').length || 'none'} failed`);
-    lanes.push(...jobs.slice(0, mostLanes));
+    lanes.push(...jobs.slice(0, maxLanes));
     replace(this.#lanes, axis(from, to, now), ...lanes.map((lane) => laneRow(lane, from, to, now)),
       jobs.length === 0 ? h('p', { class: 'dim padded' }, 'No run in this time.') : null,
-      jobs.length > mostLanes ? h('p', { class: 'dim padded' }, `${format.count(jobs.length - mostLanes, 'more job')} had runs in this time.`) : null);
+      jobs.length > maxLanes ? h('p', { class: 'dim padded' }, `${format.count(jobs.length - maxLanes, 'more job')} had runs in this time.`) : null);
   }
 
   /** @param {Entry[]} entries */
   #drawList(entries) {
     const now = store.now();
-    const same = new Set(alike(store.list().filter((entry) => entry.failing).map((entry) => entry.job)).map((job) => job.name));
+    const same = new Set(withSameError(store.list().filter((entry) => entry.failing).map((entry) => entry.job)).map((job) => job.name));
     const ran = entries.flatMap(({ job }) => (job.last_run ? [{ job, run: job.last_run, at: Date.parse(job.last_run.finished_at) }] : []))
       .sort((a, b) => b.at - a.at);
     replace(this.#list, h('h2', {}, 'Newest run of every job'),
       ran.length === 0 ? h('p', { class: 'dim' }, 'Nothing has run yet.') : h('table', { class: 'list' },
         h('thead', {}, h('tr', {}, ...['Job', 'Outcome', 'Finished', 'Took', 'Reason'].map((label) => h('th', { scope: 'col' }, label)))),
-        h('tbody', {}, ...ran.slice(0, mostRows).map(({ job, run, at }) => {
+        h('tbody', {}, ...ran.slice(0, maxRows).map(({ job, run, at }) => {
           const health = healthOfOutcome(run.outcome);
           return h('tr', { class: same.has(job.name) ? 'alike' : undefined, title: same.has(job.name) ? 'ended with the same line as the others that are marked' : undefined },
             h('td', {}, h('button', { type: 'button', class: 'plain', 'data-open': job.name }, isolated(job.name))),
@@ -181,7 +180,7 @@ function axis(from, to, now) {
   const ticks = [];
   for (let at = Math.ceil(from / step) * step; at < to; at += step) {
     if (Math.abs(at - now) < (to - from) * 0.08) {
-      continue; // "now" stands there
+      continue; // would overlap the "now" label
     }
     ticks.push(svg('text', { x: `${share(at, from, to) * 100}%`, y: 14, 'text-anchor': 'middle' }, format.time(at).slice(0, 5)));
   }
@@ -200,7 +199,7 @@ const share = (at, from, to) => Math.min(1, Math.max(0, (at - from) / (to - from
  */
 function laneRow(lane, from, to, now) {
   const x = (/** @type {number} */ at) => width * share(at, from, to);
-  const shown = lane.stretches.filter((s) => (s.to ?? now) >= from);
+  const shown = lane.intervals.filter((s) => (s.to ?? now) >= from);
   const words = shown.map((s) => s.words);
   return h('div', { class: `lane${lane.job ? '' : ' member-lane'}` },
     lane.job ? h('button', { type: 'button', class: 'plain', 'data-open': lane.name }, isolated(lane.name)) : isolated(lane.name, 'who'),
@@ -211,7 +210,7 @@ function laneRow(lane, from, to, now) {
 }
 
 /**
- * @param {Stretch} s
+ * @param {Interval} s
  * @param {(at: number) => number} x
  * @param {number} now
  * @param {boolean} job

@@ -1,4 +1,4 @@
-// What may be wrong with a schedule, or surprise.
+// Warnings about schedules.
 
 import { any, fields, monthName, number } from './schedule-words.js';
 
@@ -19,7 +19,7 @@ export function rare(schedule) {
 }
 
 /**
- * What a person may want to know of a schedule before it surprises.
+ * Lists likely mistakes and unexpected effects of a schedule.
  * @param {string} schedule
  * @param {string} zone
  * @returns {string[]}

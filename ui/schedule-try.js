@@ -1,17 +1,17 @@
-// What the sandbox for schedules makes of what is typed: questions, addresses, texts to copy
-// and the list of what was tried. Everything is pure.
+// Converts the sandbox's input to and from queries, URL fragments, configuration text and the list
+// of recent schedules.
 
 import { fields } from './schedule-words.js';
 
-/** @typedef {{schedule: string, zone: string, either: boolean}} Trial a zone 'local' is that of the agent's machine */
+/** @typedef {{schedule: string, zone: string, either: boolean}} ScheduleInput a zone 'local' is that of the agent's machine */
 
 /** The zone of the machine that the agent runs on. */
 export const local = 'local';
-const most = 10;
+const limit = 10;
 
 /**
- * The question to the agent.
- * @param {Trial} trial
+ * The query string of a preview request.
+ * @param {ScheduleInput} input
  * @param {number} n how many firings
  */
 export function query({ schedule, zone, either }, n) {
@@ -28,8 +28,8 @@ export function query({ schedule, zone, either }, n) {
 }
 
 /**
- * The address under which a trial can be passed on.
- * @param {Trial} trial
+ * The URL fragment for sharing an input.
+ * @param {ScheduleInput} input
  */
 export function address({ schedule, zone, either }) {
   const parts = ['sandbox', schedule, zone, either ? 'or' : ''].map(encodeURIComponent);
@@ -40,48 +40,48 @@ export function address({ schedule, zone, either }) {
 }
 
 /**
- * The trial of an address, null for one of something else.
+ * Parses a URL fragment. Returns null if it belongs to another view.
  * @param {string} hash
- * @returns {Trial|null}
+ * @returns {ScheduleInput|null}
  */
-export function addressed(hash) {
+export function parseAddress(hash) {
   const [what, schedule = '', zone = '', rule = ''] = hash.slice(1).split('/').map((part) => {
     try {
       return decodeURIComponent(part);
     } catch {
-      return part; // as it is written, then
+      return part; // not percent-encoded
     }
   });
   return what === 'sandbox' ? { schedule, zone, either: rule === 'or' } : null;
 }
 
 /**
- * What was tried, as it is stored: whatever else may stand there is left out.
+ * Decodes the stored list of recent inputs, skipping invalid items.
  * @param {unknown} stored
- * @returns {Trial[]}
+ * @returns {ScheduleInput[]}
  */
 export function tried(stored) {
   return (Array.isArray(stored) ? stored : []).flatMap((item) => {
     const [schedule, zone, rule] = Array.isArray(item) ? item : [];
     return typeof schedule === 'string' && schedule !== '' && typeof zone === 'string' ? [{ schedule, zone, either: rule === 'or' }] : [];
-  }).slice(0, most);
+  }).slice(0, limit);
 }
 
 /**
- * The list with a trial in front, which is in it once.
- * @param {Trial[]} list
- * @param {Trial} trial
+ * Adds or moves an input to the front of the list.
+ * @param {ScheduleInput[]} list
+ * @param {ScheduleInput} input
  * @returns {string[][]} as it is stored
  */
-export function keep(list, trial) {
-  const same = address(trial);
-  return [trial, ...list.filter((other) => address(other) !== same)].slice(0, most)
+export function keep(list, input) {
+  const same = address(input);
+  return [input, ...list.filter((other) => address(other) !== same)].slice(0, limit)
     .map(({ schedule, zone, either }) => [schedule, zone, either ? 'or' : '']);
 }
 
 /**
  * The lines of a job's configuration.
- * @param {Trial} trial
+ * @param {ScheduleInput} input
  * @param {'yaml'|'hcl'} language
  */
 export function lines({ schedule, zone, either }, language) {
@@ -98,7 +98,7 @@ export function lines({ schedule, zone, either }, language) {
 }
 
 /**
- * Whether the two day fields are restricted both, so that the rule for them matters.
+ * Whether both day fields are restricted, so that dayMatch matters.
  * @param {string} schedule
  */
 export function bothDays(schedule) {
@@ -107,8 +107,8 @@ export function bothDays(schedule) {
 }
 
 /**
- * The part of a schedule that a problem is about, between what is before and behind it; all
- * before if it is about the whole.
+ * Splits a schedule into the text before, at and after a problem. If the problem has no position,
+ * the first part is the whole schedule.
  * @param {string} schedule
  * @param {{column?: number, message: string}} problem
  * @returns {[string, string, string]}
@@ -117,6 +117,6 @@ export function marked(schedule, { column = 0, message }) {
   const letters = [...schedule];
   const before = letters.slice(0, Math.max(0, column - 1)).join('');
   const word = /^[^\s,]*/.exec(letters.slice(Math.max(0, column - 1)).join(''))?.[0] ?? '';
-  // The message quotes what it is about.
+  // The message quotes the invalid part.
   return column > 0 && word !== '' && message.includes(JSON.stringify(word)) ? [before, word, schedule.slice(before.length + word.length)] : [schedule, '', ''];
 }

@@ -1,5 +1,4 @@
-// A schedule in words. The agent alone decides when a job fires; what is said here is for
-// people and leaves out what it does not understand.
+// Describes schedules in English, for display only. Unrecognised forms are not translated.
 
 const monthNames = ['January', 'February', 'March', 'April', 'May', 'June', 'July', 'August', 'September', 'October', 'November', 'December'];
 const dayNames = ['Sunday', 'Monday', 'Tuesday', 'Wednesday', 'Thursday', 'Friday', 'Saturday'];
@@ -24,7 +23,7 @@ const macros = {
 /**
  * Splits a schedule of 5 fields, 6 (year last) or 7 (second first, year last).
  * @param {string} schedule
- * @returns {Fields|null} null for what is no list of fields
+ * @returns {Fields|null} null if the schedule is not a list of fields
  */
 export function fields(schedule) {
   const list = (macros[schedule.trim().toLowerCase()] ?? schedule).trim().split(/\s+/);

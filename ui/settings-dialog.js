@@ -1,4 +1,4 @@
-// Choices of how the page looks and how often it asks.
+// Settings for appearance and polling.
 
 /** @import {Prefs} from './prefs.js' */
 import { open } from './dialog.js';
@@ -45,7 +45,7 @@ export function openSettings() {
     check('Reduce motion', 'reduceMotion'),
     check('Desktop notification when a job fails', 'notify', (on) => {
       if (on) {
-        // Browsers offer none to a page over plain HTTP, but for one of the same machine.
+        // Notifications need HTTPS or localhost.
         void ('Notification' in window ? Notification.requestPermission() : Promise.resolve('denied')).then((answer) => {
           if (answer !== 'granted') {
             toast('The browser does not allow notifications for this page', 'bad');

@@ -6,7 +6,7 @@ import { jobAddress, segments } from './addresses.js';
 import * as api from './api.js';
 import { h, isolated, redraw, replace, setText } from './dom.js';
 import { errorText, listed, shellWord } from './format.js';
-import { going } from './health.js';
+import { activeRuns } from './health.js';
 import { members } from './members.js';
 import { store } from './store.js';
 import { toast } from './toasts.js';
@@ -18,7 +18,7 @@ function nodeTargets(job) {
   const { cluster } = store;
   return (cluster?.enabled && !cluster.lease ? members(cluster) : []).map(({ name, status }) => {
     const obstacle = !['self', 'agreed', 'syncing', 'drifted'].includes(status) ? status : store.allows(job, name) ? '' : "does not match the job's nodes";
-    const notes = [status === 'self' && 'this node', ...store.tags(name), going(job).some((run) => run.node === name) && 'running the job now'];
+    const notes = [status === 'self' && 'this node', ...store.tags(name), activeRuns(job).some((run) => run.node === name) && 'running the job now'];
     return { value: name, label: name, note: obstacle || notes.filter(Boolean).join(', '), disabled: obstacle !== '' };
   }).sort((a, b) => a.label.localeCompare(b.label));
 }

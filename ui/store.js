@@ -1,47 +1,46 @@
-// The one place that talks to the API and knows what it said. Views read from it and are
-// told of changes; none of them fetches what another one shows too.
+// Fetches and caches the state that views share. Views subscribe to its changes.
 
 /** @import {AgentEvent, Cluster, ConfigStatus, Job} from './types.js' */
 /** @import {Health} from './health.js' */
 import * as api from './api.js';
-import { failing, going, healthOf } from './health.js';
+import { failing, activeRuns, healthOf } from './health.js';
 import { allows } from './patterns.js';
 import { onPref, pref } from './prefs.js';
 
 /**
- * A job with what the page makes of it.
+ * A job with derived display state.
  * @typedef {object} Entry
  * @property {Job} job
  * @property {Health} health
  * @property {boolean} failing
  * @property {string[]} nodes on which it runs, or ran last
  * @property {number|null} nextAt milliseconds of the agent's clock
- * @property {string} text what the filter looks at
+ * @property {string} text searched by the filter
  * @property {number} order in the configuration
- * @property {number} asked number of the question that this is the answer to
+ * @property {number} asked sequence number of the request that returned the job
  */
 
 /**
- * jobs: with the names that changed, or null for the list itself; link: how the
- * connection is; tick: a second has passed.
+ * jobs: passes the changed names, or null if the list changed; link: the connection state changed;
+ * tick: once a second.
  * @typedef {'jobs'|'cluster'|'config'|'link'|'events'|'tick'} Topic
  */
 
 /** @typedef {'starting'|'live'|'polling'|'paused'|'lost'|'locked'} Link */
 
-// Events say which job to ask about again; so many at once are asked for as a whole.
-const mostSingle = 20;
-const gather = 250;
+// If events change more jobs than this at once, the whole list is fetched.
+const maxSingle = 20;
+const batchDelay = 250;
 const eventsKept = 4000;
-// Even while events tell of every change, all is read again now and then.
+// All jobs are fetched periodically even while the event stream is open.
 const fullEvery = 30_000;
 const overdueEvery = 3000;
-// A page that nobody looks at asks now and then: its title must stay true.
+// A hidden page still polls, to keep its title current.
 const hiddenEvery = 30_000;
 const retryFrom = 500;
 const retryTo = 10_000;
 
-/** Answers may overtake each other: only the newest question's answer counts. */
+/** Discards a response if that of a later request has already arrived. */
 class Latest {
   #asked = 0;
   #answered = 0;
@@ -76,12 +75,12 @@ class Store {
   /** @type {Link} */
   link = 'starting';
   linkError = '';
-  /** When the newest good answers came, in milliseconds of the browser's clock; 0: never. */
+  /** Times of the last successful responses, in milliseconds of the browser's clock; 0: never. */
   jobsAt = 0;
   clusterAt = 0;
   goodAt = 0;
   loaded = false;
-  /** Why the newest question about each was not answered, '' if it was. */
+  /** The error of the last request for each, or ''. */
   trouble = { cluster: '', config: '' };
 
   /** @type {Map<Topic, Set<(changed: Set<string>|null) => void>>} */
@@ -91,17 +90,17 @@ class Store {
   #offset = 0;
   #offsetKnown = false;
   #streaming = false;
-  /** Events before that are of the past, in milliseconds of the agent's clock. */
+  /** Events before this time are replayed history, in milliseconds of the agent's clock. */
   #streamFrom = 0;
   #latest = { cluster: new Latest(), config: new Latest() };
-  /** How often jobs were asked about, each alone or all together. */
+  /** Sequence number of the last request for one or all jobs. */
   #asked = 0;
   /** @type {Set<string>} */
   #dirty = new Set();
   /** @type {ReturnType<typeof setTimeout>|undefined} */
-  #gathering;
+  #batchTimer;
   /** @type {ReturnType<typeof setTimeout>|undefined} */
-  #beating;
+  #pollTimer;
   #fullBusy = false;
   #fullAgain = false;
   #lastID = '';
@@ -112,16 +111,16 @@ class Store {
 
   /**
    * @param {Topic} topic
-   * @param {(changed: Set<string>|null) => void} told
-   * @returns {() => void} ends that
+   * @param {(changed: Set<string>|null) => void} listener
+   * @returns {() => void} unsubscribes
    */
-  on(topic, told) {
+  on(topic, listener) {
     let set = this.#listeners.get(topic);
     if (!set) {
       this.#listeners.set(topic, set = new Set());
     }
-    set.add(told);
-    return () => set.delete(told);
+    set.add(listener);
+    return () => set.delete(listener);
   }
 
   /**
@@ -132,8 +131,8 @@ class Store {
     if (topic === 'jobs' || topic === 'cluster') {
       this.#nodes = null;
     }
-    for (const told of this.#listeners.get(topic) ?? []) {
-      told(changed);
+    for (const listener of this.#listeners.get(topic) ?? []) {
+      listener(changed);
     }
   }
 
@@ -179,24 +178,24 @@ class Store {
     ])].filter(Boolean).sort();
   }
 
-  /** Whether what is shown is older than it should be. */
+  /** Whether the data is out of date. */
   get stale() {
-    // Who comes back to the page waits for the first answer.
-    return this.loaded && this.link !== 'paused' && Date.now() - Math.max(this.goodAt, this.#seenAt) > this.patience();
+    // The timeout restarts when the page becomes visible.
+    return this.loaded && this.link !== 'paused' && Date.now() - Math.max(this.goodAt, this.#seenAt) > this.staleAfter();
   }
 
-  patience() {
+  staleAfter() {
     return this.#idle ? 4 * hiddenEvery : Math.max(15_000, 3000 * pref('interval'));
   }
 
-  /** Whether nobody looks, nor wants to be told. */
+  /** Whether the page is hidden and notifications are off. */
   get #idle() {
     return document.hidden && !pref('notify');
   }
 
   start() {
     api.clockListeners.add((serverTime, from, to) => this.#setClock(serverTime, from, to));
-    setInterval(() => this.#second(), 1000);
+    setInterval(() => this.#tick(), 1000);
     onPref((key) => {
       if (key === 'interval') {
         this.refresh();
@@ -215,13 +214,13 @@ class Store {
     this.refresh();
   }
 
-  /** Reads everything anew, and opens the stream if it is not. */
+  /** Fetches everything, and opens the stream if necessary. */
   refresh() {
     this.#setLink(this.link === 'paused' || this.link === 'locked' ? 'starting' : this.link, '');
-    void this.#full();
+    void this.#fetchJobs();
     void this.#ask('config');
     if (!this.version) {
-      void this.#quiet(async () => {
+      void this.#tryRequest(async () => {
         this.version = await api.version();
         this.#emit('link');
       });
@@ -231,10 +230,10 @@ class Store {
     } else {
       this.#unfollow();
     }
-    void this.#beat();
+    void this.#poll();
   }
 
-  /** The token has changed. */
+  /** Reconnects after the token has changed. */
   unlock() {
     this.#unfollow();
     this.refresh();
@@ -253,19 +252,19 @@ class Store {
         this.#put(job, before.order, asked);
         this.#emit('jobs', new Set([name]));
       }
-      this.#good();
+      this.#onSuccess();
     } catch (error) {
       if (error instanceof api.APIError && error.status === 404) {
-        void this.#full();
+        void this.#fetchJobs();
       } else {
-        this.#bad(error);
+        this.#onError(error);
       }
     }
   }
 
-  // What goes on by itself.
+  // Background updates.
 
-  #second() {
+  #tick() {
     if (this.link === 'live' || this.link === 'polling' || this.link === 'starting') {
       if (this.stale) {
         this.#setLink('lost', this.linkError || 'no answer');
@@ -273,14 +272,14 @@ class Store {
     }
     if (!document.hidden) {
       this.#overdue();
-      this.#review();
+      this.#updateHealth();
       this.#emit('tick');
     }
   }
 
   /**
-   * A firing that is skipped is no event: jobs whose time has come are asked about, or they
-   * would look due until everything is read again.
+   * Fetches jobs that are past their due time. A skipped firing has no event, so they would
+   * otherwise appear due until the next full fetch.
    */
   #overdue() {
     if (this.link !== 'live' || this.notReady || Date.now() - this.#overdueAt < overdueEvery) {
@@ -295,8 +294,8 @@ class Store {
     }
   }
 
-  /** What runs becomes late without any news. */
-  #review() {
+  /** Recomputes the health of running jobs, which can become late without an event. */
+  #updateHealth() {
     const now = this.now();
     const changed = new Set();
     for (const entry of this.entries.values()) {
@@ -310,21 +309,21 @@ class Store {
     }
   }
 
-  /** One beat: is the agent there, what is the cluster, and what no event has told. */
-  async #beat() {
-    clearTimeout(this.#beating);
+  /** Polls readiness, the cluster state, and whatever the event stream does not cover. */
+  async #poll() {
+    clearTimeout(this.#pollTimer);
     if (pref('interval') > 0 && this.link !== 'locked') {
       const jobsDue = !this.#streaming || Date.now() - this.jobsAt > fullEvery;
       await Promise.all([
         this.#ask('cluster'),
-        this.#quiet(async () => this.#setReady(await api.notReady())),
-        jobsDue ? this.#full() : undefined,
+        this.#tryRequest(async () => this.#setReady(await api.notReady())),
+        jobsDue ? this.#fetchJobs() : undefined,
         this.#streaming ? undefined : this.#ask('config'),
       ]);
     }
-    clearTimeout(this.#beating); // two may have been under way
+    clearTimeout(this.#pollTimer); // two polls may have overlapped
     if (pref('interval') > 0) {
-      this.#beating = setTimeout(() => void this.#beat(), this.#idle ? hiddenEvery : 1000 * pref('interval'));
+      this.#pollTimer = setTimeout(() => void this.#poll(), this.#idle ? hiddenEvery : 1000 * pref('interval'));
     } else {
       this.#setLink('paused', '');
     }
@@ -334,7 +333,7 @@ class Store {
   async #ask(what) {
     /** @type {() => Promise<any>} */
     const ask = { cluster: api.cluster, config: api.configStatus }[what];
-    const trouble = await this.#quiet(() => this.#latest[what].run(ask, (answer) => {
+    const trouble = await this.#tryRequest(() => this.#latest[what].run(ask, (answer) => {
       this[what] = answer;
       this.clusterAt = what === 'cluster' ? Date.now() : this.clusterAt;
       this.#emit(what);
@@ -345,7 +344,7 @@ class Store {
     }
   }
 
-  /** Follows the events until #unfollow, coming back after every end. */
+  /** Streams events and reconnects with backoff, until #unfollow. */
   async #follow() {
     if (this.#following) {
       return;
@@ -362,14 +361,14 @@ class Store {
             this.#streaming = true;
             this.#streamFrom = this.#lastID ? 0 : this.now() - 5000;
             wait = retryFrom;
-            this.#good();
+            this.#onSuccess();
             this.#setLink('live', '');
           },
           take: (events, lastID) => this.#take(events, lastID),
         });
       } catch (error) {
         if (!signal.aborted) {
-          this.#bad(error);
+          this.#onError(error);
         }
       }
       if (signal.aborted) {
@@ -399,15 +398,15 @@ class Store {
    */
   #take(events, lastID) {
     this.#lastID = lastID || this.#lastID;
-    this.#good();
+    this.#onSuccess();
     let [all, cluster, config] = [false, false, false];
     for (const event of events) {
-      // What is older was asked for with everything else.
+      // The initial fetch already covers older events.
       const fresh = Date.parse(event.at) > this.#streamFrom;
       switch (event.kind) {
         case 'lost':
           all = true;
-          continue; // nothing that has happened
+          continue; // marks a gap in the stream; not stored
         case 'reload':
           all ||= fresh;
           config ||= fresh;
@@ -415,7 +414,7 @@ class Store {
         case 'role':
         case 'member':
           cluster ||= fresh;
-          all ||= fresh && this.cluster?.distribution === 'spread'; // the owners may be others
+          all ||= fresh && this.cluster?.distribution === 'spread'; // owners may have changed
           break;
         default:
           if (fresh && event.job !== undefined) {
@@ -436,20 +435,20 @@ class Store {
     }
     this.#emit('events');
     if (all) {
-      void this.#full();
-    } else if (this.#dirty.size > 0 && this.#gathering === undefined) {
-      this.#gathering = setTimeout(() => this.#flush(), gather);
+      void this.#fetchJobs();
+    } else if (this.#dirty.size > 0 && this.#batchTimer === undefined) {
+      this.#batchTimer = setTimeout(() => this.#flush(), batchDelay);
     }
   }
 
   #flush() {
-    this.#gathering = undefined;
+    this.#batchTimer = undefined;
     // The state of a step changes with that of the jobs before it, without an event of its own.
     const steps = this.list().filter(({ job }) => job.after?.some((name) => this.#dirty.has(name))).map(({ job }) => job.name);
     const names = [...new Set([...this.#dirty, ...steps])];
     this.#dirty.clear();
-    if (names.length > mostSingle || this.#fullBusy) {
-      void this.#full();
+    if (names.length > maxSingle || this.#fullBusy) {
+      void this.#fetchJobs();
       return;
     }
     for (const name of names) {
@@ -457,8 +456,8 @@ class Store {
     }
   }
 
-  /** Reads all jobs, one request at a time and with pauses as long as it takes. */
-  async #full() {
+  /** Fetches all jobs, one request at a time, with pauses in proportion to the response time. */
+  async #fetchJobs() {
     if (this.#fullBusy) {
       this.#fullAgain = true;
       return;
@@ -466,34 +465,34 @@ class Store {
     this.#fullBusy = true;
     const began = performance.now();
     const asked = ++this.#asked;
-    await this.#quiet(async () => this.#setJobs(await api.jobs(), asked));
+    await this.#tryRequest(async () => this.#setJobs(await api.jobs(), asked));
     setTimeout(() => {
       this.#fullBusy = false;
       if (this.#fullAgain) {
         this.#fullAgain = false;
-        void this.#full();
+        void this.#fetchJobs();
       }
     }, Math.min(4 * (performance.now() - began), 5000));
   }
 
   /**
    * @param {() => Promise<void>} ask
-   * @returns {Promise<string>} why there was no answer, '' if there was
+   * @returns {Promise<string>} the error message, or '' on success
    */
-  async #quiet(ask) {
+  async #tryRequest(ask) {
     try {
       await ask();
-      this.#good();
+      this.#onSuccess();
       return '';
     } catch (error) {
-      this.#bad(error);
+      this.#onError(error);
       return error instanceof api.APIError ? error.message : '';
     }
   }
 
-  // What comes in.
+  // Response handling.
 
-  #good() {
+  #onSuccess() {
     this.goodAt = Date.now();
     if (this.link === 'starting' || this.link === 'lost') {
       this.#setLink(pref('interval') === 0 ? 'paused' : this.#streaming ? 'live' : 'polling', '');
@@ -501,7 +500,7 @@ class Store {
   }
 
   /** @param {unknown} error */
-  #bad(error) {
+  #onError(error) {
     if (!(error instanceof api.APIError)) {
       if (!(error instanceof DOMException && error.name === 'AbortError')) {
         console.error(error);
@@ -531,8 +530,7 @@ class Store {
   }
 
   /**
-   * The Date of an answer has whole seconds, so that only a larger difference says that
-   * the clocks differ.
+   * The Date header has a resolution of one second, so smaller offsets are ignored.
    * @param {number} serverTime
    * @param {number} from
    * @param {number} to
@@ -553,11 +551,11 @@ class Store {
   #put(job, order, asked) {
     const before = this.entries.get(job.name);
     if (before && before.asked > asked) {
-      before.order = order; // the rest is older than what is known
+      before.order = order; // the rest of this response is outdated
       return;
     }
     let nextAt = job.scheduled_in === null ? null : this.now() + 1000 * job.scheduled_in;
-    // The same instant, told twice: countdowns must not jump.
+    // Ignore small differences, so that countdowns do not jump.
     if (nextAt !== null && before?.nextAt && Math.abs(before.nextAt - nextAt) < 1500) {
       nextAt = before.nextAt;
     }
@@ -565,7 +563,7 @@ class Store {
       job,
       health: healthOf(job, this.now()),
       failing: failing(job),
-      nodes: [...new Set(job.running ? going(job).map((run) => run.node) : [job.last_run?.node ?? job.clusterOwner ?? ''])].filter(Boolean),
+      nodes: [...new Set(job.running ? activeRuns(job).map((run) => run.node) : [job.last_run?.node ?? job.clusterOwner ?? ''])].filter(Boolean),
       nextAt,
       text: `${job.name}\n${job.command}\n${job.last_error ?? ''}`.toLowerCase(),
       order,

@@ -1,4 +1,4 @@
-// How the page looks, as chosen.
+// Appearance settings.
 
 import { onPref, pref } from './prefs.js';
 
@@ -17,7 +17,7 @@ function apply() {
   root.style.setProperty('--scale', String(pref('scale') / 100));
 }
 
-/** Puts the choices into effect, now and whenever they change. */
+/** Applies the settings now and whenever they change. */
 export function startTheme() {
   apply();
   onPref(apply);

@@ -1,10 +1,10 @@
-// Short notes about what an action came to.
+// Short messages with the result of an action.
 
 import { h } from './dom.js';
 
-const lasts = 5000;
-const lastsBad = 12_000;
-const most = 4;
+const duration = 5000;
+const errorDuration = 12_000;
+const limit = 4;
 
 class ToastList extends HTMLElement {
   connectedCallback() {
@@ -20,15 +20,15 @@ customElements.define('toast-list', ToastList);
 export function toast(text, kind = '') {
   const list = document.querySelector('toast-list');
   const note = h('div', { class: `toast ${kind}`, 'data-testid': 'toast', dir: 'auto', text });
-  while (list && list.childElementCount >= most) {
+  while (list && list.childElementCount >= limit) {
     list.firstElementChild?.remove();
   }
   list?.append(note);
-  // Above an open dialog, too.
+  // Reopening the popover puts it above any open dialog.
   if (list instanceof ToastList) {
     list.hidePopover();
     list.showPopover();
   }
   note.addEventListener('click', () => note.remove());
-  setTimeout(() => note.remove(), kind === 'bad' ? lastsBad : lasts);
+  setTimeout(() => note.remove(), kind === 'bad' ? errorDuration : duration);
 }

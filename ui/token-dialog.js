@@ -1,5 +1,4 @@
-// Asks for the token of the API. It is kept for this tab alone, and sent to nobody but
-// the agent that the page came from.
+// Asks for the API token. It is stored per tab and sent only to the agent that served the page.
 
 import { setToken, token } from './api.js';
 import { open } from './dialog.js';
@@ -34,7 +33,7 @@ export function askToken() {
   });
 }
 
-/** Asks whenever the agent wants a token. */
+/** Opens the dialog whenever the agent requires a token. */
 export function startTokens() {
   store.on('link', () => {
     if (store.link === 'locked') {

@@ -5,14 +5,14 @@ import { healthOfOutcome, healths } from './health.js';
 import { count } from './format.js';
 import { setAttribute, svg } from './dom.js';
 
-const most = 20;
+const limit = 20;
 const height = 20;
 const step = 5;
 const kinds = /** @type {const} */ (['ok', 'failed', 'cancelled', 'lost']);
 
 /** Makes the drawing, empty. One path per outcome keeps thousands of rows cheap. */
 export function trend() {
-  return svg('svg', { class: 'trend', viewBox: `0 0 ${most * step} ${height}`, role: 'img' },
+  return svg('svg', { class: 'trend', viewBox: `0 0 ${limit * step} ${height}`, role: 'img' },
     ...kinds.map((kind) => svg('path', { class: `is-${kind}` })));
 }
 
@@ -22,7 +22,7 @@ export function trend() {
  * @param {HistoryEntry[]} history
  */
 export function drawTrend(drawing, history) {
-  const shown = history.slice(-most);
+  const shown = history.slice(-limit);
   const longest = Math.max(0.001, ...shown.map((run) => run.duration ?? 0));
   /** @type {Record<string, string>} */
   const paths = {};
@@ -32,7 +32,7 @@ export function drawTrend(drawing, history) {
     const kind = healthOfOutcome(run.outcome);
     // Square roots, or one long run would flatten all others.
     const tall = Math.max(3, Math.round(height * Math.sqrt((run.duration ?? 0) / longest)));
-    const x = (most - shown.length + i) * step;
+    const x = (limit - shown.length + i) * step;
     paths[kind] = `${paths[kind] ?? ''}M${x} ${height}v${-tall}h${step - 1.5}v${tall}z${kind === 'ok' ? '' : `m0 2h${step - 1.5}v3h${1.5 - step}z`}`;
     counts[kind] = (counts[kind] ?? 0) + 1;
   });

@@ -1,5 +1,5 @@
-// The wire types of the HTTP API, for the type checker alone: this module has no code.
-// agent/httpapi/openapi.yaml is what they follow. Instants are RFC 3339 text, durations seconds.
+// Types of the HTTP API, following agent/httpapi/openapi.yaml. This module has no code. Instants
+// are RFC 3339 strings, and durations are seconds.
 
 /** @typedef {'success'|'failure'|'cancelled'|'lost'} Outcome */
 /** @typedef {'unknown'|'self'|'agreed'|'syncing'|'drifted'|'unreachable'|'untrusted'|'conflict'} PeerStatus */
@@ -55,7 +55,7 @@
  * @property {Missed} [missed]
  * @property {string[]} [failing_on]
  * @property {string} [last_error]
- * @property {string[]} [overdue] limits that are passed
+ * @property {string[]} [overdue] exceeded limits
  * @property {string[]} [after] the jobs before it in a chain
  * @property {string} [dag]
  * @property {Parameter[]} [parameters]
@@ -135,7 +135,7 @@
  * @property {string} [instance_id]
  * @property {string[]} [tags]
  * @property {boolean} [stopping]
- * @property {PeerMember[]} [members] what it tells of the others
+ * @property {PeerMember[]} [members] its view of the other nodes
  * @property {{ahead: number, within: number, excessive: boolean}} [clock]
  * @property {string} [certificate_expires]
  */

@@ -1,8 +1,7 @@
-// Package ui is the dashboard: static files in the binary, and what serves them.
+// Package ui embeds and serves the dashboard.
 //
-// The page and its modules hold no data and no secret. What they show they fetch from
-// the API of the agent that served them, with a token if the API wants one; so the files
-// themselves are open to everybody.
+// The files contain no data or secrets, so they need no token. The page fetches its data from the
+// API of the agent that served it.
 package ui
 
 import (
@@ -31,8 +30,8 @@ var files embed.FS
 // Index is the name of the page itself.
 const Index = "index.html"
 
-// contentTypes are those of the files by ending. Browsers run no module and take no
-// style sheet of another type once they are told not to guess.
+// contentTypes maps file extensions to media types. With nosniff, browsers reject modules and
+// style sheets of any other type.
 var contentTypes = map[string]string{
 	".html": "text/html; charset=utf-8",
 	".js":   "text/javascript; charset=utf-8",
@@ -40,9 +39,8 @@ var contentTypes = map[string]string{
 	".svg":  "image/svg+xml; charset=utf-8",
 }
 
-// policy is the Content-Security-Policy of the page: code, style and data come from this
-// agent alone, nothing stands in the page itself, no text becomes markup, and no other page
-// may hold it in a frame.
+// policy is the Content-Security-Policy: resources only from this agent, no inline code, no markup
+// from strings, and no framing.
 const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; " +
 	"connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; " +
 	"require-trusted-types-for 'script'; trusted-types 'none'"
@@ -93,7 +91,7 @@ func prepare(contentType string, plain []byte) file {
 	sum := sha256.Sum256(plain)
 	var packed bytes.Buffer
 	w := gzip.NewWriter(&packed)
-	_, _ = w.Write(plain) // a buffer takes everything
+	_, _ = w.Write(plain) // writing to a buffer cannot fail
 	_ = w.Close()
 	return file{contentType: contentType, digest: hex.EncodeToString(sum[:16]), plain: plain, packed: packed.Bytes()}
 }
@@ -110,8 +108,7 @@ func (s *Site) Serve(w http.ResponseWriter, r *http.Request, name string, overri
 	h.Set("X-Content-Type-Options", "nosniff")
 	h.Set("X-Frame-Options", "DENY")
 	h.Set("Referrer-Policy", "no-referrer")
-	// A browser may keep the files, and asks each time whether they are still the same:
-	// after an upgrade no module meets one of another version.
+	// Browsers must revalidate cached files, so that versions are not mixed after an upgrade.
 	h.Set("Cache-Control", "no-cache")
 	override(h)
 

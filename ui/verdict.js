@@ -1,17 +1,17 @@
-// Whether all is well, in a few words.
+// Summarises the state of all jobs and nodes.
 
 /** @import {Entry} from './store.js' */
 /** @import {Pause, Peer} from './types.js' */
 import { count, time, when } from './format.js';
 import { store } from './store.js';
 
-/** Whether somebody has to look at a job. @param {Entry} entry */
-export const inTrouble = ({ health, failing }) => failing || health === 'missed' || health === 'late' || health === 'lost';
+/** Whether a job needs attention. @param {Entry} entry */
+export const needsAttention = ({ health, failing }) => failing || health === 'missed' || health === 'late' || health === 'lost';
 
-/** The nodes that do not take part as they should. @returns {Peer[]} */
-export const strayPeers = () => (store.cluster?.enabled ? store.cluster.peers.filter((peer) => !['self', 'agreed', 'unknown'].includes(peer.status)) : []);
+/** @returns {Peer[]} */
+export const unhealthyPeers = () => (store.cluster?.enabled ? store.cluster.peers.filter((peer) => !['self', 'agreed', 'unknown'].includes(peer.status)) : []);
 
-/** Why what is shown is not to be relied on, '' if it is. */
+/** Why the data is out of date, or ''. */
 export function staleness() {
   if (!store.loaded) {
     return 'NO SIGNAL';
@@ -23,26 +23,26 @@ export function staleness() {
   if (store.stale || store.link === 'lost' || store.link === 'locked') {
     return `STALE DATA — no answer ${since}`;
   }
-  return store.trouble.cluster && Date.now() - store.clusterAt > store.patience()
+  return store.trouble.cluster && Date.now() - store.clusterAt > store.staleAfter()
     ? `STALE DATA — no cluster state since ${time(store.clusterAt)}` : '';
 }
 
-/** Who agrees and who leads, '' if nothing is known of that. */
+/** Describes agreement and leader; '' if unknown. */
 export function agreement() {
   const { cluster } = store;
   const agree = cluster?.enabled && !cluster.lease ? `${1 + cluster.peers.filter((peer) => peer.status === 'agreed').length} of ${cluster.cluster_size} nodes agree` : '';
   return [agree, cluster?.leader && !cluster.conflict ? `${cluster.leader} leads` : ''].filter(Boolean).join(', ');
 }
 
-/** Whether the cluster decides who runs what. */
-export function decides() {
+/** Whether the cluster can assign jobs to nodes. */
+export function canAssignJobs() {
   const { cluster } = store;
   return !cluster?.enabled ? !cluster?.error : !cluster.elect_leader || (cluster.quorate === true && !cluster.conflict);
 }
 
-/** Whether nothing wants attention. */
-export function well() {
-  return decides() && !pauses().some((pause) => pause.match === '*') && !store.trouble.cluster && !store.list().some(inTrouble) && strayPeers().length === 0 && store.config?.state !== 'failed' && !store.notReady;
+/** Whether nothing needs attention. */
+export function allHealthy() {
+  return canAssignJobs() && !pauses().some((pause) => pause.match === '*') && !store.trouble.cluster && !store.list().some(needsAttention) && unhealthyPeers().length === 0 && store.config?.state !== 'failed' && !store.notReady;
 }
 
 /**
@@ -67,13 +67,13 @@ export function pauses() {
   return [...found.values()].sort((a, b) => Number(a.match === undefined) - Number(b.match === undefined) || b.jobs - a.jobs);
 }
 
-/** What a pause is about. @param {{match?: string, job?: string, jobs: number}} pause */
+/** Names the jobs of a pause. @param {{match?: string, job?: string, jobs: number}} pause */
 export const pausedWords = ({ match, job, jobs }) => (job ?? (match === '*' ? `All ${count(jobs, 'job')}` : `${match}: ${count(jobs, 'job')}`));
 
 /**
- * The answer to "is all well?".
- * @param {number} jobs that want a look
- * @param {number} seen those that somebody has acknowledged
+ * The overall status in a few words.
+ * @param {number} jobs number of jobs with new problems
+ * @param {number} seen number of jobs with acknowledged problems
  */
 export function headline(jobs, seen) {
   if (!store.loaded) {
@@ -86,11 +86,11 @@ export function headline(jobs, seen) {
   if (all) {
     return `Everything is paused${all.pause.until ? ` until ${when(all.pause.until, store.now())}` : ''}`;
   }
-  const nodes = strayPeers().length;
+  const nodes = unhealthyPeers().length;
   if (jobs + nodes > 0) {
     return `${[jobs > 0 && count(jobs, 'job'), nodes > 0 && count(nodes, 'node')].filter(Boolean).join(' and ')} need${jobs + nodes === 1 ? 's' : ''} a look`;
   }
-  if (!decides()) {
+  if (!canAssignJobs()) {
     return 'The cluster cannot decide who runs the jobs';
   }
   return seen > 0 ? 'Nothing new needs a look' : store.entries.size === 0 ? 'No jobs are configured' : 'All is well';

@@ -1,5 +1,5 @@
-// The wallboard: all jobs as tiles over the whole screen, the worst first; and when all
-// has been well for a while, that.
+// The wallboard: all jobs as full-screen tiles, the worst first, or "All clear" after a period
+// without problems.
 
 /** @import {Entry} from './store.js' */
 import { h, isolated, replace, setText } from './dom.js';
@@ -9,7 +9,7 @@ import { sentence } from './job-words.js';
 import { mark } from './marks.js';
 import { pref } from './prefs.js';
 import { store } from './store.js';
-import { headline, inTrouble, staleness, well } from './verdict.js';
+import { headline, needsAttention, staleness, allHealthy } from './verdict.js';
 
 // The width of a tile, and the room between two.
 const smallest = 150;
@@ -20,7 +20,7 @@ const gap = 8;
 let shown = null;
 
 /**
- * How tiles fill a screen.
+ * Computes the grid with the largest tiles that fit.
  * @param {number} n how many there are
  * @param {number} width of the screen
  * @param {number} height
@@ -29,20 +29,20 @@ function fit(n, width, height) {
   for (let across = Math.max(1, Math.ceil(width / largest(width))); ; across++) {
     const wide = width / across;
     const tall = Math.floor(wide * 0.46) - gap;
-    const most = across * Math.floor((height + gap) / (tall + gap));
-    if (most >= n || wide < smallest) {
-      return { across, tall, most: Math.max(most, across) };
+    const limit = across * Math.floor((height + gap) / (tall + gap));
+    if (limit >= n || wide < smallest) {
+      return { across, tall, limit: Math.max(limit, across) };
     }
   }
 }
 
-/** What matters most on a wall. @param {Entry} entry */
+/** The sort key of a tile. @param {Entry} entry */
 function weight({ failing, health, nextAt }) {
   const first = { failed: 0, missed: 1, late: 2, lost: 3, running: 4, cancelled: 5, pending: 6, ok: 6, paused: 7, disabled: 8 };
   return [failing ? 0 : first[health], nextAt ?? Infinity];
 }
 
-/** @param {() => void} closed called when it is left */
+/** @param {() => void} closed called when it closes */
 export function openWallboard(closed) {
   if (shown) {
     return;
@@ -62,12 +62,12 @@ export function openWallboard(closed) {
     }
     const now = store.now();
     const wrong = staleness();
-    setText(head, headline(store.list().filter(inTrouble).length, 0));
+    setText(head, headline(store.list().filter(needsAttention).length, 0));
     setText(clock, format.time(now));
     signal.hidden = !wrong || store.link === 'starting';
     setText(signal, wrong);
     dialog.classList.toggle('old', wrong !== '');
-    wellSince = well() && !wrong ? wellSince || Date.now() : 0;
+    wellSince = allHealthy() && !wrong ? wellSince || Date.now() : 0;
     const list = store.list();
     setText(counts, `${store.node || 'yacron2'} · ${format.count(list.length, 'job')} · ${list.filter((entry) => entry.job.running).length} running · ${list.filter((entry) => entry.failing).length} failing · ${list.filter((entry) => entry.job.paused).length} paused`);
     if (wellSince && Date.now() - wellSince >= 1000 * pref('calm')) {
@@ -81,13 +81,13 @@ export function openWallboard(closed) {
       const [x, y] = [weight(a), weight(b)];
       return /** @type {number} */ (x[0]) - /** @type {number} */ (y[0]) || /** @type {number} */ (x[1]) - /** @type {number} */ (y[1]) || a.order - b.order;
     });
-    // As large as possible; what does not fit even so is counted.
-    const { across, tall, most } = fit(ordered.length, tiles.clientWidth, tiles.clientHeight);
+    // The last tile counts the jobs that do not fit.
+    const { across, tall, limit } = fit(ordered.length, tiles.clientWidth, tiles.clientHeight);
     tiles.style.setProperty('--across', String(across));
     tiles.style.setProperty('--tall', `${tall}px`);
-    const cut = ordered.length > most;
-    replace(tiles, ...ordered.slice(0, cut ? most - 1 : most).map((entry) => tile(entry, now)),
-      cut ? h('div', { class: 'wall-tile dim' }, `and ${format.count(ordered.length - most + 1, 'more job')}`) : null);
+    const cut = ordered.length > limit;
+    replace(tiles, ...ordered.slice(0, cut ? limit - 1 : limit).map((entry) => tile(entry, now)),
+      cut ? h('div', { class: 'wall-tile dim' }, `and ${format.count(ordered.length - limit + 1, 'more job')}`) : null);
   };
   const off = [store.on('tick', draw), store.on('jobs', draw), store.on('link', draw), store.on('cluster', draw)];
   dialog.addEventListener('close', () => {
@@ -101,7 +101,7 @@ export function openWallboard(closed) {
   });
   document.body.append(dialog);
   dialog.showModal();
-  void dialog.requestFullscreen?.().catch(() => { /* it fills the window, then */ });
+  void dialog.requestFullscreen?.().catch(() => { /* it still fills the window */ });
   draw();
 }
 
@@ -109,7 +109,7 @@ export function openWallboard(closed) {
 function tile(entry, now) {
   const { job, health, failing, nextAt } = entry;
   const look = failing ? 'failed' : health;
-  const words = inTrouble(entry) || health === 'paused' ? sentence(job, now) : job.running ? 'running' : nextAt === null ? healths[health] : format.countdown(nextAt - now);
+  const words = needsAttention(entry) || health === 'paused' ? sentence(job, now) : job.running ? 'running' : nextAt === null ? healths[health] : format.countdown(nextAt - now);
   return h('div', { class: `wall-tile is-${look}`, 'data-job': job.name },
     h('span', { class: 'sign' }, mark(look, true)), isolated(job.name, 'name'), h('span', { class: 'words', text: words }));
 }

@@ -1,4 +1,4 @@
-// What is due in the coming week, a column for each day of the reader.
+// The firings of the next seven days, one column per day in the browser's time zone.
 
 /** @import {Calendar} from './types.js' */
 import * as api from './api.js';
@@ -7,7 +7,7 @@ import { count, time, utc } from './format.js';
 import { store } from './store.js';
 
 // More firings of a day are only counted.
-const most = 40;
+const limit = 40;
 const renewed = 5 * 60_000;
 
 class WeekCalendar extends HTMLElement {
@@ -47,8 +47,8 @@ function draw({ firings, frequent, truncated }, now) {
     h('div', { class: 'week' }, ...days.map((day) => {
       const due = of(day);
       return h('section', {}, h('h2', {}, day.toLocaleDateString(undefined, { weekday: 'short', day: 'numeric', month: 'short' })),
-        h('ul', {}, ...due.slice(0, most).map(({ job, at }) => h('li', {}, h('time', { title: utc(at) }, time(at).slice(0, 5)), h('button', { type: 'button', class: 'plain', 'data-open': job }, isolated(job))))),
-        due.length > most ? h('p', { class: 'dim' }, `and ${count(due.length - most, 'more firing')}`) : due.length === 0 ? h('p', { class: 'dim' }, 'nothing') : null);
+        h('ul', {}, ...due.slice(0, limit).map(({ job, at }) => h('li', {}, h('time', { title: utc(at) }, time(at).slice(0, 5)), h('button', { type: 'button', class: 'plain', 'data-open': job }, isolated(job))))),
+        due.length > limit ? h('p', { class: 'dim' }, `and ${count(due.length - limit, 'more firing')}`) : due.length === 0 ? h('p', { class: 'dim' }, 'nothing') : null);
     })),
     h('p', {}, 'Calendar apps can subscribe to ', h('a', { href: 'calendar.ics' }, 'calendar.ics'), '.'),
     truncated ? h('p', { class: 'dim' }, 'There are more firings than can be shown.') : null,

@@ -1,5 +1,5 @@
-// The rules for the dashboard's modules. They run in browsers alone, and no text that
-// came from somewhere may become code or markup there.
+// Rules for the scripts of the dashboard and the website. They run only in browsers, and must never
+// turn text into code or markup.
 import js from "@eslint/js";
 import globals from "globals";
 

@@ -4,8 +4,8 @@ import { test } from "node:test";
 import { load } from "./load.js";
 
 process.env.TZ = "UTC";
-const { alike, failing, healthOf, unusual, usual } = await load("health.js");
-const { jobLanes, memberStretches, roleStretches } = await load("history-lanes.js");
+const { withSameError, failing, healthOf, unusual, usual } = await load("health.js");
+const { jobLanes, memberIntervals, roleIntervals } = await load("history-lanes.js");
 
 const at = (second) => new Date(Date.UTC(2026, 0, 1, 6, 0, second)).toISOString();
 const ms = (second) => Date.parse(at(second));
@@ -44,16 +44,16 @@ test("unusual durations are told by the median of what succeeded", () => {
 
 test("jobs are alike if they ended with the same line", () => {
   const failed = (name, last_error) => job(name, run("failure", 5), { last_error });
-  assert.deepEqual(alike([failed("a", "disk full"), failed("b", "no route"), failed("c", "disk full")]).map((j) => j.name), ["a", "c"]);
-  assert.deepEqual(alike([failed("a", undefined), failed("b", undefined), failed("c", "no route")]), []);
+  assert.deepEqual(withSameError([failed("a", "disk full"), failed("b", "no route"), failed("c", "disk full")]).map((j) => j.name), ["a", "c"]);
+  assert.deepEqual(withSameError([failed("a", undefined), failed("b", undefined), failed("c", "no route")]), []);
 });
 
 test("roles and members become stretches", () => {
   const role = (second, more) => ({ kind: "role", at: at(second), node: "a", role: { enabled: true, leader: "b", is_leader: false, quorate: true, conflict: false, ...more } });
-  const list = roleStretches([role(0, {}), role(1, {}), role(2, { quorate: false, leader: null }), role(3, { is_leader: true })]);
+  const list = roleIntervals([role(0, {}), role(1, {}), role(2, { quorate: false, leader: null }), role(3, { is_leader: true })]);
   assert.deepEqual(list.map((s) => [s.words, s.from, s.to]), [["leader: b", ms(0), ms(2)], ["no quorum", ms(2), ms(3)], ["leader", ms(3), null]]);
   const member = (second, status) => ({ kind: "member", at: at(second), node: "a", member: { host: "b:1", node_name: second > 1 ? "b" : null, status, last_error: null } });
-  const lanes = memberStretches([member(1, "unknown"), member(2, "agreed")]);
+  const lanes = memberIntervals([member(1, "unknown"), member(2, "agreed")]);
   assert.deepEqual([...lanes.keys()], ["b:1"]);
   assert.equal(lanes.get("b:1").name, "b");
 });
@@ -69,8 +69,8 @@ test("a run is drawn once, whoever told of it", () => {
   ];
   const lanes = jobLanes([entry(job("a", last), ms(40)), entry(job("b", null)), entry(job("c", null)), entry(job("d", null, { running: true, running_on: [{ started_at: at(28) }] }))], events, ms(10), ms(45));
   assert.deepEqual(lanes.map((lane) => lane.name), ["d", "a", "b"]);
-  assert.deepEqual(lanes[1].stretches.map((s) => s.kind), ["is-failed", "is-ok"]);
+  assert.deepEqual(lanes[1].intervals.map((s) => s.kind), ["is-failed", "is-ok"]);
   assert.deepEqual(lanes[1].marks.map((m) => m.kind), ["next"]);
-  assert.deepEqual(lanes[0].stretches, [{ from: ms(28), to: null, kind: "is-running", words: "running" }]);
+  assert.deepEqual(lanes[0].intervals, [{ from: ms(28), to: null, kind: "is-running", words: "running" }]);
   assert.deepEqual(lanes[2].marks.map((m) => m.words), ["missed: too late"]);
 });

@@ -3,7 +3,7 @@ import { test } from "node:test";
 
 import { load } from "./load.js";
 
-const { address, addressed, bothDays, keep, lines, marked, query, tried } = await load("schedule-try.js");
+const { address, parseAddress, bothDays, keep, lines, marked, query, tried } = await load("schedule-try.js");
 
 const trial = (schedule, zone = "", either = false) => ({ schedule, zone, either });
 
@@ -16,16 +16,16 @@ test("the question has what a job would say", () => {
 const trials = [trial("*/5 9-17 * * mon-fri", "Europe/Berlin"), trial("0 0 13 * 5", "", true), trial("@daily"), trial("", ""), trial("0 0 L * 5#2", "America/Argentina/Ushuaia", true), trial("50% / ü", "a/b")];
 for (const each of trials) {
   test(`the address of ${each.schedule} leads back to it`, () => {
-    assert.deepEqual(addressed(address(each)), each);
+    assert.deepEqual(parseAddress(address(each)), each);
     assert.match(address(each), /^#sandbox[^\s]*$/);
   });
 }
 
 test("other addresses are none", () => {
-  assert.equal(addressed("#jobs"), null);
-  assert.equal(addressed(""), null);
-  assert.deepEqual(addressed("#sandbox/%zz"), trial("%zz"));
-  assert.deepEqual(addressed("#sandbox"), trial(""));
+  assert.equal(parseAddress("#jobs"), null);
+  assert.equal(parseAddress(""), null);
+  assert.deepEqual(parseAddress("#sandbox/%zz"), trial("%zz"));
+  assert.deepEqual(parseAddress("#sandbox"), trial(""));
 });
 
 test("ten are kept, the newest first, each once", () => {
