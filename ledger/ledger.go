@@ -19,6 +19,8 @@ const (
 	askTimeout   = 5 * time.Second
 	pushGap      = 100 * time.Millisecond // between two bursts of messages with changes to one node
 	pushBurst    = 3                      // messages; without a limit, many jobs due at once would cause one for each change
+	busyChanges  = 50                     // within one pushGap, see rest
+	busyGap      = 700 * time.Millisecond
 	compareEvery = 10 * time.Second
 	retryMax     = 30 * time.Second
 )
@@ -172,11 +174,13 @@ func (l *Ledger) run() {
 			for _, p := range l.reachable() {
 				l.peer(p.Process).tell()
 			}
+			gap := pushGap / 10
 			if l.publish(newsPage) {
-				select {
-				case <-l.ctx.Done():
-				case <-time.After(postGap):
-				}
+				gap = postGap
+			}
+			select {
+			case <-l.ctx.Done():
+			case <-time.After(gap):
 			}
 		case <-compare.C:
 			l.publish(wholePage)
@@ -306,6 +310,7 @@ func (l *Ledger) Hurry() {
 	defer l.mu.Unlock()
 	for _, p := range l.peers {
 		signal(p.hurry)
+		p.tell()
 	}
 }
 

@@ -82,11 +82,24 @@ func (l *Ledger) exchange(p *peer) {
 			signal(p.wake)
 			pause = min(2*pause, retryMax)
 		}
+		l.rest(pause, hurry)
+	}
+}
+
+// rest waits for pause, or until hurry is signalled. While many jobs are starting it waits up to
+// busyGap: the starts need the CPU, and a run that has ended meanwhile is sent once, not twice.
+func (l *Ledger) rest(pause time.Duration, hurry <-chan struct{}) {
+	for began := time.Now(); ; {
+		_, before := l.cfg.Store.Origin()
 		select {
 		case <-l.ctx.Done():
 			return
 		case <-hurry:
+			return
 		case <-time.After(pause):
+		}
+		if _, now := l.cfg.Store.Origin(); now-before < busyChanges || time.Since(began) >= busyGap {
+			return
 		}
 	}
 }

@@ -14,15 +14,14 @@ type launch struct {
 	gate, openGate *os.File // ends of the pipe of gateScript; nil without limits
 }
 
+// null is the null device of all children. It is opened early, to get a low number: a fork needs free
+// numbers above those of the child's files.
+var null, errNull = os.OpenFile(os.DevNull, os.O_RDWR, 0)
+
 // open makes the null device the standard files.
 func (l *launch) open() error {
-	null, err := os.OpenFile(os.DevNull, os.O_RDWR, 0)
-	if err != nil {
-		return err
-	}
-	l.own = append(l.own, null)
 	l.files = [...]*os.File{null, null, null}
-	return nil
+	return errNull
 }
 
 // capture makes file i the write end of a pipe that s reads.
