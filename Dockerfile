@@ -14,7 +14,7 @@ ARG PROGRAM=bin
 FROM golang:1.26 AS source
 WORKDIR /src
 COPY . .
-RUN CGO_ENABLED=0 go build -trimpath -o /yacron2 .
+RUN CGO_ENABLED=0 go build -trimpath -ldflags '-s -w' -o /yacron2 .
 
 FROM scratch AS bin
 COPY bin/yacron2 /yacron2

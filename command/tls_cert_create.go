@@ -33,7 +33,7 @@ func (c *tlsCertCreateCommand) flags(fs *flag.FlagSet) {
 }
 
 var (
-	nodeNamePattern = regexp.MustCompile(`^[A-Za-z0-9_][A-Za-z0-9._-]{0,127}$`)
+	nodeNamePattern = regexp.MustCompile(`^[A-Za-z0-9_][A-Za-z0-9._-]*$`)
 	dnsNamePattern  = regexp.MustCompile(`^(\*\.)?[A-Za-z0-9_]([A-Za-z0-9_-]*[A-Za-z0-9_])?(\.[A-Za-z0-9_]([A-Za-z0-9_-]*[A-Za-z0-9_])?)*$`)
 )
 
@@ -75,7 +75,7 @@ func (c *tlsCertCreateCommand) run(ctx context.Context) int {
 		return c.misuse("-days=%d: write 1 to %d", c.days, mostDays)
 	case c.node == "":
 		return c.misuse("-name is required: the node's nodeName")
-	case !nodeNamePattern.MatchString(c.node):
+	case len(c.node) > 128 || !nodeNamePattern.MatchString(c.node):
 		return c.misuse("-name=%s: use letters, digits, dots, dashes and underscores only", plain(c.node))
 	case len(c.dns) == 0 && len(c.ips) == 0 && !dnsNamePattern.MatchString(c.node):
 		return c.misuse("-name=%s is no host name: name one with -dns or -ip", c.node)

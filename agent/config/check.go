@@ -206,7 +206,7 @@ func (c *checker) freeMap(n *node, f *field) bool {
 			}
 			c.out.add(e.value.pos, d)
 			ok = false
-		} else if c.src.public && f.sealed && secretName.MatchString(e.key) {
+		} else if c.src.public && f.sealed && secretName().MatchString(e.key) {
 			c.src.secretAt = e.value.pos
 		}
 	}
@@ -252,7 +252,7 @@ func (c *checker) mapping(n *node, f *field) bool {
 	if f.kind == secretKind {
 		ok = c.oneSource(n, f) && ok
 	}
-	if v := n.get("value"); c.src.public && v != nil && !v.blank() && f.key("value") != nil && (f.key("key") == nil || secretName.MatchString(textOr(n.get("key"), ""))) {
+	if v := n.get("value"); c.src.public && v != nil && !v.blank() && f.key("value") != nil && (f.key("key") == nil || secretName().MatchString(textOr(n.get("key"), ""))) {
 		c.src.secretAt = v.pos
 	}
 	return ok

@@ -2,7 +2,6 @@ package config
 
 import (
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -31,7 +30,7 @@ var crontabNicknames = []string{"@reboot", "@yearly", "@annually", "@monthly", "
 
 // crontabAssignment is a line that sets a variable for the entries below it. As in cron, any
 // word can be a name, and quotes around it are not part of it.
-var crontabAssignment = regexp.MustCompile(`^("[^"=]+"|'[^'=]+'|[^\s"'=]+)[ \t]*=[ \t]*(.*)$`)
+var crontabAssignment = lazyRegexp(`^("[^"=]+"|'[^'=]+'|[^\s"'=]+)[ \t]*=[ \t]*(.*)$`)
 
 // crontabReader turns the lines of a crontab into jobs. They take no defaults: what
 // cron would have done with a line does not depend on other files.
@@ -101,7 +100,7 @@ func (l *loader) readCrontab(src *source, kind crontabKind) ([]crontabJob, Diagn
 			continue
 		}
 		at := pos{src, number, int32(len(line)-len(text)) + 1}
-		if m := crontabAssignment.FindStringSubmatchIndex(text); m != nil {
+		if m := crontabAssignment().FindStringSubmatchIndex(text); m != nil {
 			value := text[m[4]:m[5]]
 			r.assign(strings.Trim(text[m[2]:m[3]], `"'`), value, at, at.moved(utf8.RuneCountInString(text[:m[4]])))
 			continue

@@ -1,7 +1,6 @@
 package config
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -10,7 +9,7 @@ import (
 )
 
 // reference matches what a shell replaces in a list of directories, and cron does not.
-var reference = regexp.MustCompile("\\$[A-Za-z_{(]|`|(?:^|:)~")
+var reference = lazyRegexp("\\$[A-Za-z_{(]|`|(?:^|:)~")
 
 // adviseVariable warns of variables that do not do what people expect of them.
 func (r *crontabReader) adviseVariable(name, value string, at pos) {
@@ -22,7 +21,7 @@ func (r *crontabReader) adviseVariable(name, value string, at pos) {
 			"for times of another zone, write the job in a YAML or HCL file with the key timezone")
 	case name == "RANDOM_DELAY" && value != "0" && value != "":
 		r.warn(at, "", "RANDOM_DELAY has no effect: each job starts at its time", "give the entries different minutes")
-	case (strings.HasSuffix(name, "PATH") || name == "HOME" || name == "SHELL") && reference.MatchString(value):
+	case (strings.HasSuffix(name, "PATH") || name == "HOME" || name == "SHELL") && reference().MatchString(value):
 		hint := "write the directory itself"
 		if name == "PATH" {
 			hint = "write the whole list: PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
@@ -99,11 +98,11 @@ func (r *crontabReader) adviseTZ(e *crontabEntry) {
 }
 
 // bsdOptions matches the options that the cron of BSD takes before a command.
-var bsdOptions = regexp.MustCompile(`^-[nqs]+$`)
+var bsdOptions = lazyRegexp(`^-[nqs]+$`)
 
 // adviseCommand warns of commands that begin or end with what belongs to another program.
 func (r *crontabReader) adviseCommand(e *crontabEntry) {
-	if word, _ := cutWord(e.command); bsdOptions.MatchString(word) {
+	if word, _ := cutWord(e.command); bsdOptions().MatchString(word) {
 		r.warn(e.commandAt, "command", word+" is an option of BSD's cron; here it is run as the first word of the command",
 			"remove it")
 	}

@@ -1,30 +1,29 @@
 package config
 
 import (
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 )
 
 // timeField matches a word that can only be a time field, of any program's dialect.
-var timeField = regexp.MustCompile(`(?i)^(?:[*?]|[0-9]+|` + timeNames + `)(?:[-/,#](?:[*?]|[0-9]+|` + timeNames + `))*$`)
+var timeField = lazyRegexp(`(?i)^(?:[*?]|[0-9]+|` + timeNames + `)(?:[-/,#](?:[*?]|[0-9]+|` + timeNames + `))*$`)
 
 // isTimeField reports whether a word at the beginning of a command is a further time field.
 // A single name in lower case may be a program.
 func isTimeField(word string) bool {
-	return timeField.MatchString(word) && !(len(word) == 3 && word == strings.ToLower(word) && letters.MatchString(word))
+	return timeField().MatchString(word) && !(len(word) == 3 && word == strings.ToLower(word) && letters().MatchString(word))
 }
 
 const timeNames = `sun|mon|tue|wed|thu|fri|sat|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec`
 
 // likeTimeField matches a word that was probably meant as a time field, with its typing
 // errors: one that begins as they do.
-var likeTimeField = regexp.MustCompile(`(?i)^(?:[0-9*?]|(?:` + timeNames + `|l|lw)(?:$|[^a-z]))`)
+var likeTimeField = lazyRegexp(`(?i)^(?:[0-9*?]|(?:` + timeNames + `|l|lw)(?:$|[^a-z]))`)
 
 // letters matches a word that is no secret wherever it stands first: a program's name or a
 // misspelt name of a day.
-var letters = regexp.MustCompile(`^[A-Za-z][A-Za-z_-]*$`)
+var letters = lazyRegexp(`^[A-Za-z][A-Za-z_-]*$`)
 
 // shownEntry returns how much of a crontab's line messages may show: the schedule, and the
 // word after it if that can only be a program or an account. Commands may hold passwords.
@@ -36,25 +35,25 @@ func shownEntry(line string) string {
 	} else {
 		for {
 			word, after := cutWord(rest)
-			if !likeTimeField.MatchString(word) {
+			if !likeTimeField().MatchString(word) {
 				break
 			}
 			rest = after
 		}
 	}
 	word, after := cutWord(rest)
-	if rest == begin || rest == "" || after == "" && plainWords.MatchString(word) {
+	if rest == begin || rest == "" || after == "" && plainWords().MatchString(word) {
 		return line
 	}
 	shown := line[:len(line)-len(rest)]
-	if plainWords.MatchString(word) {
+	if plainWords().MatchString(word) {
 		shown += word + " "
 	}
 	return shown + "…"
 }
 
 // plainWords matches words that hold no secret: names of programs and accounts.
-var plainWords = regexp.MustCompile(`^[A-Za-z_./][A-Za-z0-9_./-]*$`)
+var plainWords = lazyRegexp(`^[A-Za-z_./][A-Za-z0-9_./-]*$`)
 
 // cutSchedule splits an entry into its schedule and the rest of the line. Errors show
 // nothing after the first word that is no time field: commands may hold passwords.
@@ -81,7 +80,7 @@ func (r *crontabReader) cutSchedule(text string, at pos) (schedule, rest string,
 	fields := 0
 	for fields < 5 && rest != "" {
 		word, after := cutWord(rest)
-		if !likeTimeField.MatchString(word) && (fields < 4 || !letters.MatchString(word)) {
+		if !likeTimeField().MatchString(word) && (fields < 4 || !letters().MatchString(word)) {
 			break
 		}
 		rest = after

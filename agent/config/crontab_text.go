@@ -31,7 +31,7 @@ func blankComments(text []byte) []byte {
 // blank nor a comment. If assignments do not count as a crontab's, the first other line counts.
 func looksLikeCrontab(text []byte, assignments bool) bool {
 	for line := range crontabLines(text) {
-		if !crontabAssignment.MatchString(line) {
+		if !crontabAssignment().MatchString(line) {
 			return looksLikeEntry(line)
 		} else if assignments {
 			return true

@@ -3,26 +3,25 @@ package config
 import (
 	"path"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 )
 
 // userName is how accounts are called, those of packages (Debian-exim) and of
 // directories (first.last) included.
-var userName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_.-]{0,31}\$?$`)
+var userName = lazyRegexp(`^[A-Za-z_][A-Za-z0-9_.-]{0,31}\$?$`)
 
 // Accounts that system crontabs name. No program is called like the first ones.
 var (
-	onlyUser  = regexp.MustCompile(`^(?:root|nobody|www-data|Debian-.+|systemd-(?:network|resolve|timesync|coredump|oom))$`)
-	knownUser = regexp.MustCompile(`^(?:daemon|apache|nginx|postgres|mysql|redis)$`)
+	onlyUser  = lazyRegexp(`^(?:root|nobody|www-data|Debian-.+|systemd-(?:network|resolve|timesync|coredump|oom))$`)
+	knownUser = lazyRegexp(`^(?:daemon|apache|nginx|postgres|mysql|redis)$`)
 )
 
 // shellWord matches commands that are part of the shell itself.
-var shellWord = regexp.MustCompile(`^(?:\.|:|\[|\[\[|!|\{|\(.*|alias|bg|break|case|cd|command|continue|echo|eval|exec|exit|export|false|for|function|if|kill|let|local|printf|pwd|read|readonly|return|set|shift|source|test|time|times|trap|true|type|typeset|ulimit|umask|unset|until|wait|while)$`)
+var shellWord = lazyRegexp(`^(?:\.|:|\[|\[\[|!|\{|\(.*|alias|bg|break|case|cd|command|continue|echo|eval|exec|exit|export|false|for|function|if|kill|let|local|printf|pwd|read|readonly|return|set|shift|source|test|time|times|trap|true|type|typeset|ulimit|umask|unset|until|wait|while)$`)
 
 // runsOthers matches programs whose first argument is often another program.
-var runsOthers = regexp.MustCompile(`^(?:(?:ba|da|k|mk|z|c|tc|fi|a)?sh|python[0-9.]*|perl|php[0-9.]*|ruby|node|java|busybox|` +
+var runsOthers = lazyRegexp(`^(?:(?:ba|da|k|mk|z|c|tc|fi|a)?sh|python[0-9.]*|perl|php[0-9.]*|ruby|node|java|busybox|` +
 	`nice|ionice|chrt|taskset|env|sudo|doas|su|runuser|gosu|su-exec|setpriv|chroot|timeout|chronic|cronic|flock|lockf|setlock|` +
 	`nohup|setsid|stdbuf|unbuffer|script|logger|run-one|run-parts|systemd-[a-z]+|docker|podman|kubectl|nsenter|unshare|xvfb-run|` +
 	`ssh|make|npm|npx|yarn|pnpm|bundle|rake|poetry|uv|cronitor|sentry-cli|newrelic-cron|which|man|whereis)$`)
@@ -80,18 +79,18 @@ func (r *crontabReader) detectUsers() {
 // firstWord judges the first word of an entry's command.
 func (r *crontabReader) firstWord(e *crontabEntry) firstWord {
 	word, rest := cutWord(e.command)
-	if onlyUser.MatchString(word) {
+	if onlyUser().MatchString(word) {
 		return aUser
 	}
 	shell := e.variable("SHELL")
-	if !userName.MatchString(word) || shellWord.MatchString(word) || rest == "" || strings.ContainsRune(`-<>|&;"'$=`, rune(rest[0])) ||
+	if !userName().MatchString(word) || shellWord().MatchString(word) || rest == "" || strings.ContainsRune(`-<>|&;"'$=`, rune(rest[0])) ||
 		shell != nil && shell.text != "" && !isPOSIXShell(shell.text) || e.variable("BASH_ENV") != nil || e.variable("ENV") != nil {
 		return aProgram
 	}
-	if r.isProgram(e, word) || runsOthers.MatchString(word) {
+	if r.isProgram(e, word) || runsOthers().MatchString(word) {
 		return maybeProgram
 	}
-	if knownUser.MatchString(word) {
+	if knownUser().MatchString(word) {
 		return maybeUser
 	}
 	if _, err := r.host.LookupUser(word); err == nil {
@@ -99,14 +98,14 @@ func (r *crontabReader) firstWord(e *crontabEntry) firstWord {
 	}
 	// Neither a program nor an account of this machine. A command after it tells.
 	next, _ := cutWord(rest)
-	if shellWord.MatchString(next) || r.isProgram(e, next) || programPath.MatchString(next) {
+	if shellWord().MatchString(next) || r.isProgram(e, next) || programPath().MatchString(next) {
 		return maybeUser
 	}
 	return maybeProgram
 }
 
 // programPath matches absolute paths that name programs by custom.
-var programPath = regexp.MustCompile(`^/(?:.*/)?(?:s?bin|libexec)/[^/]+$|^/.*\.(?:sh|pl|py|php|rb)$`)
+var programPath = lazyRegexp(`^/(?:.*/)?(?:s?bin|libexec)/[^/]+$|^/.*\.(?:sh|pl|py|php|rb)$`)
 
 // isProgram reports whether a word names a program in the PATH of an entry or of the agent.
 func (r *crontabReader) isProgram(e *crontabEntry, word string) bool {
@@ -128,7 +127,7 @@ func (r *crontabReader) takeUsers(has func(i int) bool) {
 		switch {
 		case !has(i):
 			kept = append(kept, e)
-		case !userName.MatchString(word):
+		case !userName().MatchString(word):
 			r.fail(e.commandAt, "this entry names no account", "the account stands between the time fields and the command, as in /etc/crontab")
 		case rest == "":
 			r.fail(e.commandAt, "this entry has no command", "write the command after the account "+quote(word))

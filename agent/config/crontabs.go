@@ -3,7 +3,6 @@ package config
 import (
 	"os"
 	"path/filepath"
-	"regexp"
 	"runtime"
 	"strings"
 
@@ -70,7 +69,7 @@ func (m *machineCrontabs) path(n *node, key string, read func(root string, isDir
 
 // packageName matches the names that cron reads in /etc/cron.d. Package managers and
 // editors leave others there, such as php.dpkg-old and backup~.
-var packageName = regexp.MustCompile(`^[A-Za-z0-9_-]+$`)
+var packageName = lazyRegexp(`^[A-Za-z0-9_-]+$`)
 
 // system reads a crontab whose lines name accounts, or a directory of such files.
 func (m *machineCrontabs) system(root string, isDir bool) {
@@ -82,7 +81,7 @@ func (m *machineCrontabs) system(root string, isDir bool) {
 		path := filepath.Join(root, name)
 		switch {
 		case name == ".placeholder": // Debian's, to keep the directory
-		case !packageName.MatchString(name):
+		case !packageName().MatchString(name):
 			m.note(inFile(path), "", "this file is not read: as under cron, names consist of letters, digits, - and _", "")
 		default:
 			m.read(path, root, "")

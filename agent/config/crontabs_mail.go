@@ -1,7 +1,6 @@
 package config
 
 import (
-	"regexp"
 	"strings"
 
 	"github.com/yacron2/yacron2/scheduler"
@@ -10,7 +9,7 @@ import (
 
 // mailRecipient matches what cron accepts as a recipient: an account or an address. It
 // cannot be an option of sendmail or begin a header.
-var mailRecipient = regexp.MustCompile(`^[A-Za-z0-9_][A-Za-z0-9_@!:%+.=-]*$`)
+var mailRecipient = lazyRegexp(`^[A-Za-z0-9_][A-Za-z0-9_@!:%+.=-]*$`)
 
 // mail returns where the output of a job is mailed to, nil for nowhere. entry is the job as
 // its crontab has it.
@@ -31,14 +30,14 @@ func (m *machineCrontabs) mail(entry *node, vars variables, job *scheduler.Job) 
 	}
 	for recipient := range strings.SplitSeq(to, ",") {
 		recipient = strings.TrimSpace(recipient)
-		if !mailRecipient.MatchString(recipient) {
+		if !mailRecipient().MatchString(recipient) {
 			m.warn(placeOf(entry, "MAILTO"), "", "MAILTO holds "+quote(recipient)+", which is not an address: the output of this crontab is not mailed",
 				"write accounts or addresses, separated by commas")
 			return nil
 		}
 		mail.To = append(mail.To, recipient)
 	}
-	if from := strings.TrimSpace(vars.get("MAILFROM")); mailRecipient.MatchString(from) {
+	if from := strings.TrimSpace(vars.get("MAILFROM")); mailRecipient().MatchString(from) {
 		mail.From = from
 	} else if from != "" {
 		m.warn(placeOf(entry, "MAILFROM"), "", "MAILFROM is "+quote(from)+", which is not an address: it is ignored", "write one address")

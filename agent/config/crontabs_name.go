@@ -4,7 +4,6 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"path/filepath"
-	"regexp"
 	"strconv"
 	"strings"
 
@@ -42,30 +41,30 @@ func (m *machineCrontabs) named(others []*scheduler.Job) []machineJob {
 
 var (
 	// commandEnd matches what separates the commands of a line for a shell.
-	commandEnd = regexp.MustCompile(`[;&|(){}\n]+`)
+	commandEnd = lazyRegexp(`[;&|(){}\n]+`)
 	// plainProgram matches the names of programs that are shown. What else stands at
 	// the beginning of a command may be a secret.
-	plainProgram = regexp.MustCompile(`^[A-Za-z0-9_./][A-Za-z0-9_.+/-]{0,63}$`)
+	plainProgram = lazyRegexp(`^[A-Za-z0-9_./][A-Za-z0-9_.+/-]{0,63}$`)
 	// preparation matches commands that come before the one that a line is there for,
 	// and keyword those words before a command.
-	preparation = regexp.MustCompile(`^(?:\[|\[\[|:|\.|cd|command|export|set|sleep|test|true|ulimit|umask|which)$`)
-	keyword     = regexp.MustCompile(`^(?:!|if|then|else|exec|nice|ionice|nohup|time|[A-Za-z_][A-Za-z0-9_]*=.*|-.*|[0-9]+)$`)
+	preparation = lazyRegexp(`^(?:\[|\[\[|:|\.|cd|command|export|set|sleep|test|true|ulimit|umask|which)$`)
+	keyword     = lazyRegexp(`^(?:!|if|then|else|exec|nice|ionice|nohup|time|[A-Za-z_][A-Za-z0-9_]*=.*|-.*|[0-9]+)$`)
 )
 
 // programOf returns the name of the program that a command is probably there for.
 func programOf(command string) string {
 	command, _, _ = strings.Cut(command, `"`) // nothing is looked for in quoted text
 	command, _, _ = strings.Cut(command, `'`)
-	for _, part := range commandEnd.Split(command, -1) {
+	for _, part := range commandEnd().Split(command, -1) {
 		words := strings.Fields(part)
 		for _, word := range words {
-			if keyword.MatchString(word) {
+			if keyword().MatchString(word) {
 				continue
 			}
 			if filepath.Base(word) == "run-parts" {
 				word = words[len(words)-1] // the folder says more, such as cron.daily
 			}
-			if plainProgram.MatchString(word) && !preparation.MatchString(word) {
+			if plainProgram().MatchString(word) && !preparation().MatchString(word) {
 				return filepath.Base(word)
 			}
 			break

@@ -74,7 +74,7 @@ func (m *machineCrontabs) sessionVariables() variables {
 		}
 		for line := range strings.Lines(string(text)) {
 			line = strings.TrimPrefix(strings.TrimSpace(line), "export ")
-			if m := crontabAssignment.FindStringSubmatch(line); m != nil {
+			if m := crontabAssignment().FindStringSubmatch(line); m != nil {
 				vars.set(m[1], strings.Trim(m[2], `"'`))
 			}
 		}

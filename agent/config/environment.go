@@ -98,7 +98,7 @@ func secretVariables(jobs []rawJob, top *node) []string {
 			e := &n.entries[i]
 			// An entry of environment, which has a key, also passes on what is no secret.
 			if e.key == "fromEnvVar" && e.value.kind == scalar && e.value.text != "" &&
-				(n.get("key") == nil || secretName.MatchString(e.value.text)) {
+				(n.get("key") == nil || secretName().MatchString(e.value.text)) {
 				names[e.value.text] = true
 			}
 			visit(e.value)
@@ -147,7 +147,7 @@ func (b *jobBuilder) envFile(n *node) []scheduler.EnvVar {
 		if abs, err := filepath.Abs(path); err == nil && f.err == nil {
 			b.trust(abs, false)
 		}
-		if slices.ContainsFunc(f.vars, func(v scheduler.EnvVar) bool { return secretName.MatchString(v.Key) }) {
+		if slices.ContainsFunc(f.vars, func(v scheduler.EnvVar) bool { return secretName().MatchString(v.Key) }) {
 			b.privateFile(n, "env_file", path, false)
 		}
 		b.suspect(n, odd)

@@ -2,14 +2,13 @@ package config
 
 import (
 	"os"
-	"regexp"
 	"slices"
 )
 
 // maxExpansion is how many bytes variables may add to a configuration.
 const maxExpansion = 1 << 20
 
-var variableReference = regexp.MustCompile(`\$\{[A-Za-z_][A-Za-z0-9_]*\}`)
+var variableReference = lazyRegexp(`\$\{[A-Za-z_][A-Za-z0-9_]*\}`)
 
 // expanded returns a value with ${NAME} replaced by the agent's variables, except in secrets and
 // reports. It copies the nodes, because YAML anchors may share them with jobs.
@@ -40,7 +39,7 @@ func (l *loader) expanded(n *node, f *field) *node {
 }
 
 func (l *loader) expandedText(n *node, f *field) string {
-	return variableReference.ReplaceAllStringFunc(n.text, func(reference string) string {
+	return variableReference().ReplaceAllStringFunc(n.text, func(reference string) string {
 		name := reference[2 : len(reference)-1]
 		value, set := os.LookupEnv(name)
 		switch {

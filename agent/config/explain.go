@@ -1,7 +1,6 @@
 package config
 
 import (
-	"regexp"
 	"slices"
 	"strconv"
 )
@@ -113,7 +112,7 @@ func (x *explainer) mapping(path string, f *field, n *node) {
 	for i := range n.entries {
 		e := &n.entries[i]
 		inner := freeValue
-		if f.sealed || secretName.MatchString(e.key) {
+		if f.sealed || secretName().MatchString(e.key) {
 			inner = anything("").seal()
 		}
 		x.value(path+e.key, inner, e.value)
@@ -121,7 +120,7 @@ func (x *explainer) mapping(path string, f *field, n *node) {
 }
 
 // secretName matches the names that variables, headers and free keys with secrets have.
-var secretName = regexp.MustCompile(`(?i)pass|pwd|(?:^|_)pw(?:$|_)|secret|token|credential|authorization|dsn|url|(?:^|[_-])key$`)
+var secretName = lazyRegexp(`(?i)pass|pwd|(?:^|_)pw(?:$|_)|secret|token|credential|authorization|dsn|url|(?:^|[_-])key$`)
 
 func (x *explainer) list(path string, f *field, n *node) {
 	elem := f.listElem()

@@ -209,7 +209,7 @@ func (l *loader) read(src *source) *file {
 	if src.dialect == crontabDialect && bytes.Count(src.text, []byte("\n")) > MaxJobs {
 		entries := 0 // parsing them would take long
 		for line := range crontabLines(src.text) {
-			if !crontabAssignment.MatchString(line) {
+			if !crontabAssignment().MatchString(line) {
 				entries++
 			}
 		}

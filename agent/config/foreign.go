@@ -6,22 +6,22 @@ import "regexp"
 // their marks is an error in a configuration, so that none is taken for one of these.
 var foreignFormats = []struct {
 	dialect dialect
-	mark    *regexp.Regexp // the first group is the word to point at
-	all     *regexp.Regexp // must match as well, unless nil
+	mark    func() *regexp.Regexp // the first group is the word to point at
+	all     func() *regexp.Regexp // must match as well, unless nil
 	name    string
 	hint    string
 }{
-	{yamlDialect, regexp.MustCompile(`(?m)^["']?(apiVersion)["']?[ \t]*:`), regexp.MustCompile(`(?m)^["']?kind["']?[ \t]*:`),
+	{yamlDialect, lazyRegexp(`(?m)^["']?(apiVersion)["']?[ \t]*:`), lazyRegexp(`(?m)^["']?kind["']?[ \t]*:`),
 		"a Kubernetes manifest", "mount a ConfigMap as files, and name its folder or one of its files"},
-	{yamlDialect, regexp.MustCompile(`(?m)^["']?(services)["']?[ \t]*:[ \t]*(?:#.*)?\r?$`), nil,
+	{yamlDialect, lazyRegexp(`(?m)^["']?(services)["']?[ \t]*:[ \t]*(?:#.*)?\r?$`), nil,
 		"a Docker Compose file", "write the jobs in a file of their own, and mount it into the container"},
-	{yamlDialect, regexp.MustCompile(`(?m)^["']?(on)["']?[ \t]*:`), regexp.MustCompile(`(?m)^[ \t]+runs-on[ \t]*:`),
+	{yamlDialect, lazyRegexp(`(?m)^["']?(on)["']?[ \t]*:`), lazyRegexp(`(?m)^[ \t]+runs-on[ \t]*:`),
 		"a GitHub Actions workflow", "write a job with name, schedule and command for each step"},
-	{yamlDialect, regexp.MustCompile(`(?m)^[ \t]*-?[ \t]*(hosts)[ \t]*:`), regexp.MustCompile(`(?m)^[ \t]+(?:tasks|roles)[ \t]*:`),
+	{yamlDialect, lazyRegexp(`(?m)^[ \t]*-?[ \t]*(hosts)[ \t]*:`), lazyRegexp(`(?m)^[ \t]+(?:tasks|roles)[ \t]*:`),
 		"an Ansible playbook", "write a job with name, schedule and command for each task"},
-	{hclDialect, regexp.MustCompile(`(?m)^[ \t]*(group|task)[ \t]+"[^"\n]*"[ \t]*\{`), regexp.MustCompile(`(?m)^[ \t]*job[ \t]+"`),
+	{hclDialect, lazyRegexp(`(?m)^[ \t]*(group|task)[ \t]+"[^"\n]*"[ \t]*\{`), lazyRegexp(`(?m)^[ \t]*job[ \t]+"`),
 		"a Nomad job", `write job "NAME" { schedule = "..." command = "..." }`},
-	{hclDialect, regexp.MustCompile(`(?m)^(terraform|resource|provider|variable|module|data|output|locals)(?:[ \t]+"[^"\n]*")*[ \t]*\{`), nil,
+	{hclDialect, lazyRegexp(`(?m)^(terraform|resource|provider|variable|module|data|output|locals)(?:[ \t]+"[^"\n]*")*[ \t]*\{`), nil,
 		"a Terraform file", `write job "NAME" { schedule = "..." command = "..." }`},
 }
 
@@ -31,7 +31,7 @@ func foreignFormat(src *source) Diagnostics {
 		if f.dialect != src.dialect {
 			continue
 		}
-		if at := f.mark.FindSubmatchIndex(src.text); at != nil && (f.all == nil || f.all.Match(src.text)) {
+		if at := f.mark().FindSubmatchIndex(src.text); at != nil && (f.all == nil || f.all().Match(src.text)) {
 			return problems(src.place(at[2]), "this is "+f.name+", not a configuration of yacron2", f.hint)
 		}
 	}

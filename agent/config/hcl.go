@@ -3,7 +3,6 @@ package config
 import (
 	"bytes"
 	"cmp"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -28,7 +27,7 @@ func parseHCL(src *source) (*node, Diagnostics) {
 	if len(src.text) > maxHCLSize {
 		return nil, problems(pos{src: src}, "the file is larger than "+strconv.Itoa(maxHCLSize>>20)+" MiB", "split it")
 	}
-	if i := looksLikeYAML.FindSubmatchIndex(src.text); i != nil {
+	if i := looksLikeYAML().FindSubmatchIndex(src.text); i != nil {
 		return nil, problems(src.place(i[2]), "this is not HCL", "if it is YAML, let the file's name end in .yaml")
 	}
 	text, start := src.text, hcl.InitialPos
@@ -157,9 +156,9 @@ func (c *hclConverter) template(tokens hclsyntax.Tokens, i int) int {
 }
 
 // looksLikeYAML matches a file that begins as YAML or JSON do, below its comments.
-var looksLikeYAML = regexp.MustCompile(`\A(?:\x{feff})?(?:[ \t]*(?:#[^\n]*)?\r?\n)*(---|\{|(?:include|defaults|jobs|web|cluster|logging):)`)
+var looksLikeYAML = lazyRegexp(`\A(?:\x{feff})?(?:[ \t]*(?:#[^\n]*)?\r?\n)*(---|\{|(?:include|defaults|jobs|web|cluster|logging):)`)
 
-var firstSetAt = regexp.MustCompile(`:(\d+),\d+`)
+var firstSetAt = lazyRegexp(`:(\d+),\d+`)
 
 // diagnostic turns a complaint of the parser into a problem.
 func (c *hclConverter) diagnostic(d *hcl.Diagnostic) {
@@ -169,7 +168,7 @@ func (c *hclConverter) diagnostic(d *hcl.Diagnostic) {
 	}
 	if d.Summary == "Attribute redefined" && d.Subject != nil {
 		line := "above"
-		if m := firstSetAt.FindStringSubmatch(d.Detail); m != nil {
+		if m := firstSetAt().FindStringSubmatch(d.Detail); m != nil {
 			line = "at line " + m[1]
 		}
 		c.fail(at, "the key "+quote(c.textOf(*d.Subject))+" stands here again, it was first given "+line, "keep one of the two")

@@ -69,4 +69,4 @@ func isLoopback(host string) bool {
 }
 
 // withoutLogin masks the user and password of a URL.
-func withoutLogin(url string) string { return urlUserInfo.ReplaceAllString(url, "://***@") }
+func withoutLogin(url string) string { return urlUserInfo().ReplaceAllString(url, "://***@") }

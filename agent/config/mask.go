@@ -2,7 +2,6 @@ package config
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"sort"
 	"strings"
@@ -13,10 +12,10 @@ import (
 // Messages quote lines of the configuration in logs and in the API. What may be a secret is
 // recognised by its key alone, because the file may be too broken to be parsed.
 var (
-	secretKey = regexp.MustCompile(`(?i)(?:^|[\s{,"'])(` + secretNames + `|authorization|x-[a-z-]*(?:key|token)|api-?key)["']?\s*[:=]\s*`)
+	secretKey = lazyRegexp(`(?i)(?:^|[\s{,"'])(` + secretNames + `|authorization|x-[a-z-]*(?:key|token)|api-?key)["']?\s*[:=]\s*`)
 	// setenv is a line of a crontab that other programs would take for a variable.
-	setenv      = regexp.MustCompile(`^\s*(?:export|setenv|set|declare)\s+[^\s=]+[\s=]+`)
-	urlUserInfo = regexp.MustCompile(`://[^/@\s"']+@`)
+	setenv      = lazyRegexp(`^\s*(?:export|setenv|set|declare)\s+[^\s=]+[\s=]+`)
+	urlUserInfo = lazyRegexp(`://[^/@\s"']+@`)
 )
 
 var mask = []rune("***")
@@ -84,7 +83,7 @@ func maskLine(line []rune, caret int, d dialect, shown func(key string) bool) ([
 		spans = secretValues(text, span{0, len(text)}, shown)
 	default:
 		for rest := 0; rest < len(text); {
-			loc := secretKey.FindStringSubmatchIndex(text[rest:])
+			loc := secretKey().FindStringSubmatchIndex(text[rest:])
 			if loc == nil {
 				break
 			}
@@ -99,7 +98,7 @@ func maskLine(line []rune, caret int, d dialect, shown func(key string) bool) ([
 			rest = max(to, from)
 		}
 	}
-	for _, loc := range urlUserInfo.FindAllStringIndex(text, -1) {
+	for _, loc := range urlUserInfo().FindAllStringIndex(text, -1) {
 		spans = append(spans, span{loc[0] + len("://"), loc[1] - 1})
 	}
 	if len(spans) == 0 {
@@ -132,7 +131,7 @@ func maskLine(line []rune, caret int, d dialect, shown func(key string) bool) ([
 // was meant to, else the line's length. Commands are shown: a separator belongs to one
 // if five time fields or a nickname stand before it.
 func variableAt(text string) int {
-	if loc := setenv.FindStringIndex(text); loc != nil {
+	if loc := setenv().FindStringIndex(text); loc != nil {
 		return loc[1]
 	}
 	i := strings.IndexAny(text, "=:")
@@ -148,19 +147,19 @@ func variableAt(text string) int {
 
 // named is a key or a variable before its value. A colon is one of YAML if something
 // else than a word follows it, as in an address.
-var named = regexp.MustCompile(`(?:^|[\s\pZ\p{Cf}{,\[-])["']?([A-Za-z_][A-Za-z0-9_.-]*)["']?[\s\pZ\p{Cf}]*(?:(=)|(:)(?:[\s\pZ\p{Cf}"'{\[]|$))`)
+var named = lazyRegexp(`(?:^|[\s\pZ\p{Cf}{,\[-])["']?([A-Za-z_][A-Za-z0-9_.-]*)["']?[\s\pZ\p{Cf}]*(?:(=)|(:)(?:[\s\pZ\p{Cf}"'{\[]|$))`)
 
 // blockHead is the beginning of a block of HCL: its labels are no secrets.
-var blockHead = regexp.MustCompile(`^\s*[A-Za-z_-]+(?:\s+"[^"]*")*\s*\{`)
+var blockHead = lazyRegexp(`^\s*[A-Za-z_-]+(?:\s+"[^"]*")*\s*\{`)
 
 // sourceCall says where HCL takes a secret from.
-var sourceCall = regexp.MustCompile(`^(?:env|file)\("[^"]*"\)`)
+var sourceCall = lazyRegexp(`^(?:env|file)\("[^"]*"\)`)
 
 // secretValues lists what to mask in a part of a line that may hold secrets under whatever
 // names: all but the keys themselves and the values of those that are shown.
 func secretValues(text string, part span, shown func(key string) bool) (spans []span) {
 	at := part.from
-	if head := blockHead.FindString(text[at:part.to]); head != "" {
+	if head := blockHead().FindString(text[at:part.to]); head != "" {
 		at += len(head)
 	}
 	// between masks what stands outside of keys and their values, if it says anything.
@@ -171,7 +170,7 @@ func secretValues(text string, part span, shown func(key string) bool) (spans []
 		}
 	}
 	for {
-		loc := named.FindStringSubmatchIndex(text[at:part.to])
+		loc := named().FindStringSubmatchIndex(text[at:part.to])
 		if loc == nil {
 			between(part.to)
 			return spans
@@ -181,8 +180,8 @@ func secretValues(text string, part span, shown func(key string) bool) (spans []
 		from += len(text[from:part.to]) - len(strings.TrimLeft(text[from:part.to], " \t"))
 		to := from
 		switch {
-		case from < part.to && sourceCall.MatchString(text[from:]):
-			at = from + len(sourceCall.FindString(text[from:]))
+		case from < part.to && sourceCall().MatchString(text[from:]):
+			at = from + len(sourceCall().FindString(text[from:]))
 			continue
 		case from >= part.to:
 		case text[from] == '{' || text[from] == '[':
@@ -197,7 +196,7 @@ func secretValues(text string, part span, shown func(key string) bool) (spans []
 			if i := strings.IndexByte(text[from:to], '='); i >= 0 && name == "key" { // NAME=value as a name
 				spans = append(spans, span{from + i + 1, to})
 			}
-			if next := named.FindStringSubmatchIndex(text[from:to]); next != nil {
+			if next := named().FindStringSubmatchIndex(text[from:to]); next != nil {
 				at = from + next[2] // two lines that have become one
 			}
 			continue

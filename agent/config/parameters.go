@@ -1,14 +1,13 @@
 package config
 
 import (
-	"regexp"
 	"slices"
 
 	"github.com/yacron2/yacron2/scheduler"
 )
 
 // variableName is what every shell takes for the name of a variable.
-var variableName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
+var variableName = lazyRegexp(`^[A-Za-z_][A-Za-z0-9_]*$`)
 
 // parameters reads the variables that can be set when the job is started by hand.
 func (b *jobBuilder) parameters() {
@@ -24,7 +23,7 @@ func (b *jobBuilder) parameters() {
 		p := scheduler.Parameter{Name: name.text}
 		known := slices.ContainsFunc(b.job.Parameters, func(q scheduler.Parameter) bool { return q.Name == p.Name })
 		switch {
-		case !variableName.MatchString(p.Name):
+		case !variableName().MatchString(p.Name):
 			b.fail(name.pos, "parameters.name", quote(p.Name)+" is no name of a variable", "use letters, digits and _")
 			continue
 		case known:

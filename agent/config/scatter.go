@@ -3,13 +3,12 @@ package config
 import (
 	"fmt"
 	"hash/fnv"
-	"regexp"
 	"strconv"
 	"strings"
 )
 
 // scatteredField is H, H(10-29) or H/15.
-var scatteredField = regexp.MustCompile(`^H(?:\((\d+)-(\d+)\))?(?:/(\d+))?$`)
+var scatteredField = lazyRegexp(`^H(?:\((\d+)-(\d+)\))?(?:/(\d+))?$`)
 
 // scattered replaces each field H of a schedule by a number that belongs to the job: the same on all nodes and at
 // all times, and for most other jobs another one. Fields of another form stay as they are.
@@ -40,7 +39,7 @@ func scattered(text, job string) string {
 // scatteredElement replaces H in one element of a field with the values first to last. An
 // invalid element stays as it is, for the parser to report.
 func scatteredElement(element string, first, last, hash uint64) string {
-	parts := scatteredField.FindStringSubmatch(element)
+	parts := scatteredField().FindStringSubmatch(element)
 	if parts == nil {
 		return element
 	}

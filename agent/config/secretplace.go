@@ -1,7 +1,6 @@
 package config
 
 import (
-	"regexp"
 	"strings"
 	"unicode/utf8"
 )
@@ -30,19 +29,19 @@ func (s *source) afterKey(key pos) int32 {
 
 // Below these keys, values are secrets.
 var (
-	parentKey    = regexp.MustCompile(`^[\s-]*["']?([A-Za-z_-]+)["']?(?:\s+"[^"]*")*\s*[:={]`)
-	secretParent = regexp.MustCompile(`(?i)^(` + secretNames + `|env)$`)
+	parentKey    = lazyRegexp(`^[\s-]*["']?([A-Za-z_-]+)["']?(?:\s+"[^"]*")*\s*[:={]`)
+	secretParent = lazyRegexp(`(?i)^(` + secretNames + `|env)$`)
 )
 
 // secretWord is the name of a key whose value may be a secret, or may hold some.
-var secretWord = regexp.MustCompile(`(?i)(?:^|[\s{,"'])(?:` + secretNames + `|env)\b`)
+var secretWord = lazyRegexp(`(?i)(?:^|[\s{,"'])(?:` + secretNames + `|env)\b`)
 
 // inSecret reports whether a place may belong to the value of such a key, by the text
 // before it in its line and by the lines above.
 func (s *source) inSecret(at pos) bool {
 	runes := []rune(s.line(int(at.line)))
 	before := string(runes[:min(max(int(at.column)-1, 0), len(runes))])
-	return secretWord.MatchString(before) || s.belowSecret(int(at.line))
+	return secretWord().MatchString(before) || s.belowSecret(int(at.line))
 }
 
 // belowSecret reports whether a line stands below such a key, as far as indentation or
@@ -60,7 +59,7 @@ func (s *source) belowSecret(line int) bool {
 			}
 			// What stands behind a dash is indented more than the dash.
 			key := 2 * (len(text) - len(strings.TrimLeft(text, " -")))
-			if m := parentKey.FindStringSubmatch(text); m != nil && depth > key && secretParent.MatchString(m[1]) {
+			if m := parentKey().FindStringSubmatch(text); m != nil && depth > key && secretParent().MatchString(m[1]) {
 				return true
 			}
 			depth = d
@@ -74,7 +73,7 @@ func (s *source) belowSecret(line int) bool {
 				continue
 			}
 			open = 0
-			if m := parentKey.FindStringSubmatch(text); m != nil && secretParent.MatchString(m[1]) {
+			if m := parentKey().FindStringSubmatch(text); m != nil && secretParent().MatchString(m[1]) {
 				return true
 			}
 		}

@@ -14,8 +14,8 @@ import (
 )
 
 var (
-	leaseName      = regexp.MustCompile(`^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$`)
-	leaseNamespace = regexp.MustCompile(`^[a-z0-9]([-a-z0-9]*[a-z0-9])?$`)
+	leaseName      = lazyRegexp(`^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$`)
+	leaseNamespace = lazyRegexp(`^[a-z0-9]([-a-z0-9]*[a-z0-9])?$`)
 )
 
 // nodeOr returns a key of a block, or the block, or the whole section, as the place for a
@@ -43,12 +43,12 @@ func (l *loader) kubernetes(c *Cluster, s, b *node) {
 	for _, name := range []struct {
 		key, what, allowed string
 		most               int
-		valid              *regexp.Regexp
+		valid              func() *regexp.Regexp
 	}{
 		{"leaseName", "a Lease", "lower-case letters, digits, - and . inside, at most 253 characters", 253, leaseName},
 		{"leaseNamespace", "a namespace", "lower-case letters, digits and - inside, at most 63 characters", 63, leaseNamespace},
 	} {
-		if n := b.get(name.key); n != nil && (n.text != "" || name.key == "leaseName") && (len(n.text) > name.most || !name.valid.MatchString(n.text)) {
+		if n := b.get(name.key); n != nil && (n.text != "" || name.key == "leaseName") && (len(n.text) > name.most || !name.valid().MatchString(n.text)) {
 			l.fail(n.pos, "cluster.kubernetes."+name.key, spell(n, name.key)+" "+quote(n.text)+" is no name of "+name.what, name.allowed)
 		}
 	}
@@ -152,7 +152,7 @@ func (l *loader) etcd(c *Cluster, _, b *node) {
 // storeURL checks the address of a store. User info is refused before anything else,
 // so that a password never gets into a message.
 func storeURL(address string) (scheme string, err error) {
-	if urlUserInfo.MatchString(address) {
+	if urlUserInfo().MatchString(address) {
 		return "", errors.New("it carries a user name or password: use the keys for them")
 	}
 	u, err := url.Parse(address)

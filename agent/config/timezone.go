@@ -1,9 +1,6 @@
 package config
 
-import (
-	"regexp"
-	"time"
-)
+import "time"
 
 // zone is a time zone that was looked up once.
 type zone struct {
@@ -78,7 +75,7 @@ func (b *jobBuilder) zone() {
 
 // zoneHint proposes a zone for a misspelt name.
 func zoneHint(name string) string {
-	if m := zoneOffset.FindStringSubmatch(name); m != nil {
+	if m := zoneOffset().FindStringSubmatch(name); m != nil {
 		// The signs of these names are those of POSIX: what is to be added for UTC.
 		fixed := "Etc/GMT" + map[string]string{"+": "-", "-": "+"}[m[1]] + m[2]
 		if _, err := loadZone(fixed); err == nil {
@@ -92,4 +89,4 @@ func zoneHint(name string) string {
 }
 
 // zoneOffset is a distance to UTC in whole hours.
-var zoneOffset = regexp.MustCompile(`^(?i:UTC|GMT)?([+-])0?(1?[0-9])(?::?00)?$`)
+var zoneOffset = lazyRegexp(`^(?i:UTC|GMT)?([+-])0?(1?[0-9])(?::?00)?$`)

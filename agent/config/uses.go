@@ -2,7 +2,6 @@ package config
 
 import (
 	"maps"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -18,7 +17,7 @@ const (
 	maxUses      = 8  // of one job
 )
 
-var limitName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_.-]*$`)
+var limitName = lazyRegexp(`^[A-Za-z0-9][A-Za-z0-9_.-]*$`)
 
 // sharedLimit is one entry of a section `limits`.
 type sharedLimit struct {
@@ -38,7 +37,7 @@ func (l *loader) addLimits(section *node) {
 			l.fail(e.pos, "limits", "the configuration has more than "+strconv.Itoa(maxLimits)+" limits", "remove some of them")
 			return
 		}
-		if len(e.key) > maxLimitName || !limitName.MatchString(e.key) {
+		if len(e.key) > maxLimitName || !limitName().MatchString(e.key) {
 			l.fail(e.pos, "limits", quote(e.key)+" is not a valid name for a limit",
 				"use 1 to "+strconv.Itoa(maxLimitName)+" of the characters A-Z a-z 0-9 _ . -, and begin with a letter or digit")
 			continue

@@ -4,9 +4,10 @@ import (
 	"io/fs"
 	"math"
 	"net/url"
-	"regexp"
 	"strconv"
 	"strings"
+
+	"golang.org/x/net/http/httpguts"
 )
 
 // authTokenName is the name of the token that the key authToken gives.
@@ -71,14 +72,9 @@ func (l *loader) headers(key string, n *node) []Header {
 	return headers
 }
 
-var (
-	headerName  = regexp.MustCompile("^[!#$%&'*+.^_`|~0-9A-Za-z-]+$")
-	headerValue = regexp.MustCompile(`^[^\x00-\x08\x0a-\x1f\x7f]*$`)
-)
-
 // validHeader reports whether a header can be sent without breaking the protocol.
 func validHeader(name, value string) bool {
-	return headerName.MatchString(name) && headerValue.MatchString(value)
+	return httpguts.ValidHeaderFieldName(name) && httpguts.ValidHeaderFieldValue(value)
 }
 
 // listeners reads web.listen. An entry that cannot work is left out with a warning,
