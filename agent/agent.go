@@ -1,10 +1,13 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
+	"runtime/debug"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -63,7 +66,7 @@ type Agent struct {
 // If the configuration is invalid, the error is config.Diagnostics. An address that cannot be
 // bound is only logged.
 func New(opts Options) (*Agent, error) {
-	opts.fill()
+	opts.Stdout, opts.Stderr = cmp.Or[io.Writer](opts.Stdout, os.Stdout), cmp.Or[io.Writer](opts.Stderr, os.Stderr)
 	cfg, diags := Load(opts)
 	if diags.HasErrors() {
 		return nil, diags.Errors()
@@ -141,7 +144,7 @@ func (a *Agent) Start(ctx context.Context) error {
 		a.startWatch()
 		a.down.push("file watch", a.watch.stop)
 	}
-	releaseMemory()
+	debug.FreeOSMemory() // loading allocates far more than it retains, and an idle agent would not reuse it
 	a.service.CompareAndSwap(notStarted, inService)
 	a.log.Info("started", "node", a.node())
 	return nil
@@ -210,3 +213,6 @@ func (a *Agent) CancelRunning() {
 
 // Addresses lists the addresses on which the HTTP API listens.
 func (a *Agent) Addresses() []string { return a.web.Addresses() }
+
+// Ping blocks until the scheduler responds, which lets a watchdog detect a hung scheduler.
+func (a *Agent) Ping() { a.dispatcher.Job("") }

@@ -35,14 +35,11 @@ func (a *Agent) standing() alarm.Standing {
 	}}
 }
 
-// certificateNotice is how far in advance the expiry of a certificate is reported.
-const certificateNotice = 14 * 24 * time.Hour
-
 // troubles lists what is wrong with the cluster now, as this node sees it.
 func (a *Agent) troubles() (all []alarm.Trouble) {
 	var ending []string
 	for _, c := range a.certificates() {
-		if time.Until(c.Expires.Time) < certificateNotice {
+		if time.Until(c.Expires.Time) < renewBefore {
 			ending = append(ending, c.Use+" at "+c.Expires.String())
 		}
 	}

@@ -23,8 +23,6 @@ type gossipBackend struct {
 	cluster *config.Cluster // as it is in effect
 }
 
-var _ backend = (*gossipBackend)(nil)
-
 // SetJobSet announces a new job set to the peers.
 func (b *gossipBackend) SetJobSet(set jobSet) {
 	b.Manager.SetJobSet(set.id, set.claimedJobs())
@@ -48,10 +46,7 @@ func (b *gossipBackend) Adopt(next *config.Cluster) {
 // sameGossip reports whether a running manager can be kept. The compared settings are announced to peers
 // or are part of every session. Peer order is ignored, and the node name cannot change at run time.
 func sameGossip(a, b *config.Cluster) bool {
-	if a.Gossip == nil || b.Gossip == nil {
-		return false
-	}
-	return reflect.DeepEqual(essentials(a), essentials(b))
+	return a.Gossip != nil && b.Gossip != nil && reflect.DeepEqual(essentials(a), essentials(b))
 }
 
 // essentials returns the section without the settings that a running manager can adopt.

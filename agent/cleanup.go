@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 )
 
 // cleanup is one named shutdown step.
@@ -24,8 +25,7 @@ func (s *cleanupStack) push(name string, run func(context.Context) error) {
 // does not keep the others from running.
 func (s *cleanupStack) unwind(ctx context.Context) error {
 	var errs []error
-	for i := len(*s) - 1; i >= 0; i-- {
-		step := (*s)[i]
+	for _, step := range slices.Backward(*s) {
 		if err := step.run(ctx); err != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", step.name, err))
 		}

@@ -2,7 +2,6 @@ package agent
 
 import (
 	"context"
-	"runtime/debug"
 
 	"github.com/hashicorp/go-hclog"
 
@@ -22,7 +21,3 @@ func (a *Agent) watchClock(log hclog.Logger) <-chan struct{} {
 	})
 	return watch.C()
 }
-
-// releaseMemory returns free memory to the OS. Loading a configuration allocates much more than it
-// retains, and an idle agent would not reuse that memory for hours.
-func releaseMemory() { debug.FreeOSMemory() }

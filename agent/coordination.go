@@ -111,9 +111,7 @@ func (c *coordination) Check(plan *blueprint) error {
 func (c *coordination) Apply(ctx context.Context, plan *blueprint, set jobSet) {
 	c.change.Lock()
 	defer c.change.Unlock()
-	c.mu.Lock()
-	old := c.current
-	c.mu.Unlock()
+	old := c.running()
 	stays := old != nil && plan != nil && old.Suits(plan.cluster)
 
 	c.mu.Lock()
@@ -170,20 +168,17 @@ func (c *coordination) run(ctx context.Context) {
 	pause := firstRestart
 	for {
 		var again <-chan time.Time
-		timer := time.NewTimer(pause)
 		if c.wanting() {
-			again = timer.C
+			again = time.After(pause)
 		}
 		select {
 		case <-ctx.Done():
-			timer.Stop()
 			return
 		case <-c.kick:
 			pause = firstRestart
 		case <-again:
 			pause = min(2*pause, lastRestart)
 		}
-		timer.Stop()
 		c.attempt(ctx)
 	}
 }

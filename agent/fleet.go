@@ -37,19 +37,12 @@ func gossipSummary(s scheduler.Summary, now time.Time) gossip.JobSummary {
 	return out
 }
 
-// fleetTeller is a backend that knows what runs on the other nodes.
-type fleetTeller interface {
-	Fleet() []gossip.FleetNode
-}
-
-var _ fleetTeller = gossipBackend{}
-
 // Fleet returns what the running backend knows of the jobs of all nodes, this one first;
 // false without a backend that does.
 func (c *coordination) Fleet() ([]gossip.FleetNode, bool) {
-	teller, ok := c.running().(fleetTeller)
+	b, ok := c.running().(*gossipBackend)
 	if !ok {
 		return nil, false
 	}
-	return teller.Fleet(), true
+	return b.Fleet(), true
 }

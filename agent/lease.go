@@ -22,8 +22,6 @@ type leaseBackend struct {
 	cluster *config.Cluster // as it is in effect
 }
 
-var _ backend = (*leaseBackend)(nil)
-
 // SetJobSet switches the store's record of @reboot jobs to a new job set.
 func (b *leaseBackend) SetJobSet(set jobSet) { b.Manager.SetJobSet(set.id, set.unclaimed()) }
 
@@ -71,13 +69,12 @@ func (b *leaseBackend) Adopt(next *config.Cluster) {
 // openStore returns the store of a lease backend and its timing parameters.
 func (a *Agent) openStore(cluster *config.Cluster) (lease.Store, lease.Timing, error) {
 	id := lease.Identity{NodeName: a.node(), InstanceID: a.instanceID}
-	if cluster.Etcd != nil {
+	switch {
+	case cluster.Etcd != nil:
 		return a.openEtcd(id, cluster)
-	}
-	if cluster.Consul != nil {
+	case cluster.Consul != nil:
 		return a.openConsul(id, cluster)
-	}
-	if cluster.Kubernetes != nil {
+	case cluster.Kubernetes != nil:
 		return a.openKubernetes(id, cluster)
 	}
 	return nil, lease.Timing{}, fmt.Errorf("this version has no %s backend", cluster.Backend)

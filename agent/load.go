@@ -12,6 +12,3 @@ func Explain(opts Options) (*config.Config, config.Diagnostics) {
 	s.Explain = true
 	return config.Load(s)
 }
-
-// Ping blocks until the scheduler responds, which lets a watchdog detect a hung scheduler.
-func (a *Agent) Ping() { a.dispatcher.Job("") }

@@ -3,7 +3,6 @@ package agent
 import (
 	"io"
 	"net/http"
-	"os"
 	"time"
 )
 
@@ -33,13 +32,4 @@ type Options struct {
 	now        func() time.Time                // wall clock that peers see; nil: the real one
 	wrapAPI    func(http.Handler) http.Handler // nil: none
 	maxStreams int                             // event streams that may be open; 0: the default
-}
-
-func (o *Options) fill() {
-	if o.Stdout == nil {
-		o.Stdout = os.Stdout
-	}
-	if o.Stderr == nil {
-		o.Stderr = os.Stderr
-	}
 }

@@ -144,7 +144,7 @@ func (r reporting) about(hook report.Hook, j *scheduler.Job) *report.Report {
 }
 
 func reportOutput(s run.Stream) report.Output {
-	return report.Output{Captured: s.Captured, Text: s.Text, Discarded: s.Discarded}
+	return report.Output{Captured: s.Captured, Text: s.Text}
 }
 
 // reportStopLimit is how long the agent's stop waits for reports to be delivered.

@@ -89,7 +89,7 @@ func (a *Agent) rewatch() {
 		}
 		delete(wanted, have)
 	}
-	for folder := range maps.Keys(wanted) {
+	for folder := range wanted {
 		if err := w.notify.Add(folder); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			a.log.Debug("folder cannot be watched", "folder", folder, "error", err)
 		}

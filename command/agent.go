@@ -134,8 +134,7 @@ Ctrl-C stops it. To run your own jobs: yacron2 agent -config-dir DIR
 
 // failStart reports why the agent does not run, with all problems of its configuration.
 func (c *agentCommand) failStart(err error) int {
-	var diags config.Diagnostics
-	if errors.As(err, &diags) {
+	if diags, ok := errors.AsType[config.Diagnostics](err); ok {
 		return c.failConfig(diags)
 	}
 	return c.fail(err)

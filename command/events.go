@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"flag"
 	"fmt"
@@ -44,7 +45,7 @@ Exit codes: 1 the connection failed or was lost, 2 invalid usage.`
 }
 
 func (c *eventsCommand) run(ctx context.Context) int {
-	return c.fail(c.client.Events(context.Background(), c.filter, func(e api.Event) error {
+	return c.fail(c.client.Events(ctx, c.filter, func(e api.Event) error {
 		if c.format == formatJSON {
 			return c.encode(identified{e.ID, e}, "")
 		}
@@ -62,19 +63,14 @@ type identified struct {
 
 // eventText returns the job or node of an event, and what happened.
 func eventText(e *api.Event) (subject, text string) {
-	subject = e.Job
-	if subject == "" {
-		subject = e.Node
-	}
+	subject = cmp.Or(e.Job, e.Node)
 	switch {
 	case e.Missed != nil:
 		text = fmt.Sprintf("%s (%s): %s", instantText(e.Missed.Firing), e.Missed.Code, e.Missed.Reason)
 	case e.Role != nil:
 		text = roleText(e.Role)
 	case e.Member != nil:
-		if subject = string(e.Member.NodeName); subject == "" {
-			subject = e.Member.Host
-		}
+		subject = cmp.Or(string(e.Member.NodeName), e.Member.Host)
 		text = strings.TrimSuffix(e.Member.Status+": "+string(e.Member.LastError), ": ")
 		if e.Member.Stopping {
 			text += ", stopping"
@@ -93,9 +89,7 @@ func eventText(e *api.Event) (subject, text string) {
 		if e.Kind == api.EventPaused {
 			text = pauseText(e.Pause)
 		}
-		if e.Pause.Match != "" {
-			subject = e.Pause.Match
-		}
+		subject = cmp.Or(e.Pause.Match, subject)
 	case e.Lost != nil:
 		text = "some events are missing here"
 		if *e.Lost > 0 {
@@ -109,10 +103,7 @@ func eventText(e *api.Event) (subject, text string) {
 
 // runEventText describes a run.
 func runEventText(e *api.Event) string {
-	text := e.Trigger
-	if e.Attempt > 1 {
-		text += fmt.Sprintf(" %d", e.Attempt)
-	}
+	text := triggerText(e.Trigger, e.Attempt)
 	if e.PID != 0 {
 		text += fmt.Sprintf(", pid %d", e.PID)
 	}

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"flag"
 	"maps"
@@ -94,12 +95,7 @@ func (c *fleetCommand) nodes(nodes []api.FleetNode) {
 }
 
 // nodeText returns a node's name, or its address while the name is unknown.
-func nodeText(n *api.FleetNode) string {
-	if n.NodeName == "" {
-		return string(n.Host)
-	}
-	return string(n.NodeName)
-}
+func nodeText(n *api.FleetNode) string { return string(cmp.Or(n.NodeName, n.Host)) }
 
 // fleetJobNames lists the jobs of all nodes.
 func fleetJobNames(nodes []api.FleetNode) []string {

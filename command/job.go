@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -128,12 +129,7 @@ func scheduleText(j *api.Job) string {
 }
 
 // zoneText names the zone of a job's schedule.
-func zoneText(j *api.Job) string {
-	if j.Timezone == "" {
-		return "local"
-	}
-	return string(j.Timezone)
-}
+func zoneText(j *api.Job) string { return cmp.Or(string(j.Timezone), "local") }
 
 // runText says in short how a run ended, and on which node.
 func runText(r *api.Run, now time.Time) string {

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -126,10 +127,7 @@ func (c *jobPauseCommand) run(ctx context.Context) int {
 	if err != nil {
 		return c.misuse("%s", err.Error())
 	}
-	if c.by == "" {
-		c.by = c.Getenv("USER")
-	}
-	request := api.PauseRequest{Seconds: new(length.Seconds()), Note: c.note, By: c.by}
+	request := api.PauseRequest{Seconds: new(length.Seconds()), Note: c.note, By: cmp.Or(c.by, c.Getenv("USER"))}
 	switch {
 	case several:
 		answer, err := c.client.PauseMatching(ctx, c.match, request)

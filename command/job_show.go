@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"flag"
 	"fmt"
@@ -33,68 +34,55 @@ func (c *jobShowCommand) run(ctx context.Context) int {
 		return c.json(found)
 	}
 	job := &found
-	captured := "nothing"
-	if streams := capturedStreams(job); len(streams) > 0 {
-		captured = strings.Join(streams, ", ")
-	}
 	rows := [][2]string{
 		{"Job", job.Name},
 		{"Schedule", scheduleText(job)},
 		{"Command", job.Command},
-		{"Captures", captured},
+		{"Captures", cmp.Or(strings.Join(capturedStreams(job), ", "), "nothing")},
 		{"State", stateText(job)},
 	}
 	rows = append(rows, runningRows(job.RunningOn)...)
-	if len(job.Overdue) > 0 {
-		rows = append(rows, [2]string{"Overdue", strings.Join(job.Overdue, ", ")})
+	add := func(name, value string) {
+		if value != "" {
+			rows = append(rows, [2]string{name, value})
+		}
 	}
+	add("Overdue", strings.Join(job.Overdue, ", "))
 	if job.Paused != nil {
-		rows = append(rows, [2]string{"Paused", pauseText(job.Paused)})
+		add("Paused", pauseText(job.Paused))
 	}
 	for _, p := range job.Parameters {
 		text := fmt.Sprintf("%s=%s", p.Name, p.Default)
 		if p.Description != "" {
 			text += ": " + p.Description
 		}
-		rows = append(rows, [2]string{"Parameter", text})
+		add("Parameter", text)
 	}
 	if job.Owed != nil {
 		name := "Owed"
 		if len(job.After) > 0 {
 			name = "Rounds"
 		}
-		rows = append(rows, [2]string{name, owedText(job.Owed)})
+		add(name, owedText(job.Owed))
 	}
-	if job.ClusterPolicy != "" {
-		rows = append(rows, [2]string{"Policy", job.ClusterPolicy})
+	add("Policy", job.ClusterPolicy)
+	if job.Owed == nil {
+		add("Waiting", job.Waiting)
 	}
-	if job.Waiting != "" && job.Owed == nil {
-		rows = append(rows, [2]string{"Waiting", job.Waiting})
-	}
-	if len(job.Uses) > 0 {
-		rows = append(rows, [2]string{"Uses", strings.Join(job.Uses, ", ")})
-	}
-	if len(job.Nodes) > 0 {
-		rows = append(rows, [2]string{"Nodes", strings.Join(job.Nodes, ", ")})
-	}
+	add("Uses", strings.Join(job.Uses, ", "))
+	add("Nodes", strings.Join(job.Nodes, ", "))
 	if job.ClusterOwner != nil {
-		owner := string(*job.ClusterOwner)
-		if owner == "" {
-			owner = "none"
-		}
-		rows = append(rows, [2]string{"Owner", owner})
+		add("Owner", cmp.Or(string(*job.ClusterOwner), "none"))
 	}
 	if last := job.LastRun; last == nil {
-		rows = append(rows, [2]string{"Last run", "none yet"})
+		add("Last run", "none yet")
 	} else {
 		text := runText(last, c.Now())
 		if took := secondsText(last.Duration); took != "" {
 			text += ", took " + took
 		}
-		rows = append(rows, [2]string{"Last run", text})
-		if last.FailReason != "" {
-			rows = append(rows, [2]string{"Reason", string(last.FailReason)})
-		}
+		add("Last run", text)
+		add("Reason", string(last.FailReason))
 	}
 	pairs(c.Stdout, rows)
 	return exitOK

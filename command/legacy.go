@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"slices"
@@ -138,10 +139,7 @@ func translate(args []string, env Env) ([]string, int) {
 		return nil, exitMisuse
 	}
 	legacyDir := env.ConfigDirs[len(env.ConfigDirs)-1]
-	path := o.config
-	if path == "" {
-		path = legacyDir
-	}
+	path := cmp.Or(o.config, legacyDir)
 	if _, err := os.Stat(path); err != nil && path == legacyDir {
 		env.errorf("there is no configuration in %s", legacyDir)
 		env.hintf("use: yacron2 agent -config-dir DIR")

@@ -71,11 +71,9 @@ func (c *monitorCommand) follow(ctx context.Context) error {
 		case away.IsZero() || now.Sub(away) >= c.retry:
 			return err
 		}
-		wait := time.NewTimer(min(monitorPause, c.retry))
 		select {
-		case <-wait.C:
+		case <-time.After(min(monitorPause, c.retry)):
 		case <-ctx.Done():
-			wait.Stop()
 			return ctx.Err()
 		}
 	}

@@ -119,11 +119,7 @@ func (c *checker) instead(n *node, f *field) string {
 	case n.kind == scalar && f.kind == mapKind && len(f.keys) == 1 && !f.holdsSecret():
 		return "write " + f.keys[0].spelled(c.src.dialect) + ": " + quote(n.text)
 	case n.kind == scalar && f.kind == mapKind && len(f.keys) <= 8:
-		names := make([]string, len(f.keys))
-		for i, k := range f.keys {
-			names[i] = k.spelled(c.src.dialect)
-		}
-		return "its keys are " + andList(names)
+		return "its keys are " + andList(f.keyNames(c.src.dialect))
 	case n.kind == scalar && f.kind == listKind && f.elem.kind == textKind && !f.sealed && !f.elem.sealed:
 		return "write [" + quote(n.text) + "]"
 	case n.kind == mapping && f.kind == listKind && inYAML && f.pairs:
@@ -156,9 +152,7 @@ func (c *checker) scalarOf(n *node, f, kind *field) bool {
 				return true
 			}
 			ok = false
-			if near := nearest(n.text, kind.enum); near != "" {
-				hint = "did you mean " + near + "?"
-			} else if f.name == "backend" {
+			if hint = didYouMean(n.text, kind.enum, ""); hint == "" && f.name == "backend" {
 				hint = insteadOf["cluster."+n.text]
 			}
 		case identityKind:
@@ -283,10 +277,7 @@ func isSecretSource(key string) bool {
 // unknown reports a key that the schema does not have at this place.
 func (c *checker) unknown(e *entry, f *field) {
 	d := c.src.dialect
-	var names []string
-	for _, k := range f.keys {
-		names = append(names, k.spelled(d))
-	}
+	names := f.keyNames(d)
 	meant := f.alias(e.key)
 	if near := nearest(e.key, names); meant == nil && near != "" {
 		meant = f.keys[slices.Index(names, near)]

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -63,10 +64,7 @@ func (l *loader) cluster(s *node) *Cluster {
 }
 
 func (l *loader) nodeName(c *Cluster, s *node) {
-	at := s
-	if n := s.get("nodeName"); n != nil {
-		at = n
-	}
+	at := cmp.Or(s.get("nodeName"), s)
 	key := spell(at, "nodeName")
 	if c.NodeName != "" {
 		if utf8.RuneCountInString(c.NodeName) > 256 || strings.ContainsFunc(c.NodeName, func(r rune) bool { return !unicode.IsPrint(r) }) {

@@ -80,7 +80,7 @@ type Listener struct {
 func (l Listener) String() string { return l.Scheme + "://" + l.Address }
 
 // Header is one HTTP header.
-type Header struct{ Name, Value string }
+type Header = report.Header
 
 // Scope is what a token may do.
 type Scope string

@@ -161,12 +161,7 @@ func (r *crontabReader) zoned() bool { return r.kind == configCrontab || !r.host
 
 // variable returns the value that a variable has for the entry, or nil.
 func (e *crontabEntry) variable(name string) *node {
-	for i := range e.variables {
-		if e.variables[i].key == name {
-			return e.variables[i].value
-		}
-	}
-	return nil
+	return (&node{entries: e.variables}).get(name)
 }
 
 // entry reads the schedule of a line.

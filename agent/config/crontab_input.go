@@ -28,12 +28,6 @@ func inputText(s string) string {
 	if s == "" {
 		return ""
 	}
-	const escaped = "\x00" // no crontab holds one
-	text := strings.ReplaceAll(s, `\%`, escaped)
-	text = strings.ReplaceAll(text, "%", "\n")
-	text = strings.ReplaceAll(text, escaped, "%")
-	if !strings.HasSuffix(text, "\n") {
-		text += "\n"
-	}
-	return text
+	text := strings.NewReplacer(`\%`, "%", "%", "\n").Replace(s)
+	return strings.TrimSuffix(text, "\n") + "\n"
 }

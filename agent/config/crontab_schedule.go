@@ -67,11 +67,9 @@ func (r *crontabReader) cutSchedule(text string, at pos) (schedule, rest string,
 		if slices.Contains(crontabNicknames, schedule) {
 			return schedule, rest, true
 		}
-		hint := "the nicknames are " + orList(crontabNicknames)
+		hint := didYouMean(schedule, crontabNicknames, "the nicknames are "+orList(crontabNicknames))
 		if schedule == "@every" {
 			hint = "only YAML and HCL files have it: write the job there, or give five time fields"
-		} else if near := nearest(schedule, crontabNicknames); near != "" {
-			hint = "did you mean " + near + "?"
 		}
 		r.fail(at, "unknown nickname "+quote(schedule), hint)
 		return "", "", false

@@ -142,9 +142,5 @@ func (r *crontabReader) takeUsers(has func(i int) bool) {
 }
 
 func isPOSIXShell(shell string) bool {
-	switch path.Base(shell) {
-	case "sh", "ash", "bash", "busybox", "dash", "ksh", "ksh93", "mksh", "yash", "zsh", "rbash":
-		return true
-	}
-	return false
+	return slices.Contains([]string{"sh", "ash", "bash", "busybox", "dash", "ksh", "ksh93", "mksh", "yash", "zsh", "rbash"}, path.Base(shell))
 }

@@ -93,8 +93,7 @@ func checkOwner(path string, info fs.FileInfo, account *uint32, what string) err
 
 // refuse reports a crontab that cannot be read or must not be used.
 func (m *machineCrontabs) refuse(path string, err error) {
-	var refusal *crontabRefusal
-	if errors.As(err, &refusal) {
+	if refusal, ok := errors.AsType[*crontabRefusal](err); ok {
 		m.warn(inFile(path), "", "this crontab is not used: "+refusal.message, refusal.hint)
 		return
 	}

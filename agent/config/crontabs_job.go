@@ -87,8 +87,8 @@ func (m *machineCrontabs) build(e crontabJob, account, root string) machineJob {
 	n := &node{kind: mapping, pos: e.node.pos, entries: slices.Clone(e.node.entries)}
 	at := n.get("command").pos
 	set := func(key string, value *node) {
-		if i := slices.IndexFunc(n.entries, func(e entry) bool { return e.key == key }); i >= 0 {
-			n.entries[i].value = value
+		if old := n.find(key); old != nil {
+			old.value = value
 			return
 		}
 		n.entries = append(n.entries, entry{key, value.pos, value})

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"reflect"
 	"strings"
 	"sync"
@@ -47,10 +48,7 @@ func (l *loader) store(n *node, k *field, path string, v reflect.Value) {
 	key := path + k.name
 	inRange := func(x float64) float64 {
 		if k.high != 0 && !(x >= k.low && x <= k.high) { // as not-a-number
-			be := k.rangeText
-			if be == "" {
-				be = k.numbers("above ", "at least ")
-			}
+			be := cmp.Or(k.rangeText, k.numbers("above ", "at least "))
 			if k.seconds {
 				be += " seconds"
 			}
@@ -121,10 +119,7 @@ func targets(to reflect.Type, from *field) map[string]int {
 	}
 	indexes := map[string]int{}
 	for _, k := range from.keys {
-		name := k.target
-		if name == "" {
-			name = plainWord(k.name)
-		}
+		name := cmp.Or(k.target, plainWord(k.name))
 		if f, ok := to.FieldByNameFunc(func(s string) bool { return strings.EqualFold(s, name) }); ok {
 			indexes[k.name] = f.Index[0]
 		}

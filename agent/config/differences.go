@@ -85,15 +85,7 @@ func Differ(jobs []*scheduler.Job, theirs JobSums) JobDifferences {
 // ChangedKeys returns the keys in which a job differs from the KeySums of another node, sorted.
 func ChangedKeys(j *scheduler.Job, theirs map[string]string) []string {
 	ours := KeySums(j)
-	changed := make(map[string]bool)
-	for key, sum := range ours {
-		changed[key] = theirs[key] != sum
-	}
-	for key := range theirs {
-		if _, ok := ours[key]; !ok {
-			changed[key] = true
-		}
-	}
-	maps.DeleteFunc(changed, func(_ string, differs bool) bool { return !differs })
-	return slices.Sorted(maps.Keys(changed))
+	all := maps.Clone(ours)
+	maps.Copy(all, theirs)
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(all)), func(key string) bool { return ours[key] == theirs[key] })
 }

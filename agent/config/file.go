@@ -193,8 +193,7 @@ func readAny(path string) ([]byte, error) { return readfile.Any(path, MaxFileSiz
 
 // reason is the cause of a file error without the path, which stands before it.
 func reason(err error) string {
-	var pe *fs.PathError
-	if errors.As(err, &pe) {
+	if pe, ok := errors.AsType[*fs.PathError](err); ok {
 		return pe.Err.Error()
 	}
 	return err.Error()
@@ -349,9 +348,7 @@ func (l *loader) checkJobs(c *checker, n *node, k *field) []rawJob {
 	jobs := make([]rawJob, 0, len(n.items))
 	for i, item := range n.items {
 		c.path = append(c.path[:1], step{index: i})
-		if name := item.get("name"); name != nil && name.kind == scalar {
-			l.out.job = name.text
-		}
+		l.out.job = textOr(item.get("name"), "")
 		item = ownPriority(item)
 		c.check(item, k.elem)
 		l.out.job = ""

@@ -332,10 +332,8 @@ func (c *hclConverter) unknownBlock(out *node, b *hclsyntax.Block, f *field) {
 		}
 	}
 	hint := ""
-	if near := nearest(b.Type, blocks); near != "" {
-		hint = "did you mean " + near + "?"
-	} else if len(blocks) > 0 {
-		hint = "the blocks here are " + andList(blocks)
+	if len(blocks) > 0 {
+		hint = didYouMean(b.Type, blocks, "the blocks here are "+andList(blocks))
 	}
 	c.fail(at, "unknown block "+c.shown(b.Type, at), hint)
 }

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"strconv"
 
 	"github.com/yacron2/yacron2/scheduler"
@@ -26,10 +27,7 @@ func (l *loader) herds(jobs []*scheduler.Job, raw []rawJob) {
 		}
 		key := instant{j.Schedule.Canonical(), j.Timezone}
 		if counts[key]++; counts[key] == 1 {
-			at[key] = raw[i].node.pos
-			if n := raw[i].node.get("schedule"); n != nil {
-				at[key] = n.pos
-			}
+			at[key] = cmp.Or(raw[i].node.get("schedule"), raw[i].node).pos
 		}
 	}
 	for key, n := range counts {
@@ -50,10 +48,7 @@ func (l *loader) warnOfOwed(cfg *Config, raw []rawJob) {
 			return
 		}
 		if j.OnMissed == scheduler.MissedRunOnce || j.OnMissed == scheduler.MissedRunAll {
-			at := raw[i].node.pos
-			if n := merged(raw[i].defaults, raw[i].node, jobKeys).get("onMissed"); n != nil {
-				at = n.pos
-			}
+			at := cmp.Or(merged(raw[i].defaults, raw[i].node, jobKeys).get("onMissed"), raw[i].node).pos
 			l.warn(at, "onMissed", "onMissed "+string(j.OnMissed)+" needs a dataDir: without it, an agent does not know after a restart what was due while it was down", "set dataDir at the top level")
 			return
 		}

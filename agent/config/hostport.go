@@ -45,16 +45,11 @@ func splitHostPort(s string) (host string, port int, err error) {
 }
 
 func parsePort(s string) (int, error) {
-	for i := range len(s) {
-		if !isDigit(s, i) {
-			return 0, errors.New("the port must be a number, 1 to 65535")
-		}
-	}
-	port, err := strconv.Atoi(s)
-	if err != nil || port < 1 || port > 65535 {
+	port, err := strconv.ParseUint(s, 10, 16)
+	if err != nil || port == 0 {
 		return 0, errors.New("the port must be a number, 1 to 65535")
 	}
-	return port, nil
+	return int(port), nil
 }
 
 // hidden returns an address for messages, with the user info of a URL masked.

@@ -164,7 +164,7 @@ cluster:
 	mode := fs.FileMode(0o660)
 	wantWeb := &Web{
 		Listen:     []Listener{{"http", "127.0.0.1:8080"}, {"https", "[::1]:8443"}, {"unix", "/run/y.sock"}},
-		Headers:    []Header{{"X-B", "2"}, {"X-A", "1"}},
+		Headers:    []Header{{Name: "X-B", Value: "2"}, {Name: "X-A", Value: "1"}},
 		Tokens:     []Token{{"authToken", ScopeOperate, Secret{Value: "t0"}}, {"ro", ScopeRead, Secret{Value: "t1"}}},
 		CertFile:   "c.pem",
 		KeyFile:    "k.pem",

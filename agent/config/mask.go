@@ -42,11 +42,7 @@ type seal struct {
 
 // shownBelow reports whether a key below that of a secret holds no secret itself.
 func shownBelow(key string) bool {
-	switch key {
-	case "key", "name", "scope", "fromFile", "fromEnvVar", "from_file", "from_env_var":
-		return true
-	}
-	return false
+	return slices.Contains([]string{"key", "name", "scope", "fromFile", "fromEnvVar", "from_file", "from_env_var"}, key)
 }
 
 // shownInBroken reports whether a key holds no secret wherever it stands. In a file that

@@ -17,13 +17,7 @@ type peerList struct {
 }
 
 // isWildcard reports whether the node listens on all addresses.
-func isWildcard(host string) bool {
-	switch host {
-	case "*", "0.0.0.0", "::":
-		return true
-	}
-	return false
-}
+func isWildcard(host string) bool { return host == "*" || host == "0.0.0.0" || host == "::" }
 
 // add takes one valid peer, unless it is a repeat or plainly this node itself, and reports
 // whether it did. No name is resolved: the size of a cluster must not depend on DNS.

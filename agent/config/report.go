@@ -161,9 +161,7 @@ func (l *loader) webhook(key string, n *node) *report.Webhook {
 	if !validHeader(w.Method, w.ContentType) {
 		l.fail(n.pos, key, "method or "+spell(n, "contentType")+" holds characters that HTTP does not allow", "")
 	}
-	for _, h := range l.headers(key+".headers", n.get("headers")) {
-		w.Headers = append(w.Headers, report.Header(h))
-	}
+	w.Headers = l.headers(key+".headers", n.get("headers"))
 	slices.SortFunc(w.Headers, func(a, b report.Header) int { return cmp.Compare(a.Name, b.Name) })
 	if w.Timeout <= 0 || w.Timeout == forever {
 		l.warn(n.get("timeout").pos, key+".timeout", "a timeout of "+quote(n.get("timeout").text)+" would never end: 10 seconds are used", "give a number above 0")

@@ -21,26 +21,11 @@ func parseBool(text string) (value, ok bool) {
 // parseInt accepts a sign, decimal digits (leading zeros stay decimal) and
 // underscores between digits.
 func parseInt(text string) (int, bool) {
-	digits, ok := plainDigits(text)
-	if !ok {
+	if !isDigit(strings.TrimLeft(text, "+-"), 0) || strings.HasSuffix(text, "_") {
 		return 0, false
 	}
-	n, err := strconv.ParseInt(digits, 10, 0)
-	return int(n), err == nil
-}
-
-// plainDigits removes the underscores of a decimal number.
-func plainDigits(text string) (string, bool) {
-	body := strings.TrimPrefix(strings.TrimPrefix(text, "+"), "-")
-	if len(text)-len(body) > 1 || !isDigit(body, 0) || strings.HasSuffix(body, "_") {
-		return "", false
-	}
-	for i := range len(body) {
-		if body[i] != '_' && !isDigit(body, i) {
-			return "", false
-		}
-	}
-	return strings.ReplaceAll(text, "_", ""), true
+	n, err := strconv.Atoi(strings.ReplaceAll(text, "_", ""))
+	return n, err == nil
 }
 
 func isDigit(s string, i int) bool {

@@ -249,6 +249,14 @@ func (f *field) spelled(d dialect) string {
 	return f.name
 }
 
+// keyNames returns the keys of a mapping as a file of the given language spells them.
+func (f *field) keyNames(d dialect) (names []string) {
+	for _, k := range f.keys {
+		names = append(names, k.spelled(d))
+	}
+	return names
+}
+
 // noun names what a value of the field is, for messages.
 func (f *field) noun() string {
 	switch f.kind {

@@ -41,28 +41,19 @@ func (s *source) spell(key string) string {
 // unixLines turns carriage returns that end a line on their own, as old editors and Excel
 // for Mac write them, into newlines. Those before a newline stay.
 func unixLines(text []byte) []byte {
-	var out []byte
-	for i := 0; i < len(text); {
-		if text[i] != '\r' {
-			i++
-			continue
-		}
-		end := i
-		for end < len(text) && text[end] == '\r' {
-			end++
-		}
-		if end == len(text) || text[end] != '\n' {
-			if out == nil {
-				out = bytes.Clone(text)
-			}
-			for ; i < end; i++ {
-				out[i] = '\n'
-			}
-		}
-		i = end
-	}
-	if out == nil {
+	if !bytes.Contains(text, []byte("\r")) {
 		return text
+	}
+	out := bytes.Clone(text)
+	for line := range bytes.Lines(out) {
+		if bytes.HasSuffix(line, []byte("\n")) {
+			line = bytes.TrimRight(line, "\r\n")
+		}
+		for i, c := range line {
+			if c == '\r' {
+				line[i] = '\n'
+			}
+		}
 	}
 	return out
 }
@@ -84,11 +75,7 @@ func (s *source) line(n int) string {
 	if n < len(s.starts) {
 		to = s.starts[n] - 1
 	}
-	line := s.text[from:to]
-	const most = 64 << 10 // what is shown is shorter still
-	if len(line) > most {
-		line = line[:most]
-	}
+	line := s.text[from:min(to, from+64<<10)] // excerpts are much shorter
 	line = bytes.TrimSuffix(line, []byte("\r"))
 	if n == 1 {
 		line = bytes.TrimPrefix(line, []byte("\ufeff"))
@@ -161,9 +148,7 @@ func (s *source) excerpt(line, column int, sealed seal) (string, int) {
 			runes[i] = '\ufffd'
 		}
 	}
-	if caret > len(runes) {
-		caret = len(runes)
-	}
+	caret = min(caret, len(runes))
 	if from := caret - excerptBefore; caret > 0 && from > 0 {
 		runes = append([]rune("…"), runes[from:]...)
 		caret = caret - from + 1

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/url"
@@ -18,28 +19,11 @@ var (
 	leaseNamespace = lazyRegexp(`^[a-z0-9]([-a-z0-9]*[a-z0-9])?$`)
 )
 
-// nodeOr returns a key of a block, or the block, or the whole section, as the place for a
-// message.
-func nodeOr(section, block *node, key string) *node {
-	if n := block.get(key); n != nil {
-		return n
-	}
-	if block != nil {
-		return block
-	}
-	return section
-}
-
 func (l *loader) kubernetes(c *Cluster, s, b *node) {
 	k := &Kubernetes{}
 	l.decode(b, clusterKeys.key(backendKubernetes), "cluster.kubernetes.", k)
 	c.Kubernetes = k
-	if k.Identity == "" {
-		k.Identity = c.NodeName
-	}
-	if k.ClientLibrary == "" {
-		k.ClientLibrary = "auto"
-	}
+	k.Identity, k.ClientLibrary = cmp.Or(k.Identity, c.NodeName), cmp.Or(k.ClientLibrary, "auto")
 	for _, name := range []struct {
 		key, what, allowed string
 		most               int
@@ -84,7 +68,7 @@ func (l *loader) leaseTimes(k *Kubernetes, s, b *node) {
 		{duration > renew && retry < renew && renew+retry >= duration, "leaseDurationSeconds", rd + " plus " + rp + " must be below " + d},
 	} {
 		if rule.broken {
-			l.fail(nodeOr(s, b, rule.key).pos, "cluster.kubernetes."+rule.key, rule.message+values, "")
+			l.fail(cmp.Or(b.get(rule.key), b, s).pos, "cluster.kubernetes."+rule.key, rule.message+values, "")
 		}
 	}
 }
@@ -141,10 +125,7 @@ func (l *loader) etcd(c *Cluster, _, b *node) {
 		l.warn(b.get("password").pos, "cluster.etcd.password", "a password without a username is not used", "give username too, or remove the password")
 	}
 	if (e.Username != "" || password) && plain {
-		at := b.get("username")
-		if at == nil {
-			at = b.get("password")
-		}
+		at := cmp.Or(b.get("username"), b.get("password"))
 		l.fail(at.pos, "cluster.etcd.username", "username and password would be sent over a connection that is not encrypted", "use https endpoints only")
 	}
 }
@@ -205,7 +186,7 @@ func (l *loader) consul(c *Cluster, s, b *node) {
 	c.Consul = o
 	scheme, err := storeURL(o.Address)
 	if err != nil {
-		l.fail(nodeOr(s, b, "address").pos, "cluster.consul.address", "address "+hidden(o.Address)+": "+err.Error(), "")
+		l.fail(cmp.Or(b.get("address"), b, s).pos, "cluster.consul.address", "address "+hidden(o.Address)+": "+err.Error(), "")
 	}
 	if strings.HasPrefix(o.Key, "/") {
 		l.fail(b.get("key").pos, "cluster.consul.key", "key "+quote(o.Key)+" must not begin with /", "")

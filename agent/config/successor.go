@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -142,9 +143,7 @@ func ownScope(theirs *node) Scope {
 				scope = ScopeApprove
 			}
 		case "view":
-			if scope == "" {
-				scope = ScopeRead
-			}
+			scope = cmp.Or(scope, ScopeRead)
 		default:
 			return ""
 		}

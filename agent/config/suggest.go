@@ -31,6 +31,14 @@ func nearest(word string, candidates []string) string {
 	return best
 }
 
+// didYouMean returns a hint that names the nearest candidate, or fallback if none is near.
+func didYouMean(word string, candidates []string, fallback string) string {
+	if near := nearest(word, candidates); near != "" {
+		return "did you mean " + near + "?"
+	}
+	return fallback
+}
+
 // separators are what people mix up between the parts of a name.
 var separators = strings.NewReplacer("_", "", "-", "", " ", "")
 

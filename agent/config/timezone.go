@@ -1,6 +1,11 @@
 package config
 
-import "time"
+import (
+	_ "embed"
+	"strings"
+	"sync"
+	"time"
+)
 
 // zone is a time zone that was looked up once.
 type zone struct {
@@ -82,11 +87,16 @@ func zoneHint(name string) string {
 			return "write an IANA name like Europe/Berlin, or " + fixed + " for a fixed offset"
 		}
 	}
-	if near := nearest(name, zoneNames()); near != "" {
-		return "did you mean " + near + "?"
-	}
-	return "write an IANA name like Europe/Berlin"
+	return didYouMean(name, zoneNames(), "write an IANA name like Europe/Berlin")
 }
 
 // zoneOffset is a distance to UTC in whole hours.
 var zoneOffset = lazyRegexp(`^(?i:UTC|GMT)?([+-])0?(1?[0-9])(?::?00)?$`)
+
+// zonesText lists the names of the IANA time zone database, one a line.
+//
+//go:embed zones.txt
+var zonesText string
+
+// zoneNames returns the names of all time zones, for suggestions.
+var zoneNames = sync.OnceValue(func() []string { return strings.Fields(zonesText) })

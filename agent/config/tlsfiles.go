@@ -1,6 +1,9 @@
 package config
 
-import "time"
+import (
+	"cmp"
+	"time"
+)
 
 // TLSUse is what TLS files are used for.
 type TLSUse int
@@ -30,10 +33,6 @@ func (l *loader) tlsFiles(block *node, key string, use TLSUse, files TLSFiles) {
 		return
 	}
 	for _, p := range l.sources.CheckTLS(use, files, l.now) {
-		at := block
-		if n := block.get(p.Key); n != nil {
-			at = n
-		}
-		l.warn(at.pos, key+"."+p.Key, p.Message, p.Hint)
+		l.warn(cmp.Or(block.get(p.Key), block).pos, key+"."+p.Key, p.Message, p.Hint)
 	}
 }

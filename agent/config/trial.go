@@ -88,9 +88,7 @@ func splitSchedules(n *node) *node {
 func (t *trial) unknown(e entry) {
 	known := []string{"schedule", "timezone", "utc", "dayMatch"}
 	hint := "known are " + andList(known) + ", or in place of schedule " + andList(scheduleFields)
-	if near := nearest(e.key, append(known, scheduleFields...)); near != "" {
-		hint = "did you mean " + near + "?"
-	}
+	hint = didYouMean(e.key, append(known, scheduleFields...), hint)
 	t.fail(pos{}, "", "there is no "+quote(e.key)+" of a schedule", hint)
 }
 

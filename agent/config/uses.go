@@ -82,9 +82,7 @@ func (b *jobBuilder) uses() {
 func (l *loader) unknownLimit(name *node) {
 	hint := "add it to limits at the top level, with its number of slots"
 	if l.unknownLimits++; l.unknownLimits <= maxDiagnostics { // a suggestion compares all names
-		if near := nearest(name.text, slices.Sorted(maps.Keys(l.limits))); near != "" {
-			hint = "did you mean " + near + "?"
-		}
+		hint = didYouMean(name.text, slices.Sorted(maps.Keys(l.limits)), hint)
 	}
 	l.fail(name.pos, "uses", "there is no limit "+quote(name.text), hint)
 }

@@ -46,8 +46,7 @@ func (l *loader) web(n *node) *Web {
 	l.metrics(n.get("metrics"), &w.Metrics)
 	if m := n.get("socketMode"); m != nil && m.kind == scalar {
 		if v, err := strconv.ParseUint(strings.TrimPrefix(m.text, "0o"), 8, 32); err == nil && v <= 0o777 {
-			mode := fs.FileMode(v)
-			w.SocketMode = &mode
+			w.SocketMode = new(fs.FileMode(v))
 		} else {
 			l.warn(m.pos, "web.socketMode", spell(m, "socketMode")+" "+quote(m.text)+" is no octal mode and is ignored", "e.g. 0660")
 		}
@@ -67,7 +66,7 @@ func (l *loader) headers(key string, n *node) []Header {
 		if !validHeader(e.key, e.value.text) {
 			l.failHidden(e.pos, key, "this header cannot be sent: its name or value holds characters that HTTP does not allow")
 		}
-		headers = append(headers, Header{e.key, e.value.text})
+		headers = append(headers, Header{Name: e.key, Value: e.value.text})
 	}
 	return headers
 }

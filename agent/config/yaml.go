@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode"
@@ -255,12 +256,10 @@ func (c *yamlConverter) convert(n *yaml.Node) (*node, int) {
 // alias returns the anchored node itself: nothing is copied, but what it expands to
 // is counted, because every walk of the tree visits all of it.
 func (c *yamlConverter) alias(n *yaml.Node) (*node, int) {
-	for _, above := range c.open {
-		if above == n.Alias {
-			c.fail(n, "the alias *"+n.Value+" is part of what it stands for", "")
-			c.broken = true
-			return &node{pos: c.pos(n)}, 1
-		}
+	if slices.Contains(c.open, n.Alias) {
+		c.fail(n, "the alias *"+n.Value+" is part of what it stands for", "")
+		c.broken = true
+		return &node{pos: c.pos(n)}, 1
 	}
 	out, size := c.convert(n.Alias)
 	c.expanded += size

@@ -37,9 +37,9 @@ func newToken(name, secret string, s scope) token {
 // do not learn which paths exist. Without tokens it checks the host name only.
 type guard struct {
 	tokens   []token
-	open     map[string]bool // paths that need no token, exactly as sent
-	hosts    *hostNames      // without tokens
-	failures *failureLimit   // nil: none
+	open     []string      // paths that need no token, exactly as sent
+	hosts    *hostNames    // without tokens
+	failures *failureLimit // nil: none
 	foreign  *http.CrossOriginProtection
 	next     http.Handler
 
@@ -51,11 +51,8 @@ type guard struct {
 
 // newGuard returns a guard of next.
 func newGuard(tokens []token, hosts *hostNames, open []string, failures *failureLimit, next http.Handler) *guard {
-	g := &guard{tokens: tokens, hosts: hosts, open: make(map[string]bool, len(open)), failures: failures, foreign: http.NewCrossOriginProtection(), next: next}
+	g := &guard{tokens: tokens, hosts: hosts, open: open, failures: failures, foreign: http.NewCrossOriginProtection(), next: next}
 	g.life, g.end = context.WithCancel(context.Background())
-	for _, path := range open {
-		g.open[path] = true
-	}
 	return g
 }
 
@@ -75,7 +72,7 @@ func (g *guard) inherit(old *guard) (end func()) {
 
 func (g *guard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch {
-	case g.open[r.URL.EscapedPath()]:
+	case slices.Contains(g.open, r.URL.EscapedPath()):
 	case len(g.tokens) > 0:
 		t := g.admit(w, r)
 		if t == nil {

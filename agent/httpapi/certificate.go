@@ -52,10 +52,7 @@ func (c *certificates) get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 
 // stat returns nil on error.
 func stat(name string) os.FileInfo {
-	info, err := os.Stat(name)
-	if err != nil {
-		return nil
-	}
+	info, _ := os.Stat(name)
 	return info
 }
 
@@ -78,12 +75,6 @@ func readPair(certFile, keyFile string) (tls.Certificate, error) {
 
 // expiry returns the expiry time of the certificate currently served; zero if there is none.
 func (c *certificates) expiry() time.Time {
-	c.mu.Lock()
-	configured := c.certFile != ""
-	c.mu.Unlock()
-	if !configured {
-		return time.Time{}
-	}
 	pair, err := c.get(nil)
 	if err != nil || pair.Leaf == nil {
 		return time.Time{}

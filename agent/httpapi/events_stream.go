@@ -25,16 +25,15 @@ func (h *handler) events(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	filter := eventFilter{job: query.Get("job"), cluster: cluster}
-	for kinds := range slices.Values(query["kind"]) {
+	for _, kinds := range query["kind"] {
 		for kind := range strings.SplitSeq(kinds, ",") {
 			if !slices.Contains(api.EventKinds(), kind) {
 				h.refuse(w, r, http.StatusBadRequest, "there is no kind of event "+quoteName(kind)+": the kinds are "+strings.Join(api.EventKinds(), ", "))
 				return
 			}
-			if filter.kinds == nil {
-				filter.kinds = map[string]bool{}
+			if !slices.Contains(filter.kinds, kind) {
+				filter.kinds = append(filter.kinds, kind)
 			}
-			filter.kinds[kind] = true
 		}
 	}
 	last, ok := h.lastOf(w, r, eventsKept)
@@ -55,14 +54,14 @@ func (h *handler) events(w http.ResponseWriter, r *http.Request) {
 }
 
 type eventFilter struct {
-	job   string          // "": all
-	kinds map[string]bool // nil: all
+	job   string   // "": all
+	kinds []string // nil: all
 
 	cluster bool // the runs of other nodes too
 }
 
 func (f eventFilter) wants(m *feed.Message) bool {
-	return (f.cluster || !m.Elsewhere) && (f.job == "" || f.job == m.Job) && (f.kinds == nil || f.kinds[m.Kind])
+	return (f.cluster || !m.Elsewhere) && (f.job == "" || f.job == m.Job) && (f.kinds == nil || slices.Contains(f.kinds, m.Kind))
 }
 
 // follow sends the messages of a feed until the client has gone, and returns why. inPlace

@@ -76,9 +76,7 @@ func clientOf(r *http.Request) string {
 	}
 	addr = addr.Unmap().WithZone("")
 	if addr.Is6() {
-		if network, err := addr.Prefix(64); err == nil {
-			return network.String()
-		}
+		return netip.PrefixFrom(addr, 64).Masked().String()
 	}
 	return addr.String()
 }

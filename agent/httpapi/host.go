@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"net/netip"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/yacron2/yacron2/agent/config"
@@ -78,15 +79,8 @@ func (h *hostNames) admits(r *http.Request) bool {
 	if tcp.IP.IsLoopback() {
 		return false
 	}
-	if !strings.Contains(name, ".") {
-		return true
-	}
-	for _, domain := range localNames {
-		if strings.HasSuffix(name, "."+domain) {
-			return true
-		}
-	}
-	return false
+	return !strings.Contains(name, ".") ||
+		slices.ContainsFunc(localNames, func(domain string) bool { return strings.HasSuffix(name, "."+domain) })
 }
 
 // hostOf returns the name or the address in a Host header, without a port.

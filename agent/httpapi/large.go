@@ -69,11 +69,8 @@ func packed(build func() ([]byte, error)) func() ([]byte, error) {
 			return nil, err
 		}
 		var out bytes.Buffer
-		z, err := gzip.NewWriterLevel(&out, gzip.BestSpeed)
-		if err != nil {
-			return nil, err
-		}
-		_, _ = z.Write(data) // a buffer takes everything
+		z, _ := gzip.NewWriterLevel(&out, gzip.BestSpeed) // the level is valid
+		_, _ = z.Write(data)                              // a buffer takes everything
 		_ = z.Close()
 		return out.Bytes(), nil
 	}

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"cmp"
 	"crypto/tls"
 	"errors"
 	"fmt"
@@ -42,9 +43,7 @@ func listen(l config.Listener, mode os.FileMode, certs *certificates) (net.Liste
 // listenUnix binds the socket in a private folder and moves it into place once it has its mode,
 // so that nobody can connect before. The umask would affect the whole process.
 func listenUnix(path string, mode os.FileMode) (net.Listener, error) {
-	if mode == 0 {
-		mode = defaultSocketMode
-	}
+	mode = cmp.Or(mode, defaultSocketMode)
 	if err := replaceable(path); err != nil {
 		return nil, err
 	}

@@ -1,11 +1,6 @@
 package report
 
-import (
-	"github.com/nikolalohinski/gonja/v2/exec"
-	"github.com/nikolalohinski/gonja/v2/loaders"
-)
-
-type loader = loaders.Loader
+import "github.com/nikolalohinski/gonja/v2/exec"
 
 // none is a value that is null: it prints as None, is false, and its attributes are
 // undefined. undefined is one that does not exist: it prints as nothing. The engine's

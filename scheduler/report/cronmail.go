@@ -2,6 +2,7 @@ package report
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"mime"
 	"os"
@@ -110,11 +111,7 @@ func (d *cronMailDelivery) sendmail(program string, report *Report, subject stri
 	}
 	var b bytes.Buffer
 	header := func(name, value string) { fmt.Fprintf(&b, "%s: %s\n", name, value) }
-	from := "root"
-	if d.From != "" {
-		from = d.From
-	}
-	header("From", from+" (Cron Daemon)")
+	header("From", cmp.Or(d.From, "root")+" (Cron Daemon)")
 	header("To", strings.Join(d.To, ", "))
 	header("Subject", mime.QEncoding.Encode("utf-8", subject))
 	header("Date", report.FinishedAt.Format(time.RFC1123Z))
@@ -125,10 +122,7 @@ func (d *cronMailDelivery) sendmail(program string, report *Report, subject stri
 	for _, v := range d.Variables {
 		header("X-Cron-Env", "<"+strings.Join(strings.Fields(v), " ")+">")
 	}
-	b.WriteByte('\n')
-	b.WriteString(strings.TrimSuffix(report.Stdout.Text, "\n"))
-	b.WriteByte('\n')
-	spec.Input = b.String()
+	spec.Input = b.String() + "\n" + strings.TrimSuffix(report.Stdout.Text, "\n") + "\n"
 	return spec
 }
 

@@ -48,7 +48,7 @@ func (r *Reporter) exchange(req *http.Request) (*http.Response, error) {
 	for n := 0; ; n++ {
 		connected := false
 		trace := &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { connected = true }}
-		resp, err := r.http.Transport.RoundTrip(req.WithContext(httptrace.WithClientTrace(req.Context(), trace)))
+		resp, err := r.http.RoundTrip(req.WithContext(httptrace.WithClientTrace(req.Context(), trace)))
 		if err != nil {
 			var certificate *tls.CertificateVerificationError
 			if !connected && !errors.As(err, &certificate) {
@@ -89,11 +89,11 @@ func redirect(from *url.URL, resp *http.Response) *url.URL {
 	return to
 }
 
-// newHTTPClient returns the client of webhooks and Sentry. Connections are not kept:
+// newTransport returns the transport of webhooks and Sentry. Connections are not kept:
 // reports are rare, and an idle connection that the server has closed meanwhile makes
 // a failure of unknown effect.
-func newHTTPClient(roots *x509.CertPool) *http.Client {
-	return &http.Client{Transport: &http.Transport{
+func newTransport(roots *x509.CertPool) *http.Transport {
+	return &http.Transport{
 		Proxy:                  http.ProxyFromEnvironment,
 		DialContext:            (&net.Dialer{Timeout: 10 * time.Second}).DialContext,
 		TLSClientConfig:        &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12},
@@ -101,5 +101,5 @@ func newHTTPClient(roots *x509.CertPool) *http.Client {
 		DisableKeepAlives:      true,
 		ForceAttemptHTTP2:      true,
 		MaxResponseHeaderBytes: 64 << 10,
-	}}
+	}
 }

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"html"
 	"net"
@@ -19,10 +20,7 @@ func (d *mailDelivery) kind() string { return "mail" }
 
 // host returns the server's name or address, an IPv6 address without brackets.
 func (d *mailDelivery) host() string {
-	if d.SMTPHost == "" {
-		return "localhost"
-	}
-	return strings.TrimSuffix(strings.TrimPrefix(d.SMTPHost, "["), "]")
+	return strings.TrimSuffix(strings.TrimPrefix(cmp.Or(d.SMTPHost, "localhost"), "["), "]")
 }
 
 func (d *mailDelivery) address() string { return net.JoinHostPort(d.host(), strconv.Itoa(d.SMTPPort)) }

@@ -75,9 +75,8 @@ type Alarm struct {
 
 // Output is what was retained of one output stream.
 type Output struct {
-	Captured  bool
-	Text      string
-	Discarded int // lines missing from the middle of Text
+	Captured bool
+	Text     string
 }
 
 // ID identifies the report: 32 hex digits, the same each time that it is sent.

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"context"
 	"crypto/x509"
 	"errors"
@@ -77,7 +78,7 @@ type Reporter struct {
 	cfg    Config
 	limits limits
 	lanes  *lanes
-	http   *http.Client
+	http   *http.Transport
 	failed atomic.Uint64
 	groups groups
 
@@ -98,19 +99,14 @@ func New(cfg Config) *Reporter {
 	if cfg.Environ == nil {
 		cfg.Environ = os.Environ()
 	}
-	if cfg.Stdout == nil {
-		cfg.Stdout = os.Stdout
-	}
-	if cfg.Stderr == nil {
-		cfg.Stderr = os.Stderr
-	}
+	cfg.Stdout, cfg.Stderr = cmp.Or(cfg.Stdout, os.Stdout), cmp.Or(cfg.Stderr, os.Stderr)
 	ctx, cancel := context.WithCancel(context.Background())
 	return &Reporter{
 		cfg:      cfg,
 		limits:   defaultLimits(),
 		lanes:    newLanes(queueBytes),
 		groups:   groups{open: make(map[string][]*Report)},
-		http:     newHTTPClient(cfg.RootCAs),
+		http:     newTransport(cfg.RootCAs),
 		ctx:      ctx,
 		cancel:   cancel,
 		stopping: make(chan struct{}),
@@ -297,13 +293,12 @@ func (r *Reporter) attempt(p *parcel) {
 
 // fail logs and counts a report that was not delivered.
 func (r *Reporter) fail(p *parcel, err error) {
+	log := []any{"job", p.report.Job, "hook", string(p.report.Hook), "reporter", p.kind(), "error", newRedactor(p.secrets...).error(err)}
 	if (errors.Is(err, errStopping) || r.ctx.Err() != nil) && p.report.Receipt.keep() {
-		r.cfg.Logger.Warn("a report was not delivered yet: it is sent when the agent is started again",
-			"job", p.report.Job, "hook", string(p.report.Hook), "reporter", p.kind(), "error", newRedactor(p.secrets...).error(err))
+		r.cfg.Logger.Warn("a report was not delivered yet: it is sent when the agent is started again", log...)
 		return
 	}
 	r.failed.Add(1)
-	log := []any{"job", p.report.Job, "hook", string(p.report.Hook), "reporter", p.kind(), "error", newRedactor(p.secrets...).error(err)}
 	if p.report.RunID != "" {
 		log = append(log, "run", p.report.RunID)
 	}
@@ -321,10 +316,8 @@ var (
 
 // sleep waits until the next attempt, or returns why there is none.
 func (r *Reporter) sleep(ctx context.Context, d time.Duration) error {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
 	select {
-	case <-timer.C:
+	case <-time.After(d):
 		return nil
 	case <-r.stopping:
 		return errStopping
@@ -359,7 +352,6 @@ func (r *Reporter) Stop(ctx context.Context) error {
 	}
 	r.cancel()
 	<-idle
-	r.http.CloseIdleConnections()
 	return err
 }
 

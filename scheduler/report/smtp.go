@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/textproto"
 	"os"
+	"slices"
 	"strings"
 
 	gomail "github.com/wneessen/go-mail"
@@ -173,8 +174,7 @@ func mailError(err error) error {
 // replyCode returns the code of the reply that err is about, 0 if it is about something
 // else.
 func replyCode(err error) int {
-	var reply *textproto.Error
-	if errors.As(err, &reply) {
+	if reply, ok := errors.AsType[*textproto.Error](err); ok {
 		return reply.Code
 	}
 	return 0
@@ -206,10 +206,6 @@ func (l *login) Start(server *smtp.ServerInfo) (string, []byte, error) {
 	if !server.TLS {
 		return "", nil, errPlainLogin
 	}
-	offered := make(map[string]bool, len(server.Auth))
-	for _, name := range server.Auth {
-		offered[strings.ToUpper(name)] = true
-	}
 	for _, mechanism := range []struct {
 		name string
 		auth smtp.Auth
@@ -220,7 +216,8 @@ func (l *login) Start(server *smtp.ServerInfo) (string, []byte, error) {
 		{"PLAIN", smtp.PlainAuth("", l.username, l.password, server.Name, false)},
 		{"LOGIN", smtp.LoginAuth(l.username, l.password, server.Name, false)},
 	} {
-		if offered[mechanism.name] && !l.tried[mechanism.name] {
+		offered := slices.ContainsFunc(server.Auth, func(name string) bool { return strings.EqualFold(name, mechanism.name) })
+		if offered && !l.tried[mechanism.name] {
 			l.tried[mechanism.name] = true
 			l.Auth = mechanism.auth
 			return l.Auth.Start(server)

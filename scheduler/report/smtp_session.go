@@ -37,12 +37,10 @@ func (s *mailSession) data(msg *gomail.Msg) error {
 		return err
 	}
 	s.conn.limit = s.end
-	if err := w.Close(); err != nil && replyCode(err) == 0 {
+	if err = w.Close(); err != nil && replyCode(err) == 0 {
 		return fmt.Errorf("%w: %w", errUnclear, err)
-	} else if err != nil {
-		return err
 	}
-	return nil
+	return err
 }
 
 // mailConn gives each read and each write its own time limit: a slow server is fine as long
@@ -83,9 +81,9 @@ func helloName(host string, local net.Addr) string {
 		return host
 	}
 	at, _ := netip.ParseAddrPort(local.String())
-	if ip := at.Addr().Unmap().WithZone(""); ip.Is6() {
+	ip := at.Addr().Unmap().WithZone("")
+	if ip.Is6() {
 		return "[IPv6:" + ip.String() + "]"
-	} else {
-		return "[" + ip.String() + "]"
 	}
+	return "[" + ip.String() + "]"
 }

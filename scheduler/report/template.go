@@ -10,6 +10,7 @@ import (
 	"github.com/nikolalohinski/gonja/v2/builtins"
 	gonja "github.com/nikolalohinski/gonja/v2/config"
 	"github.com/nikolalohinski/gonja/v2/exec"
+	"github.com/nikolalohinski/gonja/v2/loaders"
 	"github.com/nikolalohinski/gonja/v2/tokens"
 )
 
@@ -125,7 +126,7 @@ func (s source) Resolve(name string) (string, error) {
 }
 
 // Inherit is asked for the loader of an included template.
-func (s source) Inherit(name string) (loader, error) {
+func (s source) Inherit(name string) (loaders.Loader, error) {
 	if name != "" && name != "template" {
 		return nil, errNoFiles
 	}
@@ -138,12 +139,7 @@ type limitedBuilder struct {
 	left int
 }
 
-func (b *limitedBuilder) Write(p []byte) (int, error) {
-	if b.left -= len(p); b.left < 0 {
-		return 0, errTooLarge
-	}
-	return b.Builder.Write(p)
-}
+func (b *limitedBuilder) Write(p []byte) (int, error) { return b.WriteString(string(p)) }
 
 func (b *limitedBuilder) WriteString(s string) (int, error) {
 	if b.left -= len(s); b.left < 0 {
