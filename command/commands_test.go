@@ -146,6 +146,7 @@ func TestToken(t *testing.T) {
 		run(t, fromFile, args...).expect(t, exitMisuse, nil, []string{"error: " + envTokenFile + ": ", "no such file"})
 		run(t, env, append(args, "-token=wrong")...).expect(t, exitFailed, nil, []string{"does not accept"})
 	}
+	run(t, map[string]string{envAddress: server.URL, envTokenFile: file}, "next", t.TempDir()).expect(t, exitOK, []string{"Nothing fires"}, []string{"broken"})
 	if err := os.Truncate(file, readfile.MaxCredential+1); err != nil {
 		t.Fatal(err)
 	}

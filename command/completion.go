@@ -106,17 +106,9 @@ const predictionPatience = time.Second
 // predictJobs completes the name of a job that the agent knows.
 func (m *Meta) predictJobs(complete.Args) []string {
 	m.clientFlags(flag.NewFlagSet("", flag.ContinueOnError)) // what the environment says
-	if m.readToken() != nil {
-		return nil
-	}
-	client, err := m.newClient()
-	if err != nil {
-		return nil
-	}
-	defer client.Close()
 	ctx, cancel := context.WithTimeout(context.Background(), predictionPatience)
 	defer cancel()
-	jobs, err := client.Jobs(ctx)
+	jobs, err := m.fetchJobs(ctx)
 	if err != nil {
 		return nil
 	}

@@ -2,6 +2,7 @@ package command
 
 import (
 	"bytes"
+	"context"
 	"crypto/tls"
 	"encoding/json"
 	"errors"
@@ -154,6 +155,19 @@ func (m *Meta) newClient() (*api.Client, error) {
 		Address: agentAddress(m.address, packageSocket), Token: m.token, CAFile: m.caFile,
 		UserAgent: api.CommandLine + version.Version,
 	})
+}
+
+// fetchJobs lists the agent's jobs, for commands that have no client.
+func (m *Meta) fetchJobs(ctx context.Context) ([]api.Job, error) {
+	if err := m.readToken(); err != nil {
+		return nil, err
+	}
+	client, err := m.newClient()
+	if err != nil {
+		return nil, err
+	}
+	defer client.Close()
+	return client.Jobs(ctx)
 }
 
 // fail reports an error, with a hint for known causes, and returns the exit code.

@@ -1,9 +1,6 @@
 package command
 
-import (
-	"cmp"
-	"context"
-)
+import "context"
 
 // printOwed lists what jobs still owe, if an agent is named: the files can't show that. An agent that does
 // not answer is no error, since the coming firings are known without it.
@@ -11,14 +8,7 @@ func (c *nextCommand) printOwed(ctx context.Context) {
 	if c.address == "" {
 		return
 	}
-	c.token = cmp.Or(c.token, c.Getenv(envToken))
-	client, err := c.newClient()
-	if err != nil {
-		c.warnf("owed firings are left out: %s", plain(err.Error()))
-		return
-	}
-	defer client.Close()
-	jobs, err := client.Jobs(ctx)
+	jobs, err := c.fetchJobs(ctx)
 	if err != nil {
 		c.warnf("owed firings are left out: %s", plain(err.Error()))
 	}

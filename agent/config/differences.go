@@ -33,7 +33,8 @@ func KeySums(j *scheduler.Job) map[string]string {
 	keys := make(map[string]json.RawMessage)
 	_ = json.Unmarshal(data, &keys)
 	sums := make(map[string]string, len(keys))
-	for key, value := range keys {
+	for _, key := range slices.Sorted(maps.Keys(keys)) { // the parts of command need a fixed order
+		value := keys[key]
 		switch key {
 		case "line", "argv", "shell":
 			key = "command"
