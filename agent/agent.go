@@ -94,8 +94,8 @@ func New(opts Options) (*Agent, error) {
 	now := time.Now()
 	a.loaded.Store(&httpapi.LoadStatus{Trigger: string(TriggerStart), At: now, LoadedAt: now, Problems: diags})
 	a.metrics.Loaded(now, true)
-	a.metrics.Recall(a.history.Runs)
-	a.logRemarks(diags)
+	a.metrics.Restore(a.history.Runs)
+	a.logWarnings(diags)
 	a.log.Info("yacron2", "version", version.Version, "node", node, "jobs", len(cfg.Jobs), "job-set-id", cfg.JobSetID)
 	return a, nil
 }

@@ -14,10 +14,10 @@ import (
 	"github.com/yacron2/yacron2/scheduler/report"
 )
 
-// standing returns whether this node reports cluster-wide problems. The node that runs PreferLeader jobs
+// alarmRole returns whether this node reports cluster-wide problems. The node that runs PreferLeader jobs
 // does.
-func (a *Agent) standing() alarm.Standing {
-	alone := alarm.Standing{Speaks: true, Alive: func(string) bool { return false }}
+func (a *Agent) alarmRole() alarm.Role {
+	alone := alarm.Role{Reports: true, Alive: func(string) bool { return false }}
 	if a.config.Load().Cluster == nil {
 		alone.Majority, alone.Leads = true, true
 		return alone
@@ -27,7 +27,7 @@ func (a *Agent) standing() alarm.Standing {
 		return alone
 	}
 	leads := view.IsAvailableLeader() && view.Quorate() && !view.Conflict()
-	return alarm.Standing{Speaks: view.IsAvailableLeader(), Majority: view.Quorate(), Leads: leads, Alive: func(process string) bool {
+	return alarm.Role{Reports: view.IsAvailableLeader(), Majority: view.Quorate(), Leads: leads, Alive: func(process string) bool {
 		if l := view.Lease(); l != nil {
 			return l.Fresh && l.HolderID == process
 		}
@@ -35,7 +35,7 @@ func (a *Agent) standing() alarm.Standing {
 	}}
 }
 
-// troubles lists what is wrong with the cluster now, as this node sees it.
+// troubles lists the current cluster problems, as seen by this node.
 func (a *Agent) troubles() (all []alarm.Trouble) {
 	var ending []string
 	for _, c := range a.certificates() {
@@ -81,8 +81,8 @@ func (a *Agent) troubles() (all []alarm.Trouble) {
 	return all
 }
 
-// tell reports a problem with a job, or with the cluster if job is nil, or the end of the problem.
-func (a *Agent) tell(job *scheduler.Job, what report.Alarm, reason string, done func()) {
+// reportAlarm reports a problem with a job, or with the cluster if job is nil, or the end of the problem.
+func (a *Agent) reportAlarm(job *scheduler.Job, what report.Alarm, reason string, done func()) {
 	out, hooks := &report.Report{Hook: report.OnTrouble, Node: a.node()}, a.config.Load().OnTrouble
 	if job != nil {
 		out, hooks = a.reports.about(report.OnLate, job), job.OnLate

@@ -28,8 +28,7 @@ func (b *gossipBackend) SetJobSet(set jobSet) {
 	b.Manager.SetJobSet(set.id, set.claimedJobs())
 }
 
-// Suits implements backend.
-func (b *gossipBackend) Suits(next *config.Cluster) bool { return sameGossip(b.cluster, next) }
+func (b *gossipBackend) CanAdopt(next *config.Cluster) bool { return sameGossip(b.cluster, next) }
 
 // Adopt applies node-local settings and rechecks the certificates, so that a reload picks up renewals.
 func (b *gossipBackend) Adopt(next *config.Cluster) {
@@ -46,11 +45,11 @@ func (b *gossipBackend) Adopt(next *config.Cluster) {
 // sameGossip reports whether a running manager can be kept. The compared settings are announced to peers
 // or are part of every session. Peer order is ignored, and the node name cannot change at run time.
 func sameGossip(a, b *config.Cluster) bool {
-	return a.Gossip != nil && b.Gossip != nil && reflect.DeepEqual(essentials(a), essentials(b))
+	return a.Gossip != nil && b.Gossip != nil && reflect.DeepEqual(fixedSettings(a), fixedSettings(b))
 }
 
-// essentials returns the section without the settings that a running manager can adopt.
-func essentials(c *config.Cluster) config.Cluster {
+// fixedSettings returns the section without the settings that a running manager can adopt.
+func fixedSettings(c *config.Cluster) config.Cluster {
 	out, g := *c, *c.Gossip
 	out.NodeName, out.Tags, out.Gossip = "", nil, &g
 	g.Interval, g.DriftAfter = 0, 0
@@ -70,21 +69,21 @@ func (s jobSet) claimedJobs() []string {
 	return names
 }
 
-// blueprint describes the backend that cfg asks for; nil without a cluster section.
-func (a *Agent) blueprint(cfg *config.Config) *blueprint {
+// backendPlan describes the backend configured by cfg; nil without a cluster section.
+func (a *Agent) backendPlan(cfg *config.Config) *backendPlan {
 	cluster := cfg.Cluster
 	if cluster == nil {
 		return nil
 	}
 	if cluster.Gossip != nil {
 		voter := a.voting.voter
-		return &blueprint{
+		return &backendPlan{
 			cluster: cluster,
 			build:   func(set jobSet) (backend, error) { return a.newGossip(cluster, set, voter) },
 			check:   func(before *config.Cluster) error { return a.checkGossip(before, cluster) },
 		}
 	}
-	return &blueprint{
+	return &backendPlan{
 		cluster: cluster,
 		build:   func(set jobSet) (backend, error) { return a.newLease(cluster, set) },
 		check:   func(*config.Cluster) error { return a.checkLease(cluster) },

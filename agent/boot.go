@@ -11,9 +11,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// bootRecord remembers for which of the machine's crontabs the @reboot jobs have run since
-// the machine booted. As with cron, they run when the first agent of a boot starts, and
-// neither a restart of the agent nor an edit runs them again.
+// bootRecord stores which crontabs have run their @reboot jobs since the machine booted. As with cron,
+// these jobs run once per boot, not after an agent restart or an edit.
 type bootRecord struct {
 	path string // a line with the boot, then one for each configured path; "" remembers nothing
 	boot string // "" if every start of the agent counts as a boot
@@ -61,17 +60,16 @@ func exists(path string) bool {
 	return err == nil
 }
 
-// cronPaths are the crontabs that cron reads itself, and cronRan the files by which it
-// remembers that it has run their @reboot jobs since the boot: Debian's cron and cronie.
+// cronPaths are the crontabs that cron reads. cronRan are the marker files that Debian's cron and
+// cronie create after running @reboot jobs.
 var (
 	cronPaths = []string{"/etc/crontab", "/etc/cron.d", "/var/spool/cron/crontabs", "/var/spool/cron"}
 	cronRan   = []string{"/run/crond.reboot", "/run/cron.reboot"}
 )
 
-// ran returns for which of the configured paths the @reboot jobs have run since the boot,
-// and records that they have run for all of them. The record is written first: a job that
-// runs twice can do harm, and one that is missed because the machine fails right then
-// runs after the next boot.
+// ran returns the configured paths whose @reboot jobs have run since the boot, and marks all paths as
+// run. It does so before the jobs start: a duplicate run can do harm, while a job missed because of a
+// crash runs after the next boot.
 func (r bootRecord) ran(log hclog.Logger, roots []string) map[string]bool {
 	done := map[string]bool{}
 	if r.boot == "" || len(roots) == 0 {
@@ -108,7 +106,7 @@ func (r bootRecord) ran(log hclog.Logger, roots []string) map[string]bool {
 	return done
 }
 
-// writeDurably replaces a file as a whole, so that it survives a crash of the machine.
+// writeDurably writes and syncs a temporary file, then renames it to path.
 func writeDurably(path, text string) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return err

@@ -8,9 +8,8 @@ import (
 	"github.com/yacron2/yacron2/api"
 )
 
-// certificates lists when the certificates of this node expire, and the first of its
-// authorities. It shows those in use, which the files may already have replaced. The files count
-// only while the cluster does not run.
+// certificates lists the expiry of the node certificate, the earliest CA and the web certificate. It
+// reports the certificates in use, and reads the files only while the cluster is not running.
 func (a *Agent) certificates() []api.Certificate {
 	own, authority := a.coordination.CertificateExpiry()
 	if c := a.config.Load().Cluster; own.IsZero() && c != nil && c.Gossip != nil {

@@ -12,7 +12,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler"
 )
 
-// Pauses between attempts to start a coordination backend that cannot start.
+// Backoff limits for restarting a coordination backend.
 const (
 	firstRestart = 250 * time.Millisecond
 	lastRestart  = 5 * time.Second
@@ -23,20 +23,20 @@ type backend interface {
 	scheduler.Coordinator
 	// SetJobSet announces a new job set to the cluster without a restart.
 	SetJobSet(set jobSet)
-	// Suits reports whether the backend can keep running with a new cluster section; Adopt applies such a
+	// CanAdopt reports whether the backend can keep running with a new cluster section; Adopt applies such a
 	// section. Neither is called concurrently.
-	Suits(next *config.Cluster) bool
+	CanAdopt(next *config.Cluster) bool
 	Adopt(next *config.Cluster)
 }
 
-// jobSet is what coordination needs to know of the jobs.
+// jobSet holds the jobs and their fingerprint, for the backend.
 type jobSet struct {
 	id   string
 	jobs map[string]*scheduler.Job // by name
 }
 
-// blueprint describes a backend to run.
-type blueprint struct {
+// backendPlan describes a backend to run.
+type backendPlan struct {
 	cluster *config.Cluster
 	build   func(set jobSet) (backend, error)
 	// check tests, without side effects, that the new backend could replace one configured by before (nil if
@@ -63,8 +63,8 @@ type coordination struct {
 	// gone is set if the installed backend was stopped and not yet replaced. Guarded by change.
 	gone bool
 
-	mu      sync.Mutex // guards what follows, and is never held over a call
-	plan    *blueprint // nil: no cluster section
+	mu      sync.Mutex   // guards the fields below, and is never held over a call
+	plan    *backendPlan // nil: no cluster section
 	set     jobSet
 	current backend
 	failure error
@@ -86,10 +86,9 @@ func (c *coordination) Start() {
 	}()
 }
 
-// Check returns why plan must not be put into effect: Leader jobs run under the present
-// configuration, and the backend of plan cannot start. If a configured backend does not run
-// at present, Leader jobs are idle already, and any plan is accepted.
-func (c *coordination) Check(plan *blueprint) error {
+// Check rejects a plan whose backend cannot start, because applying it would stop Leader jobs. If the
+// current backend is already down, any plan is accepted.
+func (c *coordination) Check(plan *backendPlan) error {
 	c.change.Lock()
 	defer c.change.Unlock()
 	c.mu.Lock()
@@ -100,19 +99,18 @@ func (c *coordination) Check(plan *blueprint) error {
 		return nil
 	case before == nil:
 		return plan.check(nil)
-	case running == nil || running.Suits(plan.cluster):
+	case running == nil || running.CanAdopt(plan.cluster):
 		return nil
 	}
 	return plan.check(before.cluster)
 }
 
-// Apply makes plan (nil: none) and set the configuration in effect. A running backend
-// stays if the plan suits it.
-func (c *coordination) Apply(ctx context.Context, plan *blueprint, set jobSet) {
+// Apply activates plan (nil: no cluster) and set. A running backend is kept if it can adopt the plan.
+func (c *coordination) Apply(ctx context.Context, plan *backendPlan, set jobSet) {
 	c.change.Lock()
 	defer c.change.Unlock()
 	old := c.running()
-	stays := old != nil && plan != nil && old.Suits(plan.cluster)
+	stays := old != nil && plan != nil && old.CanAdopt(plan.cluster)
 
 	c.mu.Lock()
 	c.plan, c.set = plan, set
@@ -168,7 +166,7 @@ func (c *coordination) run(ctx context.Context) {
 	pause := firstRestart
 	for {
 		var again <-chan time.Time
-		if c.wanting() {
+		if c.needsStart() {
 			again = time.After(pause)
 		}
 		select {
@@ -183,8 +181,8 @@ func (c *coordination) run(ctx context.Context) {
 	}
 }
 
-// wanting reports whether a backend is configured and none runs.
-func (c *coordination) wanting() bool {
+// needsStart reports whether a backend is configured and none runs.
+func (c *coordination) needsStart() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.plan != nil && c.current == nil && !c.resign
@@ -194,7 +192,7 @@ func (c *coordination) wanting() bool {
 func (c *coordination) attempt(ctx context.Context) {
 	c.change.Lock()
 	defer c.change.Unlock()
-	if !c.wanting() || ctx.Err() != nil {
+	if !c.needsStart() || ctx.Err() != nil {
 		return
 	}
 	c.mu.Lock()
@@ -238,7 +236,7 @@ func (c *coordination) attempt(ctx context.Context) {
 	}
 }
 
-// Resign hands leadership over. No backend is started any more.
+// Resign hands leadership over and prevents further backend starts.
 func (c *coordination) Resign(ctx context.Context) error {
 	c.mu.Lock()
 	c.resign = true
@@ -301,7 +299,7 @@ func (c *coordination) running() backend {
 
 // Troubles returns the problems that the running backend reports, if any.
 func (c *coordination) Troubles() []string {
-	if b, tells := c.running().(interface{ Troubles() []string }); tells {
+	if b, ok := c.running().(interface{ Troubles() []string }); ok {
 		return b.Troubles()
 	}
 	return nil

@@ -43,8 +43,8 @@ func (b *scriptedBackend) SetJobSet(set jobSet) {
 	b.set = set
 }
 
-// Suits takes sections that differ in the connect timeout alone.
-func (b *scriptedBackend) Suits(next *config.Cluster) bool {
+// CanAdopt takes sections that differ in the connect timeout alone.
+func (b *scriptedBackend) CanAdopt(next *config.Cluster) bool {
 	return b.cluster.NodeName == next.NodeName
 }
 func (b *scriptedBackend) Adopt(next *config.Cluster) { b.cluster = next }
@@ -84,7 +84,7 @@ func TestCoordinationTriesUntilTheBackendStarts(t *testing.T) {
 		failure := errors.New("port in use")
 		attempts := 0
 		good := &scriptedBackend{}
-		c.Apply(t.Context(), &blueprint{cluster: &config.Cluster{NodeName: "a"}, build: func(set jobSet) (backend, error) {
+		c.Apply(t.Context(), &backendPlan{cluster: &config.Cluster{NodeName: "a"}, build: func(set jobSet) (backend, error) {
 			attempts++
 			if attempts < 4 {
 				return &scriptedBackend{err: failure}, nil
@@ -119,9 +119,9 @@ func TestCoordinationKeepsABackendThatSuits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newBench()
 		var built []*scriptedBackend
-		plan := func(name string, timeout time.Duration) *blueprint {
+		plan := func(name string, timeout time.Duration) *backendPlan {
 			cluster := &config.Cluster{NodeName: name, ConnectTimeout: timeout}
-			return &blueprint{cluster: cluster, check: func(before *config.Cluster) error {
+			return &backendPlan{cluster: cluster, check: func(before *config.Cluster) error {
 				return errors.New("not in place of " + before.NodeName)
 			}, build: func(set jobSet) (backend, error) {
 				b := &scriptedBackend{set: set, cluster: cluster}
@@ -171,7 +171,7 @@ func TestCoordinationStartsNothingAfterResign(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newBench()
 		attempts := 0
-		c.Apply(t.Context(), &blueprint{cluster: &config.Cluster{}, build: func(jobSet) (backend, error) {
+		c.Apply(t.Context(), &backendPlan{cluster: &config.Cluster{}, build: func(jobSet) (backend, error) {
 			attempts++
 			return nil, errors.New("no")
 		}}, jobSet{})
@@ -195,7 +195,7 @@ func TestCoordinationResignsWhatIsStarting(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newBench()
 		b := &scriptedBackend{}
-		c.Apply(t.Context(), &blueprint{cluster: &config.Cluster{}, build: func(jobSet) (backend, error) {
+		c.Apply(t.Context(), &backendPlan{cluster: &config.Cluster{}, build: func(jobSet) (backend, error) {
 			return b, c.Resign(context.Background())
 		}}, jobSet{})
 		c.Start()
@@ -213,20 +213,20 @@ func TestCoordinationBetweenTwoBackends(t *testing.T) {
 	failure := errors.New("port in use")
 	for what, test := range map[string]struct {
 		err  error
-		last *blueprint // applied in the end
+		last *backendPlan // applied in the end
 		want []string
 	}{
 		"it starts":              {nil, nil, []string{"a", "b"}},
 		"it cannot start":        {failure, nil, []string{"a", "none"}},
-		"it is not wanted":       {failure, &blueprint{}, []string{"a", "none"}},
-		"none is wanted instead": {nil, &blueprint{}, []string{"a", "none"}},
+		"it is not wanted":       {failure, &backendPlan{}, []string{"a", "none"}},
+		"none is wanted instead": {nil, &backendPlan{}, []string{"a", "none"}},
 	} {
 		t.Run(what, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				c := newBench()
-				plan := func(name string, err error) *blueprint {
+				plan := func(name string, err error) *backendPlan {
 					cluster := &config.Cluster{NodeName: name}
-					return &blueprint{cluster: cluster, build: func(jobSet) (backend, error) {
+					return &backendPlan{cluster: cluster, build: func(jobSet) (backend, error) {
 						return &scriptedBackend{cluster: cluster, err: err}, nil
 					}}
 				}

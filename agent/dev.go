@@ -1,6 +1,6 @@
 package agent
 
-// devConfig is what -dev runs: one node, everything in memory, jobs to look at.
+// devConfig is the configuration of -dev: one in-memory node with sample jobs.
 const devConfig = `
 web:
   listen:

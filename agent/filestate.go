@@ -41,7 +41,7 @@ func stampFiles(files []string) map[string]fileState {
 	return stamps
 }
 
-// stateOf looks at one file without reading it.
+// stateOf returns a file's metadata without reading its content.
 func stateOf(name string) fileState {
 	info, err := os.Stat(name)
 	if err != nil {

@@ -37,8 +37,7 @@ func gossipSummary(s scheduler.Summary, now time.Time) gossip.JobSummary {
 	return out
 }
 
-// Fleet returns what the running backend knows of the jobs of all nodes, this one first;
-// false without a backend that does.
+// Fleet returns the job summaries of all nodes, this one first; false unless gossip is running.
 func (c *coordination) Fleet() ([]gossip.FleetNode, bool) {
 	b, ok := c.running().(*gossipBackend)
 	if !ok {

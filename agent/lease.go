@@ -51,8 +51,8 @@ func (s jobSet) unclaimed() map[string]bool {
 	return unclaimed
 }
 
-// Suits implements backend. A node's name does not change while the agent runs.
-func (b *leaseBackend) Suits(next *config.Cluster) bool {
+// CanAdopt ignores the node name, which cannot change while the agent runs.
+func (b *leaseBackend) CanAdopt(next *config.Cluster) bool {
 	before, after := *b.cluster, *next
 	before.NodeName, after.NodeName = "", ""
 	return reflect.DeepEqual(before, after)
@@ -146,7 +146,6 @@ func resolver(s config.Secret) func() (string, error) {
 	return s.Resolve
 }
 
-// newLease builds the backend of a lease.
 func (a *Agent) newLease(cluster *config.Cluster, set jobSet) (backend, error) {
 	store, timing, err := a.openStore(cluster)
 	if err != nil {

@@ -2,8 +2,7 @@ package agent
 
 import "github.com/yacron2/yacron2/agent/config"
 
-// Load reads the configuration that opts name, exactly as New and Reload do, without
-// running any of it.
+// Load reads the configuration as New and Reload do, without applying it.
 func Load(opts Options) (*config.Config, config.Diagnostics) { return config.Load(sources(opts)) }
 
 // Explain is Load, and fills Config.Explanation: each value, and where it came from.

@@ -36,10 +36,10 @@ func sources(opts Options) config.Sources {
 
 // Reload reads the configuration again. On an error the old one stays in effect; if the files
 // have errors, it is config.Diagnostics. Running jobs keep their old definition.
-func (a *Agent) Reload(ctx context.Context) error { return a.ReloadFor(ctx, TriggerSignal) }
+func (a *Agent) Reload(ctx context.Context) error { return a.reloadFor(ctx, TriggerSignal) }
 
-// ReloadFor is Reload for another reason than a signal.
-func (a *Agent) ReloadFor(ctx context.Context, trigger Trigger) error {
+// reloadFor is Reload with an explicit trigger.
+func (a *Agent) reloadFor(ctx context.Context, trigger Trigger) error {
 	a.change.Lock()
 	defer a.change.Unlock()
 	if a.stopped {
@@ -104,7 +104,7 @@ func (a *Agent) reload(ctx context.Context) (config.Diagnostics, error) {
 	if err := a.voting.prepare(a.log, cfg, node, a.dataInUse); err != nil {
 		return diags, err
 	}
-	plan := a.blueprint(cfg)
+	plan := a.backendPlan(cfg)
 	if err := a.coordination.Check(plan); err != nil {
 		return diags, fmt.Errorf("cluster: %w", err)
 	}
@@ -119,7 +119,7 @@ func (a *Agent) reload(ctx context.Context) (config.Diagnostics, error) {
 		a.log.Info("the node name has changed", "before", *before, "node", node)
 	}
 	a.install(ctx, cfg, plan, web)
-	a.logRemarks(diags)
+	a.logWarnings(diags)
 	a.log.Info("configuration loaded", "jobs", len(cfg.Jobs), "job-set-id", cfg.JobSetID,
 		"job-set-changed", old.JobSetID != cfg.JobSetID)
 	return diags, nil
@@ -137,9 +137,9 @@ func (a *Agent) logProblems(err error) {
 	}
 }
 
-// logRemarks logs the warnings and notes of a configuration. A note often applies to many jobs and
+// logWarnings logs the warnings and notes of a configuration. A note often applies to many jobs and
 // recurs on each reload, so it is logged for the first job only.
-func (a *Agent) logRemarks(diags config.Diagnostics) {
+func (a *Agent) logWarnings(diags config.Diagnostics) {
 	alike := make(map[string]int)
 	for _, d := range diags {
 		if d.Severity == config.Note {

@@ -16,10 +16,10 @@ import (
 type reporting struct {
 	reporter *report.Reporter
 	node     func() string
-	reported func(keys ...string) // is told what needs no report any more: history.Store.Reported
+	reported func(keys ...string) // see history.Store.Reported
 }
 
-// observe reports one event, if its job asks for that.
+// observe sends the reports that the job configures for an event.
 func (r reporting) observe(e scheduler.Event) {
 	switch e.Kind {
 	case scheduler.RunStarted:
@@ -43,7 +43,7 @@ func (r reporting) observe(e scheduler.Event) {
 	}
 }
 
-// receipt returns a receipt that forgets what is reported; nil if it is not kept for a report.
+// receipt returns a receipt that marks the stored record as reported; nil if none is pending.
 func (r reporting) receipt(unreported bool, key string) *report.Receipt {
 	if !unreported {
 		return nil
@@ -78,14 +78,14 @@ func (r reporting) finished(e scheduler.Event) {
 	}
 }
 
-// check tells Healthchecks how a run ended.
+// check sends the result of a run to Healthchecks.
 func (r reporting) check(hook report.Hook, e scheduler.Event, receipt *report.Receipt) {
 	if e.Job.Healthchecks != nil {
 		r.send(hook, &report.Hooks{Healthchecks: e.Job.Healthchecks}, e, receipt)
 	}
 }
 
-// abandoned reports that no further attempt follows a failure, with what is known of that.
+// abandoned reports a permanent failure after a pending retry was dropped.
 func (r reporting) abandoned(e scheduler.Event) {
 	receipt := r.receipt(e.Run.Unreported, e.Run.ID)
 	defer receipt.Release()

@@ -10,8 +10,8 @@ import (
 	"github.com/yacron2/yacron2/scheduler/run"
 )
 
-// resume sends the reports that an earlier agent did not deliver, and those of the runs that were lost with
-// it, as jobs configure them today. Each is forgotten when it is delivered or given up.
+// resume sends the reports that a previous agent did not deliver, and those of its lost runs. It uses
+// the current job definitions.
 func (r reporting) resume(store history.Store, jobs []*scheduler.Job, nextAttempt func(*history.Run) time.Time, log hclog.Logger) {
 	file, ok := store.(*history.File)
 	if !ok {
@@ -52,7 +52,7 @@ func (r reporting) resume(store history.Store, jobs []*scheduler.Job, nextAttemp
 	}
 }
 
-// output returns what is kept of the output of a run, as a report shows it.
+// output rebuilds the output of a run from the history.
 func output(store history.Store, last *history.Run) *run.Result {
 	lines, _ := store.Output(last.Job, last.ID) // a report without output is better than none
 	if len(lines) == 0 {

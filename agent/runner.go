@@ -12,7 +12,6 @@ import (
 // reapingRunner starts OS processes and reaps orphans that are reparented to this process.
 type reapingRunner struct{ reaper *run.Reaper }
 
-// Start starts what spec says.
 func (r reapingRunner) Start(spec run.Spec) scheduler.Process { return r.reaper.Start(spec) }
 
 // newRunner returns the process runner. As PID 1 in a container, it also reaps orphans.

@@ -66,7 +66,7 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 	})
 	a.reports = reporting{reporter: reporter, node: a.node, reported: hist.Reported}
 	a.alarms = alarm.New(alarm.Config{
-		Process: a.instanceID, Node: a.node, Store: hist, Standing: a.standing, Troubles: a.troubles, Tell: a.tell, Beat: a.heartbeat,
+		Process: a.instanceID, Node: a.node, Store: hist, Role: a.alarmRole, Troubles: a.troubles, Report: a.reportAlarm, Beat: a.heartbeat,
 		Unfinished: func(job string) (time.Time, string) { return a.dispatcher.Unfinished(job) },
 	})
 	dispatcher, err := scheduler.NewDispatcher(scheduler.DispatcherConfig{
@@ -120,7 +120,7 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 		Current: a.config.Load,
 		Loaded:  func() httpapi.LoadStatus { return *a.loaded.Load() },
 		Reload: func(ctx context.Context) error {
-			return a.ReloadFor(ctx, TriggerAPI)
+			return a.reloadFor(ctx, TriggerAPI)
 		},
 		Ready:        a.ready,
 		Dispatcher:   dispatcher,
@@ -158,7 +158,7 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 		a.log.Error("the HTTP API stays down", "error", err)
 		web = httpapi.Settings{}
 	}
-	a.install(context.Background(), cfg, a.blueprint(cfg), web)
+	a.install(context.Background(), cfg, a.backendPlan(cfg), web)
 	return nil
 }
 
@@ -188,7 +188,7 @@ func fileOf(w io.Writer) *os.File {
 }
 
 // install puts a configuration into effect. Everything that can fail was done before.
-func (a *Agent) install(ctx context.Context, cfg *config.Config, plan *blueprint, web httpapi.Settings) {
+func (a *Agent) install(ctx context.Context, cfg *config.Config, plan *backendPlan, web httpapi.Settings) {
 	a.config.Store(cfg)
 	a.metrics.Apply(cfg, a.dispatcher.IsRunning)
 	a.alarms.Apply(alarm.Settings{

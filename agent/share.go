@@ -25,7 +25,6 @@ type peers struct{ *gossip.Manager }
 
 var _ ledger.Network = peers{}
 
-// Reachable implements ledger.Network.
 func (p peers) Reachable() []ledger.Peer {
 	members := p.Manager.Reachable()
 	list := make([]ledger.Peer, len(members))
@@ -35,7 +34,7 @@ func (p peers) Reachable() []ledger.Peer {
 	return list
 }
 
-// Ask implements ledger.Network.
+// Ask maps the error of peers without ledger support to the ledger's own.
 func (p peers) Ask(ctx context.Context, process string, body json.RawMessage) (json.RawMessage, error) {
 	answer, err := p.Manager.Ask(ctx, process, body)
 	if errors.Is(err, gossip.ErrUnsupported) {
@@ -72,13 +71,12 @@ type records struct{ *Agent }
 
 var _ httpapi.Records = records{}
 
-// Output implements httpapi.Records.
 func (r records) Output(ctx context.Context, run history.Run) ([]history.Line, error) {
 	return r.ledger.Output(ctx, run)
 }
 
-// Pause implements httpapi.Records. Under a lease backend the nodes read the pause from the
-// store, and it is not known which of them have.
+// Pause pauses or resumes jobs on all nodes. With a lease backend, nodes read the pause from the
+// store, so unreached is always empty.
 func (r records) Pause(ctx context.Context, pause history.Pause, over bool) (unreached []string, err error) {
 	told, err := r.ledger.Pause(ctx, pause, over)
 	if err != nil {

@@ -17,7 +17,7 @@ import (
 // in the last third of its lifetime.
 const renewBefore = 14 * 24 * time.Hour
 
-// tlsCheck collects what is wrong with the TLS files of one section.
+// tlsCheck collects the problems of one section's TLS files.
 type tlsCheck struct {
 	now      time.Time
 	problems []config.TLSProblem
@@ -71,7 +71,7 @@ func (c *tlsCheck) add(key, format string, args ...any) {
 	c.problems = append(c.problems, config.TLSProblem{Key: key, Message: fmt.Sprintf(format, args...)})
 }
 
-// read returns what a file holds; nil if there is none, or if it cannot be used.
+// read parses a PEM file. It returns nil if path is empty or the file is unusable.
 func (c *tlsCheck) read(key, path string) *pki.Bundle {
 	if path == "" {
 		return nil
@@ -100,7 +100,7 @@ func readBundle(path string) (*pki.Bundle, error) {
 	return pki.ParseBundle(data)
 }
 
-// authorities reports a file in which no authority is valid. Old ones may stay beside a new
+// authorities reports a CA file without a valid certificate. Expired ones are allowed next to a valid
 // one.
 func (c *tlsCheck) authorities(path string, list []*x509.Certificate) {
 	valid := func(cert *x509.Certificate) bool { return !c.now.Before(cert.NotBefore) && !c.now.After(cert.NotAfter) }

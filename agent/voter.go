@@ -17,13 +17,11 @@ import (
 
 var _ gossip.VoteStore = (*votes.Store)(nil)
 
-// voting is the one voter of this process, and its votes in the data directory if there
-// is one. Both outlive the gossip managers that use them, so that a changed cluster
-// section does not make the process forget what it voted.
+// voting holds the voter of this process and its vote store. Both outlive gossip managers, so that
+// votes survive a change of the cluster section.
 //
-// While the configuration has no election by gossip, this process runs jobs that it does
-// not vote on. The votes file then no longer says which firings are taken, so it is
-// removed, and the next election starts with a fence. It is guarded by Agent.change.
+// Without a gossip election, this process runs jobs without voting. The votes file is then incomplete,
+// so it is removed, and the next election starts with a fence. Guarded by Agent.change.
 type voting struct {
 	voter *gossip.Voter // nil: there was no election yet
 	store *votes.Store  // nil: in memory
@@ -51,8 +49,8 @@ func removeVotes(dataDir string) error {
 	return errors.Join(removeFile(filepath.Join(dataDir, votesName)), removeFile(filepath.Join(dataDir, formerVotesName)))
 }
 
-// prepare makes the voter if cfg needs one and there is none in use. After an error the
-// node must not vote: it does not know what it voted before.
+// prepare opens the vote store and creates the voter, if cfg needs them. After an error the node must
+// not vote, because its earlier votes are unknown.
 func (v *voting) prepare(log hclog.Logger, cfg *config.Config, node, dataDir string) error {
 	if !votesOn(cfg) || v.voter != nil && !v.idle {
 		return nil
@@ -83,8 +81,8 @@ func (v *voting) prepare(log hclog.Logger, cfg *config.Config, node, dataDir str
 	return nil
 }
 
-// begin lets the voter take part in the election of cfg. It is called once this process
-// starts no Leader job without a vote any more, and before a manager uses the voter.
+// begin activates the voter for cfg. Call it after the dispatcher has stopped starting Leader jobs
+// without a vote, and before a manager uses the voter.
 func (v *voting) begin(cfg *config.Config) {
 	if !v.idle || !votesOn(cfg) {
 		return

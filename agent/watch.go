@@ -15,10 +15,8 @@ import (
 	"github.com/yacron2/yacron2/agent/config"
 )
 
-// How files are watched.
 const (
-	// settleTime is how long files must be left alone before they are read: editors and
-	// deployment tools write several, and in several steps.
+	// settleTime is the debounce delay. Editors and deployment tools write files in several steps.
 	settleTime = 200 * time.Millisecond
 	// settleLimit bounds the wait if files change continuously.
 	settleLimit = 2 * time.Second
@@ -29,7 +27,7 @@ const (
 // watcher reads the configuration again when one of its files changes.
 type watcher struct {
 	agent  *Agent
-	notify *fsnotify.Watcher // nil where the system has no notices left: the check remains
+	notify *fsnotify.Watcher // nil if notifications are unavailable; polling still works
 	cancel context.CancelFunc
 	done   chan struct{}
 }
@@ -37,12 +35,12 @@ type watcher struct {
 // watched lists the files whose changes trigger a reload.
 func (a *Agent) watched() []string { return watchedFiles(a.opts, a.config.Load()) }
 
-// watchedFiles lists what opts name, and what was read for cfg.
+// watchedFiles lists the paths in opts and the files read for cfg.
 func watchedFiles(opts Options, cfg *config.Config) []string {
 	return slices.Concat(opts.ConfigDirs, opts.ConfigFiles, cfg.Files)
 }
 
-// startWatch begins to watch. It stops with the agent.
+// startWatch starts the goroutine that reloads after file changes.
 func (a *Agent) startWatch() {
 	ctx, cancel := context.WithCancel(context.Background())
 	w := &watcher{agent: a, cancel: cancel, done: make(chan struct{})}
@@ -70,8 +68,8 @@ func (w *watcher) stop(context.Context) error {
 	return w.notify.Close()
 }
 
-// rewatch follows the files of the configuration in effect. Folders are watched, since
-// files are often replaced as a whole.
+// rewatch updates the watch list for the current configuration. It watches directories, because files
+// are often replaced by a rename.
 func (a *Agent) rewatch() {
 	w := a.watch
 	if w == nil || w.notify == nil {
@@ -149,9 +147,8 @@ func (w *watcher) run(ctx context.Context) {
 	}
 }
 
-// reloadIfChanged reads the configuration again if a file is not as it was when it was
-// read last. The check also tries again what failed, because the cause may lie outside the
-// files, and enables jobs whose account exists again.
+// reloadIfChanged reloads if a file has changed since it was read. The periodic check also retries a
+// failed reload, whose cause may be outside the files, and enables jobs whose account exists again.
 func (w *watcher) reloadIfChanged(ctx context.Context, trigger Trigger) {
 	a := w.agent
 	a.change.Lock()
@@ -166,6 +163,6 @@ func (w *watcher) reloadIfChanged(ctx context.Context, trigger Trigger) {
 		(trigger != TriggerCheck || !failed && !config.AccountsReturned(a.config.Load())) {
 		return
 	}
-	// ReloadFor logs its errors.
-	_ = a.ReloadFor(ctx, trigger)
+	// reloadFor logs its errors.
+	_ = a.reloadFor(ctx, trigger)
 }

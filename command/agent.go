@@ -117,8 +117,8 @@ func (c *agentCommand) attend(a *agent.Agent, signals <-chan os.Signal) error {
 	keeping.Go(func() { manager.keepAlive(ctx, a.Ping) })
 	defer keeping.Wait()
 	defer cancel()
-	manager.tell(stateReady)
-	return supervise(a, signals, func() { manager.tell(stateStopping) })
+	manager.notify(stateReady)
+	return supervise(a, signals, func() { manager.notify(stateStopping) })
 }
 
 const devIntroduction = `This is yacron2 in development mode: one node, everything in memory, two sample jobs.

@@ -100,13 +100,13 @@ func predictValue(f *flag.Flag) complete.Predictor {
 	return complete.PredictAnything
 }
 
-// predictionPatience is the timeout for fetching job names.
-const predictionPatience = time.Second
+// completionTimeout is the timeout for fetching job names.
+const completionTimeout = time.Second
 
 // predictJobs completes the name of a job that the agent knows.
 func (m *Meta) predictJobs(complete.Args) []string {
 	m.clientFlags(flag.NewFlagSet("", flag.ContinueOnError)) // what the environment says
-	ctx, cancel := context.WithTimeout(context.Background(), predictionPatience)
+	ctx, cancel := context.WithTimeout(context.Background(), completionTimeout)
 	defer cancel()
 	jobs, err := m.fetchJobs(ctx)
 	if err != nil {

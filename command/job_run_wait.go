@@ -19,8 +19,8 @@ import (
 const (
 	// exitInterrupted is what shells report for a command that Ctrl-C has ended.
 	exitInterrupted = 130
-	// recordPatience is how long a run that is not running may be without a record.
-	recordPatience = 10 * time.Second
+	// recordTimeout is how long a run that is not running may be without a record.
+	recordTimeout = 10 * time.Second
 )
 
 // await prints the output of runs until they have ended, and returns the highest exit code. Ctrl-C asks
@@ -121,7 +121,7 @@ func (c *jobRunCommand) ended(ctx context.Context, start api.Start, take func(ap
 	case end.Reason == api.LogEndRunning:
 		return nil, fmt.Errorf("node %s does not answer: it is not known how run %s ends", start.Node, start.RunID)
 	}
-	for since := time.Now(); time.Since(since) < recordPatience; {
+	for since := time.Now(); time.Since(since) < recordTimeout; {
 		runs, err := c.client.AllNodes().Runs(ctx, c.args[0])
 		if err != nil {
 			return nil, err

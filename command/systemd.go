@@ -43,8 +43,8 @@ func newNotifier(getenv func(string) string) (*notifier, error) {
 	return n, nil
 }
 
-// tell sends a state and ignores errors.
-func (n *notifier) tell(state string) {
+// notify sends a state and ignores errors.
+func (n *notifier) notify(state string) {
 	if n.conn != nil {
 		_, _ = n.conn.Write([]byte(state))
 	}
@@ -60,7 +60,7 @@ func (n *notifier) keepAlive(ctx context.Context, alive func()) {
 	defer tick.Stop()
 	for {
 		alive()
-		n.tell(stateAlive)
+		n.notify(stateAlive)
 		select {
 		case <-tick.C:
 		case <-ctx.Done():

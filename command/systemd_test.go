@@ -104,7 +104,7 @@ func TestNotifierEnvironment(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	n.tell(stateReady)
+	n.notify(stateReady)
 	n.keepAlive(t.Context(), func() { t.Error("asked whether it is alive") })
 	n.close()
 }

@@ -14,10 +14,10 @@ import (
 func BenchmarkLook(b *testing.B) {
 	store := history.NewMemory()
 	w := New(Config{Process: "p", Node: func() string { return "a" }, Store: store, Troubles: func() []Trouble { return nil },
-		Standing: func() Standing {
-			return Standing{Speaks: true, Majority: true, Alive: func(string) bool { return false }}
+		Role: func() Role {
+			return Role{Reports: true, Majority: true, Alive: func(string) bool { return false }}
 		},
-		Tell: func(_ *scheduler.Job, _ report.Alarm, _ string, done func()) { done() }})
+		Report: func(_ *scheduler.Job, _ report.Alarm, _ string, done func()) { done() }})
 	var jobs []*scheduler.Job
 	for i := range 10_000 {
 		job := *newJob(b, scheduler.SLA{MaxTimeSinceSuccess: time.Hour, LateAfter: time.Hour, MaxRuntime: time.Hour})
@@ -26,9 +26,9 @@ func BenchmarkLook(b *testing.B) {
 	}
 	w.Apply(Settings{Jobs: jobs, Elect: true})
 	now := time.Now()
-	w.look(now)
-	w.look(now.Add(time.Minute))
+	w.evaluate(now)
+	w.evaluate(now.Add(time.Minute))
 	for b.Loop() {
-		w.look(now.Add(time.Minute))
+		w.evaluate(now.Add(time.Minute))
 	}
 }

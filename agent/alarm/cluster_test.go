@@ -64,9 +64,9 @@ func TestMessagesWhileNodesFail(t *testing.T) {
 		}
 		w.pass(2*period, never, calm)
 
-		told, count := map[string]bool{}, map[string]int{}
+		reported, count := map[string]bool{}, map[string]int{}
 		for _, m := range w.sent {
-			told[m.Problem] = true
+			reported[m.Problem] = true
 			count[m.id()]++
 		}
 		for id, n := range count {
@@ -76,7 +76,7 @@ func TestMessagesWhileNodesFail(t *testing.T) {
 		}
 		for at, missing := range w.missing {
 			// Only the first one of several in a row is told of.
-			if missing && !w.missing[at.Add(-period)] && !cut && !told[instant(at)] {
+			if missing && !w.missing[at.Add(-period)] && !cut && !reported[instant(at)] {
 				t.Errorf("seed %d: nobody told that the firing of %s did not start", seed, instant(at))
 			}
 		}

@@ -8,14 +8,14 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// state is what the nodes know of a job.
+// state summarises a job's runs for the checks.
 type state struct {
 	job     *scheduler.Job
 	sum     uint64       // job.TimesSum
 	success time.Time    // when the newest run that succeeded ended; zero: none is known
 	active  time.Time    // the newest firing that ran, or the start or the end of a run
 	failed  bool         // the newest run did not succeed
-	running *history.Run // the oldest run that goes on; nil: none
+	running *history.Run // the oldest active run; nil: none
 	held    time.Time    // since when the job is paused or disabled; zero: it is not
 	round   time.Time    // the oldest unfinished round of its chain; zero: none, or that is not watched
 	cause   string       // what holds that round up
@@ -29,12 +29,12 @@ type problem struct {
 	reason   string
 }
 
-// check is one limit of a job. look returns the updated record and the current problem, if any.
+// check is one limit of a job. evaluate returns the updated record and the current problem, if any.
 type check struct {
-	name  string // in reports and metrics
-	limit func(*scheduler.Job) time.Duration
-	look  func(s *state, limit time.Duration, r history.Alarm, now time.Time) (history.Alarm, *problem)
-	end   string // why the problem is over
+	name     string // in reports and metrics
+	limit    func(*scheduler.Job) time.Duration
+	evaluate func(s *state, limit time.Duration, r history.Alarm, now time.Time) (history.Alarm, *problem)
+	end      string // why the problem is over
 }
 
 var checks = []check{

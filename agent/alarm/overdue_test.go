@@ -11,9 +11,9 @@ import (
 // at returns an instant some minutes after the epoch, which is a firing every ten minutes.
 func at(minutes int) time.Time { return epoch.Add(time.Duration(minutes) * time.Minute) }
 
-// look lets a check look at a job every minute from one instant to another, and returns the minutes at which a problem
+// evaluate lets a check look at a job every minute from one instant to another, and returns the minutes at which a problem
 // began and ended, and the last record.
-func look(t *testing.T, name string, s state, r history.Alarm, from, to int, change func(minute int, s *state)) (began, ended []int, last history.Alarm) {
+func evaluate(t *testing.T, name string, s state, r history.Alarm, from, to int, change func(minute int, s *state)) (began, ended []int, last history.Alarm) {
 	t.Helper()
 	s.job = newJob(t, scheduler.SLA{MaxTimeSinceSuccess: 30 * time.Minute, LateAfter: 5 * time.Minute, MaxRuntime: 20 * time.Minute})
 	s.sum = s.job.ScheduleSum()
@@ -27,7 +27,7 @@ func look(t *testing.T, name string, s state, r history.Alarm, from, to int, cha
 				continue
 			}
 			var p *problem
-			r, p = c.look(&s, c.limit(s.job), r, at(minute))
+			r, p = c.evaluate(&s, c.limit(s.job), r, at(minute))
 			switch {
 			case p != nil && !wrong:
 				began = append(began, minute)
@@ -49,13 +49,13 @@ func expect(t *testing.T, what string, got []int, want ...int) {
 
 func TestTimeSinceSuccess(t *testing.T) {
 	// A job that never succeeds counts from when it is first seen, also if the history is lost later.
-	began, _, r := look(t, "maxTimeSinceSuccess", state{}, history.Alarm{}, 3, 20, nil)
+	began, _, r := evaluate(t, "maxTimeSinceSuccess", state{}, history.Alarm{}, 3, 20, nil)
 	expect(t, "early", began)
-	began, _, _ = look(t, "maxTimeSinceSuccess", state{}, r, 21, 60, nil)
+	began, _, _ = evaluate(t, "maxTimeSinceSuccess", state{}, r, 21, 60, nil)
 	expect(t, "never succeeded", began, 33)
 
 	// The last success counts, also once the history has forgotten it.
-	began, ended, _ := look(t, "maxTimeSinceSuccess", state{success: at(0)}, history.Alarm{}, 1, 60, func(minute int, s *state) {
+	began, ended, _ := evaluate(t, "maxTimeSinceSuccess", state{success: at(0)}, history.Alarm{}, 1, 60, func(minute int, s *state) {
 		switch minute {
 		case 5:
 			s.success = at(5)
@@ -71,7 +71,7 @@ func TestTimeSinceSuccess(t *testing.T) {
 	expect(t, "ended", ended, 50)
 
 	// A pause of 100 minutes is left out, and while it lasts nobody is told.
-	began, _, _ = look(t, "maxTimeSinceSuccess", state{success: at(0)}, history.Alarm{}, 1, 200, func(minute int, s *state) {
+	began, _, _ = evaluate(t, "maxTimeSinceSuccess", state{success: at(0)}, history.Alarm{}, 1, 200, func(minute int, s *state) {
 		if s.held = (time.Time{}); minute >= 20 && minute < 120 {
 			s.held = at(20)
 		}
@@ -81,7 +81,7 @@ func TestTimeSinceSuccess(t *testing.T) {
 
 func TestLate(t *testing.T) {
 	// The job ran at minute 0. It is due at 10, and late at 15, until a run starts.
-	began, ended, _ := look(t, "lateAfter", state{active: at(0)}, history.Alarm{Since: at(-60), Schedule: newJob(t, scheduler.SLA{}).ScheduleSum()}, 1, 60, func(minute int, s *state) {
+	began, ended, _ := evaluate(t, "lateAfter", state{active: at(0)}, history.Alarm{Since: at(-60), Schedule: newJob(t, scheduler.SLA{}).ScheduleSum()}, 1, 60, func(minute int, s *state) {
 		if minute >= 33 {
 			s.active = at(minute)
 		}
@@ -90,7 +90,7 @@ func TestLate(t *testing.T) {
 	expect(t, "ended", ended, 33)
 
 	// While a run goes on, nothing is late. What was due meanwhile does not count.
-	began, _, _ = look(t, "lateAfter", state{active: at(0)}, history.Alarm{}, 1, 60, func(minute int, s *state) {
+	began, _, _ = evaluate(t, "lateAfter", state{active: at(0)}, history.Alarm{}, 1, 60, func(minute int, s *state) {
 		if s.running = nil; minute < 42 {
 			s.running = &history.Run{StartedAt: at(0)}
 		} else {
@@ -100,9 +100,9 @@ func TestLate(t *testing.T) {
 	expect(t, "after a long run", began, 55)
 
 	// What was due before the job had this schedule, or while it was paused, does not count.
-	began, _, _ = look(t, "lateAfter", state{active: at(-1000)}, history.Alarm{Since: at(-2000), Schedule: 1}, 11, 60, nil)
+	began, _, _ = evaluate(t, "lateAfter", state{active: at(-1000)}, history.Alarm{Since: at(-2000), Schedule: 1}, 11, 60, nil)
 	expect(t, "with a new schedule", began, 25)
-	began, _, _ = look(t, "lateAfter", state{active: at(0)}, history.Alarm{}, 1, 60, func(minute int, s *state) {
+	began, _, _ = evaluate(t, "lateAfter", state{active: at(0)}, history.Alarm{}, 1, 60, func(minute int, s *state) {
 		if s.held = (time.Time{}); minute >= 8 && minute < 32 {
 			s.held = at(8)
 		}
@@ -111,7 +111,7 @@ func TestLate(t *testing.T) {
 }
 
 func TestOverlongRun(t *testing.T) {
-	began, ended, _ := look(t, "maxRuntime", state{}, history.Alarm{}, 0, 60, func(minute int, s *state) {
+	began, ended, _ := evaluate(t, "maxRuntime", state{}, history.Alarm{}, 0, 60, func(minute int, s *state) {
 		if s.running = nil; minute >= 5 && minute < 40 {
 			s.running = &history.Run{ID: "r", StartedAt: at(5), Node: "a"}
 		}
@@ -128,7 +128,7 @@ func TestTurn(t *testing.T) {
 		name   string
 		before history.Alarm
 		wrong  *problem
-		tell   bool
+		notify bool
 		over   bool
 	}{
 		{"all is well", history.Alarm{}, nil, false, false},
@@ -142,9 +142,9 @@ func TestTurn(t *testing.T) {
 		{"who told its end has died", history.Alarm{Problem: "x", By: "dead", Over: true}, nil, true, true},
 		{"the next problem", history.Alarm{Problem: "w", By: "other", Told: true, Over: true}, wrong, true, false},
 	} {
-		after, tell := turn(test.before, test.wrong, "me", alive)
-		if tell != test.tell || after.Over != test.over || tell && (after.By != "me" || after.Told) {
-			t.Errorf("%s: tells %v, record %+v", test.name, tell, after)
+		after, notify := transition(test.before, test.wrong, "me", alive)
+		if notify != test.notify || after.Over != test.over || notify && (after.By != "me" || after.Told) {
+			t.Errorf("%s: tells %v, record %+v", test.name, notify, after)
 		}
 	}
 }

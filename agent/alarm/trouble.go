@@ -18,8 +18,8 @@ const (
 )
 
 const (
-	// memberPatience is how long a node must be missing before it is reported, to allow for a restart.
-	memberPatience = 5 * time.Minute
+	// memberGrace is how long a node must be missing before it is reported, to allow for a restart.
+	memberGrace = 5 * time.Minute
 
 	// quorumGrace is how long after startup a missing majority is ignored: all nodes may be starting.
 	quorumGrace = 30 * time.Second
@@ -55,10 +55,10 @@ func (w *Watcher) clusterTroubles() []Trouble {
 	return w.cfg.Troubles()
 }
 
-// lookAtCluster returns the functions that report new and resolved cluster problems. Each node reports
+// evaluateCluster returns the functions that report new and resolved cluster problems. Each node reports
 // its own certificates, which the others do not know. mu is held.
-func (w *Watcher) lookAtCluster(now time.Time, troubles []Trouble, standing Standing, speaks bool) (tell []func()) {
-	wrong, lasting := make(map[troubleKey]*problem), make(map[troubleKey]time.Time)
+func (w *Watcher) evaluateCluster(now time.Time, troubles []Trouble, role Role, reports bool) (notify []func()) {
+	current, lasting := make(map[troubleKey]*problem), make(map[troubleKey]time.Time)
 	for _, t := range troubles {
 		key := troubleKey{t.Check, t.Node}
 		since, known := w.troubles[key]
@@ -66,33 +66,33 @@ func (w *Watcher) lookAtCluster(now time.Time, troubles []Trouble, standing Stan
 			since = now
 		}
 		lasting[key] = since
-		if t.Check == MemberMissing && now.Sub(since) < memberPatience || t.Check == NoQuorum && now.Sub(w.began) < quorumGrace {
+		if t.Check == MemberMissing && now.Sub(since) < memberGrace || t.Check == NoQuorum && now.Sub(w.began) < quorumGrace {
 			continue
 		}
-		wrong[key] = &problem{reason: t.Reason}
+		current[key] = &problem{reason: t.Reason}
 	}
 	w.troubles = lasting
 	known := make(map[troubleKey]history.Alarm)
-	for key := range wrong {
+	for key := range current {
 		known[key] = w.cfg.Store.Alarm("", key.check, key.node)
 	}
 	for _, a := range w.cfg.Store.Alarms("") {
 		known[troubleKey{a.Check, a.Node}] = a
 	}
 	for key, before := range known {
-		may := speaks
+		may := reports
 		if key.check == Certificate {
 			may = key.node == w.cfg.Node() && now.Sub(w.began) >= startGrace
 		}
-		if lasting[key] != (time.Time{}) && wrong[key] == nil || !may {
-			continue // it may last, or another node tells
+		if lasting[key] != (time.Time{}) && current[key] == nil || !may {
+			continue // still in its grace period, or another node reports it
 		}
-		p := wrong[key]
+		p := current[key]
 		if p != nil {
-			p.id = fmt.Sprint(before.Revision + 1) // the same on all nodes that know the same
+			p.id = fmt.Sprint(before.Revision + 1) // equal on nodes with the same record
 		}
-		after, told := w.turn(before, p, standing)
-		if !told {
+		after, changed := w.transition(before, p, role)
+		if !changed {
 			continue
 		}
 		w.cfg.Store.SetAlarm(after)
@@ -104,7 +104,7 @@ func (w *Watcher) lookAtCluster(now time.Time, troubles []Trouble, standing Stan
 			reason = p.reason
 		}
 		alarm := report.Alarm{Check: key.check, Node: key.node, Problem: after.Problem, Over: after.Over}
-		tell = append(tell, func() { w.cfg.Tell(nil, alarm, reason, func() { w.told(after) }) })
+		notify = append(notify, func() { w.cfg.Report(nil, alarm, reason, func() { w.markSent(after) }) })
 	}
-	return tell
+	return notify
 }

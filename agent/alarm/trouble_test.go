@@ -8,7 +8,7 @@ import (
 
 // troublesOf is what a node of the simulated cluster sees.
 func troublesOf(m *member) (all []Trouble) {
-	if !m.standing().Majority {
+	if !m.role().Majority {
 		all = append(all, Trouble{Check: NoQuorum, Reason: "no majority"})
 	}
 	for _, o := range m.nodes {

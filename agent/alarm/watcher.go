@@ -12,15 +12,15 @@ import (
 )
 
 const (
-	// lookEvery is the interval between checks.
-	lookEvery = 2 * time.Second
+	// checkInterval is the interval between checks.
+	checkInterval = 2 * time.Second
 
 	// startGrace suppresses reports while a new process catches up on due firings and syncs with its peers.
 	startGrace = 10 * time.Second
 
 	// Delays between becoming the reporting node and sending the first message.
-	calmMajority = 2 * time.Second
-	calmMinority = 5 * time.Second
+	majorityDelay = 2 * time.Second
+	minorityDelay = 5 * time.Second
 )
 
 // Store is the part of the history that all nodes share.
@@ -36,25 +36,25 @@ type Store interface {
 
 // Config holds the dependencies of a Watcher. All fields are required.
 type Config struct {
-	Process  string // the instance ID of this process
-	Node     func() string
-	Store    Store
-	Standing func() Standing
-	// Troubles lists what is wrong with the cluster now.
+	Process string // the instance ID of this process
+	Node    func() string
+	Store   Store
+	Role    func() Role
+	// Troubles lists the current cluster problems.
 	Troubles func() []Trouble
-	// Tell reports a new or resolved problem with a job, or with the cluster if job is nil. It does not
+	// Report reports a new or resolved problem with a job, or with the cluster if job is nil. It does not
 	// block, and calls done once delivery has succeeded or been abandoned.
-	Tell func(job *scheduler.Job, what report.Alarm, reason string, done func())
+	Report func(job *scheduler.Job, what report.Alarm, reason string, done func())
 	// Unfinished is scheduler.Dispatcher.Unfinished.
 	Unfinished func(job string) (round time.Time, cause string)
 	// Beat pings the heartbeat URL without blocking.
 	Beat func()
 }
 
-// Settings say what a Watcher watches.
+// Settings select what a Watcher monitors.
 type Settings struct {
 	Jobs    []*scheduler.Job
-	Elect   bool // one node of a cluster runs each firing, unless its job says otherwise
+	Elect   bool // one node of a cluster runs each firing, except for EveryNode jobs
 	Cluster bool // watch the cluster, too
 	Beats   bool // there is a heartbeat
 }
@@ -62,7 +62,7 @@ type Settings struct {
 // beatEvery is the time between two heartbeats.
 const beatEvery = time.Minute
 
-// Watcher reports overdue jobs and troubles of the cluster. Its methods are safe for concurrent use.
+// Watcher reports overdue jobs and cluster problems. It is safe for concurrent use.
 type Watcher struct {
 	cfg    Config
 	began  time.Time
@@ -70,10 +70,10 @@ type Watcher struct {
 	cancel context.CancelFunc
 	done   sync.WaitGroup
 
-	mu       sync.Mutex // guards what follows, and changes to Alarms
+	mu       sync.Mutex // guards the fields below, and changes to Alarms
 	jobs     []*watched
 	byName   map[string]*watched
-	standing Standing
+	role     Role
 	since    time.Time // when standing began
 	settings Settings
 	troubles map[troubleKey]time.Time // since when
@@ -87,7 +87,7 @@ type watched struct {
 	version [4]uint64 // of the runs that state was read from
 	read    bool
 	late    map[string]bool
-	counts  map[string]uint64 // problems that this node has told of
+	counts  map[string]uint64 // problems that this node has reported
 }
 
 // New returns a Watcher that watches nothing yet.
@@ -100,7 +100,7 @@ func (w *Watcher) Start() {
 	w.done.Go(func() { w.run(ctx) })
 }
 
-// Stop ends the work of Start.
+// Stop ends the checks and waits for their goroutine.
 func (w *Watcher) Stop(context.Context) error {
 	if w.cancel != nil {
 		w.cancel()
@@ -139,7 +139,7 @@ func (w *Watcher) Apply(s Settings) {
 
 // run checks periodically while there is anything to watch.
 func (w *Watcher) run(ctx context.Context) {
-	ticker := time.NewTicker(lookEvery)
+	ticker := time.NewTicker(checkInterval)
 	defer ticker.Stop()
 	for {
 		tick := ticker.C
@@ -151,9 +151,9 @@ func (w *Watcher) run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-w.wake:
-			ticker.Reset(lookEvery)
+			ticker.Reset(checkInterval)
 		case <-tick:
-			w.look(time.Now())
+			w.evaluate(time.Now())
 		}
 	}
 }
@@ -164,29 +164,29 @@ func (w *Watcher) busy() bool {
 	return len(w.jobs) > 0 || w.settings.Cluster || w.settings.Beats
 }
 
-// look runs all checks once.
-func (w *Watcher) look(now time.Time) {
-	standing, troubles := w.cfg.Standing(), w.clusterTroubles()
+// evaluate runs all checks once.
+func (w *Watcher) evaluate(now time.Time) {
+	role, troubles := w.cfg.Role(), w.clusterTroubles()
 	wall := now.UTC().Round(0) // what is recorded is compared with what comes from other nodes
 	running := make(map[string][]history.Run)
 	for _, r := range w.cfg.Store.ClusterStarted() {
 		running[r.Job] = append(running[r.Job], r)
 	}
-	var tell []func() // once mu is free
+	var notify []func() // once mu is free
 	defer func() {
-		for _, t := range tell {
+		for _, t := range notify {
 			t()
 		}
 	}()
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	speaks := w.maySpeak(standing, now)
-	if w.settings.Beats && speaks && standing.Leads && now.Sub(w.beat) >= beatEvery {
+	reports := w.mayReport(role, now)
+	if w.settings.Beats && reports && role.Leads && now.Sub(w.beat) >= beatEvery {
 		w.beat = now
-		tell = append(tell, w.cfg.Beat)
+		notify = append(notify, w.cfg.Beat)
 	}
 	if w.settings.Cluster {
-		tell = append(tell, w.lookAtCluster(now, troubles, standing, speaks)...)
+		notify = append(notify, w.evaluateCluster(now, troubles, role, reports)...)
 	}
 	for _, j := range w.jobs {
 		node := w.cfg.Node()
@@ -196,26 +196,26 @@ func (w *Watcher) look(now time.Time) {
 		w.update(j, node, running[j.job.Name], wall)
 		for i := range checks {
 			if limit := checks[i].limit(j.job); limit > 0 {
-				may := speaks || !j.shared && now.Sub(w.began) >= startGrace
-				if t := w.check(j, &checks[i], limit, node, standing, may, wall); t != nil {
-					tell = append(tell, t)
+				may := reports || !j.shared && now.Sub(w.began) >= startGrace
+				if t := w.check(j, &checks[i], limit, node, role, may, wall); t != nil {
+					notify = append(notify, t)
 				}
 			}
 		}
 	}
 }
 
-// maySpeak reports whether this node may report cluster-wide problems. mu is held.
-func (w *Watcher) maySpeak(s Standing, now time.Time) bool {
-	if s.Speaks != w.standing.Speaks || s.Majority != w.standing.Majority || w.since.IsZero() {
+// mayReport reports whether this node may report cluster-wide problems. mu is held.
+func (w *Watcher) mayReport(s Role, now time.Time) bool {
+	if s.Reports != w.role.Reports || s.Majority != w.role.Majority || w.since.IsZero() {
 		w.since = now
 	}
-	w.standing = s
-	calm := calmMajority
+	w.role = s
+	delay := majorityDelay
 	if !s.Majority {
-		calm = calmMinority
+		delay = minorityDelay
 	}
-	return s.Speaks && now.Sub(w.since) >= calm && now.Sub(w.began) >= startGrace
+	return s.Reports && now.Sub(w.since) >= delay && now.Sub(w.began) >= startGrace
 }
 
 // update refreshes a job's state from its runs on node, or on all nodes if node is "". mu is held.
@@ -253,21 +253,21 @@ func (w *Watcher) update(j *watched, node string, running []history.Run, now tim
 
 // check evaluates one limit of a job. It returns a function that reports a new or resolved problem, or
 // nil if there is nothing to report. mu is held.
-func (w *Watcher) check(j *watched, c *check, limit time.Duration, node string, s Standing, speaks bool, now time.Time) func() {
+func (w *Watcher) check(j *watched, c *check, limit time.Duration, node string, s Role, reports bool, now time.Time) func() {
 	before := w.cfg.Store.Alarm(j.job.Name, c.name, node)
-	after, wrong := c.look(&j.state, limit, before, now)
-	j.late[c.name] = wrong != nil
-	if !speaks {
+	after, current := c.evaluate(&j.state, limit, before, now)
+	j.late[c.name] = current != nil
+	if !reports {
 		return nil
 	}
-	after, tell := w.turn(after, wrong, s)
-	// A minority does not run the jobs, so it knows less of when they ran.
+	after, notify := w.transition(after, current, s)
+	// A node in a minority may lack the latest runs.
 	alone := j.shared && !s.Majority
-	if !tell && (after == before || alone) {
+	if !notify && (after == before || alone) {
 		return nil
 	}
 	w.cfg.Store.SetAlarm(after)
-	if !tell {
+	if !notify {
 		return nil
 	}
 	if !after.Over && (before.Problem == "" || before.Over) {
@@ -276,8 +276,8 @@ func (w *Watcher) check(j *watched, c *check, limit time.Duration, node string, 
 	late := report.Alarm{Check: c.name, Problem: after.Problem, Over: after.Over, Limit: limit, LastSuccess: j.success}
 	reason := c.end
 	switch {
-	case wrong != nil:
-		reason, late.Observed = wrong.reason, wrong.observed
+	case current != nil:
+		reason, late.Observed = current.reason, current.observed
 	case !j.held.IsZero():
 		reason = "the job is paused or disabled, and is not watched meanwhile"
 	}
@@ -285,17 +285,17 @@ func (w *Watcher) check(j *watched, c *check, limit time.Duration, node string, 
 		reason += "; this node sees no majority of the cluster, and does not know what runs on nodes that it cannot reach"
 	}
 	job := j.job
-	return func() { w.cfg.Tell(job, late, reason, func() { w.told(after) }) }
+	return func() { w.cfg.Report(job, late, reason, func() { w.markSent(after) }) }
 }
 
-// turn computes the next state of a record for this node.
-func (w *Watcher) turn(r history.Alarm, wrong *problem, s Standing) (after history.Alarm, tell bool) {
+// transition computes the next state of a record for this node.
+func (w *Watcher) transition(r history.Alarm, current *problem, s Role) (after history.Alarm, notify bool) {
 	self := w.cfg.Process
-	return turn(r, wrong, self, func(process string) bool { return process == self || s.Alive(process) })
+	return transition(r, current, self, func(process string) bool { return process == self || s.Alive(process) })
 }
 
-// told records that a message was delivered or abandoned.
-func (w *Watcher) told(a history.Alarm) {
+// markSent records that a message was delivered or abandoned.
+func (w *Watcher) markSent(a history.Alarm) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	now := w.cfg.Store.Alarm(a.Job, a.Check, a.Node)
@@ -309,7 +309,7 @@ func (w *Watcher) told(a history.Alarm) {
 type Check struct {
 	Name     string // maxTimeSinceSuccess, lateAfter, maxRuntime or maxChainRuntime
 	Late     bool   // the limit is passed, as far as this node knows
-	Problems uint64 // that this process has told of
+	Problems uint64 // that this process has reported
 }
 
 // Late returns the limits that a job has exceeded, as far as this node knows.

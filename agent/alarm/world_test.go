@@ -97,7 +97,7 @@ func (m *member) start() {
 		}
 	}
 	m.up, m.process, m.sees = true, fmt.Sprint(m.name(), m.now.Unix()), map[int]string{}
-	m.watcher = New(Config{Process: m.process, Node: m.name, Store: m.store, Standing: m.standing, Tell: m.tell, Beat: m.heartbeat, Troubles: func() []Trouble { return m.troubles(m) }})
+	m.watcher = New(Config{Process: m.process, Node: m.name, Store: m.store, Role: m.role, Report: m.notify, Beat: m.heartbeat, Troubles: func() []Trouble { return m.troubles(m) }})
 	m.watcher.began = m.now
 	if m.troubles != nil {
 		m.watcher.Apply(Settings{Cluster: true})
@@ -129,12 +129,12 @@ func (m *member) excuse() {
 	}
 }
 
-func (m *member) standing() Standing {
+func (m *member) role() Role {
 	lowest := true
 	for i := range m.sees {
 		lowest = lowest && i > m.index
 	}
-	return Standing{Speaks: lowest, Majority: len(m.sees)+1 > len(m.nodes)/2, Leads: lowest && len(m.sees)+1 > len(m.nodes)/2, Alive: func(process string) bool {
+	return Role{Reports: lowest, Majority: len(m.sees)+1 > len(m.nodes)/2, Leads: lowest && len(m.sees)+1 > len(m.nodes)/2, Alive: func(process string) bool {
 		for _, p := range m.sees {
 			if p == process {
 				return true
@@ -146,7 +146,7 @@ func (m *member) standing() Standing {
 
 func (m *member) heartbeat() { m.beats = append(m.beats, m.now) }
 
-func (m *member) tell(_ *scheduler.Job, late report.Alarm, _ string, done func()) {
+func (m *member) notify(_ *scheduler.Job, late report.Alarm, _ string, done func()) {
 	m.pending = append(m.pending, delivery{sentMessage{late, m.name(), time.Time{}}, done})
 }
 
@@ -185,7 +185,7 @@ func (w *world) step() {
 			m.pending = nil
 		}
 		if w.now.Unix()%2 == int64(m.index%2) {
-			m.watcher.look(w.now)
+			m.watcher.evaluate(w.now)
 		}
 	}
 }
@@ -193,7 +193,7 @@ func (w *world) step() {
 // run records a run of the firing that is due now, if there is a node that has a majority.
 func (w *world) run() (started bool) {
 	for _, i := range w.random.Perm(len(w.nodes)) {
-		if m := w.nodes[i]; m.up && m.standing().Majority {
+		if m := w.nodes[i]; m.up && m.role().Majority {
 			id := fmt.Sprint("run ", w.now.Unix())
 			_ = m.store.AddRun(history.Run{ID: id, Job: w.job.Name, Firing: w.now, Node: m.name(), Outcome: history.Success, StartedAt: w.now, FinishedAt: w.now})
 			return true

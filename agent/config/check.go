@@ -315,9 +315,9 @@ func (c *checker) unknown(e *entry, f *field) {
 	problem := Diagnostic{Severity: Error, Key: pathString(c.path), Message: "unknown key " + quote(e.key) + where, Hint: hint}
 	takesSecret := slices.ContainsFunc(f.keys, func(k *field) bool { return k.sealed })
 	if !plainKey(e.key) || takesSecret && !guided || e.value.blank() && c.src.belowSecret(int(e.pos.line)) {
-		// A value that has come to stand where a key should.
+		// The key is probably a misplaced value, which may be a secret.
 		problem.Key, problem.Message, problem.sealed = pathString(c.path[:len(c.path)-1]), "what stands here is no key"+where, e.pos.column
-	} else if unknown := meant == nil && len(places) == 0; (unknown || meant != nil && meant.secret()) && !plainly(e.value) {
+	} else if unknown := meant == nil && len(places) == 0; (unknown || meant != nil && meant.secret()) && !neverSecret(e.value) {
 		problem.sealed = c.src.afterKey(e.pos) // it may be a secret
 	}
 	c.out.add(e.pos, problem)
@@ -334,8 +334,9 @@ func plainKey(text string) bool {
 	return text != "" && utf8.RuneCountInString(text) <= 64
 }
 
-// plainly reports whether a value is one that no secret is.
-func plainly(n *node) bool {
+// neverSecret reports whether a value cannot be a secret: a boolean, a short number or an empty
+// collection.
+func neverSecret(n *node) bool {
 	if n.kind != scalar {
 		return len(n.entries)+len(n.items) == 0
 	}

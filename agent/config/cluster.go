@@ -83,7 +83,7 @@ func (l *loader) gossip(c *Cluster, s *node) {
 	c.Gossip = g
 	for _, key := range []string{"listen", "tls", "peers", "interval", "driftAfter"} {
 		if n := s.get(key); n != nil && n.kind != clusterKeys.key(key).nodeKind() {
-			return // the rules would say wrong things about what has another form
+			return // further checks would report misleading errors
 		}
 	}
 	for _, need := range [][2]string{
@@ -104,8 +104,7 @@ func (l *loader) gossip(c *Cluster, s *node) {
 			l.fail(n.pos, "cluster.tls."+key, "tls."+key+" is blank", "name a PEM file")
 		}
 	}
-	// Watched, so that renewed certificates are used at once: a rolling renewal goes on to the
-	// next node only then.
+	// Watch the certificates, so that a renewal takes effect before the next node is renewed.
 	for _, path := range []string{g.CAFile, g.CertFile} {
 		if path != "" {
 			l.watch(path)
@@ -178,7 +177,7 @@ func plural(list []string, one, many string) string {
 	return many
 }
 
-// noteMemoryVotes says what a cluster without a data directory can lose.
+// noteMemoryVotes adds a note that votes are lost on restart without a data directory.
 func (l *loader) noteMemoryVotes(cfg *Config) {
 	if cfg.DataDir == "" && cfg.Cluster != nil && cfg.Cluster.Gossip != nil && cfg.Cluster.ElectLeader &&
 		slices.ContainsFunc(cfg.Jobs, func(j *scheduler.Job) bool { return j.ClusterPolicy == election.Leader }) {

@@ -16,7 +16,7 @@ type Config struct {
 	JobSetID string           // JobSetID(Jobs)
 
 	Crontabs []string // absolute paths of the machine's crontabs, as configured
-	// AbsentAccounts are named by crontabs, and this machine does not have them.
+	// AbsentAccounts are named in crontabs but do not exist on this machine.
 	AbsentAccounts []string
 
 	Web     *Web     // nil: no HTTP API is configured
@@ -35,11 +35,11 @@ type Config struct {
 	// section. A change of one of them can change the result of Load.
 	Files []string
 
-	// Explanation says where each value came from; nil unless Sources.Explain.
+	// Explanation holds the origin of each value; nil unless Sources.Explain.
 	Explanation *Explanation
 }
 
-// Logging says what is logged, and how.
+// Logging configures the agent's log.
 type Logging struct {
 	Level  string // trace, debug, info, warn or error
 	Format string // text or json
@@ -51,7 +51,7 @@ type Logging struct {
 	MaxFiles int
 }
 
-// Secret is a value that its holder reads where it is used.
+// Secret is the source of a secret, which is resolved on use.
 type Secret = report.Secret
 
 // Web is the HTTP API.
@@ -87,7 +87,7 @@ type Scope string
 
 // The scopes.
 const (
-	ScopeRead    Scope = "read"    // look at everything
+	ScopeRead    Scope = "read"    // read everything
 	ScopeApprove Scope = "approve" // also decide on approvals
 	ScopeOperate Scope = "operate" // also start, cancel, reload
 )
@@ -131,7 +131,7 @@ type Cluster struct {
 	Consul     *Consul
 }
 
-// Gossip is what the gossip backend needs.
+// Gossip configures the gossip backend.
 type Gossip struct {
 	Listen          string   // host:port; the host may be a wildcard
 	Peers           []string // host:port, without repeats and entries that are this node
@@ -155,7 +155,7 @@ type Kubernetes struct {
 	RetryPeriod    time.Duration
 	Identity       string // the node's name unless set
 	Kubeconfig     string // "" uses the pod's credentials
-	APIServer      string // "" as the credentials say; else https://
+	APIServer      string // "" uses that of the credentials; else https://
 	ClientLibrary  string // auto, http or library; http refuses credential plugins
 }
 

@@ -10,7 +10,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler/schedule"
 )
 
-// crontabKind says where a crontab comes from, which decides how its lines are read.
+// crontabKind is the origin of a crontab, which determines its syntax.
 type crontabKind uint8
 
 const (
@@ -41,7 +41,7 @@ type crontabReader struct {
 	variables []entry
 	entries   []crontabEntry
 	problems  Diagnostics
-	zoneTold  bool // a note about the time zone was given
+	zoneNoted bool // a note about the time zone was given
 }
 
 // crontabEntry is a line with a schedule. Whether its command begins with the name of an
@@ -129,7 +129,7 @@ func (l *loader) readCrontab(src *source, kind crontabKind) ([]crontabJob, Diagn
 }
 
 func (r *crontabReader) fail(at pos, message, hint string) {
-	r.problems = append(r.problems, complaint(at, message, hint))
+	r.problems = append(r.problems, syntaxError(at, message, hint))
 }
 
 // assign sets a variable for the entries below.

@@ -8,7 +8,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler/schedule"
 )
 
-// reference matches what a shell replaces in a list of directories, and cron does not.
+// reference matches shell expansions, which cron does not perform in variable values.
 var reference = lazyRegexp("\\$[A-Za-z_{(]|`|(?:^|:)~")
 
 // adviseVariable warns of variables that do not do what people expect of them.
@@ -30,8 +30,7 @@ func (r *crontabReader) adviseVariable(name, value string, at pos) {
 	}
 }
 
-// adviseEntry reports what an entry does differently than it did elsewhere, or probably
-// should do.
+// adviseEntry adds warnings and notes about surprising behaviour of an entry.
 func (r *crontabReader) adviseEntry(job string, e *crontabEntry) {
 	or, err := schedule.Parse(e.schedule, schedule.DayMatchOr)
 	if err != nil {
@@ -47,7 +46,7 @@ func (r *crontabReader) adviseEntry(job string, e *crontabEntry) {
 	r.out.job = ""
 }
 
-// noteDays notes that a line with both day fields means what it means to cron.
+// noteDays notes that the two day fields are combined with OR, as in cron.
 func (r *crontabReader) noteDays(e *crontabEntry, or *schedule.Schedule) {
 	if and, err := schedule.Parse(e.schedule, schedule.DayMatchAnd); err == nil && and.Canonical() != or.Canonical() {
 		r.note(e.at, "schedule", "both day fields are restricted: this runs when either matches, as in cron; yacron2 1.2 wanted both",
@@ -55,22 +54,21 @@ func (r *crontabReader) noteDays(e *crontabEntry, or *schedule.Schedule) {
 	}
 }
 
-// noteZone notes, for the first entry of a file that it concerns, that cron took its times
-// for those of the machine's zone: they move when a crontab comes here as it is.
+// noteZone notes, once per file, that times are UTC whereas cron used the local zone.
 func (r *crontabReader) noteZone(e *crontabEntry) {
-	if r.zoneTold || e.variable("CRON_TZ") != nil || e.variable("TZ") != nil || !zoned(e.schedule) {
+	if r.zoneNoted || e.variable("CRON_TZ") != nil || e.variable("TZ") != nil || !zoned(e.schedule) {
 		return
 	}
 	z := r.localZone()
 	if z.err != nil || z.name == "UTC" || z.name == "Etc/UTC" {
 		return
 	}
-	r.zoneTold = true
+	r.zoneNoted = true
 	r.note(e.at, "schedule", "times of a crontab are UTC here, as in yacron2 1.2; cron took those of this machine's zone, "+z.name,
 		"for these, write the line CRON_TZ="+z.name+" above the first entry")
 }
 
-// zoned reports whether it matters to a schedule what zone its times are in.
+// zoned reports whether a schedule depends on the time zone.
 func zoned(schedule string) bool {
 	switch schedule {
 	case "@reboot", "@hourly":
@@ -100,7 +98,7 @@ func (r *crontabReader) adviseTZ(e *crontabEntry) {
 // bsdOptions matches the options that the cron of BSD takes before a command.
 var bsdOptions = lazyRegexp(`^-[nqs]+$`)
 
-// adviseCommand warns of commands that begin or end with what belongs to another program.
+// adviseCommand warns of BSD cron options and of a trailing backslash.
 func (r *crontabReader) adviseCommand(e *crontabEntry) {
 	if word, _ := cutWord(e.command); bsdOptions().MatchString(word) {
 		r.warn(e.commandAt, "command", word+" is an option of BSD's cron; here it is run as the first word of the command",

@@ -17,12 +17,10 @@ func isTimeField(word string) bool {
 
 const timeNames = `sun|mon|tue|wed|thu|fri|sat|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec`
 
-// likeTimeField matches a word that was probably meant as a time field, with its typing
-// errors: one that begins as they do.
+// likeTimeField matches a word that starts like a time field, even if it is malformed.
 var likeTimeField = lazyRegexp(`(?i)^(?:[0-9*?]|(?:` + timeNames + `|l|lw)(?:$|[^a-z]))`)
 
-// letters matches a word that is no secret wherever it stands first: a program's name or a
-// misspelt name of a day.
+// letters matches a program name or a misspelt day name. Both are safe to show.
 var letters = lazyRegexp(`^[A-Za-z][A-Za-z_-]*$`)
 
 // shownEntry returns how much of a crontab's line messages may show: the schedule, and the
@@ -85,7 +83,7 @@ func (r *crontabReader) cutSchedule(text string, at pos) (schedule, rest string,
 		fields++
 	}
 	if fields < 5 {
-		p := complaint(at, "an entry begins with five time fields, this one with "+strconv.Itoa(fields), "")
+		p := syntaxError(at, "an entry begins with five time fields, this one with "+strconv.Itoa(fields), "")
 		if fields == 0 {
 			p.Hint = "a variable is NAME=value, without export"
 			p.hidden = variableAt(text) == len(text) // perhaps a variable in an unknown form

@@ -27,8 +27,8 @@ func blankComments(text []byte) []byte {
 	return out
 }
 
-// looksLikeCrontab judges a text without a telling name by its first line that is neither
-// blank nor a comment. If assignments do not count as a crontab's, the first other line counts.
+// looksLikeCrontab detects a crontab by its first line that is neither blank nor a comment. Variable
+// assignments count as a match if assignments is true, and are skipped otherwise.
 func looksLikeCrontab(text []byte, assignments bool) bool {
 	for line := range crontabLines(text) {
 		if !crontabAssignment().MatchString(line) {

@@ -7,11 +7,10 @@ import (
 	"strings"
 )
 
-// userName is how accounts are called, those of packages (Debian-exim) and of
-// directories (first.last) included.
+// userName matches account names, including forms such as Debian-exim and first.last.
 var userName = lazyRegexp(`^[A-Za-z_][A-Za-z0-9_.-]{0,31}\$?$`)
 
-// Accounts that system crontabs name. No program is called like the first ones.
+// Common accounts in system crontabs. Those in onlyUser are never program names.
 var (
 	onlyUser  = lazyRegexp(`^(?:root|nobody|www-data|Debian-.+|systemd-(?:network|resolve|timesync|coredump|oom))$`)
 	knownUser = lazyRegexp(`^(?:daemon|apache|nginx|postgres|mysql|redis)$`)
@@ -26,7 +25,7 @@ var runsOthers = lazyRegexp(`^(?:(?:ba|da|k|mk|z|c|tc|fi|a)?sh|python[0-9.]*|per
 	`nohup|setsid|stdbuf|unbuffer|script|logger|run-one|run-parts|systemd-[a-z]+|docker|podman|kubectl|nsenter|unshare|xvfb-run|` +
 	`ssh|make|npm|npx|yarn|pnpm|bundle|rake|poetry|uv|cronitor|sentry-cli|newrelic-cron|which|man|whereis)$`)
 
-// firstWord is what the first word of a command probably is.
+// firstWord classifies the first word of a command.
 type firstWord uint8
 
 const (
@@ -36,9 +35,8 @@ const (
 	aUser                         // certainly
 )
 
-// detectUsers finds the accounts in a configuration's crontab, whose entries may name them
-// as those of /etc/crontab do. What the text says counts more than the accounts of this machine,
-// because all nodes of a cluster should read the file alike.
+// detectUsers detects a user column, as in /etc/crontab. The text takes precedence over local
+// accounts, so that all nodes of a cluster read the file alike.
 func (r *crontabReader) detectUsers() {
 	kinds := make([]firstWord, len(r.entries))
 	var found [aUser + 1]int
@@ -60,7 +58,7 @@ func (r *crontabReader) detectUsers() {
 		return
 	}
 	if found[aUser] == 0 {
-		// Some entries certainly name no account, so that none does.
+		// Some entries certainly have no user column, so assume that none has.
 		for i, kind := range kinds {
 			if e := &r.entries[i]; kind == maybeUser {
 				word, _ := cutWord(e.command)
@@ -76,7 +74,7 @@ func (r *crontabReader) detectUsers() {
 	r.takeUsers(func(i int) bool { return kinds[i] >= maybeUser })
 }
 
-// firstWord judges the first word of an entry's command.
+// firstWord classifies the first word of an entry's command.
 func (r *crontabReader) firstWord(e *crontabEntry) firstWord {
 	word, rest := cutWord(e.command)
 	if onlyUser().MatchString(word) {
@@ -96,7 +94,7 @@ func (r *crontabReader) firstWord(e *crontabEntry) firstWord {
 	if _, err := r.host.LookupUser(word); err == nil {
 		return maybeUser
 	}
-	// Neither a program nor an account of this machine. A command after it tells.
+	// The word is neither a local program nor an account. If a command follows, it is probably an account.
 	next, _ := cutWord(rest)
 	if shellWord().MatchString(next) || r.isProgram(e, next) || programPath().MatchString(next) {
 		return maybeUser
@@ -104,7 +102,7 @@ func (r *crontabReader) firstWord(e *crontabEntry) firstWord {
 	return maybeProgram
 }
 
-// programPath matches absolute paths that name programs by custom.
+// programPath matches absolute paths that are typical of programs.
 var programPath = lazyRegexp(`^/(?:.*/)?(?:s?bin|libexec)/[^/]+$|^/.*\.(?:sh|pl|py|php|rb)$`)
 
 // isProgram reports whether a word names a program in the PATH of an entry or of the agent.

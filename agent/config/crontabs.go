@@ -9,8 +9,8 @@ import (
 	"github.com/yacron2/yacron2/scheduler/report"
 )
 
-// machineCrontabs reads the crontabs of this machine in place of cron. What is wrong with
-// one of them is a warning: as under cron, the others are not affected.
+// machineCrontabs reads this machine's crontabs in place of cron. Errors become warnings, so that one
+// crontab does not affect the others.
 type machineCrontabs struct {
 	*loader
 	mailer  *report.Mail // sends the output of jobs where there is no sendmail; may be nil

@@ -16,14 +16,13 @@ const (
 	crontabMaxLines = 10_000
 )
 
-// crontabRefusal says why a crontab is not read, and what to do about it.
+// crontabRefusal is the reason for rejecting a crontab, with a fix.
 type crontabRefusal struct{ message, hint string }
 
 func (r *crontabRefusal) Error() string { return r.message }
 
-// readOwned reads a crontab if its owner and mode leave no doubt who wrote it. A crontab
-// of the system belongs to root; that of an account may also belong to the account. The
-// agent's own account counts as root, because it can run nothing as anybody else.
+// readOwned reads a crontab after checking its owner and mode. It must belong to root, the agent's
+// account or, for a user crontab, that user.
 func readOwned(path string, account *uint32) ([]byte, error) {
 	info, err := os.Lstat(path)
 	if err != nil {

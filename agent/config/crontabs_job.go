@@ -71,7 +71,7 @@ func (m *machineCrontabs) read(path, root, account string) {
 	m.jobs = append(m.jobs, jobs...)
 }
 
-// lacks remembers a missing account, whose crontab is used when it appears.
+// lacks records a missing account, so that its crontab is loaded once the account exists.
 func (m *machineCrontabs) lacks(account string) {
 	m.watch(passwdFile)
 	if !slices.Contains(m.absent, account) {

@@ -10,9 +10,8 @@ import (
 	"github.com/yacron2/yacron2/scheduler"
 )
 
-// named returns the jobs with names that no other job has: FILE:PROGRAM, and where several jobs
-// would be called so also a checksum of the command. Neither line numbers nor schedules are part
-// of a name, so that it survives most edits.
+// named assigns unique names of the form FILE:PROGRAM, with a checksum of the command on collisions.
+// Names omit line numbers and schedules, so they survive most edits.
 func (m *machineCrontabs) named(others []*scheduler.Job) []machineJob {
 	taken := make(map[string]int, len(others)+len(m.jobs))
 	for _, j := range others {
@@ -42,16 +41,14 @@ func (m *machineCrontabs) named(others []*scheduler.Job) []machineJob {
 var (
 	// commandEnd matches what separates the commands of a line for a shell.
 	commandEnd = lazyRegexp(`[;&|(){}\n]+`)
-	// plainProgram matches the names of programs that are shown. What else stands at
-	// the beginning of a command may be a secret.
+	// plainProgram matches program names that are safe to show. Other words may be secrets.
 	plainProgram = lazyRegexp(`^[A-Za-z0-9_./][A-Za-z0-9_.+/-]{0,63}$`)
-	// preparation matches commands that come before the one that a line is there for,
-	// and keyword those words before a command.
+	// preparation matches setup commands before the main one. keyword matches prefixes of a command.
 	preparation = lazyRegexp(`^(?:\[|\[\[|:|\.|cd|command|export|set|sleep|test|true|ulimit|umask|which)$`)
 	keyword     = lazyRegexp(`^(?:!|if|then|else|exec|nice|ionice|nohup|time|[A-Za-z_][A-Za-z0-9_]*=.*|-.*|[0-9]+)$`)
 )
 
-// programOf returns the name of the program that a command is probably there for.
+// programOf guesses the main program of a command line.
 func programOf(command string) string {
 	command, _, _ = strings.Cut(command, `"`) // nothing is looked for in quoted text
 	command, _, _ = strings.Cut(command, `'`)
@@ -62,7 +59,7 @@ func programOf(command string) string {
 				continue
 			}
 			if filepath.Base(word) == "run-parts" {
-				word = words[len(words)-1] // the folder says more, such as cron.daily
+				word = words[len(words)-1] // the folder is more descriptive, such as cron.daily
 			}
 			if plainProgram().MatchString(word) && !preparation().MatchString(word) {
 				return filepath.Base(word)

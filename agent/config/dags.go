@@ -50,7 +50,7 @@ func (l *loader) dagJobs(c *checker, dags *node) (jobs []rawJob) {
 		for k, task := range tasks {
 			c.path = append(c.path[:2], step{key: "tasks", index: -1}, step{index: k})
 			if own, ok := c.translated(task, taskKeys); ok {
-				job := ownPriority(taskJob(name, task, own, inherited))
+				job := convertPriority(taskJob(name, task, own, inherited))
 				l.out.job = job.get("name").text
 				c.check(job, fileKeys.key("jobs").elem)
 				jobs = append(jobs, rawJob{node: job, dag: name})

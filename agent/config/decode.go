@@ -97,7 +97,7 @@ func (l *loader) store(n *node, k *field, path string, v reflect.Value) {
 	}
 }
 
-// must reports a value that is not what its key needs.
+// must reports that a value violates the constraint described by be.
 func (l *loader) must(n *node, key, be string) {
 	l.fail(n.pos, key, spell(n, lastKey(key))+" must be "+be+", not "+quote(n.text), "")
 }

@@ -34,8 +34,7 @@ type Diagnostic struct {
 	Message  string   `json:"message"`
 	Hint     string   `json:"hint,omitempty"`   // what to write instead
 	Source   string   `json:"source,omitempty"` // the line, shortened, secrets masked
-	// More counts further jobs with the very same problem at the same place, as a
-	// bad value in the defaults of many jobs has it.
+	// More counts further jobs with the same problem at the same position, typically in their defaults.
 	More int `json:"more,omitempty"`
 
 	caret  int   // characters of Source before the caret; -1: none
@@ -119,8 +118,7 @@ func (ds Diagnostics) Error() string {
 	return strings.Join(lines, "\n")
 }
 
-// Render writes the problems for people: each with its source line, a caret under
-// the place and the hint below.
+// Render writes each problem with its source line, a caret and the hint.
 func (ds Diagnostics) Render(w io.Writer) error {
 	b := bufio.NewWriter(w)
 	for _, d := range ds {
@@ -140,8 +138,8 @@ func (ds Diagnostics) Render(w io.Writer) error {
 	return b.Flush()
 }
 
-// padding returns blanks as wide as the first n characters of line: its tabs stay
-// tabs, so that the caret stands right whatever the terminal's tab stops.
+// padding returns whitespace as wide as the first n characters of line. Tabs are kept, so that the
+// caret aligns with any tab width.
 func padding(line string, n int) string {
 	return strings.Map(func(r rune) rune {
 		if r == '\t' {
@@ -204,8 +202,8 @@ func (c *collector) add(at pos, d Diagnostic) {
 	c.list = append(c.list, d)
 }
 
-// excerpts gives the diagnostics their lines, now that all is known of these: what one
-// diagnostic takes for a secret, no other shows.
+// excerpts adds source lines to the diagnostics. It runs last, so that text masked by one diagnostic
+// is masked in all others on the same line.
 func (c *collector) excerpts() {
 	type lineOf struct {
 		src  *source

@@ -26,8 +26,8 @@ func Sums(jobs []*scheduler.Job) JobSums {
 	return sums
 }
 
-// KeySums returns the fingerprint of each key of a job.
-func KeySums(j *scheduler.Job) map[string]string {
+// keySums returns the fingerprint of each key of a job.
+func keySums(j *scheduler.Job) map[string]string {
 	c := canonicalJob(j)
 	data, _ := json.Marshal(&c) // as in JobSetID, it cannot fail
 	keys := make(map[string]json.RawMessage)
@@ -45,27 +45,27 @@ func KeySums(j *scheduler.Job) map[string]string {
 }
 
 func fingerprint(value any) string {
-	data, _ := json.Marshal(value) // as in KeySums, it cannot fail
+	data, _ := json.Marshal(value) // as in keySums, it cannot fail
 	sum := sha256.Sum256(data)
 	return hex.EncodeToString(sum[:8])
 }
 
-// JobDifferences says in which jobs a node differs from another one, which asks.
+// JobDifferences lists how this node's jobs differ from those of the requesting node.
 type JobDifferences struct {
-	Missing []string                     `json:"missing,omitempty"` // jobs that only the node has that asks
+	Missing []string                     `json:"missing,omitempty"` // jobs that only the requesting node has
 	Extra   []string                     `json:"extra,omitempty"`   // jobs that only this node has
-	Changed map[string]map[string]string `json:"changed,omitempty"` // KeySums of this node for other ones
+	Changed map[string]map[string]string `json:"changed,omitempty"` // keySums of the local jobs that differ
 }
 
-// mostDifferences bounds each part of JobDifferences.
-const mostDifferences = 50
+// maxDifferences bounds each part of JobDifferences.
+const maxDifferences = 50
 
 // Differ compares the jobs of this node with the fingerprints of another one.
 func Differ(jobs []*scheduler.Job, theirs JobSums) JobDifferences {
 	var d JobDifferences
 	ours := Sums(jobs)
 	for _, name := range slices.Sorted(maps.Keys(theirs)) {
-		if _, ok := ours[name]; !ok && len(d.Missing) < mostDifferences {
+		if _, ok := ours[name]; !ok && len(d.Missing) < maxDifferences {
 			d.Missing = append(d.Missing, name)
 		}
 	}
@@ -74,18 +74,18 @@ func Differ(jobs []*scheduler.Job, theirs JobSums) JobDifferences {
 		sum, shared := ours[j.Name]
 		switch their, known := theirs[j.Name]; {
 		case !shared:
-		case !known && len(d.Extra) < mostDifferences:
+		case !known && len(d.Extra) < maxDifferences:
 			d.Extra = append(d.Extra, j.Name)
-		case known && their != sum && len(d.Changed) < mostDifferences:
-			d.Changed[j.Name] = KeySums(j)
+		case known && their != sum && len(d.Changed) < maxDifferences:
+			d.Changed[j.Name] = keySums(j)
 		}
 	}
 	return d
 }
 
-// ChangedKeys returns the keys in which a job differs from the KeySums of another node, sorted.
+// ChangedKeys returns the keys in which a job differs from the keySums of another node, sorted.
 func ChangedKeys(j *scheduler.Job, theirs map[string]string) []string {
-	ours := KeySums(j)
+	ours := keySums(j)
 	all := maps.Clone(ours)
 	maps.Copy(all, theirs)
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(all)), func(key string) bool { return ours[key] == theirs[key] })

@@ -13,7 +13,7 @@ func TestChangedKeys(t *testing.T) {
 	theirs.CPULimit, theirs.Nice, theirs.SaveLimit = 0, 5, 10
 	want := []string{"cpuLimit", "nice", "saveLimit"}
 	for range 100 { // the result must not depend on map order
-		if got := ChangedKeys(&ours, KeySums(&theirs)); !slices.Equal(got, want) {
+		if got := ChangedKeys(&ours, keySums(&theirs)); !slices.Equal(got, want) {
 			t.Fatalf("got %v, want %v", got, want)
 		}
 	}

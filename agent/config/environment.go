@@ -19,8 +19,8 @@ type envFile struct {
 	outside bool // found in the working directory only
 }
 
-// suspects are lines of an env_file that are probably mistakes. Messages name them
-// by number alone: what stands there may be a secret.
+// suspects lists probable mistakes in an env_file. Messages give only line numbers, because the lines
+// may contain secrets.
 type suspects struct {
 	names  []int // the name is empty or holds blanks, as in: export A=b
 	quotes []int // the value is in quotes, which stay
@@ -96,7 +96,7 @@ func secretVariables(jobs []rawJob, top *node) []string {
 		}
 		for i := range n.entries {
 			e := &n.entries[i]
-			// An entry of environment, which has a key, also passes on what is no secret.
+			// Entries of environment also pass on ordinary variables, so their name decides.
 			if e.key == "fromEnvVar" && e.value.kind == scalar && e.value.text != "" &&
 				(n.get("key") == nil || secretName().MatchString(e.value.text)) {
 				names[e.value.text] = true

@@ -80,7 +80,7 @@ func (l *loader) directory(dir string) []*file {
 	return files
 }
 
-// unreadCrontab warns of a file as it comes from /etc/cron.d, whose name says nothing.
+// unreadCrontab warns of a crontab that is ignored because its name has no extension.
 func (l *loader) unreadCrontab(path string) {
 	const most = 64 << 10
 	if filepath.Ext(path) != "" {
@@ -122,8 +122,7 @@ func isCrontabName(name string) bool {
 	return lower == "crontab" || strings.HasSuffix(lower, ".crontab") || strings.HasSuffix(lower, ".cron")
 }
 
-// languageOf chooses the front end of a file by its name, else by what its first
-// line that says anything looks like.
+// languageOf selects the parser by file name or, failing that, by content.
 func languageOf(name string, text []byte) dialect {
 	if isCrontabName(name) {
 		return crontabDialect
@@ -168,7 +167,7 @@ func (l *loader) open(name string, read func(path string) ([]byte, error), faile
 	return l.readText(name, path, text)
 }
 
-// unreadable reports a file that was asked for by its own name.
+// unreadable returns a callback that reports a read error for the file.
 func (l *loader) unreadable(name string) func(reason string) {
 	return func(reason string) { l.fail(inFile(name), "", "cannot read this file: "+reason, "") }
 }
@@ -191,7 +190,7 @@ func readFile(path string) ([]byte, error) { return readfile.Regular(path, MaxFi
 // readAny also reads pipes and devices, for files that the command line names.
 func readAny(path string) ([]byte, error) { return readfile.Any(path, MaxFileSize) }
 
-// reason is the cause of a file error without the path, which stands before it.
+// reason returns the cause of a file error without the path.
 func reason(err error) string {
 	if pe, ok := errors.AsType[*fs.PathError](err); ok {
 		return pe.Err.Error()
@@ -302,17 +301,16 @@ func (l *loader) fill(f *file, root *node) {
 				l.include(f, e.value)
 			}
 		case e.key == "defaults":
-			own = ownPriority(e.value)
+			own = convertPriority(e.value)
 			c.check(own, k)
 		default:
 			if e.key == "web" {
-				e.value = ownTokens(e.value)
+				e.value = convertTokens(e.value)
 			}
 			if k == webKeys || k == clusterKeys {
 				e.value = l.expanded(e.value, k)
 			}
-			// What has a wrong form is skipped by the readers of the sections,
-			// so that the rules for the rest are still checked.
+			// The section readers skip malformed values, so the rest of the section is still validated.
 			c.check(e.value, k)
 			f.sections = append(f.sections, *e)
 		}
@@ -349,7 +347,7 @@ func (l *loader) checkJobs(c *checker, n *node, k *field) []rawJob {
 	for i, item := range n.items {
 		c.path = append(c.path[:1], step{index: i})
 		l.out.job = textOr(item.get("name"), "")
-		item = ownPriority(item)
+		item = convertPriority(item)
 		c.check(item, k.elem)
 		l.out.job = ""
 		if item.kind == mapping {

@@ -2,8 +2,7 @@ package config
 
 import "regexp"
 
-// foreignFormats are files of other programs that end up among configurations. Each of
-// their marks is an error in a configuration, so that none is taken for one of these.
+// foreignFormats detects files of other programs. No valid configuration matches these patterns.
 var foreignFormats = []struct {
 	dialect dialect
 	mark    func() *regexp.Regexp // the first group is the word to point at

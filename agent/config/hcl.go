@@ -16,9 +16,8 @@ import (
 // the text in the worst case.
 const maxHCLSize = 8 << 20
 
-// parseHCL reads one HCL file. The language is used for values only: strings, numbers,
-// lists, objects, and the functions env and file where a secret is expected. What the
-// shell means with ${ and %{ is refused with the way to escape it, never replaced.
+// parseHCL reads one HCL file. It accepts only strings, numbers, lists, objects, and the functions env
+// and file for secrets. The template sequences ${ and %{ are rejected with a hint on escaping.
 func parseHCL(src *source) (*node, Diagnostics) {
 	src.text = unixLines(src.text)
 	if ps := checkText(src); ps != nil {
@@ -63,7 +62,7 @@ type hclConverter struct {
 
 func (c *hclConverter) fail(at pos, message, hint string) {
 	if len(c.problems) < maxDiagnostics {
-		d := complaint(at, message, hint)
+		d := syntaxError(at, message, hint)
 		d.hidden = c.src.inSecret(at)
 		c.problems = append(c.problems, d)
 	}
@@ -71,13 +70,12 @@ func (c *hclConverter) fail(at pos, message, hint string) {
 
 func (c *hclConverter) pos(r hcl.Range) pos { return c.src.place(min(r.Start.Byte, len(c.src.text))) }
 
-// textOf returns the text of a range as it stands in the file.
+// textOf returns the source text of a range.
 func (c *hclConverter) textOf(r hcl.Range) string {
 	return string(c.src.text[min(r.Start.Byte, len(c.src.text)):min(r.End.Byte, len(c.src.text))])
 }
 
-// tokens refuses, before the parser sees them, templates and operators, and nesting
-// that would exhaust its stack.
+// tokens rejects templates, operators, and nesting that would overflow the parser's stack.
 func (c *hclConverter) tokens(tokens hclsyntax.Tokens) {
 	open := 0
 	for i := 0; i < len(tokens); i++ {
@@ -160,7 +158,7 @@ var looksLikeYAML = lazyRegexp(`\A(?:\x{feff})?(?:[ \t]*(?:#[^\n]*)?\r?\n)*(---|
 
 var firstSetAt = lazyRegexp(`:(\d+),\d+`)
 
-// diagnostic turns a complaint of the parser into a problem.
+// diagnostic converts and records a parser error.
 func (c *hclConverter) diagnostic(d *hcl.Diagnostic) {
 	at := pos{src: c.src}
 	if d.Subject != nil {
@@ -412,7 +410,7 @@ func (c *hclConverter) list(e *hclsyntax.TupleConsExpr, k *field, at pos) *node 
 	for _, item := range e.Exprs {
 		v := c.value(item, elem)
 		if v.kind == scalar && k.label != "" && len(elem.keys) == 1 {
-			// A list of names for elements that are nothing but their name.
+			// A block that has only a label can be written as a plain string.
 			v = &node{kind: mapping, pos: v.pos, entries: []entry{{k.label, v.pos, v}}}
 		}
 		out.items = append(out.items, v)

@@ -37,7 +37,7 @@ func (l *loader) herds(jobs []*scheduler.Job, raw []rawJob) {
 	}
 }
 
-// warnOfOwed says what jobs that make up for missed firings lose without a data directory.
+// warnOfOwed warns that chains and catch-up need a data directory.
 func (l *loader) warnOfOwed(cfg *Config, raw []rawJob) {
 	if cfg.DataDir != "" {
 		return

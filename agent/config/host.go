@@ -17,7 +17,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler/run/cgroup"
 )
 
-// Host is what a load asks of the machine it runs on.
+// Host abstracts the machine on which a configuration is loaded.
 type Host interface {
 	Hostname() (string, error)
 	// Root reports whether runs can be given another user.
@@ -49,7 +49,7 @@ type Host interface {
 	Now() time.Time
 }
 
-// System is the machine itself.
+// System is the Host for the local machine.
 type System struct{}
 
 var _ Host = System{}
@@ -75,7 +75,7 @@ func (System) Debian() bool {
 	return err == nil
 }
 
-// CronRuns looks for the process that the file of Debian's cron and cronie names.
+// CronRuns checks the PID file of Debian's cron and cronie.
 func (System) CronRuns() bool { return cronRuns("/run/crond.pid") }
 
 func cronRuns(pidFile string) bool {
@@ -157,7 +157,7 @@ func afterZoneinfo(path string) string {
 	return path
 }
 
-// loadZone loads a zone by its IANA name; paths and the pseudo name Local are none.
+// loadZone loads a zone by its IANA name. It rejects paths and Local.
 func loadZone(name string) (*time.Location, error) {
 	if name == "" || name == "Local" || strings.HasPrefix(name, "/") || strings.Contains(name, "..") || strings.Contains(name, "\\") {
 		return nil, errors.New("not the name of a time zone")

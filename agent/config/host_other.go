@@ -11,10 +11,10 @@ import (
 
 func openCrontab(path string, _ bool) (*os.File, error) { return os.Open(path) }
 
-// FileOwner knows no user IDs on this platform.
+// FileOwner returns false: this platform has no user IDs.
 func FileOwner(fs.FileInfo) (uint32, bool) { return 0, false }
 
 func linkCount(fs.FileInfo) uint64 { return 1 }
 
-// othersCanChange knows only the permissions of Unix systems.
+// othersCanChange checks nothing on this platform.
 func othersCanChange(string, fs.FileInfo, bool) (message, hint string) { return "", "" }

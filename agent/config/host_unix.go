@@ -13,9 +13,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// othersCanChange says which accounts other than root and the agent's can change a file or
-// directory, and how to prevent it; "" if there are none. With ownerOnly, only the owner
-// is looked at. Nobody can change what is mounted read-only.
+// othersCanChange describes which accounts other than root and the agent's can modify a path, with a
+// fix. It returns "" if there are none or the file system is read-only. ownerOnly ignores the mode.
 func othersCanChange(path string, info fs.FileInfo, ownerOnly bool) (message, hint string) {
 	stat, ok := info.Sys().(*syscall.Stat_t)
 	if !ok {
@@ -57,7 +56,7 @@ func groupName(id uint32) string {
 	return text
 }
 
-// openCrontab opens a file without waiting, whatever it has become since it was looked at.
+// openCrontab opens a file without blocking, even if it was replaced by a pipe after the check.
 func openCrontab(path string, followLinks bool) (*os.File, error) {
 	flags := os.O_RDONLY | syscall.O_NONBLOCK
 	if !followLinks {

@@ -38,7 +38,7 @@ func (l *loader) jobs(raw []rawJob) []*scheduler.Job {
 	return out
 }
 
-// renameHint says what to rename: jobs of a crontab are named after their file.
+// renameHint suggests a fix for a duplicate name. Crontab jobs are named after their file.
 func renameHint(name *node) string {
 	if name.src != nil && name.src.dialect == crontabDialect {
 		return "jobs of a crontab are named after their file and line: rename one of the files"
@@ -95,7 +95,7 @@ func (b *jobBuilder) build() *scheduler.Job {
 	return b.job
 }
 
-// defaultJob returns what a job is unless it says otherwise.
+// defaultJob returns a new job with the built-in defaults.
 func (l *loader) defaultJob() *scheduler.Job {
 	if l.plainJob == nil {
 		l.plainJob = &scheduler.Job{}
@@ -191,7 +191,7 @@ func (l *loader) commandOf(n *node, key string) (line string, argv []string) {
 	return "", argv
 }
 
-// noNUL refuses what no process can be given.
+// noNUL rejects NUL, which cannot be passed to a process.
 func (l *loader) noNUL(n *node, key string) {
 	if n.kind == scalar && strings.Contains(n.text, "\x00") {
 		l.fail(n.pos, key, spell(n, lastKey(key))+" holds a NUL character, which no process can be given", "")

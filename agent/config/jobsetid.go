@@ -41,8 +41,8 @@ func JobSetID(jobs []*scheduler.Job) string {
 	return jobSetScheme + ":" + hex.EncodeToString(sum[:])
 }
 
-// canonical is what a job-set id knows of a job. Its fields, their names and their
-// order are the scheme: a change of them needs a new jobSetScheme.
+// canonical is the part of a job that the job-set ID covers. Changing its fields, their names or their
+// order requires a new jobSetScheme.
 type canonical struct {
 	Name             string         `json:"name"`
 	Line             *string        `json:"line,omitempty"`
@@ -185,8 +185,8 @@ func identityText(id *scheduler.Identity) string {
 	return id.Name
 }
 
-// canonicalHooks is what a job-set id knows of a hook. A default template counts as
-// one constant, whatever its text, and of a secret only where it comes from.
+// canonicalHooks is the part of a hook that the job-set ID covers. It omits the text of default
+// templates and the values of secrets.
 type canonicalHooks struct {
 	Mail    *canonicalMail    `json:"mail"`
 	Sentry  *canonicalSentry  `json:"sentry"`

@@ -10,14 +10,14 @@ import (
 	"github.com/yacron2/yacron2/scheduler/schedule"
 )
 
-// Sources says where the configuration comes from.
+// Sources lists the inputs of Load.
 type Sources struct {
 	// Files are read in order, then Dirs. A directory is not read recursively; in it,
 	// only names that show their language are read (see the package's front ends),
 	// and names that begin with _ or . are left to includes.
 	Files []string
 	Dirs  []string
-	// Inline are texts that are no files; they are read before all others.
+	// Inline configurations are read before all files.
 	Inline []Inline
 
 	// NodeName is the name of this node if it is not the configured one.
@@ -33,12 +33,11 @@ type Sources struct {
 	// CheckTLS checks certificates and keys; nil leaves them unchecked.
 	CheckTLS CheckTLS
 
-	// Host answers questions about this machine; nil is the machine itself.
+	// Host defaults to the local machine.
 	Host Host
 }
 
-// Inline is a configuration in memory. Name is what errors call it; its ending says
-// the language, as that of a file does.
+// Inline is a configuration in memory. Name appears in errors, and its extension selects the language.
 type Inline struct{ Name, Text string }
 
 // Load reads, merges and validates a whole configuration. Config is nil if and only
@@ -147,7 +146,7 @@ func (l *loader) note(at pos, key, message, hint string) {
 	l.out.add(at, Diagnostic{Severity: Note, Key: key, Message: message, Hint: hint})
 }
 
-// inFile is the place of problems that a file has as a whole, or a path that is none.
+// inFile returns a position that refers to a whole file.
 func inFile(path string) pos { return pos{src: &source{name: path}} }
 
 // spell returns a key as the file of a node spells it.

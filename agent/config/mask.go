@@ -20,8 +20,8 @@ var (
 
 var mask = []rune("***")
 
-// secretNames are alternatives for the names of all keys that are secrets or hold some, and
-// for what they are called by mistake.
+// secretNames is a regular expression for all keys that contain secrets, and their common
+// misspellings.
 var secretNames = func() string {
 	names := []string{"authTokens", "header"}
 	for name, plain := range harmless {
@@ -33,8 +33,8 @@ var secretNames = func() string {
 	return strings.Join(names, "|")
 }()
 
-// seal is what is known to be secret in a line beyond its looks: all from a column on, and
-// every value but those of known keys.
+// seal requests extra masking of a line: everything from a column on and, if strict, all values except
+// those of known keys.
 type seal struct {
 	from   int // 0: nothing
 	strict bool
@@ -45,11 +45,11 @@ func shownBelow(key string) bool {
 	return slices.Contains([]string{"key", "name", "scope", "fromFile", "fromEnvVar", "from_file", "from_env_var"}, key)
 }
 
-// shownInBroken reports whether a key holds no secret wherever it stands. In a file that
-// cannot be parsed, all others may be names of variables.
+// shownInBroken reports whether a key is safe to show in a file that cannot be parsed. Any other key
+// may be the name of a variable.
 func shownInBroken(key string) bool { return harmless[key] }
 
-// harmless are the names that no secret has, as all languages spell them.
+// harmless is true for key names, in any language, that never contain a secret.
 var harmless = func() map[string]bool {
 	found := map[string]bool{}
 	fileKeys.visit(yamlDialect, "", func(_ string, k *field) {
@@ -123,9 +123,8 @@ func maskLine(line []rune, caret int, d dialect, shown func(key string) bool) ([
 	return out, caret + shift
 }
 
-// variableAt returns where the value of a crontab's line begins that sets a variable or
-// was meant to, else the line's length. Commands are shown: a separator belongs to one
-// if five time fields or a nickname stand before it.
+// variableAt returns the offset of the value if a crontab line looks like an assignment, otherwise the
+// line's length. A separator after five time fields or a nickname is part of a command.
 func variableAt(text string) int {
 	if loc := setenv().FindStringIndex(text); loc != nil {
 		return loc[1]
@@ -141,28 +140,28 @@ func variableAt(text string) int {
 	return len(text) - len(strings.TrimLeft(text[i+1:], " \t"))
 }
 
-// named is a key or a variable before its value. A colon is one of YAML if something
-// else than a word follows it, as in an address.
+// named matches a key or variable and its separator. A colon followed by a word, as in host:port, is
+// not a separator.
 var named = lazyRegexp(`(?:^|[\s\pZ\p{Cf}{,\[-])["']?([A-Za-z_][A-Za-z0-9_.-]*)["']?[\s\pZ\p{Cf}]*(?:(=)|(:)(?:[\s\pZ\p{Cf}"'{\[]|$))`)
 
-// blockHead is the beginning of a block of HCL: its labels are no secrets.
+// blockHead matches the start of an HCL block, whose labels are safe to show.
 var blockHead = lazyRegexp(`^\s*[A-Za-z_-]+(?:\s+"[^"]*")*\s*\{`)
 
-// sourceCall says where HCL takes a secret from.
+// sourceCall matches a call of env or file in HCL.
 var sourceCall = lazyRegexp(`^(?:env|file)\("[^"]*"\)`)
 
-// secretValues lists what to mask in a part of a line that may hold secrets under whatever
-// names: all but the keys themselves and the values of those that are shown.
+// secretValues returns the spans to mask in part of a line: everything except keys and the values for
+// which shown returns true.
 func secretValues(text string, part span, shown func(key string) bool) (spans []span) {
 	at := part.from
 	if head := blockHead().FindString(text[at:part.to]); head != "" {
 		at += len(head)
 	}
-	// between masks what stands outside of keys and their values, if it says anything.
+	// between masks letters and digits outside of keys and values.
 	between := func(to int) {
-		says := func(r rune) bool { return unicode.IsLetter(r) || unicode.IsNumber(r) }
-		if first := strings.IndexFunc(text[at:to], says); first >= 0 {
-			spans = append(spans, span{at + first, at + strings.LastIndexFunc(text[at:to], says) + 1})
+		alphanumeric := func(r rune) bool { return unicode.IsLetter(r) || unicode.IsNumber(r) }
+		if first := strings.IndexFunc(text[at:to], alphanumeric); first >= 0 {
+			spans = append(spans, span{at + first, at + strings.LastIndexFunc(text[at:to], alphanumeric) + 1})
 		}
 	}
 	for {

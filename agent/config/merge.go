@@ -1,7 +1,6 @@
 package config
 
-// merged returns what a key has when both the inherited value and the file's own are
-// given; the own one wins. Neither is changed, and what did not change is shared.
+// merged overlays own on inherited. It modifies neither and shares unchanged nodes.
 func merged(inherited, own *node, f *field) *node {
 	switch {
 	case inherited == nil:

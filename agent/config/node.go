@@ -5,7 +5,7 @@ import (
 	"unicode/utf8"
 )
 
-// kind is what a node is.
+// kind is the type of a node.
 type kind uint8
 
 const (
@@ -14,7 +14,7 @@ const (
 	list
 )
 
-// pos is a place in a file. The zero pos is no place: a built-in value.
+// pos is a position in a file. It is zero for built-in values.
 type pos struct {
 	src          *source
 	line, column int32 // from 1; column counts characters
@@ -30,7 +30,7 @@ func (p pos) moved(n int) pos {
 // once a front end has returned them, and may be shared (a YAML alias, defaults).
 type node struct {
 	kind kind
-	bad  bool // what stood here was refused already: say nothing more about it
+	bad  bool // already reported as invalid; suppresses further errors
 	pos
 	text    string  // of scalars, as written: nothing is typed before the schema does
 	entries []entry // of mappings, in order, keys unique
@@ -81,8 +81,8 @@ func (n *node) oneOrMany() []*node {
 // blank reports whether n is a scalar without text: a key with nothing behind it.
 func (n *node) blank() bool { return n.kind == scalar && n.text == "" }
 
-// at returns the place of a byte of a scalar's text, or of the scalar itself if its
-// text does not stand in the file as it is, on one line.
+// at returns the position of a byte in a scalar. If the scalar is escaped or spans lines, it returns
+// the position of the scalar.
 func (n *node) at(offset int) pos {
 	if n.src == nil || n.line == 0 || offset > len(n.text) {
 		return n.pos

@@ -17,7 +17,7 @@ const (
 	maxTagsLength = 256
 )
 
-// self is what the key nodes of a job is compared with.
+// self identifies this node for the job key nodes.
 type self struct {
 	name  string
 	tags  []string

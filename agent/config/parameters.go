@@ -6,7 +6,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler"
 )
 
-// variableName is what every shell takes for the name of a variable.
+// variableName matches portable shell variable names.
 var variableName = lazyRegexp(`^[A-Za-z_][A-Za-z0-9_]*$`)
 
 // parameters reads the variables that can be set when the job is started by hand.

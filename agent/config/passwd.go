@@ -13,11 +13,10 @@ import (
 // The binary is static and cannot load the modules by which the C library reaches LDAP or
 // SSSD, so accounts that are not in /etc/passwd and /etc/group are asked for with getent.
 
-// getentTimeout bounds one question: a directory server that is down must not stop the
-// agent.
+// getentTimeout limits one lookup, so that an unavailable directory server cannot block the agent.
 const getentTimeout = 3 * time.Second
 
-// errNoEntry is the answer of a system that has no such account or group, or no getent.
+// errNoEntry means that the account or group does not exist, or that getent is missing.
 var errNoEntry = errors.New("no such entry")
 
 // ask runs a program of the system and returns the words of its first line, cut at sep.

@@ -13,7 +13,7 @@ type fileInfo struct {
 	err  error
 }
 
-// stat looks at each path once.
+// stat is a cached os.Stat.
 func (l *loader) stat(path string) fileInfo {
 	f, ok := l.stats[path]
 	if !ok {
@@ -30,9 +30,8 @@ func (l *loader) secretFile(n *node, key string, s Secret) {
 	}
 }
 
-// privateFile warns of a file with a secret or a private key that everybody on the
-// machine can read. A file that is not there is worth a warning only where nothing else
-// will look for it before it is needed.
+// privateFile warns if a secret or key file is world-readable. If missing is true, it also warns if
+// the file is inaccessible.
 func (l *loader) privateFile(at *node, key, path string, missing bool) {
 	l.watch(path)
 	switch f := l.stat(path); {
@@ -62,9 +61,9 @@ func (l *loader) inlineSecret(src *source) {
 	}
 }
 
-// trust reports whether only root and the agent's account can change a file, or replace it
-// by way of a directory above it: the agent runs what the file says. The topmost path that
-// others can change gets a warning. In a directory that is listed, new files count too.
+// trust reports whether only root and the agent's account can modify a file or its parent directories.
+// This matters because the agent runs the file's commands. It warns about the topmost unsafe path. If
+// listed is true, the right to create files in the directory also counts.
 func (l *loader) trust(path string, listed bool) bool {
 	if safe, known := l.trusted[path]; known {
 		return safe

@@ -9,7 +9,7 @@ type Key struct {
 	// Block is the HCL block that stands for the mapping, or for one element of the
 	// list; Label is the key that the block's label holds. Both may be "".
 	Block, Label string
-	// Pairs says that HCL writes the list of keys and values as names = values.
+	// Pairs is true if HCL writes the list of keys and values as name = value.
 	Pairs bool
 
 	Type     string  // for people, e.g. "whole number"
@@ -38,7 +38,7 @@ func (f *field) describeKeys() []Key {
 	return append(append(keys, f.elem.describeKeys()...), f.other.describeKeys()...)
 }
 
-// typeName says what a value of the field is.
+// typeName returns the type shown in the reference.
 func (f *field) typeName() string {
 	switch {
 	case f.kind == enumKind:

@@ -126,8 +126,7 @@ func (l *loader) sentry(key string, n *node) *report.Sentry {
 	return s
 }
 
-// extraValue types an extra value by its look: only what loses nothing by it becomes a
-// number or a truth value.
+// extraValue converts text to an integer or a boolean if that is lossless.
 func extraValue(text string) any {
 	if v, err := strconv.ParseInt(text, 10, 64); err == nil && strconv.FormatInt(v, 10) == text {
 		return v
@@ -187,7 +186,7 @@ func isHTTP(address string) bool {
 	return err == nil && (u.Scheme == "http" || u.Scheme == "https") && u.Host != ""
 }
 
-// healthchecks reads the check that a key of in names.
+// healthchecks reads a Healthchecks block. in is the schema of its parent.
 func (l *loader) healthchecks(key string, in *field, n *node) *report.Healthchecks {
 	if n == nil || n.kind != mapping {
 		return nil

@@ -52,8 +52,7 @@ func parseFloat(text string) (float64, bool) {
 	return f, true
 }
 
-// forever is what an endless or absurdly long duration becomes: far enough, and safe
-// to add to any instant.
+// forever caps durations, so that adding one to a time cannot overflow.
 const forever = 100 * 365 * 24 * time.Hour
 
 // seconds turns a number of seconds into a duration, rounding up to a nanosecond so

@@ -10,8 +10,8 @@ import (
 // scatteredField is H, H(10-29) or H/15.
 var scatteredField = lazyRegexp(`^H(?:\((\d+)-(\d+)\))?(?:/(\d+))?$`)
 
-// scattered replaces each field H of a schedule by a number that belongs to the job: the same on all nodes and at
-// all times, and for most other jobs another one. Fields of another form stay as they are.
+// scattered replaces each H in a schedule by a value derived from a hash of the job name, so all nodes
+// get the same result.
 func scattered(text, job string) string {
 	if job == "" || !strings.Contains(text, "H") {
 		return text

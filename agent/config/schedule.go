@@ -75,15 +75,15 @@ func (b *jobBuilder) oneSchedule(n *node) (*schedule.Schedule, string) {
 		}
 		b.warn(n.pos, "schedule", w, "")
 	}
-	b.neverAgain(n, s)
+	b.warnNeverFires(n, s)
 	fields := strings.Fields(text)
 	b.scheduleNotes(n, fields)
 	return s, strings.Join(fields, " ")
 }
 
-// neverAgain warns of a schedule whose firings are all in the past, or stand at times
-// that the clocks of its zone never show.
-func (b *jobBuilder) neverAgain(n *node, s *schedule.Schedule) {
+// warnNeverFires warns of a schedule whose firings are all in the past, or at times that do not exist in
+// its zone.
+func (b *jobBuilder) warnNeverFires(n *node, s *schedule.Schedule) {
 	loc := b.job.Location
 	if loc == nil || !s.NeverFires(b.now, loc) || s.NeverFires(time.Time{}, time.UTC) && len(s.Warnings()) > 0 {
 		return // it fires again, or the schedule's own warning says that no date matches
@@ -145,7 +145,7 @@ func fieldNoun(key string) string {
 	return key
 }
 
-// quotationMarks are what people put around values, and word processors in their place.
+// quotationMarks are plain and typographic quotes.
 const quotationMarks = `"'“”„‟‘’‚‛«»`
 
 // scheduleError reports a malformed schedule at the field that is wrong.

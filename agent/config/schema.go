@@ -61,7 +61,7 @@ type field struct {
 	pairs        bool // a list of {key, value} that HCL writes as an object
 	seconds      bool // a number of seconds
 
-	aliases []string // names that other programs have for it; they are no keys here
+	aliases []string // names in other programs, used only for suggestions
 
 	fallback *string // the value if the key is absent; nil: none, or not one text
 	implied  bool    // a mapping that is in effect with its fallbacks even if absent
@@ -74,15 +74,15 @@ type field struct {
 	page Doc
 }
 
-// Doc is what the reference page says of a key beyond its type and default.
+// Doc is the reference documentation of a key, except its type and default.
 type Doc struct {
 	About  string
 	Limits string // allowed values, beyond what the type implies
-	Absent string // what holds without the key, where that is no single value
+	Absent string // describes a default that is not a single value
 	ID     string // of jobs: part of the job-set id; "" is yes
 }
 
-// mergeRule says what becomes of a key that both defaults and job have.
+// mergeRule determines how a job's value is combined with that of the defaults.
 type mergeRule uint8
 
 const (
@@ -224,7 +224,7 @@ func (f *field) listElem() *field {
 	return freeValue
 }
 
-// freeValue stands for a value without a schema of its own.
+// freeValue is the schema that accepts any value.
 var freeValue = anything("")
 
 // visit calls what for each key below f, with its path as files of the given language spell it.
@@ -257,7 +257,7 @@ func (f *field) keyNames(d dialect) (names []string) {
 	return names
 }
 
-// noun names what a value of the field is, for messages.
+// noun returns the field's type for messages.
 func (f *field) noun() string {
 	switch f.kind {
 	case enumKind:
@@ -268,7 +268,8 @@ func (f *field) noun() string {
 	return kindNames[f.kind].message
 }
 
-// numbers names the numbers that are in range, with what stands before a lower bound.
+// numbers describes the allowed range. above and least prefix an exclusive and an inclusive lower
+// bound.
 func (f *field) numbers(above, least string) string {
 	plain := func(v float64) string { return strconv.FormatFloat(v, 'f', -1, 64) }
 	switch {

@@ -44,8 +44,8 @@ func (s *source) inSecret(at pos) bool {
 	return secretWord().MatchString(before) || s.belowSecret(int(at.line))
 }
 
-// belowSecret reports whether a line stands below such a key, as far as indentation or
-// braces tell: the file may be too broken to know more.
+// belowSecret reports whether a line is nested under a secret key. It uses only indentation and
+// braces, because the file may not parse.
 func (s *source) belowSecret(line int) bool {
 	const most = 2000 // lines to look back
 	switch s.dialect {
@@ -57,7 +57,7 @@ func (s *source) belowSecret(line int) bool {
 			if d < 0 || d >= depth {
 				continue
 			}
-			// What stands behind a dash is indented more than the dash.
+			// A key after a dash is nested deeper than the dash.
 			key := 2 * (len(text) - len(strings.TrimLeft(text, " -")))
 			if m := parentKey().FindStringSubmatch(text); m != nil && depth > key && secretParent().MatchString(m[1]) {
 				return true
@@ -81,8 +81,8 @@ func (s *source) belowSecret(line int) bool {
 	return false
 }
 
-// yamlDepth orders lines by their indentation, a dash below the key at the same place. It
-// is negative for lines that say nothing.
+// yamlDepth ranks lines by indentation. A dash ranks deeper than a key in the same column. Blank lines
+// and comments return -1.
 func yamlDepth(text string) int {
 	body := strings.TrimLeft(text, " ")
 	switch {

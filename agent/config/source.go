@@ -83,8 +83,7 @@ func (s *source) line(n int) string {
 	return string(line)
 }
 
-// decodeUTF16 returns a text in UTF-8 if its byte-order mark says that it is UTF-16, as
-// Windows programs write it; else the text itself.
+// decodeUTF16 converts text with a UTF-16 byte-order mark to UTF-8. Other text is returned unchanged.
 func decodeUTF16(text []byte) []byte {
 	var order binary.ByteOrder
 	switch {

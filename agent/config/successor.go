@@ -10,9 +10,7 @@ import (
 // Configurations of yacron2 1.2.10 and of its successor, cronstable, have keys that this
 // program calls by another name, which are translated here, and keys that it lacks.
 
-// insteadOf says what to use in place of a key that this program lacks. Rows are named by
-// the key and the one above it; "jobs" stands for defaults too. A row goes when the schema
-// gets its key.
+// insteadOf maps unsupported keys, as parent.key, to a migration hint. "jobs" also covers defaults.
 var insteadOf = map[string]string{
 	"jobs.concurrencyScope":      "remove it: with an elected leader, concurrencyPolicy covers the previous leader's runs too",
 	"jobs.priority":              "write either nice, such as nice: 10, or one of idle, below-normal, normal, above-normal and high",
@@ -55,7 +53,7 @@ var insteadOf = map[string]string{
 	"cluster.observability": "remove it: every node has its own metrics",
 }
 
-// insteadOfKey returns the row of the key that a path ends in.
+// insteadOfKey returns the migration hint for a path, or "".
 func insteadOfKey(path []step) string {
 	var keys []string
 	for _, s := range path {
@@ -69,9 +67,9 @@ func insteadOfKey(path []step) string {
 
 var niceOfPriority = map[string]string{"idle": "19", "below-normal": "10", "normal": "0", "above-normal": "-5", "high": "-10"}
 
-// ownPriority returns a job or defaults with priority written as nice. An unknown priority, or
+// convertPriority returns a job or defaults with priority written as nice. An unknown priority, or
 // one beside nice, stays and is reported by the checks.
-func ownPriority(job *node) *node {
+func convertPriority(job *node) *node {
 	nice, known := niceOfPriority[textOr(job.get("priority"), "")]
 	if !known || job.get("nice") != nil {
 		return job
@@ -86,9 +84,9 @@ func ownPriority(job *node) *node {
 // stateKeys is what a section `state` may hold: its path is our dataDir.
 var stateKeys = object("state", text("path").need())
 
-// ownTokens returns a web section whose authTokens are written as tokens. What has another
+// convertTokens returns a web section whose authTokens are written as tokens. What has another
 // form than that of authTokens stays as it is, and is reported by the checks.
-func ownTokens(web *node) *node {
+func convertTokens(web *node) *node {
 	theirs := web.get("authTokens")
 	if theirs == nil || theirs.kind != list || web.get("tokens") != nil {
 		return web
@@ -98,14 +96,14 @@ func ownTokens(web *node) *node {
 	tokens := &node{kind: list, pos: theirs.pos}
 	labels := map[string]bool{}
 	for i, item := range theirs.items {
-		tokens.items = append(tokens.items, ownToken(item, i, labels))
+		tokens.items = append(tokens.items, convertToken(item, i, labels))
 	}
 	i := slices.IndexFunc(out.entries, func(e entry) bool { return e.key == "authTokens" })
 	out.entries[i] = entry{"tokens", out.entries[i].pos, tokens}
 	return &out
 }
 
-func ownToken(theirs *node, index int, labels map[string]bool) *node {
+func convertToken(theirs *node, index int, labels map[string]bool) *node {
 	if theirs.kind != mapping {
 		return theirs
 	}
@@ -117,8 +115,8 @@ func ownToken(theirs *node, index int, labels map[string]bool) *node {
 			if !labels[e.value.text] { // they need not differ there
 				name = e.value.text
 			}
-		case e.key == "scopes" && ownScope(e.value) != "":
-			own.entries = append(own.entries, textEntry("scope", e.value.pos, string(ownScope(e.value))))
+		case e.key == "scopes" && convertScope(e.value) != "":
+			own.entries = append(own.entries, textEntry("scope", e.value.pos, string(convertScope(e.value))))
 		default:
 			own.entries = append(own.entries, e)
 		}
@@ -128,8 +126,8 @@ func ownToken(theirs *node, index int, labels map[string]bool) *node {
 	return own
 }
 
-// ownScope returns the scope with the rights of theirs, "" if they are none.
-func ownScope(theirs *node) Scope {
+// convertScope converts a list of cronstable scopes. It returns "" if the list is invalid.
+func convertScope(theirs *node) Scope {
 	scope := Scope("")
 	if theirs.kind != list {
 		return scope

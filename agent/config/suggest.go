@@ -39,7 +39,7 @@ func didYouMean(word string, candidates []string, fallback string) string {
 	return fallback
 }
 
-// separators are what people mix up between the parts of a name.
+// separators removes word separators, which suggestions ignore.
 var separators = strings.NewReplacer("_", "", "-", "", " ", "")
 
 func plainWord(s string) string { return separators.Replace(strings.ToLower(s)) }

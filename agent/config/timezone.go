@@ -37,9 +37,8 @@ func (l *loader) localZone() zone {
 	return *l.local
 }
 
-// zone decides the zone of a job: its timezone, else UTC, else the local one. The
-// local one becomes a name here, because a firing must be the same instant on every
-// node, and nodes can tell only by name that they mean the same zone.
+// zone sets a job's zone: its timezone, else UTC, else the local zone. The local zone is resolved to a
+// name, so that nodes can compare it.
 func (b *jobBuilder) zone() {
 	j := b.job
 	if n := b.all.get("timezone"); n != nil {
@@ -81,7 +80,7 @@ func (b *jobBuilder) zone() {
 // zoneHint proposes a zone for a misspelt name.
 func zoneHint(name string) string {
 	if m := zoneOffset().FindStringSubmatch(name); m != nil {
-		// The signs of these names are those of POSIX: what is to be added for UTC.
+		// Etc/GMT names use POSIX signs, which are inverted.
 		fixed := "Etc/GMT" + map[string]string{"+": "-", "-": "+"}[m[1]] + m[2]
 		if _, err := loadZone(fixed); err == nil {
 			return "write an IANA name like Europe/Berlin, or " + fixed + " for a fixed offset"

@@ -9,17 +9,16 @@ import (
 	"github.com/yacron2/yacron2/scheduler/schedule"
 )
 
-// trialKeys are the keys of a job that say when it fires.
+// trialKeys are the job keys that define a schedule.
 var trialKeys = object("", jobKeys.key("schedule"), jobKeys.key("timezone"), jobKeys.key("utc"), jobKeys.key("dayMatch"))
 
-// Given is one key with its text, both as somebody has typed them.
+// Given is a key and its value, as entered by the user.
 type Given struct{ Key, Text string }
 
-// Try reads what a job would say of its schedule, exactly as Load reads it: schedule, or
-// the keys of its map form each by itself (minute to year), and timezone, utc and
-// dayMatch. Of the job that it returns only Schedule, ScheduleText, DayMatch, UTC,
-// Timezone and Location mean anything; it is nil if and only if the diagnostics have
-// errors. Their File is the key whose text is meant. A nil host is the machine itself.
+// Try parses a schedule as Load does. It accepts schedule or the keys of its map form, and timezone,
+// utc and dayMatch. Only Schedule, ScheduleText, DayMatch, UTC, Timezone and Location of the result
+// are meaningful; it is nil if and only if there are errors. The File of a diagnostic is the affected
+// key. A nil host is the local machine.
 func Try(given []Given, host Host) (*scheduler.Job, Diagnostics) {
 	t := trial{loader: newLoader(Sources{Host: host}), all: &node{kind: mapping}}
 	for _, g := range given {
@@ -41,7 +40,7 @@ func Try(given []Given, host Host) (*scheduler.Job, Diagnostics) {
 	return job, t.out.result(pos{})
 }
 
-// trial is what Try collects.
+// trial is the state of one Try.
 type trial struct {
 	*loader
 	all    *node // as a job's mapping

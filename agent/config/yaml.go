@@ -21,14 +21,14 @@ const (
 	maxValues   = 2 << 20  // values of one file, and values that its aliases expand to
 )
 
-// complaint is an error in a file that cannot be read as a whole.
-func complaint(at pos, message, hint string) Diagnostic {
+// syntaxError returns an error that prevents a file from being parsed.
+func syntaxError(at pos, message, hint string) Diagnostic {
 	return Diagnostic{Severity: Error, Message: message, Hint: hint, at: at, strict: true}
 }
 
-// problems is one complaint as the whole result.
+// problems returns a list of one syntax error.
 func problems(at pos, message, hint string) Diagnostics {
-	return Diagnostics{complaint(at, message, hint)}
+	return Diagnostics{syntaxError(at, message, hint)}
 }
 
 // parseYAML reads one YAML document. It returns nil without problems for a file that
@@ -72,7 +72,7 @@ func parseYAML(src *source) (*node, Diagnostics) {
 	return n, c.problems
 }
 
-// checkText refuses what no front end can read: too much, or not text.
+// checkText rejects invalid UTF-8, control characters and files with too many values.
 func checkText(src *source) Diagnostics {
 	text := src.text
 	if !utf8.Valid(text) {
@@ -110,7 +110,7 @@ func yamlProblem(src *source, err error) Diagnostic {
 func explainYAML(src *source, err error) Diagnostic {
 	var le *yaml.LoadError
 	if !errors.As(err, &le) {
-		return complaint(pos{src: src}, "not YAML: "+err.Error(), "")
+		return syntaxError(pos{src: src}, "not YAML: "+err.Error(), "")
 	}
 	at := pos{src, int32(le.Mark.Line), int32(le.Mark.Column)}
 	if strings.HasPrefix(le.ContextMsg, "while scanning an alias") || strings.HasPrefix(le.ContextMsg, "while scanning a quoted scalar") {
@@ -128,43 +128,43 @@ func explainYAML(src *source, err error) Diagnostic {
 	switch {
 	case strings.HasPrefix(indented, "\t") && (strings.HasPrefix(rest, "\t") || strings.Contains(le.Message, "tab")):
 		at.column = int32(len(line)-len(indented)) + 1
-		return complaint(at, "a tab indents this line", "indent with spaces: YAML does not allow tabs here")
+		return syntaxError(at, "a tab indents this line", "indent with spaces: YAML does not allow tabs here")
 	case strings.HasPrefix(rest, "*"):
 		if i := strings.IndexByte(line, '*'); i >= 0 { // an alias may end before what is wrong
 			at.column = int32(utf8.RuneCountInString(line[:i])) + 1
 		}
-		return complaint(at, "a value that begins with * is an alias in YAML", "put it in quotes, e.g. \"* * * * *\"")
+		return syntaxError(at, "a value that begins with * is an alias in YAML", "put it in quotes, e.g. \"* * * * *\"")
 	case strings.HasPrefix(le.Message, "unknown anchor"):
-		return complaint(at, le.Message, "define it above with &, or put the value in quotes")
+		return syntaxError(at, le.Message, "define it above with &, or put the value in quotes")
 	case strings.HasPrefix(rest, "@"), strings.HasPrefix(rest, "%"), strings.HasPrefix(rest, "`"):
-		return complaint(at, "a value cannot begin with "+rest[:1]+" in YAML", "put it in quotes")
+		return syntaxError(at, "a value cannot begin with "+rest[:1]+" in YAML", "put it in quotes")
 	}
-	if odd, name := oddBlank(src, at.line); name != "" {
-		return complaint(odd, "a "+name+" stands here, which looks like a space and is none", "replace it by a plain space, or remove it")
+	if odd, name := unicodeSpace(src, at.line); name != "" {
+		return syntaxError(odd, "a "+name+" stands here, which looks like a space and is none", "replace it by a plain space, or remove it")
 	}
 	switch {
 	case strings.HasPrefix(le.Message, "mapping values are not allowed"):
-		return complaint(at, "a key is not expected here", "check the indentation, or put a value that holds \": \" in quotes")
+		return syntaxError(at, "a key is not expected here", "check the indentation, or put a value that holds \": \" in quotes")
 	case strings.HasPrefix(le.Message, "did not find expected key"), strings.HasPrefix(le.Message, "did not find expected '-' indicator"),
 		strings.HasPrefix(le.Message, "did not find expected <document start>"):
-		return complaint(at, "this line does not belong to what stands above it", "check the indentation and the quotes of the lines before")
+		return syntaxError(at, "this line does not belong to what stands above it", "check the indentation and the quotes of the lines before")
 	case strings.HasPrefix(le.ContextMsg, "while scanning a quoted scalar") && strings.Contains(le.Message, "end of stream"):
-		return complaint(at, "this quote is never closed", "close it")
+		return syntaxError(at, "this quote is never closed", "close it")
 	case strings.HasPrefix(le.Message, "found unknown escape character"):
-		return complaint(at, "unknown escape sequence in a string in double quotes", "write \\\\ for a backslash, or use single quotes")
+		return syntaxError(at, "unknown escape sequence in a string in double quotes", "write \\\\ for a backslash, or use single quotes")
 	case strings.Contains(le.Message, "incompatible YAML document"):
-		return complaint(at, "this %YAML directive is not supported", "remove the line")
+		return syntaxError(at, "this %YAML directive is not supported", "remove the line")
 	}
 	message := le.Message
 	if le.ContextMsg != "" {
 		message = le.ContextMsg + ": " + message
 	}
-	return complaint(at, message, "")
+	return syntaxError(at, message, "")
 }
 
-// oddBlank looks in a line and the one above it for what editors and web pages put in the
-// place of a space, and YAML takes for a letter.
-func oddBlank(src *source, line int32) (at pos, name string) {
+// unicodeSpace finds a Unicode space or format character in a line or the one above. YAML does not treat
+// these as whitespace.
+func unicodeSpace(src *source, line int32) (at pos, name string) {
 	for _, n := range []int32{line - 1, line} {
 		for i, r := range []rune(src.line(int(n))) {
 			if r > '~' && (unicode.Is(unicode.Zs, r) || unicode.Is(unicode.Cf, r)) {
@@ -185,7 +185,7 @@ type yamlConverter struct {
 	sizes    map[*yaml.Node]int // values that an anchored node expands to
 	expanded int
 	tooLarge bool
-	broken   bool // the tree lacks parts: checking it would say wrong things
+	broken   bool // the tree is incomplete and must not be validated
 }
 
 // maxDepth bounds the nesting of a file; the schema needs six levels.
@@ -193,7 +193,7 @@ const maxDepth = 100
 
 func (c *yamlConverter) fail(n *yaml.Node, message, hint string) {
 	if len(c.problems) < maxDiagnostics {
-		c.problems = append(c.problems, complaint(c.pos(n), message, hint))
+		c.problems = append(c.problems, syntaxError(c.pos(n), message, hint))
 	}
 }
 

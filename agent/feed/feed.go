@@ -12,10 +12,10 @@ import (
 	"github.com/yacron2/yacron2/api"
 )
 
-// Feed is a ring buffer of messages. Each reader has a position of its own in it, so that a
-// slow reader delays nobody: it loses the oldest messages and learns how many.
+// Feed is a ring buffer of messages. Each reader has its own cursor, so a slow reader blocks no
+// others. It loses the oldest messages and receives their count.
 type Feed struct {
-	epoch string // first part of the IDs: tells those of this process from those of others
+	epoch string // ID prefix, unique to this process
 	size  uint64
 
 	mu   sync.Mutex
@@ -65,9 +65,9 @@ type Reader struct {
 	cursor uint64 // number of the next message to look at
 }
 
-// Reader returns a reader of the messages that wants accepts. It begins after the message
-// with the ID after. If that is "", it begins with the last so many messages that are kept.
-// known is false if the ID is not of this feed: then it is unknown what the reader missed.
+// Reader returns a reader of the messages that wants accepts. It starts after the message with the ID
+// after or, if that is "", with up to last buffered messages. known is false if the ID is not from
+// this feed, so messages may have been missed.
 func (f *Feed) Reader(wants func(*Message) bool, after string, last int) (r *Reader, known bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

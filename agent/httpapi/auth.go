@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// A scope says what a token may do.
+// scope is the permission level of a token.
 type scope int
 
 const (
@@ -43,13 +43,11 @@ type guard struct {
 	foreign  *http.CrossOriginProtection
 	next     http.Handler
 
-	// life ends when other tokens take effect, and with it the streams that were opened
-	// with the old ones.
+	// life is cancelled when the tokens change, which closes the streams opened with the old ones.
 	life context.Context
 	end  context.CancelFunc
 }
 
-// newGuard returns a guard of next.
 func newGuard(tokens []token, hosts *hostNames, open []string, failures *failureLimit, next http.Handler) *guard {
 	g := &guard{tokens: tokens, hosts: hosts, open: open, failures: failures, foreign: http.NewCrossOriginProtection(), next: next}
 	g.life, g.end = context.WithCancel(context.Background())

@@ -17,20 +17,19 @@ import (
 
 // Limits of a calendar.
 const (
-	defaultDays  = 7
-	mostDays     = 31
-	mostDaily    = 24     // firings of a job; with more it is left out
-	mostCalendar = 10_000 // firings in all
+	defaultDays = 7
+	maxDays     = 31
+	maxDaily    = 24     // firings of a job; with more it is left out
+	maxCalendar = 10_000 // firings in all
 )
 
-// calendar lists what is due in the coming days by the schedules alone: as a calendar for other
-// programs, or in JSON for clients that ask for that.
+// calendar serves the scheduled firings of the coming days as iCalendar or JSON.
 func (h *handler) calendar(w http.ResponseWriter, r *http.Request) {
 	query := r.URL.Query()
 	days, err := defaultDays, error(nil)
 	if text := query.Get("days"); text != "" {
-		if days, err = strconv.Atoi(text); err != nil || days < 1 || days > mostDays {
-			h.refuse(w, r, http.StatusBadRequest, "days must be a number from 1 to "+strconv.Itoa(mostDays))
+		if days, err = strconv.Atoi(text); err != nil || days < 1 || days > maxDays {
+			h.refuse(w, r, http.StatusBadRequest, "days must be a number from 1 to "+strconv.Itoa(maxDays))
 			return
 		}
 	}
@@ -72,7 +71,7 @@ func calendarOf(jobs []*scheduler.Job, match string, from, to time.Time) api.Cal
 		frequent := false
 		for at := j.Schedule.Next(from, j.Location); !at.IsZero() && !at.After(to) && !frequent; at = j.Schedule.Next(at, j.Location) {
 			due = append(due, api.CalendarFiring{Job: j.Name, At: api.At(at)})
-			frequent = len(due) > mostDaily && at.Sub(due[len(due)-1-mostDaily].At.Time) < 24*time.Hour
+			frequent = len(due) > maxDaily && at.Sub(due[len(due)-1-maxDaily].At.Time) < 24*time.Hour
 		}
 		if frequent {
 			c.Frequent = append(c.Frequent, j.Name)
@@ -81,8 +80,8 @@ func calendarOf(jobs []*scheduler.Job, match string, from, to time.Time) api.Cal
 		}
 	}
 	slices.SortStableFunc(c.Firings, func(a, b api.CalendarFiring) int { return a.At.Compare(b.At.Time) })
-	if len(c.Firings) > mostCalendar {
-		c.Firings, c.Truncated = c.Firings[:mostCalendar], true
+	if len(c.Firings) > maxCalendar {
+		c.Firings, c.Truncated = c.Firings[:maxCalendar], true
 	}
 	return c
 }

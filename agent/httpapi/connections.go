@@ -12,15 +12,15 @@ import (
 
 // Limits of the open connections.
 const (
-	mostConnections   = 4096
-	fewestConnections = 64
+	maxConnections = 4096
+	minConnections = 64
 	// descriptorShare: at most a quarter of the file descriptors, since jobs and cluster
 	// need some too.
 	descriptorShare = 4
 )
 
 func connectionLimit() int {
-	return max(fewestConnections, min(mostConnections, descriptorLimit()/descriptorShare))
+	return max(minConnections, min(maxConnections, descriptorLimit()/descriptorShare))
 }
 
 // connections limits how many connections are open on all addresses. Beyond the limit it closes
@@ -40,7 +40,7 @@ func newConnections(log hclog.Logger, limit int) *connections {
 	return &connections{log: log, limit: limit, open: make(map[net.Conn]*list.Element)}
 }
 
-// changed has the form of http.Server.ConnState.
+// changed is the http.Server.ConnState callback.
 func (c *connections) changed(conn net.Conn, state http.ConnState) {
 	if victim := c.track(conn, state); victim != nil {
 		if t, ok := victim.(*tls.Conn); ok {

@@ -22,7 +22,6 @@ func dashboardPaths() []string {
 	return paths
 }
 
-// dashboardOn reports whether the configuration wants the dashboard served.
 func (h *handler) dashboardOn() bool { return h.web().UI }
 
 func (h *handler) dashboard(w http.ResponseWriter, r *http.Request) { h.serveFile(w, r, ui.Index) }

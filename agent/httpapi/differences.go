@@ -11,15 +11,15 @@ import (
 	"github.com/yacron2/yacron2/scheduler"
 )
 
-// mostCompared limits how many nodes are compared. Further nodes usually differ for the same reason.
-const mostCompared = 10
+// maxCompared limits how many nodes are compared. Further nodes usually differ for the same reason.
+const maxCompared = 10
 
 // differences serves the differing jobs of each node whose job set is not the same as this node's.
 func (h *handler) differences(w http.ResponseWriter, r *http.Request) {
 	var nodes []string
 	if view := h.view(); view != nil {
 		for _, p := range view.Peers() {
-			if p.Status.Fresh() && p.JobSetID != "" && p.JobSetID != view.JobSetID() && len(nodes) < mostCompared {
+			if p.Status.Fresh() && p.JobSetID != "" && p.JobSetID != view.JobSetID() && len(nodes) < maxCompared {
 				nodes = append(nodes, p.NodeName)
 			}
 		}

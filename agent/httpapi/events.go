@@ -16,7 +16,7 @@ import (
 // eventsKept is how many of the newest events are kept.
 const eventsKept = 4096
 
-// Events turns what happens in the agent into events of the API, and keeps the newest.
+// Events converts agent events to API events and buffers the newest.
 type Events struct {
 	node  func() string
 	feed  *feed.Feed
@@ -67,18 +67,18 @@ func (e *Events) Observe(event scheduler.Event) {
 	if event.Missed != nil {
 		out.Missed = new(apiMissed(*event.Missed))
 	}
-	e.tell(out)
+	e.publish(out)
 }
 
-// newsAge is the maximum age of a remote record that produces an event. A node that reconnects receives
+// maxEventAge is the maximum age of a remote record that produces an event. A node that reconnects receives
 // all the old records that it missed.
-const newsAge = time.Minute
+const maxEventAge = time.Minute
 
 // Learnt adds events for the records of other nodes, for clients with cluster scope.
 func (e *Events) Learnt(news []history.Entry) {
 	for i := range news {
-		event, ok := learnt(&news[i])
-		if ok && time.Since(event.At.Time) < newsAge {
+		event, ok := remoteEvent(&news[i])
+		if ok && time.Since(event.At.Time) < maxEventAge {
 			e.feed.Add(feed.Message{Kind: event.Kind, Job: event.Job, Elsewhere: true, JSON: feed.JSON(&event)})
 		}
 	}
@@ -87,7 +87,7 @@ func (e *Events) Learnt(news []history.Entry) {
 // Paused adds events for new decisions on the pauses of all nodes.
 func (e *Events) Paused(news []history.ClusterPause) {
 	for _, p := range news {
-		if time.Since(p.Since) < newsAge {
+		if time.Since(p.Since) < maxEventAge {
 			e.PauseChanged(p.Pause, p.Over)
 		}
 	}
@@ -102,11 +102,11 @@ func (e *Events) PauseChanged(p history.Pause, over bool) {
 	if !p.Pattern {
 		event.Job = p.Job
 	}
-	e.tell(event)
+	e.publish(event)
 }
 
-// learnt returns the event for a record of another node; false if there is none.
-func learnt(n *history.Entry) (api.Event, bool) {
+// remoteEvent returns the event for a record of another node; false if there is none.
+func remoteEvent(n *history.Entry) (api.Event, bool) {
 	switch r := n.Run; {
 	case n.Missed != nil:
 		m := apiMissed(*n.Missed)
@@ -128,7 +128,7 @@ func learnt(n *history.Entry) (api.Event, bool) {
 	}
 }
 
-func (e *Events) tell(event api.Event) {
+func (e *Events) publish(event api.Event) {
 	event.Node = e.node()
 	e.feed.Add(feed.Message{Kind: event.Kind, Job: event.Job, JSON: feed.JSON(&event)})
 }
@@ -141,7 +141,7 @@ func (e *Events) ViewChanged() {
 	at := api.At(time.Now())
 	if role := roleOf(view, failure); !reflect.DeepEqual(role, e.role) {
 		e.role = role
-		e.tell(api.Event{Kind: api.EventRole, At: at, Role: &role})
+		e.publish(api.Event{Kind: api.EventRole, At: at, Role: &role})
 	}
 	before := e.members
 	e.members = make(map[string]api.Member)
@@ -157,7 +157,7 @@ func (e *Events) ViewChanged() {
 		// Error text and clock skew change constantly, so they do not trigger events.
 		if old, ok := before[p.Host]; !ok || old.Status != m.Status || old.NodeName != m.NodeName || old.Stopping != m.Stopping ||
 			clockOff(&old) != clockOff(&m) {
-			e.tell(api.Event{Kind: api.EventMember, At: at, Member: &m})
+			e.publish(api.Event{Kind: api.EventMember, At: at, Member: &m})
 		}
 	}
 }
@@ -188,5 +188,5 @@ func (e *Events) Reloaded(status LoadStatus, cfg *config.Config) {
 	if status.Failure != nil {
 		out.State, out.Errors = api.ConfigFailed, max(out.Errors, 1)
 	}
-	e.tell(api.Event{Kind: api.EventReload, At: api.At(status.At), Reload: out})
+	e.publish(api.Event{Kind: api.EventReload, At: api.At(status.At), Reload: out})
 }

@@ -64,10 +64,10 @@ func (f eventFilter) wants(m *feed.Message) bool {
 	return (f.cluster || !m.Elsewhere) && (f.job == "" || f.job == m.Job) && (f.kinds == nil || slices.Contains(f.kinds, m.Kind))
 }
 
-// follow sends the messages of a feed until the client has gone, and returns why. inPlace
-// returns the message that replaces lost ones; lost is 0 if their number is unknown. The stream
-// begins with such a message if known is false.
-func (s *eventStream) follow(reader *feed.Reader, known bool, inPlace func(lost int) feed.Message) error {
+// follow sends the messages of a feed until the stream ends. placeholder returns a placeholder for lost
+// messages; lost is 0 if their number is unknown. If known is false, the stream starts with a
+// placeholder.
+func (s *eventStream) follow(reader *feed.Reader, known bool, placeholder func(lost int) feed.Message) error {
 	s.begin()
 	pause := time.NewTimer(0)
 	defer pause.Stop()
@@ -76,7 +76,7 @@ func (s *eventStream) follow(reader *feed.Reader, known bool, inPlace func(lost 
 	var list []feed.Message
 	for {
 		if gap {
-			list = slices.Insert(list, 0, inPlace(lost))
+			list = slices.Insert(list, 0, placeholder(lost))
 		}
 		for _, m := range list {
 			data, err := m.JSON()

@@ -11,8 +11,7 @@ import (
 	"golang.org/x/time/rate"
 )
 
-// How often a client may present a wrong token: some at once, since a deployment may roll
-// out a new one, and then one a second.
+// Rate limit for invalid tokens: a burst, to allow for a token rollout, then one per second.
 const (
 	failuresAtOnce = 30
 	failingClients = 4096 // how many are remembered
@@ -62,9 +61,8 @@ func (f *failureLimit) allow(client string) bool {
 	return false
 }
 
-// clientOf names the client of a request for failureLimit: its address, or its network
-// where one machine has as many addresses as it likes; "" behind a unix socket. Headers
-// such as X-Forwarded-For do not count: any client can send them.
+// clientOf returns the rate limit key of a request: the IPv4 address, the IPv6 /64 network, or "" for
+// a unix socket. X-Forwarded-For is ignored because clients can forge it.
 func clientOf(r *http.Request) string {
 	host, _, err := net.SplitHostPort(r.RemoteAddr)
 	if err != nil {

@@ -28,7 +28,7 @@ const (
 	contentTypeText = "text/plain; charset=utf-8"
 )
 
-// Config is what the API shows of an agent, and how it controls it.
+// Config holds the dependencies of the handler.
 type Config struct {
 	Logger       hclog.Logger
 	Node         func() string         // name of this node
@@ -74,8 +74,7 @@ type Cluster interface {
 	Fleet() ([]gossip.FleetNode, bool)
 }
 
-// handler answers the requests. It keeps no state of the agent: it reads every answer from
-// the components.
+// handler serves the API routes from the agent's components.
 type handler struct {
 	Config
 	streams streamSlots

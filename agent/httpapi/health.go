@@ -12,14 +12,14 @@ const (
 	pathReady  = "/ready"
 )
 
-// health answers as long as the scheduler does. Without an answer, the agent has to be restarted.
+// health blocks while the scheduler hangs, so that a liveness probe restarts the agent.
 func (h *handler) health(w http.ResponseWriter, r *http.Request) {
 	h.Dispatcher.Job("")
 	h.answerHealth(w, r, nil)
 }
 
-// readiness answers 200 while the agent works. A cluster without quorum is no reason for a
-// failure: it would not help to take this node out of service.
+// readiness returns 200 while the agent is in service. It ignores the quorum, because taking this node
+// out of service would not restore it.
 func (h *handler) readiness(w http.ResponseWriter, r *http.Request) {
 	h.Dispatcher.Job("")
 	h.answerHealth(w, r, h.Ready())

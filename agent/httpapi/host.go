@@ -56,7 +56,7 @@ func (h *hostNames) admits(r *http.Request) bool {
 	local, _ := r.Context().Value(http.LocalAddrContextKey).(net.Addr)
 	tcp, ok := local.(*net.TCPAddr)
 	if !ok || r.TLS != nil || h.any {
-		return true // no browser speaks to a unix socket
+		return true // DNS rebinding affects only plain TCP
 	}
 	name := hostOf(r.Host)
 	if name == "" || name == "localhost" || strings.HasSuffix(name, ".localhost") || h.own[name] {

@@ -14,10 +14,9 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// jobList writes the answer of GET /jobs, which dashboards poll. Of most jobs only the time
-// to the next firing has changed since the last request, so it keeps the encoded entries
-// around that number. Encoding everything each time would take at least four
-// times as long (BenchmarkAPI, jobs=1000).
+// jobList caches the encoded entries of GET /jobs, which dashboards poll. For most jobs only
+// scheduled_in changes between requests, so the JSON before and after that number is reused. Encoding
+// everything takes at least four times as long (BenchmarkAPI, jobs=1000).
 type jobList struct {
 	mu      sync.Mutex
 	entries []jobEntry // in the order of the jobs

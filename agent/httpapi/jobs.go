@@ -49,7 +49,7 @@ func (h *handler) status(w http.ResponseWriter, r *http.Request) {
 	h.large(w, r, contentTypeText, func() ([]byte, error) { return []byte(api.StatusText(list())), nil })
 }
 
-// jobStatus says which of the three states a job is in; running comes first.
+// jobStatus returns the state of a job. Running takes precedence over disabled.
 func jobStatus(j scheduler.JobStatus, now time.Time) api.JobStatus {
 	s := api.JobStatus{Job: j.Job.Name, Status: api.StatusScheduled}
 	switch {
@@ -77,7 +77,7 @@ func scheduledIn(j *scheduler.JobStatus, now time.Time) *float64 {
 	return new(max(j.NextAt.Sub(now), 0).Seconds())
 }
 
-// job returns the entry that jobs has for the job.
+// job serves one entry of GET /jobs.
 func (h *handler) job(w http.ResponseWriter, r *http.Request, job scheduler.JobStatus) {
 	cluster, ok := h.scope(w, r)
 	if ok {

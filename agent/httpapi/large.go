@@ -47,7 +47,7 @@ func (h *handler) large(w http.ResponseWriter, r *http.Request, contentType stri
 		w.Header().Add("Vary", "Accept-Encoding")
 		if ui.AcceptsGzip(r.Header) {
 			w.Header().Set("Content-Encoding", "gzip")
-			what, build = what+" gzip", packed(build)
+			what, build = what+" gzip", gzipped(build)
 		}
 	}
 	data, err := h.answers.get(what, build)
@@ -60,9 +60,9 @@ func (h *handler) large(w http.ResponseWriter, r *http.Request, contentType stri
 	h.send(w, http.StatusOK, contentType, data)
 }
 
-// packed compresses the result of build. Job entries are repetitive, so a low compression level reduces
+// gzipped compresses the result of build. Job entries are repetitive, so a low compression level reduces
 // them to a tenth.
-func packed(build func() ([]byte, error)) func() ([]byte, error) {
+func gzipped(build func() ([]byte, error)) func() ([]byte, error) {
 	return func() ([]byte, error) {
 		data, err := build()
 		if err != nil {
@@ -70,7 +70,7 @@ func packed(build func() ([]byte, error)) func() ([]byte, error) {
 		}
 		var out bytes.Buffer
 		z, _ := gzip.NewWriterLevel(&out, gzip.BestSpeed) // the level is valid
-		_, _ = z.Write(data)                              // a buffer takes everything
+		_, _ = z.Write(data)                              // writing to a buffer cannot fail
 		_ = z.Close()
 		return out.Bytes(), nil
 	}

@@ -16,7 +16,7 @@ import (
 	"github.com/yacron2/yacron2/internal/bind"
 )
 
-// defaultSocketMode lets the agent's own user and group speak to a unix socket.
+// defaultSocketMode gives the agent's user and group access to a unix socket.
 const defaultSocketMode = 0o660
 
 // listen binds one address. mode is for unix sockets; 0 means the default.
@@ -48,7 +48,7 @@ func listenUnix(path string, mode os.FileMode) (net.Listener, error) {
 		return nil, err
 	}
 	dir := filepath.Dir(path)
-	// /run is empty after a boot. If Mkdir fails, MkdirTemp says why.
+	// /run is empty after a boot. If Mkdir fails, MkdirTemp reports the error.
 	_ = os.Mkdir(dir, 0o755) //nolint:gosec // the mode of the socket says who can use it
 	private, err := os.MkdirTemp(dir, ".yacron2-")
 	if err != nil {

@@ -38,7 +38,7 @@ func (h *handler) logs(w http.ResponseWriter, r *http.Request, job scheduler.Job
 	after := r.Header.Get("Last-Event-ID")
 	if cluster {
 		if newest, ok := h.newestRun(name); ok && newest.Node != h.Node() {
-			h.logsElsewhere(w, r, newest, after)
+			h.remoteLogs(w, r, newest, after)
 			return
 		}
 	}
@@ -92,7 +92,7 @@ func follow(s *eventStream, log *run.Log, id, after string, once bool) error {
 	for sent := 0; ; {
 		wait, cancel := context.WithTimeout(s.ctx, pingInterval)
 		if once {
-			cancel() // lines that are there come all the same
+			cancel() // buffered lines are still returned
 		}
 		lines, lost, err := subscription.Next(wait)
 		cancel()
@@ -140,8 +140,8 @@ func (h *handler) newestRun(job string) (newest history.Run, ok bool) {
 	return newest, ok
 }
 
-// logsElsewhere sends the lines that are known of a run of another node.
-func (h *handler) logsElsewhere(w http.ResponseWriter, r *http.Request, run history.Run, after string) {
+// remoteLogs sends the lines that are known of a run of another node.
+func (h *handler) remoteLogs(w http.ResponseWriter, r *http.Request, run history.Run, after string) {
 	lines, err := h.Records.Output(r.Context(), run)
 	if err != nil {
 		h.refuse(w, r, http.StatusServiceUnavailable, err.Error())

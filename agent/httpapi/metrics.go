@@ -9,7 +9,6 @@ import (
 // pathMetrics is where Prometheus scrapes.
 const pathMetrics = "/metrics"
 
-// metricsOn reports whether the configuration wants the metrics served.
 func (h *handler) metricsOn() bool { return h.web().Metrics.Enabled }
 
 func (h *handler) metrics(w http.ResponseWriter, r *http.Request) {

@@ -16,9 +16,8 @@ import (
 
 // AgentLog is the log of the agent itself.
 type AgentLog interface {
-	// Follow returns a reader of the lines of a level and above, after the one with the ID
-	// after or with the last so many. known is false if lines may be missing before the
-	// first. The caller calls release when the reader has gone.
+	// Follow returns a reader of the lines at level and above; see feed.Feed.Reader for after, last and
+	// known. Call release when done.
 	Follow(level hclog.Level, after string, last int) (r *feed.Reader, known bool, release func())
 }
 

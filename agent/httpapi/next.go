@@ -16,11 +16,11 @@ import (
 // How many coming firings are listed.
 const (
 	defaultNext = 10
-	mostNext    = 1000
+	maxNext     = 1000
 )
 
-// mostParameters bounds the work for a preview, which has fewer.
-const mostParameters = 16
+// maxParameters bounds the work for a preview, which has fewer.
+const maxParameters = 16
 
 // next lists the coming firings of a job by its schedule alone.
 func (h *handler) next(w http.ResponseWriter, r *http.Request, job scheduler.JobStatus) {
@@ -36,14 +36,14 @@ func (h *handler) next(w http.ResponseWriter, r *http.Request, job scheduler.Job
 	})
 }
 
-// listing reads the parameters n, how many firings to list, and from, the instant before the
-// first. problem says what is wrong with them.
+// listing parses the parameters n (number of firings) and from (exclusive start). problem describes an
+// invalid value.
 func listing(query url.Values) (n int, from time.Time, problem string) {
 	n, from = defaultNext, time.Now()
 	var err error
 	if text := query.Get("n"); text != "" {
-		if n, err = strconv.Atoi(text); err != nil || n < 1 || n > mostNext {
-			return 0, from, "n must be a number from 1 to " + strconv.Itoa(mostNext)
+		if n, err = strconv.Atoi(text); err != nil || n < 1 || n > maxNext {
+			return 0, from, "n must be a number from 1 to " + strconv.Itoa(maxNext)
 		}
 	}
 	if text := query.Get("from"); text != "" {
@@ -63,8 +63,8 @@ func (h *handler) preview(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	n, from, problem := listing(query)
-	if len(query) > mostParameters {
-		problem = "there are more than " + strconv.Itoa(mostParameters) + " parameters"
+	if len(query) > maxParameters {
+		problem = "there are more than " + strconv.Itoa(maxParameters) + " parameters"
 	}
 	if problem != "" {
 		h.refuse(w, r, http.StatusBadRequest, problem)

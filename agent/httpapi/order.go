@@ -12,7 +12,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler"
 )
 
-// Order asks a node to start a job by hand, or to end its instances there.
+// Order is a request to a node to start a job manually or cancel its runs.
 type Order struct {
 	Job        string            `json:"job"`
 	By         string            `json:"by"` // who asks, as in the history
@@ -36,8 +36,8 @@ func (o Order) start(ctx context.Context, d *scheduler.Dispatcher, watch time.Du
 	return startOf(d.StartJob(ctx, o.Job, watch))
 }
 
-// Carry executes another node's order on this node. Errors are returned as a failed start.
-func (o Order) Carry(ctx context.Context, d *scheduler.Dispatcher) api.Start {
+// Execute executes another node's order on this node. Errors are returned as a failed start.
+func (o Order) Execute(ctx context.Context, d *scheduler.Dispatcher) api.Start {
 	if o.Cancel {
 		switch err := d.CancelJob(ctx, o.Job, o.By); {
 		case errors.Is(err, context.DeadlineExceeded):
@@ -72,7 +72,7 @@ func startOf(id string, err error) (api.Start, error) {
 	return answer, nil
 }
 
-// unavailableError says why the node of an order can't be asked.
+// unavailableError means that the target node of an order cannot be reached.
 type unavailableError struct{ error }
 
 // place carries out an order on the node that the parameter node names, or else on its default node.
@@ -98,7 +98,7 @@ func (h *handler) place(r *http.Request, o Order) (answer api.Start, err error) 
 			err = scheduler.ErrRan
 		}
 	case o.Cancel:
-		answer = o.Carry(ctx, h.Dispatcher)
+		answer = o.Execute(ctx, h.Dispatcher)
 	case wantsJSON(r):
 		answer, err = o.start(ctx, h.Dispatcher, startWatch)
 	default:

@@ -11,7 +11,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler"
 )
 
-// output returns the last lines that a run has printed, on whatever node that was.
+// output serves the last output lines of a run on any node.
 func (h *handler) output(w http.ResponseWriter, r *http.Request, job scheduler.JobStatus) {
 	name, id := job.Job.Name, r.PathValue("id")
 	run, ok := h.findRun(name, id)

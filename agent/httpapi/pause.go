@@ -83,14 +83,14 @@ func (h *handler) pauseMatching(w http.ResponseWriter, r *http.Request) {
 	}
 	if p, ok := h.newPause(w, r, pattern); ok {
 		p.Pattern = true
-		h.tellAll(w, r, p, false)
+		h.replicatePause(w, r, p, false)
 	}
 }
 
 // resumeMatching undoes pauseMatching for the same pattern.
 func (h *handler) resumeMatching(w http.ResponseWriter, r *http.Request) {
 	if pattern, ok := h.pattern(w, r); ok {
-		h.tellAll(w, r, history.Pause{Job: pattern, Pattern: true, Since: time.Now().UTC().Round(0), By: tokenOf(r)}, true)
+		h.replicatePause(w, r, history.Pause{Job: pattern, Pattern: true, Since: time.Now().UTC().Round(0), By: tokenOf(r)}, true)
 	}
 }
 
@@ -114,12 +114,12 @@ func (h *handler) pauseAll(w http.ResponseWriter, r *http.Request, p history.Pau
 		plainStatus(w, r, http.StatusNotFound)
 		return
 	}
-	h.tellAll(w, r, p, over)
+	h.replicatePause(w, r, p, over)
 }
 
-// tellAll pauses jobs on all nodes, or resumes them there if over is true.
-func (h *handler) tellAll(w http.ResponseWriter, r *http.Request, p history.Pause, over bool) {
-	// The other nodes must be told even if the client disconnects.
+// replicatePause pauses jobs on all nodes, or resumes them there if over is true.
+func (h *handler) replicatePause(w http.ResponseWriter, r *http.Request, p history.Pause, over bool) {
+	// Replicate the pause even if the client disconnects.
 	unreached, err := h.Records.Pause(context.WithoutCancel(r.Context()), p, over)
 	if err != nil {
 		h.acted(w, r, p.Job, err)
@@ -147,7 +147,7 @@ func (h *handler) resume(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	err := h.Dispatcher.ResumeJob(name)
-	if errors.Is(err, scheduler.ErrPausedEverywhere) && h.Current().Cluster == nil { // this node is all there is
+	if errors.Is(err, scheduler.ErrPausedEverywhere) && h.Current().Cluster == nil { // there are no other nodes
 		_, err = h.Records.Pause(r.Context(), end, true)
 	}
 	if unstored, ok := errors.AsType[*scheduler.NotStoredError](err); ok {

@@ -12,11 +12,11 @@ import (
 )
 
 const (
-	crowd        = 10                   // jobs at one instant are worth a warning
-	lookedAt     = 12                   // coming firings are compared with those of all jobs
-	sharingShown = 100                  // names of jobs with the same schedule
-	foresight    = 366 * 24 * time.Hour // for changes to and from daylight saving time
-	changesShown = 2
+	minSimultaneous = 10                   // jobs at one instant are worth a warning
+	comparedFirings = 12                   // coming firings are compared with those of all jobs
+	sharingShown    = 100                  // names of jobs with the same schedule
+	lookahead       = 366 * 24 * time.Hour // for changes to and from daylight saving time
+	changesShown    = 2
 )
 
 // Preview returns the next n firings after from of a schedule that no job has, the jobs with
@@ -33,7 +33,7 @@ func Preview(given []config.Given, jobs []*scheduler.Job, from time.Time, n int)
 	}
 	sharing := scheduler.SharedBy(jobs, job.Schedule, job.Timezone)
 	p.JobsTotal, p.Jobs = len(sharing), sharing[:min(len(sharing), sharingShown)]
-	p.Warnings = append(p.Warnings, surprises(job, jobs, from)...)
+	p.Warnings = append(p.Warnings, scheduleWarnings(job, jobs, from)...)
 	return p, diags
 }
 
@@ -57,22 +57,22 @@ func apiFirings(j *scheduler.Job, from time.Time, n int) []api.Firing {
 	return list
 }
 
-// surprises warns of daylight saving time, and of many jobs at one instant.
-func surprises(j *scheduler.Job, jobs []*scheduler.Job, from time.Time) []api.Problem {
+// scheduleWarnings warns of daylight saving time, and of many jobs at one instant.
+func scheduleWarnings(j *scheduler.Job, jobs []*scheduler.Job, from time.Time) []api.Problem {
 	var list []api.Problem
 	warn := func(key, message, hint string) {
 		list = append(list, api.Problem{Key: key, Message: message, Hint: hint})
 	}
 	s := j.Schedule
-	changes := schedule.Changes(s, j.Location, from, from.Add(foresight))
+	changes := schedule.Changes(s, j.Location, from, from.Add(lookahead))
 	for _, c := range changes[:min(len(changes), changesShown)] {
 		warn("timezone", "when the clock changes on "+c.At.Format(time.DateOnly)+": "+c.First.Note, "")
 	}
 	var instants []time.Time
-	for _, o := range schedule.Upcoming(s, j.Location, from, lookedAt) {
+	for _, o := range schedule.Upcoming(s, j.Location, from, comparedFirings) {
 		instants = append(instants, o.At)
 	}
-	if at, together := scheduler.Busiest(jobs, instants); together >= crowd {
+	if at, together := scheduler.Busiest(jobs, instants); together >= minSimultaneous {
 		warn("schedule", strconv.Itoa(together)+" jobs start at "+at.Format(time.RFC3339)+" as well", "another minute may be calmer")
 	}
 	return list

@@ -36,7 +36,7 @@ type TailLines struct {
 	Ended bool           `json:"ended,omitempty"`
 }
 
-// Read answers on the node of the run, without waiting.
+// Read returns the available lines of a local run without blocking.
 func (t Tail) Read(d *scheduler.Dispatcher, records History) TailLines {
 	out := TailLines{After: t.After}
 	log, pending := d.RunLog(t.Job, t.Run)

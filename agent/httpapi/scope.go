@@ -16,7 +16,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler/run"
 )
 
-// Records gives access to what other nodes know and do.
+// Records gives access to the runs and jobs of other nodes.
 type Records interface {
 	// Output returns the tail of the output of a run on any node.
 	Output(ctx context.Context, run history.Run) ([]history.Line, error)
@@ -97,8 +97,8 @@ type jobRuns interface {
 	RunsVersion(job string) [4]uint64
 	// RunningOn lists the active runs; it is empty with node scope.
 	RunningOn(job string) []api.RunningRun
-	// Troubles adds to the entry of a job what has gone wrong on any node; everywhere says that
-	// the job runs on each node. For this node alone, it adds nothing.
+	// Troubles adds missed firings and failures on any node to a job's entry. everywhere is true if the
+	// job runs on every node. With node scope, it adds nothing.
 	Troubles(out *api.Job, everywhere bool)
 }
 
@@ -165,15 +165,15 @@ const maxError = 300
 // lastError returns the last line that a run has printed, if possible on the standard error output.
 func lastError(lines []history.Line) (text string) {
 	for _, line := range slices.Backward(lines) {
-		said := strings.TrimSpace(line.Text)
-		if said == "" {
+		trimmed := strings.TrimSpace(line.Text)
+		if trimmed == "" {
 			continue
 		}
 		if line.Stream == run.StderrName {
-			text = said
+			text = trimmed
 			break
 		}
-		text = cmp.Or(text, said)
+		text = cmp.Or(text, trimmed)
 	}
 	if runes := []rune(text); len(runes) > maxError {
 		return string(runes[:maxError]) + " …"

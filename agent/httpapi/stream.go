@@ -75,7 +75,7 @@ func (h *handler) stream(w http.ResponseWriter, r *http.Request) *eventStream {
 	head := w.Header()
 	head.Set("Cache-Control", "no-cache")
 	head.Set("X-Accel-Buffering", "no") // nginx must not buffer the lines
-	// Nor may it compress them, since it would buffer them for that.
+	// Compression would also make it buffer them.
 	head.Set("Content-Encoding", "identity")
 	for _, header := range h.headers() {
 		head.Set(header.Name, header.Value)

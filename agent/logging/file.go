@@ -11,14 +11,12 @@ import (
 	"syscall"
 )
 
-// logFileMode lets the agent's group read the log, as log collectors want to.
+// logFileMode lets log collectors in the agent's group read the log.
 const logFileMode = 0o640
 
-// logFile appends to a file that is renamed and begun anew when it has grown: FILE
-// becomes FILE.1, FILE.1 becomes FILE.2, and so on. A file that somebody else has moved
-// away or removed, as logrotate does, is begun anew with the next line. What cannot be
-// written there goes to the fallback, so that no line is lost. Write is safe for
-// concurrent use.
+// logFile appends to a file and rotates it by size: FILE becomes FILE.1, FILE.1 becomes FILE.2, and so
+// on. If the file is moved or removed, as by logrotate, the next line recreates it. Lines that cannot
+// be written go to the fallback. Write is safe for concurrent use.
 type logFile struct {
 	path     string
 	maxSize  int64 // bytes; 0 never renames
@@ -41,7 +39,7 @@ func openLogFile(path string, maxSize int64, maxFiles int, fallback io.Writer) (
 	return f, nil
 }
 
-// open opens the path anew; the file that was open before is closed only then.
+// open reopens the path. The previous file is closed only on success.
 func (f *logFile) open() error {
 	// Without O_NONBLOCK, a named pipe that nothing reads would block the agent.
 	file, err := os.OpenFile(f.path, os.O_WRONLY|os.O_CREATE|os.O_APPEND|syscall.O_NONBLOCK, logFileMode)

@@ -115,9 +115,8 @@ func cut(text string, room *int) string {
 	return strings.Clone(text[:keep]) + mark
 }
 
-// Follow returns a reader of the lines of a level and above, after the one with the ID after
-// or with the last so many. known is false if lines may be missing before the first. Call
-// release when the reader has gone.
+// Follow returns a reader of the lines at level and above; see feed.Feed.Reader for after, last and
+// known. Call release when done.
 func (l *Log) Follow(level hclog.Level, after string, last int) (r *feed.Reader, known bool, release func()) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -135,5 +134,5 @@ func (l *Log) Follow(level hclog.Level, after string, last int) (r *feed.Reader,
 	}
 }
 
-// setRootLevel makes components skip the lines that nobody wants. mu is held.
+// setRootLevel disables the levels that neither the target nor a reader needs. mu is held.
 func (l *Log) setRootLevel() { l.Root.SetLevel(l.recent.level()) }

@@ -12,10 +12,9 @@ import (
 // collector shows the state of the agent and its cluster at the time of a scrape.
 type collector struct{ *Metrics }
 
-// Describe describes nothing: some series exist only in a cluster.
+// Describe sends nothing, which makes the collector unchecked: some series exist only in a cluster.
 func (collector) Describe(chan<- *prometheus.Desc) {}
 
-// Collect implements prometheus.Collector.
 func (c collector) Collect(out chan<- prometheus.Metric) {
 	c.agent(samples(out))
 	c.cluster(samples(out))
@@ -45,8 +44,7 @@ func (s samples) add(kind prometheus.ValueType, name, help string, value float64
 	s <- m
 }
 
-// truth is 1 for true.
-func truth(v bool) float64 {
+func boolValue(v bool) float64 {
 	if v {
 		return 1
 	}
@@ -78,7 +76,7 @@ func (c collector) agent(s samples) {
 	c.mu.Lock()
 	valid, validAt := c.files.valid, c.files.validAt
 	c.mu.Unlock()
-	s.gauge("config_last_reload_successful", "Whether the newest attempt to read the configuration succeeded.", truth(valid))
+	s.gauge("config_last_reload_successful", "Whether the newest attempt to read the configuration succeeded.", boolValue(valid))
 	if !validAt.IsZero() {
 		s.gauge("config_last_reload_success_timestamp_seconds", "When the configuration was last read with success, in Unix time.", unixSeconds(validAt))
 	}
@@ -86,7 +84,7 @@ func (c collector) agent(s samples) {
 
 func (c collector) cluster(s samples) {
 	v := c.View()
-	s.gauge("cluster_enabled", "Whether this agent takes part in a cluster.", truth(v != nil))
+	s.gauge("cluster_enabled", "Whether this agent takes part in a cluster.", boolValue(v != nil))
 	c.mu.Lock()
 	changes := c.transitions
 	c.mu.Unlock()
@@ -105,16 +103,16 @@ func (c collector) cluster(s samples) {
 		"backend", v.Backend(), "distribution", string(v.Distribution()), "node_name", v.NodeName())
 	s.gauge("cluster_size", "Configured nodes, this one included.", float64(v.Size()))
 	s.gauge("cluster_quorum", "Nodes that make a majority.", float64(v.Quorum()))
-	s.gauge("cluster_quorate", "Whether a majority is in mutual agreement.", truth(v.Quorate()))
+	s.gauge("cluster_quorate", "Whether a majority is in mutual agreement.", boolValue(v.Quorate()))
 	single := v.Distribution() != election.Spread // else every job has an owner of its own
-	s.gauge("cluster_is_leader", "Whether this node leads.", truth(single && v.IsLeader()))
+	s.gauge("cluster_is_leader", "Whether this node leads.", boolValue(single && v.IsLeader()))
 	if leader := v.Leader(); single && leader != "" {
 		s.gauge("cluster_leader_info", "The leader as this node sees it.", 1, "leader", leader)
 	}
 	const conflict = "Whether nodes contradict each other."
-	s.gauge("cluster_conflict", conflict, truth(len(v.ConflictNames()) > 0), "kind", "nodename")
-	s.gauge("cluster_conflict", conflict, truth(len(v.ConflictingSizes()) > 0), "kind", "size")
-	s.gauge("cluster_conflict", conflict, truth(len(v.ConflictingPolicies()) > 0), "kind", "policy")
+	s.gauge("cluster_conflict", conflict, boolValue(len(v.ConflictNames()) > 0), "kind", "nodename")
+	s.gauge("cluster_conflict", conflict, boolValue(len(v.ConflictingSizes()) > 0), "kind", "size")
+	s.gauge("cluster_conflict", conflict, boolValue(len(v.ConflictingPolicies()) > 0), "kind", "policy")
 	if v.Lease() != nil || len(v.Peers()) == 0 {
 		return
 	}

@@ -71,7 +71,7 @@ func (c *jobCounts) recorded(r *history.Run, bounds []float64) {
 	if i := slices.Index(countedOutcomes[:], r.Outcome); i >= 0 {
 		c.runs[i]++
 	}
-	c.remember(r)
+	c.updateLast(r)
 	took, ok := r.Duration()
 	if !ok {
 		return
@@ -83,8 +83,8 @@ func (c *jobCounts) recorded(r *history.Run, bounds []float64) {
 	}
 }
 
-// remember keeps when a run ended, if it is the newest of its outcome.
-func (c *jobCounts) remember(r *history.Run) {
+// updateLast updates the time of the last success or failure.
+func (c *jobCounts) updateLast(r *history.Run) {
 	switch {
 	case r.Outcome == history.Success && r.FinishedAt.After(c.lastSuccess):
 		c.lastSuccess = r.FinishedAt

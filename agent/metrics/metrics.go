@@ -32,14 +32,14 @@ type Sources struct {
 	Limits       func() map[string][]Limit // by job
 }
 
-// Limit is how things stand with one limit of a job's sla.
+// Limit is the status of one limit in a job's sla.
 type Limit struct {
 	Check    string
 	Late     bool   // the limit is passed
-	Problems uint64 // that this process has told of
+	Problems uint64 // that this process has reported
 }
 
-// ReportCounts is what the reporters count.
+// ReportCounts provides the delivery counters of reports.
 type ReportCounts interface {
 	Pending() int
 	Dropped() uint64
@@ -63,7 +63,7 @@ type Metrics struct {
 	scrape sync.Mutex // held during a scrape
 	length int        // of the newest scrape, in bytes
 
-	mu          sync.Mutex // guards what follows, and is never held over a call
+	mu          sync.Mutex // guards the fields below, and is never held over a call
 	bounds      []float64  // of the histograms of run times
 	jobs        map[string]*jobCounts
 	wasQuorate  bool // in the newest view
@@ -129,13 +129,13 @@ const (
 	resultFailure = "failure"
 )
 
-// decidedOutcomes are final: a pending one is decided about again.
+// decidedOutcomes are the final outcomes. Pending firings are counted once they are decided.
 var decidedOutcomes = []string{
 	scheduler.DecidedRun, scheduler.DecidedSkipped, scheduler.DecidedDenied, scheduler.DecidedMissed,
 	scheduler.DecidedDeferred, scheduler.DecidedAbandoned, scheduler.DecidedRetired,
 }
 
-// AddProcess adds what libraries count for the whole process.
+// AddProcess adds the process-wide go-metrics of libraries such as memberlist.
 func (m *Metrics) AddProcess() error {
 	cfg := gometrics.DefaultConfig("")
 	cfg.EnableHostname, cfg.EnableRuntimeMetrics = false, false
@@ -202,8 +202,7 @@ func (m *Metrics) Reloaded(at time.Time, valid, ok bool) {
 	m.reloads.WithLabelValues(result).Inc()
 }
 
-// ViewChanged counts what the newest view changes in this node's standing; a nil view
-// is none.
+// ViewChanged counts quorum and leadership transitions. v is nil without a cluster.
 func (m *Metrics) ViewChanged(v *election.View) {
 	quorate, leading := false, false
 	if v != nil {
@@ -221,8 +220,8 @@ func (m *Metrics) ViewChanged(v *election.View) {
 	}
 }
 
-// Apply takes over a configuration. It drops the counts of jobs that are neither configured
-// nor running. Other bounds reset the histograms, and nothing else.
+// Apply drops the counters of jobs that are neither configured nor running. A change of the bucket
+// bounds resets the histograms.
 func (m *Metrics) Apply(cfg *config.Config, running func(job string) bool) {
 	bounds := config.DefaultBuckets()
 	if cfg.Web != nil {
@@ -254,14 +253,13 @@ func (m *Metrics) Apply(cfg *config.Config, running func(job string) bool) {
 	}
 }
 
-// Recall takes the newest success and failure of each job from the history of an earlier
-// process.
-func (m *Metrics) Recall(runs func(job string) []history.Run) {
+// Restore restores the time of each job's last success and failure from the history.
+func (m *Metrics) Restore(runs func(job string) []history.Run) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for name, counts := range m.jobs {
 		for _, r := range runs(name) {
-			counts.remember(&r)
+			counts.updateLast(&r)
 		}
 	}
 }

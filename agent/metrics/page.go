@@ -14,8 +14,7 @@ import (
 
 // Scrape writes all metrics. If some cannot be read, it returns the others and an error.
 //
-// The series of jobs do not go through the registry and package expfmt: with a thousand jobs,
-// encoding alone takes 1.7 times as long there as all of this (BenchmarkAPI, /metrics).
+// The series of jobs bypass the registry for speed; see package exposition.
 func (m *Metrics) Scrape(format exposition.Format) ([]byte, error) {
 	m.scrape.Lock() // one at a time: each holds all series in memory
 	defer m.scrape.Unlock()
@@ -39,12 +38,11 @@ func (m *Metrics) Scrape(format exposition.Format) ([]byte, error) {
 	return out, err
 }
 
-// gather returns the metrics of a registry. Those of go-metrics get names and help texts as
-// Prometheus wants them.
+// gather returns the metrics of a registry, with go-metrics names converted to Prometheus conventions.
 func gather(from prometheus.Gatherer) ([]*dto.MetricFamily, error) {
 	families, err := from.Gather()
 	for _, f := range families {
-		// What comes by go-metrics has no help of its own.
+		// go-metrics uses the name as the help text.
 		if f.GetHelp() == f.GetName() {
 			f.Help = proto.String("Counted by way of go-metrics; times are in milliseconds.")
 			f.Name = proto.String(seriesName(f.GetName(), f.GetType()))

@@ -58,7 +58,7 @@ func allJobSeries(bounds []exposition.Labels) []jobSeries {
 			w.Buckets(bounds, j.buckets, j.duration, j.timed, j.label)
 		}},
 		{"yacron2_job_enabled", "Whether a job is enabled.", gauge, configured(func(w *exposition.Writer, j *job) {
-			w.Value(truth(j.Job.Enabled), j.label)
+			w.Value(boolValue(j.Job.Enabled), j.label)
 		})},
 		{"yacron2_job_firings_missed_total", "Firings that did not run although this node was to run them.", counter, func(w *exposition.Writer, j *job) {
 			for _, reason := range slices.Sorted(maps.Keys(j.missed)) {
@@ -84,7 +84,7 @@ func allJobSeries(bounds []exposition.Labels) []jobSeries {
 			}
 		})},
 		{"yacron2_job_last_run_success", "Whether the newest run succeeded.", gauge, lastRun(func(w *exposition.Writer, j *job, last *history.Run) {
-			w.Value(truth(last.Outcome == history.Success), j.label)
+			w.Value(boolValue(last.Outcome == history.Success), j.label)
 		})},
 		{"yacron2_job_last_run_timestamp_seconds", "When the newest run ended, in Unix time.", gauge, lastRun(func(w *exposition.Writer, j *job, last *history.Run) {
 			writeTime(w, last.FinishedAt, j.label)
@@ -94,7 +94,7 @@ func allJobSeries(bounds []exposition.Labels) []jobSeries {
 		}},
 		{"yacron2_job_late", "Whether a limit of the job's sla is passed.", gauge, configured(func(w *exposition.Writer, j *job) {
 			for _, l := range j.limits {
-				w.Value(truth(l.Late), exposition.AppendLabel(nil, "check", l.Check), j.label)
+				w.Value(boolValue(l.Late), exposition.AppendLabel(nil, "check", l.Check), j.label)
 			}
 		})},
 		{"yacron2_job_next_run_timestamp_seconds", "When a job is due next, in Unix time.", gauge, configured(func(w *exposition.Writer, j *job) {
@@ -103,7 +103,7 @@ func allJobSeries(bounds []exposition.Labels) []jobSeries {
 			}
 		})},
 		{"yacron2_job_paused", "Whether a pause keeps a job from firing on this node.", gauge, configured(func(w *exposition.Writer, j *job) {
-			w.Value(truth(j.Pause != nil), j.label)
+			w.Value(boolValue(j.Pause != nil), j.label)
 		})},
 		{"yacron2_job_permanent_failures_total", "Failures after which no retry was left.", counter, func(w *exposition.Writer, j *job) {
 			w.Value(float64(j.permanent), j.label)

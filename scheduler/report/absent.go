@@ -2,10 +2,9 @@ package report
 
 import "github.com/nikolalohinski/gonja/v2/exec"
 
-// none is a value that is null: it prints as None, is false, and its attributes are
-// undefined. undefined is one that does not exist: it prints as nothing. The engine's
-// own nil prints as nothing, too, and is an error where an attribute of it is used.
-// Both are empty lists, which makes them false, and nothing to iterate over.
+// none is Jinja2's None: it prints as None, is false, and has undefined attributes. undefined is a
+// missing value and prints as nothing. The engine's nil cannot replace them, because reading its
+// attributes is an error. Both are empty slices, so they are false and iterable.
 type (
 	none      []struct{}
 	undefined []struct{}
@@ -47,7 +46,7 @@ func isUndefined(v *exec.Value) bool {
 	return ok
 }
 
-// adapt replaces the filters and tests that ask whether a value is there.
+// adapt makes the engine's filters and tests recognise none and undefined.
 func adapt(filters *exec.FilterSet, tests *exec.TestSet) {
 	for _, name := range []string{"default", "d", "tojson"} {
 		original, ok := filters.Get(name)

@@ -24,9 +24,9 @@ func chatMessage(text, node, url string) (string, error) {
 }
 
 // teamsMessage posts the same card to Microsoft Teams, whatever the host of the workflow.
-func teamsMessage(m *message) (posting, error) {
+func teamsMessage(m *message) (payload, error) {
 	body, err := fitChat(m.subject+"\n\n"+m.body, m.report.Node, true)
-	return posting{url: m.secrets[0], body: body}, err
+	return payload{url: m.secrets[0], body: body}, err
 }
 
 func fitChat(text, node string, card bool) (string, error) {

@@ -38,9 +38,9 @@ Standard error:
 // defaultFingerprint groups the events of one job on one host.
 var defaultFingerprint = [...]string{"yacron2", "{{ environment.HOSTNAME }}", "{{ name }}"}
 
-// variables returns what templates see of the report.
-func (r *Report) variables() writing {
-	v := writing{
+// variables returns the template variables of the report.
+func (r *Report) variables() templateData {
+	v := templateData{
 		"name":        r.Job,
 		"command":     r.Line,
 		"shell":       r.Shell,
@@ -153,36 +153,36 @@ func first(text string, n int) (string, bool) {
 	return text, false
 }
 
-// writing renders the templates of one report with its variables.
-type writing map[string]any
+// templateData renders the templates of one report with its variables.
+type templateData map[string]any
 
 // text renders a template, or the default one in its place.
-func (w writing) text(template *string, standard string) (string, error) {
+func (w templateData) text(template *string, standard string) (string, error) {
 	source := standard
 	if template != nil {
 		source = *template
 	}
-	compiled, err := Compile(source)
+	compiled, err := compile(source)
 	if err != nil {
 		return "", fmt.Errorf("template: %w", err)
 	}
-	text, err := compiled.Render(w)
+	text, err := compiled.render(w)
 	if err != nil {
 		return "", fmt.Errorf("template: %w", err)
 	}
 	return text, nil
 }
 
-// subject and body are the texts of mails, and of everything else by default.
-func (w writing) subject(template *string) (string, error) {
+// subject renders the subject as one line.
+func (w templateData) subject(template *string) (string, error) {
 	text, err := w.text(template, defaultSubject)
 	return strings.Join(strings.Fields(text), " "), err // one line
 }
 
-func (w writing) body(template *string) (string, error) { return w.text(template, defaultBody) }
+func (w templateData) body(template *string) (string, error) { return w.text(template, defaultBody) }
 
-// both is the default subject and the default body.
-func (w writing) both() (string, error) {
+// both renders the default subject followed by the default body.
+func (w templateData) both() (string, error) {
 	subject, err := w.subject(nil)
 	if err != nil {
 		return "", err

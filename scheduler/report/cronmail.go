@@ -69,7 +69,7 @@ func (d *cronMailDelivery) prepare(r *Reporter, report *Report, secrets []string
 		r.cfg.Logger.Info("output is not mailed: this machine has no sendmail", "job", report.Job, "run", report.RunID)
 		return nil, nil
 	}
-	// A server elsewhere does not know the accounts of this machine.
+	// A remote server cannot deliver to local account names.
 	server := *d.Server
 	var addresses []string
 	for _, to := range d.To {
@@ -126,7 +126,7 @@ func (d *cronMailDelivery) sendmail(program string, report *Report, subject stri
 	return spec
 }
 
-// contentType returns the configured type if it is one.
+// contentType returns the configured type if it is valid, otherwise plain text.
 func (d *cronMailDelivery) contentType() string {
 	if kind, parameters, err := mime.ParseMediaType(d.ContentType); err == nil {
 		if formatted := mime.FormatMediaType(kind, parameters); formatted != "" {

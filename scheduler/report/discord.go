@@ -6,17 +6,16 @@ import (
 )
 
 const (
-	// maxDiscord is how long a message may be. Discord says characters: those beyond U+FFFF
-	// count twice here, in case it means UTF-16.
+	// maxDiscord is the maximum message length. It is counted in UTF-16 code units, the strictest reading
+	// of Discord's limit.
 	maxDiscord = 2000
 
 	// noPreviews is the flag of messages whose links have no previews.
 	noPreviews = 1 << 2
 )
 
-// discordMessage shows the subject in bold and the body as code. Nobody is notified whom they
-// mention.
-func discordMessage(m *message) (posting, error) {
+// discordMessage shows the subject in bold and the body as code. Mentions are disabled.
+func discordMessage(m *message) (payload, error) {
 	subject, _ := first(m.subject, maxTitle)
 	subject = "**" + withoutMarkdown(subject) + "**"
 	content, err := fit(m.body, maxDiscord, func(content string) bool { return len(utf16.Encode([]rune(content))) <= maxDiscord },
@@ -24,17 +23,17 @@ func discordMessage(m *message) (posting, error) {
 			if text == "" {
 				return subject, nil
 			}
-			// Three backticks would end the code: an invisible blank keeps them apart.
+			// A zero-width space prevents three backticks from closing the code block.
 			return subject + "\n```\n" + strings.ReplaceAll(text, "``", "`\u200b`\u200b") + "\n```", nil
 		})
 	if err != nil {
-		return posting{}, err
+		return payload{}, err
 	}
 	body, err := encode(object{"content": content, "flags": noPreviews, "allowed_mentions": object{"parse": []string{}}})
-	return posting{url: m.secrets[0], body: body}, err
+	return payload{url: m.secrets[0], body: body}, err
 }
 
-// withoutMarkdown escapes all that Markdown can take for markup, or for the address of a link.
+// withoutMarkdown escapes ASCII punctuation, which could form markup or links.
 func withoutMarkdown(text string) string {
 	var b strings.Builder
 	for _, r := range text {

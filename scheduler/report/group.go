@@ -13,7 +13,7 @@ const maxGroup = 200
 // groups holds reports that follow another to the same receivers within Hooks.Group. They are sent as
 // one list at the end of that window.
 type groups struct {
-	mu   sync.Mutex           // guards what follows
+	mu   sync.Mutex           // guards the fields below
 	open map[string][]*Report // by receivers; an empty list waits for its first report
 }
 
@@ -82,7 +82,7 @@ func (r *Reporter) follow(d delivery, key string, every time.Duration) {
 		}
 		r.groups.mu.Unlock()
 		if len(list) > 0 {
-			all := together(list)
+			all := combine(list)
 			r.deliver(d, all)
 			all.Receipt.Release()
 		}
@@ -92,8 +92,8 @@ func (r *Reporter) follow(d delivery, key string, every time.Duration) {
 	}
 }
 
-// together returns one report that lists several.
-func together(list []*Report) *Report {
+// combine returns one report that lists several.
+func combine(list []*Report) *Report {
 	if len(list) == 1 {
 		out := *list[0]
 		out.Receipt = sharedReceipt(list)

@@ -89,11 +89,11 @@ func TestLongGroup(t *testing.T) {
 	for i := range maxGroup + 5 {
 		list = append(list, failed(fmt.Sprint("j", i)))
 	}
-	r := together(list)
+	r := combine(list)
 	if lines := strings.Split(r.FailReason, "\n"); len(lines) != maxGroup+1 || lines[maxGroup] != "and 5 more" {
 		t.Errorf("%d lines, the last one %q", len(lines), lines[len(lines)-1])
 	}
-	if other := together(list[1:]); other.ID() == r.ID() {
+	if other := combine(list[1:]); other.ID() == r.ID() {
 		t.Error("two lists have one ID")
 	}
 }

@@ -16,7 +16,7 @@ type Healthchecks struct {
 	URL Secret // of the check
 }
 
-// maxPing is how much output goes with a signal, in bytes. Servers keep the first 10,000 bytes at least.
+// maxPing limits the output in a ping, in bytes. Servers keep at least the first 10,000.
 const maxPing = 9000
 
 // healthchecksDelivery sends one ping. Pings to a check are sent in order: a start that arrived after
@@ -37,7 +37,7 @@ func (d *healthchecksDelivery) prepare(r *Reporter, report *Report, secrets []st
 	if err != nil {
 		return nil, err
 	}
-	body, method := "", http.MethodGet // some servers know no other one
+	body, method := "", http.MethodGet // some servers support only GET
 	if report.Hook != OnStart && report.Hook != OnHeartbeat {
 		method = http.MethodPost
 		if body, err = withLastOutput(report).variables().body(nil); err != nil {
@@ -54,8 +54,7 @@ func (d *healthchecksDelivery) prepare(r *Reporter, report *Report, secrets []st
 	}, nil
 }
 
-// pingAddress returns the address for a signal. The ID of the run lets the server tell apart runs that
-// overlap.
+// pingAddress returns the URL of a ping. The run ID lets the server distinguish overlapping runs.
 func pingAddress(check string, report *Report) (string, error) {
 	u, err := url.Parse(check)
 	if err != nil || u.Host == "" {

@@ -3,22 +3,22 @@ package report
 import "sync"
 
 const (
-	// laneWidth is how many deliveries to one destination are under way at once.
+	// laneWidth is the number of concurrent deliveries per destination.
 	laneWidth = 4
 
-	// laneLength is how many may wait for one destination.
+	// laneLength is the queue length per destination.
 	laneLength = 256
 )
 
 // lanes queue work by destination, so that a slow server delays only its own reports. A lane has
 // goroutines only while it has work.
 type lanes struct {
-	maxBytes int // of all that waits or is under way
+	maxBytes int // of queued and active work
 
-	mu      sync.Mutex // guards what follows
+	mu      sync.Mutex // guards the fields below
 	byKey   map[string]*lane
 	bytes   int
-	work    int // how many wait or are under way
+	work    int // queued and active items
 	dropped uint64
 	closed  bool
 	workers sync.WaitGroup
@@ -94,7 +94,7 @@ func (l *lanes) close() {
 
 func (l *lanes) wait() { l.workers.Wait() }
 
-// pending counts the work that waits or is under way.
+// pending counts queued and active work.
 func (l *lanes) pending() int {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -54,7 +54,7 @@ func (d *mailDelivery) prepare(r *Reporter, report *Report, secrets []string) (s
 	return d.transfer(r, report, subject, body, secrets)
 }
 
-// transfer composes the message and returns what sends it.
+// transfer composes the message and returns its sender.
 func (d *mailDelivery) transfer(r *Reporter, report *Report, subject, body string, secrets []string) (sender, error) {
 	from, err := ParseAddresses(d.From)
 	if err != nil {

@@ -14,17 +14,17 @@ const (
 	maxTitle = 250
 )
 
-// The priorities of messages, of 1 to 5. From 4 on they make a noise.
+// Message priorities range from 1 to 5.
 const (
 	ntfyDefault = 3
 	ntfyHigh    = 4
 )
 
-// ntfyMessage publishes as JSON, to the address of the server: titles in headers have no Unicode.
-func ntfyMessage(m *message) (posting, error) {
+// ntfyMessage publishes JSON to the server's root URL, because titles in headers must be ASCII.
+func ntfyMessage(m *message) (payload, error) {
 	server, err := url.Parse(m.secrets[0])
 	if err != nil || path.Base(server.Path) == "/" || path.Base(server.Path) == "." {
-		return posting{}, errors.New("the url has no topic: it looks like https://ntfy.sh/TOPIC") // without the address
+		return payload{}, errors.New("the url has no topic: it looks like https://ntfy.sh/TOPIC") // without the address
 	}
 	topic := path.Base(server.Path)
 	server.Path, server.RawPath = path.Dir(server.Path), ""
@@ -36,5 +36,5 @@ func ntfyMessage(m *message) (posting, error) {
 	body, err := fit(m.body, maxNtfy-100, func(body string) bool { return len(body) <= 2*maxNtfy }, func(text string) (string, error) {
 		return encode(object{"topic": topic, "title": title, "message": text, "priority": priority, "tags": []string{tag}})
 	})
-	return posting{url: server.String(), token: m.secrets[1], body: body}, err
+	return payload{url: server.String(), token: m.secrets[1], body: body}, err
 }

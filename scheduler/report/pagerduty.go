@@ -14,9 +14,9 @@ const (
 	maxPagerDutyKey     = 255       // characters, or bytes
 )
 
-// event opens an alert, or resolves it after a success. A job has one alert at a time: what
-// happens to it meanwhile is added there.
-func (p *PagerDuty) event(m *message) (posting, error) {
+// event opens an alert, or resolves it after a success. Further failures of the job are added to the
+// open alert.
+func (p *PagerDuty) event(m *message) (payload, error) {
 	r := m.report
 	key := "yacron2 " + r.subject()
 	if len(key) > maxPagerDutyKey {
@@ -35,5 +35,5 @@ func (p *PagerDuty) event(m *message) (posting, error) {
 		event["event_action"], event["payload"], event["client"] = "trigger", payload, "yacron2"
 	}
 	body, err := encode(event)
-	return posting{url: p.URL, body: body, repeatable: true}, err
+	return payload{url: p.URL, body: body, repeatable: true}, err
 }

@@ -2,9 +2,8 @@ package report
 
 import "sync/atomic"
 
-// Receipt calls a function once when nothing is left to do for the reports that carry it:
-// each was delivered, or given up with a message in the log. It never does if one of them was
-// kept for the next start of the agent.
+// Receipt calls a function once all its reports have been delivered or abandoned. It does not call it
+// if a report was deferred to the next start of the agent.
 type Receipt struct {
 	users atomic.Int32
 	kept  atomic.Bool
@@ -19,7 +18,7 @@ func NewReceipt(done func()) *Receipt {
 	return r
 }
 
-// Release ends one use.
+// Release drops one reference. r may be nil.
 func (r *Receipt) Release() {
 	if r != nil && r.users.Add(-1) == 0 && !r.kept.Load() {
 		r.done()

@@ -6,11 +6,10 @@ import (
 	"strings"
 )
 
-// hidden stands for a secret in texts.
+// hidden replaces secrets in messages.
 const hidden = "(hidden)"
 
-// redactor takes secrets out of texts that come from elsewhere, such as errors of
-// libraries and answers of servers.
+// redactor removes secrets from external text, such as library errors and server responses.
 type redactor struct{ replace *strings.Replacer }
 
 // newRedactor hides the secrets and, for URLs, each component that may be sensitive.

@@ -16,7 +16,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// limits of time, see defaultLimits. Tests use shorter ones.
+// limits holds timeouts and retry delays. Tests shorten them.
 type limits struct {
 	report     time.Duration // one report, with its attempts and the pauses between them
 	pauses     [attempts - 1]time.Duration
@@ -86,9 +86,9 @@ type Reporter struct {
 	cancel   context.CancelFunc
 	stopping chan struct{} // closed when pauses are over
 
-	mu       sync.Mutex // guards what follows
-	stopped  bool
-	dropTold time.Time
+	mu         sync.Mutex // guards the fields below
+	stopped    bool
+	dropLogged time.Time
 }
 
 // New returns a Reporter that works until Stop.
@@ -171,12 +171,11 @@ type delivery interface {
 	lane(report *Report) string
 	// secrets resolves the values that must be redacted. It is called once per delivery.
 	secrets() ([]string, error)
-	// prepare renders everything and returns what sends it; nil if there is nothing
-	// to send.
+	// prepare renders the report and returns its sender; nil if there is nothing to send.
 	prepare(r *Reporter, report *Report, secrets []string) (sender, error)
 }
 
-// sender makes one attempt, and returns the receiver's answer as far as there is one to show.
+// sender makes one delivery attempt and returns the receiver's response, if any.
 type sender func(context.Context) (answer string, err error)
 
 func (r *Reporter) queue(d delivery, report *Report) {
@@ -216,10 +215,10 @@ func (r *Reporter) dropped(kind, job string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	now := time.Now()
-	if !r.dropTold.IsZero() && now.Sub(r.dropTold) < dropEvery {
+	if !r.dropLogged.IsZero() && now.Sub(r.dropLogged) < dropEvery {
 		return
 	}
-	r.dropTold = now
+	r.dropLogged = now
 	r.cfg.Logger.Warn("a report was dropped: too many wait, or the agent stops",
 		"job", job, "reporter", kind, "dropped_so_far", r.lanes.drops())
 }
@@ -227,7 +226,7 @@ func (r *Reporter) dropped(kind, job string) {
 // Dropped returns how many reports and statsd lines were dropped because they could not be queued.
 func (r *Reporter) Dropped() uint64 { return r.lanes.drops() }
 
-// Pending returns how many reports and statsd lines wait or are under way.
+// Pending returns the number of queued and active reports and statsd lines.
 func (r *Reporter) Pending() int { return r.lanes.pending() }
 
 // Failed returns how many reports were not delivered, after all attempts.
@@ -235,7 +234,7 @@ func (r *Reporter) Failed() uint64 { return r.failed.Load() }
 
 // deliver sends one report, with a few attempts.
 func (r *Reporter) deliver(d delivery, report *Report) {
-	p := &parcel{delivery: d, report: report}
+	p := &deliveryState{delivery: d, report: report}
 	var err error
 	if p.secrets, err = d.secrets(); err == nil {
 		p.send, err = d.prepare(r, report, p.secrets)
@@ -248,8 +247,8 @@ func (r *Reporter) deliver(d delivery, report *Report) {
 	}
 }
 
-// parcel is a report on its way to one destination.
-type parcel struct {
+// deliveryState is the delivery state of one report to one destination.
+type deliveryState struct {
 	delivery
 	report  *Report
 	secrets []string
@@ -257,9 +256,9 @@ type parcel struct {
 	made    int // attempts
 }
 
-// attempt sends until it succeeds or nothing is left to try. A long pause does not hold up
-// other reports to the same destination.
-func (r *Reporter) attempt(p *parcel) {
+// attempt sends with retries. Long delays use a separate queue, so that they do not block other
+// reports to the same destination.
+func (r *Reporter) attempt(p *deliveryState) {
 	ctx, cancel := context.WithTimeout(r.ctx, r.limits.report)
 	defer cancel()
 	for {
@@ -292,7 +291,7 @@ func (r *Reporter) attempt(p *parcel) {
 }
 
 // fail logs and counts a report that was not delivered.
-func (r *Reporter) fail(p *parcel, err error) {
+func (r *Reporter) fail(p *deliveryState, err error) {
 	log := []any{"job", p.report.Job, "hook", string(p.report.Hook), "reporter", p.kind(), "error", newRedactor(p.secrets...).error(err)}
 	if (errors.Is(err, errStopping) || r.ctx.Err() != nil) && p.report.Receipt.keep() {
 		r.cfg.Logger.Warn("a report was not delivered yet: it is sent when the agent is started again", log...)

@@ -9,11 +9,11 @@ import (
 )
 
 const (
-	// attempts is how often a report is tried at most.
+	// attempts is the maximum number of delivery attempts.
 	attempts = 3
 
-	// patience is the longest pause that a server may ask for.
-	patience = 10 * time.Minute
+	// maxRetryAfter is the longest Retry-After delay that is honoured.
+	maxRetryAfter = 10 * time.Minute
 )
 
 // temporary is an error of a delivery that certainly did not arrive and may succeed
@@ -31,7 +31,7 @@ func (e *temporary) Unwrap() error { return e.err }
 // attempt.
 func (r *Reporter) pause(err error, n int) (time.Duration, bool) {
 	var t *temporary
-	if !errors.As(err, &t) || t.after > patience {
+	if !errors.As(err, &t) || t.after > maxRetryAfter {
 		return 0, false
 	}
 	pauses := r.limits.pauses[:]
@@ -56,7 +56,7 @@ func refusal(resp *http.Response, body string, repeatable bool, now time.Time) e
 	if resp.StatusCode < 400 {
 		return fmt.Errorf("the server answered %s, a redirect that is not followed", resp.Status)
 	}
-	// After other errors, such as 504, the report may have arrived all the same.
+	// After other errors, such as 504, the report may still have arrived.
 	busy := resp.StatusCode == http.StatusTooManyRequests
 	if busy || resp.StatusCode == http.StatusServiceUnavailable || repeatable && resp.StatusCode >= 500 {
 		return &temporary{err: err, after: retryAfter(resp.Header.Get("Retry-After"), now), minutes: busy && repeatable}

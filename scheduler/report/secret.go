@@ -9,21 +9,21 @@ import (
 	"github.com/yacron2/yacron2/internal/readfile"
 )
 
-// Secret says where a secret comes from: at most one of the fields is set. It prints,
-// logs and marshals without its value.
+// Secret is the source of a secret; at most one field is set. It is printed, logged and marshalled
+// without its value.
 type Secret struct {
 	Value      string
 	FromFile   string // path; the content is trimmed
 	FromEnvVar string
 }
 
-// ErrSecretEmpty means that the source of a secret exists but is empty.
-var ErrSecretEmpty = errors.New("the secret is empty")
+// errSecretEmpty means that the source of a secret exists but is empty.
+var errSecretEmpty = errors.New("the secret is empty")
 
 // IsSet reports whether there is a source at all.
 func (s Secret) IsSet() bool { return s != Secret{} }
 
-// Resolve reads the secret. An error never holds any of it.
+// Resolve reads the secret. Errors never contain its value.
 func (s Secret) Resolve() (string, error) {
 	switch {
 	case s.Value != "":
@@ -36,7 +36,7 @@ func (s Secret) Resolve() (string, error) {
 		if v := strings.TrimSpace(string(b)); v != "" {
 			return v, nil
 		}
-		return "", fmt.Errorf("file %s: %w", s.FromFile, ErrSecretEmpty)
+		return "", fmt.Errorf("file %s: %w", s.FromFile, errSecretEmpty)
 	case s.FromEnvVar != "":
 		v, ok := os.LookupEnv(s.FromEnvVar)
 		if !ok {
@@ -45,9 +45,9 @@ func (s Secret) Resolve() (string, error) {
 		if v != "" {
 			return v, nil
 		}
-		return "", fmt.Errorf("environment variable %s: %w", s.FromEnvVar, ErrSecretEmpty)
+		return "", fmt.Errorf("environment variable %s: %w", s.FromEnvVar, errSecretEmpty)
 	}
-	return "", ErrSecretEmpty
+	return "", errSecretEmpty
 }
 
 // String names the source, never the value.

@@ -131,7 +131,7 @@ func (d *sentryDelivery) event(r *Reporter, report *Report) (*sentryEvent, error
 	return event, nil
 }
 
-// cut shortens a text to what Sentry is to be sent.
+// cut truncates text to MaxStringLength characters.
 func (d *sentryDelivery) cut(text string) string {
 	limit := d.MaxStringLength
 	if limit <= 0 {

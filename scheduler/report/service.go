@@ -10,11 +10,11 @@ import (
 // serviceTimeout bounds one request to a service.
 const serviceTimeout = 10 * time.Second
 
-// service is a receiver that takes messages over HTTP in a form of its own.
+// service is an HTTP receiver with its own message format.
 type service struct {
 	name    string
-	keys    []Secret // for compose; the first one tells destinations apart
-	compose func(*message) (posting, error)
+	keys    []Secret // for compose; the first one identifies the destination
+	compose func(*message) (payload, error)
 }
 
 // message is the content sent to a service. Its only control characters are line feeds and tabs.
@@ -25,12 +25,12 @@ type message struct {
 	secrets []string // the service's keys, "" for those that are not set
 }
 
-// posting is a message in the form of its service.
-type posting struct {
+// payload is a message encoded for a service.
+type payload struct {
 	url   string
 	token string // bearer token; "": none
 	body  string // JSON
-	// repeatable: the service recognises a message that it has got already.
+	// repeatable is true if the service deduplicates messages.
 	repeatable bool
 }
 

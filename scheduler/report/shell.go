@@ -20,7 +20,7 @@ type shellDelivery struct{ *Shell }
 
 func (d *shellDelivery) kind() string { return "shell" }
 
-// lane keeps the commands of one job apart from those of others.
+// lane gives each job its own queue.
 func (d *shellDelivery) lane(report *Report) string { return report.Job }
 
 func (d *shellDelivery) secrets() ([]string, error) { return nil, nil }
@@ -50,7 +50,7 @@ func (d *shellDelivery) argv() []string {
 	return []string{"/bin/sh", "-c", d.Line}
 }
 
-// execution returns what runs a command.
+// execution returns a sender that runs a command.
 func execution(spec run.Spec) sender {
 	return func(ctx context.Context) (string, error) { return "exit code 0", execute(ctx, spec) }
 }
@@ -74,7 +74,7 @@ func execute(ctx context.Context, spec run.Spec) error {
 	return nil
 }
 
-// shellEnviron adds to base what a shell reporter is told.
+// shellEnviron adds the report's YACRON2_ variables to base.
 func shellEnviron(base []string, report *Report) []string {
 	stdout, stdoutCut := first(report.Stdout.plain(), shellText)
 	stderr, stderrCut := first(report.Stderr.plain(), shellText)
@@ -119,7 +119,7 @@ func shellEnviron(base []string, report *Report) []string {
 		return slices.ContainsFunc(own, func(o [2]string) bool { return o[0] == name })
 	})
 	for _, o := range own {
-		// Output may hold what no variable can.
+		// Output may contain NUL, which environment variables cannot.
 		env = append(env, o[0]+"="+strings.ReplaceAll(o[1], "\x00", "\uFFFD"))
 	}
 	return env
@@ -132,7 +132,7 @@ func flag(b bool) string {
 	return "0"
 }
 
-// wholeSeconds returns "" for no time.
+// wholeSeconds returns "" for zero.
 func wholeSeconds(d time.Duration) string {
 	if d == 0 {
 		return ""

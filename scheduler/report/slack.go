@@ -8,9 +8,9 @@ const (
 	maxSlackText   = 3000
 )
 
-// slackMessage shows all texts in blocks that have no markup: nothing in them becomes a link or
-// notifies anybody. The text beside them is what notifications show, and has markup.
-func slackMessage(m *message) (posting, error) {
+// slackMessage uses plain-text blocks, so that job output cannot create links or mentions. The
+// notification text supports markup and is escaped.
+func slackMessage(m *message) (payload, error) {
 	plain := func(text string, limit int) object {
 		text, _ = first(text, limit)
 		return object{"type": "plain_text", "text": text, "emoji": false}
@@ -26,5 +26,5 @@ func slackMessage(m *message) (posting, error) {
 	}
 	notice := strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;").Replace(m.subject)
 	body, err := encode(object{"text": notice, "blocks": blocks})
-	return posting{url: m.secrets[0], body: body}, err
+	return payload{url: m.secrets[0], body: body}, err
 }

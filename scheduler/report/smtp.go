@@ -163,7 +163,7 @@ func mailError(err error) error {
 		return err
 	case code >= 400:
 		return &temporary{err: err, minutes: true}
-	case errors.Is(err, errUnclear):
+	case errors.Is(err, errUnconfirmed):
 		return err
 	case errors.Is(err, io.EOF), errors.As(err, &op) && (op.Op == "dial" || op.Op == "read" && !op.Timeout()):
 		return &temporary{err: err}
@@ -201,7 +201,7 @@ type login struct {
 	smtp.Auth          // the current mechanism
 }
 
-// Start implements smtp.Auth.
+// Start selects the mechanism.
 func (l *login) Start(server *smtp.ServerInfo) (string, []byte, error) {
 	if !server.TLS {
 		return "", nil, errPlainLogin

@@ -16,8 +16,8 @@ import (
 const maxReplies = 1 << 20
 
 var (
-	errReplies = fmt.Errorf("the server sent more than %d KiB", maxReplies>>10)
-	errUnclear = errors.New("the server may have taken the message, but did not confirm it")
+	errReplies     = fmt.Errorf("the server sent more than %d KiB", maxReplies>>10)
+	errUnconfirmed = errors.New("the server may have taken the message, but did not confirm it")
 )
 
 // mailSession is a connection to a mail server.
@@ -38,7 +38,7 @@ func (s *mailSession) data(msg *gomail.Msg) error {
 	}
 	s.conn.limit = s.end
 	if err = w.Close(); err != nil && replyCode(err) == 0 {
-		return fmt.Errorf("%w: %w", errUnclear, err)
+		return fmt.Errorf("%w: %w", errUnconfirmed, err)
 	}
 	return err
 }

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// RunStarted tells statsd that a process was started. s may be nil.
+// RunStarted sends the start of a run to statsd. s may be nil.
 func (r *Reporter) RunStarted(s *Statsd, job string) {
 	if s == nil {
 		return
@@ -15,12 +15,12 @@ func (r *Reporter) RunStarted(s *Statsd, job string) {
 	r.statsd(s, job, s.Prefix+".start:1|g\n")
 }
 
-// RunEnded tells statsd how a run ended that was started. s may be nil.
+// RunEnded sends the result and duration of a run to statsd. s may be nil.
 func (r *Reporter) RunEnded(s *Statsd, job string, success bool, took time.Duration) {
 	if s == nil {
 		return
 	}
-	// The sample rate is what dashboards of old expect; nothing is sampled.
+	// Existing dashboards expect this sample rate; nothing is sampled.
 	r.statsd(s, job, fmt.Sprintf("%[1]s.stop:1|g\n%[1]s.success:%[2]s|g\n%[1]s.duration:%[3]d|ms|@0.1\n",
 		s.Prefix, flag(success), max(0, took).Milliseconds()))
 }

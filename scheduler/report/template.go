@@ -22,20 +22,20 @@ var (
 	errNoFiles  = errors.New("other templates cannot be included")
 )
 
-// Template is a compiled Jinja2 template. It is safe for concurrent use.
-type Template struct {
+// compiledTemplate is a compiled Jinja2 template. It is safe for concurrent use.
+type compiledTemplate struct {
 	compiled *exec.Template
 	names    []string // that it uses and that may not exist
 }
 
 // CheckTemplate returns why text is not a template, or nil.
 func CheckTemplate(text string) error {
-	_, err := Compile(text)
+	_, err := compile(text)
 	return err
 }
 
-// Compile parses a template. Unknown filters and tests are errors as well.
-func Compile(text string) (t *Template, err error) {
+// compile parses a template. Unknown filters and tests are errors as well.
+func compile(text string) (t *compiledTemplate, err error) {
 	defer recovered(&err)
 	env := environment()
 	names, err := inspect(text, env)
@@ -49,12 +49,11 @@ func Compile(text string) (t *Template, err error) {
 		}
 		return nil, err
 	}
-	return &Template{compiled: compiled, names: names}, nil
+	return &compiledTemplate{compiled: compiled, names: names}, nil
 }
 
-// Render fills in the variables. Names that do not exist render as nothing, and so do
-// attributes of what is not there.
-func (t *Template) Render(variables map[string]any) (text string, err error) {
+// render executes the template. Undefined names and their attributes render as nothing.
+func (t *compiledTemplate) render(variables map[string]any) (text string, err error) {
 	defer recovered(&err)
 	data := make(map[string]any, len(t.names)+len(variables))
 	for _, name := range t.names {
@@ -83,15 +82,15 @@ func recovered(err *error) {
 	}
 }
 
-// inspect reads the tokens of a template: it returns the names that it uses and that
-// are none of the engine's own, and refuses filters and tests that do not exist.
+// inspect returns the variable names that a template uses, except built-in ones. It rejects unknown
+// filters and tests.
 func inspect(text string, env *exec.Environment) (names []string, err error) {
 	stream := tokens.LexAll(text, gonja.New())
 	var before, beforeThat tokens.Type
 	for ; !stream.End(); stream.Next() {
 		token := stream.Current()
 		if token.Type == tokens.Error {
-			break // the parser says it better
+			break // the parser reports a better error
 		}
 		if token.Type == tokens.Name {
 			switch {
@@ -125,7 +124,7 @@ func (s source) Resolve(name string) (string, error) {
 	return name, nil
 }
 
-// Inherit is asked for the loader of an included template.
+// Inherit rejects includes.
 func (s source) Inherit(name string) (loaders.Loader, error) {
 	if name != "" && name != "template" {
 		return nil, errNoFiles
@@ -148,8 +147,8 @@ func (b *limitedBuilder) WriteString(s string) (int, error) {
 	return b.Builder.WriteString(s)
 }
 
-// environment is the engine's own, with what it does differently from Jinja2 for
-// values that are not there put right. It is built once and not changed afterwards.
+// environment is the engine's default environment with Jinja2's handling of missing values. It is
+// read-only.
 var environment = sync.OnceValue(func() *exec.Environment {
 	filters := exec.NewFilterSet(map[string]exec.FilterFunction{}).Update(builtins.Filters)
 	tests := exec.NewTestSet(map[string]exec.TestFunction{}).Update(builtins.Tests)

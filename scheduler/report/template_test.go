@@ -43,12 +43,12 @@ func TestTemplates(t *testing.T) {
 		{"ünïcode {{ 'ä' }}", "ünïcode ä"},
 		{"", ""},
 	} {
-		compiled, err := Compile(c[0])
+		compiled, err := compile(c[0])
 		if err != nil {
 			t.Errorf("%q: %v", c[0], err)
 			continue
 		}
-		got, err := compiled.Render(sampleVariables())
+		got, err := compiled.render(sampleVariables())
 		if err != nil || got != c[1] {
 			t.Errorf("%q: got %q, want %q; %v", c[0], got, c[1], err)
 		}
@@ -84,18 +84,18 @@ func TestTemplatesThatFailWhenUsed(t *testing.T) {
 		"{{ name.no_such_method() }}",
 		"{% for i in range(100000) %}{{ 'xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx' }}{% endfor %}",
 	} {
-		compiled, err := Compile(text)
+		compiled, err := compile(text)
 		if err != nil {
 			continue // even better
 		}
-		if got, err := compiled.Render(sampleVariables()); err == nil {
+		if got, err := compiled.render(sampleVariables()); err == nil {
 			t.Errorf("%q: rendered %.50q", text, got)
 		}
 	}
 }
 
 func TestTemplateIsSafeForConcurrentUse(t *testing.T) {
-	compiled, err := Compile("{% set x = n %}{% for i in range(20) %}{{ x }}{{ undefined_thing }}{% endfor %}")
+	compiled, err := compile("{% set x = n %}{% for i in range(20) %}{{ x }}{{ undefined_thing }}{% endfor %}")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -103,7 +103,7 @@ func TestTemplateIsSafeForConcurrentUse(t *testing.T) {
 	for _, n := range []string{"a", "b", "c", "d"} {
 		wg.Go(func() {
 			for range 50 {
-				if got, err := compiled.Render(map[string]any{"n": n}); err != nil || got != strings.Repeat(n, 20) {
+				if got, err := compiled.render(map[string]any{"n": n}); err != nil || got != strings.Repeat(n, 20) {
 					t.Errorf("got %q, %v", got, err)
 				}
 			}
@@ -119,11 +119,11 @@ func FuzzCompile(f *testing.F) {
 		if len(text) > 200 || strings.Contains(text, "range") || strings.Contains(text, "*") {
 			return // no work without end
 		}
-		compiled, err := Compile(text)
+		compiled, err := compile(text)
 		if err != nil {
 			return
 		}
-		compiled.Render(sampleVariables())
+		compiled.render(sampleVariables())
 	})
 }
 

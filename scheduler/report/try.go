@@ -12,8 +12,8 @@ type Answer struct {
 	Text      string // what the receiver answered, or why the report did not arrive; without secrets
 }
 
-// Try sends a report through every reporter of the hooks, which may be nil, once and without a
-// queue. It returns their answers, or that there was none when ctx ended.
+// Try sends a report through each reporter of hooks, which may be nil, without queueing or retries. It
+// returns one Answer per reporter.
 func (r *Reporter) Try(ctx context.Context, hooks *Hooks, report *Report) []Answer {
 	ctx = context.WithValue(ctx, showAnswer{}, true)
 	all := hooks.deliveries()

@@ -10,7 +10,7 @@ import (
 // webhookDelivery sends one HTTP request.
 type webhookDelivery struct {
 	*Webhook
-	repeatable bool // the receiver recognises a report that it has got already
+	repeatable bool // the receiver deduplicates reports
 }
 
 func (d *webhookDelivery) kind() string { return "webhook" }

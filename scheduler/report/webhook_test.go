@@ -260,7 +260,7 @@ func TestRetryAfter(t *testing.T) {
 		{&temporary{err: io.EOF}, 2, 5 * time.Second, true},
 		{&temporary{err: io.EOF}, 3, 0, false},
 		{fmt.Errorf("wrapped: %w", &temporary{err: io.EOF, after: 7 * time.Second}), 1, 7 * time.Second, true},
-		{&temporary{err: io.EOF, after: patience + time.Second}, 1, 0, false},
+		{&temporary{err: io.EOF, after: maxRetryAfter + time.Second}, 1, 0, false},
 		{&temporary{err: io.EOF, minutes: true}, 2, 6 * time.Minute, true},
 	} {
 		if got, ok := r.pause(c.err, c.n); got != c.want || ok != c.ok {

@@ -16,27 +16,27 @@ import (
 	"github.com/yacron2/yacron2/scheduler/slots"
 )
 
-// question is a request to another node. One of its fields is set.
-type question struct {
+// peerRequest is a request to another node. One of its fields is set.
+type peerRequest struct {
 	Slots  *slots.Sheet   `json:"slots,omitempty"`  // who holds the slots of shared limits?
 	Jobs   config.JobSums `json:"jobs,omitempty"`   // in which jobs does the node differ?
 	Search string         `json:"search,omitempty"` // which lines of output have this text?
 	Tail   *httpapi.Tail  `json:"tail,omitempty"`   // what has a run printed since?
-	Order  *httpapi.Order `json:"order,omitempty"`  // what is to be done
+	Order  *httpapi.Order `json:"order,omitempty"`  // start or cancel a job
 }
 
-// reply is the answer to a question.
+// reply is the response to a peerRequest.
 type reply struct {
 	Slots       []slots.Sheet          `json:"slots,omitempty"`
 	Differences *config.JobDifferences `json:"differences,omitempty"`
 	Found       []httpapi.Found        `json:"found,omitempty"`
 	Tail        httpapi.TailLines      `json:"tail,omitzero"`
-	Start       *api.Start             `json:"start,omitempty"` // what came of the order
+	Start       *api.Start             `json:"start,omitempty"` // result of Order
 }
 
-// answer answers another node, see ledger.Config.
+// answer handles a request from another node; see ledger.Config.
 func (a *Agent) answer(asked json.RawMessage) (json.RawMessage, error) {
-	var q question
+	var q peerRequest
 	if err := json.Unmarshal(asked, &q); err != nil {
 		return nil, err
 	}
@@ -57,28 +57,28 @@ func (a *Agent) answer(asked json.RawMessage) (json.RawMessage, error) {
 		out.Tail = q.Tail.Read(a.dispatcher, a.history)
 	}
 	if q.Order != nil {
-		out.Start = new(a.carry(*q.Order))
+		out.Start = new(a.executeOrder(*q.Order))
 	}
 	return json.Marshal(out)
 }
 
-// carry executes an order from another node, unless the configuration forbids it.
-func (a *Agent) carry(o httpapi.Order) api.Start {
+// executeOrder executes an order from another node, unless the configuration forbids it.
+func (a *Agent) executeOrder(o httpapi.Order) api.Start {
 	if web := a.config.Load().Web; web != nil && !web.RemoteStart {
 		return api.Start{State: api.StartFailed, Reason: "node " + a.node() + " takes no orders from other nodes (web.remoteStart)"}
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), orderTime)
+	ctx, cancel := context.WithTimeout(context.Background(), orderTimeout)
 	defer cancel()
 	a.logs.Root.Named("http").Info("request of another node", "job", o.Job, "via", o.By, "cancel", o.Cancel)
-	return o.Carry(ctx, a.dispatcher)
+	return o.Execute(ctx, a.dispatcher)
 }
 
-// orderTime is how long an order may take. The node that sent it waits a second longer.
-const orderTime = 4 * time.Second
+// orderTimeout is how long an order may take. The node that sent it waits a second longer.
+const orderTimeout = 4 * time.Second
 
-// Order implements httpapi.Records.
+// Order asks another node to start or cancel a job.
 func (r records) Order(ctx context.Context, node string, o httpapi.Order) (api.Start, error) {
-	out, err := r.ask(ctx, node, question{Order: &o})
+	out, err := r.ask(ctx, node, peerRequest{Order: &o})
 	if err == nil && out.Start == nil {
 		err = fmt.Errorf("node %s is too old to start jobs for others", node)
 	}
@@ -88,17 +88,17 @@ func (r records) Order(ctx context.Context, node string, o httpapi.Order) (api.S
 	return *out.Start, nil
 }
 
-// Tail implements httpapi.Records.
+// Tail returns the next output lines of a run on any node.
 func (r records) Tail(ctx context.Context, node string, t httpapi.Tail) (httpapi.TailLines, error) {
 	if node == r.node() {
 		return t.Read(r.dispatcher, r.history), nil
 	}
-	out, err := r.ask(ctx, node, question{Tail: &t})
+	out, err := r.ask(ctx, node, peerRequest{Tail: &t})
 	return out.Tail, err
 }
 
-// ask asks another node.
-func (a *Agent) ask(ctx context.Context, node string, q question) (out reply, err error) {
+// ask sends a request to another node and decodes the reply.
+func (a *Agent) ask(ctx context.Context, node string, q peerRequest) (out reply, err error) {
 	data, err := a.ledger.Question(ctx, node, q)
 	switch {
 	case err != nil:
@@ -111,13 +111,13 @@ func (a *Agent) ask(ctx context.Context, node string, q question) (out reply, er
 
 // askSlots exchanges the slots of shared limits with another node.
 func (a *Agent) askSlots(ctx context.Context, node string, own slots.Sheet) ([]slots.Sheet, error) {
-	out, err := a.ask(ctx, node, question{Slots: &own})
+	out, err := a.ask(ctx, node, peerRequest{Slots: &own})
 	return out.Slots, err
 }
 
-// Differences implements httpapi.Records.
+// Differences compares another node's jobs with the local ones.
 func (r records) Differences(ctx context.Context, node string) (d config.JobDifferences, err error) {
-	out, err := r.ask(ctx, node, question{Jobs: config.Sums(r.config.Load().Jobs)})
+	out, err := r.ask(ctx, node, peerRequest{Jobs: config.Sums(r.config.Load().Jobs)})
 	if out.Differences != nil {
 		d = *out.Differences
 	}
@@ -126,10 +126,10 @@ func (r records) Differences(ctx context.Context, node string) (d config.JobDiff
 
 // The limits of a search on one node.
 const (
-	searchedRuns  = 10 // newest runs of each job
-	searchTime    = 2 * time.Second
-	mostFound     = 50
-	mostFoundText = 300 // bytes of a line
+	searchedRuns = 10 // newest runs of each job
+	searchTime   = 2 * time.Second
+	maxFound     = 50
+	maxFoundText = 300 // bytes of a line
 )
 
 // search finds text, ignoring case, in the stored output of this node's runs.
@@ -138,7 +138,7 @@ func (a *Agent) search(text string) (found []httpapi.Found) {
 	end := time.Now().Add(searchTime)
 	for _, job := range a.config.Load().Jobs {
 		for _, run := range slices.Backward(a.history.RecentRuns(job.Name, searchedRuns)) {
-			if len(found) >= mostFound || time.Now().After(end) {
+			if len(found) >= maxFound || time.Now().After(end) {
 				return found
 			}
 			lines, err := a.history.Output(job.Name, run.ID)
@@ -150,8 +150,8 @@ func (a *Agent) search(text string) (found []httpapi.Found) {
 				continue
 			}
 			line := lines[at]
-			if len(line.Text) > mostFoundText {
-				line.Text = strings.ToValidUTF8(line.Text[:mostFoundText], "") + " …"
+			if len(line.Text) > maxFoundText {
+				line.Text = strings.ToValidUTF8(line.Text[:maxFoundText], "") + " …"
 			}
 			found = append(found, httpapi.Found{Job: job.Name, Run: run.ID, Node: a.node(), Line: line})
 		}
@@ -159,7 +159,7 @@ func (a *Agent) search(text string) (found []httpapi.Found) {
 	return found
 }
 
-// Search implements httpapi.Records.
+// Search queries this node and all reachable peers concurrently. Peers that fail are skipped.
 func (r records) Search(ctx context.Context, text string) []httpapi.Found {
 	var nodes []string
 	if view := r.coordination.View(); view != nil {
@@ -173,7 +173,7 @@ func (r records) Search(ctx context.Context, text string) []httpapi.Found {
 	var asked sync.WaitGroup
 	for i, node := range nodes {
 		asked.Go(func() {
-			if out, err := r.ask(ctx, node, question{Search: text}); err == nil {
+			if out, err := r.ask(ctx, node, peerRequest{Search: text}); err == nil {
 				found[i+1] = out.Found
 			}
 		})
