@@ -11,7 +11,7 @@ import (
 // at returns an instant some minutes after the epoch, which is a firing every ten minutes.
 func at(minutes int) time.Time { return epoch.Add(time.Duration(minutes) * time.Minute) }
 
-// evaluate lets a check look at a job every minute from one instant to another, and returns the minutes at which a problem
+// evaluate runs a check every minute from one instant to another, and returns the minutes at which a problem
 // began and ended, and the last record.
 func evaluate(t *testing.T, name string, s state, r history.Alarm, from, to int, change func(minute int, s *state)) (began, ended []int, last history.Alarm) {
 	t.Helper()

@@ -42,7 +42,7 @@ type Config struct {
 	Role    func() Role
 	// Troubles lists the current cluster problems.
 	Troubles func() []Trouble
-	// Report reports a new or resolved problem with a job, or with the cluster if job is nil. It does not
+	// Report sends a new or resolved problem with a job, or with the cluster if job is nil. It does not
 	// block, and calls done once delivery has succeeded or been abandoned.
 	Report func(job *scheduler.Job, what report.Alarm, reason string, done func())
 	// Unfinished is scheduler.Dispatcher.Unfinished.
