@@ -217,6 +217,7 @@ func TestPauseAndResume(t *testing.T) {
 	p.ClickButton(browser.TestID("pauses"), "Resume")
 	paused("backup-mail", "-")
 	there.Gone(banner("maintenance"))
+	p.Gone(banner("maintenance")) // until then, the key p would resume
 	// The key p fills in the selected job, also when the form was used before.
 	p.Press("1")
 	p.Click(row("backup-disk"))
