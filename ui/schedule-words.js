@@ -90,7 +90,7 @@ function dayName(value) {
   if (nth) {
     return `the ${ordinal(Number(nth[2])).replace('second', '2nd')} ${dayName(nth[1] ?? '')} of the month`;
   }
-  const last = /^(\w+)L$/i.exec(value);
+  const last = /^L(\d)$/i.exec(value);
   if (last && last[1]) {
     return `the last ${dayName(last[1])} of the month`;
   }

@@ -16,6 +16,7 @@ const words = {
   "30 6 * * mon-fri": "At 06:30 on Monday to Friday, UTC.",
   "0 0 1 * *": "At 00:00 on day 1 of the month, UTC.",
   "0 0 L * *": "At 00:00 on the last day of the month, UTC.",
+  "0 0 * * L5": "At 00:00 on the last Friday of the month, UTC.",
   "0 0 * * 5#2": "At 00:00 on the 2nd Friday of the month, UTC.",
   "0 0 * * 1L": "At 00:00 on the last Monday of the month, UTC.",
   "0 9 24 12 * 2026": "At 09:00 on day 24 of December in the year 2026, UTC.",
