@@ -5,8 +5,6 @@ import (
 	"slices"
 	"testing"
 	"time"
-
-	"github.com/yacron2/yacron2/internal/testcluster"
 )
 
 // Only joins may be announced late: everything else can move a job to another node.
@@ -48,17 +46,17 @@ func TestJoinReachesAllOfALargeCluster(t *testing.T) {
 	}
 	for _, step := range []struct{ start, up []string }{{hosts[1:], hosts[1:]}, {hosts[:1], hosts}} {
 		c.startAll(step.start...)
-		testcluster.Eventually(t, "all nodes know that all vouch for all", func() error {
+		wait(t, "all nodes know that all vouch for all", func() bool {
 			for _, h := range step.up {
 				vouches := 0
 				for _, p := range c.nodes[h].View().Peers() {
 					vouches += len(p.QuorateVouched)
 				}
 				if others := len(step.up) - 1; vouches != others*others {
-					return fmt.Errorf("%s knows of %d", h, vouches)
+					return false
 				}
 			}
-			return nil
+			return true
 		})
 	}
 }
