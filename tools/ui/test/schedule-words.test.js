@@ -18,7 +18,6 @@ const words = {
   "0 0 L * *": "At 00:00 on the last day of the month, UTC.",
   "0 0 * * L5": "At 00:00 on the last Friday of the month, UTC.",
   "0 0 * * 5#2": "At 00:00 on the 2nd Friday of the month, UTC.",
-  "0 0 * * 1L": "At 00:00 on the last Monday of the month, UTC.",
   "0 9 24 12 * 2026": "At 09:00 on day 24 of December in the year 2026, UTC.",
   "*/10 * * * * * *": "Every 10th second, UTC.",
   "30 0 12 * * * *": "At 12:00:30, UTC.",
