@@ -77,13 +77,14 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 		Stdout:  a.opts.Stdout,
 		Stderr:  a.opts.Stderr,
 
-		ClockSet: a.watchClock(log.Named("scheduler")),
-		Silent:   func(node string) bool { return a.ledger.Silent(node) },
-		Others:   func() (history.Seen, bool) { return a.ledger.Others() },
-		Late:     a.alarms.Late,
-		AskSlots: a.askSlots,
-		Slots:    hist,
-		Durable:  a.dataInUse != "",
+		ClockSet:  a.watchClock(log.Named("scheduler")),
+		Silent:    func(node string) bool { return a.ledger.Silent(node) },
+		Others:    func() (history.Seen, bool) { return a.ledger.Others() },
+		Published: func(node string) time.Time { return a.ledger.Published(node) },
+		Late:      a.alarms.Late,
+		AskSlots:  a.askSlots,
+		Slots:     hist,
+		Durable:   a.dataInUse != "",
 		Events: func(e scheduler.Event) {
 			if e.Chained {
 				a.ledger.Hurry()

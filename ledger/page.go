@@ -89,3 +89,10 @@ func (l *Ledger) Received(page []byte) error {
 	l.meet(m.Changes.Node, m.Changes.Origin)
 	return nil
 }
+
+// Published returns history.Seen.Until of the newest page of a node, zero if there is none.
+func (l *Ledger) Published(node string) time.Time {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.seen[node].Until
+}

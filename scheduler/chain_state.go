@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
@@ -86,11 +85,11 @@ func (s *survey) step(name string, at time.Time) *Step {
 	case obstacle != nil:
 		step.State, step.Reason = StepBlocked, obstacle.Job.Name+" did not succeed"
 	case settled && step.repeat.IsZero() && (s.needsClaim(step.Job) || !s.cfg.History.Ran(name, at, "")):
-		step.State = StepMissed
+		step.State, step.Reason = s.stateOfMissed(e, at, "")
 	case len(step.awaits) > 0:
 		step.Reason = step.awaits[0].Job.Name + " has not ended"
 	case !step.Job.step() && !s.mayStart(e, at):
-		step.State, step.Reason = StepMissed, "there is no record of a run"
+		step.State, step.Reason = s.stateOfMissed(e, at, "there is no record of a run")
 	}
 	return step
 }
@@ -123,6 +122,8 @@ func (d *Dispatcher) stateOfRun(e *entry, step *Step) (state StepState, reason s
 	switch next := d.nextAttempt(e, run); {
 	case run.Outcome == "" && !d.reaches(run.Node):
 		return StepUnknown, "node " + run.Node + " does not answer"
+	case run.Outcome == "" && d.lostLease(run):
+		return StepUnknown, "node " + run.Node + " no longer holds the lease"
 	case run.Outcome == "":
 		return StepRunning, ""
 	case run.Outcome == history.Success && step.Job.Approval:
@@ -158,10 +159,4 @@ func (d *Dispatcher) forgotten(step *Step, at time.Time) bool {
 	dropped := len(runs) == kept || len(runs) > 0 && step.Job.step() && d.consumed.has(step.Job.Name, at) // with many jobs, fewer are kept
 	return dropped && runs[0].FinishedAt.After(later(step.ready, step.repeat)) &&
 		!slices.ContainsFunc(runs, func(r history.Run) bool { return !r.Firing.After(at) })
-}
-
-// reaches reports whether a node answers. Under a lease backend that is not known, and assumed. mu is held.
-func (d *Dispatcher) reaches(node string) bool {
-	return node == d.node() || d.view != nil && (d.view.Lease() != nil ||
-		slices.ContainsFunc(d.view.Peers(), func(p election.Peer) bool { return p.NodeName == node && p.Status.Fresh() }))
 }

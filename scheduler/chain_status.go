@@ -70,7 +70,9 @@ func (d *Dispatcher) knownRounds(members []*entry) (rounds []time.Time) {
 // status is step, with what this node knows besides the records.
 func (s *survey) status(e *entry, at time.Time) Step {
 	step := *s.step(e.name, at)
-	switch {
+	switch holder := s.absentHolder(e, at); {
+	case holder != "" && (step.State == StepWaiting || step.State == StepRetrying):
+		step.State, step.Reason = StepUnknown, mayRunOn(holder)
 	case step.Run == nil && e.job.switchedOff():
 		step.State = StepSkipped
 	case step.State != StepWaiting || !step.Job.step():

@@ -15,6 +15,7 @@ import (
 type turn struct {
 	at, repeat time.Time
 	denial     *election.Verdict // nil unless the claim was denied
+	answered   time.Time         // when it was denied
 	denied     time.Time         // since when a record of the holder is awaited
 }
 
@@ -138,8 +139,8 @@ func (d *Dispatcher) reviewDenial(e *entry, now time.Time) (waits string) {
 		t.denied = now
 	case v.Code == election.CodeSplit, d.ended(&openFiring{holder: holder}):
 		patience = noticeWithin
-	case v.Holder != "" && d.view.Lease() == nil && !d.alive(&openFiring{holder: holder}, now):
-		t.denied = now // it may be running on a node that does not answer
+	case d.absentHolder(e, t.at) != "":
+		t.denied = now
 	}
 	switch {
 	case now.Sub(t.denied) < patience || e.job.Decide(d.elect, d.view).Action != election.Run:

@@ -170,8 +170,12 @@ func (d *Dispatcher) decide(f *firing, v verdict) {
 
 // missedOf returns the record of a firing that did not run. mu is held.
 func (d *Dispatcher) missedOf(f *firing, v verdict, at time.Time) *history.Missed {
-	return &history.Missed{
+	m := &history.Missed{
 		Job: f.entry.name, Firing: f.at, At: at, Code: v.code, Reason: v.reason, Node: d.node(),
 		Once: d.needsClaim(f.entry.subject), First: f.first, Count: f.count,
 	}
+	if v.code == CodeUntold {
+		m.Holder = v.owner
+	}
+	return m
 }

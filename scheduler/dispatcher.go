@@ -65,6 +65,8 @@ type History interface {
 	Running(job string) []history.Run
 	// ClusterRuns returns the last n ended runs of a job on any node, oldest first.
 	ClusterRuns(job string, n int) []history.Run
+	// ClusterMissed does the same for missed firings.
+	ClusterMissed(job string, n int) []history.Missed
 	// Owed and Watched return the owed firings and the scheduling progress left by the previous agent.
 	// SetOwed and SetWatched replace them, and Due signals that time has advanced.
 	Owed() []history.Owed
@@ -101,6 +103,9 @@ type DispatcherConfig struct {
 	// Others returns what other nodes know of firings that were due, and whether all reachable nodes
 	// have reported. nil: there are no others.
 	Others func() (seen history.Seen, complete bool)
+	// Published returns history.Seen.Until of a node's page in the lease store, zero if there is none. It
+	// must not block. It may be nil without a lease backend.
+	Published func(node string) time.Time
 	// Late returns the names of the SLA limits that a job has exceeded. It must not call the Dispatcher.
 	// It is nil if SLAs are not monitored.
 	Late func(job string) []string

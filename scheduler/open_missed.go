@@ -51,7 +51,7 @@ func (d *Dispatcher) overdue(x *openFiring, v election.Decision, now time.Time, 
 	case !now.Before(since.Add(holderWait)):
 		x.record = now.Add(d.turn())
 		x.lost = x.loss()
-		x.lost.reason += "; whether another node ran it is not known"
+		x.lost.reason += mayHaveRun
 		x.holder = ""
 		return false, x.record
 	case now.Before(x.retry):

@@ -230,7 +230,7 @@ func (d *Dispatcher) owedClaimed(f *firing, v election.Verdict) {
 	case v.Outcome == election.Pending:
 		again(cmp.Or(v.Reason, "no majority answered"))
 	case e.job.step():
-		o.asked, o.turn.denial, o.turn.denied = time.Time{}, &v, d.now()
+		o.asked, o.turn.denial, o.turn.answered, o.turn.denied = time.Time{}, &v, d.now(), d.now()
 	case v.Code == string(election.RefusedTooOld) && d.view != nil && d.view.Lease() != nil && !d.cfg.History.Settled(e.name, f.at):
 		// The store does not keep who had it, and no node has a record.
 		d.forgive(e, backlog{{First: f.at, Last: f.at}}, verdict{code: v.Code, owner: v.Holder, reason: v.Reason}, true)

@@ -95,7 +95,7 @@ func (d *Dispatcher) retryClaimed(r *retryState, f *firing, answer election.Verd
 	case answer.Outcome == election.Granted || answer.Outcome == election.Pending && d.holdsRoomless(r.entry.job) || d.ignoresFence(r, answer):
 		d.retryNow(r, f, run)
 	default:
-		r.denied = answer.Outcome == election.Denied
+		r.denied, r.holder = answer.Outcome == election.Denied, answer.Holder
 		d.deferRetry(r, f, election.Decision{Code: CodeUnsettled, Reason: cmp.Or(answer.Reason, "no majority answered"), Owner: answer.Holder})
 		if r.denied { // the holder will share its record
 			d.disarm(r)

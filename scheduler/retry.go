@@ -36,7 +36,8 @@ type retryState struct {
 	// promised is the record of the failure that the coming attempt follows. Other nodes have it too,
 	// so that one of them can make the attempt.
 	promised *history.Run
-	denied   bool // the cluster did not grant the attempt to this node
+	denied   bool   // the cluster did not grant the attempt to this node
+	holder   string // the node that won the claim, if denied; may be ""
 
 	queued   bool      // a retry is with the launchers, is being claimed, or is not armed yet
 	armed    bool      // a retry is due at some time; then:
@@ -201,6 +202,10 @@ func (d *Dispatcher) relaunch(r *retryState) {
 	e := r.entry
 	if r.promised != nil && r.promised.Outcome == history.Lost && d.outdated(e.job, r.promised) {
 		d.cancelRetry(e) // the result has arrived after all
+		return
+	}
+	if r.denied && e.followed() && d.absentHolder(e, r.at) != "" {
+		d.arm(r, holderWait)
 		return
 	}
 	if r.denied {

@@ -95,6 +95,8 @@ type Missed struct {
 	Code   string    `json:"code"`           // short machine-readable cause, such as no-quorum
 	Reason string    `json:"reason"`         // human-readable
 	Node   string    `json:"node,omitempty"` // that recorded it
+	// Holder is the node that won the claim and may have started the job; "" if none is known.
+	Holder string `json:"holder,omitempty"`
 	// Once: one node of the cluster was to run the firing, so it was not missed if any node
 	// has run it. Otherwise the record is about Node alone.
 	Once bool `json:"once,omitempty"`
