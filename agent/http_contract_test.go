@@ -232,7 +232,7 @@ func (x *contractRun) answers() {
 		{"POST", "/jobs/many/start", asJSON, `{"parameters": {"B": "c"}}`, 400, mediaJSON, `{"error":"the job has no parameter B: it has A"`},
 		{"POST", "/jobs/many/start", asJSON, `A=b`, 400, mediaJSON, `{"error":"the body must be JSON`},
 		{"POST", "/jobs/many/start", asJSON, `{"parameters": {"A": "b"}} and more`, 400, mediaJSON, `{"error":"the body must be JSON with parameters, or empty: something follows it`},
-		{"POST", "/jobs/many/decision", asJSON, `{"decision": "approve"}]`, 400, mediaJSON, `{"error":"the body must be JSON with decision, reason, by and firing: something follows it`},
+		{"POST", "/jobs/many/decision", asJSON, `{"decision": "approve"}]`, 400, mediaJSON, `{"error":"the body must be JSON with decision, reason, by, firing and again: something follows it`},
 		{"POST", "/jobs/many/chain/start", asJSON, `{"parameters": {"A": "c"}}`, 400, mediaJSON, `{"error":"A must be`},
 		{"POST", "/jobs/many/start", asJSON, `{"parameters": {"A": "b"}}`, 200, mediaJSON, `{"state":"started"`},
 		{"POST", "/jobs/many/start?node=owner", asJSON, "", 200, mediaJSON, `{"state":"started"`},

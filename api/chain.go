@@ -73,6 +73,7 @@ type DecisionRequest struct {
 	Reason   string  `json:"reason,omitempty"` // free text, at most 500 characters
 	By       string  `json:"by,omitempty"`     // who decides, at most 100 characters; default: the token's name
 	Firing   Instant `json:"firing,omitzero"`  // of the round; the oldest that waits by default
+	Again    bool    `json:"again,omitempty"`  // replace a rejection, or a decision that was lost with its node
 }
 
 // Decide approves or rejects a round of a job that awaits approval.

@@ -170,7 +170,7 @@ func (c *chainRetryCommand) run(ctx context.Context) int {
 	for _, s := range steps {
 		if s.Approval {
 			c.errorf("%s is an approval, and has no command to repeat", plain(s.Name))
-			c.hintf("%s continues a rejected round", shellJoin([]string{"yacron2", "chain", "approve", plain(s.Name), "-at", chain.Firing.UTC().Format(time.RFC3339)}))
+			c.hintf("%s continues a rejected round", shellJoin([]string{"yacron2", "chain", "approve", plain(s.Name), "-again", "-at", chain.Firing.UTC().Format(time.RFC3339)}))
 			code = exitFailed
 			continue
 		}
@@ -203,12 +203,14 @@ type chainApproveCommand struct {
 	Meta
 	at     time.Time // zero: the oldest round that waits
 	reject bool
+	again  bool
 	reason string
 }
 
 func (c *chainApproveCommand) flags(fs *flag.FlagSet) {
 	fs.Func("at", "Decide on the round that began at this `TIME`.", setInstant(&c.at))
 	fs.BoolVar(&c.reject, "reject", false, "Reject the round instead, so that the following jobs do not run.")
+	fs.BoolVar(&c.again, "again", false, "Replace a rejection, or a decision that was lost with its node. Use it with -at.")
 	fs.StringVar(&c.reason, "reason", "", "`TEXT` to record as the reason.")
 }
 
@@ -219,7 +221,7 @@ following jobs run.`
 }
 
 func (c *chainApproveCommand) run(ctx context.Context) int {
-	request, done := api.DecisionRequest{Decision: api.Approve, Reason: c.reason, Firing: api.At(c.at)}, "Approved"
+	request, done := api.DecisionRequest{Decision: api.Approve, Reason: c.reason, Firing: api.At(c.at), Again: c.again}, "Approved"
 	if c.reject {
 		request.Decision, done = api.Reject, "Rejected"
 	}

@@ -169,9 +169,9 @@ func check(b *history.Batch) error {
 			good = good && printable(a.Check, maxName) && len(a.Job) <= 4*maxName && len(a.Node) <= 4*maxName &&
 				len(a.Problem) <= maxName && len(a.By) <= maxName
 		}
-		if r := e.Run; r != nil {
-			good = good && printable(r.Job, maxName) && printable(r.ID, maxName) && len(r.Node) <= 4*maxName &&
-				len(r.FailReason) <= maxText && len(r.Trigger) <= maxName && len(r.Outcome) <= maxName && len(r.Notes) <= maxName
+		for _, r := range []*history.Run{e.Run, e.Proposal} {
+			good = good && (r == nil || printable(r.Job, maxName) && printable(r.ID, maxName) && len(r.Node) <= 4*maxName &&
+				len(r.FailReason) <= maxText && len(r.Trigger) <= maxName && len(r.Outcome) <= maxName && len(r.Notes) <= maxName)
 		}
 	}
 	if !good {

@@ -1,17 +1,25 @@
 package scheduler
 
 import (
+	"cmp"
+	"context"
 	"errors"
+	"fmt"
 	"time"
 
+	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
 // The errors of Decide.
 var (
-	ErrNoApproval = errors.New("the job does not wait for approvals")
-	ErrNotWaiting = errors.New("the job does not wait for an approval now")
+	ErrNoApproval  = errors.New("the job does not wait for approvals")
+	ErrNotWaiting  = errors.New("the job does not wait for an approval now")
+	ErrUnconfirmed = errors.New("the cluster has not confirmed the decision: check the state of the chain before you try again")
 )
+
+// proposalLife is how long the owner of a job accepts a decision after a user has made it.
+const proposalLife = 15 * time.Second
 
 // OnReject says what the rejection of an approval means for its round.
 type OnReject string
@@ -29,6 +37,7 @@ type Approval struct {
 	Job     string
 	At      time.Time // the firing with which the round began; zero: the oldest that waits
 	Granted bool
+	Again   bool   // replace a rejection, or a decision that was lost with its node
 	By      string // who; "" if not known
 	Reason  string // why; may be ""
 }
@@ -48,36 +57,118 @@ func (a *Approval) text() string {
 	return text
 }
 
-// Decide ends a round of a job that waits for an approval, and returns the instant of the round. A round
-// that was rejected can be approved later by naming it. The error is ErrUnknownJob, ErrDisabled, ErrStopping,
-// ErrNoApproval, ErrNotWaiting, or that of the history.
-func (d *Dispatcher) Decide(a Approval) (at time.Time, err error) {
+// Decide ends a round of a job that waits for an approval, and returns the instant of the round. In a
+// cluster it proposes the decision to the owner of the job, which records only one, and waits for that
+// record. The error is ErrUnknownJob, ErrDisabled, ErrStopping, ErrNoApproval, ErrNotWaiting, ErrUnconfirmed,
+// or that of the history.
+func (d *Dispatcher) Decide(ctx context.Context, a Approval) (at time.Time, err error) {
+	proposal, err := d.newProposal(a)
+	if err != nil {
+		return at, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, proposalLife)
+	defer cancel()
+	for pause := 10 * time.Millisecond; ; pause = min(2*pause, time.Second) {
+		if err = d.propose(proposal); !errors.Is(err, ErrUnconfirmed) {
+			return proposal.Firing, err
+		}
+		select {
+		case <-ctx.Done():
+			return proposal.Firing, err
+		case <-time.After(pause):
+		}
+	}
+}
+
+// newProposal returns the record that a decision leaves if it wins.
+func (d *Dispatcher) newProposal(a Approval) (r history.Run, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if err := d.startableLocked(a.Job); err != nil {
-		return at, err
+		return r, err
 	}
-	e := d.entries[a.Job]
-	if at = a.At.UTC(); at.IsZero() && e.owed != nil && len(e.owed.list) > 0 {
+	e, at := d.entries[a.Job], a.At.UTC()
+	if at.IsZero() && e.owed != nil && len(e.owed.list) > 0 {
 		at = e.owed.list.first()
 	}
 	step := d.survey().step(e.name, at)
-	record := &history.Run{Firing: at, Repeat: step.repeat, Trigger: string(TriggerManual), StartedAt: d.now(), By: a.By}
+	r = history.Run{ID: newRunID(d.now()), Job: e.name, Firing: at, Repeat: step.repeat, Trigger: string(TriggerManual), StartedAt: d.now(), By: a.By}
+	if a.Again {
+		r.Repeat = d.nextRepeat(step)
+	}
 	switch {
 	case !step.Job.Approval:
-		return at, ErrNoApproval
-	case a.Granted && !a.At.IsZero() && step.Run != nil && step.State != StepSucceeded:
-		record.Repeat = d.nextRepeat(step)
-	case at.IsZero() || step.State != StepWaiting || len(step.awaits) > 0 || !e.owesRound(at) && !d.wasDue(e, at):
-		return at, ErrNotWaiting
-	}
-	switch {
+		return r, ErrNoApproval
+	case at.IsZero() || !step.accepts(&r) || !e.owesRound(at) && !d.wasDue(e, at):
+		return r, notWaiting(step.Run)
 	case a.Granted:
-		record.Outcome, record.Notes = history.Success, []string{a.text()}
+		r.Outcome, r.Notes = history.Success, []string{a.text()}
 	case step.Job.OnReject == RejectSkip:
-		record.Outcome, record.FailReason = history.Cancelled, a.text()
+		r.Outcome, r.FailReason = history.Cancelled, a.text()
 	default:
-		record.Outcome, record.FailReason = history.Failure, a.text()
+		r.Outcome, r.FailReason = history.Failure, a.text()
 	}
-	return at, d.endRound(e, record)
+	return r, nil
+}
+
+// accepts reports whether a proposal can still decide an approval.
+func (s *Step) accepts(proposal *history.Run) bool {
+	if s.Run != nil {
+		return s.State != StepSucceeded && proposal.Repeat.After(s.repeat)
+	}
+	return s.State == StepWaiting && len(s.awaits) == 0 && !proposal.Repeat.Before(s.repeat)
+}
+
+// notWaiting returns ErrNotWaiting, with the recorded decision if there is one.
+func notWaiting(decision *history.Run) error {
+	if decision == nil {
+		return ErrNotWaiting
+	}
+	return fmt.Errorf("%w: %s", ErrNotWaiting, cmp.Or(decision.FailReason, cmp.Or(decision.Notes...)))
+}
+
+// propose returns the result of a proposal. While there is none, it submits the proposal and returns ErrUnconfirmed.
+func (d *Dispatcher) propose(r history.Run) error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	step := d.survey().step(r.Job, r.Firing)
+	switch {
+	case step.Run != nil && step.Run.ID == r.ID:
+		return nil
+	case !step.accepts(&r):
+		return notWaiting(step.Run)
+	case d.startableLocked(r.Job) != nil: // an earlier submission may still win
+	case !d.needsClaim(step.Job):
+		return d.endRound(d.entries[r.Job], &r)
+	default:
+		d.cfg.History.Propose(r)
+		d.arbitrate(r)
+	}
+	return ErrUnconfirmed
+}
+
+// arbitrate records a proposal if this node owns the job and no other proposal has won. It claims the round
+// first, because a previous owner may have recorded a decision that has not arrived. mu is held.
+func (d *Dispatcher) arbitrate(r history.Run) {
+	valid := func() bool {
+		step := d.survey().step(r.Job, r.Firing)
+		return d.startableLocked(r.Job) == nil && step.Job.Approval && step.accepts(&r) && d.now().Sub(r.StartedAt) < proposalLife
+	}
+	e := d.entries[r.Job]
+	if !valid() || !d.needsClaim(e.job) || !d.caughtUp || e.job.Decide(d.elect, d.view).Action != election.Run {
+		return
+	}
+	job := e.job
+	if !d.claimsRetries(job) {
+		d.noteHistory(job, d.endRound(e, &r))
+		return
+	}
+	f := firing{entry: e, at: r.Firing, repeat: r.Repeat}
+	d.request([]election.Firing{f.claim()}, func(_ int, v election.Verdict) {
+		// An approval can wait for longer than voters remember. Then only the records show a decision.
+		free := v.Outcome == election.Denied && v.HolderID == "" || v.Outcome == election.Pending && d.holdsRoomless(job)
+		if (v.Outcome == election.Granted || free) && valid() {
+			d.noteHistory(job, d.endRound(d.entries[r.Job], &r))
+		}
+	})
 }

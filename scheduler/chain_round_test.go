@@ -166,7 +166,7 @@ func TestApprovalAfterManyRounds(t *testing.T) {
 			testJob(t, "ask", everyHour, after("prepare"), func(j *Job) { j.Approval, j.OnReject = true, RejectSkip }))
 		wait(60 * time.Hour)
 		for _, want := range []StepState{StepSkipped, StepSucceeded} {
-			_, err := h.Decide(Approval{Job: "ask", At: oneOClock, Granted: want == StepSucceeded})
+			_, err := h.Decide(h.t.Context(), Approval{Job: "ask", At: oneOClock, Granted: want == StepSucceeded, Again: want == StepSucceeded})
 			wait(time.Second)
 			if c, _ := h.Chain("send", oneOClock); err != nil || slices.ContainsFunc(c.Steps[1:], func(s Step) bool { return s.State != want }) {
 				t.Errorf("want %s: %v, %+v", want, err, c.Steps)

@@ -163,7 +163,7 @@ func (d *Dispatcher) giveUp(e *entry, at, repeat time.Time, outcome history.Outc
 // step would owe the round again as long as there is no record. mu is held.
 func (d *Dispatcher) endRound(e *entry, r *history.Run) error {
 	now := d.now()
-	r.ID, r.Job, r.Attempt, r.Node, r.FinishedAt = newRunID(now), e.name, 1, d.node(), now
+	r.ID, r.Job, r.Attempt, r.Node, r.FinishedAt = cmp.Or(r.ID, newRunID(now)), e.name, 1, d.node(), now
 	r.Unreported = e.job.tells(r)
 	if err := d.cfg.History.AddRun(*r); err != nil {
 		return err

@@ -195,17 +195,17 @@ func TestApproval(t *testing.T) {
 		const hourly = "0 * * * *"
 		h.begin(false, nil, testJob(t, "prepare", hourly), testJob(t, "ask", hourly, after("prepare"), func(j *Job) { j.Approval = true }),
 			testJob(t, "send", hourly, after("ask")))
-		if _, err := h.Decide(Approval{Job: "ask", Granted: true}); !errors.Is(err, ErrNotWaiting) {
+		if _, err := h.Decide(h.t.Context(), Approval{Job: "ask", Granted: true}); !errors.Is(err, ErrNotWaiting) {
 			t.Errorf("before it waits: %v", err)
 		}
 		wait(2*time.Hour + time.Minute)
 		equal(t, "before anybody has decided", h.firings("send"), nil)
-		if at, err := h.Decide(Approval{Job: "ask", By: "anna", Reason: "a mistake"}); err != nil || at.Hour() != 1 {
+		if at, err := h.Decide(h.t.Context(), Approval{Job: "ask", By: "anna", Reason: "a mistake"}); err != nil || at.Hour() != 1 {
 			t.Errorf("rejected %v, %v", at, err)
 		}
 		wait(time.Second)
 		equal(t, "after a rejection", h.firings("send"), nil)
-		if _, err := h.Decide(Approval{Job: "ask", Granted: true}); err != nil {
+		if _, err := h.Decide(h.t.Context(), Approval{Job: "ask", Granted: true}); err != nil {
 			t.Error(err)
 		}
 		wait(time.Second)

@@ -52,6 +52,8 @@ type History interface {
 	Skip(job string, firing time.Time)
 	// Remind tells them that no node has settled a firing.
 	Remind(job string, firing time.Time)
+	// Propose sends them a decision on an approval.
+	Propose(decision history.Run)
 	// Settled reports whether a node has recorded the outcome of a firing.
 	Settled(job string, firing time.Time) bool
 	SetPause(pause history.Pause) error

@@ -237,6 +237,7 @@ func (nothingOwed) Attempt(string, time.Time, string) *history.Run { return nil 
 func (nothingOwed) Running(string) []history.Run                   { return nil }
 func (nothingOwed) ClusterRuns(string, int) []history.Run          { return nil }
 func (nothingOwed) ClusterMissed(string, int) []history.Missed     { return nil }
+func (nothingOwed) Propose(history.Run)                            {}
 func (nothingOwed) Owed() []history.Owed                           { return nil }
 func (nothingOwed) SetOwed(history.Owed)                           {}
 func (nothingOwed) Watched() history.Watch                         { return history.Watch{} }

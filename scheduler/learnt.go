@@ -18,6 +18,9 @@ func (d *Dispatcher) Learnt(news []history.Entry) {
 				chains.follow(r)
 			}
 		}
+		if r := news[i].Proposal; r != nil {
+			d.arbitrate(*r)
+		}
 		job, at := news[i].Firing()
 		if e := d.entries[job]; e != nil && (e.owed != nil || e.chain != nil) {
 			d.poke() // an owed firing may wait for this record

@@ -81,7 +81,7 @@ func (h *handler) taskDecision(w http.ResponseWriter, r *http.Request) {
 
 // decide decides on the round at an instant; if that is zero, on the round that the body names.
 func (h *handler) decide(w http.ResponseWriter, r *http.Request, name string, at time.Time) {
-	request, problem := readBody[api.DecisionRequest](r.Body, "decision, reason, by and firing")
+	request, problem := readBody[api.DecisionRequest](r.Body, "decision, reason, by, firing and again")
 	switch {
 	case problem != "":
 		h.refuse(w, r, http.StatusBadRequest, problem)
@@ -93,7 +93,7 @@ func (h *handler) decide(w http.ResponseWriter, r *http.Request, name string, at
 		h.refuse(w, r, http.StatusBadRequest, "the reason may have 500 characters, and by 100")
 		return
 	}
-	_, err := h.Dispatcher.Decide(scheduler.Approval{Job: name, At: cmp.Or(at, request.Firing.Time), Granted: request.Decision == api.Approve,
-		By: cmp.Or(request.By, tokenOf(r)), Reason: request.Reason})
+	_, err := h.Dispatcher.Decide(r.Context(), scheduler.Approval{Job: name, At: cmp.Or(at, request.Firing.Time), Granted: request.Decision == api.Approve,
+		By: cmp.Or(request.By, tokenOf(r)), Reason: request.Reason, Again: request.Again})
 	h.acted(w, r, name, err)
 }

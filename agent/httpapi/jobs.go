@@ -305,6 +305,8 @@ func (h *handler) acted(w http.ResponseWriter, r *http.Request, name string, err
 		h.refuse(w, r, http.StatusConflict, "job "+quoteName(name)+" was not due at that instant")
 	case errors.Is(err, scheduler.ErrNoApproval), errors.Is(err, scheduler.ErrNotWaiting):
 		h.refuse(w, r, http.StatusConflict, quoteName(name)+": "+err.Error())
+	case errors.Is(err, scheduler.ErrUnconfirmed):
+		h.refuse(w, r, http.StatusServiceUnavailable, quoteName(name)+": "+err.Error())
 	case errors.Is(err, scheduler.ErrNoChain):
 		h.refuse(w, r, http.StatusConflict, "no chain begins with job "+quoteName(name))
 	case errors.Is(err, scheduler.ErrRan):

@@ -388,7 +388,7 @@ paths:
       operationId: decide
       tags: [jobs]
       summary: Approve or reject a round of a job that waits for that.
-      description: 409 if the job does not wait for an approval.
+      description: 409 if the job does not wait for an approval, or another decision came first. 503 if the cluster does not confirm the decision.
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: "#/components/schemas/DecisionRequest"}}}
@@ -401,6 +401,7 @@ paths:
         "409": {$ref: "#/components/responses/Conflict"}
         "421": {$ref: "#/components/responses/Misdirected"}
         "429": {$ref: "#/components/responses/TooMany"}
+        "503": {$ref: "#/components/responses/Unavailable"}
 
   /dags/{name}/trigger:
     parameters:
@@ -437,7 +438,7 @@ paths:
       operationId: decideTask
       tags: [jobs]
       summary: Approve or reject a round of a job that waits for that.
-      description: 409 if the job does not wait for an approval.
+      description: 409 if the job does not wait for an approval, or another decision came first. 503 if the cluster does not confirm the decision.
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: "#/components/schemas/DecisionRequest"}}}
@@ -450,6 +451,7 @@ paths:
         "409": {$ref: "#/components/responses/Conflict"}
         "421": {$ref: "#/components/responses/Misdirected"}
         "429": {$ref: "#/components/responses/TooMany"}
+        "503": {$ref: "#/components/responses/Unavailable"}
 
   /jobs/{name}/runs/{id}/logs:
     parameters:
@@ -1041,6 +1043,7 @@ components:
         reason: {type: string, maxLength: 500, description: "Why, for people."}
         by: {type: string, maxLength: 100, description: "Who; the name of the token by default."}
         firing: {type: string, format: date-time, description: The round; the oldest that waits by default.}
+        again: {type: boolean, description: "Replace a rejection, or a decision that was lost with its node."}
     StartRequest:
       type: object
       additionalProperties: false

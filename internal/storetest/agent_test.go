@@ -92,6 +92,24 @@ func TestStoreGoes(t *testing.T) {
 	})
 }
 
+// Only the holder of the lease can claim, but any node accepts a decision.
+func TestApprovalOnAFollower(t *testing.T) {
+	t.Parallel()
+	testutil.Long(t, "it starts three agents for each store")
+	onEach(t, false, func(t *testing.T, build maker) {
+		w := build(t, steady, ticks)
+		for _, n := range w.Nodes {
+			n.WriteFile("dag.yaml", "dags: [{name: d, schedule: '* * * * * * *', tasks: [{id: ask, type: approval}]}]")
+		}
+		w.Start()
+		follower := w.others(w.awaitLeader(t, w.Nodes...))[0]
+		testcluster.Eventually(t, "a confirmed decision", func() error {
+			_, hint, code := follower.Command("chain", "approve", "d.ask")
+			return testcluster.Expect(hint, code, 0)
+		})
+	})
+}
+
 // Rounds of a chain run in order and once, before and after a change of leader.
 func TestChain(t *testing.T) {
 	t.Parallel()

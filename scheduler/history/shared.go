@@ -25,6 +25,8 @@ type Entry struct {
 	Skipped *Missed `json:"skipped,omitempty"`
 	// Open is a firing that was due and that no node has settled. It is sent but not stored.
 	Open *Missed `json:"open,omitempty"`
+	// Proposal is a decision on an approval, for the owner of the job to record. It is sent but not stored.
+	Proposal *Run `json:"proposal,omitempty"`
 	// Alarm is the state of a check.
 	Alarm *Alarm `json:"alarm,omitempty"`
 }
@@ -141,6 +143,11 @@ func (m *Memory) Remind(job string, firing time.Time) {
 	})
 }
 
+// Propose sends a decision on an approval to the other nodes.
+func (m *Memory) Propose(decision Run) {
+	_ = m.change(func() { m.share(Entry{Number: m.number(), Proposal: &decision}) })
+}
+
 // OnChange makes the store call changed after every change to the shared records. It must not block or
 // call the store.
 func (m *Memory) OnChange(changed func()) {
@@ -243,6 +250,12 @@ func (m *Memory) Newest(limit int) Batch {
 	entries := m.recent.entries
 	if len(entries) < recentKept/2 {
 		entries = m.search(m.origin, 0, m.next)
+		for _, e := range m.recent.entries {
+			if e.Proposal != nil {
+				entries = append(entries, e)
+			}
+		}
+		slices.SortFunc(entries, func(a, b Entry) int { return cmp.Compare(a.Number, b.Number) })
 	}
 	for k := range m.going(m.origin) {
 		b.Running = append(b.Running, k.value.ID)
@@ -342,7 +355,7 @@ func (m *Memory) outgoing(e Entry) Entry {
 // size estimates the length of the entry as JSON.
 func (e *Entry) size() int {
 	n := 64
-	if r := e.Run; r != nil {
+	if r := cmp.Or(e.Run, e.Proposal); r != nil {
 		n += 320 + len(r.Job) + 2*len(r.FailReason)
 		for _, note := range r.Notes {
 			n += 2 * len(note)

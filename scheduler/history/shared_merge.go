@@ -42,7 +42,7 @@ func (m *Memory) setMark(origin string, k mark) {
 // take merges one entry of another store, and reports whether it was new; mu is held.
 func (m *Memory) take(origin string, e Entry) bool {
 	switch {
-	case e.Skipped != nil, e.Open != nil:
+	case e.Skipped != nil, e.Open != nil, e.Proposal != nil:
 		return true
 	case e.Missed != nil:
 		return m.takeMissed(&kept[Missed]{origin: origin, number: e.Number, value: *e.Missed})

@@ -62,6 +62,7 @@ type Store interface {
 	OnChange(changed func())
 	Skip(job string, firing time.Time)
 	Remind(job string, firing time.Time)
+	Propose(decision Run)
 	Settled(job string, firing time.Time) bool
 	Ran(job string, firing time.Time, node string) bool
 	Attempt(job string, firing time.Time, node string) *Run
