@@ -37,10 +37,14 @@ func (d *Dispatcher) linkChains() {
 		neighbours[a], neighbours[b] = append(neighbours[a], b), append(neighbours[b], a)
 	}
 	dags := make(map[string]*entry)
+	d.chains = chainCache{}
 	for _, e := range d.jobs {
-		e.chain = nil
+		e.chain, e.next = nil, nil
+	}
+	for _, e := range d.jobs {
 		for _, before := range d.jobsBefore(e) {
 			connect(e, before)
+			before.next = append(before.next, e)
 		}
 		if dag := e.job.DAG; dag != "" {
 			dags[dag] = cmp.Or(dags[dag], e)
@@ -99,15 +103,19 @@ func (s *survey) follow(run *history.Run) {
 	d.poke()
 	at, began := run.Firing.UTC(), roundStart(e.job, run)
 	d.keepOutcome(e, run)
+	steps := e.next
+	if key := (roundKey{e.chain, at.UnixNano(), later(at, run.Repeat).UnixNano()}); began.After(d.chains.followed[key]) {
+		d.chains.followed[key], steps = began, e.chain.members
+		if !run.Repeat.IsZero() {
+			d.dropDefinitions(e.chain, run)
+			clear(d.chains.succeeded)
+			clear(s.steps)
+		}
+	}
 	if e.job.step() && s.step(e.name, at).State != StepWaiting {
 		d.settleOwed(e, at, at)
 	}
-	key := firingKey{e.chain.members[0].name, at.UnixNano()}
-	if !began.After(s.followed[key]) {
-		return
-	}
-	s.followed[key] = began
-	for _, step := range e.chain.members {
+	for _, step := range steps {
 		if step.job.step() && d.takesPart(step, began) {
 			s.oweRound(step, at)
 		}
@@ -147,9 +155,7 @@ func (s *survey) oweRound(e *entry, at time.Time) {
 func (e *entry) owesRound(at time.Time) bool { return e.owed != nil && e.owed.list.has(at) }
 
 // followed reports whether a step comes after the job.
-func (e *entry) followed() bool {
-	return e.chain != nil && slices.ContainsFunc(e.chain.members, func(m *entry) bool { return slices.Contains(m.subject.After, e.name) })
-}
+func (e *entry) followed() bool { return len(e.next) > 0 }
 
 // recallRounds finds the rounds that the previous agent started, but did not store as debts before it was
 // killed. mu is held.

@@ -31,8 +31,7 @@ func (d *Dispatcher) newestAttempt(job *Job, at time.Time) *history.Run {
 	return d.rounds[firingKey{job.Name, at.UnixNano()}].run
 }
 
-// keepOutcome remembers how a job ended in a round. If the run repeats the round after a reload, the new
-// definitions apply from now on: the user may have repaired one. mu is held.
+// keepOutcome remembers how a job ended in a round. mu is held.
 func (d *Dispatcher) keepOutcome(e *entry, run *history.Run) {
 	key := firingKey{e.name, run.Firing.UnixNano()}
 	if newest := d.newestAttempt(e.job, run.Firing); newest != nil && newest.Outcome != "" {
@@ -40,11 +39,13 @@ func (d *Dispatcher) keepOutcome(e *entry, run *history.Run) {
 		kept.run = newest
 		d.rounds[key] = kept
 	}
-	if run.Repeat.IsZero() {
-		return
-	}
-	for _, member := range e.chain.members {
-		key.job = member.name
+}
+
+// dropDefinitions applies the new definitions to a round that a run repeats after a reload: the user may
+// have repaired one. mu is held.
+func (d *Dispatcher) dropDefinitions(c *jobChain, run *history.Run) {
+	for _, member := range c.members {
+		key := firingKey{member.name, run.Firing.UnixNano()}
 		if kept := d.rounds[key]; kept.job != nil && run.Repeat.After(kept.reload) {
 			d.rounds[key] = keptStep{run: kept.run}
 		}

@@ -46,18 +46,34 @@ type Step struct {
 // derived once and decisions are consistent. A survey must not be used after mu was released.
 type survey struct {
 	*Dispatcher
-	steps    map[firingKey]*Step
-	followed map[firingKey]time.Time // by chain and round: the newest start that follow has handled
+	steps map[firingKey]*Step
+}
+
+// chainCache saves a pass over the whole chain for each step that starts or ends. It is dropped after a
+// second, which bounds its size.
+type chainCache struct {
+	since     time.Time              // monotonic
+	succeeded map[firingKey]*Step    // these change only if the round is repeated
+	followed  map[roundKey]time.Time // the newest start of the round that follow has handled
+}
+
+// roundKey identifies a round or one of its repetitions. Times are in Unix nanoseconds.
+type roundKey struct {
+	chain      *jobChain
+	at, repeat int64
 }
 
 func (d *Dispatcher) survey() *survey {
-	return &survey{d, make(map[firingKey]*Step), make(map[firingKey]time.Time)}
+	if time.Since(d.chains.since) > time.Second {
+		d.chains = chainCache{time.Now(), make(map[firingKey]*Step), make(map[roundKey]time.Time)}
+	}
+	return &survey{d, make(map[firingKey]*Step)}
 }
 
 // step returns the state of a job in a round.
 func (s *survey) step(name string, at time.Time) *Step {
 	key := firingKey{name, at.UnixNano()}
-	if step := s.steps[key]; step != nil {
+	if step := cmp.Or(s.steps[key], s.chains.succeeded[key]); step != nil {
 		return step
 	}
 	e := s.entries[name]
@@ -90,6 +106,9 @@ func (s *survey) step(name string, at time.Time) *Step {
 		step.Reason = step.awaits[0].Job.Name + " has not ended"
 	case !step.Job.step() && !s.mayStart(e, at):
 		step.State, step.Reason = s.stateOfMissed(e, at, "there is no record of a run")
+	}
+	if step.State == StepSucceeded {
+		s.chains.succeeded[key] = step
 	}
 	return step
 }

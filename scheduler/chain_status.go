@@ -31,6 +31,7 @@ func (d *Dispatcher) Chain(name string, at time.Time) (c Chain, ok bool) {
 	if at.IsZero() && len(c.Rounds) > 0 {
 		c.At = c.Rounds[0]
 	}
+	clear(d.chains.succeeded) // a repetition may be about to start
 	s, known := d.survey(), slices.ContainsFunc(c.Rounds, c.At.Equal)
 	for _, member := range members {
 		step := Step{Job: member.job}

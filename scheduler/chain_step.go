@@ -44,6 +44,7 @@ func (s *survey) reviewStep(e *entry, now time.Time) (waits string) {
 			s.decide(&firing{entry: e, at: at, trigger: TriggerAfter}, verdict{outcome: DecidedSkipped, code: CodeUpstream, reason: step.Reason})
 		case len(step.awaits) > 0:
 			s.resume(step.awaits, at)
+			e.owed.behind = s.entries[step.awaits[len(step.awaits)-1].Job.Name]
 			return step.Reason
 		default:
 			return s.reviewTurn(e, step, at, now)
@@ -52,6 +53,9 @@ func (s *survey) reviewStep(e *entry, now time.Time) (waits string) {
 	}
 	return ""
 }
+
+// queued reports whether a step needs no review, because a job before it has yet to start in its next round.
+func (o *debt) queued() bool { return o.behind != nil && o.behind.owesRound(o.list.first()) }
 
 // lacksRecord reports whether the outcome of a job before a step can't be known any more.
 func (s *survey) lacksRecord(step *Step, at time.Time) bool {

@@ -186,8 +186,9 @@ type Dispatcher struct {
 	consumed    consumed
 	opened      openFirings
 	rounds      map[firingKey]keptStep // of chains, while they are in progress
-	swept       time.Time              // see sweepRounds; monotonic
-	indebted    map[string]*entry      // those that have firings to make up for
+	chains      chainCache
+	swept       time.Time         // see sweepRounds; monotonic
+	indebted    map[string]*entry // those that have firings to make up for
 	reserved    map[reservationKey]reservation
 	reviewedAll time.Time                    // see unparked; monotonic
 	flights     instants                     // of firings that are being claimed or started
@@ -220,6 +221,7 @@ type entry struct {
 	newest    time.Time // the latest firing that came due
 	owed      *debt     // nil: nothing is owed
 	chain     *jobChain // nil: the job is not part of one
+	next      []*entry  // the steps that follow it directly
 	retired   bool      // a removed step that rounds in progress still need
 	abandoned string    // ID of the newest run whose retry was given up here
 	instances []*instance

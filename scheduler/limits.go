@@ -145,16 +145,16 @@ func (d *Dispatcher) reserve(key reservationKey, job *Job, due time.Time) bool {
 }
 
 // unparked returns the names of the jobs whose owed firings need a review, sorted. Each run causes
-// several passes, so those that only wait for a slot get one about once a second, and after the view
-// or the plan has changed. mu is held.
+// several passes, so those that only wait for a slot or for another step get one about once a second, and
+// after the view or the plan has changed. mu is held.
 func (d *Dispatcher) unparked(changed bool) (names []string) {
 	all := changed || time.Since(d.reviewedAll) > time.Second/2
 	if all {
 		d.reviewedAll = time.Now()
 	}
 	for name, e := range d.indebted {
-		if all || e.owed.parked.Granted() {
-			e.owed.parked = nil
+		if all || e.owed.parked.Granted() && !e.owed.queued() {
+			e.owed.parked, e.owed.behind = nil, nil
 			names = append(names, name)
 		}
 	}

@@ -39,6 +39,7 @@ type debt struct {
 	asked   time.Time     // the firing that was claimed last
 	unsure  []time.Time   // further firings whose claims got no final answer; each becomes asked in its turn
 	parked  *slots.Ticket // the next one waits for nothing but this
+	behind  *entry        // a job that the next round of a step waits for; may be nil
 	granted *launch       // it is claimed, and waits for the end of other runs
 	stale   bool          // other nodes went on while this one was down, and may have run them
 	waits   string        // human-readable reason why the next one waits
@@ -93,7 +94,7 @@ func spreadOver(d time.Duration, job string) time.Duration {
 // keepOwed stores what a job owes. mu is held.
 func (d *Dispatcher) keepOwed(e *entry) {
 	o := e.owed
-	o.parked = nil
+	o.parked, o.behind = nil, nil
 	d.cfg.History.SetOwed(history.Owed{Job: e.name, Schedule: e.job.ScheduleSum(), Spans: o.list})
 	if len(o.list) == 0 && !o.busy && o.granted == nil {
 		e.owed = nil
