@@ -162,6 +162,7 @@ func TestStepOnANodeThatIsGone(t *testing.T) {
 // By the time of the decisions, the history has dropped the first runs of prepare.
 func TestApprovalAfterManyRounds(t *testing.T) {
 	agents(t, 0, func(h *harness) {
+		h.cfg.ClockSet = make(chan struct{}) // so that the loop does not poll the clock
 		h.begin(false, nil, testJob(t, "prepare", everyHour), testJob(t, "send", everyHour, after("ask")),
 			testJob(t, "ask", everyHour, after("prepare"), func(j *Job) { j.Approval, j.OnReject = true, RejectSkip }))
 		wait(60 * time.Hour)

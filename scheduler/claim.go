@@ -36,15 +36,16 @@ func (d *Dispatcher) claim(firings []*firing) {
 		firings = firings[n:]
 		d.claims++
 		d.hold()
-		oldest := slices.MinFunc(batch, func(a, b *firing) int { return a.at.Compare(b.at) }).at
-		d.flights.add(oldest)
-		d.workers.Go(func() { d.settleClaims(batch, oldest) })
+		for _, f := range batch {
+			d.flights[f.key()]++
+		}
+		d.workers.Go(func() { d.settleClaims(batch) })
 	}
 }
 
 // settleClaims asks until every firing of the batch is granted, denied or missed.
-func (d *Dispatcher) settleClaims(batch []*firing, oldest time.Time) {
-	pause := claimPauseMin
+func (d *Dispatcher) settleClaims(batch []*firing) {
+	all, pause := batch, claimPauseMin
 	for {
 		ask, wait, coordinator, limit, changed := d.claimable(batch)
 		if len(ask)+len(wait) == 0 {
@@ -69,7 +70,9 @@ func (d *Dispatcher) settleClaims(batch []*firing, oldest time.Time) {
 		}
 	}
 	d.mu.Lock()
-	d.flights.remove(oldest)
+	for _, f := range all {
+		d.flights.remove(f.key())
+	}
 	d.claims--
 	d.release()
 	d.mu.Unlock()

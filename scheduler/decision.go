@@ -112,6 +112,7 @@ type firing struct {
 	refused bool      // the claim can't be won, and no other process is known to have the firing
 	repeat  time.Time // see history.Run.Repeat
 	owed    bool      // it could not run when it was due
+	ahead   bool      // it is owed, and starts while an older firing of the job awaits its record
 
 	// first and count are set if this stands for several firings with one verdict, of which at is
 	// the newest.

@@ -190,8 +190,8 @@ type Dispatcher struct {
 	swept       time.Time         // see sweepRounds; monotonic
 	indebted    map[string]*entry // those that have firings to make up for
 	reserved    map[reservationKey]reservation
-	reviewedAll time.Time                    // see unparked; monotonic
-	flights     instants                     // of firings that are being claimed or started
+	reviewedAll time.Time // see unparked; monotonic
+	flights     flights
 	leap        struct{ from, to time.Time } // what the clock has jumped over
 
 	// What was due before this agent was started: see reviewDowntime.
@@ -275,7 +275,7 @@ func NewDispatcher(cfg DispatcherConfig) (*Dispatcher, error) {
 		indebted: make(map[string]*entry),
 		reserved: make(map[reservationKey]reservation),
 		rounds:   make(map[firingKey]keptStep),
-		flights:  make(instants),
+		flights:  make(flights),
 		promised: make(map[string]history.Run),
 		reboots:  make(map[string]*pendingReboot),
 		changed:  make(chan struct{}),

@@ -1,7 +1,9 @@
 package scheduler
 
 import (
+	"cmp"
 	"hash/fnv"
+	"maps"
 	"slices"
 	"time"
 
@@ -15,14 +17,12 @@ const othersWait = 3 * time.Second
 // openTold bounds Seen.Open. Later firings reach a new node with the next reminder.
 const openTold = 1000
 
-// instants counts firings by their instant.
-type instants map[int64]int
+// flights counts the claims and launches of each firing that are in progress.
+type flights map[firingKey]int
 
-func (s instants) add(at time.Time) { s[at.UnixNano()]++ }
-
-func (s instants) remove(at time.Time) {
-	if s[at.UnixNano()]--; s[at.UnixNano()] <= 0 {
-		delete(s, at.UnixNano())
+func (s flights) remove(key firingKey) {
+	if s[key]--; s[key] <= 0 {
+		delete(s, key)
 	}
 }
 
@@ -46,8 +46,8 @@ func (d *Dispatcher) Watched() time.Time {
 	if next := d.table.Next(); !next.IsZero() && !next.After(until) {
 		until = next.Add(-1)
 	}
-	for at := range d.flights {
-		until = earlier(until, time.Unix(0, at-1).UTC())
+	for key := range d.flights {
+		until = earlier(until, time.Unix(0, key.at-1).UTC())
 	}
 	for _, x := range d.opened.list {
 		if !x.first.IsZero() {
@@ -66,10 +66,15 @@ func (d *Dispatcher) Seen() *history.Seen {
 	seen.Since = d.began
 	if d.view != nil && d.view.Lease() == nil { // a store has little room, and its pages are not current
 		seen.Open = make(map[string][]time.Time)
-		for i, x := range d.opened.inOrder() {
-			if i < openTold && x.count == 0 && !x.silent {
-				seen.Open[x.entry.name] = append(seen.Open[x.entry.name], x.at)
+		keys := slices.Collect(maps.Keys(d.flights))
+		for key, x := range d.opened.list {
+			if x.count == 0 && !x.silent {
+				keys = append(keys, key)
 			}
+		}
+		slices.SortFunc(keys, func(a, b firingKey) int { return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.job, b.job)) })
+		for _, key := range keys[:min(len(keys), openTold)] {
+			seen.Open[key.job] = append(seen.Open[key.job], time.Unix(0, key.at).UTC())
 		}
 	}
 	for _, e := range d.indebted {

@@ -100,7 +100,7 @@ func (d *Dispatcher) outcome(inst *instance, ending ending, result run.Result) *
 	}
 	record := &history.Run{
 		ID: inst.id, Job: inst.job.Name, Firing: inst.at(), Trigger: string(inst.trigger),
-		Attempt: inst.attempt, Repeat: inst.repeat(), By: inst.by, Node: d.node(), Owed: inst.firing != nil && inst.firing.owed,
+		Attempt: inst.attempt, Repeat: inst.repeat(), By: inst.by, Node: d.node(), Owed: inst.settlesOlder(),
 	}
 	if inst.process == nil {
 		record.FinishedAt = d.now()

@@ -65,7 +65,7 @@ func (d *Dispatcher) enqueue(l *launch) {
 	d.hold()
 	l.kept = false
 	if l.flies() {
-		d.flights.add(l.at()) // until landed
+		d.flights[l.firing.key()]++ // until landed
 	}
 	if d.launcher.add(l) {
 		d.workers.Go(d.launchQueued)
@@ -264,7 +264,7 @@ func (d *Dispatcher) start(inst *instance) {
 			ID: inst.id, Job: inst.job.Name, Firing: inst.at(), Trigger: string(inst.trigger),
 			Attempt: inst.attempt, Repeat: inst.repeat(), Node: d.node(), StartedAt: inst.started,
 			By: inst.by, Process: processIdentity(process), Token: inst.token, Uses: inst.job.Uses,
-			Owed: inst.firing != nil && inst.firing.owed,
+			Owed: inst.settlesOlder(),
 		}))
 		d.log.Info("job started", "job", inst.job.Name, "run", inst.id, "trigger", inst.trigger, "attempt", inst.attempt, "pid", e.PID)
 	}

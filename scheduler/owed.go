@@ -163,10 +163,13 @@ func (l *launch) flies() bool {
 	return l.firing != nil && !l.at().IsZero() && l.trigger != TriggerRetry && !l.firing.owed
 }
 
+// settlesOlder returns history.Run.Owed of the launch. It makes other nodes drop the older firings that they owe.
+func (l *launch) settlesOlder() bool { return l.firing != nil && l.firing.owed && !l.firing.ahead }
+
 // landed notes that a launch has become a run with a record, or else that it never will. mu is held.
 func (d *Dispatcher) landed(l *launch, started bool) {
 	if l.flies() {
-		d.flights.remove(l.at())
+		d.flights.remove(l.firing.key())
 	}
 	e := l.entry
 	if l.firing == nil || l.at().IsZero() || l.trigger == TriggerRetry || e.job == nil {

@@ -72,3 +72,33 @@ func TestRunOnceThatAnotherNodeHasClaimed(t *testing.T) {
 		equal(t, "runs", h.firings("j"), nil)
 	})
 }
+
+// The claimant may be killed before the firing has a record, and a node that started later would never know of it.
+func TestStartingNodesLearnOfFiringsThatAreBeingClaimed(t *testing.T) {
+	agents(t, 0, func(h *harness) {
+		co := newFakeCoordinator(leading(time.Now()))
+		co.wait = 2 * time.Second
+		h.begin(true, co, testJob(t, "j", everyHour, policy(election.Leader)))
+		wait(time.Hour + time.Second)
+		equal(t, "during the claim", h.Seen().Open["j"], []time.Time{oneOClock})
+		wait(time.Minute)
+		equal(t, "after the run", h.Seen().Open["j"], nil)
+	})
+}
+
+// The firing of 01:00 awaits its record in the memory of this node only, so the others must keep owing it.
+func TestOwedRunDoesNotSettleAnOlderOpenFiring(t *testing.T) {
+	for holder, settles := range map[string]bool{"": true, "ia": false} {
+		agents(t, 0, func(h *harness) {
+			co := newFakeCoordinator(alone(time.Now()))
+			co.answers(func(f election.Firing) election.Verdict { return heldBy(map[int]string{1: holder}[f.At.Hour()]) })
+			h.begin(true, co, testJob(t, "j", everyHour, policy(election.Leader), onMissed(MissedRunAll)))
+			wait(150 * time.Minute)
+			co.set(leading(time.Now()))
+			wait(10 * time.Second)
+			if run := h.cfg.History.Attempt("j", oneOClock.Add(time.Hour), ""); run == nil || run.Owed != settles {
+				t.Errorf("holder %q: the run of 02:00 is %+v", holder, run)
+			}
+		})
+	}
+}

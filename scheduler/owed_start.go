@@ -192,6 +192,9 @@ func (d *Dispatcher) fireOwed(f *firing, token uint64) {
 		d.consumed.add(f.entry.name, f.at)
 	} else if d.needsClaim(f.entry.job) {
 		d.opened.closed.add(f.key(), true, d.now()) // so that no reminder makes it owed again
+		for _, x := range d.opened.list {
+			f.ahead = f.ahead || x.entry == f.entry && x.at.Before(f.at)
+		}
 	}
 	if f.trigger == TriggerSchedule {
 		v.code, v.reason = CodeSlot, "it was due, and got a slot of its limits"
