@@ -113,6 +113,7 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 		Learnt: func(news []history.Entry) {
 			dispatcher.Learnt(news)
 			a.events.Learnt(news)
+			a.reportLost(news)
 		},
 	})
 	handler, err := httpapi.NewHandler(httpapi.Config{

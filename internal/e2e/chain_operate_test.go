@@ -54,7 +54,7 @@ func TestOperatorSeesARoundThrough(t *testing.T) {
 	c := testcluster.New(t, testcluster.Options{Durable: true, Names: []string{"yacron-a", "yacron-b", "yacron-c", "yacron-d"},
 		Web: "tokens: [{name: anna, scope: approve, value: may-approve}, {name: ops, scope: operate, value: may-operate}]\nanonymousScopes: [view]"})
 	hold, wait := untilGone(t)
-	alarms := filepath.Join(t.TempDir(), "alarms")
+	alarms, failures := filepath.Join(t.TempDir(), "alarms"), filepath.Join(t.TempDir(), "failures")
 	dag := fmt.Sprintf(`
 dags:
   - name: etl
@@ -62,9 +62,9 @@ dags:
     onLate: {report: {shell: {command: %q}}}
     tasks:
       - {id: dump, command: %q}
-      - {id: check, dependsOn: [dump], retries: 1, command: %q}
+      - {id: check, dependsOn: [dump], retries: 1, command: %q, onFailure: {report: {shell: {command: %q}}}}
       - {id: ask, dependsOn: [check], type: approval}
-`, `echo "$YACRON2_SLA_CHECK $YACRON2_FAIL_REASON" >> `+alarms, c.Journal.Write(), c.Journal.Write()+"; "+wait)
+`, `echo "$YACRON2_SLA_CHECK $YACRON2_FAIL_REASON" >> `+alarms, c.Journal.Write(), c.Journal.Write()+"; "+wait, `echo "$YACRON2_FAIL_REASON" >> `+failures)
 	for _, n := range c.Nodes {
 		n.WriteFile("jobs.yaml", dag+fmt.Sprintf("      - {id: send, dependsOn: [ask], command: %q}\n", c.Journal.Write()))
 	}
@@ -127,4 +127,8 @@ dags:
 	mustPrint(t, asked, "Started etl.dump on", "chain", "retry", "etl", "-from", "dump", "-token", "may-operate")
 	shows("it waits for an approval")
 	ran("etl.dump/1 etl.check/1 etl.check/2 etl.send/1 etl.dump/1 etl.check/1")
+	testcluster.Eventually(t, "one report of the lost run", func() error {
+		text, _ := os.ReadFile(failures)
+		return testcluster.Expect("reports", string(text), "the agent ended while the job was running\n")
+	})
 }
