@@ -188,3 +188,13 @@ func TestCleanupWaitsForBranchesBeforeABlockedStep(t *testing.T) {
 		equal(t, "tidy", h.runner.of("tidy"), []string{"01:01:00"})
 	})
 }
+
+func TestRetainRoundsCountsFinishedRounds(t *testing.T) {
+	agents(t, 0, func(h *harness) {
+		h.lasts("check", 10*time.Minute)
+		h.begin(false, nil, chain(t, func(j *Job) { j.RetainRounds = 1 })...)
+		wait(3*time.Hour + time.Minute)
+		c, _ := h.Chain("dump", time.Time{})
+		equal(t, "rounds", c.Rounds, []time.Time{oneOClock.Add(2 * time.Hour), oneOClock.Add(time.Hour)})
+	})
+}

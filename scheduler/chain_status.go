@@ -10,7 +10,7 @@ import (
 type Chain struct {
 	First  string      // the name of its first job, or of one of them
 	At     time.Time   // the instant of the round; zero: none is known
-	Rounds []time.Time // all that are known, the newest first
+	Rounds []time.Time // those that are known, within Job.RetainRounds, the newest first
 	Steps  []Step      // each after the jobs that it follows
 }
 
@@ -28,6 +28,16 @@ func (d *Dispatcher) Chain(name string, at time.Time) (c Chain, ok bool) {
 		members = e.chain.members
 	}
 	c = Chain{First: members[0].name, At: at.UTC(), Rounds: d.knownRounds(members)}
+	if left := e.job.RetainRounds; left > 0 {
+		active := d.inProgress()
+		c.Rounds = slices.DeleteFunc(c.Rounds, func(round time.Time) bool {
+			if active[firingKey{e.name, round.UnixNano()}] {
+				return false
+			}
+			left--
+			return left < 0
+		})
+	}
 	if at.IsZero() && len(c.Rounds) > 0 {
 		c.At = c.Rounds[0]
 	}

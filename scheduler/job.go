@@ -91,6 +91,8 @@ type Job struct {
 	Approval    bool     // it runs no Command, and ends when a user approves or rejects it
 	OnReject    OnReject // of an Approval
 	DAG         string   // name of the DAG of which the job is a task; "": none
+	// RetainRounds is how many finished rounds of the DAG are listed; 0: all that the history has.
+	RetainRounds int
 
 	ConcurrencyPolicy ConcurrencyPolicy
 	ClusterPolicy     election.Policy

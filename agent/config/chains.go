@@ -30,7 +30,7 @@ const (
 func (l *loader) chains(jobs []*scheduler.Job, raw []rawJob) {
 	c := chains{loader: l, jobs: jobs, raw: raw, index: make(map[string]int, len(jobs)), state: make([]chainState, len(jobs))}
 	for i, j := range jobs {
-		c.index[j.Name], j.DAG = i, raw[i].dag
+		c.index[j.Name], j.DAG, j.RetainRounds = i, raw[i].dag, raw[i].retain
 	}
 	for i := range jobs {
 		c.link(i)

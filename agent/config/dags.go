@@ -47,13 +47,14 @@ func (l *loader) dagJobs(c *checker, dags *node) (jobs []rawJob) {
 			l.exceeded(c.src, tooManyJobs)
 			return nil
 		}
+		retain, _ := parseFloat(textOr(dag.get("retainRuns"), "0")) // already checked
 		for k, task := range tasks {
 			c.path = append(c.path[:2], step{key: "tasks", index: -1}, step{index: k})
 			if own, ok := c.translated(task, taskKeys); ok {
 				job := convertPriority(taskJob(name, task, own, inherited))
 				l.out.job = job.get("name").text
 				c.check(job, fileKeys.key("jobs").elem)
-				jobs = append(jobs, rawJob{node: job, dag: name})
+				jobs = append(jobs, rawJob{node: job, dag: name, retain: int(min(retain, math.MaxInt32))})
 				l.out.job = ""
 			}
 		}

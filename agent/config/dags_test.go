@@ -15,6 +15,7 @@ defaults: {onFailure: {retry: {maximumRetries: 9, initialDelay: 1, maximumDelay:
 dags:
   - name: d
     utc: true
+    retainRuns: 7
     enabled: true
     startingDeadlineSeconds: null
     catchupJitterSeconds: 0
@@ -30,7 +31,7 @@ dags:
 	if r := poll.Retry; r.Maximum != 3 || r.InitialDelay != 40*time.Second || r.Jitter != 0.5 || poll.FailsWhen.ProducesStderr {
 		t.Errorf("poll %+v", poll)
 	}
-	if quick.Retry.Maximum != 2 || quick.Retry.InitialDelay != 0 || quick.Nice != 19 {
+	if quick.Retry.Maximum != 2 || quick.Retry.InitialDelay != 0 || quick.Nice != 19 || quick.RetainRounds != 7 {
 		t.Errorf("quick %+v", quick)
 	}
 }

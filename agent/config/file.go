@@ -43,6 +43,7 @@ type rawJob struct {
 	node     *node
 	defaults *node
 	dag      string // name of the DAG of which it is a task
+	retain   int    // retainRuns of that DAG
 }
 
 // directory reads the files of one directory, by name.
