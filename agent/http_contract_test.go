@@ -454,6 +454,7 @@ func (x *contractRun) whileStopping() {
 	makeFIFO(t, pipe)
 	// Of the other one as many may start as come before the stop: they end by themselves.
 	a := startAgent(t, "jobs:\n  - name: long\n    command: read x < "+pipe+"\n    schedule: '@yearly'\n"+
+		"  - {name: d.task, command: 'true', schedule: '@yearly'}\n"+
 		"  - name: other\n    command: 'true'\n    schedule: '@yearly'\n", "")
 	if err := a.client.Start(t.Context(), "long"); err != nil {
 		t.Fatal(err)
@@ -467,6 +468,11 @@ func (x *contractRun) whileStopping() {
 			got := x.exchange(transport, method, path, nil, "")
 			return got.status == 503 && strings.Contains(got.body, "the agent is stopping")
 		})
+	}
+	for _, path := range []string{"/jobs/d.task/decision", "/dags/d/runs/2026-01-01T00:00:00Z/tasks/task/decision"} {
+		if got := x.exchange(transport, "POST", path, asJSON, `{"decision": "approve"}`); got.status != 503 {
+			t.Errorf("%s: %d", path, got.status)
+		}
 	}
 	if got := x.exchange(transport, "GET", "/jobs", nil, ""); got.status != 200 {
 		t.Errorf("looking at an agent that stops: %d", got.status)

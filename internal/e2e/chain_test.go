@@ -39,8 +39,7 @@ func TestChain(t *testing.T) {
 			return nil
 		})
 		if !testing.Short() {
-			// The third node stays up. Firings that await a record are only kept in memory, and
-			// are forgotten if all nodes are killed between two reminders.
+			// The third node stays up, because a killed node can lose its last 0.1 seconds of records.
 			n = c.Nodes[rand.IntN(2)]
 		}
 		n.Kill()
@@ -52,7 +51,7 @@ func TestChain(t *testing.T) {
 	// What was granted to a node that was killed before it had started it takes until its deadline to be recorded.
 	testcluster.EventuallyWithin(t, 3*time.Minute, "the end of all rounds", func() error {
 		for _, job := range names {
-			runs, err := c.Nodes[0].Client.AllNodes().Runs(t.Context(), job)
+			runs, err := c.Nodes[2].Client.AllNodes().Runs(t.Context(), job)
 			if err != nil {
 				return err
 			}
