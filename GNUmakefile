@@ -89,10 +89,14 @@ demo: build ## Run a cluster of three agents on loopback until Ctrl-C
 	@exec bin/demo -binary $(BIN) -dir demo
 
 # make vet runs all checks of go vet, so go test need not repeat some of them.
-GOTEST = $(GO) test -vet=off -timeout $(TIMEOUT)
+# Compilers and linkers yield to the tests that already run.
+GOTEST = $(GO) test -vet=off -toolexec nice -timeout $(TIMEOUT)
+# Puts the agent into the build cache. Otherwise several test packages would build it at the same time.
+PREBUILD = $(GO) run -exec true
 
 .PHONY: test
 test: ## Run the short tests of every package; needs nothing but Go and make
+	$(PREBUILD) .
 	$(GOTEST) -short -p $(PARALLEL) $(if $(filter ./...,$(PKGS)),$(SLOW)) $(PKGS)
 
 .PHONY: test-full
@@ -109,6 +113,7 @@ test-long: ## Run the long tests that test-cpu, race and netns leave out
 
 .PHONY: race
 race: ## Run tests under the race detector, agents included; needs a C compiler
+	CGO_ENABLED=1 $(PREBUILD) -race .
 	CGO_ENABLED=1 $(GOTEST) -race -p 3 -skip '$(UNRACED)' $(RACED)
 	CGO_ENABLED=1 $(GOTEST) -race -short -skip '$(UNRACED)' $(RACEDSHORT)
 

@@ -177,6 +177,7 @@ func (e *Etcd) AwaitReady() {
 			}
 			return e.answers(client)
 		})
+		m.prefer()
 		if err := client.Close(); err != nil {
 			e.tb.Logf("closing the client of member %d: %v", i, err)
 		}

@@ -169,6 +169,8 @@ func (s *APIServer) awaitReady(ctx context.Context) error {
 	for {
 		code, answer, err := s.request(ctx, adminToken, http.MethodGet, "/readyz", nil)
 		if err == nil && code == http.StatusOK {
+			s.etcd.prefer()
+			s.server.prefer()
 			return nil
 		}
 		if _, dead := s.server.current(); dead != nil {

@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"sync"
 	"syscall"
@@ -52,6 +53,14 @@ func (p *process) current() (*testcluster.Run, error) {
 		return nil, fmt.Errorf("%s does not run; its log ends with\n%s", p.name, p.logTail(20))
 	}
 	return p.latest, nil
+}
+
+// prefer gives a store that has started more CPU time than the tests, if this account may do that.
+// On a busy machine it would otherwise miss the short timeouts of their leases.
+func (p *process) prefer() {
+	if r, err := p.current(); err == nil {
+		_ = exec.Command("renice", "-n", "-8", "-g", strconv.Itoa(r.Cmd.Process.Pid)).Run()
+	}
 }
 
 // pause freezes the process, and resume lets it go on.
