@@ -80,7 +80,7 @@ func BenchmarkJudge(b *testing.B) {
 				for i := range firings {
 					firings[i].At = c.Clock.Wall
 				}
-				ballot := v.Judge(c, request("i-1", firings...))
+				ballot := v.Evaluate(c, request("i-1", firings...))
 				v.Record(ballot.Cast, c.Clock)
 				if len(ballot.Cast) != n {
 					b.Fatal(len(ballot.Cast))
@@ -90,11 +90,11 @@ func BenchmarkJudge(b *testing.B) {
 		})
 		b.Run(fmt.Sprintf("taken/%d", n), func(b *testing.B) {
 			v, firings := NewVotes(), benchFirings(n)
-			v.Record(v.Judge(c, request("i-1", firings...)).Cast, c.Clock)
+			v.Record(v.Evaluate(c, request("i-1", firings...)).Cast, c.Clock)
 			r := request("i-2", firings...)
 			b.ReportAllocs()
 			for b.Loop() {
-				if v.Judge(c, r).Answers[n-1].Refusal != RefusedTaken {
+				if v.Evaluate(c, r).Answers[n-1].Refusal != RefusedTaken {
 					b.Fatal("not taken")
 				}
 			}
@@ -111,7 +111,7 @@ func BenchmarkExpired(b *testing.B) {
 		for i := range firings {
 			firings[i].At = c.Clock.Wall
 		}
-		v.Record(v.Judge(c, request("i-1", firings...)).Cast, c.Clock)
+		v.Record(v.Evaluate(c, request("i-1", firings...)).Cast, c.Clock)
 	}
 	now := Clock{Wall: noon.Add(9 * time.Minute), Uptime: time.Hour + time.Minute}
 	b.ReportAllocs()

@@ -1,15 +1,12 @@
 package election
 
-// The bounds of a claim.
-const (
-	// MaxFirings is the number of firings that one request may ask for.
-	MaxFirings = 10_000
-)
+// MaxFirings is the maximum number of firings in one request.
+const MaxFirings = 10_000
 
 // ClaimRequest asks a voter for a batch of Leader firings.
 type ClaimRequest struct {
 	InstanceID string // of the claimant, as its authenticated session showed it
-	NodeName   string // of the claimant, for people
+	NodeName   string // of the claimant, for display
 	Size       int    // the claimant's N for claims
 	JobSetID   string
 	Policy     Distribution
@@ -18,7 +15,7 @@ type ClaimRequest struct {
 	Firings []Firing
 }
 
-// Refusal is the stable code of a voter's no; "" is a yes.
+// Refusal is the stable code of the reason why a voter refused; "" is a grant.
 type Refusal string
 
 // The refusals of a voter.
@@ -40,8 +37,7 @@ const (
 	RefusedOther      Refusal = "other"       // a code that this version does not know
 )
 
-// ParseRefusal returns the refusal with that code; an unknown one, which only another
-// version sends, becomes RefusedOther. "" stays a yes.
+// ParseRefusal returns the refusal with that code, or RefusedOther for an unknown code.
 func ParseRefusal(code string) Refusal {
 	r := Refusal(code)
 	if text, _ := r.describe(); text == "" {
@@ -101,7 +97,7 @@ func (r Refusal) describe() (text string, final bool) {
 	return "", false
 }
 
-// Answer is a voter's word on one firing.
+// Answer is one voter's response for one firing. A Tally combines the answers into a Verdict.
 type Answer struct {
 	Refusal Refusal // "" = granted
 	// Holder is the instance id that holds a firing refused as taken.

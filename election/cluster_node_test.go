@@ -370,20 +370,21 @@ func (p *process) vote(r ClaimRequest, answer func([]Answer)) {
 	c.Exchanged = len(p.exchanged)
 	judge := w.rules.judge
 	if judge == nil {
-		judge = (*Votes).Judge
+		judge = (*Votes).Evaluate
 	}
 	b := judge(p.votes, c, r)
-	p.votes.Record(b.Cast, c.Clock)
+	recorded := b.Cast
 	if w.sc.Durable {
 		if w.rules.answerBeforeSync {
 			p.later(300*time.Millisecond, func() { p.write(b.Cast) })
 		} else if !p.write(b.Cast) {
-			p.votes.Withdraw(b.Cast)
+			recorded = nil
 			for i := range b.Answers {
 				b.Answers[i] = Answer{Refusal: RefusedStorage}
 			}
 		}
 	}
+	p.votes.Record(recorded, c.Clock)
 	for _, a := range b.Answers {
 		w.refusals[a.Refusal]++
 	}

@@ -69,20 +69,20 @@ func (v *View) addNameConflicts(members []Member) (users map[string]string) {
 	return users
 }
 
-// policyDifferences describes how the peer coordinates by other rules than this node:
-// its value, then ours. The spelling of the values is what the API has always shown.
+// policyDifferences lists the settings in which the peer differs, its value first. The format is part of
+// the API.
 func (v *View) policyDifferences(p *Peer) []string {
 	var out []string
 	if p.DeclaredPolicy != "" && p.DeclaredPolicy != v.Distribution() {
 		out = append(out, fmt.Sprintf("distribution '%s' != '%s'", p.DeclaredPolicy, v.Distribution()))
 	}
 	if e := p.DeclaredElectLeader; e != nil && *e != v.state.ElectLeader {
-		out = append(out, fmt.Sprintf("electLeader %s != %s", shownBool(*e), shownBool(v.state.ElectLeader)))
+		out = append(out, fmt.Sprintf("electLeader %s != %s", formatBool(*e), formatBool(v.state.ElectLeader)))
 	}
 	return out
 }
 
-func shownBool(b bool) string {
+func formatBool(b bool) string {
 	if b {
 		return "True"
 	}
@@ -93,19 +93,19 @@ func shownBool(b bool) string {
 func (v *View) ConflictText() string {
 	var parts []string
 	if len(v.conflictNames) > 0 {
-		parts = append(parts, "more than one process uses the node name "+listed(v.conflictNames))
+		parts = append(parts, "more than one process uses the node name "+joinFirst(v.conflictNames))
 	}
 	if len(v.conflictingSizes) > 0 {
-		parts = append(parts, fmt.Sprintf("this node counts %d nodes, peers count %s", v.size, listed(v.conflictingSizes)))
+		parts = append(parts, fmt.Sprintf("this node counts %d nodes, peers count %s", v.size, joinFirst(v.conflictingSizes)))
 	}
 	if len(v.conflictingPolicies) > 0 {
-		parts = append(parts, "peers coordinate by other rules: "+listed(v.conflictingPolicies))
+		parts = append(parts, "peers coordinate by other rules: "+joinFirst(v.conflictingPolicies))
 	}
 	return strings.Join(parts, "; ")
 }
 
-// listed joins the first few of a list that peers made: its length is theirs to choose.
-func listed[T any](list []T) string {
+// joinFirst joins the first few elements of a list whose length peers control.
+func joinFirst[T any](list []T) string {
 	const shown = 5
 	texts := make([]string, 0, shown+1)
 	for _, x := range list[:min(len(list), shown)] {

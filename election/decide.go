@@ -53,12 +53,13 @@ const (
 	CodeUnknownPolicy = "unknown-policy" // no such policy: fail closed
 )
 
-// Decision is the verdict on one firing, with its reason.
+// Decision says whether this node should run a firing, based on its own view. Unlike a Verdict, it
+// involves no other node.
 type Decision struct {
 	Action Action
 	Code   string // one of the Code constants
-	Reason string // for people: API, log, dashboard
-	Owner  string // the node whose firing it is as far as known, this one included
+	Reason string // human-readable
+	Owner  string // the owning node if known, possibly this one
 }
 
 // Decide says whether this node runs a due firing of a job under policy. elect is
@@ -137,14 +138,14 @@ func (v *View) decideLeader(job string) Decision {
 		return Decision{Code: CodeNoQuorum, Reason: fmt.Sprintf("no quorum: %d of %d nodes agree with each other, %d are needed",
 			1+len(v.mutual), v.size, v.quorum)}
 	case v.Lease() != nil && !v.IsLeader() && owner == v.NodeName():
-		// A namesake, or this process past its own deadline.
+		// Another process with this name holds it, or the local deadline has passed.
 		return Decision{Code: CodeNotLeader, Reason: "this process does not hold the lease", Owner: owner}
 	case owner == "" && v.selector != nil:
 		return v.selector.Unavailable()
 	case owner == "":
 		return Decision{Code: CodeNoLeader, Reason: "no node can lead at the moment"}
 	}
-	return v.owned(owner)
+	return v.decideByOwner(owner)
 }
 
 func (v *View) decidePreferLeader(job string) Decision {
@@ -172,11 +173,11 @@ func (v *View) decidePreferLeader(job string) Decision {
 		return Decision{Code: CodeTwin, Owner: owner,
 			Reason: fmt.Sprintf("another process bears the name %s and a lower instance id (%s): it runs the job", owner, twin)}
 	}
-	return v.owned(owner)
+	return v.decideByOwner(owner)
 }
 
-// owned is the verdict once it is clear whose job it is.
-func (v *View) owned(owner string) Decision {
+// decideByOwner returns the decision for a job whose owner is known.
+func (v *View) decideByOwner(owner string) Decision {
 	d := Decision{Owner: owner}
 	switch mine, perJob := v.isMe(owner), v.spreads() || v.selector != nil; {
 	case mine && perJob:

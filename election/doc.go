@@ -10,7 +10,7 @@
 // computes everything that follows from it once, and the [View] never changes
 // afterwards. [Decide], [DecideRetry] and [DecideReboot] are the only places that say
 // whether this node runs a job, always with a stable code and a reason in words.
-// A lease backend fills in [Lease] instead of rows; nothing downstream can tell.
+// A lease backend fills in [Lease] instead of rows.
 //
 // Terms:
 //
@@ -31,18 +31,17 @@
 // runs what a strict majority of N granted. Two majorities of one N share a node, and
 // that node voted once, so no firing runs twice, whatever the views say.
 //
-// [Votes] is the state of one voter. Judging is pure and recording explicit, so that the owner can make
+// [Votes] is the state of one voter. Evaluation is pure and recording explicit, so that the owner can make
 // votes durable in between. The owner of a Votes value must follow this order, and allow no other access
 // to the value meanwhile:
 //
-//  1. b := votes.Judge(context, request)
-//  2. votes.Record(b.Cast, clock)
-//  3. with durable votes: write b.Cast and wait until it is on disk; several requests
-//     may share one write if steps 1 and 2 are done for each of them in turn. If the
-//     write fails: votes.Withdraw(b.Cast), and their answers become RefusedStorage.
+//  1. b := votes.Evaluate(context, request)
+//  2. with durable votes: write b.Cast and wait until it is on disk. If the write
+//     fails, grants become RefusedStorage and step 3 is skipped.
+//  3. votes.Record(b.Cast, clock)
 //  4. only now send b.Answers, or act on them.
 //
-// Pruning is the same in reverse: p := votes.Expired(clock, oldest), write all of p in one transaction,
+// Pruning follows the same order: p := votes.Expired(clock, oldest), write all of p in one transaction,
 // then votes.Prune(p). A failed write prunes nothing. A vote is forgotten when it is old and its firing,
 // as all before it, is settled. It is replaced by a closed range of the job ([Ranges]). Firings of any
 // age can be granted otherwise, so that one that no node ran yesterday can run today.

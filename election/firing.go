@@ -35,7 +35,7 @@ type Outcome int
 const (
 	// Pending: no majority yet, and none excluded; ask again before the deadline.
 	Pending Outcome = iota
-	// Granted: the firing is this process's, on every node, for ever.
+	// Granted: the firing belongs to this process permanently.
 	Granted
 	// Denied: another instance holds the firing, or a majority for this one can no
 	// longer be had; asking again will not change it.
@@ -53,7 +53,7 @@ func (o Outcome) String() string {
 	return "pending"
 }
 
-// Verdict answers one claimed firing.
+// Verdict is the cluster's response to the claim of one firing.
 type Verdict struct {
 	Outcome Outcome
 	// Token is the fencing token of the grant, growing from holder to holder;

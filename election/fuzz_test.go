@@ -118,7 +118,7 @@ func FuzzJudge(f *testing.F) {
 				at := rapid.SampledFrom([]time.Time{near, near, far, {}, c.Clock.Wall}).Draw(t, "at")
 				r.Firings = append(r.Firings, Firing{Job: hostile.Draw(t, "job"), At: at})
 			}
-			b := v.Judge(c, r)
+			b := v.Evaluate(c, r)
 			if len(b.Answers) != len(r.Firings) || len(b.Cast) > len(r.Firings) {
 				t.Fatalf("%d firings, %d answers, %d votes", len(r.Firings), len(b.Answers), len(b.Cast))
 			}

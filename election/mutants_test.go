@@ -14,7 +14,7 @@ func mutants() map[string]rules {
 	uptime := func(more time.Duration) func(*Votes, VoterContext, ClaimRequest) Ballot {
 		return func(v *Votes, c VoterContext, r ClaimRequest) Ballot {
 			c.Clock.Uptime += more
-			return v.Judge(c, r)
+			return v.Evaluate(c, r)
 		}
 	}
 	return map[string]rules{
@@ -46,7 +46,7 @@ func widen(v *Votes, by int64) {
 
 // judgeTwice grants what another process holds.
 func judgeTwice(v *Votes, c VoterContext, r ClaimRequest) Ballot {
-	b := v.Judge(c, r)
+	b := v.Evaluate(c, r)
 	for i := range b.Answers {
 		if b.Answers[i].Refusal == RefusedTaken {
 			b.Answers[i] = Answer{}
@@ -57,7 +57,7 @@ func judgeTwice(v *Votes, c VoterContext, r ClaimRequest) Ballot {
 
 // judgeUnrecorded forgets each grant of a one-shot.
 func judgeUnrecorded(v *Votes, c VoterContext, r ClaimRequest) Ballot {
-	b := v.Judge(c, r)
+	b := v.Evaluate(c, r)
 	kept := b.Cast[:0]
 	for _, vote := range b.Cast {
 		if !vote.Firing.Reboot() {

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Self is what a node knows of itself when it judges an answer.
+// Self holds the local values with which a peer's report is compared.
 type Self struct {
 	NodeName   string
 	InstanceID string
@@ -37,11 +37,10 @@ type Failure struct {
 	// Untrusted: the certificate or its host name did not verify, or the peer
 	// refused ours. Otherwise the peer was not reached.
 	Untrusted bool
-	Text      string // for people
+	Text      string // human-readable
 }
 
-// Observation is the outcome of one exchange with one configured peer, or the news
-// that its session ended.
+// Observation is the outcome of one exchange with a configured peer, or the end of its session.
 type Observation struct {
 	At time.Time // wall clock of the observer
 	// Scheduled: the exchange belongs to a scheduled round. Only those move the
@@ -57,7 +56,7 @@ func Observe(row Peer, self Self, o Observation) Peer {
 	if o.Failure != nil {
 		return fail(row, *o.Failure)
 	}
-	status, streak := judge(row.MismatchStreak, self, o)
+	status, streak := classify(row.MismatchStreak, self, o)
 	r := o.Report
 	next := Peer{
 		Host:                row.Host,
@@ -116,7 +115,7 @@ func fail(row Peer, f Failure) Peer {
 	row.Skew = nil
 	switch {
 	case row.Status == StatusSelf:
-		// It is still this process that is listed there, reached or not.
+		// The host still refers to this process, even if it is unreachable.
 	case f.Untrusted:
 		row.Status = StatusUntrusted
 	default:
@@ -125,8 +124,8 @@ func fail(row Peer, f Failure) Peer {
 	return row
 }
 
-// judge returns the status that an answer earns and the streak after it.
-func judge(streak int, self Self, o Observation) (Status, int) {
+// classify returns the peer's status and mismatch streak after an answer.
+func classify(streak int, self Self, o Observation) (Status, int) {
 	r := o.Report
 	if r.NodeName == self.NodeName {
 		if r.InstanceID == "" || r.InstanceID == self.InstanceID {
@@ -149,7 +148,7 @@ func judge(streak int, self Self, o Observation) (Status, int) {
 	return StatusDrifted, streak
 }
 
-// maxStreak keeps the count of a peer that differs for ever within any integer.
+// maxStreak prevents integer overflow.
 const maxStreak = 1 << 30
 
 // scheme returns the part of a job-set id before its colon: ids of two schemes can't

@@ -30,8 +30,8 @@ func newOneShots() oneShots {
 
 func (o *oneShots) current() map[string]oneShot { return o.sets[o.ids[0]] }
 
-// judge answers the claim of one job. A record from another node excludes every process but its holder.
-func (o *oneShots) judge(c VoterContext, r ClaimRequest, job string) (a Answer, isNew bool) {
+// evaluate answers the claim of one job. A record from another node excludes every process but its holder.
+func (o *oneShots) evaluate(c VoterContext, r ClaimRequest, job string) (a Answer, isNew bool) {
 	record, known := o.sets[r.JobSetID][job]
 	switch {
 	case known && record.holder == "":
@@ -48,13 +48,7 @@ func (o *oneShots) judge(c VoterContext, r ClaimRequest, job string) (a Answer, 
 }
 
 func (o *oneShots) grant(vote Vote) {
-	o.touch(vote.JobSetID)[vote.Firing.Job] = oneShot{holder: vote.InstanceID, granted: true}
-}
-
-func (o *oneShots) withdraw(vote Vote) {
-	if set := o.sets[vote.JobSetID]; set[vote.Firing.Job] == (oneShot{holder: vote.InstanceID, granted: true}) {
-		delete(set, vote.Firing.Job)
-	}
+	o.ensure(vote.JobSetID)[vote.Firing.Job] = oneShot{holder: vote.InstanceID, granted: true}
 }
 
 // learn merges a record from a peer. Records of two holders refuse both: one of them may have run.
@@ -70,8 +64,8 @@ func (o *oneShots) learn(job, holder string) {
 	}
 }
 
-// touch returns the records under an id, which it makes if need be.
-func (o *oneShots) touch(id string) map[string]oneShot {
+// ensure returns the records under a job-set id, creating them if needed.
+func (o *oneShots) ensure(id string) map[string]oneShot {
 	if o.sets[id] == nil {
 		o.sets[id] = make(map[string]oneShot)
 		o.ids = append(o.ids, id)
@@ -83,7 +77,7 @@ func (o *oneShots) touch(id string) map[string]oneShot {
 // refer. Records of the last few ids are kept, for a reload that is reverted.
 func (v *Votes) SetJobSet(id string) {
 	o := &v.oneShots
-	o.touch(id)
+	o.ensure(id)
 	o.ids = slices.Insert(slices.DeleteFunc(o.ids, func(x string) bool { return x == id }), 0, id)
 	for len(o.ids) > maxJobSets {
 		delete(o.sets, o.ids[len(o.ids)-1])
@@ -106,22 +100,14 @@ func (v *Votes) LearnRan(jobSetID string, jobs []string, holders map[string]stri
 // claim, and for peers that report no holders.
 func (v *Votes) MarkRan(jobSetID string, jobs ...string) { v.LearnRan(jobSetID, jobs, nil) }
 
-// Ran reports whether the job's one-shot is known to have run, or to be granted to a process, under the
-// current job-set id.
-func (v *Votes) Ran(job string) bool {
-	_, ok := v.oneShots.current()[job]
-	return ok
-}
-
-// RanElsewhere is Ran without what stands for the given process itself: a one-shot
-// that this process still claims is not to be given up because its own votes are on
-// record.
+// RanElsewhere reports whether the job's one-shot has run, or was granted, under the current job-set id.
+// Records held by instanceID are ignored, so that a claimant does not give up because of its own votes.
 func (v *Votes) RanElsewhere(job, instanceID string) bool {
 	record, ok := v.oneShots.current()[job]
 	return ok && record.holder != instanceID
 }
 
-// RanJobs lists the jobs of which Ran is true, sorted: what a node tells its peers.
+// RanJobs lists the one-shots that have run or were granted under the current job-set id, sorted.
 func (v *Votes) RanJobs() []string { return slices.Sorted(maps.Keys(v.oneShots.current())) }
 
 // RanHolders returns the known holders of RanJobs. Sending both lets a claimant keep collecting votes

@@ -84,7 +84,7 @@ func TestOneShotWaitsForAQuorum(t *testing.T) {
 	}{{1, 0, ""}, {2, 0, RefusedNotSynced}, {2, 1, ""}, {3, 0, RefusedNotSynced}, {3, 1, ""}, {5, 1, RefusedNotSynced}, {5, 2, ""}} {
 		ctx, r := voterAt(noon, 0), request("i-1", oneShotFiring)
 		ctx.Size, r.Size, ctx.Exchanged = c.size, c.size, c.exchanged
-		if a := rebooted().Judge(ctx, r).Answers[0]; a.Refusal != c.want {
+		if a := rebooted().Evaluate(ctx, r).Answers[0]; a.Refusal != c.want {
 			t.Errorf("%d of %d heard: %+v, want %q", c.exchanged, c.size, a, c.want)
 		}
 	}
@@ -100,7 +100,7 @@ func TestOneShotRecordsBelongToAJobSet(t *testing.T) {
 	c.JobSetID = "v1:next"
 	r := request("i-2", oneShotFiring)
 	r.JobSetID = "v1:next"
-	b := v.Judge(c, r)
+	b := v.Evaluate(c, r)
 	if v.Record(b.Cast, c.Clock); !b.Answers[0].Granted() {
 		t.Errorf("under the new job set: %+v", b.Answers[0])
 	}
@@ -135,7 +135,7 @@ func TestOneShotMemoryIsBounded(t *testing.T) {
 
 func TestOneShotIsNotDurable(t *testing.T) {
 	v := rebooted()
-	b := v.Judge(voterAt(noon, time.Hour), request("i-1", at(0), oneShotFiring))
+	b := v.Evaluate(voterAt(noon, time.Hour), request("i-1", at(0), oneShotFiring))
 	if len(b.Cast) != 2 || b.Cast[0].JobSetID != "" || b.Cast[1].JobSetID != "v1:same" || !b.Cast[1].Firing.Reboot() {
 		t.Errorf("cast %+v", b.Cast)
 	}

@@ -5,9 +5,9 @@ import (
 	"slices"
 )
 
-// maxTold limits the entries taken from one peer's list, independently of the decoder, because even a
+// maxReported limits the entries taken from one peer's list, independently of the decoder, because even a
 // member may misbehave.
-const maxTold = 4096
+const maxReported = 4096
 
 // holdRounds is the number of scheduled rounds within which peers must have noticed a
 // fresh manager; its view is held until then.
@@ -28,10 +28,10 @@ func first(sorted []string) string {
 	return sorted[0]
 }
 
-// told returns the usable part of a peer's list, sorted: each name once, no empty ones. Peers normally
+// normalize returns the usable part of a peer's list, sorted: each name once, no empty ones. Peers normally
 // send sorted lists; those are returned as they are.
-func told(list []string) []string {
-	list = list[:min(len(list), maxTold)]
+func normalize(list []string) []string {
+	list = list[:min(len(list), maxReported)]
 	ascending := true
 	for i, name := range list {
 		if name == "" || i > 0 && list[i-1] >= name {
@@ -67,7 +67,7 @@ func minus(a, b []string) (rest []string) {
 }
 
 // members returns the part of a peer's members list that counts.
-func (p *Peer) members() []Member { return p.Members[:min(len(p.Members), maxTold)] }
+func (p *Peer) members() []Member { return p.Members[:min(len(p.Members), maxReported)] }
 
 // mentions reports whether the peer lists the instance, and whether as agreed.
 func (p *Peer) mentions(instanceID string) (mentioned, agreed bool) {
@@ -82,7 +82,7 @@ func (p *Peer) mentions(instanceID string) (mentioned, agreed bool) {
 	return mentioned, false
 }
 
-// compute fills in a gossip view. The order matters: each step rests on those before.
+// compute fills in a gossip view. Each step depends on the previous ones.
 func (v *View) compute() {
 	v.computeSize()
 	v.computeConflicts()
@@ -99,7 +99,7 @@ func (v *View) computeSize() {
 	if configured <= 0 {
 		configured = len(s.Peers) + 1
 	}
-	var self, repeats, astray int
+	var self, repeats, misresolved int
 	seen := make(names, len(s.Peers))
 	for i := range s.Peers {
 		p := &s.Peers[i]
@@ -107,7 +107,7 @@ func (v *View) computeSize() {
 		case p.Status == StatusSelf:
 			self++
 			if p.Other {
-				astray++
+				misresolved++
 			}
 		case p.InstanceID == "":
 		case seen.has(p.InstanceID):
@@ -117,16 +117,16 @@ func (v *View) computeSize() {
 		}
 	}
 	v.size = max(configured-self-repeats, 1)
-	v.claimSize = max(configured-self+astray, 1)
+	v.claimSize = max(configured-self+misresolved, 1)
 	v.quorum = Quorum(v.size)
 }
 
 // Quorum returns the strict majority of n nodes.
 func Quorum(n int) int { return n/2 + 1 }
 
-// sameTerms reports whether the peer elects by this node's size and policy, as far as reported. Nodes of
+// sameSettings reports whether the peer elects by this node's size and policy, as far as reported. Nodes of
 // other sizes must not count for each other: two majorities of different sizes can be disjoint.
-func (v *View) sameTerms(p *Peer) bool {
+func (v *View) sameSettings(p *Peer) bool {
 	return (p.DeclaredSize == 0 || p.DeclaredSize == v.size) &&
 		(p.DeclaredPolicy == "" || p.DeclaredPolicy == v.Distribution()) &&
 		(p.DeclaredElectLeader == nil || *p.DeclaredElectLeader == v.state.ElectLeader)
@@ -140,7 +140,7 @@ func (v *View) computeMutual() []*Peer {
 	for i := range v.state.Peers {
 		p := &v.state.Peers[i]
 		if p.Status != StatusAgreed || p.NodeName == "" || p.NodeName == v.state.NodeName ||
-			seen.has(p.InstanceID) || !v.sameTerms(p) {
+			seen.has(p.InstanceID) || !v.sameSettings(p) {
 			continue
 		}
 		if p.Members != nil {
@@ -185,13 +185,13 @@ func (v *View) stoppingNames() names {
 	if len(stopping) == 0 {
 		return set
 	}
-	goesOn := make(names)
-	note := func(name, instanceID string, bears bool) {
+	active := make(names)
+	note := func(name, instanceID string, alive bool) {
 		switch {
 		case stopping.has(instanceID):
 			set.add(name)
-		case bears:
-			goesOn.add(name)
+		case alive:
+			active.add(name)
 		}
 	}
 	for i := range v.state.Peers {
@@ -203,7 +203,7 @@ func (v *View) stoppingNames() names {
 			}
 		}
 	}
-	for name := range goesOn {
+	for name := range active {
 		delete(set, name)
 	}
 	return set
@@ -218,11 +218,11 @@ func (v *View) computeSets(mutual []*Peer) {
 	// Two instances of one name are one witness: their reports could come from one node before and after
 	// a restart.
 	witnesses := make(map[string]int) // per name that is not known
-	testified := make(map[[2]string]bool)
+	reported := make(map[[2]string]bool)
 	available := make(names)
 	confirmed := make(names) // eligible, as a set
 	for _, p := range mutual {
-		agreeing := told(p.MutualAgreeing)
+		agreeing := normalize(p.MutualAgreeing)
 		switch {
 		case p.Stopping:
 		case len(agreeing) >= v.quorum-1:
@@ -236,8 +236,8 @@ func (v *View) computeSets(mutual []*Peer) {
 				continue
 			}
 			available.add(name)
-			if key := [2]string{name, p.NodeName}; !testified[key] {
-				testified[key] = true
+			if key := [2]string{name, p.NodeName}; !reported[key] {
+				reported[key] = true
 				witnesses[name]++
 			}
 		}
@@ -251,7 +251,7 @@ func (v *View) computeSets(mutual []*Peer) {
 	}
 	unconfirmed := make(names)
 	for _, p := range mutual {
-		for _, name := range minus(told(p.QuorateVouched), known) {
+		for _, name := range minus(normalize(p.QuorateVouched), known) {
 			if !confirmed.has(name) && !stopping.has(name) {
 				unconfirmed.add(name)
 			}
@@ -307,10 +307,9 @@ func (v *View) converging() bool {
 	return !v.settled || v.state.Rounds < holdRounds && v.unconfirmedMutual
 }
 
-// Report returns what this node tells its peers: its own entry first in the members
-// list, then every peer that answered in the newest exchange under a name. ranReboot
-// lists the @reboot jobs known to have run under the view's job-set id; the caller adds
-// RebootHolders.
+// Report returns the state that this node sends to its peers. Members has this node first, then every
+// named peer that answered in the latest exchange. ranReboot lists the @reboot jobs known to have run
+// under the view's job-set id; the caller adds RebootHolders.
 func (v *View) Report(ranReboot []string) Report {
 	s := &v.state
 	elect := s.ElectLeader

@@ -124,7 +124,7 @@ func (t *Tally) Verdict(name func(instanceID string) string) Verdict {
 			return cmp.Compare(votes[b], votes[a]) // the first of those with most votes
 		})
 		certain := votes[v.HolderID] >= Quorum(t.n)
-		v.Held = certain || votes[v.HolderID]+t.silent(v.HolderID) >= Quorum(t.n)
+		v.Held = certain || votes[v.HolderID]+t.presumedVote(v.HolderID) >= Quorum(t.n)
 		v.Presumed = v.Held && !certain
 	}
 	switch granted := t.granted(); v.Outcome {
@@ -202,9 +202,9 @@ func (t *Tally) holders() (votes map[string]int, taken int) {
 	return votes, taken
 }
 
-// silent returns 1 if the instance is a voter that has not answered: a claimant that
-// others voted for has cast its own vote when that made the majority.
-func (t *Tally) silent(instance string) int {
+// presumedVote returns 1 if the instance has not answered, else 0. A claimant casts its own vote when that
+// completes its majority.
+func (t *Tally) presumedVote(instance string) int {
 	if instance == "" || len(t.answers) == t.n || slices.ContainsFunc(t.answers, func(c counted) bool { return c.voter.InstanceID == instance }) {
 		return 0
 	}
@@ -271,7 +271,7 @@ func (t *Tally) refusers(refusal Refusal) string {
 	if len(names) == 0 {
 		return ""
 	}
-	return " (" + listed(names) + ")"
+	return " (" + joinFirst(names) + ")"
 }
 
 // mostFrequent returns the refusal given most often among those that count, the first

@@ -19,7 +19,7 @@ func (v *View) computeTwins() {
 			p.InstanceID == "" || p.InstanceID >= s.InstanceID {
 			continue
 		}
-		v.twins = append(v.twins, twin{p.InstanceID, told(slices.Concat([]string{s.NodeName}, p.MutualAgreeing))})
+		v.twins = append(v.twins, twin{p.InstanceID, normalize(slices.Concat([]string{s.NodeName}, p.MutualAgreeing))})
 	}
 }
 

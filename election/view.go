@@ -144,22 +144,6 @@ func (v *View) Quorate() bool {
 // this node too; sorted, one entry per instance.
 func (v *View) MutualAgreeing() []string { return v.mutual }
 
-// BridgeCandidates lists nodes out of this node's reach that enough of its mutual
-// peers agree with; sorted.
-func (v *View) BridgeCandidates() []string { return v.bridges }
-
-// Eligible lists the peers that this node can confirm to be quorate themselves: what
-// it vouches for; sorted. Stopping peers are left out.
-func (v *View) Eligible() []string { return v.eligible }
-
-// UnconfirmedContenders lists nodes that a mutual peer vouches for and that this node
-// can't confirm; sorted.
-func (v *View) UnconfirmedContenders() []string { return v.unconfirmed }
-
-// AvailableContenders lists nodes out of this node's reach that a mutual peer agrees
-// with; sorted.
-func (v *View) AvailableContenders() []string { return v.availableContenders }
-
 // Leader returns the leader's name, "" if there is none.
 func (v *View) Leader() string {
 	if l := v.state.Lease; l != nil {
@@ -198,14 +182,6 @@ func (v *View) JobOwner(job string) string {
 	return rendezvous(job, v.electorate)
 }
 
-// IsJobOwner reports whether this node owns job under spread.
-func (v *View) IsJobOwner(job string) bool {
-	if v.state.Lease != nil {
-		return v.IsLeader()
-	}
-	return v.isMe(v.JobOwner(job)) && !v.nameInConflict()
-}
-
 // AvailableLeader returns the node that runs PreferLeader jobs as far as this node can
 // tell, quorum or not; "" only while this node stops and knows no other.
 func (v *View) AvailableLeader() string {
@@ -229,13 +205,8 @@ func (v *View) AvailableOwner(job string) string {
 	return rendezvous(job, v.availableElectorate)
 }
 
-// IsAvailableOwner is IsAvailableLeader for one job under spread.
-func (v *View) IsAvailableOwner(job string) bool {
-	return v.isMe(v.AvailableOwner(job)) && v.settled && v.lowerTwinOf(job) == ""
-}
-
-// Settled reports that the view has converged after the start of its manager. Until
-// then the never-skip gates are held shut.
+// Settled reports whether the view has converged since its manager started. PreferLeader jobs wait for
+// that.
 func (v *View) Settled() bool { return v.settled }
 
 // Conflict reports whether any conflict pauses Leader jobs.
@@ -261,9 +232,8 @@ func (v *View) ConflictingPolicies() []string { return v.conflictingPolicies }
 // size or policy.
 func (v *View) ConflictsWith(instanceID string) bool { return v.conflictingInstances[instanceID] }
 
-// isMe reports whether an elected name means this process. A stopping node is never
-// in an electorate; if its name is, a namesake is meant. So it is if another process
-// holds the lease.
+// isMe reports whether an elected name refers to this process. If this node is stopping or another process
+// holds the lease, it refers to another process with the same name.
 func (v *View) isMe(elected string) bool {
 	return elected != "" && elected == v.state.NodeName && !v.state.Stopping && !v.heldElsewhere()
 }

@@ -355,11 +355,11 @@ func TestViewTakesBoundedPartsOfHugeLists(t *testing.T) {
 	v := converged("yacron-a", abc, func(s *State) {
 		s.Peers[0].MutualAgreeing, s.Peers[0].QuorateVouched, s.Peers[0].Members = huge, huge, members
 	})
-	if n := len(v.AvailableContenders()); n == 0 || n > maxTold {
-		t.Errorf("%d available contenders, want at most %d", n, maxTold)
+	if n := len(v.AvailableContenders()); n == 0 || n > maxReported {
+		t.Errorf("%d available contenders, want at most %d", n, maxReported)
 	}
-	if n := len(v.UnconfirmedContenders()); n > maxTold {
-		t.Errorf("%d unconfirmed contenders, want at most %d", n, maxTold)
+	if n := len(v.UnconfirmedContenders()); n > maxReported {
+		t.Errorf("%d unconfirmed contenders, want at most %d", n, maxReported)
 	}
 }
 

@@ -74,7 +74,7 @@ func (v *View) VoterContext(requester string, c Clock) VoterContext {
 // monotonic reading). Names are interned: the same jobs fire again and again.
 type firingKey struct {
 	job unique.Handle[string]
-	at  int64 // nanoseconds since the epoch; judged firings lie near the present
+	at  int64 // nanoseconds since the epoch
 }
 
 func keyOf(f Firing) firingKey {
@@ -100,9 +100,8 @@ type Memory struct {
 	LowWater time.Time
 }
 
-// Votes is the memory of one voter. The zero value is not ready: use NewVotes or
-// RestoreVotes. It is not safe for concurrent use, and a request must be judged and
-// recorded before the next one is judged.
+// Votes is the state of one voter. Create it with NewVotes or RestoreVotes. It is not safe for concurrent
+// use, and each request must be recorded before the next is evaluated.
 type Votes struct {
 	grants   map[firingKey]grant
 	closed   map[unique.Handle[string]]Ranges
@@ -145,18 +144,18 @@ func (v *Votes) Restart() {
 	}
 }
 
-// Ballot is the result of judging one request.
+// Ballot is the result of evaluating one request.
 type Ballot struct {
 	Answers []Answer // one per firing, in order
 	Cast    []Vote   // new votes, to be recorded before any answer is sent
 }
 
-// Judge answers a request without changing anything. The package documentation says
-// what has to happen before the answers are sent.
-func (v *Votes) Judge(c VoterContext, r ClaimRequest) Ballot {
+// Evaluate answers a request without changing any state. See the package documentation for what must
+// happen before the answers are sent.
+func (v *Votes) Evaluate(c VoterContext, r ClaimRequest) Ballot {
 	b := Ballot{Answers: make([]Answer, len(r.Firings))}
-	refusal := judgeRequest(c, r)
-	lines := v.lines(c)
+	refusal := checkRequest(c, r)
+	window := v.window(c)
 	for i, f := range r.Firings {
 		a := &b.Answers[i]
 		isNew := false
@@ -166,9 +165,9 @@ func (v *Votes) Judge(c VoterContext, r ClaimRequest) Ballot {
 		case c.LeaderJob == nil || !c.LeaderJob(f.Job):
 			a.Refusal = RefusedNotLeader
 		case f.Reboot():
-			*a, isNew = v.oneShots.judge(c, r, f.Job)
+			*a, isNew = v.oneShots.evaluate(c, r, f.Job)
 		default:
-			*a, isNew = v.judgeFiring(lines, r, f)
+			*a, isNew = v.evaluateFiring(window, r, f)
 		}
 		if c.Bound && c.Running != nil {
 			a.Running = c.Running(f.Job)
@@ -184,8 +183,8 @@ func (v *Votes) Judge(c VoterContext, r ClaimRequest) Ballot {
 	return b
 }
 
-// judgeRequest judges what holds for all firings of a request.
-func judgeRequest(c VoterContext, r ClaimRequest) Refusal {
+// checkRequest returns the refusal that applies to the whole request, if any.
+func checkRequest(c VoterContext, r ClaimRequest) Refusal {
 	switch {
 	case !c.Bound || r.InstanceID == "":
 		return RefusedUnbound
@@ -203,17 +202,16 @@ func judgeRequest(c VoterContext, r ClaimRequest) Refusal {
 	return ""
 }
 
-// timeLines bound the instants on which a voter votes.
-type timeLines struct {
+// voteWindow limits the instants on which a voter votes.
+type voteWindow struct {
 	latest time.Time
 	fence  time.Time // earlier firings may have been voted on before a restart; zero: no fence
 }
 
-// lines computes the bounds anew for each request, so that a corrected clock corrects
-// them too.
-func (v *Votes) lines(c VoterContext) timeLines {
+// window is computed for each request, so that it follows clock corrections.
+func (v *Votes) window(c VoterContext) voteWindow {
 	now := c.Clock.Wall.Round(0)
-	l := timeLines{latest: now.Add(ClockSkew)}
+	l := voteWindow{latest: now.Add(ClockSkew)}
 	if last := time.Unix(0, math.MaxInt64); l.latest.After(last) {
 		l.latest = last // firingKey has no room for more
 	}
@@ -225,7 +223,7 @@ func (v *Votes) lines(c VoterContext) timeLines {
 	return l
 }
 
-func (v *Votes) judgeFiring(l timeLines, r ClaimRequest, f Firing) (a Answer, isNew bool) {
+func (v *Votes) evaluateFiring(l voteWindow, r ClaimRequest, f Firing) (a Answer, isNew bool) {
 	switch {
 	case f.At.After(l.latest):
 		return Answer{Refusal: RefusedTooEarly}, false
@@ -250,8 +248,7 @@ func (v *Votes) judgeFiring(l timeLines, r ClaimRequest, f Firing) (a Answer, is
 	return Answer{}, true
 }
 
-// Record remembers votes. It is called before the next request is judged, and with a
-// durable voter the answers wait until the votes are on disk too.
+// Record adds votes. A durable voter calls it once they are on disk.
 func (v *Votes) Record(votes []Vote, c Clock) {
 	for _, vote := range votes {
 		if vote.Firing.Reboot() {
@@ -259,21 +256,6 @@ func (v *Votes) Record(votes []Vote, c Clock) {
 			continue
 		}
 		v.grants[keyOf(vote.Firing)] = grant{unique.Make(vote.InstanceID), c.Uptime}
-	}
-}
-
-// Withdraw forgets votes just recorded whose answers were never sent, because the disk
-// refused them; the answers become RefusedStorage. A vote that reached the disk all
-// the same does no harm: it can only refuse.
-func (v *Votes) Withdraw(votes []Vote) {
-	for _, vote := range votes {
-		if vote.Firing.Reboot() {
-			v.oneShots.withdraw(vote)
-			continue
-		}
-		if g, ok := v.grants[keyOf(vote.Firing)]; ok && g.instance.Value() == vote.InstanceID {
-			delete(v.grants, keyOf(vote.Firing))
-		}
 	}
 }
 

@@ -26,7 +26,7 @@ func request(instance string, firings ...Firing) ClaimRequest {
 
 // ask judges and records one request for one firing.
 func ask(v *Votes, c VoterContext, instance string, f Firing) Answer {
-	b := v.Judge(c, request(instance, f))
+	b := v.Evaluate(c, request(instance, f))
 	v.Record(b.Cast, c.Clock)
 	return b.Answers[0]
 }
@@ -70,7 +70,7 @@ func TestVoterRefusesWhatItMay(t *testing.T) {
 		}
 		v := NewVotes()
 		v.SetJobSet("v1:same")
-		b := v.Judge(ctx, r)
+		b := v.Evaluate(ctx, r)
 		if got := b.Answers[0].Refusal; got != c.want {
 			t.Errorf("%s: %q, want %q", c.what, got, c.want)
 		}
@@ -78,7 +78,7 @@ func TestVoterRefusesWhatItMay(t *testing.T) {
 			t.Errorf("%s: cast %v", c.what, b.Cast)
 		}
 		r.Probe = true
-		if p := v.Judge(ctx, r); len(p.Cast) != 0 || !slices.Equal(p.Answers, b.Answers) {
+		if p := v.Evaluate(ctx, r); len(p.Cast) != 0 || !slices.Equal(p.Answers, b.Answers) {
 			t.Errorf("%s: a probe cast %v and answered %v", c.what, p.Cast, p.Answers)
 		}
 	}
@@ -90,10 +90,10 @@ func TestVoterTakesTenThousandFirings(t *testing.T) {
 		firings[i] = Firing{Job: fmt.Sprint(i), At: noon}
 	}
 	v := NewVotes()
-	if b := v.Judge(voterAt(noon, time.Hour), request("i-1", firings[:MaxFirings]...)); len(b.Cast) != MaxFirings {
+	if b := v.Evaluate(voterAt(noon, time.Hour), request("i-1", firings[:MaxFirings]...)); len(b.Cast) != MaxFirings {
 		t.Errorf("cast %d votes", len(b.Cast))
 	}
-	b := v.Judge(voterAt(noon, time.Hour), request("i-1", firings...))
+	b := v.Evaluate(voterAt(noon, time.Hour), request("i-1", firings...))
 	if len(b.Cast) != 0 || len(b.Answers) != len(firings) || b.Answers[MaxFirings].Refusal != RefusedTooMany {
 		t.Errorf("one too many: cast %d, %d answers", len(b.Cast), len(b.Answers))
 	}
@@ -107,7 +107,7 @@ func TestVoterGrantsOnceAndTheSameAgain(t *testing.T) {
 	if a := ask(v, c, "i-2", at(0)); a.Refusal != RefusedTaken || a.Holder != "i-1" {
 		t.Errorf("another instance: %+v, want taken by i-1", a)
 	}
-	if b := v.Judge(c, request("i-1", at(0))); !b.Answers[0].Granted() || len(b.Cast) != 0 {
+	if b := v.Evaluate(c, request("i-1", at(0))); !b.Answers[0].Granted() || len(b.Cast) != 0 {
 		t.Errorf("the same instance: %+v", b)
 	}
 	berlin := time.FixedZone("", 7200)
@@ -142,44 +142,26 @@ func TestVoterRemembersBehindAFenceThatMoved(t *testing.T) {
 
 func TestVoterJudgingChangesNothing(t *testing.T) {
 	v, c := NewVotes(), voterAt(noon, time.Hour)
-	first := v.Judge(c, request("i-1", at(0), Firing{Job: "job"}))
-	second := v.Judge(c, request("i-2", at(0), Firing{Job: "job"}))
+	first := v.Evaluate(c, request("i-1", at(0), Firing{Job: "job"}))
+	second := v.Evaluate(c, request("i-2", at(0), Firing{Job: "job"}))
 	if !first.Answers[0].Granted() || !second.Answers[0].Granted() || v.Len() != 0 || v.Ran("job") {
 		t.Errorf("judging left a trace: %+v, %+v", first, second)
-	}
-}
-
-func TestVoterWithdrawsWhatTheDiskRefused(t *testing.T) {
-	v, c := NewVotes(), voterAt(noon, time.Hour)
-	v.SetJobSet("v1:same")
-	b := v.Judge(c, request("i-1", at(0), Firing{Job: "job"}))
-	v.Record(b.Cast, c.Clock)
-	v.Withdraw(b.Cast)
-	if v.Len() != 0 || v.Ran("job") {
-		t.Errorf("still held: %d votes, ran %v", v.Len(), v.RanJobs())
-	}
-	if a := ask(v, c, "i-2", at(0)); !a.Granted() {
-		t.Errorf("a withdrawn vote still counts: %+v", a)
-	}
-	v.Withdraw(b.Cast) // now another holds it
-	if a := ask(v, c, "i-1", at(0)); a.Refusal != RefusedTaken {
-		t.Errorf("a late withdrawal freed another's firing: %+v", a)
 	}
 }
 
 func TestVoterSaysWhatRunsHere(t *testing.T) {
 	v, c := NewVotes(), voterAt(noon, time.Hour)
 	long := Firing{Job: "long", At: noon}
-	b := v.Judge(c, request("i-1", long, at(0)))
+	b := v.Evaluate(c, request("i-1", long, at(0)))
 	if !b.Answers[0].Running || b.Answers[1].Running {
 		t.Errorf("%+v", b.Answers)
 	}
 	c.Size = 5 // a refusal says it too
-	if b := v.Judge(c, request("i-1", long)); !b.Answers[0].Running {
+	if b := v.Evaluate(c, request("i-1", long)); !b.Answers[0].Running {
 		t.Errorf("%+v", b.Answers)
 	}
 	c.Bound = false // but not to strangers
-	if b := v.Judge(c, request("i-1", long)); b.Answers[0].Running {
+	if b := v.Evaluate(c, request("i-1", long)); b.Answers[0].Running {
 		t.Errorf("%+v", b.Answers)
 	}
 }

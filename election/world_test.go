@@ -58,7 +58,7 @@ func (q *eventQueue) Pop() any {
 
 // rules are the parts of the promise that a mutant breaks. The zero value keeps all.
 type rules struct {
-	// judge stands in for Votes.Judge.
+	// judge stands in for Votes.Evaluate.
 	judge func(*Votes, VoterContext, ClaimRequest) Ballot
 	// tallySize stands in for N where a claimant counts votes.
 	tallySize func(n int) int

@@ -32,7 +32,7 @@ func (m *Manager) announce(ctx context.Context) {
 			delayed = nil
 			m.announceToAll(last.Version)
 			continue
-		case <-m.told:
+		case <-m.announceDue:
 		}
 		now := m.table.reportNow()
 		switch joined, only := joinedSince(last, now); {
@@ -47,10 +47,8 @@ func (m *Manager) announce(ctx context.Context) {
 			m.announceToAll(now.Version)
 		}
 		last = now
-		select {
-		case <-ctx.Done():
+		if !sleep(ctx, announceGap+perExtraPeers(len(m.links), viewGap)) {
 			return
-		case <-time.After(announceGap + perExtraPeers(len(m.links), viewGap)):
 		}
 	}
 }

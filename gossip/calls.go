@@ -15,7 +15,7 @@ type calls struct {
 	mu      sync.Mutex
 	over    bool
 	busy    int
-	idle    chan struct{} // closed when nothing is busy any more; nil: nobody waits
+	idle    chan struct{} // closed when busy reaches 0; nil without a waiter
 	streams map[*muxStream]struct{}
 }
 
@@ -40,7 +40,6 @@ func (c *calls) leave() {
 	}
 }
 
-// add and remove follow the streams that are open.
 func (c *calls) add(s *muxStream) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -63,13 +62,12 @@ func (c *calls) ended() bool {
 	return c.over
 }
 
-// release lets no read begin any more and returns when those under way have ended.
-// Writes that wait for the other end are called back too.
+// release interrupts reads and writes, rejects new ones, and waits for the reads to return.
 func (c *calls) release() {
 	c.mu.Lock()
 	c.over = true
 	for s := range c.streams {
-		_ = s.SetDeadline(time.Unix(1, 0)) // wakes up who waits
+		_ = s.SetDeadline(time.Unix(1, 0))
 	}
 	if c.busy == 0 {
 		c.mu.Unlock()
@@ -80,10 +78,8 @@ func (c *calls) release() {
 	}
 	idle := c.idle
 	c.mu.Unlock()
-	timer := time.NewTimer(releaseTime)
-	defer timer.Stop()
 	select {
 	case <-idle:
-	case <-timer.C: // one has to write, which the other end does not take
+	case <-time.After(releaseTime): // a reader is blocked writing to the peer
 	}
 }

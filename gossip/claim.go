@@ -27,7 +27,7 @@ type wireGroup struct {
 	Jobs []string `json:"jobs"`
 }
 
-// wireAnswer answers a claim.
+// wireAnswer is the wire form of one voter's election.Answer values for a claim.
 type wireAnswer struct {
 	// Refusal, if not "", is the answer to every firing.
 	Refusal string `json:"refusal,omitempty"`
@@ -176,7 +176,7 @@ func claimBytes(f election.Firing) int {
 	return 6*utf8.RuneCountInString(f.Job) + len(f.Job) + 64
 }
 
-// splitClaim cuts a batch into what one request may carry.
+// splitClaim splits a batch into parts that each fit in one request.
 func splitClaim(firings []election.Firing) [][]election.Firing {
 	var parts [][]election.Firing
 	start, size := 0, 0

@@ -7,9 +7,8 @@ import (
 	"github.com/yacron2/yacron2/election"
 )
 
-// runningWait is how long a claim waits for answers that cannot win it any more: for all
-// reachable peers to say whether a job runs there that must not overlap, and for the proof
-// that votes were split.
+// runningWait limits the extra wait after a claim is decided: for peers to report a running job that must
+// not overlap, or for proof of a split vote.
 const runningWait = time.Second
 
 // Claim asks the cluster for the firings, one verdict each in order. The peers are
@@ -34,16 +33,16 @@ func (m *Manager) Claim(ctx context.Context, firings []election.Firing) []electi
 			scheduled = append(scheduled, i)
 		}
 	}
-	m.claimThese(ctx, firings, scheduled, verdicts, false)
+	m.claimSubset(ctx, firings, scheduled, verdicts, false)
 	if len(reboots) > 0 {
-		m.claimThese(ctx, firings, reboots, verdicts, true)
+		m.claimSubset(ctx, firings, reboots, verdicts, true)
 		var promised []int
 		for _, i := range reboots {
 			if verdicts[i].Outcome == election.Granted {
 				promised = append(promised, i)
 			}
 		}
-		m.claimThese(ctx, firings, promised, verdicts, false)
+		m.claimSubset(ctx, firings, promised, verdicts, false)
 	}
 	m.sample(began, "claim")
 	return verdicts
@@ -58,9 +57,9 @@ func pendingAll(firings []election.Firing, reason string) []election.Verdict {
 	return verdicts
 }
 
-// claimThese claims or probes the firings at the indexes in places, using as many requests as needed,
+// claimSubset claims or probes the firings at the indexes in places, using as many requests as needed,
 // and stores the verdicts at the same indexes.
-func (m *Manager) claimThese(ctx context.Context, firings []election.Firing, places []int, verdicts []election.Verdict, probe bool) {
+func (m *Manager) claimSubset(ctx context.Context, firings []election.Firing, places []int, verdicts []election.Verdict, probe bool) {
 	some := make([]election.Firing, len(places))
 	for k, i := range places {
 		some[k] = firings[i]
@@ -79,7 +78,7 @@ func (m *Manager) claimPart(ctx context.Context, firings []election.Firing, prob
 	defer cancel()
 	c := m.newClaim(firings, probe)
 	voters := m.registry.voters()
-	results := make(chan ballot, len(voters)) // what comes after the end blocks nobody
+	results := make(chan ballot, len(voters)) // buffered, so that late answers do not block
 	for _, s := range voters {
 		host := m.table.hostOf(s.host)
 		c.outstanding++
@@ -93,17 +92,17 @@ func (m *Manager) claimPart(ctx context.Context, firings []election.Firing, prob
 func (m *Manager) collect(ctx context.Context, c *claim, results <-chan ballot) {
 	wait := time.NewTimer(runningWait)
 	defer wait.Stop()
-	patient := true
+	waitAll := true
 	for {
 		m.castOwn(c)
-		if c.settled(patient) {
+		if c.settled(waitAll) {
 			return
 		}
 		select {
 		case b := <-results:
 			c.add(b)
 		case <-wait.C:
-			patient = false
+			waitAll = false
 		case <-ctx.Done():
 			return
 		}
@@ -154,7 +153,6 @@ func (m *Manager) newClaim(firings []election.Firing, probe bool) *claim {
 	return c
 }
 
-// askVote asks one peer.
 func (m *Manager) askVote(ctx context.Context, s *session, host string, c *claim) ballot {
 	b := ballot{voter: election.Voter{Host: host, InstanceID: s.instance, NodeName: nodeName(m.View(), s.instance)}}
 	r, err := ask(ctx, s, &c.wire)
@@ -162,7 +160,7 @@ func (m *Manager) askVote(ctx context.Context, s *session, host string, c *claim
 		b.answers, err = decodeAnswer(r.Answer, c.request.Firings)
 	}
 	if b.err = err; err != nil && ctx.Err() == nil {
-		m.log.Debug("a peer did not vote", "peer", host, "error", clean(err.Error()))
+		m.log.Debug("a peer did not vote", "peer", host, "error", sanitize(err.Error()))
 	}
 	return b
 }
@@ -210,10 +208,10 @@ func (m *Manager) castOwn(c *claim) {
 	}
 }
 
-// settled reports whether more answers cannot change a verdict: every firing has a majority or can no
-// longer get one. If patient is set, a claim with a majority still waits for peers that might run the
-// job, and one without waits for proof that no node can win.
-func (c *claim) settled(patient bool) bool {
+// settled reports whether every firing has a majority or can no longer get one. If waitAll is set, a claim
+// with a majority still waits for peers that might run the job, and one without waits for proof that no
+// node can win.
+func (c *claim) settled(waitAll bool) bool {
 	if c.outstanding == 0 {
 		return true
 	}
@@ -227,11 +225,11 @@ func (c *claim) settled(patient bool) bool {
 		if !c.own[i] {
 			open++
 		}
-		if granted+open >= c.quorum || patient && c.tallies[i].Splitting(c.outstanding) {
+		if granted+open >= c.quorum || waitAll && c.tallies[i].Splitting(c.outstanding) {
 			return false
 		}
 	}
-	return !won || !patient || !c.needRunning
+	return !won || !waitAll || !c.needRunning
 }
 
 // conclude turns the tallies into verdicts.
@@ -247,28 +245,28 @@ func (m *Manager) conclude(c *claim) []election.Verdict {
 			holders[f.Job] = m.cfg.InstanceID
 		}
 	}
-	// Whatever this node voted itself, it now knows who runs it.
+	// Record the holder, regardless of this node's own vote.
 	if m.voter.learnRan(c.request.JobSetID, reboots, holders) {
 		m.table.refresh()
 	}
 	return verdicts
 }
 
-// unstoredEvery is how often votes that can't be stored are logged.
-const unstoredEvery = time.Minute
+// storeLogEvery is how often votes that can't be stored are logged.
+const storeLogEvery = time.Minute
 
 // vote lets this node's voter answer, for itself or a peer.
 func (m *Manager) vote(c election.VoterContext, r election.ClaimRequest) []election.Answer {
-	before := m.voter.unstored()
-	answers, ran, err := m.voter.judge(c, r)
+	before := m.voter.storeError()
+	answers, ran, err := m.voter.vote(c, r)
 	switch {
 	case err != nil:
 		// Claims are repeated many times a second.
-		if more, ok := m.unstored.allow(time.Now(), unstoredEvery); ok {
+		if more, ok := m.storeLog.allow(time.Now(), storeLogEvery); ok {
 			m.log.Error("votes can't be stored: this node votes for nobody until they can", "error", err, "more", more)
 		}
-	case before != nil && m.voter.unstored() == nil:
-		m.unstored.reset()
+	case before != nil && m.voter.storeError() == nil:
+		m.storeLog.reset()
 		m.log.Info("votes are stored again")
 	}
 	if ran {

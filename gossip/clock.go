@@ -13,9 +13,8 @@ const (
 	clockTries   = 4                    // round trips, at most
 	clockGood    = 2 * time.Millisecond // an error that is small enough to end the tries
 	clockTimeout = 5 * time.Second      // for all of them together
-	// clockNews is the least difference to what was measured before that makes a new
-	// view; smaller ones are shown with the next one.
-	clockNews = 100 * time.Millisecond
+	// clockMinChange is the smallest change in offset that triggers a new view.
+	clockMinChange = 100 * time.Millisecond
 )
 
 // clockAnswerLen is the size of the answer to one byte on a stream of kind 't': when
@@ -23,7 +22,6 @@ const (
 // nanoseconds of Unix time (64 bits).
 const clockAnswerLen = 16
 
-// appendClockAnswer writes an answer.
 func appendClockAnswer(b []byte, received, answered time.Time) []byte {
 	b = binary.BigEndian.AppendUint64(b, uint64(received.UnixNano()))
 	return binary.BigEndian.AppendUint64(b, uint64(answered.UnixNano()))
@@ -45,9 +43,8 @@ func parseClockAnswer(b *[clockAnswerLen]byte, sent time.Time, took time.Duratio
 	}
 }
 
-// skew returns by how much the peer's clock is ahead and how far off that may be: half
-// of the time under way, since nothing says how it is divided between the two ways. ok
-// is false if no honest peer can have answered so.
+// skew returns the peer's clock offset and its maximum error, half of the network time. ok is false if the
+// peer's timestamps are impossible.
 func (r *roundTrip) skew() (ahead, maxError time.Duration, ok bool) {
 	held := r.answered.Sub(r.received)
 	if held < 0 || held > r.took {
@@ -55,22 +52,20 @@ func (r *roundTrip) skew() (ahead, maxError time.Duration, ok bool) {
 	}
 	there := r.received.Sub(r.sent)
 	back := r.answered.Sub(r.sent.Add(r.took))
-	// In halves: the peer may have said anything, and Sub stays within its type. What
-	// is lost by that is a nanosecond.
+	// Halve first, so that arbitrary timestamps cannot overflow. The error includes the rounding.
 	return there/2 + back/2, (r.took-held)/2 + 2, true
 }
 
-// compareClock measures the peer's clock over a session and notes the outcome. A peer
-// that does not answer, such as one whose version does not know the question, is no
-// worse for it.
+// compareClock measures and records the peer's clock offset. Failures are ignored, because older versions
+// do not support the request.
 func (l *link) compareClock(s *session) {
 	if s.comparing.Swap(true) {
-		return // still at it
+		return // already in progress
 	}
 	s.wg.Go(func() {
 		defer s.comparing.Store(false)
 		if best := l.measureClock(s); best != nil {
-			l.table.compared(l.row, s.instance, best.Ahead, best.Error)
+			l.table.recordSkew(l.row, s.instance, best.Ahead, best.Error)
 		}
 	})
 }
@@ -105,8 +100,8 @@ func (l *link) measureClock(s *session) (best *election.Skew) {
 	return best
 }
 
-// tellTime answers a clock comparison request. Any peer with a session may send one.
-func (m *Manager) tellTime(stream *muxStream) {
+// serveClock answers a clock comparison request. Any peer with a session may send one.
+func (m *Manager) serveClock(stream *muxStream) {
 	defer stream.Close()
 	_ = stream.SetDeadline(time.Now().Add(clockTimeout))
 	var question [1]byte
@@ -116,7 +111,7 @@ func (m *Manager) tellTime(stream *muxStream) {
 			return
 		}
 		began, received := time.Now(), m.cfg.Now()
-		// Not read again: a clock that is set in between would give nonsense.
+		// Use the monotonic clock, in case the wall clock is set meanwhile.
 		answered := received.Add(time.Since(began))
 		if _, err := stream.Write(appendClockAnswer(answer[:0], received, answered)); err != nil {
 			return

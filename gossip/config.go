@@ -47,8 +47,7 @@ type Config struct {
 	// ConnectTimeout bounds one connection attempt, and one exchange.
 	ConnectTimeout time.Duration
 
-	// ElectLeader and Distribution are this node's coordination policy, told to the
-	// peers and compared with theirs.
+	// ElectLeader and Distribution are sent to the peers and compared with their settings.
 	ElectLeader  bool
 	Distribution election.Distribution
 
@@ -89,7 +88,7 @@ type Config struct {
 	// Voter that New makes votes; nil is time.Now.
 	Now func() time.Time
 
-	// For tests: where connections come from and go to.
+	// Overridden by tests.
 	listen func(addr string) (net.Listener, error)
 	dial   dialFunc
 }
@@ -179,8 +178,6 @@ func serverName(hostPort string) string {
 	if err != nil {
 		return hostPort
 	}
-	if name, _, zoned := strings.Cut(host, "%"); zoned {
-		return name
-	}
-	return host
+	name, _, _ := strings.Cut(host, "%")
+	return name
 }

@@ -25,12 +25,12 @@ type material struct {
 	cert tls.Certificate
 	pool *x509.CertPool
 	sum  [sha256.Size]byte // over the three files
-	// poolEnds is the earliest expiry of the CAs.
-	poolEnds time.Time
+	// poolExpiry is the earliest expiry of the CAs.
+	poolExpiry time.Time
 }
 
-// credentials holds the newest good material of three files. Files that are half
-// written, or that do not belong together yet, never replace it.
+// credentials holds the last valid content of the three TLS files. Partly written or mismatched files
+// never replace it.
 type credentials struct {
 	caFile, certFile, keyFile string
 
@@ -56,7 +56,6 @@ func (c *credentials) load() error {
 	return nil
 }
 
-// get returns the newest good material.
 func (c *credentials) get() *material { return c.current.Load() }
 
 // expiry returns the expiry of this node's certificate and the earliest expiry of its trusted CAs. Both
@@ -66,16 +65,15 @@ func (c *credentials) expiry() (own, authority time.Time) {
 	if m == nil || m.cert.Leaf == nil {
 		return time.Time{}, time.Time{}
 	}
-	return m.cert.Leaf.NotAfter, m.poolEnds
+	return m.cert.Leaf.NotAfter, m.poolExpiry
 }
 
-// refresh looks at the files again and reports whether new material is in place. An
-// error says why the files as they are now can't be used; the old material stays. The
-// same bad files are reported once.
+// refresh reloads the files and reports whether they changed. If they are invalid, the old material stays
+// in use; the error is returned once per content.
 func (c *credentials) refresh() (changed bool, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	changed, first, problem := c.look()
+	changed, first, problem := c.reload()
 	if problem == nil {
 		c.problem.Store(nil)
 		return changed, nil
@@ -87,23 +85,21 @@ func (c *credentials) refresh() (changed bool, err error) {
 	return changed, problem
 }
 
-// unused returns why the files as they were last seen can't be used; nil if they are in
-// use.
-func (c *credentials) unused() error {
+// lastError returns the error of the latest reload, if any.
+func (c *credentials) lastError() error {
 	if err := c.problem.Load(); err != nil {
 		return *err
 	}
 	return nil
 }
 
-// look does the work of refresh. first is false for an error that was
+// reload does the work of refresh. first is false for an error that was
 // returned before. mu is held.
-func (c *credentials) look() (changed, first bool, err error) {
+func (c *credentials) reload() (changed, first bool, err error) {
 	files, err := c.read()
 	if err != nil {
-		// Files that can't be read have no content to compare: their message stands
-		// for it, so that it too is reported once.
-		return false, c.first(sha256.Sum256([]byte(err.Error()))), err
+		// Unreadable files have no content, so deduplicate by the error message.
+		return false, c.isNewFailure(sha256.Sum256([]byte(err.Error()))), err
 	}
 	sum := files.sum()
 	if sum == c.get().sum {
@@ -112,15 +108,15 @@ func (c *credentials) look() (changed, first bool, err error) {
 	}
 	m, err := files.parse()
 	if err != nil {
-		return false, c.first(sum), err
+		return false, c.isNewFailure(sum), err
 	}
 	c.badSum = [sha256.Size]byte{}
 	c.current.Store(m)
 	return true, true, nil
 }
 
-// first reports whether the newest failure had another cause than this one.
-func (c *credentials) first(sum [sha256.Size]byte) bool {
+// isNewFailure records a failure and reports whether it differs from the previous one.
+func (c *credentials) isNewFailure(sum [sha256.Size]byte) bool {
 	if c.badSum == sum {
 		return false
 	}
@@ -134,9 +130,8 @@ type pemFiles struct {
 	ca, cert, key []byte
 }
 
-// read reads the files until two readings in a row are the same: a bundle that is
-// being written piece by piece must not count as whole when a piece happens to end at
-// the end of a certificate.
+// read reads the files until two consecutive reads match. A partly written bundle would look valid if it
+// ended at a certificate boundary.
 func (c *credentials) read() (*pemFiles, error) {
 	read := func() (*pemFiles, error) {
 		f := &pemFiles{paths: c}
@@ -156,7 +151,7 @@ func (c *credentials) read() (*pemFiles, error) {
 		return nil, err
 	}
 	if m := c.get(); m == nil || files.sum() == m.sum {
-		return files, nil // nothing to replace it with, or nothing to replace
+		return files, nil // first load, or unchanged
 	}
 	ticker := time.NewTicker(settleTime)
 	defer ticker.Stop()
@@ -201,11 +196,11 @@ func (f *pemFiles) parse() (*material, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", f.paths.caFile, err)
 	}
-	return &material{cert: cert, pool: pool, sum: f.sum(), poolEnds: ends}, nil
+	return &material{cert: cert, pool: pool, sum: f.sum(), poolExpiry: ends}, nil
 }
 
-// parsePool is strict where x509.CertPool.AppendCertsFromPEM is not: a block cut off
-// in the middle is an error. It also tells when the first certificate ends.
+// parsePool returns the CAs and their earliest expiry. Unlike x509.CertPool.AppendCertsFromPEM, it rejects
+// a truncated block.
 func parsePool(data []byte) (pool *x509.CertPool, ends time.Time, err error) {
 	pool = x509.NewCertPool()
 	n := 0

@@ -223,7 +223,7 @@ func TestHalfWritten(t *testing.T) {
 		if changed, err := creds.refresh(); changed || err != nil {
 			t.Errorf("%s, looked at again: changed %v, %v", test.name, changed, err)
 		}
-		if err := creds.unused(); err == nil || !strings.Contains(err.Error(), test.want) {
+		if err := creds.lastError(); err == nil || !strings.Contains(err.Error(), test.want) {
 			t.Errorf("%s: not in use because of %v", test.name, err)
 		}
 		if creds.get() != good {
@@ -235,7 +235,7 @@ func TestHalfWritten(t *testing.T) {
 		if changed, err := creds.refresh(); changed || err != nil {
 			t.Errorf("%s, put right: changed %v, %v", test.name, changed, err)
 		}
-		if err := creds.unused(); err != nil {
+		if err := creds.lastError(); err != nil {
 			t.Errorf("%s, put right, and not in use: %v", test.name, err)
 		}
 	}

@@ -36,8 +36,7 @@ func (a announcement) Invalidates(memberlist.Broadcast) bool { return true }
 func (a announcement) Message() []byte                       { return a }
 func (a announcement) Finished()                             {}
 
-// delegate is what memberlist calls. Most calls happen under memberlist's own lock:
-// they only look something up and signal.
+// delegate implements memberlist's callbacks. Most run under memberlist's lock and must not block.
 type delegate struct {
 	self  string
 	table *table
@@ -54,7 +53,7 @@ var (
 	_ memberlist.AliveDelegate = (*delegate)(nil)
 )
 
-// NodeMeta is empty: memberlist ends the process over meta data that is too long.
+// NodeMeta returns nothing: memberlist panics if the metadata is too long.
 func (d *delegate) NodeMeta(int) []byte { return nil }
 
 // NotifyMsg takes a version announcement. It may be forged; it only leads to an
@@ -74,7 +73,7 @@ func (d *delegate) GetBroadcasts(overhead, limit int) [][]byte {
 	return d.queue.GetBroadcasts(overhead, limit)
 }
 
-// LocalState returns what this node tells its peers, with its trailer.
+// LocalState returns the advertised state with its trailer.
 func (d *delegate) LocalState(bool) []byte {
 	if d.off.Load() {
 		return nil
@@ -87,17 +86,15 @@ func (d *delegate) LocalState(bool) []byte {
 // streams that links opened, see link.exchange.
 func (d *delegate) MergeRemoteState([]byte, bool) {}
 
-// errStranger keeps members out of memberlist that are not of this cluster.
-var errStranger = errors.New("no configured host is bound to this instance")
+// errUnknownMember keeps members out of memberlist that are not of this cluster.
+var errUnknownMember = errors.New("no configured host is bound to this instance")
 
 // NotifyAlive accepts this node and the instances bound to configured hosts, under
 // their own label and with the protocol versions of this build's memberlist; one
 // member with others would make every push fail.
 func (d *delegate) NotifyAlive(n *memberlist.Node) error {
-	if n.Name != d.self {
-		if len(d.table.boundTo(n.Name)) == 0 {
-			return errStranger
-		}
+	if n.Name != d.self && len(d.table.boundTo(n.Name)) == 0 {
+		return errUnknownMember
 	}
 	if !n.Addr.Equal(labelIP(n.Name)) || n.Port != labelPort || len(n.Meta) > 0 {
 		return fmt.Errorf("not the label of this instance")

@@ -12,9 +12,8 @@ import (
 	"time"
 )
 
-// connect dials the peer, proves who both ends are, and starts a session. The host name
-// is resolved anew each time. If it can't be, as it is with all peers at once while a DNS
-// server is down, the peer is looked for without it.
+// connect resolves and dials the peer, authenticates it and starts a session. If DNS fails, it tries the
+// peer's known addresses.
 func (l *link) connect(ctx context.Context) (*session, error) {
 	slot := l.dials.acquire(ctx.Done(), slotConnect)
 	if slot == nil {
@@ -27,25 +26,25 @@ func (l *link) connect(ctx context.Context) (*session, error) {
 	var unresolved *net.DNSError
 	switch {
 	case err == nil:
-		l.met = s.remote
+		l.lastAddress = s.remote
 	case errors.As(err, &unresolved):
 		ctx, cancel := context.WithTimeout(ctx, l.timeout/2) // a round waits for the outcome
 		defer cancel()
-		for _, address := range l.guesses() {
+		for _, address := range l.fallbackAddresses() {
 			s, missed := l.connectTo(ctx, slot, address, l.admitUnnamed)
 			if missed == nil {
-				l.log.Warn("reached a peer by its last known address: its name can't be resolved", "peer", l.host, "address", address, "error", clean(err.Error()))
+				l.log.Warn("reached a peer by its last known address: its name can't be resolved", "peer", l.host, "address", address, "error", sanitize(err.Error()))
 				return s, nil
 			}
-			l.log.Debug("no peer at its last known address", "peer", l.host, "address", address, "error", clean(missed.Error()))
+			l.log.Debug("no peer at its last known address", "peer", l.host, "address", address, "error", sanitize(missed.Error()))
 		}
 	}
 	return s, err
 }
 
-// guesses returns where the peer may be: where those call from who show its certificate,
-// and where its name led when that could be resolved.
-func (l *link) guesses() []string {
+// fallbackAddresses returns the source addresses of inbound sessions with the peer's certificate, then the
+// last resolved address.
+func (l *link) fallbackAddresses() []string {
 	const callers = 2
 	var found []string
 	_, port, _ := net.SplitHostPort(l.host)
@@ -57,13 +56,13 @@ func (l *link) guesses() []string {
 			found = append(found, address)
 		}
 	}
-	if l.met != "" && !slices.Contains(found, l.met) {
-		found = append(found, l.met)
+	if l.lastAddress != "" && !slices.Contains(found, l.lastAddress) {
+		found = append(found, l.lastAddress)
 	}
 	return found
 }
 
-// connectTo is connect for one address; admit may refuse who answers there.
+// connectTo is connect for one address; admit may reject the remote instance.
 func (l *link) connectTo(ctx context.Context, slot *slot, address string, admit admission) (*session, error) {
 	ctx, cancel := context.WithTimeout(ctx, l.timeout)
 	defer cancel()
@@ -81,10 +80,10 @@ func (l *link) connectTo(ctx context.Context, slot *slot, address string, admit 
 	return s, nil
 }
 
-// admission says why an instance with a certificate is not the peer, nil if it can be.
+// admission returns an error if the instance and certificate cannot belong to the peer.
 type admission func(instance string, leaf *x509.Certificate) error
 
-// handshake does everything on a new connection up to the session.
+// handshake runs the TLS handshake, exchanges hellos and starts the session.
 func (l *link) handshake(ctx context.Context, conn *tls.Conn, admit admission) (*session, error) {
 	if err := conn.HandshakeContext(ctx); err != nil {
 		return nil, err
@@ -111,8 +110,7 @@ func (l *link) handshake(ctx context.Context, conn *tls.Conn, admit admission) (
 		return nil, err
 	}
 	if theirs.Instance == l.hello.Instance {
-		// Rows of this node itself lower the number of votes that a claim needs, so
-		// its word alone is not enough: only this process shows this certificate.
+		// A self row lowers the votes that a claim needs, so also require this node's own certificate.
 		if own := l.creds.get().cert.Certificate[0]; !bytes.Equal(cs.PeerCertificates[0].Raw, own) {
 			return nil, &trustError{"it claims to be this very process"}
 		}

@@ -28,7 +28,7 @@ func (l *link) exchange(s *session, r *roundCall) error {
 	}
 	l.count("exchange", "done")
 	l.failed = 0
-	l.learnt(&st.report)
+	l.mergeReboots(&st.report)
 	l.table.succeed(l.row, s.instance, st, r != nil, time.Now())
 	if first {
 		l.ready(s.instance)

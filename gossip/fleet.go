@@ -6,21 +6,20 @@ import (
 	"github.com/yacron2/yacron2/election"
 )
 
-// FleetNode is one node in the picture of what ran where.
+// FleetNode holds the job summaries of one node.
 type FleetNode struct {
 	NodeName string // "" if never reached
 	Host     string // as configured; "" for this node
 	Self     bool
 	Status   election.Status
-	AsOf     time.Time             // when its jobs were told; zero if never
-	Jobs     map[string]JobSummary // nil: none told
-	// Truncated: the node has more jobs than it told.
+	AsOf     time.Time             // when Jobs was received; zero if never
+	Jobs     map[string]JobSummary // nil: not reported
+	// Truncated: the node has more jobs than it reported.
 	Truncated bool
 }
 
-// Fleet returns this node first, then every peer in configured order with what it told
-// last, its countdowns aged by this node's clock. Rows at which this process itself
-// answers are left out; a process with two rows appears once.
+// Fleet returns this node, then every peer in configured order with its latest summaries. Countdowns are
+// reduced by their age. Each process appears once.
 func (m *Manager) Fleet() []FleetNode {
 	now := time.Now()
 	v := m.View()

@@ -17,7 +17,7 @@ const (
 // maxFrameKept bounds the buffer that is kept from one frame to the next, in bytes.
 const maxFrameKept = 16 << 10
 
-// The allowance of frames that yamux answers with work of its own.
+// Rate limit for incoming pings.
 const (
 	pingBurst = 32                    // pings at once
 	pingEvery = 50 * time.Millisecond // one more each
@@ -110,7 +110,7 @@ func (g *frameGuard) scan(b []byte) error {
 	return nil
 }
 
-// allow takes one ping from the allowance.
+// allow applies the rate limit to one ping.
 func (g *frameGuard) allow() bool {
 	now := time.Now()
 	if n := int(now.Sub(g.last) / pingEvery); n > 0 {

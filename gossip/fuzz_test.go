@@ -166,7 +166,7 @@ func FuzzClaimRequest(f *testing.F) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		answers, _, err := voter.judge(election.VoterContext{
+		answers, _, err := voter.vote(election.VoterContext{
 			Size: 1, Bound: true, JobSetID: r.JobSetID, Policy: r.Policy, LeaderJob: func(string) bool { return true },
 		}, r)
 		if err != nil || len(answers) != len(r.Firings) {

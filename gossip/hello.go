@@ -17,8 +17,8 @@ const (
 // maxHello bounds the hello of a peer in bytes.
 const maxHello = 4096
 
-// hello is what both ends say first: the protocol versions they speak, both ends
-// included, and who they are. A newer build may say more; it is ignored.
+// hello is the first message in each direction. The version range is inclusive; unknown fields are
+// ignored.
 type hello struct {
 	ProtocolMin int    `json:"protocol_min"`
 	ProtocolMax int    `json:"protocol_max"`

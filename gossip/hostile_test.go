@@ -501,7 +501,7 @@ func TestFlood(t *testing.T) {
 		conn.Close()
 	}
 	for _, s := range a.registry.list(func(s *session) bool { return s.instance != c.nodes["b"].InstanceID() }) {
-		s.close(errCrowded)
+		s.close(errTooManySessions)
 	}
 	wait(t, "only the connections of a and b are left", func() bool {
 		mu.Lock()

@@ -5,12 +5,12 @@ import (
 	"encoding/hex"
 	"net"
 	"strconv"
+	"strings"
 )
 
 // instanceLen is the length of an instance id in hex digits.
 const instanceLen = 32
 
-// newInstanceID returns a random instance id.
 func newInstanceID() string {
 	var b [instanceLen / 2]byte
 	rand.Read(b[:]) // never fails
@@ -19,20 +19,11 @@ func newInstanceID() string {
 
 // validInstance reports whether s is an instance id as this package writes them.
 func validInstance(s string) bool {
-	if len(s) != instanceLen {
-		return false
-	}
-	for _, c := range []byte(s) {
-		if (c < '0' || c > '9') && (c < 'a' || c > 'f') {
-			return false
-		}
-	}
-	return true
+	return len(s) == instanceLen && strings.Trim(s, "0123456789abcdef") == ""
 }
 
-// memberlist wants an address for every member. Ours are labels: routing goes by
-// instance id alone. The label follows from the id, so that nobody can plant another
-// one (memberlist would then ignore the true member's messages as conflicting).
+// memberlist needs an address for every member, but routing uses only the instance id. The address is a
+// label derived from the id, so that a peer cannot announce a conflicting one.
 
 // labelPort is the port of every label.
 const labelPort = 1

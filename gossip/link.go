@@ -35,10 +35,9 @@ func backoff(n int, longest time.Duration, random float64) time.Duration {
 	return d/2 + time.Duration(random*float64(d/2))
 }
 
-// dialFunc makes a connection.
 type dialFunc func(ctx context.Context, network, address string) (net.Conn, error)
 
-// linkEnv is what links share.
+// linkEnv holds the dependencies shared by all links.
 type linkEnv struct {
 	table     *table
 	registry  *registry
@@ -53,8 +52,8 @@ type linkEnv struct {
 	log       hclog.Logger
 	// join runs one push/pull of memberlist with the peer of a label.
 	join func(label string) error
-	// learnt takes the @reboot jobs that a peer of the same job set knows to have run.
-	learnt func(r *election.Report)
+	// mergeReboots takes the @reboot jobs that a peer of the same job set knows to have run.
+	mergeReboots func(r *election.Report)
 	// ready is called after the first exchange over a new session.
 	ready func(instance string)
 	count func(name ...string)
@@ -69,18 +68,18 @@ type link struct {
 	host   string
 	server string // the name that the certificate must carry
 
-	kick    chan struct{}   // dial now
-	want    chan struct{}   // an extra exchange
-	renew   chan struct{}   // the credentials changed
-	compare chan struct{}   // look at the peer's clock
-	rounds  chan *roundCall // a scheduled round
-	failed  int             // dials or first exchanges failed in a row
-	dialled time.Time
-	met     string     // the address to which the name led when a session was made last
-	stale   bool       // the session was made with credentials that have changed since
-	pending *roundCall // taken from rounds, not yet answered
-	pace    pace
-	known   known
+	kick        chan struct{}   // dial now
+	want        chan struct{}   // an extra exchange
+	renew       chan struct{}   // the credentials changed
+	compare     chan struct{}   // look at the peer's clock
+	rounds      chan *roundCall // a scheduled round
+	failed      int             // dials or first exchanges failed in a row
+	dialled     time.Time
+	lastAddress string     // resolved address of the latest session
+	stale       bool       // the session was made with credentials that have changed since
+	pending     *roundCall // taken from rounds, not yet answered
+	pace        pace
+	known       known
 
 	mu      sync.Mutex
 	session *session
@@ -115,7 +114,17 @@ func signal(c chan struct{}) {
 	}
 }
 
-// errSelf says that this very process answers at the configured host.
+// sleep waits for d and returns false if ctx ends first.
+func sleep(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}
+
+// errSelf means that the configured host is this process.
 var errSelf = errors.New("this node's own address")
 
 // run keeps the link up until ctx ends.
@@ -151,9 +160,7 @@ func (l *link) pause(ctx context.Context, self bool) {
 	if self {
 		kick, l.failed = nil, 0
 	} else {
-		timer := time.NewTimer(backoff(max(l.failed, 1), time.Duration(paceShare(l.peers)*float64(longestPause)), rand.Float64())) //nolint:gosec // spreads attempts and keeps no secret
-		defer timer.Stop()
-		expired = timer.C
+		expired = time.After(backoff(max(l.failed, 1), time.Duration(paceFactor(l.peers)*float64(longestPause)), rand.Float64())) //nolint:gosec // jitter
 	}
 	select {
 	case <-ctx.Done():
@@ -161,14 +168,7 @@ func (l *link) pause(ctx context.Context, self bool) {
 	case <-l.renew:
 	case l.pending = <-l.rounds: // the dial that follows is its outcome
 	case <-kick:
-		if rest := kickGap - time.Since(l.dialled); rest > 0 {
-			timer := time.NewTimer(rest)
-			defer timer.Stop()
-			select {
-			case <-timer.C:
-			case <-ctx.Done():
-			}
-		}
+		sleep(ctx, kickGap-time.Since(l.dialled))
 	}
 }
 
@@ -183,7 +183,7 @@ func (l *link) attach(s *session) {
 	}
 	l.table.bind(l.row, s.instance, ends)
 	l.registry.add(s)
-	l.registry.rejudge()
+	l.registry.reauthenticate()
 	l.count("session", "opened")
 }
 
@@ -218,9 +218,6 @@ func (l *link) serve(ctx context.Context, s *session) {
 	l.pace.ran(time.Now(), true)
 	l.compareClock(s)
 	var due <-chan time.Time
-	timer := time.NewTimer(0)
-	defer timer.Stop()
-	<-timer.C
 	for {
 		extra := false
 		select {
@@ -233,8 +230,7 @@ func (l *link) serve(ctx context.Context, s *session) {
 			return
 		case <-l.want:
 			if due == nil {
-				timer.Reset(l.pace.wait(time.Now()) + rand.N(jitterMax)) //nolint:gosec // likewise
-				due = timer.C
+				due = time.After(l.pace.wait(time.Now()) + rand.N(jitterMax)) //nolint:gosec // jitter
 			}
 			continue
 		case <-l.compare:
@@ -281,12 +277,11 @@ func (l *link) reverify(ctx context.Context, s *session) (*session, error) {
 		l.recordFailure(bad)
 		return s, bad
 	}
-	l.log.Debug("no new session to replace the old one yet", "peer", l.host, "error", clean(err.Error()))
+	l.log.Debug("no new session to replace the old one yet", "peer", l.host, "error", sanitize(err.Error()))
 	return s, nil
 }
 
-// expiresSoon reports whether a chain ends within the next minutes: the peer may have
-// a newer one by now.
+// expiresSoon reports whether the leaf expires within renewBefore. The peer may have renewed it.
 func expiresSoon(chain []*x509.Certificate) bool {
 	return len(chain) > 0 && time.Until(chain[0].NotAfter) < renewBefore
 }

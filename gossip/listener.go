@@ -18,22 +18,20 @@ import (
 // The bounds of the listener.
 const (
 	handshakeTimeout = 5 * time.Second // TLS and hello
-	maxHandshakes    = 128             // connections that have not proved anything yet; more if there are many peers
+	maxHandshakes    = 128             // unauthenticated connections; more if there are many peers
 	maxHTTP          = 16              // connections for GET /peer
 	lingerTime       = time.Second
 	lingerBytes      = 64 << 10
 	refusalEvery     = 10 * time.Second // between two log lines about refused clients
 )
 
-// listenerConfig is what a listener works with.
 type listenerConfig struct {
 	ln    net.Listener
 	creds *credentials
 	peers int
 	check func(tls.ConnectionState) error
-	// session takes a connection that speaks the gossip protocol. It must call proved
-	// once the hello is done, and return when the session is over.
-	session func(ctx context.Context, conn *tls.Conn, proved func())
+	// session serves a gossip connection until it ends. It must call authenticated after the hello.
+	session func(ctx context.Context, conn *tls.Conn, authenticated func())
 	http    *http.Server
 	log     hclog.Logger
 }
@@ -42,17 +40,17 @@ type listenerConfig struct {
 type listener struct {
 	listenerConfig
 
-	wg       sync.WaitGroup
-	gate     gate
-	httpConn chan net.Conn
-	httpRoom chan struct{}
-	refused  limiter
+	wg        sync.WaitGroup
+	gate      gate
+	httpConn  chan net.Conn
+	httpSlots chan struct{}
+	refused   limiter
 }
 
 func newListener(c listenerConfig) *listener {
 	return &listener{
 		listenerConfig: c, gate: gate{max: max(maxHandshakes, 2*c.peers)},
-		httpConn: make(chan net.Conn), httpRoom: make(chan struct{}, maxHTTP),
+		httpConn: make(chan net.Conn), httpSlots: make(chan struct{}, maxHTTP),
 	}
 }
 
@@ -72,12 +70,7 @@ func (l *listener) run(ctx context.Context) {
 			// Most likely out of file descriptors, which is temporary.
 			delay = min(max(2*delay, 5*time.Millisecond), time.Second)
 			l.log.Warn("cannot accept connections", "error", err, "pause", delay)
-			timer := time.NewTimer(delay)
-			select {
-			case <-timer.C:
-			case <-ctx.Done():
-			}
-			timer.Stop()
+			sleep(ctx, delay)
 			continue
 		}
 		delay = 0
@@ -97,8 +90,7 @@ func (l *listener) close() {
 	l.gate.closeAll()
 }
 
-// serve handles one connection.
-func (l *listener) serve(ctx context.Context, raw net.Conn, config *tls.Config, proved func()) {
+func (l *listener) serve(ctx context.Context, raw net.Conn, config *tls.Config, authenticated func()) {
 	conn := tls.Server(raw, config)
 	hctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	err := conn.HandshakeContext(hctx)
@@ -109,21 +101,21 @@ func (l *listener) serve(ctx context.Context, raw net.Conn, config *tls.Config, 
 		return
 	}
 	if conn.ConnectionState().NegotiatedProtocol == protoGossip {
-		l.session(ctx, conn, proved)
+		l.session(ctx, conn, authenticated)
 		conn.Close()
 		return
 	}
-	proved()
+	authenticated()
 	select {
-	case l.httpRoom <- struct{}{}:
+	case l.httpSlots <- struct{}{}:
 	default:
 		conn.Close()
 		return
 	}
 	select {
-	case l.httpConn <- &httpConn{Conn: conn, release: sync.OnceFunc(func() { <-l.httpRoom })}:
+	case l.httpConn <- &httpConn{Conn: conn, release: sync.OnceFunc(func() { <-l.httpSlots })}:
 	case <-ctx.Done():
-		<-l.httpRoom
+		<-l.httpSlots
 		conn.Close()
 	}
 }

@@ -6,14 +6,14 @@ import (
 	"time"
 )
 
-// The age at which this node's summaries are taken anew, and how long an exchange
-// waits for that. They are for display; what elections rest on does not wait for them.
+// Maximum age of the cached summaries, and how long an exchange waits for new ones. They are for display
+// and must not delay elections.
 const (
 	summariesFresh = time.Second
 	summariesWait  = 50 * time.Millisecond
 )
 
-// localState is what this node tells its peers, encoded once for all that ask.
+// localState caches the encoded state that this node advertises.
 type localState struct {
 	mu        sync.Mutex
 	version   uint64
@@ -22,13 +22,13 @@ type localState struct {
 	// summariesJSON is the same, encoded; nil if that is too much.
 	summariesJSON []byte
 	truncated     bool
-	taken         time.Time
-	taking        chan struct{} // closed when summaries that are being taken are there
+	refreshed     time.Time
+	refreshing    chan struct{} // closed when the refresh in progress ends
 }
 
-// stateJSON returns what this node tells its peers now.
+// stateJSON returns the advertised state.
 func (m *Manager) stateJSON() []byte {
-	m.takeSummaries()
+	m.refreshSummaries()
 	w, _ := m.table.reportSince(0)
 	l := &m.local
 	l.mu.Lock()
@@ -46,21 +46,21 @@ func (m *Manager) stateJSON() []byte {
 	return data
 }
 
-// takeSummaries takes the summaries anew if they are old, and waits a moment for that.
-func (m *Manager) takeSummaries() {
+// refreshSummaries updates stale summaries, waiting at most summariesWait.
+func (m *Manager) refreshSummaries() {
 	if m.cfg.Summaries == nil {
 		return
 	}
 	l := &m.local
 	l.mu.Lock()
-	taking := l.taking
+	taking := l.refreshing
 	if taking == nil {
-		if time.Since(l.taken) < summariesFresh || !m.enter() {
+		if time.Since(l.refreshed) < summariesFresh || !m.enter() {
 			l.mu.Unlock()
 			return
 		}
 		taking = make(chan struct{})
-		l.taking = taking
+		l.refreshing = taking
 		m.requests.Go(func() {
 			jobs, truncated := capSummaries(m.cfg.Summaries())
 			wire := encodeSummaries(jobs)
@@ -70,18 +70,16 @@ func (m *Manager) takeSummaries() {
 			}
 			l.mu.Lock()
 			defer l.mu.Unlock()
-			l.summaries, l.truncated, l.taken, l.json = wire, truncated, time.Now(), nil
+			l.summaries, l.truncated, l.refreshed, l.json = wire, truncated, time.Now(), nil
 			l.summariesJSON = encoded
-			close(l.taking)
-			l.taking = nil
+			close(l.refreshing)
+			l.refreshing = nil
 		})
 		m.leave()
 	}
 	l.mu.Unlock()
-	timer := time.NewTimer(summariesWait)
-	defer timer.Stop()
 	select {
 	case <-taking:
-	case <-timer.C:
+	case <-time.After(summariesWait):
 	}
 }

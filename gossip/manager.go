@@ -32,17 +32,17 @@ type Manager struct {
 	registry *registry
 	voter    *Voter
 	jobs     atomic.Pointer[jobSet]
-	ranHere  sync.Map // oneShot → struct{}: those that MarkRebootRan was told of
+	ranHere  sync.Map // set of the oneShot values passed to MarkRebootRan
 	links    []*link
 
 	interval  atomic.Int64 // time.Duration from one scheduled round to the next
-	turn      int          // of the peer with which the next round exchanges all; of runRounds alone
+	turn      int          // selects the peer for the next full exchange; used by runRounds only
 	clockTurn int          // the link whose clock is read next
 
-	updates chan struct{}
-	dirty   chan struct{} // a new view is to be looked at for the log
-	told    chan struct{} // peers are to be told of a new version
-	retuned chan struct{} // the interval has changed
+	updates     chan struct{}
+	dirty       chan struct{} // wakes watch
+	announceDue chan struct{} // wakes announce
+	retuned     chan struct{} // the interval has changed
 
 	// life guards the phases; run is what Start built.
 	life  sync.Mutex
@@ -54,16 +54,15 @@ type Manager struct {
 	delegate  *delegate
 	members   atomic.Pointer[memberlist.Memberlist]
 
-	gate     sync.RWMutex // held for reading while a call needs the running parts
-	open     bool
-	requests sync.WaitGroup
-	pushes   pushes
-	local    localState
-	expiring limiter
-	unstored limiter
+	gate      sync.RWMutex // held for reading while a call needs the running parts
+	open      bool
+	requests  sync.WaitGroup
+	pushes    pushes
+	local     localState
+	expiryLog limiter
+	storeLog  limiter
 }
 
-// phase is where a Manager is in its life.
 type phase int
 
 const (
@@ -95,7 +94,7 @@ func newJobSet(id string, leaderJobs []string) *jobSet {
 
 // The reasons for which the manager ends a session or refuses a call.
 var (
-	errCrowded = errors.New("too many sessions of this kind")
+	errTooManySessions = errors.New("too many sessions of this kind")
 	// ErrStopped is returned by Start after Stop: make a new Manager.
 	ErrStopped = errors.New("the gossip manager has been stopped")
 )
@@ -129,7 +128,7 @@ func New(cfg Config) (*Manager, error) {
 		cfg: cfg, log: cfg.Logger.Named("gossip"), metrics: cfg.Metrics,
 		hello:   hello{ProtocolMin: protocolMin, ProtocolMax: protocolMax, Instance: cfg.InstanceID},
 		creds:   &credentials{caFile: cfg.CAFile, certFile: cfg.CertFile, keyFile: cfg.KeyFile},
-		updates: make(chan struct{}, 1), dirty: make(chan struct{}, 1), told: make(chan struct{}, 1),
+		updates: make(chan struct{}, 1), dirty: make(chan struct{}, 1), announceDue: make(chan struct{}, 1),
 		retuned: make(chan struct{}, 1),
 	}
 	m.interval.Store(int64(cfg.Interval))
@@ -142,12 +141,12 @@ func New(cfg Config) (*Manager, error) {
 		m.voter.wall = cfg.Now
 	}
 	m.voter.setJobSet(cfg.JobSetID)
-	m.table = newTable(&m.cfg, m.voter.told, m.changed)
-	m.registry = &registry{table: m.table, counted: m.countSessions}
+	m.table = newTable(&m.cfg, m.voter.advertised, m.changed)
+	m.registry = &registry{table: m.table, onCount: m.countSessions}
 	env := &linkEnv{
 		table: m.table, registry: m.registry, creds: m.creds, hello: m.hello, timeout: cfg.ConnectTimeout,
 		peers: len(cfg.Peers), dials: newSlots(maxDials), exchanges: newSlots(maxExchanges),
-		dial: (&net.Dialer{}).DialContext, handler: m, log: m.log, join: m.join, learnt: m.learnt, ready: cfg.Met, count: m.count, now: cfg.Now,
+		dial: (&net.Dialer{}).DialContext, handler: m, log: m.log, join: m.join, mergeReboots: m.mergeReboots, ready: cfg.Met, count: m.count, now: cfg.Now,
 	}
 	if cfg.dial != nil {
 		env.dial = cfg.dial
@@ -158,13 +157,12 @@ func New(cfg Config) (*Manager, error) {
 	return m, nil
 }
 
-// listenTCP binds an address of a configuration.
 func listenTCP(addr string) (net.Listener, error) { return net.Listen(bind.TCP(addr)) }
 
 // changed is called after every change of the table, with its lock held.
 func (m *Manager) changed() {
 	signal(m.dirty)
-	signal(m.told)
+	signal(m.announceDue)
 }
 
 // Start loads the certificates, binds the listener and begins to take part. After an
@@ -268,10 +266,10 @@ func (m *Manager) Resign(ctx context.Context) error {
 // Stop resigns if necessary, leaves the cluster and stops all goroutines. No callback runs after it
 // returns. ctx limits only the time spent notifying peers.
 func (m *Manager) Stop(ctx context.Context) error {
-	var farewell error
+	var resignErr error
 	if !m.View().Stopping() {
 		bounded, cancel := context.WithTimeout(ctx, syncTimeout)
-		farewell = m.Resign(bounded)
+		resignErr = m.Resign(bounded)
 		cancel()
 	}
 	m.life.Lock()
@@ -282,13 +280,13 @@ func (m *Manager) Stop(ctx context.Context) error {
 				m.log.Debug("the leave was not heard", "error", err)
 			}
 			m.transport.probes.refuse()
-			m.transport.probes.wait(leaveTimeout / 10) // where all is well they are answered at once
+			m.transport.probes.wait(leaveTimeout / 10) // normally answered immediately
 		}
 		m.halt()
 		m.log.Info("left the cluster", "node", m.cfg.NodeName)
 	}
 	m.phase = phaseStopped
-	return farewell
+	return resignErr
 }
 
 // leaveTimeout limits the wait for memberlist to broadcast the leave message.
@@ -423,8 +421,8 @@ func (m *Manager) join(label string) error {
 	return err
 }
 
-// learnt records the one-shots that a peer with the same job set reports as run.
-func (m *Manager) learnt(r *election.Report) {
+// mergeReboots records the one-shots that a peer with the same job set reports as run.
+func (m *Manager) mergeReboots(r *election.Report) {
 	if r.JobSetID == m.jobs.Load().id && m.voter.learnRan(r.JobSetID, r.RanRebootJobs, r.RebootHolders) {
 		m.table.refresh()
 	}

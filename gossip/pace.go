@@ -13,7 +13,7 @@ const (
 	pacePeers = 8
 )
 
-// pace says when the next extra exchange may run. It begins full.
+// pace is a token bucket that limits extra exchanges. It starts full.
 type pace struct {
 	gap, every time.Duration
 	burst      int
@@ -23,12 +23,12 @@ type pace struct {
 	last   time.Time // the newest exchange of any kind
 }
 
-// paceShare returns how many times rarer than with few peers things are done for each.
-func paceShare(peers int) float64 { return max(float64(peers)/pacePeers, 1) }
+// paceFactor returns the factor by which intervals grow with the number of peers; at least 1.
+func paceFactor(peers int) float64 { return max(float64(peers)/pacePeers, 1) }
 
 // perExtraPeers returns d for each pacePeers peers after the first ones: 0 in a small cluster.
 func perExtraPeers(peers int, d time.Duration) time.Duration {
-	return time.Duration((paceShare(peers) - 1) * float64(d))
+	return time.Duration((paceFactor(peers) - 1) * float64(d))
 }
 
 // pingPeers is the number of peers above which each is pinged, and its clock read, less often, so that
@@ -40,9 +40,8 @@ func pingInterval(peers int, d time.Duration) time.Duration {
 	return max(d, d*time.Duration(peers)/pingPeers)
 }
 
-// newPace returns the pace of one of so many peers.
 func newPace(peers int) pace {
-	share := paceShare(peers)
+	share := paceFactor(peers)
 	return pace{
 		gap:   paceGap + perExtraPeers(peers, viewGap),
 		every: time.Duration(share * float64(paceEvery)),
@@ -63,7 +62,7 @@ func (p *pace) wait(now time.Time) time.Duration {
 	return d
 }
 
-// ran notes an exchange; extra ones are paid for.
+// ran records an exchange. An extra one consumes a token.
 func (p *pace) ran(now time.Time, extra bool) {
 	p.last = now
 	if extra {
@@ -72,7 +71,7 @@ func (p *pace) ran(now time.Time, extra bool) {
 	}
 }
 
-// refill gives back what has been earned since the last time.
+// refill adds the tokens accrued since the last refill.
 func (p *pace) refill(now time.Time) {
 	n := int(now.Sub(p.filled) / p.every)
 	if n <= 0 {

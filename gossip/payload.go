@@ -11,11 +11,11 @@ import (
 	"github.com/yacron2/yacron2/election"
 )
 
-// maxRanJobs bounds the @reboot jobs told as run.
+// maxRanJobs limits the @reboot jobs reported as run.
 const maxRanJobs = 512
 
-// wireState is what a node tells its peers: the delegate state, also served at /peer.
-// Version counts the changes of everything above it; the rest is display only.
+// wireState is the advertised state, sent through memberlist and served at /peer. Version counts changes
+// to the fields above it; the others are for display.
 type wireState struct {
 	NodeName       string       `json:"node_name"`
 	InstanceID     string       `json:"instance_id"`
@@ -28,7 +28,7 @@ type wireState struct {
 	MutualAgreeing []string     `json:"mutual_agreeing"`
 	QuorateVouched []string     `json:"quorate_vouched"`
 	RanRebootJobs  []string     `json:"ran_reboot_jobs"`
-	// RebootHolders says for which instance the record of a one-shot stands.
+	// RebootHolders maps a one-shot to the instance that holds it.
 	RebootHolders map[string]string `json:"reboot_holders,omitempty"`
 	Stopping      bool              `json:"stopping,omitempty"`
 
@@ -47,11 +47,10 @@ type wireMember struct {
 	Tags string `json:"tags,omitempty"`
 }
 
-// wireReport returns the part of the state that elections rest on.
+// wireReport returns the part of the state that elections use.
 func wireReport(r election.Report) wireState {
-	scheme, _, _ := strings.Cut(r.JobSetID, ":")
 	w := wireState{
-		NodeName: r.NodeName, InstanceID: r.InstanceID, JobSetID: r.JobSetID, SchemeVersion: scheme,
+		NodeName: r.NodeName, InstanceID: r.InstanceID, JobSetID: r.JobSetID, SchemeVersion: schemeOf(r.JobSetID),
 		ClusterSize: r.Size, Distribution: string(r.Policy), ElectLeader: r.ElectLeader != nil && *r.ElectLeader,
 		MutualAgreeing: orEmpty(r.MutualAgreeing), QuorateVouched: orEmpty(r.QuorateVouched),
 		RanRebootJobs: orEmpty(r.RanRebootJobs[:min(len(r.RanRebootJobs), maxRanJobs)]),
@@ -72,7 +71,7 @@ func wireReport(r election.Report) wireState {
 	return w
 }
 
-// orEmpty keeps an empty list from becoming null, which would read as "not told".
+// orEmpty avoids JSON null, which means "not reported".
 func orEmpty(s []string) []string {
 	if s == nil {
 		return []string{}
@@ -104,15 +103,15 @@ func (w wireState) encode() ([]byte, error) {
 type state struct {
 	report    election.Report
 	version   uint64
-	summaries map[string]JobSummary // nil: none told
+	summaries map[string]JobSummary // nil: not reported
 	truncated bool
 	partial   bool // the summaries are older than the rest
 }
 
 var errNoName = errors.New("the peer's state has no readable node name")
 
-// decodeState reads a peer's state. Only a state that is no JSON object, or that names
-// no node, is an error; any other field that is not as it should be tells nothing.
+// decodeState reads a peer's state. It must be a JSON object with a node name; other invalid fields count
+// as not reported.
 func decodeState(data []byte) (state, error) {
 	if len(data) > maxStateBytes {
 		return state{}, fmt.Errorf("the peer's state has %d bytes: at most %d are allowed", len(data), maxStateBytes)
@@ -195,7 +194,7 @@ func decodeMembers(raw json.RawMessage) []election.Member {
 // with N² copies it would spend most of its time on cache misses.
 func intern(s string) string { return unique.Make(s).Value() }
 
-// decodeHolders reads for whom the records of one-shots stand.
+// decodeHolders reads the holders of the given one-shots.
 func decodeHolders(raw json.RawMessage, jobs []string) map[string]string {
 	fields := object(raw)
 	if len(fields) == 0 {
@@ -210,7 +209,7 @@ func decodeHolders(raw json.RawMessage, jobs []string) map[string]string {
 	return out
 }
 
-// decodeSet reads a list of names, each once; nil means that none was told.
+// decodeSet reads a list of names without duplicates; nil means not reported.
 func decodeSet(raw json.RawMessage, maxLen, maxText int) []string {
 	entries := array(raw)
 	if entries == nil || len(entries) > maxSetLen {

@@ -1,15 +1,15 @@
 package gossip
 
 import (
+	"maps"
 	"sync"
 	"time"
 
 	"github.com/hashicorp/go-msgpack/v2/codec"
 )
 
-// gossipInterval is how often memberlist passes on what is new, if anything is. What
-// matters goes over the sessions at once, so this is the repetition, and an idle node
-// wakes up for it.
+// gossipInterval is how often memberlist sends queued broadcasts. They only repeat what was sent over the
+// sessions, so a long interval saves idle wake-ups.
 const gossipInterval = 500 * time.Millisecond
 
 // The timing of memberlist's probes.
@@ -19,19 +19,17 @@ const (
 	probeSlowdown = 2 // how much longer probes may take on a node that is behind
 )
 
-// probes follows the pings that memberlist has sent and that were not answered.
-// memberlist does not say when its goroutines have ended, and the one that waits for an
-// answer outlives Shutdown; so Stop lets no new ping out and waits until the last one
-// is answered or has been given up.
+// probes tracks memberlist's unanswered pings. The goroutine that waits for an ack outlives Shutdown, so
+// Stop blocks new pings and waits until the last is answered or times out.
 type probes struct {
 	mu      sync.Mutex
 	refused bool
 	sent    map[uint32]time.Time // by sequence number
-	less    chan struct{}        // signalled when one is answered
+	acked   chan struct{}        // signalled when one is answered
 }
 
 func newProbes() *probes {
-	return &probes{sent: make(map[uint32]time.Time), less: make(chan struct{}, 1)}
+	return &probes{sent: make(map[uint32]time.Time), acked: make(chan struct{}, 1)}
 }
 
 // outgoing notes the pings of a packet. It reports whether the packet may go: after
@@ -67,7 +65,7 @@ func (p *probes) incoming(packet [][]byte) bool {
 		answers = true
 		if seq, ok := sequence(m); ok {
 			delete(p.sent, seq)
-			signal(p.less)
+			signal(p.acked)
 		}
 	}
 	return answers || !p.refused
@@ -85,19 +83,16 @@ func (p *probes) wait(limit time.Duration) {
 	end := time.NewTimer(limit)
 	defer end.Stop()
 	for {
-		rest := p.rest(time.Now())
+		rest := p.remaining(time.Now())
 		if rest <= 0 {
 			return
 		}
-		timer := time.NewTimer(rest)
 		select {
-		case <-timer.C:
-		case <-p.less:
+		case <-time.After(rest):
+		case <-p.acked:
 		case <-end.C:
-			timer.Stop()
 			return
 		}
-		timer.Stop()
 	}
 }
 
@@ -105,8 +100,8 @@ func (p *probes) wait(limit time.Duration) {
 // wait for the longer probes of a large cluster; their callbacks are switched off.
 const probeLife = probeSlowdown*probeInterval + 50*time.Millisecond
 
-// rest returns how long the youngest ping is still waited for.
-func (p *probes) rest(now time.Time) time.Duration {
+// remaining returns the time until the newest ping times out.
+func (p *probes) remaining(now time.Time) time.Duration {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.forget(now)
@@ -119,11 +114,7 @@ func (p *probes) rest(now time.Time) time.Duration {
 
 // forget drops the pings that memberlist has given up. p.mu is held.
 func (p *probes) forget(now time.Time) {
-	for seq, at := range p.sent {
-		if now.Sub(at) >= probeLife {
-			delete(p.sent, seq)
-		}
-	}
+	maps.DeleteFunc(p.sent, func(_ uint32, at time.Time) bool { return now.Sub(at) >= probeLife })
 }
 
 // sequence reads the sequence number of a ping or an ack.

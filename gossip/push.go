@@ -6,8 +6,7 @@ import (
 	"sync"
 )
 
-// pushes lets calls of push share what they ask for: those that come while one push is
-// under way all wait for the next one.
+// pushes coalesces calls of push: all that arrive during one push share the next.
 type pushes struct {
 	mu   sync.Mutex
 	now  *pushRound // under way; nil: none
@@ -92,5 +91,5 @@ type pushError struct {
 	err  error
 }
 
-func (e *pushError) Error() string { return e.host + " may not know yet: " + clean(e.err.Error()) }
+func (e *pushError) Error() string { return e.host + " may not know yet: " + sanitize(e.err.Error()) }
 func (e *pushError) Unwrap() error { return e.err }

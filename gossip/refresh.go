@@ -103,7 +103,7 @@ func (s *state) apply(raw json.RawMessage) bool {
 	gone := func(key string) []string { return decodeSet(fields[key], maxSetLen, maxNameLen) }
 	r, old := &next.report, &s.report
 	goneMembers := gone("gone_members")
-	members := make([]election.Member, 0, len(old.Members)+len(r.Members)) // nil would mean: not told
+	members := make([]election.Member, 0, len(old.Members)+len(r.Members)) // nil would mean not reported
 	for _, m := range old.Members {
 		if !slices.Contains(goneMembers, m.InstanceID) {
 			members = append(members, m)
@@ -151,7 +151,7 @@ func without[T comparable](a, b []T) []T {
 
 // answerNews returns the job summaries, and what has changed since a version of this node's state.
 func (m *Manager) answerNews(version uint64) *response {
-	m.takeSummaries()
+	m.refreshSummaries()
 	var changes json.RawMessage
 	if now, _ := m.table.reportSince(0); version != now.Version {
 		if changes = m.answerChanges(version).Changes; changes == nil {
@@ -164,7 +164,7 @@ func (m *Manager) answerNews(version uint64) *response {
 	return &response{Changes: changes, News: &wireNews{Unchanged: changes == nil, Summaries: l.summariesJSON, SummariesTruncated: l.truncated}}
 }
 
-// answerChanges tells a peer what has changed since a version of this node's state.
+// answerChanges returns the changes since a version of this node's state.
 func (m *Manager) answerChanges(version uint64) *response {
 	now, then := m.table.reportSince(version)
 	if then == nil {

@@ -12,11 +12,11 @@ const (
 	maxInboundOther = 32 // of instances that no configured host is bound to
 )
 
-// registry knows the open sessions and finds one to an instance.
+// registry holds the open sessions.
 type registry struct {
 	table *table
-	// counted is told how many sessions there are, with the lock held.
-	counted func(outgoing, inbound int)
+	// onCount receives the number of sessions, with the lock held.
+	onCount func(outgoing, inbound int)
 
 	mu       sync.Mutex
 	sessions []*entry // oldest first
@@ -31,13 +31,13 @@ type entry struct {
 	authentic atomic.Bool
 }
 
-// add registers a session. If one instance, or all that are not configured peers
-// together, then have too many, it returns their oldest one, which must be closed.
-func (r *registry) add(s *session) (crowded *session) {
+// add registers a session. If that exceeds a limit on inbound sessions, it returns the oldest one under
+// that limit, which the caller must close.
+func (r *registry) add(s *session) (evicted *session) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	e := &entry{session: s}
-	e.authentic.Store(r.judge(s))
+	e.authentic.Store(r.authenticate(s))
 	r.sessions = append(r.sessions, e)
 	r.count()
 	if s.outgoing {
@@ -57,38 +57,37 @@ func (r *registry) add(s *session) (crowded *session) {
 	for _, o := range r.sessions {
 		if alike(o) {
 			n++
-			if crowded == nil {
-				crowded = o.session
+			if evicted == nil {
+				evicted = o.session
 			}
 		}
 	}
 	if n <= limit {
 		return nil
 	}
-	return crowded
+	return evicted
 }
 
 // bound reports whether a configured host is bound to the instance.
 func (r *registry) bound(instance string) bool { return len(r.table.boundTo(instance)) > 0 }
 
-// judge reports whether the session is with the instance it names.
-func (r *registry) judge(s *session) bool {
+// authenticate reports whether the session is with the instance it names.
+func (r *registry) authenticate(s *session) bool {
 	if s.outgoing {
 		return true
 	}
 	return slices.ContainsFunc(r.table.certHosts(s.instance), s.certified)
 }
 
-// rejudge looks at the inbound sessions again after a binding has changed.
-func (r *registry) rejudge() {
+// reauthenticate checks all sessions again after a binding has changed.
+func (r *registry) reauthenticate() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, e := range r.sessions {
-		e.authentic.Store(r.judge(e.session))
+		e.authentic.Store(r.authenticate(e.session))
 	}
 }
 
-// remove forgets a session.
 func (r *registry) remove(s *session) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -96,7 +95,7 @@ func (r *registry) remove(s *session) {
 	r.count()
 }
 
-// count tells how many sessions there are. r.mu is held.
+// count calls onCount. r.mu is held.
 func (r *registry) count() {
 	outgoing := 0
 	for _, e := range r.sessions {
@@ -104,7 +103,7 @@ func (r *registry) count() {
 			outgoing++
 		}
 	}
-	r.counted(outgoing, len(r.sessions)-outgoing)
+	r.onCount(outgoing, len(r.sessions)-outgoing)
 }
 
 // route returns an open session to exactly this instance, as long as a configured host
@@ -117,8 +116,7 @@ func (r *registry) route(instance string) *session {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	var inbound *session
-	for i := len(r.sessions) - 1; i >= 0; i-- { // the newest first
-		e := r.sessions[i]
+	for _, e := range slices.Backward(r.sessions) {
 		if e.instance != instance || e.over() || !e.authentic.Load() {
 			continue
 		}

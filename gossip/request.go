@@ -25,7 +25,6 @@ type request struct {
 	Records json.RawMessage `json:"records,omitempty"`
 }
 
-// response answers a request.
 type response struct {
 	Error   string          `json:"error,omitempty"`
 	Answer  *wireAnswer     `json:"answer,omitempty"`
@@ -87,18 +86,18 @@ func ask(ctx context.Context, s *session, q *request) (*response, error) {
 	stop := context.AfterFunc(ctx, func() { _ = stream.SetDeadline(time.Unix(1, 0)) })
 	defer stop()
 	if err := writeMessage(stream, q); err != nil {
-		return nil, because(ctx, s.explain(err))
+		return nil, contextErrOr(ctx, s.explain(err))
 	}
 	body, err := readMessage(stream)
 	if err != nil {
-		return nil, because(ctx, s.explain(err))
+		return nil, contextErrOr(ctx, s.explain(err))
 	}
 	var r response
 	if err := json.Unmarshal(body, &r); err != nil {
 		return nil, fmt.Errorf("the answer cannot be read: %w", err)
 	}
 	if r.Error != "" {
-		return nil, &refusedRequest{clean(r.Error)}
+		return nil, &refusedRequest{sanitize(r.Error)}
 	}
 	return &r, nil
 }
@@ -108,8 +107,8 @@ type refusedRequest struct{ text string }
 
 func (e *refusedRequest) Error() string { return e.text }
 
-// because prefers the end of the context as the reason of an error.
-func because(ctx context.Context, err error) error {
+// contextErrOr returns the error of ctx if it has ended, else err.
+func contextErrOr(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}

@@ -45,8 +45,7 @@ func (m *Manager) runRounds(ctx context.Context) {
 	}
 }
 
-// check looks at the certificate files and the clocks of the peers, and forgets old
-// votes.
+// check reloads certificates, measures peer clocks and prunes old votes.
 func (m *Manager) check() {
 	for range min(len(m.links), pingPeers) {
 		signal(m.links[m.clockTurn].compare)
@@ -56,7 +55,7 @@ func (m *Manager) check() {
 		m.log.Warn("keeping the certificates in use", "error", err)
 	}
 	if ends, _ := m.creds.expiry(); time.Until(ends) < expiryWarning {
-		if _, ok := m.expiring.allow(time.Now(), expiryEvery); ok {
+		if _, ok := m.expiryLog.allow(time.Now(), expiryEvery); ok {
 			m.log.Warn("this node's certificate is about to end", "at", ends.UTC().Format(time.RFC3339))
 		}
 	}
@@ -65,8 +64,7 @@ func (m *Manager) check() {
 	}
 }
 
-// round lets every link take part and counts the round when all have. It reports
-// whether that happened before ctx ended.
+// round runs one exchange on every link. It returns false if ctx ends first.
 func (m *Manager) round(ctx context.Context) bool {
 	began := time.Now()
 	calls := make([]*roundCall, len(m.links))

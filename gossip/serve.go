@@ -10,15 +10,15 @@ import (
 )
 
 // serveInbound runs the accepting end of one session.
-func (m *Manager) serveInbound(ctx context.Context, conn *tls.Conn, proved func()) {
+func (m *Manager) serveInbound(ctx context.Context, conn *tls.Conn, authenticated func()) {
 	theirs, err := handshakeInbound(conn, m.hello)
 	if err != nil {
-		m.log.Debug("a peer's hello failed", "from", conn.RemoteAddr().String(), "error", clean(err.Error()))
+		m.log.Debug("a peer's hello failed", "from", conn.RemoteAddr().String(), "error", sanitize(err.Error()))
 		return
 	}
-	proved()
+	authenticated()
 	if theirs.Instance == m.cfg.InstanceID {
-		return // this node's own dial, which knows by the same hello
+		return // this node dialled itself; the dialling end detects that too
 	}
 	s, err := startSession(sessionConfig{
 		conn: conn, instance: theirs.Instance, host: -1, peers: len(m.links),
@@ -29,8 +29,8 @@ func (m *Manager) serveInbound(ctx context.Context, conn *tls.Conn, proved func(
 		return
 	}
 	m.count("session", "accepted")
-	if crowded := m.registry.add(s); crowded != nil {
-		crowded.close(errCrowded)
+	if evicted := m.registry.add(s); evicted != nil {
+		evicted.close(errTooManySessions)
 	}
 	// An incoming session proves that the peer is up, so dial it now.
 	for _, l := range m.links {
@@ -54,7 +54,7 @@ func (m *Manager) handleStream(s *session, kind byte, stream *muxStream) {
 		m.transport.deliverStream(stream)
 		return
 	case kindClock:
-		m.tellTime(stream)
+		m.serveClock(stream)
 		return
 	}
 	defer stream.Close()
@@ -72,12 +72,11 @@ func (m *Manager) handleStream(s *session, kind byte, stream *muxStream) {
 	_ = stream.SetDeadline(time.Now().Add(requestTimeout))
 	r := m.answer(s, stream)
 	if err := writeMessage(stream, r); err != nil {
-		m.log.Debug("a peer did not take its answer", "instance", s.instance, "error", clean(err.Error()))
+		m.log.Debug("a peer did not take its answer", "instance", s.instance, "error", sanitize(err.Error()))
 	}
 }
 
-// answer reads one request and answers it. A session that does not belong to a
-// configured host is not listened to.
+// answer handles one request. It refuses sessions that do not belong to a configured host.
 func (m *Manager) answer(s *session, stream *muxStream) *response {
 	if !m.registry.isAuthentic(s) {
 		return &response{Answer: &wireAnswer{Refusal: string(election.RefusedUnbound)}}
@@ -117,7 +116,7 @@ const syncTimeout = 3 * time.Second
 func (m *Manager) answerSync(s *session, version uint64) *response {
 	rows := m.table.boundTo(s.instance)
 	if len(rows) == 0 {
-		return &response{Error: "no configured host is bound to this instance"}
+		return &response{Error: errUnknownMember.Error()}
 	}
 	row := rows[0]
 	timer := time.NewTimer(syncTimeout)

@@ -40,7 +40,7 @@ const (
 	keepAliveInbound = 10 * time.Second
 )
 
-// sessionHandler is what a session does with what arrives.
+// sessionHandler handles incoming packets and streams.
 type sessionHandler interface {
 	handlePacket(s *session, packet []byte)
 	// handleStream serves a stream of kind m, r or t, or passes it to a new owner. The final owner must
@@ -54,7 +54,6 @@ type session struct {
 	outgoing bool
 	host     int // index of the configured peer that was dialled; -1 if inbound
 	remote   string
-	opened   time.Time
 	chain    []*x509.Certificate
 
 	mux     *yamux.Session
@@ -81,7 +80,6 @@ func (s *session) certified(host string) bool {
 	return len(s.chain) > 0 && s.chain[0].VerifyHostname(host) == nil
 }
 
-// sessionConfig describes one session to start.
 type sessionConfig struct {
 	conn     net.Conn // after the hello
 	instance string
@@ -107,7 +105,7 @@ func startSession(c sessionConfig) (*session, error) {
 
 	s := &session{
 		instance: c.instance, outgoing: c.outgoing, host: c.host, chain: c.chain,
-		remote: c.conn.RemoteAddr().String(), opened: time.Now(),
+		remote:  c.conn.RemoteAddr().String(),
 		handler: c.handler, log: c.log,
 		packets: make(chan []byte, packetQueue),
 		ended:   make(chan struct{}),
@@ -161,7 +159,7 @@ func (s *session) close(reason error) {
 	s.once.Do(func() {
 		s.reason = reason
 		s.calls.release()
-		close(s.ended) // before the farewell, for which a silent peer has seconds
+		close(s.ended) // first, because Close can block for seconds on an unresponsive peer
 		s.mux.Close()
 	})
 }
@@ -169,13 +167,13 @@ func (s *session) close(reason error) {
 // fail ends the session because of one of its streams. If the session has ended
 // already, that is why the stream failed, and accept knows the reason.
 func (s *session) fail(err error) {
-	if !s.isOver() {
+	if !s.closing() {
 		s.close(endReason(err))
 	}
 }
 
-// isOver reports whether the session has ended or is about to.
-func (s *session) isOver() bool { return s.calls.ended() || s.mux.IsClosed() }
+// closing reports whether the session has ended or is about to.
+func (s *session) closing() bool { return s.calls.ended() || s.mux.IsClosed() }
 
 // wait returns when the session has ended and all of its goroutines have.
 func (s *session) wait() {
@@ -265,7 +263,7 @@ func (s *session) open(kind byte) (*muxStream, error) {
 	return stream, nil
 }
 
-// newStream follows a stream until it is closed.
+// newStream tracks a stream until it is closed.
 func (s *session) newStream(st *yamux.Stream, release func()) *muxStream {
 	stream := &muxStream{Stream: st, calls: &s.calls, budget: maxStreamBytes, release: release}
 	s.calls.add(stream)
@@ -275,7 +273,7 @@ func (s *session) newStream(st *yamux.Stream, release func()) *muxStream {
 // explain replaces the error of a stream by the reason for which its session ended, if
 // it has.
 func (s *session) explain(err error) error {
-	if err != nil && s.isOver() {
+	if err != nil && s.closing() {
 		<-s.ended // follows at once
 		return s.reason
 	}
@@ -334,14 +332,8 @@ func (s *session) writePackets(stream *muxStream) {
 		case p := <-s.packets:
 			batch = appendPacket(batch[:0], p)
 		}
-		for len(batch) < 16<<10 {
-			select {
-			case p := <-s.packets:
-				batch = appendPacket(batch, p)
-				continue
-			default:
-			}
-			break
+		for len(batch) < 16<<10 && len(s.packets) > 0 { // this is the only receiver
+			batch = appendPacket(batch, <-s.packets)
 		}
 		if _, err := stream.Write(batch); err != nil {
 			s.fail(err)
@@ -365,13 +357,12 @@ func (s *session) send(p []byte) bool {
 	}
 }
 
-// muxLogger shows what yamux says to who asks for it; every event that matters is
-// reported by this package in its own words.
+// muxLogger logs yamux's output at trace level. This package logs the relevant events itself.
 type muxLogger struct{ log hclog.Logger }
 
 func (l muxLogger) Print(v ...any) {
 	if l.log.IsTrace() {
-		l.log.Trace(clean(fmt.Sprint(v...)))
+		l.log.Trace(sanitize(fmt.Sprint(v...)))
 	}
 }
 
@@ -379,6 +370,6 @@ func (l muxLogger) Println(v ...any) { l.Print(v...) }
 
 func (l muxLogger) Printf(format string, v ...any) {
 	if l.log.IsTrace() {
-		l.log.Trace(clean(fmt.Sprintf(format, v...)))
+		l.log.Trace(sanitize(fmt.Sprintf(format, v...)))
 	}
 }

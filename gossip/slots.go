@@ -15,10 +15,9 @@ const (
 	slotExchange = 2 * time.Second
 )
 
-// slots limits how many operations run at a time. A handshake takes processor time at both
-// ends: if a node started them with all of its peers at once, a slow machine would finish
-// none before the timeout. An operation that takes too long loses its slot and goes on, so
-// that peers which do not answer do not block the others.
+// slots limits concurrent operations. Handshakes use CPU at both ends: started all at once, none might
+// finish in time on a slow machine. A slow operation continues without its slot, so that unresponsive
+// peers do not block others.
 type slots struct{ used chan struct{} }
 
 func newSlots(n int) *slots { return &slots{used: make(chan struct{}, n)} }

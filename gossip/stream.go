@@ -84,8 +84,7 @@ const (
 	msgError        = 13
 )
 
-// memberStream is a stream that memberlist reads. Its beginning is looked at before
-// memberlist sees it, and what is read can be kept.
+// memberStream validates the header of a stream before memberlist reads it, and can record the bytes read.
 type memberStream struct {
 	*muxStream
 	answer bool // this node opened it and reads the answer
@@ -179,9 +178,8 @@ func (r *seenReader) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// A delegate state travels behind memberlist's own part of a push, which ends where
-// the sender says. So that the state can be cut out of the bytes of exactly one
-// stream, it ends in a trailer: its length (32 bits) and a mark.
+// The delegate state follows memberlist's variable-length part of a push. It ends in a trailer, its length
+// (32 bits) and a marker, so that it can be found from the end of the stream.
 const (
 	trailerLen  = 8
 	trailerMark = "Y2s1"

@@ -2,8 +2,9 @@ package gossip
 
 import (
 	"encoding/json"
+	"maps"
 	"math"
-	"sort"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -50,24 +51,18 @@ type wireRun struct {
 // capSummaries cuts a node's own summaries down to what may be sent: the first by
 // sorted name. truncated is whether anything is missing.
 func capSummaries(jobs map[string]JobSummary, already bool) (out map[string]JobSummary, truncated bool) {
-	names := make([]string, 0, len(jobs))
-	truncated = already
-	for name := range jobs {
-		if !printable(name, maxJobLen) {
-			truncated = true
-			continue
-		}
-		names = append(names, name)
-	}
-	sort.Strings(names)
-	if len(names) > maxSummaries {
-		names, truncated = names[:maxSummaries], true
-	}
+	names := summaryNames(jobs)
 	out = make(map[string]JobSummary, len(names))
 	for _, name := range names {
 		out[name] = jobs[name]
 	}
-	return out, truncated
+	return out, already || len(names) < len(jobs)
+}
+
+// summaryNames returns the first maxSummaries valid job names, sorted.
+func summaryNames[T any](jobs map[string]T) []string {
+	names := slices.DeleteFunc(slices.Sorted(maps.Keys(jobs)), func(name string) bool { return !printable(name, maxJobLen) })
+	return names[:min(len(names), maxSummaries)]
 }
 
 // encodeSummaries returns the wire form, dropping what JSON or the caps do not allow.
@@ -86,25 +81,18 @@ func encodeSummaries(jobs map[string]JobSummary) map[string]wireSummary {
 	return out
 }
 
-// decodeSummaries rebuilds a peer's summaries field by field: a bad entry is dropped,
-// a bad field is left empty. nil means that the peer told none.
+// decodeSummaries reads a peer's summaries, dropping invalid entries and fields. nil means not reported.
 func decodeSummaries(raw json.RawMessage) map[string]JobSummary {
-	if out, ok := decodeGoodSummaries(raw); ok {
+	if out, ok := decodeValidSummaries(raw); ok {
 		return out
 	}
 	entries := object(raw)
 	if entries == nil {
 		return nil
 	}
-	names := make([]string, 0, len(entries))
-	for name := range entries {
-		if printable(name, maxJobLen) {
-			names = append(names, name)
-		}
-	}
-	sort.Strings(names)
-	out := make(map[string]JobSummary, min(len(names), maxSummaries))
-	for _, name := range names[:min(len(names), maxSummaries)] {
+	names := summaryNames(entries)
+	out := make(map[string]JobSummary, len(names))
+	for _, name := range names {
 		fields := object(entries[name])
 		if fields == nil {
 			continue
@@ -128,9 +116,8 @@ func decodeSummaries(raw json.RawMessage) map[string]JobSummary {
 	return out
 }
 
-// decodeGoodSummaries reads summaries in one pass, as long as everything has the type it
-// should have: the usual case, and ten times as fast. ok is false for any other.
-func decodeGoodSummaries(raw json.RawMessage) (out map[string]JobSummary, ok bool) {
+// decodeValidSummaries is the fast path, ten times as fast. ok is false if any field is invalid.
+func decodeValidSummaries(raw json.RawMessage) (out map[string]JobSummary, ok bool) {
 	var entries map[string]wireSummary
 	if len(raw) == 0 || json.Unmarshal(raw, &entries) != nil || entries == nil || len(entries) > maxSummaries {
 		return nil, false
@@ -157,7 +144,7 @@ func decodeGoodSummaries(raw json.RawMessage) (out map[string]JobSummary, ok boo
 
 func knownOutcome(s string) bool { return s == "success" || s == "failure" || s == "cancelled" }
 
-// finite returns f unless it is a number that JSON does not have.
+// finite returns nil for NaN and infinity, which JSON cannot encode.
 func finite(f *float64) *float64 {
 	if f == nil || math.IsNaN(*f) || math.IsInf(*f, 0) {
 		return nil

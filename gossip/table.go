@@ -1,10 +1,10 @@
 package gossip
 
 import (
-	"bytes"
 	"fmt"
 	"reflect"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -24,8 +24,8 @@ type table struct {
 	self     election.Self
 	base     election.State // without peers
 	rows     []row
-	version  uint64        // of what peers are told
-	reports  []wireState   // what peers are told, by version modulo the length
+	version  uint64        // of the advertised state
+	reports  []wireState   // ring of advertised states, indexed by version
 	newer    chan struct{} // closed and replaced after every change
 	closed   bool
 	viewNow  atomic.Pointer[election.View]
@@ -42,23 +42,22 @@ type row struct {
 	host     string // as configured
 	certHost string // the name that certificates of this peer must carry
 
-	peer     election.Peer
-	bound    string    // the instance of the newest hello; "" before the first
-	certEnds time.Time // of the certificate shown there
-	synced   string    // the newest job-set id under which both ends agreed
-	version  uint64    // of the newest state
-	heard    uint64    // the newest announced version
-	snapshot snapshot
+	peer       election.Peer
+	bound      string    // the instance of the newest hello; "" before the first
+	certExpiry time.Time // of the certificate shown there
+	synced     string    // the newest job-set id under which both ends agreed
+	version    uint64    // of the newest state
+	announced  uint64    // the newest announced version
+	snapshot   snapshot
 }
 
 // snapshot holds the job summaries last received from a peer.
 type snapshot struct {
 	at        time.Time
-	jobs      map[string]JobSummary // nil: none told
+	jobs      map[string]JobSummary // nil: not reported
 	truncated bool
 }
 
-// newTable returns the table of a node that has not contacted anybody.
 func newTable(c *Config, ran func() *oneShots, changed func()) *table {
 	t := &table{
 		ran: ran, changed: changed,
@@ -84,9 +83,9 @@ func newTable(c *Config, ran func() *oneShots, changed func()) *table {
 	return t
 }
 
-// touch notes that something has changed. The view is computed when it is needed: in a large
+// invalidate notes that something has changed. The view is computed when it is needed: in a large
 // cluster that starts, rows change far more often. t.mu is held.
-func (t *table) touch() {
+func (t *table) invalidate() {
 	t.outdated.Store(true)
 	close(t.newer)
 	t.newer = make(chan struct{})
@@ -110,7 +109,7 @@ func (t *table) compute() {
 	s.Peers = make([]election.Peer, len(t.rows))
 	for i := range t.rows {
 		s.Peers[i] = t.rows[i].peer
-		s.Peers[i].CertificateExpires = t.rows[i].certEnds
+		s.Peers[i].CertificateExpires = t.rows[i].certExpiry
 	}
 	v := election.NewView(s)
 	t.viewNow.Store(v)
@@ -127,7 +126,7 @@ func (t *table) compute() {
 	}
 }
 
-// report returns what peers are told by the newest view. t.mu is held.
+// report returns the advertised state of the last computed view. t.mu is held.
 func (t *table) report() *wireState { return &t.reports[t.version%uint64(len(t.reports))] }
 
 // update changes the node's own part and publishes.
@@ -135,7 +134,7 @@ func (t *table) update(change func(self *election.Self, s *election.State)) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	change(&t.self, &t.base)
-	t.touch()
+	t.invalidate()
 }
 
 // refresh computes the view again because something outside the rows changed.
@@ -149,7 +148,6 @@ func (t *table) close() {
 	t.closed = true
 }
 
-// view returns the newest view.
 func (t *table) view() *election.View {
 	if !t.outdated.Load() {
 		return t.viewNow.Load()
@@ -190,7 +188,7 @@ func (t *table) bind(i int, instance string, certEnds time.Time) {
 	defer t.mu.Unlock()
 	r := &t.rows[i]
 	// A new Manager in the same process restarts the version counter.
-	r.bound, r.certEnds, r.version, r.heard = instance, certEnds, 0, 0
+	r.bound, r.certExpiry, r.version, r.announced = instance, certEnds, 0, 0
 	bindings := make(map[string][]int, len(t.rows))
 	for i := range t.rows {
 		if b := t.rows[i].bound; b != "" {
@@ -225,7 +223,7 @@ func (t *table) succeed(i int, instance string, s state, scheduled bool, now tim
 	r := &t.rows[i]
 	before, version := r.peer.Status, r.version
 	r.peer = election.Observe(r.peer, t.self, election.Observation{At: now, Scheduled: scheduled, Report: s.report})
-	r.peer.LastError = oddity(&r.peer, t.self)
+	r.peer.LastError = mismatchText(&r.peer, t.self)
 	if s.report.JobSetID == t.self.JobSetID {
 		r.synced = t.self.JobSetID
 	}
@@ -234,14 +232,14 @@ func (t *table) succeed(i int, instance string, s state, scheduled bool, now tim
 		r.snapshot = snapshot{at: now, jobs: s.summaries, truncated: s.truncated}
 	}
 	if version != 0 && version == r.version && before == election.StatusAgreed && r.peer.Status == before {
-		t.outdated.Store(true) // only the time has changed: nobody has to be woken
+		t.outdated.Store(true) // only LastSeen changed, so skip the notification
 		return
 	}
-	t.touch()
+	t.invalidate()
 }
 
-// oddity says what is wrong with a peer that answered well, "" if nothing is.
-func oddity(p *election.Peer, self election.Self) string {
+// mismatchText describes a name or scheme conflict with a reachable peer; "" if there is none.
+func mismatchText(p *election.Peer, self election.Self) string {
 	switch {
 	case p.Status == election.StatusConflict:
 		return fmt.Sprintf("another process (instance %s) uses this node's name", p.InstanceID)
@@ -252,16 +250,13 @@ func oddity(p *election.Peer, self election.Self) string {
 }
 
 func schemeOf(jobSetID string) string {
-	i := bytes.IndexByte([]byte(jobSetID), ':')
-	if i < 0 {
-		return jobSetID
-	}
-	return jobSetID[:i]
+	scheme, _, _ := strings.Cut(jobSetID, ":")
+	return scheme
 }
 
-// compared records the measured clock offset of the peer in row i. instance is the session's instance
+// recordSkew records the measured clock offset of the peer in row i. instance is the session's instance
 // ID.
-func (t *table) compared(i int, instance string, ahead, maxError time.Duration) {
+func (t *table) recordSkew(i int, instance string, ahead, maxError time.Duration) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	p := &t.rows[i].peer
@@ -270,8 +265,8 @@ func (t *table) compared(i int, instance string, ahead, maxError time.Duration) 
 	}
 	before := t.viewNow.Load().Peers()[i].Skew // as it is shown
 	p.Skew = election.Compare(p.Skew, ahead, maxError)
-	if before == nil || before.Excessive != p.Skew.Excessive || (p.Skew.Ahead/2-before.Ahead/2).Abs() >= clockNews/2 { // halves fit, whatever they are
-		t.touch()
+	if before == nil || before.Excessive != p.Skew.Excessive || (p.Skew.Ahead/2-before.Ahead/2).Abs() >= clockMinChange/2 { // halved to avoid overflow
+		t.invalidate()
 	}
 }
 
@@ -286,7 +281,7 @@ func (t *table) fail(i int, f election.Failure, scheduled bool, now time.Time) {
 	before := r.peer
 	r.peer = election.Observe(r.peer, t.self, election.Observation{At: now, Scheduled: scheduled, Failure: &f})
 	if r.peer.Status != before.Status || r.peer.LastError != before.LastError {
-		t.touch()
+		t.invalidate()
 	}
 }
 
@@ -297,8 +292,8 @@ func (t *table) announced(instance string, version uint64) []int {
 	defer t.mu.Unlock()
 	var behind []int
 	for _, i := range t.boundTo(instance) {
-		if r := &t.rows[i]; version > r.version && version > r.heard {
-			r.heard = version
+		if r := &t.rows[i]; version > r.version && version > r.announced {
+			r.announced = version
 			behind = append(behind, i)
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"github.com/yacron2/yacron2/election"
 )
 
-// The bounds on text that a peer tells.
+// Limits on text from peers.
 const (
 	maxNameLen  = 256  // names, ids
 	maxJobLen   = 128  // job names
@@ -15,8 +15,7 @@ const (
 	maxSetLen   = 4096 // entries of a list
 )
 
-// printable reports whether s is 1 to most printable characters, the only form in which
-// text of a peer gets any further.
+// printable reports whether s has 1 to most printable characters. Other text from peers is dropped.
 func printable(s string, most int) bool {
 	if s == "" || utf8.RuneCountInString(s) > most || !utf8.ValidString(s) {
 		return false
@@ -24,10 +23,9 @@ func printable(s string, most int) bool {
 	return !strings.ContainsFunc(s, election.Misleads)
 }
 
-// clean makes text that may hold a peer's words fit for a log line or an API field:
-// what is not printable becomes a question mark, and it ends after maxErrorLen
-// characters.
-func clean(s string) string {
+// sanitize makes untrusted text safe for logs and the API. It replaces unprintable characters with
+// question marks and truncates to maxErrorLen characters.
+func sanitize(s string) string {
 	var b strings.Builder
 	n := 0
 	for _, r := range s {

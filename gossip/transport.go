@@ -39,8 +39,8 @@ func newTransport(self string, r *registry, links func(label string) *link, coun
 	}
 }
 
-// errNoRoute is the kind of error that memberlist takes for a failed peer, not for a
-// failure of its own. Without it a member that is gone would stay alive for ever.
+// errNoRoute returns an error type that memberlist attributes to the peer. With other types it would never
+// mark the member as failed.
 func errNoRoute(why string) error {
 	return &net.OpError{Op: "write", Net: "tcp", Err: errors.New(why)}
 }
@@ -50,7 +50,7 @@ func (t *transport) FinalAdvertiseAddr(string, int) (net.IP, int, error) {
 	return labelIP(t.self), labelPort, nil
 }
 
-// WriteTo can't know who is meant: every address is a label only.
+// WriteTo always fails: routing needs a node name.
 func (t *transport) WriteTo([]byte, string) (time.Time, error) {
 	return time.Time{}, errNoRoute("no instance is named")
 }
@@ -63,7 +63,7 @@ func (t *transport) WriteToAddress(b []byte, a memberlist.Address) (time.Time, e
 	}
 	// Noted even if it can't be sent: memberlist waits for an answer all the same.
 	if !t.probes.outgoing(b, time.Now()) {
-		return time.Time{}, errStopped // no kind of error that memberlist blames on the peer
+		return time.Time{}, errStopped // memberlist does not attribute this error to the peer
 	}
 	s := t.registry.route(a.Name)
 	if s == nil {
@@ -89,7 +89,7 @@ func (t *transport) deliver(instance string, packet []byte) {
 	}
 }
 
-// DialTimeout can't know who is meant, like WriteTo.
+// DialTimeout always fails, like WriteTo.
 func (t *transport) DialTimeout(string, time.Duration) (net.Conn, error) {
 	return nil, errNoRoute("no instance is named")
 }

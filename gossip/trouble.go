@@ -9,10 +9,10 @@ import (
 // prevent, this running node from taking part in the cluster.
 func (m *Manager) Troubles() []string {
 	var list []string
-	if err := m.voter.unstored(); err != nil {
+	if err := m.voter.storeError(); err != nil {
 		list = append(list, fmt.Sprintf("votes can't be stored, so that this node votes for nobody: %v", err))
 	}
-	if err := m.creds.unused(); err != nil {
+	if err := m.creds.lastError(); err != nil {
 		list = append(list, fmt.Sprintf("the certificate files as they are can't be used, those read before stay in use: %v", err))
 	}
 	switch ends, _ := m.creds.expiry(); {

@@ -14,9 +14,8 @@ import (
 	"github.com/yacron2/yacron2/election"
 )
 
-// verifyChain checks the certificates that a peer presented, the leaf first, once
-// more: against the pool and the clock of now. host is the name the leaf must carry;
-// "" checks none.
+// verifyChain verifies a peer's certificates, leaf first, at the time now. An empty host skips the name
+// check.
 func verifyChain(chain []*x509.Certificate, pool *x509.CertPool, host string, usage x509.ExtKeyUsage, now time.Time) error {
 	if len(chain) == 0 {
 		return errors.New("no certificate")
@@ -38,17 +37,17 @@ type trustError struct{ text string }
 
 func (e *trustError) Error() string { return e.text }
 
-// failureOf says what an error of a dial, a hello or a session makes of the row.
+// failureOf classifies a dial, hello or session error.
 func failureOf(err error) *election.Failure {
 	var trust *trustError
 	if errors.As(err, &trust) {
-		return &election.Failure{Untrusted: true, Text: clean(trust.text)}
+		return &election.Failure{Untrusted: true, Text: sanitize(trust.text)}
 	}
 	if text, ok := certificateText(err, time.Now()); ok {
-		return &election.Failure{Untrusted: true, Text: clean(text)}
+		return &election.Failure{Untrusted: true, Text: sanitize(text)}
 	}
 	if text, ok := refusalText(err); ok {
-		return &election.Failure{Untrusted: true, Text: clean(text)}
+		return &election.Failure{Untrusted: true, Text: sanitize(text)}
 	}
 	var timeout net.Error
 	switch {
@@ -57,9 +56,9 @@ func failureOf(err error) *election.Failure {
 	case errors.Is(err, context.DeadlineExceeded) && !errors.As(err, new(*net.OpError)):
 		return &election.Failure{Text: "timed out: no answer"}
 	case errors.As(err, &timeout) && timeout.Timeout():
-		return &election.Failure{Text: clean("timed out: " + err.Error())}
+		return &election.Failure{Text: sanitize("timed out: " + err.Error())}
 	}
-	return &election.Failure{Text: clean(err.Error())}
+	return &election.Failure{Text: sanitize(err.Error())}
 }
 
 // certificateText says which check of a peer's certificate failed.

@@ -257,7 +257,7 @@ func TestProbes(t *testing.T) {
 	ack := func(seq uint32) []byte { return encodeMessage(t, msgAck, map[string]any{"SeqNo": seq}) }
 	p := newProbes()
 	now := time.Now().Add(patience) // so that nothing but the answers ends the wait in time
-	if d := p.rest(now); d != 0 {
+	if d := p.remaining(now); d != 0 {
 		t.Errorf("waits %v for nothing", d)
 	}
 	suspicious := append([]byte{msgCompound, 2, 0, byte(len(ping(7))), 0, 1}, append(ping(7), msgSuspect)...)
@@ -266,8 +266,8 @@ func TestProbes(t *testing.T) {
 			t.Errorf("%x is held back", packet)
 		}
 	}
-	if len(p.sent) != 3 || p.rest(now) != probeLife {
-		t.Errorf("%d pings under way, %v to wait", len(p.sent), p.rest(now))
+	if len(p.sent) != 3 || p.remaining(now) != probeLife {
+		t.Errorf("%d pings under way, %v to wait", len(p.sent), p.remaining(now))
 	}
 	p.refuse()
 	if p.outgoing(ping(3), now) || !p.outgoing([]byte{msgUser, 1}, now) {
@@ -292,7 +292,7 @@ func TestProbes(t *testing.T) {
 	q.outgoing(ping(1), time.Now().Add(-probeLife))
 	q.outgoing(ping(2), time.Now())
 	q.wait(time.Millisecond)
-	if d := q.rest(time.Now()); d <= 0 || len(q.sent) != 1 {
+	if d := q.remaining(time.Now()); d <= 0 || len(q.sent) != 1 {
 		t.Errorf("%d pings under way, %v to wait", len(q.sent), d)
 	}
 }

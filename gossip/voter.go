@@ -90,26 +90,24 @@ func (v *Voter) Restart(store VoteStore, ended time.Time) {
 	v.failure.Store(nil)
 }
 
-// clock reads both clocks.
 func (v *Voter) clock() election.Clock {
 	return election.Clock{Wall: v.wall().Round(0), Uptime: time.Since(v.started)}
 }
 
-// judge answers a request and records the votes it casts; an answer is only returned
+// vote answers a request and records the votes it casts; an answer is only returned
 // after its vote is durable. ran is whether the records of one-shots changed. An error
 // says why votes could not be made durable; their answers are refusals then.
-func (v *Voter) judge(c election.VoterContext, r election.ClaimRequest) (answers []election.Answer, ran bool, err error) {
+func (v *Voter) vote(c election.VoterContext, r election.ClaimRequest) (answers []election.Answer, ran bool, err error) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	c.Clock = v.clock()
-	ballot := v.votes.Judge(c, r)
+	ballot := v.votes.Evaluate(c, r)
 	if len(ballot.Cast) == 0 {
 		return ballot.Answers, false, nil
 	}
 	if err := v.write(ballot.Cast); err != nil {
 		for i := range ballot.Answers {
-			// Grants of earlier requests stand, but they can't be told from new ones
-			// here, and a denied repetition does no harm.
+			// Repeated grants cannot be distinguished from new ones here. Refusing them is safe.
 			if ballot.Answers[i].Granted() {
 				ballot.Answers[i].Refusal = election.RefusedStorage
 			}
@@ -138,8 +136,8 @@ func (v *Voter) write(cast []election.Vote) error {
 	return err
 }
 
-// unstored returns why votes can't be made durable now; nil if they can.
-func (v *Voter) unstored() error {
+// storeError returns the error of the latest write, if any.
+func (v *Voter) storeError() error {
 	if err := v.failure.Load(); err != nil {
 		return *err
 	}
@@ -184,7 +182,7 @@ func (v *Voter) learnRan(jobSetID string, jobs []string, holders map[string]stri
 
 // ranElsewhere reports whether a one-shot ran, or was granted, to another process.
 func (v *Voter) ranElsewhere(job, instance string) bool {
-	ran := v.told()
+	ran := v.advertised()
 	_, known := slices.BinarySearch(ran.jobs, job)
 	return known && ran.holders[job] != instance
 }
@@ -193,7 +191,7 @@ func (v *Voter) ranElsewhere(job, instance string) bool {
 // whether they changed.
 func (v *Voter) publish() bool {
 	now := &oneShots{jobs: v.votes.RanJobs(), holders: v.votes.RanHolders()}
-	was := v.told()
+	was := v.advertised()
 	if slices.Equal(now.jobs, was.jobs) && maps.Equal(now.holders, was.holders) {
 		return false
 	}
@@ -201,5 +199,5 @@ func (v *Voter) publish() bool {
 	return true
 }
 
-// told returns the one-shot state advertised to peers.
-func (v *Voter) told() *oneShots { return v.ran.Load() }
+// advertised returns the one-shot state advertised to peers.
+func (v *Voter) advertised() *oneShots { return v.ran.Load() }

@@ -28,13 +28,13 @@ func TestVoterRestart(t *testing.T) {
 		{now.Add(-10 * time.Millisecond), election.RefusedFenced}, // the two clocks are read one after the other
 		{now.Add(time.Second), ""},
 	} {
-		answers, _, err := v.judge(context, election.ClaimRequest{
+		answers, _, err := v.vote(context, election.ClaimRequest{
 			InstanceID: "other", Size: 3, JobSetID: "set", Firings: []election.Firing{{Job: "job", At: test.at}}})
 		if err != nil || answers[0].Refusal != test.want {
 			t.Errorf("%v from now: refusal %q, error %v; want %q", test.at.Sub(now), answers[0].Refusal, err, test.want)
 		}
 	}
-	if ran := v.told().jobs; !slices.Equal(ran, []string{"boot"}) {
+	if ran := v.advertised().jobs; !slices.Equal(ran, []string{"boot"}) {
 		t.Errorf("@reboot jobs that ran: %v", ran)
 	}
 }

@@ -12,57 +12,50 @@ import (
 	"github.com/yacron2/yacron2/election"
 )
 
-// viewGap is the least time between two views that nobody asked for, per pacePeers peers after the
-// first ones. A view takes time in proportion to the square of their number.
+// viewGap is the minimum interval between background view updates, scaled by perExtraPeers. Computing a
+// view is quadratic in the number of peers.
 const viewGap = 20 * time.Millisecond
 
 // watch signals Updates and logs what changes from view to view.
 func (m *Manager) watch(ctx context.Context) {
 	w := &watcher{log: m.log}
-	timer := time.NewTimer(0)
-	defer timer.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-m.dirty:
 			signal(m.updates)
-			w.see(m.View())
+			w.logChanges(m.View())
 		}
-		timer.Reset(perExtraPeers(len(m.links), viewGap))
-		select {
-		case <-ctx.Done():
+		if !sleep(ctx, perExtraPeers(len(m.links), viewGap)) {
 			return
-		case <-timer.C:
 		}
 	}
 }
 
 // watcher remembers what was logged last.
 type watcher struct {
-	log        hclog.Logger
-	quorate    bool
-	leading    bool
-	leader     string
-	conflict   string
-	statuses   []election.Status
-	distrust   []string // per peer: why it was untrusted
-	skewed     []bool   // per peer: its clock was warned about
-	degenerate bool
-	seen       bool
+	log         hclog.Logger
+	quorate     bool
+	leading     bool
+	leader      string
+	conflict    string
+	statuses    []election.Status
+	trustErrors []string // per peer: why it was untrusted
+	skewed      []bool   // per peer: its clock was warned about
+	degenerate  bool
 }
 
-// see logs the differences to the view before.
-func (w *watcher) see(v *election.View) {
-	w.seePeers(v)
-	w.seeConflicts(v)
+// logChanges logs the differences to the view before.
+func (w *watcher) logChanges(v *election.View) {
+	w.logPeers(v)
+	w.logConflicts(v)
 	if v.ElectLeader() {
-		w.seeElection(v)
+		w.logElection(v)
 	}
-	w.seen = true
 }
 
-func (w *watcher) seeElection(v *election.View) {
+func (w *watcher) logElection(v *election.View) {
 	if q := v.Quorate(); q != w.quorate {
 		w.quorate = q
 		if q {
@@ -88,7 +81,7 @@ func (w *watcher) seeElection(v *election.View) {
 	w.leader = leader
 }
 
-func (w *watcher) seeConflicts(v *election.View) {
+func (w *watcher) logConflicts(v *election.View) {
 	text := v.ConflictText()
 	switch {
 	case text == w.conflict:
@@ -100,10 +93,10 @@ func (w *watcher) seeConflicts(v *election.View) {
 	w.conflict = text
 }
 
-func (w *watcher) seePeers(v *election.View) {
+func (w *watcher) logPeers(v *election.View) {
 	peers := v.Peers()
 	if w.statuses == nil {
-		w.statuses, w.distrust = make([]election.Status, len(peers)), make([]string, len(peers))
+		w.statuses, w.trustErrors = make([]election.Status, len(peers)), make([]string, len(peers))
 		w.skewed = make([]bool, len(peers))
 		for i := range w.statuses {
 			w.statuses[i] = election.StatusUnknown
@@ -113,13 +106,13 @@ func (w *watcher) seePeers(v *election.View) {
 	for i := range peers {
 		p := &peers[i]
 		listed = listed || p.Status == election.StatusSelf
-		w.seeClock(i, p)
+		w.logClock(i, p)
 		was := w.statuses[i]
 		// A certificate may be replaced by one that is wrong in another way.
-		if p.Status == was && (p.Status != election.StatusUntrusted || p.LastError == w.distrust[i]) {
+		if p.Status == was && (p.Status != election.StatusUntrusted || p.LastError == w.trustErrors[i]) {
 			continue
 		}
-		w.statuses[i], w.distrust[i] = p.Status, p.LastError
+		w.statuses[i], w.trustErrors[i] = p.Status, p.LastError
 		args := []any{"peer", p.Host, "node", p.NodeName, "status", string(p.Status), "before", string(was)}
 		if p.LastError != "" {
 			args = append(args, "error", p.LastError)
@@ -140,9 +133,9 @@ func (w *watcher) seePeers(v *election.View) {
 	w.degenerate = degenerate
 }
 
-// seeClock logs when a peer's clock offset exceeds the limit and when it recovers. It logs nothing while
+// logClock logs when a peer's clock offset exceeds the limit and when it recovers. It logs nothing while
 // the offset cannot be measured.
-func (w *watcher) seeClock(i int, p *election.Peer) {
+func (w *watcher) logClock(i int, p *election.Peer) {
 	if p.Skew == nil || p.Skew.Excessive == w.skewed[i] {
 		return
 	}
@@ -155,7 +148,7 @@ func (w *watcher) seeClock(i int, p *election.Peer) {
 	}
 }
 
-// warnAboutSize warns once about a size that gains nothing.
+// warnAboutSize warns about an even cluster size.
 func (m *Manager) warnAboutSize() {
 	if n := len(m.cfg.Peers) + 1; m.cfg.ElectLeader && n > 2 && n%2 == 0 {
 		m.log.Warn("an even number of nodes tolerates no more failures than one node less", "size", n)
@@ -172,7 +165,7 @@ type memberWriter struct{ log hclog.Logger }
 
 func (w memberWriter) Write(b []byte) (int, error) {
 	if w.log.IsTrace() {
-		w.log.Trace(clean(strings.TrimSpace(string(b))))
+		w.log.Trace(sanitize(strings.TrimSpace(string(b))))
 	}
 	return len(b), nil
 }

@@ -104,7 +104,7 @@ func TestRestoredVoter(t *testing.T) {
 		{"due right after the first start", "second", made.Add(election.ClockSkew), election.RefusedTooOld},
 		{"due after what that start fences off", "second", made.Add(election.ClockSkew + time.Second), ""},
 	} {
-		b := restored.Judge(election.VoterContext{
+		b := restored.Evaluate(election.VoterContext{
 			Clock: election.Clock{Wall: now}, Size: 3, Bound: true, LeaderJob: func(string) bool { return true },
 		}, election.ClaimRequest{
 			InstanceID: c.instance, Size: 3, Firings: []election.Firing{{Job: "backup", At: c.at}},

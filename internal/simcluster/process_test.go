@@ -256,15 +256,15 @@ func (p *process) vote(r election.ClaimRequest, bound bool) []election.Answer {
 	c.LeaderJob = func(job string) bool { return p.set.leader[job] }
 	c.Running = p.d.IsRunning
 	c.Exchanged = p.member.exchangedWith()
-	b := p.votes.Judge(c, r)
-	p.votes.Record(b.Cast, c.Clock)
+	b := p.votes.Evaluate(c, r)
+	recorded := b.Cast
 	// The votes for one-shots hold for this process and are not kept.
 	kept := slices.DeleteFunc(slices.Clone(b.Cast), func(v election.Vote) bool { return v.Firing.Reboot() })
 	if p.m.durable && len(kept) > 0 {
 		if mutated("answer after the sync") {
 			p.later(time.Second, func() { p.m.write(kept) })
 		} else if !p.m.write(kept) {
-			p.votes.Withdraw(b.Cast)
+			recorded = nil
 			for i := range b.Answers {
 				if b.Answers[i].Granted() {
 					b.Answers[i] = election.Answer{Refusal: election.RefusedStorage}
@@ -272,6 +272,7 @@ func (p *process) vote(r election.ClaimRequest, bound bool) []election.Answer {
 			}
 		}
 	}
+	p.votes.Record(recorded, c.Clock)
 	p.w.ledger.voted(p, r, b)
 	if slices.ContainsFunc(b.Cast, func(v election.Vote) bool { return v.Firing.Reboot() }) {
 		p.member.publish()

@@ -1,0 +1,37 @@
+package election
+
+// BridgeCandidates lists nodes out of this node's reach that enough of its mutual
+// peers agree with; sorted.
+func (v *View) BridgeCandidates() []string { return v.bridges }
+
+// Eligible lists the peers that this node can confirm to be quorate themselves: what
+// it vouches for; sorted. Stopping peers are left out.
+func (v *View) Eligible() []string { return v.eligible }
+
+// UnconfirmedContenders lists nodes that a mutual peer vouches for and that this node
+// can't confirm; sorted.
+func (v *View) UnconfirmedContenders() []string { return v.unconfirmed }
+
+// AvailableContenders lists nodes out of this node's reach that a mutual peer agrees
+// with; sorted.
+func (v *View) AvailableContenders() []string { return v.availableContenders }
+
+// IsJobOwner reports whether this node owns job under spread.
+func (v *View) IsJobOwner(job string) bool {
+	if v.state.Lease != nil {
+		return v.IsLeader()
+	}
+	return v.isMe(v.JobOwner(job)) && !v.nameInConflict()
+}
+
+// IsAvailableOwner is IsAvailableLeader for one job under spread.
+func (v *View) IsAvailableOwner(job string) bool {
+	return v.isMe(v.AvailableOwner(job)) && v.settled && v.lowerTwinOf(job) == ""
+}
+
+// Ran reports whether the job's one-shot is known to have run, or to be granted to a process, under the
+// current job-set id.
+func (v *Votes) Ran(job string) bool {
+	_, ok := v.oneShots.current()[job]
+	return ok
+}
