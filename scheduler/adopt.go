@@ -20,7 +20,7 @@ func (d *Dispatcher) Adopt(runs []history.Run) {
 		if r.Process == nil {
 			continue
 		}
-		inst := d.outlived(r)
+		inst := d.adoptedInstance(r)
 		inst.entry.instances = append(inst.entry.instances, inst)
 		d.live.add(r.Job, 1)
 		d.hold()
@@ -31,18 +31,18 @@ func (d *Dispatcher) Adopt(runs []history.Run) {
 	}
 }
 
-// outlived makes an instance of a run. mu is held.
-func (d *Dispatcher) outlived(r history.Run) *instance {
+// adoptedInstance builds the instance for a run of an earlier agent. mu is held.
+func (d *Dispatcher) adoptedInstance(r history.Run) *instance {
 	e := d.entries[r.Job]
 	if e == nil { // the job was removed since
-		e = &entry{name: r.Job, subject: &Job{
+		e = &entry{name: r.Job, lastJob: &Job{
 			Name: r.Job, FailsWhen: FailsWhen{NonzeroReturn: true}, KillTimeout: 30 * time.Second, MaxLineLength: 1 << 20,
 		}}
 		d.entries[r.Job] = e
 	}
 	inst := &instance{
 		launch: launch{entry: e, trigger: Trigger(r.Trigger), attempt: r.Attempt, token: r.Token},
-		job:    e.subject, id: r.ID, started: r.StartedAt, ticket: d.slots.Occupy(r.Job, r.StartedAt, r.Uses),
+		job:    e.lastJob, id: r.ID, started: r.StartedAt, ticket: d.slots.Occupy(r.Job, r.StartedAt, r.Uses),
 		begun: make(chan struct{}), done: make(chan struct{}),
 	}
 	if !r.Firing.IsZero() {

@@ -160,15 +160,15 @@ func (d *Dispatcher) arbitrate(r history.Run) {
 	}
 	job := e.job
 	if !d.claimsRetries(job) {
-		d.noteHistory(job, d.endRound(e, &r))
+		d.logHistoryError(job, d.endRound(e, &r))
 		return
 	}
 	f := firing{entry: e, at: r.Firing, repeat: r.Repeat}
 	d.request([]election.Firing{f.claim()}, func(_ int, v election.Verdict) {
 		// An approval can wait for longer than voters remember. Then only the records show a decision.
-		free := v.Outcome == election.Denied && v.HolderID == "" || v.Outcome == election.Pending && d.holdsRoomless(job)
+		free := v.Outcome == election.Denied && v.HolderID == "" || v.Outcome == election.Pending && d.ignoresPending(job)
 		if (v.Outcome == election.Granted || free) && valid() {
-			d.noteHistory(job, d.endRound(d.entries[r.Job], &r))
+			d.logHistoryError(job, d.endRound(d.entries[r.Job], &r))
 		}
 	})
 }

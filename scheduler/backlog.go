@@ -52,12 +52,7 @@ func (b backlog) with(j *Job, first, last time.Time) backlog {
 			out = append(out, s)
 			continue
 		}
-		if s.First.Before(first) {
-			first = s.First
-		}
-		if s.Last.After(last) {
-			last = s.Last
-		}
+		first, last = earlier(first, s.First), later(last, s.Last)
 	}
 	return append(out, history.Span{First: first, Last: last})
 }
@@ -102,7 +97,6 @@ func (b backlog) has(at time.Time) bool {
 func (b backlog) first() time.Time { return b[0].First }
 func (b backlog) last() time.Time  { return b[len(b)-1].Last }
 
-// count returns how many firings there are.
 func (b backlog) count(j *Job) (n int64) {
 	for _, s := range b {
 		n += j.grid().Count(s.First.Add(-time.Second), s.Last, j.gridZone())

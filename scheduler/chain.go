@@ -100,7 +100,7 @@ func (s *survey) follow(run *history.Run) {
 	if e == nil || e.job == nil || e.chain == nil || run.Firing.IsZero() || d.table == nil {
 		return
 	}
-	d.poke()
+	d.wakeLoop()
 	at, began := run.Firing.UTC(), roundStart(e.job, run)
 	d.keepOutcome(e, run)
 	steps := e.next
@@ -157,9 +157,9 @@ func (e *entry) owesRound(at time.Time) bool { return e.owed != nil && e.owed.li
 // followed reports whether a step comes after the job.
 func (e *entry) followed() bool { return len(e.next) > 0 }
 
-// recallRounds finds the rounds that the previous agent started, but did not store as debts before it was
+// restoreRounds finds the rounds that the previous agent started, but did not store as debts before it was
 // killed. mu is held.
-func (d *Dispatcher) recallRounds() {
+func (d *Dispatcher) restoreRounds() {
 	s := d.survey()
 	for _, e := range d.jobs {
 		if e.chain == nil {

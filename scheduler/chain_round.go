@@ -17,10 +17,10 @@ type keptStep struct {
 
 // jobIn returns the definition of a job that applies to a round. mu is held.
 func (d *Dispatcher) jobIn(e *entry, at time.Time) *Job {
-	if job := d.rounds[firingKey{e.name, at.UnixNano()}].job; job != nil && job.step() == e.subject.step() {
+	if job := d.rounds[firingKey{e.name, at.UnixNano()}].job; job != nil && job.step() == e.lastJob.step() {
 		return job
 	}
-	return e.subject
+	return e.lastJob
 }
 
 // newestAttempt returns the newest attempt of a job in a round, nil if none is known. mu is held.
@@ -130,7 +130,7 @@ func (d *Dispatcher) Retired() []*Job {
 // to wait before the next call. mu is held.
 func (d *Dispatcher) sweepRounds() (again time.Duration) {
 	if len(d.rounds) == 0 {
-		return clockCheckTold
+		return clockCheckWatched
 	}
 	if wait := time.Second - time.Since(d.swept); wait > 0 {
 		return wait
@@ -152,5 +152,5 @@ func (d *Dispatcher) sweepRounds() (again time.Duration) {
 		})
 		d.linkChains()
 	}
-	return clockCheckTold
+	return clockCheckWatched
 }

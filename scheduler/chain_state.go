@@ -78,7 +78,7 @@ func (s *survey) step(name string, at time.Time) *Step {
 	}
 	e := s.entries[name]
 	if e == nil { // it was removed during the round
-		e = &entry{name: name, subject: &Job{Name: name}}
+		e = &entry{name: name, lastJob: &Job{Name: name}}
 	}
 	step := &Step{Job: s.jobIn(e, at), State: StepWaiting, ready: at}
 	s.steps[key] = step

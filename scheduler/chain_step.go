@@ -160,7 +160,7 @@ func (d *Dispatcher) reviewDenial(e *entry, now time.Time) (waits string) {
 // giveUp records that a step ends a round without a process. mu is held.
 func (d *Dispatcher) giveUp(e *entry, at, repeat time.Time, outcome history.Outcome, reason string) {
 	d.log.Warn("a step of a chain did not start", "job", e.name, "round", at.Format(time.RFC3339), "reason", reason)
-	d.noteHistory(e.job, d.endRound(e, &history.Run{Firing: at, Repeat: repeat, Trigger: string(TriggerAfter), Outcome: outcome, FailReason: reason}))
+	d.logHistoryError(e.job, d.endRound(e, &history.Run{Firing: at, Repeat: repeat, Trigger: string(TriggerAfter), Outcome: outcome, FailReason: reason}))
 }
 
 // endRound completes and writes the record of a step that has no process. It writes at once, because the
@@ -168,7 +168,7 @@ func (d *Dispatcher) giveUp(e *entry, at, repeat time.Time, outcome history.Outc
 func (d *Dispatcher) endRound(e *entry, r *history.Run) error {
 	now := d.now()
 	r.ID, r.Job, r.Attempt, r.Node, r.FinishedAt = cmp.Or(r.ID, newRunID(now)), e.name, 1, d.node(), now
-	r.Unreported = e.job.tells(r)
+	r.Unreported = e.job.notifies(r)
 	if err := d.cfg.History.AddRun(*r); err != nil {
 		return err
 	}

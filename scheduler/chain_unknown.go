@@ -30,7 +30,7 @@ func (d *Dispatcher) away(node string, since time.Time) bool {
 	case d.view.Lease() != nil:
 		return node != "" && d.cfg.Published != nil && !d.cfg.Published(node).After(since)
 	}
-	return len(d.indebted) > 0 && !d.informed || slices.ContainsFunc(d.view.Peers(), func(p election.Peer) bool {
+	return len(d.owing) > 0 && !d.informed || slices.ContainsFunc(d.view.Peers(), func(p election.Peer) bool {
 		return !p.Status.Fresh() && (node == "" || p.NodeName == "" || node == p.NodeName || node == p.InstanceID)
 	})
 }

@@ -22,13 +22,11 @@ const (
 	// preferWait is how long a PreferLeader job waits for a majority before it starts anyway.
 	preferWait = time.Second
 
-	// claimCall bounds one request. To ask again is harmless, and finds the
-	// coordinator that is in charge by then.
-	claimCall = 5 * time.Second
+	// claimTimeout limits one request. Repeating it is safe and uses the current coordinator.
+	claimTimeout = 5 * time.Second
 )
 
-// claim asks the cluster for firings that are this node's to run, in a goroutine of
-// their own: a peer that is slow to answer delays these and nothing else. mu is held.
+// claim claims firings in the background, so that a slow peer delays nothing else. mu is held.
 func (d *Dispatcher) claim(firings []*firing) {
 	for len(firings) > 0 {
 		n := min(len(firings), claimBatch)
@@ -37,7 +35,7 @@ func (d *Dispatcher) claim(firings []*firing) {
 		d.claims++
 		d.hold()
 		for _, f := range batch {
-			d.flights[f.key()]++
+			d.inFlight[f.key()]++
 		}
 		d.workers.Go(func() { d.settleClaims(batch) })
 	}
@@ -71,7 +69,7 @@ func (d *Dispatcher) settleClaims(batch []*firing) {
 	}
 	d.mu.Lock()
 	for _, f := range all {
-		d.flights.remove(f.key())
+		d.inFlight.remove(f.key())
 	}
 	d.claims--
 	d.release()
@@ -81,34 +79,21 @@ func (d *Dispatcher) settleClaims(batch []*firing) {
 // AwaitClaims waits until no claim is under way, or for ctx. It is called before the coordinator is
 // removed: firings granted by then still start here.
 func (d *Dispatcher) AwaitClaims(ctx context.Context) {
-	for {
-		d.mu.Lock()
-		claims, settled := d.claims, d.settled
-		d.mu.Unlock()
-		if claims == 0 {
-			return
-		}
-		select {
-		case <-ctx.Done():
-			return
-		case <-settled:
-		}
-	}
+	_ = d.awaitZero(ctx, &d.claims)
 }
 
-// pauseClaims waits before something is asked for again, and reports whether that was cut
-// short by a change. The pause is random in its upper half, so that owners that compete
-// for the same votes fall out of step; after a change there is still a short one, because
-// changes come in bursts, and because votes that were just given are such changes.
+// pauseClaims waits before a claim is repeated and reports whether a change ended the wait. Jitter
+// separates competing claimants. A short pause also follows a change, because changes come in bursts and
+// new votes cause them.
 func (d *Dispatcher) pauseClaims(pause time.Duration, changed <-chan struct{}) (cut bool) {
-	timer := time.NewTimer(d.spread(pause))
+	timer := time.NewTimer(d.jitter(pause))
 	defer timer.Stop()
 	select {
 	case <-timer.C:
 	case <-d.ctx.Done():
 	case <-changed:
 		cut = true
-		timer.Reset(d.spread(claimPauseMin))
+		timer.Reset(d.jitter(claimPauseMin))
 		select {
 		case <-timer.C:
 		case <-d.ctx.Done():
@@ -124,13 +109,13 @@ func earlier(a, b time.Time) time.Time {
 	return a
 }
 
-// spread returns a random part of a pause, half of it at least.
-func (d *Dispatcher) spread(pause time.Duration) time.Duration {
+// jitter returns a random duration between half of pause and pause.
+func (d *Dispatcher) jitter(pause time.Duration) time.Duration {
 	return pause/2 + time.Duration(d.cfg.Random()*float64(pause/2))
 }
 
-// claimable ends the firings of a batch whose time is over and splits the others into
-// those that may be asked for now, by whom and until when, and those that have to wait.
+// claimable ends the expired firings of a batch and splits the others into those to claim now and those
+// that wait. It also returns the coordinator and timeout to use.
 func (d *Dispatcher) claimable(batch []*firing) (ask, wait []*firing, c Coordinator, limit time.Duration, changed <-chan struct{}) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -145,7 +130,7 @@ func (d *Dispatcher) claimable(batch []*firing) (ask, wait []*firing, c Coordina
 		v := job.Decide(d.elect, d.view)
 		prefer := job.ClusterPolicy == election.PreferLeader
 		if prefer && !f.asked.IsZero() {
-			until = earlier(until, now.Add(d.patience(job, v)-time.Since(f.asked)))
+			until = earlier(until, now.Add(d.preferTimeout(job, v)-time.Since(f.asked)))
 		}
 		switch {
 		case d.phase > phaseRunning && d.succeeded():
@@ -159,7 +144,7 @@ func (d *Dispatcher) claimable(batch []*firing) (ask, wait []*firing, c Coordina
 		case prefer && !f.asked.IsZero() && d.cfg.History.Settled(job.Name, f.at):
 			d.decide(f, verdict{outcome: DecidedDenied, code: CodeDenied, reason: "another node has run this firing or recorded that it was missed"})
 		case prefer && v.Action == election.Run && (f.refused || !now.Before(until) || !d.mustClaim(job)):
-			d.fire(f, of(DecidedRun, v)) // rather twice than never
+			d.fire(f, verdictOf(DecidedRun, v)) // PreferLeader accepts a duplicate to avoid a miss
 		case now.After(deadline(job, f.at)):
 			d.lose(f, unsettled(f, job))
 		case f.refused, d.coordinator == nil, v.Action != election.Run && v.Code == election.CodeConflict:
@@ -178,9 +163,9 @@ func (d *Dispatcher) claimable(batch []*firing) (ask, wait []*firing, c Coordina
 	return ask, wait, d.coordinator, max(limit, time.Millisecond), d.changed
 }
 
-// patience returns how long a firing of a PreferLeader job waits for a grant before it starts without
+// preferTimeout returns how long a firing of a PreferLeader job waits for a grant before it starts without
 // one. mu is held.
-func (d *Dispatcher) patience(job *Job, v election.Decision) time.Duration {
+func (d *Dispatcher) preferTimeout(job *Job, v election.Decision) time.Duration {
 	window := max(job.StartingDeadline, onTime)
 	if v.Code == election.CodeNoHolder && d.view.Lease().Fresh {
 		return window - window/4 // the store answers, so a node will soon hold the lease
@@ -197,7 +182,7 @@ func (d *Dispatcher) askOnce(c Coordinator, ask []*firing, limit time.Duration) 
 			f.asked = time.Now()
 		}
 	}
-	ctx, cancel := context.WithTimeout(d.ctx, min(limit, claimCall))
+	ctx, cancel := context.WithTimeout(d.ctx, min(limit, claimTimeout))
 	defer cancel()
 	d.records.event(Event{Kind: ClaimsAsked, At: d.now(), Asked: len(ask)})
 	verdicts := c.Claim(ctx, request)
@@ -205,10 +190,7 @@ func (d *Dispatcher) askOnce(c Coordinator, ask []*firing, limit time.Duration) 
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for i, f := range ask {
-		var v election.Verdict
-		if i < len(verdicts) {
-			v = verdicts[i]
-		}
+		v := verdictAt(verdicts, i)
 		switch v.Outcome {
 		case election.Granted:
 			d.granted(f, v)
@@ -240,13 +222,21 @@ func (d *Dispatcher) askOnce(c Coordinator, ask []*firing, limit time.Duration) 
 	return pending
 }
 
-// granted starts a firing that is this process's for ever. mu is held.
+// verdictAt treats a missing verdict as pending.
+func verdictAt(verdicts []election.Verdict, i int) election.Verdict {
+	if i < len(verdicts) {
+		return verdicts[i]
+	}
+	return election.Verdict{}
+}
+
+// granted starts a firing that the cluster granted to this process. mu is held.
 func (d *Dispatcher) granted(f *firing, v election.Verdict) {
 	if job := f.entry.job; v.RunningOn != "" && job != nil && job.ConcurrencyPolicy != Allow && job.ClusterPolicy == election.Leader {
 		d.decide(f, runningElsewhere(v.RunningOn, job))
 		return
 	}
-	// Whether it is still in time is asked once more when it starts.
+	// admit checks the deadline again.
 	d.enqueue(&launch{entry: f.entry, firing: f, trigger: f.trigger, attempt: 1, token: v.Token, verdict: d.grantedHere()})
 }
 
@@ -282,9 +272,7 @@ func denied(v election.Verdict) verdict {
 
 // pending notes why a firing is not settled yet. mu is held.
 func (d *Dispatcher) pending(f *firing, code, reason string) {
-	if reason == "" {
-		reason = "no majority answered"
-	}
+	reason = cmp.Or(reason, "no majority answered")
 	if f.code == code && f.reason == reason {
 		return
 	}
@@ -319,19 +307,16 @@ func (d *Dispatcher) request(firings []election.Firing, answered func(i int, v e
 		c, first := d.coordinator, from
 		from += len(batch)
 		d.workers.Go(func() {
-			ctx, cancel := context.WithTimeout(d.ctx, claimCall)
+			ctx, cancel := context.WithTimeout(d.ctx, claimTimeout)
 			defer cancel()
 			verdicts := c.Claim(ctx, batch)
 			d.mu.Lock()
 			defer d.mu.Unlock()
 			for i := range batch {
-				var v election.Verdict
-				if i < len(verdicts) {
-					v = verdicts[i]
-				}
+				v := verdictAt(verdicts, i)
 				answered(first+i, v)
 			}
-			d.poke()
+			d.wakeLoop()
 		})
 	}
 }

@@ -12,11 +12,3 @@ func (w *ClockWatch) C() <-chan struct{} { return w.set }
 
 // Close ends the watch and waits for its goroutine.
 func (w *ClockWatch) Close() { w.stop() }
-
-// changed signals a clock change, unless a signal is already pending.
-func (w *ClockWatch) changed() {
-	select {
-	case w.set <- struct{}{}:
-	default:
-	}
-}

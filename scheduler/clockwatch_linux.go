@@ -44,7 +44,7 @@ func WatchClock() (*ClockWatch, error) {
 			if _, err := file.Read(expirations[:]); err != nil && !errors.Is(err, unix.ECANCELED) {
 				return // closed
 			}
-			w.changed()
+			signal(w.set)
 		}
 	}()
 	return w, nil

@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"cmp"
 	"slices"
 	"time"
 )
@@ -40,12 +41,7 @@ func (c *consumed) clockSet() { c.epoch++ }
 // has reports whether the job's firing at the instant is consumed.
 func (c *consumed) has(job string, at time.Time) bool {
 	ns := at.UnixNano()
-	for _, s := range c.spans[job] {
-		if s.from <= ns && ns <= s.to {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(c.spans[job], func(s span) bool { return s.from <= ns && ns <= s.to })
 }
 
 // add consumes the job's firing at the instant.
@@ -78,12 +74,7 @@ func (c *consumed) forget(present map[string]*entry) {
 			gone = append(gone, absent{name, spans[len(spans)-1].to})
 		}
 	}
-	slices.SortFunc(gone, func(a, b absent) int {
-		if a.to < b.to {
-			return -1
-		}
-		return 1
-	})
+	slices.SortFunc(gone, func(a, b absent) int { return cmp.Compare(a.to, b.to) })
 	for _, a := range gone[:max(0, len(gone)-absentKept)] {
 		delete(c.spans, a.name)
 	}

@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"slices"
 	"time"
 
 	"github.com/yacron2/yacron2/election"
@@ -26,7 +27,7 @@ const (
 	CodeUnsettled        = "unsettled"         // no verdict within the starting deadline
 	CodeLate             = "late"              // past the starting deadline
 	CodeUnclaimed        = "unclaimed"         // another node's to run, and no node claimed it
-	CodeUntold           = "untold"            // its holder ended without a word on whether it ran
+	CodeUntold           = "untold"            // its holder ended without recording whether it ran
 	CodeSuperseded       = "superseded"        // a newer firing of the job was due as well
 	CodeRunning          = "running"           // an instance runs, and the job forbids another
 	CodeRunningElsewhere = "running-elsewhere" // a run is still active on another node
@@ -62,8 +63,7 @@ type Decided struct {
 // decisionsKept bounds the rows kept per job.
 const decisionsKept = 16
 
-// decisionRing keeps the newest verdicts on a job's firings. Equal ones in a row take
-// one place.
+// decisionRing keeps a job's newest verdicts. Consecutive equal ones share a row.
 type decisionRing struct{ rows []Decided }
 
 func (r *decisionRing) add(v Decided) {
@@ -84,8 +84,7 @@ func (r *decisionRing) add(v Decided) {
 			return
 		}
 		if n == decisionsKept {
-			copy(r.rows, r.rows[1:])
-			r.rows = r.rows[:n-1]
+			r.rows = slices.Delete(r.rows, 0, 1)
 		}
 	}
 	r.rows = append(r.rows, v)
@@ -120,7 +119,8 @@ type firing struct {
 	count int64
 }
 
-// verdict is the dispatcher's decision on a firing.
+// verdict is the outcome that the dispatcher records for a firing. It derives from an election.Decision,
+// from the election.Verdict of a claim, or from a local cause such as a pause.
 type verdict struct {
 	outcome string
 	code    string
@@ -135,8 +135,7 @@ func (v verdict) settles() bool {
 		v.code == CodeRunningElsewhere || v.code == CodeReplaced || v.code == CodeCancelled || v.code == CodeLastFailed)
 }
 
-// of turns a decision of the election into a verdict.
-func of(outcome string, v election.Decision) verdict {
+func verdictOf(outcome string, v election.Decision) verdict {
 	return verdict{outcome: outcome, code: v.Code, reason: v.Reason, owner: v.Owner}
 }
 
@@ -153,18 +152,17 @@ func (d *Dispatcher) decide(f *firing, v verdict) {
 	switch {
 	case v.outcome == DecidedMissed:
 		m := d.missedOf(f, v, row.At)
-		m.Unreported = f.entry.subject.OnMiss != nil
+		m.Unreported = f.entry.lastJob.OnMiss != nil
 		f.entry.missed = m
 		d.log.Warn("firing missed", "job", m.Job, "firing", m.Firing.Format(time.RFC3339), "firings", max(1, m.Count), "reason", m.Reason)
-		d.records.missed(Event{Kind: FiringMissed, At: row.At, Job: f.entry.subject, Trigger: f.trigger, Firing: f.at, Missed: m})
-	case v.settles() && !f.at.IsZero() && d.needsClaim(f.entry.subject):
+		d.records.missed(Event{Kind: FiringMissed, At: row.At, Job: f.entry.lastJob, Trigger: f.trigger, Firing: f.at, Missed: m})
+	case v.settles() && !f.at.IsZero() && d.needsClaim(f.entry.lastJob):
 		d.opened.closed.add(f.key(), true, row.At)
 		d.cfg.History.Skip(f.entry.name, f.at)
 	}
 	if d.cfg.Events != nil {
-		told := row
 		d.records.event(Event{
-			Kind: FiringDecided, At: row.At, Job: f.entry.subject, Trigger: f.trigger, Firing: f.at, Decision: &told,
+			Kind: FiringDecided, At: row.At, Job: f.entry.lastJob, Trigger: f.trigger, Firing: f.at, Decision: new(row),
 		})
 	}
 }
@@ -173,7 +171,7 @@ func (d *Dispatcher) decide(f *firing, v verdict) {
 func (d *Dispatcher) missedOf(f *firing, v verdict, at time.Time) *history.Missed {
 	m := &history.Missed{
 		Job: f.entry.name, Firing: f.at, At: at, Code: v.code, Reason: v.reason, Node: d.node(),
-		Once: d.needsClaim(f.entry.subject), First: f.first, Count: f.count,
+		Once: d.needsClaim(f.entry.lastJob), First: f.first, Count: f.count,
 	}
 	if v.code == CodeUntold {
 		m.Holder = v.owner

@@ -159,7 +159,7 @@ type Dispatcher struct {
 	environ []string
 	name    atomic.Pointer[string] // of this node
 
-	wake    chan struct{} // to the loop: look again
+	wake    chan struct{} // wakes the loop
 	ctx     context.Context
 	cancel  context.CancelFunc
 	workers sync.WaitGroup // the loop, claims and launchers
@@ -171,7 +171,7 @@ type Dispatcher struct {
 	mu          sync.Mutex
 	phase       phase
 	planned     bool      // a plan was applied
-	booted      bool      // the @reboot jobs had their chance
+	booted      bool      // the @reboot jobs were launched or made pending
 	began       time.Time // what was due before is not in the timetable
 	elect       bool
 	backend     history.Backend
@@ -188,36 +188,35 @@ type Dispatcher struct {
 	rounds      map[firingKey]keptStep // of chains, while they are in progress
 	chains      chainCache
 	swept       time.Time         // see sweepRounds; monotonic
-	indebted    map[string]*entry // those that have firings to make up for
+	owing       map[string]*entry // those that have firings to make up for
 	reserved    map[reservationKey]reservation
 	reviewedAll time.Time // see unparked; monotonic
-	flights     flights
+	inFlight    inFlight
 	leap        struct{ from, to time.Time } // what the clock has jumped over
 
 	// What was due before this agent was started: see reviewDowntime.
-	before           history.Watch
-	madeUp, caughtUp bool      // for the jobs that only this node runs; for all
-	informed         bool      // this node has the records of all reachable nodes; kept up to date while firings are owed
-	quorate          time.Time // since when there is a majority; monotonic
-	retries          retryHeap
-	promised         map[string]history.Run // by job: failures whose next attempt is another node's, so far
-	reboots          map[string]*pendingReboot
-	ranAlone         []string        // gated @reboot jobs that ran here without an election
-	bootRan          map[string]bool // see SkipReboots
-	launcher         launcher
-	logs             finishedLogs
-	claims           int           // batches that are being claimed
-	busy             int           // claims, launches and instances that Drain waits for
-	changed          chan struct{} // closed and replaced when the view or the plan changed
-	settled          chan struct{} // closed and replaced when busy fell or an instance ended
+	before                  history.Watch
+	caughtUpLocal, caughtUp bool      // for the jobs that only this node runs; for all
+	informed                bool      // this node has the records of all reachable nodes; kept up to date while firings are owed
+	quorate                 time.Time // since when there is a majority; monotonic
+	retries                 retryHeap
+	promised                map[string]history.Run // by job: failures whose next attempt is another node's, so far
+	reboots                 map[string]*pendingReboot
+	ranAlone                []string        // gated @reboot jobs that ran here without an election
+	bootRan                 map[string]bool // see SkipReboots
+	launcher                launcher
+	logs                    finishedLogs
+	claims                  int           // batches that are being claimed
+	busy                    int           // claims, launches and instances that Drain waits for
+	changed                 chan struct{} // closed and replaced when the view or the plan changed
+	settled                 chan struct{} // closed and replaced when busy fell or an instance ended
 }
 
-// entry is all that is known under one job name. It outlives its job while instances
-// run.
+// entry is the state of one job name. It remains after the job is removed while instances run.
 type entry struct {
 	name      string
 	job       *Job      // nil while no such job is configured
-	subject   *Job      // the last known definition, for events; never nil
+	lastJob   *Job      // the last known definition, for events; never nil
 	newest    time.Time // the latest firing that came due
 	owed      *debt     // nil: nothing is owed
 	chain     *jobChain // nil: the job is not part of one
@@ -272,10 +271,10 @@ func NewDispatcher(cfg DispatcherConfig) (*Dispatcher, error) {
 		entries:  make(map[string]*entry),
 		consumed: newConsumed(),
 		opened:   newOpenFirings(),
-		indebted: make(map[string]*entry),
+		owing:    make(map[string]*entry),
 		reserved: make(map[reservationKey]reservation),
 		rounds:   make(map[firingKey]keptStep),
-		flights:  make(flights),
+		inFlight: make(inFlight),
 		promised: make(map[string]history.Run),
 		reboots:  make(map[string]*pendingReboot),
 		changed:  make(chan struct{}),
@@ -286,8 +285,8 @@ func NewDispatcher(cfg DispatcherConfig) (*Dispatcher, error) {
 	d.slots = d.newSlots()
 	d.logs.limit = logBytes
 	d.records = newRecorder(cfg.History, cfg.Events, d.log)
-	d.records.wrote = d.poke // a step may wait for the record
-	d.launcher = newLauncher(max(4, runtime.GOMAXPROCS(0)))
+	d.records.wrote = d.wakeLoop // a step may wait for the record
+	d.launcher.width = max(4, runtime.GOMAXPROCS(0))
 	return d, nil
 }
 
@@ -306,7 +305,7 @@ func (d *Dispatcher) Start(ctx context.Context) error {
 	if d.planned {
 		// Nothing that was due before the start is made up for.
 		d.table = NewTimetable(d.plannedJobs(), d.clock.wall)
-		d.recall()
+		d.restore()
 	}
 	d.records.start()
 	d.slots.Start(slices.ContainsFunc(d.plannedJobs(), (*Job).limited))
@@ -344,7 +343,7 @@ func (d *Dispatcher) Apply(plan Plan) {
 		}
 		d.reloadOpen(e, job)
 		d.reloadOwed(e, job)
-		e.job, e.subject = job, job
+		e.job, e.lastJob = job, job
 	}
 	for name, e := range before {
 		d.abandonRetry(e, abandonedRemoved)
@@ -367,9 +366,9 @@ func (d *Dispatcher) Apply(plan Plan) {
 		d.table.Replace(plan.Jobs, now)
 	} else if d.phase == phaseRunning {
 		d.table = NewTimetable(plan.Jobs, now)
-		d.recall()
+		d.restore()
 	}
-	d.remember()
+	d.saveJobs()
 	d.announceChange()
 }
 
@@ -391,19 +390,21 @@ func (d *Dispatcher) SetCoordinator(c Coordinator) {
 	d.announceChange()
 }
 
-// announceChange makes the loop and all waiting claims look again. mu is held.
+// announceChange wakes the loop and all waiting claims. mu is held.
 func (d *Dispatcher) announceChange() {
 	d.recheck = true
 	close(d.changed)
 	d.changed = make(chan struct{})
-	d.poke()
+	d.wakeLoop()
 }
 
-// poke makes the loop look again.
-func (d *Dispatcher) poke() {
+func (d *Dispatcher) wakeLoop() { signal(d.wake) }
+
+// signal sends on c unless a signal is already pending.
+func signal(c chan<- struct{}) {
 	select {
-	case d.wake <- struct{}{}:
-	default: // it will look anyway
+	case c <- struct{}{}:
+	default:
 	}
 }
 

@@ -110,7 +110,7 @@ func (a *benchAgent) minute(n int) []time.Duration {
 	a.watch.mu.Unlock()
 	begin := time.Now()
 	a.clock.Add(int64(time.Minute))
-	a.poke()
+	a.wakeLoop()
 	for {
 		a.mu.Lock()
 		settled := a.settled

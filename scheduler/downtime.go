@@ -14,13 +14,13 @@ import (
 // on firings that were due while it was down.
 const othersWait = 3 * time.Second
 
-// openTold bounds Seen.Open. Later firings reach a new node with the next reminder.
-const openTold = 1000
+// maxSeenOpen bounds Seen.Open. Later firings reach a new node with the next reminder.
+const maxSeenOpen = 1000
 
-// flights counts the claims and launches of each firing that are in progress.
-type flights map[firingKey]int
+// inFlight counts the claims and launches of each firing that are in progress.
+type inFlight map[firingKey]int
 
-func (s flights) remove(key firingKey) {
+func (s inFlight) remove(key firingKey) {
 	if s[key]--; s[key] <= 0 {
 		delete(s, key)
 	}
@@ -46,7 +46,7 @@ func (d *Dispatcher) Watched() time.Time {
 	if next := d.table.Next(); !next.IsZero() && !next.After(until) {
 		until = next.Add(-1)
 	}
-	for key := range d.flights {
+	for key := range d.inFlight {
 		until = earlier(until, time.Unix(0, key.at-1).UTC())
 	}
 	for _, x := range d.opened.list {
@@ -66,18 +66,18 @@ func (d *Dispatcher) Seen() *history.Seen {
 	seen.Since = d.began
 	if d.view != nil && d.view.Lease() == nil { // a store has little room, and its pages are not current
 		seen.Open = make(map[string][]time.Time)
-		keys := slices.Collect(maps.Keys(d.flights))
+		keys := slices.Collect(maps.Keys(d.inFlight))
 		for key, x := range d.opened.list {
 			if x.count == 0 && !x.silent {
 				keys = append(keys, key)
 			}
 		}
 		slices.SortFunc(keys, func(a, b firingKey) int { return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.job, b.job)) })
-		for _, key := range keys[:min(len(keys), openTold)] {
+		for _, key := range keys[:min(len(keys), maxSeenOpen)] {
 			seen.Open[key.job] = append(seen.Open[key.job], time.Unix(0, key.at).UTC())
 		}
 	}
-	for _, e := range d.indebted {
+	for _, e := range d.owing {
 		if d.needsClaim(e.job) {
 			seen.Owed = append(seen.Owed, history.Owed{Job: e.name, Schedule: e.job.ScheduleSum(), Spans: e.owed.list})
 		}
@@ -85,10 +85,10 @@ func (d *Dispatcher) Seen() *history.Seen {
 	return seen
 }
 
-// remember lets the history know which jobs this agent has. mu is held.
-func (d *Dispatcher) remember() {
+// saveJobs stores the identities of the scheduled jobs, for catch-up after a restart. mu is held.
+func (d *Dispatcher) saveJobs() {
 	if !d.caughtUp {
-		return // or the jobs of the agent before are forgotten
+		return // catch-up still needs the previous agent's jobs
 	}
 	sums := make([]uint64, 0, len(d.jobs))
 	for _, e := range d.jobs {
@@ -100,25 +100,25 @@ func (d *Dispatcher) remember() {
 	d.cfg.History.SetWatched(history.Watch{Jobs: sums, Backend: d.backend})
 }
 
-// recall restores the owed firings left by the previous agent. mu is held.
-func (d *Dispatcher) recall() {
+// restore restores the owed firings left by the previous agent. mu is held.
+func (d *Dispatcher) restore() {
 	d.before = d.cfg.History.Watched()
 	d.backend.Since = d.before.Backend.Since
 	if name := d.before.Backend.Name; name != "" && name != d.backend.Name {
 		d.backend.Since = d.began
 	}
-	d.recallRetries()
+	d.restoreRetries()
 	for _, o := range d.cfg.History.Owed() {
-		e := d.debtor(o)
+		e := d.owingEntry(o)
 		if e == nil {
 			d.log.Warn("the job was changed while firings of it were still to run: they are dropped", "job", o.Job)
 			d.cfg.History.SetOwed(history.Owed{Job: o.Job})
 			continue
 		}
 		e.owed = &debt{list: o.Spans, from: d.now().Add(spreadOver(e.job.CatchupJitter, e.name))}
-		d.indebted[e.name] = e
+		d.owing[e.name] = e
 	}
-	d.recallRounds()
+	d.restoreRounds()
 }
 
 // reviewDowntime catches up on firings that were due while no agent was running: first for local jobs,
@@ -126,17 +126,17 @@ func (d *Dispatcher) recall() {
 // returns the delay until the next call. mu is held.
 func (d *Dispatcher) reviewDowntime(others history.Seen, complete bool) (again time.Duration) {
 	if d.caughtUp {
-		return clockCheckTold
+		return clockCheckWatched
 	}
-	if !d.madeUp {
-		d.madeUp = true
-		d.makeUp(false, d.before.Until, d.began)
+	if !d.caughtUpLocal {
+		d.caughtUpLocal = true
+		d.catchUp(false, d.before.Until, d.began)
 	}
 	until := d.before.Until
 	if d.elect {
 		if d.view == nil || !d.view.Quorate() || !d.view.Settled() {
 			d.quorate = time.Time{}
-			return clockCheckTold // the view changes first
+			return clockCheckWatched // the view changes first
 		}
 		if d.quorate.IsZero() {
 			d.quorate = time.Now()
@@ -146,12 +146,12 @@ func (d *Dispatcher) reviewDowntime(others history.Seen, complete bool) (again t
 		}
 		if !until.IsZero() && others.Until.After(until) {
 			until = others.Until
-			for _, e := range d.indebted {
+			for _, e := range d.owing {
 				e.owed.stale = d.needsClaim(e.job)
 			}
 		}
 		for _, o := range others.Owed {
-			d.adopt(o)
+			d.adoptOwed(o)
 		}
 		for job, firings := range others.Open {
 			for _, at := range firings {
@@ -164,16 +164,16 @@ func (d *Dispatcher) reviewDowntime(others history.Seen, complete bool) (again t
 		if !others.Since.IsZero() {
 			to = earlier(to, others.Since)
 		}
-		d.makeUp(true, until, to)
+		d.catchUp(true, until, to)
 	}
 	d.caughtUp = true
-	d.remember()
+	d.saveJobs()
 	return 0
 }
 
-// debtor returns the entry of the job that owes o; nil if the job was changed since, and owes it no more.
+// owingEntry returns the entry of the job that owes o; nil if the job was changed since, and owes it no more.
 // mu is held.
-func (d *Dispatcher) debtor(o history.Owed) *entry {
+func (d *Dispatcher) owingEntry(o history.Owed) *entry {
 	e := d.entries[o.Job]
 	if e == nil || e.job == nil || !e.job.Enabled || !e.job.makesUp() && !e.job.limited() || e.job.ScheduleSum() != o.Schedule {
 		return nil
@@ -181,9 +181,9 @@ func (d *Dispatcher) debtor(o history.Owed) *entry {
 	return e
 }
 
-// adopt copies another node's owed firings from before this agent started. mu is held.
-func (d *Dispatcher) adopt(o history.Owed) {
-	e := d.debtor(o)
+// adoptOwed copies another node's owed firings from before this agent started. mu is held.
+func (d *Dispatcher) adoptOwed(o history.Owed) {
+	e := d.owingEntry(o)
 	if e == nil {
 		return
 	}
@@ -192,9 +192,9 @@ func (d *Dispatcher) adopt(o history.Owed) {
 	}
 }
 
-// makeUp handles the firings between from and to, when no agent was running. shared selects either the
+// catchUp handles the firings between from and to, when no agent was running. shared selects either the
 // jobs that run on one node of the cluster or all other jobs. mu is held.
-func (d *Dispatcher) makeUp(shared bool, from, to time.Time) {
+func (d *Dispatcher) catchUp(shared bool, from, to time.Time) {
 	if from.IsZero() {
 		return
 	}
@@ -205,7 +205,7 @@ func (d *Dispatcher) makeUp(shared bool, from, to time.Time) {
 		}
 		since := from
 		if last := d.newestFiring(e); !shared && last.After(since) {
-			since = last // the agent was killed before it could write down how far it was
+			since = last // the agent was killed before it stored its progress
 		}
 		first, last := job.following(since), job.Schedule.Prev(to, job.Location)
 		if first.IsZero() || last.Before(first) {
@@ -248,9 +248,9 @@ func (d *Dispatcher) newestFiring(e *entry) (at time.Time) {
 	return at
 }
 
-// learntDowntime ends the wait for firings that another node has recorded as missed, several in one
+// onRemoteDowntime ends the wait for firings that another node has recorded as missed, several in one
 // record. mu is held.
-func (d *Dispatcher) learntDowntime(m *history.Missed) {
+func (d *Dispatcher) onRemoteDowntime(m *history.Missed) {
 	for key, x := range d.opened.list {
 		switch {
 		case key.job != m.Job || x.at.Before(m.First) || !x.first.IsZero() && x.first.After(m.Firing):

@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"cmp"
 	"crypto/rand"
 	"encoding/hex"
 	"os"
@@ -38,13 +39,7 @@ func inheritedEnvironment(environ []string) []string {
 			env.set("HOSTNAME", host)
 		}
 	}
-	kept := make([]string, 0, len(env.pairs))
-	for _, pair := range env.pairs {
-		if pair != "" {
-			kept = append(kept, pair)
-		}
-	}
-	return kept
+	return slices.DeleteFunc(env.pairs, func(pair string) bool { return pair == "" })
 }
 
 // environment collects variables, of which a later one wins.
@@ -101,10 +96,7 @@ func (d *Dispatcher) environmentOf(inst *instance) []string {
 		env.index[name] = len(env.pairs)
 		env.pairs = append(env.pairs, pair)
 	}
-	for _, v := range slices.Concat(changed, inst.set) {
-		env.set(v.Key, v.Value)
-	}
-	for _, v := range own {
+	for _, v := range slices.Concat(changed, inst.set, own) {
 		env.set(v.Key, v.Value)
 	}
 	return env.pairs
@@ -178,11 +170,7 @@ func argv(job *Job) []string {
 	case job.Shell != "":
 		return []string{job.Shell, "-c", job.Command.Line}
 	case runtime.GOOS == "windows":
-		shell := os.Getenv("ComSpec")
-		if shell == "" {
-			shell = "cmd.exe"
-		}
-		return []string{shell, "/c", job.Command.Line}
+		return []string{cmp.Or(os.Getenv("ComSpec"), "cmd.exe"), "/c", job.Command.Line}
 	}
 	return []string{"/bin/sh", "-c", job.Command.Line}
 }

@@ -7,8 +7,8 @@ import (
 	"strconv"
 )
 
-// serviceNames are the variables by which systemd talks to the agent. A job that had them
-// could report for the agent, or take over its sockets.
+// serviceNames are systemd's variables for the agent. With them a job could send notifications as the
+// agent or take over its sockets.
 var serviceNames = []string{"NOTIFY_SOCKET", "WATCHDOG_PID", "WATCHDOG_USEC", "LISTEN_PID", "LISTEN_FDS", "LISTEN_FDNAMES", "LISTEN_PIDFDID"}
 
 // completeAccount sets HOME, LOGNAME and SHELL where the agent was started without them,

@@ -7,13 +7,13 @@ import (
 	"github.com/yacron2/yacron2/scheduler/run"
 )
 
-// EventKind says what happened.
+// EventKind is the type of an Event.
 type EventKind string
 
 // The kinds of events.
 const (
 	RunStarted    EventKind = "run-started"    // a process runs
-	StartFailed   EventKind = "start-failed"   // no process came to be; RunFinished follows
+	StartFailed   EventKind = "start-failed"   // no process was created; RunFinished follows
 	RunFinished   EventKind = "run-finished"   // Run, Result, Permanent and RetryAt are set
 	RunReplaced   EventKind = "run-replaced"   // a newer run took its place; there is no record of it
 	RunAbandoned  EventKind = "run-abandoned"  // a retry was given up; Run is set
@@ -25,7 +25,7 @@ const (
 	ClockStepped  EventKind = "clock-stepped"  // the wall clock was set by Step
 )
 
-// Event is one thing that happened. What it points to must not be changed.
+// Event is a notification from the Dispatcher. The values that it points to must not be changed.
 type Event struct {
 	Kind EventKind
 	At   time.Time

@@ -26,12 +26,12 @@ func (d *Dispatcher) finish(inst *instance) {
 	}
 	switch {
 	case record != nil:
-		record.Unreported = inst.job.tells(record)
+		record.Unreported = inst.job.notifies(record)
 		// Written while the job still counts as running, so that the record exists once
 		// the job is seen to have ended.
-		d.noteHistory(inst.job, d.cfg.History.AddRun(*record))
+		d.logHistoryError(inst.job, d.cfg.History.AddRun(*record))
 	case inst.process != nil:
-		d.noteHistory(inst.job, d.cfg.History.DropStarted(inst.id))
+		d.logHistoryError(inst.job, d.cfg.History.DropStarted(inst.id))
 	}
 
 	var environ []string
@@ -77,7 +77,7 @@ func (d *Dispatcher) finish(inst *instance) {
 	}
 	if len(e.instances) == 0 {
 		if e.owed != nil || e.chain != nil {
-			d.poke() // the next one may start
+			d.wakeLoop() // the next one may start
 		}
 		if r := e.retry; r != nil && r.waiting {
 			d.arm(r, 0)
@@ -144,8 +144,7 @@ func (d *Dispatcher) outcome(inst *instance, ending ending, result run.Result) *
 	return record
 }
 
-// causeOf says what the exit code stands for if the process did not choose it itself,
-// else "".
+// causeOf explains a failed start, timeout, OOM kill or signal; "" for a normal exit.
 func causeOf(job *Job, result run.Result) string {
 	switch {
 	case result.StartError != "":
@@ -160,8 +159,7 @@ func causeOf(job *Job, result run.Result) string {
 	return ""
 }
 
-// noteHistory logs that the history did not take a record.
-func (d *Dispatcher) noteHistory(job *Job, err error) {
+func (d *Dispatcher) logHistoryError(job *Job, err error) {
 	if err != nil {
 		d.log.Error("history not written", "job", job.Name, "error", err)
 	}

@@ -160,8 +160,8 @@ func (j *Job) TimesSum() uint64 {
 	return first.ScheduleSum()
 }
 
-// tells reports whether the job has a notification configured for the outcome of r.
-func (j *Job) tells(r *history.Run) bool {
+// notifies reports whether the job has a notification configured for the outcome of r.
+func (j *Job) notifies(r *history.Run) bool {
 	switch r.Outcome {
 	case history.Success:
 		return j.OnSuccess != nil || j.Healthchecks != nil

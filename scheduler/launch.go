@@ -11,7 +11,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler/slots"
 )
 
-// launch is one attempt to start a job, on its way to become an instance.
+// launch is a request to start a job. If admitted, it becomes an instance.
 type launch struct {
 	entry   *entry
 	firing  *firing // nil for manual starts
@@ -36,7 +36,7 @@ func (l *launch) at() time.Time {
 	return time.Time{}
 }
 
-// instance is one run of a job from the moment in which it is bound to start.
+// instance is one run of a job, from admission until its end is recorded.
 type instance struct {
 	launch
 	job     *Job // as it was started
@@ -64,8 +64,8 @@ const (
 func (d *Dispatcher) enqueue(l *launch) {
 	d.hold()
 	l.kept = false
-	if l.flies() {
-		d.flights[l.firing.key()]++ // until landed
+	if l.tracksFiring() {
+		d.inFlight[l.firing.key()]++ // until launchDone
 	}
 	if d.launcher.add(l) {
 		d.workers.Go(d.launchQueued)
@@ -86,19 +86,19 @@ func (d *Dispatcher) launchQueued() {
 			d.unreserve(l).Release()
 		}
 		if inst == nil && !l.kept {
-			d.landed(l, false)
+			d.launchDone(l, false)
 		}
 		d.release()
 		d.mu.Unlock()
 		if inst != nil {
-			d.carry(inst, old)
+			d.startAdmitted(inst, old)
 		}
 	}
 }
 
-// carry starts an admitted instance, after the old ones that it replaces have ended, and once it
+// startAdmitted starts an admitted instance, after the old ones that it replaces have ended, and once it
 // has its slots.
-func (d *Dispatcher) carry(inst *instance, old []*instance) {
+func (d *Dispatcher) startAdmitted(inst *instance, old []*instance) {
 	if len(old) == 0 && inst.ticket.Granted() {
 		d.start(inst)
 		go d.await(inst) // counted in d.runs by admit
@@ -120,15 +120,15 @@ func (d *Dispatcher) admit(l *launch) (inst *instance, replaced []*instance) {
 	job := e.job
 	switch {
 	case job == nil || !job.Enabled:
-		d.turnDown(l, verdict{outcome: DecidedSkipped, code: CodeRemoved, reason: "the job was removed or disabled meanwhile"})
+		d.reject(l, verdict{outcome: DecidedSkipped, code: CodeRemoved, reason: "the job was removed or disabled meanwhile"})
 		return nil, nil
 	case job.Excluded: // by a reload, after the launch was decided
 		d.abandonRetry(e, abandonedMoved)
-		v := of(DecidedMissed, job.Nodes.Excluded())
+		v := verdictOf(DecidedMissed, job.Nodes.Excluded())
 		if l.trigger == TriggerRetry || l.trigger == TriggerReboot {
 			v.outcome = DecidedSkipped
 		}
-		d.turnDown(l, v)
+		d.reject(l, v)
 		return nil, nil
 	case d.phase == phaseStopped && l.firing != nil && l.firing.owed && d.cfg.Durable && !d.needsClaim(job):
 		l.kept = true // for the next agent
@@ -141,12 +141,12 @@ func (d *Dispatcher) admit(l *launch) (inst *instance, replaced []*instance) {
 		case TriggerReboot:
 			v.outcome = DecidedRetired // it has no instant that could be missed
 		}
-		d.turnDown(l, v)
+		d.reject(l, v)
 		return nil, nil
 	}
 	if (l.trigger == TriggerSchedule || l.trigger == TriggerLate) && !l.firing.owed {
 		if now := d.now(); now.After(deadline(job, l.firing.at)) && !job.makesUp() {
-			d.turnDown(l, tooLate(job, l.firing.at, now))
+			d.reject(l, tooLate(job, l.firing.at, now))
 			return nil, nil
 		}
 	}
@@ -157,10 +157,10 @@ func (d *Dispatcher) admit(l *launch) (inst *instance, replaced []*instance) {
 		}
 	}
 	if l.firing != nil && l.firing.owed && l.firing.repeat.IsZero() && d.ran(e, l.at()) {
-		d.turnDown(l, verdict{outcome: DecidedSkipped, code: CodeManual, reason: "it was started by hand meanwhile"})
+		d.reject(l, verdict{outcome: DecidedSkipped, code: CodeManual, reason: "it was started by hand meanwhile"})
 		return nil, nil
 	}
-	if len(e.instances) > 0 && l.firing != nil && l.firing.owed && job.inTurn() && e.owed != nil {
+	if len(e.instances) > 0 && l.firing != nil && l.firing.owed && job.sequential() && e.owed != nil {
 		e.owed.granted, e.owed.busy, l.kept = l, false, true
 		return nil, nil
 	}
@@ -173,7 +173,7 @@ func (d *Dispatcher) admit(l *launch) (inst *instance, replaced []*instance) {
 				d.retryWaits(l.retry)
 				v.outcome = DecidedDeferred
 			}
-			d.turnDown(l, v)
+			d.reject(l, v)
 			return nil, nil
 		case Replace:
 			replaced = append(replaced, e.instances...)
@@ -200,8 +200,8 @@ func (d *Dispatcher) admit(l *launch) (inst *instance, replaced []*instance) {
 	return inst, replaced
 }
 
-// turnDown records that a firing does not start after all. mu is held.
-func (d *Dispatcher) turnDown(l *launch, v verdict) {
+// reject records why a launch does not start. mu is held.
+func (d *Dispatcher) reject(l *launch, v verdict) {
 	if l.firing != nil {
 		d.decide(l.firing, v)
 	}
@@ -235,7 +235,7 @@ func (d *Dispatcher) start(inst *instance) {
 	defer close(inst.begun)
 	defer func() {
 		d.mu.Lock()
-		d.landed(&inst.launch, true)
+		d.launchDone(&inst.launch, true)
 		d.mu.Unlock()
 	}()
 	d.mu.Lock()
@@ -260,7 +260,7 @@ func (d *Dispatcher) start(inst *instance) {
 	ended = inst.ending != endsItself
 	d.mu.Unlock()
 	if e.Kind == RunStarted {
-		d.noteHistory(inst.job, d.cfg.History.AddStarted(history.Run{
+		d.logHistoryError(inst.job, d.cfg.History.AddStarted(history.Run{
 			ID: inst.id, Job: inst.job.Name, Firing: inst.at(), Trigger: string(inst.trigger),
 			Attempt: inst.attempt, Repeat: inst.repeat(), Node: d.node(), StartedAt: inst.started,
 			By: inst.by, Process: processIdentity(process), Token: inst.token, Uses: inst.job.Uses,
@@ -291,8 +291,8 @@ func (inst *instance) event(kind EventKind, at time.Time) Event {
 	}
 }
 
-// liveCounts knows which jobs have instances. It has a lock of its own, under which
-// nothing else happens, because coordinators ask while they answer their peers.
+// liveCounts counts instances per job. It has its own lock, because coordinators read it while they answer
+// peers.
 type liveCounts struct {
 	mu      sync.RWMutex
 	running map[string]int

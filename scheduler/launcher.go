@@ -1,18 +1,13 @@
 package scheduler
 
-// launcher is the queue of launches and the workers that empty it, at most width of them.
-// They come when there is something to do and go when there is nothing. The Dispatcher's
-// mu guards it, so that launches are admitted in the order in which they were queued,
-// however many workers start processes meanwhile: of two firings of a job that must not
-// overlap it is always the older one that starts.
+// launcher is a queue of launches with up to width workers, started on demand. Dispatcher.mu guards it, so
+// launches are admitted in queue order: of two firings that must not overlap, the older one starts.
 type launcher struct {
 	width   int
 	queue   []*launch
 	head    int // index of the next one in queue
 	workers int
 }
-
-func newLauncher(width int) launcher { return launcher{width: width} }
 
 // add queues l and returns whether one more worker must be started.
 func (q *launcher) add(l *launch) (more bool) {

@@ -13,7 +13,7 @@ func (d *Dispatcher) Learnt(news []history.Entry) {
 	now, chains := d.now(), d.survey()
 	for i := range news {
 		if r := news[i].Run; r != nil && !news[i].Dropped {
-			d.learntRun(r)
+			d.onRemoteRun(r)
 			if e := d.entries[r.Job]; e != nil && e.job != nil && d.needsClaim(e.job) {
 				chains.follow(r)
 			}
@@ -23,7 +23,7 @@ func (d *Dispatcher) Learnt(news []history.Entry) {
 		}
 		job, at := news[i].Firing()
 		if e := d.entries[job]; e != nil && (e.owed != nil || e.chain != nil) {
-			d.poke() // an owed firing may wait for this record
+			d.wakeLoop() // an owed firing may wait for this record
 		}
 		switch {
 		case at.IsZero():
@@ -33,7 +33,7 @@ func (d *Dispatcher) Learnt(news []history.Entry) {
 			continue
 		}
 		if m := news[i].Missed; m != nil && m.Count > 0 {
-			d.learntDowntime(m)
+			d.onRemoteDowntime(m)
 		}
 		d.learntOwed(&news[i], at)
 		key := firingKey{job, at.UnixNano()}
@@ -98,7 +98,7 @@ func (d *Dispatcher) reminded(job string, at time.Time) {
 // learntOwed removes the owed firings that another node has settled. mu is held.
 func (d *Dispatcher) learntOwed(n *history.Entry, at time.Time) {
 	job, _ := n.Firing()
-	e := d.indebted[job]
+	e := d.owing[job]
 	if e == nil || len(e.owed.list) == 0 || !d.needsClaim(e.job) {
 		return
 	}

@@ -17,7 +17,7 @@ func (d *Dispatcher) quiesce() {
 	}
 	d.phase = phaseQuiet
 	for _, e := range d.jobs {
-		if r := e.retry; r != nil && r.promised != nil && d.outlasts(e.job) {
+		if r := e.retry; r != nil && r.promised != nil && d.retrySurvivesStop(e.job) {
 			d.cancelRetry(e) // the next owner finds the pending retry in the failure record
 			continue
 		}
@@ -34,12 +34,16 @@ func (d *Dispatcher) quiesce() {
 }
 
 // Drain waits until nothing runs, starts or waits for a claim any more, or for ctx.
-func (d *Dispatcher) Drain(ctx context.Context) error {
+func (d *Dispatcher) Drain(ctx context.Context) error { return d.awaitZero(ctx, &d.busy) }
+
+// awaitZero waits until a counter is 0, or for ctx. The counter is guarded by mu, and release must
+// follow each decrement.
+func (d *Dispatcher) awaitZero(ctx context.Context, counter *int) error {
 	for {
 		d.mu.Lock()
-		busy, settled := d.busy, d.settled
+		n, settled := *counter, d.settled
 		d.mu.Unlock()
-		if busy == 0 {
+		if n == 0 {
 			return nil
 		}
 		select {

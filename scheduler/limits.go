@@ -20,8 +20,8 @@ type Limit = slots.Limit
 // waitsForSlot is the reason for a wait if no limit is known to be used up.
 const waitsForSlot = "waiting for a slot behind runs that were due earlier"
 
-// slotPatience is how long a manual start waits for its slots before it returns a *WaitingError.
-const slotPatience = time.Second
+// manualSlotWait is how long a manual start waits for its slots before it returns a *WaitingError.
+const manualSlotWait = time.Second
 
 // WaitingError says that a manual start waits for a shared limit. The job starts when it has a slot.
 type WaitingError struct{ Reason string }
@@ -30,9 +30,9 @@ func (e *WaitingError) Error() string { return e.Reason }
 
 func (j *Job) limited() bool { return len(j.Uses) > 0 }
 
-// inTurn reports whether an owed firing of the job waits for the end of the one before and of its
+// sequential reports whether an owed firing of the job waits for the end of the one before and of its
 // retries. Firings that are owed only because of a limit follow concurrencyPolicy instead.
-func (j *Job) inTurn() bool { return j.makesUp() || !j.limited() }
+func (j *Job) sequential() bool { return j.makesUp() || !j.limited() }
 
 // reservation is the ticket of the next owed firing of a job, or of its retry, until that starts.
 type reservation struct {
@@ -45,10 +45,9 @@ type reservationKey struct {
 	retry bool
 }
 
-// newSlots returns the slot table of the dispatcher.
 func (d *Dispatcher) newSlots() *slots.Table {
 	return slots.New(slots.Config{
-		Node: d.node, Ask: d.cfg.AskSlots, Store: d.cfg.Slots, Changed: d.poke,
+		Node: d.node, Ask: d.cfg.AskSlots, Store: d.cfg.Slots, Changed: d.wakeLoop,
 		Cluster: func() (bool, *election.View) {
 			// This also waits for the end of a pass, whose requests are then served in their order.
 			d.mu.Lock()
@@ -77,7 +76,7 @@ func (d *Dispatcher) queue(f *firing, v election.Decision, now time.Time) {
 		return
 	}
 	if !mine {
-		d.decide(f, of(DecidedSkipped, v))
+		d.decide(f, verdictOf(DecidedSkipped, v))
 		d.cfg.History.Remind(e.name, f.at) // the owner may have started after it was due
 	}
 	first := e.owed == nil
@@ -94,12 +93,12 @@ func (d *Dispatcher) queues(f *firing, v election.Decision, now time.Time) bool 
 	return job.limited() && job.Enabled && v.Code != election.CodeNoNode && (d.needsClaim(job) || !now.After(deadline(job, f.at)))
 }
 
-// thinQueue applies concurrencyPolicy to the waiting firings of a job that this node owns. Under
+// applyQueuePolicy applies concurrencyPolicy to the waiting firings of a job that this node owns. Under
 // Forbid only the oldest waits, and none while the job runs. Under Replace only the newest waits,
 // and it ends the runs before it, whose slots it may need. mu is held.
-func (d *Dispatcher) thinQueue(e *entry) {
+func (d *Dispatcher) applyQueuePolicy(e *entry) {
 	job, o := e.job, e.owed
-	if job.inTurn() || job.ConcurrencyPolicy == Allow || o.busy || len(o.list) == 0 || !d.caughtUp ||
+	if job.sequential() || job.ConcurrencyPolicy == Allow || o.busy || len(o.list) == 0 || !d.caughtUp ||
 		job.Decide(d.elect, d.view).Action != election.Run {
 		return
 	}
@@ -152,7 +151,7 @@ func (d *Dispatcher) unparked(changed bool) (names []string) {
 	if all {
 		d.reviewedAll = time.Now()
 	}
-	for name, e := range d.indebted {
+	for name, e := range d.owing {
 		if all || e.owed.parked.Granted() && !e.owed.queued() {
 			e.owed.parked, e.owed.behind = nil, nil
 			names = append(names, name)
@@ -228,16 +227,16 @@ func (d *Dispatcher) awaitManual(inst *instance) error {
 	select {
 	case <-inst.ticket.Ready():
 	case <-inst.begun:
-	case <-time.After(slotPatience):
+	case <-time.After(manualSlotWait):
 		d.mu.Lock()
 		defer d.mu.Unlock()
-		return &WaitingError{d.obstacle(inst.job)}
+		return &WaitingError{d.slotWaitReason(inst.job)}
 	}
 	return nil
 }
 
-// obstacle says why a start of the job has no slots. mu is held.
-func (d *Dispatcher) obstacle(job *Job) string {
+// slotWaitReason says why a start of the job has no slots. mu is held.
+func (d *Dispatcher) slotWaitReason(job *Job) string {
 	return cmp.Or(d.slots.Obstacle(job.Uses, d.view), waitsForSlot)
 }
 
@@ -248,7 +247,7 @@ func (d *Dispatcher) waiting(e *entry) string {
 	}
 	if !d.reserved[reservationKey{e, false}].ticket.Granted() || !d.reserved[reservationKey{e, true}].ticket.Granted() ||
 		slices.ContainsFunc(e.instances, func(i *instance) bool { return !i.ticket.Granted() }) {
-		return d.obstacle(e.job)
+		return d.slotWaitReason(e.job)
 	}
 	if o := e.owed; o == nil || len(o.list) == 0 || e.job.Decide(d.elect, d.view).Action == election.Run {
 		return ""

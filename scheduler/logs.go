@@ -9,8 +9,8 @@ import (
 // logBytes bounds the output that is kept of finished runs in all.
 const logBytes = 64 << 20
 
-// finishedLogs keeps the output lines of each job's newest finished run for viewers,
-// those of the runs that ended last if all of them would be too much.
+// finishedLogs keeps the output of each job's latest finished run. Above limit bytes, the oldest are
+// evicted.
 type finishedLogs struct {
 	limit int
 	total int
@@ -39,7 +39,6 @@ func (f *finishedLogs) keep(e *entry, id string, log *run.Log) {
 	}
 }
 
-// drop forgets the entry's log.
 func (f *finishedLogs) drop(e *entry) {
 	if e.finished.at == nil {
 		return

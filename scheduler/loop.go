@@ -12,8 +12,8 @@ import (
 // on most systems, time spent suspended. The loop therefore polls the wall clock, less often if it is
 // notified of clock changes.
 const (
-	clockCheck     = 5 * time.Second
-	clockCheckTold = time.Minute
+	clockCheck        = 5 * time.Second
+	clockCheckWatched = time.Minute
 )
 
 // loop fires what is due until the Dispatcher stops.
@@ -39,13 +39,12 @@ func (d *Dispatcher) loop(life context.Context) {
 	}
 }
 
-// pass does everything that is to be done now. It returns the coordinator's updates
-// and how long nothing else will happen.
+// pass runs one iteration of the loop. It returns the coordinator's update channel and the time to sleep.
 func (d *Dispatcher) pass() (updates <-chan struct{}, sleep time.Duration) {
 	d.mu.Lock()
 	coordinator := d.coordinator
-	asking := d.askableReboots()
-	needsOthers := !d.caughtUp || len(d.indebted) > 0
+	asking := d.claimableReboots()
+	needsOthers := !d.caughtUp || len(d.owing) > 0
 	d.mu.Unlock()
 
 	var others history.Seen
@@ -116,21 +115,21 @@ func (d *Dispatcher) clockStepped(step time.Duration, now time.Time) {
 
 // untilNext returns how long the loop may sleep. mu is held.
 func (d *Dispatcher) untilNext(now time.Time) time.Duration {
-	sleep := clockCheckTold
-	if d.cfg.ClockSet == nil || len(d.reboots) > 0 { // nothing tells when another node ran a one-shot
+	sleep := clockCheckWatched
+	if d.cfg.ClockSet == nil || len(d.reboots) > 0 { // one-shots that run on other nodes must be polled
 		sleep = clockCheck
 	}
 	if next := d.table.Next(); !next.IsZero() {
 		wait := next.Sub(now)
 		if wait > clockCheck {
-			wait -= wait / 1000 // the wall clock may be slewed meanwhile: twice at most what that makes
+			wait -= wait / 1000 // wake early by twice the maximum clock slew
 		}
 		sleep = min(sleep, wait)
 	}
 	if len(d.retries) > 0 {
 		sleep = min(sleep, time.Until(d.retries[0].due))
 	}
-	for _, e := range d.indebted {
+	for _, e := range d.owing {
 		if wait := e.owed.from.Sub(now); wait > 0 {
 			sleep = min(sleep, wait)
 		}
@@ -145,7 +144,7 @@ func (d *Dispatcher) untilNext(now time.Time) time.Duration {
 	return max(sleep, 0)
 }
 
-// clock remembers the newest reading of both clocks, to notice when they part.
+// clock holds the last wall and monotonic readings, to detect steps.
 type clock struct {
 	wall time.Time // without monotonic reading
 	mono time.Time

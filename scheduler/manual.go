@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/yacron2/yacron2/election"
@@ -26,11 +27,9 @@ func Origin(ctx context.Context) string {
 	return by
 }
 
-// NotStartedError says why a manual start did not start the job. The history has the
-// attempt.
+// NotStartedError gives the reason why a manual start failed.
 type NotStartedError struct{ Reason string }
 
-// Error implements error.
 func (e *NotStartedError) Error() string { return "the job did not start: " + e.Reason }
 
 // StartJob starts the job now, regardless of schedule and election, and returns the ID of the run. It
@@ -73,28 +72,28 @@ func (d *Dispatcher) StartFiring(ctx context.Context, name string, at time.Time,
 	case ran:
 		return "", ErrRan
 	case forbidden != "": // before the claim, which would keep other nodes from running it
-		return "", d.holdManual(job, forbidden)
+		return "", d.refuseManual(job, forbidden)
 	case shared && !job.Approval:
-		if err := d.claimByHand(ctx, c, election.Firing{Job: name, At: at}); err != nil {
+		if err := d.claimManual(ctx, c, election.Firing{Job: name, At: at}); err != nil {
 			return "", err
 		}
 	}
 	return d.startNow(ctx, name, f, again, watch)
 }
 
-// handClaim is the claim number for manually starting a missed firing. A separate number is needed
+// manualClaim is the claim number for manually starting a missed firing. A separate number is needed
 // because the node that recorded the miss has already claimed the firing.
-const handClaim = 500
+const manualClaim = 500
 
-// claimByHand claims a firing for a manual start.
-func (d *Dispatcher) claimByHand(ctx context.Context, c Coordinator, f election.Firing) error {
+// claimManual claims a firing for a manual start.
+func (d *Dispatcher) claimManual(ctx context.Context, c Coordinator, f election.Firing) error {
 	if c == nil {
 		return &NotStartedError{"the cluster backend is not running, so it is not known whether another node has run this firing"}
 	}
 	if d.cfg.History.Settled(f.Job, f.At) {
-		f = f.Claim(handClaim)
+		f = f.Claim(manualClaim)
 	}
-	ctx, cancel := context.WithTimeout(ctx, claimCall)
+	ctx, cancel := context.WithTimeout(ctx, claimTimeout)
 	defer cancel()
 	switch v := c.Claim(ctx, []election.Firing{f})[0]; {
 	case v.Outcome == election.Granted, v.Outcome == election.Denied && v.Code == string(election.RefusedTooOld):
@@ -125,9 +124,9 @@ func (d *Dispatcher) startNow(ctx context.Context, name string, f *firing, again
 	if reason := d.forbids(e); reason != "" {
 		job := e.job
 		d.mu.Unlock()
-		return "", d.holdManual(job, reason)
+		return "", d.refuseManual(job, reason)
 	}
-	set, err := e.job.given(ctx)
+	set, err := e.job.parameterValues(ctx)
 	if err != nil {
 		d.mu.Unlock()
 		return "", err
@@ -139,7 +138,7 @@ func (d *Dispatcher) startNow(ctx context.Context, name string, f *firing, again
 	}
 	inst, old := d.admit(l)
 	d.mu.Unlock()
-	go d.carry(inst, old) // admit counted it in d.runs
+	go d.startAdmitted(inst, old) // admit counted it in d.runs
 	if err := d.awaitManual(inst); err != nil {
 		return inst.id, err
 	}
@@ -185,19 +184,18 @@ func (d *Dispatcher) runsElsewhere(job *Job) string {
 	return ""
 }
 
-// holdManual records that concurrencyPolicy Forbid prevented a manual start. It is no
+// refuseManual records that concurrencyPolicy Forbid prevented a manual start. It is no
 // missed firing: it emits no event, so that metrics and alerts do not count it.
-func (d *Dispatcher) holdManual(job *Job, reason string) error {
+func (d *Dispatcher) refuseManual(job *Job, reason string) error {
 	now := d.now()
 	d.log.Warn("manual start refused", "job", job.Name, "reason", reason)
-	d.noteHistory(job, d.cfg.History.AddMissed(history.Missed{
+	d.logHistoryError(job, d.cfg.History.AddMissed(history.Missed{
 		Job: job.Name, Firing: now, At: now, Code: CodeRunning, Reason: "manual start: " + reason,
 	}))
 	return &NotStartedError{reason}
 }
 
-// notStarted returns a *NotStartedError if no process of a begun instance came to run its
-// command, as far as is known yet.
+// notStarted returns a *NotStartedError if the instance's command is known not to have started.
 func (inst *instance) notStarted() error {
 	if inst.process == nil {
 		return &NotStartedError{"it was cancelled or replaced before it started"}
@@ -305,5 +303,5 @@ func (d *Dispatcher) markEnding(e *entry, how ending) []*instance {
 			inst.ending = how
 		}
 	}
-	return append([]*instance(nil), e.instances...)
+	return slices.Clone(e.instances)
 }

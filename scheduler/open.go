@@ -52,7 +52,7 @@ func (d *Dispatcher) open(f firing, lost verdict) *openFiring {
 	if closed, _ := d.opened.closed.has(key); closed || f.entry.job == nil { // the job may be removed during a claim
 		return nil
 	}
-	x := &openFiring{firing: f, lost: lost, since: d.now(), until: deadline(f.entry.subject, f.at), remind: f.at.Add(remindAfter)}
+	x := &openFiring{firing: f, lost: lost, since: d.now(), until: deadline(f.entry.lastJob, f.at), remind: f.at.Add(remindAfter)}
 	if len(d.opened.list) >= openLimit {
 		d.decide(&x.firing, lost)
 		return nil
@@ -64,7 +64,7 @@ func (d *Dispatcher) open(f firing, lost verdict) *openFiring {
 	} else {
 		d.opened.look(x.since)
 	}
-	d.poke()
+	d.wakeLoop()
 	return x
 }
 
@@ -72,11 +72,11 @@ func (d *Dispatcher) open(f firing, lost verdict) *openFiring {
 // mu is held.
 func (d *Dispatcher) lose(f *firing, lost verdict) {
 	lost.outcome = DecidedMissed
-	if !d.needsClaim(f.entry.subject) && d.owes(f) {
+	if !d.needsClaim(f.entry.lastJob) && d.owes(f) {
 		d.owe(f.entry, f.at, f.at)
 		return
 	}
-	if d.needsClaim(f.entry.subject) && d.unchanged(f) {
+	if d.needsClaim(f.entry.lastJob) && d.unchanged(f) {
 		if f.refused {
 			f.number++
 		}
@@ -160,7 +160,7 @@ func (d *Dispatcher) reviewOpen(now time.Time, viewChanged bool) (claims []*firi
 			f.trigger = TriggerLate
 			if !d.mustClaim(job) {
 				d.fireUnclaimed(&f, v)
-			} else if f.number > 0 || d.askable(&f) {
+			} else if f.number > 0 || d.prepareClaim(&f) {
 				claims = append(claims, &f)
 			}
 		}
@@ -213,5 +213,5 @@ func (d *Dispatcher) succeeded() bool {
 // asked. mu is held.
 func (d *Dispatcher) fireUnclaimed(f *firing, v election.Decision) {
 	d.consumed.add(f.entry.name, f.at)
-	d.fire(f, of(DecidedRun, v))
+	d.fire(f, verdictOf(DecidedRun, v))
 }

@@ -19,7 +19,7 @@ func (d *Dispatcher) overdue(x *openFiring, v election.Decision, now time.Time, 
 	case x.silent && x.holder == "" && !x.lostHere:
 		return true, time.Time{} // whether its owner ran it is not known
 	case x.claiming:
-		return false, now.Add(claimCall)
+		return false, now.Add(claimTimeout)
 	case d.cfg.History.Settled(x.entry.name, x.at):
 		return true, time.Time{}
 	case x.holder != "" && d.alive(x, now):
@@ -64,7 +64,7 @@ func (d *Dispatcher) overdue(x *openFiring, v election.Decision, now time.Time, 
 	}
 	x.claiming = true
 	*losses = append(*losses, x)
-	return false, now.Add(claimCall)
+	return false, now.Add(claimTimeout)
 }
 
 // turn returns how long this node waits before it records a firing that no node could claim. Of the
@@ -140,7 +140,7 @@ func (d *Dispatcher) lossClaimed(x *openFiring, v election.Verdict) {
 		x.holder, x.holderName, x.missing = cmp.Or(v.HolderID, v.Holder), cmp.Or(v.Holder, v.HolderID), time.Time{}
 		d.alive(x, now)
 	case v.Outcome == election.Denied && v.HolderID != "": // several nodes want to record it
-		x.retry = now.Add(d.spread(time.Second))
+		x.retry = now.Add(d.jitter(time.Second))
 	case v.Outcome == election.Denied: // no process can win it, e.g. because most voters have just started
 		x.record = now.Add(d.turn())
 		x.retry = x.record

@@ -142,7 +142,7 @@ func (d *Dispatcher) OldestOpen(job string) time.Time {
 func (d *Dispatcher) OldestClaim() (oldest time.Time) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	for _, e := range d.indebted {
+	for _, e := range d.owing {
 		if len(e.owed.list) > 0 {
 			oldest = earlierOf(oldest, e.owed.list.first())
 		}

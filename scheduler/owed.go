@@ -71,7 +71,7 @@ func (d *Dispatcher) leapt(at time.Time) bool { return at.After(d.leap.from) && 
 func (d *Dispatcher) owe(e *entry, first, last time.Time) {
 	if e.owed == nil {
 		e.owed = &debt{from: d.now().Add(spreadOver(e.job.CatchupJitter, e.name))}
-		d.indebted[e.name] = e
+		d.owing[e.name] = e
 	}
 	list := backlog{{First: first, Last: last}}
 	if p, ok := d.cfg.History.Pause(e.name); ok && !e.job.step() && (p.Everywhere || !d.needsClaim(e.job)) {
@@ -81,7 +81,7 @@ func (d *Dispatcher) owe(e *entry, first, last time.Time) {
 		e.owed.list = e.owed.list.with(e.job, s.First, s.Last)
 	}
 	d.keepOwed(e)
-	d.poke()
+	d.wakeLoop()
 }
 
 // spreadOver returns a part of a time that is always the same for one job.
@@ -98,7 +98,7 @@ func (d *Dispatcher) keepOwed(e *entry) {
 	d.cfg.History.SetOwed(history.Owed{Job: e.name, Schedule: e.job.ScheduleSum(), Spans: o.list})
 	if len(o.list) == 0 && !o.busy && o.granted == nil {
 		e.owed = nil
-		delete(d.indebted, e.name)
+		delete(d.owing, e.name)
 	}
 }
 
@@ -110,7 +110,7 @@ func (d *Dispatcher) settleOwed(e *entry, first, last time.Time) {
 	if left := e.owed.list.without(e.job, first, last); !slices.Equal(left, e.owed.list) {
 		e.owed.list = left
 		d.keepOwed(e)
-		d.poke()
+		d.wakeLoop()
 	}
 }
 
@@ -123,7 +123,7 @@ func (d *Dispatcher) reloadOwed(e *entry, job *Job) {
 	d.forgive(e, e.owed.list, verdict{code: CodeRemoved, reason: "it was still to run when the job was changed, disabled or removed"}, false)
 	d.cfg.History.SetOwed(history.Owed{Job: e.name})
 	e.owed = nil
-	delete(d.indebted, e.name)
+	delete(d.owing, e.name)
 }
 
 // forgive records owed firings as missed, all in one record, and reports them if told is true. mu is
@@ -158,18 +158,18 @@ func (d *Dispatcher) ranHere(job *Job) string {
 	return d.node()
 }
 
-// flies reports whether the launch is the only trace of its firing until the outcome is recorded.
-func (l *launch) flies() bool {
+// tracksFiring reports whether the launch is the only trace of its firing until the outcome is recorded.
+func (l *launch) tracksFiring() bool {
 	return l.firing != nil && !l.at().IsZero() && l.trigger != TriggerRetry && !l.firing.owed
 }
 
 // settlesOlder returns history.Run.Owed of the launch. It makes other nodes drop the older firings that they owe.
 func (l *launch) settlesOlder() bool { return l.firing != nil && l.firing.owed && !l.firing.ahead }
 
-// landed notes that a launch has become a run with a record, or else that it never will. mu is held.
-func (d *Dispatcher) landed(l *launch, started bool) {
-	if l.flies() {
-		d.flights.remove(l.firing.key())
+// launchDone notes that a launch has become a run with a record, or else that it never will. mu is held.
+func (d *Dispatcher) launchDone(l *launch, started bool) {
+	if l.tracksFiring() {
+		d.inFlight.remove(l.firing.key())
 	}
 	e := l.entry
 	if l.firing == nil || l.at().IsZero() || l.trigger == TriggerRetry || e.job == nil {
@@ -192,7 +192,7 @@ func (d *Dispatcher) landed(l *launch, started bool) {
 			e.owed.list = e.owed.list.without(e.job, l.at(), l.at())
 		}
 		d.keepOwed(e)
-		d.poke()
+		d.wakeLoop()
 	}
 }
 
@@ -208,12 +208,12 @@ func (d *Dispatcher) cover(e *entry, at time.Time) {
 // endOwed records what jobs still owe when this agent stops, unless the next agent or another node takes
 // over. mu is held.
 func (d *Dispatcher) endOwed() {
-	for _, e := range d.indebted {
+	for _, e := range d.owing {
 		if e.owed.granted != nil {
 			at := e.owed.granted.at()
 			d.forgive(e, backlog{{First: at, Last: at}}, verdict{code: election.CodeStopping, reason: "the agent stopped before it could start"}, true)
 		}
-		if e.owed != nil && !d.outlasts(e.job) {
+		if e.owed != nil && !d.retrySurvivesStop(e.job) {
 			d.forgive(e, e.owed.list, verdict{code: election.CodeStopping, reason: "the agent stopped while it was still to run, and has no dataDir"}, true)
 		}
 	}

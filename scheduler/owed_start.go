@@ -15,11 +15,11 @@ func (d *Dispatcher) reviewOwed(now time.Time, changed bool) {
 	var claims []*firing
 	chains := d.survey()
 	for _, name := range d.unparked(changed) {
-		e := d.indebted[name]
+		e := d.owing[name]
 		if e == nil { // it was settled during this loop
 			continue
 		}
-		if d.thinQueue(e); e.owed == nil {
+		if d.applyQueuePolicy(e); e.owed == nil {
 			continue
 		}
 		upstream := ""
@@ -93,13 +93,13 @@ func (d *Dispatcher) owedWaits(e *entry, upstream string, now time.Time) string 
 	switch {
 	case o.busy:
 		return cmp.Or(o.waits, "it is about to start")
-	case len(e.instances) > 0 && e.job.inTurn():
+	case len(e.instances) > 0 && e.job.sequential():
 		return "a run of the job goes on"
 	case upstream != "":
 		return upstream
-	case (promised || e.retrying()) && e.job.inTurn():
+	case (promised || e.retrying()) && e.job.sequential():
 		return "a retry of the firing before is pending"
-	case shared && e.job.inTurn() && d.runsElsewhere(e.job) != "":
+	case shared && e.job.sequential() && d.runsElsewhere(e.job) != "":
 		return "the job still runs on " + d.runsElsewhere(e.job)
 	case now.Before(o.from):
 		return "it is to start at " + o.from.UTC().Format(time.RFC3339)
@@ -227,7 +227,7 @@ func (d *Dispatcher) owedClaimed(f *firing, v election.Verdict) {
 	case v.Outcome == election.Granted:
 		o.busy = true
 		d.fireOwed(f, v.Token)
-	case v.Outcome == election.Pending && d.holdsRoomless(e.job):
+	case v.Outcome == election.Pending && d.ignoresPending(e.job):
 		o.busy = true
 		d.fireOwed(f, 0)
 	case v.Outcome == election.Pending:

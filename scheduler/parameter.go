@@ -50,7 +50,6 @@ func (p *Parameter) Check(value string) error {
 // ParameterError says why a job cannot be started with the given parameters.
 type ParameterError struct{ Reason string }
 
-// Error implements error.
 func (e *ParameterError) Error() string { return e.Reason }
 
 // parametersKey is the context key of WithParameters.
@@ -62,13 +61,13 @@ func WithParameters(ctx context.Context, values map[string]string) context.Conte
 	return context.WithValue(ctx, parametersKey{}, values)
 }
 
-// given returns the variables that a context sets for a run of the job, in the order of its parameters.
-func (j *Job) given(ctx context.Context) (set []EnvVar, err error) {
+// parameterValues returns the variables that a context sets for a run of the job, in the order of its parameters.
+func (j *Job) parameterValues(ctx context.Context) (set []EnvVar, err error) {
 	values, _ := ctx.Value(parametersKey{}).(map[string]string)
 	for i := range j.Parameters {
 		p := &j.Parameters[i]
-		value, given := values[p.Name]
-		if !given {
+		value, ok := values[p.Name]
+		if !ok {
 			continue
 		}
 		if err := p.Check(value); err != nil {

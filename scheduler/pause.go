@@ -33,7 +33,6 @@ func (d *Dispatcher) skipPaused(f *firing, now time.Time) bool {
 // undoes it.
 type NotStoredError struct{ Err error }
 
-// Error implements error.
 func (e *NotStoredError) Error() string { return "not stored: " + e.Err.Error() }
 
 // Unwrap returns the error of the history.
@@ -78,7 +77,7 @@ func (d *Dispatcher) ResumeJob(name string) error {
 	}
 	d.log.Info("job resumed", "job", name)
 	d.mu.Lock()
-	d.poke() // a one-shot may have waited
+	d.wakeLoop() // a one-shot may have waited
 	d.mu.Unlock()
 	if err != nil {
 		return &NotStoredError{err}
@@ -87,7 +86,7 @@ func (d *Dispatcher) ResumeJob(name string) error {
 }
 
 // PausesChanged signals that jobs were paused or resumed on all nodes.
-func (d *Dispatcher) PausesChanged() { d.poke() }
+func (d *Dispatcher) PausesChanged() { d.wakeLoop() }
 
 // PauseText describes a pause: until when, by whom and why.
 func PauseText(p history.Pause) string {

@@ -39,8 +39,8 @@ func (d *Dispatcher) skipExcluded(f *firing, now time.Time) {
 	}
 	switch {
 	case !unavailable:
-		d.decide(f, of(DecidedSkipped, job.Nodes.Excluded()))
+		d.decide(f, verdictOf(DecidedSkipped, job.Nodes.Excluded()))
 	case !d.skipPaused(f, now):
-		d.decide(f, of(DecidedMissed, job.Nodes.Unavailable()))
+		d.decide(f, verdictOf(DecidedMissed, job.Nodes.Unavailable()))
 	}
 }

@@ -47,7 +47,7 @@ func (d *Dispatcher) expectRetry(e *entry, r *history.Run) bool {
 		return false
 	}
 	d.promised[e.name] = run
-	d.poke()
+	d.wakeLoop()
 	return true
 }
 
@@ -92,7 +92,7 @@ func (d *Dispatcher) retryClaimed(r *retryState, f *firing, answer election.Verd
 		r.token = answer.Token
 	}
 	switch {
-	case answer.Outcome == election.Granted || answer.Outcome == election.Pending && d.holdsRoomless(r.entry.job) || d.ignoresFence(r, answer):
+	case answer.Outcome == election.Granted || answer.Outcome == election.Pending && d.ignoresPending(r.entry.job) || d.ignoresFence(r, answer):
 		d.retryNow(r, f, run)
 	default:
 		r.denied, r.holder = answer.Outcome == election.Denied, answer.Holder
@@ -113,21 +113,21 @@ func (d *Dispatcher) ignoresFence(r *retryState, answer election.Verdict) bool {
 		r.promised.Node == d.node() && (job.Schedule.Reboot() || job.ClusterPolicy == election.PreferLeader)
 }
 
-// holdsRoomless reports whether a claim that stays pending is to be ignored: a lease store has no room for
+// ignoresPending reports whether a claim that stays pending is to be ignored: a lease store has no room for
 // the claims of all PreferLeader jobs, and only the holder of the lease asks. mu is held.
-func (d *Dispatcher) holdsRoomless(job *Job) bool {
+func (d *Dispatcher) ignoresPending(job *Job) bool {
 	return job.ClusterPolicy == election.PreferLeader && d.view != nil && d.view.Lease() != nil
 }
 
-// learntRun tracks the outcomes of attempts on other nodes, and ends the wait for one that was made.
+// onRemoteRun tracks the outcomes of attempts on other nodes, and ends the wait for one that was made.
 // mu is held.
-func (d *Dispatcher) learntRun(r *history.Run) {
+func (d *Dispatcher) onRemoteRun(r *history.Run) {
 	e := d.entries[r.Job]
 	if e == nil || e.job == nil || !d.needsClaim(e.job) || r.Trigger == string(TriggerManual) && (e.chain == nil || r.Firing.IsZero()) {
 		return
 	}
 	if old, ok := d.promised[r.Job]; ok && (r.Firing.Before(old.Firing) || r.Firing.Equal(old.Firing) && r.Attempt <= old.Attempt && !r.Repeat.After(old.Repeat)) {
-		return // it is news from before
+		return // an outdated record
 	}
 	if s := e.retry; s != nil && len(e.instances) == 0 && (r.Firing.After(s.at) || r.Firing.Equal(s.at) && cmp.Or(r.Repeat.Compare(s.repeat), r.Attempt-s.count) > 0) {
 		d.cancelRetry(e)
@@ -136,15 +136,15 @@ func (d *Dispatcher) learntRun(r *history.Run) {
 	d.expectRetry(e, r)
 }
 
-// recallRetries takes over the attempts that were promised when the agent before ended. mu is held.
-func (d *Dispatcher) recallRetries() {
+// restoreRetries takes over the attempts that were promised when the agent before ended. mu is held.
+func (d *Dispatcher) restoreRetries() {
 	for _, e := range d.jobs {
 		if !e.job.Enabled || e.job.Retry.Maximum == 0 || e.retry != nil || len(e.instances) > 0 {
 			continue
 		}
 		if !d.needsClaim(e.job) {
 			if last, ok := d.cfg.History.LastRun(e.name); ok && d.expectRetry(e, &last) {
-				d.keepPromise(e, d.promised[e.name])
+				d.resumeRetry(e, d.promised[e.name])
 			}
 		} else if last := d.cfg.History.ClusterRuns(e.name, 1); len(last) > 0 {
 			d.expectRetry(e, &last[0])
@@ -155,7 +155,7 @@ func (d *Dispatcher) recallRetries() {
 // reviewPromised makes the promised attempts that are due and belong to this node. It returns how long
 // nothing else is due. mu is held.
 func (d *Dispatcher) reviewPromised(now time.Time) (next time.Duration) {
-	next = clockCheckTold
+	next = clockCheckWatched
 	for _, name := range slices.Sorted(maps.Keys(d.promised)) {
 		run, e := d.promised[name], d.entries[name]
 		switch {
@@ -165,18 +165,18 @@ func (d *Dispatcher) reviewPromised(now time.Time) (next time.Duration) {
 		case e.retrying() || len(e.instances) > 0 || d.needsClaim(e.job) && !d.caughtUp:
 			next = min(next, clockCheck)
 		case !d.needsClaim(e.job):
-			d.keepPromise(e, run)
+			d.resumeRetry(e, run)
 		case now.Before(run.RetryAt):
 			next = min(next, run.RetryAt.Sub(now))
 		case d.view != nil && d.view.Quorate() && e.job.Decide(d.elect, d.view).Action == election.Run:
-			d.keepPromise(e, run)
+			d.resumeRetry(e, run)
 		}
 	}
 	return next
 }
 
-// keepPromise arms the attempt that a record promises. mu is held.
-func (d *Dispatcher) keepPromise(e *entry, run history.Run) {
+// resumeRetry arms the attempt that a record promises. mu is held.
+func (d *Dispatcher) resumeRetry(e *entry, run history.Run) {
 	delete(d.promised, e.name)
 	r := newRetry(e, run)
 	e.retry = r

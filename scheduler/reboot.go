@@ -46,7 +46,7 @@ func (d *Dispatcher) boot() {
 				continue
 			}
 			v := job.Decide(d.elect, d.view)
-			d.fireReboot(e, 0, of(DecidedRun, v))
+			d.fireReboot(e, 0, verdictOf(DecidedRun, v))
 		}
 	}
 }
@@ -80,9 +80,9 @@ func (d *Dispatcher) recordReboots() {
 	})
 }
 
-// askableReboots lists the pending one-shots that are present and not being asked for.
+// claimableReboots lists the pending one-shots that are present and not being asked for.
 // mu is held.
-func (d *Dispatcher) askableReboots() (names []string) {
+func (d *Dispatcher) claimableReboots() (names []string) {
 	for name, p := range d.reboots {
 		if e := d.entries[name]; e != nil && e.job != nil && !p.asking {
 			names = append(names, name)
@@ -116,17 +116,17 @@ func (d *Dispatcher) settleReboots(ran map[string]bool) {
 			d.retireReboot(e, verdict{outcome: DecidedRetired, code: CodeRemoved, reason: "the job is no @reboot job any more"})
 		case !d.elect:
 			delete(d.reboots, job.Name)
-			d.fireReboot(e, 0, of(DecidedRun, v))
+			d.fireReboot(e, 0, verdictOf(DecidedRun, v))
 		case job.ClusterPolicy == election.EveryNode:
 			d.retireReboot(e, verdict{outcome: DecidedRetired, code: CodeRemoved, reason: "the job is not gated by the cluster any more"})
 		case v.Action == election.Abandon:
-			d.retireReboot(e, of(DecidedRetired, v))
+			d.retireReboot(e, verdictOf(DecidedRetired, v))
 		case v.Action != election.Run:
-			d.rebootWaits(e, p, of(DecidedPending, v))
+			d.rebootWaits(e, p, verdictOf(DecidedPending, v))
 		case d.rebootPaused(e, p):
 		case d.coordinator == nil: // PreferLeader without a manager
 			delete(d.reboots, job.Name)
-			d.fireReboot(e, 0, of(DecidedRun, v))
+			d.fireReboot(e, 0, verdictOf(DecidedRun, v))
 		case job.ClusterPolicy == election.Leader:
 			p.asking = true
 			claims = append(claims, p)
@@ -134,7 +134,7 @@ func (d *Dispatcher) settleReboots(ran map[string]bool) {
 			p.asking = true
 			d.hold()
 			c := d.coordinator
-			d.workers.Go(func() { d.markReboot(c, p, of(DecidedRun, v)) })
+			d.workers.Go(func() { d.markReboot(c, p, verdictOf(DecidedRun, v)) })
 		}
 	}
 	if len(claims) > 0 {
@@ -168,7 +168,7 @@ func (d *Dispatcher) retireReboot(e *entry, v verdict) {
 	delete(d.reboots, e.name)
 	d.log.Info("@reboot job retired", "job", e.name, "reason", v.reason)
 	d.decide(&firing{entry: e, trigger: TriggerReboot}, v)
-	d.records.event(Event{Kind: RebootRetired, At: d.now(), Job: e.subject, Trigger: TriggerReboot, Decision: e.decided.newest()})
+	d.records.event(Event{Kind: RebootRetired, At: d.now(), Job: e.lastJob, Trigger: TriggerReboot, Decision: e.decided.newest()})
 }
 
 // claimReboots asks the cluster for Leader one-shots. A grant is the record that they
@@ -185,10 +185,7 @@ func (d *Dispatcher) claimReboots(c Coordinator, asked []*pendingReboot) {
 	again := false
 	d.mu.Lock()
 	for i, p := range asked {
-		var v election.Verdict
-		if i < len(verdicts) {
-			v = verdicts[i]
-		}
+		v := verdictAt(verdicts, i)
 		e := d.entries[p.name]
 		switch {
 		case d.reboots[p.name] != p:
@@ -233,7 +230,7 @@ func (d *Dispatcher) markReboot(c Coordinator, p *pendingReboot, v verdict) {
 		again = true
 	default:
 		if err != nil {
-			// The policy never skips: better twice than not at all.
+			// PreferLeader accepts a duplicate to avoid a miss.
 			d.log.Warn("@reboot job runs although that could not be recorded in the cluster", "job", p.name, "error", err)
 		}
 		delete(d.reboots, p.name)
@@ -258,7 +255,7 @@ func (d *Dispatcher) askAgain(pause bool, asked ...*pendingReboot) {
 		p.asking = false
 	}
 	d.release()
-	d.poke()
+	d.wakeLoop()
 }
 
 // takeReboot makes a manual start of a pending one-shot its boot run, and records that in

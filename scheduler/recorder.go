@@ -53,15 +53,8 @@ func (r *recorder) stop() {
 	r.mu.Lock()
 	r.ended = true
 	r.mu.Unlock()
-	r.signal()
+	signal(r.wake)
 	<-r.done
-}
-
-func (r *recorder) signal() {
-	select {
-	case r.wake <- struct{}{}:
-	default:
-	}
 }
 
 // event queues an event that leaves no record.
@@ -85,7 +78,7 @@ func (r *recorder) add(rec record) {
 		r.queue = append(r.queue, rec)
 	}
 	r.mu.Unlock()
-	r.signal()
+	signal(r.wake)
 }
 
 func (r *recorder) work() {
@@ -111,7 +104,7 @@ func (r *recorder) work() {
 			return
 		}
 		if cap(batch) > 1024 {
-			batch = nil // what a burst took is given back
+			batch = nil // free the memory after a burst
 		}
 		<-r.wake
 	}

@@ -73,7 +73,7 @@ func (d *Dispatcher) beginRetries(inst *instance) {
 // retrying reports whether this node is going to make another attempt.
 func (e *entry) retrying() bool { return e.retry != nil && (e.retry.armed || e.retry.queued) }
 
-// cancelRetry ends the job's sequence without a word. mu is held.
+// cancelRetry ends the job's retry sequence without a record. mu is held.
 func (d *Dispatcher) cancelRetry(e *entry) {
 	r := e.retry
 	if r == nil {
@@ -133,11 +133,11 @@ func (d *Dispatcher) recordAbandoned(r *retryState, reason string) {
 	abandoned := &history.Run{
 		ID: newRunID(now), Job: e.name, Firing: r.at, Repeat: r.repeat, Trigger: string(TriggerRetry),
 		Attempt: r.count + 1, Node: d.node(), Outcome: history.Cancelled,
-		FinishedAt: now, FailReason: reason, Unreported: e.subject.OnPermanentFailure != nil,
+		FinishedAt: now, FailReason: reason, Unreported: e.lastJob.OnPermanentFailure != nil,
 	}
 	d.log.Warn(reason, "job", e.name, "attempt", abandoned.Attempt)
 	d.records.abandoned(Event{
-		Kind: RunAbandoned, At: now, Job: e.subject, RunID: abandoned.ID, Trigger: TriggerRetry,
+		Kind: RunAbandoned, At: now, Job: e.lastJob, RunID: abandoned.ID, Trigger: TriggerRetry,
 		Firing: r.at, Attempt: abandoned.Attempt, Run: abandoned, Failed: r.promised, Permanent: true,
 	})
 }
@@ -145,7 +145,7 @@ func (d *Dispatcher) recordAbandoned(r *retryState, reason string) {
 // planRetry plans the next attempt after a failed run of job and returns when it is due; zero: none is
 // left. It counts as queued until armPlanned. mu is held.
 func (d *Dispatcher) planRetry(r *retryState, job *Job) (due time.Time) {
-	if r == nil || r.cancelled || job.Retry.Maximum >= 0 && r.count >= job.Retry.Maximum || d.phase > phaseRunning && !d.outlasts(job) {
+	if r == nil || r.cancelled || job.Retry.Maximum >= 0 && r.count >= job.Retry.Maximum || d.phase > phaseRunning && !d.retrySurvivesStop(job) {
 		return time.Time{}
 	}
 	if !r.armed && !r.queued {
@@ -170,9 +170,9 @@ func (d *Dispatcher) armPlanned(r *retryState, failure *history.Run) {
 	}
 }
 
-// outlasts reports whether a retry of the job is made although this agent stops: by the next one, or by
-// another node. mu is held.
-func (d *Dispatcher) outlasts(job *Job) bool {
+// retrySurvivesStop reports whether the next agent or another node continues the job's retries after this
+// agent stops. mu is held.
+func (d *Dispatcher) retrySurvivesStop(job *Job) bool {
 	return d.cfg.Durable || d.needsClaim(job) && d.succeeded()
 }
 
@@ -181,7 +181,7 @@ func (d *Dispatcher) arm(r *retryState, delay time.Duration) {
 	r.armed, r.waiting = true, false
 	r.due = time.Now().Add(delay)
 	heap.Push(&d.retries, r)
-	d.poke()
+	d.wakeLoop()
 }
 
 // retryWaits lets a retry wait for the end of the instances that keep it from starting.
@@ -226,17 +226,17 @@ func (d *Dispatcher) relaunch(r *retryState) {
 		r.queued = true
 		d.hold()
 		d.request([]election.Firing{r.claim()}, func(_ int, answer election.Verdict) {
-			d.retryClaimed(r, f, answer, of(DecidedRun, v))
+			d.retryClaimed(r, f, answer, verdictOf(DecidedRun, v))
 			d.release()
 		})
 	case v.Action == election.Run:
-		d.retryNow(r, f, of(DecidedRun, v))
+		d.retryNow(r, f, verdictOf(DecidedRun, v))
 	case v.Action == election.Abandon && r.promised != nil && !d.cfg.Silent(v.Owner):
-		d.decide(f, of(DecidedAbandoned, v))
+		d.decide(f, verdictOf(DecidedAbandoned, v))
 		d.promised[e.name] = *r.promised // the owner has that record too
 		d.cancelRetry(e)
 	case v.Action == election.Abandon:
-		d.decide(f, of(DecidedAbandoned, v))
+		d.decide(f, verdictOf(DecidedAbandoned, v))
 		r.queued = true // so that abandonRetry records it
 		d.abandonRetry(e, abandonedMoved)
 	default:
@@ -257,7 +257,7 @@ func (d *Dispatcher) deferRetry(r *retryState, f *firing, v election.Decision) {
 		level = d.log.Debug
 	}
 	level("retry deferred", "job", r.entry.name, "attempt", r.count+1, "reason", v.Reason)
-	d.decide(f, of(DecidedDeferred, v))
+	d.decide(f, verdictOf(DecidedDeferred, v))
 	r.deferred = v.Reason
 	d.arm(r, max(r.delay, deferMin))
 }
@@ -281,8 +281,7 @@ func nextDelay(r Retry, count int, prev time.Duration) time.Duration {
 	return min(max(time.Duration(next), floor), r.MaximumDelay)
 }
 
-// jittered shortens a delay by a random part of the share that is random; random is in
-// [0, 1).
+// jittered shortens delay by up to share of it; random is in [0, 1).
 func jittered(delay time.Duration, share, random float64) time.Duration {
 	return delay - time.Duration(float64(delay)*share*random)
 }
@@ -297,14 +296,12 @@ func (h retryHeap) Swap(i, j int) {
 	h[i].index, h[j].index = i, j
 }
 
-// Push implements heap.Interface.
 func (h *retryHeap) Push(x any) {
 	r := x.(*retryState)
 	r.index = len(*h)
 	*h = append(*h, r)
 }
 
-// Pop implements heap.Interface.
 func (h *retryHeap) Pop() any {
 	old := *h
 	r := old[len(old)-1]

@@ -46,7 +46,7 @@ type JobStatus struct {
 	Late          []string       // limits of the SLA that are passed
 }
 
-// Summary is what a node tells the fleet about one job.
+// Summary is the state of one job as sent to peers.
 type Summary struct {
 	Running bool
 	Enabled bool
@@ -54,8 +54,7 @@ type Summary struct {
 	Last    *history.Run // nil: none yet
 }
 
-// statusChunk is how many jobs are looked at in one go: thousands of jobs and many
-// viewers must not make a tick wait.
+// statusChunk is the number of jobs read per lock acquisition, so that readers do not delay a tick.
 const statusChunk = 256
 
 // Jobs returns every job in configuration order.
@@ -73,7 +72,7 @@ func (d *Dispatcher) Jobs() []JobStatus {
 		}
 		d.mu.Unlock()
 	}
-	var free []history.Run // for the last runs: an object for each would be most of the work
+	var free []history.Run // allocated in chunks, because one allocation per run would dominate
 	for i := range jobs {
 		jobs[i].Late = d.late(jobs[i].Job)
 		last, ok := d.cfg.History.LastRun(jobs[i].Job.Name)

@@ -54,7 +54,7 @@ func (d *Dispatcher) due(f *firing, now time.Time) bool {
 	case d.queues(f, v, now):
 		d.queue(f, v, now)
 	case !d.mayClaim(job, v):
-		d.decide(f, of(DecidedSkipped, v))
+		d.decide(f, verdictOf(DecidedSkipped, v))
 		silent := v.Owner != "" && d.cfg.Silent(v.Owner)
 		if silent && job.ClusterPolicy == election.PreferLeader {
 			break // its owner claims nothing either, so it is unknown whether it ran
@@ -68,27 +68,27 @@ func (d *Dispatcher) due(f *firing, now time.Time) bool {
 	case now.After(deadline(job, f.at)):
 		d.lose(f, tooLate(job, f.at, now))
 	case d.mustClaim(job):
-		return d.askable(f)
+		return d.prepareClaim(f)
 	case d.needsClaim(job):
 		d.fireUnclaimed(f, v)
 	default:
-		d.fire(f, of(DecidedRun, v))
+		d.fire(f, verdictOf(DecidedRun, v))
 	}
 	return false
 }
 
 // unclaimed is the verdict on a firing that is not this node's, if no node runs it.
 func unclaimed(v election.Decision) verdict {
-	lost := of(DecidedMissed, v)
+	lost := verdictOf(DecidedMissed, v)
 	if v.Code == election.CodeNotLeader || v.Code == election.CodeNotOwner || v.Code == election.CodeTwin {
 		lost.code, lost.reason = CodeUnclaimed, "no node claimed it; when it was due: "+v.Reason
 	}
 	return lost
 }
 
-// askable reports whether a firing that is this node's is to be claimed, and consumes it. A firing that
+// prepareClaim reports whether a firing that is this node's is to be claimed, and consumes it. A firing that
 // would not start anyway is not claimed. mu is held.
-func (d *Dispatcher) askable(f *firing) bool {
+func (d *Dispatcher) prepareClaim(f *firing) bool {
 	e := f.entry
 	if d.consumed.has(e.name, f.at) {
 		d.claimedBefore(f)

@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"cmp"
 	"container/heap"
 	"slices"
 	"time"
@@ -102,10 +103,7 @@ func (t *Timetable) Due(now time.Time) []Batch {
 		}
 	}
 	slices.SortFunc(due, func(a, b dueFiring) int {
-		if c := a.at.Compare(b.at); c != 0 {
-			return c
-		}
-		return a.index - b.index
+		return cmp.Or(a.at.Compare(b.at), a.index-b.index)
 	})
 	var batches []Batch
 	for _, f := range due {
@@ -189,7 +187,7 @@ func (t *Timetable) observe(now time.Time) {
 	t.now = now
 }
 
-// wallClock drops the monotonic reading, which would win in comparisons.
+// wallClock drops the monotonic reading, which comparisons would otherwise use.
 func wallClock(t time.Time) time.Time { return t.Round(0).UTC() }
 
 // positionQueue is a heap of positions by their next firing.

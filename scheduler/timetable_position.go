@@ -14,18 +14,18 @@ type position struct {
 	last  time.Time // the newest firing handed out; zero: none
 
 	// For a schedule with fixed times, the ranges of firings already returned. Normally this is a single
-	// growing stretch; a clock that jumps ahead begins another.
-	had []stretch
+	// growing interval; a clock that jumps ahead begins another.
+	returned []interval
 }
 
-// maxStretches bounds a position's memory. Only a clock that jumped ahead and back as many
+// maxIntervals bounds a position's memory. Only a clock that jumped ahead and back as many
 // times makes the oldest be forgotten.
-const maxStretches = 16
+const maxIntervals = 16
 
-// stretch is a closed interval.
-type stretch struct{ from, to time.Time }
+// interval is a closed interval.
+type interval struct{ from, to time.Time }
 
-func (s stretch) contains(t time.Time) bool { return !t.Before(s.from) && !t.After(s.to) }
+func (s interval) contains(t time.Time) bool { return !t.Before(s.from) && !t.After(s.to) }
 
 // dueFiring is what a position hands out: its newest due firing and the older ones.
 type dueFiring struct {
@@ -62,9 +62,9 @@ func (p *position) following(t time.Time) time.Time {
 		return time.Time{} // time does not make it due
 	}
 	at := p.job.Schedule.Next(t, p.job.Location)
-	for i := 0; i < len(p.had) && !at.IsZero(); i++ {
-		if p.had[i].contains(at) {
-			at = p.job.Schedule.Next(p.had[i].to, p.job.Location)
+	for i := 0; i < len(p.returned) && !at.IsZero(); i++ {
+		if p.returned[i].contains(at) {
+			at = p.job.Schedule.Next(p.returned[i].to, p.job.Location)
 		}
 	}
 	return at
@@ -73,9 +73,9 @@ func (p *position) following(t time.Time) time.Time {
 // preceding returns the last firing at or before the firing t that was not handed out.
 func (p *position) preceding(t time.Time) time.Time {
 	at := p.job.Schedule.Prev(t, p.job.Location)
-	for i := len(p.had) - 1; i >= 0 && !at.IsZero(); i-- {
-		if p.had[i].contains(at) {
-			at = p.job.Schedule.Prev(p.had[i].from.Add(-time.Second), p.job.Location)
+	for i := len(p.returned) - 1; i >= 0 && !at.IsZero(); i-- {
+		if p.returned[i].contains(at) {
+			at = p.job.Schedule.Prev(p.returned[i].from.Add(-time.Second), p.job.Location)
 		}
 	}
 	return at
@@ -85,19 +85,13 @@ func (p *position) preceding(t time.Time) time.Time {
 func (p *position) fresh(from, to time.Time) int64 {
 	s, loc := p.job.Schedule, p.job.Location
 	n := s.Count(from.Add(-time.Second), to, loc)
-	for _, h := range p.had {
-		if h.from.Before(from) {
-			h.from = from
-		}
-		if h.to.After(to) {
-			h.to = to
-		}
-		n -= s.Count(h.from.Add(-time.Second), h.to, loc)
+	for _, h := range p.returned {
+		n -= s.Count(later(h.from, from).Add(-time.Second), earlier(h.to, to), loc)
 	}
 	return n
 }
 
-// record notes that at was handed out. The stretches are disjoint and ascending, and two
+// record notes that at was handed out. The intervals are disjoint and ascending, and two
 // have at least one other firing between them.
 func (p *position) record(at time.Time) {
 	p.last = at
@@ -105,26 +99,26 @@ func (p *position) record(at time.Time) {
 	if !s.FixedTime() {
 		return
 	}
-	i, _ := slices.BinarySearchFunc(p.had, at, func(h stretch, at time.Time) int { return h.to.Compare(at) })
-	before := i > 0 && s.Next(p.had[i-1].to, loc).Equal(at)
-	after := i < len(p.had) && s.Next(at, loc).Equal(p.had[i].from)
+	i, _ := slices.BinarySearchFunc(p.returned, at, func(h interval, at time.Time) int { return h.to.Compare(at) })
+	before := i > 0 && s.Next(p.returned[i-1].to, loc).Equal(at)
+	after := i < len(p.returned) && s.Next(at, loc).Equal(p.returned[i].from)
 	switch {
 	case before && after:
-		p.had[i-1].to = p.had[i].to
-		p.had = slices.Delete(p.had, i, i+1)
+		p.returned[i-1].to = p.returned[i].to
+		p.returned = slices.Delete(p.returned, i, i+1)
 	case before:
-		p.had[i-1].to = at
+		p.returned[i-1].to = at
 	case after:
-		p.had[i].from = at
+		p.returned[i].from = at
 	default:
-		if len(p.had) == maxStretches {
+		if len(p.returned) == maxIntervals {
 			if i == 0 {
 				return // older than all that is remembered
 			}
-			p.had = slices.Delete(p.had, 0, 1)
+			p.returned = slices.Delete(p.returned, 0, 1)
 			i--
 		}
-		p.had = slices.Insert(p.had, i, stretch{at, at})
+		p.returned = slices.Insert(p.returned, i, interval{at, at})
 	}
 }
 

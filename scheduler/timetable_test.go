@@ -230,13 +230,13 @@ func TestTimetableRemembersBoundedly(t *testing.T) {
 		if got := table.Due(at(minute - 2)); len(got) != 1 {
 			t.Fatalf("%d: %s", minute, told(got))
 		}
-		if n := len(table.positions[identityOf(job)].had); n > 2 {
+		if n := len(table.positions[identityOf(job)].returned); n > 2 {
 			t.Fatalf("%d stretches are remembered of one that has no holes", n)
 		}
 	}
 	for day := range 40 { // holes that never close
 		table.Due(at(day * 24 * 60 * 3))
-		if n := len(table.positions[identityOf(job)].had); n > maxStretches {
+		if n := len(table.positions[identityOf(job)].returned); n > maxIntervals {
 			t.Fatalf("%d stretches are remembered", n)
 		}
 	}

@@ -86,7 +86,7 @@ var mutants = []mutant{
 	// What is due while no agent runs.
 	{"owed firings are claimed", "scheduler/owed_start.go", "	o.busy = true\n	if d.needsClaim(job) {", "	o.busy = true\n	if !MUTANT && d.needsClaim(job) {", byOwed, ""},
 	{"what others owe is adopted", "scheduler/downtime.go", "for _, o := range others.Owed {", "for _, o := range others.Owed {\nif MUTANT {\nbreak\n}", byOwed, ""},
-	{"downtime is owed", "scheduler/downtime.go", "		d.makeUp(true, until, to)", "		if !MUTANT {\n			d.makeUp(true, until, to)\n		}", byOwed, ""},
+	{"downtime is owed", "scheduler/downtime.go", "		d.catchUp(true, until, to)", "		if !MUTANT {\n			d.catchUp(true, until, to)\n		}", byOwed, ""},
 	{"steps wait for the jobs before them", "scheduler/chain_state.go", "case !before.State.ended():", "case MUTANT && before.State == StepRunning:\ncase !before.State.ended():", byOwed, ""},
 	{"steps are owed from the beginning", "scheduler/chain.go", "if step.job.step() &&", "if !MUTANT && step.job.step() &&", byOwed, ""},
 	{"a promised retry is claimed", "scheduler/retry.go", "case v.Action == election.Run && d.claimsRetries(e.job) && r.promised != nil:",

@@ -33,7 +33,7 @@ type Alarm struct {
 // key identifies the check.
 func (a *Alarm) key() string { return a.Job + "\x00" + a.Check + "\x00" + a.Node }
 
-// compare orders the records of one thing in the same way on all nodes.
+// compare orders the records of one check in the same way on all nodes.
 func (a *Alarm) compare(b *Alarm) int {
 	rank := func(told bool) int {
 		if told {
@@ -58,19 +58,19 @@ func (m *Memory) SetAlarm(a Alarm) {
 		if known := m.alarms[a.key()]; known != nil {
 			a.Revision = known.value.Revision + 1
 		}
-		k := &kept[Alarm]{number: m.number(), value: a}
+		k := &record[Alarm]{number: m.number(), value: a}
 		m.keepAlarm(k)
 		m.share(Entry{Number: k.number, Alarm: &k.value})
 	})
 }
 
-func (m *Memory) keepAlarm(k *kept[Alarm]) {
+func (m *Memory) keepAlarm(k *record[Alarm]) {
 	m.alarms[k.value.key()] = k
 	m.journal.shared("a"+k.value.key(), &storedAlarm{k.origin, k.number, k.value})
 }
 
-// takeAlarm takes in the record of another store; mu is held.
-func (m *Memory) takeAlarm(k *kept[Alarm]) bool {
+// mergeAlarm merges a record of another store and reports whether it was kept; mu is held.
+func (m *Memory) mergeAlarm(k *record[Alarm]) bool {
 	known := m.alarms[k.value.key()]
 	if known != nil && known.value.compare(&k.value) >= 0 || known == nil && len(m.alarms) >= m.limits.Runs {
 		return false
@@ -81,7 +81,7 @@ func (m *Memory) takeAlarm(k *kept[Alarm]) bool {
 
 // expireAlarms forgets what has not changed since an instant; mu is held.
 func (m *Memory) expireAlarms(oldest time.Time) {
-	maps.DeleteFunc(m.alarms, func(key string, k *kept[Alarm]) bool {
+	maps.DeleteFunc(m.alarms, func(key string, k *record[Alarm]) bool {
 		old := k.value.At.Before(oldest)
 		if old {
 			m.journal.shared("a"+key, nil)
@@ -101,7 +101,7 @@ func (m *Memory) Alarm(job, check, node string) Alarm {
 	return a
 }
 
-// Alarms returns everything that is watched of a job, or of the cluster if job is "".
+// Alarms returns the checks of a job, or of the cluster if job is "".
 func (m *Memory) Alarms(job string) []Alarm {
 	m.mu.RLock()
 	defer m.mu.RUnlock()

@@ -11,8 +11,8 @@ type batch struct {
 	size    int       // changes, to bound the batch
 	number  uint64    // of the newest change
 	until   time.Time // Watch.Until
-	runs    []*kept[Run]
-	missed  []*kept[Missed]
+	runs    []*record[Run]
+	missed  []*record[Missed]
 	outputs map[string][]Line // by run id
 	started map[string]*Run   // by run id; nil: ended
 	pauses  map[string]*Pause // by job; nil: over
@@ -20,25 +20,25 @@ type batch struct {
 	// unreported has runs by ID and missed firings by ReportKey; nil: reported. The memory does not have them.
 	unreported map[string]any
 
-	forgottenRuns   []*kept[Run]
-	forgottenMissed []*kept[Missed]
+	forgottenRuns   []*record[Run]
+	forgottenMissed []*record[Missed]
 
-	// anew says that the lists above are incomplete, because a write failed or
+	// rewrite says that the lists above are incomplete, because a write failed or
 	// there were too many changes: the whole memory is written instead.
-	anew bool
+	rewrite bool
 
 	waiting []chan<- error // receive the outcome
 }
 
-// overflow gives up the lists in favour of writing everything.
-func (b *batch) overflow() { *b = batch{anew: true, waiting: b.waiting, unreported: b.unreported} }
+// overflow discards the lists and requests a full rewrite.
+func (b *batch) overflow() { *b = batch{rewrite: true, waiting: b.waiting, unreported: b.unreported} }
 
 // snapshot makes the lists complete again; m.mu is held.
 func (b *batch) snapshot(m *Memory) {
-	for _, r := range m.runs.racks {
+	for _, r := range m.runs.byJob {
 		b.runs = append(b.runs, r.items...)
 	}
-	for _, r := range m.missed.racks {
+	for _, r := range m.missed.byJob {
 		b.missed = append(b.missed, r.items...)
 	}
 	b.outputs = make(map[string][]Line, len(m.outputs.byID))
@@ -56,9 +56,8 @@ func (b *batch) snapshot(m *Memory) {
 	b.shared = m.all()
 }
 
-// write puts the batch into the file.
 func (b *batch) write(tx *bolt.Tx, now time.Time) error {
-	if b.anew {
+	if b.rewrite {
 		if err := b.empty(tx); err != nil {
 			return err
 		}

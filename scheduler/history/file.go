@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -22,7 +23,7 @@ var (
 	ErrDamaged = boltfile.ErrDamaged
 )
 
-// FileConfig says how a File works.
+// FileConfig holds the settings of a File.
 type FileConfig struct {
 	Path   string
 	Node   string       // whose records these are; another name makes it another origin
@@ -37,8 +38,8 @@ type FileConfig struct {
 	// QueueLimit is how many changes may wait to be written. Beyond it, and after a
 	// failed write, everything is written anew instead, so nothing is lost but time.
 	QueueLimit int
-	// AliveEvery is how often a process with runs going on leaves word that it
-	// lives, for the end of runs that it may lose.
+	// AliveEvery is the heartbeat interval while runs are active. The last heartbeat becomes the end time
+	// of runs lost in a crash.
 	AliveEvery time.Duration
 	// LockWait is how long to wait for a process that has the file open.
 	LockWait time.Duration
@@ -69,12 +70,12 @@ type File struct {
 // numbersLost is more than the number of changes that a crash can lose.
 const numbersLost = 1 << 20
 
-// lostTold is how many lost runs the log names.
-const lostTold = 20
+// maxLostLogged is how many lost runs the log names.
+const maxLostLogged = 20
 
-// OpenFile opens or creates the file. Of the runs that were going on when its last user
-// died, Started returns those whose process exists; the others are recorded as Lost. A file
-// that is damaged or in use is an error and left as it is.
+// OpenFile opens or creates the file. Runs that were active when the previous agent died are returned by
+// Started if their process exists, and recorded as Lost otherwise. A damaged or locked file is an error
+// and stays unchanged.
 func OpenFile(cfg FileConfig) (*File, error) {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
@@ -84,13 +85,13 @@ func OpenFile(cfg FileConfig) (*File, error) {
 	}
 	f, err := openFile(cfg)
 	if err != nil {
-		return nil, fmt.Errorf("history file %s: %w", cfg.Path, advise(err))
+		return nil, fmt.Errorf("history file %s: %w", cfg.Path, withHint(err))
 	}
 	return f, nil
 }
 
-// advise adds a hint for the operator to an error.
-func advise(err error) error {
+// withHint adds a hint for the operator to an error.
+func withHint(err error) error {
 	switch {
 	case errors.Is(err, ErrLocked):
 		return fmt.Errorf("%w (stop the other agent, or give each a data directory of its own)", err)
@@ -135,16 +136,16 @@ func (f *File) load() error {
 			return err
 		}
 		if err := read(tx.Bucket(bucketRuns), func(key []byte, run *Run) {
-			k := &kept[Run]{number: numberOf(key), value: *run}
+			k := &record[Run]{number: numberOf(key), value: *run}
 			m.next = max(m.next, k.number)
-			m.shelveRun(k)
+			m.indexRun(k)
 		}); err != nil {
 			return err
 		}
 		if err := read(tx.Bucket(bucketMissed), func(key []byte, missed *Missed) {
-			k := &kept[Missed]{number: numberOf(key), value: *missed}
+			k := &record[Missed]{number: numberOf(key), value: *missed}
 			m.next = max(m.next, k.number)
-			m.shelveMissed(k)
+			m.indexMissed(k)
 		}); err != nil {
 			return err
 		}
@@ -173,15 +174,14 @@ func (f *File) load() error {
 	return err
 }
 
-// closeLost records as lost the runs that the last user of the file had going on, unless
-// their process exists.
+// closeLost records the previous agent's active runs as lost, unless their process exists.
 func (f *File) closeLost(tx *bolt.Tx) error {
 	m := f.Memory
-	var lost []*kept[Run]
+	var lost []*record[Run]
 	alive := instantOf(tx, keyAlive)
 	if err := read(tx.Bucket(bucketStarted), func(_ []byte, run *Run) {
 		if run.Process != nil && run.Process.Alive() {
-			m.started.add(&kept[Run]{number: m.number(), value: *run})
+			m.started.add(&record[Run]{number: m.number(), value: *run})
 			return
 		}
 		run.Process, run.Token = nil, 0
@@ -191,15 +191,15 @@ func (f *File) closeLost(tx *bolt.Tx) error {
 			run.FinishedAt = alive
 		}
 		run.FailReason = "the agent ended while the job was running"
-		lost = append(lost, &kept[Run]{number: m.number(), value: *run})
+		lost = append(lost, &record[Run]{number: m.number(), value: *run})
 	}); err != nil {
 		return err
 	}
 	for i, k := range lost {
-		if i < lostTold {
+		if i < maxLostLogged {
 			f.log.Warn("a run is lost: it went on when the agent ended", "job", k.value.Job, "run", k.value.ID, "started", k.value.StartedAt)
-		} else if i == lostTold {
-			f.log.Warn("more runs are lost", "more", len(lost)-lostTold)
+		} else if i == maxLostLogged {
+			f.log.Warn("more runs are lost", "more", len(lost)-maxLostLogged)
 		}
 		if err := putJSON(tx.Bucket(bucketRuns), numberKey(k.number), &k.value); err != nil {
 			return err
@@ -210,7 +210,7 @@ func (f *File) closeLost(tx *bolt.Tx) error {
 		if err := tx.Bucket(bucketStarted).Delete([]byte(k.value.ID)); err != nil {
 			return err
 		}
-		m.shelveRun(k)
+		m.indexRun(k)
 	}
 	return nil
 }
@@ -281,12 +281,5 @@ func (f *File) Close() error {
 	if !f.writer.stop() {
 		return nil // closed before
 	}
-	err := f.writer.lastErr()
-	if marksErr := f.writer.marks.stop(); err == nil {
-		err = marksErr
-	}
-	if closeErr := f.db.Close(); closeErr != nil && err == nil {
-		err = closeErr
-	}
-	return err
+	return cmp.Or(f.writer.lastErr(), f.writer.marks.stop(), f.db.Close())
 }

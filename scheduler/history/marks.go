@@ -56,15 +56,15 @@ func (m *marks) restore(tx *bolt.Tx, memory *Memory) error {
 	for line := range bytes.Lines(text) {
 		var run Run
 		if json.Unmarshal(line, &run) != nil || run.ID == "" ||
-			slices.ContainsFunc(memory.runs.last(run.Job, memory.limits.RunsPerJob), func(k *kept[Run]) bool { return k.value.ID == run.ID }) {
+			slices.ContainsFunc(memory.runs.last(run.Job, memory.limits.RunsPerJob), func(k *record[Run]) bool { return k.value.ID == run.ID }) {
 			continue
 		}
 		switch id := []byte(run.ID); {
 		case run.Job == "": // see drop
 			err = started.Delete(id)
 		case run.Outcome != "":
-			k := &kept[Run]{number: memory.number(), value: run}
-			memory.shelveRun(k)
+			k := &record[Run]{number: memory.number(), value: run}
+			memory.indexRun(k)
 			err = errors.Join(started.Delete(id), putJSON(tx.Bucket(bucketRuns), numberKey(k.number), &k.value))
 			if run.Unreported {
 				err = errors.Join(err, putJSON(tx.Bucket(bucketUnreported), id, &k.value))

@@ -10,7 +10,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler/slots"
 )
 
-// Memory is a Store that forgets everything with its process.
+// Memory is a Store without persistence.
 type Memory struct {
 	limits Limits
 	now    func() time.Time
@@ -21,15 +21,15 @@ type Memory struct {
 	mu      sync.RWMutex // guards what follows
 	origin  string       // names this store to the other nodes
 	next    uint64       // number of the newest record
-	runs    *shelf[*kept[Run]]
-	missed  *shelf[*kept[Missed]]
+	runs    *jobIndex[*record[Run]]
+	missed  *jobIndex[*record[Missed]]
 	started startedRuns
 	outputs outputs
 	pauses  map[string]Pause
 	others  others
 	recent  recent
 	owed    map[string]Owed // by job
-	alarms  map[string]*kept[Alarm]
+	alarms  map[string]*record[Alarm]
 	sheets  []slots.Sheet
 	watch   Watch
 	until   func() time.Time // see OnCommit; may be nil
@@ -37,8 +37,8 @@ type Memory struct {
 	closed  bool
 }
 
-// kept is a record with its number, which grows from record to record of one origin.
-type kept[T any] struct {
+// record is a record with its number, which grows from record to record of one origin.
+type record[T any] struct {
 	origin string // "" for this store's own
 	number uint64
 	value  T
@@ -48,33 +48,33 @@ type kept[T any] struct {
 type journal interface {
 	started(run *Run)
 	dropped(id string) // a started run ended without a record
-	ran(run *kept[Run], output []Line)
-	forgotRun(run *kept[Run])
-	missed(missed *kept[Missed])
-	forgotMissed(missed *kept[Missed])
+	ran(run *record[Run], output []Line)
+	forgotRun(run *record[Run])
+	missed(missed *record[Missed])
+	forgotMissed(missed *record[Missed])
 	paused(job string, pause *Pause) // nil: no more
 	// shared receives every change to the records of other nodes, and to what is owed; a nil value
 	// deletes.
 	shared(key string, value any)
 	// unreported stores a pending notification by key; a nil value marks it as done.
 	unreported(key string, value any)
-	// numbered is told that there were changes without a record: see Due, and many other ones.
-	numbered()
+	// progressed signals that the change number or Watch.Until must be written.
+	progressed()
 }
 
-// noJournal is the journal of a Memory that is nothing but that.
+// noJournal discards all changes.
 type noJournal struct{}
 
-func (noJournal) started(*Run)               {}
-func (noJournal) dropped(string)             {}
-func (noJournal) ran(*kept[Run], []Line)     {}
-func (noJournal) forgotRun(*kept[Run])       {}
-func (noJournal) missed(*kept[Missed])       {}
-func (noJournal) forgotMissed(*kept[Missed]) {}
-func (noJournal) paused(string, *Pause)      {}
-func (noJournal) shared(string, any)         {}
-func (noJournal) unreported(string, any)     {}
-func (noJournal) numbered()                  {}
+func (noJournal) started(*Run)                 {}
+func (noJournal) dropped(string)               {}
+func (noJournal) ran(*record[Run], []Line)     {}
+func (noJournal) forgotRun(*record[Run])       {}
+func (noJournal) missed(*record[Missed])       {}
+func (noJournal) forgotMissed(*record[Missed]) {}
+func (noJournal) paused(string, *Pause)        {}
+func (noJournal) shared(string, any)           {}
+func (noJournal) unreported(string, any)       {}
+func (noJournal) progressed()                  {}
 
 // sweepEvery is how often records are checked for their age.
 const sweepEvery = time.Hour
@@ -90,13 +90,13 @@ func NewMemoryWith(limits Limits, now func() time.Time) *Memory {
 		journal: noJournal{},
 		origin:  newOrigin(),
 		others:  newOthers(limits),
-		runs:    newShelf[*kept[Run]](limits.RunsPerJob, limits.Runs),
-		missed:  newShelf[*kept[Missed]](limits.MissedPerJob, limits.Missed),
+		runs:    newJobIndex[*record[Run]](limits.RunsPerJob, limits.Runs),
+		missed:  newJobIndex[*record[Missed]](limits.MissedPerJob, limits.Missed),
 		started: newStartedRuns(),
 		outputs: outputs{limit: limits.Output, byID: make(map[string]*list.Element)},
 		pauses:  make(map[string]Pause),
 		owed:    make(map[string]Owed),
-		alarms:  make(map[string]*kept[Alarm]),
+		alarms:  make(map[string]*record[Alarm]),
 	}
 }
 
@@ -115,7 +115,7 @@ func (m *Memory) change(do func()) error {
 func (m *Memory) AddStarted(run Run) error {
 	run.Output = nil
 	return m.change(func() {
-		k := &kept[Run]{number: m.number(), value: run}
+		k := &record[Run]{number: m.number(), value: run}
 		m.started.add(k)
 		m.journal.started(&k.value)
 		m.dropMissed(&k.value)
@@ -137,7 +137,7 @@ func (m *Memory) Started() []Run {
 // number returns the number of the next record; mu is held.
 func (m *Memory) number() uint64 {
 	if m.next++; m.next%(numbersLost/2) == 0 {
-		m.journal.numbered()
+		m.journal.progressed()
 	}
 	return m.next
 }
@@ -158,12 +158,12 @@ func (m *Memory) AddRun(run Run) error {
 	run.Output = nil
 	return m.change(func() {
 		m.started.end(run.ID)
-		k := &kept[Run]{number: m.number(), value: run}
+		k := &record[Run]{number: m.number(), value: run}
 		m.journal.ran(k, output)
 		if run.Unreported {
 			m.journal.unreported(run.ID, &k.value)
 		}
-		m.shelveRun(k)
+		m.indexRun(k)
 		if len(output) > 0 {
 			m.outputs.add(run.ID, output)
 		}
@@ -182,10 +182,10 @@ func (m *Memory) Reported(keys ...string) {
 	})
 }
 
-// shelveRun keeps a run and drops what it displaces; mu is held.
-func (m *Memory) shelveRun(k *kept[Run]) { m.runs.add(k.value.Job, k, m.forgetRun) }
+// indexRun keeps a run and drops what it displaces; mu is held.
+func (m *Memory) indexRun(k *record[Run]) { m.runs.add(k.value.Job, k, m.forgetRun) }
 
-func (m *Memory) forgetRun(k *kept[Run]) {
+func (m *Memory) forgetRun(k *record[Run]) {
 	m.outputs.drop(k.value.ID)
 	m.journal.forgotRun(k)
 }
@@ -196,19 +196,19 @@ func (m *Memory) AddMissed(missed Missed) error {
 		if m.ran(&missed) {
 			return // a record of another node has arrived meanwhile
 		}
-		k := &kept[Missed]{number: m.number(), value: missed}
+		k := &record[Missed]{number: m.number(), value: missed}
 		m.journal.missed(k)
 		if missed.Unreported {
 			m.journal.unreported(missed.ReportKey(), &k.value)
 		}
-		m.shelveMissed(k)
+		m.indexMissed(k)
 		m.share(Entry{Number: k.number, Missed: &k.value})
 		m.sweep()
 	})
 }
 
-// shelveMissed keeps a missed firing and drops what it displaces; mu is held.
-func (m *Memory) shelveMissed(k *kept[Missed]) { m.missed.add(k.value.Job, k, m.journal.forgotMissed) }
+// indexMissed keeps a missed firing and drops what it displaces; mu is held.
+func (m *Memory) indexMissed(k *record[Missed]) { m.missed.add(k.value.Job, k, m.journal.forgotMissed) }
 
 // sweep drops what is too old, once in a while; mu is held.
 func (m *Memory) sweep() {
@@ -221,10 +221,10 @@ func (m *Memory) sweep() {
 	}
 	m.swept = now
 	oldest := now.Add(-m.limits.Age)
-	m.runs.expire(func(k *kept[Run]) bool { return k.value.FinishedAt.Before(oldest) }, m.forgetRun)
-	m.missed.expire(func(k *kept[Missed]) bool { return k.value.At.Before(oldest) }, m.journal.forgotMissed)
-	m.others.runs.expire(func(k *kept[Run]) bool { return k.value.FinishedAt.Before(oldest) }, m.forgetShared)
-	m.others.missed.expire(func(k *kept[Missed]) bool { return k.value.At.Before(oldest) }, m.forgetSharedMissed)
+	m.runs.expire(func(k *record[Run]) bool { return k.value.FinishedAt.Before(oldest) }, m.forgetRun)
+	m.missed.expire(func(k *record[Missed]) bool { return k.value.At.Before(oldest) }, m.journal.forgotMissed)
+	m.others.runs.expire(func(k *record[Run]) bool { return k.value.FinishedAt.Before(oldest) }, m.forgetShared)
+	m.others.missed.expire(func(k *record[Missed]) bool { return k.value.At.Before(oldest) }, m.forgetSharedMissed)
 	m.expireAlarms(oldest)
 }
 
@@ -263,7 +263,7 @@ func (m *Memory) Missed(job string, n int) []Missed {
 	return values(m.missed.last(job, n))
 }
 
-func values[T any](records []*kept[T]) []T {
+func values[T any](records []*record[T]) []T {
 	all := make([]T, len(records))
 	for i, k := range records {
 		all[i] = k.value

@@ -102,7 +102,7 @@ func (m *Memory) SetWatched(w Watch) {
 }
 
 // Due signals that firings are due, so that Until has to be written.
-func (m *Memory) Due() { m.journal.numbered() }
+func (m *Memory) Due() { m.journal.progressed() }
 
 // OnCommit makes a File ask until for Watch.Until before it writes. The function may use the store.
 // Memory alone never calls it.

@@ -11,7 +11,7 @@ type Pause struct {
 	Job   string    `json:"job"`
 	Since time.Time `json:"since"`
 	Until time.Time `json:"until,omitzero"` // zero: until resumed
-	Note  string    `json:"note,omitempty"` // why, for people
+	Note  string    `json:"note,omitempty"` // the reason
 	By    string    `json:"by,omitempty"`   // who, if known
 	// Everywhere: the pause holds on all nodes of the cluster, not on this one alone.
 	Everywhere bool `json:"everywhere,omitempty"`
@@ -19,7 +19,7 @@ type Pause struct {
 	Pattern bool `json:"pattern,omitempty"`
 }
 
-// key tells the pause of the job "a*" from that of all jobs whose names begin with an a.
+// key distinguishes the job "a*" from the pattern "a*".
 func (p Pause) key() string {
 	if p.Pattern {
 		return "\x00" + p.Job

@@ -62,8 +62,8 @@ type Batch struct {
 
 // others are the records of the other nodes, and what all nodes have decided together.
 type others struct {
-	runs    *shelf[*kept[Run]]
-	missed  *shelf[*kept[Missed]]
+	runs    *jobIndex[*record[Run]]
+	missed  *jobIndex[*record[Missed]]
 	started startedRuns
 	marks   map[string]mark         // by origin
 	pauses  map[string]ClusterPause // by Pause.key
@@ -79,14 +79,14 @@ type mark struct {
 
 func newOthers(limits Limits) others {
 	o := others{
-		runs:    newShelf[*kept[Run]](limits.RunsPerJob, limits.Runs),
-		missed:  newShelf[*kept[Missed]](limits.MissedPerJob, limits.Missed),
+		runs:    newJobIndex[*record[Run]](limits.RunsPerJob, limits.Runs),
+		missed:  newJobIndex[*record[Missed]](limits.MissedPerJob, limits.Missed),
 		started: newStartedRuns(),
 		marks:   make(map[string]mark),
 		pauses:  make(map[string]ClusterPause),
 	}
-	o.runs.compare = func(a, b *kept[Run]) int { return compareRuns(&a.value, &b.value) }
-	o.missed.compare = func(a, b *kept[Missed]) int { return compareMissed(&a.value, &b.value) }
+	o.runs.compare = func(a, b *record[Run]) int { return compareRuns(&a.value, &b.value) }
+	o.missed.compare = func(a, b *record[Missed]) int { return compareMissed(&a.value, &b.value) }
 	return o
 }
 
@@ -121,9 +121,7 @@ func (m *Memory) share(e Entry) {
 	}
 	if len(r.entries) == recentKept {
 		r.before = r.entries[recentKept/2-1].Number
-		n := copy(r.entries, r.entries[recentKept/2:])
-		clear(r.entries[n:])
-		r.entries = r.entries[:n]
+		r.entries = slices.Delete(r.entries, 0, recentKept/2)
 	}
 	r.entries = append(r.entries, e)
 	r.changed()
@@ -215,7 +213,7 @@ func (m *Memory) Batch(origin string, after uint64, limit int) Batch {
 		b.Entries = append(b.Entries, e)
 	}
 	if b.Whole {
-		for k := range m.going(origin) {
+		for k := range m.activeRuns(origin) {
 			b.Running = append(b.Running, k.value.ID)
 		}
 		slices.Sort(b.Running)
@@ -257,7 +255,7 @@ func (m *Memory) Newest(limit int) Batch {
 		}
 		slices.SortFunc(entries, func(a, b Entry) int { return cmp.Compare(a.Number, b.Number) })
 	}
-	for k := range m.going(m.origin) {
+	for k := range m.activeRuns(m.origin) {
 		b.Running = append(b.Running, k.value.ID)
 		e := m.outgoing(Entry{Number: k.number, Run: &k.value})
 		if limit -= e.size(); limit > 0 {
@@ -280,13 +278,13 @@ func (m *Memory) Newest(limit int) Batch {
 	return b
 }
 
-// going iterates over the active runs of an origin; mu is held.
-func (m *Memory) going(origin string) iter.Seq[*kept[Run]] {
+// activeRuns iterates over the active runs of an origin; mu is held.
+func (m *Memory) activeRuns(origin string) iter.Seq[*record[Run]] {
 	started := &m.others.started
 	if origin == m.origin {
 		started, origin = &m.started, ""
 	}
-	return func(yield func(*kept[Run]) bool) {
+	return func(yield func(*record[Run]) bool) {
 		for _, k := range started.byID {
 			if k.origin == origin && !yield(k) {
 				return
@@ -298,7 +296,7 @@ func (m *Memory) going(origin string) iter.Seq[*kept[Run]] {
 // search finds the retained changes of an origin after a number, up to another one: beyond what
 // this store has without a gap, it may know some and lack others; mu is held.
 func (m *Memory) search(origin string, after, upto uint64) (entries []Entry) {
-	for k := range m.going(origin) {
+	for k := range m.activeRuns(origin) {
 		if k.number > after && k.number <= upto {
 			entries = append(entries, Entry{Number: k.number, Run: &k.value})
 		}
@@ -307,14 +305,14 @@ func (m *Memory) search(origin string, after, upto uint64) (entries []Entry) {
 	if origin == m.origin {
 		runs, missed, origin = m.runs, m.missed, ""
 	}
-	for _, r := range runs.racks {
+	for _, r := range runs.byJob {
 		for _, k := range r.items {
 			if k.number > after && k.number <= upto && k.origin == origin {
 				entries = append(entries, Entry{Number: k.number, Run: &k.value})
 			}
 		}
 	}
-	for _, r := range missed.racks {
+	for _, r := range missed.byJob {
 		for _, k := range r.items {
 			if k.number > after && k.number <= upto && k.origin == origin {
 				entries = append(entries, Entry{Number: k.number, Missed: &k.value})

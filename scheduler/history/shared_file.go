@@ -23,7 +23,7 @@ func (m *Memory) all() map[string]any {
 	for key, k := range m.alarms {
 		all["a"+key] = &storedAlarm{k.origin, k.number, k.value}
 	}
-	for _, r := range o.runs.racks {
+	for _, r := range o.runs.byJob {
 		for _, k := range r.items {
 			all[sharedKey("r", k.origin, k.number)] = &k.value
 		}
@@ -31,7 +31,7 @@ func (m *Memory) all() map[string]any {
 	for _, k := range o.started.byID {
 		all[sharedKey("r", k.origin, k.number)] = &k.value
 	}
-	for _, r := range o.missed.racks {
+	for _, r := range o.missed.byJob {
 		for _, k := range r.items {
 			all[sharedKey("m", k.origin, k.number)] = &k.value
 		}
@@ -98,7 +98,7 @@ func (m *Memory) load(key, data []byte) error {
 	case 'a':
 		var a storedAlarm
 		err := json.Unmarshal(data, &a)
-		m.alarms[name] = &kept[Alarm]{origin: a.Origin, number: a.Number, value: a.Alarm}
+		m.alarms[name] = &record[Alarm]{origin: a.Origin, number: a.Number, value: a.Alarm}
 		return err
 	case 'w':
 		var owed Owed
@@ -121,14 +121,14 @@ func (m *Memory) load(key, data []byte) error {
 		return err
 	}
 	if key[0] == 'm' {
-		k := &kept[Missed]{origin: origin, number: number}
+		k := &record[Missed]{origin: origin, number: number}
 		if err := json.Unmarshal(data, &k.value); err != nil {
 			return err
 		}
 		o.missed.add(k.value.Job, k, m.forgetSharedMissed)
 		return nil
 	}
-	k := &kept[Run]{origin: origin, number: number}
+	k := &record[Run]{origin: origin, number: number}
 	if err := json.Unmarshal(data, &k.value); err != nil {
 		return err
 	}

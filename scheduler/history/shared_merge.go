@@ -15,12 +15,12 @@ func (m *Memory) Merge(b Batch) (news []Entry, missing bool) {
 		}
 		known := m.others.marks[b.Origin]
 		for _, e := range b.Entries {
-			if e.Number > known.Upto && m.take(b.Origin, e) {
+			if e.Number > known.Upto && m.mergeEntry(b.Origin, e) {
 				news = append(news, e)
 			}
 		}
 		if b.Whole && b.Upto >= known.Upto {
-			for _, k := range slices.Collect(m.going(b.Origin)) {
+			for _, k := range slices.Collect(m.activeRuns(b.Origin)) {
 				if _, on := slices.BinarySearch(b.Running, k.value.ID); !on && k.number <= b.Upto {
 					m.endShared(k.value.ID)
 				}
@@ -39,27 +39,27 @@ func (m *Memory) setMark(origin string, k mark) {
 	m.journal.shared("h"+origin, &k)
 }
 
-// take merges one entry of another store, and reports whether it was new; mu is held.
-func (m *Memory) take(origin string, e Entry) bool {
+// mergeEntry merges one entry of another store, and reports whether it was new; mu is held.
+func (m *Memory) mergeEntry(origin string, e Entry) bool {
 	switch {
 	case e.Skipped != nil, e.Open != nil, e.Proposal != nil:
 		return true
 	case e.Missed != nil:
-		return m.takeMissed(&kept[Missed]{origin: origin, number: e.Number, value: *e.Missed})
+		return m.mergeMissed(&record[Missed]{origin: origin, number: e.Number, value: *e.Missed})
 	case e.Alarm != nil:
-		return m.takeAlarm(&kept[Alarm]{origin: origin, number: e.Number, value: *e.Alarm})
+		return m.mergeAlarm(&record[Alarm]{origin: origin, number: e.Number, value: *e.Alarm})
 	case e.Run == nil:
 		return false
 	case e.Dropped:
 		return m.endShared(e.Run.ID)
 	}
 	run := *e.Run
-	k := &kept[Run]{origin: origin, number: e.Number, value: run}
-	same := func(other *kept[Run]) bool { return other.value.ID == run.ID }
+	k := &record[Run]{origin: origin, number: e.Number, value: run}
+	same := func(other *record[Run]) bool { return other.value.ID == run.ID }
 	if slices.ContainsFunc(m.runs.last(run.Job, m.limits.RunsPerJob), same) || m.started.byID[run.ID] != nil {
 		return false // the other store began as a copy of this one
 	}
-	known := func(other *kept[Run]) bool { return same(other) && !replaces(k, other) }
+	known := func(other *record[Run]) bool { return same(other) && !replaces(k, other) }
 	if slices.ContainsFunc(m.others.started.byJob[run.Job], known) || slices.ContainsFunc(m.others.runs.last(run.Job, m.limits.RunsPerJob), known) {
 		return false
 	}
@@ -79,9 +79,8 @@ func (m *Memory) take(origin string, e Entry) bool {
 	return true
 }
 
-// replaces reports whether a record of a run is newer than another one. That a run is lost says
-// only that its end is not known.
-func replaces(k, other *kept[Run]) bool {
+// replaces reports whether k supersedes another record of the same run. A known outcome supersedes Lost.
+func replaces(k, other *record[Run]) bool {
 	ended, lost := k.value.Outcome != "", k.value.Outcome == Lost
 	switch {
 	case ended && other.value.Outcome == "":
@@ -92,15 +91,15 @@ func replaces(k, other *kept[Run]) bool {
 	return k.number > other.number
 }
 
-// takeMissed takes in a missed firing of another store. Of several records of one firing, all
-// nodes keep the same; mu is held.
-func (m *Memory) takeMissed(k *kept[Missed]) bool {
+// mergeMissed merges a missed firing of another store. All nodes keep the same one of several records of a
+// firing; mu is held.
+func (m *Memory) mergeMissed(k *record[Missed]) bool {
 	x := &k.value
-	earlier := func(other *kept[Missed]) bool { return other.value.same(x) && compareMissed(&other.value, x) <= 0 }
+	earlier := func(other *record[Missed]) bool { return other.value.same(x) && compareMissed(&other.value, x) <= 0 }
 	if m.ran(x) || slices.ContainsFunc(m.others.missed.last(x.Job, m.limits.MissedPerJob), earlier) {
 		return false
 	}
-	m.others.missed.remove(x.Job, func(other *kept[Missed]) bool { return other.value.same(x) }, m.forgetSharedMissed)
+	m.others.missed.remove(x.Job, func(other *record[Missed]) bool { return other.value.same(x) }, m.forgetSharedMissed)
 	m.journal.shared(sharedKey("m", k.origin, k.number), x)
 	m.others.missed.add(x.Job, k, m.forgetSharedMissed)
 	return true
@@ -116,13 +115,13 @@ func (m *Memory) endShared(id string) bool {
 	return true
 }
 
-func (m *Memory) forgetShared(k *kept[Run]) {
+func (m *Memory) forgetShared(k *record[Run]) {
 	m.outputs.drop(k.value.ID)
 	m.journal.shared(sharedKey("r", k.origin, k.number), nil)
 	m.journal.shared("o"+k.value.ID, nil)
 }
 
-func (m *Memory) forgetSharedMissed(k *kept[Missed]) {
+func (m *Memory) forgetSharedMissed(k *record[Missed]) {
 	m.journal.shared(sharedKey("m", k.origin, k.number), nil)
 }
 
@@ -137,7 +136,7 @@ func (m *Memory) Lose(over func(node, origin string) bool) (lost []Run) {
 			run := k.value
 			run.Outcome, run.FinishedAt = Lost, run.StartedAt
 			run.FailReason = "the agent ended while the job was running"
-			m.take(k.origin, Entry{Number: k.number, Run: &run})
+			m.mergeEntry(k.origin, Entry{Number: k.number, Run: &run})
 			lost = append(lost, run)
 		}
 	})
@@ -146,7 +145,7 @@ func (m *Memory) Lose(over func(node, origin string) bool) (lost []Run) {
 
 // dropMissed removes the records that say a firing was missed, since it ran; mu is held.
 func (m *Memory) dropMissed(run *Run) {
-	wrong := func(k *kept[Missed]) bool { return k.value.disproved(run) }
+	wrong := func(k *record[Missed]) bool { return k.value.disproved(run) }
 	m.missed.remove(run.Job, wrong, m.journal.forgotMissed)
 	m.others.missed.remove(run.Job, wrong, m.forgetSharedMissed)
 }

@@ -38,7 +38,7 @@ func (m *Memory) PauseEverywhere(pause Pause, over bool) (ClusterPause, error) {
 	var p ClusterPause
 	err := m.change(func() {
 		p = ClusterPause{Pause: pause, Revision: m.others.pauses[pause.key()].Revision + 1, Over: over}
-		m.takePause(p)
+		m.applyPause(p)
 	})
 	return p, err
 }
@@ -49,7 +49,7 @@ func (m *Memory) MergePauses(pauses []ClusterPause) (news []ClusterPause) {
 	_ = m.change(func() {
 		for _, p := range pauses {
 			if known, ok := m.others.pauses[p.key()]; !ok || p.compare(known) > 0 {
-				m.takePause(p)
+				m.applyPause(p)
 				news = append(news, p)
 			}
 		}
@@ -57,7 +57,7 @@ func (m *Memory) MergePauses(pauses []ClusterPause) (news []ClusterPause) {
 	return news
 }
 
-func (m *Memory) takePause(p ClusterPause) {
+func (m *Memory) applyPause(p ClusterPause) {
 	m.others.decide(p)
 	m.journal.shared("p"+p.key(), &p)
 	if _, here := m.pauses[p.Job]; here && p.Over && !p.Pattern {

@@ -33,7 +33,7 @@ func compareMissed(a, b *Missed) int {
 func (m *Memory) Settled(job string, firing time.Time) bool {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
-	missed := func(k *kept[Missed]) bool { return k.value.Covers(firing) }
+	missed := func(k *record[Missed]) bool { return k.value.Covers(firing) }
 	return m.ran(&Missed{Job: job, Firing: firing, Once: true}) ||
 		slices.ContainsFunc(m.others.missed.last(job, m.limits.MissedPerJob), missed) ||
 		slices.ContainsFunc(m.missed.last(job, m.limits.MissedPerJob), missed)
@@ -41,7 +41,7 @@ func (m *Memory) Settled(job string, firing time.Time) bool {
 
 // ran reports whether a run is known that shows that a firing was not missed; mu is held.
 func (m *Memory) ran(x *Missed) bool {
-	same := func(k *kept[Run]) bool { return x.disproved(&k.value) }
+	same := func(k *record[Run]) bool { return x.disproved(&k.value) }
 	return slices.ContainsFunc(m.started.byJob[x.Job], same) ||
 		slices.ContainsFunc(m.others.started.byJob[x.Job], same) ||
 		slices.ContainsFunc(m.runs.last(x.Job, m.limits.RunsPerJob), same) ||
@@ -54,7 +54,7 @@ func (m *Memory) Attempt(job string, firing time.Time, node string) *Run {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	var newest *Run
-	for _, runs := range [][]*kept[Run]{
+	for _, runs := range [][]*record[Run]{
 		m.runs.last(job, m.limits.RunsPerJob), m.others.runs.last(job, m.limits.RunsPerJob), m.started.byJob[job], m.others.started.byJob[job],
 	} {
 		for _, k := range runs {

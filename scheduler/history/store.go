@@ -25,7 +25,7 @@ type Store interface {
 	// AddMissed records a firing that did not run.
 	AddMissed(missed Missed) error
 
-	// Reported ends that a run or a missed firing is Unreported; keys are run IDs and ReportKeys.
+	// Reported clears pending notifications; keys are run IDs and ReportKeys.
 	Reported(keys ...string)
 
 	// LastRun returns the newest run of the job.

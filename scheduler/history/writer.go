@@ -24,10 +24,10 @@ type writer struct {
 	memory *Memory
 	marks  *marks
 
-	wake  chan struct{} // there is something to write
-	hurry chan struct{} // someone waits for it
-	quit  chan struct{}
-	done  chan struct{}
+	wake     chan struct{} // there is something to write
+	flushNow chan struct{} // a flush is waiting
+	quit     chan struct{}
+	done     chan struct{}
 
 	mu      sync.Mutex // guards what follows; taken after memory.mu
 	pending batch
@@ -39,18 +39,17 @@ var _ journal = (*writer)(nil)
 
 func newWriter(cfg FileConfig, db *bolt.DB, memory *Memory, marks *marks) *writer {
 	return &writer{
-		marks:  marks,
-		cfg:    cfg,
-		db:     db,
-		memory: memory,
-		wake:   make(chan struct{}, 1),
-		hurry:  make(chan struct{}, 1),
-		quit:   make(chan struct{}),
-		done:   make(chan struct{}),
+		marks:    marks,
+		cfg:      cfg,
+		db:       db,
+		memory:   memory,
+		wake:     make(chan struct{}, 1),
+		flushNow: make(chan struct{}, 1),
+		quit:     make(chan struct{}),
+		done:     make(chan struct{}),
 	}
 }
 
-// start begins to write.
 func (w *writer) start() {
 	go w.marks.work() // waited for in marks.stop
 	go func() {       // waited for in stop
@@ -88,7 +87,7 @@ func (w *writer) flush(ctx context.Context) error {
 	}
 	w.pending.waiting = append(w.pending.waiting, outcome)
 	w.mu.Unlock()
-	notify(w.hurry)
+	notify(w.flushNow)
 	notify(w.wake)
 	select {
 	case err := <-outcome:
@@ -147,13 +146,13 @@ func (w *writer) await() (quit bool) {
 	return false
 }
 
-// pause waits unless someone is in a hurry.
+// pause waits for d, a flush or stop.
 func (w *writer) pause(d time.Duration) (quit bool) {
 	timer := time.NewTimer(d)
 	defer timer.Stop()
 	select {
 	case <-timer.C:
-	case <-w.hurry:
+	case <-w.flushNow:
 	case <-w.quit:
 		return true
 	}
@@ -199,7 +198,7 @@ func (w *writer) take() (b batch, position uint64) {
 	until := w.memory.until
 	w.memory.mu.RUnlock()
 	var watched time.Time
-	if until != nil { // it is asked before the records are taken, so that they show what it says
+	if until != nil { // called first, so that the batch has all records up to that instant
 		watched = until()
 	}
 	w.memory.mu.RLock()
@@ -208,7 +207,7 @@ func (w *writer) take() (b batch, position uint64) {
 	defer w.mu.Unlock()
 	b = w.pending
 	w.pending = batch{}
-	if b.anew {
+	if b.rewrite {
 		b.snapshot(w.memory)
 	}
 	b.number, b.until = w.memory.next, watched
@@ -219,7 +218,7 @@ func (w *writer) take() (b batch, position uint64) {
 func (w *writer) add(change func(*batch)) {
 	w.mu.Lock()
 	change(&w.pending)
-	if w.pending.size++; w.pending.anew || w.pending.size > w.cfg.QueueLimit {
+	if w.pending.size++; w.pending.rewrite || w.pending.size > w.cfg.QueueLimit {
 		w.pending.overflow()
 	}
 	w.mu.Unlock()
@@ -248,7 +247,7 @@ func (w *writer) dropped(id string) {
 	w.marks.drop(id)
 }
 
-func (w *writer) ran(run *kept[Run], output []Line) {
+func (w *writer) ran(run *record[Run], output []Line) {
 	w.add(func(b *batch) {
 		b.ended(run.value.ID)
 		b.runs = append(b.runs, run)
@@ -259,15 +258,15 @@ func (w *writer) ran(run *kept[Run], output []Line) {
 	w.marks.add(&run.value)
 }
 
-func (w *writer) forgotRun(run *kept[Run]) {
+func (w *writer) forgotRun(run *record[Run]) {
 	w.add(func(b *batch) { b.forgottenRuns = append(b.forgottenRuns, run) })
 }
 
-func (w *writer) missed(missed *kept[Missed]) {
+func (w *writer) missed(missed *record[Missed]) {
 	w.add(func(b *batch) { b.missed = append(b.missed, missed) })
 }
 
-func (w *writer) forgotMissed(missed *kept[Missed]) {
+func (w *writer) forgotMissed(missed *record[Missed]) {
 	w.add(func(b *batch) { b.forgottenMissed = append(b.forgottenMissed, missed) })
 }
 
@@ -283,8 +282,8 @@ func (w *writer) unreported(key string, value any) {
 	w.add(func(b *batch) { set(&b.unreported, key, value) })
 }
 
-// numbered writes the number of the newest change even if there is no record to be written.
-func (w *writer) numbered() { notify(w.wake) }
+// progressed writes the number of the newest change even if there is no record to be written.
+func (w *writer) progressed() { notify(w.wake) }
 
 func set[V any](m *map[string]V, key string, value V) {
 	if *m == nil {
