@@ -100,7 +100,7 @@ func (d *Dispatcher) saveJobs() {
 	d.cfg.History.SetWatched(history.Watch{Jobs: sums, Backend: d.backend})
 }
 
-// restore restores the owed firings left by the previous agent. mu is held.
+// restore loads the owed firings left by the previous agent. mu is held.
 func (d *Dispatcher) restore() {
 	d.before = d.cfg.History.Watched()
 	d.backend.Since = d.before.Backend.Since

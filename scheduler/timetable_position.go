@@ -22,7 +22,7 @@ type position struct {
 // times makes the oldest be forgotten.
 const maxIntervals = 16
 
-// interval is a closed interval.
+// interval includes both ends.
 type interval struct{ from, to time.Time }
 
 func (s interval) contains(t time.Time) bool { return !t.Before(s.from) && !t.After(s.to) }

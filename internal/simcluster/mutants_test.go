@@ -55,8 +55,8 @@ var mutants = []mutant{
 		"if holder := g.instance.Value(); !MUTANT && holder != r.InstanceID {", byTwice, "any"},
 	{"votes are for members", "election/votes.go", "func checkRequest(c VoterContext, r ClaimRequest) Refusal {\n",
 		"func checkRequest(c VoterContext, r ClaimRequest) Refusal {\nif MUTANT {\nreturn \"\"\n}\n", byTwice, "joiners"},
-	{"one-shots are recorded", "election/oneshot.go", "o.touch(vote.JobSetID)[vote.Firing.Job] = oneShot{holder: vote.InstanceID, granted: true}",
-		"if !MUTANT {\no.touch(vote.JobSetID)[vote.Firing.Job] = oneShot{holder: vote.InstanceID, granted: true}\n}", byTwice, "any"},
+	{"one-shots are recorded", "election/oneshot.go", "o.ensure(vote.JobSetID)[vote.Firing.Job] = oneShot{holder: vote.InstanceID, granted: true}",
+		"if !MUTANT {\no.ensure(vote.JobSetID)[vote.Firing.Job] = oneShot{holder: vote.InstanceID, granted: true}\n}", byTwice, "any"},
 	{"answer after the sync", "", "", "", byTwice, "restarts"},
 	// The count.
 	{"strict majority", "election/tally.go", "case t.granted() >= quorum:", "case t.granted() >= quorum || MUTANT && t.granted() >= quorum-1 && t.n > 1:", byTwice, "any"},

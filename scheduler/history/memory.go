@@ -37,7 +37,7 @@ type Memory struct {
 	closed  bool
 }
 
-// record is a record with its number, which grows from record to record of one origin.
+// record is a value with its sequence number, which is per origin.
 type record[T any] struct {
 	origin string // "" for this store's own
 	number uint64
