@@ -219,7 +219,7 @@ func FuzzPacket(f *testing.F) {
 				t.Errorf("%x has %x", data, m)
 			}
 		}
-		p := newProbes()
+		p := newProbes(0)
 		p.outgoing(data, time.Now())
 		p.incoming(list)
 		if instance, version, ok := parseAnnouncement(data); ok {

@@ -310,7 +310,7 @@ func (m *Manager) halt() {
 	}
 	m.run.wg.Wait()
 	m.requests.Wait()
-	m.transport.probes.wait(probeLife)
+	m.transport.probes.wait(m.transport.probes.life)
 }
 
 // enter reports whether the running parts may be used; leave must follow if so.

@@ -22,14 +22,16 @@ const (
 // probes tracks memberlist's unanswered pings. The goroutine that waits for an ack outlives Shutdown, so
 // Stop blocks new pings and waits until the last is answered or times out.
 type probes struct {
+	life time.Duration // see probeLife
+
 	mu      sync.Mutex
 	refused bool
 	sent    map[uint32]time.Time // by sequence number
 	acked   chan struct{}        // signalled when one is answered
 }
 
-func newProbes() *probes {
-	return &probes{sent: make(map[uint32]time.Time), acked: make(chan struct{}, 1)}
+func newProbes(peers int) *probes {
+	return &probes{life: pingInterval(peers, probeLife), sent: make(map[uint32]time.Time), acked: make(chan struct{}, 1)}
 }
 
 // outgoing notes the pings of a packet. It reports whether the packet may go: after
@@ -96,8 +98,7 @@ func (p *probes) wait(limit time.Duration) {
 	}
 }
 
-// probeLife is how long memberlist waits for an answer, at most, and a little more. Stop does not
-// wait for the longer probes of a large cluster; their callbacks are switched off.
+// probeLife is how long memberlist waits for an answer, at most, and a little more, with few peers.
 const probeLife = probeSlowdown*probeInterval + 50*time.Millisecond
 
 // remaining returns the time until the newest ping times out.
@@ -107,14 +108,14 @@ func (p *probes) remaining(now time.Time) time.Duration {
 	p.forget(now)
 	var rest time.Duration
 	for _, at := range p.sent {
-		rest = max(rest, probeLife-now.Sub(at))
+		rest = max(rest, p.life-now.Sub(at))
 	}
 	return rest
 }
 
 // forget drops the pings that memberlist has given up. p.mu is held.
 func (p *probes) forget(now time.Time) {
-	maps.DeleteFunc(p.sent, func(_ uint32, at time.Time) bool { return now.Sub(at) >= probeLife })
+	maps.DeleteFunc(p.sent, func(_ uint32, at time.Time) bool { return now.Sub(at) >= p.life })
 }
 
 // sequence reads the sequence number of a ping or an ack.

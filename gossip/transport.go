@@ -32,7 +32,7 @@ var _ memberlist.NodeAwareTransport = (*transport)(nil)
 func newTransport(self string, r *registry, links func(label string) *link, count func(name ...string)) *transport {
 	return &transport{
 		self: self, registry: r, links: links, count: count,
-		probes:  newProbes(),
+		probes:  newProbes(len(r.table.rows)),
 		packets: make(chan *memberlist.Packet, 512),
 		streams: make(chan net.Conn),
 		done:    make(chan struct{}),

@@ -255,7 +255,7 @@ func TestProbes(t *testing.T) {
 		return encodeMessage(t, msgPing, map[string]any{"SeqNo": seq, "Node": newInstanceID()})
 	}
 	ack := func(seq uint32) []byte { return encodeMessage(t, msgAck, map[string]any{"SeqNo": seq}) }
-	p := newProbes()
+	p := newProbes(0)
 	now := time.Now().Add(patience) // so that nothing but the answers ends the wait in time
 	if d := p.remaining(now); d != 0 {
 		t.Errorf("waits %v for nothing", d)
@@ -288,7 +288,7 @@ func TestProbes(t *testing.T) {
 	case <-time.After(patience / 2):
 		t.Error("waits although everything is answered")
 	}
-	q := newProbes()
+	q := newProbes(0)
 	q.outgoing(ping(1), time.Now().Add(-probeLife))
 	q.outgoing(ping(2), time.Now())
 	q.wait(time.Millisecond)

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/testcluster"
@@ -107,12 +108,19 @@ func TestUnreachableNodeKeepsItsSlot(t *testing.T) {
 			}
 			testcluster.Eventually(t, "a majority", c.Nodes[0].Sees(3, 2, "yacron-a"))
 			testcluster.Eventually(t, "a firing that still waits", waits("long on yacron-c (unreachable)"))
+			var waiting time.Time
+			testcluster.Eventually(t, "a firing in the leader's queue", func() error {
+				job, err := c.Nodes[0].Job("tick")
+				if err != nil {
+					return err
+				}
+				if job.Owed != nil {
+					waiting = job.Owed.Last.Time
+				}
+				return testcluster.Expect("owed", job.Owed != nil, true)
+			})
 			if entries := c.Entries(); entries[len(entries)-1].Job != "long" {
 				t.Fatalf("a job ran without a slot: %+v", entries)
-			}
-			waiting, err := c.Nodes[0].Job("tick")
-			if err != nil || waiting.Owed == nil {
-				t.Fatalf("%+v, %v", waiting, err)
 			}
 
 			if err := os.Remove(hold); err != nil {
@@ -120,7 +128,7 @@ func TestUnreachableNodeKeepsItsSlot(t *testing.T) {
 			}
 			free(c)
 			testcluster.Eventually(t, "the firing that waited", func() error {
-				ran := slices.ContainsFunc(c.Entries(), func(e testcluster.Entry) bool { return e.Firing.Equal(waiting.Owed.Last.Time) })
+				ran := slices.ContainsFunc(c.Entries(), func(e testcluster.Entry) bool { return e.Firing.Equal(waiting) })
 				return testcluster.Expect("it ran", ran, true)
 			})
 			if twice := c.Entries().Duplicates(); len(twice) > 0 {

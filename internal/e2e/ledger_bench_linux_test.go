@@ -130,58 +130,83 @@ func BenchmarkRollingRestarts(b *testing.B) {
 	reportOnce(b, c, lost)
 }
 
-// What the shared records cost on three nodes, beside the released version, which has none.
+// What the shared records cost on three nodes, beside the released version, which has none. Both clusters
+// run at the same time, because the speed of a shared machine changes from minute to minute.
 func BenchmarkRecords(b *testing.B) {
-	compare := func(name string, jobs []testcluster.Job, measure func(*testing.B, *testcluster.Cluster)) {
-		for _, version := range []string{"released", "current"} {
-			b.Run(name+"/"+version, func(b *testing.B) {
-				c := testcluster.New(b, testcluster.Options{Durable: true, Jobs: func(testcluster.Journal) []testcluster.Job { return jobs }})
-				if version == "released" {
-					for _, n := range c.Nodes {
-						n.Prepare = func(cmd *exec.Cmd) { cmd.Path = testcluster.ReleasedBinary(b) }
-					}
+	compare := func(name string, jobs func(turn int) []testcluster.Job, measure func(*testing.B, []*testcluster.Cluster)) {
+		b.Run(name, func(b *testing.B) {
+			var clusters []*testcluster.Cluster
+			for turn, binary := range []string{testcluster.ReleasedBinary(b), testcluster.StaticBinary(b)} {
+				c := testcluster.New(b, testcluster.Options{Durable: true, Jobs: func(testcluster.Journal) []testcluster.Job { return jobs(turn) }})
+				for _, n := range c.Nodes {
+					n.Prepare = func(cmd *exec.Cmd) { cmd.Path = binary }
 				}
 				c.Start()
 				awaitVotes(b, c, "yacron-a")
-				for b.Loop() {
-					measure(b, c)
-				}
-				b.ReportMetric(0, "ns/op")
-			})
-		}
+				clusters = append(clusters, c)
+			}
+			for b.Loop() {
+				measure(b, clusters)
+			}
+			b.ReportMetric(0, "ns/op")
+		})
 	}
-	compare("due=1000", manyJobs(dueJobs, testcluster.Job{Schedule: "*/10 * * * * * *", Command: "true"}), measureDelays)
-	compare("idle", idleJobs(10), measureUsage)
-	compare("runs=10000", manyJobs(10000/60+1, testcluster.Job{Command: "true"}), measureUsage)
+	compare("due=1000", func(turn int) []testcluster.Job {
+		return manyJobs(dueJobs, testcluster.Job{Schedule: fmt.Sprintf("%d-59/6 * * * * * *", 3*turn), Command: "true"})
+	}, measureDelays)
+	compare("idle", func(int) []testcluster.Job { return idleJobs(10) }, measureUsage)
+	compare("runs=10000", func(int) []testcluster.Job { return manyJobs(10000/60+1, testcluster.Job{Command: "true"}) }, measureUsage)
 }
 
-// measureDelays reports how late the jobs start at three instants.
-func measureDelays(b *testing.B, c *testcluster.Cluster) {
-	var delays []time.Duration
-	for range 3 {
-		at := time.Now().Truncate(10 * time.Second).Add(10 * time.Second)
-		<-time.After(time.Until(at.Add(8 * time.Second)))
-		jobs, err := c.Nodes[0].Client.Jobs(b.Context())
-		if err != nil {
-			b.Fatal(err)
-		}
-		for _, j := range jobs {
-			if j.LastRun == nil || !j.LastRun.Firing.Equal(at) {
-				b.Fatalf("%s has not run within 8 s", j.Name)
+// versions are the prefixes of the figures of the two clusters.
+var versions = [...]string{"released-", "current-"}
+
+// measureDelays reports the 99th percentile of the start delays: the median of nine instants, at which
+// the clusters take turns.
+func measureDelays(b *testing.B, clusters []*testcluster.Cluster) {
+	var p99 [len(versions)][]time.Duration
+	at := time.Now().Truncate(6 * time.Second).Add(6 * time.Second)
+	for range 9 {
+		for turn, c := range clusters {
+			<-time.After(time.Until(at.Add(2500 * time.Millisecond)))
+			jobs, err := c.Nodes[0].Client.Jobs(b.Context())
+			if err != nil {
+				b.Fatal(err)
 			}
-			delays = append(delays, j.LastRun.StartedAt.Sub(at))
+			var delays []time.Duration
+			for _, j := range jobs {
+				if j.LastRun == nil || !j.LastRun.Firing.Equal(at) {
+					b.Fatalf("%s has not run within 2.5 s", j.Name)
+				}
+				delays = append(delays, j.LastRun.StartedAt.Sub(at))
+			}
+			slices.Sort(delays)
+			p99[turn] = append(p99[turn], delays[len(delays)*99/100])
+			at = at.Add(3 * time.Second)
 		}
 	}
-	slices.Sort(delays)
-	b.ReportMetric(float64(delays[len(delays)*99/100].Milliseconds()), "p99-ms")
+	for turn, all := range p99 {
+		slices.Sort(all)
+		b.Log(versions[turn], all)
+		b.ReportMetric(float64(all[len(all)/2].Milliseconds()), versions[turn]+"p99-ms")
+	}
 }
 
 // measureUsage reports the share of one core that the leader and a member use, without their jobs.
-func measureUsage(b *testing.B, c *testcluster.Cluster) {
-	const window = 30 * time.Second
-	leader, member := c.Nodes[0].CPU(), c.Nodes[1].CPU()
+func measureUsage(b *testing.B, clusters []*testcluster.Cluster) {
+	const window = time.Minute
+	before := make(map[*testcluster.Node]time.Duration)
+	for _, c := range clusters {
+		for _, n := range c.Nodes {
+			before[n] = n.CPU()
+		}
+	}
 	<-time.After(window)
-	b.ReportMetric(100*(c.Nodes[0].CPU()-leader).Seconds()/window.Seconds(), "leader-cpu-%")
-	b.ReportMetric(100*(c.Nodes[1].CPU()-member).Seconds()/window.Seconds(), "member-cpu-%")
-	b.ReportMetric(float64(c.Nodes[1].RSS())/1e6, "member-rss-MB")
+	for turn, c := range clusters {
+		for i, role := range []string{"leader", "member"} {
+			n := c.Nodes[i]
+			b.ReportMetric(100*(n.CPU()-before[n]).Seconds()/window.Seconds(), versions[turn]+role+"-cpu-%")
+		}
+		b.ReportMetric(float64(c.Nodes[1].RSS())/1e6, versions[turn]+"member-rss-MB")
+	}
 }

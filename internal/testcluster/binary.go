@@ -14,6 +14,7 @@ import (
 type program struct {
 	pkg    string // import path
 	commit string // of this repository; "" is the source tree as it is
+	static bool   // built like a release
 	once   sync.Once
 	dir    string // holds the binary; "" until it is built
 	path   string
@@ -24,7 +25,8 @@ var (
 	agent = &program{pkg: "github.com/yacron2/yacron2"}
 	demo  = &program{pkg: "github.com/yacron2/yacron2/internal/demo"}
 
-	released = &program{pkg: "github.com/yacron2/yacron2", commit: "18c2ff9"}
+	released = &program{pkg: "github.com/yacron2/yacron2", commit: "18c2ff9", static: true}
+	static   = &program{pkg: "github.com/yacron2/yacron2", static: true}
 )
 
 // Binary returns the path of the agent: the one that YACRON2_E2E_BINARY names, such as
@@ -43,10 +45,13 @@ func DemoBinary(tb testing.TB) string { return demo.get(tb) }
 // upgraded node by node. It is built from the repository's history.
 func ReleasedBinary(tb testing.TB) string { return released.get(tb) }
 
+// StaticBinary returns the path of this source tree's agent, built with the options of ReleasedBinary.
+func StaticBinary(tb testing.TB) string { return static.get(tb) }
+
 // RemoveBinaries removes what Binary and DemoBinary built; TestMain calls it when all
 // tests have ended.
 func RemoveBinaries() error {
-	for _, p := range []*program{agent, demo, released} {
+	for _, p := range []*program{agent, demo, released, static} {
 		if p.dir == "" {
 			continue
 		}
@@ -75,8 +80,8 @@ func (p *program) build() error {
 	}
 	p.path = filepath.Join(p.dir, filepath.Base(p.pkg))
 	args := []string{"run", "-exec", "cp"}
-	if p.commit != "" {
-		// Built like a release: it is cached whatever the directory, and its data races fail no test.
+	if p.static {
+		// It is cached whatever the directory, and its data races fail no test.
 		args = append(args, "-trimpath")
 	} else if RaceEnabled {
 		args = append(args, "-race")
@@ -84,11 +89,13 @@ func (p *program) build() error {
 	build := exec.Command("go", append(args, p.pkg, p.path)...)
 	if p.commit != "" {
 		build.Dir = filepath.Join(p.dir, "source")
-		build.Env = append(build.Environ(), "CGO_ENABLED=0")
 		defer os.RemoveAll(build.Dir)
 		if err := p.checkOut(build.Dir); err != nil {
 			return err
 		}
+	}
+	if p.static {
+		build.Env = append(build.Environ(), "CGO_ENABLED=0")
 	}
 	out, err := build.CombinedOutput()
 	if err != nil {
