@@ -214,8 +214,8 @@ func (m *Manager) startMembers() error {
 	c.ProbeTimeout = pingInterval(len(m.links), probeTimeout)
 	c.SuspicionMult = 2
 	c.RetransmitMult = 2
-	c.AwarenessMaxMultiplier = probeSlowdown // slower probes would only delay a question to the member itself
-	c.PushPullInterval = 0                   // every exchange is a link's
+	c.AwarenessMaxMultiplier = 1 // slower probes would only delay a question to the member itself
+	c.PushPullInterval = 0       // every exchange is a link's
 	c.GossipInterval = gossipInterval
 	c.GossipToTheDeadTime = 5 * time.Second
 	c.EnableCompression = false

@@ -14,9 +14,8 @@ const gossipInterval = 500 * time.Millisecond
 
 // The timing of memberlist's probes.
 const (
-	probeInterval = 500 * time.Millisecond
-	probeTimeout  = 250 * time.Millisecond
-	probeSlowdown = 2 // how much longer probes may take on a node that is behind
+	probeInterval = time.Second
+	probeTimeout  = 500 * time.Millisecond
 )
 
 // probes tracks memberlist's unanswered pings. The goroutine that waits for an ack outlives Shutdown, so
@@ -99,7 +98,7 @@ func (p *probes) wait(limit time.Duration) {
 }
 
 // probeLife is how long memberlist waits for an answer, at most, and a little more, with few peers.
-const probeLife = probeSlowdown*probeInterval + 50*time.Millisecond
+const probeLife = probeInterval + 50*time.Millisecond
 
 // remaining returns the time until the newest ping times out.
 func (p *probes) remaining(now time.Time) time.Duration {

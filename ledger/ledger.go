@@ -18,7 +18,7 @@ const (
 	maxBody      = 800_000 // bytes, about
 	askTimeout   = 5 * time.Second
 	pushGap      = 100 * time.Millisecond // between two bursts of messages with changes to one node
-	pushBurst    = 3                      // messages; without a limit, many jobs due at once would cause one for each change
+	pushBurst    = 3                      // messages, if the changes do not fit into one
 	busyChanges  = 50                     // within one pushGap, see rest
 	busyGap      = 700 * time.Millisecond
 	compareEvery = 10 * time.Second

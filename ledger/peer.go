@@ -112,7 +112,11 @@ func (l *Ledger) update(ctx context.Context, p *peer) error {
 		}
 		p.greeted = true
 	}
+	_, newest := l.cfg.Store.Origin() // later changes wait for the next message
 	for range pushBurst {
+		if p.told.Load() >= newest {
+			return nil
+		}
 		body, upto, err := l.changes(p.told.Load())
 		if err != nil || body == nil {
 			return err
@@ -167,8 +171,8 @@ func (l *Ledger) changes(after uint64) (body json.RawMessage, upto uint64, err e
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.body.after == after && l.body.upto == newest {
-		return l.body.body, newest, nil
+	if l.body.after == after && l.body.upto > after {
+		return l.body.body, l.body.upto, nil
 	}
 	b := l.batch(origin, after, maxBody)
 	if body, err = json.Marshal(message{Changes: &b}); err != nil {

@@ -86,6 +86,7 @@ func onOneLine(args []any) []any {
 		switch v := args[i].(type) {
 		case string:
 			text = v
+		case time.Duration: // logged for every run, and never on two lines
 		case error, fmt.Stringer, hclog.Format:
 			text = valueText(v)
 		}
