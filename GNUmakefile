@@ -17,7 +17,8 @@ TIMEOUT     ?= 15m
 # How many packages are tested at a time: more than there are cores, since most tests wait.
 PARALLEL    ?= 6
 # Packages whose tests wait longest. They start first, and the others run meanwhile.
-SLOW        := ./internal/e2e ./lease/kubernetes ./lease/etcd ./lease/consul ./internal/storetest ./agent
+SLOW        := ./internal/e2e ./lease/kubernetes ./lease/etcd ./lease/consul ./internal/storetest ./agent ./gossip \
+	./scheduler/run ./internal/monitoring ./internal/uitest ./internal/simcluster
 # Packages whose goroutines share data: their long tests run under the race detector.
 RACED       ?= ./internal/e2e ./lease/... ./agent ./agent/feed ./agent/httpapi ./agent/logging ./agent/metrics ./api ./command ./gossip/... ./ledger
 # Likewise, but their long tests would take minutes there, so the detector gets the short ones.

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/consul/api"
+
+	"github.com/yacron2/yacron2/internal/realstore"
 )
 
 // rules are what this double stands for: each is a rule of the documentation, told with the
@@ -45,13 +47,13 @@ func TestRulesOnDouble(t *testing.T) {
 	}
 }
 
-// Whoever has a Consul finds out with it whether this double tells the truth: its URL is
+// The double must behave like a real Consul: one that the test starts, or the one at
 // YACRON2_TEST_CONSUL_ADDR, with CONSUL_HTTP_TOKEN as the token where it asks for one.
 // Keys below yacron2-test are written, and removed again.
 func TestRulesOnRealConsul(t *testing.T) {
 	address := os.Getenv("YACRON2_TEST_CONSUL_ADDR")
 	if address == "" {
-		t.Skip("no Consul: set YACRON2_TEST_CONSUL_ADDR to the URL of one")
+		address = realstore.StartConsul(t).URL
 	}
 	for name, rule := range rules {
 		t.Run(name, func(t *testing.T) { check(t, address, rule) })

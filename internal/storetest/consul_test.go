@@ -10,8 +10,8 @@ import (
 	"github.com/yacron2/yacron2/internal/testcluster"
 )
 
-// onDoubleOfConsul makes a world on a test double: no real Consul can be had where these
-// tests run. Sessions live for the shortest time that there is, 10 s.
+// onDoubleOfConsul makes a world on a test double, which can lose its leader on
+// request. Sessions live for the shortest time that there is, 10 s.
 func onDoubleOfConsul(tb testing.TB, jobs func(testcluster.Journal) []testcluster.Job) (*world, *consuldouble.Server) {
 	tb.Helper()
 	d, err := consuldouble.Start(consuldouble.Options{})

@@ -13,6 +13,7 @@ import (
 
 	"github.com/yacron2/yacron2/internal/consuldouble"
 	"github.com/yacron2/yacron2/internal/realstore"
+	"github.com/yacron2/yacron2/internal/testutil"
 	"github.com/yacron2/yacron2/lease/leasetest"
 )
 
@@ -106,19 +107,21 @@ func TestFaultsOnDouble(t *testing.T) {
 	leasetest.RunOutages(t, own)
 }
 
-// remote is somebody's Consul.
+// remote is a real Consul.
 type remote struct {
 	address, token string
 	client         *api.Client
+	server         *realstore.Consul // nil: the test has not started it
 }
 
-// theirs returns the Consul at YACRON2_TEST_CONSUL_ADDR, its URL, with CONSUL_HTTP_TOKEN as
+// realConsul starts a server, or returns the one at YACRON2_TEST_CONSUL_ADDR with CONSUL_HTTP_TOKEN as
 // the token where it asks for one. Keys below yacron2-test are written, and removed again.
-func theirs(t *testing.T) *remote {
+func realConsul(t *testing.T) *remote {
 	t.Helper()
 	r := &remote{address: os.Getenv("YACRON2_TEST_CONSUL_ADDR"), token: os.Getenv("CONSUL_HTTP_TOKEN")}
 	if r.address == "" {
-		t.Skip("no Consul: set YACRON2_TEST_CONSUL_ADDR to the URL of one")
+		r.server = realstore.StartConsul(t)
+		r.address = r.server.URL
 	}
 	var err error
 	if r.client, err = api.NewClient(&api.Config{Address: r.address, Token: r.token}); err != nil {
@@ -188,10 +191,25 @@ func (r *remote) setup(t *testing.T) *leasetest.Setup {
 	}
 }
 
-// Whoever has a Consul runs the whole suite on it.
 func TestOnRealConsul(t *testing.T) {
-	r := theirs(t)
-	t.Run("conformance", func(t *testing.T) { leasetest.Run(t, r.setup, r.setup) })
-	t.Run("managers", func(t *testing.T) { leasetest.RunManagers(t, r.setup) })
-	t.Run("faults", func(t *testing.T) { leasetest.RunFaults(t, r.setup, r.setup) })
+	testutil.Long(t, "sessions take 20 s to expire")
+	t.Parallel()
+	own := func(t *testing.T) *leasetest.Setup {
+		r := realConsul(t)
+		s := r.setup(t)
+		if c := r.server; c != nil {
+			s.Kill, s.Start, s.Pause, s.Resume = c.Kill, c.Start, c.Pause, c.Resume
+		}
+		return s
+	}
+	for name, run := range map[string]func(*testing.T, *remote){
+		"conformance": func(t *testing.T, r *remote) { leasetest.Run(t, r.setup, r.setup) },
+		"managers":    func(t *testing.T, r *remote) { leasetest.RunManagers(t, r.setup) },
+		"faults":      func(t *testing.T, r *remote) { leasetest.RunFaults(t, own, r.setup) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			run(t, realConsul(t))
+		})
+	}
 }
