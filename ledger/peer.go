@@ -57,7 +57,7 @@ func (l *Ledger) exchange(p *peer) {
 		l.mu.Unlock()
 	}()
 	pause := pushGap
-	for {
+	for l.ctx.Err() == nil {
 		select {
 		case <-l.ctx.Done():
 			return

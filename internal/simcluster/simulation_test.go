@@ -136,6 +136,7 @@ func TestARunIsItsScenario(t *testing.T) {
 			example = firstDifference(a.ledger.story, b.ledger.story) + "\n" + a.explain()
 		}
 	})
+	t.Logf("%d scenarios differ", differ)
 	if differ > most {
 		t.Errorf("%d scenarios had two runs that differ, the last one: %s", differ, example)
 	}
