@@ -110,7 +110,8 @@ func TestAnotherNodeAtThePeersAddress(t *testing.T) {
 	moved.address = b.address
 	moved.start()
 	wait(t, "a finds another node at the address of b", func() bool { return strings.Contains(heard.String(), "it may be c"+testPort) })
-	if p := a.row("b"); p.Status != election.StatusUnreachable || !strings.Contains(p.LastError, "no such host") {
+	wait(t, "a records the failure", func() bool { return strings.Contains(a.row("b").LastError, "no such host") })
+	if p := a.row("b"); p.Status != election.StatusUnreachable {
 		t.Errorf("%+v", p)
 	}
 	if v := a.View(); v.Size() != 3 || v.Quorate() {

@@ -36,6 +36,18 @@ func TestRestartedVoters(t *testing.T) {
 // restarted agents is asked, and in the end that outcome and the second text with both, on
 // the node that leads then.
 func testRestartedVoters(t *testing.T, durable bool, one, end, both string) {
+	for range 8 {
+		if askRestartedVoters(t, durable, one, end, both) {
+			return
+		}
+		t.Log("the record of the run arrived before the kill: repeating")
+	}
+	t.Fatal("no restarted voter was ever asked")
+}
+
+// askRestartedVoters returns false if the record of the run reached the frozen node, which then has no
+// reason to ask.
+func askRestartedVoters(t *testing.T, durable bool, one, end, both string) bool {
 	const every = 5 * time.Second
 	c := testcluster.New(t, testcluster.Options{Durable: durable, Jobs: func(j testcluster.Journal) []testcluster.Job {
 		return []testcluster.Job{{Name: leaderJob, Policy: "Leader", Schedule: "*/5 * * * * * *", Command: j.Write()}}
@@ -59,9 +71,11 @@ func testRestartedVoters(t *testing.T, durable bool, one, end, both string) {
 		}
 		return nil
 	})
-	testcluster.Eventually(t, "the firing", c.Journal.RanOn(leaderJob, claimant.NodeName, firing))
-	claimant.Kill()
+	if err := testcluster.Poll(testcluster.Patience, 2*time.Millisecond, c.Journal.RanOn(leaderJob, claimant.NodeName, firing)); err != nil {
+		t.Fatal(err)
+	}
 	voter.Kill()
+	claimant.Kill()
 	voter.Start()
 	asking.Resume()
 	refused := func(n *testcluster.Node, outcome, reason string) error {
@@ -71,7 +85,21 @@ func testRestartedVoters(t *testing.T, durable bool, one, end, both string) {
 		}
 		return err
 	}
-	testcluster.Eventually(t, "the refusal of a restarted voter", func() error { return refused(asking, "pending", one) })
+	informed := false
+	testcluster.Eventually(t, "the refusal of a restarted voter", func() error {
+		job, err := asking.Client.AllNodes().Job(t.Context(), leaderJob)
+		informed = err == nil && (job.LastRun != nil && job.LastRun.Firing.Equal(firing) ||
+			slices.ContainsFunc(job.RunningOn, func(r api.RunningRun) bool { return r.Firing.Equal(firing) }))
+		if informed {
+			return nil
+		}
+		return refused(asking, "pending", one)
+	})
+	if informed {
+		c.Kill()
+		mustNotDouble(t, c, leaderJob)
+		return false
+	}
 	claimant.Start()
 	testcluster.Eventually(t, "the refusal of both", func() error {
 		err := refused(asking, end, both)
@@ -86,6 +114,7 @@ func testRestartedVoters(t *testing.T, durable bool, one, end, both string) {
 		t.Errorf("the firing ran %d times, want once: %v", len(ran), ran)
 	}
 	mustNotDouble(t, c, leaderJob)
+	return true
 }
 
 // decision returns the newest that a node made of a firing.
