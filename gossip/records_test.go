@@ -50,8 +50,13 @@ func TestAsk(t *testing.T) {
 	if len(members) != 2 || members[0] != (Member{b.InstanceID(), "b", "b" + testPort}) || members[1].NodeName != "c" {
 		t.Fatalf("reachable: %+v", members)
 	}
-	ask := func(body string) (string, error) {
-		got, err := a.Ask(context.Background(), b.InstanceID(), json.RawMessage(body))
+	ask := func(body string) (_ string, err error) {
+		var got json.RawMessage
+		// With the race detector on a busy machine, a megabyte of JSON can exceed the timeout.
+		wait(t, "an answer", func() bool {
+			got, err = a.Ask(context.Background(), b.InstanceID(), json.RawMessage(body))
+			return !errors.Is(err, context.DeadlineExceeded)
+		})
 		return string(got), err
 	}
 	question := strings.Repeat("<", MaxBody-200)

@@ -85,10 +85,10 @@ func TestChainThatStops(t *testing.T) {
 	})
 }
 
-// givesUp is a history in which each second question about a failed run finds that its retry was given up.
+// givesUp is a history in which the retry of a failed run is given up after a number of reads.
 type givesUp struct {
 	History
-	asked int
+	reads int
 }
 
 func (g *givesUp) Attempt(job string, at time.Time, node string) *history.Run {
@@ -96,7 +96,7 @@ func (g *givesUp) Attempt(job string, at time.Time, node string) *history.Run {
 	if run == nil || run.RetryAt.IsZero() {
 		return run
 	}
-	if g.asked++; g.asked%2 == 0 {
+	if g.reads--; g.reads < 0 {
 		run.Outcome, run.RetryAt = history.Cancelled, time.Time{}
 	}
 	return run
@@ -104,14 +104,16 @@ func (g *givesUp) Attempt(job string, at time.Time, node string) *history.Run {
 
 // The retry before a step is given up while this node looks at the step.
 func TestStepDoesNotFollowARetryGivenUp(t *testing.T) {
-	agents(t, 0, func(h *harness) {
-		h.cfg.History = &givesUp{History: h.cfg.History}
-		h.runner.behave = func(string, int) behaviour { return behaviour{code: 1} }
-		h.begin(false, nil, chain(t, retries(1, time.Minute, time.Minute))...)
-		wait(time.Hour + 30*time.Second)
-		equal(t, "dump", h.firings("dump"), []string{"01:00/1"})
-		equal(t, "check", h.firings("check"), nil)
-	})
+	for reads := range 12 {
+		agents(t, 0, func(h *harness) {
+			h.cfg.History = &givesUp{History: h.cfg.History, reads: reads}
+			h.runner.behave = func(string, int) behaviour { return behaviour{code: 1} }
+			h.begin(false, nil, chain(t, retries(1, time.Minute, time.Minute))...)
+			wait(time.Hour + 30*time.Second)
+			equal(t, "dump", h.firings("dump"), []string{"01:00/1"})
+			equal(t, "check", h.firings("check"), nil)
+		})
+	}
 }
 
 func TestChainByHand(t *testing.T) {
