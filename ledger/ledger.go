@@ -103,7 +103,9 @@ type Ledger struct {
 	brief     bool                    // the page on the board has the newest changes only
 	published time.Time               // when it was written
 	peers     map[string]*peer
-	body      sent // the newest message with changes
+
+	encoding sync.Mutex // guards body; not mu, because the store may wait for its disk
+	body     sent       // the newest message with changes
 }
 
 // sent is an encoded message, which is the same for all nodes that are up to date.

@@ -169,8 +169,8 @@ func (l *Ledger) changes(after uint64) (body json.RawMessage, upto uint64, err e
 	if after >= newest {
 		return nil, after, nil
 	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
+	l.encoding.Lock()
+	defer l.encoding.Unlock()
 	if l.body.after == after && l.body.upto > after {
 		return l.body.body, l.body.upto, nil
 	}

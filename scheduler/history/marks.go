@@ -8,6 +8,7 @@ import (
 	"os"
 	"slices"
 	"sync"
+	"time"
 
 	bolt "go.etcd.io/bbolt"
 )
@@ -30,6 +31,9 @@ type marks struct {
 	added  uint64 // lines that were ever queued
 	clear  bool   // the file must be emptied before the queue is written
 	closed bool
+	// written is closed when the newest line is in the file or the database; nil before the first.
+	written chan struct{}
+	taken   bool // work has taken written, so the next line needs a new one
 }
 
 // marksPath returns where the marks of a history file are.
@@ -87,8 +91,40 @@ func (m *marks) add(run *Run) {
 	m.mu.Lock()
 	m.queue = append(m.queue, run)
 	m.added++
+	if m.written == nil || m.taken {
+		m.written, m.taken = make(chan struct{}), false
+	}
 	m.mu.Unlock()
 	notify(m.wake)
+}
+
+// await waits until all lines are written, but at most a second, so that a disk that hangs does not
+// stop replication.
+func (m *marks) await() {
+	m.mu.Lock()
+	written := m.written
+	m.mu.Unlock()
+	if written == nil {
+		return
+	}
+	select {
+	case <-written:
+	case <-m.done:
+	case <-time.After(time.Second):
+	}
+}
+
+// Batch is Memory.Batch, but returns only when the runs in it would survive a crash of this process.
+// Otherwise the next agent could record a run as lost that other nodes know to have succeeded.
+func (f *File) Batch(origin string, after uint64, limit int) Batch {
+	defer f.writer.marks.await()
+	return f.Memory.Batch(origin, after, limit)
+}
+
+// Newest is Memory.Newest, with the guarantee of Batch.
+func (f *File) Newest(limit int) Batch {
+	defer f.writer.marks.await()
+	return f.Memory.Newest(limit)
 }
 
 // position is to be passed to committed.
@@ -116,7 +152,11 @@ func (m *marks) work() {
 	for range m.wake {
 		m.mu.Lock()
 		queue, empty, closed := m.queue, m.clear, m.closed
-		m.queue, m.clear = nil, false
+		var written chan struct{}
+		if !m.taken {
+			written = m.written
+		}
+		m.queue, m.clear, m.taken = nil, false, true
 		m.mu.Unlock()
 		if empty && m.file.Truncate(0) == nil {
 			size = 0
@@ -134,6 +174,9 @@ func (m *marks) work() {
 			} else {
 				_ = m.file.Truncate(int64(size)) // or the next line would continue a partial one
 			}
+		}
+		if written != nil {
+			close(written)
 		}
 		if closed {
 			return

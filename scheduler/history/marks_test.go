@@ -148,3 +148,25 @@ func TestMarkedRunIsNeverWithoutRecord(t *testing.T) {
 		}
 	}
 }
+
+// A run that other nodes may know to have ended is not lost after a crash.
+func TestPublishedRunIsMarked(t *testing.T) {
+	cfg := DefaultFileConfig(filepath.Join(t.TempDir(), "history.db"))
+	cfg.WriteDelay = time.Hour
+	f, err := OpenFile(cfg)
+	must(t, err)
+	defer f.Close()
+	for i := range 200 {
+		id := strings.Repeat("x", i+1)
+		origin, number := f.Origin()
+		must(t, f.AddRun(Run{ID: id, Job: "job", Outcome: Success, FinishedAt: time.Now()}))
+		if i%2 == 0 {
+			f.Batch(origin, number, 1000)
+		} else {
+			f.Newest(1000)
+		}
+		if text, err := os.ReadFile(marksPath(cfg.Path)); err != nil || !strings.Contains(string(text), id) {
+			t.Fatalf("run %d was published before it was stored: %v", i, err)
+		}
+	}
+}
