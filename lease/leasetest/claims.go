@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -94,7 +93,6 @@ func testContendedClaims(t *testing.T, s *Setup) {
 	all := s.openAll(t, 5)
 	granted := make([]map[election.Firing]bool, len(all))
 	var wg sync.WaitGroup
-	var handedOver atomic.Bool
 	for i, c := range all {
 		granted[i] = map[election.Firing]bool{}
 		claimant := &claimant{client: c, granted: granted[i]}
@@ -104,12 +102,10 @@ func testContendedClaims(t *testing.T, s *Setup) {
 				for j := range jobs {
 					batch = append(batch, at(n, fmt.Sprintf("job-%d", j)))
 				}
+				claimant.abstains = n == instants/2+i // else the fastest could get them all
 				if err := claimant.settle(batch); err != nil {
 					t.Errorf("%s: %v", c.NodeName, err)
 					return
-				}
-				if n == instants/2 && claimant.hold != nil && handedOver.CompareAndSwap(false, true) {
-					claimant.handOver() // else the fastest could get them all
 				}
 				// Sometimes the record goes on, with or without a word about it.
 				switch rand.N(20) { //nolint:gosec // which fault comes next is no secret
@@ -155,6 +151,8 @@ type claimant struct {
 	*client
 	granted map[election.Firing]bool
 	hold    *lease.Hold
+	// abstains: it releases the record and waits for the claims of others.
+	abstains bool
 }
 
 // settle asks until each firing is given, to whomever.
@@ -162,6 +160,9 @@ func (c *claimant) settle(batch []election.Firing) error {
 	return testcluster.Poll(testcluster.Patience, 5*time.Millisecond, func() error {
 		if err := c.tryAcquire(); err != nil {
 			return err
+		}
+		if c.abstains {
+			c.giveUp()
 		}
 		verdicts, err := c.ask(batch)
 		if errors.Is(err, lease.ErrLost) {
@@ -191,7 +192,7 @@ func (c *claimant) tryAcquire() error {
 		return nil
 	}
 	seen, err := c.Read(c.ctx())
-	if err != nil || seen.Record.Holder != "" && !seen.Record.Own {
+	if err != nil || (c.abstains || seen.Record.Holder != "") && !seen.Record.Own {
 		return err
 	}
 	hold, err := c.Acquire(c.ctx(), seen.Record)
@@ -222,21 +223,6 @@ func (c *claimant) giveUp() {
 		c.t.Errorf("%s releases: %v", c.NodeName, err)
 	}
 	c.hold = nil
-}
-
-// handOver releases the record and waits until another one has it.
-func (c *claimant) handOver() {
-	c.t.Helper()
-	c.giveUp()
-	if err := testcluster.Poll(testcluster.Patience, 5*time.Millisecond, func() error {
-		seen, err := c.Read(c.ctx())
-		if err == nil && (seen.Record.Holder == "" || seen.Record.Own) {
-			err = errors.New("nobody else has the record")
-		}
-		return err
-	}); err != nil {
-		c.t.Errorf("%s hands over: %v", c.NodeName, err)
-	}
 }
 
 // forget lets another one claim with the record of this one gone, as a process does that
