@@ -47,7 +47,7 @@ func (c *chains) link(i int) bool {
 	}
 	if a := c.raw[i].node.get("approval"); a != nil && job.Approval != (c.raw[i].node.get("command") == nil) || job.Approval && n == nil {
 		c.out.job = job.Name
-		c.fail(a.pos, "approval", "a job with approval comes after others and has no command, and any other job has one", "write approval: true and after, or a command")
+		c.fail(a.pos, "approval", "an approval job needs after and no command; any other job needs a command", "write approval: true and after, or a command")
 	}
 	if r := c.raw[i].node.get("onReject"); r != nil && !job.Approval {
 		c.out.job = job.Name
@@ -65,9 +65,9 @@ func (c *chains) link(i int) bool {
 	c.state[i] = chainDone
 	switch {
 	case c.raw[i].node.get("schedule") != nil:
-		return refuse("a job has a schedule or comes after others, not both", "remove one of the keys")
+		return refuse("schedule and after are mutually exclusive", "remove one of the keys")
 	case len(job.After) == 0:
-		return refuse("after names no job", "name the jobs before this one, or give it a schedule")
+		return refuse("after is an empty list", "list the jobs that this one depends on, or set a schedule")
 	}
 	c.state[i] = chainOpen
 	c.path = append(c.path, job.Name)
@@ -83,13 +83,13 @@ func (c *chains) link(i int) bool {
 			if near := nearest(name, jobNames(c.jobs)); near != "" {
 				hint = "did you mean " + near + "?"
 			}
-			return refuse("there is no job "+quote(name), hint)
+			return refuse("unknown job "+quote(name), hint)
 		}
 		before := c.jobs[k]
 		if c.state[k] == chainOpen {
 			circle := append(slices.Clone(c.path[slices.Index(c.path, name):]), name)
 			slices.Reverse(circle)
-			return refuse("the jobs wait for each other: "+strings.Join(circle, " -> "), "remove one of these from after")
+			return refuse("dependency cycle: "+strings.Join(circle, " -> "), "remove one of these from after")
 		}
 		if !c.link(k) {
 			return false // reported there
@@ -98,13 +98,13 @@ func (c *chains) link(i int) bool {
 		case job.Enabled && !before.Enabled && before.DisabledReason == "":
 			return refuse(quote(name)+" is disabled, so this job would never run", "disable this one too, or remove "+quote(name)+" from after")
 		case before.Schedule.Reboot():
-			return refuse(quote(name)+" runs when the agent starts, and has no instant by which a chain could be known", "give it a schedule with times")
+			return refuse(quote(name)+" runs @reboot and cannot start a chain", "give it a time-based schedule")
 		case (before.ClusterPolicy == election.EveryNode) != (job.ClusterPolicy == election.EveryNode):
-			return refuse("of this job and "+quote(name)+", one runs on every node and the other on one", "give them the same clusterPolicy")
+			return refuse("this job and "+quote(name)+" must either both run on every node or both on a single node", "give them the same clusterPolicy")
 		case dag != "" && before.DAG != "" && dag != before.DAG:
-			return refuse("it follows tasks of the DAGs "+quote(dag)+" and "+quote(before.DAG)+", which have separate rounds", "follow jobs of one chain only")
+			return refuse("the job depends on tasks of the DAGs "+quote(dag)+" and "+quote(before.DAG)+", which have separate rounds", "list jobs from one chain only")
 		case job.Schedule != nil && (job.Schedule.Canonical() != before.Schedule.Canonical() || job.Timezone != before.Timezone):
-			return refuse(quote(job.After[0])+" and "+quote(name)+" belong to different chains: they begin at different times", "follow jobs of one chain only")
+			return refuse(quote(job.After[0])+" and "+quote(name)+" belong to different chains: their schedules differ", "list jobs from one chain only")
 		}
 		dag = cmp.Or(dag, before.DAG)
 		job.Schedule, job.DayMatch, job.UTC, job.Timezone, job.Location = before.Schedule, before.DayMatch, before.UTC, before.Timezone, before.Location

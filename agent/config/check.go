@@ -100,7 +100,7 @@ func (c *checker) mismatch(n *node, f *field) {
 		got = quote(n.text)
 	}
 	if f.kind == secretKind && n.kind == scalar {
-		hint = "give the secret as value, " + c.src.spell("fromFile") + " or " + c.src.spell("fromEnvVar") + " below this key"
+		hint = "set value, " + c.src.spell("fromFile") + " or " + c.src.spell("fromEnvVar") + " below this key"
 	}
 	if hint == "" {
 		hint = c.instead(n, f)
@@ -119,7 +119,7 @@ func (c *checker) instead(n *node, f *field) string {
 	case n.kind == scalar && f.kind == mapKind && len(f.keys) == 1 && !f.holdsSecret():
 		return "write " + f.keys[0].spelled(c.src.dialect) + ": " + quote(n.text)
 	case n.kind == scalar && f.kind == mapKind && len(f.keys) <= 8:
-		return "its keys are " + andList(f.keyNames(c.src.dialect))
+		return "valid keys: " + andList(f.keyNames(c.src.dialect))
 	case n.kind == scalar && f.kind == listKind && f.elem.kind == textKind && !f.sealed && !f.elem.sealed:
 		return "write [" + quote(n.text) + "]"
 	case n.kind == mapping && f.kind == listKind && inYAML && f.pairs:
@@ -194,7 +194,7 @@ func (c *checker) freeMap(n *node, f *field) bool {
 		if e.value.kind != scalar {
 			d := Diagnostic{Severity: Error, Key: pathString(c.path), hidden: f.sealed}
 			if f.sealed { // a secret may stand in the place of the key
-				d.Message = c.name(f) + ": this value must be a text"
+				d.Message = c.name(f) + ": this value must be a string"
 			} else {
 				d.Message = c.name(f) + ": the value of " + quote(e.key) + " must be " + cmp.Or(f.elem, freeValue).noun()
 			}
@@ -240,7 +240,7 @@ func (c *checker) mapping(n *node, f *field) bool {
 		if len(missing) > 1 {
 			noun = "keys "
 		}
-		c.fail(n.pos, what+" lacks the "+noun+andList(missing), "")
+		c.fail(n.pos, what+" is missing the "+noun+andList(missing), "")
 		ok = false
 	}
 	if f.kind == secretKind {
@@ -289,7 +289,7 @@ func (c *checker) unknown(e *entry, f *field) {
 	case meant != nil:
 		hint = "did you mean " + meant.spelled(d) + "?"
 	case f == fileKeys && jobKeys.key(e.key) != nil:
-		hint = "this key belongs to a job: indent it as far as the name of the job"
+		hint = "this key belongs to a job: indent it to the same level as the job's name"
 	case len(places) > 0:
 		// jobs and defaults have the same keys: name the place nearest by path.
 		place := places[0]
@@ -316,7 +316,7 @@ func (c *checker) unknown(e *entry, f *field) {
 	takesSecret := slices.ContainsFunc(f.keys, func(k *field) bool { return k.sealed })
 	if !plainKey(e.key) || takesSecret && !guided || e.value.blank() && c.src.belowSecret(int(e.pos.line)) {
 		// The key is probably a misplaced value, which may be a secret.
-		problem.Key, problem.Message, problem.sealed = pathString(c.path[:len(c.path)-1]), "what stands here is no key"+where, e.pos.column
+		problem.Key, problem.Message, problem.sealed = pathString(c.path[:len(c.path)-1]), "invalid key"+where, e.pos.column
 	} else if unknown := meant == nil && len(places) == 0; (unknown || meant != nil && meant.secret()) && !neverSecret(e.value) {
 		problem.sealed = c.src.afterKey(e.pos) // it may be a secret
 	}

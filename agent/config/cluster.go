@@ -27,11 +27,11 @@ func (l *loader) cluster(s *node) *Cluster {
 	l.tags(c, s)
 	if c.Backend != backendGossip && c.Distribution == election.Spread {
 		l.fail(s.get("distribution").pos, "cluster.distribution", "distribution spread needs the gossip backend: a lease has one holder",
-			"write single-leader, or leave the key out")
+			"use single-leader, or remove the key")
 	}
 	for _, block := range []string{backendEtcd, backendKubernetes, backendConsul} {
 		if n := s.get(block); n != nil && block != c.Backend {
-			l.fail(n.pos, "cluster."+block, "there is a block "+block+", but the backend is "+c.Backend, "remove the block, or set backend: "+block)
+			l.fail(n.pos, "cluster."+block, "the "+block+" block is set, but the backend is "+c.Backend, "remove the block, or set backend: "+block)
 		}
 	}
 	if c.Backend == backendGossip {
@@ -46,14 +46,14 @@ func (l *loader) cluster(s *node) *Cluster {
 		l.tlsFiles(store, "cluster."+c.Backend+".tls", TLSStore, tlsOf(store))
 	}
 	if n := s.get("electLeader"); n != nil && !c.ElectLeader {
-		l.warn(n.pos, "cluster.electLeader", spell(n, "electLeader")+": false has no effect: the "+c.Backend+" backend always elects", "remove the key")
+		l.warn(n.pos, "cluster.electLeader", spell(n, "electLeader")+": false has no effect: the "+c.Backend+" backend always elects a leader", "remove the key")
 	}
 	c.ElectLeader = true
 	for _, key := range []string{"listen", "tls", "peers", "interval", "driftAfter", "verifyPeerNames"} {
 		if n := s.get(key); n != nil {
 			hint := "remove the key"
 			if key == "tls" && c.Backend == backendKubernetes {
-				hint = "remove the key: the pod's account or the kubeconfig brings the certificates"
+				hint = "remove the key: certificates come from the service account or the kubeconfig"
 			} else if key == "tls" {
 				hint = "the connection to the store is not encrypted by this block; use " + c.Backend + ".tls"
 			}
@@ -88,7 +88,7 @@ func (l *loader) gossip(c *Cluster, s *node) {
 	}
 	for _, need := range [][2]string{
 		{"listen", "e.g. listen: 0.0.0.0:8443"},
-		{"tls", "all nodes talk over mutual TLS: give ca, cert and key"},
+		{"tls", "nodes communicate over mutual TLS: set ca, cert and key"},
 		{"peers", "list the other nodes: peers: [{host: node-b:8443}]"},
 	} {
 		if s.get(need[0]) == nil {
@@ -101,7 +101,7 @@ func (l *loader) gossip(c *Cluster, s *node) {
 	g.CAFile, g.CertFile, g.KeyFile = files.CA, files.Cert, files.Key
 	for _, key := range []string{"ca", "cert", "key"} {
 		if n := t.get(key); n != nil && n.blank() {
-			l.fail(n.pos, "cluster.tls."+key, "tls."+key+" is blank", "name a PEM file")
+			l.fail(n.pos, "cluster.tls."+key, "tls."+key+" is blank", "set it to the path of a PEM file")
 		}
 	}
 	// Watch the certificates, so that a renewal takes effect before the next node is renewed.
@@ -153,14 +153,14 @@ func (l *loader) peers(c *Cluster, s *node) {
 	size := p.size()
 	nodes := func(n int) string { return " the cluster has " + strconv.Itoa(n) + " node(s)" }
 	if len(p.self) > 0 {
-		l.note(peers.pos, "cluster.peers", andList(p.self)+plural(p.self, " is", " are")+" this node itself, which is no peer:"+nodes(size), "list the other nodes only")
+		l.note(peers.pos, "cluster.peers", andList(p.self)+plural(p.self, " is", " are")+" this node and not counted as a peer:"+nodes(size), "list the other nodes only")
 	}
 	elect := spell(s, "electLeader")
 	switch {
 	case c.ElectLeader && size == 2:
-		l.fail(peers.pos, "cluster.peers", "a cluster of exactly 2 nodes cannot elect: neither is a majority alone", "add a third node, or set "+elect+": false")
+		l.fail(peers.pos, "cluster.peers", "a cluster of exactly 2 nodes cannot elect a leader: neither node is a majority alone", "add a third node, or set "+elect+": false")
 	case size > 2 && size%2 == 0:
-		l.warn(peers.pos, "cluster.peers", "a cluster of "+strconv.Itoa(size)+" nodes bears no more failures than one of "+strconv.Itoa(size-1), "use an odd number of nodes")
+		l.warn(peers.pos, "cluster.peers", "a cluster of "+strconv.Itoa(size)+" nodes tolerates no more failures than one of "+strconv.Itoa(size-1), "use an odd number of nodes")
 	}
 	if len(alike) > 0 && size-len(alike) <= 2 {
 		l.warn(peers.pos, "cluster.peers", andList(alike)+plural(alike, " looks", " look")+" like this node itself; without it"+nodes(size-len(alike)), "list the other nodes only")
@@ -181,7 +181,7 @@ func plural(list []string, one, many string) string {
 func (l *loader) noteMemoryVotes(cfg *Config) {
 	if cfg.DataDir == "" && cfg.Cluster != nil && cfg.Cluster.Gossip != nil && cfg.Cluster.ElectLeader &&
 		slices.ContainsFunc(cfg.Jobs, func(j *scheduler.Job) bool { return j.ClusterPolicy == election.Leader }) {
-		l.note(l.clusterAt, "dataDir", "without dataDir a node forgets its votes when it is restarted: if most nodes restart within a few seconds, Leader jobs that are due then do not run",
+		l.note(l.clusterAt, "dataDir", "without dataDir a node loses its votes on restart: if most nodes restart within a few seconds, Leader jobs that are due then do not run",
 			"set dataDir on each node, or restart one node at a time, some seconds apart")
 	}
 }

@@ -119,8 +119,8 @@ func (l *loader) readCrontab(src *source, kind crontabKind) ([]crontabJob, Diagn
 		command, input, found := cutInput(e.command, kind != configCrontab && l.host.Debian())
 		if found && kind == configCrontab {
 			at := utf8.RuneCountInString(e.command[:len(e.command)-len(input)-1])
-			r.fail(e.commandAt.moved(at), "a bare % in a command: cron would end the command here and give it the rest as input",
-				`write \% for the character; for input, use a pipe: printf 'one\ntwo\n' | command`)
+			r.fail(e.commandAt.moved(at), "unescaped % in a command: cron would end the command here and pass the rest as standard input",
+				`write \% for a literal %; for input, use a pipe: printf 'one\ntwo\n' | command`)
 			continue
 		}
 		jobs = append(jobs, crontabJob{r.job(e, command), inputText(input)})

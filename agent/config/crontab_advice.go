@@ -15,18 +15,18 @@ var reference = lazyRegexp("\\$[A-Za-z_{(]|`|(?:^|:)~")
 func (r *crontabReader) adviseVariable(name, value string, at pos) {
 	switch {
 	case name == "MAILTO" && value != "" && r.kind == configCrontab:
-		r.warn(at, "", "MAILTO is handed to the commands only, no mail is sent", "report failures with onFailure.report.mail in a YAML or HCL file")
+		r.warn(at, "", "MAILTO is only passed to the commands, no mail is sent", "report failures with onFailure.report.mail in a YAML or HCL file")
 	case name == "CRON_TZ" && !r.zoned():
-		r.warn(at, "", "CRON_TZ is handed to the commands only: as under Debian's cron, the times are those of this machine's zone",
-			"for times of another zone, write the job in a YAML or HCL file with the key timezone")
+		r.warn(at, "", "CRON_TZ is only passed to the commands: as in Debian's cron, schedules use the local time zone",
+			"to use another time zone, write the job in a YAML or HCL file with the key timezone")
 	case name == "RANDOM_DELAY" && value != "0" && value != "":
 		r.warn(at, "", "RANDOM_DELAY has no effect: each job starts at its time", "give the entries different minutes")
 	case (strings.HasSuffix(name, "PATH") || name == "HOME" || name == "SHELL") && reference().MatchString(value):
-		hint := "write the directory itself"
+		hint := "write the full path"
 		if name == "PATH" {
 			hint = "write the whole list: PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 		}
-		r.warn(at, "", "variables, commands and ~ are not replaced in the value of "+name+": as in cron, the commands get the text as it stands", hint)
+		r.warn(at, "", "variables, commands and ~ are not expanded in the value of "+name+": as in cron, the value is passed literally", hint)
 	}
 }
 
@@ -49,8 +49,8 @@ func (r *crontabReader) adviseEntry(job string, e *crontabEntry) {
 // noteDays notes that the two day fields are combined with OR, as in cron.
 func (r *crontabReader) noteDays(e *crontabEntry, or *schedule.Schedule) {
 	if and, err := schedule.Parse(e.schedule, schedule.DayMatchAnd); err == nil && and.Canonical() != or.Canonical() {
-		r.note(e.at, "schedule", "both day fields are restricted: this runs when either matches, as in cron; yacron2 1.2 wanted both",
-			"for both, write the job in a YAML or HCL file")
+		r.note(e.at, "schedule", "both day fields are restricted: this runs when either matches, as in cron; yacron2 1.2 required both",
+			"to require both, write the job in a YAML or HCL file")
 	}
 }
 
@@ -64,8 +64,8 @@ func (r *crontabReader) noteZone(e *crontabEntry) {
 		return
 	}
 	r.zoneNoted = true
-	r.note(e.at, "schedule", "times of a crontab are UTC here, as in yacron2 1.2; cron took those of this machine's zone, "+z.name,
-		"for these, write the line CRON_TZ="+z.name+" above the first entry")
+	r.note(e.at, "schedule", "crontab schedules use UTC, as in yacron2 1.2; cron uses the local time zone, "+z.name,
+		"to use local time, add CRON_TZ="+z.name+" above the first entry")
 }
 
 // zoned reports whether a schedule depends on the time zone.
@@ -91,8 +91,8 @@ func (r *crontabReader) adviseTZ(e *crontabEntry) {
 	if _, err := loadZone(name); err != nil || name == zone || name == "Etc/UTC" && zone == "UTC" {
 		return
 	}
-	r.warn(tz.pos, "schedule", "TZ is handed to the commands only: the times of the entries are "+zone,
-		"for times of "+name+", write CRON_TZ="+name)
+	r.warn(tz.pos, "schedule", "TZ is only passed to the commands: schedules use "+zone,
+		"to schedule in "+name+", write CRON_TZ="+name)
 }
 
 // bsdOptions matches the options that the cron of BSD takes before a command.

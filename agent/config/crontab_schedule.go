@@ -59,7 +59,7 @@ func (r *crontabReader) cutSchedule(text string, at pos) (schedule, rest string,
 	if strings.HasPrefix(text, "@") {
 		schedule, rest = cutWord(text)
 		if word, _ := cutWord(rest); isTimeField(word) {
-			r.fail(at, schedule+" stands for all time fields, but another one follows", "remove one of the two")
+			r.fail(at, schedule+" cannot be followed by a time field", "remove one of the two")
 			return "", "", false
 		}
 		if slices.Contains(crontabNicknames, schedule) {
@@ -67,7 +67,7 @@ func (r *crontabReader) cutSchedule(text string, at pos) (schedule, rest string,
 		}
 		hint := didYouMean(schedule, crontabNicknames, "the nicknames are "+orList(crontabNicknames))
 		if schedule == "@every" {
-			hint = "only YAML and HCL files have it: write the job there, or give five time fields"
+			hint = "@every is only supported in YAML and HCL files: move the job there, or use five time fields"
 		}
 		r.fail(at, "unknown nickname "+quote(schedule), hint)
 		return "", "", false
@@ -83,7 +83,7 @@ func (r *crontabReader) cutSchedule(text string, at pos) (schedule, rest string,
 		fields++
 	}
 	if fields < 5 {
-		p := syntaxError(at, "an entry begins with five time fields, this one with "+strconv.Itoa(fields), "")
+		p := syntaxError(at, "expected five time fields, found "+strconv.Itoa(fields), "")
 		if fields == 0 {
 			p.Hint = "a variable is NAME=value, without export"
 			p.hidden = variableAt(text) == len(text) // perhaps a variable in an unknown form

@@ -51,7 +51,7 @@ func (r *crontabReader) detectUsers() {
 		if found[aUser] == 0 {
 			e := &r.entries[slices.Index(kinds, maybeUser)]
 			word, _ := cutWord(e.command)
-			r.note(e.commandAt, "user", quote(word)+" is taken for the account that the job runs as, as in /etc/crontab",
+			r.note(e.commandAt, "user", quote(word)+" is treated as the account to run the job as, as in /etc/crontab",
 				"if it is a program, write its absolute path")
 		}
 		r.takeUsers(func(int) bool { return true })
@@ -62,14 +62,14 @@ func (r *crontabReader) detectUsers() {
 		for i, kind := range kinds {
 			if e := &r.entries[i]; kind == maybeUser {
 				word, _ := cutWord(e.command)
-				r.note(e.commandAt, "command", quote(word)+" is no program of this machine, but it is run as one because other entries of this file name no account",
+				r.note(e.commandAt, "command", quote(word)+" is not a program on this machine, but is run as one because other entries in this file have no user column",
 					"to run the job as another account, write it in a YAML or HCL file with the key user")
 			}
 		}
 		return
 	}
 	i := slices.IndexFunc(kinds, func(kind firstWord) bool { return kind < maybeUser })
-	r.warn(r.entries[i].commandAt, "user", "this entry names no account, but others of this file do: it runs as the account of the agent",
+	r.warn(r.entries[i].commandAt, "user", "this entry has no user column, unlike others in this file: it runs as the agent's account",
 		"write the account between the time fields and the command in all entries, or in none")
 	r.takeUsers(func(i int) bool { return kinds[i] >= maybeUser })
 }
@@ -126,7 +126,7 @@ func (r *crontabReader) takeUsers(has func(i int) bool) {
 		case !has(i):
 			kept = append(kept, e)
 		case !userName().MatchString(word):
-			r.fail(e.commandAt, "this entry names no account", "the account stands between the time fields and the command, as in /etc/crontab")
+			r.fail(e.commandAt, "this entry has no user column", "write the account between the time fields and the command, as in /etc/crontab")
 		case rest == "":
 			r.fail(e.commandAt, "this entry has no command", "write the command after the account "+quote(word))
 		default:

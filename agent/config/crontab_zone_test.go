@@ -38,7 +38,7 @@ func TestCrontabsAreToldOfTheirZone(t *testing.T) {
 			}
 			told := 0
 			for _, d := range diags {
-				if strings.Contains(d.Message, "times of a crontab are UTC here") {
+				if strings.Contains(d.Message, "crontab schedules use UTC") {
 					told++
 					if d.Severity != Note || !strings.Contains(d.Hint, "CRON_TZ=Europe/Berlin") {
 						t.Errorf("%+v", d)

@@ -31,7 +31,7 @@ func (l *loader) crontabs(s *entry) *machineCrontabs {
 		return m
 	}
 	if l.host.CronRuns() {
-		l.warn(s.pos, "crontabs", "cron runs on this machine: while the agent runs too, both start the jobs of these files", "systemctl disable --now cron (or crond)")
+		l.warn(s.pos, "crontabs", "cron is running on this machine: both cron and the agent will start the jobs in these files", "systemctl disable --now cron (or crond)")
 	}
 	m.mailer = l.defaultMail(l.mailAt)
 	m.session = m.sessionVariables()
@@ -53,7 +53,7 @@ func (m *machineCrontabs) path(n *node, key string, read func(root string, isDir
 	}
 	key = "crontabs." + key
 	if !filepath.IsAbs(n.text) {
-		m.fail(n.pos, key, "crontabs are named by absolute paths, not "+quote(n.text), "")
+		m.fail(n.pos, key, "crontab paths must be absolute, not "+quote(n.text), "")
 		return
 	}
 	root := filepath.Clean(n.text)
@@ -82,7 +82,7 @@ func (m *machineCrontabs) system(root string, isDir bool) {
 		switch {
 		case name == ".placeholder": // Debian's, to keep the directory
 		case !packageName().MatchString(name):
-			m.note(inFile(path), "", "this file is not read: as under cron, names consist of letters, digits, - and _", "")
+			m.note(inFile(path), "", "this file is not read: as in cron, file names may only contain letters, digits, - and _", "")
 		default:
 			m.read(path, root, "")
 		}

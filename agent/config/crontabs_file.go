@@ -30,7 +30,7 @@ func readOwned(path string, account *uint32) ([]byte, error) {
 	}
 	if info.Mode().Type() == fs.ModeSymlink {
 		if account != nil {
-			return nil, &crontabRefusal{"this is a symbolic link, which a user's crontab cannot be", "install it with the command crontab"}
+			return nil, &crontabRefusal{"a user crontab must not be a symbolic link", "install it with the crontab command"}
 		}
 		if err := checkOwner(path, info, nil, "this link"); err != nil {
 			return nil, err
@@ -56,7 +56,7 @@ func readOwned(path string, account *uint32) ([]byte, error) {
 	case info.Mode().Perm()&0o022 != 0:
 		return nil, &crontabRefusal{"other accounts can write this file", "chmod go-w " + path}
 	case links > 1:
-		return nil, &crontabRefusal{"this file has " + strconv.FormatUint(links, 10) + " hard links, and one of them may belong to somebody else", "replace it with a copy"}
+		return nil, &crontabRefusal{"this file has " + strconv.FormatUint(links, 10) + " hard links, and one of them may belong to another user", "replace it with a copy"}
 	}
 	if err := checkOwner(path, info, account, "this file"); err != nil {
 		return nil, err
@@ -86,7 +86,7 @@ func checkOwner(path string, info fs.FileInfo, account *uint32, what string) err
 	if info.Mode().Type() == fs.ModeSymlink {
 		option = "-h "
 	}
-	return &crontabRefusal{what + " belongs to the account " + strconv.FormatUint(uint64(owner), 10) + ", who must not decide what runs here",
+	return &crontabRefusal{what + " belongs to the account " + strconv.FormatUint(uint64(owner), 10) + ", which is not an allowed owner",
 		"chown " + option + should + " " + path}
 }
 

@@ -65,7 +65,7 @@ func (m *machineCrontabs) read(path, root, account string) {
 		m.out.add(d.at, d)
 	}
 	if found.errors > 0 && m.host.Debian() {
-		m.warn(inFile(path), "", "this crontab is not used: like Debian's cron, the agent ignores a crontab with an error as a whole", "correct the error")
+		m.warn(inFile(path), "", "this crontab is not used: like Debian's cron, the agent ignores the whole file if it has an error", "correct the error")
 		return
 	}
 	m.jobs = append(m.jobs, jobs...)

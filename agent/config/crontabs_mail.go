@@ -31,7 +31,7 @@ func (m *machineCrontabs) mail(entry *node, vars variables, job *scheduler.Job) 
 	for recipient := range strings.SplitSeq(to, ",") {
 		recipient = strings.TrimSpace(recipient)
 		if !mailRecipient().MatchString(recipient) {
-			m.warn(placeOf(entry, "MAILTO"), "", "MAILTO holds "+quote(recipient)+", which is not an address: the output of this crontab is not mailed",
+			m.warn(placeOf(entry, "MAILTO"), "", "MAILTO contains "+quote(recipient)+", which is not an address: the output of this crontab is not mailed",
 				"write accounts or addresses, separated by commas")
 			return nil
 		}

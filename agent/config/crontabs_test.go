@@ -127,7 +127,7 @@ func TestRefusedCrontabs(t *testing.T) {
 		{"a user's link", good, func(p string) error { _ = os.Remove(p); return os.Symlink("/etc/passwd", p) }, "symbolic link", "users/alice"},
 		{"an unknown owner", good, nil, `no account "bob"`, "users/bob"},
 		{"an unknown account", "* * * * * bob x\n" + good, nil, `no account "bob"`, "cron.d/bad"},
-		{"no account at all", "* * * * * /bin/x y\n", nil, "names no account", "cron.d/bad"},
+		{"no account at all", "* * * * * /bin/x y\n", nil, "has no user column", "cron.d/bad"},
 		{"an error", "61 * * * * alice x\n" + good, nil, "cannot be read", "cron.d/bad"},
 		{"no newline at the end", strings.TrimSpace(good), nil, "does not end with a newline", "cron.d/bad"},
 		{"too long", strings.Repeat("\n", crontabMaxLines+1), nil, "10000 lines", "cron.d/bad"},
@@ -238,7 +238,7 @@ func TestWarnOfCron(t *testing.T) {
 	dir := machineFiles(t, map[string]string{"crontab": "", "cron.d/a": "", "users/alice": ""})
 	host := berlinRoot
 	host.cron = true
-	if _, diags := loadMachine(t, dir, host, ""); len(diags) != 1 || diags[0].Severity != Warning || !strings.HasPrefix(diags[0].Message, "cron runs on this machine") {
+	if _, diags := loadMachine(t, dir, host, ""); len(diags) != 1 || diags[0].Severity != Warning || !strings.HasPrefix(diags[0].Message, "cron is running on this machine") {
 		t.Errorf("%v", diags)
 	}
 }

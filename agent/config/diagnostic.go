@@ -256,7 +256,7 @@ func (c *collector) result(cluster pos) Diagnostics {
 		}
 		c.list = append(c.list, Diagnostic{
 			Severity: severity, caret: -1,
-			Message: fmt.Sprintf("%d further problems are not shown", c.dropped),
+			Message: fmt.Sprintf("%d more problems are not shown", c.dropped),
 		})
 	}
 	return c.list

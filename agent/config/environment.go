@@ -61,7 +61,7 @@ func (b *jobBuilder) variable(item *node) (v scheduler.EnvVar, ok bool) {
 		return v, false
 	}
 	if strings.ContainsAny(key.text, "=\x00") {
-		b.failHidden(key.pos, "environment", "the name of a variable cannot hold = or NUL")
+		b.failHidden(key.pos, "environment", "a variable name cannot contain = or NUL")
 		return v, false
 	}
 	v.Key = key.text
@@ -70,15 +70,15 @@ func (b *jobBuilder) variable(item *node) (v scheduler.EnvVar, ok bool) {
 		b.failHidden(item.pos, "environment", "a variable has either value or "+spell(item, "fromEnvVar")+", not both")
 	case value != nil:
 		if strings.Contains(value.text, "\x00") {
-			b.failHidden(value.pos, "environment", "the value of this variable holds a NUL character")
+			b.failHidden(value.pos, "environment", "the value of this variable contains a NUL character")
 		}
 		v.Value = value.text
 	case from == nil:
-		b.failHidden(item.pos, "environment", "this variable lacks the key value")
+		b.failHidden(item.pos, "environment", "this variable is missing the key value")
 	default:
 		var set bool
 		if v.Value, set = os.LookupEnv(from.text); !set {
-			b.warn(from.pos, "environment", "the agent has no variable "+quote(from.text)+": "+quote(key.text)+" is empty in the job", "set it where the agent is started")
+			b.warn(from.pos, "environment", "the agent has no variable "+quote(from.text)+": "+quote(key.text)+" is empty in the job", "set it in the agent's environment")
 		}
 	}
 	return v, true
@@ -156,8 +156,8 @@ func (b *jobBuilder) envFile(n *node) []scheduler.EnvVar {
 	case f.err != nil:
 		b.fail(n.pos, "env_file", "env_file "+n.text+": "+reason(f.err), "")
 	case f.outside:
-		b.warn(n.pos, "env_file", "env_file "+n.text+" was found in the working directory of the agent, not beside this file",
-			"move it beside this file, or write its absolute path")
+		b.warn(n.pos, "env_file", "env_file "+n.text+" was found in the working directory of the agent, not next to this file",
+			"move it next to this file, or write its absolute path")
 	}
 	return f.vars
 }
@@ -165,12 +165,12 @@ func (b *jobBuilder) envFile(n *node) []scheduler.EnvVar {
 // suspect warns of odd lines, once for each file.
 func (b *jobBuilder) suspect(n *node, odd suspects) {
 	if len(odd.names) > 0 {
-		b.warn(n.pos, "env_file", "env_file "+n.text+": "+linesText(odd.names)+": no shell can refer to a variable of such a name",
-			"write NAME=value, without export and without blanks in the name")
+		b.warn(n.pos, "env_file", "env_file "+n.text+": "+linesText(odd.names)+": not a valid shell variable name",
+			"write NAME=value, without export and without spaces in the name")
 	}
 	if len(odd.quotes) > 0 {
 		b.warn(n.pos, "env_file", "env_file "+n.text+": "+linesText(odd.quotes)+": the quotes are part of the value",
-			"remove them: a value goes to the end of its line, blanks in it included")
+			"remove them: a value extends to the end of the line, including spaces")
 	}
 }
 
@@ -208,7 +208,7 @@ func readEnvFile(path string) (vars []scheduler.EnvVar, odd suspects, err error)
 			return nil, odd, errors.New("line " + strconv.Itoa(i+1) + " has no =")
 		}
 		if strings.Contains(line, "\x00") {
-			return nil, odd, errors.New("line " + strconv.Itoa(i+1) + " holds a NUL character")
+			return nil, odd, errors.New("line " + strconv.Itoa(i+1) + " contains a NUL character")
 		}
 		v := scheduler.EnvVar{Key: strings.Trim(key, " "), Value: strings.Trim(value, " ")}
 		if v.Key == "" || strings.ContainsAny(v.Key, " \t") {
@@ -227,7 +227,7 @@ func (b *jobBuilder) warnOfWithheld() {
 	for _, name := range b.secretEnv {
 		given := slices.ContainsFunc(b.job.Environment, func(v scheduler.EnvVar) bool { return v.Key == name })
 		if !given && strings.Contains(strings.ReplaceAll(b.job.Command.Line, "{", ""), "$"+name) {
-			b.warn(b.all.get("command").pos, "command", "the job runs as another account and does not inherit "+name+", which holds a secret of the agent",
+			b.warn(b.all.get("command").pos, "command", "the job runs as another account and does not inherit "+name+", which contains one of the agent's secrets",
 				"pass it on in environment: {key: "+name+", fromEnvVar: "+name+"}")
 		}
 	}

@@ -72,7 +72,7 @@ func TestVariablesThatAreNotSet(t *testing.T) {
 	for entry, want := range map[string]string{
 		"{key: A, fromEnvVar: NOT_SET_ANYWHERE}":  `warning: job "a": the agent has no variable "NOT_SET_ANYWHERE": "A" is empty in the job`,
 		"{key: A, value: hunter2, fromEnvVar: B}": `error: job "a": a variable has either value or fromEnvVar, not both`,
-		"{key: A}": `error: job "a": this variable lacks the key value`,
+		"{key: A}": `error: job "a": this variable is missing the key value`,
 	} {
 		_, ds := Load(Sources{Inline: []Inline{{Name: "a.yaml", Text: "jobs:\n  - name: a\n    command: x\n    schedule: \"@daily\"\n    environment: [" + entry + "]\n"}}, Host: testHost{}})
 		if text := ds.Error(); !strings.Contains(text, want) || strings.Contains(text, "hunter2") {

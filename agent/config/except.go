@@ -47,7 +47,7 @@ func (b *jobBuilder) except() {
 	default:
 		b.job.Schedule = s.Except(dates)
 		if b.job.Schedule.NeverFires(b.now, b.job.Location) && !s.NeverFires(b.now, b.job.Location) {
-			b.warn(n.pos, "except", "except leaves out all coming firings", "")
+			b.warn(n.pos, "except", "except excludes all future firings", "")
 		}
 	}
 }
@@ -92,7 +92,7 @@ func (l *loader) exceptFile(n *node, path string) *schedule.DateSet {
 	}
 	set := &schedule.DateSet{}
 	if len(l.excepted.files) == maxExceptFiles {
-		l.fail(n.pos, "except", "the configuration names more than "+strconv.Itoa(maxExceptFiles)+" except files", "let jobs share their files")
+		l.fail(n.pos, "except", "the configuration uses more than "+strconv.Itoa(maxExceptFiles)+" except files", "share files between jobs")
 		return set
 	}
 	l.excepted.files[path] = set
@@ -100,7 +100,7 @@ func (l *loader) exceptFile(n *node, path string) *schedule.DateSet {
 	text, err := readfile.Regular(path, schedule.MaxDateFile)
 	if err != nil {
 		l.fail(n.pos, "except", "cannot read the except file "+quote(withoutLogin(n.text))+": "+reason(err),
-			"write a date such as 2030-12-25, or the path of a local file, relative to the folder of this one")
+			"write a date such as 2030-12-25, or the path of a local file, relative to this file's directory")
 		return set
 	}
 	if bad, ok := errors.AsType[*schedule.DateError](set.AddFile(string(unixLines(decodeUTF16(text))))); ok {

@@ -44,7 +44,7 @@ func (l *loader) expandedText(n *node, f *field) string {
 		value, set := os.LookupEnv(name)
 		switch {
 		case !set:
-			l.warn(n.pos, f.name, "the variable "+quote(name)+" is not set, so the text stays as written", "set it where the agent is started")
+			l.warn(n.pos, f.name, "the variable "+quote(name)+" is not set, so it is not expanded", "set it in the agent's environment")
 		case l.expansion+len(value) > maxExpansion:
 			l.fail(n.pos, f.name, "variables add more than 1 MiB to the configuration", "use fewer or shorter ones")
 		default:

@@ -65,7 +65,7 @@ func (l *loader) directory(dir string) []*file {
 		}
 		if !isMember(name) {
 			if lower := strings.ToLower(name); lower != name && isMember(lower) {
-				l.warn(inFile(filepath.Join(dir, name)), "", "this file is not read: the ending must be in lower case", "")
+				l.warn(inFile(filepath.Join(dir, name)), "", "this file is not read: the extension must be lower case", "")
 			}
 			l.unreadCrontab(filepath.Join(dir, name))
 			continue
@@ -73,7 +73,7 @@ func (l *loader) directory(dir string) []*file {
 		path := filepath.Join(dir, name)
 		if info, err := os.Stat(path); err == nil && info.IsDir() {
 			l.fail(inFile(path), "", "this is a directory with the name of a configuration file",
-				"directories are not read recursively: rename it, or name it on the command line")
+				"directories are not read recursively: rename it, or pass it on the command line")
 			continue
 		}
 		files = append(files, l.open(path, readFile, l.unreadable(path)))
@@ -91,7 +91,7 @@ func (l *loader) unreadCrontab(path string) {
 		return
 	}
 	if text, err := readFile(path); err == nil && looksLikeCrontab(text, false) {
-		l.warn(inFile(path), "", "this file looks like a crontab, and is not read", "let its name end in .crontab")
+		l.warn(inFile(path), "", "this file looks like a crontab, and is not read", "rename it to end in .crontab")
 	}
 }
 
@@ -143,7 +143,7 @@ func languageOf(name string, text []byte) dialect {
 // named reads a file that the command line names, which may be a pipe from another program.
 func (l *loader) named(name string) *file {
 	if info, err := os.Stat(name); err == nil && info.Mode()&fs.ModeNamedPipe != 0 {
-		l.warn(inFile(name), "", "this is a pipe: it can be read once, and is empty when the configuration is read again", "")
+		l.warn(inFile(name), "", "this is a pipe: it can only be read once and will be empty on reload", "")
 	}
 	return l.open(name, readAny, l.unreadable(name))
 }
@@ -250,7 +250,7 @@ func (l *loader) read(src *source) *file {
 		if len(problems) == 0 {
 			hint := ""
 			if root.kind == scalar && len(strings.Fields(root.text)) >= 6 {
-				hint = "if this is a crontab, let its name end in .crontab or .cron"
+				hint = "if this is a crontab, rename it to end in .crontab or .cron"
 			}
 			l.out.add(root.pos, Diagnostic{Severity: Error, Message: "the file must be a mapping with keys like jobs, not " + describe(root), Hint: hint, sealed: root.column})
 		}
@@ -272,7 +272,7 @@ func describe(n *node) string {
 	case mapping:
 		return "a mapping"
 	}
-	return "a text" // which may be a secret
+	return "a string" // which may be a secret
 }
 
 // fill checks the keys of a file, follows its includes and gathers what it defines.

@@ -11,9 +11,9 @@ var foreignFormats = []struct {
 	hint    string
 }{
 	{yamlDialect, lazyRegexp(`(?m)^["']?(apiVersion)["']?[ \t]*:`), lazyRegexp(`(?m)^["']?kind["']?[ \t]*:`),
-		"a Kubernetes manifest", "mount a ConfigMap as files, and name its folder or one of its files"},
+		"a Kubernetes manifest", "mount a ConfigMap as files, and pass its directory or one of its files"},
 	{yamlDialect, lazyRegexp(`(?m)^["']?(services)["']?[ \t]*:[ \t]*(?:#.*)?\r?$`), nil,
-		"a Docker Compose file", "write the jobs in a file of their own, and mount it into the container"},
+		"a Docker Compose file", "write the jobs in a separate file, and mount it into the container"},
 	{yamlDialect, lazyRegexp(`(?m)^["']?(on)["']?[ \t]*:`), lazyRegexp(`(?m)^[ \t]+runs-on[ \t]*:`),
 		"a GitHub Actions workflow", "write a job with name, schedule and command for each step"},
 	{yamlDialect, lazyRegexp(`(?m)^[ \t]*-?[ \t]*(hosts)[ \t]*:`), lazyRegexp(`(?m)^[ \t]+(?:tasks|roles)[ \t]*:`),
@@ -31,7 +31,7 @@ func foreignFormat(src *source) Diagnostics {
 			continue
 		}
 		if at := f.mark().FindSubmatchIndex(src.text); at != nil && (f.all == nil || f.all().Match(src.text)) {
-			return problems(src.place(at[2]), "this is "+f.name+", not a configuration of yacron2", f.hint)
+			return problems(src.place(at[2]), "this is "+f.name+", not a yacron2 configuration", f.hint)
 		}
 	}
 	return nil

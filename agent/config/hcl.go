@@ -27,7 +27,7 @@ func parseHCL(src *source) (*node, Diagnostics) {
 		return nil, problems(pos{src: src}, "the file is larger than "+strconv.Itoa(maxHCLSize>>20)+" MiB", "split it")
 	}
 	if i := looksLikeYAML().FindSubmatchIndex(src.text); i != nil {
-		return nil, problems(src.place(i[2]), "this is not HCL", "if it is YAML, let the file's name end in .yaml")
+		return nil, problems(src.place(i[2]), "this is not HCL", "if it is YAML, rename it to end in .yaml")
 	}
 	text, start := src.text, hcl.InitialPos
 	if trimmed, ok := bytes.CutPrefix(text, []byte("\ufeff")); ok {
@@ -91,7 +91,7 @@ func (c *hclConverter) tokens(tokens hclsyntax.Tokens) {
 		case hclsyntax.TokenTemplateInterp, hclsyntax.TokenTemplateControl:
 			i = c.template(tokens, i)
 		case hclsyntax.TokenApostrophe:
-			c.fail(c.pos(t.Range), "a text stands in double quotes in HCL", "")
+			c.fail(c.pos(t.Range), "HCL strings need double quotes", "")
 			i = endOfLine(tokens, i)
 		case hclsyntax.TokenMinus:
 			if i+1 < len(tokens) && tokens[i+1].Type == hclsyntax.TokenNumberLit {
@@ -110,7 +110,7 @@ func (c *hclConverter) tokens(tokens hclsyntax.Tokens) {
 }
 
 func (c *hclConverter) operator(t *hclsyntax.Token) {
-	c.fail(c.pos(t.Range), quote(string(t.Bytes))+" is not expected here: a configuration holds values, not expressions", "put a text in double quotes")
+	c.fail(c.pos(t.Range), quote(string(t.Bytes))+" is not expected here: expressions are not supported", "put strings in double quotes")
 }
 
 // endOfLine returns the last token of the line of a token: one message a line.
@@ -149,7 +149,7 @@ func (c *hclConverter) template(tokens hclsyntax.Tokens, i int) int {
 		text = body + "…}"
 	}
 	c.fail(at, quote(text)+" is a template in HCL, and templates are not supported",
-		"for the text itself write "+body[:1]+text+", with "+body[:1]+" doubled")
+		"for the literal text write "+body[:1]+text+", with "+body[:1]+" doubled")
 	return end
 }
 
@@ -169,7 +169,7 @@ func (c *hclConverter) diagnostic(d *hcl.Diagnostic) {
 		if m := firstSetAt().FindStringSubmatch(d.Detail); m != nil {
 			line = "at line " + m[1]
 		}
-		c.fail(at, "the key "+quote(c.textOf(*d.Subject))+" stands here again, it was first given "+line, "keep one of the two")
+		c.fail(at, "the key "+quote(c.textOf(*d.Subject))+" is already defined "+line, "keep one of the two")
 		return
 	}
 	detail, hint, _ := strings.Cut(d.Detail, ". ")
@@ -180,9 +180,9 @@ func (c *hclConverter) diagnostic(d *hcl.Diagnostic) {
 	switch {
 	case hint != "":
 	case d.Summary == "Invalid argument name":
-		hint = `a name that needs quotes needs an object: environment = { "A-B" = "c" }`
+		hint = `use an object for quoted names: environment = { "A-B" = "c" }`
 	case d.Summary == "Unterminated template string":
-		hint = "close the quote, or write the word that ends the heredoc alone on a line"
+		hint = "close the quote, or put the heredoc's end marker on its own line"
 	}
 	c.fail(at, message, strings.TrimSuffix(hint, "."))
 }
@@ -216,7 +216,7 @@ func (c *hclConverter) body(body *hclsyntax.Body, f *field, at pos) *node {
 // add appends a key, once.
 func (c *hclConverter) add(out *node, key string, at pos, value *node) {
 	if first := out.find(key); first != nil {
-		c.fail(at, "the key "+quote(key)+" stands here again, it was first given at line "+strconv.Itoa(int(first.pos.line)), "keep one of the two")
+		c.fail(at, "the key "+quote(key)+" is already defined at line "+strconv.Itoa(int(first.pos.line)), "keep one of the two")
 		return
 	}
 	out.entries = append(out.entries, entry{key, at, value})
@@ -264,10 +264,10 @@ func (c *hclConverter) block(out *node, b *hclsyntax.Block, f *field) {
 	k, form := f.keys[i], f.keys[i]
 	switch {
 	case k.label == "" && len(b.Labels) > 0:
-		c.fail(c.lastLabel(b), "a block "+b.Type+" has no label", "write "+b.Type+" { ... }")
+		c.fail(c.lastLabel(b), "the "+b.Type+" block takes no label", "write "+b.Type+" { ... }")
 		return
 	case k.label != "" && len(b.Labels) != 1:
-		c.fail(c.lastLabel(b), "a block "+b.Type+" needs one label, its "+snakeCase(k.label), "write "+b.Type+" \"...\" { ... }")
+		c.fail(c.lastLabel(b), "the "+b.Type+" block needs one label, its "+snakeCase(k.label), "write "+b.Type+" \"...\" { ... }")
 		return
 	case k.kind == listKind && !k.pairs:
 		form = k.elem
@@ -320,7 +320,7 @@ func (c *hclConverter) unknownBlock(out *node, b *hclsyntax.Block, f *field) {
 		if known.block != "" {
 			hint = "write one block for each: " + known.block + " \"...\" { ... }"
 		}
-		c.fail(c.lastLabel(b), quote(b.Type)+" is not the name of a block", hint)
+		c.fail(c.lastLabel(b), quote(b.Type)+" is not a block type", hint)
 		return
 	}
 	var blocks []string
@@ -331,7 +331,7 @@ func (c *hclConverter) unknownBlock(out *node, b *hclsyntax.Block, f *field) {
 	}
 	hint := ""
 	if len(blocks) > 0 {
-		hint = didYouMean(b.Type, blocks, "the blocks here are "+andList(blocks))
+		hint = didYouMean(b.Type, blocks, "valid blocks: "+andList(blocks))
 	}
 	c.fail(at, "unknown block "+c.shown(b.Type, at), hint)
 }
@@ -385,14 +385,14 @@ func (c *hclConverter) value(expr hclsyntax.Expression, k *field) *node {
 		if k.kind == secretKind {
 			return c.source(e, at)
 		}
-		c.fail(at, "a function cannot be called here", "env and file give secrets only: password, dsn, url, token and the like")
+		c.fail(at, "a function cannot be called here", "env and file are only allowed for secrets, such as password, dsn, url and token")
 		return &node{pos: at, bad: true}
 	case *hclsyntax.ScopeTraversalExpr:
 		name := c.shown(c.textOf(e.SrcRange), at)
-		c.fail(at, name+" is not a value", "put a text in double quotes: "+name)
+		c.fail(at, name+" is not a value", "put strings in double quotes: "+name)
 		return &node{pos: at, bad: true}
 	}
-	c.fail(at, "this is not a plain value", "write a text, a number, true, false, a list or an object")
+	c.fail(at, "expected a literal value", "write a string, a number, true, false, a list or an object")
 	return &node{pos: at, bad: true}
 }
 
@@ -428,7 +428,7 @@ func (c *hclConverter) object(e *hclsyntax.ObjectConsExpr, k *field, at pos) *no
 		keyAt := c.pos(item.KeyExpr.Range())
 		name, ok := c.objectKey(item.KeyExpr)
 		if !ok {
-			c.fail(keyAt, "a key must be a plain word or a text", "")
+			c.fail(keyAt, "a key must be an identifier or a string", "")
 			continue
 		}
 		key, value := c.attribute(name, keyAt, item.ValueExpr, form)
@@ -466,7 +466,7 @@ func (c *hclConverter) source(e *hclsyntax.FunctionCallExpr, at pos) *node {
 		key = "value"
 		c.fail(name, "unknown function "+quote(e.Name), "the functions are env and file")
 	case len(e.Args) != 1 || e.ExpandFinal:
-		c.fail(name, e.Name+" takes one text", "write "+e.Name+`("...")`)
+		c.fail(name, e.Name+" takes one string argument", "write "+e.Name+`("...")`)
 	default:
 		value = c.value(e.Args[0], freeValue)
 	}

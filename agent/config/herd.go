@@ -32,7 +32,7 @@ func (l *loader) herds(jobs []*scheduler.Job, raw []rawJob) {
 	}
 	for key, n := range counts {
 		if n >= herdSize && 4*n > total {
-			l.warn(at[key], "jobs", strconv.Itoa(n)+" of "+strconv.Itoa(total)+" jobs start at the same instant as this one", "spread them over some minutes")
+			l.warn(at[key], "jobs", strconv.Itoa(n)+" of "+strconv.Itoa(total)+" jobs start at the same instant as this one", "spread them over several minutes")
 		}
 	}
 }
@@ -44,12 +44,12 @@ func (l *loader) warnOfOwed(cfg *Config, raw []rawJob) {
 	}
 	for i, j := range cfg.Jobs {
 		if len(j.After) > 0 {
-			l.warn(raw[i].node.get("after").pos, "after", "chains need a dataDir: without it, a restart of the agent ends the rounds that have begun", "set dataDir at the top level")
+			l.warn(raw[i].node.get("after").pos, "after", "chains need a dataDir: without it, rounds in progress are lost when the agent restarts", "set dataDir at the top level")
 			return
 		}
 		if j.OnMissed == scheduler.MissedRunOnce || j.OnMissed == scheduler.MissedRunAll {
 			at := cmp.Or(merged(raw[i].defaults, raw[i].node, jobKeys).get("onMissed"), raw[i].node).pos
-			l.warn(at, "onMissed", "onMissed "+string(j.OnMissed)+" needs a dataDir: without it, an agent does not know after a restart what was due while it was down", "set dataDir at the top level")
+			l.warn(at, "onMissed", "onMissed "+string(j.OnMissed)+" needs a dataDir: without it, firings missed while the agent was down cannot be detected", "set dataDir at the top level")
 			return
 		}
 	}

@@ -119,7 +119,7 @@ func (System) LocalZone() (string, error) {
 		}
 		name := afterZoneinfo(tz)
 		if _, err := loadZone(name); err != nil {
-			return "", errors.New("the variable TZ is set to " + quote(tz) + ", which is not the name of a zone")
+			return "", errors.New("the variable TZ is set to " + quote(tz) + ", which is not a time zone name")
 		}
 		return name, nil
 	}
@@ -145,7 +145,7 @@ func zoneOf(localtime, timezone string) (string, error) {
 	if _, err := os.Lstat(localtime); errors.Is(err, os.ErrNotExist) {
 		return "UTC", nil
 	}
-	return "", errors.New(localtime + " is not a link to a zone file, and " + timezone + " names no zone")
+	return "", errors.New(localtime + " is not a link to a zone file, and " + timezone + " contains no time zone name")
 }
 
 // afterZoneinfo cuts the folder of the zone database off a path.
@@ -160,7 +160,7 @@ func afterZoneinfo(path string) string {
 // loadZone loads a zone by its IANA name. It rejects paths and Local.
 func loadZone(name string) (*time.Location, error) {
 	if name == "" || name == "Local" || strings.HasPrefix(name, "/") || strings.Contains(name, "..") || strings.Contains(name, "\\") {
-		return nil, errors.New("not the name of a time zone")
+		return nil, errors.New("invalid time zone name")
 	}
 	return time.LoadLocation(name)
 }

@@ -30,7 +30,7 @@ func othersCanChange(path string, info fs.FileInfo, ownerOnly bool) (message, hi
 		message, hint = "the account "+accountName(stat.Uid)+", which owns it, can change "+what, "chown root "+path
 	case ownerOnly:
 	case mode&0o002 != 0:
-		message, hint = "every account of this machine can change "+what, "chmod go-w "+path
+		message, hint = "every account on this machine can change "+what, "chmod go-w "+path
 	case mode&0o020 != 0 && stat.Gid != 0 && int(stat.Gid) != os.Getegid():
 		message, hint = "the group "+groupName(stat.Gid)+" can change "+what, "chmod g-w "+path
 	}

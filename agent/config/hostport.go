@@ -14,17 +14,17 @@ func splitHostPort(s string) (host string, port int, err error) {
 	i := strings.LastIndexByte(s, ':')
 	switch {
 	case strings.Contains(s, "://"):
-		return "", 0, errors.New("it is a URL: " + want)
+		return "", 0, errors.New("unexpected URL: " + want)
 	case i < 0:
-		return "", 0, errors.New("it has no port: " + want)
+		return "", 0, errors.New("missing port: " + want)
 	case strings.HasPrefix(s, "["):
 		end := strings.IndexByte(s, ']')
 		if end < 0 || end != i-1 {
-			return "", 0, errors.New("the brackets are misplaced: write [address]:port")
+			return "", 0, errors.New("misplaced brackets: write [address]:port")
 		}
 		host = s[1:end]
 		if addr, err := netip.ParseAddr(host); err != nil || !addr.Is6() {
-			return "", 0, errors.New("what stands in brackets is not an IPv6 address")
+			return "", 0, errors.New("invalid IPv6 address in brackets")
 		}
 	default:
 		host = s[:i]
@@ -32,11 +32,11 @@ func splitHostPort(s string) (host string, port int, err error) {
 			return "", 0, errors.New("an IPv6 address needs brackets: write [address]:port")
 		}
 		if strings.ContainsAny(host, "[]/ \t@") {
-			return "", 0, errors.New("the host is malformed: " + want)
+			return "", 0, errors.New("invalid host: " + want)
 		}
 	}
 	if host == "" {
-		return "", 0, errors.New("it has no host: " + want)
+		return "", 0, errors.New("missing host: " + want)
 	}
 	if port, err = parsePort(s[i+1:]); err != nil {
 		return "", 0, err
@@ -47,7 +47,7 @@ func splitHostPort(s string) (host string, port int, err error) {
 func parsePort(s string) (int, error) {
 	port, err := strconv.ParseUint(s, 10, 16)
 	if err != nil || port == 0 {
-		return 0, errors.New("the port must be a number, 1 to 65535")
+		return 0, errors.New("the port must be a number from 1 to 65535")
 	}
 	return int(port), nil
 }

@@ -59,7 +59,7 @@ func (b *jobBuilder) account() {
 			// Without an account there is no group, and that of the agent may be root's.
 			as.GID = as.UID
 			if *as.UID != 0 && b.host.Root() {
-				b.warn(un.pos, "user", "no account has the number "+un.text+": the job runs with the group "+un.text, "name the group with the key group")
+				b.warn(un.pos, "user", "no account has the ID "+un.text+": the job runs with the group "+un.text, "set group explicitly")
 			}
 		}
 	}

@@ -14,7 +14,7 @@ func (l *loader) include(f *file, paths *node) {
 		}
 		name := p.text
 		if name == "" {
-			l.fail(p.pos, "include", "an include without a path", "")
+			l.fail(p.pos, "include", "include path is empty", "")
 			continue
 		}
 		if !filepath.IsAbs(name) {
@@ -26,11 +26,11 @@ func (l *loader) include(f *file, paths *node) {
 			for _, s := range l.chain[i:] {
 				names = append(names, s.name)
 			}
-			l.fail(p.pos, "include", "these files include each other: "+strings.Join(append(names, name), " → "), "")
+			l.fail(p.pos, "include", "include cycle: "+strings.Join(append(names, name), " → "), "")
 			continue
 		}
 		f.includes = append(f.includes, l.open(name, readFile, func(reason string) {
-			l.fail(p.pos, "include", "cannot read "+name+": "+reason, "the path is relative to the folder of this file")
+			l.fail(p.pos, "include", "cannot read "+name+": "+reason, "the path is relative to this file's directory")
 		}))
 	}
 }
@@ -53,7 +53,7 @@ func (l *loader) noteKept(f *file, paths, own *node) {
 			}
 		}
 		if kept := onlyIn(inc.defaults, over, jobKeys, ""); len(kept) > 0 {
-			l.note(paths.items[i].pos, "include", "jobs of this file take "+andList(kept)+" from here; yacron2 1.2 reset it when it read the next include", "")
+			l.note(paths.items[i].pos, "include", "jobs in this file inherit "+andList(kept)+" from here; yacron2 1.2 reset it when it read the next include", "")
 		}
 	}
 }

@@ -26,7 +26,7 @@ func (l *loader) jobs(raw []rawJob) []*scheduler.Job {
 		if n := r.node.get("name"); n != nil && n.kind == scalar && job.Name != "" {
 			if at, ok := first[job.Name]; ok {
 				b.out.add(n.pos, Diagnostic{Severity: Error, Job: job.Name, Key: "name",
-					Message: "a second job with this name, the first one is in " + place(at), Hint: renameHint(n)})
+					Message: "duplicate job name, first defined at " + place(at), Hint: renameHint(n)})
 			} else {
 				first[job.Name] = n.pos
 			}
@@ -41,7 +41,7 @@ func (l *loader) jobs(raw []rawJob) []*scheduler.Job {
 // renameHint suggests a fix for a duplicate name. Crontab jobs are named after their file.
 func renameHint(name *node) string {
 	if name.src != nil && name.src.dialect == crontabDialect {
-		return "jobs of a crontab are named after their file and line: rename one of the files"
+		return "crontab jobs are named after their file and line: rename one of the files"
 	}
 	return "rename one of them"
 }
@@ -114,7 +114,7 @@ func (b *jobBuilder) name(n *node) {
 	case utf8.RuneCountInString(n.text) > maxNameLength:
 		b.fail(n.pos, "name", "the name has "+strconv.Itoa(utf8.RuneCountInString(n.text))+" characters, at most "+strconv.Itoa(maxNameLength)+" are allowed", "")
 	case strings.ContainsFunc(n.text, election.Misleads):
-		b.fail(n.pos, "name", "the name "+quote(n.text)+" holds control characters", "remove them")
+		b.fail(n.pos, "name", "the name "+quote(n.text)+" contains control characters", "remove them")
 	}
 }
 
@@ -126,9 +126,9 @@ func (b *jobBuilder) key(key string, n *node) {
 	case "command":
 		j.Command.Line, j.Command.Argv = b.commandOf(n, key)
 		if n.kind == list && len(n.items) == 0 {
-			b.fail(n.pos, key, "the command is an empty list", "name the program, then its arguments")
+			b.fail(n.pos, key, "the command is an empty list", "list the program, then its arguments")
 		} else if n.kind == list && n.items[0].blank() {
-			b.fail(n.items[0].pos, key, "the first entry of the command is empty: it names no program", "name the program, then its arguments")
+			b.fail(n.items[0].pos, key, "the first entry of the command is empty", "list the program, then its arguments")
 		}
 	case "shell":
 		b.noNUL(n, key)
@@ -156,7 +156,7 @@ func (b *jobBuilder) key(key string, n *node) {
 		j.OnMiss = b.hooks(key, n)
 	case "onLate":
 		if j.OnLate = b.hooks(key, n); j.SLA == (scheduler.SLA{}) && b.own.get(key) != nil {
-			b.fail(n.pos, key, spell(n, key)+" without sla: nothing says when the job is late", "add a limit, such as sla: {lateAfterSeconds: 600}")
+			b.fail(n.pos, key, spell(n, key)+" needs sla, which defines when the job is late", "add a limit, such as sla: {lateAfterSeconds: 600}")
 		}
 	case "sla":
 		if at := n.get("lateAfterSeconds"); at != nil && strings.EqualFold(strings.TrimSpace(textOr(b.all.get("schedule"), "")), "@reboot") {
@@ -194,7 +194,7 @@ func (l *loader) commandOf(n *node, key string) (line string, argv []string) {
 // noNUL rejects NUL, which cannot be passed to a process.
 func (l *loader) noNUL(n *node, key string) {
 	if n.kind == scalar && strings.Contains(n.text, "\x00") {
-		l.fail(n.pos, key, spell(n, lastKey(key))+" holds a NUL character, which no process can be given", "")
+		l.fail(n.pos, key, spell(n, lastKey(key))+" contains a NUL character, which cannot be passed to a process", "")
 	}
 }
 
@@ -205,7 +205,7 @@ func (b *jobBuilder) replacedLists() {
 		path := func(n *node) *node { return n.get(hook).get("report").get("shell").get("command") }
 		own, inherited := path(b.own), path(b.defaults)
 		if own != nil && inherited != nil && own.kind == list && inherited.kind == list {
-			b.note(own.pos, hook+".report.shell.command", "this list replaces the one of the defaults; yacron2 1.2 appended it", "")
+			b.note(own.pos, hook+".report.shell.command", "this list replaces the one in defaults; yacron2 1.2 appended it", "")
 		}
 	}
 }
@@ -220,12 +220,12 @@ func (b *jobBuilder) streamPrefix(n *node) {
 		case strings.HasPrefix(text[i:], "{{"), strings.HasPrefix(text[i:], "}}"):
 			i++
 		case text[i] == '}':
-			b.fail(n.at(i), "streamPrefix", "a } without a { in "+spell(n, "streamPrefix"), hint)
+			b.fail(n.at(i), "streamPrefix", "unmatched } in "+spell(n, "streamPrefix"), hint)
 			return
 		case text[i] == '{':
 			end := strings.IndexByte(text[i:], '}')
 			if end < 0 {
-				b.fail(n.at(i), "streamPrefix", "a { that is never closed in "+spell(n, "streamPrefix"), hint)
+				b.fail(n.at(i), "streamPrefix", "unclosed { in "+spell(n, "streamPrefix"), hint)
 				return
 			}
 			if name := text[i+1 : i+end]; name != "job_name" && name != "stream_name" {

@@ -187,7 +187,7 @@ func (l *loader) assemble(roots []*file) *Config {
 				continue
 			}
 			if first := all.find(e.key); first != nil {
-				l.fail(e.pos, e.key, "a second "+spell(e.value, e.key)+" in one configuration, the first one is in "+place(first.pos),
+				l.fail(e.pos, e.key, "duplicate key "+spell(e.value, e.key)+", first defined at "+place(first.pos),
 					"keep one of the two")
 				continue
 			}
@@ -205,7 +205,7 @@ func (l *loader) assemble(roots []*file) *Config {
 	l.decode(all, fileKeys, "", cfg)
 	if n := all.get("shutdownTimeout"); n != nil {
 		if v, ok := parseFloat(n.text); ok && !(v > 0) {
-			l.fail(n.pos, "shutdownTimeout", spell(n, "shutdownTimeout")+" must be above 0 seconds, not "+quote(n.text), "leave it out to wait as long as jobs run")
+			l.fail(n.pos, "shutdownTimeout", spell(n, "shutdownTimeout")+" must be above 0 seconds, not "+quote(n.text), "remove the key to wait without a limit")
 		}
 	}
 	cfg.Logging = l.logging(all)

@@ -194,7 +194,7 @@ cluster:
 	}
 }
 
-// A Lease has room for the claims of so many jobs, whatever else there is.
+// A Lease claims for at most so many jobs, whatever else there is.
 func TestRoomOfALease(t *testing.T) {
 	jobs := func(leaders, others int) string {
 		var b strings.Builder
@@ -211,7 +211,7 @@ func TestRoomOfALease(t *testing.T) {
 	mustLoad(t, testHost{}, yamlFile(jobs(MaxLeaseJobs, 1)))
 	_, problems := loadFiles(t, testHost{}, yamlFile(jobs(MaxLeaseJobs+1, 0)))
 	if len(problems) == 0 || problems[0].Key != "cluster.backend" ||
-		!strings.Contains(problems[0].Message, "room for the claims of 10000 jobs with clusterPolicy Leader, and there are 10001") {
+		!strings.Contains(problems[0].Message, "claims for at most 10000 jobs with clusterPolicy Leader, and there are 10001") {
 		t.Errorf("one job more: %v", problems)
 	}
 }

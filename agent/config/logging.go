@@ -32,7 +32,7 @@ func (l *loader) logging(top *node) Logging {
 	}
 	l.overlay(s, loggingKeys, "logging.", &out)
 	if n := s.get("stream"); n != nil && out.File != "" {
-		l.warn(n.pos, "logging.stream", "logging.stream has no effect beside logging.file", "keep one of the two")
+		l.warn(n.pos, "logging.stream", "logging.stream has no effect with logging.file", "keep one of the two")
 	}
 	if n := s.get("rotation"); n != nil && n.kind == mapping {
 		if out.File == "" {
@@ -59,7 +59,7 @@ func (l *loader) dictConfig(out *Logging, s, version *node, levelSet bool) {
 	}
 	for _, own := range []string{"level", "format", "file", "stream", "rotation"} {
 		if n := s.get(own); n != nil {
-			l.warn(n.pos, key+"."+own, key+"."+own+" has no effect beside version: 1", "remove version and the keys of the Python configuration")
+			l.warn(n.pos, key+"."+own, key+"."+own+" has no effect with version: 1", "remove version and the keys of the Python configuration")
 		}
 	}
 	used := map[string]bool{}
@@ -75,7 +75,7 @@ func (l *loader) dictConfig(out *Logging, s, version *node, levelSet bool) {
 			for _, item := range h.items {
 				used[item.text] = true
 				if s.get("handlers").get(item.text) == nil {
-					l.warn(item.pos, key, "there is no handler "+quote(item.text), "")
+					l.warn(item.pos, key, "unknown handler "+quote(item.text), "")
 				}
 			}
 		}
@@ -88,7 +88,7 @@ func (l *loader) dictConfig(out *Logging, s, version *node, levelSet bool) {
 			case !used[e.key]:
 				l.warn(e.pos, key+".handlers."+e.key, "the handler "+quote(e.key)+" is not used by the logger root or yacron2", "")
 			case taken != "":
-				l.warn(e.pos, key+".handlers."+e.key, "one log is written: the handler "+quote(taken)+" is used, "+quote(e.key)+" is not", "")
+				l.warn(e.pos, key+".handlers."+e.key, "only one handler is supported: the handler "+quote(taken)+" is used, "+quote(e.key)+" is not", "")
 			case l.handler(out, e):
 				taken = e.key
 			}
@@ -96,17 +96,17 @@ func (l *loader) dictConfig(out *Logging, s, version *node, levelSet bool) {
 	}
 	for _, rest := range []string{"formatters", "filters"} {
 		if n := s.get(rest); n != nil {
-			l.warn(n.pos, key+"."+rest, key+"."+rest+" of a Python logging configuration have no counterpart", "choose between the formats text and json with logFormat")
+			l.warn(n.pos, key+"."+rest, key+"."+rest+" of a Python logging configuration are not supported", "choose between the formats text and json with logFormat")
 		}
 	}
 	if loggers != nil && loggers.kind == mapping {
 		for i := range loggers.entries {
 			if e := &loggers.entries[i]; e.key != "yacron2" {
-				l.warn(e.pos, key+".loggers."+e.key, "the logger "+quote(e.key)+" has no counterpart", "")
+				l.warn(e.pos, key+".loggers."+e.key, "the logger "+quote(e.key)+" is not supported", "")
 			}
 		}
 	}
-	l.warn(version.pos, key+".version", "a Python logging configuration is understood in part only", "use level, format, file and rotation")
+	l.warn(version.pos, key+".version", "a Python logging configuration is only partly supported", "use level, format, file and rotation")
 }
 
 func (l *loader) pythonLevel(n *node, fallback string) string {
@@ -129,7 +129,7 @@ func (l *loader) handler(out *Logging, e *entry) bool {
 	case "logging.FileHandler", "logging.handlers.RotatingFileHandler", "logging.handlers.WatchedFileHandler":
 		out.File = textOr(h.get("filename"), "")
 		if out.File == "" {
-			l.warn(e.pos, "logging.handlers."+e.key, "the handler "+quote(e.key)+" names no file", "")
+			l.warn(e.pos, "logging.handlers."+e.key, "the handler "+quote(e.key)+" has no filename", "")
 			return false
 		}
 		if v, ok := intOf(h.get("maxBytes")); ok && v > 0 {
@@ -139,7 +139,7 @@ func (l *loader) handler(out *Logging, e *entry) bool {
 			}
 		}
 	default:
-		l.warn(e.pos, "logging.handlers."+e.key, "the handler class "+quote(class)+" has no counterpart", "stream, file and rotating file handlers are understood")
+		l.warn(e.pos, "logging.handlers."+e.key, "the handler class "+quote(class)+" is not supported", "stream, file and rotating file handlers are supported")
 		return false
 	}
 	return true

@@ -47,9 +47,9 @@ func (b *jobBuilder) nodes() {
 		switch name := strings.TrimPrefix(item.text, "!"); {
 		case item.bad || item.kind != scalar:
 		case name == "":
-			b.fail(item.pos, "nodes", quote(item.text)+" names no node", "write the name or a tag of a node")
+			b.fail(item.pos, "nodes", quote(item.text)+" is not a node name or tag", "write the name or a tag of a node")
 		case strings.ContainsFunc(name, election.Misleads):
-			b.fail(item.pos, "nodes", quote(item.text)+" holds control characters", "remove them")
+			b.fail(item.pos, "nodes", quote(item.text)+" contains control characters", "remove them")
 		case seen[name]:
 			b.fail(item.pos, "nodes", quote(name)+" is listed twice", "remove one of them")
 		default:
@@ -70,15 +70,15 @@ func (l *loader) tags(c *Cluster, s *node) {
 		return
 	}
 	if len(strings.Join(c.Tags, " ")) > maxTagsLength {
-		l.fail(n.pos, "cluster.tags", "the tags have more than "+strconv.Itoa(maxTagsLength)+" bytes together", "use fewer or shorter tags")
+		l.fail(n.pos, "cluster.tags", "the tags have more than "+strconv.Itoa(maxTagsLength)+" bytes in total", "use fewer or shorter tags")
 	}
 	for i, item := range n.items {
 		switch {
 		case item.text == "" || len(item.text) > maxTagLength || strings.HasPrefix(item.text, "!") ||
 			strings.ContainsFunc(item.text, func(r rune) bool { return !unicode.IsPrint(r) || r == ' ' }):
-			l.fail(item.pos, "cluster.tags", quote(item.text)+" is no tag", "write 1 to 64 printable characters without spaces, such as db; ! can't be the first")
+			l.fail(item.pos, "cluster.tags", quote(item.text)+" is not a valid tag", "write 1 to 64 printable characters without spaces, such as db; do not start with !")
 		case slices.Contains(c.Tags[:min(i, len(c.Tags))], item.text):
-			l.fail(item.pos, "cluster.tags", "a second tag "+item.text, "remove one of them")
+			l.fail(item.pos, "cluster.tags", "duplicate tag "+item.text, "remove one of them")
 		}
 	}
 }

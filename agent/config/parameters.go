@@ -24,10 +24,10 @@ func (b *jobBuilder) parameters() {
 		known := slices.ContainsFunc(b.job.Parameters, func(q scheduler.Parameter) bool { return q.Name == p.Name })
 		switch {
 		case !variableName().MatchString(p.Name):
-			b.fail(name.pos, "parameters.name", quote(p.Name)+" is no name of a variable", "use letters, digits and _")
+			b.fail(name.pos, "parameters.name", quote(p.Name)+" is not a valid variable name", "use letters, digits and _")
 			continue
 		case known:
-			b.fail(name.pos, "parameters.name", "a second parameter "+p.Name, "rename one of them")
+			b.fail(name.pos, "parameters.name", "duplicate parameter "+p.Name, "rename one of them")
 			continue
 		}
 		textOf(item.get("default"), &p.Default)
@@ -40,13 +40,13 @@ func (b *jobBuilder) parameters() {
 		if v := item.get("pattern"); v != nil && v.kind == scalar {
 			var err error
 			if p.Pattern, err = scheduler.WholeMatch(v.text); err != nil {
-				b.fail(v.pos, "parameters.pattern", quote(v.text)+" is no regular expression: "+err.Error(), "")
+				b.fail(v.pos, "parameters.pattern", quote(v.text)+" is not a valid regular expression: "+err.Error(), "")
 				continue
 			}
 		}
 		if v := item.get("default"); v != nil {
 			if err := p.Check(p.Default); err != nil {
-				b.fail(v.pos, "parameters.default", "the default does not fit: "+err.Error(), "")
+				b.fail(v.pos, "parameters.default", "invalid default: "+err.Error(), "")
 			}
 		}
 		b.job.Parameters = append(b.job.Parameters, p)

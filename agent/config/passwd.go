@@ -27,7 +27,7 @@ func ask(limit time.Duration, sep string, program ...string) ([]string, error) {
 	cmd.WaitDelay = time.Second
 	out, err := cmd.Output()
 	if ctx.Err() != nil {
-		return nil, errors.New(program[0] + " gave no answer within " + limit.String())
+		return nil, errors.New(program[0] + " timed out after " + limit.String())
 	}
 	line, _, _ := strings.Cut(string(out), "\n")
 	if err != nil || line == "" {

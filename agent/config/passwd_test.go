@@ -54,7 +54,7 @@ func TestNameServiceWithoutAnswer(t *testing.T) {
 	if runtime.GOOS == "windows" {
 		t.Skip("there is no sleep")
 	}
-	if _, err := ask(time.Millisecond, ":", "sleep", "60"); err == nil || errors.Is(err, errNoEntry) || !strings.Contains(err.Error(), "no answer") {
+	if _, err := ask(time.Millisecond, ":", "sleep", "60"); err == nil || errors.Is(err, errNoEntry) || !strings.Contains(err.Error(), "timed out") {
 		t.Errorf("%v", err)
 	}
 }

@@ -42,7 +42,7 @@ func (l *loader) privateFile(at *node, key, path string, missing bool) {
 		}
 		l.warn(at.pos, key, "the file "+quote(path)+" cannot be read now: "+reason(f.err), hint)
 	case f.err == nil && readableByAll(f.info):
-		l.warn(at.pos, key, "everybody on this machine can read "+quote(path), "chmod o-rwx "+path)
+		l.warn(at.pos, key, "all users on this machine can read "+quote(path), "chmod o-rwx "+path)
 	}
 	if abs, err := filepath.Abs(path); err == nil {
 		l.trust(abs, false)
@@ -56,8 +56,8 @@ func readableByAll(info fs.FileInfo) bool {
 // inlineSecret warns of a file that holds a secret and that everybody can read.
 func (l *loader) inlineSecret(src *source) {
 	if src.secretAt.line > 0 {
-		l.warn(src.secretAt, "", "everybody on this machine can read this file, and it holds a secret",
-			"chmod o-rwx "+src.name+", or move the secret to a file of its own and name it with "+src.spell("fromFile"))
+		l.warn(src.secretAt, "", "all users on this machine can read this file, and it contains a secret",
+			"chmod o-rwx "+src.name+", or move the secret to a separate file and use "+src.spell("fromFile"))
 	}
 }
 

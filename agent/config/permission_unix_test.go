@@ -25,17 +25,17 @@ func TestPermissions(t *testing.T) {
 	}{
 		{"private", nil, job, nil},
 		{"group of the agent", map[string]fs.FileMode{"conf.d/a.yaml": 0o664}, job, nil},
-		{"file", map[string]fs.FileMode{"conf.d/a.yaml": 0o666}, job, []string{"a.yaml: warning: every account of this machine can change this file"}},
-		{"directory", map[string]fs.FileMode{"conf.d": 0o777, "conf.d/a.yaml": 0o666}, job, []string{"conf.d: warning: every account of this machine can change the files in this directory"}},
+		{"file", map[string]fs.FileMode{"conf.d/a.yaml": 0o666}, job, []string{"a.yaml: warning: every account on this machine can change this file"}},
+		{"directory", map[string]fs.FileMode{"conf.d": 0o777, "conf.d/a.yaml": 0o666}, job, []string{"conf.d: warning: every account on this machine can change the files in this directory"}},
 		{"listed directory with sticky bit", map[string]fs.FileMode{"conf.d": 0o777 | fs.ModeSticky}, job, []string{"conf.d: warning: every account"}},
 		{"directory above with sticky bit", map[string]fs.FileMode{".": 0o777 | fs.ModeSticky}, job, nil},
 		{"directory above", map[string]fs.FileMode{".": 0o777}, job, []string{": warning: every account"}},
-		{"inline secret", map[string]fs.FileMode{"conf.d/a.yaml": 0o644}, job + token, []string{"a.yaml:2:49: warning: everybody on this machine can read this file, and it holds a secret"}},
-		{"variable with a secret", map[string]fs.FileMode{"conf.d/a.yaml": 0o644}, job[:len(job)-3] + ", environment: [{key: DB_PASSWORD, value: x}]}]\n", []string{"and it holds a secret"}},
+		{"inline secret", map[string]fs.FileMode{"conf.d/a.yaml": 0o644}, job + token, []string{"a.yaml:2:49: warning: all users on this machine can read this file, and it contains a secret"}},
+		{"variable with a secret", map[string]fs.FileMode{"conf.d/a.yaml": 0o644}, job[:len(job)-3] + ", environment: [{key: DB_PASSWORD, value: x}]}]\n", []string{"and it contains a secret"}},
 		{"other variable", map[string]fs.FileMode{"conf.d/a.yaml": 0o644}, job[:len(job)-3] + ", environment: [{key: LANG, value: C}]}]\n", nil},
-		{"env_file", map[string]fs.FileMode{"conf.d/vars": 0o644}, job[:len(job)-3] + ", env_file: vars}]\n", []string{"everybody on this machine can read"}},
+		{"env_file", map[string]fs.FileMode{"conf.d/vars": 0o644}, job[:len(job)-3] + ", env_file: vars}]\n", []string{"all users on this machine can read"}},
 		{"env_file without secrets", map[string]fs.FileMode{"conf.d/plain": 0o644}, job[:len(job)-3] + ", env_file: plain}]\n", nil},
-		{"env_file that others can change", map[string]fs.FileMode{"conf.d/plain": 0o666}, job[:len(job)-3] + ", env_file: plain}]\n", []string{"plain: warning: every account of this machine can change this file"}},
+		{"env_file that others can change", map[string]fs.FileMode{"conf.d/plain": 0o666}, job[:len(job)-3] + ", env_file: plain}]\n", []string{"plain: warning: every account on this machine can change this file"}},
 	} {
 		dir := t.TempDir()
 		for name, text := range map[string]string{"conf.d/a.yaml": tt.text, "conf.d/vars": "A=b\nDB_PW=c\n", "conf.d/plain": "LANG=C\n"} {

@@ -78,7 +78,7 @@ func (l *loader) mail(key string, n *node) *report.Mail {
 		l.warn(n.pos, key, "mail has both tls and starttls: a connection that is encrypted from the start cannot be upgraded", "keep one of the two")
 	}
 	if (m.Username != "") != m.Password.IsSet() {
-		l.warn(n.pos, key, "mail has a username or a password but not both: no login is made", "give both or neither")
+		l.warn(n.pos, key, "mail has a username or a password but not both: authentication is disabled", "set both or neither")
 	}
 	if m.From == "" || m.To == "" {
 		return nil
@@ -86,7 +86,7 @@ func (l *loader) mail(key string, n *node) *report.Mail {
 	for _, part := range []string{"from", "to"} {
 		// No error, because yacron2 1.2 left names such as root to the server.
 		if _, err := report.ParseAddresses(n.get(part).text); err != nil {
-			l.warn(n.get(part).pos, key+"."+part, err.Error()+": no mail is sent", "write it with its domain: name@example.com")
+			l.warn(n.get(part).pos, key+"."+part, err.Error()+": no mail is sent", "include the domain: name@example.com")
 		}
 	}
 	return m
@@ -102,7 +102,7 @@ func (l *loader) sentry(key string, n *node) *report.Sentry {
 	}
 	l.secretFile(n.get("dsn"), key+".dsn", s.DSN)
 	if !slices.Contains(sentryLevels, s.Level) {
-		l.warn(n.get("level").pos, key+".level", "Sentry has no level "+quote(s.Level), "the levels are "+orList(sentryLevels))
+		l.warn(n.get("level").pos, key+".level", "unknown Sentry level "+quote(s.Level), "the levels are "+orList(sentryLevels))
 	}
 	if f := n.get("fingerprint"); f != nil {
 		for _, item := range f.items {
@@ -117,7 +117,7 @@ func (l *loader) sentry(key string, n *node) *report.Sentry {
 	}
 	if v := s.DSN.Value; v != "" {
 		if u, err := url.Parse(v); err != nil || u.Scheme == "" || u.Host == "" {
-			l.fail(n.get("dsn").pos, key+".dsn", "dsn is not the address of a Sentry project", "it looks like https://key@host/number")
+			l.fail(n.get("dsn").pos, key+".dsn", "dsn is not a valid Sentry DSN", "the format is https://key@host/number")
 		}
 	}
 	if !s.DSN.IsSet() {
@@ -158,12 +158,12 @@ func (l *loader) webhook(key string, n *node) *report.Webhook {
 	}
 	hasURL := l.address(key, n, w.URL)
 	if !validHeader(w.Method, w.ContentType) {
-		l.fail(n.pos, key, "method or "+spell(n, "contentType")+" holds characters that HTTP does not allow", "")
+		l.fail(n.pos, key, "method or "+spell(n, "contentType")+" contains characters that HTTP does not allow", "")
 	}
 	w.Headers = l.headers(key+".headers", n.get("headers"))
 	slices.SortFunc(w.Headers, func(a, b report.Header) int { return cmp.Compare(a.Name, b.Name) })
 	if w.Timeout <= 0 || w.Timeout == forever {
-		l.warn(n.get("timeout").pos, key+".timeout", "a timeout of "+quote(n.get("timeout").text)+" would never end: 10 seconds are used", "give a number above 0")
+		l.warn(n.get("timeout").pos, key+".timeout", "a timeout of "+quote(n.get("timeout").text)+" would never expire: using 10 seconds", "use a number above 0")
 		w.Timeout = 10 * time.Second
 	}
 	if !hasURL {
@@ -217,7 +217,7 @@ func (l *loader) ntfy(key string, n *node) *report.Ntfy {
 		return nil
 	}
 	if u, err := url.Parse(t.URL.Value); err == nil && u.Host != "" && strings.Trim(u.Path, "/") == "" {
-		l.fail(n.get("url").pos, key+".url", "url has no topic", "it looks like https://ntfy.sh/TOPIC")
+		l.fail(n.get("url").pos, key+".url", "url has no topic", "the format is https://ntfy.sh/TOPIC")
 	}
 	return t
 }

@@ -88,9 +88,9 @@ func (b *jobBuilder) warnNeverFires(n *node, s *schedule.Schedule) {
 	if loc == nil || !s.NeverFires(b.now, loc) || s.NeverFires(time.Time{}, time.UTC) && len(s.Warnings()) > 0 {
 		return // it fires again, or the schedule's own warning says that no date matches
 	}
-	message := "the clocks of " + b.job.Timezone + " never show such a time: it never fires"
+	message := "this time does not exist in " + b.job.Timezone + ": it never fires"
 	if last := s.Prev(b.now, loc); !last.IsZero() {
-		message = "no firing is left: the last one was at " + last.In(loc).Format("2006-01-02 15:04:05")
+		message = "no future firings: the last one was at " + last.In(loc).Format("2006-01-02 15:04:05")
 	}
 	b.warn(n.pos, "schedule", message, "")
 }
@@ -98,10 +98,10 @@ func (b *jobBuilder) warnNeverFires(n *node, s *schedule.Schedule) {
 // scheduleNotes adds notes about schedules that yacron2 1.2 understood differently.
 func (b *jobBuilder) scheduleNotes(n *node, fields []string) {
 	if n.kind == scalar && len(fields) == 7 && fields[0] != "0" {
-		b.note(n.pos, "schedule", "this fires at its seconds; yacron2 until 1.2.2 looked once a minute, at second 0", "")
+		b.note(n.pos, "schedule", "the seconds field is applied; yacron2 until 1.2.2 checked once a minute, at second 0", "")
 	}
 	if y := n.get("year"); y != nil {
-		b.note(y.pos, "schedule.year", "the year counts; yacron2 1.2 ignored it in this form", "")
+		b.note(y.pos, "schedule.year", "the year is applied; yacron2 1.2 ignored it in this form", "")
 	}
 }
 
@@ -119,10 +119,10 @@ func (b *jobBuilder) scheduleLine(n *node) (string, bool) {
 		case v.kind != scalar:
 			ok = false
 		case strings.TrimSpace(v.text) == "":
-			b.fail(v.pos, "schedule."+key, spell(n, key)+" is blank", "leave the key out for every "+fieldNoun(key)+", or write \"*\"")
+			b.fail(v.pos, "schedule."+key, spell(n, key)+" is blank", "remove the key for every "+fieldNoun(key)+", or write \"*\"")
 			ok = false
 		case len(strings.Fields(v.text)) > 1:
-			b.fail(v.pos, "schedule."+key, spell(n, key)+" is one field, not "+quote(v.text),
+			b.fail(v.pos, "schedule."+key, spell(n, key)+" must be a single field, not "+quote(v.text),
 				"separate several values with commas: "+strings.Join(strings.Fields(v.text), ","))
 			ok = false
 		default:

@@ -28,14 +28,14 @@ const (
 
 // kindNames are what a value is called in messages and on the reference page.
 var kindNames = [...]struct{ message, page string }{
-	textKind:     {"a text", "text"},
+	textKind:     {"a string", "string"},
 	boolKind:     {"true or false", "true or false"},
 	intKind:      {"a whole number", "whole number"},
 	floatKind:    {"a number", "number"},
 	mapKind:      {"a mapping", "mapping"},
-	freeMapKind:  {"a mapping", "mapping of texts"},
-	anyKind:      {"a text", "anything"},
-	listKind:     {"a list", "list of texts"},
+	freeMapKind:  {"a mapping", "mapping of strings"},
+	anyKind:      {"a string", "anything"},
+	listKind:     {"a list", "list of strings"},
 	secretKind:   {"a mapping", "secret"},
 	identityKind: {"a name or a number", "name or number"},
 }

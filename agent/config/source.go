@@ -26,7 +26,7 @@ type source struct {
 	dialect dialect
 	starts  []int // offsets of the lines, computed when first needed
 
-	public   bool // everybody on this machine can read the file
+	public   bool // all users on this machine can read the file
 	secretAt pos  // a secret in a public file; line 0: none
 }
 

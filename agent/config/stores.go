@@ -33,7 +33,7 @@ func (l *loader) kubernetes(c *Cluster, s, b *node) {
 		{"leaseNamespace", "a namespace", "lower-case letters, digits and - inside, at most 63 characters", 63, leaseNamespace},
 	} {
 		if n := b.get(name.key); n != nil && (n.text != "" || name.key == "leaseName") && (len(n.text) > name.most || !name.valid().MatchString(n.text)) {
-			l.fail(n.pos, "cluster.kubernetes."+name.key, spell(n, name.key)+" "+quote(n.text)+" is no name of "+name.what, name.allowed)
+			l.fail(n.pos, "cluster.kubernetes."+name.key, spell(n, name.key)+" "+quote(n.text)+" is not a valid name for "+name.what, name.allowed)
 		}
 	}
 	if k.APIServer != "" {
@@ -88,7 +88,7 @@ func (l *loader) leaseRoom(cluster *Cluster, jobs []*scheduler.Job) {
 		}
 	}
 	if n > MaxLeaseJobs {
-		l.fail(l.clusterAt, "cluster.backend", "a Lease of Kubernetes has room for the claims of "+strconv.Itoa(MaxLeaseJobs)+" jobs with clusterPolicy Leader, and there are "+strconv.Itoa(n),
+		l.fail(l.clusterAt, "cluster.backend", "a Kubernetes Lease can store claims for at most "+strconv.Itoa(MaxLeaseJobs)+" jobs with clusterPolicy Leader, and there are "+strconv.Itoa(n),
 			"give some of them another clusterPolicy, or use another backend")
 	}
 }
@@ -106,7 +106,7 @@ func (l *loader) etcd(c *Cluster, _, b *node) {
 		plain = true
 	} else {
 		if n.kind == list && len(n.items) == 0 {
-			l.fail(n.pos, "cluster.etcd.endpoints", "endpoints is an empty list", "leave the key out for http://127.0.0.1:2379")
+			l.fail(n.pos, "cluster.etcd.endpoints", "endpoints is an empty list", "remove the key for http://127.0.0.1:2379")
 		}
 		for i, item := range n.items {
 			scheme, err := storeURL(item.text)
@@ -119,14 +119,14 @@ func (l *loader) etcd(c *Cluster, _, b *node) {
 	l.tlsPair(b, backendEtcd, e.TLS, secure, "an https endpoint")
 	password := l.resolved(b.get("password"), "cluster.etcd.password", e.Password)
 	if e.Username != "" && !password {
-		l.fail(b.get("username").pos, "cluster.etcd.username", "a username without a password", "give password as fromFile or fromEnvVar")
+		l.fail(b.get("username").pos, "cluster.etcd.username", "username is set without a password", "set password with fromFile or fromEnvVar")
 	}
 	if e.Username == "" && password {
-		l.warn(b.get("password").pos, "cluster.etcd.password", "a password without a username is not used", "give username too, or remove the password")
+		l.warn(b.get("password").pos, "cluster.etcd.password", "a password without a username is not used", "set username too, or remove the password")
 	}
 	if (e.Username != "" || password) && plain {
 		at := cmp.Or(b.get("username"), b.get("password"))
-		l.fail(at.pos, "cluster.etcd.username", "username and password would be sent over a connection that is not encrypted", "use https endpoints only")
+		l.fail(at.pos, "cluster.etcd.username", "username and password would be sent over an unencrypted connection", "use https endpoints only")
 	}
 }
 
@@ -134,18 +134,18 @@ func (l *loader) etcd(c *Cluster, _, b *node) {
 // so that a password never gets into a message.
 func storeURL(address string) (scheme string, err error) {
 	if urlUserInfo().MatchString(address) {
-		return "", errors.New("it carries a user name or password: use the keys for them")
+		return "", errors.New("the URL must not contain credentials: set them with their own keys")
 	}
 	u, err := url.Parse(address)
 	switch {
 	case err != nil:
-		return "", errors.New("it is not a URL")
+		return "", errors.New("invalid URL")
 	case u.User != nil:
-		return "", errors.New("it carries a user name or password: use the keys for them")
+		return "", errors.New("the URL must not contain credentials: set them with their own keys")
 	case u.Scheme != "http" && u.Scheme != "https":
-		return "", errors.New("it must begin with http:// or https://")
+		return "", errors.New("the URL must begin with http:// or https://")
 	case u.Hostname() == "":
-		return u.Scheme, errors.New("it has no host")
+		return u.Scheme, errors.New("missing host")
 	}
 	if p := u.Port(); p != "" || strings.HasSuffix(u.Host, ":") {
 		if _, err := parsePort(p); err != nil {
@@ -158,10 +158,10 @@ func storeURL(address string) (scheme string, err error) {
 // tlsPair checks the TLS files of a store.
 func (l *loader) tlsPair(b *node, backend string, files TLSFiles, secure bool, what string) {
 	if (files.Cert == "") != (files.Key == "") {
-		l.fail(b.get("tls").pos, "cluster."+backend+".tls", "tls.cert and tls.key need each other", "give both or neither")
+		l.fail(b.get("tls").pos, "cluster."+backend+".tls", "tls.cert and tls.key must be set together", "set both or neither")
 	}
 	if files != (TLSFiles{}) && !secure {
-		l.fail(b.get("tls").pos, "cluster."+backend+".tls", "tls files without "+what, "use https, or remove the files")
+		l.fail(b.get("tls").pos, "cluster."+backend+".tls", "TLS files need "+what, "use https, or remove the files")
 	}
 }
 
@@ -194,7 +194,7 @@ func (l *loader) consul(c *Cluster, s, b *node) {
 	l.tlsPair(b, backendConsul, o.TLS, scheme == "https", "an https address")
 	token := l.resolved(b.get("token"), "cluster.consul.token", o.Token)
 	if u, err := url.Parse(o.Address); token && err == nil && scheme == "http" && !isLoopback(u.Hostname()) && u.Hostname() != "localhost" {
-		l.warn(b.get("token").pos, "cluster.consul.token", "the token is sent over a connection that is not encrypted", "use an https address")
+		l.warn(b.get("token").pos, "cluster.consul.token", "the token is sent over an unencrypted connection", "use an https address")
 	}
 }
 

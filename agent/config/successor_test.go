@@ -175,7 +175,7 @@ dags:
       - {id: c, type: manual, command: x, dependsOn: [b]}
       - {id: d, command: x, dependsOn: [z]}
 `))
-	for _, want := range []string{"write a task for each element", "write command, sensor or approval", `there is no job "nightly.z"`} {
+	for _, want := range []string{"write a task for each element", "write command, sensor or approval", `unknown job "nightly.z"`} {
 		if !strings.Contains(problems.Error(), want) {
 			t.Errorf("%q is missing in\n%s", want, problems)
 		}

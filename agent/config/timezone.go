@@ -52,8 +52,8 @@ func (b *jobBuilder) zone() {
 		}
 		j.Timezone, j.Location = z.name, z.loc
 		if !b.host.KnowsZone(z.name) {
-			b.warn(n.pos, "timezone", "the zone files of this machine lack "+z.name+"; the agent's own copy is used",
-				"other programs of this machine do not know the zone: install its tzdata")
+			b.warn(n.pos, "timezone", "this machine's time zone database does not contain "+z.name+"; using the built-in copy",
+				"install tzdata, so that other programs can use the zone")
 		}
 		return
 	}
@@ -67,10 +67,10 @@ func (b *jobBuilder) zone() {
 		return
 	}
 	n := b.all.get("utc")
-	const hint = "name the zone: timezone: Europe/Berlin"
-	message := "the name of this machine's time zone is not known: " + z.err.Error()
+	const hint = "set it explicitly, such as timezone: Europe/Berlin"
+	message := "cannot determine the name of the local time zone: " + z.err.Error()
 	if b.electing {
-		b.fail(n.pos, "utc", message+"; nodes that elect must agree on the instant of a firing", hint)
+		b.fail(n.pos, "utc", message+"; with leader election, all nodes must agree on firing times", hint)
 		return
 	}
 	j.Timezone = ""

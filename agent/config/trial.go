@@ -86,9 +86,9 @@ func splitSchedules(n *node) *node {
 
 func (t *trial) unknown(e entry) {
 	known := []string{"schedule", "timezone", "utc", "dayMatch"}
-	hint := "known are " + andList(known) + ", or in place of schedule " + andList(scheduleFields)
+	hint := "valid keys: " + andList(known) + ", or instead of schedule " + andList(scheduleFields)
 	hint = didYouMean(e.key, append(known, scheduleFields...), hint)
-	t.fail(pos{}, "", "there is no "+quote(e.key)+" of a schedule", hint)
+	t.fail(pos{}, "", "unknown schedule key "+quote(e.key), hint)
 }
 
 // complete puts the keys together.
@@ -96,7 +96,7 @@ func (t *trial) complete() {
 	schedule := t.all.get("schedule")
 	switch {
 	case schedule != nil && t.fields != nil:
-		t.fail(t.fields.pos, t.fields.entries[0].key, t.fields.entries[0].key+" is given, and schedule too", "keep either the schedule or its single fields")
+		t.fail(t.fields.pos, t.fields.entries[0].key, t.fields.entries[0].key+" cannot be combined with schedule", "keep either the schedule or its individual fields")
 	case t.fields != nil:
 		t.all.entries = append(t.all.entries, entry{key: "schedule", pos: t.fields.pos, value: t.fields})
 	case schedule == nil && t.out.errors == 0:

@@ -38,7 +38,7 @@ func TestTry(t *testing.T) {
 		"either day":          {given("schedule=0 0 13 * 5", "dayMatch=or"), "0 0 13 * 5", "0 0 0 13 * 5 * either-day", "UTC", nil},
 		"both days":           {given("schedule=0 0 13 * 5"), "0 0 13 * 5", "0 0 0 13 * 5 *", "UTC", []string{"both restricted"}},
 		"no such date":        {given("schedule=0 0 30 2 *"), "0 0 30 2 *", "0 0 0 30 2 * *", "UTC", []string{"never fires"}},
-		"a zone from a copy":  {given("schedule=@daily", "timezone=US/Eastern"), "@daily", "0 0 0 * * * *", "US/Eastern", []string{"the zone files of this machine lack"}},
+		"a zone from a copy":  {given("schedule=@daily", "timezone=US/Eastern"), "@daily", "0 0 0 * * * *", "US/Eastern", []string{"time zone database does not contain"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			job, diags := Try(c.given, testHost{zone: "Europe/Paris"})
@@ -91,7 +91,7 @@ func TestTryRefuses(t *testing.T) {
 		"no boolean":           {given("schedule=@daily", "utc=maybe"), "utc", 1, []string{`not "maybe"`}},
 		"no rule":              {given("schedule=@daily", "dayMatch=xor"), "dayMatch", 1, []string{"and or or", `"xor"`}},
 		"a misspelt key":       {given("shedule=@daily"), "", 0, []string{"did you mean schedule?"}},
-		"a key of a job":       {given("schedule=@daily", "command=true"), "", 0, []string{`there is no "command" of a schedule`}},
+		"a key of a job":       {given("schedule=@daily", "command=true"), "", 0, []string{`unknown schedule key "command"`}},
 		"several":              {given("schedule=61 * * * *", "timezone=Mars"), "timezone", 1, []string{`minute "61"`, `unknown time zone "Mars"`}},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -30,7 +30,7 @@ func (l *loader) addLimits(section *node) {
 	for _, e := range section.entries {
 		key := "limits." + e.key
 		if first, ok := l.limits[e.key]; ok {
-			l.fail(e.pos, key, "a second limit "+quote(e.key)+", the first one is in "+place(first.at), "keep one of the two")
+			l.fail(e.pos, key, "duplicate limit "+quote(e.key)+", first defined at "+place(first.at), "keep one of the two")
 			continue
 		}
 		if len(l.limits) == maxLimits {
@@ -84,5 +84,5 @@ func (l *loader) unknownLimit(name *node) {
 	if l.unknownLimits++; l.unknownLimits <= maxDiagnostics { // a suggestion compares all names
 		hint = didYouMean(name.text, slices.Sorted(maps.Keys(l.limits)), hint)
 	}
-	l.fail(name.pos, "uses", "there is no limit "+quote(name.text), hint)
+	l.fail(name.pos, "uses", "unknown limit "+quote(name.text), hint)
 }

@@ -29,14 +29,14 @@ func TestVectorFiles(t *testing.T) {
 		"CONF-01-c.yaml": {"error 5:16 remove the quotes inside the value: write \"0 4 * * *\""},
 		"CONF-01-d.yaml": {"error 3:1 indent with spaces"},
 		// The same key twice.
-		"CONF-02-a.yaml": {`error 9:1 the key "jobs" stands here again, it was first given at line 1`},
-		"CONF-02-b.yaml": {`error 5:5 the key "command" stands here again, it was first given at line 3`},
-		"CONF-02-c.hcl":  {`error 5:5 the first one is in CONF-02-c.hcl:1`},
+		"CONF-02-a.yaml": {`error 9:1 the key "jobs" is already defined at line 1`},
+		"CONF-02-b.yaml": {`error 5:5 the key "command" is already defined at line 3`},
+		"CONF-02-c.hcl":  {`error 5:5 first defined at CONF-02-c.hcl:1`},
 		"CONF-02-d.yaml": {},
 		// Crontabs as they are.
-		"CONF-05.crontab": {"error 4:15 a bare % in a command", "error 6:22 write \\% for the character"},
+		"CONF-05.crontab": {"error 4:15 unescaped % in a command", "error 6:22 write \\% for a literal %"},
 		"CONF-06.crontab": {`warning 4:14 there is no user "root"`, `warning 5:14 "root"`,
-			"note 6:1 times of a crontab are UTC here", `warning 6:14 "www-data"`},
+			"note 6:1 crontab schedules use UTC", `warning 6:14 "www-data"`},
 		"CONF-07.crontab": {},
 		"CRON-03.crontab": {"note 2:1 both day fields are restricted: this runs when either matches", "note 2:1 CRON_TZ=Europe/Berlin above"},
 		// Reloads.
@@ -46,12 +46,12 @@ func TestVectorFiles(t *testing.T) {
 		"CONF-10-1.yaml":        {},
 		"CONF-10-2.yaml":        {},
 		// The same name twice.
-		"CONF-12.d": {"error 2:12 the first one is in CONF-12.d/10-web.yaml:2"},
+		"CONF-12.d": {"error 2:12 first defined at CONF-12.d/10-web.yaml:2"},
 		// Shell text in HCL.
 		"CONF-13.hcl": {"error 8:28 write $${HOME}", "error 12:40 write %%{http_code}"},
 		// Schedules.
 		"CRON-06.yaml": {"warning 8:15 it never fires"},
-		"CRON-07.yaml": {"error 6:15 minute is blank", `error 12:15 minute is one field, not "0 30"`},
+		"CRON-07.yaml": {"error 6:15 minute is blank", `error 12:15 minute must be a single field, not "0 30"`},
 		"CRON-10.yaml": {},
 		"TZ-08.yaml":   {},
 		"TZ-08-bad.yaml": {

@@ -40,7 +40,7 @@ func (l *loader) web(n *node) *Web {
 	if a := n.get("anonymousScopes"); a != nil && len(a.items) > 0 {
 		w.Anonymous = true
 		if len(w.Tokens) == 0 {
-			l.warn(a.pos, "web.anonymousScopes", spell(a, "anonymousScopes")+" has no effect: without a token, everything is allowed", "give "+spell(a, "authToken")+" or tokens")
+			l.warn(a.pos, "web.anonymousScopes", spell(a, "anonymousScopes")+" has no effect: without a token, everything is allowed", "set "+spell(a, "authToken")+" or tokens")
 		}
 	}
 	l.metrics(n.get("metrics"), &w.Metrics)
@@ -48,7 +48,7 @@ func (l *loader) web(n *node) *Web {
 		if v, err := strconv.ParseUint(strings.TrimPrefix(m.text, "0o"), 8, 32); err == nil && v <= 0o777 {
 			w.SocketMode = new(fs.FileMode(v))
 		} else {
-			l.warn(m.pos, "web.socketMode", spell(m, "socketMode")+" "+quote(m.text)+" is no octal mode and is ignored", "e.g. 0660")
+			l.warn(m.pos, "web.socketMode", spell(m, "socketMode")+" "+quote(m.text)+" is not an octal mode and is ignored", "e.g. 0660")
 		}
 	}
 	l.openListeners(n, w)
@@ -64,7 +64,7 @@ func (l *loader) headers(key string, n *node) []Header {
 	for i := range n.entries {
 		e := &n.entries[i]
 		if !validHeader(e.key, e.value.text) {
-			l.failHidden(e.pos, key, "this header cannot be sent: its name or value holds characters that HTTP does not allow")
+			l.failHidden(e.pos, key, "this header cannot be sent: its name or value contains characters that HTTP does not allow")
 		}
 		headers = append(headers, Header{Name: e.key, Value: e.value.text})
 	}
@@ -90,11 +90,11 @@ func (l *loader) listeners(n *node, w *Web) {
 		key := "web.listen[" + strconv.Itoa(i) + "]"
 		parsed, err := parseListener(item.text)
 		if err != "" {
-			l.warn(item.pos, key, "listener "+hidden(item.text)+" is left out: "+err, "write http://host:port, https://host:port or unix:///path")
+			l.warn(item.pos, key, "listener "+hidden(item.text)+" is ignored: "+err, "write http://host:port, https://host:port or unix:///path")
 			continue
 		}
 		if parsed.Scheme == "https" && n.get("tls") == nil {
-			l.fail(item.pos, key, "an https listener needs web.tls", "give tls.cert and tls.key below web")
+			l.fail(item.pos, key, "an https listener needs web.tls", "set tls.cert and tls.key below web")
 		}
 		w.Listen = append(w.Listen, parsed)
 	}
@@ -103,20 +103,20 @@ func (l *loader) listeners(n *node, w *Web) {
 func parseListener(text string) (Listener, string) {
 	if path, ok := strings.CutPrefix(text, "unix://"); ok {
 		if path == "" {
-			return Listener{}, "it names no path"
+			return Listener{}, "missing socket path"
 		}
 		return Listener{"unix", path}, ""
 	}
 	u, err := url.Parse(text)
 	switch {
 	case err != nil:
-		return Listener{}, "it is not a URL"
+		return Listener{}, "invalid URL"
 	case u.Scheme != "http" && u.Scheme != "https":
 		return Listener{}, "unknown scheme"
 	case u.User != nil || u.Path != "" && u.Path != "/" || u.RawQuery != "" || u.Fragment != "":
-		return Listener{}, "it holds more than host and port"
+		return Listener{}, "only a host and port are allowed"
 	case u.Hostname() == "" || u.Port() == "":
-		return Listener{}, "it needs host and port"
+		return Listener{}, "missing host or port"
 	}
 	if port, err := strconv.Atoi(u.Port()); err != nil || port > 65535 {
 		return Listener{}, "the port must be at most 65535"
@@ -132,7 +132,7 @@ func (l *loader) hosts(n *node) (hosts []string) {
 	for i, item := range n.items {
 		name := strings.TrimPrefix(item.text, "*.")
 		if item.kind == scalar && item.text != "*" && (name == "" || strings.ContainsAny(name, "*:/@?#[]% \t")) {
-			l.fail(item.pos, "web.hosts["+strconv.Itoa(i)+"]", quote(item.text)+" is no host name", "write a name without a port, *.NAME for all names below it, or * for every name")
+			l.fail(item.pos, "web.hosts["+strconv.Itoa(i)+"]", quote(item.text)+" is not a valid host name", "write a name without a port, *.NAME for all subdomains, or * for every name")
 		}
 		hosts = append(hosts, item.text)
 	}
@@ -151,7 +151,7 @@ func (l *loader) tokens(n *node, w *Web) {
 		return
 	}
 	if len(tokens.items) == 0 {
-		l.fail(tokens.pos, "web.tokens", "tokens is an empty list", "leave the key out for an open API")
+		l.fail(tokens.pos, "web.tokens", "tokens is an empty list", "remove the key for an open API")
 	}
 	names := map[string]bool{}
 	for i, item := range tokens.items {
@@ -164,7 +164,7 @@ func (l *loader) tokens(n *node, w *Web) {
 		case t.Name == "":
 			l.fail(item.pos, key+".name", "a token needs a name", "")
 		case names[t.Name]:
-			l.fail(item.get("name").pos, key+".name", "a second token with the name "+quote(t.Name), "")
+			l.fail(item.get("name").pos, key+".name", "duplicate token name "+quote(t.Name), "")
 		}
 		names[t.Name] = true
 		var sources []string
@@ -175,7 +175,7 @@ func (l *loader) tokens(n *node, w *Web) {
 		}
 		switch len(sources) {
 		case 0:
-			l.fail(item.pos, key, "the token "+quote(t.Name)+" has no secret", "give value, "+spell(item, "fromFile")+" or "+spell(item, "fromEnvVar"))
+			l.fail(item.pos, key, "the token "+quote(t.Name)+" has no secret", "set value, "+spell(item, "fromFile")+" or "+spell(item, "fromEnvVar"))
 		case 1:
 			l.tokenWarning(item, key, "the token "+quote(t.Name), t.Secret)
 		default:
@@ -212,12 +212,12 @@ func (l *loader) metrics(n *node, m *Metrics) {
 		}
 		if !(v > last) || math.IsInf(v, 0) {
 			l.fail(item.pos, "web.metrics.durationBuckets["+strconv.Itoa(i)+"]",
-				spell(buckets, "durationBuckets")+" must be finite, above 0 and growing; "+quote(item.text)+" is not", "")
+				spell(buckets, "durationBuckets")+" must be finite, above 0 and increasing; "+quote(item.text)+" is not", "")
 		}
 		last = v
 		m.DurationBuckets = append(m.DurationBuckets, v)
 	}
 	if len(buckets.items) == 0 {
-		l.fail(buckets.pos, "web.metrics.durationBuckets", spell(buckets, "durationBuckets")+" is an empty list", "leave the key out for the usual ones")
+		l.fail(buckets.pos, "web.metrics.durationBuckets", spell(buckets, "durationBuckets")+" is an empty list", "remove the key to use the defaults")
 	}
 }

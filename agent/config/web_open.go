@@ -15,7 +15,7 @@ func (l *loader) openListeners(n *node, w *Web) {
 	}
 	// Inline texts are the built-in sample, whose jobs are harmless.
 	root := l.host.Root() && len(l.sources.Inline) == 0
-	const everyAccount = "there is no token: every account of this machine can start jobs and read their output, and the agent runs as root"
+	const everyAccount = "there is no token: every account on this machine can start jobs and read their output, and the agent runs as root"
 	token := "set " + spell(n, authTokenName)
 	sockets := false
 	for i, item := range listen.items {
@@ -30,7 +30,7 @@ func (l *loader) openListeners(n *node, w *Web) {
 		case !loopbackOnly(parsed.Address):
 			message := "there is no token: every machine that can reach this address can start jobs and read their output"
 			if len(w.Hosts) == 0 && parsed.Scheme == "http" {
-				message += "; requests by other host names than this machine's are refused unless hosts lists them"
+				message += "; requests for host names other than this machine's are rejected unless listed in hosts"
 			}
 			l.warn(item.pos, key, message, token)
 		case root:

@@ -54,8 +54,8 @@ func parseYAML(src *source) (*node, Diagnostics) {
 	case err != nil:
 		return nil, Diagnostics{yamlProblem(src, err)}
 	default:
-		return nil, problems(pos{src, int32(second.Line), int32(second.Column)}, "a second document begins here",
-			"one file holds one document: remove the --- or split the file")
+		return nil, problems(pos{src, int32(second.Line), int32(second.Column)}, "unexpected second YAML document",
+			"only one document per file is supported: remove the --- or split the file")
 	}
 	c := yamlConverter{src: src, sizes: map[*yaml.Node]int{}, shared: map[*yaml.Node]*node{}}
 	if len(doc.Content) == 0 {
@@ -94,7 +94,7 @@ func checkText(src *source) Diagnostics {
 		values += bytes.Count(text, []byte(sep))
 	}
 	if values > maxValues {
-		return problems(pos{src: src}, "the file holds too many values", "split it")
+		return problems(pos{src: src}, "the file contains too many values", "split it")
 	}
 	return nil
 }
@@ -110,7 +110,7 @@ func yamlProblem(src *source, err error) Diagnostic {
 func explainYAML(src *source, err error) Diagnostic {
 	var le *yaml.LoadError
 	if !errors.As(err, &le) {
-		return syntaxError(pos{src: src}, "not YAML: "+err.Error(), "")
+		return syntaxError(pos{src: src}, "invalid YAML: "+err.Error(), "")
 	}
 	at := pos{src, int32(le.Mark.Line), int32(le.Mark.Column)}
 	if strings.HasPrefix(le.ContextMsg, "while scanning an alias") || strings.HasPrefix(le.ContextMsg, "while scanning a quoted scalar") {
@@ -128,7 +128,7 @@ func explainYAML(src *source, err error) Diagnostic {
 	switch {
 	case strings.HasPrefix(indented, "\t") && (strings.HasPrefix(rest, "\t") || strings.Contains(le.Message, "tab")):
 		at.column = int32(len(line)-len(indented)) + 1
-		return syntaxError(at, "a tab indents this line", "indent with spaces: YAML does not allow tabs here")
+		return syntaxError(at, "this line is indented with a tab", "indent with spaces: YAML does not allow tabs here")
 	case strings.HasPrefix(rest, "*"):
 		if i := strings.IndexByte(line, '*'); i >= 0 { // an alias may end before what is wrong
 			at.column = int32(utf8.RuneCountInString(line[:i])) + 1
@@ -140,18 +140,18 @@ func explainYAML(src *source, err error) Diagnostic {
 		return syntaxError(at, "a value cannot begin with "+rest[:1]+" in YAML", "put it in quotes")
 	}
 	if odd, name := unicodeSpace(src, at.line); name != "" {
-		return syntaxError(odd, "a "+name+" stands here, which looks like a space and is none", "replace it by a plain space, or remove it")
+		return syntaxError(odd, "unexpected invisible "+name, "replace it with a plain space, or remove it")
 	}
 	switch {
 	case strings.HasPrefix(le.Message, "mapping values are not allowed"):
-		return syntaxError(at, "a key is not expected here", "check the indentation, or put a value that holds \": \" in quotes")
+		return syntaxError(at, "a key is not expected here", "check the indentation, or put a value that contains \": \" in quotes")
 	case strings.HasPrefix(le.Message, "did not find expected key"), strings.HasPrefix(le.Message, "did not find expected '-' indicator"),
 		strings.HasPrefix(le.Message, "did not find expected <document start>"):
-		return syntaxError(at, "this line does not belong to what stands above it", "check the indentation and the quotes of the lines before")
+		return syntaxError(at, "unexpected content after the previous line", "check the indentation and the quotes of the lines before")
 	case strings.HasPrefix(le.ContextMsg, "while scanning a quoted scalar") && strings.Contains(le.Message, "end of stream"):
-		return syntaxError(at, "this quote is never closed", "close it")
+		return syntaxError(at, "unclosed quote", "close it")
 	case strings.HasPrefix(le.Message, "found unknown escape character"):
-		return syntaxError(at, "unknown escape sequence in a string in double quotes", "write \\\\ for a backslash, or use single quotes")
+		return syntaxError(at, "unknown escape sequence in a double-quoted string", "write \\\\ for a backslash, or use single quotes")
 	case strings.Contains(le.Message, "incompatible YAML document"):
 		return syntaxError(at, "this %YAML directive is not supported", "remove the line")
 	}
@@ -217,7 +217,7 @@ func (c *yamlConverter) convert(n *yaml.Node) (*node, int) {
 		c.fail(n, "a value that begins with ! is a tag in YAML", `put it in quotes, e.g. "!gpu"`)
 		out.bad = true
 	default:
-		c.fail(n, "the tag "+quote(n.Tag)+" has no meaning here", "remove it: the schema knows the type of each key")
+		c.fail(n, "the tag "+quote(n.Tag)+" is not supported", "remove it: each key has a fixed type")
 	}
 	if c.depth >= maxDepth {
 		c.fail(n, "the file is nested too deeply", "")
@@ -257,7 +257,7 @@ func (c *yamlConverter) convert(n *yaml.Node) (*node, int) {
 // is counted, because every walk of the tree visits all of it.
 func (c *yamlConverter) alias(n *yaml.Node) (*node, int) {
 	if slices.Contains(c.open, n.Alias) {
-		c.fail(n, "the alias *"+n.Value+" is part of what it stands for", "")
+		c.fail(n, "the alias *"+n.Value+" refers to itself", "")
 		c.broken = true
 		return &node{pos: c.pos(n)}, 1
 	}
@@ -287,11 +287,11 @@ func (c *yamlConverter) mapping(n *yaml.Node, out *node) int {
 			k = k.Alias
 		}
 		if k.Kind != yaml.ScalarNode {
-			c.fail(n.Content[i], "a key must be a plain word", "put a value that begins with [ or { in quotes")
+			c.fail(n.Content[i], "a key must be a string", "put a value that begins with [ or { in quotes")
 			continue
 		}
 		if k.Style&yaml.TaggedStyle != 0 {
-			c.fail(k, "the tag "+quote(k.Tag)+" has no meaning here", "remove it")
+			c.fail(k, "the tag "+quote(k.Tag)+" is not supported", "remove it")
 			continue
 		}
 		first := places[k.Value]
@@ -305,13 +305,13 @@ func (c *yamlConverter) mapping(n *yaml.Node, out *node) int {
 			if plainKey(k.Value) {
 				name = "the key " + quote(k.Value)
 			}
-			c.fail(n.Content[i], name+" stands here again, it was first given at line "+strconv.Itoa(first), "keep one of the two")
+			c.fail(n.Content[i], name+" is already defined at line "+strconv.Itoa(first), "keep one of the two")
 			continue
 		}
 		if k.Tag == "!!merge" {
 			merges = append(merges, v)
 			if len(merges) > 1 {
-				c.fail(n.Content[i], "the merge key << stands here again", "merge several mappings with one list: <<: [*a, *b]")
+				c.fail(n.Content[i], "the merge key << is repeated", "merge several mappings with one list: <<: [*a, *b]")
 			}
 			continue
 		}

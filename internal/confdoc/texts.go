@@ -7,8 +7,8 @@ const head = `<!-- Written by "go generate ./internal/confdoc" from the schema. 
 This page lists each key with its type, default and range. Unknown keys are errors. See also
 [configuration files](configuration.md), [HCL](hcl.md) and [crontab files](crontab.md).
 
-- A *text* is taken as it is written, quoted or not. *True or false* is also yes, on, 1, y
-  and no, off, 0, n, in any case. Numbers may hold ` + "`_`" + ` between digits.
+- A *string* is used as written, quoted or not. *True or false* also accepts yes, on, 1, y
+  and no, off, 0, n, in any case. Numbers may contain ` + "`_`" + ` between digits.
 - Times are in seconds, and the type *number* allows fractions.
 - *Required* keys must be set if their parent mapping is present.
 - *id* shows whether a key affects the [job-set ID](configuration.md#the-job-set-id). With *names* or
@@ -18,16 +18,16 @@ This page lists each key with its type, default and range. Unknown keys are erro
 const tail = `
 ## Secrets
 
-A key of the type *secret* takes exactly one of these, and the more specific place replaces
-the secret of ` + "`defaults`" + ` as a whole:
+A key of the type *secret* takes exactly one of these keys. A job's secret replaces
+the one in ` + "`defaults`" + ` as a whole:
 
 | key | in HCL | meaning |
 | --- | --- | --- |
 | ` + "`value`" + ` | ` + "`value`" + ` | the secret itself |
-| ` + "`fromFile`" + ` | ` + "`from_file`, or `KEY = file(\"PATH\")`" + ` | the file that holds it; read when it is needed, blanks around it are cut |
-| ` + "`fromEnvVar`" + ` | ` + "`from_env_var`, or `KEY = env(\"NAME\")`" + ` | the environment variable of the agent that holds it |
+| ` + "`fromFile`" + ` | ` + "`from_file`, or `KEY = file(\"PATH\")`" + ` | file that contains it; read on use, with surrounding whitespace removed |
+| ` + "`fromEnvVar`" + ` | ` + "`from_env_var`, or `KEY = env(\"NAME\")`" + ` | the agent's environment variable that contains it |
 
-Secrets are in no log, no error, no answer of the API and not in the job-set id.
+Secrets never appear in logs, errors, API responses or the job-set ID.
 `
 
 const reportPath = "jobs.onFailure.report"
@@ -51,7 +51,7 @@ var parts = []part{
 	{title: "cluster.etcd", path: "cluster.etcd"},
 	{title: "cluster.consul", path: "cluster.consul"},
 	{title: "crontabs", path: "crontabs",
-		intro: "The crontabs that cron reads, in their places and with [cron's rules](from-cron.md#replace-cron-in-place). Their jobs belong to this machine: they run on every node that has them, and are not part of the job-set id."},
+		intro: "Reads cron's own crontabs in place, with [cron's rules](from-cron.md#replace-cron-in-place). Their jobs belong to this machine: they run on every node that has them, and are not part of the job-set ID."},
 	{title: "logging", path: "logging",
-		intro: "Either the keys below, or with `version: 1` a section of yacron2 1.2 (a Python dictConfig), of which level, stream and file are taken."},
+		intro: "Either the keys below, or with `version: 1` a Python dictConfig as in yacron2 1.2, of which level, stream and file are used."},
 }

@@ -17,15 +17,15 @@ func TestChanges(t *testing.T) {
 	}{
 		{"Europe/Berlin", "30 2 * * *", []string{
 			"2026-03-29 03:00 CEST|02:30 does not exist, as the clock goes from 02:00 to 03:00: runs right after that",
-			"2026-10-25 02:30 CEST|02:30 comes twice, as the clock goes back from 03:00 to 02:00: runs only now, the first time",
+			"2026-10-25 02:30 CEST|02:30 occurs twice, as the clock goes back from 03:00 to 02:00: runs only now, the first time",
 		}},
 		{"Europe/Berlin", "*/15 2 * * *", []string{
-			"2026-03-30 02:00 CEST|4 times from 2026-03-29 02:00 on were left out, as the clock goes from 02:00 to 03:00",
-			"2026-10-25 02:00 CEST|02:00 comes twice, as the clock goes back from 03:00 to 02:00: the first time",
+			"2026-03-30 02:00 CEST|4 times starting at 2026-03-29 02:00 were skipped, as the clock goes from 02:00 to 03:00",
+			"2026-10-25 02:00 CEST|02:00 occurs twice, as the clock goes back from 03:00 to 02:00: the first time",
 		}},
 		{"Europe/Berlin", "0 */2 * * *", []string{
-			"2026-03-29 04:00 CEST|02:00 was left out, as the clock goes from 02:00 to 03:00",
-			"2026-10-25 02:00 CEST|02:00 comes twice, as the clock goes back from 03:00 to 02:00: the first time",
+			"2026-03-29 04:00 CEST|02:00 was skipped, as the clock goes from 02:00 to 03:00",
+			"2026-10-25 02:00 CEST|02:00 occurs twice, as the clock goes back from 03:00 to 02:00: the first time",
 		}},
 		{"Europe/Berlin", "30 4 * * *", nil},
 		{"Europe/Berlin", "30 2 * * mon", nil},
@@ -36,7 +36,7 @@ func TestChanges(t *testing.T) {
 		{"Asia/Tokyo", "30 2 * * *", nil},
 		{"UTC", "30 2 * * *", nil},
 		{"Australia/Lord_Howe", "45 1 * * *", []string{
-			"2026-04-05 01:45 +11|01:45 comes twice, as the clock goes back from 02:00 to 01:30: runs only now, the first time",
+			"2026-04-05 01:45 +11|01:45 occurs twice, as the clock goes back from 02:00 to 01:30: runs only now, the first time",
 		}},
 	} {
 		from := testutil.Time(t, "2026-01-01T00:00:00Z")

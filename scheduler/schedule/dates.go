@@ -91,7 +91,7 @@ func (s *DateSet) add(text string, line int) error {
 	last, lastYearly := parseDate(to)
 	switch {
 	case first.IsZero() || last.IsZero() || yearly != lastYearly:
-		return fail("is not a date of the years 1970 to 2099", dateHint)
+		return fail("is not a date between 1970 and 2099", dateHint)
 	case yearly:
 		s.addYearly(first, last)
 	case last.Before(first):

@@ -21,7 +21,7 @@ func (p *parser) monthDayItem(f *field, v *fieldValues, w word, text string) (bo
 	case strings.HasSuffix(text, "w"):
 		return true, p.nearest(f, v, w, strings.TrimSuffix(text, "w"))
 	case strings.HasPrefix(text, "w"):
-		return false, p.fail(f, w, `"W" follows its day`, `write for example "15W", or "LW" for the last weekday`)
+		return false, p.fail(f, w, `"W" must follow a day`, `write for example "15W", or "LW" for the last weekday`)
 	case strings.Contains(text, "#"):
 		return false, p.fail(f, w, `"#" belongs in the day of week`, "")
 	default:
@@ -39,9 +39,9 @@ func (p *parser) fromLast(f *field, v *fieldValues, w word, text string) error {
 	k, err := strconv.Atoi(n)
 	switch {
 	case err == nil && k == 0:
-		return p.fail(f, w, "no days before the last one", `write "L"`)
+		return p.fail(f, w, "the offset must be at least 1", `write "L"`)
 	case err != nil || k > 30:
-		return p.fail(f, w, "no month is that long", `"L-1" to "L-30" count back from the last day`)
+		return p.fail(f, w, "the offset must be at most 30", `"L-1" to "L-30" count back from the last day`)
 	}
 	v.fromEnd |= 1 << k
 	return nil
@@ -67,7 +67,7 @@ func (p *parser) beforeLast(f *field, v *fieldValues, w word, text string) error
 			instead = append(instead, "L-"+strconv.Itoa(a))
 		}
 	}
-	p.warn("day of month: %q is an old form, write %q", w.text, strings.Join(instead, ","))
+	p.warn("day of month: %q is deprecated, write %q", w.text, strings.Join(instead, ","))
 	return nil
 }
 
@@ -122,11 +122,11 @@ func (p *parser) weekdayItem(f *field, v *fieldValues, w word, text string) (boo
 func (p *parser) nthWeekday(f *field, v *fieldValues, w word, day, week string) error {
 	d, ok := f.single(day)
 	if !ok {
-		return p.fail(f, w, "not one day", `write one day before "#", such as "mon#1" for the first Monday`)
+		return p.fail(f, w, "expected a single day", `write one day before "#", such as "mon#1" for the first Monday`)
 	}
 	n, ok := digit(week, 5)
 	if !ok || n == 0 {
-		return p.fail(f, w, fmt.Sprintf("a month has no week %q", week),
+		return p.fail(f, w, fmt.Sprintf("invalid week %q", week),
 			fmt.Sprintf("write a week from 1 to 5, or %q for the last one of the month", "L"+strconv.Itoa(d%7)))
 	}
 	v.nth[n] |= 1 << (d % 7)
@@ -146,7 +146,7 @@ func (p *parser) lastWeekdays(f *field, v *fieldValues, w word, text string) err
 		if d, ok := f.single(text); ok {
 			hint = fmt.Sprintf("write %q", "L"+strconv.Itoa(d))
 		}
-		return p.fail(f, w, `"L" needs the number of a day`, hint)
+		return p.fail(f, w, `"L" needs a weekday number`, hint)
 	}
 	if a > b {
 		p.warn("day of week: %q runs backwards and matches nothing; list the days one by one, such as \"L5,L6,L0\"", w.text)

@@ -142,17 +142,17 @@ func TestUpcomingNotes(t *testing.T) {
 		{"Europe/Berlin", "30 2 * * *", "2026-03-28T00:00:00Z", []string{
 			"28 02:30 CET|", "29 03:00 CEST|02:30 does not exist, as the clock goes from 02:00 to 03:00: runs right after that", "30 02:30 CEST|"}},
 		{"Europe/Berlin", "0,15,30 2 * * *", "2026-03-28T12:00:00Z", []string{
-			"29 03:00 CEST|3 times from 02:00 on do not exist, as the clock goes from 02:00 to 03:00: runs once, right after that", "30 02:00 CEST|"}},
+			"29 03:00 CEST|3 times starting at 02:00 do not exist, as the clock goes from 02:00 to 03:00: runs once, right after that", "30 02:00 CEST|"}},
 		{"Europe/Berlin", "30 4 * * *", "2026-03-28T12:00:00Z", []string{"29 04:30 CEST|"}},
 		{"Europe/Berlin", "30 2,4 * * *", "2026-03-28T12:00:00Z", []string{"29 03:00 CEST|02:30 does not exist", "29 04:30 CEST|"}},
 		{"Europe/Berlin", "30 * * * *", "2026-03-29T00:00:00Z", []string{
-			"29 01:30 CET|", "29 03:30 CEST|02:30 was left out, as the clock goes from 02:00 to 03:00", "29 04:30 CEST|"}},
+			"29 01:30 CET|", "29 03:30 CEST|02:30 was skipped, as the clock goes from 02:00 to 03:00", "29 04:30 CEST|"}},
 		{"Europe/Berlin", "*/20 * * * *", "2026-03-29T00:30:00Z", []string{
-			"29 01:40 CET|", "29 03:00 CEST|3 times from 02:00 on were left out", "29 03:20 CEST|"}},
+			"29 01:40 CET|", "29 03:00 CEST|3 times starting at 02:00 were skipped", "29 03:20 CEST|"}},
 		{"Europe/Berlin", "30 2 * * *", "2026-10-24T12:00:00Z", []string{
-			"25 02:30 CEST|02:30 comes twice, as the clock goes back from 03:00 to 02:00: runs only now, the first time", "26 02:30 CET|"}},
+			"25 02:30 CEST|02:30 occurs twice, as the clock goes back from 03:00 to 02:00: runs only now, the first time", "26 02:30 CET|"}},
 		{"Europe/Berlin", "30 * * * *", "2026-10-24T23:00:00Z", []string{
-			"25 01:30 CEST|", "25 02:30 CEST|the first time", "25 02:30 CET|02:30 comes twice, as the clock went back from 03:00 to 02:00: the second time", "25 03:30 CET|"}},
+			"25 01:30 CEST|", "25 02:30 CEST|the first time", "25 02:30 CET|02:30 occurs twice, as the clock went back from 03:00 to 02:00: the second time", "25 03:30 CET|"}},
 		{"Pacific/Apia", "0 12 * * *", "2011-12-29T12:00:00Z", []string{
 			"29 12:00 -10|", "31 00:00 +14|2011-12-30 12:00 does not exist, as the clock goes from 2011-12-30 00:00 to 2011-12-31 00:00", "31 12:00 +14|"}},
 		{"Africa/Monrovia", "10 0 * * *", "1972-01-06T12:00:00Z", []string{

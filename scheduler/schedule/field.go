@@ -65,7 +65,7 @@ func (p *parser) field(f *field, w word) (fieldValues, error) {
 		text, rest, more := strings.Cut(w.text[offset-w.offset:], ",")
 		item := word{text, offset}
 		if text == "" {
-			return v, p.fail(f, w, "an empty list item", "remove the superfluous comma")
+			return v, p.fail(f, w, "empty list item", "remove the extra comma")
 		}
 		if err := p.item(f, &v, item); err != nil {
 			return v, err
@@ -86,7 +86,7 @@ func (p *parser) item(f *field, v *fieldValues, w word) error {
 		return nil
 	case text == "?":
 		if f.index != fieldDayOfMonth && f.index != fieldDayOfWeek {
-			return p.fail(f, w, `"?" is for the two day fields only`, `write "*"`)
+			return p.fail(f, w, `"?" is only allowed in the two day fields`, `write "*"`)
 		}
 		v.all, v.star = true, true
 		return nil
@@ -128,7 +128,7 @@ func (p *parser) rangeItem(f *field, v *fieldValues, w word, text string) error 
 		} else if stepped {
 			hi = f.top()
 			if lo > hi {
-				return p.fail(f, w, "Sunday begins the week in a stepped value", fmt.Sprintf("write %q", "0/"+step))
+				return p.fail(f, w, "a step from Sunday must start at 0", fmt.Sprintf("write %q", "0/"+step))
 			}
 		}
 	}
@@ -176,7 +176,7 @@ func (f *field) top() int {
 // step parses a step that starts at the value from.
 func (p *parser) step(f *field, w word, text string, from int) (int, error) {
 	if !digits(text) {
-		return 0, p.fail(f, w, fmt.Sprintf("%q is not a step", text), "a step is a whole number from 1 on")
+		return 0, p.fail(f, w, fmt.Sprintf("%q is not a step", text), "a step must be a positive whole number")
 	}
 	n, err := strconv.Atoi(text)
 	switch {
@@ -214,7 +214,7 @@ func (p *parser) value(f *field, w word, text string) (int, error) {
 		hint := fmt.Sprintf("values are %s", f.allowed())
 		return 0, p.fail(f, w, "a value is missing", hint)
 	case !digits(text):
-		return 0, p.fail(f, at, "not a value of this field", unknownValueHint(f, text))
+		return 0, p.fail(f, at, "invalid value", unknownValueHint(f, text))
 	}
 	n, err := strconv.Atoi(text)
 	if err != nil || n < f.min || n > f.max {

@@ -58,12 +58,12 @@ func unknownValueHint(f *field, text string) string {
 		return "remove the quotes inside the value"
 	case 'h':
 		if text == "h" || text[1] == '(' {
-			return "hashed values need the name of a job, and there is none here: write a number"
+			return "hashed values need a job name: write a number"
 		}
 	case 'l', 'w', 'z', '#':
 		return "L, W and # belong in the day fields"
 	case '-', '+':
-		return "numbers have no sign"
+		return "remove the sign"
 	}
 	if strings.Contains(text, "~") {
 		return "random values are not supported: write a number"

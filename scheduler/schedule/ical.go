@@ -107,7 +107,7 @@ func (s *DateSet) addEvent(list []property, budget *int) error {
 	}
 	for at := range rule.from(start) {
 		if *budget--; *budget < 0 {
-			return &DateError{list[0].line, fmt.Sprintf("the events occur more than %d times", maxOccurrences), "give repeated events an end"}
+			return &DateError{list[0].line, fmt.Sprintf("the events occur more than %d times", maxOccurrences), "set an end date for recurring events"}
 		}
 		if !excluded[at.Format("20060102")] {
 			s.addDays(at.Unix(), at.Unix()+max(length-1, 0))

@@ -123,7 +123,7 @@ func split(text string) []word {
 func (p *parser) macro(words []word) (string, error) {
 	whole := word{text: p.text}
 	if strings.TrimSpace(p.text) != p.text {
-		return "", p.fail(nil, whole, "blanks around a macro", fmt.Sprintf("write %q", strings.TrimSpace(p.text)))
+		return "", p.fail(nil, whole, "spaces around a macro", fmt.Sprintf("write %q", strings.TrimSpace(p.text)))
 	}
 	if words[0].text == "@every" {
 		return "", p.every(words[1:])
@@ -157,7 +157,7 @@ func (p *parser) every(words []word) error {
 		if digits(w.text) {
 			hint = fmt.Sprintf("write %q", w.text+"s")
 		} else if days, ok := strings.CutSuffix(w.text, "d"); ok && digits(days) {
-			hint = "durations have no days: write hours, 24h for a day"
+			hint = "days are not supported: write hours, 24h for a day"
 		}
 		return p.fail(nil, w, "not a duration", hint)
 	}

@@ -48,10 +48,10 @@ func (s *Schedule) note(t int64, loc *time.Location) string {
 	if seg.end != math.MaxInt64 {
 		if again := seg.end + segmentAt(seg.end, loc).offset; w >= again {
 			if s.fixed {
-				return fmt.Sprintf("%s comes twice, as the clock goes back from %s to %s: runs only now, the first time",
+				return fmt.Sprintf("%s occurs twice, as the clock goes back from %s to %s: runs only now, the first time",
 					wall(w, w), wall(seg.end+seg.offset, w), wall(again, w))
 			}
-			return fmt.Sprintf("%s comes twice, as the clock goes back from %s to %s: the first time",
+			return fmt.Sprintf("%s occurs twice, as the clock goes back from %s to %s: the first time",
 				wall(w, w), wall(seg.end+seg.offset, w), wall(again, w))
 		}
 	}
@@ -60,7 +60,7 @@ func (s *Schedule) note(t int64, loc *time.Location) string {
 	}
 	first, shown := seg.start+seg.offset, seg.shown(t, loc)
 	if w < shown {
-		return fmt.Sprintf("%s comes twice, as the clock went back from %s to %s: the second time",
+		return fmt.Sprintf("%s occurs twice, as the clock went back from %s to %s: the second time",
 			wall(w, w), wall(shown, w), wall(first, w))
 	}
 	left := s.calendar.count(shown, first)
@@ -76,15 +76,15 @@ func (s *Schedule) note(t int64, loc *time.Location) string {
 	case s.fixed && left == 1:
 		return fmt.Sprintf("%s does not exist, %s: runs right after that", what, change)
 	case s.fixed:
-		return fmt.Sprintf("%d times from %s on do not exist, %s: runs once, right after that", left, what, change)
+		return fmt.Sprintf("%d times starting at %s do not exist, %s: runs once, right after that", left, what, change)
 	}
 	if before, ok := s.prev(t-1, loc); ok && before >= seg.start {
 		return ""
 	}
 	if left == 1 {
-		return fmt.Sprintf("%s was left out, %s", what, change)
+		return fmt.Sprintf("%s was skipped, %s", what, change)
 	}
-	return fmt.Sprintf("%d times from %s on were left out, %s", left, what, change)
+	return fmt.Sprintf("%d times starting at %s were skipped, %s", left, what, change)
 }
 
 // wall formats a civil time, with its date if that differs from the date of near.
