@@ -133,7 +133,7 @@ func classify(streak int, self Self, o Observation) (Status, int) {
 		}
 		return StatusConflict, streak
 	}
-	if scheme(r.JobSetID) != scheme(self.JobSetID) {
+	if Scheme(r.JobSetID) != Scheme(self.JobSetID) {
 		return StatusDrifted, streak
 	}
 	if r.JobSetID == self.JobSetID {
@@ -151,9 +151,9 @@ func classify(streak int, self Self, o Observation) (Status, int) {
 // maxStreak prevents integer overflow.
 const maxStreak = 1 << 30
 
-// scheme returns the part of a job-set id before its colon: ids of two schemes can't
+// Scheme returns the part of a job-set id before its colon: ids of two schemes can't
 // be compared.
-func scheme(jobSetID string) string {
+func Scheme(jobSetID string) string {
 	s, _, _ := strings.Cut(jobSetID, ":")
 	return s
 }

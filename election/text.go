@@ -1,10 +1,19 @@
 package election
 
-import "unicode"
+import (
+	"strings"
+	"unicode"
+	"unicode/utf8"
+)
 
 // Misleads reports whether a character is forbidden in job names and other text that nodes exchange,
 // because it breaks the line or reorders the surrounding text. Emoji joiners, no-break spaces and
 // characters newer than Go's tables are allowed.
 func Misleads(r rune) bool {
 	return r == unicode.ReplacementChar || unicode.In(r, unicode.Cc, unicode.Zl, unicode.Zp, unicode.Bidi_Control)
+}
+
+// Printable reports whether s is valid UTF-8 of 1 to most characters, none of which [Misleads].
+func Printable(s string, most int) bool {
+	return s != "" && utf8.RuneCountInString(s) <= most && !strings.ContainsFunc(s, Misleads)
 }

@@ -35,22 +35,30 @@ func (m *Manager) announce(ctx context.Context) {
 		case <-m.announceDue:
 		}
 		now := m.table.reportNow()
-		switch joined, only := joinedSince(last, now); {
-		case now.Version == last.Version:
-		case only && delay > 0:
-			for _, member := range joined {
-				m.announceTo(member.InstanceID, now.Version)
-			}
-			delayed = time.After(delay)
-		default:
+		if now.Version != last.Version {
 			delayed = nil
-			m.announceToAll(now.Version)
+			if delay > 0 && m.announceJoins(last, now) {
+				delayed = time.After(delay)
+			} else {
+				m.announceToAll(now.Version)
+			}
 		}
 		last = now
 		if !sleep(ctx, announceGap+perExtraPeers(len(m.links), viewGap)) {
 			return
 		}
 	}
+}
+
+// announceJoins reports whether a state only adds nodes, and if so sends its version to those.
+func (m *Manager) announceJoins(then, now wireState) bool {
+	joined, only := joinedSince(then, now)
+	if only {
+		for _, member := range joined {
+			m.announceTo(member.InstanceID, now.Version)
+		}
+	}
+	return only
 }
 
 // joinedSince returns the members that are new in a state, and whether nothing else has changed: no
@@ -67,11 +75,9 @@ func joinedSince(then, now wireState) (joined []wireMember, only bool) {
 
 // announceToAll sends a version over all open sessions, and for a while through memberlist's gossip.
 func (m *Manager) announceToAll(version uint64) {
-	m.delegate.queue.QueueBroadcast(announcement(appendAnnouncement(nil, m.cfg.InstanceID, version)))
+	m.broadcasts.QueueBroadcast(announcement(appendAnnouncement(nil, m.cfg.InstanceID, version)))
 	for _, l := range m.links {
-		if instance, ok := m.table.boundInstance(l.row); ok {
-			m.announceTo(instance, version)
-		}
+		m.announceTo(m.table.boundInstance(l.row), version)
 	}
 }
 

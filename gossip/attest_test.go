@@ -82,7 +82,7 @@ func TestRestart(t *testing.T) {
 
 func memberNames(n *testNode) []string {
 	var names []string
-	for _, m := range n.members.Load().Members() {
+	for _, m := range n.members.Members() {
 		names = append(names, m.Name)
 	}
 	slices.Sort(names)

@@ -15,7 +15,7 @@ type calls struct {
 	mu      sync.Mutex
 	over    bool
 	busy    int
-	idle    chan struct{} // closed when busy reaches 0; nil without a waiter
+	idle    chan struct{} // closed when over is set and busy is 0
 	streams map[*muxStream]struct{}
 }
 
@@ -34,18 +34,14 @@ func (c *calls) leave() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.busy--
-	if c.busy == 0 && c.idle != nil {
+	if c.busy == 0 && c.over {
 		close(c.idle)
-		c.idle = nil
 	}
 }
 
 func (c *calls) add(s *muxStream) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.streams == nil {
-		c.streams = make(map[*muxStream]struct{})
-	}
 	c.streams[s] = struct{}{}
 }
 
@@ -65,21 +61,16 @@ func (c *calls) ended() bool {
 // release interrupts reads and writes, rejects new ones, and waits for the reads to return.
 func (c *calls) release() {
 	c.mu.Lock()
+	if c.busy == 0 && !c.over {
+		close(c.idle)
+	}
 	c.over = true
 	for s := range c.streams {
 		_ = s.SetDeadline(time.Unix(1, 0))
 	}
-	if c.busy == 0 {
-		c.mu.Unlock()
-		return
-	}
-	if c.idle == nil {
-		c.idle = make(chan struct{})
-	}
-	idle := c.idle
 	c.mu.Unlock()
 	select {
-	case <-idle:
+	case <-c.idle:
 	case <-time.After(releaseTime): // a reader is blocked writing to the peer
 	}
 }

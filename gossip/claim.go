@@ -1,7 +1,6 @@
 package gossip
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"time"
@@ -84,7 +83,7 @@ func (c *wireClaim) firings() ([]election.Firing, error) {
 			at = at.UTC()
 		}
 		for _, job := range g.Jobs {
-			if !printable(job, maxJobLen) {
+			if !election.Printable(job, maxJobLen) {
 				return nil, errors.New("a job name is not printable or too long")
 			}
 			out = append(out, election.Firing{Job: job, At: at})
@@ -102,25 +101,10 @@ func decodeClaim(c *wireClaim, instance string) (election.ClaimRequest, error) {
 	if err != nil {
 		return election.ClaimRequest{}, err
 	}
-	r := election.ClaimRequest{
-		InstanceID: instance, Size: c.Size, Policy: election.Distribution(c.Policy), Probe: c.Probe, Firings: firings,
-	}
-	if printable(c.NodeName, maxNameLen) {
-		r.NodeName = c.NodeName
-	}
-	if printable(c.JobSetID, maxNameLen) {
-		r.JobSetID = c.JobSetID
-	}
-	return r, nil
-}
-
-// decodeRequest reads a request; an error means that it is malformed.
-func decodeRequest(body []byte) (request, error) {
-	var q request
-	if err := json.Unmarshal(body, &q); err != nil {
-		return request{}, errors.New("the request cannot be read")
-	}
-	return q, nil
+	return election.ClaimRequest{
+		InstanceID: instance, NodeName: text(c.NodeName, maxNameLen), JobSetID: text(c.JobSetID, maxNameLen),
+		Size: c.Size, Policy: election.Distribution(c.Policy), Probe: c.Probe, Firings: firings,
+	}, nil
 }
 
 // encodeAnswer returns the wire form of a voter's answers.

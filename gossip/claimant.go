@@ -2,6 +2,7 @@ package gossip
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/yacron2/yacron2/election"
@@ -20,7 +21,7 @@ const runningWait = time.Second
 // A premature vote would block the node that leads once the cluster is ready.
 func (m *Manager) Claim(ctx context.Context, firings []election.Firing) []election.Verdict {
 	if !m.enter() {
-		return pendingAll(firings, "this node's cluster manager is not running")
+		return slices.Repeat([]election.Verdict{{Outcome: election.Pending, Code: election.CodeUnanswered, Reason: "this node's cluster manager is not running"}}, len(firings))
 	}
 	defer m.leave()
 	began := time.Now()
@@ -34,42 +35,31 @@ func (m *Manager) Claim(ctx context.Context, firings []election.Firing) []electi
 		}
 	}
 	m.claimSubset(ctx, firings, scheduled, verdicts, false)
-	if len(reboots) > 0 {
-		m.claimSubset(ctx, firings, reboots, verdicts, true)
-		var promised []int
-		for _, i := range reboots {
-			if verdicts[i].Outcome == election.Granted {
-				promised = append(promised, i)
-			}
-		}
-		m.claimSubset(ctx, firings, promised, verdicts, false)
-	}
+	m.claimSubset(ctx, firings, reboots, verdicts, true)
+	reboots = slices.DeleteFunc(reboots, func(i int) bool { return verdicts[i].Outcome != election.Granted })
+	m.claimSubset(ctx, firings, reboots, verdicts, false)
 	m.sample(began, "claim")
-	return verdicts
-}
-
-// pendingAll answers firings that could not be asked for.
-func pendingAll(firings []election.Firing, reason string) []election.Verdict {
-	verdicts := make([]election.Verdict, len(firings))
-	for i := range verdicts {
-		verdicts[i] = election.Verdict{Outcome: election.Pending, Code: election.CodeUnanswered, Reason: reason}
-	}
 	return verdicts
 }
 
 // claimSubset claims or probes the firings at the indexes in places, using as many requests as needed,
 // and stores the verdicts at the same indexes.
 func (m *Manager) claimSubset(ctx context.Context, firings []election.Firing, places []int, verdicts []election.Verdict, probe bool) {
-	some := make([]election.Firing, len(places))
-	for k, i := range places {
-		some[k] = firings[i]
-	}
-	for _, part := range splitClaim(some) {
+	for _, part := range splitClaim(pick(firings, places)) {
 		for k, v := range m.claimPart(ctx, part, probe) {
 			verdicts[places[k]] = v
 		}
 		places = places[len(part):]
 	}
+}
+
+// pick returns the firings at the given indexes.
+func pick(firings []election.Firing, indexes []int) []election.Firing {
+	some := make([]election.Firing, len(indexes))
+	for k, i := range indexes {
+		some[k] = firings[i]
+	}
+	return some
 }
 
 // claimPart claims what fits into one request.
@@ -79,10 +69,9 @@ func (m *Manager) claimPart(ctx context.Context, firings []election.Firing, prob
 	c := m.newClaim(firings, probe)
 	voters := m.registry.voters()
 	results := make(chan ballot, len(voters)) // buffered, so that late answers do not block
+	c.outstanding = len(voters)
 	for _, s := range voters {
-		host := m.table.hostOf(s.host)
-		c.outstanding++
-		m.requests.Go(func() { results <- m.askVote(ctx, s, host, c) })
+		m.requests.Go(func() { results <- m.askVote(ctx, s, c) })
 	}
 	m.collect(ctx, c, results)
 	return m.conclude(c)
@@ -122,11 +111,10 @@ type claim struct {
 	outstanding int // peers that were asked and have not answered
 }
 
-// ballot is what one peer answered; err means that it did not.
+// ballot holds the answers of one peer; none if the request failed.
 type ballot struct {
 	voter   election.Voter
 	answers []election.Answer
-	err     error
 }
 
 func (m *Manager) newClaim(firings []election.Firing, probe bool) *claim {
@@ -153,14 +141,14 @@ func (m *Manager) newClaim(firings []election.Firing, probe bool) *claim {
 	return c
 }
 
-func (m *Manager) askVote(ctx context.Context, s *session, host string, c *claim) ballot {
-	b := ballot{voter: election.Voter{Host: host, InstanceID: s.instance, NodeName: nodeName(m.View(), s.instance)}}
+func (m *Manager) askVote(ctx context.Context, s *session, c *claim) ballot {
+	b := ballot{voter: election.Voter{Host: s.host, InstanceID: s.instance, NodeName: nodeName(m.View(), s.instance)}}
 	r, err := ask(ctx, s, &c.wire)
 	if err == nil {
 		b.answers, err = decodeAnswer(r.Answer, c.request.Firings)
 	}
-	if b.err = err; err != nil && ctx.Err() == nil {
-		m.log.Debug("a peer did not vote", "peer", host, "error", sanitize(err.Error()))
+	if err != nil && ctx.Err() == nil {
+		m.log.Debug("a peer did not vote", "peer", s.host, "error", sanitize(err.Error()))
 	}
 	return b
 }
@@ -168,9 +156,6 @@ func (m *Manager) askVote(ctx context.Context, s *session, host string, c *claim
 // add counts a peer's answers.
 func (c *claim) add(b ballot) {
 	c.outstanding--
-	if b.err != nil {
-		return
-	}
 	for i, a := range b.answers {
 		c.count(i, b.voter, a)
 	}
@@ -196,11 +181,8 @@ func (m *Manager) castOwn(c *claim) {
 		return
 	}
 	r := c.request
-	r.Firings = make([]election.Firing, len(due))
-	for k, i := range due {
-		r.Firings[k] = c.request.Firings[i]
-	}
-	answers := m.vote(m.voterContext(true, false), r)
+	r.Firings = pick(r.Firings, due)
+	answers := m.vote(r, false)
 	me := election.Voter{InstanceID: m.cfg.InstanceID, NodeName: m.cfg.NodeName}
 	for k, i := range due {
 		c.own[i] = true
@@ -255,17 +237,17 @@ func (m *Manager) conclude(c *claim) []election.Verdict {
 // storeLogEvery is how often votes that can't be stored are logged.
 const storeLogEvery = time.Minute
 
-// vote lets this node's voter answer, for itself or a peer.
-func (m *Manager) vote(c election.VoterContext, r election.ClaimRequest) []election.Answer {
-	before := m.voter.storeError()
-	answers, ran, err := m.voter.vote(c, r)
+// vote answers a claim of this node or a peer. conflict is whether the claimant conflicts with this node.
+func (m *Manager) vote(r election.ClaimRequest, conflict bool) []election.Answer {
+	before := m.voter.failure.load()
+	answers, ran, err := m.voter.vote(m.voterContext(conflict), r)
 	switch {
 	case err != nil:
 		// Claims are repeated many times a second.
 		if more, ok := m.storeLog.allow(time.Now(), storeLogEvery); ok {
 			m.log.Error("votes can't be stored: this node votes for nobody until they can", "error", err, "more", more)
 		}
-	case before != nil && m.voter.storeError() == nil:
+	case before != nil && m.voter.failure.load() == nil:
 		m.storeLog.reset()
 		m.log.Info("votes are stored again")
 	}
@@ -277,13 +259,13 @@ func (m *Manager) vote(c election.VoterContext, r election.ClaimRequest) []elect
 
 // voterContext returns the voter's inputs other than the request and clock. A node with elections
 // disabled reports a conflict with every claimant, because its votes may not be persisted.
-func (m *Manager) voterContext(bound, conflict bool) election.VoterContext {
+func (m *Manager) voterContext(conflict bool) election.VoterContext {
 	v, set := m.View(), m.jobs.Load()
 	return election.VoterContext{
 		Size:      v.ClaimSize(),
 		JobSetID:  set.id,
 		Policy:    v.Distribution(),
-		Bound:     bound,
+		Bound:     true, // other requests are refused before they are read
 		Conflict:  conflict || !m.cfg.ElectLeader,
 		LeaderJob: func(job string) bool { return set.leader[job] },
 		Running:   m.cfg.Running,

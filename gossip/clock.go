@@ -65,7 +65,7 @@ func (l *link) compareClock(s *session) {
 	s.wg.Go(func() {
 		defer s.comparing.Store(false)
 		if best := l.measureClock(s); best != nil {
-			l.table.recordSkew(l.row, s.instance, best.Ahead, best.Error)
+			l.m.table.recordSkew(l.row, s.instance, best.Ahead, best.Error)
 		}
 	})
 }
@@ -81,7 +81,7 @@ func (l *link) measureClock(s *session) (best *election.Skew) {
 	_ = stream.SetDeadline(time.Now().Add(clockTimeout))
 	var answer [clockAnswerLen]byte
 	for range clockTries {
-		began, sent := time.Now(), l.now()
+		began, sent := time.Now(), l.m.cfg.Now()
 		if _, err := stream.Write([]byte{kindClock}); err != nil {
 			return best
 		}

@@ -242,9 +242,7 @@ func TestClocksOfOddPeers(t *testing.T) {
 			}
 			// A further question comes to the same, and leaves the session alone.
 			link := a.links[1]
-			link.mu.Lock()
-			s := link.session
-			link.mu.Unlock()
+			s := a.registry.route(a.row("c").InstanceID)
 			signal(link.compare)
 			if test.clock != nil && name != "no answer" {
 				<-asked

@@ -420,10 +420,10 @@ func (c *testCluster) startAll(hosts ...string) {
 func (m *Manager) kill() {
 	m.life.Lock()
 	defer m.life.Unlock()
-	if m.phase == phaseRunning {
+	if m.ln != nil && !m.stopped {
 		m.halt()
 	}
-	m.phase = phaseStopped
+	m.stopped = true
 }
 
 // row returns the node's row of a peer.

@@ -107,7 +107,7 @@ func DefaultConfig() Config {
 func (c *Config) Validate() error {
 	var errs []error
 	bad := func(format string, args ...any) { errs = append(errs, fmt.Errorf(format, args...)) }
-	if !printable(c.NodeName, maxNameLen) {
+	if !election.Printable(c.NodeName, maxNameLen) {
 		bad("node name %q: it must have 1 to %d printable characters", c.NodeName, maxNameLen)
 	}
 	if c.InstanceID != "" && !validInstance(c.InstanceID) {
@@ -180,4 +180,20 @@ func serverName(hostPort string) string {
 	}
 	name, _, _ := strings.Cut(host, "%")
 	return name
+}
+
+// CheckCertificates reads the TLS files as Start will do, and returns why they cannot
+// be used.
+func (c *Config) CheckCertificates() error {
+	files := &credentials{caFile: c.CAFile, certFile: c.CertFile, keyFile: c.KeyFile}
+	return files.load()
+}
+
+// CheckListen binds the address for a moment, and returns why that cannot be done.
+func (c *Config) CheckListen() error {
+	ln, err := listenTCP(c.Listen)
+	if err != nil {
+		return err
+	}
+	return ln.Close()
 }

@@ -15,7 +15,7 @@ import (
 // shown returns the serial number of the certificate on a session that this node
 // dialled.
 func (n *testNode) shown(host string) string {
-	for _, s := range n.registry.list(func(s *session) bool { return s.outgoing && n.table.hostOf(s.host) == host+testPort }) {
+	for _, s := range n.registry.list(func(s *session) bool { return s.outgoing && s.host == host+testPort }) {
 		return s.chain[0].SerialNumber.String()
 	}
 	return ""
@@ -223,7 +223,7 @@ func TestHalfWritten(t *testing.T) {
 		if changed, err := creds.refresh(); changed || err != nil {
 			t.Errorf("%s, looked at again: changed %v, %v", test.name, changed, err)
 		}
-		if err := creds.lastError(); err == nil || !strings.Contains(err.Error(), test.want) {
+		if err := creds.problem.load(); err == nil || !strings.Contains(err.Error(), test.want) {
 			t.Errorf("%s: not in use because of %v", test.name, err)
 		}
 		if creds.get() != good {
@@ -235,7 +235,7 @@ func TestHalfWritten(t *testing.T) {
 		if changed, err := creds.refresh(); changed || err != nil {
 			t.Errorf("%s, put right: changed %v, %v", test.name, changed, err)
 		}
-		if err := creds.lastError(); err != nil {
+		if err := creds.problem.load(); err != nil {
 			t.Errorf("%s, put right, and not in use: %v", test.name, err)
 		}
 	}

@@ -5,7 +5,6 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"sync/atomic"
 
 	"github.com/hashicorp/memberlist"
 )
@@ -37,54 +36,37 @@ func (a announcement) Message() []byte                       { return a }
 func (a announcement) Finished()                             {}
 
 // delegate implements memberlist's callbacks. Most run under memberlist's lock and must not block.
-type delegate struct {
-	self  string
-	table *table
-	// want asks for an exchange with the peer in a row.
-	want  func(row int)
-	state func() []byte
-	queue *memberlist.TransmitLimitedQueue
-	off   atomic.Bool // after Stop nothing is called back
-}
-
-var (
-	_ memberlist.Delegate      = (*delegate)(nil)
-	_ memberlist.EventDelegate = (*delegate)(nil)
-	_ memberlist.AliveDelegate = (*delegate)(nil)
-)
+type delegate struct{ m *Manager }
 
 // NodeMeta returns nothing: memberlist panics if the metadata is too long.
-func (d *delegate) NodeMeta(int) []byte { return nil }
+func (d delegate) NodeMeta(int) []byte { return nil }
 
 // NotifyMsg takes a version announcement. It may be forged; it only leads to an
 // exchange, and a version counts once.
-func (d *delegate) NotifyMsg(b []byte) {
-	instance, version, ok := parseAnnouncement(b)
-	if !ok || d.off.Load() || instance == d.self {
-		return
-	}
-	for _, row := range d.table.announced(instance, version) {
-		d.want(row)
+func (d delegate) NotifyMsg(b []byte) {
+	if instance, version, ok := parseAnnouncement(b); ok && instance != d.m.cfg.InstanceID {
+		d.want(d.m.table.announced(instance, version))
 	}
 }
 
 // GetBroadcasts returns the announcement that is still to be repeated.
-func (d *delegate) GetBroadcasts(overhead, limit int) [][]byte {
-	return d.queue.GetBroadcasts(overhead, limit)
+func (d delegate) GetBroadcasts(overhead, limit int) [][]byte {
+	return d.m.broadcasts.GetBroadcasts(overhead, limit)
 }
 
 // LocalState returns the advertised state with its trailer.
-func (d *delegate) LocalState(bool) []byte {
-	if d.off.Load() {
+func (d delegate) LocalState(bool) []byte {
+	if !d.m.enter() {
 		return nil
 	}
-	return appendTrailer(d.state())
+	defer d.m.leave()
+	return appendTrailer(d.m.stateJSON())
 }
 
 // MergeRemoteState discards: memberlist does not say whose state it is, and what a
 // peer pushes looks the same as what this node asked for. States are taken from the
 // streams that links opened, see link.exchange.
-func (d *delegate) MergeRemoteState([]byte, bool) {}
+func (d delegate) MergeRemoteState([]byte, bool) {}
 
 // errUnknownMember keeps members out of memberlist that are not of this cluster.
 var errUnknownMember = errors.New("no configured host is bound to this instance")
@@ -92,12 +74,12 @@ var errUnknownMember = errors.New("no configured host is bound to this instance"
 // NotifyAlive accepts this node and the instances bound to configured hosts, under
 // their own label and with the protocol versions of this build's memberlist; one
 // member with others would make every push fail.
-func (d *delegate) NotifyAlive(n *memberlist.Node) error {
-	if n.Name != d.self && len(d.table.boundTo(n.Name)) == 0 {
+func (d delegate) NotifyAlive(n *memberlist.Node) error {
+	if n.Name != d.m.cfg.InstanceID && !d.m.table.bound(n.Name) {
 		return errUnknownMember
 	}
 	if !n.Addr.Equal(labelIP(n.Name)) || n.Port != labelPort || len(n.Meta) > 0 {
-		return fmt.Errorf("not the label of this instance")
+		return errors.New("not the label of this instance")
 	}
 	const version = memberlist.ProtocolVersion2Compatible
 	if n.PMin > version || n.PMax < version || n.PCur != version || n.DMin != 0 || n.DCur != 0 {
@@ -107,19 +89,21 @@ func (d *delegate) NotifyAlive(n *memberlist.Node) error {
 }
 
 // NotifyJoin does nothing: a member can only join through a link that is fetching its state.
-func (d *delegate) NotifyJoin(*memberlist.Node) {}
+func (d delegate) NotifyJoin(*memberlist.Node) {}
 
 // NotifyLeave starts an exchange with the member, because only its own answer counts.
-func (d *delegate) NotifyLeave(n *memberlist.Node) { d.notify(n) }
+func (d delegate) NotifyLeave(n *memberlist.Node) {
+	if n.Name != d.m.cfg.InstanceID {
+		d.want(d.m.table.boundTo(n.Name))
+	}
+}
 
 // NotifyUpdate does the same as NotifyLeave.
-func (d *delegate) NotifyUpdate(n *memberlist.Node) { d.notify(n) }
+func (d delegate) NotifyUpdate(n *memberlist.Node) { d.NotifyLeave(n) }
 
-func (d *delegate) notify(n *memberlist.Node) {
-	if d.off.Load() || n.Name == d.self {
-		return
-	}
-	for _, row := range d.table.boundTo(n.Name) {
-		d.want(row)
+// want requests an exchange with the peers in the rows.
+func (d delegate) want(rows []int) {
+	for _, row := range rows {
+		signal(d.m.links[row].want)
 	}
 }

@@ -2,11 +2,11 @@ package gossip
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
-	"fmt"
 	"net"
 	"slices"
 	"time"
@@ -15,28 +15,27 @@ import (
 // connect resolves and dials the peer, authenticates it and starts a session. If DNS fails, it tries the
 // peer's known addresses.
 func (l *link) connect(ctx context.Context) (*session, error) {
-	slot := l.dials.acquire(ctx.Done(), slotConnect)
+	slot := l.m.dials.acquire(ctx.Done(), slotConnect)
 	if slot == nil {
 		return nil, ctx.Err()
 	}
 	defer slot.release()
 	l.dialled = time.Now()
-	l.count("session", "dialled")
+	l.m.count("session", "dialled")
 	s, err := l.connectTo(ctx, slot, l.host, l.admit)
-	var unresolved *net.DNSError
 	switch {
 	case err == nil:
 		l.lastAddress = s.remote
-	case errors.As(err, &unresolved):
-		ctx, cancel := context.WithTimeout(ctx, l.timeout/2) // a round waits for the outcome
+	case errors.As(err, new(*net.DNSError)):
+		ctx, cancel := context.WithTimeout(ctx, l.m.cfg.ConnectTimeout/2) // a round waits for the outcome
 		defer cancel()
 		for _, address := range l.fallbackAddresses() {
 			s, missed := l.connectTo(ctx, slot, address, l.admitUnnamed)
 			if missed == nil {
-				l.log.Warn("reached a peer by its last known address: its name can't be resolved", "peer", l.host, "address", address, "error", sanitize(err.Error()))
+				l.m.log.Warn("reached a peer by its last known address: its name can't be resolved", "peer", l.host, "address", address, "error", sanitize(err.Error()))
 				return s, nil
 			}
-			l.log.Debug("no peer at its last known address", "peer", l.host, "address", address, "error", sanitize(missed.Error()))
+			l.m.log.Debug("no peer at its last known address", "peer", l.host, "address", address, "error", sanitize(missed.Error()))
 		}
 	}
 	return s, err
@@ -48,7 +47,7 @@ func (l *link) fallbackAddresses() []string {
 	const callers = 2
 	var found []string
 	_, port, _ := net.SplitHostPort(l.host)
-	for _, s := range slices.Backward(l.registry.list(func(s *session) bool {
+	for _, s := range slices.Backward(l.m.registry.list(func(s *session) bool {
 		return !s.outgoing && s.certified(l.server)
 	})) {
 		host, _, err := net.SplitHostPort(s.remote)
@@ -64,14 +63,14 @@ func (l *link) fallbackAddresses() []string {
 
 // connectTo is connect for one address; admit may reject the remote instance.
 func (l *link) connectTo(ctx context.Context, slot *slot, address string, admit admission) (*session, error) {
-	ctx, cancel := context.WithTimeout(ctx, l.timeout)
+	ctx, cancel := context.WithTimeout(ctx, l.m.cfg.ConnectTimeout)
 	defer cancel()
-	raw, err := l.dial(ctx, "tcp", address)
+	raw, err := l.m.cfg.dial(ctx, "tcp", address)
 	if err != nil {
 		return nil, err
 	}
 	slot.extend(slotHandshake)
-	conn := tls.Client(raw, l.creds.clientConfig(l.server))
+	conn := tls.Client(raw, l.m.creds.clientConfig(l.server))
 	s, err := l.handshake(ctx, conn, admit)
 	if err != nil {
 		conn.Close()
@@ -94,29 +93,18 @@ func (l *link) handshake(ctx context.Context, conn *tls.Conn, admit admission) (
 	}
 	stop := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) })
 	defer stop()
-	// The accepting end speaks first. Had we written before it refused our
-	// certificate, its refusal could get lost.
-	theirs, err := readHello(conn)
+	instance, err := exchangeHellos(conn, l.m.cfg.InstanceID, true)
 	if err != nil {
-		if ctx.Err() != nil {
-			err = ctx.Err()
-		}
-		return nil, fmt.Errorf("hello of the peer: %w", err)
+		return nil, cmp.Or(ctx.Err(), err)
 	}
-	if err := writeHello(conn, l.hello); err != nil {
-		return nil, fmt.Errorf("hello: %w", err)
-	}
-	if _, err := negotiate(l.hello, theirs); err != nil {
-		return nil, err
-	}
-	if theirs.Instance == l.hello.Instance {
+	if instance == l.m.cfg.InstanceID {
 		// A self row lowers the votes that a claim needs, so also require this node's own certificate.
-		if own := l.creds.get().cert.Certificate[0]; !bytes.Equal(cs.PeerCertificates[0].Raw, own) {
+		if own := l.m.creds.get().cert.Certificate[0]; !bytes.Equal(cs.PeerCertificates[0].Raw, own) {
 			return nil, &trustError{"it claims to be this very process"}
 		}
 		return nil, errSelf
 	}
-	if err := admit(theirs.Instance, cs.PeerCertificates[0]); err != nil {
+	if err := admit(instance, cs.PeerCertificates[0]); err != nil {
 		return nil, err
 	}
 	if !stop() {
@@ -124,20 +112,19 @@ func (l *link) handshake(ctx context.Context, conn *tls.Conn, admit admission) (
 	}
 	_ = conn.SetDeadline(time.Time{})
 	return startSession(sessionConfig{
-		conn: conn, instance: theirs.Instance, outgoing: true, host: l.row, peers: l.peers,
-		chain: cs.PeerCertificates, handler: l.handler, log: l.log,
+		conn: conn, instance: instance, outgoing: true, host: l.host, peers: len(l.m.links),
+		chain: cs.PeerCertificates, handler: l.m, log: l.m.log,
 	})
 }
 
 // admit refuses an instance id that another configured host has shown, unless the
 // certificate is good for that host too: then both are addresses of one process.
 func (l *link) admit(instance string, leaf *x509.Certificate) error {
-	for _, s := range l.registry.list(func(s *session) bool {
-		return s.outgoing && s.host != l.row && s.instance == instance
+	for _, s := range l.m.registry.list(func(s *session) bool {
+		return s.outgoing && s.host != l.host && s.instance == instance
 	}) {
-		other := l.table.hostOf(s.host)
-		if leaf.VerifyHostname(serverName(other)) != nil {
-			return &trustError{"it claims to be the instance that answers at " + other}
+		if leaf.VerifyHostname(serverName(s.host)) != nil {
+			return &trustError{"it claims to be the instance that answers at " + s.host}
 		}
 	}
 	return nil
@@ -147,10 +134,10 @@ func (l *link) admit(instance string, leaf *x509.Certificate) error {
 // peer's address. Counting one host under two names would lower the votes that a claim needs. The node
 // is accepted if it is the same instance as before, or if its certificate matches no other peer.
 func (l *link) admitUnnamed(instance string, leaf *x509.Certificate) error {
-	if bound, ok := l.table.boundInstance(l.row); !ok || bound != instance {
-		for i := range l.peers {
-			if other := l.table.hostOf(i); i != l.row && leaf.VerifyHostname(serverName(other)) == nil {
-				return &trustError{"it may be " + other}
+	if l.m.table.boundInstance(l.row) != instance {
+		for _, other := range l.m.links {
+			if other != l && leaf.VerifyHostname(other.server) == nil {
+				return &trustError{"it may be " + other.host}
 			}
 		}
 	}

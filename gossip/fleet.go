@@ -1,6 +1,7 @@
 package gossip
 
 import (
+	"maps"
 	"time"
 
 	"github.com/yacron2/yacron2/election"
@@ -25,14 +26,13 @@ func (m *Manager) Fleet() []FleetNode {
 	v := m.View()
 	own, truncated := m.ownSummaries()
 	nodes := []FleetNode{{NodeName: v.NodeName(), Self: true, Status: election.StatusSelf, AsOf: now, Jobs: own, Truncated: truncated}}
-	snapshots := m.table.snapshots()
 	seen := map[string]bool{v.InstanceID(): true}
 	for i, p := range v.Peers() {
 		if p.Status == election.StatusSelf || (p.InstanceID != "" && seen[p.InstanceID]) {
 			continue
 		}
 		seen[p.InstanceID] = true
-		s := snapshots[i]
+		s := m.table.snapshot(i)
 		nodes = append(nodes, FleetNode{
 			NodeName: p.NodeName, Host: p.Host, Status: p.Status, AsOf: s.at,
 			Jobs: aged(s.jobs, now.Sub(s.at)), Truncated: s.truncated,
@@ -43,18 +43,14 @@ func (m *Manager) Fleet() []FleetNode {
 
 // aged returns jobs with their countdowns lowered by age, not below zero.
 func aged(jobs map[string]JobSummary, age time.Duration) map[string]JobSummary {
-	if jobs == nil {
-		return nil
-	}
-	out := make(map[string]JobSummary, len(jobs))
+	jobs = maps.Clone(jobs)
 	for name, j := range jobs {
 		if j.ScheduledIn != nil {
-			rest := max(*j.ScheduledIn-age.Seconds(), 0)
-			j.ScheduledIn = &rest
+			j.ScheduledIn = new(max(*j.ScheduledIn-age.Seconds(), 0))
+			jobs[name] = j
 		}
-		out[name] = j
 	}
-	return out
+	return jobs
 }
 
 // ownSummaries returns this node's own jobs within the caps, as they are now.

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"net"
 	"time"
+
+	"golang.org/x/time/rate"
 )
 
 // The yamux frame header: version, type, flags (16 bits), stream (32), length (32).
@@ -40,12 +42,11 @@ type frameGuard struct {
 	header [frameHeader]byte
 	have   int    // bytes of the header seen
 	skip   uint64 // bytes of the body to come
-	credit int
-	last   time.Time
+	pings  *rate.Limiter
 }
 
 func newFrameGuard(c net.Conn, broken func()) *frameGuard {
-	return &frameGuard{Conn: c, broken: broken, credit: pingBurst, last: time.Now()}
+	return &frameGuard{Conn: c, broken: broken, pings: rate.NewLimiter(rate.Every(pingEvery), pingBurst)}
 }
 
 // Read is called by one goroutine, the receiving one of yamux.
@@ -102,21 +103,10 @@ func (g *frameGuard) scan(b []byte) error {
 		case frameData:
 			g.skip = uint64(binary.BigEndian.Uint32(g.header[8:]))
 		case framePing:
-			if !g.allow() {
+			if !g.pings.Allow() {
 				return errPingFlood
 			}
 		}
 	}
 	return nil
-}
-
-// allow applies the rate limit to one ping.
-func (g *frameGuard) allow() bool {
-	now := time.Now()
-	if n := int(now.Sub(g.last) / pingEvery); n > 0 {
-		g.credit = min(g.credit+n, pingBurst)
-		g.last = now
-	}
-	g.credit--
-	return g.credit >= 0
 }

@@ -1,7 +1,6 @@
 package gossip
 
 import (
-	"bufio"
 	"bytes"
 	"encoding/binary"
 	"encoding/json"
@@ -11,6 +10,8 @@ import (
 	"testing"
 	"time"
 	"unicode/utf8"
+
+	"golang.org/x/time/rate"
 
 	"github.com/yacron2/yacron2/election"
 )
@@ -91,7 +92,7 @@ func FuzzPayload(f *testing.F) {
 func checkState(t *testing.T, s state) {
 	t.Helper()
 	ok := func(text string, most int) {
-		if text != "" && (!printable(text, most) || utf8.RuneCountInString(text) > most) {
+		if text != "" && (!election.Printable(text, most) || utf8.RuneCountInString(text) > most) {
 			t.Errorf("let through: %q", text)
 		}
 	}
@@ -146,8 +147,8 @@ func FuzzClaimRequest(f *testing.F) {
 	f.Add([]byte(`{"claim":{"firings":[{"at":"9999-12-31T23:59:59.999999999+14:00","jobs":["x"]}]}}`))
 	const claimant = "0123456789abcdef0123456789abcdef"
 	f.Fuzz(func(t *testing.T, data []byte) {
-		q, err := decodeRequest(data)
-		if err != nil {
+		var q request
+		if json.Unmarshal(data, &q) != nil {
 			return
 		}
 		r, err := decodeClaim(q.Claim, claimant)
@@ -158,7 +159,7 @@ func FuzzClaimRequest(f *testing.F) {
 			t.Fatalf("let through: %+v", r)
 		}
 		for _, x := range r.Firings {
-			if !printable(x.Job, maxJobLen) {
+			if !election.Printable(x.Job, maxJobLen) {
 				t.Errorf("job %q", x.Job)
 			}
 		}
@@ -210,7 +211,7 @@ func FuzzClaimAnswer(f *testing.F) {
 func FuzzPacket(f *testing.F) {
 	f.Add([]byte{msgCompound, 2, 0, 1, 0, 1, msgPing, msgAck})
 	f.Add([]byte{msgChecksum, 0, 0, 0, 0, msgUser})
-	f.Add(appendPacket(nil, []byte{msgPing}))
+	f.Add(appendFrame[uint16](nil, []byte{msgPing}))
 	f.Add([]byte{0x83, 0xa5, 'N', 'o', 'd', 'e', 's', 1})
 	f.Fuzz(func(t *testing.T, data []byte) {
 		list := messages(data)
@@ -227,7 +228,7 @@ func FuzzPacket(f *testing.F) {
 				t.Errorf("%x became %x", data, again)
 			}
 		}
-		if p, err := readPacket(bufio.NewReader(bytes.NewReader(data))); err == nil && (len(p) == 0 || len(p) > maxPacket) {
+		if p, err := readFrame[uint16](bytes.NewReader(data), "a packet", maxPacket); err == nil && (len(p) == 0 || len(p) > maxPacket) {
 			t.Errorf("a packet of %d bytes", len(p))
 		}
 		_ = checkPushHeader(bytes.NewReader(data))
@@ -254,7 +255,7 @@ func FuzzFrames(f *testing.F) {
 			rest = rest[min(body, len(rest)):]
 		}
 		g := newFrameGuard(nil, func() {})
-		g.last = g.last.Add(time.Hour) // no allowance grows during the test
+		g.pings.SetLimit(rate.Every(time.Hour)) // no allowance grows during the test
 		var err error
 		for rest := data; len(rest) > 0 && err == nil; {
 			n := min(int(step)+1, len(rest))

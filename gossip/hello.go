@@ -1,7 +1,6 @@
 package gossip
 
 import (
-	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -31,30 +30,16 @@ func writeHello(w io.Writer, h hello) error {
 	if err != nil {
 		return err
 	}
-	frame := binary.BigEndian.AppendUint16(make([]byte, 0, 2+len(body)), uint16(len(body))) //nolint:gosec // two numbers and an id: far below maxHello
-	_, err = w.Write(append(frame, body...))
+	_, err = w.Write(appendFrame[uint16](nil, body))
 	return err
 }
 
 // readHello reads the hello of the other end and nothing beyond it.
 func readHello(r io.Reader) (hello, error) {
-	var size [2]byte
-	if _, err := io.ReadFull(r, size[:]); err != nil {
+	body, err := readFrame[uint16](r, "hello", maxHello)
+	if err != nil {
 		return hello{}, err
 	}
-	n := binary.BigEndian.Uint16(size[:])
-	if n == 0 || n > maxHello {
-		return hello{}, fmt.Errorf("hello of %d bytes: at most %d are allowed", n, maxHello)
-	}
-	body := make([]byte, n)
-	if _, err := io.ReadFull(r, body); err != nil {
-		return hello{}, err
-	}
-	return parseHello(body)
-}
-
-// parseHello decodes and checks the body of a hello.
-func parseHello(body []byte) (hello, error) {
 	var h hello
 	if err := json.Unmarshal(body, &h); err != nil {
 		return hello{}, fmt.Errorf("hello: %w", err)
@@ -76,4 +61,26 @@ func negotiate(ours, theirs hello) (int, error) {
 			ours.ProtocolMin, ours.ProtocolMax, theirs.ProtocolMin, theirs.ProtocolMax)
 	}
 	return version, nil
+}
+
+// exchangeHellos returns the instance ID of the other end. The accepting end writes first: if the
+// dialling end did, the alert that rejects its certificate could be lost.
+func exchangeHellos(conn io.ReadWriter, instance string, outgoing bool) (string, error) {
+	ours := hello{ProtocolMin: protocolMin, ProtocolMax: protocolMax, Instance: instance}
+	if !outgoing {
+		if err := writeHello(conn, ours); err != nil {
+			return "", fmt.Errorf("hello: %w", err)
+		}
+	}
+	theirs, err := readHello(conn)
+	if err != nil {
+		return "", fmt.Errorf("hello of the peer: %w", err)
+	}
+	if outgoing {
+		if err := writeHello(conn, ours); err != nil {
+			return "", fmt.Errorf("hello: %w", err)
+		}
+	}
+	_, err = negotiate(ours, theirs)
+	return theirs.Instance, err
 }

@@ -98,7 +98,7 @@ func TestImpersonation(t *testing.T) {
 	if names := memberNames(a); slices.Contains(names, stranger) || !slices.Contains(names, b.InstanceID()) {
 		t.Errorf("members: %v", names)
 	}
-	for _, m := range a.members.Load().Members() {
+	for _, m := range a.members.Members() {
 		if m.Name == b.InstanceID() && (m.PMin != 1 || len(m.Meta) > 0 || !m.Addr.Equal(labelIP(m.Name))) {
 			t.Errorf("memberlist took the lie: %+v", m)
 		}
@@ -267,7 +267,7 @@ func TestHostileInput(t *testing.T) {
 		send := func(packets ...[]byte) {
 			var b []byte
 			for _, p := range packets {
-				b = appendPacket(b, p)
+				b = appendFrame[uint16](b, p)
 			}
 			s := r.stream(kindPackets, b)
 			defer s.Close()
@@ -578,7 +578,7 @@ func TestPeerPage(t *testing.T) {
 	conn := tls.Client(raw, &tls.Config{RootCAs: c.ca.Pool(), ServerName: "a"})
 	if err := conn.Handshake(); err == nil { // in TLS 1.3 the refusal comes afterwards
 		_, err = conn.Read(make([]byte, 1))
-		if text, ok := refusalText(err); !ok {
+		if text := trustText(err, time.Now()); !strings.Contains(text, "refused this node's certificate") {
 			t.Errorf("a client without a certificate got %q, %v", text, err)
 		}
 	}
@@ -606,7 +606,7 @@ func TestNoCallbackAfterStop(t *testing.T) {
 		t.Fatal(err)
 	}
 	close(over)
-	d := a.delegate
+	d := delegate{a.Manager}
 	d.LocalState(true)
 	d.NotifyMsg(appendAnnouncement(nil, newInstanceID(), 1))
 	d.NotifyLeave(&memberlist.Node{Name: newInstanceID()})

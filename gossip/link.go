@@ -6,11 +6,7 @@ import (
 	"errors"
 	"math/rand/v2"
 	"net"
-	"strconv"
-	"sync"
 	"time"
-
-	"github.com/hashicorp/go-hclog"
 
 	"github.com/yacron2/yacron2/election"
 )
@@ -37,33 +33,10 @@ func backoff(n int, longest time.Duration, random float64) time.Duration {
 
 type dialFunc func(ctx context.Context, network, address string) (net.Conn, error)
 
-// linkEnv holds the dependencies shared by all links.
-type linkEnv struct {
-	table     *table
-	registry  *registry
-	creds     *credentials
-	hello     hello
-	timeout   time.Duration
-	peers     int // how many links there are
-	dial      dialFunc
-	dials     *slots
-	exchanges *slots
-	handler   sessionHandler
-	log       hclog.Logger
-	// join runs one push/pull of memberlist with the peer of a label.
-	join func(label string) error
-	// mergeReboots takes the @reboot jobs that a peer of the same job set knows to have run.
-	mergeReboots func(r *election.Report)
-	// ready is called after the first exchange over a new session.
-	ready func(instance string)
-	count func(name ...string)
-	now   func() time.Time // to be compared with the peer's clock
-}
-
 // link is this node's own connection to one configured peer: it keeps a session open,
 // exchanges state over it, and writes the peer's row.
 type link struct {
-	*linkEnv
+	m      *Manager
 	row    int
 	host   string
 	server string // the name that the certificate must carry
@@ -80,11 +53,6 @@ type link struct {
 	pending     *roundCall // taken from rounds, not yet answered
 	pace        pace
 	known       known
-
-	mu      sync.Mutex
-	session *session
-	stream  *memberStream // of the exchange in flight
-	openErr error
 }
 
 // roundCall asks a link for its part in a scheduled round; done is closed when its row
@@ -94,17 +62,15 @@ type roundCall struct {
 	whole bool
 }
 
-func newLink(env *linkEnv, row int, host string) *link {
+func newLink(m *Manager, row int, host string) *link {
 	return &link{
-		linkEnv: env, row: row, host: host, server: serverName(host),
+		m: m, row: row, host: host, server: serverName(host),
 		kick: make(chan struct{}, 1), want: make(chan struct{}, 1), renew: make(chan struct{}, 1),
 		compare: make(chan struct{}, 1),
-		pace:    newPace(env.peers),
+		pace:    newPace(len(m.cfg.Peers)),
 		rounds:  make(chan *roundCall, 1),
 	}
 }
-
-func (l *link) label() string { return linkLabel + strconv.Itoa(l.row) }
 
 // signal wakes a link without waiting for it.
 func signal(c chan struct{}) {
@@ -160,7 +126,7 @@ func (l *link) pause(ctx context.Context, self bool) {
 	if self {
 		kick, l.failed = nil, 0
 	} else {
-		expired = time.After(backoff(max(l.failed, 1), time.Duration(paceFactor(l.peers)*float64(longestPause)), rand.Float64())) //nolint:gosec // jitter
+		expired = time.After(backoff(max(l.failed, 1), time.Duration(paceFactor(len(l.m.links))*float64(longestPause)), rand.Float64())) //nolint:gosec // jitter
 	}
 	select {
 	case <-ctx.Done():
@@ -174,29 +140,17 @@ func (l *link) pause(ctx context.Context, self bool) {
 
 // attach puts a session into service.
 func (l *link) attach(s *session) {
-	l.mu.Lock()
-	l.session = s
-	l.mu.Unlock()
-	var ends time.Time
-	if len(s.chain) > 0 {
-		ends = s.chain[0].NotAfter
-	}
-	l.table.bind(l.row, s.instance, ends)
-	l.registry.add(s)
-	l.registry.reauthenticate()
-	l.count("session", "opened")
+	l.stale = false
+	l.m.table.bind(l.row, s.instance, s.chain[0].NotAfter)
+	l.m.registry.add(s)
+	l.m.count("session", "opened")
 }
 
 // detach takes a session out of service and waits for its end.
 func (l *link) detach(s *session, reason error) {
 	s.close(reason)
 	s.wait()
-	l.registry.remove(s)
-	l.mu.Lock()
-	if l.session == s {
-		l.session = nil
-	}
-	l.mu.Unlock()
+	l.m.registry.remove(s)
 }
 
 // The reasons for which this node itself ends a session.
@@ -208,7 +162,6 @@ var (
 // serve exchanges state over a session until it ends, and records its end.
 func (l *link) serve(ctx context.Context, s *session) {
 	l.attach(s)
-	l.stale = false
 	reason := errStopped
 	defer func() { l.detach(s, reason) }()
 
@@ -262,7 +215,7 @@ func (l *link) serve(ctx context.Context, s *session) {
 // one, so rotation leaves no gap. It returns the session to use. On failure it records the error, and
 // there is no usable session.
 func (l *link) reverify(ctx context.Context, s *session) (*session, error) {
-	bad := verifyChain(s.chain, l.creds.get().pool, l.server, x509.ExtKeyUsageServerAuth, time.Now())
+	bad := verifyChain(s.chain, l.m.creds.get().pool, l.server, x509.ExtKeyUsageServerAuth, time.Now())
 	if bad == nil && !l.stale && !expiresSoon(s.chain) {
 		return s, nil
 	}
@@ -271,19 +224,18 @@ func (l *link) reverify(ctx context.Context, s *session) (*session, error) {
 	case err == nil:
 		l.attach(next)
 		l.detach(s, errReplaced)
-		l.stale = false
 		return next, nil
 	case bad != nil:
 		l.recordFailure(bad)
 		return s, bad
 	}
-	l.log.Debug("no new session to replace the old one yet", "peer", l.host, "error", sanitize(err.Error()))
+	l.m.log.Debug("no new session to replace the old one yet", "peer", l.host, "error", sanitize(err.Error()))
 	return s, nil
 }
 
 // expiresSoon reports whether the leaf expires within renewBefore. The peer may have renewed it.
 func expiresSoon(chain []*x509.Certificate) bool {
-	return len(chain) > 0 && time.Until(chain[0].NotAfter) < renewBefore
+	return time.Until(chain[0].NotAfter) < renewBefore
 }
 
 const renewBefore = 5 * time.Minute
@@ -306,7 +258,7 @@ func (l *link) takeRound() *roundCall {
 func (l *link) recordFailure(err error) {
 	r := l.takeRound()
 	l.failed++
-	l.table.fail(l.row, *failureOf(err), r != nil, time.Now())
+	l.m.table.fail(l.row, failureOf(err), r != nil, time.Now())
 	if r != nil {
 		close(r.done)
 	}
@@ -315,9 +267,9 @@ func (l *link) recordFailure(err error) {
 // recordSelf writes the row of a configured host at which this process answers.
 func (l *link) recordSelf() {
 	r := l.takeRound()
-	l.table.bind(l.row, l.hello.Instance, time.Time{})
-	v := l.table.view()
-	l.table.succeed(l.row, l.hello.Instance, state{report: election.Report{
+	l.m.table.bind(l.row, l.m.cfg.InstanceID, time.Time{})
+	v := l.m.table.view()
+	l.m.table.succeed(l.row, l.m.cfg.InstanceID, state{report: election.Report{
 		NodeName: v.NodeName(), InstanceID: v.InstanceID(), JobSetID: v.JobSetID(),
 	}}, r != nil, time.Now())
 	if r != nil {

@@ -5,14 +5,11 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
-	"fmt"
 	"io"
 	"net"
 	"net/http"
 	"sync"
 	"time"
-
-	"github.com/hashicorp/go-hclog"
 )
 
 // The bounds of the listener.
@@ -25,69 +22,57 @@ const (
 	refusalEvery     = 10 * time.Second // between two log lines about refused clients
 )
 
-type listenerConfig struct {
-	ln    net.Listener
-	creds *credentials
-	peers int
-	check func(tls.ConnectionState) error
-	// session serves a gossip connection until it ends. It must call authenticated after the hello.
-	session func(ctx context.Context, conn *tls.Conn, authenticated func())
-	http    *http.Server
-	log     hclog.Logger
-}
-
 // listener accepts connections and splits them by protocol.
 type listener struct {
-	listenerConfig
+	m  *Manager
+	ln net.Listener
 
-	wg        sync.WaitGroup
 	gate      gate
 	httpConn  chan net.Conn
 	httpSlots chan struct{}
 	refused   limiter
 }
 
-func newListener(c listenerConfig) *listener {
+func newListener(m *Manager, ln net.Listener) *listener {
 	return &listener{
-		listenerConfig: c, gate: gate{max: max(maxHandshakes, 2*c.peers)},
+		m: m, ln: ln, gate: gate{max: max(maxHandshakes, 2*len(m.links))},
 		httpConn: make(chan net.Conn), httpSlots: make(chan struct{}, maxHTTP),
 	}
 }
 
-// run accepts until the listener is closed.
+// run accepts until ctx ends, and waits for the accepted connections.
 func (l *listener) run(ctx context.Context) {
-	l.wg.Go(func() {
-		_ = l.http.Serve(&httpListener{l: l, done: ctx.Done()})
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	server := l.peerServer()
+	wg.Go(func() { _ = server.Serve(&httpListener{l: l, done: ctx.Done()}) })
+	wg.Go(func() {
+		<-ctx.Done()
+		l.ln.Close()
+		l.gate.closeAll()
+		server.Close()
 	})
-	config := l.creds.serverConfig(l.check)
+	config := l.m.creds.serverConfig(func(cs tls.ConnectionState) error { return l.m.checkNames(cs.PeerCertificates[0]) })
 	var delay time.Duration
 	for {
 		conn, err := l.ln.Accept()
 		if err != nil {
 			if ctx.Err() != nil || errors.Is(err, net.ErrClosed) {
-				break
+				return
 			}
 			// Most likely out of file descriptors, which is temporary.
 			delay = min(max(2*delay, 5*time.Millisecond), time.Second)
-			l.log.Warn("cannot accept connections", "error", err, "pause", delay)
+			l.m.log.Warn("cannot accept connections", "error", err, "pause", delay)
 			sleep(ctx, delay)
 			continue
 		}
 		delay = 0
 		left := l.gate.enter(conn)
-		l.wg.Go(func() {
+		wg.Go(func() {
 			defer left()
 			l.serve(ctx, conn, config, left)
 		})
 	}
-	l.http.Close()
-	l.wg.Wait()
-}
-
-// close ends accepting and every connection that is not yet a session.
-func (l *listener) close() {
-	l.ln.Close()
-	l.gate.closeAll()
 }
 
 func (l *listener) serve(ctx context.Context, raw net.Conn, config *tls.Config, authenticated func()) {
@@ -101,7 +86,7 @@ func (l *listener) serve(ctx context.Context, raw net.Conn, config *tls.Config, 
 		return
 	}
 	if conn.ConnectionState().NegotiatedProtocol == protoGossip {
-		l.session(ctx, conn, authenticated)
+		l.m.serveInbound(ctx, conn, authenticated)
 		conn.Close()
 		return
 	}
@@ -113,9 +98,8 @@ func (l *listener) serve(ctx context.Context, raw net.Conn, config *tls.Config, 
 		return
 	}
 	select {
-	case l.httpConn <- &httpConn{Conn: conn, release: sync.OnceFunc(func() { <-l.httpSlots })}:
+	case l.httpConn <- conn: // the server releases the slot
 	case <-ctx.Done():
-		<-l.httpSlots
 		conn.Close()
 	}
 }
@@ -126,7 +110,7 @@ func (l *listener) refuse(conn net.Conn, err error) {
 		return // a port probe, or this node stops
 	}
 	if n, ok := l.refused.allow(time.Now(), refusalEvery); ok {
-		l.log.Warn("refused a connection", "from", conn.RemoteAddr().String(), "reason", failureOf(err).Text, "more", n)
+		l.m.log.Warn("refused a connection", "from", conn.RemoteAddr().String(), "reason", failureOf(err).Text, "more", n)
 	}
 }
 
@@ -160,16 +144,14 @@ func (g *gate) enter(conn net.Conn) (leave func()) {
 		return func() {}
 	}
 	if g.conns.Len() >= g.max {
-		oldest := g.conns.Front()
-		g.conns.Remove(oldest)
-		oldest.Value.(net.Conn).Close()
+		g.conns.Remove(g.conns.Front()).(net.Conn).Close()
 	}
 	e := g.conns.PushBack(conn)
-	return sync.OnceFunc(func() {
+	return func() {
 		g.mu.Lock()
 		defer g.mu.Unlock()
 		g.conns.Remove(e) // does nothing if it is out already
-	})
+	}
 }
 
 // closeAll closes every connection inside and admits no more.
@@ -226,25 +208,13 @@ func (h *httpListener) Accept() (net.Conn, error) {
 func (h *httpListener) Close() error   { return nil }
 func (h *httpListener) Addr() net.Addr { return h.l.ln.Addr() }
 
-// httpConn releases its connection slot on Close.
-type httpConn struct {
-	net.Conn
-	release func()
-}
-
-func (c *httpConn) Close() error {
-	err := c.Conn.Close()
-	c.release()
-	return err
-}
-
 // peerServer serves GET /peer.
-func peerServer(state func() []byte, log hclog.Logger) *http.Server {
+func (l *listener) peerServer() *http.Server {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /peer", func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		w.Header().Set("Cache-Control", "no-store")
-		_, _ = w.Write(state()) // the client is gone if this fails
+		_, _ = w.Write(l.m.stateJSON()) // the client is gone if this fails
 	})
 	return &http.Server{
 		Handler:           http.MaxBytesHandler(mux, 1<<10),
@@ -253,22 +223,11 @@ func peerServer(state func() []byte, log hclog.Logger) *http.Server {
 		WriteTimeout:      10 * time.Second,
 		IdleTimeout:       30 * time.Second,
 		MaxHeaderBytes:    8 << 10,
-		ErrorLog:          log.StandardLogger(&hclog.StandardLoggerOptions{ForceLevel: hclog.Trace}),
+		ErrorLog:          traceLogger(l.m.log),
+		ConnState: func(_ net.Conn, state http.ConnState) {
+			if state == http.StateClosed {
+				<-l.httpSlots
+			}
+		},
 	}
-}
-
-// handshakeInbound exchanges hellos on an accepted connection.
-func handshakeInbound(conn *tls.Conn, ours hello) (hello, error) {
-	_ = conn.SetDeadline(time.Now().Add(handshakeTimeout))
-	if err := writeHello(conn, ours); err != nil {
-		return hello{}, fmt.Errorf("hello: %w", err)
-	}
-	theirs, err := readHello(conn)
-	if err != nil {
-		return hello{}, fmt.Errorf("hello of the peer: %w", err)
-	}
-	if _, err := negotiate(ours, theirs); err != nil {
-		return hello{}, err
-	}
-	return theirs, conn.SetDeadline(time.Time{})
 }

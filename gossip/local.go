@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"sync"
 	"time"
+
+	"golang.org/x/sync/singleflight"
 )
 
 // Maximum age of the cached summaries, and how long an exchange waits for new ones. They are for display
@@ -15,6 +17,8 @@ const (
 
 // localState caches the encoded state that this node advertises.
 type localState struct {
+	refreshing singleflight.Group
+
 	mu        sync.Mutex
 	version   uint64
 	json      []byte
@@ -23,7 +27,6 @@ type localState struct {
 	summariesJSON []byte
 	truncated     bool
 	refreshed     time.Time
-	refreshing    chan struct{} // closed when the refresh in progress ends
 }
 
 // stateJSON returns the advertised state.
@@ -48,38 +51,31 @@ func (m *Manager) stateJSON() []byte {
 
 // refreshSummaries updates stale summaries, waiting at most summariesWait.
 func (m *Manager) refreshSummaries() {
-	if m.cfg.Summaries == nil {
-		return
-	}
 	l := &m.local
 	l.mu.Lock()
-	taking := l.refreshing
-	if taking == nil {
-		if time.Since(l.refreshed) < summariesFresh || !m.enter() {
-			l.mu.Unlock()
-			return
-		}
-		taking = make(chan struct{})
-		l.refreshing = taking
-		m.requests.Go(func() {
-			jobs, truncated := capSummaries(m.cfg.Summaries())
-			wire := encodeSummaries(jobs)
-			encoded, err := json.Marshal(wire)
-			if err != nil || len(encoded) > maxStateBytes {
-				encoded, truncated = nil, true
-			}
-			l.mu.Lock()
-			defer l.mu.Unlock()
-			l.summaries, l.truncated, l.refreshed, l.json = wire, truncated, time.Now(), nil
-			l.summariesJSON = encoded
-			close(l.refreshing)
-			l.refreshing = nil
-		})
-		m.leave()
-	}
+	fresh := time.Since(l.refreshed) < summariesFresh
 	l.mu.Unlock()
+	if fresh || m.cfg.Summaries == nil {
+		return
+	}
+	done := l.refreshing.DoChan("", func() (any, error) {
+		jobs, truncated := m.ownSummaries()
+		if jobs == nil {
+			return nil, nil // stopped
+		}
+		wire := encodeSummaries(jobs)
+		encoded, err := json.Marshal(wire)
+		if err != nil || len(encoded) > maxStateBytes {
+			encoded, truncated = nil, true
+		}
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		l.summaries, l.summariesJSON, l.truncated = wire, encoded, truncated
+		l.refreshed, l.json = time.Now(), nil
+		return nil, nil
+	})
 	select {
-	case <-taking:
+	case <-done:
 	case <-time.After(summariesWait):
 	}
 }

@@ -2,7 +2,6 @@ package gossip
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"net"
@@ -14,6 +13,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/go-metrics"
 	"github.com/hashicorp/memberlist"
+	"golang.org/x/sync/singleflight"
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/bind"
@@ -22,10 +22,8 @@ import (
 // Manager is one node of a gossip cluster. Create it with New. Start may be retried after an error; Stop
 // is final. All other methods may be called at any time, from any goroutine.
 type Manager struct {
-	cfg     Config
-	log     hclog.Logger
-	metrics metrics.MetricSink
-	hello   hello
+	cfg Config
+	log hclog.Logger
 
 	creds    *credentials
 	table    *table
@@ -34,6 +32,8 @@ type Manager struct {
 	jobs     atomic.Pointer[jobSet]
 	ranHere  sync.Map // set of the oneShot values passed to MarkRebootRan
 	links    []*link
+
+	dials, exchanges *slots
 
 	interval  atomic.Int64 // time.Duration from one scheduled round to the next
 	turn      int          // selects the peer for the next full exchange; used by runRounds only
@@ -44,38 +44,25 @@ type Manager struct {
 	announceDue chan struct{} // wakes announce
 	retuned     chan struct{} // the interval has changed
 
-	// life guards the phases; run is what Start built.
-	life  sync.Mutex
-	phase phase
-	ln    net.Listener
-	run   *running
+	life    sync.Mutex // serialises Start and Stop
+	stopped bool
+	ln      net.Listener // nil before Start
+	cancel  context.CancelFunc
+	wg      sync.WaitGroup // the goroutines of Start
 
-	transport *transport
-	delegate  *delegate
-	members   atomic.Pointer[memberlist.Memberlist]
+	transport  *transport
+	broadcasts *memberlist.TransmitLimitedQueue
+	members    *memberlist.Memberlist
+
+	pushing  sync.Mutex         // held during a push
+	nextPush singleflight.Group // the push that has not begun yet
 
 	gate      sync.RWMutex // held for reading while a call needs the running parts
 	open      bool
 	requests  sync.WaitGroup
-	pushes    pushes
 	local     localState
 	expiryLog limiter
 	storeLog  limiter
-}
-
-type phase int
-
-const (
-	phaseNew phase = iota
-	phaseRunning
-	phaseStopped
-)
-
-// running is what one Start has started.
-type running struct {
-	cancel context.CancelFunc
-	lis    *listener
-	wg     sync.WaitGroup
 }
 
 // jobSet is the part of the configuration that a reload replaces.
@@ -124,9 +111,12 @@ func New(cfg Config) (*Manager, error) {
 	if cfg.listen == nil {
 		cfg.listen = listenTCP
 	}
+	if cfg.dial == nil {
+		cfg.dial = new(net.Dialer).DialContext
+	}
 	m := &Manager{
-		cfg: cfg, log: cfg.Logger.Named("gossip"), metrics: cfg.Metrics,
-		hello:   hello{ProtocolMin: protocolMin, ProtocolMax: protocolMax, Instance: cfg.InstanceID},
+		cfg: cfg, log: cfg.Logger.Named("gossip"),
+		dials: newSlots(maxDials), exchanges: newSlots(maxExchanges),
 		creds:   &credentials{caFile: cfg.CAFile, certFile: cfg.CertFile, keyFile: cfg.KeyFile},
 		updates: make(chan struct{}, 1), dirty: make(chan struct{}, 1), announceDue: make(chan struct{}, 1),
 		retuned: make(chan struct{}, 1),
@@ -143,16 +133,8 @@ func New(cfg Config) (*Manager, error) {
 	m.voter.setJobSet(cfg.JobSetID)
 	m.table = newTable(&m.cfg, m.voter.advertised, m.changed)
 	m.registry = &registry{table: m.table, onCount: m.countSessions}
-	env := &linkEnv{
-		table: m.table, registry: m.registry, creds: m.creds, hello: m.hello, timeout: cfg.ConnectTimeout,
-		peers: len(cfg.Peers), dials: newSlots(maxDials), exchanges: newSlots(maxExchanges),
-		dial: (&net.Dialer{}).DialContext, handler: m, log: m.log, join: m.join, mergeReboots: m.mergeReboots, ready: cfg.Met, count: m.count, now: cfg.Now,
-	}
-	if cfg.dial != nil {
-		env.dial = cfg.dial
-	}
 	for i, host := range cfg.Peers {
-		m.links = append(m.links, newLink(env, i, host))
+		m.links = append(m.links, newLink(m, i, host))
 	}
 	return m, nil
 }
@@ -170,11 +152,11 @@ func (m *Manager) changed() {
 func (m *Manager) Start(ctx context.Context) error {
 	m.life.Lock()
 	defer m.life.Unlock()
-	switch m.phase {
-	case phaseRunning:
-		return nil
-	case phaseStopped:
+	switch {
+	case m.stopped:
 		return ErrStopped
+	case m.ln != nil:
+		return nil
 	}
 	if err := ctx.Err(); err != nil {
 		return err
@@ -190,8 +172,15 @@ func (m *Manager) Start(ctx context.Context) error {
 		return errors.Join(fmt.Errorf("start memberlist: %w", err), ln.Close())
 	}
 	m.ln = ln
-	m.launch()
-	m.phase = phaseRunning
+	m.setOpen(true)
+	ctx, m.cancel = context.WithCancel(context.WithoutCancel(ctx))
+	m.wg.Go(func() { newListener(m, ln).run(ctx) })
+	for _, l := range m.links {
+		m.wg.Go(func() { l.run(ctx) })
+	}
+	m.wg.Go(func() { m.runRounds(ctx) })
+	m.wg.Go(func() { m.announce(ctx) })
+	m.wg.Go(func() { m.watch(ctx) })
 	m.warnAboutSize()
 	m.log.Info("taking part in the cluster", "node", m.cfg.NodeName, "instance", m.cfg.InstanceID,
 		"listen", ln.Addr().String(), "peers", len(m.cfg.Peers))
@@ -199,11 +188,10 @@ func (m *Manager) Start(ctx context.Context) error {
 }
 
 // startMembers creates memberlist with this package's transport.
-func (m *Manager) startMembers() error {
-	m.transport = newTransport(m.cfg.InstanceID, m.registry, m.linkOf, m.count)
-	d := &delegate{self: m.cfg.InstanceID, table: m.table, want: func(row int) { signal(m.links[row].want) }, state: m.stateJSON}
-	d.queue = &memberlist.TransmitLimitedQueue{RetransmitMult: 2, NumNodes: func() int { return len(m.links) + 1 }}
-	m.delegate = d
+func (m *Manager) startMembers() (err error) {
+	m.transport = newTransport(m.cfg.InstanceID, m.registry, m.count)
+	m.broadcasts = &memberlist.TransmitLimitedQueue{RetransmitMult: 2, NumNodes: func() int { return len(m.links) + 1 }}
+	d := delegate{m}
 
 	c := memberlist.DefaultLANConfig()
 	c.Name = m.cfg.InstanceID
@@ -221,45 +209,15 @@ func (m *Manager) startMembers() error {
 	c.EnableCompression = false
 	c.RequireNodeNames = true
 	c.Delegate, c.Events, c.Alive = d, d, d
-	c.LogOutput, c.Logger = nil, memberLogger(m.log)
-	ml, err := memberlist.Create(c)
-	if err != nil {
-		return err
-	}
-	m.members.Store(ml)
-	return nil
-}
-
-// launch starts the goroutines of a running manager.
-func (m *Manager) launch() {
-	ctx, cancel := context.WithCancel(context.Background())
-	r := &running{cancel: cancel}
-	r.lis = newListener(listenerConfig{
-		ln: m.ln, creds: m.creds, peers: len(m.links), check: func(cs tls.ConnectionState) error { return m.checkNames(cs.PeerCertificates[0]) },
-		session: m.serveInbound,
-		http:    peerServer(m.stateJSON, m.log), log: m.log,
-	})
-	m.run = r
-	m.gate.Lock()
-	m.open = true
-	m.gate.Unlock()
-	r.wg.Go(func() { r.lis.run(ctx) })
-	for _, l := range m.links {
-		r.wg.Go(func() { l.run(ctx) })
-	}
-	r.wg.Go(func() { m.runRounds(ctx) })
-	r.wg.Go(func() { m.announce(ctx) })
-	r.wg.Go(func() { m.watch(ctx) })
+	c.LogOutput, c.Logger = nil, traceLogger(m.log.Named("memberlist"))
+	m.members, err = memberlist.Create(c)
+	return err
 }
 
 // Resign announces that this node is stopping, so that leadership moves immediately. It returns when all
 // reachable peers have been notified or ctx ends. The node continues to answer and vote.
 func (m *Manager) Resign(ctx context.Context) error {
 	m.table.update(func(_ *election.Self, s *election.State) { s.Stopping = true })
-	if !m.enter() {
-		return nil
-	}
-	defer m.leave()
 	return m.push(ctx)
 }
 
@@ -274,9 +232,9 @@ func (m *Manager) Stop(ctx context.Context) error {
 	}
 	m.life.Lock()
 	defer m.life.Unlock()
-	if m.phase == phaseRunning {
-		if ml := m.members.Load(); ctx.Err() == nil {
-			if err := ml.Leave(leaveTimeout); err != nil {
+	if m.ln != nil && !m.stopped {
+		if ctx.Err() == nil {
+			if err := m.members.Leave(leaveTimeout); err != nil {
 				m.log.Debug("the leave was not heard", "error", err)
 			}
 			m.transport.probes.refuse()
@@ -285,7 +243,7 @@ func (m *Manager) Stop(ctx context.Context) error {
 		m.halt()
 		m.log.Info("left the cluster", "node", m.cfg.NodeName)
 	}
-	m.phase = phaseStopped
+	m.stopped = true
 	return resignErr
 }
 
@@ -295,22 +253,24 @@ const leaveTimeout = 500 * time.Millisecond
 // halt stops everything without telling the peers. m.life is held.
 func (m *Manager) halt() {
 	m.table.close()
-	m.delegate.off.Store(true)
-	m.gate.Lock()
-	m.open = false
-	m.gate.Unlock()
+	m.setOpen(false)
 	m.transport.probes.refuse()
-	m.run.cancel()
-	if err := m.members.Load().Shutdown(); err != nil {
+	m.cancel()
+	if err := m.members.Shutdown(); err != nil {
 		m.log.Debug("memberlist did not shut down cleanly", "error", err)
 	}
-	m.run.lis.close()
 	for _, s := range m.registry.list(func(*session) bool { return true }) {
 		s.close(errStopped)
 	}
-	m.run.wg.Wait()
+	m.wg.Wait()
 	m.requests.Wait()
 	m.transport.probes.wait(m.transport.probes.life)
+}
+
+func (m *Manager) setOpen(open bool) {
+	m.gate.Lock()
+	defer m.gate.Unlock()
+	m.open = open
 }
 
 // enter reports whether the running parts may be used; leave must follow if so.
@@ -364,10 +324,6 @@ func (m *Manager) MarkRebootRan(ctx context.Context, job string) error {
 	if m.voter.learnRan(id, []string{job}, nil) {
 		m.table.refresh()
 	}
-	if !m.enter() {
-		return nil
-	}
-	defer m.leave()
 	return m.push(ctx)
 }
 
@@ -380,6 +336,25 @@ func (m *Manager) SetJobSet(id string, leaderJobs []string) {
 	for _, l := range m.links {
 		signal(l.want)
 	}
+}
+
+// Retune changes the interval and the number of rounds after which another job set is
+// drift, while the manager runs: no session is renewed, and no status or streak is
+// forgotten. The next round comes an interval after the newest one.
+func (m *Manager) Retune(interval time.Duration, driftAfter int) error {
+	if interval <= 0 || driftAfter < 1 {
+		return fmt.Errorf("interval %v, drift after %d rounds: both must be positive", interval, driftAfter)
+	}
+	if m.interval.Swap(int64(interval)) != int64(interval) {
+		signal(m.retuned)
+	}
+	m.table.update(func(self *election.Self, _ *election.State) { self.DriftAfter = driftAfter })
+	return nil
+}
+
+// SetTags replaces the tags of this node while the manager runs, and lets every peer know.
+func (m *Manager) SetTags(tags []string) {
+	m.table.update(func(_ *election.Self, s *election.State) { s.Tags = tags })
 }
 
 // ReloadCertificates checks the certificate files now and renews the sessions if they changed. If the
@@ -403,22 +378,11 @@ func (m *Manager) ReloadCertificates() error {
 
 // CertificateExpiry returns the expiry of this node's current certificate and the earliest expiry of its
 // trusted CAs. Both are zero before Start.
-func (m *Manager) CertificateExpiry() (own, authority time.Time) { return m.creds.expiry() }
-
-// linkOf returns the link of a label, nil if there is none.
-func (m *Manager) linkOf(label string) *link {
-	i := slices.IndexFunc(m.links, func(l *link) bool { return l.label() == label })
-	if i < 0 {
-		return nil
+func (m *Manager) CertificateExpiry() (own, authority time.Time) {
+	if c := m.creds.get(); c != nil && c.cert.Leaf != nil {
+		return c.cert.Leaf.NotAfter, c.poolExpiry
 	}
-	return m.links[i]
-}
-
-// join lets memberlist run one push/pull with the peer of a label. The address behind
-// the slash is there because memberlist wants one; only the label counts.
-func (m *Manager) join(label string) error {
-	_, err := m.members.Load().Join([]string{label + "/" + net.JoinHostPort(net.IPv4zero.String(), "1")})
-	return err
+	return time.Time{}, time.Time{}
 }
 
 // mergeReboots records the one-shots that a peer with the same job set reports as run.

@@ -7,17 +7,17 @@ import (
 )
 
 func (m *Manager) count(name ...string) {
-	m.metrics.IncrCounter(metricKey(name...), 1)
+	m.cfg.Metrics.IncrCounter(metricKey(name...), 1)
 }
 
 // sample records the time since began, in milliseconds.
 func (m *Manager) sample(began time.Time, name ...string) {
-	m.metrics.AddSample(metricKey(name...), float32(time.Since(began).Seconds()*1000))
+	m.cfg.Metrics.AddSample(metricKey(name...), float32(time.Since(began).Seconds()*1000))
 }
 
 func (m *Manager) countSessions(outgoing, inbound int) {
 	for direction, n := range map[string]int{"outgoing": outgoing, "inbound": inbound} {
-		m.metrics.SetGaugeWithLabels(metricKey("sessions"), float32(n), []metrics.Label{{Name: "direction", Value: direction}})
+		m.cfg.Metrics.SetGaugeWithLabels(metricKey("sessions"), float32(n), []metrics.Label{{Name: "direction", Value: direction}})
 	}
 }
 

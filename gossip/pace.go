@@ -18,9 +18,8 @@ type pace struct {
 	gap, every time.Duration
 	burst      int
 
-	spent  int // of the burst
-	filled time.Time
-	last   time.Time // the newest exchange of any kind
+	full time.Time // when the bucket is full again
+	last time.Time // the newest exchange of any kind
 }
 
 // paceFactor returns the factor by which intervals grow with the number of peers; at least 1.
@@ -51,35 +50,15 @@ func newPace(peers int) pace {
 
 // wait returns how long the next extra exchange has to wait.
 func (p *pace) wait(now time.Time) time.Duration {
-	p.refill(now)
-	var d time.Duration
-	if !p.last.IsZero() {
-		d = max(p.gap-now.Sub(p.last), 0)
-	}
-	if p.spent >= p.burst {
-		d = max(d, p.every-now.Sub(p.filled))
-	}
-	return d
+	token := p.full.Add(-time.Duration(p.burst-1) * p.every)
+	return max(token.Sub(now), p.last.Add(p.gap).Sub(now), 0)
 }
 
 // ran records an exchange. An extra one consumes a token.
 func (p *pace) ran(now time.Time, extra bool) {
 	p.last = now
 	if extra {
-		p.refill(now)
-		p.spent = min(p.spent+1, p.burst)
+		debt := max(p.full.Sub(now), 0) + p.every
+		p.full = now.Add(min(debt, time.Duration(p.burst)*p.every))
 	}
-}
-
-// refill adds the tokens accrued since the last refill.
-func (p *pace) refill(now time.Time) {
-	n := int(now.Sub(p.filled) / p.every)
-	if n <= 0 {
-		return
-	}
-	if p.spent = max(p.spent-n, 0); p.spent == 0 {
-		p.filled = now
-		return
-	}
-	p.filled = p.filled.Add(time.Duration(n) * p.every)
 }

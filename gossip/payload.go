@@ -1,10 +1,11 @@
 package gossip
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"strconv"
+	"math"
 	"strings"
 	"unique"
 
@@ -50,7 +51,7 @@ type wireMember struct {
 // wireReport returns the part of the state that elections use.
 func wireReport(r election.Report) wireState {
 	w := wireState{
-		NodeName: r.NodeName, InstanceID: r.InstanceID, JobSetID: r.JobSetID, SchemeVersion: schemeOf(r.JobSetID),
+		NodeName: r.NodeName, InstanceID: r.InstanceID, JobSetID: r.JobSetID, SchemeVersion: election.Scheme(r.JobSetID),
 		ClusterSize: r.Size, Distribution: string(r.Policy), ElectLeader: r.ElectLeader != nil && *r.ElectLeader,
 		MutualAgreeing: orEmpty(r.MutualAgreeing), QuorateVouched: orEmpty(r.QuorateVouched),
 		RanRebootJobs: orEmpty(r.RanRebootJobs[:min(len(r.RanRebootJobs), maxRanJobs)]),
@@ -60,15 +61,19 @@ func wireReport(r election.Report) wireState {
 	for i, m := range r.Members {
 		w.Members[i] = wireMember{NodeName: m.NodeName, InstanceID: m.InstanceID, Agreed: m.Agreed, Stopping: m.Stopping, Tags: strings.Join(m.Tags, " ")}
 	}
-	for _, job := range w.RanRebootJobs {
-		if holder := r.RebootHolders[job]; holder != "" {
-			if w.RebootHolders == nil {
-				w.RebootHolders = make(map[string]string, len(w.RanRebootJobs))
-			}
-			w.RebootHolders[job] = holder
+	w.RebootHolders = holdersOf(w.RanRebootJobs, r.RebootHolders)
+	return w
+}
+
+// holdersOf returns the valid holders of the given one-shots.
+func holdersOf(jobs []string, all map[string]string) map[string]string {
+	holders := make(map[string]string)
+	for _, job := range jobs {
+		if validInstance(all[job]) {
+			holders[job] = all[job]
 		}
 	}
-	return w
+	return holders
 }
 
 // orEmpty avoids JSON null, which means "not reported".
@@ -83,14 +88,11 @@ func orEmpty(s []string) []string {
 // so) if they do not fit.
 func (w wireState) encode() ([]byte, error) {
 	data, err := json.Marshal(w)
+	if len(data) > maxStateBytes {
+		w.Summaries, w.SummariesTruncated = nil, true
+		data, err = json.Marshal(w)
+	}
 	if err != nil {
-		return nil, fmt.Errorf("encode the state: %w", err)
-	}
-	if len(data) <= maxStateBytes {
-		return data, nil
-	}
-	w.Summaries, w.SummariesTruncated = nil, true
-	if data, err = json.Marshal(w); err != nil {
 		return nil, fmt.Errorf("encode the state: %w", err)
 	}
 	if len(data) > maxStateBytes {
@@ -108,82 +110,84 @@ type state struct {
 	partial   bool // the summaries are older than the rest
 }
 
-var errNoName = errors.New("the peer's state has no readable node name")
-
 // decodeState reads a peer's state. It must be a JSON object with a node name; other invalid fields count
 // as not reported.
 func decodeState(data []byte) (state, error) {
 	if len(data) > maxStateBytes {
 		return state{}, fmt.Errorf("the peer's state has %d bytes: at most %d are allowed", len(data), maxStateBytes)
 	}
-	return decodeFields(object(data))
+	var w receivedState
+	return w.decode(data)
 }
 
-func decodeFields(fields map[string]json.RawMessage) (state, error) {
-	if fields == nil {
+// receivedState is a state or its changes, not yet validated. The raw fields override those whose zero
+// value would not mean "not reported".
+type receivedState struct {
+	wireChanges
+	ElectLeader json.RawMessage `json:"elect_leader"`
+	Summaries   json.RawMessage `json:"job_summaries"`
+}
+
+// decode fills w and returns the valid part of it.
+func (w *receivedState) decode(data []byte) (state, error) {
+	if !decodeObject(data, w) {
 		return state{}, errors.New("the peer's state cannot be read")
 	}
-	var s state
-	var ok bool
-	r := &s.report
-	if r.NodeName, ok = text(fields["node_name"], maxNameLen); !ok {
-		return state{}, errNoName
+	r := election.Report{
+		NodeName:       text(w.NodeName, maxNameLen),
+		InstanceID:     text(w.InstanceID, maxNameLen),
+		JobSetID:       text(w.JobSetID, maxNameLen),
+		ElectLeader:    optional[bool](w.ElectLeader),
+		Members:        validMembers(w.Members),
+		MutualAgreeing: validNames(w.MutualAgreeing, maxSetLen, maxNameLen),
+		QuorateVouched: validNames(w.QuorateVouched, maxSetLen, maxNameLen),
+		RanRebootJobs:  validNames(w.RanRebootJobs, maxRanJobs, maxJobLen),
+		Stopping:       w.Stopping,
 	}
-	r.InstanceID, _ = text(fields["instance_id"], maxNameLen)
-	r.JobSetID, _ = text(fields["job_set_id"], maxNameLen)
-	if n, ok := integer(fields["cluster_size"]); ok && n > 0 {
-		r.Size = n
+	if r.NodeName == "" {
+		return state{}, errors.New("the peer's state has no readable node name")
 	}
-	if d, ok := text(fields["distribution"], maxNameLen); ok {
-		switch d := election.Distribution(d); d {
-		case election.SingleLeader, election.Spread:
-			r.Policy = d
-		}
+	if w.ClusterSize > 0 && w.ClusterSize <= math.MaxInt32 {
+		r.Size = w.ClusterSize
 	}
-	if b, ok := boolean(fields["elect_leader"]); ok {
-		r.ElectLeader = &b
+	if d := election.Distribution(w.Distribution); d == election.SingleLeader || d == election.Spread {
+		r.Policy = d
 	}
-	r.Members = decodeMembers(fields["members"])
-	r.MutualAgreeing = decodeSet(fields["mutual_agreeing"], maxSetLen, maxNameLen)
-	r.QuorateVouched = decodeSet(fields["quorate_vouched"], maxSetLen, maxNameLen)
-	r.RanRebootJobs = decodeSet(fields["ran_reboot_jobs"], maxRanJobs, maxJobLen)
-	r.RebootHolders = decodeHolders(fields["reboot_holders"], r.RanRebootJobs)
-	r.Stopping, _ = boolean(fields["stopping"])
-	s.version, _ = strconv.ParseUint(string(fields["version"]), 10, 64)
-	s.summaries = decodeSummaries(fields["job_summaries"])
-	s.truncated, _ = boolean(fields["job_summaries_truncated"])
-	return s, nil
+	r.RebootHolders = holdersOf(r.RanRebootJobs, w.RebootHolders)
+	return state{report: r, version: w.Version, summaries: decodeSummaries(w.Summaries), truncated: w.SummariesTruncated}, nil
 }
 
-// decodeMembers reads a members list; malformed entries are dropped one by one.
-func decodeMembers(raw json.RawMessage) []election.Member {
-	entries := array(raw)
-	if entries == nil || len(entries) > maxSetLen {
+// decodeObject decodes a JSON object into v, skipping values of the wrong type. It returns false if data
+// is not an object.
+func decodeObject(data []byte, v any) bool {
+	if !bytes.HasPrefix(bytes.TrimSpace(data), []byte("{")) {
+		return false
+	}
+	err := json.Unmarshal(data, v)
+	return err == nil || errors.As(err, new(*json.UnmarshalTypeError))
+}
+
+// optional decodes a value; nil if it is absent, null or not a T.
+func optional[T any](raw json.RawMessage) (v *T) {
+	if json.Unmarshal(raw, &v) != nil {
 		return nil
 	}
-	out := make([]election.Member, 0, len(entries))
-	for _, entry := range entries {
-		var e struct {
-			Name                   json.RawMessage `json:"node_name"`
-			Instance               json.RawMessage `json:"instance_id"`
-			Agreed, Stopping, Tags json.RawMessage
-		}
-		if json.Unmarshal(entry, &e) != nil {
+	return v
+}
+
+// validMembers drops the malformed entries of a members list; nil means not reported.
+func validMembers(list []wireMember) []election.Member {
+	if list == nil || len(list) > maxSetLen {
+		return nil
+	}
+	out := make([]election.Member, 0, len(list))
+	for _, w := range list {
+		if !election.Printable(w.NodeName, maxNameLen) || !election.Printable(w.InstanceID, maxNameLen) {
 			continue
 		}
-		name, ok := text(e.Name, maxNameLen)
-		if !ok {
-			continue
-		}
-		m := election.Member{NodeName: intern(name)}
-		if m.InstanceID, ok = text(e.Instance, maxNameLen); !ok {
-			continue
-		}
-		m.InstanceID = intern(m.InstanceID)
-		m.Agreed, _ = boolean(e.Agreed)
-		m.Stopping, _ = boolean(e.Stopping)
-		if tags, ok := text(e.Tags, maxNameLen); ok {
-			m.Tags = strings.Fields(tags)
+		m := election.Member{NodeName: intern(w.NodeName), InstanceID: intern(w.InstanceID), Agreed: w.Agreed, Stopping: w.Stopping}
+		if election.Printable(w.Tags, maxNameLen) {
+			m.Tags = strings.Fields(w.Tags)
 		}
 		out = append(out, m)
 	}
@@ -194,36 +198,18 @@ func decodeMembers(raw json.RawMessage) []election.Member {
 // with N² copies it would spend most of its time on cache misses.
 func intern(s string) string { return unique.Make(s).Value() }
 
-// decodeHolders reads the holders of the given one-shots.
-func decodeHolders(raw json.RawMessage, jobs []string) map[string]string {
-	fields := object(raw)
-	if len(fields) == 0 {
+// validNames returns up to maxLen printable names without duplicates; nil means not reported.
+func validNames(list []string, maxLen, maxText int) []string {
+	if list == nil || len(list) > maxSetLen {
 		return nil
 	}
-	out := make(map[string]string, len(jobs))
-	for _, job := range jobs {
-		if holder, ok := text(fields[job], maxNameLen); ok && validInstance(holder) {
-			out[job] = holder
+	out := make([]string, 0, min(len(list), maxLen))
+	seen := make(map[string]bool, len(list))
+	for _, name := range list {
+		if election.Printable(name, maxText) && !seen[name] && len(out) < maxLen {
+			seen[name] = true
+			out = append(out, intern(name))
 		}
-	}
-	return out
-}
-
-// decodeSet reads a list of names without duplicates; nil means not reported.
-func decodeSet(raw json.RawMessage, maxLen, maxText int) []string {
-	entries := array(raw)
-	if entries == nil || len(entries) > maxSetLen {
-		return nil
-	}
-	out := make([]string, 0, min(len(entries), maxLen))
-	seen := make(map[string]bool, len(entries))
-	for _, e := range entries {
-		name, ok := text(e, maxText)
-		if !ok || seen[name] || len(out) == maxLen {
-			continue
-		}
-		seen[name] = true
-		out = append(out, intern(name))
 	}
 	return out
 }

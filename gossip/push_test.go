@@ -43,7 +43,7 @@ func TestManyPushes(t *testing.T) {
 	a := c.nodes["a"]
 	failed := map[string]int{}
 	for host, sink := range sinks {
-		failed[host] = sink.count("exchange.failed")
+		failed[host] = sink.count("failed")
 	}
 
 	var wg sync.WaitGroup
@@ -61,7 +61,7 @@ func TestManyPushes(t *testing.T) {
 		}
 	}
 	for host, sink := range sinks {
-		if n := sink.count("exchange.failed") - failed[host]; n > 0 {
+		if n := sink.count("failed") - failed[host]; n > 0 {
 			t.Errorf("%s: %d exchanges failed", host, n)
 		}
 	}

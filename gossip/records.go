@@ -30,8 +30,6 @@ var (
 	ErrUnreachable = errors.New("no connection to the peer")
 )
 
-const unknownType = "unknown type of request" // sent by all versions; see Manager.Ask
-
 // Member is a process of the cluster.
 type Member struct {
 	InstanceID string
@@ -45,8 +43,8 @@ func (m *Manager) Reachable() []Member {
 	seen := map[string]bool{v.InstanceID(): true}
 	var members []Member
 	for _, l := range m.links {
-		instance, ok := m.table.boundInstance(l.row)
-		if !ok || seen[instance] || m.registry.route(instance) == nil {
+		instance := m.table.boundInstance(l.row)
+		if seen[instance] || m.registry.route(instance) == nil {
 			continue
 		}
 		seen[instance] = true
@@ -68,8 +66,6 @@ func (m *Manager) Ask(ctx context.Context, instance string, body json.RawMessage
 	defer m.leave()
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	pause := time.NewTicker(bindPause)
-	defer pause.Stop()
 	for began := time.Now(); ; {
 		s := m.registry.route(instance)
 		if s == nil {
@@ -79,9 +75,7 @@ func (m *Manager) Ask(ctx context.Context, instance string, body json.RawMessage
 		if !errors.Is(err, ErrUnreachable) || time.Since(began) > bindTimeout {
 			return answer, err
 		}
-		select {
-		case <-pause.C:
-		case <-ctx.Done():
+		if !sleep(ctx, bindPause) {
 			return nil, ctx.Err()
 		}
 	}
@@ -96,10 +90,7 @@ func (s *session) askRecords(ctx context.Context, body json.RawMessage) (json.Ra
 		return nil, ctx.Err()
 	}
 	r, err := ask(ctx, s, &request{Type: typeRecords, Records: body})
-	var refused *refusedRequest
 	switch {
-	case errors.As(err, &refused) && refused.text == unknownType:
-		return nil, ErrUnsupported
 	case err != nil:
 		return nil, err
 	case r.Answer != nil && r.Answer.Refusal == string(election.RefusedUnbound):

@@ -67,7 +67,7 @@ func (l *link) askNews(s *session) bool {
 	if r == nil || r.News == nil || len(r.News.Summaries) > maxStateBytes || !r.News.Unchanged && !l.known.state.apply(r.Changes) {
 		return false
 	}
-	l.count("exchange", "spared")
+	l.m.count("exchange", "spared")
 	st := &l.known.state
 	st.summaries, st.truncated, st.partial = decodeSummaries(r.News.Summaries), r.News.SummariesTruncated, false
 	return true
@@ -84,25 +84,24 @@ func (l *link) askAbout(s *session, kind string, unsupported *bool) *response {
 	if *unsupported || l.known.state.version == 0 {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), min(l.timeout, requestTimeout))
+	ctx, cancel := context.WithTimeout(context.Background(), min(l.m.cfg.ConnectTimeout, requestTimeout))
 	defer cancel()
 	r, err := ask(ctx, s, &request{Type: kind, Version: l.known.state.version})
-	var refused *refusedRequest
-	*unsupported = errors.As(err, &refused) && refused.text == unknownType
+	*unsupported = errors.Is(err, ErrUnsupported)
 	return r
 }
 
 // apply changes s by what a peer sent as wireChanges. It returns false, and changes nothing,
 // if that cannot be used.
 func (s *state) apply(raw json.RawMessage) bool {
-	fields := object(raw)
-	next, err := decodeFields(fields)
+	var w receivedState
+	next, err := w.decode(raw)
 	if err != nil {
 		return false
 	}
-	gone := func(key string) []string { return decodeSet(fields[key], maxSetLen, maxNameLen) }
+	gone := func(list []string) []string { return validNames(list, maxSetLen, maxNameLen) }
 	r, old := &next.report, &s.report
-	goneMembers := gone("gone_members")
+	goneMembers := gone(w.GoneMembers)
 	members := make([]election.Member, 0, len(old.Members)+len(r.Members)) // nil would mean not reported
 	for _, m := range old.Members {
 		if !slices.Contains(goneMembers, m.InstanceID) {
@@ -110,8 +109,8 @@ func (s *state) apply(raw json.RawMessage) bool {
 		}
 	}
 	r.Members = append(members, r.Members...)
-	r.MutualAgreeing = mergeNames(old.MutualAgreeing, gone("gone_agreeing"), r.MutualAgreeing)
-	r.QuorateVouched = mergeNames(old.QuorateVouched, gone("gone_vouched"), r.QuorateVouched)
+	r.MutualAgreeing = mergeNames(old.MutualAgreeing, gone(w.GoneAgreeing), r.MutualAgreeing)
+	r.QuorateVouched = mergeNames(old.QuorateVouched, gone(w.GoneVouched), r.QuorateVouched)
 	if max(len(r.Members), len(r.MutualAgreeing), len(r.QuorateVouched)) > maxSetLen {
 		return false
 	}

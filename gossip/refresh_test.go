@@ -90,7 +90,7 @@ func TestNews(t *testing.T) {
 	c.settled(3, "a", "a", "b", "c")
 	wait(t, "rounds with nothing new", func() bool { return sink.count("spared") > 5 })
 	wait(t, "b has told of everybody", func() bool { p := a.row("b"); return len(p.MutualAgreeing) == 2 && len(p.QuorateVouched) == 2 })
-	version := c.nodes["b"].table.versionNow()
+	version := c.nodes["b"].table.reportNow().Version
 	seen, spared := a.row("b").LastSeen, sink.count("spared")
 	running.Store(true)
 	wait(t, "what runs on b, by news", func() bool { return a.Fleet()[1].Jobs["on-b"].Running })
@@ -98,7 +98,7 @@ func TestNews(t *testing.T) {
 	if p := a.row("b"); !p.LastSeen.After(seen) || p.Status != election.StatusAgreed || len(p.MutualAgreeing) != 2 {
 		t.Errorf("%+v", p)
 	}
-	if now := c.nodes["b"].table.versionNow(); now != version {
+	if now := c.nodes["b"].table.reportNow().Version; now != version {
 		t.Errorf("the summaries made version %d of version %d", now, version)
 	}
 

@@ -3,7 +3,6 @@ package gossip
 import (
 	"slices"
 	"sync"
-	"sync/atomic"
 )
 
 // The bounds on inbound sessions.
@@ -19,16 +18,7 @@ type registry struct {
 	onCount func(outgoing, inbound int)
 
 	mu       sync.Mutex
-	sessions []*entry // oldest first
-}
-
-// entry is a registered session.
-type entry struct {
-	*session
-	// authentic: the other end is the instance that a configured host is bound to. True
-	// for sessions that this node dialled; an inbound one must show a certificate that
-	// names that host, or any member could speak for any other.
-	authentic atomic.Bool
+	sessions []*session // oldest first
 }
 
 // add registers a session. If that exceeds a limit on inbound sessions, it returns the oldest one under
@@ -36,111 +26,59 @@ type entry struct {
 func (r *registry) add(s *session) (evicted *session) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	e := &entry{session: s}
-	e.authentic.Store(r.authenticate(s))
-	r.sessions = append(r.sessions, e)
+	r.sessions = append(r.sessions, s)
 	r.count()
 	if s.outgoing {
 		return nil
 	}
-	bound := r.bound(s.instance)
-	limit, alike := maxInboundOther, func(o *entry) bool {
-		return !o.outgoing && !r.bound(o.instance)
+	limit, alike := maxInboundOther, func(o *session) bool { return !r.table.bound(o.instance) }
+	if r.table.bound(s.instance) {
+		// Sessions of others that send this instance's ID must not replace its own.
+		limit, alike = maxInboundEach, func(o *session) bool { return o.instance == s.instance && r.authentic(o) == r.authentic(s) }
 	}
-	if bound {
-		limit, alike = maxInboundEach, func(o *entry) bool {
-			// Sessions of others that send this instance's ID must not replace its own.
-			return !o.outgoing && o.instance == s.instance && o.authentic.Load() == e.authentic.Load()
-		}
-	}
-	n := 0
-	for _, o := range r.sessions {
-		if alike(o) {
-			n++
-			if evicted == nil {
-				evicted = o.session
-			}
-		}
-	}
-	if n <= limit {
+	group := slices.DeleteFunc(slices.Clone(r.sessions), func(o *session) bool { return o.outgoing || !alike(o) })
+	if len(group) <= limit {
 		return nil
 	}
-	return evicted
+	return group[0]
 }
 
-// bound reports whether a configured host is bound to the instance.
-func (r *registry) bound(instance string) bool { return len(r.table.boundTo(instance)) > 0 }
-
-// authenticate reports whether the session is with the instance it names.
-func (r *registry) authenticate(s *session) bool {
-	if s.outgoing {
-		return true
-	}
-	return slices.ContainsFunc(r.table.certHosts(s.instance), s.certified)
-}
-
-// reauthenticate checks all sessions again after a binding has changed.
-func (r *registry) reauthenticate() {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	for _, e := range r.sessions {
-		e.authentic.Store(r.authenticate(e.session))
-	}
+// authentic reports whether the other end is the instance that a configured host is bound to. An inbound
+// session must show a certificate for that host, or any member could impersonate any other.
+func (r *registry) authentic(s *session) bool {
+	return slices.ContainsFunc(r.table.boundTo(s.instance), func(i int) bool {
+		return s.outgoing || s.certified(r.table.rows[i].certHost)
+	})
 }
 
 func (r *registry) remove(s *session) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.sessions = slices.DeleteFunc(r.sessions, func(e *entry) bool { return e.session == s })
+	r.sessions = slices.DeleteFunc(r.sessions, func(o *session) bool { return o == s })
 	r.count()
 }
 
 // count calls onCount. r.mu is held.
 func (r *registry) count() {
 	outgoing := 0
-	for _, e := range r.sessions {
-		if e.outgoing {
+	for _, s := range r.sessions {
+		if s.outgoing {
 			outgoing++
 		}
 	}
 	r.onCount(outgoing, len(r.sessions)-outgoing)
 }
 
-// route returns an open session to exactly this instance, as long as a configured host
-// is bound to it: one that this node dialled, else an inbound one. nil if there is
+// route returns the newest authentic session to an instance, preferably an outgoing one; nil if there is
 // none.
 func (r *registry) route(instance string) *session {
-	if !r.bound(instance) {
-		return nil
-	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	var inbound *session
-	for _, e := range slices.Backward(r.sessions) {
-		if e.instance != instance || e.over() || !e.authentic.Load() {
-			continue
-		}
-		if e.outgoing {
-			return e.session
-		}
-		if inbound == nil {
-			inbound = e.session
+	var best *session
+	for _, s := range r.list(func(s *session) bool { return s.instance == instance && r.authentic(s) }) {
+		if best == nil || s.outgoing || !best.outgoing {
+			best = s
 		}
 	}
-	return inbound
-}
-
-// isAuthentic reports whether the other end of a registered session is the instance
-// that a configured host is bound to.
-func (r *registry) isAuthentic(s *session) bool {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	for _, e := range r.sessions {
-		if e.session == s {
-			return r.bound(s.instance) && e.authentic.Load()
-		}
-	}
-	return false
+	return best
 }
 
 // list returns the open sessions that match.
@@ -148,9 +86,9 @@ func (r *registry) list(match func(*session) bool) []*session {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	var out []*session
-	for _, e := range r.sessions {
-		if !e.over() && match(e.session) {
-			out = append(out, e.session)
+	for _, s := range r.sessions {
+		if !s.over() && match(s) {
+			out = append(out, s)
 		}
 	}
 	return out

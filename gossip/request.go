@@ -2,9 +2,11 @@ package gossip
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/binary"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"time"
@@ -42,6 +44,9 @@ const (
 	typeRecords = "records" // see Manager.Ask
 )
 
+// unknownType is the response.Error that all versions send for other types.
+const unknownType = "unknown type of request"
+
 // writeMessage sends v as a 32-bit big-endian length and its JSON.
 func writeMessage(w io.Writer, v any) error {
 	var frame bytes.Buffer
@@ -61,19 +66,7 @@ func writeMessage(w io.Writer, v any) error {
 }
 
 // readMessage reads the body of a message.
-func readMessage(r io.Reader) ([]byte, error) {
-	var size [4]byte
-	if _, err := io.ReadFull(r, size[:]); err != nil {
-		return nil, err
-	}
-	n := binary.BigEndian.Uint32(size[:])
-	if n == 0 || n > maxRequest {
-		return nil, fmt.Errorf("a message of %d bytes: at most %d are allowed", n, maxRequest)
-	}
-	body := make([]byte, n)
-	_, err := io.ReadFull(r, body)
-	return body, err
-}
+func readMessage(r io.Reader) ([]byte, error) { return readFrame[uint32](r, "a message", maxRequest) }
 
 // ask sends one request over a session and waits for the answer.
 func ask(ctx context.Context, s *session, q *request) (*response, error) {
@@ -86,31 +79,21 @@ func ask(ctx context.Context, s *session, q *request) (*response, error) {
 	stop := context.AfterFunc(ctx, func() { _ = stream.SetDeadline(time.Unix(1, 0)) })
 	defer stop()
 	if err := writeMessage(stream, q); err != nil {
-		return nil, contextErrOr(ctx, s.explain(err))
+		return nil, cmp.Or(ctx.Err(), s.explain(err))
 	}
 	body, err := readMessage(stream)
 	if err != nil {
-		return nil, contextErrOr(ctx, s.explain(err))
+		return nil, cmp.Or(ctx.Err(), s.explain(err))
 	}
 	var r response
 	if err := json.Unmarshal(body, &r); err != nil {
 		return nil, fmt.Errorf("the answer cannot be read: %w", err)
 	}
-	if r.Error != "" {
-		return nil, &refusedRequest{sanitize(r.Error)}
+	switch r.Error {
+	case "":
+		return &r, nil
+	case unknownType:
+		return nil, ErrUnsupported
 	}
-	return &r, nil
-}
-
-// refusedRequest is the error that a peer answered with.
-type refusedRequest struct{ text string }
-
-func (e *refusedRequest) Error() string { return e.text }
-
-// contextErrOr returns the error of ctx if it has ended, else err.
-func contextErrOr(ctx context.Context, err error) error {
-	if ctx.Err() != nil {
-		return ctx.Err()
-	}
-	return err
+	return nil, errors.New(sanitize(r.Error))
 }

@@ -44,7 +44,7 @@ func dialWith(t testing.TB, c *testCluster, to *testNode, host string, says any)
 		return r
 	}
 	config := yamux.DefaultConfig()
-	config.LogOutput, config.Logger = nil, muxLogger{hclog.NewNullLogger()}
+	config.LogOutput, config.Logger = nil, traceLogger(hclog.NewNullLogger())
 	config.EnableKeepAlive = false
 	mux, err := yamux.Client(conn, config)
 	if err != nil {
@@ -168,7 +168,7 @@ func (as *manners) serve(conn net.Conn, done <-chan struct{}) {
 		return
 	}
 	config := yamux.DefaultConfig()
-	config.LogOutput, config.Logger = nil, muxLogger{hclog.NewNullLogger()}
+	config.LogOutput, config.Logger = nil, traceLogger(hclog.NewNullLogger())
 	mux, err := yamux.Server(conn, config)
 	if err != nil {
 		return

@@ -20,7 +20,6 @@ const (
 func (m *Manager) runRounds(ctx context.Context) {
 	rounds := time.NewTimer(0)
 	defer rounds.Stop()
-	interval := time.Duration(m.interval.Load())
 	checks := time.NewTicker(checkEvery)
 	defer checks.Stop()
 	began := time.Now()
@@ -32,7 +31,6 @@ func (m *Manager) runRounds(ctx context.Context) {
 			m.check()
 			continue
 		case <-m.retuned:
-			interval = time.Duration(m.interval.Load())
 		case <-rounds.C:
 			began = time.Now()
 			checks.Reset(checkEvery)
@@ -41,7 +39,7 @@ func (m *Manager) runRounds(ctx context.Context) {
 				return
 			}
 		}
-		rounds.Reset(max(interval-time.Since(began), 0))
+		rounds.Reset(time.Duration(m.interval.Load()) - time.Since(began))
 	}
 }
 
@@ -54,7 +52,7 @@ func (m *Manager) check() {
 	if err := m.ReloadCertificates(); err != nil {
 		m.log.Warn("keeping the certificates in use", "error", err)
 	}
-	if ends, _ := m.creds.expiry(); time.Until(ends) < expiryWarning {
+	if ends, _ := m.CertificateExpiry(); time.Until(ends) < expiryWarning {
 		if _, ok := m.expiryLog.allow(time.Now(), expiryEvery); ok {
 			m.log.Warn("this node's certificate is about to end", "at", ends.UTC().Format(time.RFC3339))
 		}

@@ -197,7 +197,7 @@ func awaitQuiet(t testing.TB, c *testCluster, hosts []string) {
 	await(t, "nobody has anything to tell", func() bool {
 		var sum uint64
 		for _, h := range hosts {
-			sum += c.nodes[h].table.versionNow()
+			sum += c.nodes[h].table.reportNow().Version
 		}
 		if now := time.Now(); sum != last || since.IsZero() {
 			last, since = sum, now

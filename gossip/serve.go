@@ -4,24 +4,28 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
+	"encoding/json"
+	"slices"
 	"time"
 
 	"github.com/yacron2/yacron2/election"
 )
 
-// serveInbound runs the accepting end of one session.
+// serveInbound runs the accepting end of one session. It calls authenticated after the hello.
 func (m *Manager) serveInbound(ctx context.Context, conn *tls.Conn, authenticated func()) {
-	theirs, err := handshakeInbound(conn, m.hello)
+	_ = conn.SetDeadline(time.Now().Add(handshakeTimeout))
+	instance, err := exchangeHellos(conn, m.cfg.InstanceID, false)
 	if err != nil {
 		m.log.Debug("a peer's hello failed", "from", conn.RemoteAddr().String(), "error", sanitize(err.Error()))
 		return
 	}
+	_ = conn.SetDeadline(time.Time{})
 	authenticated()
-	if theirs.Instance == m.cfg.InstanceID {
+	if instance == m.cfg.InstanceID {
 		return // this node dialled itself; the dialling end detects that too
 	}
 	s, err := startSession(sessionConfig{
-		conn: conn, instance: theirs.Instance, host: -1, peers: len(m.links),
+		conn: conn, instance: instance, peers: len(m.links),
 		chain: conn.ConnectionState().PeerCertificates, handler: m, log: m.log,
 	})
 	if err != nil {
@@ -58,12 +62,10 @@ func (m *Manager) handleStream(s *session, kind byte, stream *muxStream) {
 		return
 	}
 	defer stream.Close()
-	wait := time.NewTimer(requestTimeout)
-	defer wait.Stop()
 	select {
 	case s.requests <- struct{}{}:
 		defer func() { <-s.requests }()
-	case <-wait.C:
+	case <-time.After(requestTimeout):
 		return
 	case <-s.ended:
 		return
@@ -78,16 +80,16 @@ func (m *Manager) handleStream(s *session, kind byte, stream *muxStream) {
 
 // answer handles one request. It refuses sessions that do not belong to a configured host.
 func (m *Manager) answer(s *session, stream *muxStream) *response {
-	if !m.registry.isAuthentic(s) {
+	if !m.registry.authentic(s) {
 		return &response{Answer: &wireAnswer{Refusal: string(election.RefusedUnbound)}}
 	}
 	body, err := readMessage(stream)
 	if err != nil {
 		return &response{Error: "the request did not arrive"}
 	}
-	q, err := decodeRequest(body)
-	if err != nil {
-		return &response{Error: err.Error()}
+	var q request
+	if json.Unmarshal(body, &q) != nil {
+		return &response{Error: "the request cannot be read"}
 	}
 	switch q.Type {
 	case typeClaim:
@@ -95,7 +97,7 @@ func (m *Manager) answer(s *session, stream *muxStream) *response {
 		if err != nil {
 			return &response{Error: err.Error()}
 		}
-		answers := m.vote(m.voterContext(true, m.View().ConflictsWith(s.instance)), r)
+		answers := m.vote(r, m.View().ConflictsWith(s.instance))
 		return &response{Answer: encodeAnswer(r.Firings, answers)}
 	case typeSync:
 		return m.answerSync(s, q.Version)
@@ -119,22 +121,19 @@ func (m *Manager) answerSync(s *session, version uint64) *response {
 		return &response{Error: errUnknownMember.Error()}
 	}
 	row := rows[0]
-	timer := time.NewTimer(syncTimeout)
-	defer timer.Stop()
-	asked := false
-	for {
+	timeout := time.After(syncTimeout)
+	for first := true; ; first = false {
 		ok, more := m.table.reached(row, s.instance, version)
 		if ok {
 			return &response{}
 		}
-		if !asked {
-			asked = true
+		if first {
 			signal(m.links[row].want)
 			signal(m.links[row].kick)
 		}
 		select {
 		case <-more:
-		case <-timer.C:
+		case <-timeout:
 			return &response{Error: "no exchange in time"}
 		case <-s.ended:
 			return &response{Error: "the session has ended"}
@@ -161,13 +160,8 @@ func (m *Manager) reverifyInbound() {
 // checkNames applies VerifyPeerNames to a client's certificate, which chains to the CA
 // already.
 func (m *Manager) checkNames(leaf *x509.Certificate) error {
-	if !m.cfg.VerifyPeerNames {
+	if !m.cfg.VerifyPeerNames || slices.ContainsFunc(m.links, func(l *link) bool { return leaf.VerifyHostname(l.server) == nil }) {
 		return nil
-	}
-	for _, l := range m.links {
-		if leaf.VerifyHostname(l.server) == nil {
-			return nil
-		}
 	}
 	return &trustError{"its certificate names none of the configured peers"}
 }

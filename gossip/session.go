@@ -3,7 +3,6 @@ package gossip
 import (
 	"bufio"
 	"crypto/x509"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
@@ -48,18 +47,25 @@ type sessionHandler interface {
 	handleStream(s *session, kind byte, stream *muxStream)
 }
 
+// sessionConfig holds the parameters of startSession.
+type sessionConfig struct {
+	conn     net.Conn // after the hello
+	instance string   // of the other end, from its hello
+	outgoing bool
+	host     string // the configured peer that was dialled; "" if inbound
+	peers    int    // of this node
+	chain    []*x509.Certificate
+	handler  sessionHandler
+	log      hclog.Logger
+}
+
 // session is one authenticated connection to one instance: TLS, then yamux.
 type session struct {
-	instance string // of the other end, by its hello
-	outgoing bool
-	host     int // index of the configured peer that was dialled; -1 if inbound
-	remote   string
-	chain    []*x509.Certificate
+	sessionConfig
+	remote string
 
 	mux     *yamux.Session
 	calls   calls
-	handler sessionHandler
-	log     hclog.Logger
 	packets chan []byte
 
 	ended  chan struct{} // closed when the session is over; reason is set before
@@ -80,17 +86,6 @@ func (s *session) certified(host string) bool {
 	return len(s.chain) > 0 && s.chain[0].VerifyHostname(host) == nil
 }
 
-type sessionConfig struct {
-	conn     net.Conn // after the hello
-	instance string
-	outgoing bool
-	host     int
-	peers    int // of this node
-	chain    []*x509.Certificate
-	handler  sessionHandler
-	log      hclog.Logger
-}
-
 // startSession begins the session on an authenticated connection, which it owns from
 // then on. The caller must call wait after the session ended.
 func startSession(c sessionConfig) (*session, error) {
@@ -101,48 +96,42 @@ func startSession(c sessionConfig) (*session, error) {
 	config.StreamOpenTimeout = 5 * time.Second
 	config.StreamCloseTimeout = 5 * time.Second
 	config.LogOutput = nil
-	config.Logger = muxLogger{c.log}
+	config.Logger = traceLogger(c.log)
 
 	s := &session{
-		instance: c.instance, outgoing: c.outgoing, host: c.host, chain: c.chain,
-		remote:  c.conn.RemoteAddr().String(),
-		handler: c.handler, log: c.log,
-		packets: make(chan []byte, packetQueue),
-		ended:   make(chan struct{}),
-		slots:   make(chan struct{}, maxStreams),
+		sessionConfig: c,
+		remote:        c.conn.RemoteAddr().String(),
+		calls:         calls{streams: make(map[*muxStream]struct{}), idle: make(chan struct{})},
+		packets:       make(chan []byte, packetQueue),
+		ended:         make(chan struct{}),
+		slots:         make(chan struct{}, maxStreams),
 
 		requests: make(chan struct{}, maxRequests),
 		asks:     make(chan struct{}, maxAsks),
 	}
-	guarded := newFrameGuard(c.conn, s.calls.release)
-	var err error
+	newMux, every := yamux.Server, keepAliveInbound
 	if c.outgoing {
-		s.mux, err = yamux.Client(guarded, config)
-	} else {
-		s.mux, err = yamux.Server(guarded, config)
+		newMux, every = yamux.Client, keepAlive
 	}
-	if err != nil {
+	var err error
+	if s.mux, err = newMux(newFrameGuard(c.conn, s.calls.release), config); err != nil {
 		return nil, errors.Join(err, c.conn.Close())
 	}
 	s.wg.Go(s.accept)
 	if c.outgoing {
 		s.wg.Go(s.openPackets)
-		s.wg.Go(func() { s.keepAlive(pingInterval(c.peers, keepAlive)) })
-	} else {
-		s.wg.Go(func() { s.keepAlive(pingInterval(c.peers, keepAliveInbound)) })
 	}
+	s.wg.Go(func() { s.keepAlive(pingInterval(c.peers, every)) })
 	return s, nil
 }
 
 // keepAlive pings the other end periodically.
 func (s *session) keepAlive(every time.Duration) {
-	timer := time.NewTimer(every)
-	defer timer.Stop()
 	for {
 		select {
 		case <-s.ended:
 			return
-		case <-timer.C:
+		case <-time.After(every):
 		}
 		if _, err := s.mux.Ping(); err != nil {
 			if !s.mux.IsClosed() {
@@ -150,7 +139,6 @@ func (s *session) keepAlive(every time.Duration) {
 			}
 			return
 		}
-		timer.Reset(every)
 	}
 }
 
@@ -205,7 +193,7 @@ func (s *session) accept() {
 			st.Close()
 			continue
 		}
-		stream := s.newStream(st, func() { <-s.slots })
+		stream := s.newStream(st, sync.OnceFunc(func() { <-s.slots }))
 		s.wg.Go(func() { s.serve(stream) })
 	}
 }
@@ -218,8 +206,7 @@ func endReason(err error) error {
 	case errors.Is(err, yamux.ErrKeepAliveTimeout), errors.Is(err, yamux.ErrConnectionWriteTimeout):
 		return errors.New("the session went silent: keep-alives were not answered")
 	}
-	var op *net.OpError
-	if errors.As(err, &op) && op.Err != nil && op.Op != "remote error" {
+	if op, ok := errors.AsType[*net.OpError](err); ok && op.Err != nil && op.Op != "remote error" {
 		err = op.Err // without the addresses, of which one is a random port
 	}
 	return fmt.Errorf("the session broke: %w", err)
@@ -255,7 +242,7 @@ func (s *session) open(kind byte) (*muxStream, error) {
 	if err != nil {
 		return nil, s.explain(err)
 	}
-	stream := s.newStream(st, nil)
+	stream := s.newStream(st, func() {})
 	if _, err := stream.Write([]byte{kind}); err != nil {
 		stream.Close()
 		return nil, s.explain(err)
@@ -297,7 +284,7 @@ func (s *session) runPackets(stream *muxStream) {
 	stream.budget = math.MaxInt64 // as long as the session lasts
 	r := bufio.NewReaderSize(stream, 2*maxPacket)
 	for {
-		packet, err := readPacket(r)
+		packet, err := readFrame[uint16](r, "a packet", maxPacket)
 		if err != nil {
 			s.fail(err)
 			stream.Close()
@@ -305,21 +292,6 @@ func (s *session) runPackets(stream *muxStream) {
 		}
 		s.handler.handlePacket(s, packet)
 	}
-}
-
-// readPacket reads one packet with its length before it.
-func readPacket(r *bufio.Reader) ([]byte, error) {
-	var size [2]byte
-	if _, err := io.ReadFull(r, size[:]); err != nil {
-		return nil, err
-	}
-	n := int(binary.BigEndian.Uint16(size[:]))
-	if n == 0 || n > maxPacket {
-		return nil, fmt.Errorf("a packet of %d bytes: at most %d are allowed", n, maxPacket)
-	}
-	packet := make([]byte, n)
-	_, err := io.ReadFull(r, packet)
-	return packet, err
 }
 
 // writePackets sends what is queued, several packets at a time if several wait.
@@ -330,21 +302,16 @@ func (s *session) writePackets(stream *muxStream) {
 		case <-s.ended:
 			return
 		case p := <-s.packets:
-			batch = appendPacket(batch[:0], p)
+			batch = appendFrame[uint16](batch[:0], p)
 		}
 		for len(batch) < 16<<10 && len(s.packets) > 0 { // this is the only receiver
-			batch = appendPacket(batch, <-s.packets)
+			batch = appendFrame[uint16](batch, <-s.packets)
 		}
 		if _, err := stream.Write(batch); err != nil {
 			s.fail(err)
 			return
 		}
 	}
-}
-
-func appendPacket(b, p []byte) []byte {
-	b = binary.BigEndian.AppendUint16(b, uint16(len(p))) //nolint:gosec // at most maxPacket
-	return append(b, p...)
 }
 
 // send queues a packet and reports whether there was room.
@@ -354,22 +321,5 @@ func (s *session) send(p []byte) bool {
 		return true
 	default:
 		return false
-	}
-}
-
-// muxLogger logs yamux's output at trace level. This package logs the relevant events itself.
-type muxLogger struct{ log hclog.Logger }
-
-func (l muxLogger) Print(v ...any) {
-	if l.log.IsTrace() {
-		l.log.Trace(sanitize(fmt.Sprint(v...)))
-	}
-}
-
-func (l muxLogger) Println(v ...any) { l.Print(v...) }
-
-func (l muxLogger) Printf(format string, v ...any) {
-	if l.log.IsTrace() {
-		l.log.Trace(sanitize(fmt.Sprintf(format, v...)))
 	}
 }

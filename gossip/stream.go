@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"sync"
 
 	"github.com/hashicorp/go-msgpack/v2/codec"
 	"github.com/hashicorp/yamux"
@@ -27,8 +26,7 @@ type muxStream struct {
 	*yamux.Stream
 	calls   *calls // of its session
 	budget  int64
-	release func() // called once, when the stream is closed; may be nil
-	once    sync.Once
+	release func() // called by each Close
 }
 
 // Read reads within the budget.
@@ -56,13 +54,11 @@ func (s *muxStream) Write(b []byte) (int, error) {
 	return s.Stream.Write(b)
 }
 
-// Close closes this end and gives the slot of the stream back.
+// Close closes this end and releases the stream's slot.
 func (s *muxStream) Close() error {
 	err := s.Stream.Close()
 	s.calls.remove(s)
-	if s.release != nil {
-		s.once.Do(s.release)
-	}
+	s.release()
 	return err
 }
 
@@ -84,66 +80,54 @@ const (
 	msgError        = 13
 )
 
-// memberStream validates the header of a stream before memberlist reads it, and can record the bytes read.
+// memberStream validates the header of a stream before memberlist reads it, and records the bytes read.
 type memberStream struct {
 	*muxStream
 	answer bool // this node opened it and reads the answer
 
-	checked bool
-	err     error
-	replay  []byte        // read for the check, not yet delivered
-	kept    *bytes.Buffer // everything delivered; nil: not kept
+	r    io.Reader    // nil before the check
+	err  error        // of the check
+	kept bytes.Buffer // everything read, if answer is set
 }
 
 // Read delivers the stream after its beginning has passed the check.
 func (s *memberStream) Read(b []byte) (int, error) {
-	if !s.checked {
-		s.checked = true
-		s.err = s.check()
+	if s.r == nil {
+		var header bytes.Buffer
+		s.err = s.check(io.TeeReader(s.muxStream, &header))
+		s.r = io.MultiReader(&header, s.muxStream)
+		if s.answer {
+			s.r = io.TeeReader(s.r, &s.kept)
+		}
 	}
 	if s.err != nil {
 		return 0, s.err
 	}
-	var n int
-	var err error
-	if len(s.replay) > 0 {
-		n = copy(b, s.replay)
-		s.replay = s.replay[n:]
-	} else {
-		n, err = s.muxStream.Read(b)
-	}
-	if s.kept != nil {
-		s.kept.Write(b[:n])
-	}
-	return n, err
+	return s.r.Read(b)
 }
 
 // check reads the message type and, of a push, the header with its sizes.
-func (s *memberStream) check() error {
+func (s *memberStream) check(r io.Reader) error {
 	var kind [1]byte
-	if _, err := io.ReadFull(s.muxStream, kind[:]); err != nil {
+	if _, err := io.ReadFull(r, kind[:]); err != nil {
 		return err
 	}
-	s.replay = kind[:]
 	switch kind[0] {
 	case msgPushPull:
+		return checkPushHeader(io.LimitReader(r, maxPushHeader))
 	case msgPing:
 		if s.answer {
-			return fmt.Errorf("the peer answered with a ping")
+			return errors.New("the peer answered with a ping")
 		}
 		return nil
 	case msgAck, msgError:
 		if !s.answer {
-			return fmt.Errorf("the peer opened a stream with an answer")
+			return errors.New("the peer opened a stream with an answer")
 		}
 		return nil
 	default:
 		return fmt.Errorf("the peer sent a message of type %d on a stream", kind[0])
 	}
-	seen := &seenReader{r: io.LimitReader(s.muxStream, maxPushHeader)}
-	err := checkPushHeader(seen)
-	s.replay = append(s.replay, seen.seen...)
-	return err
 }
 
 // checkPushHeader decodes the header of a push as memberlist will, and refuses sizes
@@ -164,18 +148,6 @@ func checkPushHeader(r io.Reader) error {
 		return fmt.Errorf("a state of %d bytes: at most %d are allowed", header.UserStateLen, maxStateBytes)
 	}
 	return nil
-}
-
-// seenReader remembers what was read through it.
-type seenReader struct {
-	r    io.Reader
-	seen []byte
-}
-
-func (r *seenReader) Read(b []byte) (int, error) {
-	n, err := r.r.Read(b)
-	r.seen = append(r.seen, b[:n]...)
-	return n, err
 }
 
 // The delegate state follows memberlist's variable-length part of a push. It ends in a trailer, its length

@@ -5,9 +5,8 @@ import (
 	"maps"
 	"math"
 	"slices"
-	"strconv"
-	"strings"
-	"unicode/utf8"
+
+	"github.com/yacron2/yacron2/election"
 )
 
 // JobSummary is one job in the fleet picture. It is for display only.
@@ -61,7 +60,7 @@ func capSummaries(jobs map[string]JobSummary, already bool) (out map[string]JobS
 
 // summaryNames returns the first maxSummaries valid job names, sorted.
 func summaryNames[T any](jobs map[string]T) []string {
-	names := slices.DeleteFunc(slices.Sorted(maps.Keys(jobs)), func(name string) bool { return !printable(name, maxJobLen) })
+	names := slices.DeleteFunc(slices.Sorted(maps.Keys(jobs)), func(name string) bool { return !election.Printable(name, maxJobLen) })
 	return names[:min(len(names), maxSummaries)]
 }
 
@@ -72,7 +71,7 @@ func encodeSummaries(jobs map[string]JobSummary) map[string]wireSummary {
 		w := wireSummary{Running: j.Running, Enabled: j.Enabled, ScheduledIn: finite(j.ScheduledIn)}
 		if l := j.Last; l != nil && knownOutcome(l.Outcome) {
 			w.Last = &wireRun{Outcome: l.Outcome, Duration: finite(l.Duration), ExitCode: l.ExitCode}
-			if printable(l.FinishedAt, maxFinishedLen) {
+			if election.Printable(l.FinishedAt, maxFinishedLen) {
 				w.Last.FinishedAt = &l.FinishedAt
 			}
 		}
@@ -83,63 +82,36 @@ func encodeSummaries(jobs map[string]JobSummary) map[string]wireSummary {
 
 // decodeSummaries reads a peer's summaries, dropping invalid entries and fields. nil means not reported.
 func decodeSummaries(raw json.RawMessage) map[string]JobSummary {
-	if out, ok := decodeValidSummaries(raw); ok {
-		return out
-	}
-	entries := object(raw)
-	if entries == nil {
+	var entries map[string]json.RawMessage
+	if !decodeObject(raw, &entries) {
 		return nil
 	}
 	names := summaryNames(entries)
 	out := make(map[string]JobSummary, len(names))
 	for _, name := range names {
-		fields := object(entries[name])
-		if fields == nil {
+		var w struct {
+			Running, Enabled bool
+			ScheduledIn      json.RawMessage `json:"scheduled_in"`
+			Last             struct {
+				Outcome    string
+				FinishedAt string `json:"finished_at"`
+				Duration   json.RawMessage
+				ExitCode   json.RawMessage `json:"exit_code"`
+			}
+		}
+		if !decodeObject(entries[name], &w) {
 			continue
 		}
-		j := JobSummary{ScheduledIn: number(fields["scheduled_in"])}
-		j.Running, _ = boolean(fields["running"])
-		j.Enabled, _ = boolean(fields["enabled"])
-		if last := object(fields["last"]); last != nil {
-			outcome, _ := text(last["outcome"], maxNameLen)
-			if knownOutcome(outcome) {
-				run := &LastRun{Outcome: outcome, Duration: number(last["duration"])}
-				run.FinishedAt, _ = text(last["finished_at"], maxFinishedLen)
-				if code, ok := integer(last["exit_code"]); ok {
-					run.ExitCode = &code
-				}
-				j.Last = run
+		j := JobSummary{Running: w.Running, Enabled: w.Enabled, ScheduledIn: optional[float64](w.ScheduledIn)}
+		if l := &w.Last; knownOutcome(l.Outcome) {
+			j.Last = &LastRun{
+				Outcome: l.Outcome, FinishedAt: text(l.FinishedAt, maxFinishedLen),
+				Duration: optional[float64](l.Duration), ExitCode: optional[int](l.ExitCode),
 			}
 		}
 		out[name] = j
 	}
 	return out
-}
-
-// decodeValidSummaries is the fast path, ten times as fast. ok is false if any field is invalid.
-func decodeValidSummaries(raw json.RawMessage) (out map[string]JobSummary, ok bool) {
-	var entries map[string]wireSummary
-	if len(raw) == 0 || json.Unmarshal(raw, &entries) != nil || entries == nil || len(entries) > maxSummaries {
-		return nil, false
-	}
-	out = make(map[string]JobSummary, len(entries))
-	for name, w := range entries {
-		if !printable(name, maxJobLen) {
-			return nil, false
-		}
-		j := JobSummary{Running: w.Running, Enabled: w.Enabled, ScheduledIn: w.ScheduledIn}
-		if w.Last != nil {
-			if !knownOutcome(w.Last.Outcome) || (w.Last.FinishedAt != nil && !printable(*w.Last.FinishedAt, maxFinishedLen)) {
-				return nil, false
-			}
-			j.Last = &LastRun{Outcome: w.Last.Outcome, Duration: w.Last.Duration, ExitCode: w.Last.ExitCode}
-			if w.Last.FinishedAt != nil {
-				j.Last.FinishedAt = *w.Last.FinishedAt
-			}
-		}
-		out[name] = j
-	}
-	return out, true
 }
 
 func knownOutcome(s string) bool { return s == "success" || s == "failure" || s == "cancelled" }
@@ -150,61 +122,4 @@ func finite(f *float64) *float64 {
 		return nil
 	}
 	return f
-}
-
-// The readers below take one field of a peer's JSON. A field that is absent, of another
-// type or out of bounds gives "no information".
-
-func object(raw json.RawMessage) map[string]json.RawMessage {
-	var m map[string]json.RawMessage
-	if len(raw) == 0 || json.Unmarshal(raw, &m) != nil {
-		return nil
-	}
-	return m
-}
-
-func array(raw json.RawMessage) []json.RawMessage {
-	var l []json.RawMessage
-	if len(raw) == 0 || json.Unmarshal(raw, &l) != nil {
-		return nil
-	}
-	return l
-}
-
-func text(raw json.RawMessage, most int) (string, bool) {
-	// An escaped character can take twelve bytes at most.
-	if len(raw) < 2 || raw[0] != '"' || len(raw) > 12*most+2 {
-		return "", false
-	}
-	s := string(raw[1 : len(raw)-1])
-	if strings.Contains(s, `\`) && json.Unmarshal(raw, &s) != nil || !printable(s, most) {
-		return "", false
-	}
-	return s, true
-}
-
-func boolean(raw json.RawMessage) (value, ok bool) {
-	switch string(raw) {
-	case "true":
-		return true, true
-	case "false":
-		return false, true
-	}
-	return false, false
-}
-
-func integer(raw json.RawMessage) (int, bool) {
-	n, err := strconv.ParseInt(string(raw), 10, 32)
-	return int(n), err == nil
-}
-
-func number(raw json.RawMessage) *float64 {
-	if len(raw) == 0 || len(raw) > 64 || !utf8.Valid(raw) || (raw[0] != '-' && (raw[0] < '0' || raw[0] > '9')) {
-		return nil
-	}
-	f, err := strconv.ParseFloat(string(raw), 64)
-	if err != nil {
-		return nil
-	}
-	return finite(&f)
 }

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -39,8 +38,7 @@ const reportsKept = 32
 
 // row is what is known of one configured peer.
 type row struct {
-	host     string // as configured
-	certHost string // the name that certificates of this peer must carry
+	certHost string // the name that certificates of this peer must carry; immutable
 
 	peer       election.Peer
 	bound      string    // the instance of the newest hello; "" before the first
@@ -71,14 +69,9 @@ func newTable(c *Config, ran func() *oneShots, changed func()) *table {
 		newer:   make(chan struct{}),
 	}
 	for i, host := range c.Peers {
-		t.rows[i] = row{
-			host: host, certHost: serverName(host),
-			peer: election.Peer{Host: host, Status: election.StatusUnknown},
-		}
+		t.rows[i] = row{certHost: serverName(host), peer: election.Peer{Host: host, Status: election.StatusUnknown}}
 	}
 	t.bindings.Store(&map[string][]int{})
-	t.mu.Lock()
-	defer t.mu.Unlock()
 	t.compute()
 	return t
 }
@@ -170,9 +163,6 @@ func (t *table) reportSince(version uint64) (now wireState, then *wireState) {
 	return *t.report(), then
 }
 
-// versionNow returns the version of the advertised state.
-func (t *table) versionNow() uint64 { return t.reportNow().Version }
-
 // reportNow returns the advertised state with the newest change.
 func (t *table) reportNow() wireState {
 	t.mu.Lock()
@@ -202,15 +192,8 @@ func (t *table) bind(i int, instance string, certEnds time.Time) {
 // it is not a configured peer. It takes no lock: memberlist calls it while it holds its own.
 func (t *table) boundTo(instance string) []int { return (*t.bindings.Load())[instance] }
 
-// certHosts returns the names that a certificate of the instance must carry one of.
-func (t *table) certHosts(instance string) []string {
-	rows := t.boundTo(instance)
-	hosts := make([]string, len(rows))
-	for k, i := range rows {
-		hosts[k] = t.rows[i].certHost // never changes
-	}
-	return hosts
-}
+// bound reports whether a configured host is bound to the instance.
+func (t *table) bound(instance string) bool { return len(t.boundTo(instance)) > 0 }
 
 // succeed records an answer of the peer in row i. instance is the one of the session.
 func (t *table) succeed(i int, instance string, s state, scheduled bool, now time.Time) {
@@ -243,15 +226,10 @@ func mismatchText(p *election.Peer, self election.Self) string {
 	switch {
 	case p.Status == election.StatusConflict:
 		return fmt.Sprintf("another process (instance %s) uses this node's name", p.InstanceID)
-	case p.Status == election.StatusDrifted && schemeOf(p.JobSetID) != schemeOf(self.JobSetID):
-		return fmt.Sprintf("its job-set id is of another scheme (%q, here %q)", schemeOf(p.JobSetID), schemeOf(self.JobSetID))
+	case p.Status == election.StatusDrifted && election.Scheme(p.JobSetID) != election.Scheme(self.JobSetID):
+		return fmt.Sprintf("its job-set id is of another scheme (%q, here %q)", election.Scheme(p.JobSetID), election.Scheme(self.JobSetID))
 	}
 	return ""
-}
-
-func schemeOf(jobSetID string) string {
-	scheme, _, _ := strings.Cut(jobSetID, ":")
-	return scheme
 }
 
 // recordSkew records the measured clock offset of the peer in row i. instance is the session's instance
@@ -323,15 +301,11 @@ func (t *table) exchangedWith() int {
 	return len(seen) - 1
 }
 
-// snapshots returns the newest summaries of every row.
-func (t *table) snapshots() []snapshot {
+// snapshot returns the newest summaries of row i.
+func (t *table) snapshot(i int) snapshot {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	out := make([]snapshot, len(t.rows))
-	for i := range t.rows {
-		out[i] = t.rows[i].snapshot
-	}
-	return out
+	return t.rows[i].snapshot
 }
 
 // nodeName returns the name under which an instance is known, or the instance id.
@@ -353,12 +327,9 @@ func nodeName(v *election.View, instance string) string {
 	return instance
 }
 
-// hostOf returns the configured host of a row.
-func (t *table) hostOf(i int) string { return t.rows[i].host }
-
-// boundInstance returns the instance that a row is bound to.
-func (t *table) boundInstance(i int) (string, bool) {
+// boundInstance returns the instance that a row is bound to, or "".
+func (t *table) boundInstance(i int) string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.rows[i].bound, t.rows[i].bound != ""
+	return t.rows[i].bound
 }

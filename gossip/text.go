@@ -2,7 +2,6 @@ package gossip
 
 import (
 	"strings"
-	"unicode/utf8"
 
 	"github.com/yacron2/yacron2/election"
 )
@@ -14,14 +13,6 @@ const (
 	maxErrorLen = 300  // error texts
 	maxSetLen   = 4096 // entries of a list
 )
-
-// printable reports whether s has 1 to most printable characters. Other text from peers is dropped.
-func printable(s string, most int) bool {
-	if s == "" || utf8.RuneCountInString(s) > most || !utf8.ValidString(s) {
-		return false
-	}
-	return !strings.ContainsFunc(s, election.Misleads)
-}
 
 // sanitize makes untrusted text safe for logs and the API. It replaces unprintable characters with
 // question marks and truncates to maxErrorLen characters.
@@ -39,4 +30,12 @@ func sanitize(s string) string {
 		b.WriteRune(r)
 	}
 	return b.String()
+}
+
+// text returns s if it has 1 to most printable characters, else "".
+func text(s string, most int) string {
+	if !election.Printable(s, most) {
+		return ""
+	}
+	return s
 }

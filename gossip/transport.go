@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"net"
-	"strings"
 	"sync"
 	"time"
 
@@ -17,8 +16,9 @@ import (
 type transport struct {
 	self     string
 	registry *registry
-	links    func(label string) *link
 	count    func(name ...string)
+
+	exchanges sync.Map // link label → the *memberStream that the link has opened for a push/pull
 
 	probes  *probes
 	packets chan *memberlist.Packet
@@ -29,9 +29,9 @@ type transport struct {
 
 var _ memberlist.NodeAwareTransport = (*transport)(nil)
 
-func newTransport(self string, r *registry, links func(label string) *link, count func(name ...string)) *transport {
+func newTransport(self string, r *registry, count func(name ...string)) *transport {
 	return &transport{
-		self: self, registry: r, links: links, count: count,
+		self: self, registry: r, count: count,
 		probes:  newProbes(len(r.table.rows)),
 		packets: make(chan *memberlist.Packet, 512),
 		streams: make(chan net.Conn),
@@ -94,15 +94,11 @@ func (t *transport) DialTimeout(string, time.Duration) (net.Conn, error) {
 	return nil, errNoRoute("no instance is named")
 }
 
-// DialAddressTimeout opens a stream. The label of a configured peer leads to the
-// session that was dialled to it, and the stream keeps what is read from it.
+// DialAddressTimeout opens a stream to an instance. For the label of a link, it returns the stream that
+// the link has opened.
 func (t *transport) DialAddressTimeout(a memberlist.Address, _ time.Duration) (net.Conn, error) {
-	if strings.HasPrefix(a.Name, linkLabel) {
-		l := t.links(a.Name)
-		if l == nil {
-			return nil, errNoRoute("no such peer")
-		}
-		return l.openExchange()
+	if stream, ok := t.exchanges.LoadAndDelete(a.Name); ok {
+		return stream.(*memberStream), nil
 	}
 	s := t.registry.route(a.Name)
 	if s == nil {

@@ -2,6 +2,7 @@ package gossip
 
 import (
 	"fmt"
+	"sync/atomic"
 	"time"
 )
 
@@ -9,13 +10,13 @@ import (
 // prevent, this running node from taking part in the cluster.
 func (m *Manager) Troubles() []string {
 	var list []string
-	if err := m.voter.storeError(); err != nil {
+	if err := m.voter.failure.load(); err != nil {
 		list = append(list, fmt.Sprintf("votes can't be stored, so that this node votes for nobody: %v", err))
 	}
-	if err := m.creds.lastError(); err != nil {
+	if err := m.creds.problem.load(); err != nil {
 		list = append(list, fmt.Sprintf("the certificate files as they are can't be used, those read before stay in use: %v", err))
 	}
-	switch ends, _ := m.creds.expiry(); {
+	switch ends, _ := m.CertificateExpiry(); {
 	case ends.IsZero() || time.Until(ends) >= expiryWarning:
 	case time.Until(ends) <= 0:
 		list = append(list, "this node's certificate ended at "+ends.UTC().Format(time.RFC3339)+": no peer accepts it")
@@ -23,4 +24,16 @@ func (m *Manager) Troubles() []string {
 		list = append(list, "this node's certificate ends at "+ends.UTC().Format(time.RFC3339))
 	}
 	return list
+}
+
+// atomicError holds an error that can be read without a lock. The zero value holds nil.
+type atomicError struct{ p atomic.Pointer[error] }
+
+func (a *atomicError) store(err error) { a.p.Store(&err) }
+
+func (a *atomicError) load() error {
+	if err := a.p.Load(); err != nil {
+		return *err
+	}
+	return nil
 }

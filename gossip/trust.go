@@ -1,6 +1,7 @@
 package gossip
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -38,50 +39,52 @@ type trustError struct{ text string }
 func (e *trustError) Error() string { return e.text }
 
 // failureOf classifies a dial, hello or session error.
-func failureOf(err error) *election.Failure {
-	var trust *trustError
-	if errors.As(err, &trust) {
-		return &election.Failure{Untrusted: true, Text: sanitize(trust.text)}
-	}
-	if text, ok := certificateText(err, time.Now()); ok {
-		return &election.Failure{Untrusted: true, Text: sanitize(text)}
-	}
-	if text, ok := refusalText(err); ok {
-		return &election.Failure{Untrusted: true, Text: sanitize(text)}
+func failureOf(err error) election.Failure {
+	if text := trustText(err, time.Now()); text != "" {
+		return election.Failure{Untrusted: true, Text: sanitize(text)}
 	}
 	var timeout net.Error
 	switch {
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
-		return &election.Failure{Text: "the peer closed the connection"}
+		return election.Failure{Text: "the peer closed the connection"}
 	case errors.Is(err, context.DeadlineExceeded) && !errors.As(err, new(*net.OpError)):
-		return &election.Failure{Text: "timed out: no answer"}
+		return election.Failure{Text: "timed out: no answer"}
 	case errors.As(err, &timeout) && timeout.Timeout():
-		return &election.Failure{Text: sanitize("timed out: " + err.Error())}
+		return election.Failure{Text: sanitize("timed out: " + err.Error())}
 	}
-	return &election.Failure{Text: sanitize(err.Error())}
+	return election.Failure{Text: sanitize(err.Error())}
 }
 
-// certificateText says which check of a peer's certificate failed.
-func certificateText(err error, now time.Time) (string, bool) {
+// trustText describes a failed authentication; "" for other errors.
+func trustText(err error, now time.Time) string {
 	var (
+		trust     *trustError
+		op        *net.OpError
 		authority x509.UnknownAuthorityError
 		name      x509.HostnameError
 		invalid   x509.CertificateInvalidError
 		other     *tls.CertificateVerificationError
 	)
 	switch {
+	case errors.As(err, &trust):
+		return trust.text
 	case errors.As(err, &name):
-		return fmt.Sprintf("its certificate is not valid for the host %s; it names %s", name.Host, names(name.Certificate)), true
+		return fmt.Sprintf("its certificate is not valid for the host %s; it names %s", name.Host, names(name.Certificate))
 	case errors.As(err, &authority):
-		return "its certificate is not signed by a CA that this node trusts", true
+		return "its certificate is not signed by a CA that this node trusts"
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired && now.Before(invalid.Cert.NotBefore):
-		return "its certificate is not valid before " + invalid.Cert.NotBefore.UTC().Format(time.RFC3339), true
+		return "its certificate is not valid before " + invalid.Cert.NotBefore.UTC().Format(time.RFC3339)
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:
-		return "its certificate expired at " + invalid.Cert.NotAfter.UTC().Format(time.RFC3339), true
+		return "its certificate expired at " + invalid.Cert.NotAfter.UTC().Format(time.RFC3339)
 	case errors.As(err, &invalid), errors.As(err, &other):
-		return "its certificate does not verify: " + err.Error(), true
+		return "its certificate does not verify: " + err.Error()
+	case errors.As(err, &op) && op.Op == "remote error" && op.Err != nil:
+		// In TLS 1.3, the peer's alert arrives after this end has completed the handshake.
+		if alert := strings.TrimPrefix(op.Err.Error(), "tls: "); strings.Contains(alert, "certificate") || alert == "access denied" {
+			return "the peer refused this node's certificate: " + alert
+		}
 	}
-	return "", false
+	return ""
 }
 
 // names lists what a certificate is valid for.
@@ -93,22 +96,5 @@ func names(c *x509.Certificate) string {
 	for _, ip := range c.IPAddresses {
 		list = append(list, ip.String())
 	}
-	if len(list) == 0 {
-		return "nothing"
-	}
-	return strings.Join(list, ", ")
-}
-
-// refusalText recognises a TLS alert by which the peer refuses this node's
-// certificate. In TLS 1.3 it arrives after our end of the handshake is done.
-func refusalText(err error) (string, bool) {
-	var op *net.OpError
-	if !errors.As(err, &op) || op.Op != "remote error" || op.Err == nil {
-		return "", false
-	}
-	alert := strings.TrimPrefix(op.Err.Error(), "tls: ")
-	if !strings.Contains(alert, "certificate") && alert != "access denied" {
-		return "", false
-	}
-	return "the peer refused this node's certificate: " + alert, true
+	return cmp.Or(strings.Join(list, ", "), "nothing")
 }

@@ -104,7 +104,7 @@ func TestVerifyPeerNames(t *testing.T) {
 	if stranger.err == nil {
 		t.Fatal("a certificate that names no peer was let in")
 	}
-	if text, ok := refusalText(stranger.err); !ok {
+	if text := trustText(stranger.err, time.Now()); !strings.Contains(text, "refused this node's certificate") {
 		t.Errorf("the refusal reads %q (%v)", text, stranger.err)
 	}
 	_ = b

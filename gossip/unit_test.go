@@ -6,6 +6,7 @@ import (
 	"net"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/memberlist"
@@ -71,7 +72,7 @@ func TestNegotiate(t *testing.T) {
 		}
 	}
 	// A hello of a later version says more than this one knows.
-	h, err := parseHello([]byte(`{"protocol_min":1,"protocol_max":4,"instance_id":"` + strings.Repeat("a", 32) + `","clock":"x","more":{"a":[1]}}`))
+	h, err := readHello(bytes.NewReader(appendFrame[uint16](nil, []byte(`{"protocol_min":1,"protocol_max":4,"instance_id":"`+strings.Repeat("a", 32)+`","clock":"x","more":{"a":[1]}}`))))
 	if err != nil || h.ProtocolMax != 4 {
 		t.Errorf("%+v, %v", h, err)
 	}
@@ -139,21 +140,21 @@ func TestPacketAllowed(t *testing.T) {
 }
 
 func TestFrameGuard(t *testing.T) {
-	g := newFrameGuard(nil, func() {})
-	ping := []byte{0, framePing, 0, 1, 0, 0, 0, 0, 0, 0, 0, 1}
-	for range pingBurst {
-		if err := g.scan(ping); err != nil {
-			t.Fatal(err)
+	synctest.Test(t, func(t *testing.T) {
+		g := newFrameGuard(nil, func() {})
+		ping := []byte{0, framePing, 0, 1, 0, 0, 0, 0, 0, 0, 0, 1}
+		for range 2 { // a pause restores one burst and no more
+			for range pingBurst {
+				if err := g.scan(ping); err != nil {
+					t.Fatal(err)
+				}
+			}
+			if err := g.scan(ping); !errors.Is(err, errPingFlood) {
+				t.Errorf("one more ping gives %v", err)
+			}
+			<-time.After(time.Hour)
 		}
-	}
-	if err := g.scan(ping); !errors.Is(err, errPingFlood) {
-		t.Errorf("one more ping gives %v", err)
-	}
-	g = newFrameGuard(nil, func() {})
-	g.credit, g.last = 0, g.last.Add(-time.Hour)
-	if err := g.scan(ping); err != nil || g.credit > pingBurst {
-		t.Errorf("after a pause: %v, credit %d", err, g.credit)
-	}
+	})
 }
 
 func TestGate(t *testing.T) {
@@ -212,7 +213,7 @@ func TestLimiter(t *testing.T) {
 
 // memberlist takes a member that is out of reach for failed, and not itself.
 func TestTransportNeverDials(t *testing.T) {
-	tr := newTransport(newInstanceID(), &registry{table: newTable(&Config{}, func() *oneShots { return &oneShots{} }, func() {})}, func(string) *link { return nil }, func(...string) {})
+	tr := newTransport(newInstanceID(), &registry{table: newTable(&Config{}, func() *oneShots { return &oneShots{} }, func() {})}, func(...string) {})
 	to := memberlist.Address{Addr: "127.0.0.1:1", Name: newInstanceID()}
 	_, packet := tr.WriteToAddress([]byte{msgPing}, to)
 	_, nameless := tr.WriteTo([]byte{msgPing}, to.Addr)

@@ -35,10 +35,8 @@ type Voter struct {
 	oldest func(job string) time.Time // see KeepUnsettled
 
 	// ran is what the records of one-shots say, readable while a vote is written.
-	ran atomic.Pointer[oneShots]
-	// failure is why the newest vote could not be made durable; nil: it was, or none had
-	// to be.
-	failure atomic.Pointer[error]
+	ran     atomic.Pointer[oneShots]
+	failure atomicError // of the latest write
 }
 
 // oneShots is the advertised state of the @reboot jobs of the current job set.
@@ -87,7 +85,7 @@ func (v *Voter) Restart(store VoteStore, ended time.Time) {
 	}
 	v.store = store
 	v.votes.Restart()
-	v.failure.Store(nil)
+	v.failure.store(nil)
 }
 
 func (v *Voter) clock() election.Clock {
@@ -128,20 +126,8 @@ func (v *Voter) write(cast []election.Vote) error {
 		return nil
 	}
 	err := v.store.Append(durable)
-	if err != nil {
-		v.failure.Store(&err)
-	} else {
-		v.failure.Store(nil)
-	}
+	v.failure.store(err)
 	return err
-}
-
-// storeError returns the error of the latest write, if any.
-func (v *Voter) storeError() error {
-	if err := v.failure.Load(); err != nil {
-		return *err
-	}
-	return nil
 }
 
 // prune forgets what is old enough.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log"
+	"slices"
 	"strings"
 	"time"
 
@@ -18,7 +19,8 @@ const viewGap = 20 * time.Millisecond
 
 // watch signals Updates and logs what changes from view to view.
 func (m *Manager) watch(ctx context.Context) {
-	w := &watcher{log: m.log}
+	n := len(m.links)
+	w := &watcher{log: m.log, peers: slices.Repeat([]election.Peer{{Status: election.StatusUnknown}}, n), skewed: make([]bool, n)}
 	for {
 		select {
 		case <-ctx.Done():
@@ -27,7 +29,7 @@ func (m *Manager) watch(ctx context.Context) {
 			signal(m.updates)
 			w.logChanges(m.View())
 		}
-		if !sleep(ctx, perExtraPeers(len(m.links), viewGap)) {
+		if !sleep(ctx, perExtraPeers(n, viewGap)) {
 			return
 		}
 	}
@@ -35,15 +37,14 @@ func (m *Manager) watch(ctx context.Context) {
 
 // watcher remembers what was logged last.
 type watcher struct {
-	log         hclog.Logger
-	quorate     bool
-	leading     bool
-	leader      string
-	conflict    string
-	statuses    []election.Status
-	trustErrors []string // per peer: why it was untrusted
-	skewed      []bool   // per peer: its clock was warned about
-	degenerate  bool
+	log        hclog.Logger
+	quorate    bool
+	leading    bool
+	leader     string
+	conflict   string
+	peers      []election.Peer
+	skewed     []bool // per peer: its clock was warned about
+	degenerate bool
 }
 
 // logChanges logs the differences to the view before.
@@ -95,24 +96,16 @@ func (w *watcher) logConflicts(v *election.View) {
 
 func (w *watcher) logPeers(v *election.View) {
 	peers := v.Peers()
-	if w.statuses == nil {
-		w.statuses, w.trustErrors = make([]election.Status, len(peers)), make([]string, len(peers))
-		w.skewed = make([]bool, len(peers))
-		for i := range w.statuses {
-			w.statuses[i] = election.StatusUnknown
-		}
-	}
 	listed := false
 	for i := range peers {
 		p := &peers[i]
 		listed = listed || p.Status == election.StatusSelf
 		w.logClock(i, p)
-		was := w.statuses[i]
+		was := w.peers[i].Status
 		// A certificate may be replaced by one that is wrong in another way.
-		if p.Status == was && (p.Status != election.StatusUntrusted || p.LastError == w.trustErrors[i]) {
+		if p.Status == was && (p.Status != election.StatusUntrusted || p.LastError == w.peers[i].LastError) {
 			continue
 		}
-		w.statuses[i], w.trustErrors[i] = p.Status, p.LastError
 		args := []any{"peer", p.Host, "node", p.NodeName, "status", string(p.Status), "before", string(was)}
 		if p.LastError != "" {
 			args = append(args, "error", p.LastError)
@@ -130,7 +123,7 @@ func (w *watcher) logPeers(v *election.View) {
 	if degenerate && !w.degenerate {
 		w.log.Warn("the peer list names this node itself: the cluster has two nodes, and if either fails no Leader job runs anywhere; remove the entry and add a node")
 	}
-	w.degenerate = degenerate
+	w.peers, w.degenerate = peers, degenerate
 }
 
 // logClock logs when a peer's clock offset exceeds the limit and when it recovers. It logs nothing while
@@ -155,15 +148,13 @@ func (m *Manager) warnAboutSize() {
 	}
 }
 
-// memberLogger logs memberlist's output at trace level. This package logs the relevant events itself,
-// and many of memberlist's errors are harmless here.
-func memberLogger(l hclog.Logger) *log.Logger {
-	return log.New(memberWriter{l.Named("memberlist")}, "", 0)
-}
+// traceLogger logs the output of a library at trace level. This package logs the relevant events itself,
+// and many errors of the libraries are harmless here.
+func traceLogger(l hclog.Logger) *log.Logger { return log.New(traceWriter{l}, "", 0) }
 
-type memberWriter struct{ log hclog.Logger }
+type traceWriter struct{ log hclog.Logger }
 
-func (w memberWriter) Write(b []byte) (int, error) {
+func (w traceWriter) Write(b []byte) (int, error) {
 	if w.log.IsTrace() {
 		w.log.Trace(sanitize(strings.TrimSpace(string(b))))
 	}

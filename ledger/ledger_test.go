@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
@@ -211,7 +212,7 @@ func TestRestoredCopy(t *testing.T) {
 // Names that the configuration accepts are accepted here as well.
 func TestNames(t *testing.T) {
 	for name, good := range map[string]bool{"backup\u00a0db": true, "👩‍💻": true, "日\u3000報": true, "a\nb": false, "a\u202eb": false, "": false} {
-		if printable(name, maxName) != good {
+		if election.Printable(name, maxName) != good {
 			t.Errorf("%q: accepted %t", name, !good)
 		}
 	}

@@ -3,8 +3,6 @@ package ledger
 import (
 	"encoding/json"
 	"errors"
-	"strings"
-	"unicode/utf8"
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/history"
@@ -140,7 +138,7 @@ func (l *Ledger) take(b *history.Batch) (missing bool, err error) {
 
 func (l *Ledger) takePauses(pauses []history.ClusterPause) {
 	for _, p := range pauses {
-		if !printable(p.Job, maxName) {
+		if !election.Printable(p.Job, maxName) {
 			return
 		}
 	}
@@ -159,18 +157,18 @@ var errMalformed = errors.New("the records are malformed")
 
 // check returns an error if a batch is malformed.
 func check(b *history.Batch) error {
-	good := printable(b.Origin, maxName) && printable(b.Node, maxName)
+	good := election.Printable(b.Origin, maxName) && election.Printable(b.Node, maxName)
 	for i := range b.Entries {
 		e := &b.Entries[i]
 		for _, m := range []*history.Missed{e.Missed, e.Skipped, e.Open} {
-			good = good && (m == nil || printable(m.Job, maxName) && len(m.Reason) <= maxText && len(m.Code) <= maxName)
+			good = good && (m == nil || election.Printable(m.Job, maxName) && len(m.Reason) <= maxText && len(m.Code) <= maxName)
 		}
 		if a := e.Alarm; a != nil {
-			good = good && printable(a.Check, maxName) && len(a.Job) <= 4*maxName && len(a.Node) <= 4*maxName &&
+			good = good && election.Printable(a.Check, maxName) && len(a.Job) <= 4*maxName && len(a.Node) <= 4*maxName &&
 				len(a.Problem) <= maxName && len(a.By) <= maxName
 		}
 		for _, r := range []*history.Run{e.Run, e.Proposal} {
-			good = good && (r == nil || printable(r.Job, maxName) && printable(r.ID, maxName) && len(r.Node) <= 4*maxName &&
+			good = good && (r == nil || election.Printable(r.Job, maxName) && election.Printable(r.ID, maxName) && len(r.Node) <= 4*maxName &&
 				len(r.FailReason) <= maxText && len(r.Trigger) <= maxName && len(r.Outcome) <= maxName && len(r.Notes) <= maxName)
 		}
 	}
@@ -178,10 +176,4 @@ func check(b *history.Batch) error {
 		return errMalformed
 	}
 	return nil
-}
-
-// printable reports whether a name has 1 to most characters, none of which breaks the line or changes
-// the order of the text around it.
-func printable(s string, most int) bool {
-	return s != "" && utf8.ValidString(s) && utf8.RuneCountInString(s) <= most && !strings.ContainsFunc(s, election.Misleads)
 }
