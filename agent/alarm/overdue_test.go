@@ -148,3 +148,19 @@ func TestTurn(t *testing.T) {
 		}
 	}
 }
+
+// A job is no longer late for a limit that a reload has removed.
+func TestRemovedLimit(t *testing.T) {
+	w := newWorld(t, 1, 1).nodes[0].watcher
+	for minute := range 15 {
+		w.evaluate(at(minute))
+	}
+	if late := w.Late("backup"); len(late) != 1 {
+		t.Fatalf("before the reload: late for %q", late)
+	}
+	w.Apply(Settings{Jobs: []*scheduler.Job{newJob(t, scheduler.SLA{MaxRuntime: time.Hour})}, Elect: true})
+	w.evaluate(at(15))
+	if late := w.Late("backup"); len(late) != 0 {
+		t.Errorf("after the reload: late for %q", late)
+	}
+}

@@ -74,7 +74,7 @@ type Watcher struct {
 	jobs     []*watched
 	byName   map[string]*watched
 	role     Role
-	since    time.Time // when standing began
+	since    time.Time // when the role last changed
 	settings Settings
 	troubles map[troubleKey]time.Time // since when
 	beat     time.Time                // the newest one
@@ -318,7 +318,7 @@ func (w *Watcher) Late(job string) (names []string) {
 	defer w.mu.Unlock()
 	if j := w.byName[job]; j != nil {
 		for _, c := range checks {
-			if j.late[c.name] {
+			if c.limit(j.job) > 0 && j.late[c.name] {
 				names = append(names, c.name)
 			}
 		}
