@@ -4,8 +4,9 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"maps"
+	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -19,7 +20,7 @@ const (
 	askTimeout   = 5 * time.Second
 	pushGap      = 100 * time.Millisecond // between two bursts of messages with changes to one node
 	pushBurst    = 3                      // messages, if the changes do not fit into one
-	busyChanges  = 50                     // within one pushGap, see rest
+	busyChanges  = 50                     // within one pushGap, see throttle
 	busyGap      = 700 * time.Millisecond
 	compareEvery = 10 * time.Second
 	retryMax     = 30 * time.Second
@@ -90,11 +91,8 @@ type Ledger struct {
 	done   sync.WaitGroup
 
 	changed chan struct{} // this node has recorded something
-	silent  sync.Map      // names of nodes for which Ask returned ErrSilent, by process
-	heard   sync.Map      // when a store was heard of last, by its origin
-	pages   sync.Map      // names of nodes that have a page
 	began   time.Time
-	read    atomic.Bool // the pages of other nodes were read
+	synced  sync.Map // origin → when its records were last complete
 
 	mu        sync.Mutex              // guards what follows
 	seen      map[string]history.Seen // reports of other nodes, by process, or by node for pages
@@ -102,14 +100,16 @@ type Ledger struct {
 	board     Board                   // likewise
 	brief     bool                    // the page on the board has the newest changes only
 	published time.Time               // when it was written
-	peers     map[string]*peer
+	pages     map[string]bool         // nodes whose page was read
+	peers     map[string]*peer        // by process
+	silent    map[string]string       // process → node, for peers that returned ErrSilent
 
-	encoding sync.Mutex // guards body; not mu, because the store may wait for its disk
-	body     sent       // the newest message with changes
+	encoding sync.Mutex // guards cached; not mu, because the store may wait for its disk
+	cached   encoded    // the newest message with changes
 }
 
-// sent is an encoded message, which is the same for all nodes that are up to date.
-type sent struct {
+// encoded is a message with changes, which is the same for all nodes that are up to date.
+type encoded struct {
 	after, upto uint64
 	body        json.RawMessage
 }
@@ -131,7 +131,10 @@ func New(cfg Config) *Ledger {
 	if cfg.Seen == nil {
 		cfg.Seen = func() *history.Seen { return new(history.Seen) }
 	}
-	l := &Ledger{cfg: cfg, log: cfg.Logger.Named("ledger"), changed: make(chan struct{}, 1), peers: make(map[string]*peer), seen: make(map[string]history.Seen), began: time.Now()}
+	l := &Ledger{
+		cfg: cfg, log: cfg.Logger.Named("ledger"), changed: make(chan struct{}, 1), began: time.Now(),
+		seen: map[string]history.Seen{}, pages: map[string]bool{}, peers: map[string]*peer{}, silent: map[string]string{},
+	}
 	l.ctx, l.cancel = context.WithCancel(context.Background())
 	cfg.Store.OnChange(func() { signal(l.changed) })
 	l.done.Go(l.run)
@@ -159,7 +162,7 @@ func (l *Ledger) Connect(n Network) {
 // Met signals that a connection to a process was made.
 func (l *Ledger) Met(process string) {
 	if p := l.peer(process); p != nil {
-		p.lacking.Store(true)
+		p.needsFetch.Store(true)
 		signal(p.wake)
 	}
 }
@@ -174,7 +177,7 @@ func (l *Ledger) run() {
 			return
 		case <-l.changed:
 			for _, p := range l.reachable() {
-				l.peer(p.Process).tell()
+				l.peer(p.Process).notify()
 			}
 			gap := pushGap / 10
 			if l.publish(newsPage) {
@@ -189,7 +192,7 @@ func (l *Ledger) run() {
 			l.expire()
 			l.mu.Lock()
 			for _, p := range l.peers {
-				p.tell() // the exchange with a process that is gone ends
+				p.notify() // the exchange with a process that is gone ends
 			}
 			l.mu.Unlock()
 			if peers := l.reachable(); len(peers) > 0 {
@@ -204,18 +207,18 @@ func (l *Ledger) run() {
 // new name at each start, so no successor replaces them.
 const goneAfter = 24 * time.Hour
 
-// meet records that all of a node's changes have been merged. Active runs of its earlier stores are then
+// markSynced records that all of a node's changes have been merged. Active runs of its earlier stores are then
 // lost: a node without a data directory forgets its runs when it restarts.
-func (l *Ledger) meet(node, origin string) {
-	l.heard.Store(origin, time.Now())
+func (l *Ledger) markSynced(node, origin string) {
+	l.synced.Store(origin, time.Now())
 	own, _ := l.cfg.Store.Origin()
-	l.lose(func(of, by string) bool {
+	l.markLost(func(of, by string) bool {
 		return of == node && by != origin || of == l.cfg.Node() && by != own
 	})
 }
 
-// lose records runs as lost whose store is over.
-func (l *Ledger) lose(over func(node, origin string) bool) {
+// markLost records active runs as lost if over reports that their store is gone.
+func (l *Ledger) markLost(over func(node, origin string) bool) {
 	if lost := l.cfg.Store.Lose(over); len(lost) > 0 {
 		news := make([]history.Entry, len(lost))
 		for i := range lost {
@@ -233,10 +236,10 @@ func (l *Ledger) expire() {
 			removed[run.Node] = l.cfg.Removed(run.Node)
 		}
 	}
-	l.lose(func(node, origin string) bool {
+	l.markLost(func(node, origin string) bool {
 		last := l.began
-		if heard, ok := l.heard.Load(origin); ok {
-			last = heard.(time.Time)
+		if at, ok := l.synced.Load(origin); ok {
+			last = at.(time.Time)
 		}
 		return removed[node] || time.Since(last) > goneAfter
 	})
@@ -246,18 +249,11 @@ func (l *Ledger) expire() {
 // that does has a page.
 func (l *Ledger) Silent(node string) bool {
 	l.mu.Lock()
-	posted := l.board != nil
-	l.mu.Unlock()
-	if posted {
-		_, shares := l.pages.Load(node)
-		return !shares
+	defer l.mu.Unlock()
+	if l.board != nil {
+		return !l.pages[node]
 	}
-	found := false
-	l.silent.Range(func(_, name any) bool {
-		found = name == node
-		return !found
-	})
-	return found
+	return slices.Contains(slices.Collect(maps.Values(l.silent)), node)
 }
 
 // Others returns what other nodes have reported about firings that were due, and whether all reachable
@@ -266,9 +262,9 @@ func (l *Ledger) Others() (all history.Seen, complete bool) {
 	peers := l.reachable()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	complete = l.board == nil || l.read.Load()
+	complete = l.board == nil || len(l.pages) > 0
 	for _, r := range peers {
-		if _, silent := l.silent.Load(r.Process); silent {
+		if _, silent := l.silent[r.Process]; silent {
 			return history.Seen{Until: time.Now()}, true
 		}
 		p := l.peers[r.Process]
@@ -312,12 +308,12 @@ func (l *Ledger) Hurry() {
 	defer l.mu.Unlock()
 	for _, p := range l.peers {
 		signal(p.hurry)
-		p.tell()
+		p.notify()
 	}
 }
 
-// hear stores what another node knows of firings that were due.
-func (l *Ledger) hear(from string, seen *history.Seen) {
+// storeSeen stores what another node knows of firings that were due.
+func (l *Ledger) storeSeen(from string, seen *history.Seen) {
 	if seen == nil {
 		return
 	}
@@ -337,7 +333,16 @@ func (l *Ledger) reachable() []Peer {
 }
 
 // ask sends a message and decodes the answer.
-func (l *Ledger) ask(ctx context.Context, process string, body json.RawMessage) (reply, error) {
+func (l *Ledger) ask(ctx context.Context, process string, m message) (reply, error) {
+	body, err := json.Marshal(m)
+	if err != nil {
+		return reply{}, err
+	}
+	return l.send(ctx, process, body)
+}
+
+// send is ask for an encoded message.
+func (l *Ledger) send(ctx context.Context, process string, body json.RawMessage) (r reply, err error) {
 	l.mu.Lock()
 	n := l.network
 	l.mu.Unlock()
@@ -347,11 +352,10 @@ func (l *Ledger) ask(ctx context.Context, process string, body json.RawMessage) 
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 	answer, err := n.Ask(ctx, process, body)
-	if err != nil {
-		return reply{}, err
+	if err == nil {
+		err = json.Unmarshal(answer, &r)
 	}
-	var r reply
-	return r, json.Unmarshal(answer, &r)
+	return r, err
 }
 
 func signal(c chan struct{}) {

@@ -54,9 +54,9 @@ func (l *Ledger) Serve(process string, body json.RawMessage) (json.RawMessage, e
 	store := l.cfg.Store
 	origin, _ := store.Origin()
 	r := reply{Origin: origin, Node: l.cfg.Node()}
-	l.hear(process, m.Seen)
+	l.storeSeen(process, m.Seen)
 	if m.Changes != nil {
-		missing, err := l.take(m.Changes)
+		missing, err := l.merge(m.Changes)
 		if err != nil {
 			return nil, err
 		}
@@ -66,10 +66,10 @@ func (l *Ledger) Serve(process string, body json.RawMessage) (json.RawMessage, e
 		r.Has = store.Marks()[m.Changes.Origin]
 	}
 	if len(m.Pauses) > 0 {
-		l.takePauses(m.Pauses)
+		l.mergePauses(m.Pauses)
 	}
 	if m.Marks != nil {
-		r.Changes, r.More = l.lacking(m.Marks)
+		r.Changes, r.More = l.missingChanges(m.Marks)
 		r.Pauses, r.Seen = store.ClusterPauses(), l.cfg.Seen()
 	}
 	if m.Output != nil {
@@ -87,8 +87,8 @@ func (l *Ledger) Serve(process string, body json.RawMessage) (json.RawMessage, e
 	return json.Marshal(r)
 }
 
-// lacking returns the changes that a node with the given marks is missing.
-func (l *Ledger) lacking(marks map[string]uint64) (batches []history.Batch, more bool) {
+// missingChanges returns the changes that a node with the given marks is missing.
+func (l *Ledger) missingChanges(marks map[string]uint64) (batches []history.Batch, more bool) {
 	room := maxBody
 	for origin, upto := range l.cfg.Store.Marks() {
 		if marks[origin] >= upto {
@@ -123,9 +123,9 @@ func size(b *history.Batch) int {
 	return len(data)
 }
 
-// take merges changes and announces the new ones, unless they are malformed. It reports whether earlier
+// merge merges changes and announces the new ones, unless they are malformed. It reports whether earlier
 // ones are missing.
-func (l *Ledger) take(b *history.Batch) (missing bool, err error) {
+func (l *Ledger) merge(b *history.Batch) (missing bool, err error) {
 	if err := check(b); err != nil {
 		return false, err
 	}
@@ -136,7 +136,7 @@ func (l *Ledger) take(b *history.Batch) (missing bool, err error) {
 	return missing, nil
 }
 
-func (l *Ledger) takePauses(pauses []history.ClusterPause) {
+func (l *Ledger) mergePauses(pauses []history.ClusterPause) {
 	for _, p := range pauses {
 		if !election.Printable(p.Job, maxName) {
 			return

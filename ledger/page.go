@@ -54,12 +54,12 @@ func (l *Ledger) publish(limit int) bool {
 		return false
 	}
 	seen := l.cfg.Seen()
-	for limit = min(limit, b.PageLimit()); limit > 0; limit = limit * 3 / 4 { // what a batch takes is an estimate
+	for limit = min(limit, b.PageLimit()); limit > 0; limit = limit * 3 / 4 { // batch sizes are estimates
 		seen.Owed = seen.Owed[:min(len(seen.Owed), limit/owedSize)]
 		changes := l.cfg.Store.Newest(limit)
 		changes.Node = l.cfg.Node()
 		if whole {
-			changes.After = 0 // nothing older can be had
+			changes.After = 0 // older changes are not available
 		}
 		page, err := json.Marshal(message{Changes: &changes, Pauses: l.cfg.Store.ClusterPauses(), Seen: seen})
 		if err == nil && len(page) <= b.PageLimit() {
@@ -67,26 +67,27 @@ func (l *Ledger) publish(limit int) bool {
 			return true
 		}
 		if len(changes.Entries) == 0 {
-			return false // there is no room for the pauses
+			return false // the pauses alone are too large
 		}
 	}
 	return false
 }
 
-// Received takes in the page of another node.
+// Received merges the page of another node.
 func (l *Ledger) Received(page []byte) error {
 	var m message
 	if json.Unmarshal(page, &m) != nil || m.Changes == nil {
 		return errors.New("the page cannot be read")
 	}
-	if _, err := l.take(m.Changes); err != nil {
+	if _, err := l.merge(m.Changes); err != nil {
 		return err
 	}
-	l.takePauses(m.Pauses)
-	l.hear(m.Changes.Node, m.Seen)
-	l.read.Store(true)
-	l.pages.Store(m.Changes.Node, nil)
-	l.meet(m.Changes.Node, m.Changes.Origin)
+	l.mergePauses(m.Pauses)
+	l.storeSeen(m.Changes.Node, m.Seen)
+	l.mu.Lock()
+	l.pages[m.Changes.Node] = true
+	l.mu.Unlock()
+	l.markSynced(m.Changes.Node, m.Changes.Origin)
 	return nil
 }
 

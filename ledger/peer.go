@@ -16,17 +16,16 @@ import (
 // peer is the exchange with one process of another node. One goroutine sends to it, so that
 // a node that is slow to answer delays no other.
 type peer struct {
-	process string
-	wake    chan struct{}
-	hurry   chan struct{} // ends the pause after a message
-	lacking atomic.Bool   // ask for what this node lacks
-	known   atomic.Bool   // all of its records have been received
-	told    atomic.Uint64 // up to which number the peer has this node's changes
-	greeted bool          // told is known; only for the peer's goroutine
+	process    string
+	wake       chan struct{}
+	hurry      chan struct{} // ends the pause after a message
+	needsFetch atomic.Bool   // ask for what this node lacks
+	known      atomic.Bool   // all of its records have been received
+	acked      atomic.Uint64 // up to which number the peer has this node's changes
 }
 
-// tell makes the peer's goroutine send what is new.
-func (p *peer) tell() {
+// notify makes the peer's goroutine send what is new.
+func (p *peer) notify() {
 	if p != nil {
 		signal(p.wake)
 	}
@@ -40,7 +39,7 @@ func (l *Ledger) peer(process string) *peer {
 		return p
 	}
 	p := &peer{process: process, wake: make(chan struct{}, 1), hurry: make(chan struct{}, 1)}
-	p.lacking.Store(true)
+	p.needsFetch.Store(true)
 	l.peers[process] = p
 	l.done.Go(func() { l.exchange(p) })
 	signal(p.wake)
@@ -50,8 +49,8 @@ func (l *Ledger) peer(process string) *peer {
 // exchange serves one peer until it cannot be reached any more.
 func (l *Ledger) exchange(p *peer) {
 	defer func() {
-		l.silent.Delete(p.process)
 		l.mu.Lock()
+		delete(l.silent, p.process)
 		delete(l.peers, p.process)
 		delete(l.seen, p.process)
 		l.mu.Unlock()
@@ -70,25 +69,26 @@ func (l *Ledger) exchange(p *peer) {
 		}
 		err := l.update(l.ctx, p)
 		if errors.Is(err, ErrSilent) {
-			l.silent.Store(p.process, peers[i].Node)
+			l.mu.Lock()
+			l.silent[p.process] = peers[i].Node
+			l.mu.Unlock()
 		}
 		var hurry <-chan struct{}
 		if err == nil {
 			pause, hurry = pushGap, p.hurry
 		} else {
 			l.log.Debug("a node does not exchange records", "instance", p.process, "error", err)
-			p.greeted = false
-			p.lacking.Store(true)
+			p.needsFetch.Store(true)
 			signal(p.wake)
 			pause = min(2*pause, retryMax)
 		}
-		l.rest(pause, hurry)
+		l.throttle(pause, hurry)
 	}
 }
 
-// rest waits for pause, or until hurry is signalled. While many jobs are starting it waits up to
+// throttle waits for pause, or until hurry is signalled. While many jobs are starting it waits up to
 // busyGap: the starts need the CPU, and a run that has ended meanwhile is sent once, not twice.
-func (l *Ledger) rest(pause time.Duration, hurry <-chan struct{}) {
+func (l *Ledger) throttle(pause time.Duration, hurry <-chan struct{}) {
 	for began := time.Now(); ; {
 		_, before := l.cfg.Store.Origin()
 		select {
@@ -106,27 +106,26 @@ func (l *Ledger) rest(pause time.Duration, hurry <-chan struct{}) {
 
 // update brings this node and the peer up to date with each other.
 func (l *Ledger) update(ctx context.Context, p *peer) error {
-	if p.lacking.Swap(false) || !p.greeted {
+	if p.needsFetch.Swap(false) {
 		if err := l.fetch(ctx, p); err != nil {
 			return err
 		}
-		p.greeted = true
 	}
 	_, newest := l.cfg.Store.Origin() // later changes wait for the next message
 	for range pushBurst {
-		if p.told.Load() >= newest {
+		if p.acked.Load() >= newest {
 			return nil
 		}
-		body, upto, err := l.changes(p.told.Load())
-		if err != nil || body == nil {
+		body, upto, err := l.changes(p.acked.Load())
+		if err != nil {
 			return err
 		}
-		if _, err := l.ask(ctx, p.process, body); err != nil {
+		if _, err := l.send(ctx, p.process, body); err != nil {
 			return err
 		}
-		p.told.Store(upto)
+		p.acked.Store(upto)
 	}
-	p.tell() // the rest follows after pushGap
+	p.notify() // the rest follows after pushGap
 	return nil
 }
 
@@ -135,50 +134,43 @@ func (l *Ledger) fetch(ctx context.Context, p *peer) error {
 	store := l.cfg.Store
 	origin, number := store.Origin()
 	for {
-		body, err := json.Marshal(message{
-			Changes: &history.Batch{Origin: origin, Node: l.cfg.Node(), After: number, Upto: number}, // to be told what the peer has
+		r, err := l.ask(ctx, p.process, message{
+			Changes: &history.Batch{Origin: origin, Node: l.cfg.Node(), After: number, Upto: number}, // empty: asks for reply.Has
 			Marks:   store.Marks(), Pauses: store.ClusterPauses(), Seen: l.cfg.Seen(),
 		})
 		if err != nil {
 			return err
 		}
-		r, err := l.ask(ctx, p.process, body)
-		if err != nil {
-			return err
-		}
 		for i := range r.Changes {
-			if _, err := l.take(&r.Changes[i]); err != nil {
+			if _, err := l.merge(&r.Changes[i]); err != nil {
 				return err
 			}
 		}
-		l.takePauses(r.Pauses)
-		l.hear(p.process, r.Seen)
-		p.told.Store(r.Has)
+		l.mergePauses(r.Pauses)
+		l.storeSeen(p.process, r.Seen)
+		p.acked.Store(r.Has)
 		store.Resume(r.Has)
 		if !r.More {
-			l.meet(r.Node, r.Origin)
+			l.markSynced(r.Node, r.Origin)
 			p.known.Store(true)
 			return nil
 		}
 	}
 }
 
-// changes returns a message with this node's changes after a number; nil if there are none.
+// changes returns a message with this node's changes after a number, which must not be the newest.
 func (l *Ledger) changes(after uint64) (body json.RawMessage, upto uint64, err error) {
-	origin, newest := l.cfg.Store.Origin()
-	if after >= newest {
-		return nil, after, nil
-	}
+	origin, _ := l.cfg.Store.Origin()
 	l.encoding.Lock()
 	defer l.encoding.Unlock()
-	if l.body.after == after && l.body.upto > after {
-		return l.body.body, l.body.upto, nil
+	if l.cached.body != nil && l.cached.after == after {
+		return l.cached.body, l.cached.upto, nil
 	}
 	b := l.batch(origin, after, maxBody)
 	if body, err = json.Marshal(message{Changes: &b}); err != nil {
 		return nil, 0, err
 	}
-	l.body = sent{after: after, upto: b.Upto, body: body}
+	l.cached = encoded{after: after, upto: b.Upto, body: body}
 	return body, b.Upto, nil
 }
 
@@ -186,12 +178,15 @@ func (l *Ledger) changes(after uint64) (body json.RawMessage, upto uint64, err e
 func (l *Ledger) flush(ctx context.Context) {
 	_, newest := l.cfg.Store.Origin()
 	behind := func(r Peer) bool {
-		if _, silent := l.silent.Load(r.Process); silent {
+		l.mu.Lock()
+		_, silent := l.silent[r.Process]
+		l.mu.Unlock()
+		if silent {
 			return false
 		}
 		p := l.peer(r.Process)
-		p.tell()
-		return p != nil && p.told.Load() < newest
+		p.notify()
+		return p != nil && p.acked.Load() < newest
 	}
 	for slices.ContainsFunc(l.reachable(), behind) {
 		select {
@@ -205,33 +200,27 @@ func (l *Ledger) flush(ctx context.Context) {
 
 // Pause pauses a job on all nodes, or resumes it on all of them if over is true. It returns the
 // processes that know of it now. The other nodes follow when they can be reached.
-func (l *Ledger) Pause(ctx context.Context, pause history.Pause, over bool) (told []string, err error) {
+func (l *Ledger) Pause(ctx context.Context, pause history.Pause, over bool) (acked []string, err error) {
 	p, err := l.cfg.Store.PauseEverywhere(pause, over)
 	if err != nil {
 		return nil, err
 	}
 	l.cfg.Paused([]history.ClusterPause{p})
 	signal(l.changed) // writes it into the store of a lease backend
-	body, err := json.Marshal(message{Pauses: []history.ClusterPause{p}})
-	if err != nil {
-		return nil, err
-	}
-	peers := l.reachable()
-	answered := make([]bool, len(peers))
+	var mu sync.Mutex
 	var asked sync.WaitGroup
-	for i, r := range peers {
+	for _, r := range l.reachable() {
 		asked.Go(func() {
-			_, err := l.ask(ctx, r.Process, body)
-			answered[i] = err == nil
+			if _, err := l.ask(ctx, r.Process, message{Pauses: []history.ClusterPause{p}}); err == nil {
+				mu.Lock()
+				defer mu.Unlock()
+				acked = append(acked, r.Process)
+			}
 		})
 	}
 	asked.Wait()
-	for i, r := range peers {
-		if answered[i] {
-			told = append(told, r.Process)
-		}
-	}
-	return told, nil
+	slices.Sort(acked)
+	return acked, nil
 }
 
 // Question asks a node that Config.Answer of its ledger answers. The answer is nil if the node is too
@@ -247,7 +236,7 @@ func (l *Ledger) Question(ctx context.Context, node string, question any) (json.
 	}
 	for _, p := range l.reachable() {
 		if p.Node == node {
-			r, err := l.ask(ctx, p.Process, body)
+			r, err := l.send(ctx, p.Process, body)
 			return r.Answer, err
 		}
 	}
@@ -262,16 +251,13 @@ func (l *Ledger) Output(ctx context.Context, run history.Run) ([]history.Line, e
 	if len(lines) > 0 || err != nil || run.Node == l.cfg.Node() {
 		return lines, err
 	}
-	body, err := json.Marshal(message{Output: &outputOf{Job: run.Job, Run: run.ID}})
-	if err != nil {
-		return nil, err
-	}
+	m := message{Output: &outputOf{Job: run.Job, Run: run.ID}}
 	shared := run.Outcome != "" && run.Outcome != history.Success
 	for _, p := range l.reachable() {
 		if p.Node != run.Node && !shared {
 			continue
 		}
-		if r, err := l.ask(ctx, p.Process, body); err == nil && (len(r.Output) > 0 || !shared) {
+		if r, err := l.ask(ctx, p.Process, m); err == nil && (len(r.Output) > 0 || !shared) {
 			return r.Output, nil
 		}
 	}
