@@ -19,6 +19,7 @@ import (
 	"github.com/yacron2/yacron2/agent/httpapi"
 	"github.com/yacron2/yacron2/agent/logging"
 	"github.com/yacron2/yacron2/agent/metrics"
+	"github.com/yacron2/yacron2/gossip"
 	"github.com/yacron2/yacron2/internal/version"
 	"github.com/yacron2/yacron2/ledger"
 	"github.com/yacron2/yacron2/scheduler"
@@ -76,7 +77,7 @@ func New(opts Options) (*Agent, error) {
 	if err != nil {
 		return nil, err
 	}
-	instance := newInstanceID()
+	instance := gossip.NewInstanceID()
 	logs := logging.New(opts.Stdout, opts.Stderr, instance[8:16])
 	target, err := logs.Open(logSettings(opts, cfg))
 	if err != nil {

@@ -81,6 +81,41 @@ func (a *Agent) troubles() (all []alarm.Trouble) {
 	return all
 }
 
+// dataDirTrouble says that too few nodes have a data directory for the chains of the cluster; "" if that is
+// not known to be so.
+func (a *Agent) dataDirTrouble() string {
+	cfg, view := a.config.Load(), a.coordination.View()
+	if view == nil || view.Lease() != nil || cfg.Cluster == nil || !cfg.Cluster.ElectLeader {
+		return ""
+	}
+	volatile := a.ledger.Volatile()
+	if a.dataInUse == "" {
+		volatile++
+	}
+	shared := func(j *scheduler.Job) bool { return len(j.After) > 0 && j.ClusterPolicy != election.EveryNode }
+	if view.Size()-volatile >= view.Quorum() || !slices.ContainsFunc(cfg.Jobs, shared) {
+		return ""
+	}
+	return fmt.Sprintf("%d of %d nodes have no dataDir, so restarts can stop chains: set dataDir on at least %d nodes", volatile, view.Size(), view.Quorum())
+}
+
+// clusterState gives the HTTP API the state of the cluster.
+type clusterState struct {
+	*coordination
+	agent *Agent
+}
+
+// Troubles lists the problems of the running backend and of the data directories.
+func (c clusterState) Troubles() (list []string) {
+	if b, ok := c.running().(interface{ Troubles() []string }); ok {
+		list = b.Troubles()
+	}
+	if trouble := c.agent.dataDirTrouble(); trouble != "" {
+		list = append(list, trouble)
+	}
+	return list
+}
+
 // reportAlarm reports a problem with a job, or with the cluster if job is nil, or the end of the problem.
 func (a *Agent) reportAlarm(job *scheduler.Job, what report.Alarm, reason string, done func()) {
 	out, hooks := &report.Report{Hook: report.OnTrouble, Node: a.node()}, a.config.Load().OnTrouble

@@ -1,8 +1,6 @@
 package agent
 
 import (
-	"crypto/rand"
-	"encoding/hex"
 	"fmt"
 	"reflect"
 	"slices"
@@ -28,7 +26,11 @@ func (b *gossipBackend) SetJobSet(set jobSet) {
 	b.Manager.SetJobSet(set.id, set.claimedJobs())
 }
 
-func (b *gossipBackend) CanAdopt(next *config.Cluster) bool { return sameGossip(b.cluster, next) }
+// CanAdopt compares the settings that are announced to peers or are part of every session. Peer order is
+// ignored, and the node name cannot change at run time.
+func (b *gossipBackend) CanAdopt(next *config.Cluster) bool {
+	return next.Gossip != nil && reflect.DeepEqual(fixedSettings(b.cluster), fixedSettings(next))
+}
 
 // Adopt applies node-local settings and rechecks the certificates, so that a reload picks up renewals.
 func (b *gossipBackend) Adopt(next *config.Cluster) {
@@ -40,12 +42,6 @@ func (b *gossipBackend) Adopt(next *config.Cluster) {
 	if err := b.ReloadCertificates(); err != nil {
 		b.log.Warn("keeping the cluster certificates in use", "error", err)
 	}
-}
-
-// sameGossip reports whether a running manager can be kept. The compared settings are announced to peers
-// or are part of every session. Peer order is ignored, and the node name cannot change at run time.
-func sameGossip(a, b *config.Cluster) bool {
-	return a.Gossip != nil && b.Gossip != nil && reflect.DeepEqual(fixedSettings(a), fixedSettings(b))
 }
 
 // fixedSettings returns the section without the settings that a running manager can adopt.
@@ -156,11 +152,4 @@ func portOf(address string) string { return address[strings.LastIndexByte(addres
 func (a *Agent) needRunning(job string) bool {
 	status, ok := a.dispatcher.Job(job)
 	return ok && status.Job.ConcurrencyPolicy != scheduler.Allow && status.Job.ClusterPolicy == election.Leader
-}
-
-// newInstanceID returns a random instance id: 32 hex digits.
-func newInstanceID() string {
-	var b [16]byte
-	rand.Read(b[:]) // never fails
-	return hex.EncodeToString(b[:])
 }

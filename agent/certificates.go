@@ -11,13 +11,16 @@ import (
 // certificates lists the expiry of the node certificate, the earliest CA and the web certificate. It
 // reports the certificates in use, and reads the files only while the cluster is not running.
 func (a *Agent) certificates() []api.Certificate {
-	own, authority := a.coordination.CertificateExpiry()
+	var own, authority time.Time
+	if b, ok := a.coordination.running().(*gossipBackend); ok {
+		own, authority = b.CertificateExpiry()
+	}
 	if c := a.config.Load().Cluster; own.IsZero() && c != nil && c.Gossip != nil {
 		if list := certificatesIn(c.Gossip.CertFile); len(list) > 0 {
 			own = list[0].NotAfter
 		}
 		if list := certificatesIn(c.Gossip.CAFile); len(list) > 0 {
-			authority = slices.MinFunc(list, func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) }).NotAfter
+			authority = slices.MinFunc(list, byExpiry).NotAfter
 		}
 	}
 	var list []api.Certificate

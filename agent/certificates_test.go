@@ -49,7 +49,7 @@ func TestExpiriesAreOfWhatIsInUse(t *testing.T) {
 	}
 	copyFile(t, filepath.Join(fresh, "cert.pem"), filepath.Join(a.tls, "node.pem"))
 	unfit := func() bool {
-		return slices.ContainsFunc(a.coordination.Troubles(), func(text string) bool { return strings.Contains(text, "private key does not match") })
+		return slices.ContainsFunc((clusterState{a.coordination, a.Agent}).Troubles(), func(text string) bool { return strings.Contains(text, "private key does not match") })
 	}
 	eventually(t, "the file is told to be of no use", unfit)
 	if got := endOf(t, a.Agent, "cluster"); !got.Equal(before) {

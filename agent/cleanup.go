@@ -7,18 +7,17 @@ import (
 	"slices"
 )
 
-// cleanup is one named shutdown step.
-type cleanup struct {
-	name string
-	run  func(context.Context) error
-}
-
 // cleanupStack undoes setup steps in reverse order. A failed New, a failed Start and Stop all use it, so
 // there is a single shutdown path.
-type cleanupStack []cleanup
+type cleanupStack []func(context.Context) error
 
 func (s *cleanupStack) push(name string, run func(context.Context) error) {
-	*s = append(*s, cleanup{name, run})
+	*s = append(*s, func(ctx context.Context) error {
+		if err := run(ctx); err != nil {
+			return fmt.Errorf("%s: %w", name, err)
+		}
+		return nil
+	})
 }
 
 // unwind runs every step, the newest first, and empties the stack. A failing step
@@ -26,9 +25,7 @@ func (s *cleanupStack) push(name string, run func(context.Context) error) {
 func (s *cleanupStack) unwind(ctx context.Context) error {
 	var errs []error
 	for _, step := range slices.Backward(*s) {
-		if err := step.run(ctx); err != nil {
-			errs = append(errs, fmt.Errorf("%s: %w", step.name, err))
-		}
+		errs = append(errs, step(ctx))
 	}
 	*s = nil
 	return errors.Join(errs...)

@@ -57,7 +57,7 @@ type coordination struct {
 
 	kick   chan struct{}
 	cancel context.CancelFunc
-	done   chan struct{}
+	done   sync.WaitGroup
 
 	change sync.Mutex // held while a backend is started or stopped
 	// gone is set if the installed backend was stopped and not yet replaced. Guarded by change.
@@ -78,12 +78,9 @@ func newCoordination(log hclog.Logger, install func(scheduler.Coordinator), sett
 // Start makes a first attempt and retries in the background.
 func (c *coordination) Start() {
 	ctx, cancel := context.WithCancel(context.Background())
-	c.cancel, c.done = cancel, make(chan struct{})
+	c.cancel = cancel
 	c.attempt(ctx)
-	go func() {
-		defer close(c.done)
-		c.run(ctx)
-	}()
+	c.done.Go(func() { c.run(ctx) })
 }
 
 // Check rejects a plan whose backend cannot start, because applying it would stop Leader jobs. If the
@@ -204,10 +201,9 @@ func (c *coordination) attempt(ctx context.Context) {
 		err = b.Start(ctx)
 	}
 	c.mu.Lock()
+	c.failure = err
 	if err == nil {
-		c.current, c.failure = b, nil
-	} else {
-		c.failure = err
+		c.current = b
 	}
 	resigned := c.resign
 	c.mu.Unlock()
@@ -252,7 +248,7 @@ func (c *coordination) Resign(ctx context.Context) error {
 func (c *coordination) Stop(ctx context.Context) error {
 	if c.cancel != nil {
 		c.cancel()
-		<-c.done
+		c.done.Wait()
 	}
 	c.change.Lock()
 	defer c.change.Unlock()
@@ -295,24 +291,4 @@ func (c *coordination) running() backend {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.current
-}
-
-// Troubles returns the problems that the running backend reports, if any.
-func (c *coordination) Troubles() []string {
-	if b, ok := c.running().(interface{ Troubles() []string }); ok {
-		return b.Troubles()
-	}
-	return nil
-}
-
-// CertificateExpiry returns the expiry of the running backend's node certificate and the earliest expiry
-// of its CAs; zero if it uses none.
-func (c *coordination) CertificateExpiry() (own, authority time.Time) {
-	b, uses := c.running().(interface {
-		CertificateExpiry() (own, authority time.Time)
-	})
-	if !uses {
-		return time.Time{}, time.Time{}
-	}
-	return b.CertificateExpiry()
 }

@@ -1,6 +1,9 @@
 package agent
 
-import "github.com/yacron2/yacron2/agent/config"
+import (
+	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/scheduler/report"
+)
 
 // Load reads the configuration as New and Reload do, without applying it.
 func Load(opts Options) (*config.Config, config.Diagnostics) { return config.Load(sources(opts)) }
@@ -11,3 +14,35 @@ func Explain(opts Options) (*config.Config, config.Diagnostics) {
 	s.Explain = true
 	return config.Load(s)
 }
+
+// sources returns the sources that the options name.
+func sources(opts Options) config.Sources {
+	s := config.Sources{Files: opts.ConfigFiles, Dirs: opts.ConfigDirs, NodeName: opts.NodeName,
+		CheckTemplate: report.CheckTemplate, CheckTLS: checkTLS}
+	if opts.Dev {
+		s.Inline = append(s.Inline, config.Inline{Name: "dev.yaml", Text: devConfig})
+	}
+	return s
+}
+
+// devConfig is the configuration of -dev: one in-memory node with sample jobs.
+const devConfig = `
+web:
+  listen:
+    - http://127.0.0.1:8080
+jobs:
+  - name: hello
+    command: echo "hello from $YACRON2_NODE, firing $YACRON2_FIRING"
+    schedule:
+      second: "*/10"
+    captureStdout: true
+  - name: sometimes-fails
+    command: test $(( $(date +%s) / 60 % 2 )) -eq 0
+    schedule: "* * * * *"
+    onFailure:
+      retry:
+        maximumRetries: 2
+        initialDelay: 2
+        maximumDelay: 10
+        backoffMultiplier: 2
+`

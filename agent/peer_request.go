@@ -106,7 +106,8 @@ func (a *Agent) ask(ctx context.Context, node string, q peerRequest) (out reply,
 	case data == nil:
 		return out, fmt.Errorf("node %s is too old to be asked", node)
 	}
-	return out, json.Unmarshal(data, &out)
+	err = json.Unmarshal(data, &out)
+	return out, err
 }
 
 // askSlots exchanges the slots of shared limits with another node.

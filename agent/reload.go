@@ -9,7 +9,6 @@ import (
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/httpapi"
 	"github.com/yacron2/yacron2/scheduler"
-	"github.com/yacron2/yacron2/scheduler/report"
 )
 
 // Trigger is the reason for reading the configuration.
@@ -23,16 +22,6 @@ const (
 	TriggerFile   Trigger = "file"  // a file changed
 	TriggerCheck  Trigger = "check" // the check every minute
 )
-
-// sources returns the sources that the options name.
-func sources(opts Options) config.Sources {
-	s := config.Sources{Files: opts.ConfigFiles, Dirs: opts.ConfigDirs, NodeName: opts.NodeName,
-		CheckTemplate: report.CheckTemplate, CheckTLS: checkTLS}
-	if opts.Dev {
-		s.Inline = append(s.Inline, config.Inline{Name: "dev.yaml", Text: devConfig})
-	}
-	return s
-}
 
 // Reload reads the configuration again. On an error the old one stays in effect; if the files
 // have errors, it is config.Diagnostics. Running jobs keep their old definition.

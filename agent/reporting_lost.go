@@ -1,10 +1,12 @@
 package agent
 
 import (
+	"slices"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/run"
@@ -32,10 +34,8 @@ func (r reporting) resume(store history.Store, jobs []*scheduler.Job, nextAttemp
 			continue
 		}
 		last.Unreported = true
-		e := scheduler.Event{
-			Job: job, RunID: last.ID, Trigger: scheduler.Trigger(last.Trigger), Firing: last.Firing, Attempt: last.Attempt, Run: &last,
-			RetryAt: nextAttempt(&last), Result: output(store, &last),
-		}
+		e := storedEvent(job, &last, nextAttempt(&last))
+		e.Result = output(store, &last)
 		if last.Outcome == history.Cancelled {
 			r.abandoned(e)
 		} else {
@@ -50,6 +50,11 @@ func (r reporting) resume(store history.Store, jobs []*scheduler.Job, nextAttemp
 			r.reported(m.ReportKey())
 		}
 	}
+}
+
+// storedEvent rebuilds the event of a finished run from its record.
+func storedEvent(job *scheduler.Job, r *history.Run, retryAt time.Time) scheduler.Event {
+	return scheduler.Event{Job: job, RunID: r.ID, Trigger: scheduler.Trigger(r.Trigger), Firing: r.Firing, Attempt: r.Attempt, Run: r, RetryAt: retryAt}
 }
 
 // output rebuilds the output of a run from the history.
@@ -68,4 +73,30 @@ func output(store history.Store, last *history.Run) *run.Result {
 		stream.Text += line.Text + "\n"
 	}
 	return result
+}
+
+// reportLost reports the runs that the ledger has declared lost, because their node can't do so any more.
+// These entries have no number, unlike those that another node has sent.
+func (a *Agent) reportLost(news []history.Entry) {
+	for _, e := range news {
+		run := e.Run
+		if e.Number != 0 || run == nil || run.Outcome != history.Lost || !a.reportsFor(run.Node) {
+			continue
+		}
+		if status, ok := a.dispatcher.Job(run.Job); ok {
+			a.reports.finished(storedEvent(status.Job, run, a.dispatcher.NextAttempt(run)))
+		}
+	}
+}
+
+// reportsFor reports whether this node sends the reports of a lost node: it holds the lease, or has the
+// first name among the remaining nodes.
+func (a *Agent) reportsFor(lost string) bool {
+	view := a.coordination.View()
+	if view != nil && view.Lease() != nil {
+		return view.Lease().Leading
+	}
+	return view != nil && view.Quorate() && lost != a.node() && !slices.ContainsFunc(view.Peers(), func(p election.Peer) bool {
+		return p.Status.Fresh() && p.Status != election.StatusSelf && p.NodeName != lost && p.NodeName < a.node()
+	})
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/gossip"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/report"
 )
@@ -17,7 +18,7 @@ const sampleLimit = 50 * time.Second
 func (r reporting) sample(ctx context.Context, job *scheduler.Job) []api.ReportAnswer {
 	ctx, cancel := context.WithTimeout(ctx, sampleLimit)
 	defer cancel()
-	id, now := "test-"+newInstanceID()[:8], time.Now()
+	id, now := "test-"+gossip.NewInstanceID()[:8], time.Now()
 	answers := []api.ReportAnswer{}
 	for _, h := range []struct {
 		hook  report.Hook

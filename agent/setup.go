@@ -21,6 +21,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/report"
+	"github.com/yacron2/yacron2/scheduler/run"
 )
 
 // wire builds the components and binds the addresses. Each step registers its cleanup; Stop
@@ -181,6 +182,38 @@ func (a *Agent) openHistory(log hclog.Logger, cfg *config.Config) (history.Store
 	file.Logger = log.Named("history")
 	file.Node = a.node()
 	return history.OpenFile(file)
+}
+
+// watchClock returns a channel that signals when the wall clock is set, or nil if that is unavailable.
+func (a *Agent) watchClock(log hclog.Logger) <-chan struct{} {
+	watch, err := scheduler.WatchClock()
+	if err != nil {
+		log.Debug("changes of the wall clock are noticed by looking at it every few seconds", "reason", err)
+		return nil
+	}
+	a.down.push("clock watch", func(context.Context) error {
+		watch.Close()
+		return nil
+	})
+	return watch.C()
+}
+
+// reapingRunner starts OS processes and reaps orphans that are reparented to this process.
+type reapingRunner struct{ reaper *run.Reaper }
+
+func (r reapingRunner) Start(spec run.Spec) scheduler.Process { return r.reaper.Start(spec) }
+
+// newRunner returns the process runner. As PID 1 in a container, it also reaps orphans.
+func (a *Agent) newRunner(log hclog.Logger) scheduler.Runner {
+	if !run.IsReaper() {
+		return scheduler.ProcessRunner{}
+	}
+	reaper := run.NewReaper(log.Named("reaper"))
+	a.down.push("reaper", func(context.Context) error {
+		reaper.Close()
+		return nil
+	})
+	return reapingRunner{reaper}
 }
 
 // fileOf returns the file behind w, nil if there is none.

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/yacron2/yacron2/agent/httpapi"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/gossip"
 	"github.com/yacron2/yacron2/lease"
@@ -22,8 +21,6 @@ const recordsLimit = time.Second
 
 // peers connects the ledger to the other nodes through a gossip manager.
 type peers struct{ *gossip.Manager }
-
-var _ ledger.Network = peers{}
 
 func (p peers) Reachable() []ledger.Peer {
 	members := p.Manager.Reachable()
@@ -69,8 +66,6 @@ func (a *Agent) received(pages []lease.Page) {
 // records exposes the records of all nodes to the HTTP API.
 type records struct{ *Agent }
 
-var _ httpapi.Records = records{}
-
 func (r records) Output(ctx context.Context, run history.Run) ([]history.Line, error) {
 	return r.ledger.Output(ctx, run)
 }
@@ -78,7 +73,7 @@ func (r records) Output(ctx context.Context, run history.Run) ([]history.Line, e
 // Pause pauses or resumes jobs on all nodes. With a lease backend, nodes read the pause from the
 // store, so unreached is always empty.
 func (r records) Pause(ctx context.Context, pause history.Pause, over bool) (unreached []string, err error) {
-	told, err := r.ledger.Pause(ctx, pause, over)
+	reached, err := r.ledger.Pause(ctx, pause, over)
 	if err != nil {
 		return nil, err
 	}
@@ -90,7 +85,7 @@ func (r records) Pause(ctx context.Context, pause history.Pause, over bool) (unr
 		return nil, nil
 	}
 	for _, p := range view.Peers() {
-		if p.Status != election.StatusSelf && !slices.Contains(told, p.InstanceID) {
+		if p.Status != election.StatusSelf && !slices.Contains(reached, p.InstanceID) {
 			unreached = append(unreached, cmp.Or(p.NodeName, p.Host))
 		}
 	}
@@ -103,4 +98,13 @@ func (a *Agent) output(job, id string) ([]history.Line, error) {
 		return history.LastLines(log), nil
 	}
 	return a.history.Output(job, id)
+}
+
+// removedNode reports whether a node is certainly no longer among the peers.
+func (a *Agent) removedNode(node string) bool {
+	view := a.coordination.View()
+	return view != nil && view.Lease() == nil && view.Quorate() && !view.Conflict() && node != a.node() &&
+		!slices.ContainsFunc(view.Peers(), func(p election.Peer) bool {
+			return p.Status != election.StatusSelf && (p.NodeName == "" || p.NodeName == node)
+		})
 }

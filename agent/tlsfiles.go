@@ -81,7 +81,7 @@ func (c *tlsCheck) read(key, path string) *pki.Bundle {
 		return bundle
 	}
 	problem := config.TLSProblem{Key: key}
-	if cause := new(fs.PathError); errors.As(err, &cause) {
+	if cause, ok := errors.AsType[*fs.PathError](err); ok {
 		err = cause.Err
 	}
 	problem.Message = fmt.Sprintf("%s cannot be used: %v", path, err)
@@ -108,10 +108,8 @@ func (c *tlsCheck) authorities(path string, list []*x509.Certificate) {
 	case len(list) == 0:
 		c.add("ca", "%s has no certificate", path)
 	case !slices.ContainsFunc(list, valid):
-		c.add("ca", "%s: no authority in it is valid now; the last one expired on %s", path, latestEnd(list).UTC().Format(time.RFC3339))
+		c.add("ca", "%s: no authority in it is valid now; the last one expired on %s", path, slices.MaxFunc(list, byExpiry).NotAfter.UTC().Format(time.RFC3339))
 	}
 }
 
-func latestEnd(list []*x509.Certificate) time.Time {
-	return slices.MaxFunc(list, func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) }).NotAfter
-}
+func byExpiry(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) }

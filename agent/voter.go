@@ -15,8 +15,6 @@ import (
 	"github.com/yacron2/yacron2/gossip/votes"
 )
 
-var _ gossip.VoteStore = (*votes.Store)(nil)
-
 // voting holds the voter of this process and its vote store. Both outlive gossip managers, so that
 // votes survive a change of the cluster section.
 //

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/fsnotify/fsnotify"
@@ -29,7 +30,7 @@ type watcher struct {
 	agent  *Agent
 	notify *fsnotify.Watcher // nil if notifications are unavailable; polling still works
 	cancel context.CancelFunc
-	done   chan struct{}
+	done   sync.WaitGroup
 }
 
 // watched lists the files whose changes trigger a reload.
@@ -43,25 +44,20 @@ func watchedFiles(opts Options, cfg *config.Config) []string {
 // startWatch starts the goroutine that reloads after file changes.
 func (a *Agent) startWatch() {
 	ctx, cancel := context.WithCancel(context.Background())
-	w := &watcher{agent: a, cancel: cancel, done: make(chan struct{})}
 	notify, err := fsnotify.NewWatcher()
 	if err != nil {
 		a.log.Warn("changed files are noticed by the check every minute only", "error", err)
-	} else {
-		w.notify = notify
 	}
+	w := &watcher{agent: a, notify: notify, cancel: cancel}
 	a.watch = w
 	a.rewatch()
-	go func() {
-		defer close(w.done)
-		w.run(ctx)
-	}()
+	w.done.Go(func() { w.run(ctx) })
 }
 
 // stop ends the watch and waits for its goroutine.
 func (w *watcher) stop(context.Context) error {
 	w.cancel()
-	<-w.done
+	w.done.Wait()
 	if w.notify == nil {
 		return nil
 	}
@@ -118,7 +114,7 @@ func (w *watcher) run(ctx context.Context) {
 	check := time.NewTicker(checkInterval)
 	defer check.Stop()
 	var settled <-chan time.Time
-	var first time.Time // of the notices not yet acted upon
+	var first time.Time // of the pending events
 	for {
 		select {
 		case <-ctx.Done():

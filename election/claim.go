@@ -37,64 +37,41 @@ const (
 	RefusedOther      Refusal = "other"       // a code that this version does not know
 )
 
+// refusalTexts describes each known answer.
+var refusalTexts = map[Refusal]string{
+	"":                "granted it",
+	RefusedSize:       "counted another cluster size",
+	RefusedJobSet:     "had another job set",
+	RefusedPolicy:     "used another distribution",
+	RefusedUnbound:    "did not know this process as a configured peer",
+	RefusedConflict:   "saw a conflict with this node",
+	RefusedTooMany:    "did not take so many firings at once",
+	RefusedNotLeader:  "had no such Leader job",
+	RefusedTooEarly:   "found it too early by their clocks",
+	RefusedTooOld:     "found it too old",
+	RefusedFenced:     "had started too recently to know whether they voted before",
+	RefusedTaken:      "had given their vote to another process",
+	RefusedAlreadyRan: "knew that it had run",
+	RefusedNotSynced:  "had not heard from a quorum since their start",
+	RefusedStorage:    "could not store their vote",
+	RefusedOther:      "refused for a reason that this version does not know",
+}
+
 // ParseRefusal returns the refusal with that code, or RefusedOther for an unknown code.
 func ParseRefusal(code string) Refusal {
 	r := Refusal(code)
-	if text, _ := r.describe(); text == "" {
+	if refusalTexts[r] == "" {
 		return RefusedOther
 	}
 	return r
 }
 
 // Text returns the refusal in words, as what voters did: "had another job set".
-func (r Refusal) Text() string {
-	text, _ := ParseRefusal(string(r)).describe()
-	return text
-}
+func (r Refusal) Text() string { return refusalTexts[ParseRefusal(string(r))] }
 
 // Final reports whether asking the same voter again cannot change the answer.
 func (r Refusal) Final() bool {
-	_, final := r.describe()
-	return final
-}
-
-// describe returns a description of the answer and whether it is final; "" for an unknown code.
-func (r Refusal) describe() (text string, final bool) {
-	switch r {
-	case "":
-		return "granted it", false
-	case RefusedSize:
-		return "counted another cluster size", false
-	case RefusedJobSet:
-		return "had another job set", false
-	case RefusedPolicy:
-		return "used another distribution", false
-	case RefusedUnbound:
-		return "did not know this process as a configured peer", false
-	case RefusedConflict:
-		return "saw a conflict with this node", false
-	case RefusedTooMany:
-		return "did not take so many firings at once", true
-	case RefusedNotLeader:
-		return "had no such Leader job", false
-	case RefusedTooEarly:
-		return "found it too early by their clocks", false
-	case RefusedTooOld:
-		return "found it too old", true
-	case RefusedFenced:
-		return "had started too recently to know whether they voted before", true
-	case RefusedTaken:
-		return "had given their vote to another process", true
-	case RefusedAlreadyRan:
-		return "knew that it had run", true
-	case RefusedNotSynced:
-		return "had not heard from a quorum since their start", false
-	case RefusedStorage:
-		return "could not store their vote", false
-	case RefusedOther:
-		return "refused for a reason that this version does not know", false
-	}
-	return "", false
+	return r == RefusedTooMany || r == RefusedTooOld || r == RefusedFenced || r == RefusedTaken || r == RefusedAlreadyRan
 }
 
 // Answer is one voter's response for one firing. A Tally combines the answers into a Verdict.

@@ -34,7 +34,7 @@ func (v *View) computeConflicts() {
 		if p.Status != StatusAgreed {
 			continue
 		}
-		if p.DeclaredSize != 0 && p.DeclaredSize != v.size {
+		if v.otherSize(p) {
 			v.conflictingSizes = append(v.conflictingSizes, p.DeclaredSize)
 			v.conflictingInstances[p.InstanceID] = true
 		}
@@ -68,6 +68,10 @@ func (v *View) addNameConflicts(members []Member) (users map[string]string) {
 	}
 	return users
 }
+
+// otherSize reports whether the peer declares a different size. Such nodes must not count for each other:
+// two majorities of different sizes can be disjoint.
+func (v *View) otherSize(p *Peer) bool { return p.DeclaredSize != 0 && p.DeclaredSize != v.size }
 
 // policyDifferences lists the settings in which the peer differs, its value first. The format is part of
 // the API.

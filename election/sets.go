@@ -124,14 +124,6 @@ func (v *View) computeSize() {
 // Quorum returns the strict majority of n nodes.
 func Quorum(n int) int { return n/2 + 1 }
 
-// sameSettings reports whether the peer elects by this node's size and policy, as far as reported. Nodes of
-// other sizes must not count for each other: two majorities of different sizes can be disjoint.
-func (v *View) sameSettings(p *Peer) bool {
-	return (p.DeclaredSize == 0 || p.DeclaredSize == v.size) &&
-		(p.DeclaredPolicy == "" || p.DeclaredPolicy == v.Distribution()) &&
-		(p.DeclaredElectLeader == nil || *p.DeclaredElectLeader == v.state.ElectLeader)
-}
-
 // computeMutual returns the mutual peers, one row per instance, and fills in their
 // names.
 func (v *View) computeMutual() []*Peer {
@@ -140,7 +132,7 @@ func (v *View) computeMutual() []*Peer {
 	for i := range v.state.Peers {
 		p := &v.state.Peers[i]
 		if p.Status != StatusAgreed || p.NodeName == "" || p.NodeName == v.state.NodeName ||
-			seen.has(p.InstanceID) || !v.sameSettings(p) {
+			seen.has(p.InstanceID) || v.otherSize(p) || len(v.policyDifferences(p)) > 0 {
 			continue
 		}
 		if p.Members != nil {

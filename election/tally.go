@@ -93,14 +93,19 @@ func (t *Tally) granted() int {
 	return n
 }
 
-// Outcome returns the state of the claim, without the explanation that Verdict adds.
-func (t *Tally) Outcome() Outcome {
-	refused := 0
+// count returns the number of answers that match.
+func (t *Tally) count(match func(Answer) bool) (n int) {
 	for _, c := range t.answers {
-		if c.answer.Refusal.Final() {
-			refused++
+		if match(c.answer) {
+			n++
 		}
 	}
+	return n
+}
+
+// Outcome returns the state of the claim, without the explanation that Verdict adds.
+func (t *Tally) Outcome() Outcome {
+	refused := t.count(func(a Answer) bool { return a.Refusal.Final() })
 	switch quorum := Quorum(t.n); {
 	case t.granted() >= quorum:
 		return Granted
@@ -221,13 +226,7 @@ func (t *Tally) explainDenial(v *Verdict, granted int, votes map[string]int, tak
 	}
 	holder := v.HolderID
 	// Nodes without a final answer may all have voted for it.
-	decided := 0
-	for _, c := range t.answers {
-		if c.answer.Granted() || c.answer.Refusal.Final() {
-			decided++
-		}
-	}
-	open := t.n - decided
+	open := t.n - t.count(func(a Answer) bool { return a.Granted() || a.Refusal.Final() })
 	if votes[holder]+open < Quorum(t.n) && (granted > 0 || len(votes) > 1) {
 		v.Code = CodeSplit
 		v.Reason = fmt.Sprintf("competing claims split the votes: %d of %d for this node, %d for others", granted, t.n, taken)
@@ -262,12 +261,11 @@ func (t *Tally) refusers(refusal Refusal) string {
 	}
 	var names []string
 	for _, c := range t.answers {
-		if c.answer.Refusal == refusal {
-			names = append(names, cmp.Or(c.voter.NodeName, c.voter.Host))
+		if name := cmp.Or(c.voter.NodeName, c.voter.Host); c.answer.Refusal == refusal && name != "" {
+			names = append(names, name)
 		}
 	}
 	slices.Sort(names)
-	names = slices.DeleteFunc(names, func(name string) bool { return name == "" })
 	if len(names) == 0 {
 		return ""
 	}

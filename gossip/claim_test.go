@@ -130,7 +130,7 @@ func TestNoVoteWithoutElection(t *testing.T) {
 		c := newTestCluster(t)
 		n := c.node("a", func(c *Config) { c.ElectLeader = elect }).prepare()
 		r := n.View().ClaimRequest([]election.Firing{{Job: "job", At: time.Now().Add(election.ClockSkew)}}) // no fence
-		r.InstanceID = newInstanceID()
+		r.InstanceID = NewInstanceID()
 		if got := n.vote(r, false)[0].Refusal; got != want {
 			t.Errorf("election %t: %q, want %q", elect, got, want)
 		}

@@ -219,7 +219,7 @@ func TestClocksOfOddPeers(t *testing.T) {
 			c := rogueCluster(t)
 			asked := make(chan struct{}, 100)
 			as := manners{
-				hello:  hello{ProtocolMin: 1, ProtocolMax: 1, Instance: newInstanceID()},
+				hello:  hello{ProtocolMin: 1, ProtocolMax: 1, Instance: NewInstanceID()},
 				answer: push(t, nil, appendTrailer([]byte(`{"node_name":"c","job_set_id":"v1:same"}`)), nil),
 			}
 			if test.clock != nil {
@@ -264,7 +264,7 @@ func TestAskedForTheTime(t *testing.T) {
 	c.startAll()
 	c.settled(3, "a", "a", "b", "c")
 	a := c.nodes["a"]
-	r := dialRogue(t, c, a, "c", newInstanceID()) // bound to no host
+	r := dialRogue(t, c, a, "c", NewInstanceID()) // bound to no host
 	answers := closed(t, r.stream(kindClock, make([]byte, 1000)))
 	if len(answers) != clockTries*clockAnswerLen {
 		t.Errorf("%d bytes in answer", len(answers))

@@ -18,7 +18,7 @@ import (
 
 func FuzzHello(f *testing.F) {
 	var b bytes.Buffer
-	if err := writeHello(&b, hello{1, 1, newInstanceID()}); err != nil {
+	if err := writeHello(&b, hello{1, 1, NewInstanceID()}); err != nil {
 		f.Fatal(err)
 	}
 	f.Add(b.Bytes())
@@ -42,10 +42,10 @@ func FuzzHello(f *testing.F) {
 func FuzzPayload(f *testing.F) {
 	elect := true
 	full := wireReport(election.Report{
-		NodeName: "a", InstanceID: newInstanceID(), JobSetID: "v1:x", Size: 3, Policy: election.Spread, ElectLeader: &elect,
+		NodeName: "a", InstanceID: NewInstanceID(), JobSetID: "v1:x", Size: 3, Policy: election.Spread, ElectLeader: &elect,
 		Members:        []election.Member{{NodeName: "a", InstanceID: "i", Agreed: true, Stopping: true}},
 		MutualAgreeing: []string{"b"}, QuorateVouched: []string{"b"}, RanRebootJobs: []string{"boot"},
-		RebootHolders: map[string]string{"boot": newInstanceID()}, Stopping: true,
+		RebootHolders: map[string]string{"boot": NewInstanceID()}, Stopping: true,
 	})
 	in := 1.5
 	code := 3

@@ -57,7 +57,7 @@ func TestImpersonation(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	stranger := newInstanceID()
+	stranger := NewInstanceID()
 	members := []pushed{
 		{Name: b.InstanceID(), Addr: labelIP(stranger), Port: labelPort, Incarnation: 1000, Vsn: honestVsn},
 		{Name: b.InstanceID(), Addr: labelIP(b.InstanceID()), Port: labelPort, Incarnation: 1001, Vsn: []uint8{9, 9, 9, 9, 9, 9}},
@@ -158,7 +158,7 @@ func TestHostileAnswers(t *testing.T) {
 		{"a huge state", func(t *testing.T) []byte { return push(t, nil, huge, nil) }, election.StatusUnreachable, "at most"},
 		{"millions of members", func(t *testing.T) []byte { return push(t, nil, honest, &[2]int{1 << 20, len(honest)}) }, election.StatusUnreachable, "at most"},
 		{"versions nobody speaks", func(t *testing.T) []byte {
-			id := newInstanceID()
+			id := NewInstanceID()
 			return push(t, []pushed{{Name: id, Addr: labelIP(id), Port: labelPort, Incarnation: 1, Vsn: []uint8{9, 9, 9, 9, 9, 9}}}, honest, nil)
 		}, election.StatusUnreachable, "protocol version"},
 		{"an error", func(t *testing.T) []byte {
@@ -329,7 +329,7 @@ func TestSessionFlood(t *testing.T) {
 	c.settled(3, "a", "a", "b", "c")
 	a := c.nodes["a"]
 	for range 2 * maxInboundOther {
-		if r := dialRogue(t, c, a, "c", newInstanceID()); r.err != nil {
+		if r := dialRogue(t, c, a, "c", NewInstanceID()); r.err != nil {
 			t.Fatal(r.err)
 		}
 	}
@@ -385,13 +385,13 @@ func TestHalfOpen(t *testing.T) {
 func TestDeafPeers(t *testing.T) {
 	t.Parallel()
 	c := rogueCluster(t)
-	serveManners(t, c, "c", manners{hello: hello{ProtocolMin: 1, ProtocolMax: 1, Instance: newInstanceID()}, deaf: true})
+	serveManners(t, c, "c", manners{hello: hello{ProtocolMin: 1, ProtocolMax: 1, Instance: NewInstanceID()}, deaf: true})
 	c.startAll("a", "b")
 	c.settled(2, "a", "a", "b")
 	a := c.nodes["a"]
 	var open int
 	for range maxInboundEach {
-		r := dialWith(t, c, a, "c", hello{ProtocolMin: 1, ProtocolMax: 1, Instance: newInstanceID()})
+		r := dialWith(t, c, a, "c", hello{ProtocolMin: 1, ProtocolMax: 1, Instance: NewInstanceID()})
 		if r.err != nil {
 			t.Fatal(r.err)
 		}
@@ -402,7 +402,7 @@ func TestDeafPeers(t *testing.T) {
 		if _, err := readHello(conn); err != nil {
 			t.Fatal(err)
 		}
-		if err := writeHello(conn, hello{ProtocolMin: 1, ProtocolMax: 1, Instance: newInstanceID()}); err != nil {
+		if err := writeHello(conn, hello{ProtocolMin: 1, ProtocolMax: 1, Instance: NewInstanceID()}); err != nil {
 			t.Fatal(err)
 		}
 		var b []byte
@@ -482,7 +482,7 @@ func TestFlood(t *testing.T) {
 			conn.Close()
 		}
 		if i%64 == 0 {
-			if r := dialRogue(t, c, a, "c", newInstanceID()); r.err != nil {
+			if r := dialRogue(t, c, a, "c", NewInstanceID()); r.err != nil {
 				t.Fatal(r.err)
 			}
 			v := a.Claim(context.Background(), []election.Firing{{Job: "job", At: at}})[0]
@@ -608,8 +608,8 @@ func TestNoCallbackAfterStop(t *testing.T) {
 	close(over)
 	d := delegate{a.Manager}
 	d.LocalState(true)
-	d.NotifyMsg(appendAnnouncement(nil, newInstanceID(), 1))
-	d.NotifyLeave(&memberlist.Node{Name: newInstanceID()})
+	d.NotifyMsg(appendAnnouncement(nil, NewInstanceID(), 1))
+	d.NotifyLeave(&memberlist.Node{Name: NewInstanceID()})
 	a.stateJSON()
 	a.Fleet()
 	a.Claim(context.Background(), []election.Firing{{Job: "job", At: time.Now()}})

@@ -11,7 +11,8 @@ import (
 // instanceLen is the length of an instance id in hex digits.
 const instanceLen = 32
 
-func newInstanceID() string {
+// NewInstanceID returns a random instance ID: 32 lower-case hex digits.
+func NewInstanceID() string {
 	var b [instanceLen / 2]byte
 	rand.Read(b[:]) // never fails
 	return hex.EncodeToString(b[:])

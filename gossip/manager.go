@@ -94,7 +94,7 @@ func New(cfg Config) (*Manager, error) {
 	}
 	cfg.Peers = slices.Clone(cfg.Peers)
 	if cfg.InstanceID == "" {
-		cfg.InstanceID = newInstanceID()
+		cfg.InstanceID = NewInstanceID()
 	}
 	if cfg.Logger == nil {
 		cfg.Logger = hclog.NewNullLogger()

@@ -15,12 +15,12 @@ import (
 func TestStateRoundTrip(t *testing.T) {
 	elect := false
 	r := election.Report{
-		NodeName: "node é", InstanceID: newInstanceID(), JobSetID: "v1:abc", Size: 5, Policy: election.Spread, ElectLeader: &elect,
+		NodeName: "node é", InstanceID: NewInstanceID(), JobSetID: "v1:abc", Size: 5, Policy: election.Spread, ElectLeader: &elect,
 		Members: []election.Member{
 			{NodeName: "a", InstanceID: "1", Agreed: true, Tags: []string{"db", "größe-2"}}, {NodeName: "b", InstanceID: "2"}, {NodeName: "c", InstanceID: "3", Agreed: true, Stopping: true},
 		},
 		MutualAgreeing: []string{"a"}, QuorateVouched: []string{}, RanRebootJobs: []string{"boot", "warm"},
-		RebootHolders: map[string]string{"boot": newInstanceID()}, Stopping: true,
+		RebootHolders: map[string]string{"boot": NewInstanceID()}, Stopping: true,
 	}
 	in, took, code := 12.5, 0.25, -1
 	jobs := map[string]JobSummary{

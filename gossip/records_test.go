@@ -79,7 +79,7 @@ func TestAsk(t *testing.T) {
 	if got, err := ask(`"nothing"`); err != nil || got != "" {
 		t.Errorf("an empty answer: %q, %v", got, err)
 	}
-	if _, err := a.Ask(context.Background(), newInstanceID(), nil); !errors.Is(err, ErrUnreachable) {
+	if _, err := a.Ask(context.Background(), NewInstanceID(), nil); !errors.Is(err, ErrUnreachable) {
 		t.Errorf("nobody: %v", err)
 	}
 	c.nodes["c"].kill()
@@ -93,7 +93,7 @@ func TestAskRefused(t *testing.T) {
 	c := rogueCluster(t)
 	served := func(string, json.RawMessage) (json.RawMessage, error) { return json.RawMessage(`1`), nil }
 	c.nodes["a"].config.Serve = served
-	released := newInstanceID()
+	released := NewInstanceID()
 	serveManners(t, c, "c", manners{
 		hello:  hello{ProtocolMin: 1, ProtocolMax: 1, Instance: released},
 		answer: push(t, nil, appendTrailer([]byte(`{"node_name":"c","job_set_id":"v1:same","version":1}`)), nil),

@@ -138,7 +138,7 @@ func TestNewsOfOddPeers(t *testing.T) {
 			a.config.Metrics = sink
 			a.config.Peers = []string{"c" + testPort}
 			serveManners(t, c, "c", manners{
-				hello:  hello{ProtocolMin: 1, ProtocolMax: 1, Instance: newInstanceID()},
+				hello:  hello{ProtocolMin: 1, ProtocolMax: 1, Instance: NewInstanceID()},
 				answer: push(t, nil, appendTrailer([]byte(`{"node_name":"c","job_set_id":"v1:same","version":1}`)), nil),
 				voice:  []byte(test.voice),
 			})

@@ -109,7 +109,7 @@ func closed(t testing.TB, s io.Reader) []byte {
 // and knows no other streams, as a peer of the first version.
 func serveRogue(t *testing.T, c *testCluster, host string, answer []byte) {
 	t.Helper()
-	serveManners(t, c, host, manners{hello: hello{ProtocolMin: 1, ProtocolMax: 1, Instance: newInstanceID()}, answer: answer})
+	serveManners(t, c, host, manners{hello: hello{ProtocolMin: 1, ProtocolMax: 1, Instance: NewInstanceID()}, answer: answer})
 }
 
 // manners is how a rogue behaves that is dialled.

@@ -39,7 +39,7 @@ func sessionPair(t *testing.T, closing func(inbound *session)) (outgoing, inboun
 	t.Helper()
 	one, other := net.Pipe()
 	start := func(conn net.Conn, outgoing bool) *session {
-		s, err := startSession(sessionConfig{conn: conn, instance: newInstanceID(), outgoing: outgoing, handler: quietHandler{}, log: hclog.NewNullLogger()})
+		s, err := startSession(sessionConfig{conn: conn, instance: NewInstanceID(), outgoing: outgoing, handler: quietHandler{}, log: hclog.NewNullLogger()})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -105,8 +105,8 @@ func (d *deaf) Close() error {
 	close(d.closed)
 	return nil
 }
-func (d *deaf) RemoteAddr() net.Addr { return labelAddr(newInstanceID()) }
-func (d *deaf) LocalAddr() net.Addr  { return labelAddr(newInstanceID()) }
+func (d *deaf) RemoteAddr() net.Addr { return labelAddr(NewInstanceID()) }
+func (d *deaf) LocalAddr() net.Addr  { return labelAddr(NewInstanceID()) }
 
 // Both ends notice when the other one is silent.
 func TestSilentSession(t *testing.T) {
@@ -121,7 +121,7 @@ func TestSilentSession(t *testing.T) {
 				readers <- s.calls.reading()
 			}}
 			var err error
-			s, err = startSession(sessionConfig{conn: conn, instance: newInstanceID(), outgoing: outgoing, handler: quietHandler{}, log: hclog.NewNullLogger()})
+			s, err = startSession(sessionConfig{conn: conn, instance: NewInstanceID(), outgoing: outgoing, handler: quietHandler{}, log: hclog.NewNullLogger()})
 			if err != nil {
 				t.Fatal(err)
 			}

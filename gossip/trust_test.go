@@ -100,7 +100,7 @@ func TestVerifyPeerNames(t *testing.T) {
 	a, b := c.node("a", often, func(c *Config) { c.VerifyPeerNames = true }), c.node("b", often)
 	c.startAll()
 	c.settled(2, "a", "a", "b")
-	stranger := dialRogue(t, c, a, "stranger", newInstanceID())
+	stranger := dialRogue(t, c, a, "stranger", NewInstanceID())
 	if stranger.err == nil {
 		t.Fatal("a certificate that names no peer was let in")
 	}

@@ -213,8 +213,8 @@ func TestLimiter(t *testing.T) {
 
 // memberlist takes a member that is out of reach for failed, and not itself.
 func TestTransportNeverDials(t *testing.T) {
-	tr := newTransport(newInstanceID(), &registry{table: newTable(&Config{}, func() *oneShots { return &oneShots{} }, func() {})}, func(...string) {})
-	to := memberlist.Address{Addr: "127.0.0.1:1", Name: newInstanceID()}
+	tr := newTransport(NewInstanceID(), &registry{table: newTable(&Config{}, func() *oneShots { return &oneShots{} }, func() {})}, func(...string) {})
+	to := memberlist.Address{Addr: "127.0.0.1:1", Name: NewInstanceID()}
 	_, packet := tr.WriteToAddress([]byte{msgPing}, to)
 	_, nameless := tr.WriteTo([]byte{msgPing}, to.Addr)
 	_, stream := tr.DialAddressTimeout(to, time.Second)
@@ -253,7 +253,7 @@ func TestLabels(t *testing.T) {
 // in time.
 func TestProbes(t *testing.T) {
 	ping := func(seq uint32) []byte {
-		return encodeMessage(t, msgPing, map[string]any{"SeqNo": seq, "Node": newInstanceID()})
+		return encodeMessage(t, msgPing, map[string]any{"SeqNo": seq, "Node": NewInstanceID()})
 	}
 	ack := func(seq uint32) []byte { return encodeMessage(t, msgAck, map[string]any{"SeqNo": seq}) }
 	p := newProbes(0)

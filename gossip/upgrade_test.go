@@ -22,7 +22,7 @@ func futureHello(lowest int, instance string) map[string]any {
 // one understands, is a full member: it agrees, votes, and is voted for.
 func TestNewerPeer(t *testing.T) {
 	c := rogueCluster(t)
-	newer := newInstanceID()
+	newer := NewInstanceID()
 	state := `{"node_name":"c","instance_id":"` + newer + `","job_set_id":"v1:same","cluster_size":3,"distribution":"single-leader",
 		"elect_leader":true,"version":3,"stopping":false,"epoch":{"term":7,"votes":[1,2,{"deep":[[]]}]},"zone":"north","weights":[0.5,1e300],
 		"job_summaries":{"job":{"running":false,"enabled":true,"scheduled_in":null,"last":null,"tags":["x"]}},"job_summaries_truncated":false}`
@@ -84,7 +84,7 @@ func TestNewerPeer(t *testing.T) {
 // that say why.
 func TestTooNewPeer(t *testing.T) {
 	c := rogueCluster(t)
-	serveManners(t, c, "c", manners{hello: futureHello(protocolMax+1, newInstanceID())})
+	serveManners(t, c, "c", manners{hello: futureHello(protocolMax+1, NewInstanceID())})
 	c.startAll("a", "b")
 	c.settled(2, "a", "a", "b")
 	a := c.nodes["a"]
@@ -96,7 +96,7 @@ func TestTooNewPeer(t *testing.T) {
 	if _, err := readHello(conn); err != nil {
 		t.Fatal(err)
 	}
-	if err := writeAny(conn, futureHello(protocolMax+1, newInstanceID())); err != nil {
+	if err := writeAny(conn, futureHello(protocolMax+1, NewInstanceID())); err != nil {
 		t.Fatal(err)
 	}
 	if rest := closed(t, conn); len(rest) > 0 {

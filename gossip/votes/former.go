@@ -2,12 +2,9 @@ package votes
 
 import (
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"time"
-
-	bolt "go.etcd.io/bbolt"
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/boltfile"
@@ -39,28 +36,15 @@ func openFormer(cfg Config, fence time.Time) (*former, error) {
 	if err != nil {
 		return nil, err
 	}
-	err = boltfile.Guard(func() error {
-		return db.View(func(tx *bolt.Tx) error {
-			h, m, err := read(tx, formerFormat)
-			old.head, old.votes = h, m.Votes
-			return err
-		})
-	})
-	if err == nil && old.head.Node != cfg.NodeName {
-		err = foreign(old.head.Node, cfg.NodeName)
-	}
+	h, m, err := read(db, formerFormat, cfg.NodeName)
 	if err != nil {
 		return nil, errors.Join(err, closeAfter(db, err))
 	}
 	if health == metaDamaged {
-		old.head.Complete = fence
+		h.Complete = fence
 	}
-	old.db = db
+	old.db, old.head, old.votes = db, h, m.Votes
 	return old, nil
-}
-
-func foreign(owner, node string) error {
-	return fmt.Errorf("%w: it belongs to %q, not to %q", ErrForeign, owner, node)
 }
 
 func (f *former) exists() bool { return f.db != nil }

@@ -11,6 +11,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/boltfile"
 )
 
 // The versions of the layout. The former one has no closed ranges.
@@ -161,8 +162,22 @@ func fill(tx *bolt.Tx, h head, m election.Memory) error {
 	return h.write(tx)
 }
 
-// read returns the head and all records, after checking one against the other.
-func read(tx *bolt.Tx, format int) (head, election.Memory, error) {
+// read returns the content of a file that must have the given format and belong to node.
+func read(db *boltfile.File, format int, node string) (h head, m election.Memory, err error) {
+	err = boltfile.Guard(func() error {
+		return db.View(func(tx *bolt.Tx) (err error) {
+			h, m, err = readRecords(tx, format)
+			return err
+		})
+	})
+	if err == nil && h.Node != node {
+		err = fmt.Errorf("%w: it belongs to %q, not to %q", ErrForeign, h.Node, node)
+	}
+	return h, m, err
+}
+
+// readRecords returns the head and all records, after checking one against the other.
+func readRecords(tx *bolt.Tx, format int) (head, election.Memory, error) {
 	heads, votes, closed := tx.Bucket(bucketHead), tx.Bucket(bucketVotes), tx.Bucket(bucketClosed)
 	if heads == nil || votes == nil {
 		return head{}, election.Memory{}, fmt.Errorf("%w: it is no votes file", ErrDamaged)

@@ -20,13 +20,11 @@ func (s *Store) renew() error {
 	defer os.Remove(temp) // no effect after the rename
 	var h head
 	err = s.do(func() error {
-		return s.db.View(func(old *bolt.Tx) error {
-			var m election.Memory
-			if h, m, err = read(old, format); err != nil {
-				return err
-			}
-			return fresh.Update(func(tx *bolt.Tx) error { return fill(tx, h, m) })
-		})
+		var m election.Memory
+		if h, m, err = read(s.db, format, s.head.Node); err != nil {
+			return err
+		}
+		return fresh.Update(func(tx *bolt.Tx) error { return fill(tx, h, m) })
 	})
 	if err != nil {
 		return errors.Join(err, fresh.Close())

@@ -127,18 +127,11 @@ func (s *Store) open(cfg Config, old *former) error {
 
 // adopt verifies a file, loads its head, and imports the votes of the former file.
 func (s *Store) adopt(db *boltfile.File, node string, health health, old *former) error {
-	var m election.Memory
-	err := db.View(func(tx *bolt.Tx) (err error) {
-		s.head, m, err = read(tx, format)
-		return err
-	})
+	h, m, err := read(db, format, node)
 	if err != nil {
 		return err
 	}
-	if s.head.Node != node {
-		return foreign(s.head.Node, node)
-	}
-	h := s.head
+	s.head = h
 	h.Complete, h.LowWater = later(h.Complete, old.head.Complete), later(h.LowWater, old.head.LowWater)
 	fence := s.fence()
 	if health == metaDamaged || h.Complete.After(fence) {
@@ -159,11 +152,8 @@ func (s *Store) adopt(db *boltfile.File, node string, health health, old *former
 		if err := errors.Join(h.add(tx, old.votes), h.remove(tx, covered)); err != nil {
 			return err
 		}
-		if err := h.write(tx); err != nil {
-			return err
-		}
 		tx.OnCommit(func() { s.head = h })
-		return nil
+		return h.write(tx)
 	})
 }
 
@@ -183,10 +173,8 @@ func (s *Store) Load() (m election.Memory, known bool, err error) {
 		return election.Memory{}, false, s.wrap(err)
 	}
 	err = s.do(func() error {
-		return s.db.View(func(tx *bolt.Tx) (err error) {
-			_, m, err = read(tx, format)
-			return err
-		})
+		_, m, err = read(s.db, format, s.head.Node)
+		return err
 	})
 	if err != nil {
 		return election.Memory{}, false, s.wrap(err)
