@@ -26,8 +26,8 @@ func awaitingApproval(t *testing.T, co *fakeCoordinator) *harness {
 
 // readPage takes in the newest changes of another node.
 func (h *harness) readPage(other *harness) {
-	page := other.cfg.History.(*history.Memory).Newest(1 << 20)
-	news, _ := h.cfg.History.(*history.Memory).Merge(page)
+	page := other.cfg.History.(*history.DB).Newest(1 << 20)
+	news, _ := h.cfg.History.(*history.DB).Merge(page)
 	h.Learnt(news)
 }
 

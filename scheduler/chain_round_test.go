@@ -28,7 +28,7 @@ func (h *harness) startRound(name string) {
 
 // receive takes in runs of another node, as the ledger does.
 func (h *harness) receive(node string, runs ...history.Run) {
-	store := h.cfg.History.(*history.Memory)
+	store := h.cfg.History.(*history.DB)
 	for _, run := range runs {
 		n := store.Marks()[node]
 		run.Node, run.Attempt, run.StartedAt = node, max(run.Attempt, 1), time.Now()

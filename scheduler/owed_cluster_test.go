@@ -44,7 +44,7 @@ func TestFiringsDuringAPauseWithoutMajorityAreNotOwed(t *testing.T) {
 		co := newFakeCoordinator(alone(time.Now()))
 		h.begin(true, co, testJob(t, "j", everyHour, policy(election.Leader), onMissed(MissedRunAll)))
 		wait(time.Hour + time.Second/2)
-		if _, err := h.cfg.History.(*history.Memory).PauseEverywhere(history.Pause{Job: "j", Since: time.Now(), Until: time.Now().Add(90 * time.Minute)}, false); err != nil {
+		if _, err := h.cfg.History.(*history.DB).PauseEverywhere(history.Pause{Job: "j", Since: time.Now(), Until: time.Now().Add(90 * time.Minute)}, false); err != nil {
 			t.Error(err)
 		}
 		wait(150 * time.Minute)

@@ -66,7 +66,7 @@ func TestDowntime(t *testing.T) {
 				wait(time.Minute)
 				equal(t, "made up for", h.firings("j"), c.starts)
 				missed := ""
-				for _, m := range h.cfg.History.(*history.Memory).Missed("j", 10) {
+				for _, m := range h.cfg.History.(*history.DB).Missed("j", 10) {
 					missed += fmt.Sprintf("%s %s %d", m.Firing.Format("15:04"), m.Code, m.Count)
 				}
 				if missed != c.missed {
@@ -144,7 +144,7 @@ func TestMoreIsOwedThanRuns(t *testing.T) {
 		if n := len(h.firings("j")); n != OwedLimit {
 			t.Errorf("%d starts", n)
 		}
-		missed := h.cfg.History.(*history.Memory).Missed("j", 10)
+		missed := h.cfg.History.(*history.DB).Missed("j", 10)
 		if len(missed) != 1 || missed[0].Count != 440 || missed[0].Code != CodeOwed {
 			t.Errorf("missed %+v", missed)
 		}
@@ -263,7 +263,7 @@ func TestOwedFiringThatIsTooOldForTheVotersIsRecorded(t *testing.T) {
 		wait(10 * time.Minute)
 		c.set(leading(time.Now()))
 		wait(time.Minute)
-		if missed := h.cfg.History.(*history.Memory).Missed("j", 10); len(missed) != 1 || missed[0].Code != "too-old" {
+		if missed := h.cfg.History.(*history.DB).Missed("j", 10); len(missed) != 1 || missed[0].Code != "too-old" {
 			t.Errorf("missed: %+v", missed)
 		}
 	})
@@ -294,7 +294,7 @@ func TestLeaderJobsDoNotCatchUpAcrossAChangeOfBackend(t *testing.T) {
 			}
 			wait(time.Minute)
 			equal(t, backend, h.firings("j"), want)
-			if missed := h.cfg.History.(*history.Memory).Missed("j", 10); (len(missed) == 1) != (backend == "etcd") {
+			if missed := h.cfg.History.(*history.DB).Missed("j", 10); (len(missed) == 1) != (backend == "etcd") {
 				t.Errorf("%s: missed %+v", backend, missed)
 			}
 		}

@@ -16,11 +16,11 @@ type exchange struct{ p *process }
 
 // orderly are the records of a process as its exchange sees them. It looks when all has been done
 // that is done at an instant, so that the order of that does not decide what a message contains.
-type orderly struct{ *history.Memory }
+type orderly struct{ *history.DB }
 
 func (o orderly) Origin() (name string, number uint64) {
 	<-time.After(1)
-	return o.Memory.Origin()
+	return o.DB.Origin()
 }
 
 // Reachable implements ledger.Network.

@@ -30,7 +30,7 @@ type machine struct {
 	closed  map[string]election.Ranges // on its disk
 	written bool                       // the file of the votes exists
 	sealed  time.Time                  // true time at which the newest process ended
-	records *history.Memory            // what its newest process has recorded
+	records *history.DB            // what its newest process has recorded
 
 	frozen chan struct{} // closed when it goes on; nil: it is not frozen
 	held   []func()      // messages that came meanwhile
@@ -245,7 +245,7 @@ func (m *machine) restore() *election.Votes {
 
 // recall returns the records with which a new process begins: those of the one before if the
 // machine keeps them, with the runs that it did not live to end.
-func (m *machine) recall() *history.Memory {
+func (m *machine) recall() *history.DB {
 	if m.records == nil || !m.durable {
 		m.records = history.NewMemory()
 		return m.records

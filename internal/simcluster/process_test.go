@@ -21,7 +21,7 @@ type process struct {
 	born     time.Time // true time
 	votes    *election.Votes
 	d        *scheduler.Dispatcher
-	records  *history.Memory
+	records  *history.DB
 	shared   *ledger.Ledger // exchanges the records with other processes
 	member   *member        // the newest one
 	set      jobSet
@@ -305,7 +305,7 @@ func (p *process) note(e scheduler.Event) {
 // keeper is a history that also tells the account of the run what was missed. A dead process
 // writes nothing.
 type keeper struct {
-	*history.Memory
+	*history.DB
 	p *process
 }
 
@@ -319,14 +319,14 @@ func (k keeper) AddStarted(r history.Run) error {
 	if k.dead() {
 		return nil
 	}
-	return k.Memory.AddStarted(r)
+	return k.DB.AddStarted(r)
 }
 
 func (k keeper) AddRun(r history.Run) error {
 	if k.dead() {
 		return nil
 	}
-	return k.Memory.AddRun(r)
+	return k.DB.AddRun(r)
 }
 
 func (k keeper) AddMissed(m history.Missed) error {
@@ -336,5 +336,5 @@ func (k keeper) AddMissed(m history.Missed) error {
 	k.p.w.mu.Lock()
 	k.p.w.ledger.missed(k.p, m)
 	k.p.w.mu.Unlock()
-	return k.Memory.AddMissed(m)
+	return k.DB.AddMissed(m)
 }

@@ -52,61 +52,61 @@ type storedAlarm struct {
 }
 
 // SetAlarm replaces the state of a check on all nodes. Revision and At are filled in.
-func (m *Memory) SetAlarm(a Alarm) {
-	_ = m.change(func() {
-		a.Revision, a.At = 1, m.now()
-		if known := m.alarms[a.key()]; known != nil {
+func (h *DB) SetAlarm(a Alarm) {
+	_ = h.change(func() {
+		a.Revision, a.At = 1, h.now()
+		if known := h.alarms[a.key()]; known != nil {
 			a.Revision = known.value.Revision + 1
 		}
-		k := &record[Alarm]{number: m.number(), value: a}
-		m.keepAlarm(k)
-		m.share(Entry{Number: k.number, Alarm: &k.value})
+		k := &record[Alarm]{number: h.nextNumber(), value: a}
+		h.keepAlarm(k)
+		h.publish(Entry{Number: k.number, Alarm: &k.value})
 	})
 }
 
-func (m *Memory) keepAlarm(k *record[Alarm]) {
-	m.alarms[k.value.key()] = k
-	m.journal.shared("a"+k.value.key(), &storedAlarm{k.origin, k.number, k.value})
+func (h *DB) keepAlarm(k *record[Alarm]) {
+	h.alarms[k.value.key()] = k
+	h.writer.put(clusterKey(kindAlarm, k.value.key()), &storedAlarm{k.origin, k.number, k.value})
 }
 
 // mergeAlarm merges a record of another store and reports whether it was kept; mu is held.
-func (m *Memory) mergeAlarm(k *record[Alarm]) bool {
-	known := m.alarms[k.value.key()]
-	if known != nil && known.value.compare(&k.value) >= 0 || known == nil && len(m.alarms) >= m.limits.Runs {
+func (h *DB) mergeAlarm(k *record[Alarm]) bool {
+	known := h.alarms[k.value.key()]
+	if known != nil && known.value.compare(&k.value) >= 0 || known == nil && len(h.alarms) >= h.limits.Runs {
 		return false
 	}
-	m.keepAlarm(k)
+	h.keepAlarm(k)
 	return true
 }
 
 // expireAlarms forgets what has not changed since an instant; mu is held.
-func (m *Memory) expireAlarms(oldest time.Time) {
-	maps.DeleteFunc(m.alarms, func(key string, k *record[Alarm]) bool {
+func (h *DB) expireAlarms(oldest time.Time) {
+	maps.DeleteFunc(h.alarms, func(key string, k *record[Alarm]) bool {
 		old := k.value.At.Before(oldest)
 		if old {
-			m.journal.shared("a"+key, nil)
+			h.writer.delete(clusterKey(kindAlarm, key))
 		}
 		return old
 	})
 }
 
 // Alarm returns the state of a check. Without a record, only the arguments are set.
-func (m *Memory) Alarm(job, check, node string) Alarm {
+func (h *DB) Alarm(job, check, node string) Alarm {
 	a := Alarm{Job: job, Check: check, Node: node}
-	m.mu.RLock()
-	defer m.mu.RUnlock()
-	if known := m.alarms[a.key()]; known != nil {
+	h.mu.RLock()
+	defer h.mu.RUnlock()
+	if known := h.alarms[a.key()]; known != nil {
 		return known.value
 	}
 	return a
 }
 
 // Alarms returns the checks of a job, or of the cluster if job is "".
-func (m *Memory) Alarms(job string) []Alarm {
-	m.mu.RLock()
-	defer m.mu.RUnlock()
+func (h *DB) Alarms(job string) []Alarm {
+	h.mu.RLock()
+	defer h.mu.RUnlock()
 	var all []Alarm
-	for _, k := range m.alarms {
+	for _, k := range h.alarms {
 		if k.value.Job == job {
 			all = append(all, k.value)
 		}

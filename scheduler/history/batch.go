@@ -1,6 +1,11 @@
 package history
 
 import (
+	"cmp"
+	"encoding/json"
+	"maps"
+	"slices"
+	"strings"
 	"time"
 
 	bolt "go.etcd.io/bbolt"
@@ -8,170 +13,116 @@ import (
 
 // batch is what one transaction writes.
 type batch struct {
-	size    int       // changes, to bound the batch
-	number  uint64    // of the newest change
-	until   time.Time // Watch.Until
-	runs    []*record[Run]
-	missed  []*record[Missed]
-	outputs map[string][]Line // by run id
-	started map[string]*Run   // by run id; nil: ended
-	pauses  map[string]*Pause // by job; nil: over
-	shared  map[string]any    // records of other nodes by key; nil: deleted
-	// unreported has runs by ID and missed firings by ReportKey; nil: reported. The memory does not have them.
-	unreported map[string]any
-
-	forgottenRuns   []*record[Run]
-	forgottenMissed []*record[Missed]
-
-	// rewrite says that the lists above are incomplete, because a write failed or
-	// there were too many changes: the whole memory is written instead.
+	changes    map[key]any // a nil value deletes
+	unreported map[key]any // the changes to bucketUnreported, which a snapshot can't restore
+	// rewrite replaces the content of the file by a snapshot, after a failed write or too many changes.
 	rewrite bool
 
-	waiting []chan<- error // receive the outcome
+	number      uint64    // of the newest change
+	until, now  time.Time // for keyWatched and keyAlive
+	walPosition uint64
+	waiting     []chan<- error // receive the result
 }
 
-// overflow discards the lists and requests a full rewrite.
-func (b *batch) overflow() { *b = batch{rewrite: true, waiting: b.waiting, unreported: b.unreported} }
+func newBatch() *batch { return &batch{changes: make(map[key]any), unreported: make(map[key]any)} }
 
-// snapshot makes the lists complete again; m.mu is held.
-func (b *batch) snapshot(m *Memory) {
-	for _, r := range m.runs.byJob {
-		b.runs = append(b.runs, r.items...)
+// snapshot returns all stored values that are in memory; mu is held.
+func (h *DB) snapshot() map[key]any {
+	all := map[key]any{
+		clusterKey(kindJobs, ""):    h.watch.Jobs,
+		clusterKey(kindBackend, ""): h.watch.Backend,
+		clusterKey(kindSlots, ""):   h.sheets,
 	}
-	for _, r := range m.missed.byJob {
-		b.missed = append(b.missed, r.items...)
+	for _, r := range []records{h.own, h.others.records} {
+		for k := range r.runs.all {
+			all[runKey(k)] = &k.value
+		}
+		for k := range r.missed.all {
+			all[missedKey(k)] = &k.value
+		}
 	}
-	b.outputs = make(map[string][]Line, len(m.outputs.byID))
-	for id := range m.outputs.byID {
-		b.outputs[id] = m.outputs.get(id)
+	for id, k := range h.own.started.byID {
+		all[key{bucketStarted, id}] = &k.value
 	}
-	b.started = make(map[string]*Run, len(m.started.byID))
-	for id, k := range m.started.byID {
-		b.started[id] = &k.value
+	for _, k := range h.others.started.byID {
+		all[runKey(k)] = &k.value
 	}
-	b.pauses = make(map[string]*Pause, len(m.pauses))
-	for job, pause := range m.pauses {
-		b.pauses[job] = &pause
+	for id := range h.outputs.byID {
+		all[key{bucketOutput, id}] = h.outputs.get(id)
 	}
-	b.shared = m.all()
+	for job, pause := range h.pauses {
+		all[key{bucketPauses, job}] = pause
+	}
+	for name, pause := range h.others.pauses {
+		all[clusterKey(kindPause, name)] = pause
+	}
+	for job, owed := range h.owed {
+		all[clusterKey(kindOwed, job)] = owed
+	}
+	for name, k := range h.alarms {
+		all[clusterKey(kindAlarm, name)] = storedAlarm{k.origin, k.number, k.value}
+	}
+	for origin, mark := range h.others.marks {
+		all[clusterKey(kindWatermark, origin)] = mark
+	}
+	return all
 }
 
-func (b *batch) write(tx *bolt.Tx, now time.Time) error {
+func (b *batch) write(tx *bolt.Tx) error {
 	if b.rewrite {
 		if err := b.empty(tx); err != nil {
 			return err
 		}
 	}
-	runs, missed := tx.Bucket(bucketRuns), tx.Bucket(bucketMissed)
-	runs.FillPercent, missed.FillPercent = 0.9, 0.9 // keys only grow
-	for _, k := range b.runs {
-		if err := putJSON(runs, numberKey(k.number), &k.value); err != nil {
+	maps.Copy(b.changes, b.unreported)
+	bucket(tx, bucketRuns).FillPercent, bucket(tx, bucketMissed).FillPercent = 0.9, 0.9 // keys only grow
+	// bbolt splits pages only at the commit, so inserts in random order would take quadratic time.
+	for _, k := range slices.SortedFunc(maps.Keys(b.changes), func(x, y key) int { return strings.Compare(x.name, y.name) }) {
+		if err := k.write(tx, b.changes[k]); err != nil {
 			return err
 		}
 	}
-	for _, k := range b.missed {
-		if err := putJSON(missed, numberKey(k.number), &k.value); err != nil {
-			return err
-		}
-	}
-	outputs := tx.Bucket(bucketOutput)
-	for id, lines := range b.outputs {
-		if err := putJSON(outputs, []byte(id), lines); err != nil {
-			return err
-		}
-	}
-	if err := putOrDelete(tx.Bucket(bucketStarted), b.started); err != nil {
-		return err
-	}
-	if err := putOrDelete(tx.Bucket(bucketPauses), b.pauses); err != nil {
-		return err
-	}
-	for key, value := range b.unreported {
-		err := tx.Bucket(bucketUnreported).Delete([]byte(key))
-		if err == nil && value != nil {
-			err = putJSON(tx.Bucket(bucketUnreported), []byte(key), value)
-		}
-		if err != nil {
-			return err
-		}
-	}
-	if err := b.writeShared(tx); err != nil {
-		return err
-	}
-	for _, k := range b.forgottenRuns {
-		if err := runs.Delete(numberKey(k.number)); err != nil {
-			return err
-		}
-		if err := outputs.Delete([]byte(k.value.ID)); err != nil {
-			return err
-		}
-	}
-	for _, k := range b.forgottenMissed {
-		if err := missed.Delete(numberKey(k.number)); err != nil {
-			return err
-		}
-	}
-	meta := tx.Bucket(bucketMeta)
-	if err := meta.Put(keyNumber, numberKey(b.number)); err != nil {
-		return err
-	}
+	meta := bucket(tx, bucketMeta)
 	if !b.until.IsZero() {
 		if err := meta.Put(keyWatched, []byte(b.until.UTC().Format(time.RFC3339Nano))); err != nil {
 			return err
 		}
 	}
-	return meta.Put(keyAlive, []byte(now.UTC().Format(time.RFC3339Nano)))
+	return cmp.Or(meta.Put(keyNumber, encodeNumber(b.number)), meta.Put(keyAlive, []byte(b.now.UTC().Format(time.RFC3339Nano))))
 }
 
-// empty removes everything but the output of runs that are still kept, of which the
-// memory holds only the newest.
+func (k key) write(tx *bolt.Tx, value any) error {
+	if value == nil {
+		return bucket(tx, k.bucket).Delete([]byte(k.name))
+	}
+	data, err := json.Marshal(value)
+	if err != nil {
+		return err
+	}
+	return bucket(tx, k.bucket).Put([]byte(k.name), data)
+}
+
+// empty removes what a snapshot replaces. The output of retained runs stays, because only the newest is
+// in memory.
 func (b *batch) empty(tx *bolt.Tx) error {
-	for _, name := range [][]byte{bucketRuns, bucketMissed, bucketStarted, bucketPauses, bucketCluster} {
-		if err := tx.DeleteBucket(name); err != nil {
+	for _, name := range []string{bucketRuns, bucketMissed, bucketStarted, bucketPauses, bucketCluster} {
+		if err := tx.DeleteBucket([]byte(name)); err != nil {
 			return err
 		}
 	}
 	if err := prepare(tx); err != nil {
 		return err
 	}
-	keep := make(map[string]bool, len(b.runs))
-	for _, k := range b.runs {
-		keep[k.value.ID] = true
-	}
-	for _, value := range b.shared {
+	retained := make(map[string]bool)
+	for _, value := range b.changes {
 		if run, ok := value.(*Run); ok {
-			keep[run.ID] = true
+			retained[run.ID] = true
 		}
 	}
-	outputs := tx.Bucket(bucketOutput)
-	var old [][]byte
-	if err := outputs.ForEach(func(id, _ []byte) error {
-		if !keep[string(id)] {
-			old = append(old, id)
+	return read(tx, bucketOutput, func(id string, _ []byte) error {
+		if !retained[id] {
+			b.changes[key{bucketOutput, id}] = nil
 		}
 		return nil
-	}); err != nil {
-		return err
-	}
-	for _, id := range old {
-		if err := outputs.Delete(id); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func putOrDelete[T any](b *bolt.Bucket, values map[string]*T) error {
-	for key, value := range values {
-		var err error
-		if value == nil {
-			err = b.Delete([]byte(key))
-		} else {
-			err = putJSON(b, []byte(key), value)
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
+	})
 }

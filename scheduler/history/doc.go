@@ -4,6 +4,10 @@
 // is limited per job and in total, so that neither frequent jobs nor many short-lived names exhaust
 // memory. At the total limit, the job with the most records loses its oldest.
 //
-// Memory and File behave alike. File is a Memory that also persists its changes, survives a restart and
-// detects interrupted runs.
+// A [DB] answers queries from memory. With [OpenFile] it also writes its changes to a bbolt file in the
+// background, survives a restart and detects interrupted runs. If a write fails, it logs the error,
+// continues in memory and retries.
+//
+// In a cluster, each DB numbers its own changes. [DB.Batch] exports them, and [DB.Merge] imports those
+// of other nodes.
 package history

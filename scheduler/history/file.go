@@ -6,7 +6,9 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -23,7 +25,7 @@ var (
 	ErrDamaged = boltfile.ErrDamaged
 )
 
-// FileConfig holds the settings of a File.
+// FileConfig holds the settings of OpenFile.
 type FileConfig struct {
 	Path   string
 	Node   string       // whose records these are; another name makes it another origin
@@ -57,26 +59,10 @@ func DefaultFileConfig(path string) FileConfig {
 	}
 }
 
-// File is a Store in a bbolt file. It reads from memory and writes behind: no method but SetPause,
-// ClearPause, Output, Flush and Close waits for the disk. If writes fail, the store continues in memory,
-// logs the error and retries.
-type File struct {
-	*Memory
-	db     *bolt.DB
-	writer *writer
-	log    hclog.Logger
-}
-
-// numbersLost is more than the number of changes that a crash can lose.
-const numbersLost = 1 << 20
-
-// maxLostLogged is how many lost runs the log names.
-const maxLostLogged = 20
-
 // OpenFile opens or creates the file. Runs that were active when the previous agent died are returned by
 // Started if their process exists, and recorded as Lost otherwise. A damaged or locked file is an error
 // and stays unchanged.
-func OpenFile(cfg FileConfig) (*File, error) {
+func OpenFile(cfg FileConfig) (*DB, error) {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}
@@ -101,185 +87,106 @@ func withHint(err error) error {
 	return err
 }
 
-func openFile(cfg FileConfig) (f *File, err error) {
-	db, err := openDB(cfg.Path, cfg.LockWait)
-	if err != nil {
-		return nil, err
-	}
-	defer func() {
-		if err != nil {
-			db.Close()
+func openFile(cfg FileConfig) (*DB, error) {
+	if _, err := os.Stat(cfg.Path); errors.Is(err, os.ErrNotExist) {
+		if _, err := boltfile.Create(cfg.Path, nil); err != nil {
+			return nil, err
 		}
-	}()
-	f = &File{Memory: NewMemoryWith(cfg.Limits, cfg.Now), db: db, log: cfg.Logger}
-	marks, err := openMarks(cfg.Path)
+	}
+	file, err := boltfile.Open(cfg.Path, os.O_CREATE, cfg.LockWait) // the path may be a link to a missing file
 	if err != nil {
 		return nil, err
 	}
-	f.writer = newWriter(cfg, db, f.Memory, marks)
-	if err := boltfile.Guard(f.load); err != nil {
-		marks.file.Close()
+	log, err := openWAL(cfg.Path)
+	if err != nil {
+		file.Close()
 		return nil, err
 	}
-	f.writer.start()
-	return f, nil
+	h := NewMemoryWith(cfg.Limits, cfg.Now)
+	h.writer = &writer{
+		cfg: cfg, db: file.DB, memory: h, wal: log, pending: newBatch(),
+		wake: make(chan struct{}, 1), flushNow: make(chan struct{}, 1), quit: make(chan struct{}), done: make(chan struct{}),
+	}
+	if err := boltfile.Guard(func() error { return file.Update(h.load) }); err != nil {
+		log.file.Close()
+		file.Close()
+		return nil, err
+	}
+	go log.work() // Close waits for both
+	go h.writer.loop()
+	return h, nil
 }
 
-// load fills the memory from the file and closes lost runs.
-func (f *File) load() error {
-	m := f.Memory
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.journal = f.writer // what does not fit any more is dropped from the file, too
-	err := f.db.Update(func(tx *bolt.Tx) error {
-		if err := prepare(tx); err != nil {
-			return err
-		}
-		if err := read(tx.Bucket(bucketRuns), func(key []byte, run *Run) {
-			k := &record[Run]{number: numberOf(key), value: *run}
-			m.next = max(m.next, k.number)
-			m.indexRun(k)
-		}); err != nil {
-			return err
-		}
-		if err := read(tx.Bucket(bucketMissed), func(key []byte, missed *Missed) {
-			k := &record[Missed]{number: numberOf(key), value: *missed}
-			m.next = max(m.next, k.number)
-			m.indexMissed(k)
-		}); err != nil {
-			return err
-		}
-		if err := read(tx.Bucket(bucketPauses), func(_ []byte, pause *Pause) {
-			m.pauses[pause.Job] = *pause
-		}); err != nil {
-			return err
-		}
-		// A crash may have lost the newest changes, whose numbers other nodes know.
-		meta := tx.Bucket(bucketMeta)
-		m.next = max(m.next, numberOf(meta.Get(keyNumber))) + numbersLost
-		m.recent.before = m.next
-		m.watch.Until = instantOf(tx, keyWatched)
-		if err := f.loadShared(tx); err != nil {
-			return err
-		}
-		if err := f.writer.marks.restore(tx, m); err != nil {
-			return err
-		}
-		if err := f.closeLost(tx); err != nil {
-			return err
-		}
-		return meta.Put(keyNumber, numberKey(m.next))
-	})
-	m.sweep()
+// view runs a read transaction, if there is a file.
+func (h *DB) view(read func(*bolt.Tx) error) error {
+	if h.writer == nil {
+		return nil
+	}
+	err := boltfile.Guard(func() error { return h.writer.db.View(read) })
+	if errors.Is(err, bolterrors.ErrDatabaseNotOpen) {
+		return ErrClosed
+	}
 	return err
 }
 
-// closeLost records the previous agent's active runs as lost, unless their process exists.
-func (f *File) closeLost(tx *bolt.Tx) error {
-	m := f.Memory
-	var lost []*record[Run]
-	alive := instantOf(tx, keyAlive)
-	if err := read(tx.Bucket(bucketStarted), func(_ []byte, run *Run) {
-		if run.Process != nil && run.Process.Alive() {
-			m.started.add(&record[Run]{number: m.number(), value: *run})
-			return
-		}
-		run.Process, run.Token = nil, 0
-		run.Outcome = Lost
-		run.FinishedAt = run.StartedAt
-		if alive.After(run.StartedAt) {
-			run.FinishedAt = alive
-		}
-		run.FailReason = "the agent ended while the job was running"
-		lost = append(lost, &record[Run]{number: m.number(), value: *run})
-	}); err != nil {
+// Unreported returns the runs and missed firings that an earlier agent had to report and did not pass to
+// Reported, and the runs that were lost with it. It reads from the disk.
+func (h *DB) Unreported() (runs []Run, missed []Missed, err error) {
+	err = h.view(func(tx *bolt.Tx) error {
+		return read(tx, bucketUnreported, func(name string, data []byte) error {
+			if strings.HasPrefix(name, "missed ") {
+				return appendJSON(&missed, data)
+			}
+			return appendJSON(&runs, data)
+		})
+	})
+	slices.SortFunc(runs, func(a, b Run) int { return a.StartedAt.Compare(b.StartedAt) })
+	slices.SortFunc(missed, func(a, b Missed) int { return a.Firing.Compare(b.Firing) })
+	return runs, missed, err
+}
+
+func appendJSON[T any](values *[]T, data []byte) error {
+	var value T
+	if err := json.Unmarshal(data, &value); err != nil {
 		return err
 	}
-	for i, k := range lost {
-		if i < maxLostLogged {
-			f.log.Warn("a run is lost: it went on when the agent ended", "job", k.value.Job, "run", k.value.ID, "started", k.value.StartedAt)
-		} else if i == maxLostLogged {
-			f.log.Warn("more runs are lost", "more", len(lost)-maxLostLogged)
-		}
-		if err := putJSON(tx.Bucket(bucketRuns), numberKey(k.number), &k.value); err != nil {
-			return err
-		}
-		if err := putJSON(tx.Bucket(bucketUnreported), []byte(k.value.ID), &k.value); err != nil {
-			return err
-		}
-		if err := tx.Bucket(bucketStarted).Delete([]byte(k.value.ID)); err != nil {
-			return err
-		}
-		m.indexRun(k)
-	}
+	*values = append(*values, value)
 	return nil
 }
 
-// SetPause implements Store. After an error the pause is in force, but may not last
-// through a restart.
-func (f *File) SetPause(pause Pause) error {
-	if err := f.Memory.SetPause(pause); err != nil {
+// Flush waits until all earlier changes are on disk. It returns the write error, that of ctx, or
+// ErrClosed. Without a file it does nothing.
+func (h *DB) Flush(ctx context.Context) error {
+	w := h.writer
+	if w == nil {
+		return nil
+	}
+	result := make(chan error, 1)
+	if err := h.change(func() { w.pending.waiting = append(w.pending.waiting, result) }); err != nil {
 		return err
 	}
-	return f.Flush(context.Background())
+	notify(w.flushNow)
+	notify(w.wake)
+	select {
+	case err := <-result:
+		return err
+	case <-ctx.Done():
+		return ctx.Err()
+	}
 }
 
-// ClearPause implements Store. After an error the pause is over, but may come back
-// with a restart.
-func (f *File) ClearPause(job string) (bool, error) {
-	found, err := f.Memory.ClearPause(job)
-	if err != nil || !found {
-		return found, err
+// Close writes the pending changes and closes the file. It is idempotent.
+func (h *DB) Close() error {
+	first := h.change(func() { h.closed = true }) == nil
+	w := h.writer
+	if w == nil {
+		return nil
 	}
-	return true, f.Flush(context.Background())
-}
-
-// Output implements Store.
-func (f *File) Output(job, id string) ([]Line, error) {
-	if lines, err := f.Memory.Output(job, id); len(lines) > 0 || err != nil {
-		return lines, err
+	if !first {
+		<-w.done
+		return nil
 	}
-	lines, err := f.readOutput(id)
-	if len(lines) > 0 || err != nil || !f.keeps(job, id) {
-		return lines, err
-	}
-	// Perhaps it is not written yet.
-	if err := f.Flush(context.Background()); err != nil {
-		return nil, err
-	}
-	return f.readOutput(id)
-}
-
-func (f *File) readOutput(id string) (lines []Line, err error) {
-	err = boltfile.Guard(func() error {
-		return f.db.View(func(tx *bolt.Tx) error {
-			data := tx.Bucket(bucketOutput).Get([]byte(id))
-			if data == nil {
-				return nil
-			}
-			return json.Unmarshal(data, &lines)
-		})
-	})
-	if errors.Is(err, bolterrors.ErrDatabaseNotOpen) {
-		err = ErrClosed
-	}
-	return lines, err
-}
-
-// keeps reports whether the run is among the retained ones.
-func (f *File) keeps(job, id string) bool {
-	return slices.ContainsFunc(f.Runs(job), func(r Run) bool { return r.ID == id })
-}
-
-// Flush returns when everything that was added before is on the disk, or with the
-// error that kept it from there.
-func (f *File) Flush(ctx context.Context) error { return f.writer.flush(ctx) }
-
-// Close implements Store. Runs in progress will be recorded as Lost.
-func (f *File) Close() error {
-	f.Memory.Close()
-	if !f.writer.stop() {
-		return nil // closed before
-	}
-	return cmp.Or(f.writer.lastErr(), f.writer.marks.stop(), f.db.Close())
+	close(w.quit)
+	<-w.done
+	return cmp.Or(w.err, w.wal.stop(), w.db.Close())
 }

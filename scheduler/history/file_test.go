@@ -19,7 +19,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 )
 
-func openPath(t *testing.T, path string) *File {
+func openPath(t *testing.T, path string) *DB {
 	t.Helper()
 	f, err := OpenFile(DefaultFileConfig(path))
 	if err != nil {
@@ -213,7 +213,7 @@ func TestUnknownFormat(t *testing.T) {
 	must(t, openPath(t, path).Close())
 	db, err := bolt.Open(path, 0o600, nil)
 	must(t, err)
-	must(t, db.Update(func(tx *bolt.Tx) error { return tx.Bucket(bucketMeta).Put(keyFormat, []byte("2")) }))
+	must(t, db.Update(func(tx *bolt.Tx) error { return bucket(tx, bucketMeta).Put(keyFormat, []byte("2")) }))
 	must(t, db.Close())
 	if _, err := OpenFile(DefaultFileConfig(path)); err == nil || !strings.Contains(err.Error(), `format "2" is not known`) {
 		t.Errorf("error %v", err)
@@ -252,7 +252,7 @@ func TestFileIsPrivate(t *testing.T) {
 		}
 		names = append(names, e.Name())
 	}
-	if !slices.Equal(names, []string{"history.db", filepath.Base(marksPath(path))}) {
+	if !slices.Equal(names, []string{"history.db", filepath.Base(walPath(path))}) {
 		t.Errorf("files %v", names)
 	}
 }
@@ -292,7 +292,7 @@ func TestTooManyChangesAtOnce(t *testing.T) {
 	if got := ids(f.Runs("going-on")); !slices.Equal(got, []string{"going-on-3", "going-on-60"}) {
 		t.Errorf("lost runs %v", got)
 	}
-	if got := f.Pauses(); len(got) != 3 {
+	if got := f.pauses; len(got) != 3 {
 		t.Errorf("pauses %v", got)
 	}
 	if got, err := f.Output("j", "j-42"); err != nil || len(got) != 1 || got[0].Text != "output 42" {
@@ -316,7 +316,7 @@ func TestFailedWritesAreMadeUpFor(t *testing.T) {
 
 	// A write transaction of ours makes the disk as good as absent: MaxSize is
 	// below what the file has.
-	f.db.MaxSize = 1
+	f.writer.db.MaxSize = 1
 	for i := 1; i < 40; i++ {
 		r := finished("j", i)
 		r.FailReason = strings.Repeat("x", 10_000)
@@ -334,7 +334,7 @@ func TestFailedWritesAreMadeUpFor(t *testing.T) {
 	if len(f.Runs("j")) != 40 {
 		t.Errorf("%d runs in memory", len(f.Runs("j")))
 	}
-	f.db.MaxSize = 0
+	f.writer.db.MaxSize = 0
 	must(t, f.Flush(t.Context()))
 	must(t, f.Close())
 	if n := strings.Count(log.String(), "history is not written"); n != 1 {
@@ -364,7 +364,7 @@ func TestSignsOfLife(t *testing.T) {
 	begun := time.Now()
 	must(t, f.AddStarted(Run{ID: "r", Job: "j", StartedAt: begun}))
 	alive := func() (at time.Time) {
-		must(t, f.db.View(func(tx *bolt.Tx) error { at = instantOf(tx, keyAlive); return nil }))
+		must(t, f.writer.db.View(func(tx *bolt.Tx) error { at = readTime(tx, keyAlive); return nil }))
 		return at
 	}
 	for deadline := time.Now().Add(waitLimit); alive().Sub(begun) < 50*time.Millisecond; {

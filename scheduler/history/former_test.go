@@ -11,8 +11,8 @@ import (
 // running: its file, and what that version read from it, as written by records.
 const released = "testdata/18c2ff9"
 
-// records lists what a store has of the jobs in the released file.
-func records(s Store) (text string) {
+// dumpRecords lists what a store has of the jobs in the released file.
+func dumpRecords(s *DB) (text string) {
 	for _, job := range []string{"backup", "cleanup", "export", "report"} {
 		for _, r := range s.Runs(job) {
 			output, err := s.Output(job, r.ID)
@@ -42,13 +42,13 @@ func TestReleasedFile(t *testing.T) {
 	must(t, os.WriteFile(path, data, 0o600))
 	for range 2 {
 		f := openNode(t, path, "node-1")
-		if got := records(f); got != string(want) {
+		if got := dumpRecords(f); got != string(want) {
 			t.Fatalf("this version reads\n%s\ninstead of\n%s", got, want)
 		}
 		other := NewMemory()
-		catchUp(t, other, f.Memory)
+		catchUp(t, other, f)
 		jobs := []string{"backup", "cleanup", "export", "report"}
-		if got, want := sharedView(other, jobs), sharedView(f.Memory, jobs); got != want {
+		if got, want := sharedView(other, jobs), sharedView(f, jobs); got != want {
 			t.Fatalf("another node learns %s\ninstead of %s", got, want)
 		}
 		must(t, f.Close())

@@ -5,6 +5,20 @@ import (
 	"slices"
 )
 
+// record is a value with its sequence number, which is per origin.
+type record[T any] struct {
+	origin string // "" for this store's own
+	number uint64
+	value  T
+}
+
+// records indexes the runs and missed firings of this node, or those of all other nodes.
+type records struct {
+	runs    *jobIndex[Run]
+	missed  *jobIndex[Missed]
+	started startedRuns
+}
+
 // jobIndex keeps records by job, oldest first, within a limit for each job and one for
 // all. When there are too many in all, the job that has the most loses its oldest, so
 // that a job which runs every second does not push out one which runs once a month.
@@ -12,7 +26,9 @@ type jobIndex[T any] struct {
 	perJob, total int
 
 	// compare orders the records of a job; nil: they are added in their order.
-	compare func(a, b T) int
+	compare func(a, b *T) int
+	// evicted is called for each record that is removed.
+	evicted func(*record[T])
 
 	count   int
 	changes uint64
@@ -25,45 +41,46 @@ type jobIndex[T any] struct {
 // jobRecords holds the records of one job.
 type jobRecords[T any] struct {
 	job   string
-	items []T
+	items []*record[T]
 	at    *list.Element // in bySize[size]
 	size  int
 
 	version uint64 // value of changes at the last change to this job
 }
 
-func newJobIndex[T any](perJob, total int) *jobIndex[T] {
+func newJobIndex[T any](perJob, total int, evicted func(*record[T])) *jobIndex[T] {
 	perJob, total = max(1, perJob), max(1, total)
 	return &jobIndex[T]{
-		perJob: perJob,
-		total:  total,
-		byJob:  make(map[string]*jobRecords[T]),
-		bySize: make([]list.List, perJob+2),
+		perJob:  perJob,
+		total:   total,
+		evicted: evicted,
+		byJob:   make(map[string]*jobRecords[T]),
+		bySize:  make([]list.List, perJob+2),
 	}
 }
 
-// add inserts a record and calls evicted for each record that it displaces.
-func (s *jobIndex[T]) add(job string, item T, evicted func(T)) {
+// add inserts a record and evicts those that exceed a limit.
+func (s *jobIndex[T]) add(job string, item *record[T]) {
 	r := s.byJob[job]
 	if r == nil {
 		r = &jobRecords[T]{job: job}
 		s.byJob[job] = r
 	}
 	r.items = append(r.items, item)
-	for i := len(r.items) - 1; s.compare != nil && i > 0 && s.compare(r.items[i-1], r.items[i]) > 0; i-- {
+	for i := len(r.items) - 1; s.compare != nil && i > 0 && s.compare(&r.items[i-1].value, &r.items[i].value) > 0; i-- {
 		r.items[i-1], r.items[i] = r.items[i], r.items[i-1]
 	}
 	s.count++
 	s.reindex(r)
 	if len(r.items) > s.perJob {
-		evicted(s.dropOldest(r))
+		s.evict(r, 0)
 	}
 	for s.count > s.total {
-		evicted(s.dropOldest(s.fullest()))
+		s.evict(s.fullest(), 0)
 	}
 }
 
-// reindex moves r to its list in bySize after a change.
+// reindex moves r to its list in bySize after a change, or removes it if it is empty.
 func (s *jobIndex[T]) reindex(r *jobRecords[T]) {
 	s.changes++
 	r.version = s.changes
@@ -73,6 +90,8 @@ func (s *jobIndex[T]) reindex(r *jobRecords[T]) {
 	}
 	if r.size = len(r.items); r.size > 0 {
 		r.at = s.bySize[r.size].PushBack(r)
+	} else {
+		delete(s.byJob, r.job)
 	}
 }
 
@@ -85,43 +104,27 @@ func (s *jobIndex[T]) fullest() *jobRecords[T] {
 	return nil
 }
 
-// dropOldest removes a job's first record, and the job if none remain.
-func (s *jobIndex[T]) dropOldest(r *jobRecords[T]) T {
-	item := r.items[0]
-	r.items = slices.Delete(r.items, 0, 1)
+func (s *jobIndex[T]) evict(r *jobRecords[T], i int) {
+	s.evicted(r.items[i])
+	r.items = slices.Delete(r.items, i, i+1)
 	s.count--
 	s.reindex(r)
-	if len(r.items) == 0 {
-		delete(s.byJob, r.job)
-	}
-	return item
 }
 
 // remove drops the records of a job for which match holds.
-func (s *jobIndex[T]) remove(job string, match func(T) bool, evicted func(T)) {
-	r := s.byJob[job]
-	if r == nil || !slices.ContainsFunc(r.items, match) {
-		return
-	}
-	for _, item := range r.items {
-		if match(item) {
-			evicted(item)
+func (s *jobIndex[T]) remove(job string, match func(*record[T]) bool) {
+	for i, k := range slices.Backward(s.of(job)) {
+		if match(k) {
+			s.evict(s.byJob[job], i)
 		}
-	}
-	before := len(r.items)
-	r.items = slices.DeleteFunc(r.items, match)
-	s.count -= before - len(r.items)
-	s.reindex(r)
-	if len(r.items) == 0 {
-		delete(s.byJob, job)
 	}
 }
 
 // expire drops the oldest records of every job for which old holds.
-func (s *jobIndex[T]) expire(old func(T) bool, evicted func(T)) {
+func (s *jobIndex[T]) expire(old func(*T) bool) {
 	for _, r := range s.byJob {
-		for len(r.items) > 0 && old(r.items[0]) {
-			evicted(s.dropOldest(r))
+		for len(r.items) > 0 && old(&r.items[0].value) {
+			s.evict(r, 0)
 		}
 	}
 }
@@ -134,11 +137,60 @@ func (s *jobIndex[T]) version(job string) uint64 {
 	return 0
 }
 
-// last returns the last n records of a job, oldest first; the slice is not a copy.
-func (s *jobIndex[T]) last(job string, n int) []T {
-	r := s.byJob[job]
-	if r == nil || n <= 0 {
+// of returns the records of a job, oldest first; the slice is not a copy.
+func (s *jobIndex[T]) of(job string) []*record[T] {
+	if r := s.byJob[job]; r != nil {
+		return r.items
+	}
+	return nil
+}
+
+// last returns a copy of the last n records of a job, oldest first.
+func (s *jobIndex[T]) last(job string, n int) []T { return values(tail(s.of(job), n)) }
+
+// all iterates over the records of all jobs.
+func (s *jobIndex[T]) all(yield func(*record[T]) bool) {
+	for _, r := range s.byJob {
+		for _, k := range r.items {
+			if !yield(k) {
+				return
+			}
+		}
+	}
+}
+
+func tail[T any](s []T, n int) []T { return s[max(0, len(s)-max(0, n)):] }
+
+func values[T any](records []*record[T]) []T {
+	all := make([]T, len(records))
+	for i, k := range records {
+		all[i] = k.value
+	}
+	return all
+}
+
+// startedRuns indexes the runs in progress.
+type startedRuns struct {
+	byID  map[string]*record[Run]
+	byJob map[string][]*record[Run] // the same: a job that is due asks for its own
+}
+
+func (s *startedRuns) add(k *record[Run]) {
+	s.end(k.value.ID)
+	s.byID[k.value.ID] = k
+	s.byJob[k.value.Job] = append(s.byJob[k.value.Job], k)
+}
+
+// end removes a run and returns it; nil if it is not there.
+func (s *startedRuns) end(id string) *record[Run] {
+	k := s.byID[id]
+	if k == nil {
 		return nil
 	}
-	return r.items[max(0, len(r.items)-n):]
+	delete(s.byID, id)
+	job := k.value.Job
+	if s.byJob[job] = slices.DeleteFunc(s.byJob[job], func(other *record[Run]) bool { return other == k }); len(s.byJob[job]) == 0 {
+		delete(s.byJob, job)
+	}
+	return k
 }

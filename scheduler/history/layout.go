@@ -5,63 +5,93 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"os"
 	"time"
 
 	bolt "go.etcd.io/bbolt"
-
-	"github.com/yacron2/yacron2/internal/boltfile"
 )
 
-// The buckets of the file. Values are JSON; runs and missed firings are keyed by their
-// number as eight bytes, big endian, started runs and output by the run's id, pauses by
-// the job's name.
-var (
-	bucketMeta    = []byte("meta")
-	bucketRuns    = []byte("runs")
-	bucketMissed  = []byte("missed")
-	bucketStarted = []byte("started")
-	bucketOutput  = []byte("output")
-	bucketPauses  = []byte("pauses")
-	// bucketUnreported has the runs that are still to be reported, by ID, and the missed firings, by
-	// ReportKey.
-	bucketUnreported = []byte("unreported")
-	// bucketCluster has what other nodes have recorded, and what is owed; see Memory.all for its keys.
-	bucketCluster = []byte("cluster")
-
-	keyFormat = []byte("format")
-	keyAlive  = []byte("alive")  // RFC 3339: when the agent last wrote
-	keyOrigin = []byte("origin") // see Memory.Origin
-	keyNumber = []byte("number") // of the newest change
-	// keyWatched is Watch.Until, RFC 3339.
-	keyWatched = []byte("watched")
-)
-
-// format is the version of this layout.
+// format is the version of the file layout.
 const format = "1"
 
-// openDB opens the file, and creates it if necessary.
-func openDB(path string, lockWait time.Duration) (*bolt.DB, error) {
-	if _, err := os.Stat(path); errors.Is(err, os.ErrNotExist) {
-		if _, err := boltfile.Create(path, nil); err != nil {
-			return nil, err
-		}
+// The buckets of the file. Values are JSON, except in bucketMeta. Numbers have eight bytes, big endian.
+const (
+	bucketMeta       = "meta"
+	bucketRuns       = "runs"       // by number
+	bucketMissed     = "missed"     // by number
+	bucketStarted    = "started"    // by run ID
+	bucketOutput     = "output"     // by run ID, of all nodes
+	bucketPauses     = "pauses"     // by job
+	bucketUnreported = "unreported" // runs by ID and missed firings by ReportKey; not kept in memory
+	bucketCluster    = "cluster"    // by kind and name
+)
+
+// The first byte of a key in bucketCluster.
+const (
+	kindRun       = 'r' // of another node, by origin and number
+	kindMissed    = 'm' // likewise
+	kindWatermark = 'h' // by origin
+	kindPause     = 'p' // a ClusterPause, by Pause.key
+	kindOwed      = 'w' // by job
+	kindAlarm     = 'a' // of any node, by Alarm.key
+	kindJobs      = 'j' // Watch.Jobs
+	kindBackend   = 'b' // Watch.Backend
+	kindSlots     = 's' // DB.Sheets
+)
+
+// The keys in bucketMeta.
+var (
+	keyFormat  = []byte("format")
+	keyAlive   = []byte("alive")   // time of the last write, RFC 3339
+	keyOrigin  = []byte("origin")  // DB.Origin, a space and the node name
+	keyNumber  = []byte("number")  // of the newest change
+	keyWatched = []byte("watched") // Watch.Until, RFC 3339
+)
+
+// key locates a value in the file.
+type key struct{ bucket, name string }
+
+func clusterKey(kind rune, name string) key { return key{bucketCluster, string(kind) + name} }
+
+func runKey(k *record[Run]) key       { return k.key(bucketRuns, kindRun) }
+func missedKey(k *record[Missed]) key { return k.key(bucketMissed, kindMissed) }
+
+func (k *record[T]) key(ownBucket string, kind rune) key {
+	name := k.origin + string(encodeNumber(k.number))
+	if k.origin == "" {
+		return key{ownBucket, name}
 	}
-	f, err := boltfile.Open(path, os.O_CREATE, lockWait) // path may be a link to a missing file
-	if err != nil {
-		return nil, err
-	}
-	return f.DB, nil
+	return clusterKey(kind, name)
 }
 
-// prepare makes what is missing and checks the format.
+// decode fills in a record from its value and the name that key has built.
+func (k *record[T]) decode(name string, data []byte) error {
+	cut := len(name) - 8
+	if cut < 0 {
+		return errors.New("key too short")
+	}
+	k.origin, k.number = name[:cut], decodeNumber([]byte(name[cut:]))
+	return json.Unmarshal(data, &k.value)
+}
+
+func encodeNumber(n uint64) []byte { return binary.BigEndian.AppendUint64(nil, n) }
+
+func decodeNumber(data []byte) uint64 {
+	if len(data) != 8 {
+		return 0
+	}
+	return binary.BigEndian.Uint64(data)
+}
+
+func bucket(tx *bolt.Tx, name string) *bolt.Bucket { return tx.Bucket([]byte(name)) }
+
+// prepare creates missing buckets and checks the format.
 func prepare(tx *bolt.Tx) error {
-	for _, name := range [][]byte{bucketMeta, bucketRuns, bucketMissed, bucketStarted, bucketOutput, bucketPauses, bucketUnreported, bucketCluster} {
-		if _, err := tx.CreateBucketIfNotExists(name); err != nil {
+	for _, name := range []string{bucketMeta, bucketRuns, bucketMissed, bucketStarted, bucketOutput, bucketPauses, bucketUnreported, bucketCluster} {
+		if _, err := tx.CreateBucketIfNotExists([]byte(name)); err != nil {
 			return err
 		}
 	}
-	meta := tx.Bucket(bucketMeta)
+	meta := bucket(tx, bucketMeta)
 	switch found := meta.Get(keyFormat); {
 	case found == nil:
 		return meta.Put(keyFormat, []byte(format))
@@ -71,40 +101,28 @@ func prepare(tx *bolt.Tx) error {
 	return nil
 }
 
-// read decodes every value of a bucket in the order of their keys.
-func read[T any](b *bolt.Bucket, take func(key []byte, value *T)) error {
-	return b.ForEach(func(key, data []byte) error {
-		var value T
-		if err := json.Unmarshal(data, &value); err != nil {
-			return fmt.Errorf("%w: record %q: %w", ErrDamaged, key, err)
+// read calls decode for the values of a bucket, in key order. It wraps errors in ErrDamaged.
+func read(tx *bolt.Tx, from string, decode func(name string, data []byte) error) error {
+	return bucket(tx, from).ForEach(func(name, data []byte) error {
+		if err := decode(string(name), data); err != nil {
+			return fmt.Errorf("%w: record %q: %w", ErrDamaged, name, err)
 		}
-		take(key, &value)
 		return nil
 	})
 }
 
-func putJSON(b *bolt.Bucket, key []byte, value any) error {
-	data, err := json.Marshal(value)
-	if err != nil {
+// into returns a function for read that fills a map.
+func into[T any](values map[string]T) func(name string, data []byte) error {
+	return func(name string, data []byte) error {
+		var value T
+		err := json.Unmarshal(data, &value)
+		values[name] = value
 		return err
 	}
-	return b.Put(key, data)
 }
 
-func numberKey(n uint64) []byte { return binary.BigEndian.AppendUint64(nil, n) }
-
-func numberOf(key []byte) uint64 {
-	if len(key) != 8 {
-		return 0
-	}
-	return binary.BigEndian.Uint64(key)
-}
-
-// instantOf reads an instant from the bucket meta; zero if it is not there.
-func instantOf(tx *bolt.Tx, key []byte) time.Time {
-	at, err := time.Parse(time.RFC3339Nano, string(tx.Bucket(bucketMeta).Get(key)))
-	if err != nil {
-		return time.Time{}
-	}
+// readTime reads a time from bucketMeta; zero if it is missing or invalid.
+func readTime(tx *bolt.Tx, name []byte) time.Time {
+	at, _ := time.Parse(time.RFC3339Nano, string(bucket(tx, bucketMeta).Get(name)))
 	return at
 }

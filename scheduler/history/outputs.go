@@ -1,6 +1,14 @@
 package history
 
-import "container/list"
+import (
+	"cmp"
+	"container/list"
+	"context"
+	"encoding/json"
+	"slices"
+
+	bolt "go.etcd.io/bbolt"
+)
 
 // outputs keeps the last lines of runs within a limit of bytes, the newest ones.
 type outputs struct {
@@ -45,4 +53,25 @@ func (o *outputs) get(id string) []Line {
 		return nil
 	}
 	return e.Value.(*output).lines
+}
+
+// Output returns the last lines of a retained run, if they are still kept. It may wait for the disk.
+func (h *DB) Output(job, id string) ([]Line, error) {
+	h.mu.RLock()
+	lines, retained := slices.Clone(h.outputs.get(id)), h.hasRun(job, id)
+	h.mu.RUnlock()
+	if len(lines) > 0 {
+		return lines, nil
+	}
+	read := func(tx *bolt.Tx) error {
+		if data := bucket(tx, bucketOutput).Get([]byte(id)); data != nil {
+			return json.Unmarshal(data, &lines)
+		}
+		return nil
+	}
+	err := h.view(read)
+	if err == nil && len(lines) == 0 && retained { // it may not be written yet
+		err = cmp.Or(h.Flush(context.Background()), h.view(read))
+	}
+	return lines, err
 }

@@ -58,56 +58,55 @@ func (w Watch) Knows(job uint64) bool {
 }
 
 // SetOwed replaces the owed firings of a job; without spans there are none any more.
-func (m *Memory) SetOwed(o Owed) {
-	_ = m.change(func() {
+func (h *DB) SetOwed(o Owed) {
+	_ = h.change(func() {
 		if len(o.Spans) == 0 {
-			delete(m.owed, o.Job)
-			m.journal.shared("w"+o.Job, nil)
+			delete(h.owed, o.Job)
+			h.writer.delete(clusterKey(kindOwed, o.Job))
 			return
 		}
-		m.owed[o.Job] = o
-		m.journal.shared("w"+o.Job, &o)
+		h.owed[o.Job] = o
+		h.writer.put(clusterKey(kindOwed, o.Job), &o)
 	})
 }
 
 // Owed returns the owed firings of all jobs, by job name.
-func (m *Memory) Owed() []Owed {
-	m.mu.RLock()
-	defer m.mu.RUnlock()
-	return slices.SortedFunc(maps.Values(m.owed), func(a, b Owed) int { return strings.Compare(a.Job, b.Job) })
+func (h *DB) Owed() []Owed {
+	h.mu.RLock()
+	defer h.mu.RUnlock()
+	return slices.SortedFunc(maps.Values(h.owed), func(a, b Owed) int { return strings.Compare(a.Job, b.Job) })
 }
 
 // Watched returns the scheduling progress of the last agent that used this store.
-func (m *Memory) Watched() Watch {
-	m.mu.RLock()
-	defer m.mu.RUnlock()
-	return m.watch
+func (h *DB) Watched() Watch {
+	h.mu.RLock()
+	defer h.mu.RUnlock()
+	return h.watch
 }
 
-// SetWatched replaces Until, and the rest if Jobs is not nil. A File asks for Until itself: see OnCommit.
-func (m *Memory) SetWatched(w Watch) {
-	_ = m.change(func() {
+// SetWatched replaces Until, and the rest if Jobs is not nil. See OnCommit for the stored Until.
+func (h *DB) SetWatched(w Watch) {
+	_ = h.change(func() {
 		if !w.Until.IsZero() {
-			m.watch.Until = w.Until
+			h.watch.Until = w.Until
 		}
-		if w.Jobs != nil && w.Backend != m.watch.Backend {
-			m.watch.Backend = w.Backend
-			m.journal.shared("b", w.Backend)
+		if w.Jobs != nil && w.Backend != h.watch.Backend {
+			h.watch.Backend = w.Backend
+			h.writer.put(clusterKey(kindBackend, ""), w.Backend)
 		}
-		if w.Jobs != nil && !slices.Equal(w.Jobs, m.watch.Jobs) {
-			m.watch.Jobs = w.Jobs
-			m.journal.shared("j", w.Jobs)
+		if w.Jobs != nil && !slices.Equal(w.Jobs, h.watch.Jobs) {
+			h.watch.Jobs = w.Jobs
+			h.writer.put(clusterKey(kindJobs, ""), w.Jobs)
 		}
 	})
 }
 
 // Due signals that firings are due, so that Until has to be written.
-func (m *Memory) Due() { m.journal.progressed() }
+func (h *DB) Due() { h.writer.requestCommit() }
 
-// OnCommit makes a File ask until for Watch.Until before it writes. The function may use the store.
-// Memory alone never calls it.
-func (m *Memory) OnCommit(until func() time.Time) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.until = until
+// OnCommit sets the function that returns Watch.Until before each write to the file. It may use the DB.
+func (h *DB) OnCommit(until func() time.Time) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.until = until
 }

@@ -1,6 +1,10 @@
 package history
 
 import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
 	"strings"
 	"time"
 )
@@ -51,4 +55,117 @@ func Match(pattern, name string) bool {
 // Active reports whether the pause is in force.
 func (p Pause) Active(now time.Time) bool {
 	return p.Job != "" && (p.Until.IsZero() || now.Before(p.Until))
+}
+
+// SetPause pauses a job, replacing an earlier pause, and waits for the disk. After a write error the pause
+// is in effect, but may not survive a restart.
+func (h *DB) SetPause(pause Pause) error {
+	return h.changeDurably(func() {
+		h.pauses[pause.Job] = pause
+		h.writer.put(key{bucketPauses, pause.Job}, pause)
+	})
+}
+
+// ClearPause ends the pause of a job, reports whether there was one, and waits for the disk. After a write
+// error the pause has ended, but may return after a restart.
+func (h *DB) ClearPause(job string) (found bool, err error) {
+	err = h.change(func() {
+		if _, found = h.pauses[job]; found {
+			delete(h.pauses, job)
+			h.writer.delete(key{bucketPauses, job})
+		}
+	})
+	if found {
+		err = h.Flush(context.Background())
+	}
+	return found, err
+}
+
+// Pause returns the pause of a job, active or over.
+func (h *DB) Pause(job string) (Pause, bool) {
+	h.mu.RLock()
+	defer h.mu.RUnlock()
+	p, ok := h.pauses[job]
+	if len(h.others.pauses) == 0 || ok && p.Active(h.now()) {
+		return p, ok
+	}
+	everywhere, decided := h.others.pauses[job]
+	if decided && !everywhere.Over {
+		p, ok = everywhere.Pause, true
+	}
+	for _, q := range h.others.patterns {
+		// A job that was resumed since is left out.
+		resumed := decided && everywhere.Over && everywhere.Since.After(q.Since)
+		if !resumed && q.Active(h.now()) && Match(q.Job, job) && (!ok || !p.Active(h.now()) || q.outlasts(p)) {
+			p, ok = q, true
+		}
+	}
+	return p, ok
+}
+
+// ClusterPause is the newest decision on whether a job is paused on all nodes.
+type ClusterPause struct {
+	Pause
+	Revision uint64 `json:"revision"` // the highest one that was known when it was made, plus one
+	Over     bool   `json:"over,omitempty"`
+}
+
+// compare orders the decisions on one job in the same way on all nodes.
+func (p ClusterPause) compare(q ClusterPause) int {
+	return cmp.Or(cmp.Compare(p.Revision, q.Revision), p.Since.Compare(q.Since), p.Until.Compare(q.Until),
+		cmp.Compare(p.By+"\x00"+p.Note, q.By+"\x00"+q.Note))
+}
+
+// setPause keeps the newest decision on a pause.
+func (o *others) setPause(p ClusterPause) {
+	o.pauses[p.key()] = p
+	if !p.Pattern {
+		return
+	}
+	o.patterns = slices.DeleteFunc(o.patterns, func(q Pause) bool { return q.Job == p.Job })
+	if !p.Over {
+		o.patterns = append(o.patterns, p.Pause)
+	}
+}
+
+// PauseEverywhere pauses a job on all nodes, or ends its pauses on all nodes, and returns the decision,
+// to be sent to them.
+func (h *DB) PauseEverywhere(pause Pause, over bool) (ClusterPause, error) {
+	pause.Everywhere = true
+	var p ClusterPause
+	err := h.change(func() {
+		p = ClusterPause{Pause: pause, Revision: h.others.pauses[pause.key()].Revision + 1, Over: over}
+		h.applyPause(p)
+	})
+	return p, err
+}
+
+// MergePauses takes in decisions of other nodes and returns those that are in effect now and
+// were not before.
+func (h *DB) MergePauses(pauses []ClusterPause) (news []ClusterPause) {
+	_ = h.change(func() {
+		for _, p := range pauses {
+			if known, ok := h.others.pauses[p.key()]; !ok || p.compare(known) > 0 {
+				h.applyPause(p)
+				news = append(news, p)
+			}
+		}
+	})
+	return news
+}
+
+func (h *DB) applyPause(p ClusterPause) {
+	h.others.setPause(p)
+	h.writer.put(clusterKey(kindPause, p.key()), &p)
+	if _, here := h.pauses[p.Job]; here && p.Over && !p.Pattern {
+		delete(h.pauses, p.Job)
+		h.writer.delete(key{bucketPauses, p.Job})
+	}
+}
+
+// ClusterPauses returns the newest decision on each job that was ever paused on all nodes.
+func (h *DB) ClusterPauses() []ClusterPause {
+	h.mu.RLock()
+	defer h.mu.RUnlock()
+	return slices.SortedFunc(maps.Values(h.others.pauses), func(a, b ClusterPause) int { return strings.Compare(a.key(), b.key()) })
 }

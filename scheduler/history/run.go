@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/yacron2/yacron2/scheduler/run"
@@ -57,7 +58,7 @@ type Run struct {
 	// Uses has the shared limits of which a run in progress holds a slot.
 	Uses []slots.Limit `json:"uses,omitempty"`
 
-	// Unreported is set while a notification about the run is pending. See Store.Reported.
+	// Unreported is set while a notification about the run is pending. See DB.Reported.
 	Unreported bool `json:"unreported,omitempty"`
 
 	// Output holds the last lines that the run wrote. Stores keep at most
@@ -87,6 +88,18 @@ func (r *Run) Duration() (time.Duration, bool) {
 	return max(0, r.FinishedAt.Sub(r.StartedAt)), true
 }
 
+// compareRuns orders runs by their end.
+func compareRuns(a, b *Run) int {
+	return cmp.Or(a.FinishedAt.Compare(b.FinishedAt), cmp.Compare(a.ID, b.ID))
+}
+
+// markLost turns a run in progress into a lost run.
+func (r *Run) markLost() {
+	r.Process, r.Token = nil, 0
+	r.Outcome, r.FinishedAt = Lost, r.StartedAt
+	r.FailReason = "the agent ended while the job was running"
+}
+
 // Missed is a firing that this node owned but did not run, or that no node could run, with the reason.
 type Missed struct {
 	Job    string    `json:"job"`
@@ -109,9 +122,32 @@ type Missed struct {
 	Unreported bool `json:"unreported,omitempty"` // as that of Run
 }
 
-// ReportKey identifies the record for Store.Reported; for a run, its ID does.
+// ReportKey identifies the record for DB.Reported; for a run, its ID does.
 func (x *Missed) ReportKey() string {
 	return "missed " + x.Job + x.Firing.UTC().Format(" "+time.RFC3339)
+}
+
+// Covers reports whether the record is about a firing, perhaps among others.
+func (x *Missed) Covers(firing time.Time) bool {
+	return x.Firing.Equal(firing) || x.Count > 0 && !firing.Before(x.First) && firing.Before(x.Firing)
+}
+
+// disproved reports whether a run of the same job shows that the firing was not missed.
+func (x *Missed) disproved(run *Run) bool {
+	return x.Count == 0 && x.Firing.Equal(run.Firing) && !run.Firing.IsZero() && (x.once() || x.Node == run.Node)
+}
+
+// once is Once, also for a record of version 0.1, which did not have it.
+func (x *Missed) once() bool { return x.Once || x.Code == "unclaimed" }
+
+// same reports whether two records of a job are about one missed firing.
+func (x *Missed) same(y *Missed) bool {
+	return x.Firing.Equal(y.Firing) && (x.once() && y.once() || x.Node == y.Node)
+}
+
+// compareMissed orders the missed firings of a job.
+func compareMissed(a, b *Missed) int {
+	return cmp.Or(a.Firing.Compare(b.Firing), a.At.Compare(b.At), cmp.Compare(a.Node, b.Node))
 }
 
 // LastLines returns the end of what a run has printed, within the limits of what is kept with

@@ -12,7 +12,7 @@ import (
 )
 
 // openNode opens the file of a node with a name.
-func openNode(t *testing.T, path, node string) *File {
+func openNode(t *testing.T, path, node string) *DB {
 	t.Helper()
 	cfg := DefaultFileConfig(path)
 	cfg.Node, cfg.Limits.Age = node, 0
@@ -23,10 +23,10 @@ func openNode(t *testing.T, path, node string) *File {
 }
 
 // copyFile copies what is on the disk of a file that is in use.
-func copyFile(t *testing.T, f *File, to string) {
+func copyFile(t *testing.T, f *DB, to string) {
 	t.Helper()
 	must(t, f.Flush(context.Background()))
-	must(t, f.db.View(func(tx *bolt.Tx) error { return tx.CopyFile(to, 0o600) }))
+	must(t, f.writer.db.View(func(tx *bolt.Tx) error { return tx.CopyFile(to, 0o600) }))
 }
 
 func TestRestartKeepsWhatOtherNodesTold(t *testing.T) {
@@ -44,19 +44,19 @@ func TestRestartKeepsWhatOtherNodesTold(t *testing.T) {
 	must(t, err)
 	there.SetAlarm(Alarm{Job: "backup", Check: "lateAfter", By: "b"})
 	here.SetAlarm(Alarm{Job: "backup", Check: "maxRuntime", By: "a", Told: true})
-	catchUp(t, here.Memory, there)
-	catchUp(t, there, here.Memory)
+	catchUp(t, here, there)
+	catchUp(t, there, here)
 	here.MergePauses(there.ClusterPauses())
 	jobs := []string{"j", "k", "long"}
-	want := sharedView(here.Memory, jobs)
+	want := sharedView(here, jobs)
 	if known := sharedView(there, jobs); want != known {
 		t.Fatalf("learnt %s\nfrom a node that knows %s", want, known)
 	}
 
 	must(t, here.Flush(context.Background()))
-	must(t, here.db.View(func(tx *bolt.Tx) error {
+	must(t, here.writer.db.View(func(tx *bolt.Tx) error {
 		// 50 runs, 50 missed firings, one run that goes on, one pause, one mark, two alarms
-		if shared, outputs := tx.Bucket(bucketCluster).Stats().KeyN, tx.Bucket(bucketOutput).Stats().KeyN; shared != 105 || outputs > 50 {
+		if shared, outputs := bucket(tx, bucketCluster).Stats().KeyN, bucket(tx, bucketOutput).Stats().KeyN; shared != 105 || outputs > 50 {
 			t.Errorf("the file has %d records of other nodes and %d outputs", shared, outputs)
 		}
 		return nil
@@ -65,7 +65,7 @@ func TestRestartKeepsWhatOtherNodesTold(t *testing.T) {
 	must(t, here.Close())
 	here = openNode(t, path, "a")
 	defer here.Close()
-	if got := sharedView(here.Memory, jobs); got != want {
+	if got := sharedView(here, jobs); got != want {
 		t.Errorf("after a restart it knows %s\ninstead of %s", got, want)
 	}
 	if got := here.Marks()[there.origin]; got != marks {
@@ -123,7 +123,7 @@ func TestNumbersAfterCrash(t *testing.T) {
 		if round == 2 { // the crash loses nothing but how the run ends
 			copyFile(t, f, path)
 		}
-		catchUp(t, peer, f.Memory)
+		catchUp(t, peer, f)
 		if running := ids(peer.ClusterStarted()); !slices.Equal(running, []string{id}) {
 			t.Errorf("after crash %d, the other node knows of the running jobs %v instead of %s", round, running, id)
 		}
@@ -131,8 +131,8 @@ func TestNumbersAfterCrash(t *testing.T) {
 	}
 	f := openNode(t, path, "a")
 	defer f.Close()
-	catchUp(t, peer, f.Memory)
-	if got, want := sharedView(peer, []string{"j"}), sharedView(f.Memory, []string{"j"}); got != want {
+	catchUp(t, peer, f)
+	if got, want := sharedView(peer, []string{"j"}), sharedView(f, []string{"j"}); got != want {
 		t.Errorf("the other node knows %s\ninstead of %s", got, want)
 	}
 }
@@ -153,8 +153,8 @@ func TestCopiedDirectory(t *testing.T) {
 	must(t, b.AddRun(finished("j", 2)))
 	c := NewMemory()
 	for range 2 {
-		for _, m := range []*Memory{a.Memory, b.Memory, c} {
-			for _, from := range []*Memory{a.Memory, b.Memory} {
+		for _, m := range []*DB{a, b, c} {
+			for _, from := range []*DB{a, b} {
 				if m != from {
 					catchUp(t, m, from)
 				}

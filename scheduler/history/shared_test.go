@@ -10,7 +10,7 @@ import (
 )
 
 // sharedView is what a store tells of the whole cluster.
-func sharedView(m *Memory, jobs []string) string {
+func sharedView(m *DB, jobs []string) string {
 	view := ""
 	for _, job := range jobs {
 		view += "\n" + job + " ran:"
@@ -33,7 +33,7 @@ func sharedView(m *Memory, jobs []string) string {
 }
 
 // catchUp makes a store ask another one for everything that it lacks, in small parts.
-func catchUp(t interface{ Fatalf(string, ...any) }, m, from *Memory) {
+func catchUp(t interface{ Fatalf(string, ...any) }, m, from *DB) {
 	for origin, upto := range from.Marks() {
 		for m.Marks()[origin] < upto {
 			b := from.Batch(origin, m.Marks()[origin], 1000)
@@ -52,7 +52,7 @@ func TestMergeInAnyOrder(t *testing.T) {
 		limits := DefaultLimits()
 		limits.RunsPerJob = rapid.SampledFrom([]int{3, 50}).Draw(t, "runs per job")
 		now := func() time.Time { return epoch }
-		nodes := make([]*Memory, 3)
+		nodes := make([]*DB, 3)
 		running := make([][]Run, len(nodes))
 		for i := range nodes {
 			nodes[i] = NewMemoryWith(limits, now)
@@ -60,7 +60,7 @@ func TestMergeInAnyOrder(t *testing.T) {
 				nodes[i].OnChange(func() {})
 			}
 		}
-		observers := []*Memory{NewMemoryWith(limits, now), NewMemoryWith(limits, now)}
+		observers := []*DB{NewMemoryWith(limits, now), NewMemoryWith(limits, now)}
 		var sent []Batch
 		for step := range rapid.IntRange(1, 60).Draw(t, "steps") {
 			i := rapid.IntRange(0, len(nodes)-1).Draw(t, "node")

@@ -1,14 +1,10 @@
 package history
 
 import (
-	"errors"
 	"time"
 
 	"github.com/yacron2/yacron2/scheduler/slots"
 )
-
-// ErrClosed is returned after Close.
-var ErrClosed = errors.New("history is closed")
 
 // Store keeps runs, missed firings and pauses. Its methods are safe for concurrent
 // use. None of them waits for a disk, apart from those that say so.
@@ -48,10 +44,8 @@ type Store interface {
 	ClearPause(job string) (bool, error)
 	// Pause returns the pause of a job, active or over.
 	Pause(job string) (Pause, bool)
-	// Pauses returns all pauses, by job name.
-	Pauses() []Pause
 
-	// What the nodes of a cluster know of each other; see the methods of Memory.
+	// What the nodes of a cluster know of each other; see the methods of DB.
 	Origin() (name string, number uint64)
 	Marks() map[string]uint64
 	Batch(origin string, after uint64, limit int) Batch
@@ -75,12 +69,12 @@ type Store interface {
 	MergePauses(pauses []ClusterPause) (news []ClusterPause)
 	ClusterPauses() []ClusterPause
 
-	// Alarm state; see the methods of Memory.
+	// Alarm state; see the methods of DB.
 	SetAlarm(a Alarm)
 	Alarm(job, check, node string) Alarm
 	Alarms(job string) []Alarm
 
-	// Owed firings and scheduling progress; see the methods of Memory.
+	// Owed firings and scheduling progress; see the methods of DB.
 	SetOwed(o Owed)
 	Owed() []Owed
 	Watched() Watch
@@ -94,31 +88,8 @@ type Store interface {
 	Close() error
 }
 
-var (
-	_ Store = (*Memory)(nil)
-	_ Store = (*File)(nil)
-)
+// Memory is a DB without a file.
+type Memory = DB
 
-// Limits bound what a store keeps.
-type Limits struct {
-	RunsPerJob   int
-	Runs         int // of all jobs
-	MissedPerJob int
-	Missed       int // of all jobs
-	Output       int // bytes of output lines of all runs, in memory
-
-	// Age is how long runs and missed firings are kept; 0: for ever.
-	Age time.Duration
-}
-
-// DefaultLimits suit ten thousand jobs within some tens of megabytes.
-func DefaultLimits() Limits {
-	return Limits{
-		RunsPerJob:   50,
-		Runs:         50_000,
-		MissedPerJob: 50,
-		Missed:       20_000,
-		Output:       16 << 20,
-		Age:          365 * 24 * time.Hour,
-	}
-}
+// File is a DB with a file.
+type File = DB

@@ -20,7 +20,7 @@ type opener struct {
 	path   string // "": in memory
 }
 
-func (o *opener) open(t *testing.T) Store {
+func (o *opener) open(t *testing.T) *DB {
 	t.Helper()
 	if o.path == "" {
 		return NewMemoryWith(o.limits, o.now)
@@ -34,13 +34,13 @@ func (o *opener) open(t *testing.T) Store {
 	return f
 }
 
-// eachStore runs a test with every kind of store. reopen leaves a Memory as it is.
-func eachStore(t *testing.T, limits Limits, test func(t *testing.T, s Store, reopen func() Store)) {
+// eachStore runs a test with and without a file. Without one, reopen does nothing.
+func eachStore(t *testing.T, limits Limits, test func(t *testing.T, s *DB, reopen func() *DB)) {
 	now := func() time.Time { return epoch.Add(time.Hour) }
 	t.Run("memory", func(t *testing.T) {
 		s := NewMemoryWith(limits, now)
 		defer s.Close()
-		test(t, s, func() Store { return s })
+		test(t, s, func() *DB { return s })
 	})
 	t.Run("file", func(t *testing.T) {
 		o := opener{limits: limits, now: now, path: filepath.Join(t.TempDir(), "history.db")}
@@ -50,7 +50,7 @@ func eachStore(t *testing.T, limits Limits, test func(t *testing.T, s Store, reo
 				t.Error(err)
 			}
 		}()
-		test(t, s, func() Store {
+		test(t, s, func() *DB {
 			if err := s.Close(); err != nil {
 				t.Fatal(err)
 			}
@@ -113,7 +113,7 @@ func equalRuns(a, b Run) bool {
 }
 
 func TestRuns(t *testing.T) {
-	eachStore(t, DefaultLimits(), func(t *testing.T, s Store, reopen func() Store) {
+	eachStore(t, DefaultLimits(), func(t *testing.T, s *DB, reopen func() *DB) {
 		if _, ok := s.LastRun("j"); ok || len(s.Runs("j")) != 0 {
 			t.Error("runs of a job that never ran")
 		}
@@ -147,7 +147,7 @@ func TestRuns(t *testing.T) {
 }
 
 func TestReturnedRunsAreCopies(t *testing.T) {
-	eachStore(t, DefaultLimits(), func(t *testing.T, s Store, _ func() Store) {
+	eachStore(t, DefaultLimits(), func(t *testing.T, s *DB, _ func() *DB) {
 		must(t, s.AddRun(finished("j", 0)))
 		s.Runs("j")[0].ID = "changed"
 		if r, _ := s.LastRun("j"); r.ID != "j-0" {
@@ -159,7 +159,7 @@ func TestReturnedRunsAreCopies(t *testing.T) {
 func TestMissedFirings(t *testing.T) {
 	limits := DefaultLimits()
 	limits.MissedPerJob = 5
-	eachStore(t, limits, func(t *testing.T, s Store, reopen func() Store) {
+	eachStore(t, limits, func(t *testing.T, s *DB, reopen func() *DB) {
 		for i := range 8 {
 			must(t, s.AddMissed(Missed{Job: "j", Firing: epoch.Add(time.Duration(i) * time.Second), At: epoch.Add(30 * time.Second), Code: "no-quorum", Reason: "2 of 3 nodes are away"}))
 		}
@@ -182,7 +182,7 @@ func TestMissedFirings(t *testing.T) {
 func TestBusyJobsMakeRoom(t *testing.T) {
 	limits := DefaultLimits()
 	limits.RunsPerJob, limits.Runs = 10, 20
-	eachStore(t, limits, func(t *testing.T, s Store, reopen func() Store) {
+	eachStore(t, limits, func(t *testing.T, s *DB, reopen func() *DB) {
 		must(t, s.AddRun(finished("monthly", 0)))
 		for i := range 100 {
 			must(t, s.AddRun(finished("busy", i)))
@@ -214,7 +214,7 @@ func TestBusyJobsMakeRoom(t *testing.T) {
 func TestManyNamesAreBounded(t *testing.T) {
 	limits := DefaultLimits()
 	limits.Runs = 100
-	eachStore(t, limits, func(t *testing.T, s Store, _ func() Store) {
+	eachStore(t, limits, func(t *testing.T, s *DB, _ func() *DB) {
 		for i := range 1000 {
 			must(t, s.AddRun(finished(fmt.Sprint("line:", i), 0)))
 		}
@@ -263,7 +263,7 @@ func TestOldRecordsGo(t *testing.T) {
 func TestOutput(t *testing.T) {
 	limits := DefaultLimits()
 	limits.RunsPerJob, limits.Output = 3, 4096
-	eachStore(t, limits, func(t *testing.T, s Store, reopen func() Store) {
+	eachStore(t, limits, func(t *testing.T, s *DB, reopen func() *DB) {
 		for i := range 4 {
 			r := finished("j", i)
 			for n := range 150 {
@@ -287,7 +287,7 @@ func TestOutput(t *testing.T) {
 			if got, err := s.Output("j", "no-such-run"); err != nil || len(got) != 0 {
 				t.Errorf("output of no run: %v, %v", got, err)
 			}
-			_, durable := s.(*File)
+			durable := s.writer != nil
 			if got, err := s.Output("j", "j-3"); durable && (err != nil || len(got) != OutputLines || got[OutputLines-1] != (Line{Stream: "stdout", Text: "run 3 line 149"})) {
 				t.Errorf("output %v, %v", got, err)
 			}
@@ -320,7 +320,7 @@ func TestOutputInMemoryIsBounded(t *testing.T) {
 }
 
 func TestPauses(t *testing.T) {
-	eachStore(t, DefaultLimits(), func(t *testing.T, s Store, reopen func() Store) {
+	eachStore(t, DefaultLimits(), func(t *testing.T, s *DB, reopen func() *DB) {
 		for _, p := range []Pause{
 			{Job: "b", Since: epoch, Until: epoch.Add(time.Hour), Note: "upgrade", By: "ops"},
 			{Job: "a", Since: epoch},
@@ -337,8 +337,8 @@ func TestPauses(t *testing.T) {
 			t.Errorf("found %v, %v", found, err)
 		}
 		for range 2 {
-			all := s.Pauses()
-			if len(all) != 3 || all[0].Job != "a" || all[1].Job != "b" || all[2].Note != "second" {
+			all := s.pauses
+			if len(all) != 3 || all["a"].Job != "a" || all["b"].Job != "b" || all["c"].Note != "second" {
 				t.Errorf("pauses %+v", all)
 			}
 			p, ok := s.Pause("b")
@@ -360,13 +360,11 @@ func TestPauses(t *testing.T) {
 }
 
 func TestStartedRunsThatEnd(t *testing.T) {
-	eachStore(t, DefaultLimits(), func(t *testing.T, s Store, reopen func() Store) {
+	eachStore(t, DefaultLimits(), func(t *testing.T, s *DB, reopen func() *DB) {
 		for i := range 3 {
 			must(t, s.AddStarted(finished("j", i)))
 		}
-		if f, ok := s.(*File); ok {
-			must(t, f.Flush(t.Context())) // so that they are in the file
-		}
+		must(t, s.Flush(t.Context())) // so that they are in the file
 		must(t, s.AddRun(finished("j", 0)))
 		must(t, s.DropStarted("j-1"))
 		must(t, s.AddRun(finished("j", 2)))
@@ -381,7 +379,7 @@ func TestStartedRunsThatEnd(t *testing.T) {
 }
 
 func TestClosedStore(t *testing.T) {
-	eachStore(t, DefaultLimits(), func(t *testing.T, s Store, _ func() Store) {
+	eachStore(t, DefaultLimits(), func(t *testing.T, s *DB, _ func() *DB) {
 		must(t, s.AddRun(finished("j", 0)))
 		must(t, s.Close())
 		must(t, s.Close())
@@ -403,7 +401,7 @@ func TestClosedStore(t *testing.T) {
 func TestConcurrentUse(t *testing.T) {
 	limits := DefaultLimits()
 	limits.Runs = 60
-	eachStore(t, limits, func(t *testing.T, s Store, reopen func() Store) {
+	eachStore(t, limits, func(t *testing.T, s *DB, reopen func() *DB) {
 		var wg sync.WaitGroup
 		for w := range 4 {
 			wg.Go(func() {
@@ -421,7 +419,7 @@ func TestConcurrentUse(t *testing.T) {
 					s.Runs("j0")
 					s.LastRun("j1")
 					s.Missed("j2", 5)
-					s.Pauses()
+					s.Pause("j0")
 					s.Output("j3", "j3-1")
 				}
 			})

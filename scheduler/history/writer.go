@@ -1,8 +1,7 @@
 package history
 
 import (
-	"context"
-	"sync"
+	"maps"
 	"time"
 
 	bolt "go.etcd.io/bbolt"
@@ -16,84 +15,57 @@ const (
 	retryMax   = time.Minute
 )
 
-// writer is the journal of a Memory: it gathers changes and writes them in batches,
-// from one goroutine.
+// writer collects the changes of a DB and commits them in batches, from one goroutine. The methods that
+// submit changes do nothing on a nil writer.
 type writer struct {
 	cfg    FileConfig
 	db     *bolt.DB
-	memory *Memory
-	marks  *marks
+	memory *DB
+	wal    *wal
 
 	wake     chan struct{} // there is something to write
 	flushNow chan struct{} // a flush is waiting
 	quit     chan struct{}
 	done     chan struct{}
 
-	mu      sync.Mutex // guards what follows; taken after memory.mu
-	pending batch
-	closed  bool
-	err     error // of the last write
+	pending *batch // guarded by memory.mu
+	err     error  // of the last write; owned by loop
 }
 
-var _ journal = (*writer)(nil)
-
-func newWriter(cfg FileConfig, db *bolt.DB, memory *Memory, marks *marks) *writer {
-	return &writer{
-		marks:    marks,
-		cfg:      cfg,
-		db:       db,
-		memory:   memory,
-		wake:     make(chan struct{}, 1),
-		flushNow: make(chan struct{}, 1),
-		quit:     make(chan struct{}),
-		done:     make(chan struct{}),
+// put queues a value, which must not change afterwards; memory.mu is held.
+func (w *writer) put(k key, value any) {
+	if w == nil {
+		return
 	}
-}
-
-func (w *writer) start() {
-	go w.marks.work() // waited for in marks.stop
-	go func() {       // waited for in stop
-		defer close(w.done)
-		w.loop()
-	}()
-}
-
-// stop writes what is pending and ends. It reports false if that was done before.
-func (w *writer) stop() bool {
-	w.mu.Lock()
-	first := !w.closed
-	w.closed = true
-	w.mu.Unlock()
-	if first {
-		close(w.quit)
+	switch b := w.pending; {
+	case k.bucket == bucketUnreported:
+		b.unreported[k] = value
+	case len(b.changes) >= w.cfg.QueueLimit:
+		b.changes, b.rewrite = nil, true
+	case !b.rewrite:
+		b.changes[k] = value
 	}
-	<-w.done
-	return first
-}
-
-func (w *writer) lastErr() error {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return w.err
-}
-
-// flush waits for the batch that holds everything so far.
-func (w *writer) flush(ctx context.Context) error {
-	outcome := make(chan error, 1)
-	w.mu.Lock()
-	if w.closed {
-		w.mu.Unlock()
-		return ErrClosed
-	}
-	w.pending.waiting = append(w.pending.waiting, outcome)
-	w.mu.Unlock()
-	notify(w.flushNow)
 	notify(w.wake)
-	select {
-	case err := <-outcome:
-		return err
-	case <-ctx.Done():
-		return ctx.Err()
+}
+
+func (w *writer) delete(k key) { w.put(k, nil) }
+
+// requestCommit makes the writer store the change number and Watch.Until, even without other changes.
+func (w *writer) requestCommit() {
+	if w != nil {
+		notify(w.wake)
+	}
+}
+
+func (w *writer) writeAhead(run *Run) {
+	if w != nil {
+		w.wal.add(run)
+	}
+}
+
+func (w *writer) awaitWAL() {
+	if w != nil {
+		w.wal.await()
 	}
 }
 
@@ -104,190 +76,92 @@ func notify(c chan<- struct{}) {
 	}
 }
 
+// loop commits batches until Close, and then a last one.
 func (w *writer) loop() {
-	retry := retryFirst
-	for quit := false; !quit; {
-		quit = w.await()
-		if !quit {
-			quit = w.pause(w.cfg.WriteDelay)
-		}
-		if w.commit() {
+	defer close(w.done)
+	for retry := retryFirst; w.await() && w.pause(w.cfg.WriteDelay); {
+		if w.commit(); w.err == nil {
 			retry = retryFirst
 			continue
 		}
-		if !quit {
-			quit = w.pause(retry)
-			if quit {
-				w.commit() // once more
-			}
-			notify(w.wake)
-			retry = min(2*retry, retryMax)
-		}
+		w.pause(retry)
+		retry = min(2*retry, retryMax)
+		notify(w.wake)
 	}
+	w.commit()
 }
 
-// await waits for something to write. While runs are in progress, that includes the heartbeat. It
-// reports whether the writer has to end.
-func (w *writer) await() (quit bool) {
+// await waits for something to write, which includes the heartbeat while runs are in progress. It returns
+// false after Close.
+func (w *writer) await() bool {
 	var alive <-chan time.Time
 	w.memory.mu.RLock()
-	if len(w.memory.started.byID) > 0 {
-		timer := time.NewTimer(w.cfg.AliveEvery)
-		defer timer.Stop()
-		alive = timer.C
+	if len(w.memory.own.started.byID) > 0 {
+		alive = time.After(w.cfg.AliveEvery)
 	}
 	w.memory.mu.RUnlock()
 	select {
 	case <-w.wake:
 	case <-alive:
 	case <-w.quit:
-		return true
+		return false
 	}
-	return false
+	return true
 }
 
-// pause waits for d, a flush or stop.
-func (w *writer) pause(d time.Duration) (quit bool) {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
+// pause waits for d or a flush. It returns false after Close.
+func (w *writer) pause(d time.Duration) bool {
 	select {
-	case <-timer.C:
+	case <-time.After(d):
 	case <-w.flushNow:
 	case <-w.quit:
-		return true
+		return false
 	}
-	return false
+	return true
 }
 
 // commit writes the pending batch and notifies its waiters.
-func (w *writer) commit() bool {
-	b, position := w.take()
-	err := boltfile.Guard(func() error {
-		return w.db.Update(func(tx *bolt.Tx) error { return b.write(tx, w.cfg.Now()) })
-	})
-	w.mu.Lock()
-	before := w.err
-	w.err = err
-	if err != nil {
-		w.pending.overflow()
-		for key, value := range b.unreported {
-			if _, newer := w.pending.unreported[key]; !newer {
-				set(&w.pending.unreported, key, value)
-			}
-		}
+func (w *writer) commit() {
+	b := w.take()
+	err := boltfile.Guard(func() error { return w.db.Update(b.write) })
+	if err == nil {
+		w.wal.committed(b.walPosition)
+	} else {
+		w.memory.mu.Lock()
+		maps.Copy(b.unreported, w.pending.unreported)
+		w.pending = &batch{rewrite: true, unreported: b.unreported, waiting: w.pending.waiting}
+		w.memory.mu.Unlock()
 	}
-	w.mu.Unlock()
 	switch {
-	case err != nil && before == nil:
+	case err != nil && w.err == nil:
 		w.cfg.Logger.Error("history is not written, it goes on in memory", "file", w.cfg.Path, "error", err)
-	case err == nil && before != nil:
+	case err == nil && w.err != nil:
 		w.cfg.Logger.Info("history is written again", "file", w.cfg.Path)
 	}
-	if err == nil {
-		w.marks.committed(position)
-	}
+	w.err = err
 	for _, waiting := range b.waiting {
 		waiting <- err
 	}
-	return err == nil
 }
 
-// take returns the pending batch and the position of the marks that it covers.
-func (w *writer) take() (b batch, position uint64) {
-	w.memory.mu.RLock()
-	until := w.memory.until
-	w.memory.mu.RUnlock()
+// take completes the pending batch and starts a new one.
+func (w *writer) take() *batch {
+	h := w.memory
+	h.mu.RLock()
+	until := h.until
+	h.mu.RUnlock()
 	var watched time.Time
 	if until != nil { // called first, so that the batch has all records up to that instant
 		watched = until()
 	}
-	w.memory.mu.RLock()
-	defer w.memory.mu.RUnlock()
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	b = w.pending
-	w.pending = batch{}
+	// Readers do not use pending, so a snapshot need not block them.
+	h.mu.RLock()
+	defer h.mu.RUnlock()
+	b := w.pending
+	w.pending = newBatch()
 	if b.rewrite {
-		b.snapshot(w.memory)
+		b.changes = h.snapshot()
 	}
-	b.number, b.until = w.memory.next, watched
-	return b, w.marks.position()
-}
-
-// add makes a change to the pending batch.
-func (w *writer) add(change func(*batch)) {
-	w.mu.Lock()
-	change(&w.pending)
-	if w.pending.size++; w.pending.rewrite || w.pending.size > w.cfg.QueueLimit {
-		w.pending.overflow()
-	}
-	w.mu.Unlock()
-	notify(w.wake)
-}
-
-func (w *writer) started(run *Run) {
-	w.add(func(b *batch) { set(&b.started, run.ID, run) })
-	if run.Process != nil {
-		w.marks.add(run)
-	}
-}
-
-// ended takes a started run out of the file, or out of the batch if it never got
-// into the file.
-func (b *batch) ended(id string) {
-	if b.started[id] != nil {
-		delete(b.started, id)
-		return
-	}
-	set(&b.started, id, nil)
-}
-
-func (w *writer) dropped(id string) {
-	w.add(func(b *batch) { b.ended(id) })
-	w.marks.drop(id)
-}
-
-func (w *writer) ran(run *record[Run], output []Line) {
-	w.add(func(b *batch) {
-		b.ended(run.value.ID)
-		b.runs = append(b.runs, run)
-		if len(output) > 0 {
-			set(&b.outputs, run.value.ID, output)
-		}
-	})
-	w.marks.add(&run.value)
-}
-
-func (w *writer) forgotRun(run *record[Run]) {
-	w.add(func(b *batch) { b.forgottenRuns = append(b.forgottenRuns, run) })
-}
-
-func (w *writer) missed(missed *record[Missed]) {
-	w.add(func(b *batch) { b.missed = append(b.missed, missed) })
-}
-
-func (w *writer) forgotMissed(missed *record[Missed]) {
-	w.add(func(b *batch) { b.forgottenMissed = append(b.forgottenMissed, missed) })
-}
-
-func (w *writer) paused(job string, pause *Pause) {
-	w.add(func(b *batch) { set(&b.pauses, job, pause) })
-}
-
-func (w *writer) shared(key string, value any) {
-	w.add(func(b *batch) { set(&b.shared, key, value) })
-}
-
-func (w *writer) unreported(key string, value any) {
-	w.add(func(b *batch) { set(&b.unreported, key, value) })
-}
-
-// progressed writes the number of the newest change even if there is no record to be written.
-func (w *writer) progressed() { notify(w.wake) }
-
-func set[V any](m *map[string]V, key string, value V) {
-	if *m == nil {
-		*m = make(map[string]V)
-	}
-	(*m)[key] = value
+	b.number, b.until, b.now, b.walPosition = h.number, watched, h.now(), w.wal.position()
+	return b
 }

@@ -18,12 +18,23 @@ import (
 func crashed(t *testing.T, path string) string {
 	t.Helper()
 	other := filepath.Join(t.TempDir(), "history.db")
-	for _, name := range []func(string) string{func(p string) string { return p }, marksPath} {
+	for _, name := range []func(string) string{func(p string) string { return p }, walPath} {
 		data, err := os.ReadFile(name(path))
 		must(t, err)
 		must(t, os.WriteFile(name(other), data, 0o600))
 	}
 	return other
+}
+
+// openUncommitted opens a new file that only Flush and Close commit to.
+func openUncommitted(t *testing.T) (f *DB, path string) {
+	t.Helper()
+	cfg := DefaultFileConfig(filepath.Join(t.TempDir(), "history.db"))
+	cfg.WriteDelay = time.Hour
+	f, err := OpenFile(cfg)
+	must(t, err)
+	t.Cleanup(func() { must(t, f.Close()) })
+	return f, cfg.Path
 }
 
 // await waits for a condition.
@@ -43,19 +54,15 @@ func TestStartedProcessIsKnownAtOnce(t *testing.T) {
 	defer end()
 	id := sleep.Identity()
 
-	cfg := DefaultFileConfig(filepath.Join(t.TempDir(), "history.db"))
-	cfg.WriteDelay = time.Hour // the database is written on demand only
-	f, err := OpenFile(cfg)
-	must(t, err)
-	defer f.Close()
+	f, path := openUncommitted(t)
 	started := Run{ID: "1", Job: "long", Trigger: "schedule", Attempt: 2, StartedAt: epoch, Process: &id, Token: 7}
 	must(t, f.AddStarted(started))
 	size := func() int64 {
-		info, err := os.Stat(marksPath(cfg.Path))
+		info, err := os.Stat(walPath(path))
 		must(t, err)
 		return info.Size()
 	}
-	await(t, "the mark", func() bool { return size() > 0 })
+	await(t, "the log entry", func() bool { return size() > 0 })
 
 	check := func(what, path string) {
 		t.Helper()
@@ -69,12 +76,12 @@ func TestStartedProcessIsKnownAtOnce(t *testing.T) {
 			t.Errorf("%s: runs %+v", what, runs)
 		}
 	}
-	unwritten := crashed(t, cfg.Path)
+	unwritten := crashed(t, path)
 	check("before the commit", unwritten)
 	check("after another crash", unwritten)
 	must(t, f.Flush(t.Context()))
-	await(t, "no mark after the commit", func() bool { return size() == 0 })
-	written := crashed(t, cfg.Path)
+	await(t, "an empty log after the commit", func() bool { return size() == 0 })
+	written := crashed(t, path)
 	check("after the commit", written)
 
 	end()
@@ -90,11 +97,7 @@ func TestStartedProcessIsKnownAtOnce(t *testing.T) {
 
 // What ended right before the agent was killed is no lost run.
 func TestEndIsKnownAtOnce(t *testing.T) {
-	cfg := DefaultFileConfig(filepath.Join(t.TempDir(), "history.db"))
-	cfg.WriteDelay = time.Hour
-	f, err := OpenFile(cfg)
-	must(t, err)
-	defer f.Close()
+	f, path := openUncommitted(t)
 	for _, id := range []string{"succeeded", "replaced"} {
 		must(t, f.AddStarted(Run{ID: id, Job: "j", StartedAt: epoch}))
 	}
@@ -107,12 +110,12 @@ func TestEndIsKnownAtOnce(t *testing.T) {
 	}
 	must(t, f.DropStarted("replaced"))
 	must(t, f.DropStarted("short, replaced"))
-	await(t, "the marks", func() bool {
-		text, err := os.ReadFile(marksPath(cfg.Path))
+	await(t, "the log entries", func() bool {
+		text, err := os.ReadFile(walPath(path))
 		must(t, err)
 		return bytes.Count(text, []byte("\n")) == 6
 	})
-	left := crashed(t, cfg.Path)
+	left := crashed(t, path)
 	for range 2 {
 		next := openPath(t, left)
 		runs := next.Runs("j")
@@ -124,16 +127,16 @@ func TestEndIsKnownAtOnce(t *testing.T) {
 }
 
 // A run that ended, or whose agent was killed, before the database knew of it is on record all
-// the same, and a damaged file of marks costs no more than the damaged lines.
-func TestMarkedRunIsNeverWithoutRecord(t *testing.T) {
+// the same, and a damaged write-ahead log costs no more than the damaged lines.
+func TestLoggedRunIsNeverWithoutRecord(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "history.db")
 	f := openPath(t, path)
 	must(t, f.AddRun(Run{ID: "recorded", Job: "j", Outcome: Success, FinishedAt: time.Now()}))
 	must(t, f.Close())
-	mark := func(id string) string { return `{"id":"` + id + `","job":"j","process":{"pid":1}}` + "\n" }
-	must(t, os.WriteFile(marksPath(path), []byte(mark("first")+mark("")+strings.Repeat("\x00", 1<<20)+"\n"+
-		mark("recorded")+mark("second")+`{"id":"third","job":"j","proc`), 0o600))
-	for range 2 { // the marks are used once
+	entry := func(id string) string { return `{"id":"` + id + `","job":"j","process":{"pid":1}}` + "\n" }
+	must(t, os.WriteFile(walPath(path), []byte(entry("first")+entry("")+strings.Repeat("\x00", 1<<20)+"\n"+
+		entry("recorded")+entry("second")+`{"id":"third","job":"j","proc`), 0o600))
+	for range 2 { // the log is replayed once
 		f = openPath(t, path)
 		var got []string
 		for _, r := range f.Runs("j") {
@@ -143,19 +146,15 @@ func TestMarkedRunIsNeverWithoutRecord(t *testing.T) {
 			t.Errorf("runs %q, want %q", got, want)
 		}
 		must(t, f.Close())
-		if info, err := os.Stat(marksPath(path)); err != nil || info.Size() != 0 {
-			t.Errorf("marks after their use: %v, %v", info, err)
+		if info, err := os.Stat(walPath(path)); err != nil || info.Size() != 0 {
+			t.Errorf("log after the replay: %v, %v", info, err)
 		}
 	}
 }
 
 // A run that other nodes may know to have ended is not lost after a crash.
-func TestPublishedRunIsMarked(t *testing.T) {
-	cfg := DefaultFileConfig(filepath.Join(t.TempDir(), "history.db"))
-	cfg.WriteDelay = time.Hour
-	f, err := OpenFile(cfg)
-	must(t, err)
-	defer f.Close()
+func TestPublishedRunIsLogged(t *testing.T) {
+	f, path := openUncommitted(t)
 	for i := range 200 {
 		id := strings.Repeat("x", i+1)
 		origin, number := f.Origin()
@@ -165,7 +164,7 @@ func TestPublishedRunIsMarked(t *testing.T) {
 		} else {
 			f.Newest(1000)
 		}
-		if text, err := os.ReadFile(marksPath(cfg.Path)); err != nil || !strings.Contains(string(text), id) {
+		if text, err := os.ReadFile(walPath(path)); err != nil || !strings.Contains(string(text), id) {
 			t.Fatalf("run %d was published before it was stored: %v", i, err)
 		}
 	}

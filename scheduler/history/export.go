@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"crypto/rand"
 	"encoding/hex"
-	"iter"
 	"slices"
 	"time"
 )
@@ -30,6 +29,8 @@ type Entry struct {
 	// Alarm is the state of a check.
 	Alarm *Alarm `json:"alarm,omitempty"`
 }
+
+func byNumber(a, b Entry) int { return cmp.Compare(a.Number, b.Number) }
 
 // Firing returns the job and the scheduled instant that the entry is about; the instant is
 // zero for runs that no schedule started.
@@ -60,41 +61,6 @@ type Batch struct {
 	Running []string `json:"running,omitempty"`
 }
 
-// others are the records of the other nodes, and what all nodes have decided together.
-type others struct {
-	runs    *jobIndex[*record[Run]]
-	missed  *jobIndex[*record[Missed]]
-	started startedRuns
-	marks   map[string]mark         // by origin
-	pauses  map[string]ClusterPause // by Pause.key
-
-	patterns []Pause // those of pauses that are about many jobs and not over
-}
-
-// mark says how much is known of the records of one origin.
-type mark struct {
-	Node string `json:"node"`
-	Upto uint64 `json:"upto"`
-}
-
-func newOthers(limits Limits) others {
-	o := others{
-		runs:    newJobIndex[*record[Run]](limits.RunsPerJob, limits.Runs),
-		missed:  newJobIndex[*record[Missed]](limits.MissedPerJob, limits.Missed),
-		started: newStartedRuns(),
-		marks:   make(map[string]mark),
-		pauses:  make(map[string]ClusterPause),
-	}
-	o.runs.compare = func(a, b *record[Run]) int { return compareRuns(&a.value, &b.value) }
-	o.missed.compare = func(a, b *record[Missed]) int { return compareMissed(&a.value, &b.value) }
-	return o
-}
-
-// compareRuns orders runs by their end.
-func compareRuns(a, b *Run) int {
-	return cmp.Or(a.FinishedAt.Compare(b.FinishedAt), cmp.Compare(a.ID, b.ID))
-}
-
 func newOrigin() string {
 	var b [8]byte
 	rand.Read(b[:]) // never fails
@@ -112,9 +78,9 @@ type recent struct {
 // recentKept bounds the changes in recent.
 const recentKept = 4096
 
-// share notes a change for the other nodes; mu is held.
-func (m *Memory) share(e Entry) {
-	r := &m.recent
+// publish notes a change for the other nodes; mu is held.
+func (h *DB) publish(e Entry) {
+	r := &h.recent
 	if r.changed == nil {
 		r.before = e.Number
 		return
@@ -128,57 +94,57 @@ func (m *Memory) share(e Entry) {
 }
 
 // Skip tells the other nodes that a firing is not to run at all.
-func (m *Memory) Skip(job string, firing time.Time) {
-	_ = m.change(func() {
-		m.share(Entry{Number: m.number(), Skipped: &Missed{Job: job, Firing: firing}})
+func (h *DB) Skip(job string, firing time.Time) {
+	_ = h.change(func() {
+		h.publish(Entry{Number: h.nextNumber(), Skipped: &Missed{Job: job, Firing: firing}})
 	})
 }
 
 // Remind tells the other nodes that a firing was due and that no node has settled it.
-func (m *Memory) Remind(job string, firing time.Time) {
-	_ = m.change(func() {
-		m.share(Entry{Number: m.number(), Open: &Missed{Job: job, Firing: firing}})
+func (h *DB) Remind(job string, firing time.Time) {
+	_ = h.change(func() {
+		h.publish(Entry{Number: h.nextNumber(), Open: &Missed{Job: job, Firing: firing}})
 	})
 }
 
 // Propose sends a decision on an approval to the other nodes.
-func (m *Memory) Propose(decision Run) {
-	_ = m.change(func() { m.share(Entry{Number: m.number(), Proposal: &decision}) })
+func (h *DB) Propose(decision Run) {
+	_ = h.change(func() { h.publish(Entry{Number: h.nextNumber(), Proposal: &decision}) })
 }
 
 // OnChange makes the store call changed after every change to the shared records. It must not block or
 // call the store.
-func (m *Memory) OnChange(changed func()) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.recent.changed = changed
+func (h *DB) OnChange(changed func()) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.recent.changed = changed
 }
 
 // Origin returns the name of this store among the nodes of the cluster, and the number of
 // its newest change.
-func (m *Memory) Origin() (name string, number uint64) {
-	m.mu.RLock()
-	defer m.mu.RUnlock()
-	return m.origin, m.next
+func (h *DB) Origin() (name string, number uint64) {
+	h.mu.RLock()
+	defer h.mu.RUnlock()
+	return h.origin, h.number
 }
 
 // Resume makes the next change get a higher number than the given one, which other nodes know from
 // this store: its file was restored from an older copy.
-func (m *Memory) Resume(number uint64) {
-	_ = m.change(func() {
-		if number > m.next {
-			m.next = number
-			m.recent.before, m.recent.entries = number, nil
+func (h *DB) Resume(number uint64) {
+	_ = h.change(func() {
+		if number > h.number {
+			h.number = number
+			h.recent.before, h.recent.entries = number, nil
 		}
 	})
 }
 
 // Marks returns, per origin, the number up to which this store has its changes.
-func (m *Memory) Marks() map[string]uint64 {
-	m.mu.RLock()
-	defer m.mu.RUnlock()
-	marks := map[string]uint64{m.origin: m.next}
-	for origin, k := range m.others.marks {
+func (h *DB) Marks() map[string]uint64 {
+	h.mu.RLock()
+	defer h.mu.RUnlock()
+	marks := map[string]uint64{h.origin: h.number}
+	for origin, k := range h.others.marks {
 		marks[origin] = k.Upto
 	}
 	return marks
@@ -186,26 +152,33 @@ func (m *Memory) Marks() map[string]uint64 {
 
 // Batch returns the changes of an origin after a number, at most about limit bytes of JSON: then Upto is
 // less than what Marks returns.
-func (m *Memory) Batch(origin string, after uint64, limit int) Batch {
-	m.mu.RLock()
-	defer m.mu.RUnlock()
+//
+// For this store's own changes it waits until the runs would survive a crash of this process, but at most
+// a second. Otherwise the next agent could record a run as lost that other nodes know to have succeeded.
+func (h *DB) Batch(origin string, after uint64, limit int) Batch {
+	own := origin == h.origin
+	if own {
+		defer h.writer.awaitWAL()
+	}
+	h.mu.RLock()
+	defer h.mu.RUnlock()
 	b := Batch{Origin: origin, After: after}
-	if origin == m.origin {
-		b.Upto = m.next
+	if own {
+		b.Upto, origin = h.number, ""
 	} else {
-		known := m.others.marks[origin]
+		known := h.others.marks[origin]
 		b.Node, b.Upto = known.Node, known.Upto
 	}
 	var entries []Entry
-	if origin == m.origin && after >= m.recent.before {
-		i, _ := slices.BinarySearchFunc(m.recent.entries, after+1, func(e Entry, n uint64) int { return cmp.Compare(e.Number, n) })
-		entries = m.withoutEnded(m.recent.entries[i:])
+	if own && after >= h.recent.before {
+		i, _ := slices.BinarySearchFunc(h.recent.entries, Entry{Number: after + 1}, byNumber)
+		entries = h.withoutEnded(h.recent.entries[i:])
 	} else {
-		entries = m.search(origin, after, b.Upto)
+		entries = h.search(origin, after, b.Upto)
 		b.Whole = true
 	}
 	for i, e := range entries {
-		e = m.outgoing(e)
+		e = h.outgoing(e)
 		if limit -= e.size(); limit < 0 && i > 0 {
 			b.Upto, b.Whole = entries[i-1].Number, false
 			break
@@ -213,10 +186,9 @@ func (m *Memory) Batch(origin string, after uint64, limit int) Batch {
 		b.Entries = append(b.Entries, e)
 	}
 	if b.Whole {
-		for k := range m.activeRuns(origin) {
+		for _, k := range h.activeRuns(origin) {
 			b.Running = append(b.Running, k.value.ID)
 		}
-		slices.Sort(b.Running)
 	}
 	return b
 }
@@ -226,7 +198,7 @@ func (m *Memory) Batch(origin string, after uint64, limit int) Batch {
 const manyEntries = 32
 
 // withoutEnded applies manyEntries to the newest changes of this store; mu is held.
-func (m *Memory) withoutEnded(entries []Entry) []Entry {
+func (h *DB) withoutEnded(entries []Entry) []Entry {
 	if len(entries) < manyEntries {
 		return entries
 	}
@@ -240,97 +212,83 @@ func (m *Memory) withoutEnded(entries []Entry) []Entry {
 }
 
 // Newest returns the active runs of this store, and as many of its newest changes as fit into about
-// limit bytes of JSON.
-func (m *Memory) Newest(limit int) Batch {
-	m.mu.RLock()
-	defer m.mu.RUnlock()
-	b := Batch{Origin: m.origin, Upto: m.next, Whole: true}
-	entries := m.recent.entries
+// limit bytes of JSON. It waits like Batch.
+func (h *DB) Newest(limit int) Batch {
+	defer h.writer.awaitWAL()
+	h.mu.RLock()
+	defer h.mu.RUnlock()
+	b := Batch{Origin: h.origin, Upto: h.number, Whole: true}
+	entries := h.recent.entries
 	if len(entries) < recentKept/2 {
-		entries = m.search(m.origin, 0, m.next)
-		for _, e := range m.recent.entries {
+		entries = h.search("", 0, h.number)
+		for _, e := range h.recent.entries {
 			if e.Proposal != nil {
 				entries = append(entries, e)
 			}
 		}
-		slices.SortFunc(entries, func(a, b Entry) int { return cmp.Compare(a.Number, b.Number) })
+		slices.SortFunc(entries, byNumber)
 	}
-	for k := range m.activeRuns(m.origin) {
+	for _, k := range h.activeRuns("") {
 		b.Running = append(b.Running, k.value.ID)
-		e := m.outgoing(Entry{Number: k.number, Run: &k.value})
+		e := h.outgoing(Entry{Number: k.number, Run: &k.value})
 		if limit -= e.size(); limit > 0 {
 			b.Entries = append(b.Entries, e)
 		}
 	}
-	slices.Sort(b.Running)
 	for _, e := range slices.Backward(entries) {
 		if e.Run != nil && e.Run.Outcome == "" && !e.Dropped {
 			continue // already included if it is still running
 		}
-		e = m.outgoing(e)
+		e = h.outgoing(e)
 		if limit -= e.size(); limit < 0 {
 			b.After = e.Number
 			break
 		}
 		b.Entries = append(b.Entries, e)
 	}
-	slices.SortFunc(b.Entries, func(a, b Entry) int { return cmp.Compare(a.Number, b.Number) })
+	slices.SortFunc(b.Entries, byNumber)
 	return b
 }
 
-// activeRuns iterates over the active runs of an origin; mu is held.
-func (m *Memory) activeRuns(origin string) iter.Seq[*record[Run]] {
-	started := &m.others.started
-	if origin == m.origin {
-		started, origin = &m.started, ""
-	}
-	return func(yield func(*record[Run]) bool) {
-		for _, k := range started.byID {
-			if k.origin == origin && !yield(k) {
-				return
-			}
+// activeRuns returns the runs in progress for a value of record.origin, sorted by ID; mu is held.
+func (h *DB) activeRuns(origin string) (runs []*record[Run]) {
+	for _, k := range h.recordsOf(origin).started.byID {
+		if k.origin == origin {
+			runs = append(runs, k)
 		}
 	}
+	slices.SortFunc(runs, func(a, b *record[Run]) int { return cmp.Compare(a.value.ID, b.value.ID) })
+	return runs
 }
 
-// search finds the retained changes of an origin after a number, up to another one: beyond what
-// this store has without a gap, it may know some and lack others; mu is held.
-func (m *Memory) search(origin string, after, upto uint64) (entries []Entry) {
-	for k := range m.activeRuns(origin) {
-		if k.number > after && k.number <= upto {
-			entries = append(entries, Entry{Number: k.number, Run: &k.value})
+// search returns the retained changes in (after, upto] for a value of record.origin. Above its watermark,
+// this store may have gaps; mu is held.
+func (h *DB) search(origin string, after, upto uint64) (entries []Entry) {
+	add := func(from string, e Entry) {
+		if from == origin && e.Number > after && e.Number <= upto {
+			entries = append(entries, e)
 		}
 	}
-	runs, missed := m.others.runs, m.others.missed
-	if origin == m.origin {
-		runs, missed, origin = m.runs, m.missed, ""
+	r := h.recordsOf(origin)
+	for _, k := range r.started.byID {
+		add(k.origin, Entry{Number: k.number, Run: &k.value})
 	}
-	for _, r := range runs.byJob {
-		for _, k := range r.items {
-			if k.number > after && k.number <= upto && k.origin == origin {
-				entries = append(entries, Entry{Number: k.number, Run: &k.value})
-			}
-		}
+	for k := range r.runs.all {
+		add(k.origin, Entry{Number: k.number, Run: &k.value})
 	}
-	for _, r := range missed.byJob {
-		for _, k := range r.items {
-			if k.number > after && k.number <= upto && k.origin == origin {
-				entries = append(entries, Entry{Number: k.number, Missed: &k.value})
-			}
-		}
+	for k := range r.missed.all {
+		add(k.origin, Entry{Number: k.number, Missed: &k.value})
 	}
-	for _, k := range m.alarms {
-		if k.number > after && k.number <= upto && k.origin == origin {
-			entries = append(entries, Entry{Number: k.number, Alarm: &k.value})
-		}
+	for _, k := range h.alarms {
+		add(k.origin, Entry{Number: k.number, Alarm: &k.value})
 	}
-	slices.SortFunc(entries, func(a, b Entry) int { return cmp.Compare(a.Number, b.Number) })
+	slices.SortFunc(entries, byNumber)
 	return entries
 }
 
 // outgoing adds the output of a run that did not succeed, and leaves out what concerns its
 // node alone; mu is held.
-func (m *Memory) outgoing(e Entry) Entry {
+func (h *DB) outgoing(e Entry) Entry {
 	if e.Missed != nil && e.Missed.Unreported {
 		missed := *e.Missed
 		missed.Unreported = false
@@ -345,7 +303,7 @@ func (m *Memory) outgoing(e Entry) Entry {
 		e.Run = &run
 	}
 	if e.Run.Outcome != Success && e.Run.Outcome != "" {
-		e.Output = m.outputs.get(e.Run.ID)
+		e.Output = h.outputs.get(e.Run.ID)
 	}
 	return e
 }

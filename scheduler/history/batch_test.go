@@ -1,0 +1,52 @@
+package history
+
+import (
+	"maps"
+	"path/filepath"
+	"testing"
+
+	bolt "go.etcd.io/bbolt"
+
+	"github.com/yacron2/yacron2/scheduler/slots"
+)
+
+// A rewrite from memory gives the same file as the single changes, for every kind of record.
+func TestSnapshotIsComplete(t *testing.T) {
+	here, there := openNode(t, filepath.Join(t.TempDir(), "history.db"), "a"), NewMemory()
+	defer here.Close()
+	for job, h := range map[string]*DB{"local": here, "remote": there} {
+		h.limits.Age = 0
+		run := finished(job, 1)
+		run.Output, run.Unreported = []Line{{Stream: "stderr", Text: "failed"}}, true
+		must(t, h.AddRun(run))
+		must(t, h.AddStarted(Run{ID: job, Job: job}))
+		must(t, h.AddMissed(Missed{Job: job, Firing: epoch, At: epoch}))
+		h.SetAlarm(Alarm{Job: job, Check: "lateAfter"})
+	}
+	catchUp(t, here, there)
+	here.MergePauses([]ClusterPause{{Pause: Pause{Job: "*", Pattern: true}}})
+	here.SetOwed(Owed{Job: "local", Spans: []Span{{epoch, epoch}}})
+	here.SetWatched(Watch{Jobs: []uint64{1}, Backend: Backend{Name: "etcd"}})
+	must(t, here.SetPause(Pause{Job: "local"}))
+	must(t, here.SetSheets([]slots.Sheet{{Node: "b"}}))
+
+	content := func() map[key]string {
+		must(t, here.Flush(t.Context()))
+		all := make(map[key]string)
+		must(t, here.view(func(tx *bolt.Tx) error {
+			return tx.ForEach(func(from []byte, b *bolt.Bucket) error {
+				return b.ForEach(func(name, data []byte) error {
+					all[key{string(from), string(name)}] = string(data)
+					return nil
+				})
+			})
+		}))
+		delete(all, key{bucketMeta, string(keyAlive)})
+		return all
+	}
+	want := content()
+	must(t, here.change(func() { here.writer.pending.rewrite = true }))
+	if got := content(); !maps.Equal(got, want) {
+		t.Errorf("after the rewrite: %q\nbefore: %q", got, want)
+	}
+}

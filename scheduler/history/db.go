@@ -1,0 +1,276 @@
+package history
+
+import (
+	"container/list"
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"github.com/yacron2/yacron2/scheduler/slots"
+)
+
+// ErrClosed is returned after Close.
+var ErrClosed = errors.New("history is closed")
+
+// Limits bound what a store keeps.
+type Limits struct {
+	RunsPerJob   int
+	Runs         int // of all jobs
+	MissedPerJob int
+	Missed       int // of all jobs
+	Output       int // bytes of output lines of all runs, in memory
+
+	// Age is how long runs and missed firings are kept; 0: for ever.
+	Age time.Duration
+}
+
+// DefaultLimits suit ten thousand jobs within some tens of megabytes.
+func DefaultLimits() Limits {
+	return Limits{
+		RunsPerJob:   50,
+		Runs:         50_000,
+		MissedPerJob: 50,
+		Missed:       20_000,
+		Output:       16 << 20,
+		Age:          365 * 24 * time.Hour,
+	}
+}
+
+// DB stores runs, missed firings and pauses. Its methods are safe for concurrent use, and wait for the
+// disk only if their comment says so. After Close, changes return ErrClosed or have no effect.
+type DB struct {
+	limits Limits
+	now    func() time.Time
+	origin string  // identifies this store to the other nodes
+	writer *writer // nil without a file
+
+	mu      sync.RWMutex // guards what follows
+	number  uint64       // number of the newest record
+	own     records
+	outputs outputs
+	pauses  map[string]Pause
+	others  others
+	recent  recent
+	owed    map[string]Owed // by job
+	alarms  map[string]*record[Alarm]
+	sheets  []slots.Sheet
+	watch   Watch
+	until   func() time.Time // see OnCommit; may be nil
+	swept   time.Time        // when records were last checked for their age
+	closed  bool
+}
+
+// others are the records of the other nodes, and what all nodes have decided together.
+type others struct {
+	records
+	marks  map[string]watermark    // by origin
+	pauses map[string]ClusterPause // by Pause.key
+
+	patterns []Pause // those of pauses that are about many jobs and not over
+}
+
+// watermark says how much is known of the records of one origin.
+type watermark struct {
+	Node string `json:"node"`
+	Upto uint64 `json:"upto"`
+}
+
+// sweepEvery is how often records are checked for their age.
+const sweepEvery = time.Hour
+
+// NewMemory returns an empty DB without a file, with the default limits.
+func NewMemory() *DB { return NewMemoryWith(DefaultLimits(), time.Now) }
+
+// NewMemoryWith returns an empty DB without a file; now is the clock used to age records.
+func NewMemoryWith(limits Limits, now func() time.Time) *DB {
+	h := &DB{
+		limits:  limits,
+		now:     now,
+		origin:  newOrigin(),
+		outputs: outputs{limit: limits.Output, byID: make(map[string]*list.Element)},
+		pauses:  make(map[string]Pause),
+		owed:    make(map[string]Owed),
+		alarms:  make(map[string]*record[Alarm]),
+	}
+	h.own = h.newRecords()
+	h.others = others{records: h.newRecords(), marks: make(map[string]watermark), pauses: make(map[string]ClusterPause)}
+	h.others.runs.compare, h.others.missed.compare = compareRuns, compareMissed
+	return h
+}
+
+func (h *DB) newRecords() records {
+	return records{
+		runs:    newJobIndex(h.limits.RunsPerJob, h.limits.Runs, h.evictRun),
+		missed:  newJobIndex(h.limits.MissedPerJob, h.limits.Missed, func(k *record[Missed]) { h.writer.delete(missedKey(k)) }),
+		started: startedRuns{byID: make(map[string]*record[Run]), byJob: make(map[string][]*record[Run])},
+	}
+}
+
+// recordsOf returns the indexes for a value of record.origin.
+func (h *DB) recordsOf(origin string) *records {
+	if origin == "" {
+		return &h.own
+	}
+	return &h.others.records
+}
+
+// change makes a change under the lock unless the store is closed.
+func (h *DB) change(do func()) error {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.closed {
+		return ErrClosed
+	}
+	do()
+	return nil
+}
+
+// changeDurably is change followed by Flush. If only Flush fails, the change is in effect in memory.
+func (h *DB) changeDurably(do func()) error {
+	if err := h.change(do); err != nil {
+		return err
+	}
+	return h.Flush(context.Background())
+}
+
+// AddStarted records a run in progress. If the agent dies, the next one finds it in Started while its
+// process exists, otherwise it is recorded as Lost. AddRun or DropStarted ends it.
+func (h *DB) AddStarted(run Run) error {
+	run.Output = nil
+	return h.change(func() {
+		k := &record[Run]{number: h.nextNumber(), value: run}
+		h.own.started.add(k)
+		h.writer.put(key{bucketStarted, run.ID}, &k.value)
+		if run.Process != nil {
+			h.writer.writeAhead(&k.value)
+		}
+		h.dropMissed(&k.value)
+		h.publish(Entry{Number: k.number, Run: &k.value})
+	})
+}
+
+// nextNumber returns the number of the next record; mu is held.
+func (h *DB) nextNumber() uint64 {
+	if h.number++; h.number%(numberGap/2) == 0 {
+		h.writer.requestCommit()
+	}
+	return h.number
+}
+
+// DropStarted ends a run that leaves no record.
+func (h *DB) DropStarted(id string) error {
+	return h.change(func() {
+		if k := h.own.started.end(id); k != nil {
+			h.publish(Entry{Number: h.nextNumber(), Run: &Run{ID: id, Job: k.value.Job}, Dropped: true})
+		}
+		h.writer.delete(key{bucketStarted, id})
+		h.writer.writeAhead(&Run{ID: id})
+	})
+}
+
+// AddRun records a finished run.
+func (h *DB) AddRun(run Run) error {
+	output := lastOutput(run.Output)
+	run.Output = nil
+	return h.change(func() {
+		k := h.endRun(run, output)
+		h.writer.writeAhead(&k.value)
+		h.dropMissed(&k.value)
+		h.publish(Entry{Number: k.number, Run: &k.value})
+		h.sweep()
+	})
+}
+
+// endRun replaces a started run of this node by its final record; mu is held.
+func (h *DB) endRun(run Run, output []Line) *record[Run] {
+	h.own.started.end(run.ID)
+	h.writer.delete(key{bucketStarted, run.ID})
+	k := &record[Run]{number: h.nextNumber(), value: run}
+	if run.Unreported {
+		h.writer.put(key{bucketUnreported, run.ID}, &k.value)
+	}
+	h.keepRun(k, output)
+	return k
+}
+
+// keepRun stores an ended run of any node; mu is held.
+func (h *DB) keepRun(k *record[Run], output []Line) {
+	h.writer.put(runKey(k), &k.value)
+	if len(output) > 0 {
+		h.outputs.add(k.value.ID, output)
+		h.writer.put(key{bucketOutput, k.value.ID}, output)
+	}
+	h.recordsOf(k.origin).runs.add(k.value.Job, k) // last, because it can be too old to be kept
+}
+
+func (h *DB) evictRun(k *record[Run]) {
+	h.outputs.drop(k.value.ID)
+	h.writer.delete(runKey(k))
+	h.writer.delete(key{bucketOutput, k.value.ID})
+}
+
+// Reported clears pending notifications; keys are run IDs and ReportKeys.
+func (h *DB) Reported(keys ...string) {
+	_ = h.change(func() {
+		for _, name := range keys {
+			h.writer.delete(key{bucketUnreported, name})
+		}
+	})
+}
+
+// AddMissed records a firing that did not run.
+func (h *DB) AddMissed(missed Missed) error {
+	return h.change(func() {
+		if h.ran(&missed) {
+			return // a record of another node has arrived meanwhile
+		}
+		k := &record[Missed]{number: h.nextNumber(), value: missed}
+		if missed.Unreported {
+			h.writer.put(key{bucketUnreported, missed.ReportKey()}, &k.value)
+		}
+		h.keepMissed(k)
+		h.publish(Entry{Number: k.number, Missed: &k.value})
+		h.sweep()
+	})
+}
+
+// keepMissed stores a missed firing of any node; mu is held.
+func (h *DB) keepMissed(k *record[Missed]) {
+	h.writer.put(missedKey(k), &k.value)
+	h.recordsOf(k.origin).missed.add(k.value.Job, k)
+}
+
+// sweep drops what is too old, once in a while; mu is held.
+func (h *DB) sweep() {
+	if h.limits.Age <= 0 {
+		return
+	}
+	now := h.now()
+	if !h.swept.IsZero() && now.Sub(h.swept) < sweepEvery {
+		return
+	}
+	h.swept = now
+	oldest := now.Add(-h.limits.Age)
+	for _, r := range []records{h.own, h.others.records} {
+		r.runs.expire(func(run *Run) bool { return run.FinishedAt.Before(oldest) })
+		r.missed.expire(func(x *Missed) bool { return x.At.Before(oldest) })
+	}
+	h.expireAlarms(oldest)
+}
+
+// Sheets returns which slots of shared limits the other nodes hold.
+func (h *DB) Sheets() []slots.Sheet {
+	h.mu.RLock()
+	defer h.mu.RUnlock()
+	return h.sheets
+}
+
+// SetSheets replaces what Sheets returns, and waits for the disk. The caller must not change them
+// afterwards.
+func (h *DB) SetSheets(sheets []slots.Sheet) error {
+	return h.changeDurably(func() {
+		h.sheets = sheets
+		h.writer.put(clusterKey(kindSlots, ""), sheets)
+	})
+}

@@ -1,0 +1,147 @@
+package history
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+)
+
+// Started returns the runs in progress, unordered.
+func (h *DB) Started() []Run {
+	h.mu.RLock()
+	defer h.mu.RUnlock()
+	return values(slices.Collect(maps.Values(h.own.started.byID)))
+}
+
+// LastRun returns the newest run of the job.
+func (h *DB) LastRun(job string) (Run, bool) {
+	h.mu.RLock()
+	defer h.mu.RUnlock()
+	last := tail(h.own.runs.of(job), 1)
+	if len(last) == 0 {
+		return Run{}, false
+	}
+	return last[0].value, true
+}
+
+// Runs returns the retained runs of the job, oldest first.
+func (h *DB) Runs(job string) []Run { return h.RecentRuns(job, h.limits.RunsPerJob) }
+
+// RecentRuns returns the last n of them, oldest first.
+func (h *DB) RecentRuns(job string, n int) []Run {
+	h.mu.RLock()
+	defer h.mu.RUnlock()
+	return h.own.runs.last(job, n)
+}
+
+// Missed returns the last n missed firings of the job, oldest first.
+func (h *DB) Missed(job string, n int) []Missed {
+	h.mu.RLock()
+	defer h.mu.RUnlock()
+	return h.own.missed.last(job, n)
+}
+
+// Settled reports whether a node has recorded the outcome of a firing: a run, or that it was missed.
+func (h *DB) Settled(job string, firing time.Time) bool {
+	h.mu.RLock()
+	defer h.mu.RUnlock()
+	missed := func(k *record[Missed]) bool { return k.value.Covers(firing) }
+	return h.ran(&Missed{Job: job, Firing: firing, Once: true}) ||
+		slices.ContainsFunc(h.others.missed.of(job), missed) ||
+		slices.ContainsFunc(h.own.missed.of(job), missed)
+}
+
+// ran reports whether a run is known that shows that a firing was not missed; mu is held.
+func (h *DB) ran(x *Missed) bool {
+	same := func(k *record[Run]) bool { return x.disproved(&k.value) }
+	return slices.ContainsFunc(h.own.started.byJob[x.Job], same) ||
+		slices.ContainsFunc(h.others.started.byJob[x.Job], same) ||
+		slices.ContainsFunc(h.own.runs.of(x.Job), same) ||
+		slices.ContainsFunc(h.others.runs.of(x.Job), same)
+}
+
+// hasRun reports whether an ended run of this node is retained; mu is held.
+func (h *DB) hasRun(job, id string) bool {
+	return slices.ContainsFunc(h.own.runs.of(job), func(k *record[Run]) bool { return k.value.ID == id })
+}
+
+// Attempt returns the newest attempt of a firing, ended or running, on any node or only on the one named;
+// nil if none is known.
+func (h *DB) Attempt(job string, firing time.Time, node string) *Run {
+	h.mu.RLock()
+	defer h.mu.RUnlock()
+	var newest *Run
+	for _, runs := range [][]*record[Run]{
+		h.own.runs.of(job), h.others.runs.of(job), h.own.started.byJob[job], h.others.started.byJob[job],
+	} {
+		for _, k := range runs {
+			if r := &k.value; r.Firing.Equal(firing) && (node == "" || r.Node == node) && (newest == nil || compareAttempts(newest, r) < 0) {
+				newest = r
+			}
+		}
+	}
+	if newest == nil {
+		return nil
+	}
+	return new(*newest)
+}
+
+// compareAttempts orders the runs of one firing. Numbers come before times, because clocks differ. An attempt
+// that started comes after the record that it was given up.
+func compareAttempts(a, b *Run) int {
+	return cmp.Or(a.Repeat.Compare(b.Repeat), cmp.Compare(a.Attempt, b.Attempt), a.StartedAt.Compare(b.StartedAt), compareRuns(a, b))
+}
+
+// Running returns the runs of a job that have not ended, on any node.
+func (h *DB) Running(job string) []Run {
+	h.mu.RLock()
+	defer h.mu.RUnlock()
+	return slices.Concat(values(h.own.started.byJob[job]), values(h.others.started.byJob[job]))
+}
+
+// Ran reports whether a run of a firing is known: on any node, or only on the one named.
+func (h *DB) Ran(job string, firing time.Time, node string) bool {
+	h.mu.RLock()
+	defer h.mu.RUnlock()
+	return h.ran(&Missed{Job: job, Firing: firing, Node: node, Once: node == ""})
+}
+
+// ClusterRuns returns the last n ended runs of a job on any node, oldest first.
+func (h *DB) ClusterRuns(job string, n int) []Run {
+	h.mu.RLock()
+	defer h.mu.RUnlock()
+	all := slices.Concat(h.own.runs.last(job, n), h.others.runs.last(job, n))
+	slices.SortFunc(all, func(a, b Run) int { return compareRuns(&a, &b) })
+	return tail(all, n)
+}
+
+// ClusterMissed returns the last n missed firings of a job, oldest first, each once.
+func (h *DB) ClusterMissed(job string, n int) []Missed {
+	h.mu.RLock()
+	defer h.mu.RUnlock()
+	all := slices.Concat(h.own.missed.last(job, n), h.others.missed.last(job, n))
+	slices.SortFunc(all, func(a, b Missed) int { return compareMissed(&a, &b) })
+	all = slices.CompactFunc(all, func(a, b Missed) bool { return a.same(&b) })
+	return tail(all, n)
+}
+
+// ClusterStarted returns the active runs of all nodes, sorted by start time.
+func (h *DB) ClusterStarted() []Run {
+	runs := h.Started()
+	h.mu.RLock()
+	defer h.mu.RUnlock()
+	for _, k := range h.others.started.byID {
+		runs = append(runs, k.value)
+	}
+	slices.SortFunc(runs, func(a, b Run) int { return cmp.Or(a.StartedAt.Compare(b.StartedAt), cmp.Compare(a.ID, b.ID)) })
+	return runs
+}
+
+// RunsVersion returns numbers that differ after each change to the ended runs and the missed
+// firings of a job, on this node or another one.
+func (h *DB) RunsVersion(job string) [4]uint64 {
+	h.mu.RLock()
+	defer h.mu.RUnlock()
+	return [4]uint64{h.own.runs.version(job), h.others.runs.version(job), h.own.missed.version(job), h.others.missed.version(job)}
+}

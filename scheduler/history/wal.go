@@ -1,0 +1,139 @@
+package history
+
+import (
+	"encoding/json"
+	"os"
+	"sync"
+	"time"
+)
+
+// walLimit bounds the write-ahead log, in bytes. Beyond it, a crash can lose what was started
+// or ended in the last tenth of a second.
+const walLimit = 4 << 20
+
+// wal is a write-ahead log beside the database, with the runs that have started or ended since its last
+// commit, one JSON object a line. A process keeps running when the agent is killed, so it must be
+// recorded at once; without fsync that is cheap, and a crash of the machine ends the processes anyway.
+// Only its goroutine writes.
+type wal struct {
+	file *os.File
+	wake chan struct{}
+	done chan struct{}
+
+	mu     sync.Mutex // guards what follows
+	queue  []*Run
+	added  uint64 // lines that were ever queued
+	clear  bool   // the file must be emptied before the queue is written
+	closed bool
+	// written is closed when the newest line is in the file or the database; nil before the first.
+	written chan struct{}
+	taken   bool // work has taken written, so the next line needs a new one
+}
+
+// walPath returns the path of the write-ahead log of a history file.
+func walPath(path string) string { return path + ".started" }
+
+func openWAL(path string) (*wal, error) {
+	file, err := os.OpenFile(walPath(path), os.O_CREATE|os.O_RDWR, 0o600)
+	if err != nil {
+		return nil, err
+	}
+	l := &wal{file: file, wake: make(chan struct{}, 1), done: make(chan struct{}), clear: true}
+	notify(l.wake) // work begins once the database has what replayWAL found
+	return l, nil
+}
+
+// add queues the start or the end of a run, which must not change any more.
+func (l *wal) add(run *Run) {
+	l.mu.Lock()
+	l.queue = append(l.queue, run)
+	l.added++
+	if l.written == nil || l.taken {
+		l.written, l.taken = make(chan struct{}), false
+	}
+	l.mu.Unlock()
+	notify(l.wake)
+}
+
+// await waits until all lines are written, but at most a second, so that a disk that hangs does not
+// stop replication.
+func (l *wal) await() {
+	l.mu.Lock()
+	written := l.written
+	l.mu.Unlock()
+	if written == nil {
+		return
+	}
+	select {
+	case <-written:
+	case <-l.done:
+	case <-time.After(time.Second):
+	}
+}
+
+// position is to be passed to committed.
+func (l *wal) position() uint64 {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.added
+}
+
+// committed empties the file if the database holds everything up to position and nothing
+// was added since.
+func (l *wal) committed(position uint64) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if position == l.added && position > 0 {
+		l.queue, l.clear, l.added = nil, true, 0
+		notify(l.wake)
+	}
+}
+
+// work writes until stop.
+func (l *wal) work() {
+	defer close(l.done)
+	size := 0
+	for range l.wake {
+		l.mu.Lock()
+		queue, empty, closed := l.queue, l.clear, l.closed
+		var written chan struct{}
+		if !l.taken {
+			written = l.written
+		}
+		l.queue, l.clear, l.taken = nil, false, true
+		l.mu.Unlock()
+		if empty && l.file.Truncate(0) == nil {
+			size = 0
+		}
+		var text []byte
+		for _, run := range queue {
+			if line, err := json.Marshal(run); err == nil {
+				text = append(append(text, line...), '\n')
+			}
+		}
+		if len(text) > 0 && size+len(text) <= walLimit {
+			// The database is written soon, and reports errors.
+			if _, err := l.file.WriteAt(text, int64(size)); err == nil {
+				size += len(text)
+			} else {
+				_ = l.file.Truncate(int64(size)) // or the next line would continue a partial one
+			}
+		}
+		if written != nil {
+			close(written)
+		}
+		if closed {
+			return
+		}
+	}
+}
+
+// stop ends work and closes the file.
+func (l *wal) stop() error {
+	l.mu.Lock()
+	l.closed = true
+	l.mu.Unlock()
+	notify(l.wake)
+	<-l.done
+	return l.file.Close()
+}
