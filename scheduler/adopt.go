@@ -21,13 +21,13 @@ func (d *Dispatcher) Adopt(runs []history.Run) {
 			continue
 		}
 		inst := d.adoptedInstance(r)
-		inst.entry.instances = append(inst.entry.instances, inst)
-		d.live.add(r.Job, 1)
-		d.hold()
-		d.runs.Go(func() {
-			d.takeOver(inst, *r.Process)
+		d.register(inst)
+		go func() {
+			d.attach(inst, run.Adopt(d.spec(inst), *r.Process))
+			d.log.Info("a job of an earlier agent is still running", "job", r.Job, "run", r.ID, "pid", r.Process.PID, "started", r.StartedAt)
+			close(inst.begun)
 			d.finish(inst)
-		})
+		}()
 	}
 }
 
@@ -40,13 +40,10 @@ func (d *Dispatcher) adoptedInstance(r history.Run) *instance {
 		}}
 		d.entries[r.Job] = e
 	}
+	f := &firing{entry: e, at: r.Firing, repeat: r.Repeat, trigger: Trigger(r.Trigger)}
 	inst := &instance{
-		launch: launch{entry: e, trigger: Trigger(r.Trigger), attempt: r.Attempt, token: r.Token},
+		launch: launch{firing: f, attempt: r.Attempt, token: r.Token},
 		job:    e.lastJob, id: r.ID, started: r.StartedAt, ticket: d.slots.Occupy(r.Job, r.StartedAt, r.Uses),
-		begun: make(chan struct{}), done: make(chan struct{}),
-	}
-	if !r.Firing.IsZero() {
-		inst.firing = &firing{entry: e, at: r.Firing, repeat: r.Repeat, trigger: inst.trigger}
 	}
 	if (inst.trigger != TriggerManual || inst.inRound()) && inst.job.Enabled && inst.job.Retry.Maximum != 0 {
 		d.cancelRetry(e) // of a run that was started before
@@ -55,21 +52,6 @@ func (d *Dispatcher) adoptedInstance(r history.Run) *instance {
 		e.retry, inst.retry = retry, retry
 	}
 	return inst
-}
-
-// takeOver watches the process of an instance until it ends.
-func (d *Dispatcher) takeOver(inst *instance, id run.Identity) {
-	process := run.Adopt(d.spec(inst), id)
-	d.log.Info("a job of an earlier agent is still running", "job", inst.job.Name, "run", inst.id, "pid", id.PID, "started", inst.started)
-	d.mu.Lock()
-	inst.process = process
-	ended := inst.ending != endsItself
-	d.mu.Unlock()
-	close(inst.begun)
-	if ended {
-		process.Cancel()
-	}
-	<-process.Done()
 }
 
 // processIdentity returns what a later agent needs to adopt the process; nil if it cannot.

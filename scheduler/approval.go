@@ -84,14 +84,14 @@ func (d *Dispatcher) Decide(ctx context.Context, a Approval) (at time.Time, err 
 func (d *Dispatcher) newProposal(a Approval) (r history.Run, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if err := d.startableLocked(a.Job); err != nil {
+	if err := d.startable(a.Job); err != nil {
 		return r, err
 	}
 	e, at := d.entries[a.Job], a.At.UTC()
-	if at.IsZero() && e.owed != nil && len(e.owed.list) > 0 {
-		at = e.owed.list.first()
+	if at.IsZero() {
+		at = e.oldestOwed()
 	}
-	step := d.survey().step(e.name, at)
+	step := d.evaluator().step(e.name, at)
 	r = history.Run{ID: newRunID(d.now()), Job: e.name, Firing: at, Repeat: step.repeat, Trigger: string(TriggerManual), StartedAt: d.now(), By: a.By}
 	if a.Again {
 		r.Repeat = d.nextRepeat(step)
@@ -131,13 +131,13 @@ func notWaiting(decision *history.Run) error {
 func (d *Dispatcher) propose(r history.Run) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	step := d.survey().step(r.Job, r.Firing)
+	step := d.evaluator().step(r.Job, r.Firing)
 	switch {
 	case step.Run != nil && step.Run.ID == r.ID:
 		return nil
 	case !step.accepts(&r):
 		return notWaiting(step.Run)
-	case d.startableLocked(r.Job) != nil: // an earlier submission may still win
+	case d.startable(r.Job) != nil: // an earlier submission may still win
 	case !d.needsClaim(step.Job):
 		return d.endRound(d.entries[r.Job], &r)
 	default:
@@ -151,11 +151,11 @@ func (d *Dispatcher) propose(r history.Run) error {
 // first, because a previous owner may have recorded a decision that has not arrived. mu is held.
 func (d *Dispatcher) arbitrate(r history.Run) {
 	valid := func() bool {
-		step := d.survey().step(r.Job, r.Firing)
-		return d.startableLocked(r.Job) == nil && step.Job.Approval && step.accepts(&r) && d.now().Sub(r.StartedAt) < proposalLife
+		step := d.evaluator().step(r.Job, r.Firing)
+		return d.startable(r.Job) == nil && step.Job.Approval && step.accepts(&r) && d.now().Sub(r.StartedAt) < proposalLife
 	}
 	e := d.entries[r.Job]
-	if !valid() || !d.needsClaim(e.job) || !d.caughtUp || e.job.Decide(d.elect, d.view).Action != election.Run {
+	if !valid() || !d.needsClaim(e.job) || !d.caughtUp || !d.owns(e.job) {
 		return
 	}
 	job := e.job
@@ -164,7 +164,7 @@ func (d *Dispatcher) arbitrate(r history.Run) {
 		return
 	}
 	f := firing{entry: e, at: r.Firing, repeat: r.Repeat}
-	d.request([]election.Firing{f.claim()}, func(_ int, v election.Verdict) {
+	claimAsync(d, []*firing{&f}, func(_ *firing, v election.Verdict) {
 		// An approval can wait for longer than voters remember. Then only the records show a decision.
 		free := v.Outcome == election.Denied && v.HolderID == "" || v.Outcome == election.Pending && d.ignoresPending(job)
 		if (v.Outcome == election.Granted || free) && valid() {

@@ -15,7 +15,7 @@ type backlog []history.Span
 var everySecond, _ = schedule.Parse("* * * * * * *", schedule.DayMatchAnd) // a valid constant
 
 // grid and gridZone return the schedule by which the spans of a backlog are read. A round of a chain can
-// start at any second, by hand or by a schedule from before a reload.
+// start at any second, manually or by a schedule from before a reload.
 func (j *Job) grid() *schedule.Schedule {
 	if j.step() {
 		return everySecond

@@ -2,7 +2,6 @@ package scheduler
 
 import (
 	"cmp"
-	"slices"
 	"time"
 
 	"github.com/yacron2/yacron2/election"
@@ -93,11 +92,11 @@ func (d *Dispatcher) jobsBefore(e *entry) (list []*entry) {
 	return list
 }
 
-// follow takes in a run that has started or ended: the steps of its chain owe its round. mu is held.
-func (s *survey) follow(run *history.Run) {
+// follow processes a run that has started or ended: the steps of its chain owe its round. mu is held.
+func (s *evaluator) follow(run *history.Run) {
 	d := s.Dispatcher
-	e := d.entries[run.Job]
-	if e == nil || e.job == nil || e.chain == nil || run.Firing.IsZero() || d.table == nil {
+	e := d.configured(run.Job)
+	if e == nil || e.chain == nil || run.Firing.IsZero() || d.table == nil {
 		return
 	}
 	d.wakeLoop()
@@ -136,14 +135,14 @@ func (d *Dispatcher) takesPart(e *entry, began time.Time) bool {
 	if since.IsZero() || e.retired {
 		return false
 	}
-	if !since.After(d.began) && !d.before.Until.IsZero() && d.before.Knows(e.job.ScheduleSum()) {
-		since = d.before.Until.Add(-election.ClockSkew) // older rounds are among the stored debts
+	if !since.After(d.startedAt) && !d.previous.Until.IsZero() && d.previous.Knows(e.job.ScheduleSum()) {
+		since = d.previous.Until.Add(-election.ClockSkew) // older rounds are among the stored owed firings
 	}
 	return !began.Before(since)
 }
 
 // oweRound makes a step owe a round in which it has yet to run. mu is held.
-func (s *survey) oweRound(e *entry, at time.Time) {
+func (s *evaluator) oweRound(e *entry, at time.Time) {
 	if e.owesRound(at) || s.ignores(e.job) || s.step(e.name, at).State != StepWaiting {
 		return
 	}
@@ -152,15 +151,13 @@ func (s *survey) oweRound(e *entry, at time.Time) {
 	}
 }
 
-func (e *entry) owesRound(at time.Time) bool { return e.owed != nil && e.owed.list.has(at) }
-
 // followed reports whether a step comes after the job.
 func (e *entry) followed() bool { return len(e.next) > 0 }
 
-// restoreRounds finds the rounds that the previous agent started, but did not store as debts before it was
+// restoreRounds finds the rounds that the previous agent started, but did not store as owed before it was
 // killed. mu is held.
 func (d *Dispatcher) restoreRounds() {
-	s := d.survey()
+	s := d.evaluator()
 	for _, e := range d.jobs {
 		if e.chain == nil {
 			continue
@@ -171,13 +168,6 @@ func (d *Dispatcher) restoreRounds() {
 	}
 }
 
-// knownRuns returns the ended and the running runs of a job that count for this node. mu is held.
-func (d *Dispatcher) knownRuns(e *entry) []history.Run {
-	runs := append(d.cfg.History.ClusterRuns(e.name, history.DefaultLimits().RunsPerJob), d.cfg.History.Running(e.name)...)
-	node := d.ranHere(e.job)
-	return slices.DeleteFunc(runs, func(r history.Run) bool { return node != "" && r.Node != node })
-}
-
 // oldestRound returns the oldest round for which a job of a chain may be claimed without owing it now: one
 // that has yet to start, or one whose run may get lost. It is zero if there is none. mu is held.
 func (d *Dispatcher) oldestRound(e *entry) (oldest time.Time) {
@@ -185,21 +175,10 @@ func (d *Dispatcher) oldestRound(e *entry) (oldest time.Time) {
 		return oldest
 	}
 	for _, first := range e.chain.firsts {
-		if first.owed != nil && len(first.owed.list) > 0 {
-			oldest = earlierOf(oldest, first.owed.list.first())
-		}
+		oldest = earliest(oldest, first.oldestOwed())
 	}
 	for _, run := range d.cfg.History.Running(e.name) {
-		if !run.Firing.IsZero() {
-			oldest = earlierOf(oldest, run.Firing)
-		}
+		oldest = earliest(oldest, run.Firing)
 	}
 	return oldest
-}
-
-func later(a, b time.Time) time.Time {
-	if b.After(a) {
-		return b
-	}
-	return a
 }

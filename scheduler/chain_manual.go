@@ -57,28 +57,7 @@ func (d *Dispatcher) wasDue(e *entry, at time.Time) bool {
 	return e.job.firesAt(at) || ran(e) || e.chain != nil && slices.ContainsFunc(e.chain.members, ran)
 }
 
-// ran reports whether a run of a firing is known or about to start here. mu is held.
-func (d *Dispatcher) ran(e *entry, at time.Time) bool {
-	return d.cfg.History.Ran(e.name, at, d.ranHere(e.job)) || slices.ContainsFunc(e.instances, func(i *instance) bool { return i.at().Equal(at) })
-}
-
 // nextRepeat returns history.Run.Repeat for a run that repeats a round from a step on. mu is held.
 func (d *Dispatcher) nextRepeat(step *Step) time.Time {
 	return later(d.now(), step.repeat.Add(time.Millisecond))
-}
-
-// repeat returns history.Run.Repeat of the launch.
-func (l *launch) repeat() time.Time {
-	switch {
-	case l.trigger == TriggerRetry && l.retry != nil:
-		return l.retry.repeat
-	case l.firing != nil:
-		return l.firing.repeat
-	}
-	return time.Time{}
-}
-
-// inRound reports whether the launch is part of a round of a chain.
-func (l *launch) inRound() bool {
-	return l.entry.chain != nil && l.firing != nil && !l.firing.at.IsZero()
 }

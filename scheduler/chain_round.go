@@ -17,7 +17,7 @@ type keptStep struct {
 
 // jobIn returns the definition of a job that applies to a round. mu is held.
 func (d *Dispatcher) jobIn(e *entry, at time.Time) *Job {
-	if job := d.rounds[firingKey{e.name, at.UnixNano()}].job; job != nil && job.step() == e.lastJob.step() {
+	if job := d.rounds[keyOf(e.name, at)].job; job != nil && job.step() == e.lastJob.step() {
 		return job
 	}
 	return e.lastJob
@@ -25,15 +25,15 @@ func (d *Dispatcher) jobIn(e *entry, at time.Time) *Job {
 
 // newestAttempt returns the newest attempt of a job in a round, nil if none is known. mu is held.
 func (d *Dispatcher) newestAttempt(job *Job, at time.Time) *history.Run {
-	if run := d.cfg.History.Attempt(job.Name, at, d.ranHere(job)); run != nil {
+	if run := d.cfg.History.Attempt(job.Name, at, d.runScope(job)); run != nil {
 		return run
 	}
-	return d.rounds[firingKey{job.Name, at.UnixNano()}].run
+	return d.rounds[keyOf(job.Name, at)].run
 }
 
 // keepOutcome remembers how a job ended in a round. mu is held.
 func (d *Dispatcher) keepOutcome(e *entry, run *history.Run) {
-	key := firingKey{e.name, run.Firing.UnixNano()}
+	key := keyOf(e.name, run.Firing)
 	if newest := d.newestAttempt(e.job, run.Firing); newest != nil && newest.Outcome != "" {
 		kept := d.rounds[key]
 		kept.run = newest
@@ -45,7 +45,7 @@ func (d *Dispatcher) keepOutcome(e *entry, run *history.Run) {
 // have repaired one. mu is held.
 func (d *Dispatcher) dropDefinitions(c *jobChain, run *history.Run) {
 	for _, member := range c.members {
-		key := firingKey{member.name, run.Firing.UnixNano()}
+		key := keyOf(member.name, run.Firing)
 		if kept := d.rounds[key]; kept.job != nil && run.Repeat.After(kept.reload) {
 			d.rounds[key] = keptStep{run: kept.run}
 		}
@@ -62,7 +62,7 @@ func (d *Dispatcher) roundsOf(e *entry) (rounds []time.Time) {
 		}
 	}
 	for _, inst := range e.instances {
-		rounds = append(rounds, inst.at())
+		rounds = append(rounds, inst.at)
 	}
 	for _, run := range d.cfg.History.Running(e.name) {
 		rounds = append(rounds, run.Firing)
@@ -70,7 +70,7 @@ func (d *Dispatcher) roundsOf(e *entry) (rounds []time.Time) {
 	if e.retrying() {
 		rounds = append(rounds, e.retry.at)
 	}
-	return slices.DeleteFunc(append(rounds, d.promised[e.name].Firing), time.Time.IsZero)
+	return slices.DeleteFunc(append(rounds, d.handovers[e.name].Firing), time.Time.IsZero)
 }
 
 // inProgress returns each job of a chain with each round of that chain that is in progress. mu is held.
@@ -81,11 +81,11 @@ func (d *Dispatcher) inProgress() map[firingKey]bool {
 			continue
 		}
 		for _, at := range d.roundsOf(e) {
-			if keys[firingKey{e.name, at.UnixNano()}] {
+			if keys[keyOf(e.name, at)] {
 				continue
 			}
 			for _, member := range e.chain.members {
-				keys[firingKey{member.name, at.UnixNano()}] = true
+				keys[keyOf(member.name, at)] = true
 			}
 		}
 	}

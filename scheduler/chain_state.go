@@ -42,9 +42,9 @@ type Step struct {
 	awaits []*Step   // the jobs before it that have not ended
 }
 
-// survey derives the states of steps from the records. The history changes without mu, so each state is
-// derived once and decisions are consistent. A survey must not be used after mu was released.
-type survey struct {
+// evaluator derives the states of steps from the records. The history changes without mu, so each state is
+// derived once and decisions are consistent. An evaluator must not be used after mu was released.
+type evaluator struct {
 	*Dispatcher
 	steps map[firingKey]*Step
 }
@@ -63,16 +63,16 @@ type roundKey struct {
 	at, repeat int64
 }
 
-func (d *Dispatcher) survey() *survey {
+func (d *Dispatcher) evaluator() *evaluator {
 	if time.Since(d.chains.since) > time.Second {
 		d.chains = chainCache{time.Now(), make(map[firingKey]*Step), make(map[roundKey]time.Time)}
 	}
-	return &survey{d, make(map[firingKey]*Step)}
+	return &evaluator{d, make(map[firingKey]*Step)}
 }
 
 // step returns the state of a job in a round.
-func (s *survey) step(name string, at time.Time) *Step {
-	key := firingKey{name, at.UnixNano()}
+func (s *evaluator) step(name string, at time.Time) *Step {
+	key := keyOf(name, at)
 	if step := cmp.Or(s.steps[key], s.chains.succeeded[key]); step != nil {
 		return step
 	}
@@ -88,10 +88,10 @@ func (s *survey) step(name string, at time.Time) *Step {
 	if run != nil && !run.Repeat.Before(step.repeat) {
 		step.Run, step.repeat = run, run.Repeat
 	}
-	i := slices.IndexFunc(e.instances, func(i *instance) bool { return i.at().Equal(at) && !i.repeat().Before(step.repeat) })
+	i := slices.IndexFunc(e.instances, func(i *instance) bool { return i.at.Equal(at) && !i.repeat.Before(step.repeat) })
 	switch {
 	case i >= 0:
-		step.State, step.repeat = StepRunning, e.instances[i].repeat()
+		step.State, step.repeat = StepRunning, e.instances[i].repeat
 	case step.Run != nil:
 		step.State, step.Reason = s.stateOfRun(e, step)
 	case e.job == nil || e.job.switchedOff():
@@ -115,7 +115,7 @@ func (s *survey) step(name string, at time.Time) *Step {
 
 // readBefore fills in what follows from the jobs before a step. It returns the one that keeps the step from
 // running, nil if none does.
-func (s *survey) readBefore(step *Step, at time.Time) (obstacle *Step) {
+func (s *evaluator) readBefore(step *Step, at time.Time) (obstacle *Step) {
 	for _, name := range step.Job.After {
 		before := s.step(name, at)
 		step.repeat = later(step.repeat, before.repeat)
@@ -159,13 +159,10 @@ func (d *Dispatcher) stateOfRun(e *entry, step *Step) (state StepState, reason s
 	return StepFailed, cmp.Or(run.FailReason, string(run.Outcome))
 }
 
-// switchedOff reports whether the configuration disables the job, on all nodes.
-func (j *Job) switchedOff() bool { return !j.Enabled && j.DisabledReason == "" }
-
 // mayStart reports whether a first job without a record may still run in a round. mu is held.
 func (d *Dispatcher) mayStart(e *entry, at time.Time) bool {
-	return e.owesRound(at) || d.opened.list[firingKey{e.name, at.UnixNano()}] != nil ||
-		d.now().Before(later(deadline(e.job, at), d.began).Add(holderWait))
+	return e.owesRound(at) || d.opened.list[keyOf(e.name, at)] != nil ||
+		d.now().Before(later(deadline(e.job, at), d.startedAt).Add(holderWait))
 }
 
 // forgotten reports whether the history is too short to show whether a job ran in a round. mu is held.
@@ -175,7 +172,7 @@ func (d *Dispatcher) forgotten(step *Step, at time.Time) bool {
 	}
 	kept := history.DefaultLimits().RunsPerJob
 	runs := d.cfg.History.ClusterRuns(step.Job.Name, kept)
-	dropped := len(runs) == kept || len(runs) > 0 && step.Job.step() && d.consumed.has(step.Job.Name, at) // with many jobs, fewer are kept
+	dropped := len(runs) == kept || len(runs) > 0 && step.Job.step() && d.claimed.has(step.Job.Name, at) // with many jobs, fewer are kept
 	return dropped && runs[0].FinishedAt.After(later(step.ready, step.repeat)) &&
 		!slices.ContainsFunc(runs, func(r history.Run) bool { return !r.Firing.After(at) })
 }

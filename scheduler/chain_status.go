@@ -31,7 +31,7 @@ func (d *Dispatcher) Chain(name string, at time.Time) (c Chain, ok bool) {
 	if left := e.job.RetainRounds; left > 0 {
 		active := d.inProgress()
 		c.Rounds = slices.DeleteFunc(c.Rounds, func(round time.Time) bool {
-			if active[firingKey{e.name, round.UnixNano()}] {
+			if active[keyOf(e.name, round)] {
 				return false
 			}
 			left--
@@ -42,7 +42,7 @@ func (d *Dispatcher) Chain(name string, at time.Time) (c Chain, ok bool) {
 		c.At = c.Rounds[0]
 	}
 	clear(d.chains.succeeded) // a repetition may be about to start
-	s, known := d.survey(), slices.ContainsFunc(c.Rounds, c.At.Equal)
+	s, known := d.evaluator(), slices.ContainsFunc(c.Rounds, c.At.Equal)
 	for _, member := range members {
 		step := Step{Job: member.job}
 		if known {
@@ -55,7 +55,7 @@ func (d *Dispatcher) Chain(name string, at time.Time) (c Chain, ok bool) {
 
 // jobOrDAG returns the job with a name, else a task of the DAG with that name, else nil. mu is held.
 func (d *Dispatcher) jobOrDAG(name string) *entry {
-	if e := d.entries[name]; e != nil && e.job != nil {
+	if e := d.configured(name); e != nil {
 		return e
 	}
 	for _, e := range d.jobs {
@@ -79,7 +79,7 @@ func (d *Dispatcher) knownRounds(members []*entry) (rounds []time.Time) {
 }
 
 // status is step, with what this node knows besides the records.
-func (s *survey) status(e *entry, at time.Time) Step {
+func (s *evaluator) status(e *entry, at time.Time) Step {
 	step := *s.step(e.name, at)
 	switch holder := s.absentHolder(e, at); {
 	case holder != "" && (step.State == StepWaiting || step.State == StepRetrying):
@@ -107,11 +107,11 @@ func (s *survey) status(e *entry, at time.Time) Step {
 func (d *Dispatcher) Unfinished(job string) (at time.Time, cause string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	e := d.entries[job]
-	if e == nil || e.job == nil || e.chain == nil {
+	e := d.configured(job)
+	if e == nil || e.chain == nil {
 		return at, ""
 	}
-	s := d.survey()
+	s := d.evaluator()
 	for _, round := range d.knownRounds(e.chain.members) {
 		i := slices.IndexFunc(e.chain.members, func(m *entry) bool {
 			state := s.status(m, round).State

@@ -11,8 +11,8 @@ import (
 	"github.com/yacron2/yacron2/scheduler/run"
 )
 
-// turn is the oldest round that a step owes, once the jobs before it have ended.
-type turn struct {
+// readyRound is the oldest round that a step owes, once the jobs before it have ended.
+type readyRound struct {
 	at, repeat time.Time
 	denial     *election.Verdict // nil unless the claim was denied
 	answered   time.Time         // when it was denied
@@ -21,11 +21,11 @@ type turn struct {
 
 // reviewStep settles the rounds that a step no longer owes. It returns what the next round waits for, ""
 // if only the conditions of all owed firings are left. It may set e.owed to nil. mu is held.
-func (s *survey) reviewStep(e *entry, now time.Time) (waits string) {
+func (s *evaluator) reviewStep(e *entry, now time.Time) (waits string) {
 	if s.needsClaim(e.job) && !s.caughtUp {
 		return waitsForRecords
 	}
-	mine := e.job.Decide(s.elect, s.view).Action == election.Run
+	mine := s.owns(e.job)
 	if mine {
 		s.limitOwed(e)
 	}
@@ -41,13 +41,13 @@ func (s *survey) reviewStep(e *entry, now time.Time) (waits string) {
 			}
 			s.giveUp(e, at, step.repeat, history.Cancelled, "the record of a job before it is no longer kept")
 		case stopped:
-			s.decide(&firing{entry: e, at: at, trigger: TriggerAfter}, verdict{outcome: DecidedSkipped, code: CodeUpstream, reason: step.Reason})
+			s.record(&firing{entry: e, at: at, trigger: TriggerAfter}, skip(CodeUpstream, step.Reason))
 		case len(step.awaits) > 0:
 			s.resume(step.awaits, at)
 			e.owed.behind = s.entries[step.awaits[len(step.awaits)-1].Job.Name]
 			return step.Reason
 		default:
-			return s.reviewTurn(e, step, at, now)
+			return s.reviewReady(e, step, at, now)
 		}
 		s.settleOwed(e, at, at)
 	}
@@ -55,10 +55,10 @@ func (s *survey) reviewStep(e *entry, now time.Time) (waits string) {
 }
 
 // queued reports whether a step needs no review, because a job before it has yet to start in its next round.
-func (o *debt) queued() bool { return o.behind != nil && o.behind.owesRound(o.list.first()) }
+func (o *owedQueue) queued() bool { return o.behind != nil && o.behind.owesRound(o.list.first()) }
 
 // lacksRecord reports whether the outcome of a job before a step can't be known any more.
-func (s *survey) lacksRecord(step *Step, at time.Time) bool {
+func (s *evaluator) lacksRecord(step *Step, at time.Time) bool {
 	for _, name := range step.Job.After {
 		before, e := s.step(name, at), s.entries[name]
 		if before.State != StepRunning && e != nil && !e.owesRound(at) && s.forgotten(before, at) {
@@ -70,30 +70,30 @@ func (s *survey) lacksRecord(step *Step, at time.Time) bool {
 
 // resume makes sure that this node is prepared to run the jobs that a step waits for. It may have been
 // down or cut off when they became due.
-func (s *survey) resume(steps []*Step, at time.Time) {
+func (s *evaluator) resume(steps []*Step, at time.Time) {
 	for _, step := range steps {
 		e := s.entries[step.Job.Name]
-		_, promised := s.promised[step.Job.Name]
+		_, handover := s.handovers[step.Job.Name]
 		switch {
 		case step.State == StepWaiting && step.Job.step():
 			s.oweRound(e, at)
-		case step.State == StepRetrying && !promised && !e.retrying() && len(e.instances) == 0:
+		case step.State == StepRetrying && !handover && !e.retrying() && len(e.instances) == 0:
 			s.expectRetry(e, step.Run)
 		}
 	}
 }
 
-// reviewTurn returns what a round of a step waits for after the jobs before it have ended.
-func (s *survey) reviewTurn(e *entry, step *Step, at, now time.Time) (waits string) {
-	o, t := e.owed, &e.owed.turn
+// reviewReady returns what a round of a step waits for after the jobs before it have ended.
+func (s *evaluator) reviewReady(e *entry, step *Step, at, now time.Time) (waits string) {
+	o, t := e.owed, &e.owed.round
 	if !t.at.Equal(at) || !t.repeat.Equal(step.repeat) {
 		if at.Before(t.at) && o.asked.Equal(t.at) {
-			o.unsure = append(o.unsure, t.at) // an older round comes first
+			o.unconfirmed = append(o.unconfirmed, t.at) // an older round comes first
 		}
-		if i := slices.IndexFunc(o.unsure, at.Equal); i >= 0 {
-			o.asked, o.unsure = at, slices.Delete(o.unsure, i, i+1)
+		if i := slices.IndexFunc(o.unconfirmed, at.Equal); i >= 0 {
+			o.asked, o.unconfirmed = at, slices.Delete(o.unconfirmed, i, i+1)
 		}
-		*t = turn{at: at, repeat: step.repeat}
+		*t = readyRound{at: at, repeat: step.repeat}
 		o.remind = time.Time{}
 		o.from = later(at, step.repeat.Add(-time.Second)) // the clock of the node before may be ahead
 	}
@@ -118,7 +118,7 @@ func (s *survey) reviewTurn(e *entry, step *Step, at, now time.Time) (waits stri
 
 // nextRound returns the next round of a step as a firing, or records why it can't run and returns nil. mu is held.
 func (d *Dispatcher) nextRound(e *entry) *firing {
-	t := &e.owed.turn
+	t := &e.owed.round
 	f := &firing{entry: e, at: t.at, repeat: t.repeat, trigger: TriggerAfter, owed: true}
 	switch {
 	case !e.job.Enabled:
@@ -134,20 +134,20 @@ func (d *Dispatcher) nextRound(e *entry) *firing {
 // reviewDenial waits for the record of a round that the cluster did not grant to this process. When none
 // can arrive any more, the owner writes one, so that the chain continues or stops. mu is held.
 func (d *Dispatcher) reviewDenial(e *entry, now time.Time) (waits string) {
-	t := &e.owed.turn
+	t := &e.owed.round
 	v := t.denial
 	holder := cmp.Or(v.HolderID, v.Holder)
-	patience := holderWait
+	timeout := holderWait
 	switch {
-	case d.view == nil || !d.view.Quorate() || !d.informed:
+	case !d.hasQuorum() || !d.synced:
 		t.denied = now
-	case v.Code == election.CodeSplit, d.ended(&openFiring{holder: holder}):
-		patience = noticeWithin
+	case v.Code == election.CodeSplit, d.holderEnded(holder):
+		timeout = propagationDelay
 	case d.absentHolder(e, t.at) != "":
 		t.denied = now
 	}
 	switch {
-	case now.Sub(t.denied) < patience || e.job.Decide(d.elect, d.view).Action != election.Run:
+	case now.Sub(t.denied) < timeout || !d.owns(e.job):
 		e.owed.from = now.Add(owedPause)
 	case holder != "":
 		d.giveUp(e, t.at, t.repeat, history.Lost, "it was claimed, and there is no record of a start: "+v.Reason)
@@ -176,9 +176,9 @@ func (d *Dispatcher) endRound(e *entry, r *history.Run) error {
 	if r.Outcome == history.Cancelled && r.Trigger == string(TriggerAfter) {
 		kind = RunAbandoned
 	}
-	d.records.event(Event{Kind: kind, At: now, Job: e.job, RunID: r.ID, Trigger: Trigger(r.Trigger), Firing: r.Firing, Attempt: 1, Chained: true,
+	d.recorder.event(Event{Kind: kind, At: now, Job: e.job, RunID: r.ID, Trigger: Trigger(r.Trigger), Firing: r.Firing, Attempt: 1, Chained: true,
 		Run: r, Result: &run.Result{StartedAt: now, FinishedAt: now}, RetryAt: d.nextAttempt(e, r),
 		Permanent: r.Outcome != history.Success && !d.expectRetry(e, r)})
-	d.survey().follow(r)
+	d.evaluator().follow(r)
 	return nil
 }

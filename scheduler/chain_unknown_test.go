@@ -64,7 +64,7 @@ func unpublishedRun(h *harness, claim, backend, end string) {
 	case end == "result":
 		h.receive("a", history.Run{ID: "1", Job: "work", Firing: oneOClock, Attempt: attempt, Outcome: history.Success})
 	case end == "a day":
-		h.offset.Store(int64(awayLimit))
+		h.offset.Store(int64(unreachableLimit))
 	case backend == "lease":
 		published.Store(time.Now().Unix())
 	default:

@@ -28,10 +28,7 @@ const (
 
 // claim claims firings in the background, so that a slow peer delays nothing else. mu is held.
 func (d *Dispatcher) claim(firings []*firing) {
-	for len(firings) > 0 {
-		n := min(len(firings), claimBatch)
-		batch := firings[:n:n]
-		firings = firings[n:]
+	for batch := range slices.Chunk(firings, claimBatch) {
 		d.claims++
 		d.hold()
 		for _, f := range batch {
@@ -46,22 +43,15 @@ func (d *Dispatcher) settleClaims(batch []*firing) {
 	all, pause := batch, claimPauseMin
 	for {
 		ask, wait, coordinator, limit, changed := d.claimable(batch)
-		if len(ask)+len(wait) == 0 {
+		delay := pause
+		if batch = wait; len(ask) > 0 {
+			batch = append(batch, d.claimOnce(coordinator, ask, limit)...)
+			delay = min(pause, limit)
+		}
+		if len(batch) == 0 {
 			break
 		}
-		batch = wait
-		if len(ask) > 0 {
-			batch = append(batch, d.askOnce(coordinator, ask, limit)...)
-			if len(batch) == 0 {
-				break
-			}
-		}
-		if len(ask) > 0 {
-			limit = min(pause, limit)
-		} else {
-			limit = pause
-		}
-		if d.pauseClaims(limit, changed) {
+		if d.pauseClaims(delay, changed) {
 			pause = claimPauseMin
 		} else {
 			pause = min(2*pause, claimPauseMax)
@@ -76,44 +66,6 @@ func (d *Dispatcher) settleClaims(batch []*firing) {
 	d.mu.Unlock()
 }
 
-// AwaitClaims waits until no claim is under way, or for ctx. It is called before the coordinator is
-// removed: firings granted by then still start here.
-func (d *Dispatcher) AwaitClaims(ctx context.Context) {
-	_ = d.awaitZero(ctx, &d.claims)
-}
-
-// pauseClaims waits before a claim is repeated and reports whether a change ended the wait. Jitter
-// separates competing claimants. A short pause also follows a change, because changes come in bursts and
-// new votes cause them.
-func (d *Dispatcher) pauseClaims(pause time.Duration, changed <-chan struct{}) (cut bool) {
-	timer := time.NewTimer(d.jitter(pause))
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-d.ctx.Done():
-	case <-changed:
-		cut = true
-		timer.Reset(d.jitter(claimPauseMin))
-		select {
-		case <-timer.C:
-		case <-d.ctx.Done():
-		}
-	}
-	return cut
-}
-
-func earlier(a, b time.Time) time.Time {
-	if b.Before(a) {
-		return b
-	}
-	return a
-}
-
-// jitter returns a random duration between half of pause and pause.
-func (d *Dispatcher) jitter(pause time.Duration) time.Duration {
-	return pause/2 + time.Duration(d.cfg.Random()*float64(pause/2))
-}
-
 // claimable ends the expired firings of a batch and splits the others into those to claim now and those
 // that wait. It also returns the coordinator and timeout to use.
 func (d *Dispatcher) claimable(batch []*firing) (ask, wait []*firing, c Coordinator, limit time.Duration, changed <-chan struct{}) {
@@ -123,30 +75,28 @@ func (d *Dispatcher) claimable(batch []*firing) (ask, wait []*firing, c Coordina
 	for _, f := range batch {
 		job := f.entry.job
 		if job == nil || !job.Enabled {
-			d.decide(f, verdict{outcome: DecidedSkipped, code: CodeRemoved, reason: "the job was removed or disabled meanwhile"})
+			d.record(f, jobRemoved)
 			continue
 		}
 		until := deadline(job, f.at)
-		v := job.Decide(d.elect, d.view)
+		v := d.ownership(job)
 		prefer := job.ClusterPolicy == election.PreferLeader
 		if prefer && !f.asked.IsZero() {
 			until = earlier(until, now.Add(d.preferTimeout(job, v)-time.Since(f.asked)))
 		}
 		switch {
-		case d.phase > phaseRunning && d.succeeded():
-			d.decide(f, verdict{outcome: DecidedSkipped, code: election.CodeStopping,
-				reason: "the agent stopped before its claim was settled; another node takes it over"})
+		case d.phase > phaseRunning && d.hasSuccessor():
+			d.record(f, skip(election.CodeStopping, "the agent stopped before its claim was settled; another node takes it over"))
 			d.cfg.History.Remind(job.Name, f.at)
-		case d.phase > phaseRunning && d.leaves(f):
+		case d.phase > phaseRunning && d.leaveOwed(f):
 		case d.phase > phaseRunning:
-			d.decide(f, verdict{outcome: DecidedMissed, code: election.CodeStopping,
-				reason: "the agent stopped before its claim was settled"})
+			d.record(f, miss(election.CodeStopping, "the agent stopped before its claim was settled"))
 		case prefer && !f.asked.IsZero() && d.cfg.History.Settled(job.Name, f.at):
-			d.decide(f, verdict{outcome: DecidedDenied, code: CodeDenied, reason: "another node has run this firing or recorded that it was missed"})
+			d.record(f, verdict{outcome: DecidedDenied, code: CodeDenied, reason: "another node has run this firing or recorded that it was missed"})
 		case prefer && v.Action == election.Run && (f.refused || !now.Before(until) || !d.mustClaim(job)):
-			d.fire(f, verdictOf(DecidedRun, v)) // PreferLeader accepts a duplicate to avoid a miss
+			d.fire(f, 0, verdictOf(DecidedRun, v)) // PreferLeader accepts a duplicate to avoid a miss
 		case now.After(deadline(job, f.at)):
-			d.lose(f, unsettled(f, job))
+			d.recordMiss(f, unsettled(f, job))
 		case f.refused, d.coordinator == nil, v.Action != election.Run && v.Code == election.CodeConflict:
 			// Keep asking even if ownership has moved: only this node can use votes whose responses were
 			// lost, and if another node holds the firing, the denial says so. A conflict suspends Leader
@@ -173,24 +123,20 @@ func (d *Dispatcher) preferTimeout(job *Job, v election.Decision) time.Duration 
 	return min(preferWait, window/2)
 }
 
-// askOnce asks for the firings once and returns those that are still pending.
-func (d *Dispatcher) askOnce(c Coordinator, ask []*firing, limit time.Duration) (pending []*firing) {
-	request := make([]election.Firing, len(ask))
-	for i, f := range ask {
-		request[i] = f.claim()
+// claimOnce asks for the firings once and returns those that are still pending.
+func (d *Dispatcher) claimOnce(c Coordinator, ask []*firing, limit time.Duration) (pending []*firing) {
+	for _, f := range ask {
 		if f.asked.IsZero() {
 			f.asked = time.Now()
 		}
 	}
-	ctx, cancel := context.WithTimeout(d.ctx, min(limit, claimTimeout))
-	defer cancel()
-	d.records.event(Event{Kind: ClaimsAsked, At: d.now(), Asked: len(ask)})
-	verdicts := c.Claim(ctx, request)
+	d.recorder.event(Event{Kind: ClaimsAsked, At: d.now(), Asked: len(ask)})
+	verdicts := requestClaims(d.ctx, c, claimsOf(ask), min(limit, claimTimeout))
 
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for i, f := range ask {
-		v := verdictAt(verdicts, i)
+		v := verdicts[i]
 		switch v.Outcome {
 		case election.Granted:
 			d.granted(f, v)
@@ -209,10 +155,10 @@ func (d *Dispatcher) askOnce(c Coordinator, ask []*firing, limit time.Duration) 
 				pending = append(pending, f)
 			case v.Holder == "":
 				f.refused = true
-				d.lose(f, denied(v))
+				d.recordMiss(f, denied(v))
 			default:
-				d.decide(f, denied(v))
-				d.held(f, v)
+				d.record(f, denied(v))
+				d.watchHolder(f, v)
 			}
 		default:
 			d.pending(f, CodeUnsettled, v.Reason)
@@ -222,22 +168,14 @@ func (d *Dispatcher) askOnce(c Coordinator, ask []*firing, limit time.Duration) 
 	return pending
 }
 
-// verdictAt treats a missing verdict as pending.
-func verdictAt(verdicts []election.Verdict, i int) election.Verdict {
-	if i < len(verdicts) {
-		return verdicts[i]
-	}
-	return election.Verdict{}
-}
-
 // granted starts a firing that the cluster granted to this process. mu is held.
 func (d *Dispatcher) granted(f *firing, v election.Verdict) {
 	if job := f.entry.job; v.RunningOn != "" && job != nil && job.ConcurrencyPolicy != Allow && job.ClusterPolicy == election.Leader {
-		d.decide(f, runningElsewhere(v.RunningOn, job))
+		d.record(f, runningElsewhere(v.RunningOn, job))
 		return
 	}
 	// admit checks the deadline again.
-	d.enqueue(&launch{entry: f.entry, firing: f, trigger: f.trigger, attempt: 1, token: v.Token, verdict: d.grantedHere()})
+	d.fire(f, v.Token, d.grantedHere())
 }
 
 // grantedHere is the verdict on a granted firing.
@@ -277,7 +215,7 @@ func (d *Dispatcher) pending(f *firing, code, reason string) {
 		return
 	}
 	f.code, f.reason = code, reason
-	d.decide(f, verdict{outcome: DecidedPending, code: code, reason: reason})
+	d.record(f, verdict{outcome: DecidedPending, code: code, reason: reason})
 }
 
 // unsettled is the verdict on a firing whose claim was not settled in time.
@@ -286,57 +224,58 @@ func unsettled(f *firing, job *Job) verdict {
 	if code == "" {
 		code, reason = CodeUnsettled, "nobody could be asked"
 	}
-	return verdict{outcome: DecidedMissed, code: code, reason: fmt.Sprintf(
-		"not granted within the starting deadline of %s: %s", job.StartingDeadline, reason)}
+	return miss(code, fmt.Sprintf(
+		"not granted within the starting deadline of %s: %s", job.StartingDeadline, reason))
 }
 
-// claim returns what is to be claimed for the firing: see election.Firing.Claim.
-func (f *firing) claim() election.Firing {
-	if !f.repeat.IsZero() {
-		// The votes on the original instant are taken, or forgotten. Some stores round up to a second.
-		return election.Firing{Job: f.entry.name, At: f.repeat.Add(-time.Second)}
+// pauseClaims waits before a claim is repeated and reports whether a change ended the wait. Jitter
+// separates competing claimants. A short pause also follows a change, because changes come in bursts and
+// new votes cause them.
+func (d *Dispatcher) pauseClaims(pause time.Duration, changed <-chan struct{}) (interrupted bool) {
+	select {
+	case <-time.After(d.jitter(pause)):
+	case <-d.ctx.Done():
+	case <-changed:
+		d.pauseClaims(claimPauseMin, nil)
+		return true
 	}
-	return election.Firing{Job: f.entry.name, At: f.at}.Claim(f.number + 1)
+	return false
 }
 
-// request asks the cluster for firings once, in goroutines of their own, and calls answered for each,
-// with mu held. mu is held.
-func (d *Dispatcher) request(firings []election.Firing, answered func(i int, v election.Verdict)) {
-	from := 0
-	for batch := range slices.Chunk(firings, claimBatch) {
-		c, first := d.coordinator, from
-		from += len(batch)
+// jitter returns a random duration between half of pause and pause.
+func (d *Dispatcher) jitter(pause time.Duration) time.Duration {
+	return pause/2 + time.Duration(d.cfg.Random()*float64(pause/2))
+}
+
+// claimAsync claims each item once, in the background, and calls answered for it with mu held. mu is held.
+func claimAsync[T interface{ claim() election.Firing }](d *Dispatcher, items []T, answered func(T, election.Verdict)) {
+	for batch := range slices.Chunk(items, claimBatch) {
+		c, request := d.coordinator, claimsOf(batch)
 		d.workers.Go(func() {
-			ctx, cancel := context.WithTimeout(d.ctx, claimTimeout)
-			defer cancel()
-			verdicts := c.Claim(ctx, batch)
+			verdicts := requestClaims(d.ctx, c, request, claimTimeout)
 			d.mu.Lock()
 			defer d.mu.Unlock()
-			for i := range batch {
-				v := verdictAt(verdicts, i)
-				answered(first+i, v)
+			for i, item := range batch {
+				answered(item, verdicts[i])
 			}
 			d.wakeLoop()
 		})
 	}
 }
 
-// needsClaim reports whether one node of the cluster runs the firings of a job. mu is held.
-func (d *Dispatcher) needsClaim(job *Job) bool {
-	return d.elect && job.ClusterPolicy != election.EveryNode
+func claimsOf[T interface{ claim() election.Firing }](items []T) []election.Firing {
+	request := make([]election.Firing, len(items))
+	for i, item := range items {
+		request[i] = item.claim()
+	}
+	return request
 }
 
-// mustClaim reports whether a firing of the job must be granted by the cluster before it
-// starts. A PreferLeader job starts without that where no majority can be asked. mu is held.
-func (d *Dispatcher) mustClaim(job *Job) bool {
-	return d.needsClaim(job) && (job.ClusterPolicy == election.Leader ||
-		d.coordinator != nil && d.view != nil && d.view.Quorate())
-}
-
-// mayClaim reports whether a firing of the job is this node's according to a decision. The
-// owner of a PreferLeader job claims while its view still converges, and only starts the job
-// if the claim is granted. mu is held.
-func (d *Dispatcher) mayClaim(job *Job, v election.Decision) bool {
-	return v.Action == election.Run ||
-		job.ClusterPolicy == election.PreferLeader && v.Code == election.CodeHold && v.Owner == d.node() && d.mustClaim(job)
+// requestClaims returns one verdict for each firing. A missing verdict counts as pending.
+func requestClaims(ctx context.Context, c Coordinator, request []election.Firing, timeout time.Duration) []election.Verdict {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	verdicts := make([]election.Verdict, len(request))
+	copy(verdicts, c.Claim(ctx, request))
+	return verdicts
 }

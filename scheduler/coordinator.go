@@ -24,7 +24,7 @@ type Coordinator interface {
 	// Updates is signalled (never blocking, coalesced) after the view changed.
 	Updates() <-chan struct{}
 	// Claim asks for the firings, one verdict each in order. It returns when every
-	// firing is granted or denied, when nothing more can be learnt now, or when
+	// firing is granted or denied, when no further answer is expected now, or when
 	// ctx ends (then the rest is Pending).
 	Claim(ctx context.Context, firings []election.Firing) []election.Verdict
 	// RebootRan reports whether the job's @reboot one-shot is known to have run

@@ -1,12 +1,29 @@
 // Package scheduler turns jobs into firings and firings into runs.
 //
-// A Schedule says when a job is due, and a Timetable tracks each job's next firing; both are pure. A
-// Dispatcher handles everything from there to the end of the run:
+// A [Timetable] tracks each job's next firing. A [Dispatcher] handles everything from there to the end
+// of the run.
 //
-//	Timetable ── due ──> decide ── claim ──> launch ──> run ──> outcome
-//	                       │         │         │                   │
-//	                       └── parked└─ repeat └─ concurrency      ├─> History, events
-//	                         (late start)                          └─> retry
+// # Pipeline
+//
+// A firing passes through these stages. Each file has its functions in the order in which they are called.
+//
+//	due     loop.go    wake at the next instant of the timetable, and read the cluster view
+//	decide  due.go     check owner, pause, limits and deadline
+//	claim   claim.go   get the cluster's grant, for Leader and PreferLeader jobs
+//	launch  launch.go  apply the concurrency policy, and start the process
+//	finish  finish.go  wait for the process, store the outcome, and plan a retry
+//	record  record.go  keep the verdict of each stage, store misses, and deliver events
+//
+// A firing that can't proceed waits in one of four places. The loop reviews them, and returns the firing
+// to the claim or launch stage:
+//
+//	open*.go   another node owns it
+//	owed*.go   it runs later, as catch-up, as a step of a chain, or when it has a slot
+//	retry*.go  its run failed
+//	reboot.go  it is an @reboot job that has no owner yet
+//
+// Manual starts (manual.go) enter at the launch stage. Records from other nodes (remote.go) end the wait
+// for a firing.
 //
 // # Decisions
 //
@@ -15,9 +32,9 @@
 // it is granted or denied, or the starting deadline passes. An owned firing has one outcome: started,
 // denied, skipped or missed with a reason. [Dispatcher.Decisions] returns the recent outcomes.
 //
-// A firing that another node owns stays open (parked) until its outcome is recorded. If this node
-// becomes the owner before the deadline, it starts the firing late: a Leader firing if the cluster
-// grants it, a PreferLeader firing if the previous owner is gone or stopping.
+// A firing that another node owns is open until it is settled: until any node records its outcome. If
+// this node becomes the owner before the deadline, it starts the firing late: a Leader firing if the
+// cluster grants it, a PreferLeader firing if the previous owner is gone or stopping.
 //
 // # Owed firings
 //

@@ -2,7 +2,6 @@ package scheduler
 
 import (
 	"cmp"
-	"hash/fnv"
 	"maps"
 	"slices"
 	"time"
@@ -26,21 +25,14 @@ func (s inFlight) remove(key firingKey) {
 	}
 }
 
-// sum identifies the job in the history.
-func (id identity) sum() uint64 {
-	h := fnv.New64a()
-	_, _ = h.Write([]byte(id.name + "\x00" + id.schedule + "\x00" + id.zone)) // never fails
-	return h.Sum64()
-}
-
 // Watched returns the instant up to which everything that was due is on record, running, or owed. Until
-// this node has made up for its own downtime, that is the instant at which the agent before it ended;
+// this node has caught up on its own downtime, that is the instant at which the previous agent ended;
 // zero if there was none.
 func (d *Dispatcher) Watched() time.Time {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if !d.caughtUp || d.table == nil {
-		return d.before.Until
+		return d.previous.Until
 	}
 	until := d.now()
 	if next := d.table.Next(); !next.IsZero() && !next.After(until) {
@@ -50,10 +42,7 @@ func (d *Dispatcher) Watched() time.Time {
 		until = earlier(until, time.Unix(0, key.at-1).UTC())
 	}
 	for _, x := range d.opened.list {
-		if !x.first.IsZero() {
-			until = earlier(until, x.first.Add(-1))
-		}
-		until = earlier(until, x.at.Add(-1))
+		until = earlier(until, earliest(x.first, x.at).Add(-1))
 	}
 	return until
 }
@@ -63,7 +52,7 @@ func (d *Dispatcher) Seen() *history.Seen {
 	seen := &history.Seen{Until: d.Watched(), Volatile: !d.cfg.Durable}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	seen.Since = d.began
+	seen.Since = d.startedAt
 	if d.view != nil && d.view.Lease() == nil { // a store has little room, and its pages are not current
 		seen.Open = make(map[string][]time.Time)
 		keys := slices.Collect(maps.Keys(d.inFlight))
@@ -102,10 +91,10 @@ func (d *Dispatcher) saveJobs() {
 
 // restore loads the owed firings left by the previous agent. mu is held.
 func (d *Dispatcher) restore() {
-	d.before = d.cfg.History.Watched()
-	d.backend.Since = d.before.Backend.Since
-	if name := d.before.Backend.Name; name != "" && name != d.backend.Name {
-		d.backend.Since = d.began
+	d.previous = d.cfg.History.Watched()
+	d.backend.Since = d.previous.Backend.Since
+	if name := d.previous.Backend.Name; name != "" && name != d.backend.Name {
+		d.backend.Since = d.startedAt
 	}
 	d.restoreRetries()
 	for _, o := range d.cfg.History.Owed() {
@@ -115,7 +104,7 @@ func (d *Dispatcher) restore() {
 			d.cfg.History.SetOwed(history.Owed{Job: o.Job})
 			continue
 		}
-		e.owed = &debt{list: o.Spans, from: d.now().Add(spreadOver(e.job.CatchupJitter, e.name))}
+		e.owed = &owedQueue{list: o.Spans, from: d.now().Add(spreadOver(e.job.CatchupJitter, e.name))}
 		d.owing[e.name] = e
 	}
 	d.restoreRounds()
@@ -130,18 +119,18 @@ func (d *Dispatcher) reviewDowntime(others history.Seen, complete bool) (again t
 	}
 	if !d.caughtUpLocal {
 		d.caughtUpLocal = true
-		d.catchUp(false, d.before.Until, d.began)
+		d.catchUp(false, d.previous.Until, d.startedAt)
 	}
-	until := d.before.Until
+	until := d.previous.Until
 	if d.elect {
-		if d.view == nil || !d.view.Quorate() || !d.view.Settled() {
-			d.quorate = time.Time{}
+		if !d.hasQuorum() || !d.view.Settled() {
+			d.quorumSince = time.Time{}
 			return clockCheckWatched // the view changes first
 		}
-		if d.quorate.IsZero() {
-			d.quorate = time.Now()
+		if d.quorumSince.IsZero() {
+			d.quorumSince = time.Now()
 		}
-		if !complete && time.Since(d.quorate) < othersWait {
+		if !complete && time.Since(d.quorumSince) < othersWait {
 			return othersWait / 30
 		}
 		if !until.IsZero() && others.Until.After(until) {
@@ -155,15 +144,12 @@ func (d *Dispatcher) reviewDowntime(others history.Seen, complete bool) (again t
 		}
 		for job, firings := range others.Open {
 			for _, at := range firings {
-				if at.Before(d.began) {
-					d.reminded(job, at)
+				if at.Before(d.startedAt) {
+					d.onReminder(job, at)
 				}
 			}
 		}
-		to := d.began
-		if !others.Since.IsZero() {
-			to = earlier(to, others.Since)
-		}
+		to := earliest(d.startedAt, others.Since)
 		d.catchUp(true, until, to)
 	}
 	d.caughtUp = true
@@ -174,8 +160,8 @@ func (d *Dispatcher) reviewDowntime(others history.Seen, complete bool) (again t
 // owingEntry returns the entry of the job that owes o; nil if the job was changed since, and owes it no more.
 // mu is held.
 func (d *Dispatcher) owingEntry(o history.Owed) *entry {
-	e := d.entries[o.Job]
-	if e == nil || e.job == nil || !e.job.Enabled || !e.job.makesUp() && !e.job.limited() || e.job.ScheduleSum() != o.Schedule {
+	e := d.configured(o.Job)
+	if e == nil || !e.job.Enabled || !e.job.catchesUp() && !e.job.limited() || e.job.ScheduleSum() != o.Schedule {
 		return nil
 	}
 	return e
@@ -187,7 +173,7 @@ func (d *Dispatcher) adoptOwed(o history.Owed) {
 	if e == nil {
 		return
 	}
-	for _, s := range backlog(o.Spans).before(e.job, d.began) {
+	for _, s := range backlog(o.Spans).before(e.job, d.startedAt) {
 		d.owe(e, s.First, s.Last)
 	}
 }
@@ -200,7 +186,7 @@ func (d *Dispatcher) catchUp(shared bool, from, to time.Time) {
 	}
 	for _, e := range d.jobs {
 		job := e.job
-		if !job.Enabled || job.Schedule.Reboot() || job.step() || d.ignores(job) || d.needsClaim(job) != shared || !d.before.Knows(job.ScheduleSum()) {
+		if !job.Enabled || job.Schedule.Reboot() || job.step() || d.ignores(job) || d.needsClaim(job) != shared || !d.previous.Knows(job.ScheduleSum()) {
 			continue
 		}
 		since := from
@@ -217,48 +203,28 @@ func (d *Dispatcher) catchUp(shared bool, from, to time.Time) {
 		}
 		switch {
 		case len(list) == 0:
-		case job.makesUp():
+		case job.catchesUp():
 			for _, s := range list {
 				d.owe(e, s.First, s.Last)
 			}
 		case shared:
 			x := d.open(firing{entry: e, at: list.last(), first: list.first(), count: list.count(job), trigger: TriggerSchedule}, downtime)
 			if x != nil {
-				x.lostHere = true
+				x.givenUp = true
 			}
 		default:
-			d.forgive(e, list, downtime, true)
+			d.missOwed(e, list, downtime, true)
 		}
 	}
 }
-
-// downtime is the verdict on firings that were due while no agent was running.
-var downtime = verdict{outcome: DecidedMissed, code: CodeDown, reason: "no agent was running when it was due"}
 
 // newestFiring returns the newest firing of a job that this node has a record of. mu is held.
 func (d *Dispatcher) newestFiring(e *entry) (at time.Time) {
 	if last, ok := d.cfg.History.LastRun(e.name); ok {
 		at = last.Firing
 	}
-	for _, inst := range e.instances { // of the agent before
-		if inst.at().After(at) {
-			at = inst.at()
-		}
+	for _, inst := range e.instances { // of the previous agent
+		at = later(at, inst.at)
 	}
 	return at
-}
-
-// onRemoteDowntime ends the wait for firings that another node has recorded as missed, several in one
-// record. mu is held.
-func (d *Dispatcher) onRemoteDowntime(m *history.Missed) {
-	for key, x := range d.opened.list {
-		switch {
-		case key.job != m.Job || x.at.Before(m.First) || !x.first.IsZero() && x.first.After(m.Firing):
-		case !x.at.After(m.Firing):
-			d.opened.remove(key)
-		case !x.first.IsZero() && x.entry.job != nil: // this node was started later than that one
-			x.first = x.entry.job.following(m.Firing)
-			x.count = x.entry.job.Schedule.Count(m.Firing, x.at, x.entry.job.Location)
-		}
-	}
 }

@@ -1,18 +1,13 @@
 package scheduler
 
 import (
-	"cmp"
-	"crypto/rand"
-	"encoding/hex"
 	"os"
+	"os/user"
 	"runtime"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
-
-	"github.com/yacron2/yacron2/scheduler/run"
-	"github.com/yacron2/yacron2/scheduler/run/cgroup"
 )
 
 // ownNames are the variables that the agent sets for its jobs. If the agent was itself started as a job,
@@ -21,102 +16,88 @@ var ownNames = []string{
 	"YACRON2_JOB_NAME", "YACRON2_FIRING", "YACRON2_ATTEMPT", "YACRON2_RUN_ID", "YACRON2_NODE", "YACRON2_FENCING_TOKEN",
 }
 
-// inheritedEnvironment returns what every job inherits: each name once, HOSTNAME always, and none of the
-// per-job variables.
+// serviceNames are systemd's variables for the agent. With them a job could send notifications as the
+// agent or take over its sockets.
+var serviceNames = []string{"NOTIFY_SOCKET", "WATCHDOG_PID", "WATCHDOG_USEC", "LISTEN_PID", "LISTEN_FDS", "LISTEN_FDNAMES", "LISTEN_PIDFDID"}
+
+// inheritedEnvironment returns what every job inherits. It adds HOSTNAME, and HOME, LOGNAME and SHELL, which
+// systemd does not set for a service without a user.
 func inheritedEnvironment(environ []string) []string {
-	env := environment{index: make(map[string]int, len(environ)+1)}
-	for _, pair := range environ {
-		if name, value, ok := strings.Cut(pair, "="); ok && name != "" {
-			env.set(name, value)
+	env := slices.DeleteFunc(slices.Clone(environ), func(pair string) bool { return strings.Index(pair, "=") <= 0 })
+	env = mergeVariables(withoutVariables(env, slices.Concat(ownNames, serviceNames)))
+	missing := func(name string) bool {
+		return !slices.ContainsFunc(env, func(pair string) bool { return variableName(pair) == name })
+	}
+	setDefault := func(name, value string) {
+		if missing(name) {
+			env = append(env, name+"="+value)
 		}
 	}
-	for _, name := range slices.Concat(ownNames, serviceNames) {
-		env.unset(name)
-	}
-	env.completeAccount()
-	if _, ok := env.index["HOSTNAME"]; !ok {
-		if host, err := os.Hostname(); err == nil {
-			env.set("HOSTNAME", host)
+	if runtime.GOOS != "windows" {
+		setDefault("SHELL", "/bin/sh")
+		if missing("HOME") || missing("LOGNAME") {
+			if account, err := user.LookupId(strconv.Itoa(os.Geteuid())); err == nil { // a container may have no account
+				setDefault("HOME", account.HomeDir)
+				setDefault("LOGNAME", account.Username)
+			}
 		}
 	}
-	return slices.DeleteFunc(env.pairs, func(pair string) bool { return pair == "" })
-}
-
-// environment collects variables, of which a later one wins.
-type environment struct {
-	pairs []string // "" where one was removed
-	index map[string]int
-}
-
-func (e *environment) set(name, value string) {
-	pair := name + "=" + value
-	if i, ok := e.index[name]; ok {
-		e.pairs[i] = pair
-		return
+	if host, err := os.Hostname(); err == nil {
+		setDefault("HOSTNAME", host)
 	}
-	e.index[name] = len(e.pairs)
-	e.pairs = append(e.pairs, pair)
+	return env
 }
 
-func (e *environment) unset(name string) {
-	if i, ok := e.index[name]; ok {
-		e.pairs[i] = ""
-		delete(e.index, name)
+func variableName(pair string) string {
+	name, _, _ := strings.Cut(pair, "=")
+	return name
+}
+
+// withoutVariables removes the named variables, in place.
+func withoutVariables(env, names []string) []string {
+	return slices.DeleteFunc(env, func(pair string) bool { return len(names) > 0 && slices.Contains(names, variableName(pair)) })
+}
+
+// mergeVariables keeps the first position and the last value of each variable, in place.
+func mergeVariables(env []string) []string {
+	merged, index := env[:0], make(map[string]int, len(env))
+	for _, pair := range env {
+		if i, ok := index[variableName(pair)]; ok {
+			merged[i] = pair
+		} else {
+			index[variableName(pair)] = len(merged)
+			merged = append(merged, pair)
+		}
 	}
+	return merged
 }
 
 // environmentOf returns the full environment of an instance, layered in this order: inherited variables,
 // those of the account, configured ones, and those set by the agent.
 func (d *Dispatcher) environmentOf(inst *instance) []string {
 	job := inst.job
-	own := inst.ownVariables(d.node())
-	inherited, changed := d.environ, job.Environment
+	inherited, account := d.environ, accountVariables(job.RunAs)
 	if job.Crontab != nil {
-		inherited = nil
-	} else {
-		changed = append(accountVariables(job.RunAs), job.Environment...)
+		inherited, account = nil, nil
 	}
-	if len(changed) == 0 && len(job.WithheldEnv) == 0 {
-		pairs := make([]string, 0, len(inherited)+len(own))
-		pairs = append(pairs, inherited...)
-		for _, v := range own {
-			pairs = append(pairs, v.Key+"="+v.Value)
-		}
-		return pairs
+	configured := slices.Concat(account, job.Environment, inst.parameters)
+	env := make([]string, 0, len(inherited)+len(configured)+len(ownNames))
+	env = withoutVariables(append(env, inherited...), job.WithheldEnv)
+	for _, v := range configured {
+		env = append(env, v.Key+"="+v.Value)
 	}
-	env := environment{
-		pairs: make([]string, 0, len(inherited)+len(changed)+len(own)),
-		index: make(map[string]int, len(inherited)+len(changed)+len(own)),
-	}
-	for _, pair := range inherited {
-		name, _, _ := strings.Cut(pair, "=")
-		if slices.Contains(job.WithheldEnv, name) {
-			continue
-		}
-		env.index[name] = len(env.pairs)
-		env.pairs = append(env.pairs, pair)
-	}
-	for _, v := range slices.Concat(changed, inst.set, own) {
-		env.set(v.Key, v.Value)
-	}
-	return env.pairs
-}
-
-// ownVariables returns the variables that describe an instance.
-func (inst *instance) ownVariables(node string) []EnvVar {
-	vars := make([]EnvVar, 0, len(ownNames))
-	vars = append(vars,
-		EnvVar{"YACRON2_JOB_NAME", inst.job.Name},
-		EnvVar{"YACRON2_ATTEMPT", strconv.Itoa(inst.attempt)},
-		EnvVar{"YACRON2_RUN_ID", inst.id},
-		EnvVar{"YACRON2_NODE", node})
-	if at := inst.at(); !at.IsZero() {
-		vars = append(vars, EnvVar{"YACRON2_FIRING", at.Format(time.RFC3339)})
+	env = append(env, "YACRON2_JOB_NAME="+job.Name, "YACRON2_ATTEMPT="+strconv.Itoa(inst.attempt),
+		"YACRON2_RUN_ID="+inst.id, "YACRON2_NODE="+d.node())
+	if !inst.at.IsZero() {
+		env = append(env, "YACRON2_FIRING="+inst.at.Format(time.RFC3339))
 	}
 	if inst.token != 0 {
-		vars = append(vars, EnvVar{"YACRON2_FENCING_TOKEN", strconv.FormatUint(inst.token, 10)})
+		env = append(env, "YACRON2_FENCING_TOKEN="+strconv.FormatUint(inst.token, 10))
 	}
-	return vars
+	if len(configured) == 0 {
+		return env // no name occurs twice
+	}
+	return mergeVariables(env)
 }
 
 // accountVariables follow the user that a job runs as.
@@ -129,75 +110,4 @@ func accountVariables(as *RunAs) []EnvVar {
 		vars = append(vars, EnvVar{"SHELL", as.Shell})
 	}
 	return vars
-}
-
-// spec describes the run of an instance.
-func (d *Dispatcher) spec(inst *instance) run.Spec {
-	job := inst.job
-	spec := run.Spec{
-		JobName: job.Name,
-		Argv:    argv(job),
-		Env:     d.environmentOf(inst),
-		Dir:     startDirectory(job),
-		Cred:    credential(job.RunAs),
-		Nice:    job.Nice,
-		Limits:  cgroup.Limits{Memory: job.MemoryLimit, CPU: job.CPULimit},
-
-		CaptureStdout: job.CaptureStdout,
-		CaptureStderr: job.CaptureStderr,
-		SaveLimit:     job.SaveLimit,
-		MaxLineLength: job.MaxLineLength,
-		StreamPrefix:  job.StreamPrefix,
-
-		ExecutionTimeout: job.ExecutionTimeout,
-		KillTimeout:      job.KillTimeout,
-
-		Stdout: d.cfg.Stdout,
-		Stderr: d.cfg.Stderr,
-		Logger: d.log,
-	}
-	if c := job.Crontab; c != nil {
-		spec.Input, spec.MergeStderr = c.Input, true
-	}
-	return spec
-}
-
-// argv is what a job executes.
-func argv(job *Job) []string {
-	switch {
-	case job.Command.Argv != nil:
-		return job.Command.Argv
-	case job.Shell != "":
-		return []string{job.Shell, "-c", job.Command.Line}
-	case runtime.GOOS == "windows":
-		return []string{cmp.Or(os.Getenv("ComSpec"), "cmd.exe"), "/c", job.Command.Line}
-	}
-	return []string{"/bin/sh", "-c", job.Command.Line}
-}
-
-// credential is the user that a run switches to; nil if it keeps the agent's.
-func credential(as *RunAs) *run.Credential {
-	if as == nil || as.UID == nil && as.GID == nil {
-		return nil
-	}
-	c := &run.Credential{UID: uint32(os.Geteuid()), GID: uint32(os.Getegid()), Groups: as.Groups} //nolint:gosec // ids of the kernel
-	if as.UID != nil {
-		c.UID = *as.UID
-	}
-	if as.GID != nil {
-		c.GID = *as.GID
-	}
-	return c
-}
-
-// newRunID returns an id that no other run has, on any node: 12 hex digits of time, so
-// that ids sort by start, and 20 random ones.
-func newRunID(now time.Time) string {
-	var b [16]byte
-	ms := uint64(now.UnixMilli())
-	for i := range 6 {
-		b[i] = byte(ms >> (8 * (5 - i))) //nolint:gosec // each byte in turn
-	}
-	rand.Read(b[6:]) // never fails
-	return hex.EncodeToString(b[:])
 }

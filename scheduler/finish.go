@@ -8,11 +8,12 @@ import (
 	"github.com/yacron2/yacron2/scheduler/run"
 )
 
-// finish records an instance that has ended, arms its next retry, and wakes those that
-// wait for its end.
+// finish waits for the end of an instance, records it, arms its next retry and wakes the waiters.
 func (d *Dispatcher) finish(inst *instance) {
+	defer d.runs.Done()
 	var result run.Result
-	if inst.process != nil {
+	if inst.process != nil { // else it was ended before it started
+		<-inst.process.Done()
 		result = inst.process.Result()
 	}
 	d.mu.Lock()
@@ -50,9 +51,8 @@ func (d *Dispatcher) finish(inst *instance) {
 	event.Run, event.Result, event.Environ = record, &result, environ
 	switch {
 	case record == nil:
-		if inst.process == nil && inst.firing != nil {
-			d.decide(inst.firing, verdict{outcome: DecidedSkipped, code: CodeReplaced,
-				reason: "a newer launch took its place before it started"})
+		if inst.process == nil && !inst.adHoc {
+			d.record(inst.firing, skip(CodeReplaced, "a newer launch took its place before it started"))
 		}
 	case record.Outcome == history.Failure:
 		event.Kind = RunFinished
@@ -70,7 +70,7 @@ func (d *Dispatcher) finish(inst *instance) {
 		}
 	}
 	if event.Chained = inst.inRound(); event.Chained && record != nil {
-		d.survey().follow(record)
+		d.evaluator().follow(record)
 	}
 	if inst.process != nil {
 		d.logs.keep(e, inst.id, inst.process.Log())
@@ -86,7 +86,7 @@ func (d *Dispatcher) finish(inst *instance) {
 			delete(d.entries, e.name)
 		}
 	}
-	d.records.event(event)
+	d.recorder.event(event)
 	close(inst.done)
 	d.release()
 	d.mu.Unlock()
@@ -98,10 +98,7 @@ func (d *Dispatcher) outcome(inst *instance, ending ending, result run.Result) *
 	if ending == endReplaced {
 		return nil
 	}
-	record := &history.Run{
-		ID: inst.id, Job: inst.job.Name, Firing: inst.at(), Trigger: string(inst.trigger),
-		Attempt: inst.attempt, Repeat: inst.repeat(), By: inst.by, Node: d.node(), Owed: inst.settlesOlder(),
-	}
+	record := new(inst.record(d.node()))
 	if inst.process == nil {
 		record.FinishedAt = d.now()
 	} else {
@@ -119,7 +116,7 @@ func (d *Dispatcher) outcome(inst *instance, ending ending, result run.Result) *
 			record.Notes = append([]string{cause}, record.Notes...)
 		}
 	}
-	for _, v := range inst.set {
+	for _, v := range inst.parameters {
 		record.Notes = append(record.Notes, "started with "+v.Key+"="+v.Value)
 	}
 	switch ending {
@@ -157,12 +154,6 @@ func causeOf(job *Job, result run.Result) string {
 		return fmt.Sprintf("ended by signal %d (%s)", -result.ExitCode, run.SignalName(-result.ExitCode))
 	}
 	return ""
-}
-
-func (d *Dispatcher) logHistoryError(job *Job, err error) {
-	if err != nil {
-		d.log.Error("history not written", "job", job.Name, "error", err)
-	}
 }
 
 // failReason says why a run counts as failed, "" if it does not. The first reason that

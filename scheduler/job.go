@@ -65,6 +65,14 @@ type RunAs struct {
 	Shell    string // "" if the account names none
 }
 
+// Crontab holds the settings of a job from one of this machine's own crontabs. The job runs as under
+// cron: Job.Environment is its whole environment, standard error goes into standard output, and it
+// starts in the root directory if it has no other.
+type Crontab struct {
+	Root  string // the configured path: the crontab itself, or the directory that holds it
+	Input string // standard input: the text after the first % of the command
+}
+
 // Job is one job of the effective configuration: everything merged, validated and
 // resolved. A Job is immutable once loaded; a running instance keeps the Job it was
 // started with.
@@ -159,6 +167,9 @@ func (j *Job) TimesSum() uint64 {
 	first.After = nil
 	return first.ScheduleSum()
 }
+
+// switchedOff reports whether the configuration disables the job, on all nodes.
+func (j *Job) switchedOff() bool { return !j.Enabled && j.DisabledReason == "" }
 
 // notifies reports whether the job has a notification configured for the outcome of r.
 func (j *Job) notifies(r *history.Run) bool {

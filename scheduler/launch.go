@@ -1,71 +1,41 @@
 package scheduler
 
-import (
-	"maps"
-	"slices"
-	"sync"
-	"time"
-
-	"github.com/yacron2/yacron2/election"
-	"github.com/yacron2/yacron2/scheduler/history"
-	"github.com/yacron2/yacron2/scheduler/slots"
-)
+import "github.com/yacron2/yacron2/scheduler/history"
 
 // launch is a request to start a job. If admitted, it becomes an instance.
 type launch struct {
-	entry   *entry
-	firing  *firing // nil for manual starts
-	trigger Trigger
-	attempt int
-	by      string   // the requester of a manual start
-	set     []EnvVar // parameters that were given for it
-	token   uint64
-	verdict verdict     // recorded when it starts
-	retry   *retryState // the sequence that a retry belongs to
-	kept    bool        // it is owed, and starts later
+	*firing
+	adHoc      bool // a manual start that stands for no firing: it has no verdict and is part of no round
+	attempt    int
+	by         string   // the requester of a manual start
+	parameters []EnvVar // parameters that were given for it
+	token      uint64
+	verdict    verdict     // recorded when it starts
+	retry      *retryState // the sequence that a retry belongs to
+	postponed  bool        // it is owed, and starts later
 }
 
-// at is the scheduled instant, zero for manual and @reboot runs.
-func (l *launch) at() time.Time {
-	switch {
-	case l.firing != nil:
-		return l.firing.at
-	case l.retry != nil:
-		return l.retry.at
-	}
-	return time.Time{}
+// inRound reports whether the launch is part of a round of a chain.
+func (l *launch) inRound() bool {
+	return l.entry.chain != nil && !l.adHoc && !l.at.IsZero()
 }
 
-// instance is one run of a job, from admission until its end is recorded.
-type instance struct {
-	launch
-	job     *Job // as it was started
-	id      string
-	started time.Time
-	process Process       // nil until it was started
-	ticket  *slots.Ticket // nil without shared limits
-	ending  ending
-	via     string        // what cancelled it
-	begun   chan struct{} // closed when process is set or will never be
-	done    chan struct{} // closed when it is recorded and gone
+// tracksFiring reports whether the launch is the only trace of its firing until the outcome is recorded.
+func (l *launch) tracksFiring() bool {
+	return !l.adHoc && !l.at.IsZero() && l.trigger != TriggerRetry && !l.owed
 }
 
-// ending is the reason why an instance ended.
-type ending int
-
-const (
-	endsItself ending = iota
-	endReplaced
-	endCancelled
-	endShutdown
-)
+// fire queues the first attempt of a firing. token is the fencing token of its grant, or 0. mu is held.
+func (d *Dispatcher) fire(f *firing, token uint64, v verdict) {
+	d.enqueue(&launch{firing: f, attempt: 1, token: token, verdict: v})
+}
 
 // enqueue hands a launch to the launchers. mu is held.
 func (d *Dispatcher) enqueue(l *launch) {
 	d.hold()
-	l.kept = false
+	l.postponed = false
 	if l.tracksFiring() {
-		d.inFlight[l.firing.key()]++ // until launchDone
+		d.inFlight[l.key()]++ // until launchDone
 	}
 	if d.launcher.add(l) {
 		d.workers.Go(d.launchQueued)
@@ -81,153 +51,111 @@ func (d *Dispatcher) launchQueued() {
 			d.mu.Unlock()
 			return
 		}
-		inst, old := d.admit(l)
-		if inst == nil {
+		var inst *instance
+		if d.admit(l) {
+			inst = d.newInstance(l)
+		} else {
 			d.unreserve(l).Release()
-		}
-		if inst == nil && !l.kept {
-			d.launchDone(l, false)
+			if !l.postponed {
+				d.launchDone(l, false)
+			}
 		}
 		d.release()
 		d.mu.Unlock()
 		if inst != nil {
-			d.startAdmitted(inst, old)
+			d.startAdmitted(inst)
 		}
 	}
 }
 
-// startAdmitted starts an admitted instance, after the old ones that it replaces have ended, and once it
-// has its slots.
-func (d *Dispatcher) startAdmitted(inst *instance, old []*instance) {
-	if len(old) == 0 && inst.ticket.Granted() {
-		d.start(inst)
-		go d.await(inst) // counted in d.runs by admit
-		return
-	}
-	// Both can take long, so no launcher waits for them.
-	go func() { // counted in d.runs by admit
-		d.replace(old)
-		d.awaitSlots(inst)
-		d.start(inst)
-		d.await(inst)
-	}()
-}
-
-// admit decides at the last moment whether l starts, and if so makes it an instance,
-// with the old instances that have to end first. mu is held.
-func (d *Dispatcher) admit(l *launch) (inst *instance, replaced []*instance) {
-	e := l.entry
-	job := e.job
+// admit makes the final checks before a queued launch starts, and records a refusal. mu is held.
+func (d *Dispatcher) admit(l *launch) bool {
+	e, job, now := l.entry, l.entry.job, d.now()
 	switch {
 	case job == nil || !job.Enabled:
-		d.reject(l, verdict{outcome: DecidedSkipped, code: CodeRemoved, reason: "the job was removed or disabled meanwhile"})
-		return nil, nil
+		d.record(l.firing, jobRemoved)
 	case job.Excluded: // by a reload, after the launch was decided
 		d.abandonRetry(e, abandonedMoved)
 		v := verdictOf(DecidedMissed, job.Nodes.Excluded())
 		if l.trigger == TriggerRetry || l.trigger == TriggerReboot {
 			v.outcome = DecidedSkipped
 		}
-		d.reject(l, v)
-		return nil, nil
-	case d.phase == phaseStopped && l.firing != nil && l.firing.owed && d.cfg.Durable && !d.needsClaim(job):
-		l.kept = true // for the next agent
-		return nil, nil
+		d.record(l.firing, v)
+	case d.phase == phaseStopped && l.owed && d.cfg.Durable && !d.needsClaim(job):
+		l.postponed = true // for the next agent
 	case d.phase == phaseStopped:
-		v := verdict{outcome: DecidedMissed, code: election.CodeStopping, reason: "the agent stopped before it could start"}
+		v := agentStopped
 		switch l.trigger {
 		case TriggerRetry:
 			v.outcome = DecidedAbandoned // recorded when its sequence ended
 		case TriggerReboot:
 			v.outcome = DecidedRetired // it has no instant that could be missed
 		}
-		d.reject(l, v)
-		return nil, nil
-	}
-	if (l.trigger == TriggerSchedule || l.trigger == TriggerLate) && !l.firing.owed {
-		if now := d.now(); now.After(deadline(job, l.firing.at)) && !job.makesUp() {
-			d.reject(l, tooLate(job, l.firing.at, now))
-			return nil, nil
+		d.record(l.firing, v)
+	case now.After(deadline(job, l.at)) && (l.trigger == TriggerSchedule || l.trigger == TriggerLate) && !l.owed && !job.catchesUp():
+		d.record(l.firing, tooLate(job, l.at, now))
+	case l.retry != nil && l.retry.cancelled:
+	case l.owed && l.repeat.IsZero() && d.ran(e, l.at):
+		d.record(l.firing, skip(CodeManual, "it was started by hand meanwhile"))
+	case len(e.instances) > 0 && l.owed && job.sequential() && e.owed != nil:
+		e.owed.granted, e.owed.busy, l.postponed = l, false, true
+	case len(e.instances) > 0 && job.ConcurrencyPolicy == Forbid:
+		d.logOverlap(e)
+		v := stillRunning
+		if r := l.retry; r != nil {
+			r.queued, r.armed, r.waiting = false, true, true
+			v.outcome = DecidedDeferred
 		}
+		d.record(l.firing, v)
+	default:
+		return true
 	}
-	if l.trigger == TriggerRetry {
-		l.retry.queued = false
-		if l.retry.cancelled {
-			return nil, nil
-		}
-	}
-	if l.firing != nil && l.firing.owed && l.firing.repeat.IsZero() && d.ran(e, l.at()) {
-		d.reject(l, verdict{outcome: DecidedSkipped, code: CodeManual, reason: "it was started by hand meanwhile"})
-		return nil, nil
-	}
-	if len(e.instances) > 0 && l.firing != nil && l.firing.owed && job.sequential() && e.owed != nil {
-		e.owed.granted, e.owed.busy, l.kept = l, false, true
-		return nil, nil
-	}
-	if len(e.instances) > 0 {
-		d.log.Warn("job is still running", "job", e.name, "instances", len(e.instances), "concurrencyPolicy", job.ConcurrencyPolicy)
-		switch job.ConcurrencyPolicy {
-		case Forbid:
-			v := stillRunning()
-			if l.trigger == TriggerRetry {
-				d.retryWaits(l.retry)
-				v.outcome = DecidedDeferred
-			}
-			d.reject(l, v)
-			return nil, nil
-		case Replace:
-			replaced = append(replaced, e.instances...)
-			for _, old := range replaced {
-				if old.ending == endsItself {
-					old.ending = endReplaced
-				}
-			}
-		}
-	}
+	return false
+}
+
+func (d *Dispatcher) logOverlap(e *entry) {
+	d.log.Warn("job is still running", "job", e.name, "instances", len(e.instances), "concurrencyPolicy", e.job.ConcurrencyPolicy)
+}
+
+// newInstance turns an admitted launch into an instance. The caller must call startAdmitted. mu is held.
+func (d *Dispatcher) newInstance(l *launch) *instance {
+	e, job := l.entry, l.entry.job
 	if l.trigger == TriggerAfter || l.trigger == TriggerRetry {
-		job = d.jobIn(e, l.at())
+		job = d.jobIn(e, l.at)
 	}
-	inst = &instance{launch: *l, job: job, id: newRunID(d.now()), ticket: d.ticketFor(l, job),
-		begun: make(chan struct{}), done: make(chan struct{})}
+	inst := &instance{launch: *l, job: job, id: newRunID(d.now()), ticket: d.ticketFor(l, job)}
+	if len(e.instances) > 0 {
+		d.logOverlap(e)
+		if e.job.ConcurrencyPolicy == Replace {
+			inst.replaces = e.markEnding(endReplaced)
+		}
+	}
 	d.beginRetries(inst)
-	e.instances = append(e.instances, inst)
-	d.live.add(e.name, 1)
-	d.hold()
-	d.runs.Add(1)
-	if l.firing != nil {
-		d.decide(l.firing, l.verdict)
+	d.register(inst)
+	if !l.adHoc {
+		d.record(l.firing, l.verdict)
 	}
-	return inst, replaced
+	return inst
 }
 
-// reject records why a launch does not start. mu is held.
-func (d *Dispatcher) reject(l *launch, v verdict) {
-	if l.firing != nil {
-		d.decide(l.firing, v)
+// startAdmitted starts an admitted instance, after the old ones that it replaces have ended, and once it
+// has its slots.
+func (d *Dispatcher) startAdmitted(inst *instance) {
+	if len(inst.replaces) == 0 && inst.ticket.Granted() {
+		d.start(inst)
+		go d.finish(inst)
+		return
 	}
-}
-
-// replace ends the old instances and waits until they are gone.
-func (d *Dispatcher) replace(old []*instance) {
-	for _, o := range old {
-		d.end(o)
-	}
-	for _, o := range old {
-		<-o.done
-	}
-}
-
-// end cancels the process of an instance. If there is no process yet, start handles the cancellation.
-func (d *Dispatcher) end(inst *instance) {
-	d.mu.Lock()
-	process := inst.process
-	if !inst.ticket.Granted() {
-		d.announceChange() // wakes awaitSlots
-	}
-	d.mu.Unlock()
-	if process != nil {
-		process.Cancel()
-	}
+	go func() { // both waits can be long, and must not block a launcher
+		d.end(inst.replaces...)
+		for _, old := range inst.replaces {
+			<-old.done
+		}
+		inst.replaces = nil // or each run would keep all earlier ones in memory
+		d.awaitSlots(inst)
+		d.start(inst)
+		d.finish(inst)
+	}()
 }
 
 // start starts the instance's process, unless the instance was ended before.
@@ -239,7 +167,7 @@ func (d *Dispatcher) start(inst *instance) {
 		d.mu.Unlock()
 	}()
 	d.mu.Lock()
-	ended := inst.ending != endsItself
+	ended := inst.ending != endNormal
 	inst.started = d.now()
 	d.mu.Unlock()
 	if ended {
@@ -255,69 +183,42 @@ func (d *Dispatcher) start(inst *instance) {
 		}
 	default:
 	}
-	d.mu.Lock()
-	inst.process = process
-	ended = inst.ending != endsItself
-	d.mu.Unlock()
+	d.attach(inst, process)
 	if e.Kind == RunStarted {
-		d.logHistoryError(inst.job, d.cfg.History.AddStarted(history.Run{
-			ID: inst.id, Job: inst.job.Name, Firing: inst.at(), Trigger: string(inst.trigger),
-			Attempt: inst.attempt, Repeat: inst.repeat(), Node: d.node(), StartedAt: inst.started,
-			By: inst.by, Process: processIdentity(process), Token: inst.token, Uses: inst.job.Uses,
-			Owed: inst.settlesOlder(),
-		}))
+		r := inst.record(d.node())
+		r.StartedAt, r.Process, r.Token, r.Uses = inst.started, processIdentity(process), inst.token, inst.job.Uses
+		d.logHistoryError(inst.job, d.cfg.History.AddStarted(r))
 		d.log.Info("job started", "job", inst.job.Name, "run", inst.id, "trigger", inst.trigger, "attempt", inst.attempt, "pid", e.PID)
 	}
-	d.records.event(e)
-	if ended {
-		process.Cancel()
+	d.recorder.event(e)
+}
+
+// launchDone notes that a launch has become a run with a record, or else that it never will. mu is held.
+func (d *Dispatcher) launchDone(l *launch, started bool) {
+	if l.tracksFiring() {
+		d.inFlight.remove(l.key())
 	}
-}
-
-// await waits for an instance to end and handles its outcome.
-func (d *Dispatcher) await(inst *instance) {
-	defer d.runs.Done()
-	if inst.process != nil { // else it was ended before it started
-		<-inst.process.Done()
+	e := l.entry
+	if l.adHoc || l.at.IsZero() || l.trigger == TriggerRetry || e.job == nil {
+		return
 	}
-	d.finish(inst)
-}
-
-// event returns an event about the instance.
-func (inst *instance) event(kind EventKind, at time.Time) Event {
-	return Event{
-		Kind: kind, At: at, Job: inst.job, RunID: inst.id, Trigger: inst.trigger,
-		Firing: inst.at(), Attempt: inst.attempt, By: inst.by,
+	if started && e.chain != nil {
+		d.evaluator().follow(&history.Run{Job: e.name, Firing: l.at, Repeat: l.repeat, Attempt: l.attempt, StartedAt: d.now()})
 	}
-}
-
-// liveCounts counts instances per job. It has its own lock, because coordinators read it while they answer
-// peers.
-type liveCounts struct {
-	mu      sync.RWMutex
-	running map[string]int
-}
-
-func (c *liveCounts) add(name string, n int) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.running[name] += n; c.running[name] == 0 {
-		delete(c.running, name)
+	if e.owed == nil {
+		return
 	}
-}
-
-// Running lists the jobs of which an instance runs here, or is bound to, in no order. It
-// is cheap, and safe to be called with any lock held.
-func (d *Dispatcher) Running() []string {
-	d.live.mu.RLock()
-	defer d.live.mu.RUnlock()
-	return slices.Collect(maps.Keys(d.live.running))
-}
-
-// IsRunning reports whether an instance of the job runs here, or is bound to. It is
-// cheap, and safe to be called with any lock held.
-func (d *Dispatcher) IsRunning(name string) bool {
-	d.live.mu.RLock()
-	defer d.live.mu.RUnlock()
-	return d.live.running[name] > 0
+	if l.owed {
+		e.owed.busy = false
+	}
+	if started {
+		d.cover(e, l.at)
+	}
+	if e.owed != nil {
+		if !started || !e.job.step() { // else follow has settled it, unless the round was repeated meanwhile
+			e.owed.list = e.owed.list.without(e.job, l.at, l.at)
+		}
+		d.saveOwed(e)
+		d.wakeLoop()
+	}
 }

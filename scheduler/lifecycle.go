@@ -1,6 +1,43 @@
 package scheduler
 
-import "context"
+import (
+	"context"
+	"errors"
+	"slices"
+)
+
+// phase is the life-cycle state of a Dispatcher.
+type phase int
+
+const (
+	phaseNew phase = iota
+	phaseRunning
+	phaseQuiesced // no new firings
+	phaseStopped  // nothing starts any more; the last goroutines end, or have ended
+)
+
+// Start begins scheduling. Cancelling ctx stops new firings like Quiesce; running jobs continue until
+// Stop. @reboot jobs run once, with the first plan.
+func (d *Dispatcher) Start(ctx context.Context) error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.phase != phaseNew {
+		return errors.New("dispatcher: started before")
+	}
+	d.phase = phaseRunning
+	d.ctx, d.cancel = context.WithCancel(context.WithoutCancel(ctx))
+	d.clock.reset(d.now())
+	d.startedAt = d.clock.wall
+	if d.planned {
+		// Firings from before the start are left to reviewDowntime.
+		d.table = NewTimetable(d.plannedJobs(), d.clock.wall)
+		d.restore()
+	}
+	d.recorder.start()
+	d.slots.Start(slices.ContainsFunc(d.plannedJobs(), (*Job).limited))
+	d.workers.Go(func() { d.loop(ctx) })
+	return nil
+}
 
 // Quiesce permanently stops new firings: pending retries and claims end, manual starts get ErrStopping.
 // Running jobs continue, and firings already granted still start. Firings that wait for an owner are
@@ -15,9 +52,9 @@ func (d *Dispatcher) quiesce() {
 	if d.phase > phaseRunning {
 		return
 	}
-	d.phase = phaseQuiet
+	d.phase = phaseQuiesced
 	for _, e := range d.jobs {
-		if r := e.retry; r != nil && r.promised != nil && d.retrySurvivesStop(e.job) {
+		if r := e.retry; r != nil && r.failure != nil && d.retrySurvivesStop(e.job) {
 			d.cancelRetry(e) // the next owner finds the pending retry in the failure record
 			continue
 		}
@@ -35,6 +72,12 @@ func (d *Dispatcher) quiesce() {
 
 // Drain waits until nothing runs, starts or waits for a claim any more, or for ctx.
 func (d *Dispatcher) Drain(ctx context.Context) error { return d.awaitZero(ctx, &d.busy) }
+
+// AwaitClaims waits until no claim is under way, or for ctx. It is called before the coordinator is
+// removed: firings granted by then still start here.
+func (d *Dispatcher) AwaitClaims(ctx context.Context) {
+	_ = d.awaitZero(ctx, &d.claims)
+}
 
 // awaitZero waits until a counter is 0, or for ctx. The counter is guarded by mu, and release must
 // follow each decrement.
@@ -91,6 +134,6 @@ func (d *Dispatcher) Stop(ctx context.Context) error {
 	}
 	d.runs.Wait()
 	d.slots.Stop()
-	d.records.stop()
+	d.recorder.stop()
 	return err
 }

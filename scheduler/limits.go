@@ -32,7 +32,7 @@ func (j *Job) limited() bool { return len(j.Uses) > 0 }
 
 // sequential reports whether an owed firing of the job waits for the end of the one before and of its
 // retries. Firings that are owed only because of a limit follow concurrencyPolicy instead.
-func (j *Job) sequential() bool { return j.makesUp() || !j.limited() }
+func (j *Job) sequential() bool { return j.catchesUp() || !j.limited() }
 
 // reservation is the ticket of the next owed firing of a job, or of its retry, until that starts.
 type reservation struct {
@@ -76,7 +76,7 @@ func (d *Dispatcher) queue(f *firing, v election.Decision, now time.Time) {
 		return
 	}
 	if !mine {
-		d.decide(f, verdictOf(DecidedSkipped, v))
+		d.record(f, verdictOf(DecidedSkipped, v))
 		d.cfg.History.Remind(e.name, f.at) // the owner may have started after it was due
 	}
 	first := e.owed == nil
@@ -99,16 +99,16 @@ func (d *Dispatcher) queues(f *firing, v election.Decision, now time.Time) bool 
 func (d *Dispatcher) applyQueuePolicy(e *entry) {
 	job, o := e.job, e.owed
 	if job.sequential() || job.ConcurrencyPolicy == Allow || o.busy || len(o.list) == 0 || !d.caughtUp ||
-		job.Decide(d.elect, d.view).Action != election.Run {
+		!d.owns(job) {
 		return
 	}
-	skipped, v := o.list, stillRunning()
+	skipped, v := o.list, stillRunning
 	switch {
 	case job.ConcurrencyPolicy == Replace:
 		skipped = o.list.before(job, o.list.last())
 		v.code, v.reason = CodeReplaced, "a newer firing took its place while it waited for a slot"
 		for _, old := range e.instances {
-			if old.ending == endsItself && old.ticket.Granted() { // a waiting manual start may be newer
+			if old.ending == endNormal && old.ticket.Granted() { // a waiting manual start may be newer
 				old.ending = endReplaced
 				d.workers.Go(func() { d.end(old) })
 			}
@@ -122,7 +122,7 @@ func (d *Dispatcher) applyQueuePolicy(e *entry) {
 		if !s.First.Equal(s.Last) {
 			f.first, f.count = s.First, backlog{s}.count(job)
 		}
-		d.decide(f, v)
+		d.record(f, v)
 		d.settleOwed(e, s.First, s.Last)
 	}
 }
@@ -143,24 +143,6 @@ func (d *Dispatcher) reserve(key reservationKey, job *Job, due time.Time) bool {
 	return r.ticket.Granted()
 }
 
-// unparked returns the names of the jobs whose owed firings need a review, sorted. Each run causes
-// several passes, so those that only wait for a slot or for another step get one about once a second, and
-// after the view or the plan has changed. mu is held.
-func (d *Dispatcher) unparked(changed bool) (names []string) {
-	all := changed || time.Since(d.reviewedAll) > time.Second/2
-	if all {
-		d.reviewedAll = time.Now()
-	}
-	for name, e := range d.owing {
-		if all || e.owed.parked.Granted() && !e.owed.queued() {
-			e.owed.parked, e.owed.behind = nil, nil
-			names = append(names, name)
-		}
-	}
-	slices.Sort(names)
-	return names
-}
-
 // sweepReserved releases the slots of starts that neither wait for them nor are on their way, and
 // wakes the retries that have theirs or belong to another node now. mu is held.
 func (d *Dispatcher) sweepReserved() {
@@ -169,7 +151,7 @@ func (d *Dispatcher) sweepReserved() {
 		keep := !key.retry && e.owed != nil && (e.owed.busy || e.owed.parked != nil && d.phase == phaseRunning)
 		if s := e.retry; key.retry && s != nil {
 			keep = s.queued || s.waiting
-			if s.waiting && (r.ticket.Granted() || !r.ticket.Covers(d.jobIn(e, s.at).Uses) || e.job.Decide(d.elect, d.view).Action != election.Run) {
+			if s.waiting && (r.ticket.Granted() || !r.ticket.Covers(d.jobIn(e, s.at).Uses) || !d.owns(e.job)) {
 				d.arm(s, 0)
 			}
 		}
@@ -183,7 +165,7 @@ func (d *Dispatcher) sweepReserved() {
 // unreserve takes the ticket that was reserved for a launch; nil if there is none. mu is held.
 func (d *Dispatcher) unreserve(l *launch) *slots.Ticket {
 	key := reservationKey{l.entry, l.trigger == TriggerRetry}
-	if !key.retry && (l.firing == nil || !l.firing.owed) {
+	if !key.retry && !l.owed {
 		return nil
 	}
 	defer delete(d.reserved, key)
@@ -204,10 +186,10 @@ func (d *Dispatcher) ticketFor(l *launch, job *Job) *slots.Ticket {
 func (d *Dispatcher) awaitSlots(inst *instance) {
 	for !inst.ticket.Granted() {
 		d.mu.Lock()
-		if d.phase > phaseRunning && inst.ending == endsItself {
+		if d.phase > phaseRunning && inst.ending == endNormal {
 			inst.ending = endShutdown
 		}
-		ended, changed := inst.ending != endsItself, d.changed
+		ended, changed := inst.ending != endNormal, d.changed
 		d.mu.Unlock()
 		if ended {
 			return
@@ -249,10 +231,10 @@ func (d *Dispatcher) waiting(e *entry) string {
 		slices.ContainsFunc(e.instances, func(i *instance) bool { return !i.ticket.Granted() }) {
 		return d.slotWaitReason(e.job)
 	}
-	if o := e.owed; o == nil || len(o.list) == 0 || e.job.Decide(d.elect, d.view).Action == election.Run {
+	if o := e.owed; o == nil || len(o.list) == 0 || d.owns(e.job) {
 		return ""
 	}
-	if len(d.survey().step(e.name, e.owed.list.first()).awaits) > 0 {
+	if len(d.evaluator().step(e.name, e.owed.list.first()).awaits) > 0 {
 		return ""
 	}
 	return d.slots.Obstacle(e.job.Uses, d.view)

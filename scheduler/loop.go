@@ -34,7 +34,7 @@ func (d *Dispatcher) loop(life context.Context) {
 		case <-d.wake:
 		case <-d.cfg.ClockSet:
 		case <-updates:
-			d.records.event(Event{Kind: ViewChanged, At: d.now()})
+			d.recorder.event(Event{Kind: ViewChanged, At: d.now()})
 		}
 	}
 }
@@ -83,8 +83,8 @@ func (d *Dispatcher) pass() (updates <-chan struct{}, sleep time.Duration) {
 		d.clockStepped(step, now)
 	}
 	d.boot()
-	d.informed = needsOthers && complete
-	again := min(d.reviewDowntime(others, complete), d.reviewPromised(now))
+	d.synced = needsOthers && complete
+	again := min(d.reviewDowntime(others, complete), d.reviewHandovers(now))
 	// Late firings come before those that are due now, so that a job's firings are
 	// claimed in their order.
 	changed := d.recheck
@@ -95,22 +95,6 @@ func (d *Dispatcher) pass() (updates <-chan struct{}, sleep time.Duration) {
 	d.sweepReserved()
 	d.settleReboots(ran)
 	return updates, min(again, d.sweepRounds(), d.untilNext(now))
-}
-
-// clockStepped takes note that the wall clock was set. mu is held.
-func (d *Dispatcher) clockStepped(step time.Duration, now time.Time) {
-	d.consumed.clockSet()
-	direction := "forward"
-	switch {
-	case step < 0:
-		direction = "back"
-	case d.clock.slept >= step/2:
-		direction = "forward, because the machine slept"
-	default:
-		d.leap.from, d.leap.to = now.Add(-step), now
-	}
-	d.log.Warn("the wall clock was set "+direction, "by", step.Abs().Round(time.Millisecond))
-	d.records.event(Event{Kind: ClockStepped, At: now, Step: step})
 }
 
 // untilNext returns how long the loop may sleep. mu is held.
@@ -142,36 +126,4 @@ func (d *Dispatcher) untilNext(now time.Time) time.Duration {
 		sleep = min(sleep, d.opened.next.Sub(now)+time.Millisecond)
 	}
 	return max(sleep, 0)
-}
-
-// clock holds the last wall and monotonic readings, to detect steps.
-type clock struct {
-	wall time.Time // without monotonic reading
-	mono time.Time
-
-	suspended time.Duration // how long the machine has slept since it booted
-	slept     time.Duration // how much of that lies between the newest two readings
-}
-
-// stepLimit is how far the clocks may diverge between two readings before it counts as a step. Slewing
-// accounts for at most 0.5 ms a second.
-const stepLimit = time.Second
-
-func (c *clock) reset(wall time.Time) {
-	c.wall, c.mono, c.suspended = wall, time.Now(), suspended()
-}
-
-// read takes a new reading and returns by how much the wall clock was set since the previous one, or 0
-// if that is within stepLimit.
-func (c *clock) read(wall time.Time) time.Duration {
-	mono := time.Now()
-	step := wall.Sub(c.wall) - mono.Sub(c.mono)
-	c.wall, c.mono = wall, mono
-	if step.Abs() < stepLimit {
-		return 0
-	}
-	before := c.suspended
-	c.suspended = suspended()
-	c.slept = c.suspended - before
-	return step
 }

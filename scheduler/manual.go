@@ -3,13 +3,30 @@ package scheduler
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/run"
+)
+
+// The errors of manual requests.
+var (
+	ErrUnknownJob = errors.New("no such job")
+	ErrDisabled   = errors.New("the job is disabled")
+	ErrNotRunning = errors.New("the job is not running")
+	ErrStopping   = errors.New("the agent is stopping")
+	ErrNotPaused  = errors.New("the job is not paused")
+
+	// ErrPausedEverywhere is returned by ResumeJob for a job that is paused on all nodes.
+	ErrPausedEverywhere = errors.New("the job is paused on all nodes")
+
+	// ErrNoFiring is returned by StartFiring for an instant at which the job was not due.
+	ErrNoFiring = errors.New("the job was not due then")
+	// ErrRan is returned by StartFiring for a firing that has run, or that another process holds.
+	ErrRan = errors.New("this firing has run")
 )
 
 // originKey is the context key of WithOrigin.
@@ -38,21 +55,20 @@ func (e *NotStartedError) Error() string { return "the job did not start: " + e.
 // With concurrencyPolicy Replace the old instances end first; if ctx ends before that, StartJob returns
 // the ID with the error of ctx, and the start continues.
 func (d *Dispatcher) StartJob(ctx context.Context, name string, watch time.Duration) (runID string, err error) {
-	if err := d.startable(name); err != nil {
+	if err := d.takeReboot(ctx, name); err != nil {
 		return "", err
 	}
-	d.takeReboot(ctx, name)
 	return d.startNow(ctx, name, nil, false, watch)
 }
 
-// StartFiring starts a job for one of its firings in the past, unless that has run; again starts it all the
-// same. Beside the errors of StartJob it returns ErrNoFiring and ErrRan. Of a clustered job, the cluster
+// StartFiring starts a job for one of its firings in the past, unless that has run; again starts it
+// regardless. Beside the errors of StartJob it returns ErrNoFiring and ErrRan. Of a clustered job, the cluster
 // must grant the firing, or the run of it that is recorded as missed. In a chain, the steps after the job
 // are repeated too.
 func (d *Dispatcher) StartFiring(ctx context.Context, name string, at time.Time, again bool, watch time.Duration) (runID string, err error) {
 	at = at.UTC()
 	d.mu.Lock()
-	if err := d.startableLocked(name); err != nil {
+	if err := d.startable(name); err != nil {
 		d.mu.Unlock()
 		return "", err
 	}
@@ -61,7 +77,7 @@ func (d *Dispatcher) StartFiring(ctx context.Context, name string, at time.Time,
 	shared, ran, due := d.needsClaim(job), d.ran(e, at), d.wasDue(e, at)
 	f := &firing{at: at}
 	if e.chain != nil {
-		f.repeat = d.nextRepeat(d.survey().step(name, at))
+		f.repeat = d.nextRepeat(d.evaluator().step(name, at))
 	}
 	forbidden := d.forbids(e)
 	d.mu.Unlock()
@@ -93,9 +109,7 @@ func (d *Dispatcher) claimManual(ctx context.Context, c Coordinator, f election.
 	if d.cfg.History.Settled(f.Job, f.At) {
 		f = f.Claim(manualClaim)
 	}
-	ctx, cancel := context.WithTimeout(ctx, claimTimeout)
-	defer cancel()
-	switch v := c.Claim(ctx, []election.Firing{f})[0]; {
+	switch v := requestClaims(ctx, c, []election.Firing{f}, claimTimeout)[0]; {
 	case v.Outcome == election.Granted, v.Outcome == election.Denied && v.Code == string(election.RefusedTooOld):
 		return nil // for a firing this old, only the records show whether it ran
 	case v.Outcome == election.Denied && v.Holder != "":
@@ -105,10 +119,10 @@ func (d *Dispatcher) claimManual(ctx context.Context, c Coordinator, f election.
 	}
 }
 
-// startNow starts a job by hand, for a firing unless f is nil.
+// startNow starts a job manually, for a firing unless f is nil.
 func (d *Dispatcher) startNow(ctx context.Context, name string, f *firing, again bool, watch time.Duration) (runID string, err error) {
 	d.mu.Lock()
-	if err := d.startableLocked(name); err != nil {
+	if err := d.startable(name); err != nil {
 		d.mu.Unlock()
 		return "", err
 	}
@@ -131,14 +145,12 @@ func (d *Dispatcher) startNow(ctx context.Context, name string, f *firing, again
 		d.mu.Unlock()
 		return "", err
 	}
-	l := &launch{entry: e, trigger: TriggerManual, attempt: 1, by: Origin(ctx), set: set}
-	if f != nil {
-		f.entry, f.trigger, l.firing = e, TriggerManual, f
-		l.verdict = verdict{outcome: DecidedRun, code: CodeManual, owner: d.node(), reason: "it was started by hand"}
-	}
-	inst, old := d.admit(l)
+	l := &launch{firing: cmp.Or(f, new(firing)), adHoc: f == nil, attempt: 1, by: Origin(ctx), parameters: set}
+	l.entry, l.trigger = e, TriggerManual
+	l.verdict = verdict{outcome: DecidedRun, code: CodeManual, owner: d.node(), reason: "it was started by hand"}
+	inst := d.newInstance(l)
 	d.mu.Unlock()
-	go d.startAdmitted(inst, old) // admit counted it in d.runs
+	go d.startAdmitted(inst)
 	if err := d.awaitManual(inst); err != nil {
 		return inst.id, err
 	}
@@ -148,11 +160,9 @@ func (d *Dispatcher) startNow(ctx context.Context, name string, f *firing, again
 		return inst.id, ctx.Err()
 	}
 	if inst.process != nil && watch > 0 {
-		timer := time.NewTimer(watch)
-		defer timer.Stop()
 		select {
 		case <-inst.done:
-		case <-timer.C:
+		case <-time.After(watch):
 		case <-ctx.Done():
 		}
 	}
@@ -168,17 +178,6 @@ func (d *Dispatcher) forbids(e *entry) string {
 	case d.needsClaim(e.job):
 		if node := d.runsElsewhere(e.job); node != "" {
 			return runningElsewhere(node, e.job).reason
-		}
-	}
-	return ""
-}
-
-// runsElsewhere returns another node that runs a job and is known to be up, "" if there is none. Under a
-// lease backend, that is only known of the leader. mu is held.
-func (d *Dispatcher) runsElsewhere(job *Job) string {
-	for _, r := range d.cfg.History.Running(job.Name) {
-		if r.Node != d.node() && d.reaches(r.Node) && (d.view.Lease() == nil || d.view.Leader() == r.Node) {
-			return r.Node
 		}
 	}
 	return ""
@@ -219,16 +218,11 @@ func (inst *instance) notStarted() error {
 	return nil
 }
 
+// startable returns the error that prevents any manual start of the job. mu is held.
 func (d *Dispatcher) startable(name string) error {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	return d.startableLocked(name)
-}
-
-func (d *Dispatcher) startableLocked(name string) error {
-	e := d.entries[name]
+	e := d.configured(name)
 	switch {
-	case e == nil || e.job == nil:
+	case e == nil:
 		return ErrUnknownJob
 	case d.phase != phaseRunning:
 		return ErrStopping
@@ -238,70 +232,4 @@ func (d *Dispatcher) startableLocked(name string) error {
 		return &NotStartedError{fmt.Sprintf("node %s does not match %s: start it on a node that does, for example with -node owner", d.node(), e.job.Nodes)}
 	}
 	return nil
-}
-
-// CancelJob cancels every instance of the job and its retries, and returns after
-// their end: ErrUnknownJob, ErrNotRunning, or the error of ctx. It also reaches the
-// instances of a job that is no longer configured. The history names via as what cancelled
-// them.
-func (d *Dispatcher) CancelJob(ctx context.Context, name, via string) error {
-	d.mu.Lock()
-	e := d.entries[name]
-	if e == nil {
-		d.mu.Unlock()
-		return ErrUnknownJob
-	}
-	instances := d.markEnding(e, endCancelled)
-	for _, inst := range instances {
-		if inst.via == "" { // finish may read it without mu once it is set
-			inst.via = via
-		}
-	}
-	d.mu.Unlock()
-	if len(instances) == 0 {
-		return ErrNotRunning
-	}
-	for _, inst := range instances {
-		d.end(inst)
-	}
-	for _, inst := range instances {
-		select {
-		case <-inst.done:
-		case <-ctx.Done():
-			return ctx.Err()
-		}
-	}
-	return nil
-}
-
-// CancelAll cancels every running instance and returns at once; see Drain. After Quiesce it
-// also prevents the start of granted firings, because nothing would cancel them.
-func (d *Dispatcher) CancelAll() {
-	d.mu.Lock()
-	if d.phase == phaseQuiet {
-		d.phase = phaseStopped
-	}
-	var instances []*instance
-	for _, e := range d.entries {
-		instances = append(instances, d.markEnding(e, endShutdown)...)
-	}
-	d.mu.Unlock()
-	for _, inst := range instances {
-		d.end(inst)
-	}
-}
-
-// markEnding marks the entry's instances as ended by how, ends its retries and returns
-// the instances. mu is held.
-func (d *Dispatcher) markEnding(e *entry, how ending) []*instance {
-	if len(e.instances) == 0 {
-		return nil
-	}
-	d.cancelRetry(e)
-	for _, inst := range e.instances {
-		if inst.ending == endsItself {
-			inst.ending = how
-		}
-	}
-	return slices.Clone(e.instances)
 }

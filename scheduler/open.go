@@ -1,17 +1,15 @@
 package scheduler
 
 import (
-	"cmp"
-	"slices"
 	"time"
 
 	"github.com/yacron2/yacron2/election"
 )
 
 const (
-	// noticeWithin is the time within which nodes notice that one is gone, and within which
+	// propagationDelay is the time within which nodes notice that one is gone, and within which
 	// a record reaches all nodes.
-	noticeWithin = 5 * time.Second
+	propagationDelay = 5 * time.Second
 	// holderWait is how long after its deadline a firing is left to a process that has
 	// claimed it and is out of reach. It must be over before voters forget their votes.
 	holderWait = 2 * time.Minute
@@ -39,8 +37,8 @@ func (d *Dispatcher) reloadOpen(e *entry, job *Job) {
 			continue
 		}
 		d.opened.remove(x.key())
-		if (x.lostHere || now.After(x.until)) && x.holder == "" && !x.silent && !d.cfg.History.Settled(e.name, x.at) {
-			d.decide(&x.firing, x.loss())
+		if (x.givenUp || now.After(x.until)) && x.holder == "" && !x.silent && !d.cfg.History.Settled(e.name, x.at) {
+			d.record(&x.firing, x.missVerdict())
 		}
 	}
 }
@@ -52,27 +50,23 @@ func (d *Dispatcher) open(f firing, lost verdict) *openFiring {
 	if closed, _ := d.opened.closed.has(key); closed || f.entry.job == nil { // the job may be removed during a claim
 		return nil
 	}
-	x := &openFiring{firing: f, lost: lost, since: d.now(), until: deadline(f.entry.lastJob, f.at), remind: f.at.Add(remindAfter)}
+	x := &openFiring{firing: f, verdict: lost, since: d.now(), until: deadline(f.entry.lastJob, f.at), remind: f.at.Add(remindAfter)}
 	if len(d.opened.list) >= openLimit {
-		d.decide(&x.firing, lost)
+		d.record(&x.firing, lost)
 		return nil
 	}
 	d.opened.list[key] = x
 	d.opened.oldest = nil
-	if at := earlier(x.until, x.remind); at.After(x.since) {
-		d.opened.look(at)
-	} else {
-		d.opened.look(x.since)
-	}
+	d.opened.reviewAt(later(x.since, earlier(x.until, x.remind)))
 	d.wakeLoop()
 	return x
 }
 
-// lose records that a firing did not run, once the cluster has granted this node to do so.
+// recordMiss records that a firing did not run, once the cluster has granted this node to do so.
 // mu is held.
-func (d *Dispatcher) lose(f *firing, lost verdict) {
+func (d *Dispatcher) recordMiss(f *firing, lost verdict) {
 	lost.outcome = DecidedMissed
-	if !d.needsClaim(f.entry.lastJob) && d.owes(f) {
+	if !d.needsClaim(f.entry.lastJob) && d.canCatchUp(f) {
 		d.owe(f.entry, f.at, f.at)
 		return
 	}
@@ -81,11 +75,11 @@ func (d *Dispatcher) lose(f *firing, lost verdict) {
 			f.number++
 		}
 		if x := d.open(*f, lost); x != nil {
-			x.lostHere = true
+			x.givenUp = true
 		}
 		return
 	}
-	d.decide(f, lost)
+	d.record(f, lost)
 }
 
 // unchanged reports whether the job of a firing is still the one that was due. mu is held.
@@ -95,16 +89,16 @@ func (d *Dispatcher) unchanged(f *firing) bool {
 		return false
 	}
 	held := d.table.HeldSince(job)
-	return !held.IsZero() && (f.at.After(held) || !f.at.After(d.began))
+	return !held.IsZero() && (f.at.After(held) || !f.at.After(d.startedAt))
 }
 
-// held keeps a firing that another process has claimed, until there is a record of it. mu is
+// watchHolder keeps a firing that another process has claimed, until there is a record of it. mu is
 // held.
-func (d *Dispatcher) held(f *firing, v election.Verdict) {
+func (d *Dispatcher) watchHolder(f *firing, v election.Verdict) {
 	x := d.open(*f, verdict{outcome: DecidedMissed, code: CodeUntold, owner: v.Holder})
 	if x != nil {
 		x.number++
-		x.holder, x.holderName = cmp.Or(v.HolderID, v.Holder), cmp.Or(v.Holder, v.HolderID)
+		x.setHolder(v)
 	}
 }
 
@@ -115,38 +109,38 @@ func (d *Dispatcher) reviewOpen(now time.Time, viewChanged bool) (claims []*firi
 	if len(o.list) == 0 || !viewChanged && now.Before(o.next) {
 		return nil
 	}
-	if !o.next.IsZero() && now.Sub(o.next) > noticeWithin { // this process was held up, and records may be on their way
+	if !o.next.IsZero() && now.Sub(o.next) > propagationDelay { // this process was held up, and records may be on their way
 		for _, x := range o.list {
 			x.since = now
 		}
 	}
 	o.next = time.Time{}
-	var losses []*openFiring
+	var misses []*openFiring
 	for _, x := range o.inOrder() {
 		job := x.entry.job
-		v := job.Decide(d.elect, d.view)
+		v := d.ownership(job)
 		over, again := false, x.until
 		if v.Owner != "" && v.Owner != d.node() {
 			x.other = v.Owner
 		}
-		if v.Code == election.CodeNoNode && x.lost.code == CodeUnclaimed {
-			x.lost = unclaimed(v) // its owner was already gone when it was due
+		if v.Code == election.CodeNoNode && x.verdict.code == CodeUnclaimed {
+			x.verdict = unclaimed(v) // its owner was already gone when it was due
 		}
 		switch {
 		case x.at.After(now.Add(election.ClockSkew)):
 			over = true // the clock was ahead, and the firing is yet to come
-		case x.lostHere || now.After(x.until):
-			if over, again = d.overdue(x, v, now, &losses); over {
+		case x.givenUp || now.After(x.until):
+			if over, again = d.overdue(x, v, now, &misses); over {
 				o.closed.add(x.key(), false, now)
 			}
 		case now.Before(x.ready):
 			again = x.ready
-		case x.holder != "" && (job.ClusterPolicy == election.Leader || d.view != nil && d.view.Lease() != nil || d.alive(x, now)):
+		case x.holder != "" && (job.ClusterPolicy == election.Leader || d.usesLease() || d.holderAlive(x, now)):
 			// It starts the job, or records why not.
-		case x.holder != "" && now.Sub(x.missing) < noticeWithin/2:
-			again = x.missing.Add(noticeWithin / 2)
+		case x.holder != "" && now.Sub(x.missing) < propagationDelay/2:
+			again = x.missing.Add(propagationDelay / 2)
 		case job.ClusterPolicy == election.PreferLeader && x.holder == "" && x.other != "" && d.cfg.Silent(x.other):
-			over = true // that node starts it without a claim and without telling the others
+			over = true // that node starts it without a claim and without sharing a record
 		case x.holder == "" && d.queues(&x.firing, v, now):
 			over = true
 			d.queue(&x.firing, v, now)
@@ -175,9 +169,9 @@ func (d *Dispatcher) reviewOpen(now time.Time, viewChanged bool) (claims []*firi
 			x.remind = now.Add(remindEvery)
 			d.cfg.History.Remind(x.entry.name, x.at)
 		}
-		o.look(earlier(again, x.remind))
+		o.reviewAt(earlier(again, x.remind))
 	}
-	d.claimLosses(losses)
+	claimAsync(d, misses, d.missClaimed)
 	return claims
 }
 
@@ -185,33 +179,15 @@ func (d *Dispatcher) reviewOpen(now time.Time, viewChanged bool) (claims []*firi
 // The rest are recorded as missed unless they have a known holder. mu is held.
 func (d *Dispatcher) endOpen(now time.Time) {
 	for _, x := range d.opened.inOrder() {
-		if x.holder == "" && x.number == 0 && d.leaves(&x.firing) {
+		if x.holder == "" && x.number == 0 && d.leaveOwed(&x.firing) {
 			continue
 		}
-		if (x.lostHere || now.After(x.until)) && !x.silent && !(x.holder != "" && d.alive(x, now)) || !d.succeeded() && x.holder == "" {
-			d.decide(&x.firing, x.loss())
+		if (x.givenUp || now.After(x.until)) && !x.silent && !(x.holder != "" && d.holderAlive(x, now)) || !d.hasSuccessor() && x.holder == "" {
+			d.record(&x.firing, x.missVerdict())
 		} else if x.holder == "" {
 			d.cfg.History.Remind(x.entry.name, x.at) // the others may have been started since it was due
 		}
 	}
 	clear(d.opened.list)
 	d.opened.oldest = nil
-}
-
-// succeeded reports whether another node takes over when this one stops. mu is held.
-func (d *Dispatcher) succeeded() bool {
-	if d.view == nil {
-		return false
-	}
-	if l := d.view.Lease(); l != nil {
-		return l.Fresh && l.HolderID != "" && !l.Leading
-	}
-	return slices.ContainsFunc(d.view.Peers(), func(p election.Peer) bool { return p.Status.Fresh() && !p.Stopping })
-}
-
-// fireUnclaimed starts a firing of a clustered job without a claim, since no majority can be
-// asked. mu is held.
-func (d *Dispatcher) fireUnclaimed(f *firing, v election.Decision) {
-	d.consumed.add(f.entry.name, f.at)
-	d.fire(f, verdictOf(DecidedRun, v))
 }

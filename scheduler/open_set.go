@@ -6,22 +6,16 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"github.com/yacron2/yacron2/election"
 )
-
-// firingKey identifies a firing. Its instant is in Unix nanoseconds.
-type firingKey struct {
-	job string
-	at  int64
-}
-
-func (f *firing) key() firingKey { return firingKey{f.entry.name, f.at.UnixNano()} }
 
 // openFiring was due on this node and did not start here, and no node has recorded its outcome yet.
 type openFiring struct {
 	firing
-	since time.Time // when this node began to wait for a record
-	until time.Time // the last instant at which it may start
-	lost  verdict   // what is recorded if no node ran it
+	since   time.Time // when this node began to wait for a record
+	until   time.Time // the last instant at which it may start
+	verdict verdict   // what is recorded if no node ran it
 
 	// holder is the process that has claimed the firing, "" if none is known, and since when
 	// this node has seen no sign of it.
@@ -30,12 +24,29 @@ type openFiring struct {
 
 	remind   time.Time // when to tell the other nodes that it is open
 	ready    time.Time // until then, a record of it may be on its way from another node
-	lostHere bool      // it must not start any more, although its deadline is not over
+	givenUp  bool      // it must not start any more, although its deadline is not over
 	silent   bool      // its owner runs a version that records nothing for others
 	other    string    // the last other node that owned it, "" if none did
 	claiming bool      // a claim is under way, in order to record that it was missed
 	retry    time.Time // when to claim again
 	record   time.Time // when this node records that it was missed, without a claim; zero: not yet decided
+}
+
+func (x *openFiring) setHolder(v election.Verdict) {
+	x.holder, x.holderName, x.missing = cmp.Or(v.HolderID, v.Holder), cmp.Or(v.Holder, v.HolderID), time.Time{}
+}
+
+// missVerdict returns the verdict that is recorded if no node has a record of the firing.
+func (x *openFiring) missVerdict() verdict {
+	if x.holder == "" {
+		return x.verdict
+	}
+	name := x.holderName
+	if name == x.holder { // only the instance ID is known
+		name = cmp.Or(x.verdict.owner, name)
+	}
+	return verdict{outcome: DecidedMissed, code: CodeUntold, owner: name, reason: fmt.Sprintf(
+		"it was granted to %s, which ended before it told whether it had started the job", name)}
 }
 
 // openFirings are firings of jobs that one node of the cluster runs. Each node keeps them until their
@@ -50,10 +61,6 @@ type openFirings struct {
 	progress struct{ at, heard time.Time }
 	// oldest has the oldest open firing of each job; nil: the list has changed since.
 	oldest map[string]time.Time
-}
-
-func newOpenFirings() openFirings {
-	return openFirings{list: make(map[firingKey]*openFiring)}
 }
 
 func (o *openFirings) has(f *firing) bool { return o.list[f.key()] != nil }
@@ -100,8 +107,8 @@ func (o *openFirings) remove(key firingKey) {
 	o.oldest = nil
 }
 
-// look schedules a review at the given time.
-func (o *openFirings) look(at time.Time) {
+// reviewAt schedules a review at the given time.
+func (o *openFirings) reviewAt(at time.Time) {
 	if o.next.IsZero() || at.Before(o.next) {
 		o.next = at
 	}
@@ -121,18 +128,13 @@ func (d *Dispatcher) OldestOpen(job string) time.Time {
 	}
 	oldest := o.oldest[job]
 	if e := d.entries[job]; e != nil {
-		if e.owed != nil && len(e.owed.list) > 0 {
-			oldest = earlierOf(oldest, e.owed.list.first())
-		}
-		if round := d.oldestRound(e); !round.IsZero() {
-			oldest = earlierOf(oldest, round)
-		}
-		if r := e.retry; r != nil && r.promised != nil {
-			oldest = earlierOf(oldest, claimedAt(r.promised))
+		oldest = earliest(oldest, e.oldestOwed(), d.oldestRound(e))
+		if r := e.retry; r != nil && r.failure != nil {
+			oldest = earliest(oldest, claimedAt(r.failure))
 		}
 	}
-	if run, ok := d.promised[job]; ok {
-		oldest = earlierOf(oldest, claimedAt(&run))
+	if run, ok := d.handovers[job]; ok {
+		oldest = earliest(oldest, claimedAt(&run))
 	}
 	return oldest
 }
@@ -143,33 +145,10 @@ func (d *Dispatcher) OldestClaim() (oldest time.Time) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for _, e := range d.owing {
-		if len(e.owed.list) > 0 {
-			oldest = earlierOf(oldest, e.owed.list.first())
-		}
+		oldest = earliest(oldest, e.oldestOwed())
 	}
-	for _, run := range d.promised {
-		oldest = earlierOf(oldest, claimedAt(&run))
+	for _, run := range d.handovers {
+		oldest = earliest(oldest, claimedAt(&run))
 	}
 	return oldest
-}
-
-// earlierOf is earlier, where the zero time stands for none.
-func earlierOf(a, b time.Time) time.Time {
-	if a.IsZero() {
-		return b
-	}
-	return earlier(a, b)
-}
-
-// loss returns the verdict that is recorded if no node has a record of the firing.
-func (x *openFiring) loss() verdict {
-	if x.holder == "" {
-		return x.lost
-	}
-	name := x.holderName
-	if name == x.holder { // a process that no peer is any more
-		name = cmp.Or(x.lost.owner, name)
-	}
-	return verdict{outcome: DecidedMissed, code: CodeUntold, owner: name, reason: fmt.Sprintf(
-		"it was granted to %s, which ended before it told whether it had started the job", name)}
 }

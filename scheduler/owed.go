@@ -30,47 +30,54 @@ const owedPause = time.Second
 
 const waitsForRecords = "this node does not know yet what others have run"
 
-// debt holds a job's owed firings and this node's progress on them. The firings of one job start one
+// owedQueue holds a job's owed firings and this node's progress on them. The firings of one job start one
 // after the other, the oldest first, and each when the retries of the one before are over.
-type debt struct {
-	list    backlog
-	from    time.Time     // no firing starts before
-	busy    bool          // one is being claimed, or is with the launchers
-	asked   time.Time     // the firing that was claimed last
-	unsure  []time.Time   // further firings whose claims got no final answer; each becomes asked in its turn
-	parked  *slots.Ticket // the next one waits for nothing but this
-	behind  *entry        // a job that the next round of a step waits for; may be nil
-	granted *launch       // it is claimed, and waits for the end of other runs
-	stale   bool          // other nodes went on while this one was down, and may have run them
-	waits   string        // human-readable reason why the next one waits
-	remind  time.Time     // when to remind the other nodes; zero: not planned yet
-	turn    turn          // of a step
+type owedQueue struct {
+	list        backlog
+	from        time.Time     // no firing starts before
+	busy        bool          // one is being claimed, or is with the launchers
+	asked       time.Time     // the firing that was claimed last
+	unconfirmed []time.Time   // further firings whose claims got no final answer; each becomes asked in its turn
+	parked      *slots.Ticket // the next one waits for nothing but this
+	behind      *entry        // a job that the next round of a step waits for; may be nil
+	granted     *launch       // it is claimed, and waits for the end of other runs
+	stale       bool          // other nodes kept running while this one was down, and may have run them
+	waits       string        // human-readable reason why the next one waits
+	remind      time.Time     // when to remind the other nodes; zero: not planned yet
+	round       readyRound    // of a step
+}
+
+func (e *entry) owesRound(at time.Time) bool { return e.owed != nil && e.owed.list.has(at) }
+
+// oldestOwed returns the job's oldest owed firing, zero if there is none.
+func (e *entry) oldestOwed() time.Time {
+	if e.owed == nil || len(e.owed.list) == 0 {
+		return time.Time{}
+	}
+	return e.owed.list.first()
 }
 
 // unanswered reports whether this node has claimed a firing and does not know the result. Voters may
 // have granted it, and then no other node can run it. So this node asks again, even if another node
 // owns the job by now or has run later firings.
-func (o *debt) unanswered(job *Job) bool {
+func (o *owedQueue) unanswered(job *Job) bool {
 	return o.list.has(o.asked) && (job.OnMissed != MissedRunOnce || o.asked.Equal(o.list.last()))
 }
 
-// makesUp reports whether the job runs firings later that could not run when they were due.
-func (j *Job) makesUp() bool { return j.OnMissed == MissedRunOnce || j.OnMissed == MissedRunAll }
+// catchesUp reports whether the job runs firings later that could not run when they were due.
+func (j *Job) catchesUp() bool { return j.OnMissed == MissedRunOnce || j.OnMissed == MissedRunAll }
 
-// owes reports whether a firing that did not start is still to run. The firings that a clock jumps
+// canCatchUp reports whether a firing that did not start is still to run. The firings that a clock jumps
 // over are not: they were never due. mu is held.
-func (d *Dispatcher) owes(f *firing) bool {
+func (d *Dispatcher) canCatchUp(f *firing) bool {
 	job := f.entry.job
-	return job != nil && job.Enabled && job.makesUp() && d.unchanged(f) && !d.leapt(f.at)
+	return job != nil && job.Enabled && job.catchesUp() && d.unchanged(f) && !d.jumpedOver(f.at)
 }
-
-// leapt reports whether the clock has jumped over an instant. mu is held.
-func (d *Dispatcher) leapt(at time.Time) bool { return at.After(d.leap.from) && !at.After(d.leap.to) }
 
 // owe adds firings to those that a job has to run later, except those during a pause. mu is held.
 func (d *Dispatcher) owe(e *entry, first, last time.Time) {
 	if e.owed == nil {
-		e.owed = &debt{from: d.now().Add(spreadOver(e.job.CatchupJitter, e.name))}
+		e.owed = &owedQueue{from: d.now().Add(spreadOver(e.job.CatchupJitter, e.name))}
 		d.owing[e.name] = e
 	}
 	list := backlog{{First: first, Last: last}}
@@ -80,7 +87,7 @@ func (d *Dispatcher) owe(e *entry, first, last time.Time) {
 	for _, s := range list {
 		e.owed.list = e.owed.list.with(e.job, s.First, s.Last)
 	}
-	d.keepOwed(e)
+	d.saveOwed(e)
 	d.wakeLoop()
 }
 
@@ -91,8 +98,8 @@ func spreadOver(d time.Duration, job string) time.Duration {
 	return time.Duration(float64(d) * float64(h.Sum32()) / (1 << 32))
 }
 
-// keepOwed stores what a job owes. mu is held.
-func (d *Dispatcher) keepOwed(e *entry) {
+// saveOwed stores what a job owes. mu is held.
+func (d *Dispatcher) saveOwed(e *entry) {
 	o := e.owed
 	o.parked, o.behind = nil, nil
 	d.cfg.History.SetOwed(history.Owed{Job: e.name, Schedule: e.job.ScheduleSum(), Spans: o.list})
@@ -102,14 +109,14 @@ func (d *Dispatcher) keepOwed(e *entry) {
 	}
 }
 
-// settleOwed takes firings off a job's debt that have run, or never will. mu is held.
+// settleOwed takes firings off a job's queue that have run, or never will. mu is held.
 func (d *Dispatcher) settleOwed(e *entry, first, last time.Time) {
 	if e.owed == nil {
 		return
 	}
 	if left := e.owed.list.without(e.job, first, last); !slices.Equal(left, e.owed.list) {
 		e.owed.list = left
-		d.keepOwed(e)
+		d.saveOwed(e)
 		d.wakeLoop()
 	}
 }
@@ -117,27 +124,26 @@ func (d *Dispatcher) settleOwed(e *entry, first, last time.Time) {
 // reloadOwed records owed firings as missed if a reload invalidates them. It is called before e.job
 // changes. mu is held.
 func (d *Dispatcher) reloadOwed(e *entry, job *Job) {
-	if e.owed == nil || job != nil && !job.switchedOff() && (job.Enabled || job.step()) && (job.makesUp() || job.limited() || e.job.limited()) && identityOf(e.job) == identityOf(job) {
+	if e.owed == nil || job != nil && !job.switchedOff() && (job.Enabled || job.step()) && (job.catchesUp() || job.limited() || e.job.limited()) && identityOf(e.job) == identityOf(job) {
 		return
 	}
-	d.forgive(e, e.owed.list, verdict{code: CodeRemoved, reason: "it was still to run when the job was changed, disabled or removed"}, false)
+	d.missOwed(e, e.owed.list, miss(CodeRemoved, "it was still to run when the job was changed, disabled or removed"), false)
 	d.cfg.History.SetOwed(history.Owed{Job: e.name})
 	e.owed = nil
 	delete(d.owing, e.name)
 }
 
-// forgive records owed firings as missed, all in one record, and reports them if told is true. mu is
+// missOwed records owed firings as missed, all in one record, and reports them if report is true. mu is
 // held.
-func (d *Dispatcher) forgive(e *entry, list backlog, lost verdict, told bool) {
+func (d *Dispatcher) missOwed(e *entry, list backlog, lost verdict, report bool) {
 	if len(list) == 0 {
 		return
 	}
 	f := &firing{entry: e, at: list.last(), first: list.first(), count: list.count(e.job), trigger: TriggerSchedule}
-	lost.outcome = DecidedMissed
-	if told {
-		d.decide(f, lost)
+	if report {
+		d.record(f, lost)
 	} else {
-		d.records.add(record{missed: d.missedOf(f, lost, d.now()), silent: true})
+		d.recorder.add(queuedEvent{Event: Event{Job: e.job, Missed: d.missedOf(f, lost, d.now())}, store: true, silent: true})
 	}
 	d.settleOwed(e, list.first(), list.last())
 }
@@ -145,54 +151,8 @@ func (d *Dispatcher) forgive(e *entry, list backlog, lost verdict, told bool) {
 // limitOwed records all but the newest OwedLimit firings as missed. mu is held.
 func (d *Dispatcher) limitOwed(e *entry) {
 	if list, job := e.owed.list, e.job; list.count(job) > OwedLimit {
-		d.forgive(e, list.before(job, list.newest(job, OwedLimit)), verdict{code: CodeOwed, reason: fmt.Sprintf(
-			"more than %d firings were to be made up for: only the newest run", OwedLimit)}, true)
-	}
-}
-
-// ranHere returns the node on which a run of the job counts, "" for all. mu is held.
-func (d *Dispatcher) ranHere(job *Job) string {
-	if d.needsClaim(job) {
-		return ""
-	}
-	return d.node()
-}
-
-// tracksFiring reports whether the launch is the only trace of its firing until the outcome is recorded.
-func (l *launch) tracksFiring() bool {
-	return l.firing != nil && !l.at().IsZero() && l.trigger != TriggerRetry && !l.firing.owed
-}
-
-// settlesOlder returns history.Run.Owed of the launch. It makes other nodes drop the older firings that they owe.
-func (l *launch) settlesOlder() bool { return l.firing != nil && l.firing.owed && !l.firing.ahead }
-
-// launchDone notes that a launch has become a run with a record, or else that it never will. mu is held.
-func (d *Dispatcher) launchDone(l *launch, started bool) {
-	if l.tracksFiring() {
-		d.inFlight.remove(l.firing.key())
-	}
-	e := l.entry
-	if l.firing == nil || l.at().IsZero() || l.trigger == TriggerRetry || e.job == nil {
-		return
-	}
-	if started && e.chain != nil {
-		d.survey().follow(&history.Run{Job: e.name, Firing: l.at(), Repeat: l.repeat(), Attempt: l.attempt, StartedAt: d.now()})
-	}
-	if e.owed == nil {
-		return
-	}
-	if l.firing.owed {
-		e.owed.busy = false
-	}
-	if started {
-		d.cover(e, l.at())
-	}
-	if e.owed != nil {
-		if !started || !e.job.step() { // else follow has settled it, unless the round was repeated meanwhile
-			e.owed.list = e.owed.list.without(e.job, l.at(), l.at())
-		}
-		d.keepOwed(e)
-		d.wakeLoop()
+		d.missOwed(e, list.before(job, list.newest(job, OwedLimit)), miss(CodeOwed, fmt.Sprintf(
+			"more than %d firings were to be made up for: only the newest run", OwedLimit)), true)
 	}
 }
 
@@ -200,8 +160,7 @@ func (d *Dispatcher) launchDone(l *launch, started bool) {
 // mu is held.
 func (d *Dispatcher) cover(e *entry, at time.Time) {
 	if e.job.OnMissed == MissedRunOnce {
-		d.forgive(e, e.owed.list.before(e.job, at), verdict{code: CodeCovered,
-			reason: "the run of " + at.Format(time.RFC3339) + " makes up for it (onMissed: run-once)"}, false)
+		d.missOwed(e, e.owed.list.before(e.job, at), miss(CodeCovered, "the run of "+at.Format(time.RFC3339)+" makes up for it (onMissed: run-once)"), false)
 	}
 }
 
@@ -210,56 +169,35 @@ func (d *Dispatcher) cover(e *entry, at time.Time) {
 func (d *Dispatcher) endOwed() {
 	for _, e := range d.owing {
 		if e.owed.granted != nil {
-			at := e.owed.granted.at()
-			d.forgive(e, backlog{{First: at, Last: at}}, verdict{code: election.CodeStopping, reason: "the agent stopped before it could start"}, true)
+			at := e.owed.granted.at
+			d.missOwed(e, backlog{{First: at, Last: at}}, agentStopped, true)
 		}
 		if e.owed != nil && !d.retrySurvivesStop(e.job) {
-			d.forgive(e, e.owed.list, verdict{code: election.CodeStopping, reason: "the agent stopped while it was still to run, and has no dataDir"}, true)
+			d.missOwed(e, e.owed.list, miss(election.CodeStopping, "the agent stopped while it was still to run, and has no dataDir"), true)
 		}
 	}
 }
 
-// leaves makes a firing that did not start here owed, for the agents to come, if they will know of it. mu is held.
-func (d *Dispatcher) leaves(f *firing) bool {
-	if !d.cfg.Durable || f.count > 0 || !d.owes(f) {
+// leaveOwed makes a firing that did not start here owed, if the next agent will find it. mu is held.
+func (d *Dispatcher) leaveOwed(f *firing) bool {
+	if !d.cfg.Durable || f.count > 0 || !d.canCatchUp(f) {
 		return false
 	}
 	d.owe(f.entry, f.at, f.at)
 	return true
 }
 
-// joins reports whether a firing that is due takes its place behind owed ones, of which one runs. It
+// queueBehindOwed reports whether a firing that is due takes its place behind owed ones, of which one runs. It
 // would be skipped otherwise, or cancel that run. mu is held.
-func (d *Dispatcher) joins(f *firing) bool {
+func (d *Dispatcher) queueBehindOwed(f *firing) bool {
 	e := f.entry
 	running := e.owed != nil && e.owed.busy || slices.ContainsFunc(e.instances, func(i *instance) bool {
-		return i.firing != nil && i.firing.owed || i.retry != nil && i.retry.owed
+		return i.owed || i.retry != nil && i.retry.owed
 	})
 	if !running || e.job.ConcurrencyPolicy == Allow || e.job.OnMissed != MissedRunAll {
 		return false
 	}
 	d.pending(f, CodeOwed, "it runs after the firings that were owed before it")
 	d.owe(e, f.at, f.at)
-	return true
-}
-
-// skipFailed skips a firing whose job runs only after a success, if its newest run had none. mu is
-// held.
-func (d *Dispatcher) skipFailed(f *firing) bool {
-	if !f.entry.job.OnlyIfLastSucceeded {
-		return false
-	}
-	last, ran := d.cfg.History.LastRun(f.entry.name)
-	if d.needsClaim(f.entry.job) {
-		runs := d.cfg.History.ClusterRuns(f.entry.name, 1)
-		if ran = len(runs) > 0; ran {
-			last = runs[0]
-		}
-	}
-	if !ran || last.Outcome == history.Success {
-		return false
-	}
-	d.decide(f, verdict{outcome: DecidedSkipped, code: CodeLastFailed, reason: fmt.Sprintf(
-		"the newest run ended with %s, and onlyIfLastSucceeded is set: start the job by hand once it can succeed", last.Outcome)})
 	return true
 }

@@ -13,7 +13,7 @@ import (
 // reviewOwed starts and claims the owed firings whose turn it is. mu is held.
 func (d *Dispatcher) reviewOwed(now time.Time, changed bool) {
 	var claims []*firing
-	chains := d.survey()
+	chains := d.evaluator()
 	for _, name := range d.unparked(changed) {
 		e := d.owing[name]
 		if e == nil { // it was settled during this loop
@@ -28,7 +28,7 @@ func (d *Dispatcher) reviewOwed(now time.Time, changed bool) {
 				continue
 			}
 		}
-		if !e.job.step() && e.job.makesUp() && d.needsClaim(e.job) && d.caughtUp {
+		if !e.job.step() && e.job.catchesUp() && d.needsClaim(e.job) && d.caughtUp {
 			if d.reviewShared(e, now); e.owed == nil {
 				continue
 			}
@@ -40,29 +40,40 @@ func (d *Dispatcher) reviewOwed(now time.Time, changed bool) {
 			claims = append(claims, f)
 		}
 	}
-	request := make([]election.Firing, len(claims))
-	for i, f := range claims {
-		request[i] = f.claim()
+	claimAsync(d, claims, d.owedClaimed)
+}
+
+// unparked returns the names of the jobs whose owed firings need a review, sorted. Each run causes
+// several passes, so those that only wait for a slot or for another step get one about once a second, and
+// after the view or the plan has changed. mu is held.
+func (d *Dispatcher) unparked(changed bool) (names []string) {
+	all := changed || time.Since(d.reviewedAll) > time.Second/2
+	if all {
+		d.reviewedAll = time.Now()
 	}
-	d.request(request, func(i int, v election.Verdict) {
-		d.owedClaimed(claims[i], v)
-		d.release()
-	})
+	for name, e := range d.owing {
+		if all || e.owed.parked.Granted() && !e.owed.queued() {
+			e.owed.parked, e.owed.behind = nil, nil
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names
 }
 
 // reviewShared does what all nodes do for the owed firings of a job, whichever owns it. It may set e.owed
 // to nil. mu is held.
 func (d *Dispatcher) reviewShared(e *entry, now time.Time) {
 	o := e.owed
-	if len(o.list) > 0 && !o.busy && d.cfg.History.Settled(e.name, o.list.first()) { // the record came before the debt
+	if len(o.list) > 0 && !o.busy && d.cfg.History.Settled(e.name, o.list.first()) { // the record came before the firing became owed
 		d.settleOwed(e, o.list.first(), o.list.first())
 		return
 	}
-	for len(o.unsure) > 0 && !o.busy && !o.unanswered(e.job) {
-		o.asked, o.unsure = o.unsure[0], o.unsure[1:]
+	for len(o.unconfirmed) > 0 && !o.busy && !o.unanswered(e.job) {
+		o.asked, o.unconfirmed = o.unconfirmed[0], o.unconfirmed[1:]
 	}
 	// For older firings, the owner may no longer know that it has run them.
-	if recent := o.list.without(e.job, time.Time{}, now.Add(noticeWithin-holderWait)); len(recent) > 0 {
+	if recent := o.list.without(e.job, time.Time{}, now.Add(propagationDelay-holderWait)); len(recent) > 0 {
 		d.remindOwed(e, now, recent.first())
 	}
 }
@@ -83,9 +94,9 @@ func (d *Dispatcher) remindOwed(e *entry, now, at time.Time) {
 // a step waits for. mu is held.
 func (d *Dispatcher) owedWaits(e *entry, upstream string, now time.Time) string {
 	o := e.owed
-	_, promised := d.promised[e.name]
+	_, handover := d.handovers[e.name]
 	shared := d.needsClaim(e.job)
-	v := e.job.Decide(d.elect, d.view)
+	v := d.ownership(e.job)
 	if o.unanswered(e.job) && (v.Code == election.CodeNotLeader || v.Code == election.CodeNotOwner) {
 		v.Action = election.Run
 	}
@@ -97,7 +108,7 @@ func (d *Dispatcher) owedWaits(e *entry, upstream string, now time.Time) string 
 		return "a run of the job goes on"
 	case upstream != "":
 		return upstream
-	case (promised || e.retrying()) && e.job.sequential():
+	case (handover || e.retrying()) && e.job.sequential():
 		return "a retry of the firing before is pending"
 	case shared && e.job.sequential() && d.runsElsewhere(e.job) != "":
 		return "the job still runs on " + d.runsElsewhere(e.job)
@@ -112,7 +123,7 @@ func (d *Dispatcher) owedWaits(e *entry, upstream string, now time.Time) string 
 			return "it is to start on " + v.Owner
 		}
 		return v.Reason
-	case shared && (d.coordinator == nil || d.view == nil || !d.view.Quorate()):
+	case shared && (d.coordinator == nil || !d.hasQuorum()):
 		return "there is no majority that could grant it"
 	}
 	return ""
@@ -152,20 +163,19 @@ func (d *Dispatcher) takeOwed(e *entry) *firing {
 func (d *Dispatcher) nextOwed(e *entry) *firing {
 	o, job, now := e.owed, e.job, d.now()
 	if since := d.backend.Since; !since.IsZero() && job.ClusterPolicy == election.Leader && !job.step() {
-		d.forgive(e, o.list.before(job, since), verdict{code: CodeDown,
-			reason: "it was due before the cluster backend was changed, and another node may have run it then"}, true)
+		d.missOwed(e, o.list.before(job, since), miss(CodeDown, "it was due before the cluster backend was changed, and another node may have run it then"), true)
 	}
 	if age := job.MissedWithin; age > 0 {
 		oldest := now.Add(-age)
-		d.forgive(e, o.list.without(job, oldest, now), verdict{code: CodeLate, reason: fmt.Sprintf(
-			"no agent could run it when it was due, and it is older than the %s of startingDeadlineSeconds", age)}, true)
+		d.missOwed(e, o.list.without(job, oldest, now), miss(CodeLate, fmt.Sprintf(
+			"no agent could run it when it was due, and it is older than the %s of startingDeadlineSeconds", age)), true)
 	}
 	if len(o.list) == 0 {
 		return nil
 	}
 	d.limitOwed(e)
 	f := &firing{entry: e, at: o.list.first(), trigger: TriggerLate, owed: true}
-	if job.limited() && (!job.makesUp() || f.at.After(d.began)) {
+	if job.limited() && (!job.catchesUp() || f.at.After(d.startedAt)) {
 		f.trigger = TriggerSchedule
 	}
 	if job.OnMissed == MissedRunOnce {
@@ -173,7 +183,7 @@ func (d *Dispatcher) nextOwed(e *entry) *firing {
 	} else if o.unanswered(job) {
 		f.at = o.asked
 	}
-	ran := d.cfg.History.Ran(e.name, f.at, d.ranHere(job))
+	ran := d.cfg.History.Ran(e.name, f.at, d.runScope(job))
 	if ran {
 		d.cover(e, f.at)
 	}
@@ -189,7 +199,7 @@ func (d *Dispatcher) fireOwed(f *firing, token uint64) {
 	v := verdict{outcome: DecidedRun, code: CodeOwed, owner: d.node(), reason: "it could not run when it was due"}
 	if f.trigger == TriggerAfter {
 		v.code, v.reason = CodeAfter, "the jobs before it have ended"
-		d.consumed.add(f.entry.name, f.at)
+		d.claimed.add(f.entry.name, f.at)
 	} else if d.needsClaim(f.entry.job) {
 		d.opened.closed.add(f.key(), true, d.now()) // so that no reminder makes it owed again
 		for _, x := range d.opened.list {
@@ -199,14 +209,15 @@ func (d *Dispatcher) fireOwed(f *firing, token uint64) {
 	if f.trigger == TriggerSchedule {
 		v.code, v.reason = CodeSlot, "it was due, and got a slot of its limits"
 		if d.needsClaim(f.entry.job) {
-			d.consumed.add(f.entry.name, f.at)
+			d.claimed.add(f.entry.name, f.at)
 		}
 	}
-	d.enqueue(&launch{entry: f.entry, firing: f, trigger: f.trigger, attempt: 1, token: token, verdict: v})
+	d.fire(f, token, v)
 }
 
-// owedClaimed takes the answer to the claim of an owed firing. mu is held.
+// owedClaimed handles the answer to the claim of an owed firing. mu is held.
 func (d *Dispatcher) owedClaimed(f *firing, v election.Verdict) {
+	defer d.release()
 	e := f.entry
 	o := e.owed
 	if o == nil || e.job == nil { // the job was changed meanwhile
@@ -221,7 +232,7 @@ func (d *Dispatcher) owedClaimed(f *firing, v election.Verdict) {
 	}
 	switch {
 	case !o.list.has(f.at): // another node has settled it meanwhile
-		d.keepOwed(e)
+		d.saveOwed(e)
 	case v.Outcome == election.Granted && v.RunningOn != "" && e.job.ConcurrencyPolicy != Allow:
 		again("the job still runs on " + v.RunningOn)
 	case v.Outcome == election.Granted:
@@ -233,23 +244,23 @@ func (d *Dispatcher) owedClaimed(f *firing, v election.Verdict) {
 	case v.Outcome == election.Pending:
 		again(cmp.Or(v.Reason, "no majority answered"))
 	case e.job.step():
-		o.asked, o.turn.denial, o.turn.answered, o.turn.denied = time.Time{}, &v, d.now(), d.now()
-	case v.Code == string(election.RefusedTooOld) && d.view != nil && d.view.Lease() != nil && !d.cfg.History.Settled(e.name, f.at):
+		o.asked, o.round.denial, o.round.answered, o.round.denied = time.Time{}, &v, d.now(), d.now()
+	case v.Code == string(election.RefusedTooOld) && d.usesLease() && !d.cfg.History.Settled(e.name, f.at):
 		// The store does not keep who had it, and no node has a record.
-		d.forgive(e, backlog{{First: f.at, Last: f.at}}, verdict{code: v.Code, owner: v.Holder, reason: v.Reason}, true)
+		d.missOwed(e, backlog{{First: f.at, Last: f.at}}, verdict{outcome: DecidedMissed, code: v.Code, owner: v.Holder, reason: v.Reason}, true)
 	case d.cfg.History.Settled(e.name, f.at), (o.stale || v.Code == string(election.RefusedTooOld)) && d.beforeRecords(f):
-		d.decide(f, verdict{outcome: DecidedDenied, code: CodeDenied, owner: v.Holder, reason: "another node has run it or recorded that it was missed"})
+		d.record(f, verdict{outcome: DecidedDenied, code: CodeDenied, owner: v.Holder, reason: "another node has run it or recorded that it was missed"})
 		d.settleOwed(e, f.at, f.at)
 		d.opened.closed.add(f.key(), false, d.now())
 	case v.Holder == "":
 		d.opened.closed.reopen(f.key())
 		d.settleOwed(e, f.at, f.at)
 		f.refused = true
-		d.lose(f, denied(v))
+		d.recordMiss(f, denied(v))
 	default:
 		d.settleOwed(e, f.at, f.at)
 		d.opened.closed.reopen(f.key())
-		d.held(f, v)
+		d.watchHolder(f, v)
 	}
 }
 

@@ -25,7 +25,7 @@ func agents(t *testing.T, down time.Duration, lives ...func(h *harness)) {
 				wait(down)
 			}
 			h := newHarness(t)
-			h.cfg.History, h.records.history, h.cfg.Durable = store, store, true
+			h.cfg.History, h.recorder.history, h.cfg.Durable = store, store, true
 			live(h)
 			store.SetWatched(history.Watch{Until: h.Watched()})
 			h.stop()

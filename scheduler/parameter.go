@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// Parameter is a variable of a job's environment that can be set when the job is started by hand. Other runs have
+// Parameter is a variable of a job's environment that can be set when the job is started manually. Other runs have
 // the default.
 type Parameter struct {
 	Name        string
@@ -55,7 +55,7 @@ func (e *ParameterError) Error() string { return e.Reason }
 // parametersKey is the context key of WithParameters.
 type parametersKey struct{}
 
-// WithParameters returns a context for StartJob, StartFiring and StartChain with values for parameters of the job.
+// WithParameters returns a context for StartJob, StartFiring and StartRound with values for parameters of the job.
 // They return a *ParameterError if the job cannot have them.
 func WithParameters(ctx context.Context, values map[string]string) context.Context {
 	return context.WithValue(ctx, parametersKey{}, values)
@@ -64,8 +64,9 @@ func WithParameters(ctx context.Context, values map[string]string) context.Conte
 // parameterValues returns the variables that a context sets for a run of the job, in the order of its parameters.
 func (j *Job) parameterValues(ctx context.Context) (set []EnvVar, err error) {
 	values, _ := ctx.Value(parametersKey{}).(map[string]string)
-	for i := range j.Parameters {
-		p := &j.Parameters[i]
+	var names []string
+	for _, p := range j.Parameters {
+		names = append(names, p.Name)
 		value, ok := values[p.Name]
 		if !ok {
 			continue
@@ -75,15 +76,8 @@ func (j *Job) parameterValues(ctx context.Context) (set []EnvVar, err error) {
 		}
 		set = append(set, EnvVar{p.Name, value})
 	}
-	if len(set) == len(values) {
-		return set, nil
-	}
-	if len(j.Parameters) == 0 {
+	if len(values) > 0 && len(names) == 0 {
 		return nil, &ParameterError{"the job has no parameters"}
-	}
-	names := make([]string, len(j.Parameters))
-	for i, p := range j.Parameters {
-		names[i] = p.Name
 	}
 	for name := range values {
 		if !slices.Contains(names, name) {

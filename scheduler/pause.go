@@ -17,14 +17,14 @@ func (d *Dispatcher) pausedNow(name string, now time.Time) (verdict, bool) {
 	if !ok || !p.Active(now) {
 		return verdict{}, false
 	}
-	return verdict{outcome: DecidedSkipped, code: CodePaused, reason: PauseText(p)}, true
+	return skip(CodePaused, PauseText(p)), true
 }
 
 // skipPaused skips a firing that a pause keeps from running. mu is held.
 func (d *Dispatcher) skipPaused(f *firing, now time.Time) bool {
 	v, paused := d.pausedNow(f.entry.name, now)
 	if paused {
-		d.decide(f, v)
+		d.record(f, v)
 	}
 	return paused
 }
@@ -76,9 +76,7 @@ func (d *Dispatcher) ResumeJob(name string) error {
 		return ErrNotPaused
 	}
 	d.log.Info("job resumed", "job", name)
-	d.mu.Lock()
 	d.wakeLoop() // a one-shot may have waited
-	d.mu.Unlock()
 	if err != nil {
 		return &NotStoredError{err}
 	}

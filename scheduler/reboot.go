@@ -20,6 +20,18 @@ type pendingReboot struct {
 	notice string
 }
 
+func (p *pendingReboot) claim() election.Firing { return election.Firing{Job: p.name} }
+
+func (e *entry) bootFiring() *firing { return &firing{entry: e, trigger: TriggerReboot} }
+
+// SkipReboots sets, before Start, for which values of Crontab.Root the @reboot jobs have run since the
+// machine booted.
+func (d *Dispatcher) SkipReboots(ran map[string]bool) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.bootRan = ran
+}
+
 // boot launches the @reboot jobs once per Dispatcher, or makes them pending until the cluster has an
 // owner for them. mu is held.
 func (d *Dispatcher) boot() {
@@ -32,21 +44,15 @@ func (d *Dispatcher) boot() {
 		switch {
 		case !job.Enabled || !job.Schedule.Reboot() || d.ignores(job):
 		case job.Crontab != nil && d.bootRan[job.Crontab.Root]:
-			d.decide(&firing{entry: e, trigger: TriggerReboot}, verdict{outcome: DecidedRetired, code: CodeBootRan,
-				reason: "the @reboot jobs of " + job.Crontab.Root + " have run since this machine booted"})
-		case d.elect && job.ClusterPolicy != election.EveryNode:
+			d.record(e.bootFiring(), retire(CodeBootRan, "the @reboot jobs of "+job.Crontab.Root+" have run since this machine booted"))
+		case d.needsClaim(job):
 			d.reboots[job.Name] = &pendingReboot{name: job.Name}
 			d.log.Info("@reboot job deferred until the cluster has an owner for it", "job", job.Name)
 		case len(e.instances) > 0 && job.ConcurrencyPolicy != Replace:
-			// Such a job is often a service, and two of them would run beside each other for ever.
-			d.decide(&firing{entry: e, trigger: TriggerReboot}, verdict{outcome: DecidedRetired, code: CodeRunning,
-				reason: "the instance that an earlier agent started is still running"})
-		default:
-			if d.skipPaused(&firing{entry: e, trigger: TriggerReboot}, d.now()) {
-				continue
-			}
-			v := job.Decide(d.elect, d.view)
-			d.fireReboot(e, 0, verdictOf(DecidedRun, v))
+			// Such a job is often a service, and two of them would run beside each other forever.
+			d.record(e.bootFiring(), retire(CodeRunning, "the instance that an earlier agent started is still running"))
+		case !d.skipPaused(e.bootFiring(), d.now()):
+			d.fireReboot(e, 0, verdictOf(DecidedRun, d.ownership(job)))
 		}
 	}
 }
@@ -56,8 +62,8 @@ func (d *Dispatcher) fireReboot(e *entry, token uint64, v verdict) {
 	if !d.elect && e.job.ClusterPolicy != election.EveryNode {
 		d.ranAlone = append(d.ranAlone, e.name)
 	}
-	f := &firing{entry: e, trigger: TriggerReboot}
-	d.enqueue(&launch{entry: e, firing: f, trigger: TriggerReboot, attempt: 1, token: token, verdict: v})
+	delete(d.reboots, e.name)
+	d.fire(e.bootFiring(), token, v)
 }
 
 // recordReboots tells the cluster which one-shots ran here before there was an election, so
@@ -84,14 +90,14 @@ func (d *Dispatcher) recordReboots() {
 // mu is held.
 func (d *Dispatcher) claimableReboots() (names []string) {
 	for name, p := range d.reboots {
-		if e := d.entries[name]; e != nil && e.job != nil && !p.asking {
+		if e := d.configured(name); e != nil && !p.asking {
 			names = append(names, name)
 		}
 	}
 	return names
 }
 
-// settleReboots decides about the pending one-shots; ran tells which of them the
+// settleReboots decides about the pending one-shots; ran says which of them the
 // coordinator knows to have run. mu is held.
 func (d *Dispatcher) settleReboots(ran map[string]bool) {
 	if d.elect && d.view != nil && d.jobSet != "" && d.view.JobSetID() != d.jobSet {
@@ -108,24 +114,25 @@ func (d *Dispatcher) settleReboots(ran map[string]bool) {
 			continue
 		}
 		job := e.job
-		v := job.confine(election.DecideReboot(job.ClusterPolicy, d.elect, d.view.Among(job.Nodes), job.Name, ran[job.Name]), election.Defer)
+		v := job.restrict(election.DecideReboot(job.ClusterPolicy, d.elect, d.view.Among(job.Nodes), job.Name, ran[job.Name]), election.Defer)
+		pause, paused := d.pausedNow(e.name, d.now())
 		switch {
 		case !job.Enabled:
-			d.retireReboot(e, verdict{outcome: DecidedRetired, code: CodeRemoved, reason: "the job was disabled before it could run"})
+			d.retireReboot(e, retire(CodeRemoved, "the job was disabled before it could run"))
 		case !job.Schedule.Reboot():
-			d.retireReboot(e, verdict{outcome: DecidedRetired, code: CodeRemoved, reason: "the job is no @reboot job any more"})
+			d.retireReboot(e, retire(CodeRemoved, "the job is no @reboot job any more"))
 		case !d.elect:
-			delete(d.reboots, job.Name)
 			d.fireReboot(e, 0, verdictOf(DecidedRun, v))
 		case job.ClusterPolicy == election.EveryNode:
-			d.retireReboot(e, verdict{outcome: DecidedRetired, code: CodeRemoved, reason: "the job is not gated by the cluster any more"})
+			d.retireReboot(e, retire(CodeRemoved, "the job is not gated by the cluster any more"))
 		case v.Action == election.Abandon:
 			d.retireReboot(e, verdictOf(DecidedRetired, v))
 		case v.Action != election.Run:
 			d.rebootWaits(e, p, verdictOf(DecidedPending, v))
-		case d.rebootPaused(e, p):
+		case paused:
+			pause.outcome = DecidedPending
+			d.rebootWaits(e, p, pause)
 		case d.coordinator == nil: // PreferLeader without a manager
-			delete(d.reboots, job.Name)
 			d.fireReboot(e, 0, verdictOf(DecidedRun, v))
 		case job.ClusterPolicy == election.Leader:
 			p.asking = true
@@ -144,66 +151,49 @@ func (d *Dispatcher) settleReboots(ran map[string]bool) {
 	}
 }
 
-// rebootPaused reports whether a pause keeps a one-shot pending. mu is held.
-func (d *Dispatcher) rebootPaused(e *entry, p *pendingReboot) bool {
-	v, paused := d.pausedNow(e.name, d.now())
-	if paused {
-		v.outcome = DecidedPending
-		d.rebootWaits(e, p, v)
-	}
-	return paused
-}
-
 // rebootWaits notes why a one-shot stays pending, once per reason. mu is held.
 func (d *Dispatcher) rebootWaits(e *entry, p *pendingReboot, v verdict) {
 	if p.notice == v.reason {
 		return
 	}
 	p.notice = v.reason
-	d.decide(&firing{entry: e, trigger: TriggerReboot}, v)
+	d.record(e.bootFiring(), v)
 }
 
 // retireReboot drops a one-shot that will not run here. mu is held.
 func (d *Dispatcher) retireReboot(e *entry, v verdict) {
 	delete(d.reboots, e.name)
 	d.log.Info("@reboot job retired", "job", e.name, "reason", v.reason)
-	d.decide(&firing{entry: e, trigger: TriggerReboot}, v)
-	d.records.event(Event{Kind: RebootRetired, At: d.now(), Job: e.lastJob, Trigger: TriggerReboot, Decision: e.decided.newest()})
+	d.record(e.bootFiring(), v)
+	d.recorder.event(Event{Kind: RebootRetired, At: d.now(), Job: e.lastJob, Trigger: TriggerReboot, Decision: e.decided.newest()})
 }
 
 // claimReboots asks the cluster for Leader one-shots. A grant is the record that they
 // ran, so they run at most once.
 func (d *Dispatcher) claimReboots(c Coordinator, asked []*pendingReboot) {
-	request := make([]election.Firing, len(asked))
-	for i, p := range asked {
-		request[i] = election.Firing{Job: p.name}
-	}
-	ctx, cancel := context.WithTimeout(d.ctx, 30*time.Second)
-	d.records.event(Event{Kind: ClaimsAsked, At: d.now(), Asked: len(asked)})
-	verdicts := c.Claim(ctx, request)
-	cancel()
+	d.recorder.event(Event{Kind: ClaimsAsked, At: d.now(), Asked: len(asked)})
+	verdicts := requestClaims(d.ctx, c, claimsOf(asked), 30*time.Second)
 	again := false
 	d.mu.Lock()
 	for i, p := range asked {
-		v := verdictAt(verdicts, i)
-		e := d.entries[p.name]
+		v := verdicts[i]
+		e := d.configured(p.name)
 		switch {
 		case d.reboots[p.name] != p:
-			// Started by hand, retired or stopped meanwhile; a grant is void.
-		case v.Outcome == election.Pending, e == nil || e.job == nil:
+			// Started manually, retired or stopped meanwhile; a grant is void.
+		case v.Outcome == election.Pending, e == nil:
 			// A grant to a job that is absent for the moment is repeated to the
 			// same instance when it is back.
 			again = true
-			if e != nil && e.job != nil {
+			if e != nil {
 				d.rebootWaits(e, p, verdict{outcome: DecidedPending, code: CodeUnsettled, reason: v.Reason})
 			}
 		case v.Outcome == election.Denied:
 			d.retireReboot(e, verdict{outcome: DecidedRetired, code: CodeDenied, reason: denied(v).reason, owner: v.Holder})
 		case v.RunningOn != "" && e.job.ConcurrencyPolicy != Allow:
 			delete(d.reboots, p.name)
-			d.decide(&firing{entry: e, trigger: TriggerReboot}, runningElsewhere(v.RunningOn, e.job))
+			d.record(e.bootFiring(), runningElsewhere(v.RunningOn, e.job))
 		default:
-			delete(d.reboots, p.name)
 			d.fireReboot(e, v.Token, d.grantedHere())
 		}
 	}
@@ -220,20 +210,17 @@ func (d *Dispatcher) markReboot(c Coordinator, p *pendingReboot, v verdict) {
 	err := c.MarkRebootRan(ctx, p.name)
 	cancel()
 	d.mu.Lock()
-	e := d.entries[p.name]
+	e := d.configured(p.name)
 	again := false
 	switch {
 	case d.reboots[p.name] != p:
-	case d.jobSet != set: // a reload came in between: record it under the new job set
-		again = true
-	case e == nil || e.job == nil:
+	case d.jobSet != set, e == nil: // a reload came in between: record it under the new job set
 		again = true
 	default:
 		if err != nil {
 			// PreferLeader accepts a duplicate to avoid a miss.
 			d.log.Warn("@reboot job runs although that could not be recorded in the cluster", "job", p.name, "error", err)
 		}
-		delete(d.reboots, p.name)
 		d.fireReboot(e, 0, v)
 	}
 	d.mu.Unlock()
@@ -259,23 +246,22 @@ func (d *Dispatcher) askAgain(pause bool, asked ...*pendingReboot) {
 }
 
 // takeReboot makes a manual start of a pending one-shot its boot run, and records that in
-// the cluster before the launch.
-func (d *Dispatcher) takeReboot(ctx context.Context, name string) {
+// the cluster before the launch. It returns the error of startable.
+func (d *Dispatcher) takeReboot(ctx context.Context, name string) error {
 	d.mu.Lock()
-	p := d.reboots[name]
-	c := d.coordinator
-	if p != nil {
+	err := d.startable(name)
+	pending, c := err == nil && d.reboots[name] != nil, d.coordinator
+	if pending {
 		delete(d.reboots, name)
-		if e := d.entries[name]; e != nil {
-			d.decide(&firing{entry: e, trigger: TriggerReboot}, verdict{outcome: DecidedRetired, code: CodeManual,
-				reason: "a manual start counted as its boot run", owner: d.node()})
-		}
+		d.record(d.entries[name].bootFiring(), verdict{outcome: DecidedRetired, code: CodeManual,
+			reason: "a manual start counted as its boot run", owner: d.node()})
 	}
 	d.mu.Unlock()
-	if p == nil || c == nil {
-		return
+	if !pending || c == nil {
+		return err
 	}
 	if err := c.MarkRebootRan(ctx, name); err != nil {
 		d.log.Warn("manual start of an @reboot job could not be recorded in the cluster", "job", name, "error", err)
 	}
+	return nil
 }

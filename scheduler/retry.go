@@ -18,7 +18,7 @@ const (
 	abandonedTaken    = "retry abandoned: the cluster did not grant it, and no node has told what came of it"
 )
 
-// deferMin is the shortest pause before a retry that was put off asks again.
+// deferMin is the shortest pause before a retry that was deferred asks again.
 const deferMin = time.Second
 
 // retryState is the sequence of retries of one firing. All launches that belong to it
@@ -33,18 +33,18 @@ type retryState struct {
 	delay     time.Duration
 	cancelled bool // ended: nothing is armed any more
 
-	// promised is the record of the failure that the coming attempt follows. Other nodes have it too,
+	// failure is the record of the failure that the coming attempt follows. Other nodes have it too,
 	// so that one of them can make the attempt.
-	promised *history.Run
-	denied   bool   // the cluster did not grant the attempt to this node
-	holder   string // the node that won the claim, if denied; may be ""
+	failure *history.Run
+	denied  bool   // the cluster did not grant the attempt to this node
+	holder  string // the node that won the claim, if denied; may be ""
 
 	queued   bool      // a retry is with the launchers, is being claimed, or is not armed yet
 	armed    bool      // a retry is due at some time; then:
 	waiting  bool      // for the running instances to end, or for a slot; not in the heap
 	due      time.Time // monotonic
 	index    int       // in the heap
-	deferred string    // why it was put off
+	deferred string    // why it was deferred
 }
 
 // beginRetries gives a starting instance its sequence. A scheduled launch ends the one
@@ -54,17 +54,20 @@ func (d *Dispatcher) beginRetries(inst *instance) {
 	e := inst.entry
 	switch {
 	case inst.trigger == TriggerRetry:
+		inst.retry.queued = false
 	case inst.trigger == TriggerManual && !inst.inRound():
-		inst.retry = e.retry
+		if inst.retry = e.retry; inst.adHoc && e.retry != nil {
+			inst.at = e.retry.at
+		}
 	default:
-		if run, ok := d.promised[e.name]; ok && !e.retrying() {
-			delete(d.promised, e.name)
+		if run, ok := d.handovers[e.name]; ok && !e.retrying() {
+			delete(d.handovers, e.name)
 			e.retry = newRetry(e, run)
 			e.retry.queued = true // so that abandonRetry records it
 		}
 		d.abandonRetry(e, abandonedNewer)
 		if inst.job.Retry.Maximum != 0 {
-			e.retry = &retryState{entry: e, at: inst.at(), repeat: inst.repeat(), token: inst.token, owed: inst.firing != nil && inst.firing.owed}
+			e.retry = &retryState{entry: e, at: inst.at, repeat: inst.repeat, token: inst.token, owed: inst.owed}
 		}
 		inst.retry = e.retry
 	}
@@ -95,29 +98,25 @@ func (d *Dispatcher) disarm(r *retryState) {
 // abandonRetry ends the job's sequence and records the attempt that will not be made, if
 // one was to come. mu is held.
 func (d *Dispatcher) abandonRetry(e *entry, reason string) {
-	r := e.retry
-	if r == nil {
-		return
-	}
-	armed := r.armed || r.queued
+	r, armed := e.retry, e.retrying()
 	d.cancelRetry(e)
 	if !armed {
 		return
 	}
-	if r.promised != nil {
-		e.abandoned = r.promised.ID
+	if r.failure != nil {
+		e.abandoned = r.failure.ID
 	}
-	if reason != abandonedNewer || !e.followed() || r.promised == nil || !d.claimsRetries(e.job) || claimedAt(r.promised).Sub(d.now()) > noticeWithin {
+	if reason != abandonedNewer || !e.followed() || r.failure == nil || !d.claimsRetries(e.job) || claimedAt(r.failure).Sub(d.now()) > propagationDelay {
 		d.recordAbandoned(r, reason)
 		return
 	}
 	// Steps act on the record, so it must exclude that another node makes the attempt right now.
-	if claimedAt(r.promised).After(d.now()) {
+	if claimedAt(r.failure).After(d.now()) {
 		e.abandoned = "" // it can't be claimed yet
 		return
 	}
 	d.hold()
-	d.request([]election.Firing{r.claim()}, func(_ int, v election.Verdict) {
+	claimAsync(d, []*retryState{r}, func(_ *retryState, v election.Verdict) {
 		if v.Outcome == election.Granted {
 			d.recordAbandoned(r, reason)
 		} else {
@@ -136,9 +135,9 @@ func (d *Dispatcher) recordAbandoned(r *retryState, reason string) {
 		FinishedAt: now, FailReason: reason, Unreported: e.lastJob.OnPermanentFailure != nil,
 	}
 	d.log.Warn(reason, "job", e.name, "attempt", abandoned.Attempt)
-	d.records.abandoned(Event{
+	d.recorder.store(Event{
 		Kind: RunAbandoned, At: now, Job: e.lastJob, RunID: abandoned.ID, Trigger: TriggerRetry,
-		Firing: r.at, Attempt: abandoned.Attempt, Run: abandoned, Failed: r.promised, Permanent: true,
+		Firing: r.at, Attempt: abandoned.Attempt, Run: abandoned, Failed: r.failure, Permanent: true,
 	})
 }
 
@@ -159,7 +158,7 @@ func (d *Dispatcher) planRetry(r *retryState, job *Job) (due time.Time) {
 
 // armPlanned arms the attempt that was planned after a failure, once that is on record. mu is held.
 func (d *Dispatcher) armPlanned(r *retryState, failure *history.Run) {
-	r.promised = failure
+	r.failure = failure
 	switch {
 	case r.cancelled || r.armed:
 	case d.phase > phaseRunning:
@@ -173,7 +172,7 @@ func (d *Dispatcher) armPlanned(r *retryState, failure *history.Run) {
 // retrySurvivesStop reports whether the next agent or another node continues the job's retries after this
 // agent stops. mu is held.
 func (d *Dispatcher) retrySurvivesStop(job *Job) bool {
-	return d.cfg.Durable || d.needsClaim(job) && d.succeeded()
+	return d.cfg.Durable || d.needsClaim(job) && d.hasSuccessor()
 }
 
 // arm puts a retry on the list. mu is held.
@@ -183,10 +182,6 @@ func (d *Dispatcher) arm(r *retryState, delay time.Duration) {
 	heap.Push(&d.retries, r)
 	d.wakeLoop()
 }
-
-// retryWaits lets a retry wait for the end of the instances that keep it from starting.
-// mu is held.
-func (d *Dispatcher) retryWaits(r *retryState) { r.armed, r.waiting = true, true }
 
 // dueRetries launches the retries whose time has come. mu is held.
 func (d *Dispatcher) dueRetries(now time.Time) {
@@ -200,7 +195,7 @@ func (d *Dispatcher) dueRetries(now time.Time) {
 // relaunch asks once more whether the retry belongs here, and launches it. mu is held.
 func (d *Dispatcher) relaunch(r *retryState) {
 	e := r.entry
-	if r.promised != nil && r.promised.Outcome == history.Lost && d.outdated(e.job, r.promised) {
+	if r.failure != nil && r.failure.Outcome == history.Lost && d.outdated(e.job, r.failure) {
 		d.cancelRetry(e) // the result has arrived after all
 		return
 	}
@@ -213,30 +208,30 @@ func (d *Dispatcher) relaunch(r *retryState) {
 		d.abandonRetry(e, abandonedTaken)
 		return
 	}
-	v := e.job.confine(election.DecideRetry(e.job.ClusterPolicy, d.elect, d.view.Among(e.job.Nodes), e.name), election.Defer)
-	f := &firing{entry: e, at: r.at, trigger: TriggerRetry}
+	v := e.job.restrict(election.DecideRetry(e.job.ClusterPolicy, d.elect, d.view.Among(e.job.Nodes), e.name), election.Defer)
+	f := &firing{entry: e, at: r.at, repeat: r.repeat, trigger: TriggerRetry}
 	if held, paused := d.pausedNow(e.name, d.now()); paused && v.Action == election.Run {
 		v.Action, v.Code, v.Reason = election.Defer, held.code, held.reason
 	}
 	switch {
 	case v.Action == election.Run && !d.reserve(reservationKey{entry: e, retry: true}, d.jobIn(e, r.at), d.now()):
 		r.deferred = waitsForSlot
-		d.retryWaits(r)
-	case v.Action == election.Run && d.claimsRetries(e.job) && r.promised != nil:
+		r.armed, r.waiting = true, true
+	case v.Action == election.Run && d.claimsRetries(e.job) && r.failure != nil:
 		r.queued = true
 		d.hold()
-		d.request([]election.Firing{r.claim()}, func(_ int, answer election.Verdict) {
+		claimAsync(d, []*retryState{r}, func(_ *retryState, answer election.Verdict) {
 			d.retryClaimed(r, f, answer, verdictOf(DecidedRun, v))
 			d.release()
 		})
 	case v.Action == election.Run:
 		d.retryNow(r, f, verdictOf(DecidedRun, v))
-	case v.Action == election.Abandon && r.promised != nil && !d.cfg.Silent(v.Owner):
-		d.decide(f, verdictOf(DecidedAbandoned, v))
-		d.promised[e.name] = *r.promised // the owner has that record too
+	case v.Action == election.Abandon && r.failure != nil && !d.cfg.Silent(v.Owner):
+		d.record(f, verdictOf(DecidedAbandoned, v))
+		d.handovers[e.name] = *r.failure // the owner has that record too
 		d.cancelRetry(e)
 	case v.Action == election.Abandon:
-		d.decide(f, verdictOf(DecidedAbandoned, v))
+		d.record(f, verdictOf(DecidedAbandoned, v))
 		r.queued = true // so that abandonRetry records it
 		d.abandonRetry(e, abandonedMoved)
 	default:
@@ -247,17 +242,17 @@ func (d *Dispatcher) relaunch(r *retryState) {
 // retryNow launches a retry. mu is held.
 func (d *Dispatcher) retryNow(r *retryState, f *firing, v verdict) {
 	r.deferred, r.queued = "", true
-	d.enqueue(&launch{entry: r.entry, firing: f, trigger: TriggerRetry, attempt: r.count + 1, token: r.token, retry: r, verdict: v})
+	d.enqueue(&launch{firing: f, attempt: r.count + 1, token: r.token, retry: r, verdict: v})
 }
 
-// deferRetry puts a retry off. mu is held.
+// deferRetry postpones a retry. mu is held.
 func (d *Dispatcher) deferRetry(r *retryState, f *firing, v election.Decision) {
 	level := d.log.Info
 	if r.deferred != "" {
 		level = d.log.Debug
 	}
 	level("retry deferred", "job", r.entry.name, "attempt", r.count+1, "reason", v.Reason)
-	d.decide(f, verdictOf(DecidedDeferred, v))
+	d.record(f, verdictOf(DecidedDeferred, v))
 	r.deferred = v.Reason
 	d.arm(r, max(r.delay, deferMin))
 }
@@ -272,7 +267,7 @@ func nextDelay(r Retry, count int, prev time.Duration) time.Duration {
 	if next >= float64(r.MaximumDelay) {
 		return r.MaximumDelay
 	}
-	// Zero does not grow, and a multiplier below one shrinks for ever: without a
+	// Zero does not grow, and a multiplier below one shrinks forever: without a
 	// floor an endless sequence would end up starting processes all the time.
 	floor := time.Second
 	if r.InitialDelay > 0 {

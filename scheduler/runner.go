@@ -1,6 +1,13 @@
 package scheduler
 
-import "github.com/yacron2/yacron2/scheduler/run"
+import (
+	"cmp"
+	"os"
+	"runtime"
+
+	"github.com/yacron2/yacron2/scheduler/run"
+	"github.com/yacron2/yacron2/scheduler/run/cgroup"
+)
 
 // Runner starts processes.
 type Runner interface {
@@ -26,3 +33,74 @@ type ProcessRunner struct{}
 
 // Start implements Runner.
 func (ProcessRunner) Start(spec run.Spec) Process { return run.Start(spec) }
+
+// spec describes the run of an instance.
+func (d *Dispatcher) spec(inst *instance) run.Spec {
+	job := inst.job
+	spec := run.Spec{
+		JobName: job.Name,
+		Argv:    argv(job),
+		Env:     d.environmentOf(inst),
+		Dir:     startDirectory(job),
+		Cred:    credential(job.RunAs),
+		Nice:    job.Nice,
+		Limits:  cgroup.Limits{Memory: job.MemoryLimit, CPU: job.CPULimit},
+
+		CaptureStdout: job.CaptureStdout,
+		CaptureStderr: job.CaptureStderr,
+		SaveLimit:     job.SaveLimit,
+		MaxLineLength: job.MaxLineLength,
+		StreamPrefix:  job.StreamPrefix,
+
+		ExecutionTimeout: job.ExecutionTimeout,
+		KillTimeout:      job.KillTimeout,
+
+		Stdout: d.cfg.Stdout,
+		Stderr: d.cfg.Stderr,
+		Logger: d.log,
+	}
+	if c := job.Crontab; c != nil {
+		spec.Input, spec.MergeStderr = c.Input, true
+	}
+	return spec
+}
+
+// argv is what a job executes.
+func argv(job *Job) []string {
+	switch {
+	case job.Command.Argv != nil:
+		return job.Command.Argv
+	case job.Shell != "":
+		return []string{job.Shell, "-c", job.Command.Line}
+	case runtime.GOOS == "windows":
+		return []string{cmp.Or(os.Getenv("ComSpec"), "cmd.exe"), "/c", job.Command.Line}
+	}
+	return []string{"/bin/sh", "-c", job.Command.Line}
+}
+
+// startDirectory returns where a job starts. Cron runs a command even if its directory is missing, as
+// the home of the user "nobody" always is.
+func startDirectory(job *Job) string {
+	if job.Crontab == nil {
+		return job.WorkingDirectory
+	}
+	if info, err := os.Stat(job.WorkingDirectory); err != nil || !info.IsDir() {
+		return "/"
+	}
+	return job.WorkingDirectory
+}
+
+// credential is the user that a run switches to; nil if it keeps the agent's.
+func credential(as *RunAs) *run.Credential {
+	if as == nil || as.UID == nil && as.GID == nil {
+		return nil
+	}
+	c := &run.Credential{UID: uint32(os.Geteuid()), GID: uint32(os.Getegid()), Groups: as.Groups} //nolint:gosec // ids of the kernel
+	if as.UID != nil {
+		c.UID = *as.UID
+	}
+	if as.GID != nil {
+		c.GID = *as.GID
+	}
+	return c
+}

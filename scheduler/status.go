@@ -7,24 +7,11 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// Trigger says why a run was started.
-type Trigger string
-
-// The triggers.
-const (
-	TriggerSchedule Trigger = "schedule"
-	TriggerLate     Trigger = "late"
-	TriggerRetry    Trigger = "retry"
-	TriggerReboot   Trigger = "reboot"
-	TriggerManual   Trigger = "manual"
-	TriggerAfter    Trigger = "after" // the jobs before it have ended
-)
-
 // RetryStatus describes a pending retry.
 type RetryStatus struct {
 	Attempt  int       // number of the coming attempt, from 2
 	At       time.Time // when it is due; zero while it waits for a running instance
-	Deferred string    // why it was put off, "" if it was not
+	Deferred string    // why it was deferred, "" if it was not
 }
 
 // JobStatus is the current state of a job.
@@ -32,7 +19,7 @@ type JobStatus struct {
 	Job           *Job
 	Chained       bool // it is part of a chain
 	Running       bool
-	Instances     int       // running, or bound to start
+	Instances     int       // running, or about to start
 	PIDs          []int     // of instances whose process exists, oldest first
 	NextAt        time.Time // coming firing, also while running; zero: none
 	LastRun       *history.Run
@@ -74,7 +61,7 @@ func (d *Dispatcher) Jobs() []JobStatus {
 	}
 	var free []history.Run // allocated in chunks, because one allocation per run would dominate
 	for i := range jobs {
-		jobs[i].Late = d.late(jobs[i].Job)
+		jobs[i].Late = d.exceededLimits(jobs[i].Job)
 		last, ok := d.cfg.History.LastRun(jobs[i].Job.Name)
 		if !ok {
 			continue
@@ -91,31 +78,23 @@ func (d *Dispatcher) Jobs() []JobStatus {
 // Job returns one job.
 func (d *Dispatcher) Job(name string) (JobStatus, bool) {
 	d.mu.Lock()
-	e := d.entries[name]
-	if e == nil || e.job == nil {
+	e := d.configured(name)
+	if e == nil {
 		d.mu.Unlock()
 		return JobStatus{}, false
 	}
 	s := d.status(e)
 	d.mu.Unlock()
-	s.LastRun, s.Late = d.lastRun(name), d.late(s.Job)
+	s.LastRun, s.Late = d.lastRun(name), d.exceededLimits(s.Job)
 	return s, true
 }
 
-// late returns the limits of a job's SLA that are passed.
-func (d *Dispatcher) late(job *Job) []string {
+// exceededLimits returns the limits of a job's SLA that are passed.
+func (d *Dispatcher) exceededLimits(job *Job) []string {
 	if d.cfg.Late == nil || job.SLA == (SLA{}) {
 		return nil
 	}
 	return d.cfg.Late(job.Name)
-}
-
-func (d *Dispatcher) lastRun(name string) *history.Run {
-	last, ok := d.cfg.History.LastRun(name)
-	if !ok {
-		return nil
-	}
-	return &last
 }
 
 // status returns a job's status without the last run. mu is held.
@@ -147,7 +126,7 @@ func (d *Dispatcher) status(e *entry) JobStatus {
 	if p, ok := d.cfg.History.Pause(e.name); ok && p.Active(d.now()) {
 		s.Pause = new(p) // not &p: that would be an object for each job, paused or not
 	}
-	if r := e.retry; r != nil && (r.armed || r.queued) {
+	if r := e.retry; e.retrying() {
 		s.Retry = &RetryStatus{Attempt: r.count + 1, Deferred: r.deferred}
 		if !r.waiting {
 			s.Retry.At = d.now().Add(time.Until(r.due))

@@ -3,6 +3,7 @@ package scheduler
 import (
 	"cmp"
 	"container/heap"
+	"hash/fnv"
 	"slices"
 	"time"
 )
@@ -60,6 +61,13 @@ func identityOf(job *Job) identity {
 		zone = job.Location.String()
 	}
 	return identity{job.Name, job.Schedule.Canonical(), zone}
+}
+
+// sum identifies the job in the history.
+func (id identity) sum() uint64 {
+	h := fnv.New64a()
+	_, _ = h.Write([]byte(id.name + "\x00" + id.schedule + "\x00" + id.zone)) // never fails
+	return h.Sum64()
 }
 
 // NewTimetable makes a timetable whose first firings are those after now. @reboot jobs
@@ -129,7 +137,7 @@ func (t *Timetable) Replace(jobs []*Job, now time.Time) {
 	t.positions = make(map[identity]*position, len(jobs))
 	t.queue = make(positionQueue, 0, len(jobs))
 	for i, job := range jobs {
-		if !job.Enabled && job.DisabledReason == "" || job.Schedule.Reboot() {
+		if job.switchedOff() || job.Schedule.Reboot() {
 			continue
 		}
 		id := identityOf(job)
@@ -164,11 +172,7 @@ func (t *Timetable) Past(job *Job, from, to time.Time) []time.Time {
 	if p == nil {
 		return nil
 	}
-	from, to = wallClock(from), wallClock(to)
-	if from.Before(p.held) {
-		from = p.held
-	}
-	at, _ := job.Schedule.Newest(from, to, job.Location, maxPast)
+	at, _ := job.Schedule.Newest(later(wallClock(from), p.held), wallClock(to), job.Location, maxPast)
 	return at
 }
 
@@ -186,9 +190,6 @@ func (t *Timetable) observe(now time.Time) {
 	}
 	t.now = now
 }
-
-// wallClock drops the monotonic reading, which comparisons would otherwise use.
-func wallClock(t time.Time) time.Time { return t.Round(0).UTC() }
 
 // positionQueue is a heap of positions by their next firing.
 type positionQueue []*position

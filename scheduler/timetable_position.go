@@ -49,7 +49,7 @@ func (p *position) take(now time.Time) dueFiring {
 		}
 		slices.Reverse(f.missed.At)
 		f.missed.First = first
-		f.missed.Unlisted = p.fresh(first, f.missed.At[0].Add(-time.Second))
+		f.missed.Unlisted = p.countNew(first, f.missed.At[0].Add(-time.Second))
 		p.next = p.following(f.at)
 	}
 	p.record(f.at)
@@ -81,8 +81,8 @@ func (p *position) preceding(t time.Time) time.Time {
 	return at
 }
 
-// fresh counts the firings in [from, to] that were not handed out.
-func (p *position) fresh(from, to time.Time) int64 {
+// countNew counts the firings in [from, to] that were not handed out.
+func (p *position) countNew(from, to time.Time) int64 {
 	s, loc := p.job.Schedule, p.job.Location
 	n := s.Count(from.Add(-time.Second), to, loc)
 	for _, h := range p.returned {

@@ -67,20 +67,20 @@ var mutants = []mutant{
 	{"hold", "election/decide.go", "	case !v.Settled():\n		return Decision{Code: CodeHold,", "	case !MUTANT && !v.Settled():\n		return Decision{Code: CodeHold,", byChange, ""},
 	{"stopping nodes are left out", "election/sets.go", "		case p.Stopping:\n		case len(agreeing)", "		case !MUTANT && p.Stopping:\n		case len(agreeing)", byChange, ""},
 	// The dispatcher.
-	{"not before the instant", "scheduler/tick.go", "	due := d.table.Due(now)\n",
+	{"not before the instant", "scheduler/due.go", "	due := d.table.Due(now)\n",
 		"	if MUTANT {\n		now = now.Add(time.Second)\n	}\n	due := d.table.Due(now)\n", byTwice, "any"},
-	{"deadline again at the start", "scheduler/launch.go", "if now := d.now(); now.After(deadline(job, l.firing.at)) &&",
-		"if now := d.now(); !MUTANT && now.After(deadline(job, l.firing.at)) &&", byTwice, "freezes"},
-	{"consumed across a reload", "scheduler/dispatcher.go", "	d.consumed.forget(d.entries)\n", "	d.consumed.forget(d.entries)\n	if MUTANT {\n		d.consumed = newConsumed()\n	}\n", byTwice, "reloads"},
-	{"a retry asks again", "scheduler/retry.go", "	f := &firing{entry: e, at: r.at, trigger: TriggerRetry}\n",
-		"	f := &firing{entry: e, at: r.at, trigger: TriggerRetry}\n	if MUTANT {\n		v.Action = election.Run\n	}\n", byChange, ""},
+	{"deadline again at the start", "scheduler/launch.go", "case now.After(deadline(job, l.at)) &&",
+		"case !MUTANT && now.After(deadline(job, l.at)) &&", byTwice, "freezes"},
+	{"claims are kept across a reload", "scheduler/plan.go", "	d.claimed.forget(d.entries)\n", "	d.claimed.forget(d.entries)\n	if MUTANT {\n		d.claimed = newClaimedSet()\n	}\n", byTwice, "reloads"},
+	{"a retry asks again", "scheduler/retry.go", "	f := &firing{entry: e, at: r.at, repeat: r.repeat, trigger: TriggerRetry}\n",
+		"	f := &firing{entry: e, at: r.at, repeat: r.repeat, trigger: TriggerRetry}\n	if MUTANT {\n		v.Action = election.Run\n	}\n", byChange, ""},
 	{"a moved job has no past", "scheduler/open.go", "if e.job == nil || job != nil && job.Enabled && identityOf(e.job) == identityOf(job) {",
 		"if MUTANT && job != nil || e.job == nil || job != nil && job.Enabled && identityOf(e.job) == identityOf(job) {", byTwice, "reloads"},
 	{"late start", "scheduler/open.go", "		case !d.mayClaim(job, v):", "		case MUTANT || !d.mayClaim(job, v):", byChange, ""},
 	{"claims are repeated", "scheduler/claim.go", "			d.pending(f, CodeUnsettled, v.Reason)\n			pending = append(pending, f)\n",
 		"			d.pending(f, CodeUnsettled, v.Reason)\n			if !MUTANT {\n				pending = append(pending, f)\n			}\n", byLoss, ""},
 	{"no overlap across nodes", "scheduler/claim.go", `if job := f.entry.job; v.RunningOn != "" &&`, `if job := f.entry.job; !MUTANT && v.RunningOn != "" &&`, byChange, ""},
-	{"losses are recorded", "scheduler/open_missed.go", "		d.decide(&x.firing, x.loss())\n		return\n", "		if !MUTANT {\n			d.decide(&x.firing, x.loss())\n		}\n		return\n", byLoss, ""},
+	{"losses are recorded", "scheduler/open_missed.go", "		d.record(&x.firing, x.missVerdict())\n		return\n", "		if !MUTANT {\n			d.record(&x.firing, x.missVerdict())\n		}\n		return\n", byLoss, ""},
 	// Shared limits.
 	{"slots are confirmed", "scheduler/slots/exchange.go", "if read && slices.Contains(confirmed, k) {", "if read && (MUTANT || slices.Contains(confirmed, k)) {", byLimit, ""},
 	// What is due while no agent runs.
@@ -89,8 +89,8 @@ var mutants = []mutant{
 	{"downtime is owed", "scheduler/downtime.go", "		d.catchUp(true, until, to)", "		if !MUTANT {\n			d.catchUp(true, until, to)\n		}", byOwed, ""},
 	{"steps wait for the jobs before them", "scheduler/chain_state.go", "case !before.State.ended():", "case MUTANT && before.State == StepRunning:\ncase !before.State.ended():", byOwed, ""},
 	{"steps are owed from the beginning", "scheduler/chain.go", "if step.job.step() &&", "if !MUTANT && step.job.step() &&", byOwed, ""},
-	{"a promised retry is claimed", "scheduler/retry.go", "case v.Action == election.Run && d.claimsRetries(e.job) && r.promised != nil:",
-		"case !MUTANT && v.Action == election.Run && d.claimsRetries(e.job) && r.promised != nil:", byTwice, "any"},
+	{"a retry is claimed", "scheduler/retry.go", "case v.Action == election.Run && d.claimsRetries(e.job) && r.failure != nil:",
+		"case !MUTANT && v.Action == election.Run && d.claimsRetries(e.job) && r.failure != nil:", byTwice, "any"},
 }
 
 // mutantTime is how long a test looks for a mutant. Nearly all are found within seconds.

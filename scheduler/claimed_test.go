@@ -10,7 +10,7 @@ import (
 
 func TestConsumedNeverForgetsAndBlocksLittle(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		c := newConsumed()
+		c := newClaimedSet()
 		base := time.Unix(1_900_000_000, 0)
 		now, set := base, 0
 		asked := map[time.Time]bool{}
@@ -45,7 +45,7 @@ func TestConsumedNeverForgetsAndBlocksLittle(t *testing.T) {
 
 // A clock that once jumped ahead blocks what was claimed there, and nothing before.
 func TestConsumedAfterAJumpAhead(t *testing.T) {
-	c := newConsumed()
+	c := newClaimedSet()
 	now := time.Unix(1_900_000_000, 0)
 	c.add("j", now)
 	c.clockSet()
@@ -64,7 +64,7 @@ func TestConsumedAfterAJumpAhead(t *testing.T) {
 }
 
 func TestConsumedForgetsRemovedJobs(t *testing.T) {
-	c := newConsumed()
+	c := newClaimedSet()
 	for i := range absentKept + 50 {
 		c.add(fmt.Sprint("j", i), time.Unix(int64(i), 0))
 	}

@@ -1,11 +1,11 @@
 package scheduler
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
 	"github.com/yacron2/yacron2/election"
-	"github.com/yacron2/yacron2/scheduler/history"
 )
 
 // The outcomes of a decided firing.
@@ -15,7 +15,7 @@ const (
 	DecidedPending   = "pending"   // its claim is not settled
 	DecidedDenied    = "denied"    // another process holds it
 	DecidedMissed    = "missed"    // it did not run, and is recorded as missed
-	DecidedDeferred  = "deferred"  // a retry was put off
+	DecidedDeferred  = "deferred"  // a retry was deferred
 	DecidedAbandoned = "abandoned" // a retry was given up
 	DecidedRetired   = "retired"   // a pending @reboot one-shot will not run here
 )
@@ -99,26 +99,6 @@ func (r *decisionRing) newest() *Decided {
 	return &v
 }
 
-// firing is one firing of one job on its way from due to run.
-type firing struct {
-	entry   *entry
-	at      time.Time // UTC; zero for @reboot
-	trigger Trigger
-	reason  string // of the newest pending verdict
-	code    string
-	number  int       // claims of the firing that can't be won any more
-	asked   time.Time // when it was claimed first, with the monotonic reading
-	refused bool      // the claim can't be won, and no other process is known to have the firing
-	repeat  time.Time // see history.Run.Repeat
-	owed    bool      // it could not run when it was due
-	ahead   bool      // it is owed, and starts while an older firing of the job awaits its record
-
-	// first and count are set if this stands for several firings with one verdict, of which at is
-	// the newest.
-	first time.Time
-	count int64
-}
-
 // verdict is the outcome that the dispatcher records for a firing. It derives from an election.Decision,
 // from the election.Verdict of a claim, or from a local cause such as a pause.
 type verdict struct {
@@ -139,42 +119,22 @@ func verdictOf(outcome string, v election.Decision) verdict {
 	return verdict{outcome: outcome, code: v.Code, reason: v.Reason, owner: v.Owner}
 }
 
-// decide records a verdict on a firing. mu is held.
-func (d *Dispatcher) decide(f *firing, v verdict) {
-	row := Decided{
-		Firing: f.at, At: d.now(), Trigger: f.trigger,
-		Outcome: v.outcome, Code: v.code, Reason: v.reason, Owner: v.owner,
-	}
-	if f.count > 0 {
-		row.First, row.Count = f.first, int(f.count)
-	}
-	f.entry.decided.add(row)
-	switch {
-	case v.outcome == DecidedMissed:
-		m := d.missedOf(f, v, row.At)
-		m.Unreported = f.entry.lastJob.OnMiss != nil
-		f.entry.missed = m
-		d.log.Warn("firing missed", "job", m.Job, "firing", m.Firing.Format(time.RFC3339), "firings", max(1, m.Count), "reason", m.Reason)
-		d.records.missed(Event{Kind: FiringMissed, At: row.At, Job: f.entry.lastJob, Trigger: f.trigger, Firing: f.at, Missed: m})
-	case v.settles() && !f.at.IsZero() && d.needsClaim(f.entry.lastJob):
-		d.opened.closed.add(f.key(), true, row.At)
-		d.cfg.History.Skip(f.entry.name, f.at)
-	}
-	if d.cfg.Events != nil {
-		d.records.event(Event{
-			Kind: FiringDecided, At: row.At, Job: f.entry.lastJob, Trigger: f.trigger, Firing: f.at, Decision: new(row),
-		})
-	}
-}
+func skip(code, reason string) verdict   { return verdict{DecidedSkipped, code, reason, ""} }
+func miss(code, reason string) verdict   { return verdict{DecidedMissed, code, reason, ""} }
+func retire(code, reason string) verdict { return verdict{DecidedRetired, code, reason, ""} }
 
-// missedOf returns the record of a firing that did not run. mu is held.
-func (d *Dispatcher) missedOf(f *firing, v verdict, at time.Time) *history.Missed {
-	m := &history.Missed{
-		Job: f.entry.name, Firing: f.at, At: at, Code: v.code, Reason: v.reason, Node: d.node(),
-		Once: d.needsClaim(f.entry.lastJob), First: f.first, Count: f.count,
-	}
-	if v.code == CodeUntold {
-		m.Holder = v.owner
-	}
-	return m
+// RunningText explains why concurrencyPolicy Forbid prevents a start.
+const RunningText = "an instance of the job still runs, and concurrencyPolicy is Forbid"
+
+var (
+	stillRunning = skip(CodeRunning, RunningText)
+	jobRemoved   = skip(CodeRemoved, "the job was removed or disabled meanwhile")
+	agentStopped = miss(election.CodeStopping, "the agent stopped before it could start")
+	downtime     = miss(CodeDown, "no agent was running when it was due")
+)
+
+// tooLate is the verdict on a firing that was reached after its deadline.
+func tooLate(job *Job, at, now time.Time) verdict {
+	return miss(CodeLate, fmt.Sprintf(
+		"reached %s after its instant, the starting deadline is %s", formatDelay(now, at), job.StartingDeadline))
 }

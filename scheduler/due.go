@@ -2,9 +2,11 @@ package scheduler
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/scheduler/history"
 )
 
 // tick fires what is due. The late claims are asked for first. mu is held.
@@ -23,7 +25,7 @@ func (d *Dispatcher) tick(now time.Time, claims []*firing) {
 				continue
 			}
 			f := &firing{entry: e, at: batch.At, trigger: TriggerSchedule}
-			if d.due(f, now) {
+			if d.decide(f, now) {
 				claims = append(claims, f)
 			}
 		}
@@ -33,12 +35,12 @@ func (d *Dispatcher) tick(now time.Time, claims []*firing) {
 	d.claim(claims)
 }
 
-// due decides about one due firing and reports whether it has to be claimed. mu is held.
-func (d *Dispatcher) due(f *firing, now time.Time) bool {
+// decide handles one due firing, and reports whether it has to be claimed. mu is held.
+func (d *Dispatcher) decide(f *firing, now time.Time) bool {
 	e, job := f.entry, f.entry.job
 	if !f.at.After(e.newest) {
 		// The clock was set back, and this instant comes for the second time.
-		if d.consumed.has(e.name, f.at) {
+		if d.claimed.has(e.name, f.at) {
 			d.claimedBefore(f)
 			return false
 		}
@@ -47,14 +49,14 @@ func (d *Dispatcher) due(f *firing, now time.Time) bool {
 		}
 	}
 	e.newest = f.at
-	v := job.Decide(d.elect, d.view)
+	v := d.ownership(job)
 	switch {
 	case d.ignores(job):
 		d.skipExcluded(f, now)
 	case d.queues(f, v, now):
 		d.queue(f, v, now)
 	case !d.mayClaim(job, v):
-		d.decide(f, verdictOf(DecidedSkipped, v))
+		d.record(f, verdictOf(DecidedSkipped, v))
 		silent := v.Owner != "" && d.cfg.Silent(v.Owner)
 		if silent && job.ClusterPolicy == election.PreferLeader {
 			break // its owner claims nothing either, so it is unknown whether it ran
@@ -62,19 +64,52 @@ func (d *Dispatcher) due(f *firing, now time.Time) bool {
 		if x := d.open(*f, unclaimed(v)); x != nil {
 			x.silent = silent
 		}
-	case d.skipPaused(f, now), d.joins(f), d.skipFailed(f):
+	case d.skipPaused(f, now), d.queueBehindOwed(f), d.skipFailed(f):
 	case job.DisabledReason != "":
-		d.decide(f, verdict{outcome: DecidedMissed, code: CodeDisabled, reason: job.DisabledReason})
+		d.record(f, miss(CodeDisabled, job.DisabledReason))
 	case now.After(deadline(job, f.at)):
-		d.lose(f, tooLate(job, f.at, now))
+		d.recordMiss(f, tooLate(job, f.at, now))
 	case d.mustClaim(job):
 		return d.prepareClaim(f)
 	case d.needsClaim(job):
 		d.fireUnclaimed(f, v)
 	default:
-		d.fire(f, verdictOf(DecidedRun, v))
+		d.fire(f, 0, verdictOf(DecidedRun, v))
 	}
 	return false
+}
+
+// skipExcluded decides about a firing of a job that this node ignores. If no other node can run it
+// either, a single agent or the leader records it as missed. mu is held.
+func (d *Dispatcher) skipExcluded(f *firing, now time.Time) {
+	job, v := f.entry.job, d.view
+	unavailable := !d.elect && v == nil
+	if v != nil && v.Lease() == nil && v.Quorate() && v.IsAvailableLeader() && !job.catchesUp() {
+		unavailable = v.Among(job.Nodes).AvailableLeader() == "" && !slices.ContainsFunc(v.Peers(), func(p election.Peer) bool {
+			return p.Status.Fresh() && job.Nodes.Matches(p.NodeName, p.Tags) // with another job set
+		})
+	}
+	switch {
+	case !unavailable:
+		d.record(f, verdictOf(DecidedSkipped, job.Nodes.Excluded()))
+	case !d.skipPaused(f, now):
+		d.record(f, verdictOf(DecidedMissed, job.Nodes.Unavailable()))
+	}
+}
+
+// skipFailed skips a firing whose job runs only after a success, if its newest run had none. mu is
+// held.
+func (d *Dispatcher) skipFailed(f *firing) bool {
+	if !f.entry.job.OnlyIfLastSucceeded {
+		return false
+	}
+	last := d.newestRun(f.entry.job)
+	if last == nil || last.Outcome == history.Success {
+		return false
+	}
+	d.record(f, skip(CodeLastFailed, fmt.Sprintf(
+		"the newest run ended with %s, and onlyIfLastSucceeded is set: start the job by hand once it can succeed", last.Outcome)))
+	return true
 }
 
 // unclaimed is the verdict on a firing that is not this node's, if no node runs it.
@@ -86,36 +121,37 @@ func unclaimed(v election.Decision) verdict {
 	return lost
 }
 
-// prepareClaim reports whether a firing that is this node's is to be claimed, and consumes it. A firing that
+// prepareClaim reports whether a firing that is this node's is to be claimed, and notes the claim. A firing that
 // would not start anyway is not claimed. mu is held.
 func (d *Dispatcher) prepareClaim(f *firing) bool {
 	e := f.entry
-	if d.consumed.has(e.name, f.at) {
+	if d.claimed.has(e.name, f.at) {
 		d.claimedBefore(f)
 		return false
 	}
 	if e.job.ConcurrencyPolicy == Forbid && len(e.instances) > 0 {
-		d.decide(f, stillRunning())
+		d.record(f, stillRunning)
 		return false
 	}
-	d.consumed.add(e.name, f.at)
+	d.claimed.add(e.name, f.at)
 	return true
 }
 
 // claimedBefore decides about a firing that this process has claimed before. mu is held.
 func (d *Dispatcher) claimedBefore(f *firing) {
-	v := verdict{outcome: DecidedSkipped, code: CodeAlreadyClaimed,
-		reason: "the clock was set back, and this firing was claimed before"}
+	v := skip(CodeAlreadyClaimed, "the clock was set back, and this firing was claimed before")
 	if last := f.entry.decided.newest(); last == nil || last.Code != v.code {
 		d.log.Warn("the job waits until the clock has passed what was claimed before", "job", f.entry.name,
 			"firing", f.at.Format(time.RFC3339), "reason", v.reason)
 	}
-	d.decide(f, v)
+	d.record(f, v)
 }
 
-// fire hands a firing that needs no claim to the launchers. mu is held.
-func (d *Dispatcher) fire(f *firing, v verdict) {
-	d.enqueue(&launch{entry: f.entry, firing: f, verdict: v, trigger: f.trigger, attempt: 1})
+// fireUnclaimed starts a firing of a clustered job without a claim, since no majority can be
+// asked. mu is held.
+func (d *Dispatcher) fireUnclaimed(f *firing, v election.Decision) {
+	d.claimed.add(f.entry.name, f.at)
+	d.fire(f, 0, verdictOf(DecidedRun, v))
 }
 
 // supersede records the older firings of a job that is due several times, after a late
@@ -126,43 +162,34 @@ func (d *Dispatcher) supersede(m *Missed, now time.Time) {
 	if e == nil || e.job != m.Job || len(m.At) == 0 || d.ignores(m.Job) {
 		return
 	}
-	if d.owes(&firing{entry: e, at: m.At[0]}) || m.Job.limited() && d.needsClaim(m.Job) && !d.leapt(m.At[0]) {
+	if d.canCatchUp(&firing{entry: e, at: m.At[0]}) || m.Job.limited() && d.needsClaim(m.Job) && !d.jumpedOver(m.At[0]) {
 		d.owe(e, m.First, m.At[len(m.At)-1])
 		if e.owed != nil && d.needsClaim(m.Job) {
-			e.owed.from = now.Add(noticeWithin) // other nodes may have run them: wait for their records
+			e.owed.from = now.Add(propagationDelay) // other nodes may have run them: wait for their records
 		}
 		return
 	}
 	shared := d.needsClaim(m.Job)
-	mine := d.mayClaim(m.Job, m.Job.Decide(d.elect, d.view))
+	mine := d.mayClaim(m.Job, d.ownership(m.Job))
 	if shared && !mine {
 		window := deadline(e.job, now).Sub(now)
 		m.At = append(m.At, d.table.Past(e.job, now.Add(-window-1), m.At[0].Add(-1))...)
 	}
 	for i, at := range m.At {
-		reason := fmt.Sprintf("noticed %s after its instant, when a newer firing was due as well", late(now, at))
+		reason := fmt.Sprintf("noticed %s after its instant, when a newer firing was due as well", formatDelay(now, at))
 		if i == 0 && m.Unlisted > 0 {
 			reason += fmt.Sprintf("; so were %d more before it", m.Unlisted)
 		}
 		f := firing{entry: e, at: at, trigger: TriggerSchedule}
-		lost := verdict{outcome: DecidedMissed, code: CodeSuperseded, reason: reason}
+		lost := miss(CodeSuperseded, reason)
 		switch {
 		case !shared:
-			d.decide(&f, lost)
-		case d.consumed.has(e.name, at), d.opened.has(&f): // the clock was set back before
+			d.record(&f, lost)
+		case d.claimed.has(e.name, at), d.opened.has(&f): // the clock was set back before
 		case mine:
-			d.lose(&f, lost)
+			d.recordMiss(&f, lost)
 		default:
 			d.open(f, lost)
 		}
 	}
-}
-
-// RunningText explains why concurrencyPolicy Forbid prevents a start.
-const RunningText = "an instance of the job still runs, and concurrencyPolicy is Forbid"
-
-// stillRunning is the verdict on a firing that concurrencyPolicy Forbid keeps from
-// starting.
-func stillRunning() verdict {
-	return verdict{outcome: DecidedSkipped, code: CodeRunning, reason: RunningText}
 }

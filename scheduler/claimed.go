@@ -2,6 +2,7 @@ package scheduler
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
 )
@@ -14,7 +15,7 @@ const (
 	absentKept = 10000
 )
 
-// consumed records the firings that this process has claimed or started, so that they are not repeated
+// claimedSet records the firings that this process has claimed or started, so that they are not repeated
 // after a reload, a change of coordinator or a backward clock step. Voters would not prevent that: they
 // grant a repeated claim from the same instance.
 //
@@ -22,7 +23,7 @@ const (
 // set, so that all of them lie in one span; a clock that is set begins a new one. A
 // clock that once jumped ahead by a year therefore blocks the firings that it claimed
 // there, and not the year.
-type consumed struct {
+type claimedSet struct {
 	epoch int
 	spans map[string][]span
 }
@@ -33,19 +34,19 @@ type span struct {
 	epoch    int
 }
 
-func newConsumed() consumed { return consumed{spans: make(map[string][]span)} }
+func newClaimedSet() claimedSet { return claimedSet{spans: make(map[string][]span)} }
 
 // clockSet begins new spans.
-func (c *consumed) clockSet() { c.epoch++ }
+func (c *claimedSet) clockSet() { c.epoch++ }
 
-// has reports whether the job's firing at the instant is consumed.
-func (c *consumed) has(job string, at time.Time) bool {
+// has reports whether the job's firing at the instant was claimed.
+func (c *claimedSet) has(job string, at time.Time) bool {
 	ns := at.UnixNano()
 	return slices.ContainsFunc(c.spans[job], func(s span) bool { return s.from <= ns && ns <= s.to })
 }
 
-// add consumes the job's firing at the instant.
-func (c *consumed) add(job string, at time.Time) {
+// add records the job's firing at the instant.
+func (c *claimedSet) add(job string, at time.Time) {
 	ns := at.UnixNano()
 	spans := c.spans[job]
 	if n := len(spans); n > 0 && spans[n-1].epoch == c.epoch {
@@ -60,22 +61,14 @@ func (c *consumed) add(job string, at time.Time) {
 }
 
 // forget drops removed jobs beyond the bound, those last fired longest ago first.
-func (c *consumed) forget(present map[string]*entry) {
+func (c *claimedSet) forget(present map[string]*entry) {
 	if len(c.spans) <= len(present)+absentKept {
 		return
 	}
-	type absent struct {
-		name string
-		to   int64
-	}
-	var gone []absent
-	for name, spans := range c.spans {
-		if present[name] == nil {
-			gone = append(gone, absent{name, spans[len(spans)-1].to})
-		}
-	}
-	slices.SortFunc(gone, func(a, b absent) int { return cmp.Compare(a.to, b.to) })
-	for _, a := range gone[:max(0, len(gone)-absentKept)] {
-		delete(c.spans, a.name)
+	gone := slices.DeleteFunc(slices.Collect(maps.Keys(c.spans)), func(name string) bool { return present[name] != nil })
+	newest := func(name string) int64 { return c.spans[name][len(c.spans[name])-1].to }
+	slices.SortFunc(gone, func(a, b string) int { return cmp.Compare(newest(a), newest(b)) })
+	for _, name := range gone[:max(0, len(gone)-absentKept)] {
+		delete(c.spans, name)
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// A failed run whose record says when the next attempt is due promises that attempt. In a cluster, the
+// The record of a failed run says when the next attempt is due, so a retry can be handed over. The
 // node that owns the job then runs it, regardless of where the previous one ran. Voters ensure that only
 // one does: the attempt is claimed like a firing of the instant at which it is due.
 
@@ -46,7 +46,7 @@ func (d *Dispatcher) expectRetry(e *entry, r *history.Run) bool {
 	if run.RetryAt = d.nextAttempt(e, r); run.RetryAt.IsZero() || e.abandoned != "" && e.abandoned == r.ID {
 		return false
 	}
-	d.promised[e.name] = run
+	d.handovers[e.name] = run
 	d.wakeLoop()
 	return true
 }
@@ -54,13 +54,8 @@ func (d *Dispatcher) expectRetry(e *entry, r *history.Run) bool {
 // outdated reports whether the history has something newer than a run of a firing. Records of different
 // nodes arrive in any order. mu is held.
 func (d *Dispatcher) outdated(job *Job, r *history.Run) bool {
-	newest := d.cfg.History.Attempt(r.Job, r.Firing, d.ranHere(job))
+	newest := d.cfg.History.Attempt(r.Job, r.Firing, d.runScope(job))
 	return newest != nil && !r.Firing.IsZero() && (newest.Attempt > r.Attempt || newest.Repeat.After(r.Repeat) || newest.Outcome != r.Outcome)
-}
-
-// claimsRetries reports whether an attempt has to be granted by the cluster. mu is held.
-func (d *Dispatcher) claimsRetries(job *Job) bool {
-	return d.mustClaim(job) && d.coordinator != nil && d.view != nil
 }
 
 // claimedAt is the instant under which the attempt after a failed run is claimed. It must not be later
@@ -79,10 +74,10 @@ func claimedAt(failed *history.Run) time.Time {
 
 // claim returns what is to be claimed for the coming attempt.
 func (r *retryState) claim() election.Firing {
-	return election.Firing{Job: r.entry.name, At: claimedAt(r.promised)}.Claim(retryClaims + r.count)
+	return election.Firing{Job: r.entry.name, At: claimedAt(r.failure)}.Claim(retryClaims + r.count)
 }
 
-// retryClaimed takes the answer to the claim of a retry. mu is held.
+// retryClaimed handles the answer to the claim of a retry. mu is held.
 func (d *Dispatcher) retryClaimed(r *retryState, f *firing, answer election.Verdict, run verdict) {
 	if r.cancelled || r.entry.job == nil {
 		return
@@ -110,57 +105,30 @@ func (d *Dispatcher) retryClaimed(r *retryState, f *firing, answer election.Verd
 func (d *Dispatcher) ignoresFence(r *retryState, answer election.Verdict) bool {
 	job := r.entry.job
 	return answer.Outcome == election.Denied && answer.Code == string(election.RefusedFenced) && answer.HolderID == "" &&
-		r.promised.Node == d.node() && (job.Schedule.Reboot() || job.ClusterPolicy == election.PreferLeader)
+		r.failure.Node == d.node() && (job.Schedule.Reboot() || job.ClusterPolicy == election.PreferLeader)
 }
 
-// ignoresPending reports whether a claim that stays pending is to be ignored: a lease store has no room for
-// the claims of all PreferLeader jobs, and only the holder of the lease asks. mu is held.
-func (d *Dispatcher) ignoresPending(job *Job) bool {
-	return job.ClusterPolicy == election.PreferLeader && d.view != nil && d.view.Lease() != nil
-}
-
-// onRemoteRun tracks the outcomes of attempts on other nodes, and ends the wait for one that was made.
-// mu is held.
-func (d *Dispatcher) onRemoteRun(r *history.Run) {
-	e := d.entries[r.Job]
-	if e == nil || e.job == nil || !d.needsClaim(e.job) || r.Trigger == string(TriggerManual) && (e.chain == nil || r.Firing.IsZero()) {
-		return
-	}
-	if old, ok := d.promised[r.Job]; ok && (r.Firing.Before(old.Firing) || r.Firing.Equal(old.Firing) && r.Attempt <= old.Attempt && !r.Repeat.After(old.Repeat)) {
-		return // an outdated record
-	}
-	if s := e.retry; s != nil && len(e.instances) == 0 && (r.Firing.After(s.at) || r.Firing.Equal(s.at) && cmp.Or(r.Repeat.Compare(s.repeat), r.Attempt-s.count) > 0) {
-		d.cancelRetry(e)
-	}
-	delete(d.promised, r.Job)
-	d.expectRetry(e, r)
-}
-
-// restoreRetries takes over the attempts that were promised when the agent before ended. mu is held.
+// restoreRetries takes over the retries that were pending when the previous agent ended. mu is held.
 func (d *Dispatcher) restoreRetries() {
 	for _, e := range d.jobs {
 		if !e.job.Enabled || e.job.Retry.Maximum == 0 || e.retry != nil || len(e.instances) > 0 {
 			continue
 		}
-		if !d.needsClaim(e.job) {
-			if last, ok := d.cfg.History.LastRun(e.name); ok && d.expectRetry(e, &last) {
-				d.resumeRetry(e, d.promised[e.name])
-			}
-		} else if last := d.cfg.History.ClusterRuns(e.name, 1); len(last) > 0 {
-			d.expectRetry(e, &last[0])
+		if last := d.newestRun(e.job); last != nil && d.expectRetry(e, last) && !d.needsClaim(e.job) {
+			d.resumeRetry(e, d.handovers[e.name])
 		}
 	}
 }
 
-// reviewPromised makes the promised attempts that are due and belong to this node. It returns how long
+// reviewHandovers makes the handed-over attempts that are due and belong to this node. It returns how long
 // nothing else is due. mu is held.
-func (d *Dispatcher) reviewPromised(now time.Time) (next time.Duration) {
+func (d *Dispatcher) reviewHandovers(now time.Time) (next time.Duration) {
 	next = clockCheckWatched
-	for _, name := range slices.Sorted(maps.Keys(d.promised)) {
-		run, e := d.promised[name], d.entries[name]
+	for _, name := range slices.Sorted(maps.Keys(d.handovers)) {
+		run, e := d.handovers[name], d.entries[name]
 		switch {
 		case d.nextAttempt(e, &run).IsZero() || d.outdated(e.job, &run):
-			delete(d.promised, name)
+			delete(d.handovers, name)
 		case !e.job.Enabled: // on this node only
 		case e.retrying() || len(e.instances) > 0 || d.needsClaim(e.job) && !d.caughtUp:
 			next = min(next, clockCheck)
@@ -168,16 +136,16 @@ func (d *Dispatcher) reviewPromised(now time.Time) (next time.Duration) {
 			d.resumeRetry(e, run)
 		case now.Before(run.RetryAt):
 			next = min(next, run.RetryAt.Sub(now))
-		case d.view != nil && d.view.Quorate() && e.job.Decide(d.elect, d.view).Action == election.Run:
+		case d.hasQuorum() && d.owns(e.job):
 			d.resumeRetry(e, run)
 		}
 	}
 	return next
 }
 
-// resumeRetry arms the attempt that a record promises. mu is held.
+// resumeRetry arms the attempt that follows a recorded failure. mu is held.
 func (d *Dispatcher) resumeRetry(e *entry, run history.Run) {
-	delete(d.promised, e.name)
+	delete(d.handovers, e.name)
 	r := newRetry(e, run)
 	e.retry = r
 	d.log.Info("a retry goes on that an earlier agent or another node was to make", "job", e.name, "attempt", r.count+1, "due", run.RetryAt)
@@ -187,7 +155,7 @@ func (d *Dispatcher) resumeRetry(e *entry, run history.Run) {
 // newRetry returns the sequence whose newest attempt has the record.
 func newRetry(e *entry, run history.Run) *retryState {
 	return &retryState{entry: e, at: run.Firing, repeat: run.Repeat, token: run.Token, owed: run.Owed, count: run.Attempt,
-		delay: delayAfter(e.job.Retry, run.Attempt), promised: &run}
+		delay: delayAfter(e.job.Retry, run.Attempt), failure: &run}
 }
 
 // delayAfter returns the pause after a number of failed attempts.

@@ -44,7 +44,7 @@ func TestBrokenHistory(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := newHarness(t)
 		h.cfg.History = &brokenHistory{}
-		h.records.history = h.cfg.History
+		h.recorder.history = h.cfg.History
 		h.runner.behave = fails
 		h.begin(false, nil, testJob(t, "j", "* * * * *", retries(1, time.Second, time.Second)))
 		wait(time.Minute + 10*time.Second)
