@@ -13,8 +13,8 @@ import (
 
 // The errors of Decide.
 var (
-	ErrNoApproval  = errors.New("the job does not wait for approvals")
-	ErrNotWaiting  = errors.New("the job does not wait for an approval now")
+	ErrNoApproval  = errors.New("the job is not an approval step")
+	ErrNotWaiting  = errors.New("the job is not waiting for approval")
 	ErrUnconfirmed = errors.New("the cluster has not confirmed the decision: check the state of the chain before you try again")
 )
 
@@ -30,7 +30,7 @@ const (
 	RejectSkip OnReject = "skip" // it is recorded as cancelled, and the round counts as finished
 )
 
-const waitsForApproval = "it waits for an approval"
+const waitsForApproval = "waiting for approval"
 
 // Approval is a user's decision on a round of a job with Approval.
 type Approval struct {

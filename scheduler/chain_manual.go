@@ -42,7 +42,7 @@ func (d *Dispatcher) NewRound(name string) (at time.Time, firsts []*Job, err err
 			return at, firsts, nil
 		}
 	}
-	return at, nil, &NotStartedError{"a chain has at most one round a second, and each of the last seconds has one"}
+	return at, nil, &NotStartedError{"too many rounds: a chain can start at most one per second"}
 }
 
 // StartRound starts a first job of a chain in a round from NewRound. It waits and returns errors like

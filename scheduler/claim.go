@@ -188,7 +188,7 @@ func (d *Dispatcher) grantedHere() verdict {
 // Replace ends instances of its own node only, so it waits like Forbid.
 func runningElsewhere(node string, job *Job) verdict {
 	return verdict{outcome: DecidedSkipped, code: CodeRunningElsewhere, owner: node,
-		reason: fmt.Sprintf("the job still runs on %s, and concurrencyPolicy is %s", node, job.ConcurrencyPolicy)}
+		reason: fmt.Sprintf("the job is still running on %s, and concurrencyPolicy is %s", node, job.ConcurrencyPolicy)}
 }
 
 // denied returns the verdict for a firing that the cluster did not grant. If no holder is known (votes
@@ -222,7 +222,7 @@ func (d *Dispatcher) pending(f *firing, code, reason string) {
 func unsettled(f *firing, job *Job) verdict {
 	code, reason := f.code, f.reason
 	if code == "" {
-		code, reason = CodeUnsettled, "nobody could be asked"
+		code, reason = CodeUnsettled, "no node was reachable"
 	}
 	return miss(code, fmt.Sprintf(
 		"not granted within the starting deadline of %s: %s", job.StartingDeadline, reason))

@@ -217,7 +217,7 @@ func TestClaims(t *testing.T) {
 			} {
 				equal(t, job, h.verdicts(job), []string{want})
 			}
-			if v := h.Decisions("replace")[0]; v.Reason != "the job still runs on a, and concurrencyPolicy is Replace" {
+			if v := h.Decisions("replace")[0]; v.Reason != "the job is still running on a, and concurrencyPolicy is Replace" {
 				t.Errorf("reason %q", v.Reason)
 			}
 		})

@@ -100,7 +100,7 @@ func (d *Dispatcher) restore() {
 	for _, o := range d.cfg.History.Owed() {
 		e := d.owingEntry(o)
 		if e == nil {
-			d.log.Warn("the job was changed while firings of it were still to run: they are dropped", "job", o.Job)
+			d.log.Warn("dropping pending firings because the job was changed", "job", o.Job)
 			d.cfg.History.SetOwed(history.Owed{Job: o.Job})
 			continue
 		}

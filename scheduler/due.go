@@ -108,7 +108,7 @@ func (d *Dispatcher) skipFailed(f *firing) bool {
 		return false
 	}
 	d.record(f, skip(CodeLastFailed, fmt.Sprintf(
-		"the newest run ended with %s, and onlyIfLastSucceeded is set: start the job by hand once it can succeed", last.Outcome)))
+		"the newest run ended with %s, and onlyIfLastSucceeded is set: fix the cause and start the job manually", last.Outcome)))
 	return true
 }
 
@@ -141,7 +141,7 @@ func (d *Dispatcher) prepareClaim(f *firing) bool {
 func (d *Dispatcher) claimedBefore(f *firing) {
 	v := skip(CodeAlreadyClaimed, "the clock was set back, and this firing was claimed before")
 	if last := f.entry.decided.newest(); last == nil || last.Code != v.code {
-		d.log.Warn("the job waits until the clock has passed what was claimed before", "job", f.entry.name,
+		d.log.Warn("skipping firings that were claimed before the clock was set back", "job", f.entry.name,
 			"firing", f.at.Format(time.RFC3339), "reason", v.reason)
 	}
 	d.record(f, v)
@@ -176,9 +176,9 @@ func (d *Dispatcher) supersede(m *Missed, now time.Time) {
 		m.At = append(m.At, d.table.Past(e.job, now.Add(-window-1), m.At[0].Add(-1))...)
 	}
 	for i, at := range m.At {
-		reason := fmt.Sprintf("noticed %s after its instant, when a newer firing was due as well", formatDelay(now, at))
+		reason := fmt.Sprintf("noticed %s late, when a newer firing was also due", formatDelay(now, at))
 		if i == 0 && m.Unlisted > 0 {
-			reason += fmt.Sprintf("; so were %d more before it", m.Unlisted)
+			reason += fmt.Sprintf("; %d earlier firings were also missed", m.Unlisted)
 		}
 		f := firing{entry: e, at: at, trigger: TriggerSchedule}
 		lost := miss(CodeSuperseded, reason)

@@ -110,7 +110,7 @@ func TestMissedFiringsTellWhy(t *testing.T) {
 		h.offset.Add(int64(2 * time.Minute))
 		wait(clockCheck)
 		s, _ := h.Job("j")
-		if s.LastMissed == nil || s.LastMissed.Reason != "reached 1m5s after its instant, the starting deadline is 0s" {
+		if s.LastMissed == nil || s.LastMissed.Reason != "1m5s late, the starting deadline is 0s" {
 			t.Errorf("missed %+v", s.LastMissed)
 		}
 		if n := h.kinds(FiringMissed, "j"); n != 1 {

@@ -52,7 +52,7 @@ func (d *Dispatcher) finish(inst *instance) {
 	switch {
 	case record == nil:
 		if inst.process == nil && !inst.adHoc {
-			d.record(inst.firing, skip(CodeReplaced, "a newer launch took its place before it started"))
+			d.record(inst.firing, skip(CodeReplaced, "replaced by a newer run before it started"))
 		}
 	case record.Outcome == history.Failure:
 		event.Kind = RunFinished

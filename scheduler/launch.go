@@ -96,7 +96,7 @@ func (d *Dispatcher) admit(l *launch) bool {
 		d.record(l.firing, tooLate(job, l.at, now))
 	case l.retry != nil && l.retry.cancelled:
 	case l.owed && l.repeat.IsZero() && d.ran(e, l.at):
-		d.record(l.firing, skip(CodeManual, "it was started by hand meanwhile"))
+		d.record(l.firing, skip(CodeManual, "it was already started manually"))
 	case len(e.instances) > 0 && l.owed && job.sequential() && e.owed != nil:
 		e.owed.granted, e.owed.busy, l.postponed = l, false, true
 	case len(e.instances) > 0 && job.ConcurrencyPolicy == Forbid:

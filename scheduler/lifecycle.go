@@ -22,7 +22,7 @@ func (d *Dispatcher) Start(ctx context.Context) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.phase != phaseNew {
-		return errors.New("dispatcher: started before")
+		return errors.New("dispatcher: already started")
 	}
 	d.phase = phaseRunning
 	d.ctx, d.cancel = context.WithCancel(context.WithoutCancel(ctx))

@@ -106,7 +106,7 @@ func (d *Dispatcher) applyQueuePolicy(e *entry) {
 	switch {
 	case job.ConcurrencyPolicy == Replace:
 		skipped = o.list.before(job, o.list.last())
-		v.code, v.reason = CodeReplaced, "a newer firing took its place while it waited for a slot"
+		v.code, v.reason = CodeReplaced, "replaced by a newer firing while waiting for a slot"
 		for _, old := range e.instances {
 			if old.ending == endNormal && old.ticket.Granted() { // a waiting manual start may be newer
 				old.ending = endReplaced
@@ -115,7 +115,7 @@ func (d *Dispatcher) applyQueuePolicy(e *entry) {
 		}
 	case len(e.instances) == 0:
 		skipped = o.list.without(job, o.list.first(), o.list.first())
-		v.reason = "an earlier firing still waits for a slot, and concurrencyPolicy is Forbid"
+		v.reason = "an earlier firing is still waiting for a slot, and concurrencyPolicy is Forbid"
 	}
 	for _, s := range skipped {
 		f := &firing{entry: e, at: s.Last, trigger: TriggerSchedule}

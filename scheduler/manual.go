@@ -24,9 +24,9 @@ var (
 	ErrPausedEverywhere = errors.New("the job is paused on all nodes")
 
 	// ErrNoFiring is returned by StartFiring for an instant at which the job was not due.
-	ErrNoFiring = errors.New("the job was not due then")
+	ErrNoFiring = errors.New("the job was not due at that time")
 	// ErrRan is returned by StartFiring for a firing that has run, or that another process holds.
-	ErrRan = errors.New("this firing has run")
+	ErrRan = errors.New("this firing has already run")
 )
 
 // originKey is the context key of WithOrigin.
@@ -129,7 +129,7 @@ func (d *Dispatcher) startNow(ctx context.Context, name string, f *firing, again
 	e := d.entries[name]
 	if e.job.Approval {
 		d.mu.Unlock()
-		return "", &NotStartedError{"it runs nothing, and waits for an approval"}
+		return "", &NotStartedError{"it is an approval step and has no command"}
 	}
 	if f != nil && !again && d.ran(e, f.at) {
 		d.mu.Unlock()
@@ -147,7 +147,7 @@ func (d *Dispatcher) startNow(ctx context.Context, name string, f *firing, again
 	}
 	l := &launch{firing: cmp.Or(f, new(firing)), adHoc: f == nil, attempt: 1, by: Origin(ctx), parameters: set}
 	l.entry, l.trigger = e, TriggerManual
-	l.verdict = verdict{outcome: DecidedRun, code: CodeManual, owner: d.node(), reason: "it was started by hand"}
+	l.verdict = verdict{outcome: DecidedRun, code: CodeManual, owner: d.node(), reason: "it was started manually"}
 	inst := d.newInstance(l)
 	d.mu.Unlock()
 	go d.startAdmitted(inst)

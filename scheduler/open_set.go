@@ -46,7 +46,7 @@ func (x *openFiring) missVerdict() verdict {
 		name = cmp.Or(x.verdict.owner, name)
 	}
 	return verdict{outcome: DecidedMissed, code: CodeUntold, owner: name, reason: fmt.Sprintf(
-		"it was granted to %s, which ended before it told whether it had started the job", name)}
+		"it was granted to %s, which stopped without reporting whether the job started", name)}
 }
 
 // openFirings are firings of jobs that one node of the cluster runs. Each node keeps them until their

@@ -28,7 +28,7 @@ const OwedLimit = 1000
 // owedPause is how long an owed firing waits before it is claimed again.
 const owedPause = time.Second
 
-const waitsForRecords = "this node does not know yet what others have run"
+const waitsForRecords = "waiting for the history of other nodes"
 
 // owedQueue holds a job's owed firings and this node's progress on them. The firings of one job start one
 // after the other, the oldest first, and each when the retries of the one before are over.
@@ -127,7 +127,7 @@ func (d *Dispatcher) reloadOwed(e *entry, job *Job) {
 	if e.owed == nil || job != nil && !job.switchedOff() && (job.Enabled || job.step()) && (job.catchesUp() || job.limited() || e.job.limited()) && identityOf(e.job) == identityOf(job) {
 		return
 	}
-	d.missOwed(e, e.owed.list, miss(CodeRemoved, "it was still to run when the job was changed, disabled or removed"), false)
+	d.missOwed(e, e.owed.list, miss(CodeRemoved, "it was pending when the job was changed, disabled or removed"), false)
 	d.cfg.History.SetOwed(history.Owed{Job: e.name})
 	e.owed = nil
 	delete(d.owing, e.name)
@@ -152,7 +152,7 @@ func (d *Dispatcher) missOwed(e *entry, list backlog, lost verdict, report bool)
 func (d *Dispatcher) limitOwed(e *entry) {
 	if list, job := e.owed.list, e.job; list.count(job) > OwedLimit {
 		d.missOwed(e, list.before(job, list.newest(job, OwedLimit)), miss(CodeOwed, fmt.Sprintf(
-			"more than %d firings were to be made up for: only the newest run", OwedLimit)), true)
+			"more than %d firings to catch up on: only the newest are run", OwedLimit)), true)
 	}
 }
 
@@ -160,7 +160,7 @@ func (d *Dispatcher) limitOwed(e *entry) {
 // mu is held.
 func (d *Dispatcher) cover(e *entry, at time.Time) {
 	if e.job.OnMissed == MissedRunOnce {
-		d.missOwed(e, e.owed.list.before(e.job, at), miss(CodeCovered, "the run of "+at.Format(time.RFC3339)+" makes up for it (onMissed: run-once)"), false)
+		d.missOwed(e, e.owed.list.before(e.job, at), miss(CodeCovered, "the run of "+at.Format(time.RFC3339)+" replaces it (onMissed: run-once)"), false)
 	}
 }
 
@@ -173,7 +173,7 @@ func (d *Dispatcher) endOwed() {
 			d.missOwed(e, backlog{{First: at, Last: at}}, agentStopped, true)
 		}
 		if e.owed != nil && !d.retrySurvivesStop(e.job) {
-			d.missOwed(e, e.owed.list, miss(election.CodeStopping, "the agent stopped while it was still to run, and has no dataDir"), true)
+			d.missOwed(e, e.owed.list, miss(election.CodeStopping, "the agent stopped while it was pending, and has no dataDir"), true)
 		}
 	}
 }
@@ -197,7 +197,7 @@ func (d *Dispatcher) queueBehindOwed(f *firing) bool {
 	if !running || e.job.ConcurrencyPolicy == Allow || e.job.OnMissed != MissedRunAll {
 		return false
 	}
-	d.pending(f, CodeOwed, "it runs after the firings that were owed before it")
+	d.pending(f, CodeOwed, "queued behind earlier catch-up runs")
 	d.owe(e, f.at, f.at)
 	return true
 }

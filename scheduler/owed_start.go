@@ -105,26 +105,26 @@ func (d *Dispatcher) owedWaits(e *entry, upstream string, now time.Time) string 
 	case o.busy:
 		return cmp.Or(o.waits, "it is about to start")
 	case len(e.instances) > 0 && e.job.sequential():
-		return "a run of the job goes on"
+		return "the job is still running"
 	case upstream != "":
 		return upstream
 	case (handover || e.retrying()) && e.job.sequential():
-		return "a retry of the firing before is pending"
+		return "a retry of the previous firing is pending"
 	case shared && e.job.sequential() && d.runsElsewhere(e.job) != "":
-		return "the job still runs on " + d.runsElsewhere(e.job)
+		return "the job is still running on " + d.runsElsewhere(e.job)
 	case now.Before(o.from):
-		return "it is to start at " + o.from.UTC().Format(time.RFC3339)
+		return "it will start at " + o.from.UTC().Format(time.RFC3339)
 	case held:
 		return paused.reason
 	case shared && !d.caughtUp:
 		return waitsForRecords
 	case shared && v.Action != election.Run:
 		if v.Owner != "" && v.Owner != d.node() {
-			return "it is to start on " + v.Owner
+			return "it will start on " + v.Owner
 		}
 		return v.Reason
 	case shared && (d.coordinator == nil || !d.hasQuorum()):
-		return "there is no majority that could grant it"
+		return "no majority is available to grant it"
 	}
 	return ""
 }
@@ -207,7 +207,7 @@ func (d *Dispatcher) fireOwed(f *firing, token uint64) {
 		}
 	}
 	if f.trigger == TriggerSchedule {
-		v.code, v.reason = CodeSlot, "it was due, and got a slot of its limits"
+		v.code, v.reason = CodeSlot, "a slot is available for each of its limits"
 		if d.needsClaim(f.entry.job) {
 			d.claimed.add(f.entry.name, f.at)
 		}
@@ -234,7 +234,7 @@ func (d *Dispatcher) owedClaimed(f *firing, v election.Verdict) {
 	case !o.list.has(f.at): // another node has settled it meanwhile
 		d.saveOwed(e)
 	case v.Outcome == election.Granted && v.RunningOn != "" && e.job.ConcurrencyPolicy != Allow:
-		again("the job still runs on " + v.RunningOn)
+		again("the job is still running on " + v.RunningOn)
 	case v.Outcome == election.Granted:
 		o.busy = true
 		d.fireOwed(f, v.Token)

@@ -38,7 +38,7 @@ func (p *Parameter) Expression() string {
 func (p *Parameter) Check(value string) error {
 	switch {
 	case strings.Contains(value, "\x00"):
-		return fmt.Errorf("%s holds a NUL character, which no process can be given", p.Name)
+		return fmt.Errorf("%s must not contain a NUL character", p.Name)
 	case len(p.Values) > 0 && !slices.Contains(p.Values, value):
 		return fmt.Errorf("%s must be one of %s, not %q", p.Name, strings.Join(p.Values, ", "), value)
 	case p.Pattern != nil && !p.Pattern.MatchString(value):

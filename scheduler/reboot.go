@@ -120,11 +120,11 @@ func (d *Dispatcher) settleReboots(ran map[string]bool) {
 		case !job.Enabled:
 			d.retireReboot(e, retire(CodeRemoved, "the job was disabled before it could run"))
 		case !job.Schedule.Reboot():
-			d.retireReboot(e, retire(CodeRemoved, "the job is no @reboot job any more"))
+			d.retireReboot(e, retire(CodeRemoved, "the job is no longer an @reboot job"))
 		case !d.elect:
 			d.fireReboot(e, 0, verdictOf(DecidedRun, v))
 		case job.ClusterPolicy == election.EveryNode:
-			d.retireReboot(e, retire(CodeRemoved, "the job is not gated by the cluster any more"))
+			d.retireReboot(e, retire(CodeRemoved, "the job's clusterPolicy changed to EveryNode"))
 		case v.Action == election.Abandon:
 			d.retireReboot(e, verdictOf(DecidedRetired, v))
 		case v.Action != election.Run:
@@ -219,7 +219,7 @@ func (d *Dispatcher) markReboot(c Coordinator, p *pendingReboot, v verdict) {
 	default:
 		if err != nil {
 			// PreferLeader accepts a duplicate to avoid a miss.
-			d.log.Warn("@reboot job runs although that could not be recorded in the cluster", "job", p.name, "error", err)
+			d.log.Warn("failed to record the @reboot job in the cluster, running it anyway", "job", p.name, "error", err)
 		}
 		d.fireReboot(e, 0, v)
 	}

@@ -52,7 +52,7 @@ func (d *Dispatcher) missedOf(f *firing, v verdict, at time.Time) *history.Misse
 
 func (d *Dispatcher) logHistoryError(job *Job, err error) {
 	if err != nil {
-		d.log.Error("history not written", "job", job.Name, "error", err)
+		d.log.Error("failed to write history", "job", job.Name, "error", err)
 	}
 }
 
@@ -163,7 +163,7 @@ func (r *recorder) write(rec *queuedEvent) {
 			err = r.history.AddRun(*rec.Run)
 		}
 		if err != nil {
-			r.log.Error("history not written", "job", rec.Job.Name, "error", err)
+			r.log.Error("failed to write history", "job", rec.Job.Name, "error", err)
 		}
 		r.wrote()
 	}

@@ -90,7 +90,7 @@ func (d *Dispatcher) onReminder(job string, at time.Time) {
 		d.owe(e, f.at, f.at)
 		return
 	}
-	if x := d.open(f, miss(CodeUnclaimed, "it was due while this node was started or frozen, and no other node claimed it")); x != nil {
+	if x := d.open(f, miss(CodeUnclaimed, "it was due while this node was starting or frozen, and no other node claimed it")); x != nil {
 		x.ready = x.since.Add(recordWait)
 		d.opened.reviewAt(x.ready)
 	}

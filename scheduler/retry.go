@@ -15,7 +15,7 @@ const (
 	abandonedRemoved  = "retry abandoned: the job was removed from the configuration"
 	abandonedStopping = "retry abandoned: the agent is stopping"
 	abandonedNewer    = "retry abandoned: a newer firing of the job started"
-	abandonedTaken    = "retry abandoned: the cluster did not grant it, and no node has told what came of it"
+	abandonedTaken    = "retry abandoned: the cluster did not grant it, and no node reported its outcome"
 )
 
 // deferMin is the shortest pause before a retry that was deferred asks again.

@@ -148,7 +148,7 @@ func (d *Dispatcher) resumeRetry(e *entry, run history.Run) {
 	delete(d.handovers, e.name)
 	r := newRetry(e, run)
 	e.retry = r
-	d.log.Info("a retry goes on that an earlier agent or another node was to make", "job", e.name, "attempt", r.count+1, "due", run.RetryAt)
+	d.log.Info("resuming a retry from an earlier agent or another node", "job", e.name, "attempt", r.count+1, "due", run.RetryAt)
 	d.arm(r, max(0, run.RetryAt.Sub(d.now())))
 }
 

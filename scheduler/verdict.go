@@ -31,7 +31,7 @@ const (
 	CodeSuperseded       = "superseded"        // a newer firing of the job was due as well
 	CodeRunning          = "running"           // an instance runs, and the job forbids another
 	CodeRunningElsewhere = "running-elsewhere" // a run is still active on another node
-	CodeReplaced         = "replaced"          // a newer launch took its place before it started
+	CodeReplaced         = "replaced"          // replaced by a newer run before it started
 	CodeCancelled        = "cancelled"         // cancelled before it started
 	CodeAlreadyClaimed   = "already-claimed"   // the clock was set back over a firing that was claimed
 	CodeRemoved          = "removed"           // the job is gone or disabled
@@ -124,11 +124,11 @@ func miss(code, reason string) verdict   { return verdict{DecidedMissed, code, r
 func retire(code, reason string) verdict { return verdict{DecidedRetired, code, reason, ""} }
 
 // RunningText explains why concurrencyPolicy Forbid prevents a start.
-const RunningText = "an instance of the job still runs, and concurrencyPolicy is Forbid"
+const RunningText = "the job is still running and concurrencyPolicy is Forbid"
 
 var (
 	stillRunning = skip(CodeRunning, RunningText)
-	jobRemoved   = skip(CodeRemoved, "the job was removed or disabled meanwhile")
+	jobRemoved   = skip(CodeRemoved, "the job was removed or disabled")
 	agentStopped = miss(election.CodeStopping, "the agent stopped before it could start")
 	downtime     = miss(CodeDown, "no agent was running when it was due")
 )
@@ -136,5 +136,5 @@ var (
 // tooLate is the verdict on a firing that was reached after its deadline.
 func tooLate(job *Job, at, now time.Time) verdict {
 	return miss(CodeLate, fmt.Sprintf(
-		"reached %s after its instant, the starting deadline is %s", formatDelay(now, at), job.StartingDeadline))
+		"%s late, the starting deadline is %s", formatDelay(now, at), job.StartingDeadline))
 }

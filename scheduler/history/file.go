@@ -80,9 +80,9 @@ func OpenFile(cfg FileConfig) (*DB, error) {
 func withHint(err error) error {
 	switch {
 	case errors.Is(err, ErrLocked):
-		return fmt.Errorf("%w (stop the other agent, or give each a data directory of its own)", err)
+		return fmt.Errorf("%w (stop the other agent, or give each agent its own data directory)", err)
 	case errors.Is(err, ErrDamaged), errors.Is(err, bolterrors.ErrInvalid), errors.Is(err, bolterrors.ErrChecksum), errors.Is(err, bolterrors.ErrVersionMismatch):
-		return fmt.Errorf("%w (move the file away: the agent then begins a new one, without the runs and the pauses of before)", err)
+		return fmt.Errorf("%w (move the file away: the agent then creates a new one, without the earlier runs and pauses)", err)
 	}
 	return err
 }

@@ -215,7 +215,7 @@ func TestUnknownFormat(t *testing.T) {
 	must(t, err)
 	must(t, db.Update(func(tx *bolt.Tx) error { return bucket(tx, bucketMeta).Put(keyFormat, []byte("2")) }))
 	must(t, db.Close())
-	if _, err := OpenFile(DefaultFileConfig(path)); err == nil || !strings.Contains(err.Error(), `format "2" is not known`) {
+	if _, err := OpenFile(DefaultFileConfig(path)); err == nil || !strings.Contains(err.Error(), `format "2" is not supported`) {
 		t.Errorf("error %v", err)
 	}
 }
@@ -337,10 +337,10 @@ func TestFailedWritesAreMadeUpFor(t *testing.T) {
 	f.writer.db.MaxSize = 0
 	must(t, f.Flush(t.Context()))
 	must(t, f.Close())
-	if n := strings.Count(log.String(), "history is not written"); n != 1 {
+	if n := strings.Count(log.String(), "failed to write history"); n != 1 {
 		t.Errorf("told %d times: %s", n, log.String())
 	}
-	if !strings.Contains(log.String(), "history is written again") {
+	if !strings.Contains(log.String(), "history writes have recovered") {
 		t.Errorf("not told of the end: %s", log.String())
 	}
 	f = openPath(t, path)

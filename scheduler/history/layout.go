@@ -96,7 +96,7 @@ func prepare(tx *bolt.Tx) error {
 	case found == nil:
 		return meta.Put(keyFormat, []byte(format))
 	case string(found) != format:
-		return fmt.Errorf("format %q is not known to this version, which writes %q", found, format)
+		return fmt.Errorf("format %q is not supported by this version, which writes %q", found, format)
 	}
 	return nil
 }

@@ -150,10 +150,10 @@ func (h *DB) recoverRuns(started map[string]Run, alive time.Time) {
 		h.endRun(run, nil)
 		h.writer.put(key{bucketUnreported, id}, run)
 		if lost++; lost <= maxLostLogged {
-			log.Warn("a run is lost: it went on when the agent ended", "job", run.Job, "run", id, "started", run.StartedAt)
+			log.Warn("run lost: it was in progress when the previous agent stopped", "job", run.Job, "run", id, "started", run.StartedAt)
 		}
 	}
 	if lost > maxLostLogged {
-		log.Warn("more runs are lost", "more", lost-maxLostLogged)
+		log.Warn("more runs were lost", "more", lost-maxLostLogged)
 	}
 }

@@ -134,9 +134,9 @@ func (w *writer) commit() {
 	}
 	switch {
 	case err != nil && w.err == nil:
-		w.cfg.Logger.Error("history is not written, it goes on in memory", "file", w.cfg.Path, "error", err)
+		w.cfg.Logger.Error("failed to write history, keeping it in memory", "file", w.cfg.Path, "error", err)
 	case err == nil && w.err != nil:
-		w.cfg.Logger.Info("history is written again", "file", w.cfg.Path)
+		w.cfg.Logger.Info("history writes have recovered", "file", w.cfg.Path)
 	}
 	w.err = err
 	for _, waiting := range b.waiting {
