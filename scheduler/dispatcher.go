@@ -52,9 +52,9 @@ type DispatcherConfig struct {
 	// Late returns the names of the SLA limits that a job has exceeded. It must not call the Dispatcher.
 	// It is nil if SLAs are not monitored.
 	Late func(job string) []string
-	// AskSlots passes a sheet to AnswerSlots of another node. It is needed for shared limits under
-	// election. Slots keeps the sheets of other nodes; nil: nothing does.
-	AskSlots func(ctx context.Context, node string, own slots.Sheet) ([]slots.Sheet, error)
+	// AskSlots passes a slot state to AnswerSlots of another node. It is needed for shared limits under
+	// election. Slots keeps the slot states of other nodes; nil: nothing does.
+	AskSlots func(ctx context.Context, node string, own slots.NodeState) ([]slots.NodeState, error)
 	Slots    slots.Store
 	// Durable: the history outlives this process.
 	Durable bool

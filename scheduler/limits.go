@@ -62,7 +62,7 @@ func (d *Dispatcher) newSlots() *slots.Table {
 }
 
 // AnswerSlots answers DispatcherConfig.AskSlots of another node; see slots.Table.Answer.
-func (d *Dispatcher) AnswerSlots(from slots.Sheet) ([]slots.Sheet, error) {
+func (d *Dispatcher) AnswerSlots(from slots.NodeState) ([]slots.NodeState, error) {
 	return d.slots.Answer(from)
 }
 

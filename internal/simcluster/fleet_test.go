@@ -37,24 +37,24 @@ func fleetJobs() (jobs []*scheduler.Job) {
 }
 
 // askSlots and answer connect the slot tables as the agent does.
-func (p *process) askSlots(ctx context.Context, node string, own slots.Sheet) (sheets []slots.Sheet, err error) {
+func (p *process) askSlots(ctx context.Context, node string, own slots.NodeState) (states []slots.NodeState, err error) {
 	data, err := p.shared.Question(ctx, node, own)
 	if err != nil {
 		return nil, err
 	}
-	return sheets, json.Unmarshal(data, &sheets)
+	return states, json.Unmarshal(data, &states)
 }
 
 func (p *process) answer(question json.RawMessage) (json.RawMessage, error) {
-	var from slots.Sheet
+	var from slots.NodeState
 	if err := json.Unmarshal(question, &from); err != nil {
 		return nil, err
 	}
-	sheets, err := p.d.AnswerSlots(from)
+	states, err := p.d.AnswerSlots(from)
 	if err != nil {
 		return nil, err
 	}
-	return json.Marshal(sheets)
+	return json.Marshal(states)
 }
 
 // drawFleet draws a run of the fleet jobs in which all machines have a data directory.

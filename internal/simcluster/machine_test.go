@@ -30,7 +30,7 @@ type machine struct {
 	closed  map[string]election.Ranges // on its disk
 	written bool                       // the file of the votes exists
 	sealed  time.Time                  // true time at which the newest process ended
-	records *history.DB            // what its newest process has recorded
+	records *history.DB                // what its newest process has recorded
 
 	frozen chan struct{} // closed when it goes on; nil: it is not frozen
 	held   []func()      // messages that came meanwhile

@@ -31,7 +31,7 @@ func (h *DB) snapshot() map[key]any {
 	all := map[key]any{
 		clusterKey(kindJobs, ""):    h.watch.Jobs,
 		clusterKey(kindBackend, ""): h.watch.Backend,
-		clusterKey(kindSlots, ""):   h.sheets,
+		clusterKey(kindSlots, ""):   h.slotStates,
 	}
 	for _, r := range []records{h.own, h.others.records} {
 		for k := range r.runs.all {

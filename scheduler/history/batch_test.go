@@ -28,7 +28,7 @@ func TestSnapshotIsComplete(t *testing.T) {
 	here.SetOwed(Owed{Job: "local", Spans: []Span{{epoch, epoch}}})
 	here.SetWatched(Watch{Jobs: []uint64{1}, Backend: Backend{Name: "etcd"}})
 	must(t, here.SetPause(Pause{Job: "local"}))
-	must(t, here.SetSheets([]slots.Sheet{{Node: "b"}}))
+	must(t, here.SetSlotStates([]slots.NodeState{{Node: "b"}}))
 
 	content := func() map[key]string {
 		must(t, here.Flush(t.Context()))

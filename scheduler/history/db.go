@@ -45,20 +45,20 @@ type DB struct {
 	origin string  // identifies this store to the other nodes
 	writer *writer // nil without a file
 
-	mu      sync.RWMutex // guards what follows
-	number  uint64       // number of the newest record
-	own     records
-	outputs outputs
-	pauses  map[string]Pause
-	others  others
-	recent  recent
-	owed    map[string]Owed // by job
-	alarms  map[string]*record[Alarm]
-	sheets  []slots.Sheet
-	watch   Watch
-	until   func() time.Time // see OnCommit; may be nil
-	swept   time.Time        // when records were last checked for their age
-	closed  bool
+	mu         sync.RWMutex // guards what follows
+	number     uint64       // number of the newest record
+	own        records
+	outputs    outputs
+	pauses     map[string]Pause
+	others     others
+	recent     recent
+	owed       map[string]Owed // by job
+	alarms     map[string]*record[Alarm]
+	slotStates []slots.NodeState
+	watch      Watch
+	until      func() time.Time // see OnCommit; may be nil
+	swept      time.Time        // when records were last checked for their age
+	closed     bool
 }
 
 // others are the records of the other nodes, and what all nodes have decided together.
@@ -259,18 +259,18 @@ func (h *DB) sweep() {
 	h.expireAlarms(oldest)
 }
 
-// Sheets returns which slots of shared limits the other nodes hold.
-func (h *DB) Sheets() []slots.Sheet {
+// SlotStates returns which slots of shared limits the other nodes hold.
+func (h *DB) SlotStates() []slots.NodeState {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
-	return h.sheets
+	return h.slotStates
 }
 
-// SetSheets replaces what Sheets returns, and waits for the disk. The caller must not change them
+// SetSlotStates replaces what SlotStates returns, and waits for the disk. The caller must not change them
 // afterwards.
-func (h *DB) SetSheets(sheets []slots.Sheet) error {
+func (h *DB) SetSlotStates(slotStates []slots.NodeState) error {
 	return h.changeDurably(func() {
-		h.sheets = sheets
-		h.writer.put(clusterKey(kindSlots, ""), sheets)
+		h.slotStates = slotStates
+		h.writer.put(clusterKey(kindSlots, ""), slotStates)
 	})
 }

@@ -35,7 +35,7 @@ const (
 	kindAlarm     = 'a' // of any node, by Alarm.key
 	kindJobs      = 'j' // Watch.Jobs
 	kindBackend   = 'b' // Watch.Backend
-	kindSlots     = 's' // DB.Sheets
+	kindSlots     = 's' // DB.SlotStates
 )
 
 // The keys in bucketMeta.

@@ -86,7 +86,7 @@ func (h *DB) loadCluster(name string, data []byte) error {
 	case kindBackend:
 		return json.Unmarshal(data, &h.watch.Backend)
 	case kindSlots:
-		return json.Unmarshal(data, &h.sheets)
+		return json.Unmarshal(data, &h.slotStates)
 	case kindOwed:
 		return into(h.owed)(name, data)
 	case kindWatermark:

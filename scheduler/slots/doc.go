@@ -1,11 +1,11 @@
 // Package slots keeps the number of runs that use a shared limit within that limit, in the whole
 // cluster.
 //
-// Each node writes one [Sheet]: the slots that it holds, and its oldest requests that wait. Every
-// node keeps the newest sheet of every other node. A node takes a slot in three steps:
+// Each node writes one [NodeState]: the slots that it holds, and its oldest requests that wait. Every
+// node keeps the newest state of every other node. A node takes a slot in three steps:
 //
-//  1. It marks the request as held in its sheet, and a majority stores that sheet.
-//  2. It then reads all sheets from a majority.
+//  1. It marks the request as held in its state, and a majority stores that state.
+//  2. It then reads all states from a majority.
 //  3. If the limit has room for the request beside everything else that is held, the run may start.
 //     Otherwise the mark is removed and the request waits again.
 //

@@ -9,7 +9,7 @@ import (
 
 const (
 	// pollEvery is how often a node asks the others while it waits, or while no majority has its
-	// sheet. Changes are sent at once; this makes up for lost messages.
+	// state. Changes are sent at once; this makes up for lost messages.
 	pollEvery = time.Second
 	// askTimeout limits one round of messages, and stopTimeout the last one.
 	askTimeout  = 4 * time.Second
@@ -19,7 +19,7 @@ const (
 // ErrNotStarted is returned by Answer before Start, when the node does not know yet what it holds.
 var ErrNotStarted = errors.New("the node has not started yet")
 
-// Start begins to grant tickets. With announce, the other nodes get the sheet of this one even if
+// Start begins to grant tickets. With announce, the other nodes get the state of this one even if
 // it is empty, which frees what an earlier process of this node held.
 func (t *Table) Start(announce bool) {
 	ctx, cancel := context.WithCancel(context.Background())
@@ -28,7 +28,7 @@ func (t *Table) Start(announce bool) {
 	t.started, t.cancel = true, cancel
 	if announce {
 		t.published = 0
-		t.poke()
+		t.wakeLoop()
 	}
 	t.workers.Go(func() { t.run(ctx) })
 }
@@ -62,7 +62,7 @@ func (t *Table) run(ctx context.Context) {
 	}
 }
 
-// leave sends an empty sheet.
+// leave sends an empty state.
 func (t *Table) leave() {
 	t.mu.Lock()
 	t.tickets = nil
@@ -72,8 +72,8 @@ func (t *Table) leave() {
 	t.step(ctx, false)
 }
 
-// step takes the slots whose turn it is and sends the sheet if it has changed, or in any case with
-// poll. again: tickets are still waiting, or no majority has the sheet.
+// step takes the slots whose turn it is and sends the state if it has changed, or in any case with
+// poll. again: tickets are still waiting, or no majority has the state.
 func (t *Table) step(ctx context.Context, poll bool) (granted, again bool) {
 	m := membersOf(t.cfg.Cluster())
 	t.mu.Lock()
@@ -86,7 +86,7 @@ func (t *Table) step(ctx context.Context, poll bool) (granted, again bool) {
 	for _, k := range marked {
 		k.request.Held = t.own.Revision + 1
 	}
-	own := t.sheet()
+	own := t.ownState()
 	send := poll || own.Revision != t.published
 	t.mu.Unlock()
 
@@ -109,7 +109,7 @@ func (t *Table) step(ctx context.Context, poll bool) (granted, again bool) {
 				k.request.Held = 0
 			}
 		}
-		t.poke() // for the removed marks, and the next batch
+		t.wakeLoop() // for the removed marks, and the next batch
 	}
 	return granted, t.own.Revision != t.published || slices.ContainsFunc(t.tickets, func(k *Ticket) bool { return !k.Granted() })
 }
@@ -125,19 +125,19 @@ func (t *Table) dropRemoved() {
 	}
 }
 
-// exchange sends a sheet to all reachable nodes and merges their answers. It returns true as soon
-// as a majority has stored the sheet and answered.
-func (t *Table) exchange(ctx context.Context, m members, own Sheet) bool {
+// exchange sends a state to all reachable nodes and merges their answers. It returns true as soon
+// as a majority has stored the state and answered.
+func (t *Table) exchange(ctx context.Context, m members, own NodeState) bool {
 	answers := make(chan bool, len(m.reachable))
 	for _, node := range m.reachable {
 		t.workers.Go(func() {
 			ctx, cancel := context.WithTimeout(ctx, askTimeout)
 			defer cancel()
-			sheets, err := t.cfg.Ask(ctx, node, own)
+			states, err := t.cfg.Ask(ctx, node, own)
 			if err == nil {
-				t.merge(node, slices.DeleteFunc(slices.Clone(sheets), func(s Sheet) bool { return s.Node != own.Node && m.removed(s.Node) }))
+				t.merge(node, slices.DeleteFunc(slices.Clone(states), func(s NodeState) bool { return s.Node != own.Node && m.removed(s.Node) }))
 			}
-			answers <- err == nil && slices.ContainsFunc(sheets, func(s Sheet) bool { return s.Node == own.Node && covers(s, own) })
+			answers <- err == nil && slices.ContainsFunc(states, func(s NodeState) bool { return s.Node == own.Node && covers(s, own) })
 		})
 	}
 	stored := 0
@@ -149,14 +149,14 @@ func (t *Table) exchange(ctx context.Context, m members, own Sheet) bool {
 	return stored >= m.needed
 }
 
-// covers reports whether a sheet is own, or a later one of the same process: other nodes also learn
+// covers reports whether a state is own, or a later one of the same process: other nodes also learn
 // of changes from the answers of this one.
-func covers(s, own Sheet) bool { return s.Process == own.Process && s.Revision >= own.Revision }
+func covers(s, own NodeState) bool { return s.Process == own.Process && s.Revision >= own.Revision }
 
-// Answer stores the sheet of another node and returns all sheets that this node has. The error is
+// Answer stores the state of another node and returns all states that this node has. The error is
 // ErrNotStarted or that of the Store.
-func (t *Table) Answer(from Sheet) ([]Sheet, error) {
-	t.merge(from.Node, []Sheet{from})
+func (t *Table) Answer(from NodeState) ([]NodeState, error) {
+	t.merge(from.Node, []NodeState{from})
 	if err := t.save(); err != nil {
 		return nil, err
 	}
@@ -165,15 +165,15 @@ func (t *Table) Answer(from Sheet) ([]Sheet, error) {
 	if !t.started {
 		return nil, ErrNotStarted
 	}
-	return t.sheets(t.sheet()), nil
+	return t.states(t.ownState()), nil
 }
 
-// merge keeps the newer ones of the sheets that a node has sent.
-func (t *Table) merge(sender string, sheets []Sheet) {
+// merge keeps the newer ones of the states that a node has sent.
+func (t *Table) merge(sender string, states []NodeState) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.heard[sender] = time.Now()
-	for _, s := range sheets {
+	for _, s := range states {
 		switch known := t.others[s.Node]; {
 		case !s.valid():
 		case s.Node == t.cfg.Node():
@@ -185,22 +185,22 @@ func (t *Table) merge(sender string, sheets []Sheet) {
 				t.changes++
 			}
 			t.others[s.Node] = s
-			t.poke()
+			t.wakeLoop()
 		}
 	}
 }
 
-// save writes the sheets of the other nodes if the slots that they hold have changed.
+// save writes the states of the other nodes if the slots that they hold have changed.
 func (t *Table) save() error {
 	t.saving.Lock()
 	defer t.saving.Unlock()
 	t.mu.Lock()
-	changes, sheets := t.changes, t.sheets()
+	changes, states := t.changes, t.states()
 	t.mu.Unlock()
 	if changes == t.saved || t.cfg.Store == nil {
 		return nil
 	}
-	if err := t.cfg.Store.SetSheets(sheets); err != nil {
+	if err := t.cfg.Store.SetSlotStates(states); err != nil {
 		return err
 	}
 	t.saved = changes

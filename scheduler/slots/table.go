@@ -20,19 +20,19 @@ type Config struct {
 	// Cluster reports whether the limits are shared with other nodes, and returns the view of these;
 	// nil while the backend is not running.
 	Cluster func() (shared bool, view *election.View)
-	// Ask passes a sheet to Table.Answer of another node and returns the answer.
-	Ask func(ctx context.Context, node string, own Sheet) ([]Sheet, error)
-	// Store keeps the sheets of other nodes through a restart; nil: they are forgotten.
+	// Ask passes a state to Table.Answer of another node and returns the answer.
+	Ask func(ctx context.Context, node string, own NodeState) ([]NodeState, error)
+	// Store keeps the states of other nodes through a restart; nil: they are forgotten.
 	Store Store
 	// Changed is called when tickets were granted, and every second while any waits.
 	Changed func()
 }
 
-// Store keeps sheets.
+// Store keeps states.
 type Store interface {
-	Sheets() []Sheet
-	// SetSheets replaces them, and returns when they are as durable as the store is.
-	SetSheets(sheets []Sheet) error
+	SlotStates() []NodeState
+	// SetSlotStates replaces them, and returns when they are as durable as the store is.
+	SetSlotStates(states []NodeState) error
 }
 
 // Table has the slots of the cluster as one node knows them. It is safe for concurrent use.
@@ -48,10 +48,10 @@ type Table struct {
 	mu        sync.Mutex // guards what follows, and all tickets
 	started   bool
 	tickets   []*Ticket // in the order in which they are served
-	own       Sheet
+	own       NodeState
 	published int64                // the newest revision that a majority has
-	others    map[string]Sheet     // by node
-	heard     map[string]time.Time // when a node itself last sent its sheet
+	others    map[string]NodeState // by node
+	heard     map[string]time.Time // when a node itself last sent its state
 	changes   int                  // counts changes to the slots that other nodes hold
 	failed    bool                 // no majority answered the newest attempt to take slots: the next one waits for a poll
 	members   members              // as of the newest step
@@ -66,12 +66,12 @@ type Ticket struct {
 
 // New returns a Table that grants nothing and answers no other node before Start.
 func New(cfg Config) *Table {
-	t := &Table{cfg: cfg, wake: make(chan struct{}, 1), others: make(map[string]Sheet), heard: make(map[string]time.Time)}
+	t := &Table{cfg: cfg, wake: make(chan struct{}, 1), others: make(map[string]NodeState), heard: make(map[string]time.Time)}
 	// This is higher than the revisions of earlier processes unless the clock was set back; see merge.
 	t.own.Revision = time.Now().UnixMicro()
 	t.own.Process, t.published = t.own.Revision, t.own.Revision
 	if cfg.Store != nil {
-		for _, s := range cfg.Store.Sheets() {
+		for _, s := range cfg.Store.SlotStates() {
 			t.others[s.Node] = s
 		}
 	}
@@ -88,7 +88,7 @@ func (t *Table) Request(job string, due time.Time, limits []Limit) *Ticket {
 	defer t.mu.Unlock()
 	i, _ := slices.BinarySearchFunc(t.tickets, k, func(a, b *Ticket) int { return cmp.Or(a.request.compare(b.request), -1) })
 	t.tickets = slices.Insert(t.tickets, i, k)
-	t.poke()
+	t.wakeLoop()
 	return k
 }
 
@@ -136,7 +136,7 @@ func (k *Ticket) Release() {
 	defer t.mu.Unlock()
 	if i := slices.Index(t.tickets, k); i >= 0 {
 		t.tickets = slices.Delete(t.tickets, i, i+1)
-		t.poke()
+		t.wakeLoop()
 	}
 }
 
@@ -182,9 +182,9 @@ func (t *Table) answers(node string) bool {
 	return slices.Contains(t.members.reachable, node) && time.Since(t.heard[node]) < 3*pollEvery
 }
 
-// sheet returns the current sheet of this node. Of the waiting requests it has only as many as a
+// ownState returns the current state of this node. Of the waiting requests it has only as many as a
 // limit has slots: the later ones decide nothing for other nodes. mu is held.
-func (t *Table) sheet() Sheet {
+func (t *Table) ownState() NodeState {
 	var requests []Request
 	waiting := make(usage)
 	for _, k := range t.tickets {
@@ -210,7 +210,7 @@ func (t *Table) Obstacle(limits []Limit, view *election.View) string {
 	defer t.mu.Unlock()
 	for _, l := range limits {
 		var holders []string
-		for _, s := range t.sheets(t.own) {
+		for _, s := range t.states(t.own) {
 			for _, r := range s.Requests {
 				if r.Held == 0 || !slices.ContainsFunc(r.Limits, func(used Limit) bool { return used.Name == l.Name }) {
 					continue
@@ -239,14 +239,14 @@ func (t *Table) Obstacle(limits []Limit, view *election.View) string {
 	return ""
 }
 
-// sheets returns the sheets of the other nodes and the given ones, by node name. mu is held.
-func (t *Table) sheets(more ...Sheet) []Sheet {
+// states returns the states of the other nodes and the given ones, by node name. mu is held.
+func (t *Table) states(more ...NodeState) []NodeState {
 	all := slices.AppendSeq(more, maps.Values(t.others))
-	slices.SortFunc(all, func(a, b Sheet) int { return cmp.Compare(a.Node, b.Node) })
+	slices.SortFunc(all, func(a, b NodeState) int { return cmp.Compare(a.Node, b.Node) })
 	return all
 }
 
-func (t *Table) poke() {
+func (t *Table) wakeLoop() {
 	select {
 	case t.wake <- struct{}{}:
 	default:

@@ -28,17 +28,17 @@ func fast(string, string) time.Duration { return time.Millisecond }
 
 // disk is a Store that may be full.
 type disk struct {
-	sheets []Sheet
+	states []NodeState
 	full   atomic.Bool
 }
 
-func (d *disk) Sheets() []Sheet { return d.sheets }
+func (d *disk) SlotStates() []NodeState { return d.states }
 
-func (d *disk) SetSheets(sheets []Sheet) error {
+func (d *disk) SetSlotStates(states []NodeState) error {
 	if d.full.Load() {
 		return errors.New("the disk is full")
 	}
-	d.sheets = sheets
+	d.states = states
 	return nil
 }
 
@@ -53,7 +53,7 @@ func (c *cluster) start(t *testing.T, me string, store Store) *Table {
 	table := New(Config{
 		Node: func() string { return me }, Store: store, Changed: func() {},
 		Cluster: func() (bool, *election.View) { return true, view },
-		Ask: func(_ context.Context, node string, own Sheet) ([]Sheet, error) {
+		Ask: func(_ context.Context, node string, own NodeState) ([]NodeState, error) {
 			delay := c.link(me, node)
 			<-time.After(delay.Abs())
 			other, up := c.tables.Load(node)
@@ -143,7 +143,7 @@ func TestSlotIsStoredBeforeItIsGranted(t *testing.T) {
 
 		cut.Store(true)
 		b.Stop()
-		c.start(t, "b", &disk{sheets: b.stored()})
+		c.start(t, "b", &disk{states: b.stored()})
 		next := c.start(t, "c", nil).Request("j", time.Now(), db(1))
 		held.Release()
 		expect(t, "false", next)
@@ -153,17 +153,17 @@ func TestSlotIsStoredBeforeItIsGranted(t *testing.T) {
 }
 
 // stored returns what the table has written.
-func (t *Table) stored() []Sheet {
+func (t *Table) stored() []NodeState {
 	t.saving.Lock()
 	defer t.saving.Unlock()
-	return t.cfg.Store.Sheets()
+	return t.cfg.Store.SlotStates()
 }
 
 func TestRestartFreesSlotsThatWereTakenWithAClockAhead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, ahead := &cluster{link: fast}, time.Now().Add(time.Hour).UnixMicro()
-		old := Sheet{Node: "a", Process: ahead, Revision: ahead, Requests: []Request{{Job: "j", Limits: db(1), Held: ahead}}}
-		c.start(t, "c", &disk{sheets: []Sheet{old}})
+		old := NodeState{Node: "a", Process: ahead, Revision: ahead, Requests: []Request{{Job: "j", Limits: db(1), Held: ahead}}}
+		c.start(t, "c", &disk{states: []NodeState{old}})
 		k := c.start(t, "b", nil).Request("j", time.Now(), db(1))
 		expect(t, "false", k)
 		c.start(t, "a", nil)
@@ -174,7 +174,7 @@ func TestRestartFreesSlotsThatWereTakenWithAClockAhead(t *testing.T) {
 func TestAdoptedRunHoldsItsSlot(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		table := New(Config{Node: func() string { return "a" }, Cluster: func() (bool, *election.View) { return false, nil }, Changed: func() {}})
-		if _, err := table.Answer(Sheet{Node: "b"}); !errors.Is(err, ErrNotStarted) {
+		if _, err := table.Answer(NodeState{Node: "b"}); !errors.Is(err, ErrNotStarted) {
 			t.Errorf("before the start: %v", err)
 		}
 		adopted := table.Occupy("old", time.Now(), db(1))
