@@ -30,7 +30,8 @@ const (
 	RejectSkip OnReject = "skip" // it is recorded as cancelled, and the round counts as finished
 )
 
-const waitsForApproval = "waiting for approval"
+// waitsForApproval is matched by the dashboard.
+const waitsForApproval = "it waits for an approval"
 
 // Approval is a user's decision on a round of a job with Approval.
 type Approval struct {

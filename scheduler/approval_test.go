@@ -24,7 +24,7 @@ func awaitingApproval(t *testing.T, co *fakeCoordinator) *harness {
 	return h
 }
 
-// readPage takes in the newest changes of another node.
+// readPage merges the newest changes of another node.
 func (h *harness) readPage(other *harness) {
 	page := other.cfg.History.(*history.DB).Newest(1 << 20)
 	news, _ := h.cfg.History.(*history.DB).Merge(page)

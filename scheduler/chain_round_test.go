@@ -26,7 +26,7 @@ func (h *harness) startRound(name string) {
 	}
 }
 
-// receive takes in runs of another node, as the ledger does.
+// receive merges runs of another node, as the ledger does.
 func (h *harness) receive(node string, runs ...history.Run) {
 	store := h.cfg.History.(*history.DB)
 	for _, run := range runs {

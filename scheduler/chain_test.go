@@ -29,7 +29,7 @@ func chain(t *testing.T, change ...func(*Job)) []*Job {
 	}
 }
 
-// steps tells the state of each job of a chain in its newest round.
+// steps returns the state of each job of a chain in its newest round.
 func (h *harness) steps(t *testing.T) string {
 	t.Helper()
 	c, ok := h.Chain("upload", time.Time{})
@@ -56,7 +56,7 @@ func TestChain(t *testing.T) {
 	})
 }
 
-// A job that fails is tried again first. What comes after it then does not run, until it has succeeded by hand.
+// A job that fails is tried again first. What comes after it then does not run, until it has succeeded manually.
 func TestChainThatStops(t *testing.T) {
 	agents(t, 0, func(h *harness) {
 		broken := true
@@ -152,7 +152,7 @@ func TestChainWithManyWays(t *testing.T) {
 	})
 }
 
-// A round goes on after a restart, in its order.
+// A round continues after a restart, in its order.
 func TestChainOutlivesTheAgent(t *testing.T) {
 	agents(t, 10*time.Minute, func(h *harness) {
 		h.runner.behave = func(job string, _ int) behaviour {

@@ -336,7 +336,7 @@ func TestQuiesceEndsClaims(t *testing.T) {
 	})
 }
 
-// What was granted before the agent began to stop runs: nobody else ever will.
+// What was granted before the agent began to stop runs: no other node ever will.
 func TestGrantDuringQuiesceRuns(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
 		c := newFakeCoordinator(leading(time.Now()))

@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// The clock is set by a billionth of a second: the system tells of that as of any step.
+// The clock is set by a billionth of a second: the system reports that like any step.
 func TestClockWatch(t *testing.T) {
 	w, err := WatchClock()
 	if err != nil {
@@ -43,7 +43,7 @@ func TestClockWatchCloses(t *testing.T) {
 	w.Close()
 }
 
-// An agent that is told of clock changes looks at the clock at once after one, and
+// An agent that is notified of clock changes looks at the clock at once after one, and
 // hardly ever otherwise.
 func TestClockChangesAreTold(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {

@@ -11,7 +11,7 @@ import (
 // begins moves the wall clock of a bubble to an instant.
 func (h *harness) begins(at time.Time) { h.offset.Store(int64(time.Until(at))) }
 
-// startsOf tells when a job was started by the wall clock, in UTC.
+// startsOf returns when a job was started by the wall clock, in UTC.
 func (h *harness) startsOf(t *testing.T, job string) (texts []string) {
 	t.Helper()
 	for _, s := range h.runner.all() {
@@ -27,7 +27,7 @@ func (h *harness) startsOf(t *testing.T, job string) (texts []string) {
 	return texts
 }
 
-// The dispatcher lives through days of which the calendar made something special.
+// The dispatcher runs through days with calendar anomalies.
 func TestDaysThatAreNotLikeOthers(t *testing.T) {
 	for name, c := range map[string]struct {
 		zone  string
@@ -129,7 +129,7 @@ func everyHalfHour(from string, n int) (texts []string) {
 	return texts
 }
 
-// What a clock that is set forward leaves out is recorded, and all goes on by the new
+// What a clock that is set forward leaves out is recorded, and all continues by the new
 // time.
 func TestClockSetForward(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {

@@ -121,7 +121,7 @@ func unclaimed(v election.Decision) verdict {
 	return lost
 }
 
-// prepareClaim reports whether a firing that is this node's is to be claimed, and notes the claim. A firing that
+// prepareClaim reports whether a firing that is this node's must be claimed, and notes the claim. A firing that
 // would not start anyway is not claimed. mu is held.
 func (d *Dispatcher) prepareClaim(f *firing) bool {
 	e := f.entry

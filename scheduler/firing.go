@@ -49,7 +49,7 @@ func keyOf(job string, at time.Time) firingKey { return firingKey{job, at.UnixNa
 
 func (f *firing) key() firingKey { return keyOf(f.entry.name, f.at) }
 
-// claim returns what is to be claimed for the firing: see election.Firing.Claim.
+// claim returns the key to claim for the firing: see election.Firing.Claim.
 func (f *firing) claim() election.Firing {
 	if !f.repeat.IsZero() {
 		// The votes on the original instant are taken, or forgotten. Some stores round up to a second.

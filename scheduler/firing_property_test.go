@@ -15,7 +15,7 @@ import (
 	"github.com/yacron2/yacron2/election"
 )
 
-// scenario is a random life of one node, drawn before it is lived.
+// scenario is a random sequence of events on one node.
 type scenario struct {
 	seed  uint64 // of the coordinator's answers and the processes' durations
 	steps []scenarioStep
@@ -56,7 +56,7 @@ func (c *chance) n(n int) int {
 	return c.r.IntN(n)
 }
 
-// live lives a scenario and returns what was decided about each firing of the gated
+// live runs a scenario and returns what was decided about each firing of the gated
 // jobs, and the grants.
 func (s scenario) live(t *testing.T, h *harness) (grants map[string]int) {
 	random := &chance{r: rand.New(rand.NewPCG(s.seed, 1))}
@@ -219,7 +219,7 @@ func TestEveryFiringEndsOnce(t *testing.T) {
 			began := time.Now()
 			s.live(t, h)
 			ended := time.Now()
-			wait(4 * time.Minute) // every deadline passes, and nobody waits for a record any more
+			wait(4 * time.Minute) // every deadline passes, and no node waits for a record any more
 			problem = s.check(h, began, ended)
 			h.stop()
 		})

@@ -27,7 +27,7 @@ type memory struct {
 	runs   []history.Run
 	missed []history.Missed
 	going  map[string]bool // ids of started runs without an end
-	told   []string        // what other nodes were told
+	told   []string        // messages to other nodes
 	pauses map[string]history.Pause
 }
 
@@ -71,7 +71,7 @@ func (m *memory) Settled(job string, firing time.Time) bool {
 	return slices.ContainsFunc(m.runs, func(r history.Run) bool { return r.Job == job && r.Firing.Equal(firing) })
 }
 
-// of tells a job's runs in short: outcome, attempt and reason.
+// of returns a job's runs in short: outcome, attempt and reason.
 func (m *memory) of(job string) (texts []string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -83,7 +83,7 @@ func (m *memory) of(job string) (texts []string) {
 	return texts
 }
 
-// missedOf tells a job's missed firings in short: instant and code.
+// missedOf returns a job's missed firings in short: instant and code.
 func (m *memory) missedOf(job string) (texts []string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -107,7 +107,7 @@ type harness struct {
 	events []Event
 }
 
-// ran lets another node tell that it ran what was due some seconds after midnight.
+// ran lets another node report that it ran what was due some seconds after midnight.
 func (h *harness) ran(job string, second int) {
 	at := time.Date(2000, 1, 1, 0, 0, second, 0, time.UTC)
 	h.Learnt([]history.Entry{{Run: &history.Run{Job: job, Firing: at}}})
@@ -173,7 +173,7 @@ func (h *harness) kinds(kind EventKind, job string) (n int) {
 	return n
 }
 
-// verdicts tells a job's decisions in short.
+// verdicts returns a job's decisions in short.
 func (h *harness) verdicts(job string) (texts []string) {
 	for _, v := range h.Decisions(job) {
 		texts = append(texts, fmt.Sprintf("%s %s x%d", v.Outcome, v.Code, v.Count))
@@ -181,7 +181,7 @@ func (h *harness) verdicts(job string) (texts []string) {
 	return texts
 }
 
-// wait lets time pass until everybody is idle.
+// wait lets time pass until all goroutines are idle.
 func wait(d time.Duration) {
 	time.Sleep(d) //nolint:forbidigo // the clock of a bubble: this is how its time passes
 	synctest.Wait()
@@ -229,7 +229,7 @@ func equal[T comparable](t *testing.T, what string, got, want []T) {
 	}
 }
 
-// nothingOwed is what a History of an agent without a past tells.
+// nothingOwed is the part of a History that has no earlier records.
 type nothingOwed struct{}
 
 func (nothingOwed) Ran(string, time.Time, string) bool             { return false }

@@ -19,7 +19,7 @@ type History interface {
 	LastRun(job string) (history.Run, bool)
 	// Pause returns the job's pause, in force or over. It is asked forevery firing.
 	Pause(job string) (history.Pause, bool)
-	// Skip tells the other nodes that a firing is not to run at all.
+	// Skip tells the other nodes that a firing was skipped.
 	Skip(job string, firing time.Time)
 	// Remind tells them that no node has settled a firing.
 	Remind(job string, firing time.Time)

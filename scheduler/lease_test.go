@@ -16,7 +16,7 @@ func leased(l election.Lease) *election.View {
 }
 
 // A follower leaves what is due to the holder of the lease. Once it leads itself, it starts what
-// no node has settled. Firings that nobody could claim are recorded.
+// no node has settled. Firings that no node could claim are recorded.
 func TestFiringsUnderALease(t *testing.T) {
 	first := leased(election.Lease{Holder: "a", HolderID: "7"})
 	for name, c := range map[string]struct {

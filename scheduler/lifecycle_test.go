@@ -13,7 +13,7 @@ import (
 )
 
 // What is granted or reaches a launcher after the running jobs were cancelled does not
-// start any more: nobody would cancel it, and the agent would wait for it.
+// start any more: nothing would cancel it, and the agent would wait for it.
 func TestNothingStartsAfterCancelAll(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
 		h.runner.behave = func(string, int) behaviour { return behaviour{lasts: time.Hour} }
@@ -47,7 +47,7 @@ func TestNothingStartsAfterCancelAll(t *testing.T) {
 	})
 }
 
-// Firings that wait here for an owner that nobody knows are lost to this node when it
+// Firings that wait here for an owner that no node knows are lost to this node when it
 // stops, and are recorded; those of another node are its own affair.
 func TestQuiesceRecordsParkedFirings(t *testing.T) {
 	for name, test := range map[string]struct {
@@ -70,7 +70,7 @@ func TestQuiesceRecordsParkedFirings(t *testing.T) {
 }
 
 // When a whole cluster is stopped, each node owns the jobs for a moment. What other nodes have
-// recorded is no loss then. What is still open is left to a node that goes on, if there is one.
+// recorded is no loss then. What is still open is left to a node that continues, if there is one.
 func TestStopOfTheWholeCluster(t *testing.T) {
 	for name, test := range map[string]struct {
 		view func() *election.View

@@ -27,7 +27,7 @@ func another(v *election.View) *election.View {
 }
 
 // A firing that did not start is recorded once the cluster has granted this node to do so, or
-// when nobody can be asked for too long.
+// when no node can be asked for too long.
 func TestMissedFiringsAreClaimed(t *testing.T) {
 	none := func() *election.View { return alone(time.Now()) }
 	lead := func() *election.View { return leading(time.Now()) }
@@ -144,7 +144,7 @@ func TestRecordsSettleFirings(t *testing.T) {
 	}
 }
 
-// A leader that was started after a firing was due is told of it, and starts it.
+// A leader that was started after a firing was due is notified of it, and starts it.
 func TestLeaderStartedAfterTheFiring(t *testing.T) {
 	due := time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC)
 	bubble(t, func(t *testing.T, h *harness) {
@@ -167,14 +167,14 @@ func TestLeaderStartedAfterTheFiring(t *testing.T) {
 		wait(2 * time.Second)
 		equal(t, "starts", h.runner.of("j"), []string{"00:00:07"})
 	})
-	bubble(t, func(t *testing.T, h *harness) { // the follower that tells it
+	bubble(t, func(t *testing.T, h *harness) { // the follower that sends the reminder
 		h.begin(true, newFakeCoordinator(following()), testJob(t, "j", "1 0 * * *", policy(election.Leader)))
 		wait(time.Minute + time.Second)
 		equal(t, "told", h.history.told, []string{"j 00:01:00 open"})
 	})
 }
 
-// A PreferLeader job whose claim is not answered does not start if another node tells meanwhile
+// A PreferLeader job whose claim is not answered does not start if another node reports meanwhile
 // that it ran the firing: that node was stopped, and its vote is out of reach.
 func TestPreferLeaderRanElsewhere(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {

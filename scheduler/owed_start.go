@@ -159,7 +159,7 @@ func (d *Dispatcher) takeOwed(e *entry) *firing {
 	return nil
 }
 
-// nextOwed returns the owed firing of a job that is to run next, nil if there is none now. mu is held.
+// nextOwed returns the owed firing of a job that runs next, nil if there is none now. mu is held.
 func (d *Dispatcher) nextOwed(e *entry) *firing {
 	o, job, now := e.owed, e.job, d.now()
 	if since := d.backend.Since; !since.IsZero() && job.ClusterPolicy == election.Leader && !job.step() {

@@ -33,7 +33,7 @@ func agents(t *testing.T, down time.Duration, lives ...func(h *harness)) {
 	})
 }
 
-// firings tells which firings of a job were started, and at which attempt.
+// firings returns which firings of a job were started, and at which attempt.
 func (h *harness) firings(job string) (texts []string) {
 	for _, s := range h.runner.all() {
 		if s.job == job {
@@ -151,7 +151,7 @@ func TestMoreIsOwedThanRuns(t *testing.T) {
 	})
 }
 
-// A cluster that loses its majority makes up for what was due when it has one again.
+// A cluster that loses its majority catches up on what was due when it has one again.
 func TestOwedWithoutMajority(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
 		co := newFakeCoordinator(alone(time.Now()))
@@ -183,7 +183,7 @@ func TestRetriesMove(t *testing.T) {
 	})
 }
 
-// Retries go on after a restart, and a newer firing ends them with a word.
+// Retries continue after a restart, and a newer firing ends them with a record.
 func TestRetriesOutliveTheAgent(t *testing.T) {
 	job := func(t *testing.T) *Job {
 		return testJob(t, "j", "0 * * * *", retries(9, 50*time.Minute, time.Hour))

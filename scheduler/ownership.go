@@ -58,7 +58,7 @@ func (d *Dispatcher) claimsRetries(job *Job) bool {
 	return d.mustClaim(job) && d.coordinator != nil && d.view != nil
 }
 
-// ignoresPending reports whether a claim that stays pending is to be ignored: a lease store has no room for
+// ignoresPending reports whether a claim that stays pending can be ignored: a lease store has no room for
 // the claims of all PreferLeader jobs, and only the holder of the lease asks. mu is held.
 func (d *Dispatcher) ignoresPending(job *Job) bool {
 	return job.ClusterPolicy == election.PreferLeader && d.usesLease()

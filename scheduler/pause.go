@@ -10,7 +10,7 @@ import (
 const CodePaused = "paused"
 
 // pausedNow returns the pause that keeps a job from firing now, if there is one. A pause
-// holds on this node: no other node makes up for what it skips here. It does not end runs
+// holds on this node: no other node runs what it skips here. It does not end runs
 // and does not prevent manual starts. mu is held.
 func (d *Dispatcher) pausedNow(name string, now time.Time) (verdict, bool) {
 	p, ok := d.cfg.History.Pause(name)

@@ -63,7 +63,7 @@ func (m *memory) ClearPause(job string) (bool, error) {
 	return ok, nil
 }
 
-// noPauses is a history that keeps none, and nothing of what goes on.
+// noPauses is a history that keeps none, and no runs in progress.
 type noPauses struct{}
 
 func (noPauses) AddStarted(history.Run) error            { return nil }
@@ -95,7 +95,7 @@ func TestPauseSkipsFirings(t *testing.T) {
 		if reason := status.LastDecision.Reason; reason != "the job is paused on this node until 2000-01-01T00:11:30Z by ops: full disk" {
 			t.Errorf("reason: %s", reason)
 		}
-		// Nobody is kept from starting it by hand.
+		// A manual start is still possible.
 		if err := h.StartJob(t.Context(), "minutely"); err != nil {
 			t.Fatal(err)
 		}
@@ -181,7 +181,7 @@ func TestPauseDefersRetriesAndOneShots(t *testing.T) {
 	})
 }
 
-// What goes on is noted while it does, so that the history can tell of runs that died
+// A run is recorded at its start, so that the history can report runs that died
 // with the agent.
 func TestStartedRunsAreNoted(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {

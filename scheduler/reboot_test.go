@@ -151,7 +151,7 @@ func TestRebootUnderElection(t *testing.T) {
 	}
 }
 
-// A grant that comes after the one-shot was started by hand is void.
+// A grant that comes after the one-shot was started manually is void.
 func TestManualStartBeatsTheBootClaim(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
 		c := newFakeCoordinator(leading(time.Now()))
@@ -167,7 +167,7 @@ func TestManualStartBeatsTheBootClaim(t *testing.T) {
 }
 
 // A one-shot that is granted while the agent begins to stop runs: the grant is the
-// record that it ran, and nobody else will run it.
+// record that it ran, and no other node will run it.
 func TestBootClaimGrantedDuringQuiesce(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
 		c := newFakeCoordinator(leading(time.Now()))

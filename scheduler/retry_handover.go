@@ -72,7 +72,7 @@ func claimedAt(failed *history.Run) time.Time {
 	return failed.RetryAt.Truncate(time.Second).Add(-time.Second)
 }
 
-// claim returns what is to be claimed for the coming attempt.
+// claim returns the key to claim for the coming attempt.
 func (r *retryState) claim() election.Firing {
 	return election.Firing{Job: r.entry.name, At: claimedAt(r.failure)}.Claim(retryClaims + r.count)
 }

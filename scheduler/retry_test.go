@@ -78,7 +78,7 @@ func TestRetries(t *testing.T) {
 		bubble(t, func(t *testing.T, h *harness) {
 			h.runner.behave = func(_ string, n int) behaviour {
 				if n == 2 {
-					return behaviour{code: 1, lasts: 30 * time.Second} // started by hand
+					return behaviour{code: 1, lasts: 30 * time.Second} // started manually
 				}
 				return behaviour{code: 1}
 			}
@@ -198,7 +198,7 @@ func TestRetries(t *testing.T) {
 				switch {
 				case job == "slow":
 					return behaviour{hang: release}
-				case n == 2: // by hand
+				case n == 2: // manually
 					return behaviour{lasts: time.Hour}
 				}
 				return behaviour{code: 1}

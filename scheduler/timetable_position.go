@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// position is where one job stands in the timetable.
+// position is the state of one job in the timetable.
 type position struct {
 	job   *Job
 	index int       // in the configuration

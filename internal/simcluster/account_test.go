@@ -25,7 +25,7 @@ type launch struct {
 	code     int           // with which it ends
 }
 
-// record is one firing that a process wrote down as missed.
+// record is one firing that a process recorded as missed.
 type record struct {
 	instance     string
 	code, reason string
@@ -251,7 +251,7 @@ func (l *account) asked(p *process, firings []election.Firing) {
 	}
 }
 
-// answered notes what came of a claim.
+// answered notes the result of a claim.
 func (l *account) answered(p *process, verdicts map[election.Firing]election.Verdict) {
 	if p.dead {
 		return
@@ -290,7 +290,7 @@ func (l *account) voted(p *process, r election.ClaimRequest, b election.Ballot) 
 	}
 }
 
-// missed notes a firing that a process wrote down as missed.
+// missed notes a firing that a process recorded as missed.
 func (l *account) missed(p *process, m history.Missed) {
 	l.traced("missed %s %s %s %s", p.instance, m.Job, m.Firing, m.Code)
 	at := m.Firing
@@ -303,7 +303,7 @@ func (l *account) missed(p *process, m history.Missed) {
 	}
 }
 
-// event takes what a dispatcher tells.
+// event handles a dispatcher event.
 func (l *account) event(p *process, e scheduler.Event) {
 	if d := e.Decision; e.Kind == scheduler.FiringDecided {
 		l.traced("%s decides %s %s: %s %s %s", p.instance, e.Job.Name, e.Firing, d.Outcome, d.Code, d.Reason)

@@ -145,8 +145,8 @@ func (w *world) disagree() string {
 	return ""
 }
 
-// unrecorded returns a Leader firing that did not run and that nobody wrote down,
-// although somebody was there to do so from its instant on.
+// unrecorded returns a Leader firing that did not run and that no node recorded,
+// although a node was there to do so from its instant on.
 func (w *world) unrecorded(until time.Duration) string {
 	for _, f := range w.unrun(0, until) {
 		if len(w.ledger.losses[f]) == 0 && w.witness(f) != "" && !w.unaware(f) {
@@ -190,7 +190,7 @@ func (w *world) tell(f election.Firing) string {
 		l.launches[f], l.votes[f], l.refused[f], l.losses[f])
 }
 
-// explain tells what went on, for a failure message.
+// explain describes what happened, for a failure message.
 func (w *world) explain() string {
 	text := fmt.Sprintf("scenario %+v\ndecided %v", w.sc, w.ledger.decided)
 	for _, m := range w.machines {
@@ -230,7 +230,7 @@ func (w *world) handedOver() string {
 		at, n, most := f.At.Sub(w.began), len(w.ledger.launches[f]), 1
 		for _, x := range w.ledger.lives {
 			if x.to != 0 && x.stop == 0 && at > x.to-500*time.Millisecond && at < x.to {
-				most = 2 // it died before it could tell that it ran the job
+				most = 2 // it died before it could report that it ran the job
 			}
 		}
 		if n < 1 || n > most {
@@ -240,7 +240,7 @@ func (w *world) handedOver() string {
 	return ""
 }
 
-// owed returns a firing that was still to run and did not, or not once, or that nobody wrote down.
+// owed returns a firing that was still to run and did not, or not once, or that no node recorded.
 func (w *world) owed() string {
 	for _, f := range w.firings(jobOwed, converging, w.sc.Length+converging) {
 		runs, losses := len(w.ledger.launches[f]), len(w.ledger.losses[f])
@@ -251,7 +251,7 @@ func (w *world) owed() string {
 	return ""
 }
 
-// forgotten returns a step that was to follow a job and did not, although nobody wrote that down.
+// forgotten returns a step that was to follow a job and did not, although no node recorded that.
 func (w *world) forgotten() string {
 	for _, f := range w.firings(jobNext, 0, w.sc.Length) {
 		next := w.ledger.launches[f]
@@ -287,7 +287,7 @@ func (w *world) misreported() string {
 			continue
 		}
 		if x := w.ledger.lives[slices.IndexFunc(w.ledger.lives, func(x *life) bool { return x.instance == runs[0].instance })]; x.to != 0 {
-			continue // it may have died before it told that it ran the job
+			continue // it may have died before it reported that it ran the job
 		}
 		for _, m := range w.machines {
 			if m.proc != nil && w.sc.Gone>>m.index&1 == 0 && slices.ContainsFunc(m.records.ClusterMissed(f.Job, 50), func(x history.Missed) bool { return x.Firing.Equal(f.At) }) {

@@ -203,7 +203,7 @@ func drawFreezes(t *rapid.T) scenario {
 }
 
 // drawReloads draws a run in which jobs are reloaded, and clocks go back over what was
-// claimed, or nobody could claim anything for a while.
+// claimed, or no node could claim anything for a while.
 func drawReloads(t *rapid.T) scenario {
 	sc := drawScenario(t)
 	sc.N = rapid.IntRange(1, 3).Draw(t, "few nodes")

@@ -32,9 +32,9 @@ type machine struct {
 	sealed  time.Time                  // true time at which the newest process ended
 	records *history.DB                // what its newest process has recorded
 
-	frozen chan struct{} // closed when it goes on; nil: it is not frozen
+	frozen chan struct{} // closed when it continues; nil: it is not frozen
 	held   []func()      // messages that came meanwhile
-	busy   chan struct{} // holds a token while somebody operates it
+	busy   chan struct{} // holds a token while an operation is in progress
 	again  bool          // a process is to follow the one that stops
 	doomed bool          // its process dies when it is next granted a firing
 }
@@ -49,7 +49,7 @@ func (m *machine) exclusive(do func()) {
 	<-m.busy
 }
 
-// receive hands a message to the machine: at once, or when it goes on.
+// receive hands a message to the machine: at once, or when it continues.
 func (m *machine) receive(deliver func()) {
 	m.w.mu.Lock()
 	defer m.w.mu.Unlock()
@@ -100,7 +100,7 @@ func (m *machine) crash() {
 	p.end()
 }
 
-// stop ends the process as SIGTERM does: it hands over, goes on answering until its last
+// stop ends the process as SIGTERM does: it hands over, continues answering until its last
 // run has ended or the time is over, and leaves.
 func (m *machine) stop(limit time.Duration) {
 	m.w.mu.Lock()
@@ -140,7 +140,7 @@ func (m *machine) stop(limit time.Duration) {
 	}
 }
 
-// freeze stops the machine's processes, as SIGSTOP does, and lets them go on later.
+// freeze stops the machine's processes, as SIGSTOP does, and lets them continue later.
 func (m *machine) freeze(d time.Duration) {
 	m.w.mu.Lock()
 	defer m.w.mu.Unlock()
@@ -217,7 +217,7 @@ func (m *machine) failing() bool {
 }
 
 // write makes votes durable and reports whether the disk says so. What it refuses may
-// have reached it all the same.
+// have reached it anyway.
 func (m *machine) write(votes []election.Vote) bool {
 	failing := m.failing()
 	if failing && m.w.roll("disk", m.index)%2 == 0 {

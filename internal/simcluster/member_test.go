@@ -92,7 +92,7 @@ func (g *member) later(d time.Duration, do func()) {
 	})
 }
 
-// publish computes the view of the current rows and tells whom it concerns. mu is held.
+// publish computes the view of the current rows and notifies its users. mu is held.
 func (g *member) publish() {
 	g.view = election.NewView(election.State{
 		Backend: "gossip", NodeName: g.p.m.name, InstanceID: g.p.instance, JobSetID: g.p.set.id,
@@ -154,7 +154,7 @@ func (g *member) round() {
 	g.later(roundEvery+share(g.w.roll("round", g.p.m.index), roundEvery/4), g.round)
 }
 
-// exchangeAll exchanges with everybody now. mu is held.
+// exchangeAll exchanges with all peers now. mu is held.
 func (g *member) exchangeAll() {
 	for i := range g.rows {
 		g.exchange(i, false)

@@ -24,7 +24,7 @@ const mutantVariable = "YACRON2_MUTANT"
 // kindVariable names the kind of runs with which that is looked for.
 const kindVariable = "YACRON2_SIM_KIND"
 
-// mutant is one rule broken in the source of a package: a text that stands there once, and
+// mutant is one rule broken in the source of a package: a text that occurs once, and
 // what it is replaced by while the rule is broken.
 type mutant struct {
 	rule     string
@@ -44,7 +44,7 @@ const (
 	byOwed   = "TestOwedFiringsRunOnce"
 )
 
-// mutants break each rule that the promise rests on. In what replaces the text, MUTANT
+// mutants break each rule that the guarantees depend on. In what replaces the text, MUTANT
 // stands for whether this is the mutant of the run.
 var mutants = []mutant{
 	// The voter.

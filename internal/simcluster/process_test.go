@@ -12,7 +12,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// process is one life of an agent: its dispatcher, its voter and its place in the
+// process is one execution of an agent: its dispatcher, its voter and its place in the
 // cluster.
 type process struct {
 	m        *machine
@@ -182,7 +182,7 @@ func (p *process) die() {
 	p.m.sealed = time.Now()
 	close(p.gone)
 	p.w.ledger.died(p)
-	// Whoever has a session with it notices at once, as far as packets get through.
+	// A peer that has a session with it notices at once, as far as packets get through.
 	for _, other := range p.w.machines {
 		if other != p.m {
 			p.w.send(p.m, other, "reset", func() {
@@ -206,7 +206,7 @@ func (p *process) end() {
 }
 
 // gate waits while the process is frozen. What names what waits here sets it apart from
-// what else goes on at the same instant.
+// what else happens at the same instant.
 func (p *process) gate(what string) {
 	for {
 		p.w.mu.Lock()
@@ -231,7 +231,7 @@ func (p *process) gate(what string) {
 }
 
 // later does something unless the process has died by then. What comes due while it is
-// frozen waits until it goes on. do is called with mu held.
+// frozen waits until it continues. do is called with mu held.
 func (p *process) later(d time.Duration, do func()) {
 	p.w.after(d, func() {
 		p.m.receive(func() {
@@ -293,7 +293,7 @@ func (p *process) tidy() {
 	p.votes.Prune(expired)
 }
 
-// note takes what the dispatcher tells.
+// note handles a dispatcher event.
 func (p *process) note(e scheduler.Event) {
 	p.w.mu.Lock()
 	defer p.w.mu.Unlock()

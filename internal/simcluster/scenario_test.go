@@ -24,11 +24,11 @@ type scenario struct {
 	Delay   time.Duration
 	Offsets []time.Duration // of the clocks
 	Faults  []simfault.Fault
-	// Joiners is how many machines come when nobody's configuration lists them yet
+	// Joiners is how many machines come when no node's configuration lists them yet
 	// but their own.
 	Joiners int
 	Resize  resize
-	// StepBack: after Length the world goes on for longer than votes are kept, then
+	// StepBack: after Length the world continues for longer than votes are kept, then
 	// the clocks of the machines in this mask go back so far that old firings are due
 	// again.
 	StepBack uint
@@ -78,7 +78,7 @@ func simulate(t *testing.T, sc scenario) *world {
 	return w
 }
 
-// live lives the scenario.
+// live runs the scenario.
 func (w *world) live() {
 	sc := w.sc
 	w.began = time.Now()
@@ -159,7 +159,7 @@ func (w *world) resizes() {
 	}
 }
 
-// agree gives all machines the same version of the jobs, as somebody who looks after
+// agree gives all machines the same version of the jobs, as an operator who looks after
 // them would.
 func (w *world) agree() {
 	w.mu.Lock()

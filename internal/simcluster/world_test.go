@@ -15,7 +15,7 @@ type world struct {
 	sc    scenario
 	began time.Time // true time at the start of the run
 
-	// mu guards all that is simulated. Nobody who holds it calls a dispatcher, except
+	// mu guards all that is simulated. No goroutine that holds it calls a dispatcher, except
 	// for what is safe under any lock.
 	mu       sync.Mutex
 	machines []*machine
@@ -32,7 +32,7 @@ func (w *world) plan(at time.Duration, do func()) {
 	w.after(at-w.elapsed()+time.Duration(w.plans), do)
 }
 
-// settle lets everybody react to what was just done.
+// settle lets all goroutines react to what was just done.
 func settle() { <-time.After(time.Microsecond) }
 
 // elapsed is the true time since the run began.

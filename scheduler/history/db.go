@@ -21,7 +21,7 @@ type Limits struct {
 	Missed       int // of all jobs
 	Output       int // bytes of output lines of all runs, in memory
 
-	// Age is how long runs and missed firings are kept; 0: for ever.
+	// Age is how long runs and missed firings are kept; 0: forever.
 	Age time.Duration
 }
 

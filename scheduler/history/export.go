@@ -93,7 +93,7 @@ func (h *DB) publish(e Entry) {
 	r.changed()
 }
 
-// Skip tells the other nodes that a firing is not to run at all.
+// Skip tells the other nodes that a firing was skipped.
 func (h *DB) Skip(job string, firing time.Time) {
 	_ = h.change(func() {
 		h.publish(Entry{Number: h.nextNumber(), Skipped: &Missed{Job: job, Firing: firing}})

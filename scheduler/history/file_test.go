@@ -320,7 +320,7 @@ func TestFailedWritesAreMadeUpFor(t *testing.T) {
 	for i := 1; i < 40; i++ {
 		r := finished("j", i)
 		r.FailReason = strings.Repeat("x", 10_000)
-		must(t, f.AddRun(r)) // goes on in memory
+		must(t, f.AddRun(r)) // continues in memory
 	}
 	if err := f.Flush(t.Context()); err == nil {
 		t.Error("written, though there is no room")
@@ -353,7 +353,7 @@ func TestFailedWritesAreMadeUpFor(t *testing.T) {
 	}
 }
 
-// TestSignsOfLife checks that a run which goes on for long is closed at a late instant.
+// TestSignsOfLife checks that a long run is closed at a late instant.
 func TestSignsOfLife(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "history.db")
 	cfg := DefaultFileConfig(path)

@@ -42,7 +42,7 @@ type Backend struct {
 // Seen is sent to a starting node so that it knows which firings were due before its start.
 type Seen struct {
 	Until time.Time `json:"until"`          // see Watch
-	Since time.Time `json:"since"`          // when its agent was started: what was due since then is no other's to make up for
+	Since time.Time `json:"since"`          // when its agent was started: what was due since then needs no catch-up by other nodes
 	Owed  []Owed    `json:"owed,omitempty"` // by jobs of which one node runs each firing
 	// Open has the oldest firings that no node has settled, by job. They are in memory only, and would be
 	// forgotten if all nodes were restarted in turn.

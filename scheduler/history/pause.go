@@ -140,7 +140,7 @@ func (h *DB) PauseEverywhere(pause Pause, over bool) (ClusterPause, error) {
 	return p, err
 }
 
-// MergePauses takes in decisions of other nodes and returns those that are in effect now and
+// MergePauses merges decisions of other nodes and returns those that are in effect now and
 // were not before.
 func (h *DB) MergePauses(pauses []ClusterPause) (news []ClusterPause) {
 	_ = h.change(func() {

@@ -55,7 +55,7 @@ func TestRestartKeepsWhatOtherNodesTold(t *testing.T) {
 
 	must(t, here.Flush(context.Background()))
 	must(t, here.writer.db.View(func(tx *bolt.Tx) error {
-		// 50 runs, 50 missed firings, one run that goes on, one pause, one mark, two alarms
+		// 50 runs, 50 missed firings, one run in progress, one pause, one mark, two alarms
 		if shared, outputs := bucket(tx, bucketCluster).Stats().KeyN, bucket(tx, bucketOutput).Stats().KeyN; shared != 105 || outputs > 50 {
 			t.Errorf("the file has %d records of other nodes and %d outputs", shared, outputs)
 		}

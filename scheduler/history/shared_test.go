@@ -9,7 +9,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// sharedView is what a store tells of the whole cluster.
+// sharedView is what a store knows about the whole cluster.
 func sharedView(m *DB, jobs []string) string {
 	view := ""
 	for _, job := range jobs {
@@ -32,7 +32,7 @@ func sharedView(m *DB, jobs []string) string {
 	return view
 }
 
-// catchUp makes a store ask another one for everything that it lacks, in small parts.
+// catchUp makes a store ask another one foreverything that it lacks, in small parts.
 func catchUp(t interface{ Fatalf(string, ...any) }, m, from *DB) {
 	for origin, upto := range from.Marks() {
 		for m.Marks()[origin] < upto {
@@ -72,7 +72,7 @@ func TestMergeInAnyOrder(t *testing.T) {
 			case "start":
 				run := Run{ID: fmt.Sprint(name, step), Job: job, Firing: firing, Node: name, StartedAt: at}
 				if step%4 == 0 {
-					run.Firing = time.Time{} // started by hand
+					run.Firing = time.Time{} // started manually
 				}
 				node.AddStarted(run)
 				running[i] = append(running[i], run)
@@ -119,7 +119,7 @@ func TestMergeInAnyOrder(t *testing.T) {
 		for _, node := range nodes {
 			catchUp(t, observers[0], node)
 		}
-		catchUp(t, observers[1], observers[0]) // a third node tells of all
+		catchUp(t, observers[1], observers[0]) // a third node relays all records
 		want := sharedView(observers[0], jobs)
 		for _, m := range append(observers[1:], nodes...) {
 			catchUp(t, m, observers[0])

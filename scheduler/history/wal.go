@@ -71,7 +71,7 @@ func (l *wal) await() {
 	}
 }
 
-// position is to be passed to committed.
+// position returns the argument for committed.
 func (l *wal) position() uint64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -141,7 +141,7 @@ func (k *Ticket) Release() {
 }
 
 // next returns the tickets that are not granted and whose turn it is. A waiting request counts for
-// all of its limits, so that one with several limits is not overtaken for ever. mu is held.
+// all of its limits, so that one with several limits is not overtaken forever. mu is held.
 func (t *Table) next() (next []*Ticket) {
 	type foreign struct {
 		Request
