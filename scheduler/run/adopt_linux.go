@@ -3,18 +3,17 @@ package run
 import (
 	"errors"
 	"os"
-	"path/filepath"
 	"strconv"
 	"syscall"
 	"time"
 
+	"github.com/prometheus/procfs"
 	"golang.org/x/sys/unix"
 
 	"github.com/yacron2/yacron2/scheduler/run/cgroup"
 )
 
-// reapWait is how long an adopted process that has ended may stay a zombie before its exit
-// code is given up: only the init process can end that, and it may be slow.
+// reapWait is how long to wait for init to reap an adopted process. Its exit code is unknown until then.
 const reapWait = 5 * time.Second
 
 // Adopt takes over a process that an earlier agent started for spec and that outlived it.
@@ -29,7 +28,7 @@ func Adopt(spec Spec, id Identity) *Process {
 	var err error
 	p.cgroup, err = cgroup.Open(id.cgroup(), spec.Limits)
 	p.notSet("a resource limit", err)
-	// Only now, since the pidfd may be that of a later process with the same number.
+	// Check after opening the pidfd: the PID may have been reused.
 	if !id.Alive() {
 		p.finish(exit{code: ExitUnknown, at: time.Now()}, nil)
 		return p
@@ -40,7 +39,7 @@ func Adopt(spec Spec, id Identity) *Process {
 		}
 		fd, err := openPipe(id.PID, inode)
 		if err != nil {
-			p.logger.warn("the output of a job that outlived its agent cannot be read",
+			p.logger.warn("cannot read the output of an adopted job",
 				"pid", id.PID, "stream", streamNames[tag], "error", err)
 		}
 		if fd < 0 {
@@ -62,13 +61,12 @@ func openPipe(session int, inode uint64) (fd int, err error) {
 	if fd, err = openPipeOf(session, inode); fd >= 0 {
 		return fd, nil
 	}
-	members, _ := filepath.Glob("/proc/[0-9]*")
-	for _, dir := range members {
-		pid, _ := strconv.Atoi(filepath.Base(dir))
-		if sid, err := unix.Getsid(pid); err != nil || sid != session || pid == session {
+	all, _ := procfs.AllProcs()
+	for _, p := range all {
+		if sid, err := unix.Getsid(p.PID); err != nil || sid != session || p.PID == session {
 			continue
 		}
-		if fd, otherErr := openPipeOf(pid, inode); fd >= 0 {
+		if fd, otherErr := openPipeOf(p.PID, inode); fd >= 0 {
 			return fd, nil
 		} else if otherErr != nil {
 			err = otherErr
@@ -103,7 +101,7 @@ func openPipeOf(pid int, inode uint64) (fd int, err error) {
 }
 
 // adoptedExit returns how an adopted process ended, which the kernel reports once the process
-// is no zombie any more.
+// has been reaped.
 func (c *child) adoptedExit() exit {
 	fd := int(c.pidfd.Fd()) // -1: none
 	info := unix.PidfdInfo{Mask: unix.PIDFD_INFO_EXIT}
@@ -112,7 +110,7 @@ func (c *child) adoptedExit() exit {
 	}
 	// Without requested events, poll returns when the process has been reaped.
 	for until := time.Now().Add(reapWait); time.Now().Before(until); {
-		_, err := unix.Poll([]unix.PollFd{{Fd: int32(fd)}}, int(time.Until(until).Milliseconds())) //nolint:gosec // a descriptor is an int of C
+		_, err := unix.Poll([]unix.PollFd{{Fd: int32(fd)}}, int(time.Until(until).Milliseconds())) //nolint:gosec // descriptors have 32 bits
 		if !errors.Is(err, unix.EINTR) {
 			break
 		}

@@ -13,7 +13,7 @@ import (
 
 // child is a started process. Its pidfd, where the kernel has them, signals its end without a
 // blocked thread, and signals to the group go through it: they reach no other group, even if
-// the process was reaped and its number given away.
+// the process was reaped and its PID reused.
 type child struct {
 	pid      int
 	onReaped func() // may be nil
@@ -22,7 +22,7 @@ type child struct {
 	after, before time.Duration // see Identity
 	adopted       *Identity     // set if an earlier agent started the process
 
-	mu    sync.Mutex // guards pidfd, and reaping against signals by number
+	mu    sync.Mutex // guards pidfd, and reaping against signals by PID
 	pidfd *os.File   // nil: none
 }
 
@@ -56,10 +56,10 @@ func startChild(l *launch) (*child, error) {
 		attr.Sys.PidFD = &pidfd
 	}
 	c.after = sinceBoot()
-	c.pid, err = syscall.ForkExec(path, argv, attr) //nolint:gosec // to start what a job says is what this is for
+	c.pid, err = syscall.ForkExec(path, argv, attr) //nolint:gosec // the command comes from the configuration
 	if errors.Is(err, syscall.EINVAL) && attr.Sys.PidFD != nil {
 		attr.Sys.PidFD = nil
-		c.pid, err = syscall.ForkExec(path, argv, attr) //nolint:gosec // likewise
+		c.pid, err = syscall.ForkExec(path, argv, attr) //nolint:gosec // the same command
 		noPidfdAtStart.Store(err == nil)
 	}
 	if err != nil {
@@ -83,7 +83,7 @@ func openPidfd(pid int) int {
 	return fd
 }
 
-// pollable makes a file of a pidfd that the network poller can wait for; nil: there is none.
+// pollable registers a pidfd with the network poller. It returns nil for -1.
 func pollable(pidfd int) *os.File {
 	if pidfd < 0 || syscall.SetNonblock(pidfd, true) != nil {
 		return nil
@@ -91,7 +91,7 @@ func pollable(pidfd int) *os.File {
 	return os.NewFile(uintptr(pidfd), "pidfd")
 }
 
-// wait returns how the process ended once it has.
+// wait blocks until the process has ended.
 func (c *child) wait() exit {
 	c.await()
 	ended := time.Now()
@@ -114,7 +114,7 @@ func (c *child) await() {
 	conn, err := c.pidfd.SyscallConn() // an error if there is no pidfd
 	if err == nil {
 		err = conn.Read(func(fd uintptr) bool {
-			n, err := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}, 0) //nolint:gosec // a descriptor is an int of C
+			n, err := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}, 0) //nolint:gosec // descriptors have 32 bits
 			return n > 0 || err != nil && !errors.Is(err, unix.EINTR)
 		})
 	}
@@ -124,7 +124,7 @@ func (c *child) await() {
 }
 
 // reap takes the status of the process if it has ended. It holds the lock, so that no signal
-// is sent by number to a process that is gone.
+// is sent to a reused PID.
 func (c *child) reap() (e exit, ok bool) {
 	var status syscall.WaitStatus
 	var usage syscall.Rusage
@@ -159,20 +159,14 @@ func (c *child) block() {
 	}
 }
 
-func (c *child) terminateGroup() {
-	_ = c.signal(syscall.SIGTERM) // nobody may be left
-	_ = c.signal(syscall.SIGCONT) // a stopped process does not see SIGTERM
-}
-
-func (c *child) killGroup() { _ = c.signal(syscall.SIGKILL) }
-
+// signal sends a signal to the process group.
 func (c *child) signal(sig syscall.Signal) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.pidfd != nil {
 		err := unix.PidfdSendSignal(int(c.pidfd.Fd()), sig, nil, unix.PIDFD_SIGNAL_PROCESS_GROUP)
-		// Before Linux 6.9, or where it is filtered, by number: a number is not
-		// given away while its group has members or its process is unreaped.
+		// Before Linux 6.9, or under seccomp, fall back to the PID. It is not
+		// reused while its group has members or its process is unreaped.
 		if !errors.Is(err, syscall.EINVAL) && !errors.Is(err, syscall.ENOSYS) && !errors.Is(err, syscall.EPERM) {
 			return err
 		}
@@ -180,7 +174,7 @@ func (c *child) signal(sig syscall.Signal) error {
 	return syscall.Kill(-c.pid, sig)
 }
 
-// release gives back the pidfd.
+// release closes the pidfd.
 func (c *child) release() {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -17,8 +17,7 @@ func (p *Process) Cancel() {
 func (p *Process) timeout() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	// A process that has ended in time keeps its exit code, even if a helper
-	// holds up its run.
+	// A process that exited in time keeps its exit code, even if a background process keeps its pipes open.
 	if p.exited || p.cancelled {
 		return
 	}
@@ -26,13 +25,12 @@ func (p *Process) timeout() {
 	p.endGroup()
 }
 
-// endGroup signals the group to end, once; p.mu is held.
+// endGroup sends SIGTERM to the group, once, and SIGKILL after killTimeout; p.mu is held.
 func (p *Process) endGroup() {
-	if p.ending {
+	if isClosed(p.ending) {
 		return
 	}
-	p.ending = true
-	p.announce()
+	close(p.ending)
 	if p.killTimeout <= 0 {
 		p.killGroup()
 		return
@@ -47,65 +45,47 @@ func (p *Process) endGroup() {
 
 // killGroup sends SIGKILL to the group unless the run is over; p.mu is held.
 func (p *Process) killGroup() {
-	if p.over || p.killed {
-		return
-	}
-	p.killed = true
-	p.child.killGroup()
-	p.announce()
-}
-
-// announce wakes what waits for the end of the run; p.mu is held.
-func (p *Process) announce() {
-	if p.changed != nil {
-		close(p.changed)
-		p.changed = nil
+	if !p.over {
+		p.child.killGroup()
+		close(p.killed)
 	}
 }
 
-// state reports whether the group was signalled to end and was killed, and when to ask again.
-func (p *Process) state() (ending, killed bool, changed <-chan struct{}) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.changed == nil {
-		p.changed = make(chan struct{})
+func isClosed(c <-chan struct{}) bool {
+	select {
+	case <-c:
+		return true
+	default:
+		return false
 	}
-	return p.ending, p.killed, p.changed
 }
 
-// awaitGroup waits until a group that was signalled to end is empty or was killed. A group that
-// was not signalled to end may live on.
+// awaitGroup waits until the group is empty or was killed, if it was signalled to end.
+// Otherwise its processes may outlive the run.
 func (p *Process) awaitGroup() {
-	for pause := groupPollMin; ; pause = min(2*pause, groupPollMax) {
-		ending, killed, changed := p.state()
-		if !ending || killed || !p.child.groupLives() {
-			return
-		}
-		timer := time.NewTimer(pause)
+	for pause := groupPollMin; isClosed(p.ending) && p.child.groupLives(); pause = min(2*pause, groupPollMax) {
 		select {
-		case <-changed:
-			timer.Stop()
-		case <-timer.C:
+		case <-p.killed:
+			return
+		case <-time.After(pause):
 		}
 	}
 }
 
-// drain waits for the streams, at most DrainWait, and then cuts them. It returns notes on
-// what was cut off.
+// drain waits up to DrainWait for the streams, and then cuts them. It returns a note for each cut stream.
 func (p *Process) drain() (notes []string) {
+	defer p.awaitGroup() // the run can be cancelled until it is over
 	grace := time.NewTimer(DrainWait)
 	defer grace.Stop()
 	for _, s := range p.streams {
-		for s != nil {
-			_, _, changed := p.state()
-			p.awaitGroup() // the run may have been cancelled meanwhile
-			select {
-			case <-s.done:
-				s = nil
-			case <-changed:
-			case <-grace.C:
-				return p.cut()
-			}
+		if s == nil {
+			continue
+		}
+		select {
+		case <-s.done:
+		case <-grace.C:
+			p.awaitGroup() // capture what it writes while it terminates
+			return p.cut()
 		}
 	}
 	return nil
@@ -116,13 +96,8 @@ func (p *Process) cut() (notes []string) {
 	grace := time.NewTimer(stuckWait)
 	defer grace.Stop()
 	for _, s := range p.streams {
-		if s == nil {
+		if s == nil || isClosed(s.done) {
 			continue
-		}
-		select {
-		case <-s.done:
-			continue
-		default:
 		}
 		s.cut()
 		note := s.name + ": cut off " + DrainWait.String() + " after the process had ended, while another process held it open"
@@ -130,7 +105,7 @@ func (p *Process) cut() (notes []string) {
 		case <-s.done:
 		case <-grace.C:
 			grace.Reset(0)
-			note = s.name + ": incomplete, the agent's own output did not take it in time"
+			note = s.name + ": incomplete, writing to the agent's output timed out"
 		}
 		p.logger.warn("output cut off", "stream", s.name, "pid", p.result.PID, "reason", note)
 		notes = append(notes, note)

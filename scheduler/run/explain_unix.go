@@ -21,7 +21,7 @@ func explain(s *Spec, err error) (code int, text string) {
 	var missing *notInPath
 	switch {
 	case errors.As(err, &missing):
-		if missing.barred != "" {
+		if missing.notExecutable != "" {
 			return ExitNotExecutable, missing.Error()
 		}
 		if code, text := explainDir(s); code != 0 {
@@ -38,12 +38,12 @@ func explain(s *Spec, err error) (code int, text string) {
 	switch errno {
 	case syscall.E2BIG:
 		return ExitNotExecutable, "argument list too long: one argument or variable, or all of them together, exceed the limit of the system"
-	case syscall.EMFILE, syscall.ENFILE, syscall.EBADF: // the last: no number above all
+	case syscall.EMFILE, syscall.ENFILE, syscall.EBADF: // EBADF: no free number above those of the child
 		return ExitNotFound, "the agent is out of file descriptors"
 	case syscall.EAGAIN:
-		return ExitNotFound, "the limit of processes is reached"
+		return ExitNotFound, "process limit reached"
 	case syscall.ENOMEM:
-		return ExitNotFound, "there is not enough memory"
+		return ExitNotFound, "not enough memory"
 	case syscall.EPERM, syscall.EINVAL:
 		if s.Cred != nil {
 			return ExitNotExecutable, fmt.Sprintf("switch to uid %d, gid %d failed: %v", s.Cred.UID, s.Cred.GID, errno)
@@ -88,7 +88,7 @@ func explainProgram(s *Spec, errno syscall.Errno) (code int, text string) {
 			if by := interpreter(path); by != "" {
 				return ExitNotFound, fmt.Sprintf("program %s: its interpreter %s does not exist", name, by)
 			}
-			return ExitNotFound, fmt.Sprintf("program %s: the loader that it needs does not exist", name)
+			return ExitNotFound, fmt.Sprintf("program %s: its dynamic loader does not exist", name)
 		}
 		return ExitNotFound, "program " + name + " not found"
 	case syscall.EACCES:
@@ -142,10 +142,10 @@ func reachable(path string, cred *Credential) bool {
 }
 
 func ownCredential() *Credential {
-	cred := &Credential{UID: uint32(os.Geteuid()), GID: uint32(os.Getegid())} //nolint:gosec // ids of the kernel
+	cred := &Credential{UID: uint32(os.Geteuid()), GID: uint32(os.Getegid())} //nolint:gosec // IDs have 32 bits
 	groups, _ := os.Getgroups()
 	for _, g := range groups {
-		cred.Groups = append(cred.Groups, uint32(g)) //nolint:gosec // likewise
+		cred.Groups = append(cred.Groups, uint32(g)) //nolint:gosec // IDs have 32 bits
 	}
 	return cred
 }

@@ -1,14 +1,14 @@
 package run
 
 import (
-	"bytes"
 	"errors"
 	"os"
-	"strconv"
+	"slices"
 	"sync"
 	"syscall"
 	"time"
 
+	"github.com/prometheus/procfs"
 	"golang.org/x/sys/unix"
 )
 
@@ -39,45 +39,17 @@ func (g *groupTable) lives(pgid int) bool {
 
 // livingGroups reads /proc; nil if that does not show all processes.
 func livingGroups() map[int]bool {
-	dir, err := os.Open("/proc")
-	if err != nil {
-		return nil
-	}
-	defer dir.Close()
-	names, err := dir.Readdirnames(-1)
-	if err != nil {
-		return nil
+	all, _ := procfs.AllProcs()
+	if !slices.ContainsFunc(all, func(p procfs.Proc) bool { return p.PID == os.Getpid() }) {
+		return nil // the /proc of another PID namespace, or none
 	}
 	living := make(map[int]bool)
-	self := false
-	for _, name := range names {
-		pid, err := strconv.Atoi(name)
-		if err != nil {
-			continue
+	for _, p := range all {
+		if pgid, err := unix.Getpgid(p.PID); err == nil && !living[pgid] {
+			_, living[pgid] = startTime(p.PID)
 		}
-		self = self || pid == os.Getpid()
-		pgid, err := unix.Getpgid(pid)
-		if err != nil {
-			continue
-		}
-		if !living[pgid] && !isZombie(name) {
-			living[pgid] = true
-		}
-	}
-	if !self { // the /proc of another pid namespace, or none
-		return nil
 	}
 	return living
-}
-
-// isZombie reads the state of a process, which follows its name in parentheses.
-func isZombie(pid string) bool {
-	stat, err := os.ReadFile("/proc/" + pid + "/stat")
-	if err != nil {
-		return true // gone
-	}
-	_, rest, _ := bytes.Cut(stat[max(0, bytes.LastIndexByte(stat, ')')):], []byte(" "))
-	return len(rest) > 0 && (rest[0] == 'Z' || rest[0] == 'X')
 }
 
 // groupLives reports whether the group has members that are not zombies.

@@ -16,10 +16,7 @@ const clockTick = 10 * time.Millisecond
 
 // bootID returns the ID of this boot of the machine; "" if it cannot be read.
 var bootID = sync.OnceValue(func() string {
-	id, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
-	if err != nil {
-		return ""
-	}
+	id, _ := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	return strings.TrimSpace(string(id))
 })
 
@@ -37,19 +34,20 @@ func (id *Identity) Alive() bool {
 	if id.PID <= 0 || id.Boot == "" || id.Boot != bootID() {
 		return false
 	}
-	stat, err := os.ReadFile("/proc/" + strconv.Itoa(id.PID) + "/stat")
-	if err != nil {
-		return false
-	}
-	// The name in parentheses may contain anything. After it: the state, and 19 fields
-	// later the start time.
+	started, alive := startTime(id.PID)
+	return alive && started <= id.Before && started+clockTick > id.After
+}
+
+// startTime returns when a process started, since boot and rounded down. A zombie is not alive.
+func startTime(pid int) (started time.Duration, alive bool) {
+	stat, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat")
+	// The name in parentheses may contain anything. The state follows it, and the start time 19 fields later.
 	fields := bytes.Fields(stat[bytes.LastIndexByte(stat, ')')+1:])
 	if len(fields) < 20 || fields[0][0] == 'Z' || fields[0][0] == 'X' {
-		return false
+		return 0, false
 	}
 	ticks, err := strconv.ParseInt(string(fields[19]), 10, 64)
-	started := time.Duration(ticks) * clockTick // rounded down
-	return err == nil && started <= id.Before && started+clockTick > id.After
+	return time.Duration(ticks) * clockTick, err == nil
 }
 
 // identity describes the process, which was started with the pipes of streams.

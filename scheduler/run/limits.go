@@ -21,7 +21,7 @@ func CheckLimits(limits cgroup.Limits) error {
 		return err
 	}
 	if _, err := os.Stat(gateShell); err != nil {
-		return errors.New("there is no " + gateShell)
+		return errors.New(gateShell + " not found")
 	}
 	return nil
 }

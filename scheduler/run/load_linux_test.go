@@ -193,7 +193,7 @@ func TestBlockedOutputDoesNotHoldUpTheEnd(t *testing.T) {
 	spec.ExecutionTimeout = 3 * time.Second // enough for the pipe to be full
 	p := Start(spec)
 	res := finish(t, p)
-	if res.ExitCode != ExitTimeout || len(res.Notes) != 1 || !strings.Contains(res.Notes[0], "did not take it") {
+	if res.ExitCode != ExitTimeout || len(res.Notes) != 1 || !strings.Contains(res.Notes[0], "output timed out") {
 		t.Errorf("exit code %d, notes %q", res.ExitCode, res.Notes)
 	}
 	if !strings.HasPrefix(res.Stdout.Text, "y\ny\n") {

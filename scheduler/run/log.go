@@ -168,10 +168,10 @@ func (s *Subscription) take() (lines []Line, lost int, wake <-chan struct{}, err
 		return nil, 0, nil, ErrSubscriptionClosed
 	}
 	if oldest := l.next - uint64(l.ring.count); s.cursor < oldest { //nolint:gosec // a count of lines
-		lost = int(oldest - s.cursor) //nolint:gosec // likewise
+		lost = int(oldest - s.cursor) //nolint:gosec // a count of lines
 		s.cursor = oldest
 	}
-	behind := int(l.next - s.cursor) //nolint:gosec // likewise
+	behind := int(l.next - s.cursor) //nolint:gosec // a count of lines
 	if behind == 0 {
 		if l.ended {
 			return nil, 0, nil, io.EOF

@@ -9,15 +9,13 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// This file has what other systems do in place of adopting processes, of pipes that outlive
-// the agent, and of reaping orphans, which need Linux.
+// Adopting processes, pipes that outlive the agent, and reaping orphans need Linux. These are the fallbacks.
 
 // child is a started process.
 type child struct {
-	pid      int
-	onReaped func() // may be nil
-	floor    int64  // own peak memory when it was started, see exitOf
-	process  *os.Process
+	pid     int
+	floor   int64 // own peak memory when it was started, see exitOf
+	process *os.Process
 }
 
 // startChild forks and executes. The error wraps the errno.
@@ -38,7 +36,7 @@ func startChild(l *launch) (*child, error) {
 	return &child{pid: process.Pid, floor: ownPeak(), process: process}, nil
 }
 
-// wait returns how the process ended once it has.
+// wait blocks until the process has ended.
 func (c *child) wait() exit {
 	state, err := c.process.Wait()
 	e := exit{code: ExitUnknown} // if something else in this process took the status
@@ -46,9 +44,6 @@ func (c *child) wait() exit {
 		e = exitOfState(state, c.floor)
 	}
 	e.at = time.Now()
-	if c.onReaped != nil {
-		c.onReaped()
-	}
 	return e
 }
 
@@ -79,9 +74,14 @@ func abandon(pipe *os.File) { pipe.Close() }
 // IsReaper reports whether orphans become children of this process.
 func IsReaper() bool { return false }
 
-// NewReaper returns a Reaper that only starts runs: this process is never PID 1 here.
-func NewReaper(hclog.Logger) *Reaper {
-	r := &Reaper{own: make(map[int]struct{}), stop: make(chan struct{}), done: make(chan struct{})}
-	close(r.done)
-	return r
-}
+// Reaper only starts runs: this process is never PID 1 here.
+type Reaper struct{}
+
+// NewReaper returns a Reaper.
+func NewReaper(hclog.Logger) *Reaper { return &Reaper{} }
+
+// Start calls the function Start.
+func (*Reaper) Start(spec Spec) *Process { return Start(spec) }
+
+// Close does nothing.
+func (*Reaper) Close() {}

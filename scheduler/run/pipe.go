@@ -5,7 +5,7 @@ import (
 	"os"
 )
 
-// launch is what a child is started with.
+// launch holds the files for starting a child.
 type launch struct {
 	spec  *Spec
 	files [3]*os.File // standard input, output and error
@@ -17,12 +17,6 @@ type launch struct {
 // null is the null device of all children. It is opened early, to get a low number: a fork needs free
 // numbers above those of the child's files.
 var null, errNull = os.OpenFile(os.DevNull, os.O_RDWR, 0)
-
-// open makes the null device the standard files.
-func (l *launch) open() error {
-	l.files = [...]*os.File{null, null, null}
-	return errNull
-}
 
 // capture makes file i the write end of a pipe that s reads.
 func (l *launch) capture(i int, s *stream) error {

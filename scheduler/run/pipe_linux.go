@@ -34,9 +34,8 @@ func inodeOf(fd int) uint64 {
 	return stat.Ino
 }
 
-// abandon gives up a pipe whose run is over, while another process such as a daemon that the
-// job started still writes to it. A process of its own discards what comes until the pipe is
-// closed: the writer neither blocks nor gets SIGPIPE, also after this agent has ended.
+// abandon hands the pipe of a finished run to a detached process that discards its content. A daemon that
+// the job started then neither blocks nor gets SIGPIPE, even after this agent has exited.
 func abandon(pipe *os.File) {
 	defer pipe.Close()
 	_ = syscall.SetNonblock(int(pipe.Fd()), false)

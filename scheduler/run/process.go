@@ -33,6 +33,8 @@ type Process struct {
 	child       *child     // nil: not started
 	cgroup      cgroup.Group
 
+	ending chan struct{} // closed when the group is signalled to end
+	killed chan struct{} // closed when the group was sent SIGKILL
 	done   chan struct{}
 	result Result // complete when done is closed
 
@@ -41,11 +43,8 @@ type Process struct {
 	over       bool       // the run has ended
 	timedOut   bool
 	cancelled  bool
-	ending     bool          // the group was signalled to end
-	killed     bool          // the group was sent SIGKILL
-	changed    chan struct{} // closed when ending or killed changes; nil: nobody waits
-	limitTimer *time.Timer   // ExecutionTimeout
-	killTimer  *time.Timer   // KillTimeout
+	limitTimer *time.Timer // ExecutionTimeout
+	killTimer  *time.Timer // KillTimeout
 }
 
 // exit is what the system reports about an ended process.
@@ -90,6 +89,8 @@ func newProcess(spec *Spec) *Process {
 		killTimeout: spec.KillTimeout,
 		logger:      logger{spec.Logger, spec.JobName},
 		log:         newLog(),
+		ending:      make(chan struct{}),
+		killed:      make(chan struct{}),
 		done:        make(chan struct{}),
 	}
 }
@@ -106,9 +107,10 @@ func (p *Process) limit(timeout time.Duration) {
 
 // prepare makes the standard files of the child and the captured streams.
 func (p *Process) prepare(l *launch) error {
-	if err := l.open(); err != nil {
-		return err
+	if errNull != nil {
+		return errNull
 	}
+	l.files = [...]*os.File{null, null, null}
 	if l.spec.Input != "" {
 		if err := l.feed(l.spec.Input); err != nil {
 			return err
@@ -214,7 +216,7 @@ func (p *Process) watch() {
 	}()
 }
 
-// finish puts the Result together and publishes it.
+// finish completes the Result and publishes it.
 func (p *Process) finish(e exit, notes []string) {
 	p.mu.Lock()
 	p.exited, p.over = true, true

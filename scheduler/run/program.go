@@ -12,13 +12,13 @@ var (
 
 // notInPath says that a bare program name was found nowhere in PATH.
 type notInPath struct {
-	name   string
-	barred string // a file of that name which may not be executed
+	name          string
+	notExecutable string // a file of that name which may not be executed
 }
 
 func (e *notInPath) Error() string {
-	if e.barred != "" {
-		return e.barred + " is not executable"
+	if e.notExecutable != "" {
+		return e.notExecutable + " is not executable"
 	}
 	return "program " + e.name + " not found in PATH"
 }

@@ -45,8 +45,8 @@ func (s *Spec) program() (string, error) {
 		if unix.Access(s.abs(path), unix.X_OK) == nil {
 			return path, nil
 		}
-		if missing.barred == "" {
-			missing.barred = s.abs(path)
+		if missing.notExecutable == "" {
+			missing.notExecutable = s.abs(path)
 		}
 	}
 	return "", missing

@@ -1,9 +1,12 @@
 package run
 
 import (
+	"cmp"
+	"context"
 	"errors"
 	"os"
 	"os/signal"
+	"sync"
 	"syscall"
 	"time"
 	"unsafe"
@@ -13,12 +16,11 @@ import (
 )
 
 const (
-	// reapAgain is when the reaper looks again after it met a zombie that is not
-	// its own to take: its parent is about to.
+	// reapAgain is the retry interval after a zombie was skipped.
 	reapAgain = 20 * time.Millisecond
 
-	// strangerGrace is how long a zombie in our own session is left for the code that started it to reap.
-	strangerGrace = 10 * time.Second
+	// ownSessionGrace is how long a zombie in our own session is left for the code that started it to reap.
+	ownSessionGrace = 10 * time.Second
 )
 
 // IsReaper reports whether orphans become children of this process.
@@ -31,40 +33,69 @@ func IsReaper() bool {
 	return err == nil && set != 0
 }
 
-// NewReaper starts to collect orphans, until Close. The logger may be nil.
+// Reaper reaps orphans: processes left by a job and reparented to this process because it is PID 1 or a
+// subreaper. They would otherwise remain zombies.
+//
+// Waiting for any child would consume exit statuses that other code is waiting for. Reaper therefore
+// peeks first and then waits for a specific pid, but:
+//
+//   - not for a run started through Reaper.Start. A run's fork and the entry of its
+//     pid happen under one lock, so there is no moment at which a run that has ended
+//     already looks like an orphan;
+//   - not for a process of this process's own session, such as one started by
+//     os/exec, unless it stayed a zombie for a long time. Jobs and what they leave
+//     behind are in sessions of their own.
+type Reaper struct {
+	forking sync.RWMutex // held for reading while a run forks, and for writing while a zombie is checked
+	runs    sync.Map     // PIDs of the runs that are not reaped yet
+	log     hclog.Logger
+	stop    context.CancelFunc
+	wg      sync.WaitGroup
+
+	// The zombie of this session that was last skipped, and since when. Only loop uses these.
+	skipped int
+	since   time.Time
+}
+
+// NewReaper starts reaping orphans, until Close. The logger may be nil.
 func NewReaper(log hclog.Logger) *Reaper {
-	r := &Reaper{
-		own:    make(map[int]struct{}),
-		stop:   make(chan struct{}),
-		done:   make(chan struct{}),
-		logger: logger{Logger: log},
-	}
-	ended := make(chan os.Signal, 1)
-	signal.Notify(ended, syscall.SIGCHLD)
-	go func() { // waited for in Close
-		defer close(r.done)
-		defer signal.Stop(ended)
-		r.loop(ended)
-	}()
+	ctx, stop := context.WithCancel(context.Background())
+	r := &Reaper{log: cmp.Or(log, hclog.NewNullLogger()), stop: stop}
+	r.wg.Go(func() { r.loop(ctx) })
 	return r
 }
 
-func (r *Reaper) loop(ended <-chan os.Signal) {
-	var again *time.Timer
-	var stranger zombie
+// Start is like the function Start, but excludes the run from reaping.
+func (r *Reaper) Start(spec Spec) *Process {
+	return start(&spec, func(l *launch) (*child, error) {
+		r.forking.RLock()
+		defer r.forking.RUnlock()
+		c, err := startChild(l)
+		if err == nil {
+			r.runs.Store(c.pid, c)
+			c.onReaped = func() { r.runs.CompareAndDelete(c.pid, c) }
+		}
+		return c, err
+	})
+}
+
+// Close stops reaping and waits until it has stopped. Runs are not affected.
+func (r *Reaper) Close() {
+	r.stop()
+	r.wg.Wait()
+}
+
+func (r *Reaper) loop(ctx context.Context) {
+	ended := make(chan os.Signal, 1)
+	signal.Notify(ended, syscall.SIGCHLD)
+	defer signal.Stop(ended)
 	for {
 		var retry <-chan time.Time
-		if !r.sweep(&stranger) {
-			if again == nil {
-				again = time.NewTimer(reapAgain)
-				defer again.Stop()
-			} else {
-				again.Reset(reapAgain)
-			}
-			retry = again.C
+		if !r.sweep() {
+			retry = time.After(reapAgain)
 		}
 		select {
-		case <-r.stop:
+		case <-ctx.Done():
 			return
 		case <-ended:
 		case <-retry:
@@ -72,50 +103,38 @@ func (r *Reaper) loop(ended <-chan os.Signal) {
 	}
 }
 
-// zombie is one that was left alone, and since when.
-type zombie struct {
-	pid   int
-	since time.Time
-}
-
-// sweep collects until there is no zombie (true) or one that must be left alone for
-// now. The kernel always shows the first zombie, so that one hides the others; it is
-// gone in a moment, when its parent waits for it.
-func (r *Reaper) sweep(stranger *zombie) (clean bool) {
-	for {
-		pid := firstZombie()
-		if pid == 0 {
-			*stranger = zombie{}
-			return true
-		}
-		if !r.reap(pid, stranger) {
+// sweep reports whether it has reaped all zombies. The kernel shows only the first one, so a skipped
+// zombie hides the others until its owner reaps it.
+func (r *Reaper) sweep() bool {
+	for pid := firstZombie(); pid != 0; pid = firstZombie() {
+		if !r.reap(pid) {
 			return false
 		}
 	}
+	r.skipped = 0
+	return true
 }
 
-// reap takes the zombie unless it belongs to a run or to other code of this process.
-func (r *Reaper) reap(pid int, stranger *zombie) bool {
+// reap reaps the zombie unless it belongs to a run or to other code of this process.
+func (r *Reaper) reap(pid int) bool {
 	r.forking.Lock()
 	defer r.forking.Unlock()
-	if r.owns(pid) {
+	if _, isRun := r.runs.Load(pid); isRun {
 		return false
 	}
 	theirs, err := unix.Getsid(pid)
-	ours, _ := unix.Getsid(0)
-	if err == nil && theirs == ours {
-		now := time.Now()
-		if stranger.pid != pid {
-			*stranger = zombie{pid: pid, since: now}
+	if ours, _ := unix.Getsid(0); err == nil && theirs == ours {
+		if r.skipped != pid {
+			r.skipped, r.since = pid, time.Now()
 		}
-		if now.Sub(stranger.since) < strangerGrace {
+		if time.Since(r.since) < ownSessionGrace {
 			return false
 		}
 	}
 	var status syscall.WaitStatus
 	got, err := syscall.Wait4(pid, &status, syscall.WNOHANG, nil)
-	if got == pid && r.Logger != nil {
-		r.Debug("reaped an orphan", "pid", pid, "exit_code", status.ExitStatus())
+	if got == pid {
+		r.log.Debug("reaped an orphan", "pid", pid, "exit_code", status.ExitStatus())
 	}
 	return got == pid || errors.Is(err, syscall.ECHILD) || errors.Is(err, syscall.EINTR)
 }

@@ -103,8 +103,8 @@ func reapAmongOthers(t *testing.T) {
 	}
 	wg.Wait()
 	eventually(t, "no zombie", func() bool { return zombies(t) == 0 })
-	if len(r.own) != 0 {
-		t.Errorf("the reaper remembers %d runs", len(r.own))
+	for pid := range r.runs.Range {
+		t.Errorf("the reaper still lists process %d", pid)
 	}
 }
 

@@ -43,7 +43,7 @@ func (r *retention) add(line []byte, terminated bool) {
 	r.discarded += r.tail.push(line, 0)
 }
 
-// size is the length of what text returns, more or less.
+// size returns the number of retained bytes.
 func (r *retention) size() int { return len(r.head) + r.tail.used() + r.tail.count }
 
 // text joins what was retained.

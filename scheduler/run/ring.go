@@ -38,7 +38,7 @@ func (r *lineRing) push(text []byte, tag uint8) (evicted int) {
 		r.resize(max(need, min(2*len(r.buf), r.maxBytes), min(256, r.maxBytes)))
 	}
 	r.put(text)
-	r.lines[(r.first+r.count)%len(r.lines)] = ringLine{size: int32(len(text)), tag: tag} //nolint:gosec // likewise
+	r.lines[(r.first+r.count)%len(r.lines)] = ringLine{size: int32(len(text)), tag: tag} //nolint:gosec // see ringLine.size
 	r.count++
 	return evicted
 }

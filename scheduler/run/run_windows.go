@@ -75,5 +75,4 @@ func explain(s *Spec, err error) (code int, text string) {
 	return ExitNotFound, "not started: " + withoutPath(err).Error()
 }
 
-// setNice does nothing: there are no such levels.
-func setNice(int, int) error { return errors.New("there are no nice levels on this system") }
+func setNice(int, int) error { return errors.New("nice levels are not supported on Windows") }

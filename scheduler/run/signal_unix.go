@@ -16,5 +16,12 @@ func SignalName(number int) string {
 	return "unknown"
 }
 
-// setNice sets the priority of a process group, which has begun a moment ago.
+func (c *child) terminateGroup() {
+	_ = c.signal(syscall.SIGTERM) // the group may be empty
+	_ = c.signal(syscall.SIGCONT) // a stopped process does not handle SIGTERM
+}
+
+func (c *child) killGroup() { _ = c.signal(syscall.SIGKILL) }
+
+// setNice sets the priority of a process group.
 func setNice(pgid, nice int) error { return syscall.Setpriority(syscall.PRIO_PGRP, pgid, nice) }

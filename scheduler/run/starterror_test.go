@@ -22,7 +22,7 @@ func TestNotStarted(t *testing.T) {
 	noperm := file("noperm.sh", "#!/bin/sh\necho no\n", 0o644)
 	broken := file("broken.bin", "ELF broken", 0o755)
 	orphaned := file("orphaned.sh", "#!/no/such/interpreter -x\n", 0o755)
-	barred := file("barred.sh", "#!"+noperm+"\n", 0o755)
+	notExecutable := file("notExecutable.sh", "#!"+noperm+"\n", 0o755)
 
 	for name, c := range map[string]struct {
 		argv []string
@@ -31,23 +31,23 @@ func TestNotStarted(t *testing.T) {
 		code int
 		text string
 	}{
-		"missing program":     {argv: []string{"./no-such-program", "--x"}, code: 127, text: "program ./no-such-program not found"},
-		"missing in PATH":     {argv: []string{"no-such-program"}, code: 127, text: "program no-such-program not found in PATH"},
-		"missing shell":       {argv: []string{"./no-such-shell", "-c", "echo hi"}, code: 127, text: "program ./no-such-shell not found"},
-		"no execute bit":      {argv: []string{noperm}, code: 126, text: noperm + " is not executable"},
-		"no bit in PATH":      {argv: []string{"noperm.sh"}, path: dir, code: 126, text: noperm + " is not executable"},
-		"wrong format":        {argv: []string{broken}, code: 126, text: broken + " is not in a format that can be executed"},
-		"a directory":         {argv: []string{dir}, code: 126, text: dir + " is a directory"},
-		"below a file":        {argv: []string{noperm + "/x"}, code: 127, text: "not found"},
-		"missing interpreter": {argv: []string{orphaned}, code: 127, text: "its interpreter /no/such/interpreter does not exist"},
-		"barred interpreter":  {argv: []string{barred}, code: 126, text: "its interpreter " + noperm + " may not be executed"},
-		"missing directory":   {argv: []string{"/bin/true"}, dir: "/no/such/dir", code: 127, text: "working directory /no/such/dir does not exist"},
-		"directory, in PATH":  {argv: []string{"no-such-program"}, dir: "/no/such/dir", code: 127, text: "working directory /no/such/dir does not exist"},
-		"directory is a file": {argv: []string{"/bin/true"}, dir: noperm, code: 127, text: "working directory " + noperm + " is not a directory"},
-		"long argument":       {argv: []string{"/bin/sh", "-c", "true", strings.Repeat("x", 200_000)}, code: 126, text: "argument list too long"},
-		"empty":               {argv: []string{""}, code: 126, text: "the command is empty"},
-		"no command":          {code: 126, text: "the command is empty"},
-		"NUL":                 {argv: []string{"/bin/echo", "a\x00b"}, code: 126, text: "NUL byte"},
+		"missing program":           {argv: []string{"./no-such-program", "--x"}, code: 127, text: "program ./no-such-program not found"},
+		"missing in PATH":           {argv: []string{"no-such-program"}, code: 127, text: "program no-such-program not found in PATH"},
+		"missing shell":             {argv: []string{"./no-such-shell", "-c", "echo hi"}, code: 127, text: "program ./no-such-shell not found"},
+		"no execute bit":            {argv: []string{noperm}, code: 126, text: noperm + " is not executable"},
+		"no bit in PATH":            {argv: []string{"noperm.sh"}, path: dir, code: 126, text: noperm + " is not executable"},
+		"wrong format":              {argv: []string{broken}, code: 126, text: broken + " is not in a format that can be executed"},
+		"a directory":               {argv: []string{dir}, code: 126, text: dir + " is a directory"},
+		"below a file":              {argv: []string{noperm + "/x"}, code: 127, text: "not found"},
+		"missing interpreter":       {argv: []string{orphaned}, code: 127, text: "its interpreter /no/such/interpreter does not exist"},
+		"notExecutable interpreter": {argv: []string{notExecutable}, code: 126, text: "its interpreter " + noperm + " may not be executed"},
+		"missing directory":         {argv: []string{"/bin/true"}, dir: "/no/such/dir", code: 127, text: "working directory /no/such/dir does not exist"},
+		"directory, in PATH":        {argv: []string{"no-such-program"}, dir: "/no/such/dir", code: 127, text: "working directory /no/such/dir does not exist"},
+		"directory is a file":       {argv: []string{"/bin/true"}, dir: noperm, code: 127, text: "working directory " + noperm + " is not a directory"},
+		"long argument":             {argv: []string{"/bin/sh", "-c", "true", strings.Repeat("x", 200_000)}, code: 126, text: "argument list too long"},
+		"empty":                     {argv: []string{""}, code: 126, text: "the command is empty"},
+		"no command":                {code: 126, text: "the command is empty"},
+		"NUL":                       {argv: []string{"/bin/echo", "a\x00b"}, code: 126, text: "NUL byte"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			const secret = "hunter2-visible"

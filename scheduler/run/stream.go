@@ -58,7 +58,7 @@ type stream struct {
 	retained retention
 	tooLong  int   // lines dropped for their length
 	outErr   error // why re-emission stopped
-	detached bool  // the run is over, nothing more counts
+	detached bool  // the run is over: later lines are not retained
 }
 
 func newStream(spec *Spec, tag uint8, p *Process) *stream {
@@ -123,8 +123,8 @@ func (s *stream) feed(out, b []byte) []byte {
 	return out
 }
 
-// hold adds to the unfinished line. The buffer doubles, up to what a line may have:
-// append would leave several times as much behind on the way to a long one.
+// hold adds to the unfinished line. The buffer doubles, up to the line limit. append grows in smaller
+// steps, which would produce several times as much garbage.
 func (s *stream) hold(part []byte) {
 	if need := len(s.pending) + len(part); need > cap(s.pending) {
 		room := max(need, 2*cap(s.pending))
@@ -153,8 +153,7 @@ func (s *stream) line(out, text []byte, terminated bool) []byte {
 		s.prefix = append([]byte{}, expandPrefix(s.format, s.job, s.name)...)
 	}
 	out = append(append(out, s.prefix...), text...)
-	// The newline also after an unterminated last line: the next line in the
-	// shared output belongs to another run.
+	// Always end the line: the next one in the shared output may belong to another run.
 	return append(out, '\n')
 }
 
@@ -216,7 +215,7 @@ func (s *stream) result() (Stream, []string) {
 		notes = append(notes, fmt.Sprintf("%s: dropped %d %s longer than %d bytes", s.name, s.tooLong, lines, s.max))
 	}
 	if s.outErr != nil {
-		notes = append(notes, fmt.Sprintf("%s: not passed on any more: %v", s.name, withoutPath(s.outErr)))
+		notes = append(notes, fmt.Sprintf("%s: forwarding stopped: %v", s.name, withoutPath(s.outErr)))
 	}
 	text := s.retained.text()
 	discarded := s.retained.discarded
@@ -226,8 +225,7 @@ func (s *stream) result() (Stream, []string) {
 
 // withoutPath strips the operation and file name from an error of package os.
 func withoutPath(err error) error {
-	var p *os.PathError
-	if errors.As(err, &p) {
+	if p, ok := errors.AsType[*os.PathError](err); ok {
 		return p.Err
 	}
 	return err

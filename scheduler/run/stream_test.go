@@ -144,7 +144,7 @@ func TestBrokenOutputStopsOnlyReemission(t *testing.T) {
 	if got.Text != "a\nb\n" || w.writes != 1 {
 		t.Errorf("retained %q after %d writes", got.Text, w.writes)
 	}
-	if len(notes) != 1 || notes[0] != "stdout: not passed on any more: gone" {
+	if len(notes) != 1 || notes[0] != "stdout: forwarding stopped: gone" {
 		t.Errorf("notes %q", notes)
 	}
 }
