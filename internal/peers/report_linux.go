@@ -5,6 +5,8 @@ import (
 	"io"
 	"slices"
 	"time"
+
+	"github.com/prometheus/procfs"
 )
 
 // columns of the report: what is divided by the same figure of the bare loop.
@@ -24,7 +26,7 @@ func report(w io.Writer, list []*scheduler) {
 	for _, c := range columns {
 		fmt.Fprintf(w, " %s |", c.name)
 	}
-	fmt.Fprint(w, " idle memory |\n| --- | --- | --- | --- | --- |\n| bare loop |")
+	fmt.Fprint(w, " idle memory (anonymous) | after the runs |\n| --- | --- | --- | --- | --- | --- |\n| bare loop |")
 	for _, c := range columns {
 		var all []float64
 		for _, s := range list {
@@ -34,7 +36,7 @@ func report(w io.Writer, list []*scheduler) {
 		}
 		fmt.Fprintf(w, " %.0f ms (%.0f to %.0f) |", spread(all)...)
 	}
-	fmt.Fprintln(w, " |")
+	fmt.Fprintln(w, " | |")
 	for _, s := range list {
 		fmt.Fprintf(w, "| %s |", s.name)
 		for _, c := range columns {
@@ -44,7 +46,10 @@ func report(w io.Writer, list []*scheduler) {
 			}
 			fmt.Fprintf(w, " %.2f (%.2f to %.2f) |", spread(ratios)...)
 		}
-		fmt.Fprintf(w, " %.1f MB |\n", float64(s.idle)/1e6)
+		for _, m := range []*procfs.ProcStatus{&s.idle, &s.rested} {
+			fmt.Fprintf(w, " %.1f MB (%.1f) |", float64(m.VmRSS)/1e6, float64(m.RssAnon)/1e6)
+		}
+		fmt.Fprintln(w)
 	}
 }
 

@@ -20,7 +20,8 @@ type scheduler struct {
 	// how to start the program there.
 	prepare func(dir, crontab string) ([]string, error)
 	cmd     *exec.Cmd
-	idle    int // bytes of resident memory before the first firing
+	idle    procfs.ProcStatus // before the first firing
+	rested  procfs.ProcStatus // half a minute after the last one
 	samples []sample
 }
 
@@ -99,7 +100,7 @@ func (s *scheduler) measure(ctx context.Context, starts *starts, at time.Time, j
 	if err != nil {
 		return err
 	}
-	if s.idle == 0 {
+	if len(s.samples) == 0 {
 		s.idle = memory
 	}
 	times, err := starts.take(ctx, jobs)
@@ -109,10 +110,11 @@ func (s *scheduler) measure(ctx context.Context, starts *starts, at time.Time, j
 	if err := until(ctx, at.Add(30*time.Second)); err != nil { // all have been waited for
 		return err
 	}
-	after, _, err := usage(s.cmd.Process.Pid)
+	after, memory, err := usage(s.cmd.Process.Pid)
 	if err != nil {
 		return err
 	}
+	s.rested = memory
 	bare, err := bareLoop(ctx, starts, jobs)
 	if err != nil {
 		return fmt.Errorf("bare loop: %w", err)
@@ -167,19 +169,20 @@ func bareLoop(ctx context.Context, starts *starts, jobs int) (figures, error) {
 }
 
 // usage returns the processor time of a process and of the children that it has waited for,
-// and its resident memory in bytes.
-func usage(pid int) (time.Duration, int, error) {
+// and its memory.
+func usage(pid int) (cpu time.Duration, memory procfs.ProcStatus, err error) {
 	p, err := procfs.NewProc(pid)
 	if err != nil {
-		return 0, 0, err
+		return 0, memory, err
 	}
 	stat, err := p.Stat()
 	if err != nil {
-		return 0, 0, err
+		return 0, memory, err
 	}
 	const tick = 10 * time.Millisecond
 	ticks := int(stat.UTime+stat.STime) + stat.CUTime + stat.CSTime
-	return time.Duration(ticks) * tick, stat.ResidentMemory(), nil
+	memory, err = p.NewStatus()
+	return time.Duration(ticks) * tick, memory, err
 }
 
 func until(ctx context.Context, at time.Time) error {
