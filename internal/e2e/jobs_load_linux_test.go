@@ -25,7 +25,7 @@ type usage struct {
 
 func (a *alone) usage() usage {
 	a.t.Helper()
-	return usage{a.Descriptors(), a.Threads(), int(a.metric("go_goroutines")), a.RSS()}
+	return usage{a.Descriptors(), a.Threads(), int(a.metric("go_goroutines")), a.DataRSS()}
 }
 
 // metric returns the value of a series without labels.
@@ -259,16 +259,16 @@ func TestJobFloodsItsOutput(t *testing.T) {
 	a.Prepare = func(cmd *exec.Cmd) { cmd.Stdout = nil } // else all of it would be written into the log
 	a.begin()
 	a.awaitRuns("tick", 1)
-	before := a.RSS()
 	from := testcluster.NextSecond()
+	grown := a.WatchPeak()
 	r := a.run("flood")
 	to := time.Now().Add(-time.Second).Truncate(time.Second)
 	if r.Outcome != api.OutcomeSuccess {
 		t.Errorf("the run: %+v", r)
 	}
 	text := got.await(1)[0]
-	if grown := a.PeakRSS() - before; grown > moreMemory() {
-		t.Errorf("the agent's memory grew by %d MiB", grown>>20)
+	if grown() > moreMemory() {
+		t.Errorf("the agent's memory grew by %d MiB", grown()>>20)
 	}
 	if !strings.HasPrefix(text, "FIRST\nthe quick") || !strings.HasSuffix(text, "0123\nLAST\n") || !strings.Contains(text, fmt.Sprintf("[... %d lines dropped ...]", lines+2-4096)) {
 		t.Errorf("the report has %d bytes: %.80q ... %q", len(text), text, text[max(0, len(text)-80):])
@@ -276,5 +276,5 @@ func TestJobFloodsItsOutput(t *testing.T) {
 	if to.After(from) {
 		testcluster.Eventually(t, "the firings during the flood", ranEach(a.cluster, "tick", from, int(to.Sub(from).Seconds())+1, 1))
 	}
-	t.Logf("%d MB took %.1fs, the agent's memory grew by %d MiB", lines*49/1_000_000, *r.Duration, (a.PeakRSS()-before)>>20)
+	t.Logf("%d MB took %.1fs, the agent's memory grew by %d MiB", lines*49/1_000_000, *r.Duration, grown()>>20)
 }

@@ -77,7 +77,7 @@ func (n *notes) note(t *testing.T, node *testcluster.Node) {
 	}
 	takings := n.taken[node.NodeName]
 	last := &takings[len(takings)-1]
-	*last = append(*last, held{rss: node.RSS(), descriptors: node.Descriptors(), threads: node.Threads(), goroutines: goroutines})
+	*last = append(*last, held{rss: node.DataRSS(), descriptors: node.Descriptors(), threads: node.Threads(), goroutines: goroutines})
 }
 
 // goroutines asks the agent's metrics how many goroutines it has.

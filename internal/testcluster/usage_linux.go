@@ -1,6 +1,7 @@
 package testcluster
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -37,6 +38,9 @@ func (n *Node) CPU() time.Duration {
 // RSS returns the resident memory of the running agent in bytes.
 func (n *Node) RSS() int64 { n.tb.Helper(); return n.memory("VmRSS:") }
 
+// DataRSS returns the anonymous part of RSS. Unlike mapped files, it does not depend on which code has run.
+func (n *Node) DataRSS() int64 { n.tb.Helper(); return n.memory("RssAnon:") }
+
 // memory reads one line of the process's status.
 func (n *Node) memory(key string) int64 {
 	n.tb.Helper()
@@ -57,8 +61,22 @@ func (n *Node) memory(key string) int64 {
 	return 0
 }
 
-// PeakRSS returns the most memory that the running agent ever had resident, in bytes.
-func (n *Node) PeakRSS() int64 { n.tb.Helper(); return n.memory("VmHWM:") }
+// WatchPeak returns a function that reports the largest growth of DataRSS since this call, in bytes.
+func (n *Node) WatchPeak() func() int64 {
+	n.tb.Helper()
+	Eventually(n.tb, "the end of the start, which unmaps pages", func() error {
+		if !strings.Contains(n.Log(), " started: node=") {
+			return errors.New("not logged yet")
+		}
+		return nil
+	})
+	const resetPeak = "5"
+	if err := os.WriteFile(fmt.Sprintf("/proc/%d/clear_refs", n.PID()), []byte(resetPeak), 0); err != nil {
+		n.tb.Fatal(err)
+	}
+	before := n.DataRSS()
+	return func() int64 { return n.memory("VmHWM:") - n.memory("RssFile:") - n.memory("RssShmem:") - before }
+}
 
 // Descriptors returns how many files the running agent has open.
 func (n *Node) Descriptors() int { n.tb.Helper(); return n.entries("fd") }
