@@ -88,7 +88,7 @@ func TestPreview(t *testing.T) {
 	}{
 		"a time in a gap": {
 			"schedule=30+2+*+*+*&timezone=Europe/Berlin&n=2&from=2026-03-28T12:00:00Z", []string{"2026-03-29T03:00:00+02:00", "2026-03-30T02:30:00+02:00"}, "Europe/Berlin",
-			[]string{"when the clock changes on 2026-03-29: 02:30 does not exist", "when the clock changes on 2026-10-25: 02:30 comes twice"}, []string{"nightly"},
+			[]string{"when the clock changes on 2026-03-29: 02:30 does not exist", "when the clock changes on 2026-10-25: 02:30 occurs twice"}, []string{"nightly"},
 		},
 		"the map form": {"minute=30&hour=2&n=1&from=2026-03-28T12:00:00Z", []string{"2026-03-29T02:30:00Z"}, "UTC", nil, nil},
 		"a crowd":      {"schedule=7+7+*+7+*&from=2026-07-06T00:00:00Z&n=1", []string{"2026-07-06T07:07:00Z"}, "UTC", []string{"10 jobs start at 2026-07-07T07:07:00Z as well"}, nil},
@@ -161,7 +161,7 @@ func TestPreviewRefuses(t *testing.T) {
 		"schedule=@daily&from=now":          "from must be an instant",
 		"schedule=@daily&shedule=@daily":    "did you mean schedule?",
 		"schedule=@daily&schedule=@hourly":  "schedule is given twice",
-		"schedule=@daily&minute=5":          "keep either the schedule or its single fields",
+		"schedule=@daily&minute=5":          "keep either the schedule or its individual fields",
 		"schedule=@daily;n=5":               "the query is not encoded as it must be",
 		"a&b&c&d&e&f&g&h&i&j&k&l&m&n&o&p&q": "more than 16 parameters",
 		"schedule=" + strings.Repeat("1,", 3000) + "1+*+*+*+*": "longer than 4096 bytes",

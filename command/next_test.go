@@ -112,7 +112,7 @@ func TestNextTries(t *testing.T) {
 	r.expect(t, exitOK, []string{
 		"2026-03-28 01:30:00Z  Sat 2026-03-28 02:30:00 +01:00  Europe/Berlin",
 		"2026-03-29 01:00:00Z  Sun 2026-03-29 03:00:00 +02:00  Europe/Berlin  02:30 does not exist",
-	}, []string{"warning: when the clock changes on 2026-03-29: 02:30 does not exist", "warning: when the clock changes on 2026-10-25: 02:30 comes twice"})
+	}, []string{"warning: when the clock changes on 2026-03-29: 02:30 does not exist", "warning: when the clock changes on 2026-10-25: 02:30 occurs twice"})
 
 	dir := configDir(t, map[string]string{"jobs.yaml": zonedJobs})
 	r = run(t, nil, "next", dir, "-schedule=0 * * * *", "-n=1")

@@ -54,7 +54,7 @@ func TestJobRunFollowsOtherNodes(t *testing.T) {
 		job, _ := asked.Client.AllNodes().Job(t.Context(), "one")
 		return testcluster.Expect("running", job.Running, true)
 	})
-	mustPrint(t, asked, "still runs on yacron-c", "job", "run", "one")
+	mustPrint(t, asked, "still running on yacron-c", "job", "run", "one")
 	mustPrint(t, asked, "can't run on all nodes", "job", "run", "one", "-node", "all")
 	mustPrint(t, asked, "has no parameters", "job", "run", "one", "-set", "A=b")
 	mustPrint(t, asked, "Cancelled", "job", "cancel", "one", "-node", "yacron-c")

@@ -72,7 +72,7 @@ func TestHistoryOfAKilledAgent(t *testing.T) {
 	if err != nil || job.Running || job.LastRun == nil || job.LastRun.Outcome != api.OutcomeLost || len(job.History) != 1 || job.History[0].Duration != nil {
 		t.Errorf("the job: %+v, %v", job, err)
 	}
-	if !strings.Contains(a.Log(), "a run is lost: it went on when the agent ended: job=long") {
+	if !strings.Contains(a.Log(), "run lost: it was in progress when the previous agent stopped: job=long") {
 		t.Error("the log does not name the lost run")
 	}
 	stdout, _, code := a.Command("job", "history", "long")

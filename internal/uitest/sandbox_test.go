@@ -55,7 +55,7 @@ func TestSandbox(t *testing.T) {
 	}
 	p.Type(sandboxZone, "Europe/Berlin")
 	p.SeeText(sandboxVerdict, "At 02:30, Europe/Berlin.")
-	p.SeeText(sandboxResult, "Europe/Berlin", "when the clock changes on", "does not exist", "comes twice")
+	p.SeeText(sandboxResult, "Europe/Berlin", "when the clock changes on", "does not exist", "occurs twice")
 	p.SeeText(sandboxJobs, "nightly", "other", "off")
 	p.Await("it can be passed on", "location.hash === '#sandbox/30%202%20*%20*%20*/Europe%2FBerlin'")
 
