@@ -19,9 +19,8 @@ import (
 
 const module = "github.com/yacron2/yacron2"
 
-// mayImport says which packages of this module a package may import. A trailing /...
-// stands for the folder and everything below it. A package without a row fails the
-// test: whoever adds one decides here what it may see.
+// mayImport lists the packages of this module that each package may import. A trailing /... includes
+// subdirectories. A package without an entry fails the test.
 var mayImport = map[string][]string{
 	".":       {"command"},
 	"api":     {}, // other programs import it: nothing internal
@@ -38,7 +37,7 @@ var mayImport = map[string][]string{
 	"agent/feed":    {"api"},
 	"agent/config":  {"scheduler", "scheduler/run/cgroup", "scheduler/report", "scheduler/run", "scheduler/schedule", "gossip", "lease", "election", "internal/readfile"},
 
-	// Siblings: each sees the election, none sees another; the agent joins them.
+	// Siblings may import election, but not each other. The agent connects them.
 	"election":         {},
 	"gossip":           {"election", "internal/bind", "internal/version", "internal/readfile"},
 	"gossip/votes":     {"election", "internal/boltfile"},
@@ -94,8 +93,8 @@ var mayImport = map[string][]string{
 	"internal/deploy":          {},
 }
 
-// testsMayImport is what the test files of any package may import on top of it.
-// Only the end-to-end tests see the cluster of real agents.
+// testsMayImport lists the additional imports allowed in test files. Only end-to-end tests may start real
+// agents.
 var testsMayImport = map[string][]string{
 	"*": {"internal/testutil", "internal/pki"},
 

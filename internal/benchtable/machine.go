@@ -14,8 +14,7 @@ import (
 	"time"
 )
 
-// limit is something that the machine alone takes its time for. What a benchmark takes
-// beyond the limits that it meets is the program's own doing.
+// limit is a baseline measurement of the machine.
 type limit struct {
 	name    string
 	times   int // how often it is measured; the median counts
@@ -128,7 +127,7 @@ func timers(times int) ([]time.Duration, error) {
 	return took, err
 }
 
-// describe says when and on what the table was made.
+// describe returns the date and the machine of the measurement.
 func describe(now time.Time, cpuinfo io.Reader) string {
 	model := ""
 	for lines := bufio.NewScanner(cpuinfo); lines.Scan(); {

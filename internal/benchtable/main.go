@@ -1,15 +1,12 @@
-// Command benchtable runs go test with the arguments that it is given and prints all
-// benchmarks of all packages as one table in Markdown, with what the machine itself takes
-// for processes, disk and network as its first rows. Of benchmarks that ran several times
-// it shows the medians. Each result goes to the standard error output as it comes.
+// Command benchtable runs go test with its arguments and prints all benchmarks as one Markdown table. The
+// first rows are baselines for processes, disk and network. Repeated benchmarks show medians. Progress goes
+// to standard error.
 //
 // With -columns as the first argument, in place of -markdown, it prints plain text, one row
 // per benchmark and one column per unit.
 //
-// Two conventions say more about a figure than itself. A benchmark whose name ends in /bare
-// does the least that the system takes for what those beside it do, and is shown as their
-// limit. A benchmark that reports a metric with the unit goal:UNIT says what its figure of
-// that unit should be below.
+// A benchmark whose name ends in /bare is the minimal implementation of its siblings' work, and is shown as
+// their limit. A metric with the unit goal:UNIT is the upper target for the metric with that unit.
 package main
 
 import (
@@ -70,7 +67,7 @@ func run(args []string) int {
 	return 0
 }
 
-// here says when and on what this is run.
+// here returns the current date and machine.
 func here() string {
 	cpuinfo, err := os.Open("/proc/cpuinfo")
 	if err != nil { // no Linux

@@ -12,14 +12,11 @@ import (
 
 var errNothing = errors.New("no benchmark ran")
 
-// bare is the last part of the name of a benchmark that does the least that the system
-// takes for what those beside it do: it is their limit.
+// bare is the name suffix of a baseline benchmark.
 const bare = "/bare"
 
-// writeMarkdown prints a row for each figure: what it is, the machine's limit for the same
-// where there is one, and the goal where there is one. What is of interest only to who
-// changes the code, allocations, is left out. An error means that nothing was measured or
-// that w failed.
+// writeMarkdown prints a row for each figure, with its limit and goal if any. It omits allocations. An error
+// means that nothing was measured or that w failed.
 func (t *table) writeMarkdown(w io.Writer) error {
 	if len(t.rows) == 0 {
 		return errNothing
@@ -53,7 +50,7 @@ func (t *table) writeMarkdown(w io.Writer) error {
 	return err
 }
 
-// limit is what the nearest bare benchmark beside or above r takes.
+// limit returns the figure of the nearest bare benchmark beside or above r.
 func (t *table) limit(r *row, unit string) (v float64, ok bool) {
 	for at := strings.LastIndexByte(r.name, '/'); at > 0; at = strings.LastIndexByte(r.name[:at], '/') {
 		i := slices.IndexFunc(t.rows, func(other *row) bool { return other.pkg == r.pkg && other.name == r.name[:at]+bare })
@@ -64,8 +61,7 @@ func (t *table) limit(r *row, unit string) (v float64, ok bool) {
 	return 0, false
 }
 
-// readable turns nanoseconds into what people read: what they are divided by, and the
-// unit of the result.
+// readable returns a divisor and a unit for displaying nanoseconds.
 func readable(v float64, unit string) (scale float64, name string) {
 	rest, ok := strings.CutPrefix(unit, "ns/")
 	switch {

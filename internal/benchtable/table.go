@@ -16,7 +16,7 @@ type table struct {
 	rows  []*row
 }
 
-// row is what one benchmark has shown.
+// row holds the results of one benchmark.
 type row struct {
 	pkg, name string
 	values    map[string][]float64 // by unit; one for each time that it ran
@@ -26,11 +26,11 @@ type row struct {
 // cpus is the suffix that go test appends to a benchmark's name.
 var cpus = regexp.MustCompile(`-\d+$`)
 
-// goalPrefix leads the unit of a figure that says what another one should be below.
+// goalPrefix marks the unit of a target.
 const goalPrefix = "goal:"
 
-// read takes the output of go test -bench. Results go to progress as they come, lines
-// that are none (a failure, a log line) to other, so that nothing is lost but the noise.
+// read parses the output of go test -bench. It copies results to progress, and failures and log lines to
+// other.
 func read(in io.Reader, progress, other io.Writer) (*table, error) {
 	t := new(table)
 	pkg := ""
@@ -55,7 +55,7 @@ func read(in io.Reader, progress, other io.Writer) (*table, error) {
 	return t, lines.Err()
 }
 
-// noise reports whether line only says where and that go test ran.
+// noise reports whether line is a header or footer of go test.
 func noise(line string) bool {
 	for _, prefix := range []string{"goos: ", "goarch: ", "cpu: ", "ok  \t", "PASS", "?   \t"} {
 		if strings.HasPrefix(line, prefix) {
@@ -90,8 +90,8 @@ func (t *table) add(pkg, line string) bool {
 			r.goals[of] = value
 			continue
 		}
-		// A benchmark that hides its own time measures other processes: then the
-		// allocations of this one say nothing either.
+		// A benchmark without a time of its own measures other processes, so its allocations are
+		// meaningless.
 		if !timed && (unit == "B/op" || unit == "allocs/op") {
 			continue
 		}
@@ -115,7 +115,7 @@ func (t *table) row(pkg, name string) *row {
 	return r
 }
 
-// median returns the value in the middle of those of a unit; ok is false if there are none.
+// median returns the median of the values with a unit; ok is false if there are none.
 func (r *row) median(unit string) (v float64, ok bool) {
 	values := slices.Sorted(slices.Values(r.values[unit]))
 	if len(values) == 0 {

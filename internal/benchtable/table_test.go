@@ -42,7 +42,7 @@ func TestColumns(t *testing.T) {
 	if got := out.String(); got != want {
 		t.Errorf("table:\n%s\nwant:\n%s", got, want)
 	}
-	// What failed must not vanish between the rows.
+	// Failures must appear in the output.
 	if want := "--- FAIL: BenchmarkBroken\n    broken_test.go:9: no leader\nFAIL\n"; other.String() != want {
 		t.Errorf("other lines %q, want %q", other.String(), want)
 	}

@@ -13,15 +13,15 @@ import (
 )
 
 const (
-	// patience is how long a page may take for what a test waits for. It is no
-	// expectation: how fast pages are is for the benchmarks to tell.
+	// patience is the timeout for a condition on a page. It is generous, because only benchmarks measure
+	// speed.
 	patience = 90 * time.Second
 	// The pause between two checks doubles from minPause to maxPause: each check costs CPU.
 	minPause = 20 * time.Millisecond
 	maxPause = 320 * time.Millisecond
 )
 
-// helpers are what the conditions of a test may call. They see into open shadow roots.
+// helpers are the functions available to conditions. They also search open shadow roots.
 const helpers = `
 const all = (selector, root = document) => {
 	const found = [...root.querySelectorAll(selector)];
@@ -158,10 +158,8 @@ type spot struct {
 	Problem string
 }
 
-// Click clicks into the middle of an element as soon as it can be seen, stands still and
-// nothing else lies over it. It clicks again until the element is reached, or the one that
-// has been put in its place: meanwhile it may have moved after all. A click that hits
-// another element has no effect.
+// Click clicks the centre of an element once it is visible, stationary and not covered. If the element has
+// moved or was replaced, the click is discarded and repeated.
 func (p *Page) Click(selector string) {
 	p.tb.Helper()
 	p.click("a click on "+selector, "one("+Quote(selector)+")")
@@ -280,7 +278,7 @@ func (p *Page) Choose(selector, value string) {
 	}
 }
 
-// describe returns where the page is and what it shows.
+// describe returns the page's URL and text.
 func (p *Page) describe() string {
 	shown, err := eval[string](p, `location.href + '\n' + document.body.innerText.slice(0, 4000)`)
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 // axePath is where "make uitools" puts axe-core, below the root of the module.
 const axePath = "tools/ui/node_modules/axe-core/axe.min.js"
 
-// Finding is what axe-core found against a page.
+// Finding is an accessibility violation reported by axe-core.
 type Finding struct {
 	ID     string `json:"id"`
 	Impact string `json:"impact"` // minor, moderate, serious or critical
@@ -67,9 +67,8 @@ func moduleRoot() (string, error) {
 	}
 }
 
-// Accessible fails the test for everything that axe-core finds against what the page shows
-// now, unless it is minor. What just appears is looked at when it has: its colours are not
-// its own before.
+// Accessible fails the test for each axe-core violation that is not minor. It waits for transitions first,
+// because they change colours.
 func (p *Page) Accessible(what string) {
 	p.tb.Helper()
 	p.Await("the end of animations", "document.getAnimations().every((a) => a.effect.getComputedTiming().endTime === Infinity)")

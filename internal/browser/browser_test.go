@@ -39,7 +39,7 @@ func serve(t *testing.T, pages map[string]string) string {
 
 const head = `<!doctype html><html lang="en"><head><title>test</title><meta name="viewport" content="width=device-width"><link rel="icon" href="data:,">`
 
-// A page that does what it must not is found out, whatever it does.
+// Every kind of page error is detected.
 func TestProblems(t *testing.T) {
 	for name, tt := range map[string]struct{ body, code, want string }{
 		"a message":         {"", `console.error('oh', 5)`, `^console\.error: "oh" 5$`},
@@ -64,7 +64,7 @@ func TestProblems(t *testing.T) {
 	}
 }
 
-// What a person can do, a test can do, through shadow roots as well.
+// All user actions work, also inside shadow roots.
 func TestActions(t *testing.T) {
 	url := serve(t, map[string]string{
 		"/": head + `<script src="page.js" defer></script></head><body><h1>page</h1><x-box></x-box></body>`,
@@ -136,7 +136,7 @@ func (r *recorder) Helper()      {}
 func (r *recorder) Skip(...any)  { r.ended = "skipped" }
 func (r *recorder) Fatal(...any) { r.ended = "failed" }
 
-// What is missing is a reason to skip a test, but not where everything must be there.
+// A missing browser skips a test, except in CI.
 func TestLeave(t *testing.T) {
 	for ci, want := range map[string]string{"": "skipped", "false": "skipped", "true": "failed"} {
 		t.Setenv("CI", ci)

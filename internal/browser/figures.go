@@ -16,7 +16,7 @@ type Work struct {
 	All    float64 // all processes of the browser
 }
 
-// Minus returns what came after earlier.
+// Minus returns the difference from an earlier value.
 func (w Work) Minus(earlier Work) Work {
 	return Work{w.Page - earlier.Page, w.Script - earlier.Script, w.Layout - earlier.Layout, w.All - earlier.All}
 }

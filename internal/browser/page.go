@@ -25,7 +25,7 @@ var (
 // Size is the size of a window.
 type Size struct{ Width, Height int64 }
 
-// Options say how a page is looked at.
+// Options configure how a page is opened.
 type Options struct {
 	Size  Size // the zero value is Desktop
 	Dark  bool // what the system prefers
@@ -125,8 +125,7 @@ func (p *Page) Reload() { p.tb.Helper(); p.do(chromedp.Reload()) }
 // Resize changes the size of the window.
 func (p *Page) Resize(s Size) { p.tb.Helper(); p.do(chromedp.EmulateViewport(s.Width, s.Height)) }
 
-// Permit says what a person has answered, or would, when a page asks for a permission such
-// as "notifications".
+// Permit sets the answer to a permission request such as "notifications".
 func (p *Page) Permit(name string, granted bool) {
 	p.tb.Helper()
 	setting := browser.PermissionSettingDenied

@@ -34,8 +34,7 @@ func (p *Page) Picture(file string) {
 	}
 }
 
-// maxColours is how many colours a picture may have. Pages have few, and many shades of
-// them at the edges of letters, where nobody sees a difference.
+// maxColours is the palette size of a picture. Most other colours come from anti-aliasing.
 const maxColours = 32
 
 // indexed returns a picture of no more than maxColours colours. Each is the one of those

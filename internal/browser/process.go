@@ -71,7 +71,7 @@ func (p *process) start() (context.Context, error) {
 			chromedp.Flag("font-render-hinting", "none"),
 		)
 		allocator, stop := chromedp.NewExecAllocator(context.Background(), options...)
-		// What is newer in the browser than in the library is no matter of the tests.
+		// Ignore protocol events that are newer than the library.
 		quiet := func(string, ...any) {}
 		ctx, cancel := chromedp.NewContext(allocator, chromedp.WithErrorf(quiet), chromedp.WithLogf(quiet))
 		p.cancel = func() { cancel(); stop() }

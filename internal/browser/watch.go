@@ -16,8 +16,8 @@ import (
 	"github.com/chromedp/chromedp"
 )
 
-// violationBinding is the function by which a page tells of a breach of its content
-// security policy. The console has it too, but not that of a policy that only reports.
+// violationBinding is the function through which a page reports content security policy violations. The
+// console omits those of a report-only policy.
 const violationBinding = "yacron2TestViolation"
 
 // watchViolations calls it.
@@ -42,7 +42,7 @@ func watching() []chromedp.Action[chromedp.Void] {
 	}
 }
 
-// problems are what went wrong in a page.
+// problems are the errors of a page.
 type problems struct {
 	mu       sync.Mutex
 	seen     []string
@@ -121,7 +121,7 @@ func (ps *problems) report(tb testing.TB) {
 	}
 }
 
-// Expect lets the page have problems that match the pattern, from now on and before.
+// Expect allows past and future problems that match the pattern.
 func (p *Page) Expect(pattern string) {
 	p.tb.Helper()
 	re, err := regexp.Compile(pattern)

@@ -53,7 +53,7 @@ func startAgent(binary, dir, name string, out *lineWriter) (*agent, error) {
 
 func (a *agent) pid() int { return a.cmd.Process.Pid }
 
-// state tells how an ended agent ended.
+// state describes how an agent exited.
 func (a *agent) state() string { return a.cmd.ProcessState.String() }
 
 // log returns what the agent has logged, or why that can't be read.

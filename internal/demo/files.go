@@ -88,7 +88,7 @@ cluster:
 		peers.String())
 }
 
-// guide says what to look at once the cluster runs.
+// guide prints suggestions for exploring the running cluster.
 func (d *demo) guide(leader string, agents []*agent) string {
 	a, b, dir := d.address(0), d.address(1), d.relative(d.dir)
 	token := ""

@@ -97,7 +97,7 @@ func (p *project) mustNotDouble(line *regexp.Regexp, nodes ...string) {
 	}
 }
 
-// What the first lines of the file tell to try.
+// The steps from the file's header comment.
 func TestComposeCluster(t *testing.T) {
 	t.Parallel()
 	p := up(t, "docker-compose-cluster.yml", nil)
@@ -247,7 +247,7 @@ func TestComposeLarge(t *testing.T) {
 	}
 }
 
-// Two agents and the real etcd, with what the first lines of the file tell to try.
+// Two agents and a real etcd, with the steps from the file's header comment.
 func TestComposeEtcd(t *testing.T) {
 	t.Parallel()
 	netcluster.Require(t, "etcd")

@@ -22,8 +22,7 @@ type compose struct {
 	dir string // of the file
 }
 
-// service is one of its services. What these files don't use is refused, so that nothing
-// is tested in another way than it is run.
+// service is a service of a compose file. Unknown keys are errors, so that the test ignores no setting.
 type service struct {
 	Build       *build               `yaml:"build"`
 	Image       string               `yaml:"image"`
@@ -139,7 +138,7 @@ func (s *service) first() []string {
 	return names
 }
 
-// image is what the Dockerfile says of how a container starts.
+// image holds the Dockerfile's settings for starting a container.
 type image struct{ entrypoint, command, healthcheck []string }
 
 var instruction = regexp.MustCompile(`(?m)^(ENTRYPOINT|CMD|HEALTHCHECK) .*?(\[.*\])$`)
@@ -184,7 +183,7 @@ func (s *service) words(i image) []string {
 	return append(slices.Clone(i.entrypoint), i.command...)
 }
 
-// What "docker build" gets to see is enough to compile the program.
+// The build context is sufficient to compile the program.
 func TestBuildContext(t *testing.T) {
 	text, err := os.ReadFile(filepath.Join(root, ".dockerignore"))
 	if err != nil {

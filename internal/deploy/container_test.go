@@ -27,11 +27,11 @@ type project struct {
 	containers map[string]*container
 }
 
-// engine is what containers run by. Which one is the same for all tests of a run.
+// engine runs containers. All tests of a run use the same one.
 type engine interface {
-	// command returns what runs a service until its end, and passes SIGTERM on to it.
+	// command returns a command that runs a service in the foreground and forwards SIGTERM.
 	command(p *project, service string) *exec.Cmd
-	// beside returns what runs a program where a service runs.
+	// beside returns a command that runs a program in a service's container.
 	beside(p *project, service string, words ...string) *exec.Cmd
 	// kill ends a service at once.
 	kill(p *project, service string) error
@@ -44,7 +44,7 @@ type container struct {
 	out    *output
 }
 
-// output collects what a container prints, over all its lives.
+// output collects a container's output across restarts.
 type output struct {
 	mu   sync.Mutex
 	text bytes.Buffer

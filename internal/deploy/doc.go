@@ -1,7 +1,5 @@
-// Package deploy tests what others start the agent with: the image, the compose files, the
-// manifests for Kubernetes, the unit for systemd, and every configuration among the
-// examples. Where no container engine is at hand, a compose file's services run as
-// processes all the same: each in a root folder, network and host name of its own, with
-// the volumes, environment and command lines that the file gives it. The same tests run them
-// in podman, and the image alone, where make containers asks for that.
+// Package deploy tests the image, the compose files, the Kubernetes manifests, the systemd unit and the
+// example configurations. Without a container engine, each compose service runs as a process with its own
+// root directory, network and host name. "make containers" runs the same tests in podman, and tests the
+// image.
 package deploy

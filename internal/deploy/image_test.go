@@ -16,7 +16,7 @@ import (
 	"github.com/yacron2/yacron2/internal/testcluster"
 )
 
-// What podman kept of the Dockerfile is what it says.
+// The image has the settings of the Dockerfile.
 func TestImageConfig(t *testing.T) {
 	want := readImage(t)
 	var images []struct {
@@ -97,7 +97,7 @@ func (c *alone) stop() string {
 	return strings.TrimSpace(mustPodman(c.t, "inspect", "--format={{.State.ExitCode}}", c.name))
 }
 
-// The example, as its first lines say.
+// Run the example as its header comment describes.
 func TestImageAlone(t *testing.T) {
 	t.Parallel()
 	c := runAlone(t, filepath.Join(root, "example", "docker", "alone.yaml"), "--env=YACRON2_HTTP_TOKEN=secret",
@@ -119,8 +119,7 @@ func TestImageAlone(t *testing.T) {
 	}
 	testcluster.Eventually(t, "a job at its local time", c.says("+0900"))
 
-	// Nobody but the first process collects what a job has left: otherwise it would stay
-	// as a zombie.
+	// PID 1 must reap a job's orphans, or they remain zombies.
 	if first := c.sh("cat /proc/1/comm"); first != "yacron2" {
 		t.Errorf("the first process is %s", first)
 	}
@@ -159,7 +158,7 @@ jobs:
     command: echo "begun by $(id -u)"; while test ! -e /tmp/go; do sleep 0.1; done; echo ended
 `
 
-// SIGTERM lets what runs end; and nobody may be the user.
+// SIGTERM waits for running jobs. The agent can run as the user nobody.
 func TestImageStops(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "agent.yaml")

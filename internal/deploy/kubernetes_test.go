@@ -17,8 +17,7 @@ import (
 // object is a document of a manifest. Its fields are looked up by their paths.
 type object map[string]any
 
-// at returns what stands at a path of keys, nil if there is nothing. Of a list the first
-// element counts.
+// at returns the value at a path of keys, or nil. In a list it follows the first element.
 func (o object) at(path ...string) any {
 	var v any = map[string]any(o)
 	for _, key := range path {

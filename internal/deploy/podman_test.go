@@ -76,7 +76,7 @@ func (e podman) command(p *project, name string) *exec.Cmd {
 	if s.Image != "yacron2" {
 		p.t.Fatalf("%s: where is the image %s to come from?", name, s.Image)
 	}
-	// What is left of its former life goes first.
+	// Remove the previous container first.
 	words := []string{
 		"run", "--rm", "--replace", "--pull=never", "--name=" + e.name(name), "--network=" + e.project, "--network-alias=" + name,
 	}

@@ -13,8 +13,7 @@ import (
 	"github.com/yacron2/yacron2/internal/testcluster"
 )
 
-// processes run containers where there is no engine for them: each is a process with a
-// root folder, network and host name of its own, made of what this machine has.
+// processes emulates containers with namespaces and this machine's programs.
 type processes struct{ net *netcluster.Net }
 
 func newProcesses(t *testing.T, p *project) engine {
@@ -23,8 +22,8 @@ func newProcesses(t *testing.T, p *project) engine {
 	return processes{netcluster.New(t, slices.Sorted(maps.Keys(p.Services))...)}
 }
 
-// enter makes a root folder for a container, of what this machine has, and becomes a
-// program in it. Nothing of it is seen outside of the mount namespace that it runs in.
+// enter builds a container's root directory from this machine's files, in a private mount namespace, and
+// executes a program in it.
 const enter = `
 root=$1 host=$2 mounts=$3; shift 3
 hostname "$host"

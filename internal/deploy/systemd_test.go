@@ -10,7 +10,7 @@ import (
 	"github.com/yacron2/yacron2/internal/testcluster"
 )
 
-// systemd itself finds nothing to say about the unit, with the program at hand.
+// systemd-analyze reports no problem with the unit.
 func TestUnit(t *testing.T) {
 	text, err := os.ReadFile(filepath.Join(root, "example", "systemd", "yacron2.service"))
 	if err != nil {
@@ -25,8 +25,7 @@ func TestUnit(t *testing.T) {
 	if strings.Count(unit, "/usr/bin/yacron2 ") != 2 {
 		t.Errorf("the unit does not name the program twice")
 	}
-	// These restrict jobs too. Most of them also give the unit mounts of its own, in which a
-	// job that mounts something does so for nobody else.
+	// These restrict jobs too. Most also create a mount namespace, which hides a job's mounts from the host.
 	for line := range strings.Lines(unit) {
 		for _, prefix := range []string{"Protect", "Private", "Restrict", "SystemCall", "LockPersonality", "NoNewPrivileges", "ReadOnly", "Inaccessible", "Device", "Capability"} {
 			if strings.HasPrefix(line, prefix) {
@@ -41,7 +40,7 @@ func TestUnit(t *testing.T) {
 	if err := os.WriteFile(file, []byte(strings.ReplaceAll(unit, "/usr/bin/yacron2", testcluster.Binary(t))), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	// What it says of other units of this machine is not ours.
+	// Ignore findings about other units.
 	out, err := exec.Command("systemd-analyze", "verify", "--man=no", file).CombinedOutput()
 	for line := range strings.Lines(string(out)) {
 		if strings.Contains(line, "yacron2") {

@@ -133,8 +133,7 @@ func TestConfigurationsAreValid(t *testing.T) {
 	}
 }
 
-// A configuration of yacron2 1.2 is valid, its warnings say what to know, and the new one
-// has the same jobs.
+// A configuration of yacron2 1.2 is valid with warnings, and the migrated one has the same jobs.
 func TestMigration(t *testing.T) {
 	at := func(name string) string { return filepath.Join(root, "example", "migrate-from-yacron2", name) }
 	stdout, stderr, code := testcluster.Command(t, "validate", "-format=json", at("before.yaml"))
@@ -169,7 +168,7 @@ func TestMigration(t *testing.T) {
 	}
 }
 
-// No example is left that no test looks at.
+// Every example is covered by a test.
 func TestEveryExampleIsTested(t *testing.T) {
 	tested := []string{"acme-platform", "cluster", "consul", "crontab", "docker", "etcd", "kubernetes", "migrate-from-yacron2", "systemd",
 		"monitoring", "team.d"} // the last two by other packages

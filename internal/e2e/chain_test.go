@@ -48,7 +48,7 @@ func TestChain(t *testing.T) {
 	c.AwaitAgreement("yacron-a")
 	to := time.Now().Truncate(every)
 	lost := map[string]bool{}
-	// What was granted to a node that was killed before it had started it takes until its deadline to be recorded.
+	// A firing granted to a node that died before starting it is recorded only at its deadline.
 	testcluster.EventuallyWithin(t, 3*time.Minute, "the end of all rounds", func() error {
 		for _, job := range names {
 			runs, err := c.Nodes[2].Client.AllNodes().Runs(t.Context(), job)

@@ -11,10 +11,8 @@ import (
 	"github.com/yacron2/yacron2/internal/testcluster"
 )
 
-// TestChaos kills, stops and freezes agents at random, any number of them at a time,
-// and lets them come back. Whatever happens, no firing of the Leader job runs twice,
-// and when the faults end the cluster agrees again. YACRON2_CHAOS_TIME says how long the
-// faults go on, and YACRON2_CHAOS_SEED repeats those of another run.
+// TestChaos kills, stops, freezes and restores agents at random. No Leader firing may run twice, and the
+// cluster must agree afterwards. YACRON2_CHAOS_TIME sets the duration, and YACRON2_CHAOS_SEED repeats a run.
 func TestChaos(t *testing.T) {
 	t.Parallel()
 	duration, seed := 20*time.Second, uint64(0)
@@ -76,7 +74,7 @@ func TestChaos(t *testing.T) {
 	}
 }
 
-// monkey does harm to agents.
+// monkey injects faults into agents.
 type monkey struct {
 	rand    *rand.Rand
 	victims []*victim
@@ -94,9 +92,8 @@ func (m *monkey) pause() time.Duration {
 	return time.Duration(m.rand.IntN(1500)) * time.Millisecond
 }
 
-// act does harm to one agent, or ends the harm that was done to it. Mostly it brings
-// back one of those that are away before it takes the next, so that there is often a
-// majority, but not always.
+// act injects or ends one fault. It usually restores an agent before it takes down another, so that there is
+// often a majority, but not always.
 func (m *monkey) act() {
 	v := m.victims[m.rand.IntN(len(m.victims))]
 	for _, other := range m.victims {
@@ -126,7 +123,7 @@ func (m *monkey) act() {
 	}
 }
 
-// away reports whether harm was done to the agent and has not ended.
+// away reports whether the agent has an active fault.
 func (v *victim) away() bool { return v.frozen || v.stopping || !v.Running() }
 
 // mend brings an agent back.

@@ -9,8 +9,7 @@ import (
 	"github.com/yacron2/yacron2/internal/testcluster"
 )
 
-// Two nodes with one name would both take themselves for the leader: all Leader jobs
-// stand down until the twin is gone.
+// Two nodes with one name could both lead, so Leader jobs stop until the duplicate is gone.
 func TestDuplicateName(t *testing.T) {
 	t.Parallel()
 	c := testcluster.New(t, testcluster.Options{Jobs: ticks})

@@ -179,7 +179,7 @@ func TestAgentOfAnAccountRunsItsCrontab(t *testing.T) {
 	})
 }
 
-// The crontabs of the machines differ, and the nodes agree on their jobs all the same.
+// Nodes with different system crontabs still agree on the job set.
 func TestNodesAgreeWithDifferentCrontabs(t *testing.T) {
 	t.Parallel()
 	c := testcluster.New(t, testcluster.Options{})

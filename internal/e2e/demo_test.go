@@ -46,8 +46,7 @@ func demoCommand(t *testing.T) (cmd *exec.Cmd, out *output, dir string, ports []
 	return cmd, out, dir, ports
 }
 
-// What "make demo" does: the whole way from nothing to jobs that run on a cluster, and
-// back on Ctrl-C.
+// "make demo" starts a cluster that runs jobs, and stops it on Ctrl-C.
 func TestDemo(t *testing.T) {
 	t.Parallel()
 	cmd, out, dir, ports := demoCommand(t)
@@ -125,7 +124,7 @@ func TestDemo(t *testing.T) {
 	}
 }
 
-// A taken port is told before anything is started.
+// A port conflict is reported before anything starts.
 func TestDemoPortTaken(t *testing.T) {
 	t.Parallel()
 	cmd, out, _, ports := demoCommand(t)

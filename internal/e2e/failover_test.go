@@ -37,8 +37,7 @@ func TestKilledLeader(t *testing.T) {
 	mustNotDouble(t, c, leaderJob)
 }
 
-// A leader that is told to stop hands over at once, lets its job end and then exits.
-// Nothing is doubled and, since nothing broke, nothing is lost.
+// A stopping leader hands over at once, waits for its job and exits. No firing is duplicated or lost.
 func TestStoppedLeaderHandsOver(t *testing.T) {
 	t.Parallel()
 	var release string // the long job runs until this file exists

@@ -16,9 +16,8 @@ import (
 // dueJobs is how many jobs are due at one instant.
 const dueJobs = 1000
 
-// One instant at which 1,000 shell jobs are due: how long after it a real agent has
-// started them (the figures in ms), when the last one has ended, and the processor time
-// of everything; and what the least loop of fork, exec and wait needs for the same.
+// 1,000 shell jobs are due at one instant. This measures their start delays in ms, the time until all have
+// ended and the total CPU time, for a real agent and for a bare fork/exec loop.
 func BenchmarkJobsDueAtOnce(b *testing.B) {
 	b.Run("agent", func(b *testing.B) {
 		jobs := make([]testcluster.Job, dueJobs)

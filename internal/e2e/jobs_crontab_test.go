@@ -24,9 +24,8 @@ func crontabCase(t *testing.T, name string) string {
 	return string(text)
 }
 
-// Lines of crontabs do what cron does with them, percent signs, backslashes, quotes and
-// an unfinished last line included. They capture nothing: what they print goes where the
-// agent's own output does.
+// Crontab lines behave as in cron, including percent signs, backslashes, quotes and a missing final newline.
+// Their output is not captured.
 func TestLinesOfCrontabs(t *testing.T) {
 	t.Parallel()
 	a := newAlone(t, testcluster.Options{})
@@ -83,8 +82,7 @@ func TestLinesOfCrontabs(t *testing.T) {
 	a.run("CONF-05.crontab:8")
 }
 
-// A line that restricts both day fields fires on either, and all who tell of its firings
-// tell the same.
+// A line that restricts both day fields fires on either, in every command and route that lists firings.
 func TestDaysOfCrontabs(t *testing.T) {
 	t.Parallel()
 	const job = "CRON-03.crontab:2"
@@ -112,7 +110,7 @@ func TestDaysOfCrontabs(t *testing.T) {
 	if !slices.Equal(got, want) {
 		t.Errorf("the agent says %v, want %v", got, want)
 	}
-	// And so does what it waits for now.
+	// So does the next scheduled firing.
 	next, err = a.Client.Next(a.context(), job, 1, time.Time{})
 	j, jobErr := a.Client.Job(a.context(), job)
 	if err != nil || jobErr != nil || len(next.Firings) != 1 || j.ScheduledIn == nil {

@@ -41,8 +41,8 @@ func TestJobLeavesAHelperBehind(t *testing.T) {
 	}
 }
 
-// A time limit ends the whole tree, also what ignores SIGTERM, and the next run is free
-// to start. It leaves the tree the time to grow.
+// A time limit ends all processes of a run, even if they ignore SIGTERM, and the next run can start. The
+// limit is long enough for them to be created.
 func TestJobOverItsTimeLimit(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -79,7 +79,7 @@ wait
 	}
 }
 
-// Whatever the agent's standard input is, a job's is at its end.
+// A job does not inherit the agent's standard input.
 func TestJobReadsNothing(t *testing.T) {
 	t.Parallel()
 	jobs := []testcluster.Job{
@@ -112,7 +112,7 @@ func TestJobReadsNothing(t *testing.T) {
 	}
 }
 
-// A text is what the shell gets; a list is exactly these arguments.
+// A string is passed to the shell; a list is used as the argument vector.
 func TestJobCommands(t *testing.T) {
 	t.Parallel()
 	a := newAlone(t, testcluster.Options{})
@@ -148,8 +148,8 @@ jobs:
 	}
 }
 
-// What can't be started is an ordinary failure with a text that says why, is retried and
-// reported, and tells nobody what the agent's environment holds.
+// A failed start is retried and reported like any failure. Its reason does not reveal the agent's
+// environment.
 func TestJobsThatCannotStart(t *testing.T) {
 	t.Parallel()
 	const secret = "hunter2-visible"

@@ -15,8 +15,7 @@ import (
 	"github.com/yacron2/yacron2/internal/testcluster"
 )
 
-// What an agent that is killed had going on is lost, and everything that it had recorded
-// is there after a restart: outcomes, what runs used, what they printed.
+// After a kill, runs in progress are lost. Recorded outcomes, resource usage and output survive.
 func TestHistoryOfAKilledAgent(t *testing.T) {
 	t.Parallel()
 	pid := filepath.Join(t.TempDir(), "pid")
@@ -37,8 +36,7 @@ func TestHistoryOfAKilledAgent(t *testing.T) {
 		}
 		return err
 	})
-	// Writes wait for a moment to be written together. A pause is written at once, and
-	// with it what came before.
+	// Writes are batched. A pause flushes the batch.
 	if _, err := a.Client.Pause(a.context(), "talks", api.PauseRequest{}); err != nil {
 		t.Fatal(err)
 	}

@@ -100,8 +100,8 @@ onSuccess:
 	}
 }
 
-// An agent that was frozen runs late what its jobs are patient enough for, and records
-// and reports what it missed.
+// After a freeze, the agent runs the firings that are within their deadline, and records and reports the
+// others.
 func TestFrozenAgent(t *testing.T) {
 	t.Parallel()
 	missed := newSink(t)

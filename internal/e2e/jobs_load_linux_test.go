@@ -17,7 +17,7 @@ import (
 	"github.com/yacron2/yacron2/internal/testcluster"
 )
 
-// usage is what an agent holds at a moment.
+// usage is one sample of an agent's resource usage.
 type usage struct {
 	descriptors, threads, goroutines int
 	rss                              int64
@@ -44,8 +44,8 @@ func (a *alone) metric(name string) float64 {
 	return 0
 }
 
-// moreMemory is how much more memory counts as none: the heap of a Go program comes and
-// goes by some megabytes, and the race detector keeps its notes on what is long gone.
+// moreMemory is the tolerated growth: a Go heap varies by megabytes, and the race detector retains shadow
+// memory.
 func moreMemory() int64 {
 	if testcluster.RaceEnabled {
 		return 96 << 20
@@ -67,8 +67,7 @@ func (a *alone) awaitNoMoreThan(before usage, when string) {
 	})
 }
 
-// Many runs of jobs that write and fail, in equal parts: after each further one the
-// agent holds what it held after the first.
+// Resource usage does not grow over several batches of runs that write output and fail.
 func TestManyRunsLeaveNothing(t *testing.T) {
 	t.Parallel()
 	perPart, parts := 150, 3 // runs of each job
@@ -189,8 +188,7 @@ func TestReadersAndReloadsLeaveNothing(t *testing.T) {
 	}
 }
 
-// A crontab names its jobs by line. When all lines move, the series of the old names
-// go, and no label tells what runs.
+// Crontab jobs are named by line. When lines move, the old series are removed. No label contains a command.
 func TestSeriesFollowTheJobs(t *testing.T) {
 	t.Parallel()
 	a := newAlone(t, testcluster.Options{})
@@ -200,7 +198,7 @@ func TestSeriesFollowTheJobs(t *testing.T) {
 			fmt.Fprintf(&b, "# %d\n", i)
 		}
 		for i := range 5 {
-			// Not due now: the series of a run that goes on are there until the next reload.
+			// Not due now: the series of a running job stay until the next reload.
 			fmt.Fprintf(&b, "0 0 29 2 * true tell-no-one-%d\n", i)
 		}
 		a.WriteFile("some.crontab", b.String())

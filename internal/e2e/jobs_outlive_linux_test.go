@@ -24,7 +24,7 @@ func awaitStored(t *testing.T, n *testcluster.Node, job string) {
 	}
 }
 
-// A job goes on when its agent is killed, and the next agent takes it over.
+// A job survives a kill of its agent, and the next agent adopts it.
 func TestJobOutlivesItsAgent(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -70,8 +70,7 @@ func TestJobOutlivesItsAgent(t *testing.T) {
 	}
 }
 
-// A node that was killed and started again tells the others that it runs a job, and they do
-// not start it beside that.
+// A restarted node announces its adopted run, so that other nodes do not start the job concurrently.
 func TestJobOfARestartedNodeRunsNowhereElse(t *testing.T) {
 	t.Parallel()
 	var end string // the job runs until this file exists

@@ -57,8 +57,8 @@ func TestRetriesOfJobs(t *testing.T) {
 		t.Errorf("the removed job started %d times, %v after its removal", n, time.Since(removedAt))
 	}
 
-	// A slot ends the retries of the one before, and starts anew. None of these is due about
-	// when the next slot is, which would be skipped while it ran.
+	// A firing cancels the retries of the previous one. No retry is due near the next firing, which it would
+	// block.
 	slots := entriesOf("slots")
 	for i, e := range slots[1:] {
 		before := slots[i]
@@ -81,7 +81,7 @@ func TestRetriesOfJobs(t *testing.T) {
 			t.Errorf("attempt %d came %v after the one before", forever[i].Attempt, pause)
 		}
 	}
-	// Who is replaced has not failed.
+	// A replaced run is not a failure.
 	if runs := a.runs("replaced"); len(runs) > 0 {
 		t.Errorf("runs of the replaced job: %+v", runs)
 	}

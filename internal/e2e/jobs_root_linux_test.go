@@ -60,7 +60,7 @@ jobs:
 func TestUsersAreCheckedAtLoad(t *testing.T) {
 	t.Parallel()
 	asRoot(t)
-	// Whoever is not root must be able to read it.
+	// Users other than root must be able to read it.
 	dir, err := os.MkdirTemp("", "y2-users-")
 	if err != nil {
 		t.Fatal(err)
@@ -98,8 +98,7 @@ func TestUsersAreCheckedAtLoad(t *testing.T) {
 	}
 }
 
-// As the first process of a container, the agent collects what jobs leave behind and
-// still gets every exit code right.
+// As PID 1, the agent reaps orphans and still gets the exit code of every job.
 func TestAgentIsPID1(t *testing.T) {
 	t.Parallel()
 	asRoot(t)

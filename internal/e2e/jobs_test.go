@@ -48,9 +48,8 @@ func ranEach(c *testcluster.Cluster, job string, from time.Time, seconds, n int)
 	return func() error { return each(c, job, from, from.Add(time.Duration(seconds-1)*time.Second), n) }
 }
 
-// each returns an error unless every firing of the job from one instant to another ran n
-// times. What a running agent has on record as superseded need not have run: a busy machine
-// kept the agent from all work until the next firing was due. Most must have run all the same.
+// each returns an error unless every firing of the job in a time range ran n times. A minority may be
+// recorded as superseded instead, which happens when a busy machine stalls the agent.
 func each(c *testcluster.Cluster, job string, from, to time.Time, n int) error {
 	entries, err := c.Journal.Read()
 	if err != nil {

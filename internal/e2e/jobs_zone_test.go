@@ -33,7 +33,7 @@ func firings(t *testing.T, file, job, from string, n int) []string {
 	return got
 }
 
-// What the program says of coming firings, around changes of the clock in many zones.
+// "yacron2 next" around daylight saving changes in many zones.
 func TestFiringsAroundClockChanges(t *testing.T) {
 	t.Parallel()
 	files, err := filepath.Glob("../../scheduler/schedule/testdata/TZ-*.tsv")
@@ -80,7 +80,7 @@ func TestFiringsAroundClockChanges(t *testing.T) {
 	}
 }
 
-// Where the system has no zone files, as in a small image, zones work all the same.
+// Time zones work without system zone files, as in a minimal image.
 func TestZonesWithoutTheSystems(t *testing.T) {
 	t.Parallel()
 	asRoot(t)
@@ -107,8 +107,7 @@ GOROOT=/none ZONEINFO= exec "$@"`
 	}
 }
 
-// A zone that does not exist is refused with its name, and no reload with one touches
-// what runs.
+// An unknown zone is rejected by name, and a reload with one changes nothing.
 func TestUnknownZone(t *testing.T) {
 	t.Parallel()
 	var journal testcluster.Journal

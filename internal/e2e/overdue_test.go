@@ -14,8 +14,8 @@ import (
 	"github.com/yacron2/yacron2/internal/testcluster"
 )
 
-// The node that tells of an overdue job is killed before the receiver has answered. Another one
-// tells again, with the same ID, and later that the problem is over.
+// The node that reports an overdue job is killed before the receiver answers. Another node repeats the
+// report with the same ID, and later reports the recovery.
 func TestOverdueJobWhoseReporterIsKilled(t *testing.T) {
 	t.Parallel()
 	var mu sync.Mutex

@@ -13,8 +13,8 @@ import (
 	"github.com/yacron2/yacron2/internal/testcluster"
 )
 
-// After all nodes were killed, each job makes up for what was due as it says: with all firings, with
-// the newest, or with one record, whose gap a person can fill.
+// After all nodes were killed, each job follows its onMissed policy: run all firings, run the newest, or
+// record a gap that can be filled manually.
 func TestWholeClusterDown(t *testing.T) {
 	t.Parallel()
 	c := testcluster.New(t, testcluster.Options{Durable: true, Jobs: func(j testcluster.Journal) (jobs []testcluster.Job) {
@@ -82,8 +82,7 @@ func TestWholeClusterDown(t *testing.T) {
 	}
 }
 
-// The attempts of one firing go on by their numbers: on another node if theirs was killed, and after all
-// were stopped.
+// Attempt numbers continue on another node after a kill, and after a restart of all nodes.
 func TestRetriesOutliveTheirNode(t *testing.T) {
 	t.Parallel()
 	c := testcluster.New(t, testcluster.Options{Durable: true, Jobs: func(testcluster.Journal) []testcluster.Job {

@@ -12,8 +12,8 @@ import (
 	"github.com/yacron2/yacron2/internal/testcluster"
 )
 
-// All nodes know what a node has run, also when that node is gone with its data, and what was
-// decided while they were down.
+// All nodes keep the runs of a node that was lost with its data, and receive the records written while they
+// were down.
 func TestRecordsOutliveTheirNode(t *testing.T) {
 	t.Parallel()
 	never := func(name, command string) testcluster.Job {

@@ -10,8 +10,7 @@ import (
 	"github.com/yacron2/yacron2/internal/testcluster"
 )
 
-// A peer whose certificate does not hold counts for nothing, and its row says which
-// check failed.
+// A peer with an invalid certificate is not counted, and its row names the failed check.
 func TestUntrusted(t *testing.T) {
 	for _, test := range []struct {
 		name  string

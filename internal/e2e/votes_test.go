@@ -17,9 +17,8 @@ import (
 // was scheduled before.
 const fence = 2 * time.Second
 
-// A firing does not run a second time because those who granted it are started again
-// and then asked by another node: with votes on disk they say that it was granted, and
-// without they don't vote on what they can't know.
+// A firing does not run twice when its voters restart and another node claims it. With stored votes they
+// answer that it was granted; without them they abstain.
 func TestRestartedVoters(t *testing.T) {
 	t.Parallel()
 	t.Run("durable", func(t *testing.T) {
@@ -166,7 +165,7 @@ func TestRestartedLeader(t *testing.T) {
 	}
 }
 
-// A single node keeps its votes too: killed and started again, it goes on where it was.
+// A single node stores its votes too, and resumes from them after a kill.
 func TestRestartedSingleNode(t *testing.T) {
 	t.Parallel()
 	c := testcluster.New(t, testcluster.Options{Names: []string{"yacron-a"}, Jobs: ticks, Durable: true})

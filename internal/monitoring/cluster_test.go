@@ -14,7 +14,7 @@ import (
 	"github.com/yacron2/yacron2/internal/testcluster"
 )
 
-// jobs are some of which one fails, and is missed by a node that stands still for long.
+// jobs includes one job that fails, and that a frozen node misses.
 func jobs(testcluster.Journal) []testcluster.Job {
 	return []testcluster.Job{
 		{Name: "good", Policy: "Leader", Command: "true"},
@@ -23,7 +23,7 @@ func jobs(testcluster.Journal) []testcluster.Job {
 	}
 }
 
-// missFirings has a node stand still until firings of the job bad are too late.
+// missFirings freezes a node until firings of the job "bad" have passed their deadline.
 func missFirings(tb testing.TB, n *testcluster.Node) {
 	tb.Helper()
 	n.Pause()
@@ -37,7 +37,7 @@ func missFirings(tb testing.TB, n *testcluster.Node) {
 	})
 }
 
-// page returns what a node shows to a scraper.
+// page returns a node's metrics.
 func page(tb testing.TB, n *testcluster.Node) string {
 	tb.Helper()
 	resp, err := http.Get(n.API() + "/metrics")
@@ -63,8 +63,7 @@ func names(text string) map[string]bool {
 	return found
 }
 
-// Whatever rules and dashboard ask for is on the pages of a cluster, and promtool finds
-// nothing wrong with these.
+// A cluster exports every metric that the rules and the dashboard use, and promtool accepts the output.
 func TestSeriesExist(t *testing.T) {
 	t.Parallel()
 	c := testcluster.New(t, testcluster.Options{Jobs: jobs})

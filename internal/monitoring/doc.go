@@ -1,4 +1,3 @@
-// Package monitoring holds the tests of what example/monitoring ships for Prometheus and
-// Grafana: the rules by promtool, the names by the pages of real agents, and the alerts by
-// a Prometheus that scrapes a cluster while it fails.
+// Package monitoring tests example/monitoring: the rules with promtool, the metric names against real
+// agents, and the alerts with a Prometheus that scrapes a failing cluster.
 package monitoring

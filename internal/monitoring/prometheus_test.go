@@ -43,7 +43,7 @@ func startPrometheus(tb testing.TB, nodes []*testcluster.Node) *prometheus {
 	config = strings.ReplaceAll(config, "15s", "1s")
 	for name, text := range map[string]string{
 		"prometheus.yml": config,
-		// How long something must last is what promtool tests.
+		// The promtool tests cover the "for" durations.
 		"yacron2.rules.yml": regexp.MustCompile(`for: \w+`).ReplaceAllString(read(tb, "yacron2.rules.yml"), "for: 2s"),
 	} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
@@ -152,8 +152,8 @@ func (p *prometheus) firing() (alerts map[string][]string, evaluated time.Time, 
 	return alerts, evaluated, nil
 }
 
-// settle waits until the alerts of want fire, and checks that none but them and those of
-// either does over a time in which each of them could have begun to.
+// settle waits until the alerts in want fire. It then checks, for long enough to trigger any alert, that
+// only those in want and either fire.
 func (p *prometheus) settle(what string, want map[string][]string, either ...string) {
 	p.tb.Helper()
 	differs := func(alerts map[string][]string) error {
@@ -204,9 +204,8 @@ func (p *prometheus) seesFailures(n int, since time.Time) {
 	})
 }
 
-// TestPrometheus lets a Prometheus scrape three agents: in health but for a failing job,
-// without a majority, and then with none of them told of the others, so that each leads a
-// cluster of its own.
+// TestPrometheus scrapes three agents in three states: healthy with a failing job, without a majority, and
+// misconfigured as three separate clusters.
 func TestPrometheus(t *testing.T) {
 	t.Parallel()
 	program(t, "prometheus")
@@ -229,7 +228,7 @@ func TestPrometheus(t *testing.T) {
 		maps.Copy(all, more)
 		return all
 	}
-	// What the load of a machine that runs other tests can bring about.
+	// These can fire because other tests load the machine.
 	either := []string{"Yacron2FiringsLate", "Yacron2FiringsMissed"}
 
 	p.settle("a healthy cluster", always(nil), either...)
@@ -272,8 +271,8 @@ func TestPrometheus(t *testing.T) {
 	p.settle("one cluster again", always(nil), either...)
 }
 
-// selectors checks that what rules and dashboard choose, labels included, has been there
-// at some time, but for what only other clusters have.
+// selectors checks that each selector of the rules and the dashboard has matched a series, except those for
+// other kinds of cluster.
 func (p *prometheus) selectors(t *testing.T) {
 	for where, expr := range queries(t) {
 		if _, err := p.query(strings.NewReplacer(`$job_name`, `.*`, `$job`, `.*`, `$__rate_interval`, `1m`).Replace(expr)); err != nil {

@@ -1,9 +1,8 @@
 //go:build linux
 
-// Command peers runs the same shell jobs, all due at one instant, through the agent and
-// through other schedulers, and prints what each takes in relation to a bare loop of fork and
-// exec. All schedulers idle in parallel and take turns, one each minute; the bare loop
-// runs half a minute after each of them, so that both meet the same machine.
+// Command peers runs the same shell jobs, all due at one instant, through the agent and other schedulers. It
+// prints their costs relative to a bare fork/exec loop. The schedulers take turns, one each minute, and the
+// loop runs half a minute after each, under similar conditions.
 package main
 
 import (

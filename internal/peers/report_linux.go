@@ -9,7 +9,7 @@ import (
 	"github.com/prometheus/procfs"
 )
 
-// columns of the report: what is divided by the same figure of the bare loop.
+// columns are the figures that are reported relative to the bare loop.
 var columns = []struct {
 	name string
 	of   func(figures) time.Duration

@@ -28,7 +28,7 @@ type scheduler struct {
 // sample is one firing of all jobs, and the bare loop that ran half a minute later.
 type sample struct{ own, bare figures }
 
-// figures are what one start of all jobs took.
+// figures are the costs of starting all jobs once.
 type figures struct {
 	span  time.Duration // from the first start to the last
 	delay time.Duration // until 99 % have started, from the instant at which they were due

@@ -42,7 +42,7 @@ func (r *release) archive(t target, program string, common []file) error {
 	return os.WriteFile(filepath.Join(r.out, folder+ending), packed, 0o644)
 }
 
-// tarball packs files as of one time, of nobody in particular.
+// tarball packs files with a fixed time and owner.
 func tarball(files []file, at time.Time) ([]byte, error) {
 	var b bytes.Buffer
 	z, err := gzip.NewWriterLevel(&b, gzip.BestCompression)

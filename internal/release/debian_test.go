@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// checkDebian asks dpkg-deb what it makes of the package, and installs it.
+// checkDebian inspects the package with dpkg-deb, and installs it.
 func checkDebian(t *testing.T, nfpm, deb string) {
 	t.Helper()
 	if _, err := exec.LookPath("dpkg-deb"); err != nil {
@@ -65,8 +65,7 @@ func newDebianRoot(t *testing.T) *debianRoot {
 		}
 	}
 	d.write(d.path("var/lib/dpkg/status"), "")
-	// Nothing here runs units. The package's scripts believe that something does, since
-	// the folder is there by which they tell.
+	// systemd does not run here. The package's scripts detect it by this directory.
 	d.write(filepath.Join(d.bin, "systemctl"), "#!/bin/sh\necho \"$*\" >>\"$DPKG_ROOT/asked\"\n")
 	return d
 }
@@ -80,7 +79,7 @@ func (d *debianRoot) write(name, text string) {
 	}
 }
 
-// dpkg does something with the package, and returns what systemctl was asked meanwhile.
+// dpkg runs dpkg and returns the resulting systemctl calls.
 func (d *debianRoot) dpkg(args ...string) string {
 	d.t.Helper()
 	cmd := exec.Command("dpkg", append([]string{"--root=" + d.dir, "--force-script-chrootless", "--no-triggers"}, args...)...)
@@ -150,7 +149,7 @@ func checkInstallation(t *testing.T, nfpm, deb string) {
 		t.Fatal(err)
 	}
 
-	// What its owner has put there, and what the agent has.
+	// Files created by the administrator and by the agent.
 	d.write(d.path("etc/yacron2.d/jobs.yaml"), "jobs:\n  - {name: a, schedule: '@daily', command: 'true'}\n")
 	if err := os.Mkdir(d.path("var/lib/yacron2"), 0o700); err != nil {
 		t.Fatal(err)

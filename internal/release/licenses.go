@@ -24,9 +24,8 @@ type module struct {
 	texts         []string
 }
 
-// modules returns the modules that are built in for any target, and Go itself, each with
-// its licenses. One without a license that this program knows is an error: somebody has to
-// read it.
+// modules returns Go and the modules linked for any target, with their licenses. An unknown license is an
+// error, so that it gets reviewed.
 func (r *release) modules(ctx context.Context) ([]module, error) {
 	dirs := map[string]module{}
 	for _, t := range targets() {
@@ -109,8 +108,7 @@ func (m *module) read(dir string) error {
 	return nil
 }
 
-// licenseOf tells a license by what it says, "" if it is none that is known to be fine
-// here.
+// licenseOf identifies a license by its text. It returns "" unless the license is approved.
 func licenseOf(text string) string {
 	text = strings.ToLower(strings.Join(strings.Fields(text), " "))
 	has := func(words string) bool { return strings.Contains(text, words) }
@@ -148,7 +146,7 @@ func (r *release) printLicenses(ctx context.Context, to io.Writer) error {
 	return errors.Join(err, w.Flush())
 }
 
-// texts is the file that goes with each program: who wrote what is in it.
+// texts returns the license notices that ship with the program.
 func texts(all []module) []byte {
 	var b bytes.Buffer
 	b.WriteString("yacron2 contains the following software.\n")

@@ -1,6 +1,5 @@
-// Command release builds what a release consists of: an archive for each system, Debian
-// packages, and their sums. The same source gives the same bytes, wherever and whenever it
-// is built: programs are static and hold no paths, and all times are that of the commit.
+// Command release builds an archive for each system, Debian packages and checksums. Builds are reproducible:
+// programs are static and contain no paths, and all timestamps are that of the commit.
 package main
 
 import (

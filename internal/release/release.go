@@ -18,7 +18,7 @@ import (
 	"github.com/yacron2/yacron2/internal/version"
 )
 
-// release is what is to be built.
+// release describes one release build.
 type release struct {
 	version string
 	root    string
@@ -111,7 +111,7 @@ func (r *release) common(ctx context.Context, work string) ([]file, error) {
 		return nil, err
 	}
 	files = append(files, file{name: "THIRD_PARTY_LICENSES.txt", content: texts(modules), mode: 0o644})
-	// One for this machine, which is asked what it completes.
+	// A native build generates the shell completions.
 	here, err := r.compile(ctx, thisMachine(), work)
 	if err != nil {
 		return nil, err
@@ -121,7 +121,7 @@ func (r *release) common(ctx context.Context, work string) ([]file, error) {
 		if err != nil {
 			return nil, err
 		}
-		// The script names the program that wrote it; those who install it have it on their PATH.
+		// The script contains the path of that build. An installed program is found through PATH.
 		script = strings.ReplaceAll(script, here, "yacron2")
 		files = append(files, file{name: "completion/yacron2." + shell, content: []byte(script), mode: 0o644})
 	}
@@ -166,7 +166,7 @@ func (r *release) writeSums() error {
 	return os.WriteFile(filepath.Join(r.out, sums), list.Bytes(), 0o644)
 }
 
-// output runs a program with more in its environment and returns what it prints.
+// output runs a program with additional environment variables and returns its output.
 func output(ctx context.Context, dir string, env []string, name string, args ...string) (string, error) {
 	cmd := exec.CommandContext(ctx, name, args...)
 	cmd.Dir, cmd.Env = dir, append(os.Environ(), env...)

@@ -57,8 +57,8 @@ func copyTree(t *testing.T, tree string) string {
 	return to
 }
 
-// The same source gives the same bytes, wherever it lies, and others can install them. Of
-// packages that needs nfpm, which make release builds.
+// Builds in different directories are identical and can be installed. Packages need nfpm, which "make
+// release" builds.
 func TestReproducible(t *testing.T) {
 	testutil.Long(t, "builds and packs two releases")
 	nfpm := filepath.Join(sourceTree, "bin", "nfpm")
@@ -73,7 +73,7 @@ func TestReproducible(t *testing.T) {
 		}
 		return r.out
 	}
-	// Of copies, so that nobody who works on the tree meanwhile makes a difference.
+	// Build from copies, so that concurrent edits have no effect.
 	first := copyTree(t, sourceTree)
 	here := build(first)
 	there := build(copyTree(t, first))
@@ -117,8 +117,8 @@ func exists(name string) bool {
 	return err == nil
 }
 
-// checkArchive looks into the archive: all files of one folder, one time and nobody, and a
-// static program that says its version and holds no path of where it was built.
+// checkArchive checks that all files share one directory, time and owner, and that the program is static,
+// reports its version and contains no build path.
 func checkArchive(t *testing.T, content []byte) {
 	t.Helper()
 	z, err := gzip.NewReader(bytes.NewReader(content))
@@ -182,7 +182,7 @@ func checkArchive(t *testing.T, content []byte) {
 	}
 }
 
-// All that is built in has a license that somebody has read.
+// Every linked module has an approved license.
 func TestLicenses(t *testing.T) {
 	r := &release{root: sourceTree}
 	all, err := r.modules(t.Context())

@@ -45,8 +45,7 @@ func (t target) program() string {
 	return "yacron2"
 }
 
-// environment is what the compiler needs to know. It leaves nothing to the settings of
-// whoever builds.
+// environment returns the compiler's variables. They override the user's settings.
 func (t target) environment() []string {
 	env := []string{"CGO_ENABLED=0", "GOFLAGS=", "GOEXPERIMENT=", "GOOS=" + t.os, "GOARCH=" + t.arch}
 	switch t.arch {

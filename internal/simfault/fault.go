@@ -1,6 +1,5 @@
-// Package simfault has what goes wrong in simulated clusters: the words in which the
-// simulation of the election and that of whole agents describe a run, and which messages
-// pass meanwhile. Nodes are numbered from 0.
+// Package simfault defines the faults that the election and agent simulations share, and which messages they
+// block. Nodes are numbered from 0.
 package simfault
 
 import (
@@ -8,7 +7,7 @@ import (
 	"time"
 )
 
-// Kind says what goes wrong.
+// Kind is the type of a fault.
 type Kind int
 
 // The kinds. A simulation need not know all of them.
@@ -54,7 +53,7 @@ func (f Fault) Cuts(from, to int) bool {
 	return false
 }
 
-// String says it in words, for whoever reads how a run went wrong.
+// String describes the fault for failure reports.
 func (f Fault) String() string {
 	span := fmt.Sprintf("from %v for %v", f.At, f.Last)
 	switch f.Kind {

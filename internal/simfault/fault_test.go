@@ -41,7 +41,7 @@ func TestActiveAt(t *testing.T) {
 	}
 }
 
-// Each kind has words of its own.
+// Each kind has a distinct description.
 func TestWords(t *testing.T) {
 	seen := map[string]Kind{}
 	for k := range Kinds {

@@ -10,8 +10,7 @@ import (
 	"github.com/yuin/goldmark/util"
 )
 
-// blocks renders what goldmark alone would render too plainly: blocks of code with their
-// colours, equal ones in several languages behind tabs, tables that scroll.
+// blocks renders highlighted code, tabs for one example in several languages, and scrollable tables.
 type blocks struct{ tabs int }
 
 // RegisterFuncs implements renderer.NodeRenderer.
@@ -34,8 +33,7 @@ func (b *blocks) indented(w util.BufWriter, source []byte, n ast.Node, entering 
 	return ast.WalkSkipChildren, nil
 }
 
-// fenced renders a block, together with those that follow it directly in other
-// languages: they say the same.
+// fenced renders a code block together with its equivalents in other languages, which follow it directly.
 func (b *blocks) fenced(w util.BufWriter, source []byte, n ast.Node, entering bool) (ast.WalkStatus, error) {
 	block, ok := n.(*ast.FencedCodeBlock)
 	if !entering || !ok || joins(block, source) {
@@ -72,8 +70,7 @@ func writeCode(w util.BufWriter, n *ast.FencedCodeBlock, source []byte) {
 		html.EscapeString(language), coloured(language, lines(n, source)))
 }
 
-// joins reports whether a block says the same as the one directly before it. HCL is
-// always the last of those that do.
+// joins reports whether a block is an equivalent of the one before it. HCL is always the last of a group.
 func joins(n *ast.FencedCodeBlock, source []byte) bool {
 	before, ok := previous(n).(*ast.FencedCodeBlock)
 	return ok && isConfiguration(before, source) && isConfiguration(n, source) &&

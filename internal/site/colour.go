@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// key is what names a value at the beginning of a line.
+// key matches a key at the start of a line.
 var key = map[string]*regexp.Regexp{
 	"yaml": regexp.MustCompile(`^(\s*(?:- )*)("[^"]*"|[\w./@-]+)(:(?:\s.*)?)$`),
 	"hcl":  regexp.MustCompile(`^(\s*)(\w+)(\s*(?:=|\{|"[^"]*" \{).*)$`),

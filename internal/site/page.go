@@ -63,8 +63,7 @@ func newPage(to, source string, markdown []byte) (*page, error) {
 	return p, nil
 }
 
-// take notes what the page needs to know of a node, and turns links to sources into links
-// to pages.
+// take collects a page's data from a node, and turns links to sources into links to pages.
 func (p *page) take(n ast.Node, source []byte) error {
 	p.index(n, source)
 	switch n := n.(type) {

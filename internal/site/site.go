@@ -25,7 +25,7 @@ func copied() map[string]string {
 	return map[string]string{"openapi.yaml": "agent/httpapi/openapi.yaml", "LICENSE.txt": "LICENSE"}
 }
 
-// rootPages are pages of the website that lie in the source tree's first folder.
+// rootPages are the pages in the repository's root directory.
 func rootPages() map[string]string {
 	return map[string]string{"contributing": "CONTRIBUTING.md", "changelog": "CHANGELOG.md"}
 }

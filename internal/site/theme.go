@@ -9,7 +9,7 @@ import (
 //go:embed theme
 var themeFiles embed.FS
 
-// theme is what all pages look like.
+// theme holds the files that all pages share.
 type theme struct{ template *template.Template }
 
 func newTheme() (*theme, error) {
@@ -17,7 +17,7 @@ func newTheme() (*theme, error) {
 	return &theme{t}, err
 }
 
-// view is what the template shows.
+// view is the data of the template.
 type view struct {
 	Title, Summary string
 	Chapter        string

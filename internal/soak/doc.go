@@ -1,5 +1,4 @@
-// Package soak holds one test that runs a cluster with many jobs for a long time, while
-// its agents are killed, stopped, frozen and reloaded at random: what they hold stays what
-// it was, no firing of a Leader job runs twice, and each that does not run is explained.
-// It takes the time that YACRON2_SOAK names, as "make soak" sets it.
+// Package soak runs a cluster with many jobs while its agents are killed, stopped, frozen and reloaded at
+// random. Resource usage must stay flat, no Leader firing may run twice, and each missed firing needs a
+// record. YACRON2_SOAK sets the duration; see "make soak".
 package soak

@@ -10,7 +10,7 @@ import (
 	"github.com/yacron2/yacron2/internal/testcluster"
 )
 
-// monkey does harm to agents.
+// monkey injects faults into agents.
 type monkey struct {
 	rand    *rand.Rand
 	watch   *netcluster.Watch
@@ -24,12 +24,12 @@ type victim struct {
 	*testcluster.Node
 	frozen   bool
 	stopping bool // SIGTERM was sent
-	// steady agents are frozen and reloaded, but never ended: what they hold can be
-	// compared over the whole time.
+	// steady agents are frozen and reloaded but never restarted, so their resource usage is comparable over
+	// time.
 	steady bool
 }
 
-// away reports whether harm was done to the agent and has not ended.
+// away reports whether the agent has an active fault.
 func (v *victim) away() bool { return v.frozen || v.stopping || !v.Running() }
 
 // pause is the time to the next act.
@@ -37,8 +37,7 @@ func (m *monkey) pause() time.Duration {
 	return time.Duration(m.rand.IntN(6000)) * time.Millisecond
 }
 
-// act does harm to one agent, or ends the harm that was done to it. Mostly it brings
-// back one of those that are away before it takes the next.
+// act injects or ends one fault. It usually restores an agent before it takes down another.
 func (m *monkey) act() {
 	v := m.victims[m.rand.IntN(len(m.victims))]
 	for _, other := range m.victims {
@@ -57,8 +56,8 @@ func (m *monkey) act() {
 			m.count["killed"]++
 		}
 	case 1:
-		// What it skipped because of a run of its own is in its memory alone. One that
-		// does not answer is too young to know the signal.
+		// Its Forbid skips are recorded only in memory. An agent that does not answer yet has no signal
+		// handler.
 		if v.steady || m.watch.LookAt(v.Node) != nil {
 			return
 		}
@@ -104,7 +103,7 @@ func (m *monkey) mend(v *victim) {
 	}
 }
 
-// play does harm at random moments for some time, and then ends all of it.
+// play injects faults at random times for a while, and then ends them all.
 func (m *monkey) play(duration time.Duration) {
 	end := time.NewTimer(duration)
 	defer end.Stop()

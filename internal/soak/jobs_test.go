@@ -17,8 +17,8 @@ const (
 	deadline = 10 * time.Second
 	// period is how often most jobs fire; every fifth one fires half as often.
 	period = 10 * time.Second
-	// cycle is when all goes on as before: a run that forbids others keeps the next
-	// firing from running, not the one after it.
+	// cycle is the period of the whole workload. A Forbid run blocks the next firing, but not the one after
+	// it.
 	cycle = 2 * period
 )
 
@@ -30,10 +30,9 @@ type kind struct {
 	lasts   time.Duration // of a run, where it forbids another
 }
 
-// kinds returns the ways for jobs to behave. A run that lasts longer than the period
-// meets the next firing. Where that changes what becomes of the next one, only the runs of
-// every second firing last so long: else jobs would forbid their odd firings or their even
-// ones, as the last fault left them, and an agent would hold more or less for that.
+// kinds returns the job behaviours. Where a long run affects the next firing, only every second run is long.
+// Otherwise the last fault would determine whether odd or even firings are skipped, and resource usage would
+// vary with it.
 func kinds() []kind {
 	long := fmt.Sprintf("sleep %d", int(period.Seconds())+3)
 	second := `case "$YACRON2_FIRING" in *:[024]0Z) ` + long + `;; esac`

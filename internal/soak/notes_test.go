@@ -18,22 +18,20 @@ import (
 )
 
 const (
-	// noteEvery is the pause between two notes of what agents hold.
+	// noteEvery is the sampling interval.
 	noteEvery = time.Second
 	// minNotes is how many notes of an agent each round needs.
 	minNotes = int(cycle/noteEvery) / 2
 )
 
-// held is what an agent holds at a moment.
+// held is one sample of an agent's resource usage.
 type held struct {
 	rss                              int64 // bytes
 	descriptors, threads, goroutines int
 }
 
-// notes are what the agents held over the whole time, by node. They are taken between
-// rounds, when all agents are there and the same one leads: what an agent holds while
-// others are away is that of the jobs that it runs for them. Each taking lasts a cycle of
-// all jobs, so that it sees the same of their runs as any other.
+// notes are the resource samples by node. They are taken between rounds, with all agents up and the same
+// leader, because usage depends on which jobs an agent runs. Each series covers one cycle of the workload.
 type notes struct {
 	names  []string // in their order
 	taken  map[string][][]held
@@ -48,8 +46,7 @@ func newNotes(c *testcluster.Cluster) *notes {
 	return n
 }
 
-// take notes what all agents hold, again and again from one instant to another, and for
-// longer if a busy machine has not yielded enough notes by then.
+// take samples all agents during a time range, and longer if a busy machine yielded too few samples.
 func (n *notes) take(t *testing.T, c *testcluster.Cluster, from, to time.Time) {
 	t.Helper()
 	for _, name := range n.names {
@@ -68,7 +65,7 @@ func (n *notes) take(t *testing.T, c *testcluster.Cluster, from, to time.Time) {
 	}
 }
 
-// note notes what an agent holds now, if it answers.
+// note samples an agent, if it answers.
 func (n *notes) note(t *testing.T, node *testcluster.Node) {
 	t.Helper()
 	goroutines, err := n.goroutines(node)
@@ -103,9 +100,8 @@ func (n *notes) goroutines(node *testcluster.Node) (int, error) {
 	return 0, fmt.Errorf("%s: no go_goroutines", node.NodeName)
 }
 
-// quarter returns what a node held in the first (0) to last (3) quarter of all takings, or
-// in the first and the last where there are but a few: the median of its memory, and the
-// least of what also goes up and down with the runs of a moment.
+// quarter returns a node's usage in quarter 0 to 3 of the series, or in the first or last series if there
+// are few. It takes the median of memory, and the minimum of the values that vary with running jobs.
 func (n *notes) quarter(name string, i int) held {
 	takings := n.taken[name]
 	from := len(takings) * i / 4
@@ -133,7 +129,7 @@ func (n *notes) quarter(name string, i int) held {
 	}
 }
 
-// enough tells whether a node was noted often enough to compare quarters.
+// enough reports whether a node has enough samples to compare quarters.
 func (n *notes) enough(name string) bool {
 	return len(n.taken[name]) >= 2 && !slices.ContainsFunc(n.taken[name], func(taking []held) bool {
 		return len(taking) < minNotes
@@ -158,8 +154,8 @@ func (n *notes) String() string {
 	return b.String()
 }
 
-// mustBeFlat fails the test if an agent holds more in the last quarter than in the first,
-// but for what the histories of all jobs take until they are full.
+// mustBeFlat fails the test if usage grew from the first quarter to the last, beyond an allowance for
+// history.
 func (n *notes) mustBeFlat(t *testing.T) {
 	t.Helper()
 	const moreMemory = 24 << 20

@@ -19,8 +19,8 @@ import (
 )
 
 const (
-	// round is how long faults go on before the books are closed: votes are kept for
-	// ten minutes, so that an account must not reach back further.
+	// round is the time between checks of all firings. Votes are kept for ten minutes, so it must be
+	// shorter.
 	round = 3 * time.Minute
 	// watchEvery is the pause between two questions about one job.
 	watchEvery = 4 * time.Second
@@ -52,8 +52,7 @@ func TestSoak(t *testing.T) {
 	defer func() { t.Logf("what agents held:\n%s", notes) }()
 	sum := &total{causes: map[string]int{}}
 	end := time.Now().Add(duration)
-	// Two rounds at least: what agents hold is compared. The end of the first one may take
-	// longer than it should, since jobs are waited for.
+	// Comparing resource usage needs two rounds. The first can overrun while it waits for jobs.
 	for rounds := 0; (rounds < 2 || time.Now().Before(end)) && !t.Failed(); rounds++ {
 		from := nextFiring()
 		m.play(min(round, duration/2, time.Until(end)))
@@ -69,7 +68,7 @@ func TestSoak(t *testing.T) {
 	mustHaveRun(t, c, all)
 }
 
-// setting reads how long and with what seed.
+// setting reads the duration and the seed.
 func setting(t *testing.T) (duration time.Duration, seed uint64) {
 	t.Helper()
 	v := os.Getenv("YACRON2_SOAK")
@@ -91,13 +90,13 @@ func setting(t *testing.T) (duration time.Duration, seed uint64) {
 	return duration, seed
 }
 
-// nextFiring is the next instant but for the coming seconds at which all jobs fire: what
-// is due just after the very first start has no voters yet.
+// nextFiring returns the next instant at which all jobs fire, at least a few seconds away: new nodes do not
+// vote on firings right after their start.
 func nextFiring() time.Time {
 	return time.Now().Add(5 * time.Second).Truncate(cycle).Add(cycle).UTC()
 }
 
-// total is what all accounts come to.
+// total sums the results of all rounds.
 type total struct {
 	firings, ran, lost int
 	causes             map[string]int

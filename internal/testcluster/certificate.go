@@ -9,14 +9,13 @@ import (
 	"github.com/yacron2/yacron2/internal/pki"
 )
 
-// Validity of the certificates made here, before and after now. None of them is about to
-// expire, which agents and the dashboard would say.
+// Validity of the test certificates, before and after now. It is long enough to avoid expiry warnings.
 const (
 	validBefore = 24 * time.Hour
 	validAfter  = 90 * 24 * time.Hour
 )
 
-// NewCA returns a fresh authority, of which no other knows.
+// NewCA returns a new certificate authority that no node trusts yet.
 func NewCA(tb testing.TB) *pki.CA {
 	tb.Helper()
 	now := time.Now()
@@ -40,8 +39,7 @@ func GoodCertificate(nodeName string) pki.CertOptions {
 	}
 }
 
-// WriteCertificate gives the node a certificate of ca. What the node itself trusts
-// stays as it is.
+// WriteCertificate gives the node a certificate issued by ca. It does not change the node's trusted CA.
 func (n *Node) WriteCertificate(ca *pki.CA, o pki.CertOptions) {
 	n.tb.Helper()
 	pair, err := ca.Issue(o)
@@ -53,7 +51,7 @@ func (n *Node) WriteCertificate(ca *pki.CA, o pki.CertOptions) {
 	}
 }
 
-// WriteCA lets the node trust ca alone.
+// WriteCA makes ca the node's only trusted CA.
 func (n *Node) WriteCA(ca *pki.CA) {
 	n.tb.Helper()
 	n.write(n.CAFile(), string(ca.CertPEM()))

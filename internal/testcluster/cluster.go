@@ -30,7 +30,7 @@ type Options struct {
 	Web, Token string
 	// Durable gives each node a data directory.
 	Durable bool
-	// Store returns what Settings.Store of a node is; nil is gossip.
+	// Store returns a node's Settings.Store; nil selects gossip.
 	Store func(name string) string
 	// Places says where the nodes are; nil leaves them on the loopback interface.
 	Places func(name string) Place
@@ -55,8 +55,8 @@ type Cluster struct {
 	tb testing.TB
 }
 
-// New writes the configuration of a cluster. When the test ends, agents that still run
-// must stop in peace, and what went wrong is shown with the tails of their logs.
+// New writes the configuration of a cluster. When the test ends, running agents must stop cleanly. After a
+// failure, the ends of their logs are printed.
 func New(tb testing.TB, o Options) *Cluster {
 	tb.Helper()
 	if o.Names == nil {
@@ -97,7 +97,7 @@ func New(tb testing.TB, o Options) *Cluster {
 	return c
 }
 
-// place returns the function that says where a node is, and the words before its command.
+// place returns a function that gives each node its address and command prefix.
 func (o *Options) place(tb testing.TB) func(name string) (Settings, []string) {
 	tb.Helper()
 	if o.Places == nil {
@@ -211,9 +211,8 @@ func (c *Cluster) Agrees(leader string) func() error {
 	return All(checks...)
 }
 
-// Sees returns the condition that the node is in a cluster of that size, in mutual
-// agreement with all but itself of that many nodes, and sees that leader ("" for
-// none).
+// Sees returns a condition on the node's view: the cluster size, the number of agreeing nodes including
+// itself, and the leader ("" for none).
 func (n *Node) Sees(size, agreeing int, leader string) func() error {
 	return func() error {
 		v, err := n.Cluster()

@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// Settings is what a node's cluster.yaml says.
+// Settings is the content of a node's cluster.yaml.
 type Settings struct {
 	NodeName string
 	Listen   string   // of the cluster listener, host:port
@@ -26,13 +26,13 @@ type Settings struct {
 
 	// Web is further keys of the web section, one a line, without indentation.
 	Web string
-	// Token is what the node's client sends.
+	// Token is the bearer token of the node's client.
 	Token string
 
 	// Store is the lines of a cluster section whose backend is a store, in YAML and
 	// without indentation; "" is gossip.
 	Store string
-	// DataDir is where the node keeps what outlives its process; "" for nowhere.
+	// DataDir is the node's data directory; "" for none.
 	DataDir string
 	// Alone leaves the cluster section out.
 	Alone bool

@@ -136,9 +136,8 @@ func (es Entries) Times(from, to time.Time, period time.Duration) map[time.Time]
 	return times
 }
 
-// Each returns an error that lists the firings from one instant to another that did
-// not run exactly n times, if the job fires every second. As many runs of a firing may
-// lack as are excused.
+// Each returns an error that lists the firings in a time range that did not run exactly n times. The job
+// must fire every second. Excused runs may be missing.
 func (es Entries) Each(from, to time.Time, n int, excused map[time.Time]int) error {
 	var wrong []string
 	for at, times := range es.Times(from, to, time.Second) {
@@ -167,6 +166,5 @@ func (j Journal) RanOn(job, node string, from time.Time) func() error {
 	}
 }
 
-// NextSecond is the first whole second at which nothing can be due any more that was due
-// before this call.
+// NextSecond returns the first whole second whose firings are certain to be due after this call.
 func NextSecond() time.Time { return time.Now().Truncate(time.Second).Add(time.Second) }

@@ -6,8 +6,7 @@ import (
 	"time"
 )
 
-// Measure waits for check to return nil, as Eventually does, and returns how long that
-// took. It looks more often than Eventually, since the figure is what it is for.
+// Measure is like Eventually, but polls more often and returns the time until check returned nil.
 func Measure(tb testing.TB, what string, check func() error) time.Duration {
 	tb.Helper()
 	start := time.Now()
@@ -17,9 +16,8 @@ func Measure(tb testing.TB, what string, check func() error) time.Duration {
 	return time.Since(start)
 }
 
-// Report gives the median and the maximum of what was measured, as the figures of a
-// benchmark of which one operation is all of it. A goal above 0 is what the median should
-// be below.
+// Report reports the median and the maximum of the samples as benchmark metrics. A goal above 0 is the upper
+// target for the median.
 func Report(b *testing.B, times []time.Duration, goal time.Duration) {
 	b.Helper()
 	slices.Sort(times)

@@ -99,7 +99,7 @@ func (n *Node) Kill() {
 	n.Await()
 }
 
-// Stop ends the agent by SIGTERM and waits for its end, which must be in peace.
+// Stop sends SIGTERM and waits for a clean exit.
 func (n *Node) Stop() {
 	n.tb.Helper()
 	n.Signal(syscall.SIGTERM)
@@ -171,7 +171,7 @@ func (n *Node) awaitExit() error {
 	return nil
 }
 
-// Pause freezes the agent, and Resume lets it go on.
+// Pause freezes the agent until Resume.
 func (n *Node) Pause() { n.tb.Helper(); n.do((*Run).Freeze) }
 
 // Resume ends a Pause.
@@ -247,7 +247,7 @@ func runCommand(tb testing.TB, env []string, args ...string) (string, string, in
 	return stdout.String(), stderr.String(), cmd.ProcessState.ExitCode()
 }
 
-// Why returns what the node remembers of a job's firings.
+// Why returns the node's decisions about a job's firings.
 func (n *Node) Why(job string) (api.Why, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 	defer cancel()

@@ -7,15 +7,14 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// ProcessAttributes puts a process into a process group of its own, so that Ctrl-C in a
-// terminal reaches the test alone, and lets the kernel end it when the test process
-// dies without having cleaned up.
+// ProcessAttributes starts a process in a new process group, so that Ctrl-C reaches only the test. The
+// kernel kills it if the test process dies.
 func ProcessAttributes() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 }
 
-// stopped returns nil once all threads of a child stand still after a signal. What it asks
-// for stays to be waited for, so that asking again tells the same.
+// stopped returns nil once all threads of a child have stopped. It does not consume the wait status, so it
+// can be called again.
 func stopped(pid int) error {
 	var info unix.Siginfo
 	err := unix.Waitid(unix.P_PID, pid, &info, unix.WSTOPPED|unix.WNOHANG|unix.WNOWAIT, nil)

@@ -10,5 +10,5 @@ func ProcessAttributes() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{Setpgid: true}
 }
 
-// stopped has no way to tell.
+// stopped cannot detect a stopped process on this system.
 func stopped(int) error { return nil }

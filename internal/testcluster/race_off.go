@@ -2,5 +2,5 @@
 
 package testcluster
 
-// RaceEnabled tells that this test binary has the race detector.
+// RaceEnabled reports whether this test binary has the race detector.
 const RaceEnabled = false

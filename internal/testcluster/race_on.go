@@ -2,6 +2,5 @@
 
 package testcluster
 
-// RaceEnabled tells that this test binary has the race detector, so that the agents
-// are built with it too.
+// RaceEnabled reports whether this test binary has the race detector. Agents are then built with it too.
 const RaceEnabled = true

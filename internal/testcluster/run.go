@@ -12,9 +12,8 @@ type Run struct {
 	Exited chan struct{} // closed when it has ended and was waited for
 }
 
-// Launch starts a program whose output is appended to a file, unless prepare, which may be
-// nil, changes the command. Whoever starts it must see to it that it ends, in the test's
-// cleanup at the latest.
+// Launch starts a program and appends its output to a file. prepare, if not nil, can change the command. The
+// caller must end the program, at the latest in the test's cleanup.
 func Launch(cmd *exec.Cmd, logFile string, prepare func(*exec.Cmd)) (*Run, error) {
 	log, err := os.OpenFile(logFile, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil {
@@ -49,9 +48,8 @@ func (r *Run) Running() bool {
 	}
 }
 
-// Freeze stops the program's process and returns when it stands still: its threads go on
-// for some milliseconds after the signal, which is long enough to answer a request. It
-// keeps its connections.
+// Freeze stops the process and waits until all its threads have stopped, because they can still answer a
+// request just after the signal. Connections stay open.
 func (r *Run) Freeze() error {
 	if err := r.Cmd.Process.Signal(freeze); err != nil {
 		return err

@@ -4,7 +4,7 @@ package testcluster
 
 import "syscall"
 
-// There are no signals that freeze a process and let it go on: sending these fails.
+// This system has no signals to freeze and resume a process: sending these fails.
 const (
 	freeze = syscall.Signal(-1)
 	thaw   = syscall.Signal(-1)

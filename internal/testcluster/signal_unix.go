@@ -4,7 +4,7 @@ package testcluster
 
 import "syscall"
 
-// The signals that freeze a process and let it go on.
+// The signals that freeze and resume a process.
 const (
 	freeze = syscall.SIGSTOP
 	thaw   = syscall.SIGCONT

@@ -84,7 +84,7 @@ func (n *Node) Descriptors() int { n.tb.Helper(); return n.entries("fd") }
 // Threads returns how many threads the running agent has.
 func (n *Node) Threads() int { n.tb.Helper(); return n.entries("task") }
 
-// entries counts what the kernel lists of the running agent.
+// entries counts the entries of a directory in the agent's /proc/PID.
 func (n *Node) entries(list string) int {
 	n.tb.Helper()
 	entries, err := os.ReadDir(fmt.Sprintf("/proc/%d/%s", n.PID(), list))

@@ -8,8 +8,7 @@ import (
 )
 
 const (
-	// Patience is how long a test waits for a condition. It is no expectation: what
-	// takes how long is the benchmarks' to tell.
+	// Patience is the timeout for a condition. It is generous, because only benchmarks measure speed.
 	Patience = 30 * time.Second
 
 	pollEvery    = 50 * time.Millisecond

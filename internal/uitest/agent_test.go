@@ -29,8 +29,7 @@ func TestReloadError(t *testing.T) {
 	p.Gone(row("job"))
 }
 
-// A page that nobody looks at does not cry wolf in its title, and is up to date as soon as
-// somebody does.
+// A hidden page shows no false alarm in its title, and updates as soon as it is visible.
 func TestBackground(t *testing.T) {
 	long(t)
 	t.Parallel()

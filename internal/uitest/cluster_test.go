@@ -9,7 +9,7 @@ import (
 	"github.com/yacron2/yacron2/internal/testcluster"
 )
 
-// refused is what a page may report while the agent that it is of does not run.
+// refused matches the errors that a page may report while its agent is down.
 const refused = `net::ERR_|status 503|status of 503|Failed to load resource`
 
 // A page that is open while the leader dies shows the next one, without being touched.
@@ -40,7 +40,7 @@ func TestLeaderKilled(t *testing.T) {
 	p.SeeText(summary, "leader: yacron-a")
 }
 
-// What somebody has to put right on the very node that is looked at is told, until it is.
+// Problems of the viewed node are shown until they are fixed.
 func TestOwnTroubles(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -79,7 +79,7 @@ func TestOwnAgentKilled(t *testing.T) {
 	p.SeeText(row("job"), "done")
 }
 
-// Two nodes with one name: the page says so where nobody can miss it, and names the name.
+// A duplicate node name is shown prominently.
 func TestConflict(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -164,7 +164,7 @@ func TestOneList(t *testing.T) {
 	p.Gone(row("there"))
 	p.Choose(browser.TestID("node-select"), "")
 
-	// What it prints there can be read here, and no second copy starts without a word.
+	// Remote output can be read here, and a second instance does not start without a warning.
 	p.Click(row("busy"))
 	p.SeeText(logView, "at work")
 	p.Click(button(jobPage, "run-button"))
@@ -196,7 +196,7 @@ func TestOneList(t *testing.T) {
 	p.SeeText(logView, "sorry", "End of the output of this run.")
 }
 
-// A node that has other jobs is named, and what it has configured otherwise.
+// A node with a different job set is shown with its differences.
 func TestDifferences(t *testing.T) {
 	long(t)
 	t.Parallel()

@@ -8,8 +8,8 @@ import (
 	"github.com/yacron2/yacron2/internal/testcluster"
 )
 
-// What jobs are called and print is text, whatever it looks like: none of it runs, becomes
-// an element, or turns the writing around it.
+// Job names and output stay text: they run no script, create no element and do not change the text
+// direction.
 func TestHostileText(t *testing.T) {
 	t.Parallel()
 	const attack = `<script>document.title='owned'</script><img src=x onerror="document.title='owned'">`

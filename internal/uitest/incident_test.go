@@ -8,8 +8,7 @@ import (
 	"github.com/yacron2/yacron2/internal/testcluster"
 )
 
-// Jobs that fail for one reason are told together, followed together and started again
-// together.
+// Jobs that fail for the same reason are grouped, and can be followed and restarted together.
 func TestIncident(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -55,7 +54,7 @@ func TestIncident(t *testing.T) {
 	p.Gone(mitigate)
 }
 
-// What somebody has seen is no news, until there is something new.
+// Acknowledged failures stay quiet until there is a new one.
 func TestAcknowledge(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -74,8 +73,7 @@ func TestAcknowledge(t *testing.T) {
 	p.Await("what is new is the first", "one("+browser.Quote(anyRow)+").dataset.job === 'second'")
 }
 
-// To cancel many jobs goes on while some of them do not end, and can be left off: the rest
-// is not touched.
+// A bulk cancellation continues while some jobs do not end, and can be aborted without affecting the rest.
 func TestMitigationAborted(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -117,7 +115,7 @@ func TestMitigationAborted(t *testing.T) {
 	p.Accessible("the end of the mitigation")
 }
 
-// No more jobs are tailed than the browser has connections for; each goes on with its next
+// The number of followed jobs respects the browser's connection limit. Each tail continues with the next
 // run, however short.
 func TestTail(t *testing.T) {
 	long(t)
@@ -177,7 +175,7 @@ func TestMovedUnderThePointer(t *testing.T) {
 	jobs := []testcluster.Job{{Name: "other", Schedule: never, Command: "true"}}
 	n := alone(t, jobs...)
 	p := open(t, n, browser.Options{})
-	// The click was made before the page moved, and meets what is there now.
+	// The click was aimed before the layout changed, and hits the element that is there now.
 	browser.Eval[bool](p, fmt.Sprintf(`(() => {
 		const click = new MouseEvent('click', {bubbles: true, cancelable: true, detail: 1});
 		new MutationObserver((_, watch) => {

@@ -42,7 +42,7 @@ func TestRunAndCancel(t *testing.T) {
 	testcluster.Eventually(t, "the failure", lastOutcome(b, "broken", "failure"))
 	p.SeeText(row("broken"), "failed at", "no")
 
-	// Each button has its place: a second click on the first one never stops what it has started.
+	// Buttons do not change places, so a double click cannot cancel the run that it started.
 	p.Click(row("long"))
 	places := browser.Eval[string](p, `['run', 'cancel'].map((id) => one('[data-testid=' + id + '-button]').getBoundingClientRect().x).join()`)
 	p.Click(button(jobPage, "run-button"))
@@ -88,7 +88,7 @@ func TestFollowLog(t *testing.T) {
 	testcluster.Eventually(t, "the end of the run", lastOutcome(n, "talk", "success"))
 	p.SeeText(jobPage, "done")
 
-	// The page holds on to the next run without being told.
+	// The page follows the next run automatically.
 	if _, _, code := n.Command("job", "run", "talk"); code != 0 {
 		t.Fatalf("job run: exit code %d", code)
 	}
@@ -100,8 +100,7 @@ func TestFollowLog(t *testing.T) {
 	}
 }
 
-// A search finds what it should, one match after the other, and no expression holds up
-// the page.
+// A search steps through its matches, and no expression blocks the page.
 func TestSearchLog(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -144,7 +143,7 @@ func TestSearchLog(t *testing.T) {
 	p.Type(search, "a{20}")
 	marked(1, "1 match")
 
-	// How the output looks is kept for the next job.
+	// Display options are kept for the next job.
 	lines := browser.TestID("log-lines")
 	look := "getComputedStyle(one('.line')).whiteSpace + ' ' + one(" + browser.Quote(lines) + ").classList.contains('monochrome') + ' ' + !!one('.line .stamp')"
 	if got := browser.Eval[string](p, look); got != "pre-wrap false true" {
@@ -168,7 +167,7 @@ func TestNothingCaptured(t *testing.T) {
 	p.SeeText(jobPage, "captureStdout", "captureStderr")
 }
 
-// A pause holds on all nodes, whether of one job or of many, and every page tells of it.
+// A pause of one or many jobs applies to all nodes, and every page shows it.
 func TestPauseAndResume(t *testing.T) {
 	t.Parallel()
 	c := three(t,
@@ -253,7 +252,7 @@ func TestOverdue(t *testing.T) {
 	command(t, n, "job", "cancel", "long")
 }
 
-// The filter looks at names and commands, shows what fits, and is part of the address.
+// The filter matches names and commands, and is part of the URL.
 func TestFilter(t *testing.T) {
 	t.Parallel()
 	n := alone(t,
@@ -285,8 +284,7 @@ func TestFilter(t *testing.T) {
 	rows(4)
 }
 
-// An address leads to a job, going back leads away from it, and one of a job that is not
-// there does no harm.
+// A URL opens a job, Back closes it, and the URL of an unknown job causes no error.
 func TestOpenByAddress(t *testing.T) {
 	long(t)
 	t.Parallel()

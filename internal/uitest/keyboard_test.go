@@ -47,7 +47,7 @@ func TestKeyboard(t *testing.T) {
 	p.Press(kb.Escape)
 	p.Gone(helpSheet)
 	on("one")
-	// What is typed before the palette is there is meant for it: "r" would start the job.
+	// Keys typed while the palette opens go to the palette: "r" would start the job.
 	p.PressControl("k")
 	p.Press("rw")
 	p.See(palette)
@@ -74,7 +74,7 @@ func TestKeyboard(t *testing.T) {
 	})
 	p.Press(kb.Escape)
 
-	// The palette finds what there is to do.
+	// The palette finds actions.
 	p.PressControl("k")
 	p.See(palette)
 	p.Await("the focus is in the palette", "inside(focused(), one("+browser.Quote(palette)+"))")

@@ -36,8 +36,7 @@ func BenchmarkDashboardLoad(b *testing.B) {
 	b.ReportMetric(weight, "page-bytes")
 }
 
-// What a page costs that is left open for a minute, with a thousand jobs of which some
-// run all the time.
+// The cost of an open page for one minute, with 1,000 jobs of which some are always running.
 func BenchmarkDashboardMinute(b *testing.B) {
 	jobs := manyJobs(990)
 	for range 10 {

@@ -57,13 +57,13 @@ func press(p *browser.Page, job, id string) {
 // never is a schedule that is far away, on the last day of a year as well.
 const never = "0 0 1 1 * 2099"
 
-// open looks at the dashboard of a node, and waits until it shows the jobs.
+// open opens a node's dashboard and waits until it shows the jobs.
 func open(t testing.TB, n *testcluster.Node, o browser.Options) *browser.Page {
 	t.Helper()
 	return openAt(t, n, "/", o)
 }
 
-// openAt is open with what follows the host in the address.
+// openAt is like open, with a path.
 func openAt(t testing.TB, n *testcluster.Node, path string, o browser.Options) *browser.Page {
 	t.Helper()
 	p := browser.Open(t, o)

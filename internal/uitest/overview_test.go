@@ -11,8 +11,7 @@ import (
 	"github.com/yacron2/yacron2/internal/testcluster"
 )
 
-// The heat map shows of each job that has run how its runs ended when, the worst before
-// all else, and asks for no job again while it knows.
+// The heat map shows outcomes over time, prefers the worst one, and does not fetch a job's runs twice.
 func TestHeatMap(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -91,8 +90,8 @@ func TestRadar(t *testing.T) {
 	p.SeeText(jobPage, "yearly")
 }
 
-// On the wall all is well only while that is known: not when a job fails, not when the
-// agent is gone, and not when nobody asks it.
+// The wall display is healthy only with current data: not when a job fails, the agent is down, or polling is
+// off.
 func TestWallboard(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -144,7 +143,7 @@ func TestWallboard(t *testing.T) {
 	p.Await("what is old is dim", "getComputedStyle(one('.wall-tiles')).opacity < 0.5")
 	n.Start()
 	p.SeeText(wall, "All clear")
-	// An agent that hangs refuses nothing: it just says nothing more.
+	// A hung agent causes no error; it only stops responding.
 	n.Pause()
 	p.SeeText(wall, "STALE DATA")
 	n.Resume()

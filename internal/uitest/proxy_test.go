@@ -17,8 +17,7 @@ import (
 	"github.com/yacron2/yacron2/internal/testcluster"
 )
 
-// proxy stands between a page and its agent. It can refuse a path, and hold an answer back
-// after it was given.
+// proxy sits between a page and its agent. It can fail a path or delay a response.
 type proxy struct {
 	URL string
 
@@ -135,7 +134,7 @@ func (p *proxy) hold(resp *http.Response) error {
 	return nil
 }
 
-// An answer that comes late changes nothing that is known better by then.
+// A late response does not overwrite newer data.
 func TestLateAnswer(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -164,7 +163,7 @@ func TestLateAnswer(t *testing.T) {
 	p.SeeText(row("job"), "done")
 }
 
-// A refusal that was under way when a token was entered says nothing of that token.
+// The rejection of a request sent before a token was entered does not invalidate that token.
 func TestLateRefusal(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -190,8 +189,7 @@ func TestLateRefusal(t *testing.T) {
 	p.Gone(tokenBox)
 }
 
-// What the agent does not tell of its cluster is not shown as healthy, although all else
-// comes.
+// If only the cluster request fails, the cluster is not shown as healthy.
 func TestClusterNotTold(t *testing.T) {
 	long(t)
 	t.Parallel()

@@ -23,14 +23,14 @@ var (
 	sandboxTried   = browser.TestID("sandbox-tried")
 )
 
-// halfTyped is what the agent says of a schedule that is not typed to its end.
+// halfTyped matches the agent's error for an incomplete schedule.
 const halfTyped = `status 400|status of 400`
 
 // firings counts the rows of the next firings.
 const firings = "all('[data-testid=sandbox-result] tbody tr').filter(visible).length"
 
-// A schedule that no job has is tried while it is typed: what it means, when it fires, what
-// may surprise and which jobs share it, or what is wrong and what would be right.
+// A schedule is evaluated while it is typed. The page shows its meaning, firings, pitfalls and jobs, or an
+// error with a fix.
 func TestSandbox(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -80,7 +80,7 @@ func TestSandbox(t *testing.T) {
 	p.Type(sandboxText, "0 0 30 2 *")
 	p.SeeText(sandboxResult, "never fires", "None.")
 	p.Gone(sandboxRule)
-	// What is shown goes with the time.
+	// The display updates as time passes.
 	p.Type(sandboxText, "* * * * * * *")
 	p.SeeText(sandboxVerdict, "every second")
 	first := "text('[data-testid=sandbox-result] tbody tr td').slice(0, 23)"
@@ -111,8 +111,7 @@ func TestSandbox(t *testing.T) {
 	p.SeeText(sandboxJobs, "either")
 }
 
-// What was tried is kept over a reload, ten at most, and a choice brings it back; all of it
-// without a mouse.
+// The last ten schedules survive a reload and can be selected with the keyboard.
 func TestSandboxByKeyboard(t *testing.T) {
 	long(t)
 	t.Parallel()

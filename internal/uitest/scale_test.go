@@ -64,8 +64,7 @@ func TestTenThousandJobs(t *testing.T) {
 	p.SeeText(jobPage, "the-last-one")
 }
 
-// With fifty failing jobs and a hundred nodes, of which most do not answer, the first words still tell how things
-// stand.
+// The summary stays readable with fifty failing jobs and a hundred mostly unreachable nodes.
 func TestHundredNodes(t *testing.T) {
 	long(t)
 	t.Parallel()

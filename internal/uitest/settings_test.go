@@ -25,8 +25,7 @@ func check(id string) func(p *browser.Page) {
 	return func(p *browser.Page) { p.Click(browser.TestID(id)) }
 }
 
-// Each setting has its effect at once, and the same after the page is loaded again. What
-// was chosen lies under a key of its own in the browser, and nowhere else.
+// Each setting applies at once and survives a reload. It is stored under its own key in the browser only.
 func TestSettings(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -95,7 +94,7 @@ window.Notification = class extends Notification {
 	constructor(title, options) { super(title, options); window.yacron2TestNotices.push(title + ': ' + options.body); }
 };`
 
-// Who wants it is told on the desktop of runs that have failed for good, of each once.
+// With desktop notifications enabled, each permanent failure is shown once.
 func TestNotices(t *testing.T) {
 	long(t)
 	t.Parallel()

@@ -7,8 +7,7 @@ import (
 	"github.com/yacron2/yacron2/internal/testcluster"
 )
 
-// The page loads without a token, asks for it, keeps it in its tab, and tells what a token
-// may not do.
+// The page loads without a token, asks for one, keeps it per tab, and explains missing permissions.
 func TestToken(t *testing.T) {
 	t.Parallel()
 	c := start(t, testcluster.Options{
@@ -44,7 +43,7 @@ func TestToken(t *testing.T) {
 		t.Error("the token is kept beyond the tab")
 	}
 
-	// What was entered can be taken back.
+	// The token can be removed.
 	p.ClickButton("header-bar", "Token")
 	p.ClickButton(tokenBox, "Forget the token")
 	p.SeeText(tokenBox, "requires a token")

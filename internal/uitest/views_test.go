@@ -75,7 +75,7 @@ func busy(t *testing.T, g gate) *testcluster.Cluster {
 	return c
 }
 
-// views are what the page can show, and how to get there.
+// views lists the dashboard's views and how to open each.
 var views = []struct {
 	name string
 	open func(p *browser.Page)
@@ -185,8 +185,7 @@ func themes() []string {
 	return []string{"light", "dark"}
 }
 
-// Every view, in both themes, keeps to what people need who can't see well, use no mouse
-// or have a screen reader.
+// Every view passes the accessibility checks in both themes.
 func TestScreenshots(t *testing.T) {
 	t.Parallel()
 	g := newGate(t)
@@ -205,7 +204,7 @@ func TestScreenshots(t *testing.T) {
 	}
 }
 
-// look looks at every view in a theme.
+// look visits every view in a theme.
 func look(t *testing.T, n *testcluster.Node, theme string) {
 	t.Helper()
 	p := open(t, n, browser.Options{Dark: theme == "dark"})
@@ -232,8 +231,7 @@ func look(t *testing.T, n *testcluster.Node, theme string) {
 	small.Close()
 }
 
-// alarms looks at the warnings: of a configuration that is wrong, of a member that is gone,
-// and of a quorum that is lost.
+// alarms visits the warnings for an invalid configuration, a lost member and a lost quorum.
 func alarms(t *testing.T, c *testcluster.Cluster) {
 	t.Helper()
 	n := c.Nodes[0]
@@ -264,8 +262,7 @@ func alarms(t *testing.T, c *testcluster.Cluster) {
 	look("no-signal", func(p *browser.Page) { p.See(banner("stale")) })
 }
 
-// A choice of theme holds against what the system prefers, and over a reload. Each theme
-// can be read.
+// A chosen theme overrides the system preference and survives a reload. Each theme is readable.
 func TestThemes(t *testing.T) {
 	long(t)
 	t.Parallel()

@@ -17,11 +17,9 @@ const startJobs = 1000
 // BenchmarkStart1000 starts 1,000 shell jobs and waits for all of them. It reports how long
 // after the instant the jobs were started, and the processor time of everything.
 //
-// "runs" does it as the dispatcher does, from a few goroutines; "in-turn" from one. "bare"
-// is the least that the system takes for it: one loop of fork and exec, each process in a
-// session of its own, as runs are; on a busy machine that alone costs the loop much of its
-// time, because the scheduler puts each session into a group of its own. "without-session"
-// leaves that out.
+// "runs" starts from a few goroutines, as the dispatcher does; "in-turn" from one. "bare" is a fork/exec
+// loop with a new session for each process, as runs have. That is costly on a busy machine, because the
+// kernel creates a scheduling group for each session. "without-session" omits it.
 func BenchmarkStart1000(b *testing.B) {
 	b.Run("runs", func(b *testing.B) { benchmarkStart(b, 4) })
 	b.Run("in-turn", func(b *testing.B) { benchmarkStart(b, 1) })

@@ -154,7 +154,7 @@ func TestNoDescriptorLeaksIntoTheChild(t *testing.T) {
 	defer other.Close()
 	running := Start(shell("sleep 60")) // its pipes and pidfd must not be seen below
 	defer func() { running.Cancel(); finish(t, running) }()
-	// Whatever this test was itself started with stays open in any child.
+	// Descriptors that this test inherited stay open in any child.
 	bare := exec.Command("ls", "/proc/self/fd")
 	want, err := bare.Output()
 	if err != nil {
