@@ -6,32 +6,31 @@ import (
 	"strings"
 )
 
-// monthDayItem parses the forms that only the day of month has. It reports whether
-// the item was one of them.
-func (p *parser) monthDayItem(f *field, v *fieldValues, w word, text string) (bool, error) {
+// monthDayItem parses an item of the day of month, including its special forms.
+func (p *parser) monthDayItem(f *field, w word, text string) error {
 	switch {
 	case text == "l":
-		v.fromEnd |= 1
+		p.calendar.fromEnd |= 1
 	case text == "lw":
-		v.lastWeekday = true
+		p.calendar.lastWeekday = true
 	case strings.HasPrefix(text, "l"):
-		return true, p.fromLast(f, v, w, text)
+		return p.fromLast(f, w, text)
 	case strings.HasPrefix(text, "z"):
-		return true, p.beforeLast(f, v, w, text)
+		return p.beforeLast(f, w, text)
 	case strings.HasSuffix(text, "w"):
-		return true, p.nearest(f, v, w, strings.TrimSuffix(text, "w"))
+		return p.nearest(f, w, strings.TrimSuffix(text, "w"))
 	case strings.HasPrefix(text, "w"):
-		return false, p.fail(f, w, `"W" must follow a day`, `write for example "15W", or "LW" for the last weekday`)
+		return p.fail(f, w, `"W" must follow a day`, `write for example "15W", or "LW" for the last weekday`)
 	case strings.Contains(text, "#"):
-		return false, p.fail(f, w, `"#" belongs in the day of week`, "")
+		return p.fail(f, w, `"#" belongs in the day of week`, "")
 	default:
-		return false, nil
+		return p.rangeItem(f, w, text)
 	}
-	return true, nil
+	return nil
 }
 
 // fromLast parses L-n.
-func (p *parser) fromLast(f *field, v *fieldValues, w word, text string) error {
+func (p *parser) fromLast(f *field, w word, text string) error {
 	n, ok := strings.CutPrefix(text, "l-")
 	if !ok || !digits(n) {
 		return p.fail(f, w, "not a day", `write "L" for the last day, "L-3" for three days before it, "LW" for the last weekday`)
@@ -43,36 +42,27 @@ func (p *parser) fromLast(f *field, v *fieldValues, w word, text string) error {
 	case err != nil || k > 30:
 		return p.fail(f, w, "the offset must be at most 30", `"L-1" to "L-30" count back from the last day`)
 	}
-	v.fromEnd |= 1 << k
+	p.calendar.fromEnd |= 1 << k
 	return nil
 }
 
 // beforeLast parses Zn and Za-b, an older way to write L-n.
-func (p *parser) beforeLast(f *field, v *fieldValues, w word, text string) error {
-	from, to, ranged := strings.Cut(text[1:], "-")
-	if !ranged {
-		to = from
-	}
-	a, okA := digit(from, 7)
-	b, okB := digit(to, 7)
-	if !okA || !okB || a > b {
+func (p *parser) beforeLast(f *field, w word, text string) error {
+	a, b, ok := digitRange(text[1:])
+	if !ok || a > b {
 		return p.fail(f, w, "not a day", `write "L-3" for three days before the last`)
 	}
 	var instead []string
 	for ; a <= b; a++ {
-		v.fromEnd |= 1 << a
-		if a == 0 {
-			instead = append(instead, "L")
-		} else {
-			instead = append(instead, "L-"+strconv.Itoa(a))
-		}
+		p.calendar.fromEnd |= 1 << a
+		instead = append(instead, strings.TrimSuffix("L-"+strconv.Itoa(a), "-0"))
 	}
 	p.warn("day of month: %q is deprecated, write %q", w.text, strings.Join(instead, ","))
 	return nil
 }
 
 // nearest parses the n of nW.
-func (p *parser) nearest(f *field, v *fieldValues, w word, text string) error {
+func (p *parser) nearest(f *field, w word, text string) error {
 	if text == "" {
 		return p.fail(f, w, `"W" needs a day`, `write for example "15W", or "LW" for the last weekday`)
 	}
@@ -90,36 +80,35 @@ func (p *parser) nearest(f *field, v *fieldValues, w word, text string) error {
 	if err != nil || n < 1 || n > 31 {
 		return p.fail(f, w, fmt.Sprintf("out of range, days are %s", f.allowed()), "")
 	}
-	v.nearWeekday |= 1 << n
+	p.calendar.nearWeekday |= 1 << n
 	return nil
 }
 
-// weekdayItem parses the forms that only the day of week has. It reports whether the
-// item was one of them.
-func (p *parser) weekdayItem(f *field, v *fieldValues, w word, text string) (bool, error) {
+// weekdayItem parses an item of the day of week, including its special forms.
+func (p *parser) weekdayItem(f *field, w word, text string) error {
 	if day, week, ok := strings.Cut(text, "#"); ok {
-		return true, p.nthWeekday(f, v, w, day, week)
+		return p.nthWeekday(f, w, day, week)
 	}
 	if strings.HasPrefix(text, "l") {
-		return true, p.lastWeekdays(f, v, w, text[1:])
+		return p.lastWeekdays(f, w, text[1:])
 	}
 	if day, ok := strings.CutSuffix(text, "l"); ok {
 		hint := ""
 		if d, ok := f.single(day); ok {
 			hint = fmt.Sprintf("write %q for the last one of the month", "L"+strconv.Itoa(d))
 		}
-		return false, p.fail(f, w, "not a day", hint)
+		return p.fail(f, w, "not a day", hint)
 	}
 	if strings.Contains(text, "w") {
 		if _, named := f.named(text[:min(3, len(text))]); !named {
-			return false, p.fail(f, w, `"W" belongs in the day of month`, `write "mon-fri" for every weekday`)
+			return p.fail(f, w, `"W" belongs in the day of month`, `write "mon-fri" for every weekday`)
 		}
 	}
-	return false, nil
+	return p.rangeItem(f, w, text)
 }
 
 // nthWeekday parses d#n.
-func (p *parser) nthWeekday(f *field, v *fieldValues, w word, day, week string) error {
+func (p *parser) nthWeekday(f *field, w word, day, week string) error {
 	d, ok := f.single(day)
 	if !ok {
 		return p.fail(f, w, "expected a single day", `write one day before "#", such as "mon#1" for the first Monday`)
@@ -129,19 +118,14 @@ func (p *parser) nthWeekday(f *field, v *fieldValues, w word, day, week string) 
 		return p.fail(f, w, fmt.Sprintf("invalid week %q", week),
 			fmt.Sprintf("write a week from 1 to 5, or %q for the last one of the month", "L"+strconv.Itoa(d%7)))
 	}
-	v.nth[n] |= 1 << (d % 7)
+	p.calendar.nth[n] |= 1 << (d % 7)
 	return nil
 }
 
 // lastWeekdays parses what follows L: a day, or a range of days.
-func (p *parser) lastWeekdays(f *field, v *fieldValues, w word, text string) error {
-	from, to, ranged := strings.Cut(text, "-")
-	if !ranged {
-		to = from
-	}
-	a, okA := digit(from, 7)
-	b, okB := digit(to, 7)
-	if !okA || !okB {
+func (p *parser) lastWeekdays(f *field, w word, text string) error {
+	a, b, ok := digitRange(text)
+	if !ok {
 		hint := `write for example "L5" for the last Friday of the month; the last day of the month is "L" in the day of month`
 		if d, ok := f.single(text); ok {
 			hint = fmt.Sprintf("write %q", "L"+strconv.Itoa(d))
@@ -152,7 +136,7 @@ func (p *parser) lastWeekdays(f *field, v *fieldValues, w word, text string) err
 		p.warn("day of week: %q runs backwards and matches nothing; list the days one by one, such as \"L5,L6,L0\"", w.text)
 	}
 	for ; a <= b; a++ {
-		v.lastDow |= 1 << (a % 7)
+		p.calendar.lastDow |= 1 << (a % 7)
 	}
 	return nil
 }
@@ -171,4 +155,15 @@ func digit(text string, most int) (int, bool) {
 		return 0, false
 	}
 	return int(text[0] - '0'), true
+}
+
+// digitRange parses a digit from 0 to 7, or a range of two.
+func digitRange(text string) (a, b int, ok bool) {
+	from, to, ranged := strings.Cut(text, "-")
+	a, okA := digit(from, 7)
+	if !ranged {
+		return a, a, okA
+	}
+	b, okB := digit(to, 7)
+	return a, b, okA && okB
 }

@@ -5,22 +5,27 @@ import "time"
 // Except returns the schedule without the firings whose local date is one of dates. @reboot
 // is returned unchanged, as is any schedule if dates is nil.
 func (s *Schedule) Except(dates *Dates) *Schedule {
-	if dates == nil || s.reboot {
+	if dates == nil || s.Reboot() {
 		return s
 	}
-	return &Schedule{text: s.text, fixed: s.fixed, canonical: s.canonical + " except " + dates.sum, except: &exception{s, dates}}
+	return &Schedule{text: s.text, fixed: s.fixed, canonical: s.canonical + " except " + dates.sum, firings: &exception{s.firings, dates}}
 }
 
 // Excludes reports whether the local date of an instant was given to Except. A nil location
 // means UTC.
 func (s *Schedule) Excludes(at time.Time, loc *time.Location) bool {
-	return s.except != nil && s.except.dates.days.has(dayOf(at.Unix()+segmentAt(at.Unix(), loc).offset))
+	e, ok := s.firings.(*exception)
+	return ok && e.excludes(at.Unix(), loc)
 }
 
-// exception is a schedule less some dates.
+// exception removes some dates from a set of firings.
 type exception struct {
-	base  *Schedule
+	firings
 	dates *Dates
+}
+
+func (e *exception) excludes(t int64, loc *time.Location) bool {
+	return e.dates.days.has(dayOf(t + segmentAt(t, loc).offset))
 }
 
 // skip returns the instant t if its date is not excluded. Otherwise it returns the nearest
@@ -42,34 +47,29 @@ func (e *exception) skip(t, direction int64, loc *time.Location) int64 {
 	return max((day+1)*secondsPerDay-seg.offset, seg.start) - 1
 }
 
-func (e *exception) next(after time.Time, loc *time.Location) time.Time {
+func (e *exception) next(t int64, loc *time.Location) (int64, bool) {
 	for {
-		at := e.base.Next(after, loc)
-		t := e.skip(at.Unix(), 1, loc)
-		if t == at.Unix() { // also the zero time
-			return at
+		at, ok := e.firings.next(t, loc)
+		if t = e.skip(at, 1, loc); !ok || t == at {
+			return at, ok
 		}
-		after = time.Unix(t-1, 0)
 	}
 }
 
-func (e *exception) prev(until time.Time, loc *time.Location) time.Time {
+func (e *exception) prev(t int64, loc *time.Location) (int64, bool) {
 	for {
-		at := e.base.Prev(until, loc)
-		t := e.skip(at.Unix(), -1, loc)
-		if t == at.Unix() { // also the zero time
-			return at
+		at, ok := e.firings.prev(t, loc)
+		if t = e.skip(at, -1, loc); !ok || t == at {
+			return at, ok
 		}
-		until = time.Unix(t, 0)
 	}
 }
 
-// count returns how many of the instants from to to, inclusive, are firings.
 func (e *exception) count(from, to int64, loc *time.Location) int64 {
-	n := e.base.Count(time.Unix(from-1, 0), time.Unix(to, 0), loc)
+	n := e.firings.count(from, to, loc)
 	for t := from; t <= to; {
 		if end := e.skip(t, 1, loc); end > t {
-			n -= e.base.Count(time.Unix(t-1, 0), time.Unix(min(end-1, to), 0), loc)
+			n -= e.firings.count(t, min(end-1, to), loc)
 			t = end
 		} else {
 			seg := segmentAt(t, loc)
@@ -79,15 +79,15 @@ func (e *exception) count(from, to int64, loc *time.Location) int64 {
 	return n
 }
 
-// note names the dates of the firings that are left out between an instant and the next
-// firing; "" if there are none.
-func (e *exception) note(after, next time.Time, loc *time.Location) string {
-	first := e.base.Next(after, loc)
+// skipped names the dates of the excluded firings between an instant and the next firing, or returns "".
+func (e *exception) skipped(after, next time.Time, loc *time.Location) string {
+	base := Schedule{firings: e.firings}
+	first := base.Next(after, loc)
 	if first.Equal(next) {
 		return ""
 	}
 	dates := first.In(loc).Format(time.DateOnly)
-	if last := e.base.Prev(next.Add(-time.Second), loc).In(loc).Format(time.DateOnly); last != dates {
+	if last := base.Prev(next.Add(-time.Second), loc).In(loc).Format(time.DateOnly); last != dates {
 		dates += " to " + last
 	}
 	return "except leaves out " + dates

@@ -2,6 +2,7 @@ package schedule
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -22,17 +23,17 @@ type field struct {
 	index    int
 	name     string
 	min, max int
-	names    string // three letters each, from the value min on
+	names    []string // three letters each, from the value min on
 }
 
 var fields = [...]field{
-	{fieldSecond, "second", 0, 59, ""},
-	{fieldMinute, "minute", 0, 59, ""},
-	{fieldHour, "hour", 0, 23, ""},
-	{fieldDayOfMonth, "day of month", 1, 31, ""},
-	{fieldMonth, "month", 1, 12, "janfebmaraprmayjunjulaugsepoctnovdec"},
-	{fieldDayOfWeek, "day of week", 0, 7, "sunmontuewedthufrisat"},
-	{fieldYear, "year", firstYear, lastYear, ""},
+	{fieldSecond, "second", 0, 59, nil},
+	{fieldMinute, "minute", 0, 59, nil},
+	{fieldHour, "hour", 0, 23, nil},
+	{fieldDayOfMonth, "day of month", 1, 31, nil},
+	{fieldMonth, "month", 1, 12, strings.Fields("jan feb mar apr may jun jul aug sep oct nov dec")},
+	{fieldDayOfWeek, "day of week", 0, 7, strings.Fields("sun mon tue wed thu fri sat")},
+	{fieldYear, "year", firstYear, lastYear, nil},
 }
 
 // fieldValues is what a field selects.
@@ -41,11 +42,6 @@ type fieldValues struct {
 	star bool // "*" or "?" occurs, maybe with a step: cron's mark of an open day field
 	open bool // "*" or an open step occurs
 	set  [3]uint64
-
-	fromEnd, nearWeekday uint32 // as in calendar
-	lastWeekday          bool
-	nth                  [6]uint8
-	lastDow              uint8
 }
 
 // add selects a value of f.
@@ -59,64 +55,49 @@ func (v *fieldValues) add(f *field, n int) {
 	v.set[n/64] |= 1 << (n % 64)
 }
 
-func (p *parser) field(f *field, w word) (fieldValues, error) {
-	var v fieldValues
-	for offset := w.offset; ; {
-		text, rest, more := strings.Cut(w.text[offset-w.offset:], ",")
-		item := word{text, offset}
+func (p *parser) field(f *field, w word) error {
+	offset := w.offset
+	for text := range strings.SplitSeq(w.text, ",") {
 		if text == "" {
-			return v, p.fail(f, w, "empty list item", "remove the extra comma")
+			return p.fail(f, w, "empty list item", "remove the extra comma")
 		}
-		if err := p.item(f, &v, item); err != nil {
-			return v, err
+		if err := p.item(f, word{text, offset}); err != nil {
+			return err
 		}
-		if !more {
-			return v, nil
-		}
-		offset = w.offset + len(w.text) - len(rest)
+		offset += len(text) + 1
 	}
+	return nil
 }
 
-// item parses one element of a field's list into v.
-func (p *parser) item(f *field, v *fieldValues, w word) error {
-	text := lower(w.text)
-	switch {
-	case text == "*":
+// item parses one element of a field's list.
+func (p *parser) item(f *field, w word) error {
+	switch text, v := lower(w.text), &p.parsed[f.index]; {
+	case text == "?" && f.unit() != "day":
+		return p.fail(f, w, `"?" is only allowed in the two day fields`, `write "*"`)
+	case text == "*" || text == "?":
 		v.all, v.star, v.open = true, true, true
 		return nil
-	case text == "?":
-		if f.index != fieldDayOfMonth && f.index != fieldDayOfWeek {
-			return p.fail(f, w, `"?" is only allowed in the two day fields`, `write "*"`)
-		}
-		v.all, v.star = true, true
-		return nil
+	case f.index == fieldDayOfMonth:
+		return p.monthDayItem(f, w, text)
+	case f.index == fieldDayOfWeek:
+		return p.weekdayItem(f, w, text)
+	default:
+		return p.rangeItem(f, w, text)
 	}
-	var done bool
-	var err error
-	switch f.index {
-	case fieldDayOfMonth:
-		done, err = p.monthDayItem(f, v, w, text)
-	case fieldDayOfWeek:
-		done, err = p.weekdayItem(f, v, w, text)
-	}
-	if done || err != nil {
-		return err
-	}
-	return p.rangeItem(f, v, w, text)
 }
 
 // rangeItem parses the forms that all fields share.
-func (p *parser) rangeItem(f *field, v *fieldValues, w word, text string) error {
+func (p *parser) rangeItem(f *field, w word, text string) error {
 	base, step, stepped := strings.Cut(text, "/")
 	from, to, ranged := strings.Cut(base, "-")
 	var lo, hi int
+	var err error
 	switch {
 	case base == "*":
 		lo, hi = f.min, f.top()
 	case base == "?":
 		return p.fail(f, w, `"?" takes no step`, fmt.Sprintf("write %q", "*/"+step))
 	default:
-		var err error
 		if lo, err = p.value(f, w, from); err != nil {
 			return err
 		}
@@ -143,21 +124,12 @@ func (p *parser) rangeItem(f *field, v *fieldValues, w word, text string) error 
 			return p.fail(f, w, "the range runs backwards", reversedHint(f, from, to, lo, hi))
 		}
 	}
-	if !stepped {
-		for n := lo; n <= hi; n++ {
-			v.add(f, n)
+	v, n := &p.parsed[f.index], 1
+	if stepped {
+		if n, err = p.step(f, w, step, lo); err != nil {
+			return err
 		}
-		return nil
-	}
-	n, err := p.step(f, w, step, lo)
-	if err != nil {
-		return err
-	}
-	if base == "*" {
-		v.star = true
-	}
-	if !ranged {
-		v.open = true
+		v.star, v.open = v.star || base == "*", v.open || !ranged
 	}
 	for ; lo <= hi; lo += n {
 		v.add(f, lo)
@@ -184,7 +156,7 @@ func (p *parser) step(f *field, w word, text string, from int) (int, error) {
 		return 0, p.fail(f, w, "a step of 0", fmt.Sprintf("a step is at least 1; write \"*\" for every %s", f.unit()))
 	case err != nil || from+n > f.max:
 		hint := fmt.Sprintf("write %q", strconv.Itoa(from))
-		if f.names != "" && from <= f.top() && strings.ContainsAny(w.text, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ") {
+		if f.names != nil && from <= f.top() && strings.ContainsAny(w.text, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ") {
 			hint = fmt.Sprintf("write %q", f.nameOf(from))
 		}
 		if most := f.max - from; most >= 1 {
@@ -244,33 +216,17 @@ func lower(s string) string {
 
 // named returns the value of a three-letter name.
 func (f *field) named(text string) (int, bool) {
-	if len(text) != 3 {
-		return 0, false
-	}
-	for i := 0; i < len(f.names); i += 3 {
-		if f.names[i:i+3] == text {
-			return f.min + i/3, true
-		}
-	}
-	return 0, false
+	i := slices.Index(f.names, text)
+	return f.min + i, i >= 0
 }
 
-func (f *field) nameOf(n int) string {
-	i := 3 * (n - f.min)
-	if f.index == fieldDayOfWeek {
-		i = 3 * (n % 7)
-	}
-	return f.names[i : i+3]
-}
+func (f *field) nameOf(n int) string { return f.names[(n-f.min)%len(f.names)] }
 
 // allowed describes the values of the field.
 func (f *field) allowed() string {
 	s := fmt.Sprintf("%d to %d", f.min, f.max)
-	switch f.index {
-	case fieldMonth:
-		s += " or jan to dec"
-	case fieldDayOfWeek:
-		s += " or sun to sat"
+	if f.names != nil {
+		s += " or " + f.nameOf(f.min) + " to " + f.nameOf(f.top())
 	}
 	return s
 }

@@ -16,7 +16,7 @@ func (p *parser) suggestSeconds(err error) {
 	if !errors.As(err, &e) {
 		return
 	}
-	seven := strings.Join(texts(split(p.text)), " ") + " *"
+	seven := strings.Join(strings.Fields(p.text), " ") + " *"
 	if _, err := Parse(seven, ""); err == nil {
 		e.Hint = fmt.Sprintf("six fields end with the year (minute, hour, day of month, month, day of week, year); if the first one is meant as seconds, write %q", seven)
 	}
@@ -41,7 +41,7 @@ func rangeHint(f *field, n int) string {
 func unknownValueHint(f *field, text string) string {
 	for i := range fields {
 		other := &fields[i]
-		if len(text) < 3 || other.names == "" {
+		if len(text) < 3 || other.names == nil {
 			continue
 		}
 		n, ok := other.named(text[:3])

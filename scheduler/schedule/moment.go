@@ -19,28 +19,24 @@ func At(instant time.Time) *Moment {
 
 // Fires reports whether the moment is a firing of the schedule in a zone, which must not be
 // nil.
-func (m *Moment) Fires(s *Schedule, loc *time.Location) bool {
-	if s.reboot {
-		return false
+func (m *Moment) Fires(s *Schedule, loc *time.Location) bool { return m.in(s.firings, loc) }
+
+func (m *Moment) in(f firings, loc *time.Location) bool {
+	switch f := f.(type) {
+	case *exception:
+		return m.in(f.firings, loc) && !f.excludes(m.t, loc)
+	case union:
+		return slices.ContainsFunc(f, func(p *spec) bool { return m.in(p, loc) })
+	case *spec:
+		seg, known := m.segments[loc]
+		if !known {
+			seg = segmentAt(m.t, loc)
+			m.segments[loc] = seg
+		}
+		if seg.start < m.t-slack { // near a clock change, firings may be moved or skipped
+			return f.calendar.matches(m.t + seg.offset)
+		}
 	}
-	if s.except != nil {
-		return m.Fires(s.except.base, loc) && !s.Excludes(time.Unix(m.t, 0), loc)
-	}
-	if s.parts != nil {
-		return slices.ContainsFunc(s.parts, func(p *Schedule) bool { return m.Fires(p, loc) })
-	}
-	if s.every > 0 {
-		return m.t >= 0 && m.t%s.every == 0
-	}
-	seg, known := m.segments[loc]
-	if !known {
-		seg = segmentAt(m.t, loc)
-		m.segments[loc] = seg
-	}
-	if m.t-seg.start > slack {
-		return s.calendar.matches(m.t + seg.offset)
-	}
-	// Near a clock change, firings may be moved or skipped.
-	at, ok := s.prev(m.t, loc)
+	at, ok := f.prev(m.t, loc)
 	return ok && at == m.t
 }

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"strings"
 	"time"
-	"unicode"
 )
 
 // maxScheduleText bounds the text of a schedule, in bytes. Listing every value of
@@ -46,14 +45,14 @@ func Parse(text string, dayMatch DayMatch) (*Schedule, error) {
 	if err := p.parse(dayMatch); err != nil {
 		return nil, err
 	}
-	p.s.canonical = p.s.canonicalText()
 	return p.s, nil
 }
 
 type parser struct {
-	text   string // as written, for errors
-	s      *Schedule
-	parsed [len(fields)]fieldValues
+	text     string // as written, for errors
+	s        *Schedule
+	calendar calendar // gets L, W and # while parsing, and the plain values in build
+	parsed   [len(fields)]fieldValues
 }
 
 // word is a part of the text and where it begins.
@@ -90,58 +89,44 @@ func (p *parser) parse(dayMatch DayMatch) error {
 		return p.fail(nil, whole, "empty", `write five fields, such as "0 3 * * *" for every day at 03:00`)
 	}
 	if strings.HasPrefix(words[0].text, "@") {
-		expanded, err := p.macro(words)
-		if err != nil || expanded == "" {
-			return err
-		}
-		words = split(expanded)
+		return p.macro(words)
 	}
 	return p.fields(words, dayMatch)
 }
 
 // split is like strings.Fields, but keeps the offsets.
-func split(text string) []word {
-	var words []word
-	begin := -1
-	for i, r := range text {
-		switch blank := unicode.IsSpace(r); {
-		case blank && begin >= 0:
-			words = append(words, word{text[begin:i], begin})
-			begin = -1
-		case !blank && begin < 0:
-			begin = i
-		}
-	}
-	if begin >= 0 {
-		words = append(words, word{text[begin:], begin})
+func split(text string) (words []word) {
+	end := 0
+	for field := range strings.FieldsSeq(text) {
+		begin := end + strings.Index(text[end:], field)
+		words, end = append(words, word{field, begin}), begin+len(field)
 	}
 	return words
 }
 
-// macro expands a schedule that begins with "@" into fields. For @every and @reboot it completes
-// the schedule itself and returns "".
-func (p *parser) macro(words []word) (string, error) {
+// macro parses a schedule that begins with "@".
+func (p *parser) macro(words []word) error {
 	whole := word{text: p.text}
 	if strings.TrimSpace(p.text) != p.text {
-		return "", p.fail(nil, whole, "spaces around a macro", fmt.Sprintf("write %q", strings.TrimSpace(p.text)))
+		return p.fail(nil, whole, "spaces around a macro", fmt.Sprintf("write %q", strings.TrimSpace(p.text)))
 	}
 	if words[0].text == "@every" {
-		return "", p.every(words[1:])
+		return p.every(words[1:])
 	}
 	if p.text == "@reboot" {
-		p.s.reboot = true
-		return "", nil
+		p.s.firings, p.s.canonical = union(nil), p.text
+		return nil
 	}
 	for _, m := range macros {
 		if p.text == m.name {
-			return m.fields, nil
+			return p.fields(split(m.fields), DayMatchAnd)
 		}
 	}
 	hint := "the macros are @yearly, @annually, @monthly, @weekly, @daily, @midnight, @hourly, @every and @reboot"
 	if name := nearestMacro(p.text); name != "" {
 		hint = fmt.Sprintf("write %q", name)
 	}
-	return "", p.fail(nil, whole, "unknown macro", hint)
+	return p.fail(nil, whole, "unknown macro", hint)
 }
 
 // every parses what follows @every.
@@ -167,36 +152,31 @@ func (p *parser) every(words []word) error {
 	case d%time.Second != 0:
 		return p.fail(nil, w, "not a whole number of seconds", fmt.Sprintf("write %q", "@every "+d.Truncate(time.Second).String()))
 	}
-	p.s.every = int64(d / time.Second)
+	p.s.firings, p.s.canonical = interval(d/time.Second), "@every "+d.String()
 	return nil
 }
 
 // fields parses five to seven fields into the schedule.
 func (p *parser) fields(words []word, dayMatch DayMatch) error {
-	first, last := fieldMinute, fieldDayOfWeek
-	switch len(words) {
-	case 5:
-	case 6:
-		last = fieldYear
-	case 7:
-		first, last = fieldSecond, fieldYear
-	default:
+	if len(words) < 5 || len(words) > 7 {
 		return p.wrongCount(words)
 	}
-	p.parsed[fieldSecond].set[0] = 1
-	p.parsed[fieldYear].all = true
-	for i := first; i <= last; i++ {
-		v, err := p.field(&fields[i], words[i-first])
-		if err != nil {
+	first := fieldSecond
+	if len(words) < 7 {
+		first = fieldMinute
+		p.parsed[fieldSecond].add(&fields[fieldSecond], 0)
+	}
+	p.parsed[fieldYear].all = len(words) == 5
+	for i, w := range words {
+		if err := p.field(&fields[first+i], w); err != nil {
 			if len(words) == 6 {
 				p.suggestSeconds(err)
 			}
 			return err
 		}
-		p.parsed[i] = v
 	}
 	if len(words) == 6 && p.parsed[fieldYear].all {
-		p.warn("the sixth field is the year; for seconds write seven fields, seconds first: %q", strings.Join(texts(words), " ")+" *")
+		p.warn("the sixth field is the year; for seconds write seven fields, seconds first: %q", strings.Join(strings.Fields(p.text), " ")+" *")
 	}
 	p.build(dayMatch)
 	return nil
@@ -220,7 +200,7 @@ func (p *parser) wrongCount(words []word) error {
 
 // build turns the parsed fields into the calendar.
 func (p *parser) build(dayMatch DayMatch) {
-	s, c := p.s, &p.s.calendar
+	s, c := p.s, &p.calendar
 	set := func(i int, all uint64) uint64 {
 		if p.parsed[i].all {
 			return all
@@ -241,8 +221,6 @@ func (p *parser) build(dayMatch DayMatch) {
 		!p.parsed[fieldMinute].open && c.values.Minute != allSixty
 
 	dom, dow := &p.parsed[fieldDayOfMonth], &p.parsed[fieldDayOfWeek]
-	c.fromEnd, c.nearWeekday, c.lastWeekday = dom.fromEnd, dom.nearWeekday, dom.lastWeekday
-	c.nth, c.lastDow = dow.nth, dow.lastDow
 	bothRestricted := !dom.star && !dow.star
 	anyDom, anyDow := c.values.Dom == allDays, c.values.Dow == allWeekday
 	switch {
@@ -258,6 +236,8 @@ func (p *parser) build(dayMatch DayMatch) {
 	if _, ok := c.next(firstCivil); !ok {
 		p.warn("no date matches: it never fires")
 	}
+	result := &spec{*c, s.fixed}
+	s.firings, s.canonical = result, result.canonical()
 }
 
 // simplify removes redundant days, so that equivalent schedules have equal calendars.
@@ -277,19 +257,4 @@ func (c *calendar) simplify() {
 	c.nth[5] &^= c.lastDow
 }
 
-func texts(words []word) []string {
-	all := make([]string, len(words))
-	for i, w := range words {
-		all[i] = w.text
-	}
-	return all
-}
-
-func digits(s string) bool {
-	for i := range len(s) {
-		if s[i] < '0' || s[i] > '9' {
-			return false
-		}
-	}
-	return s != ""
-}
+func digits(s string) bool { return s != "" && strings.Trim(s, "0123456789") == "" }

@@ -29,23 +29,45 @@ const (
 // fires again.
 type Schedule struct {
 	text      string
-	reboot    bool
-	every     int64 // seconds; 0 unless @every
-	calendar  calendar
-	fixed     bool
 	canonical string
+	fixed     bool
 	warnings  []string
-
-	// At most one of these is set, in place of reboot, every and calendar.
-	parts  union
-	except *exception
+	firings   firings
 }
+
+// firings is a set of instants in Unix seconds: a *spec, an interval, a union or an *exception.
+type firings interface {
+	// next returns the first firing at or after t, which is at least earliest.
+	next(t int64, loc *time.Location) (int64, bool)
+	// prev returns the last firing at or before t, which is less than latest.
+	prev(t int64, loc *time.Location) (int64, bool)
+	// count returns the number of firings in [from, to], which is not empty.
+	count(from, to int64, loc *time.Location) int64
+	// note describes how a clock change affects the firing at t, or returns "".
+	note(t int64, loc *time.Location) string
+}
+
+// interval is the period of @every, in seconds.
+type interval int64
+
+func (i interval) next(t int64, _ *time.Location) (int64, bool) {
+	at := ceilDiv(max(t, 0), int64(i)) * int64(i)
+	return at, at < latest
+}
+
+func (i interval) prev(t int64, _ *time.Location) (int64, bool) { return t - t%int64(i), t >= 0 }
+
+func (i interval) count(from, to int64, _ *time.Location) int64 {
+	return to/int64(i) - ceilDiv(max(from, 0), int64(i)) + 1
+}
+
+func (interval) note(int64, *time.Location) string { return "" }
 
 // String returns the text that the schedule was parsed from.
 func (s *Schedule) String() string { return s.text }
 
 // Reboot reports whether the schedule is @reboot, which has no firings in time.
-func (s *Schedule) Reboot() bool { return s.reboot }
+func (s *Schedule) Reboot() bool { return s.canonical == "@reboot" }
 
 // FixedTime reports whether both hour and minute are fixed. A field is not fixed if
 // it holds "*" or an open step (*/5, 3/5), or if it lists every value. A union is fixed
@@ -55,71 +77,29 @@ func (s *Schedule) FixedTime() bool { return s.fixed }
 // Next returns the first firing strictly after the instant, in UTC, or the zero time
 // if there is none. A nil location means UTC.
 func (s *Schedule) Next(after time.Time, loc *time.Location) time.Time {
-	switch {
-	case s.reboot:
-		return time.Time{}
-	case s.except != nil:
-		return s.except.next(after, loc)
-	case s.parts != nil:
-		return s.parts.next(after, loc)
-	}
-	from := max(after.Unix()+1, earliest)
-	if s.every > 0 {
-		at := ceilDiv(max(from, 0), s.every) * s.every
-		if at >= latest {
-			return time.Time{}
-		}
-		return time.Unix(at, 0).UTC()
-	}
-	at, ok := s.next(from, loc)
-	if !ok {
-		return time.Time{}
-	}
-	return time.Unix(at, 0).UTC()
+	return timeOf(s.firings.next(max(after.Unix()+1, earliest), loc))
 }
 
 // Prev returns the last firing at or before the instant, in UTC, or the zero time if
 // there is none. A nil location means UTC.
 func (s *Schedule) Prev(until time.Time, loc *time.Location) time.Time {
-	switch {
-	case s.reboot:
-		return time.Time{}
-	case s.except != nil:
-		return s.except.prev(until, loc)
-	case s.parts != nil:
-		return s.parts.prev(until, loc)
-	}
-	to := min(until.Unix(), latest-1)
-	if s.every > 0 {
-		if to < 0 {
-			return time.Time{}
-		}
-		return time.Unix(to/s.every*s.every, 0).UTC()
-	}
-	at, ok := s.prev(to, loc)
+	return timeOf(s.firings.prev(min(until.Unix(), latest-1), loc))
+}
+
+func timeOf(t int64, ok bool) time.Time {
 	if !ok {
 		return time.Time{}
 	}
-	return time.Unix(at, 0).UTC()
+	return time.Unix(t, 0).UTC()
 }
 
 // Count returns how many firings there are in (after, until], without visiting each.
 func (s *Schedule) Count(after, until time.Time, loc *time.Location) int64 {
-	if s.reboot {
-		return 0
-	}
 	from, to := max(after.Unix()+1, earliest), min(until.Unix(), latest-1)
-	switch {
-	case from > to:
+	if from > to || s.Reboot() {
 		return 0
-	case s.except != nil:
-		return s.except.count(from, to, loc)
-	case s.parts != nil:
-		return s.parts.count(from, to, loc)
-	case s.every > 0:
-		return to/s.every - ceilDiv(max(from, 0), s.every) + 1
 	}
-	return s.count(from, to, loc)
+	return s.firings.count(from, to, loc)
 }
 
 // Newest returns the firings in (after, until], ascending, but only the newest ones
@@ -141,7 +121,7 @@ func (s *Schedule) Newest(after, until time.Time, loc *time.Location, limit int)
 // NeverFires reports whether the schedule has no firing after the instant. It is
 // false for @reboot.
 func (s *Schedule) NeverFires(from time.Time, loc *time.Location) bool {
-	return !s.reboot && s.Next(from, loc).IsZero()
+	return !s.Reboot() && s.Next(from, loc).IsZero()
 }
 
 // Warnings returns human-readable descriptions of likely mistakes in the schedule.

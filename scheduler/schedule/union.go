@@ -28,10 +28,11 @@ func Union(list ...*Schedule) (*Schedule, error) {
 	if len(parts) == 1 {
 		return parts[0], nil
 	}
-	s := &Schedule{parts: parts}
+	specs := make(union, len(parts))
+	s := &Schedule{firings: specs}
 	var texts, canonicals []string
-	for _, p := range parts {
-		if p.reboot || p.every > 0 {
+	for i, p := range parts {
+		if specs[i], _ = p.firings.(*spec); specs[i] == nil {
 			return nil, errors.New("@reboot and @every cannot be combined with other schedules")
 		}
 		s.fixed = s.fixed || p.fixed
@@ -41,35 +42,34 @@ func Union(list ...*Schedule) (*Schedule, error) {
 	return s, nil
 }
 
-// union holds schedules with fields.
-type union []*Schedule
+// union combines schedules with fields. The empty union is @reboot.
+type union []*spec
 
-func (u union) next(after time.Time, loc *time.Location) (first time.Time) {
+func (u union) next(t int64, loc *time.Location) (first int64, found bool) {
 	for _, p := range u {
-		if at := p.Next(after, loc); !at.IsZero() && (first.IsZero() || at.Before(first)) {
-			first = at
+		if at, ok := p.next(t, loc); ok && (!found || at < first) {
+			first, found = at, true
 		}
 	}
-	return first
+	return first, found
 }
 
-func (u union) prev(until time.Time, loc *time.Location) (last time.Time) {
+func (u union) prev(t int64, loc *time.Location) (last int64, found bool) {
 	for _, p := range u {
-		if at := p.Prev(until, loc); at.After(last) {
-			last = at
+		if at, ok := p.prev(t, loc); ok && (!found || at > last) {
+			last, found = at, true
 		}
 	}
-	return last
+	return last, found
 }
 
-// count returns how many of the instants from to to, inclusive, are firings. It takes one step
-// for each day.
+// count takes one step for each day.
 func (u union) count(from, to int64, loc *time.Location) (n int64) {
 	known := map[dayPart]int64{}
 	for t := from; t <= to; {
 		seg := segmentAt(t, loc)
 		if t == seg.start { // fixed times that the clock has skipped fire at this instant
-			if u.prev(time.Unix(t, 0), loc).Unix() == t {
+			if at, ok := u.prev(t, loc); ok && at == t {
 				n++
 			}
 			t++

@@ -23,9 +23,9 @@ func Upcoming(s *Schedule, loc *time.Location, from time.Time, n int) []Occurren
 	}
 	var list []Occurrence
 	for at := s.Next(from, loc); !at.IsZero() && len(list) < n; at = s.Next(at, loc) {
-		note := s.note(at.Unix(), loc)
-		if s.except != nil {
-			note = strings.Trim(s.except.note(from, at, loc)+"; "+note, "; ")
+		note := s.firings.note(at.Unix(), loc)
+		if e, ok := s.firings.(*exception); ok {
+			note = strings.Trim(e.skipped(from, at, loc)+"; "+note, "; ")
 		}
 		list = append(list, Occurrence{At: at, Local: at.In(loc), Note: note})
 		from = at
@@ -33,26 +33,16 @@ func Upcoming(s *Schedule, loc *time.Location, from time.Time, n int) []Occurren
 	return list
 }
 
-// note says what is special about the firing at the instant t.
-func (s *Schedule) note(t int64, loc *time.Location) string {
-	switch {
-	case s.every > 0:
-		return ""
-	case s.except != nil:
-		return s.except.base.note(t, loc)
-	case s.parts != nil:
-		return s.parts.note(t, loc)
-	}
+func (s *spec) note(t int64, loc *time.Location) string {
 	seg := segmentAt(t, loc)
 	w := t + seg.offset
 	if seg.end != math.MaxInt64 {
 		if again := seg.end + segmentAt(seg.end, loc).offset; w >= again {
+			which := "the first time"
 			if s.fixed {
-				return fmt.Sprintf("%s occurs twice, as the clock goes back from %s to %s: runs only now, the first time",
-					wall(w, w), wall(seg.end+seg.offset, w), wall(again, w))
+				which = "runs only now, the first time"
 			}
-			return fmt.Sprintf("%s occurs twice, as the clock goes back from %s to %s: the first time",
-				wall(w, w), wall(seg.end+seg.offset, w), wall(again, w))
+			return fmt.Sprintf("%s occurs twice, as the clock goes back from %s to %s: %s", wall(w, w), wall(seg.end+seg.offset, w), wall(again, w), which)
 		}
 	}
 	if seg.start == math.MinInt64 {
@@ -98,4 +88,30 @@ func wall(w, near int64) string {
 		layout = "2006-01-02 " + layout
 	}
 	return at.Format(layout)
+}
+
+// ClockChange is a change of the clock that leaves out, moves or repeats firings.
+type ClockChange struct {
+	At    time.Time  // of the change, in the zone that it happens in
+	First Occurrence // the first affected firing, with a note
+}
+
+// Changes lists the clock changes in (from, until] that affect a schedule. It returns none for a
+// schedule that fires in every hour, or if loc is nil.
+func Changes(s *Schedule, loc *time.Location, from, until time.Time) []ClockChange {
+	if p, ok := s.firings.(*spec); ok && p.calendar.values.Hour == allHours {
+		return nil
+	}
+	var list []ClockChange
+	for seg := segmentAt(max(from.Unix(), earliest), loc); seg.end != math.MaxInt64 && seg.end <= min(until.Unix(), latest-1); {
+		after := segmentAt(seg.end, loc)
+		// If the clock is set back, start at the first wall time that is repeated.
+		back := max(0, seg.offset-after.offset)
+		at := s.Next(time.Unix(seg.end-back-1, 0), loc)
+		if note := s.firings.note(at.Unix(), loc); !at.IsZero() && after.offset != seg.offset && note != "" {
+			list = append(list, ClockChange{time.Unix(seg.end, 0).In(loc), Occurrence{At: at, Local: at.In(loc), Note: note}})
+		}
+		seg = after
+	}
+	return list
 }

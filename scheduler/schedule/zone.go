@@ -48,8 +48,13 @@ func (s segment) shown(near int64, loc *time.Location) int64 {
 	return s.start + segmentAt(s.start-1, loc).offset
 }
 
-// next returns the first firing at or after the instant t.
-func (s *Schedule) next(t int64, loc *time.Location) (int64, bool) {
+// spec is a schedule with fields. It maps the civil times of a calendar to instants.
+type spec struct {
+	calendar calendar
+	fixed    bool // see FixedTime
+}
+
+func (s *spec) next(t int64, loc *time.Location) (int64, bool) {
 	for t < latest {
 		seg := segmentAt(t, loc)
 		from := t + seg.offset
@@ -80,8 +85,7 @@ func (s *Schedule) next(t int64, loc *time.Location) (int64, bool) {
 	return 0, false
 }
 
-// prev returns the last firing at or before the instant t.
-func (s *Schedule) prev(t int64, loc *time.Location) (int64, bool) {
+func (s *spec) prev(t int64, loc *time.Location) (int64, bool) {
 	for t >= earliest {
 		seg := segmentAt(t, loc)
 		to := t + seg.offset
@@ -116,8 +120,7 @@ func (s *Schedule) prev(t int64, loc *time.Location) (int64, bool) {
 	return 0, false
 }
 
-// count returns how many firings there are at the instants from to to, inclusive.
-func (s *Schedule) count(from, to int64, loc *time.Location) int64 {
+func (s *spec) count(from, to int64, loc *time.Location) int64 {
 	var n int64
 	for t := from; t <= to; {
 		seg := segmentAt(t, loc)
