@@ -12,88 +12,45 @@ import (
 // chains gives each job with `after` the schedule of its chain, and reports those that can't be part of one.
 type chains struct {
 	*loader
-	jobs  []*scheduler.Job
-	raw   []rawJob
-	index map[string]int
-	state []chainState
-	path  []string // from a job to what comes before it
-}
-
-type chainState uint8
-
-const (
-	chainNew chainState = iota
-	chainOpen
-	chainDone
-)
-
-func (l *loader) chains(jobs []*scheduler.Job, raw []rawJob) {
-	c := chains{loader: l, jobs: jobs, raw: raw, index: make(map[string]int, len(jobs)), state: make([]chainState, len(jobs))}
-	for i, j := range jobs {
-		c.index[j.Name], j.DAG, j.RetainRounds = i, raw[i].dag, raw[i].retain
-	}
-	for i := range jobs {
-		c.link(i)
-	}
-	c.out.job = ""
+	byName map[string]*rawJob
+	done   map[*rawJob]bool // false while the job is on path
+	path   []string         // from a job to its dependencies
 }
 
 // link gives a job the schedule of the jobs before it, and returns whether it has one.
-func (c *chains) link(i int) bool {
-	job := c.jobs[i]
-	n := c.raw[i].node.get("after")
-	if c.state[i] == chainDone {
+func (c *chains) link(r *rawJob) bool {
+	job, n := r.job, r.own.get("after")
+	if n == nil || c.done[r] {
 		return job.Schedule != nil
 	}
-	if a := c.raw[i].node.get("approval"); a != nil && job.Approval != (c.raw[i].node.get("command") == nil) || job.Approval && n == nil {
-		c.out.job = job.Name
-		c.fail(a.pos, "approval", "an approval job needs after and no command; any other job needs a command", "write approval: true and after, or a command")
-	}
-	if r := c.raw[i].node.get("onReject"); r != nil && !job.Approval {
-		c.out.job = job.Name
-		c.warn(r.pos, "onReject", spell(r, "onReject")+" has no effect on a job without approval", "remove it")
-	}
-	if n == nil {
-		c.state[i] = chainDone
-		return job.Schedule != nil
-	}
+	c.done[r], c.path = false, append(c.path, job.Name)
+	defer func() { c.done[r], c.path, c.out.job = true, c.path[:len(c.path)-1], "" }()
 	refuse := func(message, hint string) bool {
 		c.out.job = job.Name
 		c.fail(n.pos, "after", message, hint)
 		return false
 	}
-	c.state[i] = chainDone
 	switch {
-	case c.raw[i].node.get("schedule") != nil:
+	case r.own.get("schedule") != nil:
 		return refuse("schedule and after are mutually exclusive", "remove one of the keys")
 	case len(job.After) == 0:
 		return refuse("after is an empty list", "list the jobs that this one depends on, or set a schedule")
 	}
-	c.state[i] = chainOpen
-	c.path = append(c.path, job.Name)
-	defer func() {
-		c.state[i] = chainDone
-		c.path = c.path[:len(c.path)-1]
-	}()
 	dag := "" // of the jobs before it
 	for _, name := range job.After {
-		k, known := c.index[name]
-		if !known {
-			hint := ""
-			if near := nearest(name, jobNames(c.jobs)); near != "" {
-				hint = "did you mean " + near + "?"
-			}
-			return refuse("unknown job "+quote(name), hint)
+		dependency := c.byName[name]
+		if dependency == nil {
+			return refuse("unknown job "+quote(name), suggest(c.loader, name, c.byName, ""))
 		}
-		before := c.jobs[k]
-		if c.state[k] == chainOpen {
-			circle := append(slices.Clone(c.path[slices.Index(c.path, name):]), name)
-			slices.Reverse(circle)
-			return refuse("dependency cycle: "+strings.Join(circle, " -> "), "remove one of these from after")
+		if done, visited := c.done[dependency]; visited && !done {
+			cycle := append(slices.Clone(c.path[slices.Index(c.path, name):]), name)
+			slices.Reverse(cycle)
+			return refuse("dependency cycle: "+strings.Join(cycle, " -> "), "remove one of these from after")
 		}
-		if !c.link(k) {
+		if !c.link(dependency) {
 			return false // reported there
 		}
+		before := dependency.job
 		switch {
 		case job.Enabled && !before.Enabled && before.DisabledReason == "":
 			return refuse(quote(name)+" is disabled, so this job would never run", "disable this one too, or remove "+quote(name)+" from after")
@@ -110,21 +67,10 @@ func (c *chains) link(i int) bool {
 		job.Schedule, job.DayMatch, job.UTC, job.Timezone, job.Location = before.Schedule, before.DayMatch, before.UTC, before.Timezone, before.Location
 	}
 	job.ScheduleText = "after " + strings.Join(job.After, ", ")
-	// Its rounds are kept and made up for one after the other, as if they were missed.
+	// Its rounds are queued and run in order, like missed firings.
 	job.OnMissed, job.MissedWithin, job.CatchupJitter = scheduler.MissedRunAll, 0, 0
-	for _, key := range []string{"onMissed", "startingDeadlineSeconds", "catchupJitterSeconds", "dayMatch", "timezone", "utc"} {
-		if own := c.raw[i].node.get(key); own != nil {
-			c.out.job = job.Name
-			c.warn(own.pos, key, spell(own, key)+" has no effect on a job with after", "set it for the first job of the chain")
-		}
-	}
+	c.out.job = job.Name
+	c.noEffect(r.own, "", "on a job with after", "set it for the first job of the chain",
+		"onMissed", "startingDeadlineSeconds", "catchupJitterSeconds", "dayMatch", "timezone", "utc")
 	return true
-}
-
-func jobNames(jobs []*scheduler.Job) []string {
-	names := make([]string, len(jobs))
-	for i, j := range jobs {
-		names[i] = j.Name
-	}
-	return names
 }

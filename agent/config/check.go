@@ -16,58 +16,96 @@ import (
 type checker struct {
 	out  *collector
 	src  *source
-	path []step
+	path []step // from the root of the file to the current value
 }
 
-func (c *checker) fail(at pos, message, hint string) {
+// step is a key or, if entry is not 0, a list element.
+type step struct {
+	key   string
+	entry int // from 1
+}
+
+// pathString renders a path: jobs[0].onFailure.retry.
+func pathString(path []step) (text string) {
+	for _, s := range path {
+		if s.entry > 0 {
+			text += "[" + strconv.Itoa(s.entry-1) + "]"
+		} else {
+			text += "." + s.key
+		}
+	}
+	return strings.TrimPrefix(text, ".")
+}
+
+// at returns the checker of a child value. It is valid until the next call.
+func (c checker) at(steps ...step) checker {
+	c.path = append(c.path, steps...)
+	return c
+}
+
+func (c checker) fail(at pos, message, hint string) {
 	c.out.add(at, Diagnostic{Severity: Error, Key: pathString(c.path), Message: message, Hint: hint})
 }
 
 // name returns the last key of the path as the file spells it, for messages.
-func (c *checker) name(f *field) string {
+func (c checker) name(f *field) string {
 	if f.name != "" {
 		return f.spelled(c.src.dialect)
 	}
 	entry := ""
-	if last := len(c.path) - 1; last >= 0 && c.path[last].index >= 0 {
-		entry = "entry " + strconv.Itoa(c.path[last].index+1) + " of "
-	}
-	for i := len(c.path) - 1; i >= 0; i-- {
-		if c.path[i].index < 0 {
-			return entry + c.src.spell(c.path[i].key)
+	for _, s := range slices.Backward(c.path) {
+		if s.entry == 0 {
+			return entry + c.src.spell(s.key)
 		}
+		entry = "entry " + strconv.Itoa(s.entry) + " of "
 	}
 	return "the file"
 }
 
 // check reports whether a value (and all below it) has the right form.
-func (c *checker) check(n *node, f *field) bool {
-	if n.bad {
+func (c checker) check(n *node, f *field) bool {
+	form := f.compound()
+	switch {
+	case n.bad || f.kind == anyKind:
+		return !n.bad
+	case f.several != nil && n.kind == list:
+		form = f.several
+	case f.kind == eitherKind && n.kind == scalar:
+		form = f.elem
+	}
+	switch {
+	case n.kind != form.nodeKind() || !form.accepts(n.text):
+		c.mismatch(n, f)
 		return false
+	case form.kind == freeMapKind:
+		return c.freeMap(n, form)
+	case n.kind == mapping:
+		return c.mapping(n, form)
 	}
+	ok := true
+	for i, item := range n.items {
+		ok = c.at(step{entry: i + 1}).check(item, form.elem) && ok
+	}
+	return ok
+}
+
+// accepts reports whether the text of a node is valid for the field's type.
+func (f *field) accepts(text string) bool {
+	ok := true
 	switch f.kind {
-	case anyKind:
-		return true
-	case mapKind, secretKind:
-		return c.mapping(n, f)
-	case freeMapKind:
-		return c.freeMap(n, f)
-	case listKind:
-		return c.list(n, f)
-	case eitherKind:
-		if n.kind == list && f.several != nil {
-			return c.list(n, f.several)
-		}
-		if n.kind == scalar && !(n.blank() && f.elem.kind != textKind) {
-			return c.scalarOf(n, f, f.elem)
-		}
-		if n.kind != f.other.nodeKind() {
-			c.mismatch(n, f)
-			return false
-		}
-		return c.check(n, f.other)
+	case boolKind:
+		_, ok = parseBool(text)
+	case intKind:
+		_, ok = parseInt(text)
+	case floatKind:
+		_, ok = parseFloat(text)
+		ok = ok || text == "null" && f.fallback == nil && !f.required // as if it was absent
+	case enumKind:
+		ok = slices.Contains(f.enum, text)
+	case identityKind:
+		ok = text != ""
 	}
-	return c.scalarOf(n, f, f)
+	return ok
 }
 
 // nodeKind is the kind of node that a field's value is.
@@ -81,52 +119,48 @@ func (f *field) nodeKind() kind {
 	return scalar
 }
 
-func (c *checker) mismatch(n *node, f *field) {
-	got, hint := describe(n), ""
-	// A text in place of a section may be a misspelt line of it, such as authToken:SECRET.
-	hidden := f.secret() || n.kind == scalar && f.nodeKind() != scalar && f.holdsSecret()
+func (c checker) mismatch(n *node, f *field) {
+	d := Diagnostic{Severity: Error, Key: pathString(c.path), Hint: c.mismatchHint(n, f)}
+	got := describe(n)
 	switch {
-	case n.kind != scalar:
 	case n.blank():
 		got = "nothing"
-		switch {
-		case c.src.dialect != yamlDialect:
-		case f.nodeKind() == mapping:
-			hint = "remove the key, or write {} for an empty mapping; check the indentation of the lines below"
-		case f.nodeKind() == list:
-			hint = "remove the key, or write [] for an empty list; check the indentation of the lines below"
-		}
-	case !hidden:
+	case f.secret() || n.kind == scalar && f.nodeKind() != scalar && f.holdsSecret():
+		// A string in place of a section may be a misspelt line of it, such as authToken:SECRET.
+		d.sealed = n.column
+	case n.kind == scalar:
 		got = quote(n.text)
 	}
-	if f.kind == secretKind && n.kind == scalar {
-		hint = "set value, " + c.src.spell("fromFile") + " or " + c.src.spell("fromEnvVar") + " below this key"
-	}
-	if hint == "" {
-		hint = c.instead(n, f)
-	}
-	d := Diagnostic{Severity: Error, Key: pathString(c.path), Message: c.name(f) + " must be " + f.noun() + ", not " + got, Hint: hint}
-	if hidden && !n.blank() {
-		d.sealed = n.column
-	}
+	d.Message = c.name(f) + " must be " + f.noun() + ", not " + got
 	c.out.add(n.pos, d)
 }
 
-// instead returns a hint for a value of the wrong form: how to write what it probably means.
-func (c *checker) instead(n *node, f *field) string {
+// mismatchHint suggests how to write what a value of the wrong form probably means.
+func (c checker) mismatchHint(n *node, f *field) string {
 	inYAML := c.src.dialect == yamlDialect
 	switch {
-	case n.kind == scalar && f.kind == mapKind && len(f.keys) == 1 && !f.holdsSecret():
-		return "write " + f.keys[0].spelled(c.src.dialect) + ": " + quote(n.text)
-	case n.kind == scalar && f.kind == mapKind && len(f.keys) <= 8:
-		return "valid keys: " + andList(f.keyNames(c.src.dialect))
-	case n.kind == scalar && f.kind == listKind && f.elem.kind == textKind && !f.sealed && !f.elem.sealed:
-		return "write [" + quote(n.text) + "]"
-	case n.kind == mapping && f.kind == listKind && inYAML && f.pairs:
+	case n.kind == mapping && inYAML && f.pairs:
 		return "write each variable as - {key: NAME, value: TEXT}"
-	case n.kind == mapping && f.kind == listKind && inYAML && f.label != "":
+	case n.kind == mapping && inYAML && f.label != "":
 		return "begin each entry with a dash: - " + f.label + ": ..."
-	case n.kind == scalar && f.seconds:
+	case n.kind != scalar:
+	case f.kind == secretKind:
+		return "set value, " + c.src.spell("fromFile") + " or " + c.src.spell("fromEnvVar") + " below this key"
+	case n.blank() && inYAML && f.nodeKind() == mapping:
+		return "remove the key, or write {} for an empty mapping; check the indentation of the lines below"
+	case n.blank() && inYAML && f.kind == listKind:
+		return "remove the key, or write [] for an empty list; check the indentation of the lines below"
+	case f.name == "backend":
+		return didYouMean(n.text, f.enum, insteadOf["cluster."+n.text])
+	case f.kind == enumKind:
+		return didYouMean(n.text, f.enum, "")
+	case f.kind == mapKind && len(f.keys) == 1 && !f.holdsSecret():
+		return "write " + f.keys[0].spelled(c.src.dialect) + ": " + quote(n.text)
+	case f.kind == mapKind && len(f.keys) <= 8:
+		return "valid keys: " + andList(f.keyNames(c.src.dialect))
+	case f.kind == listKind && f.elem.kind == textKind && !f.secret():
+		return "write [" + quote(n.text) + "]"
+	case f.seconds:
 		if d, err := time.ParseDuration(n.text); err == nil {
 			return "write the seconds without a unit: " + strconv.FormatFloat(d.Seconds(), 'f', -1, 64)
 		}
@@ -134,63 +168,9 @@ func (c *checker) instead(n *node, f *field) string {
 	return ""
 }
 
-// scalarOf checks a scalar against kind; f is the key that is named in messages.
-func (c *checker) scalarOf(n *node, f, kind *field) bool {
-	ok := n.kind == scalar
-	hint := ""
-	if ok {
-		switch kind.kind {
-		case boolKind:
-			_, ok = parseBool(n.text)
-		case intKind:
-			_, ok = parseInt(n.text)
-		case floatKind:
-			_, ok = parseFloat(n.text)
-			ok = ok || n.text == "null" && f.fallback == nil && !f.required // as if it was absent
-		case enumKind:
-			if slices.Contains(kind.enum, n.text) {
-				return true
-			}
-			ok = false
-			if hint = didYouMean(n.text, kind.enum, ""); hint == "" && f.name == "backend" {
-				hint = insteadOf["cluster."+n.text]
-			}
-		case identityKind:
-			ok = n.text != ""
-		}
-	}
-	if !ok {
-		if hint != "" {
-			c.fail(n.pos, c.name(f)+" must be "+f.noun()+", not "+quote(n.text), hint)
-		} else {
-			c.mismatch(n, f)
-		}
-	}
-	return ok
-}
-
-func (c *checker) list(n *node, f *field) bool {
-	if n.kind != list {
-		c.mismatch(n, f)
-		return false
-	}
+func (c checker) freeMap(n *node, f *field) bool {
 	ok := true
-	for i, item := range n.items {
-		c.path = append(c.path, step{index: i})
-		ok = c.check(item, f.elem) && ok
-		c.path = c.path[:len(c.path)-1]
-	}
-	return ok
-}
-
-func (c *checker) freeMap(n *node, f *field) bool {
-	if n.kind != mapping {
-		c.mismatch(n, f)
-		return false
-	}
-	ok := true
-	for i := range n.entries {
-		e := &n.entries[i]
+	for _, e := range n.entries {
 		if e.value.kind != scalar {
 			d := Diagnostic{Severity: Error, Key: pathString(c.path), hidden: f.sealed}
 			if f.sealed { // a secret may stand in the place of the key
@@ -207,23 +187,15 @@ func (c *checker) freeMap(n *node, f *field) bool {
 	return ok
 }
 
-func (c *checker) mapping(n *node, f *field) bool {
-	if n.kind != mapping {
-		c.mismatch(n, f)
-		return false
-	}
+func (c checker) mapping(n *node, f *field) bool {
 	ok := true
-	for i := range n.entries {
-		e := &n.entries[i]
-		k := f.key(e.key)
-		c.path = append(c.path, step{key: e.key, index: -1})
-		if k == nil {
+	for _, e := range n.entries {
+		if k := f.key(e.key); k == nil {
 			c.unknown(e, f)
 			ok = false
 		} else {
-			ok = c.check(e.value, k) && ok
+			ok = c.at(step{key: e.key}).check(e.value, k) && ok
 		}
-		c.path = c.path[:len(c.path)-1]
 	}
 	var missing []string
 	for _, k := range f.keys {
@@ -236,54 +208,31 @@ func (c *checker) mapping(n *node, f *field) bool {
 		if f == jobKeys {
 			what = "this job"
 		}
-		noun := "key "
-		if len(missing) > 1 {
-			noun = "keys "
-		}
-		c.fail(n.pos, what+" is missing the "+noun+andList(missing), "")
+		c.fail(n.pos, what+" is missing the "+plural(missing, "key ", "keys ")+andList(missing), "")
 		ok = false
 	}
 	if f.kind == secretKind {
-		ok = c.oneSource(n, f) && ok
+		if sources, last := secretSources(n); len(sources) > 1 {
+			c.fail(last, c.name(f)+" has more than one source: "+andList(sources), "keep one of them")
+			ok = false
+		}
 	}
-	if v := n.get("value"); c.src.public && v != nil && !v.blank() && f.key("value") != nil && (f.key("key") == nil || secretName().MatchString(textOr(n.get("key"), ""))) {
+	if v := n.get("value"); c.src.public && v != nil && !v.blank() && f.key("value") != nil && (f.key("key") == nil || secretName().MatchString(n.str("key"))) {
 		c.src.secretAt = v.pos
 	}
 	return ok
 }
 
-// oneSource makes sure that a secret comes from one place.
-func (c *checker) oneSource(n *node, f *field) bool {
-	var given []string
-	at := n.pos
-	for i := range n.entries {
-		e := &n.entries[i]
-		if isSecretSource(e.key) && e.value.kind == scalar && e.value.text != "" {
-			given = append(given, c.src.spell(e.key))
-			at = e.pos
-		}
-	}
-	if len(given) > 1 {
-		c.fail(at, c.name(f)+" has more than one source: "+andList(given), "keep one of them")
-		return false
-	}
-	return true
-}
-
-func isSecretSource(key string) bool {
-	return key == "value" || key == "fromFile" || key == "fromEnvVar"
-}
-
 // unknown reports a key that the schema does not have at this place.
-func (c *checker) unknown(e *entry, f *field) {
-	d := c.src.dialect
+func (c checker) unknown(e entry, f *field) {
+	d, path := c.src.dialect, c.at(step{key: e.key}).path
 	names := f.keyNames(d)
 	meant := f.alias(e.key)
 	if near := nearest(e.key, names); meant == nil && near != "" {
 		meant = f.keys[slices.Index(names, near)]
 	}
 	places := whereKey(e.key, d)
-	hint, guided := insteadOfKey(c.path), true // guided: the key is known from somewhere
+	hint, guided := insteadOfKey(path), true // guided: the key is known from somewhere
 	switch {
 	case hint != "":
 	case meant != nil:
@@ -304,19 +253,16 @@ func (c *checker) unknown(e *entry, f *field) {
 		}
 	}
 	where := ""
-	if len(c.path) > 1 {
-		c.path = c.path[:len(c.path)-1]
+	if f == jobKeys {
+		where = " in a job"
+	} else if len(c.path) > 0 {
 		where = " in " + c.name(f)
-		if f == jobKeys {
-			where = " in a job"
-		}
-		c.path = append(c.path, step{key: e.key, index: -1})
 	}
-	problem := Diagnostic{Severity: Error, Key: pathString(c.path), Message: "unknown key " + quote(e.key) + where, Hint: hint}
+	problem := Diagnostic{Severity: Error, Key: pathString(path), Message: "unknown key " + quote(e.key) + where, Hint: hint}
 	takesSecret := slices.ContainsFunc(f.keys, func(k *field) bool { return k.sealed })
 	if !plainKey(e.key) || takesSecret && !guided || e.value.blank() && c.src.belowSecret(int(e.pos.line)) {
 		// The key is probably a misplaced value, which may be a secret.
-		problem.Key, problem.Message, problem.sealed = pathString(c.path[:len(c.path)-1]), "invalid key"+where, e.pos.column
+		problem.Key, problem.Message, problem.sealed = pathString(c.path), "invalid key"+where, e.pos.column
 	} else if unknown := meant == nil && len(places) == 0; (unknown || meant != nil && meant.secret()) && !neverSecret(e.value) {
 		problem.sealed = c.src.afterKey(e.pos) // it may be a secret
 	}

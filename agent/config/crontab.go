@@ -2,7 +2,6 @@ package config
 
 import (
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -38,60 +37,45 @@ type crontabReader struct {
 	*loader
 	src       *source
 	kind      crontabKind
-	variables []entry
+	variables node // a mapping
 	entries   []crontabEntry
 	problems  Diagnostics
 	zoneNoted bool // a note about the time zone was given
 }
 
-// crontabEntry is a line with a schedule. Whether its command begins with the name of an
-// account is known only when all lines were read.
+// crontabEntry is a line with a schedule. Whether it has a user column is known only after all lines
+// have been read.
 type crontabEntry struct {
 	schedule      string
-	command       string // as written, with the account if there is one
-	user          string // "" if the entry names no account
+	command       string // as written, with the user until takeUsers
+	user          *node  // nil without a user column
 	at, commandAt pos
-	userAt        pos
-	variables     []entry // set above the entry
-}
+	variables     *node // a mapping of those set above the entry
 
-// crontabJob is an entry of a crontab.
-type crontabJob struct {
-	// node is a mapping as a YAML file has it for a job: name (the file's base name, a
-	// colon and the line), command, schedule and dayMatch. Where the file says so also
-	// user, shell, timezone and environment, with every variable set above the entry:
-	// HOME, PATH and MAILTO too. Jobs of a systemCrontab or userCrontab also have
-	// "utc: false" and "clusterPolicy: EveryNode", because cron runs them on this machine
-	// by its clock.
-	node *node
-	// input is the text for the standard input: what follows the first bare % of the
-	// command. It is empty for a configCrontab.
-	input string
+	node  *node  // the job as it would be written in YAML
+	input string // standard input: the text after the first unescaped %
 }
 
 // parseCrontab reads a crontab among the files of the configuration.
 func (l *loader) parseCrontab(src *source) (*node, Diagnostics) {
 	jobs, problems := l.readCrontab(src, configCrontab)
-	if jobs == nil {
-		return nil, problems
-	}
 	items := &node{kind: list, pos: pos{src, 1, 1}}
 	for _, j := range jobs {
 		items.items = append(items.items, j.node)
 	}
-	return &node{kind: mapping, pos: items.pos, entries: []entry{{"jobs", items.pos, items}}}, problems
+	return mappingOf(items.pos, entry{"jobs", items.pos, items}), problems
 }
 
 // readCrontab reads the entries of one crontab. The problems belong to single lines, and
 // the jobs of all other lines are returned with them: the caller decides whether a bad line
-// rejects the file. The jobs are nil if the file is no text.
-func (l *loader) readCrontab(src *source, kind crontabKind) ([]crontabJob, Diagnostics) {
+// rejects the file. There are no jobs if the file is not text or exceeds a limit.
+func (l *loader) readCrontab(src *source, kind crontabKind) ([]crontabEntry, Diagnostics) {
 	src.text = blankComments(unixLines(src.text))
 	if ps := checkText(src); ps != nil {
 		return nil, ps
 	}
 	r := crontabReader{loader: l, src: src, kind: kind}
-	number := int32(0)
+	number, inherited := int32(0), 0
 	for line := range strings.Lines(strings.TrimPrefix(string(src.text), "\ufeff")) {
 		number++
 		line = strings.TrimRight(line, " \t\r\n")
@@ -105,6 +89,9 @@ func (l *loader) readCrontab(src *source, kind crontabKind) ([]crontabJob, Diagn
 			r.assign(strings.Trim(text[m[2]:m[3]], `"'`), value, at, at.moved(utf8.RuneCountInString(text[:m[4]])))
 			continue
 		}
+		if inherited += len(r.variables.entries); inherited > crontabMaxInherited && kind != configCrontab {
+			return nil, problems(at, "this crontab is not used: its entries inherit more than "+strconv.Itoa(crontabMaxInherited)+" variables in total", "set the variables in the scripts that need them")
+		}
 		r.entry(text, at)
 	}
 	switch kind {
@@ -113,7 +100,7 @@ func (l *loader) readCrontab(src *source, kind crontabKind) ([]crontabJob, Diagn
 	case configCrontab:
 		r.detectUsers()
 	}
-	jobs := make([]crontabJob, 0, len(r.entries))
+	jobs := make([]crontabEntry, 0, len(r.entries))
 	for i := range r.entries {
 		e := &r.entries[i]
 		command, input, found := cutInput(e.command, kind != configCrontab && l.host.Debian())
@@ -123,7 +110,8 @@ func (l *loader) readCrontab(src *source, kind crontabKind) ([]crontabJob, Diagn
 				`write \% for a literal %; for input, use a pipe: printf 'one\ntwo\n' | command`)
 			continue
 		}
-		jobs = append(jobs, crontabJob{r.job(e, command), inputText(input)})
+		e.node, e.input = r.job(e, command), inputText(input)
+		jobs = append(jobs, *e)
 	}
 	return jobs, r.problems
 }
@@ -134,35 +122,23 @@ func (r *crontabReader) fail(at pos, message, hint string) {
 
 // assign sets a variable for the entries below.
 func (r *crontabReader) assign(name, value string, at, valueAt pos) {
-	if n := len(value); n >= 2 && (value[0] == '"' || value[0] == '\'') && value[n-1] == value[0] {
-		value = value[1 : n-1]
+	if isQuoted(value) {
+		value = value[1 : len(value)-1]
 		valueAt = valueAt.moved(1)
 	}
 	if name == "CRON_TZ" && r.zoned() {
-		if z := r.zoneNamed(value); z.err != nil {
+		if _, err := r.zones.get(value, loadZone); err != nil {
 			r.fail(valueAt, "CRON_TZ: unknown time zone "+quote(value), zoneHint(value))
 			return
 		}
 	}
 	r.adviseVariable(name, value, at)
-	v := entry{name, at, &node{pos: valueAt, text: value}}
-	if i := slices.IndexFunc(r.variables, func(e entry) bool { return e.key == name }); i >= 0 {
-		// Entries above keep the old list.
-		r.variables = slices.Clone(r.variables)
-		r.variables[i] = v
-		return
-	}
-	r.variables = append(slices.Clip(r.variables), v)
+	r.variables.set(entry{name, at, &node{pos: valueAt, text: value}})
 }
 
 // zoned reports whether CRON_TZ sets the zone of the times. Debian's cron only hands it to the
 // commands.
 func (r *crontabReader) zoned() bool { return r.kind == configCrontab || !r.host.Debian() }
-
-// variable returns the value that a variable has for the entry, or nil.
-func (e *crontabEntry) variable(name string) *node {
-	return (&node{entries: e.variables}).get(name)
-}
 
 // entry reads the schedule of a line.
 func (r *crontabReader) entry(text string, at pos) {
@@ -183,7 +159,7 @@ func (r *crontabReader) entry(text string, at pos) {
 	}
 	r.entries = append(r.entries, crontabEntry{
 		schedule: schedule, command: rest, at: at,
-		commandAt: at.moved(utf8.RuneCountInString(text[:len(text)-len(rest)])), variables: r.variables,
+		commandAt: at.moved(utf8.RuneCountInString(text[:len(text)-len(rest)])), variables: r.variables.clone(),
 	})
 }
 
@@ -191,32 +167,22 @@ func (r *crontabReader) entry(text string, at pos) {
 func (r *crontabReader) job(e *crontabEntry, command string) *node {
 	name := filepath.Base(r.src.path) + ":" + strconv.Itoa(int(e.at.line))
 	r.adviseEntry(name, e)
-	n := &node{kind: mapping, pos: e.at, entries: []entry{
+	n := mappingOf(e.at,
 		textEntry("name", e.at, name),
 		textEntry("command", e.commandAt, command),
 		textEntry("schedule", e.at, e.schedule),
 		textEntry("dayMatch", e.at, string(schedule.DayMatchOr)),
-	}}
-	if e.user != "" {
-		n.entries = append(n.entries, textEntry("user", e.userAt, e.user))
+		entry{"environment", e.at, pairsOf(e.variables)},
+	)
+	if e.user != nil {
+		n.set(entry{"user", e.at, e.user})
 	}
-	if r.kind != configCrontab {
-		n.entries = append(n.entries, textEntry("utc", e.at, "false"), textEntry("clusterPolicy", e.at, "EveryNode"))
+	if e.variables.str("SHELL") != "" {
+		n.set(entry{"shell", e.at, e.variables.get("SHELL")})
 	}
-	if len(e.variables) == 0 {
-		return n
+	if zone := e.variables.get("CRON_TZ"); zone != nil && r.zoned() {
+		n.set(entry{"timezone", e.at, zone})
 	}
-	env := &node{kind: list, pos: e.variables[0].pos}
-	for _, v := range e.variables {
-		env.items = append(env.items, &node{kind: mapping, pos: v.pos, entries: []entry{textEntry("key", v.pos, v.key), {"value", v.value.pos, v.value}}})
-		switch {
-		case v.key == "SHELL" && v.value.text != "":
-			n.entries = append(n.entries, entry{"shell", v.pos, v.value})
-		case v.key == "CRON_TZ" && r.zoned():
-			n.entries = append(n.entries, entry{"timezone", v.pos, v.value})
-		}
-	}
-	n.entries = append(n.entries, entry{"environment", env.pos, env})
 	return n
 }
 

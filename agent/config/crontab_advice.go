@@ -1,8 +1,10 @@
 package config
 
 import (
+	"cmp"
 	"slices"
 	"strings"
+	"time"
 	"unicode/utf8"
 
 	"github.com/yacron2/yacron2/scheduler/schedule"
@@ -32,7 +34,7 @@ func (r *crontabReader) adviseVariable(name, value string, at pos) {
 
 // adviseEntry adds warnings and notes about surprising behaviour of an entry.
 func (r *crontabReader) adviseEntry(job string, e *crontabEntry) {
-	or, err := schedule.Parse(e.schedule, schedule.DayMatchOr)
+	or, err := r.parseSchedule(e.schedule, schedule.DayMatchOr)
 	if err != nil {
 		return // reported with the job
 	}
@@ -48,7 +50,7 @@ func (r *crontabReader) adviseEntry(job string, e *crontabEntry) {
 
 // noteDays notes that the two day fields are combined with OR, as in cron.
 func (r *crontabReader) noteDays(e *crontabEntry, or *schedule.Schedule) {
-	if and, err := schedule.Parse(e.schedule, schedule.DayMatchAnd); err == nil && and.Canonical() != or.Canonical() {
+	if and, err := r.parseSchedule(e.schedule, schedule.DayMatchAnd); err == nil && and.Canonical() != or.Canonical() {
 		r.note(e.at, "schedule", "both day fields are restricted: this runs when either matches, as in cron; yacron2 1.2 required both",
 			"to require both, write the job in a YAML or HCL file")
 	}
@@ -56,16 +58,17 @@ func (r *crontabReader) noteDays(e *crontabEntry, or *schedule.Schedule) {
 
 // noteZone notes, once per file, that times are UTC whereas cron used the local zone.
 func (r *crontabReader) noteZone(e *crontabEntry) {
-	if r.zoneNoted || e.variable("CRON_TZ") != nil || e.variable("TZ") != nil || !zoned(e.schedule) {
+	if r.zoneNoted || e.variables.get("CRON_TZ") != nil || e.variables.get("TZ") != nil || !zoned(e.schedule) {
 		return
 	}
-	z := r.localZone()
-	if z.err != nil || z.name == "UTC" || z.name == "Etc/UTC" {
+	loc, err := r.localZone()
+	zone := loc.String()
+	if err != nil || zone == "UTC" || zone == "Etc/UTC" {
 		return
 	}
 	r.zoneNoted = true
-	r.note(e.at, "schedule", "crontab schedules use UTC, as in yacron2 1.2; cron uses the local time zone, "+z.name,
-		"to use local time, add CRON_TZ="+z.name+" above the first entry")
+	r.note(e.at, "schedule", "crontab schedules use UTC, as in yacron2 1.2; cron uses the local time zone, "+zone,
+		"to use local time, add CRON_TZ="+zone+" above the first entry")
 }
 
 // zoned reports whether a schedule depends on the time zone.
@@ -80,13 +83,14 @@ func zoned(schedule string) bool {
 
 // adviseTZ warns that TZ, unlike CRON_TZ, does not move the times of the entries below it.
 func (r *crontabReader) adviseTZ(e *crontabEntry) {
-	tz := e.variable("TZ")
-	if tz == nil || e.variable("CRON_TZ") != nil || !zoned(e.schedule) {
+	tz := e.variables.get("TZ")
+	if tz == nil || e.variables.get("CRON_TZ") != nil || !zoned(e.schedule) {
 		return
 	}
 	zone, name := "UTC", strings.TrimPrefix(tz.text, ":")
 	if r.kind != configCrontab {
-		zone = r.localZone().name
+		loc, _ := r.localZone()
+		zone = cmp.Or(loc, time.Local).String()
 	}
 	if _, err := loadZone(name); err != nil || name == zone || name == "Etc/UTC" && zone == "UTC" {
 		return

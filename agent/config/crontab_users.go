@@ -80,9 +80,9 @@ func (r *crontabReader) firstWord(e *crontabEntry) firstWord {
 	if onlyUser().MatchString(word) {
 		return aUser
 	}
-	shell := e.variable("SHELL")
+	shell := e.variables.get("SHELL")
 	if !userName().MatchString(word) || shellWord().MatchString(word) || rest == "" || strings.ContainsRune(`-<>|&;"'$=`, rune(rest[0])) ||
-		shell != nil && shell.text != "" && !isPOSIXShell(shell.text) || e.variable("BASH_ENV") != nil || e.variable("ENV") != nil {
+		shell != nil && shell.text != "" && !isPOSIXShell(shell.text) || e.variables.get("BASH_ENV") != nil || e.variables.get("ENV") != nil {
 		return aProgram
 	}
 	if r.isProgram(e, word) || runsOthers().MatchString(word) {
@@ -107,11 +107,9 @@ var programPath = lazyRegexp(`^/(?:.*/)?(?:s?bin|libexec)/[^/]+$|^/.*\.(?:sh|pl|
 
 // isProgram reports whether a word names a program in the PATH of an entry or of the agent.
 func (r *crontabReader) isProgram(e *crontabEntry, word string) bool {
-	if list := e.variable("PATH"); list != nil && !strings.Contains(word, "/") {
-		for _, dir := range filepath.SplitList(list.text) {
-			if filepath.IsAbs(dir) && r.host.Executable(filepath.Join(dir, word)) {
-				return true
-			}
+	for _, dir := range filepath.SplitList(e.variables.str("PATH")) {
+		if filepath.IsAbs(dir) && !strings.Contains(word, "/") && r.host.Executable(filepath.Join(dir, word)) {
+			return true
 		}
 	}
 	return r.host.Executable(word)
@@ -130,7 +128,7 @@ func (r *crontabReader) takeUsers(has func(i int) bool) {
 		case rest == "":
 			r.fail(e.commandAt, "this entry has no command", "write the command after the account "+quote(word))
 		default:
-			e.user, e.userAt = word, e.commandAt
+			e.user = &node{pos: e.commandAt, text: word}
 			e.commandAt = e.commandAt.moved(len(e.command) - len(rest))
 			e.command = rest
 			kept = append(kept, e)

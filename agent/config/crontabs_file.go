@@ -2,7 +2,6 @@ package config
 
 import (
 	"bytes"
-	"errors"
 	"io"
 	"io/fs"
 	"os"
@@ -14,6 +13,8 @@ import (
 const (
 	crontabMaxSize  = 4 << 20 // bytes
 	crontabMaxLines = 10_000
+	// crontabMaxInherited limits the variables of all entries together, because each has its own copy.
+	crontabMaxInherited = 200_000
 )
 
 // crontabRefusal is the reason for rejecting a crontab, with a fix.
@@ -88,13 +89,4 @@ func checkOwner(path string, info fs.FileInfo, account *uint32, what string) err
 	}
 	return &crontabRefusal{what + " belongs to the account " + strconv.FormatUint(uint64(owner), 10) + ", which is not an allowed owner",
 		"chown " + option + should + " " + path}
-}
-
-// refuse reports a crontab that cannot be read or must not be used.
-func (m *machineCrontabs) refuse(path string, err error) {
-	if refusal, ok := errors.AsType[*crontabRefusal](err); ok {
-		m.warn(inFile(path), "", "this crontab is not used: "+refusal.message, refusal.hint)
-		return
-	}
-	m.warn(inFile(path), "", "this crontab cannot be read: "+reason(err), "")
 }

@@ -6,24 +6,21 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
-
-	"github.com/yacron2/yacron2/scheduler"
 )
 
-// named assigns unique names of the form FILE:PROGRAM, with a checksum of the command on collisions.
-// Names omit line numbers and schedules, so they survive most edits.
-func (m *machineCrontabs) named(others []*scheduler.Job) []machineJob {
-	taken := make(map[string]int, len(others)+len(m.jobs))
-	for _, j := range others {
+// addJobs adds the jobs to the configuration with unique names of the form FILE:PROGRAM, and a checksum
+// of the command on collisions. Names omit line numbers and schedules, so they survive most edits.
+func (m *machineCrontabs) addJobs() {
+	taken := map[string]int{}
+	for _, j := range m.cfg.Jobs {
 		taken[j.Name]++
 	}
-	names := make([]string, len(m.jobs))
-	for i, j := range m.jobs {
-		names[i] = filepath.Base(j.raw.node.src.path) + ":" + programOf(j.job.Command.Line)
-		taken[names[i]]++
+	for _, j := range m.jobs {
+		j.job.Name = filepath.Base(j.own.src.path) + ":" + programOf(j.job.Command.Line)
+		taken[j.job.Name]++
 	}
-	for i, j := range m.jobs {
-		name := names[i]
+	for _, j := range m.jobs {
+		name := j.job.Name
 		if taken[name] > 1 {
 			sum := sha256.Sum256([]byte(name + "\x00" + j.job.Command.Line))
 			name += "-" + hex.EncodeToString(sum[:4])
@@ -34,8 +31,8 @@ func (m *machineCrontabs) named(others []*scheduler.Job) []machineJob {
 			taken[name]++
 		}
 		j.job.Name = name
+		m.cfg.Jobs = append(m.cfg.Jobs, j.job)
 	}
-	return m.jobs
 }
 
 var (

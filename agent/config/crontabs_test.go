@@ -1,6 +1,7 @@
 package config
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -113,6 +114,10 @@ func TestMachineCrontabsAreNotPartOfTheJobSet(t *testing.T) {
 
 func TestRefusedCrontabs(t *testing.T) {
 	const good = "* * * * * alice good\n"
+	var variables strings.Builder
+	for i := range 100 {
+		fmt.Fprintf(&variables, "V%d=x\n", i)
+	}
 	for _, test := range []struct {
 		name, text string
 		change     func(path string) error
@@ -130,6 +135,7 @@ func TestRefusedCrontabs(t *testing.T) {
 		{"no account at all", "* * * * * /bin/x y\n", nil, "has no user column", "cron.d/bad"},
 		{"an error", "61 * * * * alice x\n" + good, nil, "cannot be read", "cron.d/bad"},
 		{"no newline at the end", strings.TrimSpace(good), nil, "does not end with a newline", "cron.d/bad"},
+		{"too many variables", variables.String() + strings.Repeat(good, crontabMaxInherited/100+1), nil, "more than 200000 variables", "users/alice"},
 		{"too long", strings.Repeat("\n", crontabMaxLines+1), nil, "10000 lines", "cron.d/bad"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -159,6 +165,17 @@ func TestErrorInACrontabOfCronie(t *testing.T) {
 	dir := machineFiles(t, map[string]string{"crontab": "61 * * * * alice x\n* * * * * alice good", "cron.d/a": "", "users/alice": ""})
 	if cfg, diags := loadMachine(t, dir, host, ""); len(cfg.Jobs) != 1 || !strings.Contains(diags.Error(), "crontab:1") {
 		t.Errorf("%d jobs, %v", len(cfg.Jobs), diags)
+	}
+}
+
+// Invalid lines are skipped even when their errors are no longer listed.
+func TestManyErrorsInACrontabOfCronie(t *testing.T) {
+	host := berlinRoot
+	host.debian = false
+	text := strings.Repeat("61 * * * * alice x\n", maxDiagnostics+1) + "* * * * * bob x\n* * * * * alice good\n"
+	dir := machineFiles(t, map[string]string{"crontab": text, "cron.d/a": "", "users/alice": ""})
+	if cfg, _ := loadMachine(t, dir, host, ""); len(cfg.Jobs) != 1 || cfg.Jobs[0].Name != "crontab:good" {
+		t.Errorf("%d jobs", len(cfg.Jobs))
 	}
 }
 

@@ -10,8 +10,8 @@ import (
 // have too, and unknown ones, are passed on and checked as keys of a job.
 
 const (
-	// onlyByHand is the schedule of a DAG without one.
-	onlyByHand = "0 0 1 1 * 2099"
+	// manualOnly is the schedule of a DAG without one.
+	manualOnly = "0 0 1 1 * 2099"
 	// startTask is added before approvals that depend on nothing, because a round starts with a run.
 	startTask = "_start"
 )
@@ -24,66 +24,43 @@ var (
 		float("pokeIntervalSeconds").inSeconds().positive(), float("pokeTimeoutSeconds").inSeconds().from(0), float("pokeJitterSeconds").inSeconds().from(0))
 )
 
-// dagJobs returns the tasks of a section `dags` as jobs.
-func (l *loader) dagJobs(c *checker, dags *node) (jobs []rawJob) {
-	if !c.check(dags, listOf("dags", anything(""))) {
-		return nil
+// addDAGs adds the tasks of a `dags` section to a file as jobs.
+func (l *loader) addDAGs(f *file, section checker, dags *node) {
+	if !section.check(dags, listOf("dags", freeValue)) {
+		return
 	}
 	for i, dag := range dags.items {
-		c.path = append(c.path[:1], step{index: i})
-		inherited, ok := c.translated(dag, dagKeys)
-		if !ok {
+		c := section.at(step{entry: i + 1})
+		known, inherited := splitKeys(dag, dagKeys)
+		if !c.check(known, dagKeys) {
 			continue
 		}
 		if dag.get("schedule") == nil {
-			inherited = append(inherited, textEntry("schedule", dag.pos, onlyByHand))
+			inherited = append(inherited, textEntry("schedule", dag.pos, manualOnly))
 		}
 		name, tasks := dag.get("name").text, dag.get("tasks").items
 		if slices.ContainsFunc(tasks, firstApproval) {
-			start := &node{kind: mapping, pos: dag.pos, entries: []entry{textEntry("id", dag.pos, startTask), textEntry("command", dag.pos, "exit 0")}}
+			start := mappingOf(dag.pos, textEntry("id", dag.pos, startTask), textEntry("command", dag.pos, "exit 0"))
 			tasks = append(slices.Clip(tasks), start)
 		}
-		if l.count += len(tasks); l.count > MaxJobs {
-			l.exceeded(c.src, tooManyJobs)
-			return nil
-		}
-		retain, _ := parseFloat(textOr(dag.get("retainRuns"), "0")) // already checked
-		for k, task := range tasks {
-			c.path = append(c.path[:2], step{key: "tasks", index: -1}, step{index: k})
-			if own, ok := c.translated(task, taskKeys); ok {
-				job := convertPriority(taskJob(name, task, own, inherited))
-				l.out.job = job.get("name").text
-				c.check(job, fileKeys.key("jobs").elem)
-				jobs = append(jobs, rawJob{node: job, dag: name, retain: int(min(retain, math.MaxInt32))})
-				l.out.job = ""
+		retain, _ := intOf(dag.get("retainRuns")) // already checked
+		for k, task := range l.counted(f, tasks) {
+			c := c.at(step{key: "tasks"}, step{entry: k + 1})
+			if known, own := splitKeys(task, taskKeys); c.check(known, taskKeys) {
+				f.addJob(c, rawJob{own: taskJob(name, task, own, inherited), dag: name, retain: min(retain, math.MaxInt32)})
 			}
 		}
 	}
-	return jobs
 }
 
-// translated checks those keys of a mapping that f describes, and returns the other ones.
-func (c *checker) translated(n *node, f *field) (rest []entry, ok bool) {
-	known := *n
-	known.entries = nil
-	for _, e := range n.entries {
-		if f.key(e.key) != nil {
-			known.entries = append(known.entries, e)
-		} else {
-			rest = append(rest, e)
-		}
-	}
-	return rest, c.check(&known, f)
-}
-
+// firstApproval reports whether a task is an approval without dependencies.
 func firstApproval(task *node) bool {
-	before := task.get("dependsOn")
-	return textOr(task.get("type"), "") == "approval" && (before == nil || len(before.items) == 0)
+	return task.str("type") == "approval" && len(task.get("dependsOn").elements()) == 0
 }
 
 // taskJob makes a job of a task. own and inherited are the keys of the task and of its DAG that are passed on.
 func taskJob(dag string, task *node, own, inherited []entry) *node {
-	job := &node{kind: mapping, pos: task.pos}
+	job := mappingOf(task.pos)
 	add := func(e entry) {
 		if jobKeys.key(e.key) == nil || job.get(e.key) == nil {
 			job.entries = append(job.entries, e)
@@ -94,7 +71,7 @@ func taskJob(dag string, task *node, own, inherited []entry) *node {
 	if len(after.items) > 0 {
 		add(entry{"after", after.pos, after})
 	}
-	kind := textOr(task.get("type"), "")
+	kind := task.str("type")
 	onFailure := node{kind: mapping, pos: task.pos}
 	for _, e := range own {
 		switch {
@@ -114,8 +91,8 @@ func taskJob(dag string, task *node, own, inherited []entry) *node {
 	}
 	add(entry{"onFailure", task.pos, &onFailure})
 	if kind == "sensor" { // only the exit code counts
-		add(entry{"failsWhen", task.pos, &node{kind: mapping, pos: task.pos, entries: []entry{
-			textEntry("producesStdout", task.pos, "false"), textEntry("producesStderr", task.pos, "false"), textEntry("nonzeroReturn", task.pos, "true")}}})
+		add(entry{"failsWhen", task.pos, mappingOf(task.pos,
+			textEntry("producesStdout", task.pos, "false"), textEntry("producesStderr", task.pos, "false"), textEntry("nonzeroReturn", task.pos, "true"))})
 	}
 	for _, e := range inherited {
 		if len(after.items) == 0 || e.key == "clusterPolicy" || e.key == "enabled" || e.key == "nodes" {
@@ -142,7 +119,7 @@ func taskAfter(dag string, task *node) *node {
 // taskRetry returns the retry section of a task: a constant delay, whatever the defaults say.
 func taskRetry(task *node, sensor bool) *node {
 	number := func(key string, fallback float64) float64 {
-		if x, ok := parseFloat(textOr(task.get(key), "")); ok {
+		if x, ok := parseFloat(task.str(key)); ok {
 			return x
 		}
 		return fallback
@@ -161,7 +138,7 @@ func taskRetry(task *node, sensor bool) *node {
 	value := func(key string, x float64) entry {
 		return textEntry(key, task.pos, strconv.FormatFloat(x, 'f', -1, 64))
 	}
-	return &node{kind: mapping, pos: task.pos, entries: []entry{
+	return mappingOf(task.pos,
 		value("maximumRetries", most), value("initialDelay", delay), value("maximumDelay", longest), value("backoffMultiplier", growth), value("jitter", jitter),
-	}}
+	)
 }

@@ -30,13 +30,9 @@ func (l *loader) decode(n *node, f *field, path string, to any) {
 
 // overlay is decode without the fallbacks.
 func (l *loader) overlay(n *node, f *field, path string, to any) {
-	if n == nil {
-		return
-	}
 	v := reflect.ValueOf(to).Elem()
 	indexes := targets(v.Type(), f)
-	for i := range n.entries {
-		e := &n.entries[i]
+	for _, e := range n.members() {
 		if index, ok := indexes[e.key]; ok && !e.value.bad {
 			l.store(e.value, f.key(e.key), path, v.Field(index))
 		}
@@ -82,10 +78,7 @@ func (l *loader) store(n *node, k *field, path string, v reflect.Value) {
 		*to = secretOf(n)
 	case *[]string:
 		if n.kind == list {
-			*to = make([]string, 0, len(n.items))
-			for _, item := range n.items {
-				*to = append(*to, item.text)
-			}
+			*to = texts(n.items)
 		}
 	default:
 		switch {
@@ -128,32 +121,18 @@ func targets(to reflect.Type, from *field) map[string]int {
 	return indexes
 }
 
-// textOf, boolOf and intOf read a scalar if it is one of the right form.
-
-func textOf(n *node, to *string) {
-	if n != nil && n.kind == scalar {
-		*to = n.text
-	}
-}
-
+// boolOf stores the value of n if it is a boolean.
 func boolOf(n *node, to *bool) {
-	if n != nil && n.kind == scalar {
-		if v, ok := parseBool(n.text); ok {
-			*to = v
-		}
+	if v, ok := parseBool(textOr(n, "")); ok {
+		*to = v
 	}
 }
 
-func intOf(n *node) (int, bool) {
-	if n == nil || n.kind != scalar {
-		return 0, false
-	}
-	return parseInt(n.text)
-}
+func intOf(n *node) (int, bool) { return parseInt(textOr(n, "")) }
 
 // textOr returns the text of a key, or a default if the key is absent or blank.
 func textOr(n *node, fallback string) string {
-	if n == nil || n.kind != scalar || n.text == "" {
+	if n == nil || n.text == "" {
 		return fallback
 	}
 	return n.text

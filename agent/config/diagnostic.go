@@ -57,31 +57,29 @@ func (d Diagnostic) Position() string {
 }
 
 // Error returns the problem in one line: position, severity, job, message and hint.
-func (d Diagnostic) Error() string {
-	text := d.headline()
-	if d.Hint != "" {
-		text += " (" + d.Hint + ")"
+func (d Diagnostic) Error() string { return d.prefix() + d.Reason() }
+
+// Reason returns the message and the hint, without position, severity and job.
+func (d Diagnostic) Reason() string {
+	if d.Hint == "" {
+		return d.Message
 	}
-	return text
+	return d.Message + " (" + d.Hint + ")"
 }
 
-func (d Diagnostic) headline() string {
-	var b strings.Builder
+// prefix returns the position, the severity and the job.
+func (d Diagnostic) prefix() string {
+	text := string(d.Severity) + ": "
 	if p := d.Position(); p != "" {
-		b.WriteString(p)
-		b.WriteString(": ")
+		text = p + ": " + text
 	}
-	b.WriteString(string(d.Severity))
-	b.WriteString(": ")
-	if d.Job != "" {
-		fmt.Fprintf(&b, "job %q", d.Job)
-		if d.More > 0 {
-			fmt.Fprintf(&b, " and %d more", d.More)
-		}
-		b.WriteString(": ")
+	switch {
+	case d.Job == "":
+		return text
+	case d.More > 0:
+		return fmt.Sprintf("%sjob %q and %d more: ", text, d.Job, d.More)
 	}
-	b.WriteString(d.Message)
-	return b.String()
+	return fmt.Sprintf("%sjob %q: ", text, d.Job)
 }
 
 // Diagnostics are all problems of one load: those of the files in the order in which
@@ -109,21 +107,25 @@ func (ds Diagnostics) only(s Severity) Diagnostics {
 	return out
 }
 
-// Error returns all problems, one a line.
-func (ds Diagnostics) Error() string {
-	lines := make([]string, len(ds))
+// Error returns all problems, one per line.
+func (ds Diagnostics) Error() string { return ds.join(Diagnostic.Error, "\n") }
+
+// Reasons returns the problems in one line, without their positions.
+func (ds Diagnostics) Reasons() string { return ds.join(Diagnostic.Reason, "; ") }
+
+func (ds Diagnostics) join(format func(Diagnostic) string, separator string) string {
+	all := make([]string, len(ds))
 	for i, d := range ds {
-		lines[i] = d.Error()
+		all[i] = format(d)
 	}
-	return strings.Join(lines, "\n")
+	return strings.Join(all, separator)
 }
 
 // Render writes each problem with its source line, a caret and the hint.
 func (ds Diagnostics) Render(w io.Writer) error {
 	b := bufio.NewWriter(w)
 	for _, d := range ds {
-		b.WriteString(d.headline())
-		b.WriteByte('\n')
+		fmt.Fprintln(b, d.prefix()+d.Message)
 		if d.Source != "" {
 			gutter := strconv.Itoa(d.Line)
 			fmt.Fprintf(b, "  %s | %s\n", gutter, d.Source)
@@ -153,14 +155,17 @@ func padding(line string, n int) string {
 // can have millions.
 const maxDiagnostics = 1000
 
-// collector gathers diagnostics, merging those that differ in the job alone.
+// collector gathers diagnostics, and merges those that differ only in the job.
 type collector struct {
 	list    Diagnostics
 	seen    map[seenKey]int
+	kept    map[bool]int // length of list, by whether the severity is Error
 	dropped int
-	errors  int
+	errors  int    // including merged and dropped ones
 	job     string // the job that is being read
 }
+
+func newCollector() *collector { return &collector{seen: map[seenKey]int{}, kept: map[bool]int{}} }
 
 type seenKey struct {
 	file         string
@@ -176,6 +181,10 @@ func (c *collector) add(at pos, d Diagnostic) {
 	if d.Job == "" && at.line > 0 {
 		d.Job = c.job
 	}
+	isError := d.Severity == Error
+	if isError {
+		c.errors++
+	}
 	key := seenKey{d.File, d.Line, d.Column, d.Message}
 	if i, ok := c.seen[key]; ok {
 		if d.Job != "" && d.Job != c.list[i].Job {
@@ -183,62 +192,36 @@ func (c *collector) add(at pos, d Diagnostic) {
 		}
 		return
 	}
-	kept := c.errors
-	if d.Severity != Error {
-		kept = len(c.list) - c.errors
-	}
-	if kept >= maxDiagnostics {
+	if c.kept[isError] >= maxDiagnostics {
 		c.dropped++
 		return
 	}
-	if d.Severity == Error {
-		c.errors++
-	}
+	c.kept[isError]++
 	d.caret, d.at = -1, at
-	if c.seen == nil {
-		c.seen = map[seenKey]int{}
-	}
 	c.seen[key] = len(c.list)
 	c.list = append(c.list, d)
 }
 
-// excerpts adds source lines to the diagnostics. It runs last, so that text masked by one diagnostic
-// is masked in all others on the same line.
-func (c *collector) excerpts() {
-	type lineOf struct {
-		src  *source
-		line int32
-	}
-	all := map[lineOf]seal{}
-	for i := range c.list {
-		d := &c.list[i]
-		l := lineOf{d.at.src, d.at.line}
-		one := all[l]
-		if d.sealed > 0 && (one.from == 0 || int(d.sealed) < one.from) {
-			one.from = int(d.sealed)
-		}
-		one.strict = one.strict || d.strict
-		all[l] = one
-	}
-	for i := range c.list {
-		d := &c.list[i]
-		if d.at.src != nil && d.at.line > 0 && !d.hidden {
-			d.Source, d.caret = d.at.src.excerpt(int(d.at.line), int(d.at.column), all[lineOf{d.at.src, d.at.line}])
-		}
-		d.at = pos{} // diagnostics are kept for long, and must not keep the files in memory
-	}
-}
-
-// result returns what was gathered: file by file as they were read, from top to
-// bottom. The problems of the cluster section stay in the order of its rules, the
-// general ones first.
+// result adds the source lines and sorts the diagnostics by file and line. Those of the cluster
+// section stay in the order of its rules, general ones first.
 func (c *collector) result(cluster pos) Diagnostics {
-	c.excerpts()
 	files := map[string]int{}
-	for i := range c.list {
-		if _, ok := files[c.list[i].File]; !ok {
-			files[c.list[i].File] = len(files)
+	seals := map[pos]seal{} // by line: text that one diagnostic masks is masked in all others too
+	for _, d := range c.list {
+		files[d.File] = cmp.Or(files[d.File], len(files)+1)
+		line := pos{src: d.at.src, line: d.at.line}
+		s := seals[line]
+		if d.sealed > 0 && (s.from == 0 || int(d.sealed) < s.from) {
+			s.from = int(d.sealed)
 		}
+		seals[line] = seal{s.from, s.strict || d.strict}
+	}
+	for i := range c.list {
+		d := &c.list[i]
+		if d.Line > 0 && !d.hidden {
+			d.Source, d.caret = d.at.src.excerpt(d.Line, d.Column, seals[pos{src: d.at.src, line: d.at.line}])
+		}
+		d.at = pos{} // diagnostics outlive the load and must not keep the files in memory
 	}
 	line := func(d *Diagnostic) int {
 		if strings.HasPrefix(d.Key, "cluster.") && cluster.src != nil && d.File == cluster.src.name {

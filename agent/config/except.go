@@ -55,11 +55,7 @@ func (b *jobBuilder) except() {
 // exceptDates reads the dates and files of one value. An entry with a letter names a file.
 func (l *loader) exceptDates(n *node) *schedule.Dates {
 	dir := filepath.Dir(n.src.name)
-	texts := []string{dir}
-	for _, item := range n.oneOrMany() {
-		texts = append(texts, item.text)
-	}
-	key := strings.Join(texts, "\x00")
+	key := strings.Join(append(texts(n.oneOrMany()), dir), "\x00")
 	if dates, known := l.excepted.byText[key]; known || l.excepted.entries > maxExceptEntries {
 		return dates
 	}

@@ -1,9 +1,6 @@
 package config
 
-import (
-	"os"
-	"slices"
-)
+import "os"
 
 // maxExpansion is how many bytes variables may add to a configuration.
 const maxExpansion = 1 << 20
@@ -16,15 +13,14 @@ func (l *loader) expanded(n *node, f *field) *node {
 	if f == nil || f == reportKeys || f.secret() && f.kind != freeMapKind {
 		return n
 	}
-	if f.kind == eitherKind && n.kind != scalar {
-		f = f.other
+	if n.kind != scalar {
+		f = f.compound()
 	}
 	if n.kind != f.nodeKind() {
 		return n // the checker reports it
 	}
-	out := *n
+	out := n.clone()
 	out.text = l.expandedText(n, f)
-	out.items, out.entries = slices.Clone(n.items), slices.Clone(n.entries)
 	for i, item := range n.items {
 		out.items[i] = l.expanded(item, f.elem)
 	}
@@ -35,7 +31,7 @@ func (l *loader) expanded(n *node, f *field) *node {
 		}
 		out.entries[i].value = l.expanded(e.value, k)
 	}
-	return &out
+	return out
 }
 
 func (l *loader) expandedText(n *node, f *field) string {

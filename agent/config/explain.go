@@ -3,6 +3,7 @@ package config
 import (
 	"slices"
 	"strconv"
+	"strings"
 )
 
 // Origin is where a value was written. The zero Origin is the program itself.
@@ -52,15 +53,16 @@ func explain(cfg *Config, jobs []rawJob, top *node) *Explanation {
 	if cfg.Cluster != nil && cfg.Cluster.Gossip == nil {
 		x.skip = map[string]bool{"cluster.interval": true, "cluster.driftAfter": true, "cluster.verifyPeerNames": true, "cluster.electLeader": true}
 	}
-	x.mapping("", fileKeys.without("include", "defaults", "jobs"), top)
+	x.value("", fileKeys.without("include", "defaults", "jobs"), top)
 	all := &Explanation{Settings: x.values}
+	keys := jobKeys.without("name")
 	for i := range jobs {
 		x := explainer{}
-		n := merged(jobs[i].defaults, jobs[i].node, jobKeys)
+		n := merged(jobs[i].defaults, jobs[i].own, jobKeys)
 		if deadline := top.find("startingDeadline"); deadline != nil && n.get("startingDeadline") == nil {
 			n = &node{kind: mapping, entries: append(slices.Clip(n.entries), *deadline)}
 		}
-		x.mapping("", jobKeys.without("name"), n)
+		x.value("", keys, n)
 		all.Jobs = append(all.Jobs, JobValues{Name: cfg.Jobs[i].Name, Values: x.values})
 	}
 	return all
@@ -77,66 +79,42 @@ func (x *explainer) add(path string, n *node, text string, hidden bool) {
 	x.values = append(x.values, v)
 }
 
-// value lists what one key holds, or its built-in value if it is absent.
+// value lists the values of one key, or its default if it is absent.
 func (x *explainer) value(path string, f *field, n *node) {
-	switch {
+	switch form := f.compound(); {
 	case x.skip[path]:
-	case n == nil && f.kind == mapKind && f.implied:
-		x.mapping(path+".", f, nil)
 	case n == nil && f.fallback != nil:
 		x.add(path, nil, *f.fallback, false)
-	case n == nil:
-	case n.kind == mapping:
-		form := f
-		if f.kind == eitherKind {
-			form = f.other
-		}
-		x.mapping(path+".", form, n)
-	case n.kind == list:
-		x.list(path, f, n)
-	default:
+	case n == nil && !f.implied:
+	case n.is(scalar):
 		x.add(path, n, n.text, f.sealed)
-	}
-}
-
-func (x *explainer) mapping(path string, f *field, n *node) {
-	if f.kind == mapKind || f.kind == secretKind {
-		for _, k := range f.keys {
-			x.value(path+k.name, k, n.get(k.name))
-		}
-		return
-	}
-	if n == nil {
-		return
-	}
-	for i := range n.entries {
-		e := &n.entries[i]
-		inner := freeValue
-		if f.sealed || secretName().MatchString(e.key) {
-			inner = anything("").seal()
-		}
-		x.value(path+e.key, inner, e.value)
-	}
-}
-
-// secretName matches the names that variables, headers and free keys with secrets have.
-var secretName = lazyRegexp(`(?i)pass|pwd|(?:^|_)pw(?:$|_)|secret|token|credential|authorization|dsn|url|(?:^|[_-])key$`)
-
-func (x *explainer) list(path string, f *field, n *node) {
-	elem := f.listElem()
-	if elem == freeValue && f.sealed {
-		elem = anything("").seal()
-	}
-	for i, item := range n.items {
-		if f.pairs {
-			name := path + "." + textOr(item.get("key"), "")
+	case f.pairs:
+		for _, item := range n.items {
+			name := path + "." + item.str("key")
 			if v := item.get("value"); v != nil {
 				x.add(name, v, v.text, true)
 			} else if v := item.get("fromEnvVar"); v != nil {
 				x.add(name+".fromEnvVar", v, v.text, false)
 			}
-			continue
 		}
-		x.value(path+"["+strconv.Itoa(i)+"]", elem, item)
+	case n.is(list):
+		elem := f.listElem()
+		if f.kind == anyKind {
+			elem = f // stays sealed
+		}
+		for i, item := range n.items {
+			x.value(path+"["+strconv.Itoa(i)+"]", elem, item)
+		}
+	case form.keys != nil:
+		for _, k := range form.keys {
+			x.value(strings.TrimPrefix(path+"."+k.name, "."), k, n.get(k.name))
+		}
+	default:
+		for _, e := range n.entries {
+			x.value(path+"."+e.key, &field{kind: anyKind, sealed: f.sealed || secretName().MatchString(e.key)}, e.value)
+		}
 	}
 }
+
+// secretName matches the names that variables, headers and free keys with secrets have.
+var secretName = lazyRegexp(`(?i)pass|pwd|(?:^|_)pw(?:$|_)|secret|token|credential|authorization|dsn|url|(?:^|[_-])key$`)

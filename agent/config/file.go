@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/yacron2/yacron2/internal/readfile"
+	"github.com/yacron2/yacron2/scheduler"
 )
 
 // Limits of a whole configuration, which bound the memory and the time of a load.
@@ -40,18 +41,17 @@ type file struct {
 
 // rawJob is one job as written, with the defaults that apply to it.
 type rawJob struct {
-	node     *node
+	own      *node
 	defaults *node
-	dag      string // name of the DAG of which it is a task
-	retain   int    // retainRuns of that DAG
+	dag      string         // name of the DAG of which it is a task
+	retain   int            // retainRuns of that DAG
+	job      *scheduler.Job // set by build
 }
 
 // directory reads the files of one directory, by name.
 func (l *loader) directory(dir string) []*file {
 	l.watch(dir)
-	if abs, err := filepath.Abs(dir); err == nil {
-		l.trust(abs, true)
-	}
+	l.trust(absolute(dir), true)
 	entries, err := readfile.Dir(dir)
 	if err != nil {
 		l.fail(inFile(dir), "", "cannot read this directory: "+reason(err), "")
@@ -76,7 +76,7 @@ func (l *loader) directory(dir string) []*file {
 				"directories are not read recursively: rename it, or pass it on the command line")
 			continue
 		}
-		files = append(files, l.open(path, readFile, l.unreadable(path)))
+		files = append(files, l.open(path, readfile.Regular, nil))
 	}
 	return files
 }
@@ -140,56 +140,46 @@ func languageOf(name string, text []byte) dialect {
 	return yamlDialect
 }
 
-// named reads a file that the command line names, which may be a pipe from another program.
+// named reads a file given on the command line, which may be a pipe from another program.
 func (l *loader) named(name string) *file {
 	if info, err := os.Stat(name); err == nil && info.Mode()&fs.ModeNamedPipe != 0 {
 		l.warn(inFile(name), "", "this is a pipe: it can only be read once and will be empty on reload", "")
 	}
-	return l.open(name, readAny, l.unreadable(name))
+	return l.open(name, readfile.Any, nil)
 }
 
-// open reads one file and everything it includes. It returns nil if the file cannot be read,
-// after a call of failed with the reason.
-func (l *loader) open(name string, read func(path string) ([]byte, error), failed func(reason string)) *file {
-	path, err := filepath.Abs(name)
-	if f, ok := l.files[path]; ok && err == nil {
+// open reads one file and everything it includes. It returns nil if the file cannot be read.
+// include is the value that names the file, if any.
+func (l *loader) open(name string, read func(path string, limit int64) ([]byte, error), include *node) *file {
+	path := absolute(name)
+	if f, ok := l.files[path]; ok {
 		return f
 	}
 	l.watch(path)
-	var text []byte
-	if err == nil {
-		text, err = read(path)
-	}
+	text, err := read(path, MaxFileSize)
 	if err != nil {
-		failed(reason(err))
+		if include != nil {
+			l.fail(include.pos, "include", "cannot read "+name+": "+reason(err), "the path is relative to this file's directory")
+		} else {
+			l.fail(inFile(name), "", "cannot read this file: "+reason(err), "")
+		}
 		l.files[path] = nil
 		return nil
 	}
-	return l.readText(name, path, text)
-}
-
-// unreadable returns a callback that reports a read error for the file.
-func (l *loader) unreadable(name string) func(reason string) {
-	return func(reason string) { l.fail(inFile(name), "", "cannot read this file: "+reason, "") }
-}
-
-// readText parses and checks a file whose text was read.
-func (l *loader) readText(name, path string, text []byte) *file {
 	l.trust(path, false)
 	text = decodeUTF16(text)
-	src := &source{name: name, path: path, text: text, dialect: languageOf(filepath.Base(name), text)}
-	info := l.stat(path)
-	src.public = info.err == nil && readableByAll(info.info)
+	info, err := l.stats.get(path, os.Stat)
+	src := &source{name: name, path: path, text: text, dialect: languageOf(filepath.Base(name), text), public: err == nil && readableByAll(info)}
 	f := l.read(src)
-	l.inlineSecret(src)
+	if src.secretAt.line > 0 {
+		l.warn(src.secretAt, "", "all users on this machine can read this file, and it contains a secret",
+			"chmod o-rwx "+name+", or move the secret to a separate file and use "+src.spell("fromFile"))
+	}
 	return f
 }
 
 // readFile reads a regular file, or what a link leads to.
 func readFile(path string) ([]byte, error) { return readfile.Regular(path, MaxFileSize) }
-
-// readAny also reads pipes and devices, for files that the command line names.
-func readAny(path string) ([]byte, error) { return readfile.Any(path, MaxFileSize) }
 
 // reason returns the cause of a file error without the path.
 func reason(err error) string {
@@ -223,17 +213,10 @@ func (l *loader) read(src *source) *file {
 	l.chain = append(l.chain, src)
 	defer func() { l.chain = l.chain[:len(l.chain)-1] }()
 
-	var root *node
-	var problems Diagnostics
-	switch src.dialect {
-	case hclDialect:
-		root, problems = parseHCL(src)
-	case crontabDialect:
-		root, problems = l.parseCrontab(src)
-	default:
-		root, problems = parseYAML(src)
-	}
-	if len(problems) > 0 || root != nil && !ownKeys(root) {
+	parsers := [...]func(*source) (*node, Diagnostics){yamlDialect: parseYAML, hclDialect: parseHCL, crontabDialect: l.parseCrontab}
+	root, problems := parsers[src.dialect](src)
+	unknown := func(e entry) bool { return fileKeys.key(e.key) == nil }
+	if len(problems) > 0 || root != nil && (root.kind != mapping || slices.ContainsFunc(root.entries, unknown)) {
 		if foreign := foreignFormat(src); foreign != nil {
 			root, problems = nil, foreign
 		}
@@ -243,26 +226,16 @@ func (l *loader) read(src *source) *file {
 	for _, p := range problems {
 		l.out.add(p.at, p)
 	}
-	if root == nil {
-		return f
-	}
-	if root.kind != mapping {
-		if len(problems) == 0 {
-			hint := ""
-			if root.kind == scalar && len(strings.Fields(root.text)) >= 6 {
-				hint = "if this is a crontab, rename it to end in .crontab or .cron"
-			}
-			l.out.add(root.pos, Diagnostic{Severity: Error, Message: "the file must be a mapping with keys like jobs, not " + describe(root), Hint: hint, sealed: root.column})
+	if root.is(mapping) {
+		l.fill(f, root)
+	} else if root != nil && len(problems) == 0 {
+		hint := ""
+		if len(strings.Fields(root.text)) >= 6 {
+			hint = "if this is a crontab, rename it to end in .crontab or .cron"
 		}
-		return f
+		l.out.add(root.pos, Diagnostic{Severity: Error, Message: "the file must be a mapping with keys like jobs, not " + describe(root), Hint: hint, sealed: root.column})
 	}
-	l.fill(f, root)
 	return f
-}
-
-// ownKeys reports whether the keys of a whole file are those of a configuration.
-func ownKeys(root *node) bool {
-	return root.kind == mapping && !slices.ContainsFunc(root.entries, func(e entry) bool { return fileKeys.key(e.key) == nil })
 }
 
 func describe(n *node) string {
@@ -277,26 +250,27 @@ func describe(n *node) string {
 
 // fill checks the keys of a file, follows its includes and gathers what it defines.
 func (l *loader) fill(f *file, root *node) {
-	c := &checker{out: l.out, src: f.src}
+	top := checker{out: l.out, src: f.src, path: make([]step, 0, 16)} // capacity avoids an allocation per key
 	var own *node
-	var jobs []rawJob
-	for i := range root.entries {
-		e := &root.entries[i]
-		k := fileKeys.key(e.key)
-		c.path = append(c.path[:0], step{key: e.key, index: -1})
+	for _, e := range root.entries {
+		k, c := fileKeys.key(e.key), top.at(step{key: e.key})
 		switch {
-		case k == nil && strings.HasPrefix(e.key, "x-"):
+		case strings.HasPrefix(e.key, "x-"):
 			// An extension: a place for anchors.
 		case e.key == "state":
 			if c.check(e.value, stateKeys) {
 				f.sections = append(f.sections, entry{"dataDir", e.pos, e.value.get("path")})
 			}
 		case e.key == "dags":
-			jobs = append(jobs, l.dagJobs(c, e.value)...)
+			l.addDAGs(f, c, e.value)
 		case k == nil:
-			c.unknown(e, fileKeys)
+			top.unknown(e, fileKeys)
+		case e.key == "jobs" && e.value.kind != list:
+			c.mismatch(e.value, k)
 		case e.key == "jobs":
-			jobs = append(jobs, l.checkJobs(c, e.value, k)...)
+			for i, item := range l.counted(f, e.value.items) {
+				f.addJob(c.at(step{entry: i + 1}), rawJob{own: item})
+			}
 		case e.key == "include":
 			if c.check(e.value, k) {
 				l.include(f, e.value)
@@ -304,8 +278,9 @@ func (l *loader) fill(f *file, root *node) {
 		case e.key == "defaults":
 			own = convertPriority(e.value)
 			c.check(own, k)
+			own, _ = splitKeys(own, k) // jobs must not inherit rejected keys, such as after
 		default:
-			if e.key == "web" {
+			if k == webKeys {
 				e.value = convertTokens(e.value)
 			}
 			if k == webKeys || k == clusterKeys {
@@ -313,48 +288,49 @@ func (l *loader) fill(f *file, root *node) {
 			}
 			// The section readers skip malformed values, so the rest of the section is still validated.
 			c.check(e.value, k)
-			f.sections = append(f.sections, *e)
+			f.sections = append(f.sections, e)
 		}
 	}
-	if len(jobs) > 0 {
-		l.noteKept(f, root.get("include"), own)
-	}
-	var inherited *node
+	var layers []*node
 	for _, inc := range f.includes {
-		if inc != nil {
-			inherited = merged(inherited, inc.defaults, jobKeys)
-		}
+		layers = append(layers, inc.defaults)
 	}
-	f.defaults = merged(inherited, own, jobKeys)
-	for i := range jobs {
-		if f.src.dialect != crontabDialect {
-			jobs[i].defaults = f.defaults
-		}
+	layers = append(layers, own)
+	for _, defaults := range layers {
+		f.defaults = merged(f.defaults, defaults, jobKeys)
 	}
-	f.jobs = jobs
+	for i := range f.jobs {
+		f.jobs[i].defaults = f.defaults
+	}
+	if len(f.jobs) > 0 {
+		l.noteKept(root.get("include").elements(), layers)
+	}
 }
 
-// checkJobs checks a list of jobs one by one, so that problems name the job.
-func (l *loader) checkJobs(c *checker, n *node, k *field) []rawJob {
-	if n.kind != list {
-		c.mismatch(n, k)
+// counted counts jobs towards MaxJobs. It returns them, or none if they exceed the limit.
+func (l *loader) counted(f *file, jobs []*node) []*node {
+	if l.count += len(jobs); l.count > MaxJobs {
+		l.exceeded(f.src, tooManyJobs)
 		return nil
 	}
-	if l.count += len(n.items); l.count > MaxJobs {
-		l.exceeded(c.src, tooManyJobs)
-		return nil
-	}
-	jobs := make([]rawJob, 0, len(n.items))
-	for i, item := range n.items {
-		c.path = append(c.path[:1], step{index: i})
-		l.out.job = textOr(item.get("name"), "")
-		item = convertPriority(item)
-		c.check(item, k.elem)
-		l.out.job = ""
-		if item.kind == mapping {
-			jobs = append(jobs, rawJob{node: item})
-		}
-	}
-	c.path = c.path[:1]
+	f.jobs = slices.Grow(f.jobs, len(jobs))
 	return jobs
+}
+
+// addJob checks a job against the schema and adds it to the file.
+func (f *file) addJob(c checker, r rawJob) {
+	r.own = convertPriority(r.own)
+	c.out.job = r.own.str("name")
+	c.check(r.own, jobKeys)
+	c.out.job = ""
+	if r.own.kind == mapping {
+		f.jobs = append(f.jobs, r)
+	}
+}
+
+// splitKeys returns a copy of n with only the keys that f describes, and the other entries.
+func splitKeys(n *node, f *field) (known *node, rest []entry) {
+	known = n.clone()
+	known.entries = slices.DeleteFunc(known.entries, func(e entry) bool { return f.key(e.key) == nil })
+	return known, slices.DeleteFunc(slices.Clone(n.entries), func(e entry) bool { return f.key(e.key) != nil })
 }

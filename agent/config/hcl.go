@@ -93,24 +93,17 @@ func (c *hclConverter) tokens(tokens hclsyntax.Tokens) {
 		case hclsyntax.TokenApostrophe:
 			c.fail(c.pos(t.Range), "HCL strings need double quotes", "")
 			i = endOfLine(tokens, i)
-		case hclsyntax.TokenMinus:
-			if i+1 < len(tokens) && tokens[i+1].Type == hclsyntax.TokenNumberLit {
-				continue
-			}
-			c.operator(t)
-			i = endOfLine(tokens, i)
-		case hclsyntax.TokenStar, hclsyntax.TokenSlash, hclsyntax.TokenPlus, hclsyntax.TokenPercent, hclsyntax.TokenDot,
+		case hclsyntax.TokenMinus, hclsyntax.TokenStar, hclsyntax.TokenSlash, hclsyntax.TokenPlus, hclsyntax.TokenPercent, hclsyntax.TokenDot,
 			hclsyntax.TokenEqualOp, hclsyntax.TokenNotEqual, hclsyntax.TokenLessThan, hclsyntax.TokenLessThanEq,
 			hclsyntax.TokenGreaterThan, hclsyntax.TokenGreaterThanEq, hclsyntax.TokenAnd, hclsyntax.TokenOr, hclsyntax.TokenBang,
 			hclsyntax.TokenQuestion, hclsyntax.TokenEllipsis, hclsyntax.TokenFatArrow, hclsyntax.TokenDoubleColon:
-			c.operator(t)
+			if t.Type == hclsyntax.TokenMinus && i+1 < len(tokens) && tokens[i+1].Type == hclsyntax.TokenNumberLit {
+				continue // a negative number
+			}
+			c.fail(c.pos(t.Range), quote(string(t.Bytes))+" is not expected here: expressions are not supported", "put strings in double quotes")
 			i = endOfLine(tokens, i)
 		}
 	}
-}
-
-func (c *hclConverter) operator(t *hclsyntax.Token) {
-	c.fail(c.pos(t.Range), quote(string(t.Bytes))+" is not expected here: expressions are not supported", "put strings in double quotes")
 }
 
 // endOfLine returns the last token of the line of a token: one message a line.
@@ -189,7 +182,7 @@ func (c *hclConverter) diagnostic(d *hcl.Diagnostic) {
 
 // body converts the body of a block (or of the file) to a mapping.
 func (c *hclConverter) body(body *hclsyntax.Body, f *field, at pos) *node {
-	out := &node{kind: mapping, pos: at}
+	out := mappingOf(at)
 	parts := make([]hclsyntax.Node, 0, len(body.Attributes)+len(body.Blocks))
 	for _, a := range body.Attributes {
 		parts = append(parts, a)
@@ -261,7 +254,7 @@ func (c *hclConverter) block(out *node, b *hclsyntax.Block, f *field) {
 		c.unknownBlock(out, b, f)
 		return
 	}
-	k, form := f.keys[i], f.keys[i]
+	k, form := f.keys[i], f.keys[i].compound()
 	switch {
 	case k.label == "" && len(b.Labels) > 0:
 		c.fail(c.lastLabel(b), "the "+b.Type+" block takes no label", "write "+b.Type+" { ... }")
@@ -271,15 +264,13 @@ func (c *hclConverter) block(out *node, b *hclsyntax.Block, f *field) {
 		return
 	case k.kind == listKind && !k.pairs:
 		form = k.elem
-	case k.kind == eitherKind:
-		form = k.other
 	}
 	value := c.body(b.Body, form, at)
 	switch {
 	case k.pairs:
 		value = pairsOf(value)
 	case k.kind == listKind:
-		item := &node{kind: mapping, pos: at}
+		item := mappingOf(at)
 		if k.label != "" {
 			item.entries = append(item.entries, textEntry(k.label, c.pos(b.LabelRanges[0]), b.Labels[0]))
 		}
@@ -310,7 +301,7 @@ func (c *hclConverter) unknownBlock(out *node, b *hclsyntax.Block, f *field) {
 	if f.kind == anyKind || f.pairs {
 		inner := c.body(b.Body, freeValue, at)
 		for i := len(b.Labels) - 1; i >= 0; i-- {
-			inner = &node{kind: mapping, pos: at, entries: []entry{{b.Labels[i], c.pos(b.LabelRanges[i]), inner}}}
+			inner = mappingOf(at, entry{b.Labels[i], c.pos(b.LabelRanges[i]), inner})
 		}
 		c.add(out, b.Type, at, inner)
 		return
@@ -342,20 +333,6 @@ func (c *hclConverter) shown(text string, at pos) string {
 		text = string(mask)
 	}
 	return quote(text)
-}
-
-// pairsOf turns a mapping into the list of {key, value} that the schema has for it. A call
-// of env becomes {key, fromEnvVar}.
-func pairsOf(n *node) *node {
-	out := &node{kind: list, pos: n.pos}
-	for _, e := range n.entries {
-		value := entry{"value", e.value.pos, e.value}
-		if e.value.kind == mapping && len(e.value.entries) == 1 && isSecretSource(e.value.entries[0].key) {
-			value = e.value.entries[0]
-		}
-		out.items = append(out.items, &node{kind: mapping, pos: e.pos, entries: []entry{textEntry("key", e.pos, e.key), value}})
-	}
-	return out
 }
 
 // value converts an expression to a node for a key.
@@ -399,7 +376,7 @@ func (c *hclConverter) value(expr hclsyntax.Expression, k *field) *node {
 // scalar returns a scalar as the value of a key: of a secret, its value.
 func (c *hclConverter) scalar(n *node, k *field) *node {
 	if k.kind == secretKind {
-		return &node{kind: mapping, pos: n.pos, entries: []entry{{"value", n.pos, n}}}
+		return mappingOf(n.pos, entry{"value", n.pos, n})
 	}
 	return n
 }
@@ -411,7 +388,7 @@ func (c *hclConverter) list(e *hclsyntax.TupleConsExpr, k *field, at pos) *node 
 		v := c.value(item, elem)
 		if v.kind == scalar && k.label != "" && len(elem.keys) == 1 {
 			// A block that has only a label can be written as a plain string.
-			v = &node{kind: mapping, pos: v.pos, entries: []entry{{k.label, v.pos, v}}}
+			v = mappingOf(v.pos, entry{k.label, v.pos, v})
 		}
 		out.items = append(out.items, v)
 	}
@@ -419,11 +396,7 @@ func (c *hclConverter) list(e *hclsyntax.TupleConsExpr, k *field, at pos) *node 
 }
 
 func (c *hclConverter) object(e *hclsyntax.ObjectConsExpr, k *field, at pos) *node {
-	form := k
-	if k.kind == eitherKind {
-		form = k.other
-	}
-	out := &node{kind: mapping, pos: at}
+	out := mappingOf(at)
 	for _, item := range e.Items {
 		keyAt := c.pos(item.KeyExpr.Range())
 		name, ok := c.objectKey(item.KeyExpr)
@@ -431,7 +404,7 @@ func (c *hclConverter) object(e *hclsyntax.ObjectConsExpr, k *field, at pos) *no
 			c.fail(keyAt, "a key must be an identifier or a string", "")
 			continue
 		}
-		key, value := c.attribute(name, keyAt, item.ValueExpr, form)
+		key, value := c.attribute(name, keyAt, item.ValueExpr, k.compound())
 		c.add(out, key, keyAt, value)
 	}
 	if k.pairs {
@@ -470,5 +443,5 @@ func (c *hclConverter) source(e *hclsyntax.FunctionCallExpr, at pos) *node {
 	default:
 		value = c.value(e.Args[0], freeValue)
 	}
-	return &node{kind: mapping, pos: at, entries: []entry{{key, at, value}}}
+	return mappingOf(at, entry{key, at, value})
 }

@@ -38,10 +38,8 @@ func splitHostPort(s string) (host string, port int, err error) {
 	if host == "" {
 		return "", 0, errors.New("missing host: " + want)
 	}
-	if port, err = parsePort(s[i+1:]); err != nil {
-		return "", 0, err
-	}
-	return host, port, nil
+	port, err = parsePort(s[i+1:])
+	return host, port, err
 }
 
 func parsePort(s string) (int, error) {
@@ -52,8 +50,8 @@ func parsePort(s string) (int, error) {
 	return int(port), nil
 }
 
-// hidden returns an address for messages, with the user info of a URL masked.
-func hidden(address string) string {
+// quoteURL returns an address for messages, with the user info of a URL masked.
+func quoteURL(address string) string {
 	return quote(withoutLogin(address))
 }
 

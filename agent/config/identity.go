@@ -1,24 +1,15 @@
 package config
 
 import (
+	"cmp"
 	"errors"
 	"os/user"
 	"runtime"
+	"slices"
 	"strconv"
 
 	"github.com/yacron2/yacron2/scheduler"
 )
-
-// account is a user that was looked up once.
-type account struct {
-	runAs scheduler.RunAs
-	err   error
-}
-
-type group struct {
-	id  uint32
-	err error
-}
 
 // account resolves user and group, which only root can switch to. An account that is
 // missing disables the job and not the whole configuration: on a machine that several
@@ -49,12 +40,11 @@ func (b *jobBuilder) account() {
 	b.watch(groupFile)
 	var as scheduler.RunAs
 	if un != nil {
-		acc := b.lookupUser(b.job.User)
-		if acc.err != nil {
-			b.disable(un, "user", "there is no user "+quote(un.text)+" on this machine", acc.err)
+		var err error
+		if as, err = b.lookupUser(b.job.User); err != nil {
+			b.disable(un, "user", "there is no user "+quote(un.text)+" on this machine", err)
 			return
 		}
-		as = acc.runAs
 		if as.GID == nil && gn == nil {
 			// Without an account there is no group, and that of the agent may be root's.
 			as.GID = as.UID
@@ -64,12 +54,12 @@ func (b *jobBuilder) account() {
 		}
 	}
 	if gn != nil {
-		g := b.lookupGroup(b.job.Group)
-		if g.err != nil {
-			b.disable(gn, "group", "there is no group "+quote(gn.text)+" on this machine", g.err)
+		gid, err := b.lookupGroup(b.job.Group)
+		if err != nil {
+			b.disable(gn, "group", "there is no group "+quote(gn.text)+" on this machine", err)
 			return
 		}
-		as.GID = &g.id
+		as.GID = &gid
 	}
 	switch {
 	case b.host.Root():
@@ -97,25 +87,16 @@ func (b *jobBuilder) disable(n *node, key, reason string, cause error) {
 	b.warn(n.pos, key, reason+": the job is disabled", "")
 }
 
-// AccountsReturned reports whether a user or group is back whose absence disabled one of
-// the jobs or a crontab. It asks the machine's name services, which takes time if they are
-// remote.
+// AccountsReturned reports whether a missing user or group that disabled a job or a crontab now
+// exists. It queries the machine's name services, which is slow if they are remote.
 func AccountsReturned(cfg *Config) bool {
 	l := newLoader(Sources{})
-	if !l.host.Root() {
-		return false
+	found := func(_ any, err error) bool { return err == nil }
+	exists := func(name string) bool { return found(l.lookupUser(&scheduler.Identity{Name: name})) }
+	runnable := func(j *scheduler.Job) bool {
+		return j.DisabledReason != "" && (j.User == nil || found(l.lookupUser(j.User))) && (j.Group == nil || found(l.lookupGroup(j.Group)))
 	}
-	for _, name := range cfg.AbsentAccounts {
-		if l.lookupUser(&scheduler.Identity{Name: name}).err == nil {
-			return true
-		}
-	}
-	for _, j := range cfg.Jobs {
-		if j.DisabledReason != "" && (j.User == nil || l.lookupUser(j.User).err == nil) && (j.Group == nil || l.lookupGroup(j.Group).err == nil) {
-			return true
-		}
-	}
-	return false
+	return l.host.Root() && (slices.ContainsFunc(cfg.AbsentAccounts, exists) || slices.ContainsFunc(cfg.Jobs, runnable))
 }
 
 // parseID reads the number of a user or group.
@@ -132,58 +113,40 @@ func identityOf(text string) *scheduler.Identity {
 	return &scheduler.Identity{Name: text}
 }
 
-// lookupUser finds uid, gid, groups and login name. A number without an entry has
-// neither group nor login name.
-func (l *loader) lookupUser(id *scheduler.Identity) account {
-	key := identityText(id)
-	acc, ok := l.users[key]
-	if ok {
-		return acc
-	}
-	var u *user.User
-	if id.IsID {
-		acc.runAs.UID = &id.ID
-		u, _ = l.host.LookupUserID(strconv.FormatUint(uint64(id.ID), 10))
-	} else {
-		u, acc.err = l.host.LookupUser(id.Name)
-	}
-	if u != nil && acc.err == nil {
-		acc.runAs, acc.err = l.runAs(u)
-	}
-	l.users[key] = acc
-	return acc
+// lookupUser finds the IDs, groups and login name of a user. A numeric ID without an account has
+// neither a group nor a login name.
+func (l *loader) lookupUser(id *scheduler.Identity) (scheduler.RunAs, error) {
+	return l.users.get(*id, func(id scheduler.Identity) (as scheduler.RunAs, err error) {
+		var u *user.User
+		if id.IsID {
+			as.UID = &id.ID
+			u, _ = l.host.LookupUserID(strconv.FormatUint(uint64(id.ID), 10))
+		} else {
+			u, err = l.host.LookupUser(id.Name)
+		}
+		if u == nil || err != nil {
+			return as, err
+		}
+		uid, uidErr := parseID(u.Uid)
+		gid, gidErr := parseID(u.Gid)
+		groups, err := l.host.GroupIDs(u)
+		as = scheduler.RunAs{UID: &uid, GID: &gid, Login: u.Username, Home: u.HomeDir, Shell: l.host.LoginShell(u.Username)}
+		for _, s := range groups {
+			if g, err := parseID(s); err == nil {
+				as.Groups = append(as.Groups, g)
+			}
+		}
+		return as, cmp.Or(uidErr, gidErr, err)
+	})
 }
 
-func (l *loader) runAs(u *user.User) (as scheduler.RunAs, err error) {
-	uid, err := parseID(u.Uid)
-	if err != nil {
-		return as, err
-	}
-	gid, err := parseID(u.Gid)
-	if err != nil {
-		return as, err
-	}
-	groups, err := l.host.GroupIDs(u)
-	as = scheduler.RunAs{UID: &uid, GID: &gid, Login: u.Username, Home: u.HomeDir, Shell: l.host.LoginShell(u.Username)}
-	for _, s := range groups {
-		if g, err := parseID(s); err == nil {
-			as.Groups = append(as.Groups, g)
-		}
-	}
-	return as, err
-}
-
-func (l *loader) lookupGroup(id *scheduler.Identity) group {
+func (l *loader) lookupGroup(id *scheduler.Identity) (uint32, error) {
 	if id.IsID {
-		return group{id: id.ID}
+		return id.ID, nil
 	}
-	g, ok := l.groups[id.Name]
-	if !ok {
-		var found *user.Group
-		if found, g.err = l.host.LookupGroup(id.Name); g.err == nil {
-			g.id, g.err = parseID(found.Gid)
-		}
-		l.groups[id.Name] = g
+	g, err := l.groups.get(id.Name, l.host.LookupGroup)
+	if err != nil {
+		return 0, err
 	}
-	return g
+	return parseID(g.Gid)
 }

@@ -1,9 +1,12 @@
 package config
 
 import (
+	"cmp"
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/yacron2/yacron2/internal/readfile"
 )
 
 // include reads what a file includes, in order.
@@ -20,7 +23,7 @@ func (l *loader) include(f *file, paths *node) {
 		if !filepath.IsAbs(name) {
 			name = filepath.Join(filepath.Dir(f.src.name), name)
 		}
-		path, _ := filepath.Abs(name) // open reports the error
+		path := absolute(name)
 		if i := slices.IndexFunc(l.chain, func(s *source) bool { return s.path == path }); i >= 0 {
 			var names []string
 			for _, s := range l.chain[i:] {
@@ -29,31 +32,19 @@ func (l *loader) include(f *file, paths *node) {
 			l.fail(p.pos, "include", "include cycle: "+strings.Join(append(names, name), " → "), "")
 			continue
 		}
-		f.includes = append(f.includes, l.open(name, readFile, func(reason string) {
-			l.fail(p.pos, "include", "cannot read "+name+": "+reason, "the path is relative to this file's directory")
-		}))
+		f.includes = append(f.includes, cmp.Or(l.open(name, readfile.Regular, p), &file{}))
 	}
 }
 
-// noteKept adds a note about defaults that stay in effect although another file is included
-// after theirs: yacron2 1.2 reset with each include what the ones before it had set,
-// unless the file itself sets it.
-func (l *loader) noteKept(f *file, paths, own *node) {
-	if paths == nil || len(paths.items) != len(f.includes) {
+// noteKept adds a note about defaults that stay in effect after a later include, because yacron2 1.2
+// reset them. layers are the defaults of each included path, then the file's own.
+func (l *loader) noteKept(paths, layers []*node) {
+	if len(layers) != len(paths)+1 {
 		return // reported as an error
 	}
-	for i, inc := range f.includes[:max(len(f.includes)-1, 0)] {
-		if inc == nil {
-			continue
-		}
-		over := []*node{own}
-		for _, later := range f.includes[i+1:] {
-			if later != nil {
-				over = append(over, later.defaults)
-			}
-		}
-		if kept := onlyIn(inc.defaults, over, jobKeys, ""); len(kept) > 0 {
-			l.note(paths.items[i].pos, "include", "jobs in this file inherit "+andList(kept)+" from here; yacron2 1.2 reset it when it read the next include", "")
+	for i := range len(paths) - 1 {
+		if kept := onlyIn(layers[i], layers[i+1:], jobKeys, ""); len(kept) > 0 {
+			l.note(paths[i].pos, "include", "jobs in this file inherit "+andList(kept)+" from here; yacron2 1.2 reset it when it read the next include", "")
 		}
 	}
 }
@@ -62,11 +53,7 @@ func (l *loader) noteKept(f *file, paths, own *node) {
 // Lists and mappings of free keys are left out: they were merged in 1.2, too.
 func onlyIn(n *node, others []*node, f *field, prefix string) []string {
 	var found []string
-	if n == nil {
-		return nil
-	}
-	for i := range n.entries {
-		e := &n.entries[i]
+	for _, e := range n.members() {
 		k := f.key(e.key)
 		if k == nil {
 			continue

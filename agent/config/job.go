@@ -15,45 +15,44 @@ import (
 // maxNameLength is the longest job name, in characters.
 const maxNameLength = 128
 
-// jobs turns the jobs of all files into the effective ones.
-func (l *loader) jobs(raw []rawJob) []*scheduler.Job {
-	out := make([]*scheduler.Job, 0, len(raw))
-	first := make(map[string]pos, len(raw))
+// jobs builds the jobs of all files and checks the rules that involve several of them.
+func (l *loader) jobs(raw []rawJob) {
+	l.cfg.Jobs = make([]*scheduler.Job, len(raw))
+	byName := make(map[string]*rawJob, len(raw))
 	for i := range raw {
 		r := &raw[i]
-		b := jobBuilder{loader: l, own: r.node, defaults: r.defaults, all: merged(r.defaults, r.node, jobKeys)}
-		job := b.build()
-		if n := r.node.get("name"); n != nil && n.kind == scalar && job.Name != "" {
-			if at, ok := first[job.Name]; ok {
-				b.out.add(n.pos, Diagnostic{Severity: Error, Job: job.Name, Key: "name",
-					Message: "duplicate job name, first defined at " + place(at), Hint: renameHint(n)})
-			} else {
-				first[job.Name] = n.pos
+		l.cfg.Jobs[i] = l.builder(r).build()
+		if first := byName[r.job.Name]; first == nil {
+			byName[r.job.Name] = r
+		} else if r.job.Name != "" {
+			hint := "rename one of them"
+			if r.own.src.dialect == crontabDialect {
+				hint = "crontab jobs are named after their file and line: rename one of the files"
 			}
+			l.out.add(r.own.get("name").pos, Diagnostic{Severity: Error, Job: r.job.Name, Key: "name",
+				Message: "duplicate job name, first defined at " + place(first.own.get("name").pos), Hint: hint})
 		}
-		out = append(out, job)
 	}
-	l.chains(out, raw)
-	l.herds(out, raw)
-	return out
+	c := chains{loader: l, byName: byName, done: map[*rawJob]bool{}}
+	for i := range raw {
+		c.link(&raw[i])
+	}
+	l.warnSimultaneous(raw)
+	l.warnNoDataDir(raw)
 }
 
-// renameHint suggests a fix for a duplicate name. Crontab jobs are named after their file.
-func renameHint(name *node) string {
-	if name.src != nil && name.src.dialect == crontabDialect {
-		return "crontab jobs are named after their file and line: rename one of the files"
-	}
-	return "rename one of them"
-}
-
-// jobBuilder turns one merged job into its typed form. What has the wrong form was
-// reported by the checker already and is skipped here.
+// jobBuilder converts one job to its typed form. It skips malformed values, which the checker has
+// already reported.
 type jobBuilder struct {
 	*loader
-	own      *node // as written
-	defaults *node
-	all      *node // both merged
-	job      *scheduler.Job
+	*rawJob
+	all *node // own and defaults merged
+}
+
+func (l *loader) builder(r *rawJob) *jobBuilder {
+	r.job = new(l.defaultJob)
+	r.job.DAG, r.job.RetainRounds = r.dag, r.retain
+	return &jobBuilder{l, r, merged(r.defaults, r.own, jobKeys)}
 }
 
 // defaultShell is the shell of jobs that name none. On Windows it is none: the command
@@ -66,13 +65,9 @@ func defaultShell() string {
 }
 
 func (b *jobBuilder) build() *scheduler.Job {
-	b.out.job = textOr(b.own.get("name"), "")
+	b.out.job = b.own.str("name")
 	defer func() { b.out.job = "" }()
-	b.job = b.defaultJob()
 	b.overlay(b.all, jobKeys, "", b.job)
-	if n := b.own.get("name"); n != nil && n.kind == scalar {
-		b.name(n)
-	}
 	for i := range b.all.entries {
 		if e := &b.all.entries[i]; !e.value.bad {
 			b.key(e.key, e.value)
@@ -95,21 +90,9 @@ func (b *jobBuilder) build() *scheduler.Job {
 	return b.job
 }
 
-// defaultJob returns a new job with the built-in defaults.
-func (l *loader) defaultJob() *scheduler.Job {
-	if l.plainJob == nil {
-		l.plainJob = &scheduler.Job{}
-		l.decode(nil, jobKeys, "", l.plainJob)
-		l.decode(nil, retryKeys, "", &l.plainJob.Retry)
-		l.plainJob.StartingDeadline = l.startingDeadline
-	}
-	job := *l.plainJob
-	return &job
-}
-
 func (b *jobBuilder) name(n *node) {
 	switch {
-	case n.text == "":
+	case n.blank():
 		b.fail(n.pos, "name", "the name is empty", "")
 	case utf8.RuneCountInString(n.text) > maxNameLength:
 		b.fail(n.pos, "name", "the name has "+strconv.Itoa(utf8.RuneCountInString(n.text))+" characters, at most "+strconv.Itoa(maxNameLength)+" are allowed", "")
@@ -123,6 +106,16 @@ func (b *jobBuilder) name(n *node) {
 func (b *jobBuilder) key(key string, n *node) {
 	j := b.job
 	switch key {
+	case "name":
+		b.name(n)
+	case "approval":
+		if j.Approval != (b.own.get("command") == nil) || j.Approval && b.own.get("after") == nil {
+			b.fail(n.pos, key, "an approval job needs after and no command; any other job needs a command", "write approval: true and after, or a command")
+		}
+	case "onReject":
+		if !j.Approval {
+			b.noEffect(b.own, "", "on a job without approval", "remove it", key)
+		}
 	case "command":
 		j.Command.Line, j.Command.Argv = b.commandOf(n, key)
 		if n.kind == list && len(n.items) == 0 {
@@ -159,18 +152,16 @@ func (b *jobBuilder) key(key string, n *node) {
 			b.fail(n.pos, key, spell(n, key)+" needs sla, which defines when the job is late", "add a limit, such as sla: {lateAfterSeconds: 600}")
 		}
 	case "sla":
-		if at := n.get("lateAfterSeconds"); at != nil && strings.EqualFold(strings.TrimSpace(textOr(b.all.get("schedule"), "")), "@reboot") {
-			b.warn(at.pos, "sla.lateAfterSeconds", spell(at, "lateAfterSeconds")+" has no effect on a job that runs @reboot: it is never due", "remove it")
+		if strings.EqualFold(strings.TrimSpace(b.all.str("schedule")), "@reboot") {
+			b.noEffect(n, "sla.", "on a job that runs @reboot: it is never due", "remove it", "lateAfterSeconds")
 		}
 	case "healthchecks":
-		j.Healthchecks = b.healthchecks(key, jobKeys, n)
+		j.Healthchecks = reporter(b.loader, b.all, jobKeys, key, hasCheckURL)
 	case "statsd":
-		if n.kind == mapping {
-			j.Statsd = &report.Statsd{}
-			b.decode(n, jobKeys.key(key), "statsd.", j.Statsd)
-			if h := n.get("host"); h != nil && j.Statsd.Host == "" {
-				b.fail(h.pos, "statsd.host", "host is blank", "")
-			}
+		j.Statsd = &report.Statsd{}
+		b.decode(n, jobKeys.key(key), "statsd.", j.Statsd)
+		if h := n.get("host"); h != nil && j.Statsd.Host == "" {
+			b.fail(h.pos, "statsd.host", "host is blank", "")
 		}
 	}
 }
@@ -179,16 +170,13 @@ var retryKeys = jobKeys.key("onFailure").key("retry")
 
 // commandOf reads a command: a line for the shell, or a list of arguments.
 func (l *loader) commandOf(n *node, key string) (line string, argv []string) {
-	l.noNUL(n, key)
+	for _, item := range n.oneOrMany() {
+		l.noNUL(item, key)
+	}
 	if n.kind == scalar {
 		return n.text, nil
 	}
-	argv = make([]string, len(n.items))
-	for i, item := range n.items {
-		argv[i] = item.text
-		l.noNUL(item, key)
-	}
-	return "", argv
+	return "", texts(n.items)
 }
 
 // noNUL rejects NUL, which cannot be passed to a process.
@@ -204,7 +192,7 @@ func (b *jobBuilder) replacedLists() {
 	for _, hook := range []string{"onFailure", "onPermanentFailure", "onSuccess"} {
 		path := func(n *node) *node { return n.get(hook).get("report").get("shell").get("command") }
 		own, inherited := path(b.own), path(b.defaults)
-		if own != nil && inherited != nil && own.kind == list && inherited.kind == list {
+		if own.is(list) && inherited.is(list) {
 			b.note(own.pos, hook+".report.shell.command", "this list replaces the one in defaults; yacron2 1.2 appended it", "")
 		}
 	}

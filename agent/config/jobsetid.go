@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/yacron2/yacron2/scheduler"
@@ -22,20 +23,25 @@ const jobSetScheme = "v1"
 // and where it came from do not matter. Secrets and the values of environment
 // variables are not part of it; their sources and names are.
 func JobSetID(jobs []*scheduler.Job) string {
-	sums := make([]string, 0, len(jobs))
-	hash := sha256.New()
-	encoder := json.NewEncoder(hash)
-	var c canonical
-	encoder.SetEscapeHTML(false)
-	for _, j := range jobs {
-		if j.Crontab != nil {
-			continue // it belongs to this machine alone
-		}
-		hash.Reset()
-		c = canonicalJob(j)
-		_ = encoder.Encode(&c) // strings, numbers and lists of them cannot fail to encode
-		sums = append(sums, hex.EncodeToString(hash.Sum(nil)))
+	jobs = slices.DeleteFunc(slices.Clone(jobs), func(j *scheduler.Job) bool { return j.Crontab != nil }) // local to this machine
+	sums := make([]string, len(jobs))
+	const batch = 500 // jobs per goroutine
+	var wg sync.WaitGroup
+	for first := 0; first < len(jobs); first += batch {
+		wg.Go(func() {
+			hash := sha256.New()
+			encoder := json.NewEncoder(hash)
+			encoder.SetEscapeHTML(false)
+			var c canonical
+			for i := first; i < min(first+batch, len(jobs)); i++ {
+				hash.Reset()
+				c = canonicalJob(jobs[i])
+				_ = encoder.Encode(&c) // strings, numbers and lists of them cannot fail to encode
+				sums[i] = hex.EncodeToString(hash.Sum(nil))
+			}
+		})
 	}
+	wg.Wait()
 	slices.Sort(sums)
 	sum := sha256.Sum256([]byte(jobSetScheme + "\n" + strings.Join(sums, "\n")))
 	return jobSetScheme + ":" + hex.EncodeToString(sum[:])

@@ -2,15 +2,14 @@ package config
 
 import "github.com/yacron2/yacron2/scheduler/run/cgroup"
 
-// This table is all that checks, defaults, `config show`, the masking of secrets, HCL and the
-// reference page know of a key. decode stores a value in the struct field of the same name.
-// A new key needs a row here, the field, and two cases in testdata/corpus.golden; a key of a job
-// also a field of canonical, with omitempty, so that the IDs of other job sets stay.
+// This table drives validation, defaults, `config show`, secret masking, HCL and the reference
+// page. decode stores each value in the struct field of the same name. See CONTRIBUTING.md for
+// how to add a key.
 
 // fileKeys is the root of every file.
 var fileKeys = object("",
 	listOf("include", text("")).limits("no cycles").doc("files to read before this one, relative to its directory"),
-	jobKeys.without("name", "command", "schedule", "after", "approval", "onReject").named("defaults").doc("default job keys for this file and the files that include it"),
+	object("defaults", jobKeys.without("name", "command", "schedule", "after", "approval", "onReject").keys...).doc("default job keys for this file and the files that include it"),
 	listOf("jobs", jobKeys).blocks("job", "name").doc("the jobs."),
 	freeMap("limits").of(integer("")).blocks("limits", "").limits("1 to 100 each; at most 1,000 names of up to 32 letters, digits, `_`, `.`, `-`").absent("none").doc("for each name, how many jobs that list it in `uses` may run at a time in the cluster. Each file may add names; see [shared limits](fleet.md#shared-limits)"),
 	webKeys,
@@ -66,7 +65,7 @@ var jobKeys = object("job",
 		text("key").need().limits("no `=`, no NUL").inID("names").doc("name of the variable"),
 		text("value").seal().limits("no NUL").inID("no").doc("its value"),
 		text("fromEnvVar").inID("no").doc("instead of `value`: the agent's environment variable to copy"),
-	).seal()).merged(mergeByKey).asPairs().calls("env", "variables").absent("none").inID("names").doc("variables added to the agent's environment; merged by name with `defaults`"),
+	).seal()).asPairs().calls("env", "variables").absent("none").inID("names").doc("variables added to the agent's environment; merged by name with `defaults`"),
 	listOf("parameters", object("",
 		text("name").need().limits("valid variable name").doc("environment variable that receives the value"),
 		text("default").absent("empty").doc("value for runs that do not set one, such as scheduled runs"),
@@ -245,11 +244,7 @@ var clusterKeys = object("cluster",
 		integer("ttl").inSeconds().or("15").from(3).limits("≥ 3; 9 or more is advisable").doc("time without renewal after which the lease expires"),
 		text("username").limits("needs `password`, and https").doc("user name"),
 		secret("password").limits("https").doc("password; must be readable when the configuration is loaded"),
-		object("tls",
-			text("ca").doc("PEM file of the CA"),
-			text("cert").limits("needs `key`").doc("PEM file of the client's certificate"),
-			text("key").limits("needs `cert`").doc("PEM file of its key"),
-		).doc("files for https endpoints"),
+		storeTLSKeys().doc("files for https endpoints"),
 	).doc("election through an etcd key."),
 	object("consul",
 		text("address").or("http://127.0.0.1:8500").limits("http or https, without credentials").doc("URL of the Consul agent or server"),
@@ -257,16 +252,20 @@ var clusterKeys = object("cluster",
 		text("datacenter").absent("the agent's").doc("datacenter of the key"),
 		text("namespace").doc("namespace of the key"),
 		text("partition").doc("partition of the key"),
-		object("tls",
-			text("ca").doc("PEM file of the CA"),
-			text("cert").limits("needs `key`").doc("PEM file of the client's certificate"),
-			text("key").limits("needs `cert`").doc("PEM file of its key"),
-		).doc("files for an https address"),
+		storeTLSKeys().doc("files for an https address"),
 		text("key").or("yacron2/leader").limits("does not begin with `/`").doc("key used for the election"),
 		float("sessionTTL").inSeconds().or("15").between(10, 86400).doc("time without renewal after which the session expires"),
 		float("lockDelay").inSeconds().or("1").between(0, 60).doc("time for which a lost lock cannot be acquired"),
 	).doc("election through a Consul session lock."),
 ).absent("standalone").doc("cluster settings; at most one in the configuration.")
+
+func storeTLSKeys() *field {
+	return object("tls",
+		text("ca").doc("PEM file of the CA"),
+		text("cert").limits("needs `key`").doc("PEM file of the client's certificate"),
+		text("key").limits("needs `cert`").doc("PEM file of its key"),
+	)
+}
 
 // loggingKeys is the logging section: our own keys, or (with version: 1) those of a
 // Python dictConfig, whose inner parts are free.

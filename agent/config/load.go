@@ -1,9 +1,13 @@
 package config
 
 import (
+	"cmp"
+	"io/fs"
 	"maps"
+	"os/user"
 	"path/filepath"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/yacron2/yacron2/scheduler"
@@ -58,74 +62,61 @@ func Load(sources Sources) (*Config, Diagnostics) {
 		return nil, l.out.result(pos{})
 	}
 	cfg := l.assemble(files)
-	diagnostics := l.out.result(l.clusterAt)
-	if diagnostics.HasErrors() {
-		return nil, diagnostics
-	}
-	return cfg, diagnostics
+	return cfg, l.out.result(l.clusterAt)
 }
 
 // loader is the state of one Load.
 type loader struct {
 	sources   Sources
 	host      Host
+	now       time.Time
 	out       *collector
-	files     map[string]*file // by absolute path; nil while being read
+	files     map[string]*file // by absolute path; nil if it cannot be read
 	chain     []*source        // the files being read, outermost first
 	size      int64            // of all files, in bytes
 	count     int              // of the jobs in all files
 	expansion int              // bytes that variables have added
+	compared  int              // names that suggest has compared
 	full      bool             // a limit was exceeded: nothing more is read
-	watched   map[string]bool  // what ends up in Config.Files
+	watched   map[string]bool  // becomes Config.Files
 
-	zones     map[string]zone
-	envFiles  map[string]envFile
-	secretEnv []string // variables of the agent that hold secrets, sorted
-	users     map[string]account
-	groups    map[string]group
-	stats     map[string]fileInfo
-	trusted   map[string]bool // see trust
-	templates map[string]error
-	schedules map[scheduleKey]*schedule.Schedule
-	excepted  exceptions
-	local     *zone // of jobs with utc: false; nil until asked
-	self      self  // for the key nodes of jobs
-	electing  bool  // the cluster section has election on
-	now       time.Time
+	// Lookups that many jobs share.
+	zones         memo[string, *time.Location]
+	localZone     func() (*time.Location, error)
+	envFiles      memo[string, envFile]
+	users         memo[scheduler.Identity, scheduler.RunAs]
+	groups        memo[string, *user.Group]
+	stats         memo[string, fs.FileInfo]
+	templates     memo[string, *string]
+	schedules     memo[scheduleKey, *schedule.Schedule]
+	trusted       map[string]bool // see trust
+	checkedLimits []string        // see checkLimit
+	excepted      exceptions
 
-	limits        map[string]sharedLimit
-	unknownLimits int      // how often uses has named an unknown limit
-	checkedLimits []string // see checkLimit
-	leaseBackend  string   // "" without a cluster and with gossip
-
-	startingDeadline time.Duration  // of the whole file set
-	plainJob         *scheduler.Job // with the built-in values
-	clusterAt        pos            // of the key cluster
-	mailAt           *node          // the defaults of the file with the section crontabs
+	// Settings that jobs depend on.
+	cfg          *Config       // the result so far
+	defaultJob   scheduler.Job // with the built-in defaults
+	secretEnv    []string      // variables of the agent that hold secrets, sorted
+	limits       map[string]sharedLimit
+	leaseBackend string // "" without a cluster and with gossip
+	clusterAt    pos    // of the key cluster
 }
 
 func newLoader(sources Sources) *loader {
 	l := &loader{
-		sources:   sources,
-		host:      sources.Host,
-		out:       &collector{},
-		files:     map[string]*file{},
-		watched:   map[string]bool{},
-		limits:    map[string]sharedLimit{},
-		excepted:  exceptions{byNode: map[*node]*schedule.Dates{}, byText: map[string]*schedule.Dates{}, files: map[string]*schedule.DateSet{}},
-		zones:     map[string]zone{},
-		envFiles:  map[string]envFile{},
-		users:     map[string]account{},
-		groups:    map[string]group{},
-		stats:     map[string]fileInfo{},
-		trusted:   map[string]bool{},
-		templates: map[string]error{},
-		schedules: map[scheduleKey]*schedule.Schedule{},
+		sources:  sources,
+		host:     cmp.Or[Host](sources.Host, System{}),
+		out:      newCollector(),
+		cfg:      &Config{},
+		files:    map[string]*file{},
+		watched:  map[string]bool{},
+		trusted:  map[string]bool{},
+		limits:   map[string]sharedLimit{},
+		excepted: exceptions{byNode: map[*node]*schedule.Dates{}, byText: map[string]*schedule.Dates{}, files: map[string]*schedule.DateSet{}},
 	}
-	if l.host == nil {
-		l.host = System{}
-	}
-	l.now = l.host.Now()
+	l.now, l.localZone = l.host.Now(), sync.OnceValues(l.loadLocalZone)
+	l.decode(nil, jobKeys, "", &l.defaultJob)
+	l.decode(nil, retryKeys, "", &l.defaultJob.Retry)
 	return l
 }
 
@@ -146,6 +137,15 @@ func (l *loader) note(at pos, key, message, hint string) {
 	l.out.add(at, Diagnostic{Severity: Note, Key: key, Message: message, Hint: hint})
 }
 
+// noEffect warns about each of the keys that parent has. path is that of parent, with a trailing dot.
+func (l *loader) noEffect(parent *node, path, when, hint string, keys ...string) {
+	for _, key := range keys {
+		if n := parent.get(key); n != nil {
+			l.warn(n.pos, path+key, spell(n, key)+" has no effect "+when, hint)
+		}
+	}
+}
+
 // inFile returns a position that refers to a whole file.
 func inFile(path string) pos { return pos{src: &source{name: path}} }
 
@@ -157,16 +157,23 @@ func spell(n *node, key string) string {
 	return key
 }
 
-// watch remembers a path whose change can change the result.
+// watch records a path that the result depends on.
 func (l *loader) watch(path string) {
-	if abs, err := filepath.Abs(path); err == nil {
-		l.watched[abs] = true
+	if path != "" {
+		l.watched[absolute(path)] = true
 	}
 }
 
-// assemble turns everything that was read into the configuration.
+// absolute returns the absolute form of a path, or the path itself without a working directory.
+func absolute(path string) string {
+	abs, _ := filepath.Abs(path)
+	return cmp.Or(abs, path)
+}
+
+// assemble turns everything that was read into the configuration. It returns nil after errors.
 func (l *loader) assemble(roots []*file) *Config {
 	var jobs []rawJob
+	var crontabDefaults *node // of the file with the crontabs section
 	limits := &node{kind: mapping}
 	all := &node{kind: mapping, entries: []entry{{key: "limits", value: limits}}} // the top-level keys of all files, but for jobs
 	done := map[*file]bool{}
@@ -193,7 +200,7 @@ func (l *loader) assemble(roots []*file) *Config {
 			}
 			all.entries = append(all.entries, e)
 			if e.key == "crontabs" {
-				l.mailAt = f.defaults
+				crontabDefaults = f.defaults
 			}
 		}
 	}
@@ -201,7 +208,7 @@ func (l *loader) assemble(roots []*file) *Config {
 		visit(f)
 	}
 
-	cfg := &Config{}
+	cfg := l.cfg
 	l.decode(all, fileKeys, "", cfg)
 	if n := all.get("shutdownTimeout"); n != nil {
 		if v, ok := parseFloat(n.text); ok && !(v > 0) {
@@ -214,21 +221,14 @@ func (l *loader) assemble(roots []*file) *Config {
 		cfg.Cluster = l.cluster(e.value)
 		cfg.OnTrouble = l.hooks("cluster.onTrouble", e.value.get("onTrouble"))
 	}
-	cfg.Heartbeat = l.healthchecks("heartbeat", fileKeys, all.get("heartbeat"))
-	l.startingDeadline = cfg.StartingDeadline
-	l.electing = cfg.Cluster != nil && cfg.Cluster.ElectLeader
-	l.self = l.selfOf(cfg.Cluster)
+	cfg.Heartbeat = reporter(l, all, fileKeys, "heartbeat", hasCheckURL)
+	l.defaultJob.StartingDeadline = cfg.StartingDeadline
 	l.secretEnv = secretVariables(jobs, all)
-	cfg.Jobs = l.jobs(jobs)
+	l.jobs(jobs)
 	cfg.Web = l.web(all.get("web"))
-	l.leaseRoom(cfg.Cluster, cfg.Jobs)
-	l.noteMemoryVotes(cfg)
-	l.warnOfOwed(cfg, jobs)
-	machine := l.crontabs(all.find("crontabs"))
-	cfg.Crontabs, cfg.AbsentAccounts = machine.roots, machine.absent
-	for _, j := range machine.named(cfg.Jobs) {
-		cfg.Jobs = append(cfg.Jobs, j.job)
-		jobs = append(jobs, j.raw)
+	l.leaderJobs()
+	if e := all.find("crontabs"); e != nil && e.value.kind == mapping {
+		jobs = append(jobs, l.crontabs(e, crontabDefaults)...)
 	}
 	cfg.Files = slices.Sorted(maps.Keys(l.watched))
 	if l.out.errors > 0 {
@@ -241,11 +241,5 @@ func (l *loader) assemble(roots []*file) *Config {
 	return cfg
 }
 
-// place renders a position for messages.
-func place(at pos) string {
-	d := Diagnostic{Line: int(at.line)}
-	if at.src != nil {
-		d.File = at.src.name
-	}
-	return d.Position()
-}
+// place returns file:line.
+func place(at pos) string { return Origin{at.src.name, int(at.line)}.String() }

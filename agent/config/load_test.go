@@ -517,3 +517,23 @@ jobs:
 		}
 	}
 }
+
+func TestJobOnlyKeysInDefaults(t *testing.T) {
+	for key, value := range map[string]string{"approval": "true", "after": "[b]", "onReject": "skip", "name": "b"} {
+		text := "defaults: {" + key + ": " + value + "}\njobs: [{name: a, command: x, schedule: '@daily'}]\n"
+		cfg, ds := Load(Sources{Inline: []Inline{{"a.yaml", text}}, Host: testHost{}})
+		if cfg != nil || len(ds) != 1 || ds[0].Key != "defaults."+key {
+			t.Errorf("%s: %v", key, ds)
+		}
+	}
+}
+
+func TestSuggestionsAreLimited(t *testing.T) {
+	l, names := newLoader(Sources{Host: testHost{}}), map[string]bool{"backup": true}
+	l.compared = maxComparisons - 1
+	for _, want := range []string{"did you mean backup?", "fallback"} {
+		if got := suggest(l, "bakup", names, "fallback"); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

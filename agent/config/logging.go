@@ -13,13 +13,10 @@ func (l *loader) logging(top *node) Logging {
 	}{{"logLevel", "level", &out.Level}, {"logFormat", "format", &out.Format}} {
 		n := top.get(short.key)
 		*short.to = textOr(n, *fileKeys.key(short.key).fallback)
-		if own := s.get(short.long); n != nil && n.kind == scalar && own != nil {
+		if own := s.get(short.long); n.is(scalar) && own != nil {
 			l.fail(own.pos, "logging."+short.long, "logging."+short.long+" and "+spell(n, short.key)+" are both set, the other one is in "+place(n.pos),
 				"keep one of the two")
 		}
-	}
-	if s == nil || s.kind != mapping {
-		return out
 	}
 	if v := s.get("version"); v != nil {
 		l.dictConfig(&out, s, v, top.get("logLevel") != nil)
@@ -34,7 +31,7 @@ func (l *loader) logging(top *node) Logging {
 	if n := s.get("stream"); n != nil && out.File != "" {
 		l.warn(n.pos, "logging.stream", "logging.stream has no effect with logging.file", "keep one of the two")
 	}
-	if n := s.get("rotation"); n != nil && n.kind == mapping {
+	if n := s.get("rotation"); n.is(mapping) {
 		if out.File == "" {
 			l.warn(n.pos, "logging.rotation", "logging.rotation has no effect without logging.file", "")
 		}
@@ -65,33 +62,29 @@ func (l *loader) dictConfig(out *Logging, s, version *node, levelSet bool) {
 	used := map[string]bool{}
 	loggers := s.get("loggers")
 	for _, logger := range []*node{s.get("root"), loggers.get("yacron2")} {
-		if logger == nil || logger.kind != mapping {
-			continue
-		}
 		if n := logger.get("level"); n != nil && !levelSet {
-			out.Level = l.pythonLevel(n, out.Level)
+			if level := pythonLevels[strings.ToUpper(n.text)]; level != "" {
+				out.Level = level
+			} else {
+				l.warn(n.pos, key, "unknown level "+quote(n.text)+" is ignored", "")
+			}
 		}
-		if h := logger.get("handlers"); h != nil && h.kind == list {
-			for _, item := range h.items {
-				used[item.text] = true
-				if s.get("handlers").get(item.text) == nil {
-					l.warn(item.pos, key, "unknown handler "+quote(item.text), "")
-				}
+		for _, item := range logger.get("handlers").elements() {
+			used[item.text] = true
+			if s.get("handlers").get(item.text) == nil {
+				l.warn(item.pos, key, "unknown handler "+quote(item.text), "")
 			}
 		}
 	}
-	if h := s.get("handlers"); h != nil && h.kind == mapping {
-		taken := ""
-		for i := range h.entries {
-			e := &h.entries[i]
-			switch {
-			case !used[e.key]:
-				l.warn(e.pos, key+".handlers."+e.key, "the handler "+quote(e.key)+" is not used by the logger root or yacron2", "")
-			case taken != "":
-				l.warn(e.pos, key+".handlers."+e.key, "only one handler is supported: the handler "+quote(taken)+" is used, "+quote(e.key)+" is not", "")
-			case l.handler(out, e):
-				taken = e.key
-			}
+	taken := ""
+	for _, e := range s.get("handlers").members() {
+		switch {
+		case !used[e.key]:
+			l.warn(e.pos, key+".handlers."+e.key, "the handler "+quote(e.key)+" is not used by the logger root or yacron2", "")
+		case taken != "":
+			l.warn(e.pos, key+".handlers."+e.key, "only one handler is supported: the handler "+quote(taken)+" is used, "+quote(e.key)+" is not", "")
+		case l.handler(out, e):
+			taken = e.key
 		}
 	}
 	for _, rest := range []string{"formatters", "filters"} {
@@ -99,35 +92,25 @@ func (l *loader) dictConfig(out *Logging, s, version *node, levelSet bool) {
 			l.warn(n.pos, key+"."+rest, key+"."+rest+" of a Python logging configuration are not supported", "choose between the formats text and json with logFormat")
 		}
 	}
-	if loggers != nil && loggers.kind == mapping {
-		for i := range loggers.entries {
-			if e := &loggers.entries[i]; e.key != "yacron2" {
-				l.warn(e.pos, key+".loggers."+e.key, "the logger "+quote(e.key)+" is not supported", "")
-			}
+	for _, e := range loggers.members() {
+		if e.key != "yacron2" {
+			l.warn(e.pos, key+".loggers."+e.key, "the logger "+quote(e.key)+" is not supported", "")
 		}
 	}
 	l.warn(version.pos, key+".version", "a Python logging configuration is only partly supported", "use level, format, file and rotation")
 }
 
-func (l *loader) pythonLevel(n *node, fallback string) string {
-	if level := pythonLevels[strings.ToUpper(n.text)]; level != "" {
-		return level
-	}
-	l.warn(n.pos, "logging", "unknown level "+quote(n.text)+" is ignored", "")
-	return fallback
-}
-
 // handler maps one handler of a dictConfig and reports whether it could.
-func (l *loader) handler(out *Logging, e *entry) bool {
+func (l *loader) handler(out *Logging, e entry) bool {
 	h := e.value
-	class := textOr(h.get("class"), "")
+	class := h.str("class")
 	switch class {
 	case "logging.StreamHandler":
-		if strings.HasSuffix(textOr(h.get("stream"), ""), "stdout") {
+		if strings.HasSuffix(h.str("stream"), "stdout") {
 			out.Stream = "stdout"
 		}
 	case "logging.FileHandler", "logging.handlers.RotatingFileHandler", "logging.handlers.WatchedFileHandler":
-		out.File = textOr(h.get("filename"), "")
+		out.File = h.str("filename")
 		if out.File == "" {
 			l.warn(e.pos, "logging.handlers."+e.key, "the handler "+quote(e.key)+" has no filename", "")
 			return false

@@ -1,60 +1,44 @@
 package config
 
-// merged overlays own on inherited. It modifies neither and shares unchanged nodes.
+import (
+	"cmp"
+	"slices"
+)
+
+// merged overlays own on inherited. Mappings other than secrets are merged by key and variables by
+// name; all other values are replaced. It modifies neither and shares unchanged nodes.
 func merged(inherited, own *node, f *field) *node {
 	switch {
-	case inherited == nil:
-		return own
-	case own == nil:
-		return inherited
-	case f == nil || f.merge == mergeReplace:
-		return own
-	case f.merge == mergeByKey && inherited.kind == list && own.kind == list:
-		return mergedByKey(inherited, own)
-	case inherited.kind != mapping || own.kind != mapping:
-		return own
+	case inherited == nil || own == nil || f == nil || f.kind == secretKind || inherited.kind != own.kind:
+		return cmp.Or(own, inherited)
+	case f.pairs && own.kind == list:
+		items := lastByKey(slices.Concat(inherited.items, own.items), func(item *node) string { return item.str("key") })
+		return &node{kind: list, pos: own.pos, items: items}
 	case len(inherited.entries) == 0:
 		return own
 	case len(own.entries) == 0:
 		return inherited
 	}
-	out := &node{kind: mapping, pos: own.pos}
-	out.entries = make([]entry, len(inherited.entries), len(inherited.entries)+len(own.entries))
-	copy(out.entries, inherited.entries)
-next:
+	entries := append(make([]entry, 0, len(inherited.entries)+len(own.entries)), inherited.entries...)
 	for _, e := range own.entries {
-		for i := range inherited.entries {
-			if inherited.entries[i].key == e.key {
-				var k *field
-				if f.kind == mapKind {
-					k = f.key(e.key)
-				}
-				out.entries[i] = entry{e.key, e.pos, merged(out.entries[i].value, e.value, k)}
-				continue next
-			}
+		if i := slices.IndexFunc(inherited.entries, func(old entry) bool { return old.key == e.key }); i >= 0 {
+			entries[i] = entry{e.key, e.pos, merged(entries[i].value, e.value, f.key(e.key))}
+		} else {
+			entries = append(entries, e)
 		}
-		out.entries = append(out.entries, e)
 	}
-	return out
+	return mappingOf(own.pos, entries...)
 }
 
-// mergedByKey merges lists of {key, value}: the inherited order first, the last value
-// of a name wins.
-func mergedByKey(inherited, own *node) *node {
-	out := &node{kind: list, pos: own.pos}
-	at := make(map[string]int, len(inherited.items)+len(own.items))
-	for _, items := range [][]*node{inherited.items, own.items} {
-		for _, item := range items {
-			name := ""
-			if k := item.get("key"); k != nil {
-				name = k.text
-			}
-			if i, ok := at[name]; ok {
-				out.items[i] = item
-				continue
-			}
-			at[name] = len(out.items)
-			out.items = append(out.items, item)
+// lastByKey removes duplicates in place. Each key keeps its first position and its last item.
+func lastByKey[T any](items []T, key func(T) string) []T {
+	out, at := items[:0], map[string]int{}
+	for _, item := range items {
+		if i, ok := at[key(item)]; ok {
+			out[i] = item
+		} else {
+			at[key(item)] = len(out)
+			out = append(out, item)
 		}
 	}
 	return out

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"slices"
 	"strings"
 	"unicode/utf8"
 )
@@ -44,17 +45,27 @@ type entry struct {
 	value *node
 }
 
-// textEntry returns a key with a text as its value, both at one place.
+// textEntry returns an entry whose key and scalar value are at the same position.
 func textEntry(key string, at pos, text string) entry {
 	return entry{key, at, &node{pos: at, text: text}}
 }
 
+func mappingOf(at pos, entries ...entry) *node {
+	return &node{kind: mapping, pos: at, entries: entries}
+}
+
+// texts returns the text of each node. The result is never nil.
+func texts(nodes []*node) []string {
+	out := make([]string, len(nodes))
+	for i, n := range nodes {
+		out[i] = n.text
+	}
+	return out
+}
+
 // find returns the entry of a key of a mapping, or nil. It is nil-safe, as get is.
 func (n *node) find(key string) *entry {
-	if n == nil {
-		return nil
-	}
-	for i := range n.entries {
+	for i := range n.members() {
 		if n.entries[i].key == key {
 			return &n.entries[i]
 		}
@@ -70,6 +81,44 @@ func (n *node) get(key string) *node {
 	return nil
 }
 
+// str returns the text of a key, or "" if it is absent or not a scalar.
+func (n *node) str(key string) string { return textOr(n.get(key), "") }
+
+// is reports whether n is present and of this kind.
+func (n *node) is(k kind) bool { return n != nil && n.kind == k }
+
+// elements returns the items of n, or none if it is nil or not a list.
+func (n *node) elements() []*node {
+	if n == nil {
+		return nil
+	}
+	return n.items
+}
+
+// members returns the entries of n, or none if it is nil or not a mapping.
+func (n *node) members() []entry {
+	if n == nil {
+		return nil
+	}
+	return n.entries
+}
+
+// clone returns a copy whose entries and items may be replaced.
+func (n *node) clone() *node {
+	out := *n
+	out.entries, out.items = slices.Clone(n.entries), slices.Clone(n.items)
+	return &out
+}
+
+// set adds or replaces an entry of a mapping that is not shared yet.
+func (n *node) set(e entry) {
+	if old := n.find(e.key); old != nil {
+		*old = e
+	} else {
+		n.entries = append(n.entries, e)
+	}
+}
+
 // oneOrMany returns the items of a list, or else the value itself.
 func (n *node) oneOrMany() []*node {
 	if n.kind == list {
@@ -78,8 +127,8 @@ func (n *node) oneOrMany() []*node {
 	return []*node{n}
 }
 
-// blank reports whether n is a scalar without text: a key with nothing behind it.
-func (n *node) blank() bool { return n.kind == scalar && n.text == "" }
+// blank reports whether n is an empty scalar.
+func (n *node) blank() bool { return n.is(scalar) && n.text == "" }
 
 // at returns the position of a byte in a scalar. If the scalar is escaped or spans lines, it returns
 // the position of the scalar.
@@ -95,4 +144,18 @@ func (n *node) at(offset int) pos {
 		}
 	}
 	return n.pos
+}
+
+// pairsOf turns a mapping into the list of {key, value} that the schema has for it. A call
+// of env becomes {key, fromEnvVar}.
+func pairsOf(n *node) *node {
+	out := &node{kind: list, pos: n.pos}
+	for _, e := range n.entries {
+		value := entry{"value", e.value.pos, e.value}
+		if e.value.kind == mapping && len(e.value.entries) == 1 && isSecretSource(e.value.entries[0].key) {
+			value = e.value.entries[0]
+		}
+		out.items = append(out.items, mappingOf(e.pos, textEntry("key", e.pos, e.key), value))
+	}
+	return out
 }

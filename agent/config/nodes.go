@@ -17,25 +17,10 @@ const (
 	maxTagsLength = 256
 )
 
-// self identifies this node for the job key nodes.
-type self struct {
-	name  string
-	tags  []string
-	alone bool // there is no cluster section
-}
-
-func (l *loader) selfOf(c *Cluster) self {
-	if c != nil {
-		return self{name: cmp.Or(l.sources.NodeName, c.NodeName), tags: c.Tags}
-	}
-	host, _ := l.host.Hostname() // an agent without a name does not start
-	return self{name: cmp.Or(l.sources.NodeName, host), alone: true}
-}
-
 // nodes reads where the job may run.
 func (b *jobBuilder) nodes() {
 	n := b.all.get("nodes")
-	if n == nil || n.kind != list {
+	if !n.is(list) {
 		return
 	}
 	if len(n.items) > 0 && b.leaseBackend != "" && b.job.ClusterPolicy != election.EveryNode {
@@ -57,22 +42,25 @@ func (b *jobBuilder) nodes() {
 			b.job.Nodes = append(b.job.Nodes, item.text)
 		}
 	}
-	b.job.Excluded = !b.job.Nodes.Matches(b.self.name, b.self.tags)
-	if b.job.Excluded && b.self.alone && b.out.errors == 0 {
-		b.warn(n.pos, "nodes", "this node ("+b.self.name+") does not match, and there is no cluster: the job never runs", "add the name of this node, or remove the key")
+	if c := b.cfg.Cluster; c != nil {
+		b.job.Excluded = !b.job.Nodes.Matches(cmp.Or(b.sources.NodeName, c.NodeName), c.Tags)
+		return
+	}
+	host, _ := b.host.Hostname() // an agent without a name does not start
+	name := cmp.Or(b.sources.NodeName, host)
+	b.job.Excluded = !b.job.Nodes.Matches(name, nil)
+	if b.job.Excluded && b.out.errors == 0 {
+		b.warn(n.pos, "nodes", "this node ("+name+") does not match, and there is no cluster: the job never runs", "add the name of this node, or remove the key")
 	}
 }
 
 // tags checks the tags of this node.
 func (l *loader) tags(c *Cluster, s *node) {
 	n := s.get("tags")
-	if n == nil || n.kind != list {
-		return
-	}
 	if len(strings.Join(c.Tags, " ")) > maxTagsLength {
 		l.fail(n.pos, "cluster.tags", "the tags have more than "+strconv.Itoa(maxTagsLength)+" bytes in total", "use fewer or shorter tags")
 	}
-	for i, item := range n.items {
+	for i, item := range n.elements() {
 		switch {
 		case item.text == "" || len(item.text) > maxTagLength || strings.HasPrefix(item.text, "!") ||
 			strings.ContainsFunc(item.text, func(r rune) bool { return !unicode.IsPrint(r) || r == ' ' }):

@@ -11,16 +11,12 @@ var variableName = lazyRegexp(`^[A-Za-z_][A-Za-z0-9_]*$`)
 
 // parameters reads the variables that can be set when the job is started by hand.
 func (b *jobBuilder) parameters() {
-	n := b.all.get("parameters")
-	if n == nil || n.kind != list {
-		return
-	}
-	for _, item := range n.items {
+	for _, item := range b.all.get("parameters").elements() {
 		name := item.get("name")
-		if name == nil || name.kind != scalar {
+		if !name.is(scalar) {
 			continue // reported by the checker
 		}
-		p := scheduler.Parameter{Name: name.text}
+		p := scheduler.Parameter{Name: name.text, Default: item.str("default"), Description: item.str("description")}
 		known := slices.ContainsFunc(b.job.Parameters, func(q scheduler.Parameter) bool { return q.Name == p.Name })
 		switch {
 		case !variableName().MatchString(p.Name):
@@ -30,14 +26,8 @@ func (b *jobBuilder) parameters() {
 			b.fail(name.pos, "parameters.name", "duplicate parameter "+p.Name, "rename one of them")
 			continue
 		}
-		textOf(item.get("default"), &p.Default)
-		textOf(item.get("description"), &p.Description)
-		if v := item.get("values"); v != nil && v.kind == list {
-			for _, value := range v.items {
-				p.Values = append(p.Values, value.text)
-			}
-		}
-		if v := item.get("pattern"); v != nil && v.kind == scalar {
+		p.Values = append(p.Values, texts(item.get("values").elements())...)
+		if v := item.get("pattern"); v.is(scalar) {
 			var err error
 			if p.Pattern, err = scheduler.WholeMatch(v.text); err != nil {
 				b.fail(v.pos, "parameters.pattern", quote(v.text)+" is not a valid regular expression: "+err.Error(), "")

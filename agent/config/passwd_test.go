@@ -36,16 +36,16 @@ esac`,
 	uid, gid := uint32(70001), uint32(70002)
 	want := scheduler.RunAs{UID: &uid, GID: &gid, Groups: []uint32{70002, 70003}, Login: "y2-remote", Home: "/home/remote", Shell: "/bin/zsh"}
 	for _, text := range []string{"y2-remote", "70001"} {
-		if got := l.lookupUser(identityOf(text)); got.err != nil || !reflect.DeepEqual(got.runAs, want) {
-			t.Errorf("%s: %+v %v", text, got.runAs, got.err)
+		if got, err := l.lookupUser(identityOf(text)); err != nil || !reflect.DeepEqual(got, want) {
+			t.Errorf("%s: %+v %v", text, got, err)
 		}
 	}
-	if g := l.lookupGroup(identityOf("y2-staff")); g.err != nil || g.id != 70003 {
-		t.Errorf("group: %+v", g)
+	if gid, err := l.lookupGroup(identityOf("y2-staff")); err != nil || gid != 70003 {
+		t.Errorf("group: %d %v", gid, err)
 	}
 	for _, name := range []string{"y2-nobody", "-h", "a:b"} {
-		if got := l.lookupUser(identityOf(name)); !errors.Is(got.err, errNoEntry) {
-			t.Errorf("%s: %v", name, got.err)
+		if _, err := l.lookupUser(identityOf(name)); !errors.Is(err, errNoEntry) {
+			t.Errorf("%s: %v", name, err)
 		}
 	}
 }

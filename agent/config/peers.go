@@ -3,7 +3,10 @@ package config
 import (
 	"net/netip"
 	"slices"
+	"strconv"
 	"strings"
+
+	"github.com/yacron2/yacron2/election"
 )
 
 // peerList is the list of peers with everything that the rules about it need.
@@ -78,3 +81,56 @@ func isLocalhost(host string) bool {
 
 // size is the number of nodes: the peers and this one.
 func (p *peerList) size() int { return len(p.hosts) + 1 }
+
+func (l *loader) peers(c *Cluster, s *node) {
+	listen, peers := s.get("listen"), s.get("peers")
+	valid := true
+	p := peerList{nodeName: c.NodeName}
+	if listen != nil {
+		var err error
+		p.listen = listen.text
+		if p.listenHost, p.listenPort, err = splitHostPort(listen.text); err != nil {
+			l.fail(listen.pos, "cluster.listen", "listen "+quote(listen.text)+": "+err.Error(), "e.g. 0.0.0.0:8443")
+			valid = false
+		}
+	}
+	if peers == nil {
+		return
+	}
+	var alike []string
+	for i, item := range peers.items {
+		n := item.get("host")
+		if !n.is(scalar) {
+			continue
+		}
+		host, port, err := splitHostPort(n.text)
+		if err != nil {
+			l.fail(n.pos, "cluster.peers["+strconv.Itoa(i)+"].host", "peer "+quote(n.text)+": "+err.Error(), "e.g. node-b.example.com:8443")
+			valid = false
+		} else if p.add(n.text, host, port) && p.looksLikeSelf(host, port) {
+			alike = append(alike, n.text)
+		}
+	}
+	c.Gossip.Peers = p.hosts
+	if !valid {
+		return
+	}
+	size := p.size()
+	nodes := func(n int) string { return " the cluster has " + strconv.Itoa(n) + " node(s)" }
+	if len(p.self) > 0 {
+		l.note(peers.pos, "cluster.peers", andList(p.self)+plural(p.self, " is", " are")+" this node and not counted as a peer:"+nodes(size), "list the other nodes only")
+	}
+	elect := spell(s, "electLeader")
+	switch {
+	case c.ElectLeader && size == 2:
+		l.fail(peers.pos, "cluster.peers", "a cluster of exactly 2 nodes cannot elect a leader: neither node is a majority alone", "add a third node, or set "+elect+": false")
+	case size > 2 && size%2 == 0:
+		l.warn(peers.pos, "cluster.peers", "a cluster of "+strconv.Itoa(size)+" nodes tolerates no more failures than one of "+strconv.Itoa(size-1), "use an odd number of nodes")
+	}
+	if len(alike) > 0 && size-len(alike) <= 2 {
+		l.warn(peers.pos, "cluster.peers", andList(alike)+plural(alike, " looks", " look")+" like this node itself; without it"+nodes(size-len(alike)), "list the other nodes only")
+	}
+	if c.Distribution == election.Spread && !c.ElectLeader {
+		l.warn(s.get("distribution").pos, "cluster.distribution", "distribution spread has no effect without "+elect, "set "+elect+": true")
+	}
+}

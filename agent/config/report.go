@@ -20,16 +20,16 @@ func (l *loader) hooks(key string, n *node) *report.Hooks {
 	}
 	key += ".report."
 	h := report.Hooks{
-		Mail:    l.mail(key+"mail", r.get("mail")),
-		Sentry:  l.sentry(key+"sentry", r.get("sentry")),
+		Mail:    reporter(l, r, reportKeys, key+"mail", l.mail),
+		Sentry:  reporter(l, r, reportKeys, key+"sentry", l.sentry),
 		Shell:   l.shellReport(key+"shell", r.get("shell")),
-		Webhook: l.webhook(key+"webhook", r.get("webhook")),
+		Webhook: reporter(l, r, reportKeys, key+"webhook", l.webhook),
 
-		Slack:     l.chat(key+"slack", r.get("slack")),
-		Teams:     l.chat(key+"teams", r.get("teams")),
-		Discord:   l.chat(key+"discord", r.get("discord")),
-		Ntfy:      l.ntfy(key+"ntfy", r.get("ntfy")),
-		PagerDuty: l.pagerDuty(key+"pagerduty", r.get("pagerduty")),
+		Slack:     reporter(l, r, reportKeys, key+"slack", hasChatURL),
+		Teams:     reporter(l, r, reportKeys, key+"teams", hasChatURL),
+		Discord:   reporter(l, r, reportKeys, key+"discord", hasChatURL),
+		Ntfy:      reporter(l, r, reportKeys, key+"ntfy", l.ntfy),
+		PagerDuty: reporter(l, r, reportKeys, key+"pagerduty", hasIntegrationKey),
 	}
 	if h == (report.Hooks{}) {
 		return nil
@@ -38,40 +38,57 @@ func (l *loader) hooks(key string, n *node) *report.Hooks {
 	return &h
 }
 
-// reporter decodes the mapping of one reporter. It returns nil if there is none.
-func reporter[T any](l *loader, key string, n *node) *T {
-	if n == nil || n.kind != mapping {
+// reporter decodes the receiver with the path key, and checks its secrets. parent is the mapping that
+// contains it, and schema that of parent. It returns nil if the receiver is absent, or if enabled,
+// which applies the receiver's own rules, returns false.
+func reporter[T any](l *loader, parent *node, schema *field, key string, enabled func(key string, n *node, r *T) bool) *T {
+	n, f := parent.get(lastKey(key)), schema.key(lastKey(key))
+	if !n.is(mapping) {
 		return nil
 	}
 	r := new(T)
-	l.decode(n, reportKeys.key(lastKey(key)), key+".", r)
+	l.decode(n, f, key+".", r)
+	for _, k := range f.keys {
+		v := n.get(k.name)
+		text := textOr(v, "")
+		if k.kind == secretKind {
+			text = v.str("value")
+			l.privateFile(v.get("fromFile"), key+"."+k.name, v.str("fromFile"), true)
+		}
+		if k.name == "url" && text != "" && !isHTTP(text) {
+			l.fail(v.pos, key+".url", "url must begin with http:// or https:// and have a host", "")
+		}
+	}
+	if !enabled(key, n, r) {
+		return nil
+	}
 	return r
 }
 
-// template reads a template, and checks it if the loader has a function for that.
-func (l *loader) template(key string, n *node) *string {
-	if n.kind != scalar {
-		return nil
-	}
-	if check := l.sources.CheckTemplate; check != nil {
-		err, known := l.templates[n.text]
-		if !known {
-			err = check(n.text)
-			l.templates[n.text] = err
-		}
-		if err != nil {
-			l.fail(n.pos, key, spell(n, lastKey(key))+" is not a valid template: "+err.Error(), "")
-		}
-	}
-	return &n.text
+func isHTTP(address string) bool {
+	u, err := url.Parse(address)
+	return err == nil && (u.Scheme == "http" || u.Scheme == "https") && u.Host != ""
 }
 
-func (l *loader) mail(key string, n *node) *report.Mail {
-	m := reporter[report.Mail](l, key, n)
-	if m == nil {
-		return nil
+func hasChatURL(_ string, _ *node, c *report.Chat) bool { return c.URL.IsSet() }
+
+func hasCheckURL(_ string, _ *node, c *report.Healthchecks) bool { return c.URL.IsSet() }
+
+func hasIntegrationKey(_ string, _ *node, p *report.PagerDuty) bool { return p.IntegrationKey.IsSet() }
+
+// template reads a template, and checks it if the loader has a function for that.
+func (l *loader) template(key string, n *node) *string {
+	if n.kind != scalar || l.sources.CheckTemplate == nil {
+		return &n.text
 	}
-	l.secretFile(n.get("password"), key+".password", m.Password)
+	text, err := l.templates.get(n.text, func(text string) (*string, error) { return &text, l.sources.CheckTemplate(text) })
+	if err != nil {
+		l.fail(n.pos, key, spell(n, lastKey(key))+" is not a valid template: "+err.Error(), "")
+	}
+	return text
+}
+
+func (l *loader) mail(key string, n *node, m *report.Mail) bool {
 	m.To = strings.TrimSpace(m.To)
 	boolOf(n.get("validate_certs"), &m.ValidateAlways)
 	if m.TLS && m.StartTLS {
@@ -81,7 +98,7 @@ func (l *loader) mail(key string, n *node) *report.Mail {
 		l.warn(n.pos, key, "mail has a username or a password but not both: authentication is disabled", "set both or neither")
 	}
 	if m.From == "" || m.To == "" {
-		return nil
+		return false
 	}
 	for _, part := range []string{"from", "to"} {
 		// No error, because yacron2 1.2 left names such as root to the server.
@@ -89,41 +106,29 @@ func (l *loader) mail(key string, n *node) *report.Mail {
 			l.warn(n.get(part).pos, key+"."+part, err.Error()+": no mail is sent", "include the domain: name@example.com")
 		}
 	}
-	return m
+	return true
 }
 
 // sentryLevels are the levels that Sentry has.
 var sentryLevels = []string{"fatal", "error", "warning", "info", "debug"}
 
-func (l *loader) sentry(key string, n *node) *report.Sentry {
-	s := reporter[report.Sentry](l, key, n)
-	if s == nil {
-		return nil
-	}
-	l.secretFile(n.get("dsn"), key+".dsn", s.DSN)
+func (l *loader) sentry(key string, n *node, s *report.Sentry) bool {
 	if !slices.Contains(sentryLevels, s.Level) {
 		l.warn(n.get("level").pos, key+".level", "unknown Sentry level "+quote(s.Level), "the levels are "+orList(sentryLevels))
 	}
-	if f := n.get("fingerprint"); f != nil {
-		for _, item := range f.items {
-			l.template(key+".fingerprint", item)
-		}
+	for _, item := range n.get("fingerprint").elements() {
+		l.template(key+".fingerprint", item)
 	}
-	if e := n.get("extra"); e != nil {
-		for i := range e.entries {
-			s.Extra = append(s.Extra, report.Extra{Key: e.entries[i].key, Value: extraValue(e.entries[i].value.text)})
-		}
-		slices.SortFunc(s.Extra, func(a, b report.Extra) int { return cmp.Compare(a.Key, b.Key) })
+	for _, e := range n.get("extra").members() {
+		s.Extra = append(s.Extra, report.Extra{Key: e.key, Value: extraValue(e.value.text)})
 	}
+	slices.SortFunc(s.Extra, func(a, b report.Extra) int { return cmp.Compare(a.Key, b.Key) })
 	if v := s.DSN.Value; v != "" {
 		if u, err := url.Parse(v); err != nil || u.Scheme == "" || u.Host == "" {
 			l.fail(n.get("dsn").pos, key+".dsn", "dsn is not a valid Sentry DSN", "the format is https://key@host/number")
 		}
 	}
-	if !s.DSN.IsSet() {
-		return nil
-	}
-	return s
+	return s.DSN.IsSet()
 }
 
 // extraValue converts text to an integer or a boolean if that is lossless.
@@ -143,7 +148,7 @@ func (l *loader) shellReport(key string, n *node) *report.Shell {
 		return nil
 	}
 	s := &report.Shell{Shell: defaultShell()}
-	textOf(n.get("shell"), &s.Shell)
+	l.overlay(n, reportKeys.key("shell"), key+".", s)
 	s.Line, s.Argv = l.commandOf(c, key+".command")
 	if s.Line == "" && len(s.Argv) == 0 {
 		return nil
@@ -151,12 +156,7 @@ func (l *loader) shellReport(key string, n *node) *report.Shell {
 	return s
 }
 
-func (l *loader) webhook(key string, n *node) *report.Webhook {
-	w := reporter[report.Webhook](l, key, n)
-	if w == nil {
-		return nil
-	}
-	hasURL := l.address(key, n, w.URL)
+func (l *loader) webhook(key string, n *node, w *report.Webhook) bool {
 	if !validHeader(w.Method, w.ContentType) {
 		l.fail(n.pos, key, "method or "+spell(n, "contentType")+" contains characters that HTTP does not allow", "")
 	}
@@ -166,73 +166,12 @@ func (l *loader) webhook(key string, n *node) *report.Webhook {
 		l.warn(n.get("timeout").pos, key+".timeout", "a timeout of "+quote(n.get("timeout").text)+" would never expire: using 10 seconds", "use a number above 0")
 		w.Timeout = 10 * time.Second
 	}
-	if !hasURL {
-		return nil
-	}
-	return w
+	return w.URL.IsSet()
 }
 
-// address checks the key url of a reporter, and reports whether it is set.
-func (l *loader) address(key string, n *node, s Secret) bool {
-	l.secretFile(n.get("url"), key+".url", s)
-	if s.Value != "" && !isHTTP(s.Value) {
-		l.fail(n.get("url").pos, key+".url", "url must begin with http:// or https:// and have a host", "")
-	}
-	return s.IsSet()
-}
-
-func isHTTP(address string) bool {
-	u, err := url.Parse(address)
-	return err == nil && (u.Scheme == "http" || u.Scheme == "https") && u.Host != ""
-}
-
-// healthchecks reads a Healthchecks block. in is the schema of its parent.
-func (l *loader) healthchecks(key string, in *field, n *node) *report.Healthchecks {
-	if n == nil || n.kind != mapping {
-		return nil
-	}
-	check := &report.Healthchecks{}
-	l.decode(n, in.key(key), key+".", check)
-	if !l.address(key, n, check.URL) {
-		return nil
-	}
-	return check
-}
-
-func (l *loader) chat(key string, n *node) *report.Chat {
-	c := reporter[report.Chat](l, key, n)
-	if c == nil || !l.address(key, n, c.URL) {
-		return nil
-	}
-	return c
-}
-
-func (l *loader) ntfy(key string, n *node) *report.Ntfy {
-	t := reporter[report.Ntfy](l, key, n)
-	if t == nil {
-		return nil
-	}
-	l.secretFile(n.get("token"), key+".token", t.Token)
-	if !l.address(key, n, t.URL) {
-		return nil
-	}
+func (l *loader) ntfy(key string, n *node, t *report.Ntfy) bool {
 	if u, err := url.Parse(t.URL.Value); err == nil && u.Host != "" && strings.Trim(u.Path, "/") == "" {
 		l.fail(n.get("url").pos, key+".url", "url has no topic", "the format is https://ntfy.sh/TOPIC")
 	}
-	return t
-}
-
-func (l *loader) pagerDuty(key string, n *node) *report.PagerDuty {
-	p := reporter[report.PagerDuty](l, key, n)
-	if p == nil {
-		return nil
-	}
-	l.secretFile(n.get("integrationKey"), key+".integrationKey", p.IntegrationKey)
-	if !isHTTP(p.URL) {
-		l.fail(n.get("url").pos, key+".url", "url must begin with http:// or https:// and have a host", "")
-	}
-	if !p.IntegrationKey.IsSet() {
-		return nil
-	}
-	return p
+	return t.URL.IsSet()
 }

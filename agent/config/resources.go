@@ -34,7 +34,7 @@ func (b *jobBuilder) checkLimit(key string, limit cgroup.Limits) {
 
 func (b *jobBuilder) memoryLimit() {
 	n := b.all.get("memoryLimit")
-	if n == nil || n.kind != scalar || n.text == "null" {
+	if !n.is(scalar) || n.text == "null" {
 		return
 	}
 	text := strings.ToUpper(strings.TrimSpace(n.text))

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"strconv"
@@ -16,6 +17,11 @@ var scheduleFields = []string{"second", "minute", "hour", "dayOfMonth", "month",
 type scheduleKey struct {
 	text string
 	rule schedule.DayMatch
+}
+
+// parseSchedule is a cached schedule.Parse.
+func (l *loader) parseSchedule(text string, rule schedule.DayMatch) (*schedule.Schedule, error) {
+	return l.schedules.get(scheduleKey{text, rule}, func(scheduleKey) (*schedule.Schedule, error) { return schedule.Parse(text, rule) })
 }
 
 // schedule reads the schedule of the job, or its list of schedules.
@@ -55,19 +61,13 @@ func (b *jobBuilder) oneSchedule(n *node) (*schedule.Schedule, string) {
 		return nil, ""
 	}
 	line := scattered(text, b.job.Name)
-	key := scheduleKey{line, schedule.DayMatchAnd}
-	if d := b.all.get("dayMatch"); d != nil && d.text == string(schedule.DayMatchOr) {
-		key.rule = schedule.DayMatchOr
+	if b.job.DayMatch != schedule.DayMatchOr {
+		b.job.DayMatch = schedule.DayMatchAnd // the checker reports other values
 	}
-	b.job.DayMatch = key.rule
-	s, known := b.schedules[key]
-	if !known {
-		var err error
-		if s, err = schedule.Parse(line, key.rule); err != nil {
-			b.scheduleError(n, text, err)
-			return nil, ""
-		}
-		b.schedules[key] = s
+	s, err := b.parseSchedule(line, b.job.DayMatch)
+	if invalid, ok := errors.AsType[*schedule.Error](err); ok {
+		b.scheduleError(n, text, invalid)
+		return nil, ""
 	}
 	for _, w := range s.Warnings() {
 		if strings.Contains(w, "dayMatch") && b.all.get("dayMatch") != nil {
@@ -108,7 +108,8 @@ func (b *jobBuilder) scheduleNotes(n *node, fields []string) {
 // scheduleLine joins the map form to a line. A value that is no single field would
 // move the columns behind it, so it is refused by its key.
 func (b *jobBuilder) scheduleLine(n *node) (string, bool) {
-	ok := true
+	// The checker reports unknown keys.
+	ok := !slices.ContainsFunc(n.entries, func(e entry) bool { return !slices.Contains(scheduleFields, e.key) })
 	fields := make([]string, 0, len(scheduleFields))
 	for _, key := range scheduleFields {
 		v := n.get(key)
@@ -119,7 +120,8 @@ func (b *jobBuilder) scheduleLine(n *node) (string, bool) {
 		case v.kind != scalar:
 			ok = false
 		case strings.TrimSpace(v.text) == "":
-			b.fail(v.pos, "schedule."+key, spell(n, key)+" is blank", "remove the key for every "+fieldNoun(key)+", or write \"*\"")
+			unit, _, _ := strings.Cut(key, "Of") // dayOfMonth and dayOfWeek are days
+			b.fail(v.pos, "schedule."+key, spell(n, key)+" is blank", "remove the key for every "+unit+", or write \"*\"")
 			ok = false
 		case len(strings.Fields(v.text)) > 1:
 			b.fail(v.pos, "schedule."+key, spell(n, key)+" must be a single field, not "+quote(v.text),
@@ -129,41 +131,19 @@ func (b *jobBuilder) scheduleLine(n *node) (string, bool) {
 			fields = append(fields, strings.TrimSpace(v.text))
 		}
 	}
-	for i := range n.entries {
-		if !slices.Contains(scheduleFields, n.entries[i].key) {
-			return "", false // reported as an unknown key
-		}
-	}
 	return strings.Join(fields, " "), ok
-}
-
-func fieldNoun(key string) string {
-	switch key {
-	case "dayOfMonth", "dayOfWeek":
-		return "day"
-	}
-	return key
 }
 
 // quotationMarks are plain and typographic quotes.
 const quotationMarks = `"'“”„‟‘’‚‛«»`
 
 // scheduleError reports a malformed schedule at the field that is wrong.
-func (b *jobBuilder) scheduleError(n *node, text string, err error) {
-	var se *schedule.Error
-	if !errors.As(err, &se) {
-		b.fail(n.pos, "schedule", "the schedule "+quote(text)+" cannot be read: "+err.Error(), "")
-		return
-	}
+func (b *jobBuilder) scheduleError(n *node, text string, se *schedule.Error) {
 	at, key := n.at(se.Offset), "schedule"
 	message := se.Reason
-	if n.kind == mapping {
-		at = n.pos
-		if field := mapKeyOf(se.Field); field != "" {
-			key += "." + field
-			if v := n.get(field); v != nil {
-				at = v.pos
-			}
+	for _, field := range scheduleFields {
+		if n.kind == mapping && plainWord(field) == plainWord(se.Field) {
+			at, key = cmp.Or(n.get(field), n).pos, "schedule."+field
 		}
 	}
 	if se.Field != "" {
@@ -181,15 +161,4 @@ func (b *jobBuilder) scheduleError(n *node, text string, err error) {
 		hint = `write several schedules as a list: ["0 6 * * *", "0 12 * * sat"]`
 	}
 	b.fail(at, key, "the schedule "+quote(text)+" cannot be read: "+message, hint)
-}
-
-// mapKeyOf returns the key of the map form for a field's name in words.
-func mapKeyOf(field string) string {
-	plain := plainWord(field)
-	for _, key := range scheduleFields {
-		if plainWord(key) == plain {
-			return key
-		}
-	}
-	return ""
 }

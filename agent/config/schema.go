@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"strconv"
@@ -54,11 +55,10 @@ type field struct {
 	elem     *field // of listKind; the values of freeMapKind, unless texts; the scalar form of eitherKind
 	other    *field // the list or mapping form of eitherKind
 	several  *field // of eitherKind: a list of such values, if that is allowed too
-	merge    mergeRule
 	// block is the name of an HCL block that stands for one element of a list or
 	// for the mapping itself; label is the key that the block's label holds.
 	block, label string
-	pairs        bool // a list of {key, value} that HCL writes as an object
+	pairs        bool // a list of {key, value} that is merged by key, and that HCL writes as an object
 	seconds      bool // a number of seconds
 
 	aliases []string // names in other programs, used only for suggestions
@@ -82,15 +82,6 @@ type Doc struct {
 	ID     string // of jobs: part of the job-set id; "" is yes
 }
 
-// mergeRule determines how a job's value is combined with that of the defaults.
-type mergeRule uint8
-
-const (
-	mergeUsual   mergeRule = iota // mappings merge, everything else is replaced
-	mergeReplace                  // a mapping that is replaced whole
-	mergeByKey                    // a list whose elements are merged by their key `key`
-)
-
 func newField(name string, k valueKind) *field {
 	return &field{name: name, hclName: snakeCase(name), kind: k}
 }
@@ -111,14 +102,16 @@ func enum(name string, values ...string) *field {
 
 func object(name string, keys ...*field) *field {
 	f := newField(name, mapKind)
-	f.setKeys(keys)
-	f.block = f.hclName
+	f.block, f.keys, f.byName = f.hclName, keys, make(map[string]*field, len(keys))
+	for _, k := range keys {
+		f.byName[k.name] = k
+	}
 	return f
 }
 
 func secret(name string) *field {
 	f := object(name, text("value").seal(), text("fromFile"), text("fromEnvVar"))
-	f.kind, f.merge = secretKind, mergeReplace
+	f.kind = secretKind
 	return f
 }
 
@@ -134,18 +127,9 @@ func either(name string, scalarForm, otherForm *field) *field {
 	return f
 }
 
-func (f *field) setKeys(keys []*field) {
-	f.keys = keys
-	f.byName = make(map[string]*field, len(keys))
-	for _, k := range keys {
-		f.byName[k.name] = k
-	}
-}
-
 func (f *field) need() *field                  { f.required = true; return f }
 func (f *field) unless(other string) *field    { f.instead = other; return f }
 func (f *field) seal() *field                  { f.sealed = true; return f }
-func (f *field) merged(m mergeRule) *field     { f.merge = m; return f }
 func (f *field) blocks(b, label string) *field { f.block, f.label = b, label; return f }
 func (f *field) asPairs() *field               { f.pairs, f.block = true, f.hclName; return f }
 func (f *field) inSeconds() *field             { f.seconds = true; return f }
@@ -172,22 +156,13 @@ func (f *field) orSeveral() *field {
 	return f
 }
 
-// without returns a mapping like f, less some keys.
+// without returns a mapping with the keys of f except the named ones.
 func (f *field) without(names ...string) *field {
-	out := *f
-	out.setKeys(slices.DeleteFunc(slices.Clone(f.keys), func(k *field) bool { return slices.Contains(names, k.name) }))
-	return &out
+	return object(f.name, slices.DeleteFunc(slices.Clone(f.keys), func(k *field) bool { return slices.Contains(names, k.name) })...)
 }
 
-// named returns f under another name.
-func (f *field) named(name string) *field {
-	out := *f
-	out.name, out.hclName = name, snakeCase(name)
-	if out.block != "" {
-		out.block = out.hclName
-	}
-	return &out
-}
+// compound returns the list or mapping form of an eitherKind, and otherwise f itself.
+func (f *field) compound() *field { return cmp.Or(f.other, f) }
 
 // key returns the field of one key of a mapping, or nil.
 func (f *field) key(name string) *field { return f.byName[name] }
@@ -311,24 +286,9 @@ func snakeCase(name string) string {
 	return b.String()
 }
 
-// step is one part of the path from the root of a file to a value.
-type step struct {
-	key   string
-	index int // of a list element; -1: a key
-}
-
-// pathString renders a path: jobs[0].onFailure.retry.
-func pathString(path []step) string {
-	var b strings.Builder
-	for _, s := range path {
-		if s.index >= 0 {
-			b.WriteString("[" + strconv.Itoa(s.index) + "]")
-			continue
-		}
-		if b.Len() > 0 {
-			b.WriteByte('.')
-		}
-		b.WriteString(s.key)
+func plural(list []string, one, many string) string {
+	if len(list) == 1 {
+		return one
 	}
-	return b.String()
+	return many
 }

@@ -9,9 +9,6 @@ import (
 	"strconv"
 	"strings"
 	"time"
-
-	"github.com/yacron2/yacron2/election"
-	"github.com/yacron2/yacron2/scheduler"
 )
 
 var (
@@ -39,7 +36,7 @@ func (l *loader) kubernetes(c *Cluster, s, b *node) {
 	if k.APIServer != "" {
 		if u, err := url.Parse(k.APIServer); err != nil || u.Scheme != "https" || u.Host == "" {
 			n := b.get("apiServer")
-			l.fail(n.pos, "cluster.kubernetes.apiServer", spell(n, "apiServer")+" "+hidden(n.text)+" must begin with https://", "")
+			l.fail(n.pos, "cluster.kubernetes.apiServer", spell(n, "apiServer")+" "+quoteURL(n.text)+" must begin with https://", "")
 		}
 	}
 	l.leaseTimes(k, s, b)
@@ -73,26 +70,6 @@ func (l *loader) leaseTimes(k *Kubernetes, s, b *node) {
 	}
 }
 
-// MaxLeaseJobs is how many jobs of the policy Leader the claims in a Lease have room for.
-const MaxLeaseJobs = 10_000
-
-// leaseRoom checks that a Lease can keep the claims of all jobs.
-func (l *loader) leaseRoom(cluster *Cluster, jobs []*scheduler.Job) {
-	if cluster == nil || cluster.Kubernetes == nil {
-		return
-	}
-	n := 0
-	for _, job := range jobs {
-		if job != nil && job.Enabled && job.ClusterPolicy == election.Leader {
-			n++
-		}
-	}
-	if n > MaxLeaseJobs {
-		l.fail(l.clusterAt, "cluster.backend", "a Kubernetes Lease can store claims for at most "+strconv.Itoa(MaxLeaseJobs)+" jobs with clusterPolicy Leader, and there are "+strconv.Itoa(n),
-			"give some of them another clusterPolicy, or use another backend")
-	}
-}
-
 func (l *loader) etcd(c *Cluster, _, b *node) {
 	e := &Etcd{}
 	l.decode(b, clusterKeys.key(backendEtcd), "cluster.etcd.", e)
@@ -111,7 +88,7 @@ func (l *loader) etcd(c *Cluster, _, b *node) {
 		for i, item := range n.items {
 			scheme, err := storeURL(item.text)
 			if err != nil {
-				l.fail(item.pos, "cluster.etcd.endpoints["+strconv.Itoa(i)+"]", "endpoint "+hidden(item.text)+": "+err.Error(), "")
+				l.fail(item.pos, "cluster.etcd.endpoints["+strconv.Itoa(i)+"]", "endpoint "+quoteURL(item.text)+": "+err.Error(), "")
 			}
 			secure, plain = secure || scheme == "https", plain || scheme != "https"
 		}
@@ -133,26 +110,21 @@ func (l *loader) etcd(c *Cluster, _, b *node) {
 // storeURL checks the address of a store. User info is refused before anything else,
 // so that a password never gets into a message.
 func storeURL(address string) (scheme string, err error) {
-	if urlUserInfo().MatchString(address) {
-		return "", errors.New("the URL must not contain credentials: set them with their own keys")
-	}
 	u, err := url.Parse(address)
 	switch {
+	case urlUserInfo().MatchString(address) || err == nil && u.User != nil:
+		return "", errors.New("the URL must not contain credentials: set them with their own keys")
 	case err != nil:
 		return "", errors.New("invalid URL")
-	case u.User != nil:
-		return "", errors.New("the URL must not contain credentials: set them with their own keys")
 	case u.Scheme != "http" && u.Scheme != "https":
 		return "", errors.New("the URL must begin with http:// or https://")
 	case u.Hostname() == "":
 		return u.Scheme, errors.New("missing host")
 	}
 	if p := u.Port(); p != "" || strings.HasSuffix(u.Host, ":") {
-		if _, err := parsePort(p); err != nil {
-			return u.Scheme, err
-		}
+		_, err = parsePort(p)
 	}
-	return u.Scheme, nil
+	return u.Scheme, err
 }
 
 // tlsPair checks the TLS files of a store.
@@ -171,10 +143,7 @@ func (l *loader) resolved(n *node, key string, s Secret) bool {
 	if !s.IsSet() {
 		return false
 	}
-	if s.FromFile != "" {
-		l.privateFile(n, key, s.FromFile, false)
-	}
-	if _, err := s.Resolve(); err != nil {
+	if err := l.resolve(n, key); err != nil {
 		l.fail(n.pos, key, lastKey(key)+": "+err.Error(), "")
 	}
 	return true
@@ -186,7 +155,7 @@ func (l *loader) consul(c *Cluster, s, b *node) {
 	c.Consul = o
 	scheme, err := storeURL(o.Address)
 	if err != nil {
-		l.fail(cmp.Or(b.get("address"), b, s).pos, "cluster.consul.address", "address "+hidden(o.Address)+": "+err.Error(), "")
+		l.fail(cmp.Or(b.get("address"), b, s).pos, "cluster.consul.address", "address "+quoteURL(o.Address)+": "+err.Error(), "")
 	}
 	if strings.HasPrefix(o.Key, "/") {
 		l.fail(b.get("key").pos, "cluster.consul.key", "key "+quote(o.Key)+" must not begin with /", "")
@@ -196,13 +165,4 @@ func (l *loader) consul(c *Cluster, s, b *node) {
 	if u, err := url.Parse(o.Address); token && err == nil && scheme == "http" && !isLoopback(u.Hostname()) && u.Hostname() != "localhost" {
 		l.warn(b.get("token").pos, "cluster.consul.token", "the token is sent over an unencrypted connection", "use an https address")
 	}
-}
-
-// secretOf reads a secret block.
-func secretOf(n *node) Secret {
-	return Secret{Value: textOr(n.get("value"), ""), FromFile: textOr(n.get("fromFile"), ""), FromEnvVar: textOr(n.get("fromEnvVar"), "")}
-}
-
-func tlsOf(n *node) TLSFiles {
-	return TLSFiles{CA: textOr(n.get("ca"), ""), Cert: textOr(n.get("cert"), ""), Key: textOr(n.get("key"), "")}
 }

@@ -1,7 +1,6 @@
 package config
 
 import (
-	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -57,7 +56,7 @@ var insteadOf = map[string]string{
 func insteadOfKey(path []step) string {
 	var keys []string
 	for _, s := range path {
-		if s.index < 0 {
+		if s.entry == 0 {
 			keys = append(keys, s.key)
 		}
 	}
@@ -70,15 +69,14 @@ var niceOfPriority = map[string]string{"idle": "19", "below-normal": "10", "norm
 // convertPriority returns a job or defaults with priority written as nice. An unknown priority, or
 // one beside nice, stays and is reported by the checks.
 func convertPriority(job *node) *node {
-	nice, known := niceOfPriority[textOr(job.get("priority"), "")]
+	nice, known := niceOfPriority[job.str("priority")]
 	if !known || job.get("nice") != nil {
 		return job
 	}
-	out := *job // anchors may share the node
-	out.entries = slices.Clone(job.entries)
+	out := job.clone() // anchors may share the node
 	e := out.find("priority")
 	*e = textEntry("nice", e.value.pos, nice)
-	return &out
+	return out
 }
 
 // stateKeys is what a section `state` may hold: its path is our dataDir.
@@ -88,26 +86,25 @@ var stateKeys = object("state", text("path").need())
 // form than that of authTokens stays as it is, and is reported by the checks.
 func convertTokens(web *node) *node {
 	theirs := web.get("authTokens")
-	if theirs == nil || theirs.kind != list || web.get("tokens") != nil {
+	if !theirs.is(list) || web.get("tokens") != nil {
 		return web
 	}
-	out := *web // anchors may share the node
-	out.entries = slices.Clone(web.entries)
+	out := web.clone() // anchors may share the node
 	tokens := &node{kind: list, pos: theirs.pos}
 	labels := map[string]bool{}
 	for i, item := range theirs.items {
 		tokens.items = append(tokens.items, convertToken(item, i, labels))
 	}
-	i := slices.IndexFunc(out.entries, func(e entry) bool { return e.key == "authTokens" })
-	out.entries[i] = entry{"tokens", out.entries[i].pos, tokens}
-	return &out
+	e := out.find("authTokens")
+	e.key, e.value = "tokens", tokens
+	return out
 }
 
 func convertToken(theirs *node, index int, labels map[string]bool) *node {
 	if theirs.kind != mapping {
 		return theirs
 	}
-	own := &node{kind: mapping, pos: theirs.pos}
+	own := mappingOf(theirs.pos)
 	name := "authTokens[" + strconv.Itoa(index) + "]"
 	for _, e := range theirs.entries {
 		switch {
@@ -128,23 +125,13 @@ func convertToken(theirs *node, index int, labels map[string]bool) *node {
 
 // convertScope converts a list of cronstable scopes. It returns "" if the list is invalid.
 func convertScope(theirs *node) Scope {
-	scope := Scope("")
-	if theirs.kind != list {
-		return scope
-	}
+	highest := 0
 	for _, item := range theirs.items {
-		switch item.text {
-		case "control":
-			scope = ScopeOperate
-		case "approve":
-			if scope != ScopeOperate {
-				scope = ScopeApprove
-			}
-		case "view":
-			scope = cmp.Or(scope, ScopeRead)
-		default:
+		i := slices.Index([]string{"view", "approve", "control"}, item.text)
+		if i < 0 {
 			return ""
 		}
+		highest = max(highest, i+1)
 	}
-	return scope
+	return []Scope{"", ScopeRead, ScopeApprove, ScopeOperate}[highest]
 }

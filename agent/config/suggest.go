@@ -1,6 +1,8 @@
 package config
 
 import (
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/agext/levenshtein"
@@ -37,6 +39,19 @@ func didYouMean(word string, candidates []string, fallback string) string {
 		return "did you mean " + near + "?"
 	}
 	return fallback
+}
+
+// maxComparisons limits the names that suggest compares in one load, because many unknown names
+// would take quadratic time.
+const maxComparisons = 1_000_000
+
+// suggest is didYouMean for names that the configuration defines.
+func suggest[V any](l *loader, word string, names map[string]V, fallback string) string {
+	if l.compared >= maxComparisons {
+		return fallback
+	}
+	l.compared += len(names)
+	return didYouMean(word, slices.Sorted(maps.Keys(names)), fallback)
 }
 
 // separators removes word separators, which suggestions ignore.

@@ -3,38 +3,16 @@ package config
 import (
 	_ "embed"
 	"strings"
-	"sync"
 	"time"
 )
 
-// zone is a time zone that was looked up once.
-type zone struct {
-	name string
-	loc  *time.Location
-	err  error
-}
-
-func (l *loader) zoneNamed(name string) zone {
-	z, ok := l.zones[name]
-	if !ok {
-		z.name = name
-		z.loc, z.err = loadZone(name)
-		l.zones[name] = z
+// loadLocalZone loads the machine's zone by name.
+func (l *loader) loadLocalZone() (*time.Location, error) {
+	name, err := l.host.LocalZone()
+	if err != nil {
+		return nil, err
 	}
-	return z
-}
-
-// localZone resolves the machine's own zone to a name, once.
-func (l *loader) localZone() zone {
-	if l.local == nil {
-		name, err := l.host.LocalZone()
-		z := zone{err: err, loc: time.Local}
-		if err == nil {
-			z = l.zoneNamed(name)
-		}
-		l.local = &z
-	}
-	return *l.local
+	return l.zones.get(name, loadZone)
 }
 
 // zone sets a job's zone: its timezone, else UTC, else the local zone. The local zone is resolved to a
@@ -45,14 +23,14 @@ func (b *jobBuilder) zone() {
 		if n.bad || n.kind != scalar {
 			return
 		}
-		z := b.zoneNamed(n.text)
-		if z.err != nil {
+		loc, err := b.zones.get(n.text, loadZone)
+		if err != nil {
 			b.fail(n.pos, "timezone", "unknown time zone "+quote(n.text), zoneHint(n.text))
 			return
 		}
-		j.Timezone, j.Location = z.name, z.loc
-		if !b.host.KnowsZone(z.name) {
-			b.warn(n.pos, "timezone", "this machine's time zone database does not contain "+z.name+"; using the built-in copy",
+		j.Timezone, j.Location = n.text, loc
+		if !b.host.KnowsZone(n.text) {
+			b.warn(n.pos, "timezone", "this machine's time zone database does not contain "+n.text+"; using the built-in copy",
 				"install tzdata, so that other programs can use the zone")
 		}
 		return
@@ -61,19 +39,19 @@ func (b *jobBuilder) zone() {
 		j.Timezone, j.Location = "UTC", time.UTC
 		return
 	}
-	z := b.localZone()
-	j.Timezone, j.Location = z.name, z.loc
-	if z.err == nil {
+	loc, err := b.localZone()
+	if err == nil {
+		j.Timezone, j.Location = loc.String(), loc
 		return
 	}
+	j.Location = time.Local
 	n := b.all.get("utc")
 	const hint = "set it explicitly, such as timezone: Europe/Berlin"
-	message := "cannot determine the name of the local time zone: " + z.err.Error()
-	if b.electing {
+	message := "cannot determine the name of the local time zone: " + err.Error()
+	if c := b.cfg.Cluster; c != nil && c.ElectLeader {
 		b.fail(n.pos, "utc", message+"; with leader election, all nodes must agree on firing times", hint)
 		return
 	}
-	j.Timezone = ""
 	b.warn(n.pos, "utc", message, hint)
 }
 
@@ -86,7 +64,7 @@ func zoneHint(name string) string {
 			return "write an IANA name like Europe/Berlin, or " + fixed + " for a fixed offset"
 		}
 	}
-	return didYouMean(name, zoneNames(), "write an IANA name like Europe/Berlin")
+	return didYouMean(name, strings.Fields(zonesText), "write an IANA name like Europe/Berlin")
 }
 
 // zoneOffset is a distance to UTC in whole hours.
@@ -96,6 +74,3 @@ var zoneOffset = lazyRegexp(`^(?i:UTC|GMT)?([+-])0?(1?[0-9])(?::?00)?$`)
 //
 //go:embed zones.txt
 var zonesText string
-
-// zoneNames returns the names of all time zones, for suggestions.
-var zoneNames = sync.OnceValue(func() []string { return strings.Fields(zonesText) })

@@ -25,14 +25,18 @@ type TLSProblem struct {
 // CheckTLS returns what is wrong with TLS files at now. Empty paths are not checked.
 type CheckTLS func(use TLSUse, files TLSFiles, now time.Time) []TLSProblem
 
-// tlsFiles warns of TLS files that do not work. These are no errors: the files may exist
-// only on the machine that runs the agent, or be in the middle of a renewal, and jobs that
-// need no cluster have to run without them.
-func (l *loader) tlsFiles(block *node, key string, use TLSUse, files TLSFiles) {
-	if l.sources.CheckTLS == nil || block == nil {
-		return
+// tlsFiles reads a tls block and warns about unusable files. These are not errors: the files may exist
+// only on the agent's machine or be in the middle of a renewal, and jobs that need no cluster must run
+// without them.
+func (l *loader) tlsFiles(block *node, key string, use TLSUse) TLSFiles {
+	files := TLSFiles{CA: block.str("ca"), Cert: block.str("cert"), Key: block.str("key")}
+	if use != TLSStore {
+		l.privateFile(block.get("key"), key+".key", files.Key, false)
 	}
-	for _, p := range l.sources.CheckTLS(use, files, l.now) {
-		l.warn(cmp.Or(block.get(p.Key), block).pos, key+"."+p.Key, p.Message, p.Hint)
+	if l.sources.CheckTLS != nil && block != nil {
+		for _, p := range l.sources.CheckTLS(use, files, l.now) {
+			l.warn(cmp.Or(block.get(p.Key), block).pos, key+"."+p.Key, p.Message, p.Hint)
+		}
 	}
+	return files
 }

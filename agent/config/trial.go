@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -10,7 +11,7 @@ import (
 )
 
 // trialKeys are the job keys that define a schedule.
-var trialKeys = object("", jobKeys.key("schedule"), jobKeys.key("timezone"), jobKeys.key("utc"), jobKeys.key("dayMatch"))
+var trialKeys = []string{"schedule", "timezone", "utc", "dayMatch"}
 
 // Given is a key and its value, as entered by the user.
 type Given struct{ Key, Text string }
@@ -20,57 +21,49 @@ type Given struct{ Key, Text string }
 // are meaningful; it is nil if and only if there are errors. The File of a diagnostic is the affected
 // key. A nil host is the local machine.
 func Try(given []Given, host Host) (*scheduler.Job, Diagnostics) {
-	t := trial{loader: newLoader(Sources{Host: host}), all: &node{kind: mapping}}
-	for _, g := range given {
-		t.take(g)
-	}
-	t.complete()
+	l := newLoader(Sources{Host: host})
 	var job *scheduler.Job
-	if t.out.errors == 0 {
-		b := jobBuilder{loader: t.loader, own: t.all, defaults: &node{kind: mapping}, all: t.all}
-		b.job = b.defaultJob()
-		b.overlay(t.all, jobKeys, "", b.job)
-		b.zone()
-		b.schedule()
-		job = b.job
+	if n := l.trialJob(given); l.out.errors == 0 {
+		job = l.builder(&rawJob{own: n}).build()
 	}
-	if t.out.errors > 0 {
+	if l.out.errors > 0 {
 		job = nil
 	}
-	return job, t.out.result(pos{})
+	return job, l.out.result(pos{})
 }
 
-// trial is the state of one Try.
-type trial struct {
-	*loader
-	all    *node // as a job's mapping
-	fields *node // the map form; nil: none of its keys was given
-}
-
-// take adds one key to the job.
-func (t *trial) take(g Given) {
-	// Each text is a source of its own, so that an error can point into it.
-	at := pos{src: &source{name: g.Key, path: g.Key, text: []byte(g.Text)}, line: 1, column: 1}
-	n := &node{pos: at, text: g.Text}
-	e := entry{key: g.Key, pos: at, value: n}
-	switch isField := slices.Contains(scheduleFields, g.Key); {
-	case t.all.get(g.Key) != nil, isField && t.fields.get(g.Key) != nil:
-		t.fail(at, g.Key, g.Key+" is given twice", "keep one of them")
-	case isField:
-		if t.fields == nil {
-			t.fields = &node{kind: mapping, pos: at}
+// trialJob checks the given keys and returns them as the mapping of a job.
+func (l *loader) trialJob(given []Given) *node {
+	job, fields := mappingOf(pos{}), mappingOf(pos{})
+	for _, g := range given {
+		// Each value is a separate source, so that an error can point into it.
+		e := textEntry(g.Key, pos{&source{name: g.Key, path: g.Key, text: []byte(g.Text)}, 1, 1}, g.Text)
+		switch {
+		case job.get(g.Key) != nil || fields.get(g.Key) != nil:
+			l.fail(e.pos, g.Key, g.Key+" is given twice", "keep one of them")
+		case slices.Contains(scheduleFields, g.Key):
+			fields.pos = cmp.Or(fields.pos, e.pos)
+			fields.set(e)
+		case slices.Contains(trialKeys, g.Key):
+			checker{l.out, e.pos.src, []step{{key: g.Key}}}.check(e.value, jobKeys.key(g.Key))
+			if g.Key == "schedule" && strings.Contains(g.Text, ";") {
+				e.value = splitSchedules(e.value)
+			}
+			job.set(e)
+		default:
+			hint := "valid keys: " + andList(trialKeys) + ", or instead of schedule " + andList(scheduleFields)
+			l.fail(pos{}, "", "unknown schedule key "+quote(g.Key), didYouMean(g.Key, slices.Concat(trialKeys, scheduleFields), hint))
 		}
-		t.fields.entries = append(t.fields.entries, e)
-	case trialKeys.key(g.Key) == nil:
-		t.unknown(e)
-	default:
-		c := checker{out: t.out, src: at.src, path: []step{{key: g.Key, index: -1}}}
-		n.bad = !c.check(n, trialKeys.key(g.Key))
-		if g.Key == "schedule" && strings.Contains(g.Text, ";") {
-			e.value = splitSchedules(n)
-		}
-		t.all.entries = append(t.all.entries, e)
 	}
+	switch line := job.get("schedule"); {
+	case line != nil && len(fields.entries) > 0:
+		l.fail(fields.pos, fields.entries[0].key, fields.entries[0].key+" cannot be combined with schedule", "keep either the schedule or its individual fields")
+	case len(fields.entries) > 0:
+		job.set(entry{"schedule", fields.pos, fields})
+	case line == nil && l.out.errors == 0:
+		l.fail(pos{}, "schedule", "no schedule is given", `write five fields, such as "0 3 * * *" for every day at 03:00, or a macro such as "@daily"`)
+	}
+	return job
 }
 
 // splitSchedules turns the text that the API shows for several schedules into their list.
@@ -82,41 +75,4 @@ func splitSchedules(n *node) *node {
 		at = at.moved(utf8.RuneCountInString(part) + 1)
 	}
 	return out
-}
-
-func (t *trial) unknown(e entry) {
-	known := []string{"schedule", "timezone", "utc", "dayMatch"}
-	hint := "valid keys: " + andList(known) + ", or instead of schedule " + andList(scheduleFields)
-	hint = didYouMean(e.key, append(known, scheduleFields...), hint)
-	t.fail(pos{}, "", "unknown schedule key "+quote(e.key), hint)
-}
-
-// complete puts the keys together.
-func (t *trial) complete() {
-	schedule := t.all.get("schedule")
-	switch {
-	case schedule != nil && t.fields != nil:
-		t.fail(t.fields.pos, t.fields.entries[0].key, t.fields.entries[0].key+" cannot be combined with schedule", "keep either the schedule or its individual fields")
-	case t.fields != nil:
-		t.all.entries = append(t.all.entries, entry{key: "schedule", pos: t.fields.pos, value: t.fields})
-	case schedule == nil && t.out.errors == 0:
-		t.fail(pos{}, "schedule", "no schedule is given", `write five fields, such as "0 3 * * *" for every day at 03:00, or a macro such as "@daily"`)
-	}
-}
-
-// Reason returns the problem without its position, severity and job: message and hint.
-func (d Diagnostic) Reason() string {
-	if d.Hint == "" {
-		return d.Message
-	}
-	return d.Message + " (" + d.Hint + ")"
-}
-
-// Reasons returns the problems in one line, without their positions.
-func (ds Diagnostics) Reasons() string {
-	all := make([]string, len(ds))
-	for i, d := range ds {
-		all[i] = d.Reason()
-	}
-	return strings.Join(all, "; ")
 }

@@ -1,7 +1,6 @@
 package config
 
 import (
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -69,7 +68,7 @@ func (b *jobBuilder) uses() {
 		switch {
 		case item.kind != scalar || item.bad:
 		case !known:
-			b.unknownLimit(item)
+			b.fail(item.pos, "uses", "unknown limit "+quote(item.text), suggest(b.loader, item.text, b.limits, "add it to limits at the top level, with its number of slots"))
 		case slices.Contains(b.job.Uses, use):
 			b.fail(item.pos, "uses", quote(item.text)+" is listed twice", "remove one of them")
 		default:
@@ -77,12 +76,4 @@ func (b *jobBuilder) uses() {
 		}
 	}
 	slices.SortFunc(b.job.Uses, func(x, y scheduler.Limit) int { return strings.Compare(x.Name, y.Name) })
-}
-
-func (l *loader) unknownLimit(name *node) {
-	hint := "add it to limits at the top level, with its number of slots"
-	if l.unknownLimits++; l.unknownLimits <= maxDiagnostics { // a suggestion compares all names
-		hint = didYouMean(name.text, slices.Sorted(maps.Keys(l.limits)), hint)
-	}
-	l.fail(name.pos, "uses", "unknown limit "+quote(name.text), hint)
 }

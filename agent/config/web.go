@@ -3,6 +3,7 @@ package config
 import (
 	"io/fs"
 	"math"
+	"net"
 	"net/url"
 	"strconv"
 	"strings"
@@ -20,22 +21,20 @@ func DefaultBuckets() []float64 {
 
 // web reads the web section, nil if there is none.
 func (l *loader) web(n *node) *Web {
-	if n == nil || n.kind != mapping {
+	if !n.is(mapping) {
 		return nil
 	}
 	w := &Web{}
 	l.decode(n, webKeys, "web.", w)
-	if t := n.get("tls"); t != nil {
-		files := tlsOf(t)
-		w.CertFile, w.KeyFile = files.Cert, files.Key
-		if w.KeyFile != "" {
-			l.privateFile(t.get("key"), "web.tls.key", w.KeyFile, false)
-		}
-		l.tlsFiles(t, "web.tls", TLSServer, files)
-	}
+	files := l.tlsFiles(n.get("tls"), "web.tls", TLSServer)
+	w.CertFile, w.KeyFile = files.Cert, files.Key
 	w.Headers = l.headers("web.headers", n.get("headers"))
-	l.listeners(n, w)
-	w.Hosts = l.hosts(n.get("hosts"))
+	for i, item := range n.get("hosts").elements() {
+		name := strings.TrimPrefix(item.text, "*.")
+		if item.kind == scalar && item.text != "*" && (name == "" || strings.ContainsAny(name, "*:/@?#[]% \t")) {
+			l.fail(item.pos, "web.hosts["+strconv.Itoa(i)+"]", quote(item.text)+" is not a valid host name", "write a name without a port, *.NAME for all subdomains, or * for every name")
+		}
+	}
 	l.tokens(n, w)
 	if a := n.get("anonymousScopes"); a != nil && len(a.items) > 0 {
 		w.Anonymous = true
@@ -44,25 +43,21 @@ func (l *loader) web(n *node) *Web {
 		}
 	}
 	l.metrics(n.get("metrics"), &w.Metrics)
-	if m := n.get("socketMode"); m != nil && m.kind == scalar {
+	if m := n.get("socketMode"); m.is(scalar) {
 		if v, err := strconv.ParseUint(strings.TrimPrefix(m.text, "0o"), 8, 32); err == nil && v <= 0o777 {
 			w.SocketMode = new(fs.FileMode(v))
 		} else {
 			l.warn(m.pos, "web.socketMode", spell(m, "socketMode")+" "+quote(m.text)+" is not an octal mode and is ignored", "e.g. 0660")
 		}
 	}
-	l.openListeners(n, w)
+	l.listeners(n, w)
 	return w
 }
 
 // headers reads HTTP headers.
 func (l *loader) headers(key string, n *node) []Header {
-	if n == nil {
-		return nil
-	}
 	var headers []Header
-	for i := range n.entries {
-		e := &n.entries[i]
+	for _, e := range n.members() {
 		if !validHeader(e.key, e.value.text) {
 			l.failHidden(e.pos, key, "this header cannot be sent: its name or value contains characters that HTTP does not allow")
 		}
@@ -76,27 +71,42 @@ func validHeader(name, value string) bool {
 	return httpguts.ValidHeaderFieldName(name) && httpguts.ValidHeaderFieldValue(value)
 }
 
-// listeners reads web.listen. An entry that cannot work is left out with a warning,
-// so that the others serve.
+// listeners reads web.listen. It skips invalid entries with a warning, so that the others still work,
+// and warns about listeners that other accounts or machines can use without a token.
 func (l *loader) listeners(n *node, w *Web) {
-	listen := n.get("listen")
-	if listen == nil || listen.kind != list {
-		return
-	}
-	for i, item := range listen.items {
+	const everyAccount = "there is no token: every account on this machine can start jobs and read their output, and the agent runs as root"
+	setToken := "set " + spell(n, authTokenName)
+	// Inline texts are the built-in sample, whose jobs are harmless.
+	root := l.host.Root() && len(l.sources.Inline) == 0
+	for i, item := range n.get("listen").elements() {
 		if item.kind != scalar {
 			continue
 		}
 		key := "web.listen[" + strconv.Itoa(i) + "]"
-		parsed, err := parseListener(item.text)
-		if err != "" {
-			l.warn(item.pos, key, "listener "+hidden(item.text)+" is ignored: "+err, "write http://host:port, https://host:port or unix:///path")
+		parsed, problem := parseListener(item.text)
+		if problem != "" {
+			l.warn(item.pos, key, "listener "+quoteURL(item.text)+" is ignored: "+problem, "write http://host:port, https://host:port or unix:///path")
 			continue
 		}
 		if parsed.Scheme == "https" && n.get("tls") == nil {
 			l.fail(item.pos, key, "an https listener needs web.tls", "set tls.cert and tls.key below web")
 		}
 		w.Listen = append(w.Listen, parsed)
+		switch host, _, _ := net.SplitHostPort(parsed.Address); {
+		case len(w.Tokens) > 0:
+		case parsed.Scheme == "unix":
+			if root && w.SocketMode != nil && *w.SocketMode&0o002 != 0 {
+				l.warn(n.get("socketMode").pos, "web.socketMode", everyAccount, setToken+", or a mode such as 0660")
+			}
+		case !isLoopback(host) && host != "localhost" && !strings.HasSuffix(host, ".localhost"):
+			message := "there is no token: every machine that can reach this address can start jobs and read their output"
+			if len(w.Hosts) == 0 && parsed.Scheme == "http" {
+				message += "; requests for host names other than this machine's are rejected unless listed in hosts"
+			}
+			l.warn(item.pos, key, message, setToken)
+		case root:
+			l.warn(item.pos, key, everyAccount, setToken+", or listen on a socket only, such as unix:///run/yacron2/api.sock")
+		}
 	}
 }
 
@@ -124,42 +134,24 @@ func parseListener(text string) (Listener, string) {
 	return Listener{u.Scheme, u.Host}, ""
 }
 
-// hosts reads web.hosts.
-func (l *loader) hosts(n *node) (hosts []string) {
-	if n == nil {
-		return nil
-	}
-	for i, item := range n.items {
-		name := strings.TrimPrefix(item.text, "*.")
-		if item.kind == scalar && item.text != "*" && (name == "" || strings.ContainsAny(name, "*:/@?#[]% \t")) {
-			l.fail(item.pos, "web.hosts["+strconv.Itoa(i)+"]", quote(item.text)+" is not a valid host name", "write a name without a port, *.NAME for all subdomains, or * for every name")
-		}
-		hosts = append(hosts, item.text)
-	}
-	return hosts
-}
-
 // tokens reads authToken and tokens. Whether they resolve is found out when the API
 // starts: jobs must run even if it cannot.
 func (l *loader) tokens(n *node, w *Web) {
-	if a := n.get("authToken"); a != nil && a.kind == mapping {
+	if a := n.get("authToken"); a.is(mapping) {
 		w.Tokens = append(w.Tokens, Token{authTokenName, ScopeOperate, secretOf(a)})
-		l.tokenWarning(a, "web.authToken", spell(a, "authToken"), secretOf(a))
+		l.tokenWarning(a, "web.authToken", spell(a, "authToken"))
 	}
 	tokens := n.get("tokens")
-	if tokens == nil || tokens.kind != list {
-		return
-	}
-	if len(tokens.items) == 0 {
+	if tokens.is(list) && len(tokens.items) == 0 {
 		l.fail(tokens.pos, "web.tokens", "tokens is an empty list", "remove the key for an open API")
 	}
 	names := map[string]bool{}
-	for i, item := range tokens.items {
+	for i, item := range tokens.elements() {
 		if item.kind != mapping {
 			continue
 		}
 		key := "web.tokens[" + strconv.Itoa(i) + "]"
-		t := Token{textOr(item.get("name"), ""), Scope(textOr(item.get("scope"), "")), secretOf(item)}
+		t := Token{item.str("name"), Scope(item.str("scope")), secretOf(item)}
 		switch {
 		case t.Name == "":
 			l.fail(item.pos, key+".name", "a token needs a name", "")
@@ -167,17 +159,11 @@ func (l *loader) tokens(n *node, w *Web) {
 			l.fail(item.get("name").pos, key+".name", "duplicate token name "+quote(t.Name), "")
 		}
 		names[t.Name] = true
-		var sources []string
-		for _, source := range []string{"value", "fromFile", "fromEnvVar"} {
-			if textOr(item.get(source), "") != "" {
-				sources = append(sources, spell(item, source))
-			}
-		}
-		switch len(sources) {
+		switch sources, _ := secretSources(item); len(sources) {
 		case 0:
 			l.fail(item.pos, key, "the token "+quote(t.Name)+" has no secret", "set value, "+spell(item, "fromFile")+" or "+spell(item, "fromEnvVar"))
 		case 1:
-			l.tokenWarning(item, key, "the token "+quote(t.Name), t.Secret)
+			l.tokenWarning(item, key, "the token "+quote(t.Name))
 		default:
 			l.fail(item.pos, key, "the token "+quote(t.Name)+" has more than one source: "+andList(sources), "keep one of them")
 		}
@@ -186,11 +172,8 @@ func (l *loader) tokens(n *node, w *Web) {
 }
 
 // tokenWarning warns of a token that cannot be read, which keeps the API down.
-func (l *loader) tokenWarning(n *node, key, what string, s Secret) {
-	if s.FromFile != "" {
-		l.privateFile(n, key, s.FromFile, false)
-	}
-	if _, err := s.Resolve(); err != nil {
+func (l *loader) tokenWarning(n *node, key, what string) {
+	if err := l.resolve(n, key); err != nil {
 		l.warn(n.pos, key, what+": "+err.Error()+"; the API stays down until it can be read", "")
 	}
 }
@@ -200,7 +183,7 @@ func (l *loader) metrics(n *node, m *Metrics) {
 	m.DurationBuckets = DefaultBuckets()
 	boolOf(n, &m.Enabled)
 	buckets := n.get("durationBuckets")
-	if buckets == nil || buckets.kind != list {
+	if !buckets.is(list) {
 		return
 	}
 	m.DurationBuckets = nil

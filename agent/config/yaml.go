@@ -184,7 +184,6 @@ type yamlConverter struct {
 	shared   map[*yaml.Node]*node
 	sizes    map[*yaml.Node]int // values that an anchored node expands to
 	expanded int
-	tooLarge bool
 	broken   bool // the tree is incomplete and must not be validated
 }
 
@@ -262,15 +261,14 @@ func (c *yamlConverter) alias(n *yaml.Node) (*node, int) {
 		return &node{pos: c.pos(n)}, 1
 	}
 	out, size := c.convert(n.Alias)
-	c.expanded += size
-	if c.expanded > maxValues {
-		if !c.tooLarge {
-			c.fail(n, "the aliases of this file expand to too many values", "")
+	if c.expanded <= maxValues {
+		if c.expanded += size; c.expanded <= maxValues {
+			return out, size
 		}
-		c.tooLarge, c.broken = true, true
-		return &node{pos: c.pos(n)}, 1
+		c.fail(n, "the aliases of this file expand to too many values", "")
 	}
-	return out, size
+	c.broken = true
+	return &node{pos: c.pos(n)}, 1
 }
 
 func (c *yamlConverter) mapping(n *yaml.Node, out *node) int {
@@ -332,15 +330,11 @@ func (c *yamlConverter) mapping(n *yaml.Node, out *node) int {
 // several mappings the earlier one wins.
 func (c *yamlConverter) merge(n *yaml.Node, out *node) int {
 	value, size := c.convert(n)
-	parts := []*node{value}
-	if value.kind == list {
-		parts = value.items
-	}
 	have := make(map[string]bool, len(out.entries))
 	for _, e := range out.entries {
 		have[e.key] = true
 	}
-	for _, part := range parts {
+	for _, part := range value.oneOrMany() {
 		if part.kind != mapping {
 			c.fail(n, "the merge key << needs a mapping or a list of mappings", "write <<: *name")
 			continue
