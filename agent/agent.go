@@ -128,7 +128,7 @@ func (a *Agent) Start(ctx context.Context) error {
 	case a.stopped:
 		return scheduler.ErrStopping
 	case a.started:
-		return errors.New("the agent runs already")
+		return errors.New("the agent is already running")
 	}
 	a.started = true
 	a.dispatcher.Adopt(a.history.Started()) // first, since they count in the cluster too
@@ -178,7 +178,7 @@ func (a *Agent) shutdown(ctx context.Context) error {
 		defer cancel()
 	}
 	if err := a.dispatcher.Drain(ctx); err != nil {
-		a.log.Warn("running jobs are cancelled", "reason", err)
+		a.log.Warn("shutdown wait ended: cancelling the remaining jobs", "reason", err)
 		a.dispatcher.CancelAll()
 	}
 	err := a.down.unwind(context.WithoutCancel(ctx))

@@ -377,7 +377,7 @@ func TestAPIStaysDownWithoutItsToken(t *testing.T) {
 	if _, err := os.Stat(socket); !os.IsNotExist(err) {
 		t.Errorf("the API is open to everybody: %v", err)
 	}
-	if !strings.Contains(log.String(), "the HTTP API stays down") {
+	if !strings.Contains(log.String(), "cannot start the HTTP API") {
 		t.Errorf("not said in the log:\n%s", log)
 	}
 }

@@ -45,20 +45,20 @@ func (a *Agent) troubles() (all []alarm.Trouble) {
 	}
 	if len(ending) > 0 {
 		all = append(all, alarm.Trouble{Check: alarm.Certificate, Node: a.node(),
-			Reason: "certificates of node " + a.node() + " end soon: " + strings.Join(ending, ", ")})
+			Reason: "certificates of node " + a.node() + " expire soon: " + strings.Join(ending, ", ")})
 	}
 	view, err := a.coordination.State()
 	if view == nil {
-		reason := "node " + a.node() + " cannot take part in the cluster"
+		reason := "node " + a.node() + " cannot join the cluster"
 		if err != nil {
 			reason += ": " + err.Error()
 		}
 		return append(all, alarm.Trouble{Check: alarm.NoQuorum, Reason: reason})
 	}
 	if !view.Quorate() {
-		reason := fmt.Sprintf("there is no majority: %d of %d nodes agree with node %s, and %d must", len(view.MutualAgreeing())+1, view.Size(), a.node(), view.Quorum())
+		reason := fmt.Sprintf("there is no majority: %d of %d nodes agree with node %s, %d are needed", len(view.MutualAgreeing())+1, view.Size(), a.node(), view.Quorum())
 		if view.Lease() != nil {
-			reason = "node " + a.node() + " cannot use the store of the cluster"
+			reason = "node " + a.node() + " cannot use the lease store"
 		}
 		all = append(all, alarm.Trouble{Check: alarm.NoQuorum, Reason: reason + "; Leader jobs do not run"})
 	}
@@ -70,13 +70,13 @@ func (a *Agent) troubles() (all []alarm.Trouble) {
 		switch {
 		case p.Status == election.StatusSelf:
 		case !p.Status.Fresh():
-			all = append(all, alarm.Trouble{Check: alarm.MemberMissing, Node: p.Host, Reason: "node " + p.Host + " cannot be reached for 5 minutes"})
+			all = append(all, alarm.Trouble{Check: alarm.MemberMissing, Node: p.Host, Reason: "node " + p.Host + " has been unreachable for 5 minutes"})
 		case p.Status == election.StatusDrifted:
 			others = append(others, cmp.Or(p.NodeName, p.Host))
 		}
 	}
 	if len(others) > 0 {
-		all = append(all, alarm.Trouble{Check: alarm.JobsDiffer, Reason: "other jobs than node " + a.node() + " have: " + strings.Join(others, ", ")})
+		all = append(all, alarm.Trouble{Check: alarm.JobsDiffer, Reason: "nodes whose jobs differ from node " + a.node() + ": " + strings.Join(others, ", ")})
 	}
 	return all
 }

@@ -89,7 +89,7 @@ jobs:
 		t.Fatal(err)
 	}
 	eventually(t, "somebody is told", func() bool { return len(messages()) > 0 })
-	if m := messages()[0]; !strings.HasPrefix(m, leader.node()+" stuck maxRuntime 1 False a run goes on since ") || !strings.Contains(m, "on node "+other.node()) {
+	if m := messages()[0]; !strings.HasPrefix(m, leader.node()+" stuck maxRuntime 1 False a run has been active since ") || !strings.Contains(m, "on node "+other.node()) {
 		t.Errorf("the first message is %q", m)
 	}
 	eventually(t, "all nodes know that the message has arrived, and show the problem", func() bool {

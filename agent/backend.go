@@ -36,11 +36,11 @@ func (b *gossipBackend) CanAdopt(next *config.Cluster) bool {
 func (b *gossipBackend) Adopt(next *config.Cluster) {
 	b.cluster = next
 	if err := b.Retune(next.Gossip.Interval, next.Gossip.DriftAfter); err != nil {
-		b.log.Warn("the cluster's interval stays as it was", "error", err)
+		b.log.Warn("cannot change the gossip interval", "error", err)
 	}
 	b.SetTags(next.Tags)
 	if err := b.ReloadCertificates(); err != nil {
-		b.log.Warn("keeping the cluster certificates in use", "error", err)
+		b.log.Warn("cannot reload certificates; keeping the previous ones", "error", err)
 	}
 }
 

@@ -85,7 +85,7 @@ func TestCaseEmptyToken(t *testing.T) {
 	if _, err := os.Stat(socket); !errors.Is(err, os.ErrNotExist) || len(a.Addresses()) != 0 {
 		t.Errorf("the API listens: %v, %v", a.Addresses(), err)
 	}
-	if !strings.Contains(log.String(), "the HTTP API stays down") {
+	if !strings.Contains(log.String(), "cannot start the HTTP API") {
 		t.Errorf("nobody is told:\n%s", log)
 	}
 }

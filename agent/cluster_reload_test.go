@@ -110,7 +110,7 @@ jobs:
 	for _, bad := range []struct{ key, value, want string }{
 		{"listen", taken.Addr().String(), "address already in use"},
 		{"tls", "{ca: " + c.tls + "/ca.pem, cert: " + c.tls + "/none.pem, key: " + c.tls + "/node-key.pem}", "none.pem"},
-		{"nodeName", "other", "needs a restart"},
+		{"nodeName", "other", "a restart is required"},
 		{"interval", "0", "interval must be above 0"},
 	} {
 		c.writeCluster(map[string]string{bad.key: bad.value})
@@ -148,7 +148,7 @@ func TestRenewedCertificatesAreTakenUp(t *testing.T) {
 	if err := a.Reload(t.Context()); err != nil {
 		t.Fatalf("a key in the middle of its renewal: %v", err)
 	}
-	if a.backendNow() != before || !strings.Contains(a.log.String(), "keeping the cluster certificates in use") {
+	if a.backendNow() != before || !strings.Contains(a.log.String(), "cannot reload certificates; keeping the previous ones") {
 		t.Error("a running manager did not survive that")
 	}
 }

@@ -126,11 +126,11 @@ func (c *coordination) Apply(ctx context.Context, plan *backendPlan, set jobSet)
 	case old != nil && plan != nil:
 		// Keep the old backend's final view (the handover) until there is a new one. Without a coordinator,
 		// PreferLeader jobs could run both here and elsewhere.
-		c.log.Info("cluster section changed: coordination is built anew")
+		c.log.Info("cluster section changed: restarting coordination")
 		c.stopBackend(ctx, old)
 		c.gone = true
 	case old != nil:
-		c.log.Info("cluster section removed: coordination ends")
+		c.log.Info("cluster section removed: stopping coordination")
 		if v := old.View(); v != nil && v.Quorate() {
 			waiting, cancel := context.WithTimeout(ctx, claimsLimit)
 			c.settle(waiting)

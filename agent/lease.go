@@ -62,7 +62,7 @@ func (b *leaseBackend) CanAdopt(next *config.Cluster) bool {
 func (b *leaseBackend) Adopt(next *config.Cluster) {
 	b.cluster = next
 	if err := b.Reload(); err != nil {
-		b.log.Warn("keeping the credentials in use for the lease store", "error", err)
+		b.log.Warn("cannot reload lease store credentials; keeping the previous ones", "error", err)
 	}
 }
 

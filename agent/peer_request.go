@@ -65,11 +65,11 @@ func (a *Agent) answer(asked json.RawMessage) (json.RawMessage, error) {
 // executeOrder executes an order from another node, unless the configuration forbids it.
 func (a *Agent) executeOrder(o httpapi.Order) api.Start {
 	if web := a.config.Load().Web; web != nil && !web.RemoteStart {
-		return api.Start{State: api.StartFailed, Reason: "node " + a.node() + " takes no orders from other nodes (web.remoteStart)"}
+		return api.Start{State: api.StartFailed, Reason: "node " + a.node() + " does not accept start or cancel requests from other nodes (web.remoteStart)"}
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), orderTimeout)
 	defer cancel()
-	a.logs.Root.Named("http").Info("request of another node", "job", o.Job, "via", o.By, "cancel", o.Cancel)
+	a.logs.Root.Named("http").Info("request from another node", "job", o.Job, "via", o.By, "cancel", o.Cancel)
 	return o.Execute(ctx, a.dispatcher)
 }
 
@@ -80,7 +80,7 @@ const orderTimeout = 4 * time.Second
 func (r records) Order(ctx context.Context, node string, o httpapi.Order) (api.Start, error) {
 	out, err := r.ask(ctx, node, peerRequest{Order: &o})
 	if err == nil && out.Start == nil {
-		err = fmt.Errorf("node %s is too old to start jobs for others", node)
+		err = fmt.Errorf("node %s runs a version that does not support remote starts", node)
 	}
 	if err != nil {
 		return api.Start{}, err
@@ -104,7 +104,7 @@ func (a *Agent) ask(ctx context.Context, node string, q peerRequest) (out reply,
 	case err != nil:
 		return out, err
 	case data == nil:
-		return out, fmt.Errorf("node %s is too old to be asked", node)
+		return out, fmt.Errorf("node %s runs a version that does not support this request", node)
 	}
 	err = json.Unmarshal(data, &out)
 	return out, err

@@ -80,7 +80,7 @@ func (a *Agent) reload(ctx context.Context) (config.Diagnostics, error) {
 	case err != nil:
 		return diags, err
 	case node != a.node() && old.Cluster != nil && cfg.Cluster != nil:
-		return diags, fmt.Errorf("cluster.nodeName: the name cannot change from %q to %q while the agent is in a cluster: that needs a restart", a.node(), node)
+		return diags, fmt.Errorf("cluster.nodeName: the name cannot change from %q to %q while the agent is in a cluster: a restart is required", a.node(), node)
 	}
 	web, err := httpapi.NewSettings(cfg.Web, node)
 	if err != nil {
@@ -88,7 +88,7 @@ func (a *Agent) reload(ctx context.Context) (config.Diagnostics, error) {
 	}
 	if dir := a.dataDir(cfg); dir != a.dataInUse {
 		diags = append(diags, config.Diagnostic{Severity: config.Warning, Key: "dataDir",
-			Message: "the data directory cannot change while the agent runs: that needs a restart"})
+			Message: "the data directory cannot change while the agent runs: a restart is required"})
 	}
 	if err := a.voting.prepare(a.log, cfg, node, a.dataInUse); err != nil {
 		return diags, err

@@ -21,7 +21,7 @@ func (r reporting) resume(store history.Store, jobs []*scheduler.Job, nextAttemp
 	}
 	runs, missed, err := file.Unreported()
 	if err != nil {
-		log.Error("reports of an earlier agent cannot be sent", "error", err)
+		log.Error("cannot load undelivered reports", "error", err)
 	}
 	byName := make(map[string]*scheduler.Job, len(jobs))
 	for _, job := range jobs {

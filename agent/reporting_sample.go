@@ -30,7 +30,7 @@ func (r reporting) sample(ctx context.Context, job *scheduler.Job) []api.ReportA
 	} {
 		out := r.about(h.hook, job)
 		out.Sample, out.Trigger, out.Firing, out.FinishedAt = true, string(scheduler.TriggerManual), now, now
-		const text = "this is a test of the reports: the job did not run"
+		const text = "this is a test report: the job did not run"
 		if out.Success = h.hook == report.OnSuccess; !out.Success {
 			out.FailReason = text
 		}
@@ -40,7 +40,7 @@ func (r reporting) sample(ctx context.Context, job *scheduler.Job) []api.ReportA
 			out.Alarm = &report.Alarm{Check: "lateAfter", Problem: id, Limit: job.SLA.LateAfter}
 		default:
 			out.RunID, out.Attempt, out.StartedAt = id, 1, now
-			out.Stdout = report.Output{Captured: true, Text: "an example of what a job prints\n"}
+			out.Stdout = report.Output{Captured: true, Text: "example job output\n"}
 		}
 		for _, a := range r.reporter.Try(ctx, h.hooks, out) {
 			answers = append(answers, api.ReportAnswer{Hook: string(h.hook), Reporter: a.Reporter, Delivered: a.Delivered, Answer: a.Text})

@@ -158,7 +158,7 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 	web, err := httpapi.NewSettings(cfg.Web, a.node())
 	if err != nil {
 		// Without its token the API would be open to everybody.
-		a.log.Error("the HTTP API stays down", "error", err)
+		a.log.Error("cannot start the HTTP API", "error", err)
 		web = httpapi.Settings{}
 	}
 	a.install(context.Background(), cfg, a.backendPlan(cfg), web)
@@ -188,7 +188,7 @@ func (a *Agent) openHistory(log hclog.Logger, cfg *config.Config) (history.Store
 func (a *Agent) watchClock(log hclog.Logger) <-chan struct{} {
 	watch, err := scheduler.WatchClock()
 	if err != nil {
-		log.Debug("changes of the wall clock are noticed by looking at it every few seconds", "reason", err)
+		log.Debug("cannot watch for clock changes; polling instead", "reason", err)
 		return nil
 	}
 	a.down.push("clock watch", func(context.Context) error {

@@ -74,7 +74,7 @@ func TestClocksOfPeers(t *testing.T) {
 	if m := e.Member; m.Host != host || m.Clock == nil || m.Clock.Excessive || m.Clock.Ahead > 0 {
 		t.Errorf("event: %+v, clock %+v", m, m.Clock)
 	}
-	eventually(t, "the recovery", func() bool { return logged("close to this node's again") })
+	eventually(t, "the recovery", func() bool { return logged("within the limit again") })
 
 	// What nobody can measure is not shown.
 	if err := agents[1].Stop(t.Context()); err != nil {

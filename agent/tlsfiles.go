@@ -48,7 +48,7 @@ func checkTLS(use config.TLSUse, files config.TLSFiles, now time.Time) []config.
 	}
 	if use == config.TLSNode && authorities != nil {
 		for _, problem := range pki.Verify(cert, own.Certificates[1:], authorities.Certificates, pki.NodeUse, now) {
-			c.add("cert", "%s does not fit %s: %s", files.Cert, files.CA, problem)
+			c.add("cert", "%s cannot be verified with %s: %s", files.Cert, files.CA, problem)
 		}
 	}
 	if key != nil && (len(key.Keys) == 0 || !pki.SameKey(key.Keys[0].Public(), cert.PublicKey)) {
@@ -108,7 +108,7 @@ func (c *tlsCheck) authorities(path string, list []*x509.Certificate) {
 	case len(list) == 0:
 		c.add("ca", "%s has no certificate", path)
 	case !slices.ContainsFunc(list, valid):
-		c.add("ca", "%s: no authority in it is valid now; the last one expired on %s", path, slices.MaxFunc(list, byExpiry).NotAfter.UTC().Format(time.RFC3339))
+		c.add("ca", "%s: no CA certificate is currently valid; the last one expired on %s", path, slices.MaxFunc(list, byExpiry).NotAfter.UTC().Format(time.RFC3339))
 	}
 }
 

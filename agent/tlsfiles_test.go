@@ -76,12 +76,12 @@ func TestCheckTLS(t *testing.T) {
 			"cert: half.pem cannot be used: a PEM block is not whole", "key: empty.pem cannot be used: neither a certificate nor"}},
 		{"a folder", config.TLSServer, "", "folder", "ours-key.pem", 100, []string{"cert: folder cannot be used: it is a directory"}},
 		{"another authority", config.TLSNode, "theirs-ca.pem", "ours.pem", "ours-key.pem", 100, []string{
-			"cert: ours.pem does not fit theirs-ca.pem: none of the authorities issued it"}},
+			"cert: ours.pem cannot be verified with theirs-ca.pem: none of the authorities issued it"}},
 		{"another key", config.TLSServer, "", "ours.pem", "theirs-key.pem", 100, []string{"key: theirs-key.pem is not the private key of ours.pem"}},
 		{"files exchanged", config.TLSServer, "", "ours-key.pem", "ours.pem", 100, []string{"cert: ours-key.pem has no certificate"}},
 		{"soon expired", config.TLSServer, "", "ours.pem", "ours-key.pem", 360, []string{"cert: ours.pem expires soon, on 2027-01-01"}},
 		{"expired", config.TLSNode, "ours-ca.pem", "ours.pem", "ours-key.pem", 370, []string{
-			"ca: ours-ca.pem: no authority in it is valid now; the last one expired on 2027-01-01", "cert: ours.pem: it expired on 2027-01-01"}},
+			"ca: ours-ca.pem: no CA certificate is currently valid; the last one expired on 2027-01-01", "cert: ours.pem: it expired on 2027-01-01"}},
 	} {
 		path := func(name string) string {
 			if name == "" {

@@ -65,7 +65,7 @@ func (v *voting) prepare(log hclog.Logger, cfg *config.Config, node, dataDir str
 		if err != nil {
 			return err
 		}
-		log.Info("votes outlive this process", "file", path)
+		log.Info("storing votes on disk", "file", path)
 		v.store, store = opened, opened
 	}
 	if v.voter != nil {

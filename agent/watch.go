@@ -46,7 +46,7 @@ func (a *Agent) startWatch() {
 	ctx, cancel := context.WithCancel(context.Background())
 	notify, err := fsnotify.NewWatcher()
 	if err != nil {
-		a.log.Warn("changed files are noticed by the check every minute only", "error", err)
+		a.log.Warn("cannot watch configuration files; polling every minute instead", "error", err)
 	}
 	w := &watcher{agent: a, notify: notify, cancel: cancel}
 	a.watch = w
@@ -85,7 +85,7 @@ func (a *Agent) rewatch() {
 	}
 	for folder := range wanted {
 		if err := w.notify.Add(folder); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			a.log.Debug("folder cannot be watched", "folder", folder, "error", err)
+			a.log.Debug("cannot watch directory", "folder", folder, "error", err)
 		}
 	}
 }
@@ -131,7 +131,7 @@ func (w *watcher) run(ctx context.Context) {
 			settled = time.After(max(0, min(settleTime, settleLimit-now.Sub(first))))
 		case err := <-faults:
 			if err != nil {
-				w.agent.log.Debug("file notices were lost, looking at every file", "error", err)
+				w.agent.log.Debug("file events were lost; checking all files", "error", err)
 				settled = time.After(0)
 			}
 		case <-settled:

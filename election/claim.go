@@ -40,21 +40,21 @@ const (
 // refusalTexts describes each known answer.
 var refusalTexts = map[Refusal]string{
 	"":                "granted it",
-	RefusedSize:       "counted another cluster size",
-	RefusedJobSet:     "had another job set",
-	RefusedPolicy:     "used another distribution",
-	RefusedUnbound:    "did not know this process as a configured peer",
+	RefusedSize:       "had a different cluster size",
+	RefusedJobSet:     "had a different job set",
+	RefusedPolicy:     "used a different distribution",
+	RefusedUnbound:    "did not recognise this process as a configured peer",
 	RefusedConflict:   "saw a conflict with this node",
-	RefusedTooMany:    "did not take so many firings at once",
+	RefusedTooMany:    "rejected the request as too large",
 	RefusedNotLeader:  "had no such Leader job",
 	RefusedTooEarly:   "found it too early by their clocks",
 	RefusedTooOld:     "found it too old",
 	RefusedFenced:     "had started too recently to know whether they voted before",
-	RefusedTaken:      "had given their vote to another process",
+	RefusedTaken:      "had voted for another process",
 	RefusedAlreadyRan: "knew that it had run",
-	RefusedNotSynced:  "had not heard from a quorum since their start",
+	RefusedNotSynced:  "had not synced with a quorum since starting",
 	RefusedStorage:    "could not store their vote",
-	RefusedOther:      "refused for a reason that this version does not know",
+	RefusedOther:      "refused for an unknown reason",
 }
 
 // ParseRefusal returns the refusal with that code, or RefusedOther for an unknown code.
@@ -66,7 +66,7 @@ func ParseRefusal(code string) Refusal {
 	return r
 }
 
-// Text returns the refusal in words, as what voters did: "had another job set".
+// Text returns the refusal in words, as what voters did: "had a different job set".
 func (r Refusal) Text() string { return refusalTexts[ParseRefusal(string(r))] }
 
 // Final reports whether asking the same voter again cannot change the answer.

@@ -103,7 +103,7 @@ func (v *View) ConflictText() string {
 		parts = append(parts, fmt.Sprintf("this node counts %d nodes, peers count %s", v.size, joinFirst(v.conflictingSizes)))
 	}
 	if len(v.conflictingPolicies) > 0 {
-		parts = append(parts, "peers coordinate by other rules: "+joinFirst(v.conflictingPolicies))
+		parts = append(parts, "peers use different election settings: "+joinFirst(v.conflictingPolicies))
 	}
 	return strings.Join(parts, "; ")
 }

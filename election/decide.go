@@ -158,7 +158,7 @@ func (v *View) decidePreferLeader(job string) Decision {
 	case v.Stopping():
 		return v.stopping(owner)
 	case v.heldElsewhere() && owner == v.NodeName():
-		return Decision{Code: CodeTwin, Reason: "another process that bears this node's name holds the lease", Owner: owner}
+		return Decision{Code: CodeTwin, Reason: "another process with this node's name holds the lease", Owner: owner}
 	case l != nil && v.isMe(owner) && !l.Leading && !l.Fresh:
 		return Decision{Action: Run, Code: CodeNoHolder, Owner: owner,
 			Reason: "the lease store does not answer; a PreferLeader job runs anyway"}
@@ -171,7 +171,7 @@ func (v *View) decidePreferLeader(job string) Decision {
 		return v.selector.Unavailable()
 	case v.isMe(owner) && twin != "":
 		return Decision{Code: CodeTwin, Owner: owner,
-			Reason: fmt.Sprintf("another process bears the name %s and a lower instance id (%s): it runs the job", owner, twin)}
+			Reason: fmt.Sprintf("another process has the name %s and a lower instance id (%s): it runs the job", owner, twin)}
 	}
 	return v.decideByOwner(owner)
 }

@@ -221,7 +221,7 @@ func (t *Tally) explainDenial(v *Verdict, granted int, votes map[string]int, tak
 	if taken == 0 {
 		refusal, n := t.mostFrequent(Refusal.Final)
 		v.Code = string(refusal)
-		v.Reason = fmt.Sprintf("no majority can be had: %d of %d nodes %s%s", n, t.n, refusal.Text(), t.refusers(refusal))
+		v.Reason = fmt.Sprintf("no majority is possible: %d of %d nodes %s%s", n, t.n, refusal.Text(), t.refusers(refusal))
 		return
 	}
 	holder := v.HolderID

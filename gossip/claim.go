@@ -78,13 +78,13 @@ func (c *wireClaim) firings() ([]election.Firing, error) {
 		if g.At != "" {
 			var err error
 			if at, err = time.Parse(time.RFC3339Nano, g.At); err != nil || at.IsZero() {
-				return nil, errors.New("an instant cannot be read")
+				return nil, errors.New("invalid firing time")
 			}
 			at = at.UTC()
 		}
 		for _, job := range g.Jobs {
 			if !election.Printable(job, maxJobLen) {
-				return nil, errors.New("a job name is not printable or too long")
+				return nil, errors.New("job name is not printable or too long")
 			}
 			out = append(out, election.Firing{Job: job, At: at})
 		}

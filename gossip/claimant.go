@@ -148,7 +148,7 @@ func (m *Manager) askVote(ctx context.Context, s *session, c *claim) ballot {
 		b.answers, err = decodeAnswer(r.Answer, c.request.Firings)
 	}
 	if err != nil && ctx.Err() == nil {
-		m.log.Debug("a peer did not vote", "peer", s.host, "error", sanitize(err.Error()))
+		m.log.Debug("vote request failed", "peer", s.host, "error", sanitize(err.Error()))
 	}
 	return b
 }
@@ -245,11 +245,11 @@ func (m *Manager) vote(r election.ClaimRequest, conflict bool) []election.Answer
 	case err != nil:
 		// Claims are repeated many times a second.
 		if more, ok := m.storeLog.allow(time.Now(), storeLogEvery); ok {
-			m.log.Error("votes can't be stored: this node votes for nobody until they can", "error", err, "more", more)
+			m.log.Error("cannot store votes: this node refuses all claims until storage recovers", "error", err, "more", more)
 		}
 	case before != nil && m.voter.failure.load() == nil:
 		m.storeLog.reset()
-		m.log.Info("votes are stored again")
+		m.log.Info("vote storage recovered")
 	}
 	if ran {
 		m.table.refresh()

@@ -113,7 +113,7 @@ func TestClockSkew(t *testing.T) {
 			wait(t, "another round", func() bool { return a.View().State().Rounds > before })
 		}
 	}
-	const warning, recovery = "claims need clocks within 2s of each other", "close to this node's again"
+	const warning, recovery = "claims need clocks within 2s of each other", "within the limit again"
 	wait(t, "the warning", func() bool { return out.has("[WARN]", warning, "peer=b:8443") })
 	rounds(5)
 

@@ -108,10 +108,10 @@ func (c *Config) Validate() error {
 	var errs []error
 	bad := func(format string, args ...any) { errs = append(errs, fmt.Errorf(format, args...)) }
 	if !election.Printable(c.NodeName, maxNameLen) {
-		bad("node name %q: it must have 1 to %d printable characters", c.NodeName, maxNameLen)
+		bad("node name %q: must have 1 to %d printable characters", c.NodeName, maxNameLen)
 	}
 	if c.InstanceID != "" && !validInstance(c.InstanceID) {
-		bad("instance id %q: it must be %d hex digits in lower case", c.InstanceID, instanceLen)
+		bad("instance id %q: must be %d hex digits in lower case", c.InstanceID, instanceLen)
 	}
 	if err := checkHostPort(c.Listen, true); err != nil {
 		bad("listen address %q: %w", c.Listen, err)
@@ -137,16 +137,16 @@ func (c *Config) Validate() error {
 		}
 	}
 	if c.Interval <= 0 {
-		bad("interval %v: it must be positive", c.Interval)
+		bad("interval %v: must be positive", c.Interval)
 	}
 	if c.ConnectTimeout <= 0 {
-		bad("connect timeout %v: it must be positive", c.ConnectTimeout)
+		bad("connect timeout %v: must be positive", c.ConnectTimeout)
 	}
 	if c.DriftAfter < 1 {
-		bad("drift after %d rounds: it must be at least 1", c.DriftAfter)
+		bad("drift after %d rounds: must be at least 1", c.DriftAfter)
 	}
 	if c.Distribution != election.SingleLeader && c.Distribution != election.Spread {
-		bad("distribution %q: it must be %s or %s", c.Distribution, election.SingleLeader, election.Spread)
+		bad("distribution %q: must be %s or %s", c.Distribution, election.SingleLeader, election.Spread)
 	}
 	return errors.Join(errs...)
 }

@@ -133,10 +133,10 @@ func parsePool(data []byte) (pool *x509.CertPool, ends time.Time, err error) {
 		}
 	}
 	if bytes.Contains(data, []byte("-----BEGIN")) {
-		return nil, time.Time{}, errors.New("a PEM block is not whole")
+		return nil, time.Time{}, errors.New("truncated PEM block")
 	}
 	if ends.IsZero() {
-		return nil, time.Time{}, errors.New("no certificate in PEM form")
+		return nil, time.Time{}, errors.New("no certificate in PEM format")
 	}
 	return pool, ends, nil
 }

@@ -209,7 +209,7 @@ func TestHalfWritten(t *testing.T) {
 		content    []byte
 		want       string
 	}{
-		{"half a CA", creds.caFile, append(append([]byte(nil), ca...), ca[:len(ca)/2]...), "not whole"},
+		{"half a CA", creds.caFile, append(append([]byte(nil), ca...), ca[:len(ca)/2]...), "truncated PEM"},
 		{"no CA", creds.caFile, []byte("# comment\n"), "no certificate"},
 		{"half a certificate", creds.certFile, cert[:len(cert)/2], "certificate"},
 		{"another key", creds.keyFile, read(otherKey), "private key does not match"},

@@ -79,11 +79,11 @@ func (d delegate) NotifyAlive(n *memberlist.Node) error {
 		return errUnknownMember
 	}
 	if !n.Addr.Equal(labelIP(n.Name)) || n.Port != labelPort || len(n.Meta) > 0 {
-		return errors.New("not the label of this instance")
+		return errors.New("address does not match the instance ID")
 	}
 	const version = memberlist.ProtocolVersion2Compatible
 	if n.PMin > version || n.PMax < version || n.PCur != version || n.DMin != 0 || n.DCur != 0 {
-		return fmt.Errorf("protocol versions %d-%d-%d, %d-%d-%d do not fit", n.PMin, n.PCur, n.PMax, n.DMin, n.DCur, n.DMax)
+		return fmt.Errorf("protocol versions %d-%d-%d, %d-%d-%d are incompatible", n.PMin, n.PCur, n.PMax, n.DMin, n.DCur, n.DMax)
 	}
 	return nil
 }

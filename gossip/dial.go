@@ -32,10 +32,10 @@ func (l *link) connect(ctx context.Context) (*session, error) {
 		for _, address := range l.fallbackAddresses() {
 			s, missed := l.connectTo(ctx, slot, address, l.admitUnnamed)
 			if missed == nil {
-				l.m.log.Warn("reached a peer by its last known address: its name can't be resolved", "peer", l.host, "address", address, "error", sanitize(err.Error()))
+				l.m.log.Warn("cannot resolve peer name; connected to its last known address", "peer", l.host, "address", address, "error", sanitize(err.Error()))
 				return s, nil
 			}
-			l.m.log.Debug("no peer at its last known address", "peer", l.host, "address", address, "error", sanitize(missed.Error()))
+			l.m.log.Debug("cannot reach peer at its last known address", "peer", l.host, "address", address, "error", sanitize(missed.Error()))
 		}
 	}
 	return s, err
@@ -89,7 +89,7 @@ func (l *link) handshake(ctx context.Context, conn *tls.Conn, admit admission) (
 	}
 	cs := conn.ConnectionState()
 	if cs.NegotiatedProtocol != protoGossip {
-		return nil, errors.New("what answers there does not speak the gossip protocol")
+		return nil, errors.New("the server does not speak the gossip protocol")
 	}
 	stop := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) })
 	defer stop()
@@ -100,7 +100,7 @@ func (l *link) handshake(ctx context.Context, conn *tls.Conn, admit admission) (
 	if instance == l.m.cfg.InstanceID {
 		// A self row lowers the votes that a claim needs, so also require this node's own certificate.
 		if own := l.m.creds.get().cert.Certificate[0]; !bytes.Equal(cs.PeerCertificates[0].Raw, own) {
-			return nil, &trustError{"it claims to be this very process"}
+			return nil, &trustError{"it claims this node's instance ID"}
 		}
 		return nil, errSelf
 	}
@@ -124,7 +124,7 @@ func (l *link) admit(instance string, leaf *x509.Certificate) error {
 		return s.outgoing && s.host != l.host && s.instance == instance
 	}) {
 		if leaf.VerifyHostname(serverName(s.host)) != nil {
-			return &trustError{"it claims to be the instance that answers at " + s.host}
+			return &trustError{"it claims the instance ID of " + s.host}
 		}
 	}
 	return nil
@@ -137,7 +137,7 @@ func (l *link) admitUnnamed(instance string, leaf *x509.Certificate) error {
 	if l.m.table.boundInstance(l.row) != instance {
 		for _, other := range l.m.links {
 			if other != l && leaf.VerifyHostname(other.server) == nil {
-				return &trustError{"it may be " + other.host}
+				return &trustError{"its certificate also matches peer " + other.host}
 			}
 		}
 	}

@@ -25,7 +25,7 @@ const (
 	pingEvery = 50 * time.Millisecond // one more each
 )
 
-var errPingFlood = errors.New("the peer floods the session with pings")
+var errPingFlood = errors.New("the peer exceeded the ping rate limit")
 
 // frameGuard watches the frames that arrive on a session. yamux starts a goroutine for
 // every ping, so a member that sends them without end could exhaust the memory; the

@@ -48,7 +48,7 @@ func readHello(r io.Reader) (hello, error) {
 		return hello{}, errors.New("hello: no valid instance id")
 	}
 	if h.ProtocolMin < 1 || h.ProtocolMax < h.ProtocolMin {
-		return hello{}, fmt.Errorf("hello: protocol versions %d to %d make no sense", h.ProtocolMin, h.ProtocolMax)
+		return hello{}, fmt.Errorf("hello: invalid protocol version range %d to %d", h.ProtocolMin, h.ProtocolMax)
 	}
 	return h, nil
 }
@@ -57,7 +57,7 @@ func readHello(r io.Reader) (hello, error) {
 func negotiate(ours, theirs hello) (int, error) {
 	version := min(ours.ProtocolMax, theirs.ProtocolMax)
 	if version < max(ours.ProtocolMin, theirs.ProtocolMin) {
-		return 0, fmt.Errorf("no common protocol version: %d to %d here, %d to %d there",
+		return 0, fmt.Errorf("no common protocol version: this node supports %d to %d, the peer %d to %d",
 			ours.ProtocolMin, ours.ProtocolMax, theirs.ProtocolMin, theirs.ProtocolMax)
 	}
 	return version, nil
@@ -74,7 +74,7 @@ func exchangeHellos(conn io.ReadWriter, instance string, outgoing bool) (string,
 	}
 	theirs, err := readHello(conn)
 	if err != nil {
-		return "", fmt.Errorf("hello of the peer: %w", err)
+		return "", fmt.Errorf("read hello: %w", err)
 	}
 	if outgoing {
 		if err := writeHello(conn, ours); err != nil {

@@ -127,7 +127,7 @@ func TestStolenInstance(t *testing.T) {
 	thief.start()
 	wait(t, "the thief is seen through", func() bool {
 		p := a.row("c")
-		return p.Status == election.StatusUntrusted && strings.Contains(p.LastError, "claims to be this very process")
+		return p.Status == election.StatusUntrusted && strings.Contains(p.LastError, "claims this node's instance ID")
 	})
 	if v := a.View(); v.Size() != 3 || v.ClaimSize() != 3 {
 		t.Errorf("size %d, for claims %d", v.Size(), v.ClaimSize())
@@ -151,10 +151,10 @@ func TestHostileAnswers(t *testing.T) {
 		}, election.StatusAgreed, ""},
 		{"no JSON", func(t *testing.T) []byte { return push(t, nil, state("{"), nil) }, election.StatusUnreachable, "cannot be read"},
 		{"deep JSON", func(t *testing.T) []byte { return push(t, nil, state(strings.Repeat("[", 100000)), nil) }, election.StatusUnreachable, "cannot be read"},
-		{"no name", func(t *testing.T) []byte { return push(t, nil, state(`{"node_name":"\u0007"}`), nil) }, election.StatusUnreachable, "no readable node name"},
-		{"no trailer", func(t *testing.T) []byte { return push(t, nil, []byte(`{"node_name":"c"}`), nil) }, election.StatusUnreachable, "carries no state"},
-		{"no state", func(t *testing.T) []byte { return push(t, nil, nil, nil) }, election.StatusUnreachable, "carries no state"},
-		{"more than announced", func(t *testing.T) []byte { return append(push(t, nil, honest, nil), 'x') }, election.StatusUnreachable, "carries no state"},
+		{"no name", func(t *testing.T) []byte { return push(t, nil, state(`{"node_name":"\u0007"}`), nil) }, election.StatusUnreachable, "no valid node name"},
+		{"no trailer", func(t *testing.T) []byte { return push(t, nil, []byte(`{"node_name":"c"}`), nil) }, election.StatusUnreachable, "has no state"},
+		{"no state", func(t *testing.T) []byte { return push(t, nil, nil, nil) }, election.StatusUnreachable, "has no state"},
+		{"more than announced", func(t *testing.T) []byte { return append(push(t, nil, honest, nil), 'x') }, election.StatusUnreachable, "has no state"},
 		{"a huge state", func(t *testing.T) []byte { return push(t, nil, huge, nil) }, election.StatusUnreachable, "at most"},
 		{"millions of members", func(t *testing.T) []byte { return push(t, nil, honest, &[2]int{1 << 20, len(honest)}) }, election.StatusUnreachable, "at most"},
 		{"versions nobody speaks", func(t *testing.T) []byte {

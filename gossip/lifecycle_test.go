@@ -144,7 +144,7 @@ func TestLog(t *testing.T) {
 	}
 	c.startAll()
 	line("[WARN]", "even number of nodes")
-	line("[WARN]", "certificate is about to end")
+	line("[WARN]", "certificate expires soon")
 	own, authority := a.CertificateExpiry()
 	if end := time.Until(own); end <= 0 || end > time.Hour || time.Until(authority) <= 0 {
 		t.Errorf("the certificate of the test ends in %v, its authority at %v", end, authority)
@@ -167,7 +167,7 @@ func TestLog(t *testing.T) {
 	b.start()
 	line("[ERROR]", "conflict", "uses the node name a")
 	b.kill()
-	line("[INFO]", "conflict is over")
+	line("[INFO]", "conflict resolved")
 	if out.has("memberlist:") || out.has("yamux:") {
 		t.Error("the libraries speak at info level")
 	}

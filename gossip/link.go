@@ -155,7 +155,7 @@ func (l *link) detach(s *session, reason error) {
 
 // The reasons for which this node itself ends a session.
 var (
-	errStopped  = errors.New("this node stops")
+	errStopped  = errors.New("this node is stopping")
 	errReplaced = errors.New("replaced by a newer session")
 )
 
@@ -229,7 +229,7 @@ func (l *link) reverify(ctx context.Context, s *session) (*session, error) {
 		l.recordFailure(bad)
 		return s, bad
 	}
-	l.m.log.Debug("no new session to replace the old one yet", "peer", l.host, "error", sanitize(err.Error()))
+	l.m.log.Debug("cannot renew session; keeping the old one", "peer", l.host, "error", sanitize(err.Error()))
 	return s, nil
 }
 

@@ -42,7 +42,7 @@ func (m *Manager) stateJSON() []byte {
 	w.Summaries, w.SummariesTruncated = l.summaries, l.truncated
 	data, err := w.encode()
 	if err != nil {
-		m.log.Error("the state of this node cannot be sent", "error", err)
+		m.log.Error("cannot encode node state", "error", err)
 		return l.json
 	}
 	l.json, l.version = data, w.Version

@@ -182,7 +182,7 @@ func (m *Manager) Start(ctx context.Context) error {
 	m.wg.Go(func() { m.announce(ctx) })
 	m.wg.Go(func() { m.watch(ctx) })
 	m.warnAboutSize()
-	m.log.Info("taking part in the cluster", "node", m.cfg.NodeName, "instance", m.cfg.InstanceID,
+	m.log.Info("gossip started", "node", m.cfg.NodeName, "instance", m.cfg.InstanceID,
 		"listen", ln.Addr().String(), "peers", len(m.cfg.Peers))
 	return nil
 }
@@ -235,7 +235,7 @@ func (m *Manager) Stop(ctx context.Context) error {
 	if m.ln != nil && !m.stopped {
 		if ctx.Err() == nil {
 			if err := m.members.Leave(leaveTimeout); err != nil {
-				m.log.Debug("the leave was not heard", "error", err)
+				m.log.Debug("cannot broadcast leave message", "error", err)
 			}
 			m.transport.probes.refuse()
 			m.transport.probes.wait(leaveTimeout / 10) // normally answered immediately

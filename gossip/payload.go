@@ -145,7 +145,7 @@ func (w *receivedState) decode(data []byte) (state, error) {
 		Stopping:       w.Stopping,
 	}
 	if r.NodeName == "" {
-		return state{}, errors.New("the peer's state has no readable node name")
+		return state{}, errors.New("the peer's state has no valid node name")
 	}
 	if w.ClusterSize > 0 && w.ClusterSize <= math.MaxInt32 {
 		r.Size = w.ClusterSize

@@ -43,7 +43,7 @@ func (m *Manager) pushNow() error {
 	for i, s := range voters {
 		wg.Go(func() {
 			if _, err := ask(ctx, s, q); err != nil {
-				errs[i] = fmt.Errorf("%s may not know yet: %s", s.host, sanitize(err.Error()))
+				errs[i] = fmt.Errorf("cannot notify %s: %s", s.host, sanitize(err.Error()))
 			}
 		})
 	}

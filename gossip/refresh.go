@@ -167,7 +167,7 @@ func (m *Manager) answerNews(version uint64) *response {
 func (m *Manager) answerChanges(version uint64) *response {
 	now, then := m.table.reportSince(version)
 	if then == nil {
-		return &response{Error: "that version is not known any more"}
+		return &response{Error: "version is no longer available"}
 	}
 	data, err := json.Marshal(changesOf(*then, now))
 	if err != nil {

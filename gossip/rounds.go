@@ -50,15 +50,15 @@ func (m *Manager) check() {
 		m.clockTurn = (m.clockTurn + 1) % len(m.links)
 	}
 	if err := m.ReloadCertificates(); err != nil {
-		m.log.Warn("keeping the certificates in use", "error", err)
+		m.log.Warn("cannot reload certificates; keeping the previous ones", "error", err)
 	}
 	if ends, _ := m.CertificateExpiry(); time.Until(ends) < expiryWarning {
 		if _, ok := m.expiryLog.allow(time.Now(), expiryEvery); ok {
-			m.log.Warn("this node's certificate is about to end", "at", ends.UTC().Format(time.RFC3339))
+			m.log.Warn("this node's certificate expires soon", "at", ends.UTC().Format(time.RFC3339))
 		}
 	}
 	if err := m.voter.prune(); err != nil {
-		m.log.Warn("old votes could not be pruned; trying again later", "error", err)
+		m.log.Warn("cannot prune old votes; will retry", "error", err)
 	}
 }
 

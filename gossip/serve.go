@@ -16,7 +16,7 @@ func (m *Manager) serveInbound(ctx context.Context, conn *tls.Conn, authenticate
 	_ = conn.SetDeadline(time.Now().Add(handshakeTimeout))
 	instance, err := exchangeHellos(conn, m.cfg.InstanceID, false)
 	if err != nil {
-		m.log.Debug("a peer's hello failed", "from", conn.RemoteAddr().String(), "error", sanitize(err.Error()))
+		m.log.Debug("hello exchange failed", "from", conn.RemoteAddr().String(), "error", sanitize(err.Error()))
 		return
 	}
 	_ = conn.SetDeadline(time.Time{})
@@ -74,7 +74,7 @@ func (m *Manager) handleStream(s *session, kind byte, stream *muxStream) {
 	_ = stream.SetDeadline(time.Now().Add(requestTimeout))
 	r := m.answer(s, stream)
 	if err := writeMessage(stream, r); err != nil {
-		m.log.Debug("a peer did not take its answer", "instance", s.instance, "error", sanitize(err.Error()))
+		m.log.Debug("cannot send response", "instance", s.instance, "error", sanitize(err.Error()))
 	}
 }
 
@@ -85,11 +85,11 @@ func (m *Manager) answer(s *session, stream *muxStream) *response {
 	}
 	body, err := readMessage(stream)
 	if err != nil {
-		return &response{Error: "the request did not arrive"}
+		return &response{Error: "incomplete request"}
 	}
 	var q request
 	if json.Unmarshal(body, &q) != nil {
-		return &response{Error: "the request cannot be read"}
+		return &response{Error: "malformed request"}
 	}
 	switch q.Type {
 	case typeClaim:
@@ -134,7 +134,7 @@ func (m *Manager) answerSync(s *session, version uint64) *response {
 		select {
 		case <-more:
 		case <-timeout:
-			return &response{Error: "no exchange in time"}
+			return &response{Error: "state exchange timed out"}
 		case <-s.ended:
 			return &response{Error: "the session has ended"}
 		}

@@ -204,12 +204,12 @@ func endReason(err error) error {
 	case errors.Is(err, io.EOF):
 		return errors.New("the peer closed the session")
 	case errors.Is(err, yamux.ErrKeepAliveTimeout), errors.Is(err, yamux.ErrConnectionWriteTimeout):
-		return errors.New("the session went silent: keep-alives were not answered")
+		return errors.New("session timed out: keep-alives were not answered")
 	}
 	if op, ok := errors.AsType[*net.OpError](err); ok && op.Err != nil && op.Op != "remote error" {
 		err = op.Err // without the addresses, of which one is a random port
 	}
-	return fmt.Errorf("the session broke: %w", err)
+	return fmt.Errorf("session failed: %w", err)
 }
 
 // serve reads the kind of a stream and passes it on.

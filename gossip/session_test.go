@@ -130,7 +130,7 @@ func TestSilentSession(t *testing.T) {
 			if n := <-readers; n != 0 {
 				t.Errorf("%d were still reading", n)
 			}
-			if !strings.Contains(s.reason.Error(), "went silent") {
+			if !strings.Contains(s.reason.Error(), "keep-alives were not answered") {
 				t.Errorf("reason: %v", s.reason)
 			}
 		})

@@ -19,7 +19,7 @@ const (
 	maxPushHeader  = 1024      // bytes of the header of a push
 )
 
-var errStreamTooLong = errors.New("the peer sent more on one stream than is allowed")
+var errStreamTooLong = errors.New("the peer exceeded the stream size limit")
 
 // muxStream is a stream of a session with a budget of bytes to be read.
 type muxStream struct {
@@ -139,7 +139,7 @@ func checkPushHeader(r io.Reader) error {
 		Join         bool
 	}
 	if err := codec.NewDecoder(r, &codec.MsgpackHandle{}).Decode(&header); err != nil {
-		return fmt.Errorf("the header of a push cannot be read: %w", err)
+		return fmt.Errorf("malformed push header: %w", err)
 	}
 	if header.Nodes < 0 || header.Nodes > maxPushNodes {
 		return fmt.Errorf("a push of %d members: at most %d are allowed", header.Nodes, maxPushNodes)
@@ -168,12 +168,12 @@ func appendTrailer(state []byte) []byte {
 // cutState returns the delegate state at the end of a stream's bytes.
 func cutState(stream []byte) ([]byte, error) {
 	if len(stream) < trailerLen || string(stream[len(stream)-4:]) != trailerMark {
-		return nil, errors.New("the answer carries no state")
+		return nil, errors.New("the response has no state")
 	}
 	body := stream[:len(stream)-trailerLen]
 	n := binary.BigEndian.Uint32(stream[len(body):])
 	if n > maxStateBytes || int(n) > len(body) {
-		return nil, fmt.Errorf("the answer carries a state of %d bytes", n)
+		return nil, fmt.Errorf("the response declares a state of %d bytes", n)
 	}
 	return body[len(body)-int(n):], nil
 }

@@ -227,7 +227,7 @@ func mismatchText(p *election.Peer, self election.Self) string {
 	case p.Status == election.StatusConflict:
 		return fmt.Sprintf("another process (instance %s) uses this node's name", p.InstanceID)
 	case p.Status == election.StatusDrifted && election.Scheme(p.JobSetID) != election.Scheme(self.JobSetID):
-		return fmt.Sprintf("its job-set id is of another scheme (%q, here %q)", election.Scheme(p.JobSetID), election.Scheme(self.JobSetID))
+		return fmt.Sprintf("its job-set id uses a different scheme (%q, here %q)", election.Scheme(p.JobSetID), election.Scheme(self.JobSetID))
 	}
 	return ""
 }

@@ -52,7 +52,7 @@ func (t *transport) FinalAdvertiseAddr(string, int) (net.IP, int, error) {
 
 // WriteTo always fails: routing needs a node name.
 func (t *transport) WriteTo([]byte, string) (time.Time, error) {
-	return time.Time{}, errNoRoute("no instance is named")
+	return time.Time{}, errNoRoute("address has no instance ID")
 }
 
 // WriteToAddress queues the packet on a session to the named instance. Packets may get
@@ -91,7 +91,7 @@ func (t *transport) deliver(instance string, packet []byte) {
 
 // DialTimeout always fails, like WriteTo.
 func (t *transport) DialTimeout(string, time.Duration) (net.Conn, error) {
-	return nil, errNoRoute("no instance is named")
+	return nil, errNoRoute("address has no instance ID")
 }
 
 // DialAddressTimeout opens a stream to an instance. For the label of a link, it returns the stream that

@@ -11,17 +11,17 @@ import (
 func (m *Manager) Troubles() []string {
 	var list []string
 	if err := m.voter.failure.load(); err != nil {
-		list = append(list, fmt.Sprintf("votes can't be stored, so that this node votes for nobody: %v", err))
+		list = append(list, fmt.Sprintf("cannot store votes, so this node refuses all claims: %v", err))
 	}
 	if err := m.creds.problem.load(); err != nil {
-		list = append(list, fmt.Sprintf("the certificate files as they are can't be used, those read before stay in use: %v", err))
+		list = append(list, fmt.Sprintf("the certificate files are invalid; still using the previous ones: %v", err))
 	}
 	switch ends, _ := m.CertificateExpiry(); {
 	case ends.IsZero() || time.Until(ends) >= expiryWarning:
 	case time.Until(ends) <= 0:
-		list = append(list, "this node's certificate ended at "+ends.UTC().Format(time.RFC3339)+": no peer accepts it")
+		list = append(list, "this node's certificate expired at "+ends.UTC().Format(time.RFC3339)+": no peer accepts it")
 	default:
-		list = append(list, "this node's certificate ends at "+ends.UTC().Format(time.RFC3339))
+		list = append(list, "this node's certificate expires at "+ends.UTC().Format(time.RFC3339))
 	}
 	return list
 }

@@ -60,7 +60,7 @@ func TestUnstoredVotes(t *testing.T) {
 			t.Fatalf("%+v", v)
 		}
 	}
-	if n := out.count("votes can't be stored"); n != 1 {
+	if n := out.count("cannot store votes"); n != 1 {
 		t.Errorf("20 claims logged it %d times:\n%s", n, out.String())
 	}
 	if !troubled(voter, "no space left on device") || troubled(c.nodes["a"], "votes") {
@@ -70,7 +70,7 @@ func TestUnstoredVotes(t *testing.T) {
 	if v := ask(); v.Outcome != election.Granted {
 		t.Fatalf("%+v", v)
 	}
-	if troubled(voter, "votes") || out.count("votes are stored again") != 1 {
+	if troubled(voter, "votes") || out.count("vote storage recovered") != 1 {
 		t.Errorf("troubles %q after:\n%s", voter.Troubles(), out.String())
 	}
 	fail(errors.New("input/output error"))
@@ -87,12 +87,12 @@ func TestTroubledCertificates(t *testing.T) {
 	a := c.node("a", rarely)
 	c.node("b", rarely)
 	c.startAll()
-	if !troubled(a, "certificate ends at") { // that of a test lasts for less than an hour
+	if !troubled(a, "certificate expires at") { // that of a test lasts for less than an hour
 		t.Errorf("troubles %q", a.Troubles())
 	}
 	writeFile(t, a.config.KeyFile, []byte("half a key"))
 	_ = a.ReloadCertificates() // it fails, unless a round has looked before and told of it
-	if !troubled(a, "can't be used") {
+	if !troubled(a, "files are invalid") {
 		t.Errorf("troubles %q", a.Troubles())
 	}
 }

@@ -62,7 +62,7 @@ func (w *watcher) logElection(v *election.View) {
 		if q {
 			w.log.Info("quorum reached", "agreeing", 1+len(v.MutualAgreeing()), "quorum", v.Quorum(), "size", v.Size())
 		} else {
-			w.log.Warn("quorum lost: Leader jobs stand down", "agreeing", 1+len(v.MutualAgreeing()), "quorum", v.Quorum(), "size", v.Size())
+			w.log.Warn("quorum lost: Leader jobs are paused", "agreeing", 1+len(v.MutualAgreeing()), "quorum", v.Quorum(), "size", v.Size())
 		}
 	}
 	if v.Distribution() != election.SingleLeader {
@@ -87,9 +87,9 @@ func (w *watcher) logConflicts(v *election.View) {
 	switch {
 	case text == w.conflict:
 	case text != "":
-		w.log.Error("conflict: Leader jobs stand down", "conflict", text)
+		w.log.Error("conflict: Leader jobs are paused", "conflict", text)
 	default:
-		w.log.Info("the conflict is over")
+		w.log.Info("conflict resolved")
 	}
 	w.conflict = text
 }
@@ -114,7 +114,7 @@ func (w *watcher) logPeers(v *election.View) {
 		case election.StatusUntrusted, election.StatusUnreachable, election.StatusDrifted, election.StatusConflict:
 			w.log.Warn("peer status changed", args...)
 		case election.StatusSelf:
-			w.log.Info("a configured peer is this node itself; it does not count", args...)
+			w.log.Info("ignoring a configured peer that is this node itself", args...)
 		default:
 			w.log.Info("peer status changed", args...)
 		}
@@ -135,9 +135,9 @@ func (w *watcher) logClock(i int, p *election.Peer) {
 	w.skewed[i] = p.Skew.Excessive
 	args := []any{"peer", p.Host, "node", p.NodeName, "ahead", p.Skew.Ahead.Round(time.Microsecond), "within", p.Skew.Error.Round(time.Microsecond)}
 	if p.Skew.Excessive {
-		w.log.Warn(fmt.Sprintf("the peer's clock and this node's are too far apart: claims need clocks within %v of each other", election.ClockSkew), args...)
+		w.log.Warn(fmt.Sprintf("clock skew with peer is too large: claims need clocks within %v of each other", election.ClockSkew), args...)
 	} else {
-		w.log.Info("the peer's clock is close to this node's again", args...)
+		w.log.Info("clock skew with peer is within the limit again", args...)
 	}
 }
 

@@ -49,7 +49,7 @@ type reply struct {
 func (l *Ledger) Serve(process string, body json.RawMessage) (json.RawMessage, error) {
 	var m message
 	if err := json.Unmarshal(body, &m); err != nil {
-		return nil, errors.New("the message cannot be read")
+		return nil, errors.New("malformed message")
 	}
 	store := l.cfg.Store
 	origin, _ := store.Origin()
@@ -81,7 +81,7 @@ func (l *Ledger) Serve(process string, body json.RawMessage) (json.RawMessage, e
 	if m.Question != nil && l.cfg.Answer != nil {
 		var err error
 		if r.Answer, err = l.cfg.Answer(m.Question); err != nil {
-			return nil, errors.New("the question cannot be answered")
+			return nil, errors.New("the request failed")
 		}
 	}
 	return json.Marshal(r)

@@ -77,7 +77,7 @@ func (l *Ledger) publish(limit int) bool {
 func (l *Ledger) Received(page []byte) error {
 	var m message
 	if json.Unmarshal(page, &m) != nil || m.Changes == nil {
-		return errors.New("the page cannot be read")
+		return errors.New("malformed page")
 	}
 	if _, err := l.merge(m.Changes); err != nil {
 		return err

@@ -77,7 +77,7 @@ func (l *Ledger) exchange(p *peer) {
 		if err == nil {
 			pause, hurry = pushGap, p.hurry
 		} else {
-			l.log.Debug("a node does not exchange records", "instance", p.process, "error", err)
+			l.log.Debug("record exchange failed", "instance", p.process, "error", err)
 			p.needsFetch.Store(true)
 			signal(p.wake)
 			pause = min(2*pause, retryMax)
@@ -191,7 +191,7 @@ func (l *Ledger) flush(ctx context.Context) {
 	for slices.ContainsFunc(l.reachable(), behind) {
 		select {
 		case <-ctx.Done():
-			l.log.Info("not all nodes have the newest records of this one yet")
+			l.log.Info("timed out sending the newest records to other nodes")
 			return
 		case <-time.After(pushGap / 10):
 		}
@@ -232,7 +232,7 @@ func (l *Ledger) Question(ctx context.Context, node string, question any) (json.
 	}
 	body, err := json.Marshal(message{Question: data})
 	if err != nil || len(body) > maxBody {
-		return nil, errors.New("the question is too long")
+		return nil, errors.New("the request is too large")
 	}
 	for _, p := range l.reachable() {
 		if p.Node == node {
@@ -240,7 +240,7 @@ func (l *Ledger) Question(ctx context.Context, node string, question any) (json.
 			return r.Answer, err
 		}
 	}
-	return nil, fmt.Errorf("node %s cannot be asked from here", node)
+	return nil, fmt.Errorf("node %s is not reachable from this node", node)
 }
 
 // Output returns the end of the output of a run of any node: what this node has of it, else
@@ -262,7 +262,7 @@ func (l *Ledger) Output(ctx context.Context, run history.Run) ([]history.Line, e
 		}
 	}
 	if !shared {
-		return nil, fmt.Errorf("the output is on node %s, which cannot be asked from here", run.Node)
+		return nil, fmt.Errorf("the output is on node %s, which is not reachable from this node", run.Node)
 	}
 	return nil, nil // it printed nothing, or that is too long ago
 }

@@ -106,7 +106,7 @@ func (s *state) overlong(limit time.Duration, r history.Alarm, now time.Time) (h
 		return r, nil
 	}
 	return r, &problem{id: run.ID, limit: limit, observed: now.Sub(run.StartedAt),
-		reason: fmt.Sprintf("a run goes on since %s on node %s; maxRuntimeSeconds allows %s", instant(run.StartedAt), run.Node, limit)}
+		reason: fmt.Sprintf("a run has been active since %s on node %s; maxRuntimeSeconds allows %s", instant(run.StartedAt), run.Node, limit)}
 }
 
 // unfinished looks for a round of the job's chain that has not finished in time.

@@ -37,9 +37,9 @@ type Trouble struct {
 var ends = map[string]string{
 	NoQuorum:      "a majority of the nodes agrees again",
 	MemberMissing: "node %s is back, or is no longer a member",
-	JobsDiffer:    "all nodes that can be reached have the same jobs again",
-	NoDataDir:     "no majority of the nodes is known to lack a dataDir",
-	Certificate:   "the certificates of node %s no longer end soon",
+	JobsDiffer:    "all reachable nodes have the same jobs again",
+	NoDataDir:     "enough nodes have a dataDir, as far as this node knows",
+	Certificate:   "the certificates of node %s no longer expire soon",
 }
 
 type troubleKey struct{ check, node string }

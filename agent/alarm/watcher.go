@@ -279,10 +279,10 @@ func (w *Watcher) check(j *watched, c *check, limit time.Duration, node string, 
 	case current != nil:
 		reason, late.Observed = current.reason, current.observed
 	case !j.held.IsZero():
-		reason = "the job is paused or disabled, and is not watched meanwhile"
+		reason = "the job is paused or disabled, so it is not monitored"
 	}
 	if alone {
-		reason += "; this node sees no majority of the cluster, and does not know what runs on nodes that it cannot reach"
+		reason += "; this node sees no majority, so runs on unreachable nodes are unknown"
 	}
 	job := j.job
 	return func() { w.cfg.Report(job, late, reason, func() { w.markSent(after) }) }

@@ -157,7 +157,7 @@ func examine(f *os.File) (health, error) {
 	}
 	switch {
 	case len(metas) == 0:
-		return 0, fmt.Errorf("%w: neither of its first two pages is whole", ErrDamaged)
+		return 0, fmt.Errorf("%w: both meta pages are corrupt", ErrDamaged)
 	case uint64(info.Size()) < size: //nolint:gosec // a size is never negative
 		return 0, fmt.Errorf("%w: it has %d bytes and should have %d", ErrDamaged, info.Size(), size)
 	case len(metas) == 1:

@@ -57,20 +57,20 @@ func (h *head) write(tx *bolt.Tx) error {
 func parseHead(sealed []byte, format int) (h head, err error) {
 	data, sum, found := bytes.Cut(sealed, []byte("\n"))
 	if !found || fmt.Sprintf("%08x", crc32.ChecksumIEEE(data)) != string(sum) {
-		return h, fmt.Errorf("%w: its head was changed", ErrDamaged)
+		return h, fmt.Errorf("%w: header checksum mismatch", ErrDamaged)
 	}
 	// Check the format first: the other fields may have different types in another format.
 	var version struct {
 		Format int `json:"format"`
 	}
 	if err := json.Unmarshal(data, &version); err != nil {
-		return h, fmt.Errorf("%w: its head: %w", ErrDamaged, err)
+		return h, fmt.Errorf("%w: invalid header: %w", ErrDamaged, err)
 	}
 	if version.Format != format {
-		return h, fmt.Errorf("it has format %d, and this version knows format %d only", version.Format, format)
+		return h, fmt.Errorf("it has format %d, but this version supports only format %d", version.Format, format)
 	}
 	if err := json.Unmarshal(data, &h); err != nil {
-		return h, fmt.Errorf("%w: its head: %w", ErrDamaged, err)
+		return h, fmt.Errorf("%w: invalid header: %w", ErrDamaged, err)
 	}
 	return h, nil
 }
@@ -180,7 +180,7 @@ func read(db *boltfile.File, format int, node string) (h head, m election.Memory
 func readRecords(tx *bolt.Tx, format int) (head, election.Memory, error) {
 	heads, votes, closed := tx.Bucket(bucketHead), tx.Bucket(bucketVotes), tx.Bucket(bucketClosed)
 	if heads == nil || votes == nil {
-		return head{}, election.Memory{}, fmt.Errorf("%w: it is no votes file", ErrDamaged)
+		return head{}, election.Memory{}, fmt.Errorf("%w: not a votes file", ErrDamaged)
 	}
 	h, err := parseHead(heads.Get(keyHead), format)
 	if err != nil {
@@ -229,7 +229,7 @@ func encode(v election.Vote) (key, value []byte) {
 // decode returns the vote of a record.
 func decode(key, value []byte) (election.Vote, error) {
 	if len(key) <= instantLen || value == nil {
-		return election.Vote{}, fmt.Errorf("%w: record %x is no vote", ErrDamaged, key)
+		return election.Vote{}, fmt.Errorf("%w: record %x is not a vote", ErrDamaged, key)
 	}
 	at := int64(binary.BigEndian.Uint64(key) ^ (1 << 63)) //nolint:gosec // the bits of a signed number
 	return election.Vote{
@@ -254,7 +254,7 @@ func encodeRanges(ranges election.Ranges) []byte {
 // decodeRanges returns the closed ranges of a record, none for no record.
 func decodeRanges(value []byte) (election.Ranges, error) {
 	if len(value)%rangeLen != 0 {
-		return nil, fmt.Errorf("%w: record %x is no list of ranges", ErrDamaged, value)
+		return nil, fmt.Errorf("%w: record %x is not a list of ranges", ErrDamaged, value)
 	}
 	ranges := make(election.Ranges, 0, len(value)/rangeLen+1)
 	for ; len(value) > 0; value = value[rangeLen:] {

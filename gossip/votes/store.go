@@ -90,15 +90,15 @@ func advise(err error, cfg Config, other string) error {
 	var advice string
 	switch {
 	case errors.Is(err, ErrLocked):
-		advice = fmt.Sprintf("waited %v; stop the other agent, or give each a data directory of its own", cfg.LockWait)
+		advice = fmt.Sprintf("waited %v; stop the other agent, or give each its own data directory", cfg.LockWait)
 	case errors.Is(err, ErrForeign):
-		advice = "give each node a data directory of its own; if this node was renamed, move the file away"
+		advice = "give each node its own data directory; if this node was renamed, move the file away"
 	case errors.Is(err, ErrDamaged):
 		files := "the file"
 		if _, err := os.Lstat(other); err == nil {
 			files += " and " + other
 		}
-		advice = "move " + files + " away: the node then starts like one without votes, and grants nothing that is due within its first two seconds"
+		advice = "move " + files + " away: the node then starts without stored votes and refuses firings due up to two seconds after its start"
 	default:
 		return err
 	}
@@ -202,7 +202,7 @@ func (s *Store) update(change func(*bolt.Tx, *head) error) error {
 	}
 	if s.writeFailed {
 		if err := s.renew(); err != nil {
-			return s.wrap(fmt.Errorf("writing it anew: %w", err))
+			return s.wrap(fmt.Errorf("rewrite after a failed write: %w", err))
 		}
 	}
 	h := s.head

@@ -151,7 +151,7 @@ func TestOtherNode(t *testing.T) {
 	mustClose(t, mustOpen(t, path))
 	before := mustRead(t, path)
 	_, err := Open(Config{Path: path, NodeName: "yacron-b"})
-	wantError(t, err, ErrForeign, path, `"yacron-a"`, `"yacron-b"`, "data directory of its own")
+	wantError(t, err, ErrForeign, path, `"yacron-a"`, `"yacron-b"`, "its own data directory")
 	wantUntouched(t, path, before)
 }
 

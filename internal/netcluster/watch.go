@@ -144,7 +144,7 @@ func (w *Watch) look(n *testcluster.Node, job string) error {
 }
 
 var (
-	joinedLine = regexp.MustCompile(`taking part in the cluster:.* instance=([0-9a-f]{32})`)
+	joinedLine = regexp.MustCompile(`gossip started:.* instance=([0-9a-f]{32})`)
 	missedLine = regexp.MustCompile(`firing missed: job=(\S+) firing=(\S+) reason=(.*)`)
 )
 

@@ -58,7 +58,7 @@ func TestHandOverDuringARun(t *testing.T) {
 				t.Errorf("the job was cut short: %t, want %t", cut, limited)
 			}
 			if limited {
-				testcluster.Eventually(t, "what was cut short, in the log", logs(leader, "running jobs are cancelled"))
+				testcluster.Eventually(t, "what was cut short, in the log", logs(leader, "shutdown wait ended: cancelling the remaining jobs"))
 				testcluster.Eventually(t, "the job that was", logs(leader, "job=long", "cancelled"))
 			}
 			overlap := long[:0:0]
