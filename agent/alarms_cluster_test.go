@@ -9,8 +9,8 @@ import (
 	"testing"
 )
 
-// Somebody outside gets a heartbeat while the cluster works. When the majority is lost, the heartbeat
-// ends, and the node that is left tells.
+// An external monitor gets a heartbeat while the cluster works. When the majority is lost, the
+// heartbeat stops and the remaining node reports it.
 func TestLostMajorityIsToldOf(t *testing.T) {
 	t.Parallel()
 	var mu sync.Mutex

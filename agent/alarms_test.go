@@ -14,8 +14,8 @@ import (
 	"github.com/yacron2/yacron2/internal/consuldouble"
 )
 
-// A run on one node goes on for too long. One node reports it for all, and when it has gone, another
-// one reports that the run has ended. Nodes know of each other directly, or only by a store.
+// A run takes too long. One node reports it for the cluster; after that node has left, another reports
+// the end of the run. This holds for gossip and for a lease store.
 func TestOverdueJobIsToldOfOnce(t *testing.T) {
 	t.Parallel()
 	t.Run("gossip", func(t *testing.T) {

@@ -159,8 +159,8 @@ http {
 	return socket
 }
 
-// TestCaseLogsThroughAProxy: each line comes through nginx when it is printed and not
-// later, silence does not end the stream, and after a break a reader goes on where it was.
+// TestCaseLogsThroughAProxy: each line passes through nginx without delay, an idle stream stays open,
+// and a reader resumes at its position after a disconnect.
 func TestCaseLogsThroughAProxy(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -388,7 +388,7 @@ func TestCaseReadersAndReloads(t *testing.T) {
 	descriptors := func() int {
 		entries, err := os.ReadDir("/proc/self/fd")
 		if err != nil {
-			return 0 // only Linux tells
+			return 0 // available only on Linux
 		}
 		return len(entries)
 	}

@@ -105,8 +105,8 @@ func TestCaseBrokenReload(t *testing.T) {
 	}
 }
 
-// TestCaseReloadUnderALongJob: a job that runs and is removed meanwhile ends in peace and
-// is recorded once; nobody waits for it.
+// TestCaseReloadUnderALongJob: a job that is removed while it runs finishes normally, is recorded once
+// and blocks nothing.
 func TestCaseReloadUnderALongJob(t *testing.T) {
 	pipe := filepath.Join(t.TempDir(), "pipe")
 	makeFIFO(t, pipe)

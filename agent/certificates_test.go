@@ -31,7 +31,7 @@ func TestExpiriesAreOfWhatIsInUse(t *testing.T) {
 	members := startMembers(t, 3, oneJob)
 	awaitAgreement(t, members)
 	a := members[0]
-	a.change(map[string]string{"interval": "3600"}) // no round looks at them
+	a.change(map[string]string{"interval": "3600"}) // no round checks them
 	before := endOf(t, a.Agent, "cluster")
 
 	from := time.Now()
@@ -61,14 +61,14 @@ func TestExpiriesAreOfWhatIsInUse(t *testing.T) {
 	})
 }
 
-// An authority that is added to the file is trusted at once: on the next node, somebody
-// waits for that.
+// A CA that is added to the file is trusted at once, because the next step of a rotation depends on
+// it.
 func TestAuthoritiesAreTakenUpAtOnce(t *testing.T) {
 	t.Parallel()
 	members := startMembers(t, 3, oneJob)
 	awaitAgreement(t, members)
 	a := members[0]
-	a.change(map[string]string{"interval": "3600"}) // no round looks at them
+	a.change(map[string]string{"interval": "3600"}) // no round checks them
 	before := endOf(t, a.Agent, "cluster_ca")
 	from := time.Now().Add(-time.Hour)
 	ca, err := pki.NewCA(pki.CAOptions{CommonName: "short CA", NotBefore: from, NotAfter: from.Add(3 * time.Hour)})

@@ -11,7 +11,7 @@ import (
 	"github.com/yacron2/yacron2/gossip/votes"
 )
 
-// begin starts the member anew, with the files that it has.
+// begin starts a new agent with the member's existing files.
 func (m *member) begin() {
 	m.t.Helper()
 	a, err := New(Options{ConfigDirs: []string{m.dir}, Stdout: m.log, Stderr: m.log})

@@ -62,7 +62,7 @@ jobs:
 	}
 	ran(time.Now())
 
-	// The rest is built anew, at the same address, as the same instance.
+	// Other changes restart the backend, with the same address and instance ID.
 	for _, rebuild := range []struct {
 		what    string
 		members []*member
@@ -133,8 +133,8 @@ jobs:
 	}
 }
 
-// TestRenewedCertificatesAreTakenUp: a reload looks at the certificates, and what does
-// not fit together leaves those in use.
+// TestRenewedCertificatesAreTakenUp: a reload checks the certificates, and keeps the old ones if the
+// new files do not match.
 func TestRenewedCertificatesAreTakenUp(t *testing.T) {
 	t.Parallel()
 	members := startMembers(t, 3, oneJob)

@@ -34,8 +34,8 @@ func startCluster(t *testing.T, nodes int, jobs, more string, change ...func(i i
 	if err := pair.Write(filepath.Join(tls, "node.pem"), filepath.Join(tls, "node-key.pem"), false); err != nil {
 		t.Fatal(err)
 	}
-	// All are held until each has its own. Should one be taken before the agent binds
-	// it, the agent goes on trying.
+	// Hold all ports until each node has one. If a port is taken before the agent binds it, the agent
+	// retries.
 	addresses, held := make([]string, nodes), make([]net.Listener, nodes)
 	for i := range nodes {
 		l, err := net.Listen("tcp", "127.0.0.1:0")

@@ -53,7 +53,7 @@ const claimsLimit = 2 * time.Second
 type coordination struct {
 	log     hclog.Logger
 	install func(scheduler.Coordinator) // nil: none
-	settle  func(context.Context)       // waits until no claim is under way
+	settle  func(context.Context)       // waits until no claim is in progress
 
 	kick   chan struct{}
 	cancel context.CancelFunc

@@ -207,8 +207,8 @@ func TestCoordinationResignsWhatIsStarting(t *testing.T) {
 	})
 }
 
-// While a backend is built anew the old one stays known, with a view in which this node
-// hands over. Only if the new one cannot start, or none is wanted any more, is there none.
+// While a backend restarts, the old one stays installed with its handover view. It is removed only if
+// the new one cannot start or none is configured.
 func TestCoordinationBetweenTwoBackends(t *testing.T) {
 	failure := errors.New("port in use")
 	for what, test := range map[string]struct {

@@ -54,7 +54,7 @@ func agentWithHistory(b *testing.B, jobs int) *Agent {
 	return a
 }
 
-// discard is an answer that nobody reads.
+// discard is a response writer that drops its data.
 type discard struct {
 	header http.Header
 	size   int

@@ -7,8 +7,8 @@ import (
 	"github.com/yacron2/yacron2/api"
 )
 
-// An agent tells who agrees with whom, as its peers told it, and when the certificates
-// end, its own and those of its peers.
+// An agent shows the agreement that its peers reported, and the expiry of its own and their
+// certificates.
 func TestClusterTellsOfLinksAndCertificates(t *testing.T) {
 	agents := startCluster(t, 3, someJobs, "")
 	awaitLeader(t, agents)
@@ -51,7 +51,7 @@ func TestClusterTellsOfLinksAndCertificates(t *testing.T) {
 		t.Errorf("the certificates of the agent: %v", uses)
 	}
 
-	// What a peer told is not repeated once it cannot be asked any more.
+	// The report of an unreachable peer is not shown.
 	if err := agents[2].Stop(t.Context()); err != nil {
 		t.Fatal(err)
 	}

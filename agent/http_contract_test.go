@@ -485,7 +485,7 @@ func (x *contractRun) whileStopping() {
 	}
 }
 
-// Requests that are not what they should be harm nobody.
+// Malformed requests do no harm.
 func TestOddRequests(t *testing.T) {
 	a := startAgent(t, contractJobs, "")
 	for name, tt := range map[string]struct {

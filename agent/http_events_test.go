@@ -107,7 +107,7 @@ func TestEventsTellOfRuns(t *testing.T) {
 func TestEventsTellOfReloadsAndMisses(t *testing.T) {
 	a := startAgent(t, someJobs, "")
 	f := a.follow(api.EventFilter{})
-	// The file watch may be faster, and tell of it before.
+	// The file watch may report it first.
 	asked := func() *api.Reload {
 		for {
 			if e := a.await(f, api.EventReload); e.Reload.Trigger == "signal" {
@@ -244,7 +244,7 @@ func TestStreamsAreBounded(t *testing.T) {
 	}
 }
 
-// headed is an answer that does something when its head is sent, and tells what follows.
+// headed is a response writer with a callback for the headers. It reports later writes.
 type headed struct {
 	*httptest.ResponseRecorder
 	do   func()
@@ -261,7 +261,7 @@ func (w *headed) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// Whoever has the head of a stream may cause something at once: that is told.
+// An event caused right after the headers of a stream arrive is delivered.
 func TestStreamsMissNothingAfterTheirHeads(t *testing.T) {
 	a := startAgent(t, strings.ReplaceAll(someJobs, "@reboot", "@yearly"), "")
 	for path, do := range map[string]func(){
@@ -318,8 +318,8 @@ func TestEventStreamOnTheWire(t *testing.T) {
 	}
 }
 
-// A reload leaves open streams alone, unless other tokens are in effect: then whoever
-// has one of the old ones is out.
+// A reload keeps open streams, unless it changes the tokens: streams with an old token are then
+// closed.
 func TestStreamsOutliveReloads(t *testing.T) {
 	const web = "  tokens:\n    - {name: one, scope: operate, value: secret}\n"
 	a := startAgent(t, someJobs, web)

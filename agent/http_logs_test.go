@@ -191,7 +191,7 @@ jobs:
 	if rest := a.lines("counter", lines[3].ID, nil); len(rest) != 2 || rest[0] != lines[4] {
 		t.Errorf("after the fourth line: %q", rest)
 	}
-	// Of a run, the history keeps the last lines only: it can't tell where the fourth was.
+	// The history keeps only the last lines of a run, so the position of the fourth is unknown.
 	live := strings.Replace(lines[3].ID, "+", "-", 1)
 	if all := a.lines("counter", live, nil); live == lines[3].ID || len(all) != 6 {
 		t.Errorf("after %q, which was read before the restart: %q", live, all)
@@ -226,7 +226,7 @@ func TestLogsEndWithTheirAddress(t *testing.T) {
 	a.CancelRunning()
 }
 
-// follow=false ends with what there is, though the run goes on.
+// follow=false returns the output so far, although the run is still active.
 func TestLogsSoFar(t *testing.T) {
 	pipe := filepath.Join(t.TempDir(), "pipe")
 	makeFIFO(t, pipe)
@@ -262,8 +262,7 @@ jobs:
 		lines, end := soFar()
 		return len(lines) == 3 && end == (api.LogEnd{})
 	})
-	// The end tells which run it was, also of one without a line. What it printed has ended
-	// before it is recorded.
+	// The end event names the run, even one without output. The output ends before the run is recorded.
 	var job api.Job
 	eventually(t, "the run is recorded", func() bool {
 		var err error

@@ -80,8 +80,7 @@ func readLines(stream io.Reader, last func(api.AgentLine) bool) error {
 	return errors.Join(scanner.Err(), io.ErrUnexpectedEOF)
 }
 
-// Each reader has the level that it asks for, the log has its own, and nobody changes
-// that of another.
+// Each reader and the log itself have independent levels.
 func TestMonitorLevels(t *testing.T) {
 	a := startAgent(t, someJobs, "")
 	a.write("logging.yaml", "logLevel: warn\n")
@@ -145,8 +144,8 @@ func TestMonitorGoesOn(t *testing.T) {
 	if line := <-a.monitored(api.MonitorFilter{Level: "info", Last: 2}).taken; line.Message != "three" {
 		t.Errorf("before the newest of two: %+v", line)
 	}
-	// Nobody knows what a reader missed that was here before this process, or wants what
-	// was not recorded.
+	// The size of the gap is unknown for a reader of an earlier process, or of lines that were not
+	// recorded.
 	for _, filter := range []api.MonitorFilter{{After: "01234567-1"}, {Level: "trace", After: one.ID}} {
 		if line := <-a.monitored(filter).taken; line.Lost == nil || *line.Lost != 0 || line.Message != "lines may be missing here" {
 			t.Errorf("%+v: %+v", filter, line)
@@ -154,7 +153,7 @@ func TestMonitorGoesOn(t *testing.T) {
 	}
 }
 
-// A reader that does not read holds up nobody, and is told what it has lost.
+// A stalled reader blocks nothing, and is notified of the lines that it lost.
 func TestMonitorSlowReader(t *testing.T) {
 	a := startAgent(t, strings.ReplaceAll(someJobs, "@reboot", "@yearly"), "") // nothing else logs
 	resp := a.open(t.Context(), "/monitor?level=info")
@@ -166,7 +165,7 @@ func TestMonitorSlowReader(t *testing.T) {
 	for range n {
 		log.Info(long)
 	}
-	// It goes on with a gap.
+	// It continues with a gap.
 	lost := 0
 	err := readLines(resp.Body, func(line api.AgentLine) bool {
 		if line.Lost != nil {

@@ -17,8 +17,7 @@ jobs:
 `, "")
 	ctx := t.Context()
 	var firing time.Time
-	// A firing that this process is too busy for is told beside those that ran, and others
-	// that ran come after it.
+	// A firing missed because this process was busy is listed among those that ran.
 	eventually(t, "three firings in a row ran", func() bool {
 		why, err := a.client.Why(ctx, "ticking", time.Time{})
 		if err != nil {

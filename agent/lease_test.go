@@ -60,7 +60,7 @@ func leaseholder(t *testing.T) *testAgent {
 	return a
 }
 
-// What the API tells of a lease, and of a cluster whose nodes know only the store.
+// The API's view of a lease, and of a cluster whose nodes know only the store.
 func TestLeaseOverTheAPI(t *testing.T) {
 	a := leaseholder(t)
 	c, err := a.client.Cluster(t.Context())

@@ -38,7 +38,7 @@ func startMembers(t *testing.T, n int, jobs string) []*member {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// All are held until each has its own: nobody is given one twice.
+	// Hold all ports until each node has one, so that none is assigned twice.
 	members, held := make([]*member, n), make([]net.Listener, n)
 	for i := range members {
 		m := &member{t: t, dir: t.TempDir(), tls: t.TempDir(), name: string(rune('a' + i)), log: &lockedBuffer{},

@@ -350,7 +350,7 @@ func TestMetricsSurviveReloadsAndForgetJobs(t *testing.T) {
 		`yacron2_config_reloads_total{result="success"}`:             strconv.Itoa(a.loaded.Load().Reloads),
 		`yacron2_config_last_reload_successful`:                      "1",
 	})
-	// A file with errors changes nothing but the gauges that tell of it.
+	// A file with errors changes only the gauges that report it.
 	good := p.number(t, "yacron2_config_last_reload_success_timestamp_seconds")
 	a.write("jobs.yaml", "jobs: 5\n")
 	if err := a.Reload(ctx); err == nil {
@@ -370,7 +370,7 @@ func TestMetricsSurviveReloadsAndForgetJobs(t *testing.T) {
 	eventually(t, "the removed job's run is counted", func() bool {
 		return a.scrape()[`yacron2_job_runs_total{job_name="long",status="cancelled"}`] == "1"
 	})
-	// Other bounds begin the histograms anew, and nothing else. The removed job goes.
+	// New bounds reset only the histograms. The removed job disappears.
 	a.write("jobs.yaml", without("long"))
 	a.write("web.yaml", "web:\n  listen:\n    - unix://"+a.socket+"\n  metrics: {durationBuckets: [0.5, 120]}\n")
 	if err := a.Reload(ctx); err != nil {

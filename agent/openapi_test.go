@@ -73,7 +73,7 @@ func (w *watchedAnswer) WriteHeader(status int) {
 }
 
 func (w *watchedAnswer) Write(p []byte) (int, error) {
-	// Streams are written event by event, and their beginning tells enough.
+	// Streams are written event by event, so checking the beginning is enough.
 	if w.body.Len() < 64<<10 || !w.stream() {
 		w.body.Write(p)
 	}

@@ -78,9 +78,8 @@ func BenchmarkReload10000(b *testing.B) {
 	}
 }
 
-// BenchmarkFiringBesideReload10000 tells how late a job starts that fires every second
-// beside 10,000 others: without any reload, and while one reload of all of them follows
-// the other.
+// BenchmarkFiringBesideReload10000 measures the start delay of a job that fires every second among
+// 10,000 others, with and without continuous reloads.
 func BenchmarkFiringBesideReload10000(b *testing.B) {
 	const tick = "  - {name: tick, schedule: \"* * * * * * *\", command: [\"true\"]}\n"
 	for _, reloading := range []bool{false, true} {

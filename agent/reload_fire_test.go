@@ -51,10 +51,9 @@ func fireJobs(j journal, n, reload int) string {
 	return b.String()
 }
 
-// fired checks that each firing of the jobs in a span ran exactly once, and none of any
-// job more often. A busy machine may cost some that agents have on record: those due while
-// it kept an agent from all work, and those for which all members asked one after the
-// other since none had heard of the other's jobs for too long.
+// fired checks that each firing of the jobs in a span ran exactly once, and that no firing ran twice.
+// On a busy machine, recorded misses are allowed: firings due while an agent was stalled, and those
+// that all members claimed in turn while their job sets were not in sync.
 func (j journal) fired(t *testing.T, jobs []string, from, to time.Time, agents ...*Agent) {
 	t.Helper()
 	for _, job := range jobs {
@@ -159,7 +158,7 @@ func TestReloadUnderFire(t *testing.T) {
 		effective := a.config.Load()
 		var state string
 		switch i % 10 {
-		case 4, 9: // nobody asks for it: the file watch has to see it
+		case 4, 9: // no explicit reload: the file watch must detect it
 			eventually(t, "the file watch sees the change", func() bool {
 				if broken {
 					return a.loaded.Load().Failure != nil

@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// A check is told of each start, and of the end once no retry follows, in that order.
+// A check is pinged at each start, and then at the end once no retry follows.
 func TestHealthchecksIsToldOfRuns(t *testing.T) {
 	var mu sync.Mutex
 	signals := map[string][]string{}

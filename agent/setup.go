@@ -157,7 +157,7 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 
 	web, err := httpapi.NewSettings(cfg.Web, a.node())
 	if err != nil {
-		// Without its token the API would be open to everybody.
+		// Without its token the API would be unauthenticated.
 		a.log.Error("cannot start the HTTP API", "error", err)
 		web = httpapi.Settings{}
 	}

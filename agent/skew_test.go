@@ -76,7 +76,7 @@ func TestClocksOfPeers(t *testing.T) {
 	}
 	eventually(t, "the recovery", func() bool { return logged("within the limit again") })
 
-	// What nobody can measure is not shown.
+	// An unmeasured offset is not shown.
 	if err := agents[1].Stop(t.Context()); err != nil {
 		t.Fatal(err)
 	}

@@ -32,7 +32,7 @@ const (
 	RefusedFenced     Refusal = "fenced"      // from before the voter's start
 	RefusedTaken      Refusal = "taken"       // granted to another instance
 	RefusedAlreadyRan Refusal = "already-ran" // @reboot: known to have run
-	RefusedNotSynced  Refusal = "not-synced"  // @reboot: no quorum heard since the start
+	RefusedNotSynced  Refusal = "not-synced"  // @reboot: not synced with a quorum since the start
 	RefusedStorage    Refusal = "storage"     // the vote could not be made durable
 	RefusedOther      Refusal = "other"       // a code that this version does not know
 )

@@ -22,7 +22,7 @@ var leaderJobs = []string{jobTick, jobBackup}
 
 const (
 	simJobSet     = "v1:simulated"
-	tickEvery     = 250 * time.Millisecond // how often a node looks at its clock
+	tickEvery     = 250 * time.Millisecond // how often a node reads its clock
 	exchangeEvery = time.Second
 	answerTimeout = 700 * time.Millisecond
 	simDeadline   = 8 * time.Second // startingDeadline
@@ -43,7 +43,7 @@ type node struct {
 func (n *node) name() string { return fmt.Sprintf("n%d", n.index) }
 func (n *node) host() string { return n.name() + ":8443" }
 
-// process is one life of a node.
+// process is one run of a node, from start to crash.
 type process struct {
 	*node
 	instance  string
@@ -118,8 +118,8 @@ func (n *node) stop() {
 	}
 }
 
-// stepClock sets the wall clock. The process goes on by the new time at once; what it
-// ran stays consumed.
+// stepClock sets the wall clock. The process uses the new time at once; firings that it ran stay
+// consumed.
 func (n *node) stepClock(by time.Duration) {
 	n.offset += by
 	if p := n.proc; p != nil {
@@ -205,7 +205,7 @@ func (p *process) self() Self {
 	return Self{NodeName: p.name(), InstanceID: p.instance, JobSetID: simJobSet, DriftAfter: 3}
 }
 
-// announce tells the peers that this node's state changed: they exchange at once.
+// announce notifies the peers of a state change, which triggers an exchange.
 func (p *process) announce() {
 	for _, other := range p.world.nodes {
 		if other == p.node {
@@ -219,7 +219,7 @@ func (p *process) announce() {
 	}
 }
 
-// tick looks at the clock: what is due, what is late, what has to be asked again.
+// tick handles due firings, late firings and claim retries.
 func (p *process) tick() {
 	p.later(tickEvery, p.tick)
 	now := p.clock().Wall
@@ -394,8 +394,7 @@ func (p *process) vote(r ClaimRequest, answer func([]Answer)) {
 	answer(b.Answers)
 }
 
-// write makes votes durable and reports whether the disk says so. A write that fails
-// may have reached the disk all the same.
+// write stores votes and reports success. A failed write may still have reached the disk.
 func (p *process) write(votes []Vote) bool {
 	failing := slices.ContainsFunc(p.world.sc.Faults, func(f simfault.Fault) bool {
 		return f.Kind == simfault.Disk && f.A == p.index && f.ActiveAt(p.world.now)

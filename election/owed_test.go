@@ -51,8 +51,8 @@ func (p *process) oldestOwed(job string) time.Time {
 	return time.Time{}
 }
 
-// considerOwed claims the firings of the day before. A process that has asked for one goes on
-// although it does not own the job any more: the votes that it got block everybody else.
+// considerOwed claims the firings of the previous day. A process continues a claim after losing
+// ownership, because its votes block all other claimants.
 func (p *process) considerOwed() {
 	if !p.world.resumed {
 		return

@@ -8,7 +8,7 @@ type Status string
 // The statuses of a peer row.
 const (
 	StatusUnknown     Status = "unknown"     // not contacted yet
-	StatusSelf        Status = "self"        // this very process answers there
+	StatusSelf        Status = "self"        // the address of this process
 	StatusAgreed      Status = "agreed"      // same job-set id
 	StatusSyncing     Status = "syncing"     // differs, for fewer than driftAfter rounds
 	StatusDrifted     Status = "drifted"     // differs that long, or another fingerprint scheme

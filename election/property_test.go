@@ -80,7 +80,7 @@ func TestViewIsIndependentOfTheOrderOfRows(t *testing.T) {
 	})
 }
 
-// checkView checks what holds for every view, whatever peers tell.
+// checkView checks the invariants of a view, which hold for any peer reports.
 func checkView(t interface{ Errorf(string, ...any) }, v *View) {
 	sets := map[string][]string{
 		"mutual": v.MutualAgreeing(), "bridges": v.BridgeCandidates(), "eligible": v.Eligible(),
@@ -249,8 +249,8 @@ func TestViewsUnderACleanPartitionAgree(t *testing.T) {
 	})
 }
 
-// TestOneNodeLeadsOverAnyLinks: however the nodes reach each other, one of them leads, and
-// one owns each job, if any of them has a majority; else nobody does.
+// TestOneNodeLeadsOverAnyLinks: in any topology, exactly one node leads and one owns each job if some
+// node has a majority. Otherwise none does.
 func TestOneNodeLeadsOverAnyLinks(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		n := rapid.IntRange(2, 8).Draw(t, "n")
@@ -299,8 +299,7 @@ func drawReport(t *rapid.T) Report {
 	}
 }
 
-// TestObserveIsIdempotentBetweenRounds: an extra exchange that tells the same again
-// changes nothing.
+// TestObserveIsIdempotentBetweenRounds: an extra exchange with the same report changes nothing.
 func TestObserveIsIdempotentBetweenRounds(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		row := Peer{Host: "h:1", Status: StatusUnknown}
@@ -322,8 +321,7 @@ func TestObserveIsIdempotentBetweenRounds(t *testing.T) {
 	})
 }
 
-// TestOneShotRecordsMergeInAnyOrder: what peers tell is taken in to the same effect in
-// any order and any number of times.
+// TestOneShotRecordsMergeInAnyOrder: merging records is commutative and idempotent.
 func TestOneShotRecordsMergeInAnyOrder(t *testing.T) {
 	type told struct{ Job, Holder string }
 	gen := rapid.Custom(func(t *rapid.T) told {

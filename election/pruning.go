@@ -19,8 +19,7 @@ const (
 type Pruning struct {
 	// Votes are forgotten, and their instants closed, in this order: [Ranges.Close].
 	Votes []Vote
-	// Jobs are those whose closed ranges are forgotten, before new ones are added.
-	// LowWater stands for them.
+	// Jobs lose their closed ranges, before new ones are added. LowWater replaces those ranges.
 	Jobs     []string
 	LowWater time.Time
 }

@@ -49,9 +49,8 @@ func drawMillis(t *rapid.T, label string, low, high int) time.Duration {
 	return time.Duration(rapid.IntRange(low, high).Draw(t, label)) * time.Millisecond
 }
 
-// drawStepBack draws a run in which some clocks go back by more than the age of a
-// vote. Lives without durable votes don't end in it: what they forget, no fence at a
-// moved clock can tell.
+// drawStepBack draws a run in which some clocks go back by more than VoteAge. Processes without
+// durable votes do not restart in it, because a fence cannot cover their votes after such a step.
 func drawStepBack(t *rapid.T) scenario {
 	sc := drawScenario(t)
 	sc.StepBack = rapid.UintRange(1, 1<<sc.N-1).Draw(t, "clocks that go back")
@@ -147,7 +146,7 @@ func (w *world) missed(from, to time.Duration) []string {
 	return out
 }
 
-// explain tells what went on, for a failure message.
+// explain describes the run, for a failure message.
 func (w *world) explain() string {
 	text := fmt.Sprintf("refusals %v, claims closed %v, faults %v", w.refusals, w.verdicts, w.sc.Faults)
 	for _, n := range w.nodes {

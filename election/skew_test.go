@@ -62,7 +62,7 @@ func TestCompareTrembles(t *testing.T) {
 	})
 }
 
-// What was measured lasts as long as what the peer told.
+// A measurement is kept as long as the peer's report.
 func TestSkewLastsWithTheRow(t *testing.T) {
 	row := Observe(Peer{}, testSelf, seen(Report{NodeName: "b", InstanceID: "ib", JobSetID: "v1:same"}))
 	row.Skew = Compare(nil, time.Second, time.Millisecond)

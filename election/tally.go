@@ -46,8 +46,8 @@ type counted struct {
 // claimant among them; n below 1 counts as 1.
 func NewTally(n int) *Tally { return &Tally{n: max(n, 1)} }
 
-// Add counts one answer. A later answer of the same host replaces a refusal, never a
-// grant: a grant is for ever, even if the voter has died since.
+// Add counts one answer. A later answer of the same host replaces a refusal, but never a grant: grants
+// are permanent, even if the voter has died.
 func (t *Tally) Add(voter Voter, a Answer) {
 	i := slices.IndexFunc(t.answers, func(c counted) bool { return c.voter.Host == voter.Host })
 	switch {
@@ -216,7 +216,7 @@ func (t *Tally) presumedVote(instance string) int {
 	return 1
 }
 
-// explainDenial fills in why no majority can be had any more.
+// explainDenial fills in why a majority is no longer possible.
 func (t *Tally) explainDenial(v *Verdict, granted int, votes map[string]int, taken int, name func(string) string) {
 	if taken == 0 {
 		refusal, n := t.mostFrequent(Refusal.Final)

@@ -146,8 +146,8 @@ func TestRefusals(t *testing.T) {
 	}
 }
 
-// Whether a process holds a firing can be told although it is gone: it casts its own vote
-// when that makes the majority.
+// A dead process can be presumed to hold a firing: it casts its own vote when that completes the
+// majority.
 func TestTallyKnowsWhoHolds(t *testing.T) {
 	b, c, d := peerVoter("b"), peerVoter("c"), peerVoter("d")
 	taken := takenBy("i-b")

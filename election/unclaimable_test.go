@@ -7,16 +7,15 @@ import (
 	"time"
 )
 
-// Unclaimable is compared with all ways in which the votes can be given: every answer of up
-// to five voters, and for each voter that does not tell its vote, every process that it may
-// have voted for or may still vote for.
+// Unclaimable is checked exhaustively: all answers of up to five voters and, for each unknown vote,
+// every process that could get it.
 func TestTallyKnowsThatNobodyCanWin(t *testing.T) {
 	const me, x, y, z = "i-me", "i-x", "i-y", "i-z"
 	candidates := []string{me, x, y, z}
 	type told struct {
 		silent bool
 		answer Answer
-		vote   string // "": not told
+		vote   string // "": unknown
 	}
 	kinds := []told{
 		{silent: true},
@@ -94,7 +93,7 @@ func next(digits []int, base int) bool {
 	return false
 }
 
-// Two hosts behind which one process answers are one vote: the other may be anybody's.
+// Two hosts of one process are one vote. The other vote is unknown.
 func TestTallyCountsAProcessOnceInAProof(t *testing.T) {
 	tally := NewTally(3)
 	tally.Numbered = true

@@ -55,7 +55,7 @@ type View struct {
 
 	size, claimSize, quorum int
 
-	mutual               []string // sorted; a name twice if two instances bear it
+	mutual               []string // sorted; a name twice if two instances use it
 	bridges              []string
 	eligible             []string
 	unconfirmed          []string
@@ -227,9 +227,8 @@ func (v *View) ConflictingSizes() []int { return v.conflictingSizes }
 // agreed peers declare, theirs first; sorted.
 func (v *View) ConflictingPolicies() []string { return v.conflictingPolicies }
 
-// ConflictsWith reports whether the instance is in a conflict with this node: it bears
-// this node's name or a name that another instance bears too, or it declares another
-// size or policy.
+// ConflictsWith reports whether the instance conflicts with this node: it shares its name with this
+// node or another instance, or declares a different size or policy.
 func (v *View) ConflictsWith(instanceID string) bool { return v.conflictingInstances[instanceID] }
 
 // isMe reports whether an elected name refers to this process. If this node is stopping or another process

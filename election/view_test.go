@@ -42,7 +42,7 @@ func others(names []string, but string) []string {
 
 var abc = []string{"yacron-a", "yacron-b", "yacron-c"}
 
-// spread makes a converged state, told policies included, one with owners per job.
+// spread switches a converged state, including the declared policies, to Spread.
 func spread(s *State) {
 	s.Distribution = Spread
 	for i := range s.Peers {
@@ -154,7 +154,7 @@ func TestViewHearsThatANodeOutOfReachStops(t *testing.T) {
 			t.Errorf("%s tells that a stops: leader %q, available leader %q", teller, v.Leader(), v.AvailableLeader())
 		}
 	}
-	// What a tells itself counts more.
+	// a's own report takes precedence.
 	if v := converged("c", names, func(s *State) { tell(s, "b"); tell(s, "d") }); v.Leader() != "a" {
 		t.Errorf("leader %q: others talked a out of it", v.Leader())
 	}
@@ -399,8 +399,8 @@ func TestRendezvousLongNames(t *testing.T) {
 	}
 }
 
-// A host name that leads to this node for a while does not make the cluster smaller for claims:
-// this node would grant itself what the others have granted to somebody else.
+// A host name that temporarily resolves to this node does not reduce the claim size. Otherwise this
+// node could grant itself a firing that another one holds.
 func TestNameThatLeadsHereForAWhile(t *testing.T) {
 	self := Self{NodeName: "a", InstanceID: "ia", JobSetID: "v1:x"}
 	other := Report{NodeName: "b", InstanceID: "ib", JobSetID: "v1:x"}

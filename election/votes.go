@@ -47,8 +47,8 @@ type VoterContext struct {
 	LeaderJob func(job string) bool
 	// Running reports whether a job runs here now; nil means that none does.
 	Running func(job string) bool
-	// Exchanged is the number of configured peers whose state under JobSetID this
-	// process has taken in (MarkRan included) since its start.
+	// Exchanged is the number of configured peers whose state under JobSetID, including @reboot records,
+	// this process has merged since its start.
 	Exchanged int
 }
 
@@ -139,7 +139,7 @@ func RestoreVotes(m Memory) *Votes {
 func (v *Votes) Restart() {
 	*v = Votes{
 		grants: make(map[firingKey]grant), closed: make(map[unique.Handle[string]]Ranges),
-		lowWater: time.Unix(0, 0), // no job is older, and firingKey has no room for it
+		lowWater: time.Unix(0, 0), // older instants are not valid in a firingKey
 		fenced:   true, oneShots: v.oneShots,
 	}
 }
@@ -213,7 +213,7 @@ func (v *Votes) window(c VoterContext) voteWindow {
 	now := c.Clock.Wall.Round(0)
 	l := voteWindow{latest: now.Add(ClockSkew)}
 	if last := time.Unix(0, math.MaxInt64); l.latest.After(last) {
-		l.latest = last // firingKey has no room for more
+		l.latest = last // the maximum of a firingKey
 	}
 	if v.fenced {
 		// The previous process could vote on firings up to ClockSkew ahead of its end, or, if this node

@@ -64,13 +64,13 @@ type rules struct {
 	tallySize func(n int) int
 	// pruned may tamper with the votes after each pruning.
 	pruned func(*Votes)
-	// answerBeforeSync lets a durable voter answer while its write is under way.
+	// answerBeforeSync lets a durable voter answer before its write completes.
 	answerBeforeSync bool
 	// forgetConsumed lets a claimant claim again what it has run.
 	forgetConsumed bool
 	// forgetUnsettled lets voters forget votes by their age alone.
 	forgetUnsettled bool
-	// unproven lets a claimant go on to the next number whenever it was denied.
+	// unproven lets a claimant use the next number after any denial.
 	unproven bool
 }
 
@@ -110,7 +110,7 @@ func (w *world) after(d time.Duration, do func()) {
 	heap.Push(&w.queue, event{w.now + d, w.seq, do})
 }
 
-// runUntil lets the world go on until the given time since its start.
+// runUntil advances the simulation to the given time since its start.
 func (w *world) runUntil(end time.Duration) {
 	for len(w.queue) > 0 && w.queue[0].at <= end {
 		e := heap.Pop(&w.queue).(event)
@@ -145,7 +145,7 @@ type scenario struct {
 	Durable      bool // votes survive crashes
 	Free         bool // every node claims every firing, whatever its view says
 	OwnFirst     bool // claimants cast their own vote first
-	Manual       bool // nobody claims by itself
+	Manual       bool // no automatic claims
 	Loss         int  // percent of the messages
 	Delay        time.Duration
 	Offsets      []time.Duration // of the clocks, within 1 s of the truth
@@ -188,7 +188,7 @@ func simulate(sc scenario, r rules) *world {
 	w.runUntil(sc.Length)
 	if sc.StepBack != 0 {
 		w.leap(VoteAge + 20*time.Second)
-		w.runUntil(sc.Length + 3*time.Second) // everybody prunes
+		w.runUntil(sc.Length + 3*time.Second) // all nodes prune
 		for i, n := range w.nodes {
 			if sc.StepBack>>i&1 == 1 {
 				n.stepClock(-(VoteAge + 20*time.Second + sc.Length))
@@ -198,7 +198,7 @@ func simulate(sc scenario, r rules) *world {
 	}
 	if sc.Outage {
 		w.leap(24 * time.Hour)
-		w.runUntil(w.now + 3*time.Second) // everybody prunes
+		w.runUntil(w.now + 3*time.Second) // all nodes prune
 		w.resumed = true
 	}
 	w.runUntil(w.now + sc.Calm)

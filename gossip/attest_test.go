@@ -335,7 +335,7 @@ func TestSpread(t *testing.T) {
 	}
 }
 
-// Without election the peers attest each other all the same.
+// Peers attest each other even without an election.
 func TestElectLeaderOff(t *testing.T) {
 	c := newTestCluster(t)
 	for _, h := range []string{"a", "b"} {
@@ -364,7 +364,7 @@ func TestHandOver(t *testing.T) {
 	if err := a.Resign(context.Background()); err != nil {
 		t.Fatal(err)
 	}
-	for h, n := range c.nodes { // without waiting: Resign returns when everybody knows
+	for h, n := range c.nodes { // no wait: Resign returns when all peers know
 		if v := n.View(); v.Leader() != "b" || len(v.MutualAgreeing()) != 2 {
 			t.Errorf("%s: leader %q, agreeing with %v", h, v.Leader(), v.MutualAgreeing())
 		}
@@ -390,8 +390,7 @@ func TestHandOver(t *testing.T) {
 	}
 }
 
-// claimed waits until the node is granted a firing of the job that lies after
-// everybody's fence, and returns it.
+// claimed waits until the node is granted a firing of the job after all fences, and returns it.
 func claimed(t testing.TB, n *testNode, job string) election.Firing {
 	t.Helper()
 	f := election.Firing{Job: job, At: time.Now().Add(3 * time.Second).Truncate(time.Second)}

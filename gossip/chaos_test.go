@@ -10,9 +10,8 @@ import (
 	"github.com/yacron2/yacron2/election"
 )
 
-// Every node believes that it owns every firing, while nodes die and come back without
-// a memory and links are cut and healed, one way or both. No firing is granted to two
-// processes.
+// Every node claims every firing, while nodes crash and restart without stored votes, and links are
+// cut and healed in one or both directions. No firing is granted to two processes.
 func TestNoFiringTwice(t *testing.T) {
 	t.Parallel()
 	seed := uint64(time.Now().UnixNano())
@@ -73,7 +72,7 @@ func TestNoFiringTwice(t *testing.T) {
 	for time.Now().Before(over) {
 		h, other := hosts[random.IntN(len(hosts))], hosts[random.IntN(len(hosts))]
 		switch {
-		case random.IntN(8) == 0: // not more often: everybody is fenced after each
+		case random.IntN(8) == 0: // not more often: each restart starts a fence
 			n := c.nodes[h]
 			n.kill()
 			n.start()

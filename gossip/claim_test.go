@@ -43,8 +43,7 @@ func batch(at time.Time, n int) (firings []election.Firing, jobs []string) {
 	return firings, jobs
 }
 
-// Whoever believes to own the firings, each is granted to one node at most; alone, a
-// claimant is granted all of them.
+// With competing claimants, each firing is granted to at most one. A single claimant is granted all.
 func TestClaimOnce(t *testing.T) {
 	_, jobs := batch(time.Time{}, 1000)
 	c := agreed(t, func(c *Config) { c.LeaderJobs = jobs })
@@ -124,7 +123,7 @@ func TestClaimRefusals(t *testing.T) {
 	}
 }
 
-// A node that does not elect gives no vote, also before it has heard who asks.
+// A node with elections disabled does not vote, even before it knows the claimant.
 func TestNoVoteWithoutElection(t *testing.T) {
 	for elect, want := range map[bool]election.Refusal{true: "", false: election.RefusedConflict} {
 		c := newTestCluster(t)
@@ -137,7 +136,7 @@ func TestNoVoteWithoutElection(t *testing.T) {
 	}
 }
 
-// A majority is enough: a peer that does not answer holds nobody up.
+// A majority is enough: an unresponsive peer causes no delay.
 func TestClaimSlowPeer(t *testing.T) {
 	t.Parallel()
 	release := make(chan struct{})
@@ -212,7 +211,7 @@ func TestClaimLearnsRunning(t *testing.T) {
 	}
 }
 
-// A one-shot is granted to one node, everybody learns of it, and that outlives the node.
+// A one-shot is granted to one node. All nodes record that, and the record survives the node.
 func TestReboot(t *testing.T) {
 	c := agreed(t, func(c *Config) { c.LeaderJobs = []string{"boot"} })
 	a, b, third := c.nodes["a"], c.nodes["b"], c.nodes["c"]
@@ -246,7 +245,8 @@ func TestReboot(t *testing.T) {
 	c.settled(3, "a", "a", "b", "c")
 	wait(t, "the restarted node learns that it ran", func() bool { return a.RebootRan("boot") })
 
-	// What PreferLeader jobs did is told without a claim, and known when it returns.
+	// PreferLeader one-shots are recorded without a claim. All peers have the record when the call
+	// returns.
 	if err := b.MarkRebootRan(context.Background(), "prefer"); err != nil {
 		t.Fatal(err)
 	}
@@ -268,8 +268,7 @@ func TestReboot(t *testing.T) {
 	wait(t, "the one-shot of the next job set is granted", func() bool { return claim(third).Outcome == election.Granted })
 }
 
-// Nobody grants a one-shot before it has heard a quorum, and an early attempt leaves no
-// vote behind.
+// No node grants a one-shot before it has synced with a quorum, and an early attempt leaves no vote.
 func TestRebootTooEarly(t *testing.T) {
 	c := newTestCluster(t)
 	for _, h := range []string{"a", "b", "c"} {
@@ -391,7 +390,7 @@ func TestSharedVoter(t *testing.T) {
 	if v := b.Claim(context.Background(), f)[0]; v.Outcome == election.Granted {
 		t.Errorf("granted to the same voter's node: %+v", v)
 	}
-	// Its news is followed although it counts versions anew.
+	// Its changes are fetched although its version counter has restarted.
 	b.SetJobSet("v1:other", nil)
 	c.nodes["a"].sees("b", election.StatusSyncing)
 }

@@ -117,7 +117,7 @@ func TestClockSkew(t *testing.T) {
 	wait(t, "the warning", func() bool { return out.has("[WARN]", warning, "peer=b:8443") })
 	rounds(5)
 
-	// Clocks do not decide who leads, so a node that is off goes on taking part.
+	// Clocks do not affect the election, so a node with a wrong clock remains a member.
 	if p := a.row("b"); p.Status != election.StatusAgreed {
 		t.Errorf("%+v", p)
 	}
@@ -257,7 +257,7 @@ func TestClocksOfOddPeers(t *testing.T) {
 	}
 }
 
-// Whoever asks for the time gets a few answers and holds no stream for long.
+// A clock request gets a limited number of answers and cannot hold a stream for long.
 func TestAskedForTheTime(t *testing.T) {
 	t.Parallel()
 	c := rogueCluster(t)

@@ -135,8 +135,7 @@ func (w *wires) lose(nodes ...string) {
 	}
 }
 
-// at returns the name of whoever listens at an address, as host:port; false if nobody
-// does. w.mu is held.
+// at returns the host:port that listens at an address; false if there is none. w.mu is held.
 func (w *wires) at(address string) (name string, ok bool) {
 	for name, target := range w.addrs {
 		if target == address {
@@ -178,7 +177,7 @@ func (x *wire) Read(b []byte) (int, error) {
 		n, err := x.Conn.Read(b)
 		if err != nil || !x.isSilent() {
 			return n, err
-		} // else what arrives disappears; deadlines work as ever
+		} // else incoming data is dropped; deadlines still work
 	}
 }
 
@@ -325,7 +324,7 @@ func (l *wrappedListener) Accept() (net.Conn, error) {
 	return l.wrap(conn), nil
 }
 
-// peersOf lists everybody but host.
+// peersOf lists all nodes except host.
 func (c *testCluster) peersOf(host string) []string {
 	var peers []string
 	for other := range c.nodes {
@@ -416,7 +415,7 @@ func (c *testCluster) startAll(hosts ...string) {
 	}
 }
 
-// kill ends a manager as the death of its process would: without a word.
+// kill stops a manager without notifying its peers, like a crash.
 func (m *Manager) kill() {
 	m.life.Lock()
 	defer m.life.Unlock()

@@ -141,9 +141,9 @@ func parsePool(data []byte) (pool *x509.CertPool, ends time.Time, err error) {
 	return pool, ends, nil
 }
 
-// serverConfig returns the TLS configuration of the listener. It asks for the material
-// anew at every handshake, so that a rotation needs no restart. Sessions are not
-// resumed: a resumed one would skip the check against the current CA.
+// serverConfig returns the TLS configuration of the listener. Each handshake uses the current
+// material, so rotation needs no restart. Resumption is disabled because it would skip the check
+// against the current CA.
 func (c *credentials) serverConfig(verify func(tls.ConnectionState) error) *tls.Config {
 	base := func(m *material) *tls.Config {
 		return &tls.Config{

@@ -109,8 +109,8 @@ func TestExpiryEndsSession(t *testing.T) {
 	c.settled(2, "a", "a", "b")
 }
 
-// The CA is changed with an overlap, node by node, and nobody notices; what the new CA
-// does not trust loses its sessions.
+// Rotating the CA node by node, with an overlap, causes no interruption. Nodes that the new CA does
+// not trust lose their sessions.
 func TestRotateCA(t *testing.T) {
 	c := newTestCluster(t)
 	hosts := []string{"a", "b", "c"}

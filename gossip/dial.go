@@ -117,8 +117,8 @@ func (l *link) handshake(ctx context.Context, conn *tls.Conn, admit admission) (
 	})
 }
 
-// admit refuses an instance id that another configured host has shown, unless the
-// certificate is good for that host too: then both are addresses of one process.
+// admit refuses the instance ID of another configured host, unless the certificate is also valid for
+// that host: then both are addresses of one process.
 func (l *link) admit(instance string, leaf *x509.Certificate) error {
 	for _, s := range l.m.registry.list(func(s *session) bool {
 		return s.outgoing && s.host != l.host && s.instance == instance

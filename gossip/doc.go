@@ -54,7 +54,7 @@
 // Every size, count and rate that depends on a peer has a limit: handshakes, sessions,
 // streams and their bytes, packets, frames that yamux answers by itself, the messages and
 // headers that memberlist reads, states, claims, requests, and exchanges after announcements.
-// States are decoded field by field, and text that is not printable is dropped.
+// Invalid fields of a state, and text that is not printable, are dropped.
 //
 // # Ownership
 //

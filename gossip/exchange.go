@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// exchange learns the peer's state over the session and writes the row. It is part of a
-// scheduled round if r is not nil. An error means that the session is of no use.
+// exchange fetches the peer's state and writes the row. It is part of a scheduled round if r is not
+// nil. After an error the session must be closed.
 func (l *link) exchange(s *session, r *roundCall) error {
 	if r != nil {
 		defer close(r.done)

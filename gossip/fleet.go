@@ -53,7 +53,7 @@ func aged(jobs map[string]JobSummary, age time.Duration) map[string]JobSummary {
 	return jobs
 }
 
-// ownSummaries returns this node's own jobs within the caps, as they are now.
+// ownSummaries returns this node's own jobs within the caps, or nil if there are none to send.
 func (m *Manager) ownSummaries() (map[string]JobSummary, bool) {
 	if m.cfg.Summaries == nil || !m.enter() {
 		return nil, false

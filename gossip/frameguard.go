@@ -35,7 +35,7 @@ var errPingFlood = errors.New("the peer exceeded the ping rate limit")
 // of two. It reports a broken connection before yamux detects it.
 type frameGuard struct {
 	net.Conn
-	broken func() // called after each failure, with the frames that arrive held up
+	broken func() // called after each failure, before yamux sees it
 
 	out []byte // the header of a frame whose body follows
 

@@ -65,7 +65,7 @@ func FuzzPayload(f *testing.F) {
 			return
 		}
 		checkState(t, s)
-		// What was taken from a peer can be told again, and means the same.
+		// A decoded state survives another round trip.
 		again := wireReport(s.report)
 		again.Version, again.Summaries, again.SummariesTruncated = s.version, encodeSummaries(s.summaries), s.truncated
 		encoded, err := json.Marshal(again)

@@ -64,7 +64,7 @@ func TestImpersonation(t *testing.T) {
 		{Name: b.InstanceID(), Addr: labelIP(b.InstanceID()), Port: labelPort, Incarnation: 1002, Vsn: honestVsn, Meta: []byte("meta")},
 		{Name: stranger, Addr: labelIP(stranger), Port: labelPort, Incarnation: 1, Vsn: honestVsn},
 	}
-	// As itself, as b, and as nobody known.
+	// As itself, as b, and as an unknown instance.
 	for _, instance := range []string{c.nodes["c"].InstanceID(), b.InstanceID(), stranger} {
 		r := dialRogue(t, c, a, "c", instance)
 		if r.err != nil {
@@ -173,7 +173,7 @@ func TestHostileAnswers(t *testing.T) {
 			c.startAll("a", "b")
 			agreeing := 2
 			if test.status == election.StatusAgreed {
-				agreeing++ // a peer that tells no members is taken at its word
+				agreeing++ // a peer that reports no members counts as agreeing
 			}
 			c.settled(agreeing, "a", "a", "b")
 			a := c.nodes["a"]
@@ -380,8 +380,8 @@ func TestHalfOpen(t *testing.T) {
 	}
 }
 
-// A peer that takes nothing keeps nobody waiting but itself: neither one that was
-// dialled nor one that dials, and then asks a lot.
+// A peer that reads nothing blocks only itself, whether it was dialled or dials and sends many
+// requests.
 func TestDeafPeers(t *testing.T) {
 	t.Parallel()
 	c := rogueCluster(t)
@@ -416,7 +416,7 @@ func TestDeafPeers(t *testing.T) {
 		}
 		open++
 	}
-	// Meanwhile the two others do what they do, without waiting for anybody.
+	// Meanwhile the other two work without delay.
 	at := unfenced(t)
 	if v := a.Claim(context.Background(), []election.Firing{{Job: "job", At: at}})[0]; v.Outcome != election.Granted {
 		t.Errorf("a claim: %+v", v)
@@ -443,8 +443,8 @@ func appendFrames(b []byte, id uint32, data []byte) []byte {
 	return append(b, data...)
 }
 
-// While connections of all kinds pour in, a node has a bounded number of them open,
-// goes on leading, and has none left when it is over.
+// During a connection flood, a node limits its open connections and remains the leader. None stay open
+// afterwards.
 func TestFlood(t *testing.T) {
 	t.Parallel()
 	c := rogueCluster(t)
@@ -478,7 +478,7 @@ func TestFlood(t *testing.T) {
 			_, _ = conn.Write([]byte("GET / HTTP/1.1\r\n\r\n"))
 		case 2: // the beginning of TLS
 			_, _ = conn.Write([]byte{22, 3, 1, 2, 0})
-		case 3: // gone before it is looked at
+		case 3: // closed before it is served
 			conn.Close()
 		}
 		if i%64 == 0 {
@@ -525,8 +525,7 @@ func TestSlowHello(t *testing.T) {
 	closed(t, conn)
 }
 
-// GET /peer shows the delegate state to whoever holds a certificate of the cluster,
-// and to nobody else.
+// GET /peer serves the state only to clients with a cluster certificate.
 func TestPeerPage(t *testing.T) {
 	c := rogueCluster(t)
 	c.startAll()

@@ -84,7 +84,7 @@ func TestStopAnyTime(t *testing.T) {
 		wg.Go(func() { _ = a.MarkRebootRan(ctx, "job") })
 		wg.Go(func() { a.Fleet() })
 		cancel()
-		// Whether the peers heard the farewell depends on the moment.
+		// Whether the peers received the leave message depends on timing.
 		_ = a.Stop(ctx)
 		wg.Wait()
 	}
@@ -129,7 +129,7 @@ func (l *lockedBuffer) has(words ...string) bool {
 	return false
 }
 
-// The log tells what an operator needs to know, at the right level.
+// Events that matter to an operator are logged at the right level.
 func TestLog(t *testing.T) {
 	c := newTestCluster(t)
 	var out lockedBuffer
@@ -185,7 +185,7 @@ func TestLogDegenerate(t *testing.T) {
 	wait(t, "the warning about two nodes", func() bool { return out.has("[WARN]", "the cluster has two nodes") })
 }
 
-// The fleet picture has everybody once, keeps what a dead peer told, and ages it.
+// The fleet view lists each node once, and keeps and ages the summaries of a dead peer.
 func TestFleet(t *testing.T) {
 	c := newTestCluster(t)
 	in := 3600.0

@@ -44,7 +44,7 @@ type link struct {
 	kick        chan struct{}   // dial now
 	want        chan struct{}   // an extra exchange
 	renew       chan struct{}   // the credentials changed
-	compare     chan struct{}   // look at the peer's clock
+	compare     chan struct{}   // measure the peer's clock
 	rounds      chan *roundCall // a scheduled round
 	failed      int             // dials or first exchanges failed in a row
 	dialled     time.Time

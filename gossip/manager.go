@@ -147,7 +147,7 @@ func (m *Manager) changed() {
 	signal(m.announceDue)
 }
 
-// Start loads the certificates, binds the listener and begins to take part. After an
+// Start loads the certificates, binds the listener and joins the cluster. After an
 // error nothing is left running, and Start may be called again.
 func (m *Manager) Start(ctx context.Context) error {
 	m.life.Lock()
@@ -250,7 +250,7 @@ func (m *Manager) Stop(ctx context.Context) error {
 // leaveTimeout limits the wait for memberlist to broadcast the leave message.
 const leaveTimeout = 500 * time.Millisecond
 
-// halt stops everything without telling the peers. m.life is held.
+// halt stops everything without notifying the peers. m.life is held.
 func (m *Manager) halt() {
 	m.table.close()
 	m.setOpen(false)
@@ -328,7 +328,7 @@ func (m *Manager) MarkRebootRan(ctx context.Context, job string) error {
 }
 
 // SetJobSet replaces the job-set id and the names of the enabled Leader jobs, as a
-// reload does, and lets every peer know.
+// reload does, and notifies the peers.
 func (m *Manager) SetJobSet(id string, leaderJobs []string) {
 	m.jobs.Store(newJobSet(id, leaderJobs))
 	m.voter.setJobSet(id)
@@ -352,7 +352,7 @@ func (m *Manager) Retune(interval time.Duration, driftAfter int) error {
 	return nil
 }
 
-// SetTags replaces the tags of this node while the manager runs, and lets every peer know.
+// SetTags replaces the tags of this node while the manager runs, and notifies the peers.
 func (m *Manager) SetTags(tags []string) {
 	m.table.update(func(_ *election.Self, s *election.State) { s.Tags = tags })
 }

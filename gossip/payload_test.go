@@ -11,7 +11,7 @@ import (
 	"github.com/yacron2/yacron2/election"
 )
 
-// What is told arrives as it was.
+// A state survives encoding and decoding.
 func TestStateRoundTrip(t *testing.T) {
 	elect := false
 	r := election.Report{
@@ -42,7 +42,7 @@ func TestStateRoundTrip(t *testing.T) {
 	}
 }
 
-// A field that is not as it should be tells nothing and spoils nothing else.
+// An invalid field counts as not reported and does not affect other fields.
 func TestStateDegrades(t *testing.T) {
 	long := strings.Repeat("x", maxNameLen+1)
 	many := `["` + strings.Repeat(`x","`, maxSetLen) + `y"]`

@@ -35,9 +35,9 @@ type wireChanges struct {
 // known is the newest state from a session, and which requests its peer, being of an older
 // version, does not support.
 type known struct {
-	session            *session
-	state              state
-	noNews, noVersions bool
+	session           *session
+	state             state
+	noNews, noChanges bool
 }
 
 // refresh returns the peer's state, with fresh summaries for a scheduled round.
@@ -75,7 +75,7 @@ func (l *link) askNews(s *session) bool {
 
 // askChanges brings the known state up to date.
 func (l *link) askChanges(s *session) bool {
-	r := l.askAbout(s, typeChanges, &l.known.noVersions)
+	r := l.askAbout(s, typeChanges, &l.known.noChanges)
 	return r != nil && l.known.state.apply(r.Changes)
 }
 

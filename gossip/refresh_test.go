@@ -58,7 +58,7 @@ func TestChanges(t *testing.T) {
 			t.Fatalf("%s: %+v", changes, got)
 		}
 		slices.SortFunc(got.report.Members, func(a, b election.Member) int { return strings.Compare(a.InstanceID, b.InstanceID) })
-		if !reflect.DeepEqual(got.report, want.report) || got.version != 2 { // lists that are nil count as not told
+		if !reflect.DeepEqual(got.report, want.report) || got.version != 2 { // nil lists mean not reported
 			t.Errorf("%s\n%+v\n%+v", changes, got.report, want.report)
 		}
 		before := got
@@ -70,8 +70,8 @@ func TestChanges(t *testing.T) {
 	})
 }
 
-// While nothing changes, scheduled rounds ask for news only: rows and summaries stay
-// fresh all the same, and a change is seen like ever.
+// While nothing changes, scheduled rounds send only news requests. Rows and summaries stay fresh, and
+// changes are still detected.
 func TestNews(t *testing.T) {
 	t.Parallel()
 	c := newTestCluster(t)
@@ -114,8 +114,8 @@ func TestNews(t *testing.T) {
 	a.sees("b", election.StatusAgreed)
 }
 
-// A peer that does not know the question is asked once a session; one that answers
-// nonsense is believed as much as in any answer: of itself alone.
+// A peer that does not support the request is asked once per session. A malformed answer affects only
+// that peer's row.
 func TestNewsOfOddPeers(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {

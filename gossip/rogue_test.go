@@ -32,7 +32,7 @@ func dialRogue(t testing.TB, c *testCluster, to *testNode, host, instance string
 	return dialWith(t, c, to, host, hello{ProtocolMin: 1, ProtocolMax: 9, Instance: instance})
 }
 
-// dialWith connects to a node with a certificate for host and says what it is told to.
+// dialWith connects to a node with a certificate for host and sends the given hello.
 func dialWith(t testing.TB, c *testCluster, to *testNode, host string, says any) *rogue {
 	t.Helper()
 	conn := dialTLS(t, c, to, host, protoGossip)

@@ -7,7 +7,7 @@ import (
 	"github.com/yacron2/yacron2/election"
 )
 
-// checkEvery is how often certificates, clocks and old votes are looked at, at least.
+// checkEvery is the maximum interval between checks of certificates, clocks and old votes.
 const checkEvery = time.Minute
 
 // A warning is logged once per expiryEvery when this node's certificate expires within expiryWarning.

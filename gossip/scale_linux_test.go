@@ -189,7 +189,7 @@ func awaitAgreement(t testing.TB, c *testCluster, hosts []string) {
 	})
 }
 
-// awaitQuiet waits until nobody has had anything new to tell for a second.
+// awaitQuiet waits until no node's state has changed for a second.
 func awaitQuiet(t testing.TB, c *testCluster, hosts []string) {
 	t.Helper()
 	var last uint64
@@ -236,7 +236,7 @@ func needDescriptors(t testing.TB, n int) {
 	}
 }
 
-// usage tells what this process has used so far.
+// usage measures the resources that this process has used.
 type usage struct {
 	t    testing.TB
 	sent atomic.Int64

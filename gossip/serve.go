@@ -141,8 +141,7 @@ func (m *Manager) answerSync(s *session, version uint64) *response {
 	}
 }
 
-// reverifyInbound ends the inbound sessions whose client certificate would not be let
-// in any more.
+// reverifyInbound closes inbound sessions whose client certificate is no longer accepted.
 func (m *Manager) reverifyInbound() {
 	pool := m.creds.get().pool
 	for _, s := range m.registry.list(func(s *session) bool { return !s.outgoing }) {

@@ -81,7 +81,7 @@ type session struct {
 	asks     chan struct{} // one per request of Manager.Ask
 }
 
-// certified reports whether the other end's certificate is good for a host.
+// certified reports whether the other end's certificate is valid for a host.
 func (s *session) certified(host string) bool {
 	return len(s.chain) > 0 && s.chain[0].VerifyHostname(host) == nil
 }

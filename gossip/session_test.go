@@ -22,7 +22,7 @@ func (quietHandler) handleStream(_ *session, _ byte, stream *muxStream) {
 	stream.Close()
 }
 
-// farewell is a connection that tells when yamux closes it.
+// farewell is a connection with a callback for Close.
 type farewell struct {
 	net.Conn
 	closing func()
@@ -50,15 +50,15 @@ func sessionPair(t *testing.T, closing func(inbound *session)) (outgoing, inboun
 	return outgoing, inbound
 }
 
-// reading returns how many reads of the session's streams are under way.
+// reading returns the number of reads in progress.
 func (c *calls) reading() int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.busy
 }
 
-// However a session ends, nobody reads from its streams any more by the time yamux
-// shuts it down, when a read would spin.
+// However a session ends, all reads have returned before yamux shuts it down. They would spin
+// otherwise.
 func TestSessionEndsWithoutReaders(t *testing.T) {
 	for name, end := range map[string]func(outgoing, inbound *session){
 		"from here":  func(_, inbound *session) { inbound.close(errStopped) },

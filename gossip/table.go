@@ -154,7 +154,7 @@ func (t *table) view() *election.View {
 func (t *table) reportSince(version uint64) (now wireState, then *wireState) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if len(t.rows) <= pacePeers { // else peers hear of the newest change soon enough
+	if len(t.rows) <= pacePeers { // in a larger cluster, announce computes it shortly
 		t.current()
 	}
 	if old := t.reports[version%uint64(len(t.reports))]; old.Version == version && version > 0 {
@@ -287,8 +287,7 @@ func (t *table) reached(i int, instance string, version uint64) (ok bool, more <
 	return r.bound == instance && r.peer.Status.Fresh() && r.version >= version, t.newer
 }
 
-// exchangedWith returns the number of peers whose state under this node's job-set id
-// has been taken in, itself not counted.
+// exchangedWith returns the number of other nodes whose state was merged under this node's job-set ID.
 func (t *table) exchangedWith() int {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -61,7 +61,7 @@ func (t *transport) WriteToAddress(b []byte, a memberlist.Address) (time.Time, e
 	if len(b) > maxPacket {
 		return time.Time{}, errors.New("the packet is too long")
 	}
-	// Noted even if it can't be sent: memberlist waits for an answer all the same.
+	// Tracked even if it cannot be sent: memberlist still waits for an answer.
 	if !t.probes.outgoing(b, time.Now()) {
 		return time.Time{}, errStopped // memberlist does not attribute this error to the peer
 	}

@@ -80,8 +80,7 @@ func TestUnstoredVotes(t *testing.T) {
 	}
 }
 
-// A node tells when its certificate ends, and that the files which are to follow it are
-// not in use.
+// A node reports an expiring certificate, and replacement files that are invalid.
 func TestTroubledCertificates(t *testing.T) {
 	c := newTestCluster(t)
 	a := c.node("a", rarely)
@@ -91,7 +90,7 @@ func TestTroubledCertificates(t *testing.T) {
 		t.Errorf("troubles %q", a.Troubles())
 	}
 	writeFile(t, a.config.KeyFile, []byte("half a key"))
-	_ = a.ReloadCertificates() // it fails, unless a round has looked before and told of it
+	_ = a.ReloadCertificates() // fails unless a round has already logged the error
 	if !troubled(a, "files are invalid") {
 		t.Errorf("troubles %q", a.Troubles())
 	}

@@ -93,8 +93,7 @@ func TestAddressAsName(t *testing.T) {
 	}
 }
 
-// With verified peer names, a client of the right CA but of no configured peer is not
-// let in.
+// With VerifyPeerNames, a client whose certificate names no configured peer is rejected.
 func TestVerifyPeerNames(t *testing.T) {
 	c := newTestCluster(t)
 	a, b := c.node("a", often, func(c *Config) { c.VerifyPeerNames = true }), c.node("b", often)

@@ -249,8 +249,7 @@ func TestLabels(t *testing.T) {
 	}
 }
 
-// A stop waits for the answers to pings under way, lets no new ones out, and gives up
-// in time.
+// Stopping blocks new pings and waits a limited time for outstanding ones.
 func TestProbes(t *testing.T) {
 	ping := func(seq uint32) []byte {
 		return encodeMessage(t, msgPing, map[string]any{"SeqNo": seq, "Node": NewInstanceID()})

@@ -60,7 +60,7 @@ func TestCallersAreCalledBack(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	// All have the port by which they are known: that is not told by a call.
+	// All nodes listen on their configured port, because an inbound connection does not reveal it.
 	host := func(n *testNode) string {
 		_, port, _ := net.SplitHostPort(n.address)
 		return net.JoinHostPort(n.host, port)
@@ -78,7 +78,7 @@ func TestCallersAreCalledBack(t *testing.T) {
 	c.settled(3, "a", "a", "b", "c")
 }
 
-// Where all nodes have the same certificate, it does not tell who has a peer's address now.
+// A certificate shared by all nodes does not identify the node at a peer's old address.
 func TestAnotherNodeAtThePeersAddress(t *testing.T) {
 	c := newTestCluster(t)
 	certFile, keyFile := c.issueNames("all", "a", "b", "c")
@@ -95,7 +95,7 @@ func TestAnotherNodeAtThePeersAddress(t *testing.T) {
 	c.settled(3, "a", "a", "b", "c")
 	c.wires.lose("a", "b", "c")
 
-	// The same instance is known all the same.
+	// The same instance is still recognised.
 	together := c.apart("a", "b")
 	a.sees("b", election.StatusUnreachable)
 	b.sees("a", election.StatusUnreachable)

@@ -18,7 +18,7 @@ type VoteStore interface {
 	// Append makes votes durable before it returns. After an error none of them may
 	// count: the voter denies them.
 	Append(votes []election.Vote) error
-	// Prune forgets votes, durably and in one step, and keeps what stands for them.
+	// Prune atomically and durably replaces votes with closed ranges.
 	Prune(p election.Pruning) error
 }
 

@@ -58,8 +58,8 @@ func TestPauseWhileAway(t *testing.T) {
 	})
 }
 
-// A node that starts learns from all others what was due before. It is told when one has not answered yet,
-// and forgets what nodes said that are gone.
+// A starting node learns from all others which firings were due. It knows when an answer is missing,
+// and drops the reports of departed nodes.
 func TestOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		net := newNetwork(t, "a", "b", "c")
@@ -191,7 +191,7 @@ func TestLostForGood(t *testing.T) {
 	})
 }
 
-// A node whose data directory was restored from an old copy goes on with higher numbers than before.
+// A node whose data directory was restored from an old copy continues with higher numbers than before.
 func TestRestoredCopy(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		net := newNetwork(t, "a", "b")

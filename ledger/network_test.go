@@ -32,7 +32,7 @@ type node struct {
 	down    bool
 	answers func(ctx context.Context) error // before each answer; nil: at once
 	learnt  []history.Entry
-	seen    history.Seen // what it tells of firings that were due
+	seen    history.Seen // its report of firings that were due
 }
 
 func newNetwork(t *testing.T, names ...string) *network {
@@ -43,7 +43,7 @@ func newNetwork(t *testing.T, names ...string) *network {
 	return net
 }
 
-// start adds a node, and tells all others that it is there.
+// start adds a node and notifies all others.
 func (net *network) start(t *testing.T, name string) *node {
 	n := &node{name: name, store: history.NewMemory(), net: net}
 	n.Ledger = New(Config{Node: func() string { return name }, Store: n.store, Learnt: func(news []history.Entry) {

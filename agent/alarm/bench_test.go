@@ -10,7 +10,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler/report"
 )
 
-// BenchmarkLook looks at 10,000 jobs, which happens every two seconds.
+// BenchmarkLook evaluates 10,000 jobs, which happens every two seconds.
 func BenchmarkLook(b *testing.B) {
 	store := history.NewMemory()
 	w := New(Config{Process: "p", Node: func() string { return "a" }, Store: store, Troubles: func() []Trouble { return nil },

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// A problem is told of once for the whole cluster, in time, and so is its end.
+// A problem and its end are each reported once per cluster, in time.
 func TestOneMessagePerProblem(t *testing.T) {
 	for _, nodes := range []int{1, 3, 5} {
 		w := newWorld(t, uint64(nodes), nodes)
@@ -28,8 +28,8 @@ func TestOneMessagePerProblem(t *testing.T) {
 	}
 }
 
-// Nodes die while they tell, are cut off, and come back. No problem stays untold, each message comes
-// once unless its sender was in trouble, and in the end all nodes know that all is well.
+// Nodes crash while reporting, are partitioned, and return. Every problem is reported, once unless its
+// sender had a fault, and finally all nodes agree that it is resolved.
 func TestMessagesWhileNodesFail(t *testing.T) {
 	seeds := 100
 	if testing.Short() {
@@ -49,7 +49,7 @@ func TestMessagesWhileNodesFail(t *testing.T) {
 				m.excuse()
 				m.side = w.random.IntN(2)
 			}
-			// Whenever something is to be told, the sender is in danger.
+			// Faults target the sender of each report.
 			if len(m.pending) > 0 && w.random.IntN(4) == 0 {
 				m.kill()
 			}
@@ -75,7 +75,7 @@ func TestMessagesWhileNodesFail(t *testing.T) {
 			}
 		}
 		for at, missing := range w.missing {
-			// Only the first one of several in a row is told of.
+			// Only the first of several in a row is reported.
 			if missing && !w.missing[at.Add(-period)] && !cut && !reported[instant(at)] {
 				t.Errorf("seed %d: nobody told that the firing of %s did not start", seed, instant(at))
 			}
@@ -91,7 +91,7 @@ func TestMessagesWhileNodesFail(t *testing.T) {
 	}
 }
 
-// Without a majority, the nodes that are left tell: one of those that reach each other, and it says so.
+// Without a majority, one node of each connected group reports, and mentions the missing majority.
 func TestMessageWithoutMajority(t *testing.T) {
 	w := newWorld(t, 1, 5)
 	w.pass(period+time.Minute, never, calm)

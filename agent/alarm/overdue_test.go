@@ -70,7 +70,7 @@ func TestTimeSinceSuccess(t *testing.T) {
 	expect(t, "began", began, 35)
 	expect(t, "ended", ended, 50)
 
-	// A pause of 100 minutes is left out, and while it lasts nobody is told.
+	// A pause of 100 minutes does not count, and nothing is reported during it.
 	began, _, _ = evaluate(t, "maxTimeSinceSuccess", state{success: at(0)}, history.Alarm{}, 1, 200, func(minute int, s *state) {
 		if s.held = (time.Time{}); minute >= 20 && minute < 120 {
 			s.held = at(20)
@@ -89,7 +89,7 @@ func TestLate(t *testing.T) {
 	expect(t, "began", began, 15)
 	expect(t, "ended", ended, 33)
 
-	// While a run goes on, nothing is late. What was due meanwhile does not count.
+	// A job is not late while it runs. Firings due meanwhile do not count.
 	began, _, _ = evaluate(t, "lateAfter", state{active: at(0)}, history.Alarm{}, 1, 60, func(minute int, s *state) {
 		if s.running = nil; minute < 42 {
 			s.running = &history.Run{StartedAt: at(0)}
@@ -120,7 +120,7 @@ func TestOverlongRun(t *testing.T) {
 	expect(t, "ended", ended, 40)
 }
 
-// What becomes of a record, and who tells.
+// The transitions of a record, and which process reports them.
 func TestTurn(t *testing.T) {
 	wrong := &problem{id: "x"}
 	alive := func(process string) bool { return process == "me" || process == "other" }

@@ -22,7 +22,7 @@ func troublesOf(m *member) (all []Trouble) {
 	return all
 }
 
-// messages returns what was told since the last call: the checks, each with its node and whether it is over.
+// messages returns the reports since the last call: the check, its node and whether it is resolved.
 func (w *world) messages() string {
 	var all []string
 	for _, s := range w.sent {
@@ -36,7 +36,7 @@ func (w *world) messages() string {
 	return strings.Join(all, ", ")
 }
 
-// Each trouble of the cluster is told of once, and once when it is over.
+// Each cluster problem is reported once, and once more when it is resolved.
 func TestTroublesOfTheCluster(t *testing.T) {
 	w := newWorld(t, 3, 3)
 	w.troubles = troublesOf

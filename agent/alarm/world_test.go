@@ -88,8 +88,8 @@ func newWorld(t *testing.T, seed uint64, nodes int) *world {
 
 func (m *member) name() string { return string(rune('a' + m.index)) }
 
-// start starts a process with the records of the one before. If no other node is up, it cannot learn
-// what was told meanwhile.
+// start starts a process with the records of the previous one. If no other node is up, it cannot learn
+// what was reported meanwhile.
 func (m *member) start() {
 	if !slices.ContainsFunc(m.nodes, func(o *member) bool { return o.up }) {
 		for _, s := range m.sent {

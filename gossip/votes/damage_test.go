@@ -80,7 +80,7 @@ func (d *damage) try(t *testing.T, what string, damaged []byte) {
 	}
 }
 
-// write makes the file anew: one that was found damaged stays locked.
+// write recreates the file, because a damaged one stays locked.
 func (d *damage) write(t *testing.T, data []byte) {
 	t.Helper()
 	if err := os.Remove(d.path); err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -189,7 +189,7 @@ func TestCutOffInUse(t *testing.T) {
 	}
 }
 
-// The layout that is looked at beside bbolt is the one that bbolt writes.
+// The layout that examine reads is the one that bbolt writes.
 func TestExamine(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "votes.db")
 	for _, size := range []int{1 << 10, 4 << 10, 16 << 10, 64 << 10} {

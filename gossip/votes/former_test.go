@@ -114,7 +114,7 @@ func TestUpgradeAfterDowngrade(t *testing.T) {
 	mustClose(t, s)
 	u.putBack()
 	m := u.load()
-	// What the first life may have voted without a record covers the votes of the other file.
+	// The fence of the first process covers the votes of the other file.
 	if !slices.Equal(m.Votes, given[1:]) || !m.Closed[given[0].Firing.Job].Contain(given[0].Firing.At) ||
 		!m.LowWater.Equal(u.now().Add(election.ClockSkew)) {
 		t.Errorf("%+v", m)
@@ -154,7 +154,7 @@ func TestUpgradeRefused(t *testing.T) {
 	if !bytes.Equal(mustRead(t, u.Former), data) {
 		t.Error("another node's file was changed")
 	}
-	damage := func() { // anew: one that was found damaged stays locked
+	damage := func() { // recreated: a damaged file stays locked
 		t.Helper()
 		if err := errors.Join(os.Remove(u.Former), os.WriteFile(u.Former, data[:len(data)/8], 0o600)); err != nil {
 			t.Fatal(err)

@@ -45,7 +45,7 @@ func TestMain(m *testing.M) {
 	}
 }
 
-// holdFile keeps the file open until it is killed or told to go on.
+// holdFile keeps the file open until it is killed or asked to continue.
 func holdFile(path string, _ uint64) error {
 	s, err := Open(Config{Path: path, NodeName: node})
 	if err != nil {
@@ -58,8 +58,8 @@ func holdFile(path string, _ uint64) error {
 	return s.Close()
 }
 
-// writeBatches appends batches of random sizes, and prunes some, for ever. A line is
-// written before each step and another one after it.
+// writeBatches endlessly appends batches of random sizes and prunes some. It prints a line before and
+// after each step.
 func writeBatches(path string, seed uint64) error {
 	s, err := Open(Config{Path: path, NodeName: node})
 	if err != nil {

@@ -124,7 +124,7 @@ func fillTmpfs(path string, _ uint64) error {
 	return nil
 }
 
-// fillUp writes a file until there is no room for more.
+// fillUp writes a file until the disk is full.
 func fillUp(path string) error {
 	f, err := os.Create(path)
 	if err != nil {

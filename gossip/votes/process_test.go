@@ -144,15 +144,15 @@ func TestKilled(t *testing.T) {
 	const lives = 25
 	done, cut := 0, 0
 	for life := range uint64(lives) {
-		// Every life finds what the one before has left. Its votes are other ones, so
-		// that what is checked is what this life did.
+		// Each process inherits the file of the previous one. It casts different votes, so that its own writes
+		// are checked.
 		before := votesOf(t, path)
 		o := startOther(t, "write", path, life)
 		kill := func() {
 			time.AfterFunc(time.Duration(20+rand.IntN(60))*time.Millisecond, func() { _ = o.Process.Kill() })
 		}
-		// Every other life is cut short as soon as it may, be it before it has done anything:
-		// on a busy machine none would do anything else.
+		// Only every second process is killed as early as possible. Otherwise none would write anything on a
+		// busy machine.
 		writes := kill
 		if life%2 == 0 {
 			kill()
@@ -216,8 +216,8 @@ func readSteps(t *testing.T, o *other, writes func()) []step {
 	}
 }
 
-// apply returns the votes after the steps that were done. Those of one life are all
-// later than those of the lives before.
+// apply returns the votes after the completed steps. The votes of one process are later than those of
+// all earlier ones.
 func apply(before []election.Vote, life uint64, steps []step) []election.Vote {
 	var kept []election.Vote
 	for _, s := range steps {
@@ -241,8 +241,8 @@ func votesOf(t *testing.T, path string) []election.Vote {
 	return votes
 }
 
-// A process that may not write a byte more refuses votes; as soon as it may, it goes on,
-// and what it refused is not there.
+// A process that cannot write refuses votes. It recovers when it can write again, and the refused
+// votes are not stored.
 func TestFull(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "votes.db")
 	o := startOther(t, "fill", path, 0)

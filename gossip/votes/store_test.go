@@ -26,7 +26,7 @@ func TestFirstLife(t *testing.T) {
 	if known || len(votes) > 0 {
 		t.Errorf("a new file: votes %v, known %v; want none, false", votes, known)
 	}
-	// The next life must not grant what a life without a file may have granted.
+	// The next process must not grant what a process without a file may have granted.
 	if least := before.Add(election.ClockSkew).Round(0); mark.Before(least) {
 		t.Errorf("a new file: mark %v, want at least %v", mark, least)
 	}
@@ -76,8 +76,8 @@ func TestNextLife(t *testing.T) {
 	}
 }
 
-// What the voter restores grants what the earlier life granted to the same instance
-// only, and nothing else that this life could have voted on.
+// A restored voter repeats earlier grants only to the same instance, and refuses other firings that it
+// could have voted on.
 func TestRestoredVoter(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "votes.db")
 	made := time.Now()
@@ -131,7 +131,7 @@ func TestClockWasAhead(t *testing.T) {
 	}
 }
 
-// While the process that made the file lives, its fence follows the clock.
+// While the process that created the file runs, its fence follows the clock.
 func TestClockCorrectedLater(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "votes.db")
 	began := time.Now()

@@ -168,8 +168,8 @@ func (a *Account) unseen(at time.Time) bool {
 	return len(away) == a.Nodes
 }
 
-// died returns the death of a process, told by its instance id or by the name of its
-// node, after a firing's instant.
+// died returns the death of a process after a firing's instant. The process is identified by instance
+// ID or node name.
 func (a *Account) died(process string, at time.Time) (Death, bool) {
 	for _, d := range a.Deaths {
 		if process != "" && (d.Instance == process || d.Node == process) && !d.At.Before(at) && !d.At.After(at.Add(a.Deadline)) {

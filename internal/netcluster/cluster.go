@@ -9,7 +9,7 @@ import (
 // peerPort is where each agent listens for the others, on its own host.
 const peerPort = "9443"
 
-// Cluster is a cluster whose nodes have hosts of their own, which bear the nodes' names.
+// Cluster is a cluster in which each node has its own host, named after the node.
 type Cluster struct {
 	*testcluster.Cluster
 	Net *Net

@@ -8,6 +8,6 @@
 // which know no network. All namespaces are removed when the test ends; if the test was
 // killed, by the next one that runs.
 //
-// A Watch collects what the agents say of every firing while the test goes on, and a
-// Ledger holds that against what the jobs themselves wrote.
+// A Watch collects the agents' records of every firing during the test, and a Ledger compares them
+// with what the jobs wrote.
 package netcluster

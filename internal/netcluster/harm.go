@@ -11,7 +11,7 @@ import (
 // Death is the end of a process by SIGKILL.
 type Death struct {
 	Node     string
-	Instance string // "" if it had told none yet
+	Instance string // "" if it had not logged one yet
 	At       time.Time
 }
 
@@ -19,7 +19,7 @@ type Death struct {
 type Absence struct {
 	Node     string
 	From, To time.Time // To is zero while it lasts
-	back     time.Time // when it was let go on; it is over when it has answered since
+	back     time.Time // when it was resumed; the fault ends with its next answer
 }
 
 // Kill ends a node's agent by SIGKILL.
@@ -35,7 +35,7 @@ func (w *Watch) Kill(n *testcluster.Node) {
 	w.deaths = append(w.deaths, d)
 }
 
-// Terminate tells a node's agent to stop by SIGTERM.
+// Terminate sends SIGTERM to a node's agent.
 func (w *Watch) Terminate(n *testcluster.Node) {
 	w.leave(n)
 	n.Signal(syscall.SIGTERM)
@@ -47,7 +47,7 @@ func (w *Watch) Freeze(n *testcluster.Node) {
 	n.Pause()
 }
 
-// Thaw lets a frozen agent go on.
+// Thaw resumes a frozen agent.
 func (w *Watch) Thaw(n *testcluster.Node) {
 	n.Resume()
 	w.comeBack(n)

@@ -42,8 +42,8 @@ func (h *Host) writeNames() error {
 	return f.Truncate(int64(b.Len()))
 }
 
-// Move gives a host another address. On all hosts its name follows, if tell says so.
-// Faults must have been healed: they go by address.
+// Move gives a host another address. If tell is set, its name is updated on all hosts. Faults must
+// have been healed, because they match addresses.
 func (n *Net) Move(name, address string, tell bool) {
 	n.tb.Helper()
 	h := n.Host(name)

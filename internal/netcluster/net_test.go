@@ -15,8 +15,8 @@ import (
 	"go.uber.org/goleak"
 )
 
-// The environment of this test binary when it runs on a host: it sends datagrams to the
-// address, or tells what a name means, or receives and tells from whom.
+// The environment of this test binary when it runs on a host: it sends datagrams to the address,
+// resolves a name, or receives datagrams and prints their senders.
 const (
 	envSend    = "YACRON2_NETCLUSTER_SEND"
 	envResolve = "YACRON2_NETCLUSTER_RESOLVE"
@@ -72,7 +72,7 @@ func resolve(name string) error {
 	return nil
 }
 
-// receive tells who sent a datagram, one by one.
+// receive prints the sender of each datagram.
 func receive() error {
 	conn, err := net.ListenPacket("udp4", ":7000")
 	if err != nil {
@@ -81,7 +81,7 @@ func receive() error {
 	fmt.Println("ready")
 	out := bufio.NewWriter(os.Stdout)
 	for {
-		// What has arrived is told before waiting for more.
+		// Print what has arrived before waiting for more.
 		if err := conn.SetReadDeadline(time.Now().Add(10 * time.Millisecond)); err != nil {
 			return err
 		}

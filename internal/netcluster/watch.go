@@ -89,7 +89,7 @@ func (w *Watch) ask(ctx context.Context, n *testcluster.Node) {
 	}
 }
 
-// LookAt takes in what a node says now of all jobs, as far as it answers.
+// LookAt collects a node's current records of all jobs, if it answers.
 func (w *Watch) LookAt(n *testcluster.Node) error {
 	for _, job := range w.jobs {
 		if err := w.look(n, job); err != nil {
@@ -114,7 +114,7 @@ func (w *Watch) mustLookAt(n *testcluster.Node) error {
 	return nil
 }
 
-// look takes in what a node says now of a job.
+// look collects a node's current records of a job.
 func (w *Watch) look(n *testcluster.Node, job string) error {
 	asked := time.Now()
 	why, err := n.Why(job)
@@ -264,8 +264,8 @@ func missedInLog(n *testcluster.Node) ([]Record, error) {
 	return records, lines.Err()
 }
 
-// grants returns the votes that a node has on disk. Its agent may be at work on them: a
-// copy that was taken in the middle of that does not fit together, and is taken again.
+// grants returns the votes that a node has on disk. A copy taken during a write is inconsistent and is
+// retried.
 func grants(n *testcluster.Node) ([]Grant, error) {
 	var err error
 	for range 50 {

@@ -26,15 +26,15 @@ func TestAddressesMove(t *testing.T) {
 	w.Start(second)
 	mustLeadAgain(t, c)
 
-	// While it runs, its connections break without a word. New ones can follow within milliseconds,
-	// so only the log shows that.
+	// While it runs, its connections break silently. New ones can follow within milliseconds, so only the
+	// log shows that.
 	losses := func() int { return strings.Count(c.Nodes[0].Log(), "node="+second.NodeName+" status=unreachable") }
 	before := losses()
 	c.Net.Move(second.NodeName, "10.77.0.112", true)
 	testcluster.Eventually(t, "the loss of the old address", func() error { return testcluster.Expect("logged", losses() > before, true) })
 	mustLeadAgain(t, c)
 
-	// The leader too, and everybody at once.
+	// The leader too, and all nodes at once.
 	for i, n := range c.Nodes {
 		w.Terminate(n)
 		n.AwaitExit()

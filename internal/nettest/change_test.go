@@ -11,9 +11,8 @@ import (
 	"github.com/yacron2/yacron2/internal/testcluster"
 )
 
-// A leader that is told to stop while its job runs lets it end, or cuts it short where
-// that is configured, and says so; the next leader starts no second copy of a job that
-// must not overlap, although it leads at once.
+// A stopping leader waits for its running job, or cancels it and logs that if so configured. The next
+// leader takes over at once, but starts no second copy of a job that must not overlap.
 func TestHandOverDuringARun(t *testing.T) {
 	t.Parallel()
 	for _, limited := range []bool{false, true} {
@@ -83,9 +82,9 @@ func TestHandOverDuringARun(t *testing.T) {
 	}
 }
 
-// Nodes get other jobs one by one. What both sets have never runs twice and goes on as
-// long as a majority has one of them; that sets differ is shown as drift and not as
-// death; what is new begins when the majority has it.
+// Nodes get a new job set one by one. Jobs in both sets never run twice, and keep running while a
+// majority has either set. The difference is shown as drift, not as a failure. New jobs start when a
+// majority has them.
 func TestRollingChange(t *testing.T) {
 	t.Parallel()
 	var added testcluster.Job
@@ -100,7 +99,7 @@ func TestRollingChange(t *testing.T) {
 		n.WriteJobs(append(ticks(c.Journal), added)...)
 		n.Reload()
 		switch i {
-		case 0: // alone: the other two go on without it
+		case 0: // isolated: the other two continue
 			testcluster.Eventually(t, "drift", testcluster.All(
 				c.Nodes[1].SeesPeer(n, "drifted"), n.SeesPeer(c.Nodes[1], "drifted"), leads(c.Nodes[1], true)))
 			testcluster.Eventually(t, "what both have", c.Journal.RanOn(leaderJob, c.Nodes[1].NodeName, testcluster.NextSecond()))

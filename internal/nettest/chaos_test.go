@@ -3,6 +3,7 @@ package nettest
 import (
 	"fmt"
 	"math/rand/v2"
+	"net"
 	"os"
 	"strconv"
 	"testing"
@@ -12,8 +13,8 @@ import (
 	"github.com/yacron2/yacron2/internal/testcluster"
 )
 
-// How long faults go on if YACRON2_NETCHAOS_TIME does not say. Longer times are rounds of
-// this length, each of which ends with an account.
+// The duration of faults if YACRON2_NETCHAOS_TIME is not set. Longer times are split into rounds of
+// this length, each checked at its end.
 const chaosTime = 2 * time.Minute
 
 // TestChaos cuts networks and harms agents at random, any number of them at a time. No
@@ -135,7 +136,7 @@ func (m *monkey) acts(lossy bool) []act {
 		{"split", func() { net.Isolate(m.some(len(m.Nodes) / 2)...) }},
 		{"cut", func() { two := m.some(2); net.Cut(two[0], two[1]) }},
 		{"cut one way", func() { two := m.some(2); net.CutOneWay(two[0], two[1]) }},
-		{"deaf", func() { // it is heard and hears nothing
+		{"deaf", func() { // it can send but not receive
 			one := m.some(1)[0]
 			for _, n := range m.Nodes {
 				if n.NodeName != one {

@@ -9,9 +9,8 @@ import (
 	"github.com/yacron2/yacron2/internal/testcluster"
 )
 
-// A leader that is cut off stops running Leader jobs, the majority goes on without it,
-// and when the cut is mended there is one leader again. Nothing runs twice, and what did
-// not run is on record.
+// An isolated leader stops running Leader jobs and the majority continues. After the partition heals
+// there is one leader again. Nothing runs twice, and missed firings are recorded.
 func TestLeaderCutOff(t *testing.T) {
 	t.Parallel()
 	for _, size := range []int{3, 5} {
@@ -57,8 +56,8 @@ func cutOff(t testing.TB, c *netcluster.Cluster) (took, down time.Duration) {
 	return took, down
 }
 
-// mustStandDown fails the test if one of the node's Leader jobs runs in the seconds that
-// its other jobs go on for.
+// mustStandDown fails the test if the node runs a Leader job during a few seconds in which its other
+// jobs run.
 func mustStandDown(t testing.TB, c *netcluster.Cluster, n *testcluster.Node, seconds int) {
 	t.Helper()
 	from := testcluster.NextSecond()
@@ -79,8 +78,8 @@ func mustLeadAgain(t testing.TB, c *netcluster.Cluster) {
 	}
 }
 
-// Packets that pass in one direction only, or not between two of the nodes: whatever
-// each node then believes, no firing runs twice, most run, and what does not is on record.
+// With one-way links or a cut between two nodes, no firing runs twice, most run, and the rest are
+// recorded.
 func TestHalfCut(t *testing.T) {
 	t.Parallel()
 	for _, test := range []struct {
@@ -230,8 +229,8 @@ func TestLeaderKilledBeforeAFiring(t *testing.T) {
 	mustBalance(t, w, from)
 }
 
-// A cut that lasts longer than anything remembers a member ends like a short one, and
-// the many lives of an agent that crashes and crashes leave no ghosts behind.
+// A partition longer than all membership timeouts heals like a short one, and a crash loop leaves no
+// stale members.
 func TestLongCutAndCrashLoop(t *testing.T) {
 	t.Parallel()
 	c := start(t, testcluster.Options{})
