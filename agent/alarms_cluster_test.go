@@ -40,7 +40,7 @@ func TestLostMajorityIsToldOf(t *testing.T) {
 		}
 	}
 	eventually(t, "the last node tells", func() bool { return len(messages("/trouble")) > 0 })
-	if all := messages("/trouble"); len(all) != 1 || !strings.HasPrefix(all[0], "node-c no-quorum False there is no majority: 1 of 3 nodes agree with node node-c, and 2 must") {
+	if all := messages("/trouble"); len(all) != 1 || !strings.HasPrefix(all[0], "node-c no-quorum False there is no majority: 1 of 3 nodes agree with node node-c, 2 are needed") {
 		t.Errorf("told of %q", all)
 	}
 	if all := messages("/beat"); len(all) > 2 { // node-b may have led for a moment

@@ -138,7 +138,7 @@ func (x *contractRun) answers() {
 		{Number: 4, Run: &history.Run{ID: "going", Job: "long", Node: "node-b", Trigger: "manual", Attempt: 1, StartedAt: time.Now()}},
 	}})
 	const slash = "/jobs/a%2Fb%20%C3%BC"
-	const away = "the output is on node node-b, which cannot be asked"
+	const away = "the output is on node node-b, which is not reachable"
 	notFound := "404: Not Found"
 	for _, step := range []struct {
 		method, path string
@@ -252,7 +252,7 @@ func (x *contractRun) answers() {
 		{"POST", "/dags/etl/runs/2026-01-02T00:00:00Z/tasks/gate/decision", asJSON, `{"decision": "approve"}`, 409, mediaJSON, `{"error":"'etl.gate': the job is not waiting`},
 		{"GET", "/jobs/off/runs/old/logs?node=node-a", nil, "", 200, "text/event-stream", ""},
 		{"GET", "/jobs/off/runs/none/logs", asJSON, "", 404, mediaJSON, `{"error":"no run 'none'`},
-		{"GET", "/jobs/long/runs/going/logs", asJSON, "", 503, mediaJSON, `{"error":"node node-b cannot be asked`},
+		{"GET", "/jobs/long/runs/going/logs", asJSON, "", 503, mediaJSON, `{"error":"node node-b is not reachable`},
 		{"GET", "/jobs/last/chain", nil, "", 200, mediaJSON, `{"name":"a/b \u00fc","firing":"`},
 		{"GET", "/jobs/last/chain?at=yesterday", nil, "", 400, "text/plain; charset=utf-8", "at must be an instant"},
 		{"GET", "/jobs/none/chain", asJSON, "", 404, mediaJSON, `{"error":"Not Found"}`},

@@ -38,7 +38,7 @@ func TestTally(t *testing.T) {
 		{"half is no majority", 4, []given{{b, yes()}, {ownVoter, yes()}}, Pending, CodeUnanswered, "", "3 are needed"},
 		{"taken", 3, []given{{b, takenBy("i-b")}, {c, takenBy("i-b")}}, Denied, "taken", "node b", "node b holds it (2 of 3"},
 		{"taken by one vote, and own vote gone there too", 3, []given{{b, takenBy("i-b")}, {ownVoter, takenBy("i-b")}}, Denied, "taken", "node b", "holds"},
-		{"taken by one vote alone", 3, []given{{b, takenBy("i-b")}}, Pending, "taken", "", "1 had given their vote to another"},
+		{"taken by one vote alone", 3, []given{{b, takenBy("i-b")}}, Pending, "taken", "", "1 had voted for another"},
 		{"split", 4, []given{{b, yes()}, {ownVoter, yes()}, {c, takenBy("i-c")}, {d, takenBy("i-c")}}, Denied, CodeSplit, "", "2 of 4 for this node, 2 for others"},
 		{"split three ways", 3, []given{{b, takenBy("i-b")}, {c, takenBy("i-c")}, {ownVoter, yes()}}, Denied, CodeSplit, "", "split"},
 		{"split may yet be won by another", 5, []given{{b, yes()}, {c, takenBy("i-c")}, {d, takenBy("i-c")}, {e, takenBy("i-c")}}, Denied, "taken", "node c", "3 of 5"},

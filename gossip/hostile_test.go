@@ -115,7 +115,7 @@ func TestStolenInstance(t *testing.T) {
 	thief.config.InstanceID = b.InstanceID()
 	thief.config.NodeName = "b"
 	thief.start()
-	if p := a.sees("c", election.StatusUntrusted); !strings.Contains(p.LastError, "claims to be the instance that answers at b") {
+	if p := a.sees("c", election.StatusUntrusted); !strings.Contains(p.LastError, "claims the instance ID of b") {
 		t.Errorf("the thief's row: %+v", p)
 	}
 	if v := a.View(); v.Size() != 3 || v.Conflict() {

@@ -109,7 +109,7 @@ func TestAnotherNodeAtThePeersAddress(t *testing.T) {
 	moved := c.nodes["c"]
 	moved.address = b.address
 	moved.start()
-	wait(t, "a finds another node at the address of b", func() bool { return strings.Contains(heard.String(), "it may be c"+testPort) })
+	wait(t, "a finds another node at the address of b", func() bool { return strings.Contains(heard.String(), "also matches peer c"+testPort) })
 	wait(t, "a records the failure", func() bool { return strings.Contains(a.row("b").LastError, "no such host") })
 	if p := a.row("b"); p.Status != election.StatusUnreachable {
 		t.Errorf("%+v", p)

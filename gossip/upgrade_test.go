@@ -90,7 +90,7 @@ func TestTooNewPeer(t *testing.T) {
 	a := c.nodes["a"]
 	wait(t, "the row says why", func() bool {
 		p := a.row("c")
-		return p.Status == election.StatusUnreachable && strings.Contains(p.LastError, "no common protocol version: 1 to 1 here, 2 to 7 there")
+		return p.Status == election.StatusUnreachable && strings.Contains(p.LastError, "no common protocol version: this node supports 1 to 1, the peer 2 to 7")
 	})
 	conn := dialTLS(t, c, a, "c", protoGossip)
 	if _, err := readHello(conn); err != nil {
