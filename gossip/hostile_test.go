@@ -614,3 +614,16 @@ func TestNoCallbackAfterStop(t *testing.T) {
 	a.Claim(context.Background(), []election.Firing{{Job: "job", At: time.Now()}})
 	a.SetJobSet("v1:late", nil)
 }
+
+// A closed HTTP connection releases its slot.
+func TestHTTPSlotsAreReleased(t *testing.T) {
+	c := newTestCluster(t)
+	a := c.node("a").start()
+	for range maxHTTP + 1 {
+		wait(t, "a response", func() bool {
+			conn := dialTLS(t, c, a, "b", protoHTTP)
+			_, err := io.WriteString(conn, "GET /peer HTTP/1.0\r\n\r\n")
+			return err == nil && strings.HasPrefix(string(closed(t, conn)), "HTTP/1.0 200")
+		})
+	}
+}

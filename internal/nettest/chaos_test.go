@@ -3,7 +3,6 @@ package nettest
 import (
 	"fmt"
 	"math/rand/v2"
-	"net"
 	"os"
 	"strconv"
 	"testing"
