@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// manyJobs writes a file with n jobs as people write them.
+// manyJobs writes a file with n typical jobs.
 func manyJobs(tb testing.TB, n int) string {
 	tb.Helper()
 	var b strings.Builder
@@ -25,9 +25,8 @@ func manyJobs(tb testing.TB, n int) string {
 	return path
 }
 
-// BenchmarkLoad10000 loads 10,000 jobs from one YAML file. live-MB is what the result
-// holds when everything else is collected, peak-MB what the process took from the
-// system so far.
+// BenchmarkLoad10000 loads 10,000 jobs from one YAML file. live-MB is the heap size of the result, and
+// peak-MB the memory obtained from the system.
 func BenchmarkLoad10000(b *testing.B) {
 	path := manyJobs(b, 10_000)
 	b.ReportAllocs()

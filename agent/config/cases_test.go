@@ -34,8 +34,8 @@ func TestMergeKeyOverridden(t *testing.T) {
 	}
 }
 
-// TestCrontabSmallPrint follows variables, quotes, zones and an unfinished last line.
-func TestCrontabSmallPrint(t *testing.T) {
+// TestCrontabDetails covers variables, quotes, zones and a missing final newline.
+func TestCrontabDetails(t *testing.T) {
 	type job struct {
 		name, command, zone string
 		environment         []scheduler.EnvVar
@@ -81,7 +81,7 @@ func TestCrontabShell(t *testing.T) {
 	}
 }
 
-// TestShellTextInHCL: what a job gets is what a shell user wrote.
+// Shell syntax in HCL reaches the job unchanged.
 func TestShellTextInHCL(t *testing.T) {
 	text, err := os.ReadFile(filepath.Join(testdata, "cases", "CONF-13.hcl"))
 	if err != nil {
@@ -109,7 +109,7 @@ func TestShellTextInHCL(t *testing.T) {
 	}
 }
 
-// TestCasesLoad: whatever else those files are for, they are valid.
+// The case files are valid configurations.
 func TestCasesLoad(t *testing.T) {
 	for name, jobs := range map[string]int{
 		"CONF-09-1-good.yaml": 1, "CONF-09-3-fixed.yaml": 2, "CONF-10-1.yaml": 2, "CONF-10-2.yaml": 2, "CRON-03.crontab": 1, "CRON-06.yaml": 3,
@@ -126,7 +126,7 @@ func TestCasesLoad(t *testing.T) {
 	}
 }
 
-// TestBrokenReload: an error names job, key and file, for whoever keeps the old set.
+// A reload error names the job, the key and the file.
 func TestBrokenReload(t *testing.T) {
 	cfg, ds := loadCase(t, "CONF-09-2-broken.yaml")
 	if cfg != nil || len(ds) != 1 || ds[0].Job != "keep-me" || ds[0].Key != "schedule" || !strings.HasSuffix(ds[0].File, "CONF-09-2-broken.yaml") || ds[0].Line != 2 {
@@ -217,8 +217,7 @@ func TestLogging(t *testing.T) {
 	}
 }
 
-// TestTemplates: a template is compiled once, wherever it stands, and its error is an
-// error of the file.
+// Each template is compiled once, and its errors reject the file.
 func TestTemplates(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "a.yaml")
 	if err := os.WriteFile(path, []byte(`
@@ -284,7 +283,7 @@ func TestExplanation(t *testing.T) {
 	}
 }
 
-// TestExplanationOfFreeKeys: where the schema knows no keys, the name tells a secret.
+// Under free-form keys, secrets are recognised by name.
 func TestExplanationOfFreeKeys(t *testing.T) {
 	text := `logging:
   version: 1

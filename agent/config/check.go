@@ -10,9 +10,8 @@ import (
 	"unicode/utf8"
 )
 
-// checker compares a tree with the schema: keys, types, and what must be there.
-// Ranges and everything that needs more than one key are checked on the merged
-// values later.
+// checker validates a tree against the schema: keys, types and required keys. Ranges and rules that
+// involve several keys are checked later, on the merged values.
 type checker struct {
 	out  *collector
 	src  *source
@@ -62,7 +61,7 @@ func (c checker) name(f *field) string {
 	return "the file"
 }
 
-// check reports whether a value (and all below it) has the right form.
+// check reports whether a value and its children have the right form.
 func (c checker) check(n *node, f *field) bool {
 	form := f.compound()
 	switch {
@@ -108,7 +107,7 @@ func (f *field) accepts(text string) bool {
 	return ok
 }
 
-// nodeKind is the kind of node that a field's value is.
+// nodeKind returns the kind of node that the field expects.
 func (f *field) nodeKind() kind {
 	switch f.kind {
 	case mapKind, freeMapKind, secretKind:
@@ -151,7 +150,7 @@ func (c checker) mismatchHint(n *node, f *field) string {
 	case n.blank() && inYAML && f.kind == listKind:
 		return "remove the key, or write [] for an empty list; check the indentation of the lines below"
 	case f.name == "backend":
-		return didYouMean(n.text, f.enum, insteadOf["cluster."+n.text])
+		return didYouMean(n.text, f.enum, migrationHints["cluster."+n.text])
 	case f.kind == enumKind:
 		return didYouMean(n.text, f.enum, "")
 	case f.kind == mapKind && len(f.keys) == 1 && !f.holdsSecret():
@@ -173,7 +172,7 @@ func (c checker) freeMap(n *node, f *field) bool {
 	for _, e := range n.entries {
 		if e.value.kind != scalar {
 			d := Diagnostic{Severity: Error, Key: pathString(c.path), hidden: f.sealed}
-			if f.sealed { // a secret may stand in the place of the key
+			if f.sealed { // a secret may be written as the key
 				d.Message = c.name(f) + ": this value must be a string"
 			} else {
 				d.Message = c.name(f) + ": the value of " + quote(e.key) + " must be " + cmp.Or(f.elem, freeValue).noun()
@@ -231,8 +230,8 @@ func (c checker) unknown(e entry, f *field) {
 	if near := nearest(e.key, names); meant == nil && near != "" {
 		meant = f.keys[slices.Index(names, near)]
 	}
-	places := whereKey(e.key, d)
-	hint, guided := insteadOfKey(path), true // guided: the key is known from somewhere
+	places := keyPaths(e.key, d)
+	hint, guided := migrationHint(path), true // guided: there is a specific hint
 	switch {
 	case hint != "":
 	case meant != nil:

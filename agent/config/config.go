@@ -20,7 +20,7 @@ type Config struct {
 	AbsentAccounts []string
 
 	Web     *Web     // nil: no HTTP API is configured
-	Cluster *Cluster // nil: this node is alone
+	Cluster *Cluster // nil: standalone
 	Logging Logging
 
 	Heartbeat *report.Healthchecks // requested while there is a leader and a majority; nil: none
@@ -30,9 +30,8 @@ type Config struct {
 	StartingDeadline time.Duration // of jobs that set none: 0 (never late) to 5 min
 	ShutdownTimeout  time.Duration // 0: running jobs are awaited without limit
 
-	// Files are the absolute paths of everything that was read: configuration files,
-	// directories that were listed, env_files, except files, and secret files of the cluster
-	// section. A change of one of them can change the result of Load.
+	// Files are the absolute paths that the result of Load depends on: configuration files, listed
+	// directories, env_files, except files and secret files.
 	Files []string
 
 	// Explanation holds the origin of each value; nil unless Sources.Explain.
@@ -57,8 +56,8 @@ type Secret = report.Secret
 // Web is the HTTP API.
 type Web struct {
 	Listen     []Listener
-	Hosts      []string // by which the API may be asked without tokens; *.NAME for what is below NAME, * for all
-	Headers    []Header // added to every answer, in order
+	Hosts      []string // accepted without tokens; *.NAME for subdomains, * for all
+	Headers    []Header // added to every response, in order
 	Tokens     []Token  // none: the API is open; authToken is one of scope operate
 	Anonymous  bool     // requests without a token may read, although there are tokens
 	CertFile   string   // for https listeners
@@ -104,7 +103,7 @@ type Metrics struct {
 	Enabled bool
 	Public  bool // needs no token
 	// DurationBuckets are the upper bounds, in seconds, of the run time histogram:
-	// finite, above 0, growing.
+	// finite, above 0, increasing.
 	DurationBuckets []float64
 }
 
@@ -139,8 +138,8 @@ type Gossip struct {
 	CertFile        string
 	KeyFile         string
 	Interval        time.Duration // between scheduled rounds
-	DriftAfter      int           // rounds of another job set until a peer is drifted, ≥ 1
-	VerifyPeerNames bool          // only certificates with the name of a configured peer are let in
+	DriftAfter      int           // rounds with a different job set until a peer counts as drifted, ≥ 1
+	VerifyPeerNames bool          // only certificates with the name of a configured peer are accepted
 }
 
 // TLSFiles are the optional files of a store's TLS connection.

@@ -26,14 +26,13 @@ func schemaPaths(f *field, prefix string, out []string) []string {
 	return out
 }
 
-// receiver reports whether a key is of a receiver of another hook than onFailure, which has the same.
+// receiver reports whether a key belongs to a receiver outside onFailure. All hooks share these keys.
 func receiver(path string) bool {
 	hook, _, below := strings.Cut(path, ".report.")
 	return below && hook != "jobs.onFailure"
 }
 
-// TestCorpusIsComplete: every key has a case with a valid value and one with an
-// invalid value, and TestGolden holds what is said about them.
+// Every key has a valid and an invalid case. TestGolden checks their diagnostics.
 func TestCorpusIsComplete(t *testing.T) {
 	have := map[string]bool{}
 	for _, c := range readGolden(t, "testdata/corpus.golden") {
@@ -65,7 +64,7 @@ func TestCorpusIsComplete(t *testing.T) {
 	}
 }
 
-// TestFallbacks: what the schema says of absent keys is what the loader does.
+// The loader applies the defaults of the schema.
 func TestFallbacks(t *testing.T) {
 	var spell func(f *field) string
 	spell = func(f *field) string {

@@ -13,9 +13,8 @@ import (
 type crontabKind uint8
 
 const (
-	// configCrontab is a file of the configuration, as yacron2 has always read them:
-	// times are UTC, a bare % is an error, and seven time fields begin with the second
-	// and end with the year. Entries that name an account as in /etc/crontab are detected.
+	// configCrontab is a crontab among the configuration files. Times are UTC, an unescaped % is an error,
+	// and seven time fields start with the second and end with the year. A user column is detected.
 	configCrontab crontabKind = iota
 	// systemCrontab is /etc/crontab or a file of /etc/cron.d. Each entry names the
 	// account that it runs as between the time fields and the command.
@@ -31,8 +30,7 @@ var crontabNicknames = []string{"@reboot", "@yearly", "@annually", "@monthly", "
 // word can be a name, and quotes around it are not part of it.
 var crontabAssignment = lazyRegexp(`^("[^"=]+"|'[^'=]+'|[^\s"'=]+)[ \t]*=[ \t]*(.*)$`)
 
-// crontabReader turns the lines of a crontab into jobs. They take no defaults: what
-// cron would have done with a line does not depend on other files.
+// crontabReader converts the lines of a crontab to jobs. As in cron, they inherit no defaults.
 type crontabReader struct {
 	*loader
 	src       *source
@@ -136,7 +134,7 @@ func (r *crontabReader) assign(name, value string, at, valueAt pos) {
 	r.variables.set(entry{name, at, &node{pos: valueAt, text: value}})
 }
 
-// zoned reports whether CRON_TZ sets the zone of the times. Debian's cron only hands it to the
+// zoned reports whether CRON_TZ sets the time zone of schedules. Debian's cron only passes it to the
 // commands.
 func (r *crontabReader) zoned() bool { return r.kind == configCrontab || !r.host.Debian() }
 
@@ -163,7 +161,7 @@ func (r *crontabReader) entry(text string, at pos) {
 	})
 }
 
-// job builds the node of an entry with the variables as they are there.
+// job builds the job node of an entry.
 func (r *crontabReader) job(e *crontabEntry, command string) *node {
 	name := filepath.Base(r.src.path) + ":" + strconv.Itoa(int(e.at.line))
 	r.adviseEntry(name, e)
@@ -186,7 +184,7 @@ func (r *crontabReader) job(e *crontabEntry, command string) *node {
 	return n
 }
 
-// cutWord cuts the first word and the blanks behind it.
+// cutWord splits off the first word and the whitespace after it.
 func cutWord(s string) (word, rest string) {
 	i := strings.IndexAny(s, " \t")
 	if i < 0 {

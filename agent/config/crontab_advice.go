@@ -13,7 +13,7 @@ import (
 // reference matches shell expansions, which cron does not perform in variable values.
 var reference = lazyRegexp("\\$[A-Za-z_{(]|`|(?:^|:)~")
 
-// adviseVariable warns of variables that do not do what people expect of them.
+// adviseVariable warns about variables with surprising behaviour.
 func (r *crontabReader) adviseVariable(name, value string, at pos) {
 	switch {
 	case name == "MAILTO" && value != "" && r.kind == configCrontab:

@@ -54,7 +54,7 @@ func shownEntry(line string) string {
 var plainWords = lazyRegexp(`^[A-Za-z_./][A-Za-z0-9_./-]*$`)
 
 // cutSchedule splits an entry into its schedule and the rest of the line. Errors show
-// nothing after the first word that is no time field: commands may hold passwords.
+// nothing after the first word that is not a time field: commands may hold passwords.
 func (r *crontabReader) cutSchedule(text string, at pos) (schedule, rest string, ok bool) {
 	if strings.HasPrefix(text, "@") {
 		schedule, rest = cutWord(text)

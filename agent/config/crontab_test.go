@@ -88,7 +88,7 @@ func TestCrontabDayRule(t *testing.T) {
 	}
 }
 
-// Whatever is wrong with a line, no message holds what follows its command's first word.
+// No message contains the arguments of a command.
 func TestCrontabMessagesHoldNoArguments(t *testing.T) {
 	const secret = "hunter2"
 	for _, line := range []string{

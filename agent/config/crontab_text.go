@@ -8,8 +8,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler/schedule"
 )
 
-// blankComments replaces form feeds and vertical tabs in comments and blank lines, where
-// printers and editors want them, with spaces.
+// blankComments replaces form feeds and vertical tabs in comments and blank lines with spaces.
 func blankComments(text []byte) []byte {
 	if !bytes.ContainsAny(text, "\f\v") {
 		return text
@@ -84,8 +83,8 @@ func cutInput(s string, debian bool) (command, input string, found bool) {
 	return b.String(), "", false
 }
 
-// inputText returns the lines that cron makes of what follows the first bare %: each
-// further % ends a line, and \% is the character.
+// inputText converts the text after the first unescaped % to standard input: each further % is a
+// newline, and \% is a literal %.
 func inputText(s string) string {
 	if s == "" {
 		return ""

@@ -19,8 +19,8 @@ var (
 // shellWord matches commands that are part of the shell itself.
 var shellWord = lazyRegexp(`^(?:\.|:|\[|\[\[|!|\{|\(.*|alias|bg|break|case|cd|command|continue|echo|eval|exec|exit|export|false|for|function|if|kill|let|local|printf|pwd|read|readonly|return|set|shift|source|test|time|times|trap|true|type|typeset|ulimit|umask|unset|until|wait|while)$`)
 
-// runsOthers matches programs whose first argument is often another program.
-var runsOthers = lazyRegexp(`^(?:(?:ba|da|k|mk|z|c|tc|fi|a)?sh|python[0-9.]*|perl|php[0-9.]*|ruby|node|java|busybox|` +
+// wrapperProgram matches programs whose first argument is often another program.
+var wrapperProgram = lazyRegexp(`^(?:(?:ba|da|k|mk|z|c|tc|fi|a)?sh|python[0-9.]*|perl|php[0-9.]*|ruby|node|java|busybox|` +
 	`nice|ionice|chrt|taskset|env|sudo|doas|su|runuser|gosu|su-exec|setpriv|chroot|timeout|chronic|cronic|flock|lockf|setlock|` +
 	`nohup|setsid|stdbuf|unbuffer|script|logger|run-one|run-parts|systemd-[a-z]+|docker|podman|kubectl|nsenter|unshare|xvfb-run|` +
 	`ssh|make|npm|npx|yarn|pnpm|bundle|rake|poetry|uv|cronitor|sentry-cli|newrelic-cron|which|man|whereis)$`)
@@ -85,7 +85,7 @@ func (r *crontabReader) firstWord(e *crontabEntry) firstWord {
 		shell != nil && shell.text != "" && !isPOSIXShell(shell.text) || e.variables.get("BASH_ENV") != nil || e.variables.get("ENV") != nil {
 		return aProgram
 	}
-	if r.isProgram(e, word) || runsOthers().MatchString(word) {
+	if r.isProgram(e, word) || wrapperProgram().MatchString(word) {
 		return maybeProgram
 	}
 	if knownUser().MatchString(word) {
@@ -115,7 +115,7 @@ func (r *crontabReader) isProgram(e *crontabEntry, word string) bool {
 	return r.host.Executable(word)
 }
 
-// takeUsers cuts the accounts off the commands of the entries that have one.
+// takeUsers splits the user column off the entries that have one.
 func (r *crontabReader) takeUsers(has func(i int) bool) {
 	var kept []crontabEntry
 	for i, e := range r.entries {

@@ -8,9 +8,8 @@ import (
 	"testing"
 )
 
-// Whoever moves a crontab here as it is learns that its times move, once for each file; not
-// where that makes no difference.
-func TestCrontabsAreToldOfTheirZone(t *testing.T) {
+// Each crontab gets one note that its schedules use UTC, unless that makes no difference.
+func TestCrontabZoneNote(t *testing.T) {
 	berlin := testHost{zone: "Europe/Berlin"}
 	for _, test := range []struct {
 		name string

@@ -98,7 +98,7 @@ func TestMachineCrontabs(t *testing.T) {
 	}
 }
 
-// Nodes of a cluster have different crontabs, and agree all the same.
+// Nodes with different crontabs have the same job-set ID.
 func TestMachineCrontabsAreNotPartOfTheJobSet(t *testing.T) {
 	const job = "jobs: [{name: a, command: a, schedule: '@daily'}]\n"
 	dir := machineFiles(t, map[string]string{"crontab": "1 * * * * alice x\n", "cron.d/a": "", "users/alice": "* * * * * y\n"})
@@ -189,7 +189,7 @@ func TestNamesInCronD(t *testing.T) {
 	}
 }
 
-// What can be an option of sendmail, or begin another header, is no recipient.
+// Recipients that could be a sendmail option or inject a header are rejected.
 func TestMailRecipients(t *testing.T) {
 	for value, want := range map[string][]string{
 		"root":                           {"root"},

@@ -78,7 +78,7 @@ func taskJob(dag string, task *node, own, inherited []entry) *node {
 		case e.key == "type" && kind == "approval":
 			add(textEntry("approval", e.pos, "true"))
 		case e.key == "type" && (kind == "sensor" || kind == "command" || kind == "task"):
-		case e.key == "onFailure" && kind == "sensor": // an attempt that finds nothing is no failure yet
+		case e.key == "onFailure" && kind == "sensor": // only the last attempt of a sensor is a failure
 			add(entry{"onPermanentFailure", e.pos, e.value})
 		case e.key == "onFailure":
 			onFailure = *e.value
@@ -116,7 +116,7 @@ func taskAfter(dag string, task *node) *node {
 	return after
 }
 
-// taskRetry returns the retry section of a task: a constant delay, whatever the defaults say.
+// taskRetry returns the retry section of a task: a constant delay, regardless of defaults.
 func taskRetry(task *node, sensor bool) *node {
 	number := func(key string, fallback float64) float64 {
 		if x, ok := parseFloat(task.str(key)); ok {

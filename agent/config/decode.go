@@ -8,10 +8,9 @@ import (
 	"time"
 )
 
-// decode copies a mapping to the struct that to points to: each key to the field of the same
-// name, or its fallback if it is absent. path is that of the mapping, with a dot behind it. Keys
-// without a field, and those whose type is not handled here, are left to the caller; values of
-// the wrong form were reported by the checker.
+// decode stores each key of a mapping, or its default, in the field of the same name of the struct
+// that to points to. path is that of the mapping, with a trailing dot. The caller handles keys without
+// a field and unsupported types. The checker has already reported malformed values.
 func (l *loader) decode(n *node, f *field, path string, to any) {
 	v := reflect.ValueOf(to).Elem()
 	indexes := targets(v.Type(), f)
@@ -43,7 +42,7 @@ func (l *loader) overlay(n *node, f *field, path string, to any) {
 func (l *loader) store(n *node, k *field, path string, v reflect.Value) {
 	key := path + k.name
 	inRange := func(x float64) float64 {
-		if k.high != 0 && !(x >= k.low && x <= k.high) { // as not-a-number
+		if k.high != 0 && !(x >= k.low && x <= k.high) { // also rejects NaN
 			be := cmp.Or(k.rangeText, k.numbers("above ", "at least "))
 			if k.seconds {
 				be += " seconds"

@@ -11,8 +11,8 @@ import (
 	"unicode/utf8"
 )
 
-// Severity is error (the configuration is rejected), warning, or note: valid, but with
-// another meaning than in yacron2 1.2.
+// Severity is Error if the configuration is rejected, Warning, or Note if it is valid but behaves
+// differently than in yacron2 1.2 or cron.
 type Severity string
 
 // The severities.
@@ -40,7 +40,7 @@ type Diagnostic struct {
 	caret  int   // characters of Source before the caret; -1: none
 	hidden bool  // show nothing of the line
 	sealed int32 // show nothing of the line from this column on; 0: all of it
-	strict bool  // the file is broken here: show the values of known keys alone
+	strict bool  // the file is broken here: show the values of known keys only
 	at     pos   // until the excerpts are made
 }
 
@@ -91,10 +91,10 @@ func (ds Diagnostics) HasErrors() bool {
 	return slices.ContainsFunc(ds, func(d Diagnostic) bool { return d.Severity == Error })
 }
 
-// Errors returns the errors alone.
+// Errors returns only the errors.
 func (ds Diagnostics) Errors() Diagnostics { return ds.only(Error) }
 
-// Warnings returns the warnings alone.
+// Warnings returns only the warnings.
 func (ds Diagnostics) Warnings() Diagnostics { return ds.only(Warning) }
 
 func (ds Diagnostics) only(s Severity) Diagnostics {

@@ -67,8 +67,8 @@ func (b *jobBuilder) variable(item *node) (v scheduler.EnvVar, ok bool) {
 	return v, true
 }
 
-// envFile reads the variables of an env_file, relative to the file that names it, or
-// (as it used to be) to the working directory.
+// envFile returns the variables of an env_file. The path is relative to the configuration file or, as
+// a fallback, to the working directory.
 func (b *jobBuilder) envFile(n *node) []scheduler.EnvVar {
 	path := n.text
 	if path == "" {
@@ -161,8 +161,8 @@ func readEnvFile(path string) (f envFile, err error) {
 	return f, nil
 }
 
-// warnOfWithheld warns if the command of a job uses a variable that it does not inherit.
-func (b *jobBuilder) warnOfWithheld() {
+// warnWithheld warns if the command of a job uses a variable that it does not inherit.
+func (b *jobBuilder) warnWithheld() {
 	for _, name := range b.secretEnv {
 		given := slices.ContainsFunc(b.job.Environment, func(v scheduler.EnvVar) bool { return v.Key == name })
 		if !given && strings.Contains(strings.ReplaceAll(b.job.Command.Line, "{", ""), "$"+name) {

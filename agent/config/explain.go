@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Origin is where a value was written. The zero Origin is the program itself.
+// Origin is where a value was written. It is zero for built-in values.
 type Origin struct {
 	File string `json:"file,omitempty"`
 	Line int    `json:"line,omitempty"`

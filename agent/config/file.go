@@ -59,63 +59,45 @@ func (l *loader) directory(dir string) []*file {
 	}
 	var files []*file
 	for _, e := range entries { // sorted by ReadDir
-		name := e.Name()
-		if isLeftOut(name) {
-			continue
-		}
-		if !isMember(name) {
-			if lower := strings.ToLower(name); lower != name && isMember(lower) {
-				l.warn(inFile(filepath.Join(dir, name)), "", "this file is not read: the extension must be lower case", "")
+		name, path := e.Name(), filepath.Join(dir, e.Name())
+		switch {
+		case isIncludeOnly(name):
+		case isConfigName(name):
+			if info, err := l.stats.get(absolute(path), os.Stat); err == nil && info.IsDir() {
+				l.fail(inFile(path), "", "this is a directory with the name of a configuration file",
+					"directories are not read recursively: rename it, or pass it on the command line")
+				continue
 			}
-			l.unreadCrontab(filepath.Join(dir, name))
-			continue
+			files = append(files, l.open(path, readfile.Regular, nil))
+		case isConfigName(strings.ToLower(name)):
+			l.warn(inFile(path), "", "this file is not read: the extension must be lower case", "")
+		case filepath.Ext(name) == "":
+			if text, err := readfile.Regular(path, 64<<10); err == nil && looksLikeCrontab(text, false) {
+				l.warn(inFile(path), "", "this file looks like a crontab, and is not read", "rename it to end in .crontab")
+			}
 		}
-		path := filepath.Join(dir, name)
-		if info, err := os.Stat(path); err == nil && info.IsDir() {
-			l.fail(inFile(path), "", "this is a directory with the name of a configuration file",
-				"directories are not read recursively: rename it, or pass it on the command line")
-			continue
-		}
-		files = append(files, l.open(path, readfile.Regular, nil))
 	}
 	return files
 }
 
-// unreadCrontab warns of a crontab that is ignored because its name has no extension.
-func (l *loader) unreadCrontab(path string) {
-	const most = 64 << 10
-	if filepath.Ext(path) != "" {
-		return
-	}
-	if info, err := os.Stat(path); err != nil || info.Size() > most {
-		return
-	}
-	if text, err := readFile(path); err == nil && looksLikeCrontab(text, false) {
-		l.warn(inFile(path), "", "this file looks like a crontab, and is not read", "rename it to end in .crontab")
-	}
-}
-
-// HasFiles reports whether a directory has files that Load would read. It returns true if
-// the directory cannot be read: Load then says why.
+// HasFiles reports whether a directory has files that Load would read. It returns true if the
+// directory cannot be read, so that Load reports the error.
 func HasFiles(dir string) bool {
 	entries, err := readfile.Dir(dir)
 	if err != nil {
 		return !errors.Is(err, fs.ErrNotExist)
 	}
-	return slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return !isLeftOut(e.Name()) && isMember(e.Name()) })
+	return slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return !isIncludeOnly(e.Name()) && isConfigName(e.Name()) })
 }
 
-// isLeftOut reports whether a file of a directory is read only if another one includes it.
-func isLeftOut(name string) bool { return strings.HasPrefix(name, "_") || strings.HasPrefix(name, ".") }
+// isIncludeOnly reports whether a file of a directory is read only if another one includes it.
+func isIncludeOnly(name string) bool {
+	return strings.HasPrefix(name, "_") || strings.HasPrefix(name, ".")
+}
 
-// isMember reports whether a file of a directory is read. Case matters for YAML, as
-// it always did, but not for crontabs.
-func isMember(name string) bool {
-	switch filepath.Ext(name) {
-	case ".yml", ".yaml", ".hcl":
-		return true
-	}
-	return isCrontabName(name)
+// isConfigName reports whether a file in a directory is loaded. Only crontab names are case-insensitive.
+func isConfigName(name string) bool {
+	return slices.Contains([]string{".yml", ".yaml", ".hcl"}, filepath.Ext(name)) || isCrontabName(name)
 }
 
 func isCrontabName(name string) bool {
@@ -125,16 +107,10 @@ func isCrontabName(name string) bool {
 
 // languageOf selects the parser by file name or, failing that, by content.
 func languageOf(name string, text []byte) dialect {
-	if isCrontabName(name) {
-		return crontabDialect
-	}
-	switch strings.ToLower(filepath.Ext(name)) {
-	case ".yml", ".yaml":
-		return yamlDialect
-	case ".hcl":
+	switch ext := strings.ToLower(filepath.Ext(name)); {
+	case ext == ".hcl":
 		return hclDialect
-	}
-	if looksLikeCrontab(text, true) {
+	case isCrontabName(name), ext != ".yml" && ext != ".yaml" && looksLikeCrontab(text, true):
 		return crontabDialect
 	}
 	return yamlDialect
@@ -178,7 +154,7 @@ func (l *loader) open(name string, read func(path string, limit int64) ([]byte, 
 	return f
 }
 
-// readFile reads a regular file, or what a link leads to.
+// readFile reads a regular file, following symbolic links.
 func readFile(path string) ([]byte, error) { return readfile.Regular(path, MaxFileSize) }
 
 // reason returns the cause of a file error without the path.
@@ -303,7 +279,7 @@ func (l *loader) fill(f *file, root *node) {
 		f.jobs[i].defaults = f.defaults
 	}
 	if len(f.jobs) > 0 {
-		l.noteKept(root.get("include").elements(), layers)
+		l.noteKeptDefaults(root.get("include").elements(), layers)
 	}
 }
 

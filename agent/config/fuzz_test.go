@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// fuzzLoad loads one text under a name and checks what holds for every input: an
-// answer, positions inside the text, and a config exactly if there is no error.
+// fuzzLoad loads a text and checks that positions are within it, and that there is a config if and
+// only if there are no errors.
 func fuzzLoad(t *testing.T, name, text string) {
 	l := newLoader(Sources{Host: testHost{}})
 	src := &source{name: name, path: "/fuzz/" + name, text: []byte(text), dialect: languageOf(name, []byte(text))}

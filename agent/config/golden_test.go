@@ -98,7 +98,7 @@ func loadGolden(t *testing.T, c goldenCase) (*Config, Diagnostics) {
 	return Load(sources)
 }
 
-// TestGolden holds every message of a load to its text.
+// TestGolden compares all diagnostics with the golden files.
 func TestGolden(t *testing.T) {
 	paths, err := filepath.Glob("testdata/*.golden")
 	if err != nil || len(paths) == 0 {

@@ -106,7 +106,7 @@ func (c *hclConverter) tokens(tokens hclsyntax.Tokens) {
 	}
 }
 
-// endOfLine returns the last token of the line of a token: one message a line.
+// endOfLine returns the index of the last token on a line, so that each line gets one error.
 func endOfLine(tokens hclsyntax.Tokens, i int) int {
 	for i+1 < len(tokens) && tokens[i+1].Type != hclsyntax.TokenNewline && tokens[i+1].Type != hclsyntax.TokenEOF {
 		i++
@@ -206,7 +206,7 @@ func (c *hclConverter) body(body *hclsyntax.Body, f *field, at pos) *node {
 	return out
 }
 
-// add appends a key, once.
+// add appends a key, or reports it as a duplicate.
 func (c *hclConverter) add(out *node, key string, at pos, value *node) {
 	if first := out.find(key); first != nil {
 		c.fail(at, "the key "+quote(key)+" is already defined at line "+strconv.Itoa(int(first.pos.line)), "keep one of the two")
@@ -272,7 +272,7 @@ func (c *hclConverter) block(out *node, b *hclsyntax.Block, f *field) {
 	case k.kind == listKind:
 		item := mappingOf(at)
 		if k.label != "" {
-			item.entries = append(item.entries, textEntry(k.label, c.pos(b.LabelRanges[0]), b.Labels[0]))
+			item.set(textEntry(k.label, c.pos(b.LabelRanges[0]), b.Labels[0]))
 		}
 		for _, e := range value.entries {
 			c.add(item, e.key, e.pos, e.value)
@@ -373,7 +373,7 @@ func (c *hclConverter) value(expr hclsyntax.Expression, k *field) *node {
 	return &node{pos: at, bad: true}
 }
 
-// scalar returns a scalar as the value of a key: of a secret, its value.
+// scalar returns n, wrapped in {value: n} if the key is a secret.
 func (c *hclConverter) scalar(n *node, k *field) *node {
 	if k.kind == secretKind {
 		return mappingOf(n.pos, entry{"value", n.pos, n})

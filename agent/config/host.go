@@ -45,7 +45,7 @@ type Host interface {
 	LocalZone() (string, error)
 	// CheckLimits returns why runs cannot have these limits, or nil.
 	CheckLimits(limits cgroup.Limits) error
-	// Now is the instant of the load: a schedule may have no firing left.
+	// Now returns the current time, which is used to detect schedules without future firings.
 	Now() time.Time
 }
 

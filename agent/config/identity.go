@@ -11,9 +11,8 @@ import (
 	"github.com/yacron2/yacron2/scheduler"
 )
 
-// account resolves user and group, which only root can switch to. An account that is
-// missing disables the job and not the whole configuration: on a machine that several
-// people use, one may be deleted at any time.
+// account resolves user and group; switching to them needs root. A missing account only disables the
+// job, because accounts on a shared machine can be deleted at any time.
 func (b *jobBuilder) account() {
 	un, gn := b.all.get("user"), b.all.get("group")
 	at, key := un, "user"
@@ -105,7 +104,7 @@ func parseID(text string) (uint32, error) {
 	return uint32(id), err
 }
 
-// identityOf reads a name or a number. A number counts as one, quoted or not.
+// identityOf parses a name or a numeric ID, quoted or not.
 func identityOf(text string) *scheduler.Identity {
 	if id, err := parseID(text); err == nil {
 		return &scheduler.Identity{ID: id, IsID: true}

@@ -36,9 +36,9 @@ func (l *loader) include(f *file, paths *node) {
 	}
 }
 
-// noteKept adds a note about defaults that stay in effect after a later include, because yacron2 1.2
+// noteKeptDefaults adds a note about defaults that stay in effect after a later include, because yacron2 1.2
 // reset them. layers are the defaults of each included path, then the file's own.
-func (l *loader) noteKept(paths, layers []*node) {
+func (l *loader) noteKeptDefaults(paths, layers []*node) {
 	if len(layers) != len(paths)+1 {
 		return // reported as an error
 	}

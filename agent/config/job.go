@@ -55,8 +55,8 @@ func (l *loader) builder(r *rawJob) *jobBuilder {
 	return &jobBuilder{l, r, merged(r.defaults, r.own, jobKeys)}
 }
 
-// defaultShell is the shell of jobs that name none. On Windows it is none: the command
-// goes to the platform's own processor.
+// defaultShell returns the default shell. It is empty on Windows, which selects the command
+// interpreter.
 func defaultShell() string {
 	if runtime.GOOS == "windows" {
 		return ""
@@ -85,7 +85,7 @@ func (b *jobBuilder) build() *scheduler.Job {
 	b.account()
 	if as := b.job.RunAs; as != nil && as.UID != nil && !b.host.IsSelf(*as.UID) {
 		b.job.WithheldEnv = b.secretEnv
-		b.warnOfWithheld()
+		b.warnWithheld()
 	}
 	return b.job
 }
@@ -129,7 +129,7 @@ func (b *jobBuilder) key(key string, n *node) {
 		b.streamPrefix(n)
 	case "workingDirectory":
 		b.noNUL(n, key)
-		if n.kind == scalar && n.text != "" && !filepath.IsAbs(n.text) { // blank: takes an inherited one away
+		if n.kind == scalar && n.text != "" && !filepath.IsAbs(n.text) { // blank clears an inherited value
 			b.must(n, key, "an absolute path")
 		}
 	case "startingDeadline":

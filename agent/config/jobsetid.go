@@ -68,7 +68,7 @@ type canonical struct {
 	User             string         `json:"user"`
 	Group            string         `json:"group"`
 	WorkingDirectory string         `json:"workingDirectory"`
-	StartingDeadline *time.Duration `json:"startingDeadline,string"` // null: whatever holds for all jobs
+	StartingDeadline *time.Duration `json:"startingDeadline,string"` // null: the top-level value
 	ExecutionTimeout time.Duration  `json:"executionTimeout,string"`
 	KillTimeout      time.Duration  `json:"killTimeout,string"`
 	FailsWhen        [4]bool        `json:"failsWhen"`
@@ -80,7 +80,7 @@ type canonical struct {
 	OnMiss             *canonicalHooks `json:"onMiss"`
 	Statsd             *report.Statsd  `json:"statsd"`
 
-	// Keys that came later are left out unless they are set, so that the IDs of other job sets stay.
+	// Optional keys are omitted unless set, so that adding one does not change existing IDs.
 	OnMissed            scheduler.OnMissed    `json:"onMissed,omitempty"`
 	After               []string              `json:"after,omitempty"`
 	TriggerRule         scheduler.TriggerRule `json:"triggerRule,omitempty"`
@@ -148,7 +148,8 @@ func canonicalJob(j *scheduler.Job) canonical {
 	}
 	c.MissedWithin, c.CatchupJitter, c.OnlyIfLastSucceeded = j.MissedWithin, j.CatchupJitter, j.OnlyIfLastSucceeded
 	c.Nice, c.MemoryLimit, c.CPULimit = j.Nice, j.MemoryLimit, j.CPULimit
-	c.Nodes, c.Uses = slices.Sorted(slices.Values(j.Nodes)), j.Uses
+	c.Nodes, c.Uses = slices.Clone(j.Nodes), j.Uses
+	slices.Sort(c.Nodes)
 	for _, p := range j.Parameters {
 		c.Parameters = append(c.Parameters, canonicalParameter{p.Name, p.Default, p.Expression(), p.Values})
 	}
@@ -198,7 +199,7 @@ type canonicalHooks struct {
 	Sentry  *canonicalSentry  `json:"sentry"`
 	Shell   *report.Shell     `json:"shell"`
 	Webhook *canonicalWebhook `json:"webhook"`
-	// Services has the settings of reporters that came later, by their keys.
+	// Services contains the settings of the other receivers, by key.
 	Services map[string][]string `json:"services,omitempty"`
 	Group    time.Duration       `json:"group,omitempty,string"`
 }

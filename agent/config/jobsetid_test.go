@@ -81,8 +81,7 @@ func TestJobSetIDChanges(t *testing.T) {
 	}
 }
 
-// TestJobSetIDStays: the way in which a set is written does not matter, nor does what
-// only other nodes' or people's view of it touches.
+// Notation and settings that do not affect jobs do not change the ID.
 func TestJobSetIDStays(t *testing.T) {
 	want := idOf(t, oneJob(plainJob))
 	for _, text := range []string{

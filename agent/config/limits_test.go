@@ -89,7 +89,7 @@ func TestManyIncludes(t *testing.T) {
 	}
 }
 
-// TestManyProblems: the list of problems is bounded and says so.
+// The list of problems is truncated, with a message.
 func TestManyProblems(t *testing.T) {
 	cfg, ds := loadFiles(t, testHost{}, yamlFile("jobs:\n"+strings.Repeat("  - {nam: x}\n", 3000)))
 	if cfg != nil || len(ds) != maxDiagnostics+1 || ds[len(ds)-1].File != "" {
@@ -97,7 +97,7 @@ func TestManyProblems(t *testing.T) {
 	}
 }
 
-// TestManyJobs: a configuration beyond the limits is rejected without a look at its jobs.
+// A configuration beyond the limits is rejected before its jobs are checked.
 func TestManyJobs(t *testing.T) {
 	if cfg, ds := loadFiles(t, testHost{}, goldenFile{"a.crontab", strings.Repeat("@hourly x\n", MaxJobs+1)}); cfg != nil || len(ds) != 1 || ds[0].Line != 0 {
 		t.Errorf("one crontab: %v", ds)

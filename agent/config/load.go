@@ -16,9 +16,8 @@ import (
 
 // Sources lists the inputs of Load.
 type Sources struct {
-	// Files are read in order, then Dirs. A directory is not read recursively; in it,
-	// only names that show their language are read (see the package's front ends),
-	// and names that begin with _ or . are left to includes.
+	// Files are read in order, then Dirs. Directories are not read recursively. Only files with a known
+	// extension are loaded, except those that begin with _ or a dot.
 	Files []string
 	Dirs  []string
 	// Inline configurations are read before all files.
@@ -82,6 +81,7 @@ type loader struct {
 
 	// Lookups that many jobs share.
 	zones         memo[string, *time.Location]
+	hostZones     memo[string, bool]
 	localZone     func() (*time.Location, error)
 	envFiles      memo[string, envFile]
 	users         memo[scheduler.Identity, scheduler.RunAs]

@@ -194,8 +194,8 @@ cluster:
 	}
 }
 
-// A Lease claims for at most so many jobs, whatever else there is.
-func TestRoomOfALease(t *testing.T) {
+// The number of Leader jobs is limited with a Kubernetes Lease.
+func TestLeaseJobLimit(t *testing.T) {
 	jobs := func(leaders, others int) string {
 		var b strings.Builder
 		b.WriteString("cluster: {backend: kubernetes}\njobs:\n")
@@ -304,8 +304,7 @@ jobs:
 	}
 }
 
-// TestDefaultsStayInTheirFile: files of one folder, or named side by side, know nothing of
-// each other's defaults, whatever language they are in.
+// Files in one directory or on the command line do not share defaults.
 func TestDefaultsStayInTheirFile(t *testing.T) {
 	dir := t.TempDir()
 	for name, text := range map[string]string{

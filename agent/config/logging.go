@@ -2,8 +2,7 @@ package config
 
 import "strings"
 
-// logging reads the short keys of the top level and the logging section, which is
-// either our own small one or a Python dictConfig.
+// logging reads logLevel, logFormat and the logging section, which may be a Python dictConfig.
 func (l *loader) logging(top *node) Logging {
 	out := Logging{Stream: "stderr"}
 	s := top.get("logging")
@@ -47,8 +46,7 @@ var pythonLevels = map[string]string{
 	"NOTSET": "trace", "DEBUG": "debug", "INFO": "info", "WARNING": "warn", "WARN": "warn", "ERROR": "error", "CRITICAL": "error", "FATAL": "error",
 }
 
-// dictConfig maps what has a counterpart here: the level and the handlers of the root
-// logger or of the program's own one. The rest is a warning.
+// dictConfig applies the level and handlers of the root and yacron2 loggers, and warns about the rest.
 func (l *loader) dictConfig(out *Logging, s, version *node, levelSet bool) {
 	const key = "logging"
 	if version.text != "1" {
@@ -100,7 +98,7 @@ func (l *loader) dictConfig(out *Logging, s, version *node, levelSet bool) {
 	l.warn(version.pos, key+".version", "a Python logging configuration is only partly supported", "use level, format, file and rotation")
 }
 
-// handler maps one handler of a dictConfig and reports whether it could.
+// handler applies one handler of a dictConfig and reports whether it is supported.
 func (l *loader) handler(out *Logging, e entry) bool {
 	h := e.value
 	class := h.str("class")

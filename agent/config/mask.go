@@ -222,10 +222,9 @@ func bracketEnd(text string, from int) int {
 	return len(text)
 }
 
-// secretEnd returns where the value of a key that begins at from ends: at its closing
-// quote or bracket, at the end of its flow entry, or at the end of the line. Of a secret
-// block only the value in it is secret, and of a call of a function nothing: there, the
-// value ends where it begins.
+// secretEnd returns the end of the value that begins at from: its closing quote or bracket, the end of
+// its flow entry, or the end of the line. For secret blocks and function calls it returns from,
+// because they are not masked as a whole.
 func secretEnd(text string, from int, key string) int {
 	if from >= len(text) {
 		return from

@@ -5,8 +5,7 @@ import (
 	"testing"
 )
 
-// TestSecretsEverywhere: whatever somebody writes below a key that takes secrets, in
-// whatever wrong form, no message holds the secret.
+// No message contains a malformed value of a secret key.
 func TestSecretsEverywhere(t *testing.T) {
 	const job = "jobs:\n  - name: a\n    command: x\n    schedule: '@daily'\n"
 	const report = job + "    onFailure:\n      report:\n        "
@@ -38,7 +37,7 @@ func TestSecretsEverywhere(t *testing.T) {
 	check := func(name, text string) {
 		t.Helper()
 		loads++
-		if all := told(t, name, strings.ReplaceAll(text, "S", hunter)); strings.Contains(all, hunter) {
+		if all := allOutput(t, name, strings.ReplaceAll(text, "S", hunter)); strings.Contains(all, hunter) {
 			t.Errorf("a message holds the secret:\n%s\n%s", text, all)
 		}
 	}

@@ -8,8 +8,8 @@ import (
 
 const hunter = "hunter2"
 
-// told returns all that a load says of a file, in each of the forms in which it is shown.
-func told(t *testing.T, name, text string) string {
+// allOutput returns the diagnostics of a file in every output format.
+func allOutput(t *testing.T, name, text string) string {
 	t.Helper()
 	_, ds := Load(Sources{Inline: []Inline{{Name: name, Text: text}}, Host: testHost{}})
 	var b strings.Builder
@@ -23,8 +23,7 @@ func told(t *testing.T, name, text string) string {
 	return b.String() + string(form) + ds.Error()
 }
 
-// TestSecretsInWrongPlaces: whoever writes a secret at a wrong place, under a wrong name or
-// in a wrong form does not find it in a log.
+// Misplaced, misnamed and malformed secrets do not appear in messages.
 func TestSecretsInWrongPlaces(t *testing.T) {
 	const job = "jobs:\n  - name: a\n    command: x\n    schedule: '@daily'\n"
 	const hook = job + "    onFailure: {report: {"
@@ -97,7 +96,7 @@ func TestSecretsInWrongPlaces(t *testing.T) {
 		case strings.Contains(text, "* * x"), strings.Contains(text, "* * date"):
 			name = "a.crontab"
 		}
-		switch all := told(t, name, text); {
+		switch all := allOutput(t, name, text); {
 		case all == "null":
 			t.Errorf("nothing is told of\n%s", text)
 		case strings.Contains(all, hunter):
@@ -106,9 +105,8 @@ func TestSecretsInWrongPlaces(t *testing.T) {
 	}
 }
 
-// TestSecretsSurviveTyping: a file with secrets that is broken at any one place tells none
-// of them.
-func TestSecretsSurviveTyping(t *testing.T) {
+// No single typo in a file reveals its secrets.
+func TestSecretsWithTypos(t *testing.T) {
 	for name, text := range map[string]string{
 		"a.yaml": `jobs:
   - name: a
@@ -155,7 +153,7 @@ web {
 `,
 		"a.crontab": "PASSWORD=hunter2\n SECRET = \"hunter2\"\n@daily x\n",
 	} {
-		if all := told(t, name, text); strings.Contains(all, hunter) {
+		if all := allOutput(t, name, text); strings.Contains(all, hunter) {
 			t.Fatalf("%s as it is: %s", name, all)
 		}
 		loads := 0
@@ -166,7 +164,7 @@ web {
 					broken = text[:i] + text[i+1:]
 				}
 				loads++
-				if all := told(t, name, broken); strings.Contains(all, hunter) {
+				if all := allOutput(t, name, broken); strings.Contains(all, hunter) {
 					t.Fatalf("%q at %d of %s:\n%s\n%s", typed, i, name, broken, all)
 				}
 			}

@@ -16,8 +16,8 @@ const (
 	memoryPerJob = 3 << 10
 	// heapStep is by how much the Go runtime extends its heap at least, in bytes.
 	heapStep = 64 << 20
-	// alwaysFits is a number of jobs for which memory is not checked.
-	alwaysFits = 10_000
+	// minCheckedJobs is a number of jobs for which memory is not checked.
+	minCheckedJobs = 10_000
 )
 
 // checkMemory rejects a file whose jobs need more memory than this process can get. Without
@@ -27,7 +27,7 @@ func (l *loader) checkMemory(src *source) {
 	if src.dialect == crontabDialect {
 		jobs = bytes.Count(src.text, []byte("\n"))
 	}
-	if jobs <= alwaysFits {
+	if jobs <= minCheckedJobs {
 		return
 	}
 	need := int64(jobs) * memoryPerJob

@@ -10,8 +10,7 @@ import (
 	"github.com/yacron2/yacron2/election"
 )
 
-// How long a tag of a node may be, and all of its tags together with a space between them, in
-// bytes. Peers accept no more.
+// Limits of one tag and of all tags joined by spaces, in bytes. Peers reject longer ones.
 const (
 	maxTagLength  = 64
 	maxTagsLength = 256

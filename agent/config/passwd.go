@@ -19,7 +19,7 @@ const getentTimeout = 3 * time.Second
 // errNoEntry means that the account or group does not exist, or that getent is missing.
 var errNoEntry = errors.New("no such entry")
 
-// ask runs a program of the system and returns the words of its first line, cut at sep.
+// ask runs a system program and returns its first line, split at sep.
 func ask(limit time.Duration, sep string, program ...string) ([]string, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	defer cancel()

@@ -50,7 +50,7 @@ esac`,
 	}
 }
 
-func TestNameServiceWithoutAnswer(t *testing.T) {
+func TestNameServiceTimeout(t *testing.T) {
 	if runtime.GOOS == "windows" {
 		t.Skip("there is no sleep")
 	}

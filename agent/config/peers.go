@@ -9,7 +9,7 @@ import (
 	"github.com/yacron2/yacron2/election"
 )
 
-// peerList is the list of peers with everything that the rules about it need.
+// peerList collects peers and detects entries that refer to this node.
 type peerList struct {
 	listen     string
 	listenHost string
@@ -22,8 +22,8 @@ type peerList struct {
 // isWildcard reports whether the node listens on all addresses.
 func isWildcard(host string) bool { return host == "*" || host == "0.0.0.0" || host == "::" }
 
-// add takes one valid peer, unless it is a repeat or plainly this node itself, and reports
-// whether it did. No name is resolved: the size of a cluster must not depend on DNS.
+// add adds a peer unless it is a duplicate or this node, and reports whether it did. Names are not
+// resolved, because the cluster size must not depend on DNS.
 func (p *peerList) add(peer, host string, port int) bool {
 	switch {
 	case slices.Contains(p.hosts, peer):

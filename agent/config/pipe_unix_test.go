@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-// TestPipes: what is found is not waited for, and what somebody names is read.
+// Pipes in a directory are rejected without blocking; explicitly named ones are read.
 func TestPipes(t *testing.T) {
 	dir := t.TempDir()
 	file := func(name, text string) string {

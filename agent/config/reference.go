@@ -12,8 +12,8 @@ type Key struct {
 	// Pairs is true if HCL writes the list of keys and values as name = value.
 	Pairs bool
 
-	Type     string  // for people, e.g. "whole number"
-	Default  *string // what holds if the key is absent; nil: nothing, or see its Keys
+	Type     string  // for display, e.g. "whole number"
+	Default  *string // the value if the key is absent; nil: none, or see its Keys
 	Required bool    // wherever the mapping around it is written
 	Keys     []Key   // of a mapping, or of the elements of a list
 	Doc

@@ -11,8 +11,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler/report"
 )
 
-// hooks reads where an outcome of the job is reported, nil for nowhere. key is the
-// hook's own key.
+// hooks reads the receivers of the hook with the path key. It returns nil if there are none.
 func (l *loader) hooks(key string, n *node) *report.Hooks {
 	r := n.get("report")
 	if r == nil {
@@ -79,7 +78,7 @@ func hasIntegrationKey(_ string, _ *node, p *report.PagerDuty) bool { return p.I
 // template reads a template, and checks it if the loader has a function for that.
 func (l *loader) template(key string, n *node) *string {
 	if n.kind != scalar || l.sources.CheckTemplate == nil {
-		return &n.text
+		return new(n.text) // a copy, so that the job does not keep the tree in memory
 	}
 	text, err := l.templates.get(n.text, func(text string) (*string, error) { return &text, l.sources.CheckTemplate(text) })
 	if err != nil {

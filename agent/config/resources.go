@@ -18,7 +18,7 @@ func (b *jobBuilder) resources() {
 	b.checkLimit("cpuLimit", cgroup.Limits{CPU: b.job.CPULimit})
 }
 
-// checkLimit warns once for each key that this machine cannot enforce. It is no error, because
+// checkLimit warns once for each key that this machine cannot enforce. It is not an error, because
 // the nodes of a cluster share their jobs, and files are validated on other machines.
 func (b *jobBuilder) checkLimit(key string, limit cgroup.Limits) {
 	if limit == (cgroup.Limits{}) || slices.Contains(b.checkedLimits, key) {

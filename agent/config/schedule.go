@@ -105,8 +105,8 @@ func (b *jobBuilder) scheduleNotes(n *node, fields []string) {
 	}
 }
 
-// scheduleLine joins the map form to a line. A value that is no single field would
-// move the columns behind it, so it is refused by its key.
+// scheduleLine converts the mapping form to a line. Each value must be a single field, because others
+// would shift the following columns.
 func (b *jobBuilder) scheduleLine(n *node) (string, bool) {
 	// The checker reports unknown keys.
 	ok := !slices.ContainsFunc(n.entries, func(e entry) bool { return !slices.Contains(scheduleFields, e.key) })

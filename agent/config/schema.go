@@ -127,23 +127,23 @@ func either(name string, scalarForm, otherForm *field) *field {
 	return f
 }
 
-func (f *field) need() *field                  { f.required = true; return f }
-func (f *field) unless(other string) *field    { f.instead = other; return f }
-func (f *field) seal() *field                  { f.sealed = true; return f }
-func (f *field) blocks(b, label string) *field { f.block, f.label = b, label; return f }
-func (f *field) asPairs() *field               { f.pairs, f.block = true, f.hclName; return f }
-func (f *field) inSeconds() *field             { f.seconds = true; return f }
-func (f *field) calls(names ...string) *field  { f.aliases = names; return f }
-func (f *field) or(text string) *field         { f.fallback = &text; return f }
-func (f *field) orEmpty() *field               { f.empty = true; return f }
-func (f *field) of(value *field) *field        { f.elem = value; return f }
-func (f *field) always() *field                { f.implied = true; return f }
-func (f *field) to(target string) *field       { f.target = target; return f }
+func (f *field) need() *field                   { f.required = true; return f }
+func (f *field) unless(other string) *field     { f.instead = other; return f }
+func (f *field) seal() *field                   { f.sealed = true; return f }
+func (f *field) blocks(b, label string) *field  { f.block, f.label = b, label; return f }
+func (f *field) asPairs() *field                { f.pairs, f.block = true, f.hclName; return f }
+func (f *field) inSeconds() *field              { f.seconds = true; return f }
+func (f *field) knownAs(names ...string) *field { f.aliases = names; return f }
+func (f *field) or(text string) *field          { f.fallback = &text; return f }
+func (f *field) orEmpty() *field                { f.empty = true; return f }
+func (f *field) of(value *field) *field         { f.elem = value; return f }
+func (f *field) always() *field                 { f.implied = true; return f }
+func (f *field) to(target string) *field        { f.target = target; return f }
 
 func (f *field) between(low, high float64) *field { f.low, f.high = low, high; return f }
 func (f *field) from(low float64) *field          { return f.between(low, math.Inf(1)) }
 func (f *field) positive() *field                 { return f.from(math.SmallestNonzeroFloat64) }
-func (f *field) saying(text string) *field        { f.rangeText = text; return f }
+func (f *field) rangeAs(text string) *field       { f.rangeText = text; return f }
 
 func (f *field) doc(about string) *field   { f.page.About = about; return f }
 func (f *field) limits(text string) *field { f.page.Limits = text; return f }

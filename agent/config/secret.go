@@ -32,8 +32,8 @@ func (l *loader) resolve(n *node, key string) error {
 	return err
 }
 
-// secretVariables lists the variables of the agent that hold secrets, sorted: those that
-// any part of the configuration names with fromEnvVar, and the token of the commands.
+// secretVariables returns the sorted names of the agent's variables that contain secrets: those
+// referenced with fromEnvVar, and the CLI's token.
 func secretVariables(jobs []rawJob, top *node) []string {
 	names := map[string]bool{"YACRON2_HTTP_TOKEN": true}
 	visited := map[*node]bool{} // defaults are shared by many jobs

@@ -20,7 +20,7 @@ const (
 
 // source is one file that was read.
 type source struct {
-	name    string // as shown: the path as given, joined with what includes say
+	name    string // for messages: the path as given or included
 	path    string // absolute, cleaned; the identity of the file in include chains
 	text    []byte
 	dialect dialect

@@ -88,7 +88,7 @@ func TestNumbers(t *testing.T) {
 	}
 }
 
-// TestUTF16: files as Windows programs save them mean the same.
+// UTF-16 files load like UTF-8 files.
 func TestUTF16(t *testing.T) {
 	const text = "jobs:\r\n  - {name: Über 🕒, command: x, schedule: '@daily'}\r\n"
 	for _, order := range []binary.AppendByteOrder{binary.LittleEndian, binary.BigEndian} {

@@ -137,8 +137,7 @@ func (l *loader) tlsPair(b *node, backend string, files TLSFiles, secure bool, w
 	}
 }
 
-// resolved reports whether there is a secret, and reads it: a missing one must be known before
-// it is needed.
+// resolved reports whether a secret is set, and adds an error if it cannot be read.
 func (l *loader) resolved(n *node, key string, s Secret) bool {
 	if !s.IsSet() {
 		return false

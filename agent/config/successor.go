@@ -6,11 +6,11 @@ import (
 	"strings"
 )
 
-// Configurations of yacron2 1.2.10 and of its successor, cronstable, have keys that this
-// program calls by another name, which are translated here, and keys that it lacks.
+// This file translates keys of yacron2 1.2.10 and its successor, cronstable, and gives hints for
+// unsupported ones.
 
-// insteadOf maps unsupported keys, as parent.key, to a migration hint. "jobs" also covers defaults.
-var insteadOf = map[string]string{
+// migrationHints maps unsupported keys, as parent.key, to a migration hint. "jobs" also covers defaults.
+var migrationHints = map[string]string{
 	"jobs.concurrencyScope":      "remove it: with an elected leader, concurrencyPolicy covers the previous leader's runs too",
 	"jobs.priority":              "write either nice, such as nice: 10, or one of idle, below-normal, normal, above-normal and high",
 	"jobs.monitorResources":      "remove it: the history records the CPU time and memory of each run",
@@ -52,8 +52,8 @@ var insteadOf = map[string]string{
 	"cluster.observability": "remove it: every node has its own metrics",
 }
 
-// insteadOfKey returns the migration hint for a path, or "".
-func insteadOfKey(path []step) string {
+// migrationHint returns the migration hint for a path, or "".
+func migrationHint(path []step) string {
 	var keys []string
 	for _, s := range path {
 		if s.entry == 0 {
@@ -61,7 +61,7 @@ func insteadOfKey(path []step) string {
 		}
 	}
 	name := strings.Join(keys[max(0, len(keys)-2):], ".")
-	return insteadOf[strings.NewReplacer("defaults.", "jobs.", "tasks.", "jobs.").Replace(name)]
+	return migrationHints[strings.NewReplacer("defaults.", "jobs.", "tasks.", "jobs.").Replace(name)]
 }
 
 var niceOfPriority = map[string]string{"idle": "19", "below-normal": "10", "normal": "0", "above-normal": "-5", "high": "-10"}
@@ -109,7 +109,7 @@ func convertToken(theirs *node, index int, labels map[string]bool) *node {
 	for _, e := range theirs.entries {
 		switch {
 		case e.key == "label" && e.value.kind == scalar:
-			if !labels[e.value.text] { // they need not differ there
+			if !labels[e.value.text] { // cronstable allows duplicate labels
 				name = e.value.text
 			}
 		case e.key == "scopes" && convertScope(e.value) != "":

@@ -6,8 +6,7 @@ import (
 	"testing"
 )
 
-// TestSuccessorKeys: what a file of yacron2 1.2.10 or cronstable says in other words than
-// ours means the same.
+// Keys of yacron2 1.2.10 and cronstable are translated to their equivalents.
 func TestSuccessorKeys(t *testing.T) {
 	theirs := mustLoad(t, testHost{}, yamlFile(`
 state:
@@ -58,12 +57,12 @@ jobs:
 	}
 }
 
-// TestLackingKeys: each key that the successor has and this program lacks is one error
+// TestUnsupportedKeys: each key that the successor has and this program lacks is one error
 // that says what to do, and none is a key of the schema.
-func TestLackingKeys(t *testing.T) {
+func TestUnsupportedKeys(t *testing.T) {
 	const job = "jobs:\n  - name: a\n    command: x\n    schedule: '@daily'\n"
 	const web = "web:\n  listen: ['unix:///x']\n"
-	for name, hint := range insteadOf {
+	for name, hint := range migrationHints {
 		above, key, nested := strings.Cut(name, ".")
 		if !nested {
 			key = above
@@ -108,7 +107,7 @@ func TestLackingKeys(t *testing.T) {
 	}
 }
 
-// TestDAGs: chains in the successor's form are those in ours.
+// DAGs load as the equivalent chains.
 func TestDAGs(t *testing.T) {
 	theirs := mustLoad(t, testHost{}, yamlFile(`
 dataDir: /x

@@ -59,9 +59,9 @@ var separators = strings.NewReplacer("_", "", "-", "", " ", "")
 
 func plainWord(s string) string { return separators.Replace(strings.ToLower(s)) }
 
-// whereKey returns the paths of all keys of the schema that have this name, for a key that
+// keyPaths returns the paths of all keys of the schema that have this name, for a key that
 // was written at the wrong place.
-func whereKey(name string, d dialect) []string {
+func keyPaths(name string, d dialect) []string {
 	var found []string
 	fileKeys.visit(d, "", func(path string, k *field) {
 		if k.spelled(d) == name {

@@ -29,7 +29,7 @@ func (b *jobBuilder) zone() {
 			return
 		}
 		j.Timezone, j.Location = n.text, loc
-		if !b.host.KnowsZone(n.text) {
+		if known, _ := b.hostZones.get(n.text, func(name string) (bool, error) { return b.host.KnowsZone(name), nil }); !known {
 			b.warn(n.pos, "timezone", "this machine's time zone database does not contain "+n.text+"; using the built-in copy",
 				"install tzdata, so that other programs can use the zone")
 		}

@@ -17,7 +17,7 @@ func given(pairs ...string) []Given {
 	return list
 }
 
-// What is right has the canonical form and the zone that a job would have.
+// A valid schedule has the same canonical form and zone as in a job.
 func TestTry(t *testing.T) {
 	for name, c := range map[string]struct {
 		given           []Given
@@ -61,7 +61,7 @@ func TestTry(t *testing.T) {
 	}
 }
 
-// What is wrong is named with its key, the place in its text and what would be right.
+// Errors contain the key, the position and a hint.
 func TestTryRefuses(t *testing.T) {
 	for name, c := range map[string]struct {
 		given  []Given
@@ -111,7 +111,7 @@ func TestTryRefuses(t *testing.T) {
 	}
 }
 
-// A schedule by itself is read as one in a file is.
+// Try parses a schedule as Load does.
 func TestTryAgreesWithLoad(t *testing.T) {
 	for _, schedule := range []string{
 		"* * * * *", "*/5 9-17 * * mon-fri", "0 0 1,15,L * *", "0 0 13 * 5", "0 0 30 2 *", "5 4 * * 5#2 2027", "*/10 * * * * * *",
@@ -142,7 +142,7 @@ func messages(diags Diagnostics) []string {
 	return list
 }
 
-// FuzzTry: whatever is typed, there is either a schedule or a reason.
+// Every input returns a schedule or an error.
 func FuzzTry(f *testing.F) {
 	f.Add("schedule", "*/5 * * * *", "timezone", "Europe/Berlin")
 	f.Add("minute", "0 30", "utc", "no")

@@ -19,8 +19,8 @@ func caseFiles(name string) []string {
 	return files
 }
 
-// TestVectorFiles: what is said about files as people wrote them. Each line is severity,
-// line and column, then what the message or the hint must hold.
+// TestVectorFiles checks the diagnostics of the case files. Each line has severity, line, column and a
+// part of the message or hint.
 func TestVectorFiles(t *testing.T) {
 	for name, want := range map[string][]string{
 		// Schedules that are not YAML.

@@ -134,8 +134,8 @@ func parseListener(text string) (Listener, string) {
 	return Listener{u.Scheme, u.Host}, ""
 }
 
-// tokens reads authToken and tokens. Whether they resolve is found out when the API
-// starts: jobs must run even if it cannot.
+// tokens reads authToken and tokens. An unreadable token is only a warning, because jobs must run even
+// if the API cannot start.
 func (l *loader) tokens(n *node, w *Web) {
 	if a := n.get("authToken"); a.is(mapping) {
 		w.Tokens = append(w.Tokens, Token{authTokenName, ScopeOperate, secretOf(a)})

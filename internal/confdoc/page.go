@@ -71,27 +71,27 @@ func (w *writer) part(p part) {
 		w.WriteString(" --- |")
 	}
 	w.WriteString(" --- |\n")
-	w.rows(p, around{Key: at})
+	w.rows(p, parent{Key: at})
 }
 
-// around is the mapping that holds a key.
-type around struct {
+// parent is the mapping that holds a key.
+type parent struct {
 	config.Key
-	shown, hcl string // what stands before its keys
+	shown, hcl string // prefixes of its keys
 }
 
 // rows writes one line for each key of a mapping, those of mappings in it below them.
-func (w *writer) rows(p part, in around) {
+func (w *writer) rows(p part, in parent) {
 	for _, k := range in.Keys {
 		where, elsewhere := p.skip[in.shown+k.Name]
 		w.row(p, in, k, where)
 		if !elsewhere {
-			w.rows(p, around{k, in.shown + k.Name + ".", in.hcl + cmp.Or(k.Block, k.HCL) + "."})
+			w.rows(p, parent{k, in.shown + k.Name + ".", in.hcl + cmp.Or(k.Block, k.HCL) + "."})
 		}
 	}
 }
 
-func (w *writer) row(p part, in around, k config.Key, where string) {
+func (w *writer) row(p part, in parent, k config.Key, where string) {
 	shown := in.shown + k.Name
 	if k.About == "" {
 		w.problems = append(w.problems, fmt.Errorf("the key %q of %q has no text", shown, p.path))
@@ -125,7 +125,7 @@ func (w *writer) row(p part, in around, k config.Key, where string) {
 }
 
 // inHCL shows how HCL spells a key.
-func inHCL(in around, k config.Key) string {
+func inHCL(in parent, k config.Key) string {
 	plain := "`" + in.hcl + k.HCL + "`"
 	block := "`" + in.hcl + k.Block + " { }`"
 	switch {

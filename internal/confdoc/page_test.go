@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// TestPageIsFresh: the page in the documentation is what the schema and the texts give.
+// The reference page is up to date.
 func TestPageIsFresh(t *testing.T) {
 	want, err := page()
 	if err != nil {

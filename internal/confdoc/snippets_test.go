@@ -173,8 +173,8 @@ func checkGroup(t *testing.T, group []snippet) {
 	}
 }
 
-// load loads what must be valid. Only what the machine that a page is about has, and this
-// one has not, may be warned of.
+// load loads a valid configuration. It allows warnings only about files, variables and tags that this
+// machine lacks.
 func load(t *testing.T, sources config.Sources) *config.Config {
 	t.Helper()
 	sources.Host, sources.CheckTemplate = docHost{}, report.CheckTemplate
@@ -202,8 +202,7 @@ func same(t *testing.T, a, b *config.Config, where string) {
 	}
 }
 
-// TestExamples: every example loads, files of one name but for the ending say the same,
-// and YAML has a counterpart in HCL.
+// Every example loads, and each YAML file has an equivalent HCL file.
 func TestExamples(t *testing.T) {
 	root, err := filepath.Abs("../../example")
 	if err != nil {
@@ -261,8 +260,7 @@ func TestExamples(t *testing.T) {
 	}
 }
 
-// docHost is the machine that the documentation is about: the agent is root there, and
-// has the users that it speaks of.
+// docHost is a machine where the agent is root and the documented users exist.
 type docHost struct{ config.System }
 
 func (docHost) Hostname() (string, error)       { return "yacron-a", nil }

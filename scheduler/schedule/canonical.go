@@ -78,7 +78,7 @@ func (f *field) ranges(has func(int) bool) (list []string) {
 // Key is equal for schedules with the same firings.
 type Key struct{ canonical, zone string }
 
-// Key returns what the firings of the schedule in a zone depend on.
+// Key returns the key of the schedule in a time zone.
 func (s *Schedule) Key(zone string) Key {
 	if _, every := s.firings.(interval); every || s.Reboot() {
 		zone = "" // independent of the zone

@@ -59,7 +59,7 @@ func TestChanges(t *testing.T) {
 	}
 }
 
-// Changes finds what going through all firings of a year finds.
+// Changes agrees with a scan of all firings of a year.
 func TestChangesAreThoseOfAllFirings(t *testing.T) {
 	zones := []string{"Europe/Berlin", "America/New_York", "Australia/Lord_Howe", "Antarctica/Troll", "Africa/Casablanca", "Asia/Beirut", "UTC"}
 	rapid.Check(t, func(t *rapid.T) {
@@ -82,7 +82,7 @@ func TestChangesAreThoseOfAllFirings(t *testing.T) {
 			if o.At.After(until) {
 				break
 			}
-			// Of the firings that one change concerns, the first is told.
+			// Only the first affected firing of each change is reported.
 			if o.Note != "" && (len(want) == 0 || o.At.Sub(want[len(want)-1]) > 48*time.Hour) {
 				want = append(want, o.At)
 			}

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// Error says what is wrong with a schedule and what to write instead.
+// Error describes an invalid schedule and how to fix it.
 type Error struct {
 	Text   string // the whole schedule as written
 	Field  string // "minute", "day of month", ...; "" if the whole text is meant

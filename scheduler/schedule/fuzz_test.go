@@ -9,8 +9,7 @@ import (
 	"github.com/yacron2/yacron2/internal/testutil"
 )
 
-// FuzzParseSchedule: whatever the text, there is a schedule or an error that points
-// into the text, and what is asked of a schedule is consistent and takes no time.
+// Every input returns a consistent schedule, or an error with a valid offset.
 func FuzzParseSchedule(f *testing.F) {
 	for _, text := range []string{
 		"* * * * *", "*/5 0-23/2 1,15,L jan-mar mon-fri", "0 30 6 L-3,15W * 1#2,L5 2026-2099", "0 0 30 2 *", "0 0 29 2 1 *",

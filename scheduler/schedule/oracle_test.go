@@ -259,7 +259,7 @@ func (o oracle) check(t *rapid.T, from, to time.Time, step time.Duration, loc *t
 	}
 }
 
-// difference describes where two lists of firings part.
+// difference describes the first difference between two lists of firings.
 func difference(got, want []time.Time) string {
 	for i := range max(len(got), len(want)) {
 		switch {

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// DayMatch says how the two day fields of a schedule combine.
+// DayMatch determines how the two day fields of a schedule combine.
 type DayMatch string
 
 // The day rules. The empty value counts as DayMatchAnd.
@@ -17,8 +17,8 @@ const (
 	DayMatchOr DayMatch = "or"
 )
 
-// Schedule says when a job fires. It knows no time zone: the zone is an argument of
-// the methods that ask about instants. A Schedule is immutable and safe for
+// Schedule determines when a job fires. The time zone is an argument of
+// its methods. A Schedule is immutable and safe for
 // concurrent use; make one with Parse.
 //
 // Firings lie on whole seconds of the years 1970 to 2099, local time. When the clock

@@ -142,7 +142,7 @@ func TestScheduleErrors(t *testing.T) {
 	}
 }
 
-// What an error proposes is accepted.
+// Suggested schedules are valid.
 func TestScheduleHintsAreValid(t *testing.T) {
 	for _, c := range []struct{ before, value, after, hint string }{
 		{"* * * * ", "fri-mon", "", "fri-sun,mon"},

@@ -12,7 +12,7 @@ import (
 // MaxUnion is how many schedules Union accepts.
 const MaxUnion = 32
 
-// Separator stands between the schedules in the text of a union.
+// Separator separates the schedules in the text of a union.
 const Separator = "; "
 
 // Union returns a schedule that fires whenever one of several results of Parse does, once for
