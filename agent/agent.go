@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"runtime/debug"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -20,6 +19,7 @@ import (
 	"github.com/yacron2/yacron2/agent/logging"
 	"github.com/yacron2/yacron2/agent/metrics"
 	"github.com/yacron2/yacron2/gossip"
+	"github.com/yacron2/yacron2/internal/resident"
 	"github.com/yacron2/yacron2/internal/version"
 	"github.com/yacron2/yacron2/ledger"
 	"github.com/yacron2/yacron2/scheduler"
@@ -145,7 +145,7 @@ func (a *Agent) Start(ctx context.Context) error {
 		a.startWatch()
 		a.down.push("file watch", a.watch.stop)
 	}
-	debug.FreeOSMemory() // loading allocates far more than it retains, and an idle agent would not reuse it
+	resident.Trim()
 	a.service.CompareAndSwap(notStarted, inService)
 	a.log.Info("started", "node", a.node())
 	return nil
