@@ -23,7 +23,7 @@ func TestRestartedVoters(t *testing.T) {
 	t.Parallel()
 	t.Run("durable", func(t *testing.T) {
 		t.Parallel()
-		testRestartedVoters(t, true, "had given their vote to another process", "denied", "holds it")
+		testRestartedVoters(t, true, "had voted for another process", "denied", "holds it")
 	})
 	t.Run("memory", func(t *testing.T) {
 		t.Parallel()

@@ -55,11 +55,11 @@ func TestOwnTroubles(t *testing.T) {
 	if err := os.WriteFile(n.KeyFile(), []byte("half a key"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	p.SeeText(panel, "On this node: the certificate files as they are can't be used")
+	p.SeeText(panel, "On this node: the certificate files are invalid")
 	if err := os.WriteFile(n.KeyFile(), key, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	p.Await("it is over", `!text(`+browser.Quote(panel)+`).includes("can't be used")`)
+	p.Await("it is over", `!text(`+browser.Quote(panel)+`).includes("files are invalid")`)
 }
 
 // A page whose own agent dies says that what it shows is old, and recovers by itself.
