@@ -20,13 +20,11 @@ type CalendarFiring struct {
 	At  Instant `json:"at"`
 }
 
-// calendarWire is Calendar without its methods.
-type calendarWire Calendar
-
 // MarshalJSON implements json.Marshaler. Lists are never null.
 func (c Calendar) MarshalJSON() ([]byte, error) {
 	c.Firings, c.Frequent = orEmpty(c.Firings), orEmpty(c.Frequent)
-	return encode(calendarWire(c))
+	type wire Calendar // without methods
+	return encode(wire(c))
 }
 
 // Calendar returns what is due in the next seven days.

@@ -2,9 +2,7 @@ package api
 
 import (
 	"context"
-	"encoding/json"
 	"net/http"
-	"net/url"
 	"time"
 )
 
@@ -49,16 +47,12 @@ type Step struct {
 // Chain returns the round of a job's chain that began at the given time, or the newest round if the time
 // is zero. A version 0.1 agent responds as if the job did not exist.
 func (c *Client) Chain(ctx context.Context, job string, at time.Time) (Chain, error) {
-	var query url.Values
-	if !at.IsZero() {
-		query = url.Values{"at": {at.UTC().Format(time.RFC3339)}}
-	}
-	return get[Chain](ctx, c, jobPath(job, "chain", query))
+	return get[Chain](ctx, c, jobPath(job, "chain", "at", timeParam(at.Truncate(time.Second))))
 }
 
 // StartChain starts a round of a chain, which is named by a first job or by its DAG.
 func (c *Client) StartChain(ctx context.Context, job string) (Start, error) {
-	return c.start(ctx, jobPath(job, "chain/start", nil))
+	return c.start(ctx, jobPath(job, "chain/start"))
 }
 
 // The possible decisions on a job that awaits approval.
@@ -78,10 +72,6 @@ type DecisionRequest struct {
 
 // Decide approves or rejects a round of a job that awaits approval.
 func (c *Client) Decide(ctx context.Context, job string, request DecisionRequest) error {
-	body, err := json.Marshal(request)
-	if err != nil {
-		return err
-	}
-	_, err = c.send(ctx, http.MethodPost, jobPath(job, "decision", nil), "", body)
+	_, err := c.do(ctx, http.MethodPost, jobPath(job, "decision"), "", request)
 	return err
 }

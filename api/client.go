@@ -1,15 +1,12 @@
 package api
 
 import (
-	"bytes"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
-	"maps"
 	"net"
 	"net/http"
 	"net/url"
@@ -25,10 +22,10 @@ const DefaultAddress = "http://127.0.0.1:8080"
 const CommandLine = "yacron2/"
 
 const (
-	dialTimeout   = 5 * time.Second
-	answerTimeout = time.Minute // for the response headers; an agent may be frozen
-	maxAnswerSize = 256 << 20   // far more than ten thousand jobs need
-	maxErrorSize  = 64 << 10
+	dialTimeout     = 5 * time.Second
+	responseTimeout = time.Minute // for the response headers; an agent may be frozen
+	maxResponseSize = 256 << 20   // far more than ten thousand jobs need
+	maxErrorSize    = 64 << 10
 )
 
 // ClientConfig holds an agent's address and the credentials for it.
@@ -57,10 +54,7 @@ type Client struct {
 
 // NewClient returns a client for the agent of cfg, without contacting it.
 func NewClient(cfg ClientConfig) (*Client, error) {
-	address := cfg.Address
-	if address == "" {
-		address = DefaultAddress
-	}
+	address := cmp.Or(cfg.Address, DefaultAddress)
 	full := address
 	if !strings.Contains(full, "://") {
 		full = "http://" + full
@@ -74,7 +68,7 @@ func NewClient(cfg ClientConfig) (*Client, error) {
 		Proxy:                 http.ProxyFromEnvironment,
 		DialContext:           dialer.DialContext,
 		TLSHandshakeTimeout:   dialTimeout,
-		ResponseHeaderTimeout: answerTimeout,
+		ResponseHeaderTimeout: responseTimeout,
 		ForceAttemptHTTP2:     true,
 	}
 	c := &Client{address: address, token: cfg.Token, program: cfg.UserAgent, http: &http.Client{Transport: transport}}
@@ -130,7 +124,7 @@ func (c *Client) Close() { c.http.CloseIdleConnections() }
 
 // Version returns the agent's version.
 func (c *Client) Version(ctx context.Context) (string, error) {
-	body, err := c.do(ctx, http.MethodGet, "/version", "text/plain")
+	body, err := c.do(ctx, http.MethodGet, "/version", "text/plain", nil)
 	return strings.TrimSpace(string(body)), err
 }
 
@@ -151,25 +145,25 @@ func (c *Client) Jobs(ctx context.Context) ([]Job, error) {
 
 // Job returns one job.
 func (c *Client) Job(ctx context.Context, job string) (Job, error) {
-	return get[Job](ctx, c, c.scoped(jobPath(job, "", nil)))
+	return get[Job](ctx, c, c.scoped(jobPath(job, "")))
 }
 
 // Runs returns the retained runs of one job.
 func (c *Client) Runs(ctx context.Context, job string) (Runs, error) {
-	return get[Runs](ctx, c, c.scoped(jobPath(job, "runs", nil)))
+	return get[Runs](ctx, c, c.scoped(jobPath(job, "runs")))
 }
 
 // Start runs one job now on the agent asked. There is no error if its concurrency policy
 // prevents the run; see StartRun.
 func (c *Client) Start(ctx context.Context, job string) error {
-	_, err := c.do(ctx, http.MethodPost, jobPath(job, "start", nil), "")
+	_, err := c.do(ctx, http.MethodPost, jobPath(job, "start"), "", nil)
 	return err
 }
 
 // Cancel ends the running instances of one job on the agent asked, and returns when
 // they have ended.
 func (c *Client) Cancel(ctx context.Context, job string) error {
-	_, err := c.do(ctx, http.MethodPost, jobPath(job, "cancel", nil), "")
+	_, err := c.do(ctx, http.MethodPost, jobPath(job, "cancel"), "", nil)
 	return err
 }
 
@@ -181,99 +175,4 @@ func (c *Client) Cluster(ctx context.Context) (Cluster, error) {
 // Fleet returns the jobs of all nodes as far as the agent has received them.
 func (c *Client) Fleet(ctx context.Context) (Fleet, error) {
 	return get[Fleet](ctx, c, "/fleet")
-}
-
-// jobPath returns the path of one job, or of one of its resources, with a query. Proxies
-// shorten paths with the segments . and .., so these names go into the query.
-func jobPath(job, resource string, query url.Values) string {
-	if job == "." || job == ".." {
-		query = maps.Clone(query)
-		if query == nil {
-			query = url.Values{}
-		}
-		query.Set("name", job)
-		job = "-"
-	}
-	path := "/jobs/" + url.PathEscape(job)
-	if resource != "" {
-		path += "/" + resource
-	}
-	if len(query) > 0 {
-		path += "?" + query.Encode()
-	}
-	return path
-}
-
-// get reads a JSON answer.
-func get[T any](ctx context.Context, c *Client, path string) (T, error) {
-	var answer T
-	body, err := c.do(ctx, http.MethodGet, path, "application/json")
-	if err != nil {
-		return answer, err
-	}
-	if err := json.Unmarshal(body, &answer); err != nil {
-		return answer, fmt.Errorf("%s%s: %w: %w", c.address, path, ErrNotAgent, err)
-	}
-	return answer, nil
-}
-
-// do sends a request and returns the response body. An unsuccessful response is an *Error, and a
-// connection failure an *UnreachableError.
-func (c *Client) do(ctx context.Context, method, path, accept string) ([]byte, error) {
-	return c.send(ctx, method, path, accept, nil)
-}
-
-// send is do with a JSON body, nil for none.
-func (c *Client) send(ctx context.Context, method, path, accept string, content []byte) ([]byte, error) {
-	req, err := http.NewRequestWithContext(ctx, method, c.base+path, bytes.NewReader(content))
-	if err != nil {
-		return nil, fmt.Errorf("%s %s: %w", method, path, err)
-	}
-	if content != nil {
-		req.Header.Set("Content-Type", "application/json")
-	}
-	if accept != "" {
-		req.Header.Set("Accept", accept)
-	}
-	if c.program != "" {
-		req.Header.Set("User-Agent", c.program)
-	}
-	if c.token != "" {
-		req.Header.Set("Authorization", "Bearer "+c.token)
-	}
-	resp, err := c.http.Do(req)
-	if err != nil {
-		return nil, c.unreachable(ctx, err)
-	}
-	defer resp.Body.Close()
-	limit := int64(maxAnswerSize)
-	failed := resp.StatusCode < 200 || resp.StatusCode > 299
-	if failed {
-		limit = maxErrorSize
-	}
-	var body bytes.Buffer
-	n, err := body.ReadFrom(io.LimitReader(resp.Body, limit+1))
-	switch {
-	case err != nil:
-		return nil, c.unreachable(ctx, err)
-	case failed:
-		return nil, &Error{Method: method, Path: path, StatusCode: resp.StatusCode, Body: string(body.Bytes()[:min(n, limit)])}
-	case checkScope(resp) != nil:
-		return nil, fmt.Errorf("%s: %w", c.address, ErrNodeOnly)
-	case n > limit:
-		return nil, fmt.Errorf("%s%s: %w: longer than %d bytes", c.address, path, ErrNotAgent, limit)
-	}
-	return body.Bytes(), nil
-}
-
-// unreachable strips the request from err: the address is enough.
-func (c *Client) unreachable(ctx context.Context, err error) error {
-	if ctx.Err() != nil {
-		return fmt.Errorf("%s: %w", c.address, context.Cause(ctx))
-	}
-	var wrapped *url.Error
-	if errors.As(err, &wrapped) {
-		err = wrapped.Err
-	}
-	return &UnreachableError{Address: c.address, Err: err}
 }

@@ -219,7 +219,7 @@ func TestClientOfFrozenAgent(t *testing.T) {
 		start := time.Now()
 		err := c.Cancel(t.Context(), "a")
 		var unreachable *UnreachableError
-		if waited := time.Since(start); !errors.As(err, &unreachable) || waited != answerTimeout {
+		if waited := time.Since(start); !errors.As(err, &unreachable) || waited != responseTimeout {
 			t.Errorf("after %v: %v", waited, err)
 		}
 	})

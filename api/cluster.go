@@ -119,9 +119,6 @@ type Clock struct {
 	Excessive bool `json:"excessive"`
 }
 
-// clusterWire is Cluster without its methods.
-type clusterWire Cluster
-
 // MarshalJSON implements json.Marshaler. Lists are never null.
 func (c Cluster) MarshalJSON() ([]byte, error) {
 	if !c.Enabled {
@@ -135,7 +132,8 @@ func (c Cluster) MarshalJSON() ([]byte, error) {
 	c.ConflictingSizes = orEmpty(c.ConflictingSizes)
 	c.ConflictingPolicies = orEmpty(c.ConflictingPolicies)
 	c.Peers = orEmpty(c.Peers)
-	return encode(clusterWire(c))
+	type wire Cluster // without methods
+	return encode(wire(c))
 }
 
 func orEmpty[T any](list []T) []T {

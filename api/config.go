@@ -2,9 +2,6 @@ package api
 
 import (
 	"context"
-	"encoding/json"
-	"errors"
-	"fmt"
 	"net/http"
 )
 
@@ -43,13 +40,11 @@ type Problem struct {
 	Source  string `json:"source,omitempty"` // the line, secrets masked
 }
 
-// configStatusWire is ConfigStatus without its methods.
-type configStatusWire ConfigStatus
-
 // MarshalJSON implements json.Marshaler. Lists are never null.
 func (s ConfigStatus) MarshalJSON() ([]byte, error) {
 	s.Errors, s.Warnings = orEmpty(s.Errors), orEmpty(s.Warnings)
-	return encode(configStatusWire(s))
+	type wire ConfigStatus // without methods
+	return encode(wire(s))
 }
 
 // ConfigStatus returns the result of the latest attempt to load the configuration.
@@ -60,17 +55,5 @@ func (c *Client) ConfigStatus(ctx context.Context) (ConfigStatus, error) {
 // Reload asks the agent to reload its configuration. Invalid files do not cause an error: the status is
 // then ConfigFailed and lists the problems, and the active configuration is unchanged.
 func (c *Client) Reload(ctx context.Context) (ConfigStatus, error) {
-	body, err := c.do(ctx, http.MethodPost, "/reload", "application/json")
-	var refused *Error
-	if errors.As(err, &refused) && refused.StatusCode == http.StatusUnprocessableEntity {
-		body, err = []byte(refused.Body), nil
-	}
-	if err != nil {
-		return ConfigStatus{}, err
-	}
-	var status ConfigStatus
-	if err := json.Unmarshal(body, &status); err != nil {
-		return ConfigStatus{}, fmt.Errorf("%s/reload: %w: %w", c.address, ErrNotAgent, err)
-	}
-	return status, nil
+	return call[ConfigStatus](ctx, c, http.MethodPost, "/reload", nil, http.StatusUnprocessableEntity)
 }

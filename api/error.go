@@ -46,9 +46,8 @@ func (e *Error) Message() string {
 // StatusOf returns the status code of the answer that err reports, 0 if err is not an
 // *Error.
 func StatusOf(err error) int {
-	var answer *Error
-	if errors.As(err, &answer) {
-		return answer.StatusCode
+	if e, ok := errors.AsType[*Error](err); ok {
+		return e.StatusCode
 	}
 	return 0
 }

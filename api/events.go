@@ -2,10 +2,6 @@ package api
 
 import (
 	"context"
-	"encoding/json"
-	"fmt"
-	"net/url"
-	"strconv"
 	"strings"
 )
 
@@ -113,24 +109,11 @@ type EventFilter struct {
 // Events streams the agent's events, and the runs of all nodes if c has cluster scope. It returns when
 // take fails, ctx is done or the agent disconnects. The error is never nil.
 func (c *Client) Events(ctx context.Context, filter EventFilter, take func(Event) error) error {
-	query := url.Values{}
-	if filter.Job != "" {
-		query.Set("job", filter.Job)
-	}
-	if len(filter.Kinds) > 0 {
-		query.Set("kind", strings.Join(filter.Kinds, ","))
-	}
-	if filter.Last > 0 {
-		query.Set("last", strconv.Itoa(filter.Last))
-	}
-	path := "/events"
-	if len(query) > 0 {
-		path += "?" + query.Encode()
-	}
+	path := withQuery("/events", "job", filter.Job, "kind", strings.Join(filter.Kinds, ","), "last", countParam(filter.Last))
 	return c.events(ctx, c.scoped(path), filter.After, func(m message) error {
-		var event Event
-		if err := json.Unmarshal(m.data, &event); err != nil {
-			return fmt.Errorf("%s: %w: %w", c.address, ErrNotAgent, err)
+		event, err := decode[Event](c.address, m.data)
+		if err != nil {
+			return err
 		}
 		event.ID = m.id
 		return take(event)

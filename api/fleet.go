@@ -40,9 +40,6 @@ type LastSummary struct {
 	ExitCode   *int       `json:"exit_code"`
 }
 
-// fleetWire is Fleet without its methods.
-type fleetWire Fleet
-
 // MarshalJSON implements json.Marshaler.
 func (f Fleet) MarshalJSON() ([]byte, error) {
 	if !f.Enabled {
@@ -52,5 +49,6 @@ func (f Fleet) MarshalJSON() ([]byte, error) {
 		}{false, []FleetNode{}})
 	}
 	f.Nodes = orEmpty(f.Nodes)
-	return encode(fleetWire(f))
+	type wire Fleet // without methods
+	return encode(wire(f))
 }

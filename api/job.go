@@ -146,13 +146,11 @@ type Runs struct {
 	Missed []Missed `json:"missed,omitempty"`
 }
 
-// runsWire is Runs without its methods.
-type runsWire Runs
-
 // MarshalJSON implements json.Marshaler.
 func (r Runs) MarshalJSON() ([]byte, error) {
 	r.Runs = orEmpty(r.Runs)
-	return encode(runsWire(r))
+	type wire Runs // without methods
+	return encode(wire(r))
 }
 
 // Stats sums up retained runs. Durations are in seconds.

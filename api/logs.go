@@ -3,8 +3,8 @@ package api
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -53,35 +53,34 @@ func (c *Client) Logs(ctx context.Context, job string, take func(LogLine) error)
 // LogsAfter is like Logs, but resumes after the line with the given ID if that line belongs to the
 // newest run. "" starts with the retained lines.
 func (c *Client) LogsAfter(ctx context.Context, job, id string, take func(LogLine) error) (LogEnd, error) {
-	return c.logs(ctx, c.scoped(jobPath(job, "logs", nil)), id, take)
+	return c.logs(ctx, c.scoped(jobPath(job, "logs")), id, take)
 }
 
 // LogsSoFar is Logs, but returns after the lines that are kept.
 func (c *Client) LogsSoFar(ctx context.Context, job string, take func(LogLine) error) (LogEnd, error) {
-	return c.logs(ctx, c.scoped(jobPath(job, "logs", url.Values{"follow": {"false"}})), "", take)
+	return c.logs(ctx, c.scoped(jobPath(job, "logs", "follow", "false")), "", take)
 }
 
 // RunLogs is Logs for one run on any node. node may be "" if the run is in the history. The stream ends with
 // LogEndRunning if that node stops answering.
 func (c *Client) RunLogs(ctx context.Context, job, run, node string, take func(LogLine) error) (LogEnd, error) {
-	return c.logs(ctx, jobPath(job, "runs/"+url.PathEscape(run)+"/logs", onNode(node)), "", take)
+	return c.logs(ctx, jobPath(job, "runs/"+url.PathEscape(run)+"/logs", "node", node), "", take)
 }
 
 func (c *Client) logs(ctx context.Context, path, id string, take func(LogLine) error) (LogEnd, error) {
 	var end LogEnd
-	err := c.events(ctx, path, id, func(m message) error {
+	err := c.events(ctx, path, id, func(m message) (err error) {
 		switch m.name {
 		case EventLine:
-			line := LogLine{ID: m.id}
-			if err := json.Unmarshal(m.data, &line); err != nil {
-				return fmt.Errorf("%s: %w: %w", c.address, ErrNotAgent, err)
+			line, err := decode[LogLine](c.address, m.data)
+			if err != nil {
+				return err
 			}
+			line.ID = m.id
 			return take(line)
 		case EventEnd:
-			if err := json.Unmarshal(m.data, &end); err != nil {
-				return fmt.Errorf("%s: %w: %w", c.address, ErrNotAgent, err)
-			}
-			return io.EOF
+			end, err = decode[LogEnd](c.address, m.data)
+			return cmp.Or(err, io.EOF)
 		}
 		return nil // ignore events added by later versions
 	})
@@ -97,29 +96,11 @@ type message struct {
 // events reads a stream of server-sent events, from the one after an id on, until take
 // returns an error; io.EOF from take is the regular end.
 func (c *Client) events(ctx context.Context, path, after string, take func(message) error) error {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, c.base+path, nil)
+	resp, err := c.open(ctx, http.MethodGet, path, map[string]string{"Accept": "text/event-stream", "Last-Event-ID": after}, nil)
 	if err != nil {
 		return err
 	}
-	req.Header.Set("Accept", "text/event-stream")
-	if after != "" {
-		req.Header.Set("Last-Event-ID", after)
-	}
-	if c.token != "" {
-		req.Header.Set("Authorization", "Bearer "+c.token)
-	}
-	resp, err := c.http.Do(req)
-	if err != nil {
-		return c.unreachable(ctx, err)
-	}
-	defer func() { _ = resp.Body.Close() }()
-	if resp.StatusCode != http.StatusOK {
-		body, _ := io.ReadAll(io.LimitReader(resp.Body, maxErrorSize))
-		return &Error{Method: http.MethodGet, Path: path, StatusCode: resp.StatusCode, Body: string(body)}
-	}
-	if err := checkScope(resp); err != nil {
-		return fmt.Errorf("%s: %w", c.address, err)
-	}
+	defer resp.Body.Close()
 	if !strings.HasPrefix(resp.Header.Get("Content-Type"), "text/event-stream") {
 		return fmt.Errorf("%s%s: %w: no event stream", c.address, path, ErrNotAgent)
 	}
@@ -149,13 +130,8 @@ func (c *Client) events(ctx context.Context, path, after string, take func(messa
 			return err
 		}
 	}
-	err = scanner.Err()
-	if err == nil {
-		err = io.ErrUnexpectedEOF
-	}
-	err = c.unreachable(ctx, err)
-	var gone *UnreachableError
-	if errors.As(err, &gone) {
+	err = c.unreachable(ctx, cmp.Or(scanner.Err(), io.ErrUnexpectedEOF))
+	if gone, ok := errors.AsType[*UnreachableError](err); ok {
 		gone.Began = true
 	}
 	return err

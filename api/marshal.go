@@ -3,6 +3,7 @@ package api
 import (
 	"bytes"
 	"encoding/json"
+	"slices"
 	"unicode/utf16"
 	"unicode/utf8"
 )
@@ -32,40 +33,20 @@ func encode(v any) ([]byte, error) {
 // ascii escapes the non-ASCII characters of a JSON text. They occur inside strings
 // only, and the encoder has made them valid UTF-8.
 func ascii(data []byte) []byte {
-	first := plainPrefix(data)
-	if first == len(data) {
+	if !slices.ContainsFunc(data, func(c byte) bool { return c >= utf8.RuneSelf }) {
 		return data
 	}
-	out := make([]byte, 0, len(data)+len(data)/4+16)
-	for rest := data; len(rest) > 0; first = plainPrefix(rest) {
-		out, rest = append(out, rest[:first]...), rest[first:]
-		if len(rest) == 0 {
-			break
+	const hex = "0123456789abcdef"
+	out := make([]byte, 0, len(data)+len(data)/4)
+	var units [2]uint16
+	for _, r := range string(data) {
+		if r < utf8.RuneSelf {
+			out = utf8.AppendRune(out, r)
+			continue
 		}
-		r, size := utf8.DecodeRune(rest)
-		rest = rest[size:]
-		switch {
-		case r > 0xffff:
-			high, low := utf16.EncodeRune(r)
-			out = appendEscape(appendEscape(out, high), low)
-		default:
-			out = appendEscape(out, r)
+		for _, u := range utf16.AppendRune(units[:0], r) {
+			out = append(out, '\\', 'u', hex[u>>12], hex[u>>8&0xf], hex[u>>4&0xf], hex[u&0xf])
 		}
 	}
 	return out
-}
-
-// plainPrefix is how many bytes come before the first that is not ASCII.
-func plainPrefix(data []byte) int {
-	for i, c := range data {
-		if c >= utf8.RuneSelf {
-			return i
-		}
-	}
-	return len(data)
-}
-
-func appendEscape(out []byte, r rune) []byte {
-	const hex = "0123456789abcdef"
-	return append(out, '\\', 'u', hex[r>>12&0xf], hex[r>>8&0xf], hex[r>>4&0xf], hex[r&0xf])
 }

@@ -1,12 +1,6 @@
 package api
 
-import (
-	"context"
-	"encoding/json"
-	"fmt"
-	"net/url"
-	"strconv"
-)
+import "context"
 
 // LogLevels lists the agent's log levels, most verbose first.
 func LogLevels() []string { return []string{"trace", "debug", "info", "warn", "error"} }
@@ -37,21 +31,14 @@ type MonitorFilter struct {
 // Monitor streams the agent's log, which requires a token with operate permission. It returns when take
 // fails, ctx is done or the agent disconnects. The error is never nil.
 func (c *Client) Monitor(ctx context.Context, filter MonitorFilter, take func(AgentLine) error) error {
-	query := url.Values{}
-	if filter.Level != "" {
-		query.Set("level", filter.Level)
+	if filter.After != "" {
+		filter.Last = 0
 	}
-	if filter.Last > 0 && filter.After == "" {
-		query.Set("last", strconv.Itoa(filter.Last))
-	}
-	path := "/monitor"
-	if len(query) > 0 {
-		path += "?" + query.Encode()
-	}
+	path := withQuery("/monitor", "level", filter.Level, "last", countParam(filter.Last))
 	return c.events(ctx, path, filter.After, func(m message) error {
-		var line AgentLine
-		if err := json.Unmarshal(m.data, &line); err != nil {
-			return fmt.Errorf("%s: %w: %w", c.address, ErrNotAgent, err)
+		line, err := decode[AgentLine](c.address, m.data)
+		if err != nil {
+			return err
 		}
 		line.ID = m.id
 		return take(line)

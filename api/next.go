@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"net/url"
 	"strconv"
 	"time"
 )
@@ -32,20 +31,14 @@ type Firing struct {
 	Note  NullString `json:"note"`  // what a change of the clock does to it
 }
 
-// nextWire is Next without its methods.
-type nextWire Next
-
 // MarshalJSON implements json.Marshaler. Lists are never null.
 func (n Next) MarshalJSON() ([]byte, error) {
 	n.Firings = orEmpty(n.Firings)
-	return encode(nextWire(n))
+	type wire Next // without methods
+	return encode(wire(n))
 }
 
 // Next returns the next n firings of a job after an instant; the zero instant is now.
 func (c *Client) Next(ctx context.Context, job string, n int, after time.Time) (Next, error) {
-	query := url.Values{"n": {strconv.Itoa(n)}}
-	if !after.IsZero() {
-		query.Set("from", after.UTC().Format(time.RFC3339Nano))
-	}
-	return get[Next](ctx, c, jobPath(job, "next", query))
+	return get[Next](ctx, c, jobPath(job, "next", "n", strconv.Itoa(n), "from", timeParam(after)))
 }

@@ -13,18 +13,16 @@ type RunOutput struct {
 	Lines []LogLine `json:"lines"` // empty if it printed nothing, or if that is not kept any more
 }
 
-// runOutputWire is RunOutput without its methods.
-type runOutputWire RunOutput
-
 // MarshalJSON implements json.Marshaler. Lists are never null.
 func (o RunOutput) MarshalJSON() ([]byte, error) {
 	o.Lines = orEmpty(o.Lines)
-	return encode(runOutputWire(o))
+	type wire RunOutput // without methods
+	return encode(wire(o))
 }
 
 // Output returns the last lines of output of a run on any node.
 func (c *Client) Output(ctx context.Context, job, run string) (RunOutput, error) {
-	return get[RunOutput](ctx, c, jobPath(job, "runs/"+url.PathEscape(run)+"/output", nil))
+	return get[RunOutput](ctx, c, jobPath(job, "runs/"+url.PathEscape(run)+"/output"))
 }
 
 // FoundLine is an entry of GET /output: the first line of a run that has the text.
@@ -38,5 +36,5 @@ type FoundLine struct {
 // Search returns up to 100 of the newest runs of all nodes whose output contains a text, ignoring case.
 // The text must have at least 3 characters.
 func (c *Client) Search(ctx context.Context, text string) ([]FoundLine, error) {
-	return get[[]FoundLine](ctx, c, "/output?"+url.Values{"text": {text}}.Encode())
+	return get[[]FoundLine](ctx, c, withQuery("/output", "text", text))
 }

@@ -2,10 +2,7 @@ package api
 
 import (
 	"context"
-	"encoding/json"
-	"fmt"
 	"net/http"
-	"net/url"
 )
 
 // Pause keeps a job from firing on one node or on all nodes. Manual starts are not affected.
@@ -29,13 +26,11 @@ type ClusterPause struct {
 	Unreached []string `json:"unreached"`
 }
 
-// clusterPauseWire is ClusterPause without its methods.
-type clusterPauseWire ClusterPause
-
 // MarshalJSON implements json.Marshaler. Lists are never null.
 func (p ClusterPause) MarshalJSON() ([]byte, error) {
 	p.Unreached = orEmpty(p.Unreached)
-	return encode(clusterPauseWire(p))
+	type wire ClusterPause // without methods
+	return encode(wire(p))
 }
 
 // PauseRequest is the body of POST /jobs/{name}/pause. All fields are optional.
@@ -48,12 +43,12 @@ type PauseRequest struct {
 
 // Pause keeps a job from firing on the agent asked, in place of an earlier pause.
 func (c *Client) Pause(ctx context.Context, job string, request PauseRequest) (Pause, error) {
-	return post[Pause](ctx, c, jobPath(job, "pause", nil), request)
+	return post[Pause](ctx, c, jobPath(job, "pause"), request)
 }
 
 // Resume ends the pause of a job on the agent asked.
 func (c *Client) Resume(ctx context.Context, job string) error {
-	_, err := c.do(ctx, http.MethodPost, jobPath(job, "resume", nil), "")
+	_, err := c.do(ctx, http.MethodPost, jobPath(job, "resume"), "", nil)
 	return err
 }
 
@@ -71,12 +66,12 @@ func (c *Client) ResumeAll(ctx context.Context, job string) (ClusterPause, error
 // PauseMatching keeps all jobs from firing whose names match a pattern, on all nodes of the cluster.
 // Each * in the pattern stands for any text, so that "*" covers all jobs.
 func (c *Client) PauseMatching(ctx context.Context, pattern string, request PauseRequest) (ClusterPause, error) {
-	return post[ClusterPause](ctx, c, "/pause?"+url.Values{"match": {pattern}}.Encode(), request)
+	return post[ClusterPause](ctx, c, withQuery("/pause", "match", pattern), request)
 }
 
 // ResumeMatching undoes PauseMatching for the same pattern. Individually paused jobs stay paused.
 func (c *Client) ResumeMatching(ctx context.Context, pattern string) (ClusterPause, error) {
-	return post[ClusterPause](ctx, c, "/resume?"+url.Values{"match": {pattern}}.Encode(), nil)
+	return post[ClusterPause](ctx, c, withQuery("/resume", "match", pattern), nil)
 }
 
 // postAll sends a cluster-wide request. An old agent would apply it to its own node only, so a read-only
@@ -86,25 +81,5 @@ func (c *Client) postAll(ctx context.Context, job, action string, content any) (
 	if _, err := all.Job(ctx, job); err != nil {
 		return ClusterPause{}, err
 	}
-	return post[ClusterPause](ctx, c, all.scoped(jobPath(job, action, nil)), content)
-}
-
-// post sends content as JSON, unless it is nil, and reads a JSON answer.
-func post[T any](ctx context.Context, c *Client, path string, content any) (T, error) {
-	var answer T
-	var body []byte
-	if content != nil {
-		var err error
-		if body, err = json.Marshal(content); err != nil {
-			return answer, err
-		}
-	}
-	data, err := c.send(ctx, http.MethodPost, path, "application/json", body)
-	if err != nil {
-		return answer, err
-	}
-	if err := json.Unmarshal(data, &answer); err != nil {
-		return answer, fmt.Errorf("%s%s: %w: %w", c.address, path, ErrNotAgent, err)
-	}
-	return answer, nil
+	return post[ClusterPause](ctx, c, all.scoped(jobPath(job, action)), content)
 }

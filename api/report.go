@@ -13,5 +13,5 @@ type ReportAnswer struct {
 // TestReports makes the agent send a test report to each of a job's receivers, and returns the
 // results. It takes up to a minute. Agents older than 0.2 respond with 404.
 func (c *Client) TestReports(ctx context.Context, job string) ([]ReportAnswer, error) {
-	return post[[]ReportAnswer](ctx, c, jobPath(job, "test-reports", nil), nil)
+	return post[[]ReportAnswer](ctx, c, jobPath(job, "test-reports"), nil)
 }

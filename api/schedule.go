@@ -17,13 +17,11 @@ type SchedulePreview struct {
 	JobsTotal int        `json:"jobs_total"` // how many there are
 }
 
-// schedulePreviewWire is SchedulePreview without its methods.
-type schedulePreviewWire SchedulePreview
-
 // MarshalJSON implements json.Marshaler. Lists are never null.
 func (p SchedulePreview) MarshalJSON() ([]byte, error) {
 	p.Firings, p.Warnings, p.Jobs = orEmpty(p.Firings), orEmpty(p.Warnings), orEmpty(p.Jobs)
-	return encode(schedulePreviewWire(p))
+	type wire SchedulePreview // without methods
+	return encode(wire(p))
 }
 
 // ScheduleError is the 400 response to GET /schedule/next for an invalid schedule.

@@ -2,7 +2,6 @@ package api
 
 import (
 	"errors"
-	"net/http"
 	"strings"
 )
 
@@ -35,14 +34,6 @@ func (c *Client) scoped(path string) string {
 		separator = "&"
 	}
 	return path + separator + "scope=" + ScopeCluster
-}
-
-// checkScope returns ErrNodeOnly if an agent has ignored the parameter scope.
-func checkScope(resp *http.Response) error {
-	if resp.Request.URL.Query().Has("scope") && resp.Header.Get(HeaderScope) == "" {
-		return ErrNodeOnly
-	}
-	return nil
 }
 
 // RunningRun is a run in progress.

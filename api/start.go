@@ -2,10 +2,7 @@ package api
 
 import (
 	"context"
-	"encoding/json"
-	"fmt"
 	"net/http"
-	"net/url"
 	"time"
 )
 
@@ -31,7 +28,7 @@ type Start struct {
 
 // StartRun runs a job now on the agent and returns the result. A run that did not start is not an error.
 func (c *Client) StartRun(ctx context.Context, job string) (Start, error) {
-	return c.start(ctx, jobPath(job, "start", nil))
+	return c.start(ctx, jobPath(job, "start"))
 }
 
 // StartRequest is the body of the routes that start a job. Jobs without parameters ignore it.
@@ -45,43 +42,32 @@ const OwnerNode = "owner"
 // StartWith is StartRun with values for parameters of the job, on another node unless node is "". An agent of
 // version 0.1 ignores both.
 func (c *Client) StartWith(ctx context.Context, job, node string, parameters map[string]string) (Start, error) {
-	return post[Start](ctx, c, jobPath(job, "start", onNode(node)), StartRequest{parameters})
+	return post[Start](ctx, c, jobPath(job, "start", "node", node), StartRequest{parameters})
 }
 
 // CancelOn is Cancel on another node. A failure on that node is returned as a failed Start, not an
 // error.
 func (c *Client) CancelOn(ctx context.Context, job, node string) (Start, error) {
-	return post[Start](ctx, c, jobPath(job, "cancel", onNode(node)), nil)
-}
-
-func onNode(node string) url.Values {
-	if node == "" {
-		return nil
-	}
-	return url.Values{"node": {node}}
+	return post[Start](ctx, c, jobPath(job, "cancel", "node", node), nil)
 }
 
 // StartFiring runs a past firing on the agent. One that has already run is repeated only if again is
 // set. A version 0.1 agent responds as if the job did not exist.
 func (c *Client) StartFiring(ctx context.Context, job string, at time.Time, again bool) (Start, error) {
-	var query url.Values
+	var params []string
 	if again {
-		query = url.Values{"again": {"true"}}
+		params = []string{"again", "true"}
 	}
-	return c.start(ctx, jobPath(job, "firings/"+at.UTC().Format(time.RFC3339)+"/start", query))
+	return c.start(ctx, jobPath(job, "firings/"+at.UTC().Format(time.RFC3339)+"/start", params...))
 }
 
 func (c *Client) start(ctx context.Context, path string) (Start, error) {
-	body, err := c.do(ctx, http.MethodPost, path, "application/json")
+	body, err := c.do(ctx, http.MethodPost, path, "application/json", nil)
 	switch {
 	case err != nil:
 		return Start{}, err
 	case len(body) == 0: // older agents respond without a body
 		return Start{State: StartStarted}, nil
 	}
-	var start Start
-	if err := json.Unmarshal(body, &start); err != nil {
-		return Start{}, fmt.Errorf("%s%s: %w: %w", c.address, path, ErrNotAgent, err)
-	}
-	return start, nil
+	return decode[Start](c.address+path, body)
 }

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"strconv"
+	"strings"
 	"time"
 )
 
@@ -35,46 +36,32 @@ type JobStatus struct {
 }
 
 // String returns the line of the text form: the job's name and state.
-func (s JobStatus) String() string { return string(s.appendText(nil)) }
-
-// appendText appends what String returns.
-func (s *JobStatus) appendText(out []byte) []byte {
-	out = append(append(out, s.Job...), ": "...)
+func (s JobStatus) String() string {
+	text := s.Job + ": " + s.Status
 	switch {
 	case s.Status == StatusRunning:
-		out = append(out, "running (pid: "...)
-		for i, pid := range s.PIDs {
-			if i > 0 {
-				out = append(out, ", "...)
-			}
-			out = strconv.AppendInt(out, int64(pid), 10)
-		}
-		out = append(out, ')')
+		text += " (pid: " + strings.ReplaceAll(strings.Trim(fmt.Sprint(s.PIDs), "[]"), " ", ", ") + ")"
 	case s.Status != StatusScheduled:
-		out = append(out, s.Status...)
 	case s.Reboot:
-		out = append(out, "scheduled ("+rebootText+")"...)
+		text += " (" + rebootText + ")"
 	case s.ScheduledIn == nil:
-		out = append(out, "scheduled (never fires)"...)
+		text += " (never fires)"
 	default:
-		out = append(appendIn(append(out, "scheduled ("...), *s.ScheduledIn), ')')
+		text += " (" + In(*s.ScheduledIn) + ")"
 	}
 	switch {
 	case s.Paused == nil:
-		return out
+		return text
 	case s.Paused.Until.IsZero():
-		return append(out, ", paused until it is resumed"...)
+		return text + ", paused until it is resumed"
 	}
-	return s.Paused.Until.UTC().AppendFormat(append(out, ", paused until "...), time.RFC3339)
+	return text + ", paused until " + s.Paused.Until.UTC().Format(time.RFC3339)
 }
 
 // In formats seconds as a relative time: "in 14 seconds". It truncates, and treats negative values as
 // zero.
-func In(seconds float64) string { return string(appendIn(nil, seconds)) }
-
-func appendIn(out []byte, seconds float64) []byte {
-	seconds = max(seconds, 0)
-	value, unit := seconds, " second"
+func In(seconds float64) string {
+	value, unit := max(seconds, 0), " second"
 	switch {
 	case seconds >= 48*3600:
 		value, unit = seconds/86400, " day"
@@ -83,19 +70,17 @@ func appendIn(out []byte, seconds float64) []byte {
 	case seconds >= 120:
 		value, unit = seconds/60, " minute"
 	}
-	out = strconv.AppendInt(append(out, "in "...), int64(value), 10)
-	out = append(out, unit...)
 	if value >= 2 {
-		out = append(out, 's')
+		unit += "s"
 	}
-	return out
+	return "in " + strconv.FormatInt(int64(value), 10) + unit
 }
 
 // jobStatusWire is JobStatus as its JSON keys, each present in some states only.
 type jobStatusWire struct {
 	Job         string          `json:"job"`
 	Status      string          `json:"status"`
-	PID         *[]int          `json:"pid,omitempty"`
+	PID         []int           `json:"pid,omitzero"`
 	ScheduledIn json.RawMessage `json:"scheduled_in,omitempty"`
 	Paused      *Pause          `json:"paused,omitempty"`
 }
@@ -105,11 +90,7 @@ func (s JobStatus) MarshalJSON() ([]byte, error) {
 	w := jobStatusWire{Job: s.Job, Status: s.Status, Paused: s.Paused}
 	switch {
 	case s.Status == StatusRunning:
-		pids := s.PIDs
-		if pids == nil {
-			pids = []int{}
-		}
-		w.PID = &pids
+		w.PID = orEmpty(s.PIDs)
 	case s.Status != StatusScheduled:
 	case s.Reboot:
 		w.ScheduledIn = json.RawMessage(`"` + rebootText + `"`)
@@ -129,10 +110,7 @@ func (s *JobStatus) UnmarshalJSON(data []byte) error {
 	if err := json.Unmarshal(data, &w); err != nil {
 		return err
 	}
-	*s = JobStatus{Job: w.Job, Status: w.Status, Paused: w.Paused}
-	if w.PID != nil {
-		s.PIDs = *w.PID
-	}
+	*s = JobStatus{Job: w.Job, Status: w.Status, PIDs: w.PID, Paused: w.Paused}
 	switch {
 	case len(w.ScheduledIn) == 0:
 	case string(w.ScheduledIn) == `"`+rebootText+`"`:
@@ -148,12 +126,9 @@ func (s *JobStatus) UnmarshalJSON(data []byte) error {
 // StatusText returns the text form of GET /status: one line per job, without a final
 // newline.
 func StatusText(jobs []JobStatus) string {
-	var out []byte
-	for i := range jobs {
-		if i > 0 {
-			out = append(out, '\n')
-		}
-		out = jobs[i].appendText(out)
+	lines := make([]string, len(jobs))
+	for i, job := range jobs {
+		lines[i] = job.String()
 	}
-	return string(out)
+	return strings.Join(lines, "\n")
 }

@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"net/url"
 	"time"
 )
 
@@ -48,20 +47,14 @@ type Decision struct {
 	Node    string     `json:"node,omitempty"` // that decided; absent unless all nodes are asked about
 }
 
-// whyWire is Why without its methods.
-type whyWire Why
-
 // MarshalJSON implements json.Marshaler. Lists are never null.
 func (w Why) MarshalJSON() ([]byte, error) {
 	w.Decisions, w.Missed, w.Runs = orEmpty(w.Decisions), orEmpty(w.Missed), orEmpty(w.Runs)
-	return encode(whyWire(w))
+	type wire Why // without methods
+	return encode(wire(w))
 }
 
 // Why returns the decisions on a job's firing at an instant, or on all known firings if at is zero.
 func (c *Client) Why(ctx context.Context, job string, at time.Time) (Why, error) {
-	var query url.Values
-	if !at.IsZero() {
-		query = url.Values{"at": {at.UTC().Format(time.RFC3339Nano)}}
-	}
-	return get[Why](ctx, c, c.scoped(jobPath(job, "why", query)))
+	return get[Why](ctx, c, c.scoped(jobPath(job, "why", "at", timeParam(at))))
 }

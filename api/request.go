@@ -1,0 +1,152 @@
+package api
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// jobPath returns the path of one job, or of one of its resources, with a query. Proxies
+// shorten paths with the segments . and .., so these names go into the query.
+func jobPath(job, resource string, params ...string) string {
+	if job == "." || job == ".." {
+		job, params = "-", append(params, "name", job)
+	}
+	path := "/jobs/" + url.PathEscape(job)
+	if resource != "" {
+		path += "/" + resource
+	}
+	return withQuery(path, params...)
+}
+
+// withQuery appends pairs of name and value to a path. Empty values are omitted.
+func withQuery(path string, params ...string) string {
+	query := url.Values{}
+	for pair := range slices.Chunk(params, 2) {
+		if pair[1] != "" {
+			query.Set(pair[0], pair[1])
+		}
+	}
+	return strings.TrimSuffix(path+"?"+query.Encode(), "?")
+}
+
+// timeParam formats a time as a query parameter; "" for the zero time.
+func timeParam(t time.Time) string {
+	if t.IsZero() {
+		return ""
+	}
+	return t.UTC().Format(time.RFC3339Nano)
+}
+
+// countParam formats a count as a query parameter; "" unless it is positive.
+func countParam(n int) string {
+	if n <= 0 {
+		return ""
+	}
+	return strconv.Itoa(n)
+}
+
+func get[T any](ctx context.Context, c *Client, path string) (T, error) {
+	return call[T](ctx, c, http.MethodGet, path, nil)
+}
+
+func post[T any](ctx context.Context, c *Client, path string, content any) (T, error) {
+	return call[T](ctx, c, http.MethodPost, path, content)
+}
+
+// call sends a request and decodes its JSON response. expected lists the error statuses whose body is
+// also a T.
+func call[T any](ctx context.Context, c *Client, method, path string, content any, expected ...int) (result T, err error) {
+	body, err := c.do(ctx, method, path, "application/json", content)
+	if failed, ok := errors.AsType[*Error](err); ok && slices.Contains(expected, failed.StatusCode) {
+		body, err = []byte(failed.Body), nil
+	}
+	if err != nil {
+		return result, err
+	}
+	return decode[T](c.address+path, body)
+}
+
+// decode parses JSON that was received from source.
+func decode[T any](source string, data []byte) (result T, err error) {
+	if err := json.Unmarshal(data, &result); err != nil {
+		return result, fmt.Errorf("%s: %w: %w", source, ErrNotAgent, err)
+	}
+	return result, nil
+}
+
+// do sends a request and returns the response body.
+func (c *Client) do(ctx context.Context, method, path, accept string, content any) ([]byte, error) {
+	resp, err := c.open(ctx, method, path, map[string]string{"Accept": accept}, content)
+	if err != nil {
+		return nil, err
+	}
+	defer resp.Body.Close()
+	body, err := io.ReadAll(io.LimitReader(resp.Body, maxResponseSize+1))
+	switch {
+	case err != nil:
+		return nil, c.unreachable(ctx, err)
+	case len(body) > maxResponseSize:
+		return nil, fmt.Errorf("%s%s: %w: longer than %d bytes", c.address, path, ErrNotAgent, maxResponseSize)
+	}
+	return body, nil
+}
+
+// open sends a request with the non-empty headers, and with content as JSON unless it is nil. An
+// unsuccessful response is an *Error, and a connection failure an *UnreachableError.
+func (c *Client) open(ctx context.Context, method, path string, headers map[string]string, content any) (resp *http.Response, err error) {
+	var body []byte
+	if content != nil {
+		headers["Content-Type"] = "application/json"
+		if body, err = json.Marshal(content); err != nil {
+			return nil, err
+		}
+	}
+	req, err := http.NewRequestWithContext(ctx, method, c.base+path, bytes.NewReader(body))
+	if err != nil {
+		return nil, fmt.Errorf("%s %s: %w", method, path, err)
+	}
+	headers["User-Agent"] = c.program
+	if c.token != "" {
+		headers["Authorization"] = "Bearer " + c.token
+	}
+	for name, value := range headers {
+		if value != "" {
+			req.Header.Set(name, value)
+		}
+	}
+	switch resp, err = c.http.Do(req); {
+	case err != nil:
+		return nil, c.unreachable(ctx, err)
+	case resp.StatusCode < 200 || resp.StatusCode > 299:
+		defer resp.Body.Close()
+		if body, err = io.ReadAll(io.LimitReader(resp.Body, maxErrorSize)); err != nil {
+			return nil, c.unreachable(ctx, err)
+		}
+		return nil, &Error{Method: method, Path: path, StatusCode: resp.StatusCode, Body: string(body)}
+	case resp.Request.URL.Query().Has("scope") && resp.Header.Get(HeaderScope) == "": // the agent ignored it
+		_ = resp.Body.Close()
+		return nil, fmt.Errorf("%s: %w", c.address, ErrNodeOnly)
+	}
+	return resp, nil
+}
+
+// unreachable strips the request from err: the address is enough.
+func (c *Client) unreachable(ctx context.Context, err error) error {
+	if ctx.Err() != nil {
+		return fmt.Errorf("%s: %w", c.address, context.Cause(ctx))
+	}
+	if wrapped, ok := errors.AsType[*url.Error](err); ok {
+		err = wrapped.Err
+	}
+	return &UnreachableError{Address: c.address, Err: err}
+}
