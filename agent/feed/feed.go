@@ -28,7 +28,7 @@ type Feed struct {
 type Message struct {
 	ID        string // set for readers
 	Kind, Job string // of an event
-	Elsewhere bool   // an event of another node
+	Remote    bool   // an event of another node
 	Level     hclog.Level
 	JSON      func() ([]byte, error) // in one line
 }

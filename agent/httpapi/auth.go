@@ -36,99 +36,70 @@ func newToken(name, secret string, s scope) token {
 // guard passes requests with a valid token to next. It comes before the router, so that others
 // do not learn which paths exist. Without tokens it checks the host name only.
 type guard struct {
-	tokens   []token
-	open     []string      // paths that need no token, exactly as sent
-	hosts    *hostNames    // without tokens
-	failures *failureLimit // nil: none
-	foreign  *http.CrossOriginProtection
-	next     http.Handler
+	tokens      []token
+	open        []string      // paths that need no token, exactly as sent
+	hosts       *hostNames    // without tokens
+	failures    *failureLimit // nil: none
+	crossOrigin http.CrossOriginProtection
+	next        http.Handler
 
-	// life is cancelled when the tokens change, which closes the streams opened with the old ones.
-	life context.Context
-	end  context.CancelFunc
+	// streams is cancelled when the tokens change, which closes the streams opened with the old ones.
+	streams    context.Context
+	endStreams context.CancelFunc
 }
 
 func newGuard(tokens []token, hosts *hostNames, open []string, failures *failureLimit, next http.Handler) *guard {
-	g := &guard{tokens: tokens, hosts: hosts, open: open, failures: failures, foreign: http.NewCrossOriginProtection(), next: next}
-	g.life, g.end = context.WithCancel(context.Background())
+	g := &guard{tokens: tokens, hosts: hosts, open: open, failures: failures, next: next}
+	g.streams, g.endStreams = context.WithCancel(context.Background())
 	return g
 }
 
-// inherit keeps the streams of an old guard (nil: none) if the tokens are the same. Otherwise
-// end ends them; it must be called after g has replaced the old guard.
-func (g *guard) inherit(old *guard) (end func()) {
-	switch {
-	case old == nil:
-		return func() {}
-	case slices.Equal(old.tokens, g.tokens):
-		g.end()
-		g.life, g.end = old.life, old.end
-		return func() {}
-	}
-	return old.end
-}
-
 func (g *guard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	switch {
-	case slices.Contains(g.open, r.URL.EscapedPath()):
-	case len(g.tokens) > 0:
-		t := g.admit(w, r)
-		if t == nil {
-			return
-		}
-		r = r.WithContext(context.WithValue(r.Context(), tokenContext{}, t))
-	case !g.hosts.admits(r):
-		refuseHost(w, r)
-		return
-	}
+	t, err := g.authenticate(w, r)
 	// Pages of other sites can make a browser send requests that change something (CSRF).
-	if err := g.foreign.Check(r); err != nil {
-		plainText(w, r, http.StatusForbidden, "this request comes from a page of another site")
+	if err == nil && g.crossOrigin.Check(r) != nil {
+		err = bareError(http.StatusForbidden, "this request comes from a page of another site")
+	}
+	if err != nil {
+		writeError(w, r, err, nil)
 		return
 	}
-	g.next.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), guardContext{}, g.life)))
+	ctx := context.WithValue(r.Context(), guardContext{}, g.streams)
+	if t != nil {
+		ctx = context.WithValue(ctx, tokenContext{}, t)
+	}
+	g.next.ServeHTTP(w, r.WithContext(ctx))
 }
 
-// guardContext is the context key of guard.life.
+// guardContext is the context key of guard.streams.
 type guardContext struct{}
 
-// admit returns the token of a request, or rejects the request if it has no valid token.
-func (g *guard) admit(w http.ResponseWriter, r *http.Request) *token {
-	secret, ok := bearer(r.Header.Get("Authorization"))
+// authenticate returns the token of a request, or nil if the request needs none.
+func (g *guard) authenticate(w http.ResponseWriter, r *http.Request) (*token, error) {
+	scheme, secret, _ := strings.Cut(r.Header.Get("Authorization"), " ")
+	bearer := strings.EqualFold(scheme, "Bearer")
 	reads := r.Method == http.MethodGet || r.Method == http.MethodHead
-	if !ok && reads && slices.Contains(g.tokens, anonymous) && g.hosts.admits(r) {
-		return &anonymous
-	}
-	if !ok {
-		plainStatus(w, r, http.StatusUnauthorized) // not counted as a wrong token
-		return nil
+	switch {
+	case slices.Contains(g.open, r.URL.EscapedPath()), len(g.tokens) == 0 && g.hosts.admits(r):
+		return nil, nil
+	case len(g.tokens) == 0:
+		return nil, hostError(r)
+	case !bearer && reads && slices.Contains(g.tokens, anonymous) && g.hosts.admits(r):
+		return &anonymous, nil
+	case !bearer:
+		return nil, bareStatus(http.StatusUnauthorized) // not counted as an invalid token
 	}
 	t := g.find(secret)
 	switch {
-	case t == nil:
-		g.refuse(w, r)
-		return nil
-	case t.scope == scopeRead && !reads:
-		plainText(w, r, http.StatusForbidden, mayOnlyRead)
-		return nil
-	}
-	return t
-}
-
-// refuse answers a request with a wrong token.
-func (g *guard) refuse(w http.ResponseWriter, r *http.Request) {
-	if g.failures != nil && !g.failures.allow(clientOf(r)) {
+	case t == nil && g.failures != nil && !g.failures.allow(clientOf(r)):
 		w.Header().Set("Retry-After", "1")
-		plainStatus(w, r, http.StatusTooManyRequests)
-		return
+		return nil, bareStatus(http.StatusTooManyRequests)
+	case t == nil:
+		return nil, bareStatus(http.StatusUnauthorized)
+	case t.scope == scopeRead && !reads:
+		return nil, bareError(http.StatusForbidden, mayOnlyRead)
 	}
-	plainStatus(w, r, http.StatusUnauthorized)
-}
-
-// bearer returns the token in an Authorization header.
-func bearer(header string) (string, bool) {
-	scheme, secret, _ := strings.Cut(header, " ")
-	return secret, strings.EqualFold(scheme, "Bearer")
+	return t, nil
 }
 
 // find compares with every token, so that the time does not depend on which one matches.

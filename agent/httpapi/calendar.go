@@ -24,21 +24,14 @@ const (
 )
 
 // calendar serves the scheduled firings of the coming days as iCalendar or JSON.
-func (h *handler) calendar(w http.ResponseWriter, r *http.Request) {
-	query := r.URL.Query()
-	days, err := defaultDays, error(nil)
-	if text := query.Get("days"); text != "" {
-		if days, err = strconv.Atoi(text); err != nil || days < 1 || days > maxDays {
-			h.refuse(w, r, http.StatusBadRequest, "days must be a number from 1 to "+strconv.Itoa(maxDays))
-			return
-		}
-	}
+func (h *handler) calendar(w http.ResponseWriter, r *http.Request) error {
+	days, err := countParam(r, "days", defaultDays, maxDays)
 	match := "*"
-	if query.Has("match") {
-		var ok bool
-		if match, ok = h.pattern(w, r); !ok {
-			return
-		}
+	if err == nil && r.URL.Query().Has("match") {
+		match, err = patternParam(r)
+	}
+	if err != nil {
+		return err
 	}
 	kind := "text/calendar; charset=utf-8"
 	if wantsJSON(r) {
@@ -53,11 +46,9 @@ func (h *handler) calendar(w http.ResponseWriter, r *http.Request) {
 		return calendarText(&c, now), nil
 	})
 	if err != nil {
-		h.Logger.Error("cannot encode an answer", "error", err)
-		plainStatus(w, r, http.StatusInternalServerError)
-		return
+		return err
 	}
-	h.send(w, http.StatusOK, kind, data)
+	return h.send(w, http.StatusOK, kind, data)
 }
 
 // calendarOf lists the firings of the jobs whose names match, by time.

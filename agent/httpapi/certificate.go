@@ -73,14 +73,11 @@ func readPair(certFile, keyFile string) (tls.Certificate, error) {
 	return tls.X509KeyPair(cert, key)
 }
 
-// expiry returns the expiry time of the certificate currently served; zero if there is none.
-func (c *certificates) expiry() time.Time {
-	pair, err := c.get(nil)
+// CertificateExpiry returns the expiry time of the certificate currently served; zero if there is none.
+func (s *Server) CertificateExpiry() time.Time {
+	pair, err := s.certs.get(nil)
 	if err != nil || pair.Leaf == nil {
 		return time.Time{}
 	}
 	return pair.Leaf.NotAfter
 }
-
-// CertificateExpiry returns when the certificate of the https listeners expires; zero without one.
-func (s *Server) CertificateExpiry() time.Time { return s.certs.expiry() }

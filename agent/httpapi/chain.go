@@ -11,15 +11,14 @@ import (
 )
 
 // chain shows a round of the chain to which a job belongs.
-func (h *handler) chain(w http.ResponseWriter, r *http.Request) {
-	at, ok := h.at(w, r)
-	if !ok {
-		return
+func (h *handler) chain(w http.ResponseWriter, r *http.Request) error {
+	at, err := timeParam(r, "at", time.Time{})
+	if err != nil {
+		return err
 	}
 	c, ok := h.Dispatcher.Chain(jobName(r), at)
 	if !ok {
-		plainStatus(w, r, http.StatusNotFound)
-		return
+		return errNotFound
 	}
 	answer := api.Chain{Name: c.First, DAG: c.Steps[0].Job.DAG, Firing: api.At(c.At), Rounds: []api.Instant{}, Steps: make([]api.Step, len(c.Steps))}
 	for _, round := range c.Rounds {
@@ -28,7 +27,7 @@ func (h *handler) chain(w http.ResponseWriter, r *http.Request) {
 	for i := range c.Steps {
 		answer.Steps[i] = apiStep(&c.Steps[i])
 	}
-	h.json(w, answer)
+	return h.json(w, answer)
 }
 
 func apiStep(s *scheduler.Step) api.Step {
@@ -43,57 +42,52 @@ func apiStep(s *scheduler.Step) api.Step {
 }
 
 // startChain starts a round of a chain.
-func (h *handler) startChain(w http.ResponseWriter, r *http.Request) {
+func (h *handler) startChain(w http.ResponseWriter, r *http.Request) error {
 	at, firsts, err := h.Dispatcher.NewRound(jobName(r))
 	if err != nil {
 		answer, err := startOf("", err)
-		h.ordered(w, r, answer, err)
-		return
+		return h.respondOrder(w, r, answer, err)
 	}
 	orders := make([]Order, len(firsts))
 	for i, job := range firsts {
 		orders[i] = Order{Job: job.Name, Firing: at, NewRound: true}
 	}
-	h.startAll(w, r, orders...)
+	return h.startAll(w, r, orders...)
 }
 
 // triggerDAG is startChain, but always answers in JSON: the caller needs the key of the run.
-func (h *handler) triggerDAG(w http.ResponseWriter, r *http.Request) {
+func (h *handler) triggerDAG(w http.ResponseWriter, r *http.Request) error {
 	r = r.Clone(r.Context())
 	r.Header.Set("Accept", "application/json")
-	h.startChain(w, r)
+	return h.startChain(w, r)
 }
 
 // decision approves or rejects a round of a job.
-func (h *handler) decision(w http.ResponseWriter, r *http.Request) {
-	h.decide(w, r, jobName(r), time.Time{})
+func (h *handler) decision(w http.ResponseWriter, r *http.Request) error {
+	return h.decide(w, r, jobName(r), time.Time{})
 }
 
 // taskDecision is decision for a task of a DAG. The key of a run is the instant of its round.
-func (h *handler) taskDecision(w http.ResponseWriter, r *http.Request) {
+func (h *handler) taskDecision(w http.ResponseWriter, r *http.Request) error {
 	at, err := time.Parse(time.RFC3339, r.PathValue("key"))
 	if err != nil || at.IsZero() {
-		h.refuse(w, r, http.StatusBadRequest, "the key of a run is the instant of its round, such as 2026-01-31T06:00:00Z")
-		return
+		return badRequest("the key of a run is the instant of its round, such as 2026-01-31T06:00:00Z")
 	}
-	h.decide(w, r, jobName(r)+"."+r.PathValue("id"), at)
+	return h.decide(w, r, jobName(r)+"."+r.PathValue("id"), at)
 }
 
 // decide decides on the round at an instant; if that is zero, on the round that the body names.
-func (h *handler) decide(w http.ResponseWriter, r *http.Request, name string, at time.Time) {
-	request, problem := readBody[api.DecisionRequest](r.Body, "decision, reason, by, firing and again")
+func (h *handler) decide(w http.ResponseWriter, r *http.Request, name string, at time.Time) error {
+	request, err := readBody[api.DecisionRequest](r.Body, "decision, reason, by, firing and again")
 	switch {
-	case problem != "":
-		h.refuse(w, r, http.StatusBadRequest, problem)
-		return
+	case err != nil:
+		return err
 	case request.Decision != api.Approve && request.Decision != api.Reject:
-		h.refuse(w, r, http.StatusBadRequest, "decision must be approve or reject")
-		return
+		return badRequest("decision must be approve or reject")
 	case utf8.RuneCountInString(request.Reason) > maxPauseNote, utf8.RuneCountInString(request.By) > maxPauseBy:
-		h.refuse(w, r, http.StatusBadRequest, "the reason may have 500 characters, and by 100")
-		return
+		return badRequest("the reason may have 500 characters, and by 100")
 	}
-	_, err := h.Dispatcher.Decide(r.Context(), scheduler.Approval{Job: name, At: cmp.Or(at, request.Firing.Time), Granted: request.Decision == api.Approve,
+	_, err = h.Dispatcher.Decide(r.Context(), scheduler.Approval{Job: name, At: cmp.Or(at, request.Firing.Time), Granted: request.Decision == api.Approve,
 		By: cmp.Or(request.By, tokenOf(r)), Reason: request.Reason, Again: request.Again})
-	h.acted(w, r, name, err)
+	return h.respondEmpty(w, r, name, err)
 }

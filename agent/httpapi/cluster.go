@@ -8,33 +8,22 @@ import (
 	"github.com/yacron2/yacron2/election"
 )
 
-func (h *handler) cluster(w http.ResponseWriter, _ *http.Request) {
-	view, err := h.Cluster.State()
-	if view == nil {
-		answer := api.Cluster{}
-		if err != nil {
-			answer.Error = err.Error()
+func (h *handler) cluster(w http.ResponseWriter, _ *http.Request) error {
+	c := apiCluster(h.Cluster.State())
+	if c.Enabled {
+		c.Certificates, c.Troubles = h.Certificates(), h.Cluster.Troubles()
+		if h.Loaded().Failure != nil {
+			c.Troubles = append(c.Troubles, "the files of the configuration are refused, and what was loaded before stays in effect: yacron2 reload says why")
 		}
-		h.json(w, answer)
-		return
 	}
-	answer := apiCluster(view)
-	answer.Certificates = h.Certificates()
-	answer.Troubles = h.troubles()
-	h.json(w, answer)
+	return h.json(w, c)
 }
 
-// troubles lists the problems on this node that need an operator.
-func (h *handler) troubles() []string {
-	list := h.Cluster.Troubles()
-	if loaded := h.Loaded(); loaded.Failure != nil {
-		list = append(list, "the files of the configuration are refused, and what was loaded before stays in effect: yacron2 reload says why")
+// apiCluster converts the result of Cluster.State.
+func apiCluster(v *election.View, failure error) api.Cluster {
+	if v == nil {
+		return api.Cluster{Error: errorText(failure)}
 	}
-	return list
-}
-
-// apiCluster puts a view into its wire form.
-func apiCluster(v *election.View) api.Cluster {
 	c := api.Cluster{
 		Enabled:             true,
 		Backend:             v.Backend(),
@@ -52,7 +41,6 @@ func apiCluster(v *election.View) api.Cluster {
 		InstanceID:          v.InstanceID(),
 		Stopping:            v.Stopping(),
 		Tags:                v.State().Tags,
-		Peers:               []api.Peer{},
 	}
 	c.SizeConflict = len(c.ConflictingSizes) > 0
 	c.PolicyConflict = len(c.ConflictingPolicies) > 0
@@ -99,9 +87,9 @@ func apiCluster(v *election.View) api.Cluster {
 	return c
 }
 
-func apiMembers(told []election.Member) []api.ToldMember {
+func apiMembers(members []election.Member) []api.ToldMember {
 	var list []api.ToldMember
-	for _, m := range told {
+	for _, m := range members {
 		list = append(list, api.ToldMember{NodeName: m.NodeName, InstanceID: m.InstanceID, Agreed: m.Agreed, Stopping: m.Stopping})
 	}
 	return list

@@ -25,24 +25,23 @@ type LoadStatus struct {
 	Reloads, Failures int
 }
 
-func (h *handler) configStatus(w http.ResponseWriter, _ *http.Request) {
-	h.json(w, h.apiConfigStatus())
+func (h *handler) configStatus(w http.ResponseWriter, _ *http.Request) error {
+	return h.json(w, h.apiConfigStatus())
 }
 
 // reloadConfig reads the configuration again, and answers 422 if that failed.
-func (h *handler) reloadConfig(w http.ResponseWriter, r *http.Request) {
+func (h *handler) reloadConfig(w http.ResponseWriter, r *http.Request) error {
 	// A reload must not stop half way if the client disconnects.
 	err := h.Reload(scheduler.WithOrigin(context.WithoutCancel(r.Context()), origin(r)))
 	if errors.Is(err, scheduler.ErrStopping) {
-		h.refuse(w, r, http.StatusServiceUnavailable, "the agent is stopping")
-		return
+		return unavailable("the agent is stopping")
 	}
 	h.logRequest(r, "")
 	status := http.StatusOK
 	if err != nil {
 		status = http.StatusUnprocessableEntity
 	}
-	h.jsonStatus(w, status, h.apiConfigStatus())
+	return h.jsonStatus(w, status, h.apiConfigStatus())
 }
 
 func (h *handler) apiConfigStatus() api.ConfigStatus {

@@ -24,24 +24,22 @@ func dashboardPaths() []string {
 
 func (h *handler) dashboardOn() bool { return h.web().UI }
 
-func (h *handler) dashboard(w http.ResponseWriter, r *http.Request) { h.serveFile(w, r, ui.Index) }
+func (h *handler) dashboard(w http.ResponseWriter, r *http.Request) error {
+	return h.serveFile(w, r, ui.Index)
+}
 
-func (h *handler) dashboardFile(w http.ResponseWriter, r *http.Request) {
+func (h *handler) dashboardFile(w http.ResponseWriter, r *http.Request) error {
 	name := r.PathValue("file")
 	if !h.site.Has(name) {
-		plainStatus(w, r, http.StatusNotFound)
-		return
+		return errNotFound
 	}
-	h.serveFile(w, r, name)
+	return h.serveFile(w, r, name)
 }
 
 // serveFile answers with a file of the dashboard. The configured extra headers may replace its
 // security headers, since a proxy in front may need others.
-func (h *handler) serveFile(w http.ResponseWriter, r *http.Request, name string) {
+func (h *handler) serveFile(w http.ResponseWriter, r *http.Request, name string) error {
 	limitWrite(w)
-	h.site.Serve(w, r, name, func(head http.Header) {
-		for _, header := range h.headers() {
-			head.Set(header.Name, header.Value)
-		}
-	})
+	h.site.Serve(w, r, name, func(head http.Header) { setHeaders(head, h.web().Headers) })
+	return nil
 }

@@ -15,7 +15,7 @@ import (
 const maxCompared = 10
 
 // differences serves the differing jobs of each node whose job set is not the same as this node's.
-func (h *handler) differences(w http.ResponseWriter, r *http.Request) {
+func (h *handler) differences(w http.ResponseWriter, r *http.Request) error {
 	var nodes []string
 	if view := h.view(); view != nil {
 		for _, p := range view.Peers() {
@@ -30,13 +30,11 @@ func (h *handler) differences(w http.ResponseWriter, r *http.Request) {
 		asked.Go(func() {
 			d, err := h.Records.Differences(r.Context(), node)
 			answer[i] = apiDifferences(node, &d, h.Current().Jobs)
-			if err != nil {
-				answer[i].Error = err.Error()
-			}
+			answer[i].Error = errorText(err)
 		})
 	}
 	asked.Wait()
-	h.json(w, answer)
+	return h.json(w, answer)
 }
 
 func apiDifferences(node string, d *config.JobDifferences, jobs []*scheduler.Job) api.Differences {

@@ -34,24 +34,22 @@ func NewEvents(epoch string, node func() string, state func() (*election.View, e
 	return &Events{node: node, feed: feed.New(epoch, eventsKept), state: state}
 }
 
+// eventKinds maps the dispatcher events that the API publishes to their names.
+var eventKinds = map[scheduler.EventKind]string{
+	scheduler.RunStarted:   api.EventRunStarted,
+	scheduler.RunFinished:  api.EventRunFinished,
+	scheduler.RunReplaced:  api.EventRunReplaced,
+	scheduler.RunAbandoned: api.EventRunAbandoned,
+	scheduler.FiringMissed: api.EventMissed,
+}
+
 // Observe handles a dispatcher event.
 func (e *Events) Observe(event scheduler.Event) {
-	kind := ""
-	switch event.Kind {
-	case scheduler.RunStarted:
-		kind = api.EventRunStarted
-	case scheduler.RunFinished:
-		kind = api.EventRunFinished
-	case scheduler.RunReplaced:
-		kind = api.EventRunReplaced
-	case scheduler.RunAbandoned:
-		kind = api.EventRunAbandoned
-	case scheduler.FiringMissed:
-		kind = api.EventMissed
-	case scheduler.ViewChanged:
+	if event.Kind == scheduler.ViewChanged {
 		e.ViewChanged()
-		return
-	default:
+	}
+	kind, ok := eventKinds[event.Kind]
+	if !ok {
 		return
 	}
 	out := api.Event{
@@ -79,7 +77,7 @@ func (e *Events) Learnt(news []history.Entry) {
 	for i := range news {
 		event, ok := remoteEvent(&news[i])
 		if ok && time.Since(event.At.Time) < maxEventAge {
-			e.feed.Add(feed.Message{Kind: event.Kind, Job: event.Job, Elsewhere: true, JSON: feed.JSON(&event)})
+			e.feed.Add(feed.Message{Kind: event.Kind, Job: event.Job, Remote: true, JSON: feed.JSON(&event)})
 		}
 	}
 }
@@ -95,7 +93,7 @@ func (e *Events) Paused(news []history.ClusterPause) {
 
 // PauseChanged adds an event for a pause, or for its end if over is true.
 func (e *Events) PauseChanged(p history.Pause, over bool) {
-	event := api.Event{Kind: api.EventPaused, At: api.At(p.Since), Pause: new(apiPause(p))}
+	event := api.Event{Kind: api.EventPaused, At: api.At(p.Since), Pause: apiPause(&p)}
 	if over {
 		event.Kind = api.EventResumed
 	}
@@ -137,22 +135,20 @@ func (e *Events) publish(event api.Event) {
 func (e *Events) ViewChanged() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	view, failure := e.state()
+	c := apiCluster(e.state())
 	at := api.At(time.Now())
-	if role := roleOf(view, failure); !reflect.DeepEqual(role, e.role) {
+	role := api.Role{
+		Enabled: c.Enabled, Leader: c.Leader, IsLeader: c.IsLeader, Quorate: c.Quorate, Conflict: c.Conflict, Stopping: c.Stopping,
+		ConflictNames: c.ConflictNames, ConflictingSizes: c.ConflictingSizes, ConflictingPolicies: c.ConflictingPolicies, Error: c.Error,
+	}
+	if !reflect.DeepEqual(role, e.role) {
 		e.role = role
 		e.publish(api.Event{Kind: api.EventRole, At: at, Role: &role})
 	}
 	before := e.members
 	e.members = make(map[string]api.Member)
-	if view == nil {
-		return
-	}
-	for _, p := range view.Peers() {
-		m := api.Member{
-			Host: p.Host, NodeName: api.NullString(p.NodeName), Status: string(p.Status),
-			LastError: api.NullString(p.LastError), Stopping: p.Stopping, Clock: apiClock(p.Skew),
-		}
+	for _, p := range c.Peers {
+		m := api.Member{Host: p.Host, NodeName: p.NodeName, Status: p.Status, LastError: p.LastError, Stopping: p.Stopping, Clock: p.Clock}
 		e.members[p.Host] = m
 		// Error text and clock skew change constantly, so they do not trigger events.
 		if old, ok := before[p.Host]; !ok || old.Status != m.Status || old.NodeName != m.NodeName || old.Stopping != m.Stopping ||
@@ -163,21 +159,6 @@ func (e *Events) ViewChanged() {
 }
 
 func clockOff(m *api.Member) bool { return m.Clock != nil && m.Clock.Excessive }
-
-func roleOf(v *election.View, failure error) api.Role {
-	if v == nil {
-		role := api.Role{}
-		if failure != nil {
-			role.Error = failure.Error()
-		}
-		return role
-	}
-	c := apiCluster(v)
-	return api.Role{
-		Enabled: true, Leader: c.Leader, IsLeader: c.IsLeader, Quorate: c.Quorate, Conflict: c.Conflict, Stopping: c.Stopping,
-		ConflictNames: c.ConflictNames, ConflictingSizes: c.ConflictingSizes, ConflictingPolicies: c.ConflictingPolicies,
-	}
-}
 
 // Reloaded adds an event for an attempt to load the configuration. cfg is in effect.
 func (e *Events) Reloaded(status LoadStatus, cfg *config.Config) {

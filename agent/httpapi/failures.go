@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"net"
 	"net/http"
 	"net/netip"
 	"sync"
@@ -64,15 +63,11 @@ func (f *failureLimit) allow(client string) bool {
 // clientOf returns the rate limit key of a request: the IPv4 address, the IPv6 /64 network, or "" for
 // a unix socket. X-Forwarded-For is ignored because clients can forge it.
 func clientOf(r *http.Request) string {
-	host, _, err := net.SplitHostPort(r.RemoteAddr)
+	remote, err := netip.ParseAddrPort(r.RemoteAddr)
 	if err != nil {
 		return ""
 	}
-	addr, err := netip.ParseAddr(host)
-	if err != nil {
-		return host
-	}
-	addr = addr.Unmap().WithZone("")
+	addr := remote.Addr().Unmap().WithZone("")
 	if addr.Is6() {
 		return netip.PrefixFrom(addr, 64).Masked().String()
 	}

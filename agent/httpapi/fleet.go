@@ -8,8 +8,8 @@ import (
 )
 
 // fleet serves the jobs of all nodes as last reported, without contacting peers.
-func (h *handler) fleet(w http.ResponseWriter, r *http.Request) {
-	h.largeJSON(w, r, func() any { return h.apiFleet() })
+func (h *handler) fleet(w http.ResponseWriter, r *http.Request) error {
+	return h.largeJSON(w, r, func() any { return h.apiFleet() })
 }
 
 func (h *handler) apiFleet() api.Fleet {

@@ -42,8 +42,8 @@ func FuzzPause(f *testing.F) {
 	f.Add(`{"seconds": 1e999}`)
 	f.Add(`{} `)
 	f.Fuzz(func(t *testing.T, body string) {
-		request, problem := pauseRequest(strings.NewReader(body))
-		if problem != "" {
+		request, err := pauseRequest(strings.NewReader(body))
+		if err != nil {
 			return
 		}
 		if request.Seconds != nil && !(*request.Seconds >= 1 && *request.Seconds <= longestPause.Seconds()) {

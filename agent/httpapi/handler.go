@@ -5,13 +5,13 @@ import (
 	"cmp"
 	"context"
 	_ "embed"
+	"errors"
 	"net/http"
-	"strconv"
-	"strings"
 
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/agent/logging"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/gossip"
@@ -20,12 +20,6 @@ import (
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/ui"
-)
-
-// The content types of most answers.
-const (
-	contentTypeJSON = "application/json; charset=utf-8"
-	contentTypeText = "text/plain; charset=utf-8"
 )
 
 // Config holds the dependencies of the handler.
@@ -42,7 +36,7 @@ type Config struct {
 	Cluster      Cluster
 	Certificates func() []api.Certificate // in use
 	Events       *Events
-	Log          AgentLog
+	Log          *logging.Log
 	Metrics      func(exposition.Format) ([]byte, error)
 	TestReports  func(context.Context, *scheduler.Job) []api.ReportAnswer
 	MaxStreams   int // how many event streams may be open; 0 is half of the connections
@@ -77,8 +71,9 @@ type Cluster interface {
 // handler serves the API routes from the agent's components.
 type handler struct {
 	Config
-	streams streamSlots
-	answers *largeAnswers
+	router  router
+	streams chan struct{} // one element per open event stream
+	answers *largeResponses
 	list    jobList // of GET /jobs
 	all     jobList // of GET /jobs?scope=cluster
 	site    *ui.Site
@@ -90,9 +85,19 @@ func NewHandler(c Config) (http.Handler, error) {
 	if err != nil {
 		return nil, err
 	}
-	h := &handler{Config: c, answers: newLargeAnswers(), site: site}
-	h.streams.limit = int64(cmp.Or(c.MaxStreams, connectionLimit()/2))
-	return h.routes(), nil
+	h := &handler{Config: c, answers: newLargeResponses(), site: site}
+	h.streams = make(chan struct{}, cmp.Or(c.MaxStreams, connectionLimit()/2))
+	h.router = h.routes()
+	return h, nil
+}
+
+func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if err := h.router.serve(w, r); err != nil {
+		if !errors.As(err, new(*statusError)) {
+			h.Logger.Error("request failed", "path", r.URL.Path, "job", jobName(r), "error", err)
+		}
+		writeError(w, r, err, h.web().Headers)
+	}
 }
 
 // view returns the newest view of the cluster; nil without one.
@@ -115,9 +120,6 @@ func (h *handler) web() config.Web {
 	return config.Web{}
 }
 
-// headers returns the extra headers of successful answers.
-func (h *handler) headers() []config.Header { return h.web().Headers }
-
 // routes lists every route of the API.
 func (h *handler) routes() router {
 	return router{
@@ -126,14 +128,14 @@ func (h *handler) routes() router {
 		{method: http.MethodGet, pattern: pathHealth, handler: h.health},
 		{method: http.MethodGet, pattern: pathReady, handler: h.readiness},
 		{method: http.MethodGet, pattern: "/status", handler: h.status},
-		{method: http.MethodGet, pattern: "/jobs", handler: h.jobs},
-		{method: http.MethodGet, pattern: "/jobs/{name}", handler: h.ofJob(h.job)},
-		{method: http.MethodGet, pattern: "/jobs/{name}/next", handler: h.ofJob(h.next)},
-		{method: http.MethodGet, pattern: "/jobs/{name}/runs", handler: h.ofJob(h.runs)},
-		{method: http.MethodGet, pattern: "/jobs/{name}/runs/{id}/output", handler: h.ofJob(h.output)},
-		{method: http.MethodGet, pattern: "/jobs/{name}/runs/{id}/logs", handler: h.ofJob(h.runLogs)},
-		{method: http.MethodGet, pattern: "/jobs/{name}/logs", handler: h.ofJob(h.logs)},
-		{method: http.MethodGet, pattern: "/jobs/{name}/why", handler: h.ofJob(h.why)},
+		{method: http.MethodGet, pattern: "/jobs", handler: scoped(h.jobs)},
+		{method: http.MethodGet, pattern: "/jobs/{name}", handler: scoped(h.withJob(h.job))},
+		{method: http.MethodGet, pattern: "/jobs/{name}/next", handler: h.withJob(h.next)},
+		{method: http.MethodGet, pattern: "/jobs/{name}/runs", handler: scoped(h.withJob(h.runs))},
+		{method: http.MethodGet, pattern: "/jobs/{name}/runs/{id}/output", handler: h.withJob(h.output)},
+		{method: http.MethodGet, pattern: "/jobs/{name}/runs/{id}/logs", handler: h.withJob(h.runLogs)},
+		{method: http.MethodGet, pattern: "/jobs/{name}/logs", handler: scoped(h.withJob(h.logs))},
+		{method: http.MethodGet, pattern: "/jobs/{name}/why", handler: scoped(h.withJob(h.why))},
 		{method: http.MethodGet, pattern: "/schedule/next", handler: h.preview},
 		{method: http.MethodGet, pattern: "/calendar.ics", handler: h.calendar},
 		{method: http.MethodGet, pattern: "/output", handler: h.search},
@@ -144,13 +146,13 @@ func (h *handler) routes() router {
 		{method: http.MethodPost, pattern: "/jobs/{name}/decision", handler: h.decision, scope: scopeApprove},
 		{method: http.MethodPost, pattern: "/dags/{name}/trigger", handler: h.triggerDAG},
 		{method: http.MethodPost, pattern: "/dags/{name}/runs/{key}/tasks/{id}/decision", handler: h.taskDecision, scope: scopeApprove},
-		{method: http.MethodPost, pattern: "/jobs/{name}/test-reports", handler: h.ofJob(h.testReports)},
+		{method: http.MethodPost, pattern: "/jobs/{name}/test-reports", handler: h.withJob(h.testReports)},
 		{method: http.MethodPost, pattern: "/jobs/{name}/cancel", handler: h.cancel},
-		{method: http.MethodPost, pattern: "/jobs/{name}/pause", handler: h.pause},
-		{method: http.MethodPost, pattern: "/jobs/{name}/resume", handler: h.resume},
+		{method: http.MethodPost, pattern: "/jobs/{name}/pause", handler: scoped(h.pause)},
+		{method: http.MethodPost, pattern: "/jobs/{name}/resume", handler: scoped(h.resume)},
 		{method: http.MethodPost, pattern: "/pause", handler: h.pauseMatching},
 		{method: http.MethodPost, pattern: "/resume", handler: h.resumeMatching},
-		{method: http.MethodGet, pattern: "/events", handler: h.events},
+		{method: http.MethodGet, pattern: "/events", handler: scoped(h.events)},
 		{method: http.MethodGet, pattern: "/monitor", handler: h.monitor, scope: scopeOperate},
 		{method: http.MethodGet, pattern: "/cluster", handler: h.cluster},
 		{method: http.MethodGet, pattern: "/cluster/differences", handler: h.differences},
@@ -164,17 +166,16 @@ func (h *handler) routes() router {
 	}
 }
 
-func (h *handler) version(w http.ResponseWriter, _ *http.Request) {
-	h.text(w, version.Version)
+func (h *handler) version(w http.ResponseWriter, _ *http.Request) error {
+	return h.text(w, version.Version)
 }
 
-func (h *handler) jobSetID(w http.ResponseWriter, r *http.Request) {
+func (h *handler) jobSetID(w http.ResponseWriter, r *http.Request) error {
 	c := h.Current()
 	if wantsJSON(r) {
-		h.json(w, api.JobSetID{JobSetID: c.JobSetID, Jobs: len(c.Jobs)})
-		return
+		return h.json(w, api.JobSetID{JobSetID: c.JobSetID, Jobs: len(c.Jobs)})
 	}
-	h.text(w, c.JobSetID)
+	return h.text(w, c.JobSetID)
 }
 
 // openAPI describes the API. Tests compare it with the routes and with every answer.
@@ -182,79 +183,17 @@ func (h *handler) jobSetID(w http.ResponseWriter, r *http.Request) {
 //go:embed openapi.yaml
 var openAPI []byte
 
-func (h *handler) description(w http.ResponseWriter, _ *http.Request) {
-	h.send(w, http.StatusOK, "application/yaml", openAPI)
+func (h *handler) description(w http.ResponseWriter, _ *http.Request) error {
+	return h.send(w, http.StatusOK, "application/yaml", openAPI)
 }
 
-// ofJob looks up the job that a request names, and answers 404 if there is none.
-func (h *handler) ofJob(next func(http.ResponseWriter, *http.Request, scheduler.JobStatus)) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
+// withJob looks up the job that a request names, and answers 404 if there is none.
+func (h *handler) withJob(next func(http.ResponseWriter, *http.Request, scheduler.JobStatus) error) handlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) error {
 		job, ok := h.Dispatcher.Job(jobName(r))
 		if !ok {
-			plainStatus(w, r, http.StatusNotFound)
-			return
+			return errNotFound
 		}
-		next(w, r, job)
+		return next(w, r, job)
 	}
-}
-
-// text answers 200 in plain text.
-func (h *handler) text(w http.ResponseWriter, body string) {
-	h.send(w, http.StatusOK, contentTypeText, []byte(body))
-}
-
-// json answers 200 in JSON.
-func (h *handler) json(w http.ResponseWriter, v any) { h.jsonStatus(w, http.StatusOK, v) }
-
-// jsonStatus answers in JSON.
-func (h *handler) jsonStatus(w http.ResponseWriter, status int, v any) {
-	body, err := api.Marshal(v)
-	if err != nil {
-		h.Logger.Error("cannot encode an answer", "error", err)
-		http.Error(w, "500: Internal Server Error", http.StatusInternalServerError)
-		return
-	}
-	h.send(w, status, contentTypeJSON, body)
-}
-
-// refuse answers an error with a reason, as JSON where the client asked for that.
-func (h *handler) refuse(w http.ResponseWriter, r *http.Request, status int, reason string) {
-	if !wantsJSON(r) {
-		h.send(w, status, contentTypeText, []byte(reason))
-		return
-	}
-	h.jsonStatus(w, status, api.ErrorBody{Error: reason})
-}
-
-// send writes an answer with the configured extra headers.
-func (h *handler) send(w http.ResponseWriter, status int, contentType string, body []byte) {
-	write(w, status, contentType, body, h.headers())
-}
-
-// write writes an answer. An extra header cannot replace the content type.
-func write(w http.ResponseWriter, status int, contentType string, body []byte, extra []config.Header) {
-	head := w.Header()
-	head.Set("X-Content-Type-Options", "nosniff")
-	for _, header := range extra {
-		head.Set(header.Name, header.Value)
-	}
-	head.Set("Content-Type", contentType)
-	head.Set("Content-Length", strconv.Itoa(len(body)))
-	limitWrite(w)
-	w.WriteHeader(status)
-	_, _ = w.Write(body) //nolint:gosec // plain text or JSON, and nosniff keeps browsers from seeing more in it
-}
-
-// wantsJSON reports whether the client asks for JSON by name. Wildcards get plain text, as
-// curl users expect.
-func wantsJSON(r *http.Request) bool {
-	for _, header := range r.Header.Values("Accept") {
-		for media := range strings.SplitSeq(header, ",") {
-			name, _, _ := strings.Cut(media, ";")
-			if strings.EqualFold(strings.TrimSpace(name), "application/json") {
-				return true
-			}
-		}
-	}
-	return false
 }

@@ -13,28 +13,28 @@ const (
 )
 
 // health blocks while the scheduler hangs, so that a liveness probe restarts the agent.
-func (h *handler) health(w http.ResponseWriter, r *http.Request) {
+func (h *handler) health(w http.ResponseWriter, r *http.Request) error {
 	h.Dispatcher.Job("")
-	h.answerHealth(w, r, nil)
+	return h.respondHealth(w, r, nil)
 }
 
 // readiness returns 200 while the agent is in service. It ignores the quorum, because taking this node
 // out of service would not restore it.
-func (h *handler) readiness(w http.ResponseWriter, r *http.Request) {
+func (h *handler) readiness(w http.ResponseWriter, r *http.Request) error {
 	h.Dispatcher.Job("")
-	h.answerHealth(w, r, h.Ready())
+	return h.respondHealth(w, r, h.Ready())
 }
 
-func (h *handler) answerHealth(w http.ResponseWriter, r *http.Request, err error) {
+func (h *handler) respondHealth(w http.ResponseWriter, r *http.Request, err error) error {
 	w.Header().Set("Cache-Control", "no-store")
 	switch {
 	case err != nil && wantsJSON(r):
-		h.jsonStatus(w, http.StatusServiceUnavailable, api.Health{Reason: err.Error()})
+		return h.jsonStatus(w, http.StatusServiceUnavailable, api.Health{Reason: err.Error()})
 	case err != nil:
-		h.refuse(w, r, http.StatusServiceUnavailable, err.Error())
+		return unavailable(err.Error())
 	case wantsJSON(r):
-		h.json(w, api.Health{OK: true})
+		return h.json(w, api.Health{OK: true})
 	default:
-		h.text(w, "ok")
+		return h.text(w, "ok")
 	}
 }

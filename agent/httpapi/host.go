@@ -65,12 +65,8 @@ func (h *hostNames) admits(r *http.Request) bool {
 	if _, err := netip.ParseAddr(name); err == nil {
 		return true
 	}
-	for rest := name; ; {
-		_, after, ok := strings.Cut(rest, ".")
-		if !ok {
-			break
-		}
-		if rest = after; h.own["*."+rest] {
+	for i, c := range name {
+		if c == '.' && h.own["*"+name[i:]] {
 			return true
 		}
 	}
@@ -94,8 +90,8 @@ func hostOf(header string) string {
 // plainHost normalises a host name for comparison.
 func plainHost(name string) string { return strings.ToLower(strings.TrimSuffix(name, ".")) }
 
-func refuseHost(w http.ResponseWriter, r *http.Request) {
-	plainText(w, r, http.StatusMisdirectedRequest, "this agent does not answer to the name "+quoteName(hostOf(r.Host))+
+func hostError(r *http.Request) error {
+	return bareError(http.StatusMisdirectedRequest, "this agent does not answer to the name "+quoteName(hostOf(r.Host))+
 		": without tokens, pages of other sites could reach it by names of theirs; "+
 		"if the name is yours, add it to web.hosts, or protect the agent by web.tokens")
 }

@@ -16,7 +16,8 @@ import (
 
 // jobList caches the encoded entries of GET /jobs, which dashboards poll. For most jobs only
 // scheduled_in changes between requests, so the JSON before and after that number is reused. Encoding
-// everything takes at least four times as long (BenchmarkAPI, jobs=1000).
+// everything takes at least four times as long (BenchmarkAPI, jobs=1000). The published p99 of
+// GET /jobs with ten clients depends on this cache (BenchmarkAPIClients, website/performance.md).
 type jobList struct {
 	mu      sync.Mutex
 	entries []jobEntry // in the order of the jobs
@@ -47,12 +48,9 @@ func versionOf(j *scheduler.JobStatus, elect bool, view *election.View, runs job
 	return v
 }
 
-func (h *handler) jobs(w http.ResponseWriter, r *http.Request) {
-	cluster, ok := h.scope(w, r)
-	if !ok {
-		return
-	}
-	h.large(w, r, contentTypeJSON, func() ([]byte, error) {
+func (h *handler) jobs(w http.ResponseWriter, r *http.Request) error {
+	cluster := clusterScope(r)
+	return h.large(w, r, contentTypeJSON, func() ([]byte, error) {
 		list := &h.list
 		if cluster {
 			list = &h.all
@@ -74,7 +72,7 @@ func (l *jobList) encode(jobs []scheduler.JobStatus, now time.Time, elect bool, 
 		if i > 0 {
 			out = append(out, ',')
 		}
-		if j.Running || j.Owed != nil || j.Waiting != "" || len(runs.RunningOn(j.Job.Name)) > 0 {
+		if j.Running || j.Owed != nil || j.Waiting != "" || len(runs.running[j.Job.Name]) > 0 {
 			data, err := api.Marshal(apiJob(*j, now, elect, view, runs))
 			if err != nil {
 				return nil, err

@@ -15,19 +15,20 @@ import (
 )
 
 // runsOf is a history that has the runs of a few jobs.
-type runsOf map[string][]history.Run
+type runsOf struct {
+	History
+	byJob map[string][]history.Run
+}
 
-func (r runsOf) RunsVersion(job string) [4]uint64  { return [4]uint64{uint64(len(r[job]))} }
-func (r runsOf) Troubles(*api.Job, bool)           {}
-func (r runsOf) RunningOn(string) []api.RunningRun { return nil }
+func (r runsOf) RunsVersion(job string) [4]uint64 { return [4]uint64{uint64(len(r.byJob[job]))} }
 func (r runsOf) RecentRuns(job string, n int) []history.Run {
-	return slices.Clone(r[job][max(0, len(r[job])-n):])
+	return slices.Clone(r.byJob[job][max(0, len(r.byJob[job])-n):])
 }
 
 // Whatever happens, the list is what encoding all of it anew would give.
 func TestJobListIsWhatEncodingGives(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		list, runs := &jobList{}, runsOf{}
+		list, runs := &jobList{}, runsOf{byJob: map[string][]history.Run{}}
 		now := time.Unix(1_700_000_000, 0).UTC()
 		text := rapid.OneOf(rapid.String(), rapid.Just(`x","running":false,"scheduled_in":null`))
 		draw := func(name string) *scheduler.Job {
@@ -51,8 +52,8 @@ func TestJobListIsWhatEncodingGives(t *testing.T) {
 					j.Running, j.PIDs = true, rapid.SliceOfN(rapid.IntRange(1, 1<<22), 0, 3).Draw(t, "pids")
 				case 1:
 					j.Running, j.PIDs = false, nil
-					run := history.Run{ID: fmt.Sprint(j.Job.Name, "#", len(runs[j.Job.Name])), Outcome: history.Success, StartedAt: now.Add(-time.Second), FinishedAt: now, FailReason: text.Draw(t, "reason")}
-					runs[j.Job.Name] = append(runs[j.Job.Name], run)
+					run := history.Run{ID: fmt.Sprint(j.Job.Name, "#", len(runs.byJob[j.Job.Name])), Outcome: history.Success, StartedAt: now.Add(-time.Second), FinishedAt: now, FailReason: text.Draw(t, "reason")}
+					runs.byJob[j.Job.Name] = append(runs.byJob[j.Job.Name], run)
 					j.LastRun = &run
 				case 2:
 					j.NextAt = now.Add(time.Duration(rapid.Int64Range(-1, 1<<30).Draw(t, "next")) * time.Microsecond)
@@ -68,13 +69,13 @@ func TestJobListIsWhatEncodingGives(t *testing.T) {
 					elect = !elect
 				}
 			}
-			got, err := list.encode(jobs, now, elect, nil, runs)
+			got, err := list.encode(jobs, now, elect, nil, jobRuns{History: runs})
 			if err != nil {
 				t.Fatal(err)
 			}
 			all := make([]api.Job, len(jobs))
 			for i, j := range jobs {
-				all[i] = apiJob(j, now, elect, nil, runs)
+				all[i] = apiJob(j, now, elect, nil, jobRuns{History: runs})
 			}
 			want, err := api.Marshal(all)
 			if err != nil {

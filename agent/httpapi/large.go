@@ -12,23 +12,23 @@ import (
 	"github.com/yacron2/yacron2/ui"
 )
 
-// largeAnswers builds the answers that take time and memory with thousands of jobs. It uses
+// largeResponses builds the answers that take time and memory with thousands of jobs. It uses
 // at most half of the processors, so that clients cannot delay the jobs. Requests that arrive
 // before a build starts share its result, so that no answer is older than its request.
 //
 // With a thousand jobs and ten clients, an answer takes 0.6 ms instead of the 1.7 ms of a
 // build of its own (BenchmarkAPIClients, BenchmarkAPI).
-type largeAnswers struct {
+type largeResponses struct {
 	slots   chan struct{}
 	waiting singleflight.Group
 }
 
-func newLargeAnswers() *largeAnswers {
-	return &largeAnswers{slots: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2))}
+func newLargeResponses() *largeResponses {
+	return &largeResponses{slots: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2))}
 }
 
 // get returns the result of build, which may be shared with an identical request.
-func (l *largeAnswers) get(what string, build func() ([]byte, error)) ([]byte, error) {
+func (l *largeResponses) get(what string, build func() ([]byte, error)) ([]byte, error) {
 	body, err, _ := l.waiting.Do(what, func() (any, error) {
 		l.slots <- struct{}{}
 		defer func() { <-l.slots }()
@@ -41,7 +41,7 @@ func (l *largeAnswers) get(what string, build func() ([]byte, error)) ([]byte, e
 
 // large answers 200 with the result of build, which may be shared with requests for the same
 // path, scope, content type and encoding.
-func (h *handler) large(w http.ResponseWriter, r *http.Request, contentType string, build func() ([]byte, error)) {
+func (h *handler) large(w http.ResponseWriter, r *http.Request, contentType string, build func() ([]byte, error)) error {
 	what := r.URL.Path + " " + r.URL.Query().Get("scope") + " " + contentType
 	if contentType == contentTypeJSON {
 		w.Header().Add("Vary", "Accept-Encoding")
@@ -52,12 +52,10 @@ func (h *handler) large(w http.ResponseWriter, r *http.Request, contentType stri
 	}
 	data, err := h.answers.get(what, build)
 	if err != nil {
-		h.Logger.Error("cannot encode an answer", "error", err)
 		w.Header().Del("Content-Encoding")
-		plainStatus(w, r, http.StatusInternalServerError)
-		return
+		return err
 	}
-	h.send(w, http.StatusOK, contentType, data)
+	return h.send(w, http.StatusOK, contentType, data)
 }
 
 // gzipped compresses the result of build. Job entries are repetitive, so a low compression level reduces
@@ -77,6 +75,6 @@ func gzipped(build func() ([]byte, error)) func() ([]byte, error) {
 }
 
 // largeJSON is large of a value in JSON.
-func (h *handler) largeJSON(w http.ResponseWriter, r *http.Request, value func() any) {
-	h.large(w, r, contentTypeJSON, func() ([]byte, error) { return api.Marshal(value()) })
+func (h *handler) largeJSON(w http.ResponseWriter, r *http.Request, value func() any) error {
+	return h.large(w, r, contentTypeJSON, func() ([]byte, error) { return api.Marshal(value()) })
 }

@@ -9,7 +9,7 @@ import (
 // Requests that arrive before an answer is built share it; later ones get a new one.
 func TestLargeAnswersAreShared(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := newLargeAnswers()
+		l := newLargeResponses()
 		for range cap(l.slots) {
 			l.slots <- struct{}{}
 		}

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/yacron2/yacron2/agent/feed"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
@@ -20,87 +21,111 @@ import (
 // logs streams the output of the newest run of a job: the lines that are kept, new ones as
 // they come, and an end event. follow=false ends the stream after the lines that are kept. The
 // header Last-Event-ID resumes after a line of the same run.
-func (h *handler) logs(w http.ResponseWriter, r *http.Request, job scheduler.JobStatus) {
+func (h *handler) logs(w http.ResponseWriter, r *http.Request, job scheduler.JobStatus) error {
 	name := job.Job.Name
-	once := false
-	switch follow := r.URL.Query().Get("follow"); follow {
-	case "", "true":
-	case "false":
-		once = true
-	default:
-		h.refuse(w, r, http.StatusBadRequest, "follow must be true or false, not "+quoteName(follow))
-		return
-	}
-	cluster, ok := h.scope(w, r)
-	if !ok {
-		return
-	}
-	after := r.Header.Get("Last-Event-ID")
-	if cluster {
-		if newest, ok := h.newestRun(name); ok && newest.Node != h.Node() {
-			h.remoteLogs(w, r, newest, after)
-			return
-		}
-	}
-	s := h.stream(w, r)
-	if s == nil {
-		return
-	}
-	defer s.close()
-	s.begin()
-	var err error
-	if log, id, ok := h.Dispatcher.Logs(name); ok {
-		err = follow(s, log, id, after, once)
-	} else {
-		err = h.replay(s, name, after)
-	}
+	follow, err := boolParam(r, "follow", true)
 	if err != nil {
-		h.Logger.Trace("log stream ended early", "job", name, "error", err)
+		return err
 	}
+	if newest, ok := h.newestRun(name); ok && clusterScope(r) && newest.Node != h.Node() {
+		lines, err := h.Records.Output(r.Context(), newest)
+		if err != nil {
+			return unavailable(err.Error())
+		}
+		end := api.LogEnd{Node: newest.Node}
+		if newest.Outcome == "" {
+			end.Reason = api.LogEndRunning
+		}
+		return h.stream(w, r, func(s *eventStream) error { return newCursor(r, newest.ID+storedLine).replay(s, lines, end) })
+	}
+	return h.stream(w, r, func(s *eventStream) error {
+		if log, id, ok := h.Dispatcher.Logs(name); ok {
+			return newCursor(r, id+liveLine).follow(s, log, !follow)
+		}
+		runs := h.History.RecentRuns(name, 1)
+		if len(runs) == 0 {
+			s.add("", api.EventEnd, feed.JSON(api.LogEnd{Reason: api.LogEndNoOutput}))
+			return s.flush()
+		}
+		lines, err := h.History.Output(name, runs[0].ID)
+		if err != nil {
+			return errors.Join(err, s.flush())
+		}
+		return newCursor(r, runs[0].ID+storedLine).replay(s, lines, api.LogEnd{})
+	})
 }
 
 // The ID of a line is its run and its number. For lines from the history, the number counts
 // from the first line that is kept, so their IDs have another separator.
 const (
-	liveLine = "-"
-	keptLine = "+"
+	liveLine   = "-"
+	storedLine = "+"
 )
 
-func lineID(run, kind string, position uint64) string {
-	return run + kind + strconv.FormatUint(position, 10)
+// cursor is a client's position in the output of one run.
+type cursor struct {
+	prefix   string // of line IDs
+	position uint64 // number of the last line sent; lines count from 1
+	resumed  bool   // lines after position that are no longer buffered count as lost
 }
 
-// positionIn returns the number in the ID of a line; false if it is of another run.
-func positionIn(run, kind, id string) (uint64, bool) {
-	text, ok := strings.CutPrefix(id, run+kind)
-	if !ok {
-		return 0, false
+// newCursor starts after the line in the header Last-Event-ID, if that ID has the prefix.
+func newCursor(r *http.Request, prefix string) *cursor {
+	text, ok := strings.CutPrefix(r.Header.Get("Last-Event-ID"), prefix)
+	if n, err := strconv.ParseUint(text, 10, 64); ok && err == nil {
+		return &cursor{prefix: prefix, position: n, resumed: true}
 	}
-	n, err := strconv.ParseUint(text, 10, 64)
-	return n, err == nil
+	return &cursor{prefix: prefix}
 }
 
-// follow sends the lines of a run until it ends, or only the present ones if once is set.
-func follow(s *eventStream, log *run.Log, id, after string, once bool) error {
+func (c *cursor) id() string { return c.prefix + strconv.FormatUint(c.position, 10) }
+
+// add buffers the next lines.
+func (c *cursor) add(s *eventStream, lines ...history.Line) {
+	for _, line := range lines {
+		c.position++
+		s.add(c.id(), api.EventLine, func() ([]byte, error) { return api.Marshal(apiLine(line)) })
+	}
+}
+
+// end sends the last event of the stream, with the ID of the last line.
+func (c *cursor) end(s *eventStream, end api.LogEnd) error {
+	s.add(c.id(), api.EventEnd, feed.JSON(end))
+	return s.flush()
+}
+
+// replay sends the stored lines that the client does not have yet, and ends the stream.
+func (c *cursor) replay(s *eventStream, lines []history.Line, end api.LogEnd) error {
+	c.position = min(c.position, uint64(len(lines)))
+	c.add(s, lines[c.position:]...)
+	return c.end(s, end)
+}
+
+// follow sends the lines of a local run until it ends, or only the buffered ones if once is set.
+func (c *cursor) follow(s *eventStream, log *run.Log, once bool) error {
 	var subscription *run.Subscription
-	if position, ok := positionIn(id, liveLine, after); ok {
-		subscription = log.SubscribeAfter(position)
+	if c.resumed {
+		subscription = log.SubscribeAfter(c.position)
 	} else {
 		subscription = log.Subscribe()
 	}
 	defer subscription.Close()
 	for sent := 0; ; {
+		if err := s.flush(); err != nil {
+			return err
+		}
 		wait, cancel := context.WithTimeout(s.ctx, pingInterval)
 		if once {
 			cancel() // buffered lines are still returned
 		}
 		lines, lost, err := subscription.Next(wait)
 		cancel()
+		c.position = subscription.Position() - uint64(len(lines))
 		switch {
 		case errors.Is(err, io.EOF):
-			return s.end(lineID(id, liveLine, subscription.Position()), api.LogEnd{})
+			return c.end(s, api.LogEnd{})
 		case once && (errors.Is(err, context.Canceled) && s.ctx.Err() == nil || sent >= run.LogLines):
-			return s.end(lineID(id, liveLine, subscription.Position()), api.LogEnd{Reason: api.LogEndRunning})
+			return c.end(s, api.LogEnd{Reason: api.LogEndRunning})
 		case errors.Is(err, context.DeadlineExceeded):
 			s.comment("ping")
 		case err != nil:
@@ -108,15 +133,8 @@ func follow(s *eventStream, log *run.Log, id, after string, once bool) error {
 		case lost > 0:
 			s.comment(fmt.Sprintf("%d lines were lost: this reader is too slow", lost))
 		}
-		first := subscription.Position() - uint64(len(lines)) + 1
-		for i, line := range lines {
-			event := apiLine(history.Line(line))
-			if err := s.add(lineID(id, liveLine, first+uint64(i)), api.EventLine, event); err != nil {
-				return err
-			}
-		}
-		if err := s.flush(); err != nil {
-			return err
+		for _, line := range lines {
+			c.add(s, history.Line(line))
 		}
 		sent += len(lines)
 	}
@@ -138,61 +156,4 @@ func (h *handler) newestRun(job string) (newest history.Run, ok bool) {
 		}
 	}
 	return newest, ok
-}
-
-// remoteLogs sends the lines that are known of a run of another node.
-func (h *handler) remoteLogs(w http.ResponseWriter, r *http.Request, run history.Run, after string) {
-	lines, err := h.Records.Output(r.Context(), run)
-	if err != nil {
-		h.refuse(w, r, http.StatusServiceUnavailable, err.Error())
-		return
-	}
-	s := h.stream(w, r)
-	if s == nil {
-		return
-	}
-	defer s.close()
-	s.begin()
-	end := api.LogEnd{Node: run.Node}
-	if run.Outcome == "" {
-		end.Reason = api.LogEndRunning
-	}
-	if err := s.sendKept(run.ID, lines, after, end); err != nil {
-		h.Logger.Trace("log stream ended early", "job", run.Job, "error", err)
-	}
-}
-
-// replay sends the lines that the history keeps of the newest run.
-func (h *handler) replay(s *eventStream, job, after string) error {
-	runs := h.History.RecentRuns(job, 1)
-	if len(runs) == 0 {
-		return s.end("", api.LogEnd{Reason: api.LogEndNoOutput})
-	}
-	id := runs[0].ID
-	lines, err := h.History.Output(job, id)
-	if err != nil {
-		return err
-	}
-	return s.sendKept(id, lines, after, api.LogEnd{})
-}
-
-// sendKept sends the lines from the history of a run that come after the one with an ID.
-func (s *eventStream) sendKept(id string, lines []history.Line, after string, end api.LogEnd) error {
-	seen, _ := positionIn(id, keptLine, after)
-	for i, line := range lines {
-		if position := uint64(i) + 1; position > seen {
-			if err := s.add(lineID(id, keptLine, position), api.EventLine, apiLine(line)); err != nil {
-				return err
-			}
-		}
-	}
-	return s.end(lineID(id, keptLine, uint64(len(lines))), end)
-}
-
-// end sends the last event of a log stream, with the ID of the last line.
-func (s *eventStream) end(id string, end api.LogEnd) error {
-	if err := s.add(id, api.EventEnd, end); err != nil {
-		return err
-	}
-	return s.flush()
 }

@@ -11,9 +11,9 @@ const pathMetrics = "/metrics"
 
 func (h *handler) metricsOn() bool { return h.web().Metrics.Enabled }
 
-func (h *handler) metrics(w http.ResponseWriter, r *http.Request) {
+func (h *handler) metrics(w http.ResponseWriter, r *http.Request) error {
 	format := exposition.Negotiate(r.Header.Values("Accept"))
-	h.large(w, r, format.ContentType(), func() ([]byte, error) {
+	return h.large(w, r, format.ContentType(), func() ([]byte, error) {
 		body, err := h.Metrics(format)
 		if err != nil {
 			h.Logger.Error("some metrics are left out", "error", err)

@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"slices"
+	"sync"
 	"time"
 
 	"github.com/yacron2/yacron2/api"
@@ -72,9 +74,6 @@ func startOf(id string, err error) (api.Start, error) {
 	return answer, nil
 }
 
-// unavailableError means that the target node of an order cannot be reached.
-type unavailableError struct{ error }
-
 // place carries out an order on the node that the parameter node names, or else on its default node.
 func (h *handler) place(r *http.Request, o Order) (answer api.Start, err error) {
 	job, ok := h.Dispatcher.Job(o.Job)
@@ -90,10 +89,10 @@ func (h *handler) place(r *http.Request, o Order) (answer api.Start, err error) 
 	defer cancel()
 	switch {
 	case node == "":
-		err = unavailableError{errors.New("no node owns job " + quoteName(o.Job) + " now")}
+		err = unavailable("no node owns job " + quoteName(o.Job) + " now")
 	case node != h.Node():
 		if answer, err = h.Records.Order(ctx, node, o); err != nil {
-			err = unavailableError{err}
+			err = unavailable(err.Error())
 		} else if answer.Reason == scheduler.ErrRan.Error() {
 			err = scheduler.ErrRan
 		}
@@ -127,4 +126,81 @@ func (h *handler) ownerOf(job *scheduler.Job) string {
 		return view.Among(job.Nodes).AvailableLeader()
 	}
 	return h.Node()
+}
+
+// How long a start may keep its caller waiting.
+const (
+	startWatch = 300 * time.Millisecond // to see whether the command exists
+	startLimit = 5 * time.Second        // until the instances that it replaces have ended
+)
+
+// start starts a job. Clients that ask for JSON get the result, others only learn that the
+// request was valid.
+func (h *handler) start(w http.ResponseWriter, r *http.Request) error {
+	return h.startAll(w, r, Order{Job: jobName(r)})
+}
+
+// startFiring runs a firing of the past.
+func (h *handler) startFiring(w http.ResponseWriter, r *http.Request) error {
+	at, err := time.Parse(time.RFC3339, r.PathValue("at"))
+	if err != nil || at.IsZero() {
+		return badRequest("the firing must be an instant such as 2026-01-31T06:00:00Z")
+	}
+	again, err := boolParam(r, "again", false)
+	if err != nil {
+		return err
+	}
+	return h.startAll(w, r, Order{Job: jobName(r), Firing: at, Again: again})
+}
+
+// startAll carries out orders to start jobs. It answers with the result of the first one that failed, or
+// else of the first one. Each job with parameters gets those of the request.
+func (h *handler) startAll(w http.ResponseWriter, r *http.Request, orders ...Order) error {
+	body := sync.OnceValues(func() (api.StartRequest, error) { return readBody[api.StartRequest](r.Body, "parameters, or empty") })
+	for i := range orders {
+		job, ok := h.Dispatcher.Job(orders[i].Job)
+		if !ok || len(job.Job.Parameters) == 0 {
+			continue
+		}
+		request, err := body()
+		if err != nil {
+			return err
+		}
+		orders[i].Parameters = request.Parameters
+	}
+	answers, errs := make([]api.Start, len(orders)), make([]error, len(orders))
+	var placed sync.WaitGroup
+	for i, o := range orders {
+		placed.Go(func() { answers[i], errs[i] = h.place(r, o) })
+	}
+	placed.Wait()
+	failed := slices.IndexFunc(answers, func(a api.Start) bool { return a.State == api.StartFailed })
+	return h.respondOrder(w, r, answers[max(0, failed)], cmp.Or(errs...))
+}
+
+// respondOrder answers with the result of an order. A request that names no node gets a body only if it asks for JSON.
+func (h *handler) respondOrder(w http.ResponseWriter, r *http.Request, answer api.Start, err error) error {
+	if err != nil || !wantsJSON(r) && r.URL.Query().Get("node") == "" {
+		return h.respondEmpty(w, r, jobName(r), err)
+	}
+	h.logRequest(r, jobName(r))
+	return h.json(w, answer)
+}
+
+func (h *handler) cancel(w http.ResponseWriter, r *http.Request) error {
+	name := jobName(r)
+	if r.URL.Query().Get("node") != "" {
+		answer, err := h.place(r, Order{Job: name, Cancel: true})
+		return h.respondOrder(w, r, answer, err)
+	}
+	return h.respondEmpty(w, r, name, h.Dispatcher.CancelJob(r.Context(), name, origin(r)))
+}
+
+// respondEmpty responds to a mutating request with an empty 200 or the reason for refusal.
+func (h *handler) respondEmpty(w http.ResponseWriter, r *http.Request, name string, err error) error {
+	if err != nil {
+		return jobError(name, err)
+	}
+	h.logRequest(r, name)
+	return h.send(w, http.StatusOK, "application/octet-stream", nil)
 }

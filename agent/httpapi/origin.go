@@ -31,7 +31,7 @@ func (h *handler) logRequest(r *http.Request, job string) {
 		pairs = append(pairs, "job", job)
 	}
 	pairs = append(pairs, "via", origin(r))
-	if r.URL.Query().Get("scope") == api.ScopeCluster {
+	if clusterScope(r) {
 		pairs = append(pairs, "scope", api.ScopeCluster)
 	}
 	if client := clientOf(r); client != "" {

@@ -12,31 +12,28 @@ import (
 )
 
 // output serves the last output lines of a run on any node.
-func (h *handler) output(w http.ResponseWriter, r *http.Request, job scheduler.JobStatus) {
+func (h *handler) output(w http.ResponseWriter, r *http.Request, job scheduler.JobStatus) error {
 	name, id := job.Job.Name, r.PathValue("id")
 	run, ok := h.findRun(name, id)
 	if !ok {
-		plainText(w, r, http.StatusNotFound, "no run "+quoteName(id)+" of this job is known")
-		return
+		return bareError(http.StatusNotFound, "no run "+quoteName(id)+" of this job is known")
 	}
 	lines, err := h.Records.Output(r.Context(), run)
 	if err != nil {
-		h.refuse(w, r, http.StatusServiceUnavailable, err.Error())
-		return
+		return unavailable(err.Error())
 	}
 	if wantsJSON(r) {
 		answer := api.RunOutput{RunID: id, Node: run.Node}
 		for _, line := range lines {
 			answer.Lines = append(answer.Lines, apiLine(line))
 		}
-		h.json(w, answer)
-		return
+		return h.json(w, answer)
 	}
 	var text strings.Builder
 	for _, line := range lines {
 		text.WriteString(line.Text + "\n")
 	}
-	h.text(w, text.String())
+	return h.text(w, text.String())
 }
 
 // Limits of a search.
@@ -47,11 +44,10 @@ const (
 )
 
 // search looks for a text in the output of the newest runs of all jobs, on all nodes.
-func (h *handler) search(w http.ResponseWriter, r *http.Request) {
+func (h *handler) search(w http.ResponseWriter, r *http.Request) error {
 	text := r.URL.Query().Get("text")
 	if n := utf8.RuneCountInString(text); n < shortestSearch || n > longestSearch {
-		h.refuse(w, r, http.StatusBadRequest, "text must have 3 to 200 characters")
-		return
+		return badRequest("text must have 3 to 200 characters")
 	}
 	found := h.Records.Search(r.Context(), text)
 	slices.SortStableFunc(found, func(a, b Found) int { return cmp.Compare(b.Line.At, a.Line.At) })
@@ -60,5 +56,5 @@ func (h *handler) search(w http.ResponseWriter, r *http.Request) {
 		f := &found[i]
 		answer[i] = api.FoundLine{Job: f.Job, RunID: f.Run, Node: f.Node, LogLine: apiLine(f.Line)}
 	}
-	h.json(w, answer)
+	return h.json(w, answer)
 }

@@ -27,124 +27,105 @@ const (
 )
 
 // pause suspends a job for a time, on this node or on all.
-func (h *handler) pause(w http.ResponseWriter, r *http.Request) {
+func (h *handler) pause(w http.ResponseWriter, r *http.Request) error {
 	name := jobName(r)
-	p, ok := h.newPause(w, r, name)
-	if !ok {
-		return
+	p, err := newPause(r, name)
+	if err != nil {
+		return err
 	}
-	cluster, ok := h.scope(w, r)
-	if !ok {
-		return
+	if clusterScope(r) {
+		return h.replicatePause(w, r, p, false)
 	}
-	if cluster {
-		h.pauseAll(w, r, p, false)
-		return
-	}
-	answer := apiPause(p)
-	err := h.Dispatcher.PauseJob(p)
+	answer := apiPause(&p)
+	err = h.Dispatcher.PauseJob(p)
 	if unstored, ok := errors.AsType[*scheduler.NotStoredError](err); ok {
 		answer.Warning = "the pause lasts until the agent stops, because it cannot be stored: " + unstored.Err.Error()
-		err = nil
-	}
-	if err != nil {
-		h.acted(w, r, name, err)
-		return
+	} else if err != nil {
+		return jobError(name, err)
 	}
 	h.logRequest(r, name)
 	h.Events.PauseChanged(p, false)
-	h.json(w, answer)
+	return h.json(w, answer)
 }
 
-// newPause returns the pause that a request asks for; false if the request was refused.
-func (h *handler) newPause(w http.ResponseWriter, r *http.Request, job string) (p history.Pause, ok bool) {
-	request, problem := pauseRequest(r.Body)
-	if problem != "" {
-		h.refuse(w, r, http.StatusBadRequest, problem)
-		return p, false
+// newPause returns the pause that a request asks for.
+func newPause(r *http.Request, job string) (history.Pause, error) {
+	request, err := pauseRequest(r.Body)
+	if err != nil {
+		return history.Pause{}, err
 	}
 	length := defaultPause
 	if request.Seconds != nil {
 		length = time.Duration(*request.Seconds * float64(time.Second))
 	}
 	now := time.Now().UTC().Round(0)
-	return history.Pause{Job: job, Since: now, Until: now.Add(length), Note: request.Note, By: cmp.Or(request.By, tokenOf(r))}, true
+	return history.Pause{Job: job, Since: now, Until: now.Add(length), Note: request.Note, By: cmp.Or(request.By, tokenOf(r))}, nil
 }
 
 // pauseMatching pauses all jobs whose names match a pattern, on all nodes.
-func (h *handler) pauseMatching(w http.ResponseWriter, r *http.Request) {
-	pattern, ok := h.pattern(w, r)
-	if !ok {
-		return
+func (h *handler) pauseMatching(w http.ResponseWriter, r *http.Request) error {
+	pattern, err := patternParam(r)
+	if err != nil {
+		return err
 	}
 	if !slices.ContainsFunc(h.Current().Jobs, func(j *scheduler.Job) bool { return history.Match(pattern, j.Name) }) {
-		plainText(w, r, http.StatusNotFound, "no job matches "+quoteName(pattern))
-		return
+		return bareError(http.StatusNotFound, "no job matches "+quoteName(pattern))
 	}
-	if p, ok := h.newPause(w, r, pattern); ok {
-		p.Pattern = true
-		h.replicatePause(w, r, p, false)
+	p, err := newPause(r, pattern)
+	if err != nil {
+		return err
 	}
+	p.Pattern = true
+	return h.replicatePause(w, r, p, false)
 }
 
 // resumeMatching undoes pauseMatching for the same pattern.
-func (h *handler) resumeMatching(w http.ResponseWriter, r *http.Request) {
-	if pattern, ok := h.pattern(w, r); ok {
-		h.replicatePause(w, r, history.Pause{Job: pattern, Pattern: true, Since: time.Now().UTC().Round(0), By: tokenOf(r)}, true)
+func (h *handler) resumeMatching(w http.ResponseWriter, r *http.Request) error {
+	pattern, err := patternParam(r)
+	if err != nil {
+		return err
 	}
+	return h.replicatePause(w, r, history.Pause{Job: pattern, Pattern: true, Since: time.Now().UTC().Round(0), By: tokenOf(r)}, true)
 }
 
 // maxPattern is the maximum pattern length in characters. Other nodes reject longer patterns.
 const maxPattern = 256
 
-// pattern returns the parameter match; false if the request was refused.
-func (h *handler) pattern(w http.ResponseWriter, r *http.Request) (string, bool) {
+// patternParam returns the parameter match.
+func patternParam(r *http.Request) (string, error) {
 	pattern := r.URL.Query().Get("match")
 	if pattern == "" || utf8.RuneCountInString(pattern) > maxPattern || !utf8.ValidString(pattern) || strings.ContainsFunc(pattern, election.Misleads) {
-		h.refuse(w, r, http.StatusBadRequest, `match must be a pattern for the names of jobs, such as backup-*, or * for all`)
-		return "", false
+		return "", badRequest(`match must be a pattern for the names of jobs, such as backup-*, or * for all`)
 	}
-	return pattern, true
-}
-
-// pauseAll pauses a job on all nodes, or resumes it there if over is true.
-func (h *handler) pauseAll(w http.ResponseWriter, r *http.Request, p history.Pause, over bool) {
-	_, known := h.Dispatcher.Job(p.Job)
-	if _, paused := h.History.Pause(p.Job); !known && !(over && paused) {
-		plainStatus(w, r, http.StatusNotFound)
-		return
-	}
-	h.replicatePause(w, r, p, over)
+	return pattern, nil
 }
 
 // replicatePause pauses jobs on all nodes, or resumes them there if over is true.
-func (h *handler) replicatePause(w http.ResponseWriter, r *http.Request, p history.Pause, over bool) {
+func (h *handler) replicatePause(w http.ResponseWriter, r *http.Request, p history.Pause, over bool) error {
+	_, known := h.Dispatcher.Job(p.Job)
+	if _, paused := h.History.Pause(p.Job); !p.Pattern && !known && !(over && paused) {
+		return errNotFound
+	}
 	// Replicate the pause even if the client disconnects.
 	unreached, err := h.Records.Pause(context.WithoutCancel(r.Context()), p, over)
 	if err != nil {
-		h.acted(w, r, p.Job, err)
-		return
+		return jobError(p.Job, err)
 	}
 	h.logRequest(r, p.Job)
 	answer := api.ClusterPause{Unreached: unreached}
 	if !over {
 		p.Everywhere = true
-		answer.Pause = new(apiPause(p))
+		answer.Pause = apiPause(&p)
 	}
-	h.json(w, answer)
+	return h.json(w, answer)
 }
 
 // resume ends the pause of a job, on this node or on all.
-func (h *handler) resume(w http.ResponseWriter, r *http.Request) {
+func (h *handler) resume(w http.ResponseWriter, r *http.Request) error {
 	name := jobName(r)
-	cluster, ok := h.scope(w, r)
-	if !ok {
-		return
-	}
 	end := history.Pause{Job: name, Since: time.Now().UTC().Round(0), By: tokenOf(r)}
-	if cluster {
-		h.pauseAll(w, r, end, true)
-		return
+	if clusterScope(r) {
+		return h.replicatePause(w, r, end, true)
 	}
 	err := h.Dispatcher.ResumeJob(name)
 	if errors.Is(err, scheduler.ErrPausedEverywhere) && h.Current().Cluster == nil { // there are no other nodes
@@ -156,27 +137,30 @@ func (h *handler) resume(w http.ResponseWriter, r *http.Request) {
 	if err == nil {
 		h.Events.PauseChanged(end, true)
 	}
-	h.acted(w, r, name, err)
+	return h.respondEmpty(w, r, name, err)
 }
 
-// pauseRequest reads the body of a request, which may be empty. problem says what is wrong.
-func pauseRequest(body io.Reader) (request api.PauseRequest, problem string) {
-	request, problem = readBody[api.PauseRequest](body, "seconds, note and by, or empty")
+// pauseRequest reads the body of a request, which may be empty.
+func pauseRequest(body io.Reader) (api.PauseRequest, error) {
+	request, err := readBody[api.PauseRequest](body, "seconds, note and by, or empty")
 	switch {
-	case problem != "":
-		return request, problem
+	case err != nil:
+		return request, err
 	case request.Seconds != nil && !(*request.Seconds >= 1 && *request.Seconds <= longestPause.Seconds()):
-		return request, "seconds must be 1 to 2592000, which is 30 days"
+		return request, badRequest("seconds must be 1 to 2592000, which is 30 days")
 	case utf8.RuneCountInString(request.Note) > maxPauseNote:
-		return request, "the note is too long: 500 characters at most"
+		return request, badRequest("the note is too long: 500 characters at most")
 	case utf8.RuneCountInString(request.By) > maxPauseBy:
-		return request, "by is too long: 100 characters at most"
+		return request, badRequest("by is too long: 100 characters at most")
 	}
-	return request, ""
+	return request, nil
 }
 
-func apiPause(p history.Pause) api.Pause {
-	out := api.Pause{Since: api.At(p.Since), Until: api.At(p.Until), Note: api.NullString(p.Note), By: api.NullString(p.By), Everywhere: p.Everywhere}
+func apiPause(p *history.Pause) *api.Pause {
+	if p == nil {
+		return nil
+	}
+	out := &api.Pause{Since: api.At(p.Since), Until: api.At(p.Until), Note: api.NullString(p.Note), By: api.NullString(p.By), Everywhere: p.Everywhere}
 	if p.Pattern {
 		out.Match = p.Job
 	}

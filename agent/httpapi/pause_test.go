@@ -7,8 +7,8 @@ import (
 
 func TestPauseReadsItsBody(t *testing.T) {
 	for _, body := range []string{"", " \n", "{}", `{"seconds": 1}`, `{"seconds": 2592000, "note": "x", "by": "y"}`, `{"note": "` + strings.Repeat("ü", maxPauseNote) + `"}`} {
-		if _, problem := pauseRequest(strings.NewReader(body)); problem != "" {
-			t.Errorf("%q: %s", body, problem)
+		if _, err := pauseRequest(strings.NewReader(body)); err != nil {
+			t.Errorf("%q: %s", body, err)
 		}
 	}
 	for body, want := range map[string]string{
@@ -26,8 +26,8 @@ func TestPauseReadsItsBody(t *testing.T) {
 		`{"note": "` + strings.Repeat("x", maxPauseNote+1) + `"}`: "the note is too long",
 		`{"by": "` + strings.Repeat("x", maxPauseBy+1) + `"}`:     "by is too long",
 	} {
-		if _, problem := pauseRequest(strings.NewReader(body)); !strings.Contains(problem, want) {
-			t.Errorf("%.40q: %q, want %q", body, problem, want)
+		if _, err := pauseRequest(strings.NewReader(body)); !strings.Contains(errorText(err), want) {
+			t.Errorf("%.40q: %q, want %q", body, err, want)
 		}
 	}
 }

@@ -3,11 +3,11 @@ package httpapi
 import (
 	"net/http"
 	"net/url"
-	"strconv"
 	"strings"
-
-	"github.com/yacron2/yacron2/api"
 )
+
+// handlerFunc serves a request. It returns an error only if it has written nothing.
+type handlerFunc func(http.ResponseWriter, *http.Request) error
 
 // route is one entry of the API. http.ServeMux is not used because it words the answers to
 // unknown paths and wrong methods differently, which scripts depend on, and redirects paths
@@ -15,7 +15,7 @@ import (
 type route struct {
 	method  string // GET (HEAD follows) or POST
 	pattern string // segments; {name} matches one segment and is percent-decoded
-	handler http.HandlerFunc
+	handler handlerFunc
 	on      func() bool // nil: always there
 	scope   scope       // that a token needs; by default read for GET, and operate for POST
 }
@@ -23,14 +23,13 @@ type route struct {
 // router matches a request against its routes in order.
 type router []route
 
-// ServeHTTP calls the matching route, or answers 404 or 405.
-func (rt router) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+// serve calls the matching route, or returns 404 or 405.
+func (rt router) serve(w http.ResponseWriter, r *http.Request) error {
 	path := strings.Split(r.URL.EscapedPath(), "/")
 	for i, segment := range path {
 		text, err := url.PathUnescape(segment)
 		if err != nil {
-			plainStatus(w, r, http.StatusNotFound)
-			return
+			return errNotFound
 		}
 		path[i] = text
 	}
@@ -55,23 +54,20 @@ func (rt router) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			if has == scopeApprove {
 				reason += " and approve"
 			}
-			plainText(w, r, http.StatusForbidden, reason)
-			return
+			return bareError(http.StatusForbidden, reason)
 		}
 		for i, segment := range strings.Split(route.pattern, "/") {
 			if name, ok := strings.CutPrefix(segment, "{"); ok {
 				r.SetPathValue(strings.TrimSuffix(name, "}"), path[i])
 			}
 		}
-		route.handler(w, r)
-		return
+		return route.handler(w, r)
 	}
 	if allow != "" {
 		w.Header().Set("Allow", allow)
-		plainStatus(w, r, http.StatusMethodNotAllowed)
-		return
+		return bareStatus(http.StatusMethodNotAllowed)
 	}
-	plainStatus(w, r, http.StatusNotFound)
+	return errNotFound
 }
 
 // matches compares the segments of a path with the pattern.
@@ -84,21 +80,4 @@ func (r route) matches(path []string) bool {
 		n++
 	}
 	return n == len(path)
-}
-
-// plainStatus answers with a status and its standard words, such as "404: Not Found".
-func plainStatus(w http.ResponseWriter, r *http.Request, status int) {
-	plainText(w, r, status, http.StatusText(status))
-}
-
-// plainText answers an error without the configured headers: as text that begins with the
-// status code, or as JSON if the client asked for that.
-func plainText(w http.ResponseWriter, r *http.Request, status int, text string) {
-	contentType, body := contentTypeText, []byte(strconv.Itoa(status)+": "+text)
-	if wantsJSON(r) {
-		if data, err := api.Marshal(api.ErrorBody{Error: text}); err == nil {
-			contentType, body = contentTypeJSON, data
-		}
-	}
-	write(w, status, contentType, body, nil)
 }

@@ -7,9 +7,15 @@ import (
 )
 
 func TestRouter(t *testing.T) {
-	named := func(w http.ResponseWriter, r *http.Request) { _, _ = w.Write([]byte("name=" + r.PathValue("name"))) }
+	named := func(w http.ResponseWriter, r *http.Request) error {
+		_, err := w.Write([]byte("name=" + r.PathValue("name")))
+		return err
+	}
 	rt := router{
-		{method: http.MethodGet, pattern: "/version", handler: func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte("v")) }},
+		{method: http.MethodGet, pattern: "/version", handler: func(w http.ResponseWriter, _ *http.Request) error {
+			_, err := w.Write([]byte("v"))
+			return err
+		}},
 		{method: http.MethodGet, pattern: "/jobs/{name}/runs", handler: named},
 		{method: http.MethodPost, pattern: "/jobs/{name}/start", handler: named},
 		{method: http.MethodGet, pattern: "/off", handler: named, on: func() bool { return false }},
@@ -40,7 +46,10 @@ func TestRouter(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.method+" "+tt.target, func(t *testing.T) {
 			w := httptest.NewRecorder()
-			rt.ServeHTTP(w, httptest.NewRequest(tt.method, tt.target, nil))
+			r := httptest.NewRequest(tt.method, tt.target, nil)
+			if err := rt.serve(w, r); err != nil {
+				writeError(w, r, err, nil)
+			}
 			if w.Code != tt.status || w.Body.String() != tt.body || w.Header().Get("Allow") != tt.allow {
 				t.Errorf("got %d %q Allow %q, want %d %q Allow %q",
 					w.Code, w.Body.String(), w.Header().Get("Allow"), tt.status, tt.body, tt.allow)

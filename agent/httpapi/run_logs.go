@@ -67,48 +67,35 @@ func (t Tail) Read(d *scheduler.Dispatcher, records History) TailLines {
 
 // runLogs streams the output of one run of any node until it ends. The parameter node is needed for a run
 // that has no record yet.
-func (h *handler) runLogs(w http.ResponseWriter, r *http.Request, job scheduler.JobStatus) {
+func (h *handler) runLogs(w http.ResponseWriter, r *http.Request, job scheduler.JobStatus) error {
 	tail := Tail{Job: job.Job.Name, Run: r.PathValue("id")}
 	run, _ := h.findRun(tail.Job, tail.Run)
 	node := cmp.Or(run.Node, r.URL.Query().Get("node"))
 	if node == "" || strings.ContainsAny(tail.Run, "\r\n") {
-		plainText(w, r, http.StatusNotFound, "no run "+quoteName(tail.Run)+" of this job is known")
-		return
+		return bareError(http.StatusNotFound, "no run "+quoteName(tail.Run)+" of this job is known")
 	}
-	tail.After, _ = positionIn(tail.Run, liveLine, r.Header.Get("Last-Event-ID"))
+	tail.After = newCursor(r, tail.Run+liveLine).position
 	first, err := h.Records.Tail(r.Context(), node, tail)
 	if err != nil {
-		h.refuse(w, r, http.StatusServiceUnavailable, err.Error())
-		return
+		return unavailable(err.Error())
 	}
-	s := h.stream(w, r)
-	if s == nil {
-		return
-	}
-	defer s.close()
-	s.begin()
-	if err := h.relay(s, node, tail, first); err != nil {
-		h.Logger.Trace("log stream ended early", "job", tail.Job, "error", err)
-	}
+	return h.stream(w, r, func(s *eventStream) error { return h.relay(s, node, tail, first) })
 }
 
 // relay sends the lines of an answer and asks for more, until the run ends or its node does not answer.
 func (h *handler) relay(s *eventStream, node string, tail Tail, answer TailLines) (err error) {
+	c := &cursor{prefix: tail.Run + liveLine, position: tail.After, resumed: true}
 	ping := time.NewTicker(pingInterval)
 	defer ping.Stop()
 	for ; err == nil; answer, err = h.Records.Tail(s.ctx, node, tail) {
 		if log, _ := h.Dispatcher.RunLog(tail.Job, tail.Run); log != nil {
-			return follow(s, log, tail.Run, lineID(tail.Run, liveLine, tail.After), false)
+			return c.follow(s, log, false)
 		}
-		tail.After = answer.After
-		for _, line := range answer.Lines {
-			tail.After++
-			if err := s.add(lineID(tail.Run, liveLine, tail.After), api.EventLine, apiLine(line)); err != nil {
-				return err
-			}
-		}
+		c.position = answer.After
+		c.add(s, answer.Lines...)
+		tail.After = c.position
 		if answer.Ended {
-			return s.end(lineID(tail.Run, liveLine, tail.After), api.LogEnd{})
+			return c.end(s, api.LogEnd{})
 		}
 		if err := s.flush(); err != nil {
 			return err
@@ -124,7 +111,7 @@ func (h *handler) relay(s *eventStream, node string, tail Tail, answer TailLines
 		case <-time.After(tailEvery):
 		}
 	}
-	return s.end(lineID(tail.Run, liveLine, tail.After), api.LogEnd{Reason: api.LogEndRunning, Node: node})
+	return c.end(s, api.LogEnd{Reason: api.LogEndRunning, Node: node})
 }
 
 // findRun returns the record of a run of any node.

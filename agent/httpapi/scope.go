@@ -4,10 +4,8 @@ import (
 	"cmp"
 	"context"
 	"maps"
-	"net/http"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/api"
@@ -41,35 +39,6 @@ type Found struct {
 	Line history.Line `json:"line"`
 }
 
-// scope reads the parameter scope: whether a request is about all nodes of the cluster or about
-// this one. ok is false if it has refused the request.
-func (h *handler) scope(w http.ResponseWriter, r *http.Request) (cluster, ok bool) {
-	switch text := r.URL.Query().Get("scope"); text {
-	case "":
-		return false, true
-	case api.ScopeCluster:
-		w.Header().Set(api.HeaderScope, text) // released agents ignore the parameter
-		return true, true
-	default:
-		h.refuse(w, r, http.StatusBadRequest, "scope must be cluster, not "+quoteName(text))
-		return false, false
-	}
-}
-
-// at reads the parameter at, the instant of a firing; the zero time if there is none. ok is false if it has
-// refused the request.
-func (h *handler) at(w http.ResponseWriter, r *http.Request) (at time.Time, ok bool) {
-	text := r.URL.Query().Get("at")
-	if text == "" {
-		return at, true
-	}
-	at, err := time.Parse(time.RFC3339, text)
-	if err != nil {
-		h.refuse(w, r, http.StatusBadRequest, "at must be an instant such as 2026-01-31T06:00:00Z")
-	}
-	return at, err == nil
-}
-
 // recorded returns the ended runs of a job and what was missed, on this node or on all.
 func (h *handler) recorded(job string, cluster bool) (runs []api.Run, missed []api.Missed) {
 	ended, skipped := h.History.Runs(job), h.History.Missed(job, shownMissed)
@@ -90,34 +59,23 @@ func (h *handler) recorded(job string, cluster bool) (runs []api.Run, missed []a
 }
 
 // jobRuns has the runs that the entries of jobs show: those of this node, or of all.
-type jobRuns interface {
-	// RecentRuns returns the last n ended runs of a job, oldest first.
-	RecentRuns(job string, n int) []history.Run
-	// RunsVersion returns numbers that differ after each change to them.
-	RunsVersion(job string) [4]uint64
-	// RunningOn lists the active runs; it is empty with node scope.
-	RunningOn(job string) []api.RunningRun
-	// Troubles adds missed firings and failures on any node to a job's entry. everywhere is true if the
-	// job runs on every node. With node scope, it adds nothing.
-	Troubles(out *api.Job, everywhere bool)
-}
-
-type nodeRuns struct{ History }
-
-func (nodeRuns) RunningOn(string) []api.RunningRun { return nil }
-
-func (nodeRuns) Troubles(*api.Job, bool) {}
-
-type clusterRuns struct {
+type jobRuns struct {
 	History
-	running map[string][]api.RunningRun // by job
+	cluster bool
+	running map[string][]api.RunningRun // by job; nil with node scope
 }
 
-func (c clusterRuns) RecentRuns(job string, n int) []history.Run { return c.ClusterRuns(job, n) }
+// recent returns the last n finished runs of a job, oldest first.
+func (c jobRuns) recent(job string, n int) []history.Run {
+	if c.cluster {
+		return c.ClusterRuns(job, n)
+	}
+	return c.RecentRuns(job, n)
+}
 
-func (c clusterRuns) RunningOn(job string) []api.RunningRun { return c.running[job] }
-
-func (c clusterRuns) Troubles(out *api.Job, everywhere bool) {
+// addProblems adds missed firings and failures on any node to a job's entry. everywhere is true if
+// the job runs on every node.
+func (c jobRuns) addProblems(out *api.Job, everywhere bool) {
 	out.Missed = c.lastMissed(out)
 	var failed history.Run
 	for _, r := range c.ClusterRuns(out.Name, 1) {
@@ -142,7 +100,7 @@ func (c clusterRuns) Troubles(out *api.Job, everywhere bool) {
 }
 
 // lastMissed returns the newest missed firing of a job, nil if the job has run since.
-func (c clusterRuns) lastMissed(job *api.Job) *api.Missed {
+func (c jobRuns) lastMissed(job *api.Job) *api.Missed {
 	for _, m := range slices.Backward(c.ClusterMissed(job.Name, shownHistory)) {
 		since := func(at api.Instant) bool { return at.After(m.Firing) }
 		switch {
@@ -184,9 +142,9 @@ func lastError(lines []history.Line) (text string) {
 // runsOf returns the runs of this node or of the cluster.
 func (h *handler) runsOf(cluster bool) jobRuns {
 	if cluster {
-		return clusterRuns{h.History, h.running()}
+		return jobRuns{History: h.History, cluster: true, running: h.running()}
 	}
-	return nodeRuns{h.History}
+	return jobRuns{History: h.History}
 }
 
 // running returns the active runs of all nodes, by job.

@@ -73,9 +73,12 @@ func (s *Server) Apply(cfg Settings) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	g := newGuard(cfg.tokens, cfg.hosts, append([]string{pathHealth, pathReady}, cfg.open...), s.failures, s.api)
-	endStreams := g.inherit(s.guard.Load())
+	if old := s.guard.Load(); old != nil && slices.Equal(old.tokens, g.tokens) {
+		g.streams, g.endStreams = old.streams, old.endStreams
+	} else if old != nil {
+		defer old.endStreams() // after the swap, so that clients cannot reconnect with an old token
+	}
 	s.guard.Store(g)
-	endStreams()
 	s.certs.setFiles(cfg.certFile, cfg.keyFile)
 	changedMode := cfg.socketMode != s.config.socketMode
 	s.config = cfg

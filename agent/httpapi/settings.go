@@ -19,6 +19,9 @@ type Settings struct {
 	open              []string // paths that need neither token nor host
 }
 
+// scopes maps configured scopes to permission levels. The default is scopeRead.
+var scopes = map[config.Scope]scope{config.ScopeApprove: scopeApprove, config.ScopeOperate: scopeOperate}
+
 // NewSettings resolves the tokens of a web section; nil has none. If a token cannot be
 // resolved, the API must stay down: without it, the API would be open to everybody.
 func NewSettings(web *config.Web, node string) (Settings, error) {
@@ -33,14 +36,7 @@ func NewSettings(web *config.Web, node string) (Settings, error) {
 			errs = append(errs, fmt.Errorf("web token %s: %w", t.Name, err))
 			continue
 		}
-		s := scopeRead
-		switch t.Scope {
-		case config.ScopeApprove:
-			s = scopeApprove
-		case config.ScopeOperate:
-			s = scopeOperate
-		}
-		out.tokens = append(out.tokens, newToken(t.Name, secret, s))
+		out.tokens = append(out.tokens, newToken(t.Name, secret, scopes[t.Scope]))
 	}
 	if web.Anonymous && len(out.tokens) > 0 {
 		out.tokens = append(out.tokens, anonymous)
@@ -69,8 +65,7 @@ func CheckListen(web *config.Web) []error {
 	if err != nil {
 		problems = append(problems, err)
 	}
-	certs := &certificates{}
-	certs.setFiles(cfg.certFile, cfg.keyFile)
+	certs := &certificates{certFile: cfg.certFile, keyFile: cfg.keyFile}
 	for _, address := range cfg.listen {
 		l, err := listen(address, cfg.socketMode, certs)
 		if err == nil {

@@ -2,14 +2,10 @@ package httpapi
 
 import (
 	"bytes"
+	"cmp"
 	"context"
-	"fmt"
 	"net/http"
-	"strconv"
-	"sync/atomic"
 	"time"
-
-	"github.com/yacron2/yacron2/api"
 )
 
 // How event streams are kept alive.
@@ -24,90 +20,53 @@ const (
 // open streams must not delay that.
 type streamsContext struct{}
 
-// streamSlots limits how many event streams are open.
-type streamSlots struct {
-	limit int64
-	open  atomic.Int64
-}
-
-func (s *streamSlots) take() bool {
-	if s.open.Add(1) <= s.limit {
-		return true
-	}
-	s.open.Add(-1)
-	return false
-}
-
-func (s *streamSlots) give() { s.open.Add(-1) }
-
 // eventStream writes server-sent events.
 type eventStream struct {
-	ctx   context.Context // ends with the request, with the address, or with other tokens
-	close func()
-	w     http.ResponseWriter
-	ctrl  *http.ResponseController
-	buf   bytes.Buffer
+	ctx     context.Context // ends with the request, with the address, or with other tokens
+	w       http.ResponseWriter
+	buf     bytes.Buffer
+	started bool  // the header is sent
+	err     error // the first encoding error; flush returns it
 }
 
-// stream prepares an event stream, which the caller must begin and close. It returns nil if
-// the request is already answered: after a HEAD, or if too many streams are open.
-func (h *handler) stream(w http.ResponseWriter, r *http.Request) *eventStream {
-	if !h.streams.take() {
+// stream responds with an event stream that send writes. The first flush sends the header. An error
+// from send only ends the stream.
+func (h *handler) stream(w http.ResponseWriter, r *http.Request, send func(*eventStream) error) error {
+	select {
+	case h.streams <- struct{}{}:
+		defer func() { <-h.streams }()
+	default:
 		w.Header().Set("Retry-After", "30")
-		h.refuse(w, r, http.StatusServiceUnavailable, "too many event streams are open")
-		return nil
+		return unavailable("too many event streams are open")
 	}
 	ctx, cancel := context.WithCancel(r.Context())
-	s := &eventStream{ctx: ctx, w: w, ctrl: http.NewResponseController(w)}
-	var detach []func() bool
+	defer cancel()
 	for _, key := range []any{streamsContext{}, guardContext{}} {
-		if life, ok := r.Context().Value(key).(context.Context); ok {
-			detach = append(detach, context.AfterFunc(life, cancel))
+		if parent, ok := ctx.Value(key).(context.Context); ok {
+			stop := context.AfterFunc(parent, cancel)
+			defer stop()
 		}
-	}
-	s.close = func() {
-		for _, stop := range detach {
-			stop()
-		}
-		cancel()
-		h.streams.give()
 	}
 	head := w.Header()
 	head.Set("Cache-Control", "no-cache")
 	head.Set("X-Accel-Buffering", "no") // nginx must not buffer the lines
 	// Compression would also make it buffer them.
 	head.Set("Content-Encoding", "identity")
-	for _, header := range h.headers() {
-		head.Set(header.Name, header.Value)
-	}
+	setHeaders(head, h.web().Headers)
 	head.Set("Content-Type", "text/event-stream")
 	if r.Method == http.MethodHead {
-		s.begin()
-		s.close()
-		return nil
+		send = (*eventStream).flush
 	}
-	return s
-}
-
-// begin sends the header. A client may cause events as soon as it has the header, so the
-// position in the feed must be fixed before.
-func (s *eventStream) begin() {
-	s.w.WriteHeader(http.StatusOK)
-	_ = s.ctrl.Flush()
-}
-
-// add puts an event into the buffer. Clients use the ID to resume after it; "" is none.
-func (s *eventStream) add(id, name string, event any) error {
-	data, err := api.Marshal(event)
-	if err != nil {
-		return err
+	if err := send(&eventStream{ctx: ctx, w: w}); err != nil {
+		h.Logger.Trace("stream ended", "path", r.URL.Path, "error", err)
 	}
-	s.addData(id, name, data)
 	return nil
 }
 
-// addData is add for an event that is encoded already, in one line.
-func (s *eventStream) addData(id, name string, data []byte) {
+// add buffers an event whose data is one line. Clients use the ID to resume after it; "" is none.
+func (s *eventStream) add(id, name string, encode func() ([]byte, error)) {
+	data, err := encode()
+	s.err = cmp.Or(s.err, err)
 	if id != "" {
 		s.buf.WriteString("id: " + id + "\n")
 	}
@@ -121,33 +80,16 @@ func (s *eventStream) comment(text string) { s.buf.WriteString(": " + text + "\n
 
 // flush sends what is in the buffer.
 func (s *eventStream) flush() error {
-	if s.buf.Len() == 0 {
-		return nil
+	if !s.started {
+		s.started = true
+		s.w.WriteHeader(http.StatusOK)
 	}
-	defer s.buf.Reset()
+	if s.err != nil {
+		return s.err
+	}
 	limitWrite(s.w)
-	if _, err := s.w.Write(s.buf.Bytes()); err != nil {
+	if _, err := s.buf.WriteTo(s.w); err != nil {
 		return err
 	}
-	return s.ctrl.Flush()
-}
-
-// limitWrite limits the time for the next write to a client.
-func limitWrite(w http.ResponseWriter) {
-	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(writeTimeout))
-}
-
-// lastOf returns the parameter last: with how many past messages a stream begins. ok is false
-// if the value was refused.
-func (h *handler) lastOf(w http.ResponseWriter, r *http.Request, most int) (n int, ok bool) {
-	query := r.URL.Query()
-	if !query.Has("last") {
-		return 0, true
-	}
-	n, err := strconv.Atoi(query.Get("last"))
-	if err != nil || n < 0 || n > most {
-		h.refuse(w, r, http.StatusBadRequest, fmt.Sprintf("last must be a number from 0 to %d, not %s", most, quoteName(query.Get("last"))))
-		return 0, false
-	}
-	return n, true
+	return http.NewResponseController(s.w).Flush()
 }

@@ -12,19 +12,16 @@ import (
 
 // why explains the firings of a job, or the one at the instant in the parameter at: what this
 // node has decided, and what became of them on this node or on all.
-func (h *handler) why(w http.ResponseWriter, r *http.Request, job scheduler.JobStatus) {
+func (h *handler) why(w http.ResponseWriter, r *http.Request, job scheduler.JobStatus) error {
 	name := job.Job.Name
-	at, ok := h.at(w, r)
-	if !ok {
-		return
+	at, err := timeParam(r, "at", time.Time{})
+	if err != nil {
+		return err
 	}
 	asked := func(first, last time.Time) bool {
 		return at.IsZero() || !at.Before(first) && !at.After(last)
 	}
-	cluster, ok := h.scope(w, r)
-	if !ok {
-		return
-	}
+	cluster := clusterScope(r)
 	answer := api.Why{Name: name, Node: h.Node()}
 	if at.IsZero() {
 		answer.Now = h.whyNow(job)
@@ -52,7 +49,7 @@ func (h *handler) why(w http.ResponseWriter, r *http.Request, job scheduler.JobS
 		return !asked(m.Firing.Time, m.Firing.Time)
 	})
 	explainExcept(&answer, job.Job, at)
-	h.json(w, answer)
+	return h.json(w, answer)
 }
 
 // whyNow is the verdict on a firing that is due now. Other nodes can still deny the claim of
@@ -86,5 +83,20 @@ func apiDecision(d scheduler.Decided) api.Decision {
 	return api.Decision{
 		First: api.At(d.First), Firing: api.At(d.Firing), Count: d.Count, At: api.At(d.At), Trigger: string(d.Trigger),
 		Outcome: d.Outcome, Code: d.Code, Reason: d.Reason, Owner: api.NullString(d.Owner),
+	}
+}
+
+const codeExcept = "except"
+
+func exceptReason(j *scheduler.Job, at time.Time) string {
+	return "except leaves out " + at.In(j.Location).Format(time.DateOnly)
+}
+
+// explainExcept explains an instant on an excepted date from the current configuration. Such an
+// instant is not a firing, so nothing is recorded for it.
+func explainExcept(answer *api.Why, j *scheduler.Job, at time.Time) {
+	if len(answer.Decisions)+len(answer.Running)+len(answer.Runs)+len(answer.Missed) == 0 && j.Schedule.Excludes(at, j.Location) {
+		answer.Decisions = []api.Decision{apiDecision(scheduler.Decided{First: at, Firing: at, At: at, Count: 1,
+			Trigger: scheduler.TriggerSchedule, Outcome: scheduler.DecidedSkipped, Code: codeExcept, Reason: exceptReason(j, at)})}
 	}
 }

@@ -1,0 +1,102 @@
+package httpapi
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+
+	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/scheduler"
+)
+
+// statusError is an error response.
+type statusError struct {
+	status int
+	text   string
+	// bare selects the form of routing and authentication errors: the configured headers are
+	// omitted, and plain text starts with the status code.
+	bare bool
+}
+
+func (e *statusError) Error() string { return e.text }
+
+func badRequest(text string) error { return &statusError{status: http.StatusBadRequest, text: text} }
+
+func conflict(text string) error { return &statusError{status: http.StatusConflict, text: text} }
+
+func unavailable(text string) error {
+	return &statusError{status: http.StatusServiceUnavailable, text: text}
+}
+
+func bareError(status int, text string) error { return &statusError{status, text, true} }
+
+// bareStatus returns a status with its standard text, such as "404: Not Found".
+func bareStatus(status int) error { return bareError(status, http.StatusText(status)) }
+
+var errNotFound = bareStatus(http.StatusNotFound)
+
+// writeError responds with an error, in JSON if the client asks for it. The default status is 500.
+func writeError(w http.ResponseWriter, r *http.Request, err error, extra []config.Header) {
+	e := &statusError{status: http.StatusInternalServerError, text: err.Error()}
+	errors.As(err, &e)
+	contentType, body := contentTypeText, []byte(e.text)
+	if e.bare {
+		body, extra = fmt.Appendf(nil, "%d: %s", e.status, e.text), nil
+	}
+	if wantsJSON(r) {
+		contentType = contentTypeJSON
+		body, _ = api.Marshal(api.ErrorBody{Error: e.text}) // a string always encodes
+	}
+	write(w, e.status, contentType, body, extra)
+}
+
+// jobError converts a scheduler error to its response. Other errors are returned unchanged.
+func jobError(name string, err error) error {
+	name = quoteName(name)
+	switch parameter, invalid := errors.AsType[*scheduler.ParameterError](err); {
+	case invalid:
+		return badRequest(parameter.Reason)
+	case errors.Is(err, scheduler.ErrUnknownJob):
+		return errNotFound
+	case errors.Is(err, scheduler.ErrDisabled):
+		return conflict("job " + name + " is disabled")
+	case errors.Is(err, scheduler.ErrNoFiring):
+		return conflict("job " + name + " was not due at that instant")
+	case errors.Is(err, scheduler.ErrNoApproval), errors.Is(err, scheduler.ErrNotWaiting):
+		return conflict(name + ": " + err.Error())
+	case errors.Is(err, scheduler.ErrUnconfirmed):
+		return unavailable(name + ": " + err.Error())
+	case errors.Is(err, scheduler.ErrNoChain):
+		return conflict("no chain begins with job " + name)
+	case errors.Is(err, scheduler.ErrRan):
+		return conflict("that firing of job " + name + " has run, or another node is running it")
+	case errors.Is(err, scheduler.ErrNotRunning):
+		return conflict("job " + name + " is not running")
+	case errors.Is(err, scheduler.ErrNotPaused):
+		return conflict("job " + name + " is not paused")
+	case errors.Is(err, scheduler.ErrPausedEverywhere):
+		return conflict("job " + name + " is paused on all nodes: resume it on all of them, with scope=cluster or yacron2 job resume -cluster")
+	case errors.Is(err, scheduler.ErrStopping):
+		return unavailable("the agent is stopping: start the job on another node")
+	}
+	return err
+}
+
+// quoteName puts a name into single quotes, or into double quotes if it has a single one and
+// no double one.
+func quoteName(name string) string {
+	if strings.Contains(name, "'") && !strings.Contains(name, `"`) {
+		return `"` + name + `"`
+	}
+	return "'" + name + "'"
+}
+
+// errorText returns the message of err, or "" for nil.
+func errorText(err error) string {
+	if err == nil {
+		return ""
+	}
+	return err.Error()
+}

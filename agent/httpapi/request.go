@@ -1,0 +1,99 @@
+package httpapi
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"io"
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/yacron2/yacron2/api"
+)
+
+// jobName returns the segment {name} of the path, or the parameter name if the segment is
+// "-". Jobs named "." or ".." need the parameter: clients and proxies remove such segments.
+func jobName(r *http.Request) string {
+	name := r.PathValue("name")
+	if name == "-" {
+		name = cmp.Or(r.URL.Query().Get("name"), name)
+	}
+	return name
+}
+
+// wantsJSON reports whether the client asks for JSON by name. Wildcards get plain text, as
+// curl users expect.
+func wantsJSON(r *http.Request) bool {
+	for _, header := range r.Header.Values("Accept") {
+		for media := range strings.SplitSeq(header, ",") {
+			name, _, _ := strings.Cut(media, ";")
+			if strings.EqualFold(strings.TrimSpace(name), "application/json") {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// scoped validates the parameter scope, for the routes that support it.
+func scoped(next handlerFunc) handlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) error {
+		if text := r.URL.Query().Get("scope"); text == api.ScopeCluster {
+			w.Header().Set(api.HeaderScope, text) // agents of version 0.1 ignore the parameter
+		} else if text != "" {
+			return badRequest("scope must be cluster, not " + quoteName(text))
+		}
+		return next(w, r)
+	}
+}
+
+// clusterScope reports whether a request covers all nodes instead of only this one.
+func clusterScope(r *http.Request) bool { return r.URL.Query().Get("scope") == api.ScopeCluster }
+
+// timeParam returns a query parameter in RFC 3339 form, or fallback if it is empty.
+func timeParam(r *http.Request, name string, fallback time.Time) (time.Time, error) {
+	text := r.URL.Query().Get(name)
+	if text == "" {
+		return fallback, nil
+	}
+	at, err := time.Parse(time.RFC3339, text)
+	if err != nil {
+		return at, badRequest(name + " must be an instant such as 2026-01-31T06:00:00Z")
+	}
+	return at, nil
+}
+
+// countParam returns a query parameter from 1 to limit, or fallback if it is empty.
+func countParam(r *http.Request, name string, fallback, limit int) (int, error) {
+	n, err := strconv.Atoi(cmp.Or(r.URL.Query().Get(name), strconv.Itoa(fallback)))
+	if err != nil || n < 1 || n > limit {
+		return 0, badRequest(name + " must be a number from 1 to " + strconv.Itoa(limit))
+	}
+	return n, nil
+}
+
+// boolParam returns a query parameter that is true or false, or fallback if it is empty.
+func boolParam(r *http.Request, name string, fallback bool) (bool, error) {
+	text := cmp.Or(r.URL.Query().Get(name), strconv.FormatBool(fallback))
+	if text != "true" && text != "false" {
+		return false, badRequest(name + " must be true or false, not " + quoteName(text))
+	}
+	return text == "true", nil
+}
+
+// readBody decodes an optional JSON object. keys lists the allowed fields for the error message.
+func readBody[T any](body io.Reader, keys string) (request T, err error) {
+	d := json.NewDecoder(body)
+	d.DisallowUnknownFields()
+	if err = d.Decode(&request); err == nil {
+		if _, err = d.Token(); !errors.Is(err, io.EOF) {
+			err = errors.New("something follows it")
+		}
+	}
+	if errors.Is(err, io.EOF) {
+		return request, nil
+	}
+	return request, badRequest("the body must be JSON with " + keys + ": " + err.Error())
+}
