@@ -21,7 +21,7 @@ func advice(c *api.Cluster) []string {
 	}
 	list = append(list, adviceOnNames(c)...)
 	for i := range c.Peers {
-		list = append(list, adviceOnTerms(c, &c.Peers[i])...)
+		list = append(list, adviceOnSettings(c, &c.Peers[i])...)
 	}
 	list = append(list, adviceOnJobs(c)...)
 	for i := range c.Peers {
@@ -79,9 +79,9 @@ func adviceOnNames(c *api.Cluster) []string {
 	return list
 }
 
-// adviceOnTerms lists differences between the cluster settings of a peer and of this node. They
+// adviceOnSettings lists differences between the cluster settings of a peer and of this node. They
 // stop Leader jobs only if both have the same jobs.
-func adviceOnTerms(c *api.Cluster, p *api.Peer) []string {
+func adviceOnSettings(c *api.Cluster, p *api.Peer) []string {
 	if p.Status != api.PeerAgreed {
 		return nil
 	}
@@ -96,11 +96,10 @@ func adviceOnTerms(c *api.Cluster, p *api.Peer) []string {
 	if p.ElectLeader != nil && *p.ElectLeader != c.ElectLeader {
 		differs = append(differs, fmt.Sprintf("has electLeader: %v, and this node %v: it must be the same on all nodes", *p.ElectLeader, c.ElectLeader))
 	}
-	list := make([]string, len(differs))
 	for i, text := range differs {
-		list[i] = peerName(p) + " " + text + ". No Leader job runs until then."
+		differs[i] = peerName(p) + " " + text + ". No Leader job runs until then."
 	}
-	return list
+	return differs
 }
 
 // adviceOnJobs lists the peers whose jobs differ. If they all have the same jobs, this node is

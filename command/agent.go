@@ -13,28 +13,22 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/agent"
-	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/api"
 )
 
 // agentCommand runs the agent in the foreground.
 type agentCommand struct {
 	Meta
-	source    sourceFlags
-	dev       bool
-	dataDir   string
-	logLevel  string
-	logFormat string
-	nodeName  string
+	options sourceFlags
 }
 
 func (c *agentCommand) flags(fs *flag.FlagSet) {
-	c.source.add(fs, &c.Env)
-	fs.BoolVar(&c.dev, "dev", false, "Run sample jobs in memory, with the API on "+api.DefaultAddress+". Reads no files.")
-	fs.StringVar(&c.dataDir, "data-dir", "", "`DIR` for persistent state. Overrides dataDir. Without either, state is kept in memory.")
-	fs.StringVar(&c.logLevel, "log-level", "", "Lowest `LEVEL` to log, overriding logLevel: "+strings.Join(api.LogLevels(), ", ")+".")
-	fs.StringVar(&c.logFormat, "log-format", "", "`FORMAT` of the log, overriding logFormat: text or json.")
-	fs.StringVar(&c.nodeName, "node-name", "", "`NAME` of this node. Overrides cluster.nodeName. The default is the host name.")
+	c.options.add(fs, &c.Env)
+	fs.BoolVar(&c.options.Dev, "dev", false, "Run sample jobs in memory, with the API on "+api.DefaultAddress+". Reads no files.")
+	fs.StringVar(&c.options.DataDir, "data-dir", "", "`DIR` for persistent state. Overrides dataDir. Without either, state is kept in memory.")
+	fs.StringVar(&c.options.LogLevel, "log-level", "", "Lowest `LEVEL` to log, overriding logLevel: "+strings.Join(api.LogLevels(), ", ")+".")
+	fs.StringVar(&c.options.LogFormat, "log-format", "", "`FORMAT` of the log, overriding logFormat: text or json.")
+	fs.StringVar(&c.options.NodeName, "node-name", "", "`NAME` of this node. Overrides cluster.nodeName. The default is the host name.")
 }
 
 func (c *agentCommand) about() (synopsis, usage, text string) {
@@ -52,73 +46,57 @@ Supports systemd's Type=notify and watchdog.
 Exit codes: 0 stopped by a signal, 1 startup or runtime error, 2 invalid usage.`
 }
 
-// check reports usage errors that flag parsing cannot detect, and returns the exit code.
-func (c *agentCommand) check() int {
+func (c *agentCommand) run(ctx context.Context) error {
 	switch {
-	case c.dev && (len(c.source.dirs)+len(c.source.files) > 0 || c.dataDir != ""):
-		return c.misuse("-dev reads and keeps no files: omit -config-dir, -config-file and -data-dir")
-	case c.logLevel != "" && !slices.Contains(api.LogLevels(), c.logLevel):
-		return c.misuse("unknown log level %q: write %s", c.logLevel, strings.Join(api.LogLevels(), ", "))
-	case c.logFormat != "" && c.logFormat != "text" && c.logFormat != "json":
-		return c.misuse("unknown log format %q: write text or json", c.logFormat)
-	}
-	return exitOK
-}
-
-func (c *agentCommand) run(ctx context.Context) int {
-	if code := c.check(); code != exitOK {
-		return code
-	}
-	if !c.dev && !c.source.fill(&c.Meta) {
-		c.hintf("or try the sample jobs: yacron2 agent -dev")
-		return exitFailed
+	case c.options.Dev && (c.options.given() || c.options.DataDir != ""):
+		return usagef("-dev reads and keeps no files: omit -config-dir, -config-file and -data-dir")
+	case c.options.LogLevel != "" && !slices.Contains(api.LogLevels(), c.options.LogLevel):
+		return usagef("unknown log level %q: write %s", c.options.LogLevel, strings.Join(api.LogLevels(), ", "))
+	case c.options.LogFormat != "" && c.options.LogFormat != "text" && c.options.LogFormat != "json":
+		return usagef("unknown log format %q: write text or json", c.options.LogFormat)
+	case !c.options.Dev:
+		if err := c.options.resolve(&c.Meta); err != nil {
+			return c.explain(err).withHint("or try the sample jobs: yacron2 agent -dev")
+		}
 	}
 	// Before the start, so that a signal during it is not lost.
 	signals := make(chan os.Signal, 8)
 	signal.Notify(signals, syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP)
 	defer signal.Stop(signals)
 
-	if c.dev {
+	if c.options.Dev {
 		c.printf(devIntroduction, api.DefaultAddress)
 	}
-	a, err := agent.New(agent.Options{
-		ProcessMetrics: true,
-		ConfigDirs:     c.source.dirs, ConfigFiles: c.source.files, Dev: c.dev, DataDir: c.dataDir,
-		LogLevel: c.logLevel, LogFormat: c.logFormat, NodeName: c.nodeName,
-		Stdout: c.Stdout, Stderr: c.Stderr,
-	})
+	c.options.ProcessMetrics, c.options.Stdout, c.options.Stderr = true, c.Stdout, c.Stderr
+	a, err := agent.New(c.options.Options)
 	if err != nil {
-		return c.failStart(err)
+		return err
 	}
-	if c.dev && len(a.Addresses()) == 0 {
+	if c.options.Dev && len(a.Addresses()) == 0 {
 		_ = a.Stop(ctx)
-		return c.failStart(errors.New("another program listens on " + api.DefaultAddress))
+		return errors.New("another program listens on " + api.DefaultAddress)
 	}
 	if err := a.Start(ctx); err != nil {
-		return c.failStart(errors.Join(err, a.Stop(ctx)))
+		return errors.Join(err, a.Stop(ctx))
 	}
-	if err := c.attend(a, signals); err != nil {
-		c.errorf("%s", plain(err.Error()))
-		return exitFailed
-	}
-	return exitOK
+	return c.serve(a, signals)
 }
 
-// attend passes signals on to a started agent until it has stopped, and reports its state to
+// serve passes signals on to a started agent until it has stopped, and reports its state to
 // systemd.
-func (c *agentCommand) attend(a *agent.Agent, signals <-chan os.Signal) error {
-	manager, err := newNotifier(c.Getenv)
+func (c *agentCommand) serve(a *agent.Agent, signals <-chan os.Signal) error {
+	systemd, err := newNotifier(c.Getenv)
 	if err != nil {
-		c.errorf("cannot notify systemd: %s", plain(err.Error()))
+		c.errorf("cannot notify systemd: %s", err.Error())
 	}
-	defer manager.close()
+	defer systemd.close()
 	ctx, cancel := context.WithCancel(context.Background())
-	var keeping sync.WaitGroup
-	keeping.Go(func() { manager.keepAlive(ctx, a.Ping) })
-	defer keeping.Wait()
+	var watchdog sync.WaitGroup
+	watchdog.Go(func() { systemd.keepAlive(ctx, a.Ping) })
+	defer watchdog.Wait()
 	defer cancel()
-	manager.notify(stateReady)
-	return supervise(a, signals, func() { manager.notify(stateStopping) })
+	systemd.notify(stateReady)
+	return supervise(a, signals, func() { systemd.notify(stateStopping) })
 }
 
 const devIntroduction = `This is yacron2 in development mode: one node, everything in memory, two sample jobs.
@@ -131,14 +109,6 @@ Its API is on %[1]s. Try, in another terminal:
 Ctrl-C stops it. To run your own jobs: yacron2 agent -config-dir DIR
 
 `
-
-// failStart reports why the agent does not run, with all problems of its configuration.
-func (c *agentCommand) failStart(err error) int {
-	if diags, ok := errors.AsType[config.Diagnostics](err); ok {
-		return c.failConfig(diags)
-	}
-	return c.fail(err)
-}
 
 // lifecycle has the methods of an agent that signals call.
 type lifecycle interface {

@@ -14,18 +14,16 @@ import (
 // chainListCommand lists the chains.
 type chainListCommand struct{ Meta }
 
-func (c *chainListCommand) flags(*flag.FlagSet) {}
-
 func (c *chainListCommand) about() (synopsis, usage, text string) {
 	return "List the chains and their state", "[options]", `
 Lists each chain by its first job, with the jobs that follow, and the state of
 its latest round.`
 }
 
-func (c *chainListCommand) run(ctx context.Context) int {
+func (c *chainListCommand) run(ctx context.Context) error {
 	jobs, err := c.client.Jobs(ctx)
 	if err != nil {
-		return c.fail(err)
+		return err
 	}
 	known := map[string]bool{}
 	var rows [][]string
@@ -35,7 +33,7 @@ func (c *chainListCommand) run(ctx context.Context) int {
 		}
 		chain, err := c.client.Chain(ctx, j.Name, time.Time{})
 		if err != nil {
-			return c.fail(err)
+			return err
 		}
 		names := make([]string, len(chain.Steps))
 		for i, s := range chain.Steps {
@@ -46,10 +44,10 @@ func (c *chainListCommand) run(ctx context.Context) int {
 	}
 	if len(rows) == 0 {
 		c.printf("No job comes after another one.\n")
-		return exitOK
+		return nil
 	}
 	table(c.Stdout, []string{"CHAIN", "ROUND", "STATE", "JOBS"}, rows)
-	return exitOK
+	return nil
 }
 
 // chainText summarizes a round by the worst state of its jobs.
@@ -85,24 +83,22 @@ Shows the latest round of the chain that contains JOB: the state and node of
 each job, and what pending jobs are waiting for.`
 }
 
-func (c *chainShowCommand) run(ctx context.Context) int {
+func (c *chainShowCommand) run(ctx context.Context) error {
 	chain, err := c.client.Chain(ctx, c.args[0], c.at)
 	switch {
 	case err != nil:
-		return c.failJob(ctx, err)
+		return err
 	case c.format == formatJSON:
 		return c.json(chain)
 	}
 	pairs(c.Stdout, [][2]string{{"Chain", cmp.Or(chain.DAG, chain.Name)}, {"Round", instantText(chain.Firing)}, {"State", chainText(&chain)}})
 	c.printf("\n")
 	table(c.Stdout, []string{"JOB", "STATE", "NODE", "STARTED", "TOOK", "REASON"}, chainRows(chain.Steps))
-	return exitOK
+	return nil
 }
 
 // chainRunCommand begins a round.
 type chainRunCommand struct{ Meta }
-
-func (c *chainRunCommand) flags(*flag.FlagSet) {}
 
 func (c *chainRunCommand) about() (synopsis, usage, text string) {
 	return "Start a round of a chain", "[options] JOB", `
@@ -112,22 +108,20 @@ job runs on the node that owns it.
 Exit codes: 0 started, 1 not started, 2 invalid usage.`
 }
 
-func (c *chainRunCommand) run(ctx context.Context) int {
-	start, err := c.client.StartChain(ctx, c.args[0])
-	return c.reportStart(ctx, start, err)
+func (c *chainRunCommand) run(ctx context.Context) error {
+	return c.printRound(c.client.StartChain(ctx, c.args[0]))
 }
 
-// reportStart prints the result of starting a job.
-func (m *Meta) reportStart(ctx context.Context, start api.Start, err error) int {
+// printRound prints the result of starting a job in a round.
+func (m *Meta) printRound(start api.Start, err error) error {
 	switch {
 	case err != nil:
-		return m.failJob(ctx, err)
+		return err
 	case start.State == api.StartFailed:
-		m.errorf("%s did not start: %s", plain(m.args[0]), plain(start.Reason))
-		return exitFailed
+		return failf("%s did not start: %s", m.args[0], start.Reason)
 	}
 	m.printf("Started %s on %s in the round of %s, run %s.\n", plain(m.args[0]), plain(start.Node), instantText(start.Firing), plain(start.RunID))
-	return exitOK
+	return nil
 }
 
 // chainRetryCommand repeats what failed.
@@ -150,35 +144,33 @@ chain, and all jobs after them. An unknown job may still be running on its node.
 Exit codes: 0 started or nothing to do, 1 a job did not start, 2 invalid usage.`
 }
 
-func (c *chainRetryCommand) run(ctx context.Context) int {
+func (c *chainRetryCommand) run(ctx context.Context) error {
 	chain, err := c.client.Chain(ctx, c.args[0], c.at)
 	if err != nil {
-		return c.failJob(ctx, err)
+		return err
 	}
 	steps := c.startingPoints(&chain)
 	switch {
 	case chain.Firing.IsZero():
-		c.errorf("the chain has no round yet")
-		return exitFailed
+		return failf("the chain has no round yet")
 	case len(steps) == 0 && c.from != "":
-		c.errorf("%s is not a job of this chain", plain(c.from))
-		return exitFailed
+		return failf("%s is not a job of this chain", c.from)
 	case len(steps) == 0:
 		c.printf("No job of the round of %s has failed. -at selects another round.\n", instantText(chain.Firing))
 	}
 	code := exitOK
 	for _, s := range steps {
 		if s.Approval {
-			c.errorf("%s is an approval, and has no command to repeat", plain(s.Name))
-			c.hintf("%s continues a rejected round", shellJoin([]string{"yacron2", "chain", "approve", plain(s.Name), "-again", "-at", chain.Firing.UTC().Format(time.RFC3339)}))
+			c.errorf("%s is an approval, and has no command to repeat", s.Name)
+			c.hintf("%s continues a rejected round", shellJoin([]string{"yacron2", "chain", "approve", s.Name, "-again", "-at", chain.Firing.UTC().Format(time.RFC3339)}))
 			code = exitFailed
 			continue
 		}
 		start, err := c.client.StartFiring(ctx, s.Name, chain.Firing.Time, true)
 		c.args = []string{s.Name}
-		code = max(code, c.reportStart(ctx, start, err))
+		code = max(code, c.report(c.printRound(start, err)))
 	}
-	return code
+	return exitCode(code)
 }
 
 // startingPoints returns the jobs to start. Their successors start automatically.
@@ -220,12 +212,10 @@ Approves the oldest round that is waiting for the approval job JOB, so that the
 following jobs run.`
 }
 
-func (c *chainApproveCommand) run(ctx context.Context) int {
+func (c *chainApproveCommand) run(ctx context.Context) error {
 	request, done := api.DecisionRequest{Decision: api.Approve, Reason: c.reason, Firing: api.At(c.at), Again: c.again}, "Approved"
 	if c.reject {
 		request.Decision, done = api.Reject, "Rejected"
 	}
-	return c.order(ctx, func(client *api.Client, ctx context.Context, job string) error {
-		return client.Decide(ctx, job, request)
-	}, done)
+	return c.confirm(done, c.client.Decide(ctx, c.args[0], request))
 }

@@ -65,7 +65,7 @@ func (m *Meta) clusterOff(c *api.Cluster) bool {
 	case c.Enabled:
 		return false
 	case c.Error != "":
-		m.errorf("this agent's cluster does not run: %s", plain(c.Error))
+		m.errorf("this agent's cluster does not run: %s", c.Error)
 	default:
 		m.printf("This agent has no cluster: it runs its jobs alone.\n")
 	}

@@ -18,7 +18,7 @@ type subcommand interface {
 	// called, and the text of its help.
 	about() (synopsis, usage, text string)
 	flags(*flag.FlagSet) // adds the command's own options
-	run(context.Context) int
+	run(context.Context) error
 }
 
 // entry is one row of the command table.
@@ -120,7 +120,6 @@ func (e entry) HelpTemplate() string { return "{{.Help}}" }
 func (e entry) flagSet() *flag.FlagSet {
 	fs := flag.NewFlagSet(e.name, flag.ContinueOnError)
 	fs.SetOutput(io.Discard)
-	fs.Usage = func() {}
 	e.flags(fs)
 	if e.section == sectionCluster {
 		e.meta().clientFlags(fs)
@@ -129,7 +128,9 @@ func (e entry) flagSet() *flag.FlagSet {
 }
 
 // Run parses the arguments and executes the command.
-func (e entry) Run(args []string) int {
+func (e entry) Run(args []string) int { return e.meta().report(e.execute(args)) }
+
+func (e entry) execute(args []string) error {
 	m := e.meta()
 	most := len(args)
 	switch e.args {
@@ -141,22 +142,17 @@ func (e entry) Run(args []string) int {
 	case argJob, argJobs, argShell:
 		most = 1
 	}
-	if code := m.parse(e.flagSet(), args, most); code != exitOK {
-		return code
+	if err := m.parse(e.flagSet(), args, most); err != nil {
+		return err
 	}
 	if e.args == argJob && (len(m.args) == 0 || m.args[0] == "") {
-		return m.misuse("name the job")
+		return usagef("name the job")
 	}
 	if e.section == sectionCluster {
-		if err := m.readToken(); err != nil {
-			return m.misuse("%v", err)
+		if err := m.connect(); err != nil {
+			return err
 		}
-		client, err := m.newClient()
-		if err != nil {
-			return m.fail(err)
-		}
-		defer client.Close()
-		m.client = client
+		defer m.client.Close()
 	}
 	return e.run(context.Background())
 }
@@ -164,6 +160,7 @@ func (e entry) Run(args []string) int {
 // Run executes the command line args, without the program's name, and returns the
 // exit code.
 func Run(args []string, env Env) int {
+	m := &Meta{Env: env}
 	completes := env.Getenv("COMP_LINE") != ""
 	if len(args) == 0 && !completes {
 		_, _ = fmt.Fprintln(env.Stderr, overview())
@@ -173,11 +170,10 @@ func Run(args []string, env Env) int {
 		args = append(slices.Clone(args[1:]), helpFlags[0])
 	}
 	if !completes && strings.HasPrefix(args[0], "-") && !slices.Contains(helpFlags, args[0]) {
-		translated, code := translate(args, env)
-		if translated == nil {
-			return code
+		var err error
+		if args, err = translate(args, env); err != nil {
+			return m.report(err)
 		}
-		args = translated
 	}
 
 	commands := map[string]cli.CommandFactory{}
@@ -195,28 +191,17 @@ func Run(args []string, env Env) int {
 	c.HelpWriter, c.ErrorWriter = env.Stdout, env.Stderr
 
 	if name := c.Subcommand(); !completes && name != "" && commands[name] == nil {
-		env.errorf("there is no command %q%s", name, didYouMean(name, names))
-		env.hintf("yacron2 -help lists the commands")
-		return exitMisuse
+		return m.report(usagef("there is no command %q%s", name, didYouMean(name, names)))
 	}
 	code, err := c.Run()
 	if err != nil {
-		env.errorf("%v", err)
-		return exitFailed
+		return m.report(err)
 	}
 	return code
 }
 
 // helpFlags request help in any position.
 var helpFlags = []string{"-h", "-help", "--help"}
-
-// didYouMean returns a suggestion for the closest candidate, or "".
-func didYouMean(word string, candidates []string) string {
-	if near := nearest(word, candidates); near != "" {
-		return fmt.Sprintf(", did you mean %q?", near)
-	}
-	return ""
-}
 
 // overview lists the commands under their headings.
 func overview() string {
@@ -258,17 +243,16 @@ func (g *group) below() []entry {
 }
 
 // run is called only if what follows is none of the subcommands.
-func (g *group) run(context.Context) int {
+func (g *group) run(context.Context) error {
 	if len(g.args) == 0 {
 		_, usage, text := g.about()
 		_, _ = fmt.Fprintln(g.Stderr, help(g.name+" "+usage, text, flag.NewFlagSet("", flag.ContinueOnError)))
-		return exitMisuse
+		return exitCode(exitMisuse)
 	}
 	var names []string
 	for _, e := range g.below() {
 		names = append(names, strings.TrimPrefix(e.name, g.name+" "))
 	}
-	g.errorf("yacron2 %s has no subcommand %q%s", g.name, g.args[0], didYouMean(g.args[0], names))
-	g.hintf("yacron2 %s -help lists the subcommands", g.name)
-	return exitMisuse
+	return usagef("yacron2 %s has no subcommand %q%s", g.name, g.args[0], didYouMean(g.args[0], names)).
+		withHint("yacron2 %s -help lists the subcommands", g.name)
 }

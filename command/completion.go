@@ -43,20 +43,16 @@ from the agent at ` + envAddress + `. To enable it in new shells:
   yacron2 completion fish > ~/.config/fish/completions/yacron2.fish`
 }
 
-func (c *completionCommand) run(context.Context) int {
-	script := ""
-	if len(c.args) == 1 {
-		script = shells[c.args[0]]
-	}
-	if script == "" {
-		return c.misuse("name the shell: bash, zsh or fish")
+func (c *completionCommand) run(context.Context) error {
+	if len(c.args) == 0 || shells[c.args[0]] == "" {
+		return usagef("name the shell: bash, zsh or fish")
 	}
 	path, err := os.Executable()
 	if err != nil {
-		return c.fail(err)
+		return err
 	}
-	c.printf("%s", strings.ReplaceAll(script, "PATH", shellJoin([]string{path})))
-	return exitOK
+	c.printf("%s", strings.ReplaceAll(shells[c.args[0]], "PATH", shellJoin([]string{path})))
+	return nil
 }
 
 // AutocompleteArgs completes the arguments of the command.

@@ -31,14 +31,10 @@ that set it. Possible secrets appear as ***. PATH is a file or a directory.
 Exit codes: 0 success, 1 invalid configuration or unknown job, 2 invalid usage.`
 }
 
-func (c *configShowCommand) run(ctx context.Context) int {
-	c.source.addPaths(c.args)
-	if !c.source.fill(&c.Meta) {
-		return exitFailed
-	}
-	cfg, diags := agent.Explain(c.source.options())
-	if diags.HasErrors() {
-		return c.failConfig(diags)
+func (c *configShowCommand) run(ctx context.Context) error {
+	cfg, err := c.source.load(&c.Meta, agent.Explain)
+	if err != nil {
+		return err
 	}
 	all := cfg.Explanation
 	if c.job != "" {
@@ -53,25 +49,20 @@ func (c *configShowCommand) run(ctx context.Context) int {
 		c.printf("\nJob %s\n\n", plain(job.Name))
 		c.values(job.Values)
 	}
-	return exitOK
+	return nil
 }
 
 // showJob shows the one job that was asked for.
-func (c *configShowCommand) showJob(jobs []config.JobValues) int {
-	names := make([]string, len(jobs))
-	for i, job := range jobs {
-		names[i] = job.Name
-		switch {
-		case job.Name != c.job:
-		case c.format == formatJSON:
-			return c.json(job)
-		default:
-			c.values(job.Values)
-			return exitOK
-		}
+func (c *configShowCommand) showJob(jobs []config.JobValues) error {
+	job, err := findJob(jobs, c.job, func(j config.JobValues) string { return j.Name })
+	switch {
+	case err != nil:
+		return err
+	case c.format == formatJSON:
+		return c.json(job)
 	}
-	c.errorf("the configuration has no job %q%s", c.job, didYouMean(c.job, names))
-	return exitFailed
+	c.values(job.Values)
+	return nil
 }
 
 // values lists values. They come last in their lines, since some are long.

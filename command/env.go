@@ -7,14 +7,6 @@ import (
 	"time"
 )
 
-// The exit codes of commands.
-const (
-	exitOK     = 0
-	exitFailed = 1
-	exitMisuse = 2
-	exitNo     = 2 // the answer to a question is no
-)
-
 // Env is the process environment of a command.
 type Env struct {
 	Stdin          io.Reader
@@ -51,17 +43,12 @@ func (e *Env) printf(format string, args ...any) {
 	_, _ = fmt.Fprintf(e.Stdout, format, args...)
 }
 
-// errorf prints a one-line error.
-func (e *Env) errorf(format string, args ...any) {
-	_, _ = fmt.Fprintf(e.Stderr, "error: "+format+"\n", args...)
+// notef prints one line to standard error. It escapes control sequences, because names and errors
+// come from other machines.
+func (e *Env) notef(format string, args ...any) {
+	_, _ = fmt.Fprintln(e.Stderr, plain(fmt.Sprintf(format, args...)))
 }
 
-// warnf prints a one-line warning.
-func (e *Env) warnf(format string, args ...any) {
-	_, _ = fmt.Fprintf(e.Stderr, "warning: "+format+"\n", args...)
-}
-
-// hintf prints a one-line hint.
-func (e *Env) hintf(format string, args ...any) {
-	_, _ = fmt.Fprintf(e.Stderr, "hint: "+format+"\n", args...)
-}
+func (e *Env) errorf(format string, args ...any) { e.notef("error: "+format, args...) }
+func (e *Env) warnf(format string, args ...any)  { e.notef("warning: "+format, args...) }
+func (e *Env) hintf(format string, args ...any)  { e.notef("hint: "+format, args...) }

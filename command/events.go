@@ -44,15 +44,15 @@ with -format=json.
 Exit codes: 1 the connection failed or was lost, 2 invalid usage.`
 }
 
-func (c *eventsCommand) run(ctx context.Context) int {
-	return c.fail(c.client.Events(ctx, c.filter, func(e api.Event) error {
+func (c *eventsCommand) run(ctx context.Context) error {
+	return c.client.Events(ctx, c.filter, func(e api.Event) error {
 		if c.format == formatJSON {
 			return c.encode(identified{e.ID, e}, "")
 		}
 		subject, text := eventText(&e)
 		_, err := fmt.Fprintf(c.Stdout, "%s  %-13s  %-20s  %s\n", instantText(e.At), plain(e.Kind), plain(subject), plain(text))
 		return err
-	}))
+	})
 }
 
 // identified is an event in JSON, with its id.
@@ -71,7 +71,7 @@ func eventText(e *api.Event) (subject, text string) {
 		text = roleText(e.Role)
 	case e.Member != nil:
 		subject = cmp.Or(string(e.Member.NodeName), e.Member.Host)
-		text = strings.TrimSuffix(e.Member.Status+": "+string(e.Member.LastError), ": ")
+		text = e.Member.Status + prefixed(": ", e.Member.LastError)
 		if e.Member.Stopping {
 			text += ", stopping"
 		}
@@ -81,11 +81,9 @@ func eventText(e *api.Event) (subject, text string) {
 	case e.Reload != nil:
 		text = fmt.Sprintf("%s (%s): %s, %s, %s", e.Reload.State, e.Reload.Trigger,
 			count(e.Reload.Jobs, "job"), count(e.Reload.Errors, "error"), count(e.Reload.Warnings, "warning"))
-		if e.Reload.By != "" {
-			text += ", by " + e.Reload.By
-		}
+		text += prefixed(", by ", e.Reload.By)
 	case e.Pause != nil:
-		text = strings.TrimSuffix("by "+string(e.Pause.By), "by ")
+		text = prefixed("by ", e.Pause.By)
 		if e.Kind == api.EventPaused {
 			text = pauseText(e.Pause)
 		}
@@ -109,20 +107,11 @@ func runEventText(e *api.Event) string {
 	}
 	if e.Run != nil {
 		text += ", " + exitText(e.Run.Outcome, e.Run.ExitCode)
-		if took := secondsText(e.Run.Duration); took != "" {
-			text += " after " + took
-		}
-		if e.Run.FailReason != "" {
-			text += ": " + string(e.Run.FailReason)
-		}
+		text += prefixed(" after ", secondsText(e.Run.Duration))
+		text += prefixed(": ", e.Run.FailReason)
 	}
-	if e.By != "" {
-		text += ", by " + e.By
-	}
-	if !e.RetryAt.IsZero() {
-		text += ", retry at " + instantText(e.RetryAt)
-	}
-	return text
+	text += prefixed(", by ", e.By)
+	return text + prefixed(", retry at ", instantText(e.RetryAt))
 }
 
 // roleText describes a node's role in its cluster.

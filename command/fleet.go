@@ -33,24 +33,23 @@ With -format=json, prints the response of GET /fleet. Other nodes are listed
 only with the gossip backend.`
 }
 
-func (c *fleetCommand) run(ctx context.Context) int {
+func (c *fleetCommand) run(ctx context.Context) error {
 	fleet, err := c.client.Fleet(ctx)
 	if err != nil {
-		return c.fail(err)
+		return err
 	}
 	switch {
 	case c.format == formatJSON:
 		return c.json(fleet)
 	case !fleet.Enabled:
 		c.printf("This agent knows of no other nodes: yacron2 job list shows its own jobs.\n")
-		return exitOK
+		return nil
 	}
 	c.nodes(fleet.Nodes)
 	names := fleetJobNames(fleet.Nodes)
 	if c.job != "" {
 		if !slices.Contains(names, c.job) {
-			c.errorf("no node has a job %q%s", c.job, didYouMean(c.job, names))
-			return exitFailed
+			return failf("no node has a job %q%s", c.job, didYouMean(c.job, names))
 		}
 		names = []string{c.job}
 	}
@@ -58,11 +57,8 @@ func (c *fleetCommand) run(ctx context.Context) int {
 	for _, name := range names {
 		rows = append(rows, c.jobRows(fleet.Nodes, name)...)
 	}
-	if len(rows) > 0 {
-		c.printf("\n")
-		table(c.Stdout, []string{"JOB", "NODE", "STATE", "LAST RUN", "TOOK"}, rows)
-	}
-	return exitOK
+	c.section([]string{"JOB", "NODE", "STATE", "LAST RUN", "TOOK"}, rows)
+	return nil
 }
 
 // nodes lists the nodes themselves.

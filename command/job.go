@@ -2,9 +2,7 @@ package command
 
 import (
 	"cmp"
-	"context"
 	"fmt"
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,25 +11,12 @@ import (
 	"github.com/yacron2/yacron2/api"
 )
 
-// order performs an action on the job named in the arguments and prints a confirmation.
-func (m *Meta) order(ctx context.Context, do func(*api.Client, context.Context, string) error, done string) int {
-	if err := do(m.client, ctx, m.args[0]); err != nil {
-		return m.failJob(ctx, err)
+// confirm prints that an action on the job in the arguments is done, unless it returned an error.
+func (m *Meta) confirm(done string, err error) error {
+	if err == nil {
+		m.printf("%s %s at %s.\n", done, plain(m.args[0]), m.client.Address())
 	}
-	m.printf("%s %s at %s.\n", done, plain(m.args[0]), m.client.Address())
-	return exitOK
-}
-
-// failJob reports a failed request for the job named in the arguments. If the job does not exist, it
-// suggests the closest name.
-func (m *Meta) failJob(ctx context.Context, err error) int {
-	if api.StatusOf(err) != http.StatusNotFound {
-		return m.fail(err)
-	}
-	jobs, _ := m.client.Jobs(ctx) // without them there is no suggestion
-	m.errorf("the agent has no job %q%s", m.args[0], didYouMean(m.args[0], jobNames(jobs)))
-	m.hintf("yacron2 job list shows all of them")
-	return exitFailed
+	return err
 }
 
 func jobNames(jobs []api.Job) []string {
@@ -60,10 +45,7 @@ func stateText(j *api.Job) string {
 		if j.Paused.Everywhere {
 			text += " on all nodes"
 		}
-		if !j.Paused.Until.IsZero() {
-			text += " until " + instantText(j.Paused.Until)
-		}
-		return text
+		return text + prefixed(" until ", instantText(j.Paused.Until))
 	case len(j.After) > 0:
 		return "waits for the next round"
 	case j.ScheduledIn != nil:
@@ -137,10 +119,7 @@ func runText(r *api.Run, now time.Time) string {
 		return ""
 	}
 	text := exitText(r.Outcome, r.ExitCode) + " " + ago(r.FinishedAt.Time, now)
-	if r.Node != "" {
-		text += " on " + r.Node
-	}
-	return text
+	return text + prefixed(" on ", r.Node)
 }
 
 // exitText names an outcome, with the exit code or signal unless the code is 0.

@@ -26,18 +26,17 @@ are dropped.
 Exit codes: 0 cancelled, 1 not running or the request failed, 2 invalid usage.`
 }
 
-func (c *jobCancelCommand) run(ctx context.Context) int {
+func (c *jobCancelCommand) run(ctx context.Context) error {
 	if c.node == "" {
-		return c.order(ctx, (*api.Client).Cancel, "Cancelled")
+		return c.confirm("Cancelled", c.client.Cancel(ctx, c.args[0]))
 	}
 	done, err := c.client.CancelOn(ctx, c.args[0], c.node)
 	switch {
 	case err != nil:
-		return c.failJob(ctx, err)
+		return err
 	case done.State == api.StartFailed:
-		c.errorf("%s: %s", plain(c.node), plain(done.Reason))
-		return exitFailed
+		return failf("%s: %s", c.node, done.Reason)
 	}
 	c.printf("Cancelled %s on %s.\n", plain(c.args[0]), plain(c.node))
-	return exitOK
+	return nil
 }

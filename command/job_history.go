@@ -28,31 +28,25 @@ with their reasons. With -format=json, prints the response of GET
 /jobs/JOB/runs, which covers other nodes only with -cluster.`
 }
 
-func (c *jobHistoryCommand) run(ctx context.Context) int {
+func (c *jobHistoryCommand) run(ctx context.Context) error {
 	if c.newest < 1 {
-		return c.misuse("-n=%d: write a number above 0", c.newest)
+		return usagef("-n=%d: write a number above 0", c.newest)
 	}
 	runs, err := ask(&c.Meta, func(a *api.Client) (api.Runs, error) { return a.Runs(ctx, c.args[0]) })
 	if err != nil {
-		return c.failJob(ctx, err)
+		return err
 	}
 	if c.format == formatJSON {
 		return c.json(runs)
 	}
 	c.printf("%s: %s\n", plain(c.args[0]), statsText(&runs.Stats))
-	if list := runs.Runs[max(0, len(runs.Runs)-c.newest):]; len(list) > 0 {
-		c.printf("\n")
-		table(c.Stdout, runHeader(), runRows(list))
-	}
-	c.missed(runs.Missed[max(0, len(runs.Missed)-c.newest):])
-	return exitOK
+	c.printRuns(runs.Runs[max(0, len(runs.Runs)-c.newest):])
+	c.printMissed(runs.Missed[max(0, len(runs.Missed)-c.newest):])
+	return nil
 }
 
-// missed lists firings that did not run, if there are any.
-func (m *Meta) missed(list []api.Missed) {
-	if len(list) == 0 {
-		return
-	}
+// printMissed lists firings that did not run, if there are any.
+func (m *Meta) printMissed(list []api.Missed) {
 	rows := make([][]string, len(list))
 	for i, f := range list {
 		firing := spanText(f.First, f.Firing)
@@ -61,16 +55,11 @@ func (m *Meta) missed(list []api.Missed) {
 		}
 		rows[i] = []string{firing, f.Code, f.Node, f.Reason}
 	}
-	m.printf("\n")
-	table(m.Stdout, []string{"MISSED", "CAUSE", "NODE", "REASON"}, rows)
+	m.section([]string{"MISSED", "CAUSE", "NODE", "REASON"}, rows)
 }
 
-// runHeader names the columns of runRows.
-func runHeader() []string {
-	return []string{"ENDED", "OUTCOME", "EXIT", "TOOK", "CPU", "MEMORY", "TRIGGER", "NODE", "REASON"}
-}
-
-func runRows(runs []api.Run) [][]string {
+// printRuns lists finished runs, if there are any.
+func (m *Meta) printRuns(runs []api.Run) {
 	rows := make([][]string, len(runs))
 	for i, r := range runs {
 		exit := ""
@@ -83,7 +72,7 @@ func runRows(runs []api.Run) [][]string {
 		}
 		rows[i] = []string{instantText(r.FinishedAt), r.Outcome, exit, secondsText(r.Duration), secondsText(r.CPUSeconds), sizeText(r.MaxRSSBytes), triggerText(r.Trigger, r.Attempt), r.Node, reason}
 	}
-	return rows
+	m.section([]string{"ENDED", "OUTCOME", "EXIT", "TOOK", "CPU", "MEMORY", "TRIGGER", "NODE", "REASON"}, rows)
 }
 
 // triggerText names a trigger, and the attempt from the second on.

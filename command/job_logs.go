@@ -43,14 +43,14 @@ func (m *Meta) pass(raw bool) func(api.LogLine) error {
 		}
 		text := line.Line
 		if !raw && m.Terminal(w) {
-			text = harmless(text)
+			text = escapeControls(text)
 		}
 		_, err := fmt.Fprintln(w, text)
 		return err
 	}
 }
 
-func (c *jobLogsCommand) run(ctx context.Context) int {
+func (c *jobLogsCommand) run(ctx context.Context) error {
 	write := c.pass(c.raw)
 	end, err := ask(&c.Meta, func(a *api.Client) (api.LogEnd, error) {
 		if c.follow {
@@ -60,13 +60,13 @@ func (c *jobLogsCommand) run(ctx context.Context) int {
 	})
 	switch {
 	case err != nil:
-		return c.failJob(ctx, err)
+		return err
 	case end.Reason == api.LogEndNoOutput:
-		c.hintf("%s has not run at %s yet", plain(c.args[0]), c.client.Address())
+		c.hintf("%s has not run at %s yet", c.args[0], c.client.Address())
 	case end.Node != "" && end.Reason == api.LogEndRunning:
-		c.hintf("%s is running on node %s: only the agent there can follow it", plain(c.args[0]), plain(end.Node))
+		c.hintf("%s is running on node %s: only the agent there can follow it", c.args[0], end.Node)
 	case end.Node != "":
-		c.hintf("this run was on node %s", plain(end.Node))
+		c.hintf("this run was on node %s", end.Node)
 	}
-	return exitOK
+	return nil
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"flag"
-	"fmt"
 	"strconv"
 	"strings"
 	"time"
@@ -13,13 +12,13 @@ import (
 	"github.com/yacron2/yacron2/api"
 )
 
-// longestPause is the limit of the API.
-const longestPause = 30 * 24 * time.Hour
+// maxPause is the limit of the API.
+const maxPause = 30 * 24 * time.Hour
 
-// jobChoice says which jobs a command is about if the arguments name none.
-type jobChoice struct{ match string }
+// jobSelector says which jobs a command is about if the arguments name none.
+type jobSelector struct{ match string }
 
-func (j *jobChoice) choiceFlags(fs *flag.FlagSet) {
+func (j *jobSelector) selectorFlags(fs *flag.FlagSet) {
 	fs.BoolFunc("all", "All jobs, on all nodes of the cluster.", func(value string) error {
 		all, err := strconv.ParseBool(value)
 		if err != nil {
@@ -33,30 +32,25 @@ func (j *jobChoice) choiceFlags(fs *flag.FlagSet) {
 	fs.StringVar(&j.match, "match", "", "All jobs whose names match the `PATTERN`, on all nodes; * stands for any text.")
 }
 
-// choose reports whether the options choose the jobs, and returns an error unless either they or the
-// arguments do.
-func (j *jobChoice) choose(args []string) (several bool, err error) {
+// target describes the selected jobs. Either the options or the arguments must select them.
+func (j *jobSelector) target(args []string) (string, error) {
 	switch {
 	case j.match == "" && (len(args) == 0 || args[0] == ""):
-		return false, errors.New("name the job, or choose several with -all or -match")
-	case j.match != "" && len(args) > 0:
-		return false, errors.New("name a job or choose several, not both")
+		return "", usagef("name the job, or choose several with -all or -match")
+	case j.match == "":
+		return plain(args[0]), nil
+	case len(args) > 0:
+		return "", usagef("name a job or choose several, not both")
+	case j.match == "*":
+		return "all jobs", nil
 	}
-	return j.match != "", nil
-}
-
-// chosenText names the jobs.
-func (j *jobChoice) chosenText() string {
-	if j.match == "*" {
-		return "all jobs"
-	}
-	return "the jobs that match " + plain(j.match)
+	return "the jobs that match " + plain(j.match), nil
 }
 
 // jobPauseCommand keeps a job from firing for a time.
 type jobPauseCommand struct {
 	Meta
-	jobChoice
+	jobSelector
 	length time.Duration // 0: not given
 	until  time.Time     // zero: not given
 	note   string
@@ -68,7 +62,7 @@ func (c *jobPauseCommand) flags(fs *flag.FlagSet) {
 	fs.Func("until", "End the pause at this `TIME`, such as 2026-03-29T01:30:00Z, instead of -for.", setInstant(&c.until))
 	fs.StringVar(&c.note, "note", "", "`TEXT` that explains the pause, shown by job show and why.")
 	fs.StringVar(&c.by, "by", "", "`NAME` to record as the author of the pause, $USER by default.")
-	c.choiceFlags(fs)
+	c.selectorFlags(fs)
 	c.everywhereFlag(fs)
 	c.formatFlag(fs)
 }
@@ -81,26 +75,24 @@ func (c *jobPauseCommand) setLength(value string) error {
 		days, err = strconv.ParseFloat(text, 64)
 		length = time.Duration(days * float64(24*time.Hour))
 	}
-	if err != nil || length < time.Second || length > longestPause {
+	if err != nil || length < time.Second || length > maxPause {
 		return errors.New("write 1s to 30d")
 	}
 	c.length = length
 	return nil
 }
 
-// lasts returns the length of the pause, one hour by default.
-func (c *jobPauseCommand) lasts() (time.Duration, error) {
+// duration returns the length of the pause, one hour by default.
+func (c *jobPauseCommand) duration() (time.Duration, error) {
 	switch {
 	case c.length != 0 && !c.until.IsZero():
-		return 0, errors.New("-for and -until exclude each other")
-	case c.length != 0:
-		return c.length, nil
+		return 0, usagef("-for and -until exclude each other")
 	case c.until.IsZero():
-		return time.Hour, nil
+		return cmp.Or(c.length, time.Hour), nil
 	}
 	length := c.until.Sub(c.Now())
-	if length < time.Second || length > longestPause {
-		return 0, fmt.Errorf("-until=%s: write a time within the next 30 days", c.until.Format(time.RFC3339))
+	if length < time.Second || length > maxPause {
+		return 0, usagef("-until=%s: write a time within the next 30 days", c.until.Format(time.RFC3339))
 	}
 	return length, nil
 }
@@ -118,61 +110,60 @@ also cover jobs added later; to exempt one, use job resume -cluster JOB.
 Exit codes: 0 paused, 1 the request failed, 2 invalid usage.`
 }
 
-func (c *jobPauseCommand) run(ctx context.Context) int {
-	several, err := c.choose(c.args)
+func (c *jobPauseCommand) run(ctx context.Context) error {
+	target, err := c.target(c.args)
 	if err != nil {
-		return c.misuse("%s", err.Error())
+		return err
 	}
-	length, err := c.lasts()
+	length, err := c.duration()
 	if err != nil {
-		return c.misuse("%s", err.Error())
+		return err
 	}
 	request := api.PauseRequest{Seconds: new(length.Seconds()), Note: c.note, By: cmp.Or(c.by, c.Getenv("USER"))}
+	var result api.ClusterPause
 	switch {
-	case several:
-		answer, err := c.client.PauseMatching(ctx, c.match, request)
-		return c.pausedAll(ctx, c.chosenText(), answer, err)
+	case c.match != "":
+		result, err = c.client.PauseMatching(ctx, c.match, request)
 	case c.everywhere():
-		answer, err := c.client.PauseAll(ctx, c.args[0], request)
-		return c.pausedAll(ctx, plain(c.args[0]), answer, err)
+		result, err = c.client.PauseAll(ctx, c.args[0], request)
+	default:
+		return c.pauseNode(ctx, request)
 	}
+	switch {
+	case err != nil:
+		return err
+	case c.format == formatJSON:
+		return c.json(result)
+	}
+	c.printf("Paused %s on all nodes until %s.\n", target, instantText(result.Pause.Until))
+	c.unreached(result.Unreached)
+	return nil
+}
+
+// pauseNode pauses the job on the connected node only.
+func (c *jobPauseCommand) pauseNode(ctx context.Context, request api.PauseRequest) error {
 	pause, err := c.client.Pause(ctx, c.args[0], request)
 	if err != nil {
-		return c.failJob(ctx, err)
+		return err
 	}
 	if c.format == formatJSON {
 		return c.json(pause)
 	}
 	c.printf("Paused %s at %s until %s.\n", plain(c.args[0]), c.client.Address(), instantText(pause.Until))
 	if pause.Warning != "" {
-		c.warnf("%s", plain(pause.Warning))
+		c.warnf("%s", pause.Warning)
 	}
-	return exitOK
-}
-
-// pausedAll prints the result of a cluster-wide pause.
-func (c *jobPauseCommand) pausedAll(ctx context.Context, what string, answer api.ClusterPause, err error) int {
-	switch {
-	case err != nil && len(c.args) == 0:
-		return c.fail(err)
-	case err != nil:
-		return c.failJob(ctx, err)
-	case c.format == formatJSON:
-		return c.json(answer)
-	}
-	c.printf("Paused %s on all nodes until %s.\n", what, instantText(answer.Pause.Until))
-	c.unreached(answer.Unreached)
-	return exitOK
+	return nil
 }
 
 // jobResumeCommand ends a pause.
 type jobResumeCommand struct {
 	Meta
-	jobChoice
+	jobSelector
 }
 
 func (c *jobResumeCommand) flags(fs *flag.FlagSet) {
-	c.choiceFlags(fs)
+	c.selectorFlags(fs)
 	c.everywhereFlag(fs)
 }
 
@@ -188,29 +179,24 @@ Exit codes: 0 resumed, 1 the request failed or, without -cluster, the job was
 not paused, 2 invalid usage.`
 }
 
-func (c *jobResumeCommand) run(ctx context.Context) int {
-	several, err := c.choose(c.args)
+func (c *jobResumeCommand) run(ctx context.Context) error {
+	target, err := c.target(c.args)
+	var result api.ClusterPause
 	switch {
 	case err != nil:
-		return c.misuse("%s", err.Error())
-	case several:
-		answer, err := c.client.ResumeMatching(ctx, c.match)
-		if err != nil {
-			return c.fail(err)
-		}
-		c.printf("Resumed %s on all nodes.\n", c.chosenText())
-		c.unreached(answer.Unreached)
-		return exitOK
-	case !c.everywhere():
-		return c.order(ctx, (*api.Client).Resume, "Resumed")
+	case c.match != "":
+		result, err = c.client.ResumeMatching(ctx, c.match)
+	case c.everywhere():
+		result, err = c.client.ResumeAll(ctx, c.args[0])
+	default:
+		return c.confirm("Resumed", c.client.Resume(ctx, c.args[0]))
 	}
-	answer, err := c.client.ResumeAll(ctx, c.args[0])
 	if err != nil {
-		return c.failJob(ctx, err)
+		return err
 	}
-	c.printf("Resumed %s on all nodes.\n", plain(c.args[0]))
-	c.unreached(answer.Unreached)
-	return exitOK
+	c.printf("Resumed %s on all nodes.\n", target)
+	c.unreached(result.Unreached)
+	return nil
 }
 
 // pauseText says until when a job is paused, by whom, and why.
@@ -225,11 +211,6 @@ func pauseText(p *api.Pause) string {
 	if p.Match != "" {
 		text = "with all that match " + p.Match + ", " + text
 	}
-	if p.By != "" {
-		text += " by " + string(p.By)
-	}
-	if p.Note != "" {
-		text += ": " + string(p.Note)
-	}
-	return text
+	text += prefixed(" by ", p.By)
+	return text + prefixed(": ", p.Note)
 }

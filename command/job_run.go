@@ -32,13 +32,11 @@ func (c *jobRunCommand) flags(fs *flag.FlagSet) {
 	fs.Func("from", "With -to: run all firings from this `TIME` on, one after the other.", setInstant(&c.from))
 	fs.Func("to", "The `TIME` of the last firing to run. Now by default.", setInstant(&c.to))
 	fs.BoolVar(&c.again, "again", false, "Run past firings even if they have already run.")
+	c.set = map[string]string{}
 	fs.Func("set", "Set a parameter, as `NAME=VALUE`. Can be repeated.", func(text string) error {
 		name, value, ok := strings.Cut(text, "=")
 		if !ok || name == "" {
 			return errors.New("write NAME=VALUE")
-		}
-		if c.set == nil {
-			c.set = map[string]string{}
 		}
 		c.set[name] = value
 		return nil
@@ -68,47 +66,45 @@ Exit codes:
 With -wait, a failed job's own exit code is returned, or 1 if it is 0 or missing.`
 }
 
-func (c *jobRunCommand) run(ctx context.Context) int {
+func (c *jobRunCommand) run(ctx context.Context) error {
 	switch {
 	case !c.at.IsZero() && !(c.from.IsZero() && c.to.IsZero()):
-		return c.misuse("-at names one firing, -from and -to name several: write one of them")
+		return usagef("-at names one firing, -from and -to name several: write one of them")
 	case c.from.IsZero() && !c.to.IsZero():
-		return c.misuse("-to needs -from")
+		return usagef("-to needs -from")
 	case c.again && c.at.IsZero() && c.from.IsZero():
-		return c.misuse("-again needs -at or -from")
+		return usagef("-again needs -at or -from")
 	case (len(c.set) > 0 || c.node != "") && !(c.at.IsZero() && c.from.IsZero()):
-		return c.misuse("-set and -node go with a start now, not with -at or -from")
+		return usagef("-set and -node go with a start now, not with -at or -from")
 	case len(c.set) > 0 && c.lacksParameters(ctx):
-		c.errorf("%s has no parameters", plain(c.args[0]))
-		return exitFailed
+		return failf("%s has no parameters", c.args[0])
 	case c.node == allNodes:
-		return c.everywhere(ctx)
+		return c.runOnAll(ctx)
 	case c.wait && !c.from.IsZero():
-		return c.misuse("-from waits for each run: leave -wait out")
+		return usagef("-from waits for each run: leave -wait out")
 	case !c.from.IsZero():
-		return c.fill(ctx)
+		return c.backfill(ctx)
 	}
 	start, err := c.start(ctx, c.at)
 	if err != nil {
-		return c.failStart(ctx, err)
+		return err
 	}
 	if start.State == api.StartFailed {
-		c.errorf("%s did not start: %s", plain(c.args[0]), plain(start.Reason))
-		c.hintf("yacron2 why %s lists the attempt", shellJoin([]string{plain(c.args[0])}))
-		return exitFailed
+		return failf("%s did not start: %s", c.args[0], start.Reason).
+			withHint("yacron2 why %s lists the attempt", shellJoin([]string{c.args[0]}))
 	}
 	switch {
 	case c.wait:
 		if start.State == api.StartWaiting {
-			c.hintf("%s", plain(start.Reason))
+			c.hintf("%s", start.Reason)
 		}
-		return c.await(ctx, start)
+		return exitCode(c.await(ctx, start))
 	case start.Node != "" && (c.node != "" || !c.at.IsZero()):
 		c.printStart(start, "on "+plain(start.Node))
 	default:
 		c.printStart(start, "at "+c.client.Address())
 	}
-	return exitOK
+	return nil
 }
 
 // printStart says that the job has started, or is waiting to start.
@@ -117,37 +113,30 @@ func (c *jobRunCommand) printStart(start api.Start, where string) {
 	if start.State == api.StartWaiting {
 		done = "Accepted"
 	}
-	c.printf("%s %s %s", done, plain(c.args[0]), where)
-	if start.RunID != "" {
-		c.printf(", run %s", plain(start.RunID))
-	}
-	if start.Reason != "" {
-		c.printf(": %s", plain(start.Reason))
-	}
-	c.printf(".\n")
+	details := prefixed(", run ", start.RunID) + prefixed(": ", start.Reason)
+	c.printf("%s %s %s%s.\n", done, plain(c.args[0]), where, plain(details))
 }
 
 // allNodes is the value of -node for every node.
 const allNodes = "all"
 
-// everywhere starts the job at once on every node on which it may run.
-func (c *jobRunCommand) everywhere(ctx context.Context) int {
+// runOnAll starts the job at once on every node on which it may run.
+func (c *jobRunCommand) runOnAll(ctx context.Context) error {
 	job, err := c.client.Job(ctx, c.args[0])
 	if err != nil {
-		return c.failJob(ctx, err)
+		return err
 	}
 	cluster, err := c.client.Cluster(ctx)
 	if err != nil {
-		return c.fail(err)
+		return err
 	}
 	nodes, err := matchingNodes(&cluster, job.Nodes)
 	if err != nil {
-		return c.fail(err)
+		return err
 	}
 	if len(nodes) > 1 && job.ConcurrencyPolicy == "Forbid" && job.ClusterPolicy != "" && job.ClusterPolicy != string(election.EveryNode) {
-		c.errorf("%s can't run on all nodes at once: its concurrencyPolicy is Forbid", plain(job.Name))
-		c.hintf("name one node, or give the job the clusterPolicy EveryNode")
-		return exitFailed
+		return failf("%s can't run on all nodes at once: its concurrencyPolicy is Forbid", job.Name).
+			withHint("name one node, or give the job the clusterPolicy EveryNode")
 	}
 	starts, errs := make([]api.Start, len(nodes)), make([]error, len(nodes))
 	var asked sync.WaitGroup
@@ -160,9 +149,9 @@ func (c *jobRunCommand) everywhere(ctx context.Context) int {
 	for i, start := range starts {
 		switch {
 		case errs[i] != nil:
-			code = c.fail(errs[i])
+			code = c.report(errs[i])
 		case start.State == api.StartFailed:
-			c.errorf("%s: it did not start: %s", plain(start.Node), plain(start.Reason))
+			c.errorf("%s: it did not start: %s", start.Node, start.Reason)
 			code = exitFailed
 		case c.wait:
 			running = append(running, start)
@@ -173,7 +162,7 @@ func (c *jobRunCommand) everywhere(ctx context.Context) int {
 	if len(running) > 0 {
 		code = max(code, c.await(ctx, running...))
 	}
-	return code
+	return exitCode(code)
 }
 
 // matchingNodes returns the nodes that a job may run on. One that has never answered is named by its address.
@@ -212,39 +201,29 @@ func (c *jobRunCommand) start(ctx context.Context, at time.Time) (api.Start, err
 	case at.IsZero():
 		return c.client.StartRun(ctx, c.args[0])
 	}
-	return c.client.StartFiring(ctx, c.args[0], at, c.again)
+	start, err := c.client.StartFiring(ctx, c.args[0], at, c.again)
+	return start, c.orTooOld(ctx, err, "run firings of the past")
 }
 
-// failStart reports why a start was refused.
-func (c *jobRunCommand) failStart(ctx context.Context, err error) int {
-	if !c.at.IsZero() && api.StatusOf(err) == http.StatusNotFound {
-		if jobs, _ := c.client.Jobs(ctx); slices.Contains(jobNames(jobs), c.args[0]) {
-			c.errorf("the agent is too old to run firings of the past")
-			return exitFailed
-		}
-	}
-	return c.failJob(ctx, err)
-}
+// maxBackfill is how many firings one call runs.
+const maxBackfill = 1000
 
-// mostFilled is how many firings one call runs.
-const mostFilled = 1000
-
-// fill lists the firings of a span and runs them, one after the other.
-func (c *jobRunCommand) fill(ctx context.Context) int {
+// backfill lists the firings of a span and runs them, one after the other.
+func (c *jobRunCommand) backfill(ctx context.Context) error {
 	if c.to.IsZero() || c.to.After(c.Now()) {
 		c.to = c.Now()
 	}
-	next, err := c.client.Next(ctx, c.args[0], mostFilled, c.from.Add(-time.Nanosecond))
+	next, err := c.client.Next(ctx, c.args[0], maxBackfill, c.from.Add(-time.Nanosecond))
 	if err != nil {
-		return c.failJob(ctx, err)
+		return err
 	}
 	firings := slices.DeleteFunc(next.Firings, func(f api.Firing) bool { return f.At.After(c.to) })
 	switch {
 	case len(firings) == 0:
 		c.printf("%s was not due in that time.\n", plain(c.args[0]))
-		return exitOK
-	case len(firings) == mostFilled:
-		return c.misuse("there are %d firings or more: name a shorter time", mostFilled)
+		return nil
+	case len(firings) == maxBackfill:
+		return usagef("there are %d firings or more: name a shorter time", maxBackfill)
 	}
 	c.printf("%s of %s, from %s to %s:\n", count(len(firings), "firing"), plain(c.args[0]), instantText(firings[0].At), instantText(firings[len(firings)-1].At))
 	for _, f := range firings {
@@ -252,41 +231,32 @@ func (c *jobRunCommand) fill(ctx context.Context) int {
 	}
 	code := exitOK
 	for i, f := range firings {
-		c.at = f.At.Time
-		outcome, ok := c.runOne(ctx)
+		outcome, ok := c.runOne(ctx, f.At.Time)
 		c.printf("[%d/%d] %s  %s\n", i+1, len(firings), instantText(f.At), plain(outcome))
 		if !ok {
 			code = exitFailed
 		}
-		if ctx.Err() != nil {
-			break
-		}
 	}
-	return code
+	return exitCode(code)
 }
 
 // runOne runs one firing, waits for its end, and says how it went.
-func (c *jobRunCommand) runOne(ctx context.Context) (outcome string, ok bool) {
-	start, err := c.start(ctx, c.at)
+func (c *jobRunCommand) runOne(ctx context.Context, at time.Time) (outcome string, ok bool) {
+	start, err := c.start(ctx, at)
 	switch {
 	case api.StatusOf(err) == http.StatusConflict && strings.Contains(err.Error(), "has run"):
 		return "has run", true
 	case err != nil:
-		c.failStart(ctx, err)
+		c.report(err)
 		return "was not started", false
 	case start.State == api.StartFailed:
 		return "did not start: " + start.Reason, false
 	}
 	r, err := c.ended(ctx, start, func(api.LogLine) error { return nil })
-	switch {
-	case ctx.Err() != nil:
-		return "was started, and goes on", false
-	case err != nil:
+	if err != nil {
 		return "was started; how it ended is not known: " + err.Error(), false
 	}
 	text := exitText(r.Outcome, r.ExitCode)
-	if took := secondsText(r.Duration); took != "" {
-		text += ", took " + took
-	}
+	text += prefixed(", took ", secondsText(r.Duration))
 	return text, r.Outcome == api.OutcomeSuccess
 }

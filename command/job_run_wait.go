@@ -30,7 +30,7 @@ func (c *jobRunCommand) await(ctx context.Context, runs ...api.Start) int {
 	signal.Notify(interrupts, os.Interrupt)
 	defer signal.Stop(interrupts)
 	if job, err := c.client.Job(ctx, c.args[0]); err == nil && !job.CaptureStdout {
-		c.hintf("the standard output of %s goes to its agent: set captureStdout to see it here", plain(job.Name))
+		c.hintf("the standard output of %s goes to its agent: set captureStdout to see it here", job.Name)
 	}
 	var followers sync.WaitGroup
 	defer followers.Wait()
@@ -65,11 +65,11 @@ func (c *jobRunCommand) offerCancel(ctx context.Context, runs []api.Start) bool 
 	yes := slices.Contains([]string{"y", "yes"}, strings.ToLower(strings.TrimSpace(answer)))
 	for _, run := range runs {
 		if !yes {
-			c.hintf("the run continues: %s ends it", shellJoin([]string{"yacron2", "job", "cancel", name, "-node", plain(run.Node)}))
+			c.hintf("the run continues: %s ends it", shellJoin([]string{"yacron2", "job", "cancel", name, "-node", run.Node}))
 		} else if done, err := c.client.CancelOn(ctx, c.args[0], run.Node); err != nil {
-			c.fail(err)
+			c.report(err)
 		} else if done.State == api.StartFailed {
-			c.warnf("%s: %s", plain(run.Node), plain(done.Reason))
+			c.warnf("%s: %s", run.Node, done.Reason)
 		}
 	}
 	return yes
@@ -98,11 +98,11 @@ func (c *jobRunCommand) follow(ctx context.Context, start api.Start) int {
 	case ctx.Err() != nil:
 		return exitFailed
 	case err != nil:
-		return c.fail(err)
+		return c.report(err)
 	case run.Outcome == api.OutcomeSuccess:
 		return exitOK
 	}
-	c.errorf("%s%s: %s", prefix, exitText(run.Outcome, run.ExitCode), plain(string(run.FailReason)))
+	c.errorf("%s%s: %s", prefix, exitText(run.Outcome, run.ExitCode), string(run.FailReason))
 	if run.ExitCode != nil && *run.ExitCode > 0 {
 		return *run.ExitCode
 	}

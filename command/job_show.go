@@ -25,11 +25,11 @@ Shows a job with its current runs and latest result on all nodes. With
 only with -cluster.`
 }
 
-func (c *jobShowCommand) run(ctx context.Context) int {
+func (c *jobShowCommand) run(ctx context.Context) error {
 	found, err := ask(&c.Meta, func(a *api.Client) (api.Job, error) { return a.Job(ctx, c.args[0]) })
 	switch {
 	case err != nil:
-		return c.failJob(ctx, err)
+		return err
 	case c.format == formatJSON:
 		return c.json(found)
 	}
@@ -53,9 +53,7 @@ func (c *jobShowCommand) run(ctx context.Context) int {
 	}
 	for _, p := range job.Parameters {
 		text := fmt.Sprintf("%s=%s", p.Name, p.Default)
-		if p.Description != "" {
-			text += ": " + p.Description
-		}
+		text += prefixed(": ", p.Description)
 		add("Parameter", text)
 	}
 	if job.Owed != nil {
@@ -78,14 +76,12 @@ func (c *jobShowCommand) run(ctx context.Context) int {
 		add("Last run", "none yet")
 	} else {
 		text := runText(last, c.Now())
-		if took := secondsText(last.Duration); took != "" {
-			text += ", took " + took
-		}
+		text += prefixed(", took ", secondsText(last.Duration))
 		add("Last run", text)
 		add("Reason", string(last.FailReason))
 	}
 	pairs(c.Stdout, rows)
-	return exitOK
+	return nil
 }
 
 // runningRows returns the node and start time of each active run.

@@ -46,10 +46,10 @@ type leadership struct {
 	Advice []string `json:"advice,omitempty"`
 }
 
-func (c *leaderCommand) run(ctx context.Context) int {
+func (c *leaderCommand) run(ctx context.Context) error {
 	cluster, err := c.client.Cluster(ctx)
 	if err != nil {
-		return c.fail(err)
+		return err
 	}
 	code := c.verdict(&cluster)
 	found := conflicts(&cluster)
@@ -66,8 +66,8 @@ func (c *leaderCommand) run(ctx context.Context) int {
 		if cluster.ElectLeader {
 			answer.Leader, answer.IsLeader = cluster.Leader, cluster.IsLeader
 		}
-		if failed := c.json(answer); failed != exitOK {
-			return failed
+		if err := c.json(answer); err != nil {
+			return err
 		}
 	case c.self || c.clusterOff(&cluster):
 	default:
@@ -82,7 +82,7 @@ func (c *leaderCommand) run(ctx context.Context) int {
 		})
 		c.advise(wrong)
 	}
-	return code
+	return exitCode(code)
 }
 
 // verdict answers by exit code.

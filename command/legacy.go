@@ -2,45 +2,24 @@ package command
 
 import (
 	"cmp"
-	"fmt"
+	"maps"
 	"os"
 	"slices"
 	"strings"
 )
 
-// legacyOptions are those of the released versions that had no subcommands.
-type legacyOptions struct {
-	config   string
-	level    string
-	validate bool
-	jobSetID bool
-	version  bool
-	help     bool
-}
-
-// long maps the long names to their variables.
-func (o *legacyOptions) long() map[string]legacyTarget {
-	return map[string]legacyTarget{
-		"config":          {text: &o.config},
-		"log-level":       {text: &o.level},
-		"validate-config": {flag: &o.validate},
-		"job-set-id":      {flag: &o.jobSetID},
-		"version":         {flag: &o.version},
-		"help":            {flag: &o.help},
-	}
-}
-
-type legacyTarget struct {
-	text *string
-	flag *bool
-}
+// legacyOptions lists the options of the releases without subcommands, and whether each takes a value.
+var legacyOptions = map[string]bool{"config": true, "log-level": true, "validate-config": false, "job-set-id": false, "version": false, "help": false}
 
 var legacyShort = map[byte]string{'c': "config", 'l': "log-level", 'v': "validate-config", 'h': "help"}
 
-// parse reads options as the old parser did: short ones may be joined and have their
-// value attached, long ones may be cut as long as they stay unambiguous.
-func (o *legacyOptions) parse(args []string) error {
-	long := o.long()
+// legacyLevels maps the old log levels to the current ones.
+var legacyLevels = map[string]string{"DEBUG": "debug", "INFO": "info", "WARNING": "warn", "ERROR": "error", "CRITICAL": "error"}
+
+// parseLegacy returns the options by long name; switches have the value "true". As in the old parser,
+// short options can be combined and have their value attached, and long ones can be abbreviated.
+func parseLegacy(args []string) (options map[string]string, err error) {
+	options = map[string]string{}
 	for len(args) > 0 {
 		arg := args[0]
 		args = args[1:]
@@ -51,126 +30,86 @@ func (o *legacyOptions) parse(args []string) error {
 			name = "version"
 		case strings.HasPrefix(arg, "--"):
 			name, value, attached = strings.Cut(arg[2:], "=")
-			full, err := wholeOption(name, long)
-			if err != nil {
-				return err
+			if name, err = expandOption(name); err != nil {
+				return nil, err
 			}
-			name = full
-		case len(arg) > 1 && arg[0] == '-':
-			full, ok := legacyShort[arg[1]]
-			if !ok {
-				return fmt.Errorf("there is no option %s before a command", arg)
-			}
-			name = full
-			if rest := arg[2:]; rest != "" {
-				if long[name].flag != nil {
-					args = append([]string{"-" + rest}, args...)
-				} else {
-					value, attached = strings.TrimPrefix(rest, "="), true
-				}
-			}
+		case len(arg) < 2 || arg[0] != '-':
+			return nil, usagef("unexpected argument %q: options come after the command", arg)
+		case legacyShort[arg[1]] == "":
+			return nil, usagef("there is no option %s before a command", arg)
 		default:
-			return fmt.Errorf("unexpected argument %q: options come after the command", arg)
+			name = legacyShort[arg[1]]
+			if rest := arg[2:]; rest != "" && legacyOptions[name] {
+				value, attached = strings.TrimPrefix(rest, "="), true
+			} else if rest != "" {
+				args = append([]string{"-" + rest}, args...)
+			}
 		}
-		target := long[name]
-		switch {
-		case target.flag != nil && attached:
-			return fmt.Errorf("--%s takes no value", name)
-		case target.flag != nil:
-			*target.flag = true
+		switch takesValue := legacyOptions[name]; {
+		case !takesValue && attached:
+			return nil, usagef("--%s takes no value", name)
+		case !takesValue:
+			options[name] = "true"
 		case attached:
-			*target.text = value
+			options[name] = value
 		case len(args) == 0:
-			return fmt.Errorf("a value is missing after %s", arg)
+			return nil, usagef("a value is missing after %s", arg)
 		default:
-			*target.text, args = args[0], args[1:]
+			options[name], args = args[0], args[1:]
 		}
 	}
-	return nil
+	return options, nil
 }
 
-// wholeOption returns the one long option that begins with name.
-func wholeOption(name string, long map[string]legacyTarget) (string, error) {
-	if _, ok := long[name]; ok {
-		return name, nil
-	}
-	var found []string
-	for full := range long {
-		if strings.HasPrefix(full, name) {
-			found = append(found, full)
-		}
-	}
-	slices.Sort(found)
+// expandOption returns the only long option that starts with prefix.
+func expandOption(prefix string) (string, error) {
+	found := slices.DeleteFunc(slices.Sorted(maps.Keys(legacyOptions)), func(name string) bool { return !strings.HasPrefix(name, prefix) })
 	switch {
-	case name == "" || len(found) == 0:
-		return "", fmt.Errorf("there is no option --%s before a command", name)
+	case prefix == "" || len(found) == 0:
+		return "", usagef("there is no option --%s before a command", prefix)
 	case len(found) > 1:
-		return "", fmt.Errorf("--%s could be --%s", name, strings.Join(found, " or --"))
+		return "", usagef("--%s could be --%s", prefix, strings.Join(found, " or --"))
 	}
 	return found[0], nil
 }
 
-var legacyLevels = []string{"DEBUG", "INFO", "WARNING", "ERROR", "CRITICAL"}
-
-// translate converts a command line without a command to one with the equivalent command, and
-// prints it as a hint. It returns nil and an exit code on errors.
-func translate(args []string, env Env) ([]string, int) {
-	var o legacyOptions
-	misuse := func(text string) ([]string, int) {
-		env.errorf("%s", plain(text))
-		env.hintf("yacron2 -help lists the commands")
-		return nil, exitMisuse
-	}
-	if err := o.parse(args); err != nil {
-		return misuse(err.Error())
-	}
+// translate converts a command line without a command to the equivalent command, and prints that as a
+// hint.
+func translate(args []string, env Env) ([]string, error) {
+	o, err := parseLegacy(args)
+	level, validate, jobSetID := o["log-level"], o["validate-config"] != "", o["job-set-id"] != ""
 	switch {
-	case o.help:
-		return []string{"-help"}, exitOK
-	case o.level != "" && !slices.Contains(legacyLevels, o.level):
-		return misuse(fmt.Sprintf("unknown log level %q: write %s", o.level, strings.Join(legacyLevels, ", ")))
-	case o.version:
-		return []string{"version"}, exitOK
-	case o.validate && o.config == "" && !o.jobSetID:
-		// Almost everywhere else -v prints a version, so on its own it is taken for a
-		// mistake rather than for a check of the default folder.
-		env.errorf("-v alone neither validates nor prints a version")
-		env.hintf("use: yacron2 validate, or: yacron2 version")
-		return nil, exitMisuse
+	case err != nil:
+		return nil, err
+	case o["help"] != "":
+		return []string{"-help"}, nil
+	case level != "" && legacyLevels[level] == "":
+		return nil, usagef("unknown log level %q: write DEBUG, INFO, WARNING, ERROR, CRITICAL", level)
+	case o["version"] != "":
+		return []string{"version"}, nil
+	case validate && o["config"] == "" && !jobSetID:
+		// In most programs -v prints the version, so do not take it as a check of the default directory.
+		return nil, usagef("-v alone neither validates nor prints a version").withHint("use: yacron2 validate, or: yacron2 version")
 	}
 	legacyDir := env.ConfigDirs[len(env.ConfigDirs)-1]
-	path := cmp.Or(o.config, legacyDir)
-	if _, err := os.Stat(path); err != nil && path == legacyDir {
-		env.errorf("there is no configuration in %s", legacyDir)
-		env.hintf("use: yacron2 agent -config-dir DIR")
-		return nil, exitFailed
-	}
-	option := "-config-file"
-	if info, err := os.Stat(path); err == nil && info.IsDir() {
+	option, path := "-config-file", cmp.Or(o["config"], legacyDir)
+	switch info, err := os.Stat(path); {
+	case err != nil && path == legacyDir:
+		return nil, failf("there is no configuration in %s", legacyDir).withHint("use: yacron2 agent -config-dir DIR")
+	case err == nil && info.IsDir():
 		option = "-config-dir"
 	}
 	out := []string{"agent", option, path}
 	switch {
-	case o.jobSetID:
+	case jobSetID:
 		out = []string{"validate", "-job-set-id", option, path}
-	case o.validate:
+	case validate:
 		out = []string{"validate", option, path}
-	case o.level != "":
-		out = append(out, "-log-level", legacyLevel(o.level))
+	case level != "":
+		out = append(out, "-log-level", legacyLevels[level])
 	}
 	env.hintf("this form is an old one, the new one is: yacron2 %s", shellJoin(out))
-	return out, exitOK
-}
-
-// legacyLevel returns today's name of an old level.
-func legacyLevel(level string) string {
-	switch level {
-	case "WARNING":
-		return "warn"
-	case "CRITICAL":
-		return "error"
-	}
-	return strings.ToLower(level)
+	return out, nil
 }
 
 // shellJoin writes a command line so that it can be pasted.

@@ -56,7 +56,7 @@ func TestTranslate(t *testing.T) {
 		t.Run(test.args, func(t *testing.T) {
 			paths := strings.NewReplacer("DIR", dir, "FILE", file, "NONE", none)
 			var err bytes.Buffer
-			got, code := translate(strings.Fields(paths.Replace(test.args)), Env{Stderr: &err, ConfigDirs: []string{none, none + ".d"}})
+			got, code := translated(strings.Fields(paths.Replace(test.args)), Env{Stderr: &err, ConfigDirs: []string{none, none + ".d"}})
 			if want := strings.Fields(paths.Replace(test.want)); !slices.Equal(got, want) || code != test.code {
 				t.Errorf("became %q with exit code %d, want %q, %d", got, code, want, test.code)
 			}
@@ -71,7 +71,7 @@ func TestTranslate(t *testing.T) {
 func TestTranslateDefault(t *testing.T) {
 	dir := t.TempDir()
 	var err bytes.Buffer
-	got, code := translate([]string{"-l", "INFO"}, Env{Stderr: &err, ConfigDirs: []string{"/does/not/exist", dir}})
+	got, code := translated([]string{"-l", "INFO"}, Env{Stderr: &err, ConfigDirs: []string{"/does/not/exist", dir}})
 	if want := []string{"agent", "-config-dir", dir, "-log-level", "info"}; !slices.Equal(got, want) || code != exitOK {
 		t.Errorf("became %q with exit code %d", got, code)
 	}
@@ -90,4 +90,10 @@ func TestShellJoin(t *testing.T) {
 			t.Errorf("%q became %s, want %s", args, got, want)
 		}
 	}
+}
+
+// translated calls translate and reports its error as Run does.
+func translated(args []string, env Env) ([]string, int) {
+	out, err := translate(args, env)
+	return out, (&Meta{Env: env}).report(err)
 }

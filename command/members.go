@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"flag"
 	"fmt"
@@ -64,25 +65,22 @@ type membership struct {
 	Advice      []string       `json:"advice,omitempty"` // what is wrong, and what to do
 }
 
-func (c *membersCommand) run(ctx context.Context) int {
+func (c *membersCommand) run(ctx context.Context) error {
 	cluster, err := c.client.Cluster(ctx)
 	if err != nil {
-		return c.fail(err)
+		return err
 	}
-	code := exitOK
-	if cluster.Error != "" {
-		code = exitFailed
-	}
+	failed := failedIf(cluster.Error != "")
 	members := c.members(&cluster)
 	if c.format == formatJSON {
-		return max(code, c.json(membership{
+		return cmp.Or(c.json(membership{
 			Enabled: cluster.Enabled, Error: cluster.Error, Backend: cluster.Backend, Node: cluster.NodeName,
 			ClusterSize: cluster.ClusterSize, Quorum: cluster.Quorum, Quorate: cluster.Quorate,
 			Leader: cluster.Leader, Members: members, Advice: advice(&cluster),
-		}))
+		}), failed)
 	}
 	if c.clusterOff(&cluster) {
-		return code
+		return failed
 	}
 	c.headline(&cluster)
 	rows := make([][]string, len(members))
@@ -98,19 +96,11 @@ func (c *membersCommand) run(ctx context.Context) int {
 		if m.Host == "" {
 			host, seen = "(asked)", "now"
 		}
-		rows[i] = []string{host, string(m.Node), status, shortID(string(m.JobSetID)), seen, clockText(m.Clock), string(m.LastError)}
+		rows[i] = []string{host, string(m.Node), status, shortID(string(m.JobSetID)), seen, clockText(m.Clock), strings.Join(m.Tags, ","), string(m.LastError)}
 	}
-	head := []string{"HOST", "NODE", "STATUS", "JOB SET", "LAST SEEN", "CLOCK", "LAST ERROR"}
-	if slices.ContainsFunc(members, func(m member) bool { return len(m.Tags) > 0 }) {
-		last := len(head) - 1
-		head = slices.Insert(head, last, "TAGS")
-		for i, m := range members {
-			rows[i] = slices.Insert(rows[i], last, strings.Join(m.Tags, ","))
-		}
-	}
-	table(c.Stdout, head, rows)
+	table(c.Stdout, []string{"HOST", "NODE", "STATUS", "JOB SET", "LAST SEEN", "CLOCK", "TAGS", "LAST ERROR"}, rows, "TAGS")
 	c.advise(advice(&cluster))
-	return code
+	return failed
 }
 
 // members returns the rows: the agent asked, unless it is among its own peers, and

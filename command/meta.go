@@ -3,26 +3,26 @@ package command
 import (
 	"bytes"
 	"context"
-	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"flag"
 	"fmt"
 	"io/fs"
 	"net"
-	"net/http"
 	"strings"
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/readfile"
 	"github.com/yacron2/yacron2/internal/version"
 )
 
 // The environment variables behind the options that name an agent.
 const (
-	envAddress = "YACRON2_HTTP_ADDR"
-	envToken   = "YACRON2_HTTP_TOKEN" //nolint:gosec // the name of a variable
-	envCAFile  = "YACRON2_HTTP_CA_FILE"
+	envAddress   = "YACRON2_HTTP_ADDR"
+	envToken     = "YACRON2_HTTP_TOKEN" //nolint:gosec // the name of a variable
+	envTokenFile = envToken + "_FILE"   // for container secrets
+	envCAFile    = "YACRON2_HTTP_CA_FILE"
 )
 
 // packageSocket is where the agent of the Debian package serves its API.
@@ -74,11 +74,11 @@ func (m *Meta) formatFlag(fs *flag.FlagSet) {
 }
 
 // parse reads the command's arguments and allows at most maxArgs of them beside the
-// options. It reports misuse itself and returns its exit code then.
-func (m *Meta) parse(fs *flag.FlagSet, args []string, maxArgs int) int {
+// options.
+func (m *Meta) parse(fs *flag.FlagSet, args []string, maxArgs int) error {
 	for {
 		if err := fs.Parse(args); err != nil {
-			return m.misuse("%s", flagError(err, fs))
+			return usagef("%s", flagError(err, fs))
 		}
 		if fs.NArg() == 0 {
 			break
@@ -95,11 +95,11 @@ func (m *Meta) parse(fs *flag.FlagSet, args []string, maxArgs int) int {
 	}
 	switch {
 	case len(m.args) > maxArgs:
-		return m.misuse("unexpected argument %q", m.args[maxArgs])
+		return usagef("unexpected argument %q", m.args[maxArgs])
 	case fs.Lookup("format") != nil && m.format != formatTable && m.format != formatJSON:
-		return m.misuse("-format=%s: write table or json", m.format)
+		return usagef("-format=%s: write table or json", m.format)
 	}
-	return exitOK
+	return nil
 }
 
 // flagError rewrites an error of package flag for users, and suggests the nearest option for an
@@ -117,13 +117,6 @@ func flagError(err error, fs *flag.FlagSet) string {
 		text += fmt.Sprintf(", did you mean -%s?", near)
 	}
 	return text
-}
-
-// misuse reports invalid arguments and returns the exit code for them.
-func (m *Meta) misuse(format string, args ...any) int {
-	m.errorf(format, args...)
-	m.hintf("yacron2 %s -help lists the options", m.name)
-	return exitMisuse
 }
 
 // agentAddress returns the configured address of the agent or, without any, the socket if an
@@ -149,69 +142,36 @@ func agentAddress(configured, socket string) string {
 	return "unix://" + socket
 }
 
-// newClient returns a client for the agent that the options name.
-func (m *Meta) newClient() (*api.Client, error) {
-	return api.NewClient(api.ClientConfig{
+// connect creates the client for the agent that the options name. The caller closes it.
+func (m *Meta) connect() (err error) {
+	if !m.hasToken {
+		m.token = m.Getenv(envToken)
+		if file := m.Getenv(envTokenFile); m.token == "" && file != "" {
+			text, err := readfile.Any(file, readfile.MaxCredential)
+			if err != nil {
+				return usagef("%s: %v", envTokenFile, err)
+			}
+			m.token = strings.TrimSpace(string(text))
+		}
+	}
+	m.client, err = api.NewClient(api.ClientConfig{
 		Address: agentAddress(m.address, packageSocket), Token: m.token, CAFile: m.caFile,
 		UserAgent: api.CommandLine + version.Version,
 	})
+	return err
 }
 
 // fetchJobs lists the agent's jobs, for commands that have no client.
 func (m *Meta) fetchJobs(ctx context.Context) ([]api.Job, error) {
-	if err := m.readToken(); err != nil {
+	if err := m.connect(); err != nil {
 		return nil, err
 	}
-	client, err := m.newClient()
-	if err != nil {
-		return nil, err
-	}
-	defer client.Close()
-	return client.Jobs(ctx)
+	defer m.client.Close()
+	return m.client.Jobs(ctx)
 }
 
-// fail reports an error, with a hint for known causes, and returns the exit code.
-func (m *Meta) fail(err error) int {
-	var (
-		unreachable *api.UnreachableError
-		untrusted   *tls.CertificateVerificationError
-		answer      *api.Error
-	)
-	switch {
-	case errors.As(err, &untrusted) && errors.As(err, &unreachable):
-		m.errorf("the certificate shown at %s does not verify: %s", unreachable.Address, plain(untrusted.Err.Error()))
-		m.hintf("set -ca-file or %s to the authority that issued it", envCAFile)
-	case errors.As(err, &unreachable) && errors.Is(unreachable.Err, fs.ErrPermission):
-		m.errorf("%s: permission denied", unreachable.Address)
-		m.hintf("only the agent's account and group may open its socket: try sudo")
-	case errors.As(err, &unreachable):
-		m.errorf("no agent answers at %s: %s", unreachable.Address, plain(unreachable.Err.Error()))
-		m.hintf("is it running? set -address or %s if it is elsewhere; an agent without web.listen has no API", envAddress)
-	case errors.Is(err, api.ErrNotAgent):
-		m.errorf("%s", plain(err.Error()))
-		m.hintf("set -address or %s to a yacron2 agent", envAddress)
-	case errors.As(err, &answer) && answer.StatusCode == http.StatusUnauthorized && m.token == "":
-		m.errorf("the agent requires a token")
-		m.hintf("set %s or -token", envToken)
-	case errors.As(err, &answer) && answer.StatusCode == http.StatusUnauthorized:
-		m.errorf("the agent does not accept this token")
-		m.hintf("check %s or -token", envToken)
-	case errors.As(err, &answer):
-		m.errorf("the agent says: %s", plain(answer.Message()))
-	default:
-		m.errorf("%s", plain(err.Error()))
-	}
-	return exitFailed
-}
-
-// json prints v as the command's result and returns the exit code.
-func (m *Meta) json(v any) int {
-	if err := m.encode(v, "  "); err != nil {
-		m.errorf("write the result: %v", err)
-		return exitFailed
-	}
-	return exitOK
-}
+// json prints v as the command's result.
+func (m *Meta) json(v any) error { return m.encode(v, "  ") }
 
 // encode prints v as JSON, in one line if indent is "".
 func (m *Meta) encode(v any, indent string) error {

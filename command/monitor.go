@@ -40,16 +40,16 @@ and reports any gap. If the agent uses tokens, it needs the scope operate.
 Exit codes: 1 could not connect or reconnect, 2 invalid usage.`
 }
 
-func (c *monitorCommand) run(ctx context.Context) int {
+func (c *monitorCommand) run(ctx context.Context) error {
 	switch {
 	case !slices.Contains(api.LogLevels(), c.filter.Level):
-		return c.misuse("there is no level %q%s", c.filter.Level, didYouMean(c.filter.Level, api.LogLevels()))
+		return usagef("there is no level %q%s", c.filter.Level, didYouMean(c.filter.Level, api.LogLevels()))
 	case c.filter.Last < 0 || c.filter.Last > 1024:
-		return c.misuse("-last=%d: write a number from 0 to 1024", c.filter.Last)
+		return usagef("-last=%d: write a number from 0 to 1024", c.filter.Last)
 	case c.retry < 0:
-		return c.misuse("-retry=%s: write 0s or longer", c.retry)
+		return usagef("-retry=%s: write 0s or longer", c.retry)
 	}
-	return c.fail(c.follow(ctx))
+	return c.follow(ctx)
 }
 
 // follow shows lines, and reconnects until the agent has been unreachable for c.retry. It does

@@ -1,14 +1,16 @@
 package command
 
 import (
-	"cmp"
 	"context"
 	"flag"
 	"slices"
+	"strconv"
+	"strings"
 	"time"
 
 	"github.com/yacron2/yacron2/agent"
 	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/agent/httpapi"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/schedule"
@@ -71,28 +73,28 @@ type firing struct {
 	local time.Time
 }
 
-func (c *nextCommand) run(ctx context.Context) int {
+func (c *nextCommand) run(ctx context.Context) error {
 	const most = 10_000
 	if c.count < 1 || c.count > most {
-		return c.misuse("-n=%d: write 1 to %d", c.count, most)
+		return usagef("-n=%d: write 1 to %d", c.count, most)
 	}
-	c.source.addPaths(c.args)
 	if c.from.IsZero() {
 		c.from = c.Now()
 	}
 	if len(c.given) > 0 {
 		return c.try()
 	}
-	if !c.source.fill(&c.Meta) {
-		return exitFailed
+	cfg, err := c.source.load(&c.Meta, agent.Load)
+	if err != nil {
+		return err
 	}
-	cfg, diags := agent.Load(c.source.options())
-	if diags.HasErrors() {
-		return c.failConfig(diags)
-	}
-	jobs, code := c.choose(cfg.Jobs)
-	if code != exitOK {
-		return code
+	jobs := cfg.Jobs
+	if c.job != "" {
+		job, err := findJob(jobs, c.job, func(j *scheduler.Job) string { return j.Name })
+		if err != nil {
+			return err
+		}
+		jobs = []*scheduler.Job{job}
 	}
 	firings := c.firings(jobs)
 	if c.format == formatJSON {
@@ -101,40 +103,25 @@ func (c *nextCommand) run(ctx context.Context) int {
 	c.printOwed(ctx)
 	if len(firings) == 0 {
 		c.printf("Nothing fires.\n")
-		return exitOK
+		return nil
 	}
 	rows := make([][]string, len(firings))
 	for i, f := range firings {
 		rows[i] = []string{instantText(f.At), f.local.Format(inZone), string(f.Zone), f.Job, string(f.Note)}
 	}
 	table(c.Stdout, []string{"UTC", "IN ITS ZONE", "ZONE", "JOB", "NOTE"}, rows)
-	return exitOK
+	return nil
 }
 
 // inZone is how an instant is written in a job's zone.
 const inZone = "Mon 2006-01-02 15:04:05 -07:00"
-
-// choose returns the jobs whose firings are asked for.
-func (c *nextCommand) choose(all []*scheduler.Job) ([]*scheduler.Job, int) {
-	if c.job == "" {
-		return slices.DeleteFunc(slices.Clone(all), func(j *scheduler.Job) bool { return !j.Enabled }), exitOK
-	}
-	names := make([]string, len(all))
-	for i, j := range all {
-		if names[i] = j.Name; j.Name == c.job {
-			return []*scheduler.Job{j}, exitOK
-		}
-	}
-	c.errorf("the configuration has no job %q%s", c.job, didYouMean(c.job, names))
-	return nil, exitFailed
-}
 
 // firings returns the first firings of all jobs together, by instant and then in the
 // order of the configuration.
 func (c *nextCommand) firings(jobs []*scheduler.Job) []firing {
 	list := []firing{}
 	for _, j := range jobs {
-		if j.Schedule.Reboot() {
+		if j.Schedule.Reboot() || !j.Enabled && c.job == "" {
 			continue
 		}
 		for _, o := range schedule.Upcoming(j.Schedule, j.Location, c.from, c.count) {
@@ -155,6 +142,81 @@ func (c *nextCommand) firings(jobs []*scheduler.Job) []firing {
 }
 
 func earliest(list []firing, n int) []firing {
-	slices.SortStableFunc(list, func(a, b firing) int { return cmp.Compare(a.At.UnixNano(), b.At.UnixNano()) })
+	slices.SortStableFunc(list, func(a, b firing) int { return a.At.Compare(b.At.Time) })
 	return list[:min(len(list), n)]
+}
+
+// printOwed lists what jobs still owe, if an agent is named: the files can't show that. An agent that does
+// not answer is no error, since the coming firings are known without it.
+func (c *nextCommand) printOwed(ctx context.Context) {
+	if c.address == "" {
+		return
+	}
+	jobs, err := c.fetchJobs(ctx)
+	if err != nil {
+		c.warnf("owed firings are left out: %s", err.Error())
+	}
+	var rows [][]string
+	for _, j := range jobs {
+		if j.Owed != nil && (c.job == "" || c.job == j.Name) {
+			rows = append(rows, []string{j.Name, owedText(j.Owed)})
+		}
+	}
+	if len(rows) > 0 {
+		table(c.Stdout, []string{"JOB", "OWED"}, rows)
+		c.printf("\n")
+	}
+}
+
+// try lists the firings of the schedule in -schedule, and warnings about it.
+func (c *nextCommand) try() error {
+	switch {
+	case !slices.ContainsFunc(c.given, func(g config.Given) bool { return g.Key == "schedule" }):
+		return usagef("-timezone, -utc and -day-match go with -schedule: for jobs, set them in the configuration")
+	case c.job != "":
+		return usagef("-job and -schedule exclude each other")
+	}
+	var jobs []*scheduler.Job
+	if c.source.given() || len(c.args) > 0 {
+		cfg, err := c.source.load(&c.Meta, agent.Load)
+		if err != nil {
+			return err
+		}
+		jobs = cfg.Jobs
+	}
+	preview, diags := httpapi.Preview(c.given, jobs, c.from, c.count)
+	if diags.HasErrors() {
+		_ = diags.Errors().Render(c.Stderr)
+		return exitCode(exitFailed)
+	}
+	if c.format == formatJSON {
+		return c.json(preview)
+	}
+	rows := make([][]string, len(preview.Firings))
+	for i, f := range preview.Firings {
+		local, err := time.Parse(time.RFC3339, f.Local)
+		if err != nil {
+			return err
+		}
+		rows[i] = []string{instantText(f.At), local.Format(inZone), string(preview.Timezone), string(f.Note)}
+	}
+	if len(rows) == 0 {
+		c.printf("Nothing fires.\n")
+	} else {
+		table(c.Stdout, []string{"UTC", "IN ITS ZONE", "ZONE", "NOTE"}, rows)
+	}
+	if names := preview.Jobs; len(names) > 0 {
+		more := ""
+		if rest := preview.JobsTotal - len(names); rest > 0 {
+			more = " and " + strconv.Itoa(rest) + " more"
+		}
+		c.printf("The same schedule: %s%s.\n", plain(strings.Join(names, ", ")), more)
+	}
+	for _, w := range preview.Warnings {
+		c.warnf("%s", w.Message)
+		if w.Hint != "" {
+			c.hintf("%s", w.Hint)
+		}
+	}
+	return nil
 }

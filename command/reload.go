@@ -1,10 +1,9 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"flag"
-	"fmt"
-	"io"
 
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/api"
@@ -24,38 +23,34 @@ Exit codes: 0 reloaded, 1 invalid configuration or the request failed, 2 invalid
 usage.`
 }
 
-func (c *reloadCommand) run(ctx context.Context) int {
+func (c *reloadCommand) run(ctx context.Context) error {
 	status, err := c.client.Reload(ctx)
 	if err != nil {
-		return c.fail(err)
+		return err
 	}
-	code := exitOK
-	if status.State != api.ConfigLoaded {
-		code = exitFailed
-	}
+	failed := status.State != api.ConfigLoaded
 	if c.format == formatJSON {
-		return max(code, c.json(status))
+		return cmp.Or(c.json(status), failedIf(failed))
 	}
-	writeProblems(c.Stderr, config.Warning, status.Warnings)
-	if code != exitOK {
-		writeProblems(c.Stderr, config.Error, status.Errors)
-		c.errorf("refused, the old configuration stays in effect: %s", count(len(status.Errors), "error"))
-		return code
+	c.writeProblems(config.Warning, status.Warnings)
+	if failed {
+		c.writeProblems(config.Error, status.Errors)
+		return failf("refused, the old configuration stays in effect: %s", count(len(status.Errors), "error"))
 	}
 	c.printf("Reloaded: %s, job set %s\n", count(status.Jobs, "job"), plain(status.JobSetID))
-	return code
+	return nil
 }
 
 // writeProblems writes what an agent found in its files, in the form of validate.
-func writeProblems(w io.Writer, severity config.Severity, list []api.Problem) {
+func (c *reloadCommand) writeProblems(severity config.Severity, list []api.Problem) {
 	for _, p := range list {
 		d := config.Diagnostic{Severity: severity, File: p.File, Line: p.Line, Column: p.Column, Job: p.Job, Message: p.Message}
-		_, _ = fmt.Fprintln(w, plain(d.Error()))
+		c.notef("%s", d.Error())
 		if p.Source != "" {
-			_, _ = fmt.Fprintf(w, "  %d | %s\n", p.Line, plain(p.Source))
+			c.notef("  %d | %s", p.Line, p.Source)
 		}
 		if p.Hint != "" {
-			_, _ = fmt.Fprintf(w, "  hint: %s\n", plain(p.Hint))
+			c.notef("  hint: %s", p.Hint)
 		}
 	}
 }

@@ -3,7 +3,6 @@ package command
 import (
 	"context"
 	"flag"
-	"net/http"
 	"slices"
 
 	"github.com/yacron2/yacron2/api"
@@ -23,22 +22,15 @@ Exit codes: 0 all delivered, 1 a delivery or the request failed or there are no
 receivers, 2 invalid usage.`
 }
 
-func (c *reportTestCommand) run(ctx context.Context) int {
+func (c *reportTestCommand) run(ctx context.Context) error {
 	answers, err := c.client.TestReports(ctx, c.args[0])
-	if api.StatusOf(err) == http.StatusNotFound {
-		if jobs, _ := c.client.Jobs(ctx); slices.Contains(jobNames(jobs), c.args[0]) {
-			c.errorf("the agent is too old to test reports")
-			return exitFailed
-		}
-	}
 	if err != nil {
-		return c.failJob(ctx, err)
+		return c.orTooOld(ctx, err, "test reports")
 	}
-	failed := slices.ContainsFunc(answers, func(a api.ReportAnswer) bool { return !a.Delivered })
 	switch {
 	case c.format == formatJSON:
-		if code := c.json(answers); code != exitOK {
-			return code
+		if err := c.json(answers); err != nil {
+			return err
 		}
 	case len(answers) > 0:
 		rows := make([][]string, len(answers))
@@ -52,11 +44,8 @@ func (c *reportTestCommand) run(ctx context.Context) int {
 		table(c.Stdout, []string{"HOOK", "REPORTER", "RESULT", "ANSWER"}, rows)
 	}
 	if len(answers) == 0 {
-		c.errorf("%s has no report receivers", plain(c.args[0]))
-		c.hintf("add a report to its onFailure, and reload the agent: yacron2 reload")
+		return failf("%s has no report receivers", c.args[0]).
+			withHint("add a report to its onFailure, and reload the agent: yacron2 reload")
 	}
-	if failed || len(answers) == 0 {
-		return exitFailed
-	}
-	return exitOK
+	return failedIf(slices.ContainsFunc(answers, func(a api.ReportAnswer) bool { return !a.Delivered }))
 }

@@ -48,6 +48,6 @@ func (m *Meta) everywhere() bool { return m.cluster != nil && *m.cluster }
 // unreached says which nodes do not know yet that a job was paused or resumed.
 func (m *Meta) unreached(nodes []string) {
 	if len(nodes) > 0 {
-		m.warnf("not in effect yet on %s: nodes follow when they can be reached and are not too old", plain(strings.Join(nodes, ", ")))
+		m.warnf("not in effect yet on %s: nodes follow when they can be reached and are not too old", strings.Join(nodes, ", "))
 	}
 }

@@ -17,14 +17,14 @@ type sizeCommand struct {
 }
 
 const (
-	mostSized   = 99   // nodes; beyond that nothing is worth telling
-	hourlyAYear = 8760 // firings of an hourly job
+	maxSizeNodes = 99   // nodes; beyond that nothing is worth telling
+	hoursPerYear = 8760 // firings of an hourly job
 )
 
 func (c *sizeCommand) flags(fs *flag.FlagSet) {
 	fs.IntVar(&c.nodes, "nodes", 7, "List clusters of up to `COUNT` nodes, 7 by default.")
 	fs.Float64Var(&c.up, "p", 0.99, "`FRACTION` of time that a node is up and reachable, between 0 and 1. Count restarts as downtime. 0.99 by default.")
-	fs.Float64Var(&c.firings, "firings", hourlyAYear, "`NUMBER` of firings for the SKIPPED column, 8760 by default, which is a year of an hourly job.")
+	fs.Float64Var(&c.firings, "firings", hoursPerYear, "`NUMBER` of firings for the SKIPPED column, 8760 by default, which is a year of an hourly job.")
 	c.formatFlag(fs)
 }
 
@@ -68,14 +68,14 @@ func sizeOf(nodes int, up, firings float64) clusterSize {
 	return s
 }
 
-func (c *sizeCommand) run(ctx context.Context) int {
+func (c *sizeCommand) run(ctx context.Context) error {
 	switch {
-	case c.nodes < 1 || c.nodes > mostSized:
-		return c.misuse("-nodes=%d: write 1 to %d", c.nodes, mostSized)
+	case c.nodes < 1 || c.nodes > maxSizeNodes:
+		return usagef("-nodes=%d: write 1 to %d", c.nodes, maxSizeNodes)
 	case !(c.up > 0 && c.up < 1): // NaN too
-		return c.misuse("-p=%v: write a number between 0 and 1, such as 0.99", c.up)
+		return usagef("-p=%v: write a number between 0 and 1, such as 0.99", c.up)
 	case !(c.firings > 0) || math.IsInf(c.firings, 1):
-		return c.misuse("-firings=%v: write a number above 0", c.firings)
+		return usagef("-firings=%v: write a number above 0", c.firings)
 	}
 	list := make([]clusterSize, c.nodes)
 	for i := range list {
@@ -95,7 +95,7 @@ func (c *sizeCommand) run(ctx context.Context) int {
 		"NODES", "QUORUM", "MAY BE AWAY", "FIRINGS THAT RUN", "NINES",
 		"SKIPPED OF " + strconv.FormatFloat(c.firings, 'f', -1, 64), "NOTE",
 	}, rows)
-	return exitOK
+	return nil
 }
 
 // share formats a fraction as a percentage with enough digits to distinguish it from 100%.

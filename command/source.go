@@ -11,14 +11,12 @@ import (
 )
 
 // sourceFlags are the options that name the configuration.
-type sourceFlags struct {
-	dirs, files []string
-}
+type sourceFlags struct{ agent.Options }
 
 func (s *sourceFlags) add(fs *flag.FlagSet, env *Env) {
 	fs.Func("config-dir", "`DIR` with configuration files, read in the order of their names, not recursively. May be repeated. "+
-		"If there is neither -config-dir nor -config-file: "+strings.Join(env.ConfigDirs, ", or else ")+".", into(&s.dirs))
-	fs.Func("config-file", "Configuration `FILE`. May be repeated.", into(&s.files))
+		"If there is neither -config-dir nor -config-file: "+strings.Join(env.ConfigDirs, ", or else ")+".", into(&s.ConfigDirs))
+	fs.Func("config-file", "Configuration `FILE`. May be repeated.", into(&s.ConfigFiles))
 }
 
 // into returns the setter of an option that may be repeated.
@@ -29,46 +27,53 @@ func into(list *[]string) func(string) error {
 	}
 }
 
-// addPaths adds paths of files and folders.
-func (s *sourceFlags) addPaths(paths []string) {
-	for _, path := range paths {
+// resolve adds the command's arguments, which are files and directories, or else uses the default.
+func (s *sourceFlags) resolve(m *Meta) error {
+	for _, path := range m.args {
 		if info, err := os.Stat(path); err == nil && info.IsDir() {
-			s.dirs = append(s.dirs, path)
+			s.ConfigDirs = append(s.ConfigDirs, path)
 		} else {
-			s.files = append(s.files, path)
+			s.ConfigFiles = append(s.ConfigFiles, path)
 		}
 	}
-}
-
-// options returns what loads the configuration.
-func (s *sourceFlags) options() agent.Options {
-	return agent.Options{ConfigDirs: s.dirs, ConfigFiles: s.files}
-}
-
-// fill falls back to the default folders. If no configuration is found, it reports that and returns
-// false.
-func (s *sourceFlags) fill(m *Meta) bool {
-	if len(s.dirs)+len(s.files) > 0 {
-		return true
+	if s.given() {
+		return nil
 	}
-	// A folder may exist for certificates and tokens only.
+	// A directory may exist for certificates and tokens only.
 	i := slices.IndexFunc(m.ConfigDirs, config.HasFiles)
 	if i < 0 {
 		i = slices.IndexFunc(m.ConfigDirs, func(dir string) bool { _, err := os.Stat(dir); return err == nil })
 	}
-	if i >= 0 {
-		s.dirs = []string{m.ConfigDirs[i]}
-		return true
+	if i < 0 {
+		return failf("there is no configuration: neither %s exists", strings.Join(m.ConfigDirs, " nor ")).
+			withHint("name it with -config-dir or -config-file")
 	}
-	m.errorf("there is no configuration: neither %s exists", strings.Join(m.ConfigDirs, " nor "))
-	m.hintf("name it with -config-dir or -config-file")
-	return false
+	s.ConfigDirs = []string{m.ConfigDirs[i]}
+	return nil
 }
 
-// failConfig shows all errors of a configuration and returns the exit code.
-func (m *Meta) failConfig(diags config.Diagnostics) int {
-	found := diags.Errors()
-	_ = found.Render(m.Stderr)
-	m.errorf("the configuration is not valid: %s", count(len(found), "error"))
-	return exitFailed
+// load reads the configuration with agent.Load or agent.Explain, and ignores warnings.
+func (s *sourceFlags) load(m *Meta, read func(agent.Options) (*config.Config, config.Diagnostics)) (*config.Config, error) {
+	if err := s.resolve(m); err != nil {
+		return nil, err
+	}
+	cfg, diags := read(s.Options)
+	if diags.HasErrors() {
+		return nil, diags
+	}
+	return cfg, nil
 }
+
+// findJob returns the configured job with a name.
+func findJob[T any](jobs []T, name string, nameOf func(T) string) (job T, err error) {
+	names := make([]string, len(jobs))
+	for i, j := range jobs {
+		if names[i] = nameOf(j); names[i] == name {
+			return j, nil
+		}
+	}
+	return job, failf("the configuration has no job %q%s", name, didYouMean(name, names))
+}
+
+// given reports whether a file or directory is named.
+func (s *sourceFlags) given() bool { return len(s.ConfigDirs)+len(s.ConfigFiles) > 0 }

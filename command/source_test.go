@@ -15,10 +15,10 @@ func TestDefaultFolder(t *testing.T) {
 	chosen := func() string {
 		m := Meta{Env: Env{Stderr: io.Discard, ConfigDirs: []string{first, second}}}
 		var s sourceFlags
-		if !s.fill(&m) {
+		if s.resolve(&m) != nil {
 			return ""
 		}
-		return s.dirs[0]
+		return s.ConfigDirs[0]
 	}
 	add := func(dir, name string) {
 		if err := os.MkdirAll(dir, 0o755); err != nil {

@@ -1,6 +1,10 @@
 package command
 
-import "github.com/agext/levenshtein"
+import (
+	"fmt"
+
+	"github.com/agext/levenshtein"
+)
 
 // nearest returns the candidate with the smallest edit distance to word, or "" if that is more
 // than a third of the word's length (and more than 2).
@@ -12,4 +16,12 @@ func nearest(word string, candidates []string) string {
 		}
 	}
 	return best
+}
+
+// didYouMean returns a suggestion for the closest candidate, or "".
+func didYouMean(word string, candidates []string) string {
+	if near := nearest(word, candidates); near != "" {
+		return fmt.Sprintf(", did you mean %q?", near)
+	}
+	return ""
 }

@@ -1,10 +1,11 @@
 package command
 
 import (
-	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 	"text/tabwriter"
@@ -13,19 +14,40 @@ import (
 	"unicode/utf8"
 )
 
-// table prints rows under a header, aligned. Empty cells show as a dash.
-func table(w io.Writer, header []string, rows [][]string) {
+// table prints aligned rows under a header. Empty cells show as a dash. An optional column is omitted
+// if all its cells are empty.
+func table(w io.Writer, header []string, rows [][]string, optional ...string) {
+	hidden := make([]bool, len(header))
+	for i, name := range header {
+		hidden[i] = slices.Contains(optional, name) && !slices.ContainsFunc(rows, func(row []string) bool { return row[i] != "" })
+	}
 	tw := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	for _, row := range append([][]string{header}, rows...) {
-		cells := make([]string, len(row))
+		var cells []string
 		for i, cell := range row {
-			if cells[i] = plain(cell); cell == "" {
-				cells[i] = "-"
+			if !hidden[i] {
+				cells = append(cells, cmp.Or(plain(cell), "-"))
 			}
 		}
 		_, _ = fmt.Fprintln(tw, strings.Join(cells, "\t"))
 	}
 	_ = tw.Flush()
+}
+
+// section prints a blank line and a table, unless there are no rows.
+func (e *Env) section(header []string, rows [][]string) {
+	if len(rows) > 0 {
+		e.printf("\n")
+		table(e.Stdout, header, rows)
+	}
+}
+
+// prefixed returns text after a prefix, or "" if text is empty.
+func prefixed[T ~string](prefix string, text T) string {
+	if text == "" {
+		return ""
+	}
+	return prefix + string(text)
 }
 
 // pairs prints a name and a value a line, aligned.
@@ -40,14 +62,11 @@ func pairs(w io.Writer, rows [][2]string) {
 // plain returns text in one line with control sequences escaped: names and errors come from
 // other machines.
 func plain(text string) string {
-	if strings.IndexFunc(text, unprintable) < 0 {
-		return text
-	}
-	return harmless(strings.NewReplacer("\n", " ", "\t", " ").Replace(text))
+	return escapeControls(strings.ReplaceAll(strings.ReplaceAll(text, "\n", " "), "\t", " "))
 }
 
-// harmless escapes control sequences except tabs.
-func harmless(text string) string {
+// escapeControls escapes control sequences except tabs.
+func escapeControls(text string) string {
 	if strings.IndexFunc(text, unprintable) < 0 {
 		return text
 	}
@@ -72,9 +91,6 @@ func unprintable(r rune) bool {
 // asciiControls escapes DEL and U+0080 to U+009F, which JSON allows in strings and terminals
 // interpret.
 func asciiControls(data []byte) []byte {
-	if bytes.IndexFunc(data, func(r rune) bool { return r >= 0x7f && unicode.IsControl(r) }) < 0 {
-		return data
-	}
 	var out []byte
 	for _, r := range string(data) {
 		if r >= 0x7f && unicode.IsControl(r) {

@@ -1,12 +1,14 @@
 package command
 
 import (
+	"crypto/x509"
 	"errors"
 	"flag"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/yacron2/yacron2/internal/pki"
@@ -26,8 +28,8 @@ func (c *certFlags) addTo(fs *flag.FlagSet, days int) {
 	fs.BoolVar(&c.force, "force", false, "Overwrite files that exist.")
 }
 
-// mostDays is the longest validity that can be asked for.
-const mostDays = 100 * 365
+// maxDays is the longest validity that can be asked for.
+const maxDays = 100 * 365
 
 // clockSkew is how far certificates are backdated, because other nodes' clocks may be behind.
 const clockSkew = time.Hour
@@ -50,4 +52,13 @@ func (c *certFlags) write(pair *pki.Pair, base string) (certFile, keyFile string
 		err = fmt.Errorf("%s exists already: -force overwrites it", exists.Path)
 	}
 	return certFile, keyFile, err
+}
+
+// certHosts returns the names and addresses for which a certificate is valid.
+func certHosts(cert *x509.Certificate) []string {
+	hosts := slices.Clone(cert.DNSNames)
+	for _, ip := range cert.IPAddresses {
+		hosts = append(hosts, ip.String())
+	}
+	return hosts
 }

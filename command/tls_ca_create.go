@@ -27,21 +27,21 @@ and off the nodes: anyone with this key can join the cluster.
 Then create the node certificates with yacron2 tls cert create.`
 }
 
-func (c *tlsCACreateCommand) run(ctx context.Context) int {
+func (c *tlsCACreateCommand) run(ctx context.Context) error {
 	switch {
-	case c.days < 1 || c.days > mostDays:
-		return c.misuse("-days=%d: write 1 to %d", c.days, mostDays)
+	case c.days < 1 || c.days > maxDays:
+		return usagef("-days=%d: write 1 to %d", c.days, maxDays)
 	case c.commonName == "":
-		return c.misuse("-name must not be empty")
+		return usagef("-name must not be empty")
 	}
 	notBefore, notAfter := c.validity(c.Now())
 	ca, err := pki.NewCA(pki.CAOptions{CommonName: c.commonName, NotBefore: notBefore, NotAfter: notAfter})
 	if err != nil {
-		return c.fail(err)
+		return err
 	}
 	certFile, keyFile, err := c.write(&ca.Pair, "ca")
 	if err != nil {
-		return c.fail(err)
+		return err
 	}
 	pairs(c.Stdout, [][2]string{
 		{"Wrote " + certFile, "the authority's certificate, for every node"},
@@ -49,5 +49,5 @@ func (c *tlsCACreateCommand) run(ctx context.Context) int {
 	})
 	c.printf("Valid until %s.\n\nNext, once for each node:\n\n  yacron2 tls cert create -ca %s -key %s -name NODE -dns HOST\n",
 		notAfter.UTC().Format("2006-01-02"), certFile, keyFile)
-	return exitOK
+	return nil
 }

@@ -69,46 +69,42 @@ The certificate is valid for both client and server authentication.
 -dns or -ip must match the host that the other nodes list in cluster.peers.`
 }
 
-func (c *tlsCertCreateCommand) run(ctx context.Context) int {
+func (c *tlsCertCreateCommand) run(ctx context.Context) error {
 	switch {
-	case c.days < 1 || c.days > mostDays:
-		return c.misuse("-days=%d: write 1 to %d", c.days, mostDays)
+	case c.days < 1 || c.days > maxDays:
+		return usagef("-days=%d: write 1 to %d", c.days, maxDays)
 	case c.node == "":
-		return c.misuse("-name is required: the node's nodeName")
+		return usagef("-name is required: the node's nodeName")
 	case len(c.node) > 128 || !nodeNamePattern.MatchString(c.node):
-		return c.misuse("-name=%s: use letters, digits, dots, dashes and underscores only", plain(c.node))
+		return usagef("-name=%s: use letters, digits, dots, dashes and underscores only", c.node)
 	case len(c.dns) == 0 && len(c.ips) == 0 && !dnsNamePattern.MatchString(c.node):
-		return c.misuse("-name=%s is no host name: name one with -dns or -ip", c.node)
+		return usagef("-name=%s is no host name: name one with -dns or -ip", c.node)
 	case len(c.dns) == 0 && len(c.ips) == 0:
 		c.dns = []string{c.node}
 	}
 	ca, err := pki.LoadCA(c.caFile, c.keyFile)
 	if err != nil {
-		return c.fail(err)
+		return err
 	}
 	notBefore, notAfter := c.validity(c.Now())
 	if end := ca.Certificate.NotAfter; notAfter.After(end) {
-		return c.fail(fmt.Errorf("the authority itself ends on %s: write a smaller -days", end.UTC().Format("2006-01-02")))
+		return fmt.Errorf("the authority itself ends on %s: write a smaller -days", end.UTC().Format("2006-01-02"))
 	}
 	pair, err := ca.Issue(pki.CertOptions{CommonName: c.node, DNSNames: c.dns, IPs: c.ips, NotBefore: notBefore, NotAfter: notAfter})
 	if err != nil {
-		return c.fail(err)
+		return err
 	}
 	certFile, keyFile, err := c.write(pair, c.node)
 	if err != nil {
-		return c.fail(err)
-	}
-	names := append([]string{}, c.dns...)
-	for _, ip := range c.ips {
-		names = append(names, ip.String())
+		return err
 	}
 	pairs(c.Stdout, [][2]string{
-		{"Wrote " + certFile, "for " + strings.Join(names, ", ")},
+		{"Wrote " + certFile, "for " + strings.Join(certHosts(pair.Certificate), ", ")},
 		{"Wrote " + keyFile, "its private key, for this node alone"},
 	})
 	c.printf("Valid until %s.\n\nIn this node's configuration:\n\ncluster:\n  nodeName: %s\n  tls:\n    ca: %s\n    cert: %s\n    key: %s\n",
 		notAfter.UTC().Format("2006-01-02"), c.node, absolute(c.caFile), absolute(certFile), absolute(keyFile))
-	return exitOK
+	return nil
 }
 
 // absolute returns the path as the configuration needs it, wherever the agent starts.

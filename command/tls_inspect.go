@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"crypto"
 	"crypto/ecdsa"
@@ -20,10 +21,8 @@ import (
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/pki"
+	"github.com/yacron2/yacron2/internal/readfile"
 )
-
-// maxInspected bounds what is read of one file.
-const maxInspected = 4 << 20
 
 // tlsInspectCommand looks into certificate and key files.
 type tlsInspectCommand struct {
@@ -33,15 +32,12 @@ type tlsInspectCommand struct {
 	days  int
 }
 
-// The values of -for.
-const (
-	useNode  = "node"
-	useHTTPS = "https"
-)
+// certUses maps the values of -for.
+var certUses = map[string]pki.Use{"node": pki.NodeUse, "https": pki.ServerUse}
 
 func (c *tlsInspectCommand) flags(fs *flag.FlagSet) {
 	fs.IntVar(&c.days, "days", 0, "Also fail if a certificate expires within this many `DAYS`, 0 by default.")
-	fs.StringVar(&c.use, "for", useNode, "`USE` to check for: node (default) for a cluster, or https for the API.")
+	fs.StringVar(&c.use, "for", "node", "`USE` to check for: node (default) for a cluster, or https for the API.")
 	fs.Func("host", "`HOST` or address that the certificate must be valid for, as listed in cluster.peers. May be repeated.", into(&c.hosts))
 	c.formatFlag(fs)
 }
@@ -85,22 +81,19 @@ const (
 	kindNone        = "none"
 )
 
-func (c *tlsInspectCommand) run(ctx context.Context) int {
-	switch {
+func (c *tlsInspectCommand) run(ctx context.Context) error {
+	switch _, validUse := certUses[c.use]; {
 	case len(c.args) == 0:
-		return c.misuse("name the files")
-	case c.use != useNode && c.use != useHTTPS:
-		return c.misuse("-for=%s: write node or https", plain(c.use))
+		return usagef("name the files")
+	case !validUse:
+		return usagef("-for=%s: write node or https", c.use)
 	case c.days < 0:
-		return c.misuse("-days=%d: write 0 or more", c.days)
+		return usagef("-days=%d: write 0 or more", c.days)
 	}
 	found := c.inspect(c.args)
-	code := exitOK
-	if slices.ContainsFunc(found, func(item inspected) bool { return len(item.Problems) > 0 }) {
-		code = exitFailed
-	}
+	failed := failedIf(slices.ContainsFunc(found, func(item inspected) bool { return len(item.Problems) > 0 }))
 	if c.format == formatJSON {
-		return max(code, c.json(found))
+		return cmp.Or(c.json(found), failed)
 	}
 	for i, item := range found {
 		if item.Kind != kindNone {
@@ -112,10 +105,10 @@ func (c *tlsInspectCommand) run(ctx context.Context) int {
 	}
 	for _, item := range found {
 		for _, problem := range item.Problems {
-			c.errorf("%s: %s", plain(item.File), plain(problem))
+			c.errorf("%s: %s", item.File, problem)
 		}
 	}
-	return code
+	return failed
 }
 
 // inspect reads the files and checks what they hold, alone and together.
@@ -148,7 +141,7 @@ func (c *tlsInspectCommand) inspect(files []string) []inspected {
 			item := c.describe(cert)
 			item.File = files[i]
 			if cert == b.Leaf() && len(authorities) > 0 {
-				item.Problems = append(item.Problems, pki.Verify(cert, b.Certificates[1:], authorities, c.pkiUse(), c.Now())...)
+				item.Problems = append(item.Problems, pki.Verify(cert, b.Certificates[1:], authorities, certUses[c.use], c.Now())...)
 			}
 			if cert == b.Leaf() && len(all.Keys) > 0 && !slices.ContainsFunc(all.Keys, func(key crypto.Signer) bool { return pki.SameKey(key.Public(), cert.PublicKey) }) {
 				item.Problems = append(item.Problems, "none of the private keys belongs to it")
@@ -166,29 +159,15 @@ func (c *tlsInspectCommand) inspect(files []string) []inspected {
 	return found
 }
 
-func (c *tlsInspectCommand) pkiUse() pki.Use {
-	if c.use == useHTTPS {
-		return pki.ServerUse
-	}
-	return pki.NodeUse
-}
-
 // describe returns the fields of a certificate and its problems.
 func (c *tlsInspectCommand) describe(cert *x509.Certificate) inspected {
 	now := c.Now()
 	sum := sha256.Sum256(cert.Raw)
 	item := inspected{
-		Kind: kindCertificate, Key: keyText(cert.PublicKey), Name: pki.Name(cert), Issuer: cert.Issuer.CommonName,
+		Kind: kindCertificate, Key: keyText(cert.PublicKey), Name: pki.Name(cert), Issuer: cmp.Or(cert.Issuer.CommonName, cert.Issuer.String()),
 		NotBefore: api.At(cert.NotBefore), NotAfter: api.At(cert.NotAfter), EndsIn: new(cert.NotAfter.Sub(now).Seconds()),
 		Fingerprint: hex.EncodeToString(sum[:]), Serial: api.NullString(cert.SerialNumber.Text(16)),
-		Problems: append([]string{}, pki.Check(cert, c.pkiUse(), now)...),
-	}
-	if item.Issuer == "" {
-		item.Issuer = cert.Issuer.String()
-	}
-	item.Hosts = append(item.Hosts, cert.DNSNames...)
-	for _, ip := range cert.IPAddresses {
-		item.Hosts = append(item.Hosts, ip.String())
+		Problems: append([]string{}, pki.Check(cert, certUses[c.use], now)...), Hosts: certHosts(cert),
 	}
 	if end := time.Duration(c.days) * 24 * time.Hour; now.Before(cert.NotAfter) && cert.NotAfter.Before(now.Add(end)) {
 		item.Problems = append(item.Problems, "it ends in "+leftText(cert.NotAfter.Sub(now)))
@@ -221,20 +200,14 @@ func (c *tlsInspectCommand) show(item *inspected) {
 		pairs(c.Stdout, [][2]string{{"  Private key", item.Key}})
 		return
 	}
-	kind, hosts := "  Certificate", "none"
-	if item.Kind == kindAuthority {
-		kind = "  Authority"
-	}
-	if len(item.Hosts) > 0 {
-		hosts = strings.Join(item.Hosts, ", ")
-	}
 	end := "ended"
 	if *item.EndsIn > 0 {
 		end = "ends in " + leftText(item.NotAfter.Sub(c.Now()))
 	}
-	rows := [][2]string{{kind, item.Name}, {"  Issued by", item.Issuer}}
+	rows := [][2]string{{"  Authority", item.Name}, {"  Issued by", item.Issuer}}
 	if item.Kind == kindCertificate {
-		rows = append(rows, [2]string{"  Hosts", hosts})
+		rows[0][0] = "  Certificate"
+		rows = append(rows, [2]string{"  Hosts", cmp.Or(strings.Join(item.Hosts, ", "), "none")})
 	}
 	pairs(c.Stdout, append(rows, [][2]string{
 		{"  Valid", instantText(item.NotBefore) + " to " + instantText(item.NotAfter) + ", " + end},
@@ -273,12 +246,12 @@ func readBundle(file string) (*pki.Bundle, error) {
 		return nil, errors.Unwrap(err)
 	}
 	defer func() { _ = f.Close() }()
-	data, err := io.ReadAll(io.LimitReader(f, maxInspected+1))
+	data, err := io.ReadAll(io.LimitReader(f, readfile.MaxCredential+1))
 	switch {
 	case err != nil:
 		return nil, errors.Unwrap(err)
-	case len(data) > maxInspected:
-		return nil, fmt.Errorf("more than %d bytes are too many for a PEM file", maxInspected)
+	case len(data) > readfile.MaxCredential:
+		return nil, fmt.Errorf("more than %d bytes are too many for a PEM file", readfile.MaxCredential)
 	}
 	return pki.ParseBundle(data)
 }

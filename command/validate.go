@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"flag"
 
@@ -49,12 +50,11 @@ type validation struct {
 	Diagnostics config.Diagnostics `json:"diagnostics"`
 }
 
-func (c *validateCommand) run(ctx context.Context) int {
-	c.source.addPaths(c.args)
-	if !c.source.fill(&c.Meta) {
-		return exitFailed
+func (c *validateCommand) run(ctx context.Context) error {
+	if err := c.source.resolve(&c.Meta); err != nil {
+		return err
 	}
-	cfg, diags := agent.Load(c.source.options())
+	cfg, diags := agent.Load(c.source.Options)
 	if c.listen && cfg != nil {
 		for _, err := range httpapi.CheckListen(cfg.Web) {
 			diags = append(diags, config.Diagnostic{Severity: config.Error, Key: "web", Message: err.Error()})
@@ -68,12 +68,8 @@ func (c *validateCommand) run(ctx context.Context) int {
 	if result.Errors == 0 {
 		result.Jobs, result.JobSetID = len(cfg.Jobs), api.NullString(cfg.JobSetID)
 	}
-	code := exitOK
-	if !result.Valid {
-		code = exitFailed
-	}
 	if c.format == formatJSON {
-		return max(code, c.json(result))
+		return cmp.Or(c.json(result), failedIf(!result.Valid))
 	}
 	// What is wrong goes to standard error. A script that wants the id of a valid
 	// configuration wants nothing else.
@@ -83,7 +79,7 @@ func (c *validateCommand) run(ctx context.Context) int {
 	problems := count(result.Errors, "error") + ", " + count(result.Warnings, "warning")
 	switch {
 	case !result.Valid:
-		c.errorf("not valid: %s", problems)
+		return failf("not valid: %s", problems)
 	case c.jobSetID:
 		c.printf("%s\n", cfg.JobSetID)
 	case result.Warnings > 0:
@@ -91,8 +87,8 @@ func (c *validateCommand) run(ctx context.Context) int {
 	default:
 		c.printf("Valid: %s, job set %s\n", count(result.Jobs, "job"), cfg.JobSetID)
 	}
-	if result.Valid && !c.jobSetID && result.Jobs == 0 && len(c.source.dirs) > 0 {
+	if !c.jobSetID && result.Jobs == 0 && len(c.source.ConfigDirs) > 0 {
 		c.hintf("there is nothing to run; of a folder, files are read whose names end in .yaml, .yml, .hcl or .crontab")
 	}
-	return code
+	return nil
 }

@@ -13,7 +13,7 @@ func (c *versionCommand) about() (synopsis, usage, text string) {
 	return "Print the version of this program", "", "Prints the version number. Needs no configuration or agent."
 }
 
-func (c *versionCommand) run(ctx context.Context) int {
+func (c *versionCommand) run(ctx context.Context) error {
 	c.printf("%s\n", version.Version)
-	return exitOK
+	return nil
 }

@@ -33,16 +33,16 @@ Each node knows only its own decisions, so also run this on the job's owner.
 Exit codes: 0 success, 1 unknown job or the request failed, 2 invalid usage.`
 }
 
-func (c *whyCommand) run(ctx context.Context) int {
+func (c *whyCommand) run(ctx context.Context) error {
 	why, err := ask(&c.Meta, func(a *api.Client) (api.Why, error) { return a.Why(ctx, c.args[0], c.at) })
 	if err != nil {
-		return c.failJob(ctx, err)
+		return err
 	}
 	if c.format == formatJSON {
 		return c.json(why)
 	}
 	c.show(&why)
-	return exitOK
+	return nil
 }
 
 func (c *whyCommand) show(why *api.Why) {
@@ -66,19 +66,13 @@ func (c *whyCommand) show(why *api.Why) {
 	case nothing:
 		c.printf("\nThis node has no record of this firing: the job was not due, or the record has expired.\n")
 	}
-	if len(why.Decisions) > 0 {
-		rows := make([][]string, len(why.Decisions))
-		for i, d := range why.Decisions {
-			rows[i] = []string{firingsText(&d), d.Trigger, d.Outcome, d.Code, string(d.Owner), d.Reason}
-		}
-		c.printf("\n")
-		table(c.Stdout, []string{"FIRING", "TRIGGER", "OUTCOME", "CAUSE", "OWNER", "REASON"}, rows)
+	rows := make([][]string, len(why.Decisions))
+	for i, d := range why.Decisions {
+		rows[i] = []string{firingsText(&d), d.Trigger, d.Outcome, d.Code, string(d.Owner), d.Reason}
 	}
-	c.missed(why.Missed)
-	if len(why.Runs) > 0 {
-		c.printf("\n")
-		table(c.Stdout, runHeader(), runRows(why.Runs))
-	}
+	c.section([]string{"FIRING", "TRIGGER", "OUTCOME", "CAUSE", "OWNER", "REASON"}, rows)
+	c.printMissed(why.Missed)
+	c.printRuns(why.Runs)
 }
 
 // clusterAtFault reports whether the state of the cluster keeps a firing from running.
