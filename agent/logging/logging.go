@@ -87,8 +87,8 @@ func onOneLine(args []any) []any {
 		case string:
 			text = v
 		case time.Duration: // logged for every run, and never on two lines
-		case error, fmt.Stringer, hclog.Format:
-			text = valueText(v)
+		case error, fmt.Stringer:
+			text = fmt.Sprint(v)
 		}
 		if strings.ContainsAny(text, "\r\n") {
 			if !copied {

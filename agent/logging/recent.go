@@ -77,27 +77,9 @@ func (m *recent) record(now time.Time, name string, level hclog.Level, msg strin
 		if line.Fields == nil {
 			line.Fields = make(map[string]string)
 		}
-		line.Fields[cut(key, &room)] = cut(valueText(value), &room)
+		line.Fields[cut(key, &room)] = cut(fmt.Sprint(value), &room)
 	}
 	m.lines.Add(feed.Message{Kind: api.EventLine, Level: level, JSON: feed.JSON(line)})
-}
-
-// valueText formats a value as hclog does.
-func valueText(v any) string {
-	switch v := v.(type) {
-	case hclog.Format:
-		if len(v) == 0 {
-			return ""
-		}
-		return fmt.Sprintf(fmt.Sprint(v[0]), v[1:]...)
-	case hclog.Hex:
-		return fmt.Sprintf("0x%x", int(v))
-	case hclog.Octal:
-		return fmt.Sprintf("0%o", int(v))
-	case hclog.Binary:
-		return fmt.Sprintf("0b%b", int(v))
-	}
-	return fmt.Sprint(v)
 }
 
 // cut shortens text to the bytes left in room, and takes them from it.

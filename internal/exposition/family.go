@@ -3,17 +3,22 @@ package exposition
 import (
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 
 	dto "github.com/prometheus/client_model/go"
 )
 
-// Family writes a family as registries gather them. The error is that of one of a kind
-// that has no text form; nothing of it is written then.
+// Family writes a family from a registry. If its type has no text form, Family writes nothing and
+// returns an error.
 func (w *Writer) Family(family *dto.MetricFamily) error {
-	kind, err := kindOf(family)
-	if err != nil {
-		return err
+	kind := Kind(strings.ToLower(family.GetType().String()))
+	notOne := func(m *dto.Metric) bool { return m.GetGauge().GetValue() != 1 }
+	switch {
+	case !slices.Contains([]Kind{Counter, Gauge, Histogram, summary, untyped}, kind):
+		return fmt.Errorf("metric %s: unsupported type %s", family.GetName(), kind)
+	case kind == Gauge && strings.HasSuffix(family.GetName(), infoSuffix) && !slices.ContainsFunc(family.GetMetric(), notOne):
+		kind = Info
 	}
 	w.Begin(family.GetName(), family.GetHelp(), kind)
 	for _, m := range family.GetMetric() {
@@ -22,45 +27,11 @@ func (w *Writer) Family(family *dto.MetricFamily) error {
 	return nil
 }
 
-func kindOf(family *dto.MetricFamily) (Kind, error) {
-	switch kind := family.GetType(); kind {
-	case dto.MetricType_COUNTER:
-		return Counter, nil
-	case dto.MetricType_GAUGE:
-		if isInfo(family) {
-			return Info, nil
-		}
-		return Gauge, nil
-	case dto.MetricType_HISTOGRAM:
-		return Histogram, nil
-	case dto.MetricType_SUMMARY:
-		return summary, nil
-	case dto.MetricType_UNTYPED:
-		return untyped, nil
-	default:
-		return 0, fmt.Errorf("metric %s: a %s has no text form", family.GetName(), kind)
-	}
-}
-
-// isInfo reports whether a gauge only carries labels.
-func isInfo(family *dto.MetricFamily) bool {
-	if !strings.HasSuffix(family.GetName(), infoSuffix) {
-		return false
-	}
-	for _, m := range family.GetMetric() {
-		if m.GetGauge().GetValue() != 1 {
-			return false
-		}
-	}
-	return true
-}
-
 func (w *Writer) metric(m *dto.Metric) {
-	labels := Labels(w.scratch[:0])
+	var labels Labels
 	for _, l := range m.GetLabel() {
 		labels = AppendLabel(labels, l.GetName(), l.GetValue())
 	}
-	w.scratch = labels
 	switch w.kind {
 	case Counter:
 		w.Value(m.GetCounter().GetValue(), labels)
@@ -82,7 +53,7 @@ func (w *Writer) metric(m *dto.Metric) {
 func (w *Writer) histogram(h *dto.Histogram, labels Labels) {
 	bounds, upTo := make([]float64, 0, len(h.GetBucket())), make([]uint64, 0, len(h.GetBucket()))
 	for _, b := range h.GetBucket() {
-		// The last one is that of all values, whether it is there or not.
+		// Buckets adds the +Inf bucket.
 		if !math.IsInf(b.GetUpperBound(), 1) {
 			bounds, upTo = append(bounds, b.GetUpperBound()), append(upTo, b.GetCumulativeCount())
 		}

@@ -1,39 +1,39 @@
 package exposition
 
 import (
+	"fmt"
 	"math"
 	"slices"
 	"strconv"
 	"strings"
 )
 
-// Kind is what the samples of a family are.
-type Kind int
+// Kind is a metric type, as named in TYPE lines.
+type Kind string
 
-// The kinds.
+// The metric types.
 const (
-	Counter   Kind = iota
-	Gauge          // a number that goes up and down
-	Info           // always 1: what it tells is in its labels
-	Histogram      // numbers of values up to bounds
-	summary
-	untyped
+	Counter   Kind = "counter"
+	Gauge     Kind = "gauge"
+	Info      Kind = "info" // the value is always 1, and the data is in the labels
+	Histogram Kind = "histogram"
+	summary   Kind = "summary"
+	untyped   Kind = "untyped"
+	unknown   Kind = "unknown" // the OpenMetrics name of untyped
 )
 
 // Writer appends families to a text, one after the other: each begins with Begin, then
-// come its samples. A family without samples leaves no trace.
+// come its samples. A family without samples is omitted.
 type Writer struct {
 	out    []byte
 	format Format
-	titles map[string]bool // of the families written in OpenMetrics
+	titles map[string]bool // of the families written so far
 
-	// Of the newest family.
-	headless bool // no sample has come yet
+	// The current family.
+	headless bool // HELP and TYPE are not written yet
 	name     string
 	help     string
 	kind     Kind
-	sample   string // name of its samples, but for a suffix
-	scratch  []byte
 }
 
 // NewWriter returns a Writer that appends to out.
@@ -57,58 +57,46 @@ const (
 // Begin begins a family. The name is that of the classic text: that of a counter ends in
 // _total, that of an Info in _info. A help of "" is none.
 func (w *Writer) Begin(name, help string, kind Kind) {
-	w.headless, w.name, w.help, w.kind, w.sample = true, name, help, kind, name
+	w.headless, w.name, w.help, w.kind = true, name, help, kind
 	if w.format == OpenMetrics && kind == Counter {
-		w.sample = strings.TrimSuffix(name, totalSuffix) + totalSuffix
+		w.name = strings.TrimSuffix(name, totalSuffix) + totalSuffix
 	}
 }
 
-// head writes what stands before the samples. In OpenMetrics the suffixes _total and _info
-// are no part of a family's name. If that gives two families the same name, as a gauge x and
-// a counter x_total, the later one keeps its suffix and is no counter or info: readers
-// reject a family that comes twice.
+// head writes the HELP and TYPE lines. In OpenMetrics, family names omit the suffixes _total and
+// _info. If two names then collide, such as the gauge x and the counter x_total, the later family
+// keeps its suffix and loses its type, because parsers reject duplicate families.
 func (w *Writer) head() {
-	w.headless = false
-	title, kind := w.name, ""
-	switch w.kind {
-	case Counter:
-		kind = "counter"
-		if w.format == OpenMetrics {
-			title = strings.TrimSuffix(title, totalSuffix)
-			if w.titles[title] {
-				kind, title = "unknown", w.sample
-			}
+	title, kind, open := w.name, w.kind, w.format == OpenMetrics
+	switch {
+	case kind == Counter && open:
+		if title = strings.TrimSuffix(title, totalSuffix); w.titles[title] {
+			title, kind = w.name, unknown
 		}
-	case Gauge:
-		kind = "gauge"
-	case Info:
-		kind = "gauge"
-		if short := strings.TrimSuffix(title, infoSuffix); w.format == OpenMetrics && !w.titles[short] {
-			kind, title = "info", short
+	case kind == Info:
+		if title = strings.TrimSuffix(title, infoSuffix); !open || w.titles[title] {
+			title, kind = w.name, Gauge
 		}
-	case Histogram:
-		kind = "histogram"
-	case summary:
-		kind = "summary"
-	case untyped:
-		kind = "untyped"
-		if w.format == OpenMetrics {
-			kind = "unknown"
-		}
+	case kind == untyped && open:
+		kind = unknown
 	}
-	if w.format == OpenMetrics {
-		w.titles[title] = true
+	w.headless, w.titles[title] = false, true
+	escaper := helpEscaper
+	if open {
+		escaper = labelEscaper
 	}
 	if w.help != "" {
-		w.out = append(append(append(w.out, "# HELP "...), title...), ' ')
-		w.out = append(appendEscaped(w.out, w.help, w.format == OpenMetrics), '\n')
+		w.out = fmt.Appendf(w.out, "# HELP %s %s\n", title, escaper.Replace(w.help))
 	}
-	w.out = append(append(append(w.out, "# TYPE "...), title...), ' ')
-	w.out = append(append(w.out, kind...), '\n')
+	w.out = fmt.Appendf(w.out, "# TYPE %s %s\n", title, kind)
 }
 
-// Labels is one label or more as they stand in a line: they are encoded once for all the
-// samples that have them.
+var (
+	helpEscaper  = strings.NewReplacer(`\`, `\\`, "\n", `\n`)
+	labelEscaper = strings.NewReplacer(`\`, `\\`, "\n", `\n`, `"`, `\"`)
+)
+
+// Labels is one or more encoded labels, so that many samples can share the encoding.
 type Labels []byte
 
 // AppendLabel appends an encoded label to out, which must be empty or end in one.
@@ -118,13 +106,13 @@ func AppendLabel(out Labels, name, value string) Labels {
 		out = append(out, ',')
 	}
 	out = append(append(out, name...), `="`...)
-	return append(appendEscaped(out, value, true), '"')
+	return append(append(out, labelEscaper.Replace(value)...), '"')
 }
 
 // Value writes one sample. Labels must be in the order of their names, here and below.
 func (w *Writer) Value(v float64, labels ...Labels) { w.line("", v, labels...) }
 
-// Bounds encodes the upper bounds of buckets, which must grow.
+// Bounds encodes the upper bounds of buckets, which must be increasing.
 func Bounds(bounds []float64) []Labels {
 	all := make([]Labels, len(bounds))
 	for i, b := range bounds {
@@ -154,61 +142,28 @@ func (w *Writer) line(suffix string, v float64, labels ...Labels) {
 	if w.headless {
 		w.head()
 	}
-	out := append(append(w.out, w.sample...), suffix...)
-	first := true
+	out := append(append(w.out, w.name...), suffix...)
+	separator := byte('{')
 	for _, l := range labels {
-		if len(l) == 0 {
-			continue
+		if len(l) > 0 {
+			out = append(append(out, separator), l...)
+			separator = ','
 		}
-		if first {
-			out, first = append(out, '{'), false
-		} else {
-			out = append(out, ',')
-		}
-		out = append(out, l...)
 	}
-	if !first {
+	if separator != '{' {
 		out = append(out, '}')
 	}
 	w.out = append(appendNumber(append(out, ' '), v), '\n')
 }
 
-// appendEscaped appends text as it may stand in a line, and within quotes if quoted is set.
-func appendEscaped(out []byte, text string, quoted bool) []byte {
-	from := 0
-	for i := range len(text) {
-		var escaped string
-		switch c := text[i]; {
-		case c == '\\':
-			escaped = `\\`
-		case c == '\n':
-			escaped = `\n`
-		case c == '"' && quoted:
-			escaped = `\"`
-		default:
-			continue
-		}
-		out = append(append(out, text[from:i]...), escaped...)
-		from = i + 1
-	}
-	return append(out, text[from:]...)
-}
-
-// exact is the bound up to which every whole number has a float64 of its own.
+// exact is the limit up to which a float64 represents every integer.
 const exact = 1 << 53
 
 // appendNumber appends the value of a sample: whole numbers as such, others in the
 // shortest form that reads back as the same.
 func appendNumber(out []byte, v float64) []byte {
-	switch {
-	case v == math.Trunc(v) && math.Abs(v) < exact:
+	if v == math.Trunc(v) && math.Abs(v) < exact {
 		return strconv.AppendInt(out, int64(v), 10)
-	case math.IsInf(v, 1):
-		return append(out, "+Inf"...)
-	case math.IsInf(v, -1):
-		return append(out, "-Inf"...)
-	case math.IsNaN(v):
-		return append(out, "NaN"...)
 	}
 	return strconv.AppendFloat(out, v, notation(v), -1, 64)
 }
@@ -223,11 +178,8 @@ func notation(v float64) byte {
 
 // decimal writes the bound of a bucket, or a quantile, always as a fraction.
 func decimal(v float64) string {
-	if math.IsInf(v, 0) || math.IsNaN(v) {
-		return string(appendNumber(nil, v))
-	}
 	text := strconv.FormatFloat(v, notation(v), -1, 64)
-	if !strings.ContainsAny(text, ".e") {
+	if !strings.ContainsAny(text, ".e") && !math.IsInf(v, 0) && !math.IsNaN(v) {
 		text += ".0"
 	}
 	return text

@@ -11,7 +11,6 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
-	"math/big"
 	"net"
 	"time"
 )
@@ -47,8 +46,7 @@ func (ca *CA) Issue(o CertOptions) (*Pair, error) {
 	}, ca)
 }
 
-// sign completes template with a fresh key and serial number and has it signed by
-// ca, or by itself if ca is nil.
+// sign creates a certificate with a new key and a random serial number. It is self-signed if ca is nil.
 func sign(template *x509.Certificate, ca *CA) (*Pair, error) {
 	switch {
 	case template.NotBefore.IsZero() || template.NotAfter.IsZero():
@@ -60,11 +58,6 @@ func sign(template *x509.Certificate, ca *CA) (*Pair, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		return nil, fmt.Errorf("make a key: %w", err)
-	}
-	// 127 random bits: positive, and at most the 20 octets that RFC 5280 allows.
-	template.SerialNumber, err = rand.Int(rand.Reader, new(big.Int).Lsh(big.NewInt(1), 127))
-	if err != nil {
-		return nil, fmt.Errorf("make a serial number: %w", err)
 	}
 	parent, signer := template, crypto.Signer(key)
 	if ca != nil {

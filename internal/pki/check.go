@@ -65,12 +65,7 @@ func Allows(cert *x509.Certificate, usage x509.ExtKeyUsage) bool {
 	if len(cert.ExtKeyUsage)+len(cert.UnknownExtKeyUsage) == 0 {
 		return true // not restricted
 	}
-	for _, u := range cert.ExtKeyUsage {
-		if u == usage || u == x509.ExtKeyUsageAny {
-			return true
-		}
-	}
-	return false
+	return slices.Contains(cert.ExtKeyUsage, usage) || slices.Contains(cert.ExtKeyUsage, x509.ExtKeyUsageAny)
 }
 
 func endName(usage x509.ExtKeyUsage) string {

@@ -47,13 +47,8 @@ func writeFile(name string, data []byte, mode fs.FileMode) (err error) {
 			err = errors.Join(fmt.Errorf("write %s: %w", name, err), os.Remove(f.Name()))
 		}
 	}()
-	if _, err = f.Write(data); err == nil {
-		err = f.Chmod(mode)
-	}
-	if err == nil {
-		err = f.Sync()
-	}
-	if err = errors.Join(err, f.Close()); err != nil {
+	_, err = f.Write(data)
+	if err = errors.Join(err, f.Chmod(mode), f.Sync(), f.Close()); err != nil {
 		return err
 	}
 	return os.Rename(f.Name(), name)
