@@ -59,7 +59,8 @@ func (h *handler) startChain(w http.ResponseWriter, r *http.Request) error {
 func (h *handler) triggerDAG(w http.ResponseWriter, r *http.Request) error {
 	r = r.Clone(r.Context())
 	r.Header.Set("Accept", "application/json")
-	return h.startChain(w, r)
+	h.serve(w, r, h.startChain) // errors are in JSON too
+	return nil
 }
 
 // decision approves or rejects a round of a job.

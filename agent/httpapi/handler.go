@@ -91,8 +91,11 @@ func NewHandler(c Config) (http.Handler, error) {
 	return h, nil
 }
 
-func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if err := h.router.serve(w, r); err != nil {
+func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) { h.serve(w, r, h.router.serve) }
+
+// serve calls next and responds with its error, if any.
+func (h *handler) serve(w http.ResponseWriter, r *http.Request, next handlerFunc) {
+	if err := next(w, r); err != nil {
 		if !errors.As(err, new(*statusError)) {
 			h.Logger.Error("request failed", "path", r.URL.Path, "job", jobName(r), "error", err)
 		}
