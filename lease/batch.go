@@ -119,10 +119,10 @@ func (c *claimRecord) verdict(f election.Firing, instance string, floor time.Tim
 		name := cmp.Or(holder.Node, holder.Instance)
 		return election.Verdict{Outcome: election.Denied, Holder: name, Code: string(election.RefusedTaken),
 			HolderID: strconv.FormatUint(holder.Token, 10), Held: true,
-			Reason: "this firing was given to " + name}, true
+			Reason: "this firing was claimed by " + name}, true
 	case !f.At.After(floor):
 		return election.Verdict{Outcome: election.Denied, Code: string(election.RefusedTooOld),
-			Reason: fmt.Sprintf("claims up to %s are not kept any more, so that nobody can tell whether this one was given to another process",
+			Reason: fmt.Sprintf("claims up to %s have been deleted, so it is unknown whether another process claimed this firing",
 				floor.UTC().Format(time.RFC3339))}, true
 	}
 	return v, false
@@ -156,7 +156,7 @@ func Reboots(ran RanRecord, instance, jobSetID string, jobs []string) ([]electio
 	for i, job := range jobs {
 		if by, known := ran.Ran(jobSetID, job); known && by != instance {
 			verdicts[i] = election.Verdict{Outcome: election.Denied, Holder: by, Code: string(election.RefusedAlreadyRan),
-				Reason: "it has run under this configuration already"}
+				Reason: "it has already run with this configuration"}
 			continue
 		}
 		verdicts[i] = election.Verdict{Outcome: election.Granted}

@@ -30,7 +30,7 @@ func (m *Manager) Claim(ctx context.Context, firings []election.Firing) []electi
 		case f.Reboot():
 			c.reboots = append(c.reboots, i)
 		case unclaimed[f.Job]:
-			c.setPending([]int{i}, CodeNoRoom, "the lease store has no room for the claims of so many jobs")
+			c.setPending([]int{i}, CodeNoRoom, "too many jobs: the lease store has no room for their claims")
 		default:
 			c.scheduled = append(c.scheduled, i)
 		}
@@ -87,7 +87,7 @@ func (c *claim) ask(ctx context.Context, which []int, do ask) {
 	}
 	c.mu.Unlock()
 	if hold.Token == 0 {
-		c.setPending(which, CodeNoToken, "the store gives no fencing token that grows, so that nothing can be claimed")
+		c.setPending(which, CodeNoToken, "cannot claim firings: the store provides no increasing fencing token")
 		return
 	}
 
@@ -160,7 +160,7 @@ func (c *claim) settle(which []int, hold Hold, verdicts []election.Verdict, mark
 		case v.Outcome == election.Pending && v.Code == "" && errors.Is(err, ErrLost):
 			v.Code, v.Reason = CodeNotHolder, "the lease was lost before the claim"
 		case v.Outcome == election.Pending && v.Code == "":
-			v.Code, v.Reason = CodeNoStore, "the lease store did not settle the claim"
+			v.Code, v.Reason = CodeNoStore, "the lease store did not confirm the claim"
 			if err != nil {
 				v.Reason += ": " + err.Error()
 			}
@@ -182,7 +182,7 @@ func (c *claim) settle(which []int, hold Hold, verdicts []election.Verdict, mark
 		c.wake()
 	case err != nil:
 		c.mu.Lock()
-		c.unsettled.warn(c.log, now, "a claim is not settled", err, "firings", len(which))
+		c.unsettled.warn(c.log, now, "failed to claim firings", err, "firings", len(which))
 		c.stale = c.stale || errors.Is(err, ErrFull)
 		c.mu.Unlock()
 		if errors.Is(err, ErrFull) {

@@ -74,11 +74,11 @@ func decodeClaims(data []byte) (claimRecord, error) {
 		return c, nil
 	}
 	if err := json.Unmarshal(data, &c); err != nil {
-		return claimRecord{}, fmt.Errorf("record of claims: %w", err)
+		return claimRecord{}, fmt.Errorf("invalid claim record: %w", err)
 	}
 	for job, i := range c.Jobs {
 		if i < 0 || i >= len(c.Claimants) {
-			return claimRecord{}, fmt.Errorf("record of claims: %q was given to claimant %d of %d", job, i, len(c.Claimants))
+			return claimRecord{}, fmt.Errorf("invalid claim record: job %q refers to claimant %d of %d", job, i, len(c.Claimants))
 		}
 	}
 	return c, nil
@@ -117,7 +117,7 @@ func parseFloor(text string) (time.Time, error) {
 	}
 	at, err := time.Parse(claimInstant, text)
 	if err != nil {
-		return time.Time{}, fmt.Errorf("floor of the claims: %w", err)
+		return time.Time{}, fmt.Errorf("invalid claim floor: %w", err)
 	}
 	return at, nil
 }

@@ -74,7 +74,7 @@ func (t Timing) Validate() error {
 		d    time.Duration
 	}{
 		{"duration", t.Duration}, {"floor", t.Floor}, {"renewal period", t.Renew}, {"observation period", t.Observe},
-		{"retry period", t.Retry}, {"limit of a call", t.Call}, {"limit of a renewal", t.RenewCall},
+		{"retry period", t.Retry}, {"call timeout", t.Call}, {"renewal timeout", t.RenewCall},
 	} {
 		if v.d <= 0 {
 			errs = append(errs, fmt.Errorf("lease %s: must be above 0, not %s", v.what, v.d))

@@ -67,7 +67,7 @@ func (m Material) TLS() (*tls.Config, error) {
 	if m.ca != nil {
 		out.RootCAs = x509.NewCertPool()
 		if !out.RootCAs.AppendCertsFromPEM(m.ca) {
-			return nil, errors.New("tls.ca holds no certificate in PEM form")
+			return nil, errors.New("tls.ca contains no PEM certificate")
 		}
 	}
 	if m.cert != nil || m.key != nil {

@@ -52,7 +52,7 @@ func (m *Manager) watch(ctx context.Context) {
 		if m.clock()-start > maxWatchPause { // a watch that ends at once keeps the longer pause
 			pause = minWatchPause
 		}
-		m.log.Debug("the watch of the lease has ended; restarting it", "error", err, "pause", pause)
+		m.log.Debug("lease watch ended; restarting", "error", err, "pause", pause)
 		if Sleep(ctx, jitter(pause)) != nil {
 			return
 		}
@@ -107,7 +107,7 @@ func (m *Manager) maintain(ctx context.Context) {
 		m.reloadFailure = ""
 	case err.Error() != m.reloadFailure:
 		m.reloadFailure = err.Error()
-		m.log.Warn("the store's credentials have changed and cannot be used; the ones in use stay", "error", err)
+		m.log.Warn("failed to reload the store's credentials; keeping the current ones", "error", err)
 	}
 	if hold == nil {
 		return
@@ -122,7 +122,7 @@ func (m *Manager) maintain(ctx context.Context) {
 		return m.store.Tidy(ctx, *hold, wall, now)
 	})
 	if err != nil {
-		m.log.Debug("the store was not tidied", "error", err)
+		m.log.Debug("failed to delete old claims", "error", err)
 	}
 }
 
@@ -169,7 +169,7 @@ func (m *Manager) failed(ctx context.Context, doing string, err error, started t
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.failure = fmt.Sprintf("%s: %v", doing, err)
-	m.failures.warn(m.log, m.clock(), "the lease store does not serve this node; trying again", err, "while", doing)
+	m.failures.warn(m.log, m.clock(), "lease store request failed; retrying", err, "while", doing)
 	return max(m.cfg.Timing.Retry-(m.clock()-started), minRetryPause) + rand.N(minRetryPause) //nolint:gosec // not used for security
 }
 
@@ -212,7 +212,7 @@ func (m *Manager) renew(ctx context.Context) time.Duration {
 	if m.clock() >= m.renewed+hold.Duration {
 		// The next successful read shows who holds the record.
 		m.hold, m.stale = nil, true
-		m.log.Warn("the lease ran out before it could be renewed")
+		m.log.Warn("lease expired before it could be renewed")
 		m.publish()
 	}
 	return wait
@@ -228,11 +228,11 @@ func (m *Manager) held(hold Hold, sent time.Duration) {
 	switch low := hold.Duration < m.cfg.Timing.Floor; {
 	case low && !m.lowGrant:
 		m.lowGrant = true
-		m.log.Warn("the store grants the lease for less than this node can lead on: its Leader jobs stay idle",
+		m.log.Warn("granted lease duration is too short: Leader jobs stay idle",
 			"granted", hold.Duration, "needed", m.cfg.Timing.Floor)
 	case !low && m.lowGrant:
 		m.lowGrant = false
-		m.log.Info("the store grants the lease for long enough again", "granted", hold.Duration)
+		m.log.Info("granted lease duration is long enough again", "granted", hold.Duration)
 	}
 }
 
@@ -247,7 +247,7 @@ func (m *Manager) lose(token uint64, why error) {
 	m.hold = nil
 	m.snapshot.Record.Own = false
 	m.cfg.Metrics.IncrCounter([]string{"yacron2", "lease", "lost"}, 1)
-	m.log.Warn("the lease is lost", "reason", why)
+	m.log.Warn("lease lost", "reason", why)
 	m.publish()
 }
 
@@ -315,7 +315,7 @@ func (m *Manager) applySnapshot(s Snapshot, sent time.Duration) (free bool) {
 	if m.hold != nil && !s.Record.Own {
 		m.hold = nil
 		m.cfg.Metrics.IncrCounter([]string{"yacron2", "lease", "lost"}, 1)
-		m.log.Warn("the lease is lost: somebody else changed or removed it", "holder", s.Record.Holder)
+		m.log.Warn("lease lost: it was changed or deleted by another client", "holder", s.Record.Holder)
 	}
 	defer m.publish()
 	if m.hold != nil || m.phase != running {
@@ -369,7 +369,7 @@ func (m *Manager) release(ctx context.Context) (wait time.Duration, done bool) {
 	if hold != nil {
 		// The next leader must know which jobs still run here.
 		if err := m.mark(ctx); err != nil {
-			m.log.Warn("the jobs that still run here could not be told to the next leader", "error", err)
+			m.log.Warn("failed to record running jobs for the next leader", "error", err)
 		}
 		started := m.clock()
 		err := m.call(ctx, "release", m.cfg.Timing.Call, func(ctx context.Context) error { return m.store.Release(ctx, *hold) })

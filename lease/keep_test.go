@@ -103,7 +103,7 @@ func TestBarredRecordIsAskedForWithPauses(t *testing.T) {
 		if most := int(barred/simTiming().Retry) + 3; asked > most || asked < 3 {
 			t.Errorf("it was asked for %d times in %v, want at most %d", asked, barred, most)
 		}
-		if n := log.count("does not serve"); n != 0 {
+		if n := log.count("request failed"); n != 0 {
 			t.Errorf("that was logged as a failure %d times", n)
 		}
 		if err := m.Stop(t.Context()); err != nil {

@@ -90,7 +90,7 @@ type Manager struct {
 // New returns a Manager for cfg without contacting the store. The Manager takes ownership of the store.
 func New(cfg Config) (*Manager, error) {
 	if cfg.Store == nil || cfg.Identity.NodeName == "" || cfg.Identity.InstanceID == "" {
-		return nil, errors.New("lease: a store, a node name and an instance id are needed")
+		return nil, errors.New("lease: a store, a node name and an instance ID are required")
 	}
 	if err := cfg.Timing.Validate(); err != nil {
 		return nil, err
@@ -133,7 +133,7 @@ func (m *Manager) Start(ctx context.Context) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	m.log.Info("taking part in the election", "backend", m.cfg.Backend, "node", m.cfg.Identity.NodeName,
+	m.log.Info("joining the election", "backend", m.cfg.Backend, "node", m.cfg.Identity.NodeName,
 		"instance", m.cfg.Identity.InstanceID, "duration", m.cfg.Timing.Duration)
 	run, cancel := context.WithCancel(context.Background())
 	m.cancel = cancel
@@ -183,10 +183,10 @@ func (m *Manager) Stop(ctx context.Context) error {
 	m.cancel()
 	m.workers.Wait()
 	if pageErr := m.putPage(ctx); pageErr != nil {
-		m.log.Info("the newest records of this node are not in the store", "error", pageErr)
+		m.log.Info("failed to store this node's latest history", "error", pageErr)
 	}
 	if markErr := m.unmark(ctx); markErr != nil {
-		m.log.Warn("the running mark of this node stays in the store until it expires", "error", markErr)
+		m.log.Warn("failed to delete this node's running mark; it will expire", "error", markErr)
 	}
 	err = errors.Join(err, m.store.Close())
 	m.mu.Lock()

@@ -193,12 +193,12 @@ func TestLeadershipEndsByTheOwnClock(t *testing.T) {
 		if v := a.Claim(t.Context(), firing("j"))[0]; v.Outcome != election.Pending || v.Code != CodeNotHolder {
 			t.Errorf("a claim: %+v", v)
 		}
-		if n := a.log.count("does not serve this node"); n > 2 {
+		if n := a.log.count("lease store request failed"); n > 2 {
 			t.Errorf("one failure was logged %d times", n)
 		}
 		a.store.setCut(false)
 		pass(2 * simTTL)
-		if !a.View().IsLeader() || a.log.count("the lease store answers again") != 1 {
+		if !a.View().IsLeader() || a.log.count("lease store is reachable again") != 1 {
 			t.Error("it does not lead again")
 		}
 		a.stop(t)
@@ -210,12 +210,12 @@ func TestStoreDownAtStart(t *testing.T) {
 		store := world.open(0)
 		store.setCut(true)
 		a := joinBy(t, store, nil)
-		if a.log.count("has not answered since the start") != 1 || a.log.count("whole lease duration") != 0 {
+		if a.log.count("unreachable since startup") != 1 || a.log.count("full lease duration") != 0 {
 			t.Errorf("logged:\n%s", a.log.text.String())
 		}
 		a.store.setCut(false)
 		pass(2 * simTTL)
-		if !a.View().IsLeader() || a.log.count("the lease store answers again") != 1 {
+		if !a.View().IsLeader() || a.log.count("lease store is reachable again") != 1 {
 			t.Error("it does not lead although the store answers")
 		}
 		a.stop(t)
@@ -376,12 +376,12 @@ func TestGrantBelowTheFloor(t *testing.T) {
 		if a.View().IsLeader() {
 			t.Error("it leads on a grant that leaves half a second")
 		}
-		if n := a.log.count("for less than this node can lead on"); n != 1 {
+		if n := a.log.count("duration is too short"); n != 1 {
 			t.Errorf("logged %d times", n)
 		}
 		setTTL(simTTL)
 		pass(simTTL)
-		if !a.View().IsLeader() || a.log.count("for long enough again") != 1 {
+		if !a.View().IsLeader() || a.log.count("is long enough again") != 1 {
 			t.Error("it does not lead again")
 		}
 		a.stop(t)
@@ -416,7 +416,7 @@ func TestTimingIsChecked(t *testing.T) {
 		"duration":                   func(t *Timing) { t.Duration = 0 },
 		"renewal period":             func(t *Timing) { t.Renew = t.Duration - ClockMargin },
 		"floor":                      func(t *Timing) { t.Floor = ClockMargin },
-		"limit of a call":            func(t *Timing) { t.Call = -1 },
+		"call timeout":            func(t *Timing) { t.Call = -1 },
 		"duration: must be at least": func(t *Timing) { t.Floor = t.Duration + 1 },
 	} {
 		bad := good

@@ -85,7 +85,7 @@ func (r *Records) Marks(kvs []KeyValue) []Mark {
 		}
 		var mark Mark
 		if err := json.Unmarshal(kv.Value, &mark); err != nil {
-			r.Log.Warn("a running mark cannot be decoded", "key", kv.Key, "error", err)
+			r.Log.Warn("ignoring invalid running mark", "key", kv.Key, "error", err)
 			continue
 		}
 		mark.InstanceID = strings.TrimSuffix(name, recent)
@@ -113,7 +113,7 @@ func (r *Records) SetMark(ctx context.Context, mark Mark) error {
 	}
 	done, err := r.KV.Commit(ctx, nil, whole.writes)
 	if err == nil && !done {
-		err = errors.New("the store refused to write what runs on this node")
+		err = errors.New("the store rejected this node's running mark")
 	}
 	if err != nil {
 		r.marked(ownMark{})

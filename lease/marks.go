@@ -86,14 +86,14 @@ func (m *Manager) upkeep(ctx context.Context) {
 	m.mu.Unlock()
 	if due {
 		if err := m.mark(ctx); err != nil {
-			m.log.Debug("the running jobs could not be marked", "error", err)
+			m.log.Debug("failed to write the running mark", "error", err)
 		}
 	}
 	if len(gone) > 0 {
 		err := m.call(ctx, "mark", m.cfg.Timing.Call, func(ctx context.Context) error { return m.store.DropMarks(ctx, gone) })
 		m.mu.Lock()
 		if err != nil {
-			m.log.Debug("marks of processes that are gone could not be removed", "error", err)
+			m.log.Debug("failed to delete expired running marks", "error", err)
 		} else {
 			m.snapshot.Marks = slices.DeleteFunc(slices.Clone(m.snapshot.Marks), func(mark Mark) bool {
 				return slices.Contains(gone, mark.InstanceID)

@@ -36,7 +36,7 @@ func (m *Manager) PageLimit() int { return m.store.PageLimit() }
 // newer page replaces one that still waits. The slice must not be changed afterwards.
 func (m *Manager) Publish(page []byte) {
 	if limit := m.store.PageLimit(); len(page) > limit {
-		m.log.Error("this node's page for the other nodes is too large and was not stored", "bytes", len(page), "limit", limit)
+		m.log.Error("history page is too large and was not stored", "bytes", len(page), "limit", limit)
 		return
 	}
 	m.mu.Lock()
@@ -50,13 +50,13 @@ func (m *Manager) receivePages(ctx context.Context) {
 	for first := true; ctx.Err() == nil; {
 		pages, err := m.store.Pages(ctx)
 		if err != nil {
-			m.log.Debug("the pages of other nodes could not be read; trying again", "error", err)
+			m.log.Debug("failed to read history pages; retrying", "error", err)
 			_ = Sleep(ctx, jitter(m.cfg.Timing.Retry)) // the loop checks ctx
 			continue
 		}
 		for i, p := range pages {
 			if pages[i].Data, err = decompress(p.Data); err != nil {
-				m.log.Warn("the page of another node cannot be decompressed", "node", p.NodeName, "error", err)
+				m.log.Warn("failed to decompress history page", "node", p.NodeName, "error", err)
 			}
 		}
 		own := slices.IndexFunc(pages, func(p Page) bool { return p.NodeName == m.cfg.Identity.NodeName })
@@ -86,7 +86,7 @@ func (m *Manager) warnOfDuplicate(page Page) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.phase == running {
-		m.duplicates.warn(m.log, m.clock(), "another running process has this node's name: give each node a nodeName of its own",
+		m.duplicates.warn(m.log, m.clock(), "another running process has this node's name: set a unique nodeName on each node",
 			errors.New("duplicate node name "+page.NodeName), "instance", page.InstanceID)
 	}
 }
@@ -109,7 +109,7 @@ func (m *Manager) sendPages(ctx context.Context) {
 		if err := m.putPage(ctx); err != nil && ctx.Err() == nil {
 			pause = max(pause, m.cfg.Timing.Retry)
 			m.mu.Lock()
-			m.unpublished.warn(m.log, m.clock(), "this node's page for the other nodes could not be stored; trying again", err)
+			m.unpublished.warn(m.log, m.clock(), "failed to store history page; retrying", err)
 			m.mu.Unlock()
 			signal(m.published)
 		}

@@ -207,7 +207,7 @@ func (r *Records) Tidy(ctx context.Context, hold Hold, now time.Time, clock time
 	}
 	up, err := r.pruning.Due(keys, now, clock)
 	if err != nil {
-		r.Log.Warn("some keys among the claims are not claims", "error", err)
+		r.Log.Warn("ignoring invalid claim keys", "error", err)
 	}
 	f, err := r.cachedFloor(ctx)
 	if err != nil {

@@ -16,9 +16,9 @@ var (
 	// ErrHeld: another process was faster to acquire the record.
 	ErrHeld = errors.New("another node holds the lease")
 	// ErrLockDelay: the record is free, but the store does not allow acquiring it yet.
-	ErrLockDelay = errors.New("the store keeps the lease free for now")
+	ErrLockDelay = errors.New("the lease is in its lock delay")
 	// ErrLost: this process definitely no longer holds the record.
-	ErrLost = errors.New("the lease is lost")
+	ErrLost = errors.New("lease lost")
 	// ErrFull: the store rejects writes for lack of space.
 	ErrFull = errors.New("the store has no space left")
 )

@@ -78,18 +78,18 @@ func (m *Manager) report(l *election.Lease) {
 	if l.Fresh != m.wasFresh {
 		switch m.wasFresh = l.Fresh; {
 		case l.Fresh:
-			m.log.Info("the lease store answers again")
+			m.log.Info("lease store is reachable again")
 		case !m.wasRead:
-			m.log.Warn("the lease store has not answered since the start: Leader jobs stay idle, PreferLeader jobs run on this node",
+			m.log.Warn("lease store unreachable since startup: Leader jobs stay idle, PreferLeader jobs run on this node",
 				"error", m.failure)
 		default:
-			m.log.Warn("the lease store has not answered for a whole lease duration: Leader jobs stay idle, PreferLeader jobs run on this node",
+			m.log.Warn("lease store unreachable for a full lease duration: Leader jobs stay idle, PreferLeader jobs run on this node",
 				"error", m.failure)
 		}
 	}
 	if l.Full != m.wasFull {
 		if m.wasFull = l.Full; l.Full {
-			m.log.Error("the lease store accepts no writes: Leader jobs cannot run", "error", m.snapshot.Full)
+			m.log.Error("the lease store rejects writes: Leader jobs cannot run", "error", m.snapshot.Full)
 		} else {
 			m.log.Info("the lease store accepts writes again")
 		}
@@ -99,7 +99,7 @@ func (m *Manager) report(l *election.Lease) {
 		case l.Leading:
 			m.log.Info("this node leads now", "token", m.hold.Token, "expiry", l.Expiry.UTC().Format(time.RFC3339))
 		case m.phase != running:
-			m.log.Info("this node no longer leads: it stops")
+			m.log.Info("this node no longer leads: shutting down")
 		default:
 			m.log.Warn("this node no longer leads", "holder", l.Holder)
 		}
@@ -108,7 +108,7 @@ func (m *Manager) report(l *election.Lease) {
 		if m.lastLeader = l.HolderID; l.Holder != "" {
 			m.log.Info("another node leads", "leader", l.Holder)
 		} else {
-			m.log.Info("nobody holds the lease")
+			m.log.Info("the lease has no holder")
 		}
 	} else if l.Own {
 		m.lastLeader = l.HolderID

@@ -92,7 +92,7 @@ func (e *configTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 
 // errNotConsul rejects responses that are not JSON. The library treats any body that contains
 // "true" as success.
-var errNotConsul = errors.New("something else than Consul answers there, with a page")
+var errNotConsul = errors.New("the response is not JSON: the address is not a Consul agent")
 
 // noRedirect keeps the token from being sent to another address.
 func noRedirect(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
@@ -156,7 +156,7 @@ func (s *Store) failure(err error) error {
 	at := "consul at " + s.cfg.Address
 	switch {
 	case errors.Is(err, context.DeadlineExceeded):
-		return fmt.Errorf("no answer in time from %s: %w", at, context.DeadlineExceeded)
+		return fmt.Errorf("timeout waiting for %s: %w", at, context.DeadlineExceeded)
 	case errors.Is(err, errNotConsul):
 		return fmt.Errorf("%s: %w", at, errNotConsul)
 	case !answered:
@@ -165,11 +165,11 @@ func (s *Store) failure(err error) error {
 		}
 		return fmt.Errorf("%s cannot be reached: %w", at, err)
 	case code == http.StatusForbidden, strings.Contains(text, "Permission denied"), strings.Contains(text, "ACL not found"):
-		return fmt.Errorf("%s refuses this node's token: its policy needs key_prefix %q and session_prefix \"\" with write: %s", at, s.key, text)
+		return fmt.Errorf("%s rejected this node's token: its policy needs key_prefix %q and session_prefix \"\" with write: %s", at, s.key, text)
 	case strings.Contains(text, "No cluster leader"):
-		return fmt.Errorf("%s has no cluster leader at the moment: %s", at, text)
+		return fmt.Errorf("%s has no cluster leader: %s", at, text)
 	case code == http.StatusTooManyRequests, strings.Contains(text, "rate limit exceeded"):
-		return fmt.Errorf("%s limits its requests and has had too many: %s", at, text)
+		return fmt.Errorf("%s is rate limiting requests: %s", at, text)
 	}
 	return fmt.Errorf("%s refused a request: %s", at, text)
 }

@@ -145,19 +145,19 @@ func TestRefusalsInWords(t *testing.T) {
 		begin      func(*double)
 	}{
 		{"another token", `its policy needs key_prefix "yacron2/leader" and session_prefix "" with write: `, func(d *double) { d.RequireToken("another") }},
-		{"no token any more", "refuses this node's token", func(d *double) { d.Refuse(http.StatusForbidden, "text/plain", "rpc error making call: ACL not found") }},
-		{"no leader", "has no cluster leader at the moment", func(d *double) { d.SetLeader(false) }},
-		{"rate limit", "limits its requests and has had too many", func(d *double) {
+		{"no token any more", "rejected this node's token", func(d *double) { d.Refuse(http.StatusForbidden, "text/plain", "rpc error making call: ACL not found") }},
+		{"no leader", "has no cluster leader", func(d *double) { d.SetLeader(false) }},
+		{"rate limit", "is rate limiting requests", func(d *double) {
 			d.Refuse(http.StatusTooManyRequests, "text/plain", "rate limit exceeded, try again later")
 		}},
-		{"rate limit of a leader", "limits its requests and has had too many", func(d *double) {
+		{"rate limit of a leader", "is rate limiting requests", func(d *double) {
 			d.Refuse(http.StatusServiceUnavailable, "text/plain", "rate limit exceeded for operation that can only be performed by the leader")
 		}},
 		{"gateway", "502", func(d *double) {
 			d.Refuse(http.StatusBadGateway, "text/html", "<html>\n<h1>502 Bad Gateway</h1>\n"+strings.Repeat("<br>", 5000))
 		}},
 		{"elsewhere", "302", func(d *double) { d.Refuse(http.StatusFound, "text/html", "") }},
-		{"a page", "something else than Consul answers there", func(d *double) {
+		{"a page", "the address is not a Consul agent", func(d *double) {
 			d.Refuse(http.StatusOK, "text/html", "<html>Sign in, won't you? true</html>")
 		}},
 	} {

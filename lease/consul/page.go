@@ -34,7 +34,7 @@ func (s *Store) PutPage(ctx context.Context, page []byte) error {
 	node := s.cfg.Identity.NodeName
 	done, err := s.KV.Commit(ctx, nil, []lease.KeyWrite{{Key: s.pageDataPrefix() + node, Value: page}, {Key: s.pageInfoPrefix() + node, Value: info}})
 	if err == nil && !done {
-		err = errors.New("consul refused to write this node's page")
+		err = errors.New("consul rejected this node's history page")
 	}
 	return err
 }

@@ -102,9 +102,9 @@ func New(cfg Config) (*Store, error) {
 	case cfg.ElectionKey == "":
 		return nil, errors.New("consul: no key")
 	case cfg.TTL < MinTTL || cfg.TTL > MaxTTL:
-		return nil, fmt.Errorf("consul: a session ttl of %s; Consul takes %s to %s", cfg.TTL, MinTTL, MaxTTL)
+		return nil, fmt.Errorf("consul: session ttl is %s, must be between %s and %s", cfg.TTL, MinTTL, MaxTTL)
 	case cfg.LockDelay < 0 || cfg.LockDelay > time.Minute:
-		return nil, fmt.Errorf("consul: a lock delay of %s; Consul takes up to a minute", cfg.LockDelay)
+		return nil, fmt.Errorf("consul: lock delay is %s, must be between 0s and 1m", cfg.LockDelay)
 	}
 	if cfg.Logger == nil {
 		cfg.Logger = hclog.NewNullLogger()
@@ -263,7 +263,7 @@ func (s *Store) refused(ctx context.Context, c *api.Client) error {
 	defer s.mu.Unlock()
 	if !s.delayed {
 		s.delayed = true
-		s.log.Info("Consul keeps the key free for the lock delay after a session that was invalidated", "key", s.key, "lock-delay", s.cfg.LockDelay)
+		s.log.Info("waiting for the lock delay of an invalidated session", "key", s.key, "lock-delay", s.cfg.LockDelay)
 	}
 	return lease.ErrLockDelay
 }
@@ -367,7 +367,7 @@ func (s *Store) Renew(ctx context.Context, hold lease.Hold) (lease.Hold, error) 
 	case err != nil:
 		return lease.Hold{}, s.failure(err)
 	case pair == nil || pair.Session != id:
-		return lease.Hold{}, fmt.Errorf("%w: somebody deleted or unlocked the key %s", lease.ErrLost, s.key)
+		return lease.Hold{}, fmt.Errorf("%w: key %s was deleted or unlocked", lease.ErrLost, s.key)
 	}
 	hold.Duration = s.cfg.TTL
 	return hold, nil
@@ -385,7 +385,7 @@ func (s *Store) Release(ctx context.Context, hold lease.Hold) error {
 		return err
 	}
 	if err := s.destroy(ctx, c, id); err != nil {
-		s.log.Debug("the session was not destroyed", "error", err) // it will expire
+		s.log.Debug("failed to destroy the session", "error", err) // it will expire
 	}
 	if !held {
 		return lease.ErrLost

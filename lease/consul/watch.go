@@ -74,7 +74,7 @@ func (s *Store) next(ctx context.Context, q *blockingQuery, ask func(*api.Client
 	case ctx.Err() != nil:
 		return ctx.Err()
 	case errors.Is(err, context.DeadlineExceeded):
-		return errors.New("consul has not answered a blocking query for longer than it may take")
+		return errors.New("consul: blocking query timed out")
 	case err != nil:
 		return s.failure(err)
 	}

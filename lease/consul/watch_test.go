@@ -151,7 +151,7 @@ func TestWatchIsNotAnswered(t *testing.T) {
 	testcluster.Eventually(t, "the watch ends", func() error {
 		select {
 		case err := <-w.ended:
-			if err == nil || !strings.Contains(err.Error(), "has not answered a blocking query") {
+			if err == nil || !strings.Contains(err.Error(), "blocking query timed out") {
 				t.Errorf("it ends with %v", err)
 			}
 			return nil

@@ -237,9 +237,9 @@ func (s *Store) failure(err error) error {
 	case errors.Is(err, rpctypes.ErrAuthFailed):
 		hint = fmt.Sprintf("etcd refused the login of user %s: check username and password", s.cfg.Username)
 	case errors.Is(err, rpctypes.ErrPermissionDenied):
-		hint = fmt.Sprintf("user %s may not do this: its role needs to read and write the election key and what begins with it and a slash", s.cfg.Username)
+		hint = fmt.Sprintf("access denied for user %s: its role needs to read and write the election key and all keys below it", s.cfg.Username)
 	case errors.Is(err, rpctypes.ErrUserEmpty):
-		hint = "etcd asks for a user: set username and password, or a client certificate whose common name is a user"
+		hint = "etcd requires authentication: set username and password, or a client certificate whose common name is a user"
 	case errors.Is(err, rpctypes.ErrNoSpace):
 		s.mu.Lock()
 		defer s.mu.Unlock()
@@ -249,7 +249,7 @@ func (s *Store) failure(err error) error {
 		if cause := s.dialer.health.cause(); cause != "" {
 			return fmt.Errorf("etcd at %s cannot be reached: %s", endpoints, cause)
 		}
-		hint = "no answer in time from " + endpoints
+		hint = "timeout waiting for " + endpoints
 		if codeOf(err) == codes.Unavailable {
 			hint = "etcd at " + endpoints + " cannot serve requests"
 		}

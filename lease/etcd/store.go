@@ -89,7 +89,7 @@ func New(cfg Config) (*Store, error) {
 	case cfg.ElectionName == "":
 		return nil, errors.New("etcd: no election name")
 	case cfg.TTL < MinTTL:
-		return nil, fmt.Errorf("etcd: a ttl of %s; at least %s is needed", cfg.TTL, MinTTL)
+		return nil, fmt.Errorf("etcd: ttl is %s, must be at least %s", cfg.TTL, MinTTL)
 	}
 	if cfg.Logger == nil {
 		cfg.Logger = hclog.NewNullLogger()
@@ -154,7 +154,7 @@ func (s *Store) record(kv *mvccpb.KeyValue, released bool) lease.Record {
 	}
 	if kv.Lease == 0 && !s.warnedNoLease {
 		s.warnedNoLease = true
-		s.log.Warn("the election key is not bound to a lease: it was written by hand, and nobody can lead until it is deleted",
+		s.log.Warn("the election key was written manually and has no lease: no node can lead until it is deleted",
 			"key", s.key, "value", string(kv.Value))
 	}
 	return r
@@ -225,7 +225,7 @@ func (s *Store) keepAlive(ctx context.Context, c *client, id clientv3.LeaseID) (
 		if s.lease == id {
 			s.lease = clientv3.NoLease
 		}
-		return 0, fmt.Errorf("%w: etcd has ended it", lease.ErrLost)
+		return 0, fmt.Errorf("%w: it expired or was revoked in etcd", lease.ErrLost)
 	}
 	return time.Duration(ttl) * time.Second, nil
 }
@@ -252,7 +252,7 @@ func (s *Store) Renew(ctx context.Context, hold lease.Hold) (lease.Hold, error) 
 		return lease.Hold{}, s.failure(err)
 	}
 	if len(r.Kvs) == 0 || uint64(r.Kvs[0].CreateRevision) != hold.Token {
-		return lease.Hold{}, fmt.Errorf("%w: somebody deleted or replaced the key %s", lease.ErrLost, s.key)
+		return lease.Hold{}, fmt.Errorf("%w: key %s was deleted or replaced", lease.ErrLost, s.key)
 	}
 	hold.Duration = granted
 	return hold, nil
@@ -285,7 +285,7 @@ func (s *Store) Release(ctx context.Context, hold lease.Hold) error {
 	if id != clientv3.NoLease {
 		// No key is bound to it any more. If this fails, it expires.
 		if _, err := c.Revoke(ctx, id); err != nil {
-			s.log.Debug("the lease was not revoked", "error", err)
+			s.log.Debug("failed to revoke the lease", "error", err)
 		}
 	}
 	if !r.Succeeded {

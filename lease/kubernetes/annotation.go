@@ -176,7 +176,7 @@ func fit(l *coordination.Lease, self string) error {
 		} else if key := oldest(l, runningKeys, runningKey(self)); key != "" {
 			delete(l.Annotations, key)
 		} else {
-			return fmt.Errorf("%w: its annotations would have %d bytes, and there is room for %d (claims %d, one-shots that ran %d, running jobs %d, annotations of others %d)",
+			return fmt.Errorf("%w: its annotations need %d bytes, the limit is %d (claims %d, @reboot jobs %d, running jobs %d, other annotations %d)",
 				errNoRoom, size, maxAnnotations, len(l.Annotations[claimsKey]), len(l.Annotations[ranKey]), len(l.Annotations[runningKey(self)]), foreignSize(l))
 		}
 		size = annotationSize(l)

@@ -88,7 +88,7 @@ func TestFitDropsWhatIsLeastMissed(t *testing.T) {
 	}
 	annotate(l, "example.org/note", strings.Repeat("n", 120<<10))
 	err := fit(l, "self")
-	if err == nil || !strings.Contains(err.Error(), "room for 262144") {
+	if err == nil || !strings.Contains(err.Error(), "the limit is 262144") {
 		t.Errorf("what has no room: %v", err)
 	}
 	if got, want := len(l.Annotations[claimsKey]), 100<<10; got != want {

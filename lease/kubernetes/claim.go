@@ -19,7 +19,7 @@ func (s *Store) Claim(ctx context.Context, hold lease.Hold, firings []election.F
 	c := claim{Store: s, hold: hold, firings: firings, mark: mark}
 	if hold.Token == 0 {
 		return slices.Repeat([]election.Verdict{{Code: lease.CodeNoToken,
-			Reason: "the versions of this API server are no numbers that grow, so that nothing can be claimed"}}, len(firings)), nil, nil
+			Reason: "cannot claim firings: the API server's resource versions are not numeric"}}, len(firings)), nil, nil
 	}
 	l, err := s.write(ctx, normal, basis{cached: true}, c.compute, c.lost)
 	if err != nil {
@@ -154,7 +154,7 @@ func (check *claimChecker) verdict(job jobKey, at instant) (v election.Verdict, 
 	v.Outcome = election.Denied
 	if !claimed {
 		v.Code = string(election.RefusedTooOld)
-		v.Reason = fmt.Sprintf("what was due until %s cannot be claimed by this Lease: it is newer, or does not know any more what was claimed", check.table.floor)
+		v.Reason = fmt.Sprintf("firings up to %s cannot be claimed: the Lease was created later or no longer has their claims", check.table.floor)
 		return v, false
 	}
 	// A process that claimed a later firing has already run this one or recorded it as missed.
@@ -166,10 +166,10 @@ func (check *claimChecker) verdict(job jobKey, at instant) (v election.Verdict, 
 		v.Reason = who + " has claimed it"
 	case check.own && check.store.memory.isUncertain(job, at):
 		v.Code = string(election.RefusedTooOld)
-		v.Reason = fmt.Sprintf("the answer to this node's claim was lost, and %s has claimed a later firing of the job (%s) since: which of them has this one is not known", who, last.at)
+		v.Reason = fmt.Sprintf("the response to this node's claim was lost, and %s has claimed a later firing of the job (%s): the owner of this firing is unknown", who, last.at)
 	default:
 		v.Code = string(election.RefusedTooOld)
-		v.Reason = fmt.Sprintf("%s has claimed a later firing of the job (%s): whether anybody has this one is not kept", who, last.at)
+		v.Reason = fmt.Sprintf("%s has claimed a later firing of the job (%s): earlier claims are not stored", who, last.at)
 	}
 	return v, false
 }
@@ -183,7 +183,7 @@ func (check *claimChecker) ahead(at instant) bool {
 func (check *claimChecker) early(at instant) election.Verdict {
 	latest, _ := check.store.server.latest()
 	return election.Verdict{Outcome: election.Pending, Code: string(election.RefusedTooEarly),
-		Reason: fmt.Sprintf("by the clock of the API server it is due in %s: the clock of this node, or that one, is wrong", at.time().Sub(latest).Round(time.Second))}
+		Reason: fmt.Sprintf("it is due in %s by the clock of the API server: check the clocks of this node and the server", at.time().Sub(latest).Round(time.Second))}
 }
 
 // Claimed reads the watermarks of the firings' jobs.
@@ -192,7 +192,7 @@ func (s *Store) Claimed(ctx context.Context, firings []election.Firing) ([]elect
 	if err != nil {
 		return nil, err
 	}
-	verdicts := slices.Repeat([]election.Verdict{{Reason: "nobody has claimed it"}}, len(firings))
+	verdicts := slices.Repeat([]election.Verdict{{Reason: "it has not been claimed"}}, len(firings))
 	if l == nil {
 		return verdicts, nil
 	}

@@ -32,7 +32,7 @@ func TestClaimsThatWereOvertaken(t *testing.T) {
 	next := b.acquire()
 	passed := b.claim(next, "job", second(-5))
 	must(t, "one between, of the next holder", passed, election.Denied)
-	if passed.Holder != "node-a" || passed.Code != string(election.RefusedTooOld) || !strings.Contains(passed.Reason, "whether anybody has this one is not kept") {
+	if passed.Holder != "node-a" || passed.Code != string(election.RefusedTooOld) || !strings.Contains(passed.Reason, "earlier claims are not stored") {
 		t.Errorf("an instant of which nothing is kept: %+v", passed)
 	}
 	taken := b.claim(next, "job", second(-3))
@@ -118,7 +118,7 @@ func TestLostAnswerThatNobodyCanFindAgain(t *testing.T) {
 	b.release(next)
 	hold = a.acquire()
 	v := a.claim(hold, "job", second(-7))
-	if v.Outcome != election.Denied || !strings.Contains(v.Reason, "the answer to this node's claim was lost, and node-b has claimed a later firing") {
+	if v.Outcome != election.Denied || !strings.Contains(v.Reason, "the response to this node's claim was lost, and node-b has claimed a later firing") {
 		t.Errorf("what cannot be known: %+v", v)
 	}
 }
@@ -135,7 +135,7 @@ func TestClaimsOfTheFutureWait(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if v := verdicts[0]; v.Outcome != election.Pending || v.Code != string(election.RefusedTooEarly) || !strings.Contains(v.Reason, "by the clock of the API server it is due in ") {
+	if v := verdicts[0]; v.Outcome != election.Pending || v.Code != string(election.RefusedTooEarly) || !strings.Contains(v.Reason, "s by the clock of the API server") {
 		t.Errorf("a claim by a clock an hour ahead: %+v", v)
 	}
 	must(t, "one beside it that is due", verdicts[1], election.Granted)
@@ -153,7 +153,7 @@ func TestNewLeaseHasAFloor(t *testing.T) {
 			before := time.Now()
 			hold := a.acquire()
 			v := a.claim(hold, "job", from(before)(0))
-			if v.Outcome != election.Denied || v.Holder != "" || v.Code != string(election.RefusedTooOld) || !strings.Contains(v.Reason, "what was due until ") {
+			if v.Outcome != election.Denied || v.Holder != "" || v.Code != string(election.RefusedTooOld) || !strings.Contains(v.Reason, "firings up to ") {
 				t.Errorf("what was due before the Lease: %+v", v)
 			}
 			table, err := claimsOf(r.stored(t))
@@ -291,7 +291,7 @@ func TestVersionsThatAreNoNumbers(t *testing.T) {
 		}
 		n.release(hold)
 	}
-	if got := strings.Count(logged.String(), "no numbers that grow"); got != 1 {
+	if got := strings.Count(logged.String(), "are not numeric"); got != 1 {
 		t.Errorf("that is logged %d times:\n%s", got, logged)
 	}
 }

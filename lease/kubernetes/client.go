@@ -109,10 +109,10 @@ func (c *client) do(ctx context.Context, v verb, l *coordination.Lease) (respons
 	}
 	lease := new(coordination.Lease)
 	if err := json.Unmarshal(r.body, lease); err != nil {
-		return a, fmt.Errorf("the answer of the API server %s is no Lease: %w", c.server(), err)
+		return a, fmt.Errorf("the response of the API server %s is not a Lease: %w", c.server(), err)
 	}
 	if lease.Name != c.name || lease.ResourceVersion == "" {
-		return a, fmt.Errorf("the answer of the API server %s is not the Lease %s/%s", c.server(), c.namespace, c.name)
+		return a, fmt.Errorf("the response of the API server %s is not the Lease %s/%s", c.server(), c.namespace, c.name)
 	}
 	a.lease = lease
 	return a, nil
@@ -161,7 +161,7 @@ func (c *client) exchange(request *http.Request) (reply, error) {
 	defer resp.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(resp.Body, maxResponse+1))
 	if err == nil && len(body) > maxResponse {
-		err = errors.New("its answer is too long")
+		err = errors.New("response too large")
 	}
 	return reply{code: resp.StatusCode, header: resp.Header, body: body}, err
 }

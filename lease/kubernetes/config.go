@@ -74,13 +74,13 @@ func (c *Config) complete() error {
 	var errs []error
 	fail := func(format string, args ...any) { errs = append(errs, fmt.Errorf(format, args...)) }
 	if c.Identity.InstanceID == "" || c.HolderIdentity == "" {
-		fail("a node needs a name and an instance id")
+		fail("a node name and an instance ID are required")
 	}
 	if len(c.LeaseName) > 253 || !objectName.MatchString(c.LeaseName) {
-		fail("%q is no name of a Lease", c.LeaseName)
+		fail("invalid Lease name %q", c.LeaseName)
 	}
 	if c.LeaseNamespace != "" && (len(c.LeaseNamespace) > 63 || !namespaceName.MatchString(c.LeaseNamespace)) {
-		fail("%q is no name of a namespace", c.LeaseNamespace)
+		fail("invalid namespace %q", c.LeaseNamespace)
 	}
 	if c.RetryPeriod <= 0 || c.RenewDeadline <= c.RetryPeriod || c.Duration <= c.RenewDeadline+c.RetryPeriod {
 		fail("the lease duration (%s) must be above the renew deadline (%s) plus the retry period (%s), and the deadline above the period",
@@ -92,7 +92,7 @@ func (c *Config) complete() error {
 	switch c.ClientLibrary {
 	case libraryAuto, libraryHTTP, libraryOnly:
 	default:
-		fail("the client library is %s, %s or %s, not %q", libraryAuto, libraryHTTP, libraryOnly, c.ClientLibrary)
+		fail("the client library must be %s, %s or %s, not %q", libraryAuto, libraryHTTP, libraryOnly, c.ClientLibrary)
 	}
 	if c.APIServer != "" && !strings.HasPrefix(c.APIServer, "https://") {
 		fail("the address of the API server must begin with https://")

@@ -62,7 +62,7 @@ func (c *Config) load() (*credentials, error) {
 		return nil, err
 	}
 	if loaded.base.Scheme == "http" && loaded.secret {
-		return nil, fmt.Errorf("the API server %s is not https: credentials would go over the wire in clear", loaded.base.Host)
+		return nil, fmt.Errorf("the API server %s is not https: credentials would be sent unencrypted", loaded.base.Host)
 	}
 	loaded.digest = read.sum()
 	return loaded, nil
@@ -93,19 +93,19 @@ func (c *Config) fromPod(read *files) (*credentials, error) {
 	if host == "" {
 		name, port := getenv("KUBERNETES_SERVICE_HOST"), getenv("KUBERNETES_SERVICE_PORT")
 		if name == "" || port == "" {
-			return nil, errors.New("this process does not run in a pod of Kubernetes (KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT are not set): set cluster.kubernetes.kubeconfig")
+			return nil, errors.New("not running in a Kubernetes pod (KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT are not set): set cluster.kubernetes.kubeconfig")
 		}
 		host = "https://" + net.JoinHostPort(name, port)
 	}
 	token := filepath.Join(dir, "token")
 	if data, err := readfile.Regular(token, readfile.MaxCredential); err != nil {
-		return nil, fmt.Errorf("the pod has no token of a service account (is automountServiceAccountToken off?): %w", err)
+		return nil, fmt.Errorf("the pod has no service account token (is automountServiceAccountToken off?): %w", err)
 	} else if len(strings.TrimSpace(string(data))) == 0 {
 		return nil, fmt.Errorf("the token of the pod's service account is empty: %s", token)
 	}
 	ca, err := read.read(filepath.Join(dir, "ca.crt"))
 	if err != nil {
-		return nil, fmt.Errorf("the authority of the API server's certificate: %w", err)
+		return nil, fmt.Errorf("the API server's CA certificate: %w", err)
 	}
 	namespace, err := read.read(filepath.Join(dir, "namespace"))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -142,7 +142,7 @@ func (c *Config) fromKubeconfig(read *files) (*credentials, error) {
 	}
 	if p := config.ExecProvider; p != nil {
 		if p.InteractiveMode == clientcmdapi.AlwaysExecInteractiveMode {
-			return nil, fmt.Errorf("kubeconfig %s: the credential plugin %s asks a person, and there is none", c.Kubeconfig, p.Command)
+			return nil, fmt.Errorf("kubeconfig %s: the credential plugin %s requires interactive input", c.Kubeconfig, p.Command)
 		}
 		p.StdinUnavailable = true
 	}
@@ -169,7 +169,7 @@ func (cr *credentials) inline(read *files) error {
 		path *string
 		data *[]byte
 	}{
-		{"the authority of the API server's certificate", &tls.CAFile, &tls.CAData},
+		{"the API server's CA certificate", &tls.CAFile, &tls.CAData},
 		{"the client certificate", &tls.CertFile, &tls.CertData},
 		{"the key of the client certificate", &tls.KeyFile, &tls.KeyData},
 	} {
@@ -198,7 +198,7 @@ func baseURL(host string) (*url.URL, error) {
 	u, err := url.Parse(host)
 	if err != nil {
 		// The error text could contain a password.
-		return nil, errors.New("the address of the API server is no URL")
+		return nil, errors.New("the address of the API server is not a valid URL")
 	}
 	if u.Host == "" || !slices.Contains([]string{"http", "https"}, u.Scheme) {
 		return nil, fmt.Errorf("the address of the API server, %s, must begin with https://", u.Redacted())

@@ -108,7 +108,7 @@ func TestTokenOfAKubeconfig(t *testing.T) {
 
 	// What cannot be read leaves the credentials in use.
 	write(t, path, "clusters: [", 0o600)
-	if err := n.Reload(); err == nil || !strings.Contains(err.Error(), "the credentials in use stay") {
+	if err := n.Reload(); err == nil || !strings.Contains(err.Error(), "keeping the current credentials") {
 		t.Errorf("reloading a broken kubeconfig: %v", err)
 	}
 	n.works("a token whose file is broken")
@@ -219,7 +219,7 @@ func TestCredentialPluginThatHangs(t *testing.T) {
 	n := r.start(t, func(c *Config) { c.Kubeconfig = path })
 	for range 2 * maxRequests {
 		_, err := n.Read(limited(t, 100*time.Millisecond))
-		if !errors.Is(err, context.DeadlineExceeded) || !strings.Contains(err.Error(), "the credential plugin of the kubeconfig did not answer") {
+		if !errors.Is(err, context.DeadlineExceeded) || !strings.Contains(err.Error(), "the kubeconfig's credential plugin timed out") {
 			t.Fatalf("reading while the plugin hangs: %v", err)
 		}
 	}
@@ -370,8 +370,8 @@ contexts: [{name: c, context: {cluster: c, user: u}}]
 		adapt func(*Config)
 		want  string
 	}{
-		"no pod":              {func(c *Config) { c.Kubeconfig, c.environ = "", func(string) string { return "" } }, "does not run in a pod of Kubernetes"},
-		"no token":            {func(c *Config) { c.Kubeconfig, c.podFiles, c.environ = "", empty, inPod }, "the pod has no token of a service account"},
+		"no pod":              {func(c *Config) { c.Kubeconfig, c.environ = "", func(string) string { return "" } }, "not running in a Kubernetes pod"},
+		"no token":            {func(c *Config) { c.Kubeconfig, c.podFiles, c.environ = "", empty, inPod }, "the pod has no service account token"},
 		"no namespace":        {func(c *Config) { c.Kubeconfig, c.podFiles, c.environ = "", pod, inPod }, "set cluster.kubernetes.leaseNamespace"},
 		"no kubeconfig":       {func(c *Config) { c.Kubeconfig = path("none") }, "no such file"},
 		"no YAML":             {func(c *Config) { c.Kubeconfig = write(t, path("a"), "a: [", 0o600) }, "kubeconfig"},
@@ -390,13 +390,13 @@ contexts: [{name: c, context: {cluster: c, user: u}}]
 		"plugin with http": {func(c *Config) {
 			c.Kubeconfig, c.ClientLibrary = config("j", https, execs+"Never}"), "http"
 		}, "which clientLibrary: http excludes"},
-		"plugin that asks":    {func(c *Config) { c.Kubeconfig = config("k", https, execs+"Always}") }, "asks a person"},
+		"plugin that asks":    {func(c *Config) { c.Kubeconfig = config("k", https, execs+"Always}") }, "requires interactive input"},
 		"plugin of old":       {func(c *Config) { c.Kubeconfig = config("l", https, "auth-provider: {name: gcp}") }, "gcp"},
 		"address of a proxy":  {func(c *Config) { c.Kubeconfig = config("m", "server: 'ftp://u:S3CRET@h'", "token: t") }, "must begin with https://"},
 		"no address":          {func(c *Config) { c.Kubeconfig = config("n", "server: 'https://u:S3CRET@h:bad'", "token: t") }, "the address of the API server"},
 		"library":             {func(c *Config) { c.ClientLibrary = "python" }, "auto, http or library"},
-		"name":                {func(c *Config) { c.LeaseName = "Leader" }, "is no name of a Lease"},
-		"namespace":           {func(c *Config) { c.LeaseNamespace = "a.b" }, "is no name of a namespace"},
+		"name":                {func(c *Config) { c.LeaseName = "Leader" }, "invalid Lease name"},
+		"namespace":           {func(c *Config) { c.LeaseNamespace = "a.b" }, "invalid namespace"},
 		"times":               {func(c *Config) { c.Duration = 3 * time.Second }, "must be above"},
 		"clear address":       {func(c *Config) { c.APIServer = "http://h" }, "must begin with https://"},
 		"no identity":         {func(c *Config) { c.Identity = lease.Identity{} }, "needs a name"},

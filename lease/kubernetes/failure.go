@@ -107,19 +107,19 @@ func (r *statusError) Error() string {
 		}
 		return fmt.Sprintf("%s does not have %s%s", server, lease, detail)
 	case http.StatusConflict:
-		return fmt.Sprintf("%s was changed by others each time this node was about to %s it%s", lease, r.verb, detail)
+		return fmt.Sprintf("%s was modified concurrently on every attempt to %s it%s", lease, r.verb, detail)
 	case http.StatusGone:
-		return fmt.Sprintf("%s has given up the version of %s that was asked for%s", server, lease, detail)
+		return fmt.Sprintf("%s no longer has the requested version of %s%s", server, lease, detail)
 	case http.StatusUnprocessableEntity, http.StatusBadRequest:
-		return fmt.Sprintf("%s finds %s not valid%s", server, lease, detail)
+		return fmt.Sprintf("%s rejected %s as invalid%s", server, lease, detail)
 	case http.StatusRequestEntityTooLarge:
-		return fmt.Sprintf("%s finds %s too big%s", server, lease, detail)
+		return fmt.Sprintf("%s rejected %s as too large%s", server, lease, detail)
 	case http.StatusTooManyRequests:
-		return fmt.Sprintf("%s has too many requests and asks to wait %s%s", server, r.retryAfter, detail)
+		return fmt.Sprintf("%s is rate limiting requests (retry after %s)%s", server, r.retryAfter, detail)
 	}
-	text := fmt.Sprintf("%s answered %d %s when asked to %s %s%s", server, r.code, http.StatusText(r.code), r.verb, lease, detail)
+	text := fmt.Sprintf("%s returned %d %s for the request to %s %s%s", server, r.code, http.StatusText(r.code), r.verb, lease, detail)
 	if r.retryAfter > 0 {
-		text += fmt.Sprintf(" (it asks to wait %s)", r.retryAfter)
+		text += fmt.Sprintf(" (retry after %s)", r.retryAfter)
 	}
 	return text
 }
@@ -157,13 +157,13 @@ func (c *client) transportError(ctx context.Context, v verb, err error, took tim
 	took = took.Round(10 * time.Millisecond)
 	switch {
 	case ctx.Err() == nil:
-		err = fmt.Errorf("the API server %s cannot be asked %s: %w", c.server(), what, err)
+		err = fmt.Errorf("the API server %s cannot be reached %s: %w", c.server(), what, err)
 	case stage == atPlugin && c.credentials.plugin:
-		err = fmt.Errorf("the credential plugin of the kubeconfig did not answer within %s, before the API server could be asked %s: %w", took, what, ctx.Err())
+		err = fmt.Errorf("the kubeconfig's credential plugin timed out after %s, before the request %s: %w", took, what, ctx.Err())
 	case stage == atConnecting:
-		err = fmt.Errorf("no connection to the API server %s within %s, %s: %w", c.server(), took, what, ctx.Err())
+		err = fmt.Errorf("no connection to the API server %s within %s for the request %s: %w", c.server(), took, what, ctx.Err())
 	default:
-		err = fmt.Errorf("the API server %s did not answer within %s when asked %s: %w", c.server(), took, what, ctx.Err())
+		err = fmt.Errorf("the API server %s did not respond within %s to the request %s: %w", c.server(), took, what, ctx.Err())
 	}
 	if stage != atServer {
 		err = unsent{err}

@@ -22,22 +22,22 @@ func TestAnswersThatAreNoLease(t *testing.T) {
 		body string
 		want string
 	}{
-		"gone":              {410, status, "has given up the version of the Lease jobs/yacron2-leader that was asked for: because of this"},
-		"not valid":         {422, status, "finds the Lease jobs/yacron2-leader not valid: because of this"},
-		"bad request":       {400, status, "not valid: because of this"},
-		"too big":           {413, "no Status at all", "finds the Lease jobs/yacron2-leader too big"},
-		"too many":          {429, status, "has too many requests"},
-		"error":             {500, status, "answered 500 Internal Server Error when asked to get the Lease jobs/yacron2-leader: because of this"},
-		"unavailable":       {503, "<html>", "answered 503 Service Unavailable when asked to get the Lease jobs/yacron2-leader"},
-		"gateway":           {504, status, "answered 504 Gateway Timeout"},
+		"gone":              {410, status, "no longer has the requested version of the Lease jobs/yacron2-leader: because of this"},
+		"not valid":         {422, status, "rejected the Lease jobs/yacron2-leader as invalid: because of this"},
+		"bad request":       {400, status, "as invalid: because of this"},
+		"too big":           {413, "no Status at all", "rejected the Lease jobs/yacron2-leader as too large"},
+		"too many":          {429, status, "is rate limiting requests"},
+		"error":             {500, status, "returned 500 Internal Server Error for the request to get the Lease jobs/yacron2-leader: because of this"},
+		"unavailable":       {503, "<html>", "returned 503 Service Unavailable for the request to get the Lease jobs/yacron2-leader"},
+		"gateway":           {504, status, "returned 504 Gateway Timeout"},
 		"not authorized":    {401, status, "does not accept the credentials of this node"},
 		"forbidden":         {403, "", "does not allow this node to get the Lease jobs/yacron2-leader: its account needs a Role in the namespace jobs"},
-		"elsewhere":         {302, "", "answered 302 Found"},
-		"no JSON":           {200, "hello", "is no Lease: invalid character"},
-		"nothing":           {200, "", "is no Lease: unexpected end"},
+		"elsewhere":         {302, "", "returned 302 Found"},
+		"no JSON":           {200, "hello", "is not a Lease: invalid character"},
+		"nothing":           {200, "", "is not a Lease: unexpected end"},
 		"another object":    {200, `{"kind":"Pod","metadata":{"name":"p","resourceVersion":"1"}}`, "is not the Lease jobs/yacron2-leader"},
 		"without a version": {200, `{"metadata":{"name":"yacron2-leader"}}`, "is not the Lease"},
-		"no end":            {200, strings.Repeat(" ", maxResponse+1), "its answer is too long"},
+		"no end":            {200, strings.Repeat(" ", maxResponse+1), "response too large"},
 	}
 	for name, row := range answers {
 		t.Run(name, func(t *testing.T) {
@@ -110,7 +110,7 @@ func TestRetryAfterIsBounded(t *testing.T) {
 	}))
 	defer server.Close()
 	n := openBare(t, server.URL, io.Discard)
-	if _, err := n.Read(n.ctx()); err == nil || !strings.Contains(err.Error(), "(it asks to wait 1h0m0s)") {
+	if _, err := n.Read(n.ctx()); err == nil || !strings.Contains(err.Error(), "(retry after 1h0m0s)") {
 		t.Errorf("the first read: %v", err)
 	}
 	if _, err := n.Read(limited(t, time.Second)); err == nil || asked != 1 {

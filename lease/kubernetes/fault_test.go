@@ -49,7 +49,7 @@ func TestConflictIsRetriedInTheSameCall(t *testing.T) {
 	n.proxy.SetFault(realstore.Conflicts(-1))
 	if puts := n.asked(http.MethodPut, func() {
 		_, err := n.Renew(n.ctx(), hold)
-		if err == nil || errors.Is(err, lease.ErrLost) || !strings.Contains(err.Error(), "was changed by others each time") {
+		if err == nil || errors.Is(err, lease.ErrLost) || !strings.Contains(err.Error(), "was modified concurrently on every attempt") {
 			t.Errorf("renewing in a storm: %v", err)
 		}
 	}); puts != maxAttempts {
@@ -142,7 +142,7 @@ func TestStalledServer(t *testing.T) {
 	for name, call := range calls {
 		limit = newExpiring(t)
 		err := call(limit)
-		if !errors.Is(err, context.DeadlineExceeded) || !strings.Contains(err.Error(), "did not answer within") {
+		if !errors.Is(err, context.DeadlineExceeded) || !strings.Contains(err.Error(), "did not respond within") {
 			t.Errorf("%s of a server that stalls: %v", name, err)
 		}
 	}
@@ -213,7 +213,7 @@ func TestRetryAfterIsRespected(t *testing.T) {
 	}
 	if sent := n.asked(http.MethodGet, func() {
 		_, err := n.Read(limited(t, 100*time.Millisecond))
-		if err == nil || !strings.Contains(err.Error(), "wants no requests for another") {
+		if err == nil || !strings.Contains(err.Error(), "Retry-After ends in") {
 			t.Errorf("a read without time to wait: %v", err)
 		}
 	}); sent != 0 {

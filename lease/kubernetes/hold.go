@@ -37,7 +37,7 @@ func (s *Store) Acquire(ctx context.Context, seen lease.Record) (lease.Hold, err
 	hold := lease.Hold{Token: tokenOf(l), Duration: s.cfg.Duration, Opaque: holdIDOf(l)}
 	if hold.Token == 0 {
 		s.mu.Lock()
-		s.warnOnce("the versions of this API server are no numbers that grow: nothing can be claimed, and Leader jobs stay idle", "resourceVersion", l.ResourceVersion)
+		s.warnOnce("the API server's resource versions are not numeric: firings cannot be claimed, and Leader jobs stay idle", "resourceVersion", l.ResourceVersion)
 		s.mu.Unlock()
 	}
 	return hold, nil
@@ -89,9 +89,9 @@ func (s *Store) logReset(n claimsReset) {
 	switch {
 	case n.why == nil:
 	case errors.Is(n.why, errNoClaims):
-		s.cfg.Logger.Info("the Lease is new: what was due before cannot be claimed by it", "until", n.floor)
+		s.cfg.Logger.Info("the Lease is new: earlier firings cannot be claimed", "until", n.floor)
 	default:
-		s.cfg.Logger.Warn("what was claimed by this Lease cannot be read any more: what was due before cannot be claimed by it", "error", n.why, "until", n.floor)
+		s.cfg.Logger.Warn("the Lease's claims are corrupt and were reset: earlier firings cannot be claimed", "error", n.why, "until", n.floor)
 	}
 }
 

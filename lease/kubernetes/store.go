@@ -51,7 +51,7 @@ func New(cfg Config) (*Store, error) {
 	}
 	if cfg.LeaseNamespace == "" {
 		if cr.namespace == "" {
-			return nil, errors.New("kubernetes: the pod does not tell its namespace: set cluster.kubernetes.leaseNamespace")
+			return nil, errors.New("kubernetes: cannot determine the pod's namespace: set cluster.kubernetes.leaseNamespace")
 		}
 		cfg.LeaseNamespace = cr.namespace
 	}
@@ -60,7 +60,7 @@ func New(cfg Config) (*Store, error) {
 		return nil, fmt.Errorf("kubernetes: %w", err)
 	}
 	if cr.config.Insecure {
-		cfg.Logger.Warn("the certificate of the API server is not verified: the kubeconfig says so", "server", c.server())
+		cfg.Logger.Warn("the certificate of the API server is not verified: the kubeconfig sets insecure-skip-tls-verify", "server", c.server())
 	}
 	return &Store{cfg: cfg, id: holderID(cfg.HolderIdentity), started: time.Now(), client: c, warned: make(map[string]bool), updated: make(chan struct{}, 1)}, nil
 }
@@ -91,7 +91,7 @@ func (s *Store) Reload() error {
 func (s *Store) reload() (changed bool, err error) {
 	cr, err := s.cfg.load()
 	if err != nil {
-		return false, fmt.Errorf("kubernetes: the credentials in use stay: %w", err)
+		return false, fmt.Errorf("kubernetes: keeping the current credentials: %w", err)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -100,14 +100,14 @@ func (s *Store) reload() (changed bool, err error) {
 	}
 	c, err := s.cfg.dial(cr, s.cfg.LeaseNamespace)
 	if err != nil {
-		return false, fmt.Errorf("kubernetes: the credentials in use stay: %w", err)
+		return false, fmt.Errorf("kubernetes: keeping the current credentials: %w", err)
 	}
 	s.client.transport.CloseIdleConnections() // active ones are closed when they become idle
 	if s.client.credentials.plugin {
 		s.retired = append(s.retired, s.client)
 	}
 	s.client = c
-	s.cfg.Logger.Info("the credentials for the API server were read again", "server", c.server())
+	s.cfg.Logger.Info("reloaded the API server credentials", "server", c.server())
 	return true, nil
 }
 

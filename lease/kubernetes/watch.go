@@ -53,7 +53,7 @@ func (s *Store) follow(ctx context.Context, c *client, changed func()) error {
 	silence := 2 * s.cfg.Duration
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	timer := time.AfterFunc(silence, func() { cancel(fmt.Errorf("it has told nothing for %s", silence)) })
+	timer := time.AfterFunc(silence, func() { cancel(fmt.Errorf("no events for %s", silence)) })
 	defer timer.Stop()
 	events, err := c.watch(ctx)
 	if err != nil {
@@ -91,8 +91,8 @@ func (s *Store) noWatch(err error) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.unwatched = true
-	s.cfg.Logger.Info("this node may not watch the Lease, so that it notices a leader that stops by reading it; "+
-		"with the verb watch in the Role's rule for the Lease it would notice at once", "every", s.cfg.RetryPeriod, "error", err)
+	s.cfg.Logger.Info("not allowed to watch the Lease, polling instead; "+
+		"add the verb watch to the Role for faster failover", "every", s.cfg.RetryPeriod, "error", err)
 	return true
 }
 

@@ -171,7 +171,7 @@ func TestWatchEnds(t *testing.T) {
 		lose       func(*node)
 	}{
 		{"reset", "reset", func(n *node) { n.proxy.Reset() }},
-		{"blocked", "has told nothing for 8s", func(n *node) { n.proxy.Block() }},
+		{"blocked", "no events for 8s", func(n *node) { n.proxy.Block() }},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			n := r.connect(t, "node-a", nil)

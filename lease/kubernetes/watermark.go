@@ -149,9 +149,9 @@ func readInstant(b []byte) instant {
 }
 
 var (
-	errNoClaims = errors.New("the Lease has no record of claims")
+	errNoClaims = errors.New("the Lease has no claim record")
 	// A record in an unknown format must not be replaced.
-	errClaimsFormat = errors.New("the record of claims was written by another version")
+	errClaimsFormat = errors.New("the claim record was written by another version")
 )
 
 // decodeClaims is the inverse of encode. It rejects anything that encode cannot produce, because a
@@ -163,15 +163,15 @@ func decodeClaims(text string) (*claims, error) {
 	b, err := base64.RawStdEncoding.Strict().DecodeString(text)
 	switch {
 	case strings.ContainsAny(text, "\r\n"): // the decoder would ignore them
-		return nil, errors.New("the record of claims is damaged: it has line breaks")
+		return nil, errors.New("corrupt claim record: contains line breaks")
 	case err != nil:
-		return nil, fmt.Errorf("the record of claims is damaged: %w", err)
+		return nil, fmt.Errorf("corrupt claim record: %w", err)
 	case len(b) < claimsHeader:
-		return nil, errors.New("the record of claims is damaged: it is cut off")
+		return nil, errors.New("corrupt claim record: truncated")
 	case b[0] != claimsFormat:
-		return nil, fmt.Errorf("%w: its form is %d, and %d is known", errClaimsFormat, b[0], claimsFormat)
+		return nil, fmt.Errorf("%w: format %d, expected %d", errClaimsFormat, b[0], claimsFormat)
 	case (len(b)-claimsHeader)%markSize != 0:
-		return nil, errors.New("the record of claims is damaged: it is cut off")
+		return nil, errors.New("corrupt claim record: truncated")
 	}
 	c := &claims{floor: readInstant(b[1:])}
 	b = b[claimsHeader:]
@@ -179,7 +179,7 @@ func decodeClaims(text string) (*claims, error) {
 	for ; len(b) > 0; b = b[markSize:] {
 		w := watermark{job: jobKey(binary.BigEndian.Uint64(b)), at: readInstant(b[8:]), by: owner(binary.BigEndian.Uint16(b[8+instantSize:]))}
 		if n := len(c.marks); n > 0 && c.marks[n-1].job >= w.job {
-			return nil, errors.New("the record of claims is damaged: it is not in order")
+			return nil, errors.New("corrupt claim record: not sorted")
 		}
 		c.marks = append(c.marks, w)
 	}

@@ -73,7 +73,7 @@ func (s *Store) await(ctx context.Context, v verb) error {
 		return ctx.Err()
 	}
 	if end, limited := ctx.Deadline(); limited && end.Before(resume) {
-		return unsent{fmt.Errorf("the API server wants no requests for another %s, so that it was not asked to %s the Lease", wait.Round(10*time.Millisecond), v)}
+		return unsent{fmt.Errorf("the API server's Retry-After ends in %s, so the request to %s the Lease was not sent", wait.Round(10*time.Millisecond), v)}
 	}
 	return lease.Sleep(ctx, wait)
 }
@@ -190,7 +190,7 @@ func (s *Store) try(ctx context.Context, u priority, from basis, do change, lost
 		return nil, err
 	}
 	if err := s.writeLock.lock(ctx, u); err != nil {
-		return nil, unsent{fmt.Errorf("other writes to the Lease are under way: %w", err)}
+		return nil, unsent{fmt.Errorf("waiting for other writes to the Lease: %w", err)}
 	}
 	defer s.writeLock.unlock()
 	ctx, cancel := context.WithTimeout(ctx, s.attemptTimeout(u))

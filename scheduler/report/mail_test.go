@@ -136,7 +136,7 @@ func TestMailOverTLS(t *testing.T) {
 		"implicit, self-signed allowed": {&smtptest.Server{Implicit: true}, func(m *Mail) { m.TLS, m.ValidateCerts = true, false }, false, "", true},
 		"implicit, trusted":             {&smtptest.Server{Implicit: true}, func(m *Mail) { m.TLS = true }, true, "", true},
 		"wrong password":                {&smtptest.Server{Users: map[string]string{"u": "other"}}, func(m *Mail) { m.StartTLS = true }, true, "535", true},
-		"no mechanism in common":        {&smtptest.Server{Auth: "GSSAPI"}, func(m *Mail) { m.StartTLS = true }, true, "offers no login", false},
+		"no mechanism in common":        {&smtptest.Server{Auth: "GSSAPI"}, func(m *Mail) { m.StartTLS = true }, true, "offers no supported authentication", false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := c.server

@@ -24,7 +24,7 @@ const (
 func ntfyMessage(m *message) (payload, error) {
 	server, err := url.Parse(m.secrets[0])
 	if err != nil || path.Base(server.Path) == "/" || path.Base(server.Path) == "." {
-		return payload{}, errors.New("the url has no topic: it looks like https://ntfy.sh/TOPIC") // without the address
+		return payload{}, errors.New("the url has no topic: expected https://ntfy.sh/TOPIC") // without the address
 	}
 	topic := path.Base(server.Path)
 	server.Path, server.RawPath = path.Dir(server.Path), ""

@@ -219,7 +219,7 @@ func (r *Reporter) dropped(kind, job string) {
 		return
 	}
 	r.dropLogged = now
-	r.cfg.Logger.Warn("a report was dropped: too many wait, or the agent stops",
+	r.cfg.Logger.Warn("a report was dropped: the queue is full or the agent is stopping",
 		"job", job, "reporter", kind, "dropped_so_far", r.lanes.drops())
 }
 
@@ -294,7 +294,7 @@ func (r *Reporter) attempt(p *deliveryState) {
 func (r *Reporter) fail(p *deliveryState, err error) {
 	log := []any{"job", p.report.Job, "hook", string(p.report.Hook), "reporter", p.kind(), "error", newRedactor(p.secrets...).error(err)}
 	if (errors.Is(err, errStopping) || r.ctx.Err() != nil) && p.report.Receipt.keep() {
-		r.cfg.Logger.Warn("a report was not delivered yet: it is sent when the agent is started again", log...)
+		r.cfg.Logger.Warn("a report was not delivered yet: it will be sent after the next start", log...)
 		return
 	}
 	r.failed.Add(1)
@@ -309,8 +309,8 @@ func (r *Reporter) fail(p *deliveryState, err error) {
 
 // Reasons why a delivery is not retried.
 var (
-	errStopping = errors.New("not tried again, because the agent is stopping")
-	errTooLate  = errors.New("not tried again, because the report is too old")
+	errStopping = errors.New("not retried because the agent is stopping")
+	errTooLate  = errors.New("not retried because the report is too old")
 )
 
 // sleep waits until the next attempt, or returns why there is none.
@@ -347,7 +347,7 @@ func (r *Reporter) Stop(ctx context.Context) error {
 	select {
 	case <-idle:
 	case <-ctx.Done():
-		err = fmt.Errorf("reports were given up: %w", ctx.Err())
+		err = fmt.Errorf("abandoned pending reports: %w", ctx.Err())
 	}
 	r.cancel()
 	<-idle

@@ -101,7 +101,7 @@ func TestStopCutsPauses(t *testing.T) {
 	if err := b.Stop(t.Context()); err != nil {
 		t.Error(err)
 	}
-	b.wantFailure(t, "503", "not tried again, because the agent is stopping")
+	b.wantFailure(t, "503", "not retried because the agent is stopping")
 }
 
 func TestBrokenTemplateIsLoggedOnce(t *testing.T) {

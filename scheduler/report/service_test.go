@@ -310,7 +310,7 @@ func TestTry(t *testing.T) {
 		{"webhook", false, "the server answered 503 Service Unavailable: not now, (hidden)"},
 		{"slack", true, "200 OK: ok"},
 		{"teams", false, "the environment variable YACRON2_NO_SUCH_VARIABLE is not set"},
-		{"ntfy", false, "the url has no topic: it looks like https://ntfy.sh/TOPIC"},
+		{"ntfy", false, "the url has no topic: expected https://ntfy.sh/TOPIC"},
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("got %+v", got)

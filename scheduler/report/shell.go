@@ -65,9 +65,9 @@ func execute(ctx context.Context, spec run.Spec) error {
 	case result.StartError != "":
 		return fmt.Errorf("not started: %s", result.StartError)
 	case result.TimedOut:
-		return fmt.Errorf("ended after its limit of %s", spec.ExecutionTimeout)
+		return fmt.Errorf("timed out after %s", spec.ExecutionTimeout)
 	case result.Cancelled:
-		return fmt.Errorf("ended early: %w", context.Cause(ctx))
+		return fmt.Errorf("cancelled: %w", context.Cause(ctx))
 	case result.ExitCode != 0:
 		return fmt.Errorf("exit code %d", result.ExitCode)
 	}

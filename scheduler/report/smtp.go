@@ -41,7 +41,7 @@ func (t *mailTransfer) send(ctx context.Context) (string, error) {
 	if err != nil && ctx.Err() != nil { // the error is only that of a closed connection
 		err = ctx.Err()
 	}
-	return "the server has taken the mail", both(t.refused, mailError(err))
+	return "the server accepted the mail", both(t.refused, mailError(err))
 }
 
 // transact sends the message. One refused recipient does not keep it from the others.
@@ -190,7 +190,7 @@ func both(a, b error) error {
 
 var (
 	errPlainLogin = errors.New("the connection is not encrypted, so the password was not sent; set tls or starttls, or leave out username")
-	errNoLogin    = errors.New("the server offers no login that is supported here (SCRAM-SHA-256, SCRAM-SHA-1, CRAM-MD5, PLAIN, LOGIN)")
+	errNoLogin    = errors.New("the server offers no supported authentication mechanism (SCRAM-SHA-256, SCRAM-SHA-1, CRAM-MD5, PLAIN, LOGIN)")
 )
 
 // login uses the best mechanism that the server offers and that was not tried before, on

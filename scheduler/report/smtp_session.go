@@ -17,7 +17,7 @@ const maxReplies = 1 << 20
 
 var (
 	errReplies     = fmt.Errorf("the server sent more than %d KiB", maxReplies>>10)
-	errUnconfirmed = errors.New("the server may have taken the message, but did not confirm it")
+	errUnconfirmed = errors.New("the server may have accepted the message, but did not confirm it")
 )
 
 // mailSession is a connection to a mail server.

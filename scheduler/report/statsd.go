@@ -30,7 +30,7 @@ func (r *Reporter) statsd(s *Statsd, job, text string) {
 	address := net.JoinHostPort(s.Host, strconv.Itoa(s.Port))
 	ok := r.lanes.add("statsd "+address, 1, work{size: len(text) + 256, do: func() {
 		if err := r.sendDatagram(address, text); err != nil {
-			r.cfg.Logger.Error("statsd was not told", "job", job, "server", address, "error", err)
+			r.cfg.Logger.Error("failed to send metrics to statsd", "job", job, "server", address, "error", err)
 		}
 	}})
 	if !ok {

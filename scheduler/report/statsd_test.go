@@ -42,7 +42,7 @@ func TestStatsdServerThatIsNot(t *testing.T) {
 	b := newBench(t, Config{})
 	b.RunStarted(&Statsd{Prefix: "p", Host: "not a host", Port: 8125}, "j")
 	b.lanes.wait()
-	if text := b.log.String(); strings.Count(text, "statsd was not told") != 1 || !strings.Contains(text, "job=j") {
+	if text := b.log.String(); strings.Count(text, "failed to send metrics to statsd") != 1 || !strings.Contains(text, "job=j") {
 		t.Errorf("log %q", text)
 	}
 }

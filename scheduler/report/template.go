@@ -95,9 +95,9 @@ func inspect(text string, env *exec.Environment) (names []string, err error) {
 		if token.Type == tokens.Name {
 			switch {
 			case before == tokens.Pipe && !env.Filters.Exists(token.Val):
-				return nil, fmt.Errorf("there is no filter %q (line %d)", token.Val, token.Line)
+				return nil, fmt.Errorf("unknown filter %q (line %d)", token.Val, token.Line)
 			case (before == tokens.Is || before == tokens.Not && beforeThat == tokens.Is) && !env.Tests.Exists(token.Val):
-				return nil, fmt.Errorf("there is no test %q (line %d)", token.Val, token.Line)
+				return nil, fmt.Errorf("unknown test %q (line %d)", token.Val, token.Line)
 			case before != tokens.Dot && before != tokens.Pipe && !env.Context.Has(token.Val):
 				names = append(names, token.Val)
 			}

@@ -60,9 +60,9 @@ func TestBrokenTemplates(t *testing.T) {
 		"{{ name":             "}}",
 		"{% if success %}":    "endif",
 		"{% nonsense %}":      "nonsense",
-		"{{ name|nonsense }}": `there is no filter "nonsense" (line 1)`,
-		"a\n{% if name is nonsense %}{% endif %}":     `there is no test "nonsense" (line 2)`,
-		"a\n{% if name is not nonsense %}{% endif %}": `there is no test "nonsense" (line 2)`,
+		"{{ name|nonsense }}": `unknown filter "nonsense" (line 1)`,
+		"a\n{% if name is nonsense %}{% endif %}":     `unknown test "nonsense" (line 2)`,
+		"a\n{% if name is not nonsense %}{% endif %}": `unknown test "nonsense" (line 2)`,
 		"{{ }}":       "",
 		"{% endif %}": "",
 	} {
