@@ -2,6 +2,7 @@ package lease
 
 import (
 	"context"
+	"encoding/json"
 	"strings"
 	"time"
 )
@@ -11,10 +12,8 @@ func Sleep(ctx context.Context, d time.Duration) error {
 	if d <= 0 {
 		return ctx.Err()
 	}
-	timer := time.NewTimer(d)
-	defer timer.Stop()
 	select {
-	case <-timer.C:
+	case <-time.After(d):
 		return nil
 	case <-ctx.Done():
 		return ctx.Err()
@@ -29,4 +28,11 @@ func OneLine(text string, limit int) string {
 		text = strings.ToValidUTF8(text[:limit], "") + "..."
 	}
 	return text
+}
+
+// JSON encodes a value that consists of strings, integers, booleans and current times, which
+// cannot fail. Do not use it for other types.
+func JSON(v any) []byte {
+	data, _ := json.Marshal(v)
+	return data
 }

@@ -14,7 +14,7 @@ import (
 type Credentials struct {
 	// CA, Cert and Key are PEM files; "" for none. Without a CA the system's are trusted.
 	CA, Cert, Key string
-	// Secret is read at each Read; nil for none. SecretName is its key in the
+	// Secret is read at each Load; nil for none. SecretName is its key in the
 	// configuration, for errors.
 	Secret     func() (string, error)
 	SecretName string
@@ -24,10 +24,11 @@ type Credentials struct {
 type Material struct {
 	ca, cert, key []byte
 	Secret        string
+	TLS           *tls.Config // for connections to the store
 }
 
-// Read reads the files and the secret. An error names the one that failed.
-func (c Credentials) Read() (m Material, err error) {
+// Load reads the files and the secret. An error names the one that is unreadable or invalid.
+func (c Credentials) Load() (m Material, err error) {
 	for _, f := range []struct {
 		path string
 		to   *[]byte
@@ -44,38 +45,24 @@ func (c Credentials) Read() (m Material, err error) {
 			return Material{}, fmt.Errorf("%s: %w", c.SecretName, err)
 		}
 	}
-	return m, nil
-}
-
-// Load is like Read, but also returns an error if the certificates are invalid.
-func (c Credentials) Load() (Material, error) {
-	m, err := c.Read()
-	if err == nil {
-		_, err = m.TLS()
-	}
-	return m, err
-}
-
-// Equal reports whether all files and the secret have the same content.
-func (m Material) Equal(other Material) bool {
-	return bytes.Equal(m.ca, other.ca) && bytes.Equal(m.cert, other.cert) && bytes.Equal(m.key, other.key) && m.Secret == other.Secret
-}
-
-// TLS returns the settings of a connection to the store.
-func (m Material) TLS() (*tls.Config, error) {
-	out := &tls.Config{MinVersion: tls.VersionTLS12}
+	m.TLS = &tls.Config{MinVersion: tls.VersionTLS12}
 	if m.ca != nil {
-		out.RootCAs = x509.NewCertPool()
-		if !out.RootCAs.AppendCertsFromPEM(m.ca) {
-			return nil, errors.New("tls.ca contains no PEM certificate")
+		m.TLS.RootCAs = x509.NewCertPool()
+		if !m.TLS.RootCAs.AppendCertsFromPEM(m.ca) {
+			return Material{}, errors.New("tls.ca contains no PEM certificate")
 		}
 	}
 	if m.cert != nil || m.key != nil {
 		pair, err := tls.X509KeyPair(m.cert, m.key)
 		if err != nil {
-			return nil, fmt.Errorf("tls.cert and tls.key: %w", err)
+			return Material{}, fmt.Errorf("tls.cert and tls.key: %w", err)
 		}
-		out.Certificates = []tls.Certificate{pair}
+		m.TLS.Certificates = []tls.Certificate{pair}
 	}
-	return out, nil
+	return m, nil
+}
+
+// Equal reports whether all files and the secret have the same content.
+func (m Material) Equal(other Material) bool {
+	return bytes.Equal(m.ca, other.ca) && bytes.Equal(m.cert, other.cert) && bytes.Equal(m.key, other.key) && m.Secret == other.Secret
 }

@@ -416,7 +416,7 @@ func TestTimingIsChecked(t *testing.T) {
 		"duration":                   func(t *Timing) { t.Duration = 0 },
 		"renewal period":             func(t *Timing) { t.Renew = t.Duration - ClockMargin },
 		"floor":                      func(t *Timing) { t.Floor = ClockMargin },
-		"call timeout":            func(t *Timing) { t.Call = -1 },
+		"call timeout":               func(t *Timing) { t.Call = -1 },
 		"duration: must be at least": func(t *Timing) { t.Floor = t.Duration + 1 },
 	} {
 		bad := good

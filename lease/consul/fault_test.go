@@ -99,7 +99,7 @@ func TestLockDelay(t *testing.T) {
 	}
 }
 
-// Without a lock delay there is none; the client library takes 0 for Consul's own 15 s.
+// Without a lock delay there is none, instead of Consul's default of 15 s.
 func TestNoLockDelay(t *testing.T) {
 	t.Parallel()
 	d := newDouble(t, consuldouble.Options{})
@@ -183,10 +183,9 @@ func TestRefusalsInWords(t *testing.T) {
 					t.Errorf("%s: %v", name, err)
 					continue
 				}
-				// The client keeps back the status of transactions, and the text of renewals.
 				text := err.Error()
 				if len(text) > 600 || strings.ContainsAny(text, "\r\n") || strings.Contains(text, "cannot be reached") ||
-					!strings.Contains(text, test.want) && !strings.Contains(text, "refused a request") {
+					!strings.Contains(text, test.want) {
 					t.Errorf("%s: %s, want words like %q", name, text, test.want)
 				}
 			}
@@ -297,8 +296,10 @@ func TestAnswerToTheLockIsLost(t *testing.T) {
 
 // What an operator has in the environment for other programs decides nothing.
 func TestEnvironmentIsIgnored(t *testing.T) {
+	other := httptest.NewServer(http.NotFoundHandler())
+	t.Cleanup(other.Close)
 	for name, value := range map[string]string{
-		"CONSUL_HTTP_TOKEN": "of others", "CONSUL_HTTP_TOKEN_FILE": "/nowhere/token", "CONSUL_HTTP_ADDR": "203.0.113.1:8500",
+		"CONSUL_HTTP_TOKEN": "of others", "CONSUL_HTTP_TOKEN_FILE": "/nowhere/token", "CONSUL_HTTP_ADDR": other.URL,
 		"CONSUL_HTTP_SSL": "true", "CONSUL_HTTP_AUTH": "user:password", "CONSUL_NAMESPACE": "theirs", "CONSUL_PARTITION": "theirs",
 	} {
 		t.Setenv(name, value)

@@ -3,6 +3,7 @@ package etcd
 import (
 	"context"
 	"errors"
+	"strconv"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -172,13 +173,14 @@ func TestWrongPassword(t *testing.T) {
 func TestRefusalsInWords(t *testing.T) {
 	t.Parallel()
 	e := newEtcd(t, realstore.EtcdOptions{Users: []realstore.EtcdUser{user()}})
+	closed := "127.0.0.1:" + strconv.Itoa(testcluster.FreePorts(t, 1)[0])
 	for _, test := range []struct {
 		name, want string
 		change     func(*Config)
 	}{
 		{"role", "its role needs to read and write the election key", func(c *Config) { c.ElectionName = "elsewhere" }},
 		{"no user", "set username and password", func(c *Config) { c.Username, c.Password = "", nil }},
-		{"no server", "127.0.0.1:1", func(c *Config) { c.Username, c.Endpoints = "", []string{"http://127.0.0.1:1"} }},
+		{"no server", closed, func(c *Config) { c.Username, c.Endpoints = "", []string{"http://" + closed} }},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			cfg := e.config(t, leasetest.Process{Identity: lease.Identity{NodeName: "a", InstanceID: "1"}}, "yacron2/leader", shortest)
