@@ -3,7 +3,7 @@ package report
 import "strings"
 
 // stripANSI removes terminal control sequences: colours and cursor movement (CSI),
-// titles and links (OSC) and the two-byte escapes.
+// titles and links (OSC) and the two-byte escapes. A regular expression is much slower on coloured output.
 func stripANSI(text string) string {
 	if strings.IndexByte(text, 0x1b) < 0 {
 		return text
@@ -33,7 +33,7 @@ func escapeLen(s string) int {
 			case c >= 0x40 && c <= 0x7e:
 				return i + 1
 			case c < 0x20 || c > 0x3f:
-				return i // broken off
+				return i // incomplete
 			}
 		}
 		return len(s)
@@ -45,7 +45,7 @@ func escapeLen(s string) int {
 			case s[i] == 0x1b && i+1 < len(s) && s[i+1] == '\\':
 				return i + 2
 			case s[i] == '\n':
-				return i // broken off
+				return i // incomplete
 			}
 		}
 		return len(s)

@@ -19,25 +19,25 @@ var teamsWorkflow = regexp.MustCompile(`(?i)^https://[^/]*\.(?:logic\.azure|powe
 
 // chatMessage returns the default body of webhooks, which Slack, Mattermost, Google Chat and
 // Microsoft Teams accept. A text that is too long loses its middle.
-func chatMessage(text, node, url string) (string, error) {
+func chatMessage(text, node, url string) string {
 	return fitChat(printable(text), printable(node), teamsWorkflow.MatchString(url))
 }
 
 // teamsMessage posts the same card to Microsoft Teams, whatever the host of the workflow.
-func teamsMessage(m *message) (payload, error) {
-	body, err := fitChat(m.subject+"\n\n"+m.body, m.report.Node, true)
-	return payload{url: m.secrets[0], body: body}, err
+func teamsMessage(m *message) (httpRequest, error) {
+	body := fitChat(m.subject+"\n\n"+m.body, m.report.Node, true)
+	return httpRequest{url: m.secrets[0], body: body}, nil
 }
 
-func fitChat(text, node string, card bool) (string, error) {
-	return fit(text, maxChatMessage/2, func(body string) bool { return len(body) <= maxChatMessage }, func(text string) (string, error) {
+func fitChat(text, node string, card bool) string {
+	return fit(text, maxChatMessage/2, func(body string) bool { return len(body) <= maxChatMessage }, func(text string) string {
 		return encodeChat(text, "Node: "+node, card)
 	})
 }
 
 // encodeChat returns an object with the text, and for workflows of Teams also with a card that
 // shows it: they read nothing else, and Google Chat rejects fields that it does not know.
-func encodeChat(text, origin string, card bool) (string, error) {
+func encodeChat(text, origin string, card bool) string {
 	// Unlike a TextBlock, this one shows Markdown and line breaks as they are.
 	block := func(text string) object {
 		return object{"type": "RichTextBlock", "inlines": []object{{"type": "TextRun", "text": text}}}
@@ -56,16 +56,16 @@ func encodeChat(text, origin string, card bool) (string, error) {
 	return encode(message)
 }
 
-// object is a JSON object.
+// object is a JSON object. It contains only values that can always be encoded.
 type object map[string]any
 
 // encode returns an object as JSON. Unlike json.Marshal it leaves <, > and & as they are.
-func encode(o object) (string, error) {
+func encode(o object) string {
 	var out bytes.Buffer
 	encoder := json.NewEncoder(&out)
 	encoder.SetEscapeHTML(false)
-	err := encoder.Encode(o)
-	return out.String(), err
+	_ = encoder.Encode(o)
+	return out.String()
 }
 
 // printable replaces control characters, some of which Mattermost cannot store, and bytes

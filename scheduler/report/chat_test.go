@@ -67,10 +67,7 @@ func TestChatMessageOfAnyOutput(t *testing.T) {
 				}
 				output.WriteString(piece)
 			}
-			body, err := chatMessage("first line\n"+output.String()+"\nlast line", "node-a", "https://prod-1.westeurope.logic.azure.com:443/workflows/1")
-			if err != nil {
-				t.Fatal(err)
-			}
+			body := chatMessage("first line\n"+output.String()+"\nlast line", "node-a", "https://prod-1.westeurope.logic.azure.com:443/workflows/1")
 			m := readChat(t, body)
 			if !strings.HasPrefix(m.Text, "first line\n") || !strings.HasSuffix(m.Text, "\nlast line") {
 				t.Errorf("%d bytes, mixture %d: the text lost its beginning or its end: %q", size, mix, m.Text)

@@ -35,9 +35,6 @@ Standard error:
 {% endif %}`
 )
 
-// defaultFingerprint groups the events of one job on one host.
-var defaultFingerprint = [...]string{"yacron2", "{{ environment.HOSTNAME }}", "{{ name }}"}
-
 // variables returns the template variables of the report.
 func (r *Report) variables() templateData {
 	v := templateData{
@@ -55,7 +52,7 @@ func (r *Report) variables() templateData {
 		"exit_code":   nil,
 		"stdout":      r.Stdout.variable(),
 		"stderr":      r.Stderr.variable(),
-		"environment": nil,
+		"environment": orNil(environ(r.Environ), r.Environ != nil),
 		"run_id":      r.RunID,
 		"report_id":   r.ID(),
 		"node":        r.Node,
@@ -64,7 +61,7 @@ func (r *Report) variables() templateData {
 		"firing":      instant(r.Firing),
 		"started_at":  instant(r.StartedAt),
 		"finished_at": instant(r.FinishedAt),
-		"duration":    nil,
+		"duration":    orNil(r.FinishedAt.Sub(r.StartedAt).Seconds(), !r.StartedAt.IsZero()),
 
 		"trouble": nil, "sla_check": nil, "recovered": false, "threshold_seconds": nil, "observed_seconds": nil, "last_success_at": nil,
 	}
@@ -80,12 +77,6 @@ func (r *Report) variables() templateData {
 	if r.ExitCode != nil {
 		v["exit_code"] = *r.ExitCode
 	}
-	if r.Environ != nil {
-		v["environment"] = environ(r.Environ)
-	}
-	if !r.StartedAt.IsZero() {
-		v["duration"] = r.FinishedAt.Sub(r.StartedAt).Seconds()
-	}
 	return v
 }
 
@@ -97,7 +88,7 @@ func orNil(value any, present bool) any {
 }
 
 func instant(t time.Time) any {
-	return orNil(t.UTC().Format(time.RFC3339), !t.IsZero())
+	return orNil(rfc3339(t), !t.IsZero())
 }
 
 func environ(entries []string) variables {
@@ -132,13 +123,11 @@ func shorten(text string, limit int) string {
 }
 
 // fit composes a message with as much of a text as fits. It begins with limit bytes.
-func fit(text string, limit int, fits func(message string) bool, compose func(text string) (string, error)) (string, error) {
-	for {
-		message, err := compose(shorten(text, limit))
-		if err != nil || limit == 0 || fits(message) {
-			return message, err
+func fit(text string, limit int, fits func(message string) bool, compose func(text string) string) string {
+	for ; ; limit = limit * 9 / 10 {
+		if message := compose(shorten(text, limit)); limit == 0 || fits(message) {
+			return message
 		}
-		limit = limit * 9 / 10
 	}
 }
 
@@ -173,20 +162,12 @@ func (w templateData) text(template *string, standard string) (string, error) {
 	return text, nil
 }
 
-// subject renders the subject as one line.
-func (w templateData) subject(template *string) (string, error) {
-	text, err := w.text(template, defaultSubject)
-	return strings.Join(strings.Fields(text), " "), err // one line
-}
-
-func (w templateData) body(template *string) (string, error) { return w.text(template, defaultBody) }
-
-// both renders the default subject followed by the default body.
-func (w templateData) both() (string, error) {
-	subject, err := w.subject(nil)
-	if err != nil {
-		return "", err
+// message renders a subject, as one line, and a body. nil selects the default template.
+func (w templateData) message(subjectTemplate, bodyTemplate *string) (subject, body string, err error) {
+	if subject, err = w.text(subjectTemplate, defaultSubject); err == nil {
+		body, err = w.text(bodyTemplate, defaultBody)
 	}
-	body, err := w.body(nil)
-	return subject + "\n" + body, err
+	return oneLine(subject), body, err
 }
+
+func oneLine(text string) string { return strings.Join(strings.Fields(text), " ") }

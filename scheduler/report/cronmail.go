@@ -7,6 +7,7 @@ import (
 	"mime"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"time"
 
@@ -42,93 +43,75 @@ func sendmailPath() string {
 	return ""
 }
 
-type cronMailDelivery struct{ *CronMail }
-
-func (d *cronMailDelivery) kind() string { return "cron mail" }
-
-func (d *cronMailDelivery) lane(*Report) string { return "" }
-
-func (d *cronMailDelivery) secrets() ([]string, error) {
-	if d.Server == nil {
-		return nil, nil
-	}
-	return (&mailDelivery{d.Server}).secrets()
-}
-
-func (d *cronMailDelivery) prepare(r *Reporter, report *Report, secrets []string) (sender, error) {
+func (c *CronMail) prepare(r *Reporter, report *Report, secrets []string) (sender, error) {
 	if report.Stdout.Text == "" {
 		return nil, nil
 	}
-	subject := d.subject(report)
+	subject := c.subject(report)
 	if program := sendmailPath(); program != "" {
-		spec := d.sendmail(program, report, subject)
+		spec := c.sendmail(program, report, subject)
 		spec.ExecutionTimeout, spec.KillTimeout = r.limits.shell, r.limits.kill
 		return execution(spec), nil
 	}
-	if d.Server == nil {
+	if c.Server == nil {
 		r.cfg.Logger.Info("output is not mailed: this machine has no sendmail", "job", report.Job, "run", report.RunID)
 		return nil, nil
 	}
 	// A remote server cannot deliver to local account names.
-	server := *d.Server
-	var addresses []string
-	for _, to := range d.To {
-		if strings.Contains(to, "@") {
-			addresses = append(addresses, to)
-		}
-	}
+	server := *c.Server
+	addresses := slices.DeleteFunc(slices.Clone(c.To), func(to string) bool { return !strings.Contains(to, "@") })
 	if len(addresses) > 0 {
 		server.To = strings.Join(addresses, ",")
 	}
-	if strings.Contains(d.From, "@") {
-		server.From = d.From
+	if strings.Contains(c.From, "@") {
+		server.From = c.From
 	}
-	server.HTML = strings.HasPrefix(d.ContentType, "text/html")
-	return (&mailDelivery{&server}).transfer(r, report, subject, report.Stdout.Text, secrets)
+	server.HTML = strings.HasPrefix(c.ContentType, "text/html")
+	return server.transfer(r, report, subject, report.Stdout.Text, secrets)
 }
 
 // subject is cron's: the account, the host and the command.
-func (d *cronMailDelivery) subject(report *Report) string {
+func (c *CronMail) subject(report *Report) string {
 	host, _ := os.Hostname() // an empty name does no harm
 	host, _, _ = strings.Cut(host, ".")
-	return strings.Join(strings.Fields(fmt.Sprintf("Cron <%s@%s> %s", d.Login, host, report.Line)), " ")
+	return oneLine(fmt.Sprintf("Cron <%s@%s> %s", c.Login, host, report.Line))
 }
 
 // sendmail describes the run of sendmail with the message as its input. The recipients
 // are in the headers, so that nothing from a crontab is an argument but a checked sender.
-func (d *cronMailDelivery) sendmail(program string, report *Report, subject string) run.Spec {
+func (c *CronMail) sendmail(program string, report *Report, subject string) run.Spec {
 	spec := run.Spec{
 		JobName: report.Job,
 		Argv:    []string{program, "-FCronDaemon", "-i", "-B8BITMIME", "-oem", "-t"},
-		Env:     []string{"PATH=/usr/sbin:/usr/bin:/sbin:/bin", "HOME=" + d.Home, "LOGNAME=" + d.Login, "USER=" + d.Login},
+		Env:     []string{"PATH=/usr/sbin:/usr/bin:/sbin:/bin", "HOME=" + c.Home, "LOGNAME=" + c.Login, "USER=" + c.Login},
 		Dir:     "/",
 	}
-	if d.From != "" {
-		spec.Argv = append(spec.Argv, "-f", d.From)
+	if c.From != "" {
+		spec.Argv = append(spec.Argv, "-f", c.From)
 	}
-	if d.UID != nil && d.GID != nil {
-		spec.Cred = &run.Credential{UID: *d.UID, GID: *d.GID, Groups: d.Groups}
+	if c.UID != nil && c.GID != nil {
+		spec.Cred = &run.Credential{UID: *c.UID, GID: *c.GID, Groups: c.Groups}
 	}
 	var b bytes.Buffer
 	header := func(name, value string) { fmt.Fprintf(&b, "%s: %s\n", name, value) }
-	header("From", cmp.Or(d.From, "root")+" (Cron Daemon)")
-	header("To", strings.Join(d.To, ", "))
+	header("From", cmp.Or(c.From, "root")+" (Cron Daemon)")
+	header("To", strings.Join(c.To, ", "))
 	header("Subject", mime.QEncoding.Encode("utf-8", subject))
 	header("Date", report.FinishedAt.Format(time.RFC1123Z))
 	header("MIME-Version", "1.0")
-	header("Content-Type", d.contentType())
+	header("Content-Type", c.contentType())
 	header("Content-Transfer-Encoding", "8bit")
 	header("Auto-Submitted", "auto-generated")
-	for _, v := range d.Variables {
-		header("X-Cron-Env", "<"+strings.Join(strings.Fields(v), " ")+">")
+	for _, v := range c.Variables {
+		header("X-Cron-Env", "<"+oneLine(v)+">")
 	}
 	spec.Input = b.String() + "\n" + strings.TrimSuffix(report.Stdout.Text, "\n") + "\n"
 	return spec
 }
 
 // contentType returns the configured type if it is valid, otherwise plain text.
-func (d *cronMailDelivery) contentType() string {
-	if kind, parameters, err := mime.ParseMediaType(d.ContentType); err == nil {
+func (c *CronMail) contentType() string {
+	if kind, parameters, err := mime.ParseMediaType(c.ContentType); err == nil {
 		if formatted := mime.FormatMediaType(kind, parameters); formatted != "" {
 			return formatted
 		}

@@ -15,22 +15,19 @@ const (
 )
 
 // discordMessage shows the subject in bold and the body as code. Mentions are disabled.
-func discordMessage(m *message) (payload, error) {
+func discordMessage(m *message) (httpRequest, error) {
 	subject, _ := first(m.subject, maxTitle)
 	subject = "**" + withoutMarkdown(subject) + "**"
-	content, err := fit(m.body, maxDiscord, func(content string) bool { return len(utf16.Encode([]rune(content))) <= maxDiscord },
-		func(text string) (string, error) {
+	content := fit(m.body, maxDiscord, func(content string) bool { return len(utf16.Encode([]rune(content))) <= maxDiscord },
+		func(text string) string {
 			if text == "" {
-				return subject, nil
+				return subject
 			}
 			// A zero-width space prevents three backticks from closing the code block.
-			return subject + "\n```\n" + strings.ReplaceAll(text, "``", "`\u200b`\u200b") + "\n```", nil
+			return subject + "\n```\n" + strings.ReplaceAll(text, "``", "`\u200b`\u200b") + "\n```"
 		})
-	if err != nil {
-		return payload{}, err
-	}
-	body, err := encode(object{"content": content, "flags": noPreviews, "allowed_mentions": object{"parse": []string{}}})
-	return payload{url: m.secrets[0], body: body}, err
+	body := encode(object{"content": content, "flags": noPreviews, "allowed_mentions": object{"parse": []string{}}})
+	return httpRequest{url: m.secrets[0], body: body}, nil
 }
 
 // withoutMarkdown escapes ASCII punctuation, which could form markup or links.

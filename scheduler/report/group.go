@@ -2,6 +2,7 @@ package report
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -17,38 +18,17 @@ type groups struct {
 	open map[string][]*Report // by receivers; an empty list waits for its first report
 }
 
-// groupKey identifies the receivers of a report. It returns "" if they do their own grouping.
-func groupKey(d delivery, report *Report) string {
-	key := ""
-	switch d := d.(type) {
-	case *mailDelivery:
-		key = d.lane(report) + "\x00" + d.To
-	case *shellDelivery:
-		key = d.Line + "\x00" + strings.Join(d.Argv, "\x00")
-	case *webhookDelivery:
-		key = d.lane(report)
-	case *service:
-		if d.name == "pagerduty" {
-			return ""
-		}
-		key = d.lane(report)
-	default:
-		return ""
-	}
-	return d.kind() + "\x00" + string(report.Hook) + "\x00" + key
-}
-
-// gather reports whether the report was held for batching. The first one only opens a group.
-func (r *Reporter) gather(d delivery, every time.Duration, report *Report) bool {
-	key := groupKey(d, report)
-	if key == "" || every <= 0 {
+// addToGroup reports whether the report was held for batching. The first one only opens a group.
+func (r *Reporter) addToGroup(d delivery, every time.Duration, report *Report) bool {
+	if d.group == "" || every <= 0 {
 		return false
 	}
+	key := d.kind + "\x00" + string(report.Hook) + "\x00" + d.group
 	r.groups.mu.Lock()
 	defer r.groups.mu.Unlock()
 	waiting, open := r.groups.open[key]
 	if !open {
-		if r.enqueue(d, &Report{Job: report.Job}, laneLength, " group", func() { r.follow(d, key, every) }) {
+		if r.enqueue(d, &Report{Job: report.Job}, laneLength, " group", func() { r.flushGroup(d, key, every) }) {
 			r.groups.open[key] = nil
 		}
 		return false
@@ -70,8 +50,8 @@ func withoutOutput(report *Report) *Report {
 	return &short
 }
 
-// follow sends the batched reports after each interval, until an interval has none.
-func (r *Reporter) follow(d delivery, key string, every time.Duration) {
+// flushGroup sends the batched reports after each interval, until an interval has none.
+func (r *Reporter) flushGroup(d delivery, key string, every time.Duration) {
 	for {
 		stopping := r.sleep(r.ctx, every) != nil
 		r.groups.mu.Lock()
@@ -105,11 +85,11 @@ func combine(list []*Report) *Report {
 		if out.Success = out.Success && r.Success; len(lines) == maxGroup {
 			continue
 		}
-		subject, err := r.variables().subject(nil)
+		subject, err := r.variables().text(nil, defaultSubject)
 		if err != nil {
 			subject = r.Job // the built-in template cannot fail
 		}
-		names, lines = append(names, r.Job), append(lines, strings.TrimSuffix(subject+": "+r.FailReason, ": "))
+		names, lines = append(names, r.Job), append(lines, strings.TrimSuffix(oneLine(subject)+": "+r.FailReason, ": "))
 	}
 	if more := len(list) - len(lines); more > 0 {
 		lines = append(lines, fmt.Sprintf("and %d more", more))
@@ -121,18 +101,12 @@ func combine(list []*Report) *Report {
 // sharedReceipt releases the receipts of all reports when the list is delivered or given up. It is nil
 // if none has one.
 func sharedReceipt(list []*Report) *Receipt {
-	var all []*Receipt
-	for _, r := range list {
-		if r.Receipt != nil {
-			all = append(all, r.Receipt)
-		}
-	}
-	if all == nil {
+	if !slices.ContainsFunc(list, func(r *Report) bool { return r.Receipt != nil }) {
 		return nil
 	}
 	return NewReceipt(func() {
-		for _, r := range all {
-			r.Release()
+		for _, r := range list {
+			r.Receipt.Release()
 		}
 	})
 }

@@ -19,20 +19,7 @@ type Healthchecks struct {
 // maxPing limits the output in a ping, in bytes. Servers keep at least the first 10,000.
 const maxPing = 9000
 
-// healthchecksDelivery sends one ping. Pings to a check are sent in order: a start that arrived after
-// its end would look like a run that never finishes.
-type healthchecksDelivery struct{ *Healthchecks }
-
-func (d *healthchecksDelivery) kind() string { return "healthchecks" }
-
-func (d *healthchecksDelivery) lane(*Report) string { return d.URL.key() }
-
-func (d *healthchecksDelivery) secrets() ([]string, error) {
-	address, err := d.URL.Resolve()
-	return []string{address}, err
-}
-
-func (d *healthchecksDelivery) prepare(r *Reporter, report *Report, secrets []string) (sender, error) {
+func preparePing(r *Reporter, report *Report, secrets []string) (sender, error) {
 	address, err := pingAddress(secrets[0], report)
 	if err != nil {
 		return nil, err
@@ -40,13 +27,16 @@ func (d *healthchecksDelivery) prepare(r *Reporter, report *Report, secrets []st
 	body, method := "", http.MethodGet // some servers support only GET
 	if report.Hook != OnStart && report.Hook != OnHeartbeat {
 		method = http.MethodPost
-		if body, err = withLastOutput(report).variables().body(nil); err != nil {
+		if body, err = withLastOutput(report).variables().text(nil, defaultBody); err != nil {
 			return nil, err
 		}
 	}
-	request := &webhookDelivery{&Webhook{Method: method, ContentType: "text/plain; charset=utf-8", Timeout: serviceTimeout}, true}
+	send := r.httpSender(httpRequest{
+		method: method, url: address, contentType: "text/plain; charset=utf-8",
+		body: printable(body), id: report.ID(), timeout: serviceTimeout, repeatable: true,
+	})
 	return func(ctx context.Context) (string, error) {
-		answer, err := request.send(ctx, r, report.ID(), address, printable(body))
+		answer, err := send(ctx)
 		if t, ok := errors.AsType[*temporary](err); ok && report.Hook == OnStart {
 			err = &temporary{err: t.err} // after a long pause, the run may have ended
 		}

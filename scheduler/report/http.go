@@ -1,15 +1,18 @@
 package report
 
 import (
+	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
+	"io"
 	"net"
 	"net/http"
 	"net/http/httptrace"
 	"net/url"
 	"strings"
 	"time"
+	"unicode/utf8"
 )
 
 // maxRedirects is how many redirects one request follows.
@@ -21,9 +24,49 @@ const maxAnswer = 1024
 // showAnswer is a context key that requests the body of successful responses too.
 type showAnswer struct{}
 
-// request sends req and returns the response text, or an error if it was not accepted. repeatable means
-// that the server deduplicates requests.
-func (r *Reporter) request(req *http.Request, repeatable bool) (string, error) {
+// httpRequest is a report encoded for an HTTP receiver.
+type httpRequest struct {
+	method, url string
+	contentType string
+	headers     []Header // override all others
+	body        string
+	id          string // sent as Idempotency-Key; "": none
+	timeout     time.Duration
+	repeatable  bool // the receiver deduplicates requests
+}
+
+func (r *Reporter) httpSender(q httpRequest) sender {
+	return func(ctx context.Context) (string, error) {
+		ctx, cancel := context.WithTimeout(ctx, q.timeout)
+		defer cancel()
+		req, err := http.NewRequestWithContext(ctx, q.method, q.url, strings.NewReader(q.body))
+		if err != nil {
+			return "", errors.New("the url or the method is not valid") // the error would show it
+		}
+		req.Header.Set("Content-Type", q.contentType)
+		req.Header.Set("User-Agent", r.userAgent())
+		if q.id != "" {
+			req.Header.Set("Idempotency-Key", q.id)
+		}
+		for _, h := range q.headers {
+			if strings.EqualFold(h.Name, "Host") {
+				req.Host = h.Value
+				continue
+			}
+			req.Header.Set(h.Name, h.Value)
+		}
+		if user := req.URL.User; user != nil && req.Header.Get("Authorization") == "" {
+			password, _ := user.Password()
+			req.SetBasicAuth(user.Username(), password)
+		}
+		return r.do(req, q.repeatable)
+	}
+}
+
+func (r *Reporter) userAgent() string { return strings.TrimSuffix("yacron2/"+r.cfg.Version, "/") }
+
+// do sends req and returns the response text, or an error if it was not accepted.
+func (r *Reporter) do(req *http.Request, repeatable bool) (string, error) {
 	resp, err := r.exchange(req)
 	if err != nil {
 		if repeatable {
@@ -34,7 +77,9 @@ func (r *Reporter) request(req *http.Request, repeatable bool) (string, error) {
 	defer resp.Body.Close()
 	text := ""
 	if resp.StatusCode >= 300 || req.Context().Value(showAnswer{}) != nil {
-		text = strings.TrimSpace(readSome(resp.Body, maxAnswer))
+		data, _ := io.ReadAll(io.LimitReader(resp.Body, utf8.UTFMax*maxAnswer)) // a partial body is useful too
+		text, _ = first(string(data), maxAnswer)
+		text = strings.TrimSpace(text)
 	}
 	if err := refusal(resp, text, repeatable, time.Now()); err != nil {
 		return "", err

@@ -1,6 +1,9 @@
 package report
 
-import "sync"
+import (
+	"sync"
+	"sync/atomic"
+)
 
 const (
 	// laneWidth is the number of concurrent deliveries per destination.
@@ -13,13 +16,13 @@ const (
 // lanes queue work by destination, so that a slow server delays only its own reports. A lane has
 // goroutines only while it has work.
 type lanes struct {
-	maxBytes int // of queued and active work
+	maxBytes int          // of queued and active work
+	pending  atomic.Int64 // queued and active items
+	dropped  atomic.Uint64
 
 	mu      sync.Mutex // guards the fields below
 	byKey   map[string]*lane
 	bytes   int
-	work    int // queued and active items
-	dropped uint64
 	closed  bool
 	workers sync.WaitGroup
 }
@@ -45,7 +48,7 @@ func (l *lanes) add(key string, width int, w work) bool {
 	defer l.mu.Unlock()
 	n := l.byKey[key]
 	if l.closed || l.bytes+w.size > l.maxBytes || n != nil && len(n.queue) >= laneLength {
-		l.dropped++
+		l.dropped.Add(1)
 		return false
 	}
 	if n == nil {
@@ -53,7 +56,7 @@ func (l *lanes) add(key string, width int, w work) bool {
 		l.byKey[key] = n
 	}
 	l.bytes += w.size
-	l.work++
+	l.pending.Add(1)
 	n.queue = append(n.queue, w)
 	if n.active < width {
 		n.active++
@@ -80,7 +83,7 @@ func (l *lanes) serve(key string, n *lane) {
 		w.do()
 		l.mu.Lock()
 		l.bytes -= w.size
-		l.work--
+		l.pending.Add(-1)
 		l.mu.Unlock()
 	}
 }
@@ -93,16 +96,3 @@ func (l *lanes) close() {
 }
 
 func (l *lanes) wait() { l.workers.Wait() }
-
-// pending counts queued and active work.
-func (l *lanes) pending() int {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.work
-}
-
-func (l *lanes) drops() uint64 {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.dropped
-}

@@ -13,54 +13,42 @@ import (
 	gomail "github.com/wneessen/go-mail"
 )
 
-// mailDelivery sends one mail over SMTP.
-type mailDelivery struct{ *Mail }
-
-func (d *mailDelivery) kind() string { return "mail" }
-
 // host returns the server's name or address, an IPv6 address without brackets.
-func (d *mailDelivery) host() string {
-	return strings.TrimSuffix(strings.TrimPrefix(cmp.Or(d.SMTPHost, "localhost"), "["), "]")
+func (m *Mail) host() string {
+	return strings.TrimSuffix(strings.TrimPrefix(cmp.Or(m.SMTPHost, "localhost"), "["), "]")
 }
 
-func (d *mailDelivery) address() string { return net.JoinHostPort(d.host(), strconv.Itoa(d.SMTPPort)) }
+func (m *Mail) address() string { return net.JoinHostPort(m.host(), strconv.Itoa(m.SMTPPort)) }
 
-func (d *mailDelivery) lane(*Report) string { return d.address() }
-
-func (d *mailDelivery) secrets() ([]string, error) {
-	if !d.Password.IsSet() {
-		return nil, nil
+// secrets returns the password. m may be nil.
+func (m *Mail) secrets() []Secret {
+	if m == nil {
+		return nil
 	}
-	password, err := d.Password.Resolve()
-	return []string{password}, err
+	return []Secret{m.Password}
 }
 
-func (d *mailDelivery) prepare(r *Reporter, report *Report, secrets []string) (sender, error) {
-	w := report.variables()
-	subject, err := w.subject(d.Subject)
-	if err != nil {
-		return nil, err
-	}
-	body, err := w.body(d.Body)
+func (m *Mail) prepare(r *Reporter, report *Report, secrets []string) (sender, error) {
+	subject, body, err := report.variables().message(m.Subject, m.Body)
 	if err != nil {
 		return nil, err
 	}
 	if report.Success && strings.TrimSpace(body) == "" {
 		return nil, nil
 	}
-	if d.HTML && d.Body == nil { // the default body is plain text
+	if m.HTML && m.Body == nil { // the default body is plain text
 		body = "<pre>" + html.EscapeString(body) + "</pre>\n"
 	}
-	return d.transfer(r, report, subject, body, secrets)
+	return m.transfer(r, report, subject, body, secrets)
 }
 
 // transfer composes the message and returns its sender.
-func (d *mailDelivery) transfer(r *Reporter, report *Report, subject, body string, secrets []string) (sender, error) {
-	from, err := ParseAddresses(d.From)
+func (m *Mail) transfer(r *Reporter, report *Report, subject, body string, secrets []string) (sender, error) {
+	from, err := ParseAddresses(m.From)
 	if err != nil {
 		return nil, fmt.Errorf("from: %w", err)
 	}
-	to, err := ParseAddresses(d.To)
+	to, err := ParseAddresses(m.To)
 	if err != nil {
 		return nil, fmt.Errorf("to: %w", err)
 	}
@@ -73,19 +61,19 @@ func (d *mailDelivery) transfer(r *Reporter, report *Report, subject, body strin
 	msg.SetUserAgent(r.userAgent())
 	msg.SetGenHeader("Auto-Submitted", "auto-generated") // keeps mailboxes from answering
 	kind := gomail.TypeTextPlain
-	if d.HTML {
+	if m.HTML {
 		kind = gomail.TypeTextHTML
 	}
 	msg.SetBodyString(kind, body)
 
-	t := &mailTransfer{mailDelivery: d, reporter: r, msg: msg}
+	t := &mailTransfer{Mail: m, reporter: r, msg: msg}
 	if t.from, err = msg.GetSender(false); err != nil {
 		return nil, err
 	}
 	if t.to, err = msg.GetRecipients(); err != nil {
 		return nil, err
 	}
-	if d.Username != "" && len(secrets) > 0 {
+	if m.Username != "" {
 		t.password = secrets[0]
 	}
 	return t.send, nil
@@ -93,9 +81,9 @@ func (d *mailDelivery) transfer(r *Reporter, report *Report, subject, body strin
 
 // ParseAddresses reads mail addresses that are separated by commas, such as
 // `ops@example.com, "Doe, Jane" <jane@example.com>`. There must be at least one. The error
-// names the text that is no address.
+// names the invalid address.
 func ParseAddresses(text string) ([]*mail.Address, error) {
-	text = strings.Trim(strings.Join(strings.Fields(text), " "), ", ")
+	text = strings.Trim(oneLine(text), ", ")
 	list, err := mail.ParseAddressList(text)
 	if err == nil {
 		return list, nil

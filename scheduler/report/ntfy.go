@@ -21,10 +21,10 @@ const (
 )
 
 // ntfyMessage publishes JSON to the server's root URL, because titles in headers must be ASCII.
-func ntfyMessage(m *message) (payload, error) {
+func ntfyMessage(m *message) (httpRequest, error) {
 	server, err := url.Parse(m.secrets[0])
 	if err != nil || path.Base(server.Path) == "/" || path.Base(server.Path) == "." {
-		return payload{}, errors.New("the url has no topic: expected https://ntfy.sh/TOPIC") // without the address
+		return httpRequest{}, errors.New("the url has no topic: expected https://ntfy.sh/TOPIC") // without the address
 	}
 	topic := path.Base(server.Path)
 	server.Path, server.RawPath = path.Dir(server.Path), ""
@@ -33,8 +33,12 @@ func ntfyMessage(m *message) (payload, error) {
 	if m.report.Success {
 		priority, tag = ntfyDefault, "white_check_mark"
 	}
-	body, err := fit(m.body, maxNtfy-100, func(body string) bool { return len(body) <= 2*maxNtfy }, func(text string) (string, error) {
+	body := fit(m.body, maxNtfy-100, func(body string) bool { return len(body) <= 2*maxNtfy }, func(text string) string {
 		return encode(object{"topic": topic, "title": title, "message": text, "priority": priority, "tags": []string{tag}})
 	})
-	return payload{url: server.String(), token: m.secrets[1], body: body}, err
+	q := httpRequest{url: server.String(), body: body}
+	if token := m.secrets[1]; token != "" {
+		q.headers = []Header{{"Authorization", "Bearer " + token}}
+	}
+	return q, nil
 }

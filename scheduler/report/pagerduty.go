@@ -16,7 +16,7 @@ const (
 
 // event opens an alert, or resolves it after a success. Further failures of the job are added to the
 // open alert.
-func (p *PagerDuty) event(m *message) (payload, error) {
+func (p *PagerDuty) event(m *message) (httpRequest, error) {
 	r := m.report
 	key := "yacron2 " + r.subject()
 	if len(key) > maxPagerDutyKey {
@@ -34,6 +34,6 @@ func (p *PagerDuty) event(m *message) (payload, error) {
 		}
 		event["event_action"], event["payload"], event["client"] = "trigger", payload, "yacron2"
 	}
-	body, err := encode(event)
-	return payload{url: p.URL, body: body, repeatable: true}, err
+	body := encode(event)
+	return httpRequest{url: p.URL, body: body, repeatable: true}, nil
 }

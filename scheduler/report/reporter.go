@@ -6,14 +6,13 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"os"
-	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+	"golang.org/x/time/rate"
 )
 
 // limits holds timeouts and retry delays. Tests shorten them.
@@ -82,13 +81,11 @@ type Reporter struct {
 	failed atomic.Uint64
 	groups groups
 
-	ctx      context.Context // of deliveries
-	cancel   context.CancelFunc
-	stopping chan struct{} // closed when pauses are over
+	// Stop ends running at once, which ends all pauses. It ends ctx, which aborts deliveries, last.
+	running, ctx context.Context
+	stop, cancel context.CancelFunc
 
-	mu         sync.Mutex // guards the fields below
-	stopped    bool
-	dropLogged time.Time
+	dropWarning rate.Sometimes
 }
 
 // New returns a Reporter that works until Stop.
@@ -101,98 +98,40 @@ func New(cfg Config) *Reporter {
 	}
 	cfg.Stdout, cfg.Stderr = cmp.Or(cfg.Stdout, os.Stdout), cmp.Or(cfg.Stderr, os.Stderr)
 	ctx, cancel := context.WithCancel(context.Background())
+	running, stop := context.WithCancel(ctx)
 	return &Reporter{
-		cfg:      cfg,
-		limits:   defaultLimits(),
-		lanes:    newLanes(queueBytes),
-		groups:   groups{open: make(map[string][]*Report)},
-		http:     newTransport(cfg.RootCAs),
-		ctx:      ctx,
-		cancel:   cancel,
-		stopping: make(chan struct{}),
+		cfg:         cfg,
+		limits:      defaultLimits(),
+		lanes:       newLanes(queueBytes),
+		groups:      groups{open: make(map[string][]*Report)},
+		http:        newTransport(cfg.RootCAs),
+		ctx:         ctx,
+		cancel:      cancel,
+		running:     running,
+		stop:        stop,
+		dropWarning: rate.Sometimes{Interval: dropEvery},
 	}
 }
 
 // Report queues r for every reporter of the hooks, which may be nil. It does not wait.
 func (r *Reporter) Report(hooks *Hooks, report *Report) {
-	for _, d := range hooks.deliveries() {
-		if !r.gather(d, hooks.Group, report) {
+	for _, d := range hooks.deliveries(report.Job) {
+		if !r.addToGroup(d, hooks.Group, report) {
 			r.queue(d, report)
 		}
 	}
 }
 
-// deliveries lists the reporters that are set, in the order of the configuration's reference.
-func (h *Hooks) deliveries() (all []delivery) {
-	if h == nil {
-		return nil
-	}
-	if h.Mail != nil {
-		all = append(all, &mailDelivery{h.Mail})
-	}
-	if h.Sentry != nil {
-		all = append(all, &sentryDelivery{h.Sentry})
-	}
-	if h.Shell != nil {
-		all = append(all, &shellDelivery{h.Shell})
-	}
-	if h.Webhook != nil {
-		all = append(all, &webhookDelivery{Webhook: h.Webhook})
-	}
-	if h.Slack != nil {
-		all = append(all, &service{"slack", []Secret{h.Slack.URL}, slackMessage})
-	}
-	if h.Teams != nil {
-		all = append(all, &service{"teams", []Secret{h.Teams.URL}, teamsMessage})
-	}
-	if h.Discord != nil {
-		all = append(all, &service{"discord", []Secret{h.Discord.URL}, discordMessage})
-	}
-	if h.Ntfy != nil {
-		all = append(all, &service{"ntfy", []Secret{h.Ntfy.URL, h.Ntfy.Token}, ntfyMessage})
-	}
-	if h.PagerDuty != nil {
-		all = append(all, &service{"pagerduty", []Secret{h.PagerDuty.IntegrationKey}, h.PagerDuty.event})
-	}
-	if h.Healthchecks != nil {
-		all = append(all, &healthchecksDelivery{h.Healthchecks})
-	}
-	if h.CronMail != nil {
-		all = append(all, &cronMailDelivery{h.CronMail})
-	}
-	return all
-}
-
-// delivery is one reporter of one hook.
-type delivery interface {
-	// kind is the name of the reporter in the configuration.
-	kind() string
-	// lane returns the queue key. It may contain secrets: do not log it.
-	lane(report *Report) string
-	// secrets resolves the values that must be redacted. It is called once per delivery.
-	secrets() ([]string, error)
-	// prepare renders the report and returns its sender; nil if there is nothing to send.
-	prepare(r *Reporter, report *Report, secrets []string) (sender, error)
-}
-
-// sender makes one delivery attempt and returns the receiver's response, if any.
-type sender func(context.Context) (answer string, err error)
-
 func (r *Reporter) queue(d delivery, report *Report) {
 	report.Receipt.hold()
 	defer report.Receipt.Release()
 	width := laneWidth
-	if _, ordered := d.(*healthchecksDelivery); ordered {
+	if d.ordered {
 		width = 1
 	}
-	if r.enqueue(d, report, width, "", func() { r.deliver(d, report) }) {
-		return
-	}
-	r.mu.Lock()
-	stopped := r.stopped
-	r.mu.Unlock()
-	if !stopped || !report.Receipt.keep() {
-		r.dropped(d.kind(), report.Job)
+	queued := r.enqueue(d, report, width, "", func() { r.deliver(d, report) })
+	if !queued && (r.running.Err() == nil || !report.Receipt.keep()) {
+		r.dropped(d.kind, report.Job)
 	}
 }
 
@@ -200,7 +139,7 @@ func (r *Reporter) queue(d delivery, report *Report) {
 // of different stages does not wait for each other.
 func (r *Reporter) enqueue(d delivery, report *Report, width int, stage string, do func()) bool {
 	report.Receipt.hold()
-	added := r.lanes.add(d.kind()+stage+" "+d.lane(report), width, work{size: report.size(), do: func() {
+	added := r.lanes.add(d.kind+stage+" "+d.lane, width, work{size: report.size(), do: func() {
 		defer report.Receipt.Release()
 		do()
 	}})
@@ -210,36 +149,26 @@ func (r *Reporter) enqueue(d delivery, report *Report, width int, stage string, 
 	return added
 }
 
-// dropped logs a report that found no room, at most once per dropEvery.
+// dropped logs a report that could not be queued, at most once per dropEvery.
 func (r *Reporter) dropped(kind, job string) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	now := time.Now()
-	if !r.dropLogged.IsZero() && now.Sub(r.dropLogged) < dropEvery {
-		return
-	}
-	r.dropLogged = now
-	r.cfg.Logger.Warn("a report was dropped: the queue is full or the agent is stopping",
-		"job", job, "reporter", kind, "dropped_so_far", r.lanes.drops())
+	r.dropWarning.Do(func() {
+		r.cfg.Logger.Warn("a report was dropped: the queue is full or the agent is stopping",
+			"job", job, "reporter", kind, "dropped_so_far", r.Dropped())
+	})
 }
 
 // Dropped returns how many reports and statsd lines were dropped because they could not be queued.
-func (r *Reporter) Dropped() uint64 { return r.lanes.drops() }
+func (r *Reporter) Dropped() uint64 { return r.lanes.dropped.Load() }
 
 // Pending returns the number of queued and active reports and statsd lines.
-func (r *Reporter) Pending() int { return r.lanes.pending() }
+func (r *Reporter) Pending() int { return int(r.lanes.pending.Load()) }
 
 // Failed returns how many reports were not delivered, after all attempts.
 func (r *Reporter) Failed() uint64 { return r.failed.Load() }
 
 // deliver sends one report, with a few attempts.
 func (r *Reporter) deliver(d delivery, report *Report) {
-	p := &deliveryState{delivery: d, report: report}
-	var err error
-	if p.secrets, err = d.secrets(); err == nil {
-		p.send, err = d.prepare(r, report, p.secrets)
-	}
-	switch {
+	switch p, err := r.render(d, report); {
 	case err != nil:
 		r.fail(p, err)
 	case p.send != nil:
@@ -247,18 +176,9 @@ func (r *Reporter) deliver(d delivery, report *Report) {
 	}
 }
 
-// deliveryState is the delivery state of one report to one destination.
-type deliveryState struct {
-	delivery
-	report  *Report
-	secrets []string
-	send    sender
-	made    int // attempts
-}
-
 // attempt sends with retries. Long delays use a separate queue, so that they do not block other
 // reports to the same destination.
-func (r *Reporter) attempt(p *deliveryState) {
+func (r *Reporter) attempt(p *outgoing) {
 	ctx, cancel := context.WithTimeout(r.ctx, r.limits.report)
 	defer cancel()
 	for {
@@ -270,7 +190,7 @@ func (r *Reporter) attempt(p *deliveryState) {
 		wait, again := r.pause(err, p.made)
 		resume := func() {
 			if early := r.sleep(r.ctx, wait); early != nil {
-				r.fail(p, fmt.Errorf("%w; %w", err, early))
+				r.fail(p, both(err, early))
 				return
 			}
 			r.attempt(p)
@@ -280,7 +200,7 @@ func (r *Reporter) attempt(p *deliveryState) {
 		}
 		if again {
 			if early := r.sleep(ctx, wait); early != nil {
-				again, err = false, fmt.Errorf("%w; %w", err, early)
+				again, err = false, both(err, early)
 			}
 		}
 		if !again {
@@ -291,8 +211,8 @@ func (r *Reporter) attempt(p *deliveryState) {
 }
 
 // fail logs and counts a report that was not delivered.
-func (r *Reporter) fail(p *deliveryState, err error) {
-	log := []any{"job", p.report.Job, "hook", string(p.report.Hook), "reporter", p.kind(), "error", newRedactor(p.secrets...).error(err)}
+func (r *Reporter) fail(p *outgoing, err error) {
+	log := []any{"job", p.report.Job, "hook", string(p.report.Hook), "reporter", p.kind, "error", newRedactor(p.resolved...).error(err)}
 	if (errors.Is(err, errStopping) || r.ctx.Err() != nil) && p.report.Receipt.keep() {
 		r.cfg.Logger.Warn("a report was not delivered yet: it will be sent after the next start", log...)
 		return
@@ -318,11 +238,10 @@ func (r *Reporter) sleep(ctx context.Context, d time.Duration) error {
 	select {
 	case <-time.After(d):
 		return nil
-	case <-r.stopping:
-		return errStopping
+	case <-r.running.Done():
 	case <-ctx.Done():
 	}
-	if r.ctx.Err() != nil { // which follows stopping
+	if r.running.Err() != nil {
 		return errStopping
 	}
 	return errTooLate
@@ -331,32 +250,13 @@ func (r *Reporter) sleep(ctx context.Context, d time.Duration) error {
 // Stop rejects new reports and delivers the queued ones without retries. When ctx ends, it abandons the
 // rest.
 func (r *Reporter) Stop(ctx context.Context) error {
-	r.mu.Lock()
-	if !r.stopped {
-		r.stopped = true
-		close(r.stopping)
-	}
-	r.mu.Unlock()
+	r.stop()
 	r.lanes.close()
-	idle := make(chan struct{})
-	go func() { // ends with the lanes, which are waited for below
-		r.lanes.wait()
-		close(idle)
-	}()
-	var err error
-	select {
-	case <-idle:
-	case <-ctx.Done():
-		err = fmt.Errorf("abandoned pending reports: %w", ctx.Err())
+	defer r.cancel()
+	inTime := context.AfterFunc(ctx, r.cancel)
+	r.lanes.wait()
+	if !inTime() {
+		return fmt.Errorf("abandoned pending reports: %w", ctx.Err())
 	}
-	r.cancel()
-	<-idle
-	return err
-}
-
-// readSome reads at most n characters of an answer and ignores the rest.
-func readSome(body io.Reader, n int) string {
-	data, _ := io.ReadAll(io.LimitReader(body, int64(4*n)))
-	text, _ := first(string(data), n)
-	return text
+	return nil
 }

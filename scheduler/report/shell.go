@@ -15,20 +15,10 @@ import (
 // shellText is how many characters of each stream a shell reporter gets.
 const shellText = 16384
 
-// shellDelivery runs one command.
-type shellDelivery struct{ *Shell }
-
-func (d *shellDelivery) kind() string { return "shell" }
-
-// lane gives each job its own queue.
-func (d *shellDelivery) lane(report *Report) string { return report.Job }
-
-func (d *shellDelivery) secrets() ([]string, error) { return nil, nil }
-
-func (d *shellDelivery) prepare(r *Reporter, report *Report, _ []string) (sender, error) {
+func (s *Shell) prepare(r *Reporter, report *Report, _ []string) (sender, error) {
 	spec := run.Spec{
 		JobName:          report.Job,
-		Argv:             d.argv(),
+		Argv:             s.argv(),
 		Env:              shellEnviron(r.cfg.Environ, report),
 		ExecutionTimeout: r.limits.shell,
 		KillTimeout:      r.limits.kill,
@@ -38,16 +28,16 @@ func (d *shellDelivery) prepare(r *Reporter, report *Report, _ []string) (sender
 	return execution(spec), nil
 }
 
-func (d *shellDelivery) argv() []string {
+func (s *Shell) argv() []string {
 	switch {
-	case d.Argv != nil:
-		return d.Argv
-	case d.Shell.Shell != "":
-		return []string{d.Shell.Shell, "-c", d.Line}
+	case s.Argv != nil:
+		return s.Argv
+	case s.Shell != "":
+		return []string{s.Shell, "-c", s.Line}
 	case runtime.GOOS == "windows":
-		return []string{"cmd.exe", "/C", d.Line}
+		return []string{"cmd.exe", "/C", s.Line}
 	}
-	return []string{"/bin/sh", "-c", d.Line}
+	return []string{"/bin/sh", "-c", s.Line}
 }
 
 // execution returns a sender that runs a command.

@@ -10,7 +10,7 @@ const (
 
 // slackMessage uses plain-text blocks, so that job output cannot create links or mentions. The
 // notification text supports markup and is escaped.
-func slackMessage(m *message) (payload, error) {
+func slackMessage(m *message) (httpRequest, error) {
 	plain := func(text string, limit int) object {
 		text, _ = first(text, limit)
 		return object{"type": "plain_text", "text": text, "emoji": false}
@@ -25,6 +25,6 @@ func slackMessage(m *message) (payload, error) {
 		blocks = append(blocks, object{"type": "context", "elements": []object{plain("Node: "+printable(m.report.Node), maxSlackText)}})
 	}
 	notice := strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;").Replace(m.subject)
-	body, err := encode(object{"text": notice, "blocks": blocks})
-	return payload{url: m.secrets[0], body: body}, err
+	body := encode(object{"text": notice, "blocks": blocks})
+	return httpRequest{url: m.secrets[0], body: body}, nil
 }

@@ -20,7 +20,7 @@ var errNoSTARTTLS = errors.New("the server does not offer STARTTLS")
 
 // mailTransfer delivers one message, over all attempts.
 type mailTransfer struct {
-	*mailDelivery
+	*Mail
 	reporter *Reporter
 	msg      *gomail.Msg
 	from     string

@@ -73,11 +73,11 @@ func (c *mailConn) Write(p []byte) (int, error) {
 // address as a literal. Many servers reject anything else.
 func helloName(host string, local net.Addr) string {
 	host = strings.TrimSuffix(host, ".")
-	_, isAddress := netip.ParseAddr(host)
-	strange := strings.ContainsFunc(host, func(r rune) bool {
+	_, notAddress := netip.ParseAddr(host)
+	invalid := strings.ContainsFunc(host, func(r rune) bool {
 		return r != '.' && r != '-' && (r < '0' || r > '9') && (r < 'a' || r > 'z') && (r < 'A' || r > 'Z')
 	})
-	if strings.Contains(host, ".") && !strings.HasPrefix(host, "localhost.") && !strange && isAddress != nil {
+	if strings.Contains(host, ".") && !strings.HasPrefix(host, "localhost.") && !invalid && notAddress != nil {
 		return host
 	}
 	at, _ := netip.ParseAddrPort(local.String())

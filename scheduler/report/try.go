@@ -16,7 +16,7 @@ type Answer struct {
 // returns one Answer per reporter.
 func (r *Reporter) Try(ctx context.Context, hooks *Hooks, report *Report) []Answer {
 	ctx = context.WithValue(ctx, showAnswer{}, true)
-	all := hooks.deliveries()
+	all := hooks.deliveries(report.Job)
 	answers := make([]Answer, len(all))
 	var sent sync.WaitGroup
 	for i, d := range all {
@@ -27,17 +27,14 @@ func (r *Reporter) Try(ctx context.Context, hooks *Hooks, report *Report) []Answ
 }
 
 func (r *Reporter) try(ctx context.Context, d delivery, report *Report) Answer {
-	secrets, err := d.secrets()
-	var send sender
-	if err == nil {
-		send, err = d.prepare(r, report, secrets)
-	}
+	o, err := r.render(d, report)
+	redact := newRedactor(o.resolved...)
 	text := "nothing to send"
-	if err == nil && send != nil {
-		text, err = send(ctx)
+	if err == nil && o.send != nil {
+		text, err = o.send(ctx)
 	}
 	if err != nil {
-		text = newRedactor(secrets...).error(err)
+		text = redact.error(err)
 	}
-	return Answer{Reporter: d.kind(), Delivered: err == nil, Text: newRedactor(secrets...).text(text)}
+	return Answer{Reporter: d.kind, Delivered: err == nil, Text: redact.text(text)}
 }
