@@ -53,7 +53,7 @@ func (b *batch) Verdicts() []election.Verdict { return b.verdicts }
 
 // Next returns the next records to write, within the limits but at least one; none if every
 // firing has a verdict. Firings at or before the floor are denied.
-func (b *batch) Next(floor time.Time, maxRecords, maxBytes int) ([]claimWrite, error) {
+func (b *batch) Next(floor time.Time, maxRecords, maxBytes int) []claimWrite {
 	var writes []claimWrite
 	size := 0
 	for _, key := range slices.Sorted(maps.Keys(b.records)) {
@@ -74,17 +74,14 @@ func (b *batch) Next(floor time.Time, maxRecords, maxBytes int) ([]claimWrite, e
 			delete(b.records, key)
 			continue
 		}
-		data, err := next.Encode()
-		if err != nil {
-			return nil, err
-		}
+		data := JSON(next)
 		if len(writes) == maxRecords || len(writes) > 0 && size+len(data) > maxBytes {
 			break
 		}
 		size += len(data)
 		writes = append(writes, claimWrite{Key: key, Revision: r.revision, Data: data})
 	}
-	return writes, nil
+	return writes
 }
 
 // Written grants the firings of a successful write.
@@ -148,19 +145,4 @@ func lookUpClaims(firings []election.Firing, floor time.Time, get func(key strin
 		verdicts[i], _ = claims.verdict(f, "", floor)
 	}
 	return verdicts, nil
-}
-
-// Reboots returns the verdicts for Store.ClaimReboot, and the record with the granted jobs.
-func Reboots(ran RanRecord, instance, jobSetID string, jobs []string) ([]election.Verdict, RanRecord) {
-	verdicts := make([]election.Verdict, len(jobs))
-	for i, job := range jobs {
-		if by, known := ran.Ran(jobSetID, job); known && by != instance {
-			verdicts[i] = election.Verdict{Outcome: election.Denied, Holder: by, Code: string(election.RefusedAlreadyRan),
-				Reason: "it has already run with this configuration"}
-			continue
-		}
-		verdicts[i] = election.Verdict{Outcome: election.Granted}
-		ran = ran.Add(jobSetID, job, instance)
-	}
-	return verdicts, ran
 }

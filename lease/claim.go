@@ -20,187 +20,167 @@ const (
 // Claim returns one verdict per firing, in order. It asks the store once; the caller may retry
 // Pending firings.
 func (m *Manager) Claim(ctx context.Context, firings []election.Firing) []election.Verdict {
-	c := claim{Manager: m, firings: firings, guarded: make([]bool, len(firings)), verdicts: make([]election.Verdict, len(firings))}
 	m.mu.Lock()
 	unclaimed := m.unclaimed
 	m.mu.Unlock()
+	verdicts := make([]election.Verdict, len(firings))
+	var scheduled, reboots []int // indexes of firings
 	for i, f := range firings {
-		c.guarded[i] = m.cfg.NeedRunning(f.Job)
 		switch {
 		case f.Reboot():
-			c.reboots = append(c.reboots, i)
+			reboots = append(reboots, i)
 		case unclaimed[f.Job]:
-			c.setPending([]int{i}, CodeNoRoom, "too many jobs: the lease store has no room for their claims")
+			verdicts[i] = election.Verdict{Outcome: election.Pending, Code: CodeNoRoom, Reason: "too many jobs: the lease store has no room for their claims"}
 		default:
-			c.scheduled = append(c.scheduled, i)
+			scheduled = append(scheduled, i)
 		}
 	}
-	c.ask(ctx, c.scheduled, c.askScheduled)
-	c.ask(ctx, c.reboots, c.askReboots)
-	return c.verdicts
-}
-
-// claim is one call of Claim.
-type claim struct {
-	*Manager
-	firings            []election.Firing
-	guarded            []bool // per firing: its job must not overlap
-	verdicts           []election.Verdict
-	scheduled, reboots []int // indexes of firings
-}
-
-type ask func(ctx context.Context, hold Hold, which []int, mark *Mark) ([]election.Verdict, []Mark, error)
-
-// ask claims the firings with the given indexes.
-func (c *claim) ask(ctx context.Context, which []int, do ask) {
-	if len(which) == 0 {
-		return
+	claim := func(which []int, send claimFunc) {
+		some := make([]election.Firing, len(which))
+		for n, i := range which {
+			some[n] = firings[i]
+		}
+		for n, v := range m.claim(ctx, some, send) {
+			verdicts[which[n]] = v
+		}
 	}
-	// Requests with a mark are sent one after the other, because each mark replaces the
-	// previous one.
-	guarded := slices.ContainsFunc(which, func(i int) bool { return c.guarded[i] })
+	claim(scheduled, m.store.Claim)
+	claim(reboots, m.claimReboots)
+	return verdicts
+}
+
+// claimFunc has the signature and the contract of Store.Claim.
+type claimFunc func(context.Context, Hold, []election.Firing, *Mark) ([]election.Verdict, []Mark, error)
+
+// claim sends one request if this process leads, and returns one verdict per firing.
+func (m *Manager) claim(ctx context.Context, firings []election.Firing, send claimFunc) []election.Verdict {
+	if len(firings) == 0 {
+		return nil
+	}
+	guarded := map[string]bool{} // jobs that must not overlap
+	for _, f := range firings {
+		if m.cfg.NeedRunning(f.Job) {
+			guarded[f.Job] = true
+		}
+	}
 	var runs []string
-	if guarded {
-		c.marking.Lock()
-		defer c.marking.Unlock()
-		runs = c.cfg.Guarded()
+	if len(guarded) > 0 {
+		m.marking.Lock()
+		defer m.marking.Unlock()
+		runs = m.cfg.Guarded()
 	}
 
-	c.mu.Lock()
-	now := c.clock()
-	until, holds := c.leadsUntil()
-	if !holds || now >= until || c.phase != running {
-		c.mu.Unlock()
-		c.setPending(which, CodeNotHolder, "this node does not hold the lease")
-		return
+	m.mu.Lock()
+	now := m.clock()
+	if !m.leads(now) {
+		m.mu.Unlock()
+		return pending(len(firings), CodeNotHolder, "this node does not hold the lease")
 	}
-	hold := *c.hold
+	hold := *m.hold
 	var mark *Mark
-	if guarded {
-		for _, i := range which {
-			if c.guarded[i] {
-				c.granted[c.firings[i].Job] = now
-			}
+	if len(guarded) > 0 {
+		for job := range guarded {
+			m.granted[job] = now
 		}
-		next := c.nextMark(runs, now)
-		mark = &next
+		mark = new(m.nextMark(runs, now))
 	}
-	c.mu.Unlock()
+	m.mu.Unlock()
 	if hold.Token == 0 {
-		c.setPending(which, CodeNoToken, "cannot claim firings: the store provides no increasing fencing token")
-		return
+		return pending(len(firings), CodeNoToken, "cannot claim firings: the store provides no increasing fencing token")
 	}
 
-	var verdicts []election.Verdict
+	var results []election.Verdict
 	var marks []Mark
-	err := c.call(ctx, "claim", c.cfg.Timing.Call, func(ctx context.Context) (err error) {
-		verdicts, marks, err = do(ctx, hold, which, mark)
+	err := m.call(ctx, "claim", func(ctx context.Context) (err error) {
+		results, marks, err = send(ctx, hold, firings, mark)
 		return err
 	})
-	c.settle(which, hold, verdicts, marks, mark, err)
-}
 
-func (c *claim) askScheduled(ctx context.Context, hold Hold, which []int, mark *Mark) ([]election.Verdict, []Mark, error) {
-	firings := make([]election.Firing, len(which))
-	for n, i := range which {
-		firings[n] = c.firings[i]
-	}
-	return c.store.Claim(ctx, hold, firings, mark)
-}
-
-func (c *claim) askReboots(ctx context.Context, hold Hold, which []int, mark *Mark) ([]election.Verdict, []Mark, error) {
-	c.mu.Lock()
-	jobSetID := c.jobSetID
-	jobs := make([]string, len(which))
-	for n, i := range which {
-		jobs[n] = c.firings[i].Job
-		c.claimed[jobs[n]] = true
-	}
-	c.mu.Unlock()
-	verdicts, marks, err := c.store.ClaimReboot(ctx, hold, jobSetID, jobs, mark)
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	for n, v := range verdicts {
-		if v.Outcome != election.Pending {
-			delete(c.claimed, jobs[n])
-		}
-		if v.Outcome == election.Granted {
-			c.snapshot.Ran = c.snapshot.Ran.Add(jobSetID, jobs[n], c.cfg.Identity.InstanceID)
-		}
-	}
-	return verdicts, marks, err
-}
-
-func (c *claim) setPending(which []int, code, reason string) {
-	for _, i := range which {
-		c.verdicts[i] = election.Verdict{Outcome: election.Pending, Code: code, Reason: reason}
-	}
-}
-
-// settle stores the results of a request.
-func (c *claim) settle(which []int, hold Hold, verdicts []election.Verdict, marks []Mark, mark *Mark, err error) {
-	c.mu.Lock()
-	now := c.clock()
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	now = m.clock()
 	if marks != nil {
-		c.sawMarks(marks, now)
+		m.sawMarks(marks, now)
 	}
+	verdicts := m.undecided(len(firings), hold, err)
 	granted := false
-	for n, i := range which {
-		v := election.Verdict{Outcome: election.Pending}
-		if n < len(verdicts) {
-			v = verdicts[n]
-		}
-		switch {
+	for i, v := range results {
+		switch job := firings[i].Job; {
 		case v.Outcome == election.Granted:
-			granted = true
-			v.Token = hold.Token
-			if c.guarded[i] {
-				v.RunningOn = c.runningOn(c.firings[i].Job, now)
+			granted, v.Token = true, hold.Token
+			if guarded[job] {
+				v.RunningOn = m.runningOn(job, now)
 			}
-		case v.Outcome == election.Pending && v.Code == "" && errors.Is(err, ErrLost):
-			v.Code, v.Reason = CodeNotHolder, "the lease was lost before the claim"
+		case v.Outcome == election.Denied && guarded[job]:
+			delete(m.granted, job)
 		case v.Outcome == election.Pending && v.Code == "":
-			v.Code, v.Reason = CodeNoStore, "the lease store did not confirm the claim"
-			if err != nil {
-				v.Reason += ": " + err.Error()
-			}
+			continue
 		}
-		if c.guarded[i] && v.Outcome == election.Denied {
-			delete(c.granted, c.firings[i].Job)
-		}
-		c.verdicts[i] = v
+		verdicts[i] = v
 	}
 	if mark != nil && (granted || err != nil) { // a failed write may have succeeded
 		// Jobs that have ended may stay in the store until SetMark.
-		mark.Jobs = slices.Compact(slices.Sorted(slices.Values(slices.Concat(c.written, mark.Jobs))))
-		c.wrote(*mark, now)
+		m.written, m.writtenAt = union(m.written, mark.Jobs), now
 	}
-	c.mu.Unlock()
+	return verdicts
+}
+
+// undecided handles the error of a claim, which may be nil. It returns n verdicts for firings that the
+// store did not decide. mu is held.
+func (m *Manager) undecided(n int, hold Hold, err error) []election.Verdict {
+	const reason = "the lease store did not confirm the claim"
 	switch {
+	case err == nil:
+		return pending(n, CodeNoStore, reason)
 	case errors.Is(err, ErrLost):
-		c.lose(hold.Token, err)
-		c.wake()
-	case err != nil:
-		c.mu.Lock()
-		c.unsettled.warn(c.log, now, "failed to claim firings", err, "firings", len(which))
-		c.stale = c.stale || errors.Is(err, ErrFull)
-		c.mu.Unlock()
-		if errors.Is(err, ErrFull) {
-			c.wake()
+		m.lose(hold.Token, err)
+		m.wake()
+		return pending(n, CodeNotHolder, "the lease was lost before the claim")
+	case errors.Is(err, ErrFull):
+		m.stale = true
+		m.wake()
+	}
+	m.unsettled.warn(m.log, m.clock(), "failed to claim firings", err, "firings", n)
+	return pending(n, CodeNoStore, reason+": "+err.Error())
+}
+
+func pending(n int, code, reason string) []election.Verdict {
+	return slices.Repeat([]election.Verdict{{Outcome: election.Pending, Code: code, Reason: reason}}, n)
+}
+
+func (m *Manager) claimReboots(ctx context.Context, hold Hold, firings []election.Firing, mark *Mark) ([]election.Verdict, []Mark, error) {
+	m.mu.Lock()
+	jobSetID := m.jobSetID
+	jobs := make([]string, len(firings))
+	for n, f := range firings {
+		jobs[n] = f.Job
+		m.claimed[jobs[n]] = true
+	}
+	m.mu.Unlock()
+	verdicts, marks, err := m.store.ClaimReboot(ctx, hold, jobSetID, jobs, mark)
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for n, v := range verdicts {
+		if v.Outcome != election.Pending {
+			delete(m.claimed, jobs[n])
+		}
+		if v.Outcome == election.Granted {
+			m.snapshot.Ran = m.snapshot.Ran.Add(jobSetID, jobs[n], m.cfg.Identity.InstanceID)
 		}
 	}
+	return verdicts, marks, err
 }
 
 // Probe returns the verdicts that claims of scheduled firings would get, without claiming
 // them: Denied for those that a process already holds.
 func (m *Manager) Probe(ctx context.Context, firings []election.Firing) []election.Verdict {
 	var verdicts []election.Verdict
-	err := m.call(ctx, "probe", m.cfg.Timing.Call, func(ctx context.Context) (err error) {
+	err := m.call(ctx, "probe", func(ctx context.Context) (err error) {
 		verdicts, err = m.store.Claimed(ctx, firings)
 		return err
 	})
 	if err != nil {
-		return slices.Repeat([]election.Verdict{{Outcome: election.Pending, Code: CodeNoStore, Reason: err.Error()}}, len(firings))
+		return pending(len(firings), CodeNoStore, err.Error())
 	}
 	return verdicts
 }

@@ -64,9 +64,7 @@ func (c *claimRecord) Clone() claimRecord {
 	return claimRecord{Claimants: slices.Clone(c.Claimants), Jobs: maps.Clone(c.Jobs)}
 }
 
-func (c *claimRecord) Encode() ([]byte, error) { return json.Marshal(c) }
-
-// decodeClaims is the inverse of Encode. No data is an empty record. A corrupt record is an error,
+// decodeClaims parses a stored record. No data is an empty record. A corrupt record is an error,
 // because its firings must not be granted again.
 func decodeClaims(data []byte) (claimRecord, error) {
 	var c claimRecord

@@ -82,10 +82,7 @@ func FuzzDecodeClaims(f *testing.F) {
 				t.Fatalf("%q is in the record and not given", job)
 			}
 		}
-		encoded, err := c.Encode()
-		if err != nil {
-			t.Fatal(err)
-		}
+		encoded := JSON(c)
 		again, err := decodeClaims(encoded)
 		if err != nil || len(again.Jobs) != len(c.Jobs) {
 			t.Fatalf("%s decodes to %+v, %v", encoded, again, err)
@@ -123,10 +120,7 @@ func TestBatch(t *testing.T) {
 			b := newBatch(me, firings)
 			limit := rapid.IntRange(1, 9).Draw(t, "records at once")
 			for {
-				writes, err := b.Next(noon.Add(-time.Second), limit, rapid.IntRange(1, 4000).Draw(t, "bytes"))
-				if err != nil {
-					t.Fatal(err)
-				}
+				writes := b.Next(noon.Add(-time.Second), limit, rapid.IntRange(1, 4000).Draw(t, "bytes"))
 				if len(writes) == 0 {
 					break
 				}
@@ -171,9 +165,9 @@ func TestFloorDeniesWhatMayHaveBeenGiven(t *testing.T) {
 		return election.Firing{Job: "a", At: noon.Add(time.Duration(s) * time.Second)}
 	}
 	b := newBatch(claimant{Token: 1, Instance: "i"}, []election.Firing{at(-1), at(0), at(1)})
-	writes, err := b.Next(noon, 100, 1<<20)
-	if err != nil || len(writes) != 1 || writes[0].Key != claimKey("a", noon.Add(time.Second)) {
-		t.Fatalf("writes %+v, %v", writes, err)
+	writes := b.Next(noon, 100, 1<<20)
+	if len(writes) != 1 || writes[0].Key != claimKey("a", noon.Add(time.Second)) {
+		t.Fatalf("writes %+v", writes)
 	}
 	b.Written(writes)
 	for i, want := range []election.Outcome{election.Denied, election.Denied, election.Granted} {
@@ -228,10 +222,7 @@ func TestRanRecordForgetsTheOldestSets(t *testing.T) {
 	if got := r.Jobs("set-1"); !reflect.DeepEqual(got, []string{"boot", "warm"}) {
 		t.Errorf("jobs of the second set: %v", got)
 	}
-	data, err := r.Encode()
-	if err != nil {
-		t.Fatal(err)
-	}
+	data := r.Encode()
 	again, err := DecodeRan(data)
 	if err != nil || !reflect.DeepEqual(again, r) {
 		t.Errorf("%s decodes to %+v, %v", data, again, err)
@@ -239,7 +230,7 @@ func TestRanRecordForgetsTheOldestSets(t *testing.T) {
 	if !json.Valid(data) {
 		t.Errorf("%s", data)
 	}
-	if empty, err := (RanRecord{}).Encode(); err != nil || string(empty) != "[]" {
-		t.Errorf("an empty record is %s, %v", empty, err)
+	if empty := (RanRecord{}).Encode(); string(empty) != "[]" {
+		t.Errorf("an empty record is %s", empty)
 	}
 }

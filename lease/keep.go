@@ -24,16 +24,14 @@ const (
 
 // keep runs one pass after another. No other goroutine acquires, renews or releases.
 func (m *Manager) keep(ctx context.Context, pause time.Duration) {
-	timer := time.NewTimer(pause)
-	defer timer.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-timer.C:
+		case <-time.After(pause):
 		case <-m.kick:
 		}
-		timer.Reset(m.pass(ctx))
+		pause = m.pass(ctx)
 	}
 }
 
@@ -76,7 +74,7 @@ func jitter(d time.Duration) time.Duration {
 
 // pass does everything that is due and returns the pause until the next pass.
 func (m *Manager) pass(ctx context.Context) time.Duration {
-	if wait, done := m.release(ctx); done {
+	if wait := m.release(ctx); wait > 0 {
 		return wait
 	}
 	if wait := m.renew(ctx); wait > 0 {
@@ -85,7 +83,7 @@ func (m *Manager) pass(ctx context.Context) time.Duration {
 	if wait := m.observe(ctx); wait > 0 {
 		return wait
 	}
-	m.upkeep(ctx)
+	m.refreshMarks(ctx)
 	m.maintain(ctx)
 	return m.untilDue()
 }
@@ -118,12 +116,19 @@ func (m *Manager) maintain(ctx context.Context) {
 			wall = oldest // nothing newer is removed
 		}
 	}
-	err := m.call(ctx, "tidy", m.cfg.Timing.Call, func(ctx context.Context) error {
+	err := m.call(ctx, "tidy", func(ctx context.Context) error {
 		return m.store.Tidy(ctx, *hold, wall, now)
 	})
 	if err != nil {
 		m.log.Debug("failed to delete old claims", "error", err)
 	}
+}
+
+// takeoverAt returns when this process may take over an unchanged record, for stores that do not
+// expire it themselves. mu is held.
+func (m *Manager) takeoverAt() (at time.Duration, expires bool) {
+	r := m.snapshot.Record
+	return m.record.since + r.TTL, m.phase == running && r.TTL > 0 && r.Holder != ""
 }
 
 // untilDue returns the pause until something is due.
@@ -134,8 +139,8 @@ func (m *Manager) untilDue() time.Duration {
 	wait := m.cfg.Timing.Observe - (now - m.read)
 	if m.hold != nil {
 		wait = m.next - now
-	} else if r := m.snapshot.Record; m.phase == running && r.TTL > 0 && r.Holder != "" {
-		wait = min(wait, m.record.since+r.TTL-now)
+	} else if at, expires := m.takeoverAt(); expires {
+		wait = min(wait, at-now)
 	}
 	if len(m.written) > 0 || len(m.granted) > 0 {
 		wait = min(wait, unmarkInterval)
@@ -147,7 +152,11 @@ func (m *Manager) untilDue() time.Duration {
 }
 
 // call calls the store with a timeout and records metrics.
-func (m *Manager) call(ctx context.Context, name string, limit time.Duration, do func(context.Context) error) error {
+func (m *Manager) call(ctx context.Context, name string, do func(context.Context) error) error {
+	limit := m.cfg.Timing.Call
+	if name == "renew" {
+		limit = m.cfg.Timing.RenewCall
+	}
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	start := m.clock()
@@ -161,20 +170,18 @@ func (m *Manager) call(ctx context.Context, name string, limit time.Duration, do
 	return err
 }
 
-// failed notes a failure of the store and returns the pause before the next attempt.
+// failed notes a failure of the store and returns the pause before the next attempt. mu is held.
 func (m *Manager) failed(ctx context.Context, doing string, err error, started time.Duration) time.Duration {
 	if ctx.Err() != nil {
 		return m.cfg.Timing.Retry
 	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
 	m.failure = fmt.Sprintf("%s: %v", doing, err)
 	m.failures.warn(m.log, m.clock(), "lease store request failed; retrying", err, "while", doing)
 	return max(m.cfg.Timing.Retry-(m.clock()-started), minRetryPause) + rand.N(minRetryPause) //nolint:gosec // not used for security
 }
 
-// served notes that the store has answered a request that was sent at the instant. mu is held.
-func (m *Manager) served(sent time.Duration) {
+// responded notes that the store has answered a request that was sent at the instant. mu is held.
+func (m *Manager) responded(sent time.Duration) {
 	m.read, m.wasRead, m.failure = sent, true, ""
 }
 
@@ -190,14 +197,14 @@ func (m *Manager) renew(ctx context.Context) time.Duration {
 	m.mu.Unlock()
 
 	var renewed Hold
-	err := m.call(ctx, "renew", m.cfg.Timing.RenewCall, func(ctx context.Context) (err error) {
+	err := m.call(ctx, "renew", func(ctx context.Context) (err error) {
 		renewed, err = m.store.Renew(ctx, hold)
 		return err
 	})
+	m.mu.Lock()
+	defer m.mu.Unlock()
 	switch {
 	case err == nil:
-		m.mu.Lock()
-		defer m.mu.Unlock()
 		m.held(renewed, now)
 		m.stale = m.stale || m.snapshot.Full != nil // to learn when there is space again
 		m.publish()
@@ -207,8 +214,6 @@ func (m *Manager) renew(ctx context.Context) time.Duration {
 		return 0
 	}
 	wait := m.failed(ctx, "renewing the lease", err, now)
-	m.mu.Lock()
-	defer m.mu.Unlock()
 	if m.clock() >= m.renewed+hold.Duration {
 		// The next successful read shows who holds the record.
 		m.hold, m.stale = nil, true
@@ -224,7 +229,7 @@ func (m *Manager) held(hold Hold, sent time.Duration) {
 	t := m.cfg.Timing
 	m.next = sent + min(t.Renew, time.Duration(float64(t.Renew)*hold.Duration.Seconds()/t.Duration.Seconds()))
 	// A successful renewal proves, like a read, that this process holds the record.
-	m.served(sent)
+	m.responded(sent)
 	switch low := hold.Duration < m.cfg.Timing.Floor; {
 	case low && !m.lowGrant:
 		m.lowGrant = true
@@ -236,10 +241,8 @@ func (m *Manager) held(hold Hold, sent time.Duration) {
 	}
 }
 
-// lose ends the current hold if it has the token.
+// lose ends the current hold if it has the token. mu is held.
 func (m *Manager) lose(token uint64, why error) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
 	m.stale = true
 	if m.hold == nil || m.hold.Token != token {
 		return
@@ -257,30 +260,27 @@ func (m *Manager) observe(ctx context.Context) time.Duration {
 	for try := 1; ; try++ {
 		m.mu.Lock()
 		now := m.clock()
-		r := m.snapshot.Record
-		// Read again when another holder's record expires.
-		expired := m.hold == nil && m.phase == running && r.TTL > 0 && r.Holder != "" && now >= m.record.since+r.TTL
-		due := m.stale || !m.wasRead || m.hold == nil && now >= m.read+m.cfg.Timing.Observe || expired
+		at, expires := m.takeoverAt()
+		due := m.stale || !m.wasRead || m.hold == nil && (now >= m.read+m.cfg.Timing.Observe || expires && now >= at)
 		m.stale = false
 		m.mu.Unlock()
 		if !due {
 			return 0
 		}
 		var s Snapshot
-		err := m.call(ctx, "read", m.cfg.Timing.Call, func(ctx context.Context) (err error) {
+		err := m.call(ctx, "read", func(ctx context.Context) (err error) {
 			s, err = m.store.Read(ctx)
 			return err
 		})
 		if err != nil {
-			wait := m.failed(ctx, "reading the lease", err, now)
 			m.mu.Lock()
 			defer m.mu.Unlock()
+			wait := m.failed(ctx, "reading the lease", err, now)
 			m.stale = true
 			m.publish()
 			return wait
 		}
-		free := m.applySnapshot(s, now)
-		if !free {
+		if free := m.applySnapshot(s, now); !free {
 			return 0
 		}
 		started := m.clock()
@@ -296,6 +296,8 @@ func (m *Manager) observe(ctx context.Context) time.Duration {
 			m.invalidate()
 			return m.cfg.Timing.Retry
 		default:
+			m.mu.Lock()
+			defer m.mu.Unlock()
 			return m.failed(ctx, "acquiring the lease", err, started)
 		}
 	}
@@ -309,7 +311,7 @@ func (m *Manager) applySnapshot(s Snapshot, sent time.Duration) (free bool) {
 	now := m.clock()
 	m.noteDeletion(m.snapshot.Record, s.Record)
 	m.snapshot = s
-	m.served(sent)
+	m.responded(sent)
 	m.record.see(s.Record.HolderID+"\x00"+s.Record.Version, now)
 	m.sawMarks(s.Marks, now)
 	if m.hold != nil && !s.Record.Own {
@@ -340,7 +342,7 @@ func (m *Manager) noteDeletion(before, after Record) {
 func (m *Manager) acquire(ctx context.Context, seen Record) error {
 	sent := m.clock()
 	var hold Hold
-	err := m.call(ctx, "acquire", m.cfg.Timing.Call, func(ctx context.Context) (err error) {
+	err := m.call(ctx, "acquire", func(ctx context.Context) (err error) {
 		hold, err = m.store.Acquire(ctx, seen)
 		return err
 	})
@@ -357,43 +359,31 @@ func (m *Manager) acquire(ctx context.Context, seen Record) error {
 	return nil
 }
 
-// release frees the record after this process has resigned. done ends the pass.
-func (m *Manager) release(ctx context.Context) (wait time.Duration, done bool) {
+// release frees the record after this process has resigned. It returns the pause after a failure, else 0.
+func (m *Manager) release(ctx context.Context) time.Duration {
 	m.mu.Lock()
-	if m.phase == running {
-		m.mu.Unlock()
-		return 0, false
-	}
-	hold := m.hold
+	hold, phase := m.hold, m.phase
 	m.mu.Unlock()
+	if phase == running {
+		return 0
+	}
 	if hold != nil {
 		// The next leader must know which jobs still run here.
-		if err := m.mark(ctx); err != nil {
+		if err := m.mark(ctx, m.cfg.Guarded); err != nil {
 			m.log.Warn("failed to record running jobs for the next leader", "error", err)
 		}
 		started := m.clock()
-		err := m.call(ctx, "release", m.cfg.Timing.Call, func(ctx context.Context) error { return m.store.Release(ctx, *hold) })
-		if err != nil && !errors.Is(err, ErrLost) {
-			m.mu.Lock()
-			expired := m.clock() >= m.renewed+hold.Duration
-			m.mu.Unlock()
-			if !expired {
-				return m.failed(ctx, "releasing the lease", err, started), true
-			}
+		err := m.call(ctx, "release", func(ctx context.Context) error { return m.store.Release(ctx, *hold) })
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		if err != nil && !errors.Is(err, ErrLost) && m.clock() < m.renewed+hold.Duration {
+			return m.failed(ctx, "releasing the lease", err, started)
 		}
-	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if hold != nil {
-		m.hold = nil
-		m.snapshot.Record.Own, m.snapshot.Record.Holder, m.snapshot.Record.HolderID, m.snapshot.Record.HoldID = false, "", "", ""
-		m.stale = true
+		r := &m.snapshot.Record
+		r.Own, r.Holder, r.HolderID, r.HoldID = false, "", "", ""
+		m.hold, m.stale = nil, true
 		m.publish()
 	}
-	select {
-	case <-m.released:
-	default:
-		close(m.released)
-	}
-	return 0, false
+	m.releasedOnce.Do(func() { close(m.released) })
+	return 0
 }

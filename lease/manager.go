@@ -18,7 +18,7 @@ type phase int
 
 const (
 	running  phase = iota
-	resigned       // is no candidate, but still observes
+	resigned       // not a candidate, but still observes
 	stopped
 )
 
@@ -31,8 +31,7 @@ type Manager struct {
 	clock clock
 
 	updates chan struct{}
-	kick    chan struct{} // something is to be done before the next pass was due
-	rearm   chan struct{} // the next deadline of the view has moved
+	kick    chan struct{} // starts the next pass early
 	cancel  context.CancelFunc
 	workers sync.WaitGroup
 
@@ -42,13 +41,15 @@ type Manager struct {
 	// replaces a newer one.
 	marking sync.Mutex
 
-	mu        sync.Mutex
-	phase     phase
-	released  chan struct{} // closed once a resigned process holds nothing
-	jobSetID  string
-	unclaimed map[string]bool
-	view      *election.View
-	expires   time.Duration // when view is to be computed anew; 0: never
+	mu           sync.Mutex
+	phase        phase
+	released     chan struct{} // closed once a resigned process holds nothing
+	releasedOnce sync.Once
+	jobSetID     string
+	unclaimed    map[string]bool
+	view         *election.View
+	expires      time.Duration // when view must be recomputed; 0: never
+	expiry       *time.Timer   // fires then
 
 	hold    *Hold
 	renewed time.Duration // when the newest successful renewal was sent
@@ -57,7 +58,7 @@ type Manager struct {
 	snapshot Snapshot
 	read     time.Duration // when the newest successful read was sent
 	wasRead  bool
-	stale    bool // something happened since: read before anything else
+	stale    bool // the snapshot may be outdated, so the next pass reads
 	record   sighting
 	// deletedHeldUntil is the time until which a record deleted by a third party still counts as held, because its
 	// holder may not have noticed yet.
@@ -84,7 +85,7 @@ type Manager struct {
 	duplicates  warnings // other processes with this node's name
 
 	maintainedAt  time.Duration
-	reloadFailure string // only of the goroutine that passes
+	reloadFailure string // used only by pass
 }
 
 // New returns a Manager for cfg without contacting the store. The Manager takes ownership of the store.
@@ -115,7 +116,7 @@ func New(cfg Config) (*Manager, error) {
 	}
 	m := &Manager{
 		cfg: cfg, store: cfg.Store, log: cfg.Logger.Named("lease"), clock: cfg.Clock,
-		updates: make(chan struct{}, 1), kick: make(chan struct{}, 1), rearm: make(chan struct{}, 1),
+		updates: make(chan struct{}, 1), kick: make(chan struct{}, 1),
 		published: make(chan struct{}, 1), released: make(chan struct{}), jobSetID: cfg.JobSetID, unclaimed: cfg.Unclaimed,
 		others: sightings{}, granted: map[string]time.Duration{}, claimed: map[string]bool{},
 		wasFresh: true,
@@ -127,7 +128,7 @@ func New(cfg Config) (*Manager, error) {
 }
 
 // Start makes a first attempt to read and acquire the lease, and continues in the
-// background. A store that cannot be reached is no error: Leader jobs then stay idle, and
+// background. A store that cannot be reached is not an error: Leader jobs then stay idle, and
 // PreferLeader jobs run.
 func (m *Manager) Start(ctx context.Context) error {
 	if err := ctx.Err(); err != nil {
@@ -141,7 +142,6 @@ func (m *Manager) Start(ctx context.Context) error {
 	pause := m.pass(ctx)
 	m.workers.Go(func() { m.keep(run, pause) })
 	m.workers.Go(func() { m.watch(run) })
-	m.workers.Go(func() { m.expire(run) })
 	m.workers.Go(func() { m.receivePages(run) })
 	return nil
 }
@@ -179,13 +179,14 @@ func (m *Manager) Stop(ctx context.Context) error {
 	err := m.Resign(ctx)
 	m.mu.Lock()
 	m.phase = stopped
+	clear(m.granted) // so that the last mark is empty
 	m.mu.Unlock()
 	m.cancel()
 	m.workers.Wait()
 	if pageErr := m.putPage(ctx); pageErr != nil {
 		m.log.Info("failed to store this node's latest history", "error", pageErr)
 	}
-	if markErr := m.unmark(ctx); markErr != nil {
+	if markErr := m.mark(ctx, func() []string { return nil }); markErr != nil {
 		m.log.Warn("failed to delete this node's running mark; it will expire", "error", markErr)
 	}
 	err = errors.Join(err, m.store.Close())

@@ -28,19 +28,16 @@ func (m *Manager) sawMarks(marks []Mark, now time.Duration) {
 // the last lease duration. mu is held.
 func (m *Manager) runningOn(job string, now time.Duration) string {
 	for _, mark := range m.snapshot.Marks {
-		if mark.InstanceID == m.cfg.Identity.InstanceID || m.void(mark.InstanceID, now) {
-			continue
-		}
-		if slices.Contains(mark.Jobs, job) {
+		if mark.InstanceID != m.cfg.Identity.InstanceID && !m.markExpired(mark.InstanceID, now) && slices.Contains(mark.Jobs, job) {
 			return mark.NodeName
 		}
 	}
 	return ""
 }
 
-// void reports whether a process has not renewed its mark for a whole duration. mu is
+// markExpired reports whether a process has not renewed its mark for a whole duration. mu is
 // held.
-func (m *Manager) void(instance string, now time.Duration) bool {
+func (m *Manager) markExpired(instance string, now time.Duration) bool {
 	return m.others.unchanged(instance, now) >= m.cfg.Timing.Duration
 }
 
@@ -49,9 +46,12 @@ func (m *Manager) void(instance string, now time.Duration) bool {
 // called without mu because it takes locks of its own.
 func (m *Manager) marked(guarded []string, now time.Duration) []string {
 	maps.DeleteFunc(m.granted, func(_ string, at time.Duration) bool { return now-at >= grace })
-	jobs := slices.AppendSeq(slices.Clone(guarded), maps.Keys(m.granted))
-	slices.Sort(jobs)
-	return slices.Compact(jobs)
+	return union(guarded, slices.Collect(maps.Keys(m.granted)))
+}
+
+// union returns the names of both lists, sorted and without duplicates.
+func union(a, b []string) []string {
+	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(a, b))))
 }
 
 // nextMark returns the mark as it is to be written now. mu is held.
@@ -60,37 +60,32 @@ func (m *Manager) nextMark(guarded []string, now time.Duration) Mark {
 	return Mark{InstanceID: m.cfg.Identity.InstanceID, NodeName: m.cfg.Identity.NodeName, Jobs: m.marked(guarded, now), Beat: m.beat}
 }
 
-// wrote notes that the store has the mark. mu is held.
-func (m *Manager) wrote(mark Mark, now time.Duration) {
-	m.written, m.writtenAt = mark.Jobs, now
-}
-
-// upkeep renews this process's mark, and removes those of processes that are gone.
-func (m *Manager) upkeep(ctx context.Context) {
+// refreshMarks renews this process's mark, and removes those of processes that are gone.
+func (m *Manager) refreshMarks(ctx context.Context) {
 	guarded := m.cfg.Guarded()
 	m.mu.Lock()
 	now := m.clock()
 	jobs := m.marked(guarded, now)
-	// Nobody waits for a leader's own jobs, so that what has ended may stay in its mark
+	// No node waits for the leader's own jobs, so finished ones may stay in its mark
 	// until the next renewal.
 	due := len(jobs)+len(m.written) > 0 && now-m.writtenAt >= m.cfg.Timing.Duration/3 ||
 		m.hold == nil && !slices.Equal(jobs, m.written)
 	var gone []string
 	if m.hold != nil {
 		for _, mark := range m.snapshot.Marks {
-			if mark.InstanceID != m.cfg.Identity.InstanceID && m.void(mark.InstanceID, now) {
+			if mark.InstanceID != m.cfg.Identity.InstanceID && m.markExpired(mark.InstanceID, now) {
 				gone = append(gone, mark.InstanceID)
 			}
 		}
 	}
 	m.mu.Unlock()
 	if due {
-		if err := m.mark(ctx); err != nil {
+		if err := m.mark(ctx, m.cfg.Guarded); err != nil {
 			m.log.Debug("failed to write the running mark", "error", err)
 		}
 	}
 	if len(gone) > 0 {
-		err := m.call(ctx, "mark", m.cfg.Timing.Call, func(ctx context.Context) error { return m.store.DropMarks(ctx, gone) })
+		err := m.call(ctx, "mark", func(ctx context.Context) error { return m.store.DropMarks(ctx, gone) })
 		m.mu.Lock()
 		if err != nil {
 			m.log.Debug("failed to delete expired running marks", "error", err)
@@ -103,11 +98,11 @@ func (m *Manager) upkeep(ctx context.Context) {
 	}
 }
 
-// mark writes this process's mark unless there never was anything to mark.
-func (m *Manager) mark(ctx context.Context) error {
+// mark writes this process's mark with the running jobs, unless it is and stays empty.
+func (m *Manager) mark(ctx context.Context, running func() []string) error {
 	m.marking.Lock()
 	defer m.marking.Unlock()
-	guarded := m.cfg.Guarded()
+	guarded := running()
 	m.mu.Lock()
 	now := m.clock()
 	if len(m.marked(guarded, now))+len(m.written) == 0 {
@@ -116,28 +111,13 @@ func (m *Manager) mark(ctx context.Context) error {
 	}
 	mark := m.nextMark(guarded, now)
 	m.mu.Unlock()
-	err := m.call(ctx, "mark", m.cfg.Timing.Call, func(ctx context.Context) error { return m.store.SetMark(ctx, mark) })
+	err := m.call(ctx, "mark", func(ctx context.Context) error { return m.store.SetMark(ctx, mark) })
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if err != nil {
-		m.writtenAt = m.clock() // not again at once
+		m.writtenAt = m.clock() // delays the next attempt
 		return err
 	}
-	m.wrote(mark, now)
+	m.written, m.writtenAt = mark.Jobs, now
 	return nil
-}
-
-// unmark removes this process's mark: its last run has ended.
-func (m *Manager) unmark(ctx context.Context) error {
-	m.marking.Lock()
-	defer m.marking.Unlock()
-	m.mu.Lock()
-	if len(m.written) == 0 {
-		m.mu.Unlock()
-		return nil
-	}
-	m.granted = map[string]time.Duration{}
-	mark := m.nextMark(nil, m.clock())
-	m.mu.Unlock()
-	return m.call(ctx, "mark", m.cfg.Timing.Call, func(ctx context.Context) error { return m.store.SetMark(ctx, mark) })
 }

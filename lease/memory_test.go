@@ -256,14 +256,14 @@ func (s *memoryStore) Claim(ctx context.Context, hold Hold, firings []election.F
 		s.mu.Lock()
 		floor := s.floor
 		s.mu.Unlock()
-		writes, err := b.Next(floor, 2, 1<<10)
-		if err != nil || len(writes) == 0 {
+		writes := b.Next(floor, 2, 1<<10)
+		if len(writes) == 0 {
 			s.mu.Lock()
 			defer s.mu.Unlock()
-			return b.Verdicts(), s.others(), err
+			return b.Verdicts(), s.others(), nil
 		}
 		lost, done := false, false
-		err = s.delayed(ctx, func() {
+		err := s.delayed(ctx, func() {
 			if lost = !s.holds(hold) && s.mutant != "claims without proof"; lost {
 				return
 			}

@@ -15,7 +15,7 @@ const (
 	// that runs many jobs does not fill the store with versions of it.
 	pagePause = 500 * time.Millisecond
 	// pageRefresh is how often an unchanged page is written again, because stores remove
-	// pages that nobody replaced for PageAge.
+	// pages that were not replaced for PageAge.
 	pageRefresh = 24 * time.Hour
 	// PageAge is how long a store keeps a page after it was last written.
 	PageAge = 30 * 24 * time.Hour
@@ -128,10 +128,8 @@ func (m *Manager) putPage(ctx context.Context) error {
 	if !dirty {
 		return nil
 	}
-	data, err := compress(page)
-	if err == nil {
-		err = m.call(ctx, "page", m.cfg.Timing.Call, func(ctx context.Context) error { return m.store.PutPage(ctx, data) })
-	}
+	data := compress(page)
+	err := m.call(ctx, "page", func(ctx context.Context) error { return m.store.PutPage(ctx, data) })
 	if err != nil {
 		m.mu.Lock()
 		m.pageDirty = true
@@ -142,17 +140,12 @@ func (m *Manager) putPage(ctx context.Context) error {
 
 // compress makes a page smaller, because etcd keeps every version of it until it is compacted,
 // and Consul keeps thousands in its log.
-func compress(page []byte) ([]byte, error) {
+func compress(page []byte) []byte {
 	var out bytes.Buffer
-	w, err := flate.NewWriter(&out, flate.BestSpeed)
-	if err != nil {
-		return nil, err
-	}
-	_, err = w.Write(page)
-	if err = errors.Join(err, w.Close()); err != nil {
-		return nil, err
-	}
-	return out.Bytes(), nil
+	w, _ := flate.NewWriter(&out, flate.BestSpeed) // the level is valid
+	_, _ = w.Write(page)                           // writes to a buffer cannot fail
+	_ = w.Close()
+	return out.Bytes()
 }
 
 // decompress is the inverse of compress. On error the page is nil.

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+
+	"github.com/yacron2/yacron2/election"
 )
 
 // maxRanSets is how many job sets a RanRecord remembers. A cluster in the middle of a
@@ -70,11 +72,11 @@ func (r RanRecord) DropOldest() RanRecord {
 }
 
 // Encode returns the record as it is stored.
-func (r RanRecord) Encode() ([]byte, error) {
+func (r RanRecord) Encode() []byte {
 	if r.sets == nil {
-		return []byte("[]"), nil
+		return []byte("[]")
 	}
-	return json.Marshal(r.sets)
+	return JSON(r.sets)
 }
 
 // DecodeRan is the inverse of Encode. No data is an empty record.
@@ -87,4 +89,19 @@ func DecodeRan(data []byte) (RanRecord, error) {
 		return RanRecord{}, fmt.Errorf("record of @reboot jobs: %w", err)
 	}
 	return RanRecord{sets: sets}, nil
+}
+
+// Reboots returns the verdicts for Store.ClaimReboot, and the record with the granted jobs.
+func Reboots(ran RanRecord, instance, jobSetID string, jobs []string) ([]election.Verdict, RanRecord) {
+	verdicts := make([]election.Verdict, len(jobs))
+	for i, job := range jobs {
+		if by, known := ran.Ran(jobSetID, job); known && by != instance {
+			verdicts[i] = election.Verdict{Outcome: election.Denied, Holder: by, Code: string(election.RefusedAlreadyRan),
+				Reason: "it has already run with this configuration"}
+			continue
+		}
+		verdicts[i] = election.Verdict{Outcome: election.Granted}
+		ran = ran.Add(jobSetID, job, instance)
+	}
+	return verdicts, ran
 }

@@ -2,11 +2,10 @@ package lease
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -58,9 +57,8 @@ type Records struct {
 	// after the last claim, and other nodes ignore a mark that is unchanged for a whole duration.
 	WholeMark time.Duration
 
-	mu      sync.Mutex
-	floor   *floor // nil: not read since this process acquired the record
-	own     ownMark
+	floor   atomic.Pointer[floor]   // nil: not read since this process acquired the record
+	own     atomic.Pointer[ownMark] // nil: unknown
 	pruning pruning
 }
 
@@ -72,27 +70,20 @@ type floor struct {
 
 // Reset forgets what another holder may have changed. A Store calls it after Acquire.
 func (r *Records) Reset() {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.floor, r.own = nil, ownMark{}
+	r.floor.Store(nil)
+	r.own.Store(nil)
 }
 
 // Claim implements Store.
 func (r *Records) Claim(ctx context.Context, hold Hold, firings []election.Firing, mark *Mark) ([]election.Verdict, []Mark, error) {
-	room, err := mark.roomBeside(r.MaxBytes)
-	if err != nil {
-		return nil, nil, err
-	}
+	room := r.MaxBytes - len(JSON(mark))
 	b := newBatch(claimant{Token: hold.Token, Instance: r.Identity.InstanceID, Node: r.Identity.NodeName}, firings)
 	for unwritten := mark; ; {
 		floor, err := r.cachedFloor(ctx)
 		if err != nil {
 			return b.Verdicts(), nil, err
 		}
-		claims, err := b.Next(floor.at, r.MaxWrites, room)
-		if err != nil {
-			return b.Verdicts(), nil, err
-		}
+		claims := b.Next(floor.at, r.MaxWrites, room)
 		if len(claims) == 0 {
 			break
 		}
@@ -106,9 +97,7 @@ func (r *Records) Claim(ctx context.Context, hold Hold, firings []election.Firin
 			continue
 		}
 		// The hold is still valid, so a record or the floor differs from what was assumed.
-		r.mu.Lock()
-		r.floor = nil
-		r.mu.Unlock()
+		r.floor.Store(nil)
 		for _, c := range claims {
 			kv, err := r.KV.Get(ctx, r.Claims+c.Key)
 			if err != nil {
@@ -119,16 +108,7 @@ func (r *Records) Claim(ctx context.Context, hold Hold, firings []election.Firin
 			}
 		}
 	}
-	if mark == nil {
-		return b.Verdicts(), nil, nil
-	}
-	// Read after this process's mark was written: of two processes that claim, at least one
-	// sees the other's.
-	marks, err := r.listMarks(ctx)
-	if err != nil {
-		return nil, nil, err // a retry grants the same firings again
-	}
-	return b.Verdicts(), marks, nil
+	return r.withMarks(ctx, b.Verdicts(), mark)
 }
 
 // claim writes some records of claims in one transaction with the mark, unless that is nil.
@@ -140,15 +120,12 @@ func (r *Records) claim(ctx context.Context, hold Hold, floor floor, claims []cl
 	if mark == nil {
 		return r.KV.Commit(ctx, &hold, writes)
 	}
-	add, err := r.addToMark(*mark)
-	if err != nil {
-		return false, err
-	}
-	done, err = r.KV.Commit(ctx, &hold, append(writes, add.writes...))
+	add, own := r.addToMark(*mark)
+	done, err = r.KV.Commit(ctx, &hold, append(writes, add...))
 	if done {
-		r.marked(add.result)
+		r.own.Store(own)
 	} else if err != nil {
-		r.marked(ownMark{})
+		r.own.Store(nil)
 	}
 	return done, err
 }
@@ -156,20 +133,14 @@ func (r *Records) claim(ctx context.Context, hold Hold, floor floor, claims []cl
 // cachedFloor returns the floor. Only the holder of the record changes it, so it is read once for
 // each hold.
 func (r *Records) cachedFloor(ctx context.Context) (floor, error) {
-	r.mu.Lock()
-	known := r.floor
-	r.mu.Unlock()
-	if known != nil {
+	if known := r.floor.Load(); known != nil {
 		return *known, nil
 	}
 	f, err := r.readFloor(ctx)
-	if err != nil {
-		return floor{}, err
+	if err == nil {
+		r.floor.Store(&f)
 	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.floor = &f
-	return f, nil
+	return f, err
 }
 
 func (r *Records) readFloor(ctx context.Context) (floor, error) {
@@ -215,9 +186,7 @@ func (r *Records) Tidy(ctx context.Context, hold Hold, now time.Time, clock time
 	}
 	if up.After(f.at) {
 		done, err := r.KV.Commit(ctx, &hold, []KeyWrite{{Key: r.Floor, Value: []byte(formatFloor(up)), If: &f.revision}})
-		r.mu.Lock()
-		r.floor = nil
-		r.mu.Unlock()
+		r.floor.Store(nil)
 		if err != nil || !done {
 			return err
 		}
@@ -246,17 +215,10 @@ func (r *Records) ClaimReboot(ctx context.Context, hold Hold, jobSetID string, j
 		verdicts, ran = Reboots(ran, r.Identity.InstanceID, jobSetID, jobs)
 		return ran
 	})
-	switch {
-	case err != nil:
-		return nil, nil, err // the verdicts were not written
-	case mark == nil:
-		return verdicts, nil, nil
-	}
-	marks, err := r.listMarks(ctx)
 	if err != nil {
-		return nil, nil, err
+		return nil, nil, err // the verdicts were not written
 	}
-	return verdicts, marks, nil
+	return r.withMarks(ctx, verdicts, mark)
 }
 
 // MarkRan implements Store.
@@ -281,30 +243,14 @@ func (r *Records) updateRan(ctx context.Context, hold *Hold, mark *Mark, change 
 		if err != nil {
 			return fmt.Errorf("key %s: %w", r.Reboot, err)
 		}
-		data, err := change(ran).Encode()
-		if err != nil {
-			return err
-		}
-		writes := []KeyWrite{{Key: r.Reboot, Value: data, If: &kv.Revision}}
+		writes := []KeyWrite{{Key: r.Reboot, Value: change(ran).Encode(), If: &kv.Revision}}
 		if mark != nil {
-			whole, err := r.wholeMark(*mark)
-			if err != nil {
-				return err
-			}
-			writes = append(writes, whole.writes...)
-			r.marked(ownMark{}) // the next claim writes all of it again
+			whole, _ := r.wholeMark(*mark)
+			writes = append(writes, whole...)
+			r.own.Store(nil) // the next claim writes all of it again
 		}
 		if done, err := r.KV.Commit(ctx, hold, writes); err != nil || done {
 			return err
 		}
 	}
-}
-
-// roomBeside returns how many of limit bytes remain after the encoded mark. m may be nil.
-func (m *Mark) roomBeside(limit int) (int, error) {
-	if m == nil {
-		return limit, nil
-	}
-	data, err := json.Marshal(m)
-	return limit - len(data), err
 }

@@ -1,49 +1,39 @@
 package lease
 
 import (
-	"context"
 	"time"
 
 	"github.com/yacron2/yacron2/election"
 )
 
-// leadsUntil returns when this process must stop leading unless it renews. mu is held.
-func (m *Manager) leadsUntil() (until time.Duration, holds bool) {
-	if m.hold == nil || m.hold.Duration < m.cfg.Timing.Floor {
-		return 0, false
-	}
-	return m.renewed + m.hold.Duration - ClockMargin, true
-}
+// leadsUntil returns when this process must stop leading unless it renews its hold. mu is held.
+func (m *Manager) leadsUntil() time.Duration { return m.renewed + m.hold.Duration - ClockMargin }
 
-// freshUntil returns when the newest read becomes too old to decide by. mu is held.
-func (m *Manager) freshUntil() (until time.Duration, read bool) {
-	d := m.cfg.Timing.Duration
-	if m.hold != nil {
-		d = max(m.hold.Duration, time.Nanosecond)
-	}
-	return m.read + d, m.wasRead
+// leads reports whether this process may act as the leader. mu is held.
+func (m *Manager) leads(now time.Duration) bool {
+	return m.phase == running && m.hold != nil && m.hold.Duration >= m.cfg.Timing.Floor && now < m.leadsUntil()
 }
 
 // publish recomputes the view. mu is held.
 func (m *Manager) publish() {
 	now := m.clock()
-	leads, holds := m.leadsUntil()
-	fresh, read := m.freshUntil()
+	fresh := m.read + m.cfg.Timing.Duration // when the newest read becomes too old to decide by
+	if m.hold != nil {
+		fresh = m.read + max(m.hold.Duration, time.Nanosecond)
+	}
 	l := election.Lease{
-		Fresh:    read && now < fresh,
-		Leading:  holds && now < leads && m.phase == running,
+		Fresh:    m.wasRead && now < fresh,
+		Leading:  m.leads(now),
 		Own:      m.hold != nil || m.snapshot.Record.Own,
 		Holder:   m.snapshot.Record.Holder,
 		HolderID: m.snapshot.Record.HoldID,
 		Detail:   m.snapshot.Record.Detail,
 		Full:     m.snapshot.Full != nil,
 	}
-	if l.Leading {
-		l.Expiry = m.cfg.Now().Add(leads - now)
-	}
 	m.expires = 0
 	if l.Leading {
-		m.expires = leads
+		m.expires = m.leadsUntil()
+		l.Expiry = m.cfg.Now().Add(m.expires - now)
 	}
 	if l.Fresh && (m.expires == 0 || fresh < m.expires) {
 		m.expires = fresh
@@ -59,9 +49,23 @@ func (m *Manager) publish() {
 		Lease:       &l,
 	})
 	m.report(&l)
-	signal(m.rearm)
+	if m.expiry != nil {
+		m.expiry.Stop()
+	}
+	if m.expires != 0 && m.phase != stopped {
+		m.expiry = time.AfterFunc(m.expires-now, m.expire)
+	}
 	if before == nil || differs(before, m.view) {
 		signal(m.updates)
+	}
+}
+
+// expire updates the view when a deadline passes, even while a call to the store hangs.
+func (m *Manager) expire() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.phase != stopped {
+		m.publish()
 	}
 }
 
@@ -112,29 +116,5 @@ func (m *Manager) report(l *election.Lease) {
 		}
 	} else if l.Own {
 		m.lastLeader = l.HolderID
-	}
-}
-
-// expire updates the view when a deadline passes, even while a call to the store hangs.
-func (m *Manager) expire(ctx context.Context) {
-	timer := time.NewTimer(time.Hour)
-	defer timer.Stop()
-	for {
-		m.mu.Lock()
-		if m.expires != 0 && m.clock() >= m.expires {
-			m.publish()
-		}
-		wait := time.Hour
-		if m.expires != 0 {
-			wait = max(m.expires-m.clock(), 0)
-		}
-		m.mu.Unlock()
-		timer.Reset(wait)
-		select {
-		case <-ctx.Done():
-			return
-		case <-m.rearm:
-		case <-timer.C:
-		}
 	}
 }

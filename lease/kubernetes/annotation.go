@@ -1,7 +1,6 @@
 package kubernetes
 
 import (
-	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
@@ -13,6 +12,7 @@ import (
 	"strings"
 
 	coordination "k8s.io/api/coordination/v1"
+	meta "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/yacron2/yacron2/lease"
 )
@@ -47,53 +47,8 @@ func keyFor(prefix, name string) string {
 	return prefix + name
 }
 
-// runningKey names the annotation of a process's running mark.
-func runningKey(instance string) string { return keyFor(runningKeys, instance) }
-
-type storedMark struct {
-	lease.Mark
-	// Written is in Unix seconds. The oldest marks are dropped first when the Lease is full.
-	Written int64 `json:"written"`
-}
-
-// marksOf returns the running marks of all processes, by instance.
-func marksOf(l *coordination.Lease) []lease.Mark {
-	marks := []lease.Mark{}
-	if l == nil {
-		return marks
-	}
-	for key, text := range l.Annotations {
-		var m storedMark
-		if strings.HasPrefix(key, runningKeys) && json.Unmarshal([]byte(text), &m) == nil && m.InstanceID != "" {
-			marks = append(marks, m.Mark)
-		}
-	}
-	slices.SortFunc(marks, func(a, b lease.Mark) int { return cmp.Compare(a.InstanceID, b.InstanceID) })
-	return marks
-}
-
-// setMark writes a running mark, or removes one without jobs, and reports whether that
-// changes anything.
-func (s *Store) setMark(l *coordination.Lease, mark lease.Mark) (changed bool, err error) {
-	key := runningKey(mark.InstanceID)
-	if len(mark.Jobs) == 0 {
-		_, there := l.Annotations[key]
-		delete(l.Annotations, key)
-		return there, nil
-	}
-	text, err := json.Marshal(storedMark{Mark: mark, Written: s.cfg.WallClock().Unix()})
-	if err != nil {
-		return false, err
-	}
-	annotate(l, key, string(text))
-	return true, nil
-}
-
 func annotate(l *coordination.Lease, key, text string) {
-	if l.Annotations == nil {
-		l.Annotations = make(map[string]string)
-	}
-	l.Annotations[key] = text
+	meta.SetMetaDataAnnotation(&l.ObjectMeta, key, text)
 }
 
 func (s *Store) annotationError(key string, err error) error {
@@ -109,13 +64,7 @@ func ranOf(l *coordination.Lease) (lease.RanRecord, error) {
 	return lease.DecodeRan([]byte(l.Annotations[ranKey]))
 }
 
-func setRan(l *coordination.Lease, ran lease.RanRecord) error {
-	text, err := ran.Encode()
-	if err == nil {
-		annotate(l, ranKey, string(text))
-	}
-	return err
-}
+func setRan(l *coordination.Lease, ran lease.RanRecord) { annotate(l, ranKey, string(ran.Encode())) }
 
 // pastHolder maps an owner number to a node name.
 type pastHolder struct {
@@ -133,18 +82,11 @@ func holdersOf(l *coordination.Lease) []pastHolder {
 }
 
 // addHolder notes the holder of the Lease by name.
-func addHolder(l *coordination.Lease) error {
+func addHolder(l *coordination.Lease) {
 	number := ownerOf(l)
 	holders := slices.DeleteFunc(holdersOf(l), func(h pastHolder) bool { return h.Number == number })
 	holders = append(holders, pastHolder{Number: number, Name: nameOf(holderOf(l))})
-	if n := len(holders) - maxHolders; n > 0 {
-		holders = holders[n:]
-	}
-	text, err := json.Marshal(holders)
-	if err == nil {
-		annotate(l, holdersKey, string(text))
-	}
-	return err
+	annotate(l, holdersKey, string(lease.JSON(holders[max(0, len(holders)-maxHolders):])))
 }
 
 // claimant returns the name of the holder that claimed under the number, "" if it is not
@@ -165,38 +107,27 @@ var errNoRoom = errors.New("it is full")
 // pages, then job sets of one-shots but the newest, then running marks except that of the
 // process itself. The oldest go first. Watermarks always have room.
 func fit(l *coordination.Lease, self string) error {
-	size := annotationSize(l)
+	size := annotationSize(l, "")
 	for size > maxAnnotations {
 		if key := oldest(l, pageKeys, ""); key != "" {
 			delete(l.Annotations, key)
 		} else if ran, err := ranOf(l); err == nil && ran.Sets() > 1 {
-			if err := setRan(l, ran.DropOldest()); err != nil {
-				return err
-			}
+			setRan(l, ran.DropOldest())
 		} else if key := oldest(l, runningKeys, runningKey(self)); key != "" {
 			delete(l.Annotations, key)
 		} else {
 			return fmt.Errorf("%w: its annotations need %d bytes, the limit is %d (claims %d, @reboot jobs %d, running jobs %d, other annotations %d)",
-				errNoRoom, size, maxAnnotations, len(l.Annotations[claimsKey]), len(l.Annotations[ranKey]), len(l.Annotations[runningKey(self)]), foreignSize(l))
+				errNoRoom, size, maxAnnotations, len(l.Annotations[claimsKey]), len(l.Annotations[ranKey]), len(l.Annotations[runningKey(self)]), size-annotationSize(l, "yacron2/"))
 		}
-		size = annotationSize(l)
+		size = annotationSize(l, "")
 	}
 	return nil
 }
 
-func annotationSize(l *coordination.Lease) int {
-	size := 0
+// annotationSize returns the size of the annotations whose names have the prefix.
+func annotationSize(l *coordination.Lease, prefix string) (size int) {
 	for key, text := range l.Annotations {
-		size += len(key) + len(text)
-	}
-	return size
-}
-
-// foreignSize returns the size of other programs' annotations.
-func foreignSize(l *coordination.Lease) int {
-	size := 0
-	for key, text := range l.Annotations {
-		if key != claimsKey && key != holdersKey && key != ranKey && !strings.HasPrefix(key, runningKeys) && !strings.HasPrefix(key, pageKeys) {
+		if strings.HasPrefix(key, prefix) {
 			size += len(key) + len(text)
 		}
 	}

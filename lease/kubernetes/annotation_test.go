@@ -51,9 +51,7 @@ func TestFitDropsWhatIsLeastMissed(t *testing.T) {
 		"example.org/note": strings.Repeat("n", 20<<10),
 		pageKeys + "node":  strings.Repeat("p", 30<<10),
 	})
-	if err := setRan(l, ran); err != nil {
-		t.Fatal(err)
-	}
+	setRan(l, ran)
 	keys := func() string {
 		var has []string
 		for _, key := range []string{"odd", "old", "new", "self"} {
@@ -116,14 +114,10 @@ func TestHoldersAreRemembered(t *testing.T) {
 	for i := range maxHolders + 2 {
 		l.Spec.LeaseTransitions = new(int32(65530 + i)) // over the edge of 16 bits
 		l.Spec.HolderIdentity = new(fmt.Sprintf("node-%d#token", i))
-		if err := addHolder(l); err != nil {
-			t.Fatal(err)
-		}
+		addHolder(l)
 	}
 	l.Spec.HolderIdentity = new("renamed#token")
-	if err := addHolder(l); err != nil {
-		t.Fatal(err)
-	}
+	addHolder(l)
 	for transitions, want := range map[int]string{65530: "", 65531: "", 65532: "node-2", 65536: "node-6", 65530 + maxHolders + 1: "renamed"} {
 		if got := claimant(l, owner(transitions)); got != want {
 			t.Errorf("transition %d is of %q, want %q", transitions, got, want)

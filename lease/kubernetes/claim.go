@@ -21,7 +21,7 @@ func (s *Store) Claim(ctx context.Context, hold lease.Hold, firings []election.F
 		return slices.Repeat([]election.Verdict{{Code: lease.CodeNoToken,
 			Reason: "cannot claim firings: the API server's resource versions are not numeric"}}, len(firings)), nil, nil
 	}
-	l, err := s.write(ctx, normal, basis{cached: true}, c.compute, c.lost)
+	l, err := s.writeHeld(ctx, normal, hold, c.compute, c.lost)
 	if err != nil {
 		return c.verdictsAfterFailure(), nil, err
 	}
@@ -70,31 +70,27 @@ func (c *claim) lost(replaced *coordination.Lease) {
 }
 
 // compute decides each firing and raises the watermarks of those that are free.
-func (c *claim) compute(before *coordination.Lease) (*coordination.Lease, error) {
-	if !c.holds(before, c.hold) {
-		return nil, lost(before)
-	}
-	next := before.DeepCopy()
+func (c *claim) compute(next *coordination.Lease) (changed bool, err error) {
 	c.reset = c.ensureClaims(next)
 	table, err := claimsOf(next)
 	if err != nil {
-		return nil, c.annotationError(claimsKey, err)
+		return false, c.annotationError(claimsKey, err)
 	}
 	c.mu.Lock()
-	check := claimChecker{store: c.Store, lease: before, table: table, by: ownerOf(before), own: true}
+	check := claimChecker{store: c.Store, lease: next, table: table, by: ownerOf(next), own: true}
 	c.by, c.verdicts, c.raises = check.by, make([]election.Verdict, len(c.firings)), nil
 	raised := make(map[jobKey]int) // indexes of c.raises
-	granted := false
+	serverTime, known := c.server.latest()
 	for i, f := range c.firings {
 		job, at := keyOf(f.Job), instantOf(f.At)
 		v, free := check.verdict(job, at)
 		switch {
 		case !free:
-			granted = granted || v.Outcome == election.Granted
-		case check.ahead(at):
-			v = check.early(at)
+		case known && at.time().After(serverTime.Add(maxAhead)):
+			v.Code = string(election.RefusedTooEarly)
+			v.Reason = fmt.Sprintf("it is due in %s by the clock of the API server: check the clocks of this node and the server", at.time().Sub(serverTime).Round(time.Second))
 		default:
-			v.Outcome, granted = election.Granted, true
+			v.Outcome = election.Granted
 			if n, again := raised[job]; again {
 				c.raises[n].at = max(c.raises[n].at, at)
 			} else {
@@ -110,7 +106,6 @@ func (c *claim) compute(before *coordination.Lease) (*coordination.Lease, error)
 	}
 	c.mu.Unlock()
 
-	changed := len(c.raises) > 0 || c.reset.why != nil
 	if len(c.raises) > 0 {
 		marks := make([]watermark, len(c.raises))
 		for i, r := range c.raises {
@@ -120,18 +115,11 @@ func (c *claim) compute(before *coordination.Lease) (*coordination.Lease, error)
 		table.prune(instantOf(c.cfg.WallClock().Add(-watermarkRetention)), MaxJobs)
 		annotate(next, claimsKey, table.encode())
 	}
-	if c.mark != nil && granted {
-		marked, err := c.setMark(next, *c.mark)
-		if err != nil {
-			return nil, err
-		}
-		changed = changed || marked
-	}
-	if !changed {
-		return nil, nil
-	}
-	return next, nil
+	marked := c.mark != nil && slices.ContainsFunc(c.verdicts, isGranted) && c.setMark(next, *c.mark)
+	return marked || len(c.raises) > 0 || c.reset.why != nil, nil
 }
+
+func isGranted(v election.Verdict) bool { return v.Outcome == election.Granted }
 
 // claimChecker checks firings against one version of the Lease.
 type claimChecker struct {
@@ -172,18 +160,6 @@ func (check *claimChecker) verdict(job jobKey, at instant) (v election.Verdict, 
 		v.Reason = fmt.Sprintf("%s has claimed a later firing of the job (%s): earlier claims are not stored", who, last.at)
 	}
 	return v, false
-}
-
-// ahead reports whether the instant is more than maxAhead after the server's time.
-func (check *claimChecker) ahead(at instant) bool {
-	latest, known := check.store.server.latest()
-	return known && at.time().After(latest.Add(maxAhead))
-}
-
-func (check *claimChecker) early(at instant) election.Verdict {
-	latest, _ := check.store.server.latest()
-	return election.Verdict{Outcome: election.Pending, Code: string(election.RefusedTooEarly),
-		Reason: fmt.Sprintf("it is due in %s by the clock of the API server: check the clocks of this node and the server", at.time().Sub(latest).Round(time.Second))}
 }
 
 // Claimed reads the watermarks of the firings' jobs.

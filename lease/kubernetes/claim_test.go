@@ -184,7 +184,7 @@ func TestDamagedClaims(t *testing.T) {
 	hold := a.acquire()
 	must(t, "a claim before", a.claim(hold, "job", second(-5)), election.Granted)
 	r.edit(t, func(l *coordination.Lease) { l.Annotations[claimsKey] = "??" })
-	if _, err := b.Claimed(b.ctx(), []election.Firing{{Job: "job", At: second(-5)}}); err == nil || !strings.Contains(err.Error(), "damaged") {
+	if _, err := b.Claimed(b.ctx(), []election.Firing{{Job: "job", At: second(-5)}}); err == nil || !strings.Contains(err.Error(), "corrupt") {
 		t.Errorf("asking for damaged claims: %v", err)
 	}
 	must(t, "another process's claim, before it was damaged", a.claim(hold, "other", second(-4)), election.Denied)

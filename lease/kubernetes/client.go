@@ -36,15 +36,6 @@ type client struct {
 	requests sync.WaitGroup
 }
 
-func (c *Config) dial(cr *credentials, namespace string) (*client, error) {
-	h, transport, err := cr.httpClient(c.ConnectTimeout)
-	if err != nil {
-		return nil, err
-	}
-	return &client{name: c.LeaseName, namespace: namespace, credentials: cr, http: h, transport: transport,
-		slots: make(chan struct{}, maxRequests)}, nil
-}
-
 // server returns the address without credentials, for messages.
 func (c *client) server() string {
 	u := url.URL{Scheme: c.credentials.base.Scheme, Host: c.credentials.base.Host, Path: c.credentials.base.Path}

@@ -103,16 +103,12 @@ func (c *Config) fromPod(read *files) (*credentials, error) {
 	} else if len(strings.TrimSpace(string(data))) == 0 {
 		return nil, fmt.Errorf("the token of the pod's service account is empty: %s", token)
 	}
-	ca, err := read.read(filepath.Join(dir, "ca.crt"))
-	if err != nil {
-		return nil, fmt.Errorf("the API server's CA certificate: %w", err)
-	}
 	namespace, err := read.read(filepath.Join(dir, "namespace"))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("the namespace of the pod: %w", err)
 	}
 	return &credentials{
-		config:    &rest.Config{Host: host, BearerTokenFile: token, TLSClientConfig: rest.TLSClientConfig{CAData: ca}},
+		config:    &rest.Config{Host: host, BearerTokenFile: token, TLSClientConfig: rest.TLSClientConfig{CAFile: filepath.Join(dir, "ca.crt")}},
 		namespace: strings.TrimSpace(string(namespace)),
 		secret:    true,
 	}, nil
@@ -206,21 +202,21 @@ func baseURL(host string) (*url.URL, error) {
 	return u, nil
 }
 
-// httpClient returns a client for the credentials, and its transport for closing idle connections.
-func (cr *credentials) httpClient(connect time.Duration) (*http.Client, *http.Transport, error) {
+// dial returns a client for the credentials. It sends nothing.
+func (c *Config) dial(cr *credentials) (*client, error) {
 	config, err := cr.config.TransportConfig()
 	if err != nil {
-		return nil, nil, fmt.Errorf("credentials: %w", err)
+		return nil, fmt.Errorf("credentials: %w", err)
 	}
 	tlsConfig, err := transport.TLSConfigFor(config)
 	if err != nil {
-		return nil, nil, fmt.Errorf("credentials: %w", err)
+		return nil, fmt.Errorf("credentials: %w", err)
 	}
 	base := &http.Transport{
 		Proxy:               config.Proxy,
 		DialContext:         config.DialHolder.Dial, // with a plugin, closes connections when the certificate rotates
 		TLSClientConfig:     tlsConfig,
-		TLSHandshakeTimeout: connect,
+		TLSHandshakeTimeout: c.ConnectTimeout,
 		MaxIdleConnsPerHost: 2,
 		IdleConnTimeout:     90 * time.Second,
 		Protocols:           new(http.Protocols),
@@ -231,10 +227,9 @@ func (cr *credentials) httpClient(connect time.Duration) (*http.Client, *http.Tr
 	}
 	rt, err := transport.HTTPWrappersForConfig(config, base)
 	if err != nil {
-		return nil, nil, fmt.Errorf("credentials: %w", err)
+		return nil, fmt.Errorf("credentials: %w", err)
 	}
-	return &http.Client{Transport: rt, CheckRedirect: noRedirect}, base, nil
+	noRedirect := func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse } // an API server never sends one
+	return &client{name: c.LeaseName, namespace: c.LeaseNamespace, credentials: cr, transport: base,
+		http: &http.Client{Transport: rt, CheckRedirect: noRedirect}, slots: make(chan struct{}, maxRequests)}, nil
 }
-
-// noRedirect rejects redirects, which an API server never sends.
-func noRedirect(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }

@@ -67,9 +67,6 @@ func (c *client) newStatusError(v verb, got reply) *statusError {
 
 // retryAfter reads the header of that name, in seconds or as a date.
 func retryAfter(text string, now time.Time) (d time.Duration, ok bool) {
-	if text == "" {
-		return 0, false
-	}
 	if at, err := http.ParseTime(text); err == nil {
 		return max(at.Sub(now), 0), true
 	}

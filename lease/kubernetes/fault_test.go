@@ -208,7 +208,7 @@ func TestRetryAfterIsRespected(t *testing.T) {
 		}
 		return false
 	})
-	if _, err := n.Renew(n.ctx(), hold); err == nil || !strings.Contains(err.Error(), "asks to wait 30s: too many") {
+	if _, err := n.Renew(n.ctx(), hold); err == nil || !strings.Contains(err.Error(), "(retry after 30s): too many") {
 		t.Errorf("the refusal: %v", err)
 	}
 	if sent := n.asked(http.MethodGet, func() {

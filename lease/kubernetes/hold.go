@@ -20,10 +20,7 @@ func (s *Store) Acquire(ctx context.Context, seen lease.Record) (lease.Hold, err
 		if holder := holderOf(before); holder != "" && holder != s.id && versionOf(before) != seen.Version {
 			return nil, lease.ErrHeld
 		}
-		next, err := s.take(before)
-		if err != nil {
-			return nil, err
-		}
+		next := s.take(before)
 		reset = s.ensureClaims(next)
 		return next, nil
 	}, nil)
@@ -36,19 +33,16 @@ func (s *Store) Acquire(ctx context.Context, seen lease.Record) (lease.Hold, err
 	s.logReset(reset)
 	hold := lease.Hold{Token: tokenOf(l), Duration: s.cfg.Duration, Opaque: holdIDOf(l)}
 	if hold.Token == 0 {
-		s.mu.Lock()
-		s.warnOnce("the API server's resource versions are not numeric: firings cannot be claimed, and Leader jobs stay idle", "resourceVersion", l.ResourceVersion)
-		s.mu.Unlock()
+		s.warnNoToken.Do(func() {
+			s.cfg.Logger.Warn("the API server's resource versions are not numeric: firings cannot be claimed, and Leader jobs stay idle", "resourceVersion", l.ResourceVersion)
+		})
 	}
 	return hold, nil
 }
 
 // take returns the Lease with this process as a new holder.
-func (s *Store) take(before *coordination.Lease) (*coordination.Lease, error) {
-	next := new(coordination.Lease)
-	if before != nil {
-		next = before.DeepCopy()
-	}
+func (s *Store) take(before *coordination.Lease) *coordination.Lease {
+	next := copyOf(before)
 	now := s.cfg.WallClock()
 	acquired := micro(now)
 	if before != nil && acquired.UnixMicro() == micros(before.Spec.AcquireTime) {
@@ -63,7 +57,8 @@ func (s *Store) take(before *coordination.Lease) (*coordination.Lease, error) {
 		next.Spec.LeaseTransitions = new((transitionsOf(before) + 1) & 0x7fffffff)
 	}
 	next.Spec.HolderIdentity = new(s.id)
-	return next, addHolder(next)
+	addHolder(next)
+	return next
 }
 
 // claimsReset describes a new claims annotation. It is logged after the write.
@@ -97,20 +92,13 @@ func (s *Store) logReset(n claimsReset) {
 
 // Renew writes the time of the renewal.
 func (s *Store) Renew(ctx context.Context, hold lease.Hold) (lease.Hold, error) {
-	_, err := s.write(ctx, urgent, basis{cached: true}, func(before *coordination.Lease) (*coordination.Lease, error) {
-		if !s.holds(before, hold) {
-			return nil, lost(before)
-		}
-		next := before.DeepCopy()
+	_, err := s.writeHeld(ctx, urgent, hold, func(next *coordination.Lease) (bool, error) {
 		next.Spec.RenewTime = micro(s.cfg.WallClock())
 		next.Spec.LeaseDurationSeconds = new(seconds(s.cfg.Duration))
-		return next, nil
+		return true, nil
 	}, nil)
-	if err != nil {
-		return lease.Hold{}, err
-	}
 	hold.Duration = s.cfg.Duration
-	return hold, nil
+	return hold, err
 }
 
 // lost returns an ErrLost with its cause.

@@ -1,62 +1,67 @@
 package kubernetes
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
+	"slices"
+	"strings"
 
 	coordination "k8s.io/api/coordination/v1"
 
 	"github.com/yacron2/yacron2/lease"
 )
 
-// annotateOnly changes annotations of the Lease, with or without a hold. It is created if
-// there is none, without a holder.
-func (s *Store) annotateOnly(ctx context.Context, edit func(next *coordination.Lease) (changed bool, err error)) error {
-	s.mu.Lock()
-	mine := holderOf(s.current) == s.id
-	s.mu.Unlock()
-	// Only the holder's cached version is likely to be current.
-	_, err := s.write(ctx, normal, basis{cached: mine}, func(before *coordination.Lease) (*coordination.Lease, error) {
-		next := new(coordination.Lease)
-		if before != nil {
-			next = before.DeepCopy()
+// runningKey names the annotation of a process's running mark.
+func runningKey(instance string) string { return keyFor(runningKeys, instance) }
+
+type storedMark struct {
+	lease.Mark
+	// Written is in Unix seconds. The oldest marks are dropped first when the Lease is full.
+	Written int64 `json:"written"`
+}
+
+// marksOf returns the running marks of all processes, by instance.
+func marksOf(l *coordination.Lease) []lease.Mark {
+	marks := []lease.Mark{}
+	if l == nil {
+		return marks
+	}
+	for key, text := range l.Annotations {
+		var m storedMark
+		if strings.HasPrefix(key, runningKeys) && json.Unmarshal([]byte(text), &m) == nil && m.InstanceID != "" {
+			marks = append(marks, m.Mark)
 		}
-		changed, err := edit(next)
-		if err != nil || !changed {
-			return nil, err
-		}
-		return next, nil
-	}, nil)
-	return err
+	}
+	slices.SortFunc(marks, func(a, b lease.Mark) int { return cmp.Compare(a.InstanceID, b.InstanceID) })
+	return marks
+}
+
+// setMark writes a running mark, or removes one without jobs, and reports whether that
+// changes anything.
+func (s *Store) setMark(l *coordination.Lease, mark lease.Mark) (changed bool) {
+	key := runningKey(mark.InstanceID)
+	if len(mark.Jobs) == 0 {
+		_, there := l.Annotations[key]
+		delete(l.Annotations, key)
+		return there
+	}
+	text := lease.JSON(storedMark{Mark: mark, Written: s.cfg.WallClock().Unix()})
+	annotate(l, key, string(text))
+	return true
 }
 
 // SetMark writes the annotation with this process's running mark.
 func (s *Store) SetMark(ctx context.Context, mark lease.Mark) error {
-	return s.annotateOnly(ctx, func(next *coordination.Lease) (bool, error) { return s.setMark(next, mark) })
+	return s.annotateOnly(ctx, func(next *coordination.Lease) (bool, error) { return s.setMark(next, mark), nil })
 }
 
 // DropMarks removes the annotations with the running marks of other processes.
 func (s *Store) DropMarks(ctx context.Context, instances []string) error {
 	return s.annotateOnly(ctx, func(next *coordination.Lease) (changed bool, err error) {
 		for _, instance := range instances {
-			key := runningKey(instance)
-			_, there := next.Annotations[key]
-			changed = changed || there
-			delete(next.Annotations, key)
+			changed = s.setMark(next, lease.Mark{InstanceID: instance}) || changed
 		}
 		return changed, nil
-	})
-}
-
-// MarkRan adds a one-shot to the annotation of those that ran.
-func (s *Store) MarkRan(ctx context.Context, jobSetID, job string) error {
-	return s.annotateOnly(ctx, func(next *coordination.Lease) (bool, error) {
-		ran, err := ranOf(next)
-		if err != nil {
-			return false, err
-		}
-		if _, known := ran.Ran(jobSetID, job); known {
-			return false, nil
-		}
-		return true, setRan(next, ran.Add(jobSetID, job, s.cfg.Identity.InstanceID))
 	})
 }

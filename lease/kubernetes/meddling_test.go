@@ -112,12 +112,12 @@ func TestForeignAnnotations(t *testing.T) {
 	must(t, "a claim before", n.claim(hold, "before", due(0)), election.Granted)
 	const foreign = "example.org/notes"
 	r.meddle(t, func(l *coordination.Lease) {
-		annotate(l, foreign, strings.Repeat("x", maxAnnotations-annotationSize(l)-len(foreign)-5))
+		annotate(l, foreign, strings.Repeat("x", maxAnnotations-annotationSize(l, "")-len(foreign)-5))
 	})
 	hold = renewed(t, n, hold)
 	firings := []election.Firing{{Job: "new", At: due(0)}}
 	verdicts, _, err := n.Claim(n.ctx(), hold, firings, nil)
-	if err == nil || errors.Is(err, lease.ErrLost) || !strings.Contains(err.Error(), "annotations of others 26") {
+	if err == nil || errors.Is(err, lease.ErrLost) || !strings.Contains(err.Error(), "other annotations 26") {
 		t.Errorf("claiming without room: %+v, %v", verdicts, err)
 	}
 	must(t, "the claim of before", n.claim(hold, "before", due(0)), election.Granted)
@@ -146,7 +146,7 @@ func TestAnswersOfSomethingElse(t *testing.T) {
 		"nobody": realstore.Answer(-1, all, http.StatusOK, ""),
 		"object": realstore.Answer(-1, all, http.StatusOK, string(status)),
 		"elsewhere": func(w http.ResponseWriter, q *http.Request) bool {
-			http.Redirect(w, q, "https://login.example.org/", http.StatusFound)
+			http.Redirect(w, q, "/login", http.StatusFound)
 			return true
 		},
 	} {

@@ -57,14 +57,14 @@ func within(spans []span, at instant) bool {
 
 // add records the claims of a successful write.
 func (m *memory) add(raises []raise, now time.Duration) {
-	if m.spans == nil {
-		m.spans = make(map[jobKey][]span)
-	}
-	addSpans(m.spans, raises, now)
+	m.spans = addSpans(m.spans, raises, now)
 	m.sweep(now)
 }
 
-func addSpans(spans map[jobKey][]span, raises []raise, now time.Duration) {
+func addSpans(spans map[jobKey][]span, raises []raise, now time.Duration) map[jobKey][]span {
+	if spans == nil {
+		spans = make(map[jobKey][]span)
+	}
 	for _, r := range raises {
 		s := spans[r.job]
 		if n := len(s); n > 0 && s[n-1].to == r.from {
@@ -76,6 +76,7 @@ func addSpans(spans map[jobKey][]span, raises []raise, now time.Duration) {
 		}
 		spans[r.job] = s
 	}
+	return spans
 }
 
 // sweep removes spans older than spanRetention.
@@ -112,10 +113,7 @@ func (m *memory) settle(s observation, now time.Duration) {
 		case done:
 			m.add(u.raises, now)
 		case unknown:
-			if m.uncertain == nil {
-				m.uncertain = make(map[jobKey][]span)
-			}
-			addSpans(m.uncertain, u.raises, now)
+			m.uncertain = addSpans(m.uncertain, u.raises, now)
 		}
 		return true
 	})

@@ -31,10 +31,7 @@ func (s *Store) PageLimit() int { return 12 << 10 }
 // PutPage implements lease.Store. It also removes pages that are too old.
 func (s *Store) PutPage(ctx context.Context, page []byte) error {
 	now := s.cfg.WallClock()
-	text, err := json.Marshal(storedPage{Node: s.cfg.Identity.NodeName, Instance: s.cfg.Identity.InstanceID, Written: now.Unix(), Data: page})
-	if err != nil {
-		return err
-	}
+	text := lease.JSON(storedPage{Node: s.cfg.Identity.NodeName, Instance: s.cfg.Identity.InstanceID, Written: now.Unix(), Data: page})
 	return s.annotateOnly(ctx, func(next *coordination.Lease) (bool, error) {
 		maps.DeleteFunc(next.Annotations, func(key, text string) bool {
 			return strings.HasPrefix(key, pageKeys) && writtenAt(text) < now.Add(-pageAge).Unix()

@@ -14,28 +14,32 @@ import (
 // response to a write is lost, the next read shows whether the write succeeded.
 func (s *Store) ClaimReboot(ctx context.Context, hold lease.Hold, jobSetID string, jobs []string, mark *lease.Mark) ([]election.Verdict, []lease.Mark, error) {
 	var verdicts []election.Verdict
-	l, err := s.write(ctx, normal, basis{cached: true}, func(before *coordination.Lease) (*coordination.Lease, error) {
-		if !s.holds(before, hold) {
-			return nil, lost(before)
-		}
-		ran, err := ranOf(before)
+	l, err := s.writeHeld(ctx, normal, hold, func(next *coordination.Lease) (bool, error) {
+		ran, err := ranOf(next)
 		if err != nil {
-			return nil, err
+			return false, err
 		}
 		verdicts, ran = lease.Reboots(ran, s.cfg.Identity.InstanceID, jobSetID, jobs)
-		if !slices.ContainsFunc(verdicts, func(v election.Verdict) bool { return v.Outcome == election.Granted }) {
-			return nil, nil
-		}
-		next := before.DeepCopy()
+		setRan(next, ran)
 		if mark != nil {
-			if _, err := s.setMark(next, *mark); err != nil {
-				return nil, err
-			}
+			s.setMark(next, *mark)
 		}
-		return next, setRan(next, ran)
+		return slices.ContainsFunc(verdicts, isGranted), nil
 	}, nil)
 	if err != nil {
 		return make([]election.Verdict, len(jobs)), nil, err
 	}
 	return verdicts, marksOf(l), nil
+}
+
+// MarkRan adds a one-shot to the annotation of those that ran.
+func (s *Store) MarkRan(ctx context.Context, jobSetID, job string) error {
+	return s.annotateOnly(ctx, func(next *coordination.Lease) (bool, error) {
+		ran, err := ranOf(next)
+		if _, known := ran.Ran(jobSetID, job); known || err != nil {
+			return false, err
+		}
+		setRan(next, ran.Add(jobSetID, job, s.cfg.Identity.InstanceID))
+		return true, nil
+	})
 }

@@ -1,6 +1,7 @@
 package kubernetes
 
 import (
+	"cmp"
 	"crypto/rand"
 	"encoding/hex"
 	"fmt"
@@ -42,11 +43,18 @@ func holderOf(l *coordination.Lease) string {
 	return *l.Spec.HolderIdentity
 }
 
-func transitionsOf(l *coordination.Lease) int32 {
-	if l.Spec.LeaseTransitions == nil {
+func transitionsOf(l *coordination.Lease) int32 { return orZero(l.Spec.LeaseTransitions) }
+
+func orZero(n *int32) int32 {
+	if n == nil {
 		return 0
 	}
-	return *l.Spec.LeaseTransitions
+	return *n
+}
+
+// copyOf returns a copy that may be modified, or an empty Lease if l is nil.
+func copyOf(l *coordination.Lease) *coordination.Lease {
+	return cmp.Or(l.DeepCopy(), new(coordination.Lease))
 }
 
 // ownerOf returns the number under which the current holder claims.
@@ -79,10 +87,7 @@ func (s *Store) recordOf(l *coordination.Lease) lease.Record {
 // versionOf identifies a state of the leader record. It excludes annotations, so that a follower's
 // running mark does not make a dead holder look alive.
 func versionOf(l *coordination.Lease) string {
-	duration := int32(0)
-	if d := l.Spec.LeaseDurationSeconds; d != nil {
-		duration = *d
-	}
+	duration := orZero(l.Spec.LeaseDurationSeconds)
 	return fmt.Sprintf("%s/%s/%d/%d/%d/%d", l.UID, holderOf(l), micros(l.Spec.AcquireTime), micros(l.Spec.RenewTime), duration, transitionsOf(l))
 }
 
@@ -117,8 +122,7 @@ func seconds(d time.Duration) int32 {
 
 // micro returns the instant with the six digits that a Lease keeps.
 func micro(t time.Time) *meta.MicroTime {
-	m := meta.NewMicroTime(t.UTC().Truncate(time.Microsecond))
-	return &m
+	return &meta.MicroTime{Time: t.UTC().Truncate(time.Microsecond)}
 }
 
 // tokenOf returns the fencing token of a write, or 0 if the resourceVersion is not a number.

@@ -91,10 +91,7 @@ func TestTakeKeepsWhatIsNotTheRecord(t *testing.T) {
 	s := plain("node-a")
 	now := time.Date(2026, 11, 30, 4, 5, 6, 123456789, time.FixedZone("", 3600))
 	s.cfg.WallClock = func() time.Time { return now }
-	next, err := s.take(parse(t, foreign))
-	if err != nil {
-		t.Fatal(err)
-	}
+	next := s.take(parse(t, foreign))
 	text, err := json.Marshal(next.Spec)
 	if err != nil {
 		t.Fatal(err)
@@ -107,15 +104,12 @@ func TestTakeKeepsWhatIsNotTheRecord(t *testing.T) {
 		t.Errorf("the rest is %+v", next.ObjectMeta)
 	}
 	// Taking one's own record again, even within a microsecond, is another hold.
-	again, err := s.take(next)
-	if err != nil {
-		t.Fatal(err)
-	}
+	again := s.take(next)
 	if transitionsOf(again) != 8 || holdIDOf(again) == holdIDOf(next) {
 		t.Errorf("taken again: %+v after %+v", holdIDOf(again), holdIDOf(next))
 	}
-	if first, err := s.take(nil); err != nil || transitionsOf(first) != 0 {
-		t.Errorf("the first holder: %+v, %v", first, err)
+	if first := s.take(nil); transitionsOf(first) != 0 {
+		t.Errorf("the first holder: %+v", first)
 	}
 }
 

@@ -1,10 +1,12 @@
 package kubernetes
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	coordination "k8s.io/api/coordination/v1"
@@ -14,16 +16,17 @@ import (
 
 // Store keeps the record of one cluster in a Lease. It is safe for concurrent use.
 type Store struct {
-	cfg       Config
-	id        string // this process's holderIdentity
-	started   time.Time
-	writeLock writeLock
+	cfg         Config
+	id          string // this process's holderIdentity
+	started     time.Time
+	writeLock   writeLock
+	client      atomic.Pointer[client] // replaced with mu held
+	warnNoToken sync.Once
 
 	pagesRead map[string]string // the annotations that Pages has returned; used only by Pages
 	updated   chan struct{}     // latest was replaced
 
 	mu      sync.Mutex
-	client  *client
 	retired []*client // replaced by reloads
 	closed  bool
 	// current caches the Lease for writes; nil if it is missing or possibly outdated. reads counts
@@ -34,8 +37,7 @@ type Store struct {
 	memory        memory
 	server        serverClock
 	resume        time.Time // end of the server's Retry-After
-	warned        map[string]bool
-	unwatched     bool // the server does not let this node watch the Lease
+	unwatched     bool      // the server does not let this node watch the Lease
 }
 
 var _ lease.Store = (*Store)(nil)
@@ -49,20 +51,19 @@ func New(cfg Config) (*Store, error) {
 	if err != nil {
 		return nil, fmt.Errorf("kubernetes: %w", err)
 	}
-	if cfg.LeaseNamespace == "" {
-		if cr.namespace == "" {
-			return nil, errors.New("kubernetes: cannot determine the pod's namespace: set cluster.kubernetes.leaseNamespace")
-		}
-		cfg.LeaseNamespace = cr.namespace
+	if cfg.LeaseNamespace = cmp.Or(cfg.LeaseNamespace, cr.namespace); cfg.LeaseNamespace == "" {
+		return nil, errors.New("kubernetes: cannot determine the pod's namespace: set cluster.kubernetes.leaseNamespace")
 	}
-	c, err := cfg.dial(cr, cfg.LeaseNamespace)
+	c, err := cfg.dial(cr)
 	if err != nil {
 		return nil, fmt.Errorf("kubernetes: %w", err)
 	}
 	if cr.config.Insecure {
 		cfg.Logger.Warn("the certificate of the API server is not verified: the kubeconfig sets insecure-skip-tls-verify", "server", c.server())
 	}
-	return &Store{cfg: cfg, id: holderID(cfg.HolderIdentity), started: time.Now(), client: c, warned: make(map[string]bool), updated: make(chan struct{}, 1)}, nil
+	s := &Store{cfg: cfg, id: holderID(cfg.HolderIdentity), started: time.Now(), updated: make(chan struct{}, 1)}
+	s.client.Store(c)
+	return s, nil
 }
 
 // now returns monotonic time since the Store was created.
@@ -84,52 +85,40 @@ func (s *Store) Read(ctx context.Context) (lease.Snapshot, error) {
 // Reload loads a kubeconfig, token or certificates that have changed on disk. This also happens
 // after an authentication or TLS failure.
 func (s *Store) Reload() error {
-	_, err := s.reload()
-	return err
-}
-
-func (s *Store) reload() (changed bool, err error) {
 	cr, err := s.cfg.load()
-	if err != nil {
-		return false, fmt.Errorf("kubernetes: keeping the current credentials: %w", err)
-	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.closed || cr.digest == s.client.credentials.digest {
-		return false, nil
+	old := s.client.Load()
+	var c *client
+	if err == nil {
+		if s.closed || cr.digest == old.credentials.digest {
+			return nil
+		}
+		c, err = s.cfg.dial(cr)
 	}
-	c, err := s.cfg.dial(cr, s.cfg.LeaseNamespace)
 	if err != nil {
-		return false, fmt.Errorf("kubernetes: keeping the current credentials: %w", err)
+		return fmt.Errorf("kubernetes: keeping the current credentials: %w", err)
 	}
-	s.client.transport.CloseIdleConnections() // active ones are closed when they become idle
-	if s.client.credentials.plugin {
-		s.retired = append(s.retired, s.client)
+	old.transport.CloseIdleConnections() // active ones are closed when they become idle
+	if old.credentials.plugin {
+		s.retired = append(s.retired, old)
 	}
-	s.client = c
+	s.client.Store(c)
 	s.cfg.Logger.Info("reloaded the API server credentials", "server", c.server())
-	return true, nil
+	return nil
 }
 
 // Close closes the connections. It waits a limited time for credential plugins.
 func (s *Store) Close() error {
 	s.mu.Lock()
 	s.closed = true
-	clients := append(s.retired, s.client)
+	clients := append(s.retired, s.client.Load())
 	s.retired = nil
 	s.mu.Unlock()
 	for _, c := range clients {
 		c.close(s.cfg.ConnectTimeout)
 	}
 	return nil
-}
-
-// warnOnce logs a text for the first time only. mu is held.
-func (s *Store) warnOnce(text string, args ...any) {
-	if !s.warned[text] {
-		s.warned[text] = true
-		s.cfg.Logger.Warn(text, args...)
-	}
 }
 
 // Tidy has nothing to do: every claim drops the watermarks that are too old.

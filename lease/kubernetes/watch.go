@@ -25,25 +25,19 @@ const watchTimeout = 10 * time.Minute
 // periodic reads detect changes. There is also no watch with a credential plugin, which cannot be
 // cancelled.
 func (s *Store) Watch(ctx context.Context, changed func()) error {
-	for {
-		s.mu.Lock()
-		c, no := s.client, s.unwatched
-		s.mu.Unlock()
-		if no || c.credentials.plugin {
-			<-ctx.Done()
-			return ctx.Err()
-		}
+	s.mu.Lock()
+	forbidden := s.unwatched
+	s.mu.Unlock()
+	if c := s.client.Load(); !forbidden && !c.credentials.plugin {
 		if err := s.await(ctx, watch); err != nil {
 			return err
 		}
-		err := s.follow(ctx, c, changed)
-		switch {
-		case ctx.Err() != nil:
-			return ctx.Err()
-		case !s.noWatch(err):
+		if err := s.follow(ctx, c, changed); ctx.Err() == nil && !s.noWatch(err) {
 			return err
 		}
 	}
+	<-ctx.Done()
+	return ctx.Err()
 }
 
 // follow runs one watch until it ends.
@@ -55,15 +49,17 @@ func (s *Store) follow(ctx context.Context, c *client, changed func()) error {
 	defer cancel(nil)
 	timer := time.AfterFunc(silence, func() { cancel(fmt.Errorf("no events for %s", silence)) })
 	defer timer.Stop()
-	events, err := c.watch(ctx)
+	body, err := c.watch(ctx)
 	if err != nil {
 		s.learn(response{}, err)
 		return err
 	}
-	defer events.Close()
+	defer body.Close()
+	bound := &io.LimitedReader{R: body}
+	events := json.NewDecoder(bound)
 	var last *coordination.Lease
 	for {
-		l, err := events.next()
+		l, err := nextEvent(events, bound)
 		if err != nil {
 			return fmt.Errorf("the watch of the API server %s has ended: %w", c.server(), cmp.Or(context.Cause(ctx), err))
 		}
@@ -96,22 +92,11 @@ func (s *Store) noWatch(err error) bool {
 	return true
 }
 
-// events is the stream of a watch.
-type events struct {
-	io.Closer
-	bound   *io.LimitedReader
-	decoder *json.Decoder
-}
-
 // watch starts a watch. An unsuccessful status is a *statusError.
-func (c *client) watch(ctx context.Context) (*events, error) {
-	u, err := url.Parse(c.url(watch))
-	if err != nil {
-		return nil, err
-	}
-	u.RawQuery = url.Values{"watch": {"true"}, "fieldSelector": {"metadata.name=" + c.name},
+func (c *client) watch(ctx context.Context) (io.ReadCloser, error) {
+	query := url.Values{"watch": {"true"}, "fieldSelector": {"metadata.name=" + c.name},
 		"timeoutSeconds": {strconv.Itoa(int(watchTimeout / time.Second))}}.Encode()
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, u.String(), nil)
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, c.url(watch)+"?"+query, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -129,28 +114,24 @@ func (c *client) watch(ctx context.Context) (*events, error) {
 		}
 		return nil, c.newStatusError(watch, reply{code: resp.StatusCode, header: resp.Header, body: body})
 	}
-	bound := &io.LimitedReader{R: resp.Body}
-	return &events{Closer: resp.Body, bound: bound, decoder: json.NewDecoder(bound)}, nil
+	return resp.Body, nil
 }
 
-// next waits for the next change and returns the Lease as it is then; nil if it is gone.
-func (e *events) next() (*coordination.Lease, error) {
+// nextEvent waits for the next change and returns the Lease as it is then; nil if it is gone.
+func nextEvent(events *json.Decoder, bound *io.LimitedReader) (*coordination.Lease, error) {
 	for {
 		var got struct {
 			Type   string          `json:"type"`
 			Object json.RawMessage `json:"object"`
 		}
-		e.bound.N = maxResponse
-		if err := e.decoder.Decode(&got); err != nil {
+		bound.N = maxResponse
+		if err := events.Decode(&got); err != nil {
 			return nil, err
 		}
 		switch got.Type {
 		case "ADDED", "MODIFIED":
 			l := new(coordination.Lease)
-			if err := json.Unmarshal(got.Object, l); err != nil {
-				return nil, err
-			}
-			return l, nil
+			return l, json.Unmarshal(got.Object, l)
 		case "DELETED":
 			return nil, nil
 		case "ERROR":

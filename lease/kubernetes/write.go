@@ -29,20 +29,14 @@ func (s *Store) request(ctx context.Context, v verb, l *coordination.Lease) (res
 	if err := s.await(ctx, v); err != nil {
 		return response{}, err
 	}
-	s.mu.Lock()
-	c := s.client
-	s.mu.Unlock()
+	c := s.client.Load()
 	a, err := c.do(ctx, v, l)
 	if code(err) == http.StatusUnauthorized || isTLSError(err) {
-		changed, bad := s.reload()
-		if bad != nil {
+		if bad := s.Reload(); bad != nil {
 			return a, fmt.Errorf("%w (%w)", err, bad)
 		}
-		if changed || c.credentials.plugin { // a plugin runs again after a rejection
-			s.mu.Lock()
-			c = s.client
-			s.mu.Unlock()
-			a, err = c.do(ctx, v, l)
+		if next := s.client.Load(); next != c || c.credentials.plugin { // a plugin runs again after a rejection
+			a, err = next.do(ctx, v, l)
 		}
 	}
 	s.learn(a, err)
@@ -53,8 +47,7 @@ func (s *Store) request(ctx context.Context, v verb, l *coordination.Lease) (res
 func (s *Store) learn(a response, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	var r *statusError
-	refused := errors.As(err, &r)
+	r, refused := errors.AsType[*statusError](err)
 	if err == nil || refused && r.reason != "" { // ignore the clock of a proxy
 		s.server.learn(a)
 	}
@@ -150,6 +143,38 @@ func (s *Store) write(ctx context.Context, u priority, from basis, do change, lo
 		pause = min(2*pause, pauseMax)
 		from = basis{cached: true}
 	}
+}
+
+// edit modifies a copy of the Lease and reports whether it must be written.
+type edit func(next *coordination.Lease) (changed bool, err error)
+
+func (e edit) apply(before *coordination.Lease) (*coordination.Lease, error) {
+	next := copyOf(before)
+	if changed, err := e(next); err != nil || !changed {
+		return nil, err
+	}
+	return next, nil
+}
+
+// writeHeld applies an edit if this process still has the hold. Otherwise it returns ErrLost.
+func (s *Store) writeHeld(ctx context.Context, u priority, hold lease.Hold, e edit, unanswered lostWrite) (*coordination.Lease, error) {
+	return s.write(ctx, u, basis{cached: true}, func(before *coordination.Lease) (*coordination.Lease, error) {
+		if !s.holds(before, hold) {
+			return nil, lost(before)
+		}
+		return e.apply(before)
+	}, unanswered)
+}
+
+// annotateOnly applies an edit of annotations, with or without a hold. A missing Lease is created
+// without a holder.
+func (s *Store) annotateOnly(ctx context.Context, e edit) error {
+	s.mu.Lock()
+	mine := holderOf(s.current) == s.id
+	s.mu.Unlock()
+	// Only the holder's cached version is likely to be current.
+	_, err := s.write(ctx, normal, basis{cached: mine}, e.apply, nil)
+	return err
 }
 
 // isConflict reports whether another process changed, created or deleted the Lease before a write.

@@ -1,12 +1,15 @@
 package lease
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/yacron2/yacron2/election"
 )
 
 // recent is the end of the key with the jobs that were granted since a process last wrote its
@@ -17,61 +20,44 @@ const recent = "/recent"
 // ownMark is this process's mark as the store has it.
 type ownMark struct {
 	jobs, recent []string  // sorted
-	at           time.Time // when jobs was written; zero: it is not known what the store has
+	at           time.Time // when jobs was written
 }
 
-// markWrite is a change of this process's mark.
-type markWrite struct {
-	writes []KeyWrite
-	result ownMark // once the writes are done
-}
-
-// marked notes what the store has.
-func (r *Records) marked(own ownMark) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.own = own
-}
-
-// wholeMark replaces this process's mark.
-func (r *Records) wholeMark(mark Mark) (markWrite, error) {
-	key := r.Running + mark.InstanceID
-	w := markWrite{writes: []KeyWrite{{Key: key + recent}, {Key: key}}, result: ownMark{jobs: mark.Jobs, at: time.Now()}}
-	var err error
+// wholeMark returns the writes that replace this process's mark, and their result.
+func (r *Records) wholeMark(mark Mark) ([]KeyWrite, *ownMark) {
+	whole := KeyWrite{Key: r.Running + mark.InstanceID}
 	if len(mark.Jobs) > 0 {
-		w.writes[1].Value, err = encodeMark(mark)
+		whole.Value = encodeMark(mark)
 	}
-	return w, err
+	return []KeyWrite{{Key: whole.Key + recent}, whole}, &ownMark{jobs: mark.Jobs, at: time.Now()}
 }
 
 // addToMark writes those jobs of the mark that the store does not have yet. Jobs that have
 // ended stay until the whole mark is written.
-func (r *Records) addToMark(mark Mark) (markWrite, error) {
-	r.mu.Lock()
-	own := r.own
-	r.mu.Unlock()
-	if own.at.IsZero() || time.Since(own.at) >= r.WholeMark {
+func (r *Records) addToMark(mark Mark) ([]KeyWrite, *ownMark) {
+	own := r.own.Load()
+	if own == nil || time.Since(own.at) >= r.WholeMark {
 		return r.wholeMark(mark)
 	}
-	missing := func(from []string) []string {
-		return slices.DeleteFunc(slices.Clone(mark.Jobs), func(job string) bool {
-			_, found := slices.BinarySearch(from, job)
-			return found
-		})
+	if mark.Jobs = without(mark.Jobs, own.jobs); len(without(mark.Jobs, own.recent)) == 0 {
+		return nil, own
 	}
-	added := missing(own.jobs)
-	if len(added) == 0 || len(missing(slices.Sorted(slices.Values(slices.Concat(own.jobs, own.recent))))) == 0 {
-		return markWrite{result: own}, nil
-	}
-	own.recent, mark.Jobs = added, added
-	data, err := encodeMark(mark)
-	return markWrite{writes: []KeyWrite{{Key: r.Running + mark.InstanceID + recent, Value: data}}, result: own}, err
+	write := KeyWrite{Key: r.Running + mark.InstanceID + recent, Value: encodeMark(mark)}
+	return []KeyWrite{write}, &ownMark{jobs: own.jobs, recent: mark.Jobs, at: own.at}
+}
+
+// without returns the jobs that are not in the sorted list.
+func without(jobs, sorted []string) []string {
+	return slices.DeleteFunc(slices.Clone(jobs), func(job string) bool {
+		_, found := slices.BinarySearch(sorted, job)
+		return found
+	})
 }
 
 // encodeMark returns a mark as it is stored: its key has the instance ID.
-func encodeMark(mark Mark) ([]byte, error) {
+func encodeMark(mark Mark) []byte {
 	mark.InstanceID = ""
-	return json.Marshal(mark)
+	return JSON(mark)
 }
 
 // Marks returns the running marks among some keys, one for each process. Marks that cannot be
@@ -95,31 +81,32 @@ func (r *Records) Marks(kvs []KeyValue) []Mark {
 			continue
 		}
 		marks[i].Beat = max(marks[i].Beat, mark.Beat)
-		marks[i].Jobs = slices.Compact(slices.Sorted(slices.Values(slices.Concat(marks[i].Jobs, mark.Jobs))))
+		marks[i].Jobs = union(marks[i].Jobs, mark.Jobs)
 	}
 	return marks
 }
 
-func (r *Records) listMarks(ctx context.Context) ([]Mark, error) {
+// withMarks completes the result of a claim. The marks are read after this process's mark was
+// written: of two processes that claim, at least one sees the other's.
+func (r *Records) withMarks(ctx context.Context, verdicts []election.Verdict, written *Mark) ([]election.Verdict, []Mark, error) {
+	if written == nil {
+		return verdicts, nil, nil
+	}
 	kvs, err := r.KV.List(ctx, r.Running)
-	return r.Marks(kvs), err
+	if err != nil {
+		return nil, nil, err // a retry grants the same firings again
+	}
+	return verdicts, r.Marks(kvs), nil
 }
 
 // SetMark implements Store.
 func (r *Records) SetMark(ctx context.Context, mark Mark) error {
-	whole, err := r.wholeMark(mark)
-	if err != nil {
-		return err
+	writes, own := r.wholeMark(mark)
+	if done, err := r.KV.Commit(ctx, nil, writes); !done {
+		r.own.Store(nil)
+		return cmp.Or(err, errors.New("the store rejected this node's running mark"))
 	}
-	done, err := r.KV.Commit(ctx, nil, whole.writes)
-	if err == nil && !done {
-		err = errors.New("the store rejected this node's running mark")
-	}
-	if err != nil {
-		r.marked(ownMark{})
-		return err
-	}
-	r.marked(whole.result)
+	r.own.Store(own)
 	return nil
 }
 
