@@ -177,8 +177,7 @@ func TestFloorDeniesWhatMayHaveBeenGiven(t *testing.T) {
 	}
 }
 
-// A record goes only when it has been seen for long enough by the steady clock and the
-// wall clock says that it is old, and none goes before an older one.
+// Records are deleted in order, and only when they are old by both the monotonic and the wall clock.
 func TestPruning(t *testing.T) {
 	keys := []string{claimKey("a", noon), claimKey("a", noon.Add(time.Minute)), claimKey("a", noon.Add(2*time.Minute))}
 	var p pruning

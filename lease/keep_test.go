@@ -11,7 +11,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// odd is a store that does something of its own where a test says so.
+// odd is a store whose Watch and Acquire can be overridden.
 type odd struct {
 	*memoryStore
 	watch   func(ctx context.Context, changed func()) error
@@ -50,8 +50,7 @@ func manage(t *testing.T, store *odd) (*Manager, *logBuffer) {
 	return m, log
 }
 
-// A watch that ends again and again is begun ever less often, whatever it tells; one that
-// lasted is begun again at once.
+// A watch that keeps failing is restarted with backoff. A long-lived one resets the backoff.
 func TestWatchIsBegunAgain(t *testing.T) {
 	for name, test := range map[string]struct {
 		lasts       time.Duration
@@ -81,8 +80,7 @@ func TestWatchIsBegunAgain(t *testing.T) {
 	}
 }
 
-// A record that is free, but that nobody may have yet, is asked for once each pause. That
-// is no failure of the store.
+// During a lock delay, the record is requested once per pause, and no failure is logged.
 func TestBarredRecordIsAskedForWithPauses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const barred = 15 * time.Second

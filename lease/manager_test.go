@@ -146,8 +146,8 @@ func TestResignHandsOverAtOnce(t *testing.T) {
 	})
 }
 
-// Somebody removes the record of a holder that does not hear of it. Where a challenger
-// judges how long a record stands, it waits until that holder has stopped by itself.
+// The record is deleted without its holder noticing. If challengers decide on expiry, they wait
+// until that holder's lease has ended.
 func TestRemovedRecordStandsForItsTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		world := newMemory(true, simTTL)
@@ -361,7 +361,7 @@ func TestLostAnswerOfAOneShotIsAskedForAgain(t *testing.T) {
 	})
 }
 
-// A grant too short to lead on is said once, and so is that it is long enough again.
+// A grant that is too short is logged once, and so is the recovery.
 func TestGrantBelowTheFloor(t *testing.T) {
 	inBubble(t, func(t *testing.T, world *memory) {
 		a := join(t, world, 0)

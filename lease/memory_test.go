@@ -13,9 +13,8 @@ import (
 	"github.com/yacron2/yacron2/election"
 )
 
-// memory is a store that lives in the test, with the failures of real ones at will. It
-// is for what cannot be had from a real store: thousands of runs in a virtual time. What
-// real stores do is tested with them, in the packages of their clients.
+// memory is an in-memory store with fault injection, for thousands of runs in virtual time. The
+// backend packages test against real stores.
 type memory struct {
 	mu       sync.Mutex
 	stands   bool // the record does not end by itself
@@ -84,8 +83,8 @@ type memoryStore struct {
 
 var errUnreachable = errors.New("no answer")
 
-// delayed is do, for a call that may also stay on its way for longer than anybody waits
-// for it, and then be done all the same. do must not touch what its caller goes on using.
+// delayed is like do, but the call may be applied after its caller has timed out. do must not touch
+// data that the caller still uses.
 func (s *memoryStore) delayed(ctx context.Context, do func()) error {
 	s.line.Lock()
 	late, by := s.chance() < s.late, time.Duration(s.chance()*float64(2*s.ttl))
@@ -186,7 +185,7 @@ func (s *memoryStore) next() uint64 {
 	return s.index
 }
 
-// holds reports whether the hold stands. mu is held.
+// holds reports whether the hold is valid. mu is held.
 func (s *memoryStore) holds(hold Hold) bool {
 	h := s.current()
 	return h != nil && h.who == s.who && h.token == hold.Token

@@ -263,8 +263,7 @@ func (r *simRun) account(who Identity, firings []election.Firing, verdicts []ele
 	}
 }
 
-// heal ends all faults: somebody must lead, everybody agree on who, and what is due then
-// must be granted.
+// heal ends all faults. All nodes must then agree on a leader, and due firings must be granted.
 func (r *simRun) heal(t *testing.T) {
 	for _, n := range r.nodes {
 		n.store.line.Lock()
@@ -307,8 +306,8 @@ func (r *simRun) heal(t *testing.T) {
 	}
 }
 
-// Whatever happens to the nodes and on the way to the store, no two nodes act as the
-// leader at once, no firing is given to two, and in the end somebody leads.
+// Under any faults, no two nodes lead at once, no firing is granted twice, and a node eventually
+// leads.
 func TestSimulation(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		s := drawSimulation(rt)

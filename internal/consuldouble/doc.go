@@ -28,7 +28,6 @@
 //   - Without a leader every call is answered 500, "No cluster leader"; without the right
 //     token, 403.
 //
-// What can go wrong with a server or on the way to it is in the methods of Server: it may
-// be killed and restarted, stand still, be restored from a snapshot, refuse everything, or
-// answer blocking queries as the documentation warns that some do.
+// The methods of Server inject faults: kill and restart, stall, restore from a snapshot, reject all
+// requests, or mishandle blocking queries in the ways that the documentation warns of.
 package consuldouble

@@ -49,10 +49,9 @@ func (s *Server) misbehave(r *http.Request, after, index uint64) uint64 {
 	return index
 }
 
-// Kill ends the server as SIGKILL does: connections are reset, and so is every new one.
-// What it has on disk stays.
+// Kill acts like SIGKILL: existing and new connections are reset. Stored data is kept.
 func (s *Server) Kill() {
-	s.door.shut()
+	s.gate.shut()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.stopTimers()
@@ -64,7 +63,7 @@ func (s *Server) Restart() {
 	s.mu.Lock()
 	s.startTimers()
 	s.mu.Unlock()
-	s.door.open()
+	s.gate.open()
 }
 
 // SetLeader lets the cluster have a leader or none.
@@ -82,8 +81,7 @@ func (s *Server) SetLeader(has bool) {
 	clear(s.delays)
 }
 
-// Stall makes the server stand still, or go on. Then it first ends the sessions whose time
-// has passed.
+// Stall freezes or resumes the server. On resuming, it first invalidates expired sessions.
 func (s *Server) Stall(on bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -205,36 +203,36 @@ func (s *Server) Snapshot() (restore func()) {
 	}
 }
 
-// clone copies the state. What its maps point to is not changed by anybody.
+// clone copies the state. The values in its maps are immutable.
 func (s state) clone() state {
 	s.keys, s.graves, s.sessions = maps.Clone(s.keys), maps.Clone(s.graves), maps.Clone(s.sessions)
 	return s
 }
 
-// door is a listener that can be shut without giving its port to others.
-type door struct {
+// gate is a listener that can reject connections without releasing its port.
+type gate struct {
 	net.Listener
 
 	mu     sync.Mutex
 	closed bool
-	guests map[net.Conn]bool
+	conns  map[net.Conn]bool
 }
 
-// guest is a connection that came in by the door.
-type guest struct {
+// gatedConn is a connection accepted by a gate.
+type gatedConn struct {
 	net.Conn
-	door *door
+	gate *gate
 }
 
-func (g *guest) Close() error {
-	g.door.mu.Lock()
-	delete(g.door.guests, g.Conn)
-	g.door.mu.Unlock()
+func (g *gatedConn) Close() error {
+	g.gate.mu.Lock()
+	delete(g.gate.conns, g.Conn)
+	g.gate.mu.Unlock()
 	return g.Conn.Close()
 }
 
 // Accept implements net.Listener.
-func (d *door) Accept() (net.Conn, error) {
+func (d *gate) Accept() (net.Conn, error) {
 	for {
 		c, err := d.Listener.Accept()
 		if err != nil {
@@ -243,27 +241,27 @@ func (d *door) Accept() (net.Conn, error) {
 		d.mu.Lock()
 		shut := d.closed
 		if !shut {
-			d.guests[c] = true
+			d.conns[c] = true
 		}
 		d.mu.Unlock()
 		if !shut {
-			return &guest{Conn: c, door: d}, nil
+			return &gatedConn{Conn: c, gate: d}, nil
 		}
 		reset(c)
 	}
 }
 
-func (d *door) shut() {
+func (d *gate) shut() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.closed = true
-	for c := range d.guests {
+	for c := range d.conns {
 		reset(c)
 	}
-	clear(d.guests)
+	clear(d.conns)
 }
 
-func (d *door) open() {
+func (d *gate) open() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.closed = false

@@ -14,7 +14,7 @@ import (
 // maxValue bounds a value, and the body of a transaction.
 const maxValue = 512 << 10
 
-// pair is a key as the API tells of it. One that is in the store is replaced, not changed.
+// pair is a key as the API returns it. Stored pairs are immutable.
 type pair struct {
 	Key         string
 	Value       []byte
@@ -232,7 +232,7 @@ func (s *Server) unlock(key string, value []byte, id string) bool {
 	return true
 }
 
-// current reports whether the key has that ModifyIndex; 0 stands for one that is not there.
+// current reports whether the key has that ModifyIndex; 0 matches a missing key.
 func (s *Server) current(key string, index uint64) bool {
 	p := s.state.keys[key]
 	return p == nil && index == 0 || p != nil && p.ModifyIndex == index

@@ -13,8 +13,8 @@ import (
 	"github.com/yacron2/yacron2/internal/realstore"
 )
 
-// rules are what this double stands for: each is a rule of the documentation, told with the
-// official client, and holds on a real Consul too.
+// rules are the documented behaviours that the double implements. They use the official client and
+// also run against a real Consul.
 var rules = map[string]func(t *testing.T, r *reader){
 	"a lock has one holder":                           oneHolder,
 	"a write that changes nothing has no index":       sameValue,
@@ -293,7 +293,7 @@ func keyIndex(_ *testing.T, r *reader) {
 	r.is(r.index(r.key+"/none") > at, "that of a key that is not there is the newest")
 }
 
-// ask asks for changes since an index, and tells how the key is then.
+// ask sends a blocking query from an index and returns the key's new state.
 func (r *reader) ask(index uint64) <-chan error {
 	answered := make(chan error, 1)
 	q := r.query()

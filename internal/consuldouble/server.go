@@ -32,7 +32,7 @@ type Options struct {
 type Server struct {
 	options Options
 	http    *http.Server
-	door    *door
+	gate    *gate
 	done    chan struct{}
 
 	mu       sync.Mutex
@@ -68,14 +68,14 @@ func Start(o Options) (*Server, error) {
 		return nil, err
 	}
 	s := &Server{
-		options: o, door: &door{Listener: l, guests: map[net.Conn]bool{}}, done: make(chan struct{}), changed: make(chan struct{}),
+		options: o, gate: &gate{Listener: l, conns: map[net.Conn]bool{}}, done: make(chan struct{}), changed: make(chan struct{}),
 		state:  state{index: 10, keys: map[string]*pair{}, graves: map[string]uint64{}, sessions: map[string]*session{}},
 		delays: map[string]time.Time{}, timers: map[string]*time.Timer{}, leader: true, requests: map[string]int{},
 	}
 	s.http = &http.Server{Handler: s, ReadHeaderTimeout: 10 * time.Second}
 	go func() {
 		defer close(s.done)
-		_ = s.http.Serve(s.door) // ends with Close
+		_ = s.http.Serve(s.gate) // ends with Close
 	}()
 	return s, nil
 }
@@ -92,7 +92,7 @@ func (s *Server) Close() {
 }
 
 // URL is the server's address.
-func (s *Server) URL() string { return "http://" + s.door.Addr().String() }
+func (s *Server) URL() string { return "http://" + s.gate.Addr().String() }
 
 // Requests returns how many requests there were: by method and kind of path, such as
 // "GET kv"; with "?index" for blocking queries, and "?stale" for reads that did not ask

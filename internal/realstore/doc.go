@@ -3,6 +3,6 @@
 // processes of their own, so that a test can kill, stop and restart them, and end with
 // the test, also when it fails or panics.
 //
-// A [Proxy] or an [HTTPProxy] stands between a store and who uses it, to count what
-// passes, and to hold it up, cut it or answer in the store's place.
+// A [Proxy] or an [HTTPProxy] between a store and its client counts, delays or cuts traffic, or
+// responds instead of the store.
 package realstore

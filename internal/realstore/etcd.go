@@ -18,8 +18,8 @@ import (
 	"github.com/yacron2/yacron2/internal/testutil"
 )
 
-// EtcdOptions describe an etcd. The zero value is one member of the current release,
-// without TLS, open to everybody.
+// EtcdOptions describe an etcd. The zero value is one member of the current release, without TLS or
+// authentication.
 type EtcdOptions struct {
 	Flavour Flavour // "" is Current
 	Members int     // 0 is one
@@ -137,8 +137,7 @@ func (e *Etcd) plan(program string) {
 			argv = append(argv, "--quota-backend-bytes", strconv.FormatInt(e.options.Quota, 10))
 		}
 		if e.options.Flavour == Current {
-			// A killed process loses nothing that it has written; only a machine
-			// that goes down does, and that is not tried here.
+			// Killing a process loses no writes. Power loss would, but is not tested.
 			argv = append(argv, "--unsafe-no-fsync")
 		}
 		e.members = append(e.members, &member{process: newProcess(name, dir, argv...), endpoint: endpoint})
@@ -332,7 +331,7 @@ func (e *Etcd) Start(numbers ...int) {
 	}
 }
 
-// Restart ends members in peace, starts them on the same data and waits for all.
+// Restart stops members gracefully, starts them on the same data and waits for all.
 func (e *Etcd) Restart(numbers ...int) {
 	e.tb.Helper()
 	for _, m := range e.chosen(numbers) {

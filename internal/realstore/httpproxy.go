@@ -31,8 +31,8 @@ type HTTPProxy struct {
 	requests map[string]int
 }
 
-// Fault answers a request in the store's place and returns true, or leaves it to the
-// store. What it does for longer it ends with the request's context.
+// Fault responds instead of the store and returns true, or returns false to forward the request. It
+// must return when the request's context ends.
 type Fault func(w http.ResponseWriter, r *http.Request) bool
 
 // NewHTTPProxy puts a proxy in front of the store at a URL. For https, ca is the authority
@@ -115,8 +115,8 @@ func (p *HTTPProxy) SetFault(f Fault) {
 	p.fault = f
 }
 
-// Answer returns the fault that answers n requests, those that match says, with a status
-// and a body; all of them if n is negative. Later ones go to the store.
+// Answer returns a fault that responds to the first n matching requests with a status and a body, or
+// to all if n is negative.
 func Answer(n int, match func(*http.Request) bool, status int, body string) Fault {
 	left := counter(n)
 	return func(w http.ResponseWriter, r *http.Request) bool {
@@ -144,8 +144,7 @@ func kubernetesStatus(code int, reason, message string) string {
 		message, reason, code)
 }
 
-// Stall returns the fault that keeps every request for a while before the store sees
-// it. A request whose client gives up meanwhile never gets there.
+// Stall returns a fault that delays every request. Cancelled requests are not forwarded.
 func Stall(d time.Duration) Fault {
 	return func(_ http.ResponseWriter, r *http.Request) bool {
 		// That a client gives up is noticed only once its request was read.
@@ -165,8 +164,8 @@ func Stall(d time.Duration) Fault {
 	}
 }
 
-// LoseAnswers returns the fault that lets n requests, those that match says, take effect
-// in the store, and breaks the connection instead of answering.
+// LoseAnswers returns a fault that forwards n matching requests and then closes the connection
+// instead of responding.
 func (p *HTTPProxy) LoseAnswers(n int, match func(*http.Request) bool) Fault {
 	left := counter(n)
 	return func(_ http.ResponseWriter, r *http.Request) bool {
@@ -178,7 +177,7 @@ func (p *HTTPProxy) LoseAnswers(n int, match func(*http.Request) bool) Fault {
 	}
 }
 
-// discard takes an answer that nobody gets.
+// discard drops a response.
 type discard struct{ header http.Header }
 
 func (d *discard) Header() http.Header         { return d.header }

@@ -232,8 +232,7 @@ func (s *APIServer) ClientCertificate(tb testing.TB, user string) Files {
 	return s.certificates.Client(tb, user)
 }
 
-// Request sends an object, nil for none, as the owner of a token ("" for nobody) and
-// returns the answer.
+// Request sends an object (nil for none) with a token ("" for anonymous) and returns the response.
 func (s *APIServer) Request(tb testing.TB, token, method, path string, object any) (code int, answer []byte) {
 	tb.Helper()
 	code, answer, err := s.request(tb.Context(), token, method, path, object)

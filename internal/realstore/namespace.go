@@ -54,8 +54,7 @@ func (s *APIServer) Namespace(tb testing.TB) *Namespace {
 	return &Namespace{Name: made.Metadata.Name, Server: s}
 }
 
-// Account makes a service account that may do what the rules say, waits until they are in
-// force, and returns a token.
+// Account creates a service account with the rules, waits until they apply, and returns a token.
 func (n *Namespace) Account(tb testing.TB, name string, rules ...Rule) (token string) {
 	tb.Helper()
 	accounts := "/api/v1/namespaces/" + n.Name + "/serviceaccounts"
@@ -82,8 +81,8 @@ func (n *Namespace) Token(tb testing.TB, account string) string {
 	return granted.Status.Token
 }
 
-// AllowUser lets a user, such as the owner of a client certificate, do what the rules say.
-// It does not wait until they are in force.
+// AllowUser grants the rules to a user, such as the owner of a client certificate. It does not wait
+// until they apply.
 func (n *Namespace) AllowUser(tb testing.TB, user string, rules ...Rule) {
 	tb.Helper()
 	n.bind(tb, user, object{"apiGroup": "rbac.authorization.k8s.io", "kind": "User", "name": user}, rules)

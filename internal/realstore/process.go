@@ -63,7 +63,7 @@ func (p *process) prefer() {
 	}
 }
 
-// pause freezes the process, and resume lets it go on.
+// pause freezes the process until resume.
 func (p *process) pause() error  { return p.do((*testcluster.Run).Freeze) }
 func (p *process) resume() error { return p.do((*testcluster.Run).Thaw) }
 

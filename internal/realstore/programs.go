@@ -12,7 +12,7 @@ import (
 	"github.com/yacron2/yacron2/internal/realstore/cache"
 )
 
-// Flavour says which etcd a test runs.
+// Flavour selects the etcd that a test runs.
 type Flavour string
 
 const (

@@ -121,16 +121,14 @@ func (p *Proxy) reset() {
 	}
 }
 
-// Block lets nothing pass in either direction, and keeps connections, new ones too. What
-// was sent meanwhile arrives after Heal.
+// Block holds all data in both directions until Heal. Existing and new connections stay open.
 func (p *Proxy) Block() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.up, p.down = shut(p.up), shut(p.down)
 }
 
-// Strand lets nothing pass on the connections that there are, for good, and keeps them.
-// New ones pass.
+// Strand permanently blocks existing connections without closing them. New ones work.
 func (p *Proxy) Strand() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -139,7 +137,7 @@ func (p *Proxy) Strand() {
 	}
 }
 
-// BlockAnswers lets requests pass and keeps back what the store says to them.
+// BlockAnswers forwards requests and holds the responses.
 func (p *Proxy) BlockAnswers() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -195,7 +193,7 @@ func (p *Proxy) serve(client net.Conn) {
 	p.connections.Add(1)
 	store, err := net.Dial("tcp", p.target)
 	if err != nil {
-		// As a store that is down looks without a proxy, as far as one can tell.
+		// Imitate a store that is down.
 		store = client
 	}
 	l := &link{client: client, store: store, ended: make(chan struct{})}
@@ -251,7 +249,7 @@ func (p *Proxy) pass(l *link, from, to net.Conn, count *atomic.Uint64, look func
 	}
 }
 
-// await waits until a piece may pass; false if the link ended meanwhile.
+// await waits until data may be forwarded. It returns false if the link was closed.
 func (p *Proxy) await(l *link, up bool) bool {
 	p.mu.Lock()
 	g, delay := p.down, p.delay

@@ -17,7 +17,7 @@ import (
 	"github.com/yacron2/yacron2/internal/testcluster"
 )
 
-// echo is a server that says what it hears, and the way to it.
+// echo starts an echo server and a proxy to it.
 func echo(t *testing.T) *Proxy {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")

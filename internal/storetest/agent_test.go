@@ -9,9 +9,8 @@ import (
 	"github.com/yacron2/yacron2/internal/testutil"
 )
 
-// A leader is told to stop, killed, or frozen for longer than its lease lasts. Each time
-// another node leads, and nothing runs twice, not even when the frozen one goes on in the
-// belief that it leads.
+// A leader is stopped, killed, or frozen for longer than its lease. Another node takes over and
+// nothing runs twice, even after the frozen node resumes.
 func TestLeaderGoes(t *testing.T) {
 	t.Parallel()
 	for name, change := range map[string]struct{ away, back func(*testcluster.Node) }{
@@ -41,8 +40,8 @@ func TestLeaderGoes(t *testing.T) {
 	}
 }
 
-// The way between the leader and the store is cut. It hands its Leader jobs to another
-// node and goes on with PreferLeader jobs.
+// A leader that is cut off from the store loses its Leader jobs to another node and keeps running
+// PreferLeader jobs.
 func TestLeaderCutOff(t *testing.T) {
 	t.Parallel()
 	onEach(t, false, func(t *testing.T, build maker) {

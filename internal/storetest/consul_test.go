@@ -31,10 +31,8 @@ func onDoubleOfConsul(tb testing.TB, jobs func(testcluster.Journal) []testcluste
 // consulKey is the key of the record.
 const consulKey = "yacron2/leader"
 
-// Consul has two delays of its own, and times without a leader. A leader that stops is
-// followed at once, since it ends its session; a short time without Consul's own leader
-// changes nothing; a long one ends the session for good, instead of renewing it behind
-// everybody's back; a killed leader is followed once its session is over.
+// A stopped leader is replaced at once, and a killed one when its session expires. If Consul briefly
+// loses its own leader, nothing changes. After a long outage, the old session is not reused.
 func TestLeaderOnDoubleOfConsul(t *testing.T) {
 	t.Parallel()
 	w, d := onDoubleOfConsul(t, ticks)

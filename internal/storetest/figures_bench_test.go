@@ -44,7 +44,7 @@ func BenchmarkKilledLeader(b *testing.B) {
 	onEachSpeed(b, makers(false), func(b *testing.B, w *world) { benchmarkFailover(b, w, syscall.SIGKILL, 0) })
 }
 
-// The same for a leader that is told to stop. The goal is half a second.
+// The same for a graceful stop. The goal is half a second.
 func BenchmarkStoppedLeader(b *testing.B) {
 	stores := makers(false)
 	stores["kubernetes-watched"] = onWatchedKubernetes
@@ -94,9 +94,8 @@ func BenchmarkRestartedStore(b *testing.B) {
 	})
 }
 
-// What a leader and its two followers ask of the store: messages and bytes a minute, as
-// they come through the agents' links. With etcd a message is one of gRPC, with Kubernetes
-// it is not told, since connections are encrypted.
+// Measures messages and bytes per minute between three agents and the store. For etcd, gRPC messages
+// are counted. For Kubernetes they cannot be, because connections are encrypted.
 func BenchmarkLoadOnStore(b *testing.B) {
 	stores := makers(false)
 	stores["kubernetes-watched"] = onWatchedKubernetes

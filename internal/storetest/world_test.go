@@ -162,8 +162,8 @@ func led(nodes []*testcluster.Node, leader **testcluster.Node) func() error {
 	}
 }
 
-// awaitLeader waits until one of these nodes leads and returns it. A session of Consul that
-// nobody renews takes 20 s to end, beside what a busy machine takes.
+// awaitLeader waits until one of these nodes leads and returns it. A Consul session takes 20 s to
+// expire, and longer on a busy machine.
 func (w *world) awaitLeader(tb testing.TB, nodes ...*testcluster.Node) *testcluster.Node {
 	tb.Helper()
 	var leader *testcluster.Node

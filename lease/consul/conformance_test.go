@@ -99,7 +99,7 @@ func TestManagersOnDouble(t *testing.T) {
 	leasetest.RunManagers(t, func(t *testing.T) *leasetest.Setup { return newDouble(t, doubles["early"]).setup(t) })
 }
 
-// Sessions end as late as they may: nobody waits for longer than that.
+// Sessions expire as late as possible, which is the worst case for failover.
 func TestFaultsOnDouble(t *testing.T) {
 	t.Parallel()
 	own := func(t *testing.T) *leasetest.Setup { return newDouble(t, doubles["late"]).setup(t) }
@@ -130,8 +130,7 @@ func realConsul(t *testing.T) *remote {
 	return r
 }
 
-// setup makes a record. Nobody ends or stops the server: the ways to it are cut or blocked
-// instead, all of them.
+// setup creates a record. Outages cut or block all links instead of stopping the server.
 func (r *remote) setup(t *testing.T) *leasetest.Setup {
 	t.Helper()
 	key := fmt.Sprintf("yacron2-test/%d/leader", time.Now().UnixNano())

@@ -61,8 +61,8 @@ func acquire(t *testing.T, s *Store) lease.Hold {
 	return hold
 }
 
-// A key whose session was ended stays free for the lock delay. Nobody gets it before, all
-// ask for it at their own pace, and it is said once.
+// After a session is invalidated, no node gets the key during the lock delay, and retries are rate
+// limited.
 func TestLockDelay(t *testing.T) {
 	t.Parallel()
 	d := newDouble(t, consuldouble.Options{})
@@ -89,7 +89,7 @@ func TestLockDelay(t *testing.T) {
 		if took < delay {
 			t.Errorf("it was locked again after %v, want %v at least", took, delay)
 		}
-		// Each of them tries once each pause, and a little more when it hears of a change.
+		// Each node tries once per pause, and again after a watch event.
 		tried := d.Requests()["PUT kv"] - before["PUT kv"]
 		if most := 3 * (3 + int(took/Timing(MinTTL).Retry)); tried > most {
 			t.Errorf("%d attempts to lock it in %v, want at most %d", tried, took, most)
@@ -99,7 +99,7 @@ func TestLockDelay(t *testing.T) {
 	}
 }
 
-// Without a lock delay there is none, instead of Consul's default of 15 s.
+// A lock delay of 0 does not select Consul's default of 15 s.
 func TestNoLockDelay(t *testing.T) {
 	t.Parallel()
 	d := newDouble(t, consuldouble.Options{})
@@ -137,7 +137,7 @@ func TestNodeOfTheSession(t *testing.T) {
 	})
 }
 
-// What a server refuses is said in words, and is never taken for a hold that is lost.
+// Rejections have clear messages and are not treated as a lost hold.
 func TestRefusalsInWords(t *testing.T) {
 	t.Parallel()
 	for _, test := range []struct {
@@ -193,8 +193,7 @@ func TestRefusalsInWords(t *testing.T) {
 	}
 }
 
-// A policy that does not reach as far as the leader's key, or the keys beside it, has
-// nothing to say about who holds it.
+// A missing permission on any key is not treated as a lost hold.
 func TestPolicyThatIsTooNarrow(t *testing.T) {
 	t.Parallel()
 	d := newDouble(t, consuldouble.Options{})
@@ -219,8 +218,7 @@ func TestPolicyThatIsTooNarrow(t *testing.T) {
 	}
 }
 
-// A session that ended by itself is no hindrance to the next one, also where to destroy it
-// is an error.
+// An expired session does not prevent a new one, even if destroying it fails.
 func TestSessionIsGone(t *testing.T) {
 	t.Parallel()
 	d := newDouble(t, consuldouble.Options{UnknownSession: true})
@@ -242,8 +240,8 @@ func TestSessionIsGone(t *testing.T) {
 	}
 }
 
-// The answer to the request that locks the key is lost, and much of the session's time goes
-// by before that is known. What is granted then, is granted from then on.
+// The response to the lock request is lost, and half of the TTL passes. The recovered hold must last
+// for its full duration.
 func TestAnswerToTheLockIsLost(t *testing.T) {
 	t.Parallel()
 	d := newDouble(t, consuldouble.Options{Expiry: consuldouble.Early})
@@ -284,7 +282,7 @@ func TestAnswerToTheLockIsLost(t *testing.T) {
 	if held := d.Holder(testKey); held != session && time.Since(sent) < hold.Duration {
 		t.Errorf("%v after it was granted for %v, %q holds it", time.Since(sent), hold.Duration, held)
 	}
-	// Where the session has ended meanwhile, there is nothing to go on with.
+	// An expired session cannot be recovered.
 	s.mu.Lock()
 	s.acquiring = true
 	s.mu.Unlock()
@@ -294,7 +292,7 @@ func TestAnswerToTheLockIsLost(t *testing.T) {
 	}
 }
 
-// What an operator has in the environment for other programs decides nothing.
+// The CONSUL_ environment variables have no effect.
 func TestEnvironmentIsIgnored(t *testing.T) {
 	other := httptest.NewServer(http.NotFoundHandler())
 	t.Cleanup(other.Close)

@@ -43,8 +43,7 @@ func questions(d *double) int {
 	return sum
 }
 
-// However a server answers blocking queries: they don't become a loop, and nothing is told
-// that did not happen.
+// A server that mishandles blocking queries causes no busy loop and no false events.
 func TestWatchDoesNotSpin(t *testing.T) {
 	t.Parallel()
 	for name, mode := range map[string]consuldouble.Blocking{
@@ -77,8 +76,7 @@ func TestWatchDoesNotSpin(t *testing.T) {
 	}
 }
 
-// What is written elsewhere wakes nobody; what happens to the key is told at once, also
-// after it was deleted, and after the servers were restored.
+// Only changes of the election key are reported, also after a deletion or a restore.
 func TestWatchTells(t *testing.T) {
 	t.Parallel()
 	d := newDouble(t, consuldouble.Options{})
@@ -122,7 +120,7 @@ func TestWatchTells(t *testing.T) {
 	}
 }
 
-// A wait that is over is no change, and goes on.
+// A blocking query that times out is repeated and reports no change.
 func TestWatchWaits(t *testing.T) {
 	t.Parallel()
 	d := newDouble(t, consuldouble.Options{})
@@ -140,7 +138,7 @@ func TestWatchWaits(t *testing.T) {
 	}
 }
 
-// An answer that does not come ends the watch, which is then begun anew.
+// The watch ends if the server does not respond.
 func TestWatchIsNotAnswered(t *testing.T) {
 	t.Parallel()
 	d := newDouble(t, consuldouble.Options{})

@@ -24,7 +24,7 @@ func user() realstore.EtcdUser {
 	return realstore.EtcdUser{Name: "yacron", Password: "open sesame", Prefix: "yacron2/"}
 }
 
-// A conforming store passes the suite on each kind of etcd that people run.
+// The store passes the suite with each supported etcd setup.
 func TestConformance(t *testing.T) {
 	t.Parallel()
 	for name, o := range map[string]realstore.EtcdOptions{

@@ -60,7 +60,7 @@ func TestMajorityLost(t *testing.T) {
 	c.AwaitFirings()
 }
 
-// etcd's own leader moves from member to member: the node that leads goes on.
+// A change of etcd's own leader does not affect leadership.
 func TestLeaderOfEtcdMoves(t *testing.T) {
 	t.Parallel()
 	e := newEtcd(t, realstore.EtcdOptions{Members: 3})
@@ -76,8 +76,8 @@ func TestLeaderOfEtcdMoves(t *testing.T) {
 	}
 }
 
-// Connections end, and with them the keepalive stream and the watch: both are opened
-// again, and the node that leads goes on.
+// After a connection reset, the keepalive stream and the watch are reopened, and leadership
+// continues.
 func TestStreamsEnd(t *testing.T) {
 	t.Parallel()
 	e := newEtcd(t, realstore.EtcdOptions{})
@@ -93,7 +93,7 @@ func TestStreamsEnd(t *testing.T) {
 	if now, _ := c.AwaitLeader(); now != leader || c.Token(now) != token {
 		t.Errorf("leadership went from %s to %s", leader.NodeName, now.NodeName)
 	}
-	// The watch works again: a change of hands shows before the next read is due.
+	// The watch works again: a new leader is noticed before the next read.
 	leader.Stop(t)
 	_, took := c.AwaitLeader()
 	t.Logf("the next leader is known after %v; reads are %v apart", took, Timing(patient).Observe)
@@ -127,8 +127,8 @@ func TestTokensEnd(t *testing.T) {
 	}
 }
 
-// A wrong password is said plainly, costs the server little, and a right one is found
-// without a restart.
+// A wrong password gives a clear error and few login attempts. A corrected one is used without a
+// restart.
 func TestWrongPassword(t *testing.T) {
 	t.Parallel()
 	e := newEtcd(t, realstore.EtcdOptions{Users: []realstore.EtcdUser{user()}})
@@ -168,8 +168,7 @@ func TestWrongPassword(t *testing.T) {
 	testcluster.Eventually(t, "the right password is tried", read)
 }
 
-// A role that does not reach far enough, and no user where one is needed, are said
-// plainly.
+// Missing permissions and a missing user give clear errors.
 func TestRefusalsInWords(t *testing.T) {
 	t.Parallel()
 	e := newEtcd(t, realstore.EtcdOptions{Users: []realstore.EtcdUser{user()}})

@@ -48,8 +48,7 @@ func limited(t *testing.T) context.Context {
 	return ctx
 }
 
-// What a watch has missed is compacted away while it is cut off: it ends, and says why, or
-// goes on; either way the next one hears what happens.
+// Failover still works after a compaction while a watch was disconnected.
 func TestCompactedUnderAWatch(t *testing.T) {
 	t.Parallel()
 	for _, flavour := range realstore.Flavours() {
@@ -116,8 +115,7 @@ func TestUsersTurnedOn(t *testing.T) {
 				}
 				return nil
 			})
-			// The client of each step knows a user only where etcd has any: else it goes by a
-			// token that counts for nothing any more.
+			// Log in only while authentication is enabled. Otherwise the client would send an invalid token.
 			step := func(what string, cfg clientv3.Config, do func(*clientv3.Client) error) {
 				t.Helper()
 				cfg.Endpoints, cfg.DialTimeout, cfg.Logger = e.Endpoints(), testcluster.Patience, zap.NewNop()
@@ -145,7 +143,7 @@ func TestUsersTurnedOn(t *testing.T) {
 					return err
 				})
 			}
-			// A node whose configuration knows no user is told what it lacks.
+			// A node without a configured user gets a hint.
 			e.options.Users = nil
 			stranger := plain(t, leasetest.Process{Identity: lease.Identity{NodeName: "stranger", InstanceID: "9"}})
 			defer stranger.Store.Close()

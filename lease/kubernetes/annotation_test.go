@@ -45,7 +45,7 @@ func TestFitDropsWhatIsLeastMissed(t *testing.T) {
 		claimsKey:         strings.Repeat("c", 100<<10),
 		runningKey("old"): markText(t, "old", 10, 30<<10),
 		runningKey("new"): markText(t, "new", 20, 30<<10),
-		// Whoever wrote this one is none of ours any more.
+		// A mark that cannot be decoded.
 		runningKey("odd"):  strings.Repeat("?", 10),
 		runningKey("self"): markText(t, "self", 5, 30<<10),
 		"example.org/note": strings.Repeat("n", 20<<10),

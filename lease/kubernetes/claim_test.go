@@ -17,7 +17,7 @@ import (
 	"github.com/yacron2/yacron2/lease"
 )
 
-// An instant that was passed over belongs to who passed it over, and to nobody else.
+// A skipped instant belongs only to the process that raised the watermark past it.
 func TestClaimsThatWereOvertaken(t *testing.T) {
 	second := from(time.Now())
 	r := newRecord(t, kube.Get(t))
@@ -141,7 +141,7 @@ func TestClaimsOfTheFutureWait(t *testing.T) {
 	must(t, "one beside it that is due", verdicts[1], election.Granted)
 }
 
-// What was claimed by a Lease that is gone is not claimed again by a new one.
+// Firings claimed in a deleted Lease cannot be claimed in a new one.
 func TestNewLeaseHasAFloor(t *testing.T) {
 	r := newRecord(t, kube.Get(t))
 	for name, skew := range map[string]time.Duration{"right": 0, "ahead": time.Hour, "behind": -time.Hour} {
@@ -160,7 +160,7 @@ func TestNewLeaseHasAFloor(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			// A second for what the server's clock does not tell, another for rounding.
+			// One second for the resolution of the server's clock, and one for rounding.
 			least, most := before.Add(election.ClockSkew-time.Second), time.Now().Add(election.ClockSkew+2*time.Second)
 			if skew > 0 {
 				least, most = before.Add(maxAhead-time.Second), time.Now().Add(maxAhead+2*time.Second) // as far as anybody may claim

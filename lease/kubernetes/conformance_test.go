@@ -85,7 +85,7 @@ func (r *record) open(tb testing.TB, p leasetest.Process) leasetest.Client {
 	return leasetest.Client{Store: store, Links: []*realstore.Proxy{link}}
 }
 
-// config is that of a process whose credentials are still to be said.
+// config returns a configuration without credentials.
 func (r *record) config(tb testing.TB, p leasetest.Process) Config {
 	tb.Helper()
 	return Config{Identity: p.Identity, LeaseName: leaseName, Duration: shortDuration, RenewDeadline: shortDeadline,

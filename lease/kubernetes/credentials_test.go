@@ -26,7 +26,7 @@ func write(t *testing.T, path, text string, mode os.FileMode) string {
 	if err := os.WriteFile(path, []byte(text), mode); err != nil {
 		t.Fatal(err)
 	}
-	// What was there before keeps its mode.
+	// An existing file keeps its mode.
 	if err := os.Chmod(path, mode); err != nil {
 		t.Fatal(err)
 	}
@@ -45,7 +45,7 @@ contexts: [{name: test, context: {cluster: test, user: test, namespace: %s}}]
 `, r.Server.URL, r.Server.CAFile, user, r.Name), 0o600)
 }
 
-// start opens a store that goes to the server without a proxy.
+// start opens a store without a proxy.
 func (r *record) start(t *testing.T, adapt func(*Config)) *node {
 	t.Helper()
 	cfg := r.config(t, leasetest.Process{Identity: lease.Identity{NodeName: "node-a", InstanceID: "a"}})
@@ -62,7 +62,7 @@ func (r *record) start(t *testing.T, adapt func(*Config)) *node {
 	return &node{Store: store, t: t}
 }
 
-// works goes through a whole hold.
+// works exercises a hold from acquisition to release.
 func (n *node) works(what string) {
 	n.t.Helper()
 	seen, err := n.Read(n.ctx())
@@ -95,7 +95,7 @@ func TestTokenOfAKubeconfig(t *testing.T) {
 	}
 	n.works("a token")
 
-	// A token that is refused is looked for in the file again before anybody hears of it.
+	// A rejected token is reloaded from its file before an error is returned.
 	r.kubeconfig(t, path, "{token: not-a-token}")
 	if err := n.Reload(); err != nil {
 		t.Fatal(err)
@@ -106,7 +106,7 @@ func TestTokenOfAKubeconfig(t *testing.T) {
 	r.kubeconfig(t, path, "{token: "+r.token+"}")
 	n.works("a token that was exchanged without a reload")
 
-	// What cannot be read leaves the credentials in use.
+	// An unreadable file keeps the current credentials.
 	write(t, path, "clusters: [", 0o600)
 	if err := n.Reload(); err == nil || !strings.Contains(err.Error(), "keeping the current credentials") {
 		t.Errorf("reloading a broken kubeconfig: %v", err)
@@ -187,7 +187,7 @@ func TestCredentialPlugin(t *testing.T) {
 		t.Errorf("the plugin ran %d times for one token", got)
 	}
 
-	// The account is made anew: its old token is refused, and the plugin is asked again.
+	// The account is recreated: its old token is rejected, and the plugin runs again.
 	r.Server.Admin(t, http.MethodDelete, "/api/v1/namespaces/"+r.Name+"/serviceaccounts/agent", nil)
 	r.Server.Admin(t, http.MethodPost, "/api/v1/namespaces/"+r.Name+"/serviceaccounts", map[string]any{
 		"apiVersion": "v1", "kind": "ServiceAccount", "metadata": map[string]any{"name": "agent"}})
@@ -208,7 +208,7 @@ func TestCredentialPlugin(t *testing.T) {
 	}
 }
 
-// A plugin that hangs holds nobody up, and does not pile up.
+// A hanging plugin does not block callers or accumulate processes.
 func TestCredentialPluginThatHangs(t *testing.T) {
 	r := newRecord(t, kube.Get(t))
 	dir := t.TempDir()
@@ -309,7 +309,7 @@ func TestPod(t *testing.T) {
 	elsewhere.works("a pod that is told the address")
 }
 
-// What a Role lacks is said in the words of a Role.
+// Errors name the rule that the Role lacks.
 func TestMissingRights(t *testing.T) {
 	r := newRecord(t, kube.Get(t))
 	n := r.connect(t, "node-a", nil)
@@ -434,7 +434,7 @@ func removed(t *testing.T, dir, name string) string {
 	return to
 }
 
-// otherCA returns the certificate of an authority that nobody knows.
+// otherCA returns the certificate of an untrusted CA.
 func otherCA(t *testing.T) string {
 	t.Helper()
 	ca, err := pki.NewCA(pki.CAOptions{CommonName: "other", NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour)})

@@ -13,8 +13,7 @@ import (
 	"github.com/yacron2/yacron2/lease"
 )
 
-// Whatever a server answers that is no Lease, people are told what it was and what it
-// means, and nobody takes it for the end of a hold.
+// Unexpected responses give clear errors and are not treated as a lost hold.
 func TestAnswersThatAreNoLease(t *testing.T) {
 	const status = `{"kind":"Status","apiVersion":"v1","status":"Failure","message":"because\n of  this","reason":"X"}`
 	answers := map[string]struct {

@@ -74,7 +74,7 @@ func TestAcquisitionsThatMeetAConflict(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// Somebody writes a mark meanwhile: the record is as free as before.
+	// A concurrent mark leaves the record free.
 	if err := a.SetMark(a.ctx(), lease.Mark{InstanceID: "instance-of-node-a", Jobs: []string{"j"}}); err != nil {
 		t.Fatal(err)
 	}
@@ -103,7 +103,7 @@ func TestAcquisitionsThatMeetAConflict(t *testing.T) {
 	if _, err := a.Acquire(a.ctx(), marked.Record); !errors.Is(err, lease.ErrHeld) {
 		t.Errorf("acquiring a record that was renewed meanwhile: %v", err)
 	}
-	// The record goes while it is acquired.
+	// The record is deleted during acquisition.
 	held, err = a.Read(a.ctx())
 	if err != nil {
 		t.Fatal(err)
@@ -117,7 +117,7 @@ func TestAcquisitionsThatMeetAConflict(t *testing.T) {
 	}
 }
 
-// A server that stalls holds nobody up beyond his own limit.
+// A stalled server does not block callers past their deadlines.
 func TestStalledServer(t *testing.T) {
 	due := from(time.Now())(0)
 	r := newRecord(t, kube.Get(t))
@@ -192,8 +192,7 @@ func TestRenewalIsNotHeldUpByAClaim(t *testing.T) {
 	}
 }
 
-// The server wants no requests for a while: none are sent, and nobody waits who has no
-// time for it.
+// No requests are sent during Retry-After. Calls with an earlier deadline fail at once.
 func TestRetryAfterIsRespected(t *testing.T) {
 	r := newRecord(t, kube.Get(t))
 	n := r.connect(t, "node-a", longTimes)

@@ -66,7 +66,7 @@ func limited(t *testing.T, limit time.Duration) context.Context {
 	return ctx
 }
 
-// expiring is a context whose time is over when somebody says so.
+// expiring is a context whose deadline is triggered by the test.
 type expiring struct {
 	context.Context
 	over chan struct{}
@@ -141,7 +141,7 @@ func (r *record) stored(t *testing.T) *coordination.Lease {
 	return l
 }
 
-// edit changes the Lease as somebody with kubectl would.
+// edit changes the Lease as kubectl would.
 func (r *record) edit(t *testing.T, change func(*coordination.Lease)) {
 	t.Helper()
 	l := r.stored(t)
@@ -187,7 +187,7 @@ func openBare(t *testing.T, url string, logged io.Writer) *node {
 	return &node{Store: store, t: t}
 }
 
-// renewed renews a hold, which must stand.
+// renewed renews a hold, which must be valid.
 func renewed(t *testing.T, n *node, hold lease.Hold) lease.Hold {
 	t.Helper()
 	hold, err := n.Renew(n.ctx(), hold)

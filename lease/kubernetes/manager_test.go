@@ -78,7 +78,7 @@ func (f *faulty) requests() (n int) {
 	return n
 }
 
-// Writes meet a conflict now and then, several in a row: that costs nobody the lead.
+// Occasional series of conflicts do not end leadership.
 func TestConflictsNowAndThen(t *testing.T) {
 	t.Parallel()
 	f := startFaulty(t, true)
@@ -96,8 +96,7 @@ func TestConflictsNowAndThen(t *testing.T) {
 	f.AwaitLeader()
 }
 
-// Every write meets a conflict until the lease is long over. Nobody asks in a tight loop,
-// and one node leads when it ends.
+// Conflicts that outlast the lease cause no busy loop, and one node leads afterwards.
 func TestConflictStorm(t *testing.T) {
 	t.Parallel()
 	f := startFaulty(t, false)
@@ -131,8 +130,7 @@ func TestServerThatStalls(t *testing.T) {
 	f.AwaitFirings()
 }
 
-// A node with short leases waits for as long as the record says that it stands, and not for
-// as long as its own would.
+// A challenger waits for the duration in the record, not for its own shorter one.
 func TestShortLeaseAfterALongOne(t *testing.T) {
 	t.Parallel()
 	const long = 4 * shortDuration

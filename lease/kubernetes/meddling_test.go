@@ -18,8 +18,7 @@ import (
 	"github.com/yacron2/yacron2/lease/leasetest"
 )
 
-// meddle changes the Lease as somebody with kubectl would, as often as the agents are
-// faster.
+// meddle changes the Lease as kubectl would, and retries after conflicts.
 func (r *record) meddle(t *testing.T, change func(*coordination.Lease)) {
 	t.Helper()
 	testcluster.Eventually(t, "the Lease is changed by hand", func() error {
@@ -52,8 +51,7 @@ func (r *record) timed(duration, deadline, period time.Duration) *leasetest.Setu
 	return s
 }
 
-// Somebody writes a duration that is shorter than the time between two renewals: nobody
-// takes the Lease from a leader that is well, and its next renewal puts that right.
+// An edited duration below the renewal interval causes no takeover. The next renewal restores it.
 func TestDurationByHand(t *testing.T) {
 	t.Parallel()
 	r := newRecord(t, kube.Get(t))
@@ -75,8 +73,7 @@ func TestDurationByHand(t *testing.T) {
 	}
 }
 
-// Somebody else holds the Lease, a program of another kind or somebody by hand, and does
-// not renew it: it is waited for as long as the record says.
+// A foreign holder that does not renew is replaced after the duration in the record.
 func TestForeignHolder(t *testing.T) {
 	r := newRecord(t, kube.Get(t))
 	n := r.connect(t, "node-a", nil)
@@ -95,15 +92,15 @@ func TestForeignHolder(t *testing.T) {
 	if got := seen.Record; got.Holder != foreign || got.Own || got.TTL != 7*time.Second {
 		t.Errorf("the record reads %+v", got)
 	}
-	// Whoever has seen it for that long takes it, and its claims are as they were.
+	// After that time a node takes over, and the claims are unchanged.
 	next, err := n.Acquire(n.ctx(), seen.Record)
 	if err != nil || next.Token <= hold.Token {
 		t.Errorf("taking it over: %+v, %v; the token was %d", next, err, hold.Token)
 	}
 }
 
-// Annotations of others leave no room for a claim. Who leads goes on, is given nothing, and
-// is told whose they are; when they are gone, it is given firings again.
+// Foreign annotations leave no room for claims. The leader keeps leading and reports the cause.
+// Claims succeed again once they are removed.
 func TestForeignAnnotations(t *testing.T) {
 	r := newRecord(t, kube.Get(t))
 	n := r.connect(t, "node-a", nil)
@@ -132,9 +129,8 @@ func TestForeignAnnotations(t *testing.T) {
 	n.release(hold)
 }
 
-// Something in front of the API server answers in its place, with a page, a redirection, or
-// an object of another kind: nobody leads by that, nobody skips a PreferLeader job, and one
-// node leads when it ends.
+// A proxy responds with a page, a redirect or another object. No node leads or skips a PreferLeader
+// job, and one node leads afterwards.
 func TestAnswersOfSomethingElse(t *testing.T) {
 	all := func(*http.Request) bool { return true }
 	status, err := json.Marshal(map[string]any{"kind": "Status", "apiVersion": "v1", "status": "Success"})

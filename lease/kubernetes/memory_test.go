@@ -82,8 +82,8 @@ func TestMemoryForgets(t *testing.T) {
 	}
 }
 
-// Several processes raise the watermark of one job in turns, and some answers are lost.
-// No instant is ever two processes', whatever each of them finds out later.
+// Several processes raise one watermark in turn, and some responses are lost. No instant ever has
+// two owners.
 func TestNoInstantIsOfTwoProcesses(t *testing.T) {
 	type process struct {
 		memory memory

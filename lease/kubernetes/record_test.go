@@ -42,7 +42,7 @@ func TestRecordOfALease(t *testing.T) {
 	if r := s.recordOf(l); r.TTL != 15*time.Second {
 		t.Errorf("a record without a duration stands for %s", r.TTL)
 	}
-	// Its holder renews it less often than a second, by whatever configuration.
+	// No configuration renews more often than once a second.
 	l.Spec.LeaseDurationSeconds = new(int32(1))
 	if r := s.recordOf(l); r.TTL != 4*time.Second {
 		t.Errorf("a record with a duration of 1 s stands for %s", r.TTL)

@@ -72,8 +72,7 @@ func (w *watching) awaitEnd(t *testing.T) (err error) {
 	return err
 }
 
-// A watch tells of each other holder, and of nothing else: not of renewals, claims, marks
-// and this process's own holds.
+// A watch reports other holders, but not renewals, claims, marks or this process's own holds.
 func TestWatchTellsOfHolders(t *testing.T) {
 	r := newRecordFor(t, kube.Get(t), realstore.WatcherRules(leaseName))
 	a, b := r.connect(t, "node-a", nil), r.connect(t, "node-b", nil)
@@ -100,7 +99,7 @@ func TestWatchTellsOfHolders(t *testing.T) {
 	w.awaitHeard(t, "a Lease that is new", 7)
 }
 
-// Who may not watch asks once, and is left to reading.
+// A forbidden watch is not retried.
 func TestWatchIsNotAllowed(t *testing.T) {
 	r := newRecord(t, kube.Get(t))
 	n := r.connect(t, "node-a", nil)
@@ -129,8 +128,7 @@ func TestWatchIsNotAllowed(t *testing.T) {
 	}
 }
 
-// A watch whose server goes away, or which says something else than changes of a Lease,
-// ends with what was the matter.
+// A watch ends with the cause after a connection failure or an unexpected event.
 func TestWatchEnds(t *testing.T) {
 	t.Parallel()
 	r := newRecordFor(t, kube.Get(t), realstore.WatcherRules(leaseName))

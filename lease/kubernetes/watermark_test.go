@@ -86,8 +86,8 @@ func FuzzDecodeClaims(f *testing.F) {
 	})
 }
 
-// Whatever is raised and pruned, an instant that is not free never becomes free, and one
-// above all that was claimed is free, unless it is as old as what was dropped.
+// Raising and pruning never free a claimed instant. Later instants are free unless the floor covers
+// them.
 func TestWatermarksAreNeverLowered(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		const jobs, instants = 4, 40

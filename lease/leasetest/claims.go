@@ -52,7 +52,7 @@ func testClaim(t *testing.T, s *Setup) {
 			t.Error("a denial has no reason")
 		}
 	}
-	// The claims of a holder stand whoever holds the record.
+	// Claims survive a change of holder.
 	b.release(next)
 	last := a.acquire()
 	outcomes(t, "claims given to the holder between", a.claim(last, nil, at(4, "x"), at(0, "never"), at(5, "x")), "DDG")
@@ -82,8 +82,8 @@ func testClaimMany(t *testing.T, s *Setup) {
 	}
 }
 
-// Five processes claim the same thousand firings, while the record goes from one to the
-// other, also without its holder's knowledge: each firing is given exactly once.
+// Five processes claim the same thousand firings while the holder changes, sometimes unnoticed. Each
+// firing is granted exactly once.
 func testContendedClaims(t *testing.T, s *Setup) {
 	const jobs = 20
 	instants := 50
@@ -107,7 +107,7 @@ func testContendedClaims(t *testing.T, s *Setup) {
 					t.Errorf("%s: %v", c.NodeName, err)
 					return
 				}
-				// Sometimes the record goes on, with or without a word about it.
+				// Sometimes the holder changes, with or without a release.
 				switch rand.N(20) { //nolint:gosec // which fault comes next is no secret
 				case 0, 1, 2, 3, 4:
 					claimant.giveUp()
@@ -146,7 +146,7 @@ func testContendedClaims(t *testing.T, s *Setup) {
 	}
 }
 
-// claimant claims whenever it holds the record, or believes so.
+// claimant claims whenever it has a hold, which may be stale.
 type claimant struct {
 	*client
 	granted map[election.Firing]bool

@@ -27,8 +27,8 @@ type Cluster struct {
 	ledger ledger
 	cancel context.CancelFunc
 	wg     sync.WaitGroup
-	// tampered: somebody takes the record away from a holder that is in good health. It
-	// may take itself for the leader until it hears of it, but is given nothing any more.
+	// tampered takes the record from a healthy holder. It may still report that it leads, but its claims
+	// fail.
 	tampered atomic.Bool
 }
 
@@ -71,7 +71,7 @@ func (n *Node) BlockAnswers() { n.links((*realstore.Proxy).BlockAnswers) }
 // Heal ends Cut, Block and BlockAnswers.
 func (n *Node) Heal() { n.links((*realstore.Proxy).Heal) }
 
-// Stop ends the node in peace.
+// Stop stops the node gracefully.
 func (n *Node) Stop(t *testing.T) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
@@ -122,7 +122,7 @@ func (c *Cluster) node(i int, adjust func(int, *lease.Config)) *Node {
 	return node
 }
 
-// close ends all nodes, in peace unless the test has failed already.
+// close stops all nodes, gracefully unless the test has failed.
 func (c *Cluster) close() {
 	c.cancel()
 	c.wg.Wait()

@@ -27,15 +27,14 @@ func RunOutages(t *testing.T, n New) {
 	n.runParallel(t, []test{{"StoreRefuses", func(t *testing.T, s *Setup) { testOutages(t, s, s.Outages) }}})
 }
 
-// The store is gone for longer than a lease: nobody leads, nobody skips a PreferLeader
-// job, and when it is back one node leads.
+// During an outage longer than the lease, no node leads or skips a PreferLeader job. One node leads
+// afterwards.
 func testKilled(t *testing.T, s *Setup) {
 	o := Outage{Begin: s.Kill, End: s.Start}
 	testOutages(t, s, repeated(o))
 }
 
-// The store stands still for as long: that looks to its clients like an answer that may
-// come any moment.
+// The same with a frozen store, whose requests hang.
 func testPaused(t *testing.T, s *Setup) {
 	testOutages(t, s, repeated(Outage{Begin: s.Pause, End: s.Resume}))
 }
@@ -63,7 +62,7 @@ func testOutages(t *testing.T, s *Setup, outages []Outage) {
 	}
 }
 
-// Somebody takes the record away, again and again: what was given stays given.
+// Claims survive repeated removal of the record.
 func testHarmed(t *testing.T, s *Setup, harm func(testing.TB)) {
 	c := Start(t, s, 5, nil)
 	c.tampered.Store(true)

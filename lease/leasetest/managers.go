@@ -11,7 +11,7 @@ import (
 	"github.com/yacron2/yacron2/lease"
 )
 
-// RunManagers checks how nodes lead by a Store that nobody harms, many records at a time.
+// RunManagers checks leadership with a healthy Store, on many records in parallel.
 func RunManagers(t *testing.T, n New) {
 	t.Helper()
 	n.runParallel(t, []test{
@@ -26,7 +26,7 @@ func RunManagers(t *testing.T, n New) {
 	})
 }
 
-// Leaders stop in peace, one after the other, and the next one leads with a higher token.
+// After each graceful stop, the next leader has a higher token.
 func testHandOver(t *testing.T, s *Setup) {
 	c := Start(t, s, 5, nil)
 	var token uint64
@@ -60,13 +60,12 @@ func (c *Cluster) Token(leader *Node) uint64 {
 	return v.Token
 }
 
-// outOfReach lets the leader lose its way to the store. It stops leading before another
-// one does, and goes on with PreferLeader jobs.
+// outOfReach disconnects the leader from the store. It stops leading before another node starts, and
+// keeps running PreferLeader jobs.
 func outOfReach(lose func(*Node)) func(*testing.T, *Setup) {
 	return func(t *testing.T, s *Setup) {
 		c := Start(t, s, 3, nil)
-		// Whom a busy machine keeps from renewing loses the lease too, and then anybody may
-		// have it: but not each time.
+		// On a busy machine a renewal can be late, so that any node may take over, but not every time.
 		for range 3 {
 			leader, _ := c.AwaitLeader()
 			c.AwaitFirings()
@@ -98,8 +97,8 @@ func (c *Cluster) others(but *Node) []*Node {
 	return others
 }
 
-// wrongClocks lets the clocks of three nodes be off, that of the first leader as the first
-// one says. Nobody steals the record, and it goes on as ever when its holder is gone.
+// wrongClocks skews the clocks of three nodes; the first offset is the first leader's. There is no
+// early takeover, and failover works.
 func wrongClocks(off ...time.Duration) func(*testing.T, *Setup) {
 	return func(t *testing.T, s *Setup) {
 		c := Start(t, s, len(off), func(i int, cfg *lease.Config) {
@@ -115,7 +114,7 @@ func wrongClocks(off ...time.Duration) func(*testing.T, *Setup) {
 	}
 }
 
-// What a node ran is known to whoever may come to lead, under that job set alone.
+// Later leaders know which @reboot jobs have run, per job set.
 func testManagerReboot(t *testing.T, s *Setup) {
 	c := Start(t, s, 3, nil)
 	leader, _ := c.AwaitLeader()
@@ -161,8 +160,7 @@ func testManagerReboot(t *testing.T, s *Setup) {
 	}
 }
 
-// A job that must not overlap runs on a node that has given up leadership: the next leader
-// is told, until the run has ended.
+// The next leader sees a non-overlapping job that still runs on its predecessor, until the run ends.
 func testRunsElsewhere(t *testing.T, s *Setup) {
 	running := make([]guard, 3)
 	c := Start(t, s, 3, func(i int, cfg *lease.Config) {

@@ -112,10 +112,10 @@ func testRenew(t *testing.T, s *Setup) {
 	a.renew(hold)
 }
 
-// testDelete: somebody removes the record.
+// testDelete deletes the record externally.
 func testDelete(t *testing.T, s *Setup) { testTakenAway(t, s, s.Delete) }
 
-// testRevoke: somebody ends the holder's session.
+// testRevoke revokes the holder's session externally.
 func testRevoke(t *testing.T, s *Setup) {
 	if s.Revoke == nil {
 		return // a store without sessions has no such test
@@ -145,7 +145,7 @@ func testTakenAway(t *testing.T, s *Setup, away func(testing.TB)) {
 	}
 }
 
-// A holder that does not renew is replaced, and nothing it says afterwards counts.
+// A holder that does not renew is replaced, and its later requests fail.
 func testExpire(t *testing.T, s *Setup) {
 	a, b := s.open(t, 0), s.open(t, 1)
 	hold := a.acquire()
@@ -186,8 +186,7 @@ func testRelease(t *testing.T, s *Setup) {
 	}
 }
 
-// A watch tells of what others do, or leaves it to reading; either way it ends with its
-// context, and not before unless the store says why.
+// A watch, if supported, reports changes by others. It ends only with its context or with an error.
 func testWatch(t *testing.T, s *Setup) {
 	a, b := s.open(t, 0), s.open(t, 1)
 	ctx, cancel := context.WithCancel(t.Context())
@@ -200,7 +199,7 @@ func testWatch(t *testing.T, s *Setup) {
 			}
 		})
 	}()
-	// When a watch has begun is not told, so the record changes until it is seen.
+	// The start of a watch is not observable, so change the record until an event arrives.
 	limit := time.NewTimer(2 * s.Timing.Duration)
 	defer limit.Stop()
 	for watching := true; watching; {

@@ -15,7 +15,7 @@ import (
 	"github.com/yacron2/yacron2/lease"
 )
 
-// Setup is one record in a store that nobody else uses, and what may happen to it.
+// Setup is one unshared record in a store, and the faults that can be injected.
 type Setup struct {
 	Backend string
 	// Timing is as short as the backend's configuration allows.
@@ -30,8 +30,7 @@ type Setup struct {
 	// Kill ends the store's processes, Start starts them on the same data, Pause and
 	// Resume stop and continue them. Only RunFaults needs them.
 	Kill, Start, Pause, Resume func()
-	// Outages are further ways in which the store can be of no use for a while;
-	// RunOutages goes through them.
+	// Outages are additional temporary faults for RunOutages.
 	Outages []Outage
 }
 

@@ -44,8 +44,7 @@ func testReboot(t *testing.T, s *Setup) {
 	outcomes(t, "what the holder between ran", claim(a, last, "v1:b", "x", "y"), "DG")
 }
 
-// Who does not hold the record tells what it ran, all at the same time, and nothing of it
-// is lost.
+// Followers record @reboot jobs concurrently, and no update is lost.
 func testMarkRan(t *testing.T, s *Setup) {
 	all := s.openAll(t, 5)
 	hold := all[0].acquire()
@@ -134,7 +133,7 @@ func testMarks(t *testing.T, s *Setup) {
 	b.release(next)
 }
 
-// A claim writes the mark of its job in the same step, and tells what others have marked.
+// A claim writes its running mark atomically and returns the marks of others.
 func testMarkWithClaim(t *testing.T, s *Setup) {
 	a, b := s.open(t, 0), s.open(t, 1)
 	hold := a.acquire()

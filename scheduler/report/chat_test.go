@@ -49,8 +49,8 @@ func readChat(t *testing.T, body string) chat {
 	return m
 }
 
-// Whatever a job prints, the default body is valid, within the limits, and contains the
-// beginning and the end.
+// For any job output, the default body is valid, within the limits, and contains the beginning and
+// the end.
 func TestChatMessageOfAnyOutput(t *testing.T) {
 	pieces := []string{
 		"a", "word ", "\n", "\r\n", "\r", "\t", `"`, `\`, "\x00", "\x1b", "\x7f", "\u0085", "\xff", "\xe2\x82", "€", "😀", "\u2028",

@@ -59,7 +59,7 @@ func TestGroup(t *testing.T) {
 	}
 }
 
-// What has been gathered is sent when the agent stops, and one report alone keeps its output.
+// Grouped reports are sent when the agent stops. A single report keeps its output.
 func TestStopEndsGroups(t *testing.T) {
 	s := newSink(t, nil)
 	b := newBench(t, Config{})

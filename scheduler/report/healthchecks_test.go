@@ -56,7 +56,7 @@ func TestHealthchecks(t *testing.T) {
 	}
 }
 
-// The reason and the end of both streams arrive, whatever was printed before.
+// A ping contains the reason and the end of both streams.
 func TestHealthchecksGetsTheEndOfTheOutput(t *testing.T) {
 	s, hooks := newCheck(t)
 	b := newBench(t, Config{})

@@ -47,7 +47,7 @@ func TestLateJob(t *testing.T) {
 	}
 }
 
-// Whoever sends it, a message about one problem has one ID, and the end of the problem another.
+// A problem has the same report ID on every node. Its recovery has another.
 func TestIDOfLateJob(t *testing.T) {
 	began, again, over := lateReport(false), lateReport(false), lateReport(true)
 	again.Node, again.FailReason, again.Alarm.Observed = "b", "other", time.Minute

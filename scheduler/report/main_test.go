@@ -23,8 +23,7 @@ import (
 // waitLimit is how long tests wait for what must happen.
 const waitLimit = 30 * time.Second
 
-// closedPort is that of a service that nobody runs: one that was free a moment ago may be
-// taken.
+// closedPort belongs to an obsolete service. A recently freed port could be reused.
 const closedPort = 1
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

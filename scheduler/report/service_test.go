@@ -183,7 +183,7 @@ func allServices(t *testing.T) (*Hooks, map[string]*sink) {
 	}, sinks
 }
 
-// Every service accepts what it gets, whatever a job prints and is called.
+// Messages are valid for every service, with any job name and output.
 func TestServicesTakeAnyOutput(t *testing.T) {
 	hooks, sinks := allServices(t)
 	b := newBench(t, Config{})
@@ -205,7 +205,7 @@ func TestServicesTakeAnyOutput(t *testing.T) {
 	}
 }
 
-// What is in a report stays text: it notifies nobody and becomes no link.
+// Report content cannot create mentions or links.
 func TestServicesShowMarkupAsText(t *testing.T) {
 	hooks, sinks := allServices(t)
 	b := newBench(t, Config{})
@@ -293,7 +293,7 @@ func TestServicesAreAskedAgain(t *testing.T) {
 	}
 }
 
-// Try tells what each receiver answered, without secrets and without a second attempt.
+// Try returns each receiver's response, without secrets or retries.
 func TestTry(t *testing.T) {
 	busy := newSink(t, func(w http.ResponseWriter, _ int) {
 		w.WriteHeader(503)

@@ -60,7 +60,7 @@ func TestOneRefusedRecipientDoesNotStopTheOthers(t *testing.T) {
 	}
 }
 
-// A 4xx reply is tried again and a 5xx reply is not, whatever it answers.
+// For every command, a 4xx reply is retried and a 5xx reply is not.
 func TestRepliesThatRefuse(t *testing.T) {
 	ca := newAuthority(t)
 	for _, stage := range []string{"CONNECT", "EHLO", "STARTTLS", "AUTH", "MAIL", "RCPT", "DATA", "."} {

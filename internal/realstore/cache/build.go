@@ -9,9 +9,8 @@ import (
 	"path/filepath"
 )
 
-// Build builds the programs if they are not there, and tells on w what it does. They
-// become visible all at once, under their final name, when they have answered: a build
-// that was cut off is never taken for a whole one.
+// Build builds missing programs and writes progress to w. They are checked and then renamed
+// atomically, so an interrupted build is never used.
 func (c *Cache) Build(ctx context.Context, w io.Writer) error {
 	if c.Check(ctx) == nil {
 		return nil
@@ -39,8 +38,7 @@ func (c *Cache) Build(ctx context.Context, w io.Writer) error {
 	return publish(built.dir, c.dir, func() error { return c.Check(ctx) })
 }
 
-// publish gives what was built its name. What has that name already and works was built
-// by somebody else meanwhile and stays.
+// publish renames the build. A working result of a concurrent build is kept.
 func publish(built, final string, check func() error) error {
 	err := os.Rename(built, final)
 	if err == nil || check() == nil {

@@ -16,8 +16,8 @@ import (
 )
 
 const (
-	// Env names the environment variable with the folder of the programs. Set by
-	// whoever has them already; unset, they are looked for in the user's cache.
+	// Env is the environment variable with the directory of the programs. The default is in the user's
+	// cache.
 	Env = "YACRON2_STORES"
 
 	// module is the folder, below the root of this module, of the one that names the
@@ -81,8 +81,7 @@ func Open(ctx context.Context, from string) (*Cache, error) {
 // Dir is the folder of the programs, whether they are there or not.
 func (c *Cache) Dir() string { return c.dir }
 
-// Check asks each program for its version. An error says which one is missing or is not
-// the one that was asked for.
+// Check returns an error that names a program that is missing or has the wrong version.
 func (c *Cache) Check(ctx context.Context) error {
 	for _, p := range programs() {
 		path := filepath.Join(c.dir, p.name)
@@ -121,7 +120,7 @@ func (c *Cache) key(ctx context.Context) (string, error) {
 	return hex.EncodeToString(hash.Sum(nil))[:16], nil
 }
 
-// findRoot goes up from a folder to the one that holds the module of the programs.
+// findRoot searches the parent directories for the module of the programs.
 func findRoot(from string) (string, error) {
 	dir, err := filepath.Abs(from)
 	if err != nil {

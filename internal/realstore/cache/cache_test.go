@@ -27,7 +27,7 @@ func modules(t *testing.T, etcd string) (root string) {
 	return root
 }
 
-// script writes a program that says what it is.
+// script writes a program that prints its version.
 func script(t *testing.T, dir, name, says string) {
 	t.Helper()
 	if err := os.MkdirAll(dir, 0o700); err != nil {
@@ -88,7 +88,7 @@ func TestCheckAsksForVersions(t *testing.T) {
 	if err := c.Check(t.Context()); err != nil {
 		t.Error(err)
 	}
-	// What is there is not built again.
+	// Existing programs are not rebuilt.
 	var said bytes.Buffer
 	if err := c.Build(t.Context(), &said); err != nil || said.Len() > 0 {
 		t.Errorf("building what is there: %v, and said %q", err, said.String())
