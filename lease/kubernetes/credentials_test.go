@@ -399,9 +399,9 @@ contexts: [{name: c, context: {cluster: c, user: u}}]
 		"namespace":           {func(c *Config) { c.LeaseNamespace = "a.b" }, "invalid namespace"},
 		"times":               {func(c *Config) { c.Duration = 3 * time.Second }, "must be above"},
 		"clear address":       {func(c *Config) { c.APIServer = "http://h" }, "must begin with https://"},
-		"no identity":         {func(c *Config) { c.Identity = lease.Identity{} }, "needs a name"},
+		"no identity":         {func(c *Config) { c.Identity = lease.Identity{} }, "a node name and an instance ID are required"},
 		"connect timeout":     {func(c *Config) { c.ConnectTimeout = -1 }, "connect timeout"},
-		"no authority in pod": {func(c *Config) { c.Kubeconfig, c.podFiles, c.environ = "", removed(t, pod, "ca.crt"), inPod }, "authority"},
+		"no authority in pod": {func(c *Config) { c.Kubeconfig, c.podFiles, c.environ = "", removed(t, pod, "ca.crt"), inPod }, "CA certificate"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := Config{Identity: lease.Identity{NodeName: "n", InstanceID: "i"}, LeaseName: leaseName, Kubeconfig: valid,
