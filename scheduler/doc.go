@@ -5,7 +5,7 @@
 //
 // # Pipeline
 //
-// A firing passes through these stages. Each file has its functions in the order in which they are called.
+// A firing passes through these stages:
 //
 //	due     loop.go    wake at the next instant of the timetable, and read the cluster view
 //	decide  due.go     check owner, pause, limits and deadline
@@ -32,7 +32,7 @@
 // it is granted or denied, or the starting deadline passes. An owned firing has one outcome: started,
 // denied, skipped or missed with a reason. [Dispatcher.Decisions] returns the recent outcomes.
 //
-// A firing that another node owns is open until it is settled: until any node records its outcome. If
+// A firing that another node owns is open until any node settles it by recording its outcome. If
 // this node becomes the owner before the deadline, it starts the firing late: a Leader firing if the
 // cluster grants it, a PreferLeader firing if the previous owner is gone or stopping.
 //
