@@ -10,15 +10,13 @@ import (
 // push makes every reachable peer fetch this node's state, and returns when all have, or ctx ends. The
 // error names those that have not. All calls that arrive during one push share the next.
 func (m *Manager) push(ctx context.Context) error {
-	if !m.enter() {
-		return nil
-	}
-	defer m.leave()
 	result := m.nextPush.DoChan("", func() (any, error) {
-		if !m.enter() { // the callers may have returned
+		if !m.enter() {
 			return nil, nil
 		}
-		defer m.leave()
+		m.requests.Add(1)
+		defer m.requests.Done()
+		m.leave() // Stop does not wait for peers: it ends the push by closing their sessions
 		m.pushing.Lock()
 		defer m.pushing.Unlock()
 		m.nextPush.Forget("")

@@ -62,7 +62,7 @@ func (w *watcher) logElection(v *election.View) {
 		if q {
 			w.log.Info("quorum reached", "agreeing", 1+len(v.MutualAgreeing()), "quorum", v.Quorum(), "size", v.Size())
 		} else {
-			w.log.Warn("quorum lost: Leader jobs are paused", "agreeing", 1+len(v.MutualAgreeing()), "quorum", v.Quorum(), "size", v.Size())
+			w.log.Warn("quorum lost: Leader jobs stand down", "agreeing", 1+len(v.MutualAgreeing()), "quorum", v.Quorum(), "size", v.Size())
 		}
 	}
 	if v.Distribution() != election.SingleLeader {
@@ -87,7 +87,7 @@ func (w *watcher) logConflicts(v *election.View) {
 	switch {
 	case text == w.conflict:
 	case text != "":
-		w.log.Error("conflict: Leader jobs are paused", "conflict", text)
+		w.log.Error("conflict: Leader jobs stand down", "conflict", text)
 	default:
 		w.log.Info("conflict resolved")
 	}
