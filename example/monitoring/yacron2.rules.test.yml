@@ -21,7 +21,7 @@ tests:
           - exp_labels: {severity: critical, job: yacron2-prod, instance: "a:8080"}
             exp_annotations:
               summary: The agent at a:8080 can't be scraped.
-              description: It is down, can't be reached, or wants a token. Its EveryNode jobs don't run while it is down.
+              description: It is down, can't be reached, or requires a token. Its EveryNode jobs don't run while it is down.
 
   - name: an agent starts again and again, another was updated twice
     interval: 1m
@@ -51,7 +51,7 @@ tests:
           - exp_labels: {severity: warning, instance: "a:8080"}
             exp_annotations:
               summary: The configuration files of a:8080 have errors.
-              description: The agent goes on with those that it read before. `yacron2 reload` lists the errors.
+              description: The agent keeps its previous configuration. `yacron2 reload` lists the errors.
 
   - name: certificates end in 15 days, in 10, and in one
     interval: 1m
@@ -66,19 +66,19 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: "b:8080", use: cluster_ca}
             exp_annotations:
-              summary: The certificate `cluster_ca` of b:8080 ends in 9d 22h 50m 0s.
-              description: New files are taken up without a restart.
+              summary: The certificate `cluster_ca` of b:8080 expires in 9d 22h 50m 0s.
+              description: New files are loaded without a restart.
           - exp_labels: {severity: warning, instance: "c:8080", use: web}
             exp_annotations:
-              summary: The certificate `web` of c:8080 ends in 22h 50m 0s.
-              description: New files are taken up without a restart.
+              summary: The certificate `web` of c:8080 expires in 22h 50m 0s.
+              description: New files are loaded without a restart.
       - eval_time: 70m
         alertname: Yacron2CertificateExpires
         exp_alerts:
           - exp_labels: {severity: critical, instance: "c:8080", use: web}
             exp_annotations:
-              summary: The certificate `web` of c:8080 ends in 22h 50m 0s.
-              description: The other nodes do not let this one in once it has ended.
+              summary: The certificate `web` of c:8080 expires in 22h 50m 0s.
+              description: Peers reject this node once the certificate has expired.
 
   - name: a certificate that is good for long
     interval: 1m
@@ -102,7 +102,7 @@ tests:
           - exp_labels: {severity: warning, instance: "a:8080"}
             exp_annotations:
               summary: Reports of a:8080 do not arrive.
-              description: Its log says which, and why. Whoever waits for mail about failures is not told.
+              description: Job failures may go unnoticed. See the agent's log for the cause.
       - {eval_time: 40m, alertname: Yacron2ReportsLost, exp_alerts: []}
 
   - name: a scrape leaves something out
@@ -115,8 +115,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: "a:8080"}
             exp_annotations:
-              summary: The metrics of a:8080 leave something out.
-              description: Its log says what. Alerts that need it may be silent.
+              summary: The metrics of a:8080 are incomplete.
+              description: Some alerts may not fire. See the agent's log for the cause.
       - {eval_time: 40m, alertname: Yacron2MetricsIncomplete, exp_alerts: []}
 
   - name: two nodes of one cluster lead; two clusters have a leader each; one hands over
@@ -156,7 +156,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: yacron2, instance: "a:8080"}
             exp_annotations:
-              summary: a:8080 is in agreement with no majority of its cluster.
+              summary: a:8080 has no quorum.
               description: It runs no Leader jobs. `yacron2 members` shows which nodes are missing, and why.
       - eval_time: 5m
         alertname: Yacron2StoreUnreachable
@@ -185,7 +185,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: yacron2}
             exp_annotations:
-              summary: Nobody leads yacron2.
+              summary: No node leads yacron2.
               description: Its Leader jobs do not run.
 
   - name: a configured cluster does not run; another agent has none
@@ -203,7 +203,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: yacron2, instance: "a:8080"}
             exp_annotations:
-              summary: a:8080 takes no part in the cluster that it is configured for.
+              summary: a:8080 has not joined its cluster.
               description: Its log says why the cluster could not be started, such as an address that is in use.
 
   - name: one failure away from losing the quorum, for good and during a restart; a cluster without an election
@@ -241,7 +241,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, instance: "a:8080", kind: nodename}
             exp_annotations:
-              summary: "a:8080 sees nodes that contradict each other: nodename."
+              summary: "a:8080 sees conflicting nodes: nodename."
               description: Leader jobs stand down. Two nodes have one name, or the nodes differ in their peers or their rules.
 
   - name: peers that are not trusted, and peers that are away
@@ -261,14 +261,14 @@ tests:
           - exp_labels: {severity: critical, instance: "a:8080", status: untrusted}
             exp_annotations:
               summary: a:8080 does not trust 1 of its peers.
-              description: A certificate has ended, is of another authority, or is for another name.
+              description: A certificate has expired, was issued by another CA, or names another host.
       - eval_time: 20m
         alertname: Yacron2PeerAway
         exp_alerts:
           - exp_labels: {severity: warning, instance: "a:8080", status: unreachable}
             exp_annotations:
               summary: a:8080 does not reach 2 of its peers.
-              description: Fewer nodes may fail until there is no majority.
+              description: The cluster tolerates fewer further failures.
 
   - name: a rollout that gets stuck, and one that goes through
     interval: 1m
@@ -301,7 +301,7 @@ tests:
           - exp_labels: {severity: warning, instance: "a:8080", host: "b:7946"}
             exp_annotations:
               summary: The clocks of a:8080 and b:7946 are 1.5s apart.
-              description: From two seconds on claims can be denied, and firings lost. Look after their time synchronisation.
+              description: With two seconds or more, claims can be denied and firings missed. Check time synchronisation.
 
   - name: a job fails for good on one of three nodes, and does not start
     interval: 1m
@@ -317,14 +317,14 @@ tests:
           - exp_labels: {severity: warning, job: yacron2, job_name: backup}
             exp_annotations:
               summary: backup failed, and no retry is left.
-              description: "`yacron2 job history backup` on the node that ran it says more."
+              description: "`yacron2 job history backup` on the node that ran it has the details."
       - eval_time: 10m
         alertname: Yacron2JobDoesNotStart
         exp_alerts:
           - exp_labels: {severity: warning, job: yacron2, job_name: backup}
             exp_annotations:
               summary: backup can't be started.
-              description: Its program is not there, may not be executed, or the user can't be changed.
+              description: Its program is missing or not executable, or switching the user failed.
       - {eval_time: 40m, alertname: Yacron2JobFailed, exp_alerts: []}
       - {eval_time: 40m, alertname: Yacron2JobDoesNotStart, exp_alerts: []}
 
@@ -345,11 +345,11 @@ tests:
           - exp_labels: {severity: warning, job: yacron2, job_name: backup}
             exp_annotations:
               summary: backup has not succeeded since it failed.
-              description: On no node, for an hour at least.
+              description: It has not succeeded on any node for at least an hour.
           - exp_labels: {severity: warning, job: yacron2, job_name: fresh}
             exp_annotations:
               summary: fresh has not succeeded since it failed.
-              description: On no node, for an hour at least.
+              description: It has not succeeded on any node for at least an hour.
 
   - name: a job is overdue, as two nodes see it, and another one is not
     interval: 1m
@@ -365,7 +365,7 @@ tests:
           - exp_labels: {severity: warning, job: yacron2, job_name: backup, check: lateAfter}
             exp_annotations:
               summary: "backup is overdue: lateAfter."
-              description: A limit of its `sla` is passed. `yacron2 why backup` says more.
+              description: It has exceeded a limit of its `sla`. `yacron2 why backup` has the details.
       - {eval_time: 20m, alertname: Yacron2JobLate, exp_alerts: []}
 
   - name: firings are missed for the first time, once more, and because of a pause
@@ -382,11 +382,11 @@ tests:
           - exp_labels: {severity: warning, job: yacron2, job_name: backup, reason: no-quorum}
             exp_annotations:
               summary: "Firings of backup did not run: no-quorum."
-              description: "`yacron2 why backup` on the node that missed them says more."
+              description: "`yacron2 why backup` on the node that missed them has the details."
           - exp_labels: {severity: warning, job: yacron2, job_name: mail, reason: late}
             exp_annotations:
               summary: "Firings of mail did not run: late."
-              description: "`yacron2 why mail` on the node that missed them says more."
+              description: "`yacron2 why mail` on the node that missed them has the details."
       - {eval_time: 60m, alertname: Yacron2FiringsMissed, exp_alerts: []}
 
   - name: runs start late, elsewhere they start in time

@@ -1,5 +1,5 @@
 # Alerts for yacron2. Each cluster must be a scrape job, or have a label "cluster", of its
-# own: what is compared is what has both in common.
+# own: the rules compare series that share both labels.
 groups:
   - name: yacron2-agents
     rules:
@@ -9,7 +9,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: The agent at {{ $labels.instance }} can't be scraped.
-          description: It is down, can't be reached, or wants a token. Its EveryNode jobs don't run while it is down.
+          description: It is down, can't be reached, or requires a token. Its EveryNode jobs don't run while it is down.
 
       - alert: Yacron2AgentRestarts
         expr: changes(yacron2_start_time_seconds[30m]) > 3
@@ -24,42 +24,41 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: The configuration files of {{ $labels.instance }} have errors.
-          description: The agent goes on with those that it read before. `yacron2 reload` lists the errors.
+          description: The agent keeps its previous configuration. `yacron2 reload` lists the errors.
 
       - alert: Yacron2CertificateExpiresSoon
         expr: yacron2_certificate_expiry_timestamp_seconds - time() < 14 * 86400
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: The certificate `{{ $labels.use }}` of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}.
-          description: New files are taken up without a restart.
+          summary: The certificate `{{ $labels.use }}` of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}.
+          description: New files are loaded without a restart.
 
       - alert: Yacron2CertificateExpires
         expr: yacron2_certificate_expiry_timestamp_seconds - time() < 2 * 86400
         labels: {severity: critical}
         annotations:
-          summary: The certificate `{{ $labels.use }}` of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}.
-          description: The other nodes do not let this one in once it has ended.
+          summary: The certificate `{{ $labels.use }}` of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}.
+          description: Peers reject this node once the certificate has expired.
 
       - alert: Yacron2ReportsLost
         expr: increase(yacron2_reports_dropped_total[15m]) + increase(yacron2_reports_failed_total[15m]) > 0
         labels: {severity: warning}
         annotations:
           summary: Reports of {{ $labels.instance }} do not arrive.
-          description: Its log says which, and why. Whoever waits for mail about failures is not told.
+          description: Job failures may go unnoticed. See the agent's log for the cause.
 
       - alert: Yacron2MetricsIncomplete
         expr: increase(yacron2_scrape_errors_total[15m]) > 0
         labels: {severity: warning}
         annotations:
-          summary: The metrics of {{ $labels.instance }} leave something out.
-          description: Its log says what. Alerts that need it may be silent.
+          summary: The metrics of {{ $labels.instance }} are incomplete.
+          description: Some alerts may not fire. See the agent's log for the cause.
 
   - name: yacron2-cluster
     rules:
-      # Within one cluster a majority keeps a second leader away. It takes nodes that do not
-      # know of each other: two clusters where one was meant. What follows is that jobs run
-      # twice.
+      # One cluster cannot have two leaders. This detects nodes that do not list each other, and so
+      # form two clusters that both run the jobs.
       - alert: Yacron2SplitBrain
         expr: sum by (job, cluster) (yacron2_cluster_is_leader) > 1
         for: 1m
@@ -73,7 +72,7 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} is in agreement with no majority of its cluster."
+          summary: "{{ $labels.instance }} has no quorum."
           description: It runs no Leader jobs. `yacron2 members` shows which nodes are missing, and why.
 
       - alert: Yacron2NoSpareNode
@@ -102,7 +101,7 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: Nobody leads {{ $labels.job }}.
+          summary: No node leads {{ $labels.job }}.
           description: Its Leader jobs do not run.
 
       - alert: Yacron2ClusterNotRunning
@@ -110,7 +109,7 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} takes no part in the cluster that it is configured for."
+          summary: "{{ $labels.instance }} has not joined its cluster."
           description: Its log says why the cluster could not be started, such as an address that is in use.
 
       - alert: Yacron2Conflict
@@ -118,7 +117,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} sees nodes that contradict each other: {{ $labels.kind }}."
+          summary: "{{ $labels.instance }} sees conflicting nodes: {{ $labels.kind }}."
           description: Leader jobs stand down. Two nodes have one name, or the nodes differ in their peers or their rules.
 
       - alert: Yacron2PeerUntrusted
@@ -127,7 +126,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} does not trust {{ $value }} of its peers."
-          description: A certificate has ended, is of another authority, or is for another name.
+          description: A certificate has expired, was issued by another CA, or names another host.
 
       - alert: Yacron2PeerAway
         expr: yacron2_cluster_peers{status=~"unreachable|unknown"} > 0
@@ -135,7 +134,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} does not reach {{ $value }} of its peers."
-          description: Fewer nodes may fail until there is no majority.
+          description: The cluster tolerates fewer further failures.
 
       - alert: Yacron2JobSetsDiffer
         expr: count by (job, cluster) (count by (job, cluster, job_set_id) (yacron2_job_set_info)) > 1
@@ -151,7 +150,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: The clocks of {{ $labels.instance }} and {{ $labels.host }} are {{ $value | humanizeDuration }} apart.
-          description: From two seconds on claims can be denied, and firings lost. Look after their time synchronisation.
+          description: With two seconds or more, claims can be denied and firings missed. Check time synchronisation.
 
   - name: yacron2-jobs
     rules:
@@ -160,7 +159,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.job_name }} failed, and no retry is left."
-          description: "`yacron2 job history {{ $labels.job_name }}` on the node that ran it says more."
+          description: "`yacron2 job history {{ $labels.job_name }}` on the node that ran it has the details."
 
       - alert: Yacron2JobFailing
         expr: >-
@@ -171,21 +170,21 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.job_name }} has not succeeded since it failed."
-          description: On no node, for an hour at least.
+          description: It has not succeeded on any node for at least an hour.
 
       - alert: Yacron2JobLate
         expr: max by (job, cluster, job_name, check) (yacron2_job_late) == 1
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.job_name }} is overdue: {{ $labels.check }}."
-          description: A limit of its `sla` is passed. `yacron2 why {{ $labels.job_name }}` says more.
+          description: It has exceeded a limit of its `sla`. `yacron2 why {{ $labels.job_name }}` has the details.
 
       - alert: Yacron2JobDoesNotStart
         expr: sum by (job, cluster, job_name) (increase(yacron2_job_start_failures_total[15m])) > 0
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.job_name }} can't be started."
-          description: Its program is not there, may not be executed, or the user can't be changed.
+          description: Its program is missing or not executable, or switching the user failed.
 
       # The series of a reason begins with the first firing that is missed for it.
       - alert: Yacron2FiringsMissed
@@ -196,7 +195,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Firings of {{ $labels.job_name }} did not run: {{ $labels.reason }}."
-          description: "`yacron2 why {{ $labels.job_name }}` on the node that missed them says more."
+          description: "`yacron2 why {{ $labels.job_name }}` on the node that missed them has the details."
 
       - alert: Yacron2FiringsLate
         expr: >-
