@@ -203,6 +203,18 @@ func TestImportClosures(t *testing.T) {
 	}
 }
 
+// The project is specified to be built on these libraries.
+func TestRequiredLibraries(t *testing.T) {
+	deps := findPackage(t, ".").Deps
+	for _, library := range []string{
+		"hashicorp/memberlist", "hashicorp/go-hclog", "hashicorp/go-metrics", "hashicorp/consul/api", "mitchellh/cli", "robfig/cron/v3",
+	} {
+		if !slices.Contains(deps, "github.com/"+library) {
+			t.Errorf("the program does not use %s", library)
+		}
+	}
+}
+
 func TestImportsOfElection(t *testing.T) {
 	p := findPackage(t, "election")
 	for _, path := range p.Imports {

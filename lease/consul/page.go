@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/hashicorp/consul/api"
+
 	"github.com/yacron2/yacron2/lease"
 )
 
@@ -25,7 +27,10 @@ func (s *Store) PageLimit() int { return 256 << 10 }
 
 // PutPage implements lease.Store.
 func (s *Store) PutPage(ctx context.Context, page []byte) error {
-	info := lease.JSON(pageInfo{Instance: s.cfg.Identity.InstanceID, Written: time.Now().UTC()})
+	info, err := json.Marshal(pageInfo{Instance: s.cfg.Identity.InstanceID, Written: time.Now().UTC()})
+	if err != nil {
+		return err
+	}
 	node := s.cfg.Identity.NodeName
 	done, err := s.KV.Commit(ctx, nil, []lease.KeyWrite{{Key: s.pageDataPrefix() + node, Value: page}, {Key: s.pageInfoPrefix() + node, Value: info}})
 	if err == nil && !done {
@@ -37,8 +42,12 @@ func (s *Store) PutPage(ctx context.Context, page []byte) error {
 // Pages implements lease.Store.
 func (s *Store) Pages(ctx context.Context) ([]lease.Page, error) {
 	for {
-		var infos []pair
-		if err := s.next(ctx, s.pageQuery, readRequest(s.pageInfoPrefix(), "recurse"), &infos); err != nil {
+		var infos api.KVPairs
+		err := s.next(ctx, s.pageQuery, func(c *api.Client, o *api.QueryOptions) (meta *api.QueryMeta, err error) {
+			infos, meta, err = c.KV().List(s.pageInfoPrefix(), o)
+			return meta, err
+		})
+		if err != nil {
 			return nil, err
 		}
 		first := s.pagesRead == nil
@@ -55,7 +64,7 @@ func (s *Store) Pages(ctx context.Context) ([]lease.Page, error) {
 
 // readPages returns the pages of other processes that have changed since the last call, and
 // removes those that are too old.
-func (s *Store) readPages(ctx context.Context, infos []pair) (pages []lease.Page, err error) {
+func (s *Store) readPages(ctx context.Context, infos api.KVPairs) (pages []lease.Page, err error) {
 	read := make(map[string]uint64, len(infos))
 	for _, p := range infos {
 		var info pageInfo

@@ -3,9 +3,9 @@ package consul
 import (
 	"context"
 	"errors"
-	"strconv"
 	"time"
 
+	"github.com/hashicorp/consul/api"
 	"golang.org/x/time/rate"
 
 	"github.com/yacron2/yacron2/lease"
@@ -23,21 +23,25 @@ const (
 	watchPause = 5 * time.Second
 )
 
-// Watch reports the first state of the key and each change, unless this process holds it.
+// Watch implements lease.Store.
 func (s *Store) Watch(ctx context.Context, changed func()) error {
-	var last *pair
+	var last keyState
 	query := newBlockingQuery()
 	for {
-		var found [1]pair
-		if err := s.next(ctx, query, readRequest(s.key), &found); err != nil {
+		var pair *api.KVPair
+		err := s.next(ctx, query, func(c *api.Client, o *api.QueryOptions) (meta *api.QueryMeta, err error) {
+			pair, meta, err = c.KV().Get(s.key, o)
+			return meta, err
+		})
+		if err != nil {
 			return err
 		}
-		p := &found[0]
-		differs := last == nil || p.ModifyIndex != last.ModifyIndex || p.Session != last.Session
-		if differs && !s.own(p.Session) {
-			changed()
+		if now := stateOf(pair); now != last {
+			last = now
+			if !s.own(now) {
+				changed()
+			}
 		}
-		last = p
 	}
 }
 
@@ -53,30 +57,54 @@ func newBlockingQuery() *blockingQuery {
 
 // next waits for the next result and stores its index for the following query. If the index
 // decreases, the servers were restored, and it is reset as Consul recommends.
-func (s *Store) next(ctx context.Context, q *blockingQuery, r request, result any) error {
+func (s *Store) next(ctx context.Context, q *blockingQuery, ask func(*api.Client, *api.QueryOptions) (*api.QueryMeta, error)) error {
 	if err := lease.Sleep(ctx, q.limit.Reserve().Delay()); err != nil {
+		return err
+	}
+	c, err := s.dialer.client()
+	if err != nil {
 		return err
 	}
 	limited, cancel := context.WithTimeout(ctx, s.blocking+s.blocking/16+grace)
 	defer cancel()
-	if q.index != 0 {
-		r.query.Set("index", strconv.FormatUint(q.index, 10))
-	}
-	r.query.Set("wait", s.blocking.String())
-	resp, err := s.do(limited, r, result)
+	options := consistent(limited)
+	options.WaitIndex, options.WaitTime = q.index, s.blocking
+	meta, err := ask(c, options)
 	switch {
 	case ctx.Err() != nil:
 		return ctx.Err()
 	case errors.Is(err, context.DeadlineExceeded):
 		return errors.New("consul: blocking query timed out")
 	case err != nil:
-		return err
+		return s.failure(err)
 	}
 	// An index of 0 would not block.
-	next := max(resp.index, 1)
+	next := max(meta.LastIndex, 1)
 	if next < q.index {
 		next = 0
 	}
 	q.index = next
 	return nil
+}
+
+// keyState is what a watch compares. The zero value differs from every observed state, including
+// that of a missing key.
+type keyState struct {
+	known    bool
+	modified uint64
+	session  string
+}
+
+func stateOf(pair *api.KVPair) keyState {
+	if pair == nil {
+		return keyState{known: true}
+	}
+	return keyState{known: true, modified: pair.ModifyIndex, session: pair.Session}
+}
+
+// own reports whether this process holds the key.
+func (s *Store) own(v keyState) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return v.session != "" && v.session == s.session
 }

@@ -21,7 +21,8 @@ type health struct {
 	broken string
 }
 
-// unary records the result of each attempt. The caller may see only a timeout, without its cause.
+// unary records the result of each attempt. The client library retries some calls until they time
+// out, and then returns only the timeout.
 func (h *health) unary(ctx context.Context, method string, req, reply any, cc *grpc.ClientConn, invoke grpc.UnaryInvoker, opts ...grpc.CallOption) error {
 	start := time.Now()
 	err := invoke(ctx, method, req, reply, cc, opts...)

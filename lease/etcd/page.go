@@ -8,9 +8,10 @@ import (
 	"strings"
 	"time"
 
-	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/yacron2/yacron2/lease"
 )
@@ -21,60 +22,91 @@ func (s *Store) pagesPrefix() string { return s.key + "/pages/" }
 func (s *Store) PageLimit() int { return 256 << 10 }
 
 // PutPage implements lease.Store. The page is bound to a lease, so that etcd removes it when
-// it has not been replaced for lease.PageAge.
+// nobody has replaced it for a long time.
 func (s *Store) PutPage(ctx context.Context, page []byte) error {
+	c, err := s.dialer.client()
+	if err != nil {
+		return err
+	}
 	key := s.pagesPrefix() + s.cfg.Identity.NodeName
 	// All processes of a node share one lease a day, so that restarts do not pile up leases.
 	name := fnv.New64a()
 	_, _ = name.Write([]byte(time.Now().UTC().Format(time.DateOnly) + key)) // never fails
 	id := int64(name.Sum64() & math.MaxInt64)
-	if s.pageLease.Load() != id {
-		grant := &pb.LeaseGrantRequest{ID: id, TTL: int64(lease.PageAge / time.Second)}
-		err := s.invoke(ctx, pb.Lease_LeaseGrant_FullMethodName, grant, new(pb.LeaseGrantResponse))
-		if err != nil && !errors.Is(err, rpctypes.ErrLeaseExist) {
-			return err
+	s.mu.Lock()
+	granted := s.pageLease == id
+	s.mu.Unlock()
+	if !granted {
+		_, err := etcdserverpb.NewLeaseClient(c.ActiveConnection()).LeaseGrant(ctx,
+			&etcdserverpb.LeaseGrantRequest{ID: id, TTL: int64(lease.PageAge / time.Second)})
+		if err != nil && !errors.Is(rpctypes.Error(err), rpctypes.ErrLeaseExist) {
+			return s.failure(err)
 		}
 	}
-	put := &pb.PutRequest{Key: []byte(key), Value: append([]byte(s.cfg.Identity.InstanceID+"\n"), page...), Lease: id}
-	err := s.invoke(ctx, pb.KV_Put_FullMethodName, put, new(pb.PutResponse))
+	_, err = c.Put(ctx, key, s.cfg.Identity.InstanceID+"\n"+string(page), clientv3.WithLease(clientv3.LeaseID(id)))
+	s.mu.Lock()
+	s.pageLease = id
 	if err != nil {
-		id = 0 // it may have been revoked
+		s.pageLease = 0 // it may have been revoked
 	}
-	s.pageLease.Store(id)
-	return err
+	s.mu.Unlock()
+	if err != nil {
+		return s.failure(err)
+	}
+	return nil
 }
 
 // Pages implements lease.Store.
-func (s *Store) Pages(ctx context.Context) (pages []lease.Page, err error) {
-	all := below(s.pagesPrefix())
+func (s *Store) Pages(ctx context.Context) ([]lease.Page, error) {
+	c, err := s.dialer.client()
+	if err != nil {
+		return nil, err
+	}
 	if s.pagesRead == 0 {
-		r, err := s.find(ctx, all)
+		r, err := c.Get(ctx, s.pagesPrefix(), clientv3.WithPrefix())
 		if err != nil {
-			return nil, err
+			return nil, s.failure(err)
 		}
 		s.pagesRead = r.Header.Revision
-		return s.pages(r.Kvs...), nil
+		return s.pages(r.Kvs), nil
 	}
-	restored := false
-	request := &pb.WatchCreateRequest{Key: all.Key, RangeEnd: all.RangeEnd, StartRevision: s.pagesRead + 1}
-	err = s.watch(ctx, request, func(r *pb.WatchResponse) bool {
-		restored = r.Created && r.Header.Revision < s.pagesRead
-		for _, e := range r.Events {
-			s.pagesRead = e.Kv.ModRevision
-			pages = append(pages, s.pages(e.Kv)...) // a deleted key has no value and is skipped
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	events := c.Watch(clientv3.WithRequireLeader(ctx), s.pagesPrefix(),
+		clientv3.WithPrefix(), clientv3.WithRev(s.pagesRead+1), clientv3.WithCreatedNotify())
+	for {
+		select {
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		case <-c.replaced:
+			return nil, errors.New("the connection was replaced")
+		case r, open := <-events:
+			switch {
+			case !open:
+				return nil, errors.New("the watch has ended")
+			case errors.Is(r.Err(), rpctypes.ErrCompacted), r.Created && r.Header.Revision < s.pagesRead:
+				// Changes since the last call are gone, or etcd was restored: read all again.
+				s.pagesRead = 0
+				return nil, nil
+			case r.Err() != nil:
+				return nil, s.failure(r.Err())
+			}
+			var written []*mvccpb.KeyValue
+			for _, e := range r.Events {
+				s.pagesRead = e.Kv.ModRevision
+				if e.Type == clientv3.EventTypePut {
+					written = append(written, e.Kv)
+				}
+			}
+			if pages := s.pages(written); len(pages) > 0 {
+				return pages, nil
+			}
 		}
-		request.StartRevision = s.pagesRead + 1
-		return restored || len(pages) > 0
-	})
-	if restored || errors.Is(err, rpctypes.ErrCompacted) {
-		s.pagesRead = 0 // the changes are unknown, so the next call reads all pages
-		return nil, nil
 	}
-	return pages, err
 }
 
 // pages decodes the pages that other processes have written.
-func (s *Store) pages(kvs ...*mvccpb.KeyValue) []lease.Page {
+func (s *Store) pages(kvs []*mvccpb.KeyValue) []lease.Page {
 	var pages []lease.Page
 	for _, kv := range kvs {
 		instance, data, ok := strings.Cut(string(kv.Value), "\n")

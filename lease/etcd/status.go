@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"github.com/yacron2/yacron2/lease"
 )
@@ -19,18 +19,17 @@ var errFull = fmt.Errorf("%w: etcd has reached its quota. Compact and defragment
 
 // outOfSpace returns errFull while etcd rejects writes for lack of space. If the status request
 // fails, the previous result applies.
-func (s *Store) outOfSpace(ctx context.Context) error {
+func (s *Store) outOfSpace(ctx context.Context, c *client) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.full || time.Since(s.checked) >= checkSpace {
 		s.mu.Unlock()
-		r := new(pb.StatusResponse)
-		err := s.invoke(ctx, pb.Maintenance_Status_FullMethodName, &pb.StatusRequest{}, r)
+		r, err := etcdserverpb.NewMaintenanceClient(c.ActiveConnection()).Status(ctx, &etcdserverpb.StatusRequest{})
 		s.mu.Lock()
 		s.checked = time.Now()
 		if err == nil {
 			s.full = slices.ContainsFunc(r.Errors, func(alarm string) bool {
-				return strings.Contains(alarm, pb.AlarmType_NOSPACE.String())
+				return strings.Contains(alarm, etcdserverpb.AlarmType_NOSPACE.String())
 			})
 		}
 	}

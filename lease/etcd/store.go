@@ -1,19 +1,18 @@
 package etcd
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strconv"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
-	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/yacron2/yacron2/lease"
 )
@@ -65,17 +64,19 @@ func Timing(ttl time.Duration) lease.Timing {
 // Store is a record in etcd. It implements lease.Store.
 type Store struct {
 	*lease.Records
-	dialer
-	key     string
-	leaseID atomic.Int64 // of this process; 0: none
+	cfg    Config
+	log    hclog.Logger
+	key    string
+	dialer dialer
 
 	mu            sync.Mutex
-	warnedNoLease bool      // the record has no lease, and that was logged
-	full          bool      // etcd rejects writes for lack of space
-	checked       time.Time // when etcd was last asked for its alarms
+	lease         clientv3.LeaseID // of this process; 0: none yet
+	warnedNoLease bool             // the record has no lease, and that was logged
+	full          bool             // etcd rejects writes for lack of space
+	checked       time.Time        // when etcd was last asked for its alarms
 
-	pageLease atomic.Int64 // lease of this node's page; 0: none yet
-	pagesRead int64        // the revision up to which Pages has read; used only by Pages
+	pageLease int64 // lease of this node's page; 0: none yet
+	pagesRead int64 // the revision up to which Pages has read; used only by Pages
 }
 
 var _ lease.Store = (*Store)(nil)
@@ -93,8 +94,9 @@ func New(cfg Config) (*Store, error) {
 	if cfg.Logger == nil {
 		cfg.Logger = hclog.NewNullLogger()
 	}
-	s := &Store{dialer: dialer{cfg: &cfg}, key: cfg.ElectionName}
-	s.Records = &lease.Records{KV: keys{s}, Identity: cfg.Identity, Log: cfg.Logger.Named("etcd"),
+	s := &Store{cfg: cfg, log: cfg.Logger.Named("etcd"), key: cfg.ElectionName}
+	s.dialer = dialer{cfg: &s.cfg}
+	s.Records = &lease.Records{KV: keys{s}, Identity: cfg.Identity, Log: s.log,
 		Claims: s.key + "/claims/", Running: s.key + "/running/", Reboot: s.key + "/reboot", Floor: s.key + "/floor",
 		MaxWrites: maxWrites, MaxBytes: maxBytes, WholeMark: cfg.TTL / 5}
 	if _, err := cfg.credentials().Load(); err != nil {
@@ -108,21 +110,25 @@ func (s *Store) releasedKey() string { return s.key + "/released" }
 // Read implements lease.Store. It reads all keys in one linearizable transaction, so that
 // they are consistent with each other.
 func (s *Store) Read(ctx context.Context) (lease.Snapshot, error) {
-	r, err := s.txn(ctx, &pb.TxnRequest{Success: []*pb.RequestOp{
-		opGet(exactly(s.key)),
-		opGet(exactly(s.releasedKey())),
-		opGet(exactly(s.Reboot)),
-		opGet(below(s.Running)),
-	}})
+	c, err := s.dialer.client()
 	if err != nil {
 		return lease.Snapshot{}, err
 	}
+	r, err := c.Txn(ctx).Then(
+		clientv3.OpGet(s.key),
+		clientv3.OpGet(s.releasedKey()),
+		clientv3.OpGet(s.Reboot),
+		clientv3.OpGet(s.Running, clientv3.WithPrefix()),
+	).Commit()
+	if err != nil {
+		return lease.Snapshot{}, s.failure(err)
+	}
 	out := lease.Snapshot{Marks: s.Marks(keyValues(r.Responses[3].GetResponseRange().Kvs))}
-	if out.Ran, err = lease.DecodeRan(first(r.Responses[2]).GetValue()); err != nil {
+	if out.Ran, err = lease.DecodeRan(value(r.Responses[2])); err != nil {
 		return lease.Snapshot{}, fmt.Errorf("key %s: %w", s.Reboot, err)
 	}
 	out.Record = s.record(first(r.Responses[0]), first(r.Responses[1]) != nil)
-	out.Full = s.outOfSpace(ctx)
+	out.Full = s.outOfSpace(ctx, c)
 	return out, nil
 }
 
@@ -136,16 +142,19 @@ func (s *Store) record(kv *mvccpb.KeyValue, released bool) lease.Record {
 		s.warnedNoLease = false
 		return r
 	}
-	r.Holder = cmp.Or(string(kv.Value), "?") // an empty name would mean free
+	r.Holder = string(kv.Value)
 	r.HolderID = fmt.Sprintf("%x/%d", kv.Lease, kv.CreateRevision)
 	r.HoldID = strconv.FormatInt(kv.CreateRevision, 10)
 	r.Version = strconv.FormatInt(kv.ModRevision, 10)
-	r.Own = kv.Lease != 0 && kv.Lease == s.leaseID.Load()
+	r.Own = s.lease != clientv3.NoLease && clientv3.LeaseID(kv.Lease) == s.lease
 	r.Detail["leaseId"] = strconv.FormatInt(kv.Lease, 10)
 	r.Opaque = kv.CreateRevision
+	if r.Holder == "" {
+		r.Holder = "?" // an empty name would mean free
+	}
 	if kv.Lease == 0 && !s.warnedNoLease {
 		s.warnedNoLease = true
-		s.Log.Warn("the election key was written manually and has no lease: no node can lead until it is deleted",
+		s.log.Warn("the election key was written manually and has no lease: no node can lead until it is deleted",
 			"key", s.key, "value", string(kv.Value))
 	}
 	return r
@@ -153,7 +162,11 @@ func (s *Store) record(kv *mvccpb.KeyValue, released bool) lease.Record {
 
 // Acquire implements lease.Store.
 func (s *Store) Acquire(ctx context.Context, seen lease.Record) (lease.Hold, error) {
-	id, granted, err := s.grant(ctx)
+	c, err := s.dialer.client()
+	if err != nil {
+		return lease.Hold{}, err
+	}
+	id, granted, err := s.grant(ctx, c)
 	if err != nil {
 		return lease.Hold{}, err
 	}
@@ -161,12 +174,13 @@ func (s *Store) Acquire(ctx context.Context, seen lease.Record) (lease.Hold, err
 		// The response to an earlier write was lost, or the hold is past its local deadline.
 		return s.Renew(ctx, lease.Hold{Token: uint64(revision), Duration: granted})
 	}
-	r, err := s.txn(ctx, &pb.TxnRequest{
-		Compare: s.createdAt(0),
-		Success: []*pb.RequestOp{opPut(s.key, []byte(s.cfg.Identity.NodeName), id), opDelete(s.releasedKey())},
-	})
+	r, err := c.Txn(ctx).
+		If(clientv3.Compare(clientv3.CreateRevision(s.key), "=", 0)).
+		Then(clientv3.OpPut(s.key, s.cfg.Identity.NodeName, clientv3.WithLease(id)), clientv3.OpDelete(s.releasedKey())).
+		Else(clientv3.OpGet(s.key)).
+		Commit()
 	if err != nil {
-		return lease.Hold{}, err
+		return lease.Hold{}, s.failure(err)
 	}
 	if !r.Succeeded {
 		return lease.Hold{}, lease.ErrHeld
@@ -178,48 +192,64 @@ func (s *Store) Acquire(ctx context.Context, seen lease.Record) (lease.Hold, err
 // grant returns this process's lease after renewing it. All attempts use the same lease
 // until it ends: a record that a timed-out request creates later is then recognised as this
 // process's own.
-func (s *Store) grant(ctx context.Context) (id int64, ttl time.Duration, err error) {
-	if ttl, err := s.keepAlive(ctx); !errors.Is(err, lease.ErrLost) {
-		return s.leaseID.Load(), ttl, err
+func (s *Store) grant(ctx context.Context, c *client) (clientv3.LeaseID, time.Duration, error) {
+	s.mu.Lock()
+	id := s.lease
+	s.mu.Unlock()
+	if id != clientv3.NoLease {
+		granted, err := s.keepAlive(ctx, c, id)
+		if !errors.Is(err, lease.ErrLost) {
+			return id, granted, err
+		}
 	}
-	r := new(pb.LeaseGrantResponse)
-	if err := s.invoke(ctx, pb.Lease_LeaseGrant_FullMethodName, &pb.LeaseGrantRequest{TTL: int64(s.cfg.TTL / time.Second)}, r); err != nil {
-		return 0, 0, err
+	r, err := c.Grant(ctx, int64(s.cfg.TTL/time.Second))
+	if err != nil {
+		return 0, 0, s.failure(err)
 	}
-	s.leaseID.Store(r.ID)
-	return r.ID, time.Duration(r.TTL) * time.Second, nil
+	granted := time.Duration(r.TTL) * time.Second
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.lease = r.ID
+	return r.ID, granted, nil
 }
 
-// keepAlive renews this process's lease and returns its TTL, or ErrLost if there is none.
-func (s *Store) keepAlive(ctx context.Context) (time.Duration, error) {
-	id := s.leaseID.Load()
-	if id == 0 {
-		return 0, lease.ErrLost
+// keepAlive renews the lease and returns its TTL.
+func (s *Store) keepAlive(ctx context.Context, c *client, id clientv3.LeaseID) (time.Duration, error) {
+	ttl, err := c.keepAlive(ctx, id)
+	if err != nil {
+		return 0, s.failure(err)
 	}
-	var ttl int64
-	err := s.call(ctx, false, func(ctx context.Context, c *client) (err error) {
-		start := time.Now()
-		ttl, err = c.keepAlive(ctx, id)
-		s.health.note(start, err)
-		return err
-	})
-	if err == nil && ttl <= 0 {
-		s.leaseID.CompareAndSwap(id, 0)
-		err = fmt.Errorf("%w: it expired or was revoked in etcd", lease.ErrLost)
+	if ttl <= 0 {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		if s.lease == id {
+			s.lease = clientv3.NoLease
+		}
+		return 0, fmt.Errorf("%w: it expired or was revoked in etcd", lease.ErrLost)
 	}
-	return time.Duration(ttl) * time.Second, err
+	return time.Duration(ttl) * time.Second, nil
 }
 
 // Renew implements lease.Store. It also checks the key, which can be deleted while its lease
 // is still alive.
 func (s *Store) Renew(ctx context.Context, hold lease.Hold) (lease.Hold, error) {
-	granted, err := s.keepAlive(ctx)
+	c, err := s.dialer.client()
 	if err != nil {
 		return lease.Hold{}, err
 	}
-	r, err := s.find(ctx, exactly(s.key))
+	s.mu.Lock()
+	id := s.lease
+	s.mu.Unlock()
+	if id == clientv3.NoLease {
+		return lease.Hold{}, lease.ErrLost
+	}
+	granted, err := s.keepAlive(ctx, c, id)
 	if err != nil {
 		return lease.Hold{}, err
+	}
+	r, err := c.Get(ctx, s.key, clientv3.WithKeysOnly())
+	if err != nil {
+		return lease.Hold{}, s.failure(err)
 	}
 	if len(r.Kvs) == 0 || uint64(r.Kvs[0].CreateRevision) != hold.Token {
 		return lease.Hold{}, fmt.Errorf("%w: key %s was deleted or replaced", lease.ErrLost, s.key)
@@ -228,32 +258,101 @@ func (s *Store) Renew(ctx context.Context, hold lease.Hold) (lease.Hold, error) 
 	return hold, nil
 }
 
+// held is the condition that the hold is still valid.
+func (s *Store) held(hold lease.Hold) clientv3.Cmp {
+	return clientv3.Compare(clientv3.CreateRevision(s.key), "=", int64(hold.Token))
+}
+
 // Release implements lease.Store.
 func (s *Store) Release(ctx context.Context, hold lease.Hold) error {
-	free := lease.KeyWrite{Key: s.key}
-	_, err := s.KV.Commit(ctx, &hold, []lease.KeyWrite{{Key: s.releasedKey(), Value: strconv.AppendUint(nil, hold.Token, 10)}, free})
-	if errors.Is(err, lease.ErrFull) {
-		_, err = s.KV.Commit(ctx, &hold, []lease.KeyWrite{free}) // a deletion needs no space
-	}
-	if err != nil && !errors.Is(err, lease.ErrLost) {
+	c, err := s.dialer.client()
+	if err != nil {
 		return err
 	}
-	if id := s.leaseID.Swap(0); id != 0 {
+	free := clientv3.OpDelete(s.key)
+	r, err := c.Txn(ctx).If(s.held(hold)).
+		Then(clientv3.OpPut(s.releasedKey(), strconv.FormatUint(hold.Token, 10)), free).Commit()
+	if errors.Is(rpctypes.Error(err), rpctypes.ErrNoSpace) {
+		r, err = c.Txn(ctx).If(s.held(hold)).Then(free).Commit() // a deletion needs no space
+	}
+	if err != nil {
+		return s.failure(err)
+	}
+	s.mu.Lock()
+	id := s.lease
+	s.lease = clientv3.NoLease
+	s.mu.Unlock()
+	if id != clientv3.NoLease {
 		// No key is bound to it any more. If this fails, it expires.
-		if err := s.invoke(ctx, pb.Lease_LeaseRevoke_FullMethodName, &pb.LeaseRevokeRequest{ID: id}, new(pb.LeaseRevokeResponse)); err != nil {
-			s.Log.Debug("failed to revoke the lease", "error", err)
+		if _, err := c.Revoke(ctx, id); err != nil {
+			s.log.Debug("failed to revoke the lease", "error", err)
 		}
 	}
-	return err
+	if !r.Succeeded {
+		return lease.ErrLost
+	}
+	return nil
 }
 
 // Watch implements lease.Store.
 func (s *Store) Watch(ctx context.Context, changed func()) error {
-	foreign := func(e *mvccpb.Event) bool { return e.Type != mvccpb.Event_PUT || e.Kv.Lease != s.leaseID.Load() }
-	return s.watch(ctx, &pb.WatchCreateRequest{Key: []byte(s.key)}, func(r *pb.WatchResponse) bool {
-		if r.Created || slices.ContainsFunc(r.Events, foreign) {
-			changed()
+	c, err := s.dialer.client()
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	// Without this a member that has lost etcd's leader would keep the watch open and silent.
+	events := c.Watch(clientv3.WithRequireLeader(ctx), s.key, clientv3.WithCreatedNotify())
+	for {
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-c.replaced:
+			return errors.New("the connection was replaced")
+		case r, open := <-events:
+			switch {
+			case !open:
+				return errors.New("the watch has ended")
+			case r.Err() != nil:
+				return s.failure(r.Err())
+			case r.Created || s.foreign(r.Events):
+				changed()
+			}
 		}
-		return false
-	})
+	}
+}
+
+// foreign reports whether another process may have changed the record.
+func (s *Store) foreign(events []*clientv3.Event) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, e := range events {
+		if e.Type != clientv3.EventTypePut || clientv3.LeaseID(e.Kv.Lease) != s.lease {
+			return true
+		}
+	}
+	return false
+}
+
+// Reload implements lease.Store.
+func (s *Store) Reload() error { return s.dialer.reload() }
+
+// Close implements lease.Store.
+func (s *Store) Close() error { return s.dialer.close() }
+
+// first returns the first key of a range response, or nil.
+func first(r *etcdserverpb.ResponseOp) *mvccpb.KeyValue {
+	if kvs := r.GetResponseRange().Kvs; len(kvs) > 0 {
+		return kvs[0]
+	}
+	return nil
+}
+
+// value returns the first value of a range response, or nil.
+func value(r *etcdserverpb.ResponseOp) []byte {
+	if kv := first(r); kv != nil {
+		return kv.Value
+	}
+	return nil
 }
