@@ -111,7 +111,7 @@ func loadPool(file string) (*x509.CertPool, error) {
 	}
 	pool := x509.NewCertPool()
 	if !pool.AppendCertsFromPEM(data) {
-		return nil, fmt.Errorf("CA file %s holds no certificate in PEM form", file)
+		return nil, fmt.Errorf("CA file %s contains no PEM certificate", file)
 	}
 	return pool, nil
 }

@@ -180,7 +180,7 @@ func TestClientUnreachable(t *testing.T) {
 		if !errors.As(err, &unreachable) || unreachable.Address != address {
 			t.Fatalf("%s: got %v", address, err)
 		}
-		if !strings.HasPrefix(err.Error(), "no agent answers at "+address+": ") {
+		if !strings.HasPrefix(err.Error(), "cannot reach an agent at "+address+": ") {
 			t.Errorf("%s: the error reads %q", address, err)
 		}
 		var op *net.OpError
@@ -208,7 +208,7 @@ func TestClientContext(t *testing.T) {
 	}
 }
 
-// The kernel takes connections for a process that does nothing any more.
+// The kernel still accepts connections for a frozen process.
 func TestClientOfFrozenAgent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ours, theirs := net.Pipe()
@@ -290,7 +290,7 @@ func TestClientConfigErrors(t *testing.T) {
 		{ClientConfig{Address: "http://u:p@a"}, "only a scheme"},
 		{ClientConfig{Address: "unix://run/x.sock"}, "absolute path"},
 		{ClientConfig{Address: "unix://"}, "absolute path"},
-		{ClientConfig{CAFile: notPEM}, "no certificate"},
+		{ClientConfig{CAFile: notPEM}, "no PEM certificate"},
 		{ClientConfig{CAFile: notPEM + ".none"}, "no such file"},
 	} {
 		if _, err := NewClient(test.cfg); err == nil || !strings.Contains(err.Error(), test.want) {

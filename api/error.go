@@ -9,7 +9,7 @@ import (
 )
 
 // ErrNotAgent means that the server's response is not a valid agent response.
-var ErrNotAgent = errors.New("not the answer of a yacron2 agent")
+var ErrNotAgent = errors.New("the response is not from a yacron2 agent")
 
 // ErrorBody is the JSON form of an error answer.
 type ErrorBody struct {
@@ -62,7 +62,7 @@ type UnreachableError struct {
 
 // Error names the address and what went wrong there.
 func (e *UnreachableError) Error() string {
-	return fmt.Sprintf("no agent answers at %s: %v", e.Address, e.Err)
+	return fmt.Sprintf("cannot reach an agent at %s: %v", e.Address, e.Err)
 }
 
 // Unwrap returns the error of the connection.

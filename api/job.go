@@ -66,7 +66,7 @@ type Job struct {
 	LastError string `json:"last_error,omitempty"`
 }
 
-// Parameter is a variable that can be set when a job is started by hand.
+// Parameter is a variable that can be set when a job is started manually.
 type Parameter struct {
 	Name        string   `json:"name"`
 	Default     string   `json:"default"`

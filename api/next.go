@@ -28,7 +28,7 @@ type Next struct {
 type Firing struct {
 	At    Instant    `json:"at"`
 	Local string     `json:"local"` // RFC 3339 in the job's zone
-	Note  NullString `json:"note"`  // what a change of the clock does to it
+	Note  NullString `json:"note"`  // effect of daylight saving time
 }
 
 // MarshalJSON implements json.Marshaler. Lists are never null.

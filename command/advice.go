@@ -31,7 +31,7 @@ func advice(c *api.Cluster) []string {
 	}
 	switch {
 	case c.Lease != nil && !c.Quorate:
-		list = append(list, "The store does not answer: check the store, the network and this agent's log. Until then, Leader jobs do not run here.")
+		list = append(list, "The store is not responding: check the store, the network and this agent's log. Until then, Leader jobs do not run here.")
 	case c.Lease == nil && c.ElectLeader && !c.Quorate:
 		list = append(list, fmt.Sprintf("Leader jobs do not run on this node until it agrees with %s. PreferLeader and EveryNode jobs still run.",
 			count(max(c.Quorum-1, 1), "other node")))
@@ -44,7 +44,7 @@ func (m *Meta) advise(list []string) {
 	if len(list) == 0 {
 		return
 	}
-	m.printf("\nWhat is wrong, and what to do:\n\n")
+	m.printf("\nProblems and suggested fixes:\n\n")
 	for _, text := range list {
 		m.printf("  - %s\n", plain(text))
 	}
@@ -70,11 +70,11 @@ func adviceOnNames(c *api.Cluster) []string {
 				where = append(where, p.Host)
 			}
 		}
-		text := "More than one process calls itself " + name
+		text := "Multiple processes use the node name " + name
 		if len(where) > 1 {
 			text += ": " + strings.Join(where, ", ")
 		}
-		list = append(list, text+". Give each node a cluster.nodeName of its own; no Leader job runs until then.")
+		list = append(list, text+". Give each node a unique cluster.nodeName; no Leader job runs until then.")
 	}
 	return list
 }
@@ -122,7 +122,7 @@ func adviceOnJobs(c *api.Cluster) []string {
 	}
 	const compare = "Compare `yacron2 validate -job-set-id` on both nodes, and check `yacron2 reload` for errors."
 	if len(others) > 1 && len(ids) == 1 && !agreeing {
-		return []string{fmt.Sprintf("This node has other jobs (%s) than the %d others that it reaches (%s): bring its files up to date. %s",
+		return []string{fmt.Sprintf("This node's jobs (%s) differ from those of its %d reachable peers (%s): update its configuration. %s",
 			shortID(c.JobSetID), len(others), shortID(string(others[0].JobSetID)), compare)}
 	}
 	names := make([]string, len(others))
@@ -133,7 +133,7 @@ func adviceOnJobs(c *api.Cluster) []string {
 	if len(others) > 1 {
 		verb = "have"
 	}
-	return []string{fmt.Sprintf("%s %s other jobs than this node. This is normal during a rollout. %s", strings.Join(names, ", "), verb, compare)}
+	return []string{fmt.Sprintf("%s %s different jobs than this node. This is normal during a rollout. %s", strings.Join(names, ", "), verb, compare)}
 }
 
 // adviceOnPeer returns why a peer does not count towards the quorum, or "".
@@ -144,17 +144,17 @@ func adviceOnPeer(c *api.Cluster, p *api.Peer) string {
 		if p.Stopping {
 			return name + " was stopped. Start its agent to rejoin the cluster."
 		}
-		return fmt.Sprintf("%s can't be reached: %s. %s", name, cmp.Or(string(p.LastError), "no reason is known"), adviceOnError(string(p.LastError)))
+		return fmt.Sprintf("%s is unreachable: %s. %s", name, cmp.Or(string(p.LastError), "unknown error"), adviceOnError(string(p.LastError)))
 	case api.PeerUntrusted:
 		return fmt.Sprintf("%s and this node don't trust each other: %s. On both nodes, check the clock and run `yacron2 tls inspect` on the files of cluster.tls.",
-			name, cmp.Or(string(p.LastError), "no reason is known"))
+			name, cmp.Or(string(p.LastError), "unknown error"))
 	case api.PeerAgreed:
 		i := slices.IndexFunc(p.Members, func(m api.ToldMember) bool { return m.InstanceID == c.InstanceID })
 		if len(p.Members) > 0 && c.InstanceID != "" && (i < 0 || !p.Members[i].Agreed) {
 			return name + " has the same jobs, but does not count this node. Run `yacron2 members` there to see why."
 		}
 		if p.Clock != nil && p.Clock.Excessive {
-			return fmt.Sprintf("The clock of %s differs from this node's by %s: claims of firings are refused from 2 s on. Set both by NTP.", name, clockText(p.Clock))
+			return fmt.Sprintf("The clock of %s differs from this node's by %s: claims are rejected at 2 s or more. Synchronize both clocks with NTP.", name, clockText(p.Clock))
 		}
 	}
 	return ""
@@ -166,9 +166,9 @@ func adviceOnError(text string) string {
 		words  []string
 		advice string
 	}{
-		{[]string{"connection refused"}, "Nothing listens there: is the agent running, and does its cluster.listen have that port?"},
+		{[]string{"connection refused"}, "Nothing is listening on that port: is the agent running, and does its cluster.listen have that port?"},
 		{[]string{"lookup ", "no such host"}, "The name does not resolve: check DNS, /etc/hosts and cluster.peers."},
-		{[]string{"does not look like a TLS handshake"}, "Something else answers on that port: cluster.peers must have the port of cluster.listen, not that of the API."},
+		{[]string{"does not look like a TLS handshake"}, "Another service is listening on that port: cluster.peers must have the port of cluster.listen, not that of the API."},
 		{[]string{"timed out", "timeout", "no route to host", "unreachable"}, "Check the machine, the network and any firewall."},
 		{[]string{"closed the session", "closed the connection", "connection reset", "broken pipe"}, "Its agent exited or rejected the connection: see its log."},
 	} {
@@ -176,5 +176,5 @@ func adviceOnError(text string) string {
 			return known.advice
 		}
 	}
-	return "See its agent's log, and that of this one."
+	return "Check the logs of both agents."
 }

@@ -21,7 +21,7 @@ func peered(change func(c *api.Cluster, p *api.Peer)) *api.Cluster {
 	return &c
 }
 
-// Whoever is woken at night is told which node to look at, and for what.
+// Advice names the affected node and what to check.
 func TestAdvice(t *testing.T) {
 	unreachable := func(text string) func(*api.Cluster, *api.Peer) {
 		return func(_ *api.Cluster, p *api.Peer) { p.Status, p.LastError = api.PeerUnreachable, api.NullString(text) }
@@ -32,16 +32,16 @@ func TestAdvice(t *testing.T) {
 		want   []string // one for each advice; none: all is well
 	}{
 		{"healthy", func(*api.Cluster, *api.Peer) {}, nil},
-		{"not started", unreachable("dial tcp 10.0.0.3:8443: connect: connection refused"), []string{"yacron-c (c.example:8443) can't be reached: dial tcp 10.0.0.3:8443: connect: connection refused. Nothing listens there"}},
+		{"not started", unreachable("dial tcp 10.0.0.3:8443: connect: connection refused"), []string{"yacron-c (c.example:8443) is unreachable: dial tcp 10.0.0.3:8443: connect: connection refused. Nothing is listening on that port"}},
 		{"unknown name", unreachable("dial tcp: lookup c.example on 10.0.0.53:53: no such host"), []string{"does not resolve: check DNS"}},
 		{"no way to a name server", unreachable("dial tcp: lookup c.example on 10.0.0.53:53: connect: network is unreachable"), []string{"does not resolve: check DNS"}},
 		{"another port", unreachable("tls: first record does not look like a TLS handshake"), []string{"must have the port of cluster.listen"}},
 		{"firewall", unreachable("timed out: context deadline exceeded"), []string{"any firewall"}},
 		{"restarts", unreachable("the peer closed the session"), []string{"see its log"}},
-		{"something else", unreachable(""), []string{"no reason is known. See its agent's log"}},
+		{"something else", unreachable(""), []string{"unknown error. Check the logs of both agents"}},
 		{"never seen", func(_ *api.Cluster, p *api.Peer) {
 			p.Status, p.NodeName, p.LastError = api.PeerUnreachable, "", "no such host"
-		}, []string{"c.example:8443 can't be reached"}},
+		}, []string{"c.example:8443 is unreachable"}},
 		{"stopped", func(_ *api.Cluster, p *api.Peer) { p.Status, p.Stopping = api.PeerUnreachable, true }, []string{"was stopped. Start its agent"}},
 		{"untrusted", func(_ *api.Cluster, p *api.Peer) {
 			p.Status, p.LastError = api.PeerUntrusted, "its certificate expired"
@@ -52,26 +52,26 @@ func TestAdvice(t *testing.T) {
 		{"clock", func(_ *api.Cluster, p *api.Peer) { p.Clock = &api.Clock{Ahead: 5, Excessive: true} }, []string{"The clock of yacron-c (c.example:8443) differs from this node's by +5.000s"}},
 		{"counts others", func(c *api.Cluster, p *api.Peer) { p.ClusterSize, c.SizeConflict = 5, true }, []string{"yacron-c (c.example:8443) counts 5 nodes, and this node 3"}},
 		{"other rules", func(_ *api.Cluster, p *api.Peer) { p.Distribution, *p.ElectLeader = api.Spread, false }, []string{"has distribution: spread, and this node single-leader", "has electLeader: false, and this node true"}},
-		{"other rules and other jobs", func(_ *api.Cluster, p *api.Peer) { p.Status, p.ClusterSize = api.PeerDrifted, 5 }, []string{"yacron-c (c.example:8443) has other jobs"}},
-		{"one has other jobs", func(_ *api.Cluster, p *api.Peer) { p.Status, p.JobSetID = api.PeerSyncing, "v1:00ff" }, []string{"yacron-c (c.example:8443) has other jobs than this node"}},
+		{"other rules and other jobs", func(_ *api.Cluster, p *api.Peer) { p.Status, p.ClusterSize = api.PeerDrifted, 5 }, []string{"yacron-c (c.example:8443) has different jobs"}},
+		{"one has other jobs", func(_ *api.Cluster, p *api.Peer) { p.Status, p.JobSetID = api.PeerSyncing, "v1:00ff" }, []string{"yacron-c (c.example:8443) has different jobs than this node"}},
 		{"this one has other jobs", func(c *api.Cluster, _ *api.Peer) {
 			for i := range c.Peers {
 				c.Peers[i].Status, c.Peers[i].JobSetID = api.PeerDrifted, "v1:00ff00ff00ff00ff"
 			}
 			c.Quorate, c.Leader, c.IsLeader, c.Agreeing = false, "", false, 1
-		}, []string{"This node has other jobs (2d27fbdf4e8c) than the 2 others that it reaches (00ff00ff00ff)", "do not run on this node until it agrees with 1 other node."}},
+		}, []string{"This node's jobs (2d27fbdf4e8c) differ from those of its 2 reachable peers (00ff00ff00ff)", "do not run on this node until it agrees with 1 other node."}},
 		{"all have other jobs", func(c *api.Cluster, p *api.Peer) {
 			c.Peers[0].Status, p.Status, p.JobSetID = api.PeerSyncing, api.PeerSyncing, "v1:00ff"
-		}, []string{"yacron-b (b.example:8443), yacron-c (c.example:8443) have other jobs"}},
-		{"one name", func(c *api.Cluster, p *api.Peer) { p.NodeName, c.ConflictNames = "yacron-b", []string{"yacron-b"} }, []string{"calls itself yacron-b: b.example:8443, c.example:8443. Give each"}},
+		}, []string{"yacron-b (b.example:8443), yacron-c (c.example:8443) have different jobs"}},
+		{"one name", func(c *api.Cluster, p *api.Peer) { p.NodeName, c.ConflictNames = "yacron-b", []string{"yacron-b"} }, []string{"use the node name yacron-b: b.example:8443, c.example:8443. Give each"}},
 		{"this node's name", func(c *api.Cluster, p *api.Peer) {
 			p.Status, p.NodeName, c.ConflictNames = api.PeerConflict, "yacron-a", []string{"yacron-a"}
-		}, []string{"calls itself yacron-a: this node, c.example:8443."}},
-		{"a name out of sight", func(c *api.Cluster, _ *api.Peer) { c.ConflictNames = []string{"yacron-x"} }, []string{"calls itself yacron-x. Give each"}},
+		}, []string{"use the node name yacron-a: this node, c.example:8443."}},
+		{"a name out of sight", func(c *api.Cluster, _ *api.Peer) { c.ConflictNames = []string{"yacron-x"} }, []string{"use the node name yacron-x. Give each"}},
 		{"own troubles", func(c *api.Cluster, _ *api.Peer) { c.Troubles = []string{"votes can't be stored"} }, []string{"On this node: votes can't be stored."}},
 		{"no store", func(c *api.Cluster, _ *api.Peer) {
 			c.Peers, c.Lease, c.Quorate = nil, &api.Lease{}, false
-		}, []string{"The store does not answer"}},
+		}, []string{"The store is not responding"}},
 		{"no cluster", func(c *api.Cluster, _ *api.Peer) { *c = api.Cluster{Error: "listen"} }, nil},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -88,9 +88,9 @@ func TestAdvice(t *testing.T) {
 	}
 }
 
-// The list comes with the answers for people and for programs, and not without need.
+// Advice appears in tables and JSON, but only if there is a problem.
 func TestAdviceIsShown(t *testing.T) {
-	const heading, stopped = "What is wrong, and what to do:", "yacron-c (c.example:8443) was stopped"
+	const heading, stopped = "Problems and suggested fixes:", "yacron-c (c.example:8443) was stopped"
 	well := serveCluster(t, *peered(func(*api.Cluster, *api.Peer) {}))
 	ill := serveCluster(t, *peered(func(c *api.Cluster, p *api.Peer) {
 		p.Status, p.Stopping = api.PeerUnreachable, true

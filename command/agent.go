@@ -49,11 +49,11 @@ Exit codes: 0 stopped by a signal, 1 startup or runtime error, 2 invalid usage.`
 func (c *agentCommand) run(ctx context.Context) error {
 	switch {
 	case c.options.Dev && (c.options.given() || c.options.DataDir != ""):
-		return usagef("-dev reads and keeps no files: omit -config-dir, -config-file and -data-dir")
+		return usagef("-dev does not read or write files: omit -config-dir, -config-file and -data-dir")
 	case c.options.LogLevel != "" && !slices.Contains(api.LogLevels(), c.options.LogLevel):
-		return usagef("unknown log level %q: write %s", c.options.LogLevel, strings.Join(api.LogLevels(), ", "))
+		return usagef("unknown log level %q: must be one of %s", c.options.LogLevel, strings.Join(api.LogLevels(), ", "))
 	case c.options.LogFormat != "" && c.options.LogFormat != "text" && c.options.LogFormat != "json":
-		return usagef("unknown log format %q: write text or json", c.options.LogFormat)
+		return usagef("unknown log format %q: must be text or json", c.options.LogFormat)
 	case !c.options.Dev:
 		if err := c.options.resolve(&c.Meta); err != nil {
 			return c.explain(err).withHint("or try the sample jobs: yacron2 agent -dev")
@@ -74,7 +74,7 @@ func (c *agentCommand) run(ctx context.Context) error {
 	}
 	if c.options.Dev && len(a.Addresses()) == 0 {
 		_ = a.Stop(ctx)
-		return errors.New("another program listens on " + api.DefaultAddress)
+		return errors.New("another process is listening on " + api.DefaultAddress)
 	}
 	if err := a.Start(ctx); err != nil {
 		return errors.Join(err, a.Stop(ctx))
@@ -119,7 +119,7 @@ type lifecycle interface {
 
 var _ lifecycle = (*agent.Agent)(nil)
 
-var errAbandoned = errors.New("ended by a third signal: jobs that still run are left behind")
+var errAbandoned = errors.New("received a third signal: exiting without waiting for running jobs")
 
 // sameSignal is the time in which repeated signals to stop count as one: timeout(1) and other
 // supervisors send them both to the process and to its group.

@@ -23,8 +23,8 @@ import (
 	"github.com/yacron2/yacron2/api"
 )
 
-// patience is how long a test waits for what must happen.
-const patience = 30 * time.Second
+// waitLimit is how long a test waits for what must happen.
+const waitLimit = 30 * time.Second
 
 // transcript collects output and lets others wait for it.
 type transcript struct {
@@ -86,7 +86,7 @@ func startWith(t *testing.T, env []string, args ...string) *process {
 // await waits until standard error, or standard output, has text.
 func (p *process) await(text string) {
 	p.t.Helper()
-	timeout := time.After(patience)
+	timeout := time.After(waitLimit)
 	for {
 		out, outChanged := p.out.read()
 		log, logChanged := p.err.read()
@@ -121,7 +121,7 @@ func (p *process) exits(code int) result {
 	p.t.Helper()
 	select {
 	case <-p.ended:
-	case <-time.After(patience):
+	case <-time.After(waitLimit):
 		log, _ := p.err.read()
 		p.t.Fatalf("does not end\nstderr: %s", log)
 	}
@@ -168,7 +168,7 @@ func TestAgentStops(t *testing.T) {
 		if r.out != "" {
 			t.Errorf("%v: standard output has %q", s, r.out)
 		}
-		run(t, nil, "members", "-address", address).expect(t, exitFailed, nil, []string{"no agent answers"})
+		run(t, nil, "members", "-address", address).expect(t, exitFailed, nil, []string{"cannot reach an agent"})
 	}
 }
 
@@ -233,7 +233,7 @@ func TestAgentThirdSignalEnds(t *testing.T) {
 	p.signalAgain(syscall.SIGINT)
 	p.await("cancelling running jobs")
 	p.signalAgain(syscall.SIGINT)
-	if r := p.exits(exitFailed); !strings.Contains(r.err, "left behind") {
+	if r := p.exits(exitFailed); !strings.Contains(r.err, "without waiting for running jobs") {
 		t.Errorf("standard error has %q", r.err)
 	}
 	if err := syscall.Kill(pid, 0); err != nil {
@@ -251,7 +251,7 @@ func (p *process) signalAgain(s os.Signal) {
 // eventually waits until a condition holds.
 func eventually(t *testing.T, what string, holds func() bool) {
 	t.Helper()
-	timeout, tick := time.After(patience), time.NewTicker(20*time.Millisecond)
+	timeout, tick := time.After(waitLimit), time.NewTicker(20*time.Millisecond)
 	defer tick.Stop()
 	for !holds() {
 		select {
@@ -295,7 +295,7 @@ func TestAgentReloads(t *testing.T) {
 		t.Errorf("after a reload that failed: %+v", s)
 	}
 	env := map[string]string{envAddress: address}
-	run(t, env, "reload").expect(t, exitFailed, nil, []string{filepath.Join(dir, "jobs.yaml") + ":3:5: error: ", "did you mean command?", "refused, the old"})
+	run(t, env, "reload").expect(t, exitFailed, nil, []string{filepath.Join(dir, "jobs.yaml") + ":3:5: error: ", "did you mean command?", "reload failed, the old"})
 
 	rewrite("jobs:\n" + daily + strings.ReplaceAll(daily, "name: daily", "name: other"))
 	run(t, env, "reload").expect(t, exitOK, []string{"Reloaded: 2 jobs, job set v1:"}, nil)
@@ -333,9 +333,9 @@ func TestAgentRunsJobs(t *testing.T) {
 	p.await("going on")
 	run(t, env, "job", "list").expect(t, exitOK, []string{"3 jobs, 1 running, 1 disabled", "running on ", ", pid ", "failure (3) "}, nil)
 	run(t, env, "job", "cancel", "endless").expect(t, exitOK, []string{"Cancelled endless"}, nil)
-	run(t, env, "job", "cancel", "endless").expect(t, exitFailed, nil, []string{"the agent says: job 'endless' is not running"})
+	run(t, env, "job", "cancel", "endless").expect(t, exitFailed, nil, []string{"request failed: job 'endless' is not running"})
 	run(t, env, "job", "show", "endless").expect(t, exitOK, []string{"cancelled"}, nil)
-	run(t, env, "job", "run", "off").expect(t, exitFailed, nil, []string{"the agent says: job 'off' is disabled"})
+	run(t, env, "job", "run", "off").expect(t, exitFailed, nil, []string{"request failed: job 'off' is disabled"})
 	run(t, env, "job", "run", "clean-up").expect(t, exitFailed, nil, []string{`no job "clean-up", did you mean "clean up"?`})
 	p.signal(syscall.SIGTERM)
 	p.exits(exitOK)
@@ -346,33 +346,33 @@ func TestAgentDoesNotStart(t *testing.T) {
 	run(t, nil, "agent", "-config-dir", dir).expect(t, exitFailed, nil,
 		[]string{filepath.Join(dir, "a.yaml") + ":3:5: error: ", "  3 |     comand: echo done\n", "error: the configuration is not valid: "})
 	run(t, nil, "-c", dir).expect(t, exitFailed, nil, []string{"hint: ", "error: the configuration is not valid: "})
-	run(t, nil, "agent").expect(t, exitFailed, nil, []string{"error: there is no configuration: ", "yacron2 agent -dev"})
+	run(t, nil, "agent").expect(t, exitFailed, nil, []string{"error: no configuration found: ", "yacron2 agent -dev"})
 }
 
-// The form that was all there was before there were commands.
+// The legacy syntax without a command.
 func TestAgentOldForm(t *testing.T) {
 	dir := configDir(t, map[string]string{"a.yaml": goodJobs})
 	p := start(t, "-c", dir, "-l", "DEBUG")
 	p.await("started")
 	p.signal(syscall.SIGTERM)
-	if r := p.exits(exitOK); !strings.Contains(r.err, "the new one is: yacron2 agent -config-dir "+dir+" -log-level debug") {
+	if r := p.exits(exitOK); !strings.Contains(r.err, "the current form is: yacron2 agent -config-dir "+dir+" -log-level debug") {
 		t.Errorf("standard error has %q", r.err)
 	}
 }
 
 func TestAgentMisuse(t *testing.T) {
 	for want, args := range map[string][]string{
-		`unknown log level "loud": write trace`: {"-log-level=loud"},
-		`unknown log format "xml": write text`:  {"-log-format=xml"},
-		"-dev reads and keeps no files":         {"-dev", "-config-dir=x"},
-		"keeps no files":                        {"-dev", "-data-dir=x"},
-		`unexpected argument "x"`:               {"x"},
+		`unknown log level "loud": must be one of trace`: {"-log-level=loud"},
+		`unknown log format "xml": must be text`:         {"-log-format=xml"},
+		"-dev does not read or write files":              {"-dev", "-config-dir=x"},
+		"does not read or write files":                   {"-dev", "-data-dir=x"},
+		`unexpected argument "x"`:                        {"x"},
 	} {
 		run(t, nil, append([]string{"agent"}, args...)...).expect(t, exitMisuse, nil, []string{want, "hint: yacron2 agent -help"})
 	}
 }
 
-// What the introduction names is what runs.
+// The introduction matches the sample jobs.
 func TestDevIntroduction(t *testing.T) {
 	cfg, diags := agent.Load(agent.Options{Dev: true})
 	if len(diags.Errors())+len(diags.Warnings()) > 0 {
@@ -390,48 +390,48 @@ func TestDevIntroduction(t *testing.T) {
 	}
 }
 
-// With the port taken there is nothing to look at, so that the sample does not run.
+// Development mode fails if its port is in use.
 func TestDevPortTaken(t *testing.T) {
 	// If this fails, another program has the port: that will do as well.
 	if l, err := net.Listen("tcp", strings.TrimPrefix(api.DefaultAddress, "http://")); err == nil {
 		defer l.Close()
 	}
 	r := start(t, "agent", "-dev").exits(exitFailed)
-	if !strings.HasPrefix(r.out, "This is yacron2 in development mode") || !strings.Contains(r.err, "another program listens on "+api.DefaultAddress) {
+	if !strings.HasPrefix(r.out, "This is yacron2 in development mode") || !strings.Contains(r.err, "another process is listening on "+api.DefaultAddress) {
 		t.Errorf("got %+v", r)
 	}
 }
 
-// puppet is an agent whose reloads and stop end when the test says so.
-type puppet struct {
+// fakeAgent is an agent whose reloads and stop end when the test says so.
+type fakeAgent struct {
 	reloading, cancelled chan struct{}
 	reload               chan struct{}
 	stopping             chan struct{}
 	stop                 chan error
 }
 
-func newPuppet() *puppet {
-	return &puppet{
+func newFakeAgent() *fakeAgent {
+	return &fakeAgent{
 		reloading: make(chan struct{}), cancelled: make(chan struct{}), reload: make(chan struct{}),
 		stopping: make(chan struct{}), stop: make(chan error),
 	}
 }
 
-func (p *puppet) Reload(context.Context) error {
+func (p *fakeAgent) Reload(context.Context) error {
 	p.reloading <- struct{}{}
 	<-p.reload
 	return errors.New("ignored: it is logged by the agent")
 }
 
-func (p *puppet) Stop(context.Context) error {
+func (p *fakeAgent) Stop(context.Context) error {
 	p.stopping <- struct{}{}
 	return <-p.stop
 }
 
-func (p *puppet) CancelRunning() { p.cancelled <- struct{}{} }
+func (p *fakeAgent) CancelRunning() { p.cancelled <- struct{}{} }
 
 // supervised starts supervise and returns where its result arrives.
-func supervised(p *puppet, signals <-chan os.Signal) <-chan error {
+func supervised(p *fakeAgent, signals <-chan os.Signal) <-chan error {
 	ended := make(chan error)
 	go func() { ended <- supervise(p, signals, func() {}) }()
 	return ended
@@ -440,11 +440,11 @@ func supervised(p *puppet, signals <-chan os.Signal) <-chan error {
 func TestSupervise(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		broken := errors.New("broken")
-		p, signals := newPuppet(), make(chan os.Signal)
+		p, signals := newFakeAgent(), make(chan os.Signal)
 		ended := supervised(p, signals)
 		signals <- syscall.SIGHUP
 		<-p.reloading
-		// However many arrive meanwhile, one reload follows; and a stop waits for none.
+		// Signals during a reload cause one more reload, and a stop does not wait for it.
 		for range 5 {
 			signals <- syscall.SIGHUP
 		}
@@ -467,7 +467,7 @@ func TestSupervise(t *testing.T) {
 // Signals to stop within a moment count as one, however many supervisors send them.
 func TestSuperviseCountsTogether(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p, signals := newPuppet(), make(chan os.Signal)
+		p, signals := newFakeAgent(), make(chan os.Signal)
 		ended := supervised(p, signals)
 		shower := func() {
 			for range 10 {
@@ -495,7 +495,7 @@ func TestSuperviseCountsTogether(t *testing.T) {
 
 func TestSuperviseAbandons(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p, signals := newPuppet(), make(chan os.Signal)
+		p, signals := newFakeAgent(), make(chan os.Signal)
 		ended := supervised(p, signals)
 		signals <- syscall.SIGTERM
 		<-p.stopping

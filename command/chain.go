@@ -43,7 +43,7 @@ func (c *chainListCommand) run(ctx context.Context) error {
 		rows = append(rows, []string{cmp.Or(chain.DAG, chain.Name), instantText(chain.Firing), chainText(&chain), strings.Join(names, ", ")})
 	}
 	if len(rows) == 0 {
-		c.printf("No job comes after another one.\n")
+		c.printf("No chains are configured.\n")
 		return nil
 	}
 	table(c.Stdout, []string{"CHAIN", "ROUND", "STATE", "JOBS"}, rows)
@@ -61,7 +61,7 @@ func chainText(chain *api.Chain) string {
 		return "no round yet"
 	}
 	if !slices.ContainsFunc(chain.Rounds, func(at api.Instant) bool { return at.Equal(chain.Firing.Time) }) {
-		return "no such round is known"
+		return "unknown round"
 	}
 	return api.StepSucceeded
 }

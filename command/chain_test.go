@@ -30,5 +30,5 @@ func TestNextShowsWhatIsOwed(t *testing.T) {
 	}
 	agent := serve(t, map[string]any{"/jobs": []api.Job{{Name: "a", Owed: &api.Owed{Count: 2, First: api.At(noon), Last: api.At(noon), Waits: "no majority"}}}})
 	run(t, nil, "next", file, "-address", agent).expect(t, exitOK, []string{"OWED", "no majority", "after a"}, nil)
-	run(t, nil, "next", file, "-address", nobody).expect(t, exitOK, []string{"2026-03-02"}, []string{"owed firings are left out"})
+	run(t, nil, "next", file, "-address", nobody).expect(t, exitOK, []string{"2026-03-02"}, []string{"cannot list owed firings"})
 }

@@ -11,9 +11,9 @@ import (
 func quorumText(c *api.Cluster) string {
 	switch {
 	case c.Lease != nil && c.Quorate:
-		return "the store answers"
+		return "the store is reachable"
 	case c.Lease != nil:
-		return "the store does not answer"
+		return "the store is unreachable"
 	}
 	state := "no"
 	if c.Quorate {
@@ -51,7 +51,7 @@ func conflicts(c *api.Cluster) []string {
 		list = append(list, fmt.Sprintf("peers count %s nodes, this node %d", strings.ReplaceAll(sizes, " ", ", "), c.ClusterSize))
 	}
 	if c.PolicyConflict {
-		list = append(list, "peers are configured otherwise: "+strings.Join(c.ConflictingPolicies, ", "))
+		list = append(list, "peers have different settings: "+strings.Join(c.ConflictingPolicies, ", "))
 	}
 	if c.Conflict && len(list) == 0 {
 		list = append(list, "yes")
@@ -65,7 +65,7 @@ func (m *Meta) clusterOff(c *api.Cluster) bool {
 	case c.Enabled:
 		return false
 	case c.Error != "":
-		m.errorf("this agent's cluster does not run: %s", c.Error)
+		m.errorf("this agent's cluster is not running: %s", c.Error)
 	default:
 		m.printf("This agent has no cluster: it runs its jobs alone.\n")
 	}

@@ -26,7 +26,7 @@ type entry struct {
 	name    string // words as typed
 	section string // heading in the list of commands; "" for what is not listed
 	subcommand
-	args argument // what it takes beside options
+	args argument // its positional arguments
 }
 
 // argument is a kind of argument.
@@ -146,7 +146,7 @@ func (e entry) execute(args []string) error {
 		return err
 	}
 	if e.args == argJob && (len(m.args) == 0 || m.args[0] == "") {
-		return usagef("name the job")
+		return usagef("a job name is required")
 	}
 	if e.section == sectionCluster {
 		if err := m.connect(); err != nil {
@@ -191,7 +191,7 @@ func Run(args []string, env Env) int {
 	c.HelpWriter, c.ErrorWriter = env.Stdout, env.Stderr
 
 	if name := c.Subcommand(); !completes && name != "" && commands[name] == nil {
-		return m.report(usagef("there is no command %q%s", name, didYouMean(name, names)))
+		return m.report(usagef("unknown command %q%s", name, didYouMean(name, names)))
 	}
 	code, err := c.Run()
 	if err != nil {

@@ -21,7 +21,7 @@ func TestOverview(t *testing.T) {
 	run(t, nil).expect(t, exitMisuse, nil, []string{"Usage: yacron2 COMMAND"})
 }
 
-// TestHelp pins the help of every command, and asks for what holds for all of them.
+// TestHelp pins the help of every command, and checks the rules that apply to all.
 func TestHelp(t *testing.T) {
 	for _, e := range entries(Env{Getenv: os.Getenv}) {
 		t.Run(e.name, func(t *testing.T) {
@@ -47,8 +47,7 @@ func TestHelp(t *testing.T) {
 	}
 }
 
-// runHelp executes a command line that asks for help, with what this program really
-// falls back on.
+// runHelp executes a command line that asks for help, with the real defaults.
 func runHelp(args ...string) result {
 	var out, err bytes.Buffer
 	env := ProcessEnv()
@@ -56,7 +55,7 @@ func runHelp(args ...string) result {
 	return result{Run(args, env), out.String(), err.String()}
 }
 
-// TestMisuse checks what no command takes.
+// TestMisuse checks arguments that every command rejects.
 func TestMisuse(t *testing.T) {
 	for _, e := range entries(Env{Getenv: os.Getenv}) {
 		t.Run(e.name, func(t *testing.T) {
@@ -69,18 +68,18 @@ func TestMisuse(t *testing.T) {
 		args []string
 		want string
 	}{
-		{[]string{"memebrs"}, `there is no command "memebrs", did you mean "members"?`},
-		{[]string{"help", "memebrs"}, `there is no command "memebrs", did you mean "members"?`},
-		{[]string{"entirely-else"}, `there is no command "entirely-else"` + "\n"},
+		{[]string{"memebrs"}, `unknown command "memebrs", did you mean "members"?`},
+		{[]string{"help", "memebrs"}, `unknown command "memebrs", did you mean "members"?`},
+		{[]string{"entirely-else"}, `unknown command "entirely-else"` + "\n"},
 		{[]string{"tls", "ca", "creat"}, `yacron2 tls ca has no subcommand "creat", did you mean "create"?`},
-		{[]string{"members", "-addresss=x"}, "there is no option -addresss, did you mean -address?"},
-		{[]string{"members", "--frmat", "json"}, "there is no option -frmat, did you mean -format?"},
-		{[]string{"members", "-format=xml"}, "-format=xml: write table or json"},
-		{[]string{"members", "-format"}, "a value is missing after -format"},
+		{[]string{"members", "-addresss=x"}, "unknown option -addresss, did you mean -address?"},
+		{[]string{"members", "--frmat", "json"}, "unknown option -frmat, did you mean -format?"},
+		{[]string{"members", "-format=xml"}, "-format=xml: must be table or json"},
+		{[]string{"members", "-format"}, "missing value for -format"},
 		{[]string{"members", "b"}, `unexpected argument "b"`},
 		{[]string{"members", "b", "-format=json"}, `unexpected argument "b"`},
 		{[]string{"members", "-format=json", "--", "-self"}, `unexpected argument "-self"`},
-		{[]string{"members", "b", "-formt=json"}, "there is no option -formt, did you mean -format?"},
+		{[]string{"members", "b", "-formt=json"}, "unknown option -formt, did you mean -format?"},
 		{[]string{"leader", "-self=maybe"}, `invalid boolean value "maybe" for -self`},
 		{[]string{"tls", "ca", "create", "-days=x"}, `invalid value "x" for -days`},
 	} {
@@ -103,10 +102,10 @@ func TestNoAgent(t *testing.T) {
 		t.Run(strings.Join(args, " "), func(t *testing.T) {
 			address := nobody
 			run(t, map[string]string{envAddress: address}, args...).
-				expect(t, exitFailed, nil, []string{"error: no agent answers at " + address + ": ", "refused", "is it running? set -address or " + envAddress})
+				expect(t, exitFailed, nil, []string{"error: cannot reach an agent at " + address + ": ", "refused", "is it running? set -address or " + envAddress})
 
 			env := map[string]string{envAddress: serve(t, map[string]any{"/cluster": "<html>", "/jobs": "<html>", "/jobs/a/runs": "<html>", "/jobs/a/logs": "<html>", "/jobs/a/why": "<html>", "/jobs/a": "<html>", "/events": "<html>", "/jobs/a/pause": "<html>", "/fleet": "<html>", "/reload": "<html>"})}
-			want := "not the answer of a yacron2 agent"
+			want := "the response is not from a yacron2 agent"
 			if args[0] == "job" && (args[1] == "run" || args[1] == "cancel" || args[1] == "resume") {
 				want = "the agent has no job"
 			}
@@ -139,14 +138,14 @@ func TestToken(t *testing.T) {
 		env[envToken] = "wrong"
 		run(t, env, args...).expect(t, exitFailed, nil, []string{"error: the agent does not accept this token"})
 		env[envToken] = "right"
-		run(t, env, args...).expect(t, exitFailed, nil, []string{`error: the agent says: \x1b[31mbroken` + "\n"})
+		run(t, env, args...).expect(t, exitFailed, nil, []string{`error: request failed: \x1b[31mbroken` + "\n"})
 		fromFile := map[string]string{envAddress: server.URL, envTokenFile: file}
-		run(t, fromFile, args...).expect(t, exitFailed, nil, []string{`error: the agent says: \x1b[31mbroken` + "\n"})
+		run(t, fromFile, args...).expect(t, exitFailed, nil, []string{`error: request failed: \x1b[31mbroken` + "\n"})
 		fromFile[envTokenFile] += "x"
 		run(t, fromFile, args...).expect(t, exitMisuse, nil, []string{"error: " + envTokenFile + ": ", "no such file"})
 		run(t, env, append(args, "-token=wrong")...).expect(t, exitFailed, nil, []string{"does not accept"})
 	}
-	run(t, map[string]string{envAddress: server.URL, envTokenFile: file}, "next", t.TempDir()).expect(t, exitOK, []string{"Nothing fires"}, []string{"broken"})
+	run(t, map[string]string{envAddress: server.URL, envTokenFile: file}, "next", t.TempDir()).expect(t, exitOK, []string{"No upcoming firings"}, []string{"broken"})
 	if err := os.Truncate(file, readfile.MaxCredential+1); err != nil {
 		t.Fatal(err)
 	}
@@ -169,7 +168,7 @@ func TestUntrustedServer(t *testing.T) {
 	server := httptest.NewTLSServer(http.NotFoundHandler())
 	t.Cleanup(server.Close)
 	run(t, nil, "members", "-address", server.URL).
-		expect(t, exitFailed, nil, []string{"error: the certificate shown at " + server.URL + " does not verify: ", "hint: set -ca-file"})
+		expect(t, exitFailed, nil, []string{"error: cannot verify the certificate of " + server.URL + ": ", "hint: set -ca-file"})
 }
 
 // The page about the command line has every command.

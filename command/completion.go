@@ -45,7 +45,7 @@ from the agent at ` + envAddress + `. To enable it in new shells:
 
 func (c *completionCommand) run(context.Context) error {
 	if len(c.args) == 0 || shells[c.args[0]] == "" {
-		return usagef("name the shell: bash, zsh or fish")
+		return usagef("specify a shell: bash, zsh or fish")
 	}
 	path, err := os.Executable()
 	if err != nil {

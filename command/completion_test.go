@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-// completions asks the program as a shell does, for what may stand at the end of line.
+// completions asks the program as a shell does, for the completions of line.
 func completions(t *testing.T, address, line string) []string {
 	t.Helper()
 	p := startWith(t, []string{"COMP_LINE=" + line, envAddress + "=" + address}, "yacron2", "", "")
@@ -62,8 +62,8 @@ func TestCompletionScripts(t *testing.T) {
 	if r := run(t, nil, "completion", "bash"); r.out != "complete -C "+shellJoin(os.Args[:1])+" yacron2\n" {
 		t.Errorf("bash: %s", r.out)
 	}
-	run(t, nil, "completion", "csh").expect(t, exitMisuse, nil, []string{"name the shell: bash, zsh or fish"})
-	run(t, nil, "completion").expect(t, exitMisuse, nil, []string{"name the shell: bash, zsh or fish"})
+	run(t, nil, "completion", "csh").expect(t, exitMisuse, nil, []string{"specify a shell: bash, zsh or fish"})
+	run(t, nil, "completion").expect(t, exitMisuse, nil, []string{"specify a shell: bash, zsh or fish"})
 }
 
 // A .zshrc need not load the completion system before.

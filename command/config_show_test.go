@@ -128,10 +128,10 @@ func TestConfigShowJSON(t *testing.T) {
 func TestConfigShowRefused(t *testing.T) {
 	dir := layered(t)
 	run(t, nil, "config", "show", dir, "-job=feeed").expect(t, exitFailed, nil, []string{`the configuration has no job "feeed", did you mean "feed"?`})
-	run(t, nil, "config", "show").expect(t, exitFailed, nil, []string{"there is no configuration"})
+	run(t, nil, "config", "show").expect(t, exitFailed, nil, []string{"no configuration found"})
 	bad := configDir(t, map[string]string{"jobs.yaml": badJobs})
 	run(t, nil, "config", "show", bad).expect(t, exitFailed, nil, []string{":3:5: error: ", "error: the configuration is not valid: "})
-	run(t, nil, "config", "show", "-format=yaml", dir).expect(t, exitMisuse, nil, []string{"write table or json"})
+	run(t, nil, "config", "show", "-format=yaml", dir).expect(t, exitMisuse, nil, []string{"must be table or json"})
 }
 
 func TestConfigShowWithoutJobs(t *testing.T) {

@@ -86,8 +86,8 @@ func (m *Meta) explain(err error) *failure {
 	case errors.As(err, &explained):
 		return explained
 	case errors.As(err, &untrusted) && errors.As(err, &unreachable):
-		return failf("the certificate shown at %s does not verify: %v", unreachable.Address, untrusted.Err).
-			withHint("set -ca-file or %s to the authority that issued it", envCAFile)
+		return failf("cannot verify the certificate of %s: %v", unreachable.Address, untrusted.Err).
+			withHint("set -ca-file or %s to the CA that issued it", envCAFile)
 	case errors.As(err, &unreachable) && errors.Is(unreachable.Err, fs.ErrPermission):
 		return failf("%s: permission denied", unreachable.Address).withHint("only the agent's account and group may open its socket: try sudo")
 	case errors.As(err, &unreachable):
@@ -102,9 +102,9 @@ func (m *Meta) explain(err error) *failure {
 		return failf("the agent does not accept this token").withHint("check %s or -token", envToken)
 	case response.StatusCode == http.StatusNotFound && len(m.args) > 0: // the argument is a job
 		jobs, _ := m.client.Jobs(context.Background()) // only for the suggestion
-		return failf("the agent has no job %q%s", m.args[0], didYouMean(m.args[0], jobNames(jobs))).withHint("yacron2 job list shows all of them")
+		return failf("the agent has no job %q%s", m.args[0], didYouMean(m.args[0], jobNames(jobs))).withHint("yacron2 job list shows all jobs")
 	}
-	return failf("the agent says: %s", response.Message())
+	return failf("request failed: %s", response.Message())
 }
 
 // orTooOld explains a 404 for a job that exists: the agent does not have the route for the action.

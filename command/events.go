@@ -28,7 +28,7 @@ func (c *eventsCommand) flags(fs *flag.FlagSet) {
 func (c *eventsCommand) addKinds(value string) error {
 	for kind := range strings.SplitSeq(value, ",") {
 		if !slices.Contains(api.EventKinds(), kind) {
-			return fmt.Errorf("there is no kind %q%s", kind, didYouMean(kind, api.EventKinds()))
+			return fmt.Errorf("unknown event kind %q%s", kind, didYouMean(kind, api.EventKinds()))
 		}
 		c.filter.Kinds = append(c.filter.Kinds, kind)
 	}
@@ -118,7 +118,7 @@ func runEventText(e *api.Event) string {
 func roleText(r *api.Role) string {
 	switch {
 	case r.Error != "":
-		return "the cluster does not run: " + r.Error
+		return "the cluster is not running: " + r.Error
 	case !r.Enabled:
 		return "no cluster"
 	}

@@ -59,7 +59,7 @@ func TestEvents(t *testing.T) {
 	t.Cleanup(server.Close)
 	env := map[string]string{envAddress: server.URL}
 	r := run(t, env, "events")
-	r.expect(t, exitFailed, []string{"run-started"}, []string{"error: no agent answers at " + server.URL + ": unexpected EOF"})
+	r.expect(t, exitFailed, []string{"run-started"}, []string{"error: cannot reach an agent at " + server.URL + ": unexpected EOF"})
 	golden(t, "events.txt", r.out)
 	if asked != "/events" || after != "" {
 		t.Errorf("asked %s after %q", asked, after)
@@ -78,6 +78,6 @@ func TestEvents(t *testing.T) {
 			t.Errorf("%s reads back as %+v (%v)", line, back, err)
 		}
 	}
-	run(t, env, "events", "-kind=rolle").expect(t, exitMisuse, nil, []string{`there is no kind "rolle", did you mean "role"?`})
+	run(t, env, "events", "-kind=rolle").expect(t, exitMisuse, nil, []string{`unknown event kind "rolle", did you mean "role"?`})
 	run(t, env, "events", "now").expect(t, exitMisuse, nil, []string{`unexpected argument "now"`})
 }

@@ -42,7 +42,7 @@ func (c *fleetCommand) run(ctx context.Context) error {
 	case c.format == formatJSON:
 		return c.json(fleet)
 	case !fleet.Enabled:
-		c.printf("This agent knows of no other nodes: yacron2 job list shows its own jobs.\n")
+		c.printf("This agent has no data from other nodes: yacron2 job list shows its own jobs.\n")
 		return nil
 	}
 	c.nodes(fleet.Nodes)
@@ -69,7 +69,7 @@ func (c *fleetCommand) nodes(nodes []api.FleetNode) {
 		if n.Self {
 			host, seen = "(asked)", "now"
 		}
-		jobs := "not told"
+		jobs := "unknown"
 		if n.Jobs != nil {
 			running := 0
 			for _, j := range n.Jobs {

@@ -49,7 +49,7 @@ func TestFleet(t *testing.T) {
 
 func TestFleetOfNobody(t *testing.T) {
 	env := map[string]string{envAddress: serve(t, map[string]any{"/fleet": api.Fleet{}})}
-	run(t, env, "fleet").expect(t, exitOK, []string{"This agent knows of no other nodes"}, nil)
+	run(t, env, "fleet").expect(t, exitOK, []string{"This agent has no data from other nodes"}, nil)
 	if r := run(t, env, "fleet", "-format=json"); r.out != "{\n  \"enabled\": false,\n  \"nodes\": []\n}\n" {
 		t.Errorf("got %s", r.out)
 	}

@@ -10,7 +10,7 @@ import (
 const helpWidth = 80
 
 // help composes a command's help: how to call it, what it does, and its options, which
-// come from the very set that parses them.
+// come from the flag set that parses them.
 func help(usage, text string, fs *flag.FlagSet) string {
 	var own, connection strings.Builder
 	fs.VisitAll(func(f *flag.Flag) {

@@ -35,7 +35,7 @@ func stateText(j *api.Job) string {
 	case j.Running:
 		return runningText(j)
 	case j.Owed != nil && j.Enabled && len(j.After) > 0:
-		return fmt.Sprintf("waits in %s", count(int(j.Owed.Count), "round"))
+		return fmt.Sprintf("waiting in %s", count(int(j.Owed.Count), "round"))
 	case j.Owed != nil && j.Enabled:
 		return fmt.Sprintf("owes %s", count(int(j.Owed.Count), "firing"))
 	case !j.Enabled:
@@ -47,7 +47,7 @@ func stateText(j *api.Job) string {
 		}
 		return text + prefixed(" until ", instantText(j.Paused.Until))
 	case len(j.After) > 0:
-		return "waits for the next round"
+		return "waiting for the next round"
 	case j.ScheduledIn != nil:
 		return dueText(*j.ScheduledIn)
 	case strings.HasPrefix(strings.ToLower(strings.TrimSpace(j.Schedule)), "@reboot"):

@@ -30,9 +30,9 @@ with their reasons. With -format=json, prints the response of GET
 
 func (c *jobHistoryCommand) run(ctx context.Context) error {
 	if c.newest < 1 {
-		return usagef("-n=%d: write a number above 0", c.newest)
+		return usagef("-n=%d: must be a number above 0", c.newest)
 	}
-	runs, err := ask(&c.Meta, func(a *api.Client) (api.Runs, error) { return a.Runs(ctx, c.args[0]) })
+	runs, err := queryScoped(&c.Meta, func(a *api.Client) (api.Runs, error) { return a.Runs(ctx, c.args[0]) })
 	if err != nil {
 		return err
 	}

@@ -24,7 +24,7 @@ covers other nodes only with -cluster.`
 }
 
 func (c *jobListCommand) run(ctx context.Context) error {
-	jobs, err := ask(&c.Meta, func(a *api.Client) ([]api.Job, error) { return a.Jobs(ctx) })
+	jobs, err := queryScoped(&c.Meta, func(a *api.Client) ([]api.Job, error) { return a.Jobs(ctx) })
 	if err != nil {
 		return err
 	}

@@ -33,9 +33,9 @@ cannot control your terminal. Files and pipes get the output unchanged.
 Exit codes: 0 success, 1 the request failed or was interrupted, 2 invalid usage.`
 }
 
-// pass returns a function that writes a job's lines to the command's streams. On a terminal it escapes
+// lineWriter returns a function that writes a job's lines to the command's streams. On a terminal it escapes
 // control sequences unless raw is true.
-func (m *Meta) pass(raw bool) func(api.LogLine) error {
+func (m *Meta) lineWriter(raw bool) func(api.LogLine) error {
 	return func(line api.LogLine) error {
 		w := m.Stdout
 		if line.Stream == "stderr" {
@@ -51,8 +51,8 @@ func (m *Meta) pass(raw bool) func(api.LogLine) error {
 }
 
 func (c *jobLogsCommand) run(ctx context.Context) error {
-	write := c.pass(c.raw)
-	end, err := ask(&c.Meta, func(a *api.Client) (api.LogEnd, error) {
+	write := c.lineWriter(c.raw)
+	end, err := queryScoped(&c.Meta, func(a *api.Client) (api.LogEnd, error) {
 		if c.follow {
 			return a.Logs(ctx, c.args[0], write)
 		}

@@ -59,8 +59,8 @@ func TestJobLogs(t *testing.T) {
 		t.Errorf("raw, to a terminal: %q", r.out)
 	}
 	run(t, env, "job", "logs", "new").expect(t, exitOK, nil, []string{"new has not run at " + server.URL + " yet"})
-	run(t, env, "job", "logs", "cut").expect(t, exitFailed, []string{"one\n"}, []string{"no agent answers"})
-	run(t, env, "job", "logs", "odd").expect(t, exitFailed, nil, []string{"not the answer of a yacron2 agent"})
+	run(t, env, "job", "logs", "cut").expect(t, exitFailed, []string{"one\n"}, []string{"cannot reach an agent"})
+	run(t, env, "job", "logs", "odd").expect(t, exitFailed, nil, []string{"the response is not from a yacron2 agent"})
 	run(t, env, "job", "logs", "nw").expect(t, exitFailed, nil, []string{`no job "nw", did you mean "new"?`})
-	run(t, env, "job", "logs").expect(t, exitMisuse, nil, []string{"name the job"})
+	run(t, env, "job", "logs").expect(t, exitMisuse, nil, []string{"a job name is required"})
 }

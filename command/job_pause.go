@@ -22,7 +22,7 @@ func (j *jobSelector) selectorFlags(fs *flag.FlagSet) {
 	fs.BoolFunc("all", "All jobs, on all nodes of the cluster.", func(value string) error {
 		all, err := strconv.ParseBool(value)
 		if err != nil {
-			return errors.New("write true or false")
+			return errors.New("must be true or false")
 		}
 		if all {
 			j.match = "*"
@@ -36,11 +36,11 @@ func (j *jobSelector) selectorFlags(fs *flag.FlagSet) {
 func (j *jobSelector) target(args []string) (string, error) {
 	switch {
 	case j.match == "" && (len(args) == 0 || args[0] == ""):
-		return "", usagef("name the job, or choose several with -all or -match")
+		return "", usagef("specify a job, -all or -match")
 	case j.match == "":
 		return plain(args[0]), nil
 	case len(args) > 0:
-		return "", usagef("name a job or choose several, not both")
+		return "", usagef("a job name cannot be combined with -all or -match")
 	case j.match == "*":
 		return "all jobs", nil
 	}
@@ -76,7 +76,7 @@ func (c *jobPauseCommand) setLength(value string) error {
 		length = time.Duration(days * float64(24*time.Hour))
 	}
 	if err != nil || length < time.Second || length > maxPause {
-		return errors.New("write 1s to 30d")
+		return errors.New("must be 1s to 30d")
 	}
 	c.length = length
 	return nil
@@ -86,13 +86,13 @@ func (c *jobPauseCommand) setLength(value string) error {
 func (c *jobPauseCommand) duration() (time.Duration, error) {
 	switch {
 	case c.length != 0 && !c.until.IsZero():
-		return 0, usagef("-for and -until exclude each other")
+		return 0, usagef("-for and -until are mutually exclusive")
 	case c.until.IsZero():
 		return cmp.Or(c.length, time.Hour), nil
 	}
 	length := c.until.Sub(c.Now())
 	if length < time.Second || length > maxPause {
-		return 0, usagef("-until=%s: write a time within the next 30 days", c.until.Format(time.RFC3339))
+		return 0, usagef("-until=%s: must be within the next 30 days", c.until.Format(time.RFC3339))
 	}
 	return length, nil
 }
@@ -209,7 +209,7 @@ func pauseText(p *api.Pause) string {
 		text = "on all nodes " + text
 	}
 	if p.Match != "" {
-		text = "with all that match " + p.Match + ", " + text
+		text = "with all jobs matching " + p.Match + ", " + text
 	}
 	text += prefixed(" by ", p.By)
 	return text + prefixed(": ", p.Note)

@@ -68,7 +68,7 @@ func TestJobPause(t *testing.T) {
 	if asked != "POST /jobs/backup/resume" || body != "" {
 		t.Errorf("sent %s with %q", asked, body)
 	}
-	run(t, env, "job", "resume", "idle").expect(t, exitFailed, nil, []string{"error: the agent says: job 'idle' is not paused\n"})
+	run(t, env, "job", "resume", "idle").expect(t, exitFailed, nil, []string{"error: request failed: job 'idle' is not paused\n"})
 	run(t, env, "job", "pause", "-all", "-note", "new disks").expect(t, exitOK, []string{"Paused all jobs on all nodes until"}, nil)
 	if asked != "POST /pause?match=%2A" || body != `{"seconds":3600,"note":"new disks","by":"eve"}` {
 		t.Errorf("sent %s with %s", asked, body)
@@ -78,19 +78,19 @@ func TestJobPause(t *testing.T) {
 		t.Errorf("sent %s", asked)
 	}
 	for _, verb := range []string{"pause", "resume"} {
-		run(t, env, "job", verb, "-all", "backup").expect(t, exitMisuse, nil, []string{"name a job or choose several, not both"})
+		run(t, env, "job", verb, "-all", "backup").expect(t, exitMisuse, nil, []string{"a job name cannot be combined with -all or -match"})
 		run(t, env, "job", verb, "bakcup").expect(t, exitFailed, nil, []string{`no job "bakcup", did you mean "backup"?`})
-		run(t, env, "job", verb).expect(t, exitMisuse, nil, []string{"name the job"})
+		run(t, env, "job", verb).expect(t, exitMisuse, nil, []string{"specify a job"})
 		run(t, env, "job", verb, "a", "b").expect(t, exitMisuse, nil, []string{`unexpected argument "b"`})
 	}
 	for _, length := range []string{"", "x", "5", "-1h", "0s", "31d", "721h", "d", "NaNd", "1e300d"} {
-		run(t, env, "job", "pause", "backup", "-for="+length).expect(t, exitMisuse, nil, []string{"write 1s to 30d"})
+		run(t, env, "job", "pause", "backup", "-for="+length).expect(t, exitMisuse, nil, []string{"must be 1s to 30d"})
 	}
 	for _, until := range []string{"2026-03-01T12:00:00Z", "2026-02-28", "2026-04-01"} {
-		run(t, env, "job", "pause", "backup", "-until="+until).expect(t, exitMisuse, nil, []string{"write a time within the next 30 days"})
+		run(t, env, "job", "pause", "backup", "-until="+until).expect(t, exitMisuse, nil, []string{"must be within the next 30 days"})
 	}
-	run(t, env, "job", "pause", "backup", "-until=tomorrow").expect(t, exitMisuse, nil, []string{"write it like 2026"})
-	run(t, env, "job", "pause", "backup", "-for=1h", "-until=2026-03-01T20:00:00Z").expect(t, exitMisuse, nil, []string{"-for and -until exclude each other"})
+	run(t, env, "job", "pause", "backup", "-until=tomorrow").expect(t, exitMisuse, nil, []string{"expected a time such as 2026"})
+	run(t, env, "job", "pause", "backup", "-for=1h", "-until=2026-03-01T20:00:00Z").expect(t, exitMisuse, nil, []string{"-for and -until are mutually exclusive"})
 }
 
 func TestPausedJobsShow(t *testing.T) {

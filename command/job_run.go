@@ -15,7 +15,7 @@ import (
 	"github.com/yacron2/yacron2/election"
 )
 
-// jobRunCommand starts a job now, perhaps for firings of the past.
+// jobRunCommand starts a job now, or runs past firings.
 type jobRunCommand struct {
 	Meta
 	at       time.Time // zero: for none
@@ -36,7 +36,7 @@ func (c *jobRunCommand) flags(fs *flag.FlagSet) {
 	fs.Func("set", "Set a parameter, as `NAME=VALUE`. Can be repeated.", func(text string) error {
 		name, value, ok := strings.Cut(text, "=")
 		if !ok || name == "" {
-			return errors.New("write NAME=VALUE")
+			return errors.New("expected NAME=VALUE")
 		}
 		c.set[name] = value
 		return nil
@@ -69,19 +69,19 @@ With -wait, a failed job's own exit code is returned, or 1 if it is 0 or missing
 func (c *jobRunCommand) run(ctx context.Context) error {
 	switch {
 	case !c.at.IsZero() && !(c.from.IsZero() && c.to.IsZero()):
-		return usagef("-at names one firing, -from and -to name several: write one of them")
+		return usagef("-at cannot be combined with -from or -to")
 	case c.from.IsZero() && !c.to.IsZero():
 		return usagef("-to needs -from")
 	case c.again && c.at.IsZero() && c.from.IsZero():
 		return usagef("-again needs -at or -from")
 	case (len(c.set) > 0 || c.node != "") && !(c.at.IsZero() && c.from.IsZero()):
-		return usagef("-set and -node go with a start now, not with -at or -from")
+		return usagef("-set and -node cannot be combined with -at or -from")
 	case len(c.set) > 0 && c.lacksParameters(ctx):
 		return failf("%s has no parameters", c.args[0])
 	case c.node == allNodes:
 		return c.runOnAll(ctx)
 	case c.wait && !c.from.IsZero():
-		return usagef("-from waits for each run: leave -wait out")
+		return usagef("-from already waits for each run: omit -wait")
 	case !c.from.IsZero():
 		return c.backfill(ctx)
 	}
@@ -136,7 +136,7 @@ func (c *jobRunCommand) runOnAll(ctx context.Context) error {
 	}
 	if len(nodes) > 1 && job.ConcurrencyPolicy == "Forbid" && job.ClusterPolicy != "" && job.ClusterPolicy != string(election.EveryNode) {
 		return failf("%s can't run on all nodes at once: its concurrencyPolicy is Forbid", job.Name).
-			withHint("name one node, or give the job the clusterPolicy EveryNode")
+			withHint("specify one node, or set the job's clusterPolicy to EveryNode")
 	}
 	starts, errs := make([]api.Start, len(nodes)), make([]error, len(nodes))
 	var asked sync.WaitGroup
@@ -151,7 +151,7 @@ func (c *jobRunCommand) runOnAll(ctx context.Context) error {
 		case errs[i] != nil:
 			code = c.report(errs[i])
 		case start.State == api.StartFailed:
-			c.errorf("%s: it did not start: %s", start.Node, start.Reason)
+			c.errorf("%s: the job did not start: %s", start.Node, start.Reason)
 			code = exitFailed
 		case c.wait:
 			running = append(running, start)
@@ -181,7 +181,7 @@ func matchingNodes(cluster *api.Cluster, selector election.Selector) (nodes []st
 		}
 	}
 	if len(nodes) == 0 {
-		return nil, errors.New("no node matches the key nodes of the job")
+		return nil, errors.New("no node matches the job's nodes setting")
 	}
 	slices.Sort(nodes)
 	return slices.Compact(nodes), nil
@@ -202,7 +202,7 @@ func (c *jobRunCommand) start(ctx context.Context, at time.Time) (api.Start, err
 		return c.client.StartRun(ctx, c.args[0])
 	}
 	start, err := c.client.StartFiring(ctx, c.args[0], at, c.again)
-	return start, c.orTooOld(ctx, err, "run firings of the past")
+	return start, c.orTooOld(ctx, err, "run past firings")
 }
 
 // maxBackfill is how many firings one call runs.
@@ -223,7 +223,7 @@ func (c *jobRunCommand) backfill(ctx context.Context) error {
 		c.printf("%s was not due in that time.\n", plain(c.args[0]))
 		return nil
 	case len(firings) == maxBackfill:
-		return usagef("there are %d firings or more: name a shorter time", maxBackfill)
+		return usagef("there are %d firings or more: specify a shorter time range", maxBackfill)
 	}
 	c.printf("%s of %s, from %s to %s:\n", count(len(firings), "firing"), plain(c.args[0]), instantText(firings[0].At), instantText(firings[len(firings)-1].At))
 	for _, f := range firings {
@@ -240,7 +240,7 @@ func (c *jobRunCommand) backfill(ctx context.Context) error {
 	return exitCode(code)
 }
 
-// runOne runs one firing, waits for its end, and says how it went.
+// runOne runs one firing, waits for its end, and describes the result.
 func (c *jobRunCommand) runOne(ctx context.Context, at time.Time) (outcome string, ok bool) {
 	start, err := c.start(ctx, at)
 	switch {
@@ -252,9 +252,9 @@ func (c *jobRunCommand) runOne(ctx context.Context, at time.Time) (outcome strin
 	case start.State == api.StartFailed:
 		return "did not start: " + start.Reason, false
 	}
-	r, err := c.ended(ctx, start, func(api.LogLine) error { return nil })
+	r, err := c.waitForRun(ctx, start, func(api.LogLine) error { return nil })
 	if err != nil {
-		return "was started; how it ended is not known: " + err.Error(), false
+		return "started, result unknown: " + err.Error(), false
 	}
 	text := exitText(r.Outcome, r.ExitCode)
 	text += prefixed(", took ", secondsText(r.Duration))

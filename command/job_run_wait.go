@@ -81,13 +81,13 @@ func (c *jobRunCommand) follow(ctx context.Context, start api.Start) int {
 	if c.node == allNodes {
 		prefix = plain(start.Node) + ": "
 	}
-	write, printed := c.pass(false), 0
-	run, err := c.ended(ctx, start, func(line api.LogLine) error {
+	write, printed := c.lineWriter(false), 0
+	run, err := c.waitForRun(ctx, start, func(line api.LogLine) error {
 		c.output.Lock()
 		defer c.output.Unlock()
 		number, _ := strconv.Atoi(strings.TrimPrefix(line.ID, start.RunID+"-"))
 		if number > printed+1 {
-			c.warnf("%s%s left out: the job prints faster than this command can read", prefix, count(number-printed-1, "line"))
+			c.warnf("%s%s dropped: the job prints faster than this command can read", prefix, count(number-printed-1, "line"))
 		}
 		printed, line.Line = number, prefix+line.Line
 		return write(line)
@@ -109,8 +109,8 @@ func (c *jobRunCommand) follow(ctx context.Context, start api.Start) int {
 	return exitFailed
 }
 
-// ended passes the output of a run to take, and returns its record when it has ended.
-func (c *jobRunCommand) ended(ctx context.Context, start api.Start, take func(api.LogLine) error) (*api.Run, error) {
+// waitForRun passes the output of a run to take, and returns its record when it has ended.
+func (c *jobRunCommand) waitForRun(ctx context.Context, start api.Start, take func(api.LogLine) error) (*api.Run, error) {
 	if start.Node == "" {
 		return nil, errors.New("the job was started, but the agent is too old to wait for it")
 	}
@@ -119,7 +119,7 @@ func (c *jobRunCommand) ended(ctx context.Context, start api.Start, take func(ap
 	case err != nil:
 		return nil, err
 	case end.Reason == api.LogEndRunning:
-		return nil, fmt.Errorf("node %s does not answer: it is not known how run %s ends", start.Node, start.RunID)
+		return nil, fmt.Errorf("node %s is not responding: the result of run %s is unknown", start.Node, start.RunID)
 	}
 	for since := time.Now(); time.Since(since) < recordTimeout; {
 		runs, err := c.client.AllNodes().Runs(ctx, c.args[0])

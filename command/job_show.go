@@ -26,7 +26,7 @@ only with -cluster.`
 }
 
 func (c *jobShowCommand) run(ctx context.Context) error {
-	found, err := ask(&c.Meta, func(a *api.Client) (api.Job, error) { return a.Job(ctx, c.args[0]) })
+	found, err := queryScoped(&c.Meta, func(a *api.Client) (api.Job, error) { return a.Job(ctx, c.args[0]) })
 	switch {
 	case err != nil:
 		return err

@@ -104,7 +104,7 @@ func TestJobHistory(t *testing.T) {
 	run(t, nil, "job", "history", "-format=json", "a/b", "-address", address).expect(t, exitOK, []string{`"name": "a/b"`, `"missed": [`}, nil)
 	run(t, nil, "job", "history", "new", "-address", address).expect(t, exitOK, []string{"new: no runs yet\n"}, nil)
 	run(t, nil, "job", "history", "feeed", "-address", address).expect(t, exitFailed, nil, []string{`no job "feeed", did you mean "feed"?`})
-	run(t, nil, "job", "history", "-n=0", "a").expect(t, exitMisuse, nil, []string{"-n=0: write a number above 0"})
+	run(t, nil, "job", "history", "-n=0", "a").expect(t, exitMisuse, nil, []string{"-n=0: must be a number above 0"})
 }
 
 func TestJobRunAndCancel(t *testing.T) {
@@ -130,10 +130,10 @@ func TestJobRunAndCancel(t *testing.T) {
 		if want := "POST /jobs/clean%20up/" + path; asked != want {
 			t.Errorf("asked %q, want %q", asked, want)
 		}
-		run(t, env, "job", verb, "off").expect(t, exitFailed, nil, []string{"error: the agent says: job 'off' is disabled\n"})
+		run(t, env, "job", verb, "off").expect(t, exitFailed, nil, []string{"error: request failed: job 'off' is disabled\n"})
 		run(t, env, "job", verb, "none").expect(t, exitFailed, nil, []string{`error: the agent has no job "none"` + "\n"})
-		run(t, env, "job", verb).expect(t, exitMisuse, nil, []string{"name the job"})
-		run(t, env, "job", verb, "").expect(t, exitMisuse, nil, []string{"name the job"})
+		run(t, env, "job", verb).expect(t, exitMisuse, nil, []string{"a job name is required"})
+		run(t, env, "job", verb, "").expect(t, exitMisuse, nil, []string{"a job name is required"})
 		run(t, env, "job", verb, "a", "b").expect(t, exitMisuse, nil, []string{`unexpected argument "b"`})
 	}
 }
@@ -160,7 +160,7 @@ func TestSecondsText(t *testing.T) {
 	}
 }
 
-// What is due within a second is due now: "in 0 second" says less, and is no English.
+// A job due within a second is shown as "due now", not "in 0 second".
 func TestStateTextOfWhatIsDue(t *testing.T) {
 	for in, want := range map[float64]string{-1: "due now", 0.4: "due now", 1: "due in 1 second", 90: "due in 90 seconds"} {
 		if got := stateText(&api.Job{Enabled: true, ScheduledIn: &in}); got != want {

@@ -85,7 +85,7 @@ func (c *leaderCommand) run(ctx context.Context) error {
 	return exitCode(code)
 }
 
-// verdict answers by exit code.
+// verdict returns the exit code.
 func (c *leaderCommand) verdict(cluster *api.Cluster) int {
 	yes := cluster.Enabled && cluster.ElectLeader
 	switch {

@@ -36,7 +36,7 @@ func parseLegacy(args []string) (options map[string]string, err error) {
 		case len(arg) < 2 || arg[0] != '-':
 			return nil, usagef("unexpected argument %q: options come after the command", arg)
 		case legacyShort[arg[1]] == "":
-			return nil, usagef("there is no option %s before a command", arg)
+			return nil, usagef("unknown option %s before a command", arg)
 		default:
 			name = legacyShort[arg[1]]
 			if rest := arg[2:]; rest != "" && legacyOptions[name] {
@@ -53,7 +53,7 @@ func parseLegacy(args []string) (options map[string]string, err error) {
 		case attached:
 			options[name] = value
 		case len(args) == 0:
-			return nil, usagef("a value is missing after %s", arg)
+			return nil, usagef("missing value for %s", arg)
 		default:
 			options[name], args = args[0], args[1:]
 		}
@@ -66,7 +66,7 @@ func expandOption(prefix string) (string, error) {
 	found := slices.DeleteFunc(slices.Sorted(maps.Keys(legacyOptions)), func(name string) bool { return !strings.HasPrefix(name, prefix) })
 	switch {
 	case prefix == "" || len(found) == 0:
-		return "", usagef("there is no option --%s before a command", prefix)
+		return "", usagef("unknown option --%s before a command", prefix)
 	case len(found) > 1:
 		return "", usagef("--%s could be --%s", prefix, strings.Join(found, " or --"))
 	}
@@ -84,18 +84,18 @@ func translate(args []string, env Env) ([]string, error) {
 	case o["help"] != "":
 		return []string{"-help"}, nil
 	case level != "" && legacyLevels[level] == "":
-		return nil, usagef("unknown log level %q: write DEBUG, INFO, WARNING, ERROR, CRITICAL", level)
+		return nil, usagef("unknown log level %q: must be one of DEBUG, INFO, WARNING, ERROR, CRITICAL", level)
 	case o["version"] != "":
 		return []string{"version"}, nil
 	case validate && o["config"] == "" && !jobSetID:
 		// In most programs -v prints the version, so do not take it as a check of the default directory.
-		return nil, usagef("-v alone neither validates nor prints a version").withHint("use: yacron2 validate, or: yacron2 version")
+		return nil, usagef("-v without other options is ambiguous").withHint("use: yacron2 validate, or: yacron2 version")
 	}
 	legacyDir := env.ConfigDirs[len(env.ConfigDirs)-1]
 	option, path := "-config-file", cmp.Or(o["config"], legacyDir)
 	switch info, err := os.Stat(path); {
 	case err != nil && path == legacyDir:
-		return nil, failf("there is no configuration in %s", legacyDir).withHint("use: yacron2 agent -config-dir DIR")
+		return nil, failf("no configuration found in %s", legacyDir).withHint("use: yacron2 agent -config-dir DIR")
 	case err == nil && info.IsDir():
 		option = "-config-dir"
 	}
@@ -108,7 +108,7 @@ func translate(args []string, env Env) ([]string, error) {
 	case level != "":
 		out = append(out, "-log-level", legacyLevels[level])
 	}
-	env.hintf("this form is an old one, the new one is: yacron2 %s", shellJoin(out))
+	env.hintf("legacy syntax; the current form is: yacron2 %s", shellJoin(out))
 	return out, nil
 }
 

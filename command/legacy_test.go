@@ -18,11 +18,11 @@ func TestTranslate(t *testing.T) {
 	none := filepath.Join(dir, "none")
 	for _, test := range []struct {
 		args string
-		want string // "" if there is no command for it
+		want string // "" if unknown command for it
 		code int
 		err  string
 	}{
-		{"-c DIR", "agent -config-dir DIR", exitOK, "hint: this form is an old one, the new one is: yacron2 agent -config-dir DIR\n"},
+		{"-c DIR", "agent -config-dir DIR", exitOK, "hint: legacy syntax; the current form is: yacron2 agent -config-dir DIR\n"},
 		{"-c FILE", "agent -config-file FILE", exitOK, "yacron2 agent -config-file FILE\n"},
 		{"-c NONE", "agent -config-file NONE", exitOK, "hint"},
 		{"-cDIR", "agent -config-dir DIR", exitOK, "hint"},
@@ -42,13 +42,13 @@ func TestTranslate(t *testing.T) {
 		{"-c DIR -h", "-help", exitOK, ""},
 
 		{"-v", "", exitMisuse, "hint: use: yacron2 validate, or: yacron2 version"},
-		{"-c", "", exitMisuse, "a value is missing after -c"},
-		{"-c DIR -l debug", "", exitMisuse, `unknown log level "debug": write DEBUG, INFO`},
+		{"-c", "", exitMisuse, "missing value for -c"},
+		{"-c DIR -l debug", "", exitMisuse, `unknown log level "debug": must be one of DEBUG, INFO`},
 		{"--version -l LOUD", "", exitMisuse, `unknown log level "LOUD"`},
-		{"-x", "", exitMisuse, "there is no option -x before a command"},
+		{"-x", "", exitMisuse, "unknown option -x before a command"},
 		{"--v -c DIR", "", exitMisuse, "--v could be --validate-config or --version"},
-		{"--else", "", exitMisuse, "there is no option --else"},
-		{"--", "", exitMisuse, "there is no option --"},
+		{"--else", "", exitMisuse, "unknown option --else"},
+		{"--", "", exitMisuse, "unknown option --"},
 		{"--version=2", "", exitMisuse, "--version takes no value"},
 		{"-c DIR agent", "", exitMisuse, `unexpected argument "agent": options come after the command`},
 		{"-c DIR -", "", exitMisuse, `unexpected argument "-"`},
@@ -67,7 +67,7 @@ func TestTranslate(t *testing.T) {
 	}
 }
 
-// Without -c the folder that old versions knew is taken, if it is there.
+// Without -c the legacy default directory is used, if it exists.
 func TestTranslateDefault(t *testing.T) {
 	dir := t.TempDir()
 	var err bytes.Buffer
@@ -76,7 +76,7 @@ func TestTranslateDefault(t *testing.T) {
 		t.Errorf("became %q with exit code %d", got, code)
 	}
 	for _, args := range [][]string{{"-l", "INFO"}, {"--job-set-id"}, {"-c", "/does/not/exist.d"}, {"-v", "-c", "/does/not/exist.d"}} {
-		run(t, nil, args...).expect(t, exitFailed, nil, []string{"error: there is no configuration in /does/not/exist.d"})
+		run(t, nil, args...).expect(t, exitFailed, nil, []string{"error: no configuration found in /does/not/exist.d"})
 	}
 }
 

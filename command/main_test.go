@@ -32,7 +32,7 @@ func TestMain(m *testing.M) {
 
 var noon = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 
-// result is what a command left behind.
+// result is the exit code and output of a command.
 type result struct {
 	code     int
 	out, err string

@@ -22,7 +22,7 @@ func threeNodes() api.Cluster {
 	}
 }
 
-// troubled has something to say in each column.
+// troubled has a problem in each column.
 func troubled() api.Cluster {
 	c := threeNodes()
 	c.ClusterSize, c.Quorum, c.Agreeing = 4, 3, 1
@@ -91,6 +91,6 @@ func TestMembersWithoutCluster(t *testing.T) {
 	run(t, nil, "members", "-format=json", "-address", alone).expect(t, exitOK, []string{`"enabled": false`, `"members": []`}, nil)
 
 	broken := serveCluster(t, api.Cluster{Error: "listen: address in use"})
-	run(t, nil, "members", "-address", broken).expect(t, exitFailed, nil, []string{"error: this agent's cluster does not run: listen: address in use"})
+	run(t, nil, "members", "-address", broken).expect(t, exitFailed, nil, []string{"error: this agent's cluster is not running: listen: address in use"})
 	run(t, nil, "members", "-format=json", "-address", broken).expect(t, exitFailed, []string{`"error": "listen: address in use"`}, nil)
 }

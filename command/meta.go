@@ -37,8 +37,7 @@ const (
 	formatJSON  = "json"
 )
 
-// Meta is what commands have in common: the environment, the options that several of
-// them take, and the client that follows from these.
+// Meta holds what commands share: the environment, common options and the API client.
 type Meta struct {
 	Env
 	name     string // as typed after the program's name
@@ -48,7 +47,7 @@ type Meta struct {
 	caFile   string
 	format   string
 	cluster  *bool       // -cluster; nil: not given
-	args     []string    // what stands beside the options
+	args     []string    // positional arguments
 	client   *api.Client // of the agent to ask; nil for commands that ask none
 }
 
@@ -64,7 +63,7 @@ func (m *Meta) clientFlags(fs *flag.FlagSet) {
 		m.token, m.hasToken = token, true
 		return nil
 	})
-	fs.StringVar(&m.caFile, "ca-file", m.Getenv(envCAFile), "PEM `FILE` of the authorities to trust for https, instead of those of the system. Otherwise "+
+	fs.StringVar(&m.caFile, "ca-file", m.Getenv(envCAFile), "PEM `FILE` of the CAs to trust for https, instead of the system roots. Otherwise "+
 		envCAFile+" is used.")
 }
 
@@ -97,7 +96,7 @@ func (m *Meta) parse(fs *flag.FlagSet, args []string, maxArgs int) error {
 	case len(m.args) > maxArgs:
 		return usagef("unexpected argument %q", m.args[maxArgs])
 	case fs.Lookup("format") != nil && m.format != formatTable && m.format != formatJSON:
-		return usagef("-format=%s: write table or json", m.format)
+		return usagef("-format=%s: must be table or json", m.format)
 	}
 	return nil
 }
@@ -108,11 +107,11 @@ func flagError(err error, fs *flag.FlagSet) string {
 	text := err.Error()
 	name, unknown := strings.CutPrefix(text, "flag provided but not defined: -")
 	if !unknown {
-		return strings.NewReplacer("flag needs an argument: ", "a value is missing after ", " for flag ", " for ").Replace(text)
+		return strings.NewReplacer("flag needs an argument: ", "missing value for ", " for flag ", " for ").Replace(text)
 	}
 	var names []string
 	fs.VisitAll(func(f *flag.Flag) { names = append(names, f.Name) })
-	text = fmt.Sprintf("there is no option -%s", strings.TrimPrefix(name, "-"))
+	text = fmt.Sprintf("unknown option -%s", strings.TrimPrefix(name, "-"))
 	if near := nearest(strings.TrimPrefix(name, "-"), names); near != "" {
 		text += fmt.Sprintf(", did you mean -%s?", near)
 	}

@@ -43,11 +43,11 @@ Exit codes: 1 could not connect or reconnect, 2 invalid usage.`
 func (c *monitorCommand) run(ctx context.Context) error {
 	switch {
 	case !slices.Contains(api.LogLevels(), c.filter.Level):
-		return usagef("there is no level %q%s", c.filter.Level, didYouMean(c.filter.Level, api.LogLevels()))
+		return usagef("unknown log level %q%s", c.filter.Level, didYouMean(c.filter.Level, api.LogLevels()))
 	case c.filter.Last < 0 || c.filter.Last > 1024:
-		return usagef("-last=%d: write a number from 0 to 1024", c.filter.Last)
+		return usagef("-last=%d: must be a number from 0 to 1024", c.filter.Last)
 	case c.retry < 0:
-		return usagef("-retry=%s: write 0s or longer", c.retry)
+		return usagef("-retry=%s: must be 0s or longer", c.retry)
 	}
 	return c.follow(ctx)
 }
@@ -67,7 +67,7 @@ func (c *monitorCommand) follow(ctx context.Context) error {
 			return err
 		case gone.Began:
 			away = now
-			c.hintf("the agent at %s went away: trying again for %s", c.client.Address(), c.retry)
+			c.hintf("lost the connection to %s: retrying for %s", c.client.Address(), c.retry)
 		case away.IsZero() || now.Sub(away) >= c.retry:
 			return err
 		}

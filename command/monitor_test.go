@@ -56,7 +56,7 @@ func TestMonitor(t *testing.T) {
 	address, asked := lineServer(t, 3)
 	env := map[string]string{envAddress: address}
 	r := run(t, env, "monitor", "-retry=0s")
-	r.expect(t, exitFailed, []string{"[INFO]"}, []string{"error: no agent answers at " + address + ": unexpected EOF"})
+	r.expect(t, exitFailed, []string{"[INFO]"}, []string{"error: cannot reach an agent at " + address + ": unexpected EOF"})
 	golden(t, "monitor.txt", r.out)
 	if got := strings.Join(*asked, ", "); got != "/monitor?level=info " {
 		t.Errorf("asked %s", got)
@@ -80,18 +80,18 @@ func TestMonitor(t *testing.T) {
 	}
 }
 
-// A connection that ends is made again and goes on where it was, until the agent refuses.
+// The command reconnects and resumes until the agent rejects the request.
 func TestMonitorGoesOn(t *testing.T) {
 	address, asked := lineServer(t, 1)
 	r := run(t, map[string]string{envAddress: address}, "monitor", "-retry=20ms", "-last=2")
 	r.expect(t, exitFailed, []string{"agent: started: node=a", "3 lines are missing here"},
-		[]string{"hint: the agent at " + address + " went away: trying again for 20ms", "error: the agent says: this token may only read"})
+		[]string{"hint: lost the connection to " + address + ": retrying for 20ms", "error: request failed: this token may only read"})
 	if got := strings.Join(*asked, ", "); got != "/monitor?last=2&level=info , /monitor?level=info x-1, /monitor?level=info x-2, /monitor?level=info x-3" {
 		t.Errorf("asked %s", got)
 	}
 }
 
-// An agent that goes away for good is waited for no longer than was said.
+// Reconnecting stops after the time in -retry.
 func TestMonitorGivesUp(t *testing.T) {
 	var once sync.Once
 	closing := make(chan struct{})
@@ -107,7 +107,7 @@ func TestMonitorGivesUp(t *testing.T) {
 		server.Close()
 	}()
 	r := run(t, map[string]string{envAddress: server.URL}, "monitor", "-retry=50ms")
-	r.expect(t, exitFailed, nil, []string{"went away", "error: no agent answers at " + server.URL, "hint: is it running?"})
+	r.expect(t, exitFailed, nil, []string{"lost the connection", "error: cannot reach an agent at " + server.URL, "hint: is it running?"})
 	<-closed
 }
 
@@ -116,15 +116,15 @@ func TestMonitorMisuse(t *testing.T) {
 		args []string
 		text string
 	}{
-		{[]string{"-log-level=warm"}, `there is no level "warm", did you mean "warn"?`},
-		{[]string{"-last=1025"}, "-last=1025: write a number from 0 to 1024"},
+		{[]string{"-log-level=warm"}, `unknown log level "warm", did you mean "warn"?`},
+		{[]string{"-last=1025"}, "-last=1025: must be a number from 0 to 1024"},
 		{[]string{"-last=x"}, "invalid value"},
-		{[]string{"-retry=-1s"}, "-retry=-1s: write 0s or longer"},
-		{[]string{"-format=xml"}, "write table or json"},
+		{[]string{"-retry=-1s"}, "-retry=-1s: must be 0s or longer"},
+		{[]string{"-format=xml"}, "must be table or json"},
 		{[]string{"now"}, `unexpected argument "now"`},
 	} {
 		run(t, nil, append([]string{"monitor"}, tt.args...)...).expect(t, exitMisuse, nil, []string{tt.text})
 	}
 	address := nobody
-	run(t, nil, "monitor", "-address="+address).expect(t, exitFailed, nil, []string{"no agent answers at " + address, "is it running? set -address"})
+	run(t, nil, "monitor", "-address="+address).expect(t, exitFailed, nil, []string{"cannot reach an agent at " + address, "is it running? set -address"})
 }

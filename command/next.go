@@ -76,7 +76,7 @@ type firing struct {
 func (c *nextCommand) run(ctx context.Context) error {
 	const most = 10_000
 	if c.count < 1 || c.count > most {
-		return usagef("-n=%d: write 1 to %d", c.count, most)
+		return usagef("-n=%d: must be 1 to %d", c.count, most)
 	}
 	if c.from.IsZero() {
 		c.from = c.Now()
@@ -102,7 +102,7 @@ func (c *nextCommand) run(ctx context.Context) error {
 	}
 	c.printOwed(ctx)
 	if len(firings) == 0 {
-		c.printf("Nothing fires.\n")
+		c.printf("No upcoming firings.\n")
 		return nil
 	}
 	rows := make([][]string, len(firings))
@@ -154,7 +154,7 @@ func (c *nextCommand) printOwed(ctx context.Context) {
 	}
 	jobs, err := c.fetchJobs(ctx)
 	if err != nil {
-		c.warnf("owed firings are left out: %s", err.Error())
+		c.warnf("cannot list owed firings: %s", err.Error())
 	}
 	var rows [][]string
 	for _, j := range jobs {
@@ -172,9 +172,9 @@ func (c *nextCommand) printOwed(ctx context.Context) {
 func (c *nextCommand) try() error {
 	switch {
 	case !slices.ContainsFunc(c.given, func(g config.Given) bool { return g.Key == "schedule" }):
-		return usagef("-timezone, -utc and -day-match go with -schedule: for jobs, set them in the configuration")
+		return usagef("-timezone, -utc and -day-match require -schedule: for jobs, set them in the configuration")
 	case c.job != "":
-		return usagef("-job and -schedule exclude each other")
+		return usagef("-job and -schedule are mutually exclusive")
 	}
 	var jobs []*scheduler.Job
 	if c.source.given() || len(c.args) > 0 {
@@ -201,7 +201,7 @@ func (c *nextCommand) try() error {
 		rows[i] = []string{instantText(f.At), local.Format(inZone), string(preview.Timezone), string(f.Note)}
 	}
 	if len(rows) == 0 {
-		c.printf("Nothing fires.\n")
+		c.printf("No upcoming firings.\n")
 	} else {
 		table(c.Stdout, []string{"UTC", "IN ITS ZONE", "ZONE", "NOTE"}, rows)
 	}
@@ -210,7 +210,7 @@ func (c *nextCommand) try() error {
 		if rest := preview.JobsTotal - len(names); rest > 0 {
 			more = " and " + strconv.Itoa(rest) + " more"
 		}
-		c.printf("The same schedule: %s%s.\n", plain(strings.Join(names, ", ")), more)
+		c.printf("Jobs with the same schedule: %s%s.\n", plain(strings.Join(names, ", ")), more)
 	}
 	for _, w := range preview.Warnings {
 		c.warnf("%s", w.Message)

@@ -65,7 +65,7 @@ func TestNext(t *testing.T) {
 	}
 }
 
-// Many jobs take another way through the code than few.
+// Many jobs use a different code path.
 func TestNextOfMany(t *testing.T) {
 	var b strings.Builder
 	b.WriteString("jobs:\n")
@@ -89,7 +89,7 @@ func TestNextOfMany(t *testing.T) {
 
 func TestNextNothing(t *testing.T) {
 	dir := configDir(t, map[string]string{"jobs.yaml": zonedJobs})
-	run(t, nil, "next", dir, "-job=boot").expect(t, exitOK, []string{"Nothing fires.\n"}, nil)
+	run(t, nil, "next", dir, "-job=boot").expect(t, exitOK, []string{"No upcoming firings.\n"}, nil)
 	run(t, nil, "next", dir, "-job=off", "-n=1").expect(t, exitOK, []string{"2026-03-02 00:00:00Z"}, nil)
 	if r := run(t, nil, "next", dir, "-job=boot", "-format=json"); r.out != "[]\n" {
 		t.Errorf("nothing is %q", r.out)
@@ -98,10 +98,10 @@ func TestNextNothing(t *testing.T) {
 
 func TestNextMisuse(t *testing.T) {
 	dir := configDir(t, map[string]string{"jobs.yaml": zonedJobs})
-	run(t, nil, "next", dir, "-n=0").expect(t, exitMisuse, nil, []string{"-n=0: write 1 to 10000"})
-	run(t, nil, "next", dir, "-from=tomorrow").expect(t, exitMisuse, nil, []string{"write it like 2026-03-29T01:30:00Z"})
+	run(t, nil, "next", dir, "-n=0").expect(t, exitMisuse, nil, []string{"-n=0: must be 1 to 10000"})
+	run(t, nil, "next", dir, "-from=tomorrow").expect(t, exitMisuse, nil, []string{"expected a time such as 2026-03-29T01:30:00Z"})
 	run(t, nil, "next", dir, "-job=hourl").expect(t, exitFailed, nil, []string{`no job "hourl", did you mean "hourly"?`})
-	run(t, nil, "next").expect(t, exitFailed, nil, []string{"there is no configuration"})
+	run(t, nil, "next").expect(t, exitFailed, nil, []string{"no configuration found"})
 	bad := configDir(t, map[string]string{"jobs.yaml": badJobs})
 	run(t, nil, "next", bad).expect(t, exitFailed, nil, []string{":3:5: error: ", "error: the configuration is not valid: "})
 }
@@ -116,7 +116,7 @@ func TestNextTries(t *testing.T) {
 
 	dir := configDir(t, map[string]string{"jobs.yaml": zonedJobs})
 	r = run(t, nil, "next", dir, "-schedule=0 * * * *", "-n=1")
-	r.expect(t, exitOK, []string{"2026-03-01 13:00:00Z", "The same schedule: hourly.\n"}, nil)
+	r.expect(t, exitOK, []string{"2026-03-01 13:00:00Z", "Jobs with the same schedule: hourly.\n"}, nil)
 	r = run(t, nil, "next", "-schedule=0 0 13 * 5", "-n=1", "-day-match=or", "-format=json", "-from=2026-01-01")
 	var preview api.SchedulePreview
 	if err := json.Unmarshal([]byte(r.out), &preview); err != nil || r.code != exitOK {
@@ -125,7 +125,7 @@ func TestNextTries(t *testing.T) {
 	if len(preview.Firings) != 1 || preview.Firings[0].Local != "2026-01-02T00:00:00Z" || preview.Timezone != "UTC" || preview.Canonical != "0 0 0 13 * 5 * either-day" {
 		t.Errorf("got %+v", preview)
 	}
-	run(t, nil, "next", "-schedule=@reboot").expect(t, exitOK, []string{"Nothing fires.\n"}, nil)
+	run(t, nil, "next", "-schedule=@reboot").expect(t, exitOK, []string{"No upcoming firings.\n"}, nil)
 	run(t, nil, "next", "-schedule=0 0 13 * 5").expect(t, exitOK, []string{"2026-03-13 00:00:00Z"}, []string{"warning: day of month and day of week are both restricted"})
 }
 
@@ -135,8 +135,8 @@ func TestNextTriesInVain(t *testing.T) {
 	})
 	run(t, nil, "next", "-schedule=@daily", "-timezone=Europe/Berln").expect(t, exitFailed, nil, []string{`unknown time zone "Europe/Berln"`, "hint: did you mean Europe/Berlin?"})
 	run(t, nil, "next", "-schedule=@daily", "-schedule=@hourly").expect(t, exitFailed, nil, []string{"schedule is given twice"})
-	run(t, nil, "next", "-timezone=Asia/Tokyo").expect(t, exitMisuse, nil, []string{"go with -schedule"})
-	run(t, nil, "next", "-schedule=@daily", "-job=hourly").expect(t, exitMisuse, nil, []string{"-job and -schedule exclude each other"})
+	run(t, nil, "next", "-timezone=Asia/Tokyo").expect(t, exitMisuse, nil, []string{"require -schedule"})
+	run(t, nil, "next", "-schedule=@daily", "-job=hourly").expect(t, exitMisuse, nil, []string{"-job and -schedule are mutually exclusive"})
 	bad := configDir(t, map[string]string{"jobs.yaml": badJobs})
 	run(t, nil, "next", bad, "-schedule=@daily").expect(t, exitFailed, nil, []string{"error: the configuration is not valid: "})
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/yacron2/yacron2/api"
 )
 
-// reloadCommand lets an agent read its configuration again.
+// reloadCommand reloads an agent's configuration.
 type reloadCommand struct{ Meta }
 
 func (c *reloadCommand) flags(fs *flag.FlagSet) { c.formatFlag(fs) }
@@ -35,7 +35,7 @@ func (c *reloadCommand) run(ctx context.Context) error {
 	c.writeProblems(config.Warning, status.Warnings)
 	if failed {
 		c.writeProblems(config.Error, status.Errors)
-		return failf("refused, the old configuration stays in effect: %s", count(len(status.Errors), "error"))
+		return failf("reload failed, the old configuration stays in effect: %s", count(len(status.Errors), "error"))
 	}
 	c.printf("Reloaded: %s, job set %s\n", count(status.Jobs, "job"), plain(status.JobSetID))
 	return nil

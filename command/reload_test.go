@@ -52,7 +52,7 @@ func TestReload(t *testing.T) {
   hint: did you mean command?
 b.yaml: error: \x1b[1mnot readable
 error: no files
-error: refused, the old configuration stays in effect: 3 errors
+error: reload failed, the old configuration stays in effect: 3 errors
 `
 	if r.err != want {
 		t.Errorf("got\n%s\nwant\n%s", r.err, want)

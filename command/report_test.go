@@ -33,5 +33,5 @@ func TestReportTest(t *testing.T) {
 	run(t, env, "report", "test", "silent").expect(t, exitFailed, nil, []string{"silent has no report receivers", "onFailure"})
 	run(t, env, "report", "test", "old").expect(t, exitFailed, nil, []string{"too old"})
 	run(t, env, "report", "test", "bakcup").expect(t, exitFailed, nil, []string{`no job "bakcup"`, `"backup"`})
-	run(t, map[string]string{envAddress: nobody}, "report", "test", "good").expect(t, exitFailed, nil, []string{"no agent answers"})
+	run(t, map[string]string{envAddress: nobody}, "report", "test", "good").expect(t, exitFailed, nil, []string{"cannot reach an agent"})
 }

@@ -22,22 +22,22 @@ func (m *Meta) everywhereFlag(fs *flag.FlagSet) {
 func (m *Meta) setCluster(value string) error {
 	cluster, err := strconv.ParseBool(value)
 	if err != nil {
-		return errors.New("write true or false")
+		return errors.New("must be true or false")
 	}
 	m.cluster = &cluster
 	return nil
 }
 
-// ask queries jobs, with cluster scope if the options request it or the output is a table. An agent that
+// queryScoped queries jobs, with cluster scope if the options request it or the output is a table. An agent that
 // lacks cluster scope answers for its own node, unless -cluster is given.
-func ask[T any](m *Meta, question func(*api.Client) (T, error)) (T, error) {
+func queryScoped[T any](m *Meta, query func(*api.Client) (T, error)) (T, error) {
 	if m.cluster != nil && !*m.cluster || m.cluster == nil && m.format == formatJSON {
-		return question(m.client)
+		return query(m.client)
 	}
-	answer, err := question(m.client.AllNodes())
+	answer, err := query(m.client.AllNodes())
 	if m.cluster == nil && errors.Is(err, api.ErrNodeOnly) {
-		m.hintf("%s: this is about its own node only", api.ErrNodeOnly)
-		return question(m.client)
+		m.hintf("%s: showing only its own node", api.ErrNodeOnly)
+		return query(m.client)
 	}
 	return answer, err
 }
@@ -48,6 +48,6 @@ func (m *Meta) everywhere() bool { return m.cluster != nil && *m.cluster }
 // unreached says which nodes do not know yet that a job was paused or resumed.
 func (m *Meta) unreached(nodes []string) {
 	if len(nodes) > 0 {
-		m.warnf("not in effect yet on %s: nodes follow when they can be reached and are not too old", strings.Join(nodes, ", "))
+		m.warnf("not in effect yet on %s: nodes apply the change when they reconnect, if their version supports it", strings.Join(nodes, ", "))
 	}
 }

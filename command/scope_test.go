@@ -11,7 +11,7 @@ import (
 	"github.com/yacron2/yacron2/api"
 )
 
-// What people read names the nodes.
+// Tables name the nodes.
 func TestTablesCoverTheCluster(t *testing.T) {
 	jobs := someJobs()
 	jobs[0].LastRun.Node = "yacron-b"
@@ -61,7 +61,7 @@ func TestScopeOfQuestions(t *testing.T) {
 			t.Errorf("%q asks %s, want %s", options, got, want)
 		}
 	}
-	run(t, nil, "job", "history", "a", "-cluster=perhaps").expect(t, exitMisuse, nil, []string{"write true or false"})
+	run(t, nil, "job", "history", "a", "-cluster=perhaps").expect(t, exitMisuse, nil, []string{"must be true or false"})
 }
 
 // An agent that is too old answers for its own node, and must not be asked to do something on
@@ -69,7 +69,7 @@ func TestScopeOfQuestions(t *testing.T) {
 func TestOldAgents(t *testing.T) {
 	const tooOld = "the agent is too old to answer for all nodes of the cluster"
 	env, asked := requests(t, "", `{"name": "a"}`)
-	run(t, env, "job", "history", "a").expect(t, exitOK, []string{"a: no runs yet\n"}, []string{"hint: " + tooOld + ": this is about its own node only\n"})
+	run(t, env, "job", "history", "a").expect(t, exitOK, []string{"a: no runs yet\n"}, []string{"hint: " + tooOld + ": showing only its own node\n"})
 	for _, command := range []string{"job list", "job show a", "job history a", "job logs a", "why a", "job pause a", "job resume a"} {
 		run(t, env, append(strings.Fields(command), "-cluster")...).expect(t, exitFailed, nil, []string{tooOld})
 	}
@@ -80,7 +80,7 @@ func TestOldAgents(t *testing.T) {
 
 func TestPauseOnAllNodes(t *testing.T) {
 	env, asked := requests(t, api.ScopeCluster, `{"pause": {"since": "2026-03-01T12:00:00+00:00", "until": "2026-03-01T13:00:00+00:00"}, "unreached": ["yacron-c"]}`)
-	unreached := []string{"warning: not in effect yet on yacron-c: nodes follow"}
+	unreached := []string{"warning: not in effect yet on yacron-c: nodes apply the change"}
 	run(t, env, "job", "pause", "a", "-cluster").expect(t, exitOK, []string{"Paused a on all nodes until 2026-03-01 13:00:00Z.\n"}, unreached)
 	run(t, env, "job", "pause", "a", "-cluster", "-format=json").expect(t, exitOK, []string{`"unreached": [`}, nil)
 	run(t, env, "job", "resume", "a", "-cluster").expect(t, exitOK, []string{"Resumed a on all nodes.\n"}, unreached)

@@ -17,7 +17,7 @@ type sizeCommand struct {
 }
 
 const (
-	maxSizeNodes = 99   // nodes; beyond that nothing is worth telling
+	maxSizeNodes = 99   // nodes; larger clusters add no useful rows
 	hoursPerYear = 8760 // firings of an hourly job
 )
 
@@ -71,11 +71,11 @@ func sizeOf(nodes int, up, firings float64) clusterSize {
 func (c *sizeCommand) run(ctx context.Context) error {
 	switch {
 	case c.nodes < 1 || c.nodes > maxSizeNodes:
-		return usagef("-nodes=%d: write 1 to %d", c.nodes, maxSizeNodes)
+		return usagef("-nodes=%d: must be 1 to %d", c.nodes, maxSizeNodes)
 	case !(c.up > 0 && c.up < 1): // NaN too
-		return usagef("-p=%v: write a number between 0 and 1, such as 0.99", c.up)
+		return usagef("-p=%v: must be a number between 0 and 1, such as 0.99", c.up)
 	case !(c.firings > 0) || math.IsInf(c.firings, 1):
-		return usagef("-firings=%v: write a number above 0", c.firings)
+		return usagef("-firings=%v: must be a number above 0", c.firings)
 	}
 	list := make([]clusterSize, c.nodes)
 	for i := range list {

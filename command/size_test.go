@@ -63,9 +63,9 @@ func TestSizeIsBinomial(t *testing.T) {
 
 func TestSizeMisuse(t *testing.T) {
 	for args, want := range map[string]string{
-		"-nodes=0": "-nodes=0: write 1 to 99", "-nodes=100": "-nodes=100: write 1 to 99",
-		"-p=1": "-p=1: write a number between 0 and 1", "-p=0": "-p=0: ", "-p=NaN": "-p=NaN: ", "-p=99": "-p=99: ",
-		"-firings=0": "-firings=0: write a number above 0", "-firings=+Inf": "-firings=+Inf: ",
+		"-nodes=0": "-nodes=0: must be 1 to 99", "-nodes=100": "-nodes=100: must be 1 to 99",
+		"-p=1": "-p=1: must be a number between 0 and 1", "-p=0": "-p=0: ", "-p=NaN": "-p=NaN: ", "-p=99": "-p=99: ",
+		"-firings=0": "-firings=0: must be a number above 0", "-firings=+Inf": "-firings=+Inf: ",
 	} {
 		run(t, nil, "size", args).expect(t, exitMisuse, nil, []string{want, "yacron2 size -help"})
 	}

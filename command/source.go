@@ -45,8 +45,8 @@ func (s *sourceFlags) resolve(m *Meta) error {
 		i = slices.IndexFunc(m.ConfigDirs, func(dir string) bool { _, err := os.Stat(dir); return err == nil })
 	}
 	if i < 0 {
-		return failf("there is no configuration: neither %s exists", strings.Join(m.ConfigDirs, " nor ")).
-			withHint("name it with -config-dir or -config-file")
+		return failf("no configuration found: neither %s exists", strings.Join(m.ConfigDirs, " nor ")).
+			withHint("specify it with -config-dir or -config-file")
 	}
 	s.ConfigDirs = []string{m.ConfigDirs[i]}
 	return nil

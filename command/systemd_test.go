@@ -31,7 +31,7 @@ func listenNotify(t *testing.T) (path string, next func() string) {
 	t.Cleanup(func() { _ = conn.Close() })
 	return path, func() string {
 		t.Helper()
-		if err := conn.SetReadDeadline(time.Now().Add(patience)); err != nil {
+		if err := conn.SetReadDeadline(time.Now().Add(waitLimit)); err != nil {
 			t.Fatal(err)
 		}
 		buf := make([]byte, 100)
@@ -43,8 +43,7 @@ func listenNotify(t *testing.T) (path string, next func() string) {
 	}
 }
 
-// A real agent tells when it is ready, goes on telling that it lives, also while it
-// waits for a job, and tells that it stops.
+// A real agent reports READY and STOPPING, and pings the watchdog even while it waits for a job.
 func TestAgentUnderSystemd(t *testing.T) {
 	path, next := listenNotify(t)
 	dir := configDir(t, map[string]string{"jobs.yaml": "jobs:\n" + daily})
@@ -99,7 +98,7 @@ func TestNotifierEnvironment(t *testing.T) {
 			t.Errorf("%+v: watchdog %v", test, n.watchdog)
 		}
 	}
-	// Nobody wants to know: everything is allowed and nothing happens.
+	// Without NOTIFY_SOCKET, all methods do nothing.
 	n, err := newNotifier(func(string) string { return "" })
 	if err != nil {
 		t.Fatal(err)
@@ -120,7 +119,7 @@ func (r *recorder) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// An agent that hangs is silent.
+// A hung agent does not ping the watchdog.
 func TestKeepAlive(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		conn := &recorder{}

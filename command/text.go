@@ -112,7 +112,7 @@ func setInstant(at *time.Time) func(string) error {
 				return nil
 			}
 		}
-		return errors.New("write it like 2026-03-29T01:30:00Z or 2026-03-29")
+		return errors.New("expected a time such as 2026-03-29T01:30:00Z or 2026-03-29")
 	}
 }
 

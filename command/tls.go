@@ -49,7 +49,7 @@ func (c *certFlags) write(pair *pki.Pair, base string) (certFile, keyFile string
 	err = pair.Write(certFile, keyFile, c.force)
 	var exists *fs.PathError
 	if errors.Is(err, fs.ErrExist) && errors.As(err, &exists) {
-		err = fmt.Errorf("%s exists already: -force overwrites it", exists.Path)
+		err = fmt.Errorf("%s already exists: use -force to overwrite it", exists.Path)
 	}
 	return certFile, keyFile, err
 }

@@ -30,7 +30,7 @@ Then create the node certificates with yacron2 tls cert create.`
 func (c *tlsCACreateCommand) run(ctx context.Context) error {
 	switch {
 	case c.days < 1 || c.days > maxDays:
-		return usagef("-days=%d: write 1 to %d", c.days, maxDays)
+		return usagef("-days=%d: must be 1 to %d", c.days, maxDays)
 	case c.commonName == "":
 		return usagef("-name must not be empty")
 	}
@@ -44,7 +44,7 @@ func (c *tlsCACreateCommand) run(ctx context.Context) error {
 		return err
 	}
 	pairs(c.Stdout, [][2]string{
-		{"Wrote " + certFile, "the authority's certificate, for every node"},
+		{"Wrote " + certFile, "the CA certificate, for every node"},
 		{"Wrote " + keyFile, "its private key: keep it safe, no node needs it"},
 	})
 	c.printf("Valid until %s.\n\nNext, once for each node:\n\n  yacron2 tls cert create -ca %s -key %s -name NODE -dns HOST\n",

@@ -24,8 +24,8 @@ type tlsCertCreateCommand struct {
 }
 
 func (c *tlsCertCreateCommand) flags(fs *flag.FlagSet) {
-	fs.StringVar(&c.caFile, "ca", "ca.pem", "`FILE` with the authority's certificate, ca.pem by default.")
-	fs.StringVar(&c.keyFile, "key", "ca-key.pem", "`FILE` with the authority's private key, ca-key.pem by default.")
+	fs.StringVar(&c.caFile, "ca", "ca.pem", "`FILE` with the CA certificate, ca.pem by default.")
+	fs.StringVar(&c.keyFile, "key", "ca-key.pem", "`FILE` with the CA's private key, ca-key.pem by default.")
 	fs.StringVar(&c.node, "name", "", "`NODE` that gets the certificate: its nodeName, and the name of the files. Required.")
 	fs.Func("dns", "`HOST` by which other nodes reach this one, as listed in their peers. May be repeated. If there is neither -dns nor -ip, the node's name.", c.addDNS)
 	fs.Func("ip", "`ADDRESS` by which other nodes reach this one, where their peers name an address. May be repeated.", c.addIP)
@@ -41,9 +41,9 @@ func (c *tlsCertCreateCommand) addDNS(value string) error {
 	for name := range strings.SplitSeq(value, ",") {
 		switch {
 		case net.ParseIP(name) != nil:
-			return fmt.Errorf("%s is an address: write -ip=%s", name, name)
+			return fmt.Errorf("%s is an IP address: use -ip=%s", name, name)
 		case len(name) > 253 || !dnsNamePattern.MatchString(name):
-			return errors.New("write a host name without a port")
+			return errors.New("must be a host name without a port")
 		}
 		c.dns = append(c.dns, name)
 	}
@@ -54,7 +54,7 @@ func (c *tlsCertCreateCommand) addIP(value string) error {
 	for text := range strings.SplitSeq(value, ",") {
 		ip := net.ParseIP(text)
 		if ip == nil {
-			return errors.New("write an IPv4 or IPv6 address without a port")
+			return errors.New("must be an IPv4 or IPv6 address without a port")
 		}
 		c.ips = append(c.ips, ip)
 	}
@@ -72,13 +72,13 @@ The certificate is valid for both client and server authentication.
 func (c *tlsCertCreateCommand) run(ctx context.Context) error {
 	switch {
 	case c.days < 1 || c.days > maxDays:
-		return usagef("-days=%d: write 1 to %d", c.days, maxDays)
+		return usagef("-days=%d: must be 1 to %d", c.days, maxDays)
 	case c.node == "":
 		return usagef("-name is required: the node's nodeName")
 	case len(c.node) > 128 || !nodeNamePattern.MatchString(c.node):
 		return usagef("-name=%s: use letters, digits, dots, dashes and underscores only", c.node)
 	case len(c.dns) == 0 && len(c.ips) == 0 && !dnsNamePattern.MatchString(c.node):
-		return usagef("-name=%s is no host name: name one with -dns or -ip", c.node)
+		return usagef("-name=%s is not a host name: specify one with -dns or -ip", c.node)
 	case len(c.dns) == 0 && len(c.ips) == 0:
 		c.dns = []string{c.node}
 	}
@@ -88,7 +88,7 @@ func (c *tlsCertCreateCommand) run(ctx context.Context) error {
 	}
 	notBefore, notAfter := c.validity(c.Now())
 	if end := ca.Certificate.NotAfter; notAfter.After(end) {
-		return fmt.Errorf("the authority itself ends on %s: write a smaller -days", end.UTC().Format("2006-01-02"))
+		return fmt.Errorf("the CA expires on %s: use a smaller -days", end.UTC().Format("2006-01-02"))
 	}
 	pair, err := ca.Issue(pki.CertOptions{CommonName: c.node, DNSNames: c.dns, IPs: c.ips, NotBefore: notBefore, NotAfter: notAfter})
 	if err != nil {
@@ -100,7 +100,7 @@ func (c *tlsCertCreateCommand) run(ctx context.Context) error {
 	}
 	pairs(c.Stdout, [][2]string{
 		{"Wrote " + certFile, "for " + strings.Join(certHosts(pair.Certificate), ", ")},
-		{"Wrote " + keyFile, "its private key, for this node alone"},
+		{"Wrote " + keyFile, "its private key, for this node only"},
 	})
 	c.printf("Valid until %s.\n\nIn this node's configuration:\n\ncluster:\n  nodeName: %s\n  tls:\n    ca: %s\n    cert: %s\n    key: %s\n",
 		notAfter.UTC().Format("2006-01-02"), c.node, absolute(c.caFile), absolute(certFile), absolute(keyFile))

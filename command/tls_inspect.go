@@ -24,7 +24,7 @@ import (
 	"github.com/yacron2/yacron2/internal/readfile"
 )
 
-// tlsInspectCommand looks into certificate and key files.
+// tlsInspectCommand checks certificate and key files.
 type tlsInspectCommand struct {
 	Meta
 	use   string
@@ -73,7 +73,7 @@ type inspected struct {
 	Problems []string `json:"problems"`
 }
 
-// The kinds of what is found in files.
+// The kinds of items in PEM files.
 const (
 	kindCertificate = "certificate"
 	kindAuthority   = "authority"
@@ -84,11 +84,11 @@ const (
 func (c *tlsInspectCommand) run(ctx context.Context) error {
 	switch _, validUse := certUses[c.use]; {
 	case len(c.args) == 0:
-		return usagef("name the files")
+		return usagef("at least one file is required")
 	case !validUse:
-		return usagef("-for=%s: write node or https", c.use)
+		return usagef("-for=%s: must be node or https", c.use)
 	case c.days < 0:
-		return usagef("-days=%d: write 0 or more", c.days)
+		return usagef("-days=%d: must be 0 or more", c.days)
 	}
 	found := c.inspect(c.args)
 	failed := failedIf(slices.ContainsFunc(found, func(item inspected) bool { return len(item.Problems) > 0 }))
@@ -144,14 +144,14 @@ func (c *tlsInspectCommand) inspect(files []string) []inspected {
 				item.Problems = append(item.Problems, pki.Verify(cert, b.Certificates[1:], authorities, certUses[c.use], c.Now())...)
 			}
 			if cert == b.Leaf() && len(all.Keys) > 0 && !slices.ContainsFunc(all.Keys, func(key crypto.Signer) bool { return pki.SameKey(key.Public(), cert.PublicKey) }) {
-				item.Problems = append(item.Problems, "none of the private keys belongs to it")
+				item.Problems = append(item.Problems, "no private key matches the certificate")
 			}
 			found = append(found, item)
 		}
 		for _, key := range b.Keys {
 			item := inspected{File: files[i], Kind: kindKey, Key: keyText(key.Public()), Problems: keyProblems(files[i])}
 			if len(all.Certificates) > 0 && !slices.ContainsFunc(all.Certificates, func(cert *x509.Certificate) bool { return pki.SameKey(key.Public(), cert.PublicKey) }) {
-				item.Problems = append(item.Problems, "none of the certificates belongs to this private key")
+				item.Problems = append(item.Problems, "no certificate matches the private key")
 			}
 			found = append(found, item)
 		}
@@ -170,7 +170,7 @@ func (c *tlsInspectCommand) describe(cert *x509.Certificate) inspected {
 		Problems: append([]string{}, pki.Check(cert, certUses[c.use], now)...), Hosts: certHosts(cert),
 	}
 	if end := time.Duration(c.days) * 24 * time.Hour; now.Before(cert.NotAfter) && cert.NotAfter.Before(now.Add(end)) {
-		item.Problems = append(item.Problems, "it ends in "+leftText(cert.NotAfter.Sub(now)))
+		item.Problems = append(item.Problems, "it expires in "+leftText(cert.NotAfter.Sub(now)))
 	}
 	if cert.IsCA {
 		item.Kind = kindAuthority
@@ -200,9 +200,9 @@ func (c *tlsInspectCommand) show(item *inspected) {
 		pairs(c.Stdout, [][2]string{{"  Private key", item.Key}})
 		return
 	}
-	end := "ended"
+	end := "expired"
 	if *item.EndsIn > 0 {
-		end = "ends in " + leftText(item.NotAfter.Sub(c.Now()))
+		end = "expires in " + leftText(item.NotAfter.Sub(c.Now()))
 	}
 	rows := [][2]string{{"  Authority", item.Name}, {"  Issued by", item.Issuer}}
 	if item.Kind == kindCertificate {
@@ -251,7 +251,7 @@ func readBundle(file string) (*pki.Bundle, error) {
 	case err != nil:
 		return nil, errors.Unwrap(err)
 	case len(data) > readfile.MaxCredential:
-		return nil, fmt.Errorf("more than %d bytes are too many for a PEM file", readfile.MaxCredential)
+		return nil, fmt.Errorf("file is larger than the limit of %d bytes", readfile.MaxCredential)
 	}
 	return pki.ParseBundle(data)
 }
@@ -259,7 +259,7 @@ func readBundle(file string) (*pki.Bundle, error) {
 // keyProblems reports a private key that other users can read.
 func keyProblems(file string) []string {
 	if info, err := os.Stat(file); err == nil && info.Mode().IsRegular() && info.Mode().Perm()&0o004 != 0 {
-		return []string{fmt.Sprintf("everybody on this machine may read the private key: chmod 600 %s", file)}
+		return []string{fmt.Sprintf("the private key is world-readable: chmod 600 %s", file)}
 	}
 	return []string{}
 }

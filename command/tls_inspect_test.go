@@ -24,10 +24,10 @@ func TestTLSInspect(t *testing.T) {
 	_, path := inspectedFiles(t)
 	r := run(t, nil, "tls", "inspect", path("ca.pem"), path("a.pem"), path("a-key.pem"), "-host=a.example", "-host=127.0.0.1")
 	r.expect(t, exitOK, []string{
-		path("ca.pem") + "\n  Authority  yacron2 cluster CA\n  Issued by  yacron2 cluster CA\n  Valid      2026-03-01 11:00:00Z to 2036-02-27 12:00:00Z, ends in 3650 days\n" +
+		path("ca.pem") + "\n  Authority  yacron2 cluster CA\n  Issued by  yacron2 cluster CA\n  Valid      2026-03-01 11:00:00Z to 2036-02-27 12:00:00Z, expires in 3650 days\n" +
 			"  Good for   signing certificates\n  Key        ECDSA P-256\n  SHA-256    ",
 		"\n\n" + path("a.pem") + "\n  Certificate  a\n  Issued by    yacron2 cluster CA\n  Hosts        a.example, 127.0.0.1\n" +
-			"  Valid        2026-03-01 11:00:00Z to 2026-03-31 12:00:00Z, ends in 30 days\n  Good for     a node of a cluster, an https listener\n",
+			"  Valid        2026-03-01 11:00:00Z to 2026-03-31 12:00:00Z, expires in 30 days\n  Good for     a node of a cluster, an https listener\n",
 		"\n\n" + path("a-key.pem") + "\n  Private key  ECDSA P-256\n",
 	}, nil)
 
@@ -69,17 +69,17 @@ func TestTLSInspectProblems(t *testing.T) {
 		t.Fatal(err)
 	}
 	for want, args := range map[string][]string{
-		path("none.pem") + ": no such file or directory\n":                                      {path("none.pem")},
-		dir + ": is a directory\n":                                                              {dir},
-		path("half.pem") + ": a PEM block is not whole\n":                                       {path("half.pem")},
-		path("a.pem") + ": it is not valid for the host b.example\n":                            {path("a.pem"), "-host=b.example"},
-		path("a.pem") + ": it ends in 30 days\n":                                                {path("a.pem"), "-days=31"},
-		path("a.pem") + ": none of the authorities issued it\n":                                 {path("a.pem"), filepath.Join(other, "ca.pem")},
-		path("a.pem") + ": none of the private keys belongs to it\n":                            {path("a.pem"), path("b-key.pem")},
-		path("b-key.pem") + ": none of the certificates belongs to this private key\n":          {path("a.pem"), path("b-key.pem")},
-		path("old.pem") + ": it expired on 2026-02-28T12:00:00Z\n":                              {path("ca.pem"), path("old.pem")},
-		path("old.pem") + ": it is valid for no host":                                           {path("old.pem"), "-for=https"},
-		path("old-key.pem") + ": everybody on this machine may read the private key: chmod 600": {path("old-key.pem")},
+		path("none.pem") + ": no such file or directory\n":                     {path("none.pem")},
+		dir + ": is a directory\n":                                             {dir},
+		path("half.pem") + ": truncated PEM block\n":                           {path("half.pem")},
+		path("a.pem") + ": it is not valid for the host b.example\n":           {path("a.pem"), "-host=b.example"},
+		path("a.pem") + ": it expires in 30 days\n":                            {path("a.pem"), "-days=31"},
+		path("a.pem") + ": it is not signed by any of the CAs\n":               {path("a.pem"), filepath.Join(other, "ca.pem")},
+		path("a.pem") + ": no private key matches the certificate\n":           {path("a.pem"), path("b-key.pem")},
+		path("b-key.pem") + ": no certificate matches the private key\n":       {path("a.pem"), path("b-key.pem")},
+		path("old.pem") + ": it expired on 2026-02-28T12:00:00Z\n":             {path("ca.pem"), path("old.pem")},
+		path("old.pem") + ": it has no subject alternative names":              {path("old.pem"), "-for=https"},
+		path("old-key.pem") + ": the private key is world-readable: chmod 600": {path("old-key.pem")},
 	} {
 		r := run(t, nil, append([]string{"tls", "inspect"}, args...)...)
 		if r.code != exitFailed || !strings.Contains(r.err, "error: "+want) {
@@ -88,13 +88,13 @@ func TestTLSInspectProblems(t *testing.T) {
 		r = run(t, nil, append([]string{"tls", "inspect", "-format=json"}, args...)...)
 		r.expect(t, exitFailed, []string{`"problems": [`}, nil)
 	}
-	run(t, nil, "tls", "inspect", path("a.pem"), "-days=30").expect(t, exitOK, []string{"ends in 30 days"}, nil)
-	// What the others need is told although one file is bad.
+	run(t, nil, "tls", "inspect", path("a.pem"), "-days=30").expect(t, exitOK, []string{"expires in 30 days"}, nil)
+	// One bad file does not hide the results of the others.
 	run(t, nil, "tls", "inspect", path("none.pem"), path("a.pem")).expect(t, exitFailed, []string{"Certificate  a\n"}, []string{"none.pem"})
 }
 
 func TestTLSInspectMisuse(t *testing.T) {
-	run(t, nil, "tls", "inspect").expect(t, exitMisuse, nil, []string{"name the files"})
-	run(t, nil, "tls", "inspect", "-for=mail", "a").expect(t, exitMisuse, nil, []string{"-for=mail: write node or https"})
-	run(t, nil, "tls", "inspect", "-days=-1", "a").expect(t, exitMisuse, nil, []string{"-days=-1: write 0 or more"})
+	run(t, nil, "tls", "inspect").expect(t, exitMisuse, nil, []string{"at least one file is required"})
+	run(t, nil, "tls", "inspect", "-for=mail", "a").expect(t, exitMisuse, nil, []string{"-for=mail: must be node or https"})
+	run(t, nil, "tls", "inspect", "-days=-1", "a").expect(t, exitMisuse, nil, []string{"-days=-1: must be 0 or more"})
 }

@@ -82,8 +82,8 @@ func TestTLSOverwrite(t *testing.T) {
 	dir := createCA(t)
 	createCert(t, dir, "-name=a").expect(t, exitOK, []string{"Wrote"}, nil)
 	ca, leaf := load(t, dir, "ca"), load(t, dir, "a")
-	run(t, nil, "tls", "ca", "create", "-dir", dir).expect(t, exitFailed, nil, []string{"exists already: -force overwrites it"})
-	createCert(t, dir, "-name=a").expect(t, exitFailed, nil, []string{"a-key.pem exists already: -force overwrites it"})
+	run(t, nil, "tls", "ca", "create", "-dir", dir).expect(t, exitFailed, nil, []string{"already exists: use -force to overwrite it"})
+	createCert(t, dir, "-name=a").expect(t, exitFailed, nil, []string{"a-key.pem already exists: use -force to overwrite it"})
 	if !load(t, dir, "ca").Equal(ca) || !load(t, dir, "a").Equal(leaf) {
 		t.Fatal("a refused command changed files")
 	}
@@ -96,18 +96,18 @@ func TestTLSOverwrite(t *testing.T) {
 
 func TestTLSMisuse(t *testing.T) {
 	for want, args := range map[string]string{
-		"-days=0: write 1 to 36500":               "ca create -days=0",
-		"-days=36501: write 1 to 36500":           "ca create -days=36501",
-		"-name must not be empty":                 "ca create -name=",
-		"-name is required":                       "cert create",
-		"-name=a/b: use letters":                  "cert create -name=a/b",
-		"-name=..: use letters":                   "cert create -name=..",
-		"-name=a..b is no host name":              "cert create -name=a..b",
-		"127.0.0.1 is an address: write -ip=":     "cert create -name=a -dns=127.0.0.1",
-		"write a host name without a port":        "cert create -name=a -dns=a:8443",
-		`invalid value "b." for -dns`:             "cert create -name=a -dns=b.",
-		"write an IPv4 or IPv6 address without a": "cert create -name=a -ip=a",
-		"-days=-1: write":                         "cert create -name=a -days=-1",
+		"-days=0: must be 1 to 36500":               "ca create -days=0",
+		"-days=36501: must be 1 to 36500":           "ca create -days=36501",
+		"-name must not be empty":                   "ca create -name=",
+		"-name is required":                         "cert create",
+		"-name=a/b: use letters":                    "cert create -name=a/b",
+		"-name=..: use letters":                     "cert create -name=..",
+		"-name=a..b is not a host name":             "cert create -name=a..b",
+		"127.0.0.1 is an IP address: use -ip=":      "cert create -name=a -dns=127.0.0.1",
+		"must be a host name without a port":        "cert create -name=a -dns=a:8443",
+		`invalid value "b." for -dns`:               "cert create -name=a -dns=b.",
+		"must be an IPv4 or IPv6 address without a": "cert create -name=a -ip=a",
+		"-days=-1: must be":                         "cert create -name=a -days=-1",
 	} {
 		run(t, nil, append([]string{"tls"}, strings.Fields(args)...)...).expect(t, exitMisuse, nil, []string{want})
 	}
@@ -115,7 +115,7 @@ func TestTLSMisuse(t *testing.T) {
 
 func TestTLSFailures(t *testing.T) {
 	dir := createCA(t)
-	createCert(t, dir, "-name=a", "-days=4000").expect(t, exitFailed, nil, []string{"the authority itself ends on 2036-02-27"})
+	createCert(t, dir, "-name=a", "-days=4000").expect(t, exitFailed, nil, []string{"the CA expires on 2036-02-27"})
 	createCert(t, dir, "-name=leaf").expect(t, exitOK, []string{"Wrote"}, nil)
 	createCert(t, dir, "-name=a", "-ca", filepath.Join(dir, "leaf.pem"), "-key", filepath.Join(dir, "leaf-key.pem")).
 		expect(t, exitFailed, nil, []string{"not a certificate authority"})

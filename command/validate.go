@@ -71,8 +71,7 @@ func (c *validateCommand) run(ctx context.Context) error {
 	if c.format == formatJSON {
 		return cmp.Or(c.json(result), failedIf(!result.Valid))
 	}
-	// What is wrong goes to standard error. A script that wants the id of a valid
-	// configuration wants nothing else.
+	// Problems go to standard error. With -job-set-id, a valid configuration prints only the ID.
 	if !c.jobSetID || !result.Valid {
 		_ = diags.Render(c.Stderr)
 	}
@@ -88,7 +87,7 @@ func (c *validateCommand) run(ctx context.Context) error {
 		c.printf("Valid: %s, job set %s\n", count(result.Jobs, "job"), cfg.JobSetID)
 	}
 	if !c.jobSetID && result.Jobs == 0 && len(c.source.ConfigDirs) > 0 {
-		c.hintf("there is nothing to run; of a folder, files are read whose names end in .yaml, .yml, .hcl or .crontab")
+		c.hintf("no jobs found; files in a directory must end in .yaml, .yml, .hcl or .crontab")
 	}
 	return nil
 }

@@ -71,9 +71,9 @@ func TestValidateGood(t *testing.T) {
 	run(t, nil, "-v", "-c", dir).expect(t, exitOK, []string{"Valid: "}, []string{"hint: "})
 }
 
-// A folder without files is valid, and hardly what was meant.
+// A folder without files is valid, but probably a mistake.
 func TestValidateNothing(t *testing.T) {
-	const hint = "hint: there is nothing to run"
+	const hint = "hint: no jobs found"
 	empty := t.TempDir()
 	if err := os.WriteFile(filepath.Join(empty, "jobs.yaml.txt"), []byte("jobs: []"), 0o600); err != nil {
 		t.Fatal(err)
@@ -136,7 +136,7 @@ func TestValidateMissing(t *testing.T) {
 		run(t, nil, append([]string{"validate"}, args...)...).expect(t, exitFailed, nil, []string{none, "error: not valid: 1 error"})
 	}
 	run(t, nil, "validate").expect(t, exitFailed, nil, []string{
-		"error: there is no configuration: neither /does/not/exist nor /does/not/exist.d exists", "hint: name it with -config-dir",
+		"error: no configuration found: neither /does/not/exist nor /does/not/exist.d exists", "hint: specify it with -config-dir",
 	})
 }
 

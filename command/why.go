@@ -34,7 +34,7 @@ Exit codes: 0 success, 1 unknown job or the request failed, 2 invalid usage.`
 }
 
 func (c *whyCommand) run(ctx context.Context) error {
-	why, err := ask(&c.Meta, func(a *api.Client) (api.Why, error) { return a.Why(ctx, c.args[0], c.at) })
+	why, err := queryScoped(&c.Meta, func(a *api.Client) (api.Why, error) { return a.Why(ctx, c.args[0], c.at) })
 	if err != nil {
 		return err
 	}
@@ -53,7 +53,7 @@ func (c *whyCommand) show(why *api.Why) {
 	if now := why.Now; now != nil {
 		head = append(head, [2]string{"If due now", verdictText(now, why.Node)})
 		if clusterAtFault(now) {
-			head = append(head, [2]string{"Ask next", "yacron2 members: it says what is wrong with the cluster, and what to do"})
+			head = append(head, [2]string{"Ask next", "yacron2 members lists the cluster's problems and suggested fixes"})
 		}
 	}
 	if why.Owed != nil {
@@ -84,7 +84,7 @@ func clusterAtFault(v *api.WhyNow) bool {
 	return false
 }
 
-// verdictText says what would become of a firing.
+// verdictText describes the verdict on a firing.
 func verdictText(v *api.WhyNow, node string) string {
 	text := v.Action
 	if v.Owner != "" && string(v.Owner) != node {

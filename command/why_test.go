@@ -29,7 +29,7 @@ func someReasons() api.Why {
 	}
 }
 
-// What a whole cluster suffers from is told by another command.
+// For cluster-wide problems, why refers to another command.
 func TestWhyNamesTheNextQuestion(t *testing.T) {
 	for _, test := range []struct {
 		now  api.WhyNow
@@ -105,7 +105,7 @@ func TestWhyOfNothing(t *testing.T) {
 	run(t, nil, "why", "new", "-address", address).expect(t, exitOK, []string{"The job has not been due yet.\n"}, nil)
 	run(t, nil, "why", "feeed", "-address", address).
 		expect(t, exitFailed, nil, []string{`error: the agent has no job "feeed", did you mean "feed"?`, "hint: yacron2 job list"})
-	run(t, nil, "why").expect(t, exitMisuse, nil, []string{"name the job"})
+	run(t, nil, "why").expect(t, exitMisuse, nil, []string{"a job name is required"})
 	run(t, nil, "why", "a", "b").expect(t, exitMisuse, nil, []string{`unexpected argument "b"`})
-	run(t, nil, "why", "a", "-at=now").expect(t, exitMisuse, nil, []string{"write it like 2026-03-29T01:30:00Z"})
+	run(t, nil, "why", "a", "-at=now").expect(t, exitMisuse, nil, []string{"expected a time such as 2026-03-29T01:30:00Z"})
 }

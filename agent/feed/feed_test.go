@@ -21,7 +21,7 @@ func addEvents(f *Feed, kind, job string, n int) {
 	}
 }
 
-// read takes what a reader can have without waiting.
+// read returns the available messages without blocking.
 func read(t *testing.T, r *Reader) (ids []string, lost int) {
 	t.Helper()
 	for {

@@ -58,7 +58,7 @@ func (g *guard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	t, err := g.authenticate(w, r)
 	// Pages of other sites can make a browser send requests that change something (CSRF).
 	if err == nil && g.crossOrigin.Check(r) != nil {
-		err = bareError(http.StatusForbidden, "this request comes from a page of another site")
+		err = bareError(http.StatusForbidden, "cross-origin request rejected")
 	}
 	if err != nil {
 		writeError(w, r, err, nil)

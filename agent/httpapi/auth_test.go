@@ -78,7 +78,7 @@ func TestGuardWithoutTokensIsOpen(t *testing.T) {
 	}
 }
 
-// A browser that another site's page sends here is refused; everybody else may act.
+// Only cross-origin browser requests are rejected.
 func TestGuardRefusesOtherSites(t *testing.T) {
 	for _, tt := range []struct {
 		name, method string

@@ -72,7 +72,7 @@ func (h *handler) decision(w http.ResponseWriter, r *http.Request) error {
 func (h *handler) taskDecision(w http.ResponseWriter, r *http.Request) error {
 	at, err := time.Parse(time.RFC3339, r.PathValue("key"))
 	if err != nil || at.IsZero() {
-		return badRequest("the key of a run is the instant of its round, such as 2026-01-31T06:00:00Z")
+		return badRequest("the run key must be the timestamp of its round, such as 2026-01-31T06:00:00Z")
 	}
 	return h.decide(w, r, jobName(r)+"."+r.PathValue("id"), at)
 }
@@ -86,7 +86,7 @@ func (h *handler) decide(w http.ResponseWriter, r *http.Request, name string, at
 	case request.Decision != api.Approve && request.Decision != api.Reject:
 		return badRequest("decision must be approve or reject")
 	case utf8.RuneCountInString(request.Reason) > maxPauseNote, utf8.RuneCountInString(request.By) > maxPauseBy:
-		return badRequest("the reason may have 500 characters, and by 100")
+		return badRequest("reason is limited to 500 characters, and by to 100")
 	}
 	_, err = h.Dispatcher.Decide(r.Context(), scheduler.Approval{Job: name, At: cmp.Or(at, request.Firing.Time), Granted: request.Decision == api.Approve,
 		By: cmp.Or(request.By, tokenOf(r)), Reason: request.Reason, Again: request.Again})

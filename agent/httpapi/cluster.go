@@ -13,7 +13,7 @@ func (h *handler) cluster(w http.ResponseWriter, _ *http.Request) error {
 	if c.Enabled {
 		c.Certificates, c.Troubles = h.Certificates(), h.Cluster.Troubles()
 		if h.Loaded().Failure != nil {
-			c.Troubles = append(c.Troubles, "the files of the configuration are refused, and what was loaded before stays in effect: yacron2 reload says why")
+			c.Troubles = append(c.Troubles, "the last reload failed, and the previous configuration stays in effect: run yacron2 reload to see the errors")
 		}
 	}
 	return h.json(w, c)

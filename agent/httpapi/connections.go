@@ -74,7 +74,7 @@ func (c *connections) track(conn net.Conn, state http.ConnState) (victim net.Con
 	}
 	if !c.warned {
 		c.warned = true
-		c.log.Warn("too many connections: those that wait longest for a request are closed", "limit", c.limit)
+		c.log.Warn("too many connections: closing the longest-idle ones", "limit", c.limit)
 	}
 	front := c.waiting.Front()
 	if front == nil {

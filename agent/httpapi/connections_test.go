@@ -56,7 +56,7 @@ func get(t *testing.T, conn net.Conn) (int, error) {
 	return resp.StatusCode, resp.Body.Close()
 }
 
-// Whoever holds connections without a request, or never ends one, keeps nobody out.
+// Idle connections and incomplete requests do not block other clients.
 func TestConnectionsThatWaitMakeRoom(t *testing.T) {
 	const limit = 8
 	address := limitedServer(t, limit, served)
@@ -98,7 +98,7 @@ func isTimeout(err error) bool {
 	return ok && timeout.Timeout()
 }
 
-// Requests under way are never cut off for a new one.
+// Active requests are never closed to admit a new connection.
 func TestConnectionsThatWorkStay(t *testing.T) {
 	const limit = 3
 	started, release := make(chan struct{}, limit), make(chan struct{})

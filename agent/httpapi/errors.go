@@ -63,7 +63,7 @@ func jobError(name string, err error) error {
 	case errors.Is(err, scheduler.ErrDisabled):
 		return conflict("job " + name + " is disabled")
 	case errors.Is(err, scheduler.ErrNoFiring):
-		return conflict("job " + name + " was not due at that instant")
+		return conflict("job " + name + " was not due at that time")
 	case errors.Is(err, scheduler.ErrNoApproval), errors.Is(err, scheduler.ErrNotWaiting):
 		return conflict(name + ": " + err.Error())
 	case errors.Is(err, scheduler.ErrUnconfirmed):

@@ -55,7 +55,7 @@ func (f *failureLimit) allow(client string) bool {
 	}
 	if time.Since(c.logged) > time.Minute {
 		c.logged = time.Now()
-		f.log.Warn("too many requests with a wrong token: they are refused for a while", "from", client)
+		f.log.Warn("too many requests with a wrong token: rate limiting the client", "from", client)
 	}
 	return false
 }

@@ -30,7 +30,7 @@ func (h *handler) events(w http.ResponseWriter, r *http.Request) error {
 	for _, list := range query["kind"] {
 		for kind := range strings.SplitSeq(list, ",") {
 			if !slices.Contains(api.EventKinds(), kind) {
-				return badRequest("there is no kind of event " + quoteName(kind) + ": the kinds are " + strings.Join(api.EventKinds(), ", "))
+				return badRequest("unknown event kind " + quoteName(kind) + ": must be one of " + strings.Join(api.EventKinds(), ", "))
 			}
 			kinds[kind] = true
 		}
@@ -57,7 +57,7 @@ func (h *handler) monitor(w http.ResponseWriter, r *http.Request) error {
 	query := r.URL.Query()
 	level, err := logging.ParseLevel(query.Get("level"))
 	if err != nil || !slices.Contains(api.LogLevels(), level.String()) {
-		return badRequest("there is no level " + quoteName(query.Get("level")) + ": the levels are " + strings.Join(api.LogLevels(), ", "))
+		return badRequest("unknown log level " + quoteName(query.Get("level")) + ": must be one of " + strings.Join(api.LogLevels(), ", "))
 	}
 	last, err := lastParam(query, logging.LinesKept)
 	if err != nil {
@@ -76,7 +76,7 @@ func (h *handler) monitor(w http.ResponseWriter, r *http.Request) error {
 func linesMissing(lost int) any {
 	line := api.AgentLine{At: api.At(time.Now()), Level: hclog.Warn.String(), Component: "monitor", Message: "lines may be missing here", Lost: &lost}
 	if lost > 0 {
-		line.Message = fmt.Sprintf("%d lines are missing here: whoever reads them is too slow, or was away for too long", lost)
+		line.Message = fmt.Sprintf("%d lines are missing here: the client is too slow or was disconnected for too long", lost)
 	}
 	return line
 }

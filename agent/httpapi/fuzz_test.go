@@ -10,7 +10,7 @@ import (
 	"github.com/yacron2/yacron2/api"
 )
 
-// FuzzAuthorization looks for a header that opens what it should not.
+// FuzzAuthorization looks for a header that bypasses authentication.
 func FuzzAuthorization(f *testing.F) {
 	f.Add("Bearer secret", "/jobs")
 	f.Add("bearer secret ", "/health")
@@ -36,7 +36,7 @@ func FuzzAuthorization(f *testing.F) {
 	})
 }
 
-// FuzzPause reads any body into a pause within the bounds, or says what is wrong.
+// FuzzPause checks that every body gives a valid pause or an error.
 func FuzzPause(f *testing.F) {
 	f.Add(`{"seconds": 5, "note": "x", "by": "y"}`)
 	f.Add(`{"seconds": 1e999}`)

@@ -14,7 +14,7 @@ import (
 // hostNames are the host names that an agent without tokens accepts, as protection against
 // DNS rebinding: a web page can make its own name resolve to this machine, and the browser then
 // lets it call the API. The Host header still has the page's name. So only names are accepted
-// that no stranger can control: addresses, configured names, and names that public DNS does not
+// that no attacker can control: addresses, configured names, and names that public DNS does not
 // have. With tokens or TLS there is no need for that.
 type hostNames struct {
 	own map[string]bool
@@ -91,7 +91,7 @@ func hostOf(header string) string {
 func plainHost(name string) string { return strings.ToLower(strings.TrimSuffix(name, ".")) }
 
 func hostError(r *http.Request) error {
-	return bareError(http.StatusMisdirectedRequest, "this agent does not answer to the name "+quoteName(hostOf(r.Host))+
-		": without tokens, pages of other sites could reach it by names of theirs; "+
-		"if the name is yours, add it to web.hosts, or protect the agent by web.tokens")
+	return bareError(http.StatusMisdirectedRequest, "this agent does not accept the host name "+quoteName(hostOf(r.Host))+
+		": without tokens, unknown names are rejected to prevent DNS rebinding; "+
+		"if the name is yours, add it to web.hosts, or configure web.tokens")
 }

@@ -90,7 +90,7 @@ func TestHostNames(t *testing.T) {
 	}
 }
 
-// FuzzHost looks for a name of a stranger's that opens an agent without tokens.
+// FuzzHost looks for a foreign host name that an agent without tokens accepts.
 func FuzzHost(f *testing.F) {
 	for _, host := range []string{"evil.example", "[::1", "a:b:c", "localhost.evil.example:80", "x%", "*.apps.example.net"} {
 		f.Add(host)

@@ -25,7 +25,7 @@ func (r runsOf) RecentRuns(job string, n int) []history.Run {
 	return slices.Clone(r.byJob[job][max(0, len(r.byJob[job])-n):])
 }
 
-// Whatever happens, the list is what encoding all of it anew would give.
+// After any change, the cached list equals a fresh encoding.
 func TestJobListIsWhatEncodingGives(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		list, runs := &jobList{}, runsOf{byJob: map[string][]history.Run{}}

@@ -74,7 +74,7 @@ func gzipped(build func() ([]byte, error)) func() ([]byte, error) {
 	}
 }
 
-// largeJSON is large of a value in JSON.
+// largeJSON is large for a JSON value.
 func (h *handler) largeJSON(w http.ResponseWriter, r *http.Request, value func() any) error {
 	return h.large(w, r, contentTypeJSON, func() ([]byte, error) { return api.Marshal(value()) })
 }

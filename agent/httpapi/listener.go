@@ -41,7 +41,7 @@ func listen(l config.Listener, mode os.FileMode, certs *certificates) (net.Liste
 }
 
 // listenUnix binds the socket in a private folder and moves it into place once it has its mode,
-// so that nobody can connect before. The umask would affect the whole process.
+// so that no client can connect earlier. The umask would affect the whole process.
 func listenUnix(path string, mode os.FileMode) (net.Listener, error) {
 	mode = cmp.Or(mode, defaultSocketMode)
 	if err := replaceable(path); err != nil {
@@ -81,11 +81,11 @@ func replaceable(path string) error {
 	case err != nil:
 		return fmt.Errorf("socket %s: %w", path, err)
 	case info.Mode().Type() != fs.ModeSocket:
-		return fmt.Errorf("socket %s: a file that is not a socket is in the way", path)
+		return fmt.Errorf("socket %s: the path exists and is not a socket", path)
 	}
 	conn, err := net.DialTimeout("unix", path, time.Second)
 	if err == nil {
-		return errors.Join(fmt.Errorf("socket %s: another process listens there: %w", path, syscall.EADDRINUSE), conn.Close())
+		return errors.Join(fmt.Errorf("socket %s: another process is listening on it: %w", path, syscall.EADDRINUSE), conn.Close())
 	}
 	return nil
 }

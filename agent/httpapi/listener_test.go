@@ -55,7 +55,7 @@ func TestListenUnixReplacesOnlyADeadSocket(t *testing.T) {
 	}
 	defer func() { _ = l.Close() }()
 
-	if _, err := listenUnix(dead, 0); err == nil || !strings.Contains(err.Error(), "another process listens") {
+	if _, err := listenUnix(dead, 0); err == nil || !strings.Contains(err.Error(), "another process is listening") {
 		t.Errorf("a living socket was taken over: %v", err)
 	}
 
@@ -71,7 +71,7 @@ func TestListenUnixReplacesOnlyADeadSocket(t *testing.T) {
 	}
 }
 
-// 0.0.0.0 is IPv4, and nothing else is served there by the way.
+// 0.0.0.0 binds only IPv4.
 func TestListenServesTheFamilyThatIsNamed(t *testing.T) {
 	for _, address := range []string{"0.0.0.0:0", "127.0.0.1:0", "*:0"} {
 		l, err := listen(config.Listener{Scheme: "http", Address: address}, 0, nil)

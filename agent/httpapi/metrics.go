@@ -16,7 +16,7 @@ func (h *handler) metrics(w http.ResponseWriter, r *http.Request) error {
 	return h.large(w, r, format.ContentType(), func() ([]byte, error) {
 		body, err := h.Metrics(format)
 		if err != nil {
-			h.Logger.Error("some metrics are left out", "error", err)
+			h.Logger.Error("failed to gather some metrics", "error", err)
 		}
 		return body, nil
 	})

@@ -43,12 +43,12 @@ func rangeParams(r *http.Request) (n int, from time.Time, err error) {
 	return n, from, err
 }
 
-// preview shows when a schedule that no job has would fire. The parameters are those of
+// preview shows when an unconfigured schedule would fire. The parameters are those of
 // rangeParams and the keys of a job that define its schedule.
 func (h *handler) preview(w http.ResponseWriter, r *http.Request) error {
 	query, err := url.ParseQuery(r.URL.RawQuery)
 	if err != nil {
-		return badRequest("the query is not encoded as it must be: " + err.Error())
+		return badRequest("invalid query encoding: " + err.Error())
 	}
 	if len(query) > maxParameters {
 		return badRequest("there are more than " + strconv.Itoa(maxParameters) + " parameters")

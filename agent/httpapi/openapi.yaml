@@ -13,13 +13,12 @@ info:
 
     Where tokens are configured, everything but /health, /ready and the files of the
     dashboard needs one of them as bearer token, unless /metrics is made public. A token of the scope read may use GET
-    and HEAD only. Whoever presents too many wrong tokens gets 429 for a while.
+    and HEAD only. Clients that send too many invalid tokens get 429.
 
-    Requests that change something are refused with 403 if a browser says that they come
-    from a page of another site.
+    Requests that change something are rejected with 403 if a browser marks them as cross-origin.
 
-    Where no tokens are configured, an agent answers over http:// only to addresses, to its
-    own names and to those of web.hosts, and with 421 to others, but for what needs no token.
+    Without tokens, the Host header of an http:// request must be an address, one of the agent's
+    own names, or a name in web.hosts. Other names get 421, except on public paths.
   version: "1"
   license: {name: MIT, identifier: MIT}
 security:
@@ -37,12 +36,12 @@ paths:
       tags: [agent]
       summary: The dashboard.
       description: >
-        A page without data, which asks this API for what it shows. Not there if the
+        A static page that loads its data from this API. 404 if the
         dashboard is off.
       security: []
       responses:
         "200": {description: The page., content: {text/html: {schema: {type: string}}}}
-        "304": {description: The client has it already.}
+        "304": {description: Not modified.}
         "404": {$ref: "#/components/responses/NotFound"}
 
   /ui/{file}:
@@ -52,7 +51,7 @@ paths:
       operationId: getPageFile
       tags: [agent]
       summary: A file of the dashboard.
-      description: Open without a token are the files that there are.
+      description: Existing files need no token.
       security: []
       responses:
         "200":
@@ -62,7 +61,7 @@ paths:
             text/javascript: {schema: {type: string}}
             text/css: {schema: {type: string}}
             image/svg+xml: {schema: {type: string}}
-        "304": {description: The client has it already.}
+        "304": {description: Not modified.}
         "404": {$ref: "#/components/responses/NotFound"}
 
   /version:
@@ -90,10 +89,9 @@ paths:
     get:
       operationId: getReady
       tags: [agent]
-      summary: Whether the agent does its work.
+      summary: Whether the agent is ready.
       description: >
-        For readiness probes. The configuration is loaded and the scheduler answers. That
-        the cluster has no quorum is no reason for 503.
+        For readiness probes. The configuration is loaded and the scheduler answers. A lost quorum does not cause 503.
       security: []
       responses:
         "200": {$ref: "#/components/responses/Healthy"}
@@ -108,7 +106,7 @@ paths:
       operationId: getJobSetID
       tags: [agent]
       summary: The fingerprint of the configured jobs.
-      description: Nodes of a cluster must have the same.
+      description: Nodes of a cluster must have the same fingerprint.
       responses:
         "200":
           description: The fingerprint; JSON only if application/json is accepted by name.
@@ -123,7 +121,7 @@ paths:
     get:
       operationId: getConfigStatus
       tags: [agent]
-      summary: What became of the newest attempt to load the configuration.
+      summary: The result of the last configuration load.
       responses:
         "200": {description: The outcome., content: {application/json: {schema: {$ref: "#/components/schemas/ConfigStatus"}}}}
         "401": {$ref: "#/components/responses/Unauthorized"}
@@ -134,8 +132,8 @@ paths:
     post:
       operationId: reload
       tags: [agent]
-      summary: Read the configuration again.
-      description: All of it is put into effect, or nothing.
+      summary: Reload the configuration.
+      description: The reload is atomic.
       responses:
         "200": {description: It is in effect., content: {application/json: {schema: {$ref: "#/components/schemas/ConfigStatus"}}}}
         "401": {$ref: "#/components/responses/Unauthorized"}
@@ -149,7 +147,7 @@ paths:
     get:
       operationId: followEvents
       tags: [agent]
-      summary: What happens on this node, as it happens.
+      summary: Stream the events of this node.
       description: >
         Server-sent events whose names are the kinds of events and whose data are events.
         A comment comes after 15 s of silence. The agent keeps some thousands of events:
@@ -157,7 +155,7 @@ paths:
       parameters:
         - {name: job, in: query, description: Only events of this job., schema: {type: string}}
         - {name: kind, in: query, description: "Only events of these kinds, separated by commas. May be repeated.", schema: {type: string}}
-        - {name: last, in: query, description: So many of the newest events come first., schema: {type: integer, minimum: 0, maximum: 4096, default: 0}}
+        - {name: last, in: query, description: Number of past events to send first., schema: {type: integer, minimum: 0, maximum: 4096, default: 0}}
         - {$ref: "#/components/parameters/Scope"}
         - {$ref: "#/components/parameters/LastEventID"}
       responses:
@@ -172,15 +170,15 @@ paths:
     get:
       operationId: followAgentLog
       tags: [agent]
-      summary: The log of the agent itself, as it is written.
+      summary: Stream the agent's log.
       description: >
-        Takes a token of scope operate. Server-sent events: line, or lost where lines are
+        Requires a token of scope operate. Server-sent events: line, or lost where lines are
         missing, each with an AgentLine. A comment comes after 15 s of silence. Lines of
-        lower levels than the agent logs are there while somebody follows them, and half
+        lower levels than the agent logs are recorded while a client follows them, and half
         a minute longer.
       parameters:
         - {name: level, in: query, description: The lowest level., schema: {type: string, enum: [trace, debug, info, warn, error], default: info}}
-        - {name: last, in: query, description: So many of the newest lines come first., schema: {type: integer, minimum: 0, maximum: 1024, default: 0}}
+        - {name: last, in: query, description: Number of past lines to send first., schema: {type: integer, minimum: 0, maximum: 1024, default: 0}}
         - {$ref: "#/components/parameters/LastEventID"}
       responses:
         "200": {description: The stream., content: {text/event-stream: {schema: {$ref: "#/components/schemas/AgentLine"}}}}
@@ -198,7 +196,7 @@ paths:
       summary: Metrics for Prometheus.
       description: >
         In the classic text format, or in OpenMetrics if the Accept header mentions it.
-        Not there if the metrics are off.
+        404 if the metrics are off.
       responses:
         "200":
           description: The metrics.
@@ -225,7 +223,7 @@ paths:
     get:
       operationId: getStatus
       tags: [jobs]
-      summary: What each job does now, or when it is due.
+      summary: The state or next firing of each job.
       responses:
         "200":
           description: In the order of the configuration; JSON only if application/json is accepted by name.
@@ -271,11 +269,11 @@ paths:
     get:
       operationId: getNext
       tags: [jobs]
-      summary: The coming firings by the schedule alone.
-      description: Whatever cluster and pauses make of them.
+      summary: Upcoming firings according to the schedule.
+      description: Cluster state and pauses are ignored.
       parameters:
         - {name: n, in: query, description: How many., schema: {type: integer, minimum: 1, maximum: 1000, default: 10}}
-        - {name: from, in: query, description: List what comes after this instant; now by default., schema: {type: string, format: date-time}}
+        - {name: from, in: query, description: List firings after this time; now by default., schema: {type: string, format: date-time}}
       responses:
         "200": {description: The firings., content: {application/json: {schema: {$ref: "#/components/schemas/Next"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
@@ -289,7 +287,7 @@ paths:
     get:
       operationId: getRuns
       tags: [jobs]
-      summary: The finished runs of a job, and what was missed.
+      summary: The finished runs of a job, and its missed firings.
       parameters:
         - {$ref: "#/components/parameters/Scope"}
       responses:
@@ -309,7 +307,7 @@ paths:
       tags: [jobs]
       summary: The last lines that a run has printed.
       description: >
-        Of any node, also while the run goes on. The output of a run that did not succeed is
+        The run may be active, and on any node. The output of a run that did not succeed is
         kept on all nodes, other output on the node of the run.
       responses:
         "200":
@@ -328,10 +326,10 @@ paths:
     get:
       operationId: getWhy
       tags: [jobs]
-      summary: What became of the firings of a job, and why.
+      summary: The outcome of each firing of a job, with its reason.
       parameters:
         - {$ref: "#/components/parameters/Scope"}
-        - {name: at, in: query, description: Tell of the firing at this instant alone., schema: {type: string, format: date-time}}
+        - {name: at, in: query, description: Explain only the firing at this time., schema: {type: string, format: date-time}}
       responses:
         "200": {description: The reasons., content: {application/json: {schema: {$ref: "#/components/schemas/Why"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
@@ -387,13 +385,13 @@ paths:
     post:
       operationId: decide
       tags: [jobs]
-      summary: Approve or reject a round of a job that waits for that.
+      summary: Approve or reject a round of a job that awaits approval.
       description: 409 if the job does not wait for an approval, or another decision came first. 503 if the cluster does not confirm the decision.
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: "#/components/schemas/DecisionRequest"}}}
       responses:
-        "200": {description: It is decided., content: {application/octet-stream: {schema: {type: string, maxLength: 0}}}}
+        "200": {description: The decision is recorded., content: {application/octet-stream: {schema: {type: string, maxLength: 0}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
@@ -437,13 +435,13 @@ paths:
     post:
       operationId: decideTask
       tags: [jobs]
-      summary: Approve or reject a round of a job that waits for that.
+      summary: Approve or reject a round of a job that awaits approval.
       description: 409 if the job does not wait for an approval, or another decision came first. 503 if the cluster does not confirm the decision.
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: "#/components/schemas/DecisionRequest"}}}
       responses:
-        "200": {description: It is decided., content: {application/octet-stream: {schema: {type: string, maxLength: 0}}}}
+        "200": {description: The decision is recorded., content: {application/octet-stream: {schema: {type: string, maxLength: 0}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
@@ -460,9 +458,9 @@ paths:
     get:
       operationId: followRun
       tags: [jobs]
-      summary: What one run prints, on any node.
+      summary: Stream the output of one run, on any node.
       description: >
-        Server-sent events as of /jobs/{name}/logs. The end has the reason running if the node
+        Server-sent events as in /jobs/{name}/logs. The end has the reason running if the node
         stops answering. Lines from another node are cut at 100 KiB.
       parameters:
         - {name: node, in: query, description: The node of the run. Needed until the run is in the history., schema: {type: string}}
@@ -487,16 +485,16 @@ paths:
     get:
       operationId: followLogs
       tags: [jobs]
-      summary: What the newest run prints.
+      summary: Stream the output of the newest run.
       description: >
-        Server-sent events. The name line has a LogLine: first those that are kept of the
-        run, then those that come. The name end, with a LogEnd, is the last one; then the
+        Server-sent events. Each line event has a LogLine: first the buffered lines of the
+        run, then new ones. The end event, with a LogEnd, is the last one; then the
         client may ask for the next run. A comment comes after 15 s of silence. Each id
-        begins with the run_id, and a minus or plus and a number end it; that of the end is
+        begins with the run_id, followed by a minus or plus and a number; that of the end is
         the id of the last line.
       parameters:
         - {$ref: "#/components/parameters/Scope"}
-        - {name: follow, in: query, description: "false: end after the lines that there are.", schema: {type: boolean, default: true}}
+        - {name: follow, in: query, description: "false: end after the buffered lines.", schema: {type: boolean, default: true}}
         - {$ref: "#/components/parameters/LastEventID"}
       responses:
         "200":
@@ -518,12 +516,12 @@ paths:
     get:
       operationId: getCalendar
       tags: [jobs]
-      summary: What is due in the coming days, as a calendar for other programs.
+      summary: The firings of the coming days, as a calendar for other programs.
       description: >
-        By the schedules alone. Jobs that fire more than 24 times a day are left out.
+        Based only on the schedules. Jobs that fire more than 24 times a day are left out.
       parameters:
         - {name: days, in: query, description: How many., schema: {type: integer, minimum: 1, maximum: 31, default: 7}}
-        - {name: match, in: query, description: "A pattern for the names of jobs, in which each * stands for any text.", schema: {type: string, maxLength: 256, default: "*"}}
+        - {name: match, in: query, description: "A job name pattern, in which each * stands for any text.", schema: {type: string, maxLength: 256, default: "*"}}
       responses:
         "200":
           description: The firings; JSON only if application/json is accepted by name.
@@ -539,15 +537,15 @@ paths:
     get:
       operationId: searchOutput
       tags: [jobs]
-      summary: Runs of all nodes whose output has a text.
+      summary: Search the output of runs on all nodes.
       description: >
-        In whatever case. The last 10 runs of each job are searched on each node that can be reached, for
+        Case is ignored. The last 10 runs of each job are searched on each node that can be reached, for
         two seconds at most.
       parameters:
         - {name: text, in: query, required: true, schema: {type: string, minLength: 3, maxLength: 200}}
       responses:
         "200":
-          description: The first line that has it of each run, the newest first.
+          description: The first matching line of each run, newest first.
           content:
             application/json:
               schema:
@@ -573,11 +571,11 @@ paths:
     get:
       operationId: previewSchedule
       tags: [jobs]
-      summary: When a schedule that no job has would fire.
+      summary: Preview the firings of a schedule.
       description: >
         The parameters besides n and from are keys of a job, with their defaults: schedule, or
-        in its place the keys of its map form; timezone, utc and dayMatch. What a
-        configuration would be refused for is refused with 400, and so is any other parameter.
+        in its place the keys of its map form; timezone, utc and dayMatch. Values that a
+        configuration would reject get 400, as do unknown parameters.
       parameters:
         - {name: schedule, in: query, description: "Five fields, six or seven, a macro, @every or @reboot.", schema: {type: string, maxLength: 4096}}
         - {name: minute, in: query, description: The map form., schema: {type: string}}
@@ -590,11 +588,11 @@ paths:
         - {name: utc, in: query, description: "false: without a timezone, that of the agent's machine.", schema: {type: boolean, default: true}}
         - {name: dayMatch, in: query, description: How the two day fields combine., schema: {type: string, enum: [and, or], default: and}}
         - {name: n, in: query, description: How many., schema: {type: integer, minimum: 1, maximum: 1000, default: 10}}
-        - {name: from, in: query, description: List what comes after this instant; now by default., schema: {type: string, format: date-time}}
+        - {name: from, in: query, description: List firings after this time; now by default., schema: {type: string, format: date-time}}
       responses:
         "200": {description: The firings., content: {application/json: {schema: {$ref: "#/components/schemas/SchedulePreview"}}}}
         "400":
-          description: A parameter is not as it must be, or no job could have this schedule.
+          description: A parameter or the schedule is invalid.
           content:
             text/plain: {schema: {type: string}}
             application/json: {schema: {$ref: "#/components/schemas/ScheduleError"}}
@@ -611,7 +609,7 @@ paths:
       description: The job does not run. It takes up to a minute, until all receivers have answered.
       responses:
         "200":
-          description: What the receivers answered.
+          description: The responses of the receivers.
           content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/ReportAnswer"}}}}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
@@ -626,7 +624,7 @@ paths:
       tags: [jobs]
       summary: Start a job now, on this node.
       description: >
-        Whatever its schedule says and which node leads. Its concurrencyPolicy holds: with
+        The schedule and the leader are ignored. The concurrencyPolicy applies: with
         Forbid nothing starts while it runs, with Replace the old instances end first.
         Ask for JSON to learn whether the job started: the status is 200 in any case.
       requestBody:
@@ -634,7 +632,7 @@ paths:
         required: false
         content: {application/json: {schema: {$ref: "#/components/schemas/StartRequest"}}}
       parameters:
-        - {name: node, in: query, description: "The node on which to do it, owner for the one that runs the job when it is due; without it this one.", schema: {type: string}}
+        - {name: node, in: query, description: "The target node, or owner for the node where the job is scheduled to run. This node by default.", schema: {type: string}}
       responses:
         "200":
           description: The request was valid.
@@ -657,13 +655,13 @@ paths:
     post:
       operationId: startFiring
       tags: [jobs]
-      summary: Run a firing of the past on this node, unless it has run.
+      summary: Run a past firing on this node, unless it has run.
       description: >
         YACRON2_FIRING is the instant at which it was due. 409 if the job was not due then, or if the
         firing has run on any node of the cluster. A job of a chain runs on its owner, and the jobs
         after it are repeated.
       parameters:
-        - {name: again, in: query, description: Run it although it has run., schema: {type: boolean}}
+        - {name: again, in: query, description: Run it even if it has already run., schema: {type: boolean}}
       requestBody:
         description: Values for the parameters of the job. Jobs without parameters ignore it.
         required: false
@@ -691,10 +689,10 @@ paths:
       summary: End all instances of a job on this node, and its retries.
       description: The answer comes when they have ended.
       parameters:
-        - {name: node, in: query, description: "The node on which to do it, owner for the one that runs the job when it is due; without it this one.", schema: {type: string}}
+        - {name: node, in: query, description: "The target node, or owner for the node where the job is scheduled to run. This node by default.", schema: {type: string}}
       responses:
         "200":
-          description: They have ended. With node, a Start that says what came of it.
+          description: They have ended. With node, the result is a Start.
           content:
             application/octet-stream: {schema: {type: string, maxLength: 0}}
             application/json: {schema: {$ref: "#/components/schemas/Start"}}
@@ -711,8 +709,8 @@ paths:
     post:
       operationId: pauseJob
       tags: [jobs]
-      summary: Keep a job from firing for a time, on this node or on all.
-      description: In place of an earlier pause. What is skipped is not made up for.
+      summary: Pause a job, on this node or on all.
+      description: Replaces an earlier pause. Skipped firings do not run later.
       requestBody:
         required: false
         content: {application/json: {schema: {$ref: "#/components/schemas/PauseRequest"}}}
@@ -744,7 +742,7 @@ paths:
         - {$ref: "#/components/parameters/Scope"}
       responses:
         "200":
-          description: Done. There is no body, but with scope=cluster.
+          description: Done. There is a body only with scope=cluster.
           content:
             application/octet-stream: {schema: {type: string, maxLength: 0}}
             application/json: {schema: {$ref: "#/components/schemas/ClusterPause"}}
@@ -760,14 +758,14 @@ paths:
     post:
       operationId: pauseJobs
       tags: [jobs]
-      summary: Keep all jobs whose names match from firing for a time, on all nodes.
+      summary: Pause all matching jobs on all nodes.
       description: >
-        It also holds for jobs that are added meanwhile. What is skipped is not made up for. A job that is resumed for itself is left out.
+        It also applies to jobs added later. Skipped firings do not run later. A job that is resumed individually is exempt.
       requestBody:
         required: false
         content: {application/json: {schema: {$ref: "#/components/schemas/PauseRequest"}}}
       parameters:
-        - {name: match, in: query, required: true, description: "A pattern for the names of jobs. Each * stands for any text, so that * alone covers all jobs.", schema: {type: string, minLength: 1, maxLength: 256}}
+        - {name: match, in: query, required: true, description: "A job name pattern. Each * stands for any text, so that * alone covers all jobs.", schema: {type: string, minLength: 1, maxLength: 256}}
       responses:
         "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/ClusterPause"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
@@ -783,9 +781,9 @@ paths:
       tags: [jobs]
       summary: End the pause that POST /pause has begun with the same pattern.
       description: >
-        Jobs that are also paused for themselves stay paused.
+        Jobs that are also paused individually stay paused.
       parameters:
-        - {name: match, in: query, required: true, description: "A pattern for the names of jobs. Each * stands for any text, so that * alone covers all jobs.", schema: {type: string, minLength: 1, maxLength: 256}}
+        - {name: match, in: query, required: true, description: "A job name pattern. Each * stands for any text, so that * alone covers all jobs.", schema: {type: string, minLength: 1, maxLength: 256}}
       responses:
         "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/ClusterPause"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
@@ -816,7 +814,7 @@ paths:
     get:
       operationId: getDifferences
       tags: [cluster]
-      summary: In which jobs nodes differ that have another job set than this one.
+      summary: The differing jobs of nodes with another job set.
       description: Up to 10 nodes are asked, and up to 50 jobs of each kind are named.
       responses:
         "200":
@@ -841,8 +839,8 @@ paths:
                         additionalProperties: false
                         properties:
                           job: {type: string}
-                          keys: {type: array, description: What is configured otherwise., items: {type: string}}
-                    error: {type: string, description: Why that is not known.}
+                          keys: {type: array, description: The keys that differ., items: {type: string}}
+                    error: {type: string, description: Why the comparison failed.}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "421": {$ref: "#/components/responses/Misdirected"}
         "429": {$ref: "#/components/responses/TooMany"}
@@ -851,7 +849,7 @@ paths:
     get:
       operationId: getFleet
       tags: [cluster]
-      summary: The jobs of all nodes, as they last told them.
+      summary: The jobs of all nodes, as last reported.
       description: From memory; no node is contacted for it.
       responses:
         "200":
@@ -890,7 +888,7 @@ components:
     LastEventID:
       name: Last-Event-ID
       in: header
-      description: Go on after the event of this id.
+      description: Resume after the event with this ID.
       schema: {type: string}
 
   responses:
@@ -900,7 +898,7 @@ components:
         text/plain: {schema: {type: string, const: ok}}
         application/json: {schema: {$ref: "#/components/schemas/Health"}}
     BadRequest:
-      description: A parameter, or the body, is not as it must be.
+      description: A parameter or the body is invalid.
       content: &error
         text/plain: {schema: {type: string}}
         application/json: {schema: {$ref: "#/components/schemas/Error"}}
@@ -908,7 +906,7 @@ components:
       description: No token, or a wrong one.
       content: *error
     Forbidden:
-      description: The token may only read, or the request comes from a page of another site.
+      description: The token may only read, or the request is cross-origin.
       content: *error
     NotFound:
       description: There is no such job, run or path.
@@ -967,7 +965,7 @@ components:
         key: {type: string}
         message: {type: string}
         hint: {type: string}
-        source: {type: string, description: "The line, without what may be a secret."}
+        source: {type: string, description: "The line, with possible secrets masked."}
     ConfigStatus:
       type: object
       required: [state, trigger, at, loaded_at, job_set_id, jobs, reloads, failures, errors, warnings]
@@ -975,7 +973,7 @@ components:
       properties:
         state: {type: string, enum: [loaded, failed]}
         trigger: {type: string, enum: [start, signal, api, file, check]}
-        by: {type: string, description: "Who, if it was by the API."}
+        by: {type: string, description: "Who requested it through the API."}
         at: {$ref: "#/components/schemas/Instant"}
         loaded_at: {$ref: "#/components/schemas/Instant"}
         job_set_id: {$ref: "#/components/schemas/Fingerprint"}
@@ -1006,15 +1004,15 @@ components:
         note: {$ref: "#/components/schemas/StringOrNull"}
         by: {$ref: "#/components/schemas/StringOrNull"}
         warning: {type: string, description: The pause is in effect but was not stored. Only in the answer to a new pause.}
-        everywhere: {type: boolean, description: It holds on all nodes of the cluster.}
-        match: {type: string, description: It holds for all jobs whose names match this pattern.}
+        everywhere: {type: boolean, description: It applies to all nodes of the cluster.}
+        match: {type: string, description: It applies to all jobs whose names match this pattern.}
     ClusterPause:
       type: object
       required: [unreached]
       additionalProperties: false
       properties:
         pause: {$ref: "#/components/schemas/Pause"}
-        unreached: {type: array, description: Nodes that do not know of it yet. They follow when they are back., items: {type: string}}
+        unreached: {type: array, description: Nodes that have not received the change. They apply it when they reconnect., items: {type: string}}
     ReportAnswer:
       type: object
       required: [hook, reporter, delivered, answer]
@@ -1065,7 +1063,7 @@ components:
         exit_code: {type: [integer, "null"], description: "-N for signal N, 127 or 126 if it could not be started, -100 after a time-out."}
         started_at: {$ref: "#/components/schemas/InstantOrNull"}
         finished_at: {$ref: "#/components/schemas/Instant"}
-        duration: {type: [number, "null"], description: "Null if it was not started, or if nobody knows."}
+        duration: {type: [number, "null"], description: "Null if it was not started, or if unknown."}
         fail_reason: {$ref: "#/components/schemas/StringOrNull"}
         run_id: {type: string}
         firing: {$ref: "#/components/schemas/Instant"}
@@ -1076,7 +1074,7 @@ components:
         notes: {type: array, items: {type: string}}
         retry_at: {$ref: "#/components/schemas/Instant"}
         cpu_seconds: {type: number, minimum: 0, description: Processor time in user and system mode.}
-        max_rss_bytes: {type: integer, minimum: 0, description: Most memory of any single process of the run.}
+        max_rss_bytes: {type: integer, minimum: 0, description: Peak memory of any single process of the run.}
     Missed:
       type: object
       required: [firing, at, code, reason]
@@ -1122,7 +1120,7 @@ components:
         count: {type: integer, minimum: 1}
         first: {$ref: "#/components/schemas/Instant"}
         last: {$ref: "#/components/schemas/Instant"}
-        waits: {type: string, description: For what the next one waits.}
+        waits: {type: string, description: What the next one is waiting for.}
     RunningRun:
       type: object
       required: [run_id, node, started_at, trigger, attempt]
@@ -1174,10 +1172,10 @@ components:
             properties:
               outcome: {$ref: "#/components/schemas/Outcome"}
               duration: {$ref: "#/components/schemas/NumberOrNull"}
-        overdue: {type: array, minItems: 1, description: Limits of the job's sla that are passed., items: {type: string, enum: [maxTimeSinceSuccess, lateAfter, maxRuntime, maxChainRuntime]}}
+        overdue: {type: array, minItems: 1, description: Limits of the job's sla that are exceeded., items: {type: string, enum: [maxTimeSinceSuccess, lateAfter, maxRuntime, maxChainRuntime]}}
         dag: {type: string, description: The DAG of which the job is a task.}
         uses: {type: array, minItems: 1, description: Its shared limits., items: {type: string}}
-        waiting: {type: string, description: For which slot of a shared limit a start waits.}
+        waiting: {type: string, description: The shared limit that a start is waiting for.}
         nodes: {type: array, minItems: 1, description: 'Names and tags of the nodes on which it may run; ! excludes.', items: {type: string}}
         clusterPolicy: {type: string, enum: [Leader, PreferLeader, EveryNode]}
         clusterOwner: {$ref: "#/components/schemas/StringOrNull"}
@@ -1186,7 +1184,7 @@ components:
         after: {type: array, description: The jobs before this one in its chain., items: {type: string}}
         parameters:
           type: array
-          description: The variables that a start by hand can set.
+          description: The variables that a manual start can set.
           items:
             type: object
             required: [name, default]
@@ -1197,8 +1195,8 @@ components:
               description: {type: string}
               pattern: {type: string, description: A regular expression for the whole value.}
               values: {type: array, description: The only ones that are allowed., items: {type: string}}
-        running_on: {type: array, description: The runs that go on at any node; with scope=cluster., items: {$ref: "#/components/schemas/RunningRun"}}
-        concurrencyPolicy: {type: string, enum: [Allow, Forbid, Replace], description: What becomes of a start while the job runs.}
+        running_on: {type: array, description: The active runs on all nodes; with scope=cluster., items: {$ref: "#/components/schemas/RunningRun"}}
+        concurrencyPolicy: {type: string, enum: [Allow, Forbid, Replace], description: How to handle a start while the job runs.}
         missed: {$ref: "#/components/schemas/Missed"} # the newest, unless the job has run since; with scope=cluster
         failing_on: {type: array, description: "The nodes on which the newest run failed, of a job that runs on each node; with scope=cluster.", items: {type: string}}
         last_error: {type: string, description: "The last line that the newest run printed, if it failed; with scope=cluster."}
@@ -1219,7 +1217,7 @@ components:
             success: {type: integer, minimum: 0}
             failure: {type: integer, minimum: 0}
             cancelled: {type: integer, minimum: 0}
-            lost: {type: integer, minimum: 1, description: Runs that went on when the agent died. Absent if there is none.}
+            lost: {type: integer, minimum: 1, description: Runs that were active when the agent died. Absent if there is none.}
             missed: {type: integer, minimum: 1, description: Firings that were due while no agent was running. They count in the rate.}
             success_rate: {type: [number, "null"], minimum: 0, maximum: 1}
             avg_duration: {$ref: "#/components/schemas/NumberOrNull"}
@@ -1237,7 +1235,7 @@ components:
         timezone: {$ref: "#/components/schemas/StringOrNull"}
         firings: {type: array, maxItems: 1000, items: {$ref: "#/components/schemas/Firing"}}
         owed: {$ref: "#/components/schemas/Owed"}
-        concurrencyPolicy: {type: string, enum: [Allow, Forbid, Replace], description: What becomes of a firing while the job still runs.}
+        concurrencyPolicy: {type: string, enum: [Allow, Forbid, Replace], description: How to handle a firing while the job still runs.}
         dayMatch: {type: string, enum: [and, or], description: How the two day fields of the schedule combine.}
     Firing:
       type: object
@@ -1265,13 +1263,13 @@ components:
               job: {type: string}
               at: {$ref: "#/components/schemas/Instant"}
         frequent: {type: array, description: "Jobs that are left out, because they fire more than 24 times a day.", items: {type: string}}
-        truncated: {type: boolean, description: There are more firings than that.}
+        truncated: {type: boolean, description: Some firings were omitted.}
     SchedulePreview:
       type: object
       required: [schedule, canonical, timezone, firings, warnings, jobs, jobs_total]
       additionalProperties: false
       properties:
-        schedule: {type: string, description: "With single blanks; the map form as its fields."}
+        schedule: {type: string, description: "With single spaces; the map form as its fields."}
         canonical: {type: string, description: "The same for all spellings of one schedule. Not meant to be parsed."}
         timezone: {$ref: "#/components/schemas/StringOrNull"}
         firings: {type: array, maxItems: 1000, items: {$ref: "#/components/schemas/Firing"}}
@@ -1286,7 +1284,7 @@ components:
         error: {type: string}
         problems:
           type: array
-          description: "One by one: the key that was given, the place in its text, what is wrong, what would be right."
+          description: "Each error with its key, position, message and suggested fix."
           items: {$ref: "#/components/schemas/Problem"}
     Why:
       type: object
@@ -1298,7 +1296,7 @@ components:
         owed: {$ref: "#/components/schemas/Owed"}
         now:
           type: object
-          description: What would become of a firing that was due now. Absent if an instant was named.
+          description: The verdict on a firing due now. Absent if an instant was named.
           required: [action, code, reason, owner]
           additionalProperties: false
           properties:
@@ -1323,7 +1321,7 @@ components:
               reason: {type: string}
               owner: {$ref: "#/components/schemas/StringOrNull"}
               node: {type: string, description: The one that decided; with scope=cluster.}
-        running: {type: array, description: The runs that go on at any node; with scope=cluster., items: {$ref: "#/components/schemas/RunningRun"}}
+        running: {type: array, description: The active runs on all nodes; with scope=cluster., items: {$ref: "#/components/schemas/RunningRun"}}
         missed: {type: array, items: {$ref: "#/components/schemas/Missed"}}
         runs: {type: array, items: {$ref: "#/components/schemas/Run"}}
     LogLine:
@@ -1341,8 +1339,8 @@ components:
         reason:
           type: string
           enum: [no-output, running]
-          description: "no-output: the job has never run; running: the run goes on, and was not to be followed or is on another node. Absent: the run has ended."
-        node: {type: string, description: That of the run if it is not this one.}
+          description: "no-output: the job has never run; running: the run is active, but was not followed or is on another node. Absent: the run has ended."
+        node: {type: string, description: The node of the run if it is not this one.}
     Role:
       type: object
       required: [enabled, leader, is_leader, quorate, conflict]
@@ -1397,12 +1395,12 @@ components:
           properties:
             state: {type: string, enum: [loaded, failed]}
             trigger: {type: string}
-            by: {type: string, description: "Who, if it was by the API."}
+            by: {type: string, description: "Who requested it through the API."}
             job_set_id: {$ref: "#/components/schemas/Fingerprint"}
             jobs: {type: integer, minimum: 0}
             errors: {type: integer, minimum: 0}
             warnings: {type: integer, minimum: 0}
-        lost: {type: integer, minimum: 0, description: "How many events are missing here, 0 if nobody knows."}
+        lost: {type: integer, minimum: 0, description: "How many events are missing here, 0 if unknown."}
     AgentLine:
       type: object
       required: [at, level, component, message]
@@ -1410,10 +1408,10 @@ components:
       properties:
         at: {$ref: "#/components/schemas/Instant"}
         level: {type: string, enum: [trace, debug, info, warn, error]}
-        component: {type: string, description: "The part of the agent that tells it, empty for none in particular."}
+        component: {type: string, description: "The component that logged the line; may be empty."}
         message: {type: string}
         fields: {type: object, additionalProperties: {type: string}}
-        lost: {type: integer, minimum: 0, description: "How many lines are missing here, of whatever level; 0 if nobody knows."}
+        lost: {type: integer, minimum: 0, description: "How many lines are missing here, across all levels; 0 if unknown."}
     PeerStatus: {type: string, enum: [unknown, self, agreed, syncing, drifted, unreachable, untrusted, conflict]}
     NoCluster:
       type: object
@@ -1422,7 +1420,7 @@ components:
       properties:
         enabled: {const: false}
         peers: {type: array, maxItems: 0}
-        error: {type: string, description: Why a configured cluster does not take part.}
+        error: {type: string, description: Why a configured cluster is not running.}
     Cluster:
       type: object
       required: [enabled, backend, node_name, job_set_id, cluster_size, quorum, elect_leader, distribution, conflict, conflict_names,
@@ -1461,7 +1459,7 @@ components:
         agreeing: {type: integer, description: "Nodes in mutual agreement, this one included."}
         certificates:
           type: array
-          description: When the certificates that this node uses end. Absent if it uses none.
+          description: When the certificates that this node uses expire. Absent if it uses none.
           items:
             type: object
             required: [use, expires]
@@ -1471,7 +1469,7 @@ components:
               expires: {$ref: "#/components/schemas/Instant"}
         troubles:
           type: array
-          description: What keeps this very node from doing its part, or soon will, in words. Absent if nothing does.
+          description: Problems that keep this node from working, or soon will. Absent if there are none.
           items: {type: string}
         error: {type: string}
     Peer:
@@ -1493,7 +1491,7 @@ components:
         certificate_expires: {$ref: "#/components/schemas/Instant"}
         members:
           type: array
-          description: What the peer tells of the cluster, itself included. Absent if its newest exchange failed.
+          description: The peer's view of the cluster, itself included. Absent if its newest exchange failed.
           items:
             type: object
             required: [node_name, instance_id, agreed]
@@ -1501,9 +1499,9 @@ components:
             properties:
               node_name: {type: string}
               instance_id: {type: string}
-              agreed: {type: boolean, description: The peer has it as agreed.}
+              agreed: {type: boolean, description: The peer agrees with it.}
               stopping: {type: boolean}
-        cluster_size: {type: integer, minimum: 1, description: As the peer is configured; absent if it has not told.}
+        cluster_size: {type: integer, minimum: 1, description: As the peer is configured; absent if not reported.}
         distribution: {type: string, description: As the peer is configured.}
         elect_leader: {type: boolean, description: As the peer is configured.}
     Clock:
@@ -1513,7 +1511,7 @@ components:
       additionalProperties: false
       properties:
         ahead: {type: number, description: Negative if it is behind.}
-        within: {type: number, minimum: 0, description: "How far off that may be, at most."}
+        within: {type: number, minimum: 0, description: "The maximum error of that offset."}
         excessive: {type: boolean, description: The clocks are further apart than claims of firings allow.}
     NoFleet:
       type: object
@@ -1548,7 +1546,7 @@ components:
               as_of: {$ref: "#/components/schemas/InstantOrNull"}
               jobs:
                 type: [object, "null"]
-                description: By name; null if the node told none.
+                description: By name; null if the node reported none.
                 additionalProperties: {$ref: "#/components/schemas/JobSummary"}
               truncated: {type: boolean, description: Some jobs were left out.}
     JobSummary:

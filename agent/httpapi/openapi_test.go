@@ -8,8 +8,7 @@ import (
 	"github.com/yacron2/yacron2/internal/openapi"
 )
 
-// The description has every route and no other, and tells which ones refuse a token that may
-// only read.
+// The description has every route and no other, and lists 403 for those that reject read-only tokens.
 func TestOpenAPIFollowsTheRouter(t *testing.T) {
 	described, err := openapi.Load("openapi.yaml")
 	if err != nil {

@@ -20,7 +20,7 @@ type Order struct {
 	By         string            `json:"by"` // who asks, as in the history
 	Cancel     bool              `json:"cancel,omitempty"`
 	Parameters map[string]string `json:"parameters,omitempty"`
-	// Firing is a firing of the past, or with NewRound the instant of a manual round; zero: neither.
+	// Firing is a past firing, or with NewRound the instant of a manual round; zero: neither.
 	Firing   time.Time `json:"firing,omitzero"`
 	NewRound bool      `json:"new_round,omitempty"`
 	Again    bool      `json:"again,omitempty"` // run the firing although it has run
@@ -43,7 +43,7 @@ func (o Order) Execute(ctx context.Context, d *scheduler.Dispatcher) api.Start {
 	if o.Cancel {
 		switch err := d.CancelJob(ctx, o.Job, o.By); {
 		case errors.Is(err, context.DeadlineExceeded):
-			return api.Start{State: api.StartWaiting, Reason: "it was told to end, and has its killTimeout for that"}
+			return api.Start{State: api.StartWaiting, Reason: "termination requested; the job has until its killTimeout to exit"}
 		case err != nil:
 			return api.Start{State: api.StartFailed, Reason: err.Error()}
 		}
@@ -74,8 +74,8 @@ func startOf(id string, err error) (api.Start, error) {
 	return answer, nil
 }
 
-// place carries out an order on the node that the parameter node names, or else on its default node.
-func (h *handler) place(r *http.Request, o Order) (answer api.Start, err error) {
+// dispatch carries out an order on the node that the parameter node names, or else on its default node.
+func (h *handler) dispatch(r *http.Request, o Order) (answer api.Start, err error) {
 	job, ok := h.Dispatcher.Job(o.Job)
 	if !ok {
 		return answer, scheduler.ErrUnknownJob
@@ -140,11 +140,11 @@ func (h *handler) start(w http.ResponseWriter, r *http.Request) error {
 	return h.startAll(w, r, Order{Job: jobName(r)})
 }
 
-// startFiring runs a firing of the past.
+// startFiring runs a past firing.
 func (h *handler) startFiring(w http.ResponseWriter, r *http.Request) error {
 	at, err := time.Parse(time.RFC3339, r.PathValue("at"))
 	if err != nil || at.IsZero() {
-		return badRequest("the firing must be an instant such as 2026-01-31T06:00:00Z")
+		return badRequest("the firing must be a timestamp such as 2026-01-31T06:00:00Z")
 	}
 	again, err := boolParam(r, "again", false)
 	if err != nil {
@@ -169,11 +169,11 @@ func (h *handler) startAll(w http.ResponseWriter, r *http.Request, orders ...Ord
 		orders[i].Parameters = request.Parameters
 	}
 	answers, errs := make([]api.Start, len(orders)), make([]error, len(orders))
-	var placed sync.WaitGroup
+	var wg sync.WaitGroup
 	for i, o := range orders {
-		placed.Go(func() { answers[i], errs[i] = h.place(r, o) })
+		wg.Go(func() { answers[i], errs[i] = h.dispatch(r, o) })
 	}
-	placed.Wait()
+	wg.Wait()
 	failed := slices.IndexFunc(answers, func(a api.Start) bool { return a.State == api.StartFailed })
 	return h.respondOrder(w, r, answers[max(0, failed)], cmp.Or(errs...))
 }
@@ -190,7 +190,7 @@ func (h *handler) respondOrder(w http.ResponseWriter, r *http.Request, answer ap
 func (h *handler) cancel(w http.ResponseWriter, r *http.Request) error {
 	name := jobName(r)
 	if r.URL.Query().Get("node") != "" {
-		answer, err := h.place(r, Order{Job: name, Cancel: true})
+		answer, err := h.dispatch(r, Order{Job: name, Cancel: true})
 		return h.respondOrder(w, r, answer, err)
 	}
 	return h.respondEmpty(w, r, name, h.Dispatcher.CancelJob(r.Context(), name, origin(r)))

@@ -37,5 +37,5 @@ func (h *handler) logRequest(r *http.Request, job string) {
 	if client := clientOf(r); client != "" {
 		pairs = append(pairs, "from", client)
 	}
-	h.Logger.Info("request of the API", pairs...)
+	h.Logger.Info("API request", pairs...)
 }

@@ -95,7 +95,7 @@ const maxPattern = 256
 func patternParam(r *http.Request) (string, error) {
 	pattern := r.URL.Query().Get("match")
 	if pattern == "" || utf8.RuneCountInString(pattern) > maxPattern || !utf8.ValidString(pattern) || strings.ContainsFunc(pattern, election.Misleads) {
-		return "", badRequest(`match must be a pattern for the names of jobs, such as backup-*, or * for all`)
+		return "", badRequest(`match must be a job name pattern, such as backup-*, or * for all`)
 	}
 	return pattern, nil
 }
@@ -132,7 +132,7 @@ func (h *handler) resume(w http.ResponseWriter, r *http.Request) error {
 		_, err = h.Records.Pause(r.Context(), end, true)
 	}
 	if unstored, ok := errors.AsType[*scheduler.NotStoredError](err); ok {
-		err = fmt.Errorf("the job fires again, but is paused anew when the agent is restarted, because this cannot be stored: %w", unstored.Err)
+		err = fmt.Errorf("the job is resumed only until the agent restarts, because the change cannot be stored: %w", unstored.Err)
 	}
 	if err == nil {
 		h.Events.PauseChanged(end, true)

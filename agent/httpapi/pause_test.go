@@ -16,7 +16,7 @@ func TestPauseReadsItsBody(t *testing.T) {
 		"[]":                     "the body must be JSON",
 		"seconds=5":              "the body must be JSON",
 		`{"for": 5}`:             `unknown field "for"`,
-		`{} {}`:                  "something follows it",
+		`{} {}`:                  "unexpected data after the object",
 		`{"seconds": "5"}`:       "the body must be JSON",
 		`{"seconds": 0}`:         "seconds must be 1 to 2592000",
 		`{"seconds": 0.99}`:      "seconds must be 1 to 2592000",

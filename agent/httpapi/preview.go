@@ -19,7 +19,7 @@ const (
 	changesShown    = 2
 )
 
-// Preview returns the next n firings after from of a schedule that no job has, the jobs with
+// Preview returns the next n firings after from of an unconfigured schedule, the jobs with
 // the same schedule, and warnings. If the schedule is invalid, the diagnostics have errors.
 func Preview(given []config.Given, jobs []*scheduler.Job, from time.Time, n int) (api.SchedulePreview, config.Diagnostics) {
 	job, diags := config.Try(given, nil)
@@ -73,7 +73,7 @@ func scheduleWarnings(j *scheduler.Job, jobs []*scheduler.Job, from time.Time) [
 		instants = append(instants, o.At)
 	}
 	if at, together := scheduler.Busiest(jobs, instants); together >= minSimultaneous {
-		warn("schedule", strconv.Itoa(together)+" jobs start at "+at.Format(time.RFC3339)+" as well", "another minute may be calmer")
+		warn("schedule", strconv.Itoa(together)+" jobs start at "+at.Format(time.RFC3339)+" as well", "choose another minute to spread the load")
 	}
 	return list
 }

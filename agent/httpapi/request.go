@@ -60,7 +60,7 @@ func timeParam(r *http.Request, name string, fallback time.Time) (time.Time, err
 	}
 	at, err := time.Parse(time.RFC3339, text)
 	if err != nil {
-		return at, badRequest(name + " must be an instant such as 2026-01-31T06:00:00Z")
+		return at, badRequest(name + " must be a timestamp such as 2026-01-31T06:00:00Z")
 	}
 	return at, nil
 }
@@ -89,7 +89,7 @@ func readBody[T any](body io.Reader, keys string) (request T, err error) {
 	d.DisallowUnknownFields()
 	if err = d.Decode(&request); err == nil {
 		if _, err = d.Token(); !errors.Is(err, io.EOF) {
-			err = errors.New("something follows it")
+			err = errors.New("unexpected data after the object")
 		}
 	}
 	if errors.Is(err, io.EOF) {

@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	tailEvery = 100 * time.Millisecond // between two questions that found no lines
+	tailEvery = 100 * time.Millisecond // between polls that return no lines
 	// tailBytes bounds the text of one answer. JSON can make it six times as long, and it must fit
 	// into one message between nodes.
 	tailBytes = 100 << 10

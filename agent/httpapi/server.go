@@ -86,7 +86,7 @@ func (s *Server) Apply(cfg Settings) error {
 		if slices.Contains(cfg.listen, address) {
 			if changedMode && address.Scheme == "unix" {
 				if err := os.Chmod(address.Address, cmp.Or(cfg.socketMode, defaultSocketMode)); err != nil {
-					s.log.Error("the mode of a socket stays as it was", "address", address, "error", err)
+					s.log.Error("cannot change the socket mode", "address", address, "error", err)
 				}
 			}
 			continue

@@ -11,7 +11,7 @@ import (
 )
 
 // why explains the firings of a job, or the one at the instant in the parameter at: what this
-// node has decided, and what became of them on this node or on all.
+// node has decided, and their outcomes on this node or on all.
 func (h *handler) why(w http.ResponseWriter, r *http.Request, job scheduler.JobStatus) error {
 	name := job.Job.Name
 	at, err := timeParam(r, "at", time.Time{})
@@ -73,7 +73,7 @@ func (h *handler) whyNow(job scheduler.JobStatus) *api.WhyNow {
 		case scheduler.Forbid:
 			d.Action, d.Code, d.Reason = election.Skip, scheduler.CodeRunning, scheduler.RunningText
 		case scheduler.Replace:
-			d.Reason += "; it ends the instance that runs"
+			d.Reason += "; it replaces the running instance"
 		}
 	}
 	return &api.WhyNow{Action: d.Action.String(), Code: d.Code, Reason: d.Reason, Owner: api.NullString(d.Owner)}

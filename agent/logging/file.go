@@ -76,7 +76,7 @@ func (f *logFile) Write(line []byte) (int, error) {
 	if err != nil {
 		if !f.failing {
 			f.failing = true
-			_, _ = fmt.Fprintf(f.fallback, "the log cannot be written to its file and goes here: %v\n", err)
+			_, _ = fmt.Fprintf(f.fallback, "cannot write to the log file, logging here instead: %v\n", err)
 		}
 		return f.fallback.Write(line)
 	}
@@ -104,7 +104,7 @@ func (f *logFile) prepare(line int64) error {
 	}
 	if failure != nil {
 		f.size = 0 // the next attempt comes when it has grown as much again
-		_, _ = fmt.Fprintf(f.fallback, "the log file cannot be renamed and keeps growing: %v\n", failure)
+		_, _ = fmt.Fprintf(f.fallback, "cannot rotate the log file, so it keeps growing: %v\n", failure)
 	}
 	return nil
 }

@@ -24,7 +24,7 @@ func readLog(t *testing.T, path string) string {
 
 func TestLogFileIsRenamedWhenItHasGrown(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "a.log")
-	// What an earlier process wrote counts.
+	// Existing content counts towards the size.
 	if err := os.WriteFile(path, []byte("0-------\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -93,13 +93,13 @@ func TestLogFileFollowsItsPath(t *testing.T) {
 		t.Errorf("old %q, now %q", old, now)
 	}
 
-	// Without its folder the lines go elsewhere, and come back with it.
+	// While the directory is missing, lines go to the fallback.
 	if err := os.Rename(dir, dir+"-away"); err != nil {
 		t.Fatal(err)
 	}
 	write("four")
 	write("five")
-	if got := strings.Split(fallback.String(), "\n"); len(got) != 4 || !strings.Contains(got[0], "the log cannot be written to its file") ||
+	if got := strings.Split(fallback.String(), "\n"); len(got) != 4 || !strings.Contains(got[0], "cannot write to the log file") ||
 		got[1] != "four" || got[2] != "five" {
 		t.Errorf("on the fallback: %q", got)
 	}
@@ -144,7 +144,7 @@ func TestLogFileThatCannotBeRenamedGrowsOn(t *testing.T) {
 	if got := readLog(t, path); got != want {
 		t.Errorf("got %q", got)
 	}
-	if n := strings.Count(fallback.String(), "the log file cannot be renamed"); n == 0 || n == 6 {
+	if n := strings.Count(fallback.String(), "cannot rotate the log file"); n == 0 || n == 6 {
 		t.Errorf("told %d times", n)
 	}
 }

@@ -109,7 +109,7 @@ func (l *Log) Open(s config.Logging) (*Target, error) {
 	switch s.Format {
 	case "", formatText, formatJSON:
 	default:
-		return nil, fmt.Errorf("unknown log format %q: write text or json", s.Format)
+		return nil, fmt.Errorf("unknown log format %q: must be text or json", s.Format)
 	}
 	t := &Target{level: level, text: s.Format != formatJSON}
 	out := l.stderr
@@ -175,5 +175,5 @@ func ParseLevel(s string) (hclog.Level, error) {
 	if lvl := hclog.LevelFromString(s); lvl != hclog.NoLevel {
 		return lvl, nil
 	}
-	return hclog.NoLevel, fmt.Errorf("unknown log level %q: write trace, debug, info, warn or error", s)
+	return hclog.NoLevel, fmt.Errorf("unknown log level %q: must be one of trace, debug, info, warn or error", s)
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/yacron2/yacron2/api"
 )
 
-// Bounds of what is kept for readers.
+// Limits of the line buffer.
 const (
 	// LinesKept is how many of the newest lines a reader can get.
 	LinesKept = 1024

@@ -67,49 +67,49 @@ func (c collector) agent(s samples) {
 	s.gauge("job_set_info", "The fingerprint of the configured jobs.", 1, "job_set_id", cfg.JobSetID)
 	s.gauge("jobs", "Configured jobs.", float64(enabled), "state", "enabled")
 	s.gauge("jobs", "Configured jobs.", float64(len(cfg.Jobs)-enabled), "state", "disabled")
-	s.gauge("reports_pending", "Reports that wait or are under way.", float64(c.Reports.Pending()))
-	s.counter("reports_dropped_total", "Reports that found no room in their queue.", float64(c.Reports.Dropped()))
+	s.gauge("reports_pending", "Reports queued or being delivered.", float64(c.Reports.Pending()))
+	s.counter("reports_dropped_total", "Reports dropped because their queue was full.", float64(c.Reports.Dropped()))
 	s.counter("reports_failed_total", "Reports that were not delivered, after all attempts.", float64(c.Reports.Failed()))
 	for _, cert := range c.Certificates() {
-		s.gauge("certificate_expiry_timestamp_seconds", "When a certificate that this agent uses ends, in Unix time.", unixSeconds(cert.Expires.Time), "use", cert.Use)
+		s.gauge("certificate_expiry_timestamp_seconds", "When a certificate in use expires, in Unix time.", unixSeconds(cert.Expires.Time), "use", cert.Use)
 	}
 	c.mu.Lock()
 	valid, validAt := c.files.valid, c.files.validAt
 	c.mu.Unlock()
-	s.gauge("config_last_reload_successful", "Whether the newest attempt to read the configuration succeeded.", boolValue(valid))
+	s.gauge("config_last_reload_successful", "Whether the last configuration load succeeded.", boolValue(valid))
 	if !validAt.IsZero() {
-		s.gauge("config_last_reload_success_timestamp_seconds", "When the configuration was last read with success, in Unix time.", unixSeconds(validAt))
+		s.gauge("config_last_reload_success_timestamp_seconds", "When the configuration was last loaded successfully, in Unix time.", unixSeconds(validAt))
 	}
 }
 
 func (c collector) cluster(s samples) {
 	v := c.View()
-	s.gauge("cluster_enabled", "Whether this agent takes part in a cluster.", boolValue(v != nil))
+	s.gauge("cluster_enabled", "Whether this agent is a member of a cluster.", boolValue(v != nil))
 	c.mu.Lock()
 	changes := c.transitions
 	c.mu.Unlock()
 	cluster := c.Config().Cluster
 	elect := cluster != nil && cluster.ElectLeader
 	if elect || changes.leader > 0 {
-		s.counter("cluster_leader_transitions_total", "How often this node became the leader or ceased to be.", changes.leader)
+		s.counter("cluster_leader_transitions_total", "Number of times this node gained or lost leadership.", changes.leader)
 	}
 	if elect || changes.quorum > 0 {
-		s.counter("cluster_quorum_transitions_total", "How often this node gained or lost its quorum.", changes.quorum)
+		s.counter("cluster_quorum_transitions_total", "Number of times this node gained or lost quorum.", changes.quorum)
 	}
 	if v == nil {
 		return
 	}
-	s.gauge("cluster_info", "The cluster as this node is configured for it.", 1,
+	s.gauge("cluster_info", "Cluster settings of this node.", 1,
 		"backend", v.Backend(), "distribution", string(v.Distribution()), "node_name", v.NodeName())
 	s.gauge("cluster_size", "Configured nodes, this one included.", float64(v.Size()))
-	s.gauge("cluster_quorum", "Nodes that make a majority.", float64(v.Quorum()))
+	s.gauge("cluster_quorum", "Number of nodes required for a quorum.", float64(v.Quorum()))
 	s.gauge("cluster_quorate", "Whether a majority is in mutual agreement.", boolValue(v.Quorate()))
 	single := v.Distribution() != election.Spread // else every job has an owner of its own
-	s.gauge("cluster_is_leader", "Whether this node leads.", boolValue(single && v.IsLeader()))
+	s.gauge("cluster_is_leader", "Whether this node is the leader.", boolValue(single && v.IsLeader()))
 	if leader := v.Leader(); single && leader != "" {
 		s.gauge("cluster_leader_info", "The leader as this node sees it.", 1, "leader", leader)
 	}
-	const conflict = "Whether nodes contradict each other."
+	const conflict = "Whether nodes have conflicting settings."
 	s.gauge("cluster_conflict", conflict, boolValue(len(v.ConflictNames()) > 0), "kind", "nodename")
 	s.gauge("cluster_conflict", conflict, boolValue(len(v.ConflictingSizes()) > 0), "kind", "size")
 	s.gauge("cluster_conflict", conflict, boolValue(len(v.ConflictingPolicies()) > 0), "kind", "policy")
@@ -120,7 +120,7 @@ func (c collector) cluster(s samples) {
 	for _, p := range v.Peers() {
 		count[p.Status]++
 		if p.Skew != nil {
-			s.gauge("cluster_peer_clock_skew_seconds", "By how much the clock of a peer is ahead of this node's.",
+			s.gauge("cluster_peer_clock_skew_seconds", "Clock offset of a peer; positive if it is ahead of this node.",
 				p.Skew.Ahead.Round(time.Microsecond).Seconds(), "host", p.Host)
 		}
 	}

@@ -12,7 +12,7 @@ import (
 // countedOutcomes are the outcomes of runs that are counted.
 var countedOutcomes = [...]history.Outcome{history.Cancelled, history.Failure, history.Success}
 
-// jobCounts is what is counted of one job.
+// jobCounts holds the counters of one job.
 type jobCounts struct {
 	runs          [len(countedOutcomes)]uint64
 	retries       uint64

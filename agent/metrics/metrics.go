@@ -35,7 +35,7 @@ type Sources struct {
 // Limit is the status of one limit in a job's sla.
 type Limit struct {
 	Check    string
-	Late     bool   // the limit is passed
+	Late     bool   // the limit is exceeded
 	Problems uint64 // that this process has reported
 }
 
@@ -83,16 +83,16 @@ func New(now time.Time, from Sources) (*Metrics, error) {
 		delay: prometheus.NewHistogramVec(prometheus.HistogramOpts{
 			Name: "yacron2_firing_delay_seconds", Help: "Time from the scheduled instant of a firing to the start of its run.", Buckets: delayBuckets,
 		}, []string{"trigger"}),
-		claims: newCounters("yacron2_claims_total", "Firings for which this node asked the cluster, by the verdict; late: there was none in time.",
+		claims: newCounters("yacron2_claims_total", "Claims made by this node, by verdict; late means that none arrived in time.",
 			"verdict", claimGranted, claimDenied, claimLate),
 		asked: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "yacron2_claims_asked_total", Help: "Firings that this node asked the cluster for, each as often as it was asked for.",
+			Name: "yacron2_claims_asked_total", Help: "Claim attempts made by this node, including retries.",
 		}),
-		decided: newCounters("yacron2_firings_total", "Firings that came due on this node, by what was decided.", "outcome", decidedOutcomes...),
-		reloads: newCounters("yacron2_config_reloads_total", "Attempts to read the configuration again, by their result.",
+		decided: newCounters("yacron2_firings_total", "Firings due on this node, by outcome.", "outcome", decidedOutcomes...),
+		reloads: newCounters("yacron2_config_reloads_total", "Configuration reloads, by result.",
 			"result", resultSuccess, resultFailure),
 		problems: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "yacron2_scrape_errors_total", Help: "Scrapes that left something out.",
+			Name: "yacron2_scrape_errors_total", Help: "Scrapes that failed to gather some metrics.",
 		}),
 	}
 	m.delay.WithLabelValues(string(scheduler.TriggerSchedule))

@@ -67,7 +67,7 @@ func TestJobCounts(t *testing.T) {
 	}
 }
 
-// What a scrape shows of jobs, to the byte.
+// The job series of a scrape match byte for byte.
 func TestMetricsOfJobsAsWritten(t *testing.T) {
 	m, err := New(time.Now(), nothing)
 	if err != nil {

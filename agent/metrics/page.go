@@ -44,7 +44,7 @@ func gather(from prometheus.Gatherer) ([]*dto.MetricFamily, error) {
 	for _, f := range families {
 		// go-metrics uses the name as the help text.
 		if f.GetHelp() == f.GetName() {
-			f.Help = proto.String("Counted by way of go-metrics; times are in milliseconds.")
+			f.Help = proto.String("Collected with go-metrics; times are in milliseconds.")
 			f.Name = proto.String(seriesName(f.GetName(), f.GetType()))
 		}
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// job is what the series of one job are written from.
+// job is a snapshot of one job for a scrape.
 type job struct {
 	jobCounts
 	*scheduler.JobStatus // nil: removed from the configuration, and still running
@@ -60,7 +60,7 @@ func allJobSeries(bounds []exposition.Labels) []jobSeries {
 		{"yacron2_job_enabled", "Whether a job is enabled.", gauge, configured(func(w *exposition.Writer, j *job) {
 			w.Value(boolValue(j.Job.Enabled), j.label)
 		})},
-		{"yacron2_job_firings_missed_total", "Firings that did not run although this node was to run them.", counter, func(w *exposition.Writer, j *job) {
+		{"yacron2_job_firings_missed_total", "Firings that this node should have run but missed.", counter, func(w *exposition.Writer, j *job) {
 			for _, reason := range slices.Sorted(maps.Keys(j.missed)) {
 				w.Value(float64(j.missed[reason]), j.label, exposition.AppendLabel(nil, "reason", reason))
 			}
@@ -89,10 +89,10 @@ func allJobSeries(bounds []exposition.Labels) []jobSeries {
 		{"yacron2_job_last_run_timestamp_seconds", "When the newest run ended, in Unix time.", gauge, lastRun(func(w *exposition.Writer, j *job, last *history.Run) {
 			writeTime(w, last.FinishedAt, j.label)
 		})},
-		{"yacron2_job_last_success_timestamp_seconds", "When a run last ended with success, in Unix time.", gauge, func(w *exposition.Writer, j *job) {
+		{"yacron2_job_last_success_timestamp_seconds", "When a run last succeeded, in Unix time.", gauge, func(w *exposition.Writer, j *job) {
 			writeTime(w, j.lastSuccess, j.label)
 		}},
-		{"yacron2_job_late", "Whether a limit of the job's sla is passed.", gauge, configured(func(w *exposition.Writer, j *job) {
+		{"yacron2_job_late", "Whether the job exceeds a limit of its sla.", gauge, configured(func(w *exposition.Writer, j *job) {
 			for _, l := range j.limits {
 				w.Value(boolValue(l.Late), exposition.AppendLabel(nil, "check", l.Check), j.label)
 			}
@@ -102,7 +102,7 @@ func allJobSeries(bounds []exposition.Labels) []jobSeries {
 				writeTime(w, j.NextAt, j.label)
 			}
 		})},
-		{"yacron2_job_paused", "Whether a pause keeps a job from firing on this node.", gauge, configured(func(w *exposition.Writer, j *job) {
+		{"yacron2_job_paused", "Whether a job is paused on this node.", gauge, configured(func(w *exposition.Writer, j *job) {
 			w.Value(boolValue(j.Pause != nil), j.label)
 		})},
 		{"yacron2_job_permanent_failures_total", "Failures after which no retry was left.", counter, func(w *exposition.Writer, j *job) {
@@ -119,7 +119,7 @@ func allJobSeries(bounds []exposition.Labels) []jobSeries {
 				w.Value(float64(n), j.label, statuses[i])
 			}
 		}},
-		{"yacron2_job_sla_breaches_total", "Problems with a limit of the job's sla that this node has told of.", counter, configured(func(w *exposition.Writer, j *job) {
+		{"yacron2_job_sla_breaches_total", "SLA breaches reported by this node.", counter, configured(func(w *exposition.Writer, j *job) {
 			for _, l := range j.limits {
 				w.Value(float64(l.Problems), exposition.AppendLabel(nil, "check", l.Check), j.label)
 			}

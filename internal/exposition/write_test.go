@@ -158,7 +158,7 @@ func TestWhatHasNoText(t *testing.T) {
 	}
 }
 
-// What is written sample by sample is what families say that have the same samples.
+// Writing single samples gives the same text as writing whole families.
 func TestSamplesAreThoseOfFamilies(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		format := rapid.SampledFrom([]Format{Text, OpenMetrics}).Draw(t, "format")

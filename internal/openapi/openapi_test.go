@@ -10,8 +10,7 @@ import (
 	"github.com/yacron2/yacron2/api"
 )
 
-// The description is whole in itself: what it refers to is there and used, and words
-// that mean nothing would be typing errors.
+// The description has no broken references, unused components or unknown keywords.
 func load(t *testing.T) *Description {
 	t.Helper()
 	d, err := Load("../../agent/httpapi/openapi.yaml")

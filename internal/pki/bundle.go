@@ -11,7 +11,7 @@ import (
 )
 
 // ErrEncryptedKey means that a private key needs a passphrase, which an agent cannot prompt for.
-var ErrEncryptedKey = errors.New("the private key is encrypted: an agent can not read it")
+var ErrEncryptedKey = errors.New("the private key is encrypted: the agent cannot read it")
 
 // Bundle is what one PEM file holds, in the order of the file.
 type Bundle struct {
@@ -35,9 +35,9 @@ func ParseBundle(data []byte) (*Bundle, error) {
 	}
 	switch {
 	case bytes.Contains(data, []byte("-----BEGIN")):
-		return nil, errors.New("a PEM block is not whole")
+		return nil, errors.New("truncated PEM block")
 	case len(b.Certificates)+len(b.Keys) == 0:
-		return nil, errors.New("neither a certificate nor a private key in PEM form")
+		return nil, errors.New("no PEM certificate or private key found")
 	}
 	return b, nil
 }
@@ -47,7 +47,7 @@ func (b *Bundle) add(block *pem.Block) error {
 	case block.Type == "CERTIFICATE":
 		cert, err := x509.ParseCertificate(block.Bytes)
 		if err != nil {
-			return fmt.Errorf("a certificate can not be read: %w", err)
+			return fmt.Errorf("invalid certificate: %w", err)
 		}
 		b.Certificates = append(b.Certificates, cert)
 	case strings.HasSuffix(block.Type, " PARAMETERS"):
@@ -56,7 +56,7 @@ func (b *Bundle) add(block *pem.Block) error {
 	case strings.HasSuffix(block.Type, "PRIVATE KEY"):
 		key, err := parseKey(block)
 		if err != nil {
-			return fmt.Errorf("a private key can not be read: %w", err)
+			return fmt.Errorf("invalid private key: %w", err)
 		}
 		b.Keys = append(b.Keys, key)
 	default:
@@ -83,7 +83,7 @@ func parseKey(block *pem.Block) (crypto.Signer, error) {
 	}
 	signer, ok := key.(crypto.Signer)
 	if !ok {
-		return nil, fmt.Errorf("a %T can not sign", key)
+		return nil, fmt.Errorf("key type %T cannot sign", key)
 	}
 	return signer, nil
 }

@@ -43,7 +43,7 @@ func TestParseBundle(t *testing.T) {
 
 func slicesOf(parts ...[]byte) []byte { return bytes.Join(parts, nil) }
 
-// Keys come in three wrappings, and elliptic ones with parameters before them.
+// Keys come in three encodings, and elliptic ones with parameters before them.
 func TestParseBundleKeys(t *testing.T) {
 	ec, err := ecdsa.GenerateKey(elliptic.P384(), rand.Reader)
 	if err != nil {
@@ -77,12 +77,12 @@ func TestParseBundleRefuses(t *testing.T) {
 	ca := newCA(t, "ours")
 	whole := ca.CertPEM()
 	for want, text := range map[string][]byte{
-		"neither a certificate nor a private key in PEM form":    []byte("hello"),
-		"a PEM block is not whole":                               slicesOf(whole, whole[:len(whole)/2]),
-		"a certificate can not be read":                          pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: []byte("no")}),
-		"a private key can not be read":                          pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: []byte("no")}),
+		"no PEM certificate or private key found":                []byte("hello"),
+		"truncated PEM block":                                    slicesOf(whole, whole[:len(whole)/2]),
+		"invalid certificate":                                    pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: []byte("no")}),
+		"invalid private key":                                    pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: []byte("no")}),
 		`a block of type "CERTIFICATE REQUEST" is neither`:       pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE REQUEST", Bytes: []byte("no")}),
-		"the private key is encrypted: an agent can not read it": pem.EncodeToMemory(&pem.Block{Type: "ENCRYPTED PRIVATE KEY", Bytes: []byte("no")}),
+		"the private key is encrypted: the agent cannot read it": pem.EncodeToMemory(&pem.Block{Type: "ENCRYPTED PRIVATE KEY", Bytes: []byte("no")}),
 	} {
 		if b, err := ParseBundle(text); err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("got %+v, %v, want %q", b, err, want)
@@ -94,7 +94,7 @@ func TestParseBundleRefuses(t *testing.T) {
 	}
 }
 
-// Whatever a file holds, the result is either an error or something to show.
+// Any input gives an error or a non-empty bundle.
 func FuzzParseBundle(f *testing.F) {
 	ca, err := NewCA(CAOptions{CommonName: "ours", NotBefore: epoch, NotAfter: epoch.AddDate(1, 0, 0)})
 	if err != nil {

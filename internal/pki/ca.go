@@ -63,7 +63,7 @@ func LoadCA(certFile, keyFile string) (*CA, error) {
 	}
 	key, ok := loaded.PrivateKey.(crypto.Signer)
 	if !ok {
-		return nil, fmt.Errorf("%s: a %T can not sign", keyFile, loaded.PrivateKey)
+		return nil, fmt.Errorf("%s: key type %T cannot sign", keyFile, loaded.PrivateKey)
 	}
 	if !loaded.Leaf.IsCA || loaded.Leaf.KeyUsage&x509.KeyUsageCertSign == 0 {
 		return nil, fmt.Errorf("%s: %w", certFile, ErrNotCA)

@@ -50,14 +50,14 @@ func (ca *CA) Issue(o CertOptions) (*Pair, error) {
 func sign(template *x509.Certificate, ca *CA) (*Pair, error) {
 	switch {
 	case template.NotBefore.IsZero() || template.NotAfter.IsZero():
-		return nil, errors.New("a certificate needs both ends of its validity")
+		return nil, errors.New("a certificate needs a start and an expiry time")
 	case !template.NotAfter.After(template.NotBefore):
-		return nil, fmt.Errorf("a certificate valid from %s can not end at %s",
+		return nil, fmt.Errorf("a certificate valid from %s cannot expire at %s",
 			template.NotBefore.Format(time.RFC3339), template.NotAfter.Format(time.RFC3339))
 	}
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
-		return nil, fmt.Errorf("make a key: %w", err)
+		return nil, fmt.Errorf("generate a key: %w", err)
 	}
 	parent, signer := template, crypto.Signer(key)
 	if ca != nil {

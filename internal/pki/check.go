@@ -45,16 +45,16 @@ func Check(cert *x509.Certificate, use Use, now time.Time) []string {
 	}
 	if cert.IsCA {
 		if cert.KeyUsage != 0 && cert.KeyUsage&x509.KeyUsageCertSign == 0 {
-			bad("it is an authority that may not sign certificates")
+			bad("it is a CA without the key usage to sign certificates")
 		}
 		return problems
 	}
 	if use != ClientUse && len(cert.DNSNames)+len(cert.IPAddresses) == 0 {
-		bad("it is valid for no host: clients look for names and addresses among its subject alternative names, not at the common name")
+		bad("it has no subject alternative names: clients ignore the common name")
 	}
 	for _, usage := range use.usages() {
 		if !Allows(cert, usage) {
-			bad("its issuer did not allow it for the %s's end of a connection", endName(usage))
+			bad("its extended key usage does not allow %s authentication", endName(usage))
 		}
 	}
 	return problems
@@ -101,20 +101,20 @@ func Verify(cert *x509.Certificate, chain, authorities []*x509.Certificate, use 
 	if err == nil {
 		for _, usage := range use.usages() {
 			if Allows(cert, usage) && verify(usage) != nil {
-				return []string{fmt.Sprintf("an authority above it does not allow the %s's end of a connection", endName(usage))}
+				return []string{fmt.Sprintf("a CA in its chain does not allow %s authentication", endName(usage))}
 			}
 		}
 		return nil
 	}
 	for _, c := range slices.Concat(chain, authorities) {
 		if cert.CheckSignatureFrom(c) == nil && (now.After(c.NotAfter) || now.Before(c.NotBefore)) {
-			return []string{fmt.Sprintf("its authority %s is not valid now", Name(c))}
+			return []string{fmt.Sprintf("its CA %s is expired or not yet valid", Name(c))}
 		}
 	}
 	if errors.As(err, new(x509.UnknownAuthorityError)) {
-		return []string{"none of the authorities issued it"}
+		return []string{"it is not signed by any of the CAs"}
 	}
-	return []string{"it does not verify: " + err.Error()}
+	return []string{"verification failed: " + err.Error()}
 }
 
 // Name returns a display name: the common name, else the first alternative name, else the serial

@@ -40,20 +40,20 @@ func TestCheck(t *testing.T) {
 		{"not restricted", signed(t, ca, x509.Certificate{DNSNames: names}), NodeUse, epoch, nil},
 		{"for anything", signed(t, ca, x509.Certificate{DNSNames: names, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}}), NodeUse, epoch, nil},
 		{"for something else", signed(t, ca, x509.Certificate{DNSNames: names, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageCodeSigning}}), ServerUse, epoch,
-			[]string{"its issuer did not allow it for the server's end of a connection"}},
+			[]string{"its extended key usage does not allow server authentication"}},
 		{"a server's", signed(t, ca, x509.Certificate{DNSNames: names, ExtKeyUsage: []x509.ExtKeyUsage{server}}), ServerUse, epoch, nil},
 		{"a server's for a node", signed(t, ca, x509.Certificate{DNSNames: names, ExtKeyUsage: []x509.ExtKeyUsage{server}}), NodeUse, epoch,
-			[]string{"its issuer did not allow it for the client's end of a connection"}},
+			[]string{"its extended key usage does not allow client authentication"}},
 		{"a client's", signed(t, ca, x509.Certificate{DNSNames: names, ExtKeyUsage: []x509.ExtKeyUsage{client}}), NodeUse, epoch,
-			[]string{"its issuer did not allow it for the server's end of a connection"}},
+			[]string{"its extended key usage does not allow server authentication"}},
 		{"a store's client", signed(t, ca, x509.Certificate{ExtKeyUsage: []x509.ExtKeyUsage{client}}), ClientUse, epoch, nil},
-		{"without names", signed(t, ca, x509.Certificate{}), NodeUse, epoch, []string{"it is valid for no host"}},
+		{"without names", signed(t, ca, x509.Certificate{}), NodeUse, epoch, []string{"it has no subject alternative names"}},
 		{"expired", issue(t, ca, CertOptions{DNSNames: names}).Certificate, NodeUse, epoch.AddDate(1, 0, 1), []string{"it expired on 2027-01-01T00:00:00Z"}},
 		{"too early", issue(t, ca, CertOptions{DNSNames: names}).Certificate, NodeUse, epoch.Add(-time.Second), []string{"it is not valid before 2026-01-01T00:00:00Z"}},
 		{"an authority", ca.Certificate, NodeUse, epoch, nil},
 		{"an old authority", ca.Certificate, NodeUse, epoch.AddDate(20, 0, 0), []string{"it expired on"}},
 		{"an authority that may not sign", signed(t, nil, x509.Certificate{IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCRLSign}), NodeUse, epoch,
-			[]string{"it is an authority that may not sign certificates"}},
+			[]string{"it is a CA without the key usage to sign certificates"}},
 	} {
 		expectProblems(t, test.name, Check(test.cert, test.use, test.now), test.want)
 	}
@@ -103,13 +103,13 @@ func TestVerifyInWords(t *testing.T) {
 	}{
 		{"ours", leaf, nil, list(other.Certificate, ca.Certificate), NodeUse, epoch, nil},
 		{"expired itself", leaf, nil, list(ca.Certificate), NodeUse, epoch.AddDate(2, 0, 0), nil},
-		{"theirs", leaf, nil, list(other.Certificate), NodeUse, epoch, []string{"none of the authorities issued it"}},
-		{"of the same name", leaf, nil, list(same.Certificate), NodeUse, epoch, []string{"none of the authorities issued it"}},
-		{"outlives its authority", outlives, nil, list(ca.Certificate), NodeUse, epoch.AddDate(11, 0, 0), []string{"its authority ours is not valid now"}},
-		{"restricted from above", restricted, nil, list(serverOnly.Certificate), NodeUse, epoch, []string{"an authority above it does not allow the client's end"}},
+		{"theirs", leaf, nil, list(other.Certificate), NodeUse, epoch, []string{"it is not signed by any of the CAs"}},
+		{"of the same name", leaf, nil, list(same.Certificate), NodeUse, epoch, []string{"it is not signed by any of the CAs"}},
+		{"outlives its authority", outlives, nil, list(ca.Certificate), NodeUse, epoch.AddDate(11, 0, 0), []string{"its CA ours is expired or not yet valid"}},
+		{"restricted from above", restricted, nil, list(serverOnly.Certificate), NodeUse, epoch, []string{"a CA in its chain does not allow client authentication"}},
 		{"restricted, but enough", restricted, nil, list(serverOnly.Certificate), ServerUse, epoch, nil},
 		{"with its chain", below, list(middle.Certificate), list(root.Certificate), NodeUse, epoch, nil},
-		{"without its chain", below, nil, list(root.Certificate), NodeUse, epoch, []string{"none of the authorities issued it"}},
+		{"without its chain", below, nil, list(root.Certificate), NodeUse, epoch, []string{"it is not signed by any of the CAs"}},
 	} {
 		expectProblems(t, test.name, Verify(test.cert, test.chain, test.authorities, test.use, test.now), test.want)
 	}
