@@ -105,32 +105,26 @@ func adviceOnSettings(c *api.Cluster, p *api.Peer) []string {
 // adviceOnJobs lists the peers whose jobs differ. If they all have the same jobs, this node is
 // the one to update.
 func adviceOnJobs(c *api.Cluster) []string {
-	var others []*api.Peer
-	ids := make(map[string]bool)
+	var names, ids []string
 	agreeing := false
 	for i := range c.Peers {
 		switch p := &c.Peers[i]; p.Status {
 		case api.PeerSyncing, api.PeerDrifted:
-			others = append(others, p)
-			ids[string(p.JobSetID)] = true
+			names, ids = append(names, peerName(p)), append(ids, string(p.JobSetID))
 		case api.PeerAgreed:
 			agreeing = true
 		}
 	}
-	if len(others) == 0 {
+	if len(names) == 0 {
 		return nil
 	}
 	const compare = "Compare `yacron2 validate -job-set-id` on both nodes, and check `yacron2 reload` for errors."
-	if len(others) > 1 && len(ids) == 1 && !agreeing {
+	if len(names) > 1 && len(slices.Compact(ids)) == 1 && !agreeing {
 		return []string{fmt.Sprintf("This node's jobs (%s) differ from those of its %d reachable peers (%s): update its configuration. %s",
-			shortID(c.JobSetID), len(others), shortID(string(others[0].JobSetID)), compare)}
-	}
-	names := make([]string, len(others))
-	for i, p := range others {
-		names[i] = peerName(p)
+			shortID(c.JobSetID), len(names), shortID(ids[0]), compare)}
 	}
 	verb := "has"
-	if len(others) > 1 {
+	if len(names) > 1 {
 		verb = "have"
 	}
 	return []string{fmt.Sprintf("%s %s different jobs than this node. This is normal during a rollout. %s", strings.Join(names, ", "), verb, compare)}

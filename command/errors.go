@@ -100,7 +100,7 @@ func (m *Meta) explain(err error) *failure {
 		return failf("the agent requires a token").withHint("set %s or -token", envToken)
 	case response.StatusCode == http.StatusUnauthorized:
 		return failf("the agent does not accept this token").withHint("check %s or -token", envToken)
-	case response.StatusCode == http.StatusNotFound && len(m.args) > 0: // the argument is a job
+	case response.StatusCode == http.StatusNotFound && len(m.args) > 0: // commands with a client take only job names
 		jobs, _ := m.client.Jobs(context.Background()) // only for the suggestion
 		return failf("the agent has no job %q%s", m.args[0], didYouMean(m.args[0], jobNames(jobs))).withHint("yacron2 job list shows all jobs")
 	}

@@ -52,9 +52,7 @@ func (c *jobShowCommand) run(ctx context.Context) error {
 		add("Paused", pauseText(job.Paused))
 	}
 	for _, p := range job.Parameters {
-		text := fmt.Sprintf("%s=%s", p.Name, p.Default)
-		text += prefixed(": ", p.Description)
-		add("Parameter", text)
+		add("Parameter", p.Name+"="+p.Default+prefixed(": ", p.Description))
 	}
 	if job.Owed != nil {
 		name := "Owed"

@@ -93,7 +93,7 @@ func translate(args []string, env Env) ([]string, error) {
 	}
 	legacyDir := env.ConfigDirs[len(env.ConfigDirs)-1]
 	option, path := "-config-file", cmp.Or(o["config"], legacyDir)
-	switch info, err := os.Stat(path); {
+	switch info, err := os.Stat(path); { //nolint:gosec // the operator names the path
 	case err != nil && path == legacyDir:
 		return nil, failf("no configuration found in %s", legacyDir).withHint("use: yacron2 agent -config-dir DIR")
 	case err == nil && info.IsDir():

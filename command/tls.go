@@ -47,8 +47,7 @@ func (c *certFlags) write(pair *pki.Pair, base string) (certFile, keyFile string
 	}
 	certFile, keyFile = filepath.Join(c.dir, base+".pem"), filepath.Join(c.dir, base+"-key.pem")
 	err = pair.Write(certFile, keyFile, c.force)
-	var exists *fs.PathError
-	if errors.Is(err, fs.ErrExist) && errors.As(err, &exists) {
+	if exists, ok := errors.AsType[*fs.PathError](err); ok && errors.Is(err, fs.ErrExist) {
 		err = fmt.Errorf("%s already exists: use -force to overwrite it", exists.Path)
 	}
 	return certFile, keyFile, err

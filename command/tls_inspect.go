@@ -169,8 +169,8 @@ func (c *tlsInspectCommand) describe(cert *x509.Certificate) inspected {
 		Fingerprint: hex.EncodeToString(sum[:]), Serial: api.NullString(cert.SerialNumber.Text(16)),
 		Problems: append([]string{}, pki.Check(cert, certUses[c.use], now)...), Hosts: certHosts(cert),
 	}
-	if end := time.Duration(c.days) * 24 * time.Hour; now.Before(cert.NotAfter) && cert.NotAfter.Before(now.Add(end)) {
-		item.Problems = append(item.Problems, "it expires in "+leftText(cert.NotAfter.Sub(now)))
+	if left := cert.NotAfter.Sub(now); left > 0 && left.Hours() < 24*float64(c.days) {
+		item.Problems = append(item.Problems, "it expires in "+leftText(left))
 	}
 	if cert.IsCA {
 		item.Kind = kindAuthority

@@ -74,6 +74,7 @@ func TestTLSInspectProblems(t *testing.T) {
 		path("half.pem") + ": truncated PEM block\n":                           {path("half.pem")},
 		path("a.pem") + ": it is not valid for the host b.example\n":           {path("a.pem"), "-host=b.example"},
 		path("a.pem") + ": it expires in 30 days\n":                            {path("a.pem"), "-days=31"},
+		path("a.pem") + ": it expires in 30 days":                              {path("a.pem"), "-days=200000"}, // more than a time.Duration holds
 		path("a.pem") + ": it is not signed by any of the CAs\n":               {path("a.pem"), filepath.Join(other, "ca.pem")},
 		path("a.pem") + ": no private key matches the certificate\n":           {path("a.pem"), path("b-key.pem")},
 		path("b-key.pem") + ": no certificate matches the private key\n":       {path("a.pem"), path("b-key.pem")},
