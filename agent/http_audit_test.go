@@ -38,7 +38,7 @@ jobs:
 		if c.err != nil {
 			t.Fatalf("%s: %v", c.action, c.err)
 		}
-		want := `request of the API: action=` + c.action + ` job=long via="HTTP API with token '` + c.token + `'"`
+		want := `API request: action=` + c.action + ` job=long via="HTTP API with token '` + c.token + `'"`
 		if n := strings.Count(a.log.String(), want); n != 1 {
 			t.Errorf("%d events like %s", n, want)
 		}
@@ -54,7 +54,7 @@ jobs:
 		t.Errorf("a second resume: %v", err)
 	}
 	log := a.log.String()
-	if n := strings.Count(log, "request of the API"); n != 5 {
+	if n := strings.Count(log, "API request"); n != 5 {
 		t.Errorf("%d events for 5 accepted requests", n)
 	}
 	if strings.Contains(log, "secret") {

@@ -183,7 +183,7 @@ func TestEventsTellOfTheCluster(t *testing.T) {
 func TestEventsRefuse(t *testing.T) {
 	a := startAgent(t, someJobs, "")
 	for _, query := range []string{"kind=nonsense", "kind=", "kind=role,", "kind=role&kind=x"} {
-		if resp, body := a.request("GET", "/events?"+query, nil); resp.StatusCode != 400 || !strings.Contains(body, "the kinds are run-started") {
+		if resp, body := a.request("GET", "/events?"+query, nil); resp.StatusCode != 400 || !strings.Contains(body, "must be one of run-started") {
 			t.Errorf("%s: %d %q", query, resp.StatusCode, body)
 		}
 	}

@@ -158,11 +158,11 @@ func TestPreviewRefuses(t *testing.T) {
 	for query, want := range map[string]string{
 		"":                                  "no schedule is given",
 		"schedule=@daily&n=1001":            "n must be a number from 1 to 1000",
-		"schedule=@daily&from=now":          "from must be an instant",
+		"schedule=@daily&from=now":          "from must be a timestamp",
 		"schedule=@daily&shedule=@daily":    "did you mean schedule?",
 		"schedule=@daily&schedule=@hourly":  "schedule is given twice",
 		"schedule=@daily&minute=5":          "keep either the schedule or its individual fields",
-		"schedule=@daily;n=5":               "the query is not encoded as it must be",
+		"schedule=@daily;n=5":               "invalid query encoding",
 		"a&b&c&d&e&f&g&h&i&j&k&l&m&n&o&p&q": "more than 16 parameters",
 		"schedule=" + strings.Repeat("1,", 3000) + "1+*+*+*+*": "longer than 4096 bytes",
 	} {

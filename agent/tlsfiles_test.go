@@ -73,10 +73,10 @@ func TestCheckTLS(t *testing.T) {
 		{"missing", config.TLSNode, "x.pem", "y.pem", "z.pem", 100, []string{
 			"ca: x.pem cannot be used: no such file", "cert: y.pem cannot be used: no such file", "key: z.pem cannot be used: no such file"}},
 		{"half written", config.TLSNode, "ours-ca.pem", "half.pem", "empty.pem", 100, []string{
-			"cert: half.pem cannot be used: a PEM block is not whole", "key: empty.pem cannot be used: neither a certificate nor"}},
+			"cert: half.pem cannot be used: truncated PEM block", "key: empty.pem cannot be used: no PEM certificate or private key"}},
 		{"a folder", config.TLSServer, "", "folder", "ours-key.pem", 100, []string{"cert: folder cannot be used: it is a directory"}},
 		{"another authority", config.TLSNode, "theirs-ca.pem", "ours.pem", "ours-key.pem", 100, []string{
-			"cert: ours.pem cannot be verified with theirs-ca.pem: none of the authorities issued it"}},
+			"cert: ours.pem cannot be verified with theirs-ca.pem: it is not signed by any of the CAs"}},
 		{"another key", config.TLSServer, "", "ours.pem", "theirs-key.pem", 100, []string{"key: theirs-key.pem is not the private key of ours.pem"}},
 		{"files exchanged", config.TLSServer, "", "ours-key.pem", "ours.pem", 100, []string{"cert: ours-key.pem has no certificate"}},
 		{"soon expired", config.TLSServer, "", "ours.pem", "ours-key.pem", 360, []string{"cert: ours.pem expires soon, on 2027-01-01"}},
