@@ -36,7 +36,7 @@ type Agent struct {
 	dataInUse  string // the data directory, which a reload cannot change; "": none
 	instanceID string // of this process
 
-	history      history.Store
+	history      *history.DB
 	voting       voting
 	dispatcher   *scheduler.Dispatcher
 	ledger       *ledger.Ledger // the records of all nodes

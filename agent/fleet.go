@@ -11,20 +11,20 @@ import (
 // summaries returns the job summaries that this node sends to its peers.
 func (a *Agent) summaries() (map[string]gossip.JobSummary, bool) {
 	now := time.Now()
-	own := a.dispatcher.Summaries()
+	own := a.dispatcher.Jobs()
 	out := make(map[string]gossip.JobSummary, len(own))
-	for name, s := range own {
-		out[name] = gossipSummary(s, now)
+	for _, s := range own {
+		out[s.Job.Name] = gossipSummary(s, now)
 	}
 	return out, false
 }
 
-func gossipSummary(s scheduler.Summary, now time.Time) gossip.JobSummary {
-	out := gossip.JobSummary{Running: s.Running, Enabled: s.Enabled}
-	if !s.NextAt.IsZero() {
+func gossipSummary(s scheduler.JobStatus, now time.Time) gossip.JobSummary {
+	out := gossip.JobSummary{Running: s.Running, Enabled: s.Job.Enabled}
+	if !s.Running && !s.NextAt.IsZero() {
 		out.ScheduledIn = new(max(s.NextAt.Sub(now), 0).Seconds())
 	}
-	if last := s.Last; last != nil {
+	if last := s.LastRun; last != nil {
 		out.Last = &gossip.LastRun{
 			Outcome:    string(last.Outcome),
 			FinishedAt: api.At(last.FinishedAt).String(),

@@ -564,7 +564,8 @@ func TestOddNames(t *testing.T) {
 		}
 	}
 	fleet := map[string]bool{}
-	for name := range a.dispatcher.Summaries() {
+	summaries, _ := a.summaries()
+	for name := range summaries {
 		fleet[name] = true
 	}
 	if got := slices.Sorted(maps.Keys(fleet)); len(got) != len(names) {

@@ -18,16 +18,16 @@ import (
 
 // peerRequest is a request to another node. One of its fields is set.
 type peerRequest struct {
-	Slots  *slots.Sheet   `json:"slots,omitempty"`  // who holds the slots of shared limits?
-	Jobs   config.JobSums `json:"jobs,omitempty"`   // in which jobs does the node differ?
-	Search string         `json:"search,omitempty"` // which lines of output have this text?
-	Tail   *httpapi.Tail  `json:"tail,omitempty"`   // what has a run printed since?
-	Order  *httpapi.Order `json:"order,omitempty"`  // start or cancel a job
+	Slots  *slots.NodeState `json:"slots,omitempty"`  // who holds the slots of shared limits?
+	Jobs   config.JobSums   `json:"jobs,omitempty"`   // in which jobs does the node differ?
+	Search string           `json:"search,omitempty"` // which lines of output have this text?
+	Tail   *httpapi.Tail    `json:"tail,omitempty"`   // what has a run printed since?
+	Order  *httpapi.Order   `json:"order,omitempty"`  // start or cancel a job
 }
 
 // reply is the response to a peerRequest.
 type reply struct {
-	Slots       []slots.Sheet          `json:"slots,omitempty"`
+	Slots       []slots.NodeState      `json:"slots,omitempty"`
 	Differences *config.JobDifferences `json:"differences,omitempty"`
 	Found       []httpapi.Found        `json:"found,omitempty"`
 	Tail        httpapi.TailLines      `json:"tail,omitzero"`
@@ -111,7 +111,7 @@ func (a *Agent) ask(ctx context.Context, node string, q peerRequest) (out reply,
 }
 
 // askSlots exchanges the slots of shared limits with another node.
-func (a *Agent) askSlots(ctx context.Context, node string, own slots.Sheet) ([]slots.Sheet, error) {
+func (a *Agent) askSlots(ctx context.Context, node string, own slots.NodeState) ([]slots.NodeState, error) {
 	out, err := a.ask(ctx, node, peerRequest{Slots: &own})
 	return out.Slots, err
 }

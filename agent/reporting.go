@@ -16,7 +16,7 @@ import (
 type reporting struct {
 	reporter *report.Reporter
 	node     func() string
-	reported func(keys ...string) // see history.Store.Reported
+	reported func(keys ...string) // see history.DB.Reported
 }
 
 // observe sends the reports that the job configures for an event.

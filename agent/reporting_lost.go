@@ -14,12 +14,8 @@ import (
 
 // resume sends the reports that a previous agent did not deliver, and those of its lost runs. It uses
 // the current job definitions.
-func (r reporting) resume(store history.Store, jobs []*scheduler.Job, nextAttempt func(*history.Run) time.Time, log hclog.Logger) {
-	file, ok := store.(*history.File)
-	if !ok {
-		return // without a data directory nothing is known of earlier agents
-	}
-	runs, missed, err := file.Unreported()
+func (r reporting) resume(store *history.DB, jobs []*scheduler.Job, nextAttempt func(*history.Run) time.Time, log hclog.Logger) {
+	runs, missed, err := store.Unreported()
 	if err != nil {
 		log.Error("cannot load undelivered reports", "error", err)
 	}
@@ -58,7 +54,7 @@ func storedEvent(job *scheduler.Job, r *history.Run, retryAt time.Time) schedule
 }
 
 // output rebuilds the output of a run from the history.
-func output(store history.Store, last *history.Run) *run.Result {
+func output(store *history.DB, last *history.Run) *run.Result {
 	lines, _ := store.Output(last.Job, last.ID) // a report without output is better than none
 	if len(lines) == 0 {
 		return nil

@@ -111,9 +111,9 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 			dispatcher.PausesChanged()
 			a.events.Paused(news)
 		},
-		Learnt: func(news []history.Entry) {
-			dispatcher.Learnt(news)
-			a.events.Learnt(news)
+		OnRemoteRecords: func(news []history.Entry) {
+			dispatcher.OnRemoteRecords(news)
+			a.events.OnRemoteRecords(news)
 			a.reportLost(news)
 		},
 	})
@@ -169,7 +169,7 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 func (a *Agent) dataDir(cfg *config.Config) string { return cmp.Or(a.opts.DataDir, cfg.DataDir) }
 
 // openHistory opens the history in the data directory, or one in memory without it.
-func (a *Agent) openHistory(log hclog.Logger, cfg *config.Config) (history.Store, error) {
+func (a *Agent) openHistory(log hclog.Logger, cfg *config.Config) (*history.DB, error) {
 	dir := a.dataDir(cfg)
 	a.dataInUse = dir
 	if dir == "" {

@@ -26,7 +26,7 @@ const (
 	retryMax     = 30 * time.Second
 )
 
-// Store keeps the records of this node and of all others. history.Memory is one.
+// Store keeps the records of this node and of all others. history.DB is one.
 type Store interface {
 	Origin() (name string, number uint64)
 	Marks() map[string]uint64
@@ -43,7 +43,7 @@ type Store interface {
 	Output(job, id string) ([]history.Line, error)
 }
 
-var _ Store = (history.Store)(nil)
+var _ Store = (*history.DB)(nil)
 
 // Peer is another node that can be asked.
 type Peer struct {
@@ -70,8 +70,8 @@ type Config struct {
 	// Output returns the end of what a run of this node has printed, or of another one as far
 	// as this node keeps it. nil: Store.Output.
 	Output func(job, run string) ([]history.Line, error)
-	// Learnt is called with what other nodes have recorded. It must not block. May be nil.
-	Learnt func(news []history.Entry)
+	// OnRemoteRecords is called with what other nodes have recorded. It must not block. May be nil.
+	OnRemoteRecords func(news []history.Entry)
 	// Seen returns what this node knows of firings that were due; if it is nil, that is not shared.
 	Seen func() *history.Seen
 	// Answer answers the questions of other nodes, see Ledger.Question. May be nil.
@@ -122,8 +122,8 @@ func New(cfg Config) *Ledger {
 	if cfg.Output == nil {
 		cfg.Output = cfg.Store.Output
 	}
-	if cfg.Learnt == nil {
-		cfg.Learnt = func([]history.Entry) {}
+	if cfg.OnRemoteRecords == nil {
+		cfg.OnRemoteRecords = func([]history.Entry) {}
 	}
 	if cfg.Paused == nil {
 		cfg.Paused = func([]history.ClusterPause) {}
@@ -224,7 +224,7 @@ func (l *Ledger) markLost(over func(node, origin string) bool) {
 		for i := range lost {
 			news[i].Run = &lost[i]
 		}
-		l.cfg.Learnt(news)
+		l.cfg.OnRemoteRecords(news)
 	}
 }
 

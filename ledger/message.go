@@ -131,7 +131,7 @@ func (l *Ledger) merge(b *history.Batch) (missing bool, err error) {
 	}
 	news, missing := l.cfg.Store.Merge(*b)
 	if len(news) > 0 {
-		l.cfg.Learnt(news)
+		l.cfg.OnRemoteRecords(news)
 	}
 	return missing, nil
 }

@@ -25,7 +25,7 @@ type network struct {
 type node struct {
 	*Ledger
 	name  string
-	store *history.Memory
+	store *history.DB
 	net   *network
 
 	// Guarded by net.mu.
@@ -46,7 +46,7 @@ func newNetwork(t *testing.T, names ...string) *network {
 // start adds a node and notifies all others.
 func (net *network) start(t *testing.T, name string) *node {
 	n := &node{name: name, store: history.NewMemory(), net: net}
-	n.Ledger = New(Config{Node: func() string { return name }, Store: n.store, Learnt: func(news []history.Entry) {
+	n.Ledger = New(Config{Node: func() string { return name }, Store: n.store, OnRemoteRecords: func(news []history.Entry) {
 		net.mu.Lock()
 		defer net.mu.Unlock()
 		n.learnt = append(n.learnt, news...)

@@ -28,7 +28,7 @@ func awaitingApproval(t *testing.T, co *fakeCoordinator) *harness {
 func (h *harness) readPage(other *harness) {
 	page := other.cfg.History.(*history.DB).Newest(1 << 20)
 	news, _ := h.cfg.History.(*history.DB).Merge(page)
-	h.Learnt(news)
+	h.OnRemoteRecords(news)
 }
 
 func TestOneOfTwoDecisionsWins(t *testing.T) {

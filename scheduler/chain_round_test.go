@@ -36,7 +36,7 @@ func (h *harness) receive(node string, runs ...history.Run) {
 			run.FinishedAt = run.StartedAt
 		}
 		news, _ := store.Merge(history.Batch{Origin: node, Node: node, After: n, Upto: n + 1, Entries: []history.Entry{{Number: n + 1, Run: &run}}})
-		h.Learnt(news)
+		h.OnRemoteRecords(news)
 	}
 	wait(time.Second)
 }

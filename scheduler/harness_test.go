@@ -110,7 +110,7 @@ type harness struct {
 // ran lets another node report that it ran what was due some seconds after midnight.
 func (h *harness) ran(job string, second int) {
 	at := time.Date(2000, 1, 1, 0, 0, second, 0, time.UTC)
-	h.Learnt([]history.Entry{{Run: &history.Run{Job: job, Firing: at}}})
+	h.OnRemoteRecords([]history.Entry{{Run: &history.Run{Job: job, Firing: at}}})
 }
 
 func newHarness(t *testing.T) *harness {

@@ -89,7 +89,7 @@ func TestFiringsInOddHistories(t *testing.T) {
 		wait(time.Minute + 100*time.Millisecond)
 		r := history.Run{ID: "r", Job: "j", Firing: due, Outcome: history.Success}
 		_ = h.history.AddRun(r)
-		h.Learnt([]history.Entry{{Run: &r}})
+		h.OnRemoteRecords([]history.Entry{{Run: &r}})
 		wait(time.Minute)
 		equal(t, "starts", h.runner.of("j"), nil)
 	})
@@ -99,7 +99,7 @@ func TestFiringsInOddHistories(t *testing.T) {
 		wait(59 * time.Second)
 		late.gate <- struct{}{}
 		wait(time.Second + 5*time.Millisecond)
-		h.Learnt([]history.Entry{{Skipped: &history.Missed{Job: "j", Firing: due}}})
+		h.OnRemoteRecords([]history.Entry{{Skipped: &history.Missed{Job: "j", Firing: due}}})
 		<-late.gate
 		wait(time.Minute)
 		equal(t, "missed", h.history.missedOf("j"), nil)
@@ -109,7 +109,7 @@ func TestFiringsInOddHistories(t *testing.T) {
 		h.begin(true, co, testJob(t, "j", "1,2 0 * * *", policy(election.Leader), concurrency(Forbid)))
 		wait(2*time.Minute + 600*time.Millisecond)
 		equal(t, "told", h.history.told, []string{"j 00:02:00 skipped"})
-		h.Learnt([]history.Entry{{Open: &history.Missed{Job: "j", Firing: due.Add(time.Minute)}}}) // the skip was lost
+		h.OnRemoteRecords([]history.Entry{{Open: &history.Missed{Job: "j", Firing: due.Add(time.Minute)}}}) // the skip was lost
 		wait(30 * time.Second)
 		equal(t, "starts", h.runner.of("j"), []string{"00:01:00"})
 	})
@@ -165,7 +165,7 @@ func TestFiringsInOddHistories(t *testing.T) {
 	run("an old reminder reaches a node that was restarted", following(), func(t *testing.T, h *harness, co *fakeCoordinator) {
 		h.begin(true, co, testJob(t, "j", "* * * * *", policy(election.Leader)))
 		wait(time.Second)
-		h.Learnt([]history.Entry{{Open: &history.Missed{Job: "j", Firing: due.Add(-48 * time.Hour)}}})
+		h.OnRemoteRecords([]history.Entry{{Open: &history.Missed{Job: "j", Firing: due.Add(-48 * time.Hour)}}})
 		wait(30 * time.Second)
 		equal(t, "missed", h.history.missedOf("j"), nil)
 	})

@@ -89,7 +89,7 @@ func TestStopOfTheWholeCluster(t *testing.T) {
 				began := time.Now()
 				wait(60*time.Second + 200*time.Millisecond)
 				for at := 10 * time.Second; at < time.Minute; at += 10 * time.Second {
-					h.Learnt([]history.Entry{{Run: &history.Run{Job: "j", Firing: began.Add(at)}}})
+					h.OnRemoteRecords([]history.Entry{{Run: &history.Run{Job: "j", Firing: began.Add(at)}}})
 				}
 				c.set(test.view())
 				wait(100 * time.Millisecond)

@@ -7,8 +7,8 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// Learnt processes records from other nodes. It is safe for concurrent use.
-func (d *Dispatcher) Learnt(news []history.Entry) {
+// OnRemoteRecords processes records from other nodes. It is safe for concurrent use.
+func (d *Dispatcher) OnRemoteRecords(news []history.Entry) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	now, chains := d.now(), d.evaluator()

@@ -33,14 +33,6 @@ type JobStatus struct {
 	Late          []string       // limits of the SLA that are passed
 }
 
-// Summary is the state of one job as sent to peers.
-type Summary struct {
-	Running bool
-	Enabled bool
-	NextAt  time.Time    // zero: none, or while running
-	Last    *history.Run // nil: none yet
-}
-
 // statusChunk is the number of jobs read per lock acquisition, so that readers do not delay a tick.
 const statusChunk = 256
 
@@ -144,20 +136,6 @@ func (d *Dispatcher) Decisions(name string) []Decided {
 		return nil
 	}
 	return slices.Clone(e.decided.rows)
-}
-
-// Summaries returns the summary of every job by name.
-func (d *Dispatcher) Summaries() map[string]Summary {
-	jobs := d.Jobs()
-	summaries := make(map[string]Summary, len(jobs))
-	for _, j := range jobs {
-		s := Summary{Running: j.Running, Enabled: j.Job.Enabled, NextAt: j.NextAt, Last: j.LastRun}
-		if s.Running {
-			s.NextAt = time.Time{}
-		}
-		summaries[j.Job.Name] = s
-	}
-	return summaries
 }
 
 // OwedStatus describes a job's owed firings.

@@ -62,7 +62,7 @@ type member struct {
 	*world
 	index   int
 	process string
-	store   *history.Memory
+	store   *history.DB
 	watcher *Watcher
 	up      bool
 	side    int            // nodes on different sides of a partition do not reach each other

@@ -72,8 +72,8 @@ func (e *Events) Observe(event scheduler.Event) {
 // all the old records that it missed.
 const maxEventAge = time.Minute
 
-// Learnt adds events for the records of other nodes, for clients with cluster scope.
-func (e *Events) Learnt(news []history.Entry) {
+// OnRemoteRecords adds events for the records of other nodes, for clients with cluster scope.
+func (e *Events) OnRemoteRecords(news []history.Entry) {
 	for i := range news {
 		event, ok := remoteEvent(&news[i])
 		if ok && time.Since(event.At.Time) < maxEventAge {

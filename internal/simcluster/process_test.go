@@ -72,7 +72,7 @@ func (p *process) run() {
 	}
 	p.w.mu.Lock()
 	p.d = d
-	p.shared = ledger.New(ledger.Config{Node: func() string { return p.m.name }, Store: orderly{p.records}, Learnt: d.Learnt, Seen: d.Seen, Answer: p.answer})
+	p.shared = ledger.New(ledger.Config{Node: func() string { return p.m.name }, Store: orderly{p.records}, OnRemoteRecords: d.OnRemoteRecords, Seen: d.Seen, Answer: p.answer})
 	version := p.m.version
 	p.w.mu.Unlock()
 	p.shared.Connect(exchange{p})

@@ -1,4 +1,0 @@
-package slots
-
-// Sheet is NodeState.
-type Sheet = NodeState
