@@ -9,52 +9,55 @@ import (
 	"net/url"
 	"strconv"
 	"strings"
-	"sync"
 
 	"github.com/hashicorp/consul/api"
 
 	"github.com/yacron2/yacron2/lease"
 )
 
-// dialer creates the client, and replaces it when the credentials change.
-type dialer struct {
-	cfg *Config
-
-	mu        sync.Mutex
-	current   *api.Client
+// client is an API client with one version of the credentials.
+type client struct {
+	*api.Client
 	transport *http.Transport
 	used      lease.Material
 }
 
-// client returns the client. Nothing is sent.
-func (d *dialer) client() (*api.Client, error) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if d.current != nil {
-		return d.current, nil
-	}
-	m, err := d.cfg.credentials().Load()
+// Reload replaces the client if the credentials have changed. It sends nothing. Invalid credentials
+// are an error, and the current client stays.
+func (s *Store) Reload() error {
+	m, err := s.cfg.credentials().Load()
 	if err != nil {
-		return nil, fmt.Errorf("consul: %w", err)
+		return fmt.Errorf("consul: %w", err)
+	}
+	if c := s.client.Load(); c != nil && m.Equal(c.used) {
+		return nil
 	}
 	transport := &http.Transport{
-		DialContext:         (&net.Dialer{Timeout: d.cfg.ConnectTimeout}).DialContext,
+		DialContext:         (&net.Dialer{Timeout: s.cfg.ConnectTimeout}).DialContext,
 		TLSClientConfig:     m.TLS,
-		TLSHandshakeTimeout: d.cfg.ConnectTimeout,
+		TLSHandshakeTimeout: s.cfg.ConnectTimeout,
 		MaxIdleConnsPerHost: 4,
 	}
 	c, err := api.NewClient(&api.Config{
-		Address:    strings.TrimSuffix(d.cfg.Address, "/"),
-		Scheme:     scheme(d.cfg.Address), // overrides CONSUL_HTTP_SSL
-		Datacenter: d.cfg.Datacenter,
+		Address:    strings.TrimSuffix(s.cfg.Address, "/"),
+		Scheme:     scheme(s.cfg.Address), // overrides CONSUL_HTTP_SSL
+		Datacenter: s.cfg.Datacenter,
 		Token:      "-", // keeps the library from reading a token file named in the environment
-		HttpClient: &http.Client{Transport: &configTransport{cfg: d.cfg, token: m.Secret, next: transport}, CheckRedirect: noRedirect},
+		HttpClient: &http.Client{Transport: &configTransport{cfg: &s.cfg, token: m.Secret, next: transport}, CheckRedirect: noRedirect},
 	})
 	if err != nil {
-		return nil, fmt.Errorf("consul: %w", err)
+		return fmt.Errorf("consul: %w", err)
 	}
-	d.current, d.transport, d.used = c, transport, m
-	return c, nil
+	if old := s.client.Swap(&client{Client: c, transport: transport, used: m}); old != nil {
+		old.transport.CloseIdleConnections()
+	}
+	return nil
+}
+
+// Close implements lease.Store.
+func (s *Store) Close() error {
+	s.client.Load().transport.CloseIdleConnections()
+	return nil
 }
 
 // configTransport sets token, namespace and partition from the configuration only. The library
@@ -100,30 +103,6 @@ func scheme(address string) string {
 	return "http"
 }
 
-// reload makes the next call use a new client if the credentials have changed. Invalid credentials
-// are an error, and the current client stays.
-func (d *dialer) reload() error {
-	m, err := d.cfg.credentials().Load()
-	if err != nil {
-		return fmt.Errorf("consul: %w", err)
-	}
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if d.current != nil && !m.Equal(d.used) {
-		d.transport.CloseIdleConnections()
-		d.current = nil
-	}
-	return nil
-}
-
-func (d *dialer) close() {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if d.transport != nil {
-		d.transport.CloseIdleConnections()
-	}
-}
-
 // The library reports some responses only as text with these prefixes: failed transactions without
 // the status, and failed session calls without the body.
 const (
@@ -144,8 +123,11 @@ func statusOf(err error) (code int, answered bool) {
 	return 0, strings.HasPrefix(text, failedRequest)
 }
 
-// failure adds the address and a remedy to an error.
+// failure adds the address and a remedy to an error, which may be nil.
 func (s *Store) failure(err error) error {
+	if err == nil {
+		return nil
+	}
 	code, answered := statusOf(err)
 	const maxMessage = 300
 	text := lease.OneLine(strings.TrimPrefix(err.Error(), failedRequest), maxMessage)

@@ -22,27 +22,22 @@ const (
 // keys implements lease.KV.
 type keys struct{ *Store }
 
+// get reads a key. The result is zero if it does not exist.
+func (s *Store) get(ctx context.Context, key string) (api.KVPair, error) {
+	pair, _, err := s.client.Load().KV().Get(key, consistent(ctx))
+	if pair == nil {
+		return api.KVPair{}, s.failure(err)
+	}
+	return *pair, nil
+}
+
 func (k keys) Get(ctx context.Context, key string) (lease.KeyValue, error) {
-	c, err := k.dialer.client()
-	if err != nil {
-		return lease.KeyValue{}, err
-	}
-	pair, _, err := c.KV().Get(key, consistent(ctx))
-	switch {
-	case err != nil:
-		return lease.KeyValue{}, k.failure(err)
-	case pair == nil:
-		return lease.KeyValue{}, nil
-	}
-	return lease.KeyValue{Key: key, Value: pair.Value, Revision: pair.ModifyIndex}, nil
+	p, err := k.get(ctx, key)
+	return lease.KeyValue{Key: p.Key, Value: p.Value, Revision: p.ModifyIndex}, err
 }
 
 func (k keys) List(ctx context.Context, prefix string) ([]lease.KeyValue, error) {
-	c, err := k.dialer.client()
-	if err != nil {
-		return nil, err
-	}
-	pairs, _, err := c.KV().List(prefix, consistent(ctx))
+	pairs, _, err := k.client.Load().KV().List(prefix, consistent(ctx))
 	if err != nil {
 		return nil, k.failure(err)
 	}
@@ -54,22 +49,11 @@ func (k keys) List(ctx context.Context, prefix string) ([]lease.KeyValue, error)
 }
 
 func (k keys) Keys(ctx context.Context, prefix string) ([]string, error) {
-	c, err := k.dialer.client()
-	if err != nil {
-		return nil, err
-	}
-	names, _, err := c.KV().Keys(prefix, "", consistent(ctx))
-	if err != nil {
-		return nil, k.failure(err)
-	}
-	return names, nil
+	names, _, err := k.client.Load().KV().Keys(prefix, "", consistent(ctx))
+	return names, k.failure(err)
 }
 
 func (k keys) Commit(ctx context.Context, hold *lease.Hold, writes []lease.KeyWrite) (done bool, err error) {
-	c, err := k.dialer.client()
-	if err != nil {
-		return false, err
-	}
 	var ops []*api.TxnOp
 	add := func(op api.KVTxnOp) {
 		// Operations do not inherit these from the client.
@@ -93,7 +77,7 @@ func (k keys) Commit(ctx context.Context, hold *lease.Hold, writes []lease.KeyWr
 		}
 		add(op)
 	}
-	done, r, _, err := c.Txn().Txn(ops, (&api.QueryOptions{}).WithContext(ctx))
+	done, r, _, err := k.client.Load().Txn().Txn(ops, (&api.QueryOptions{}).WithContext(ctx))
 	switch {
 	case err != nil:
 		return false, k.failure(err)
@@ -110,6 +94,6 @@ func (k keys) Commit(ctx context.Context, hold *lease.Hold, writes []lease.KeyWr
 	if hold != nil && slices.ContainsFunc(r.Errors, func(e *api.TxnError) bool { return e.OpIndex == 0 }) {
 		return false, fmt.Errorf("%w: %s", lease.ErrLost, strings.Join(what, ", "))
 	}
-	k.log.Debug("a transaction was refused", "reasons", what)
+	k.Log.Debug("a transaction was refused", "reasons", what)
 	return false, nil
 }

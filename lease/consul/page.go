@@ -27,10 +27,7 @@ func (s *Store) PageLimit() int { return 256 << 10 }
 
 // PutPage implements lease.Store.
 func (s *Store) PutPage(ctx context.Context, page []byte) error {
-	info, err := json.Marshal(pageInfo{Instance: s.cfg.Identity.InstanceID, Written: time.Now().UTC()})
-	if err != nil {
-		return err
-	}
+	info := lease.JSON(pageInfo{Instance: s.cfg.Identity.InstanceID, Written: time.Now().UTC()})
 	node := s.cfg.Identity.NodeName
 	done, err := s.KV.Commit(ctx, nil, []lease.KeyWrite{{Key: s.pageDataPrefix() + node, Value: page}, {Key: s.pageInfoPrefix() + node, Value: info}})
 	if err == nil && !done {

@@ -1,6 +1,7 @@
 package consul
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -8,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/consul/api"
@@ -68,9 +70,8 @@ func Timing(ttl time.Duration) lease.Timing {
 type Store struct {
 	*lease.Records
 	cfg    Config
-	log    hclog.Logger
 	key    string
-	dialer dialer
+	client atomic.Pointer[client]
 
 	blocking time.Duration // wait time of a blocking query
 
@@ -109,12 +110,11 @@ func New(cfg Config) (*Store, error) {
 	if cfg.Logger == nil {
 		cfg.Logger = hclog.NewNullLogger()
 	}
-	s := &Store{cfg: cfg, log: cfg.Logger.Named("consul"), key: cfg.ElectionKey, blocking: blocking, pageQuery: newBlockingQuery()}
-	s.dialer.cfg = &s.cfg
-	s.Records = &lease.Records{KV: keys{s}, Identity: cfg.Identity, Log: s.log,
+	s := &Store{cfg: cfg, key: cfg.ElectionKey, blocking: blocking, pageQuery: newBlockingQuery()}
+	s.Records = &lease.Records{KV: keys{s}, Identity: cfg.Identity, Log: cfg.Logger.Named("consul"),
 		Claims: s.key + "-claims/", Running: s.key + "/running/", Reboot: s.key + "/reboot", Floor: s.key + "/floor",
 		MaxWrites: maxWrites, MaxBytes: maxBytes, WholeMark: cfg.TTL / 5}
-	if _, err := s.dialer.client(); err != nil {
+	if err := s.Reload(); err != nil {
 		return nil, err
 	}
 	return s, nil
@@ -131,20 +131,16 @@ func writeOptions(ctx context.Context) *api.WriteOptions {
 
 // Read implements lease.Store.
 func (s *Store) Read(ctx context.Context) (lease.Snapshot, error) {
-	c, err := s.dialer.client()
+	p, err := s.get(ctx, s.key)
 	if err != nil {
 		return lease.Snapshot{}, err
 	}
-	pair, _, err := c.KV().Get(s.key, consistent(ctx))
-	if err != nil {
-		return lease.Snapshot{}, s.failure(err)
-	}
-	beside, err := s.KV.List(ctx, s.key+"/")
+	below, err := s.KV.List(ctx, s.key+"/")
 	if err != nil {
 		return lease.Snapshot{}, err
 	}
-	out := lease.Snapshot{Record: s.record(pair), Marks: s.Marks(beside)}
-	for _, kv := range beside {
+	out := lease.Snapshot{Record: s.record(p), Marks: s.Marks(below)}
+	for _, kv := range below {
 		if kv.Key != s.Reboot {
 			continue
 		}
@@ -155,84 +151,77 @@ func (s *Store) Read(ctx context.Context) (lease.Snapshot, error) {
 	return out, nil
 }
 
-// record decodes the leader record. pair is nil if the key does not exist.
-func (s *Store) record(pair *api.KVPair) lease.Record {
+// record decodes the leader record.
+func (s *Store) record(p api.KVPair) lease.Record {
 	r := lease.Record{Detail: map[string]any{"key": s.key, "session": nil}}
-	if pair == nil {
+	if p.Key == "" {
 		return r
 	}
 	var v value
-	if err := json.Unmarshal(pair.Value, &v); err != nil {
-		v = value{Holder: string(pair.Value)} // written by another program or by hand
+	if err := json.Unmarshal(p.Value, &v); err != nil {
+		v = value{Holder: string(p.Value)} // written by another program or by hand
 	}
-	r.Version = strconv.FormatUint(pair.ModifyIndex, 10)
-	r.Opaque = pair.ModifyIndex
-	if pair.Session == "" {
+	r.Version = strconv.FormatUint(p.ModifyIndex, 10)
+	r.Opaque = p.ModifyIndex
+	if p.Session == "" {
 		r.Released = v.Released
 		return r
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	r.Holder, r.HolderID, r.Own = v.Holder, pair.Session, pair.Session == s.session
-	r.HoldID = r.Version // nobody writes the key while it is held
-	if r.Holder == "" {
-		r.Holder = "?" // an empty name would mean free
-	}
-	r.Detail["session"] = pair.Session
+	r.Holder = cmp.Or(v.Holder, "?") // an empty name would mean free
+	r.HolderID, r.Own = p.Session, s.own(p.Session)
+	r.HoldID = r.Version // the key is not written while it is held
+	r.Detail["session"] = p.Session
 	return r
 }
 
 // Acquire implements lease.Store.
 func (s *Store) Acquire(ctx context.Context, seen lease.Record) (lease.Hold, error) {
-	c, err := s.dialer.client()
-	if err != nil {
-		return lease.Hold{}, err
-	}
 	s.mu.Lock()
 	acquiring := s.acquiring
 	s.mu.Unlock()
 	if index, ok := seen.Opaque.(uint64); seen.Own && ok {
 		if acquiring { // the response to an earlier write was lost
-			entry, _, err := c.Session().Renew(seen.HolderID, writeOptions(ctx))
+			alive, err := s.renewSession(ctx, seen.HolderID)
 			switch {
 			case err != nil:
-				return lease.Hold{}, s.failure(err)
-			case entry == nil:
+				return lease.Hold{}, err
+			case !alive:
 				return lease.Hold{}, lease.ErrHeld // the session has expired
 			}
 			return s.acquired(seen.HolderID, index), nil
 		}
-		// The hold is past its local deadline. End it and start a new one.
-		if err := s.endHold(ctx, c); err != nil {
+		// The hold is past its local deadline. End it and start a new one. Unlocking first avoids
+		// the lock delay.
+		if _, err := s.unlock(ctx, seen.HolderID, false); err != nil {
+			return lease.Hold{}, err
+		}
+		if err := s.destroy(ctx, seen.HolderID); err != nil {
 			return lease.Hold{}, err
 		}
 	}
-	session, err := s.openSession(ctx, c)
-	if err != nil {
-		return lease.Hold{}, err
-	}
-	data, err := json.Marshal(value{Holder: s.cfg.Identity.NodeName, Instance: s.cfg.Identity.InstanceID})
+	session, err := s.openSession(ctx)
 	if err != nil {
 		return lease.Hold{}, err
 	}
 	s.mu.Lock()
 	s.acquiring = true
 	s.mu.Unlock()
-	ok, _, err := c.KV().Acquire(&api.KVPair{Key: s.key, Value: data, Session: session}, writeOptions(ctx))
+	data := lease.JSON(value{Holder: s.cfg.Identity.NodeName, Instance: s.cfg.Identity.InstanceID})
+	locked, _, err := s.client.Load().KV().Acquire(&api.KVPair{Key: s.key, Value: data, Session: session}, writeOptions(ctx))
 	if err != nil {
 		return lease.Hold{}, s.failure(err)
 	}
-	if !ok {
-		return lease.Hold{}, s.refused(ctx, c)
-	}
-	pair, _, err := c.KV().Get(s.key, consistent(ctx))
+	p, err := s.get(ctx, s.key)
 	switch {
 	case err != nil:
-		return lease.Hold{}, s.failure(err) // the next read shows that this process holds the record
-	case pair == nil || pair.Session != session:
+		return lease.Hold{}, err // the next read shows whether this process holds the record
+	case !locked && p.Session == "":
+		s.logLockDelay()
+		return lease.Hold{}, lease.ErrLockDelay
+	case !locked || p.Session != session:
 		return lease.Hold{}, lease.ErrHeld
 	}
-	return s.acquired(session, pair.ModifyIndex), nil
+	return s.acquired(session, p.ModifyIndex), nil
 }
 
 func (s *Store) acquired(session string, index uint64) lease.Hold {
@@ -249,51 +238,36 @@ func sessionOf(hold lease.Hold) string {
 	return id
 }
 
-// refused returns why the key could not be locked. A free key is in its lock delay, which is logged
-// once. Consul does not report the remaining time.
-func (s *Store) refused(ctx context.Context, c *api.Client) error {
-	pair, _, err := c.KV().Get(s.key, consistent(ctx))
-	switch {
-	case err != nil:
-		return s.failure(err)
-	case pair != nil && pair.Session != "":
-		return lease.ErrHeld
-	}
+// logLockDelay logs each lock delay once. Consul does not report the remaining time.
+func (s *Store) logLockDelay() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !s.delayed {
 		s.delayed = true
-		s.log.Info("waiting for the lock delay of an invalidated session", "key", s.key, "lock-delay", s.cfg.LockDelay)
+		s.Log.Info("waiting for the lock delay of an invalidated session", "key", s.key, "lock-delay", s.cfg.LockDelay)
 	}
-	return lease.ErrLockDelay
 }
 
 // openSession returns a session that has never held the record. It renews the current one or
 // creates a new one.
-func (s *Store) openSession(ctx context.Context, c *api.Client) (string, error) {
+func (s *Store) openSession(ctx context.Context) (string, error) {
 	s.mu.Lock()
 	id, spent := s.session, s.spent
 	s.mu.Unlock()
 	if id != "" && spent {
-		if err := s.destroy(ctx, c, id); err != nil {
+		if err := s.destroy(ctx, id); err != nil {
 			return "", err
 		}
-		id = ""
-	}
-	if id != "" {
-		entry, _, err := c.Session().Renew(id, writeOptions(ctx))
-		if err != nil {
-			return "", s.failure(err)
-		}
-		if entry != nil {
-			return id, nil
+	} else if id != "" {
+		if alive, err := s.renewSession(ctx, id); err != nil || alive {
+			return id, err
 		}
 	}
-	id, _, err := c.Session().CreateNoChecks(&api.SessionEntry{
+	id, _, err := s.client.Load().Session().CreateNoChecks(&api.SessionEntry{
 		Name:      "yacron2 " + s.cfg.Identity.NodeName,
 		TTL:       s.cfg.TTL.String(),
 		Behavior:  api.SessionBehaviorRelease,
-		LockDelay: s.lockDelay(),
+		LockDelay: max(s.cfg.LockDelay, time.Nanosecond), // 0 would select the default of 15 s
 	}, writeOptions(ctx))
 	if err != nil {
 		return "", s.failure(err)
@@ -304,27 +278,22 @@ func (s *Store) openSession(ctx context.Context, c *api.Client) (string, error) 
 	return id, nil
 }
 
-// lockDelay returns the delay to request. Consul treats 0 as its default of 15 s, so 1 ns is used
-// for no delay.
-func (s *Store) lockDelay() time.Duration { return max(s.cfg.LockDelay, time.Nanosecond) }
+// renewSession restarts the session's TTL and reports whether the session still exists.
+func (s *Store) renewSession(ctx context.Context, id string) (alive bool, err error) {
+	entry, _, err := s.client.Load().Session().Renew(id, writeOptions(ctx))
+	return entry != nil, s.failure(err)
+}
 
-// endHold unlocks the key, which causes no lock delay, and destroys the session.
-func (s *Store) endHold(ctx context.Context, c *api.Client) error {
+// own reports whether the session belongs to this process.
+func (s *Store) own(session string) bool {
 	s.mu.Lock()
-	id := s.session
-	s.mu.Unlock()
-	if id == "" {
-		return nil
-	}
-	if _, err := s.unlock(ctx, c, id, false); err != nil {
-		return err
-	}
-	return s.destroy(ctx, c, id)
+	defer s.mu.Unlock()
+	return session != "" && session == s.session
 }
 
 // destroy ends the session. Older servers with ACLs return an error if it has already ended.
-func (s *Store) destroy(ctx context.Context, c *api.Client, id string) error {
-	if _, err := c.Session().Destroy(id, writeOptions(ctx)); err != nil && !strings.Contains(err.Error(), "Unknown session") {
+func (s *Store) destroy(ctx context.Context, id string) error {
+	if _, err := s.client.Load().Session().Destroy(id, writeOptions(ctx)); err != nil && !strings.Contains(err.Error(), "Unknown session") {
 		return s.failure(err)
 	}
 	s.mu.Lock()
@@ -336,37 +305,27 @@ func (s *Store) destroy(ctx context.Context, c *api.Client, id string) error {
 }
 
 // unlock frees the key and reports whether the session held it. released is stored in the key.
-func (s *Store) unlock(ctx context.Context, c *api.Client, session string, released bool) (held bool, err error) {
-	data, err := json.Marshal(value{Holder: s.cfg.Identity.NodeName, Released: released})
-	if err != nil {
-		return false, err
-	}
-	held, _, err = c.KV().Release(&api.KVPair{Key: s.key, Value: data, Session: session}, writeOptions(ctx))
-	if err != nil {
-		return false, s.failure(err)
-	}
-	return held, nil
+func (s *Store) unlock(ctx context.Context, session string, released bool) (held bool, err error) {
+	data := lease.JSON(value{Holder: s.cfg.Identity.NodeName, Released: released})
+	held, _, err = s.client.Load().KV().Release(&api.KVPair{Key: s.key, Value: data, Session: session}, writeOptions(ctx))
+	return held, s.failure(err)
 }
 
 // Renew implements lease.Store. It also checks the key, which a live session can lose.
 func (s *Store) Renew(ctx context.Context, hold lease.Hold) (lease.Hold, error) {
-	c, err := s.dialer.client()
+	id := sessionOf(hold)
+	alive, err := s.renewSession(ctx, id)
 	if err != nil {
 		return lease.Hold{}, err
 	}
-	id := sessionOf(hold)
-	entry, _, err := c.Session().Renew(id, writeOptions(ctx))
-	if err != nil {
-		return lease.Hold{}, s.failure(err)
-	}
-	if entry == nil {
+	if !alive {
 		return lease.Hold{}, fmt.Errorf("%w: Consul has invalidated its session", lease.ErrLost)
 	}
-	pair, _, err := c.KV().Get(s.key, consistent(ctx))
+	p, err := s.get(ctx, s.key)
 	switch {
 	case err != nil:
-		return lease.Hold{}, s.failure(err)
-	case pair == nil || pair.Session != id:
+		return lease.Hold{}, err
+	case p.Session != id:
 		return lease.Hold{}, fmt.Errorf("%w: key %s was deleted or unlocked", lease.ErrLost, s.key)
 	}
 	hold.Duration = s.cfg.TTL
@@ -375,29 +334,16 @@ func (s *Store) Renew(ctx context.Context, hold lease.Hold) (lease.Hold, error) 
 
 // Release implements lease.Store.
 func (s *Store) Release(ctx context.Context, hold lease.Hold) error {
-	c, err := s.dialer.client()
-	if err != nil {
-		return err
-	}
 	id := sessionOf(hold)
-	held, err := s.unlock(ctx, c, id, true)
+	held, err := s.unlock(ctx, id, true)
 	if err != nil {
 		return err
 	}
-	if err := s.destroy(ctx, c, id); err != nil {
-		s.log.Debug("failed to destroy the session", "error", err) // it will expire
+	if err := s.destroy(ctx, id); err != nil {
+		s.Log.Debug("failed to destroy the session", "error", err) // it will expire
 	}
 	if !held {
 		return lease.ErrLost
 	}
-	return nil
-}
-
-// Reload implements lease.Store.
-func (s *Store) Reload() error { return s.dialer.reload() }
-
-// Close implements lease.Store.
-func (s *Store) Close() error {
-	s.dialer.close()
 	return nil
 }

@@ -1,6 +1,7 @@
 package consul
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -23,9 +24,9 @@ const (
 	watchPause = 5 * time.Second
 )
 
-// Watch implements lease.Store.
+// Watch reports the first state of the key and each change, unless this process holds it.
 func (s *Store) Watch(ctx context.Context, changed func()) error {
-	var last keyState
+	var last *api.KVPair
 	query := newBlockingQuery()
 	for {
 		var pair *api.KVPair
@@ -36,12 +37,12 @@ func (s *Store) Watch(ctx context.Context, changed func()) error {
 		if err != nil {
 			return err
 		}
-		if now := stateOf(pair); now != last {
-			last = now
-			if !s.own(now) {
-				changed()
-			}
+		pair = cmp.Or(pair, new(api.KVPair)) // the key may not exist
+		differs := last == nil || pair.ModifyIndex != last.ModifyIndex || pair.Session != last.Session
+		if differs && !s.own(pair.Session) {
+			changed()
 		}
+		last = pair
 	}
 }
 
@@ -61,15 +62,11 @@ func (s *Store) next(ctx context.Context, q *blockingQuery, ask func(*api.Client
 	if err := lease.Sleep(ctx, q.limit.Reserve().Delay()); err != nil {
 		return err
 	}
-	c, err := s.dialer.client()
-	if err != nil {
-		return err
-	}
 	limited, cancel := context.WithTimeout(ctx, s.blocking+s.blocking/16+grace)
 	defer cancel()
 	options := consistent(limited)
 	options.WaitIndex, options.WaitTime = q.index, s.blocking
-	meta, err := ask(c, options)
+	meta, err := ask(s.client.Load().Client, options)
 	switch {
 	case ctx.Err() != nil:
 		return ctx.Err()
@@ -85,26 +82,4 @@ func (s *Store) next(ctx context.Context, q *blockingQuery, ask func(*api.Client
 	}
 	q.index = next
 	return nil
-}
-
-// keyState is what a watch compares. The zero value differs from every observed state, including
-// that of a missing key.
-type keyState struct {
-	known    bool
-	modified uint64
-	session  string
-}
-
-func stateOf(pair *api.KVPair) keyState {
-	if pair == nil {
-		return keyState{known: true}
-	}
-	return keyState{known: true, modified: pair.ModifyIndex, session: pair.Session}
-}
-
-// own reports whether this process holds the key.
-func (s *Store) own(v keyState) bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return v.session != "" && v.session == s.session
 }

@@ -22,7 +22,7 @@ func (s *Store) pagesPrefix() string { return s.key + "/pages/" }
 func (s *Store) PageLimit() int { return 256 << 10 }
 
 // PutPage implements lease.Store. The page is bound to a lease, so that etcd removes it when
-// nobody has replaced it for a long time.
+// it has not been replaced for lease.PageAge.
 func (s *Store) PutPage(ctx context.Context, page []byte) error {
 	c, err := s.dialer.client()
 	if err != nil {
@@ -33,10 +33,7 @@ func (s *Store) PutPage(ctx context.Context, page []byte) error {
 	name := fnv.New64a()
 	_, _ = name.Write([]byte(time.Now().UTC().Format(time.DateOnly) + key)) // never fails
 	id := int64(name.Sum64() & math.MaxInt64)
-	s.mu.Lock()
-	granted := s.pageLease == id
-	s.mu.Unlock()
-	if !granted {
+	if s.pageLease.Load() != id {
 		_, err := etcdserverpb.NewLeaseClient(c.ActiveConnection()).LeaseGrant(ctx,
 			&etcdserverpb.LeaseGrantRequest{ID: id, TTL: int64(lease.PageAge / time.Second)})
 		if err != nil && !errors.Is(rpctypes.Error(err), rpctypes.ErrLeaseExist) {
@@ -44,69 +41,46 @@ func (s *Store) PutPage(ctx context.Context, page []byte) error {
 		}
 	}
 	_, err = c.Put(ctx, key, s.cfg.Identity.InstanceID+"\n"+string(page), clientv3.WithLease(clientv3.LeaseID(id)))
-	s.mu.Lock()
-	s.pageLease = id
 	if err != nil {
-		s.pageLease = 0 // it may have been revoked
-	}
-	s.mu.Unlock()
-	if err != nil {
+		s.pageLease.Store(0) // it may have been revoked
 		return s.failure(err)
 	}
+	s.pageLease.Store(id)
 	return nil
 }
 
 // Pages implements lease.Store.
-func (s *Store) Pages(ctx context.Context) ([]lease.Page, error) {
-	c, err := s.dialer.client()
-	if err != nil {
-		return nil, err
-	}
+func (s *Store) Pages(ctx context.Context) (pages []lease.Page, err error) {
 	if s.pagesRead == 0 {
+		c, err := s.dialer.client()
+		if err != nil {
+			return nil, err
+		}
 		r, err := c.Get(ctx, s.pagesPrefix(), clientv3.WithPrefix())
 		if err != nil {
 			return nil, s.failure(err)
 		}
 		s.pagesRead = r.Header.Revision
-		return s.pages(r.Kvs), nil
+		return s.pages(r.Kvs...), nil
 	}
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	events := c.Watch(clientv3.WithRequireLeader(ctx), s.pagesPrefix(),
-		clientv3.WithPrefix(), clientv3.WithRev(s.pagesRead+1), clientv3.WithCreatedNotify())
-	for {
-		select {
-		case <-ctx.Done():
-			return nil, ctx.Err()
-		case <-c.replaced:
-			return nil, errors.New("the connection was replaced")
-		case r, open := <-events:
-			switch {
-			case !open:
-				return nil, errors.New("the watch has ended")
-			case errors.Is(r.Err(), rpctypes.ErrCompacted), r.Created && r.Header.Revision < s.pagesRead:
-				// Changes since the last call are gone, or etcd was restored: read all again.
-				s.pagesRead = 0
-				return nil, nil
-			case r.Err() != nil:
-				return nil, s.failure(r.Err())
-			}
-			var written []*mvccpb.KeyValue
-			for _, e := range r.Events {
-				s.pagesRead = e.Kv.ModRevision
-				if e.Type == clientv3.EventTypePut {
-					written = append(written, e.Kv)
-				}
-			}
-			if pages := s.pages(written); len(pages) > 0 {
-				return pages, nil
-			}
+	restored := false
+	err = s.watch(ctx, s.pagesPrefix(), func(r clientv3.WatchResponse) bool {
+		restored = r.Created && r.Header.Revision < s.pagesRead
+		for _, e := range r.Events {
+			s.pagesRead = e.Kv.ModRevision
+			pages = append(pages, s.pages(e.Kv)...) // a deleted key has no value and is skipped
 		}
+		return restored || len(pages) > 0
+	}, clientv3.WithPrefix(), clientv3.WithRev(s.pagesRead+1))
+	if restored || errors.Is(err, rpctypes.ErrCompacted) {
+		s.pagesRead = 0 // the changes are unknown, so the next call reads all pages
+		return nil, nil
 	}
+	return pages, err
 }
 
 // pages decodes the pages that other processes have written.
-func (s *Store) pages(kvs []*mvccpb.KeyValue) []lease.Page {
+func (s *Store) pages(kvs ...*mvccpb.KeyValue) []lease.Page {
 	var pages []lease.Page
 	for _, kv := range kvs {
 		instance, data, ok := strings.Cut(string(kv.Value), "\n")

@@ -1,11 +1,14 @@
 package etcd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -65,18 +68,17 @@ func Timing(ttl time.Duration) lease.Timing {
 type Store struct {
 	*lease.Records
 	cfg    Config
-	log    hclog.Logger
 	key    string
 	dialer dialer
 
 	mu            sync.Mutex
-	lease         clientv3.LeaseID // of this process; 0: none yet
-	warnedNoLease bool             // the record has no lease, and that was logged
-	full          bool             // etcd rejects writes for lack of space
-	checked       time.Time        // when etcd was last asked for its alarms
+	warnedNoLease bool      // the record has no lease, and that was logged
+	full          bool      // etcd rejects writes for lack of space
+	checked       time.Time // when etcd was last asked for its alarms
 
-	pageLease int64 // lease of this node's page; 0: none yet
-	pagesRead int64 // the revision up to which Pages has read; used only by Pages
+	leaseID   atomic.Int64 // of this process; 0: none
+	pageLease atomic.Int64 // lease of this node's page; 0: none yet
+	pagesRead int64        // the revision up to which Pages has read; used only by Pages
 }
 
 var _ lease.Store = (*Store)(nil)
@@ -94,9 +96,9 @@ func New(cfg Config) (*Store, error) {
 	if cfg.Logger == nil {
 		cfg.Logger = hclog.NewNullLogger()
 	}
-	s := &Store{cfg: cfg, log: cfg.Logger.Named("etcd"), key: cfg.ElectionName}
+	s := &Store{cfg: cfg, key: cfg.ElectionName}
 	s.dialer = dialer{cfg: &s.cfg}
-	s.Records = &lease.Records{KV: keys{s}, Identity: cfg.Identity, Log: s.log,
+	s.Records = &lease.Records{KV: keys{s}, Identity: cfg.Identity, Log: cfg.Logger.Named("etcd"),
 		Claims: s.key + "/claims/", Running: s.key + "/running/", Reboot: s.key + "/reboot", Floor: s.key + "/floor",
 		MaxWrites: maxWrites, MaxBytes: maxBytes, WholeMark: cfg.TTL / 5}
 	if _, err := cfg.credentials().Load(); err != nil {
@@ -124,7 +126,7 @@ func (s *Store) Read(ctx context.Context) (lease.Snapshot, error) {
 		return lease.Snapshot{}, s.failure(err)
 	}
 	out := lease.Snapshot{Marks: s.Marks(keyValues(r.Responses[3].GetResponseRange().Kvs))}
-	if out.Ran, err = lease.DecodeRan(value(r.Responses[2])); err != nil {
+	if out.Ran, err = lease.DecodeRan(first(r.Responses[2]).GetValue()); err != nil {
 		return lease.Snapshot{}, fmt.Errorf("key %s: %w", s.Reboot, err)
 	}
 	out.Record = s.record(first(r.Responses[0]), first(r.Responses[1]) != nil)
@@ -142,19 +144,16 @@ func (s *Store) record(kv *mvccpb.KeyValue, released bool) lease.Record {
 		s.warnedNoLease = false
 		return r
 	}
-	r.Holder = string(kv.Value)
+	r.Holder = cmp.Or(string(kv.Value), "?") // an empty name would mean free
 	r.HolderID = fmt.Sprintf("%x/%d", kv.Lease, kv.CreateRevision)
 	r.HoldID = strconv.FormatInt(kv.CreateRevision, 10)
 	r.Version = strconv.FormatInt(kv.ModRevision, 10)
-	r.Own = s.lease != clientv3.NoLease && clientv3.LeaseID(kv.Lease) == s.lease
+	r.Own = kv.Lease != 0 && kv.Lease == s.leaseID.Load()
 	r.Detail["leaseId"] = strconv.FormatInt(kv.Lease, 10)
 	r.Opaque = kv.CreateRevision
-	if r.Holder == "" {
-		r.Holder = "?" // an empty name would mean free
-	}
 	if kv.Lease == 0 && !s.warnedNoLease {
 		s.warnedNoLease = true
-		s.log.Warn("the election key was written manually and has no lease: no node can lead until it is deleted",
+		s.Log.Warn("the election key was written manually and has no lease: no node can lead until it is deleted",
 			"key", s.key, "value", string(kv.Value))
 	}
 	return r
@@ -177,7 +176,6 @@ func (s *Store) Acquire(ctx context.Context, seen lease.Record) (lease.Hold, err
 	r, err := c.Txn(ctx).
 		If(clientv3.Compare(clientv3.CreateRevision(s.key), "=", 0)).
 		Then(clientv3.OpPut(s.key, s.cfg.Identity.NodeName, clientv3.WithLease(id)), clientv3.OpDelete(s.releasedKey())).
-		Else(clientv3.OpGet(s.key)).
 		Commit()
 	if err != nil {
 		return lease.Hold{}, s.failure(err)
@@ -193,9 +191,7 @@ func (s *Store) Acquire(ctx context.Context, seen lease.Record) (lease.Hold, err
 // until it ends: a record that a timed-out request creates later is then recognised as this
 // process's own.
 func (s *Store) grant(ctx context.Context, c *client) (clientv3.LeaseID, time.Duration, error) {
-	s.mu.Lock()
-	id := s.lease
-	s.mu.Unlock()
+	id := clientv3.LeaseID(s.leaseID.Load())
 	if id != clientv3.NoLease {
 		granted, err := s.keepAlive(ctx, c, id)
 		if !errors.Is(err, lease.ErrLost) {
@@ -206,11 +202,8 @@ func (s *Store) grant(ctx context.Context, c *client) (clientv3.LeaseID, time.Du
 	if err != nil {
 		return 0, 0, s.failure(err)
 	}
-	granted := time.Duration(r.TTL) * time.Second
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.lease = r.ID
-	return r.ID, granted, nil
+	s.leaseID.Store(int64(r.ID))
+	return r.ID, time.Duration(r.TTL) * time.Second, nil
 }
 
 // keepAlive renews the lease and returns its TTL.
@@ -220,11 +213,7 @@ func (s *Store) keepAlive(ctx context.Context, c *client, id clientv3.LeaseID) (
 		return 0, s.failure(err)
 	}
 	if ttl <= 0 {
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		if s.lease == id {
-			s.lease = clientv3.NoLease
-		}
+		s.leaseID.CompareAndSwap(int64(id), 0)
 		return 0, fmt.Errorf("%w: it expired or was revoked in etcd", lease.ErrLost)
 	}
 	return time.Duration(ttl) * time.Second, nil
@@ -237,9 +226,7 @@ func (s *Store) Renew(ctx context.Context, hold lease.Hold) (lease.Hold, error) 
 	if err != nil {
 		return lease.Hold{}, err
 	}
-	s.mu.Lock()
-	id := s.lease
-	s.mu.Unlock()
+	id := clientv3.LeaseID(s.leaseID.Load())
 	if id == clientv3.NoLease {
 		return lease.Hold{}, lease.ErrLost
 	}
@@ -278,14 +265,10 @@ func (s *Store) Release(ctx context.Context, hold lease.Hold) error {
 	if err != nil {
 		return s.failure(err)
 	}
-	s.mu.Lock()
-	id := s.lease
-	s.lease = clientv3.NoLease
-	s.mu.Unlock()
-	if id != clientv3.NoLease {
+	if id := clientv3.LeaseID(s.leaseID.Swap(0)); id != clientv3.NoLease {
 		// No key is bound to it any more. If this fails, it expires.
 		if _, err := c.Revoke(ctx, id); err != nil {
-			s.log.Debug("failed to revoke the lease", "error", err)
+			s.Log.Debug("failed to revoke the lease", "error", err)
 		}
 	}
 	if !r.Succeeded {
@@ -296,6 +279,17 @@ func (s *Store) Release(ctx context.Context, hold lease.Hold) error {
 
 // Watch implements lease.Store.
 func (s *Store) Watch(ctx context.Context, changed func()) error {
+	foreign := func(e *clientv3.Event) bool { return e.Type != clientv3.EventTypePut || e.Kv.Lease != s.leaseID.Load() }
+	return s.watch(ctx, s.key, func(r clientv3.WatchResponse) bool {
+		if r.Created || slices.ContainsFunc(r.Events, foreign) {
+			changed()
+		}
+		return false
+	})
+}
+
+// watch passes each response of a watch to done, until that returns true or the watch fails.
+func (s *Store) watch(ctx context.Context, key string, done func(clientv3.WatchResponse) bool, options ...clientv3.OpOption) error {
 	c, err := s.dialer.client()
 	if err != nil {
 		return err
@@ -303,7 +297,7 @@ func (s *Store) Watch(ctx context.Context, changed func()) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	// Without this a member that has lost etcd's leader would keep the watch open and silent.
-	events := c.Watch(clientv3.WithRequireLeader(ctx), s.key, clientv3.WithCreatedNotify())
+	events := c.Watch(clientv3.WithRequireLeader(ctx), key, append(options, clientv3.WithCreatedNotify())...)
 	for {
 		select {
 		case <-ctx.Done():
@@ -316,23 +310,11 @@ func (s *Store) Watch(ctx context.Context, changed func()) error {
 				return errors.New("the watch has ended")
 			case r.Err() != nil:
 				return s.failure(r.Err())
-			case r.Created || s.foreign(r.Events):
-				changed()
+			case done(r):
+				return nil
 			}
 		}
 	}
-}
-
-// foreign reports whether another process may have changed the record.
-func (s *Store) foreign(events []*clientv3.Event) bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for _, e := range events {
-		if e.Type != clientv3.EventTypePut || clientv3.LeaseID(e.Kv.Lease) != s.lease {
-			return true
-		}
-	}
-	return false
 }
 
 // Reload implements lease.Store.
@@ -345,14 +327,6 @@ func (s *Store) Close() error { return s.dialer.close() }
 func first(r *etcdserverpb.ResponseOp) *mvccpb.KeyValue {
 	if kvs := r.GetResponseRange().Kvs; len(kvs) > 0 {
 		return kvs[0]
-	}
-	return nil
-}
-
-// value returns the first value of a range response, or nil.
-func value(r *etcdserverpb.ResponseOp) []byte {
-	if kv := first(r); kv != nil {
-		return kv.Value
 	}
 	return nil
 }
