@@ -210,3 +210,31 @@ func TestManyMarkedFirings(t *testing.T) {
 		}
 	}
 }
+
+// A page is received although the revision that wrote it was compacted.
+func TestPagesAfterCompaction(t *testing.T) {
+	t.Parallel()
+	e := newEtcd(t, realstore.EtcdOptions{})
+	s, err := New(e.config(t, leasetest.Process{Identity: lease.Identity{NodeName: "a", InstanceID: "1"}}, "yacron2/leader", patient))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.Close()
+	pages, err := s.Pages(t.Context())
+	e.Do(func(ctx context.Context, admin *clientv3.Client) error {
+		if _, err := admin.Put(ctx, s.pagesPrefix()+"b", "2\npage"); err != nil {
+			return err
+		}
+		r, err := admin.Put(ctx, "elsewhere", "x")
+		if err == nil {
+			_, err = admin.Compact(ctx, r.Header.Revision, clientv3.WithCompactPhysical())
+		}
+		return err
+	})
+	for err == nil && len(pages) == 0 {
+		pages, err = s.Pages(t.Context())
+	}
+	if err != nil || len(pages) != 1 || string(pages[0].Data) != "page" {
+		t.Errorf("pages %+v, %v", pages, err)
+	}
+}
