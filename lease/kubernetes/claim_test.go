@@ -135,7 +135,7 @@ func TestClaimsOfTheFutureWait(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if v := verdicts[0]; v.Outcome != election.Pending || v.Code != string(election.RefusedTooEarly) || !strings.Contains(v.Reason, "s by the clock of the API server") {
+	if v := verdicts[0]; v.Outcome != election.Pending || v.Code != string(election.RefusedTooEarly) || !strings.HasPrefix(v.Reason, "it is due in ") || !strings.Contains(v.Reason, "by the clock of the API server") {
 		t.Errorf("a claim by a clock an hour ahead: %+v", v)
 	}
 	must(t, "one beside it that is due", verdicts[1], election.Granted)

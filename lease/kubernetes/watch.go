@@ -94,12 +94,12 @@ func (s *Store) noWatch(err error) bool {
 
 // watch starts a watch. An unsuccessful status is a *statusError.
 func (c *client) watch(ctx context.Context) (io.ReadCloser, error) {
-	query := url.Values{"watch": {"true"}, "fieldSelector": {"metadata.name=" + c.name},
-		"timeoutSeconds": {strconv.Itoa(int(watchTimeout / time.Second))}}.Encode()
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, c.url(watch)+"?"+query, nil)
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, c.url(watch), nil)
 	if err != nil {
 		return nil, err
 	}
+	request.URL.RawQuery = url.Values{"watch": {"true"}, "fieldSelector": {"metadata.name=" + c.name},
+		"timeoutSeconds": {strconv.Itoa(int(watchTimeout / time.Second))}}.Encode()
 	request.Header.Set("Accept", "application/json")
 	sent := time.Now()
 	resp, err := c.http.Do(request)

@@ -5,7 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
+	"net/http/httptest"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -196,5 +198,21 @@ func TestHandOverByWatch(t *testing.T) {
 		leader.Stop(t)
 		next, took := c.AwaitLeader()
 		t.Logf("%s leads after %v; reads are %v apart", next.NodeName, took, period)
+	}
+}
+
+// A query in the server's address does not hide the parameters of a watch.
+func TestWatchReplacesQueryOfAddress(t *testing.T) {
+	watch := make(chan string, 1)
+	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, q *http.Request) {
+		watch <- q.URL.Query().Get("fieldSelector")
+	}))
+	defer server.Close()
+	n := openBare(t, server.URL+"?timeout=32s", io.Discard)
+	if err := n.Watch(n.ctx(), func() {}); !errors.Is(err, io.EOF) {
+		t.Fatalf("the watch ended with %v, want EOF", err)
+	}
+	if got, want := <-watch, "metadata.name="+leaseName; got != want {
+		t.Errorf("fieldSelector is %q, want %q", got, want)
 	}
 }
