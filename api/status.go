@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"strconv"
-	"strings"
 	"time"
 )
 
@@ -36,32 +35,46 @@ type JobStatus struct {
 }
 
 // String returns the line of the text form: the job's name and state.
-func (s JobStatus) String() string {
-	text := s.Job + ": " + s.Status
+func (s JobStatus) String() string { return string(s.appendText(nil)) }
+
+// appendText appends what String returns. It saves GET /status several allocations per job.
+func (s *JobStatus) appendText(out []byte) []byte {
+	out = append(append(out, s.Job...), ": "...)
 	switch {
 	case s.Status == StatusRunning:
-		text += " (pid: " + strings.ReplaceAll(strings.Trim(fmt.Sprint(s.PIDs), "[]"), " ", ", ") + ")"
+		out = append(out, "running (pid: "...)
+		for i, pid := range s.PIDs {
+			if i > 0 {
+				out = append(out, ", "...)
+			}
+			out = strconv.AppendInt(out, int64(pid), 10)
+		}
+		out = append(out, ')')
 	case s.Status != StatusScheduled:
+		out = append(out, s.Status...)
 	case s.Reboot:
-		text += " (" + rebootText + ")"
+		out = append(out, "scheduled ("+rebootText+")"...)
 	case s.ScheduledIn == nil:
-		text += " (never fires)"
+		out = append(out, "scheduled (never fires)"...)
 	default:
-		text += " (" + In(*s.ScheduledIn) + ")"
+		out = append(appendIn(append(out, "scheduled ("...), *s.ScheduledIn), ')')
 	}
 	switch {
 	case s.Paused == nil:
-		return text
+		return out
 	case s.Paused.Until.IsZero():
-		return text + ", paused until it is resumed"
+		return append(out, ", paused until it is resumed"...)
 	}
-	return text + ", paused until " + s.Paused.Until.UTC().Format(time.RFC3339)
+	return s.Paused.Until.UTC().AppendFormat(append(out, ", paused until "...), time.RFC3339)
 }
 
 // In formats seconds as a relative time: "in 14 seconds". It truncates, and treats negative values as
 // zero.
-func In(seconds float64) string {
-	value, unit := max(seconds, 0), " second"
+func In(seconds float64) string { return string(appendIn(nil, seconds)) }
+
+func appendIn(out []byte, seconds float64) []byte {
+	seconds = max(seconds, 0)
+	value, unit := seconds, " second"
 	switch {
 	case seconds >= 48*3600:
 		value, unit = seconds/86400, " day"
@@ -70,10 +83,12 @@ func In(seconds float64) string {
 	case seconds >= 120:
 		value, unit = seconds/60, " minute"
 	}
+	out = strconv.AppendInt(append(out, "in "...), int64(value), 10)
+	out = append(out, unit...)
 	if value >= 2 {
-		unit += "s"
+		out = append(out, 's')
 	}
-	return "in " + strconv.FormatInt(int64(value), 10) + unit
+	return out
 }
 
 // jobStatusWire is JobStatus as its JSON keys, each present in some states only.
@@ -126,9 +141,12 @@ func (s *JobStatus) UnmarshalJSON(data []byte) error {
 // StatusText returns the text form of GET /status: one line per job, without a final
 // newline.
 func StatusText(jobs []JobStatus) string {
-	lines := make([]string, len(jobs))
-	for i, job := range jobs {
-		lines[i] = job.String()
+	var out []byte
+	for i := range jobs {
+		if i > 0 {
+			out = append(out, '\n')
+		}
+		out = jobs[i].appendText(out)
 	}
-	return strings.Join(lines, "\n")
+	return string(out)
 }

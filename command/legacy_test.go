@@ -18,7 +18,7 @@ func TestTranslate(t *testing.T) {
 	none := filepath.Join(dir, "none")
 	for _, test := range []struct {
 		args string
-		want string // "" if unknown command for it
+		want string // "" if there is no equivalent command
 		code int
 		err  string
 	}{

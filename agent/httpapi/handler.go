@@ -132,13 +132,13 @@ func (h *handler) routes() router {
 		{method: http.MethodGet, pattern: pathReady, handler: h.readiness},
 		{method: http.MethodGet, pattern: "/status", handler: h.status},
 		{method: http.MethodGet, pattern: "/jobs", handler: scoped(h.jobs)},
-		{method: http.MethodGet, pattern: "/jobs/{name}", handler: scoped(h.withJob(h.job))},
+		{method: http.MethodGet, pattern: "/jobs/{name}", handler: h.withScopedJob(h.job)},
 		{method: http.MethodGet, pattern: "/jobs/{name}/next", handler: h.withJob(h.next)},
-		{method: http.MethodGet, pattern: "/jobs/{name}/runs", handler: scoped(h.withJob(h.runs))},
+		{method: http.MethodGet, pattern: "/jobs/{name}/runs", handler: h.withScopedJob(h.runs)},
 		{method: http.MethodGet, pattern: "/jobs/{name}/runs/{id}/output", handler: h.withJob(h.output)},
 		{method: http.MethodGet, pattern: "/jobs/{name}/runs/{id}/logs", handler: h.withJob(h.runLogs)},
-		{method: http.MethodGet, pattern: "/jobs/{name}/logs", handler: scoped(h.withJob(h.logs))},
-		{method: http.MethodGet, pattern: "/jobs/{name}/why", handler: scoped(h.withJob(h.why))},
+		{method: http.MethodGet, pattern: "/jobs/{name}/logs", handler: h.withScopedJob(h.logs)},
+		{method: http.MethodGet, pattern: "/jobs/{name}/why", handler: h.withScopedJob(h.why)},
 		{method: http.MethodGet, pattern: "/schedule/next", handler: h.preview},
 		{method: http.MethodGet, pattern: "/calendar.ics", handler: h.calendar},
 		{method: http.MethodGet, pattern: "/output", handler: h.search},
@@ -190,8 +190,11 @@ func (h *handler) description(w http.ResponseWriter, _ *http.Request) error {
 	return h.send(w, http.StatusOK, "application/yaml", openAPI)
 }
 
+// jobHandler is a handlerFunc for one job.
+type jobHandler func(http.ResponseWriter, *http.Request, scheduler.JobStatus) error
+
 // withJob looks up the job that a request names, and answers 404 if there is none.
-func (h *handler) withJob(next func(http.ResponseWriter, *http.Request, scheduler.JobStatus) error) handlerFunc {
+func (h *handler) withJob(next jobHandler) handlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) error {
 		job, ok := h.Dispatcher.Job(jobName(r))
 		if !ok {
@@ -199,4 +202,11 @@ func (h *handler) withJob(next func(http.ResponseWriter, *http.Request, schedule
 		}
 		return next(w, r, job)
 	}
+}
+
+// withScopedJob is withJob followed by scoped, so an unknown job is a 404 even with an invalid scope.
+func (h *handler) withScopedJob(next jobHandler) handlerFunc {
+	return h.withJob(func(w http.ResponseWriter, r *http.Request, job scheduler.JobStatus) error {
+		return scoped(func(w http.ResponseWriter, r *http.Request) error { return next(w, r, job) })(w, r)
+	})
 }

@@ -16,8 +16,8 @@ import (
 
 // jobList caches the encoded entries of GET /jobs, which dashboards poll. For most jobs only
 // scheduled_in changes between requests, so the JSON before and after that number is reused. Encoding
-// everything takes at least four times as long (BenchmarkAPI, jobs=1000). The published p99 of
-// GET /jobs with ten clients depends on this cache (BenchmarkAPIClients, website/performance.md).
+// everything takes at least four times as long (BenchmarkAPI, jobs=1000). The README's p99 of
+// GET /jobs with ten clients depends on this cache (BenchmarkAPIClients).
 type jobList struct {
 	mu      sync.Mutex
 	entries []jobEntry // in the order of the jobs

@@ -27,7 +27,7 @@ func (h *handler) logs(w http.ResponseWriter, r *http.Request, job scheduler.Job
 	if err != nil {
 		return err
 	}
-	if newest, ok := h.newestRun(name); ok && clusterScope(r) && newest.Node != h.Node() {
+	if newest, ok := h.remoteRun(r, name); ok {
 		lines, err := h.Records.Output(r.Context(), newest)
 		if err != nil {
 			return unavailable(err.Error())
@@ -148,12 +148,15 @@ func apiLine(line history.Line) api.LogLine {
 	return out
 }
 
-// newestRun returns the run of a job that was started last, on any node.
-func (h *handler) newestRun(job string) (newest history.Run, ok bool) {
+// remoteRun returns the newest run of a job, if it is on another node and the request has cluster scope.
+func (h *handler) remoteRun(r *http.Request, job string) (newest history.Run, ok bool) {
+	if !clusterScope(r) {
+		return newest, false
+	}
 	for _, run := range slices.Concat(h.History.ClusterRuns(job, shownRuns), h.History.ClusterStarted()) {
 		if run.Job == job && !run.StartedAt.Before(newest.StartedAt) {
 			newest, ok = run, true
 		}
 	}
-	return newest, ok
+	return newest, ok && newest.Node != h.Node()
 }

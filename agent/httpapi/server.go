@@ -75,10 +75,10 @@ func (s *Server) Apply(cfg Settings) error {
 	g := newGuard(cfg.tokens, cfg.hosts, append([]string{pathHealth, pathReady}, cfg.open...), s.failures, s.api)
 	if old := s.guard.Load(); old != nil && slices.Equal(old.tokens, g.tokens) {
 		g.streams, g.endStreams = old.streams, old.endStreams
-	} else if old != nil {
-		defer old.endStreams() // after the swap, so that clients cannot reconnect with an old token
 	}
-	s.guard.Store(g)
+	if old := s.guard.Swap(g); old != nil && old.streams != g.streams {
+		old.endStreams() // after the swap, so that clients cannot reconnect with an old token
+	}
 	s.certs.setFiles(cfg.certFile, cfg.keyFile)
 	changedMode := cfg.socketMode != s.config.socketMode
 	s.config = cfg
