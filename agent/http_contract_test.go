@@ -188,6 +188,7 @@ func (x *contractRun) answers() {
 		{"GET", "/jobs/off/runs", nil, "", 200, mediaJSON, `{"name":"off","runs":[],`},
 		{"GET", "/jobs/off/runs?scope=cluster", nil, "", 200, mediaJSON, `{"name":"off","runs":[{"outcome":"failure",`},
 		{"GET", "/jobs/off/runs?scope=all", nil, "", 400, "text/plain; charset=utf-8", "scope must be cluster"},
+		{"GET", "/jobs/nobody/runs?scope=all", nil, "", 404, "text/plain; charset=utf-8", "404: Not Found"},
 		{"GET", "/jobs/off/why?scope=all", nil, "", 400, "text/plain; charset=utf-8", "scope must be cluster"},
 		{"GET", "/jobs/off/runs/failed/output", nil, "", 200, "text/plain; charset=utf-8", "no\n"},
 		{"GET", "/jobs/off/runs/failed/output", asJSON, "", 200, mediaJSON, `{"run_id":"failed","node":"node-b","lines":[{"stream":"stderr","line":"no"}]}`},

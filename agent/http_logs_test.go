@@ -3,6 +3,7 @@ package agent
 import (
 	"context"
 	"errors"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"slices"
@@ -224,6 +225,46 @@ func TestLogsEndWithTheirAddress(t *testing.T) {
 		t.Fatal(err)
 	}
 	a.CancelRunning()
+}
+
+// If follow=false stops at its line limit, a client that resumes after the end event misses no line.
+func TestLogsEndIDIsThatOfTheLastLineSent(t *testing.T) {
+	pipe := filepath.Join(t.TempDir(), "pipe")
+	makeFIFO(t, pipe)
+	a := startAgent(t, `
+jobs:
+  - name: counter
+    command: cat `+pipe+`
+    schedule: "@yearly"
+    captureStdout: true
+`, "")
+	if err := a.client.Start(t.Context(), "counter"); err != nil {
+		t.Fatal(err)
+	}
+	eventually(t, "the run has a log", func() bool {
+		_, _, ok := a.dispatcher.Logs("counter")
+		return ok
+	})
+	log, id, _ := a.dispatcher.Logs("counter")
+	follower := log.Subscribe() // makes the log keep more lines than one response holds
+	defer follower.Close()
+	const total = 2000
+	if err := os.WriteFile(pipe, []byte(strings.Repeat("x\n", total)), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for follower.Position() < total {
+		if _, _, err := follower.Next(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+	}
+	w, r := httptest.NewRecorder(), httptest.NewRequest("GET", "/jobs/counter/logs?follow=false", nil)
+	r.Header.Set("Last-Event-ID", id+"-0")
+	a.web.ServeHTTP(w, r)
+	body := w.Body.String()
+	sent := strings.Count(body, "event: line\n")
+	if sent == 0 || sent == total || !strings.Contains(body, "id: "+id+"-"+strconv.Itoa(sent)+"\nevent: end\n") {
+		t.Errorf("%d of %d lines were sent, and the stream ends with %q", sent, total, body[max(0, len(body)-200):])
+	}
 }
 
 // follow=false returns the output so far, although the run is still active.
