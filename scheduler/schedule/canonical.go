@@ -1,11 +1,10 @@
 package schedule
 
 import (
-	"cmp"
+	"bytes"
 	"fmt"
 	"math/bits"
 	"strconv"
-	"strings"
 )
 
 // Canonical returns a text that is equal for equivalent schedules. It normalises macros, names, 0
@@ -17,62 +16,99 @@ func (s *Schedule) Canonical() string { return s.canonical }
 // canonical is part of job-set IDs, so its format must not change.
 func (s *spec) canonical() string {
 	c := &s.calendar
-	values := func(set uint64, i int) []string {
-		return fields[i].ranges(func(n int) bool { return set&(1<<n) != 0 })
+	b := make([]byte, 0, 128) // each list item is followed by a comma until endField
+	b = endField(appendSet(b, c.values.Second, allSixty))
+	b = endField(appendSet(b, c.values.Minute, allSixty))
+	b = endField(appendSet(b, c.values.Hour, allHours))
+	b = endField(c.appendMonthDays(b))
+	b = endField(appendSet(b, c.values.Month, allMonths))
+	b = endField(c.appendWeekdays(b))
+	b = endField(c.appendYears(b))
+	if c.either {
+		b = append(b, "either-day "...)
 	}
-	days, weekdays := values(c.values.Dom, fieldDayOfMonth), values(c.values.Dow, fieldDayOfWeek)
-	for rest := c.fromEnd; rest != 0; rest &= rest - 1 {
-		days = append(days, strings.TrimSuffix("L-"+strconv.Itoa(bits.TrailingZeros32(rest)), "-0"))
+	if !s.fixed && c.values.Minute != allSixty && c.values.Hour != allHours {
+		b = append(b, "follows-clock "...)
+	}
+	return string(b[:len(b)-1])
+}
+
+// endField replaces the last comma with a space. A field without items is written as "none".
+func endField(b []byte) []byte {
+	b, found := bytes.CutSuffix(b, []byte(","))
+	if !found {
+		b = append(b, "none"...)
+	}
+	return append(b, ' ')
+}
+
+func appendRange(b []byte, first, last int) []byte {
+	if first < last {
+		b = append(strconv.AppendInt(b, int64(first), 10), '-')
+	}
+	return append(strconv.AppendInt(b, int64(last), 10), ',')
+}
+
+// appendSet appends a bit set as ascending numbers and ranges, or as "*".
+func appendSet(b []byte, set, all uint64) []byte {
+	if set == all {
+		return append(b, "*,"...)
+	}
+	for set != 0 {
+		first := bits.TrailingZeros64(set)
+		n := bits.TrailingZeros64(^(set >> first))
+		b = appendRange(b, first, first+n-1)
+		set &^= (1<<n - 1) << first
+	}
+	return b
+}
+
+func (c *calendar) appendMonthDays(b []byte) []byte {
+	b = appendSet(b, c.values.Dom, allDays)
+	if c.fromEnd&1 != 0 {
+		b = append(b, "L,"...)
+	}
+	for rest := c.fromEnd &^ 1; rest != 0; rest &= rest - 1 {
+		b = fmt.Appendf(b, "L-%d,", bits.TrailingZeros32(rest))
 	}
 	for rest := c.nearWeekday; rest != 0; rest &= rest - 1 {
-		days = append(days, strconv.Itoa(bits.TrailingZeros32(rest))+"W")
+		b = fmt.Appendf(b, "%dW,", bits.TrailingZeros32(rest))
 	}
 	if c.lastWeekday {
-		days = append(days, "LW")
+		b = append(b, "LW,"...)
 	}
+	return b
+}
+
+func (c *calendar) appendWeekdays(b []byte) []byte {
+	b = appendSet(b, c.values.Dow, allWeekday)
 	for d := range 7 {
 		for n, set := range c.nth {
 			if set&(1<<d) != 0 {
-				weekdays = append(weekdays, fmt.Sprintf("%d#%d", d, n))
+				b = fmt.Appendf(b, "%d#%d,", d, n)
 			}
 		}
 		if c.lastDow&(1<<d) != 0 {
-			weekdays = append(weekdays, "L"+strconv.Itoa(d))
+			b = fmt.Appendf(b, "L%d,", d)
 		}
 	}
-	words := make([]string, 0, len(fields))
-	for _, list := range [][]string{
-		values(c.values.Second, fieldSecond), values(c.values.Minute, fieldMinute), values(c.values.Hour, fieldHour),
-		days, values(c.values.Month, fieldMonth), weekdays, fields[fieldYear].ranges(c.years.has),
-	} {
-		words = append(words, cmp.Or(strings.Join(list, ","), "none"))
-	}
-	if c.either {
-		words = append(words, "either-day")
-	}
-	if !s.fixed && c.values.Minute != allSixty && c.values.Hour != allHours {
-		words = append(words, "follows-clock")
-	}
-	return strings.Join(words, " ")
+	return b
 }
 
-// ranges lists a set of the field's values as numbers and ranges, ascending, or as "*".
-func (f *field) ranges(has func(int) bool) (list []string) {
-	for n := f.min; n <= f.top(); n++ {
-		first := n
-		for has(n) {
-			n++
+func (c *calendar) appendYears(b []byte) []byte {
+	for year := firstYear; year <= lastYear; year++ {
+		first := year
+		for c.years.has(year) {
+			year++
 		}
-		switch {
-		case first == f.min && n > f.top():
-			return []string{"*"}
-		case n == first+1:
-			list = append(list, strconv.Itoa(first))
-		case n > first:
-			list = append(list, strconv.Itoa(first)+"-"+strconv.Itoa(n-1))
+		if first == firstYear && year > lastYear {
+			return append(b, "*,"...)
+		}
+		if year > first {
+			b = appendRange(b, first, year-1)
 		}
 	}
-	return list
+	return b
 }
 
 // Key is equal for schedules with the same firings.

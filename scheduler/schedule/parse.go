@@ -95,8 +95,8 @@ func (p *parser) parse(dayMatch DayMatch) error {
 }
 
 // split is like strings.Fields, but keeps the offsets.
-func split(text string) (words []word) {
-	end := 0
+func split(text string) []word {
+	words, end := make([]word, 0, len(fields)), 0
 	for field := range strings.FieldsSeq(text) {
 		begin := end + strings.Index(text[end:], field)
 		words, end = append(words, word{field, begin}), begin+len(field)
