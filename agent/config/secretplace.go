@@ -1,6 +1,7 @@
 package config
 
 import (
+	"math"
 	"strings"
 	"unicode/utf8"
 )
@@ -47,38 +48,47 @@ func (s *source) inSecret(at pos) bool {
 // belowSecret reports whether a line is nested under a secret key. It uses only indentation and
 // braces, because the file may not parse.
 func (s *source) belowSecret(line int) bool {
-	const most = 2000 // lines to look back
-	switch s.dialect {
-	case yamlDialect:
-		depth := yamlDepth(s.line(line))
-		for n := line - 1; n > 0 && n > line-most && depth > 0; n-- {
-			text := s.line(n)
-			d := yamlDepth(text)
-			if d < 0 || d >= depth {
-				continue
-			}
-			// A key after a dash is nested deeper than the dash.
-			key := 2 * (len(text) - len(strings.TrimLeft(text, " -")))
-			if m := parentKey().FindStringSubmatch(text); m != nil && depth > key && secretParent().MatchString(m[1]) {
-				return true
-			}
-			depth = d
+	if s.parents == nil && s.dialect != crontabDialect {
+		s.findParents()
+	}
+	const most = 2000 // levels to look up
+	for range most {
+		if line >= len(s.parents) || s.parents[line] == 0 {
+			break
 		}
-	case hclDialect:
-		open := 0
-		for n := line - 1; n > 0 && n > line-most; n-- {
-			text := s.line(n)
-			open += strings.Count(text, "}") + strings.Count(text, "]") - strings.Count(text, "{") - strings.Count(text, "[")
-			if open >= 0 {
-				continue
-			}
-			open = 0
-			if m := parentKey().FindStringSubmatch(text); m != nil && secretParent().MatchString(m[1]) {
-				return true
-			}
+		child := s.line(line)
+		line = int(s.parents[line])
+		text := s.line(line)
+		if key := 2 * (len(text) - len(strings.TrimLeft(text, " -"))); s.dialect == yamlDialect && yamlDepth(child) <= key {
+			continue // nested under the dash, but not under the key that follows it
+		}
+		if m := parentKey().FindStringSubmatch(text); m != nil && secretParent().MatchString(m[1]) {
+			return true
 		}
 	}
 	return false
+}
+
+// findParents sets s.parents. The depth of a line is its indentation in YAML, and the number of
+// brackets open at its start in HCL.
+func (s *source) findParents() {
+	type level struct{ line, depth int }
+	stack, open := []level{{0, math.MinInt}}, 0
+	s.line(1) // sets s.starts
+	s.parents = make([]int32, len(s.starts)+1)
+	for n := 1; n < len(s.parents); n++ {
+		text, depth := s.line(n), open
+		if s.dialect == hclDialect {
+			open += strings.Count(text, "{") + strings.Count(text, "[") - strings.Count(text, "}") - strings.Count(text, "]")
+		} else if depth = yamlDepth(text); depth < 0 {
+			continue
+		}
+		for stack[len(stack)-1].depth >= depth {
+			stack = stack[:len(stack)-1]
+		}
+		s.parents[n] = int32(stack[len(stack)-1].line)
+		stack = append(stack, level{n, depth})
+	}
 }
 
 // yamlDepth ranks lines by indentation. A dash ranks deeper than a key in the same column. Blank lines

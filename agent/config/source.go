@@ -24,7 +24,8 @@ type source struct {
 	path    string // absolute, cleaned; the identity of the file in include chains
 	text    []byte
 	dialect dialect
-	starts  []int // offsets of the lines, computed when first needed
+	starts  []int   // offsets of the lines, computed when first needed
+	parents []int32 // by line number: the line it is nested under, or 0; computed when first needed
 
 	public   bool // all users on this machine can read the file
 	secretAt pos  // a secret in a public file; line 0: none

@@ -2,6 +2,7 @@ package config
 
 import (
 	"encoding/binary"
+	"strings"
 	"testing"
 	"unicode/utf16"
 )
@@ -33,6 +34,21 @@ func TestMaskLine(t *testing.T) {
 		got, caret := maskLine([]rune(tt.line), tt.caret, tt.dialect, nil)
 		if string(got) != tt.want || caret != tt.wantsCaret {
 			t.Errorf("%s\ngot  %s, %d\nwant %s, %d", tt.line, string(got), caret, tt.want, tt.wantsCaret)
+		}
+	}
+}
+
+func TestBelowSecretInLongBlocks(t *testing.T) {
+	const lines = 3000
+	for d, text := range map[dialect]string{
+		yamlDialect: "- headers:\n" + strings.Repeat("    A: b\n", lines) + "\n  name: a\n",
+		hclDialect:  "headers = {\n" + strings.Repeat("A = [1]\n", lines) + "}\nname = 1\n",
+	} {
+		src := &source{text: []byte(text), dialect: d}
+		for line, want := range map[int]bool{0: false, 1: false, 2: true, lines + 1: true, lines + 3: false, lines + 9: false} {
+			if got := src.belowSecret(line); got != want {
+				t.Errorf("dialect %d, line %d: got %v, want %v", d, line, got, want)
+			}
 		}
 	}
 }
