@@ -184,7 +184,7 @@ func NewDispatcher(cfg DispatcherConfig) (*Dispatcher, error) {
 		environ:   inheritedEnvironment(environ),
 		wake:      make(chan struct{}, 1),
 		entries:   make(map[string]*entry),
-		claimed:   newClaimedSet(),
+		claimed:   make(claimedSet),
 		opened:    openFirings{list: make(map[firingKey]*openFiring)},
 		owing:     make(map[string]*entry),
 		reserved:  make(map[reservationKey]reservation),

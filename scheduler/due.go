@@ -133,7 +133,7 @@ func (d *Dispatcher) prepareClaim(f *firing) bool {
 		d.record(f, stillRunning)
 		return false
 	}
-	d.claimed.add(e.name, f.at)
+	d.claimed.add(e.job, f.at)
 	return true
 }
 
@@ -150,7 +150,7 @@ func (d *Dispatcher) claimedBefore(f *firing) {
 // fireUnclaimed starts a firing of a clustered job without a claim, since no majority can be
 // asked. mu is held.
 func (d *Dispatcher) fireUnclaimed(f *firing, v election.Decision) {
-	d.claimed.add(f.entry.name, f.at)
+	d.claimed.add(f.entry.job, f.at)
 	d.fire(f, 0, verdictOf(DecidedRun, v))
 }
 

@@ -24,6 +24,7 @@ type openFiring struct {
 
 	remind   time.Time // when to tell the other nodes that it is open
 	ready    time.Time // until then, a record of it may be on its way from another node
+	yielded  bool      // it has waited once because its job was contested
 	givenUp  bool      // it must not start any more, although its deadline is not over
 	silent   bool      // its owner runs a version that records nothing for others
 	other    string    // the last other node that owned it, "" if none did

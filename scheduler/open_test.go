@@ -254,3 +254,44 @@ func TestOpenFiringIsPassedToANodeThatStarts(t *testing.T) {
 		equal(t, "firings", h.firings("j"), []string{"00:01/1"})
 	})
 }
+
+// A restarted leader starts all firings that it is reminded of, although it has claimed a newer one.
+func TestRemindersAfterANewerClaim(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		began := time.Now()
+		wait(35 * time.Second)
+		h.begin(true, newFakeCoordinator(leading(time.Now())), testJob(t, "j", "*/10 * * * * * *", policy(election.Leader), startsWithin(time.Minute)))
+		wait(6 * time.Second)
+		for range 2 { // repeated reminders start nothing
+			for _, second := range []time.Duration{10, 20, 30} {
+				h.OnRemoteRecords([]history.Entry{{Open: &history.Missed{Job: "j", Firing: began.Add(second * time.Second)}}})
+			}
+			wait(2 * time.Second)
+		}
+		equal(t, "starts", h.runner.of("j"), []string{"00:00:40", "00:00:42", "00:00:42", "00:00:42"})
+	})
+}
+
+// A node that leads only until it learns of another node's quorum leaves the open firings to that node.
+func TestLateClaimYieldsToAReturningLeader(t *testing.T) {
+	for _, takesOver := range []bool{true, false} {
+		bubble(t, func(t *testing.T, h *harness) {
+			co := newFakeCoordinator(alone(time.Now()))
+			h.begin(true, co, testJob(t, "j", "1 0 * * *", policy(election.Leader), startsWithin(20*time.Second)))
+			wait(62 * time.Second)
+			s := clusterOf(time.Now(), []string{"c"}, nil).State()
+			s.Peers = slices.Clone(s.Peers)
+			s.Peers[0].MutualAgreeing = []string{}
+			co.set(election.NewView(s))
+			wait(contestWait / 2)
+			equal(t, "claims", co.askedFor("j"), nil)
+			want := []string{"00:01:00"}
+			if takesOver {
+				co.set(following())
+				want = nil
+			}
+			wait(contestWait)
+			equal(t, "claims", co.askedFor("j"), want)
+		})
+	}
+}

@@ -199,8 +199,9 @@ func (d *Dispatcher) fireOwed(f *firing, token uint64) {
 	v := verdict{outcome: DecidedRun, code: CodeOwed, owner: d.node(), reason: "it could not run when it was due"}
 	if f.trigger == TriggerAfter {
 		v.code, v.reason = CodeAfter, "the jobs before it have ended"
-		d.claimed.add(f.entry.name, f.at)
+		d.claimed.add(f.entry.job, f.at)
 	} else if d.needsClaim(f.entry.job) {
+		d.claimed.add(f.entry.job, f.at)
 		d.opened.closed.add(f.key(), true, d.now()) // so that no reminder makes it owed again
 		for _, x := range d.opened.list {
 			f.ahead = f.ahead || x.entry == f.entry && x.at.Before(f.at)
@@ -208,9 +209,6 @@ func (d *Dispatcher) fireOwed(f *firing, token uint64) {
 	}
 	if f.trigger == TriggerSchedule {
 		v.code, v.reason = CodeSlot, "a slot is available for each of its limits"
-		if d.needsClaim(f.entry.job) {
-			d.claimed.add(f.entry.name, f.at)
-		}
 	}
 	d.fire(f, token, v)
 }

@@ -53,6 +53,17 @@ func (d *Dispatcher) mayClaim(job *Job, v election.Decision) bool {
 		job.ClusterPolicy == election.PreferLeader && v.Code == election.CodeHold && v.Owner == d.node() && d.mustClaim(job)
 }
 
+// contested reports whether a node that outranks this one for a Leader job is up, but is not yet known to
+// have a quorum. When a quorum forms, both nodes lead for a moment. If both claimed the open firings at
+// once, they would split the votes. mu is held.
+func (d *Dispatcher) contested(job *Job) bool {
+	if job.ClusterPolicy != election.Leader || d.usesLease() {
+		return false
+	}
+	first := election.Decide(election.PreferLeader, d.elect, d.view.Among(job.Nodes), job.Name).Owner
+	return first != "" && first != d.node()
+}
+
 // claimsRetries reports whether an attempt has to be granted by the cluster. mu is held.
 func (d *Dispatcher) claimsRetries(job *Job) bool {
 	return d.mustClaim(job) && d.coordinator != nil && d.view != nil
