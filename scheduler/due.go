@@ -69,6 +69,10 @@ func (d *Dispatcher) decide(f *firing, now time.Time) bool {
 		d.record(f, miss(CodeDisabled, job.DisabledReason))
 	case now.After(deadline(job, f.at)):
 		d.recordMiss(f, tooLate(job, f.at, now))
+	case d.mustClaim(job) && d.contested(job):
+		if x := d.open(*f, miss(CodeUnclaimed, "it was due during a change of leader, and no node claimed it")); x != nil {
+			d.opened.reviewAt(x.yield(now))
+		}
 	case d.mustClaim(job):
 		return d.prepareClaim(f)
 	case d.needsClaim(job):

@@ -20,7 +20,7 @@ const (
 	remindEvery = 10 * time.Second
 	// recordWait is how long records of other nodes take at most while all is well.
 	recordWait = time.Second
-	// contestWait is how long a late claim waits for a node that is about to take the job over.
+	// contestWait is how long a claim waits for a node that is about to take the job over.
 	contestWait = time.Second / 2
 	// openLimit bounds the open firings. Beyond it, the oldest are recorded as missed.
 	openLimit = 50_000
@@ -148,8 +148,7 @@ func (d *Dispatcher) reviewOpen(now time.Time, viewChanged bool) (claims []*firi
 			d.queue(&x.firing, v, now)
 		case !d.mayClaim(job, v):
 		case !x.yielded && d.contested(job):
-			x.yielded, x.ready = true, now.Add(min(contestWait, x.until.Sub(now)/2))
-			again = x.ready
+			again = x.yield(now)
 		default:
 			over = true
 			if d.skipPaused(&x.firing, now) {

@@ -33,6 +33,12 @@ type openFiring struct {
 	record   time.Time // when this node records that it was missed, without a claim; zero: not yet decided
 }
 
+// yield postpones the claim within the deadline, and returns until when.
+func (x *openFiring) yield(now time.Time) time.Time {
+	x.yielded, x.ready = true, now.Add(min(contestWait, x.until.Sub(now)/2))
+	return x.ready
+}
+
 func (x *openFiring) setHolder(v election.Verdict) {
 	x.holder, x.holderName, x.missing = cmp.Or(v.HolderID, v.Holder), cmp.Or(v.Holder, v.HolderID), time.Time{}
 }

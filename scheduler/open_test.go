@@ -272,13 +272,16 @@ func TestRemindersAfterANewerClaim(t *testing.T) {
 	})
 }
 
-// A node that leads only until it learns of another node's quorum leaves the open firings to that node.
-func TestLateClaimYieldsToAReturningLeader(t *testing.T) {
-	for _, takesOver := range []bool{true, false} {
+// A node that leads only until it learns of another node's quorum leaves firings to that node.
+func TestClaimYieldsToAReturningLeader(t *testing.T) {
+	for _, c := range []struct{ onTime, takesOver bool }{{true, true}, {true, false}, {false, true}, {false, false}} {
 		bubble(t, func(t *testing.T, h *harness) {
 			co := newFakeCoordinator(alone(time.Now()))
 			h.begin(true, co, testJob(t, "j", "1 0 * * *", policy(election.Leader), startsWithin(20*time.Second)))
-			wait(62 * time.Second)
+			wait(time.Minute - time.Millisecond)
+			if !c.onTime {
+				wait(2 * time.Second)
+			}
 			s := clusterOf(time.Now(), []string{"c"}, nil).State()
 			s.Peers = slices.Clone(s.Peers)
 			s.Peers[0].MutualAgreeing = []string{}
@@ -286,7 +289,7 @@ func TestLateClaimYieldsToAReturningLeader(t *testing.T) {
 			wait(contestWait / 2)
 			equal(t, "claims", co.askedFor("j"), nil)
 			want := []string{"00:01:00"}
-			if takesOver {
+			if c.takesOver {
 				co.set(following())
 				want = nil
 			}

@@ -54,7 +54,7 @@ func (d *Dispatcher) mayClaim(job *Job, v election.Decision) bool {
 }
 
 // contested reports whether a node that outranks this one for a Leader job is up, but is not yet known to
-// have a quorum. When a quorum forms, both nodes lead for a moment. If both claimed the open firings at
+// have a quorum. When a quorum forms, both nodes lead for a moment. If both claimed the same firing at
 // once, they would split the votes. mu is held.
 func (d *Dispatcher) contested(job *Job) bool {
 	if job.ClusterPolicy != election.Leader || d.usesLease() {
