@@ -99,7 +99,7 @@ func (s *evaluator) follow(run *history.Run) {
 	if e == nil || e.chain == nil || run.Firing.IsZero() || d.table == nil {
 		return
 	}
-	d.wakeLoop()
+	d.touch(e)
 	at, began := run.Firing.UTC(), roundStart(e.job, run)
 	d.keepOutcome(e, run)
 	steps := e.next

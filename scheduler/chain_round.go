@@ -70,7 +70,10 @@ func (d *Dispatcher) roundsOf(e *entry) (rounds []time.Time) {
 	if e.retrying() {
 		rounds = append(rounds, e.retry.at)
 	}
-	return slices.DeleteFunc(append(rounds, d.handovers[e.name].Firing), time.Time.IsZero)
+	if e.handover != nil {
+		rounds = append(rounds, e.handover.Firing)
+	}
+	return slices.DeleteFunc(rounds, time.Time.IsZero)
 }
 
 // inProgress returns each job of a chain with each round of that chain that is in progress. mu is held.

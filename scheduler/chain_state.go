@@ -161,7 +161,7 @@ func (d *Dispatcher) stateOfRun(e *entry, step *Step) (state StepState, reason s
 
 // mayStart reports whether a first job without a record may still run in a round. mu is held.
 func (d *Dispatcher) mayStart(e *entry, at time.Time) bool {
-	return e.owesRound(at) || d.opened.list[keyOf(e.name, at)] != nil ||
+	return e.owesRound(at) || d.opened.get(keyOf(e.name, at)) != nil ||
 		d.now().Before(later(deadline(e.job, at), d.startedAt).Add(holderWait))
 }
 

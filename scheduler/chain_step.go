@@ -44,7 +44,9 @@ func (s *evaluator) reviewStep(e *entry, now time.Time) (waits string) {
 			s.record(&firing{entry: e, at: at, trigger: TriggerAfter}, skip(CodeUpstream, step.Reason))
 		case len(step.awaits) > 0:
 			s.resume(step.awaits, at)
-			e.owed.behind = s.entries[step.awaits[len(step.awaits)-1].Job.Name]
+			if before := s.entries[step.awaits[len(step.awaits)-1].Job.Name]; before != nil {
+				before.addWaiter(e)
+			}
 			return step.Reason
 		default:
 			return s.reviewReady(e, step, at, now)
@@ -53,9 +55,6 @@ func (s *evaluator) reviewStep(e *entry, now time.Time) (waits string) {
 	}
 	return ""
 }
-
-// queued reports whether a step needs no review, because a job before it has yet to start in its next round.
-func (o *owedQueue) queued() bool { return o.behind != nil && o.behind.owesRound(o.list.first()) }
 
 // lacksRecord reports whether the outcome of a job before a step can't be known any more.
 func (s *evaluator) lacksRecord(step *Step, at time.Time) bool {
@@ -73,11 +72,10 @@ func (s *evaluator) lacksRecord(step *Step, at time.Time) bool {
 func (s *evaluator) resume(steps []*Step, at time.Time) {
 	for _, step := range steps {
 		e := s.entries[step.Job.Name]
-		_, handover := s.handovers[step.Job.Name]
 		switch {
 		case step.State == StepWaiting && step.Job.step():
 			s.oweRound(e, at)
-		case step.State == StepRetrying && !handover && !e.retrying() && len(e.instances) == 0:
+		case step.State == StepRetrying && e.handover == nil && !e.retrying() && len(e.instances) == 0:
 			s.expectRetry(e, step.Run)
 		}
 	}

@@ -108,8 +108,8 @@ type Dispatcher struct {
 	chains      chainCache
 	swept       time.Time         // see sweepRounds; monotonic
 	owing       map[string]*entry // those that have owed firings
-	reserved    map[reservationKey]reservation
-	reviewedAll time.Time // see unparked; monotonic
+	reviews     timeQueue[*entry]
+	reviewedAll time.Time // see review; monotonic
 	inFlight    inFlight
 	jump        struct{ from, to time.Time } // what the clock has jumped over
 
@@ -118,8 +118,7 @@ type Dispatcher struct {
 	caughtUpLocal, caughtUp bool      // for the jobs that only this node runs; for all
 	synced                  bool      // this node has the records of all reachable nodes; kept up to date while firings are owed
 	quorumSince             time.Time // since when there is a majority; monotonic
-	retries                 retryHeap
-	handovers               map[string]history.Run // by job: failures whose next attempt this node may have to take over
+	retries                 timeQueue[*retryState]
 	reboots                 map[string]*pendingReboot
 	ranAlone                []string        // gated @reboot jobs that ran here without an election
 	bootRan                 map[string]bool // see SkipReboots
@@ -133,6 +132,8 @@ type Dispatcher struct {
 
 // entry is the state of one job name. It remains after the job is removed while instances run.
 type entry struct {
+	queueItem // its next review
+
 	name      string
 	job       *Job       // nil while no such job is configured
 	lastJob   *Job       // the last known definition, for events; never nil
@@ -144,9 +145,13 @@ type entry struct {
 	abandoned string     // ID of the newest run whose retry was given up here
 	instances []*instance
 	retry     *retryState
+	handover  *history.Run    // a failure whose next attempt this node may have to take over
+	waiters   map[*entry]bool // steps to review when this job changes
 	finished  finishedLog
 	missed    *history.Missed
 	decided   decisionRing
+
+	owedSlots, retrySlots reservation
 }
 
 // NewDispatcher validates the configuration. Nothing runs before Start.
@@ -179,28 +184,26 @@ func NewDispatcher(cfg DispatcherConfig) (*Dispatcher, error) {
 		environ = os.Environ()
 	}
 	d := &Dispatcher{
-		cfg:       cfg,
-		log:       cfg.Logger.Named("dispatcher"),
-		environ:   inheritedEnvironment(environ),
-		wake:      make(chan struct{}, 1),
-		entries:   make(map[string]*entry),
-		claimed:   make(claimedSet),
-		opened:    openFirings{list: make(map[firingKey]*openFiring)},
-		owing:     make(map[string]*entry),
-		reserved:  make(map[reservationKey]reservation),
-		rounds:    make(map[firingKey]keptStep),
-		inFlight:  make(inFlight),
-		handovers: make(map[string]history.Run),
-		reboots:   make(map[string]*pendingReboot),
-		changed:   make(chan struct{}),
-		settled:   make(chan struct{}),
+		cfg:      cfg,
+		log:      cfg.Logger.Named("dispatcher"),
+		environ:  inheritedEnvironment(environ),
+		wake:     make(chan struct{}, 1),
+		entries:  make(map[string]*entry),
+		claimed:  make(claimedSet),
+		opened:   openFirings{byJob: make(map[string][]*openFiring)},
+		owing:    make(map[string]*entry),
+		rounds:   make(map[firingKey]keptStep),
+		inFlight: make(inFlight),
+		reboots:  make(map[string]*pendingReboot),
+		changed:  make(chan struct{}),
+		settled:  make(chan struct{}),
 	}
 	d.name.Store(&cfg.Node)
 	d.live.running = make(map[string]int)
 	d.slots = d.newSlots()
 	d.logs.limit = logBytes
 	d.recorder = newRecorder(cfg.History, cfg.Events, d.log)
-	d.recorder.wrote = d.wakeLoop // a step may wait for the record
+	d.recorder.wrote = d.jobsChanged // a step may wait for the record
 	d.launcher.width = max(4, runtime.GOMAXPROCS(0))
 	return d, nil
 }

@@ -14,8 +14,8 @@
 //	finish  finish.go  wait for the process, store the outcome, and plan a retry
 //	record  record.go  keep the verdict of each stage, store misses, and deliver events
 //
-// A firing that can't proceed waits in one of four places. The loop reviews them, and returns the firing
-// to the claim or launch stage:
+// A firing that can't proceed waits in one of four places. The loop reviews them (review.go), and returns
+// the firing to the claim or launch stage:
 //
 //	open*.go   another node owns it
 //	owed*.go   it runs later, as catch-up, as a step of a chain, or when it has a slot

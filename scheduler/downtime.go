@@ -41,7 +41,7 @@ func (d *Dispatcher) Watched() time.Time {
 	for key := range d.inFlight {
 		until = earlier(until, time.Unix(0, key.at-1).UTC())
 	}
-	for _, x := range d.opened.list {
+	for x := range d.opened.all {
 		until = earlier(until, earliest(x.first, x.at).Add(-1))
 	}
 	return until
@@ -56,9 +56,9 @@ func (d *Dispatcher) Seen() *history.Seen {
 	if d.view != nil && d.view.Lease() == nil { // a store has little room, and its pages are not current
 		seen.Open = make(map[string][]time.Time)
 		keys := slices.Collect(maps.Keys(d.inFlight))
-		for key, x := range d.opened.list {
+		for x := range d.opened.all {
 			if x.count == 0 && !x.silent {
-				keys = append(keys, key)
+				keys = append(keys, x.key())
 			}
 		}
 		slices.SortFunc(keys, func(a, b firingKey) int { return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.job, b.job)) })
@@ -106,6 +106,7 @@ func (d *Dispatcher) restore() {
 		}
 		e.owed = &owedQueue{list: o.Spans, from: d.now().Add(spreadOver(e.job.CatchupJitter, e.name))}
 		d.owing[e.name] = e
+		d.touch(e)
 	}
 	d.restoreRounds()
 }
@@ -152,7 +153,7 @@ func (d *Dispatcher) reviewDowntime(others history.Seen, complete bool) (again t
 		to := earliest(d.startedAt, others.Since)
 		d.catchUp(true, until, to)
 	}
-	d.caughtUp = true
+	d.caughtUp, d.recheck = true, true
 	d.saveJobs()
 	return 0
 }

@@ -75,10 +75,8 @@ func (d *Dispatcher) finish(inst *instance) {
 	if inst.process != nil {
 		d.logs.keep(e, inst.id, inst.process.Log())
 	}
+	d.touch(e) // the next one may start
 	if len(e.instances) == 0 {
-		if e.owed != nil || e.chain != nil {
-			d.wakeLoop() // the next one may start
-		}
 		if r := e.retry; r != nil && r.waiting {
 			d.arm(r, 0)
 		}

@@ -17,7 +17,7 @@ type History interface {
 	AddMissed(missed history.Missed) error
 	// LastRun returns the newest finished run of the job.
 	LastRun(job string) (history.Run, bool)
-	// Pause returns the job's pause, in force or over. It is asked forevery firing.
+	// Pause returns the job's pause, in force or over. It is asked for every firing.
 	Pause(job string) (history.Pause, bool)
 	// Skip tells the other nodes that a firing was skipped.
 	Skip(job string, firing time.Time)

@@ -55,7 +55,7 @@ func (d *Dispatcher) launchQueued() {
 		if d.admit(l) {
 			inst = d.newInstance(l)
 		} else {
-			d.unreserve(l).Release()
+			l.unreserve().Release()
 			if !l.postponed {
 				d.launchDone(l, false)
 			}
@@ -219,6 +219,5 @@ func (d *Dispatcher) launchDone(l *launch, started bool) {
 			e.owed.list = e.owed.list.without(e.job, l.at, l.at)
 		}
 		d.saveOwed(e)
-		d.wakeLoop()
 	}
 }

@@ -40,14 +40,16 @@ type reservation struct {
 	due    time.Time
 }
 
-type reservationKey struct {
-	entry *entry
-	retry bool
+// take empties the reservation and returns its ticket; nil if there is none.
+func (r *reservation) take() *slots.Ticket {
+	ticket := r.ticket
+	*r = reservation{}
+	return ticket
 }
 
 func (d *Dispatcher) newSlots() *slots.Table {
 	return slots.New(slots.Config{
-		Node: d.node, Ask: d.cfg.AskSlots, Store: d.cfg.Slots, Changed: d.wakeLoop,
+		Node: d.node, Ask: d.cfg.AskSlots, Store: d.cfg.Slots, Changed: d.jobsChanged,
 		Cluster: func() (bool, *election.View) {
 			// This also waits for the end of a pass, whose requests are then served in their order.
 			d.mu.Lock()
@@ -129,52 +131,47 @@ func (d *Dispatcher) applyQueuePolicy(e *entry) {
 
 // reserve reports whether a start has its slots, and requests them if that was not done yet.
 // mu is held.
-func (d *Dispatcher) reserve(key reservationKey, job *Job, due time.Time) bool {
+func (d *Dispatcher) reserve(r *reservation, job *Job, due time.Time) bool {
 	if !job.limited() {
 		return true
 	}
-	r := d.reserved[key]
 	// A firing that takes the place of an older one also takes its place in the queue.
 	if !r.ticket.Covers(job.Uses) || due.Before(r.due) {
 		r.ticket.Release()
-		r = reservation{ticket: d.slots.Request(job.Name, due, job.Uses), due: due}
-		d.reserved[key] = r
+		*r = reservation{ticket: d.slots.Request(job.Name, due, job.Uses), due: due}
 	}
 	return r.ticket.Granted()
 }
 
-// sweepReserved releases the slots of starts that neither wait for them nor are on their way, and
-// wakes the retries that have theirs or belong to another node now. mu is held.
-func (d *Dispatcher) sweepReserved() {
-	for key, r := range d.reserved {
-		e := key.entry
-		keep := !key.retry && e.owed != nil && (e.owed.busy || e.owed.parked != nil && d.phase == phaseRunning)
-		if s := e.retry; key.retry && s != nil {
-			keep = s.queued || s.waiting
-			if s.waiting && (r.ticket.Granted() || !r.ticket.Covers(d.jobIn(e, s.at).Uses) || !d.owns(e.job)) {
-				d.arm(s, 0)
-			}
-		}
-		if !keep {
-			r.ticket.Release()
-			delete(d.reserved, key)
-		}
+// reviewReserved releases the slots of starts that neither wait for them nor are on their way, and
+// wakes a retry that has its slots or belongs to another node now. mu is held.
+func (d *Dispatcher) reviewReserved(e *entry) {
+	if o := e.owed; o == nil || !o.busy && (o.waits != waitsForSlot || d.phase != phaseRunning) {
+		e.owedSlots.take().Release()
+	}
+	switch r, ticket := e.retry, e.retrySlots.ticket; {
+	case ticket == nil:
+	case r == nil || !r.queued && !r.waiting:
+		e.retrySlots.take().Release()
+	case r.waiting && (ticket.Granted() || !ticket.Covers(d.jobIn(e, r.at).Uses) || !d.owns(e.job)):
+		d.arm(r, 0)
 	}
 }
 
-// unreserve takes the ticket that was reserved for a launch; nil if there is none. mu is held.
-func (d *Dispatcher) unreserve(l *launch) *slots.Ticket {
-	key := reservationKey{l.entry, l.trigger == TriggerRetry}
-	if !key.retry && !l.owed {
-		return nil
+// unreserve takes the ticket that was reserved for a launch; nil if there is none.
+func (l *launch) unreserve() *slots.Ticket {
+	switch {
+	case l.trigger == TriggerRetry:
+		return l.entry.retrySlots.take()
+	case l.owed:
+		return l.entry.owedSlots.take()
 	}
-	defer delete(d.reserved, key)
-	return d.reserved[key].ticket
+	return nil
 }
 
 // ticketFor returns the ticket of a launch that becomes an instance. mu is held.
 func (d *Dispatcher) ticketFor(l *launch, job *Job) *slots.Ticket {
-	ticket := d.unreserve(l)
+	ticket := l.unreserve()
 	if ticket.Covers(job.Uses) {
 		return ticket
 	}
@@ -227,7 +224,7 @@ func (d *Dispatcher) waiting(e *entry) string {
 	if !e.job.limited() {
 		return ""
 	}
-	if !d.reserved[reservationKey{e, false}].ticket.Granted() || !d.reserved[reservationKey{e, true}].ticket.Granted() ||
+	if !e.owedSlots.ticket.Granted() || !e.retrySlots.ticket.Granted() ||
 		slices.ContainsFunc(e.instances, func(i *instance) bool { return !i.ticket.Granted() }) {
 		return d.slotWaitReason(e.job)
 	}

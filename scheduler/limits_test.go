@@ -6,8 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/hashicorp/go-hclog"
-
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
@@ -165,39 +163,4 @@ func TestPausedJobGivesUpItsPlace(t *testing.T) {
 		wait(time.Hour)
 		h.started("a@00:01:00 c@00:11:00 b@00:21:00")
 	})
-}
-
-// BenchmarkLimitQueue measures what the dispatcher spends on each of many firings that wait for one limit.
-func BenchmarkLimitQueue(b *testing.B) {
-	for _, n := range []int{100, 1000, 10000} {
-		b.Run(fmt.Sprint(n, " jobs"), func(b *testing.B) {
-			jobs := make([]*Job, n)
-			for i := range jobs {
-				jobs[i] = testJob(b, fmt.Sprint("job", i), "@yearly", uses("db", 2))
-			}
-			for b.Loop() {
-				store, runner, started := history.NewMemory(), newFakeRunner(), make(chan struct{}, n)
-				runner.behave = func(string, int) behaviour { started <- struct{}{}; return behaviour{} }
-				for _, j := range jobs {
-					at := j.preceding(time.Now())
-					store.SetOwed(history.Owed{Job: j.Name, Schedule: j.ScheduleSum(), Spans: []history.Span{{First: at, Last: at}}})
-				}
-				d, err := NewDispatcher(DispatcherConfig{Node: me, Runner: runner, History: store, Logger: hclog.NewNullLogger()})
-				if err != nil {
-					b.Fatal(err)
-				}
-				d.Apply(Plan{Jobs: jobs})
-				if err := d.Start(b.Context()); err != nil {
-					b.Fatal(err)
-				}
-				for range n {
-					<-started
-				}
-				if err := d.Stop(b.Context()); err != nil {
-					b.Fatal(err)
-				}
-			}
-			b.ReportMetric(float64(b.Elapsed().Microseconds())/float64(b.N*n), "µs/run")
-		})
-	}
 }

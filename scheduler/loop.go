@@ -66,7 +66,9 @@ func (d *Dispatcher) pass() (updates <-chan struct{}, sleep time.Duration) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.phase != phaseRunning || !d.planned {
-		d.sweepReserved()
+		for _, e := range d.reviews {
+			d.reviewReserved(e)
+		}
 		return updates, clockCheck
 	}
 	if coordinator != d.coordinator {
@@ -84,15 +86,14 @@ func (d *Dispatcher) pass() (updates <-chan struct{}, sleep time.Duration) {
 	}
 	d.boot()
 	d.synced = needsOthers && complete
-	again := min(d.reviewDowntime(others, complete), d.reviewHandovers(now))
+	again := d.reviewDowntime(others, complete)
 	// Late firings come before those that are due now, so that a job's firings are
 	// claimed in their order.
 	changed := d.recheck
 	d.recheck = false
 	d.tick(now, d.reviewOpen(now, changed))
 	d.dueRetries(time.Now())
-	d.reviewOwed(now, changed)
-	d.sweepReserved()
+	again = min(again, d.review(now, changed))
 	d.settleReboots(ran)
 	return updates, min(again, d.sweepRounds(), d.untilNext(now))
 }
@@ -113,15 +114,10 @@ func (d *Dispatcher) untilNext(now time.Time) time.Duration {
 	if len(d.retries) > 0 {
 		sleep = min(sleep, time.Until(d.retries[0].due))
 	}
-	for _, e := range d.owing {
-		if wait := e.owed.from.Sub(now); wait > 0 {
-			sleep = min(sleep, wait)
-		}
-		if wait := e.owed.remind.Sub(now); wait > 0 {
-			sleep = min(sleep, wait)
-		}
+	if len(d.reviews) > 0 {
+		sleep = min(sleep, d.reviews[0].due.Sub(now))
 	}
-	if len(d.opened.list) > 0 {
+	if d.opened.count > 0 {
 		// A firing may still start at its deadline, and is over after it.
 		sleep = min(sleep, d.opened.next.Sub(now)+time.Millisecond)
 	}

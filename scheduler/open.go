@@ -34,10 +34,7 @@ func (d *Dispatcher) reloadOpen(e *entry, job *Job) {
 		return
 	}
 	now := d.now()
-	for _, x := range d.opened.inOrder() {
-		if x.entry != e {
-			continue
-		}
+	for _, x := range d.opened.of(e.name) {
 		d.opened.remove(x.key())
 		if (x.givenUp || now.After(x.until)) && x.holder == "" && !x.silent && !d.cfg.History.Settled(e.name, x.at) {
 			d.record(&x.firing, x.missVerdict())
@@ -53,12 +50,11 @@ func (d *Dispatcher) open(f firing, lost verdict) *openFiring {
 		return nil
 	}
 	x := &openFiring{firing: f, verdict: lost, since: d.now(), until: deadline(f.entry.lastJob, f.at), remind: f.at.Add(remindAfter)}
-	if len(d.opened.list) >= openLimit {
+	if d.opened.count >= openLimit {
 		d.record(&x.firing, lost)
 		return nil
 	}
-	d.opened.list[key] = x
-	d.opened.oldest = nil
+	d.opened.add(x)
 	d.opened.reviewAt(later(x.since, earlier(x.until, x.remind)))
 	d.wakeLoop()
 	return x
@@ -108,11 +104,11 @@ func (d *Dispatcher) watchHolder(f *firing, v election.Verdict) {
 // be claimed, the oldest first. mu is held.
 func (d *Dispatcher) reviewOpen(now time.Time, viewChanged bool) (claims []*firing) {
 	o := &d.opened
-	if len(o.list) == 0 || !viewChanged && now.Before(o.next) {
+	if o.count == 0 || !viewChanged && now.Before(o.next) {
 		return nil
 	}
 	if !o.next.IsZero() && now.Sub(o.next) > propagationDelay { // this process was held up, and records may be on their way
-		for _, x := range o.list {
+		for x := range o.all {
 			x.since = now
 		}
 	}
@@ -183,6 +179,7 @@ func (d *Dispatcher) reviewOpen(now time.Time, viewChanged bool) (claims []*firi
 // The rest are recorded as missed unless they have a known holder. mu is held.
 func (d *Dispatcher) endOpen(now time.Time) {
 	for _, x := range d.opened.inOrder() {
+		d.opened.remove(x.key())
 		if x.holder == "" && x.number == 0 && d.leaveOwed(&x.firing) {
 			continue
 		}
@@ -192,6 +189,4 @@ func (d *Dispatcher) endOpen(now time.Time) {
 			d.cfg.History.Remind(x.entry.name, x.at) // the others may have been started since it was due
 		}
 	}
-	clear(d.opened.list)
-	d.opened.oldest = nil
 }

@@ -104,7 +104,7 @@ func (d *Dispatcher) holderAlive(x *openFiring, now time.Time) bool {
 // missClaimed handles the verdict on the claim of an expired firing. mu is held.
 func (d *Dispatcher) missClaimed(x *openFiring, v election.Verdict) {
 	x.claiming = false
-	if d.opened.list[x.key()] != x {
+	if d.opened.get(x.key()) != x {
 		return // a record has arrived meanwhile
 	}
 	now := d.now()

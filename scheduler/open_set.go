@@ -3,7 +3,6 @@ package scheduler
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
@@ -61,20 +60,65 @@ func (x *openFiring) missVerdict() verdict {
 // them and records that they were missed. The claim makes that record the only one, and prevents the
 // firing from running later.
 type openFirings struct {
-	list   map[firingKey]*openFiring
-	next   time.Time // the earliest instant at which to look at one; meaningless without a list
+	byJob  map[string][]*openFiring // the oldest first
+	count  int
+	next   time.Time // the earliest instant at which to look at one; meaningless if there is none
 	closed closedFirings
 	// progress is the instant of the firing that another node settled last, and when that was heard.
 	progress struct{ at, heard time.Time }
-	// oldest has the oldest open firing of each job; nil: the list has changed since.
-	oldest map[string]time.Time
 }
 
-func (o *openFirings) has(f *firing) bool { return o.list[f.key()] != nil }
+// search returns the position that a firing has, or would have, among those of its job.
+func (o *openFirings) search(key firingKey) (i int, found bool) {
+	return slices.BinarySearchFunc(o.byJob[key.job], key.at, func(x *openFiring, at int64) int { return cmp.Compare(x.at.UnixNano(), at) })
+}
+
+func (o *openFirings) get(key firingKey) *openFiring {
+	if i, found := o.search(key); found {
+		return o.byJob[key.job][i]
+	}
+	return nil
+}
+
+func (o *openFirings) has(f *firing) bool { return o.get(f.key()) != nil }
+
+// add adds a firing, or replaces the one with the same key.
+func (o *openFirings) add(x *openFiring) {
+	key := x.key()
+	o.remove(key)
+	i, _ := o.search(key)
+	o.byJob[key.job] = slices.Insert(o.byJob[key.job], i, x)
+	o.count++
+}
+
+func (o *openFirings) remove(key firingKey) {
+	i, found := o.search(key)
+	if !found {
+		return
+	}
+	o.count--
+	if o.byJob[key.job] = slices.Delete(o.byJob[key.job], i, i+1); len(o.byJob[key.job]) == 0 {
+		delete(o.byJob, key.job)
+	}
+}
+
+// of returns a copy of the list of a job's firings.
+func (o *openFirings) of(job string) []*openFiring { return slices.Clone(o.byJob[job]) }
+
+// all iterates over the firings in no order.
+func (o *openFirings) all(yield func(*openFiring) bool) {
+	for _, list := range o.byJob {
+		for _, x := range list {
+			if !yield(x) {
+				return
+			}
+		}
+	}
+}
 
 // inOrder returns the firings, the oldest first.
 func (o *openFirings) inOrder() []*openFiring {
-	return slices.SortedFunc(maps.Values(o.list), func(a, b *openFiring) int {
+	return slices.SortedFunc(o.all, func(a, b *openFiring) int {
 		return cmp.Or(a.at.Compare(b.at), cmp.Compare(a.entry.name, b.entry.name))
 	})
 }
@@ -108,12 +152,6 @@ func (c *closedFirings) has(key firingKey) (closed, settled bool) {
 	return closed, settled
 }
 
-// remove ends the wait for a firing.
-func (o *openFirings) remove(key firingKey) {
-	delete(o.list, key)
-	o.oldest = nil
-}
-
 // reviewAt schedules a review at the given time.
 func (o *openFirings) reviewAt(at time.Time) {
 	if o.next.IsZero() || at.Before(o.next) {
@@ -123,25 +161,17 @@ func (o *openFirings) reviewAt(at time.Time) {
 
 // OldestOpen returns the oldest firing of a job whose outcome this node does not know yet; the zero time
 // if there is none. Votes on it must be kept.
-func (d *Dispatcher) OldestOpen(job string) time.Time {
+func (d *Dispatcher) OldestOpen(job string) (oldest time.Time) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	o := &d.opened
-	if o.oldest == nil {
-		o.oldest = make(map[string]time.Time)
-		for _, x := range slices.Backward(o.inOrder()) {
-			o.oldest[x.entry.name] = x.at
-		}
+	if open := d.opened.byJob[job]; len(open) > 0 {
+		oldest = open[0].at
 	}
-	oldest := o.oldest[job]
 	if e := d.entries[job]; e != nil {
-		oldest = earliest(oldest, e.oldestOwed(), d.oldestRound(e))
+		oldest = earliest(oldest, e.oldestClaim(), d.oldestRound(e))
 		if r := e.retry; r != nil && r.failure != nil {
 			oldest = earliest(oldest, claimedAt(r.failure))
 		}
-	}
-	if run, ok := d.handovers[job]; ok {
-		oldest = earliest(oldest, claimedAt(&run))
 	}
 	return oldest
 }
@@ -151,11 +181,16 @@ func (d *Dispatcher) OldestOpen(job string) time.Time {
 func (d *Dispatcher) OldestClaim() (oldest time.Time) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	for _, e := range d.owing {
-		oldest = earliest(oldest, e.oldestOwed())
-	}
-	for _, run := range d.handovers {
-		oldest = earliest(oldest, claimedAt(&run))
+	for _, e := range d.reviews {
+		oldest = earliest(oldest, e.oldestClaim())
 	}
 	return oldest
+}
+
+// oldestClaim returns the oldest instant of the job's owed firings and handed-over retry, or zero.
+func (e *entry) oldestClaim() time.Time {
+	if e.handover == nil {
+		return e.oldestOwed()
+	}
+	return earliest(e.oldestOwed(), claimedAt(e.handover))
 }

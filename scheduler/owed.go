@@ -8,7 +8,6 @@ import (
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/history"
-	"github.com/yacron2/yacron2/scheduler/slots"
 )
 
 // OnMissed is the policy for firings that could not run on time because no agent was running or there
@@ -34,17 +33,15 @@ const waitsForRecords = "waiting for the history of other nodes"
 // after the other, the oldest first, and each when the retries of the one before are over.
 type owedQueue struct {
 	list        backlog
-	from        time.Time     // no firing starts before
-	busy        bool          // one is being claimed, or is with the launchers
-	asked       time.Time     // the firing that was claimed last
-	unconfirmed []time.Time   // further firings whose claims got no final answer; each becomes asked in its turn
-	parked      *slots.Ticket // the next one waits for nothing but this
-	behind      *entry        // a job that the next round of a step waits for; may be nil
-	granted     *launch       // it is claimed, and waits for the end of other runs
-	stale       bool          // other nodes kept running while this one was down, and may have run them
-	waits       string        // human-readable reason why the next one waits
-	remind      time.Time     // when to remind the other nodes; zero: not planned yet
-	round       readyRound    // of a step
+	from        time.Time   // no firing starts before
+	busy        bool        // one is being claimed, or is with the launchers
+	asked       time.Time   // the firing that was claimed last
+	unconfirmed []time.Time // further firings whose claims got no final answer; each becomes asked in its turn
+	granted     *launch     // it is claimed, and waits for the end of other runs
+	stale       bool        // other nodes kept running while this one was down, and may have run them
+	waits       string      // human-readable reason why the next one waits
+	remind      time.Time   // when to remind the other nodes; zero: not planned yet
+	round       readyRound  // of a step
 }
 
 func (e *entry) owesRound(at time.Time) bool { return e.owed != nil && e.owed.list.has(at) }
@@ -88,7 +85,6 @@ func (d *Dispatcher) owe(e *entry, first, last time.Time) {
 		e.owed.list = e.owed.list.with(e.job, s.First, s.Last)
 	}
 	d.saveOwed(e)
-	d.wakeLoop()
 }
 
 // spreadOver returns a part of a time that is always the same for one job.
@@ -98,10 +94,10 @@ func spreadOver(d time.Duration, job string) time.Duration {
 	return time.Duration(float64(d) * float64(h.Sum32()) / (1 << 32))
 }
 
-// saveOwed stores what a job owes. mu is held.
+// saveOwed stores what a job owes after a change. mu is held.
 func (d *Dispatcher) saveOwed(e *entry) {
 	o := e.owed
-	o.parked, o.behind = nil, nil
+	d.touch(e)
 	d.cfg.History.SetOwed(history.Owed{Job: e.name, Schedule: e.job.ScheduleSum(), Spans: o.list})
 	if len(o.list) == 0 && !o.busy && o.granted == nil {
 		e.owed = nil
@@ -117,7 +113,6 @@ func (d *Dispatcher) settleOwed(e *entry, first, last time.Time) {
 	if left := e.owed.list.without(e.job, first, last); !slices.Equal(left, e.owed.list) {
 		e.owed.list = left
 		d.saveOwed(e)
-		d.wakeLoop()
 	}
 }
 

@@ -10,55 +10,27 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// reviewOwed starts and claims the owed firings whose turn it is. mu is held.
-func (d *Dispatcher) reviewOwed(now time.Time, changed bool) {
-	var claims []*firing
-	chains := d.evaluator()
-	for _, name := range d.unparked(changed) {
-		e := d.owing[name]
-		if e == nil { // it was settled during this loop
-			continue
-		}
-		if d.applyQueuePolicy(e); e.owed == nil {
-			continue
-		}
-		upstream := ""
-		if e.job.step() {
-			if upstream = chains.reviewStep(e, now); e.owed == nil {
-				continue
-			}
-		}
-		if !e.job.step() && e.job.catchesUp() && d.needsClaim(e.job) && d.caughtUp {
-			if d.reviewShared(e, now); e.owed == nil {
-				continue
-			}
-		}
-		if e.owed.waits = d.owedWaits(e, upstream, now); e.owed.waits != "" {
-			continue
-		}
-		if f := d.takeOwed(e); f != nil {
-			claims = append(claims, f)
-		}
+// reviewOwed starts a job's next owed firing if it is its turn, or returns it if it has to be claimed.
+// mu is held.
+func (d *Dispatcher) reviewOwed(e *entry, chains *evaluator, now time.Time) *firing {
+	if e.owed != nil {
+		d.applyQueuePolicy(e)
 	}
-	claimAsync(d, claims, d.owedClaimed)
-}
-
-// unparked returns the names of the jobs whose owed firings need a review, sorted. Each run causes
-// several passes, so those that only wait for a slot or for another step get one about once a second, and
-// after the view or the plan has changed. mu is held.
-func (d *Dispatcher) unparked(changed bool) (names []string) {
-	all := changed || time.Since(d.reviewedAll) > time.Second/2
-	if all {
-		d.reviewedAll = time.Now()
+	upstream := ""
+	switch {
+	case e.owed == nil:
+	case e.job.step():
+		upstream = chains.reviewStep(e, now)
+	case e.job.catchesUp() && d.needsClaim(e.job) && d.caughtUp:
+		d.reviewShared(e, now)
 	}
-	for name, e := range d.owing {
-		if all || e.owed.parked.Granted() && !e.owed.queued() {
-			e.owed.parked, e.owed.behind = nil, nil
-			names = append(names, name)
-		}
+	if e.owed == nil {
+		return nil
 	}
-	slices.Sort(names)
-	return names
+	if e.owed.waits = d.owedWaits(e, upstream, now); e.owed.waits != "" {
+		return nil
+	}
+	return d.takeOwed(e)
 }
 
 // reviewShared does what all nodes do for the owed firings of a job, whichever owns it. It may set e.owed
@@ -94,7 +66,6 @@ func (d *Dispatcher) remindOwed(e *entry, now, at time.Time) {
 // a step waits for. mu is held.
 func (d *Dispatcher) owedWaits(e *entry, upstream string, now time.Time) string {
 	o := e.owed
-	_, handover := d.handovers[e.name]
 	shared := d.needsClaim(e.job)
 	v := d.ownership(e.job)
 	if o.unanswered(e.job) && (v.Code == election.CodeNotLeader || v.Code == election.CodeNotOwner) {
@@ -108,7 +79,7 @@ func (d *Dispatcher) owedWaits(e *entry, upstream string, now time.Time) string 
 		return "the job is still running"
 	case upstream != "":
 		return upstream
-	case (handover || e.retrying()) && e.job.sequential():
+	case (e.handover != nil || e.retrying()) && e.job.sequential():
 		return "a retry of the previous firing is pending"
 	case shared && e.job.sequential() && d.runsElsewhere(e.job) != "":
 		return "the job is still running on " + d.runsElsewhere(e.job)
@@ -145,8 +116,8 @@ func (d *Dispatcher) takeOwed(e *entry) *firing {
 	if f == nil {
 		return nil
 	}
-	if !d.reserve(reservationKey{entry: e}, d.jobIn(e, f.at), f.at) {
-		o.waits, o.parked = waitsForSlot, d.reserved[reservationKey{entry: e}].ticket
+	if !d.reserve(&e.owedSlots, d.jobIn(e, f.at), f.at) {
+		o.waits = waitsForSlot
 		return nil
 	}
 	o.busy = true
@@ -203,9 +174,8 @@ func (d *Dispatcher) fireOwed(f *firing, token uint64) {
 	} else if d.needsClaim(f.entry.job) {
 		d.claimed.add(f.entry.job, f.at)
 		d.opened.closed.add(f.key(), true, d.now()) // so that no reminder makes it owed again
-		for _, x := range d.opened.list {
-			f.ahead = f.ahead || x.entry == f.entry && x.at.Before(f.at)
-		}
+		open := d.opened.byJob[f.entry.name]
+		f.ahead = len(open) > 0 && open[0].at.Before(f.at)
 	}
 	if f.trigger == TriggerSchedule {
 		v.code, v.reason = CodeSlot, "a slot is available for each of its limits"
@@ -225,6 +195,7 @@ func (d *Dispatcher) owedClaimed(f *firing, v election.Verdict) {
 		d.cover(e, f.at)
 	}
 	o.busy = false
+	d.touch(e)
 	again := func(why string) {
 		o.waits, o.from = why, d.now().Add(owedPause)
 	}

@@ -76,7 +76,7 @@ func (d *Dispatcher) ResumeJob(name string) error {
 		return ErrNotPaused
 	}
 	d.log.Info("job resumed", "job", name)
-	d.wakeLoop() // a one-shot may have waited
+	d.jobsChanged(name)
 	if err != nil {
 		return &NotStoredError{err}
 	}

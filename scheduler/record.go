@@ -65,7 +65,7 @@ type recorder struct {
 	history History
 	receive func(Event)
 	log     hclog.Logger
-	wrote   func() // called after a run or a missed firing was written
+	wrote   func(jobs ...string) // called after a run or a missed firing was written
 
 	mu      sync.Mutex
 	queue   []queuedEvent
@@ -165,7 +165,7 @@ func (r *recorder) write(rec *queuedEvent) {
 		if err != nil {
 			r.log.Error("failed to write history", "job", rec.Job.Name, "error", err)
 		}
-		r.wrote()
+		r.wrote(rec.Job.Name)
 	}
 	if r.receive != nil && !rec.silent {
 		r.receive(rec.Event)

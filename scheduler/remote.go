@@ -23,9 +23,7 @@ func (d *Dispatcher) OnRemoteRecords(news []history.Entry) {
 			d.arbitrate(*r)
 		}
 		job, at := news[i].Firing()
-		if e := d.entries[job]; e != nil && (e.owed != nil || e.chain != nil) {
-			d.wakeLoop() // an owed firing may wait for this record
-		}
+		d.touch(d.entries[job]) // an owed firing may wait for this record
 		switch {
 		case at.IsZero():
 			continue
@@ -38,7 +36,7 @@ func (d *Dispatcher) OnRemoteRecords(news []history.Entry) {
 		}
 		d.onRemoteOutcome(&news[i], at)
 		key := keyOf(job, at)
-		if d.opened.list[key] != nil || at.After(now) || d.upcoming(job, at) {
+		if d.opened.get(key) != nil || at.After(now) || d.upcoming(job, at) {
 			d.opened.remove(key)
 			d.opened.closed.add(key, true, now)
 			d.opened.progress.at, d.opened.progress.heard = at, now
@@ -127,24 +125,24 @@ func (d *Dispatcher) onRemoteRun(r *history.Run) {
 	if e == nil || !d.needsClaim(e.job) || r.Trigger == string(TriggerManual) && (e.chain == nil || r.Firing.IsZero()) {
 		return
 	}
-	if old, ok := d.handovers[r.Job]; ok && (r.Firing.Before(old.Firing) || r.Firing.Equal(old.Firing) && r.Attempt <= old.Attempt && !r.Repeat.After(old.Repeat)) {
+	if old := e.handover; old != nil && (r.Firing.Before(old.Firing) || r.Firing.Equal(old.Firing) && r.Attempt <= old.Attempt && !r.Repeat.After(old.Repeat)) {
 		return // an outdated record
 	}
 	if s := e.retry; s != nil && len(e.instances) == 0 && (r.Firing.After(s.at) || r.Firing.Equal(s.at) && cmp.Or(r.Repeat.Compare(s.repeat), r.Attempt-s.count) > 0) {
 		d.cancelRetry(e)
 	}
-	delete(d.handovers, r.Job)
+	e.handover = nil
 	d.expectRetry(e, r)
 }
 
 // onRemoteDowntime ends the wait for firings that another node has recorded as missed, several in one
 // record. mu is held.
 func (d *Dispatcher) onRemoteDowntime(m *history.Missed) {
-	for key, x := range d.opened.list {
+	for _, x := range d.opened.of(m.Job) {
 		switch {
-		case key.job != m.Job || x.at.Before(m.First) || !x.first.IsZero() && x.first.After(m.Firing):
+		case x.at.Before(m.First) || !x.first.IsZero() && x.first.After(m.Firing):
 		case !x.at.After(m.Firing):
-			d.opened.remove(key)
+			d.opened.remove(x.key())
 		case !x.first.IsZero() && x.entry.job != nil: // this node was started later than that one
 			x.first = x.entry.job.following(m.Firing)
 			x.count = x.entry.job.Schedule.Count(m.Firing, x.at, x.entry.job.Location)

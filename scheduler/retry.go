@@ -1,7 +1,6 @@
 package scheduler
 
 import (
-	"container/heap"
 	"time"
 
 	"github.com/yacron2/yacron2/election"
@@ -24,6 +23,8 @@ const deferMin = time.Second
 // retryState is the sequence of retries of one firing. All launches that belong to it
 // share it: the first run, its retries, and manual starts meanwhile.
 type retryState struct {
+	queueItem // when the armed retry is due; monotonic
+
 	entry     *entry
 	at        time.Time // the firing's instant, for its retries
 	repeat    time.Time // see history.Run.Repeat
@@ -39,12 +40,10 @@ type retryState struct {
 	denied  bool   // the cluster did not grant the attempt to this node
 	holder  string // the node that won the claim, if denied; may be ""
 
-	queued   bool      // a retry is with the launchers, is being claimed, or is not armed yet
-	armed    bool      // a retry is due at some time; then:
-	waiting  bool      // for the running instances to end, or for a slot; not in the heap
-	due      time.Time // monotonic
-	index    int       // in the heap
-	deferred string    // why it was deferred
+	queued   bool   // a retry is with the launchers, is being claimed, or is not armed yet
+	armed    bool   // a retry is due at some time; then:
+	waiting  bool   // for the running instances to end, or for a slot; not in the queue
+	deferred string // why it was deferred
 }
 
 // beginRetries gives a starting instance its sequence. A scheduled launch ends the one
@@ -60,9 +59,8 @@ func (d *Dispatcher) beginRetries(inst *instance) {
 			inst.at = e.retry.at
 		}
 	default:
-		if run, ok := d.handovers[e.name]; ok && !e.retrying() {
-			delete(d.handovers, e.name)
-			e.retry = newRetry(e, run)
+		if e.handover != nil && !e.retrying() {
+			e.takeHandover()
 			e.retry.queued = true // so that abandonRetry records it
 		}
 		d.abandonRetry(e, abandonedNewer)
@@ -85,13 +83,12 @@ func (d *Dispatcher) cancelRetry(e *entry) {
 	d.disarm(r)
 	r.cancelled = true
 	e.retry = nil
+	d.touch(e)
 }
 
 // disarm takes back an armed retry. mu is held.
 func (d *Dispatcher) disarm(r *retryState) {
-	if r.armed && !r.waiting {
-		heap.Remove(&d.retries, r.index)
-	}
+	d.retries.remove(r)
 	r.armed, r.waiting = false, false
 }
 
@@ -121,6 +118,7 @@ func (d *Dispatcher) abandonRetry(e *entry, reason string) {
 			d.recordAbandoned(r, reason)
 		} else {
 			e.abandoned = "" // the steps that wait resume the retry
+			d.touch(e)
 		}
 		d.release()
 	})
@@ -178,17 +176,17 @@ func (d *Dispatcher) retrySurvivesStop(job *Job) bool {
 // arm puts a retry on the list. mu is held.
 func (d *Dispatcher) arm(r *retryState, delay time.Duration) {
 	r.armed, r.waiting = true, false
-	r.due = time.Now().Add(delay)
-	heap.Push(&d.retries, r)
+	d.retries.set(r, time.Now().Add(delay))
 	d.wakeLoop()
 }
 
 // dueRetries launches the retries whose time has come. mu is held.
 func (d *Dispatcher) dueRetries(now time.Time) {
-	for len(d.retries) > 0 && !d.retries[0].due.After(now) {
-		r := heap.Pop(&d.retries).(*retryState)
+	for d.retries.hasDue(now) {
+		r := d.retries.take()
 		r.armed = false
 		d.relaunch(r)
+		d.touch(r.entry)
 	}
 }
 
@@ -214,7 +212,7 @@ func (d *Dispatcher) relaunch(r *retryState) {
 		v.Action, v.Code, v.Reason = election.Defer, held.code, held.reason
 	}
 	switch {
-	case v.Action == election.Run && !d.reserve(reservationKey{entry: e, retry: true}, d.jobIn(e, r.at), d.now()):
+	case v.Action == election.Run && !d.reserve(&e.retrySlots, d.jobIn(e, r.at), d.now()):
 		r.deferred = waitsForSlot
 		r.armed, r.waiting = true, true
 	case v.Action == election.Run && d.claimsRetries(e.job) && r.failure != nil:
@@ -222,13 +220,14 @@ func (d *Dispatcher) relaunch(r *retryState) {
 		d.hold()
 		claimAsync(d, []*retryState{r}, func(_ *retryState, answer election.Verdict) {
 			d.retryClaimed(r, f, answer, verdictOf(DecidedRun, v))
+			d.touch(e)
 			d.release()
 		})
 	case v.Action == election.Run:
 		d.retryNow(r, f, verdictOf(DecidedRun, v))
 	case v.Action == election.Abandon && r.failure != nil && !d.cfg.Silent(v.Owner):
 		d.record(f, verdictOf(DecidedAbandoned, v))
-		d.handovers[e.name] = *r.failure // the owner has that record too
+		e.handover = r.failure // the owner has that record too
 		d.cancelRetry(e)
 	case v.Action == election.Abandon:
 		d.record(f, verdictOf(DecidedAbandoned, v))
@@ -279,28 +278,4 @@ func nextDelay(r Retry, count int, prev time.Duration) time.Duration {
 // jittered shortens delay by up to share of it; random is in [0, 1).
 func jittered(delay time.Duration, share, random float64) time.Duration {
 	return delay - time.Duration(float64(delay)*share*random)
-}
-
-// retryHeap orders armed retries by the time at which they are due.
-type retryHeap []*retryState
-
-func (h retryHeap) Len() int           { return len(h) }
-func (h retryHeap) Less(i, j int) bool { return h[i].due.Before(h[j].due) }
-func (h retryHeap) Swap(i, j int) {
-	h[i], h[j] = h[j], h[i]
-	h[i].index, h[j].index = i, j
-}
-
-func (h *retryHeap) Push(x any) {
-	r := x.(*retryState)
-	r.index = len(*h)
-	*h = append(*h, r)
-}
-
-func (h *retryHeap) Pop() any {
-	old := *h
-	r := old[len(old)-1]
-	old[len(old)-1] = nil
-	*h = old[:len(old)-1]
-	return r
 }

@@ -2,8 +2,6 @@ package scheduler
 
 import (
 	"cmp"
-	"maps"
-	"slices"
 	"time"
 
 	"github.com/yacron2/yacron2/election"
@@ -46,8 +44,8 @@ func (d *Dispatcher) expectRetry(e *entry, r *history.Run) bool {
 	if run.RetryAt = d.nextAttempt(e, r); run.RetryAt.IsZero() || e.abandoned != "" && e.abandoned == r.ID {
 		return false
 	}
-	d.handovers[e.name] = run
-	d.wakeLoop()
+	e.handover = &run
+	d.touch(e)
 	return true
 }
 
@@ -93,7 +91,6 @@ func (d *Dispatcher) retryClaimed(r *retryState, f *firing, answer election.Verd
 		r.denied, r.holder = answer.Outcome == election.Denied, answer.Holder
 		d.deferRetry(r, f, election.Decision{Code: CodeUnsettled, Reason: cmp.Or(answer.Reason, "no majority answered"), Owner: answer.Holder})
 		if r.denied { // the holder will share its record
-			d.disarm(r)
 			d.arm(r, holderWait)
 		}
 	}
@@ -115,47 +112,38 @@ func (d *Dispatcher) restoreRetries() {
 			continue
 		}
 		if last := d.newestRun(e.job); last != nil && d.expectRetry(e, last) && !d.needsClaim(e.job) {
-			d.resumeRetry(e, d.handovers[e.name])
+			d.resumeRetry(e)
 		}
 	}
 }
 
-// reviewHandovers makes the handed-over attempts that are due and belong to this node. It returns how long
-// nothing else is due. mu is held.
-func (d *Dispatcher) reviewHandovers(now time.Time) (next time.Duration) {
-	next = clockCheckWatched
-	for _, name := range slices.Sorted(maps.Keys(d.handovers)) {
-		run, e := d.handovers[name], d.entries[name]
-		switch {
-		case d.nextAttempt(e, &run).IsZero() || d.outdated(e.job, &run):
-			delete(d.handovers, name)
-		case !e.job.Enabled: // on this node only
-		case e.retrying() || len(e.instances) > 0 || d.needsClaim(e.job) && !d.caughtUp:
-			next = min(next, clockCheck)
-		case !d.needsClaim(e.job):
-			d.resumeRetry(e, run)
-		case now.Before(run.RetryAt):
-			next = min(next, run.RetryAt.Sub(now))
-		case d.hasQuorum() && d.owns(e.job):
-			d.resumeRetry(e, run)
-		}
+// reviewHandover makes a handed-over attempt if it is due and belongs to this node. mu is held.
+func (d *Dispatcher) reviewHandover(e *entry, now time.Time) {
+	switch run := e.handover; {
+	case run == nil:
+	case d.nextAttempt(e, run).IsZero() || d.outdated(e.job, run):
+		e.handover = nil
+	case !e.job.Enabled: // on this node only
+	case e.retrying() || len(e.instances) > 0:
+	case !d.needsClaim(e.job), d.caughtUp && !now.Before(run.RetryAt) && d.hasQuorum() && d.owns(e.job):
+		d.resumeRetry(e)
 	}
-	return next
 }
 
-// resumeRetry arms the attempt that follows a recorded failure. mu is held.
-func (d *Dispatcher) resumeRetry(e *entry, run history.Run) {
-	delete(d.handovers, e.name)
-	r := newRetry(e, run)
-	e.retry = r
-	d.log.Info("resuming a retry from an earlier agent or another node", "job", e.name, "attempt", r.count+1, "due", run.RetryAt)
-	d.arm(r, max(0, run.RetryAt.Sub(d.now())))
+// resumeRetry arms the handed-over attempt. mu is held.
+func (d *Dispatcher) resumeRetry(e *entry) {
+	due := e.handover.RetryAt
+	e.takeHandover()
+	d.log.Info("resuming a retry from an earlier agent or another node", "job", e.name, "attempt", e.retry.count+1, "due", due)
+	d.arm(e.retry, max(0, due.Sub(d.now())))
 }
 
-// newRetry returns the sequence whose newest attempt has the record.
-func newRetry(e *entry, run history.Run) *retryState {
-	return &retryState{entry: e, at: run.Firing, repeat: run.Repeat, token: run.Token, owed: run.Owed, count: run.Attempt,
-		delay: delayAfter(e.job.Retry, run.Attempt), failure: &run}
+// takeHandover continues the handed-over sequence of retries on this node.
+func (e *entry) takeHandover() {
+	run := e.handover
+	e.handover = nil
+	e.retry = &retryState{entry: e, at: run.Firing, repeat: run.Repeat, token: run.Token, owed: run.Owed, count: run.Attempt,
+		delay: delayAfter(e.job.Retry, run.Attempt), failure: run}
 }
 
 // delayAfter returns the pause after a number of failed attempts.

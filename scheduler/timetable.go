@@ -2,7 +2,6 @@ package scheduler
 
 import (
 	"cmp"
-	"container/heap"
 	"hash/fnv"
 	"slices"
 	"time"
@@ -46,7 +45,7 @@ type Missed struct {
 type Timetable struct {
 	now       time.Time
 	positions map[identity]*position // all enabled jobs but @reboot
-	queue     positionQueue          // those that have a coming one
+	queue     timeQueue[*position]   // those that have a coming one
 }
 
 // identity is the key by which the timetable matches jobs across reloads.
@@ -84,13 +83,13 @@ func (t *Timetable) Next() time.Time {
 	if len(t.queue) == 0 {
 		return time.Time{}
 	}
-	return t.queue[0].next
+	return t.queue[0].due
 }
 
 // NextOf returns the coming firing of a job, or the zero time if there is none.
 func (t *Timetable) NextOf(job *Job) time.Time {
 	if p := t.positions[identityOf(job)]; p != nil {
-		return p.next
+		return p.due
 	}
 	return time.Time{}
 }
@@ -101,14 +100,10 @@ func (t *Timetable) Due(now time.Time) []Batch {
 	now = wallClock(now)
 	t.observe(now)
 	var due []dueFiring
-	for len(t.queue) > 0 && !t.queue[0].next.After(now) {
+	for t.queue.hasDue(now) {
 		p := t.queue[0]
 		due = append(due, p.take(now))
-		if p.next.IsZero() {
-			heap.Pop(&t.queue)
-		} else {
-			heap.Fix(&t.queue, 0)
-		}
+		t.requeue(p)
 	}
 	slices.SortFunc(due, func(a, b dueFiring) int {
 		return cmp.Or(a.at.Compare(b.at), a.index-b.index)
@@ -135,7 +130,7 @@ func (t *Timetable) Replace(jobs []*Job, now time.Time) {
 	t.observe(now)
 	old := t.positions
 	t.positions = make(map[identity]*position, len(jobs))
-	t.queue = make(positionQueue, 0, len(jobs))
+	t.queue = make(timeQueue[*position], 0, len(jobs))
 	for i, job := range jobs {
 		if job.switchedOff() || job.Schedule.Reboot() {
 			continue
@@ -144,15 +139,12 @@ func (t *Timetable) Replace(jobs []*Job, now time.Time) {
 		p := old[id]
 		if p == nil {
 			p = &position{job: job, held: now}
-			p.next = p.following(now)
+			p.due = p.following(now)
 		}
-		p.job, p.index = job, i
+		p.job, p.index, p.place = job, i, 0
 		t.positions[id] = p
-		if !p.next.IsZero() {
-			t.queue = append(t.queue, p)
-		}
+		t.requeue(p)
 	}
-	heap.Init(&t.queue)
 }
 
 // HeldSince returns since when the timetable has held this very (name, schedule,
@@ -179,29 +171,19 @@ func (t *Timetable) Past(job *Job, from, to time.Time) []time.Time {
 // observe notes the time and whether the clock was set back.
 func (t *Timetable) observe(now time.Time) {
 	if now.Before(t.now) {
-		t.queue = t.queue[:0]
 		for _, p := range t.positions {
 			p.setBack(now)
-			if !p.next.IsZero() {
-				t.queue = append(t.queue, p)
-			}
+			t.requeue(p)
 		}
-		heap.Init(&t.queue)
 	}
 	t.now = now
 }
 
-// positionQueue is a heap of positions by their next firing.
-type positionQueue []*position
-
-func (q positionQueue) Len() int           { return len(q) }
-func (q positionQueue) Less(i, j int) bool { return q[i].next.Before(q[j].next) }
-func (q positionQueue) Swap(i, j int)      { q[i], q[j] = q[j], q[i] }
-func (q *positionQueue) Push(x any)        { *q = append(*q, x.(*position)) }
-func (q *positionQueue) Pop() any {
-	last := len(*q) - 1
-	p := (*q)[last]
-	(*q)[last] = nil
-	*q = (*q)[:last]
-	return p
+// requeue moves a position to its next firing in the queue.
+func (t *Timetable) requeue(p *position) {
+	if p.due.IsZero() {
+		t.queue.remove(p)
+	} else {
+		t.queue.set(p, p.due)
+	}
 }

@@ -7,10 +7,11 @@ import (
 
 // position is the state of one job in the timetable.
 type position struct {
+	queueItem // the coming firing; zero: none
+
 	job   *Job
 	index int       // in the configuration
 	held  time.Time // since when
-	next  time.Time // the coming firing; zero: none
 	last  time.Time // the newest firing handed out; zero: none
 
 	// For a schedule with fixed times, the ranges of firings already returned. Normally this is a single
@@ -34,13 +35,13 @@ type dueFiring struct {
 	missed Missed
 }
 
-// take returns the firings due at now and advances; p.next is not after now.
+// take returns the firings due at now and advances; p.due is not after now.
 func (p *position) take(now time.Time) dueFiring {
 	s, loc := p.job.Schedule, p.job.Location
-	f := dueFiring{at: p.next, index: p.index, missed: Missed{Job: p.job}}
-	first := p.next
-	p.next = p.following(first)
-	if !p.next.IsZero() && !p.next.After(now) {
+	f := dueFiring{at: p.due, index: p.index, missed: Missed{Job: p.job}}
+	first := p.due
+	p.due = p.following(first)
+	if !p.due.IsZero() && !p.due.After(now) {
 		f.at = p.preceding(s.Prev(now, loc))
 		older := p.preceding(f.at.Add(-time.Second))
 		for !older.Before(first) && len(f.missed.At) < maxMissed {
@@ -50,7 +51,7 @@ func (p *position) take(now time.Time) dueFiring {
 		slices.Reverse(f.missed.At)
 		f.missed.First = first
 		f.missed.Unlisted = p.countNew(first, f.missed.At[0].Add(-time.Second))
-		p.next = p.following(f.at)
+		p.due = p.following(f.at)
 	}
 	p.record(f.at)
 	return f
@@ -130,5 +131,5 @@ func (p *position) setBack(now time.Time) {
 			now = p.last
 		}
 	}
-	p.next = p.following(now)
+	p.due = p.following(now)
 }

@@ -53,8 +53,8 @@ func (t *Table) run(ctx context.Context) {
 			poll, polled = nil, true
 		}
 		granted, again := t.step(ctx, polled)
-		if granted || polled {
-			t.cfg.Changed()
+		if len(granted) > 0 || polled {
+			t.cfg.Changed(granted...)
 		}
 		if again && poll == nil {
 			poll = time.After(pollEvery)
@@ -65,7 +65,8 @@ func (t *Table) run(ctx context.Context) {
 // leave sends an empty state.
 func (t *Table) leave() {
 	t.mu.Lock()
-	t.tickets = nil
+	clear(t.held)
+	clear(t.queues)
 	t.mu.Unlock()
 	ctx, cancel := context.WithTimeout(context.Background(), stopTimeout)
 	defer cancel()
@@ -73,8 +74,8 @@ func (t *Table) leave() {
 }
 
 // step takes the slots whose turn it is and sends the state if it has changed, or in any case with
-// poll. again: tickets are still waiting, or no majority has the state.
-func (t *Table) step(ctx context.Context, poll bool) (granted, again bool) {
+// poll. It returns the jobs that got their slots, and whether tickets still wait or no majority has the state.
+func (t *Table) step(ctx context.Context, poll bool) (granted []string, again bool) {
 	m := membersOf(t.cfg.Cluster())
 	t.mu.Lock()
 	t.members = m
@@ -84,7 +85,7 @@ func (t *Table) step(ctx context.Context, poll bool) (granted, again bool) {
 		marked = t.next()
 	}
 	for _, k := range marked {
-		k.request.Held = t.own.Revision + 1
+		k.request.Held, t.held[k] = t.own.Revision+1, true
 	}
 	own := t.ownState()
 	send := poll || own.Revision != t.published
@@ -103,15 +104,17 @@ func (t *Table) step(ctx context.Context, poll bool) (granted, again bool) {
 		confirmed := t.next()
 		for _, k := range marked {
 			if read && slices.Contains(confirmed, k) {
-				granted = true
+				granted = append(granted, k.request.Job)
+				t.dequeue(k)
 				close(k.ready)
 			} else {
 				k.request.Held = 0
+				delete(t.held, k)
 			}
 		}
 		t.wakeLoop() // for the removed marks, and the next batch
 	}
-	return granted, t.own.Revision != t.published || slices.ContainsFunc(t.tickets, func(k *Ticket) bool { return !k.Granted() })
+	return granted, t.own.Revision != t.published || len(t.queues) > 0
 }
 
 // dropRemoved frees the slots of nodes that were removed from the peers. mu is held.

@@ -24,8 +24,8 @@ type Config struct {
 	Ask func(ctx context.Context, node string, own NodeState) ([]NodeState, error)
 	// Store keeps the states of other nodes through a restart; nil: they are forgotten.
 	Store Store
-	// Changed is called when tickets were granted, and every second while any waits.
-	Changed func()
+	// Changed is called with the jobs whose tickets were granted, and every second while any waits.
+	Changed func(jobs ...string)
 }
 
 // Store keeps states.
@@ -47,7 +47,9 @@ type Table struct {
 
 	mu        sync.Mutex // guards what follows, and all tickets
 	started   bool
-	tickets   []*Ticket // in the order in which they are served
+	issued    int                 // counts tickets
+	held      map[*Ticket]bool    // the tickets that are marked or granted
+	queues    map[Limit][]*Ticket // those that are not granted, in the order in which they are served
 	own       NodeState
 	published int64                // the newest revision that a majority has
 	others    map[string]NodeState // by node
@@ -60,13 +62,17 @@ type Table struct {
 // Ticket is a Request of this node. All methods but Ready accept nil, which needs no slot.
 type Ticket struct {
 	table   *Table
+	number  int
 	request Request
 	ready   chan struct{}
 }
 
 // New returns a Table that grants nothing and answers no other node before Start.
 func New(cfg Config) *Table {
-	t := &Table{cfg: cfg, wake: make(chan struct{}, 1), others: make(map[string]NodeState), heard: make(map[string]time.Time)}
+	t := &Table{
+		cfg: cfg, wake: make(chan struct{}, 1), held: make(map[*Ticket]bool), queues: make(map[Limit][]*Ticket),
+		others: make(map[string]NodeState), heard: make(map[string]time.Time),
+	}
 	// This is higher than the revisions of earlier processes unless the clock was set back; see merge.
 	t.own.Revision = time.Now().UnixMicro()
 	t.own.Process, t.published = t.own.Revision, t.own.Revision
@@ -86,8 +92,12 @@ func (t *Table) Request(job string, due time.Time, limits []Limit) *Ticket {
 	k := &Ticket{table: t, request: Request{Job: job, Due: due, Limits: limits}, ready: make(chan struct{})}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	i, _ := slices.BinarySearchFunc(t.tickets, k, func(a, b *Ticket) int { return cmp.Or(a.request.compare(b.request), -1) })
-	t.tickets = slices.Insert(t.tickets, i, k)
+	t.issued++
+	k.number = t.issued
+	for _, l := range limits {
+		i, _ := slices.BinarySearchFunc(t.queues[l], k, (*Ticket).compare)
+		t.queues[l] = slices.Insert(t.queues[l], i, k)
+	}
 	t.wakeLoop()
 	return k
 }
@@ -99,7 +109,8 @@ func (t *Table) Occupy(job string, due time.Time, limits []Limit) *Ticket {
 	if k != nil {
 		t.mu.Lock()
 		defer t.mu.Unlock()
-		k.request.Held = t.own.Revision
+		k.request.Held, t.held[k] = t.own.Revision, true
+		t.dequeue(k)
 		close(k.ready)
 	}
 	return k
@@ -134,10 +145,37 @@ func (k *Ticket) Release() {
 	t := k.table
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if i := slices.Index(t.tickets, k); i >= 0 {
-		t.tickets = slices.Delete(t.tickets, i, i+1)
-		t.wakeLoop()
+	delete(t.held, k)
+	t.dequeue(k)
+	t.wakeLoop()
+}
+
+// compare is the order in which tickets are served.
+func (k *Ticket) compare(other *Ticket) int {
+	return cmp.Or(k.request.compare(other.request), cmp.Compare(k.number, other.number))
+}
+
+// dequeue removes a ticket from the queues of its limits. mu is held.
+func (t *Table) dequeue(k *Ticket) {
+	for _, l := range k.request.Limits {
+		if i, found := slices.BinarySearchFunc(t.queues[l], k, (*Ticket).compare); found {
+			t.queues[l] = slices.Delete(t.queues[l], i, i+1)
+		}
+		if len(t.queues[l]) == 0 {
+			delete(t.queues, l)
+		}
 	}
+}
+
+// front returns the held tickets and, of each queue, as many as its limit has slots, in the order in
+// which they are served. The others can't be next. mu is held.
+func (t *Table) front() []*Ticket {
+	front := slices.Collect(maps.Keys(t.held))
+	for l, queue := range t.queues {
+		front = append(front, queue[:min(len(queue), l.Slots)]...)
+	}
+	slices.SortFunc(front, (*Ticket).compare)
+	return slices.Compact(front)
 }
 
 // next returns the tickets that are not granted and whose turn it is. A waiting request counts for
@@ -160,13 +198,13 @@ func (t *Table) next() (next []*Ticket) {
 	}
 	order := func(a, b foreign) int { return cmp.Or(a.compare(b.Request), cmp.Compare(a.node, b.node)) }
 	slices.SortFunc(waiting, order)
-	for _, k := range t.tickets {
+	for k := range t.held {
 		if k.Granted() {
 			used.add(k.request)
 		}
 	}
 	me := t.cfg.Node()
-	for _, k := range t.tickets {
+	for _, k := range t.front() {
 		for ; len(waiting) > 0 && order(waiting[0], foreign{k.request, me}) < 0; waiting = waiting[1:] {
 			used.add(waiting[0].Request)
 		}
@@ -187,7 +225,7 @@ func (t *Table) answers(node string) bool {
 func (t *Table) ownState() NodeState {
 	var requests []Request
 	waiting := make(usage)
-	for _, k := range t.tickets {
+	for _, k := range t.front() {
 		if k.request.Held != 0 || t.members.problem == "" && len(requests) < batch && waiting.add(k.request) > 0 {
 			requests = append(requests, k.request)
 		}
@@ -230,10 +268,10 @@ func (t *Table) Obstacle(limits []Limit, view *election.View) string {
 		}
 		return fmt.Sprintf("waiting for a slot of limit %s, in use by %s", l.Name, strings.Join(holders, ", "))
 	}
-	if len(t.tickets) > 0 && t.members.problem != "" {
+	if len(t.queues)+len(t.held) > 0 && t.members.problem != "" {
 		return "waiting for a slot: " + t.members.problem
 	}
-	if len(t.tickets) > 0 && t.failed {
+	if len(t.queues)+len(t.held) > 0 && t.failed {
 		return "waiting for a slot: no majority of the nodes has stored the request"
 	}
 	return ""

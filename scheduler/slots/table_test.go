@@ -51,7 +51,7 @@ func (c *cluster) start(t *testing.T, me string, store Store) *Table {
 	}
 	view := election.NewView(state)
 	table := New(Config{
-		Node: func() string { return me }, Store: store, Changed: func() {},
+		Node: func() string { return me }, Store: store, Changed: func(...string) {},
 		Cluster: func() (bool, *election.View) { return true, view },
 		Ask: func(_ context.Context, node string, own NodeState) ([]NodeState, error) {
 			delay := c.link(me, node)
@@ -173,7 +173,7 @@ func TestRestartFreesSlotsThatWereTakenWithAClockAhead(t *testing.T) {
 
 func TestAdoptedRunHoldsItsSlot(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		table := New(Config{Node: func() string { return "a" }, Cluster: func() (bool, *election.View) { return false, nil }, Changed: func() {}})
+		table := New(Config{Node: func() string { return "a" }, Cluster: func() (bool, *election.View) { return false, nil }, Changed: func(...string) {}})
 		if _, err := table.Answer(NodeState{Node: "b"}); !errors.Is(err, ErrNotStarted) {
 			t.Errorf("before the start: %v", err)
 		}
