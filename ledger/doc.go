@@ -11,5 +11,5 @@
 // claim that voters refuse, never to a second run.
 //
 // Nodes whose backend is a store have no connections to each other. They write their newest
-// changes into a page of that store, see [Ledger.Page].
+// changes into a page of that store, see [Ledger.Post].
 package ledger

@@ -14,9 +14,8 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// The limits of one message, and the pace of messages.
+// The timing of messages.
 const (
-	maxBody      = 800_000 // bytes, about
 	askTimeout   = 5 * time.Second
 	pushGap      = 100 * time.Millisecond // between two bursts of messages with changes to one node
 	pushBurst    = 3                      // messages, if the changes do not fit into one
@@ -31,7 +30,7 @@ type Store interface {
 	Origin() (name string, number uint64)
 	Marks() map[string]uint64
 	Batch(origin string, after uint64, limit int) history.Batch
-	Newest(limit int) history.Batch
+	Page(limit, entryLimit int) history.Batch
 	Merge(b history.Batch) (news []history.Entry, missing bool)
 	Lose(over func(node, origin string) bool) (lost []history.Run)
 	ClusterStarted() []history.Run

@@ -69,8 +69,8 @@ func (l *Ledger) Serve(process string, body json.RawMessage) (json.RawMessage, e
 		l.mergePauses(m.Pauses)
 	}
 	if m.Marks != nil {
-		r.Changes, r.More = l.missingChanges(m.Marks)
-		r.Pauses, r.Seen = store.ClusterPauses(), l.cfg.Seen()
+		r.Pauses, r.Seen = l.state()
+		r.Changes, r.More = l.missingChanges(m.Marks, max(maxBody-size(r), minChanges))
 	}
 	if m.Output != nil {
 		var err error
@@ -87,9 +87,8 @@ func (l *Ledger) Serve(process string, body json.RawMessage) (json.RawMessage, e
 	return json.Marshal(r)
 }
 
-// missingChanges returns the changes that a node with the given marks is missing.
-func (l *Ledger) missingChanges(marks map[string]uint64) (batches []history.Batch, more bool) {
-	room := maxBody
+// missingChanges returns the changes that a node with the given marks is missing, in about room bytes.
+func (l *Ledger) missingChanges(marks map[string]uint64, room int) (batches []history.Batch, more bool) {
 	for origin, upto := range l.cfg.Store.Marks() {
 		if marks[origin] >= upto {
 			continue
@@ -97,30 +96,12 @@ func (l *Ledger) missingChanges(marks map[string]uint64) (batches []history.Batc
 		if room <= 0 {
 			return batches, true
 		}
-		b := l.batch(origin, marks[origin], room)
+		b, body, _ := l.batch(origin, marks[origin], room) // Serve reports encoding errors
 		batches = append(batches, b)
 		more = more || b.Upto < upto
-		room -= size(&b)
+		room -= len(body)
 	}
 	return batches, more
-}
-
-// batch returns changes of an origin, which is this node or another one.
-func (l *Ledger) batch(origin string, after uint64, limit int) history.Batch {
-	b := l.cfg.Store.Batch(origin, after, limit)
-	if b.Node == "" {
-		b.Node = l.cfg.Node()
-	}
-	return b
-}
-
-// size returns the length of a batch as JSON.
-func size(b *history.Batch) int {
-	data, err := json.Marshal(b)
-	if err != nil {
-		return maxBody
-	}
-	return len(data)
 }
 
 // merge merges changes and announces the new ones, unless they are malformed. It reports whether earlier

@@ -108,7 +108,15 @@ func (n *node) Ask(ctx context.Context, process string, body json.RawMessage) (j
 			return nil, err
 		}
 	}
-	return other.Serve(n.name, body)
+	const limit = 900_000 // gossip.MaxBody
+	if len(body) > limit {
+		return nil, errors.New("the request is too large")
+	}
+	answer, err := other.Serve(n.name, body)
+	if len(answer) > limit {
+		return nil, errors.New("the answer is too large")
+	}
+	return answer, err
 }
 
 // run records a run on a node.

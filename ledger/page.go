@@ -53,21 +53,21 @@ func (l *Ledger) publish(limit int) bool {
 	if b == nil || b.PageLimit() == 0 {
 		return false
 	}
-	seen := l.cfg.Seen()
+	pauses, seen := l.pauses(b.PageLimit()), l.cfg.Seen()
 	for limit = min(limit, b.PageLimit()); limit > 0; limit = limit * 3 / 4 { // batch sizes are estimates
 		seen.Owed = seen.Owed[:min(len(seen.Owed), limit/owedSize)]
-		changes := l.cfg.Store.Newest(limit)
+		changes := l.cfg.Store.Page(limit, b.PageLimit()/4)
 		changes.Node = l.cfg.Node()
+		if size(changes.Running) > (b.PageLimit()-size(pauses))*3/4 {
+			changes.Whole, changes.Running = false, nil // the list would leave no room for records
+		}
 		if whole {
 			changes.After = 0 // older changes are not available
 		}
-		page, err := json.Marshal(message{Changes: &changes, Pauses: l.cfg.Store.ClusterPauses(), Seen: seen})
+		page, err := json.Marshal(message{Changes: &changes, Pauses: pauses, Seen: seen})
 		if err == nil && len(page) <= b.PageLimit() {
 			b.Publish(page)
 			return true
-		}
-		if len(changes.Entries) == 0 {
-			return false // the pauses alone are too large
 		}
 	}
 	return false

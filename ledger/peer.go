@@ -134,9 +134,10 @@ func (l *Ledger) fetch(ctx context.Context, p *peer) error {
 	store := l.cfg.Store
 	origin, number := store.Origin()
 	for {
+		pauses, seen := l.state()
 		r, err := l.ask(ctx, p.process, message{
 			Changes: &history.Batch{Origin: origin, Node: l.cfg.Node(), After: number, Upto: number}, // empty: asks for reply.Has
-			Marks:   store.Marks(), Pauses: store.ClusterPauses(), Seen: l.cfg.Seen(),
+			Marks:   store.Marks(), Pauses: pauses, Seen: seen,
 		})
 		if err != nil {
 			return err
@@ -166,8 +167,8 @@ func (l *Ledger) changes(after uint64) (body json.RawMessage, upto uint64, err e
 	if l.cached.body != nil && l.cached.after == after {
 		return l.cached.body, l.cached.upto, nil
 	}
-	b := l.batch(origin, after, maxBody)
-	if body, err = json.Marshal(message{Changes: &b}); err != nil {
+	b, body, err := l.batch(origin, after, maxBody)
+	if err != nil {
 		return nil, 0, err
 	}
 	l.cached = encoded{after: after, upto: b.Upto, body: body}

@@ -211,9 +211,13 @@ func (h *DB) withoutEnded(entries []Entry) []Entry {
 	return slices.DeleteFunc(slices.Clone(entries), func(e Entry) bool { return e.Run != nil && e.Run.Outcome == "" && ended[e.Run.ID] })
 }
 
-// Newest returns the active runs of this store, and as many of its newest changes as fit into about
-// limit bytes of JSON. It waits like Batch.
-func (h *DB) Newest(limit int) Batch {
+// Newest is Page without a separate limit for entries.
+func (h *DB) Newest(limit int) Batch { return h.Page(limit, limit) }
+
+// Page returns as many of this store's newest changes as fit into about limit bytes of JSON. Active runs
+// have priority for three quarters of that. An entry above entryLimit bytes loses its first output lines.
+// Page waits like Batch.
+func (h *DB) Page(limit, entryLimit int) Batch {
 	defer h.writer.awaitWAL()
 	h.mu.RLock()
 	defer h.mu.RUnlock()
@@ -228,18 +232,27 @@ func (h *DB) Newest(limit int) Batch {
 		}
 		slices.SortFunc(entries, byNumber)
 	}
-	for _, k := range h.activeRuns("") {
+	active, reserved := h.activeRuns(""), limit/4
+	for _, k := range active {
 		b.Running = append(b.Running, k.value.ID)
+	}
+	slices.SortFunc(active, func(a, b *record[Run]) int { return cmp.Compare(b.number, a.number) })
+	for _, k := range active {
 		e := h.outgoing(Entry{Number: k.number, Run: &k.value})
-		if limit -= e.size(); limit > 0 {
-			b.Entries = append(b.Entries, e)
+		if limit-e.size() < reserved {
+			break
 		}
+		limit -= e.size()
+		b.Entries = append(b.Entries, e)
 	}
 	for _, e := range slices.Backward(entries) {
 		if e.Run != nil && e.Run.Outcome == "" && !e.Dropped {
 			continue // already included if it is still running
 		}
 		e = h.outgoing(e)
+		for len(e.Output) > 0 && e.size() > entryLimit {
+			e.Output = e.Output[1:]
+		}
 		if limit -= e.size(); limit < 0 {
 			b.After = e.Number
 			break

@@ -162,7 +162,7 @@ func TestPublishedRunIsLogged(t *testing.T) {
 		if i%2 == 0 {
 			f.Batch(origin, number, 1000)
 		} else {
-			f.Newest(1000)
+			f.Page(1000, 1000)
 		}
 		if text, err := os.ReadFile(walPath(path)); err != nil || !strings.Contains(string(text), id) {
 			t.Fatalf("run %d was published before it was stored: %v", i, err)

@@ -1,0 +1,75 @@
+package ledger
+
+import (
+	"encoding/json"
+	"slices"
+	"time"
+
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+// Size limits in bytes of JSON. The network rejects messages above 900,000 bytes, and would reject every
+// retry too.
+const (
+	maxBody    = 800_000
+	maxState   = 700_000 // of the pauses and owed firings in a message
+	minChanges = 20_000  // room for changes beside them
+)
+
+// size returns the length of a value as JSON. Encoding errors are reported when it is sent.
+func size(value any) int {
+	data, _ := json.Marshal(value)
+	return len(data)
+}
+
+// truncate returns the longest prefix of a list that fits into limit bytes of JSON.
+func truncate[T any](list []T, limit int) []T {
+	for i := range list {
+		if limit -= size(&list[i]) + len(","); limit < 0 {
+			return list[:i]
+		}
+	}
+	return list
+}
+
+// pauses returns the newest cluster pauses that fit into three quarters of limit bytes. The store never
+// deletes ended pauses, so those decided over an hour ago come last and fill only the first quarter.
+func (l *Ledger) pauses(limit int) []history.ClusterPause {
+	all, now := l.cfg.Store.ClusterPauses(), time.Now()
+	slices.SortStableFunc(all, func(a, b history.ClusterPause) int { return a.Since.Compare(b.Since) })
+	var current, ended []history.ClusterPause
+	pattern := false // a resume after an active pattern exempts its job
+	for _, p := range all {
+		active := !p.Over && p.Active(now)
+		pattern = pattern || active && p.Pattern
+		if active || pattern && p.Over || now.Sub(p.Since) < time.Hour {
+			current = append(current, p)
+		} else {
+			ended = append(ended, p)
+		}
+	}
+	slices.Reverse(current)
+	slices.Reverse(ended)
+	current = truncate(current, limit*3/4)
+	return append(current, truncate(ended, limit/4-size(current))...)
+}
+
+// state returns the pauses and due firings that nodes compare, within maxState.
+func (l *Ledger) state() ([]history.ClusterPause, *history.Seen) {
+	pauses, seen := l.pauses(maxState), l.cfg.Seen()
+	seen.Owed = truncate(seen.Owed, maxState-size(pauses))
+	return pauses, seen
+}
+
+// batch returns changes of any origin, also encoded as a message of at most limit bytes or one entry.
+func (l *Ledger) batch(origin string, after uint64, limit int) (history.Batch, json.RawMessage, error) {
+	for estimate := limit; ; estimate /= 2 { // escaped output can be larger than the store estimates
+		b := l.cfg.Store.Batch(origin, after, estimate)
+		if b.Node == "" {
+			b.Node = l.cfg.Node()
+		}
+		if body, err := json.Marshal(message{Changes: &b}); len(body) <= limit || len(b.Entries) <= 1 {
+			return b, body, err
+		}
+	}
+}

@@ -1,0 +1,94 @@
+package ledger
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+func (n *node) addResumed(count int) {
+	for _, job := range names("resumed-", count) {
+		n.store.PauseEverywhere(history.Pause{Job: job, Since: time.Now().Add(-2 * time.Hour), By: "operator"}, true)
+	}
+}
+
+func (n *node) addActive(count int) {
+	for i := range count {
+		n.store.AddStarted(history.Run{ID: fmt.Sprintf("%032d", i), Job: fmt.Sprint("long-", i), Node: n.name, StartedAt: time.Now()})
+	}
+}
+
+// Replication continues when a part of the state exceeds the size of a message.
+func TestMessagesFit(t *testing.T) {
+	for name, fill := range map[string]func(*node){
+		"pauses": func(n *node) { n.addResumed(10_000) },
+		"owed firings": func(n *node) {
+			n.net.mu.Lock()
+			defer n.net.mu.Unlock()
+			for _, job := range names("waiting-", 10_000) {
+				n.seen.Owed = append(n.seen.Owed, history.Owed{Job: job, Schedule: 1 << 60, Spans: make([]history.Span, 1)})
+			}
+		},
+		"escaped output": func(n *node) {
+			for _, id := range names("binary-", 15) {
+				n.store.AddRun(history.Run{ID: id, Job: id, FinishedAt: time.Now(), Outcome: history.Failure,
+					Output: []history.Line{{Text: strings.Repeat("\x00", 16_000)}}})
+			}
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				net := newNetwork(t, "a")
+				a := net.nodes[0]
+				fill(a)
+				a.run("1")
+				b := net.start(t, "b")
+				b.knows(t, "1")
+				a.run("2")
+				b.knows(t, "1", "2")
+			})
+		})
+	}
+}
+
+// smallBoard has the page size of Kubernetes.
+type smallBoard struct{ board }
+
+func (smallBoard) PageLimit() int { return 12 << 10 }
+
+// A full page still has the newest result, the newest start and the active pauses.
+func TestPagesFit(t *testing.T) {
+	for name, fill := range map[string]func(*node){
+		"pauses":           func(n *node) { n.addResumed(200) },
+		"only long output": func(*node) {},
+		"40 active runs":   func(n *node) { n.addActive(40) },
+		"1000 active runs": func(n *node) { n.addActive(1000) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				writer, reader := newNetwork(t, "writer").nodes[0], newNetwork(t, "reader").nodes[0]
+				writer.store.PauseEverywhere(history.Pause{Job: "paused", Since: time.Now().Add(-24 * time.Hour)}, false)
+				fill(writer)
+				writer.store.AddRun(history.Run{ID: "1", Job: "j", FinishedAt: time.Now(), Outcome: history.Failure,
+					Output: slices.Repeat([]history.Line{{Text: strings.Repeat("x", 100)}}, history.OutputLines)})
+				writer.store.AddStarted(history.Run{ID: "newest", Job: "k", Node: "writer"})
+				b := smallBoard{board{make(chan []byte, 1)}}
+				writer.Post(b)
+				wait(time.Second)
+				if len(b.pages) == 0 {
+					t.Fatal("no page was published")
+				}
+				reader.receive(t, <-b.pages)
+				_, paused := reader.store.Pause("paused")
+				if ended, active := reader.store.ClusterRuns("j", 1), reader.store.Running("k"); len(ended) != 1 || len(active) != 1 || !paused {
+					t.Errorf("ended: %v, active: %v, paused: %v", ended, active, paused)
+				}
+			})
+		})
+	}
+}
