@@ -198,6 +198,7 @@ func (h *DB) endRun(run Run, output []Line) *record[Run] {
 func (h *DB) keepRun(k *record[Run], output []Line) {
 	h.writer.put(runKey(k), &k.value)
 	if len(output) > 0 {
+		k.hasOutput = true
 		h.outputs.add(k.value.ID, output)
 		h.writer.put(key{bucketOutput, k.value.ID}, output)
 	}

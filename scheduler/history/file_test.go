@@ -414,3 +414,36 @@ func BenchmarkFile(b *testing.B) {
 		}
 	})
 }
+
+// Searches and job lists read the output of thousands of runs, most of which have none.
+func TestOutputCommitsOnlyForUnwrittenLines(t *testing.T) {
+	cfg := DefaultFileConfig(filepath.Join(t.TempDir(), "history.db"))
+	cfg.WriteDelay, cfg.Limits.Output = time.Hour, 0
+	f, err := OpenFile(cfg)
+	must(t, err)
+	defer f.Close()
+	commits := 0
+	f.OnCommit(func() time.Time { commits++; return epoch })
+	for n := range 2 {
+		run := finished("j", n)
+		run.Output = make([]Line, n)
+		must(t, f.AddRun(run))
+		for range 3 {
+			if lines, err := f.Output("j", run.ID); err != nil || len(lines) != n || commits != n {
+				t.Fatalf("%d lines after %d commits, want %d of each: %v", len(lines), commits, n, err)
+			}
+		}
+	}
+}
+
+func BenchmarkEmptyOutput(b *testing.B) {
+	f, err := OpenFile(DefaultFileConfig(filepath.Join(b.TempDir(), "history.db")))
+	if err != nil {
+		b.Fatal(err)
+	}
+	defer f.Close()
+	f.AddRun(finished("j", 0))
+	for b.Loop() {
+		f.Output("j", "j-0")
+	}
+}

@@ -10,6 +10,8 @@ type record[T any] struct {
 	origin string // "" for this store's own
 	number uint64
 	value  T
+
+	hasOutput bool // output was queued for the file since it was opened
 }
 
 // records indexes the runs and missed firings of this node, or those of all other nodes.

@@ -58,7 +58,8 @@ func (o *outputs) get(id string) []Line {
 // Output returns the last lines of a retained run, if they are still kept. It may wait for the disk.
 func (h *DB) Output(job, id string) ([]Line, error) {
 	h.mu.RLock()
-	lines, retained := slices.Clone(h.outputs.get(id)), h.hasRun(job, id)
+	lines := slices.Clone(h.outputs.get(id))
+	queued := slices.ContainsFunc(h.own.runs.of(job), func(k *record[Run]) bool { return k.hasOutput && k.value.ID == id })
 	h.mu.RUnlock()
 	if len(lines) > 0 {
 		return lines, nil
@@ -70,7 +71,7 @@ func (h *DB) Output(job, id string) ([]Line, error) {
 		return nil
 	}
 	err := h.view(read)
-	if err == nil && len(lines) == 0 && retained { // it may not be written yet
+	if err == nil && len(lines) == 0 && queued { // it may not be written yet
 		err = cmp.Or(h.Flush(context.Background()), h.view(read))
 	}
 	return lines, err

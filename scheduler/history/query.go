@@ -93,11 +93,11 @@ func compareAttempts(a, b *Run) int {
 	return cmp.Or(a.Repeat.Compare(b.Repeat), cmp.Compare(a.Attempt, b.Attempt), a.StartedAt.Compare(b.StartedAt), compareRuns(a, b))
 }
 
-// Running returns the runs of a job that have not ended, on any node.
+// Running returns the runs of a job that have not ended, on any node, sorted by start time.
 func (h *DB) Running(job string) []Run {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
-	return slices.Concat(values(h.own.started.byJob[job]), values(h.others.started.byJob[job]))
+	return byStart(slices.Concat(h.own.started.byJob[job], h.others.started.byJob[job]))
 }
 
 // Ran reports whether a run of a firing is known: on any node, or only on the one named.
@@ -128,14 +128,18 @@ func (h *DB) ClusterMissed(job string, n int) []Missed {
 
 // ClusterStarted returns the active runs of all nodes, sorted by start time.
 func (h *DB) ClusterStarted() []Run {
-	runs := h.Started()
 	h.mu.RLock()
-	defer h.mu.RUnlock()
-	for _, k := range h.others.started.byID {
-		runs = append(runs, k.value)
-	}
-	slices.SortFunc(runs, func(a, b Run) int { return cmp.Or(a.StartedAt.Compare(b.StartedAt), cmp.Compare(a.ID, b.ID)) })
-	return runs
+	runs := slices.AppendSeq(slices.Collect(maps.Values(h.own.started.byID)), maps.Values(h.others.started.byID))
+	h.mu.RUnlock()
+	return byStart(runs)
+}
+
+// byStart sorts records by start time and returns their values. Values are immutable, so it needs no lock.
+func byStart(runs []*record[Run]) []Run {
+	slices.SortFunc(runs, func(a, b *record[Run]) int {
+		return cmp.Or(a.value.StartedAt.Compare(b.value.StartedAt), cmp.Compare(a.value.ID, b.value.ID))
+	})
+	return values(runs)
 }
 
 // RunsVersion returns numbers that differ after each change to the ended runs and the missed
