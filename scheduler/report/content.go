@@ -3,6 +3,7 @@ package report
 import (
 	"fmt"
 	"strings"
+	"sync"
 	"time"
 	"unicode/utf8"
 )
@@ -142,6 +143,19 @@ func first(text string, n int) (string, bool) {
 	return text, false
 }
 
+// defaults holds the default templates, because compiling one takes far longer than rendering it.
+var defaults = map[string]func() (*compiledTemplate, error){
+	defaultSubject: sync.OnceValues(func() (*compiledTemplate, error) { return compile(defaultSubject) }),
+	defaultBody:    sync.OnceValues(func() (*compiledTemplate, error) { return compile(defaultBody) }),
+}
+
+func compileCached(source string) (*compiledTemplate, error) {
+	if cached := defaults[source]; cached != nil {
+		return cached()
+	}
+	return compile(source)
+}
+
 // templateData renders the templates of one report with its variables.
 type templateData map[string]any
 
@@ -151,7 +165,7 @@ func (w templateData) text(template *string, standard string) (string, error) {
 	if template != nil {
 		source = *template
 	}
-	compiled, err := compile(source)
+	compiled, err := compileCached(source)
 	if err != nil {
 		return "", fmt.Errorf("template: %w", err)
 	}

@@ -77,6 +77,9 @@ type outgoing struct {
 // render resolves the secrets and prepares the report. The result is never nil.
 func (r *Reporter) render(d delivery, report *Report) (o *outgoing, err error) {
 	o = &outgoing{delivery: d, report: report, resolved: make([]string, len(d.secrets))}
+	if err := r.ctx.Err(); err != nil { // Stop is abandoning the queue
+		return o, err
+	}
 	for i, secret := range d.secrets {
 		if o.resolved[i], err = secret.Resolve(); err != nil && secret.IsSet() {
 			return o, err

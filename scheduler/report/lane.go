@@ -9,8 +9,11 @@ const (
 	// laneWidth is the number of concurrent deliveries per destination.
 	laneWidth = 4
 
-	// laneLength is the queue length per destination.
+	// laneLength is the queue length that each destination can use.
 	laneLength = 256
+	// burstLength replaces it while a quarter of the bytes stays free for other destinations. It holds
+	// the start and the end of 10,000 runs.
+	burstLength = 20_000
 )
 
 // lanes queue work by destination, so that a slow server delays only its own reports. A lane has
@@ -46,8 +49,11 @@ func newLanes(maxBytes int) *lanes {
 func (l *lanes) add(key string, width int, w work) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	n := l.byKey[key]
-	if l.closed || l.bytes+w.size > l.maxBytes || n != nil && len(n.queue) >= laneLength {
+	n, length := l.byKey[key], laneLength
+	if l.bytes+w.size <= l.maxBytes*3/4 {
+		length = burstLength
+	}
+	if l.closed || l.bytes+w.size > l.maxBytes || n != nil && len(n.queue) >= length {
 		l.dropped.Add(1)
 		return false
 	}

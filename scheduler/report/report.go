@@ -84,9 +84,11 @@ func (r *Report) ID() string {
 	about := r.RunID
 	switch {
 	case r.Group != nil:
-		for _, one := range r.Group {
-			about += one.ID()
+		ids := make([]string, len(r.Group))
+		for i, one := range r.Group {
+			ids[i] = one.ID()
 		}
+		about += strings.Join(ids, "")
 	case r.Alarm != nil:
 		about = strings.Join([]string{r.Alarm.Check, r.Alarm.Node, r.Alarm.Problem, flag(r.Alarm.Over)}, "\x00")
 	case about == "":

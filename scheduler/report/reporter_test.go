@@ -3,6 +3,7 @@ package report
 import (
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -49,6 +50,7 @@ func TestQueueIsBounded(t *testing.T) {
 	hang := make(chan struct{})
 	s := newSink(t, func(http.ResponseWriter, int) { <-hang })
 	b := newBench(t, Config{})
+	b.lanes.maxBytes = (laneLength + laneWidth + 50) * failed("j").size() // no room for a burst
 	for range laneLength + laneWidth + 50 {
 		b.Report(&Hooks{Webhook: hookTo(s.URL)}, failed("j"))
 	}
@@ -139,5 +141,45 @@ func TestRedactor(t *testing.T) {
 		if got := r.text(in); got != want {
 			t.Errorf("%q: got %q, want %q", in, got, want)
 		}
+	}
+}
+
+// The queue holds a failure of each of 10,000 jobs, and a receiver that hangs leaves room for others.
+func TestQueueHoldsBurst(t *testing.T) {
+	l, hang := newLanes(queueBytes), make(chan struct{})
+	w := work{size: failed("j").size(), do: func() { <-hang }}
+	queued := 0
+	for l.add("stuck", laneWidth, w) {
+		queued++
+	}
+	if queued < 10_000 {
+		t.Errorf("%d reports were queued", queued)
+	}
+	for i := range laneLength {
+		if !l.add("other", laneWidth, w) {
+			t.Errorf("report %d to another receiver was dropped", i)
+		}
+	}
+	close(hang)
+	l.wait()
+}
+
+func BenchmarkDefaultMessage(b *testing.B) {
+	r := failed("j")
+	for b.Loop() {
+		if _, _, err := r.variables().message(nil, nil); err != nil {
+			b.Fatal(err)
+		}
+	}
+}
+
+func BenchmarkGroupID(b *testing.B) {
+	for _, n := range []int{1000, 10_000} {
+		b.Run(fmt.Sprint("reports=", n), func(b *testing.B) {
+			r := &Report{Group: slices.Repeat([]*Report{failed("j")}, n)}
+			for b.Loop() {
+				r.ID()
+			}
+		})
 	}
 }
