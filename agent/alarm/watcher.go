@@ -30,7 +30,7 @@ type Store interface {
 	Alarms(job string) []history.Alarm
 	ClusterRuns(job string, n int) []history.Run
 	RunsVersion(job string) [4]uint64
-	ClusterStarted() []history.Run
+	Running(job string) []history.Run
 	Pause(job string) (history.Pause, bool)
 }
 
@@ -168,11 +168,7 @@ func (w *Watcher) busy() bool {
 func (w *Watcher) evaluate(now time.Time) {
 	role, troubles := w.cfg.Role(), w.clusterTroubles()
 	wall := now.UTC().Round(0) // what is recorded is compared with what comes from other nodes
-	running := make(map[string][]history.Run)
-	for _, r := range w.cfg.Store.ClusterStarted() {
-		running[r.Job] = append(running[r.Job], r)
-	}
-	var notify []func() // once mu is free
+	var notify []func()        // once mu is free
 	defer func() {
 		for _, t := range notify {
 			t()
@@ -193,7 +189,7 @@ func (w *Watcher) evaluate(now time.Time) {
 		if j.shared {
 			node = ""
 		}
-		w.update(j, node, running[j.job.Name], wall)
+		w.update(j, node, wall)
 		for i := range checks {
 			if limit := checks[i].limit(j.job); limit > 0 {
 				may := reports || !j.shared && now.Sub(w.began) >= startGrace
@@ -219,7 +215,8 @@ func (w *Watcher) mayReport(s Role, now time.Time) bool {
 }
 
 // update refreshes a job's state from its runs on node, or on all nodes if node is "". mu is held.
-func (w *Watcher) update(j *watched, node string, running []history.Run, now time.Time) {
+func (w *Watcher) update(j *watched, node string, now time.Time) {
+	running := w.cfg.Store.Running(j.job.Name) // first, so that a run that ends now is in one of the lists
 	if version := w.cfg.Store.RunsVersion(j.job.Name); !j.read || version != j.version {
 		j.read, j.version = true, version
 		j.success, j.active, j.failed = time.Time{}, time.Time{}, false

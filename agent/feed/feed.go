@@ -94,8 +94,8 @@ func (f *Feed) oldest() uint64 { return f.next - uint64(len(f.ring)) }
 
 func (f *Feed) at(n uint64) *Message { return &f.ring[n%f.size] }
 
-// batch is how many messages Wait returns at most.
-const batch = 256
+// Batch is how many messages Wait returns at most.
+const Batch = 256
 
 // Wait returns the next messages, and how many of any kind were lost before them. If there
 // are none it waits until a message is added, which may be one that the reader does not want.
@@ -121,7 +121,7 @@ func (r *Reader) take() (list []Message, lost int, wake <-chan struct{}) {
 		lost = int(oldest - r.cursor) //nolint:gosec // at most as many as were added
 		r.cursor = oldest
 	}
-	for ; r.cursor < f.next && len(list) < batch; r.cursor++ {
+	for ; r.cursor < f.next && len(list) < Batch; r.cursor++ {
 		if m := f.at(r.cursor); r.wants(m) {
 			list = append(list, *m)
 			list[len(list)-1].ID = f.epoch + "-" + strconv.FormatUint(r.cursor, 10)

@@ -54,11 +54,12 @@ func (h *handler) calendar(w http.ResponseWriter, r *http.Request) error {
 // calendarOf lists the firings of the jobs whose names match, by time.
 func calendarOf(jobs []*scheduler.Job, match string, from, to time.Time) api.Calendar {
 	c := api.Calendar{From: api.At(from), To: api.At(to)}
+	var due []api.CalendarFiring
 	for _, j := range jobs {
 		if !j.Enabled || len(j.After) > 0 || !history.Match(match, j.Name) {
 			continue
 		}
-		var due []api.CalendarFiring
+		due = due[:0]
 		frequent := false
 		for at := j.Schedule.Next(from, j.Location); !at.IsZero() && !at.After(to) && !frequent; at = j.Schedule.Next(at, j.Location) {
 			due = append(due, api.CalendarFiring{Job: j.Name, At: api.At(at)})
@@ -66,15 +67,27 @@ func calendarOf(jobs []*scheduler.Job, match string, from, to time.Time) api.Cal
 		}
 		if frequent {
 			c.Frequent = append(c.Frequent, j.Name)
-		} else {
-			c.Firings = append(c.Firings, due...)
+			continue
+		}
+		for _, f := range due {
+			if !c.Truncated || f.At.Before(c.Firings[maxCalendar-1].At.Time) {
+				c.Firings = append(c.Firings, f)
+			}
+		}
+		if len(c.Firings) > 2*maxCalendar {
+			keepEarliest(&c)
 		}
 	}
+	keepEarliest(&c)
+	return c
+}
+
+// keepEarliest sorts the firings and truncates them to maxCalendar.
+func keepEarliest(c *api.Calendar) {
 	slices.SortStableFunc(c.Firings, func(a, b api.CalendarFiring) int { return a.At.Compare(b.At.Time) })
 	if len(c.Firings) > maxCalendar {
 		c.Firings, c.Truncated = c.Firings[:maxCalendar], true
 	}
-	return c
 }
 
 // calendarText writes a calendar in the format of RFC 5545.

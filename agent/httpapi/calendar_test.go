@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -62,5 +63,35 @@ func TestCalendar(t *testing.T) {
 	if !strings.HasPrefix(whole, "BEGIN:VCALENDAR\r\nVERSION:2.0\r\n") || !strings.HasSuffix(whole, "END:VEVENT\r\nEND:VCALENDAR\r\n") ||
 		!strings.Contains(whole, "\r\nDTSTART:20260328T000000Z\r\nSUMMARY:backup\\; \"all\"\\, "+strings.Repeat("ü", 60)+"\\\\\r\n") {
 		t.Errorf("got %s", whole)
+	}
+}
+
+// hourlyJobs returns n jobs, spread over the minutes of an hour.
+func hourlyJobs(n int) (jobs []*scheduler.Job) {
+	for i := range n {
+		j, _ := config.Try([]config.Given{{Key: "schedule", Text: fmt.Sprint(59-i%60, " * * * *")}}, nil)
+		j.Name, j.Enabled = fmt.Sprint(i), true
+		jobs = append(jobs, j)
+	}
+	return jobs
+}
+
+func TestCalendarKeepsEarliestFirings(t *testing.T) {
+	jobs, from := hourlyJobs(100), time.Date(2026, 3, 27, 12, 0, 0, 0, time.UTC)
+	want := calendarOf(jobs, "*", from, from.Add(maxCalendar/100*time.Hour))
+	got := calendarOf(jobs, "*", from, from.AddDate(0, 0, maxDays))
+	if want.Truncated || !got.Truncated || !slices.Equal(got.Firings, want.Firings) {
+		t.Errorf("got %d firings (truncated: %v), want the first %d (%v)", len(got.Firings), got.Truncated, len(want.Firings), want.Truncated)
+	}
+}
+
+func BenchmarkCalendar(b *testing.B) {
+	for _, n := range []int{1000, 10_000} {
+		b.Run(fmt.Sprint("jobs=", n), func(b *testing.B) {
+			jobs, from := hourlyJobs(n), time.Now()
+			for b.Loop() {
+				calendarOf(jobs, "*", from, from.AddDate(0, 0, defaultDays))
+			}
+		})
 	}
 }

@@ -18,7 +18,7 @@ import (
 	"github.com/yacron2/yacron2/api"
 )
 
-// eventPause is the least time between two writes to one client. Events in between are sent
+// eventPause is the time between two writes to a client without a backlog. Events in between are sent
 // together, because a thousand clients would otherwise cost a thousand writes per event.
 const eventPause = 100 * time.Millisecond
 
@@ -105,7 +105,7 @@ func (s *eventStream) followFeed(reader *feed.Reader, known bool, gap func(lost 
 		if err := s.flush(); err != nil {
 			return err
 		}
-		for pingAt := time.Now().Add(pingInterval); s.buf.Len() == 0; pause.Reset(eventPause) {
+		for pingAt := time.Now().Add(pingInterval); s.buf.Len() == 0; {
 			select {
 			case <-pause.C:
 			case <-s.ctx.Done():
@@ -124,6 +124,11 @@ func (s *eventStream) followFeed(reader *feed.Reader, known bool, gap func(lost 
 			}
 			for _, m := range list {
 				s.add(m.ID, m.Kind, m.JSON)
+			}
+			if len(list) == feed.Batch { // more are probably waiting
+				pause.Reset(0)
+			} else {
+				pause.Reset(eventPause)
 			}
 		}
 	}

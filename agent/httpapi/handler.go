@@ -54,7 +54,7 @@ type History interface {
 	ClusterRuns(job string, n int) []history.Run
 	RunsVersion(job string) [4]uint64
 	ClusterMissed(job string, n int) []history.Missed
-	ClusterStarted() []history.Run
+	Running(job string) []history.Run
 }
 
 // Cluster is the part of the coordination that the API reads.

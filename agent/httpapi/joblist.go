@@ -72,7 +72,7 @@ func (l *jobList) encode(jobs []scheduler.JobStatus, now time.Time, elect bool, 
 		if i > 0 {
 			out = append(out, ',')
 		}
-		if j.Running || j.Owed != nil || j.Waiting != "" || len(runs.running[j.Job.Name]) > 0 {
+		if j.Running || j.Owed != nil || j.Waiting != "" || len(runs.runningOn(j.Job.Name)) > 0 {
 			data, err := api.Marshal(apiJob(*j, now, elect, view, runs))
 			if err != nil {
 				return nil, err
@@ -81,9 +81,9 @@ func (l *jobList) encode(jobs []scheduler.JobStatus, now time.Time, elect bool, 
 			continue
 		}
 		if version := versionOf(j, elect, view, runs); e.head == nil || e.of != version {
-			idle := *j
-			idle.NextAt = time.Time{}
-			data, err := api.Marshal(apiJob(idle, now, elect, view, runs))
+			idle := apiJob(*j, now, elect, view, runs)
+			idle.ScheduledIn, idle.Running, idle.RunningOn = nil, false, nil // a run may have started since the check
+			data, err := api.Marshal(idle)
 			if err != nil {
 				return nil, err
 			}

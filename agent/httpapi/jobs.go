@@ -66,7 +66,7 @@ func (h *handler) job(w http.ResponseWriter, r *http.Request, job scheduler.JobS
 }
 
 func apiJob(j scheduler.JobStatus, now time.Time, elect bool, view *election.View, runs jobRuns) api.Job {
-	on := runs.running[j.Job.Name]
+	on := runs.runningOn(j.Job.Name)
 	j.Running = j.Running || slices.ContainsFunc(on, func(r api.RunningRun) bool { return !r.Unreachable })
 	out := api.Job{
 		Name:          j.Job.Name,

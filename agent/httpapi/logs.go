@@ -153,8 +153,8 @@ func (h *handler) remoteRun(r *http.Request, job string) (newest history.Run, ok
 	if !clusterScope(r) {
 		return newest, false
 	}
-	for _, run := range slices.Concat(h.History.ClusterRuns(job, shownRuns), h.History.ClusterStarted()) {
-		if run.Job == job && !run.StartedAt.Before(newest.StartedAt) {
+	for _, run := range slices.Concat(h.History.ClusterRuns(job, shownRuns), h.History.Running(job)) {
+		if !run.StartedAt.Before(newest.StartedAt) {
 			newest, ok = run, true
 		}
 	}

@@ -116,8 +116,9 @@ func (h *handler) relay(s *eventStream, node string, tail Tail, answer TailLines
 
 // findRun returns the record of a run of any node.
 func (h *handler) findRun(job, id string) (history.Run, bool) {
-	for _, run := range slices.Concat(h.History.Runs(job), h.History.ClusterRuns(job, 2*shownRuns), h.History.ClusterStarted()) {
-		if run.ID == id && run.Job == job {
+	running := h.History.Running(job) // first, so that a run that ends now is in one of the lists
+	for _, run := range slices.Concat(h.History.Runs(job), h.History.ClusterRuns(job, 2*shownRuns), running) {
+		if run.ID == id {
 			return run, true
 		}
 	}

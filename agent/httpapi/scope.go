@@ -61,8 +61,8 @@ func (h *handler) recorded(job string, cluster bool) (runs []api.Run, missed []a
 // jobRuns has the runs that the entries of jobs show: those of this node, or of all.
 type jobRuns struct {
 	History
-	cluster bool
-	running map[string][]api.RunningRun // by job; nil with node scope
+	cluster   bool
+	reachable func(node string) bool // nil with node scope
 }
 
 // recent returns the last n finished runs of a job, oldest first.
@@ -141,16 +141,10 @@ func lastError(lines []history.Line) (text string) {
 
 // runsOf returns the runs of this node or of the cluster.
 func (h *handler) runsOf(cluster bool) jobRuns {
-	if cluster {
-		return jobRuns{History: h.History, cluster: true, running: h.running()}
+	if !cluster {
+		return jobRuns{History: h.History}
 	}
-	return jobRuns{History: h.History}
-}
-
-// running returns the active runs of all nodes, by job.
-func (h *handler) running() map[string][]api.RunningRun {
-	view, node := h.view(), h.Node()
-	reached := map[string]bool{node: true}
+	view, reached := h.view(), map[string]bool{h.Node(): true}
 	if view != nil {
 		for _, p := range view.Peers() {
 			if p.Status.Fresh() {
@@ -159,12 +153,19 @@ func (h *handler) running() map[string][]api.RunningRun {
 		}
 	}
 	unknown := view != nil && view.Lease() != nil // the nodes of a lease do not ask each other
-	running := make(map[string][]api.RunningRun)
-	for _, r := range h.History.ClusterStarted() {
-		running[r.Job] = append(running[r.Job], api.RunningRun{
+	return jobRuns{History: h.History, cluster: true, reachable: func(node string) bool { return unknown || reached[node] }}
+}
+
+// runningOn returns the active runs of a job on all nodes; nil with node scope.
+func (c jobRuns) runningOn(job string) (list []api.RunningRun) {
+	if !c.cluster {
+		return nil
+	}
+	for _, r := range c.Running(job) {
+		list = append(list, api.RunningRun{
 			ID: r.ID, Node: r.Node, StartedAt: api.At(r.StartedAt), Trigger: r.Trigger, Attempt: r.Attempt, By: r.By, Firing: api.At(r.Firing),
-			Unreachable: !unknown && !reached[r.Node],
+			Unreachable: !c.reachable(r.Node),
 		})
 	}
-	return running
+	return list
 }

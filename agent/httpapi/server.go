@@ -174,7 +174,7 @@ func (s *Server) Start() {
 
 func (s *Server) serve(address config.Listener, bound *boundServer) {
 	s.wg.Go(func() {
-		if err := bound.server.Serve(bound.listener); err != nil && !errors.Is(err, http.ErrServerClosed) {
+		if err := bound.server.Serve(bound.listener); !errors.Is(err, http.ErrServerClosed) && !errors.Is(err, net.ErrClosed) {
 			s.log.Error("HTTP API stopped serving", "address", address, "error", err)
 		}
 	})

@@ -38,7 +38,7 @@ func (h *handler) why(w http.ResponseWriter, r *http.Request, job scheduler.JobS
 		for i := range answer.Decisions {
 			answer.Decisions[i].Node = answer.Node
 		}
-		answer.Running = slices.DeleteFunc(h.running()[name], func(r api.RunningRun) bool { return !asked(r.Firing.Time, r.Firing.Time) })
+		answer.Running = slices.DeleteFunc(h.runsOf(true).runningOn(name), func(r api.RunningRun) bool { return !asked(r.Firing.Time, r.Firing.Time) })
 	}
 	answer.Runs, answer.Missed = h.recorded(name, cluster)
 	answer.Runs = slices.DeleteFunc(answer.Runs, func(r api.Run) bool { return !asked(r.Firing.Time, r.Firing.Time) })
