@@ -63,7 +63,7 @@ func New(stdout, stderr io.Writer, epoch string) *Log {
 func (l *Log) Accept(name string, level hclog.Level, msg string, args ...any) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if t := l.current; t != nil {
+	if t := l.current; t != nil && level >= t.level {
 		if t.text {
 			t.sink.Accept(name, level, msg, onOneLine(args)...)
 		} else {
@@ -90,7 +90,7 @@ func onOneLine(args []any) []any {
 		case error, fmt.Stringer:
 			text = fmt.Sprint(v)
 		}
-		if strings.ContainsAny(text, "\r\n") {
+		if strings.Contains(text, "\n") || strings.Contains(text, "\r") {
 			if !copied {
 				args, copied = slices.Clone(args), true
 			}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"strings"
+	"sync"
 	"time"
 	"unicode/utf8"
 
@@ -65,21 +66,32 @@ func (m *recent) record(now time.Time, name string, level hclog.Level, msg strin
 	if level < m.level() {
 		return
 	}
-	line := &api.AgentLine{At: api.At(now), Level: level.String(), Component: name}
 	room := lineLimit
-	line.Message = cut(msg, &room)
+	message, fields := cut(msg, &room), make([][2]string, 0, (len(args)+1)/2)
 	for len(args) > 0 && room > 0 {
 		key, value := hclog.MissingKey, args[0]
 		if len(args) > 1 {
-			key, value = fmt.Sprint(args[0]), args[1]
+			key, value = format(args[0]), args[1]
 		}
 		args = args[min(2, len(args)):]
-		if line.Fields == nil {
-			line.Fields = make(map[string]string)
-		}
-		line.Fields[cut(key, &room)] = cut(fmt.Sprint(value), &room)
+		fields = append(fields, [2]string{cut(key, &room), cut(format(value), &room)})
 	}
-	m.lines.Add(feed.Message{Kind: api.EventLine, Level: level, JSON: feed.JSON(line)})
+	// Most lines have no reader, so the rest is done on demand.
+	m.lines.Add(feed.Message{Kind: api.EventLine, Level: level, JSON: sync.OnceValues(func() ([]byte, error) {
+		line := api.AgentLine{At: api.At(now), Level: level.String(), Component: name, Message: message, Fields: map[string]string{}}
+		for _, f := range fields {
+			line.Fields[f[0]] = f[1]
+		}
+		return api.Marshal(line)
+	})})
+}
+
+// format is fmt.Sprint, without a copy for strings.
+func format(value any) string {
+	if text, ok := value.(string); ok {
+		return text
+	}
+	return fmt.Sprint(value)
 }
 
 // cut shortens text to the bytes left in room, and takes them from it.
