@@ -120,11 +120,18 @@ const inZone = "Mon 2006-01-02 15:04:05 -07:00"
 // order of the configuration.
 func (c *nextCommand) firings(jobs []*scheduler.Job) []firing {
 	list := []firing{}
+	var cutoff time.Time // the list has enough firings up to this instant; zero: not yet
 	for _, j := range jobs {
 		if j.Schedule.Reboot() || !j.Enabled && c.job == "" {
 			continue
 		}
-		for _, o := range schedule.Upcoming(j.Schedule, j.Location, c.from, c.count) {
+		for from, n := c.from, 0; n < c.count; n++ {
+			next := schedule.Upcoming(j.Schedule, j.Location, from, 1)
+			if len(next) == 0 || !cutoff.IsZero() && !next[0].At.Before(cutoff) {
+				break
+			}
+			o := next[0]
+			from = o.At
 			if len(j.After) > 0 {
 				o.Note = j.ScheduleText
 			}
@@ -133,9 +140,9 @@ func (c *nextCommand) firings(jobs []*scheduler.Job) []firing {
 				Note: api.NullString(o.Note), local: o.Local,
 			})
 		}
-		// Limits memory with thousands of jobs.
-		if len(list) > 64*c.count {
+		if len(list) > 2*c.count {
 			list = earliest(list, c.count)
+			cutoff = list[c.count-1].At.Time
 		}
 	}
 	return earliest(list, c.count)

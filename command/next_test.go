@@ -2,12 +2,15 @@ package command
 
 import (
 	"encoding/json"
+	"fmt"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/scheduler"
 )
 
 const zonedJobs = `jobs:
@@ -139,4 +142,37 @@ func TestNextTriesInVain(t *testing.T) {
 	run(t, nil, "next", "-schedule=@daily", "-job=hourly").expect(t, exitMisuse, nil, []string{"-job and -schedule are mutually exclusive"})
 	bad := configDir(t, map[string]string{"jobs.yaml": badJobs})
 	run(t, nil, "next", bad, "-schedule=@daily").expect(t, exitFailed, nil, []string{"error: the configuration is not valid: "})
+}
+
+// hourlyJobs returns n jobs, spread over the minutes of an hour.
+func hourlyJobs(n int) (jobs []*scheduler.Job) {
+	for i := range n {
+		j, _ := config.Try([]config.Given{{Key: "schedule", Text: fmt.Sprint(59-i%60, " * * * *")}}, nil)
+		j.Name, j.Enabled = fmt.Sprint(i), true
+		jobs = append(jobs, j)
+	}
+	return jobs
+}
+
+func TestNextMergesManyJobs(t *testing.T) {
+	c := &nextCommand{count: 5, from: time.Date(2026, 3, 27, 12, 0, 0, 0, time.UTC)}
+	var got []string
+	for _, f := range c.firings(hourlyJobs(180)) {
+		got = append(got, f.At.Format("15:04=")+f.Job)
+	}
+	if want := "12:01=58 12:01=118 12:01=178 12:02=57 12:02=117"; strings.Join(got, " ") != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
+// BenchmarkNext lists n firings of n jobs.
+func BenchmarkNext(b *testing.B) {
+	for _, n := range []int{100, 1000} {
+		b.Run(fmt.Sprint("n=", n), func(b *testing.B) {
+			c, jobs := &nextCommand{count: n, from: time.Now()}, hourlyJobs(n)
+			for b.Loop() {
+				c.firings(jobs)
+			}
+		})
+	}
 }

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"bufio"
 	"cmp"
 	"errors"
 	"fmt"
@@ -21,7 +22,8 @@ func table(w io.Writer, header []string, rows [][]string, optional ...string) {
 	for i, name := range header {
 		hidden[i] = slices.Contains(optional, name) && !slices.ContainsFunc(rows, func(row []string) bool { return row[i] != "" })
 	}
-	tw := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	buffered := bufio.NewWriter(w) // tabwriter writes each cell separately
+	tw := tabwriter.NewWriter(buffered, 0, 0, 2, ' ', 0)
 	for _, row := range append([][]string{header}, rows...) {
 		var cells []string
 		for i, cell := range row {
@@ -32,6 +34,7 @@ func table(w io.Writer, header []string, rows [][]string, optional ...string) {
 		_, _ = fmt.Fprintln(tw, strings.Join(cells, "\t"))
 	}
 	_ = tw.Flush()
+	_ = buffered.Flush()
 }
 
 // section prints a blank line and a table, unless there are no rows.
