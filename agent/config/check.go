@@ -225,12 +225,15 @@ func (c checker) mapping(n *node, f *field) bool {
 // unknown reports a key that the schema does not have at this place.
 func (c checker) unknown(e entry, f *field) {
 	d, path := c.src.dialect, c.at(step{key: e.key}).path
-	names := f.keyNames(d)
-	meant := f.alias(e.key)
+	takesSecret := slices.ContainsFunc(f.keys, func(k *field) bool { return k.sealed })
+	var meant *field
+	var names, places []string
+	if takesSecret || !c.out.dropsErrors() { // near a secret, the message depends on the hint
+		meant, names, places = f.alias(e.key), f.keyNames(d), keyPaths(e.key, d)
+	}
 	if near := nearest(e.key, names); meant == nil && near != "" {
 		meant = f.keys[slices.Index(names, near)]
 	}
-	places := keyPaths(e.key, d)
 	hint, guided := migrationHint(path), true // guided: there is a specific hint
 	switch {
 	case hint != "":
@@ -258,12 +261,11 @@ func (c checker) unknown(e entry, f *field) {
 		where = " in " + c.name(f)
 	}
 	problem := Diagnostic{Severity: Error, Key: pathString(path), Message: "unknown key " + quote(e.key) + where, Hint: hint}
-	takesSecret := slices.ContainsFunc(f.keys, func(k *field) bool { return k.sealed })
 	if !plainKey(e.key) || takesSecret && !guided || e.value.blank() && c.src.belowSecret(int(e.pos.line)) {
 		// The key is probably a misplaced value, which may be a secret.
 		problem.Key, problem.Message, problem.sealed = pathString(c.path), "invalid key"+where, e.pos.column
 	} else if unknown := meant == nil && len(places) == 0; (unknown || meant != nil && meant.secret()) && !neverSecret(e.value) {
-		problem.sealed = c.src.afterKey(e.pos) // it may be a secret
+		problem.sealed = afterKey(e.pos) // it may be a secret
 	}
 	c.out.add(e.pos, problem)
 }

@@ -33,12 +33,19 @@ var crontabAssignment = lazyRegexp(`^("[^"=]+"|'[^'=]+'|[^\s"'=]+)[ \t]*=[ \t]*(
 // crontabReader converts the lines of a crontab to jobs. As in cron, they inherit no defaults.
 type crontabReader struct {
 	*loader
-	src       *source
-	kind      crontabKind
-	variables node // a mapping
+	src  *source
+	kind crontabKind
+	crontabScope
+	assigned  []entry // variables that are not in the scope yet
 	entries   []crontabEntry
 	problems  Diagnostics
 	zoneNoted bool // a note about the time zone was given
+}
+
+// crontabScope holds the variables that are set above an entry. Consecutive entries share its nodes.
+type crontabScope struct {
+	variables   *node // a mapping
+	environment *node // the same as a list of pairs
 }
 
 // crontabEntry is a line with a schedule. Whether it has a user column is known only after all lines
@@ -48,7 +55,7 @@ type crontabEntry struct {
 	command       string // as written, with the user until takeUsers
 	user          *node  // nil without a user column
 	at, commandAt pos
-	variables     *node // a mapping of those set above the entry
+	crontabScope
 
 	node  *node  // the job as it would be written in YAML
 	input string // standard input: the text after the first unescaped %
@@ -72,7 +79,7 @@ func (l *loader) readCrontab(src *source, kind crontabKind) ([]crontabEntry, Dia
 	if ps := checkText(src); ps != nil {
 		return nil, ps
 	}
-	r := crontabReader{loader: l, src: src, kind: kind}
+	r := crontabReader{loader: l, src: src, kind: kind, crontabScope: crontabScope{&node{kind: mapping}, &node{kind: list}}}
 	number, inherited := int32(0), 0
 	for line := range strings.Lines(strings.TrimPrefix(string(src.text), "\ufeff")) {
 		number++
@@ -86,6 +93,11 @@ func (l *loader) readCrontab(src *source, kind crontabKind) ([]crontabEntry, Dia
 			value := text[m[4]:m[5]]
 			r.assign(strings.Trim(text[m[2]:m[3]], `"'`), value, at, at.moved(utf8.RuneCountInString(text[:m[4]])))
 			continue
+		}
+		if len(r.assigned) > 0 {
+			r.variables = mappingOf(pos{}, lastEntries(r.variables.entries, r.assigned)...)
+			r.environment = merged(r.environment, pairsOf(mappingOf(pos{}, r.assigned...)), jobKeys.key("environment"))
+			r.assigned = nil
 		}
 		if inherited += len(r.variables.entries); inherited > crontabMaxInherited && kind != configCrontab {
 			return nil, problems(at, "this crontab is not used: its entries inherit more than "+strconv.Itoa(crontabMaxInherited)+" variables in total", "set the variables in the scripts that need them")
@@ -126,12 +138,12 @@ func (r *crontabReader) assign(name, value string, at, valueAt pos) {
 	}
 	if name == "CRON_TZ" && r.zoned() {
 		if _, err := r.zones.get(value, loadZone); err != nil {
-			r.fail(valueAt, "CRON_TZ: unknown time zone "+quote(value), zoneHint(value))
+			r.fail(valueAt, "CRON_TZ: unknown time zone "+quote(value), r.zoneHint(value))
 			return
 		}
 	}
 	r.adviseVariable(name, value, at)
-	r.variables.set(entry{name, at, &node{pos: valueAt, text: value}})
+	r.assigned = append(r.assigned, entry{name, at, &node{pos: valueAt, text: value}})
 }
 
 // zoned reports whether CRON_TZ sets the time zone of schedules. Debian's cron only passes it to the
@@ -157,7 +169,7 @@ func (r *crontabReader) entry(text string, at pos) {
 	}
 	r.entries = append(r.entries, crontabEntry{
 		schedule: schedule, command: rest, at: at,
-		commandAt: at.moved(utf8.RuneCountInString(text[:len(text)-len(rest)])), variables: r.variables.clone(),
+		commandAt: at.moved(utf8.RuneCountInString(text[:len(text)-len(rest)])), crontabScope: r.crontabScope,
 	})
 }
 
@@ -170,7 +182,7 @@ func (r *crontabReader) job(e *crontabEntry, command string) *node {
 		textEntry("command", e.commandAt, command),
 		textEntry("schedule", e.at, e.schedule),
 		textEntry("dayMatch", e.at, string(schedule.DayMatchOr)),
-		entry{"environment", e.at, pairsOf(e.variables)},
+		entry{"environment", e.at, e.environment},
 	)
 	if e.user != nil {
 		n.set(entry{"user", e.at, e.user})

@@ -92,7 +92,7 @@ func (r *crontabReader) adviseTZ(e *crontabEntry) {
 		loc, _ := r.localZone()
 		zone = cmp.Or(loc, time.Local).String()
 	}
-	if _, err := loadZone(name); err != nil || name == zone || name == "Etc/UTC" && zone == "UTC" {
+	if _, err := r.zones.get(name, loadZone); err != nil || name == zone || name == "Etc/UTC" && zone == "UTC" {
 		return
 	}
 	r.warn(tz.pos, "schedule", "TZ is only passed to the commands: schedules use "+zone,

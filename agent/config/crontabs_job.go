@@ -62,7 +62,7 @@ func (m *machineCrontabs) variables(e crontabEntry, as scheduler.RunAs) *node {
 	for i, old := range vars {
 		vars[i] = v(old.key, old.value.text) // the entry is the origin of all of them
 	}
-	return mappingOf(e.at, lastByKey(vars, func(e entry) string { return e.key })...)
+	return mappingOf(e.at, lastEntries(vars)...)
 }
 
 // sessionVariables reads the variables that cron's jobs get from PAM, such as LANG.

@@ -11,7 +11,7 @@ import (
 // addJobs adds the jobs to the configuration with unique names of the form FILE:PROGRAM, and a checksum
 // of the command on collisions. Names omit line numbers and schedules, so they survive most edits.
 func (m *machineCrontabs) addJobs() {
-	taken := map[string]int{}
+	taken, repeats := map[string]int{}, map[string]int{}
 	for _, j := range m.cfg.Jobs {
 		taken[j.Name]++
 	}
@@ -24,9 +24,8 @@ func (m *machineCrontabs) addJobs() {
 		if taken[name] > 1 {
 			sum := sha256.Sum256([]byte(name + "\x00" + j.job.Command.Line))
 			name += "-" + hex.EncodeToString(sum[:4])
-			first := name
-			for n := 2; taken[name] > 0; n++ { // the same command at several times
-				name = first + "-" + strconv.Itoa(n)
+			for first := name; taken[name] > 0; repeats[first]++ { // the same command at several times
+				name = first + "-" + strconv.Itoa(repeats[first]+2)
 			}
 			taken[name]++
 		}

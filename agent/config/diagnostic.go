@@ -155,17 +155,25 @@ func padding(line string, n int) string {
 // can have millions.
 const maxDiagnostics = 1000
 
+// maxMasked limits the bytes that are masked for all excerpts of one line. Each excerpt masks the
+// whole line, which may be a whole generated file. Further problems in it have no excerpt.
+const maxMasked = 10 * maxLineText
+
 // collector gathers diagnostics, and merges those that differ only in the job.
 type collector struct {
 	list    Diagnostics
 	seen    map[seenKey]int
 	kept    map[bool]int // length of list, by whether the severity is Error
 	dropped int
+	added   int    // calls of add
 	errors  int    // including merged and dropped ones
 	job     string // the job that is being read
 }
 
 func newCollector() *collector { return &collector{seen: map[seenKey]int{}, kept: map[bool]int{}} }
+
+// dropsErrors reports whether further errors are only counted, so that they need no hints.
+func (c *collector) dropsErrors() bool { return c.kept[true] >= maxDiagnostics }
 
 type seenKey struct {
 	file         string
@@ -181,6 +189,7 @@ func (c *collector) add(at pos, d Diagnostic) {
 	if d.Job == "" && at.line > 0 {
 		d.Job = c.job
 	}
+	c.added++
 	isError := d.Severity == Error
 	if isError {
 		c.errors++
@@ -216,10 +225,12 @@ func (c *collector) result(cluster pos) Diagnostics {
 		}
 		seals[line] = seal{s.from, s.strict || d.strict}
 	}
+	masked := map[pos]int{} // bytes, by line
 	for i := range c.list {
 		d := &c.list[i]
-		if d.Line > 0 && !d.hidden {
-			d.Source, d.caret = d.at.src.excerpt(d.Line, d.Column, seals[pos{src: d.at.src, line: d.at.line}])
+		if line := (pos{src: d.at.src, line: d.at.line}); d.Line > 0 && !d.hidden && masked[line] < maxMasked {
+			d.Source, d.caret = line.src.excerpt(d.Line, d.Column, seals[line])
+			masked[line] += len(line.src.line(d.Line))
 		}
 		d.at = pos{} // diagnostics outlive the load and must not keep the files in memory
 	}

@@ -19,7 +19,7 @@ func Sums(jobs []*scheduler.Job) JobSums {
 	sums := make(JobSums, len(jobs))
 	for _, j := range jobs {
 		if j.Crontab == nil {
-			c := canonicalJob(j)
+			c := canonicalJob(j, variableNames(j))
 			sums[j.Name] = fingerprint(&c)
 		}
 	}
@@ -28,7 +28,7 @@ func Sums(jobs []*scheduler.Job) JobSums {
 
 // keySums returns the fingerprint of each key of a job.
 func keySums(j *scheduler.Job) map[string]string {
-	c := canonicalJob(j)
+	c := canonicalJob(j, variableNames(j))
 	data, _ := json.Marshal(&c) // as in JobSetID, it cannot fail
 	keys := make(map[string]json.RawMessage)
 	_ = json.Unmarshal(data, &keys)

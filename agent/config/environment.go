@@ -20,20 +20,35 @@ type envFile struct {
 	quoted   []string // the value is in quotes, which are kept
 }
 
-// environment reads env_file, then environment on top of it.
+// sharedEnv is the environment of a job, with its inputs.
+type sharedEnv struct {
+	file []scheduler.EnvVar
+	list *node
+	vars []scheduler.EnvVar
+}
+
+// environment reads env_file, then environment on top of it. Consecutive jobs with the same inputs
+// share the result.
 func (b *jobBuilder) environment() {
-	items := b.all.get("environment").elements()
-	var vars []scheduler.EnvVar
+	var file []scheduler.EnvVar
 	if n := b.all.get("env_file"); n.is(scalar) {
-		vars = slices.Clone(b.envFile(n))
+		file = b.envFile(n)
 	}
-	vars = slices.Grow(vars, len(items))
-	for _, item := range items {
+	n, problems := b.all.get("environment"), b.out.added
+	if n == b.lastEnv.list && slices.Equal(file, b.lastEnv.file) {
+		b.job.Environment = b.lastEnv.vars
+		return
+	}
+	vars := slices.Grow(slices.Clone(file), len(n.elements()))
+	for _, item := range n.elements() {
 		if v, ok := b.variable(item); ok {
 			vars = append(vars, v)
 		}
 	}
 	b.job.Environment = lastByKey(vars, func(v scheduler.EnvVar) string { return v.Key })
+	if b.out.added == problems { // problems are counted for each job
+		b.lastEnv = sharedEnv{file, n, b.job.Environment}
+	}
 }
 
 // variable reads one entry of environment: a name with a value, or with the variable of
@@ -163,11 +178,25 @@ func readEnvFile(path string) (f envFile, err error) {
 
 // warnWithheld warns if the command of a job uses a variable that it does not inherit.
 func (b *jobBuilder) warnWithheld() {
-	for _, name := range b.secretEnv {
-		given := slices.ContainsFunc(b.job.Environment, func(v scheduler.EnvVar) bool { return v.Key == name })
-		if !given && strings.Contains(strings.ReplaceAll(b.job.Command.Line, "{", ""), "$"+name) {
+	for _, name := range usedVariables(b.job.Command.Line, b.secretEnv) {
+		if !slices.ContainsFunc(b.job.Environment, func(v scheduler.EnvVar) bool { return v.Key == name }) {
 			b.warn(b.all.get("command").pos, "command", "the job runs as another account and does not inherit "+name+", which contains one of the agent's secrets",
 				"pass it on in environment: {key: "+name+", fromEnvVar: "+name+"}")
 		}
 	}
+}
+
+// usedVariables returns those of the sorted names that follow $ or ${ in a command.
+func usedVariables(command string, names []string) (used []string) {
+	for _, text := range strings.Split(strings.ReplaceAll(command, "{", ""), "$")[1:] {
+		for end := 1; end <= len(text); end++ {
+			if i, found := slices.BinarySearch(names, text[:end]); found {
+				used = append(used, names[i])
+			} else if i == len(names) || !strings.HasPrefix(names[i], text[:end]) {
+				break
+			}
+		}
+	}
+	slices.Sort(used)
+	return slices.Compact(used)
 }

@@ -33,6 +33,7 @@ func (l *loader) exceeded(src *source, message string) {
 // file is one file that was read, with what it includes.
 type file struct {
 	src      *source
+	depth    int // position in loader.chain, from 1; 0 after it was read
 	includes []*file
 	defaults *node // inherited and own ones; nil if there are none
 	jobs     []rawJob
@@ -186,8 +187,10 @@ func (l *loader) read(src *source) *file {
 	if l.full {
 		return &file{src: src}
 	}
-	l.chain = append(l.chain, src)
-	defer func() { l.chain = l.chain[:len(l.chain)-1] }()
+	l.chain = append(l.chain, src.name)
+	f := &file{src: src, depth: len(l.chain)}
+	l.files[src.path] = f
+	defer func() { l.chain, f.depth = l.chain[:len(l.chain)-1], 0 }()
 
 	parsers := [...]func(*source) (*node, Diagnostics){yamlDialect: parseYAML, hclDialect: parseHCL, crontabDialect: l.parseCrontab}
 	root, problems := parsers[src.dialect](src)
@@ -197,8 +200,6 @@ func (l *loader) read(src *source) *file {
 			root, problems = nil, foreign
 		}
 	}
-	f := &file{src: src}
-	l.files[src.path] = f
 	for _, p := range problems {
 		l.out.add(p.at, p)
 	}
@@ -272,9 +273,7 @@ func (l *loader) fill(f *file, root *node) {
 		layers = append(layers, inc.defaults)
 	}
 	layers = append(layers, own)
-	for _, defaults := range layers {
-		f.defaults = merged(f.defaults, defaults, jobKeys)
-	}
+	f.defaults = mergedDefaults(layers)
 	for i := range f.jobs {
 		f.jobs[i].defaults = f.defaults
 	}

@@ -33,7 +33,7 @@ func parseHCL(src *source) (*node, Diagnostics) {
 	if trimmed, ok := bytes.CutPrefix(text, []byte("\ufeff")); ok {
 		text, start.Byte = trimmed, len("\ufeff")
 	}
-	c := hclConverter{src: src}
+	c := hclConverter{src: src, index: map[mappingKey]int{}}
 	tokens, _ := hclsyntax.LexConfig(text, src.name, start)
 	if c.tokens(tokens); len(c.problems) > 0 {
 		return nil, c.problems
@@ -58,6 +58,12 @@ func parseHCL(src *source) (*node, Diagnostics) {
 type hclConverter struct {
 	src      *source
 	problems Diagnostics
+	index    map[mappingKey]int // of the entries after the first scannedKeys of each mapping
+}
+
+type mappingKey struct {
+	mapping *node
+	key     string
 }
 
 func (c *hclConverter) fail(at pos, message, hint string) {
@@ -208,11 +214,22 @@ func (c *hclConverter) body(body *hclsyntax.Body, f *field, at pos) *node {
 
 // add appends a key, or reports it as a duplicate.
 func (c *hclConverter) add(out *node, key string, at pos, value *node) {
-	if first := out.find(key); first != nil {
+	if first := c.find(out, key); first != nil {
 		c.fail(at, "the key "+quote(key)+" is already defined at line "+strconv.Itoa(int(first.pos.line)), "keep one of the two")
 		return
 	}
+	if len(out.entries) >= scannedKeys {
+		c.index[mappingKey{out, key}] = len(out.entries)
+	}
 	out.entries = append(out.entries, entry{key, at, value})
+}
+
+// find is node.find in constant time, for a mapping that add has filled.
+func (c *hclConverter) find(n *node, key string) *entry {
+	if i, ok := c.index[mappingKey{n, key}]; ok {
+		return &n.entries[i]
+	}
+	return mappingOf(n.pos, n.entries[:min(len(n.entries), scannedKeys)]...).find(key)
 }
 
 // hclKey returns the field that a file spells name, or nil.
@@ -277,7 +294,7 @@ func (c *hclConverter) block(out *node, b *hclsyntax.Block, f *field) {
 		for _, e := range value.entries {
 			c.add(item, e.key, e.pos, e.value)
 		}
-		if e := out.find(k.name); e != nil && e.value.kind == list {
+		if e := c.find(out, k.name); e != nil && e.value.kind == list {
 			e.value.items = append(e.value.items, item)
 			return
 		}

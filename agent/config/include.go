@@ -23,13 +23,13 @@ func (l *loader) include(f *file, paths *node) {
 		if !filepath.IsAbs(name) {
 			name = filepath.Join(filepath.Dir(f.src.name), name)
 		}
-		path := absolute(name)
-		if i := slices.IndexFunc(l.chain, func(s *source) bool { return s.path == path }); i >= 0 {
-			var names []string
-			for _, s := range l.chain[i:] {
-				names = append(names, s.name)
+		if open := l.files[absolute(name)]; open != nil && open.depth > 0 {
+			const shown = 10 // at each end of a long cycle
+			cycle := l.chain[open.depth-1:]
+			if len(cycle) > 2*shown {
+				cycle = slices.Concat(cycle[:shown], []string{"…"}, cycle[len(cycle)-shown:])
 			}
-			l.fail(p.pos, "include", "include cycle: "+strings.Join(append(names, name), " → "), "")
+			l.fail(p.pos, "include", "include cycle: "+strings.Join(cycle, " → ")+" → "+name, "")
 			continue
 		}
 		f.includes = append(f.includes, cmp.Or(l.open(name, readfile.Regular, p), &file{}))
@@ -42,36 +42,32 @@ func (l *loader) noteKeptDefaults(paths, layers []*node) {
 	if len(layers) != len(paths)+1 {
 		return // reported as an error
 	}
+	last := map[string]int{} // by path: the last layer that sets it
+	for i, layer := range layers {
+		visitScalars(layer, jobKeys, "", "", func(path, _ string) { last[path] = i })
+	}
 	for i := range len(paths) - 1 {
-		if kept := onlyIn(layers[i], layers[i+1:], jobKeys, ""); len(kept) > 0 {
+		var kept []string
+		visitScalars(layers[i], jobKeys, "", "", func(path, spelled string) {
+			if last[path] == i {
+				kept = append(kept, spelled)
+			}
+		})
+		if len(kept) > 0 {
 			l.note(paths[i].pos, "include", "jobs in this file inherit "+andList(kept)+" from here; yacron2 1.2 reset it when it read the next include", "")
 		}
 	}
 }
 
-// onlyIn lists the paths of the single values that n sets and none of the others does.
+// visitScalars calls visit with the path of each single value, as the schema and as its file spell it.
 // Lists and mappings of free keys are left out: they were merged in 1.2, too.
-func onlyIn(n *node, others []*node, f *field, prefix string) []string {
-	var found []string
+func visitScalars(n *node, f *field, path, spelled string, visit func(path, spelled string)) {
 	for _, e := range n.members() {
-		k := f.key(e.key)
-		if k == nil {
-			continue
-		}
-		var below []*node
-		set := false
-		for _, other := range others {
-			if v := other.get(e.key); v != nil {
-				below = append(below, v)
-				set = set || v.kind == scalar
-			}
-		}
-		switch {
-		case e.value.kind == mapping && (k.kind == mapKind || k.kind == secretKind):
-			found = append(found, onlyIn(e.value, below, k, prefix+spell(e.value, e.key)+".")...)
-		case e.value.kind == scalar && !set:
-			found = append(found, prefix+spell(e.value, e.key))
+		path, spelled := path+e.key, spelled+spell(e.value, e.key)
+		if k := f.key(e.key); k != nil && e.value.kind == scalar {
+			visit(path, spelled)
+		} else if k != nil {
+			visitScalars(e.value, k, path+".", spelled+".", visit)
 		}
 	}
-	return found
 }

@@ -1,12 +1,12 @@
 package config
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
 	"slices"
 	"strconv"
-	"strings"
 	"sync"
 	"time"
 
@@ -24,7 +24,7 @@ const jobSetScheme = "v1"
 // variables are not part of it; their sources and names are.
 func JobSetID(jobs []*scheduler.Job) string {
 	jobs = slices.DeleteFunc(slices.Clone(jobs), func(j *scheduler.Job) bool { return j.Crontab != nil }) // local to this machine
-	sums := make([]string, len(jobs))
+	sums := make([][sha256.Size]byte, len(jobs))
 	const batch = 500 // jobs per goroutine
 	var wg sync.WaitGroup
 	for first := 0; first < len(jobs); first += batch {
@@ -33,17 +33,28 @@ func JobSetID(jobs []*scheduler.Job) string {
 			encoder := json.NewEncoder(hash)
 			encoder.SetEscapeHTML(false)
 			var c canonical
+			var names []string
 			for i := first; i < min(first+batch, len(jobs)); i++ {
 				hash.Reset()
-				c = canonicalJob(jobs[i])
+				if i == first || !slices.Equal(jobs[i].Environment, jobs[i-1].Environment) {
+					names = variableNames(jobs[i])
+				}
+				c = canonicalJob(jobs[i], names)
 				_ = encoder.Encode(&c) // strings, numbers and lists of them cannot fail to encode
-				sums[i] = hex.EncodeToString(hash.Sum(nil))
+				hash.Sum(sums[i][:0])
 			}
 		})
 	}
 	wg.Wait()
-	slices.Sort(sums)
-	sum := sha256.Sum256([]byte(jobSetScheme + "\n" + strings.Join(sums, "\n")))
+	slices.SortFunc(sums, func(a, b [sha256.Size]byte) int { return bytes.Compare(a[:], b[:]) })
+	text := slices.Grow([]byte(jobSetScheme+"\n"), len(sums)*(2*sha256.Size+1))
+	for i := range sums {
+		if i > 0 {
+			text = append(text, '\n')
+		}
+		text = hex.AppendEncode(text, sums[i][:])
+	}
+	sum := sha256.Sum256(text)
 	return jobSetScheme + ":" + hex.EncodeToString(sum[:])
 }
 
@@ -113,7 +124,18 @@ type canonicalRetry struct {
 	Jitter       string        `json:"jitter"`
 }
 
-func canonicalJob(j *scheduler.Job) canonical {
+// variableNames returns the sorted names in a job's environment. The result is never nil.
+func variableNames(j *scheduler.Job) []string {
+	names := make([]string, len(j.Environment))
+	for i, v := range j.Environment {
+		names[i] = v.Key
+	}
+	slices.Sort(names)
+	return names
+}
+
+// canonicalJob converts a job. variables are its variableNames, which jobs can share.
+func canonicalJob(j *scheduler.Job, variables []string) canonical {
 	c := canonical{
 		Name:             j.Name,
 		Argv:             j.Command.Argv,
@@ -128,7 +150,7 @@ func canonicalJob(j *scheduler.Job) canonical {
 		SaveLimit:        j.SaveLimit,
 		MaxLineLength:    j.MaxLineLength,
 		StreamPrefix:     j.StreamPrefix,
-		Environment:      make([]string, 0, len(j.Environment)),
+		Environment:      variables,
 		User:             identityText(j.User),
 		Group:            identityText(j.Group),
 		WorkingDirectory: j.WorkingDirectory,
@@ -174,10 +196,6 @@ func canonicalJob(j *scheduler.Job) canonical {
 	if j.OwnDeadline {
 		c.StartingDeadline = &j.StartingDeadline
 	}
-	for _, v := range j.Environment {
-		c.Environment = append(c.Environment, v.Key)
-	}
-	slices.Sort(c.Environment)
 	return c
 }
 

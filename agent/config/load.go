@@ -71,7 +71,7 @@ type loader struct {
 	now       time.Time
 	out       *collector
 	files     map[string]*file // by absolute path; nil if it cannot be read
-	chain     []*source        // the files being read, outermost first
+	chain     []string         // names of the files being read, outermost first
 	size      int64            // of all files, in bytes
 	count     int              // of the jobs in all files
 	expansion int              // bytes that variables have added
@@ -82,8 +82,11 @@ type loader struct {
 	// Lookups that many jobs share.
 	zones         memo[string, *time.Location]
 	hostZones     memo[string, bool]
+	zoneHints     memo[string, string]
 	localZone     func() (*time.Location, error)
 	envFiles      memo[string, envFile]
+	lastEnv       sharedEnv
+	accounts      memo[string, *user.User] // by the first word of a crontab command
 	users         memo[scheduler.Identity, scheduler.RunAs]
 	groups        memo[string, *user.Group]
 	stats         memo[string, fs.FileInfo]

@@ -466,7 +466,7 @@ func TestPeerCleanUp(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		p := peerList{listen: tt.listen, listenHost: host, listenPort: port, nodeName: tt.node}
+		p := peerList{isHost: map[string]bool{}, listen: tt.listen, listenHost: host, listenPort: port, nodeName: tt.node}
 		for _, peer := range tt.peers {
 			h, n, err := splitHostPort(peer)
 			if err != nil {

@@ -18,6 +18,8 @@ func merged(inherited, own *node, f *field) *node {
 		return own
 	case len(own.entries) == 0:
 		return inherited
+	case f.kind == freeMapKind:
+		return mappingOf(own.pos, lastEntries(inherited.entries, own.entries)...)
 	}
 	entries := append(make([]entry, 0, len(inherited.entries)+len(own.entries)), inherited.entries...)
 	for _, e := range own.entries {
@@ -30,9 +32,24 @@ func merged(inherited, own *node, f *field) *node {
 	return mappingOf(own.pos, entries...)
 }
 
+// mergedDefaults merges one or more layers of defaults; later ones win. It merges halves, so that
+// a variable is not copied once for each later layer.
+func mergedDefaults(layers []*node) *node {
+	half := len(layers) / 2
+	if half == 0 {
+		return layers[0]
+	}
+	return merged(mergedDefaults(layers[:half]), mergedDefaults(layers[half:]), jobKeys)
+}
+
+// lastEntries concatenates lists of entries and applies lastByKey.
+func lastEntries(lists ...[]entry) []entry {
+	return lastByKey(slices.Concat(lists...), func(e entry) string { return e.key })
+}
+
 // lastByKey removes duplicates in place. Each key keeps its first position and its last item.
 func lastByKey[T any](items []T, key func(T) string) []T {
-	out, at := items[:0], map[string]int{}
+	out, at := items[:0], make(map[string]int, len(items))
 	for _, item := range items {
 		if i, ok := at[key(item)]; ok {
 			out[i] = item

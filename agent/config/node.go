@@ -63,6 +63,9 @@ func texts(nodes []*node) []string {
 	return out
 }
 
+// scannedKeys is the size of a mapping up to which a scan is cheaper than an index.
+const scannedKeys = 20
+
 // find returns the entry of a key of a mapping, or nil. It is nil-safe, as get is.
 func (n *node) find(key string) *entry {
 	for i := range n.members() {
@@ -133,13 +136,8 @@ func (n *node) blank() bool { return n.is(scalar) && n.text == "" }
 // at returns the position of a byte in a scalar. If the scalar is escaped or spans lines, it returns
 // the position of the scalar.
 func (n *node) at(offset int) pos {
-	if n.src == nil || n.line == 0 || offset > len(n.text) {
-		return n.pos
-	}
-	runes := []rune(n.src.line(int(n.line)))
-	start := min(max(int(n.column)-1, 0), len(runes))
 	for lead := range 2 { // bare, or after a quote
-		if rest := string(runes[min(start+lead, len(runes)):]); strings.HasPrefix(rest, n.text) {
+		if offset <= len(n.text) && strings.HasPrefix(n.moved(lead).rest(), n.text) {
 			return n.moved(lead + utf8.RuneCountInString(n.text[:offset]))
 		}
 	}

@@ -2,7 +2,6 @@ package config
 
 import (
 	"cmp"
-	"slices"
 	"strconv"
 	"strings"
 	"unicode"
@@ -59,13 +58,15 @@ func (l *loader) tags(c *Cluster, s *node) {
 	if len(strings.Join(c.Tags, " ")) > maxTagsLength {
 		l.fail(n.pos, "cluster.tags", "the tags have more than "+strconv.Itoa(maxTagsLength)+" bytes in total", "use fewer or shorter tags")
 	}
-	for i, item := range n.elements() {
+	seen := map[string]bool{}
+	for _, item := range n.elements() {
 		switch {
 		case item.text == "" || len(item.text) > maxTagLength || strings.HasPrefix(item.text, "!") ||
 			strings.ContainsFunc(item.text, func(r rune) bool { return !unicode.IsPrint(r) || r == ' ' }):
 			l.fail(item.pos, "cluster.tags", quote(item.text)+" is not a valid tag", "write 1 to 64 printable characters without spaces, such as db; do not start with !")
-		case slices.Contains(c.Tags[:min(i, len(c.Tags))], item.text):
+		case seen[item.text]:
 			l.fail(item.pos, "cluster.tags", "duplicate tag "+item.text, "remove one of them")
 		}
+		seen[item.text] = true
 	}
 }

@@ -11,18 +11,18 @@ var variableName = lazyRegexp(`^[A-Za-z_][A-Za-z0-9_]*$`)
 
 // parameters reads the variables that can be set when the job is started by hand.
 func (b *jobBuilder) parameters() {
+	known := map[string]bool{}
 	for _, item := range b.all.get("parameters").elements() {
 		name := item.get("name")
 		if !name.is(scalar) {
 			continue // reported by the checker
 		}
 		p := scheduler.Parameter{Name: name.text, Default: item.str("default"), Description: item.str("description")}
-		known := slices.ContainsFunc(b.job.Parameters, func(q scheduler.Parameter) bool { return q.Name == p.Name })
 		switch {
 		case !variableName().MatchString(p.Name):
 			b.fail(name.pos, "parameters.name", quote(p.Name)+" is not a valid variable name", "use letters, digits and _")
 			continue
-		case known:
+		case known[p.Name]:
 			b.fail(name.pos, "parameters.name", "duplicate parameter "+p.Name, "rename one of them")
 			continue
 		}
@@ -40,7 +40,12 @@ func (b *jobBuilder) parameters() {
 			}
 		}
 		b.job.Parameters = append(b.job.Parameters, p)
-		b.job.Environment = append(slices.DeleteFunc(b.job.Environment, func(v scheduler.EnvVar) bool { return v.Key == p.Name }),
-			scheduler.EnvVar{Key: p.Name, Value: p.Default})
+		known[p.Name] = true
+	}
+	if len(known) > 0 { // other jobs may share the environment
+		b.job.Environment = slices.DeleteFunc(slices.Clone(b.job.Environment), func(v scheduler.EnvVar) bool { return known[v.Key] })
+	}
+	for _, p := range b.job.Parameters {
+		b.job.Environment = append(b.job.Environment, scheduler.EnvVar{Key: p.Name, Value: p.Default})
 	}
 }

@@ -2,7 +2,6 @@ package config
 
 import (
 	"net/netip"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -15,8 +14,9 @@ type peerList struct {
 	listenHost string
 	listenPort int
 	nodeName   string
-	hosts      []string // without repeats and entries that are this node
-	self       []string // the entries that are this node
+	hosts      []string        // without repeats and entries that are this node
+	isHost     map[string]bool // hosts as a set
+	self       []string        // the entries that are this node
 }
 
 // isWildcard reports whether the node listens on all addresses.
@@ -26,11 +26,11 @@ func isWildcard(host string) bool { return host == "*" || host == "0.0.0.0" || h
 // resolved, because the cluster size must not depend on DNS.
 func (p *peerList) add(peer, host string, port int) bool {
 	switch {
-	case slices.Contains(p.hosts, peer):
+	case p.isHost[peer]:
 	case peer == p.listen, isWildcard(p.listenHost) && port == p.listenPort && (host == p.nodeName || p.ownLoopback(host)):
 		p.self = append(p.self, peer)
 	default:
-		p.hosts = append(p.hosts, peer)
+		p.hosts, p.isHost[peer] = append(p.hosts, peer), true
 		return true
 	}
 	return false
@@ -85,7 +85,7 @@ func (p *peerList) size() int { return len(p.hosts) + 1 }
 func (l *loader) peers(c *Cluster, s *node) {
 	listen, peers := s.get("listen"), s.get("peers")
 	valid := true
-	p := peerList{nodeName: c.NodeName}
+	p := peerList{isHost: map[string]bool{}, nodeName: c.NodeName}
 	if listen != nil {
 		var err error
 		p.listen = listen.text

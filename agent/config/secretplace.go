@@ -8,12 +8,8 @@ import (
 
 // afterKey returns the column at which the value of a key begins, 0 if it does not begin
 // in the same line.
-func (s *source) afterKey(key pos) int32 {
-	runes := []rune(s.line(int(key.line)))
-	if int(key.column) > len(runes) {
-		return 0
-	}
-	rest := string(runes[key.column-1:])
+func afterKey(key pos) int32 {
+	rest := key.rest()
 	i := strings.IndexAny(rest, ":={")
 	if i < 0 {
 		return 0
@@ -25,7 +21,7 @@ func (s *source) afterKey(key pos) int32 {
 	if value == "" {
 		return 0
 	}
-	return key.column + int32(utf8.RuneCountInString(rest)-utf8.RuneCountInString(value))
+	return key.column + int32(utf8.RuneCountInString(rest[:len(rest)-len(value)]))
 }
 
 // Below these keys, values are secrets.
@@ -40,9 +36,17 @@ var secretWord = lazyRegexp(`(?i)(?:^|[\s{,"'])(?:` + secretNames + `|env)\b`)
 // inSecret reports whether a place may belong to the value of such a key, by the text
 // before it in its line and by the lines above.
 func (s *source) inSecret(at pos) bool {
-	runes := []rune(s.line(int(at.line)))
-	before := string(runes[:min(max(int(at.column)-1, 0), len(runes))])
-	return secretWord().MatchString(before) || s.belowSecret(int(at.line))
+	harmlessColumns, _ := s.secretColumns.get(int(at.line), func(line int) (int, error) {
+		if s.belowSecret(line) {
+			return -1, nil
+		}
+		text := s.line(line)
+		if word := secretWord().FindStringIndex(text); word != nil {
+			return utf8.RuneCountInString(text[:word[1]]), nil
+		}
+		return math.MaxInt, nil
+	})
+	return int(at.column) > harmlessColumns
 }
 
 // belowSecret reports whether a line is nested under a secret key. It uses only indentation and

@@ -27,6 +27,10 @@ type source struct {
 	starts  []int   // offsets of the lines, computed when first needed
 	parents []int32 // by line number: the line it is nested under, or 0; computed when first needed
 
+	secretColumns memo[int, int] // by line number: see inSecret
+	lastOffset    int            // argument of the last call of place
+	lastPlace     pos            // and its result
+
 	public   bool // all users on this machine can read the file
 	secretAt pos  // a secret in a public file; line 0: none
 }
@@ -59,6 +63,9 @@ func unixLines(text []byte) []byte {
 	return out
 }
 
+// maxLineText is the number of bytes of a line that diagnostics examine.
+const maxLineText = 64 << 10
+
 // line returns the text of a line without its end; lines count from 1.
 func (s *source) line(n int) string {
 	if s.starts == nil {
@@ -76,7 +83,7 @@ func (s *source) line(n int) string {
 	if n < len(s.starts) {
 		to = s.starts[n] - 1
 	}
-	line := s.text[from:min(to, from+64<<10)] // excerpts are much shorter
+	line := s.text[from:min(to, from+maxLineText)]
 	line = bytes.TrimSuffix(line, []byte("\r"))
 	if n == 1 {
 		line = bytes.TrimPrefix(line, []byte("\ufeff"))
@@ -108,8 +115,31 @@ func decodeUTF16(text []byte) []byte {
 func (s *source) place(offset int) pos {
 	s.line(1)
 	n := sort.SearchInts(s.starts, offset+1)
-	column := utf8.RuneCount(s.text[s.starts[n-1]:offset]) + 1
-	return pos{s, int32(n), int32(column)}
+	from, at := s.starts[n-1], pos{s, int32(n), 1}
+	if s.lastPlace.line == at.line { // a long line is not counted from its start for each value
+		from, at = s.lastOffset, s.lastPlace
+	}
+	if from <= offset {
+		at = at.moved(utf8.RuneCount(s.text[from:offset]))
+	} else {
+		at = at.moved(-utf8.RuneCount(s.text[offset:from]))
+	}
+	s.lastOffset, s.lastPlace = offset, at
+	return at
+}
+
+// rest returns the text from a position to the end of its line.
+func (p pos) rest() string {
+	if p.src == nil || p.column > maxLineText {
+		return ""
+	}
+	line := p.src.line(int(p.line))
+	for i := range line {
+		if p.column--; p.column == 0 {
+			return line[i:]
+		}
+	}
+	return ""
 }
 
 // Excerpts are cut to this many characters around the caret.

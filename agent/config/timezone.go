@@ -25,7 +25,7 @@ func (b *jobBuilder) zone() {
 		}
 		loc, err := b.zones.get(n.text, loadZone)
 		if err != nil {
-			b.fail(n.pos, "timezone", "unknown time zone "+quote(n.text), zoneHint(n.text))
+			b.fail(n.pos, "timezone", "unknown time zone "+quote(n.text), b.zoneHint(n.text))
 			return
 		}
 		j.Timezone, j.Location = n.text, loc
@@ -56,7 +56,7 @@ func (b *jobBuilder) zone() {
 }
 
 // zoneHint proposes a zone for a misspelt name.
-func zoneHint(name string) string {
+func (l *loader) zoneHint(name string) string {
 	if m := zoneOffset().FindStringSubmatch(name); m != nil {
 		// Etc/GMT names use POSIX signs, which are inverted.
 		fixed := "Etc/GMT" + map[string]string{"+": "-", "-": "+"}[m[1]] + m[2]
@@ -64,7 +64,11 @@ func zoneHint(name string) string {
 			return "write an IANA name like Europe/Berlin, or " + fixed + " for a fixed offset"
 		}
 	}
-	return didYouMean(name, strings.Fields(zonesText), "write an IANA name like Europe/Berlin")
+	hint := "write an IANA name like Europe/Berlin"
+	if len(l.zoneHints) < maxDiagnostics {
+		hint, _ = l.zoneHints.get(name, func(string) (string, error) { return didYouMean(name, strings.Fields(zonesText), hint), nil })
+	}
+	return hint
 }
 
 // zoneOffset is a distance to UTC in whole hours.

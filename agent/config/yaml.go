@@ -119,11 +119,7 @@ func explainYAML(src *source, err error) Diagnostic {
 	if at.line == 0 {
 		at = pos{src: src}
 	}
-	line := src.line(int(at.line))
-	rest := ""
-	if runes := []rune(line); at.column > 0 && int(at.column) <= len(runes) {
-		rest = string(runes[at.column-1:])
-	}
+	line, rest := src.line(int(at.line)), at.rest()
 	indented := strings.TrimLeft(line, " ")
 	switch {
 	case strings.HasPrefix(indented, "\t") && (strings.HasPrefix(rest, "\t") || strings.Contains(le.Message, "tab")):
@@ -275,7 +271,7 @@ func (c *yamlConverter) mapping(n *yaml.Node, out *node) int {
 	size := 1
 	out.entries = make([]entry, 0, len(n.Content)/2)
 	var places map[string]int // lines of the keys, only for mappings too long to scan
-	if len(n.Content) > 40 {
+	if len(n.Content) > 2*scannedKeys {
 		places = make(map[string]int, len(n.Content)/2)
 	}
 	var merges []*yaml.Node

@@ -1,0 +1,163 @@
+package config
+
+import (
+	"fmt"
+	"os"
+	"os/user"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+)
+
+// numbered repeats a text n times, and replaces # with the number of each copy.
+func numbered(n int, text string) string {
+	var b strings.Builder
+	for i := range n {
+		b.WriteString(strings.ReplaceAll(text, "#", strconv.Itoa(i)))
+	}
+	return b.String()
+}
+
+func flowJob(keys string) string { return "{name: j#, command: x, schedule: '@daily', " + keys + "}," }
+
+func hclJob(body string) string {
+	return "job \"a\" {\ncommand = \"x\"\nschedule = \"@daily\"\n" + body + "\n}\n"
+}
+
+// dimensions are configurations that grow in one direction: each part between < and > is repeated.
+// Each can include the files 0.yaml, 1.yaml and so on.
+var dimensions = []struct {
+	file, text, included string
+	invalid              bool
+}{
+	{file: "includes.yaml", text: "include: [<#.yaml,>]\njobs: [" + flowJob("") + "]", included: "defaults: {shell: sh, environment: [{key: A#, value: b}]}"},
+	{file: "inherited-variables.yaml", text: "defaults: {environment: [<{key: A#, value: b},>]}\njobs: [<" + flowJob("") + "\n>]"},
+	{file: "parameters.yaml", text: "jobs: [" + flowJob("parameters: [<{name: A#},>]") + "]"},
+	{file: "secrets.yaml", text: "jobs: [<" + flowJob("user: 1234, group: 1234, healthchecks: {url: {fromEnvVar: S#}}") + "\n>]"},
+	{file: "unknown-keys.yaml", text: "<key#: x\n>", invalid: true},
+	{file: "unknown-zones.yaml", text: "jobs: [<" + flowJob("timezone: Europe/Berln") + "\n>]", invalid: true},
+	{file: "keys.hcl", text: hclJob("environment {\n<A# = 1\n>}")},
+	{file: "long-line.hcl", text: hclJob(`nodes = [<"n#",>]`)},
+	{file: "variables.crontab", text: "<A#=b\n><@daily x\n>"},
+}
+
+// dimensionLoader writes dimensions[i] with n repetitions, and returns a function that loads it.
+func dimensionLoader(tb testing.TB, i, n int) func() {
+	d, dir := dimensions[i], tb.TempDir()
+	write := func(name, text string) {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
+			tb.Fatal(err)
+		}
+	}
+	parts := strings.Split(strings.ReplaceAll(d.text, ">", "<"), "<")
+	for k := 1; k < len(parts); k += 2 {
+		parts[k] = numbered(n, parts[k])
+	}
+	write(d.file, strings.Join(parts, ""))
+	for k := 0; k < n && d.included != ""; k++ {
+		write(strconv.Itoa(k)+".yaml", strings.ReplaceAll(d.included, "#", strconv.Itoa(k)))
+	}
+	return func() {
+		if _, ds := Load(Sources{Files: []string{filepath.Join(dir, d.file)}, Host: testHost{root: true}}); ds.HasErrors() != d.invalid {
+			tb.Fatalf("%s: %v", d.file, ds)
+		}
+	}
+}
+
+// BenchmarkGrowth also shows quadratic work that allocates nothing.
+func BenchmarkGrowth(b *testing.B) {
+	for i, d := range dimensions {
+		for _, n := range []int{500, 5000} {
+			b.Run(fmt.Sprintf("%s/n=%d", d.file, n), func(b *testing.B) {
+				load := dimensionLoader(b, i, n)
+				for b.Loop() {
+					load()
+				}
+			})
+		}
+	}
+}
+
+func TestAllocationGrowsLinearly(t *testing.T) {
+	allocated := func(load func()) uint64 {
+		load() // fills the caches of the process
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		load()
+		runtime.ReadMemStats(&after)
+		return after.TotalAlloc - before.TotalAlloc
+	}
+	for i, d := range dimensions {
+		if small, large := allocated(dimensionLoader(t, i, 50)), allocated(dimensionLoader(t, i, 500)); large > 30*small {
+			t.Errorf("%s: %d bytes, and %d for ten times the input", d.file, small, large)
+		}
+	}
+}
+
+func TestProblemsInOneLongLine(t *testing.T) {
+	_, ds := loadFiles(t, testHost{}, yamlFile("jobs: ["+numbered(500, flowJob("utc: maybe"))+"]"))
+	if ds = ds.Errors(); len(ds) != 500 || ds[0].Source == "" || ds[499].Source != "" || ds[499].Column == 0 {
+		t.Errorf("want 500 errors with columns, and excerpts only for the first ones: %.500v", ds)
+	}
+}
+
+func TestLongIncludeCycle(t *testing.T) {
+	var files []goldenFile
+	for i := range 30 {
+		files = append(files, goldenFile{fmt.Sprintf("%d.yaml", i), fmt.Sprintf("include: [%d.yaml]", (i+1)%30)})
+	}
+	if _, ds := loadFiles(t, testHost{}, files...); !strings.Contains(ds.Error(), "9.yaml → … → ") || strings.Contains(ds.Error(), "15.yaml") {
+		t.Error(ds)
+	}
+}
+
+func TestDuplicatesInLongHCLMapping(t *testing.T) {
+	keys := numbered(2*scannedKeys, "A# = 1\n")
+	if _, ds := loadFiles(t, testHost{}, goldenFile{"a.hcl", hclJob("environment = {\n" + keys + keys + "}")}); len(ds.Errors()) != 2*scannedKeys {
+		t.Error(ds)
+	}
+}
+
+func TestParametersLeaveSharedEnvironment(t *testing.T) {
+	cfg := mustLoad(t, testHost{}, yamlFile(`
+defaults: {environment: [{key: A, value: shared}]}
+jobs:
+  - {name: a, command: x, schedule: '@daily'}
+  - {name: b, command: x, schedule: '@daily', parameters: [{name: A, default: own}]}
+  - {name: c, command: x, schedule: '@daily'}
+`))
+	for i, want := range []string{"shared", "own", "shared"} {
+		if got := cfg.Jobs[i].Environment; len(got) != 1 || got[0].Value != want {
+			t.Errorf("job %d: %v, want %s", i, got, want)
+		}
+	}
+}
+
+func TestUsedVariables(t *testing.T) {
+	got := usedVariables("echo ${CD} B $A $A $E $", []string{"A", "AB", "B", "CD", "EF"})
+	if !slices.Equal(got, []string{"A", "CD"}) {
+		t.Error(got)
+	}
+}
+
+// countingHost counts lookups of accounts. On a real host each can start a process.
+type countingHost struct {
+	testHost
+	lookups int
+}
+
+func (h *countingHost) LookupUser(name string) (*user.User, error) {
+	h.lookups++
+	return h.testHost.LookupUser(name)
+}
+
+func TestFirstWordIsLookedUpOnce(t *testing.T) {
+	host := &countingHost{}
+	mustLoad(t, host, goldenFile{"a.crontab", numbered(5, "@daily report customer#\n")})
+	if host.lookups != 1 {
+		t.Errorf("%d lookups", host.lookups)
+	}
+}
