@@ -7,6 +7,8 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+
+	"go.yaml.in/yaml/v4"
 )
 
 // manyJobs writes a file with n typical jobs.
@@ -45,6 +47,20 @@ func BenchmarkLoad10000(b *testing.B) {
 	b.ReportMetric(float64(m.Sys)/(1<<20), "peak-MB")
 	if len(cfg.Jobs) != 10_000 {
 		b.Fatal(len(cfg.Jobs))
+	}
+}
+
+// BenchmarkYAMLLibrary10000 is the lower bound of BenchmarkLoad10000: it only parses the file.
+func BenchmarkYAMLLibrary10000(b *testing.B) {
+	text, err := os.ReadFile(manyJobs(b, 10_000))
+	if err != nil {
+		b.Fatal(err)
+	}
+	b.ReportAllocs()
+	for b.Loop() {
+		if err := yaml.Load(text, new(yaml.Node)); err != nil {
+			b.Fatal(err)
+		}
 	}
 }
 
