@@ -172,6 +172,11 @@ var retryKeys = jobKeys.key("onFailure").key("retry")
 func (l *loader) commandOf(n *node, key string) (line string, argv []string) {
 	for _, item := range n.oneOrMany() {
 		l.noNUL(item, key)
+		// Removing the carriage returns would change job-set IDs.
+		if runtime.GOOS != "windows" && strings.Contains(item.text, "\r\n") && item.src.dialect == hclDialect && strings.HasPrefix(item.rest(), "<<") {
+			l.warn(item.pos, key, "the heredoc of command has CRLF line endings: a Unix shell treats each carriage return as part of the last word",
+				"save the file with LF line endings")
+		}
 	}
 	if n.kind == scalar {
 		return n.text, nil
