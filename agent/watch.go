@@ -5,8 +5,6 @@ import (
 	"errors"
 	"io/fs"
 	"maps"
-	"os"
-	"path/filepath"
 	"slices"
 	"sync"
 	"time"
@@ -29,6 +27,7 @@ const (
 type watcher struct {
 	agent  *Agent
 	notify *fsnotify.Watcher // nil if notifications are unavailable; polling still works
+	paths  watchPaths        // guarded by Agent.change
 	cancel context.CancelFunc
 	done   sync.WaitGroup
 }
@@ -71,14 +70,10 @@ func (a *Agent) rewatch() {
 	if w == nil || w.notify == nil {
 		return
 	}
-	wanted := map[string]bool{}
-	for _, name := range a.watched() {
-		for _, folder := range foldersOf(name) {
-			wanted[folder] = true
-		}
-	}
+	w.paths = newWatchPaths(a.config.Load())
+	wanted := maps.Clone(w.paths.dirs)
 	for _, have := range w.notify.WatchList() {
-		if !wanted[have] {
+		if _, ok := wanted[have]; !ok {
 			_ = w.notify.Remove(have)
 		}
 		delete(wanted, have)
@@ -90,19 +85,12 @@ func (a *Agent) rewatch() {
 	}
 }
 
-// foldersOf lists the directories to watch for name: its parent, name itself if it is a directory, and
-// those that contain a symbolic link on its path.
-func foldersOf(name string) []string {
-	folders := []string{filepath.Dir(name)}
-	if info, err := os.Stat(name); err == nil && info.IsDir() {
-		folders = append(folders, name)
-	}
-	for part := filepath.Dir(name); part != filepath.Dir(part); part = filepath.Dir(part) {
-		if info, err := os.Lstat(part); err == nil && info.Mode().Type() == fs.ModeSymlink {
-			folders = append(folders, filepath.Dir(part))
-		}
-	}
-	return folders
+// matters reports whether an event for a path can affect the configuration. After a failed reload
+// any event can, because the files of the rejected configuration are unknown.
+func (w *watcher) matters(path string) bool {
+	w.agent.change.Lock()
+	defer w.agent.change.Unlock()
+	return w.agent.loaded.Load().Failure != nil || w.paths.match(path)
 }
 
 func (w *watcher) run(ctx context.Context) {
@@ -119,9 +107,12 @@ func (w *watcher) run(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case _, ok := <-events:
+		case event, ok := <-events:
 			if !ok {
 				events = nil
+				continue
+			}
+			if !w.matters(event.Name) {
 				continue
 			}
 			now := time.Now()

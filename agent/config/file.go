@@ -88,8 +88,11 @@ func HasFiles(dir string) bool {
 	if err != nil {
 		return !errors.Is(err, fs.ErrNotExist)
 	}
-	return slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return !isIncludeOnly(e.Name()) && isConfigName(e.Name()) })
+	return slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return Loads(e.Name()) })
 }
+
+// Loads reports whether Load reads a file with this base name from a directory in Sources.Dirs.
+func Loads(name string) bool { return !isIncludeOnly(name) && isConfigName(name) }
 
 // isIncludeOnly reports whether a file of a directory is read only if another one includes it.
 func isIncludeOnly(name string) bool {
