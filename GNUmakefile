@@ -8,6 +8,10 @@ LINTER      := bin/golangci-lint
 # What checks the dashboard's modules and pages, as npm installs it from its lock file.
 UITOOLS     := tools/ui/node_modules/.package-lock.json
 
+# Builds, tests and linters use the settings of a release, so they share their compiled packages.
+export CGO_ENABLED := 0
+export GOFLAGS := $(shell $(GO) env GOFLAGS) -trimpath
+
 # A released build is stamped by `make build VERSION=1.2.3`.
 VERSION     ?=
 STAMP       := $(if $(VERSION),-X github.com/yacron2/yacron2/internal/version.release=$(VERSION))
@@ -78,7 +82,7 @@ help: ## List the targets and what they do
 
 .PHONY: build
 build: ## Build the static binary bin/yacron2
-	CGO_ENABLED=0 $(GO) build -trimpath -ldflags '-s -w $(STAMP)' -o $(BIN) .
+	$(GO) build -ldflags '-s -w $(STAMP)' -o $(BIN) .
 
 .PHONY: dev
 dev: build ## Run a single agent in memory with a sample job, API on 127.0.0.1:8080
@@ -228,7 +232,7 @@ cross: ## Check that everything compiles for other systems, and the program for 
 	GOOS=darwin $(GO) vet $(PKGS)
 	GOOS=freebsd $(GO) vet $(PKGS)
 	GOOS=windows $(GO) vet $(PROGRAM)
-	GOARCH=arm CGO_ENABLED=0 $(GO) vet .
+	GOARCH=arm $(GO) vet .
 
 .PHONY: tools
 tools: $(LINTER) ## Build the pinned linter into bin/

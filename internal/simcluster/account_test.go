@@ -1,8 +1,8 @@
 package simcluster
 
 import (
+	"cmp"
 	"fmt"
-	"hash/fnv"
 	"slices"
 	"time"
 
@@ -65,9 +65,8 @@ type account struct {
 	final     map[string]map[election.Firing]election.Outcome
 	cancelled map[launch]time.Duration // when
 	lives     []*life
-	decided   map[string]int // by outcome and code
-	trace     uint64
-	story     []string         // what trace is made of, if the world is verbose
+	decided   map[string]int   // by outcome and code
+	story     []string         // all events, if the world is verbose
 	views     []*election.View // at the end; nil for what is down
 }
 
@@ -87,13 +86,8 @@ type majority struct {
 	at       time.Duration
 }
 
-// traced adds something that happened to the fingerprint of the run. What happens at one
-// instant happens in no order.
+// traced adds an event to the story of the run. Events at one instant have no order.
 func (l *account) traced(format string, args ...any) {
-	h := fnv.New64a()
-	fmt.Fprintf(h, format, args...)
-	fmt.Fprint(h, " at ", l.w.elapsed())
-	l.trace += h.Sum64()
 	if l.w.verbose {
 		l.story = append(l.story, fmt.Sprintf("%012d ", l.w.elapsed())+fmt.Sprintf(format, args...))
 	}
@@ -127,6 +121,12 @@ func (l *account) reloaded(p *process, version int) {
 	x.version = append(x.version, change{l.w.elapsed(), version})
 }
 
+// replaced reports whether another agent has started on the machine of a run. Simulated agents adopt no
+// processes: they record the run as lost, which ends it for a chain.
+func (l *account) replaced(x *launch) bool {
+	return slices.ContainsFunc(l.lives, func(next *life) bool { return next.machine == x.machine && next.from > x.at })
+}
+
 // launched notes a start, and complains about one that must not be.
 func (l *account) launched(p *process, x launch) {
 	w := l.w
@@ -146,8 +146,10 @@ func (l *account) launched(p *process, x launch) {
 			w.complain("attempt %d of %v was started twice: by %s and %s", x.attempt, f, y.instance, x.instance)
 		}
 		l.retries[key] = x
-		// With the many retries of random chains, a grant can arrive after the view has changed. It still counts.
-		if g := p.member; time.Since(g.since) > 200*time.Millisecond && w.sc.Free == 0 && !inRandomChain(x.job) {
+		// A grant counts even if the view has changed since the claim.
+		decided := cmp.Or(p.retryClaims[x.job], time.Now())
+		delete(p.retryClaims, x.job)
+		if g := p.member; decided.Sub(g.since) > 200*time.Millisecond && w.sc.Free == 0 && !inRandomChain(x.job) {
 			policy := election.Leader
 			if x.job == jobCheap {
 				policy = election.PreferLeader
@@ -167,7 +169,7 @@ func (l *account) launched(p *process, x launch) {
 	}
 	l.launches[f] = append(earlier, x)
 	for _, before := range after[x.job] {
-		if y := l.newest(before, x.firing); y != nil && y.until > x.at || x.job != jobDone && (y == nil || y.code != 0) {
+		if y := l.newest(before, x.firing); y != nil && y.until > x.at && !l.replaced(y) || x.job != jobDone && (y == nil || y.code != 0) {
 			w.complain("%s starts %v before %s has succeeded: %+v", x.instance, f, before, y)
 		}
 	}

@@ -16,6 +16,13 @@ const (
 
 // Claim implements scheduler.Coordinator: peers first, the own vote last.
 func (g *member) Claim(ctx context.Context, firings []election.Firing) []election.Verdict {
+	g.w.mu.Lock()
+	for _, f := range firings {
+		if f.At.Nanosecond() > 900 {
+			g.p.retryClaims[f.Job] = time.Now()
+		}
+	}
+	g.w.mu.Unlock()
 	g.delay(firings)
 	g.p.gate(nameOf(firings))
 	g.w.mu.Lock()

@@ -106,7 +106,7 @@ func TestMutantsAreCaught(t *testing.T) {
 		return // this is a mutant
 	}
 	binary := buildMutants(t)
-	slots := make(chan struct{}, runtime.GOMAXPROCS(0))
+	slots := make(chan struct{}, runtime.NumCPU())
 	for _, m := range mutants {
 		if testing.Short() && !slices.Contains(quickMutants, m.rule) {
 			continue
@@ -117,7 +117,7 @@ func TestMutantsAreCaught(t *testing.T) {
 			defer func() { <-slots }()
 			began := time.Now()
 			cmd := exec.Command(binary, "-test.run", "^"+m.by+"$", "-rapid.shrinktime=1ns", "-rapid.nofailfile")
-			cmd.Env = append(os.Environ(), mutantVariable+"="+m.rule, kindVariable+"="+m.kind, "YACRON2_SIM_TIME="+(10*mutantTime).String(), "GOMAXPROCS=1", "GOGC=400")
+			cmd.Env = append(os.Environ(), mutantVariable+"="+m.rule, kindVariable+"="+m.kind, "YACRON2_SIM_TIME="+(10*mutantTime).String())
 			cmd.Dir = t.TempDir()
 			out, err := cmd.CombinedOutput()
 			var exit *exec.ExitError
@@ -180,7 +180,7 @@ func buildMutants(t *testing.T) (binary string) {
 		t.Fatal(err)
 	}
 	binary = filepath.Join(dir, "mutants.test")
-	if out, err := exec.Command("go", "test", "-c", "-overlay", list, "-o", binary, ".").CombinedOutput(); err != nil {
+	if out, err := exec.Command("go", "test", "-c", "-vet=off", "-ldflags=-s", "-overlay", list, "-o", binary, ".").CombinedOutput(); err != nil {
 		t.Fatalf("build the mutants: %v\n%s", err, out)
 	}
 	return binary

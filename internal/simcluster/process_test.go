@@ -33,6 +33,8 @@ type process struct {
 	stopped  time.Time // when, by its wall clock
 	clockSet bool      // its wall clock was set
 	oneShots map[string]bool
+
+	retryClaims map[string]time.Time // by job: when its coming attempt was last claimed
 }
 
 // jobSet is what a voter has to know of the configuration.
@@ -47,7 +49,7 @@ func newProcess(m *machine) *process {
 	p := &process{
 		m: m, w: m.w, instance: m.instance(), born: time.Now(), votes: m.restore(),
 		watch: make(chan struct{}, 1), gone: make(chan struct{}),
-		oneShots: map[string]bool{}, records: m.recall(),
+		oneShots: map[string]bool{}, retryClaims: map[string]time.Time{}, records: m.recall(),
 	}
 	p.set = setOf(m.version)
 	p.votes.SetJobSet(p.set.id)

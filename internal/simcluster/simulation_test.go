@@ -130,8 +130,9 @@ func TestARunIsItsScenario(t *testing.T) {
 		a, b := &world{sc: sc, verbose: true}, &world{sc: sc, verbose: true}
 		for _, w := range []*world{a, b} {
 			synctest.Test(t, func(*testing.T) { w.live() })
+			slices.Sort(w.ledger.story)
 		}
-		if a.ledger.trace != b.ledger.trace {
+		if !slices.Equal(a.ledger.story, b.ledger.story) {
 			differ++
 			example = firstDifference(a.ledger.story, b.ledger.story) + "\n" + a.explain()
 		}
@@ -142,10 +143,8 @@ func TestARunIsItsScenario(t *testing.T) {
 	}
 }
 
-// firstDifference shows where two stories part.
+// firstDifference shows where two sorted stories differ.
 func firstDifference(a, b []string) string {
-	slices.Sort(a)
-	slices.Sort(b)
 	for i := range min(len(a), len(b)) {
 		if a[i] != b[i] {
 			near := func(s []string) string { return strings.Join(s[max(0, i-10):min(len(s), i+5)], "\n") }
