@@ -169,13 +169,19 @@ func (d *Dispatcher) restoreRounds() {
 }
 
 // oldestRound returns the oldest round for which a job of a chain may be claimed without owing it now: one
-// that has yet to start, or one whose run may get lost. It is zero if there is none. mu is held.
+// that has yet to start, is retried, or whose run may get lost. It is zero if there is none. mu is held.
 func (d *Dispatcher) oldestRound(e *entry) (oldest time.Time) {
 	if e.chain == nil {
 		return oldest
 	}
 	for _, first := range e.chain.firsts {
 		oldest = earliest(oldest, first.oldestOwed())
+	}
+	if e.retrying() {
+		oldest = earliest(oldest, e.retry.at)
+	}
+	if e.handover != nil {
+		oldest = earliest(oldest, e.handover.Firing)
 	}
 	for _, run := range d.cfg.History.Running(e.name) {
 		oldest = earliest(oldest, run.Firing)

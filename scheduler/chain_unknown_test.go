@@ -1,6 +1,8 @@
 package scheduler
 
 import (
+	"cmp"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -87,4 +89,43 @@ func TestStepIsUnknownWhenItsNodeLosesTheLease(t *testing.T) {
 		h.receive("c", history.Run{ID: "2", Job: "dump", Firing: oneOClock, Trigger: string(TriggerManual), Repeat: time.Now()})
 		h.wantState("dump", StepRunning)
 	})
+}
+
+// One node retries a failed step and dies before it shares the failure. The next one finds the run lost.
+func TestFailedAndLostRunShareOneRetry(t *testing.T) {
+	var mu sync.Mutex
+	votes := map[election.Firing]string{}
+	retried := func(instance string, run history.Run, vote func(election.Firing, string) election.Verdict) (starts []string) {
+		agents(t, 0, func(h *harness) {
+			co := newFakeCoordinator(following())
+			co.answers(func(f election.Firing) election.Verdict { return vote(f, instance) })
+			h.begin(true, co, chain(t, policy(election.Leader), retries(1, time.Minute, time.Minute))...)
+			wait(time.Hour)
+			run.ID, run.Job, run.Firing = "2", "check", oneOClock
+			h.receive("gone", history.Run{ID: "1", Job: "dump", Firing: oneOClock, Outcome: history.Success}, run)
+			co.set(leading(time.Now()))
+			wait(10 * time.Minute)
+			starts = h.firings("check")
+		})
+		return starts
+	}
+	once := func(f election.Firing, instance string) election.Verdict {
+		mu.Lock()
+		defer mu.Unlock()
+		if votes[f] = cmp.Or(votes[f], instance); votes[f] != instance {
+			return heldBy(votes[f])
+		}
+		return heldBy("")
+	}
+	failed := history.Run{Outcome: history.Failure, RetryAt: oneOClock.Add(time.Minute)}
+	equal(t, "after the failure", retried("ia", failed, once), []string{"01:00/2"})
+	equal(t, "after the loss", retried("ib", history.Run{Outcome: history.Lost}, once), nil)
+
+	roundClosed := func(f election.Firing, _ string) election.Verdict {
+		if f.At.Unix() == oneOClock.Unix() {
+			return election.Verdict{Outcome: election.Denied, Code: string(election.RefusedTooOld)}
+		}
+		return heldBy("")
+	}
+	equal(t, "when the round's votes have expired", retried("ia", failed, roundClosed), []string{"01:00/2"})
 }

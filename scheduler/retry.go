@@ -112,15 +112,12 @@ func (d *Dispatcher) abandonRetry(e *entry, reason string) {
 		e.abandoned = "" // it can't be claimed yet
 		return
 	}
-	d.hold()
-	claimAsync(d, []*retryState{r}, func(_ *retryState, v election.Verdict) {
+	d.claimRetry(r, func(v election.Verdict) {
 		if v.Outcome == election.Granted {
 			d.recordAbandoned(r, reason)
 		} else {
 			e.abandoned = "" // the steps that wait resume the retry
-			d.touch(e)
 		}
-		d.release()
 	})
 }
 
@@ -217,12 +214,7 @@ func (d *Dispatcher) relaunch(r *retryState) {
 		r.armed, r.waiting = true, true
 	case v.Action == election.Run && d.claimsRetries(e.job) && r.failure != nil:
 		r.queued = true
-		d.hold()
-		claimAsync(d, []*retryState{r}, func(_ *retryState, answer election.Verdict) {
-			d.retryClaimed(r, f, answer, verdictOf(DecidedRun, v))
-			d.touch(e)
-			d.release()
-		})
+		d.claimRetry(r, func(answer election.Verdict) { d.retryClaimed(r, f, answer, verdictOf(DecidedRun, v)) })
 	case v.Action == election.Run:
 		d.retryNow(r, f, verdictOf(DecidedRun, v))
 	case v.Action == election.Abandon && r.failure != nil && !d.cfg.Silent(v.Owner):

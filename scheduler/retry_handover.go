@@ -12,8 +12,12 @@ import (
 // node that owns the job then runs it, regardless of where the previous one ran. Voters ensure that only
 // one does: the attempt is claimed like a firing of the instant at which it is due.
 
-// retryClaims is the first number under which retries are claimed, far above those of firings.
-const retryClaims = 1000
+// The first numbers under which retries are claimed, far above those of firings: at the instant at which
+// they are due, and at that of their round.
+const (
+	retryClaims = 1000
+	roundClaims = 100_000
+)
 
 // nextAttempt returns when the attempt after a run is due, zero if none follows. A lost run is retried
 // only in a chain, which would stop otherwise. mu is held.
@@ -70,9 +74,31 @@ func claimedAt(failed *history.Run) time.Time {
 	return failed.RetryAt.Truncate(time.Second).Add(-time.Second)
 }
 
-// claim returns the key to claim for the coming attempt.
-func (r *retryState) claim() election.Firing {
-	return election.Firing{Job: r.entry.name, At: claimedAt(r.failure)}.Claim(retryClaims + r.count)
+// claimRetry claims the coming attempt in the background, and calls answered with mu held. mu is held.
+//
+// In a chain, one node can know the run before as failed and another as lost, and claimedAt then differs.
+// So both also claim a key that depends only on the round. That key may be too old for the voters, so
+// only a vote for another process counts. Lease stores can't take it, because they close older instants.
+func (d *Dispatcher) claimRetry(r *retryState, answered func(election.Verdict)) {
+	c, e := d.coordinator, r.entry
+	keys := []election.Firing{election.Firing{Job: e.name, At: claimedAt(r.failure)}.Claim(retryClaims + r.count)}
+	if e.chain != nil && !r.at.IsZero() && !d.usesLease() {
+		round := firing{entry: e, at: r.at, repeat: r.repeat}
+		keys = append(keys, round.claim().Claim(roundClaims+r.count))
+	}
+	d.hold()
+	d.workers.Go(func() {
+		verdicts := requestClaims(d.ctx, c, keys, claimTimeout)
+		v := verdicts[0]
+		if round := verdicts[len(keys)-1]; v.Outcome == election.Granted && round.Outcome != election.Granted && round.HolderID != "" {
+			v = round
+		}
+		d.mu.Lock()
+		defer d.mu.Unlock()
+		answered(v)
+		d.touch(e)
+		d.release()
+	})
 }
 
 // retryClaimed handles the answer to the claim of a retry. mu is held.

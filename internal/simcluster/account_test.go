@@ -29,6 +29,13 @@ type launch struct {
 type record struct {
 	instance     string
 	code, reason string
+	at           time.Duration
+	stopping     bool // so it was recorded without a claim
+}
+
+// crossed reports whether a stopping node wrote one of two records before it could know of the other.
+func crossed(r []record) bool {
+	return len(r) == 2 && (r[0].stopping || r[1].stopping) && r[1].at-r[0].at < time.Second/2
 }
 
 // life is the time in which a process could act.
@@ -191,7 +198,7 @@ func (l *account) launched(p *process, x launch) {
 	case !p.stopped.IsZero() && x.firing.After(p.stopped) && !p.clockSet:
 		w.complain("%s starts %v although it is stopping", x.instance, f)
 	}
-	if !p.had(x.job, x.firing) && !p.clockSet {
+	if !p.had(x.job, x.firing) && !p.clockSet && after[x.job] == nil { // a step joins the rounds that other nodes owe
 		w.complain("%s starts %v, which was not due while it held the job", x.instance, f)
 	}
 }
@@ -301,7 +308,7 @@ func (l *account) missed(p *process, m history.Missed) {
 	}
 	for ; !at.After(m.Firing); at = at.Add(max(period[m.Job], time.Second)) {
 		f := election.Firing{Job: m.Job, At: at}
-		l.losses[f] = append(l.losses[f], record{p.instance, m.Code, m.Reason})
+		l.losses[f] = append(l.losses[f], record{p.instance, m.Code, m.Reason, l.w.elapsed(), p.stopping})
 	}
 }
 

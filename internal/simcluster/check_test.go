@@ -279,7 +279,7 @@ func (w *world) lostEverywhere(f election.Firing) bool {
 // or that was reported more than once in a run without faults.
 func (w *world) misreported() string {
 	for f, losses := range w.ledger.losses {
-		if len(losses) > 1 && w.sc.Orderly {
+		if len(losses) > 1 && w.sc.Orderly && !crossed(losses) {
 			return "reported twice: " + w.tell(f)
 		}
 		runs := w.ledger.launches[f]
