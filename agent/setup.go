@@ -80,7 +80,7 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 
 		ClockSet:  a.watchClock(log.Named("scheduler")),
 		Silent:    func(node string) bool { return a.ledger.Silent(node) },
-		Others:    func() (history.Seen, bool) { return a.ledger.Others() },
+		Others:    func(details bool) (history.Seen, bool) { return a.ledger.Others(details) },
 		Published: func(node string) time.Time { return a.ledger.Published(node) },
 		Late:      a.alarms.Late,
 		AskSlots:  a.askSlots,

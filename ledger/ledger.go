@@ -257,7 +257,8 @@ func (l *Ledger) Silent(node string) bool {
 
 // Others returns what other nodes have reported about firings that were due, and whether all reachable
 // nodes have reported. Nodes that do not share their records are assumed to have handled every firing.
-func (l *Ledger) Others() (all history.Seen, complete bool) {
+// Without details, only complete is set, at a cost that does not depend on the firings.
+func (l *Ledger) Others(details bool) (all history.Seen, complete bool) {
 	peers := l.reachable()
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -268,6 +269,9 @@ func (l *Ledger) Others() (all history.Seen, complete bool) {
 		}
 		p := l.peers[r.Process]
 		complete = complete && p != nil && p.known.Load()
+	}
+	if !details {
+		return all, complete
 	}
 	for _, seen := range l.seen {
 		if seen.Until.After(all.Until) {

@@ -73,7 +73,7 @@ func TestOthers(t *testing.T) {
 		net.set(c, true)
 		d := net.start(t, "d")
 		synctest.Wait()
-		if seen, complete := d.Others(); complete || !seen.Until.Equal(late) {
+		if seen, complete := d.Others(true); complete || !seen.Until.Equal(late) {
 			t.Errorf("while b is silent: %+v, complete: %v", seen, complete)
 		}
 		net.mu.Lock()
@@ -81,7 +81,7 @@ func TestOthers(t *testing.T) {
 		net.mu.Unlock()
 		wait(time.Minute)
 		synctest.Wait()
-		seen, complete := d.Others()
+		seen, complete := d.Others(true)
 		if !complete || !seen.Until.Equal(late) || len(seen.Owed) != 1 || seen.Owed[0].Schedule != 7 {
 			t.Errorf("after all answers: %+v, complete: %v", seen, complete)
 		}

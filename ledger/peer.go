@@ -200,8 +200,12 @@ func (l *Ledger) flush(ctx context.Context) {
 }
 
 // Pause pauses a job on all nodes, or resumes it on all of them if over is true. It returns the
-// processes that know of it now. The other nodes follow when they can be reached.
+// processes that know of it now. The other nodes follow when they can be reached. The error is
+// history.ErrTooManyPauses or that of the store.
 func (l *Ledger) Pause(ctx context.Context, pause history.Pause, over bool) (acked []string, err error) {
+	if !over && !pause.Pattern && !l.hasRoomFor(pause) {
+		return nil, history.ErrTooManyPauses
+	}
 	p, err := l.cfg.Store.PauseEverywhere(pause, over)
 	if err != nil {
 		return nil, err

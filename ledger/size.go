@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"cmp"
 	"encoding/json"
 	"slices"
 	"time"
@@ -32,26 +33,45 @@ func truncate[T any](list []T, limit int) []T {
 	return list
 }
 
-// pauses returns the newest cluster pauses that fit into three quarters of limit bytes. The store never
-// deletes ended pauses, so those decided over an hour ago come last and fill only the first quarter.
+// pauses returns the cluster pauses that fit into three quarters of limit bytes: first the active ones, then
+// recent resumes, each the newest first. The store never deletes ended pauses, so those decided over an
+// hour ago come last and fill only the first quarter.
 func (l *Ledger) pauses(limit int) []history.ClusterPause {
 	all, now := l.cfg.Store.ClusterPauses(), time.Now()
 	slices.SortStableFunc(all, func(a, b history.ClusterPause) int { return a.Since.Compare(b.Since) })
-	var current, ended []history.ClusterPause
+	var active, recent, ended []history.ClusterPause
 	pattern := false // a resume after an active pattern exempts its job
 	for _, p := range all {
-		active := !p.Over && p.Active(now)
-		pattern = pattern || active && p.Pattern
-		if active || pattern && p.Over || now.Sub(p.Since) < time.Hour {
-			current = append(current, p)
-		} else {
+		switch {
+		case !p.Over && p.Active(now):
+			active, pattern = append(active, p), pattern || p.Pattern
+		case pattern && p.Over, now.Sub(p.Since) < time.Hour:
+			recent = append(recent, p)
+		default:
 			ended = append(ended, p)
 		}
 	}
+	current := slices.Concat(recent, active)
 	slices.Reverse(current)
 	slices.Reverse(ended)
 	current = truncate(current, limit*3/4)
 	return append(current, truncate(ended, limit/4-size(current))...)
+}
+
+// hasRoomFor reports whether all active pauses and a new one fit into half of a message. Otherwise a new node
+// might not receive the oldest. The rest of their room is for patterns and resumes, which are never refused.
+func (l *Ledger) hasRoomFor(pause history.Pause) bool {
+	l.mu.Lock()
+	board := l.board
+	l.mu.Unlock()
+	limit, now := maxState, time.Now()
+	if board != nil {
+		limit = cmp.Or(board.PageLimit(), limit)
+	}
+	active := slices.DeleteFunc(l.cfg.Store.ClusterPauses(), func(p history.ClusterPause) bool {
+		return p.Over || !p.Active(now) || p.Job == pause.Job
+	})
+	return size(active)+size(pause) <= limit/2
 }
 
 // state returns the pauses and due firings that nodes compare, within maxState.

@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -91,4 +92,38 @@ func TestPagesFit(t *testing.T) {
 			})
 		})
 	}
+}
+
+// Every pause that was accepted reaches a node that starts later.
+func TestPausesBeyondAPageAreRefused(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		writer, reader := newNetwork(t, "writer").nodes[0], newNetwork(t, "reader").nodes[0]
+		b := smallBoard{board{make(chan []byte, 1000)}}
+		writer.Post(b)
+		var accepted []string
+		for _, job := range names("job-", 200) {
+			switch _, err := writer.Pause(t.Context(), history.Pause{Job: job, Since: time.Now(), Until: time.Now().Add(time.Hour)}, false); {
+			case err == nil:
+				accepted = append(accepted, job)
+			case !errors.Is(err, history.ErrTooManyPauses):
+				t.Fatal(err)
+			}
+		}
+		if t.Log(len(accepted), "accepted"); len(accepted) < 30 || len(accepted) == 200 {
+			t.Fail()
+		}
+		if _, err := writer.Pause(t.Context(), history.Pause{Job: "other-*", Pattern: true, Since: time.Now()}, false); err != nil {
+			t.Fatal(err)
+		}
+		wait(time.Minute)
+		for len(b.pages) > 1 {
+			<-b.pages
+		}
+		reader.receive(t, <-b.pages)
+		for _, job := range append(accepted, "other-1") {
+			if _, paused := reader.store.Pause(job); !paused {
+				t.Errorf("%s is not paused", job)
+			}
+		}
+	})
 }

@@ -26,7 +26,7 @@ func awaitingApproval(t *testing.T, co *fakeCoordinator) *harness {
 
 // readPage merges the newest changes of another node.
 func (h *harness) readPage(other *harness) {
-	page := other.cfg.History.(*history.DB).Newest(1 << 20)
+	page := other.cfg.History.(*history.DB).Page(1<<20, 1<<20)
 	news, _ := h.cfg.History.(*history.DB).Merge(page)
 	h.OnRemoteRecords(news)
 }

@@ -44,8 +44,8 @@ type DispatcherConfig struct {
 	// block; nil: none does.
 	Silent func(node string) bool
 	// Others returns what other nodes know of firings that were due, and whether all reachable nodes
-	// have reported. nil: there are no others.
-	Others func() (seen history.Seen, complete bool)
+	// have reported. Without details, only the latter is needed. nil: there are no others.
+	Others func(details bool) (seen history.Seen, complete bool)
 	// Published returns history.Seen.Until of a node's page in the lease store, zero if there is none. It
 	// must not block. It may be nil without a lease backend.
 	Published func(node string) time.Time
@@ -177,7 +177,7 @@ func NewDispatcher(cfg DispatcherConfig) (*Dispatcher, error) {
 		cfg.Silent = func(string) bool { return false }
 	}
 	if cfg.Others == nil {
-		cfg.Others = func() (history.Seen, bool) { return history.Seen{}, true }
+		cfg.Others = func(bool) (history.Seen, bool) { return history.Seen{}, true }
 	}
 	environ := cfg.Environ
 	if environ == nil {

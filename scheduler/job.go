@@ -114,7 +114,7 @@ type Job struct {
 	MaxLineLength int    // bytes without the newline, > 0
 	StreamPrefix  string // {job_name} and {stream_name} are replaced
 
-	Environment      []EnvVar // env_file below defaults' and the job's environment, then the defaults of Parameters
+	Environment      []EnvVar // env_file below defaults' and the job's environment, then the defaults of Parameters; jobs may share it
 	Parameters       []Parameter
 	User, Group      *Identity
 	WithheldEnv      []string // variables of the agent that the job does not inherit

@@ -44,13 +44,14 @@ func (d *Dispatcher) pass() (updates <-chan struct{}, sleep time.Duration) {
 	d.mu.Lock()
 	coordinator := d.coordinator
 	asking := d.claimableReboots()
-	needsOthers := !d.caughtUp || len(d.owing) > 0
+	starting := !d.caughtUp
+	needsOthers := starting || len(d.owing) > 0
 	d.mu.Unlock()
 
 	var others history.Seen
 	complete := true
 	if needsOthers {
-		others, complete = d.cfg.Others()
+		others, complete = d.cfg.Others(starting)
 	}
 	var view *election.View
 	var ran map[string]bool

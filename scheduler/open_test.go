@@ -248,7 +248,7 @@ func TestOpenFiringIsPassedToANodeThatStarts(t *testing.T) {
 		wait(time.Minute + time.Second)
 		seen = *h.Seen()
 	}, func(h *harness) {
-		h.cfg.Others = func() (history.Seen, bool) { return seen, true }
+		h.cfg.Others = func(bool) (history.Seen, bool) { return seen, true }
 		h.begin(true, newFakeCoordinator(leading(time.Now())), job)
 		wait(time.Minute)
 		equal(t, "firings", h.firings("j"), []string{"00:01/1"})

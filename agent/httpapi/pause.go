@@ -108,6 +108,9 @@ func (h *handler) replicatePause(w http.ResponseWriter, r *http.Request, p histo
 	}
 	// Replicate the pause even if the client disconnects.
 	unreached, err := h.Records.Pause(context.WithoutCancel(r.Context()), p, over)
+	if errors.Is(err, history.ErrTooManyPauses) {
+		return conflict(err.Error() + ": resume some, or pause a pattern with yacron2 job pause -match")
+	}
 	if err != nil {
 		return jobError(p.Job, err)
 	}

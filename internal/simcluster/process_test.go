@@ -67,7 +67,7 @@ func (p *process) run() {
 		// depend on the order in which goroutines ask.
 		Random: func() float64 { return float64(p.w.roll("jitter", p.m.index)%1000) / 1000 },
 		Events: p.note, AskSlots: p.askSlots, Slots: p.records,
-		Others: func() (history.Seen, bool) { return p.shared.Others() }, Durable: p.m.durable,
+		Others: func(details bool) (history.Seen, bool) { return p.shared.Others(details) }, Durable: p.m.durable,
 	})
 	if err != nil {
 		panic(err) // the configuration is a constant

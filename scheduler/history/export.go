@@ -211,9 +211,6 @@ func (h *DB) withoutEnded(entries []Entry) []Entry {
 	return slices.DeleteFunc(slices.Clone(entries), func(e Entry) bool { return e.Run != nil && e.Run.Outcome == "" && ended[e.Run.ID] })
 }
 
-// Newest is Page without a separate limit for entries.
-func (h *DB) Newest(limit int) Batch { return h.Page(limit, limit) }
-
 // Page returns as many of this store's newest changes as fit into about limit bytes of JSON. Active runs
 // have priority for three quarters of that. An entry above entryLimit bytes loses its first output lines.
 // Page waits like Batch.

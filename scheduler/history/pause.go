@@ -3,11 +3,15 @@ package history
 import (
 	"cmp"
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"strings"
 	"time"
 )
+
+// ErrTooManyPauses means that no further pause of a single job can be shared with all nodes.
+var ErrTooManyPauses = errors.New("too many jobs are paused on all nodes")
 
 // Pause keeps a job from firing, until it is resumed or its time is over. It is not
 // part of the configuration and lasts through restarts where the store does.
