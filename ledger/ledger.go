@@ -89,9 +89,10 @@ type Ledger struct {
 	cancel context.CancelFunc
 	done   sync.WaitGroup
 
-	changed chan struct{} // this node has recorded something
-	began   time.Time
-	synced  sync.Map // origin → when its records were last complete
+	changed  chan struct{} // this node has recorded something
+	began    time.Time
+	synced   sync.Map // origin → when its records were last complete
+	outdated sync.Map // job or pattern → when another node last sent a pause that has ended
 
 	mu        sync.Mutex              // guards what follows
 	seen      map[string]history.Seen // reports of other nodes, by process, or by node for pages

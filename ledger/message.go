@@ -126,6 +126,7 @@ func (l *Ledger) mergePauses(pauses []history.ClusterPause) {
 	if news := l.cfg.Store.MergePauses(pauses); len(news) > 0 {
 		l.cfg.Paused(news)
 	}
+	l.noteOutdated(pauses)
 }
 
 // Limits on input from other nodes.

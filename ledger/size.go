@@ -45,7 +45,7 @@ func (l *Ledger) pauses(limit int) []history.ClusterPause {
 		switch {
 		case !p.Over && p.Active(now):
 			active, pattern = append(active, p), pattern || p.Pattern
-		case pattern && p.Over, now.Sub(p.Since) < time.Hour:
+		case pattern && p.Over, now.Sub(p.Since) < time.Hour, l.outdatedElsewhere(p.Job):
 			recent = append(recent, p)
 		default:
 			ended = append(ended, p)
@@ -56,6 +56,25 @@ func (l *Ledger) pauses(limit int) []history.ClusterPause {
 	slices.Reverse(ended)
 	current = truncate(current, limit*3/4)
 	return append(current, truncate(ended, limit/4-size(current))...)
+}
+
+// noteOutdated notes which pauses of another node have ended, so that the next message says so.
+func (l *Ledger) noteOutdated(theirs []history.ClusterPause) {
+	active, now := make(map[string]bool), time.Now()
+	for _, p := range theirs {
+		active[p.Job] = !p.Over && p.Active(now)
+	}
+	for _, p := range l.cfg.Store.ClusterPauses() {
+		if active[p.Job] && (p.Over || !p.Active(now)) && !l.outdatedElsewhere(p.Job) {
+			l.outdated.Store(p.Job, now)
+			signal(l.changed)
+		}
+	}
+}
+
+func (l *Ledger) outdatedElsewhere(job string) bool {
+	at, ok := l.outdated.Load(job)
+	return ok && time.Since(at.(time.Time)) < time.Minute
 }
 
 // hasRoomFor reports whether all active pauses and a new one fit into half of a message. Otherwise a new node

@@ -127,3 +127,48 @@ func TestPausesBeyondAPageAreRefused(t *testing.T) {
 		}
 	})
 }
+
+// directBoard hands each page to one reader.
+type directBoard struct {
+	limit  int
+	reader *node
+}
+
+func (b directBoard) PageLimit() int      { return b.limit }
+func (b directBoard) Publish(page []byte) { b.reader.Received(page) }
+
+func TestReturningNodeLearnsOfOldResumes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		stayed, returned := newNetwork(t, "stayed").nodes[0], newNetwork(t, "returned").nodes[0]
+		jobs := names("resumed-", 50)
+		for _, job := range jobs {
+			p, _ := stayed.store.PauseEverywhere(history.Pause{Job: job, Since: time.Now().Add(-3 * time.Hour)}, false)
+			returned.store.MergePauses([]history.ClusterPause{p})
+		}
+		stayed.addResumed(len(jobs))
+		stayed.Post(directBoard{12 << 10, returned})
+		returned.Post(directBoard{12 << 10, stayed})
+		wait(5 * time.Second)
+		for _, job := range jobs {
+			if _, paused := returned.store.Pause(job); paused {
+				t.Errorf("%s is still paused", job)
+			}
+		}
+	})
+}
+
+func TestActiveRunsBeyondAShortPageFollow(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		writer, reader := newNetwork(t, "writer").nodes[0], newNetwork(t, "reader").nodes[0]
+		writer.Post(directBoard{wholePage, reader})
+		wait(time.Second)
+		writer.run("0")
+		wait(time.Millisecond)
+		writer.addActive(60)
+		writer.run("1")
+		wait(2 * time.Minute)
+		if known := len(reader.store.ClusterStarted()); known != 60 {
+			t.Errorf("%d of 60 active runs are known", known)
+		}
+	})
+}

@@ -84,7 +84,11 @@ func (d *Dispatcher) ResumeJob(name string) error {
 }
 
 // PausesChanged signals that jobs were paused or resumed on all nodes.
-func (d *Dispatcher) PausesChanged() { d.wakeLoop() }
+func (d *Dispatcher) PausesChanged() {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.announceChange()
+}
 
 // PauseText describes a pause: until when, by whom and why.
 func PauseText(p history.Pause) string {

@@ -72,6 +72,23 @@ func TestRunDoesNotCauseAReviewOfOtherJobs(t *testing.T) {
 	}
 }
 
+func TestClusterResumeStartsOwedFiringsAtOnce(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		jobs, store := owingJobs(t, 1, func(int) func(*Job) { return onMissed(MissedRunOnce) })
+		h.cfg.History, h.recorder.history = store, store
+		store.PauseEverywhere(history.Pause{Job: "0", Since: time.Now()}, false)
+		h.begin(false, nil, jobs...)
+		wait(time.Millisecond)
+		h.started("")
+		store.PauseEverywhere(history.Pause{Job: "0", Since: time.Now()}, true)
+		h.PausesChanged()
+		wait(time.Millisecond)
+		if len(h.runner.all()) != 1 {
+			t.Errorf("starts: %v", h.runner.all())
+		}
+	})
+}
+
 func startDispatcher(b *testing.B, cfg DispatcherConfig, plan Plan, c Coordinator) (d *Dispatcher, stop func()) {
 	cfg.Node = me
 	d, err := NewDispatcher(cfg)

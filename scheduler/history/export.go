@@ -237,6 +237,7 @@ func (h *DB) Page(limit, entryLimit int) Batch {
 	for _, k := range active {
 		e := h.outgoing(Entry{Number: k.number, Run: &k.value})
 		if limit-e.size() < reserved {
+			b.After = k.number
 			break
 		}
 		limit -= e.size()
@@ -251,7 +252,7 @@ func (h *DB) Page(limit, entryLimit int) Batch {
 			e.Output = e.Output[1:]
 		}
 		if limit -= e.size(); limit < 0 {
-			b.After = e.Number
+			b.After = max(b.After, e.Number)
 			break
 		}
 		b.Entries = append(b.Entries, e)
