@@ -36,6 +36,7 @@ func put(t *testing.T, client *clientv3.Client, key, value string) {
 }
 
 func TestEtcdKeepsItsDataOverARestart(t *testing.T) {
+	t.Parallel()
 	for _, flavour := range Flavours() {
 		t.Run(string(flavour), func(t *testing.T) {
 			e := StartEtcd(t, EtcdOptions{Flavour: flavour})
@@ -53,6 +54,7 @@ func TestEtcdKeepsItsDataOverARestart(t *testing.T) {
 }
 
 func TestEtcdOfThreeMembers(t *testing.T) {
+	t.Parallel()
 	e := StartEtcd(t, EtcdOptions{Members: 3})
 	client := admin(t, e)
 	put(t, client, "a", "1")
@@ -73,6 +75,7 @@ func TestEtcdOfThreeMembers(t *testing.T) {
 }
 
 func TestPausedEtcdAnswersNothing(t *testing.T) {
+	t.Parallel()
 	e := StartEtcd(t, EtcdOptions{})
 	client := admin(t, e)
 	put(t, client, "a", "1")
@@ -87,6 +90,7 @@ func TestPausedEtcdAnswersNothing(t *testing.T) {
 }
 
 func TestEtcdWithCertificatesAndUsers(t *testing.T) {
+	t.Parallel()
 	for _, flavour := range Flavours() {
 		t.Run(string(flavour), func(t *testing.T) {
 			user := EtcdUser{Name: "yacron", Password: "secret", Prefix: "yacron2/"}

@@ -149,7 +149,7 @@ func newAPIServer(tb testing.TB, dir string) (*APIServer, error) {
 		// A namespace has no default account here: nothing would make one.
 		"--disable-admission-plugins=ServiceAccount")
 	s.client = &http.Client{Timeout: callLimit,
-		Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: c.CA.Pool()}, DisableKeepAlives: true}}
+		Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: c.CA.Pool()}, MaxIdleConnsPerHost: 16, IdleConnTimeout: callLimit}}
 	return s, nil
 }
 
@@ -164,7 +164,7 @@ func (s *APIServer) start(ctx context.Context) error {
 func (s *APIServer) awaitReady(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, startLimit)
 	defer cancel()
-	tick := time.NewTicker(250 * time.Millisecond) // each request costs the server a TLS handshake
+	tick := time.NewTicker(250 * time.Millisecond)
 	defer tick.Stop()
 	for {
 		code, answer, err := s.request(ctx, adminToken, http.MethodGet, "/readyz", nil)
@@ -185,7 +185,7 @@ func (s *APIServer) awaitReady(ctx context.Context) error {
 }
 
 func (s *APIServer) close() {
-	s.server.kill()
+	s.Kill()
 	s.etcd.kill()
 }
 
@@ -211,7 +211,10 @@ func (s *APIServer) AwaitReady(tb testing.TB) {
 }
 
 // Kill ends the server by SIGKILL; its etcd stays.
-func (s *APIServer) Kill() { s.server.kill() }
+func (s *APIServer) Kill() {
+	s.server.kill()
+	s.client.CloseIdleConnections()
+}
 
 // Pause freezes the server: it keeps its connections and answers nothing.
 func (s *APIServer) Pause(tb testing.TB) { tb.Helper(); s.must(tb, s.server.pause()) }

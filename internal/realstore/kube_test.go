@@ -9,6 +9,7 @@ import (
 
 // The whole of it in one test, since each server takes seconds and 300 MB.
 func TestAPIServer(t *testing.T) {
+	t.Parallel()
 	s := StartAPIServer(t)
 	n := s.Namespace(t)
 	token := n.Account(t, "agent", LeaderRules("leader")...)

@@ -13,6 +13,10 @@ import (
 // nothing runs twice, even after the frozen node resumes.
 func TestLeaderGoes(t *testing.T) {
 	t.Parallel()
+	rounds := 2
+	if testing.Short() {
+		rounds = 1
+	}
 	for name, change := range map[string]struct{ away, back func(*testcluster.Node) }{
 		"stopped": {(*testcluster.Node).Stop, (*testcluster.Node).Start},
 		"killed":  {(*testcluster.Node).Kill, (*testcluster.Node).Start},
@@ -23,7 +27,7 @@ func TestLeaderGoes(t *testing.T) {
 			onEach(t, false, func(t *testing.T, build maker) {
 				w := build(t, steady, ticks)
 				w.Start()
-				for range 2 {
+				for range rounds {
 					leader := w.awaitLeader(t, w.Nodes...)
 					w.awaitRuns(t, leaderJob, leader)
 					change.away(leader)

@@ -50,6 +50,11 @@ func TestLeaderOnDoubleOfConsul(t *testing.T) {
 	leader.Start()
 	w.awaitLeader(t, w.Nodes...)
 
+	if testing.Short() { // the rest waits for sessions to expire
+		w.check(t)
+		return
+	}
+
 	second := d.Holder(consulKey)
 	outage(t, d)
 	if now := w.awaitLeader(t, w.Nodes...); now != next || d.Holder(consulKey) != second {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/yacron2/yacron2/internal/realstore"
 	"github.com/yacron2/yacron2/internal/testcluster"
+	"github.com/yacron2/yacron2/internal/testutil"
 )
 
 // world is agents and the store by which they coordinate. Each agent has its own way to
@@ -64,6 +65,9 @@ func onEach(t *testing.T, harmed bool, test func(t *testing.T, build maker)) {
 	t.Helper()
 	for name, build := range makers(harmed) {
 		t.Run(name, func(t *testing.T) {
+			if name == "kubernetes" {
+				testutil.Long(t, "lease/kubernetes already starts an API server")
+			}
 			t.Parallel()
 			test(t, build)
 		})

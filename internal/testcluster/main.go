@@ -12,6 +12,11 @@ import (
 // and removes the binaries that were built for them. It returns the exit code.
 func Main(m *testing.M, parallel int) int {
 	testutil.Parallel(parallel)
+	// By default, each process with the race detector sleeps for a second before it exits.
+	if err := os.Setenv("GORACE", "atexit_sleep_ms=0 "+os.Getenv("GORACE")); err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		return 1
+	}
 	code := m.Run()
 	if err := RemoveBinaries(); err != nil {
 		fmt.Fprintln(os.Stderr, err)

@@ -11,7 +11,7 @@ const (
 	// Patience is the timeout for a condition. It is generous, because only benchmarks measure speed.
 	Patience = 30 * time.Second
 
-	pollEvery    = 50 * time.Millisecond
+	pollEvery    = 100 * time.Millisecond
 	measureEvery = 2 * time.Millisecond
 )
 

@@ -12,6 +12,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/yacron2/yacron2/internal/realstore"
+	"github.com/yacron2/yacron2/internal/testutil"
 	"github.com/yacron2/yacron2/lease/leasetest"
 )
 
@@ -36,6 +37,9 @@ func TestConformance(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
+			if o.Members > 1 {
+				testutil.Long(t, "TestManagers also runs on three members")
+			}
 			e := newEtcd(t, o)
 			leasetest.Run(t, e.setup, func(*testing.T) *leasetest.Setup { return e.record(patient) })
 		})

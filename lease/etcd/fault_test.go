@@ -13,6 +13,7 @@ import (
 
 	"github.com/yacron2/yacron2/internal/realstore"
 	"github.com/yacron2/yacron2/internal/testcluster"
+	"github.com/yacron2/yacron2/internal/testutil"
 	"github.com/yacron2/yacron2/lease"
 	"github.com/yacron2/yacron2/lease/leasetest"
 )
@@ -62,6 +63,7 @@ func TestMajorityLost(t *testing.T) {
 
 // A change of etcd's own leader does not affect leadership.
 func TestLeaderOfEtcdMoves(t *testing.T) {
+	testutil.Long(t, "TestMemberLost also changes the leader of etcd")
 	t.Parallel()
 	e := newEtcd(t, realstore.EtcdOptions{Members: 3})
 	c := leasetest.Start(t, e.record(patient), 3, nil)
@@ -102,6 +104,7 @@ func TestStreamsEnd(t *testing.T) {
 // Tokens end between two calls, and all at once when etcd restarts. Leadership stays in
 // the first case, and comes back in the second.
 func TestTokensEnd(t *testing.T) {
+	testutil.Long(t, "it waits for a whole lease and a restart")
 	t.Parallel()
 	for _, flavour := range realstore.Flavours() {
 		t.Run(string(flavour), func(t *testing.T) {

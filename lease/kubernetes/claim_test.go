@@ -19,8 +19,8 @@ import (
 
 // A skipped instant belongs only to the process that raised the watermark past it.
 func TestClaimsThatWereOvertaken(t *testing.T) {
-	second := from(time.Now())
 	r := newRecord(t, kube.Get(t))
+	second := from(time.Now())
 	a, b := r.connect(t, "node-a", nil), r.connect(t, "node-b", nil)
 	hold := a.acquire()
 	must(t, "the first claim", a.claim(hold, "job", second(-9)), election.Granted)

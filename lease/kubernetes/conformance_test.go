@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/internal/realstore"
+	"github.com/yacron2/yacron2/internal/testutil"
 	"github.com/yacron2/yacron2/lease/leasetest"
 )
 
@@ -28,6 +29,9 @@ func TestConformance(t *testing.T) {
 		"watching": realstore.WatcherRules(leaseName),
 	} {
 		t.Run(name, func(t *testing.T) {
+			if name == "reading" {
+				testutil.Long(t, "most other tests run with these rights")
+			}
 			t.Parallel()
 			setup := func(t *testing.T) *leasetest.Setup { return newRecordFor(t, server, rules).setup() }
 			leasetest.Run(t, setup, setup)

@@ -255,7 +255,6 @@ func TestConnectionsThatDie(t *testing.T) {
 
 func TestServerRestart(t *testing.T) {
 	t.Parallel()
-	kube.Get(t) // the same programs have to be there
 	server := realstore.StartAPIServer(t)
 	r := newRecord(t, server)
 	n := r.connect(t, "node-a", nil)

@@ -15,7 +15,7 @@ import (
 var kube realstore.SharedAPIServer
 
 func TestMain(m *testing.M) {
-	code := testcluster.Main(m, 6)
+	code := testcluster.Main(m, 10)
 	if err := kube.Close(); err != nil {
 		fmt.Fprintln(os.Stderr, "closing the API server:", err)
 		code = 1

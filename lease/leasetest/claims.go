@@ -157,7 +157,7 @@ type claimant struct {
 
 // settle asks until each firing is given, to whomever.
 func (c *claimant) settle(batch []election.Firing) error {
-	return testcluster.Poll(testcluster.Patience, 5*time.Millisecond, func() error {
+	return testcluster.Poll(testcluster.Patience, pace(5*time.Millisecond), func() error {
 		if err := c.tryAcquire(); err != nil {
 			return err
 		}

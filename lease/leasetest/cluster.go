@@ -140,11 +140,19 @@ func (c *Cluster) close() {
 	wg.Wait()
 }
 
+// pace returns the interval of a polling loop, which is three times as long with -short.
+func pace(interval time.Duration) time.Duration {
+	if testing.Short() {
+		return 3 * interval
+	}
+	return interval
+}
+
 // work claims what is due, and for a while what was due and is not settled, as a
 // dispatcher does.
 func (c *Cluster) work(ctx context.Context, n *Node) {
 	settled := map[election.Firing]bool{}
-	tick := time.NewTicker(100 * time.Millisecond)
+	tick := time.NewTicker(pace(100 * time.Millisecond))
 	defer tick.Stop()
 	for {
 		select {
@@ -184,7 +192,7 @@ func due(now time.Time) []election.Firing {
 // watch looks all the time whether two nodes lead. One that leads in two looks does so in
 // between.
 func (c *Cluster) watch(ctx context.Context) {
-	tick := time.NewTicker(5 * time.Millisecond)
+	tick := time.NewTicker(pace(5 * time.Millisecond))
 	defer tick.Stop()
 	for {
 		select {

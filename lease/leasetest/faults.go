@@ -20,11 +20,13 @@ func RunFaults(t *testing.T, own, shared New) {
 	})
 }
 
-// RunOutages lets the store refuse to serve in each way that Setup.Outages names. The store
-// of the Setup must not be used by other tests.
+// RunOutages lets the store refuse to serve in each way that Setup.Outages names, in parallel.
+// Each Setup must have a store of its own.
 func RunOutages(t *testing.T, n New) {
 	t.Helper()
-	n.runParallel(t, []test{{"StoreRefuses", func(t *testing.T, s *Setup) { testOutages(t, s, s.Outages) }}})
+	for i := range n(t).Outages {
+		n.runParallel(t, []test{{"StoreRefuses", func(t *testing.T, s *Setup) { testOutages(t, s, s.Outages[i:i+1]) }}})
+	}
 }
 
 // During an outage longer than the lease, no node leads or skips a PreferLeader job. One node leads
