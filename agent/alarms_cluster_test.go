@@ -7,11 +7,14 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/yacron2/yacron2/internal/testutil"
 )
 
 // An external monitor gets a heartbeat while the cluster works. When the majority is lost, the
 // heartbeat stops and the remaining node reports it.
 func TestLostMajorityIsToldOf(t *testing.T) {
+	testutil.Long(t, "a missing majority is ignored for 30 s after the start")
 	t.Parallel()
 	var mu sync.Mutex
 	got := map[string][]string{}

@@ -20,6 +20,7 @@ import (
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/exposition"
+	"github.com/yacron2/yacron2/internal/testutil"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
@@ -233,8 +234,10 @@ func TestCaseLogsThroughAProxy(t *testing.T) {
 	if lines, _ := until(stream, "tick 2"); strings.Contains(lines, "tick 0") || strings.Contains(lines, "tick 1") {
 		t.Errorf("after the break come again: %q", lines)
 	}
-	until(stream, ": ping")
-	until(stream, ": ping") // longer than nginx waits for anything to come
+	if !testing.Short() { // two pings take 30 s, longer than nginx waits for data
+		until(stream, ": ping")
+		until(stream, ": ping")
+	}
 	goOn(2)
 	if lines, _ := until(stream, "event: end"); strings.Count(lines, `"line":"late"`) != 1 {
 		t.Errorf("in the end: %q", lines)
@@ -244,13 +247,15 @@ func TestCaseLogsThroughAProxy(t *testing.T) {
 // TestCaseThousandsOfJobs: ten dashboards that poll two thousand jobs get all of them each
 // time, and no firing gets lost meanwhile.
 func TestCaseThousandsOfJobs(t *testing.T) {
+	testutil.Long(t, "a load test")
 	const jobs, dashboards = 2000, 10
 	var text strings.Builder
 	text.WriteString("jobs:\n  - {name: ticking, command: ['true'], schedule: " + secondly + "}\n")
 	for i := range jobs {
 		fmt.Fprintf(&text, "  - {name: job-%05d, command: 'true', schedule: '%d 3 1 1 *'}\n", i, i%60)
 	}
-	a := startAgent(t, text.String(), "")
+	// Checking each response against the schema would cost far more than serving it.
+	a := startNode(t, "node-a", text.String(), "", nil, func(o *Options) { o.wrapAPI = nil })
 	ctx, cancel := context.WithCancel(t.Context())
 	var polling sync.WaitGroup
 	defer polling.Wait()

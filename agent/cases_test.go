@@ -108,6 +108,7 @@ func TestCaseBrokenReload(t *testing.T) {
 // TestCaseReloadUnderALongJob: a job that is removed while it runs finishes normally, is recorded once
 // and blocks nothing.
 func TestCaseReloadUnderALongJob(t *testing.T) {
+	t.Parallel()
 	pipe := filepath.Join(t.TempDir(), "pipe")
 	makeFIFO(t, pipe)
 	text := strings.Replace(caseText(t, "CONF-10-1.yaml", true), "sleep 200", "read x < "+pipe, 1)
@@ -153,6 +154,7 @@ func TestCaseReloadUnderALongJob(t *testing.T) {
 // TestCaseNoRunAtStart: what was due before the agent started does not run, @reboot jobs
 // run once, and a restart repeats nothing that has run.
 func TestCaseNoRunAtStart(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	file, j := filepath.Join(dir, "a.yaml"), journal(filepath.Join(dir, "journal"))
 	text := caseText(t, "CRON-10.yaml", true)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/pki"
+	"github.com/yacron2/yacron2/internal/testutil"
 )
 
 // startCluster runs agents with the same jobs as a gossip cluster; more is added to
@@ -34,19 +35,7 @@ func startCluster(t *testing.T, nodes int, jobs, more string, change ...func(i i
 	if err := pair.Write(filepath.Join(tls, "node.pem"), filepath.Join(tls, "node-key.pem"), false); err != nil {
 		t.Fatal(err)
 	}
-	// Hold all ports until each node has one. If a port is taken before the agent binds it, the agent
-	// retries.
-	addresses, held := make([]string, nodes), make([]net.Listener, nodes)
-	for i := range nodes {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
-		held[i], addresses[i] = l, l.Addr().String()
-	}
-	for _, l := range held {
-		_ = l.Close()
-	}
+	addresses := freeAddresses(t, nodes)
 	agents := make([]*testAgent, nodes)
 	for i := range agents {
 		name := "node-" + string(rune('a'+i))
@@ -84,4 +73,13 @@ func awaitLeader(t *testing.T, agents []*testAgent) string {
 		return true
 	})
 	return string(leader)
+}
+
+// freeAddresses returns loopback addresses that no other test or outgoing connection takes.
+func freeAddresses(t testing.TB, n int) (addresses []string) {
+	t.Helper()
+	for _, port := range testutil.FreePorts(t, n) {
+		addresses = append(addresses, fmt.Sprint("127.0.0.1:", port))
+	}
+	return addresses
 }

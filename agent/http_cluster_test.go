@@ -10,6 +10,7 @@ import (
 // An agent shows the agreement that its peers reported, and the expiry of its own and their
 // certificates.
 func TestClusterTellsOfLinksAndCertificates(t *testing.T) {
+	t.Parallel()
 	agents := startCluster(t, 3, someJobs, "")
 	awaitLeader(t, agents)
 	a := agents[0]

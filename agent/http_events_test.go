@@ -132,6 +132,7 @@ func TestEventsTellOfReloadsAndMisses(t *testing.T) {
 }
 
 func TestEventsTellOfTheCluster(t *testing.T) {
+	t.Parallel()
 	agents := startCluster(t, 3, someJobs, "")
 	leader := awaitLeader(t, agents)
 	var watching, leading *testAgent

@@ -15,6 +15,7 @@ func TestFleetWithoutACluster(t *testing.T) {
 }
 
 func TestFleetTellsOfAllNodes(t *testing.T) {
+	t.Parallel()
 	agents := startCluster(t, 3, someJobs, "")
 	awaitLeader(t, agents)
 	a, b := agents[0], agents[1]

@@ -32,6 +32,7 @@ func TestProbesNeedNoToken(t *testing.T) {
 }
 
 func TestReadyWhileStoppingAndWithoutQuorum(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	pipe := filepath.Join(dir, "pipe")
 	makeFIFO(t, pipe)

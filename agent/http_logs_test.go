@@ -113,6 +113,7 @@ func (a *testAgent) lines(job, after string, take func(api.LogLine) error) []api
 
 // A reader that is cut off loses no line and sees none twice.
 func TestLogsGoOnAfterABreak(t *testing.T) {
+	t.Parallel()
 	a := startAgent(t, `
 jobs:
   - name: counter

@@ -12,6 +12,7 @@ import (
 )
 
 func TestPauseAndResume(t *testing.T) {
+	t.Parallel()
 	a := startAgent(t, `
 jobs:
   - name: ticking

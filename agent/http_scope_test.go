@@ -30,6 +30,7 @@ jobs:
 
 // With scope=cluster each node answers for all of them, and without it for itself only.
 func TestScopeCluster(t *testing.T) {
+	t.Parallel()
 	agents := startCluster(t, 3, scopeJobs, "")
 	awaitLeader(t, agents)
 	ctx, here, there := t.Context(), agents[0], agents[1]
@@ -167,6 +168,7 @@ func TestTroublesOfAllNodes(t *testing.T) {
 
 // A pause of all nodes ends on all of them, and is not ended by one.
 func TestPauseOnAllNodes(t *testing.T) {
+	t.Parallel()
 	agents := startCluster(t, 3, scopeJobs, "")
 	awaitLeader(t, agents)
 	ctx, here, there := t.Context(), agents[0].client, agents[1].client
@@ -235,6 +237,7 @@ func TestPauseOfManyJobs(t *testing.T) {
 
 // A node with other jobs is asked in what they differ.
 func TestDifferences(t *testing.T) {
+	t.Parallel()
 	agents := startCluster(t, 3, scopeJobs, "")
 	awaitLeader(t, agents)
 	here, other := agents[0], agents[1]
@@ -255,6 +258,7 @@ func TestDifferences(t *testing.T) {
 // Nodes that know only a store learn of each other's runs and pauses through it, and say which
 // node has what is not there.
 func TestScopeOverALease(t *testing.T) {
+	t.Parallel()
 	store, err := consuldouble.Start(consuldouble.Options{})
 	if err != nil {
 		t.Fatal(err)

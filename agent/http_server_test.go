@@ -10,6 +10,7 @@ import (
 
 // An address that another process still holds is served as soon as that one is gone.
 func TestAnAddressInUseIsTriedAgain(t *testing.T) {
+	t.Parallel()
 	a := startAgent(t, someJobs, "")
 	taken := filepath.Join(filepath.Dir(a.socket), "taken")
 	holder, err := net.Listen("unix", taken)

@@ -9,6 +9,7 @@ import (
 )
 
 func TestWhyTellsWhatBecameOfAFiring(t *testing.T) {
+	t.Parallel()
 	a := startAgent(t, `
 jobs:
   - name: ticking

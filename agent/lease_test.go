@@ -62,6 +62,7 @@ func leaseholder(t *testing.T) *testAgent {
 
 // The API's view of a lease, and of a cluster whose nodes know only the store.
 func TestLeaseOverTheAPI(t *testing.T) {
+	t.Parallel()
 	a := leaseholder(t)
 	c, err := a.client.Cluster(t.Context())
 	if err != nil {

@@ -38,24 +38,13 @@ func startMembers(t *testing.T, n int, jobs string) []*member {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// Hold all ports until each node has one, so that none is assigned twice.
-	members, held := make([]*member, n), make([]net.Listener, n)
+	members, addresses := make([]*member, n), freeAddresses(t, n)
 	for i := range members {
 		m := &member{t: t, dir: t.TempDir(), tls: t.TempDir(), name: string(rune('a' + i)), log: &lockedBuffer{},
 			keys: map[string]string{"electLeader": "true"}}
-		// Known before it listens, since the others must name it.
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
-		held[i], m.listen = l, l.Addr().String()
+		m.listen = addresses[i]
 		m.issue(ca, "node")
 		members[i] = m
-	}
-	for _, l := range held {
-		if err := l.Close(); err != nil {
-			t.Fatal(err)
-		}
 	}
 	for _, m := range members {
 		for _, other := range members {

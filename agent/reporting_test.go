@@ -179,6 +179,7 @@ func TestHistoryOutlivesTheAgent(t *testing.T) {
 
 // Two agents must not share a data directory.
 func TestDataDirectoryIsLocked(t *testing.T) {
+	t.Parallel()
 	data := t.TempDir()
 	file := filepath.Join(t.TempDir(), "agent.yaml")
 	if err := os.WriteFile(file, []byte("jobs: []\n"), 0o600); err != nil {

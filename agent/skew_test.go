@@ -12,6 +12,7 @@ import (
 // An agent shows the clocks of its peers: in the API, as a series, as an event when one
 // gets too far off and when it is back, and in its log.
 func TestClocksOfPeers(t *testing.T) {
+	t.Parallel()
 	var ahead atomic.Int64
 	agents := startCluster(t, 3, someJobs, "", func(i int, o *Options) {
 		if i == 1 {

@@ -109,10 +109,13 @@ const seedsPerCheck = 4
 
 // neverTwice checks the promise on drawn scenarios.
 func neverTwice(t *testing.T, draw func(*rapid.T) scenario) {
-	launched := 0
+	launched, seeds := 0, seedsPerCheck
+	if testing.Short() {
+		seeds = 1
+	}
 	rapid.Check(t, func(t *rapid.T) {
 		sc := draw(t)
-		for range seedsPerCheck {
+		for range seeds {
 			sc.Seed++
 			w := simulate(sc, rules{})
 			launched += len(w.launches)

@@ -421,6 +421,7 @@ func TestRoundsCount(t *testing.T) {
 
 // Alone in its list a node is its own quorum.
 func TestAlone(t *testing.T) {
+	t.Parallel()
 	c := newTestCluster(t)
 	a := c.node("a", often)
 	a.config.Peers = []string{}

@@ -148,6 +148,7 @@ func TestClockSkew(t *testing.T) {
 // What the warning says is true: a claim by a clock that is too far ahead is denied
 // until the others' clocks have come that far.
 func TestClaimsNeedClocks(t *testing.T) {
+	t.Parallel()
 	var ahead, little atomic.Int64
 	ahead.Store(int64(time.Hour))
 	little.Store(int64(time.Second))

@@ -22,7 +22,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	testutil.Parallel(8)
+	testutil.Parallel(12)
 	goleak.VerifyTestMain(m)
 }
 
@@ -32,14 +32,15 @@ const patience = 30 * time.Second
 // wait blocks until cond holds.
 func wait(t testing.TB, what string, cond func() bool) {
 	t.Helper()
-	deadline := time.Now().Add(patience)
+	start := time.Now()
 	tick := time.NewTicker(time.Millisecond)
 	defer tick.Stop()
 	for !cond() {
-		if time.Now().After(deadline) {
+		if time.Since(start) > patience {
 			t.Fatalf("waited %v in vain: %s", patience, what)
 		}
 		<-tick.C
+		tick.Reset(time.Millisecond + time.Since(start)/100) // long waits need less precision
 	}
 }
 

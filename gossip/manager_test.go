@@ -11,6 +11,7 @@ import (
 // Three nodes started at the same moment agree; when the leader dies, the next takes
 // over, and no firing is granted twice.
 func TestThreeNodes(t *testing.T) {
+	t.Parallel()
 	c := newTestCluster(t)
 	for _, h := range []string{"a", "b", "c"} {
 		c.node(h)

@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+
+	"github.com/yacron2/yacron2/internal/testutil"
 )
 
 // BenchmarkScale runs clusters of growing size, all nodes in this process, connected by
@@ -43,6 +45,7 @@ func BenchmarkScale(b *testing.B) {
 // are twice what is measured. On a machine that is so busy that sessions break, a measurement
 // shows that instead, so there are a few.
 func TestScale(t *testing.T) {
+	testutil.Long(t, "it measures idle clusters while no other test runs")
 	for _, n := range []int{3, 9} {
 		t.Run(fmt.Sprint(n), func(t *testing.T) {
 			var excess []string

@@ -21,6 +21,7 @@ func futureHello(lowest int, instance string) map[string]any {
 // A node of a later version, which speaks this one's protocol too and says more than this
 // one understands, is a full member: it agrees, votes, and is voted for.
 func TestNewerPeer(t *testing.T) {
+	t.Parallel()
 	c := rogueCluster(t)
 	newer := NewInstanceID()
 	state := `{"node_name":"c","instance_id":"` + newer + `","job_set_id":"v1:same","cluster_size":3,"distribution":"single-leader",

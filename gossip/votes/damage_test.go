@@ -135,7 +135,11 @@ func TestDamaged(t *testing.T) {
 	for i := range 2 * 128 { // what matters of the first two pages
 		flip(i%128 + i/128*page)
 	}
-	for range 500 {
+	flips := 500
+	if testing.Short() {
+		flips = 100
+	}
+	for range flips {
 		flip(rand.IntN(len(data)))
 	}
 	for at := 0; at+512 <= len(data); at += 512 {
