@@ -13,6 +13,7 @@ import (
 	"github.com/yacron2/yacron2/internal/consuldouble"
 	"github.com/yacron2/yacron2/internal/realstore"
 	"github.com/yacron2/yacron2/internal/testcluster"
+	"github.com/yacron2/yacron2/internal/testutil"
 	"github.com/yacron2/yacron2/internal/version"
 )
 
@@ -68,12 +69,10 @@ func TestUpgrade(t *testing.T) {
 }
 
 func TestBackends(t *testing.T) {
+	testutil.Long(t, "it starts a cluster and a server for each store")
 	t.Parallel()
 	stores := map[string]func(*machines){"etcd": startEtcd, "Kubernetes": startKubernetes, "Consul": startConsul}
 	for heading, start := range stores {
-		if heading == "Kubernetes" && testing.Short() {
-			continue // starting an API server costs more than all other tests here
-		}
 		t.Run(heading, func(t *testing.T) {
 			t.Parallel()
 			c := buildCluster(t, testcluster.Binary(t))

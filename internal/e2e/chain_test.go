@@ -7,11 +7,13 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/internal/testcluster"
+	"github.com/yacron2/yacron2/internal/testutil"
 )
 
 // While nodes are killed and started again, each round of a chain goes through all its jobs once, in their
 // order, unless a run was lost with its node: then the chain stops there.
 func TestChain(t *testing.T) {
+	testutil.Long(t, "TestOperatorSeesARoundThrough runs a chain with fewer restarts")
 	t.Parallel()
 	rounds := 12
 	if testing.Short() {

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/yacron2/yacron2/internal/testcluster"
+	"github.com/yacron2/yacron2/internal/testutil"
 )
 
 // Two nodes with one name could both lead, so Leader jobs stop until the duplicate is gone.
@@ -43,6 +44,7 @@ func TestDuplicateName(t *testing.T) {
 
 // A process that no peer list names takes no part, whatever it is called.
 func TestUnlistedTwin(t *testing.T) {
+	testutil.Long(t, "four agents run for 8 s")
 	t.Parallel()
 	c := testcluster.New(t, testcluster.Options{Jobs: ticks})
 	c.Start()

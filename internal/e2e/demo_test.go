@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/yacron2/yacron2/internal/testcluster"
+	"github.com/yacron2/yacron2/internal/testutil"
 )
 
 // output is a buffer that a process writes and a test reads.
@@ -48,6 +49,7 @@ func demoCommand(t *testing.T) (cmd *exec.Cmd, out *output, dir string, ports []
 
 // "make demo" starts a cluster that runs jobs, and stops it on Ctrl-C.
 func TestDemo(t *testing.T) {
+	testutil.Long(t, "it builds the demo")
 	t.Parallel()
 	cmd, out, dir, ports := demoCommand(t)
 	if err := cmd.Start(); err != nil {
@@ -126,6 +128,7 @@ func TestDemo(t *testing.T) {
 
 // A port conflict is reported before anything starts.
 func TestDemoPortTaken(t *testing.T) {
+	testutil.Long(t, "it builds the demo")
 	t.Parallel()
 	cmd, out, _, ports := demoCommand(t)
 	l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", ports[1]))

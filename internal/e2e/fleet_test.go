@@ -11,10 +11,12 @@ import (
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/testcluster"
+	"github.com/yacron2/yacron2/internal/testutil"
 )
 
 // A job runs on the first node with its tag, moves with the tag, and is missed without such a node.
 func TestJobFollowsItsTag(t *testing.T) {
+	testutil.Long(t, "a cluster runs for 10 s")
 	t.Parallel()
 	c := testcluster.New(t, testcluster.Options{Jobs: func(j testcluster.Journal) []testcluster.Job {
 		return []testcluster.Job{{Name: "vacuum", Command: j.Write(), More: "nodes: [db]\nstartingDeadline: 2"}}
@@ -51,6 +53,7 @@ func TestJobFollowsItsTag(t *testing.T) {
 
 // A killed node keeps its slot, also through a restart of all others, until it is back or removed.
 func TestUnreachableNodeKeepsItsSlot(t *testing.T) {
+	testutil.Long(t, "it restarts two whole clusters")
 	t.Parallel()
 	for name, free := range map[string]func(c *testcluster.Cluster){
 		"it is back": func(c *testcluster.Cluster) { c.Nodes[2].Start() },

@@ -11,6 +11,7 @@ import (
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/testcluster"
+	"github.com/yacron2/yacron2/internal/testutil"
 )
 
 // captured is the key that keeps a job's standard output.
@@ -44,6 +45,7 @@ func TestJobLeavesAHelperBehind(t *testing.T) {
 // A time limit ends all processes of a run, even if they ignore SIGTERM, and the next run can start. The
 // limit is long enough for them to be created.
 func TestJobOverItsTimeLimit(t *testing.T) {
+	testutil.Long(t, "it waits for time limits")
 	t.Parallel()
 	dir := t.TempDir()
 	tree, pids := filepath.Join(dir, "tree.sh"), filepath.Join(dir, "pids")

@@ -13,6 +13,7 @@ import (
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/testcluster"
+	"github.com/yacron2/yacron2/internal/testutil"
 )
 
 // After a kill, runs in progress are lost. Recorded outcomes, resource usage and output survive.
@@ -98,6 +99,7 @@ func whole(r api.Run) string {
 // A paused job does not fire, shows that everywhere, and stays paused through a restart
 // and through SIGKILL.
 func TestPauseOfAJob(t *testing.T) {
+	testutil.Long(t, "it waits for firings across restarts")
 	t.Parallel()
 	a := newAlone(t, testcluster.Options{Durable: true, Jobs: func(j testcluster.Journal) []testcluster.Job {
 		return []testcluster.Job{{Name: "tick", Command: j.Write()}, {Name: "tock", Command: j.Write()}}

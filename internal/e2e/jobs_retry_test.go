@@ -9,10 +9,12 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/internal/testcluster"
+	"github.com/yacron2/yacron2/internal/testutil"
 )
 
 // Retries against the next firing, against replacement and against removal.
 func TestRetriesOfJobs(t *testing.T) {
+	testutil.Long(t, "it waits for 15 s of retries")
 	t.Parallel()
 	reports := filepath.Join(t.TempDir(), "reports")
 	retry := func(n int, initial, most, factor string) string {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/testcluster"
+	"github.com/yacron2/yacron2/internal/testutil"
 )
 
 // A job of another user has that user's groups and none of the agent's.
@@ -100,6 +101,7 @@ func TestUsersAreCheckedAtLoad(t *testing.T) {
 
 // As PID 1, the agent reaps orphans and still gets the exit code of every job.
 func TestAgentIsPID1(t *testing.T) {
+	testutil.Long(t, "it starts a thousand processes")
 	t.Parallel()
 	asRoot(t)
 	if err := exec.Command("unshare", "-fp", "--mount-proc", "true").Run(); err != nil {
@@ -121,11 +123,13 @@ func TestAgentIsPID1(t *testing.T) {
 	if got := a.output("pid"); !slices.Equal(got, []string{"1"}) {
 		t.Fatalf("the agent's pid is %q", got)
 	}
-	var most int
+	var most, seen int
 	for job, code := range codes {
 		testcluster.Eventually(t, "12 runs of "+job, func() error {
-			most = max(most, len(zombiesOf(t, a.PID())))
 			runs := a.runs(job)
+			if len(runs) != seen { // reading all of /proc is expensive
+				most, seen = max(most, len(zombiesOf(t, a.PID()))), len(runs)
+			}
 			for _, r := range runs {
 				if exitCode(r) != strconv.Itoa(code) {
 					t.Fatalf("%s: %+v, want exit code %d", job, r, code)

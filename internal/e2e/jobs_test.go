@@ -51,6 +51,9 @@ func ranEach(c *testcluster.Cluster, job string, from time.Time, seconds, n int)
 // each returns an error unless every firing of the job in a time range ran n times. A minority may be
 // recorded as superseded instead, which happens when a busy machine stalls the agent.
 func each(c *testcluster.Cluster, job string, from, to time.Time, n int) error {
+	if time.Now().Before(to) {
+		return fmt.Errorf("%s: the firing at %s is not due yet", job, to.Format(time.TimeOnly))
+	}
 	entries, err := c.Journal.Read()
 	if err != nil {
 		return err

@@ -12,11 +12,13 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/internal/testcluster"
+	"github.com/yacron2/yacron2/internal/testutil"
 )
 
 // The node that reports an overdue job is killed before the receiver answers. Another node repeats the
 // report with the same ID, and later reports the recovery.
 func TestOverdueJobWhoseReporterIsKilled(t *testing.T) {
+	testutil.Long(t, "agents report nothing in their first 10 s")
 	t.Parallel()
 	var mu sync.Mutex
 	var got []string

@@ -11,11 +11,13 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/internal/testcluster"
+	"github.com/yacron2/yacron2/internal/testutil"
 )
 
 // After all nodes were killed, each job follows its onMissed policy: run all firings, run the newest, or
 // record a gap that can be filled manually.
 func TestWholeClusterDown(t *testing.T) {
+	testutil.Long(t, "a cluster runs for 15 s")
 	t.Parallel()
 	c := testcluster.New(t, testcluster.Options{Durable: true, Jobs: func(j testcluster.Journal) (jobs []testcluster.Job) {
 		for _, missed := range []string{"run-all", "run-once", "skip"} {

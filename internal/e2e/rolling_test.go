@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/internal/testcluster"
+	"github.com/yacron2/yacron2/internal/testutil"
 )
 
 // everyThree is the time between two firings of the jobs of reported.
@@ -143,6 +144,7 @@ func between(t *testing.T, from, to time.Duration) {
 // A PreferLeader job runs once while its owner is stopped or killed right after a firing, and
 // while it is back.
 func TestOwnerGoesAndComes(t *testing.T) {
+	testutil.Long(t, "two clusters run for 15 s")
 	t.Parallel()
 	for name, end := range map[string]func(*testcluster.Node){"stopped": (*testcluster.Node).Stop, "killed": (*testcluster.Node).Kill} {
 		t.Run(name, func(t *testing.T) {

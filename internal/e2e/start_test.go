@@ -26,7 +26,7 @@ func TestPolicies(t *testing.T) {
 	t.Parallel()
 	seconds := 30
 	if testing.Short() {
-		seconds = 10
+		seconds = 5
 	}
 	c := testcluster.New(t, testcluster.Options{Jobs: ticks})
 	c.Start()

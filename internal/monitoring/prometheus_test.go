@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/internal/testcluster"
+	"github.com/yacron2/yacron2/internal/testutil"
 )
 
 // prometheus is one that scrapes agents, by the shipped configuration but for the time
@@ -207,6 +208,7 @@ func (p *prometheus) seesFailures(n int, since time.Time) {
 // TestPrometheus scrapes three agents in three states: healthy with a failing job, without a majority, and
 // misconfigured as three separate clusters.
 func TestPrometheus(t *testing.T) {
+	testutil.Long(t, "it waits 40 s for alerts")
 	t.Parallel()
 	program(t, "prometheus")
 	c := testcluster.New(t, testcluster.Options{Jobs: jobs})

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"go.yaml.in/yaml/v4"
+
+	"github.com/yacron2/yacron2/internal/testutil"
 )
 
 // ruleFile is what the tests need of the rules.
@@ -28,19 +30,23 @@ func rules(tb testing.TB) ruleFile {
 	return f
 }
 
-// TestPromtool lets promtool check the files and run the tests of the rules.
-func TestPromtool(t *testing.T) {
-	t.Parallel()
-	promtool := program(t, "promtool")
-	for _, args := range [][]string{
-		{"check", "rules", shipped("yacron2.rules.yml")},
-		{"check", "config", shipped("prometheus.yml")},
-		{"test", "rules", shipped("yacron2.rules.test.yml")},
-	} {
-		if out, err := exec.Command(promtool, args...).CombinedOutput(); err != nil {
-			t.Errorf("promtool %s: %v\n%s", strings.Join(args, " "), err, out)
-		}
+func promtool(t *testing.T, args ...string) {
+	t.Helper()
+	if out, err := exec.Command(program(t, "promtool"), args...).CombinedOutput(); err != nil {
+		t.Errorf("promtool %s: %v\n%s", strings.Join(args, " "), err, out)
 	}
+}
+
+func TestPromtoolAcceptsTheFiles(t *testing.T) {
+	t.Parallel()
+	promtool(t, "check", "rules", shipped("yacron2.rules.yml"))
+	promtool(t, "check", "config", shipped("prometheus.yml"))
+}
+
+func TestRulesPassTheirTests(t *testing.T) {
+	testutil.Long(t, "it evaluates all rules over hours of samples")
+	t.Parallel()
+	promtool(t, "test", "rules", shipped("yacron2.rules.test.yml"))
 }
 
 // Each alert has a case in which it fires and one in which it is silent, and says what it

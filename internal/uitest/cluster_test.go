@@ -140,6 +140,7 @@ func TestSpreadOwners(t *testing.T) {
 
 // Each job is there once, with its newest run on whatever node, as soon as that node knows of it.
 func TestOneList(t *testing.T) {
+	long(t)
 	t.Parallel()
 	g := newGate(t)
 	c := three(t,

@@ -11,6 +11,7 @@ import (
 
 // Everything that matters goes without a mouse, and the focus is never lost.
 func TestKeyboard(t *testing.T) {
+	long(t)
 	t.Parallel()
 	n := alone(t,
 		testcluster.Job{Name: "one", Schedule: never, Command: "true"},

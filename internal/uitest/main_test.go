@@ -137,14 +137,6 @@ func (g gate) open(t testing.TB) {
 	}
 }
 
-// budget returns short with -short, and long otherwise.
-func budget(short, long int) int {
-	if testing.Short() {
-		return short
-	}
-	return long
-}
-
 // long leaves a test to the long version, which CI runs. Each browser test costs one to three
 // seconds of CPU, so -short covers only the main workflows.
 func long(t *testing.T) {

@@ -56,6 +56,7 @@ parameters:
 
 // A run that waits for a shared limit names the job that has the slot.
 func TestSharedLimit(t *testing.T) {
+	long(t)
 	t.Parallel()
 	browser.Require(t)
 	g := newGate(t)

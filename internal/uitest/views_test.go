@@ -55,7 +55,7 @@ func busy(t *testing.T, g gate) *testcluster.Cluster {
 		}
 	}
 	a := c.Nodes[0]
-	for range budget(1, 12) {
+	for range 12 {
 		for _, job := range []string{"backup-database", "backup-files", "certificates", "invoices"} {
 			do(a, "job", "run", job)
 			testcluster.Eventually(t, job, lastOutcome(a, job, "success"))
@@ -145,14 +145,11 @@ var views = []struct {
 	}},
 }
 
-// examine checks that a view is accessible; with -short only the job list.
-// If YACRON2_SCREENSHOTS names a
+// examine checks that a view is accessible. If YACRON2_SCREENSHOTS names a
 // folder, as in make screenshots, it also writes a picture there.
 func examine(t *testing.T, p *browser.Page, name, theme string) {
 	t.Helper()
-	if !testing.Short() || name == "jobs" {
-		p.Accessible(name + ", " + theme)
-	}
+	p.Accessible(name + ", " + theme)
 	dir := os.Getenv("YACRON2_SCREENSHOTS")
 	if dir == "" {
 		return
@@ -177,21 +174,17 @@ func examineEverywhere(t *testing.T, p *browser.Page, name string) {
 	p.Resize(browser.Desktop)
 }
 
-// themes returns the themes in which every view is checked: with -short only one.
-func themes() []string {
-	if testing.Short() {
-		return []string{"light"}
-	}
-	return []string{"light", "dark"}
-}
+// viewThemes are the themes in which every view is checked.
+var viewThemes = []string{"light", "dark"}
 
 // Every view passes the accessibility checks in both themes.
 func TestScreenshots(t *testing.T) {
+	long(t)
 	t.Parallel()
 	g := newGate(t)
 	c := busy(t, g)
 	t.Run("views", func(t *testing.T) {
-		for _, theme := range themes() {
+		for _, theme := range viewThemes {
 			t.Run(theme, func(t *testing.T) {
 				t.Parallel()
 				look(t, c.Nodes[0], theme)
@@ -199,16 +192,14 @@ func TestScreenshots(t *testing.T) {
 		}
 	})
 	g.open(t)
-	if !testing.Short() {
-		alarms(t, c)
-	}
+	alarms(t, c)
 }
 
 // look visits every view in a theme.
 func look(t *testing.T, n *testcluster.Node, theme string) {
 	t.Helper()
 	p := open(t, n, browser.Options{Dark: theme == "dark"})
-	for _, v := range views[:budget(2, len(views))] {
+	for _, v := range views {
 		browser.Eval[bool](p, "Promise.all(all('dialog[open]').map((d) => new Promise((done) => { d.addEventListener('close', done); d.close(); }))).then(() => true)")
 		p.Click(browser.TestID("view-jobs"))
 		p.See(row("invoices"))
@@ -217,9 +208,6 @@ func look(t *testing.T, n *testcluster.Node, theme string) {
 		examine(t, p, v.name, theme)
 	}
 	p.Close()
-	if testing.Short() {
-		return
-	}
 	small := open(t, n, browser.Options{Dark: theme == "dark", Size: browser.Phone, Touch: true})
 	examine(t, small, "phone", theme)
 	small.Click(row("import-orders"))
@@ -236,7 +224,7 @@ func alarms(t *testing.T, c *testcluster.Cluster) {
 	t.Helper()
 	n := c.Nodes[0]
 	pages := map[string]*browser.Page{}
-	for _, theme := range themes() {
+	for _, theme := range viewThemes {
 		pages[theme] = open(t, n, browser.Options{Dark: theme == "dark"})
 	}
 	look := func(name string, ready func(p *browser.Page)) {
