@@ -112,6 +112,7 @@ func TestContract(t *testing.T) {
 	x.withTokens()
 	x.byAnotherName()
 	x.withoutRoom()
+	x.withTooManyPauses()
 	x.whileStopping()
 	for _, op := range x.c.Operations() {
 		for _, status := range op.Statuses() {
@@ -430,6 +431,18 @@ func (x *contractRun) byAnotherName() {
 	}
 	if job, err := a.client.Job(x.t.Context(), "long"); err != nil || job.Running || job.Paused != nil {
 		x.t.Errorf("something was done all the same: %+v, %v", job, err)
+	}
+}
+
+// withTooManyPauses pauses a job when other pauses already fill a message between nodes.
+func (x *contractRun) withTooManyPauses() {
+	a := startCluster(x.t, 1, contractJobs, "")[0]
+	large := history.Pause{Job: "off", Since: time.Now(), Until: time.Now().Add(time.Hour), Note: strings.Repeat("x", 1<<20)}
+	if _, err := a.history.PauseEverywhere(large, false); err != nil {
+		x.t.Fatal(err)
+	}
+	if got := x.exchange(a.transport(), "POST", "/jobs/long/pause?scope=cluster", asJSON, ""); got.status != 409 || !strings.Contains(got.body, "resume some") {
+		x.t.Errorf("one pause too many: %d %s", got.status, got.body)
 	}
 }
 
