@@ -152,6 +152,7 @@ type entry struct {
 	decided   decisionRing
 
 	owedSlots, retrySlots reservation
+	yieldUntil            time.Time // see yields
 }
 
 // NewDispatcher validates the configuration. Nothing runs before Start.

@@ -282,10 +282,7 @@ func TestClaimYieldsToAReturningLeader(t *testing.T) {
 			if !c.onTime {
 				wait(2 * time.Second)
 			}
-			s := clusterOf(time.Now(), []string{"c"}, nil).State()
-			s.Peers = slices.Clone(s.Peers)
-			s.Peers[0].MutualAgreeing = []string{}
-			co.set(election.NewView(s))
+			co.set(leaderReturning())
 			wait(contestWait / 2)
 			equal(t, "claims", co.askedFor("j"), nil)
 			want := []string{"00:01:00"}
@@ -297,4 +294,28 @@ func TestClaimYieldsToAReturningLeader(t *testing.T) {
 			equal(t, "claims", co.askedFor("j"), want)
 		})
 	}
+}
+
+// leaderReturning is a view in which node a is up, but is not yet known to have a quorum.
+func leaderReturning() *election.View {
+	s := clusterOf(time.Now(), []string{"c"}, nil).State()
+	s.Peers = slices.Clone(s.Peers)
+	s.Peers[0].MutualAgreeing = []string{}
+	return election.NewView(s)
+}
+
+func TestCatchUpAndRetryYieldToAReturningLeader(t *testing.T) {
+	agents(t, 0, func(h *harness) {
+		co := newFakeCoordinator(following())
+		h.begin(true, co, testJob(t, "owed", "1 0 * * *", policy(election.Leader), onMissed(MissedRunAll)),
+			testJob(t, "retried", "0 12 * * *", policy(election.Leader), retries(1, time.Minute, time.Minute)))
+		h.receive("a", history.Run{ID: "1", Job: "retried", Firing: time.Now(), Outcome: history.Failure, RetryAt: time.Now().Add(time.Minute)})
+		co.set(alone(time.Now()))
+		wait(10 * time.Minute)
+		co.set(leaderReturning())
+		wait(contestWait / 2)
+		h.started("")
+		wait(contestWait)
+		equal(t, "starts", append(h.firings("owed"), h.firings("retried")...), []string{"00:01/1", "00:00/2"})
+	})
 }

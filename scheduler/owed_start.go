@@ -96,6 +96,8 @@ func (d *Dispatcher) owedWaits(e *entry, upstream string, now time.Time) string 
 		return v.Reason
 	case shared && (d.coordinator == nil || !d.hasQuorum()):
 		return "no majority is available to grant it"
+	case shared && !o.unanswered(e.job) && d.yields(e, now):
+		return "another node is about to take the job over"
 	}
 	return ""
 }

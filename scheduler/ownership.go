@@ -2,6 +2,7 @@ package scheduler
 
 import (
 	"slices"
+	"time"
 
 	"github.com/yacron2/yacron2/election"
 )
@@ -62,6 +63,18 @@ func (d *Dispatcher) contested(job *Job) bool {
 	}
 	first := election.Decide(election.PreferLeader, d.elect, d.view.Among(job.Nodes), job.Name).Owner
 	return first != "" && first != d.node()
+}
+
+// yields reports whether the claim of an owed firing or a handed-over retry must wait because the job
+// has just become contested. mu is held.
+func (d *Dispatcher) yields(e *entry, now time.Time) bool {
+	switch {
+	case !d.contested(e.job):
+		e.yieldUntil = time.Time{}
+	case now.Sub(e.yieldUntil).Abs() > propagationDelay:
+		e.yieldUntil = now.Add(contestWait)
+	}
+	return now.Before(e.yieldUntil)
 }
 
 // claimsRetries reports whether an attempt has to be granted by the cluster. mu is held.

@@ -151,7 +151,7 @@ func (d *Dispatcher) reviewHandover(e *entry, now time.Time) {
 		e.handover = nil
 	case !e.job.Enabled: // on this node only
 	case e.retrying() || len(e.instances) > 0:
-	case !d.needsClaim(e.job), d.caughtUp && !now.Before(run.RetryAt) && d.hasQuorum() && d.owns(e.job):
+	case !d.needsClaim(e.job), d.caughtUp && !now.Before(run.RetryAt) && d.hasQuorum() && d.owns(e.job) && !d.yields(e, now):
 		d.resumeRetry(e)
 	}
 }

@@ -58,6 +58,7 @@ func (e *entry) nextReview(now time.Time) time.Time {
 			next = earlier(next, at)
 		}
 	}
+	consider(e.yieldUntil)
 	if e.owed != nil {
 		consider(e.owed.from)
 		consider(e.owed.remind)
