@@ -95,7 +95,9 @@ demo: build ## Run a cluster of three agents on loopback until Ctrl-C
 
 # make vet runs all checks of go vet, so go test need not repeat some of them.
 # Compilers and linkers yield to the tests that already run.
-GOTEST = $(GO) test -vet=off -toolexec nice -timeout $(TIMEOUT)
+# Property tests draw the same cases in every run, so that a failure comes from the change.
+RAPID_SEED ?= 1
+GOTEST = RAPID_SEED=$(RAPID_SEED) $(GO) test -vet=off -toolexec nice -timeout $(TIMEOUT)
 # Puts the agent into the build cache. Otherwise several test packages would build it at the same time.
 PREBUILD = $(GO) run -exec true
 

@@ -155,7 +155,9 @@ func TestReloadUnderFire(t *testing.T) {
 			a.write("jobs.yaml", fireJobs(j, ticks, i/2))
 			good++
 		}
+		a.change.Lock() // the file watch may still be loading the previous files
 		effective := a.config.Load()
+		a.change.Unlock()
 		var state string
 		switch i % 10 {
 		case 4, 9: // no explicit reload: the file watch must detect it

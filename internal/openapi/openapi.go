@@ -13,6 +13,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"unicode/utf8"
 
 	"go.yaml.in/yaml/v4"
@@ -286,10 +287,18 @@ func isOf(kind, v any) bool {
 	return false
 }
 
+// patterns caches compiled regular expressions by their text.
+var patterns sync.Map
+
 func fits(keyword string, want any, text string) bool {
 	switch keyword {
 	case "pattern":
-		return regexp.MustCompile(want.(string)).MatchString(text)
+		re, ok := patterns.Load(want)
+		if !ok {
+			re = regexp.MustCompile(want.(string))
+			patterns.Store(want, re)
+		}
+		return re.(*regexp.Regexp).MatchString(text)
 	case "minLength":
 		return utf8.RuneCountInString(text) >= want.(int)
 	}

@@ -256,7 +256,7 @@ func (w *world) forgotten() string {
 	for _, f := range w.firings(jobNext, 0, w.sc.Length) {
 		next := w.ledger.launches[f]
 		x := w.ledger.newest(jobOwed, f.At)
-		if x == nil || len(next) > 0 || len(w.ledger.losses[f]) > 0 || w.died(f) && w.lostEverywhere(f) {
+		if x == nil || len(next) > 0 || len(w.ledger.losses[f]) > 0 || (w.died(f) || len(w.ledger.votes[f]) > 1) && w.lostEverywhere(f) {
 			continue
 		}
 		if l := w.ledger.lives[slices.IndexFunc(w.ledger.lives, func(l *life) bool { return l.instance == x.instance })]; l.to == 0 || l.to > x.until+time.Second {
@@ -267,7 +267,7 @@ func (w *world) forgotten() string {
 }
 
 // lostEverywhere reports whether all running nodes have a lost run for f. That is the record of a step
-// whose node died between claim and start.
+// whose node died between claim and start, or whose votes were split.
 func (w *world) lostEverywhere(f election.Firing) bool {
 	lost := func(r history.Run) bool { return r.Outcome == history.Lost && r.Firing.Equal(f.At) }
 	return !slices.ContainsFunc(w.machines, func(m *machine) bool {

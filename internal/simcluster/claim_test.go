@@ -55,8 +55,8 @@ func (g *member) Claim(ctx context.Context, firings []election.Firing) []electio
 	g.w.mu.Lock()
 	defer g.w.mu.Unlock()
 	g.w.ledger.answered(g.p, verdicts)
-	if g.p.m.doomed && !g.p.dead && g.w.ledger.granted(verdicts) {
-		g.p.m.doomed = false
+	if g.w.elapsed() < g.p.m.doomed && !g.p.dead && g.w.ledger.granted(verdicts) {
+		g.p.m.doomed = 0
 		g.w.after(share(g.w.roll("doom", g.p.m.index), 2*time.Millisecond), g.p.m.crash)
 	}
 	return inOrder(firings, verdicts)

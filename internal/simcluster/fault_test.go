@@ -17,14 +17,9 @@ func (w *world) inflict(f simfault.Fault) {
 		w.plan(f.At, func() {
 			w.mu.Lock()
 			defer w.mu.Unlock()
-			m.doomed = true
+			m.doomed = f.At + f.Last - 2*time.Millisecond // so that the crash comes before the start
 		})
-		w.plan(f.At+f.Last, func() {
-			w.mu.Lock()
-			m.doomed = false
-			w.mu.Unlock()
-			m.start()
-		})
+		w.plan(f.At+f.Last, m.start)
 	case simfault.Stop:
 		limit := 2 * time.Second
 		if w.sc.Long {

@@ -36,7 +36,7 @@ type machine struct {
 	held   []func()      // messages that came meanwhile
 	busy   chan struct{} // holds a token while an operation is in progress
 	again  bool          // a process is to follow the one that stops
-	doomed bool          // its process dies when it is next granted a firing
+	doomed time.Duration // until then, its process dies when it is next granted a firing
 }
 
 // wall reads the machine's clock.
