@@ -109,7 +109,7 @@ func (m *Manager) claim(ctx context.Context, firings []election.Firing, send cla
 		case v.Outcome == election.Granted:
 			granted, v.Token = true, hold.Token
 			if guarded[job] {
-				v.RunningOn = m.runningOn(job, now)
+				v.RunningOn = m.runningOn(job)
 			}
 		case v.Outcome == election.Denied && guarded[job]:
 			delete(m.granted, job)

@@ -65,6 +65,7 @@ type Manager struct {
 	deletedHeldUntil time.Duration
 
 	others     sightings                // marks of other processes, by instance
+	marksRead  time.Duration            // when others was updated
 	granted    map[string]time.Duration // jobs to be marked, by when they were granted
 	beat       uint64
 	written    []string // the jobs of this process's mark as the store has it

@@ -288,6 +288,35 @@ func TestRunningElsewhereIsTold(t *testing.T) {
 	})
 }
 
+// A leader rarely reads the marks. It must not delete one only because its own copy is old.
+func TestRenewedMarkIsKept(t *testing.T) {
+	inBubble(t, func(t *testing.T, world *memory) {
+		a, b := join(t, world, 0), join(t, world, 1)
+		defer a.stop(t)
+		defer b.stop(t)
+		a.runs.set("forbid")
+		pass(3 * time.Second)
+		if err := a.Resign(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		for gap := simTTL; gap < 2*simTTL; gap += simTTL / 20 {
+			pass(gap)
+			if v := b.Claim(t.Context(), firing("forbid"))[0]; v.RunningOn != "node-a" {
+				t.Errorf("%v after the previous claim, the job would overlap: %+v", gap, v)
+			}
+		}
+
+		a.store.setCut(true)
+		defer a.store.setCut(false)
+		pass(3 * maintenanceInterval)
+		world.mu.Lock()
+		defer world.mu.Unlock()
+		if len(world.marks) != 0 {
+			t.Errorf("the mark of an unreachable process was not deleted: %v", world.marks)
+		}
+	})
+}
+
 func TestOneShotsRunOncePerJobSet(t *testing.T) {
 	inBubble(t, func(t *testing.T, world *memory) {
 		a, b := join(t, world, 0), join(t, world, 1)

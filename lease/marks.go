@@ -21,24 +21,24 @@ func (m *Manager) sawMarks(marks []Mark, now time.Duration) {
 		}
 	}
 	m.others.see(beats, now)
-	m.snapshot.Marks = marks
+	m.snapshot.Marks, m.marksRead = marks, now
 }
 
 // runningOn returns a node that reports the job as running, and whose mark has changed within
 // the last lease duration. mu is held.
-func (m *Manager) runningOn(job string, now time.Duration) string {
+func (m *Manager) runningOn(job string) string {
 	for _, mark := range m.snapshot.Marks {
-		if mark.InstanceID != m.cfg.Identity.InstanceID && !m.markExpired(mark.InstanceID, now) && slices.Contains(mark.Jobs, job) {
+		if mark.InstanceID != m.cfg.Identity.InstanceID && !m.markExpired(mark.InstanceID) && slices.Contains(mark.Jobs, job) {
 			return mark.NodeName
 		}
 	}
 	return ""
 }
 
-// markExpired reports whether a process has not renewed its mark for a whole duration. mu is
-// held.
-func (m *Manager) markExpired(instance string, now time.Duration) bool {
-	return m.others.unchanged(instance, now) >= m.cfg.Timing.Duration
+// markExpired reports whether a process had not renewed its mark for a whole duration when the marks
+// were last read. The time since then does not count, because a holder rarely reads. mu is held.
+func (m *Manager) markExpired(instance string) bool {
+	return m.others.unchanged(instance, m.marksRead) >= m.cfg.Timing.Duration
 }
 
 // marked returns the jobs of this process's mark: those that must not overlap, and run here or
@@ -73,7 +73,7 @@ func (m *Manager) refreshMarks(ctx context.Context) {
 	var gone []string
 	if m.hold != nil {
 		for _, mark := range m.snapshot.Marks {
-			if mark.InstanceID != m.cfg.Identity.InstanceID && m.markExpired(mark.InstanceID, now) {
+			if mark.InstanceID != m.cfg.Identity.InstanceID && m.markExpired(mark.InstanceID) {
 				gone = append(gone, mark.InstanceID)
 			}
 		}
