@@ -17,9 +17,21 @@ const (
 	CodeNoRoom    = "no-room"    // the store has no room for the claims of the job
 )
 
+// unconfirmed is the reason of verdicts with CodeNoStore.
+const unconfirmed = "the lease store did not confirm the claim"
+
 // Claim returns one verdict per firing, in order. It asks the store once; the caller may retry
-// Pending firings.
+// Pending firings. Concurrent calls share requests.
 func (m *Manager) Claim(ctx context.Context, firings []election.Firing) []election.Verdict {
+	verdicts, err := m.claims.do(ctx, firings)
+	if err != nil {
+		return pending(len(firings), CodeNoStore, unconfirmed+": "+err.Error())
+	}
+	return verdicts
+}
+
+// claimAll claims the scheduled firings in one request, and the one-shots in another.
+func (m *Manager) claimAll(ctx context.Context, firings []election.Firing) []election.Verdict {
 	m.mu.Lock()
 	unclaimed := m.unclaimed
 	m.mu.Unlock()
@@ -128,10 +140,9 @@ func (m *Manager) claim(ctx context.Context, firings []election.Firing, send cla
 // undecided handles the error of a claim, which may be nil. It returns n verdicts for firings that the
 // store did not decide. mu is held.
 func (m *Manager) undecided(n int, hold Hold, err error) []election.Verdict {
-	const reason = "the lease store did not confirm the claim"
 	switch {
 	case err == nil:
-		return pending(n, CodeNoStore, reason)
+		return pending(n, CodeNoStore, unconfirmed)
 	case errors.Is(err, ErrLost):
 		m.lose(hold.Token, err)
 		m.wake()
@@ -141,7 +152,7 @@ func (m *Manager) undecided(n int, hold Hold, err error) []election.Verdict {
 		m.wake()
 	}
 	m.unsettled.warn(m.log, m.clock(), "failed to claim firings", err, "firings", n)
-	return pending(n, CodeNoStore, reason+": "+err.Error())
+	return pending(n, CodeNoStore, unconfirmed+": "+err.Error())
 }
 
 func pending(n int, code, reason string) []election.Verdict {
@@ -160,14 +171,16 @@ func (m *Manager) claimReboots(ctx context.Context, hold Hold, firings []electio
 	verdicts, marks, err := m.store.ClaimReboot(ctx, hold, jobSetID, jobs, mark)
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	var granted []string
 	for n, v := range verdicts {
 		if v.Outcome != election.Pending {
 			delete(m.claimed, jobs[n])
 		}
 		if v.Outcome == election.Granted {
-			m.snapshot.Ran = m.snapshot.Ran.Add(jobSetID, jobs[n], m.cfg.Identity.InstanceID)
+			granted = append(granted, jobs[n])
 		}
 	}
+	m.snapshot.Ran = m.snapshot.Ran.Add(jobSetID, m.cfg.Identity.InstanceID, granted...)
 	return verdicts, marks, err
 }
 

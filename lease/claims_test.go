@@ -98,7 +98,11 @@ func FuzzDecodeRan(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if by, ran := r.Add(set, job, "me").Ran(set, job); by != "me" || !ran {
+		want, known := r.Ran(set, job)
+		if !known {
+			want = "me"
+		}
+		if by, ran := r.Add(set, "me", job).Ran(set, job); by != want || !ran {
 			t.Fatalf("%s after adding %q under %q: %q, %v", data, job, set, by, ran)
 		}
 	})
@@ -212,8 +216,8 @@ func TestPruning(t *testing.T) {
 func TestRanRecordForgetsTheOldestSets(t *testing.T) {
 	var r RanRecord
 	for i := range maxRanSets + 1 {
-		r = r.Add(fmt.Sprint("set-", i), "boot", "i")
-		r = r.Add(fmt.Sprint("set-", i), "warm", "j")
+		r = r.Add(fmt.Sprint("set-", i), "i", "boot")
+		r = r.Add(fmt.Sprint("set-", i), "j", "warm")
 	}
 	if _, ran := r.Ran("set-0", "boot"); ran {
 		t.Error("the oldest set is still there")

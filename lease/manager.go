@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -37,6 +38,8 @@ type Manager struct {
 
 	published chan struct{} // this node's page is to be stored
 
+	claims *coalescer[election.Firing, election.Verdict]
+
 	// marking is held while this process's mark is written, so that an older mark never
 	// replaces a newer one.
 	marking sync.Mutex
@@ -46,6 +49,7 @@ type Manager struct {
 	released     chan struct{} // closed once a resigned process holds nothing
 	releasedOnce sync.Once
 	jobSetID     string
+	reboots      *coalescer[string, error] // records one-shots under jobSetID
 	unclaimed    map[string]bool
 	view         *election.View
 	expires      time.Duration // when view must be recomputed; 0: never
@@ -122,6 +126,7 @@ func New(cfg Config) (*Manager, error) {
 		others: sightings{}, granted: map[string]time.Duration{}, claimed: map[string]bool{},
 		wasFresh: true,
 	}
+	m.claims, m.reboots = newCoalescer(m.claimAll), m.newRebootRecorder(cfg.JobSetID)
 	if m.clock == nil {
 		m.clock = newClock()
 	}
@@ -204,7 +209,7 @@ func (m *Manager) SetJobSet(id string, unclaimed map[string]bool) {
 	m.mu.Lock()
 	m.unclaimed = unclaimed
 	if m.jobSetID != id {
-		m.jobSetID = id
+		m.jobSetID, m.reboots = id, m.newRebootRecorder(id)
 		m.stale = true
 		m.publish()
 	}
@@ -242,15 +247,28 @@ func (m *Manager) RebootRan(job string) bool {
 // MarkRebootRan records that the one-shot runs now.
 func (m *Manager) MarkRebootRan(ctx context.Context, job string) error {
 	m.mu.Lock()
-	id := m.jobSetID
+	reboots := m.reboots
 	m.mu.Unlock()
-	if err := m.store.MarkRan(ctx, id, job); err != nil {
+	results, err := reboots.do(ctx, []string{job})
+	if err == nil {
+		err = results[0]
+	}
+	if err != nil {
 		return fmt.Errorf("recording the @reboot job %s: %w", job, err)
 	}
-	m.mu.Lock()
-	m.snapshot.Ran = m.snapshot.Ran.Add(id, job, m.cfg.Identity.InstanceID)
-	m.mu.Unlock()
 	return nil
+}
+
+func (m *Manager) newRebootRecorder(jobSetID string) *coalescer[string, error] {
+	return newCoalescer(func(ctx context.Context, jobs []string) []error {
+		err := m.store.MarkRan(ctx, jobSetID, jobs...)
+		if err == nil {
+			m.mu.Lock()
+			m.snapshot.Ran = m.snapshot.Ran.Add(jobSetID, m.cfg.Identity.InstanceID, jobs...)
+			m.mu.Unlock()
+		}
+		return slices.Repeat([]error{err}, len(jobs))
+	})
 }
 
 func (m *Manager) wake() { signal(m.kick) }

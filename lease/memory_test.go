@@ -16,22 +16,23 @@ import (
 // memory is an in-memory store with fault injection, for thousands of runs in virtual time. The
 // backend packages test against real stores.
 type memory struct {
-	mu       sync.Mutex
-	stands   bool // the record does not end by itself
-	ttl      time.Duration
-	index    uint64
-	holder   *memoryHold
-	release  bool
-	records  map[string]memoryRecord
-	floor    time.Time
-	ran      RanRecord
-	marks    map[string]Mark
-	pages    []Page // in the order in which they were written
-	watchers map[chan struct{}]bool
-	tokens   []uint64 // in the order in which they were given out
-	stale    []string // what was done by those who had lost the record
-	onTheWay sync.WaitGroup
-	mutant   string // a rule that this store breaks, for the test of the tests
+	mu        sync.Mutex
+	stands    bool // the record does not end by itself
+	ttl       time.Duration
+	index     uint64
+	holder    *memoryHold
+	release   bool
+	records   map[string]memoryRecord
+	floor     time.Time
+	ran       RanRecord
+	ranWrites int // calls of MarkRan
+	marks     map[string]Mark
+	pages     []Page // in the order in which they were written
+	watchers  map[chan struct{}]bool
+	tokens    []uint64 // in the order in which they were given out
+	stale     []string // what was done by those who had lost the record
+	onTheWay  sync.WaitGroup
+	mutant    string // a rule that this store breaks, for the test of the tests
 }
 
 type memoryHold struct {
@@ -336,8 +337,11 @@ func (s *memoryStore) ClaimReboot(ctx context.Context, hold Hold, jobSetID strin
 	return v, marks, nil
 }
 
-func (s *memoryStore) MarkRan(ctx context.Context, jobSetID, job string) error {
-	return s.do(ctx, func() { s.ran = s.ran.Add(jobSetID, job, s.who.InstanceID) })
+func (s *memoryStore) MarkRan(ctx context.Context, jobSetID string, jobs ...string) error {
+	return s.do(ctx, func() {
+		s.ran = s.ran.Add(jobSetID, s.who.InstanceID, jobs...)
+		s.ranWrites++
+	})
 }
 
 func (s *memoryStore) SetMark(ctx context.Context, mark Mark) error {

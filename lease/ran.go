@@ -44,9 +44,18 @@ func (r RanRecord) Jobs(jobSetID string) []string {
 	return nil
 }
 
-// Add returns the record with one more job. Only the four most recently changed job sets are kept.
-func (r RanRecord) Add(jobSetID, job, instance string) RanRecord {
+// Add returns the record with jobs that the instance ran. Jobs that it already has keep their instance.
+// Only the four most recently changed job sets are kept.
+func (r RanRecord) Add(jobSetID, instance string, names ...string) RanRecord {
 	jobs := map[string]string{}
+	for _, name := range names {
+		if _, known := r.Ran(jobSetID, name); !known {
+			jobs[name] = instance
+		}
+	}
+	if len(jobs) == 0 {
+		return r
+	}
 	var sets []ranSet
 	for _, s := range r.sets {
 		if s.JobSetID == jobSetID {
@@ -55,7 +64,6 @@ func (r RanRecord) Add(jobSetID, job, instance string) RanRecord {
 			sets = append(sets, s)
 		}
 	}
-	jobs[job] = instance
 	sets = append(sets, ranSet{JobSetID: jobSetID, Jobs: jobs})
 	return RanRecord{sets: sets[max(0, len(sets)-maxRanSets):]}
 }
@@ -101,7 +109,6 @@ func Reboots(ran RanRecord, instance, jobSetID string, jobs []string) ([]electio
 			continue
 		}
 		verdicts[i] = election.Verdict{Outcome: election.Granted}
-		ran = ran.Add(jobSetID, job, instance)
 	}
-	return verdicts, ran
+	return verdicts, ran.Add(jobSetID, instance, jobs...)
 }

@@ -222,12 +222,9 @@ func (r *Records) ClaimReboot(ctx context.Context, hold Hold, jobSetID string, j
 }
 
 // MarkRan implements Store.
-func (r *Records) MarkRan(ctx context.Context, jobSetID, job string) error {
+func (r *Records) MarkRan(ctx context.Context, jobSetID string, jobs ...string) error {
 	return r.updateRan(ctx, nil, nil, func(ran RanRecord) RanRecord {
-		if _, known := ran.Ran(jobSetID, job); known {
-			return ran
-		}
-		return ran.Add(jobSetID, job, r.Identity.InstanceID)
+		return ran.Add(jobSetID, r.Identity.InstanceID, jobs...)
 	})
 }
 

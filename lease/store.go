@@ -62,8 +62,8 @@ type Store interface {
 	// ClaimReboot is Claim for @reboot one-shots under the job-set id. A grant is the
 	// record that the job ran.
 	ClaimReboot(ctx context.Context, hold Hold, jobSetID string, jobs []string, mark *Mark) (verdicts []election.Verdict, marks []Mark, err error)
-	// MarkRan records, without a hold, that a one-shot ran under the job-set id.
-	MarkRan(ctx context.Context, jobSetID, job string) error
+	// MarkRan records, without a hold, that one-shots ran under the job-set id.
+	MarkRan(ctx context.Context, jobSetID string, jobs ...string) error
 	// SetMark replaces this process's running mark; one without jobs removes it.
 	SetMark(ctx context.Context, mark Mark) error
 	// DropMarks removes the marks of processes that are gone.

@@ -39,7 +39,7 @@ func markText(t *testing.T, instance string, written int64, size int) string {
 func TestFitDropsWhatIsLeastMissed(t *testing.T) {
 	var ran lease.RanRecord
 	for i := range 3 {
-		ran = ran.Add(fmt.Sprint("v1:", i), strings.Repeat("x", 40<<10), "self")
+		ran = ran.Add(fmt.Sprint("v1:", i), "self", strings.Repeat("x", 40<<10))
 	}
 	l := annotated(map[string]string{
 		claimsKey:         strings.Repeat("c", 100<<10),

@@ -32,14 +32,15 @@ func (s *Store) ClaimReboot(ctx context.Context, hold lease.Hold, jobSetID strin
 	return verdicts, marksOf(l), nil
 }
 
-// MarkRan adds a one-shot to the annotation of those that ran.
-func (s *Store) MarkRan(ctx context.Context, jobSetID, job string) error {
+// MarkRan adds one-shots to the annotation of those that ran.
+func (s *Store) MarkRan(ctx context.Context, jobSetID string, jobs ...string) error {
 	return s.annotateOnly(ctx, func(next *coordination.Lease) (bool, error) {
 		ran, err := ranOf(next)
-		if _, known := ran.Ran(jobSetID, job); known || err != nil {
+		if err != nil {
 			return false, err
 		}
-		setRan(next, ran.Add(jobSetID, job, s.cfg.Identity.InstanceID))
-		return true, nil
+		before := next.Annotations[ranKey]
+		setRan(next, ran.Add(jobSetID, s.cfg.Identity.InstanceID, jobs...))
+		return next.Annotations[ranKey] != before, nil
 	})
 }
