@@ -143,7 +143,7 @@ func (m *Manager) newClaim(firings []election.Firing, probe bool) *claim {
 
 func (m *Manager) askVote(ctx context.Context, s *session, c *claim) ballot {
 	b := ballot{voter: election.Voter{Host: s.host, InstanceID: s.instance, NodeName: nodeName(m.View(), s.instance)}}
-	r, err := ask(ctx, s, &c.wire)
+	r, err := s.askClaim(ctx, &c.wire)
 	if err == nil {
 		b.answers, err = decodeAnswer(r.Answer, c.request.Firings)
 	}
@@ -151,6 +151,28 @@ func (m *Manager) askVote(ctx context.Context, s *session, c *claim) ballot {
 		m.log.Debug("vote request failed", "peer", s.host, "error", sanitize(err.Error()))
 	}
 	return b
+}
+
+// maxClaims limits the unanswered claims per session. The peer closes streams beyond maxStreams, including
+// those of the state exchange, on which the session depends.
+const maxClaims = maxStreams / 3
+
+// askClaim sends a claim when fewer than maxClaims are unanswered. ctx ends only the wait for that: a request
+// that was sent uses a stream of the peer even after the claim is decided.
+func (s *session) askClaim(ctx context.Context, q *request) (*response, error) {
+	select {
+	case s.claims <- struct{}{}: // even if the claim is decided, so that every voter learns its holder
+	default:
+		select {
+		case s.claims <- struct{}{}:
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+	}
+	defer func() { <-s.claims }()
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), requestTimeout)
+	defer cancel()
+	return ask(ctx, s, q)
 }
 
 // add counts a peer's answers.

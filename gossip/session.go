@@ -79,6 +79,7 @@ type session struct {
 
 	requests chan struct{} // one per request of the peer
 	asks     chan struct{} // one per request of Manager.Ask
+	claims   chan struct{} // one per unanswered claim of this node
 }
 
 // certified reports whether the other end's certificate is valid for a host.
@@ -108,6 +109,7 @@ func startSession(c sessionConfig) (*session, error) {
 
 		requests: make(chan struct{}, maxRequests),
 		asks:     make(chan struct{}, maxAsks),
+		claims:   make(chan struct{}, maxClaims),
 	}
 	newMux, every := yamux.Server, keepAliveInbound
 	if c.outgoing {

@@ -113,7 +113,7 @@ func (v *Voter) vote(c election.VoterContext, r election.ClaimRequest) (answers 
 		return ballot.Answers, false, err
 	}
 	v.votes.Record(ballot.Cast, c.Clock)
-	return ballot.Answers, v.publish(), nil
+	return ballot.Answers, slices.ContainsFunc(r.Firings, election.Firing.Reboot) && v.publish(), nil
 }
 
 // write makes votes durable. One-shots are not: their records hold for this process.
