@@ -9,6 +9,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/notify"
 	"github.com/yacron2/yacron2/scheduler"
 )
 
@@ -153,10 +154,7 @@ func (c *coordination) uninstall() {
 }
 
 func (c *coordination) wake() {
-	select {
-	case c.kick <- struct{}{}:
-	default:
-	}
+	notify.Send(c.kick)
 }
 
 func (c *coordination) run(ctx context.Context) {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent"
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/notify"
 )
 
 // agentCommand runs the agent in the foreground.
@@ -142,10 +143,7 @@ func supervise(a lifecycle, signals <-chan os.Signal, stopping func()) error {
 		if s != syscall.SIGHUP {
 			break
 		}
-		select {
-		case reloads <- struct{}{}:
-		default:
-		}
+		notify.Send(reloads)
 	}
 	last := time.Now()
 	close(reloads)

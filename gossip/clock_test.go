@@ -15,6 +15,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/notify"
 )
 
 // Whatever the two ways and the peer take, the true difference of the clocks is within
@@ -225,7 +226,7 @@ func TestClocksOfOddPeers(t *testing.T) {
 			}
 			if test.clock != nil {
 				as.clock = func(s *yamux.Stream) {
-					signal(asked)
+					notify.Send(asked)
 					test.clock(s)
 				}
 			}
@@ -244,7 +245,7 @@ func TestClocksOfOddPeers(t *testing.T) {
 			// A further question comes to the same, and leaves the session alone.
 			link := a.links[1]
 			s := a.registry.route(a.row("c").InstanceID)
-			signal(link.compare)
+			notify.Send(link.compare)
 			if test.clock != nil && name != "no answer" {
 				<-asked
 			}

@@ -7,6 +7,8 @@ import (
 	"fmt"
 
 	"github.com/hashicorp/memberlist"
+
+	"github.com/yacron2/yacron2/internal/notify"
 )
 
 // announcementLen is the size of a version announcement: the instance id (16 bytes)
@@ -104,6 +106,6 @@ func (d delegate) NotifyUpdate(n *memberlist.Node) { d.NotifyLeave(n) }
 // want requests an exchange with the peers in the rows.
 func (d delegate) want(rows []int) {
 	for _, row := range rows {
-		signal(d.m.links[row].want)
+		notify.Send(d.m.links[row].want)
 	}
 }

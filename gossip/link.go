@@ -72,14 +72,6 @@ func newLink(m *Manager, row int, host string) *link {
 	}
 }
 
-// signal wakes a link without waiting for it.
-func signal(c chan struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
-}
-
 // sleep waits for d and returns false if ctx ends first.
 func sleep(ctx context.Context, d time.Duration) bool {
 	select {

@@ -17,6 +17,7 @@ import (
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/bind"
+	"github.com/yacron2/yacron2/internal/notify"
 )
 
 // Manager is one node of a gossip cluster. Create it with New. Start may be retried after an error; Stop
@@ -143,8 +144,8 @@ func listenTCP(addr string) (net.Listener, error) { return net.Listen(bind.TCP(a
 
 // changed is called after every change of the table, with its lock held.
 func (m *Manager) changed() {
-	signal(m.dirty)
-	signal(m.announceDue)
+	notify.Send(m.dirty)
+	notify.Send(m.announceDue)
 }
 
 // Start loads the certificates, binds the listener and joins the cluster. After an
@@ -334,7 +335,7 @@ func (m *Manager) SetJobSet(id string, leaderJobs []string) {
 	m.voter.setJobSet(id)
 	m.table.update(func(self *election.Self, s *election.State) { self.JobSetID, s.JobSetID = id, id })
 	for _, l := range m.links {
-		signal(l.want)
+		notify.Send(l.want)
 	}
 }
 
@@ -346,7 +347,7 @@ func (m *Manager) Retune(interval time.Duration, driftAfter int) error {
 		return fmt.Errorf("interval %v, drift after %d rounds: both must be positive", interval, driftAfter)
 	}
 	if m.interval.Swap(int64(interval)) != int64(interval) {
-		signal(m.retuned)
+		notify.Send(m.retuned)
 	}
 	m.table.update(func(self *election.Self, _ *election.State) { self.DriftAfter = driftAfter })
 	return nil
@@ -370,7 +371,7 @@ func (m *Manager) ReloadCertificates() error {
 	if changed {
 		m.log.Info("the cluster certificates have changed; renewing all sessions")
 		for _, l := range m.links {
-			signal(l.renew)
+			notify.Send(l.renew)
 		}
 	}
 	return nil

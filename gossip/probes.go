@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-msgpack/v2/codec"
+
+	"github.com/yacron2/yacron2/internal/notify"
 )
 
 // gossipInterval is how often memberlist sends queued broadcasts. They only repeat what was sent over the
@@ -66,7 +68,7 @@ func (p *probes) incoming(packet [][]byte) bool {
 		answers = true
 		if seq, ok := sequence(m); ok {
 			delete(p.sent, seq)
-			signal(p.acked)
+			notify.Send(p.acked)
 		}
 	}
 	return answers || !p.refused

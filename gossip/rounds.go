@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/notify"
 )
 
 // checkEvery is the maximum interval between checks of certificates, clocks and old votes.
@@ -46,7 +47,7 @@ func (m *Manager) runRounds(ctx context.Context) {
 // check reloads certificates, measures peer clocks and prunes old votes.
 func (m *Manager) check() {
 	for range min(len(m.links), pingPeers) {
-		signal(m.links[m.clockTurn].compare)
+		notify.Send(m.links[m.clockTurn].compare)
 		m.clockTurn = (m.clockTurn + 1) % len(m.links)
 	}
 	if err := m.ReloadCertificates(); err != nil {

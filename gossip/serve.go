@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/notify"
 )
 
 // serveInbound runs the accepting end of one session. It calls authenticated after the hello.
@@ -39,7 +40,7 @@ func (m *Manager) serveInbound(ctx context.Context, conn *tls.Conn, authenticate
 	// An incoming session proves that the peer is up, so dial it now.
 	for _, l := range m.links {
 		if s.certified(l.server) {
-			signal(l.kick)
+			notify.Send(l.kick)
 		}
 	}
 	stop := context.AfterFunc(ctx, func() { s.close(errStopped) })
@@ -128,8 +129,8 @@ func (m *Manager) answerSync(s *session, version uint64) *response {
 			return &response{}
 		}
 		if first {
-			signal(m.links[row].want)
-			signal(m.links[row].kick)
+			notify.Send(m.links[row].want)
+			notify.Send(m.links[row].kick)
 		}
 		select {
 		case <-more:

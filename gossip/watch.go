@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/notify"
 )
 
 // viewGap is the minimum interval between background view updates, scaled by perExtraPeers. Computing a
@@ -26,7 +27,7 @@ func (m *Manager) watch(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-m.dirty:
-			signal(m.updates)
+			notify.Send(m.updates)
 			w.logChanges(m.View())
 		}
 		if !sleep(ctx, perExtraPeers(n, viewGap)) {

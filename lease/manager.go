@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/go-metrics"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/notify"
 )
 
 // phase is a stage in the life cycle of a Manager.
@@ -271,11 +272,4 @@ func (m *Manager) newRebootRecorder(jobSetID string) *coalescer[string, error] {
 	})
 }
 
-func (m *Manager) wake() { signal(m.kick) }
-
-func signal(c chan struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
-}
+func (m *Manager) wake() { notify.Send(m.kick) }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/notify"
 )
 
 // memory is an in-memory store with fault injection, for thousands of runs in virtual time. The
@@ -63,7 +64,7 @@ func (m *memory) current() *memoryHold {
 
 func (m *memory) notify() {
 	for w := range m.watchers {
-		signal(w)
+		notify.Send(w)
 	}
 }
 

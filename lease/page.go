@@ -8,6 +8,8 @@ import (
 	"io"
 	"slices"
 	"time"
+
+	"github.com/yacron2/yacron2/internal/notify"
 )
 
 const (
@@ -42,7 +44,7 @@ func (m *Manager) Publish(page []byte) {
 	m.mu.Lock()
 	m.page, m.pageDirty = page, true
 	m.mu.Unlock()
-	signal(m.published)
+	notify.Send(m.published)
 }
 
 // receivePages passes on changed pages of other processes.
@@ -74,7 +76,7 @@ func (m *Manager) receivePages(ctx context.Context) {
 			}
 			m.pageDirty = true
 			m.mu.Unlock()
-			signal(m.published)
+			notify.Send(m.published)
 			m.workers.Go(func() { m.sendPages(ctx) })
 		}
 	}
@@ -111,7 +113,7 @@ func (m *Manager) sendPages(ctx context.Context) {
 			m.mu.Lock()
 			m.unpublished.warn(m.log, m.clock(), "failed to store history page; retrying", err)
 			m.mu.Unlock()
-			signal(m.published)
+			notify.Send(m.published)
 		}
 		if Sleep(ctx, pause) != nil {
 			return

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/notify"
 )
 
 // leadsUntil returns when this process must stop leading unless it renews its hold. mu is held.
@@ -56,7 +57,7 @@ func (m *Manager) publish() {
 		m.expiry = time.AfterFunc(m.expires-now, m.expire)
 	}
 	if before == nil || differs(before, m.view) {
-		signal(m.updates)
+		notify.Send(m.updates)
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/yacron2/yacron2/internal/notify"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
@@ -136,7 +137,7 @@ func New(cfg Config) *Ledger {
 		seen: map[string]history.Seen{}, pages: map[string]bool{}, peers: map[string]*peer{}, silent: map[string]string{},
 	}
 	l.ctx, l.cancel = context.WithCancel(context.Background())
-	cfg.Store.OnChange(func() { signal(l.changed) })
+	cfg.Store.OnChange(func() { notify.Send(l.changed) })
 	l.done.Go(l.run)
 	return l
 }
@@ -155,7 +156,7 @@ func (l *Ledger) Connect(n Network) {
 	defer l.mu.Unlock()
 	l.network = n
 	if n != nil {
-		signal(l.changed)
+		notify.Send(l.changed)
 	}
 }
 
@@ -163,7 +164,7 @@ func (l *Ledger) Connect(n Network) {
 func (l *Ledger) Met(process string) {
 	if p := l.peer(process); p != nil {
 		p.needsFetch.Store(true)
-		signal(p.wake)
+		notify.Send(p.wake)
 	}
 }
 
@@ -311,7 +312,7 @@ func (l *Ledger) Hurry() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, p := range l.peers {
-		signal(p.hurry)
+		notify.Send(p.hurry)
 		p.notify()
 	}
 }
@@ -360,11 +361,4 @@ func (l *Ledger) send(ctx context.Context, process string, body json.RawMessage)
 		err = json.Unmarshal(answer, &r)
 	}
 	return r, err
-}
-
-func signal(c chan struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
 }

@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"errors"
 	"time"
+
+	"github.com/yacron2/yacron2/internal/notify"
 )
 
 // Board is a store in which each node keeps a page that the others read.
@@ -18,7 +20,7 @@ func (l *Ledger) Post(b Board) {
 	l.board = b
 	l.mu.Unlock()
 	if b != nil {
-		signal(l.changed)
+		notify.Send(l.changed)
 	}
 }
 

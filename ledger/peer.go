@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/yacron2/yacron2/internal/notify"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
@@ -27,7 +28,7 @@ type peer struct {
 // notify makes the peer's goroutine send what is new.
 func (p *peer) notify() {
 	if p != nil {
-		signal(p.wake)
+		notify.Send(p.wake)
 	}
 }
 
@@ -42,7 +43,7 @@ func (l *Ledger) peer(process string) *peer {
 	p.needsFetch.Store(true)
 	l.peers[process] = p
 	l.done.Go(func() { l.exchange(p) })
-	signal(p.wake)
+	notify.Send(p.wake)
 	return p
 }
 
@@ -79,7 +80,7 @@ func (l *Ledger) exchange(p *peer) {
 		} else {
 			l.log.Debug("record exchange failed", "instance", p.process, "error", err)
 			p.needsFetch.Store(true)
-			signal(p.wake)
+			notify.Send(p.wake)
 			pause = min(2*pause, retryMax)
 		}
 		l.throttle(pause, hurry)
@@ -211,7 +212,7 @@ func (l *Ledger) Pause(ctx context.Context, pause history.Pause, over bool) (ack
 		return nil, err
 	}
 	l.cfg.Paused([]history.ClusterPause{p})
-	signal(l.changed) // writes it into the store of a lease backend
+	notify.Send(l.changed) // writes it into the store of a lease backend
 	var mu sync.Mutex
 	var asked sync.WaitGroup
 	for _, r := range l.reachable() {

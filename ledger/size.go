@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/yacron2/yacron2/internal/notify"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
@@ -67,7 +68,7 @@ func (l *Ledger) noteOutdated(theirs []history.ClusterPause) {
 	for _, p := range l.cfg.Store.ClusterPauses() {
 		if active[p.Job] && (p.Over || !p.Active(now)) && !l.outdatedElsewhere(p.Job) {
 			l.outdated.Store(p.Job, now)
-			signal(l.changed)
+			notify.Send(l.changed)
 		}
 	}
 }

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/yacron2/yacron2/internal/notify"
 )
 
 // suspended returns how long the machine has slept since it booted.
@@ -44,7 +46,7 @@ func WatchClock() (*ClockWatch, error) {
 			if _, err := file.Read(expirations[:]); err != nil && !errors.Is(err, unix.ECANCELED) {
 				return // closed
 			}
-			signal(w.set)
+			notify.Send(w.set)
 		}
 	}()
 	return w, nil

@@ -15,6 +15,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/notify"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/slots"
 )
@@ -226,15 +227,7 @@ func (d *Dispatcher) announceChange() {
 	d.wakeLoop()
 }
 
-func (d *Dispatcher) wakeLoop() { signal(d.wake) }
-
-// signal sends on c unless a signal is already pending.
-func signal(c chan<- struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
-}
+func (d *Dispatcher) wakeLoop() { notify.Send(d.wake) }
 
 // node returns this node's name.
 func (d *Dispatcher) node() string { return *d.name.Load() }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/notify"
 )
 
 // fakeCoordinator answers claims as the test says.
@@ -48,10 +49,7 @@ func (c *fakeCoordinator) set(v *election.View) {
 	c.mu.Lock()
 	c.view = v
 	c.mu.Unlock()
-	select {
-	case c.updates <- struct{}{}:
-	default:
-	}
+	notify.Send(c.updates)
 }
 
 func (c *fakeCoordinator) answers(f func(election.Firing) election.Verdict) {

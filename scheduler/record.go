@@ -6,6 +6,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/yacron2/yacron2/internal/notify"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
@@ -100,7 +101,7 @@ func (r *recorder) stop() {
 	r.mu.Lock()
 	r.ended = true
 	r.mu.Unlock()
-	signal(r.wake)
+	notify.Send(r.wake)
 	<-r.done
 }
 
@@ -122,7 +123,7 @@ func (r *recorder) add(rec queuedEvent) {
 		r.queue = append(r.queue, rec)
 	}
 	r.mu.Unlock()
-	signal(r.wake)
+	notify.Send(r.wake)
 }
 
 func (r *recorder) work() {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/notify"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/report"
@@ -131,10 +132,7 @@ func (w *Watcher) Apply(s Settings) {
 		}
 		w.jobs, w.byName[job.Name] = append(w.jobs, j), j
 	}
-	select {
-	case w.wake <- struct{}{}:
-	default:
-	}
+	notify.Send(w.wake)
 }
 
 // run checks periodically while there is anything to watch.

@@ -10,6 +10,7 @@ import (
 
 	coordination "k8s.io/api/coordination/v1"
 
+	"github.com/yacron2/yacron2/internal/notify"
 	"github.com/yacron2/yacron2/lease"
 )
 
@@ -44,10 +45,7 @@ func (s *Store) PutPage(ctx context.Context, page []byte) error {
 // setLatest stores the last received Lease, nil if there is none, and wakes Pages. mu is held.
 func (s *Store) setLatest(l *coordination.Lease) {
 	s.latest = l
-	select {
-	case s.updated <- struct{}{}:
-	default:
-	}
+	notify.Send(s.updated)
 }
 
 // Pages implements lease.Store. Only the first call sends a request; later calls use the results of

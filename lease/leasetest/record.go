@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/notify"
 	"github.com/yacron2/yacron2/internal/testcluster"
 	"github.com/yacron2/yacron2/lease"
 )
@@ -193,10 +194,7 @@ func testWatch(t *testing.T, s *Setup) {
 	heard, ended := make(chan struct{}, 1), make(chan error, 1)
 	go func() {
 		ended <- b.Watch(ctx, func() {
-			select {
-			case heard <- struct{}{}:
-			default:
-			}
+			notify.Send(heard)
 		})
 	}()
 	// The start of a watch is not observable, so change the record until an event arrives.

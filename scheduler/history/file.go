@@ -16,6 +16,7 @@ import (
 	bolterrors "go.etcd.io/bbolt/errors"
 
 	"github.com/yacron2/yacron2/internal/boltfile"
+	"github.com/yacron2/yacron2/internal/notify"
 )
 
 var (
@@ -165,8 +166,8 @@ func (h *DB) Flush(ctx context.Context) error {
 	if err := h.change(func() { w.pending.waiting = append(w.pending.waiting, result) }); err != nil {
 		return err
 	}
-	notify(w.flushNow)
-	notify(w.wake)
+	notify.Send(w.flushNow)
+	notify.Send(w.wake)
 	select {
 	case err := <-result:
 		return err

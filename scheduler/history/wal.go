@@ -5,6 +5,8 @@ import (
 	"os"
 	"sync"
 	"time"
+
+	"github.com/yacron2/yacron2/internal/notify"
 )
 
 // walLimit bounds the write-ahead log, in bytes. Beyond it, a crash can lose what was started
@@ -39,7 +41,7 @@ func openWAL(path string) (*wal, error) {
 		return nil, err
 	}
 	l := &wal{file: file, wake: make(chan struct{}, 1), done: make(chan struct{}), clear: true}
-	notify(l.wake) // work begins once the database has what replayWAL found
+	notify.Send(l.wake) // work begins once the database has what replayWAL found
 	return l, nil
 }
 
@@ -52,7 +54,7 @@ func (l *wal) add(run *Run) {
 		l.written, l.taken = make(chan struct{}), false
 	}
 	l.mu.Unlock()
-	notify(l.wake)
+	notify.Send(l.wake)
 }
 
 // await waits until all lines are written, but at most a second, so that a disk that hangs does not
@@ -85,7 +87,7 @@ func (l *wal) committed(position uint64) {
 	defer l.mu.Unlock()
 	if position == l.added && position > 0 {
 		l.queue, l.clear, l.added = nil, true, 0
-		notify(l.wake)
+		notify.Send(l.wake)
 	}
 }
 
@@ -133,7 +135,7 @@ func (l *wal) stop() error {
 	l.mu.Lock()
 	l.closed = true
 	l.mu.Unlock()
-	notify(l.wake)
+	notify.Send(l.wake)
 	<-l.done
 	return l.file.Close()
 }

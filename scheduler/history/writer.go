@@ -7,6 +7,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"github.com/yacron2/yacron2/internal/boltfile"
+	"github.com/yacron2/yacron2/internal/notify"
 )
 
 // How long to wait before a failed write is tried again.
@@ -45,7 +46,7 @@ func (w *writer) put(k key, value any) {
 	case !b.rewrite:
 		b.changes[k] = value
 	}
-	notify(w.wake)
+	notify.Send(w.wake)
 }
 
 func (w *writer) delete(k key) { w.put(k, nil) }
@@ -53,7 +54,7 @@ func (w *writer) delete(k key) { w.put(k, nil) }
 // requestCommit makes the writer store the change number and Watch.Until, even without other changes.
 func (w *writer) requestCommit() {
 	if w != nil {
-		notify(w.wake)
+		notify.Send(w.wake)
 	}
 }
 
@@ -69,13 +70,6 @@ func (w *writer) awaitWAL() {
 	}
 }
 
-func notify(c chan<- struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
-}
-
 // loop commits batches until Close, and then a last one.
 func (w *writer) loop() {
 	defer close(w.done)
@@ -86,7 +80,7 @@ func (w *writer) loop() {
 		}
 		w.pause(retry)
 		retry = min(2*retry, retryMax)
-		notify(w.wake)
+		notify.Send(w.wake)
 	}
 	w.commit()
 }

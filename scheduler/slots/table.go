@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/notify"
 )
 
 // Config is what a Table needs. Its functions are called without a lock of the Table, except Node.
@@ -285,8 +286,5 @@ func (t *Table) states(more ...NodeState) []NodeState {
 }
 
 func (t *Table) wakeLoop() {
-	select {
-	case t.wake <- struct{}{}:
-	default:
-	}
+	notify.Send(t.wake)
 }
