@@ -63,76 +63,33 @@ const (
 
 // next returns the first matching civil time at or after w.
 func (c *calendar) next(w int64) (int64, bool) {
-	w = max(w, firstCivil)
-	if w >= endCivil {
-		return 0, false
+	w = min(max(w, firstCivil), endCivil)
+	y, m, d := date(w)
+	days := c.days(y, m)
+	if t, ok := c.nextTime(w % secondsPerDay); ok && days&(1<<d) != 0 {
+		return w - w%secondsPerDay + t, true
 	}
-	y, m, d := time.Unix(w, 0).UTC().Date()
-	if c.matchesDay(y, m, d) {
-		if t, ok := c.nextTime(int(w % secondsPerDay)); ok {
-			return w - w%secondsPerDay + int64(t), true
+	for days &^= 1<<(d+1) - 1; days == 0; days = c.days(y, m) {
+		if m++; m > time.December {
+			y, m = y+1, time.January
+		}
+		if y > lastYear {
+			return 0, false
 		}
 	}
-	d++
-	for ; y <= lastYear; y, m, d = y+1, time.January, 1 {
-		if !c.years.has(y) {
-			continue
-		}
-		for ; m <= time.December; m, d = m+1, 1 {
-			if c.values.Month&(1<<m) == 0 {
-				continue
-			}
-			if rest := c.days(y, m) >> d; rest != 0 {
-				d += bits.TrailingZeros32(rest)
-				t, ok := c.nextTime(0)
-				return civil(y, m, d) + int64(t), ok
-			}
-		}
-	}
-	return 0, false
-}
-
-// prev returns the last matching civil time at or before w.
-func (c *calendar) prev(w int64) (int64, bool) {
-	w = min(w, endCivil-1)
-	if w < firstCivil {
-		return 0, false
-	}
-	y, m, d := time.Unix(w, 0).UTC().Date()
-	if c.matchesDay(y, m, d) {
-		if t, ok := c.prevTime(int(w % secondsPerDay)); ok {
-			return w - w%secondsPerDay + int64(t), true
-		}
-	}
-	// From here on d is exclusive.
-	for ; y >= firstYear; y, m, d = y-1, time.December, 32 {
-		if !c.years.has(y) {
-			continue
-		}
-		for ; m >= time.January; m, d = m-1, 32 {
-			if c.values.Month&(1<<m) == 0 {
-				continue
-			}
-			if rest := c.days(y, m) & (1<<d - 1); rest != 0 {
-				d = bits.Len32(rest) - 1
-				t, ok := c.prevTime(secondsPerDay - 1)
-				return civil(y, m, d) + int64(t), ok
-			}
-		}
-	}
-	return 0, false
+	t, _ := c.nextTime(0) // no field is empty
+	return civil(y, m, bits.TrailingZeros32(days)) + t, true
 }
 
 // matches reports whether the civil time w matches.
 func (c *calendar) matches(w int64) bool {
-	if w < firstCivil || w >= endCivil {
-		return false
-	}
-	second := w % secondsPerDay
-	if c.values.Second&(1<<(second%60)) == 0 || c.values.Minute&(1<<(second/60%60)) == 0 || c.values.Hour&(1<<(second/3600)) == 0 {
-		return false
-	}
-	return c.matchesDay(time.Unix(w, 0).UTC().Date())
+	t, ok := c.nextTime(w - dayOf(w)*secondsPerDay)
+	return ok && t == w%secondsPerDay && c.matchesDay(w)
+}
+
+func (c *calendar) matchesDay(w int64) bool {
+	y, m, d := date(w)
+	return c.days(y, m)&(1<<d) != 0
 }
 
 // any reports whether a civil time in [from, to) matches.
@@ -141,106 +98,57 @@ func (c *calendar) any(from, to int64) bool {
 	return ok && at < to
 }
 
-// count returns how many civil times in [from, to) match.
+// count returns how many civil times in [from, to) match. It takes one step for each month.
 func (c *calendar) count(from, to int64) int64 {
 	from, to = max(from, firstCivil), min(to, endCivil)
 	if from >= to {
 		return 0
 	}
-	// Count whole days, then subtract the times outside [from, to).
-	perDay := int64(c.timesBefore(secondsPerDay))
-	y, m, d := time.Unix(from, 0).UTC().Date()
-	endY, endM, endD := time.Unix(to-1, 0).UTC().Date()
-	var n int64
-	for first := true; y < endY || y == endY && m <= endM; first = false {
-		if c.years.has(y) && c.values.Month&(1<<m) != 0 {
-			days := c.days(y, m)
-			if first {
-				days &^= 1<<d - 1
-			}
-			if y == endY && m == endM {
-				days &= 1<<(endD+1) - 1
-			}
-			n += perDay * int64(bits.OnesCount32(days))
-		}
-		if m++; m > time.December {
-			y, m = y+1, time.January
-		}
+	// Count from midnight to midnight, then correct both ends.
+	days := 0
+	for day, end := dayOf(from), dayOf(to); day < end; {
+		y, m, d := date(day * secondsPerDay)
+		n := min(int64(daysIn(y, m)-d+1), end-day)
+		days += bits.OnesCount32(c.days(y, m) >> d & (1<<n - 1))
+		day += n
 	}
-	if fy, fm, fd := time.Unix(from, 0).UTC().Date(); c.matchesDay(fy, fm, fd) {
-		n -= int64(c.timesBefore(int(from % secondsPerDay)))
-	}
-	if c.matchesDay(endY, endM, endD) {
-		n -= perDay - int64(c.timesBefore(int((to-1)%secondsPerDay)+1))
-	}
-	return n
-}
-
-func (c *calendar) matchesDay(y int, m time.Month, d int) bool {
-	return c.years.has(y) && c.values.Month&(1<<m) != 0 && c.days(y, m)&(1<<d) != 0
+	v := &c.values
+	perDay := bits.OnesCount64(v.Hour) * bits.OnesCount64(v.Minute) * bits.OnesCount64(v.Second)
+	return int64(days)*int64(perDay) - c.sinceMidnight(from) + c.sinceMidnight(to)
 }
 
 // days returns the matching days of a month; bit d stands for day d.
 func (c *calendar) days(y int, m time.Month) uint32 {
-	first := civil(y, m, 1) / secondsPerDay
-	length := daysIn(y, m)
+	if !c.years.has(y) || c.values.Month&(1<<m) == 0 {
+		return 0
+	}
+	first, length := int(time.Date(y, m, 1, 0, 0, 0, 0, time.UTC).Weekday()), daysIn(y, m)
 	inMonth := uint32(1<<(length+1) - 2)
 
 	dom := uint32(c.values.Dom) //nolint:gosec // days 1 to 31, without the bit of a star
-	if c.values.Dow == allWeekday && c.fromEnd|c.nearWeekday == 0 && !c.lastWeekday {
-		return dom & inMonth
-	}
-	weekday := func(d int) time.Weekday { return time.Weekday((first + int64(d) - 1 + 4) % 7) }
-	for rest := c.fromEnd; rest != 0; rest &= rest - 1 {
-		if d := length - bits.TrailingZeros32(rest); d >= 1 {
-			dom |= 1 << d
-		}
-	}
-	for rest := c.nearWeekday; rest != 0; rest &= rest - 1 {
-		d := bits.TrailingZeros32(rest)
-		if d > length {
-			break
-		}
-		switch weekday(d) {
-		case time.Saturday:
-			if d--; d == 0 {
-				d = 3
-			}
-		case time.Sunday:
-			if d++; d > length {
-				d -= 3
-			}
-		}
-		dom |= 1 << d
-	}
+	dom |= bits.Reverse32(c.fromEnd) >> (31 - length)
+	near := c.nearWeekday & inMonth
 	if c.lastWeekday {
-		d := length
-		switch weekday(d) {
-		case time.Saturday:
-			d--
-		case time.Sunday:
-			d -= 2
-		}
-		dom |= 1 << d
+		near |= 1 << length
+	}
+	for ; near != 0; near &= near - 1 {
+		dom |= 1 << nearestWeekday(bits.TrailingZeros32(near), first, length)
 	}
 
 	var dow uint32
-	for wd := range 7 {
-		bit := uint8(1) << wd
-		d := 1 + (wd-int(weekday(1))+7)%7 // first such weekday of the month
-		// Seven days apart, five at most.
-		all := uint32((1|1<<7|1<<14|1<<21|1<<28)<<uint64(d)) & inMonth //nolint:gosec // d is 1 to 7
-		if uint8(c.values.Dow)&bit != 0 {                              //nolint:gosec // seven days
+	for d := 1; d <= 7; d++ {
+		weekday := uint8(1) << ((first + d - 1) % 7)
+		all := uint32(1|1<<7|1<<14|1<<21|1<<28) << d & inMonth // all days with that weekday
+		if c.values.Dow&uint64(weekday) != 0 {
 			dow |= all
-			continue
+		}
+		if c.lastDow&weekday != 0 {
+			dow |= 1 << (bits.Len32(all) - 1)
 		}
 		for n := 1; n <= 5; n++ {
-			if c.nth[n]&bit != 0 {
-				dow |= all & (1 << (d + 7*(n-1)))
+			if c.nth[n]&weekday != 0 {
+				dow |= 1 << (d + 7*(n-1))
 			}
-		}
-		if c.lastDow&bit != 0 {
-			dow |= 1 << (bits.Len32(all) - 1)
 		}
 	}
 	if c.either {
@@ -249,50 +157,45 @@ func (c *calendar) days(y int, m time.Month) uint32 {
 	return dom & dow & inMonth
 }
 
-// nextTime returns the first matching time of day at or after tod, in seconds.
-func (c *calendar) nextTime(tod int) (int, bool) {
-	v := &c.values
-	h, m, s := tod/3600, tod/60%60, tod%60
-	if v.Hour&(1<<h) != 0 {
-		if v.Minute&(1<<m) != 0 {
-			if s := bitFrom(v.Second, s); s >= 0 {
-				return h*3600 + m*60 + s, true
-			}
-		}
-		if m := bitFrom(v.Minute, m+1); m >= 0 {
-			return h*3600 + m*60 + bitFrom(v.Second, 0), v.Second != 0
-		}
+// nearestWeekday returns the Monday to Friday nearest to day d of a month, within that month. first is
+// the weekday of day 1.
+func nearestWeekday(d, first, length int) int {
+	switch weekday := time.Weekday((first + d - 1) % 7); {
+	case weekday == time.Saturday && d == 1:
+		return 3
+	case weekday == time.Saturday:
+		return d - 1
+	case weekday == time.Sunday && d == length:
+		return d - 2
+	case weekday == time.Sunday:
+		return d + 1
 	}
-	if h = bitFrom(v.Hour, h+1); h < 0 || v.Minute == 0 || v.Second == 0 {
-		return 0, false
-	}
-	return h*3600 + bitFrom(v.Minute, 0)*60 + bitFrom(v.Second, 0), true
+	return d
 }
 
-// prevTime returns the last matching time of day at or before tod, in seconds.
-func (c *calendar) prevTime(tod int) (int, bool) {
+// nextTime returns the first matching time of day at or after t, in seconds.
+func (c *calendar) nextTime(t int64) (int64, bool) {
 	v := &c.values
-	h, m, s := tod/3600, tod/60%60, tod%60
-	if v.Hour&(1<<h) != 0 {
-		if v.Minute&(1<<m) != 0 {
-			if s := bitUpTo(v.Second, s); s >= 0 {
-				return h*3600 + m*60 + s, true
-			}
-		}
-		if m := bitUpTo(v.Minute, m-1); m >= 0 {
-			return h*3600 + m*60 + bitUpTo(v.Second, 59), v.Second != 0
-		}
-	}
-	if h = bitUpTo(v.Hour, h-1); h < 0 || v.Minute == 0 || v.Second == 0 {
+	h, m, s := t/3600, t/60%60, t%60
+	switch {
+	case v.Hour&(1<<h) != 0 && v.Minute&(1<<m) != 0 && v.Second>>s != 0:
+	case v.Hour&(1<<h) != 0 && v.Minute>>(m+1) != 0:
+		m, s = m+1, 0
+	case v.Hour>>(h+1) != 0:
+		h, m, s = h+1, 0, 0
+	default:
 		return 0, false
 	}
-	return h*3600 + bitUpTo(v.Minute, 59)*60 + bitUpTo(v.Second, 59), true
+	return bitFrom(v.Hour, h)*3600 + bitFrom(v.Minute, m)*60 + bitFrom(v.Second, s), true
 }
 
-// timesBefore returns how many matching times of day lie before tod.
-func (c *calendar) timesBefore(tod int) int {
+// sinceMidnight returns how many civil times before w match on the day of w.
+func (c *calendar) sinceMidnight(w int64) int64 {
+	if !c.matchesDay(w) {
+		return 0
+	}
 	v := &c.values
-	h, m, s := tod/3600, tod/60%60, tod%60
+	h, m, s := w/3600%24, w/60%60, w%60
 	minutes, seconds := bits.OnesCount64(v.Minute), bits.OnesCount64(v.Second)
 	n := bits.OnesCount64(v.Hour&(1<<h-1)) * minutes * seconds
 	if v.Hour&(1<<h) != 0 {
@@ -301,37 +204,18 @@ func (c *calendar) timesBefore(tod int) int {
 			n += bits.OnesCount64(v.Second & (1<<s - 1))
 		}
 	}
-	return n
+	return int64(n)
 }
 
-// bitFrom returns the lowest set bit at or above from, or -1.
-func bitFrom(set uint64, from int) int {
-	if rest := set >> from; rest != 0 {
-		return from + bits.TrailingZeros64(rest)
-	}
-	return -1
-}
+// bitFrom returns the lowest set bit at or above from. There must be one.
+func bitFrom(set uint64, from int64) int64 { return from + int64(bits.TrailingZeros64(set>>from)) }
 
-// bitUpTo returns the highest set bit at or below to, or -1.
-func bitUpTo(set uint64, to int) int {
-	return bits.Len64(set&(1<<(to+1)-1)) - 1
-}
+// date returns the date of a civil time.
+func date(w int64) (int, time.Month, int) { return time.Unix(w, 0).UTC().Date() }
 
 // civil returns the start of a day as civil time.
 func civil(y int, m time.Month, d int) int64 {
 	return time.Date(y, m, d, 0, 0, 0, 0, time.UTC).Unix()
 }
 
-// daysIn returns the length of a month. With time.Date instead, Next takes 1.3 to 2.4 times as long.
-func daysIn(y int, m time.Month) int {
-	switch m {
-	case time.April, time.June, time.September, time.November:
-		return 30
-	case time.February:
-		if y%4 == 0 && (y%100 != 0 || y%400 == 0) {
-			return 29
-		}
-		return 28
-	}
-	return 31
-}
+func daysIn(y int, m time.Month) int { return time.Date(y, m+1, 0, 0, 0, 0, 0, time.UTC).Day() }

@@ -12,7 +12,12 @@ import (
 const endDay = endCivil / secondsPerDay
 
 // dayOf returns the day of a civil time, counted from 1970.
-func dayOf(w int64) int64 { return -ceilDiv(-w, secondsPerDay) }
+func dayOf(w int64) int64 {
+	if w < 0 {
+		w -= secondsPerDay - 1 // round down
+	}
+	return w / secondsPerDay
+}
 
 // Dates is an immutable set of days, made by DateSet.Dates. It takes 6 KB.
 type Dates struct {

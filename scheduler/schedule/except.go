@@ -28,38 +28,20 @@ func (e *exception) excludes(t int64, loc *time.Location) bool {
 	return e.dates.days.has(dayOf(t + segmentAt(t, loc).offset))
 }
 
-// skip returns the instant t if its date is not excluded. Otherwise it returns the nearest
-// instant in a direction, 1 or -1, that is outside the excluded days or has another UTC offset.
-func (e *exception) skip(t, direction int64, loc *time.Location) int64 {
+// skip returns the instant t if its date is not excluded. Otherwise it returns the next instant that is
+// outside the excluded days or has another UTC offset.
+func (e *exception) skip(t int64, loc *time.Location) int64 {
 	seg := segmentAt(t, loc)
-	day := dayOf(t + seg.offset)
-	if !e.dates.days.has(day) {
-		return t
+	for day := dayOf(t + seg.offset); t < seg.end && e.dates.days.has(day); day++ {
+		t = min((day+1)*secondsPerDay-seg.offset, seg.end)
 	}
-	for ; e.dates.days.has(day); day += direction {
-		if begin := day*secondsPerDay - seg.offset; begin > seg.end || begin+secondsPerDay < seg.start {
-			break
-		}
-	}
-	if direction > 0 {
-		return min(day*secondsPerDay-seg.offset, seg.end)
-	}
-	return max((day+1)*secondsPerDay-seg.offset, seg.start) - 1
+	return t
 }
 
 func (e *exception) next(t int64, loc *time.Location) (int64, bool) {
 	for {
 		at, ok := e.firings.next(t, loc)
-		if t = e.skip(at, 1, loc); !ok || t == at {
-			return at, ok
-		}
-	}
-}
-
-func (e *exception) prev(t int64, loc *time.Location) (int64, bool) {
-	for {
-		at, ok := e.firings.prev(t, loc)
-		if t = e.skip(at, -1, loc); !ok || t == at {
+		if t = e.skip(at, loc); !ok || t == at {
 			return at, ok
 		}
 	}
@@ -68,7 +50,7 @@ func (e *exception) prev(t int64, loc *time.Location) (int64, bool) {
 func (e *exception) count(from, to int64, loc *time.Location) int64 {
 	n := e.firings.count(from, to, loc)
 	for t := from; t <= to; {
-		if end := e.skip(t, 1, loc); end > t {
+		if end := e.skip(t, loc); end > t {
 			n -= e.firings.count(t, min(end-1, to), loc)
 			t = end
 		} else {

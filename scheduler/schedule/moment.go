@@ -37,6 +37,5 @@ func (m *Moment) in(f firings, loc *time.Location) bool {
 			return f.calendar.matches(m.t + seg.offset)
 		}
 	}
-	at, ok := f.prev(m.t, loc)
-	return ok && at == m.t
+	return firesAt(f, m.t, loc)
 }

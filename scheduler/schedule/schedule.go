@@ -1,3 +1,7 @@
+// Package schedule parses schedules and finds their firings in any time zone. It reads no
+// clock. The sets of minutes, hours and so on are kept in the type of robfig/cron; the parser
+// and the search are our own, because that library lacks L, W and #, years, and
+// one firing for each wall time when the clocks change.
 package schedule
 
 import (
@@ -17,9 +21,8 @@ const (
 	DayMatchOr DayMatch = "or"
 )
 
-// Schedule determines when a job fires. The time zone is an argument of
-// its methods. A Schedule is immutable and safe for
-// concurrent use; make one with Parse.
+// Schedule determines when a job fires. The time zone is an argument of its methods. A Schedule is
+// immutable and safe for concurrent use; make one with Parse.
 //
 // Firings lie on whole seconds of the years 1970 to 2099, local time. When the clock
 // of a zone changes, a schedule with fixed hour and minute (see FixedTime) still
@@ -39,26 +42,31 @@ type Schedule struct {
 type firings interface {
 	// next returns the first firing at or after t, which is at least earliest.
 	next(t int64, loc *time.Location) (int64, bool)
-	// prev returns the last firing at or before t, which is less than latest.
-	prev(t int64, loc *time.Location) (int64, bool)
 	// count returns the number of firings in [from, to], which is not empty.
 	count(from, to int64, loc *time.Location) int64
 	// note describes how a clock change affects the firing at t, or returns "".
 	note(t int64, loc *time.Location) string
 }
 
+// firesAt reports whether the instant t is one of the firings.
+func firesAt(f firings, t int64, loc *time.Location) bool {
+	at, ok := f.next(max(t, earliest), loc)
+	return ok && at == t
+}
+
 // interval is the period of @every, in seconds.
 type interval int64
 
+// before returns the number of firings before the instant t. The first one is at 0.
+func (i interval) before(t int64) int64 { return (max(t, 0) + int64(i) - 1) / int64(i) }
+
 func (i interval) next(t int64, _ *time.Location) (int64, bool) {
-	at := ceilDiv(max(t, 0), int64(i)) * int64(i)
+	at := i.before(t) * int64(i)
 	return at, at < latest
 }
 
-func (i interval) prev(t int64, _ *time.Location) (int64, bool) { return t - t%int64(i), t >= 0 }
-
 func (i interval) count(from, to int64, _ *time.Location) int64 {
-	return to/int64(i) - ceilDiv(max(from, 0), int64(i)) + 1
+	return i.before(to+1) - i.before(from)
 }
 
 func (interval) note(int64, *time.Location) string { return "" }
@@ -77,20 +85,29 @@ func (s *Schedule) FixedTime() bool { return s.fixed }
 // Next returns the first firing strictly after the instant, in UTC, or the zero time
 // if there is none. A nil location means UTC.
 func (s *Schedule) Next(after time.Time, loc *time.Location) time.Time {
-	return timeOf(s.firings.next(max(after.Unix()+1, earliest), loc))
+	if at, ok := s.firings.next(max(after.Unix()+1, earliest), loc); ok {
+		return time.Unix(at, 0).UTC()
+	}
+	return time.Time{}
 }
 
 // Prev returns the last firing at or before the instant, in UTC, or the zero time if
 // there is none. A nil location means UTC.
 func (s *Schedule) Prev(until time.Time, loc *time.Location) time.Time {
-	return timeOf(s.firings.prev(min(until.Unix(), latest-1), loc))
-}
-
-func timeOf(t int64, ok bool) time.Time {
-	if !ok {
+	// No firing lies in (end, until]. Search backwards in growing steps until one is found, then bisect.
+	end, last := min(until.Unix(), latest-1), int64(earliest-1)
+	for step := int64(0); last < end; step = min(2*step+1, latest) {
+		from := end - min(step, (end-last-1)/2)
+		if at, ok := s.firings.next(from, loc); ok && at <= end {
+			last = at
+		} else {
+			end = from - 1
+		}
+	}
+	if last < earliest {
 		return time.Time{}
 	}
-	return time.Unix(t, 0).UTC()
+	return time.Unix(last, 0).UTC()
 }
 
 // Count returns how many firings there are in (after, until], without visiting each.
@@ -125,13 +142,4 @@ func (s *Schedule) NeverFires(from time.Time, loc *time.Location) bool {
 }
 
 // Warnings returns human-readable descriptions of likely mistakes in the schedule.
-func (s *Schedule) Warnings() []string { return append([]string(nil), s.warnings...) }
-
-// ceilDiv divides rounding up; b > 0.
-func ceilDiv(a, b int64) int64 {
-	q := a / b
-	if a%b > 0 {
-		q++
-	}
-	return q
-}
+func (s *Schedule) Warnings() []string { return slices.Clone(s.warnings) }

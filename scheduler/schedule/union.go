@@ -54,22 +54,13 @@ func (u union) next(t int64, loc *time.Location) (first int64, found bool) {
 	return first, found
 }
 
-func (u union) prev(t int64, loc *time.Location) (last int64, found bool) {
-	for _, p := range u {
-		if at, ok := p.prev(t, loc); ok && (!found || at > last) {
-			last, found = at, true
-		}
-	}
-	return last, found
-}
-
 // count takes one step for each day.
 func (u union) count(from, to int64, loc *time.Location) (n int64) {
 	known := map[dayPart]int64{}
 	for t := from; t <= to; {
 		seg := segmentAt(t, loc)
 		if t == seg.start { // fixed times that the clock has skipped fire at this instant
-			if at, ok := u.prev(t, loc); ok && at == t {
+			if firesAt(u, t, loc) {
 				n++
 			}
 			t++
@@ -83,9 +74,8 @@ func (u union) count(from, to int64, loc *time.Location) (n int64) {
 			end = min(end, shown)
 		}
 		part := dayPart{from: w - midnight, to: end - midnight}
-		y, m, d := time.Unix(w, 0).UTC().Date()
 		for i, p := range u {
-			part.active[i] = !(p.fixed && repeated) && p.calendar.matchesDay(y, m, d)
+			part.active[i] = !(p.fixed && repeated) && p.calendar.matchesDay(w)
 		}
 		if _, ok := known[part]; !ok {
 			known[part] = u.countIn(part)
@@ -119,10 +109,8 @@ func (u union) countIn(part dayPart) (n int64) {
 // note returns the first note of the schedules that fire at the instant t.
 func (u union) note(t int64, loc *time.Location) string {
 	for _, p := range u {
-		if at, ok := p.prev(t, loc); ok && at == t {
-			if note := p.note(t, loc); note != "" {
-				return note
-			}
+		if note := p.note(t, loc); note != "" && firesAt(p, t, loc) {
+			return note
 		}
 	}
 	return ""

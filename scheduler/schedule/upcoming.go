@@ -68,8 +68,8 @@ func (s *spec) note(t int64, loc *time.Location) string {
 	case s.fixed:
 		return fmt.Sprintf("%d times starting at %s do not exist, %s: runs once, right after that", left, what, change)
 	}
-	if before, ok := s.prev(t-1, loc); ok && before >= seg.start {
-		return ""
+	if at, _ := s.next(seg.start, loc); at < t {
+		return "" // only the first firing after the change has the note
 	}
 	if left == 1 {
 		return fmt.Sprintf("%s was skipped, %s", what, change)

@@ -85,41 +85,6 @@ func (s *spec) next(t int64, loc *time.Location) (int64, bool) {
 	return 0, false
 }
 
-func (s *spec) prev(t int64, loc *time.Location) (int64, bool) {
-	for t >= earliest {
-		seg := segmentAt(t, loc)
-		to := t + seg.offset
-		first := int64(math.MinInt64)
-		if seg.start != math.MinInt64 {
-			first = seg.start + seg.offset
-		}
-		lowest, shown := first, first
-		if s.fixed && first != math.MinInt64 {
-			shown = seg.start + segmentAt(seg.start-1, loc).offset
-			lowest = max(first, shown)
-		}
-		w, ok := s.calendar.prev(to)
-		if ok && w >= lowest {
-			return w - seg.offset, true
-		}
-		if shown < first && s.calendar.any(shown, first) {
-			return seg.start, true
-		}
-		if seg.start == math.MinInt64 {
-			return 0, false
-		}
-		switch {
-		case to-first <= slack:
-			t = seg.start - 1 // there the clock may have been ahead of to
-		case ok:
-			t = min(seg.start-1, w-seg.offset+slack)
-		default:
-			return 0, false
-		}
-	}
-	return 0, false
-}
-
 func (s *spec) count(from, to int64, loc *time.Location) int64 {
 	var n int64
 	for t := from; t <= to; {
