@@ -105,3 +105,10 @@ func TestCanonicalOfUnionAndExcept(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 }
+
+// Count agrees with Next, which finds no firing before 1970.
+func TestEveryCountsNothingBefore1970(t *testing.T) {
+	if n := mustParse(t, "@every 7h", "").Count(time.Unix(-7200, 0), time.Unix(-3600, 0), nil); n != 0 {
+		t.Errorf("got %d", n)
+	}
+}
