@@ -91,7 +91,7 @@ func (r *crontabReader) firstWord(e *crontabEntry) firstWord {
 	if knownUser().MatchString(word) {
 		return maybeUser
 	}
-	if _, err := r.accounts.get(word, r.host.LookupUser); err == nil {
+	if as, _ := r.users.get(word, r.host.LookupUser); as.UID != nil {
 		return maybeUser
 	}
 	// The word is neither a local program nor an account. If a command follows, it is probably an account.

@@ -104,22 +104,6 @@ func isConfigName(name string) bool {
 	return slices.Contains([]string{".yml", ".yaml", ".hcl"}, filepath.Ext(name)) || isCrontabName(name)
 }
 
-func isCrontabName(name string) bool {
-	lower := strings.ToLower(name)
-	return lower == "crontab" || strings.HasSuffix(lower, ".crontab") || strings.HasSuffix(lower, ".cron")
-}
-
-// languageOf selects the parser by file name or, failing that, by content.
-func languageOf(name string, text []byte) dialect {
-	switch ext := strings.ToLower(filepath.Ext(name)); {
-	case ext == ".hcl":
-		return hclDialect
-	case isCrontabName(name), ext != ".yml" && ext != ".yaml" && looksLikeCrontab(text, true):
-		return crontabDialect
-	}
-	return yamlDialect
-}
-
 // named reads a file given on the command line, which may be a pipe from another program.
 func (l *loader) named(name string) *file {
 	if info, err := os.Stat(name); err == nil && info.Mode()&fs.ModeNamedPipe != 0 {

@@ -33,7 +33,7 @@ func parseHCL(src *source) (*node, Diagnostics) {
 	if trimmed, ok := bytes.CutPrefix(text, []byte("\ufeff")); ok {
 		text, start.Byte = trimmed, len("\ufeff")
 	}
-	c := hclConverter{src: src, index: map[mappingKey]int{}}
+	c := hclConverter{treeBuilder{src: src, index: map[mappingKey]int{}}}
 	tokens, _ := hclsyntax.LexConfig(text, src.name, start)
 	if c.tokens(tokens); len(c.problems) > 0 {
 		return nil, c.problems
@@ -44,35 +44,16 @@ func parseHCL(src *source) (*node, Diagnostics) {
 			c.diagnostic(d)
 		}
 	}
-	if len(c.problems) > 0 {
+	body, ok := file.Body.(*hclsyntax.Body)
+	if len(c.problems) > 0 || !ok {
 		return nil, c.problems
 	}
-	body, ok := file.Body.(*hclsyntax.Body)
-	if !ok || len(body.Attributes) == 0 && len(body.Blocks) == 0 {
-		return nil, nil
-	}
-	return c.body(body, fileKeys, pos{src, 1, 1}), c.problems
+	root := c.body(body, fileKeys, pos{src, 1, 1})
+	return root, c.problems
 }
 
-// hclConverter turns the syntax tree of an HCL file into neutral nodes.
-type hclConverter struct {
-	src      *source
-	problems Diagnostics
-	index    map[mappingKey]int // of the entries after the first scannedKeys of each mapping
-}
-
-type mappingKey struct {
-	mapping *node
-	key     string
-}
-
-func (c *hclConverter) fail(at pos, message, hint string) {
-	if len(c.problems) < maxDiagnostics {
-		d := syntaxError(at, message, hint)
-		d.hidden = c.src.inSecret(at)
-		c.problems = append(c.problems, d)
-	}
-}
+// hclConverter turns the syntax tree of an HCL file into nodes.
+type hclConverter struct{ treeBuilder }
 
 func (c *hclConverter) pos(r hcl.Range) pos { return c.src.place(min(r.Start.Byte, len(c.src.text))) }
 
@@ -123,28 +104,22 @@ func endOfLine(tokens hclsyntax.Tokens, i int) int {
 // template reports a template sequence and returns the token that ends it.
 func (c *hclConverter) template(tokens hclsyntax.Tokens, i int) int {
 	first := tokens[i]
-	open := 0
 	end := i
-	for ; end < len(tokens); end++ {
-		switch tokens[end].Type {
+	for open := 1; open > 0 && end+1 < len(tokens); {
+		switch end++; tokens[end].Type {
 		case hclsyntax.TokenTemplateInterp, hclsyntax.TokenTemplateControl:
 			open++
 		case hclsyntax.TokenTemplateSeqEnd:
 			open--
 		}
-		if open == 0 {
-			break
-		}
 	}
-	end = min(end, len(tokens)-1)
 	if len(c.problems) >= maxDiagnostics {
 		return end
 	}
 	at := c.pos(first.Range)
-	sealed := c.src.inSecret(at)
 	body := strings.TrimSuffix(string(first.Bytes), "~")
 	text, _, _ := strings.Cut(c.textOf(hcl.RangeBetween(first.Range, tokens[end].Range)), "\n")
-	if sealed || len(text) > 60 {
+	if c.src.inSecret(at) || len(text) > 60 {
 		text = body + "…}"
 	}
 	c.fail(at, quote(text)+" is a template in HCL, and templates are not supported",
@@ -218,28 +193,7 @@ func (c *hclConverter) add(out *node, key string, at pos, value *node) {
 		c.fail(at, "the key "+quote(key)+" is already defined at line "+strconv.Itoa(int(first.pos.line)), "keep one of the two")
 		return
 	}
-	if len(out.entries) >= scannedKeys {
-		c.index[mappingKey{out, key}] = len(out.entries)
-	}
-	out.entries = append(out.entries, entry{key, at, value})
-}
-
-// find is node.find in constant time, for a mapping that add has filled.
-func (c *hclConverter) find(n *node, key string) *entry {
-	if i, ok := c.index[mappingKey{n, key}]; ok {
-		return &n.entries[i]
-	}
-	return mappingOf(n.pos, n.entries[:min(len(n.entries), scannedKeys)]...).find(key)
-}
-
-// hclKey returns the field that a file spells name, or nil.
-func (f *field) hclKey(name string) *field {
-	for _, k := range f.keys {
-		if k.hclName == name {
-			return k
-		}
-	}
-	return nil
+	c.append(out, entry{key, at, value})
 }
 
 // attribute converts one name with its value. A secret's value may be a call of env or
@@ -247,8 +201,7 @@ func (f *field) hclKey(name string) *field {
 func (c *hclConverter) attribute(name string, at pos, expr hclsyntax.Expression, f *field) (string, *node) {
 	k := f.hclKey(name)
 	if camel := f.key(name); k == nil && camel != nil {
-		c.fail(at, "the key "+quote(name)+" is written "+camel.hclName+" in HCL", "")
-		return name, &node{pos: at, bad: true}
+		return name, c.fail(at, "the key "+quote(name)+" is written "+camel.hclName+" in HCL", "")
 	}
 	call, isCall := expr.(*hclsyntax.FunctionCallExpr)
 	switch {
@@ -266,18 +219,30 @@ func (c *hclConverter) attribute(name string, at pos, expr hclsyntax.Expression,
 // block converts a block: an element of a list, or a mapping.
 func (c *hclConverter) block(out *node, b *hclsyntax.Block, f *field) {
 	at := c.pos(b.TypeRange)
+	labelAt := at // of the last label
+	for _, r := range b.LabelRanges {
+		labelAt = c.pos(r)
+	}
 	i := slices.IndexFunc(f.keys, func(k *field) bool { return k.block == b.Type })
-	if i < 0 {
-		c.unknownBlock(out, b, f)
+	switch {
+	case f.kind == anyKind || f.pairs: // free keys
+		inner := c.body(b.Body, freeValue, at)
+		for i, label := range slices.Backward(b.Labels) {
+			inner = mappingOf(at, entry{label, c.pos(b.LabelRanges[i]), inner})
+		}
+		c.add(out, b.Type, at, inner)
+		return
+	case i < 0:
+		c.unknownBlock(b.Type, f, at, labelAt)
 		return
 	}
 	k, form := f.keys[i], f.keys[i].compound()
 	switch {
 	case k.label == "" && len(b.Labels) > 0:
-		c.fail(c.lastLabel(b), "the "+b.Type+" block takes no label", "write "+b.Type+" { ... }")
+		c.fail(labelAt, "the "+b.Type+" block takes no label", "write "+b.Type+" { ... }")
 		return
 	case k.label != "" && len(b.Labels) != 1:
-		c.fail(c.lastLabel(b), "the "+b.Type+" block needs one label, its "+snakeCase(k.label), "write "+b.Type+" \"...\" { ... }")
+		c.fail(labelAt, "the "+b.Type+" block needs one label, its "+snakeCase(k.label), "write "+b.Type+" \"...\" { ... }")
 		return
 	case k.kind == listKind && !k.pairs:
 		form = k.elem
@@ -289,7 +254,7 @@ func (c *hclConverter) block(out *node, b *hclsyntax.Block, f *field) {
 	case k.kind == listKind:
 		item := mappingOf(at)
 		if k.label != "" {
-			item.set(textEntry(k.label, c.pos(b.LabelRanges[0]), b.Labels[0]))
+			item.set(textEntry(k.label, labelAt, b.Labels[0]))
 		}
 		for _, e := range value.entries {
 			c.add(item, e.key, e.pos, e.value)
@@ -303,45 +268,27 @@ func (c *hclConverter) block(out *node, b *hclsyntax.Block, f *field) {
 	c.add(out, k.name, at, value)
 }
 
-// lastLabel returns the place of a block's last label, or of its type if it has none.
-func (c *hclConverter) lastLabel(b *hclsyntax.Block) pos {
-	if n := len(b.LabelRanges); n > 0 {
-		return c.pos(b.LabelRanges[n-1])
-	}
-	return c.pos(b.TypeRange)
-}
-
-// unknownBlock reports a block that the schema does not have, or converts it if free keys are
-// allowed here.
-func (c *hclConverter) unknownBlock(out *node, b *hclsyntax.Block, f *field) {
-	at := c.pos(b.TypeRange)
-	if f.kind == anyKind || f.pairs {
-		inner := c.body(b.Body, freeValue, at)
-		for i := len(b.Labels) - 1; i >= 0; i-- {
-			inner = mappingOf(at, entry{b.Labels[i], c.pos(b.LabelRanges[i]), inner})
-		}
-		c.add(out, b.Type, at, inner)
-		return
-	}
-	if known := f.hclKey(b.Type); known != nil {
+// unknownBlock reports a block that the schema does not have.
+func (c *hclConverter) unknownBlock(name string, f *field, at, labelAt pos) {
+	if known := f.hclKey(name); known != nil {
 		hint := "write " + known.hclName + " = ..."
 		if known.block != "" {
 			hint = "write one block for each: " + known.block + " \"...\" { ... }"
 		}
-		c.fail(c.lastLabel(b), quote(b.Type)+" is not a block type", hint)
+		c.fail(labelAt, quote(name)+" is not a block type", hint)
 		return
 	}
 	var blocks []string
+	hint := ""
 	for _, k := range f.keys {
 		if k.block != "" {
 			blocks = append(blocks, k.block)
 		}
 	}
-	hint := ""
 	if len(blocks) > 0 {
-		hint = didYouMean(b.Type, blocks, "valid blocks: "+andList(blocks))
+		hint = didYouMean(name, blocks, "valid blocks: "+andList(blocks))
 	}
-	c.fail(at, "unknown block "+c.shown(b.Type, at), hint)
+	c.fail(at, "unknown block "+c.shown(name, at), hint)
 }
 
 // shown returns a text of the file for a message, masked if it may belong to a secret.
@@ -355,22 +302,16 @@ func (c *hclConverter) shown(text string, at pos) string {
 // value converts an expression to a node for a key.
 func (c *hclConverter) value(expr hclsyntax.Expression, k *field) *node {
 	at := c.pos(expr.Range())
+	text, ok := stringOf(expr)
 	switch e := expr.(type) {
 	case *hclsyntax.ParenthesesExpr:
 		return c.value(e.Expression, k)
 	case *hclsyntax.LiteralValueExpr:
-		text := c.textOf(e.SrcRange)
-		if e.Val.IsNull() {
-			text = ""
+		if ok = true; !e.Val.IsNull() {
+			text = c.textOf(e.SrcRange)
 		}
-		return c.scalar(&node{pos: at, text: text}, k)
 	case *hclsyntax.UnaryOpExpr:
-		return c.scalar(&node{pos: at, text: strings.ReplaceAll(c.textOf(e.SrcRange), " ", "")}, k)
-	case *hclsyntax.TemplateExpr:
-		v, ds := e.Value(nil)
-		if !ds.HasErrors() && v.Type() == cty.String && v.IsKnown() && !v.IsNull() {
-			return c.scalar(&node{pos: at, text: v.AsString()}, k)
-		}
+		text, ok = strings.ReplaceAll(c.textOf(e.SrcRange), " ", ""), true
 	case *hclsyntax.TupleConsExpr:
 		return c.list(e, k, at)
 	case *hclsyntax.ObjectConsExpr:
@@ -379,23 +320,18 @@ func (c *hclConverter) value(expr hclsyntax.Expression, k *field) *node {
 		if k.kind == secretKind {
 			return c.source(e, at)
 		}
-		c.fail(at, "a function cannot be called here", "env and file are only allowed for secrets, such as password, dsn, url and token")
-		return &node{pos: at, bad: true}
+		return c.fail(at, "a function cannot be called here", "env and file are only allowed for secrets, such as password, dsn, url and token")
 	case *hclsyntax.ScopeTraversalExpr:
 		name := c.shown(c.textOf(e.SrcRange), at)
-		c.fail(at, name+" is not a value", "put strings in double quotes: "+name)
-		return &node{pos: at, bad: true}
+		return c.fail(at, name+" is not a value", "put strings in double quotes: "+name)
 	}
-	c.fail(at, "expected a literal value", "write a string, a number, true, false, a list or an object")
-	return &node{pos: at, bad: true}
-}
-
-// scalar returns n, wrapped in {value: n} if the key is a secret.
-func (c *hclConverter) scalar(n *node, k *field) *node {
-	if k.kind == secretKind {
-		return mappingOf(n.pos, entry{"value", n.pos, n})
+	switch {
+	case !ok:
+		return c.fail(at, "expected a literal value", "write a string, a number, true, false, a list or an object")
+	case k.kind == secretKind:
+		return mappingOf(at, textEntry("value", at, text))
 	}
-	return n
+	return &node{pos: at, text: text}
 }
 
 func (c *hclConverter) list(e *hclsyntax.TupleConsExpr, k *field, at pos) *node {
@@ -416,7 +352,7 @@ func (c *hclConverter) object(e *hclsyntax.ObjectConsExpr, k *field, at pos) *no
 	out := mappingOf(at)
 	for _, item := range e.Items {
 		keyAt := c.pos(item.KeyExpr.Range())
-		name, ok := c.objectKey(item.KeyExpr)
+		name, ok := objectKey(item.KeyExpr)
 		if !ok {
 			c.fail(keyAt, "a key must be an identifier or a string", "")
 			continue
@@ -430,17 +366,21 @@ func (c *hclConverter) object(e *hclsyntax.ObjectConsExpr, k *field, at pos) *no
 	return out
 }
 
-func (c *hclConverter) objectKey(expr hclsyntax.Expression) (string, bool) {
+// objectKey returns the name of an item of an object, if it is an identifier or a string.
+func objectKey(expr hclsyntax.Expression) (string, bool) {
 	if wrapped, ok := expr.(*hclsyntax.ObjectConsKeyExpr); ok && !wrapped.ForceNonLiteral {
-		if name := hcl.ExprAsKeyword(wrapped.Wrapped); name != "" {
+		expr = wrapped.Wrapped
+		if name := hcl.ExprAsKeyword(expr); name != "" {
 			return name, true
 		}
-		expr = wrapped.Wrapped
 	}
-	switch expr.(type) {
-	case *hclsyntax.TemplateExpr, *hclsyntax.LiteralValueExpr:
-		v, ds := expr.Value(nil)
-		if !ds.HasErrors() && v.Type() == cty.String && !v.IsNull() {
+	return stringOf(expr)
+}
+
+// stringOf returns the text of a quoted string or a heredoc.
+func stringOf(expr hclsyntax.Expression) (string, bool) {
+	if e, ok := expr.(*hclsyntax.TemplateExpr); ok {
+		if v, ds := e.Value(nil); !ds.HasErrors() && v.Type() == cty.String && v.IsKnown() && !v.IsNull() {
 			return v.AsString(), true
 		}
 	}
@@ -450,13 +390,13 @@ func (c *hclConverter) objectKey(expr hclsyntax.Expression) (string, bool) {
 // source converts env("NAME") and file("path") to a mapping with the key of that source.
 func (c *hclConverter) source(e *hclsyntax.FunctionCallExpr, at pos) *node {
 	name := c.pos(e.NameRange)
-	key, value := map[string]string{"env": "fromEnvVar", "file": "fromFile"}[e.Name], &node{pos: name, bad: true}
+	key := map[string]string{"env": "fromEnvVar", "file": "fromFile"}[e.Name]
+	var value *node
 	switch {
 	case key == "":
-		key = "value"
-		c.fail(name, "unknown function "+quote(e.Name), "the functions are env and file")
+		key, value = "value", c.fail(name, "unknown function "+quote(e.Name), "the functions are env and file")
 	case len(e.Args) != 1 || e.ExpandFinal:
-		c.fail(name, e.Name+" takes one string argument", "write "+e.Name+`("...")`)
+		value = c.fail(name, e.Name+" takes one string argument", "write "+e.Name+`("...")`)
 	default:
 		value = c.value(e.Args[0], freeValue)
 	}

@@ -1,18 +1,15 @@
 package config
 
 import (
-	"errors"
 	"os"
 	"os/exec"
-	"os/user"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
-	// Zones work in an image without zone files.
-	_ "time/tzdata"
 
+	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/run"
 	"github.com/yacron2/yacron2/scheduler/run/cgroup"
 )
@@ -24,13 +21,8 @@ type Host interface {
 	Root() bool
 	// IsSelf reports whether the agent itself runs as this user.
 	IsSelf(uid uint32) bool
-	LookupUser(name string) (*user.User, error)
-	LookupUserID(id string) (*user.User, error)
-	LookupGroup(name string) (*user.Group, error)
-	// GroupIDs lists the groups of a user.
-	GroupIDs(u *user.User) ([]string, error)
-	// LoginShell returns the shell of an account, or "".
-	LoginShell(login string) string
+	LookupUser(nameOrID string) (Account, error)
+	LookupGroup(name string) (gid uint32, err error)
 	// Executable reports whether a program of this name is in PATH.
 	Executable(name string) bool
 	// Debian reports whether the machine runs Debian or a descendant, whose cron differs
@@ -49,10 +41,11 @@ type Host interface {
 	Now() time.Time
 }
 
+// Account holds the IDs, groups, home and shell of a user.
+type Account = scheduler.RunAs
+
 // System is the Host for the local machine.
 type System struct{}
-
-var _ Host = System{}
 
 // Hostname returns the host name that the kernel knows.
 func (System) Hostname() (string, error) { return os.Hostname() }
@@ -79,10 +72,7 @@ func (System) Debian() bool {
 func (System) CronRuns() bool { return cronRuns("/run/crond.pid") }
 
 func cronRuns(pidFile string) bool {
-	text, err := os.ReadFile(pidFile)
-	if err != nil {
-		return false
-	}
+	text, _ := os.ReadFile(pidFile) // absent if no daemon runs
 	pid, err := strconv.Atoi(strings.TrimSpace(string(text)))
 	if err != nil {
 		return false
@@ -107,60 +97,3 @@ func (System) CheckLimits(limits cgroup.Limits) error { return run.CheckLimits(l
 
 // Now reads the clock.
 func (System) Now() time.Time { return time.Now() }
-
-// LocalZone finds the name of the local zone as the C library would find the zone
-// itself: the variable TZ, the link /etc/localtime, and for a system that has a copy
-// there instead of a link the name in /etc/timezone. No setting at all means UTC.
-func (System) LocalZone() (string, error) {
-	if tz, ok := os.LookupEnv("TZ"); ok {
-		tz = strings.TrimPrefix(tz, ":")
-		if tz == "" {
-			return "UTC", nil
-		}
-		name := afterZoneinfo(tz)
-		if _, err := loadZone(name); err != nil {
-			return "", errors.New("the variable TZ is set to " + quote(tz) + ", which is not a time zone name")
-		}
-		return name, nil
-	}
-	return zoneOf("/etc/localtime", "/etc/timezone")
-}
-
-// zoneOf finds the zone name behind a localtime link, else in a timezone file.
-func zoneOf(localtime, timezone string) (string, error) {
-	var names []string
-	for _, target := range []func(string) (string, error){filepath.EvalSymlinks, os.Readlink} {
-		if path, err := target(localtime); err == nil && strings.Contains(path, "/zoneinfo/") {
-			names = append(names, afterZoneinfo(path))
-		}
-	}
-	if b, err := os.ReadFile(timezone); err == nil {
-		names = append(names, strings.TrimSpace(string(b)))
-	}
-	for _, name := range names {
-		if _, err := loadZone(name); err == nil {
-			return name, nil
-		}
-	}
-	if _, err := os.Lstat(localtime); errors.Is(err, os.ErrNotExist) {
-		return "UTC", nil
-	}
-	return "", errors.New(localtime + " is not a link to a zone file, and " + timezone + " contains no time zone name")
-}
-
-// afterZoneinfo cuts the folder of the zone database off a path.
-func afterZoneinfo(path string) string {
-	if i := strings.LastIndex(path, "/zoneinfo/"); i >= 0 {
-		path = path[i+len("/zoneinfo/"):]
-		path = strings.TrimPrefix(strings.TrimPrefix(path, "posix/"), "right/")
-	}
-	return path
-}
-
-// loadZone loads a zone by its IANA name. It rejects paths and Local.
-func loadZone(name string) (*time.Location, error) {
-	if name == "" || name == "Local" || strings.HasPrefix(name, "/") || strings.Contains(name, "..") || strings.Contains(name, "\\") {
-		return nil, errors.New("invalid time zone name")
-	}
-	return time.LoadLocation(name)
-}

@@ -1,8 +1,6 @@
 package config
 
 import (
-	"errors"
-	"os/user"
 	"time"
 
 	"github.com/yacron2/yacron2/scheduler/run/cgroup"
@@ -28,30 +26,19 @@ func (h testHost) Hostname() (string, error) {
 
 func (h testHost) Root() bool { return h.root }
 
-func (h testHost) LookupUser(name string) (*user.User, error) {
-	if name == "alice" {
-		return &user.User{Uid: "1001", Gid: "1002", Username: "alice", HomeDir: "/home/alice"}, nil
+func (h testHost) LookupUser(key string) (Account, error) {
+	if key == "alice" || key == "1001" {
+		return Account{UID: new(uint32(1001)), GID: new(uint32(1002)), Groups: []uint32{1002, 27}, Login: "alice", Home: "/home/alice"}, nil
 	}
-	return nil, user.UnknownUserError(name)
+	return Account{}, errNoEntry
 }
 
-func (h testHost) LookupUserID(id string) (*user.User, error) {
-	if id == "1001" {
-		return h.LookupUser("alice")
-	}
-	return nil, errors.New("no such user")
-}
-
-func (h testHost) LookupGroup(name string) (*user.Group, error) {
+func (h testHost) LookupGroup(name string) (uint32, error) {
 	if name == "staff" {
-		return &user.Group{Gid: "50", Name: name}, nil
+		return 50, nil
 	}
-	return nil, user.UnknownGroupError(name)
+	return 0, errNoEntry
 }
-
-func (h testHost) GroupIDs(*user.User) ([]string, error) { return []string{"1002", "27"}, nil }
-
-func (h testHost) LoginShell(string) string { return "" }
 
 func (h testHost) IsSelf(uid uint32) bool { return h.self != 0 && uid == h.self }
 

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"io/fs"
 	"maps"
-	"os/user"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -86,9 +85,8 @@ type loader struct {
 	localZone     func() (*time.Location, error)
 	envFiles      memo[string, envFile]
 	lastEnv       sharedEnv
-	accounts      memo[string, *user.User] // by the first word of a crontab command
-	users         memo[scheduler.Identity, scheduler.RunAs]
-	groups        memo[string, *user.Group]
+	users         memo[string, Account]
+	groups        memo[string, uint32]
 	stats         memo[string, fs.FileInfo]
 	templates     memo[string, *string]
 	schedules     memo[scheduleKey, *schedule.Schedule]

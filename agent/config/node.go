@@ -63,9 +63,6 @@ func texts(nodes []*node) []string {
 	return out
 }
 
-// scannedKeys is the size of a mapping up to which a scan is cheaper than an index.
-const scannedKeys = 20
-
 // find returns the entry of a key of a mapping, or nil. It is nil-safe, as get is.
 func (n *node) find(key string) *entry {
 	for i := range n.members() {

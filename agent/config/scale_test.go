@@ -3,7 +3,6 @@ package config
 import (
 	"fmt"
 	"os"
-	"os/user"
 	"path/filepath"
 	"runtime"
 	"slices"
@@ -149,9 +148,9 @@ type countingHost struct {
 	lookups int
 }
 
-func (h *countingHost) LookupUser(name string) (*user.User, error) {
+func (h *countingHost) LookupUser(key string) (Account, error) {
 	h.lookups++
-	return h.testHost.LookupUser(name)
+	return h.testHost.LookupUser(key)
 }
 
 func TestFirstWordIsLookedUpOnce(t *testing.T) {

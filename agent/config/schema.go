@@ -292,3 +292,13 @@ func plural(list []string, one, many string) string {
 	}
 	return many
 }
+
+// hclKey returns the field that a file spells name, or nil.
+func (f *field) hclKey(name string) *field {
+	for _, k := range f.keys {
+		if k.hclName == name {
+			return k
+		}
+	}
+	return nil
+}

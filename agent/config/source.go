@@ -9,15 +9,6 @@ import (
 	"unicode/utf8"
 )
 
-// dialect is the language of a file.
-type dialect uint8
-
-const (
-	yamlDialect dialect = iota
-	hclDialect
-	crontabDialect
-)
-
 // source is one file that was read.
 type source struct {
 	name    string // for messages: the path as given or included

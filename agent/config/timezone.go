@@ -2,8 +2,12 @@ package config
 
 import (
 	_ "embed"
+	"errors"
+	"os"
+	"path/filepath"
 	"strings"
 	"time"
+	_ "time/tzdata" // zones work in an image without zone files
 )
 
 // loadLocalZone loads the machine's zone by name.
@@ -78,3 +82,60 @@ var zoneOffset = lazyRegexp(`^(?i:UTC|GMT)?([+-])0?(1?[0-9])(?::?00)?$`)
 //
 //go:embed zones.txt
 var zonesText string
+
+// LocalZone finds the name of the local zone as the C library would find the zone
+// itself: the variable TZ, the link /etc/localtime, and for a system that has a copy
+// there instead of a link the name in /etc/timezone. No setting at all means UTC.
+func (System) LocalZone() (string, error) {
+	if tz, ok := os.LookupEnv("TZ"); ok {
+		tz = strings.TrimPrefix(tz, ":")
+		if tz == "" {
+			return "UTC", nil
+		}
+		name := afterZoneinfo(tz)
+		if _, err := loadZone(name); err != nil {
+			return "", errors.New("the variable TZ is set to " + quote(tz) + ", which is not a time zone name")
+		}
+		return name, nil
+	}
+	return zoneOf("/etc/localtime", "/etc/timezone")
+}
+
+// zoneOf finds the zone name behind a localtime link, else in a timezone file.
+func zoneOf(localtime, timezone string) (string, error) {
+	var names []string
+	for _, target := range []func(string) (string, error){filepath.EvalSymlinks, os.Readlink} {
+		if path, err := target(localtime); err == nil && strings.Contains(path, "/zoneinfo/") {
+			names = append(names, afterZoneinfo(path))
+		}
+	}
+	if b, err := os.ReadFile(timezone); err == nil {
+		names = append(names, strings.TrimSpace(string(b)))
+	}
+	for _, name := range names {
+		if _, err := loadZone(name); err == nil {
+			return name, nil
+		}
+	}
+	if _, err := os.Lstat(localtime); errors.Is(err, os.ErrNotExist) {
+		return "UTC", nil
+	}
+	return "", errors.New(localtime + " is not a link to a zone file, and " + timezone + " contains no time zone name")
+}
+
+// afterZoneinfo cuts the folder of the zone database off a path.
+func afterZoneinfo(path string) string {
+	if i := strings.LastIndex(path, "/zoneinfo/"); i >= 0 {
+		path = path[i+len("/zoneinfo/"):]
+		path = strings.TrimPrefix(strings.TrimPrefix(path, "posix/"), "right/")
+	}
+	return path
+}
+
+// loadZone loads a zone by its IANA name. It rejects paths and Local.
+func loadZone(name string) (*time.Location, error) {
+	if name == "" || name == "Local" || strings.HasPrefix(name, "/") || strings.Contains(name, "..") || strings.Contains(name, "\\") {
+		return nil, errors.New("invalid time zone name")
+	}
+	return time.LoadLocation(name)
+}

@@ -2,6 +2,7 @@ package config
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -14,23 +15,6 @@ import (
 	"go.yaml.in/yaml/v4"
 )
 
-// Limits of one file, far above real use. They bound the memory of a load before the file is
-// parsed.
-const (
-	MaxFileSize = 32 << 20 // bytes
-	maxValues   = 2 << 20  // values of one file, and values that its aliases expand to
-)
-
-// syntaxError returns an error that prevents a file from being parsed.
-func syntaxError(at pos, message, hint string) Diagnostic {
-	return Diagnostic{Severity: Error, Message: message, Hint: hint, at: at, strict: true}
-}
-
-// problems returns a list of one syntax error.
-func problems(at pos, message, hint string) Diagnostics {
-	return Diagnostics{syntaxError(at, message, hint)}
-}
-
 // parseYAML reads one YAML document. It returns nil without problems for a file that
 // holds nothing but comments.
 func parseYAML(src *source) (*node, Diagnostics) {
@@ -41,75 +25,36 @@ func parseYAML(src *source) (*node, Diagnostics) {
 	if err != nil {
 		return nil, problems(pos{src: src}, err.Error(), "")
 	}
-	var doc yaml.Node
-	switch err := loader.Load(&doc); {
-	case errors.Is(err, io.EOF):
-		return nil, nil
-	case err != nil:
-		return nil, Diagnostics{yamlProblem(src, err)}
+	c := yamlConverter{treeBuilder: treeBuilder{src: src, index: map[mappingKey]int{}}, anchors: map[*yaml.Node]*anchor{}}
+	var doc, second yaml.Node
+	if err = loader.Load(&doc); err == nil {
+		err = loader.Load(&second)
 	}
-	var second yaml.Node
-	switch err := loader.Load(&second); {
-	case errors.Is(err, io.EOF):
-	case err != nil:
-		return nil, Diagnostics{yamlProblem(src, err)}
-	default:
-		return nil, problems(pos{src, int32(second.Line), int32(second.Column)}, "unexpected second YAML document",
-			"only one document per file is supported: remove the --- or split the file")
-	}
-	c := yamlConverter{src: src, sizes: map[*yaml.Node]int{}, shared: map[*yaml.Node]*node{}}
-	if len(doc.Content) == 0 {
+	switch {
+	case err == nil:
+		return nil, problems(c.pos(&second), "unexpected second YAML document", "only one document per file is supported: remove the --- or split the file")
+	case !errors.Is(err, io.EOF):
+		p := explainYAML(src, err)
+		p.hidden = src.belowSecret(int(p.at.line)) // what looks like a key may be part of a secret
+		return nil, Diagnostics{p}
+	case len(doc.Content) == 0:
 		return nil, nil
 	}
 	root := doc.Content[0]
 	if root.Kind == yaml.ScalarNode && root.Value == "" && root.Style == 0 && root.Anchor == "" {
 		return nil, nil // nothing but ---
 	}
-	n, _ := c.convert(root)
+	n := c.convert(root, 0)
 	if c.broken {
 		return nil, c.problems
 	}
 	return n, c.problems
 }
 
-// checkText rejects invalid UTF-8, control characters and files with too many values.
-func checkText(src *source) Diagnostics {
-	text := src.text
-	if !utf8.Valid(text) {
-		for i := 0; i < len(text); {
-			r, size := utf8.DecodeRune(text[i:])
-			if r == utf8.RuneError && size == 1 {
-				return problems(src.place(i), "byte 0x"+strconv.FormatUint(uint64(text[i]), 16)+" is not UTF-8", "save the file as UTF-8")
-			}
-			i += size
-		}
-	}
-	for i, c := range text {
-		if c < ' ' && c != '\n' && c != '\r' && c != '\t' || c == 0x7f {
-			return problems(src.place(i), "control character 0x"+strconv.FormatUint(uint64(c), 16), "remove it")
-		}
-	}
-	values := 1
-	for _, sep := range []string{"\n", ",", ":", "[", "{", "- "} {
-		values += bytes.Count(text, []byte(sep))
-	}
-	if values > maxValues {
-		return problems(pos{src: src}, "the file contains too many values", "split it")
-	}
-	return nil
-}
-
-// yamlProblem turns a syntax error of the YAML library into a problem with a hint. Below the
-// key of a secret, what looks like a key may be a part of it.
-func yamlProblem(src *source, err error) Diagnostic {
-	p := explainYAML(src, err)
-	p.hidden = src.belowSecret(int(p.at.line))
-	return p
-}
-
+// explainYAML turns a syntax error of the YAML library into a problem with a hint.
 func explainYAML(src *source, err error) Diagnostic {
-	var le *yaml.LoadError
-	if !errors.As(err, &le) {
+	le, ok := errors.AsType[*yaml.LoadError](err)
+	if !ok {
 		return syntaxError(pos{src: src}, "invalid YAML: "+err.Error(), "")
 	}
 	at := pos{src, int32(le.Mark.Line), int32(le.Mark.Column)}
@@ -150,12 +95,10 @@ func explainYAML(src *source, err error) Diagnostic {
 		return syntaxError(at, "unknown escape sequence in a double-quoted string", "write \\\\ for a backslash, or use single quotes")
 	case strings.Contains(le.Message, "incompatible YAML document"):
 		return syntaxError(at, "this %YAML directive is not supported", "remove the line")
+	case le.ContextMsg != "":
+		return syntaxError(at, le.ContextMsg+": "+le.Message, "")
 	}
-	message := le.Message
-	if le.ContextMsg != "" {
-		message = le.ContextMsg + ": " + message
-	}
-	return syntaxError(at, message, "")
+	return syntaxError(at, le.Message, "")
 }
 
 // unicodeSpace finds a Unicode space or format character in a line or the one above. YAML does not treat
@@ -171,176 +114,126 @@ func unicodeSpace(src *source, line int32) (at pos, name string) {
 	return pos{}, ""
 }
 
-// yamlConverter turns YAML nodes into neutral ones.
+// yamlConverter turns YAML nodes into nodes.
 type yamlConverter struct {
-	src      *source
-	problems Diagnostics
-	depth    int
-	open     []*yaml.Node // the nodes above the current one, to see cycles
-	shared   map[*yaml.Node]*node
-	sizes    map[*yaml.Node]int // values that an anchored node expands to
-	expanded int
+	treeBuilder
+	anchors  map[*yaml.Node]*anchor
+	values   int  // keys and values so far, with every alias written out
+	expanded int  // those that come from aliases
 	broken   bool // the tree is incomplete and must not be validated
 }
 
-// maxDepth bounds the nesting of a file; the schema needs six levels.
-const maxDepth = 100
-
-func (c *yamlConverter) fail(n *yaml.Node, message, hint string) {
-	if len(c.problems) < maxDiagnostics {
-		c.problems = append(c.problems, syntaxError(c.pos(n), message, hint))
-	}
+// anchor is a converted node that aliases can refer to.
+type anchor struct {
+	node   *node // nil during its conversion
+	values int
 }
 
-func (c *yamlConverter) pos(n *yaml.Node) pos {
-	return pos{c.src, int32(n.Line), int32(n.Column)}
+func (c *yamlConverter) pos(n *yaml.Node) pos { return pos{c.src, int32(n.Line), int32(n.Column)} }
+
+// abort is fail for errors after which the tree is not validated.
+func (c *yamlConverter) abort(n *yaml.Node, message string) *node {
+	c.broken = true
+	return c.fail(c.pos(n), message, "")
 }
 
-// convert returns the neutral node and the number of values in it with every alias
-// written out. It returns an empty scalar for what it refuses.
-func (c *yamlConverter) convert(n *yaml.Node) (*node, int) {
-	if n.Anchor != "" {
-		if done, ok := c.shared[n]; ok {
-			return done, c.sizes[n]
-		}
+// convert converts a node. One with an anchor is converted once, and shared by its aliases.
+func (c *yamlConverter) convert(n *yaml.Node, depth int) *node {
+	if n.Anchor == "" {
+		return c.value(n, depth)
 	}
+	a, before := c.anchors[n], c.values
+	if a == nil {
+		a = &anchor{}
+		c.anchors[n] = a
+		a.node = c.value(n, depth)
+		a.values = c.values - before
+	}
+	c.values = before + a.values
+	return a.node
+}
+
+func (c *yamlConverter) value(n *yaml.Node, depth int) *node {
 	out := &node{pos: c.pos(n)}
-	size := 1
 	switch {
 	case n.Style&yaml.TaggedStyle == 0:
 	case n.Kind == yaml.ScalarNode && !strings.HasPrefix(n.Tag, "!!") && n.Value == "":
-		c.fail(n, "a value that begins with ! is a tag in YAML", `put it in quotes, e.g. "!gpu"`)
-		out.bad = true
+		out = c.fail(out.pos, "a value that begins with ! is a tag in YAML", `put it in quotes, e.g. "!gpu"`)
 	default:
-		c.fail(n, "the tag "+quote(n.Tag)+" is not supported", "remove it: each key has a fixed type")
+		c.fail(out.pos, "the tag "+quote(n.Tag)+" is not supported", "remove it: each key has a fixed type")
 	}
-	if c.depth >= maxDepth {
-		c.fail(n, "the file is nested too deeply", "")
-		c.broken = true
-		return out, size
-	}
-	if n.Anchor != "" {
-		c.open = append(c.open, n)
-		defer func() { c.open = c.open[:len(c.open)-1] }()
-	}
-	c.depth++
-	defer func() { c.depth-- }()
-	switch n.Kind {
-	case yaml.ScalarNode:
+	switch {
+	case depth >= maxDepth:
+		out = c.abort(n, "the file is nested too deeply")
+	case n.Kind == yaml.AliasNode:
+		return c.alias(n, depth+1)
+	case n.Kind == yaml.MappingNode:
+		c.mapping(n, out, depth+1)
+	case n.Kind == yaml.SequenceNode:
+		out.kind, out.items = list, make([]*node, len(n.Content))
+		for i, item := range n.Content {
+			out.items[i] = c.convert(item, depth+1)
+		}
+	default:
 		out.text = n.Value
-	case yaml.SequenceNode:
-		out.kind = list
-		out.items = make([]*node, 0, len(n.Content))
-		for _, item := range n.Content {
-			v, s := c.convert(item)
-			out.items = append(out.items, v)
-			size = min(size+s, maxValues+1)
-		}
-	case yaml.MappingNode:
-		out.kind = mapping
-		size = c.mapping(n, out)
-	case yaml.AliasNode:
-		return c.alias(n)
 	}
-	if n.Anchor != "" {
-		c.shared[n], c.sizes[n] = out, size
-	}
-	return out, size
+	c.values++
+	return out
 }
 
-// alias returns the anchored node itself: nothing is copied, but what it expands to
-// is counted, because every walk of the tree visits all of it.
-func (c *yamlConverter) alias(n *yaml.Node) (*node, int) {
-	if slices.Contains(c.open, n.Alias) {
-		c.fail(n, "the alias *"+n.Value+" refers to itself", "")
-		c.broken = true
-		return &node{pos: c.pos(n)}, 1
+// alias returns the anchored node itself. Nothing is copied, but its values are counted, because every
+// walk of the tree visits all of them.
+func (c *yamlConverter) alias(n *yaml.Node, depth int) *node {
+	if a := c.anchors[n.Alias]; a != nil && a.node == nil {
+		return c.abort(n, "the alias *"+n.Value+" refers to itself")
 	}
-	out, size := c.convert(n.Alias)
-	if c.expanded <= maxValues {
-		if c.expanded += size; c.expanded <= maxValues {
-			return out, size
-		}
-		c.fail(n, "the aliases of this file expand to too many values", "")
+	if c.expanded > maxValues {
+		return &node{pos: c.pos(n)} // already reported
 	}
-	c.broken = true
-	return &node{pos: c.pos(n)}, 1
+	before := c.values
+	out := c.convert(n.Alias, depth)
+	if c.expanded += c.values - before; c.expanded > maxValues {
+		return c.abort(n, "the aliases of this file expand to too many values")
+	}
+	return out
 }
 
-func (c *yamlConverter) mapping(n *yaml.Node, out *node) int {
-	size := 1
-	out.entries = make([]entry, 0, len(n.Content)/2)
-	var places map[string]int // lines of the keys, only for mappings too long to scan
-	if len(n.Content) > 2*scannedKeys {
-		places = make(map[string]int, len(n.Content)/2)
-	}
+func (c *yamlConverter) mapping(n *yaml.Node, out *node, depth int) {
+	out.kind, out.entries = mapping, make([]entry, 0, len(n.Content)/2)
 	var merges []*yaml.Node
-	for i := 0; i+1 < len(n.Content); i += 2 {
-		k, v := n.Content[i], n.Content[i+1]
-		if k.Kind == yaml.AliasNode {
-			k = k.Alias
-		}
-		if k.Kind != yaml.ScalarNode {
-			c.fail(n.Content[i], "a key must be a string", "put a value that begins with [ or { in quotes")
-			continue
-		}
-		if k.Style&yaml.TaggedStyle != 0 {
-			c.fail(k, "the tag "+quote(k.Tag)+" is not supported", "remove it")
-			continue
-		}
-		first := places[k.Value]
-		if places == nil {
-			if e := out.find(k.Value); e != nil {
-				first = int(e.pos.line)
-			}
-		}
-		if first > 0 {
+	for pair := range slices.Chunk(n.Content, 2) {
+		k, at := cmp.Or(pair[0].Alias, pair[0]), c.pos(pair[0])
+		switch first := c.find(out, k.Value); {
+		case k.Kind != yaml.ScalarNode:
+			c.fail(at, "a key must be a string", "put a value that begins with [ or { in quotes")
+		case k.Style&yaml.TaggedStyle != 0:
+			c.fail(c.pos(k), "the tag "+quote(k.Tag)+" is not supported", "remove it")
+		case first != nil:
 			name := "this key"
 			if plainKey(k.Value) {
 				name = "the key " + quote(k.Value)
 			}
-			c.fail(n.Content[i], name+" is already defined at line "+strconv.Itoa(first), "keep one of the two")
-			continue
-		}
-		if k.Tag == "!!merge" {
-			merges = append(merges, v)
-			if len(merges) > 1 {
-				c.fail(n.Content[i], "the merge key << is repeated", "merge several mappings with one list: <<: [*a, *b]")
+			c.fail(at, name+" is already defined at line "+strconv.Itoa(int(first.pos.line)), "keep one of the two")
+		case k.Tag == "!!merge":
+			if merges = append(merges, pair[1]); len(merges) > 1 {
+				c.fail(at, "the merge key << is repeated", "merge several mappings with one list: <<: [*a, *b]")
 			}
-			continue
-		}
-		value, s := c.convert(v)
-		size = min(size+s+1, maxValues+1)
-		out.entries = append(out.entries, entry{k.Value, c.pos(n.Content[i]), value})
-		if places != nil {
-			places[k.Value] = n.Content[i].Line
+		default:
+			c.values++
+			c.append(out, entry{k.Value, at, c.convert(pair[1], depth)})
 		}
 	}
+	// A merge adds the keys that the mapping does not have yet.
 	for _, m := range merges {
-		size = min(size+c.merge(m, out), maxValues+1)
-	}
-	return size
-}
-
-// merge adds the keys of a merge value that the mapping does not have itself. Of
-// several mappings the earlier one wins.
-func (c *yamlConverter) merge(n *yaml.Node, out *node) int {
-	value, size := c.convert(n)
-	have := make(map[string]bool, len(out.entries))
-	for _, e := range out.entries {
-		have[e.key] = true
-	}
-	for _, part := range value.oneOrMany() {
-		if part.kind != mapping {
-			c.fail(n, "the merge key << needs a mapping or a list of mappings", "write <<: *name")
-			continue
-		}
-		for _, e := range part.entries {
-			if !have[e.key] {
-				have[e.key] = true
-				out.entries = append(out.entries, e)
+		for _, part := range c.convert(m, depth).oneOrMany() {
+			if part.kind != mapping {
+				c.fail(c.pos(m), "the merge key << needs a mapping or a list of mappings", "write <<: *name")
+			}
+			for _, e := range part.entries {
+				if c.find(out, e.key) == nil {
+					c.append(out, e)
+				}
 			}
 		}
 	}
-	return size
 }

@@ -266,11 +266,10 @@ type docHost struct{ config.System }
 func (docHost) Hostname() (string, error)       { return "yacron-a", nil }
 func (docHost) CheckLimits(cgroup.Limits) error { return nil }
 func (docHost) Root() bool                      { return true }
-func (docHost) LookupUser(name string) (*user.User, error) {
-	switch name {
-	case "backup", "www-data":
-		return &user.User{Uid: "34", Gid: "34", Username: name, HomeDir: "/var/" + name}, nil
+func (docHost) LookupUser(name string) (config.Account, error) {
+	if name != "backup" && name != "www-data" {
+		return config.Account{}, user.UnknownUserError(name)
 	}
-	return nil, user.UnknownUserError(name)
+	id := new(uint32(34))
+	return config.Account{UID: id, GID: id, Groups: []uint32{*id}, Login: name, Home: "/var/" + name}, nil
 }
-func (docHost) GroupIDs(*user.User) ([]string, error) { return []string{"34"}, nil }

@@ -54,7 +54,7 @@ func TestNameServiceTimeout(t *testing.T) {
 	if runtime.GOOS == "windows" {
 		t.Skip("there is no sleep")
 	}
-	if _, err := ask(time.Millisecond, ":", "sleep", "60"); err == nil || errors.Is(err, errNoEntry) || !strings.Contains(err.Error(), "timed out") {
+	if _, err := outputFields(time.Millisecond, ":", "sleep", "60"); err == nil || errors.Is(err, errNoEntry) || !strings.Contains(err.Error(), "timed out") {
 		t.Errorf("%v", err)
 	}
 }
