@@ -77,7 +77,7 @@ func (d *Dispatcher) finish(inst *instance) {
 	}
 	d.touch(e) // the next one may start
 	if len(e.instances) == 0 {
-		if r := e.retry; r != nil && r.waiting {
+		if r := e.retry; r != nil && r.phase == retryWaiting {
 			d.arm(r, 0)
 		}
 		if e.job == nil && d.entries[e.name] == e {

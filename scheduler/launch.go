@@ -94,7 +94,7 @@ func (d *Dispatcher) admit(l *launch) bool {
 		d.record(l.firing, v)
 	case now.After(deadline(job, l.at)) && (l.trigger == TriggerSchedule || l.trigger == TriggerLate) && !l.owed && !job.catchesUp():
 		d.record(l.firing, tooLate(job, l.at, now))
-	case l.retry != nil && l.retry.cancelled:
+	case l.retry != nil && l.retry.phase == retryCancelled:
 	case l.owed && l.repeat.IsZero() && d.ran(e, l.at):
 		d.record(l.firing, skip(CodeManual, "it was already started manually"))
 	case len(e.instances) > 0 && l.owed && job.sequential() && e.owed != nil:
@@ -102,9 +102,8 @@ func (d *Dispatcher) admit(l *launch) bool {
 	case len(e.instances) > 0 && job.ConcurrencyPolicy == Forbid:
 		d.logOverlap(e)
 		v := stillRunning
-		if r := l.retry; r != nil {
-			r.queued, r.armed, r.waiting = false, true, true
-			v.outcome = DecidedDeferred
+		if l.retry != nil {
+			l.retry.phase, v.outcome = retryWaiting, DecidedDeferred
 		}
 		d.record(l.firing, v)
 	default:

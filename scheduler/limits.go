@@ -151,9 +151,9 @@ func (d *Dispatcher) reviewReserved(e *entry) {
 	}
 	switch r, ticket := e.retry, e.retrySlots.ticket; {
 	case ticket == nil:
-	case r == nil || !r.queued && !r.waiting:
+	case r == nil || r.phase == retryNone || r.phase == retryArmed:
 		e.retrySlots.take().Release()
-	case r.waiting && (ticket.Granted() || !ticket.Covers(d.jobIn(e, r.at).Uses) || !d.owns(e.job)):
+	case r.phase == retryWaiting && (ticket.Granted() || !ticket.Covers(d.jobIn(e, r.at).Uses) || !d.owns(e.job)):
 		d.arm(r, 0)
 	}
 }

@@ -20,30 +20,38 @@ const (
 // deferMin is the shortest pause before a retry that was deferred asks again.
 const deferMin = time.Second
 
-// retryState is the sequence of retries of one firing. All launches that belong to it
-// share it: the first run, its retries, and manual starts meanwhile.
-type retryState struct {
-	queueItem // when the armed retry is due; monotonic
+// retryPhase says where the coming attempt of a sequence is.
+type retryPhase int
 
-	entry     *entry
-	at        time.Time // the firing's instant, for its retries
-	repeat    time.Time // see history.Run.Repeat
-	token     uint64    // of the grant, under which they run
-	owed      bool      // the firing could not run when it was due
-	count     int       // retries that were armed so far
-	delay     time.Duration
-	cancelled bool // ended: nothing is armed any more
+const (
+	retryNone      retryPhase = iota // no attempt is planned: the previous one has not failed
+	retryPlanned                     // the failure before it is being recorded
+	retryArmed                       // it is in Dispatcher.retries
+	retryWaiting                     // it waits for a slot, or for running instances to end
+	retryStarting                    // it is being claimed, or is with the launchers
+	retryCancelled                   // the sequence has ended
+)
+
+// retryState is the sequence of retries of one firing. The first run, its retries, and manual starts
+// in between all share it.
+type retryState struct {
+	queueItem // when the coming attempt is due; monotonic
+
+	entry    *entry
+	at       time.Time // the firing's instant
+	repeat   time.Time // see history.Run.Repeat
+	token    uint64    // of the grant under which the attempts run
+	owed     bool      // the firing could not run when it was due
+	count    int       // retries that were planned so far
+	delay    time.Duration
+	phase    retryPhase
+	deferred string // why the coming attempt was deferred
 
 	// failure is the record of the failure that the coming attempt follows. Other nodes have it too,
 	// so that one of them can make the attempt.
 	failure *history.Run
 	denied  bool   // the cluster did not grant the attempt to this node
 	holder  string // the node that won the claim, if denied; may be ""
-
-	queued   bool   // a retry is with the launchers, is being claimed, or is not armed yet
-	armed    bool   // a retry is due at some time; then:
-	waiting  bool   // for the running instances to end, or for a slot; not in the queue
-	deferred string // why it was deferred
 }
 
 // beginRetries gives a starting instance its sequence. A scheduled launch ends the one
@@ -53,15 +61,14 @@ func (d *Dispatcher) beginRetries(inst *instance) {
 	e := inst.entry
 	switch {
 	case inst.trigger == TriggerRetry:
-		inst.retry.queued = false
+		inst.retry.phase = retryNone
 	case inst.trigger == TriggerManual && !inst.inRound():
 		if inst.retry = e.retry; inst.adHoc && e.retry != nil {
 			inst.at = e.retry.at
 		}
 	default:
 		if e.handover != nil && !e.retrying() {
-			e.takeHandover()
-			e.retry.queued = true // so that abandonRetry records it
+			e.takeHandover() // so that abandonRetry records it
 		}
 		d.abandonRetry(e, abandonedNewer)
 		if inst.job.Retry.Maximum != 0 {
@@ -72,32 +79,23 @@ func (d *Dispatcher) beginRetries(inst *instance) {
 }
 
 // retrying reports whether this node is going to make another attempt.
-func (e *entry) retrying() bool { return e.retry != nil && (e.retry.armed || e.retry.queued) }
+func (e *entry) retrying() bool { return e.retry != nil && e.retry.phase != retryNone }
 
 // cancelRetry ends the job's retry sequence without a record. mu is held.
 func (d *Dispatcher) cancelRetry(e *entry) {
-	r := e.retry
-	if r == nil {
-		return
+	if r := e.retry; r != nil {
+		d.retries.remove(r)
+		r.phase, e.retry = retryCancelled, nil
+		d.touch(e)
 	}
-	d.disarm(r)
-	r.cancelled = true
-	e.retry = nil
-	d.touch(e)
-}
-
-// disarm takes back an armed retry. mu is held.
-func (d *Dispatcher) disarm(r *retryState) {
-	d.retries.remove(r)
-	r.armed, r.waiting = false, false
 }
 
 // abandonRetry ends the job's sequence and records the attempt that will not be made, if
 // one was to come. mu is held.
 func (d *Dispatcher) abandonRetry(e *entry, reason string) {
-	r, armed := e.retry, e.retrying()
+	r, pending := e.retry, e.retrying()
 	d.cancelRetry(e)
-	if !armed {
+	if !pending {
 		return
 	}
 	if r.failure != nil {
@@ -137,15 +135,15 @@ func (d *Dispatcher) recordAbandoned(r *retryState, reason string) {
 }
 
 // planRetry plans the next attempt after a failed run of job and returns when it is due; zero: none is
-// left. It counts as queued until armPlanned. mu is held.
+// left. mu is held.
 func (d *Dispatcher) planRetry(r *retryState, job *Job) (due time.Time) {
-	if r == nil || r.cancelled || job.Retry.Maximum >= 0 && r.count >= job.Retry.Maximum || d.phase > phaseRunning && !d.retrySurvivesStop(job) {
+	if r == nil || r.phase == retryCancelled || job.Retry.Maximum >= 0 && r.count >= job.Retry.Maximum || d.phase > phaseRunning && !d.retrySurvivesStop(job) {
 		return time.Time{}
 	}
-	if !r.armed && !r.queued {
+	if r.phase == retryNone {
 		r.delay = nextDelay(job.Retry, r.count, r.delay)
 		r.count++
-		r.deferred, r.queued = "", true
+		r.deferred, r.phase = "", retryPlanned
 		r.due = time.Now().Add(jittered(r.delay, job.Retry.Jitter, d.cfg.Random()))
 	}
 	return d.now().Add(max(0, time.Until(r.due)))
@@ -155,11 +153,10 @@ func (d *Dispatcher) planRetry(r *retryState, job *Job) (due time.Time) {
 func (d *Dispatcher) armPlanned(r *retryState, failure *history.Run) {
 	r.failure = failure
 	switch {
-	case r.cancelled || r.armed:
+	case r.phase != retryPlanned: // an earlier failure has planned it
 	case d.phase > phaseRunning:
 		d.cancelRetry(r.entry) // the next owner finds the pending retry in the record
 	default:
-		r.queued = false
 		d.arm(r, time.Until(r.due))
 	}
 }
@@ -172,7 +169,7 @@ func (d *Dispatcher) retrySurvivesStop(job *Job) bool {
 
 // arm puts a retry on the list. mu is held.
 func (d *Dispatcher) arm(r *retryState, delay time.Duration) {
-	r.armed, r.waiting = true, false
+	r.phase = retryArmed
 	d.retries.set(r, time.Now().Add(delay))
 	d.wakeLoop()
 }
@@ -181,7 +178,7 @@ func (d *Dispatcher) arm(r *retryState, delay time.Duration) {
 func (d *Dispatcher) dueRetries(now time.Time) {
 	for d.retries.hasDue(now) {
 		r := d.retries.take()
-		r.armed = false
+		r.phase = retryStarting
 		d.relaunch(r)
 		d.touch(r.entry)
 	}
@@ -199,7 +196,6 @@ func (d *Dispatcher) relaunch(r *retryState) {
 		return
 	}
 	if r.denied {
-		r.queued = true // so that abandonRetry records it
 		d.abandonRetry(e, abandonedTaken)
 		return
 	}
@@ -210,10 +206,8 @@ func (d *Dispatcher) relaunch(r *retryState) {
 	}
 	switch {
 	case v.Action == election.Run && !d.reserve(&e.retrySlots, d.jobIn(e, r.at), d.now()):
-		r.deferred = waitsForSlot
-		r.armed, r.waiting = true, true
+		r.deferred, r.phase = waitsForSlot, retryWaiting
 	case v.Action == election.Run && d.claimsRetries(e.job) && r.failure != nil:
-		r.queued = true
 		d.claimRetry(r, func(answer election.Verdict) { d.retryClaimed(r, f, answer, verdictOf(DecidedRun, v)) })
 	case v.Action == election.Run:
 		d.retryNow(r, f, verdictOf(DecidedRun, v))
@@ -223,7 +217,6 @@ func (d *Dispatcher) relaunch(r *retryState) {
 		d.cancelRetry(e)
 	case v.Action == election.Abandon:
 		d.record(f, verdictOf(DecidedAbandoned, v))
-		r.queued = true // so that abandonRetry records it
 		d.abandonRetry(e, abandonedMoved)
 	default:
 		d.deferRetry(r, f, v)
@@ -232,7 +225,7 @@ func (d *Dispatcher) relaunch(r *retryState) {
 
 // retryNow launches a retry. mu is held.
 func (d *Dispatcher) retryNow(r *retryState, f *firing, v verdict) {
-	r.deferred, r.queued = "", true
+	r.deferred = ""
 	d.enqueue(&launch{firing: f, attempt: r.count + 1, token: r.token, retry: r, verdict: v})
 }
 

@@ -103,10 +103,9 @@ func (d *Dispatcher) claimRetry(r *retryState, answered func(election.Verdict)) 
 
 // retryClaimed handles the answer to the claim of a retry. mu is held.
 func (d *Dispatcher) retryClaimed(r *retryState, f *firing, answer election.Verdict, run verdict) {
-	if r.cancelled || r.entry.job == nil {
+	if r.phase == retryCancelled || r.entry.job == nil {
 		return
 	}
-	r.queued = false
 	if answer.Token != 0 {
 		r.token = answer.Token
 	}
@@ -169,7 +168,7 @@ func (e *entry) takeHandover() {
 	run := e.handover
 	e.handover = nil
 	e.retry = &retryState{entry: e, at: run.Firing, repeat: run.Repeat, token: run.Token, owed: run.Owed, count: run.Attempt,
-		delay: delayAfter(e.job.Retry, run.Attempt), failure: run}
+		delay: delayAfter(e.job.Retry, run.Attempt), failure: run, phase: retryPlanned}
 }
 
 // delayAfter returns the pause after a number of failed attempts.

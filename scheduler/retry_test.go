@@ -359,3 +359,19 @@ func TestDelaysStayInBounds(t *testing.T) {
 		}
 	})
 }
+
+// A manual run that fails while a retry is being claimed does not arm that retry again.
+func TestManualFailureDuringRetryClaim(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		co := newFakeCoordinator(leading(time.Now()))
+		co.wait = time.Second
+		h.runner.behave = fails
+		h.begin(true, co, testJob(t, "j", "1 0 * * *", policy(election.Leader), retries(2, 10*time.Second, 10*time.Second)))
+		wait(time.Minute + 11500*time.Millisecond)
+		if err := h.StartJob(context.Background(), "j"); err != nil {
+			t.Fatal(err)
+		}
+		wait(time.Minute)
+		equal(t, "starts", h.runner.of("j"), []string{"00:01:01", "00:01:11", "00:01:12", "00:01:23"})
+	})
+}

@@ -120,7 +120,7 @@ func (d *Dispatcher) status(e *entry) JobStatus {
 	}
 	if r := e.retry; e.retrying() {
 		s.Retry = &RetryStatus{Attempt: r.count + 1, Deferred: r.deferred}
-		if !r.waiting {
+		if r.phase != retryWaiting {
 			s.Retry.At = d.now().Add(time.Until(r.due))
 		}
 	}
