@@ -48,7 +48,7 @@ func (d *Dispatcher) NewRound(name string) (at time.Time, firsts []*Job, err err
 // StartRound starts a first job of a chain in a round from NewRound. It waits and returns errors like
 // StartJob, and ErrRan if a concurrent request got the same round.
 func (d *Dispatcher) StartRound(ctx context.Context, name string, at time.Time, watch time.Duration) (runID string, err error) {
-	return d.startNow(ctx, name, &firing{at: at.UTC()}, false, watch)
+	return d.startManually(ctx, name, &firing{at: at.UTC()}, false, watch)
 }
 
 // wasDue reports whether a job has a firing at an instant, by its schedule or in a manual round. mu is held.

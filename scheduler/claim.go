@@ -30,47 +30,46 @@ const (
 func (d *Dispatcher) claim(firings []*firing) {
 	for batch := range slices.Chunk(firings, claimBatch) {
 		d.claims++
-		d.hold()
 		for _, f := range batch {
 			d.inFlight[f.key()]++
 		}
-		d.workers.Go(func() { d.settleClaims(batch) })
+		d.spawnBusy(func() {
+			d.settleClaims(batch)
+			for _, f := range batch {
+				d.inFlight.remove(f.key())
+			}
+			d.claims--
+		})
 	}
 }
 
-// settleClaims asks until every firing of the batch is granted, denied or missed.
+// settleClaims asks until every firing of the batch is granted, denied or missed. It unlocks mu meanwhile.
 func (d *Dispatcher) settleClaims(batch []*firing) {
-	all, pause := batch, claimPauseMin
-	for {
-		ask, wait, coordinator, limit, changed := d.claimable(batch)
-		delay := pause
-		if batch = wait; len(ask) > 0 {
-			batch = append(batch, d.claimOnce(coordinator, ask, limit)...)
+	for pause := claimPauseMin; ; {
+		changed, delay := d.changed, pause
+		ask, wait, limit := d.claimable(batch)
+		if len(ask) > 0 {
+			d.recorder.event(Event{Kind: ClaimsAsked, At: d.now(), Asked: len(ask)})
+			for i, v := range d.request(d.ctx, claimsOf(ask), min(limit, claimTimeout)) {
+				if !d.claimAnswered(ask[i], v) {
+					wait = append(wait, ask[i])
+				}
+			}
 			delay = min(pause, limit)
 		}
-		if len(batch) == 0 {
-			break
+		if batch = wait; len(batch) == 0 {
+			return
 		}
+		pause = min(2*pause, claimPauseMax)
 		if d.pauseClaims(delay, changed) {
 			pause = claimPauseMin
-		} else {
-			pause = min(2*pause, claimPauseMax)
 		}
 	}
-	d.mu.Lock()
-	for _, f := range all {
-		d.inFlight.remove(f.key())
-	}
-	d.claims--
-	d.release()
-	d.mu.Unlock()
 }
 
 // claimable ends the expired firings of a batch and splits the others into those to claim now and those
-// that wait. It also returns the coordinator and timeout to use.
-func (d *Dispatcher) claimable(batch []*firing) (ask, wait []*firing, c Coordinator, limit time.Duration, changed <-chan struct{}) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
+// that wait. limit is the time that the most urgent one has left.
+func (d *Dispatcher) claimable(batch []*firing) (ask, wait []*firing, limit time.Duration) {
 	now := d.now()
 	for _, f := range batch {
 		job := f.entry.job
@@ -104,13 +103,13 @@ func (d *Dispatcher) claimable(batch []*firing) (ask, wait []*firing, c Coordina
 			d.pending(f, v.Code, v.Reason)
 			wait = append(wait, f)
 		default:
-			ask = append(ask, f)
+			ask, f.asked = append(ask, f), cmp.Or(f.asked, time.Now())
 			if left := max(until.Sub(now), claimPauseMin); limit == 0 || left < limit {
 				limit = left
 			}
 		}
 	}
-	return ask, wait, d.coordinator, max(limit, time.Millisecond), d.changed
+	return ask, wait, limit
 }
 
 // preferTimeout returns how long a firing of a PreferLeader job waits for a grant before it starts without
@@ -123,59 +122,35 @@ func (d *Dispatcher) preferTimeout(job *Job, v election.Decision) time.Duration 
 	return min(preferWait, window/2)
 }
 
-// claimOnce asks for the firings once and returns those that are still pending.
-func (d *Dispatcher) claimOnce(c Coordinator, ask []*firing, limit time.Duration) (pending []*firing) {
-	for _, f := range ask {
-		if f.asked.IsZero() {
-			f.asked = time.Now()
-		}
-	}
-	d.recorder.event(Event{Kind: ClaimsAsked, At: d.now(), Asked: len(ask)})
-	verdicts := requestClaims(d.ctx, c, claimsOf(ask), min(limit, claimTimeout))
-
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	for i, f := range ask {
-		v := verdicts[i]
-		switch v.Outcome {
-		case election.Granted:
-			d.granted(f, v)
-		case election.Denied:
-			job := f.entry.job
-			switch {
-			case v.Unclaimable && d.unchanged(f) && job.ClusterPolicy == election.PreferLeader:
-				// A Leader job is not claimed again: the proof that no process holds the firing depends
-				// on one cluster size, which a host name that resolves to the wrong node can change for
-				// a while.
-				f.number++
-				d.pending(f, v.Code, v.Reason)
-				pending = append(pending, f)
-			case v.Holder == "" && job != nil && job.ClusterPolicy == election.PreferLeader:
-				f.refused = true // no other node is known to have it, so it starts anyway
-				pending = append(pending, f)
-			case v.Holder == "":
-				f.refused = true
-				d.recordMiss(f, denied(v))
-			default:
-				d.record(f, denied(v))
-				d.watchHolder(f, v)
-			}
-		default:
-			d.pending(f, CodeUnsettled, v.Reason)
-			pending = append(pending, f)
-		}
-	}
-	return pending
-}
-
-// granted starts a firing that the cluster granted to this process. mu is held.
-func (d *Dispatcher) granted(f *firing, v election.Verdict) {
-	if job := f.entry.job; v.RunningOn != "" && job != nil && job.ConcurrencyPolicy != Allow && job.ClusterPolicy == election.Leader {
+// claimAnswered acts on the cluster's verdict, and reports whether the claim is over. mu is held.
+func (d *Dispatcher) claimAnswered(f *firing, v election.Verdict) (over bool) {
+	job := f.entry.job
+	prefer := job != nil && job.ClusterPolicy == election.PreferLeader
+	switch {
+	case v.Outcome == election.Pending:
+		d.pending(f, CodeUnsettled, v.Reason)
+		return false
+	case v.Outcome == election.Granted && v.RunningOn != "" && job != nil && job.ConcurrencyPolicy != Allow && job.ClusterPolicy == election.Leader:
 		d.record(f, runningElsewhere(v.RunningOn, job))
-		return
+	case v.Outcome == election.Granted:
+		d.fire(f, v.Token, d.grantedHere()) // admit checks the deadline again
+	case prefer && v.Unclaimable && d.unchanged(f):
+		// A Leader job is not claimed again: the proof that no process holds the firing depends on one
+		// cluster size, which a host name that resolves to the wrong node can change for a while.
+		f.number++
+		d.pending(f, v.Code, v.Reason)
+		return false
+	case prefer && v.Holder == "":
+		f.refused = true // no other node is known to have it, so it starts anyway
+		return false
+	case v.Holder == "":
+		f.refused = true
+		d.recordMiss(f, denied(v))
+	default:
+		d.record(f, denied(v))
+		d.watchHolder(f, v)
 	}
-	// admit checks the deadline again.
-	d.fire(f, v.Token, d.grantedHere())
+	return true
 }
 
 // grantedHere is the verdict on a granted firing.
@@ -194,18 +169,10 @@ func runningElsewhere(node string, job *Job) verdict {
 // denied returns the verdict for a firing that the cluster did not grant. If no holder is known (votes
 // were split, or voters lacked the state to vote), the firing is missed.
 func denied(v election.Verdict) verdict {
-	d := verdict{outcome: DecidedDenied, code: CodeDenied, reason: v.Reason, owner: v.Holder}
 	if v.Holder == "" {
-		d.outcome, d.code = DecidedMissed, cmp.Or(v.Code, CodeDenied)
+		return miss(cmp.Or(v.Code, CodeDenied), cmp.Or(v.Reason, "the cluster did not grant this firing to this node"))
 	}
-	switch {
-	case d.reason != "":
-	case v.Holder != "":
-		d.reason = "this firing is held by " + v.Holder
-	default:
-		d.reason = "the cluster did not grant this firing to this node"
-	}
-	return d
+	return verdict{outcome: DecidedDenied, code: CodeDenied, reason: cmp.Or(v.Reason, "this firing is held by "+v.Holder), owner: v.Holder}
 }
 
 // pending notes why a firing is not settled yet. mu is held.
@@ -220,26 +187,26 @@ func (d *Dispatcher) pending(f *firing, code, reason string) {
 
 // unsettled is the verdict on a firing whose claim was not settled in time.
 func unsettled(f *firing, job *Job) verdict {
-	code, reason := f.code, f.reason
-	if code == "" {
-		code, reason = CodeUnsettled, "no node was reachable"
-	}
-	return miss(code, fmt.Sprintf(
-		"not granted within the starting deadline of %s: %s", job.StartingDeadline, reason))
+	return miss(cmp.Or(f.code, CodeUnsettled), fmt.Sprintf(
+		"not granted within the starting deadline of %s: %s", job.StartingDeadline, cmp.Or(f.reason, "no node was reachable")))
 }
 
 // pauseClaims waits before a claim is repeated and reports whether a change ended the wait. Jitter
 // separates competing claimants. A short pause also follows a change, because changes come in bursts and
-// new votes cause them.
+// new votes cause them. It unlocks mu meanwhile.
 func (d *Dispatcher) pauseClaims(pause time.Duration, changed <-chan struct{}) (interrupted bool) {
+	d.mu.Unlock()
 	select {
 	case <-time.After(d.jitter(pause)):
 	case <-d.ctx.Done():
 	case <-changed:
-		d.pauseClaims(claimPauseMin, nil)
-		return true
+		interrupted = true
 	}
-	return false
+	d.mu.Lock()
+	if interrupted {
+		d.pauseClaims(claimPauseMin, nil)
+	}
+	return interrupted
 }
 
 // jitter returns a random duration between half of pause and pause.
@@ -247,16 +214,13 @@ func (d *Dispatcher) jitter(pause time.Duration) time.Duration {
 	return pause/2 + time.Duration(d.cfg.Random()*float64(pause/2))
 }
 
-// claimAsync claims each item once, in the background, and calls answered for it with mu held. mu is held.
+// claimAsync claims each item once, in the background, and calls answered for it. mu is held.
 func claimAsync[T interface{ claim() election.Firing }](d *Dispatcher, items []T, answered func(T, election.Verdict)) {
 	for batch := range slices.Chunk(items, claimBatch) {
-		c, request := d.coordinator, claimsOf(batch)
-		d.workers.Go(func() {
-			verdicts := requestClaims(d.ctx, c, request, claimTimeout)
-			d.mu.Lock()
-			defer d.mu.Unlock()
-			for i, item := range batch {
-				answered(item, verdicts[i])
+		keys := claimsOf(batch)
+		d.spawn(func() {
+			for i, v := range d.request(d.ctx, keys, claimTimeout) {
+				answered(batch[i], v)
 			}
 			d.wakeLoop()
 		})
@@ -271,11 +235,14 @@ func claimsOf[T interface{ claim() election.Firing }](items []T) []election.Firi
 	return request
 }
 
-// requestClaims returns one verdict for each firing. A missing verdict counts as pending.
-func requestClaims(ctx context.Context, c Coordinator, request []election.Firing, timeout time.Duration) []election.Verdict {
+// request claims keys once and returns a verdict for each. Without a coordinator they are pending. It
+// unlocks mu meanwhile.
+func (d *Dispatcher) request(ctx context.Context, keys []election.Firing, timeout time.Duration) []election.Verdict {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	verdicts := make([]election.Verdict, len(request))
-	copy(verdicts, c.Claim(ctx, request))
+	verdicts := make([]election.Verdict, len(keys))
+	if c := d.coordinator; c != nil {
+		d.unlocked(func() { copy(verdicts, c.Claim(ctx, keys)) })
+	}
 	return verdicts
 }

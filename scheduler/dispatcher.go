@@ -128,7 +128,8 @@ type Dispatcher struct {
 	claims                  int           // batches that are being claimed
 	busy                    int           // claims, launches and instances that Drain waits for
 	changed                 chan struct{} // closed and replaced when the view or the plan changed
-	settled                 chan struct{} // closed and replaced when busy fell or an instance ended
+	released                chan struct{} // closed and replaced when busy fell
+	quiesced                chan struct{} // closed by quiesce
 }
 
 // entry is the state of one job name. It remains after the job is removed while instances run.
@@ -198,7 +199,8 @@ func NewDispatcher(cfg DispatcherConfig) (*Dispatcher, error) {
 		inFlight: make(inFlight),
 		reboots:  make(map[string]*pendingReboot),
 		changed:  make(chan struct{}),
-		settled:  make(chan struct{}),
+		released: make(chan struct{}),
+		quiesced: make(chan struct{}),
 	}
 	d.name.Store(&cfg.Node)
 	d.live.running = make(map[string]int)

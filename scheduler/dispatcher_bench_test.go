@@ -113,7 +113,7 @@ func (a *benchAgent) minute(n int) []time.Duration {
 	a.wakeLoop()
 	for {
 		a.mu.Lock()
-		settled := a.settled
+		settled := a.released
 		a.mu.Unlock()
 		a.watch.mu.Lock()
 		started := len(a.watch.at)

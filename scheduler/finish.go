@@ -1,6 +1,8 @@
 package scheduler
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -12,14 +14,11 @@ import (
 func (d *Dispatcher) finish(inst *instance) {
 	defer d.runs.Done()
 	var result run.Result
-	if inst.process != nil { // else it was ended before it started
+	if inst.process != nil { // else it was cancelled before it started
 		<-inst.process.Done()
 		result = inst.process.Result()
 	}
-	d.mu.Lock()
-	ending := inst.ending
-	d.mu.Unlock()
-	record := d.outcome(inst, ending, result)
+	record := d.outcome(inst, result)
 	if record != nil && record.Outcome == history.Failure {
 		d.mu.Lock()
 		record.RetryAt = d.planRetry(inst.retry, inst.job)
@@ -92,8 +91,9 @@ func (d *Dispatcher) finish(inst *instance) {
 }
 
 // outcome evaluates how an instance ended; nil if that leaves no record.
-func (d *Dispatcher) outcome(inst *instance, ending ending, result run.Result) *history.Run {
-	if ending == endReplaced {
+func (d *Dispatcher) outcome(inst *instance, result run.Result) *history.Run {
+	cancelled := context.Cause(inst.ctx)
+	if errors.Is(cancelled, errReplaced) {
 		return nil
 	}
 	record := new(inst.record(d.node()))
@@ -117,24 +117,18 @@ func (d *Dispatcher) outcome(inst *instance, ending ending, result run.Result) *
 	for _, v := range inst.parameters {
 		record.Notes = append(record.Notes, "started with "+v.Key+"="+v.Value)
 	}
-	switch ending {
-	case endCancelled:
-		record.Outcome, record.FailReason = history.Cancelled, "cancelled via "+inst.via
-	case endShutdown:
-		record.Outcome, record.FailReason = history.Cancelled, "cancelled: the agent was stopped"
+	switch reason := failReason(inst.job.FailsWhen, result); {
+	case cancelled != nil:
+		record.Outcome, record.FailReason = history.Cancelled, cancelled.Error()
+	case reason != "" && result.OutOfMemory:
+		record.Outcome, record.FailReason = history.Failure, reason+" (out of memory)"
+	case reason != "":
+		record.Outcome, record.FailReason = history.Failure, reason
+	case result.ExitCode == run.ExitUnknown:
+		// Only chains repeat it, because it may have succeeded.
+		record.Outcome, record.FailReason = history.Lost, "the exit code is not known, because the process outlived the agent that started it"
 	default:
-		record.FailReason = failReason(inst.job.FailsWhen, result)
-		switch {
-		case record.FailReason != "" && result.OutOfMemory:
-			record.Outcome, record.FailReason = history.Failure, record.FailReason+" (out of memory)"
-		case record.FailReason != "":
-			record.Outcome = history.Failure
-		case result.ExitCode == run.ExitUnknown:
-			// Only chains repeat it, because it may have succeeded.
-			record.Outcome, record.FailReason = history.Lost, "the exit code is not known, because the process outlived the agent that started it"
-		default:
-			record.Outcome = history.Success
-		}
+		record.Outcome = history.Success
 	}
 	return record
 }

@@ -1,9 +1,11 @@
 package scheduler
 
 import (
+	"context"
 	"crypto/rand"
 	"encoding/binary"
 	"encoding/hex"
+	"errors"
 	"maps"
 	"slices"
 	"sync"
@@ -22,20 +24,18 @@ type instance struct {
 	process  Process       // nil until it was started
 	ticket   *slots.Ticket // nil without shared limits
 	replaces []*instance   // must end before it starts
-	ending   ending
-	via      string        // what cancelled it
 	begun    chan struct{} // closed when process is set or will never be
 	done     chan struct{} // closed when it is recorded and gone
+
+	// cancel ends the instance early. The first cause is recorded as the reason.
+	ctx    context.Context
+	cancel context.CancelCauseFunc
 }
 
-// ending is the reason why an instance ended.
-type ending int
-
-const (
-	endNormal ending = iota
-	endReplaced
-	endCancelled
-	endShutdown
+// Causes for cancelling an instance.
+var (
+	errReplaced = errors.New("replaced by a newer run") // leaves no record
+	errShutdown = errors.New("cancelled: the agent was stopped")
 )
 
 // event returns an event about the instance.
@@ -56,6 +56,7 @@ func (inst *instance) record(node string) history.Run {
 
 // register counts an instance as running until finish. mu is held.
 func (d *Dispatcher) register(inst *instance) {
+	inst.ctx, inst.cancel = context.WithCancelCause(context.Background())
 	inst.begun, inst.done = make(chan struct{}), make(chan struct{})
 	inst.entry.instances = append(inst.entry.instances, inst)
 	d.live.add(inst.entry.name, 1)
@@ -63,38 +64,54 @@ func (d *Dispatcher) register(inst *instance) {
 	d.runs.Add(1)
 }
 
-// attach sets the process of an instance, and cancels it if the instance was ended meanwhile.
+// attach sets the process of an instance, which is cancelled together with it. mu is not held.
 func (d *Dispatcher) attach(inst *instance, process Process) {
+	context.AfterFunc(inst.ctx, process.Cancel)
 	d.mu.Lock()
+	defer d.mu.Unlock()
 	inst.process = process
-	ended := inst.ending != endNormal
-	d.mu.Unlock()
-	if ended {
-		process.Cancel()
-	}
 }
 
-// markEnding sets the reason for the end of the job's instances, and returns them. mu is held.
-func (e *entry) markEnding(how ending) []*instance {
+// cancelInstances cancels the job's instances and returns them. mu is held.
+func (e *entry) cancelInstances(cause error) []*instance {
 	for _, inst := range e.instances {
-		if inst.ending == endNormal {
-			inst.ending = how
-		}
+		inst.cancel(cause)
 	}
 	return slices.Clone(e.instances)
 }
 
-// end cancels the processes of instances. If one has no process yet, start handles the cancellation.
-func (d *Dispatcher) end(instances ...*instance) {
-	for _, inst := range instances {
-		d.mu.Lock()
-		process := inst.process
-		if !inst.ticket.Granted() {
-			d.announceChange() // wakes awaitSlots
-		}
-		d.mu.Unlock()
-		if process != nil {
-			process.Cancel()
+// CancelJob cancels every instance of the job and its retries, and waits for their end. This includes
+// a job that is no longer configured. The history names via as what cancelled them. The error is
+// ErrUnknownJob, ErrNotRunning, or that of ctx.
+func (d *Dispatcher) CancelJob(ctx context.Context, name, via string) error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	e := d.entries[name]
+	switch {
+	case e == nil:
+		return ErrUnknownJob
+	case len(e.instances) == 0:
+		return ErrNotRunning
+	}
+	d.cancelRetry(e)
+	instances := e.cancelInstances(errors.New("cancelled via " + via))
+	return d.await(ctx, func() bool {
+		return !slices.ContainsFunc(e.instances, func(inst *instance) bool { return slices.Contains(instances, inst) })
+	})
+}
+
+// CancelAll cancels every running instance and returns at once; see Drain. After Quiesce it
+// also prevents the start of granted firings, because nothing would cancel them.
+func (d *Dispatcher) CancelAll() {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.phase == phaseQuiesced {
+		d.phase = phaseStopped
+	}
+	for _, e := range d.entries {
+		if len(e.instances) > 0 {
+			d.cancelRetry(e)
+			e.cancelInstances(errShutdown)
 		}
 	}
 }

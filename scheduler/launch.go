@@ -126,7 +126,7 @@ func (d *Dispatcher) newInstance(l *launch) *instance {
 	if len(e.instances) > 0 {
 		d.logOverlap(e)
 		if e.job.ConcurrencyPolicy == Replace {
-			inst.replaces = e.markEnding(endReplaced)
+			inst.replaces = e.cancelInstances(errReplaced)
 		}
 	}
 	d.beginRetries(inst)
@@ -146,7 +146,6 @@ func (d *Dispatcher) startAdmitted(inst *instance) {
 		return
 	}
 	go func() { // both waits can be long, and must not block a launcher
-		d.end(inst.replaces...)
 		for _, old := range inst.replaces {
 			<-old.done
 		}
@@ -157,7 +156,7 @@ func (d *Dispatcher) startAdmitted(inst *instance) {
 	}()
 }
 
-// start starts the instance's process, unless the instance was ended before.
+// start starts the instance's process, unless the instance was cancelled before.
 func (d *Dispatcher) start(inst *instance) {
 	defer close(inst.begun)
 	defer func() {
@@ -165,13 +164,10 @@ func (d *Dispatcher) start(inst *instance) {
 		d.launchDone(&inst.launch, true)
 		d.mu.Unlock()
 	}()
-	d.mu.Lock()
-	ended := inst.ending != endNormal
-	inst.started = d.now()
-	d.mu.Unlock()
-	if ended {
+	if inst.ctx.Err() != nil {
 		return
 	}
+	inst.started = d.now()
 	process := d.cfg.Runner.Start(d.spec(inst))
 	e := inst.event(RunStarted, inst.started)
 	e.PID = process.GivenPID() // it may be gone already

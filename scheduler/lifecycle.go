@@ -53,6 +53,7 @@ func (d *Dispatcher) quiesce() {
 		return
 	}
 	d.phase = phaseQuiesced
+	close(d.quiesced)
 	for _, e := range d.jobs {
 		if r := e.retry; r != nil && r.failure != nil && d.retrySurvivesStop(e.job) {
 			d.cancelRetry(e) // the next owner finds the pending retry in the failure record
@@ -71,30 +72,60 @@ func (d *Dispatcher) quiesce() {
 }
 
 // Drain waits until nothing runs, starts or waits for a claim any more, or for ctx.
-func (d *Dispatcher) Drain(ctx context.Context) error { return d.awaitZero(ctx, &d.busy) }
+func (d *Dispatcher) Drain(ctx context.Context) error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.await(ctx, func() bool { return d.busy == 0 })
+}
 
 // AwaitClaims waits until no claim is under way, or for ctx. It is called before the coordinator is
 // removed: firings granted by then still start here.
 func (d *Dispatcher) AwaitClaims(ctx context.Context) {
-	_ = d.awaitZero(ctx, &d.claims)
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	_ = d.await(ctx, func() bool { return d.claims == 0 })
 }
 
-// awaitZero waits until a counter is 0, or for ctx. The counter is guarded by mu, and release must
-// follow each decrement.
-func (d *Dispatcher) awaitZero(ctx context.Context, counter *int) error {
-	for {
-		d.mu.Lock()
-		n, settled := *counter, d.settled
-		d.mu.Unlock()
-		if n == 0 {
-			return nil
+// await waits for a condition, which is checked after each release, or for ctx. It unlocks mu meanwhile.
+func (d *Dispatcher) await(ctx context.Context, done func() bool) error {
+	for !done() {
+		if err := ctx.Err(); err != nil {
+			return err
 		}
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-settled:
-		}
+		released := d.released
+		d.unlocked(func() {
+			select {
+			case <-ctx.Done():
+			case <-released:
+			}
+		})
 	}
+	return nil
+}
+
+// unlocked calls f without mu. The state may be different afterwards.
+func (d *Dispatcher) unlocked(f func()) {
+	d.mu.Unlock()
+	defer d.mu.Lock()
+	f()
+}
+
+// spawn calls f in a new goroutine, with mu held.
+func (d *Dispatcher) spawn(f func()) {
+	d.workers.Go(func() {
+		d.mu.Lock()
+		defer d.mu.Unlock()
+		f()
+	})
+}
+
+// spawnBusy is spawn for work that Drain waits for.
+func (d *Dispatcher) spawnBusy(f func()) {
+	d.hold()
+	d.spawn(func() {
+		defer d.release()
+		f()
+	})
 }
 
 // hold counts one more thing that Drain waits for; release ends it. mu is held.
@@ -102,36 +133,26 @@ func (d *Dispatcher) hold() { d.busy++ }
 
 func (d *Dispatcher) release() {
 	d.busy--
-	close(d.settled)
-	d.settled = make(chan struct{})
+	close(d.released)
+	d.released = make(chan struct{})
 }
 
-// Stop quiesces, drains, cancels what still runs when ctx ends, and ends every
-// goroutine. It returns the context's error if runs had to be cancelled. It is
-// idempotent.
+// Stop quiesces, drains, cancels what still runs when ctx ends, and ends every goroutine. It returns the
+// context's error if runs had to be cancelled. It is idempotent.
 func (d *Dispatcher) Stop(ctx context.Context) error {
 	d.mu.Lock()
-	if d.phase == phaseNew {
+	if d.cancel == nil { // never started
 		d.phase = phaseStopped
-	}
-	started := d.cancel != nil
-	d.quiesce()
-	d.mu.Unlock()
-	if !started {
+		d.mu.Unlock()
 		return nil
 	}
-	err := d.Drain(ctx)
-	d.mu.Lock()
-	d.phase = phaseStopped
+	d.quiesce()
+	err := d.await(ctx, func() bool { return d.busy == 0 })
+	d.phase = phaseStopped // no instance is admitted from now on
 	d.mu.Unlock()
 	d.cancel()
-	if err != nil {
-		d.CancelAll()
-	}
+	d.CancelAll()
 	d.workers.Wait()
-	if err != nil {
-		d.CancelAll() // instances that a launcher was still starting
-	}
 	d.runs.Wait()
 	d.slots.Stop()
 	d.recorder.stop()

@@ -110,9 +110,8 @@ func (d *Dispatcher) applyQueuePolicy(e *entry) {
 		skipped = o.list.before(job, o.list.last())
 		v.code, v.reason = CodeReplaced, "replaced by a newer firing while waiting for a slot"
 		for _, old := range e.instances {
-			if old.ending == endNormal && old.ticket.Granted() { // a waiting manual start may be newer
-				old.ending = endReplaced
-				d.workers.Go(func() { d.end(old) })
+			if old.ticket.Granted() { // a waiting manual start may be newer
+				old.cancel(errReplaced)
 			}
 		}
 	case len(e.instances) == 0:
@@ -179,39 +178,18 @@ func (d *Dispatcher) ticketFor(l *launch, job *Job) *slots.Ticket {
 	return d.slots.Request(job.Name, d.now(), job.Uses)
 }
 
-// awaitSlots waits until an instance has its slots or is ended. An agent that stops ends it.
+// awaitSlots waits until an instance has its slots or is cancelled. An agent that stops cancels it. mu is
+// not held.
 func (d *Dispatcher) awaitSlots(inst *instance) {
-	for !inst.ticket.Granted() {
-		d.mu.Lock()
-		if d.phase > phaseRunning && inst.ending == endNormal {
-			inst.ending = endShutdown
-		}
-		ended, changed := inst.ending != endNormal, d.changed
-		d.mu.Unlock()
-		if ended {
-			return
-		}
-		select {
-		case <-inst.ticket.Ready():
-		case <-changed:
-		}
-	}
-}
-
-// awaitManual returns a *WaitingError if a manual start does not get its slots soon.
-func (d *Dispatcher) awaitManual(inst *instance) error {
-	if inst.ticket == nil {
-		return nil
+	if inst.ticket.Granted() {
+		return
 	}
 	select {
 	case <-inst.ticket.Ready():
-	case <-inst.begun:
-	case <-time.After(manualSlotWait):
-		d.mu.Lock()
-		defer d.mu.Unlock()
-		return &WaitingError{d.slotWaitReason(inst.job)}
+	case <-inst.ctx.Done():
+	case <-d.quiesced:
+		inst.cancel(errShutdown)
 	}
-	return nil
 }
 
 // slotWaitReason says why a start of the job has no slots. mu is held.

@@ -2,6 +2,8 @@ package scheduler
 
 import (
 	"context"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/yacron2/yacron2/election"
@@ -43,7 +45,7 @@ func (d *Dispatcher) loop(life context.Context) {
 func (d *Dispatcher) pass() (updates <-chan struct{}, sleep time.Duration) {
 	d.mu.Lock()
 	coordinator := d.coordinator
-	asking := d.claimableReboots()
+	reboots := slices.Collect(maps.Keys(d.reboots))
 	starting := !d.caughtUp
 	needsOthers := starting || len(d.owing) > 0
 	d.mu.Unlock()
@@ -54,12 +56,11 @@ func (d *Dispatcher) pass() (updates <-chan struct{}, sleep time.Duration) {
 		others, complete = d.cfg.Others(starting)
 	}
 	var view *election.View
-	var ran map[string]bool
+	ran := make(map[string]bool)
 	if coordinator != nil {
 		updates = coordinator.Updates()
 		view = coordinator.View()
-		ran = make(map[string]bool, len(asking))
-		for _, name := range asking {
+		for _, name := range reboots {
 			ran[name] = coordinator.RebootRan(name)
 		}
 	}

@@ -55,10 +55,10 @@ func (e *NotStartedError) Error() string { return "the job did not start: " + e.
 // With concurrencyPolicy Replace the old instances end first; if ctx ends before that, StartJob returns
 // the ID with the error of ctx, and the start continues.
 func (d *Dispatcher) StartJob(ctx context.Context, name string, watch time.Duration) (runID string, err error) {
-	if err := d.takeReboot(ctx, name); err != nil {
-		return "", err
-	}
-	return d.startNow(ctx, name, nil, false, watch)
+	d.mu.Lock()
+	d.takeReboot(ctx, name)
+	d.mu.Unlock()
+	return d.startManually(ctx, name, nil, false, watch)
 }
 
 // StartFiring starts a job for one of its firings in the past, unless that has run; again starts it
@@ -66,50 +66,52 @@ func (d *Dispatcher) StartJob(ctx context.Context, name string, watch time.Durat
 // must grant the firing, or the run of it that is recorded as missed. In a chain, the steps after the job
 // are repeated too.
 func (d *Dispatcher) StartFiring(ctx context.Context, name string, at time.Time, again bool, watch time.Duration) (runID string, err error) {
-	at = at.UTC()
 	d.mu.Lock()
-	if err := d.startable(name); err != nil {
-		d.mu.Unlock()
+	f, err := d.pastFiring(ctx, name, at.UTC(), again)
+	d.mu.Unlock()
+	if err != nil {
 		return "", err
 	}
-	e := d.entries[name]
-	job, c := e.job, d.coordinator
-	shared, ran, due := d.needsClaim(job), d.ran(e, at), d.wasDue(e, at)
-	f := &firing{at: at}
+	return d.startManually(ctx, name, f, again, watch)
+}
+
+// pastFiring checks and claims the firing that StartFiring asks for. It unlocks mu meanwhile.
+func (d *Dispatcher) pastFiring(ctx context.Context, name string, at time.Time, again bool) (*firing, error) {
+	if err := d.startable(name); err != nil {
+		return nil, err
+	}
+	e, f := d.entries[name], &firing{at: at}
 	if e.chain != nil {
 		f.repeat = d.nextRepeat(d.evaluator().step(name, at))
 	}
-	forbidden := d.forbids(e)
-	d.mu.Unlock()
 	switch {
-	case at.After(d.now()) || !due:
-		return "", ErrNoFiring
+	case at.After(d.now()) || !d.wasDue(e, at):
+		return nil, ErrNoFiring
 	case again:
-	case ran:
-		return "", ErrRan
-	case forbidden != "": // before the claim, which would keep other nodes from running it
-		return "", d.refuseManual(job, forbidden)
-	case shared && !job.Approval:
-		if err := d.claimManual(ctx, c, election.Firing{Job: name, At: at}); err != nil {
-			return "", err
-		}
+		return f, nil
+	case d.ran(e, at):
+		return nil, ErrRan
 	}
-	return d.startNow(ctx, name, f, again, watch)
+	// Before the claim, which would keep other nodes from running it.
+	if err := d.checkForbid(e); err != nil || !d.needsClaim(e.job) || e.job.Approval {
+		return f, err
+	}
+	return f, d.claimManual(ctx, election.Firing{Job: name, At: at})
 }
 
 // manualClaim is the claim number for manually starting a missed firing. A separate number is needed
 // because the node that recorded the miss has already claimed the firing.
 const manualClaim = 500
 
-// claimManual claims a firing for a manual start.
-func (d *Dispatcher) claimManual(ctx context.Context, c Coordinator, f election.Firing) error {
-	if c == nil {
+// claimManual claims a firing for a manual start. It unlocks mu meanwhile.
+func (d *Dispatcher) claimManual(ctx context.Context, f election.Firing) error {
+	if d.coordinator == nil {
 		return &NotStartedError{"the cluster backend is not running, so it is not known whether another node has run this firing"}
 	}
 	if d.cfg.History.Settled(f.Job, f.At) {
 		f = f.Claim(manualClaim)
 	}
-	switch v := requestClaims(ctx, c, []election.Firing{f}, claimTimeout)[0]; {
+	switch v := d.request(ctx, []election.Firing{f}, claimTimeout)[0]; {
 	case v.Outcome == election.Granted, v.Outcome == election.Denied && v.Code == string(election.RefusedTooOld):
 		return nil // for a firing this old, only the records show whether it ran
 	case v.Outcome == election.Denied && v.Holder != "":
@@ -119,40 +121,24 @@ func (d *Dispatcher) claimManual(ctx context.Context, c Coordinator, f election.
 	}
 }
 
-// startNow starts a job manually, for a firing unless f is nil.
-func (d *Dispatcher) startNow(ctx context.Context, name string, f *firing, again bool, watch time.Duration) (runID string, err error) {
+// startManually starts a job, for a firing unless f is nil, and waits as StartJob describes. mu is not held.
+func (d *Dispatcher) startManually(ctx context.Context, name string, f *firing, again bool, watch time.Duration) (runID string, err error) {
 	d.mu.Lock()
-	if err := d.startable(name); err != nil {
-		d.mu.Unlock()
-		return "", err
-	}
-	e := d.entries[name]
-	if e.job.Approval {
-		d.mu.Unlock()
-		return "", &NotStartedError{"it is an approval step and has no command"}
-	}
-	if f != nil && !again && d.ran(e, f.at) {
-		d.mu.Unlock()
-		return "", ErrRan
-	}
-	if reason := d.forbids(e); reason != "" {
-		job := e.job
-		d.mu.Unlock()
-		return "", d.refuseManual(job, reason)
-	}
-	set, err := e.job.parameterValues(ctx)
-	if err != nil {
-		d.mu.Unlock()
-		return "", err
-	}
-	l := &launch{firing: cmp.Or(f, new(firing)), adHoc: f == nil, attempt: 1, by: Origin(ctx), parameters: set}
-	l.entry, l.trigger = e, TriggerManual
-	l.verdict = verdict{outcome: DecidedRun, code: CodeManual, owner: d.node(), reason: "it was started manually"}
-	inst := d.newInstance(l)
+	inst, err := d.admitManual(ctx, name, f, again)
 	d.mu.Unlock()
+	if err != nil {
+		return "", err
+	}
 	go d.startAdmitted(inst)
-	if err := d.awaitManual(inst); err != nil {
-		return inst.id, err
+	if inst.ticket != nil {
+		select {
+		case <-inst.ticket.Ready():
+		case <-inst.begun:
+		case <-time.After(manualSlotWait):
+			d.mu.Lock()
+			defer d.mu.Unlock()
+			return inst.id, &WaitingError{d.slotWaitReason(inst.job)}
+		}
 	}
 	select {
 	case <-inst.begun:
@@ -169,28 +155,50 @@ func (d *Dispatcher) startNow(ctx context.Context, name string, f *firing, again
 	return inst.id, inst.notStarted()
 }
 
-// forbids says why concurrencyPolicy Forbid prevents a manual start, "" if it does not. mu is held.
-func (d *Dispatcher) forbids(e *entry) string {
-	switch {
-	case e.job.ConcurrencyPolicy != Forbid:
-	case len(e.instances) > 0:
-		return RunningText
-	case d.needsClaim(e.job):
-		if node := d.runsElsewhere(e.job); node != "" {
-			return runningElsewhere(node, e.job).reason
-		}
+// admitManual is admit and newInstance for a manual start. mu is held.
+func (d *Dispatcher) admitManual(ctx context.Context, name string, f *firing, again bool) (*instance, error) {
+	e := d.entries[name]
+	switch err := d.startable(name); {
+	case err != nil:
+		return nil, err
+	case e.job.Approval:
+		return nil, &NotStartedError{"it is an approval step and has no command"}
+	case f != nil && !again && d.ran(e, f.at):
+		return nil, ErrRan
 	}
-	return ""
+	if err := d.checkForbid(e); err != nil {
+		return nil, err
+	}
+	parameters, err := e.job.parameterValues(ctx)
+	if err != nil {
+		return nil, err
+	}
+	l := &launch{firing: cmp.Or(f, new(firing)), adHoc: f == nil, attempt: 1, by: Origin(ctx), parameters: parameters}
+	l.entry, l.trigger = e, TriggerManual
+	l.verdict = verdict{outcome: DecidedRun, code: CodeManual, owner: d.node(), reason: "it was started manually"}
+	return d.newInstance(l), nil
 }
 
-// refuseManual records that concurrencyPolicy Forbid prevented a manual start. It is no
-// missed firing: it emits no event, so that metrics and alerts do not count it.
-func (d *Dispatcher) refuseManual(job *Job, reason string) error {
-	now := d.now()
+// checkForbid returns an error if concurrencyPolicy Forbid prevents a manual start, and stores that refusal.
+// It emits no event, so that metrics and alerts do not count it as a missed firing. It unlocks mu only to
+// store a refusal.
+func (d *Dispatcher) checkForbid(e *entry) error {
+	job, now, reason := e.job, d.now(), RunningText
+	switch node := d.runsElsewhere(job); {
+	case job.ConcurrencyPolicy != Forbid:
+		return nil
+	case len(e.instances) > 0:
+	case d.needsClaim(job) && node != "":
+		reason = runningElsewhere(node, job).reason
+	default:
+		return nil
+	}
 	d.log.Warn("manual start refused", "job", job.Name, "reason", reason)
-	d.logHistoryError(job, d.cfg.History.AddMissed(history.Missed{
-		Job: job.Name, Firing: now, At: now, Code: CodeRunning, Reason: "manual start: " + reason,
-	}))
+	d.unlocked(func() {
+		d.logHistoryError(job, d.cfg.History.AddMissed(history.Missed{
+			Job: job.Name, Firing: now, At: now, Code: CodeRunning, Reason: "manual start: " + reason,
+		}))
+	})
 	return &NotStartedError{reason}
 }
 

@@ -66,35 +66,20 @@ func (d *Dispatcher) fireReboot(e *entry, token uint64, v verdict) {
 	d.fire(e.bootFiring(), token, v)
 }
 
-// recordReboots tells the cluster which one-shots ran here before there was an election, so
-// that no other node runs them. mu is held.
-func (d *Dispatcher) recordReboots() {
-	if len(d.ranAlone) == 0 || !d.elect || d.coordinator == nil {
+// markRebootRan tells the cluster that a one-shot runs here, so that no other node runs it. A failure
+// does not prevent the run. It unlocks mu meanwhile.
+func (d *Dispatcher) markRebootRan(ctx context.Context, name string) {
+	c := d.coordinator
+	if c == nil {
 		return
 	}
-	names, c := d.ranAlone, d.coordinator
-	d.ranAlone = nil
-	d.workers.Go(func() {
-		for _, name := range names {
-			ctx, cancel := context.WithTimeout(d.ctx, 10*time.Second)
-			err := c.MarkRebootRan(ctx, name)
-			cancel()
-			if err != nil {
-				d.log.Warn("the run of an @reboot job could not be recorded in the cluster: another node may run it too", "job", name, "error", err)
-			}
+	d.unlocked(func() {
+		ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
+		defer cancel()
+		if err := c.MarkRebootRan(ctx, name); err != nil {
+			d.log.Warn("the run of an @reboot job could not be recorded in the cluster: another node may run it too", "job", name, "error", err)
 		}
 	})
-}
-
-// claimableReboots lists the pending one-shots that are present and not being asked for.
-// mu is held.
-func (d *Dispatcher) claimableReboots() (names []string) {
-	for name, p := range d.reboots {
-		if e := d.configured(name); e != nil && !p.asking {
-			names = append(names, name)
-		}
-	}
-	return names
 }
 
 // settleReboots decides about the pending one-shots; ran says which of them the
@@ -103,7 +88,14 @@ func (d *Dispatcher) settleReboots(ran map[string]bool) {
 	if d.elect && d.view != nil && d.jobSet != "" && d.view.JobSetID() != d.jobSet {
 		return // the coordinator does not have the new job set yet, and would record the old one
 	}
-	d.recordReboots()
+	if names := d.ranAlone; len(names) > 0 && d.elect && d.coordinator != nil {
+		d.ranAlone = nil
+		d.spawn(func() {
+			for _, name := range names {
+				d.markRebootRan(d.ctx, name)
+			}
+		})
+	}
 	if len(d.reboots) == 0 {
 		return
 	}
@@ -139,15 +131,11 @@ func (d *Dispatcher) settleReboots(ran map[string]bool) {
 			claims = append(claims, p)
 		default:
 			p.asking = true
-			d.hold()
-			c := d.coordinator
-			d.workers.Go(func() { d.markReboot(c, p, verdictOf(DecidedRun, v)) })
+			d.spawnBusy(func() { d.markAndFireReboot(p, verdictOf(DecidedRun, v)) })
 		}
 	}
 	if len(claims) > 0 {
-		c := d.coordinator
-		d.hold()
-		d.workers.Go(func() { d.claimReboots(c, claims) })
+		d.spawnBusy(func() { d.claimReboots(claims) })
 	}
 }
 
@@ -169,14 +157,12 @@ func (d *Dispatcher) retireReboot(e *entry, v verdict) {
 }
 
 // claimReboots asks the cluster for Leader one-shots. A grant is the record that they
-// ran, so they run at most once.
-func (d *Dispatcher) claimReboots(c Coordinator, asked []*pendingReboot) {
+// ran, so they run at most once. It unlocks mu meanwhile.
+func (d *Dispatcher) claimReboots(asked []*pendingReboot) {
 	d.recorder.event(Event{Kind: ClaimsAsked, At: d.now(), Asked: len(asked)})
-	verdicts := requestClaims(d.ctx, c, claimsOf(asked), 30*time.Second)
 	again := false
-	d.mu.Lock()
-	for i, p := range asked {
-		v := verdicts[i]
+	for i, v := range d.request(d.ctx, claimsOf(asked), 30*time.Second) {
+		p := asked[i]
 		e := d.configured(p.name)
 		switch {
 		case d.reboots[p.name] != p:
@@ -197,71 +183,40 @@ func (d *Dispatcher) claimReboots(c Coordinator, asked []*pendingReboot) {
 			d.fireReboot(e, v.Token, d.grantedHere())
 		}
 	}
-	d.mu.Unlock()
 	d.askAgain(again, asked...)
 }
 
-// markReboot records a PreferLeader one-shot as run, then runs it.
-func (d *Dispatcher) markReboot(c Coordinator, p *pendingReboot, v verdict) {
-	d.mu.Lock()
+// markAndFireReboot records a PreferLeader one-shot as run, then runs it. It unlocks mu meanwhile.
+func (d *Dispatcher) markAndFireReboot(p *pendingReboot, v verdict) {
 	set := d.jobSet
-	d.mu.Unlock()
-	ctx, cancel := context.WithTimeout(d.ctx, 10*time.Second)
-	err := c.MarkRebootRan(ctx, p.name)
-	cancel()
-	d.mu.Lock()
-	e := d.configured(p.name)
-	again := false
-	switch {
-	case d.reboots[p.name] != p:
-	case d.jobSet != set, e == nil: // a reload came in between: record it under the new job set
-		again = true
-	default:
-		if err != nil {
-			// PreferLeader accepts a duplicate to avoid a miss.
-			d.log.Warn("failed to record the @reboot job in the cluster, running it anyway", "job", p.name, "error", err)
-		}
+	d.markRebootRan(d.ctx, p.name)
+	e, pending := d.configured(p.name), d.reboots[p.name] == p
+	reloaded := d.jobSet != set || e == nil // it must be recorded under the new job set
+	if pending && !reloaded {
 		d.fireReboot(e, 0, v)
 	}
-	d.mu.Unlock()
-	d.askAgain(again, p)
+	d.askAgain(pending && reloaded, p)
 }
 
-// askAgain allows pending one-shots to be claimed again, after a delay if pause is set, and releases
-// their goroutine's hold.
+// askAgain allows pending one-shots to be claimed again. If pause is set, it first waits without mu.
 func (d *Dispatcher) askAgain(pause bool, asked ...*pendingReboot) {
 	if pause {
-		d.mu.Lock()
-		changed := d.changed
-		d.mu.Unlock()
-		d.pauseClaims(rebootPause, changed)
+		d.pauseClaims(rebootPause, d.changed)
 	}
-	d.mu.Lock()
-	defer d.mu.Unlock()
 	for _, p := range asked {
 		p.asking = false
 	}
-	d.release()
 	d.wakeLoop()
 }
 
-// takeReboot makes a manual start of a pending one-shot its boot run, and records that in
-// the cluster before the launch. It returns the error of startable.
-func (d *Dispatcher) takeReboot(ctx context.Context, name string) error {
-	d.mu.Lock()
-	err := d.startable(name)
-	pending, c := err == nil && d.reboots[name] != nil, d.coordinator
-	if pending {
-		delete(d.reboots, name)
-		d.record(d.entries[name].bootFiring(), verdict{outcome: DecidedRetired, code: CodeManual,
-			reason: "a manual start counted as its boot run", owner: d.node()})
+// takeReboot makes a manual start of a pending one-shot its boot run, and records that in the cluster. It
+// unlocks mu meanwhile.
+func (d *Dispatcher) takeReboot(ctx context.Context, name string) {
+	if d.startable(name) != nil || d.reboots[name] == nil {
+		return
 	}
-	d.mu.Unlock()
-	if !pending || c == nil {
-		return err
-	}
-	if err := c.MarkRebootRan(ctx, name); err != nil {
-		d.log.Warn("manual start of an @reboot job could not be recorded in the cluster", "job", name, "error", err)
-	}
-	return nil
+	delete(d.reboots, name)
+	d.record(d.entries[name].bootFiring(), verdict{outcome: DecidedRetired, code: CodeManual,
+		reason: "a manual start counted as its boot run", owner: d.node()})
+	d.markRebootRan(ctx, name)
 }

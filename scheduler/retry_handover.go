@@ -80,24 +80,20 @@ func claimedAt(failed *history.Run) time.Time {
 // So both also claim a key that depends only on the round. That key may be too old for the voters, so
 // only a vote for another process counts. Lease stores can't take it, because they close older instants.
 func (d *Dispatcher) claimRetry(r *retryState, answered func(election.Verdict)) {
-	c, e := d.coordinator, r.entry
+	e := r.entry
 	keys := []election.Firing{election.Firing{Job: e.name, At: claimedAt(r.failure)}.Claim(retryClaims + r.count)}
 	if e.chain != nil && !r.at.IsZero() && !d.usesLease() {
 		round := firing{entry: e, at: r.at, repeat: r.repeat}
 		keys = append(keys, round.claim().Claim(roundClaims+r.count))
 	}
-	d.hold()
-	d.workers.Go(func() {
-		verdicts := requestClaims(d.ctx, c, keys, claimTimeout)
+	d.spawnBusy(func() {
+		verdicts := d.request(d.ctx, keys, claimTimeout)
 		v := verdicts[0]
 		if round := verdicts[len(keys)-1]; v.Outcome == election.Granted && round.Outcome != election.Granted && round.HolderID != "" {
 			v = round
 		}
-		d.mu.Lock()
-		defer d.mu.Unlock()
 		answered(v)
 		d.touch(e)
-		d.release()
 	})
 }
 
@@ -106,18 +102,15 @@ func (d *Dispatcher) retryClaimed(r *retryState, f *firing, answer election.Verd
 	if r.phase == retryCancelled || r.entry.job == nil {
 		return
 	}
-	if answer.Token != 0 {
-		r.token = answer.Token
-	}
-	switch {
-	case answer.Outcome == election.Granted || answer.Outcome == election.Pending && d.ignoresPending(r.entry.job) || d.ignoresFence(r, answer):
+	r.token = cmp.Or(answer.Token, r.token)
+	if answer.Outcome == election.Granted || answer.Outcome == election.Pending && d.ignoresPending(r.entry.job) || d.ignoresFence(r, answer) {
 		d.retryNow(r, f, run)
-	default:
-		r.denied, r.holder = answer.Outcome == election.Denied, answer.Holder
-		d.deferRetry(r, f, election.Decision{Code: CodeUnsettled, Reason: cmp.Or(answer.Reason, "no majority answered"), Owner: answer.Holder})
-		if r.denied { // the holder will share its record
-			d.arm(r, holderWait)
-		}
+		return
+	}
+	r.denied, r.holder = answer.Outcome == election.Denied, answer.Holder
+	d.deferRetry(r, f, election.Decision{Code: CodeUnsettled, Reason: cmp.Or(answer.Reason, "no majority answered"), Owner: answer.Holder})
+	if r.denied { // the holder will share its record
+		d.arm(r, holderWait)
 	}
 }
 

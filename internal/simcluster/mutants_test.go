@@ -77,9 +77,9 @@ var mutants = []mutant{
 	{"a moved job has no past", "scheduler/open.go", "if e.job == nil || job != nil && job.Enabled && identityOf(e.job) == identityOf(job) {",
 		"if MUTANT && job != nil || e.job == nil || job != nil && job.Enabled && identityOf(e.job) == identityOf(job) {", byTwice, "reloads"},
 	{"late start", "scheduler/open.go", "		case !d.mayClaim(job, v):", "		case MUTANT || !d.mayClaim(job, v):", byChange, ""},
-	{"claims are repeated", "scheduler/claim.go", "			d.pending(f, CodeUnsettled, v.Reason)\n			pending = append(pending, f)\n",
-		"			d.pending(f, CodeUnsettled, v.Reason)\n			if !MUTANT {\n				pending = append(pending, f)\n			}\n", byLoss, ""},
-	{"no overlap across nodes", "scheduler/claim.go", `if job := f.entry.job; v.RunningOn != "" &&`, `if job := f.entry.job; !MUTANT && v.RunningOn != "" &&`, byChange, ""},
+	{"claims are repeated", "scheduler/claim.go", "d.pending(f, CodeUnsettled, v.Reason)\n		return false\n",
+		"d.pending(f, CodeUnsettled, v.Reason)\n		return MUTANT\n", byLoss, ""},
+	{"no overlap across nodes", "scheduler/claim.go", `v.RunningOn != "" &&`, `!MUTANT && v.RunningOn != "" &&`, byChange, ""},
 	{"losses are recorded", "scheduler/open_missed.go", "		d.record(&x.firing, x.missVerdict())\n		return\n", "		if !MUTANT {\n			d.record(&x.firing, x.missVerdict())\n		}\n		return\n", byLoss, ""},
 	// Shared limits.
 	{"slots are confirmed", "scheduler/slots/exchange.go", "if read && slices.Contains(confirmed, k) {", "if read && (MUTANT || slices.Contains(confirmed, k)) {", byLimit, ""},
