@@ -90,7 +90,7 @@ func (d *Dispatcher) newProposal(a Approval) (r history.Run, err error) {
 	}
 	e, at := d.entries[a.Job], a.At.UTC()
 	if at.IsZero() {
-		at = e.oldestOwed()
+		at = e.owedFirings().first()
 	}
 	step := d.evaluator().step(e.name, at)
 	r = history.Run{ID: newRunID(d.now()), Job: e.name, Firing: at, Repeat: step.repeat, Trigger: string(TriggerManual), StartedAt: d.now(), By: a.By}

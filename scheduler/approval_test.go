@@ -15,7 +15,7 @@ import (
 func awaitingApproval(t *testing.T, co *fakeCoordinator) *harness {
 	h, store := newHarness(t), history.NewMemory()
 	store.OnChange(func() {})
-	h.cfg.History, h.recorder.history = store, store
+	h.cfg.History = store
 	h.offset.Store(int64(time.Until(oneOClock) - time.Second/2))
 	h.begin(true, co, testJob(t, "prepare", "0 5 * * *", policy(election.Leader)),
 		testJob(t, "ask", "0 5 * * *", policy(election.Leader), after("prepare"), func(j *Job) { j.Approval = true }))

@@ -8,13 +8,13 @@ import (
 	"github.com/yacron2/yacron2/scheduler/schedule"
 )
 
-// backlog is a set of firings of one job: all those of its schedule from the first to the last of each
-// span. Spans are in order, and there are other firings between them. A backlog is never changed.
-type backlog []history.Span
+// firingSet is a set of firings of one job: all those of its schedule from the first to the last of each
+// span. Spans are in order, and there are other firings between them. A firingSet is never changed.
+type firingSet []history.Span
 
 var everySecond, _ = schedule.Parse("* * * * * * *", schedule.DayMatchAnd) // a valid constant
 
-// grid and gridZone return the schedule by which the spans of a backlog are read. A round of a chain can
+// grid and gridZone return the schedule by which the spans of a set are read. A round of a chain can
 // start at any second, manually or by a schedule from before a reload.
 func (j *Job) grid() *schedule.Schedule {
 	if j.step() {
@@ -41,9 +41,9 @@ func (j *Job) firesAt(at time.Time) bool {
 	return j.Schedule.Next(at.Add(-time.Second), j.Location).Equal(at)
 }
 
-// with returns the backlog with the firings from first to last.
-func (b backlog) with(j *Job, first, last time.Time) backlog {
-	out := make(backlog, 0, len(b)+1)
+// with returns the set with the firings from first to last.
+func (b firingSet) with(j *Job, first, last time.Time) firingSet {
+	out := make(firingSet, 0, len(b)+1)
 	for i, s := range b {
 		if last.Before(s.First) && !j.following(last).Equal(s.First) {
 			return append(append(out, history.Span{First: first, Last: last}), b[i:]...)
@@ -57,9 +57,9 @@ func (b backlog) with(j *Job, first, last time.Time) backlog {
 	return append(out, history.Span{First: first, Last: last})
 }
 
-// without returns the backlog without its firings from first to last, which need not be in it.
-func (b backlog) without(j *Job, first, last time.Time) backlog {
-	var out backlog
+// without returns the set without its firings from first to last, which need not be in it.
+func (b firingSet) without(j *Job, first, last time.Time) firingSet {
+	var out firingSet
 	for _, s := range b {
 		if s.Last.Before(first) || s.First.After(last) {
 			out = append(out, s)
@@ -76,28 +76,37 @@ func (b backlog) without(j *Job, first, last time.Time) backlog {
 }
 
 // before returns the firings before an instant.
-func (b backlog) before(j *Job, at time.Time) backlog {
+func (b firingSet) before(j *Job, at time.Time) firingSet {
 	return b.without(j, at, at.AddDate(1000, 0, 0))
 }
 
 // outside returns the firings that were not due during a pause.
-func (b backlog) outside(j *Job, p history.Pause) backlog {
+func (b firingSet) outside(j *Job, p history.Pause) firingSet {
 	if p.Until.IsZero() {
 		return b.before(j, p.Since)
 	}
 	return b.without(j, p.Since, p.Until.Add(-1))
 }
 
-// has reports whether a firing of the job is in the backlog.
-func (b backlog) has(at time.Time) bool {
-	return slices.ContainsFunc(b, func(s history.Span) bool { return !at.Before(s.First) && !at.After(s.Last) })
+// has reports whether a firing of the job is in the set.
+func (b firingSet) has(at time.Time) bool {
+	return slices.ContainsFunc(b, func(s history.Span) bool { return within(s, at) })
 }
 
-// first and last return the oldest and the newest firing of a backlog that is not empty.
-func (b backlog) first() time.Time { return b[0].First }
-func (b backlog) last() time.Time  { return b[len(b)-1].Last }
+func within(s history.Span, at time.Time) bool { return !at.Before(s.First) && !at.After(s.Last) }
 
-func (b backlog) count(j *Job) (n int64) {
+// first returns the oldest firing, zero if there is none.
+func (b firingSet) first() time.Time {
+	if len(b) == 0 {
+		return time.Time{}
+	}
+	return b[0].First
+}
+
+// last returns the newest firing. The set must not be empty.
+func (b firingSet) last() time.Time { return b[len(b)-1].Last }
+
+func (b firingSet) count(j *Job) (n int64) {
 	for _, s := range b {
 		n += j.grid().Count(s.First.Add(-time.Second), s.Last, j.gridZone())
 	}
@@ -105,7 +114,7 @@ func (b backlog) count(j *Job) (n int64) {
 }
 
 // newest returns the oldest of the newest n firings.
-func (b backlog) newest(j *Job, n int) (at time.Time) {
+func (b firingSet) newest(j *Job, n int) (at time.Time) {
 	for i := len(b) - 1; i >= 0 && n > 0; i-- {
 		list, _ := j.grid().Newest(b[i].First.Add(-time.Second), b[i].Last, j.gridZone(), n)
 		at = list[0]

@@ -171,20 +171,11 @@ func (d *Dispatcher) restoreRounds() {
 // oldestRound returns the oldest round for which a job of a chain may be claimed without owing it now: one
 // that has yet to start, is retried, or whose run may get lost. It is zero if there is none. mu is held.
 func (d *Dispatcher) oldestRound(e *entry) (oldest time.Time) {
-	if e.chain == nil {
+	if e.chain == nil || e.job == nil {
 		return oldest
 	}
 	for _, first := range e.chain.firsts {
-		oldest = earliest(oldest, first.oldestOwed())
+		oldest = earliest(oldest, first.owedFirings().first())
 	}
-	if e.retrying() {
-		oldest = earliest(oldest, e.retry.at)
-	}
-	if e.handover != nil {
-		oldest = earliest(oldest, e.handover.Firing)
-	}
-	for _, run := range d.cfg.History.Running(e.name) {
-		oldest = earliest(oldest, run.Firing)
-	}
-	return oldest
+	return earliest(append(d.roundsOf(e), oldest)...)
 }

@@ -54,8 +54,8 @@ func (d *Dispatcher) dropDefinitions(c *jobChain, run *history.Run) {
 
 // roundsOf returns the rounds in which a job has something left to do. mu is held.
 func (d *Dispatcher) roundsOf(e *entry) (rounds []time.Time) {
-	if e.owed != nil && e.job.step() {
-		for _, span := range e.owed.list {
+	if e.job.step() {
+		for _, span := range e.owedFirings() {
 			for at := span.First; !at.After(span.Last); at = at.Add(time.Second) {
 				rounds = append(rounds, at)
 			}

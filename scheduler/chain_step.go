@@ -29,7 +29,7 @@ func (s *evaluator) reviewStep(e *entry, now time.Time) (waits string) {
 	if mine {
 		s.limitOwed(e)
 	}
-	for e.owed != nil && len(e.owed.list) > 0 && !e.owed.busy && e.owed.granted == nil {
+	for len(e.owedFirings()) > 0 && !e.owed.busy && e.owed.granted == nil {
 		at := e.owed.list.first()
 		step := s.step(e.name, at)
 		stopped := step.Run == nil && (step.State == StepBlocked || step.State == StepSkipped)
@@ -174,7 +174,7 @@ func (d *Dispatcher) endRound(e *entry, r *history.Run) error {
 	if r.Outcome == history.Cancelled && r.Trigger == string(TriggerAfter) {
 		kind = RunAbandoned
 	}
-	d.recorder.event(Event{Kind: kind, At: now, Job: e.job, RunID: r.ID, Trigger: Trigger(r.Trigger), Firing: r.Firing, Attempt: 1, Chained: true,
+	d.emit(Event{Kind: kind, At: now, Job: e.job, RunID: r.ID, Trigger: Trigger(r.Trigger), Firing: r.Firing, Attempt: 1, Chained: true,
 		Run: r, Result: &run.Result{StartedAt: now, FinishedAt: now}, RetryAt: d.nextAttempt(e, r),
 		Permanent: r.Outcome != history.Success && !d.expectRetry(e, r)})
 	d.evaluator().follow(r)

@@ -49,7 +49,7 @@ func (d *Dispatcher) settleClaims(batch []*firing) {
 		changed, delay := d.changed, pause
 		ask, wait, limit := d.claimable(batch)
 		if len(ask) > 0 {
-			d.recorder.event(Event{Kind: ClaimsAsked, At: d.now(), Asked: len(ask)})
+			d.emit(Event{Kind: ClaimsAsked, At: d.now(), Asked: len(ask)})
 			for i, v := range d.request(d.ctx, claimsOf(ask), min(limit, claimTimeout)) {
 				if !d.claimAnswered(ask[i], v) {
 					wait = append(wait, ask[i])
@@ -91,9 +91,9 @@ func (d *Dispatcher) claimable(batch []*firing) (ask, wait []*firing, limit time
 		case d.phase > phaseRunning:
 			d.record(f, miss(election.CodeStopping, "the agent stopped before its claim was settled"))
 		case prefer && !f.asked.IsZero() && d.cfg.History.Settled(job.Name, f.at):
-			d.record(f, verdict{outcome: DecidedDenied, code: CodeDenied, reason: "another node has run this firing or recorded that it was missed"})
+			d.record(f, Decided{Outcome: DecidedDenied, Code: CodeDenied, Reason: "another node has run this firing or recorded that it was missed"})
 		case prefer && v.Action == election.Run && (f.refused || !now.Before(until) || !d.mustClaim(job)):
-			d.fire(f, 0, verdictOf(DecidedRun, v)) // PreferLeader accepts a duplicate to avoid a miss
+			d.fire(f, 0, decidedBy(DecidedRun, v)) // PreferLeader accepts a duplicate to avoid a miss
 		case now.After(deadline(job, f.at)):
 			d.recordMiss(f, unsettled(f, job))
 		case f.refused, d.coordinator == nil, v.Action != election.Run && v.Code == election.CodeConflict:
@@ -153,26 +153,26 @@ func (d *Dispatcher) claimAnswered(f *firing, v election.Verdict) (over bool) {
 	return true
 }
 
-// grantedHere is the verdict on a granted firing.
-func (d *Dispatcher) grantedHere() verdict {
-	return verdict{outcome: DecidedRun, code: CodeGranted, owner: d.node(),
-		reason: "the cluster granted this firing to this node"}
+// grantedHere is the decision on a granted firing.
+func (d *Dispatcher) grantedHere() Decided {
+	return Decided{Outcome: DecidedRun, Code: CodeGranted, Owner: d.node(),
+		Reason: "the cluster granted this firing to this node"}
 }
 
-// runningElsewhere is the verdict on a granted firing of a job that a peer still runs.
+// runningElsewhere is the decision on a granted firing of a job that a peer still runs.
 // Replace ends instances of its own node only, so it waits like Forbid.
-func runningElsewhere(node string, job *Job) verdict {
-	return verdict{outcome: DecidedSkipped, code: CodeRunningElsewhere, owner: node,
-		reason: fmt.Sprintf("the job is still running on %s, and concurrencyPolicy is %s", node, job.ConcurrencyPolicy)}
+func runningElsewhere(node string, job *Job) Decided {
+	return Decided{Outcome: DecidedSkipped, Code: CodeRunningElsewhere, Owner: node,
+		Reason: fmt.Sprintf("the job is still running on %s, and concurrencyPolicy is %s", node, job.ConcurrencyPolicy)}
 }
 
-// denied returns the verdict for a firing that the cluster did not grant. If no holder is known (votes
+// denied returns the decision for a firing that the cluster did not grant. If no holder is known (votes
 // were split, or voters lacked the state to vote), the firing is missed.
-func denied(v election.Verdict) verdict {
+func denied(v election.Verdict) Decided {
 	if v.Holder == "" {
 		return miss(cmp.Or(v.Code, CodeDenied), cmp.Or(v.Reason, "the cluster did not grant this firing to this node"))
 	}
-	return verdict{outcome: DecidedDenied, code: CodeDenied, reason: cmp.Or(v.Reason, "this firing is held by "+v.Holder), owner: v.Holder}
+	return Decided{Outcome: DecidedDenied, Code: CodeDenied, Reason: cmp.Or(v.Reason, "this firing is held by "+v.Holder), Owner: v.Holder}
 }
 
 // pending notes why a firing is not settled yet. mu is held.
@@ -182,11 +182,11 @@ func (d *Dispatcher) pending(f *firing, code, reason string) {
 		return
 	}
 	f.code, f.reason = code, reason
-	d.record(f, verdict{outcome: DecidedPending, code: code, reason: reason})
+	d.record(f, Decided{Outcome: DecidedPending, Code: code, Reason: reason})
 }
 
-// unsettled is the verdict on a firing whose claim was not settled in time.
-func unsettled(f *firing, job *Job) verdict {
+// unsettled is the decision on a firing whose claim was not settled in time.
+func unsettled(f *firing, job *Job) Decided {
 	return miss(cmp.Or(f.code, CodeUnsettled), fmt.Sprintf(
 		"not granted within the starting deadline of %s: %s", job.StartingDeadline, cmp.Or(f.reason, "no node was reachable")))
 }

@@ -109,8 +109,8 @@ func TestClaims(t *testing.T) {
 			wait(10 * time.Minute)
 			equal(t, "starts", h.runner.of("j"), nil)
 			equal(t, "missed", h.history.missedOf("j"), []string{"01:00:00 unsettled"})
-			if s, _ := h.Job("j"); s.LastMissed.Reason != "not granted within the starting deadline of 10s: 1 of 3 votes, 2 are needed" {
-				t.Errorf("reason %q", s.LastMissed.Reason)
+			if reason := h.history.missed[0].Reason; reason != "not granted within the starting deadline of 10s: 1 of 3 votes, 2 are needed" {
+				t.Errorf("reason %q", reason)
 			}
 			last := c.asked[len(c.asked)-1]
 			if n := len(c.asked); n < 5 || last.At.IsZero() {

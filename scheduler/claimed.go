@@ -4,12 +4,14 @@ import (
 	"cmp"
 	"maps"
 	"slices"
-	"sort"
 	"time"
+
+	"github.com/yacron2/yacron2/scheduler/history"
 )
 
 const (
-	// spansKept bounds each list of spans. Voters and stores refuse old instants on their own.
+	// spansKept bounds each set of claimed or returned firings. Only late claims and clock steps leave gaps in
+	// them, and voters and stores refuse old instants on their own.
 	spansKept = 16
 	// absentKept bounds how many removed jobs are remembered.
 	absentKept = 10000
@@ -26,19 +28,16 @@ type claimedSet map[string]*claimedSpans
 
 // claimedSpans are the claims of one job.
 type claimedSpans struct {
-	current []span // consecutive firings since the last clock step, in ascending order
-	earlier []span // one for each period between clock steps
-	newest  int64  // the instant added last
+	current firingSet // since the last clock step
+	earlier firingSet // one span for each period between clock steps; they may overlap
+	newest  time.Time // the firing added last
 }
-
-// span is a range of instants, both ends included, in Unix nanoseconds.
-type span struct{ from, to int64 }
 
 // clockSet ends the current period.
 func (c claimedSet) clockSet() {
 	for _, s := range c {
-		if n := len(s.current); n > 0 {
-			s.earlier = append(s.earlier, span{s.current[0].from, s.current[n-1].to})
+		if len(s.current) > 0 {
+			s.earlier = append(s.earlier, history.Span{First: s.current.first(), Last: s.current.last()})
 			s.earlier, s.current = s.earlier[max(0, len(s.earlier)-spansKept):], nil
 		}
 	}
@@ -46,27 +45,20 @@ func (c claimedSet) clockSet() {
 
 // has reports whether the job's firing at the instant was claimed, or lies in a gap that is no longer kept.
 func (c claimedSet) has(job string, at time.Time) bool {
-	s, ns := c[job], at.UnixNano()
-	contains := func(x span) bool { return x.from <= ns && ns <= x.to }
-	return s != nil && (slices.ContainsFunc(s.current, contains) || slices.ContainsFunc(s.earlier, contains))
+	s := c[job]
+	return s != nil && (s.current.has(at) || s.earlier.has(at))
 }
 
 // add records the job's firing at the instant.
 func (c claimedSet) add(job *Job, at time.Time) {
-	s, ns := c[job.Name], at.UnixNano()
-	if s == nil {
-		s = new(claimedSpans)
-		c[job.Name] = s
+	s := cmp.Or(c[job.Name], new(claimedSpans))
+	c[job.Name], s.newest = s, at
+	from := at
+	if job.step() { // steps run their rounds in order, and a round can begin at any second
+		from = earliest(at, s.current.first())
 	}
-	s.newest = ns
-	i := sort.Search(len(s.current), func(i int) bool { return s.current[i].from > ns })
-	// Steps run their rounds in order, and a round can begin at any second.
-	if i > 0 && (job.step() || ns <= s.current[i-1].to || job.following(time.Unix(0, s.current[i-1].to)).Equal(at)) {
-		s.current[i-1].to = max(s.current[i-1].to, ns)
-		return
-	}
-	if s.current = slices.Insert(s.current, i, span{ns, ns}); len(s.current) > spansKept {
-		s.current = slices.Replace(s.current, 0, 2, span{s.current[0].from, s.current[1].to})
+	if s.current = s.current.with(job, from, at); len(s.current) > spansKept {
+		s.current = s.current.with(job, s.current[0].First, s.current[1].Last)
 	}
 }
 
@@ -76,7 +68,7 @@ func (c claimedSet) forget(present map[string]*entry) {
 		return
 	}
 	gone := slices.DeleteFunc(slices.Collect(maps.Keys(c)), func(name string) bool { return present[name] != nil })
-	slices.SortFunc(gone, func(a, b string) int { return cmp.Compare(c[a].newest, c[b].newest) })
+	slices.SortFunc(gone, func(a, b string) int { return c[a].newest.Compare(c[b].newest) })
 	for _, name := range gone[:max(0, len(gone)-absentKept)] {
 		delete(c, name)
 	}

@@ -47,7 +47,7 @@ func (d *Dispatcher) clockStepped(step time.Duration, now time.Time) {
 		d.jump.from, d.jump.to = now.Add(-step), now
 	}
 	d.log.Warn("the wall clock was set "+direction, "by", step.Abs().Round(time.Millisecond))
-	d.recorder.event(Event{Kind: ClockStepped, At: now, Step: step})
+	d.emit(Event{Kind: ClockStepped, At: now})
 }
 
 // jumpedOver reports whether the clock has jumped over an instant. mu is held.

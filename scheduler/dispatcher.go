@@ -190,6 +190,7 @@ func NewDispatcher(cfg DispatcherConfig) (*Dispatcher, error) {
 		cfg:      cfg,
 		log:      cfg.Logger.Named("dispatcher"),
 		environ:  inheritedEnvironment(environ),
+		recorder: newRecorder(),
 		wake:     make(chan struct{}, 1),
 		entries:  make(map[string]*entry),
 		claimed:  make(claimedSet),
@@ -206,8 +207,6 @@ func NewDispatcher(cfg DispatcherConfig) (*Dispatcher, error) {
 	d.live.running = make(map[string]int)
 	d.slots = d.newSlots()
 	d.logs.limit = logBytes
-	d.recorder = newRecorder(cfg.History, cfg.Events, d.log)
-	d.recorder.wrote = d.jobsChanged // a step may wait for the record
 	d.launcher.width = max(4, runtime.GOMAXPROCS(0))
 	return d, nil
 }

@@ -12,7 +12,7 @@
 //	claim   claim.go   get the cluster's grant, for Leader and PreferLeader jobs
 //	launch  launch.go  apply the concurrency policy, and start the process
 //	finish  finish.go  wait for the process, store the outcome, and plan a retry
-//	record  record.go  keep the verdict of each stage, store misses, and deliver events
+//	record  record.go  keep the decision of each stage, store misses, and deliver events
 //
 // A firing that can't proceed waits in one of four places. The loop reviews them (review.go), and returns
 // the firing to the claim or launch stage:

@@ -174,7 +174,7 @@ func (d *Dispatcher) adoptOwed(o history.Owed) {
 	if e == nil {
 		return
 	}
-	for _, s := range backlog(o.Spans).before(e.job, d.startedAt) {
+	for _, s := range firingSet(o.Spans).before(e.job, d.startedAt) {
 		d.owe(e, s.First, s.Last)
 	}
 }
@@ -198,7 +198,7 @@ func (d *Dispatcher) catchUp(shared bool, from, to time.Time) {
 		if first.IsZero() || last.Before(first) {
 			continue
 		}
-		list := backlog{{First: first, Last: last}}
+		list := firingSet{{First: first, Last: last}}
 		if p, ok := d.cfg.History.Pause(e.name); ok {
 			list = list.outside(job, p)
 		}

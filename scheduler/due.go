@@ -12,27 +12,22 @@ import (
 // tick fires what is due. The late claims are asked for first. mu is held.
 func (d *Dispatcher) tick(now time.Time, claims []*firing) {
 	due := d.table.Due(now)
-	if len(due) > 0 {
-		defer d.cfg.History.Due()
-	}
-	for _, batch := range due {
-		for i := range batch.Missed {
-			d.supersede(&batch.Missed[i], now)
+	for _, x := range due {
+		e := d.entries[x.Job.Name]
+		if e == nil || e.job != x.Job {
+			continue
 		}
-		for _, job := range batch.Jobs {
-			e := d.entries[job.Name]
-			if e == nil || e.job != job {
-				continue
-			}
-			f := &firing{entry: e, at: batch.At, trigger: TriggerSchedule}
-			if d.decide(f, now) {
-				claims = append(claims, f)
-			}
+		if len(x.Missed) > 0 && !d.ignores(e.job) {
+			d.supersede(e, x, now)
 		}
-		d.claim(claims)
-		claims = nil
+		if f := (&firing{entry: e, at: x.At, trigger: TriggerSchedule}); d.decide(f, now) {
+			claims = append(claims, f)
+		}
 	}
 	d.claim(claims)
+	if len(due) > 0 {
+		d.cfg.History.Due()
+	}
 }
 
 // decide handles one due firing, and reports whether it has to be claimed. mu is held.
@@ -56,7 +51,7 @@ func (d *Dispatcher) decide(f *firing, now time.Time) bool {
 	case d.queues(f, v, now):
 		d.queue(f, v, now)
 	case !d.mayClaim(job, v):
-		d.record(f, verdictOf(DecidedSkipped, v))
+		d.record(f, decidedBy(DecidedSkipped, v))
 		silent := v.Owner != "" && d.cfg.Silent(v.Owner)
 		if silent && job.ClusterPolicy == election.PreferLeader {
 			break // its owner claims nothing either, so it is unknown whether it ran
@@ -78,7 +73,7 @@ func (d *Dispatcher) decide(f *firing, now time.Time) bool {
 	case d.needsClaim(job):
 		d.fireUnclaimed(f, v)
 	default:
-		d.fire(f, 0, verdictOf(DecidedRun, v))
+		d.fire(f, 0, decidedBy(DecidedRun, v))
 	}
 	return false
 }
@@ -95,9 +90,9 @@ func (d *Dispatcher) skipExcluded(f *firing, now time.Time) {
 	}
 	switch {
 	case !unavailable:
-		d.record(f, verdictOf(DecidedSkipped, job.Nodes.Excluded()))
+		d.record(f, decidedBy(DecidedSkipped, job.Nodes.Excluded()))
 	case !d.skipPaused(f, now):
-		d.record(f, verdictOf(DecidedMissed, job.Nodes.Unavailable()))
+		d.record(f, decidedBy(DecidedMissed, job.Nodes.Unavailable()))
 	}
 }
 
@@ -116,11 +111,11 @@ func (d *Dispatcher) skipFailed(f *firing) bool {
 	return true
 }
 
-// unclaimed is the verdict on a firing that is not this node's, if no node runs it.
-func unclaimed(v election.Decision) verdict {
-	lost := verdictOf(DecidedMissed, v)
+// unclaimed is the decision on a firing that is not this node's, if no node runs it.
+func unclaimed(v election.Decision) Decided {
+	lost := decidedBy(DecidedMissed, v)
 	if v.Code == election.CodeNotLeader || v.Code == election.CodeNotOwner || v.Code == election.CodeTwin {
-		lost.code, lost.reason = CodeUnclaimed, "no node claimed it; when it was due: "+v.Reason
+		lost.Code, lost.Reason = CodeUnclaimed, "no node claimed it; when it was due: "+v.Reason
 	}
 	return lost
 }
@@ -144,9 +139,9 @@ func (d *Dispatcher) prepareClaim(f *firing) bool {
 // claimedBefore decides about a firing that this process has claimed before. mu is held.
 func (d *Dispatcher) claimedBefore(f *firing) {
 	v := skip(CodeAlreadyClaimed, "the clock was set back, and this firing was claimed before")
-	if last := f.entry.decided.newest(); last == nil || last.Code != v.code {
+	if last := f.entry.decided.newest(); last == nil || last.Code != v.Code {
 		d.log.Warn("skipping firings that were claimed before the clock was set back", "job", f.entry.name,
-			"firing", f.at.Format(time.RFC3339), "reason", v.reason)
+			"firing", f.at.Format(time.RFC3339), "reason", v.Reason)
 	}
 	d.record(f, v)
 }
@@ -155,31 +150,27 @@ func (d *Dispatcher) claimedBefore(f *firing) {
 // asked. mu is held.
 func (d *Dispatcher) fireUnclaimed(f *firing, v election.Decision) {
 	d.claimed.add(f.entry.job, f.at)
-	d.fire(f, 0, verdictOf(DecidedRun, v))
+	d.fire(f, 0, decidedBy(DecidedRun, v))
 }
 
 // supersede records the older firings of a job that is due several times, after a late
 // wake-up. What this node knows of the cluster is as old as its sleep, so firings of clustered
 // jobs are left open: other nodes may have run them. mu is held.
-func (d *Dispatcher) supersede(m *Missed, now time.Time) {
-	e := d.entries[m.Job.Name]
-	if e == nil || e.job != m.Job || len(m.At) == 0 || d.ignores(m.Job) {
-		return
-	}
-	if d.canCatchUp(&firing{entry: e, at: m.At[0]}) || m.Job.limited() && d.needsClaim(m.Job) && !d.jumpedOver(m.At[0]) {
-		d.owe(e, m.First, m.At[len(m.At)-1])
-		if e.owed != nil && d.needsClaim(m.Job) {
+func (d *Dispatcher) supersede(e *entry, m Due, now time.Time) {
+	shared := d.needsClaim(e.job)
+	if d.canCatchUp(&firing{entry: e, at: m.Missed[0]}) || e.job.limited() && shared && !d.jumpedOver(m.Missed[0]) {
+		d.owe(e, m.First, m.Missed[len(m.Missed)-1])
+		if e.owed != nil && shared {
 			e.owed.from = now.Add(propagationDelay) // other nodes may have run them: wait for their records
 		}
 		return
 	}
-	shared := d.needsClaim(m.Job)
-	mine := d.mayClaim(m.Job, d.ownership(m.Job))
+	mine := d.mayClaim(e.job, d.ownership(e.job))
 	if shared && !mine {
 		window := deadline(e.job, now).Sub(now)
-		m.At = append(m.At, d.table.Past(e.job, now.Add(-window-1), m.At[0].Add(-1))...)
+		m.Missed = append(m.Missed, d.table.Past(e.job, now.Add(-window-1), m.Missed[0].Add(-1))...)
 	}
-	for i, at := range m.At {
+	for i, at := range m.Missed {
 		reason := fmt.Sprintf("noticed %s late, when a newer firing was also due", formatDelay(now, at))
 		if i == 0 && m.Unlisted > 0 {
 			reason += fmt.Sprintf("; %d earlier firings were also missed", m.Unlisted)

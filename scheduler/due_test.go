@@ -109,9 +109,8 @@ func TestMissedFiringsTellWhy(t *testing.T) {
 		wait(9 * time.Minute)
 		h.offset.Add(int64(2 * time.Minute))
 		wait(clockCheck)
-		s, _ := h.Job("j")
-		if s.LastMissed == nil || s.LastMissed.Reason != "1m5s late, the starting deadline is 0s" {
-			t.Errorf("missed %+v", s.LastMissed)
+		if missed := h.history.missed; len(missed) != 1 || missed[0].Reason != "1m5s late, the starting deadline is 0s" {
+			t.Errorf("missed %+v", missed)
 		}
 		if n := h.kinds(FiringMissed, "j"); n != 1 {
 			t.Errorf("%d events", n)

@@ -1,8 +1,12 @@
 package scheduler
 
 import (
+	"sync"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/yacron2/yacron2/internal/notify"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/run"
 )
@@ -22,7 +26,7 @@ const (
 	RebootRetired EventKind = "reboot-retired" // a pending one-shot will not run here; Decision is set
 	ViewChanged   EventKind = "view-changed"   // the coordinator has a new view
 	ClaimsAsked   EventKind = "claims-asked"   // the cluster is asked for Asked firings, new or once more
-	ClockStepped  EventKind = "clock-stepped"  // the wall clock was set by Step
+	ClockStepped  EventKind = "clock-stepped"  // the wall clock was set
 )
 
 // Event is a notification from the Dispatcher. The values that it points to must not be changed.
@@ -49,5 +53,78 @@ type Event struct {
 	Missed   *history.Missed
 	Decision *Decided
 	Asked    int
-	Step     time.Duration
+}
+
+// emit queues an event for DispatcherConfig.Events. It may be called without mu.
+func (d *Dispatcher) emit(e Event) {
+	if d.cfg.Events != nil {
+		d.recorder.add(func() { d.cfg.Events(e) })
+	}
+}
+
+// store queues a write to a job's history, ahead of the events that are emitted later.
+func (d *Dispatcher) store(job *Job, write func() error) {
+	d.recorder.add(func() {
+		d.logHistoryError(job, write())
+		d.jobsChanged(job.Name) // a step may wait for the record
+	})
+}
+
+// recorderLimit bounds the queue for a slow disk or receiver. It fits several ticks of 10,000 jobs each.
+const recorderLimit = 65536
+
+// recorder calls functions in order, from one goroutine, so that no tick waits for a disk or for a receiver.
+// It is no channel, because the buffer would take memory even while it is empty.
+type recorder struct {
+	wake chan struct{}
+	done chan struct{}
+
+	mu      sync.Mutex
+	queue   []func()
+	dropped int
+	ended   bool
+}
+
+func newRecorder() *recorder {
+	return &recorder{wake: make(chan struct{}, 1), done: make(chan struct{})}
+}
+
+func (r *recorder) add(f func()) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if len(r.queue) < recorderLimit {
+		r.queue = append(r.queue, f)
+	} else {
+		r.dropped++
+	}
+	notify.Send(r.wake)
+}
+
+// run works off the queue until stop.
+func (r *recorder) run(log hclog.Logger) {
+	defer close(r.done)
+	for range r.wake {
+		r.mu.Lock()
+		batch, dropped, ended := r.queue, r.dropped, r.ended
+		r.queue, r.dropped = nil, 0
+		r.mu.Unlock()
+		if dropped > 0 {
+			log.Warn("history or event receivers are too slow, records were dropped", "dropped", dropped)
+		}
+		for _, f := range batch {
+			f()
+		}
+		if ended {
+			return
+		}
+	}
+}
+
+// stop waits for what is queued, and ends run.
+func (r *recorder) stop() {
+	r.mu.Lock()
+	r.ended = true
+	r.mu.Unlock()
+	notify.Send(r.wake)
+	<-r.done
 }

@@ -83,7 +83,7 @@ func (d *Dispatcher) finish(inst *instance) {
 			delete(d.entries, e.name)
 		}
 	}
-	d.recorder.event(event)
+	d.emit(event)
 	close(inst.done)
 	d.release()
 	d.mu.Unlock()

@@ -24,7 +24,7 @@ type firing struct {
 	entry   *entry
 	at      time.Time // UTC; zero for @reboot
 	trigger Trigger
-	reason  string // of the newest pending verdict
+	reason  string // of the newest pending decision
 	code    string
 	number  int       // claims of the firing that can't be won any more
 	asked   time.Time // when it was claimed first, with the monotonic reading
@@ -33,7 +33,7 @@ type firing struct {
 	owed    bool      // it could not run when it was due
 	ahead   bool      // it is owed, and starts while an older firing of the job awaits its record
 
-	// first and count are set if this stands for several firings with one verdict, of which at is
+	// first and count are set if this stands for several firings with one decision, of which at is
 	// the newest.
 	first time.Time
 	count int64

@@ -181,6 +181,11 @@ func (h *harness) verdicts(job string) (texts []string) {
 	return texts
 }
 
+func (h *harness) lastDecision(job string) Decided {
+	all := h.Decisions(job)
+	return all[len(all)-1]
+}
+
 // wait lets time pass until all goroutines are idle.
 func wait(d time.Duration) {
 	time.Sleep(d) //nolint:forbidigo // the clock of a bubble: this is how its time passes

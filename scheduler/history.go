@@ -61,11 +61,10 @@ func (d *Dispatcher) newestRun(job *Job) *history.Run {
 }
 
 func (d *Dispatcher) lastRun(name string) *history.Run {
-	last, ok := d.cfg.History.LastRun(name)
-	if !ok {
-		return nil
+	if last, ok := d.cfg.History.LastRun(name); ok {
+		return new(last) // &last would allocate for a job without runs too
 	}
-	return &last
+	return nil
 }
 
 // ran reports whether a run of a firing is known or about to start here. mu is held.

@@ -5,12 +5,12 @@ import "github.com/yacron2/yacron2/scheduler/history"
 // launch is a request to start a job. If admitted, it becomes an instance.
 type launch struct {
 	*firing
-	adHoc      bool // a manual start that stands for no firing: it has no verdict and is part of no round
+	adHoc      bool // a manual start that stands for no firing: it has no decision and is part of no round
 	attempt    int
 	by         string   // the requester of a manual start
 	parameters []EnvVar // parameters that were given for it
 	token      uint64
-	verdict    verdict     // recorded when it starts
+	decision   Decided     // recorded when it starts
 	retry      *retryState // the sequence that a retry belongs to
 	postponed  bool        // it is owed, and starts later
 }
@@ -26,8 +26,8 @@ func (l *launch) tracksFiring() bool {
 }
 
 // fire queues the first attempt of a firing. token is the fencing token of its grant, or 0. mu is held.
-func (d *Dispatcher) fire(f *firing, token uint64, v verdict) {
-	d.enqueue(&launch{firing: f, attempt: 1, token: token, verdict: v})
+func (d *Dispatcher) fire(f *firing, token uint64, v Decided) {
+	d.enqueue(&launch{firing: f, attempt: 1, token: token, decision: v})
 }
 
 // enqueue hands a launch to the launchers. mu is held.
@@ -76,9 +76,9 @@ func (d *Dispatcher) admit(l *launch) bool {
 		d.record(l.firing, jobRemoved)
 	case job.Excluded: // by a reload, after the launch was decided
 		d.abandonRetry(e, abandonedMoved)
-		v := verdictOf(DecidedMissed, job.Nodes.Excluded())
+		v := decidedBy(DecidedMissed, job.Nodes.Excluded())
 		if l.trigger == TriggerRetry || l.trigger == TriggerReboot {
-			v.outcome = DecidedSkipped
+			v.Outcome = DecidedSkipped
 		}
 		d.record(l.firing, v)
 	case d.phase == phaseStopped && l.owed && d.cfg.Durable && !d.needsClaim(job):
@@ -87,9 +87,9 @@ func (d *Dispatcher) admit(l *launch) bool {
 		v := agentStopped
 		switch l.trigger {
 		case TriggerRetry:
-			v.outcome = DecidedAbandoned // recorded when its sequence ended
+			v.Outcome = DecidedAbandoned // recorded when its sequence ended
 		case TriggerReboot:
-			v.outcome = DecidedRetired // it has no instant that could be missed
+			v.Outcome = DecidedRetired // it has no instant that could be missed
 		}
 		d.record(l.firing, v)
 	case now.After(deadline(job, l.at)) && (l.trigger == TriggerSchedule || l.trigger == TriggerLate) && !l.owed && !job.catchesUp():
@@ -103,7 +103,7 @@ func (d *Dispatcher) admit(l *launch) bool {
 		d.logOverlap(e)
 		v := stillRunning
 		if l.retry != nil {
-			l.retry.phase, v.outcome = retryWaiting, DecidedDeferred
+			l.retry.phase, v.Outcome = retryWaiting, DecidedDeferred
 		}
 		d.record(l.firing, v)
 	default:
@@ -132,7 +132,7 @@ func (d *Dispatcher) newInstance(l *launch) *instance {
 	d.beginRetries(inst)
 	d.register(inst)
 	if !l.adHoc {
-		d.record(l.firing, l.verdict)
+		d.record(l.firing, l.decision)
 	}
 	return inst
 }
@@ -185,7 +185,7 @@ func (d *Dispatcher) start(inst *instance) {
 		d.logHistoryError(inst.job, d.cfg.History.AddStarted(r))
 		d.log.Info("job started", "job", inst.job.Name, "run", inst.id, "trigger", inst.trigger, "attempt", inst.attempt, "pid", e.PID)
 	}
-	d.recorder.event(e)
+	d.emit(e)
 }
 
 // launchDone notes that a launch has become a run with a record, or else that it never will. mu is held.

@@ -33,7 +33,7 @@ func (d *Dispatcher) Start(ctx context.Context) error {
 		d.table = NewTimetable(d.plannedJobs(), d.clock.wall)
 		d.restore()
 	}
-	d.recorder.start()
+	go d.recorder.run(d.log)
 	d.slots.Start(slices.ContainsFunc(d.plannedJobs(), (*Job).limited))
 	d.workers.Go(func() { d.loop(ctx) })
 	return nil

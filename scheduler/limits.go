@@ -78,7 +78,7 @@ func (d *Dispatcher) queue(f *firing, v election.Decision, now time.Time) {
 		return
 	}
 	if !mine {
-		d.record(f, verdictOf(DecidedSkipped, v))
+		d.record(f, decidedBy(DecidedSkipped, v))
 		d.cfg.History.Remind(e.name, f.at) // the owner may have started after it was due
 	}
 	first := e.owed == nil
@@ -108,7 +108,7 @@ func (d *Dispatcher) applyQueuePolicy(e *entry) {
 	switch {
 	case job.ConcurrencyPolicy == Replace:
 		skipped = o.list.before(job, o.list.last())
-		v.code, v.reason = CodeReplaced, "replaced by a newer firing while waiting for a slot"
+		v.Code, v.Reason = CodeReplaced, "replaced by a newer firing while waiting for a slot"
 		for _, old := range e.instances {
 			if old.ticket.Granted() { // a waiting manual start may be newer
 				old.cancel(errReplaced)
@@ -116,12 +116,12 @@ func (d *Dispatcher) applyQueuePolicy(e *entry) {
 		}
 	case len(e.instances) == 0:
 		skipped = o.list.without(job, o.list.first(), o.list.first())
-		v.reason = "an earlier firing is still waiting for a slot, and concurrencyPolicy is Forbid"
+		v.Reason = "an earlier firing is still waiting for a slot, and concurrencyPolicy is Forbid"
 	}
 	for _, s := range skipped {
 		f := &firing{entry: e, at: s.Last, trigger: TriggerSchedule}
 		if !s.First.Equal(s.Last) {
-			f.first, f.count = s.First, backlog{s}.count(job)
+			f.first, f.count = s.First, firingSet{s}.count(job)
 		}
 		d.record(f, v)
 		d.settleOwed(e, s.First, s.Last)
@@ -206,10 +206,7 @@ func (d *Dispatcher) waiting(e *entry) string {
 		slices.ContainsFunc(e.instances, func(i *instance) bool { return !i.ticket.Granted() }) {
 		return d.slotWaitReason(e.job)
 	}
-	if o := e.owed; o == nil || len(o.list) == 0 || d.owns(e.job) {
-		return ""
-	}
-	if len(d.evaluator().step(e.name, e.owed.list.first()).awaits) > 0 {
+	if owed := e.owedFirings(); len(owed) == 0 || d.owns(e.job) || len(d.evaluator().step(e.name, owed.first()).awaits) > 0 {
 		return ""
 	}
 	return d.slots.Obstacle(e.job.Uses, d.view)

@@ -36,7 +36,7 @@ func (d *Dispatcher) loop(life context.Context) {
 		case <-d.wake:
 		case <-d.cfg.ClockSet:
 		case <-updates:
-			d.recorder.event(Event{Kind: ViewChanged, At: d.now()})
+			d.emit(Event{Kind: ViewChanged, At: d.now()})
 		}
 	}
 }

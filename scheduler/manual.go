@@ -175,7 +175,7 @@ func (d *Dispatcher) admitManual(ctx context.Context, name string, f *firing, ag
 	}
 	l := &launch{firing: cmp.Or(f, new(firing)), adHoc: f == nil, attempt: 1, by: Origin(ctx), parameters: parameters}
 	l.entry, l.trigger = e, TriggerManual
-	l.verdict = verdict{outcome: DecidedRun, code: CodeManual, owner: d.node(), reason: "it was started manually"}
+	l.decision = Decided{Outcome: DecidedRun, Code: CodeManual, Owner: d.node(), Reason: "it was started manually"}
 	return d.newInstance(l), nil
 }
 
@@ -189,7 +189,7 @@ func (d *Dispatcher) checkForbid(e *entry) error {
 		return nil
 	case len(e.instances) > 0:
 	case d.needsClaim(job) && node != "":
-		reason = runningElsewhere(node, job).reason
+		reason = runningElsewhere(node, job).Reason
 	default:
 		return nil
 	}

@@ -37,19 +37,19 @@ func (d *Dispatcher) reloadOpen(e *entry, job *Job) {
 	for _, x := range d.opened.of(e.name) {
 		d.opened.remove(x.key())
 		if (x.givenUp || now.After(x.until)) && x.holder == "" && !x.silent && !d.cfg.History.Settled(e.name, x.at) {
-			d.record(&x.firing, x.missVerdict())
+			d.record(&x.firing, x.missDecision())
 		}
 	}
 }
 
-// open keeps a firing that does not start here, with the verdict to be recorded if no node
+// open keeps a firing that does not start here, with the decision to be recorded if no node
 // runs it. mu is held.
-func (d *Dispatcher) open(f firing, lost verdict) *openFiring {
+func (d *Dispatcher) open(f firing, lost Decided) *openFiring {
 	key := f.key()
 	if closed, _ := d.opened.closed.has(key); closed || f.entry.job == nil { // the job may be removed during a claim
 		return nil
 	}
-	x := &openFiring{firing: f, verdict: lost, since: d.now(), until: deadline(f.entry.lastJob, f.at), remind: f.at.Add(remindAfter)}
+	x := &openFiring{firing: f, ifMissed: lost, since: d.now(), until: deadline(f.entry.lastJob, f.at), remind: f.at.Add(remindAfter)}
 	if d.opened.count >= openLimit {
 		d.record(&x.firing, lost)
 		return nil
@@ -62,8 +62,8 @@ func (d *Dispatcher) open(f firing, lost verdict) *openFiring {
 
 // recordMiss records that a firing did not run, once the cluster has granted this node to do so.
 // mu is held.
-func (d *Dispatcher) recordMiss(f *firing, lost verdict) {
-	lost.outcome = DecidedMissed
+func (d *Dispatcher) recordMiss(f *firing, lost Decided) {
+	lost.Outcome = DecidedMissed
 	if !d.needsClaim(f.entry.lastJob) && d.canCatchUp(f) {
 		d.owe(f.entry, f.at, f.at)
 		return
@@ -93,7 +93,7 @@ func (d *Dispatcher) unchanged(f *firing) bool {
 // watchHolder keeps a firing that another process has claimed, until there is a record of it. mu is
 // held.
 func (d *Dispatcher) watchHolder(f *firing, v election.Verdict) {
-	x := d.open(*f, verdict{outcome: DecidedMissed, code: CodeUntold, owner: v.Holder})
+	x := d.open(*f, Decided{Outcome: DecidedMissed, Code: CodeUntold, Owner: v.Holder})
 	if x != nil {
 		x.number++
 		x.setHolder(v)
@@ -121,8 +121,8 @@ func (d *Dispatcher) reviewOpen(now time.Time, viewChanged bool) (claims []*firi
 		if v.Owner != "" && v.Owner != d.node() {
 			x.other = v.Owner
 		}
-		if v.Code == election.CodeNoNode && x.verdict.code == CodeUnclaimed {
-			x.verdict = unclaimed(v) // its owner was already gone when it was due
+		if v.Code == election.CodeNoNode && x.ifMissed.Code == CodeUnclaimed {
+			x.ifMissed = unclaimed(v) // its owner was already gone when it was due
 		}
 		switch {
 		case x.at.After(now.Add(election.ClockSkew)):
@@ -184,7 +184,7 @@ func (d *Dispatcher) endOpen(now time.Time) {
 			continue
 		}
 		if (x.givenUp || now.After(x.until)) && !x.silent && !(x.holder != "" && d.holderAlive(x, now)) || !d.hasSuccessor() && x.holder == "" {
-			d.record(&x.firing, x.missVerdict())
+			d.record(&x.firing, x.missDecision())
 		} else if x.holder == "" {
 			d.cfg.History.Remind(x.entry.name, x.at) // the others may have been started since it was due
 		}

@@ -44,12 +44,12 @@ func (d *Dispatcher) overdue(x *openFiring, v election.Decision, now time.Time, 
 		if now.Before(x.record) {
 			return false, x.record
 		}
-		d.record(&x.firing, x.missVerdict())
+		d.record(&x.firing, x.missDecision())
 		return true, time.Time{}
 	case !now.Before(since.Add(holderWait)):
 		x.record = now.Add(d.recordDelay())
-		x.verdict = x.missVerdict()
-		x.verdict.reason += mayHaveRun
+		x.ifMissed = x.missDecision()
+		x.ifMissed.Reason += mayHaveRun
 		x.holder = ""
 		return false, x.record
 	case now.Before(x.retry):
@@ -115,7 +115,7 @@ func (d *Dispatcher) missClaimed(x *openFiring, v election.Verdict) {
 	switch {
 	case v.Outcome == election.Granted:
 		d.opened.remove(x.key())
-		d.record(&x.firing, x.missVerdict())
+		d.record(&x.firing, x.missDecision())
 		return
 	case v.Outcome == election.Denied && v.Held:
 		x.setHolder(v)

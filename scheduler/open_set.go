@@ -12,9 +12,9 @@ import (
 // openFiring was due on this node and did not start here, and no node has recorded its outcome yet.
 type openFiring struct {
 	firing
-	since   time.Time // when this node began to wait for a record
-	until   time.Time // the last instant at which it may start
-	verdict verdict   // what is recorded if no node ran it
+	since    time.Time // when this node began to wait for a record
+	until    time.Time // the last instant at which it may start
+	ifMissed Decided   // what is recorded if no node ran it
 
 	// holder is the process that has claimed the firing, "" if none is known, and since when
 	// this node has seen no sign of it.
@@ -42,16 +42,16 @@ func (x *openFiring) setHolder(v election.Verdict) {
 	x.holder, x.holderName, x.missing = cmp.Or(v.HolderID, v.Holder), cmp.Or(v.Holder, v.HolderID), time.Time{}
 }
 
-// missVerdict returns the verdict that is recorded if no node has a record of the firing.
-func (x *openFiring) missVerdict() verdict {
+// missDecision returns the decision that is recorded if no node has a record of the firing.
+func (x *openFiring) missDecision() Decided {
 	if x.holder == "" {
-		return x.verdict
+		return x.ifMissed
 	}
 	name := x.holderName
 	if name == x.holder { // only the instance ID is known
-		name = cmp.Or(x.verdict.owner, name)
+		name = cmp.Or(x.ifMissed.Owner, name)
 	}
-	return verdict{outcome: DecidedMissed, code: CodeUntold, owner: name, reason: fmt.Sprintf(
+	return Decided{Outcome: DecidedMissed, Code: CodeUntold, Owner: name, Reason: fmt.Sprintf(
 		"it was granted to %s, which stopped without reporting whether the job started", name)}
 }
 
@@ -190,7 +190,7 @@ func (d *Dispatcher) OldestClaim() (oldest time.Time) {
 // oldestClaim returns the oldest instant of the job's owed firings and handed-over retry, or zero.
 func (e *entry) oldestClaim() time.Time {
 	if e.handover == nil {
-		return e.oldestOwed()
+		return e.owedFirings().first()
 	}
-	return earliest(e.oldestOwed(), claimedAt(e.handover))
+	return earliest(e.owedFirings().first(), claimedAt(e.handover))
 }

@@ -32,7 +32,7 @@ const waitsForRecords = "waiting for the history of other nodes"
 // owedQueue holds a job's owed firings and this node's progress on them. The firings of one job start one
 // after the other, the oldest first, and each when the retries of the one before are over.
 type owedQueue struct {
-	list        backlog
+	list        firingSet
 	from        time.Time   // no firing starts before
 	busy        bool        // one is being claimed, or is with the launchers
 	asked       time.Time   // the firing that was claimed last
@@ -44,15 +44,15 @@ type owedQueue struct {
 	round       readyRound  // of a step
 }
 
-func (e *entry) owesRound(at time.Time) bool { return e.owed != nil && e.owed.list.has(at) }
-
-// oldestOwed returns the job's oldest owed firing, zero if there is none.
-func (e *entry) oldestOwed() time.Time {
-	if e.owed == nil || len(e.owed.list) == 0 {
-		return time.Time{}
+// owedFirings returns the firings that the job has yet to run.
+func (e *entry) owedFirings() firingSet {
+	if e.owed == nil {
+		return nil
 	}
-	return e.owed.list.first()
+	return e.owed.list
 }
+
+func (e *entry) owesRound(at time.Time) bool { return e.owedFirings().has(at) }
 
 // unanswered reports whether this node has claimed a firing and does not know the result. Voters may
 // have granted it, and then no other node can run it. So this node asks again, even if another node
@@ -77,7 +77,7 @@ func (d *Dispatcher) owe(e *entry, first, last time.Time) {
 		e.owed = &owedQueue{from: d.now().Add(spreadOver(e.job.CatchupJitter, e.name))}
 		d.owing[e.name] = e
 	}
-	list := backlog{{First: first, Last: last}}
+	list := firingSet{{First: first, Last: last}}
 	if p, ok := d.cfg.History.Pause(e.name); ok && !e.job.step() && (p.Everywhere || !d.needsClaim(e.job)) {
 		list = list.outside(e.job, p)
 	}
@@ -107,10 +107,7 @@ func (d *Dispatcher) saveOwed(e *entry) {
 
 // settleOwed takes firings off a job's queue that have run, or never will. mu is held.
 func (d *Dispatcher) settleOwed(e *entry, first, last time.Time) {
-	if e.owed == nil {
-		return
-	}
-	if left := e.owed.list.without(e.job, first, last); !slices.Equal(left, e.owed.list) {
+	if left := e.owedFirings().without(e.job, first, last); !slices.Equal(left, e.owedFirings()) {
 		e.owed.list = left
 		d.saveOwed(e)
 	}
@@ -130,7 +127,7 @@ func (d *Dispatcher) reloadOwed(e *entry, job *Job) {
 
 // missOwed records owed firings as missed, all in one record, and reports them if report is true. mu is
 // held.
-func (d *Dispatcher) missOwed(e *entry, list backlog, lost verdict, report bool) {
+func (d *Dispatcher) missOwed(e *entry, list firingSet, lost Decided, report bool) {
 	if len(list) == 0 {
 		return
 	}
@@ -138,7 +135,7 @@ func (d *Dispatcher) missOwed(e *entry, list backlog, lost verdict, report bool)
 	if report {
 		d.record(f, lost)
 	} else {
-		d.recorder.add(queuedEvent{Event: Event{Job: e.job, Missed: d.missedOf(f, lost, d.now())}, store: true, silent: true})
+		d.storeMissed(f, lost, false)
 	}
 	d.settleOwed(e, list.first(), list.last())
 }
@@ -165,7 +162,7 @@ func (d *Dispatcher) endOwed() {
 	for _, e := range d.owing {
 		if e.owed.granted != nil {
 			at := e.owed.granted.at
-			d.missOwed(e, backlog{{First: at, Last: at}}, agentStopped, true)
+			d.missOwed(e, firingSet{{First: at, Last: at}}, agentStopped, true)
 		}
 		if e.owed != nil && !d.retrySurvivesStop(e.job) {
 			d.missOwed(e, e.owed.list, miss(election.CodeStopping, "the agent stopped while it was pending, and has no dataDir"), true)

@@ -86,7 +86,7 @@ func (d *Dispatcher) owedWaits(e *entry, upstream string, now time.Time) string 
 	case now.Before(o.from):
 		return "it will start at " + o.from.UTC().Format(time.RFC3339)
 	case held:
-		return paused.reason
+		return paused.Reason
 	case shared && !d.caughtUp:
 		return waitsForRecords
 	case shared && v.Action != election.Run:
@@ -169,9 +169,9 @@ func (d *Dispatcher) nextOwed(e *entry) *firing {
 
 // fireOwed hands an owed firing to the launchers. mu is held.
 func (d *Dispatcher) fireOwed(f *firing, token uint64) {
-	v := verdict{outcome: DecidedRun, code: CodeOwed, owner: d.node(), reason: "it could not run when it was due"}
+	v := Decided{Outcome: DecidedRun, Code: CodeOwed, Owner: d.node(), Reason: "it could not run when it was due"}
 	if f.trigger == TriggerAfter {
-		v.code, v.reason = CodeAfter, "the jobs before it have ended"
+		v.Code, v.Reason = CodeAfter, "the jobs before it have ended"
 		d.claimed.add(f.entry.job, f.at)
 	} else if d.needsClaim(f.entry.job) {
 		d.claimed.add(f.entry.job, f.at)
@@ -180,7 +180,7 @@ func (d *Dispatcher) fireOwed(f *firing, token uint64) {
 		f.ahead = len(open) > 0 && open[0].at.Before(f.at)
 	}
 	if f.trigger == TriggerSchedule {
-		v.code, v.reason = CodeSlot, "a slot is available for each of its limits"
+		v.Code, v.Reason = CodeSlot, "a slot is available for each of its limits"
 	}
 	d.fire(f, token, v)
 }
@@ -218,9 +218,9 @@ func (d *Dispatcher) owedClaimed(f *firing, v election.Verdict) {
 		o.asked, o.round.denial, o.round.answered, o.round.denied = time.Time{}, &v, d.now(), d.now()
 	case v.Code == string(election.RefusedTooOld) && d.usesLease() && !d.cfg.History.Settled(e.name, f.at):
 		// The store does not keep who had it, and no node has a record.
-		d.missOwed(e, backlog{{First: f.at, Last: f.at}}, verdict{outcome: DecidedMissed, code: v.Code, owner: v.Holder, reason: v.Reason}, true)
+		d.missOwed(e, firingSet{{First: f.at, Last: f.at}}, Decided{Outcome: DecidedMissed, Code: v.Code, Owner: v.Holder, Reason: v.Reason}, true)
 	case d.cfg.History.Settled(e.name, f.at), (o.stale || v.Code == string(election.RefusedTooOld)) && d.beforeRecords(f):
-		d.record(f, verdict{outcome: DecidedDenied, code: CodeDenied, owner: v.Holder, reason: "another node has run it or recorded that it was missed"})
+		d.record(f, Decided{Outcome: DecidedDenied, Code: CodeDenied, Owner: v.Holder, Reason: "another node has run it or recorded that it was missed"})
 		d.settleOwed(e, f.at, f.at)
 		d.opened.closed.add(f.key(), false, d.now())
 	case v.Holder == "":

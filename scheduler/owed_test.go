@@ -25,7 +25,7 @@ func agents(t *testing.T, down time.Duration, lives ...func(h *harness)) {
 				wait(down)
 			}
 			h := newHarness(t)
-			h.cfg.History, h.recorder.history, h.cfg.Durable = store, store, true
+			h.cfg.History, h.cfg.Durable = store, true
 			live(h)
 			store.SetWatched(history.Watch{Until: h.Watched()})
 			h.stop()
@@ -206,7 +206,7 @@ func TestRetriesOutliveTheAgent(t *testing.T) {
 	})
 }
 
-// A backlog is a set of firings, whatever is put in and taken out.
+// A firingSet is a set of firings, whatever is put in and taken out.
 func TestBacklog(t *testing.T) {
 	s, err := schedule.Parse("*/7 * * * *", schedule.DayMatchAnd)
 	if err != nil {
@@ -218,7 +218,7 @@ func TestBacklog(t *testing.T) {
 		all = append(all, at)
 	}
 	rapid.Check(t, func(t *rapid.T) {
-		var b backlog
+		var b firingSet
 		want := map[int]bool{}
 		for range rapid.IntRange(1, 12).Draw(t, "steps") {
 			from := rapid.IntRange(0, len(all)-1).Draw(t, "from")

@@ -6,16 +6,13 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// CodePaused is the code of a start prevented by a pause.
-const CodePaused = "paused"
-
 // pausedNow returns the pause that keeps a job from firing now, if there is one. A pause
 // holds on this node: no other node runs what it skips here. It does not end runs
 // and does not prevent manual starts. mu is held.
-func (d *Dispatcher) pausedNow(name string, now time.Time) (verdict, bool) {
+func (d *Dispatcher) pausedNow(name string, now time.Time) (Decided, bool) {
 	p, ok := d.cfg.History.Pause(name)
 	if !ok || !p.Active(now) {
-		return verdict{}, false
+		return Decided{}, false
 	}
 	return skip(CodePaused, PauseText(p)), true
 }

@@ -92,7 +92,7 @@ func TestPauseSkipsFirings(t *testing.T) {
 		if status.Pause == nil || status.Pause.Note != "full disk" {
 			t.Errorf("status: %+v", status.Pause)
 		}
-		if reason := status.LastDecision.Reason; reason != "the job is paused on this node until 2000-01-01T00:11:30Z by ops: full disk" {
+		if reason := h.lastDecision(status.Job.Name).Reason; reason != "the job is paused on this node until 2000-01-01T00:11:30Z by ops: full disk" {
 			t.Errorf("reason: %s", reason)
 		}
 		// A manual start is still possible.

@@ -52,13 +52,13 @@ func (d *Dispatcher) boot() {
 			// Such a job is often a service, and two of them would run beside each other forever.
 			d.record(e.bootFiring(), retire(CodeRunning, "the instance that an earlier agent started is still running"))
 		case !d.skipPaused(e.bootFiring(), d.now()):
-			d.fireReboot(e, 0, verdictOf(DecidedRun, d.ownership(job)))
+			d.fireReboot(e, 0, decidedBy(DecidedRun, d.ownership(job)))
 		}
 	}
 }
 
 // fireReboot launches a one-shot. mu is held.
-func (d *Dispatcher) fireReboot(e *entry, token uint64, v verdict) {
+func (d *Dispatcher) fireReboot(e *entry, token uint64, v Decided) {
 	if !d.elect && e.job.ClusterPolicy != election.EveryNode {
 		d.ranAlone = append(d.ranAlone, e.name)
 	}
@@ -114,24 +114,24 @@ func (d *Dispatcher) settleReboots(ran map[string]bool) {
 		case !job.Schedule.Reboot():
 			d.retireReboot(e, retire(CodeRemoved, "the job is no longer an @reboot job"))
 		case !d.elect:
-			d.fireReboot(e, 0, verdictOf(DecidedRun, v))
+			d.fireReboot(e, 0, decidedBy(DecidedRun, v))
 		case job.ClusterPolicy == election.EveryNode:
 			d.retireReboot(e, retire(CodeRemoved, "the job's clusterPolicy changed to EveryNode"))
 		case v.Action == election.Abandon:
-			d.retireReboot(e, verdictOf(DecidedRetired, v))
+			d.retireReboot(e, decidedBy(DecidedRetired, v))
 		case v.Action != election.Run:
-			d.rebootWaits(e, p, verdictOf(DecidedPending, v))
+			d.rebootWaits(e, p, decidedBy(DecidedPending, v))
 		case paused:
-			pause.outcome = DecidedPending
+			pause.Outcome = DecidedPending
 			d.rebootWaits(e, p, pause)
 		case d.coordinator == nil: // PreferLeader without a manager
-			d.fireReboot(e, 0, verdictOf(DecidedRun, v))
+			d.fireReboot(e, 0, decidedBy(DecidedRun, v))
 		case job.ClusterPolicy == election.Leader:
 			p.asking = true
 			claims = append(claims, p)
 		default:
 			p.asking = true
-			d.spawnBusy(func() { d.markAndFireReboot(p, verdictOf(DecidedRun, v)) })
+			d.spawnBusy(func() { d.markAndFireReboot(p, decidedBy(DecidedRun, v)) })
 		}
 	}
 	if len(claims) > 0 {
@@ -140,26 +140,26 @@ func (d *Dispatcher) settleReboots(ran map[string]bool) {
 }
 
 // rebootWaits notes why a one-shot stays pending, once per reason. mu is held.
-func (d *Dispatcher) rebootWaits(e *entry, p *pendingReboot, v verdict) {
-	if p.notice == v.reason {
+func (d *Dispatcher) rebootWaits(e *entry, p *pendingReboot, v Decided) {
+	if p.notice == v.Reason {
 		return
 	}
-	p.notice = v.reason
+	p.notice = v.Reason
 	d.record(e.bootFiring(), v)
 }
 
 // retireReboot drops a one-shot that will not run here. mu is held.
-func (d *Dispatcher) retireReboot(e *entry, v verdict) {
+func (d *Dispatcher) retireReboot(e *entry, v Decided) {
 	delete(d.reboots, e.name)
-	d.log.Info("@reboot job retired", "job", e.name, "reason", v.reason)
+	d.log.Info("@reboot job retired", "job", e.name, "reason", v.Reason)
 	d.record(e.bootFiring(), v)
-	d.recorder.event(Event{Kind: RebootRetired, At: d.now(), Job: e.lastJob, Trigger: TriggerReboot, Decision: e.decided.newest()})
+	d.emit(Event{Kind: RebootRetired, At: d.now(), Job: e.lastJob, Trigger: TriggerReboot, Decision: e.decided.newest()})
 }
 
 // claimReboots asks the cluster for Leader one-shots. A grant is the record that they
 // ran, so they run at most once. It unlocks mu meanwhile.
 func (d *Dispatcher) claimReboots(asked []*pendingReboot) {
-	d.recorder.event(Event{Kind: ClaimsAsked, At: d.now(), Asked: len(asked)})
+	d.emit(Event{Kind: ClaimsAsked, At: d.now(), Asked: len(asked)})
 	again := false
 	for i, v := range d.request(d.ctx, claimsOf(asked), 30*time.Second) {
 		p := asked[i]
@@ -172,10 +172,10 @@ func (d *Dispatcher) claimReboots(asked []*pendingReboot) {
 			// same instance when it is back.
 			again = true
 			if e != nil {
-				d.rebootWaits(e, p, verdict{outcome: DecidedPending, code: CodeUnsettled, reason: v.Reason})
+				d.rebootWaits(e, p, Decided{Outcome: DecidedPending, Code: CodeUnsettled, Reason: v.Reason})
 			}
 		case v.Outcome == election.Denied:
-			d.retireReboot(e, verdict{outcome: DecidedRetired, code: CodeDenied, reason: denied(v).reason, owner: v.Holder})
+			d.retireReboot(e, Decided{Outcome: DecidedRetired, Code: CodeDenied, Reason: denied(v).Reason, Owner: v.Holder})
 		case v.RunningOn != "" && e.job.ConcurrencyPolicy != Allow:
 			delete(d.reboots, p.name)
 			d.record(e.bootFiring(), runningElsewhere(v.RunningOn, e.job))
@@ -187,7 +187,7 @@ func (d *Dispatcher) claimReboots(asked []*pendingReboot) {
 }
 
 // markAndFireReboot records a PreferLeader one-shot as run, then runs it. It unlocks mu meanwhile.
-func (d *Dispatcher) markAndFireReboot(p *pendingReboot, v verdict) {
+func (d *Dispatcher) markAndFireReboot(p *pendingReboot, v Decided) {
 	set := d.jobSet
 	d.markRebootRan(d.ctx, p.name)
 	e, pending := d.configured(p.name), d.reboots[p.name] == p
@@ -216,7 +216,7 @@ func (d *Dispatcher) takeReboot(ctx context.Context, name string) {
 		return
 	}
 	delete(d.reboots, name)
-	d.record(d.entries[name].bootFiring(), verdict{outcome: DecidedRetired, code: CodeManual,
-		reason: "a manual start counted as its boot run", owner: d.node()})
+	d.record(d.entries[name].bootFiring(), Decided{Outcome: DecidedRetired, Code: CodeManual,
+		Reason: "a manual start counted as its boot run", Owner: d.node()})
 	d.markRebootRan(ctx, name)
 }

@@ -16,12 +16,12 @@ func TestSlowReceiver(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		release := make(chan struct{})
 		got := 0
-		r := newRecorder(&memory{}, func(Event) { <-release; got++ }, hclog.NewNullLogger())
-		r.start()
-		r.event(Event{})
+		r, receive := newRecorder(), func() { <-release; got++ }
+		go r.run(hclog.NewNullLogger())
+		r.add(receive)
 		synctest.Wait() // the receiver has it in hand
 		for range recorderLimit + 100 {
-			r.event(Event{Kind: ViewChanged})
+			r.add(receive)
 		}
 		if r.dropped != 100 {
 			t.Errorf("%d dropped", r.dropped)
@@ -44,7 +44,6 @@ func TestBrokenHistory(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := newHarness(t)
 		h.cfg.History = &brokenHistory{}
-		h.recorder.history = h.cfg.History
 		h.runner.behave = fails
 		h.begin(false, nil, testJob(t, "j", "* * * * *", retries(1, time.Second, time.Second)))
 		wait(time.Minute + 10*time.Second)

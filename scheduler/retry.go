@@ -128,7 +128,8 @@ func (d *Dispatcher) recordAbandoned(r *retryState, reason string) {
 		FinishedAt: now, FailReason: reason, Unreported: e.lastJob.OnPermanentFailure != nil,
 	}
 	d.log.Warn(reason, "job", e.name, "attempt", abandoned.Attempt)
-	d.recorder.store(Event{
+	d.store(e.lastJob, func() error { return d.cfg.History.AddRun(*abandoned) })
+	d.emit(Event{
 		Kind: RunAbandoned, At: now, Job: e.lastJob, RunID: abandoned.ID, Trigger: TriggerRetry,
 		Firing: r.at, Attempt: abandoned.Attempt, Run: abandoned, Failed: r.failure, Permanent: true,
 	})
@@ -202,21 +203,21 @@ func (d *Dispatcher) relaunch(r *retryState) {
 	v := e.job.restrict(election.DecideRetry(e.job.ClusterPolicy, d.elect, d.view.Among(e.job.Nodes), e.name), election.Defer)
 	f := &firing{entry: e, at: r.at, repeat: r.repeat, trigger: TriggerRetry}
 	if held, paused := d.pausedNow(e.name, d.now()); paused && v.Action == election.Run {
-		v.Action, v.Code, v.Reason = election.Defer, held.code, held.reason
+		v.Action, v.Code, v.Reason = election.Defer, held.Code, held.Reason
 	}
 	switch {
 	case v.Action == election.Run && !d.reserve(&e.retrySlots, d.jobIn(e, r.at), d.now()):
 		r.deferred, r.phase = waitsForSlot, retryWaiting
 	case v.Action == election.Run && d.claimsRetries(e.job) && r.failure != nil:
-		d.claimRetry(r, func(answer election.Verdict) { d.retryClaimed(r, f, answer, verdictOf(DecidedRun, v)) })
+		d.claimRetry(r, func(answer election.Verdict) { d.retryClaimed(r, f, answer, decidedBy(DecidedRun, v)) })
 	case v.Action == election.Run:
-		d.retryNow(r, f, verdictOf(DecidedRun, v))
+		d.retryNow(r, f, decidedBy(DecidedRun, v))
 	case v.Action == election.Abandon && r.failure != nil && !d.cfg.Silent(v.Owner):
-		d.record(f, verdictOf(DecidedAbandoned, v))
+		d.record(f, decidedBy(DecidedAbandoned, v))
 		e.handover = r.failure // the owner has that record too
 		d.cancelRetry(e)
 	case v.Action == election.Abandon:
-		d.record(f, verdictOf(DecidedAbandoned, v))
+		d.record(f, decidedBy(DecidedAbandoned, v))
 		d.abandonRetry(e, abandonedMoved)
 	default:
 		d.deferRetry(r, f, v)
@@ -224,9 +225,9 @@ func (d *Dispatcher) relaunch(r *retryState) {
 }
 
 // retryNow launches a retry. mu is held.
-func (d *Dispatcher) retryNow(r *retryState, f *firing, v verdict) {
+func (d *Dispatcher) retryNow(r *retryState, f *firing, v Decided) {
 	r.deferred = ""
-	d.enqueue(&launch{firing: f, attempt: r.count + 1, token: r.token, retry: r, verdict: v})
+	d.enqueue(&launch{firing: f, attempt: r.count + 1, token: r.token, retry: r, decision: v})
 }
 
 // deferRetry postpones a retry. mu is held.
@@ -236,7 +237,7 @@ func (d *Dispatcher) deferRetry(r *retryState, f *firing, v election.Decision) {
 		level = d.log.Debug
 	}
 	level("retry deferred", "job", r.entry.name, "attempt", r.count+1, "reason", v.Reason)
-	d.record(f, verdictOf(DecidedDeferred, v))
+	d.record(f, decidedBy(DecidedDeferred, v))
 	r.deferred = v.Reason
 	d.arm(r, max(r.delay, deferMin))
 }

@@ -98,7 +98,7 @@ func (d *Dispatcher) claimRetry(r *retryState, answered func(election.Verdict)) 
 }
 
 // retryClaimed handles the answer to the claim of a retry. mu is held.
-func (d *Dispatcher) retryClaimed(r *retryState, f *firing, answer election.Verdict, run verdict) {
+func (d *Dispatcher) retryClaimed(r *retryState, f *firing, answer election.Verdict, run Decided) {
 	if r.phase == retryCancelled || r.entry.job == nil {
 		return
 	}

@@ -92,8 +92,8 @@ func TestRetries(t *testing.T) {
 			if s.Retry == nil || s.Retry.Attempt != 2 || !s.Retry.At.IsZero() {
 				t.Errorf("retry %+v", s.Retry)
 			}
-			if s.LastDecision.Outcome != DecidedDeferred || s.LastDecision.Code != CodeRunning {
-				t.Errorf("decided %+v", s.LastDecision)
+			if v := h.lastDecision("j"); v.Outcome != DecidedDeferred || v.Code != CodeRunning {
+				t.Errorf("decided %+v", v)
 			}
 			wait(time.Minute)
 			equal(t, "starts", h.runner.of("j"), []string{"01:00:00", "01:00:05", "01:00:35"})

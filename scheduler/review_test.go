@@ -57,7 +57,7 @@ func TestRunDoesNotCauseAReviewOfOtherJobs(t *testing.T) {
 			bubble(t, func(t *testing.T, h *harness) {
 				jobs, store := owingJobs(t, n, backlog.job)
 				counter := &reviewCounter{History: store}
-				h.cfg.History, h.recorder.history = counter, store
+				h.cfg.History = counter
 				h.runner.behave = func(job string, _ int) behaviour {
 					i, _ := strconv.Atoi(job)
 					return behaviour{lasts: time.Duration(i+1) * time.Microsecond}
@@ -75,7 +75,7 @@ func TestRunDoesNotCauseAReviewOfOtherJobs(t *testing.T) {
 func TestClusterResumeStartsOwedFiringsAtOnce(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
 		jobs, store := owingJobs(t, 1, func(int) func(*Job) { return onMissed(MissedRunOnce) })
-		h.cfg.History, h.recorder.history = store, store
+		h.cfg.History = store
 		store.PauseEverywhere(history.Pause{Job: "0", Since: time.Now()}, false)
 		h.begin(false, nil, jobs...)
 		wait(time.Millisecond)

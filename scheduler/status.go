@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -14,23 +15,27 @@ type RetryStatus struct {
 	Deferred string    // why it was deferred, "" if it was not
 }
 
+// OwedStatus describes a job's owed firings.
+type OwedStatus struct {
+	Count       int64
+	First, Last time.Time
+	Waits       string // for what the next one waits; "" if it is about to start
+}
+
 // JobStatus is the current state of a job.
 type JobStatus struct {
-	Job           *Job
-	Chained       bool // it is part of a chain
-	Running       bool
-	Instances     int       // running, or about to start
-	PIDs          []int     // of instances whose process exists, oldest first
-	NextAt        time.Time // coming firing, also while running; zero: none
-	LastRun       *history.Run
-	LastMissed    *history.Missed // of this process
-	LastDecision  *Decided
-	Retry         *RetryStatus
-	Owed          *OwedStatus    // nil: nothing is owed
-	Waiting       string         // for which slot of a shared limit a start waits; "": none does
-	RebootPending bool           // a deferred @reboot one-shot
-	Pause         *history.Pause // in force now
-	Late          []string       // limits of the SLA that are passed
+	Job       *Job
+	Chained   bool // it is part of a chain
+	Running   bool
+	Instances int       // running, or about to start
+	PIDs      []int     // of instances whose process exists, oldest first
+	NextAt    time.Time // coming firing, also while running; zero: none
+	LastRun   *history.Run
+	Retry     *RetryStatus
+	Owed      *OwedStatus    // nil: nothing is owed
+	Waiting   string         // for which slot of a shared limit a start waits; "": none does
+	Pause     *history.Pause // in force now
+	Late      []string       // limits of the SLA that are passed
 }
 
 // statusChunk is the number of jobs read per lock acquisition, so that readers do not delay a tick.
@@ -51,18 +56,8 @@ func (d *Dispatcher) Jobs() []JobStatus {
 		}
 		d.mu.Unlock()
 	}
-	var free []history.Run // allocated in chunks, because one allocation per run would dominate
 	for i := range jobs {
-		jobs[i].Late = d.exceededLimits(jobs[i].Job)
-		last, ok := d.cfg.History.LastRun(jobs[i].Job.Name)
-		if !ok {
-			continue
-		}
-		if len(free) == 0 {
-			free = make([]history.Run, min(len(jobs)-i, statusChunk))
-		}
-		free[0] = last
-		jobs[i].LastRun, free = &free[0], free[1:]
+		d.completeStatus(&jobs[i])
 	}
 	return jobs
 }
@@ -77,33 +72,29 @@ func (d *Dispatcher) Job(name string) (JobStatus, bool) {
 	}
 	s := d.status(e)
 	d.mu.Unlock()
-	s.LastRun, s.Late = d.lastRun(name), d.exceededLimits(s.Job)
+	d.completeStatus(&s)
 	return s, true
 }
 
-// exceededLimits returns the limits of a job's SLA that are passed.
-func (d *Dispatcher) exceededLimits(job *Job) []string {
-	if d.cfg.Late == nil || job.SLA == (SLA{}) {
-		return nil
+// completeStatus adds what the history and the alarms know. mu is not held.
+func (d *Dispatcher) completeStatus(s *JobStatus) {
+	s.LastRun = d.lastRun(s.Job.Name)
+	if d.cfg.Late != nil && s.Job.SLA != (SLA{}) {
+		s.Late = d.cfg.Late(s.Job.Name)
 	}
-	return d.cfg.Late(job.Name)
 }
 
-// status returns a job's status without the last run. mu is held.
+// status returns a job's status without LastRun and Late. mu is held.
 func (d *Dispatcher) status(e *entry) JobStatus {
 	s := JobStatus{
-		Job:           e.job,
-		Chained:       e.chain != nil,
-		Running:       len(e.instances) > 0,
-		Instances:     len(e.instances),
-		LastMissed:    e.missed,
-		LastDecision:  e.decided.newest(),
-		RebootPending: d.reboots[e.name] != nil,
-		Owed:          e.owedStatus(),
-		Waiting:       d.waiting(e),
+		Job:       e.job,
+		Chained:   e.chain != nil,
+		Running:   len(e.instances) > 0,
+		Instances: len(e.instances),
+		Waiting:   d.waiting(e),
 	}
-	if s.Owed != nil && s.Waiting != "" {
-		s.Owed.Waits = s.Waiting
+	if owed := e.owedFirings(); len(owed) > 0 {
+		s.Owed = &OwedStatus{Count: owed.count(e.job), First: owed.first(), Last: owed.last(), Waits: cmp.Or(s.Waiting, e.owed.waits)}
 	}
 	for _, inst := range e.instances {
 		if inst.process != nil {
@@ -136,20 +127,4 @@ func (d *Dispatcher) Decisions(name string) []Decided {
 		return nil
 	}
 	return slices.Clone(e.decided.rows)
-}
-
-// OwedStatus describes a job's owed firings.
-type OwedStatus struct {
-	Count       int64
-	First, Last time.Time
-	Waits       string // for what the next one waits; "" if it is about to start
-}
-
-// owedStatus returns nil if the job owes nothing. mu is held.
-func (e *entry) owedStatus() *OwedStatus {
-	if e.owed == nil || len(e.owed.list) == 0 {
-		return nil
-	}
-	l := e.owed.list
-	return &OwedStatus{Count: l.count(e.job), First: l.first(), Last: l.last(), Waits: e.owed.waits}
 }

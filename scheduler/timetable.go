@@ -8,7 +8,7 @@ import (
 )
 
 const (
-	// maxMissed bounds the missed firings that a Batch lists for one job.
+	// maxMissed bounds the missed firings that a Due lists.
 	maxMissed = 20
 	// maxPast bounds what Past lists. It covers a job that fires every second over
 	// the longest startingDeadline.
@@ -18,21 +18,14 @@ const (
 	smallStep = time.Minute
 )
 
-// Batch is everything that is due at one instant.
-type Batch struct {
-	At   time.Time // the scheduled instant, UTC
-	Jobs []*Job    // in configuration order
-	// Missed has the older firings of Jobs that came due in the same call: of each
-	// job only the newest firing is in a batch.
-	Missed []Missed
-}
-
-// Missed are the firings of one job that a newer due firing supersedes.
-type Missed struct {
+// Due is the newest due firing of a job, with the older ones that it supersedes. Times are in UTC.
+type Due struct {
 	Job      *Job
-	First    time.Time   // the oldest of all
-	At       []time.Time // the newest ones, ascending, UTC
-	Unlisted int64       // how many more there were before At[0]
+	At       time.Time
+	First    time.Time   // the oldest due firing
+	Missed   []time.Time // the newest of those before At, ascending
+	Unlisted int64       // how many more there were before Missed[0]
+	index    int         // of the job in the configuration
 }
 
 // Timetable tracks when each job is due. It reads no clock: the time is passed in. It is not safe for
@@ -94,32 +87,18 @@ func (t *Timetable) NextOf(job *Job) time.Time {
 	return time.Time{}
 }
 
-// Due returns the firings that became due since the previous call, oldest first. Each job is in at most
-// one batch, however much time has passed.
-func (t *Timetable) Due(now time.Time) []Batch {
+// Due returns the firings that became due since the previous call: the oldest first, then in configuration
+// order. Each job is listed at most once, however much time has passed.
+func (t *Timetable) Due(now time.Time) (due []Due) {
 	now = wallClock(now)
 	t.observe(now)
-	var due []dueFiring
 	for t.queue.hasDue(now) {
 		p := t.queue[0]
 		due = append(due, p.take(now))
 		t.requeue(p)
 	}
-	slices.SortFunc(due, func(a, b dueFiring) int {
-		return cmp.Or(a.at.Compare(b.at), a.index-b.index)
-	})
-	var batches []Batch
-	for _, f := range due {
-		if n := len(batches); n == 0 || !batches[n-1].At.Equal(f.at) {
-			batches = append(batches, Batch{At: f.at})
-		}
-		b := &batches[len(batches)-1]
-		b.Jobs = append(b.Jobs, f.missed.Job)
-		if len(f.missed.At) > 0 {
-			b.Missed = append(b.Missed, f.missed)
-		}
-	}
-	return batches
+	slices.SortFunc(due, func(a, b Due) int { return cmp.Or(a.At.Compare(b.At), a.index-b.index) })
+	return due
 }
 
 // Replace swaps the jobs. A job whose name, schedule and zone stay the same keeps its position, so that

@@ -49,8 +49,8 @@ func BenchmarkTimetable(b *testing.B) {
 		b.ReportAllocs()
 		for b.Loop() {
 			at = at.Add(time.Minute)
-			if n := len(t.Due(at)); n != 1 {
-				b.Fatalf("%d batches", n)
+			if due := t.Due(at); !due[0].At.Equal(due[len(due)-1].At) {
+				b.Fatal("firings of several instants")
 			}
 		}
 	})

@@ -141,24 +141,12 @@ func TestTimetableModel(t *testing.T) {
 			}
 			slices.SortStableFunc(want, func(a, b row) int { return a.at.Compare(b.at) })
 			var got []row
-			instants := map[time.Time]bool{}
-			for _, b := range table.Due(now) {
-				if instants[b.At] {
-					t.Fatalf("two batches at %v", b.At)
+			for _, f := range table.Due(now) {
+				name := f.Job.Name
+				if current[name] == nil || current[name].job != f.Job {
+					t.Fatalf("%s is not the job of the newest configuration", name)
 				}
-				instants[b.At] = true
-				for _, job := range b.Jobs {
-					if current[job.Name] == nil || current[job.Name].job != job {
-						t.Fatalf("%s is not the job of the newest configuration", job.Name)
-					}
-					missed := Missed{At: []time.Time{}}
-					for _, m := range b.Missed {
-						if m.Job == job {
-							missed = m
-						}
-					}
-					got = append(got, row{b.At, fmt.Sprintf("%v %d %s %v +%d", b.At, slices.Index(order, job.Name), job.Name, missed.At, missed.Unlisted)})
-				}
+				got = append(got, row{f.At, fmt.Sprintf("%v %d %s %v +%d", f.At, slices.Index(order, name), name, f.Missed, f.Unlisted)})
 			}
 			if !slices.Equal(got, want) {
 				var schedules []string

@@ -17,34 +17,29 @@ func timedJob(t testing.TB, name, text, zone string) *Job {
 	return &Job{Name: name, Enabled: true, Schedule: mustParse(t, text, schedule.DayMatchAnd), ScheduleText: text, Timezone: zone, Location: testutil.Zone(t, zone)}
 }
 
-// told writes batches as "15:04:05 a,b", with what was missed in brackets.
-func told(batches []Batch) string {
-	var list []string
-	for _, b := range batches {
-		var names []string
-		for _, job := range b.Jobs {
-			name := job.Name
-			for _, m := range b.Missed {
-				if m.Job != job {
-					continue
-				}
-				var at []string
-				if m.Unlisted > 0 {
-					at = append(at, fmt.Sprintf("+%d", m.Unlisted))
-				}
-				for _, x := range m.At {
-					at = append(at, x.Format("15:04:05"))
-				}
-				name += fmt.Sprint(at)
-			}
-			names = append(names, name)
+// told writes due firings as "15:04:05 a,b", with what was missed in brackets.
+func told(due []Due) (text string) {
+	for i, f := range due {
+		if i > 0 && f.At.Equal(due[i-1].At) {
+			text += "," + f.Job.Name
+		} else {
+			text += "; " + f.At.Format("15:04:05") + " " + f.Job.Name
 		}
-		list = append(list, b.At.Format("15:04:05")+" "+strings.Join(names, ","))
+		var missed []string
+		if f.Unlisted > 0 {
+			missed = append(missed, fmt.Sprintf("+%d", f.Unlisted))
+		}
+		for _, at := range f.Missed {
+			missed = append(missed, at.Format("15:04:05"))
+		}
+		if len(missed) > 0 {
+			text += fmt.Sprint(missed)
+		}
 	}
-	return strings.Join(list, "; ")
+	return strings.TrimPrefix(text, "; ")
 }
 
-func TestTimetableBatches(t *testing.T) {
+func TestTimetableDue(t *testing.T) {
 	off := timedJob(t, "off", "* * * * *", "UTC")
 	off.Enabled = false
 	jobs := []*Job{
@@ -106,21 +101,21 @@ func TestTimetableHugeGap(t *testing.T) {
 	from := testutil.Time(t, "1971-01-01T00:00:00Z") // a machine without a clock of its own
 	table := NewTimetable([]*Job{second, nightly}, from)
 	now := testutil.Time(t, "2026-11-29T12:00:00.5Z")
-	batches := table.Due(now)
-	if len(batches) != 2 || batches[0].Jobs[0] != nightly || batches[1].Jobs[0] != second {
-		t.Fatal(told(batches))
+	due := table.Due(now)
+	if len(due) != 2 || due[0].Job != nightly || due[1].Job != second {
+		t.Fatal(told(due))
 	}
-	at := batches[1].At
-	missed := batches[1].Missed[0]
-	if !at.Equal(now.Truncate(time.Second)) || len(missed.At) != maxMissed || !missed.At[maxMissed-1].Equal(at.Add(-time.Second)) {
-		t.Errorf("at %v, missed %v", at, missed.At)
+	at := due[1].At
+	missed := due[1]
+	if !at.Equal(now.Truncate(time.Second)) || len(missed.Missed) != maxMissed || !missed.Missed[maxMissed-1].Equal(at.Add(-time.Second)) {
+		t.Errorf("at %v, missed %v", at, missed.Missed)
 	}
-	if got, want := missed.Unlisted+int64(len(missed.At))+1, at.Unix()-from.Unix(); got != want {
+	if got, want := missed.Unlisted+int64(len(missed.Missed))+1, at.Unix()-from.Unix(); got != want {
 		t.Errorf("%d firings, want %d", got, want)
 	}
-	missed = batches[0].Missed[0]
+	missed = due[0]
 	days := int64(testutil.Time(t, "2026-11-29T00:00:00Z").Sub(from)/(24*time.Hour)) + 1
-	if got := missed.Unlisted + int64(len(missed.At)) + 1; got != days {
+	if got := missed.Unlisted + int64(len(missed.Missed)) + 1; got != days {
 		t.Errorf("%d nights, want %d", got, days)
 	}
 	if got := table.Next(); !got.Equal(at.Add(time.Second)) {
@@ -190,8 +185,8 @@ func TestTimetableCountsMissedOnce(t *testing.T) {
 	}
 	table.Due(at(-1))
 	got := table.Due(at(40)) // of 41 firings one was handed out
-	missed := got[0].Missed[0]
-	if !got[0].At.Equal(at(40)) || len(missed.At) != maxMissed || missed.Unlisted != 39-maxMissed {
+	missed := got[0]
+	if !got[0].At.Equal(at(40)) || len(missed.Missed) != maxMissed || missed.Unlisted != 39-maxMissed {
 		t.Errorf("%s, %d unlisted", told(got), missed.Unlisted)
 	}
 }
@@ -201,18 +196,18 @@ func TestTimetableClockAheadForAMoment(t *testing.T) {
 	job := timedJob(t, "nightly", "0 3 * * *", "UTC")
 	table := NewTimetable([]*Job{job}, testutil.Time(t, "2026-05-01T12:00:00Z"))
 	ahead := table.Due(testutil.Time(t, "2027-05-01T12:00:00Z"))
-	if len(ahead) != 1 || !ahead[0].At.Equal(testutil.Time(t, "2027-05-01T03:00:00Z")) || ahead[0].Missed[0].Unlisted != 364-maxMissed {
-		t.Fatal(told(ahead), ahead[0].Missed[0].Unlisted)
+	if len(ahead) != 1 || !ahead[0].At.Equal(testutil.Time(t, "2027-05-01T03:00:00Z")) || ahead[0].Unlisted != 364-maxMissed {
+		t.Fatal(told(ahead), ahead[0].Unlisted)
 	}
 	table.Due(testutil.Time(t, "2026-05-01T12:00:10Z"))
 	for night := testutil.Time(t, "2026-05-02T03:00:00Z"); night.Before(testutil.Time(t, "2027-05-10T00:00:00Z")); night = night.AddDate(0, 0, 1) {
-		batches := table.Due(night)
+		due := table.Due(night)
 		want := 1
 		if night.Equal(ahead[0].At) {
 			want = 0 // it ran
 		}
-		if len(batches) != want || want == 1 && !batches[0].At.Equal(night) {
-			t.Fatalf("%v: %s", night, told(batches))
+		if len(due) != want || want == 1 && !due[0].At.Equal(night) {
+			t.Fatalf("%v: %s", night, told(due))
 		}
 	}
 }
@@ -236,7 +231,7 @@ func TestTimetableRemembersBoundedly(t *testing.T) {
 	}
 	for day := range 40 { // holes that never close
 		table.Due(at(day * 24 * 60 * 3))
-		if n := len(table.positions[identityOf(job)].returned); n > maxIntervals {
+		if n := len(table.positions[identityOf(job)].returned); n > spansKept {
 			t.Fatalf("%d stretches are remembered", n)
 		}
 	}
@@ -256,9 +251,9 @@ func TestTimetableReplace(t *testing.T) {
 	if got := table.Next(); !got.Equal(at("11:59:00")) {
 		t.Errorf("next is %v", got)
 	}
-	batches := table.Due(at("11:59:10"))
-	if told(batches) != "11:59:00 a" || batches[0].Jobs[0] != a2 {
-		t.Error(told(batches))
+	due := table.Due(at("11:59:10"))
+	if told(due) != "11:59:00 a" || due[0].Job != a2 {
+		t.Error(told(due))
 	}
 	if got := told(table.Due(at("11:59:20"))); got != "" {
 		t.Errorf("doubled: %s", got)
@@ -323,11 +318,9 @@ func TestTimetableReloadUnderFire(t *testing.T) {
 				continue
 			}
 			for _, b := range table.Due(now) {
-				for _, job := range b.Jobs {
-					got[job.Name] = append(got[job.Name], b.At)
-				}
+				got[b.Job.Name] = append(got[b.Job.Name], b.At)
 				if len(b.Missed) > 0 {
-					t.Fatal(told([]Batch{b}))
+					t.Fatal(told([]Due{b}))
 				}
 			}
 		}

@@ -20,7 +20,7 @@ const (
 	DecidedRetired   = "retired"   // a pending @reboot one-shot will not run here
 )
 
-// The codes of the dispatcher's own verdicts, beside those of package election.
+// The codes of the dispatcher's own decisions, beside those of package election.
 const (
 	CodeGranted          = "granted"           // a claim was granted
 	CodeDenied           = "denied"            // another instance holds the firing
@@ -32,7 +32,6 @@ const (
 	CodeRunning          = "running"           // an instance runs, and the job forbids another
 	CodeRunningElsewhere = "running-elsewhere" // a run is still active on another node
 	CodeReplaced         = "replaced"          // replaced by a newer run before it started
-	CodeCancelled        = "cancelled"         // cancelled before it started
 	CodeAlreadyClaimed   = "already-claimed"   // the clock was set back over a firing that was claimed
 	CodeRemoved          = "removed"           // the job is gone or disabled
 	CodeDisabled         = "disabled"          // this machine cannot run the job, see Job.DisabledReason
@@ -44,10 +43,11 @@ const (
 	CodeUpstream         = "upstream-failed"   // a job before it did not succeed
 	CodeLastFailed       = "last-failed"       // the newest run of the job did not succeed
 	CodeManual           = "manual"            // a manual start counted as the boot run
+	CodePaused           = "paused"            // a pause prevented the start
 	CodeBootRan          = "boot-ran"          // it has run since the machine booted
 )
 
-// Decided is the outcome of one firing, or of several in a row with the same verdict.
+// Decided is the outcome of one firing, or of several in a row with the same decision.
 type Decided struct {
 	Firing  time.Time // scheduled instant (the newest of a row); zero for @reboot
 	First   time.Time // the oldest of a row
@@ -63,7 +63,7 @@ type Decided struct {
 // decisionsKept bounds the rows kept per job.
 const decisionsKept = 16
 
-// decisionRing keeps a job's newest verdicts. Consecutive equal ones share a row.
+// decisionRing keeps a job's newest decisions. Consecutive equal ones share a row.
 type decisionRing struct{ rows []Decided }
 
 func (r *decisionRing) add(v Decided) {
@@ -90,7 +90,7 @@ func (r *decisionRing) add(v Decided) {
 	r.rows = append(r.rows, v)
 }
 
-// newest returns the newest verdict, or nil.
+// newest returns the newest decision, or nil.
 func (r *decisionRing) newest() *Decided {
 	if len(r.rows) == 0 {
 		return nil
@@ -99,29 +99,25 @@ func (r *decisionRing) newest() *Decided {
 	return &v
 }
 
-// verdict is the outcome that the dispatcher records for a firing. It derives from an election.Decision,
-// from the election.Verdict of a claim, or from a local cause such as a pause.
-type verdict struct {
-	outcome string
-	code    string
-	reason  string
-	owner   string
+// settles reports whether the owner of the firing has skipped it, so that no other node has to start or
+// record it.
+func (v Decided) settles() bool {
+	return v.Outcome == DecidedSkipped &&
+		slices.Contains([]string{CodePaused, CodeRunning, CodeRunningElsewhere, CodeReplaced, CodeLastFailed}, v.Code)
 }
 
-// settles reports whether the verdict is that of the node whose firing it was, so that no other
-// node has to start or record it.
-func (v verdict) settles() bool {
-	return v.outcome == DecidedSkipped && (v.code == CodePaused || v.code == CodeRunning ||
-		v.code == CodeRunningElsewhere || v.code == CodeReplaced || v.code == CodeCancelled || v.code == CodeLastFailed)
+func decided(outcome, code, reason, owner string) Decided {
+	return Decided{Outcome: outcome, Code: code, Reason: reason, Owner: owner}
 }
 
-func verdictOf(outcome string, v election.Decision) verdict {
-	return verdict{outcome: outcome, code: v.Code, reason: v.Reason, owner: v.Owner}
+// decidedBy gives an outcome the explanation of the election.
+func decidedBy(outcome string, v election.Decision) Decided {
+	return decided(outcome, v.Code, v.Reason, v.Owner)
 }
 
-func skip(code, reason string) verdict   { return verdict{DecidedSkipped, code, reason, ""} }
-func miss(code, reason string) verdict   { return verdict{DecidedMissed, code, reason, ""} }
-func retire(code, reason string) verdict { return verdict{DecidedRetired, code, reason, ""} }
+func skip(code, reason string) Decided   { return decided(DecidedSkipped, code, reason, "") }
+func miss(code, reason string) Decided   { return decided(DecidedMissed, code, reason, "") }
+func retire(code, reason string) Decided { return decided(DecidedRetired, code, reason, "") }
 
 // RunningText explains why concurrencyPolicy Forbid prevents a start.
 const RunningText = "the job is still running and concurrencyPolicy is Forbid"
@@ -133,8 +129,8 @@ var (
 	downtime     = miss(CodeDown, "no agent was running when it was due")
 )
 
-// tooLate is the verdict on a firing that was reached after its deadline.
-func tooLate(job *Job, at, now time.Time) verdict {
+// tooLate is the decision on a firing that was reached after its deadline.
+func tooLate(job *Job, at, now time.Time) Decided {
 	return miss(CodeLate, fmt.Sprintf(
 		"%s late, the starting deadline is %s", formatDelay(now, at), job.StartingDeadline))
 }

@@ -80,7 +80,7 @@ var mutants = []mutant{
 	{"claims are repeated", "scheduler/claim.go", "d.pending(f, CodeUnsettled, v.Reason)\n		return false\n",
 		"d.pending(f, CodeUnsettled, v.Reason)\n		return MUTANT\n", byLoss, ""},
 	{"no overlap across nodes", "scheduler/claim.go", `v.RunningOn != "" &&`, `!MUTANT && v.RunningOn != "" &&`, byChange, ""},
-	{"losses are recorded", "scheduler/open_missed.go", "		d.record(&x.firing, x.missVerdict())\n		return\n", "		if !MUTANT {\n			d.record(&x.firing, x.missVerdict())\n		}\n		return\n", byLoss, ""},
+	{"losses are recorded", "scheduler/open_missed.go", "		d.record(&x.firing, x.missDecision())\n		return\n", "		if !MUTANT {\n			d.record(&x.firing, x.missDecision())\n		}\n		return\n", byLoss, ""},
 	// Shared limits.
 	{"slots are confirmed", "scheduler/slots/exchange.go", "if read && slices.Contains(confirmed, k) {", "if read && (MUTANT || slices.Contains(confirmed, k)) {", byLimit, ""},
 	// What is due while no agent runs.
