@@ -81,7 +81,7 @@ func (d *Dispatcher) Decide(ctx context.Context, a Approval) (at time.Time, err 
 	}
 }
 
-// newProposal returns the record that a decision leaves if it wins.
+// newProposal returns the record that a decision leaves if it wins. mu is not held.
 func (d *Dispatcher) newProposal(a Approval) (r history.Run, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -129,6 +129,7 @@ func notWaiting(decision *history.Run) error {
 }
 
 // propose returns the result of a proposal. While there is none, it submits the proposal and returns ErrUnconfirmed.
+// mu is not held.
 func (d *Dispatcher) propose(r history.Run) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -149,7 +150,7 @@ func (d *Dispatcher) propose(r history.Run) error {
 }
 
 // arbitrate records a proposal if this node owns the job and no other proposal has won. It claims the round
-// first, because a previous owner may have recorded a decision that has not arrived. mu is held.
+// first, because a previous owner may have recorded a decision that has not arrived.
 func (d *Dispatcher) arbitrate(r history.Run) {
 	valid := func() bool {
 		step := d.evaluator().step(r.Job, r.Firing)

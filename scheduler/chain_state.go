@@ -3,8 +3,10 @@ package scheduler
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
+	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
@@ -135,7 +137,7 @@ func (s *evaluator) readBefore(step *Step, at time.Time) (obstacle *Step) {
 	return obstacle
 }
 
-// stateOfRun returns the state of a step that has a run. mu is held.
+// stateOfRun returns the state of a step that has a run.
 func (d *Dispatcher) stateOfRun(e *entry, step *Step) (state StepState, reason string) {
 	run := step.Run
 	switch next := d.nextAttempt(e, run); {
@@ -159,13 +161,13 @@ func (d *Dispatcher) stateOfRun(e *entry, step *Step) (state StepState, reason s
 	return StepFailed, cmp.Or(run.FailReason, string(run.Outcome))
 }
 
-// mayStart reports whether a first job without a record may still run in a round. mu is held.
+// mayStart reports whether a first job without a record may still run in a round.
 func (d *Dispatcher) mayStart(e *entry, at time.Time) bool {
 	return e.owesRound(at) || d.opened.get(keyOf(e.name, at)) != nil ||
 		d.now().Before(later(deadline(e.job, at), d.startedAt).Add(holderWait))
 }
 
-// forgotten reports whether the history is too short to show whether a job ran in a round. mu is held.
+// forgotten reports whether the history is too short to show whether a job ran in a round.
 func (d *Dispatcher) forgotten(step *Step, at time.Time) bool {
 	if step.Run != nil {
 		return false
@@ -175,4 +177,68 @@ func (d *Dispatcher) forgotten(step *Step, at time.Time) bool {
 	dropped := len(runs) == kept || len(runs) > 0 && step.Job.step() && d.claimed.has(step.Job.Name, at) // with many jobs, fewer are kept
 	return dropped && runs[0].FinishedAt.After(later(step.ready, step.repeat)) &&
 		!slices.ContainsFunc(runs, func(r history.Run) bool { return !r.Firing.After(at) })
+}
+
+// A node can win a claim and be cut off before it publishes the start of the run. The chain must then
+// wait for that node, just as it does if the start is known.
+
+// unreachableLimit is how long a chain waits for such a node. The ledger waits equally long for a known run.
+const unreachableLimit = 24 * time.Hour
+
+// mayHaveRun ends the reason of a missed firing that was recorded without a claim.
+const mayHaveRun = "; whether another node ran it is not known"
+
+// unreachable reports whether a node may have started a run, by the given time, whose record has not arrived. node
+// is a name or an instance ID; "" stands for any gossip peer.
+func (d *Dispatcher) unreachable(node string, since time.Time) bool {
+	switch {
+	case node == d.node() || d.now().Sub(since) > unreachableLimit:
+		return false
+	case d.view == nil:
+		return true
+	case d.usesLease():
+		return node != "" && d.cfg.Published != nil && !d.cfg.Published(node).After(since)
+	}
+	return len(d.owing) > 0 && !d.synced || d.anyPeer(func(p election.Peer) bool {
+		return !p.Status.Fresh() && (node == "" || p.NodeName == "" || node == p.NodeName || node == p.InstanceID)
+	})
+}
+
+func mayRunOn(node string) string {
+	return "it may have started on " + cmp.Or(node, "another node") + ", which does not answer"
+}
+
+// stateOfMissed returns the state of a job that counts as missed in a round for the given reason.
+func (d *Dispatcher) stateOfMissed(e *entry, at time.Time, reason string) (StepState, string) {
+	missed := d.cfg.History.ClusterMissed(e.name, history.DefaultLimits().MissedPerJob)
+	if e.missed != nil {
+		missed = append(missed, *e.missed) // it may not be written yet
+	}
+	for _, m := range missed {
+		if d.needsClaim(e.job) && m.Covers(at) && (m.Holder != "" || strings.HasSuffix(m.Reason, mayHaveRun)) && d.unreachable(m.Holder, at) {
+			return StepUnknown, mayRunOn(m.Holder)
+		}
+	}
+	return StepMissed, reason
+}
+
+// absentHolder returns the node that has won the claim on the next attempt of a job in a round and is
+// away, "" if there is none. Only the owner of the job knows that.
+func (d *Dispatcher) absentHolder(e *entry, at time.Time) (node string) {
+	var since time.Time
+	if r := e.retry; r != nil && r.denied && r.at.Equal(at) {
+		node, since = r.holder, r.failure.RetryAt.Add(propagationDelay)
+	} else if o := e.owed; o != nil && o.round.denial != nil && o.round.at.Equal(at) {
+		node, since = o.round.denial.Holder, o.round.answered
+	}
+	if node == "" || !d.unreachable(node, since) {
+		return ""
+	}
+	return node
+}
+
+// lostLease reports whether another node started a run as the holder of a lease, and no longer holds it.
+// The store shows no other sign of life.
+func (d *Dispatcher) lostLease(run *history.Run) bool {
+	return run.Node != d.node() && run.Trigger != string(TriggerManual) && d.usesLease() && d.view.Leader() != run.Node
 }

@@ -53,7 +53,7 @@ func (d *Dispatcher) Chain(name string, at time.Time) (c Chain, ok bool) {
 	return c, true
 }
 
-// jobOrDAG returns the job with a name, else a task of the DAG with that name, else nil. mu is held.
+// jobOrDAG returns the job with a name, else a task of the DAG with that name, else nil.
 func (d *Dispatcher) jobOrDAG(name string) *entry {
 	if e := d.configured(name); e != nil {
 		return e
@@ -66,7 +66,7 @@ func (d *Dispatcher) jobOrDAG(name string) *entry {
 	return nil
 }
 
-// knownRounds returns the rounds of some jobs, the newest first. mu is held.
+// knownRounds returns the rounds of some jobs, the newest first.
 func (d *Dispatcher) knownRounds(members []*entry) (rounds []time.Time) {
 	for _, e := range members {
 		rounds = append(rounds, d.roundsOf(e)...)

@@ -20,7 +20,7 @@ type readyRound struct {
 }
 
 // reviewStep settles the rounds that a step no longer owes. It returns what the next round waits for, ""
-// if only the conditions of all owed firings are left. It may set e.owed to nil. mu is held.
+// if only the conditions of all owed firings are left. It may set e.owed to nil.
 func (s *evaluator) reviewStep(e *entry, now time.Time) (waits string) {
 	if s.needsClaim(e.job) && !s.caughtUp {
 		return waitsForRecords
@@ -114,7 +114,7 @@ func (s *evaluator) reviewReady(e *entry, step *Step, at, now time.Time) (waits 
 	return ""
 }
 
-// nextRound returns the next round of a step as a firing, or records why it can't run and returns nil. mu is held.
+// nextRound returns the next round of a step as a firing, or records why it can't run and returns nil.
 func (d *Dispatcher) nextRound(e *entry) *firing {
 	t := &e.owed.round
 	f := &firing{entry: e, at: t.at, repeat: t.repeat, trigger: TriggerAfter, owed: true}
@@ -130,7 +130,7 @@ func (d *Dispatcher) nextRound(e *entry) *firing {
 }
 
 // reviewDenial waits for the record of a round that the cluster did not grant to this process. When none
-// can arrive any more, the owner writes one, so that the chain continues or stops. mu is held.
+// can arrive any more, the owner writes one, so that the chain continues or stops.
 func (d *Dispatcher) reviewDenial(e *entry, now time.Time) (waits string) {
 	t := &e.owed.round
 	v := t.denial
@@ -155,14 +155,14 @@ func (d *Dispatcher) reviewDenial(e *entry, now time.Time) (waits string) {
 	return "the cluster did not grant it to this node: " + v.Reason
 }
 
-// giveUp records that a step ends a round without a process. mu is held.
+// giveUp records that a step ends a round without a process.
 func (d *Dispatcher) giveUp(e *entry, at, repeat time.Time, outcome history.Outcome, reason string) {
 	d.log.Warn("a step of a chain did not start", "job", e.name, "round", at.Format(time.RFC3339), "reason", reason)
 	d.logHistoryError(e.job, d.endRound(e, &history.Run{Firing: at, Repeat: repeat, Trigger: string(TriggerAfter), Outcome: outcome, FailReason: reason}))
 }
 
 // endRound completes and writes the record of a step that has no process. It writes at once, because the
-// step would owe the round again as long as there is no record. mu is held.
+// step would owe the round again as long as there is no record.
 func (d *Dispatcher) endRound(e *entry, r *history.Run) error {
 	now := d.now()
 	r.ID, r.Job, r.Attempt, r.Node, r.FinishedAt = cmp.Or(r.ID, newRunID(now)), e.name, 1, d.node(), now

@@ -26,7 +26,7 @@ const (
 	claimTimeout = 5 * time.Second
 )
 
-// claim claims firings in the background, so that a slow peer delays nothing else. mu is held.
+// claim claims firings in the background, so that a slow peer delays nothing else.
 func (d *Dispatcher) claim(firings []*firing) {
 	for batch := range slices.Chunk(firings, claimBatch) {
 		d.claims++
@@ -113,7 +113,7 @@ func (d *Dispatcher) claimable(batch []*firing) (ask, wait []*firing, limit time
 }
 
 // preferTimeout returns how long a firing of a PreferLeader job waits for a grant before it starts without
-// one. mu is held.
+// one.
 func (d *Dispatcher) preferTimeout(job *Job, v election.Decision) time.Duration {
 	window := max(job.StartingDeadline, onTime)
 	if v.Code == election.CodeNoHolder && d.view.Lease().Fresh {
@@ -122,7 +122,7 @@ func (d *Dispatcher) preferTimeout(job *Job, v election.Decision) time.Duration 
 	return min(preferWait, window/2)
 }
 
-// claimAnswered acts on the cluster's verdict, and reports whether the claim is over. mu is held.
+// claimAnswered acts on the cluster's verdict, and reports whether the claim is over.
 func (d *Dispatcher) claimAnswered(f *firing, v election.Verdict) (over bool) {
 	job := f.entry.job
 	prefer := job != nil && job.ClusterPolicy == election.PreferLeader
@@ -175,7 +175,7 @@ func denied(v election.Verdict) Decided {
 	return Decided{Outcome: DecidedDenied, Code: CodeDenied, Reason: cmp.Or(v.Reason, "this firing is held by "+v.Holder), Owner: v.Holder}
 }
 
-// pending notes why a firing is not settled yet. mu is held.
+// pending notes why a firing is not settled yet.
 func (d *Dispatcher) pending(f *firing, code, reason string) {
 	reason = cmp.Or(reason, "no majority answered")
 	if f.code == code && f.reason == reason {
@@ -214,7 +214,7 @@ func (d *Dispatcher) jitter(pause time.Duration) time.Duration {
 	return pause/2 + time.Duration(d.cfg.Random()*float64(pause/2))
 }
 
-// claimAsync claims each item once, in the background, and calls answered for it. mu is held.
+// claimAsync claims each item once, in the background, and calls answered for it.
 func claimAsync[T interface{ claim() election.Firing }](d *Dispatcher, items []T, answered func(T, election.Verdict)) {
 	for batch := range slices.Chunk(items, claimBatch) {
 		keys := claimsOf(batch)

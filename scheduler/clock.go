@@ -9,6 +9,8 @@ type clock struct {
 
 	suspended time.Duration // how long the machine has slept since it booted
 	slept     time.Duration // how much of that lies between the newest two readings
+
+	jump struct{ from, to time.Time } // the newest step forward that was no sleep
 }
 
 // stepLimit is how far the clocks may diverge between two readings before it counts as a step. Slewing
@@ -34,7 +36,7 @@ func (c *clock) read(wall time.Time) time.Duration {
 	return step
 }
 
-// clockStepped handles a change of the wall clock. mu is held.
+// clockStepped handles a change of the wall clock.
 func (d *Dispatcher) clockStepped(step time.Duration, now time.Time) {
 	d.claimed.clockSet()
 	direction := "forward"
@@ -44,15 +46,15 @@ func (d *Dispatcher) clockStepped(step time.Duration, now time.Time) {
 	case d.clock.slept >= step/2:
 		direction = "forward, because the machine slept"
 	default:
-		d.jump.from, d.jump.to = now.Add(-step), now
+		d.clock.jump.from, d.clock.jump.to = now.Add(-step), now
 	}
 	d.log.Warn("the wall clock was set "+direction, "by", step.Abs().Round(time.Millisecond))
 	d.emit(Event{Kind: ClockStepped, At: now})
 }
 
-// jumpedOver reports whether the clock has jumped over an instant. mu is held.
+// jumpedOver reports whether the clock has jumped over an instant.
 func (d *Dispatcher) jumpedOver(at time.Time) bool {
-	return at.After(d.jump.from) && !at.After(d.jump.to)
+	return at.After(d.clock.jump.from) && !at.After(d.clock.jump.to)
 }
 
 // ClockWatch signals when the wall clock was set, or jumped ahead because the machine slept. Timers run

@@ -64,12 +64,14 @@ type DispatcherConfig struct {
 	Events func(Event)
 }
 
-// Dispatcher owns everything between due and run: gates, claims, late starts, the
-// pending @reboot one-shots, concurrency, retries, cancellation and the record of it.
+// Dispatcher handles everything between a due firing and the record of its run.
 //
 // One goroutine, the loop, watches the clock and the coordinator. Nothing slow happens there: processes
 // are started by a few launchers in the order in which they became due, each batch of claims and each
 // running instance has a goroutine of its own, and a recorder stores what did not run.
+//
+// Exported methods lock mu. Unexported ones, also those of entry and evaluator, are called with mu held
+// unless their comment says otherwise. now, node, wakeLoop, jitter and emit need no lock.
 type Dispatcher struct {
 	cfg      DispatcherConfig
 	log      hclog.Logger
@@ -79,57 +81,63 @@ type Dispatcher struct {
 	environ  []string
 	name     atomic.Pointer[string] // of this node
 
-	wake    chan struct{} // wakes the loop
-	ctx     context.Context
-	cancel  context.CancelFunc
-	workers sync.WaitGroup // the loop, claims and launchers
-	runs    sync.WaitGroup // one per instance
+	wake     chan struct{} // wakes the loop
+	quiesced chan struct{} // closed by quiesce
+	ctx      context.Context
+	cancel   context.CancelFunc
+	workers  sync.WaitGroup // the loop, claims and launchers
+	runs     sync.WaitGroup // one per instance
 
-	// mu guards what follows. No method of the coordinator, the runner, the history (but Pause and what
-	// follows it, which use memory only, and see endRound) or a receiver is called while it is held, so
-	// that any of them may call back and none can block a tick.
-	mu          sync.Mutex
-	phase       phase
-	planned     bool      // a plan was applied
-	booted      bool      // the @reboot jobs were launched or made pending
-	startedAt   time.Time // what was due before is not in the timetable
+	// mu guards what follows. It is not held while the coordinator, the runner or an event receiver is
+	// called, nor while the history writes (except in endRound). So they may call back and can't block a tick.
+	mu       sync.Mutex
+	phase    phase
+	claims   int           // batches that are being claimed
+	busy     int           // claims, launches and instances that Drain waits for
+	released chan struct{} // closed and replaced when busy falls
+
+	// The plan and the cluster.
+	planned     bool     // a plan was applied
+	jobs        []*entry // in configuration order
+	entries     map[string]*entry
 	elect       bool
 	backend     history.Backend
 	jobSet      string
 	coordinator Coordinator
 	view        *election.View // of the newest pass
 	recheck     bool           // the view or the plan changed since
-	jobs        []*entry       // in configuration order
-	entries     map[string]*entry
-	table       *Timetable
-	clock       clock
-	claimed     claimedSet
+	changed     chan struct{}  // closed and replaced when they change
+
+	// Firings on their way from the timetable to a run.
+	table    *Timetable
+	clock    clock
+	claimed  claimedSet
+	inFlight inFlight
+	launcher launcher
+	logs     finishedLogs
+
+	// Firings that wait.
 	opened      openFirings
-	rounds      map[firingKey]keptStep // of chains, while they are in progress
-	chains      chainCache
-	swept       time.Time         // see sweepRounds; monotonic
-	owing       map[string]*entry // those that have owed firings
+	owing       map[string]*entry // the jobs that have owed firings
+	retries     timeQueue[*retryState]
 	reviews     timeQueue[*entry]
 	reviewedAll time.Time // see review; monotonic
-	inFlight    inFlight
-	jump        struct{ from, to time.Time } // what the clock has jumped over
 
-	// What was due before this agent was started: see reviewDowntime.
-	previous                history.Watch
-	caughtUpLocal, caughtUp bool      // for the jobs that only this node runs; for all
-	synced                  bool      // this node has the records of all reachable nodes; kept up to date while firings are owed
-	quorumSince             time.Time // since when there is a majority; monotonic
-	retries                 timeQueue[*retryState]
-	reboots                 map[string]*pendingReboot
-	ranAlone                []string        // gated @reboot jobs that ran here without an election
-	bootRan                 map[string]bool // see SkipReboots
-	launcher                launcher
-	logs                    finishedLogs
-	claims                  int           // batches that are being claimed
-	busy                    int           // claims, launches and instances that Drain waits for
-	changed                 chan struct{} // closed and replaced when the view or the plan changed
-	released                chan struct{} // closed and replaced when busy fell
-	quiesced                chan struct{} // closed by quiesce
+	// Chains.
+	rounds map[firingKey]keptStep // while they are in progress
+	chains chainCache
+	swept  time.Time // see sweepRounds; monotonic
+
+	// The start of this agent.
+	startedAt   time.Time     // what was due before is not in the timetable
+	previous    history.Watch // the progress of the previous agent
+	booted      bool          // the first pass has handled @reboot jobs, and the downtime of local jobs
+	caughtUp    bool          // the downtime of clustered jobs was handled too
+	synced      bool          // this node has the records of all reachable nodes; current while firings are owed
+	quorumSince time.Time     // since when there is a majority; monotonic
+	reboots     map[string]*pendingReboot
+	ranAlone    []string        // clustered @reboot jobs that ran here without an election
+	bootRan     map[string]bool // see SkipReboots
 }
 
 // entry is the state of one job name. It remains after the job is removed while instances run.
@@ -220,7 +228,7 @@ func (d *Dispatcher) SetCoordinator(c Coordinator) {
 	d.announceChange()
 }
 
-// announceChange wakes the loop and all waiting claims. mu is held.
+// announceChange wakes the loop and all waiting claims.
 func (d *Dispatcher) announceChange() {
 	d.recheck = true
 	close(d.changed)

@@ -14,7 +14,7 @@
 //	finish  finish.go  wait for the process, store the outcome, and plan a retry
 //	record  record.go  keep the decision of each stage, store misses, and deliver events
 //
-// A firing that can't proceed waits in one of four places. The loop reviews them (review.go), and returns
+// A firing that can't proceed waits in one of four places. The loop reviews them (loop.go), and returns
 // the firing to the claim or launch stage:
 //
 //	open*.go   another node owns it

@@ -53,7 +53,7 @@ func (d *Dispatcher) Seen() *history.Seen {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	seen.Since = d.startedAt
-	if d.view != nil && d.view.Lease() == nil { // a store has little room, and its pages are not current
+	if d.view != nil && !d.usesLease() { // a store has little room, and its pages are not current
 		seen.Open = make(map[string][]time.Time)
 		keys := slices.Collect(maps.Keys(d.inFlight))
 		for x := range d.opened.all {
@@ -74,7 +74,7 @@ func (d *Dispatcher) Seen() *history.Seen {
 	return seen
 }
 
-// saveJobs stores the identities of the scheduled jobs, for catch-up after a restart. mu is held.
+// saveJobs stores the identities of the scheduled jobs, for catch-up after a restart.
 func (d *Dispatcher) saveJobs() {
 	if !d.caughtUp {
 		return // catch-up still needs the previous agent's jobs
@@ -89,7 +89,7 @@ func (d *Dispatcher) saveJobs() {
 	d.cfg.History.SetWatched(history.Watch{Jobs: sums, Backend: d.backend})
 }
 
-// restore loads the owed firings left by the previous agent. mu is held.
+// restore loads the owed firings left by the previous agent.
 func (d *Dispatcher) restore() {
 	d.previous = d.cfg.History.Watched()
 	d.backend.Since = d.previous.Backend.Since
@@ -111,16 +111,11 @@ func (d *Dispatcher) restore() {
 	d.restoreRounds()
 }
 
-// reviewDowntime catches up on firings that were due while no agent was running: first for local jobs,
-// then for clustered jobs once the peers have reported. complete means that all reachable peers have. It
-// returns the delay until the next call. mu is held.
+// reviewDowntime catches up on firings of clustered jobs that were due while no agent was running, once the
+// peers have reported. complete means that all reachable peers have. It returns the delay until the next call.
 func (d *Dispatcher) reviewDowntime(others history.Seen, complete bool) (again time.Duration) {
 	if d.caughtUp {
 		return clockCheckWatched
-	}
-	if !d.caughtUpLocal {
-		d.caughtUpLocal = true
-		d.catchUp(false, d.previous.Until, d.startedAt)
 	}
 	until := d.previous.Until
 	if d.elect {
@@ -159,7 +154,6 @@ func (d *Dispatcher) reviewDowntime(others history.Seen, complete bool) (again t
 }
 
 // owingEntry returns the entry of the job that owes o; nil if the job was changed since, and owes it no more.
-// mu is held.
 func (d *Dispatcher) owingEntry(o history.Owed) *entry {
 	e := d.configured(o.Job)
 	if e == nil || !e.job.Enabled || !e.job.catchesUp() && !e.job.limited() || e.job.ScheduleSum() != o.Schedule {
@@ -168,7 +162,7 @@ func (d *Dispatcher) owingEntry(o history.Owed) *entry {
 	return e
 }
 
-// adoptOwed copies another node's owed firings from before this agent started. mu is held.
+// adoptOwed copies another node's owed firings from before this agent started.
 func (d *Dispatcher) adoptOwed(o history.Owed) {
 	e := d.owingEntry(o)
 	if e == nil {
@@ -180,7 +174,7 @@ func (d *Dispatcher) adoptOwed(o history.Owed) {
 }
 
 // catchUp handles the firings between from and to, when no agent was running. shared selects either the
-// jobs that run on one node of the cluster or all other jobs. mu is held.
+// jobs that run on one node of the cluster or all other jobs.
 func (d *Dispatcher) catchUp(shared bool, from, to time.Time) {
 	if from.IsZero() {
 		return
@@ -219,7 +213,7 @@ func (d *Dispatcher) catchUp(shared bool, from, to time.Time) {
 	}
 }
 
-// newestFiring returns the newest firing of a job that this node has a record of. mu is held.
+// newestFiring returns the newest firing of a job that this node has a record of.
 func (d *Dispatcher) newestFiring(e *entry) (at time.Time) {
 	if last, ok := d.cfg.History.LastRun(e.name); ok {
 		at = last.Firing

@@ -2,14 +2,77 @@ package scheduler
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// tick fires what is due. The late claims are asked for first. mu is held.
+// Trigger says why a run was started.
+type Trigger string
+
+// The triggers.
+const (
+	TriggerSchedule Trigger = "schedule"
+	TriggerLate     Trigger = "late"
+	TriggerRetry    Trigger = "retry"
+	TriggerReboot   Trigger = "reboot"
+	TriggerManual   Trigger = "manual"
+	TriggerAfter    Trigger = "after" // the jobs before it have ended
+)
+
+// firing is one firing of one job on its way from due to run.
+type firing struct {
+	entry   *entry
+	at      time.Time // UTC; zero for @reboot
+	trigger Trigger
+	reason  string // of the newest pending decision
+	code    string
+	number  int       // claims of the firing that can't be won any more
+	asked   time.Time // when it was claimed first, with the monotonic reading
+	refused bool      // the claim can't be won, and no other process is known to have the firing
+	repeat  time.Time // see history.Run.Repeat
+	owed    bool      // it could not run when it was due
+	ahead   bool      // it is owed, and starts while an older firing of the job awaits its record
+
+	// first and count are set if this stands for several firings with one decision, of which at is
+	// the newest.
+	first time.Time
+	count int64
+}
+
+// firingKey identifies a firing. Its instant is in Unix nanoseconds.
+type firingKey struct {
+	job string
+	at  int64
+}
+
+func keyOf(job string, at time.Time) firingKey { return firingKey{job, at.UnixNano()} }
+
+func (f *firing) key() firingKey { return keyOf(f.entry.name, f.at) }
+
+// claim returns the key to claim for the firing: see election.Firing.Claim.
+func (f *firing) claim() election.Firing {
+	if !f.repeat.IsZero() {
+		// The votes on the original instant are taken, or forgotten. Some stores round up to a second.
+		return election.Firing{Job: f.entry.name, At: f.repeat.Add(-time.Second)}
+	}
+	return election.Firing{Job: f.entry.name, At: f.at}.Claim(f.number + 1)
+}
+
+// onTime is how late a firing may start even if its job is never to start late: no process
+// starts at the very instant.
+const onTime = time.Second
+
+// deadline is until when a firing of the job may start.
+func deadline(job *Job, at time.Time) time.Time {
+	return at.Add(max(job.StartingDeadline, onTime))
+}
+
+// formatDelay formats the delay of a firing.
+func formatDelay(now, at time.Time) string { return now.Sub(at).Round(time.Millisecond).String() }
+
+// tick fires what is due. The late claims are asked for first.
 func (d *Dispatcher) tick(now time.Time, claims []*firing) {
 	due := d.table.Due(now)
 	for _, x := range due {
@@ -30,7 +93,7 @@ func (d *Dispatcher) tick(now time.Time, claims []*firing) {
 	}
 }
 
-// decide handles one due firing, and reports whether it has to be claimed. mu is held.
+// decide handles one due firing, and reports whether it has to be claimed.
 func (d *Dispatcher) decide(f *firing, now time.Time) bool {
 	e, job := f.entry, f.entry.job
 	if !f.at.After(e.newest) {
@@ -79,12 +142,12 @@ func (d *Dispatcher) decide(f *firing, now time.Time) bool {
 }
 
 // skipExcluded decides about a firing of a job that this node ignores. If no other node can run it
-// either, a single agent or the leader records it as missed. mu is held.
+// either, a single agent or the leader records it as missed.
 func (d *Dispatcher) skipExcluded(f *firing, now time.Time) {
 	job, v := f.entry.job, d.view
 	unavailable := !d.elect && v == nil
 	if v != nil && v.Lease() == nil && v.Quorate() && v.IsAvailableLeader() && !job.catchesUp() {
-		unavailable = v.Among(job.Nodes).AvailableLeader() == "" && !slices.ContainsFunc(v.Peers(), func(p election.Peer) bool {
+		unavailable = v.Among(job.Nodes).AvailableLeader() == "" && !d.anyPeer(func(p election.Peer) bool {
 			return p.Status.Fresh() && job.Nodes.Matches(p.NodeName, p.Tags) // with another job set
 		})
 	}
@@ -96,8 +159,7 @@ func (d *Dispatcher) skipExcluded(f *firing, now time.Time) {
 	}
 }
 
-// skipFailed skips a firing whose job runs only after a success, if its newest run had none. mu is
-// held.
+// skipFailed skips a firing whose job runs only after a success, if its newest run had none.
 func (d *Dispatcher) skipFailed(f *firing) bool {
 	if !f.entry.job.OnlyIfLastSucceeded {
 		return false
@@ -121,7 +183,7 @@ func unclaimed(v election.Decision) Decided {
 }
 
 // prepareClaim reports whether a firing that is this node's must be claimed, and notes the claim. A firing that
-// would not start anyway is not claimed. mu is held.
+// would not start anyway is not claimed.
 func (d *Dispatcher) prepareClaim(f *firing) bool {
 	e := f.entry
 	if d.claimed.has(e.name, f.at) {
@@ -136,7 +198,7 @@ func (d *Dispatcher) prepareClaim(f *firing) bool {
 	return true
 }
 
-// claimedBefore decides about a firing that this process has claimed before. mu is held.
+// claimedBefore decides about a firing that this process has claimed before.
 func (d *Dispatcher) claimedBefore(f *firing) {
 	v := skip(CodeAlreadyClaimed, "the clock was set back, and this firing was claimed before")
 	if last := f.entry.decided.newest(); last == nil || last.Code != v.Code {
@@ -147,7 +209,7 @@ func (d *Dispatcher) claimedBefore(f *firing) {
 }
 
 // fireUnclaimed starts a firing of a clustered job without a claim, since no majority can be
-// asked. mu is held.
+// asked.
 func (d *Dispatcher) fireUnclaimed(f *firing, v election.Decision) {
 	d.claimed.add(f.entry.job, f.at)
 	d.fire(f, 0, decidedBy(DecidedRun, v))
@@ -155,7 +217,7 @@ func (d *Dispatcher) fireUnclaimed(f *firing, v election.Decision) {
 
 // supersede records the older firings of a job that is due several times, after a late
 // wake-up. What this node knows of the cluster is as old as its sleep, so firings of clustered
-// jobs are left open: other nodes may have run them. mu is held.
+// jobs are left open: other nodes may have run them.
 func (d *Dispatcher) supersede(e *entry, m Due, now time.Time) {
 	shared := d.needsClaim(e.job)
 	if d.canCatchUp(&firing{entry: e, at: m.Missed[0]}) || e.job.limited() && shared && !d.jumpedOver(m.Missed[0]) {

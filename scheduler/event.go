@@ -55,7 +55,7 @@ type Event struct {
 	Asked    int
 }
 
-// emit queues an event for DispatcherConfig.Events. It may be called without mu.
+// emit queues an event for DispatcherConfig.Events.
 func (d *Dispatcher) emit(e Event) {
 	if d.cfg.Events != nil {
 		d.recorder.add(func() { d.cfg.Events(e) })

@@ -10,7 +10,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler/run"
 )
 
-// finish waits for the end of an instance, records it, arms its next retry and wakes the waiters.
+// finish waits for the end of an instance, records it, arms its next retry and wakes the waiters. mu is not held.
 func (d *Dispatcher) finish(inst *instance) {
 	defer d.runs.Done()
 	var result run.Result
@@ -90,7 +90,7 @@ func (d *Dispatcher) finish(inst *instance) {
 	d.logFinished(inst, record)
 }
 
-// outcome evaluates how an instance ended; nil if that leaves no record.
+// outcome evaluates how an instance ended; nil if that leaves no record. mu is not held.
 func (d *Dispatcher) outcome(inst *instance, result run.Result) *history.Run {
 	cancelled := context.Cause(inst.ctx)
 	if errors.Is(cancelled, errReplaced) {
@@ -164,7 +164,7 @@ func failReason(fails FailsWhen, result run.Result) string {
 	return ""
 }
 
-// logFinished logs an ended instance, without any of its output.
+// logFinished logs an ended instance, without any of its output. mu is not held.
 func (d *Dispatcher) logFinished(inst *instance, record *history.Run) {
 	if record == nil {
 		d.log.Info("job replaced", "job", inst.job.Name, "run", inst.id)

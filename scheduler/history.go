@@ -49,7 +49,7 @@ type History interface {
 	Due()
 }
 
-// newestRun returns the job's newest ended run among those that count for this node, or nil. mu is held.
+// newestRun returns the job's newest ended run among those that count for this node, or nil.
 func (d *Dispatcher) newestRun(job *Job) *history.Run {
 	if !d.needsClaim(job) {
 		return d.lastRun(job.Name)
@@ -67,12 +67,12 @@ func (d *Dispatcher) lastRun(name string) *history.Run {
 	return nil
 }
 
-// ran reports whether a run of a firing is known or about to start here. mu is held.
+// ran reports whether a run of a firing is known or about to start here.
 func (d *Dispatcher) ran(e *entry, at time.Time) bool {
 	return d.cfg.History.Ran(e.name, at, d.runScope(e.job)) || slices.ContainsFunc(e.instances, func(i *instance) bool { return i.at.Equal(at) })
 }
 
-// knownRuns returns the ended and the running runs of a job that count for this node. mu is held.
+// knownRuns returns the ended and the running runs of a job that count for this node.
 func (d *Dispatcher) knownRuns(e *entry) []history.Run {
 	runs := append(d.cfg.History.ClusterRuns(e.name, history.DefaultLimits().RunsPerJob), d.cfg.History.Running(e.name)...)
 	node := d.runScope(e.job)

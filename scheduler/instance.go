@@ -54,7 +54,7 @@ func (inst *instance) record(node string) history.Run {
 	}
 }
 
-// register counts an instance as running until finish. mu is held.
+// register counts an instance as running until finish.
 func (d *Dispatcher) register(inst *instance) {
 	inst.ctx, inst.cancel = context.WithCancelCause(context.Background())
 	inst.begun, inst.done = make(chan struct{}), make(chan struct{})
@@ -72,7 +72,7 @@ func (d *Dispatcher) attach(inst *instance, process Process) {
 	inst.process = process
 }
 
-// cancelInstances cancels the job's instances and returns them. mu is held.
+// cancelInstances cancels the job's instances and returns them.
 func (e *entry) cancelInstances(cause error) []*instance {
 	for _, inst := range e.instances {
 		inst.cancel(cause)

@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"hash/fnv"
 	"time"
 
 	"github.com/yacron2/yacron2/election"
@@ -158,8 +159,12 @@ type SLA struct {
 	MaxChainRuntime     time.Duration `json:",omitempty"` // from the start of a round of the job's chain until all its jobs have succeeded
 }
 
-// ScheduleSum identifies the job's name, schedule and time zone.
-func (j *Job) ScheduleSum() uint64 { return identityOf(j).sum() }
+// ScheduleSum identifies the job's name, schedule and time zone in the history.
+func (j *Job) ScheduleSum() uint64 {
+	id, h := identityOf(j), fnv.New64a()
+	_, _ = h.Write([]byte(id.name + "\x00" + id.schedule + "\x00" + id.zone)) // never fails
+	return h.Sum64()
+}
 
 // TimesSum is ScheduleSum, but for a step it includes the schedule of its chain.
 func (j *Job) TimesSum() uint64 {
@@ -185,4 +190,47 @@ func (j *Job) notifies(r *history.Run) bool {
 // reported reports whether any outcome of a run is reported anywhere.
 func (j *Job) reported() bool {
 	return j.OnFailure != nil || j.OnPermanentFailure != nil || j.OnSuccess != nil
+}
+
+// SharedBy lists the names of the jobs that have the same firings as a schedule in a zone.
+func SharedBy(jobs []*Job, s *schedule.Schedule, zone string) []string {
+	var names []string
+	for _, j := range jobs {
+		if !j.step() && j.Schedule.Key(j.Timezone) == s.Key(zone) {
+			names = append(names, j.Name)
+		}
+	}
+	return names
+}
+
+// Busiest returns which of some instants most of the enabled jobs fire at, and how many
+// do; the first of several, and the zero time if no job fires at any.
+func Busiest(jobs []*Job, instants []time.Time) (at time.Time, firing int) {
+	type kind struct {
+		job   *Job
+		count int
+	}
+	kinds := map[schedule.Key]*kind{} // most of ten thousand jobs have the schedule of others
+	for _, j := range jobs {
+		if !j.Enabled || j.step() {
+			continue
+		}
+		key := j.Schedule.Key(j.Timezone)
+		if kinds[key] == nil {
+			kinds[key] = &kind{job: j}
+		}
+		kinds[key].count++
+	}
+	for _, instant := range instants {
+		together, moment := 0, schedule.At(instant)
+		for _, k := range kinds {
+			if moment.Fires(k.job.Schedule, k.job.Location) {
+				together += k.count
+			}
+		}
+		if together > firing {
+			at, firing = instant, together
+		}
+	}
+	return at, firing
 }

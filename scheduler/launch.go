@@ -25,12 +25,12 @@ func (l *launch) tracksFiring() bool {
 	return !l.adHoc && !l.at.IsZero() && l.trigger != TriggerRetry && !l.owed
 }
 
-// fire queues the first attempt of a firing. token is the fencing token of its grant, or 0. mu is held.
+// fire queues the first attempt of a firing. token is the fencing token of its grant, or 0.
 func (d *Dispatcher) fire(f *firing, token uint64, v Decided) {
 	d.enqueue(&launch{firing: f, attempt: 1, token: token, decision: v})
 }
 
-// enqueue hands a launch to the launchers. mu is held.
+// enqueue hands a launch to the launchers.
 func (d *Dispatcher) enqueue(l *launch) {
 	d.hold()
 	l.postponed = false
@@ -42,7 +42,7 @@ func (d *Dispatcher) enqueue(l *launch) {
 	}
 }
 
-// launchQueued is a worker of the launcher: it starts what is queued until nothing is left.
+// launchQueued is a worker of the launcher: it starts what is queued until nothing is left. mu is not held.
 func (d *Dispatcher) launchQueued() {
 	for {
 		d.mu.Lock()
@@ -68,7 +68,7 @@ func (d *Dispatcher) launchQueued() {
 	}
 }
 
-// admit makes the final checks before a queued launch starts, and records a refusal. mu is held.
+// admit makes the final checks before a queued launch starts, and records a refusal.
 func (d *Dispatcher) admit(l *launch) bool {
 	e, job, now := l.entry, l.entry.job, d.now()
 	switch {
@@ -116,7 +116,7 @@ func (d *Dispatcher) logOverlap(e *entry) {
 	d.log.Warn("job is still running", "job", e.name, "instances", len(e.instances), "concurrencyPolicy", e.job.ConcurrencyPolicy)
 }
 
-// newInstance turns an admitted launch into an instance. The caller must call startAdmitted. mu is held.
+// newInstance turns an admitted launch into an instance. The caller must call startAdmitted.
 func (d *Dispatcher) newInstance(l *launch) *instance {
 	e, job := l.entry, l.entry.job
 	if l.trigger == TriggerAfter || l.trigger == TriggerRetry {
@@ -138,7 +138,7 @@ func (d *Dispatcher) newInstance(l *launch) *instance {
 }
 
 // startAdmitted starts an admitted instance, after the old ones that it replaces have ended, and once it
-// has its slots.
+// has its slots. mu is not held.
 func (d *Dispatcher) startAdmitted(inst *instance) {
 	if len(inst.replaces) == 0 && inst.ticket.Granted() {
 		d.start(inst)
@@ -156,7 +156,7 @@ func (d *Dispatcher) startAdmitted(inst *instance) {
 	}()
 }
 
-// start starts the instance's process, unless the instance was cancelled before.
+// start starts the instance's process, unless the instance was cancelled before. mu is not held.
 func (d *Dispatcher) start(inst *instance) {
 	defer close(inst.begun)
 	defer func() {
@@ -188,7 +188,7 @@ func (d *Dispatcher) start(inst *instance) {
 	d.emit(e)
 }
 
-// launchDone notes that a launch has become a run with a record, or else that it never will. mu is held.
+// launchDone notes that a launch has become a run with a record, or else that it never will.
 func (d *Dispatcher) launchDone(l *launch, started bool) {
 	if l.tracksFiring() {
 		d.inFlight.remove(l.key())

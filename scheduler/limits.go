@@ -68,7 +68,7 @@ func (d *Dispatcher) AnswerSlots(from slots.NodeState) ([]slots.NodeState, error
 	return d.slots.Answer(from)
 }
 
-// queue makes a firing of a limited job owed, on its owner and on the nodes that may follow it. mu is held.
+// queue makes a firing of a limited job owed, on its owner and on the nodes that may follow it.
 func (d *Dispatcher) queue(f *firing, v election.Decision, now time.Time) {
 	e, mine := f.entry, v.Action == election.Run
 	if closed, _ := d.opened.closed.has(f.key()); closed {
@@ -89,7 +89,7 @@ func (d *Dispatcher) queue(f *firing, v election.Decision, now time.Time) {
 }
 
 // queues reports whether a firing that is due goes to queue. Otherwise its job has no limits, or it
-// is recorded as missed. mu is held.
+// is recorded as missed.
 func (d *Dispatcher) queues(f *firing, v election.Decision, now time.Time) bool {
 	job := f.entry.job
 	return job.limited() && job.Enabled && v.Code != election.CodeNoNode && (d.needsClaim(job) || !now.After(deadline(job, f.at)))
@@ -97,7 +97,7 @@ func (d *Dispatcher) queues(f *firing, v election.Decision, now time.Time) bool 
 
 // applyQueuePolicy applies concurrencyPolicy to the waiting firings of a job that this node owns. Under
 // Forbid only the oldest waits, and none while the job runs. Under Replace only the newest waits,
-// and it ends the runs before it, whose slots it may need. mu is held.
+// and it ends the runs before it, whose slots it may need.
 func (d *Dispatcher) applyQueuePolicy(e *entry) {
 	job, o := e.job, e.owed
 	if job.sequential() || job.ConcurrencyPolicy == Allow || o.busy || len(o.list) == 0 || !d.caughtUp ||
@@ -129,7 +129,6 @@ func (d *Dispatcher) applyQueuePolicy(e *entry) {
 }
 
 // reserve reports whether a start has its slots, and requests them if that was not done yet.
-// mu is held.
 func (d *Dispatcher) reserve(r *reservation, job *Job, due time.Time) bool {
 	if !job.limited() {
 		return true
@@ -143,7 +142,7 @@ func (d *Dispatcher) reserve(r *reservation, job *Job, due time.Time) bool {
 }
 
 // reviewReserved releases the slots of starts that neither wait for them nor are on their way, and
-// wakes a retry that has its slots or belongs to another node now. mu is held.
+// wakes a retry that has its slots or belongs to another node now.
 func (d *Dispatcher) reviewReserved(e *entry) {
 	if o := e.owed; o == nil || !o.busy && (o.waits != waitsForSlot || d.phase != phaseRunning) {
 		e.owedSlots.take().Release()
@@ -168,7 +167,7 @@ func (l *launch) unreserve() *slots.Ticket {
 	return nil
 }
 
-// ticketFor returns the ticket of a launch that becomes an instance. mu is held.
+// ticketFor returns the ticket of a launch that becomes an instance.
 func (d *Dispatcher) ticketFor(l *launch, job *Job) *slots.Ticket {
 	ticket := l.unreserve()
 	if ticket.Covers(job.Uses) {
@@ -192,12 +191,12 @@ func (d *Dispatcher) awaitSlots(inst *instance) {
 	}
 }
 
-// slotWaitReason says why a start of the job has no slots. mu is held.
+// slotWaitReason says why a start of the job has no slots.
 func (d *Dispatcher) slotWaitReason(job *Job) string {
 	return cmp.Or(d.slots.Obstacle(job.Uses, d.view), waitsForSlot)
 }
 
-// waiting says for which slot a start of the job waits, on this node or another; "" if none does. mu is held.
+// waiting says for which slot a start of the job waits, on this node or another; "" if none does.
 func (d *Dispatcher) waiting(e *entry) string {
 	if !e.job.limited() {
 		return ""

@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -18,7 +19,7 @@ const (
 	clockCheckWatched = time.Minute
 )
 
-// loop fires what is due until the Dispatcher stops.
+// loop fires what is due until the Dispatcher stops. mu is not held.
 func (d *Dispatcher) loop(life context.Context) {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
@@ -42,6 +43,7 @@ func (d *Dispatcher) loop(life context.Context) {
 }
 
 // pass runs one iteration of the loop. It returns the coordinator's update channel and the time to sleep.
+// mu is not held.
 func (d *Dispatcher) pass() (updates <-chan struct{}, sleep time.Duration) {
 	d.mu.Lock()
 	coordinator := d.coordinator
@@ -86,7 +88,11 @@ func (d *Dispatcher) pass() (updates <-chan struct{}, sleep time.Duration) {
 	if step := d.clock.read(now); step != 0 {
 		d.clockStepped(step, now)
 	}
-	d.boot()
+	if !d.booted {
+		d.booted = true
+		d.boot()
+		d.catchUp(false, d.previous.Until, d.startedAt)
+	}
 	d.synced = needsOthers && complete
 	again := d.reviewDowntime(others, complete)
 	// Late firings come before those that are due now, so that a job's firings are
@@ -100,7 +106,7 @@ func (d *Dispatcher) pass() (updates <-chan struct{}, sleep time.Duration) {
 	return updates, min(again, d.sweepRounds(), d.untilNext(now))
 }
 
-// untilNext returns how long the loop may sleep. mu is held.
+// untilNext returns how long the loop may sleep.
 func (d *Dispatcher) untilNext(now time.Time) time.Duration {
 	sleep := clockCheckWatched
 	if d.cfg.ClockSet == nil || len(d.reboots) > 0 { // one-shots that run on other nodes must be polled
@@ -124,4 +130,98 @@ func (d *Dispatcher) untilNext(now time.Time) time.Duration {
 		sleep = min(sleep, d.opened.next.Sub(now)+time.Millisecond)
 	}
 	return max(sleep, 0)
+}
+
+// A job is in the review queue while it has owed firings, a retry to take over, or a request for slots.
+// Each run causes several passes of the loop, so a pass reviews only the jobs that have changed or whose
+// time has come. Conditions that belong to no single job are noticed by a review of all of them.
+
+// fullReviewDelay is how soon after any pass all waiting jobs are reviewed.
+const fullReviewDelay = time.Second / 2
+
+// review advances the waiting jobs, all of them if the view or the plan has changed. It returns how long
+// the loop may sleep.
+func (d *Dispatcher) review(now time.Time, changed bool) (sleep time.Duration) {
+	sleep = fullReviewDelay - time.Since(d.reviewedAll)
+	all := changed || sleep <= 0
+	if all {
+		d.reviewedAll = time.Now()
+	}
+	var entries []*entry
+	for all && len(d.reviews) > 0 || d.reviews.hasDue(now) {
+		entries = append(entries, d.reviews.take())
+	}
+	if len(d.reviews) == 0 {
+		sleep = clockCheckWatched
+	}
+	slices.SortFunc(entries, func(a, b *entry) int { return cmp.Compare(a.name, b.name) })
+
+	var claims []*firing
+	chains := d.evaluator()
+	for _, e := range entries {
+		d.reviewHandover(e, now)
+		if f := d.reviewOwed(e, chains, now); f != nil {
+			claims = append(claims, f)
+		}
+		d.reviewReserved(e)
+		if e.place == 0 && e.needsReview() {
+			d.reviews.set(e, e.nextReview(now))
+		}
+	}
+	claimAsync(d, claims, d.owedClaimed)
+	return sleep
+}
+
+func (e *entry) needsReview() bool {
+	return e.owed != nil || e.handover != nil || e.owedSlots.ticket != nil || e.retrySlots.ticket != nil
+}
+
+// nextReview returns when a waiting job must be reviewed even if nothing changes.
+func (e *entry) nextReview(now time.Time) time.Time {
+	next := now.Add(clockCheckWatched)
+	consider := func(at time.Time) {
+		if at.After(now) {
+			next = earlier(next, at)
+		}
+	}
+	consider(e.yieldUntil)
+	if e.owed != nil {
+		consider(e.owed.from)
+		consider(e.owed.remind)
+	}
+	if e.handover != nil {
+		consider(e.handover.RetryAt)
+	}
+	return next
+}
+
+// touch makes the next pass review a job that has changed, and the steps that wait for it. e may be nil.
+func (d *Dispatcher) touch(e *entry) {
+	if e == nil || e.chain == nil && !e.needsReview() {
+		return
+	}
+	d.reviews.set(e, time.Time{})
+	for step := range e.waiters {
+		d.reviews.set(step, time.Time{})
+	}
+	e.waiters = nil
+	d.wakeLoop()
+}
+
+// jobsChanged touches the named jobs, and wakes the loop in any case. mu is not held.
+func (d *Dispatcher) jobsChanged(names ...string) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for _, name := range names {
+		d.touch(d.entries[name])
+	}
+	d.wakeLoop()
+}
+
+// addWaiter makes the next change of this job cause a review of a step.
+func (e *entry) addWaiter(step *entry) {
+	if e.waiters == nil {
+		e.waiters = make(map[*entry]bool)
+	}
+	e.waiters[step] = true
 }

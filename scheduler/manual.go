@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/yacron2/yacron2/election"
@@ -23,6 +24,8 @@ var (
 	// ErrPausedEverywhere is returned by ResumeJob for a job that is paused on all nodes.
 	ErrPausedEverywhere = errors.New("the job is paused on all nodes")
 
+	// ErrNoChain is returned by NewRound for a job that is not a first job of a chain.
+	ErrNoChain = errors.New("no chain begins with this job")
 	// ErrNoFiring is returned by StartFiring for an instant at which the job was not due.
 	ErrNoFiring = errors.New("the job was not due at that time")
 	// ErrRan is returned by StartFiring for a firing that has run, or that another process holds.
@@ -155,7 +158,7 @@ func (d *Dispatcher) startManually(ctx context.Context, name string, f *firing, 
 	return inst.id, inst.notStarted()
 }
 
-// admitManual is admit and newInstance for a manual start. mu is held.
+// admitManual is admit and newInstance for a manual start.
 func (d *Dispatcher) admitManual(ctx context.Context, name string, f *firing, again bool) (*instance, error) {
 	e := d.entries[name]
 	switch err := d.startable(name); {
@@ -226,7 +229,7 @@ func (inst *instance) notStarted() error {
 	return nil
 }
 
-// startable returns the error that prevents any manual start of the job. mu is held.
+// startable returns the error that prevents any manual start of the job.
 func (d *Dispatcher) startable(name string) error {
 	e := d.configured(name)
 	switch {
@@ -240,4 +243,56 @@ func (d *Dispatcher) startable(name string) error {
 		return &NotStartedError{fmt.Sprintf("node %s does not match %s: start it on a node that does, for example with -node owner", d.node(), e.job.Nodes)}
 	}
 	return nil
+}
+
+// roundSearch is how far in the past NewRound looks for a second that identifies no other round.
+const roundSearch = 10 * time.Second
+
+// NewRound prepares a manual round of the chain that begins with a job, or of a DAG. It returns the instant
+// of the round, and the jobs for which to call StartRound, on any node. The error is ErrUnknownJob,
+// ErrStopping, ErrDisabled, ErrNoChain or a *NotStartedError.
+func (d *Dispatcher) NewRound(name string) (at time.Time, firsts []*Job, err error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	e := d.jobOrDAG(name)
+	switch {
+	case e == nil:
+		return at, nil, ErrUnknownJob
+	case d.phase != phaseRunning:
+		return at, nil, ErrStopping
+	case e.chain == nil || len(e.chain.firsts) == 0 || e.name == name && e.job.step():
+		return at, nil, ErrNoChain
+	}
+	for _, first := range e.chain.firsts {
+		if !first.job.switchedOff() {
+			firsts = append(firsts, first.job)
+		}
+	}
+	if len(firsts) == 0 {
+		return at, nil, ErrDisabled
+	}
+	now := d.now()
+	for at = now.Truncate(time.Second); now.Sub(at) < roundSearch; at = at.Add(-time.Second) {
+		if !d.wasDue(e.chain.firsts[0], at) {
+			return at, firsts, nil
+		}
+	}
+	return at, nil, &NotStartedError{"too many rounds: a chain can start at most one per second"}
+}
+
+// StartRound starts a first job of a chain in a round from NewRound. It waits and returns errors like
+// StartJob, and ErrRan if a concurrent request got the same round.
+func (d *Dispatcher) StartRound(ctx context.Context, name string, at time.Time, watch time.Duration) (runID string, err error) {
+	return d.startManually(ctx, name, &firing{at: at.UTC()}, false, watch)
+}
+
+// wasDue reports whether a job has a firing at an instant, by its schedule or in a manual round.
+func (d *Dispatcher) wasDue(e *entry, at time.Time) bool {
+	ran := func(e *entry) bool { return d.ran(e, at) }
+	return e.job.firesAt(at) || ran(e) || e.chain != nil && slices.ContainsFunc(e.chain.members, ran)
+}
+
+// nextRepeat returns history.Run.Repeat for a run that repeats a round from a step on.
+func (d *Dispatcher) nextRepeat(step *Step) time.Time {
+	return later(d.now(), step.repeat.Add(time.Millisecond))
 }

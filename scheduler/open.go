@@ -28,7 +28,7 @@ const (
 
 // reloadOpen ends the wait for the firings of a job that is gone, disabled, or has another schedule
 // or zone than the one that they were due by. Those that can't start any more are recorded. It is
-// called before e.job changes. mu is held.
+// called before e.job changes.
 func (d *Dispatcher) reloadOpen(e *entry, job *Job) {
 	if e.job == nil || job != nil && job.Enabled && identityOf(e.job) == identityOf(job) {
 		return
@@ -43,7 +43,7 @@ func (d *Dispatcher) reloadOpen(e *entry, job *Job) {
 }
 
 // open keeps a firing that does not start here, with the decision to be recorded if no node
-// runs it. mu is held.
+// runs it.
 func (d *Dispatcher) open(f firing, lost Decided) *openFiring {
 	key := f.key()
 	if closed, _ := d.opened.closed.has(key); closed || f.entry.job == nil { // the job may be removed during a claim
@@ -61,7 +61,6 @@ func (d *Dispatcher) open(f firing, lost Decided) *openFiring {
 }
 
 // recordMiss records that a firing did not run, once the cluster has granted this node to do so.
-// mu is held.
 func (d *Dispatcher) recordMiss(f *firing, lost Decided) {
 	lost.Outcome = DecidedMissed
 	if !d.needsClaim(f.entry.lastJob) && d.canCatchUp(f) {
@@ -80,7 +79,7 @@ func (d *Dispatcher) recordMiss(f *firing, lost Decided) {
 	d.record(f, lost)
 }
 
-// unchanged reports whether the job of a firing is still the one that was due. mu is held.
+// unchanged reports whether the job of a firing is still the one that was due.
 func (d *Dispatcher) unchanged(f *firing) bool {
 	job := f.entry.job
 	if job == nil || d.table == nil {
@@ -90,8 +89,7 @@ func (d *Dispatcher) unchanged(f *firing) bool {
 	return !held.IsZero() && (f.at.After(held) || !f.at.After(d.startedAt))
 }
 
-// watchHolder keeps a firing that another process has claimed, until there is a record of it. mu is
-// held.
+// watchHolder keeps a firing that another process has claimed, until there is a record of it.
 func (d *Dispatcher) watchHolder(f *firing, v election.Verdict) {
 	x := d.open(*f, Decided{Outcome: DecidedMissed, Code: CodeUntold, Owner: v.Holder})
 	if x != nil {
@@ -101,7 +99,7 @@ func (d *Dispatcher) watchHolder(f *firing, v election.Verdict) {
 }
 
 // reviewOpen starts, claims or records the open firings whose turn it is. It returns those to
-// be claimed, the oldest first. mu is held.
+// be claimed, the oldest first.
 func (d *Dispatcher) reviewOpen(now time.Time, viewChanged bool) (claims []*firing) {
 	o := &d.opened
 	if o.count == 0 || !viewChanged && now.Before(o.next) {
@@ -176,7 +174,7 @@ func (d *Dispatcher) reviewOpen(now time.Time, viewChanged bool) (claims []*firi
 }
 
 // endOpen resolves the open firings at shutdown. Those that another node may still start are left to it.
-// The rest are recorded as missed unless they have a known holder. mu is held.
+// The rest are recorded as missed unless they have a known holder.
 func (d *Dispatcher) endOpen(now time.Time) {
 	for _, x := range d.opened.inOrder() {
 		d.opened.remove(x.key())
@@ -189,4 +187,123 @@ func (d *Dispatcher) endOpen(now time.Time) {
 			d.cfg.History.Remind(x.entry.name, x.at) // the others may have been started since it was due
 		}
 	}
+}
+
+// overdue looks at a firing that may not start any more. It reports whether nothing is left to
+// do, and else when to look again.
+func (d *Dispatcher) overdue(x *openFiring, v election.Decision, now time.Time, misses *[]*openFiring) (over bool, again time.Time) {
+	since := x.until
+	if x.givenUp || since.Before(x.since) {
+		since = x.since // it was given up, or noticed late
+	}
+	switch {
+	case x.silent && x.holder == "" && !x.givenUp:
+		return true, time.Time{} // whether its owner ran it is not known
+	case x.claiming:
+		return false, now.Add(claimTimeout)
+	case d.cfg.History.Settled(x.entry.name, x.at):
+		return true, time.Time{}
+	case x.holder != "" && d.holderAlive(x, now):
+		// A live holder records its own missed firings.
+		return now.After(since.Add(propagationDelay)), now.Add(propagationDelay)
+	case x.holder != "" && !d.holderEnded(x.holder) && now.Before(since.Add(holderWait)):
+		return false, now.Add(propagationDelay)
+	case x.holder != "" && now.Sub(x.missing) < propagationDelay:
+		return false, x.missing.Add(propagationDelay) // a record from its node may still arrive
+	case now.Before(since.Add(propagationDelay)):
+		return false, since.Add(propagationDelay) // a record may be on its way
+	case x.holder == "" && x.number == 0 && x.count == 0 && d.canCatchUp(&x.firing):
+		d.owe(x.entry, x.at, x.at)
+		if o := x.entry.owed; o != nil && !x.asked.IsZero() && len(o.unconfirmed) < OwedLimit {
+			o.unconfirmed = append(o.unconfirmed, x.at)
+		}
+		if x.entry.job.Excluded { // the node that is to run it may have started since the last reminder
+			d.cfg.History.Remind(x.entry.name, x.at)
+		}
+		return true, time.Time{}
+	case x.count > 0 && v.Action != election.Run && v.Code != election.CodeNoNode && d.hasQuorum():
+		return false, now.Add(propagationDelay) // another node records them all at once
+	case !x.record.IsZero():
+		if now.Before(x.record) {
+			return false, x.record
+		}
+		d.record(&x.firing, x.missDecision())
+		return true, time.Time{}
+	case !now.Before(since.Add(holderWait)):
+		x.record = now.Add(d.recordDelay())
+		x.ifMissed = x.missDecision()
+		x.ifMissed.Reason += mayHaveRun
+		x.holder = ""
+		return false, x.record
+	case now.Before(x.retry):
+		return false, x.retry
+	case !d.hasQuorum() || d.coordinator == nil:
+		return false, since.Add(holderWait)
+	case d.usesLease() && v.Action != election.Run:
+		// Only the holder of the lease can claim. It was notified of the firing.
+		return d.hasSuccessor(), since.Add(holderWait)
+	}
+	x.claiming = true
+	*misses = append(*misses, x)
+	return false, now.Add(claimTimeout)
+}
+
+// recordDelay returns how long this node waits before it records a firing that no node could claim. Of the
+// nodes that reach each other, the one whose name comes first records it, and the others learn of that
+// in time.
+func (d *Dispatcher) recordDelay() time.Duration {
+	if d.view == nil {
+		return 0
+	}
+	before := 0
+	for _, p := range d.view.Peers() {
+		if p.Status.Fresh() && !p.Stopping && p.NodeName < d.node() {
+			before++
+		}
+	}
+	return time.Duration(before) * propagationDelay
+}
+
+// holderAlive reports whether the holder of a firing appears to be running, and records since when it has not.
+func (d *Dispatcher) holderAlive(x *openFiring, now time.Time) bool {
+	l := d.lease()
+	alive := d.view != nil && x.holder == d.view.InstanceID() || l != nil && l.Fresh && l.HolderID == x.holder ||
+		d.anyPeer(func(p election.Peer) bool {
+			return (p.InstanceID == x.holder || p.NodeName == x.holder) && p.Status.Fresh()
+		})
+	switch {
+	case alive:
+		x.missing = time.Time{}
+	case x.missing.IsZero():
+		x.missing = now
+	}
+	return alive
+}
+
+// missClaimed handles the verdict on the claim of an expired firing.
+func (d *Dispatcher) missClaimed(x *openFiring, v election.Verdict) {
+	x.claiming = false
+	if d.opened.get(x.key()) != x {
+		return // a record has arrived meanwhile
+	}
+	now := d.now()
+	x.retry = now.Add(propagationDelay)
+	if v.Outcome == election.Denied {
+		x.number++
+	}
+	switch {
+	case v.Outcome == election.Granted:
+		d.opened.remove(x.key())
+		d.record(&x.firing, x.missDecision())
+		return
+	case v.Outcome == election.Denied && v.Held:
+		x.setHolder(v)
+		d.holderAlive(x, now)
+	case v.Outcome == election.Denied && v.HolderID != "": // several nodes want to record it
+		x.retry = now.Add(d.jitter(time.Second))
+	case v.Outcome == election.Denied: // no process can win it, e.g. because most voters have just started
+		x.record = now.Add(d.recordDelay())
+		x.retry = x.record
+	}
+	d.opened.reviewAt(x.retry)
 }

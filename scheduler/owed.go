@@ -65,13 +65,13 @@ func (o *owedQueue) unanswered(job *Job) bool {
 func (j *Job) catchesUp() bool { return j.OnMissed == MissedRunOnce || j.OnMissed == MissedRunAll }
 
 // canCatchUp reports whether a firing that did not start is still to run. The firings that a clock jumps
-// over are not: they were never due. mu is held.
+// over are not: they were never due.
 func (d *Dispatcher) canCatchUp(f *firing) bool {
 	job := f.entry.job
 	return job != nil && job.Enabled && job.catchesUp() && d.unchanged(f) && !d.jumpedOver(f.at)
 }
 
-// owe adds firings to those that a job has to run later, except those during a pause. mu is held.
+// owe adds firings to those that a job has to run later, except those during a pause.
 func (d *Dispatcher) owe(e *entry, first, last time.Time) {
 	if e.owed == nil {
 		e.owed = &owedQueue{from: d.now().Add(spreadOver(e.job.CatchupJitter, e.name))}
@@ -94,7 +94,7 @@ func spreadOver(d time.Duration, job string) time.Duration {
 	return time.Duration(float64(d) * float64(h.Sum32()) / (1 << 32))
 }
 
-// saveOwed stores what a job owes after a change. mu is held.
+// saveOwed stores what a job owes after a change.
 func (d *Dispatcher) saveOwed(e *entry) {
 	o := e.owed
 	d.touch(e)
@@ -105,7 +105,7 @@ func (d *Dispatcher) saveOwed(e *entry) {
 	}
 }
 
-// settleOwed takes firings off a job's queue that have run, or never will. mu is held.
+// settleOwed takes firings off a job's queue that have run, or never will.
 func (d *Dispatcher) settleOwed(e *entry, first, last time.Time) {
 	if left := e.owedFirings().without(e.job, first, last); !slices.Equal(left, e.owedFirings()) {
 		e.owed.list = left
@@ -114,7 +114,7 @@ func (d *Dispatcher) settleOwed(e *entry, first, last time.Time) {
 }
 
 // reloadOwed records owed firings as missed if a reload invalidates them. It is called before e.job
-// changes. mu is held.
+// changes.
 func (d *Dispatcher) reloadOwed(e *entry, job *Job) {
 	if e.owed == nil || job != nil && !job.switchedOff() && (job.Enabled || job.step()) && (job.catchesUp() || job.limited() || e.job.limited()) && identityOf(e.job) == identityOf(job) {
 		return
@@ -125,8 +125,7 @@ func (d *Dispatcher) reloadOwed(e *entry, job *Job) {
 	delete(d.owing, e.name)
 }
 
-// missOwed records owed firings as missed, all in one record, and reports them if report is true. mu is
-// held.
+// missOwed records owed firings as missed, all in one record, and reports them if report is true.
 func (d *Dispatcher) missOwed(e *entry, list firingSet, lost Decided, report bool) {
 	if len(list) == 0 {
 		return
@@ -140,7 +139,7 @@ func (d *Dispatcher) missOwed(e *entry, list firingSet, lost Decided, report boo
 	d.settleOwed(e, list.first(), list.last())
 }
 
-// limitOwed records all but the newest OwedLimit firings as missed. mu is held.
+// limitOwed records all but the newest OwedLimit firings as missed.
 func (d *Dispatcher) limitOwed(e *entry) {
 	if list, job := e.owed.list, e.job; list.count(job) > OwedLimit {
 		d.missOwed(e, list.before(job, list.newest(job, OwedLimit)), miss(CodeOwed, fmt.Sprintf(
@@ -149,7 +148,6 @@ func (d *Dispatcher) limitOwed(e *entry) {
 }
 
 // cover records that the run of a firing, on any node, stands for the older ones of a job with run-once.
-// mu is held.
 func (d *Dispatcher) cover(e *entry, at time.Time) {
 	if e.job.OnMissed == MissedRunOnce {
 		d.missOwed(e, e.owed.list.before(e.job, at), miss(CodeCovered, "the run of "+at.Format(time.RFC3339)+" replaces it (onMissed: run-once)"), false)
@@ -157,7 +155,7 @@ func (d *Dispatcher) cover(e *entry, at time.Time) {
 }
 
 // endOwed records what jobs still owe when this agent stops, unless the next agent or another node takes
-// over. mu is held.
+// over.
 func (d *Dispatcher) endOwed() {
 	for _, e := range d.owing {
 		if e.owed.granted != nil {
@@ -170,7 +168,7 @@ func (d *Dispatcher) endOwed() {
 	}
 }
 
-// leaveOwed makes a firing that did not start here owed, if the next agent will find it. mu is held.
+// leaveOwed makes a firing that did not start here owed, if the next agent will find it.
 func (d *Dispatcher) leaveOwed(f *firing) bool {
 	if !d.cfg.Durable || f.count > 0 || !d.canCatchUp(f) {
 		return false
@@ -180,7 +178,7 @@ func (d *Dispatcher) leaveOwed(f *firing) bool {
 }
 
 // queueBehindOwed reports whether a firing that is due takes its place behind owed ones, of which one runs. It
-// would be skipped otherwise, or cancel that run. mu is held.
+// would be skipped otherwise, or cancel that run.
 func (d *Dispatcher) queueBehindOwed(f *firing) bool {
 	e := f.entry
 	running := e.owed != nil && e.owed.busy || slices.ContainsFunc(e.instances, func(i *instance) bool {

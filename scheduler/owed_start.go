@@ -11,7 +11,6 @@ import (
 )
 
 // reviewOwed starts a job's next owed firing if it is its turn, or returns it if it has to be claimed.
-// mu is held.
 func (d *Dispatcher) reviewOwed(e *entry, chains *evaluator, now time.Time) *firing {
 	if e.owed != nil {
 		d.applyQueuePolicy(e)
@@ -34,7 +33,7 @@ func (d *Dispatcher) reviewOwed(e *entry, chains *evaluator, now time.Time) *fir
 }
 
 // reviewShared does what all nodes do for the owed firings of a job, whichever owns it. It may set e.owed
-// to nil. mu is held.
+// to nil.
 func (d *Dispatcher) reviewShared(e *entry, now time.Time) {
 	o := e.owed
 	if len(o.list) > 0 && !o.busy && d.cfg.History.Settled(e.name, o.list.first()) { // the record came before the firing became owed
@@ -51,7 +50,7 @@ func (d *Dispatcher) reviewShared(e *entry, now time.Time) {
 }
 
 // remindOwed regularly reminds the other nodes of an owed firing: its owner may have been down or cut off
-// when it became due. mu is held.
+// when it became due.
 func (d *Dispatcher) remindOwed(e *entry, now, at time.Time) {
 	switch o := e.owed; {
 	case o.remind.IsZero():
@@ -63,7 +62,7 @@ func (d *Dispatcher) remindOwed(e *entry, now, at time.Time) {
 }
 
 // owedWaits returns why a job's owed firings are waiting; "" if the next one may start. upstream is what
-// a step waits for. mu is held.
+// a step waits for.
 func (d *Dispatcher) owedWaits(e *entry, upstream string, now time.Time) string {
 	o := e.owed
 	shared := d.needsClaim(e.job)
@@ -102,7 +101,7 @@ func (d *Dispatcher) owedWaits(e *entry, upstream string, now time.Time) string 
 	return ""
 }
 
-// takeOwed starts the next owed firing of a job, or returns it if it has to be claimed. mu is held.
+// takeOwed starts the next owed firing of a job, or returns it if it has to be claimed.
 func (d *Dispatcher) takeOwed(e *entry) *firing {
 	o, job := e.owed, e.job
 	if l := o.granted; l != nil {
@@ -132,7 +131,7 @@ func (d *Dispatcher) takeOwed(e *entry) *firing {
 	return nil
 }
 
-// nextOwed returns the owed firing of a job that runs next, nil if there is none now. mu is held.
+// nextOwed returns the owed firing of a job that runs next, nil if there is none now.
 func (d *Dispatcher) nextOwed(e *entry) *firing {
 	o, job, now := e.owed, e.job, d.now()
 	if since := d.backend.Since; !since.IsZero() && job.ClusterPolicy == election.Leader && !job.step() {
@@ -167,7 +166,7 @@ func (d *Dispatcher) nextOwed(e *entry) *firing {
 	return f
 }
 
-// fireOwed hands an owed firing to the launchers. mu is held.
+// fireOwed hands an owed firing to the launchers.
 func (d *Dispatcher) fireOwed(f *firing, token uint64) {
 	v := Decided{Outcome: DecidedRun, Code: CodeOwed, Owner: d.node(), Reason: "it could not run when it was due"}
 	if f.trigger == TriggerAfter {
@@ -185,7 +184,7 @@ func (d *Dispatcher) fireOwed(f *firing, token uint64) {
 	d.fire(f, token, v)
 }
 
-// owedClaimed handles the answer to the claim of an owed firing. mu is held.
+// owedClaimed handles the answer to the claim of an owed firing.
 func (d *Dispatcher) owedClaimed(f *firing, v election.Verdict) {
 	defer d.release()
 	e := f.entry
@@ -236,7 +235,7 @@ func (d *Dispatcher) owedClaimed(f *firing, v election.Verdict) {
 }
 
 // beforeRecords reports whether a firing is older than all runs that are kept of its job, so that
-// its own record may have been dropped. mu is held.
+// its own record may have been dropped.
 func (d *Dispatcher) beforeRecords(f *firing) bool {
 	runs := d.cfg.History.ClusterRuns(f.entry.name, history.DefaultLimits().RunsPerJob)
 	return len(runs) > 0 && !slices.ContainsFunc(runs, func(r history.Run) bool { return cmp.Or(r.Firing, r.StartedAt).Before(f.at) })

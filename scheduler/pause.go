@@ -8,7 +8,7 @@ import (
 
 // pausedNow returns the pause that keeps a job from firing now, if there is one. A pause
 // holds on this node: no other node runs what it skips here. It does not end runs
-// and does not prevent manual starts. mu is held.
+// and does not prevent manual starts.
 func (d *Dispatcher) pausedNow(name string, now time.Time) (Decided, bool) {
 	p, ok := d.cfg.History.Pause(name)
 	if !ok || !p.Active(now) {
@@ -17,7 +17,7 @@ func (d *Dispatcher) pausedNow(name string, now time.Time) (Decided, bool) {
 	return skip(CodePaused, PauseText(p)), true
 }
 
-// skipPaused skips a firing that a pause keeps from running. mu is held.
+// skipPaused skips a firing that a pause keeps from running.
 func (d *Dispatcher) skipPaused(f *firing, now time.Time) bool {
 	v, paused := d.pausedNow(f.entry.name, now)
 	if paused {

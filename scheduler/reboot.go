@@ -32,13 +32,9 @@ func (d *Dispatcher) SkipReboots(ran map[string]bool) {
 	d.bootRan = ran
 }
 
-// boot launches the @reboot jobs once per Dispatcher, or makes them pending until the cluster has an
-// owner for them. mu is held.
+// boot launches the @reboot jobs, or makes them pending until the cluster has an
+// owner for them.
 func (d *Dispatcher) boot() {
-	if d.booted {
-		return
-	}
-	d.booted = true
 	for _, e := range d.jobs {
 		job := e.job
 		switch {
@@ -57,7 +53,7 @@ func (d *Dispatcher) boot() {
 	}
 }
 
-// fireReboot launches a one-shot. mu is held.
+// fireReboot launches a one-shot.
 func (d *Dispatcher) fireReboot(e *entry, token uint64, v Decided) {
 	if !d.elect && e.job.ClusterPolicy != election.EveryNode {
 		d.ranAlone = append(d.ranAlone, e.name)
@@ -83,7 +79,7 @@ func (d *Dispatcher) markRebootRan(ctx context.Context, name string) {
 }
 
 // settleReboots decides about the pending one-shots; ran says which of them the
-// coordinator knows to have run. mu is held.
+// coordinator knows to have run.
 func (d *Dispatcher) settleReboots(ran map[string]bool) {
 	if d.elect && d.view != nil && d.jobSet != "" && d.view.JobSetID() != d.jobSet {
 		return // the coordinator does not have the new job set yet, and would record the old one
@@ -139,7 +135,7 @@ func (d *Dispatcher) settleReboots(ran map[string]bool) {
 	}
 }
 
-// rebootWaits notes why a one-shot stays pending, once per reason. mu is held.
+// rebootWaits notes why a one-shot stays pending, once per reason.
 func (d *Dispatcher) rebootWaits(e *entry, p *pendingReboot, v Decided) {
 	if p.notice == v.Reason {
 		return
@@ -148,7 +144,7 @@ func (d *Dispatcher) rebootWaits(e *entry, p *pendingReboot, v Decided) {
 	d.record(e.bootFiring(), v)
 }
 
-// retireReboot drops a one-shot that will not run here. mu is held.
+// retireReboot drops a one-shot that will not run here.
 func (d *Dispatcher) retireReboot(e *entry, v Decided) {
 	delete(d.reboots, e.name)
 	d.log.Info("@reboot job retired", "job", e.name, "reason", v.Reason)

@@ -44,7 +44,7 @@ func (d *Dispatcher) OnRemoteRecords(news []history.Entry) {
 	}
 }
 
-// upcoming reports whether the timetable has not handed out a firing yet. mu is held.
+// upcoming reports whether the timetable has not handed out a firing yet.
 func (d *Dispatcher) upcoming(job string, at time.Time) bool {
 	e := d.configured(job)
 	if e == nil || d.table == nil {
@@ -55,7 +55,7 @@ func (d *Dispatcher) upcoming(job string, at time.Time) bool {
 }
 
 // onReminder opens a firing that was due on another node and that no node has settled, unless this
-// node knows of it. mu is held.
+// node knows of it.
 func (d *Dispatcher) onReminder(job string, at time.Time) {
 	e := d.configured(job)
 	if e == nil || !e.job.Enabled || d.phase != phaseRunning || !d.needsClaim(e.job) || at.After(d.now()) {
@@ -94,7 +94,7 @@ func (d *Dispatcher) onReminder(job string, at time.Time) {
 	}
 }
 
-// onRemoteOutcome removes the owed firings that another node has settled. mu is held.
+// onRemoteOutcome removes the owed firings that another node has settled.
 func (d *Dispatcher) onRemoteOutcome(n *history.Entry, at time.Time) {
 	job, _ := n.Firing()
 	e := d.owing[job]
@@ -119,7 +119,6 @@ func (d *Dispatcher) onRemoteOutcome(n *history.Entry, at time.Time) {
 }
 
 // onRemoteRun tracks the outcomes of attempts on other nodes, and ends the wait for one that was made.
-// mu is held.
 func (d *Dispatcher) onRemoteRun(r *history.Run) {
 	e := d.configured(r.Job)
 	if e == nil || !d.needsClaim(e.job) || r.Trigger == string(TriggerManual) && (e.chain == nil || r.Firing.IsZero()) {
@@ -136,7 +135,7 @@ func (d *Dispatcher) onRemoteRun(r *history.Run) {
 }
 
 // onRemoteDowntime ends the wait for firings that another node has recorded as missed, several in one
-// record. mu is held.
+// record.
 func (d *Dispatcher) onRemoteDowntime(m *history.Missed) {
 	for _, x := range d.opened.of(m.Job) {
 		switch {

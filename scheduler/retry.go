@@ -56,7 +56,6 @@ type retryState struct {
 
 // beginRetries gives a starting instance its sequence. A scheduled launch ends the one
 // before and begins anew; a manual one joins what there is, unless it is part of a chain.
-// mu is held.
 func (d *Dispatcher) beginRetries(inst *instance) {
 	e := inst.entry
 	switch {
@@ -81,7 +80,7 @@ func (d *Dispatcher) beginRetries(inst *instance) {
 // retrying reports whether this node is going to make another attempt.
 func (e *entry) retrying() bool { return e.retry != nil && e.retry.phase != retryNone }
 
-// cancelRetry ends the job's retry sequence without a record. mu is held.
+// cancelRetry ends the job's retry sequence without a record.
 func (d *Dispatcher) cancelRetry(e *entry) {
 	if r := e.retry; r != nil {
 		d.retries.remove(r)
@@ -91,7 +90,7 @@ func (d *Dispatcher) cancelRetry(e *entry) {
 }
 
 // abandonRetry ends the job's sequence and records the attempt that will not be made, if
-// one was to come. mu is held.
+// one was to come.
 func (d *Dispatcher) abandonRetry(e *entry, reason string) {
 	r, pending := e.retry, e.retrying()
 	d.cancelRetry(e)
@@ -119,7 +118,7 @@ func (d *Dispatcher) abandonRetry(e *entry, reason string) {
 	})
 }
 
-// recordAbandoned records that the coming attempt of a sequence is not made. mu is held.
+// recordAbandoned records that the coming attempt of a sequence is not made.
 func (d *Dispatcher) recordAbandoned(r *retryState, reason string) {
 	e, now := r.entry, d.now()
 	abandoned := &history.Run{
@@ -136,7 +135,7 @@ func (d *Dispatcher) recordAbandoned(r *retryState, reason string) {
 }
 
 // planRetry plans the next attempt after a failed run of job and returns when it is due; zero: none is
-// left. mu is held.
+// left.
 func (d *Dispatcher) planRetry(r *retryState, job *Job) (due time.Time) {
 	if r == nil || r.phase == retryCancelled || job.Retry.Maximum >= 0 && r.count >= job.Retry.Maximum || d.phase > phaseRunning && !d.retrySurvivesStop(job) {
 		return time.Time{}
@@ -150,7 +149,7 @@ func (d *Dispatcher) planRetry(r *retryState, job *Job) (due time.Time) {
 	return d.now().Add(max(0, time.Until(r.due)))
 }
 
-// armPlanned arms the attempt that was planned after a failure, once that is on record. mu is held.
+// armPlanned arms the attempt that was planned after a failure, once that is on record.
 func (d *Dispatcher) armPlanned(r *retryState, failure *history.Run) {
 	r.failure = failure
 	switch {
@@ -163,19 +162,19 @@ func (d *Dispatcher) armPlanned(r *retryState, failure *history.Run) {
 }
 
 // retrySurvivesStop reports whether the next agent or another node continues the job's retries after this
-// agent stops. mu is held.
+// agent stops.
 func (d *Dispatcher) retrySurvivesStop(job *Job) bool {
 	return d.cfg.Durable || d.needsClaim(job) && d.hasSuccessor()
 }
 
-// arm puts a retry on the list. mu is held.
+// arm puts a retry on the list.
 func (d *Dispatcher) arm(r *retryState, delay time.Duration) {
 	r.phase = retryArmed
 	d.retries.set(r, time.Now().Add(delay))
 	d.wakeLoop()
 }
 
-// dueRetries launches the retries whose time has come. mu is held.
+// dueRetries launches the retries whose time has come.
 func (d *Dispatcher) dueRetries(now time.Time) {
 	for d.retries.hasDue(now) {
 		r := d.retries.take()
@@ -185,7 +184,7 @@ func (d *Dispatcher) dueRetries(now time.Time) {
 	}
 }
 
-// relaunch asks once more whether the retry belongs here, and launches it. mu is held.
+// relaunch asks once more whether the retry belongs here, and launches it.
 func (d *Dispatcher) relaunch(r *retryState) {
 	e := r.entry
 	if r.failure != nil && r.failure.Outcome == history.Lost && d.outdated(e.job, r.failure) {
@@ -224,13 +223,13 @@ func (d *Dispatcher) relaunch(r *retryState) {
 	}
 }
 
-// retryNow launches a retry. mu is held.
+// retryNow launches a retry.
 func (d *Dispatcher) retryNow(r *retryState, f *firing, v Decided) {
 	r.deferred = ""
 	d.enqueue(&launch{firing: f, attempt: r.count + 1, token: r.token, retry: r, decision: v})
 }
 
-// deferRetry postpones a retry. mu is held.
+// deferRetry postpones a retry.
 func (d *Dispatcher) deferRetry(r *retryState, f *firing, v election.Decision) {
 	level := d.log.Info
 	if r.deferred != "" {

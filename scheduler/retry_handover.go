@@ -20,7 +20,7 @@ const (
 )
 
 // nextAttempt returns when the attempt after a run is due, zero if none follows. A lost run is retried
-// only in a chain, which would stop otherwise. mu is held.
+// only in a chain, which would stop otherwise.
 func (d *Dispatcher) nextAttempt(e *entry, r *history.Run) (due time.Time) {
 	if e == nil || e.job == nil || e.job.switchedOff() {
 		return due
@@ -42,7 +42,7 @@ func (d *Dispatcher) NextAttempt(r *history.Run) time.Time {
 	return d.nextAttempt(d.entries[r.Job], r)
 }
 
-// expectRetry prepares this node to make the attempt after a run, and reports whether one follows. mu is held.
+// expectRetry prepares this node to make the attempt after a run, and reports whether one follows.
 func (d *Dispatcher) expectRetry(e *entry, r *history.Run) bool {
 	run := *r
 	if run.RetryAt = d.nextAttempt(e, r); run.RetryAt.IsZero() || e.abandoned != "" && e.abandoned == r.ID {
@@ -54,7 +54,7 @@ func (d *Dispatcher) expectRetry(e *entry, r *history.Run) bool {
 }
 
 // outdated reports whether the history has something newer than a run of a firing. Records of different
-// nodes arrive in any order. mu is held.
+// nodes arrive in any order.
 func (d *Dispatcher) outdated(job *Job, r *history.Run) bool {
 	newest := d.cfg.History.Attempt(r.Job, r.Firing, d.runScope(job))
 	return newest != nil && !r.Firing.IsZero() && (newest.Attempt > r.Attempt || newest.Repeat.After(r.Repeat) || newest.Outcome != r.Outcome)
@@ -74,7 +74,7 @@ func claimedAt(failed *history.Run) time.Time {
 	return failed.RetryAt.Truncate(time.Second).Add(-time.Second)
 }
 
-// claimRetry claims the coming attempt in the background, and calls answered with mu held. mu is held.
+// claimRetry claims the coming attempt in the background, and calls answered with mu held.
 //
 // In a chain, one node can know the run before as failed and another as lost, and claimedAt then differs.
 // So both also claim a key that depends only on the round. That key may be too old for the voters, so
@@ -97,7 +97,7 @@ func (d *Dispatcher) claimRetry(r *retryState, answered func(election.Verdict)) 
 	})
 }
 
-// retryClaimed handles the answer to the claim of a retry. mu is held.
+// retryClaimed handles the answer to the claim of a retry.
 func (d *Dispatcher) retryClaimed(r *retryState, f *firing, answer election.Verdict, run Decided) {
 	if r.phase == retryCancelled || r.entry.job == nil {
 		return
@@ -116,14 +116,14 @@ func (d *Dispatcher) retryClaimed(r *retryState, f *firing, answer election.Verd
 
 // ignoresFence reports whether a retry starts although most voters have only just started and refuse all
 // claims for it. @reboot and PreferLeader jobs run at that time, and may run again after such a restart
-// anyway. Only the node of the failed attempt does so. mu is held.
+// anyway. Only the node of the failed attempt does so.
 func (d *Dispatcher) ignoresFence(r *retryState, answer election.Verdict) bool {
 	job := r.entry.job
 	return answer.Outcome == election.Denied && answer.Code == string(election.RefusedFenced) && answer.HolderID == "" &&
 		r.failure.Node == d.node() && (job.Schedule.Reboot() || job.ClusterPolicy == election.PreferLeader)
 }
 
-// restoreRetries takes over the retries that were pending when the previous agent ended. mu is held.
+// restoreRetries takes over the retries that were pending when the previous agent ended.
 func (d *Dispatcher) restoreRetries() {
 	for _, e := range d.jobs {
 		if !e.job.Enabled || e.job.Retry.Maximum == 0 || e.retry != nil || len(e.instances) > 0 {
@@ -135,7 +135,7 @@ func (d *Dispatcher) restoreRetries() {
 	}
 }
 
-// reviewHandover makes a handed-over attempt if it is due and belongs to this node. mu is held.
+// reviewHandover makes a handed-over attempt if it is due and belongs to this node.
 func (d *Dispatcher) reviewHandover(e *entry, now time.Time) {
 	switch run := e.handover; {
 	case run == nil:
@@ -148,7 +148,7 @@ func (d *Dispatcher) reviewHandover(e *entry, now time.Time) {
 	}
 }
 
-// resumeRetry arms the handed-over attempt. mu is held.
+// resumeRetry arms the handed-over attempt.
 func (d *Dispatcher) resumeRetry(e *entry) {
 	due := e.handover.RetryAt
 	e.takeHandover()

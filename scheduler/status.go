@@ -84,7 +84,7 @@ func (d *Dispatcher) completeStatus(s *JobStatus) {
 	}
 }
 
-// status returns a job's status without LastRun and Late. mu is held.
+// status returns a job's status without LastRun and Late.
 func (d *Dispatcher) status(e *entry) JobStatus {
 	s := JobStatus{
 		Job:       e.job,

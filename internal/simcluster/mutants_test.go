@@ -71,7 +71,7 @@ var mutants = []mutant{
 		"	if MUTANT {\n		now = now.Add(time.Second)\n	}\n	due := d.table.Due(now)\n", byTwice, "any"},
 	{"deadline again at the start", "scheduler/launch.go", "case now.After(deadline(job, l.at)) &&",
 		"case !MUTANT && now.After(deadline(job, l.at)) &&", byTwice, "freezes"},
-	{"claims are kept across a reload", "scheduler/plan.go", "	d.claimed.forget(d.entries)\n", "	d.claimed.forget(d.entries)\n	if MUTANT {\n		clear(d.claimed)\n	}\n", byTwice, "reloads"},
+	{"claims are kept across a reload", "scheduler/lifecycle.go", "	d.claimed.forget(d.entries)\n", "	d.claimed.forget(d.entries)\n	if MUTANT {\n		clear(d.claimed)\n	}\n", byTwice, "reloads"},
 	{"a retry asks again", "scheduler/retry.go", "	f := &firing{entry: e, at: r.at, repeat: r.repeat, trigger: TriggerRetry}\n",
 		"	f := &firing{entry: e, at: r.at, repeat: r.repeat, trigger: TriggerRetry}\n	if MUTANT {\n		v.Action = election.Run\n	}\n", byChange, ""},
 	{"a moved job has no past", "scheduler/open.go", "if e.job == nil || job != nil && job.Enabled && identityOf(e.job) == identityOf(job) {",
@@ -80,7 +80,7 @@ var mutants = []mutant{
 	{"claims are repeated", "scheduler/claim.go", "d.pending(f, CodeUnsettled, v.Reason)\n		return false\n",
 		"d.pending(f, CodeUnsettled, v.Reason)\n		return MUTANT\n", byLoss, ""},
 	{"no overlap across nodes", "scheduler/claim.go", `v.RunningOn != "" &&`, `!MUTANT && v.RunningOn != "" &&`, byChange, ""},
-	{"losses are recorded", "scheduler/open_missed.go", "		d.record(&x.firing, x.missDecision())\n		return\n", "		if !MUTANT {\n			d.record(&x.firing, x.missDecision())\n		}\n		return\n", byLoss, ""},
+	{"losses are recorded", "scheduler/open.go", "		d.record(&x.firing, x.missDecision())\n		return\n", "		if !MUTANT {\n			d.record(&x.firing, x.missDecision())\n		}\n		return\n", byLoss, ""},
 	// Shared limits.
 	{"slots are confirmed", "scheduler/slots/exchange.go", "if read && slices.Contains(confirmed, k) {", "if read && (MUTANT || slices.Contains(confirmed, k)) {", byLimit, ""},
 	// What is due while no agent runs.
