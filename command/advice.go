@@ -15,19 +15,16 @@ func advice(c *api.Cluster) []string {
 	if !c.Enabled {
 		return nil
 	}
-	var list []string
-	for _, text := range c.Troubles {
-		list = append(list, "On this node: "+text+".")
+	list := each(c.Troubles, func(text string) string { return "On this node: " + text + "." })
+	for _, name := range c.ConflictNames {
+		list = append(list, adviceOnName(c, name))
 	}
-	list = append(list, adviceOnNames(c)...)
-	for i := range c.Peers {
-		list = append(list, adviceOnSettings(c, &c.Peers[i])...)
+	for _, p := range c.Peers {
+		list = append(list, adviceOnSettings(c, &p)...)
 	}
-	list = append(list, adviceOnJobs(c)...)
-	for i := range c.Peers {
-		if text := adviceOnPeer(c, &c.Peers[i]); text != "" {
-			list = append(list, text)
-		}
+	list = append(list, adviceOnJobs(c))
+	for _, p := range c.Peers {
+		list = append(list, adviceOnPeer(c, &p))
 	}
 	switch {
 	case c.Lease != nil && !c.Quorate:
@@ -36,17 +33,17 @@ func advice(c *api.Cluster) []string {
 		list = append(list, fmt.Sprintf("Leader jobs do not run on this node until it agrees with %s. PreferLeader and EveryNode jobs still run.",
 			count(max(c.Quorum-1, 1), "other node")))
 	}
-	return list
+	return slices.DeleteFunc(list, func(text string) bool { return text == "" })
 }
 
 // advise prints the result of advice under a heading.
-func (m *Meta) advise(list []string) {
+func (c *command) advise(list []string) {
 	if len(list) == 0 {
 		return
 	}
-	m.printf("\nProblems and suggested fixes:\n\n")
+	c.printf("\nProblems and suggested fixes:\n\n")
 	for _, text := range list {
-		m.printf("  - %s\n", plain(text))
+		c.printf("  - %s\n", plain(text))
 	}
 }
 
@@ -57,26 +54,19 @@ func peerName(p *api.Peer) string {
 	return string(p.NodeName) + " (" + p.Host + ")"
 }
 
-// adviceOnNames lists processes that use the same node name.
-func adviceOnNames(c *api.Cluster) []string {
-	var list []string
-	for _, name := range c.ConflictNames {
-		var where []string
-		if c.NodeName == name {
-			where = append(where, "this node")
-		}
-		for i := range c.Peers {
-			if p := &c.Peers[i]; string(p.NodeName) == name && p.Status != api.PeerSelf {
-				where = append(where, p.Host)
-			}
-		}
-		text := "Multiple processes use the node name " + name
-		if len(where) > 1 {
-			text += ": " + strings.Join(where, ", ")
-		}
-		list = append(list, text+". Give each node a unique cluster.nodeName; no Leader job runs until then.")
+// adviceOnName lists the processes that use the same node name.
+func adviceOnName(c *api.Cluster, name string) string {
+	var where []string
+	if c.NodeName == name {
+		where = append(where, "this node")
 	}
-	return list
+	for _, p := range c.Peers {
+		if string(p.NodeName) == name && p.Status != api.PeerSelf {
+			where = append(where, p.Host)
+		}
+	}
+	return "Multiple processes use the node name " + name + textIf(len(where) > 1, ": "+strings.Join(where, ", ")) +
+		". Give each node a unique cluster.nodeName; no Leader job runs until then."
 }
 
 // adviceOnSettings lists differences between the cluster settings of a peer and of this node. They
@@ -96,38 +86,30 @@ func adviceOnSettings(c *api.Cluster, p *api.Peer) []string {
 	if p.ElectLeader != nil && *p.ElectLeader != c.ElectLeader {
 		differs = append(differs, fmt.Sprintf("has electLeader: %v, and this node %v: it must be the same on all nodes", *p.ElectLeader, c.ElectLeader))
 	}
-	for i, text := range differs {
-		differs[i] = peerName(p) + " " + text + ". No Leader job runs until then."
-	}
-	return differs
+	return each(differs, func(text string) string { return peerName(p) + " " + text + ". No Leader job runs until then." })
 }
 
-// adviceOnJobs lists the peers whose jobs differ. If they all have the same jobs, this node is
-// the one to update.
-func adviceOnJobs(c *api.Cluster) []string {
+// adviceOnJobs lists the peers whose jobs differ, or returns "". If they all have the same jobs, this
+// node is the one to update.
+func adviceOnJobs(c *api.Cluster) string {
 	var names, ids []string
-	agreeing := false
-	for i := range c.Peers {
-		switch p := &c.Peers[i]; p.Status {
-		case api.PeerSyncing, api.PeerDrifted:
-			names, ids = append(names, peerName(p)), append(ids, string(p.JobSetID))
-		case api.PeerAgreed:
-			agreeing = true
+	for _, p := range c.Peers {
+		if p.Status == api.PeerSyncing || p.Status == api.PeerDrifted {
+			names, ids = append(names, peerName(&p)), append(ids, string(p.JobSetID))
 		}
 	}
-	if len(names) == 0 {
-		return nil
-	}
 	const compare = "Compare `yacron2 validate -job-set-id` on both nodes, and check `yacron2 reload` for errors."
-	if len(names) > 1 && len(slices.Compact(ids)) == 1 && !agreeing {
-		return []string{fmt.Sprintf("This node's jobs (%s) differ from those of its %d reachable peers (%s): update its configuration. %s",
-			shortID(c.JobSetID), len(names), shortID(ids[0]), compare)}
+	const rollout = " different jobs than this node. This is normal during a rollout. " + compare
+	switch {
+	case len(names) == 0:
+		return ""
+	case len(names) == 1:
+		return names[0] + " has" + rollout
+	case len(slices.Compact(ids)) > 1, slices.ContainsFunc(c.Peers, func(p api.Peer) bool { return p.Status == api.PeerAgreed }):
+		return strings.Join(names, ", ") + " have" + rollout
 	}
-	verb := "has"
-	if len(names) > 1 {
-		verb = "have"
-	}
-	return []string{fmt.Sprintf("%s %s different jobs than this node. This is normal during a rollout. %s", strings.Join(names, ", "), verb, compare)}
+	return fmt.Sprintf("This node's jobs (%s) differ from those of its %d reachable peers (%s): update its configuration. %s",
+		shortID(c.JobSetID), len(names), shortID(ids[0]), compare)
 }
 
 // adviceOnPeer returns why a peer does not count towards the quorum, or "".
@@ -156,19 +138,20 @@ func adviceOnPeer(c *api.Cluster, p *api.Peer) string {
 
 // adviceOnError returns the likely cause of a connection error.
 func adviceOnError(text string) string {
-	for _, known := range []struct {
-		words  []string
-		advice string
-	}{
-		{[]string{"connection refused"}, "Nothing is listening on that port: is the agent running, and does its cluster.listen have that port?"},
-		{[]string{"lookup ", "no such host"}, "The name does not resolve: check DNS, /etc/hosts and cluster.peers."},
-		{[]string{"does not look like a TLS handshake"}, "Another service is listening on that port: cluster.peers must have the port of cluster.listen, not that of the API."},
-		{[]string{"timed out", "timeout", "no route to host", "unreachable"}, "Check the machine, the network and any firewall."},
-		{[]string{"closed the session", "closed the connection", "connection reset", "broken pipe"}, "Its agent exited or rejected the connection: see its log."},
-	} {
-		if slices.ContainsFunc(known.words, func(w string) bool { return strings.Contains(text, w) }) {
-			return known.advice
-		}
+	has := func(words ...string) bool {
+		return slices.ContainsFunc(words, func(w string) bool { return strings.Contains(text, w) })
+	}
+	switch {
+	case has("connection refused"):
+		return "Nothing is listening on that port: is the agent running, and does its cluster.listen have that port?"
+	case has("lookup ", "no such host"):
+		return "The name does not resolve: check DNS, /etc/hosts and cluster.peers."
+	case has("does not look like a TLS handshake"):
+		return "Another service is listening on that port: cluster.peers must have the port of cluster.listen, not that of the API."
+	case has("timed out", "timeout", "no route to host", "unreachable"):
+		return "Check the machine, the network and any firewall."
+	case has("closed the session", "closed the connection", "connection reset", "broken pipe"):
+		return "Its agent exited or rejected the connection: see its log."
 	}
 	return "Check the logs of both agents."
 }

@@ -3,7 +3,6 @@ package command
 import (
 	"context"
 	"errors"
-	"flag"
 	"os"
 	"os/signal"
 	"slices"
@@ -17,23 +16,8 @@ import (
 	"github.com/yacron2/yacron2/internal/notify"
 )
 
-// agentCommand runs the agent in the foreground.
-type agentCommand struct {
-	Meta
-	options sourceFlags
-}
-
-func (c *agentCommand) flags(fs *flag.FlagSet) {
-	c.options.add(fs, &c.Env)
-	fs.BoolVar(&c.options.Dev, "dev", false, "Run sample jobs in memory, with the API on "+api.DefaultAddress+". Reads no files.")
-	fs.StringVar(&c.options.DataDir, "data-dir", "", "`DIR` for persistent state. Overrides dataDir. Without either, state is kept in memory.")
-	fs.StringVar(&c.options.LogLevel, "log-level", "", "Lowest `LEVEL` to log, overriding logLevel: "+strings.Join(api.LogLevels(), ", ")+".")
-	fs.StringVar(&c.options.LogFormat, "log-format", "", "`FORMAT` of the log, overriding logFormat: text or json.")
-	fs.StringVar(&c.options.NodeName, "node-name", "", "`NAME` of this node. Overrides cluster.nodeName. The default is the host name.")
-}
-
-func (c *agentCommand) about() (synopsis, usage, text string) {
-	return "Run the agent", "[options]", `
+func agentCommand(c *command) action {
+	c.describe("Run the agent", "[options]", `
 Runs the agent in the foreground and logs to standard error. Job output goes to
 standard output and standard error.
 
@@ -44,54 +28,59 @@ standard output and standard error.
 
 Supports systemd's Type=notify and watchdog.
 
-Exit codes: 0 stopped by a signal, 1 startup or runtime error, 2 invalid usage.`
+Exit codes: 0 stopped by a signal, 1 startup or runtime error, 2 invalid usage.`)
+	o := c.sourceFlags()
+	c.flags.BoolVar(&o.Dev, "dev", false, "Run sample jobs in memory, with the API on "+api.DefaultAddress+". Reads no files.")
+	c.flags.StringVar(&o.DataDir, "data-dir", "", "`DIR` for persistent state. Overrides dataDir. Without either, state is kept in memory.")
+	c.flags.StringVar(&o.LogLevel, "log-level", "", "Lowest `LEVEL` to log, overriding logLevel: "+strings.Join(api.LogLevels(), ", ")+".")
+	c.flags.StringVar(&o.LogFormat, "log-format", "", "`FORMAT` of the log, overriding logFormat: text or json.")
+	c.flags.StringVar(&o.NodeName, "node-name", "", "`NAME` of this node. Overrides cluster.nodeName. The default is the host name.")
+	return func(ctx context.Context) error {
+		switch {
+		case o.Dev && (o.given() || o.DataDir != ""):
+			return usagef("-dev does not read or write files: omit -config-dir, -config-file and -data-dir")
+		case o.LogLevel != "" && !slices.Contains(api.LogLevels(), o.LogLevel):
+			return usagef("unknown log level %q: must be one of %s", o.LogLevel, strings.Join(api.LogLevels(), ", "))
+		case o.LogFormat != "" && o.LogFormat != "text" && o.LogFormat != "json":
+			return usagef("unknown log format %q: must be text or json", o.LogFormat)
+		case !o.Dev:
+			if err := o.resolve(c); err != nil {
+				return c.explain(err).withHint("or try the sample jobs: yacron2 agent -dev")
+			}
+		}
+		o.ProcessMetrics, o.Stdout, o.Stderr = true, c.Stdout, c.Stderr
+		return c.runAgent(ctx, o.Options)
+	}
 }
 
-func (c *agentCommand) run(ctx context.Context) error {
-	switch {
-	case c.options.Dev && (c.options.given() || c.options.DataDir != ""):
-		return usagef("-dev does not read or write files: omit -config-dir, -config-file and -data-dir")
-	case c.options.LogLevel != "" && !slices.Contains(api.LogLevels(), c.options.LogLevel):
-		return usagef("unknown log level %q: must be one of %s", c.options.LogLevel, strings.Join(api.LogLevels(), ", "))
-	case c.options.LogFormat != "" && c.options.LogFormat != "text" && c.options.LogFormat != "json":
-		return usagef("unknown log format %q: must be text or json", c.options.LogFormat)
-	case !c.options.Dev:
-		if err := c.options.resolve(&c.Meta); err != nil {
-			return c.explain(err).withHint("or try the sample jobs: yacron2 agent -dev")
-		}
-	}
+// runAgent runs an agent until a signal stops it, and reports its state to systemd.
+func (c *command) runAgent(ctx context.Context, options agent.Options) error {
 	// Before the start, so that a signal during it is not lost.
 	signals := make(chan os.Signal, 8)
 	signal.Notify(signals, syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP)
 	defer signal.Stop(signals)
 
-	if c.options.Dev {
+	if options.Dev {
 		c.printf(devIntroduction, api.DefaultAddress)
 	}
-	c.options.ProcessMetrics, c.options.Stdout, c.options.Stderr = true, c.Stdout, c.Stderr
-	a, err := agent.New(c.options.Options)
+	a, err := agent.New(options)
 	if err != nil {
 		return err
 	}
-	if c.options.Dev && len(a.Addresses()) == 0 {
+	if options.Dev && len(a.Addresses()) == 0 {
 		_ = a.Stop(ctx)
 		return errors.New("another process is listening on " + api.DefaultAddress)
 	}
 	if err := a.Start(ctx); err != nil {
 		return errors.Join(err, a.Stop(ctx))
 	}
-	return c.serve(a, signals)
-}
 
-// serve passes signals on to a started agent until it has stopped, and reports its state to
-// systemd.
-func (c *agentCommand) serve(a *agent.Agent, signals <-chan os.Signal) error {
 	systemd, err := newNotifier(c.Getenv)
 	if err != nil {
-		c.errorf("cannot notify systemd: %s", err.Error())
+		c.errorf("cannot notify systemd: %v", err)
 	}
 	defer systemd.close()
-	ctx, cancel := context.WithCancel(context.Background())
+	ctx, cancel := context.WithCancel(ctx)
 	var watchdog sync.WaitGroup
 	watchdog.Go(func() { systemd.keepAlive(ctx, a.Ping) })
 	defer watchdog.Wait()
@@ -117,8 +106,6 @@ type lifecycle interface {
 	Stop(ctx context.Context) error
 	CancelRunning()
 }
-
-var _ lifecycle = (*agent.Agent)(nil)
 
 var errAbandoned = errors.New("received a third signal: exiting without waiting for running jobs")
 

@@ -1,11 +1,202 @@
 package command
 
 import (
+	"cmp"
+	"context"
 	"fmt"
+	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/yacron2/yacron2/api"
 )
+
+func membersCommand(c *command) action {
+	c.describe("List the cluster's nodes and their status", "[options]", `
+Lists the nodes as the connected agent sees them, followed by any problems and
+how to fix them.
+
+  unknown      not contacted yet
+  self         the connected agent
+  agreed       has the same jobs
+  syncing      has had different jobs for a short time
+  drifted      has had different jobs for longer
+  unreachable  cannot be contacted
+  untrusted    one side rejected the other's certificate
+  conflict     has the same name as the connected agent
+
+CLOCK shows how far a node's clock is ahead. Leader jobs need clocks within 2
+seconds of each other. A quorum needs agreement in both directions, so read the
+Quorum line instead of counting rows.
+
+Exit codes: 0 listed or no cluster is configured, 1 the request failed or the
+configured cluster is not running, 2 invalid usage.`)
+	c.formatFlag()
+	return func(ctx context.Context) error {
+		cluster, err := c.client.Cluster(ctx)
+		result := membership{
+			Enabled: cluster.Enabled, Error: cluster.Error, Backend: cluster.Backend, Node: cluster.NodeName,
+			ClusterSize: cluster.ClusterSize, Quorum: cluster.Quorum, Quorate: cluster.Quorate,
+			Leader: cluster.Leader, Members: members(&cluster), Advice: advice(&cluster),
+		}
+		return cmp.Or(show(c, result, err, func(result membership) {
+			if !c.clusterOff(&cluster) {
+				c.printHeadline(&cluster)
+				table(c.Stdout, []string{"HOST", "NODE", "STATUS", "JOB SET", "LAST SEEN", "CLOCK", "TAGS", "LAST ERROR"}, each(result.Members, c.memberRow), "TAGS")
+				c.advise(result.Advice)
+			}
+		}), failedIf(cluster.Error != ""))
+	}
+}
+
+// member is one row of the list.
+type member struct {
+	Host      api.NullString `json:"host"` // null for the connected agent
+	Node      api.NullString `json:"node"`
+	Status    string         `json:"status"`
+	JobSetID  api.NullString `json:"job_set_id"`
+	LastSeen  api.Instant    `json:"last_seen"`
+	LastError api.NullString `json:"last_error"`
+	Stopping  bool           `json:"stopping"`
+	Tags      []string       `json:"tags,omitempty"`
+	Clock     *api.Clock     `json:"clock"` // null while it is not known
+}
+
+// membership is the JSON output of members.
+type membership struct {
+	Enabled     bool           `json:"enabled"`
+	Error       string         `json:"error,omitempty"` // why a configured cluster does not run
+	Backend     string         `json:"backend"`
+	Node        string         `json:"node"` // the connected agent
+	ClusterSize int            `json:"cluster_size"`
+	Quorum      int            `json:"quorum"`
+	Quorate     bool           `json:"quorate"`
+	Leader      api.NullString `json:"leader"`
+	Members     []member       `json:"members"`
+	Advice      []string       `json:"advice,omitempty"` // what is wrong, and what to do
+}
+
+// members returns the rows: the connected agent, unless it is among its own peers, and
+// then the peers as configured.
+func members(cluster *api.Cluster) []member {
+	list := []member{}
+	if !cluster.Enabled {
+		return list
+	}
+	if !slices.ContainsFunc(cluster.Peers, func(p api.Peer) bool { return p.Status == api.PeerSelf }) {
+		list = append(list, member{
+			Node: api.NullString(cluster.NodeName), Status: api.PeerSelf,
+			JobSetID: api.NullString(cluster.JobSetID), Stopping: cluster.Stopping, Tags: cluster.Tags,
+		})
+	}
+	for _, p := range cluster.Peers {
+		list = append(list, member{
+			Host: api.NullString(p.Host), Node: p.NodeName, Status: p.Status, JobSetID: p.JobSetID,
+			LastSeen: p.LastSeen, LastError: p.LastError, Stopping: p.Stopping, Clock: p.Clock, Tags: p.Tags,
+		})
+	}
+	return list
+}
+
+func (c *command) memberRow(m member) []string {
+	switch {
+	case m.Stopping && m.Status == api.PeerUnreachable:
+		m.Status += ", was stopped"
+	case m.Stopping:
+		m.Status += ", stopping"
+	}
+	host, seen := string(m.Host), ago(m.LastSeen.Time, c.Now())
+	if m.Host == "" {
+		host, seen = "(asked)", "now"
+	}
+	return []string{host, string(m.Node), m.Status, shortID(string(m.JobSetID)), seen, clockText(m.Clock), strings.Join(m.Tags, ","), string(m.LastError)}
+}
+
+// clockText says by how much a clock is ahead, as exactly as that is known.
+func clockText(c *api.Clock) string {
+	if c == nil {
+		return ""
+	}
+	return fmt.Sprintf("%+.3fs", c.Ahead) + textIf(c.Within >= 0.001, fmt.Sprintf(" ±%.3fs", c.Within))
+}
+
+func (c *command) printHeadline(cluster *api.Cluster) {
+	rows := [][2]string{
+		{"Asked", cluster.NodeName + ", backend " + cluster.Backend},
+		{"Quorum", quorumText(cluster)},
+		{"Leader", leaderText(cluster)},
+	}
+	for _, text := range conflicts(cluster) {
+		rows = append(rows, [2]string{"CONFLICT", text})
+	}
+	for _, p := range cluster.Peers {
+		if p.Clock != nil && p.Clock.Excessive {
+			rows = append(rows, [2]string{"CLOCKS", fmt.Sprintf("%s differs by %s: claims need clocks within 2 s of each other", p.Host, clockText(p.Clock))})
+		}
+	}
+	pairs(c.Stdout, rows)
+	c.printf("%s\n", textIf(cluster.Lease != nil, "\nA lease backend shows only the leader, not the other nodes.\n"))
+}
+
+func leaderCommand(c *command) action {
+	c.describe("Show the cluster's leader", "[options]", `
+Shows the leader, the quorum, and any conflicts that block Leader jobs. If there
+is no leader, it explains why and suggests a fix.
+
+Exit codes: 0 there is a leader, 2 there is none, 1 the request failed. With
+distribution: spread, the code is 0 with a quorum and 2 without. An agent
+without a cluster or without electLeader has no leader.`)
+	self := c.flags.Bool("self", false, "Exit with 0 only if the connected agent is the leader, otherwise with 2. Prints nothing with -format=table.")
+	c.formatFlag()
+	return func(ctx context.Context) error {
+		cluster, err := c.client.Cluster(ctx)
+		result := leadership{
+			Node: cluster.NodeName, Enabled: cluster.Enabled, ElectLeader: cluster.ElectLeader, Distribution: cluster.Distribution,
+			Quorate: cluster.Quorate, ClusterSize: cluster.ClusterSize, Quorum: cluster.Quorum, Conflicts: conflicts(&cluster),
+		}
+		if cluster.ElectLeader {
+			result.Leader, result.IsLeader = cluster.Leader, cluster.IsLeader
+		}
+		yes := result.Leader != ""
+		switch {
+		case *self:
+			yes = result.IsLeader
+		case cluster.Distribution == api.Spread:
+			yes = cluster.ElectLeader && cluster.Quorate
+		}
+		if !yes && cluster.ElectLeader && !*self || len(result.Conflicts)+len(cluster.Troubles) > 0 {
+			result.Advice = advice(&cluster)
+		}
+		err = show(c, result, err, func(result leadership) {
+			if !*self && !c.clusterOff(&cluster) {
+				conflict := textIf(len(result.Conflicts) > 0, strings.Join(result.Conflicts, "; ")+": Leader jobs do not run")
+				pairs(c.Stdout, [][2]string{{"Leader", leaderText(&cluster)}, {"Quorum", quorumText(&cluster)}, {"Conflicts", cmp.Or(conflict, "none")}})
+				c.advise(result.Advice)
+			}
+		})
+		if err == nil && !(yes && cluster.Enabled) {
+			return exitCode(exitNo)
+		}
+		return err
+	}
+}
+
+// leadership is the JSON output of leader.
+type leadership struct {
+	Leader       api.NullString `json:"leader"`
+	IsLeader     bool           `json:"is_leader"` // the connected agent leads
+	Node         string         `json:"node"`      // the connected agent
+	Enabled      bool           `json:"enabled"`
+	ElectLeader  bool           `json:"elect_leader"`
+	Distribution string         `json:"distribution"`
+	Quorate      bool           `json:"quorate"`
+	ClusterSize  int            `json:"cluster_size"`
+	Quorum       int            `json:"quorum"`
+	Conflicts    []string       `json:"conflicts"` // in words
+	// Advice says what is wrong, and what to do, if there is no leader or Leader jobs do not
+	// run.
+	Advice []string `json:"advice,omitempty"`
+}
 
 // quorumText says whether there is a majority, and by how much.
 func quorumText(c *api.Cluster) string {
@@ -42,13 +233,13 @@ func leaderText(c *api.Cluster) string {
 
 // conflicts lists what keeps Leader jobs from running although there is a quorum.
 func conflicts(c *api.Cluster) []string {
-	var list []string
+	list := []string{}
 	if len(c.ConflictNames) > 0 {
 		list = append(list, "two processes use the node name "+strings.Join(c.ConflictNames, ", "))
 	}
 	if c.SizeConflict {
-		sizes := strings.Trim(fmt.Sprint(c.ConflictingSizes), "[]")
-		list = append(list, fmt.Sprintf("peers count %s nodes, this node %d", strings.ReplaceAll(sizes, " ", ", "), c.ClusterSize))
+		sizes := strings.Join(each(c.ConflictingSizes, strconv.Itoa), ", ")
+		list = append(list, fmt.Sprintf("peers count %s nodes, this node %d", sizes, c.ClusterSize))
 	}
 	if c.PolicyConflict {
 		list = append(list, "peers have different settings: "+strings.Join(c.ConflictingPolicies, ", "))
@@ -60,14 +251,14 @@ func conflicts(c *api.Cluster) []string {
 }
 
 // clusterOff explains an answer without a cluster and returns false if it has one.
-func (m *Meta) clusterOff(c *api.Cluster) bool {
+func (c *command) clusterOff(cluster *api.Cluster) bool {
 	switch {
-	case c.Enabled:
+	case cluster.Enabled:
 		return false
-	case c.Error != "":
-		m.errorf("this agent's cluster is not running: %s", c.Error)
+	case cluster.Error != "":
+		c.errorf("this agent's cluster is not running: %s", cluster.Error)
 	default:
-		m.printf("This agent has no cluster: it runs its jobs alone.\n")
+		c.printf("This agent has no cluster: it runs its jobs alone.\n")
 	}
 	return true
 }

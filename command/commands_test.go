@@ -23,7 +23,7 @@ func TestOverview(t *testing.T) {
 
 // TestHelp pins the help of every command, and checks the rules that apply to all.
 func TestHelp(t *testing.T) {
-	for _, e := range entries(Env{Getenv: os.Getenv}) {
+	for _, e := range commands(Env{Getenv: os.Getenv}) {
 		t.Run(e.name, func(t *testing.T) {
 			words := strings.Fields(e.name)
 			r := runHelp(append(words, "-help")...)
@@ -57,7 +57,7 @@ func runHelp(args ...string) result {
 
 // TestMisuse checks arguments that every command rejects.
 func TestMisuse(t *testing.T) {
-	for _, e := range entries(Env{Getenv: os.Getenv}) {
+	for _, e := range commands(Env{Getenv: os.Getenv}) {
 		t.Run(e.name, func(t *testing.T) {
 			words := strings.Fields(e.name)
 			r := run(t, nil, append(words, "-no-such-option")...)
@@ -177,7 +177,7 @@ func TestCommandsAreDocumented(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, e := range entries(Env{Getenv: os.Getenv}) {
+	for _, e := range commands(Env{Getenv: os.Getenv}) {
 		if e.section != "" && !strings.Contains(string(page), "`"+e.name) {
 			t.Errorf("%s is not on the page", e.name)
 		}

@@ -13,9 +13,6 @@ import (
 	"github.com/yacron2/yacron2/api"
 )
 
-// completionCommand prints the completion script of a shell.
-type completionCommand struct{ Meta }
-
 // shells maps each shell to its script; PATH stands for this program. A shell asks by
 // calling the program with the line so far in the variable COMP_LINE.
 var shells = map[string]string{
@@ -33,33 +30,31 @@ complete -f -c yacron2 -a "(__complete_yacron2)"
 `,
 }
 
-func (c *completionCommand) about() (synopsis, usage, text string) {
-	return "Print a shell completion script", "bash|zsh|fish", `
+func completionCommand(c *command) action {
+	c.describe("Print a shell completion script", "bash|zsh|fish", `
 Prints a script that completes commands, options and job names. Job names come
-from the agent at ` + envAddress + `. To enable it in new shells:
+from the agent at `+envAddress+`. To enable it in new shells:
 
   echo 'source <(yacron2 completion bash)' >> ~/.bashrc
   echo 'source <(yacron2 completion zsh)' >> ~/.zshrc
-  yacron2 completion fish > ~/.config/fish/completions/yacron2.fish`
-}
-
-func (c *completionCommand) run(context.Context) error {
-	if len(c.args) == 0 || shells[c.args[0]] == "" {
-		return usagef("specify a shell: bash, zsh or fish")
-	}
-	path, err := os.Executable()
-	if err != nil {
+  yacron2 completion fish > ~/.config/fish/completions/yacron2.fish`)
+	return func(context.Context) error {
+		if len(c.args) == 0 || shells[c.args[0]] == "" {
+			return usagef("specify a shell: bash, zsh or fish")
+		}
+		path, err := os.Executable()
+		if err == nil {
+			c.printf("%s", strings.ReplaceAll(shells[c.args[0]], "PATH", shellJoin(path)))
+		}
 		return err
 	}
-	c.printf("%s", strings.ReplaceAll(shells[c.args[0]], "PATH", shellJoin([]string{path})))
-	return nil
 }
 
 // AutocompleteArgs completes the arguments of the command.
-func (e entry) AutocompleteArgs() complete.Predictor {
-	switch e.args {
+func (c *command) AutocompleteArgs() complete.Predictor {
+	switch c.takes {
 	case argJob, argJobs:
-		return complete.PredictFunc(e.meta().predictJobs)
+		return complete.PredictFunc(c.predictJobs)
 	case argPaths:
 		return complete.PredictFiles("*")
 	case argShell:
@@ -69,11 +64,9 @@ func (e entry) AutocompleteArgs() complete.Predictor {
 }
 
 // AutocompleteFlags completes the options of the command and their values.
-func (e entry) AutocompleteFlags() complete.Flags {
+func (c *command) AutocompleteFlags() complete.Flags {
 	flags := complete.Flags{"-help": complete.PredictNothing}
-	e.flagSet().VisitAll(func(f *flag.Flag) {
-		flags["-"+f.Name] = predictValue(f)
-	})
+	c.flags.VisitAll(func(f *flag.Flag) { flags["-"+f.Name] = predictValue(f) })
 	return flags
 }
 
@@ -96,17 +89,10 @@ func predictValue(f *flag.Flag) complete.Predictor {
 	return complete.PredictAnything
 }
 
-// completionTimeout is the timeout for fetching job names.
-const completionTimeout = time.Second
-
-// predictJobs completes the name of a job that the agent knows.
-func (m *Meta) predictJobs(complete.Args) []string {
-	m.clientFlags(flag.NewFlagSet("", flag.ContinueOnError)) // what the environment says
-	ctx, cancel := context.WithTimeout(context.Background(), completionTimeout)
+// predictJobs completes the name of a job, if the agent responds within a second.
+func (c *command) predictJobs(complete.Args) []string {
+	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
-	jobs, err := m.fetchJobs(ctx)
-	if err != nil {
-		return nil
-	}
+	jobs, _ := c.fetchJobs(ctx) // a shell cannot show errors
 	return slices.Sorted(slices.Values(jobNames(jobs)))
 }

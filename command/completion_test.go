@@ -59,7 +59,7 @@ func TestCompletionScripts(t *testing.T) {
 			t.Errorf("%s: the program's path is missing: %s", shell, r.out)
 		}
 	}
-	if r := run(t, nil, "completion", "bash"); r.out != "complete -C "+shellJoin(os.Args[:1])+" yacron2\n" {
+	if r := run(t, nil, "completion", "bash"); r.out != "complete -C "+shellJoin(os.Args[0])+" yacron2\n" {
 		t.Errorf("bash: %s", r.out)
 	}
 	run(t, nil, "completion", "csh").expect(t, exitMisuse, nil, []string{"specify a shell: bash, zsh or fish"})

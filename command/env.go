@@ -1,6 +1,8 @@
 package command
 
 import (
+	"bytes"
+	"encoding/json"
 	"fmt"
 	"io"
 	"os"
@@ -16,6 +18,8 @@ type Env struct {
 	// ConfigDirs are the default folders: the first with configuration files is used, else
 	// the first that exists. The last is that of older versions.
 	ConfigDirs []string
+	// Socket is tried if no address is given; "" for none.
+	Socket string
 	// Terminal reports whether a writer is a terminal, which obeys control sequences.
 	Terminal func(io.Writer) bool
 }
@@ -24,7 +28,7 @@ type Env struct {
 func ProcessEnv() Env {
 	return Env{
 		Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Getenv: os.Getenv, Now: time.Now,
-		ConfigDirs: []string{"/etc/yacron2", "/etc/yacron2.d"}, Terminal: isTerminal,
+		ConfigDirs: []string{"/etc/yacron2", "/etc/yacron2.d"}, Socket: packageSocket, Terminal: isTerminal,
 	}
 }
 
@@ -50,5 +54,20 @@ func (e *Env) notef(format string, args ...any) {
 }
 
 func (e *Env) errorf(format string, args ...any) { e.notef("error: "+format, args...) }
-func (e *Env) warnf(format string, args ...any)  { e.notef("warning: "+format, args...) }
-func (e *Env) hintf(format string, args ...any)  { e.notef("hint: "+format, args...) }
+
+func (e *Env) warnf(format string, args ...any) { e.notef("warning: "+format, args...) }
+
+func (e *Env) hintf(format string, args ...any) { e.notef("hint: "+format, args...) }
+
+// json prints v, in one line if indent is "".
+func (e *Env) json(v any, indent string) error {
+	var b bytes.Buffer
+	enc := json.NewEncoder(&b)
+	enc.SetEscapeHTML(false)
+	enc.SetIndent("", indent)
+	if err := enc.Encode(v); err != nil {
+		return err
+	}
+	_, err := e.Stdout.Write(asciiControls(b.Bytes()))
+	return err
+}

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/agext/levenshtein"
+
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/api"
 )
@@ -51,66 +53,64 @@ func (f *failure) withHint(format string, args ...any) *failure {
 }
 
 // report prints an error, which may be nil, and returns its exit code.
-func (m *Meta) report(err error) int {
+func (c *command) report(err error) int {
 	if code, ok := errors.AsType[exitCode](err); ok || err == nil {
 		return int(code)
 	}
 	if diags, ok := errors.AsType[config.Diagnostics](err); ok {
-		_ = diags.Errors().Render(m.Stderr)
+		_ = diags.Errors().Render(c.Stderr)
 		err = failf("the configuration is not valid: %s", count(len(diags.Errors()), "error"))
 	}
-	f := m.explain(err)
-	m.errorf("%s", f.text)
+	f := c.explain(err)
+	c.errorf("%s", f.text)
 	for _, hint := range f.hints {
-		m.hintf("%s", hint)
+		c.hintf("%s", hint)
 	}
 	switch {
 	case f.code != exitMisuse || len(f.hints) > 0:
-	case m.name == "":
-		m.hintf("yacron2 -help lists the commands")
+	case c.name == "":
+		c.hintf("yacron2 -help lists the commands")
 	default:
-		m.hintf("yacron2 %s -help lists the options", m.name)
+		c.hintf("yacron2 %s -help lists the options", c.name)
 	}
 	return f.code
 }
 
 // explain adds hints to errors with a known cause.
-func (m *Meta) explain(err error) *failure {
-	var (
-		explained   *failure
-		unreachable *api.UnreachableError
-		untrusted   *tls.CertificateVerificationError
-		response    *api.Error
-	)
-	switch {
-	case errors.As(err, &explained):
+func (c *command) explain(err error) *failure {
+	if explained, ok := errors.AsType[*failure](err); ok {
 		return explained
-	case errors.As(err, &untrusted) && errors.As(err, &unreachable):
+	}
+	unreachable, _ := errors.AsType[*api.UnreachableError](err)
+	untrusted, _ := errors.AsType[*tls.CertificateVerificationError](err)
+	response, _ := errors.AsType[*api.Error](err)
+	switch {
+	case unreachable != nil && untrusted != nil:
 		return failf("cannot verify the certificate of %s: %v", unreachable.Address, untrusted.Err).
 			withHint("set -ca-file or %s to the CA that issued it", envCAFile)
-	case errors.As(err, &unreachable) && errors.Is(unreachable.Err, fs.ErrPermission):
+	case unreachable != nil && errors.Is(unreachable.Err, fs.ErrPermission):
 		return failf("%s: permission denied", unreachable.Address).withHint("only the agent's account and group may open its socket: try sudo")
-	case errors.As(err, &unreachable):
+	case unreachable != nil:
 		return failf("%v", unreachable).withHint("is it running? set -address or %s if it is elsewhere; an agent without web.listen has no API", envAddress)
 	case errors.Is(err, api.ErrNotAgent):
 		return failf("%v", err).withHint("set -address or %s to a yacron2 agent", envAddress)
-	case !errors.As(err, &response):
+	case response == nil:
 		return failf("%v", err)
-	case response.StatusCode == http.StatusUnauthorized && m.token == "":
+	case response.StatusCode == http.StatusUnauthorized && c.token == "":
 		return failf("the agent requires a token").withHint("set %s or -token", envToken)
 	case response.StatusCode == http.StatusUnauthorized:
 		return failf("the agent does not accept this token").withHint("check %s or -token", envToken)
-	case response.StatusCode == http.StatusNotFound && len(m.args) > 0: // commands with a client take only job names
-		jobs, _ := m.client.Jobs(context.Background()) // only for the suggestion
-		return failf("the agent has no job %q%s", m.args[0], didYouMean(m.args[0], jobNames(jobs))).withHint("yacron2 job list shows all jobs")
+	case response.StatusCode == http.StatusNotFound && c.job != "":
+		jobs, _ := c.client.Jobs(context.Background()) // only for the suggestion
+		return failf("the agent has no job %q%s", c.job, didYouMean(c.job, jobNames(jobs))).withHint("yacron2 job list shows all jobs")
 	}
 	return failf("request failed: %s", response.Message())
 }
 
 // orTooOld explains a 404 for a job that exists: the agent does not have the route for the action.
-func (m *Meta) orTooOld(ctx context.Context, err error, action string) error {
+func (c *command) orTooOld(ctx context.Context, err error, action string) error {
 	if api.StatusOf(err) == http.StatusNotFound {
-		if jobs, _ := m.client.Jobs(ctx); slices.Contains(jobNames(jobs), m.args[0]) {
+		if jobs, _ := c.client.Jobs(ctx); slices.Contains(jobNames(jobs), c.job) {
 			return failf("the agent is too old to %s", action)
 		}
 	}
@@ -123,4 +123,24 @@ func failedIf(failed bool) error {
 		return exitCode(exitFailed)
 	}
 	return nil
+}
+
+// nearest returns the candidate with the smallest edit distance to word, or "" if that is more
+// than a third of the word's length (and more than 2).
+func nearest(word string, candidates []string) string {
+	best, least := "", max(2, len(word)/3)+1
+	for _, candidate := range candidates {
+		if d := levenshtein.Distance(word, candidate, nil); d < least {
+			best, least = candidate, d
+		}
+	}
+	return best
+}
+
+// didYouMean returns a suggestion for the closest candidate, or "".
+func didYouMean(word string, candidates []string) string {
+	if near := nearest(word, candidates); near != "" {
+		return fmt.Sprintf(", did you mean %q?", near)
+	}
+	return ""
 }

@@ -73,7 +73,10 @@ func TestEvents(t *testing.T) {
 		t.Fatalf("%d lines", len(lines))
 	}
 	for i, line := range lines {
-		var back identified
+		var back struct {
+			ID string `json:"id"`
+			api.Event
+		}
 		if err := json.Unmarshal([]byte(line), &back); err != nil || back.ID != fmt.Sprintf("x-%d", i) || back.Kind != someEvents()[i].Kind {
 			t.Errorf("%s reads back as %+v (%v)", line, back, err)
 		}

@@ -3,112 +3,76 @@ package command
 import (
 	"cmp"
 	"context"
-	"flag"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/yacron2/yacron2/api"
 )
 
-// fleetCommand lists what runs on all nodes.
-type fleetCommand struct {
-	Meta
-	job string
-}
-
-func (c *fleetCommand) flags(fs *flag.FlagSet) {
-	fs.StringVar(&c.job, "job", "", "Show each node's state of this `JOB` only.")
-	c.formatFlag(fs)
-}
-
-func (c *fleetCommand) about() (synopsis, usage, text string) {
-	return "List the jobs of all nodes", "[options]", `
+func fleetCommand(c *command) action {
+	c.describe("List the jobs of all nodes", "[options]", `
 Lists each node's jobs and latest results, as last received by the connected
 agent. If a job has run somewhere, nodes where it has not are shown only with
 -job.
 
 With -format=json, prints the response of GET /fleet. Other nodes are listed
-only with the gossip backend.`
-}
-
-func (c *fleetCommand) run(ctx context.Context) error {
-	fleet, err := c.client.Fleet(ctx)
-	if err != nil {
-		return err
-	}
-	switch {
-	case c.format == formatJSON:
-		return c.json(fleet)
-	case !fleet.Enabled:
-		c.printf("This agent has no data from other nodes: yacron2 job list shows its own jobs.\n")
+only with the gossip backend.`)
+	job := c.flags.String("job", "", "Show each node's state of this `JOB` only.")
+	c.formatFlag()
+	return func(ctx context.Context) error {
+		fleet, err := c.client.Fleet(ctx)
+		if err != nil || c.format == formatJSON || !fleet.Enabled {
+			return show(c, fleet, err, func(api.Fleet) {
+				c.printf("This agent has no data from other nodes: yacron2 job list shows its own jobs.\n")
+			})
+		}
+		table(c.Stdout, []string{"NODE", "HOST", "STATUS", "AS OF", "JOBS"}, each(fleet.Nodes, c.nodeRow))
+		var names []string
+		for _, n := range fleet.Nodes {
+			names = slices.AppendSeq(names, maps.Keys(n.Jobs))
+		}
+		slices.Sort(names)
+		names = slices.Compact(names)
+		if *job != "" {
+			if !slices.Contains(names, *job) {
+				return failf("no node has a job %q%s", *job, didYouMean(*job, names))
+			}
+			names = []string{*job}
+		}
+		var rows [][]string
+		for _, name := range names {
+			rows = append(rows, c.fleetRows(fleet.Nodes, name, *job != "")...)
+		}
+		c.printSection([]string{"JOB", "NODE", "STATE", "LAST RUN", "TOOK"}, rows)
 		return nil
 	}
-	c.nodes(fleet.Nodes)
-	names := fleetJobNames(fleet.Nodes)
-	if c.job != "" {
-		if !slices.Contains(names, c.job) {
-			return failf("no node has a job %q%s", c.job, didYouMean(c.job, names))
-		}
-		names = []string{c.job}
-	}
-	var rows [][]string
-	for _, name := range names {
-		rows = append(rows, c.jobRows(fleet.Nodes, name)...)
-	}
-	c.section([]string{"JOB", "NODE", "STATE", "LAST RUN", "TOOK"}, rows)
-	return nil
 }
 
-// nodes lists the nodes themselves.
-func (c *fleetCommand) nodes(nodes []api.FleetNode) {
-	rows := make([][]string, len(nodes))
-	for i, n := range nodes {
-		host, seen := string(n.Host), ago(n.AsOf.Time, c.Now())
-		if n.Self {
-			host, seen = "(asked)", "now"
-		}
-		jobs := "unknown"
-		if n.Jobs != nil {
-			running := 0
-			for _, j := range n.Jobs {
-				if j.Running {
-					running++
-				}
-			}
-			jobs = count(len(n.Jobs), "job")
-			if n.Truncated {
-				jobs = "more than " + jobs
-			}
-			if running > 0 {
-				jobs += ", " + count(running, "job") + " running"
-			}
-		}
-		rows[i] = []string{nodeText(&n), host, n.Status, seen, jobs}
+func (c *command) nodeRow(n api.FleetNode) []string {
+	host, seen := string(n.Host), ago(n.AsOf.Time, c.Now())
+	if n.Self {
+		host, seen = "(asked)", "now"
 	}
-	table(c.Stdout, []string{"NODE", "HOST", "STATUS", "AS OF", "JOBS"}, rows)
+	jobs, running := "unknown", 0
+	for _, j := range n.Jobs {
+		if j.Running {
+			running++
+		}
+	}
+	if n.Jobs != nil {
+		jobs = textIf(n.Truncated, "more than ") + count(len(n.Jobs), "job") + textIf(running > 0, ", "+count(running, "job")+" running")
+	}
+	return []string{nodeText(&n), host, n.Status, seen, jobs}
 }
 
 // nodeText returns a node's name, or its address while the name is unknown.
 func nodeText(n *api.FleetNode) string { return string(cmp.Or(n.NodeName, n.Host)) }
 
-// fleetJobNames lists the jobs of all nodes.
-func fleetJobNames(nodes []api.FleetNode) []string {
-	names := map[string]bool{}
-	for _, n := range nodes {
-		for name := range n.Jobs {
-			names[name] = true
-		}
-	}
-	return slices.Sorted(maps.Keys(names))
-}
-
-// jobRows returns one row per node with something to report for the job, or a single row if there is
-// none.
-func (c *fleetCommand) jobRows(nodes []api.FleetNode, name string) [][]string {
+// fleetRows returns one row per node on which a job runs or has run, or a single row if there is
+// none. With all, each node that has the job gets a row.
+func (c *command) fleetRows(nodes []api.FleetNode, name string, all bool) [][]string {
 	var rows, idle [][]string
-	var on []string
 	for _, n := range nodes {
 		j, ok := n.Jobs[name]
 		if !ok {
@@ -118,15 +82,17 @@ func (c *fleetCommand) jobRows(nodes []api.FleetNode, name string) [][]string {
 		if j.Last != nil {
 			row[3], row[4] = lastText(j.Last, c.Now()), secondsText(j.Last.Duration)
 		}
-		if j.Running || j.Last != nil || c.job != "" {
+		switch {
+		case j.Running || j.Last != nil || all:
 			rows = append(rows, row)
-			continue
+		case idle == nil:
+			idle = [][]string{row}
+		default:
+			idle[0][1] += ", " + nodeText(&n)
 		}
-		idle, on = append(idle, row), append(on, nodeText(&n))
 	}
-	if len(rows) == 0 && len(idle) > 0 {
-		idle[0][1] = strings.Join(on, ", ")
-		return idle[:1]
+	if rows == nil {
+		return idle
 	}
 	return rows
 }

@@ -2,163 +2,216 @@ package command
 
 import (
 	"cmp"
+	"context"
 	"fmt"
-	"slices"
-	"strconv"
 	"strings"
-	"time"
 
 	"github.com/yacron2/yacron2/api"
 )
 
-// confirm prints that an action on the job in the arguments is done, unless it returned an error.
-func (m *Meta) confirm(done string, err error) error {
-	if err == nil {
-		m.printf("%s %s at %s.\n", done, plain(m.args[0]), m.client.Address())
+func jobListCommand(c *command) action {
+	c.describe("List the jobs", "[options]", `
+Lists the jobs in configuration order, with their current runs and latest
+results on all nodes. With -format=json, prints the response of GET /jobs, which
+covers other nodes only with -cluster.`)
+	c.clusterFlag()
+	c.formatFlag()
+	return func(ctx context.Context) error {
+		jobs, err := queryScoped(c, func(a *api.Client) ([]api.Job, error) { return a.Jobs(ctx) })
+		return show(c, append([]api.Job{}, jobs...), err, c.printJobs)
 	}
+}
+
+func (c *command) printJobs(jobs []api.Job) {
+	if len(jobs) == 0 {
+		c.printf("This agent has no jobs.\n")
+		return
+	}
+	running, disabled := 0, 0
+	rows := make([][]string, len(jobs))
+	for i, j := range jobs {
+		if j.Running {
+			running++
+		}
+		if !j.Enabled {
+			disabled++
+		}
+		rows[i] = []string{j.Name, j.Schedule, zoneText(&j), stateText(&j), runText(j.LastRun, c.Now()), j.ClusterPolicy, ownerText(&j, "-")}
+	}
+	c.printf("%s, %d running, %d disabled\n\n", count(len(jobs), "job"), running, disabled)
+	table(c.Stdout, []string{"JOB", "SCHEDULE", "ZONE", "STATE", "LAST RUN", "POLICY", "OWNER"}, rows, "POLICY", "OWNER")
+}
+
+func jobShowCommand(c *command) action {
+	c.describe("Show one job", "[options] JOB", `
+Shows a job with its current runs and latest result on all nodes. With
+-format=json, prints the response of GET /jobs/JOB, which covers other nodes
+only with -cluster.`)
+	c.clusterFlag()
+	c.formatFlag()
+	return func(ctx context.Context) error {
+		job, err := queryScoped(c, func(a *api.Client) (api.Job, error) { return a.Job(ctx, c.job) })
+		return show(c, &job, err, c.printJob)
+	}
+}
+
+func (c *command) printJob(job *api.Job) {
+	rows := append([][2]string{
+		{"Job", job.Name},
+		{"Schedule", job.Schedule + textIf(len(job.After) == 0, " in zone "+zoneText(job))},
+		{"Command", job.Command},
+		{"Captures", cmp.Or(join(", ", textIf(job.CaptureStdout, "standard output"), textIf(job.CaptureStderr, "standard error")), "nothing")},
+		{"State", stateText(job)},
+	}, each(job.RunningOn, runningRow)...)
+	add := func(name, value string) {
+		if value != "" {
+			rows = append(rows, [2]string{name, value})
+		}
+	}
+	add("Overdue", strings.Join(job.Overdue, ", "))
+	if job.Paused != nil {
+		add("Paused", pauseText(job.Paused))
+	}
+	for _, p := range job.Parameters {
+		add("Parameter", p.Name+"="+p.Default+prefixed(": ", p.Description))
+	}
+	if len(job.After) > 0 {
+		add("Rounds", owedText(job.Owed))
+	} else {
+		add("Owed", owedText(job.Owed))
+	}
+	add("Policy", job.ClusterPolicy)
+	add("Waiting", textIf(job.Owed == nil, job.Waiting))
+	add("Uses", strings.Join(job.Uses, ", "))
+	add("Nodes", strings.Join(job.Nodes, ", "))
+	add("Owner", ownerText(job, "none"))
+	if last := job.LastRun; last == nil {
+		add("Last run", "none yet")
+	} else {
+		add("Last run", runText(last, c.Now())+prefixed(", took ", secondsText(last.Duration)))
+		add("Reason", string(last.FailReason))
+	}
+	pairs(c.Stdout, rows)
+}
+
+func jobHistoryCommand(c *command) action {
+	c.describe("List a job's runs and missed firings", "[options] JOB", `
+Lists a job's finished runs on all nodes, oldest first, and its missed firings
+with their reasons. With -format=json, prints the response of GET
+/jobs/JOB/runs, which covers other nodes only with -cluster.`)
+	n := c.flags.Int("n", 10, "List the latest `COUNT` runs and missed firings, 10 by default.")
+	c.clusterFlag()
+	c.formatFlag()
+	return func(ctx context.Context) error {
+		if *n < 1 {
+			return usagef("-n=%d: must be a number above 0", *n)
+		}
+		runs, err := queryScoped(c, func(a *api.Client) (api.Runs, error) { return a.Runs(ctx, c.job) })
+		return show(c, runs, err, func(runs api.Runs) {
+			c.printf("%s: %s\n", plain(c.job), statsText(&runs.Stats))
+			c.printRuns(runs.Runs[max(0, len(runs.Runs)-*n):])
+			c.printMissed(runs.Missed[max(0, len(runs.Missed)-*n):])
+		})
+	}
+}
+
+// printMissed lists firings that did not run, if there are any.
+func (c *command) printMissed(list []api.Missed) {
+	c.printSection([]string{"MISSED", "CAUSE", "NODE", "REASON"}, each(list, func(m api.Missed) []string {
+		return []string{spanText(m.First, m.Firing) + textIf(m.Count > 1, fmt.Sprintf(" (%d)", m.Count)), m.Code, m.Node, m.Reason}
+	}))
+}
+
+// printRuns lists finished runs, if there are any.
+func (c *command) printRuns(runs []api.Run) {
+	c.printSection([]string{"ENDED", "OUTCOME", "EXIT", "TOOK", "CPU", "MEMORY", "TRIGGER", "NODE", "REASON"}, each(runs, func(r api.Run) []string {
+		exit := ""
+		if r.ExitCode != nil {
+			exit = api.ExitText(*r.ExitCode)
+		}
+		memory := textIf(r.MaxRSSBytes != 0, fmt.Sprintf("%.1f MB", float64(r.MaxRSSBytes)/1e6))
+		reason := join("; ", string(r.FailReason), strings.Join(r.Notes, "; "))
+		return []string{instantText(r.FinishedAt), r.Outcome, exit, secondsText(r.Duration), secondsText(r.CPUSeconds), memory, triggerText(r.Trigger, r.Attempt), r.Node, reason}
+	}))
+}
+
+func jobLogsCommand(c *command) action {
+	c.describe("Show or follow a job's output", "[options] JOB", `
+Prints the last captured lines of a job's latest run on any node, to standard
+output and standard error. With -f, follows a run on the connected node until it
+ends.
+
+On a terminal, control sequences appear as text such as \x1b[1m, so that a job
+cannot control your terminal. Files and pipes get the output unchanged.
+
+Exit codes: 0 success, 1 the request failed or was interrupted, 2 invalid usage.`)
+	follow := c.flags.Bool("f", false, "Follow the output until the run ends.")
+	raw := c.flags.Bool("raw", false, "Pass control sequences, such as colours, to the terminal.")
+	c.clusterFlag()
+	return func(ctx context.Context) error {
+		write := func(line api.LogLine) error { return c.printLine(line, *raw) }
+		end, err := queryScoped(c, func(a *api.Client) (api.LogEnd, error) {
+			if *follow {
+				return a.Logs(ctx, c.job, write)
+			}
+			return a.LogsSoFar(ctx, c.job, write)
+		})
+		switch {
+		case err != nil:
+			return err
+		case end.Reason == api.LogEndNoOutput:
+			c.hintf("%s has not run at %s yet", c.job, c.client.Address())
+		case end.Node != "" && end.Reason == api.LogEndRunning:
+			c.hintf("%s is running on node %s: only the agent there can follow it", c.job, end.Node)
+		case end.Node != "":
+			c.hintf("this run was on node %s", end.Node)
+		}
+		return nil
+	}
+}
+
+// printLine writes a line of a job's output to the same stream of the command. On a terminal it escapes
+// control sequences unless raw is true.
+func (c *command) printLine(line api.LogLine, raw bool) error {
+	w := c.Stdout
+	if line.Stream == "stderr" {
+		w = c.Stderr
+	}
+	if !raw && c.Terminal(w) {
+		line.Line = escapeControls(line.Line)
+	}
+	_, err := fmt.Fprintln(w, line.Line)
 	return err
 }
 
-func jobNames(jobs []api.Job) []string {
-	names := make([]string, len(jobs))
-	for i, j := range jobs {
-		names[i] = j.Name
-	}
-	return names
-}
+func jobCancelCommand(c *command) action {
+	c.describe("Cancel a running job", "[options] JOB", `
+Terminates all runs of a job on the connected node, or on -node, and waits for
+them to end. They get SIGTERM, then SIGKILL after killTimeout. Pending retries
+are dropped.
 
-// stateText describes a job's current state or its next firing.
-func stateText(j *api.Job) string {
-	switch {
-	case j.Waiting != "" && len(j.PIDs)+len(j.RunningOn) == 0:
-		return "waiting for a slot of " + strings.Join(j.Uses, ", ")
-	case j.Running:
-		return runningText(j)
-	case j.Owed != nil && j.Enabled && len(j.After) > 0:
-		return fmt.Sprintf("waiting in %s", count(int(j.Owed.Count), "round"))
-	case j.Owed != nil && j.Enabled:
-		return fmt.Sprintf("owes %s", count(int(j.Owed.Count), "firing"))
-	case !j.Enabled:
-		return "disabled"
-	case j.Paused != nil:
-		text := "paused"
-		if j.Paused.Everywhere {
-			text += " on all nodes"
+Exit codes: 0 cancelled, 1 not running or the request failed, 2 invalid usage.`)
+	node := c.flags.String("node", "", "Cancel the runs on this `NODE`.")
+	return func(ctx context.Context) error {
+		if *node == "" {
+			return c.confirm("Cancelled", c.client.Cancel(ctx, c.job))
 		}
-		return text + prefixed(" until ", instantText(j.Paused.Until))
-	case len(j.After) > 0:
-		return "waiting for the next round"
-	case j.ScheduledIn != nil:
-		return dueText(*j.ScheduledIn)
-	case strings.HasPrefix(strings.ToLower(strings.TrimSpace(j.Schedule)), "@reboot"):
-		return "once, at start"
-	}
-	return "never due"
-}
-
-// owedText describes a job's owed firings and what they are waiting for.
-func owedText(o *api.Owed) string {
-	text := count(int(o.Count), "firing") + ", " + spanText(o.First, o.Last)
-	if o.Waits != "" {
-		text += "; waiting: " + strings.TrimPrefix(o.Waits, "waiting ")
-	}
-	return text
-}
-
-// spanText formats a range of firings, or a single one.
-func spanText(first, last api.Instant) string {
-	if first.IsZero() || first.Equal(last.Time) {
-		return instantText(last)
-	}
-	return instantText(first) + " to " + instantText(last)
-}
-
-// runningText says on which nodes a job runs, and by which processes if that is one node.
-func runningText(j *api.Job) string {
-	var nodes, pids []string
-	for _, r := range j.RunningOn {
-		if !r.Unreachable && !slices.Contains(nodes, r.Node) {
-			nodes = append(nodes, r.Node)
+		done, err := c.client.CancelOn(ctx, c.job, *node)
+		switch {
+		case err != nil:
+			return err
+		case done.State == api.StartFailed:
+			return failf("%s: %s", *node, done.Reason)
 		}
+		c.printf("Cancelled %s on %s.\n", plain(c.job), plain(*node))
+		return nil
 	}
-	for _, pid := range j.PIDs {
-		pids = append(pids, strconv.Itoa(pid))
-	}
-	text := "running"
-	if len(nodes) > 0 {
-		text += " on " + strings.Join(nodes, ", ")
-	}
-	if len(pids) > 0 && len(nodes) < 2 {
-		text += ", pid " + strings.Join(pids, ", ")
-	}
-	return text
 }
 
-// dueText says in how many seconds a job is due.
-func dueText(seconds float64) string {
-	if seconds < 1 {
-		return "due now"
+// confirm prints that an action on the job in the arguments is done, unless it returned an error.
+func (c *command) confirm(done string, err error) error {
+	if err == nil {
+		c.printf("%s %s at %s.\n", done, plain(c.job), c.client.Address())
 	}
-	return "due " + api.In(seconds)
-}
-
-// scheduleText says when a job is due, and in which zone.
-func scheduleText(j *api.Job) string {
-	if len(j.After) > 0 {
-		return j.Schedule
-	}
-	return j.Schedule + " in zone " + zoneText(j)
-}
-
-// zoneText names the zone of a job's schedule.
-func zoneText(j *api.Job) string { return cmp.Or(string(j.Timezone), "local") }
-
-// runText says in short how a run ended, and on which node.
-func runText(r *api.Run, now time.Time) string {
-	if r == nil {
-		return ""
-	}
-	text := exitText(r.Outcome, r.ExitCode) + " " + ago(r.FinishedAt.Time, now)
-	return text + prefixed(" on ", r.Node)
-}
-
-// exitText names an outcome, with the exit code or signal unless the code is 0.
-func exitText(outcome string, code *int) string {
-	if code == nil || *code == 0 {
-		return outcome
-	}
-	return outcome + " (" + api.ExitText(*code) + ")"
-}
-
-// secondsText formats an API duration for display; "" for none.
-func secondsText(seconds *float64) string {
-	if seconds == nil {
-		return ""
-	}
-	d := time.Duration(*seconds * float64(time.Second))
-	switch {
-	case d < time.Second:
-		d = d.Round(time.Millisecond)
-	case d < time.Minute:
-		d = d.Round(100 * time.Millisecond)
-	default:
-		d = d.Round(time.Second)
-	}
-	return d.String()
-}
-
-// sizeText formats a byte count for display; "" for none.
-func sizeText(bytes int64) string {
-	if bytes == 0 {
-		return ""
-	}
-	return strconv.FormatFloat(float64(bytes)/1e6, 'f', 1, 64) + " MB"
-}
-
-// instantText writes an instant in UTC to the second, "" for none.
-func instantText(i api.Instant) string {
-	if i.IsZero() {
-		return ""
-	}
-	return i.UTC().Format("2006-01-02 15:04:05Z")
+	return err
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"flag"
 	"strconv"
 	"strings"
 	"time"
@@ -15,90 +14,41 @@ import (
 // maxPause is the limit of the API.
 const maxPause = 30 * 24 * time.Hour
 
-// jobSelector says which jobs a command is about if the arguments name none.
-type jobSelector struct{ match string }
-
-func (j *jobSelector) selectorFlags(fs *flag.FlagSet) {
-	fs.BoolFunc("all", "All jobs, on all nodes of the cluster.", func(value string) error {
-		all, err := strconv.ParseBool(value)
-		if err != nil {
-			return errors.New("must be true or false")
-		}
-		if all {
-			j.match = "*"
-		}
-		return nil
-	})
-	fs.StringVar(&j.match, "match", "", "All jobs whose names match the `PATTERN`, on all nodes; * stands for any text.")
+// pauseTarget holds the options that select the jobs and nodes of a pause.
+type pauseTarget struct {
+	match      string // pattern of job names; "": the job in the arguments
+	everywhere bool
 }
 
-// target describes the selected jobs. Either the options or the arguments must select them.
-func (j *jobSelector) target(args []string) (string, error) {
+func (c *command) pauseFlags() *pauseTarget {
+	t := &pauseTarget{}
+	c.switchFlag("all", "All jobs, on all nodes of the cluster.", func(all bool) {
+		if all {
+			t.match = "*"
+		}
+	})
+	c.flags.StringVar(&t.match, "match", "", "All jobs whose names match the `PATTERN`, on all nodes; * stands for any text.")
+	c.switchFlag("cluster", "Apply to all nodes, including those that are down and return later.", func(on bool) { t.everywhere = on })
+	return t
+}
+
+// describe names the selected jobs. Either the options or the arguments must select them.
+func (t *pauseTarget) describe(c *command) (string, error) {
 	switch {
-	case j.match == "" && (len(args) == 0 || args[0] == ""):
+	case t.match == "" && c.job == "":
 		return "", usagef("specify a job, -all or -match")
-	case j.match == "":
-		return plain(args[0]), nil
-	case len(args) > 0:
+	case t.match == "":
+		return plain(c.job), nil
+	case len(c.args) > 0:
 		return "", usagef("a job name cannot be combined with -all or -match")
-	case j.match == "*":
+	case t.match == "*":
 		return "all jobs", nil
 	}
-	return "the jobs that match " + plain(j.match), nil
+	return "the jobs that match " + plain(t.match), nil
 }
 
-// jobPauseCommand keeps a job from firing for a time.
-type jobPauseCommand struct {
-	Meta
-	jobSelector
-	length time.Duration // 0: not given
-	until  time.Time     // zero: not given
-	note   string
-	by     string
-}
-
-func (c *jobPauseCommand) flags(fs *flag.FlagSet) {
-	fs.Func("for", "`DURATION` of the pause, such as 90s, 45m, 8h or 7d, an hour by default, 30d at most.", c.setLength)
-	fs.Func("until", "End the pause at this `TIME`, such as 2026-03-29T01:30:00Z, instead of -for.", setInstant(&c.until))
-	fs.StringVar(&c.note, "note", "", "`TEXT` that explains the pause, shown by job show and why.")
-	fs.StringVar(&c.by, "by", "", "`NAME` to record as the author of the pause, $USER by default.")
-	c.selectorFlags(fs)
-	c.everywhereFlag(fs)
-	c.formatFlag(fs)
-}
-
-// setLength parses a duration, which may be given in days.
-func (c *jobPauseCommand) setLength(value string) error {
-	length, err := time.ParseDuration(value)
-	if text, ok := strings.CutSuffix(value, "d"); ok {
-		var days float64
-		days, err = strconv.ParseFloat(text, 64)
-		length = time.Duration(days * float64(24*time.Hour))
-	}
-	if err != nil || length < time.Second || length > maxPause {
-		return errors.New("must be 1s to 30d")
-	}
-	c.length = length
-	return nil
-}
-
-// duration returns the length of the pause, one hour by default.
-func (c *jobPauseCommand) duration() (time.Duration, error) {
-	switch {
-	case c.length != 0 && !c.until.IsZero():
-		return 0, usagef("-for and -until are mutually exclusive")
-	case c.until.IsZero():
-		return cmp.Or(c.length, time.Hour), nil
-	}
-	length := c.until.Sub(c.Now())
-	if length < time.Second || length > maxPause {
-		return 0, usagef("-until=%s: must be within the next 30 days", c.until.Format(time.RFC3339))
-	}
-	return length, nil
-}
-
-func (c *jobPauseCommand) about() (synopsis, usage, text string) {
-	return "Pause one or more jobs", "[options] [JOB]", `
+func jobPauseCommand(c *command) action {
+	c.describe("Pause one or more jobs", "[options] [JOB]", `
 Skips a job's firings until the pause expires or you resume the job. Skipped
 firings do not run later. Current runs continue, and yacron2 job run still
 works. With a data directory, a pause survives restarts.
@@ -107,68 +57,72 @@ By default, a pause applies to the connected node, and other nodes do not take
 over. With -cluster, -all or -match, it applies to all nodes. -all and -match
 also cover jobs added later; to exempt one, use job resume -cluster JOB.
 
-Exit codes: 0 paused, 1 the request failed, 2 invalid usage.`
+Exit codes: 0 paused, 1 the request failed, 2 invalid usage.`)
+	var length time.Duration // 0: not given
+	c.flags.Func("for", "`DURATION` of the pause, such as 90s, 45m, 8h or 7d, an hour by default, 30d at most.", func(value string) (err error) {
+		length, err = parsePauseLength(value)
+		return err
+	})
+	until := c.timeFlag("until", "End the pause at this `TIME`, such as 2026-03-29T01:30:00Z, instead of -for.")
+	note := c.flags.String("note", "", "`TEXT` that explains the pause, shown by job show and why.")
+	by := c.flags.String("by", "", "`NAME` to record as the author of the pause, $USER by default.")
+	target := c.pauseFlags()
+	c.formatFlag()
+	return func(ctx context.Context) error {
+		jobs, err := target.describe(c)
+		switch {
+		case err != nil:
+			return err
+		case until.IsZero():
+			length = cmp.Or(length, time.Hour)
+		case length != 0:
+			return usagef("-for and -until are mutually exclusive")
+		default:
+			if length = until.Sub(c.Now()); length < time.Second || length > maxPause {
+				return usagef("-until=%s: must be within the next 30 days", until.Format(time.RFC3339))
+			}
+		}
+		request := api.PauseRequest{Seconds: new(length.Seconds()), Note: *note, By: cmp.Or(*by, c.Getenv("USER"))}
+		var result api.ClusterPause
+		switch {
+		case target.match != "":
+			result, err = c.client.PauseMatching(ctx, target.match, request)
+		case target.everywhere:
+			result, err = c.client.PauseAll(ctx, c.job, request)
+		default:
+			pause, err := c.client.Pause(ctx, c.job, request)
+			return show(c, pause, err, c.printLocalPause)
+		}
+		return show(c, result, err, func(result api.ClusterPause) {
+			c.printf("Paused %s on all nodes until %s.\n", jobs, instantText(result.Pause.Until))
+			c.warnUnreached(result.Unreached)
+		})
+	}
 }
 
-func (c *jobPauseCommand) run(ctx context.Context) error {
-	target, err := c.target(c.args)
-	if err != nil {
-		return err
+// parsePauseLength parses a duration, which may be given in days.
+func parsePauseLength(value string) (time.Duration, error) {
+	length, err := time.ParseDuration(value)
+	if text, ok := strings.CutSuffix(value, "d"); ok {
+		var days float64
+		days, err = strconv.ParseFloat(text, 64)
+		length = time.Duration(days * float64(24*time.Hour))
 	}
-	length, err := c.duration()
-	if err != nil {
-		return err
+	if err != nil || length < time.Second || length > maxPause {
+		return 0, errors.New("must be 1s to 30d")
 	}
-	request := api.PauseRequest{Seconds: new(length.Seconds()), Note: c.note, By: cmp.Or(c.by, c.Getenv("USER"))}
-	var result api.ClusterPause
-	switch {
-	case c.match != "":
-		result, err = c.client.PauseMatching(ctx, c.match, request)
-	case c.everywhere():
-		result, err = c.client.PauseAll(ctx, c.args[0], request)
-	default:
-		return c.pauseNode(ctx, request)
-	}
-	switch {
-	case err != nil:
-		return err
-	case c.format == formatJSON:
-		return c.json(result)
-	}
-	c.printf("Paused %s on all nodes until %s.\n", target, instantText(result.Pause.Until))
-	c.unreached(result.Unreached)
-	return nil
+	return length, nil
 }
 
-// pauseNode pauses the job on the connected node only.
-func (c *jobPauseCommand) pauseNode(ctx context.Context, request api.PauseRequest) error {
-	pause, err := c.client.Pause(ctx, c.args[0], request)
-	if err != nil {
-		return err
-	}
-	if c.format == formatJSON {
-		return c.json(pause)
-	}
-	c.printf("Paused %s at %s until %s.\n", plain(c.args[0]), c.client.Address(), instantText(pause.Until))
+func (c *command) printLocalPause(pause api.Pause) {
+	c.printf("Paused %s at %s until %s.\n", plain(c.job), c.client.Address(), instantText(pause.Until))
 	if pause.Warning != "" {
 		c.warnf("%s", pause.Warning)
 	}
-	return nil
 }
 
-// jobResumeCommand ends a pause.
-type jobResumeCommand struct {
-	Meta
-	jobSelector
-}
-
-func (c *jobResumeCommand) flags(fs *flag.FlagSet) {
-	c.selectorFlags(fs)
-	c.everywhereFlag(fs)
-}
-
-func (c *jobResumeCommand) about() (synopsis, usage, text string) {
-	return "Resume one or more jobs", "[options] [JOB]", `
+func jobResumeCommand(c *command) action {
+	c.describe("Resume one or more jobs", "[options] [JOB]", `
 Ends a job's pause on the connected node, or all its pauses on all nodes with
 -cluster. The job runs again at its next scheduled time.
 
@@ -176,41 +130,31 @@ Ends a job's pause on the connected node, or all its pauses on all nodes with
 were also paused individually stay paused.
 
 Exit codes: 0 resumed, 1 the request failed or, without -cluster, the job was
-not paused, 2 invalid usage.`
-}
-
-func (c *jobResumeCommand) run(ctx context.Context) error {
-	target, err := c.target(c.args)
-	var result api.ClusterPause
-	switch {
-	case err != nil:
-	case c.match != "":
-		result, err = c.client.ResumeMatching(ctx, c.match)
-	case c.everywhere():
-		result, err = c.client.ResumeAll(ctx, c.args[0])
-	default:
-		return c.confirm("Resumed", c.client.Resume(ctx, c.args[0]))
-	}
-	if err != nil {
+not paused, 2 invalid usage.`)
+	target := c.pauseFlags()
+	return func(ctx context.Context) error {
+		jobs, err := target.describe(c)
+		var result api.ClusterPause
+		switch {
+		case err != nil:
+		case target.match != "":
+			result, err = c.client.ResumeMatching(ctx, target.match)
+		case target.everywhere:
+			result, err = c.client.ResumeAll(ctx, c.job)
+		default:
+			return c.confirm("Resumed", c.client.Resume(ctx, c.job))
+		}
+		if err == nil {
+			c.printf("Resumed %s on all nodes.\n", jobs)
+			c.warnUnreached(result.Unreached)
+		}
 		return err
 	}
-	c.printf("Resumed %s on all nodes.\n", target)
-	c.unreached(result.Unreached)
-	return nil
 }
 
-// pauseText says until when a job is paused, by whom, and why.
-func pauseText(p *api.Pause) string {
-	text := "until " + instantText(p.Until)
-	if p.Until.IsZero() {
-		text = "until it is resumed"
+// warnUnreached says which nodes do not know yet that a job was paused or resumed.
+func (c *command) warnUnreached(nodes []string) {
+	if len(nodes) > 0 {
+		c.warnf("not in effect yet on %s: nodes apply the change when they reconnect, if their version supports it", strings.Join(nodes, ", "))
 	}
-	if p.Everywhere {
-		text = "on all nodes " + text
-	}
-	if p.Match != "" {
-		text = "with all jobs matching " + p.Match + ", " + text
-	}
-	text += prefixed(" by ", p.By)
-	return text + prefixed(": ", p.Note)
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"flag"
 	"net/http"
 	"slices"
 	"strings"
@@ -15,38 +14,18 @@ import (
 	"github.com/yacron2/yacron2/election"
 )
 
-// jobRunCommand starts a job now, or runs past firings.
-type jobRunCommand struct {
-	Meta
-	at       time.Time // zero: for none
-	from, to time.Time // likewise
-	again    bool
-	wait     bool
-	set      map[string]string // parameters
-	node     string            // "": that of the agent asked
-	output   sync.Mutex        // held while runs are followed and something is printed
+// jobRun starts a job now, or runs past firings.
+type jobRun struct {
+	*command
+	at, from, to *time.Time // zero: not given
+	again, wait  bool
+	set          map[string]string // parameters
+	node         string            // "": that of the connected agent
+	output       sync.Mutex        // held while runs are followed and something is printed
 }
 
-func (c *jobRunCommand) flags(fs *flag.FlagSet) {
-	fs.Func("at", "Run the firing at this `TIME` in the past, in RFC 3339 form or as the tables show it.", setInstant(&c.at))
-	fs.Func("from", "With -to: run all firings from this `TIME` on, one after the other.", setInstant(&c.from))
-	fs.Func("to", "The `TIME` of the last firing to run. Now by default.", setInstant(&c.to))
-	fs.BoolVar(&c.again, "again", false, "Run past firings even if they have already run.")
-	c.set = map[string]string{}
-	fs.Func("set", "Set a parameter, as `NAME=VALUE`. Can be repeated.", func(text string) error {
-		name, value, ok := strings.Cut(text, "=")
-		if !ok || name == "" {
-			return errors.New("expected NAME=VALUE")
-		}
-		c.set[name] = value
-		return nil
-	})
-	fs.StringVar(&c.node, "node", "", "Start the job on this `NODE`: a name, owner (where it is scheduled to run) or all (every matching node).")
-	fs.BoolVar(&c.wait, "wait", false, "Follow the captured output, and exit with the job's exit code.")
-}
-
-func (c *jobRunCommand) about() (synopsis, usage, text string) {
-	return "Start a job now, or run what it missed", "[options] JOB", `
+func jobRunCommand(c *command) action {
+	c.describe("Start a job now, or run what it missed", "[options] JOB", `
 Starts a job on the connected node, regardless of its schedule and the leader,
 and prints the run ID. With concurrencyPolicy: Forbid, nothing starts while the
 job is running on any node.
@@ -63,43 +42,56 @@ Exit codes:
   2    invalid usage
   130  interrupted; the job continues
 
-With -wait, a failed job's own exit code is returned, or 1 if it is 0 or missing.`
+With -wait, a failed job's own exit code is returned, or 1 if it is 0 or missing.`)
+	j := &jobRun{command: c, set: map[string]string{}}
+	j.at = c.timeFlag("at", "Run the firing at this `TIME` in the past, in RFC 3339 form or as the tables show it.")
+	j.from = c.timeFlag("from", "With -to: run all firings from this `TIME` on, one after the other.")
+	j.to = c.timeFlag("to", "The `TIME` of the last firing to run. Now by default.")
+	c.flags.BoolVar(&j.again, "again", false, "Run past firings even if they have already run.")
+	c.flags.Func("set", "Set a parameter, as `NAME=VALUE`. Can be repeated.", func(text string) error {
+		name, value, ok := strings.Cut(text, "=")
+		if !ok || name == "" {
+			return errors.New("expected NAME=VALUE")
+		}
+		j.set[name] = value
+		return nil
+	})
+	c.flags.StringVar(&j.node, "node", "", "Start the job on this `NODE`: a name, owner (where it is scheduled to run) or all (every matching node).")
+	c.flags.BoolVar(&j.wait, "wait", false, "Follow the captured output, and exit with the job's exit code.")
+	return j.execute
 }
 
-func (c *jobRunCommand) run(ctx context.Context) error {
+func (c *jobRun) execute(ctx context.Context) error {
+	at, from, to := !c.at.IsZero(), !c.from.IsZero(), !c.to.IsZero()
 	switch {
-	case !c.at.IsZero() && !(c.from.IsZero() && c.to.IsZero()):
+	case at && (from || to):
 		return usagef("-at cannot be combined with -from or -to")
-	case c.from.IsZero() && !c.to.IsZero():
+	case to && !from:
 		return usagef("-to needs -from")
-	case c.again && c.at.IsZero() && c.from.IsZero():
+	case c.again && !at && !from:
 		return usagef("-again needs -at or -from")
-	case (len(c.set) > 0 || c.node != "") && !(c.at.IsZero() && c.from.IsZero()):
+	case (len(c.set) > 0 || c.node != "") && (at || from):
 		return usagef("-set and -node cannot be combined with -at or -from")
 	case len(c.set) > 0 && c.lacksParameters(ctx):
-		return failf("%s has no parameters", c.args[0])
+		return failf("%s has no parameters", c.job)
 	case c.node == allNodes:
 		return c.runOnAll(ctx)
-	case c.wait && !c.from.IsZero():
+	case c.wait && from:
 		return usagef("-from already waits for each run: omit -wait")
-	case !c.from.IsZero():
+	case from:
 		return c.backfill(ctx)
 	}
-	start, err := c.start(ctx, c.at)
-	if err != nil {
+	switch start, err := c.start(ctx, *c.at); {
+	case err != nil:
 		return err
-	}
-	if start.State == api.StartFailed {
-		return failf("%s did not start: %s", c.args[0], start.Reason).
-			withHint("yacron2 why %s lists the attempt", shellJoin([]string{c.args[0]}))
-	}
-	switch {
+	case start.State == api.StartFailed:
+		return failf("%s did not start: %s", c.job, start.Reason).withHint("%s lists the attempt", shellJoin("yacron2", "why", c.job))
 	case c.wait:
 		if start.State == api.StartWaiting {
 			c.hintf("%s", start.Reason)
 		}
 		return exitCode(c.await(ctx, start))
-	case start.Node != "" && (c.node != "" || !c.at.IsZero()):
+	case start.Node != "" && (c.node != "" || at):
 		c.printStart(start, "on "+plain(start.Node))
 	default:
 		c.printStart(start, "at "+c.client.Address())
@@ -108,21 +100,21 @@ func (c *jobRunCommand) run(ctx context.Context) error {
 }
 
 // printStart says that the job has started, or is waiting to start.
-func (c *jobRunCommand) printStart(start api.Start, where string) {
+func (c *jobRun) printStart(start api.Start, where string) {
 	done := "Started"
 	if start.State == api.StartWaiting {
 		done = "Accepted"
 	}
 	details := prefixed(", run ", start.RunID) + prefixed(": ", start.Reason)
-	c.printf("%s %s %s%s.\n", done, plain(c.args[0]), where, plain(details))
+	c.printf("%s %s %s%s.\n", done, plain(c.job), where, plain(details))
 }
 
 // allNodes is the value of -node for every node.
 const allNodes = "all"
 
 // runOnAll starts the job at once on every node on which it may run.
-func (c *jobRunCommand) runOnAll(ctx context.Context) error {
-	job, err := c.client.Job(ctx, c.args[0])
+func (c *jobRun) runOnAll(ctx context.Context) error {
+	job, err := c.client.Job(ctx, c.job)
 	if err != nil {
 		return err
 	}
@@ -188,20 +180,20 @@ func matchingNodes(cluster *api.Cluster, selector election.Selector) (nodes []st
 }
 
 // lacksParameters reports whether the job is known to have no parameters. The agent would ignore them.
-func (c *jobRunCommand) lacksParameters(ctx context.Context) bool {
-	job, err := c.client.Job(ctx, c.args[0])
+func (c *jobRun) lacksParameters(ctx context.Context) bool {
+	job, err := c.client.Job(ctx, c.job)
 	return err == nil && len(job.Parameters) == 0
 }
 
 // start starts the job, for a firing unless at is zero.
-func (c *jobRunCommand) start(ctx context.Context, at time.Time) (api.Start, error) {
+func (c *jobRun) start(ctx context.Context, at time.Time) (api.Start, error) {
 	switch {
 	case len(c.set) > 0 || c.node != "":
-		return c.client.StartWith(ctx, c.args[0], c.node, c.set)
+		return c.client.StartWith(ctx, c.job, c.node, c.set)
 	case at.IsZero():
-		return c.client.StartRun(ctx, c.args[0])
+		return c.client.StartRun(ctx, c.job)
 	}
-	start, err := c.client.StartFiring(ctx, c.args[0], at, c.again)
+	start, err := c.client.StartFiring(ctx, c.job, at, c.again)
 	return start, c.orTooOld(ctx, err, "run past firings")
 }
 
@@ -209,39 +201,37 @@ func (c *jobRunCommand) start(ctx context.Context, at time.Time) (api.Start, err
 const maxBackfill = 1000
 
 // backfill lists the firings of a span and runs them, one after the other.
-func (c *jobRunCommand) backfill(ctx context.Context) error {
+func (c *jobRun) backfill(ctx context.Context) error {
 	if c.to.IsZero() || c.to.After(c.Now()) {
-		c.to = c.Now()
+		*c.to = c.Now()
 	}
-	next, err := c.client.Next(ctx, c.args[0], maxBackfill, c.from.Add(-time.Nanosecond))
+	next, err := c.client.Next(ctx, c.job, maxBackfill, c.from.Add(-time.Nanosecond))
 	if err != nil {
 		return err
 	}
-	firings := slices.DeleteFunc(next.Firings, func(f api.Firing) bool { return f.At.After(c.to) })
+	firings := slices.DeleteFunc(next.Firings, func(f api.Firing) bool { return f.At.After(*c.to) })
 	switch {
 	case len(firings) == 0:
-		c.printf("%s was not due in that time.\n", plain(c.args[0]))
+		c.printf("%s was not due in that time.\n", plain(c.job))
 		return nil
 	case len(firings) == maxBackfill:
 		return usagef("there are %d firings or more: specify a shorter time range", maxBackfill)
 	}
-	c.printf("%s of %s, from %s to %s:\n", count(len(firings), "firing"), plain(c.args[0]), instantText(firings[0].At), instantText(firings[len(firings)-1].At))
+	c.printf("%s of %s, from %s to %s:\n", count(len(firings), "firing"), plain(c.job), instantText(firings[0].At), instantText(firings[len(firings)-1].At))
 	for _, f := range firings {
 		c.printf("  %s\n", instantText(f.At))
 	}
-	code := exitOK
+	failed := false
 	for i, f := range firings {
 		outcome, ok := c.runOne(ctx, f.At.Time)
 		c.printf("[%d/%d] %s  %s\n", i+1, len(firings), instantText(f.At), plain(outcome))
-		if !ok {
-			code = exitFailed
-		}
+		failed = failed || !ok
 	}
-	return exitCode(code)
+	return failedIf(failed)
 }
 
 // runOne runs one firing, waits for its end, and describes the result.
-func (c *jobRunCommand) runOne(ctx context.Context, at time.Time) (outcome string, ok bool) {
+func (c *jobRun) runOne(ctx context.Context, at time.Time) (outcome string, ok bool) {
 	start, err := c.start(ctx, at)
 	switch {
 	case api.StatusOf(err) == http.StatusConflict && strings.Contains(err.Error(), "has run"):
@@ -256,7 +246,5 @@ func (c *jobRunCommand) runOne(ctx context.Context, at time.Time) (outcome strin
 	if err != nil {
 		return "started, result unknown: " + err.Error(), false
 	}
-	text := exitText(r.Outcome, r.ExitCode)
-	text += prefixed(", took ", secondsText(r.Duration))
-	return text, r.Outcome == api.OutcomeSuccess
+	return exitText(r.Outcome, r.ExitCode) + prefixed(", took ", secondsText(r.Duration)), r.Outcome == api.OutcomeSuccess
 }

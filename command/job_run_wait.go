@@ -25,11 +25,11 @@ const (
 
 // await prints the output of runs until they have ended, and returns the highest exit code. Ctrl-C asks
 // whether to cancel them.
-func (c *jobRunCommand) await(ctx context.Context, runs ...api.Start) int {
+func (c *jobRun) await(ctx context.Context, runs ...api.Start) int {
 	interrupts := make(chan os.Signal, 1)
 	signal.Notify(interrupts, os.Interrupt)
 	defer signal.Stop(interrupts)
-	if job, err := c.client.Job(ctx, c.args[0]); err == nil && !job.CaptureStdout {
+	if job, err := c.client.Job(ctx, c.job); err == nil && !job.CaptureStdout {
 		c.hintf("the standard output of %s goes to its agent: set captureStdout to see it here", job.Name)
 	}
 	var followers sync.WaitGroup
@@ -56,17 +56,17 @@ func (c *jobRunCommand) await(ctx context.Context, runs ...api.Start) int {
 }
 
 // offerCancel asks whether to cancel the runs, and reports whether the answer was yes.
-func (c *jobRunCommand) offerCancel(ctx context.Context, runs []api.Start) bool {
+func (c *jobRun) offerCancel(ctx context.Context, runs []api.Start) bool {
 	c.output.Lock()
 	defer c.output.Unlock()
-	name := plain(c.args[0])
+	name := plain(c.job)
 	_, _ = fmt.Fprintf(c.Stderr, "\nCancel %s? [y/N] ", name)
 	answer, _ := bufio.NewReader(c.Stdin).ReadString('\n') // without input, the answer is no
 	yes := slices.Contains([]string{"y", "yes"}, strings.ToLower(strings.TrimSpace(answer)))
 	for _, run := range runs {
 		if !yes {
-			c.hintf("the run continues: %s ends it", shellJoin([]string{"yacron2", "job", "cancel", name, "-node", run.Node}))
-		} else if done, err := c.client.CancelOn(ctx, c.args[0], run.Node); err != nil {
+			c.hintf("the run continues: %s ends it", shellJoin("yacron2", "job", "cancel", name, "-node", run.Node))
+		} else if done, err := c.client.CancelOn(ctx, c.job, run.Node); err != nil {
 			c.report(err)
 		} else if done.State == api.StartFailed {
 			c.warnf("%s: %s", run.Node, done.Reason)
@@ -76,12 +76,8 @@ func (c *jobRunCommand) offerCancel(ctx context.Context, runs []api.Start) bool 
 }
 
 // follow prints the output of one run until it ends, and returns its exit code.
-func (c *jobRunCommand) follow(ctx context.Context, start api.Start) int {
-	prefix := ""
-	if c.node == allNodes {
-		prefix = plain(start.Node) + ": "
-	}
-	write, printed := c.lineWriter(false), 0
+func (c *jobRun) follow(ctx context.Context, start api.Start) int {
+	prefix, printed := textIf(c.node == allNodes, plain(start.Node)+": "), 0
 	run, err := c.waitForRun(ctx, start, func(line api.LogLine) error {
 		c.output.Lock()
 		defer c.output.Unlock()
@@ -90,7 +86,7 @@ func (c *jobRunCommand) follow(ctx context.Context, start api.Start) int {
 			c.warnf("%s%s dropped: the job prints faster than this command can read", prefix, count(number-printed-1, "line"))
 		}
 		printed, line.Line = number, prefix+line.Line
-		return write(line)
+		return c.printLine(line, false)
 	})
 	c.output.Lock()
 	defer c.output.Unlock()
@@ -110,11 +106,11 @@ func (c *jobRunCommand) follow(ctx context.Context, start api.Start) int {
 }
 
 // waitForRun passes the output of a run to take, and returns its record when it has ended.
-func (c *jobRunCommand) waitForRun(ctx context.Context, start api.Start, take func(api.LogLine) error) (*api.Run, error) {
+func (c *jobRun) waitForRun(ctx context.Context, start api.Start, take func(api.LogLine) error) (*api.Run, error) {
 	if start.Node == "" {
 		return nil, errors.New("the job was started, but the agent is too old to wait for it")
 	}
-	end, err := c.client.RunLogs(ctx, c.args[0], start.RunID, start.Node, take)
+	end, err := c.client.RunLogs(ctx, c.job, start.RunID, start.Node, take)
 	switch {
 	case err != nil:
 		return nil, err
@@ -122,7 +118,7 @@ func (c *jobRunCommand) waitForRun(ctx context.Context, start api.Start, take fu
 		return nil, fmt.Errorf("node %s is not responding: the result of run %s is unknown", start.Node, start.RunID)
 	}
 	for since := time.Now(); time.Since(since) < recordTimeout; {
-		runs, err := c.client.AllNodes().Runs(ctx, c.args[0])
+		runs, err := c.client.AllNodes().Runs(ctx, c.job)
 		if err != nil {
 			return nil, err
 		}

@@ -108,12 +108,12 @@ func translate(args []string, env Env) ([]string, error) {
 	case level != "":
 		out = append(out, "-log-level", legacyLevels[level])
 	}
-	env.hintf("legacy syntax; the current form is: yacron2 %s", shellJoin(out))
+	env.hintf("legacy syntax; the current form is: yacron2 %s", shellJoin(out...))
 	return out, nil
 }
 
 // shellJoin writes a command line so that it can be pasted.
-func shellJoin(args []string) string {
+func shellJoin(args ...string) string {
 	quoted := make([]string, len(args))
 	for i, arg := range args {
 		quoted[i] = arg

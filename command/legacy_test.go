@@ -86,7 +86,7 @@ func TestShellJoin(t *testing.T) {
 		`'a b' '' '$c'`: {"a b", "", "$c"},
 		`'it'\''s'`:     {"it's"},
 	} {
-		if got := shellJoin(args); got != want {
+		if got := shellJoin(args...); got != want {
 			t.Errorf("%q became %s, want %s", args, got, want)
 		}
 	}
@@ -95,5 +95,5 @@ func TestShellJoin(t *testing.T) {
 // translated calls translate and reports its error as Run does.
 func translated(args []string, env Env) ([]string, int) {
 	out, err := translate(args, env)
-	return out, (&Meta{Env: env}).report(err)
+	return out, (&command{Env: env}).report(err)
 }

@@ -72,7 +72,10 @@ func TestMonitor(t *testing.T) {
 		t.Fatalf("%d lines", len(lines))
 	}
 	for i, text := range lines {
-		var back identifiedLine
+		var back struct {
+			ID string `json:"id"`
+			api.AgentLine
+		}
 		want := someLines()[i]
 		if err := json.Unmarshal([]byte(text), &back); err != nil || back.ID != fmt.Sprintf("x-%d", i+1) || back.Message != want.Message || back.Fields["key"] != want.Fields["key"] || (back.Lost == nil) != (want.Lost == nil) {
 			t.Errorf("%s reads back as %+v (%v)", text, back, err)

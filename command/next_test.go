@@ -155,9 +155,9 @@ func hourlyJobs(n int) (jobs []*scheduler.Job) {
 }
 
 func TestNextMergesManyJobs(t *testing.T) {
-	c := &nextCommand{count: 5, from: time.Date(2026, 3, 27, 12, 0, 0, 0, time.UTC)}
+	from := time.Date(2026, 3, 27, 12, 0, 0, 0, time.UTC)
 	var got []string
-	for _, f := range c.firings(hourlyJobs(180)) {
+	for _, f := range nextFirings(hourlyJobs(180), from, 5) {
 		got = append(got, f.At.Format("15:04=")+f.Job)
 	}
 	if want := "12:01=58 12:01=118 12:01=178 12:02=57 12:02=117"; strings.Join(got, " ") != want {
@@ -169,9 +169,9 @@ func TestNextMergesManyJobs(t *testing.T) {
 func BenchmarkNext(b *testing.B) {
 	for _, n := range []int{100, 1000} {
 		b.Run(fmt.Sprint("n=", n), func(b *testing.B) {
-			c, jobs := &nextCommand{count: n, from: time.Now()}, hourlyJobs(n)
+			from, jobs := time.Now(), hourlyJobs(n)
 			for b.Loop() {
-				c.firings(jobs)
+				nextFirings(jobs, from, n)
 			}
 		})
 	}

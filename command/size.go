@@ -2,37 +2,43 @@ package command
 
 import (
 	"context"
-	"flag"
 	"fmt"
 	"math"
 	"strconv"
 )
-
-// sizeCommand shows quorum availability by cluster size.
-type sizeCommand struct {
-	Meta
-	nodes   int
-	up      float64
-	firings float64
-}
 
 const (
 	maxSizeNodes = 99   // nodes; larger clusters add no useful rows
 	hoursPerYear = 8760 // firings of an hourly job
 )
 
-func (c *sizeCommand) flags(fs *flag.FlagSet) {
-	fs.IntVar(&c.nodes, "nodes", 7, "List clusters of up to `COUNT` nodes, 7 by default.")
-	fs.Float64Var(&c.up, "p", 0.99, "`FRACTION` of time that a node is up and reachable, between 0 and 1. Count restarts as downtime. 0.99 by default.")
-	fs.Float64Var(&c.firings, "firings", hoursPerYear, "`NUMBER` of firings for the SKIPPED column, 8760 by default, which is a year of an hourly job.")
-	c.formatFlag(fs)
-}
-
-func (c *sizeCommand) about() (synopsis, usage, text string) {
-	return "Estimate availability by cluster size", "[options]", `
+func sizeCommand(c *command) action {
+	c.describe("Estimate availability by cluster size", "[options]", `
 Lists, for each cluster size, the probability that a majority is up and Leader
 jobs can run. It assumes independent failures, so it is too optimistic if one
-fault can affect several nodes.`
+fault can affect several nodes.`)
+	nodes := c.flags.Int("nodes", 7, "List clusters of up to `COUNT` nodes, 7 by default.")
+	up := c.flags.Float64("p", 0.99, "`FRACTION` of time that a node is up and reachable, between 0 and 1. Count restarts as downtime. 0.99 by default.")
+	firings := c.flags.Float64("firings", hoursPerYear, "`NUMBER` of firings for the SKIPPED column, 8760 by default, which is a year of an hourly job.")
+	c.formatFlag()
+	return func(context.Context) error {
+		switch {
+		case *nodes < 1 || *nodes > maxSizeNodes:
+			return usagef("-nodes=%d: must be 1 to %d", *nodes, maxSizeNodes)
+		case !(*up > 0 && *up < 1): // NaN too
+			return usagef("-p=%v: must be a number between 0 and 1, such as 0.99", *up)
+		case !(*firings > 0) || math.IsInf(*firings, 1):
+			return usagef("-firings=%v: must be a number above 0", *firings)
+		}
+		list := make([]clusterSize, *nodes)
+		for i := range list {
+			list[i] = sizeOf(i+1, *up, *firings)
+		}
+		return show(c, list, nil, func(list []clusterSize) {
+			skipped := "SKIPPED OF " + strconv.FormatFloat(*firings, 'f', -1, 64)
+			table(c.Stdout, []string{"NODES", "QUORUM", "MAY BE AWAY", "FIRINGS THAT RUN", "NINES", skipped, "NOTE"}, each(list, clusterSize.row))
+		})
+	}
 }
 
 // clusterSize is one row of the list.
@@ -68,46 +74,14 @@ func sizeOf(nodes int, up, firings float64) clusterSize {
 	return s
 }
 
-func (c *sizeCommand) run(ctx context.Context) error {
-	switch {
-	case c.nodes < 1 || c.nodes > maxSizeNodes:
-		return usagef("-nodes=%d: must be 1 to %d", c.nodes, maxSizeNodes)
-	case !(c.up > 0 && c.up < 1): // NaN too
-		return usagef("-p=%v: must be a number between 0 and 1, such as 0.99", c.up)
-	case !(c.firings > 0) || math.IsInf(c.firings, 1):
-		return usagef("-firings=%v: must be a number above 0", c.firings)
+func (s clusterSize) row() []string {
+	digits := min(int(max(s.Nines, 0))+1, 12) // enough to distinguish the percentage from 100
+	skipped := fmt.Sprintf("%.2g", s.Skipped)
+	if s.Skipped >= 10 {
+		skipped = fmt.Sprintf("%.0f", s.Skipped)
 	}
-	list := make([]clusterSize, c.nodes)
-	for i := range list {
-		list[i] = sizeOf(i+1, c.up, c.firings)
+	return []string{
+		strconv.Itoa(s.Nodes), strconv.Itoa(s.Quorum), strconv.Itoa(s.Tolerates),
+		fmt.Sprintf("%.*f%%", digits, 100*s.Runs), fmt.Sprintf("%.1f", s.Nines), skipped, s.Note,
 	}
-	if c.format == formatJSON {
-		return c.json(list)
-	}
-	rows := make([][]string, len(list))
-	for i, s := range list {
-		rows[i] = []string{
-			strconv.Itoa(s.Nodes), strconv.Itoa(s.Quorum), strconv.Itoa(s.Tolerates),
-			share(s.Runs, s.Nines), fmt.Sprintf("%.1f", s.Nines), number(s.Skipped), s.Note,
-		}
-	}
-	table(c.Stdout, []string{
-		"NODES", "QUORUM", "MAY BE AWAY", "FIRINGS THAT RUN", "NINES",
-		"SKIPPED OF " + strconv.FormatFloat(c.firings, 'f', -1, 64), "NOTE",
-	}, rows)
-	return nil
-}
-
-// share formats a fraction as a percentage with enough digits to distinguish it from 100%.
-func share(value, nines float64) string {
-	digits := int(max(nines, 0)) + 1
-	return strconv.FormatFloat(100*value, 'f', min(digits, 12), 64) + "%"
-}
-
-// number formats a number with two significant digits, or as an integer if it is large.
-func number(v float64) string {
-	if v >= 10 {
-		return strconv.FormatFloat(v, 'f', 0, 64)
-	}
-	return strconv.FormatFloat(v, 'g', 2, 64)
 }

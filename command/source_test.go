@@ -13,9 +13,9 @@ func TestDefaultFolder(t *testing.T) {
 	root := t.TempDir()
 	first, second := filepath.Join(root, "yacron2"), filepath.Join(root, "yacron2.d")
 	chosen := func() string {
-		m := Meta{Env: Env{Stderr: io.Discard, ConfigDirs: []string{first, second}}}
-		var s sourceFlags
-		if s.resolve(&m) != nil {
+		c := command{Env: Env{Stderr: io.Discard, ConfigDirs: []string{first, second}}}
+		var s source
+		if s.resolve(&c) != nil {
 			return ""
 		}
 		return s.ConfigDirs[0]

@@ -3,7 +3,6 @@ package command
 import (
 	"bufio"
 	"cmp"
-	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -13,6 +12,8 @@ import (
 	"time"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/yacron2/yacron2/api"
 )
 
 // table prints aligned rows under a header. Empty cells show as a dash. An optional column is omitted
@@ -37,29 +38,57 @@ func table(w io.Writer, header []string, rows [][]string, optional ...string) {
 	_ = buffered.Flush()
 }
 
-// section prints a blank line and a table, unless there are no rows.
-func (e *Env) section(header []string, rows [][]string) {
+// printSection prints a blank line and a table, unless there are no rows.
+func (e *Env) printSection(header []string, rows [][]string) {
 	if len(rows) > 0 {
 		e.printf("\n")
 		table(e.Stdout, header, rows)
 	}
 }
 
-// prefixed returns text after a prefix, or "" if text is empty.
-func prefixed[T ~string](prefix string, text T) string {
-	if text == "" {
-		return ""
+// printTable prints a table or, if there are no rows, the text none.
+func (e *Env) printTable(header []string, rows [][]string, none string) {
+	if len(rows) == 0 {
+		e.printf("%s\n", none)
+	} else {
+		table(e.Stdout, header, rows)
 	}
-	return prefix + string(text)
 }
 
-// pairs prints a name and a value a line, aligned.
+// pairs prints a name and a value per line, aligned.
 func pairs(w io.Writer, rows [][2]string) {
 	tw := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	for _, row := range rows {
 		_, _ = fmt.Fprintf(tw, "%s\t%s\n", row[0], plain(row[1]))
 	}
 	_ = tw.Flush()
+}
+
+// each converts the elements of a list.
+func each[T, U any](list []T, convert func(T) U) []U {
+	out := make([]U, len(list))
+	for i, element := range list {
+		out[i] = convert(element)
+	}
+	return out
+}
+
+// prefixed returns text after a prefix, or "" if text is empty.
+func prefixed[T ~string](prefix string, text T) string {
+	return textIf(text != "", prefix+string(text))
+}
+
+// textIf returns text if a condition holds, and otherwise "".
+func textIf(condition bool, text string) string {
+	if condition {
+		return text
+	}
+	return ""
+}
+
+// join joins the texts that are not empty.
+func join(separator string, texts ...string) string {
+	return strings.Join(slices.DeleteFunc(texts, func(text string) bool { return text == "" }), separator)
 }
 
 // plain returns text in one line with control sequences escaped: names and errors come from
@@ -70,9 +99,6 @@ func plain(text string) string {
 
 // escapeControls escapes control sequences except tabs.
 func escapeControls(text string) string {
-	if strings.IndexFunc(text, unprintable) < 0 {
-		return text
-	}
 	var b strings.Builder
 	for _, r := range text {
 		if r != '\t' && unprintable(r) {
@@ -105,43 +131,55 @@ func asciiControls(data []byte) []byte {
 	return out
 }
 
-// setInstant returns the setter of an option that names an instant: in RFC 3339 form,
-// as the tables show it, or as a date, which means midnight UTC.
-func setInstant(at *time.Time) func(string) error {
-	return func(value string) error {
-		for _, layout := range []string{time.RFC3339, "2006-01-02 15:04:05Z07:00", time.DateOnly} {
-			if t, err := time.Parse(layout, value); err == nil {
-				*at = t
-				return nil
-			}
-		}
-		return errors.New("expected a time such as 2026-03-29T01:30:00Z or 2026-03-29")
+// ago says how long before now an instant was, truncated to the largest unit; "" for the zero instant.
+func ago(t, now time.Time) string {
+	switch d := now.Sub(t); {
+	case t.IsZero():
+		return ""
+	case d < time.Second:
+		return "now"
+	case d < 2*time.Minute:
+		return fmt.Sprintf("%ds ago", d/time.Second)
+	case d < 2*time.Hour:
+		return fmt.Sprintf("%dm ago", d/time.Minute)
+	case d < 48*time.Hour:
+		return fmt.Sprintf("%dh ago", d/time.Hour)
+	default:
+		return fmt.Sprintf("%dd ago", d/(24*time.Hour))
 	}
 }
 
-// ago says in words how long before now an instant was, "" for the zero instant.
-func ago(t, now time.Time) string {
-	if t.IsZero() {
+// instantText writes an instant in UTC to the second, "" for none.
+func instantText(i api.Instant) string {
+	if i.IsZero() {
 		return ""
 	}
-	d := max(now.Sub(t), 0)
-	if d < time.Second {
-		return "now"
-	}
-	return short(d) + " ago"
+	return i.UTC().Format("2006-01-02 15:04:05Z")
 }
 
-// short formats a duration truncated to its largest unit.
-func short(d time.Duration) string {
-	switch {
-	case d < 2*time.Minute:
-		return strconv.Itoa(int(d/time.Second)) + "s"
-	case d < 2*time.Hour:
-		return strconv.Itoa(int(d/time.Minute)) + "m"
-	case d < 48*time.Hour:
-		return strconv.Itoa(int(d/time.Hour)) + "h"
+// spanText formats a range of firings, or a single one.
+func spanText(first, last api.Instant) string {
+	if first.IsZero() || first.Equal(last.Time) {
+		return instantText(last)
 	}
-	return strconv.Itoa(int(d/(24*time.Hour))) + "d"
+	return instantText(first) + " to " + instantText(last)
+}
+
+// secondsText formats an API duration for display; "" for none.
+func secondsText(seconds *float64) string {
+	if seconds == nil {
+		return ""
+	}
+	d := time.Duration(*seconds * float64(time.Second))
+	switch {
+	case d < time.Second:
+		d = d.Round(time.Millisecond)
+	case d < time.Minute:
+		d = d.Round(100 * time.Millisecond)
+	default:
+		d = d.Round(time.Second)
+	}
+	return d.String()
 }
 
 // shortID returns the first digits of a job-set id, enough to compare by eye.
@@ -154,9 +192,4 @@ func shortID(id string) string {
 }
 
 // count writes a number with its noun, in the plural unless it is one.
-func count(n int, noun string) string {
-	if n != 1 {
-		noun += "s"
-	}
-	return fmt.Sprintf("%d %s", n, noun)
-}
+func count(n int, noun string) string { return fmt.Sprintf("%d %s%s", n, noun, textIf(n != 1, "s")) }

@@ -1,14 +1,17 @@
 package command
 
 import (
+	"context"
 	"crypto/x509"
 	"errors"
-	"flag"
 	"fmt"
 	"io/fs"
+	"net"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/yacron2/yacron2/internal/pki"
@@ -21,22 +24,26 @@ type certFlags struct {
 	force bool
 }
 
-// addTo adds the options, with that many days by default.
-func (c *certFlags) addTo(fs *flag.FlagSet, days int) {
-	fs.IntVar(&c.days, "days", days, fmt.Sprintf("Validity in `DAYS` from now, %d by default.", days))
-	fs.StringVar(&c.dir, "dir", ".", "`DIR` to write to, created if missing; the current one by default.")
-	fs.BoolVar(&c.force, "force", false, "Overwrite files that exist.")
+// certFlags adds the options, with that many days by default.
+func (c *command) certFlags(days int) *certFlags {
+	f := &certFlags{}
+	c.flags.IntVar(&f.days, "days", days, fmt.Sprintf("Validity in `DAYS` from now, %d by default.", days))
+	c.flags.StringVar(&f.dir, "dir", ".", "`DIR` to write to, created if missing; the current one by default.")
+	c.flags.BoolVar(&f.force, "force", false, "Overwrite files that exist.")
+	return f
 }
 
-// maxDays is the longest validity that can be asked for.
-const maxDays = 100 * 365
-
-// clockSkew is how far certificates are backdated, because other nodes' clocks may be behind.
-const clockSkew = time.Hour
+const (
+	maxDays   = 100 * 365 // of validity
+	clockSkew = time.Hour // certificates are backdated, because other nodes' clocks may be behind
+)
 
 // validity returns both ends of the validity that begins now.
-func (c *certFlags) validity(now time.Time) (notBefore, notAfter time.Time) {
-	return now.Add(-clockSkew), now.AddDate(0, 0, c.days)
+func (c *certFlags) validity(now time.Time) (notBefore, notAfter time.Time, err error) {
+	if c.days < 1 || c.days > maxDays {
+		err = usagef("-days=%d: must be 1 to %d", c.days, maxDays)
+	}
+	return now.Add(-clockSkew), now.AddDate(0, 0, c.days), err
 }
 
 // write puts pair into the folder as BASE.pem and BASE-key.pem and returns the two
@@ -53,11 +60,122 @@ func (c *certFlags) write(pair *pki.Pair, base string) (certFile, keyFile string
 	return certFile, keyFile, err
 }
 
+func tlsCACreateCommand(c *command) action {
+	c.describe("Create a certificate authority (CA)", "[options]", `
+Creates a CA for one cluster. Copy ca.pem to every node. Keep ca-key.pem safe
+and off the nodes: anyone with this key can join the cluster.
+
+Then create the node certificates with yacron2 tls cert create.`)
+	name := c.flags.String("name", "yacron2 cluster CA", "Common `NAME` of the CA.")
+	options := c.certFlags(3650)
+	return func(context.Context) error {
+		notBefore, notAfter, err := options.validity(c.Now())
+		switch {
+		case err != nil:
+			return err
+		case *name == "":
+			return usagef("-name must not be empty")
+		}
+		ca, err := pki.NewCA(pki.CAOptions{CommonName: *name, NotBefore: notBefore, NotAfter: notAfter})
+		if err != nil {
+			return err
+		}
+		certFile, keyFile, err := options.write(&ca.Pair, "ca")
+		if err != nil {
+			return err
+		}
+		pairs(c.Stdout, [][2]string{
+			{"Wrote " + certFile, "the CA certificate, for every node"},
+			{"Wrote " + keyFile, "its private key: keep it safe, no node needs it"},
+		})
+		c.printf("Valid until %s.\n\nNext, once for each node:\n\n  yacron2 tls cert create -ca %s -key %s -name NODE -dns HOST\n",
+			notAfter.UTC().Format(time.DateOnly), certFile, keyFile)
+		return nil
+	}
+}
+
+var (
+	nodeNamePattern = regexp.MustCompile(`^[A-Za-z0-9_][A-Za-z0-9._-]*$`)
+	dnsNamePattern  = regexp.MustCompile(`^(\*\.)?[A-Za-z0-9_]([A-Za-z0-9_-]*[A-Za-z0-9_])?(\.[A-Za-z0-9_]([A-Za-z0-9_-]*[A-Za-z0-9_])?)*$`)
+)
+
+func tlsCertCreateCommand(c *command) action {
+	c.describe("Create a node certificate", "-name NODE [options]", `
+Creates NODE.pem and NODE-key.pem, signed by the CA from yacron2 tls ca create.
+The certificate is valid for both client and server authentication.
+
+-dns or -ip must match the host that the other nodes list in cluster.peers.`)
+	var cert pki.CertOptions
+	caFile := c.flags.String("ca", "ca.pem", "`FILE` with the CA certificate, ca.pem by default.")
+	caKeyFile := c.flags.String("key", "ca-key.pem", "`FILE` with the CA's private key, ca-key.pem by default.")
+	c.flags.StringVar(&cert.CommonName, "name", "", "`NODE` that gets the certificate: its nodeName, and the name of the files. Required.")
+	c.commaFlag("dns", "`HOST` by which other nodes reach this one, as listed in their peers. May be repeated. If there is neither -dns nor -ip, the node's name.", func(name string) error {
+		switch {
+		case net.ParseIP(name) != nil:
+			return fmt.Errorf("%s is an IP address: use -ip=%s", name, name)
+		case len(name) > 253 || !dnsNamePattern.MatchString(name):
+			return errors.New("must be a host name without a port")
+		}
+		cert.DNSNames = append(cert.DNSNames, name)
+		return nil
+	})
+	c.commaFlag("ip", "`ADDRESS` by which other nodes reach this one, where their peers name an address. May be repeated.", func(text string) error {
+		ip := net.ParseIP(text)
+		if ip == nil {
+			return errors.New("must be an IPv4 or IPv6 address without a port")
+		}
+		cert.IPs = append(cert.IPs, ip)
+		return nil
+	})
+	options := c.certFlags(365)
+	return func(context.Context) (err error) {
+		node, hosts := cert.CommonName, len(cert.DNSNames)+len(cert.IPs)
+		switch cert.NotBefore, cert.NotAfter, err = options.validity(c.Now()); {
+		case err != nil:
+			return err
+		case node == "":
+			return usagef("-name is required: the node's nodeName")
+		case len(node) > 128 || !nodeNamePattern.MatchString(node):
+			return usagef("-name=%s: use letters, digits, dots, dashes and underscores only", node)
+		case hosts == 0 && !dnsNamePattern.MatchString(node):
+			return usagef("-name=%s is not a host name: specify one with -dns or -ip", node)
+		case hosts == 0:
+			cert.DNSNames = []string{node}
+		}
+		ca, err := pki.LoadCA(*caFile, *caKeyFile)
+		if err != nil {
+			return err
+		}
+		if end := ca.Certificate.NotAfter; cert.NotAfter.After(end) {
+			return fmt.Errorf("the CA expires on %s: use a smaller -days", end.UTC().Format(time.DateOnly))
+		}
+		pair, err := ca.Issue(cert)
+		if err != nil {
+			return err
+		}
+		certFile, keyFile, err := options.write(pair, node)
+		if err != nil {
+			return err
+		}
+		pairs(c.Stdout, [][2]string{
+			{"Wrote " + certFile, "for " + strings.Join(certHosts(pair.Certificate), ", ")},
+			{"Wrote " + keyFile, "its private key, for this node only"},
+		})
+		c.printf("Valid until %s.\n\nIn this node's configuration:\n\ncluster:\n  nodeName: %s\n  tls:\n    ca: %s\n    cert: %s\n    key: %s\n",
+			cert.NotAfter.UTC().Format(time.DateOnly), node, absolute(*caFile), absolute(certFile), absolute(keyFile))
+		return nil
+	}
+}
+
 // certHosts returns the names and addresses for which a certificate is valid.
 func certHosts(cert *x509.Certificate) []string {
-	hosts := slices.Clone(cert.DNSNames)
-	for _, ip := range cert.IPAddresses {
-		hosts = append(hosts, ip.String())
+	return slices.Concat(cert.DNSNames, each(cert.IPAddresses, net.IP.String))
+}
+
+// absolute returns the path as the configuration needs it, wherever the agent starts.
+func absolute(path string) string {
+	if abs, err := filepath.Abs(path); err == nil {
+		return abs
 	}
-	return hosts
+	return path
 }

@@ -11,7 +11,6 @@ import (
 	"crypto/x509"
 	"encoding/hex"
 	"errors"
-	"flag"
 	"fmt"
 	"io"
 	"os"
@@ -24,33 +23,46 @@ import (
 	"github.com/yacron2/yacron2/internal/readfile"
 )
 
-// tlsInspectCommand checks certificate and key files.
-type tlsInspectCommand struct {
-	Meta
-	use   string
-	hosts []string
-	days  int
-}
-
 // certUses maps the values of -for.
 var certUses = map[string]pki.Use{"node": pki.NodeUse, "https": pki.ServerUse}
 
-func (c *tlsInspectCommand) flags(fs *flag.FlagSet) {
-	fs.IntVar(&c.days, "days", 0, "Also fail if a certificate expires within this many `DAYS`, 0 by default.")
-	fs.StringVar(&c.use, "for", "node", "`USE` to check for: node (default) for a cluster, or https for the API.")
-	fs.Func("host", "`HOST` or address that the certificate must be valid for, as listed in cluster.peers. May be repeated.", into(&c.hosts))
-	c.formatFlag(fs)
+// certChecks are the requirements that tls inspect checks.
+type certChecks struct {
+	use   pki.Use
+	hosts []string
+	days  int // of remaining validity
+	now   time.Time
 }
 
-func (c *tlsInspectCommand) about() (synopsis, usage, text string) {
-	return "Show and check certificates", "[options] FILE...", `
+func tlsInspectCommand(c *command) action {
+	c.describe("Show and check certificates", "[options] FILE...", `
 Shows the subject, hosts, validity and usage of certificates and keys in PEM
 files. Pass a node's CA, certificate and key together to check that they match.
 
 A node certificate needs a host name or address, and both client and server
 authentication. Use -for=https to check a certificate for the API instead.
 
-Exit codes: 0 no problems, 1 a problem or an unreadable file, 2 invalid usage.`
+Exit codes: 0 no problems, 1 a problem or an unreadable file, 2 invalid usage.`)
+	var checks certChecks
+	c.flags.IntVar(&checks.days, "days", 0, "Also fail if a certificate expires within this many `DAYS`, 0 by default.")
+	useName := c.flags.String("for", "node", "`USE` to check for: node (default) for a cluster, or https for the API.")
+	c.listFlag(&checks.hosts, "host", "`HOST` or address that the certificate must be valid for, as listed in cluster.peers. May be repeated.")
+	c.formatFlag()
+	return func(context.Context) error {
+		use, known := certUses[*useName]
+		switch {
+		case len(c.args) == 0:
+			return usagef("at least one file is required")
+		case !known:
+			return usagef("-for=%s: must be node or https", *useName)
+		case checks.days < 0:
+			return usagef("-days=%d: must be 0 or more", checks.days)
+		}
+		checks.use, checks.now = use, c.Now()
+		found := checks.inspect(c.args)
+		failed := slices.ContainsFunc(found, func(item inspected) bool { return len(item.Problems) > 0 })
+		return cmp.Or(show(c, found, nil, c.printInspected), failedIf(failed))
+	}
 }
 
 // inspected is one certificate or private key, and what is wrong with it.
@@ -81,38 +93,8 @@ const (
 	kindNone        = "none"
 )
 
-func (c *tlsInspectCommand) run(ctx context.Context) error {
-	switch _, validUse := certUses[c.use]; {
-	case len(c.args) == 0:
-		return usagef("at least one file is required")
-	case !validUse:
-		return usagef("-for=%s: must be node or https", c.use)
-	case c.days < 0:
-		return usagef("-days=%d: must be 0 or more", c.days)
-	}
-	found := c.inspect(c.args)
-	failed := failedIf(slices.ContainsFunc(found, func(item inspected) bool { return len(item.Problems) > 0 }))
-	if c.format == formatJSON {
-		return cmp.Or(c.json(found), failed)
-	}
-	for i, item := range found {
-		if item.Kind != kindNone {
-			if i > 0 {
-				c.printf("\n")
-			}
-			c.show(&item)
-		}
-	}
-	for _, item := range found {
-		for _, problem := range item.Problems {
-			c.errorf("%s: %s", item.File, problem)
-		}
-	}
-	return failed
-}
-
 // inspect reads the files and checks what they hold, alone and together.
-func (c *tlsInspectCommand) inspect(files []string) []inspected {
+func (c *certChecks) inspect(files []string) []inspected {
 	found := []inspected{}
 	bundles := make([]*pki.Bundle, len(files))
 	all := &pki.Bundle{} // of all files
@@ -141,7 +123,7 @@ func (c *tlsInspectCommand) inspect(files []string) []inspected {
 			item := c.describe(cert)
 			item.File = files[i]
 			if cert == b.Leaf() && len(authorities) > 0 {
-				item.Problems = append(item.Problems, pki.Verify(cert, b.Certificates[1:], authorities, certUses[c.use], c.Now())...)
+				item.Problems = append(item.Problems, pki.Verify(cert, b.Certificates[1:], authorities, c.use, c.now)...)
 			}
 			if cert == b.Leaf() && len(all.Keys) > 0 && !slices.ContainsFunc(all.Keys, func(key crypto.Signer) bool { return pki.SameKey(key.Public(), cert.PublicKey) }) {
 				item.Problems = append(item.Problems, "no private key matches the certificate")
@@ -160,16 +142,15 @@ func (c *tlsInspectCommand) inspect(files []string) []inspected {
 }
 
 // describe returns the fields of a certificate and its problems.
-func (c *tlsInspectCommand) describe(cert *x509.Certificate) inspected {
-	now := c.Now()
+func (c *certChecks) describe(cert *x509.Certificate) inspected {
 	sum := sha256.Sum256(cert.Raw)
 	item := inspected{
 		Kind: kindCertificate, Key: keyText(cert.PublicKey), Name: pki.Name(cert), Issuer: cmp.Or(cert.Issuer.CommonName, cert.Issuer.String()),
-		NotBefore: api.At(cert.NotBefore), NotAfter: api.At(cert.NotAfter), EndsIn: new(cert.NotAfter.Sub(now).Seconds()),
+		NotBefore: api.At(cert.NotBefore), NotAfter: api.At(cert.NotAfter), EndsIn: new(cert.NotAfter.Sub(c.now).Seconds()),
 		Fingerprint: hex.EncodeToString(sum[:]), Serial: api.NullString(cert.SerialNumber.Text(16)),
-		Problems: append([]string{}, pki.Check(cert, certUses[c.use], now)...), Hosts: certHosts(cert),
+		Problems: append([]string{}, pki.Check(cert, c.use, c.now)...), Hosts: certHosts(cert),
 	}
-	if left := cert.NotAfter.Sub(now); left > 0 && left.Hours() < 24*float64(c.days) {
+	if left := cert.NotAfter.Sub(c.now); left > 0 && left.Hours() < 24*float64(c.days) {
 		item.Problems = append(item.Problems, "it expires in "+leftText(left))
 	}
 	if cert.IsCA {
@@ -193,43 +174,48 @@ func (c *tlsInspectCommand) describe(cert *x509.Certificate) inspected {
 	return item
 }
 
-// show prints what is known of one certificate or key.
-func (c *tlsInspectCommand) show(item *inspected) {
-	c.printf("%s\n", plain(item.File))
+// printInspected prints the certificates and keys, and then their problems.
+func (c *command) printInspected(found []inspected) {
+	for i, item := range found {
+		if item.Kind != kindNone {
+			c.printf("%s%s\n", textIf(i > 0, "\n"), plain(item.File))
+			pairs(c.Stdout, item.rows(c.Now()))
+		}
+	}
+	for _, item := range found {
+		for _, problem := range item.Problems {
+			c.errorf("%s: %s", item.File, problem)
+		}
+	}
+}
+
+func (item *inspected) rows(now time.Time) [][2]string {
 	if item.Kind == kindKey {
-		pairs(c.Stdout, [][2]string{{"  Private key", item.Key}})
-		return
+		return [][2]string{{"  Private key", item.Key}}
 	}
 	end := "expired"
 	if *item.EndsIn > 0 {
-		end = "expires in " + leftText(item.NotAfter.Sub(c.Now()))
+		end = "expires in " + leftText(item.NotAfter.Sub(now))
 	}
 	rows := [][2]string{{"  Authority", item.Name}, {"  Issued by", item.Issuer}}
 	if item.Kind == kindCertificate {
 		rows[0][0] = "  Certificate"
 		rows = append(rows, [2]string{"  Hosts", cmp.Or(strings.Join(item.Hosts, ", "), "none")})
 	}
-	pairs(c.Stdout, append(rows, [][2]string{
+	return append(rows, [][2]string{
 		{"  Valid", instantText(item.NotBefore) + " to " + instantText(item.NotAfter) + ", " + end},
-		{"  Good for", usableText(item.Usable)},
+		{"  Good for", cmp.Or(usableTexts[strings.Join(item.Usable, " ")], "neither a node nor an https listener")},
 		{"  Key", item.Key},
 		{"  SHA-256", item.Fingerprint},
-	}...))
+	}...)
 }
 
-// usableText says what a certificate can be used for.
-func usableText(usable []string) string {
-	switch strings.Join(usable, " ") {
-	case "sign":
-		return "signing certificates"
-	case "server client":
-		return "a node of a cluster, an https listener"
-	case "server":
-		return "an https listener"
-	case "client":
-		return "clients only"
-	}
-	return "neither a node nor an https listener"
+// usableTexts says what a certificate can be used for.
+var usableTexts = map[string]string{
+	"sign":          "signing certificates",
+	"server client": "a node of a cluster, an https listener",
+	"server":        "an https listener",
+	"client":        "clients only",
 }
 
 // leftText writes how long a certificate is still valid, in days if that is enough.

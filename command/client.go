@@ -1,0 +1,120 @@
+package command
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"net"
+	"strings"
+	"time"
+
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/readfile"
+	"github.com/yacron2/yacron2/internal/version"
+)
+
+// The environment variables behind the options that name an agent.
+const (
+	envAddress   = "YACRON2_HTTP_ADDR"
+	envToken     = "YACRON2_HTTP_TOKEN" //nolint:gosec // the name of a variable
+	envTokenFile = envToken + "_FILE"   // for container secrets
+	envCAFile    = "YACRON2_HTTP_CA_FILE"
+)
+
+// packageSocket is where the agent of the Debian package serves its API.
+const packageSocket = "/run/yacron2/api.sock"
+
+// connectionFlags names the options that clientFlags adds; help lists them apart.
+var connectionFlags = []string{"address", "token", "ca-file"}
+
+// connection holds the options that name an agent, and the client for it.
+type connection struct {
+	address  string
+	token    string
+	hasToken bool // -token is set, perhaps to ""
+	caFile   string
+	client   *api.Client // nil before connect
+}
+
+// clientFlags adds the options that say where the agent is.
+func (c *command) clientFlags() {
+	c.flags.StringVar(&c.address, "address", c.Getenv(envAddress), "`URL` of the agent: http://HOST:PORT, https://HOST:PORT or unix:///PATH. Otherwise "+
+		envAddress+" is used, then "+packageSocket+" if it exists, then "+api.DefaultAddress+".")
+	c.flags.Func("token", "Bearer `TOKEN` of the agent's API. Other accounts can see command lines, so prefer "+envToken+".", func(token string) error {
+		c.token, c.hasToken = token, true
+		return nil
+	})
+	c.flags.StringVar(&c.caFile, "ca-file", c.Getenv(envCAFile), "PEM `FILE` of the CAs to trust for https, instead of the system roots. Otherwise "+
+		envCAFile+" is used.")
+}
+
+// agentAddress returns the configured address of the agent or, without any, the socket if an
+// agent answers there. "" means the default of package api.
+func agentAddress(configured, socket string) string {
+	if configured != "" || socket == "" {
+		return configured
+	}
+	answers := func(network, address string) error {
+		conn, err := net.DialTimeout(network, address, time.Second)
+		if err != nil {
+			return err
+		}
+		return conn.Close()
+	}
+	err := answers("unix", socket)
+	if errors.Is(err, fs.ErrPermission) && answers("tcp", strings.TrimPrefix(api.DefaultAddress, "http://")) != nil {
+		err = nil // nothing else to ask: the error will say who may open the socket
+	}
+	if err != nil {
+		return ""
+	}
+	return "unix://" + socket
+}
+
+// connect creates the client for the agent that the options name. The caller closes it.
+func (c *command) connect() (err error) {
+	if !c.hasToken {
+		c.token = c.Getenv(envToken)
+		if file := c.Getenv(envTokenFile); c.token == "" && file != "" {
+			text, err := readfile.Any(file, readfile.MaxCredential)
+			if err != nil {
+				return usagef("%s: %v", envTokenFile, err)
+			}
+			c.token = strings.TrimSpace(string(text))
+		}
+	}
+	c.client, err = api.NewClient(api.ClientConfig{
+		Address: agentAddress(c.address, c.Socket), Token: c.token, CAFile: c.caFile,
+		UserAgent: api.CommandLine + version.Version,
+	})
+	return err
+}
+
+// fetchJobs lists the agent's jobs, for commands that have no client.
+func (c *command) fetchJobs(ctx context.Context) ([]api.Job, error) {
+	if err := c.connect(); err != nil {
+		return nil, err
+	}
+	defer c.client.Close()
+	return c.client.Jobs(ctx)
+}
+
+// clusterFlag adds the option to cover all nodes. Without it, tables do and JSON does not.
+func (c *command) clusterFlag() {
+	c.switchFlag("cluster", "Cover all nodes of the cluster. This is the default except for JSON; -cluster=false covers only the connected node.",
+		func(on bool) { c.cluster = &on })
+}
+
+// queryScoped queries jobs, with cluster scope if the options request it or the output is a table. An agent that
+// lacks cluster scope answers for its own node, unless -cluster is given.
+func queryScoped[T any](c *command, query func(*api.Client) (T, error)) (T, error) {
+	if c.cluster != nil && !*c.cluster || c.cluster == nil && c.format == formatJSON {
+		return query(c.client)
+	}
+	answer, err := query(c.client.AllNodes())
+	if c.cluster == nil && errors.Is(err, api.ErrNodeOnly) {
+		c.hintf("%s: showing only its own node", api.ErrNodeOnly)
+		return query(c.client)
+	}
+	return answer, err
+}

@@ -1,0 +1,236 @@
+package command
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/mitchellh/cli"
+)
+
+// command is one command of the program: its help, its options and its state during a run.
+type command struct {
+	Env
+	name        string   // as typed after the program's name
+	section     string   // heading in the list of commands; "" for a group, which is not listed
+	takes       argument // its positional arguments
+	subcommands []string // of a group
+	synopsis    string   // what it does, in a few words
+	usage       string   // what follows the name
+	text        string   // of the help
+	flags       *flag.FlagSet
+	run         action
+
+	args    []string // positional arguments
+	job     string   // the argument of a command that takes a job
+	format  string
+	cluster *bool // -cluster; nil: not given
+	connection
+}
+
+// action runs a command after its options are parsed.
+type action func(context.Context) error
+
+// argument is a kind of argument.
+type argument int
+
+const (
+	argNone argument = iota
+	argJob
+	argJobs // one job, or none if options choose several
+	argPaths
+	argShell
+	argSubcommand
+)
+
+var (
+	_ cli.CommandAutocomplete = (*command)(nil)
+	_ cli.CommandHelpTemplate = (*command)(nil)
+)
+
+// describe sets the help of the command.
+func (c *command) describe(synopsis, usage, text string) {
+	c.synopsis, c.usage, c.text = synopsis, usage, text
+}
+
+// Synopsis returns what the command does in a few words.
+func (c *command) Synopsis() string { return c.synopsis }
+
+// HelpTemplate keeps package cli from adding to the help.
+func (c *command) HelpTemplate() string { return "{{.Help}}" }
+
+// Help returns how to call the command, what it does, and its options.
+func (c *command) Help() string {
+	var own, shared string
+	c.flags.VisitAll(func(f *flag.Flag) {
+		value, usage := flag.UnquoteUsage(f)
+		text := "\n  -" + f.Name + prefixed("=", value) + "\n" + wrap(usage, "      ")
+		if slices.Contains(connectionFlags, f.Name) {
+			shared += text
+		} else {
+			own += text
+		}
+	})
+	text := "Usage: yacron2 " + c.name + prefixed(" ", c.usage) + "\n\n" + strings.Trim(c.text, "\n") + "\n"
+	return strings.TrimRight(text+prefixed("\nOptions:\n", own)+prefixed("\nConnection:\n", shared), "\n")
+}
+
+const helpWidth = 80
+
+// wrap breaks text into indented lines.
+func wrap(text, indent string) string {
+	var lines []string
+	for _, word := range strings.Fields(text) {
+		if last := len(lines) - 1; last >= 0 && len(lines[last])+1+len(word) <= helpWidth {
+			lines[last] += " " + word
+		} else {
+			lines = append(lines, indent+word)
+		}
+	}
+	return strings.Join(lines, "\n") + "\n"
+}
+
+// Run parses the arguments and executes the command.
+func (c *command) Run(args []string) int {
+	if err := c.parse(args); err != nil {
+		return c.report(err)
+	}
+	if c.section == sectionCluster {
+		if err := c.connect(); err != nil {
+			return c.report(err)
+		}
+		defer c.client.Close()
+	}
+	return c.report(c.run(context.Background()))
+}
+
+// parse reads and checks the options and arguments.
+func (c *command) parse(args []string) error {
+	if c.takes == argSubcommand {
+		c.args = args
+		return nil
+	}
+	for len(args) > 0 {
+		if err := c.flags.Parse(args); err != nil {
+			return usagef("%s", flagError(err, c.flags))
+		}
+		// Package flag stops at the first argument, but options may follow it, except after --.
+		rest, n := c.flags.Args(), min(1, c.flags.NArg())
+		if read := len(args) - len(rest); read > 0 && args[read-1] == "--" {
+			n = len(rest)
+		}
+		c.args, args = append(c.args, rest[:n]...), rest[n:]
+	}
+	most := 1
+	switch c.takes {
+	case argNone:
+		most = 0
+	case argPaths:
+		most = len(c.args)
+	}
+	if len(c.args) > 0 && (c.takes == argJob || c.takes == argJobs) {
+		c.job = c.args[0]
+	}
+	switch {
+	case len(c.args) > most:
+		return usagef("unexpected argument %q", c.args[most])
+	case c.flags.Lookup("format") != nil && c.format != formatTable && c.format != formatJSON:
+		return usagef("-format=%s: must be table or json", c.format)
+	case c.takes == argJob && c.job == "":
+		return usagef("a job name is required")
+	}
+	return nil
+}
+
+// flagError rewrites an error of package flag for users, and suggests the nearest option for an
+// unknown one.
+func flagError(err error, fs *flag.FlagSet) string {
+	text := err.Error()
+	name, unknown := strings.CutPrefix(text, "flag provided but not defined: -")
+	if !unknown {
+		return strings.NewReplacer("flag needs an argument: ", "missing value for ", " for flag ", " for ").Replace(text)
+	}
+	var names []string
+	fs.VisitAll(func(f *flag.Flag) { names = append(names, f.Name) })
+	text = fmt.Sprintf("unknown option -%s", strings.TrimPrefix(name, "-"))
+	if near := nearest(strings.TrimPrefix(name, "-"), names); near != "" {
+		text += fmt.Sprintf(", did you mean -%s?", near)
+	}
+	return text
+}
+
+// The values of -format.
+const (
+	formatTable = "table"
+	formatJSON  = "json"
+)
+
+// formatFlag adds the choice between a table and JSON.
+func (c *command) formatFlag() {
+	c.flags.StringVar(&c.format, "format", formatTable, "`FORMAT` of the output: table or json.")
+}
+
+// timeFlag adds an option that names an instant: in RFC 3339 form, as the tables show it, or as a
+// date, which means midnight UTC. The instant is zero without the option.
+func (c *command) timeFlag(name, usage string) *time.Time {
+	at := new(time.Time)
+	c.flags.Func(name, usage, func(value string) (err error) {
+		for _, layout := range []string{time.RFC3339, "2006-01-02 15:04:05Z07:00", time.DateOnly} {
+			if *at, err = time.Parse(layout, value); err == nil {
+				return nil
+			}
+		}
+		return errors.New("expected a time such as 2026-03-29T01:30:00Z or 2026-03-29")
+	})
+	return at
+}
+
+// switchFlag adds a boolean option that calls set if it is given.
+func (c *command) switchFlag(name, usage string, set func(bool)) {
+	c.flags.BoolFunc(name, usage, func(value string) error {
+		on, err := strconv.ParseBool(value)
+		if err != nil {
+			return errors.New("must be true or false")
+		}
+		set(on)
+		return nil
+	})
+}
+
+// listFlag adds an option that may be repeated.
+func (c *command) listFlag(list *[]string, name, usage string) {
+	c.flags.Func(name, usage, func(value string) error {
+		*list = append(*list, value)
+		return nil
+	})
+}
+
+// commaFlag adds an option that may be repeated, and calls add for each of its comma-separated values.
+func (c *command) commaFlag(name, usage string, add func(string) error) {
+	c.flags.Func(name, usage, func(values string) error {
+		for value := range strings.SplitSeq(values, ",") {
+			if err := add(value); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// show prints a result as JSON with -format=json, and otherwise with text. If err is not nil, it
+// only returns that.
+func show[T any](c *command, result T, err error, text func(T)) error {
+	switch {
+	case err != nil:
+		return err
+	case c.format == formatJSON:
+		return c.json(result, "  ")
+	}
+	text(result)
+	return nil
+}

@@ -1,0 +1,125 @@
+package command
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/yacron2/yacron2/api"
+)
+
+func jobNames(jobs []api.Job) []string { return each(jobs, func(j api.Job) string { return j.Name }) }
+
+// stateText describes a job's current state or its next firing.
+func stateText(j *api.Job) string {
+	switch {
+	case j.Waiting != "" && len(j.PIDs)+len(j.RunningOn) == 0:
+		return "waiting for a slot of " + strings.Join(j.Uses, ", ")
+	case j.Running:
+		return runningText(j)
+	case !j.Enabled:
+		return "disabled"
+	case j.Owed != nil && len(j.After) > 0:
+		return "waiting in " + count(int(j.Owed.Count), "round")
+	case j.Owed != nil:
+		return "owes " + count(int(j.Owed.Count), "firing")
+	case j.Paused != nil:
+		return "paused" + textIf(j.Paused.Everywhere, " on all nodes") + prefixed(" until ", instantText(j.Paused.Until))
+	case len(j.After) > 0:
+		return "waiting for the next round"
+	case j.ScheduledIn != nil:
+		return dueText(*j.ScheduledIn)
+	case strings.HasPrefix(strings.ToLower(strings.TrimSpace(j.Schedule)), "@reboot"):
+		return "once, at start"
+	}
+	return "never due"
+}
+
+// owedText describes a job's owed firings and what they are waiting for; "" for nil.
+func owedText(o *api.Owed) string {
+	if o == nil {
+		return ""
+	}
+	return count(int(o.Count), "firing") + ", " + spanText(o.First, o.Last) + prefixed("; waiting: ", strings.TrimPrefix(o.Waits, "waiting "))
+}
+
+// runningText says on which nodes a job runs, and by which processes if that is one node.
+func runningText(j *api.Job) string {
+	var nodes []string
+	for _, r := range j.RunningOn {
+		if !r.Unreachable && !slices.Contains(nodes, r.Node) {
+			nodes = append(nodes, r.Node)
+		}
+	}
+	pids := textIf(len(nodes) < 2, strings.Join(each(j.PIDs, strconv.Itoa), ", "))
+	return "running" + prefixed(" on ", strings.Join(nodes, ", ")) + prefixed(", pid ", pids)
+}
+
+// runningRow returns the node and start time of an active run.
+func runningRow(r api.RunningRun) [2]string {
+	text := fmt.Sprintf("on %s since %s, trigger %s", r.Node, instantText(r.StartedAt), triggerText(r.Trigger, r.Attempt))
+	return [2]string{"Runs now", text + textIf(r.Unreachable, "; the node can't be reached, so the run may have ended")}
+}
+
+// ownerText returns the owner of a job, none if it lacks one, and "" if it needs none.
+func ownerText(j *api.Job, none string) string {
+	if j.ClusterOwner == nil {
+		return ""
+	}
+	return cmp.Or(string(*j.ClusterOwner), none)
+}
+
+// dueText says in how many seconds a job is due.
+func dueText(seconds float64) string {
+	if seconds < 1 {
+		return "due now"
+	}
+	return "due " + api.In(seconds)
+}
+
+// zoneText names the zone of a job's schedule.
+func zoneText(j *api.Job) string { return cmp.Or(string(j.Timezone), "local") }
+
+// runText says in short how a run ended, and on which node.
+func runText(r *api.Run, now time.Time) string {
+	if r == nil {
+		return ""
+	}
+	return exitText(r.Outcome, r.ExitCode) + " " + ago(r.FinishedAt.Time, now) + prefixed(" on ", r.Node)
+}
+
+// exitText names an outcome, with the exit code or signal unless the code is 0.
+func exitText(outcome string, code *int) string {
+	if code == nil || *code == 0 {
+		return outcome
+	}
+	return outcome + " (" + api.ExitText(*code) + ")"
+}
+
+// triggerText names a trigger, and the attempt from the second on.
+func triggerText(trigger string, attempt int) string {
+	return trigger + textIf(attempt > 1, " "+strconv.Itoa(attempt))
+}
+
+// statsText sums up the runs that the agent keeps.
+func statsText(s *api.Stats) string {
+	if s.Total == 0 {
+		return "no runs yet"
+	}
+	text := fmt.Sprintf("%s kept, %d success, %d failure, %d cancelled", count(s.Total, "run"), s.Success, s.Failure, s.Cancelled)
+	text += textIf(s.Lost > 0, fmt.Sprintf(", %d lost", s.Lost))
+	text += textIf(s.Missed > 0, fmt.Sprintf(", %d missed while no agent was running", s.Missed))
+	if s.SuccessRate != nil {
+		text += fmt.Sprintf(", success rate %.0f%%", 100**s.SuccessRate)
+	}
+	return text + textIf(s.AvgDuration != nil, ", "+secondsText(s.AvgDuration)+" on average")
+}
+
+// pauseText says until when a job is paused, by whom, and why.
+func pauseText(p *api.Pause) string {
+	text := textIf(p.Match != "", "with all jobs matching "+p.Match+", ") + textIf(p.Everywhere, "on all nodes ")
+	return text + "until " + cmp.Or(instantText(p.Until), "it is resumed") + prefixed(" by ", p.By) + prefixed(": ", p.Note)
+}
