@@ -89,30 +89,17 @@ func (a *Agent) backendPlan(cfg *config.Config) *backendPlan {
 // gossipConfig converts the cluster section to a manager's config, without state that outlives the
 // manager.
 func (a *Agent) gossipConfig(cluster *config.Cluster) gossip.Config {
-	g := gossip.DefaultConfig()
-	g.NodeName = a.node()
-	g.InstanceID = a.instanceID
-	g.Tags = cluster.Tags
-	g.Listen = cluster.Gossip.Listen
-	g.Peers = cluster.Gossip.Peers
-	g.CAFile = cluster.Gossip.CAFile
-	g.CertFile = cluster.Gossip.CertFile
-	g.KeyFile = cluster.Gossip.KeyFile
-	g.VerifyPeerNames = cluster.Gossip.VerifyPeerNames
-	g.Interval = cluster.Gossip.Interval
-	g.DriftAfter = cluster.Gossip.DriftAfter
-	g.ConnectTimeout = cluster.ConnectTimeout
-	g.ElectLeader = cluster.ElectLeader
-	g.Distribution = cluster.Distribution
-	g.Running = a.dispatcher.IsRunning
-	g.NeedRunning = a.needRunning
-	g.Summaries = a.summaries
-	g.Serve = a.ledger.Serve
-	g.Met = a.ledger.Met
-	g.Metrics = a.metrics.Sink
-	g.Now = a.opts.now
-	g.Logger = a.logs.Root
-	return g
+	g := cluster.Gossip
+	return gossip.Config{
+		NodeName: a.node(), InstanceID: a.instanceID, Tags: cluster.Tags,
+		Listen: g.Listen, Peers: g.Peers,
+		CAFile: g.CAFile, CertFile: g.CertFile, KeyFile: g.KeyFile, VerifyPeerNames: g.VerifyPeerNames,
+		Interval: g.Interval, DriftAfter: g.DriftAfter, ConnectTimeout: cluster.ConnectTimeout,
+		ElectLeader: cluster.ElectLeader, Distribution: cluster.Distribution,
+		Running: a.dispatcher.IsRunning, NeedRunning: a.needRunning, Summaries: a.summaries,
+		Serve: a.ledger.Serve, Met: a.ledger.Met,
+		Metrics: a.metrics.Sink, Logger: a.logs.Root, Now: a.opts.now,
+	}
 }
 
 func (a *Agent) newGossip(cluster *config.Cluster, set jobSet, voter *gossip.Voter) (backend, error) {

@@ -35,13 +35,10 @@ jobs:
 	first := time.Now().Truncate(time.Second).Add(time.Second)
 	ran(first)
 
-	type identity struct {
-		backend backend
-		address string
-	}
-	now := func(m *member) identity {
-		be := m.backendNow().(*gossipBackend)
-		return identity{be, be.ListenAddr().String()}
+	now := (*member).backendNow
+	listens := func(m *member) bool {
+		conn, err := net.Dial("tcp", m.listen)
+		return err == nil && conn.Close() == nil
 	}
 	leads := func(m *member) bool { return m.coordination.View().IsLeader() }
 	if !leads(a) {
@@ -81,8 +78,8 @@ jobs:
 				m.change(rebuild.keys)
 				eventually(t, rebuild.what+": a backend runs", func() bool { return m.backendNow() != nil })
 				after := now(m)
-				if after.backend == before.backend || after.address != before.address || after.address != m.listen {
-					t.Errorf("%s: %s before %+v, after %+v", rebuild.what, m.name, before, after)
+				if after == before || !listens(m) {
+					t.Errorf("%s: %s has no new backend at its address", rebuild.what, m.name)
 				}
 				if id := m.coordination.View().InstanceID(); id != m.instanceID {
 					t.Errorf("%s: %s is now instance %s, was %s", rebuild.what, m.name, id, m.instanceID)

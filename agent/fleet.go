@@ -9,14 +9,14 @@ import (
 )
 
 // summaries returns the job summaries that this node sends to its peers.
-func (a *Agent) summaries() (map[string]gossip.JobSummary, bool) {
+func (a *Agent) summaries() map[string]gossip.JobSummary {
 	now := time.Now()
 	own := a.dispatcher.Jobs()
 	out := make(map[string]gossip.JobSummary, len(own))
 	for _, s := range own {
 		out[s.Job.Name] = gossipSummary(s, now)
 	}
-	return out, false
+	return out
 }
 
 func gossipSummary(s scheduler.JobStatus, now time.Time) gossip.JobSummary {

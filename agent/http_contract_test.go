@@ -578,8 +578,7 @@ func TestOddNames(t *testing.T) {
 		}
 	}
 	fleet := map[string]bool{}
-	summaries, _ := a.summaries()
-	for name := range summaries {
+	for name := range a.summaries() {
 		fleet[name] = true
 	}
 	if got := slices.Sorted(maps.Keys(fleet)); len(got) != len(names) {

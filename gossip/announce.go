@@ -2,20 +2,49 @@ package gossip
 
 import (
 	"context"
+	"encoding/binary"
+	"encoding/hex"
+	"errors"
+	"fmt"
 	"reflect"
+	"sync"
 	"time"
 
+	"github.com/hashicorp/memberlist"
+
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/notify"
 )
 
-const (
-	// announceGap is the least time between two version announcements, with few peers.
-	announceGap = 2 * time.Millisecond
-	// joinDelay is how long the announcement that nodes have joined is held back, per pacePeers
-	// peers after the first ones. Every peer answers an announcement with an exchange, so a cluster
-	// that starts would otherwise need N³ of them.
-	joinDelay = time.Second
-)
+// announcementLen is the size of a version announcement: the instance id (16 bytes)
+// and the version of its state (64 bits).
+const announcementLen = 24
+
+// appendAnnouncement writes the announcement of an instance's version.
+func appendAnnouncement(b []byte, instance string, version uint64) []byte {
+	raw, _ := hex.DecodeString(instance)
+	b = append(b, raw...)
+	return binary.BigEndian.AppendUint64(b, version)
+}
+
+// parseAnnouncement reads an announcement; ok is false for anything else.
+func parseAnnouncement(b []byte) (instance string, version uint64, ok bool) {
+	if len(b) != announcementLen {
+		return "", 0, false
+	}
+	return hex.EncodeToString(b[:16]), binary.BigEndian.Uint64(b[16:]), true
+}
+
+// announcement is a queued broadcast; a newer one replaces it.
+type announcement []byte
+
+func (a announcement) Invalidates(memberlist.Broadcast) bool { return true }
+func (a announcement) Message() []byte                       { return a }
+func (a announcement) Finished()                             {}
+
+// joinDelay is how long the announcement that nodes have joined is held back, scaled by perExtraPeers. Every
+// peer answers an announcement with an exchange, so a cluster that starts would otherwise need N³ of them.
+const joinDelay = time.Second
 
 // announce sends new version numbers to the peers. In a large cluster, a version that only adds
 // nodes goes to those nodes at once, and to the others when no more nodes join. Scheduled rounds
@@ -24,41 +53,28 @@ func (m *Manager) announce(ctx context.Context) {
 	delay := perExtraPeers(len(m.links), joinDelay)
 	var last wireState
 	var delayed <-chan time.Time
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-delayed:
+	for ctx.Err() == nil {
+		changed := m.table.changed()
+		if now := m.table.reportNow(); now.Version != last.Version {
 			delayed = nil
-			m.announceToAll(last.Version)
-			continue
-		case <-m.announceDue:
-		}
-		now := m.table.reportNow()
-		if now.Version != last.Version {
-			delayed = nil
-			if delay > 0 && m.announceJoins(last, now) {
+			if joined, only := joinedSince(last, now); only && delay > 0 {
+				for _, member := range joined {
+					m.announceTo(member.InstanceID, now.Version)
+				}
 				delayed = time.After(delay)
 			} else {
 				m.announceToAll(now.Version)
 			}
+			last = now
 		}
-		last = now
-		if !sleep(ctx, announceGap+perExtraPeers(len(m.links), viewGap)) {
-			return
-		}
-	}
-}
-
-// announceJoins reports whether a state only adds nodes, and if so sends its version to those.
-func (m *Manager) announceJoins(then, now wireState) bool {
-	joined, only := joinedSince(then, now)
-	if only {
-		for _, member := range joined {
-			m.announceTo(member.InstanceID, now.Version)
+		sleep(ctx, paceGap(len(m.links)))
+		select {
+		case <-ctx.Done():
+		case <-changed:
+		case <-delayed:
+			m.announceToAll(last.Version)
 		}
 	}
-	return only
 }
 
 // joinedSince returns the members that are new in a state, and whether nothing else has changed: no
@@ -77,12 +93,80 @@ func joinedSince(then, now wireState) (joined []wireMember, only bool) {
 func (m *Manager) announceToAll(version uint64) {
 	m.broadcasts.QueueBroadcast(announcement(appendAnnouncement(nil, m.cfg.InstanceID, version)))
 	for _, l := range m.links {
-		m.announceTo(m.table.boundInstance(l.row), version)
+		m.announceTo(l.instance(), version)
 	}
 }
 
 func (m *Manager) announceTo(instance string, version uint64) {
 	if s := m.registry.route(instance); s != nil {
 		s.send(appendAnnouncement([]byte{msgUser}, m.cfg.InstanceID, version))
+	}
+}
+
+// syncTimeout limits how long a push waits for a peer to fetch the state.
+const syncTimeout = 3 * time.Second
+
+// push makes every reachable peer fetch this node's state, and returns when all have, or ctx ends. The
+// error names those that have not. All calls that arrive during one push share the next.
+func (m *Manager) push(ctx context.Context) error {
+	result := m.nextPush.DoChan("", func() (any, error) {
+		if !m.enter() {
+			return nil, nil
+		}
+		defer m.leave()
+		m.pushing.Lock()
+		defer m.pushing.Unlock()
+		m.nextPush.Forget("")
+		return nil, m.pushNow()
+	})
+	select {
+	case r := <-result:
+		return r.Err
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+func (m *Manager) pushNow() error {
+	ctx, cancel := context.WithTimeout(context.Background(), syncTimeout)
+	defer cancel()
+	q := &request{Type: typeSync, Version: m.table.reportNow().Version}
+	voters := m.registry.voters()
+	errs := make([]error, len(voters))
+	var wg sync.WaitGroup
+	for i, s := range voters {
+		wg.Go(func() {
+			if _, err := s.ask(ctx, q); err != nil {
+				errs[i] = fmt.Errorf("cannot notify %s: %s", s.host, sanitize(err.Error()))
+			}
+		})
+	}
+	wg.Wait()
+	return errors.Join(errs...)
+}
+
+// answerSync fetches the state of a peer until it has at least the given version.
+func (m *Manager) answerSync(s *session, version uint64) *response {
+	links := m.registry.linksTo(s.instance)
+	if len(links) == 0 {
+		return &response{Error: errUnknownMember.Error()}
+	}
+	l, timeout := links[0], time.After(syncTimeout)
+	for first := true; ; first = false {
+		changed := m.table.changed()
+		if r := m.table.row(l.row); r.peer.InstanceID == s.instance && r.peer.Status.Fresh() && r.version >= version {
+			return &response{}
+		}
+		if first {
+			notify.Send(l.want)
+			notify.Send(l.kick)
+		}
+		select {
+		case <-changed:
+		case <-timeout:
+			return &response{Error: "state exchange timed out"}
+		case <-s.ctx.Done():
+			return &response{Error: "the session has ended"}
+		}
 	}
 }

@@ -104,7 +104,7 @@ func BenchmarkState(b *testing.B) {
 		jobs[fmt.Sprintf("job-%04d", i)] = JobSummary{Enabled: true, ScheduledIn: &in, Last: &LastRun{Outcome: "success", FinishedAt: "2026-01-01T00:00:00.000000Z", Duration: &in}}
 	}
 	w := wireReport(election.Report{NodeName: "a", Members: []election.Member{{NodeName: "a", InstanceID: NewInstanceID()}}})
-	w.Summaries = encodeSummaries(jobs)
+	w.Summaries = validSummaries(jobs)
 	var data []byte
 	b.Run("tell", func(b *testing.B) {
 		for b.Loop() {

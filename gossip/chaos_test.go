@@ -56,10 +56,10 @@ func TestNoFiringTwice(t *testing.T) {
 				if v.Outcome != election.Granted {
 					continue
 				}
-				if other := granted[due[i]]; other != "" && other != m.InstanceID() {
-					t.Errorf("%v granted to %s and %s", due[i], other, m.InstanceID())
+				if other := granted[due[i]]; other != "" && other != m.cfg.InstanceID {
+					t.Errorf("%v granted to %s and %s", due[i], other, m.cfg.InstanceID)
 				}
-				granted[due[i]] = m.InstanceID()
+				granted[due[i]] = m.cfg.InstanceID
 			}
 			mu.Unlock()
 			<-time.After(step / 5)

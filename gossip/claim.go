@@ -3,6 +3,7 @@ package gossip
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 	"unicode/utf8"
 
@@ -92,6 +93,10 @@ func (c *wireClaim) firings() ([]election.Firing, error) {
 	return out, nil
 }
 
+func encodeClaim(r election.ClaimRequest) *wireClaim {
+	return &wireClaim{NodeName: r.NodeName, Size: r.Size, JobSetID: r.JobSetID, Policy: string(r.Policy), Probe: r.Probe, Firings: groupFirings(r.Firings)}
+}
+
 // decodeClaim checks a peer's claim. The instance is that of its session.
 func decodeClaim(c *wireClaim, instance string) (election.ClaimRequest, error) {
 	if c == nil {
@@ -126,38 +131,29 @@ func decodeAnswer(w *wireAnswer, firings []election.Firing) ([]election.Answer, 
 	if w == nil {
 		return nil, errors.New("the answer has no votes")
 	}
-	answers := make([]election.Answer, len(firings))
+	votes := w.Votes
 	if w.Refusal != "" {
-		for i := range answers {
-			answers[i].Refusal = election.ParseRefusal(w.Refusal)
-		}
-	} else {
-		if len(w.Votes) != len(firings) {
-			return nil, fmt.Errorf("%d answers to %d firings", len(w.Votes), len(firings))
-		}
-		for i, v := range w.Votes {
-			answers[i].Refusal = election.ParseRefusal(v.Refusal)
-			if answers[i].Granted() && !v.Granted {
-				answers[i].Refusal = election.RefusedOther
-			}
-			if validInstance(v.Holder) {
-				answers[i].Holder = v.Holder
-			}
-		}
+		votes = slices.Repeat([]wireVote{{Refusal: w.Refusal}}, len(firings))
+	}
+	if len(votes) != len(firings) {
+		return nil, fmt.Errorf("%d answers to %d firings", len(votes), len(firings))
 	}
 	running := make(map[string]bool, len(w.Running))
 	for _, job := range w.Running {
 		running[job] = true
 	}
-	for i, f := range firings {
-		answers[i].Running = running[f.Job]
+	answers := make([]election.Answer, len(firings))
+	for i, v := range votes {
+		a := &answers[i]
+		a.Refusal, a.Running = election.ParseRefusal(v.Refusal), running[firings[i].Job]
+		if a.Granted() && !v.Granted {
+			a.Refusal = election.RefusedOther
+		}
+		if validInstance(v.Holder) {
+			a.Holder = v.Holder
+		}
 	}
 	return answers, nil
-}
-
-// claimBytes bounds the size of one firing's part of a request.
-func claimBytes(f election.Firing) int {
-	return 6*utf8.RuneCountInString(f.Job) + len(f.Job) + 64
 }
 
 // splitClaim splits a batch into parts that each fit in one request.
@@ -165,7 +161,7 @@ func splitClaim(firings []election.Firing) [][]election.Firing {
 	var parts [][]election.Firing
 	start, size := 0, 0
 	for i, f := range firings {
-		n := claimBytes(f)
+		n := 6*utf8.RuneCountInString(f.Job) + len(f.Job) + 64 // at most, with JSON escapes
 		if i > start && (size+n > maxRequest-4096 || i-start == election.MaxFirings) {
 			parts = append(parts, firings[start:i])
 			start, size = i, 0

@@ -62,51 +62,11 @@ func pick(firings []election.Firing, indexes []int) []election.Firing {
 	return some
 }
 
-// claimPart claims what fits into one request.
-func (m *Manager) claimPart(ctx context.Context, firings []election.Firing, probe bool) []election.Verdict {
-	ctx, cancel := context.WithTimeout(ctx, min(m.cfg.ConnectTimeout, requestTimeout))
-	defer cancel()
-	c := m.newClaim(firings, probe)
-	voters := m.registry.voters()
-	results := make(chan ballot, len(voters)) // buffered, so that late answers do not block
-	c.outstanding = len(voters)
-	for _, s := range voters {
-		m.requests.Go(func() { results <- m.askVote(ctx, s, c) })
-	}
-	m.collect(ctx, c, results)
-	return m.conclude(c)
-}
-
-// collect counts answers until they can't change a verdict any more.
-func (m *Manager) collect(ctx context.Context, c *claim, results <-chan ballot) {
-	wait := time.NewTimer(runningWait)
-	defer wait.Stop()
-	waitAll := true
-	for {
-		m.castOwn(c)
-		if c.settled(waitAll) {
-			return
-		}
-		select {
-		case b := <-results:
-			c.add(b)
-		case <-wait.C:
-			waitAll = false
-		case <-ctx.Done():
-			return
-		}
-	}
-}
-
-// claim is the state of one claim in progress. It belongs to one goroutine; what it
-// sends is shared and does not change.
+// claim is the state of one claim in progress. It belongs to one goroutine.
 type claim struct {
 	request     election.ClaimRequest
-	wire        request
-	quorum      int
 	tallies     []*election.Tally
-	granted     []int  // votes per firing
-	own         []bool // own vote cast
+	granted     []int // votes per firing
 	needRunning bool
 	outstanding int // peers that were asked and have not answered
 }
@@ -117,70 +77,64 @@ type ballot struct {
 	answers []election.Answer
 }
 
-func (m *Manager) newClaim(firings []election.Firing, probe bool) *claim {
-	v, set := m.View(), m.jobs.Load()
-	c := &claim{
-		request: election.ClaimRequest{
-			InstanceID: m.cfg.InstanceID, NodeName: m.cfg.NodeName, Size: v.ClaimSize(),
-			JobSetID: set.id, Policy: v.Distribution(), Probe: probe, Firings: firings,
-		},
-		quorum:  election.Quorum(v.ClaimSize()),
-		tallies: make([]*election.Tally, len(firings)),
-		granted: make([]int, len(firings)),
-		own:     make([]bool, len(firings)),
-	}
-	c.wire = request{Type: typeClaim, Claim: &wireClaim{
-		NodeName: c.request.NodeName, Size: c.request.Size, JobSetID: c.request.JobSetID,
-		Policy: string(c.request.Policy), Probe: probe, Firings: groupFirings(firings),
+// claimPart claims what fits into one request. It counts answers until they cannot change a verdict.
+func (m *Manager) claimPart(ctx context.Context, firings []election.Firing, probe bool) []election.Verdict {
+	ctx, cancel := context.WithTimeout(ctx, min(m.cfg.ConnectTimeout, requestTimeout))
+	defer cancel()
+	v, voters := m.View(), m.registry.voters()
+	c := &claim{granted: make([]int, len(firings)), outstanding: len(voters), request: election.ClaimRequest{
+		InstanceID: m.cfg.InstanceID, NodeName: m.cfg.NodeName, Size: v.ClaimSize(),
+		JobSetID: m.jobs.Load().id, Policy: v.Distribution(), Probe: probe, Firings: firings,
 	}}
-	for i, f := range firings {
-		c.tallies[i] = election.NewTally(v.ClaimSize())
-		c.tallies[i].Numbered = !probe && !f.Reboot()
+	q := &request{Type: typeClaim, Claim: encodeClaim(c.request)}
+	results := make(chan ballot, len(voters)) // buffered, so that late answers do not block
+	for _, s := range voters {
+		m.wg.Go(func() { results <- m.askVote(ctx, s, q, firings) })
+	}
+	for _, f := range firings {
+		tally := election.NewTally(c.request.Size)
+		tally.Numbered = !probe && !f.Reboot()
+		c.tallies = append(c.tallies, tally)
 		c.needRunning = c.needRunning || (!probe && m.cfg.NeedRunning != nil && m.cfg.NeedRunning(f.Job))
 	}
-	return c
-}
-
-func (m *Manager) askVote(ctx context.Context, s *session, c *claim) ballot {
-	b := ballot{voter: election.Voter{Host: s.host, InstanceID: s.instance, NodeName: nodeName(m.View(), s.instance)}}
-	r, err := s.askClaim(ctx, &c.wire)
-	if err == nil {
-		b.answers, err = decodeAnswer(r.Answer, c.request.Firings)
+	waited, waitAll := time.After(runningWait), true
+	for m.castOwn(c); !c.settled(waitAll); m.castOwn(c) {
+		select {
+		case b := <-results:
+			c.outstanding--
+			for i, a := range b.answers {
+				c.count(i, b.voter, a)
+			}
+		case <-waited:
+			waitAll = false
+		case <-ctx.Done():
+			return m.conclude(c)
+		}
 	}
-	if err != nil && ctx.Err() == nil {
-		m.log.Debug("vote request failed", "peer", s.host, "error", sanitize(err.Error()))
-	}
-	return b
+	return m.conclude(c)
 }
 
 // maxClaims limits the unanswered claims per session. The peer closes streams beyond maxStreams, including
 // those of the state exchange, on which the session depends.
 const maxClaims = maxStreams / 3
 
-// askClaim sends a claim when fewer than maxClaims are unanswered. ctx ends only the wait for that: a request
+// askVote sends a claim when fewer than maxClaims are unanswered. ctx ends only the wait for that: a request
 // that was sent uses a stream of the peer even after the claim is decided.
-func (s *session) askClaim(ctx context.Context, q *request) (*response, error) {
-	select {
-	case s.claims <- struct{}{}: // even if the claim is decided, so that every voter learns its holder
-	default:
-		select {
-		case s.claims <- struct{}{}:
-		case <-ctx.Done():
-			return nil, ctx.Err()
-		}
+func (m *Manager) askVote(ctx context.Context, s *session, q *request, firings []election.Firing) ballot {
+	b := ballot{voter: election.Voter{Host: s.host, InstanceID: s.instance, NodeName: nodeName(m.View(), s.instance)}}
+	// If there is room, send it even if the claim is decided, so that every voter learns its holder.
+	if !s.claims.TryAcquire(1) && s.claims.Acquire(ctx, 1) != nil {
+		return b
 	}
-	defer func() { <-s.claims }()
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), requestTimeout)
-	defer cancel()
-	return ask(ctx, s, q)
-}
-
-// add counts a peer's answers.
-func (c *claim) add(b ballot) {
-	c.outstanding--
-	for i, a := range b.answers {
-		c.count(i, b.voter, a)
+	defer s.claims.Release(1)
+	r, err := s.ask(context.WithoutCancel(ctx), q)
+	if err == nil {
+		b.answers, err = decodeAnswer(r.Answer, firings)
 	}
+	if err != nil && ctx.Err() == nil {
+		m.log.Debug("vote request failed", "peer", s.host, "error", sanitize(err.Error()))
+	}
+	return b
 }
 
 func (c *claim) count(i int, voter election.Voter, a election.Answer) {
@@ -195,7 +149,7 @@ func (c *claim) count(i int, voter election.Voter, a election.Answer) {
 func (m *Manager) castOwn(c *claim) {
 	var due []int
 	for i := range c.tallies {
-		if !c.own[i] && c.tallies[i].OwnVoteDue() {
+		if c.tallies[i].OwnVoteDue() {
 			due = append(due, i)
 		}
 	}
@@ -207,7 +161,6 @@ func (m *Manager) castOwn(c *claim) {
 	answers := m.vote(r, false)
 	me := election.Voter{InstanceID: m.cfg.InstanceID, NodeName: m.cfg.NodeName}
 	for k, i := range due {
-		c.own[i] = true
 		c.count(i, me, answers[k])
 	}
 }
@@ -219,17 +172,17 @@ func (c *claim) settled(waitAll bool) bool {
 	if c.outstanding == 0 {
 		return true
 	}
-	won := false
+	quorum, won := election.Quorum(c.request.Size), false
 	for i, granted := range c.granted {
-		if granted >= c.quorum {
+		if granted >= quorum {
 			won = true
 			continue
 		}
 		open := c.outstanding
-		if !c.own[i] {
+		if !c.tallies[i].Answered("") {
 			open++
 		}
-		if granted+open >= c.quorum || waitAll && c.tallies[i].Splitting(c.outstanding) {
+		if granted+open >= quorum || waitAll && c.tallies[i].Splitting(c.outstanding) {
 			return false
 		}
 	}
@@ -249,10 +202,7 @@ func (m *Manager) conclude(c *claim) []election.Verdict {
 			holders[f.Job] = m.cfg.InstanceID
 		}
 	}
-	// Record the holder, regardless of this node's own vote.
-	if m.voter.learnRan(c.request.JobSetID, reboots, holders) {
-		m.table.refresh()
-	}
+	m.learnRan(c.request.JobSetID, reboots, holders) // regardless of this node's own vote
 	return verdicts
 }
 

@@ -10,9 +10,8 @@ import (
 
 // The bounds of one comparison of two clocks.
 const (
-	clockTries   = 4                    // round trips, at most
-	clockGood    = 2 * time.Millisecond // an error that is small enough to end the tries
-	clockTimeout = 5 * time.Second      // for all of them together
+	clockTries = 4                    // round trips, at most
+	clockGood  = 2 * time.Millisecond // an error that is small enough to end the tries
 	// clockMinChange is the smallest change in offset that triggers a new view.
 	clockMinChange = 100 * time.Millisecond
 )
@@ -78,7 +77,7 @@ func (l *link) measureClock(s *session) (best *election.Skew) {
 		return nil
 	}
 	defer stream.Close()
-	_ = stream.SetDeadline(time.Now().Add(clockTimeout))
+	_ = stream.SetDeadline(time.Now().Add(l.m.cfg.stallTimeout))
 	var answer [clockAnswerLen]byte
 	for range clockTries {
 		began, sent := time.Now(), l.m.cfg.Now()
@@ -103,7 +102,7 @@ func (l *link) measureClock(s *session) (best *election.Skew) {
 // serveClock answers a clock comparison request. Any peer with a session may send one.
 func (m *Manager) serveClock(stream *muxStream) {
 	defer stream.Close()
-	_ = stream.SetDeadline(time.Now().Add(clockTimeout))
+	_ = stream.SetDeadline(time.Now().Add(m.cfg.stallTimeout))
 	var question [1]byte
 	answer := make([]byte, 0, clockAnswerLen)
 	for range clockTries {

@@ -80,7 +80,7 @@ func (w *wires) set(from, to string, c cut) {
 }
 
 // dial returns the dial function of one node.
-func (w *wires) dial(from string) dialFunc {
+func (w *wires) dial(from string) func(ctx context.Context, network, address string) (net.Conn, error) {
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
 		w.mu.Lock()
 		target, known := w.addrs[address]
@@ -281,16 +281,23 @@ func (c *testCluster) issueNames(name string, hosts ...string) (certFile, keyFil
 	return c.issue(c.ca, name, pki.CertOptions{CommonName: name, DNSNames: hosts})
 }
 
+// baseConfig returns the settings that most tests leave alone.
+func baseConfig() Config {
+	return Config{Interval: 30 * time.Second, DriftAfter: 3, ConnectTimeout: 5 * time.Second, Distribution: election.SingleLeader}
+}
+
+// InstanceID returns the ID of the node's current manager.
+func (n *testNode) InstanceID() string { return n.cfg.InstanceID }
+
 // node prepares a node; every node made before and after is a peer once start runs.
 func (c *testCluster) node(host string, change ...func(*Config)) *testNode {
 	c.t.Helper()
 	n := &testNode{cluster: c, host: host}
-	n.config = DefaultConfig()
+	n.config = baseConfig()
 	n.config.NodeName = host
 	n.config.CAFile = filepath.Join(c.dir, "ca.pem")
 	n.config.CertFile, n.config.KeyFile = c.issue(c.ca, host, pki.CertOptions{CommonName: host, DNSNames: []string{host}})
 	n.config.ElectLeader = true
-	n.config.ConnectTimeout = 5 * time.Second
 	n.config.JobSetID = "v1:same"
 	n.config.LeaderJobs = []string{"job"}
 	for _, f := range change {
@@ -420,7 +427,7 @@ func (c *testCluster) startAll(hosts ...string) {
 func (m *Manager) kill() {
 	m.life.Lock()
 	defer m.life.Unlock()
-	if m.ln != nil && !m.stopped {
+	if m.running {
 		m.halt()
 	}
 	m.stopped = true

@@ -1,6 +1,8 @@
 package gossip
 
 import (
+	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -13,10 +15,11 @@ import (
 	"github.com/hashicorp/go-metrics"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/bind"
 )
 
-// Config describes one node of a gossip cluster; see DefaultConfig for defaults. It is fixed for the
-// lifetime of a Manager, except for the fields that SetJobSet, SetTags and Retune replace.
+// Config describes one node of a gossip cluster. It is fixed for the lifetime of a Manager,
+// except for the fields that SetJobSet, SetTags and Retune replace.
 type Config struct {
 	// NodeName is the node's stable name, unique in the cluster: 1 to 256 printable
 	// characters.
@@ -62,9 +65,9 @@ type Config struct {
 	// NeedRunning reports whether a claim on this job must learn where the job runs
 	// (its concurrency policy is Forbid or Replace); nil means never.
 	NeedRunning func(job string) bool
-	// Summaries returns the state of this node's jobs for the fleet view, and whether it is incomplete. If
-	// nil, none are sent. Data over the limits is truncated.
-	Summaries func() (jobs map[string]JobSummary, truncated bool)
+	// Summaries returns the state of this node's jobs for the fleet view. If nil, none are sent. Data over the
+	// limits is truncated.
+	Summaries func() map[string]JobSummary
 
 	// Serve answers what another node asked with Manager.Ask: instance is the ID of its
 	// process. It must return within a second or so; nil serves nothing.
@@ -90,17 +93,39 @@ type Config struct {
 
 	// Overridden by tests.
 	listen func(addr string) (net.Listener, error)
-	dial   dialFunc
+	dial   func(ctx context.Context, network, address string) (net.Conn, error)
+	// stallTimeout limits an inbound handshake, its hello, and a clock measurement.
+	stallTimeout time.Duration
+	// inboundKeepAlive is long because the accepting end of a session only has to clean up.
+	inboundKeepAlive time.Duration
 }
 
-// DefaultConfig returns the defaults of every optional setting.
-func DefaultConfig() Config {
-	return Config{
-		Interval:       30 * time.Second,
-		DriftAfter:     3,
-		ConnectTimeout: 10 * time.Second,
-		Distribution:   election.SingleLeader,
+func (c *Config) setDefaults() {
+	c.InstanceID = cmp.Or(c.InstanceID, NewInstanceID())
+	c.Logger = cmp.Or(c.Logger, hclog.NewNullLogger())
+	c.stallTimeout = cmp.Or(c.stallTimeout, 5*time.Second)
+	c.inboundKeepAlive = cmp.Or(c.inboundKeepAlive, 10*time.Second)
+	if c.Metrics == nil {
+		c.Metrics = &metrics.BlackholeSink{}
 	}
+	if c.Now == nil {
+		c.Now = time.Now
+	}
+	if c.Met == nil {
+		c.Met = func(string) {}
+	}
+	if c.listen == nil {
+		c.listen = listenTCP
+	}
+	if c.dial == nil {
+		c.dial = new(net.Dialer).DialContext
+	}
+}
+
+func listenTCP(addr string) (net.Listener, error) { return net.Listen(bind.TCP(addr)) }
+
+func (c *Config) credentials() *credentials {
+	return &credentials{caFile: c.CAFile, certFile: c.CertFile, keyFile: c.KeyFile}
 }
 
 // Validate reports everything that is wrong with c, one error each, joined.
@@ -184,10 +209,7 @@ func serverName(hostPort string) string {
 
 // CheckCertificates reads the TLS files as Start will do, and returns why they cannot
 // be used.
-func (c *Config) CheckCertificates() error {
-	files := &credentials{caFile: c.CAFile, certFile: c.CertFile, keyFile: c.KeyFile}
-	return files.load()
-}
+func (c *Config) CheckCertificates() error { return c.credentials().load() }
 
 // CheckListen binds the address for a moment, and returns why that cannot be done.
 func (c *Config) CheckListen() error {

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/yacron2/yacron2/internal/notify"
 	"github.com/yacron2/yacron2/internal/readfile"
 )
 
@@ -56,7 +57,7 @@ func (c *credentials) refresh() (changed bool, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	used, files, problem := c.get(), c.newest, c.problem.load()
-	err = c.loadLocked()
+	err = c.load()
 	c.problem.store(err)
 	if err != nil && problem != nil && err.Error() == problem.Error() && c.newest == files {
 		return false, nil
@@ -64,14 +65,8 @@ func (c *credentials) refresh() (changed bool, err error) {
 	return c.get() != used, err
 }
 
-// load reads the files and uses them if they are valid.
-func (c *credentials) load() error {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.loadLocked()
-}
-
-func (c *credentials) loadLocked() (err error) {
+// load reads the files and uses them if they are valid. mu is held, or there is no other user yet.
+func (c *credentials) load() (err error) {
 	if c.newest, err = c.read(); err != nil {
 		return err
 	}
@@ -145,7 +140,8 @@ func parsePool(data []byte) (pool *x509.CertPool, ends time.Time, err error) {
 // material, so rotation needs no restart. Resumption is disabled because it would skip the check
 // against the current CA.
 func (c *credentials) serverConfig(verify func(tls.ConnectionState) error) *tls.Config {
-	base := func(m *material) *tls.Config {
+	return &tls.Config{MinVersion: tls.VersionTLS13, GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) {
+		m := c.get()
 		return &tls.Config{
 			MinVersion:             tls.VersionTLS13,
 			Certificates:           []tls.Certificate{m.cert},
@@ -154,11 +150,8 @@ func (c *credentials) serverConfig(verify func(tls.ConnectionState) error) *tls.
 			NextProtos:             []string{protoGossip, protoHTTP},
 			SessionTicketsDisabled: true,
 			VerifyConnection:       verify,
-		}
-	}
-	config := base(c.get())
-	config.GetConfigForClient = func(*tls.ClientHelloInfo) (*tls.Config, error) { return base(c.get()), nil }
-	return config
+		}, nil
+	}}
 }
 
 // clientConfig returns the TLS configuration of one dial to a peer whose certificate
@@ -174,4 +167,32 @@ func (c *credentials) clientConfig(server string) *tls.Config {
 		ServerName:           server,
 		NextProtos:           []string{protoGossip},
 	}
+}
+
+// ReloadCertificates checks the certificate files now and renews the sessions if they changed. If the
+// files are unusable, it changes nothing and returns an error.
+func (m *Manager) ReloadCertificates() error {
+	if m.creds.get() == nil {
+		return nil // Start will read them
+	}
+	changed, err := m.creds.refresh()
+	if err != nil {
+		return fmt.Errorf("cluster certificates: %w", err)
+	}
+	if changed {
+		m.log.Info("the cluster certificates have changed; renewing all sessions")
+		for _, l := range m.links {
+			notify.Send(l.renew)
+		}
+	}
+	return nil
+}
+
+// CertificateExpiry returns the expiry of this node's current certificate and the earliest expiry of its
+// trusted CAs. Both are zero before Start.
+func (m *Manager) CertificateExpiry() (own, authority time.Time) {
+	if c := m.creds.get(); c != nil && c.cert.Leaf != nil {
+		return c.cert.Leaf.NotAfter, c.poolExpiry
+	}
+	return time.Time{}, time.Time{}
 }

@@ -28,9 +28,11 @@
 // hello. What a peer pushes on its own initiative reaches memberlist (which accepts
 // only instances bound to configured hosts) and no row.
 //
-// memberlist does not tell from which peer a state came, so a link reads it from the bytes of
-// its own stream (exchange.go). Signed states would not replace that code, because released
-// peers read and send the current form.
+// LocalState provides the state, but MergeRemoteState cannot receive it. memberlist does not tell it the
+// sender, and calls it alike for the answer to this node's request and for what any member pushes. A link
+// therefore takes the state from the end of its own stream (pushpull.go). Tagging the stream instead
+// would still mean finding the end of the state and rewriting it, and would add secret tags and a table
+// of them. Signatures would add to this code too, because released peers send none.
 //
 // A full state has one entry per node. This node fetches one on every new session, and from each peer in
 // turn in scheduled rounds. Otherwise it requests the changes since the version it has. Released

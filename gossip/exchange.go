@@ -1,67 +1,168 @@
 package gossip
 
 import (
-	"cmp"
+	"context"
+	"encoding/json"
 	"errors"
-	"strconv"
-	"strings"
-	"time"
+	"slices"
+
+	"github.com/yacron2/yacron2/election"
 )
 
-// exchange fetches the peer's state and writes the row. It is part of a scheduled round if r is not
-// nil. After an error the session must be closed.
-func (l *link) exchange(s *session, r *roundCall) error {
-	if r != nil {
-		defer close(r.done)
-	}
-	if slot := l.m.exchanges.acquire(s.ended, slotExchange); slot != nil {
+// A whole state grows with the number of nodes, and so does memberlist's part of an
+// exchange. So a link fetches it once per session, and from one peer in each scheduled
+// round. Otherwise it asks whether the version that it has is still the newest, or for what
+// has changed since.
+
+// wireNews answers a peer that has a version of this node's state.
+type wireNews struct {
+	// Unchanged: the version is the newest. Otherwise the response has the changes, if the peer can
+	// compute them.
+	Unchanged          bool            `json:"unchanged"`
+	Summaries          json.RawMessage `json:"job_summaries,omitempty"`
+	SummariesTruncated bool            `json:"job_summaries_truncated,omitempty"`
+}
+
+// wireChanges is a state in which the three lists have only new and changed entries. Job
+// summaries are left out.
+type wireChanges struct {
+	wireState
+	GoneMembers  []string `json:"gone_members,omitempty"` // instance IDs, of changed entries too
+	GoneAgreeing []string `json:"gone_agreeing,omitempty"`
+	GoneVouched  []string `json:"gone_vouched,omitempty"`
+}
+
+// exchange updates the known state and writes the row. After an error the session must be closed.
+func (l *link) exchange() error {
+	s, first := l.session, l.known.report.NodeName == ""
+	if slot := l.m.exchanges.acquire(s.ctx.Done(), slotExchange); slot != nil {
 		defer slot.release()
 	}
-	first := l.known.session != s
-	st, err := l.refresh(s, r)
-	if err != nil {
-		l.m.count("exchange", "failed")
-		l.failed++
-		l.m.table.fail(l.row, failureOf(err), r != nil, time.Now())
-		return err
+	if updated := l.round == nil && l.askChanges() || l.round != nil && !l.round.whole && l.askNews(); !updated {
+		var err error
+		if l.known, err = l.fetch(); err != nil {
+			l.m.count("exchange", "failed")
+			return err
+		}
 	}
 	l.m.count("exchange", "done")
 	l.failed = 0
-	l.m.mergeReboots(&st.report)
-	l.m.table.succeed(l.row, s.instance, st, r != nil, time.Now())
+	if r := &l.known.report; r.JobSetID == l.m.jobs.Load().id {
+		l.m.learnRan(r.JobSetID, r.RanRebootJobs, r.RebootHolders)
+	}
+	l.m.table.succeed(l.row, s.instance, l.known, l.round != nil)
 	if first {
 		l.m.cfg.Met(s.instance)
 	}
+	l.endRound()
 	return nil
 }
 
-// fetch runs a push/pull and returns the state that was read on its stream.
-func (l *link) fetch(s *session) (state, error) {
-	opened, err := s.open(kindMemberlist)
-	if err != nil {
-		return state{}, err
+// askNews brings the known state and its summaries up to date.
+func (l *link) askNews() bool {
+	r, st := l.askAbout(typeNews), &l.known
+	if r == nil || r.News == nil || len(r.News.Summaries) > maxStateBytes || !r.News.Unchanged && !st.apply(r.Changes) {
+		return false
 	}
-	defer opened.Close()
-	stream, label := &memberStream{muxStream: opened, answer: true}, linkLabel+strconv.Itoa(l.row)
-	l.m.transport.exchanges.Store(label, stream)
-	// Join requires an address after the name. The transport ignores it.
-	if _, err := l.m.members.Join([]string{label + "/0.0.0.0:1"}); err != nil {
-		return state{}, s.explain(cmp.Or(stream.err, errors.New(shortJoinError(err))))
-	}
-	data, err := cutState(stream.kept.Bytes())
-	if err != nil {
-		return state{}, err
-	}
-	return decodeState(data)
+	l.m.count("exchange", "spared")
+	st.summaries, st.truncated, st.partial = decodeSummaries(r.News.Summaries), r.News.SummariesTruncated, false
+	return true
 }
 
-// shortJoinError takes memberlist's wrapping off an error.
-func shortJoinError(err error) string {
-	text := err.Error()
-	if _, cause, ok := strings.Cut(text, "failed to join "); ok {
-		if _, cause, ok = strings.Cut(cause, ": "); ok {
-			return strings.TrimSpace(cause)
+// askChanges brings the known state up to date, except for its summaries.
+func (l *link) askChanges() bool {
+	r := l.askAbout(typeChanges)
+	return r != nil && l.known.apply(r.Changes)
+}
+
+// askAbout sends a request about the known version; nil means that there is no answer.
+func (l *link) askAbout(kind string) *response {
+	if l.unsupported[kind] || l.known.version == 0 {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), l.m.cfg.ConnectTimeout)
+	defer cancel()
+	r, err := l.session.ask(ctx, &request{Type: kind, Version: l.known.version})
+	l.unsupported[kind] = errors.Is(err, ErrUnsupported)
+	return r
+}
+
+// apply changes s by what a peer sent as wireChanges. It returns false, and changes nothing,
+// if that cannot be used.
+func (s *state) apply(raw json.RawMessage) bool {
+	var w receivedState
+	next, err := w.decode(raw)
+	if err != nil || max(len(w.GoneMembers), len(w.GoneAgreeing), len(w.GoneVouched)) > maxSetLen {
+		return false
+	}
+	r, old := &next.report, &s.report
+	kept := append([]election.Member{}, old.Members...) // nil would mean not reported
+	kept = slices.DeleteFunc(kept, func(m election.Member) bool { return slices.Contains(w.GoneMembers, m.InstanceID) })
+	r.Members = append(kept, r.Members...)
+	r.MutualAgreeing = append(without(old.MutualAgreeing, w.GoneAgreeing), r.MutualAgreeing...)
+	r.QuorateVouched = append(without(old.QuorateVouched, w.GoneVouched), r.QuorateVouched...)
+	if max(len(r.Members), len(r.MutualAgreeing), len(r.QuorateVouched)) > maxSetLen {
+		return false
+	}
+	slices.Sort(r.MutualAgreeing)
+	slices.Sort(r.QuorateVouched)
+	next.summaries, next.truncated, next.partial = s.summaries, s.truncated, true
+	*s = next
+	return true
+}
+
+// without returns the elements of a that are not in b; never nil.
+func without[T comparable](a, b []T) []T {
+	in := make(map[T]bool, len(b))
+	for _, x := range b {
+		in[x] = true
+	}
+	return slices.DeleteFunc(append([]T{}, a...), func(x T) bool { return in[x] })
+}
+
+// answerNews returns the job summaries, and what has changed since a version of this node's state.
+func (m *Manager) answerNews(version uint64) *response {
+	own := m.cachedSummaries()
+	r := &response{News: &wireNews{}}
+	if now, _ := m.table.reportSince(0); version != now.Version {
+		if r.Changes = m.answerChanges(version).Changes; r.Changes == nil {
+			return r
 		}
 	}
-	return text
+	r.News.Unchanged, r.News.SummariesTruncated = r.Changes == nil, own.truncated
+	if data, err := json.Marshal(own.jobs); err != nil || len(data) > maxStateBytes {
+		r.News.SummariesTruncated = true
+	} else if own.jobs != nil {
+		r.News.Summaries = data
+	}
+	return r
+}
+
+// answerChanges returns the changes since a version of this node's state.
+func (m *Manager) answerChanges(version uint64) *response {
+	now, then := m.table.reportSince(version)
+	if then == nil {
+		return &response{Error: "version is no longer available"}
+	}
+	data, err := json.Marshal(changesOf(*then, now))
+	if err != nil {
+		return &response{Error: "the state cannot be encoded"}
+	}
+	return &response{Changes: data}
+}
+
+// changesOf returns what turns one state into the next.
+func changesOf(then, now wireState) wireChanges {
+	c := wireChanges{
+		wireState:    now,
+		GoneAgreeing: without(then.MutualAgreeing, now.MutualAgreeing),
+		GoneVouched:  without(then.QuorateVouched, now.QuorateVouched),
+	}
+	for _, m := range without(then.Members, now.Members) {
+		c.GoneMembers = append(c.GoneMembers, m.InstanceID)
+	}
+	c.Members = without(now.Members, then.Members)
+	c.MutualAgreeing = without(now.MutualAgreeing, then.MutualAgreeing)
+	c.QuorateVouched = without(now.QuorateVouched, then.QuorateVouched)
+	return c
 }

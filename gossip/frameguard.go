@@ -32,10 +32,10 @@ var errPingFlood = errors.New("the peer exceeded the ping rate limit")
 // guard ends the session instead. A ping is due once a second.
 //
 // The guard also joins the header and body that yamux writes separately, to send one TLS record instead
-// of two. It reports a broken connection before yamux detects it.
+// of two, which shortens claims.
 type frameGuard struct {
 	net.Conn
-	broken func() // called after each failure, before yamux sees it
+	broken func(error) // called after each failure, before yamux sees it
 
 	out []byte // the header of a frame whose body follows
 
@@ -45,7 +45,7 @@ type frameGuard struct {
 	pings  *rate.Limiter
 }
 
-func newFrameGuard(c net.Conn, broken func()) *frameGuard {
+func newFrameGuard(c net.Conn, broken func(error)) *frameGuard {
 	return &frameGuard{Conn: c, broken: broken, pings: rate.NewLimiter(rate.Every(pingEvery), pingBurst)}
 }
 
@@ -56,7 +56,7 @@ func (g *frameGuard) Read(b []byte) (int, error) {
 		n, err = 0, flood
 	}
 	if err != nil {
-		g.broken()
+		g.broken(err)
 	}
 	return n, err
 }
@@ -78,7 +78,7 @@ func (g *frameGuard) Write(b []byte) (int, error) {
 		g.out = nil
 	}
 	if err != nil {
-		g.broken()
+		g.broken(err)
 	}
 	return max(n-head, 0), err
 }

@@ -49,7 +49,7 @@ func FuzzPayload(f *testing.F) {
 	})
 	in := 1.5
 	code := 3
-	full.Summaries = encodeSummaries(map[string]JobSummary{"job": {Enabled: true, ScheduledIn: &in, Last: &LastRun{Outcome: "failure", FinishedAt: "2026-01-01T00:00:00Z", Duration: &in, ExitCode: &code}}})
+	full.Summaries = validSummaries(map[string]JobSummary{"job": {Enabled: true, ScheduledIn: &in, Last: &LastRun{Outcome: "failure", FinishedAt: "2026-01-01T00:00:00Z", Duration: &in, ExitCode: &code}}})
 	seed, err := full.encode()
 	if err != nil {
 		f.Fatal(err)
@@ -67,7 +67,7 @@ func FuzzPayload(f *testing.F) {
 		checkState(t, s)
 		// A decoded state survives another round trip.
 		again := wireReport(s.report)
-		again.Version, again.Summaries, again.SummariesTruncated = s.version, encodeSummaries(s.summaries), s.truncated
+		again.Version, again.Summaries, again.SummariesTruncated = s.version, validSummaries(s.summaries), s.truncated
 		encoded, err := json.Marshal(again)
 		if err != nil {
 			t.Fatalf("can't be told again: %v", err)
@@ -220,9 +220,6 @@ func FuzzPacket(f *testing.F) {
 				t.Errorf("%x has %x", data, m)
 			}
 		}
-		p := newProbes(0)
-		p.outgoing(data, time.Now())
-		p.incoming(list)
 		if instance, version, ok := parseAnnouncement(data); ok {
 			if again := appendAnnouncement(nil, instance, version); !bytes.Equal(again, data) {
 				t.Errorf("%x became %x", data, again)
@@ -254,7 +251,7 @@ func FuzzFrames(f *testing.F) {
 			rest = rest[frameHeader:]
 			rest = rest[min(body, len(rest)):]
 		}
-		g := newFrameGuard(nil, func() {})
+		g := newFrameGuard(nil, func(error) {})
 		g.pings.SetLimit(rate.Every(time.Hour)) // no allowance grows during the test
 		var err error
 		for rest := data; len(rest) > 0 && err == nil; {

@@ -1,10 +1,14 @@
 package gossip
 
 import (
+	"crypto/rand"
+	"encoding/binary"
+	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 )
 
 // The protocol versions that this build speaks.
@@ -15,6 +19,20 @@ const (
 
 // maxHello bounds the hello of a peer in bytes.
 const maxHello = 4096
+
+// instanceLen is the length of an instance ID in hex digits.
+const instanceLen = 32
+
+// NewInstanceID returns a random instance ID: 32 lower-case hex digits.
+func NewInstanceID() string {
+	var b [instanceLen / 2]byte
+	rand.Read(b[:]) // never fails
+	return hex.EncodeToString(b[:])
+}
+
+func validInstance(s string) bool {
+	return len(s) == instanceLen && strings.Trim(s, "0123456789abcdef") == ""
+}
 
 // hello is the first message in each direction. The version range is inclusive; unknown fields are
 // ignored.
@@ -83,4 +101,24 @@ func exchangeHellos(conn io.ReadWriter, instance string, outgoing bool) (string,
 	}
 	_, err = negotiate(ours, theirs)
 	return theirs.Instance, err
+}
+
+// appendFrame appends body after its length, a big-endian N. The length must fit into an N.
+func appendFrame[N uint16 | uint32](b, body []byte) []byte {
+	b, _ = binary.Append(b, binary.BigEndian, N(len(body))) // cannot fail for integers
+	return append(b, body...)
+}
+
+// readFrame reads one frame of 1 to limit bytes and nothing beyond it. what names it in errors.
+func readFrame[N uint16 | uint32](r io.Reader, what string, limit N) ([]byte, error) {
+	var n N
+	if err := binary.Read(r, binary.BigEndian, &n); err != nil {
+		return nil, err
+	}
+	if n == 0 || n > limit {
+		return nil, fmt.Errorf("%s of %d bytes: at most %d are allowed", what, n, limit)
+	}
+	body := make([]byte, n)
+	_, err := io.ReadFull(r, body)
+	return body, err
 }

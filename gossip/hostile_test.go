@@ -24,13 +24,18 @@ import (
 	"github.com/yacron2/yacron2/election"
 )
 
-// member is a cluster of a, b and c in which c is free to be played by a rogue.
-func rogueCluster(t *testing.T) *testCluster {
+// rogueCluster prepares a, b and c. A rogue can take the place of c.
+func rogueCluster(t *testing.T, change ...func(*Config)) *testCluster {
 	c := newTestCluster(t)
 	for _, h := range []string{"a", "b", "c"} {
-		c.node(h, rarely)
+		c.node(h, append([]func(*Config){rarely}, change...)...)
 	}
 	return c
+}
+
+// shortTimeouts is for tests that wait until a node gives up on a silent peer.
+func shortTimeouts(c *Config) {
+	c.stallTimeout, c.inboundKeepAlive, c.ConnectTimeout = 2*time.Second, 200*time.Millisecond, 2*time.Second
 }
 
 // A member that pushes another member's instance id, in the state or in memberlist's
@@ -353,7 +358,7 @@ func TestSessionFlood(t *testing.T) {
 // Connections that never say anything do not keep others out and are closed.
 func TestHalfOpen(t *testing.T) {
 	t.Parallel()
-	c := rogueCluster(t)
+	c := rogueCluster(t, shortTimeouts)
 	c.startAll("a")
 	a := c.nodes["a"]
 	var silent []net.Conn
@@ -384,7 +389,7 @@ func TestHalfOpen(t *testing.T) {
 // requests.
 func TestDeafPeers(t *testing.T) {
 	t.Parallel()
-	c := rogueCluster(t)
+	c := rogueCluster(t, shortTimeouts)
 	serveManners(t, c, "c", manners{hello: hello{ProtocolMin: 1, ProtocolMax: 1, Instance: NewInstanceID()}, deaf: true})
 	c.startAll("a", "b")
 	c.settled(2, "a", "a", "b")
@@ -513,7 +518,7 @@ func TestFlood(t *testing.T) {
 // Slow reading of a hello is bounded in time, too.
 func TestSlowHello(t *testing.T) {
 	t.Parallel()
-	c := rogueCluster(t)
+	c := rogueCluster(t, shortTimeouts)
 	c.startAll("a")
 	conn := dialTLS(t, c, c.nodes["a"], "c", protoGossip)
 	if _, err := readHello(conn); err != nil {
@@ -597,7 +602,7 @@ func TestNoCallbackAfterStop(t *testing.T) {
 		return false
 	}
 	a.config.Running, a.config.NeedRunning = called, called
-	a.config.Summaries = func() (map[string]JobSummary, bool) { called(""); return nil, false }
+	a.config.Summaries = func() map[string]JobSummary { called(""); return nil }
 	c.node("b", rarely)
 	c.startAll()
 	c.settled(2, "a", "a", "b")

@@ -34,7 +34,7 @@ func TestStartFailsAndRecovers(t *testing.T) {
 	}
 	writeFile(t, a.config.KeyFile, []byte("garbage"))
 	a.prepare()
-	if v := a.View(); v == nil || v.Quorate() || a.ListenAddr() != nil {
+	if v := a.View(); v == nil || v.Quorate() || a.running {
 		t.Error("before its start a node knows something")
 	}
 	if err := a.Start(context.Background()); err == nil || !strings.Contains(err.Error(), "certificates") {
@@ -50,16 +50,13 @@ func TestStartFailsAndRecovers(t *testing.T) {
 	if err := a.Resign(context.Background()); err != nil {
 		t.Error(err)
 	}
-	a.table.update(func(_ *election.Self, s *election.State) { s.Stopping = false })
+	a.table.update(func(s *ownState) { s.Stopping = false })
 	blocker.Close()
 	if err := a.Start(context.Background()); err != nil {
 		t.Fatal(err)
 	}
 	if err := a.Start(context.Background()); err != nil {
 		t.Errorf("started twice: %v", err)
-	}
-	if a.ListenAddr().String() != a.address {
-		t.Errorf("listens at %v", a.ListenAddr())
 	}
 	c.nodes["b"].start()
 	c.settled(2, "a", "a", "b")
@@ -191,8 +188,12 @@ func TestFleet(t *testing.T) {
 	in := 3600.0
 	for _, h := range []string{"a", "b", "c"} {
 		c.node(h, often, func(c *Config) {
-			c.Summaries = func() (map[string]JobSummary, bool) {
-				return map[string]JobSummary{"on-" + h: {Running: true, Enabled: true, ScheduledIn: &in}}, h == "c"
+			c.Summaries = func() map[string]JobSummary {
+				jobs := map[string]JobSummary{"on-" + h: {Running: true, Enabled: true, ScheduledIn: &in}}
+				if h == "c" {
+					jobs["cannot be sent\n"] = JobSummary{}
+				}
+				return jobs
 			}
 		})
 	}
@@ -229,9 +230,9 @@ func TestSlowSummaries(t *testing.T) {
 	c := newTestCluster(t)
 	for _, h := range []string{"a", "b", "c"} {
 		c.node(h, often, func(c *Config) {
-			c.Summaries = func() (map[string]JobSummary, bool) {
+			c.Summaries = func() map[string]JobSummary {
 				<-release
-				return map[string]JobSummary{"job": {Enabled: true}}, false
+				return map[string]JobSummary{"job": {Enabled: true}}
 			}
 		})
 	}

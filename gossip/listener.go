@@ -4,39 +4,49 @@ import (
 	"container/list"
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"io"
 	"net"
 	"net/http"
+	"slices"
 	"sync"
 	"time"
+
+	"golang.org/x/net/netutil"
+
+	"github.com/yacron2/yacron2/internal/notify"
 )
 
 // The bounds of the listener.
 const (
-	handshakeTimeout = 5 * time.Second // TLS and hello
-	maxHandshakes    = 128             // unauthenticated connections; more if there are many peers
-	maxHTTP          = 16              // connections for GET /peer
-	lingerTime       = time.Second
-	lingerBytes      = 64 << 10
-	refusalEvery     = 10 * time.Second // between two log lines about refused clients
+	maxHandshakes = 128 // unauthenticated connections; more if there are many peers
+	maxHTTP       = 16  // connections for GET /peer
+	lingerTime    = time.Second
+	lingerBytes   = 64 << 10
+	refusalEvery  = 10 * time.Second // between two log lines about refused clients
 )
 
-// listener accepts connections and splits them by protocol.
+// listener accepts connections and splits them by protocol. Its Accept returns those for HTTPS.
 type listener struct {
-	m  *Manager
-	ln net.Listener
-
-	gate      gate
-	httpConn  chan net.Conn
-	httpSlots chan struct{}
-	refused   limiter
+	net.Listener
+	m       *Manager
+	gate    gate
+	https   chan net.Conn
+	refused limiter
 }
 
 func newListener(m *Manager, ln net.Listener) *listener {
-	return &listener{
-		m: m, ln: ln, gate: gate{max: max(maxHandshakes, 2*len(m.links))},
-		httpConn: make(chan net.Conn), httpSlots: make(chan struct{}, maxHTTP),
+	return &listener{Listener: ln, m: m, gate: gate{max: max(maxHandshakes, 2*len(m.links))}, https: make(chan net.Conn)}
+}
+
+// Accept returns the next authenticated connection that is not a session.
+func (l *listener) Accept() (net.Conn, error) {
+	select {
+	case conn := <-l.https:
+		return conn, nil
+	case <-l.m.ctx.Done():
+		return nil, net.ErrClosed
 	}
 }
 
@@ -45,17 +55,17 @@ func (l *listener) run(ctx context.Context) {
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	server := l.peerServer()
-	wg.Go(func() { _ = server.Serve(&httpListener{l: l, done: ctx.Done()}) })
+	wg.Go(func() { _ = server.Serve(netutil.LimitListener(l, maxHTTP)) })
 	wg.Go(func() {
 		<-ctx.Done()
-		l.ln.Close()
+		l.Close()
 		l.gate.closeAll()
 		server.Close()
 	})
 	config := l.m.creds.serverConfig(func(cs tls.ConnectionState) error { return l.m.checkNames(cs.PeerCertificates[0]) })
 	var delay time.Duration
 	for {
-		conn, err := l.ln.Accept()
+		conn, err := l.Listener.Accept()
 		if err != nil {
 			if ctx.Err() != nil || errors.Is(err, net.ErrClosed) {
 				return
@@ -75,33 +85,79 @@ func (l *listener) run(ctx context.Context) {
 	}
 }
 
+// serve runs the TLS handshake and passes the connection on. authenticated takes it out of the gate.
 func (l *listener) serve(ctx context.Context, raw net.Conn, config *tls.Config, authenticated func()) {
 	conn := tls.Server(raw, config)
-	hctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
-	err := conn.HandshakeContext(hctx)
-	cancel()
-	if err != nil {
+	ctx, cancel := context.WithTimeout(ctx, l.m.cfg.stallTimeout)
+	defer cancel()
+	if err := conn.HandshakeContext(ctx); err != nil {
 		l.refuse(raw, err)
 		linger(raw)
 		return
 	}
 	if conn.ConnectionState().NegotiatedProtocol == protoGossip {
-		l.m.serveInbound(ctx, conn, authenticated)
-		conn.Close()
-		return
-	}
-	authenticated()
-	select {
-	case l.httpSlots <- struct{}{}:
-	default:
-		conn.Close()
+		l.m.serveInbound(conn, authenticated)
 		return
 	}
 	select {
-	case l.httpConn <- conn: // the server releases the slot
+	case l.https <- conn:
 	case <-ctx.Done():
 		conn.Close()
 	}
+}
+
+// serveInbound runs the accepting end of one session. It calls authenticated after the hello.
+func (m *Manager) serveInbound(conn *tls.Conn, authenticated func()) {
+	defer conn.Close()
+	_ = conn.SetDeadline(time.Now().Add(m.cfg.stallTimeout))
+	instance, err := exchangeHellos(conn, m.cfg.InstanceID, false)
+	if err != nil {
+		m.log.Debug("hello exchange failed", "from", conn.RemoteAddr().String(), "error", sanitize(err.Error()))
+		return
+	}
+	_ = conn.SetDeadline(time.Time{})
+	authenticated()
+	if instance == m.cfg.InstanceID {
+		return // this node dialled itself; the dialling end detects that too
+	}
+	s, err := m.newSession(conn, instance, "")
+	if err != nil {
+		m.log.Warn("cannot start a session", "error", err)
+		return
+	}
+	m.count("session", "accepted")
+	m.registry.add(s)
+	// An incoming session proves that the peer is up, so dial it now.
+	for _, l := range m.links {
+		if s.certified(l.server) {
+			notify.Send(l.kick)
+		}
+	}
+	m.registry.remove(s)
+}
+
+// reverifyInbound closes inbound sessions whose client certificate is no longer accepted.
+func (m *Manager) reverifyInbound() {
+	pool := m.creds.get().pool
+	for _, s := range m.registry.list(func(s *session) bool { return !s.outgoing }) {
+		err := verifyChain(s.chain, pool, "", x509.ExtKeyUsageClientAuth)
+		if err == nil {
+			err = m.checkNames(s.chain[0])
+		}
+		if err != nil {
+			m.log.Warn("closing a peer's session", "from", s.remote, "reason", failureOf(err).Text)
+			s.close(err)
+		}
+	}
+}
+
+// checkNames applies VerifyPeerNames to a client's certificate, which chains to the CA
+// already.
+func (m *Manager) checkNames(leaf *x509.Certificate) error {
+	if !m.cfg.VerifyPeerNames || slices.ContainsFunc(m.links, func(l *link) bool { return leaf.VerifyHostname(l.server) == nil }) {
+		return nil
+	}
+	return &trustError{"its certificate names none of the configured peers"}
 }
 
 // refuse logs why a client was rejected, with a rate limit.
@@ -164,50 +220,6 @@ func (g *gate) closeAll() {
 	}
 }
 
-// limiter rate-limits an event and counts the suppressed occurrences.
-type limiter struct {
-	mu   sync.Mutex
-	last time.Time
-	held int
-}
-
-// allow reports whether the event may occur now, and how many were suppressed since the last one.
-func (l *limiter) allow(now time.Time, every time.Duration) (held int, ok bool) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if !l.last.IsZero() && now.Sub(l.last) < every {
-		l.held++
-		return 0, false
-	}
-	held, l.held, l.last = l.held, 0, now
-	return held, true
-}
-
-// reset allows the next event immediately.
-func (l *limiter) reset() {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.last, l.held = time.Time{}, 0
-}
-
-// httpListener hands the HTTPS connections to the HTTP server.
-type httpListener struct {
-	l    *listener
-	done <-chan struct{}
-}
-
-func (h *httpListener) Accept() (net.Conn, error) {
-	select {
-	case conn := <-h.l.httpConn:
-		return conn, nil
-	case <-h.done:
-		return nil, net.ErrClosed
-	}
-}
-
-func (h *httpListener) Close() error   { return nil }
-func (h *httpListener) Addr() net.Addr { return h.l.ln.Addr() }
-
 // peerServer serves GET /peer.
 func (l *listener) peerServer() *http.Server {
 	mux := http.NewServeMux()
@@ -224,10 +236,5 @@ func (l *listener) peerServer() *http.Server {
 		IdleTimeout:       30 * time.Second,
 		MaxHeaderBytes:    8 << 10,
 		ErrorLog:          traceLogger(l.m.log),
-		ConnState: func(_ net.Conn, state http.ConnState) {
-			if state == http.StateClosed {
-				<-l.httpSlots
-			}
-		},
 	}
 }

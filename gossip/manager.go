@@ -2,10 +2,9 @@ package gossip
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
-	"net"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -16,7 +15,6 @@ import (
 	"golang.org/x/sync/singleflight"
 
 	"github.com/yacron2/yacron2/election"
-	"github.com/yacron2/yacron2/internal/bind"
 	"github.com/yacron2/yacron2/internal/notify"
 )
 
@@ -29,41 +27,38 @@ type Manager struct {
 	creds    *credentials
 	table    *table
 	registry *registry
+	links    []*link
 	voter    *Voter
 	jobs     atomic.Pointer[jobSet]
 	ranHere  sync.Map // set of the oneShot values passed to MarkRebootRan
-	links    []*link
 
-	dials, exchanges *slots
+	dials, exchanges slots
 
-	interval  atomic.Int64 // time.Duration from one scheduled round to the next
-	turn      int          // selects the peer for the next full exchange; used by runRounds only
-	clockTurn int          // the link whose clock is read next
-
-	updates     chan struct{}
-	dirty       chan struct{} // wakes watch
-	announceDue chan struct{} // wakes announce
-	retuned     chan struct{} // the interval has changed
+	interval  atomic.Int64  // time.Duration from one scheduled round to the next
+	retuned   chan struct{} // the interval has changed
+	turn      int           // selects the peer for the next full exchange; used by runRounds only
+	clockTurn int           // the link whose clock is read next
+	updates   chan struct{}
 
 	life    sync.Mutex // serialises Start and Stop
 	stopped bool
-	ln      net.Listener // nil before Start
-	cancel  context.CancelFunc
-	wg      sync.WaitGroup // the goroutines of Start
+	ctx     context.Context // ends all goroutines and sessions
+	cancel  context.CancelCauseFunc
+
+	gate    sync.Mutex
+	running bool           // written with life and gate held
+	wg      sync.WaitGroup // the goroutines of Start, and the calls between enter and leave
 
 	transport  *transport
 	broadcasts *memberlist.TransmitLimitedQueue
 	members    *memberlist.Memberlist
 
-	pushing  sync.Mutex         // held during a push
-	nextPush singleflight.Group // the push that has not begun yet
+	pushing     sync.Mutex         // held during a push
+	nextPush    singleflight.Group // the push that has not begun yet
+	summaries   atomic.Pointer[snapshot]
+	summarizing singleflight.Group
 
-	gate      sync.RWMutex // held for reading while a call needs the running parts
-	open      bool
-	requests  sync.WaitGroup
-	local     localState
-	expiryLog limiter
-	storeLog  limiter
+	expiryLog, storeLog limiter
 }
 
 // jobSet is the part of the configuration that a reload replaces.
@@ -82,6 +77,8 @@ func newJobSet(id string, leaderJobs []string) *jobSet {
 
 // The reasons for which the manager ends a session or refuses a call.
 var (
+	errStopped         = errors.New("this node is stopping")
+	errReplaced        = errors.New("replaced by a newer session")
 	errTooManySessions = errors.New("too many sessions of this kind")
 	// ErrStopped is returned by Start after Stop: make a new Manager.
 	ErrStopped = errors.New("the gossip manager has been stopped")
@@ -93,59 +90,25 @@ func New(cfg Config) (*Manager, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
 	}
-	cfg.Peers = slices.Clone(cfg.Peers)
-	if cfg.InstanceID == "" {
-		cfg.InstanceID = NewInstanceID()
-	}
-	if cfg.Logger == nil {
-		cfg.Logger = hclog.NewNullLogger()
-	}
-	if cfg.Metrics == nil {
-		cfg.Metrics = &metrics.BlackholeSink{}
-	}
-	if cfg.Now == nil {
-		cfg.Now = time.Now
-	}
-	if cfg.Met == nil {
-		cfg.Met = func(string) {}
-	}
-	if cfg.listen == nil {
-		cfg.listen = listenTCP
-	}
-	if cfg.dial == nil {
-		cfg.dial = new(net.Dialer).DialContext
-	}
+	cfg.setDefaults()
 	m := &Manager{
-		cfg: cfg, log: cfg.Logger.Named("gossip"),
-		dials: newSlots(maxDials), exchanges: newSlots(maxExchanges),
-		creds:   &credentials{caFile: cfg.CAFile, certFile: cfg.CertFile, keyFile: cfg.KeyFile},
-		updates: make(chan struct{}, 1), dirty: make(chan struct{}, 1), announceDue: make(chan struct{}, 1),
-		retuned: make(chan struct{}, 1),
+		cfg: cfg, log: cfg.Logger.Named("gossip"), creds: cfg.credentials(), voter: cfg.Voter,
+		dials: make(slots, maxDials), exchanges: make(slots, maxExchanges),
+		updates: make(chan struct{}, 1), retuned: make(chan struct{}, 1),
 	}
+	m.summaries.Store(&snapshot{})
 	m.interval.Store(int64(cfg.Interval))
 	m.jobs.Store(newJobSet(cfg.JobSetID, cfg.LeaderJobs))
-	if m.voter = cfg.Voter; m.voter == nil {
-		var err error
-		if m.voter, err = NewVoter(nil); err != nil {
-			return nil, err
-		}
-		m.voter.wall = cfg.Now
+	if m.voter == nil {
+		m.voter = newVoter(cfg.Now)
 	}
 	m.voter.setJobSet(cfg.JobSetID)
-	m.table = newTable(&m.cfg, m.voter.advertised, m.changed)
-	m.registry = &registry{table: m.table, onCount: m.countSessions}
+	m.table = newTable(&cfg, m.voter.advertised)
 	for i, host := range cfg.Peers {
 		m.links = append(m.links, newLink(m, i, host))
 	}
+	m.registry = &registry{links: m.links, onCount: m.countSessions}
 	return m, nil
-}
-
-func listenTCP(addr string) (net.Listener, error) { return net.Listen(bind.TCP(addr)) }
-
-// changed is called after every change of the table, with its lock held.
-func (m *Manager) changed() {
-	notify.Send(m.dirty)
-	notify.Send(m.announceDue)
 }
 
 // Start loads the certificates, binds the listener and joins the cluster. After an
@@ -156,7 +119,7 @@ func (m *Manager) Start(ctx context.Context) error {
 	switch {
 	case m.stopped:
 		return ErrStopped
-	case m.ln != nil:
+	case m.running:
 		return nil
 	}
 	if err := ctx.Err(); err != nil {
@@ -172,9 +135,9 @@ func (m *Manager) Start(ctx context.Context) error {
 	if err := m.startMembers(); err != nil {
 		return errors.Join(fmt.Errorf("start memberlist: %w", err), ln.Close())
 	}
-	m.ln = ln
-	m.setOpen(true)
-	ctx, m.cancel = context.WithCancel(context.WithoutCancel(ctx))
+	ctx, m.cancel = context.WithCancelCause(context.WithoutCancel(ctx))
+	m.ctx = ctx
+	m.setRunning(true)
 	m.wg.Go(func() { newListener(m, ln).run(ctx) })
 	for _, l := range m.links {
 		m.wg.Go(func() { l.run(ctx) })
@@ -182,43 +145,44 @@ func (m *Manager) Start(ctx context.Context) error {
 	m.wg.Go(func() { m.runRounds(ctx) })
 	m.wg.Go(func() { m.announce(ctx) })
 	m.wg.Go(func() { m.watch(ctx) })
-	m.warnAboutSize()
+	if n := len(m.links) + 1; m.cfg.ElectLeader && n > 2 && n%2 == 0 {
+		m.log.Warn("an even number of nodes tolerates no more failures than one node less", "size", n)
+	}
 	m.log.Info("gossip started", "node", m.cfg.NodeName, "instance", m.cfg.InstanceID,
 		"listen", ln.Addr().String(), "peers", len(m.cfg.Peers))
 	return nil
 }
 
-// startMembers creates memberlist with this package's transport.
-func (m *Manager) startMembers() (err error) {
-	m.transport = newTransport(m.cfg.InstanceID, m.registry, m.count)
-	m.broadcasts = &memberlist.TransmitLimitedQueue{RetransmitMult: 2, NumNodes: func() int { return len(m.links) + 1 }}
-	d := delegate{m}
+// newSession starts a session after the hello. host is the configured peer that was dialled; "" if inbound.
+func (m *Manager) newSession(conn *tls.Conn, instance, host string) (*session, error) {
+	keepAlive := time.Second // the view depends on outgoing sessions, so a dead peer must be detected quickly
+	if host == "" {
+		keepAlive = m.cfg.inboundKeepAlive
+	}
+	return startSession(m.ctx, sessionConfig{
+		conn: conn, instance: instance, outgoing: host != "", host: host, chain: conn.ConnectionState().PeerCertificates,
+		keepAlive: pingInterval(len(m.links), keepAlive), log: m.log, onPacket: m.transport.deliver, onStream: m.serveStream,
+	})
+}
 
-	c := memberlist.DefaultLANConfig()
-	c.Name = m.cfg.InstanceID
-	c.Transport = m.transport
-	c.BindPort, c.AdvertisePort = labelPort, labelPort
-	c.TCPTimeout = m.cfg.ConnectTimeout
-	c.ProbeInterval = pingInterval(len(m.links), probeInterval)
-	c.ProbeTimeout = pingInterval(len(m.links), probeTimeout)
-	c.SuspicionMult = 2
-	c.RetransmitMult = 2
-	c.AwarenessMaxMultiplier = 1 // slower probes would only delay a question to the member itself
-	c.PushPullInterval = 0       // every exchange is a link's
-	c.GossipInterval = gossipInterval
-	c.GossipToTheDeadTime = 5 * time.Second
-	c.EnableCompression = false
-	c.RequireNodeNames = true
-	c.Delegate, c.Events, c.Alive = d, d, d
-	c.LogOutput, c.Logger = nil, traceLogger(m.log.Named("memberlist"))
-	m.members, err = memberlist.Create(c)
-	return err
+// serveStream serves a stream that a peer opened.
+func (m *Manager) serveStream(kind byte, stream *muxStream) {
+	switch kind {
+	case kindMemberlist:
+		m.transport.deliverStream(stream)
+	case kindRequest:
+		m.serveRequest(stream)
+	case kindClock:
+		m.serveClock(stream)
+	default:
+		stream.Close()
+	}
 }
 
 // Resign announces that this node is stopping, so that leadership moves immediately. It returns when all
 // reachable peers have been notified or ctx ends. The node continues to answer and vote.
 func (m *Manager) Resign(ctx context.Context) error {
-	m.table.update(func(_ *election.Self, s *election.State) { s.Stopping = true })
+	m.table.update(func(s *ownState) { s.Stopping = true })
 	return m.push(ctx)
 }
 
@@ -233,13 +197,11 @@ func (m *Manager) Stop(ctx context.Context) error {
 	}
 	m.life.Lock()
 	defer m.life.Unlock()
-	if m.ln != nil && !m.stopped {
+	if m.running {
 		if ctx.Err() == nil {
 			if err := m.members.Leave(leaveTimeout); err != nil {
 				m.log.Debug("cannot broadcast leave message", "error", err)
 			}
-			m.transport.probes.refuse()
-			m.transport.probes.wait(leaveTimeout / 10) // normally answered immediately
 		}
 		m.halt()
 		m.log.Info("left the cluster", "node", m.cfg.NodeName)
@@ -248,62 +210,40 @@ func (m *Manager) Stop(ctx context.Context) error {
 	return resignErr
 }
 
-// leaveTimeout limits the wait for memberlist to broadcast the leave message.
-const leaveTimeout = 500 * time.Millisecond
-
 // halt stops everything without notifying the peers. m.life is held.
 func (m *Manager) halt() {
 	m.table.close()
-	m.setOpen(false)
-	m.transport.probes.refuse()
-	m.cancel()
+	m.setRunning(false)
+	m.cancel(errStopped)
 	if err := m.members.Shutdown(); err != nil {
 		m.log.Debug("memberlist did not shut down cleanly", "error", err)
 	}
-	for _, s := range m.registry.list(func(*session) bool { return true }) {
-		s.close(errStopped)
-	}
 	m.wg.Wait()
-	m.requests.Wait()
-	m.transport.probes.wait(m.transport.probes.life)
 }
 
-func (m *Manager) setOpen(open bool) {
+func (m *Manager) setRunning(running bool) {
 	m.gate.Lock()
 	defer m.gate.Unlock()
-	m.open = open
+	m.running = running
 }
 
-// enter reports whether the running parts may be used; leave must follow if so.
+// enter reports whether the manager is running. If so, Stop waits until leave is called.
 func (m *Manager) enter() bool {
-	m.gate.RLock()
-	defer m.gate.RUnlock()
-	if m.open {
-		m.requests.Add(1)
+	m.gate.Lock()
+	defer m.gate.Unlock()
+	if m.running {
+		m.wg.Add(1)
 	}
-	return m.open
+	return m.running
 }
 
-func (m *Manager) leave() { m.requests.Done() }
+func (m *Manager) leave() { m.wg.Done() }
 
 // View returns the newest snapshot; it is never nil.
 func (m *Manager) View() *election.View { return m.table.view() }
 
 // Updates is signalled, never blocking and coalesced, after the view has changed.
 func (m *Manager) Updates() <-chan struct{} { return m.updates }
-
-// ListenAddr returns the address on which peers are served; nil before Start.
-func (m *Manager) ListenAddr() net.Addr {
-	m.life.Lock()
-	defer m.life.Unlock()
-	if m.ln == nil {
-		return nil
-	}
-	return m.ln.Addr()
-}
-
-// InstanceID returns the id of this process in the cluster.
-func (m *Manager) InstanceID() string { return m.cfg.InstanceID }
 
 // RebootRan reports whether the job's @reboot one-shot is known to have run under the
 // current job-set id. A grant to this process alone does not count: it has yet to run.
@@ -322,10 +262,15 @@ type oneShot struct{ jobSetID, job string }
 func (m *Manager) MarkRebootRan(ctx context.Context, job string) error {
 	id := m.jobs.Load().id
 	m.ranHere.Store(oneShot{id, job}, struct{}{})
-	if m.voter.learnRan(id, []string{job}, nil) {
+	m.learnRan(id, []string{job}, nil)
+	return m.push(ctx)
+}
+
+// learnRan records one-shots as run, with their holders if known, and advertises them.
+func (m *Manager) learnRan(jobSetID string, jobs []string, holders map[string]string) {
+	if m.voter.learnRan(jobSetID, jobs, holders) {
 		m.table.refresh()
 	}
-	return m.push(ctx)
 }
 
 // SetJobSet replaces the job-set id and the names of the enabled Leader jobs, as a
@@ -333,7 +278,7 @@ func (m *Manager) MarkRebootRan(ctx context.Context, job string) error {
 func (m *Manager) SetJobSet(id string, leaderJobs []string) {
 	m.jobs.Store(newJobSet(id, leaderJobs))
 	m.voter.setJobSet(id)
-	m.table.update(func(self *election.Self, s *election.State) { self.JobSetID, s.JobSetID = id, id })
+	m.table.update(func(s *ownState) { s.JobSetID = id })
 	for _, l := range m.links {
 		notify.Send(l.want)
 	}
@@ -349,46 +294,26 @@ func (m *Manager) Retune(interval time.Duration, driftAfter int) error {
 	if m.interval.Swap(int64(interval)) != int64(interval) {
 		notify.Send(m.retuned)
 	}
-	m.table.update(func(self *election.Self, _ *election.State) { self.DriftAfter = driftAfter })
+	m.table.update(func(s *ownState) { s.driftAfter = driftAfter })
 	return nil
 }
 
 // SetTags replaces the tags of this node while the manager runs, and notifies the peers.
 func (m *Manager) SetTags(tags []string) {
-	m.table.update(func(_ *election.Self, s *election.State) { s.Tags = tags })
+	m.table.update(func(s *ownState) { s.Tags = tags })
 }
 
-// ReloadCertificates checks the certificate files now and renews the sessions if they changed. If the
-// files are unusable, it changes nothing and returns an error.
-func (m *Manager) ReloadCertificates() error {
-	if m.creds.get() == nil {
-		return nil // Start will read them
-	}
-	changed, err := m.creds.refresh()
-	if err != nil {
-		return fmt.Errorf("cluster certificates: %w", err)
-	}
-	if changed {
-		m.log.Info("the cluster certificates have changed; renewing all sessions")
-		for _, l := range m.links {
-			notify.Send(l.renew)
-		}
-	}
-	return nil
+func (m *Manager) count(name ...string) {
+	m.cfg.Metrics.IncrCounter(metricKey(name...), 1)
 }
 
-// CertificateExpiry returns the expiry of this node's current certificate and the earliest expiry of its
-// trusted CAs. Both are zero before Start.
-func (m *Manager) CertificateExpiry() (own, authority time.Time) {
-	if c := m.creds.get(); c != nil && c.cert.Leaf != nil {
-		return c.cert.Leaf.NotAfter, c.poolExpiry
-	}
-	return time.Time{}, time.Time{}
+// sample records the time since began, in milliseconds.
+func (m *Manager) sample(began time.Time, name ...string) {
+	m.cfg.Metrics.AddSample(metricKey(name...), float32(time.Since(began).Seconds()*1000))
 }
 
-// mergeReboots records the one-shots that a peer with the same job set reports as run.
-func (m *Manager) mergeReboots(r *election.Report) {
-	if r.JobSetID == m.jobs.Load().id && m.voter.learnRan(r.JobSetID, r.RanRebootJobs, r.RebootHolders) {
-		m.table.refresh()
-	}
+func (m *Manager) countSessions(direction string, n int) {
+	m.cfg.Metrics.SetGaugeWithLabels(metricKey("sessions"), float32(n), []metrics.Label{{Name: "direction", Value: direction}})
 }
+
+func metricKey(name ...string) []string { return append([]string{"yacron2", "gossip"}, name...) }

@@ -1,64 +1,123 @@
 package gossip
 
-import "time"
+import (
+	"context"
+	"sync"
+	"time"
 
-// Limits on extra exchanges with one peer. Agreement after a change takes a few of them in a
-// row; a peer that announces new versions all the time gets one per paceEvery.
-const (
-	paceGap   = 2 * time.Millisecond // between two
-	paceBurst = 20                   // in a row
-	paceEvery = 100 * time.Millisecond
-	// These values apply with up to pacePeers peers. With more, the intervals grow in
-	// proportion, so that the work of a node does not, and one exchange covers more changes.
-	pacePeers = 8
+	"golang.org/x/time/rate"
 )
 
-// pace is a token bucket that limits extra exchanges. It starts full.
-type pace struct {
-	gap, every time.Duration
-	burst      int
+const (
+	// pacePeers is the number of peers above which intervals grow in proportion. The work of a node then stays
+	// the same, and one exchange covers more changes.
+	pacePeers = 8
+	// pingPeers is the same for pings and clock measurements, which are the cost of an idle node.
+	pingPeers = 24
+	// viewGap is the minimum interval between background view updates, scaled by perExtraPeers. Computing a
+	// view is quadratic in the number of peers.
+	viewGap = 20 * time.Millisecond
+)
 
-	full time.Time // when the bucket is full again
-	last time.Time // the newest exchange of any kind
+// paceInterval returns d for up to pacePeers peers, and proportionally more above that.
+func paceInterval(peers int, d time.Duration) time.Duration {
+	return max(d, d*time.Duration(peers)/pacePeers)
 }
-
-// paceFactor returns the factor by which intervals grow with the number of peers; at least 1.
-func paceFactor(peers int) float64 { return max(float64(peers)/pacePeers, 1) }
-
-// perExtraPeers returns d for each pacePeers peers after the first ones: 0 in a small cluster.
-func perExtraPeers(peers int, d time.Duration) time.Duration {
-	return time.Duration((paceFactor(peers) - 1) * float64(d))
-}
-
-// pingPeers is the number of peers above which each is pinged, and its clock read, less often, so that
-// the cost of an idle node stays the same.
-const pingPeers = 24
 
 // pingInterval returns d for up to pingPeers peers, and proportionally more above that.
 func pingInterval(peers int, d time.Duration) time.Duration {
 	return max(d, d*time.Duration(peers)/pingPeers)
 }
 
-func newPace(peers int) pace {
-	share := paceFactor(peers)
-	return pace{
-		gap:   paceGap + perExtraPeers(peers, viewGap),
-		every: time.Duration(share * float64(paceEvery)),
-		burst: max(int(paceBurst/share), 4),
+// perExtraPeers returns d for each pacePeers peers after the first ones: 0 in a small cluster.
+func perExtraPeers(peers int, d time.Duration) time.Duration { return paceInterval(peers, d) - d }
+
+// Limits on extra exchanges with one peer. Agreement after a change takes a few of them in a
+// row; a peer that announces new versions all the time gets one per paceEvery.
+const (
+	paceBurst = 20
+	paceEvery = 100 * time.Millisecond
+)
+
+func newPace(peers int) *rate.Limiter {
+	return rate.NewLimiter(rate.Every(paceInterval(peers, paceEvery)), max(paceBurst*pacePeers/max(peers, pacePeers), 4))
+}
+
+// paceGap returns the least time between two exchanges with one peer, and between two announcements.
+func paceGap(peers int) time.Duration { return 2*time.Millisecond + perExtraPeers(peers, viewGap) }
+
+// How many dials and exchanges run at a time, and for how long each of them counts.
+const (
+	maxDials      = 8
+	slotConnect   = time.Second     // until there is a connection
+	slotHandshake = 5 * time.Second // from then on
+
+	maxExchanges = 8
+	slotExchange = 2 * time.Second
+)
+
+// slots limits concurrent operations. Handshakes use CPU at both ends: started all at once, none might
+// finish in time on a slow machine. A slow operation continues without its slot, so that unresponsive
+// peers do not block others.
+type slots chan struct{}
+
+// acquire waits for a slot, which must be released and is lost after d. It returns nil if done is closed
+// first.
+func (s slots) acquire(done <-chan struct{}, d time.Duration) *slot {
+	select {
+	case s <- struct{}{}:
+		free := sync.OnceFunc(func() { <-s })
+		return &slot{time.AfterFunc(d, free), free}
+	case <-done:
+		return nil
 	}
 }
 
-// wait returns how long the next extra exchange has to wait.
-func (p *pace) wait(now time.Time) time.Duration {
-	token := p.full.Add(-time.Duration(p.burst-1) * p.every)
-	return max(token.Sub(now), p.last.Add(p.gap).Sub(now), 0)
+type slot struct {
+	timer *time.Timer
+	free  func()
 }
 
-// ran records an exchange. An extra one consumes a token.
-func (p *pace) ran(now time.Time, extra bool) {
-	p.last = now
-	if extra {
-		debt := max(p.full.Sub(now), 0) + p.every
-		p.full = now.Add(min(debt, time.Duration(p.burst)*p.every))
+// extend keeps the slot for d from now on, unless it is lost already.
+func (x *slot) extend(d time.Duration) { x.timer.Reset(d) }
+
+func (x *slot) release() {
+	x.timer.Stop()
+	x.free()
+}
+
+// limiter rate-limits a log message and counts the suppressed ones.
+type limiter struct {
+	mu   sync.Mutex
+	last time.Time
+	held int
+}
+
+// allow reports whether the message may be logged now, and how many were suppressed since the last one.
+func (l *limiter) allow(now time.Time, every time.Duration) (held int, ok bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if now.Sub(l.last) < every {
+		l.held++
+		return 0, false
+	}
+	held, l.held, l.last = l.held, 0, now
+	return held, true
+}
+
+// reset allows the next message immediately.
+func (l *limiter) reset() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.last, l.held = time.Time{}, 0
+}
+
+// sleep waits for d and returns false if ctx ends first.
+func sleep(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+		return true
+	case <-ctx.Done():
+		return false
 	}
 }

@@ -1,58 +1,74 @@
 package gossip
 
 import (
+	"context"
 	"testing"
+	"testing/synctest"
 	"time"
 
-	"pgregory.net/rapid"
+	"golang.org/x/time/rate"
 )
 
-// Whatever the requests, exchanges keep their distance, and in the long run there are
-// no more than the steady few; after a quiet time a burst is free again.
+// In the long run a node makes a limited number of extra exchanges, however many peers it has. After a quiet
+// time a burst is free again.
 func TestPace(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		peers := rapid.SampledFrom([]int{1, 2, pacePeers, pacePeers + 1, 24, 100, maxPeers}).Draw(t, "peers")
+	for _, peers := range []int{1, 2, pacePeers, pacePeers + 1, 24, 100, maxPeers} {
 		p := newPace(peers)
-		if peers <= pacePeers && (p.gap != paceGap || p.every != paceEvery || p.burst != paceBurst) {
-			t.Fatalf("%d peers: %+v", peers, p)
+		if peers <= pacePeers && (paceGap(peers) != 2*time.Millisecond || p.Limit() != rate.Every(paceEvery) || p.Burst() != paceBurst) {
+			t.Errorf("%d peers: gap %v, %v a second, burst %d", peers, paceGap(peers), p.Limit(), p.Burst())
 		}
-		if all := float64(peers) / p.every.Seconds(); all > pacePeers/paceEvery.Seconds()*1.001 {
-			t.Fatalf("%v exchanges a second with %d peers", all, peers)
+		if all := float64(peers) * float64(p.Limit()); all > pacePeers/paceEvery.Seconds()*1.001 {
+			t.Errorf("%v exchanges a second with %d peers", all, peers)
 		}
-		start := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
-		now, last, runs := start, time.Time{}, 0
-		for range rapid.IntRange(1, 300).Draw(t, "requests") {
-			now = now.Add(time.Duration(rapid.IntRange(0, 60).Draw(t, "ms")) * time.Millisecond)
-			if rapid.IntRange(0, 9).Draw(t, "scheduled") == 0 {
-				p.ran(now, false)
-				last = now
-				continue
+		for _, now := range []time.Time{time.Now(), time.Now().Add(time.Minute)} {
+			if !p.AllowN(now, p.Burst()) || p.AllowN(now, 1) || p.Burst() < 4 {
+				t.Errorf("%d peers: the burst of %d is not the limit", peers, p.Burst())
 			}
-			d := p.wait(now)
-			if d < 0 || d > p.every {
-				t.Fatalf("wait %v", d)
-			}
-			now = now.Add(d)
-			if p.wait(now) > 0 {
-				t.Fatalf("waited %v, and that was not enough", d)
-			}
-			if !last.IsZero() && now.Sub(last) < p.gap {
-				t.Fatalf("only %v after the last", now.Sub(last))
-			}
-			p.ran(now, true)
-			last = now
-			runs++
 		}
-		if most := p.burst + 1 + int(now.Sub(start)/p.every); runs > most {
-			t.Fatalf("%d exchanges in %v", runs, now.Sub(start))
-		}
-		now = now.Add(time.Duration(p.burst+1) * p.every)
-		for range p.burst {
-			now = now.Add(p.gap)
-			if d := p.wait(now); d > 0 {
-				t.Fatalf("after a quiet time: %v", d)
+	}
+}
+
+// A few dials at a time; those that take too long do not count.
+func TestSlots(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		x := make(slots, maxDials)
+		began := time.Now()
+		enter := func(want time.Duration) *slot {
+			t.Helper()
+			u := x.acquire(nil, slotConnect)
+			if took := time.Since(began); took != want {
+				t.Errorf("let in after %v, want %v", took, want)
 			}
-			p.ran(now, true)
+			return u
+		}
+		var first []*slot
+		for range maxDials {
+			first = append(first, enter(0))
+		}
+		ctx, cancel := context.WithTimeout(context.Background(), time.Millisecond)
+		defer cancel()
+		if x.acquire(ctx.Done(), slotConnect) != nil {
+			t.Error("one too many")
+		}
+		first[0].release()
+		connected := enter(time.Millisecond)
+		connected.extend(slotHandshake)
+		// The other first ones never got a connection.
+		for range maxDials - 1 {
+			enter(slotConnect)
+		}
+		first[1].extend(slotHandshake) // too late
+		first[1].release()
+		first[1].release()
+		for range maxDials - 1 {
+			enter(2 * slotConnect)
+		}
+		for range maxDials - 1 {
+			enter(3 * slotConnect)
+		}
+		<-time.After(slotHandshake)
+		if n := len(x); n != 0 {
+			t.Errorf("%d still count", n)
 		}
 	})
 }

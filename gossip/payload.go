@@ -12,8 +12,14 @@ import (
 	"github.com/yacron2/yacron2/election"
 )
 
-// maxRanJobs limits the @reboot jobs reported as run.
-const maxRanJobs = 512
+// Limits on data from peers.
+const (
+	maxNameLen  = 256  // names, ids
+	maxJobLen   = 128  // job names
+	maxErrorLen = 300  // error texts
+	maxSetLen   = 4096 // entries of a list
+	maxRanJobs  = 512  // @reboot jobs reported as run
+)
 
 // wireState is the advertised state, sent through memberlist and served at /peer. Version counts changes
 // to the fields above it; the others are for display.
@@ -33,9 +39,9 @@ type wireState struct {
 	RebootHolders map[string]string `json:"reboot_holders,omitempty"`
 	Stopping      bool              `json:"stopping,omitempty"`
 
-	Version            uint64                 `json:"version"`
-	Summaries          map[string]wireSummary `json:"job_summaries,omitempty"`
-	SummariesTruncated bool                   `json:"job_summaries_truncated"`
+	Version            uint64                `json:"version"`
+	Summaries          map[string]JobSummary `json:"job_summaries,omitempty"`
+	SummariesTruncated bool                  `json:"job_summaries_truncated"`
 }
 
 type wireMember struct {
@@ -99,6 +105,18 @@ func (w wireState) encode() ([]byte, error) {
 		return nil, fmt.Errorf("the state has %d bytes: at most %d may be sent", len(data), maxStateBytes)
 	}
 	return data, nil
+}
+
+// stateJSON returns the advertised state; nil if it is too large.
+func (m *Manager) stateJSON() []byte {
+	own := m.cachedSummaries()
+	w, _ := m.table.reportSince(0)
+	w.Summaries, w.SummariesTruncated = own.jobs, own.truncated
+	data, err := w.encode()
+	if err != nil {
+		m.log.Error("cannot encode node state", "error", err)
+	}
+	return data
 }
 
 // state is the delegate state of a peer, bounded and checked.
@@ -212,4 +230,30 @@ func validNames(list []string, maxLen, maxText int) []string {
 		}
 	}
 	return out
+}
+
+// sanitize makes untrusted text safe for logs and the API. It replaces unprintable characters with
+// question marks and truncates to maxErrorLen characters.
+func sanitize(s string) string {
+	var b strings.Builder
+	n := 0
+	for _, r := range s {
+		if n++; n > maxErrorLen {
+			b.WriteString("…")
+			break
+		}
+		if election.Misleads(r) {
+			r = '?'
+		}
+		b.WriteRune(r)
+	}
+	return b.String()
+}
+
+// text returns s if it has 1 to most printable characters, else "".
+func text(s string, most int) string {
+	if !election.Printable(s, most) {
+		return ""
+	}
+	return s
 }

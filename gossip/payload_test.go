@@ -3,6 +3,7 @@ package gossip
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"math"
 	"reflect"
 	"strings"
@@ -28,7 +29,7 @@ func TestStateRoundTrip(t *testing.T) {
 		"ran":   {Running: true, Last: &LastRun{Outcome: "cancelled", FinishedAt: "2026-03-01T00:00:00Z", Duration: &took, ExitCode: &code}},
 	}
 	w := wireReport(r)
-	w.Version, w.Summaries, w.SummariesTruncated = 7, encodeSummaries(jobs), true
+	w.Version, w.Summaries, w.SummariesTruncated = 7, validSummaries(maps.Clone(jobs)), true
 	data, err := w.encode()
 	if err != nil {
 		t.Fatal(err)
@@ -107,7 +108,7 @@ func TestStateTooLong(t *testing.T) {
 		jobs[fmt.Sprintf("%s-%03d", strings.Repeat("j", maxJobLen-4), i)] = JobSummary{Last: &LastRun{Outcome: "success", FinishedAt: strings.Repeat("9", maxFinishedLen)}}
 	}
 	w := wireReport(election.Report{NodeName: "a"})
-	w.Summaries = encodeSummaries(jobs)
+	w.Summaries = validSummaries(jobs)
 	data, err := w.encode()
 	if err != nil {
 		t.Fatal(err)
@@ -134,7 +135,7 @@ func TestStateTooLong(t *testing.T) {
 
 func TestCapSummaries(t *testing.T) {
 	jobs := map[string]JobSummary{"": {}, "bad\n": {}, strings.Repeat("x", maxJobLen+1): {}, "good": {Enabled: true}}
-	out, truncated := capSummaries(jobs, false)
+	out, truncated := capSummaries(jobs)
 	if len(out) != 1 || !out["good"].Enabled || !truncated {
 		t.Errorf("%v, truncated %v", out, truncated)
 	}
@@ -142,16 +143,13 @@ func TestCapSummaries(t *testing.T) {
 	for i := range maxSummaries + 1 {
 		many[fmt.Sprintf("%04d", i)] = JobSummary{}
 	}
-	out, truncated = capSummaries(many, false)
+	out, truncated = capSummaries(many)
 	if _, last := out[fmt.Sprintf("%04d", maxSummaries)]; len(out) != maxSummaries || last || !truncated {
 		t.Errorf("%d summaries, the last by name among them: %v", len(out), last)
 	}
-	if _, truncated = capSummaries(nil, true); !truncated {
-		t.Error("it was incomplete before, and no longer says so")
-	}
 	bad := math.Inf(1)
-	w := encodeSummaries(map[string]JobSummary{"x": {ScheduledIn: &bad, Last: &LastRun{Outcome: "success", FinishedAt: "\x00", Duration: &bad}}, "y": {Last: &LastRun{Outcome: "odd"}}})
-	if data, err := json.Marshal(w); err != nil || strings.Contains(string(data), "Inf") || w["y"].Last != nil || w["x"].Last.FinishedAt != nil {
+	w := validSummaries(map[string]JobSummary{"x": {ScheduledIn: &bad, Last: &LastRun{Outcome: "success", FinishedAt: "\x00", Duration: &bad}}, "y": {Last: &LastRun{Outcome: "odd"}}})
+	if data, err := json.Marshal(w); err != nil || strings.Contains(string(data), "Inf") || w["y"].Last != nil || w["x"].Last.FinishedAt != "" {
 		t.Errorf("%s, %v", data, err)
 	}
 }

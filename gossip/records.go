@@ -34,7 +34,6 @@ var (
 type Member struct {
 	InstanceID string
 	NodeName   string
-	Host       string // as configured
 }
 
 // Reachable lists the processes that Ask can reach now, one per peer.
@@ -43,12 +42,12 @@ func (m *Manager) Reachable() []Member {
 	seen := map[string]bool{v.InstanceID(): true}
 	var members []Member
 	for _, l := range m.links {
-		instance := m.table.boundInstance(l.row)
+		instance := l.instance()
 		if seen[instance] || m.registry.route(instance) == nil {
 			continue
 		}
 		seen[instance] = true
-		members = append(members, Member{InstanceID: instance, NodeName: nodeName(v, instance), Host: l.host})
+		members = append(members, Member{InstanceID: instance, NodeName: nodeName(v, instance)})
 	}
 	return members
 }
@@ -83,13 +82,11 @@ func (m *Manager) Ask(ctx context.Context, instance string, body json.RawMessage
 
 // askRecords sends one request of Ask over the session.
 func (s *session) askRecords(ctx context.Context, body json.RawMessage) (json.RawMessage, error) {
-	select {
-	case s.asks <- struct{}{}:
-		defer func() { <-s.asks }()
-	case <-ctx.Done():
-		return nil, ctx.Err()
+	if err := s.asks.Acquire(ctx, 1); err != nil {
+		return nil, err
 	}
-	r, err := ask(ctx, s, &request{Type: typeRecords, Records: body})
+	defer s.asks.Release(1)
+	r, err := s.ask(ctx, &request{Type: typeRecords, Records: body})
 	switch {
 	case err != nil:
 		return nil, err

@@ -47,7 +47,7 @@ func TestAsk(t *testing.T) {
 	c.settled(3, "a", "a", "b", "c")
 	a, b := c.nodes["a"], c.nodes["b"]
 	members := a.Reachable()
-	if len(members) != 2 || members[0] != (Member{b.InstanceID(), "b", "b" + testPort}) || members[1].NodeName != "c" {
+	if len(members) != 2 || members[0] != (Member{b.InstanceID(), "b"}) || members[1].NodeName != "c" {
 		t.Fatalf("reachable: %+v", members)
 	}
 	ask := func(body string) (_ string, err error) {

@@ -5,53 +5,66 @@ import (
 	"sync"
 )
 
-// The bounds on inbound sessions.
+// The limits on inbound sessions.
 const (
 	maxInboundEach  = 3  // of one instance: one in use, one being replaced, one dying
 	maxInboundOther = 32 // of instances that no configured host is bound to
 )
 
-// registry holds the open sessions.
+// registry holds the open sessions, and knows which of them belong to configured hosts.
 type registry struct {
-	table *table
+	links []*link
 	// onCount receives the number of sessions, with the lock held.
-	onCount func(outgoing, inbound int)
+	onCount func(direction string, n int)
 
 	mu       sync.Mutex
 	sessions []*session // oldest first
 }
 
-// add registers a session. If that exceeds a limit on inbound sessions, it returns the oldest one under
-// that limit, which the caller must close.
-func (r *registry) add(s *session) (evicted *session) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.sessions = append(r.sessions, s)
-	r.count()
-	if s.outgoing {
-		return nil
+// linksTo returns the links that are bound to the instance: usually one, and none if it is not a configured
+// peer. It takes no lock, because memberlist calls it while holding its own.
+func (r *registry) linksTo(instance string) (links []*link) {
+	for _, l := range r.links {
+		if instance != "" && l.instance() == instance {
+			links = append(links, l)
+		}
 	}
-	limit, alike := maxInboundOther, func(o *session) bool { return !r.table.bound(o.instance) }
-	if r.table.bound(s.instance) {
-		// Sessions of others that send this instance's ID must not replace its own.
-		limit, alike = maxInboundEach, func(o *session) bool { return o.instance == s.instance && r.authentic(o) == r.authentic(s) }
-	}
-	group := slices.DeleteFunc(slices.Clone(r.sessions), func(o *session) bool { return o.outgoing || !alike(o) })
-	if len(group) <= limit {
-		return nil
-	}
-	return group[0]
+	return links
 }
+
+// bound reports whether a configured host is bound to the instance.
+func (r *registry) bound(instance string) bool { return len(r.linksTo(instance)) > 0 }
 
 // authentic reports whether the other end is the instance that a configured host is bound to. An inbound
 // session must show a certificate for that host, or any member could impersonate any other.
 func (r *registry) authentic(s *session) bool {
-	return slices.ContainsFunc(r.table.boundTo(s.instance), func(i int) bool {
-		return s.outgoing || s.certified(r.table.rows[i].certHost)
-	})
+	return slices.ContainsFunc(r.linksTo(s.instance), func(l *link) bool { return s.outgoing || s.certified(l.server) })
 }
 
+// add registers a session. If that exceeds a limit on inbound sessions, it closes the oldest one under
+// that limit.
+func (r *registry) add(s *session) {
+	r.mu.Lock()
+	r.sessions = append(r.sessions, s)
+	r.count()
+	r.mu.Unlock()
+	if s.outgoing {
+		return
+	}
+	limit, alike := maxInboundOther, func(o *session) bool { return !r.bound(o.instance) }
+	if r.bound(s.instance) {
+		// Sessions of others that send this instance's ID must not replace its own.
+		limit, alike = maxInboundEach, func(o *session) bool { return o.instance == s.instance && r.authentic(o) == r.authentic(s) }
+	}
+	group := r.list(func(o *session) bool { return !o.outgoing && alike(o) })
+	for _, o := range group[:max(len(group)-limit, 0)] {
+		o.close(errTooManySessions)
+	}
+}
+
+// remove waits for the end of a session and removes it.
 func (r *registry) remove(s *session) {
+	s.wait()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.sessions = slices.DeleteFunc(r.sessions, func(o *session) bool { return o == s })
@@ -66,13 +79,25 @@ func (r *registry) count() {
 			outgoing++
 		}
 	}
-	r.onCount(outgoing, len(r.sessions)-outgoing)
+	r.onCount("outgoing", outgoing)
+	r.onCount("inbound", len(r.sessions)-outgoing)
+}
+
+// list returns the open sessions that match, oldest first.
+func (r *registry) list(match func(*session) bool) (open []*session) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, s := range r.sessions {
+		if !s.over() && match(s) {
+			open = append(open, s)
+		}
+	}
+	return open
 }
 
 // route returns the newest authentic session to an instance, preferably an outgoing one; nil if there is
 // none.
-func (r *registry) route(instance string) *session {
-	var best *session
+func (r *registry) route(instance string) (best *session) {
 	for _, s := range r.list(func(s *session) bool { return s.instance == instance && r.authentic(s) }) {
 		if best == nil || s.outgoing || !best.outgoing {
 			best = s
@@ -81,20 +106,7 @@ func (r *registry) route(instance string) *session {
 	return best
 }
 
-// list returns the open sessions that match.
-func (r *registry) list(match func(*session) bool) []*session {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	var out []*session
-	for _, s := range r.sessions {
-		if !s.over() && match(s) {
-			out = append(out, s)
-		}
-	}
-	return out
-}
-
-// voters returns one open session that this node dialled per instance.
+// voters returns one open outgoing session per instance.
 func (r *registry) voters() []*session {
 	seen := make(map[string]bool)
 	return r.list(func(s *session) bool {

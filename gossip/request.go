@@ -4,12 +4,13 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"time"
+
+	"github.com/yacron2/yacron2/election"
 )
 
 // The bounds of a request.
@@ -49,35 +50,33 @@ const unknownType = "unknown type of request"
 
 // writeMessage sends v as a 32-bit big-endian length and its JSON.
 func writeMessage(w io.Writer, v any) error {
-	var frame bytes.Buffer
-	frame.Write(make([]byte, 4))
-	e := json.NewEncoder(&frame)
+	var body bytes.Buffer
+	e := json.NewEncoder(&body)
 	e.SetEscapeHTML(false) // it makes texts up to six times as long
 	if err := e.Encode(v); err != nil {
 		return err
 	}
-	n := frame.Len() - 4
-	if n > maxRequest {
-		return fmt.Errorf("a message of %d bytes: at most %d are allowed", n, maxRequest)
+	if body.Len() > maxRequest {
+		return fmt.Errorf("a message of %d bytes: at most %d are allowed", body.Len(), maxRequest)
 	}
-	binary.BigEndian.PutUint32(frame.Bytes(), uint32(n)) //nolint:gosec // at most maxRequest
-	_, err := w.Write(frame.Bytes())
+	_, err := w.Write(appendFrame[uint32](nil, body.Bytes()))
 	return err
 }
 
 // readMessage reads the body of a message.
 func readMessage(r io.Reader) ([]byte, error) { return readFrame[uint32](r, "a message", maxRequest) }
 
-// ask sends one request over a session and waits for the answer.
-func ask(ctx context.Context, s *session, q *request) (*response, error) {
+// ask sends one request and waits for the answer, at most for requestTimeout.
+func (s *session) ask(ctx context.Context, q *request) (*response, error) {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
 	stream, err := s.open(kindRequest)
 	if err != nil {
 		return nil, err
 	}
 	defer stream.Close()
 	stream.budget = maxRequest + 4
-	stop := context.AfterFunc(ctx, func() { _ = stream.SetDeadline(time.Unix(1, 0)) })
-	defer stop()
+	defer interruptAfter(ctx, stream)()
 	if err := writeMessage(stream, q); err != nil {
 		return nil, cmp.Or(ctx.Err(), s.explain(err))
 	}
@@ -96,4 +95,54 @@ func ask(ctx context.Context, s *session, q *request) (*response, error) {
 		return nil, ErrUnsupported
 	}
 	return nil, errors.New(sanitize(r.Error))
+}
+
+// serveRequest answers the request on a stream that the peer opened.
+func (m *Manager) serveRequest(stream *muxStream) {
+	defer stream.Close()
+	s := stream.session
+	ctx, cancel := context.WithTimeout(s.ctx, requestTimeout)
+	defer cancel()
+	if s.requests.Acquire(ctx, 1) != nil {
+		return
+	}
+	defer s.requests.Release(1)
+	stream.budget = maxRequest + 4
+	_ = stream.SetDeadline(time.Now().Add(requestTimeout))
+	if err := writeMessage(stream, m.answer(s, stream)); err != nil {
+		m.log.Debug("cannot send response", "instance", s.instance, "error", sanitize(err.Error()))
+	}
+}
+
+// answer handles one request. It refuses sessions that do not belong to a configured host.
+func (m *Manager) answer(s *session, stream *muxStream) *response {
+	if !m.registry.authentic(s) {
+		return &response{Answer: &wireAnswer{Refusal: string(election.RefusedUnbound)}}
+	}
+	body, err := readMessage(stream)
+	if err != nil {
+		return &response{Error: "incomplete request"}
+	}
+	var q request
+	if json.Unmarshal(body, &q) != nil {
+		return &response{Error: "malformed request"}
+	}
+	switch q.Type {
+	case typeClaim:
+		r, err := decodeClaim(q.Claim, s.instance)
+		if err != nil {
+			return &response{Error: err.Error()}
+		}
+		answers := m.vote(r, m.View().ConflictsWith(s.instance))
+		return &response{Answer: encodeAnswer(r.Firings, answers)}
+	case typeSync:
+		return m.answerSync(s, q.Version)
+	case typeNews:
+		return m.answerNews(q.Version)
+	case typeChanges:
+		return m.answerChanges(q.Version)
+	case typeRecords:
+		return m.answerRecords(s.instance, q.Records)
+	}
+	return &response{Error: unknownType}
 }

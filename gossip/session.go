@@ -2,6 +2,7 @@ package gossip
 
 import (
 	"bufio"
+	"context"
 	"crypto/x509"
 	"errors"
 	"fmt"
@@ -14,6 +15,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/yamux"
+	"golang.org/x/sync/semaphore"
 )
 
 // The kinds of streams, the first byte of each.
@@ -24,180 +26,138 @@ const (
 	kindClock      = 't'
 )
 
-// The bounds of one session.
+// The limits of one session.
 const (
-	packetQueue = 256  // packets waiting to be sent
-	maxPacket   = 2048 // bytes; memberlist fills 1400
-	maxStreams  = 24   // streams that the peer has open at a time
-	kindTimeout = 5 * time.Second
+	packetQueue    = 256       // packets waiting to be sent
+	maxPacket      = 2048      // bytes; memberlist fills 1400
+	maxStreams     = 24        // streams that the peer has open at a time
+	maxStreamBytes = 512 << 10 // read from one stream
+	kindTimeout    = 5 * time.Second
 )
-
-// Keep-alive intervals. The dialling end must detect a dead peer quickly because its view depends on the
-// session; the accepting end only has to clean up. The response timeout is 3 s.
-const (
-	keepAlive        = time.Second
-	keepAliveInbound = 10 * time.Second
-)
-
-// sessionHandler handles incoming packets and streams.
-type sessionHandler interface {
-	handlePacket(s *session, packet []byte)
-	// handleStream serves a stream of kind m, r or t, or passes it to a new owner. The final owner must
-	// close the stream.
-	handleStream(s *session, kind byte, stream *muxStream)
-}
 
 // sessionConfig holds the parameters of startSession.
 type sessionConfig struct {
-	conn     net.Conn // after the hello
-	instance string   // of the other end, from its hello
-	outgoing bool
-	host     string // the configured peer that was dialled; "" if inbound
-	peers    int    // of this node
-	chain    []*x509.Certificate
-	handler  sessionHandler
-	log      hclog.Logger
+	conn      net.Conn // after the hello
+	instance  string   // of the other end, from its hello
+	outgoing  bool
+	host      string // the configured peer that was dialled; "" if inbound
+	chain     []*x509.Certificate
+	keepAlive time.Duration // between two pings; the response timeout is 3 s
+	log       hclog.Logger
+
+	onPacket func(instance string, packet []byte)
+	// onStream serves a stream of any kind but packets, and must make sure that it is closed.
+	onStream func(kind byte, stream *muxStream)
 }
 
 // session is one authenticated connection to one instance: TLS, then yamux.
 type session struct {
 	sessionConfig
-	remote string
-
+	remote  string
 	mux     *yamux.Session
-	calls   calls
 	packets chan []byte
 
-	ended  chan struct{} // closed when the session is over; reason is set before
-	once   sync.Once
-	reason error
-	wg     sync.WaitGroup
-	slots  chan struct{} // one per stream of the peer
-	paired atomic.Bool   // the one packet stream exists
+	ctx   context.Context    // ends with the session; its cause is the reason
+	close func(reason error) // only the first reason counts
+	wg    sync.WaitGroup
 
-	comparing atomic.Bool // the peer's clock is being compared with this node's
+	reads    *semaphore.Weighted // one per read in progress; see awaitReads
+	slots    chan struct{}       // one per stream of the peer
+	requests *semaphore.Weighted // one per request of the peer
+	asks     *semaphore.Weighted // one per request of Manager.Ask
+	claims   *semaphore.Weighted // one per unanswered claim of this node
 
-	requests chan struct{} // one per request of the peer
-	asks     chan struct{} // one per request of Manager.Ask
-	claims   chan struct{} // one per unanswered claim of this node
+	paired    atomic.Bool // the one packet stream exists
+	comparing atomic.Bool // the peer's clock is being measured
 }
 
-// certified reports whether the other end's certificate is valid for a host.
-func (s *session) certified(host string) bool {
-	return len(s.chain) > 0 && s.chain[0].VerifyHostname(host) == nil
-}
-
-// startSession begins the session on an authenticated connection, which it owns from
-// then on. The caller must call wait after the session ended.
-func startSession(c sessionConfig) (*session, error) {
+// startSession starts a session on an authenticated connection, which it then owns. The session ends with
+// ctx at the latest. The caller must call wait.
+func startSession(ctx context.Context, c sessionConfig) (*session, error) {
 	config := yamux.DefaultConfig()
 	config.AcceptBacklog = 2 * maxStreams
 	config.EnableKeepAlive = false
 	config.ConnectionWriteTimeout = 3 * time.Second // also for the answer to a keep-alive
 	config.StreamOpenTimeout = 5 * time.Second
 	config.StreamCloseTimeout = 5 * time.Second
-	config.LogOutput = nil
-	config.Logger = traceLogger(c.log)
+	config.LogOutput, config.Logger = nil, traceLogger(c.log)
 
 	s := &session{
 		sessionConfig: c,
 		remote:        c.conn.RemoteAddr().String(),
-		calls:         calls{streams: make(map[*muxStream]struct{}), idle: make(chan struct{})},
 		packets:       make(chan []byte, packetQueue),
-		ended:         make(chan struct{}),
+		reads:         semaphore.NewWeighted(allReads),
 		slots:         make(chan struct{}, maxStreams),
-
-		requests: make(chan struct{}, maxRequests),
-		asks:     make(chan struct{}, maxAsks),
-		claims:   make(chan struct{}, maxClaims),
+		requests:      semaphore.NewWeighted(maxRequests),
+		asks:          semaphore.NewWeighted(maxAsks),
+		claims:        semaphore.NewWeighted(maxClaims),
 	}
-	newMux, every := yamux.Server, keepAliveInbound
+	s.ctx, s.close = context.WithCancelCause(ctx)
+	awaitReads := sync.OnceFunc(s.awaitReads)
+	conn := newFrameGuard(c.conn, func(err error) {
+		s.close(endReason(err))
+		awaitReads()
+	})
+	newMux := yamux.Server
 	if c.outgoing {
-		newMux, every = yamux.Client, keepAlive
+		newMux = yamux.Client
 	}
 	var err error
-	if s.mux, err = newMux(newFrameGuard(c.conn, s.calls.release), config); err != nil {
+	if s.mux, err = newMux(conn, config); err != nil {
+		s.close(err)
 		return nil, errors.Join(err, c.conn.Close())
 	}
 	s.wg.Go(s.accept)
+	s.wg.Go(s.ping)
 	if c.outgoing {
 		s.wg.Go(s.openPackets)
 	}
-	s.wg.Go(func() { s.keepAlive(pingInterval(c.peers, every)) })
+	s.wg.Go(func() {
+		<-s.ctx.Done()
+		awaitReads()
+		s.mux.Close()
+	})
 	return s, nil
 }
 
-// keepAlive pings the other end periodically.
-func (s *session) keepAlive(every time.Duration) {
-	for {
-		select {
-		case <-s.ended:
-			return
-		case <-time.After(every):
-		}
-		if _, err := s.mux.Ping(); err != nil {
-			if !s.mux.IsClosed() {
-				s.close(endReason(yamux.ErrKeepAliveTimeout))
-			}
-			return
-		}
+// allReads is the capacity of session.reads, which is never reached.
+const allReads = math.MaxInt32
+
+// awaitReads waits for the reads that the end of the session has interrupted. It must precede the shutdown
+// of yamux, during which a blocked read becomes a busy loop. On a machine with few processors that delays
+// other sessions beyond their timeouts. The wait is limited, because a read can block writing to the peer.
+func (s *session) awaitReads() {
+	ctx, cancel := context.WithTimeout(context.Background(), 100*time.Millisecond)
+	defer cancel()
+	if s.reads.Acquire(ctx, allReads) == nil {
+		s.reads.Release(allReads)
 	}
 }
 
-// close ends the session for the given reason; only the first one counts.
-func (s *session) close(reason error) {
-	s.once.Do(func() {
-		s.reason = reason
-		s.calls.release()
-		close(s.ended) // first, because Close can block for seconds on an unresponsive peer
-		s.mux.Close()
-	})
-}
+// wait returns when the session and all of its goroutines have ended.
+func (s *session) wait() { s.wg.Wait() }
 
-// fail ends the session because of one of its streams. If the session has ended
-// already, that is why the stream failed, and accept knows the reason.
+// over reports whether the session has ended.
+func (s *session) over() bool { return s.ctx.Err() != nil }
+
+// certified reports whether the other end's certificate is valid for a host.
+func (s *session) certified(host string) bool { return s.chain[0].VerifyHostname(host) == nil }
+
+// fail ends the session after an error of a stream or ping. If yamux has shut down, that caused the error,
+// and accept knows the reason.
 func (s *session) fail(err error) {
-	if !s.closing() {
+	if !s.mux.IsClosed() {
 		s.close(endReason(err))
 	}
 }
 
-// closing reports whether the session has ended or is about to.
-func (s *session) closing() bool { return s.calls.ended() || s.mux.IsClosed() }
-
-// wait returns when the session has ended and all of its goroutines have.
-func (s *session) wait() {
-	<-s.ended
-	s.wg.Wait()
-}
-
-// over reports whether the session has ended.
-func (s *session) over() bool {
-	select {
-	case <-s.ended:
-		return true
-	default:
-		return false
+// explain replaces the error of a stream by the reason for the end of its session, if that has ended.
+func (s *session) explain(err error) error {
+	if s.over() || s.mux.IsClosed() {
+		<-s.ctx.Done() // follows at once
+		return context.Cause(s.ctx)
 	}
-}
-
-// accept hands out the streams of the peer until the session ends.
-func (s *session) accept() {
-	for {
-		st, err := s.mux.AcceptStream()
-		if err != nil {
-			s.close(endReason(err))
-			return
-		}
-		select {
-		case s.slots <- struct{}{}:
-		default: // more than a well-behaved peer ever has open
-			st.Close()
-			continue
-		}
-		stream := s.newStream(st, sync.OnceFunc(func() { <-s.slots }))
-		s.wg.Go(func() { s.serve(stream) })
-	}
+	return err
 }
 
 // endReason converts yamux errors to readable messages.
@@ -214,27 +174,47 @@ func endReason(err error) error {
 	return fmt.Errorf("session failed: %w", err)
 }
 
+// ping sends keep-alives until the session ends.
+func (s *session) ping() {
+	for sleep(s.ctx, s.keepAlive) {
+		if _, err := s.mux.Ping(); err != nil {
+			s.fail(yamux.ErrKeepAliveTimeout)
+		}
+	}
+}
+
+// accept serves the streams of the peer until the session ends.
+func (s *session) accept() {
+	for {
+		st, err := s.mux.AcceptStream()
+		if err != nil {
+			s.close(endReason(err))
+			return
+		}
+		select {
+		case s.slots <- struct{}{}:
+			s.wg.Go(func() { s.serve(s.newStream(st, func() { <-s.slots })) })
+		default: // more than a well-behaved peer ever has open
+			st.Close()
+		}
+	}
+}
+
 // serve reads the kind of a stream and passes it on.
 func (s *session) serve(stream *muxStream) {
 	var kind [1]byte
 	_ = stream.SetReadDeadline(time.Now().Add(kindTimeout))
-	if _, err := io.ReadFull(stream, kind[:]); err != nil {
-		stream.Close()
-		return
-	}
+	_, err := io.ReadFull(stream, kind[:])
 	_ = stream.SetReadDeadline(time.Time{})
-	stream.budget = maxStreamBytes
-	switch kind[0] {
-	case kindPackets:
-		if s.outgoing || s.paired.Swap(true) {
-			stream.Close()
-			return
-		}
-		s.runPackets(stream)
-	case kindMemberlist, kindRequest, kindClock:
-		s.handler.handleStream(s, kind[0], stream)
-	default:
+	switch {
+	case err != nil:
 		stream.Close()
+	case kind[0] != kindPackets:
+		s.onStream(kind[0], stream)
+	case s.outgoing || s.paired.Swap(true):
+		stream.Close()
+	default:
+		s.runPackets(stream)
 	}
 }
 
@@ -252,67 +232,40 @@ func (s *session) open(kind byte) (*muxStream, error) {
 	return stream, nil
 }
 
-// newStream tracks a stream until it is closed.
-func (s *session) newStream(st *yamux.Stream, release func()) *muxStream {
-	stream := &muxStream{Stream: st, calls: &s.calls, budget: maxStreamBytes, release: release}
-	s.calls.add(stream)
-	return stream
-}
-
-// explain replaces the error of a stream by the reason for which its session ended, if
-// it has.
-func (s *session) explain(err error) error {
-	if err != nil && s.closing() {
-		<-s.ended // follows at once
-		return s.reason
-	}
-	return err
-}
-
-// openPackets opens the packet stream, which is the dialling end's part.
+// openPackets opens the packet stream, which is the dialling end's task.
 func (s *session) openPackets() {
-	stream, err := s.open(kindPackets)
-	if err != nil {
+	if stream, err := s.open(kindPackets); err != nil {
 		s.fail(err)
-		return
+	} else {
+		s.runPackets(stream)
 	}
-	s.runPackets(stream)
 }
 
-// runPackets sends and receives packets until the session ends. A packet stream that
-// fails ends the session: it is the heartbeat of memberlist.
+// runPackets sends and receives packets until the session ends. A failure ends the session, because
+// memberlist's probes depend on this stream.
 func (s *session) runPackets(stream *muxStream) {
-	s.wg.Go(func() { s.writePackets(stream) })
-	stream.budget = math.MaxInt64 // as long as the session lasts
+	defer stream.Close()
+	s.wg.Go(func() {
+		for {
+			select {
+			case <-s.ctx.Done():
+				return
+			case p := <-s.packets:
+				if _, err := stream.Write(appendFrame[uint16](nil, p)); err != nil {
+					s.fail(err)
+				}
+			}
+		}
+	})
+	stream.budget = math.MaxInt64
 	r := bufio.NewReaderSize(stream, 2*maxPacket)
 	for {
 		packet, err := readFrame[uint16](r, "a packet", maxPacket)
 		if err != nil {
 			s.fail(err)
-			stream.Close()
 			return
 		}
-		s.handler.handlePacket(s, packet)
-	}
-}
-
-// writePackets sends what is queued, several packets at a time if several wait.
-func (s *session) writePackets(stream *muxStream) {
-	var batch []byte
-	for {
-		select {
-		case <-s.ended:
-			return
-		case p := <-s.packets:
-			batch = appendFrame[uint16](batch[:0], p)
-		}
-		for len(batch) < 16<<10 && len(s.packets) > 0 { // this is the only receiver
-			batch = appendFrame[uint16](batch, <-s.packets)
-		}
-		if _, err := stream.Write(batch); err != nil {
-			s.fail(err)
-			return
-		}
+		s.onPacket(s.instance, packet)
 	}
 }
 
@@ -324,4 +277,54 @@ func (s *session) send(p []byte) bool {
 	default:
 		return false
 	}
+}
+
+// muxStream is a stream of a session, with a limit on the bytes read.
+type muxStream struct {
+	*yamux.Stream
+	session *session
+	budget  int64
+	release func() // called by Close
+}
+
+// newStream returns a stream that the end of the session interrupts. Its first Close calls release.
+func (s *session) newStream(st *yamux.Stream, release func()) *muxStream {
+	stop := interruptAfter(s.ctx, st)
+	return &muxStream{Stream: st, session: s, budget: maxStreamBytes, release: sync.OnceFunc(func() {
+		stop()
+		release()
+	})}
+}
+
+// interruptAfter makes the reads and writes of conn fail when ctx ends; see context.AfterFunc.
+func interruptAfter(ctx context.Context, conn net.Conn) (stop func() bool) {
+	return context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) })
+}
+
+// Read reads within the budget.
+func (s *muxStream) Read(b []byte) (int, error) {
+	if s.budget <= 0 {
+		return 0, errors.New("the peer exceeded the stream size limit")
+	}
+	if s.session.reads.Acquire(s.session.ctx, 1) != nil {
+		return 0, io.EOF
+	}
+	defer s.session.reads.Release(1)
+	n, err := s.Stream.Read(b[:min(int64(len(b)), s.budget)])
+	s.budget -= int64(n)
+	return n, err
+}
+
+// Write writes unless the session is over.
+func (s *muxStream) Write(b []byte) (int, error) {
+	if s.session.over() {
+		return 0, yamux.ErrStreamClosed
+	}
+	return s.Stream.Write(b)
+}
+
+// Close closes this end and releases the stream's slot.
+func (s *muxStream) Close() error {
+	defer s.release()
+	return s.Stream.Close()
 }

@@ -2,24 +2,33 @@ package gossip
 
 import (
 	"bytes"
+	"context"
 	"encoding/binary"
 	"errors"
 	"io"
 	"net"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/hashicorp/go-hclog"
 )
 
-// quietHandler keeps the streams of a session open and reads from them.
-type quietHandler struct{}
-
-func (quietHandler) handlePacket(*session, []byte) {}
-
-func (quietHandler) handleStream(_ *session, _ byte, stream *muxStream) {
-	_, _ = io.Copy(io.Discard, stream)
-	stream.Close()
+// quietSession starts a session that keeps its streams open and reads from them.
+func quietSession(t *testing.T, conn net.Conn, outgoing bool, keepAlive time.Duration) *session {
+	t.Helper()
+	s, err := startSession(t.Context(), sessionConfig{
+		conn: conn, instance: NewInstanceID(), outgoing: outgoing, keepAlive: keepAlive, log: hclog.NewNullLogger(),
+		onPacket: func(string, []byte) {},
+		onStream: func(_ byte, stream *muxStream) {
+			_, _ = io.Copy(io.Discard, stream)
+			stream.Close()
+		},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s
 }
 
 // farewell is a connection with a callback for Close.
@@ -38,23 +47,18 @@ func (f *farewell) Close() error {
 func sessionPair(t *testing.T, closing func(inbound *session)) (outgoing, inbound *session) {
 	t.Helper()
 	one, other := net.Pipe()
-	start := func(conn net.Conn, outgoing bool) *session {
-		s, err := startSession(sessionConfig{conn: conn, instance: NewInstanceID(), outgoing: outgoing, handler: quietHandler{}, log: hclog.NewNullLogger()})
-		if err != nil {
-			t.Fatal(err)
-		}
-		return s
-	}
-	outgoing = start(one, true)
-	inbound = start(&farewell{other, func() { closing(inbound) }}, false)
+	outgoing = quietSession(t, one, true, time.Second)
+	inbound = quietSession(t, &farewell{other, func() { closing(inbound) }}, false, time.Second)
 	return outgoing, inbound
 }
 
-// reading returns the number of reads in progress.
-func (c *calls) reading() int {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.busy
+// reading reports whether at least n reads are in progress.
+func (s *session) reading(n int64) bool {
+	if !s.reads.TryAcquire(allReads - n + 1) {
+		return true
+	}
+	s.reads.Release(allReads - n + 1)
+	return false
 }
 
 // However a session ends, all reads have returned before yamux shuts it down. They would spin
@@ -66,20 +70,20 @@ func TestSessionEndsWithoutReaders(t *testing.T) {
 		"half way":   func(outgoing, _ *session) { outgoing.mux.Close() },
 	} {
 		t.Run(name, func(t *testing.T) {
-			readers := make(chan int, 10)
-			outgoing, inbound := sessionPair(t, func(s *session) { readers <- s.calls.reading() })
+			readers := make(chan bool, 10)
+			outgoing, inbound := sessionPair(t, func(s *session) { readers <- s.reading(1) })
 			for range 5 {
 				if _, err := outgoing.open(kindRequest); err != nil {
 					t.Fatal(err)
 				}
 			}
-			wait(t, "the streams and the packets are read", func() bool { return inbound.calls.reading() == 6 })
+			wait(t, "the streams and the packets are read", func() bool { return inbound.reading(6) })
 			end(outgoing, inbound)
 			inbound.wait()
 			outgoing.close(errStopped)
 			outgoing.wait()
-			if n := <-readers; n != 0 {
-				t.Errorf("%d were still reading", n)
+			if <-readers {
+				t.Error("a read was still in progress")
 			}
 			if s, err := inbound.open(kindRequest); err == nil {
 				t.Errorf("a stream %v of a session that is over", s)
@@ -115,23 +119,19 @@ func TestSilentSession(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			var s *session
-			started, readers := make(chan struct{}), make(chan int, 10)
+			started, readers := make(chan struct{}), make(chan bool, 10)
 			conn := &deaf{closed: make(chan struct{}), closing: func() {
 				<-started
-				readers <- s.calls.reading()
+				readers <- s.reading(1)
 			}}
-			var err error
-			s, err = startSession(sessionConfig{conn: conn, instance: NewInstanceID(), outgoing: outgoing, handler: quietHandler{}, log: hclog.NewNullLogger()})
-			if err != nil {
-				t.Fatal(err)
-			}
+			s = quietSession(t, conn, outgoing, time.Millisecond)
 			close(started)
 			s.wait()
-			if n := <-readers; n != 0 {
-				t.Errorf("%d were still reading", n)
+			if <-readers {
+				t.Error("a read was still in progress")
 			}
-			if !strings.Contains(s.reason.Error(), "keep-alives were not answered") {
-				t.Errorf("reason: %v", s.reason)
+			if reason := context.Cause(s.ctx); !strings.Contains(reason.Error(), "keep-alives were not answered") {
+				t.Errorf("reason: %v", reason)
 			}
 		})
 	}
@@ -156,7 +156,7 @@ func TestFramesLeaveWhole(t *testing.T) {
 	}
 	r := &recorder{}
 	broken := 0
-	g := newFrameGuard(r, func() { broken++ })
+	g := newFrameGuard(r, func(error) { broken++ })
 	big := bytes.Repeat([]byte{7}, 2*maxFrameKept)
 	var want [][]byte
 	for _, frame := range []struct{ head, body []byte }{

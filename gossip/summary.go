@@ -5,79 +5,140 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"time"
 
 	"github.com/yacron2/yacron2/election"
 )
 
-// JobSummary is one job in the fleet picture. It is for display only.
+// JobSummary is one job in the fleet view. It is for display only.
 type JobSummary struct {
-	Running bool
-	Enabled bool
-	// ScheduledIn is the number of seconds to the next firing; nil if there is none.
-	ScheduledIn *float64
-	Last        *LastRun // nil: never ran
+	Running     bool     `json:"running"`
+	Enabled     bool     `json:"enabled"`
+	ScheduledIn *float64 `json:"scheduled_in"` // seconds to the next firing; nil if there is none
+	Last        *LastRun `json:"last"`         // nil: never ran
 }
 
 // LastRun is the newest finished run of a job.
 type LastRun struct {
-	Outcome    string // success, failure or cancelled
-	FinishedAt string // RFC 3339; at most 64 characters; "" if not known
-	Duration   *float64
-	ExitCode   *int
+	Outcome    string   `json:"outcome"`     // success, failure or cancelled
+	FinishedAt string   `json:"finished_at"` // RFC 3339; at most 64 characters; "" if not known
+	Duration   *float64 `json:"duration"`    // seconds
+	ExitCode   *int     `json:"exit_code"`
 }
 
-// The caps on summaries, sending and receiving.
+// The limits on summaries, sent and received.
 const (
 	maxSummaries   = 512
 	maxFinishedLen = 64
 )
 
-// wireSummary is the form of a JobSummary on the wire.
-type wireSummary struct {
-	Running     bool     `json:"running"`
-	Enabled     bool     `json:"enabled"`
-	ScheduledIn *float64 `json:"scheduled_in"`
-	Last        *wireRun `json:"last"`
+// Maximum age of the cached summaries, and how long an exchange waits for new ones. They must not delay
+// elections.
+const (
+	summariesFresh = time.Second
+	summariesWait  = 50 * time.Millisecond
+)
+
+// snapshot holds the job summaries of one node.
+type snapshot struct {
+	at        time.Time
+	jobs      map[string]JobSummary // nil: not reported
+	truncated bool
 }
 
-type wireRun struct {
-	Outcome    string   `json:"outcome"`
-	FinishedAt *string  `json:"finished_at"`
-	Duration   *float64 `json:"duration"`
-	ExitCode   *int     `json:"exit_code"`
+// FleetNode holds the job summaries of one node.
+type FleetNode struct {
+	NodeName string // "" if never reached
+	Host     string // as configured; "" for this node
+	Self     bool
+	Status   election.Status
+	AsOf     time.Time             // when Jobs was received; zero if never
+	Jobs     map[string]JobSummary // nil: not reported
+	// Truncated: the node has more jobs than it reported.
+	Truncated bool
 }
 
-// capSummaries cuts a node's own summaries down to what may be sent: the first by
-// sorted name. truncated is whether anything is missing.
-func capSummaries(jobs map[string]JobSummary, already bool) (out map[string]JobSummary, truncated bool) {
-	names := summaryNames(jobs)
-	out = make(map[string]JobSummary, len(names))
-	for _, name := range names {
-		out[name] = jobs[name]
-	}
-	return out, already || len(names) < len(jobs)
-}
-
-// summaryNames returns the first maxSummaries valid job names, sorted.
-func summaryNames[T any](jobs map[string]T) []string {
-	names := slices.DeleteFunc(slices.Sorted(maps.Keys(jobs)), func(name string) bool { return !election.Printable(name, maxJobLen) })
-	return names[:min(len(names), maxSummaries)]
-}
-
-// encodeSummaries returns the wire form, dropping what JSON or the caps do not allow.
-func encodeSummaries(jobs map[string]JobSummary) map[string]wireSummary {
-	out := make(map[string]wireSummary, len(jobs))
-	for name, j := range jobs {
-		w := wireSummary{Running: j.Running, Enabled: j.Enabled, ScheduledIn: finite(j.ScheduledIn)}
-		if l := j.Last; l != nil && knownOutcome(l.Outcome) {
-			w.Last = &wireRun{Outcome: l.Outcome, Duration: finite(l.Duration), ExitCode: l.ExitCode}
-			if election.Printable(l.FinishedAt, maxFinishedLen) {
-				w.Last.FinishedAt = &l.FinishedAt
-			}
+// Fleet returns this node, then every peer in configured order with its latest summaries. Countdowns are
+// reduced by their age. Each process appears once.
+func (m *Manager) Fleet() []FleetNode {
+	v, own := m.View(), m.ownSummaries()
+	nodes := []FleetNode{{NodeName: v.NodeName(), Self: true, Status: election.StatusSelf, AsOf: own.at, Jobs: own.jobs, Truncated: own.truncated}}
+	seen := map[string]bool{v.InstanceID(): true}
+	for i, p := range v.Peers() {
+		if p.Status == election.StatusSelf || (p.InstanceID != "" && seen[p.InstanceID]) {
+			continue
 		}
-		out[name] = w
+		seen[p.InstanceID] = true
+		s := m.table.row(i).snapshot
+		nodes = append(nodes, FleetNode{
+			NodeName: p.NodeName, Host: p.Host, Status: p.Status, AsOf: s.at,
+			Jobs: aged(s.jobs, time.Since(s.at)), Truncated: s.truncated,
+		})
 	}
-	return out
+	return nodes
+}
+
+// aged returns jobs with their countdowns lowered by age, not below zero.
+func aged(jobs map[string]JobSummary, age time.Duration) map[string]JobSummary {
+	jobs = maps.Clone(jobs)
+	for name, j := range jobs {
+		if j.ScheduledIn != nil {
+			j.ScheduledIn = new(max(*j.ScheduledIn-age.Seconds(), 0))
+			jobs[name] = j
+		}
+	}
+	return jobs
+}
+
+// ownSummaries returns this node's summaries within the limits.
+func (m *Manager) ownSummaries() snapshot {
+	own := snapshot{at: time.Now()}
+	if m.cfg.Summaries != nil && m.enter() {
+		defer m.leave()
+		own.jobs, own.truncated = capSummaries(m.cfg.Summaries())
+	}
+	return own
+}
+
+// cachedSummaries returns the summaries to send. It waits at most summariesWait for fresh ones.
+func (m *Manager) cachedSummaries() *snapshot {
+	if time.Since(m.summaries.Load().at) >= summariesFresh {
+		done := m.summarizing.DoChan("", func() (any, error) {
+			if own := m.ownSummaries(); own.jobs != nil {
+				own.jobs = validSummaries(own.jobs)
+				m.summaries.Store(&own)
+			}
+			return nil, nil
+		})
+		select {
+		case <-done:
+		case <-time.After(summariesWait):
+		}
+	}
+	return m.summaries.Load()
+}
+
+// capSummaries keeps the first maxSummaries valid job names, in sorted order.
+func capSummaries[T any](jobs map[string]T) (kept map[string]T, truncated bool) {
+	kept = make(map[string]T)
+	for _, name := range slices.Sorted(maps.Keys(jobs)) {
+		if len(kept) < maxSummaries && election.Printable(name, maxJobLen) {
+			kept[name] = jobs[name]
+		}
+	}
+	return kept, len(kept) < len(jobs)
+}
+
+// validSummaries clears the fields that JSON or the limits do not allow, and returns jobs.
+func validSummaries(jobs map[string]JobSummary) map[string]JobSummary {
+	for name, j := range jobs {
+		valid := JobSummary{Running: j.Running, Enabled: j.Enabled, ScheduledIn: finite(j.ScheduledIn)}
+		if l := j.Last; l != nil && knownOutcome(l.Outcome) {
+			valid.Last = &LastRun{l.Outcome, text(l.FinishedAt, maxFinishedLen), finite(l.Duration), l.ExitCode}
+		}
+		jobs[name] = valid
+	}
+	return jobs
 }
 
 // decodeSummaries reads a peer's summaries, dropping invalid entries and fields. nil means not reported.
@@ -86,9 +147,9 @@ func decodeSummaries(raw json.RawMessage) map[string]JobSummary {
 	if !decodeObject(raw, &entries) {
 		return nil
 	}
-	names := summaryNames(entries)
-	out := make(map[string]JobSummary, len(names))
-	for _, name := range names {
+	entries, _ = capSummaries(entries)
+	jobs := make(map[string]JobSummary, len(entries))
+	for name, entry := range entries {
 		var w struct {
 			Running, Enabled bool
 			ScheduledIn      json.RawMessage `json:"scheduled_in"`
@@ -99,19 +160,12 @@ func decodeSummaries(raw json.RawMessage) map[string]JobSummary {
 				ExitCode   json.RawMessage `json:"exit_code"`
 			}
 		}
-		if !decodeObject(entries[name], &w) {
-			continue
+		if decodeObject(entry, &w) {
+			last := LastRun{w.Last.Outcome, w.Last.FinishedAt, optional[float64](w.Last.Duration), optional[int](w.Last.ExitCode)}
+			jobs[name] = JobSummary{w.Running, w.Enabled, optional[float64](w.ScheduledIn), &last}
 		}
-		j := JobSummary{Running: w.Running, Enabled: w.Enabled, ScheduledIn: optional[float64](w.ScheduledIn)}
-		if l := &w.Last; knownOutcome(l.Outcome) {
-			j.Last = &LastRun{
-				Outcome: l.Outcome, FinishedAt: text(l.FinishedAt, maxFinishedLen),
-				Duration: optional[float64](l.Duration), ExitCode: optional[int](l.ExitCode),
-			}
-		}
-		out[name] = j
 	}
-	return out
+	return validSummaries(jobs)
 }
 
 func knownOutcome(s string) bool { return s == "success" || s == "failure" || s == "cancelled" }

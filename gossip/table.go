@@ -16,20 +16,22 @@ import (
 type table struct {
 	// ran returns the records of @reboot one-shots; it must not block.
 	ran func() *oneShots
-	// changed is called with the lock held, after every change; it must only signal.
-	changed func()
 
 	mu       sync.Mutex
-	self     election.Self
-	base     election.State // without peers
+	own      ownState
 	rows     []row
 	version  uint64        // of the advertised state
 	reports  []wireState   // ring of advertised states, indexed by version
 	newer    chan struct{} // closed and replaced after every change
 	closed   bool
 	viewNow  atomic.Pointer[election.View]
-	outdated atomic.Bool                      // viewNow does not have the newest change
-	bindings atomic.Pointer[map[string][]int] // instance → rows
+	outdated atomic.Bool // viewNow does not have the newest change
+}
+
+// ownState is the part of a view that does not come from the peers.
+type ownState struct {
+	election.State
+	driftAfter int
 }
 
 // reportsKept is how many versions a peer may miss and still fetch changes only, plus one for
@@ -38,42 +40,36 @@ const reportsKept = 32
 
 // row is what is known of one configured peer.
 type row struct {
-	certHost string // the name that certificates of this peer must carry; immutable
-
 	peer       election.Peer
-	bound      string    // the instance of the newest hello; "" before the first
-	certExpiry time.Time // of the certificate shown there
-	synced     string    // the newest job-set id under which both ends agreed
+	certExpiry time.Time // of the certificate in the newest handshake
+	synced     string    // the newest job-set ID under which both ends agreed
 	version    uint64    // of the newest state
 	announced  uint64    // the newest announced version
 	snapshot   snapshot
 }
 
-// snapshot holds the job summaries last received from a peer.
-type snapshot struct {
-	at        time.Time
-	jobs      map[string]JobSummary // nil: not reported
-	truncated bool
-}
-
-func newTable(c *Config, ran func() *oneShots, changed func()) *table {
+func newTable(c *Config, ran func() *oneShots) *table {
 	t := &table{
-		ran: ran, changed: changed,
-		self: election.Self{NodeName: c.NodeName, InstanceID: c.InstanceID, JobSetID: c.JobSetID, DriftAfter: c.DriftAfter},
-		base: election.State{
+		ran: ran,
+		own: ownState{driftAfter: c.DriftAfter, State: election.State{
 			Backend: "gossip", NodeName: c.NodeName, InstanceID: c.InstanceID, Tags: c.Tags, JobSetID: c.JobSetID,
 			ElectLeader: c.ElectLeader, Distribution: c.Distribution, ConfiguredSize: len(c.Peers) + 1,
-		},
-		rows:    make([]row, len(c.Peers)),
+		}},
 		reports: make([]wireState, reportsKept+len(c.Peers)),
 		newer:   make(chan struct{}),
 	}
-	for i, host := range c.Peers {
-		t.rows[i] = row{certHost: serverName(host), peer: election.Peer{Host: host, Status: election.StatusUnknown}}
+	for _, host := range c.Peers {
+		t.rows = append(t.rows, row{peer: election.Peer{Host: host, Status: election.StatusUnknown}})
 	}
-	t.bindings.Store(&map[string][]int{})
 	t.compute()
 	return t
+}
+
+// changed returns a channel that the next change closes.
+func (t *table) changed() <-chan struct{} {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.newer
 }
 
 // invalidate notes that something has changed. The view is computed when it is needed: in a large
@@ -82,9 +78,6 @@ func (t *table) invalidate() {
 	t.outdated.Store(true)
 	close(t.newer)
 	t.newer = make(chan struct{})
-	if !t.closed {
-		t.changed()
-	}
 }
 
 // current returns the view with the newest change. t.mu is held.
@@ -98,7 +91,7 @@ func (t *table) current() *election.View {
 // compute makes the view of the rows, and a new version if peers must know of it. t.mu is
 // held.
 func (t *table) compute() {
-	s := t.base
+	s := t.own.State
 	s.Peers = make([]election.Peer, len(t.rows))
 	for i := range t.rows {
 		s.Peers[i] = t.rows[i].peer
@@ -123,18 +116,17 @@ func (t *table) compute() {
 func (t *table) report() *wireState { return &t.reports[t.version%uint64(len(t.reports))] }
 
 // update changes the node's own part and publishes.
-func (t *table) update(change func(self *election.Self, s *election.State)) {
+func (t *table) update(change func(*ownState)) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	change(&t.self, &t.base)
+	change(&t.own)
 	t.invalidate()
 }
 
-// refresh computes the view again because something outside the rows changed.
-func (t *table) refresh() { t.update(func(*election.Self, *election.State) {}) }
+// refresh computes the view again because the records of one-shots changed.
+func (t *table) refresh() { t.update(func(*ownState) {}) }
 
-// close freezes the rows and stops notifications, so that this node's shutdown is not recorded as a
-// failure of its peers.
+// close freezes the rows, so that this node's shutdown is not recorded as a failure of its peers.
 func (t *table) close() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -171,44 +163,40 @@ func (t *table) reportNow() wireState {
 	return *t.report()
 }
 
-// bind records which instance a configured host is, as the hello on this node's own
-// session to that host said, and when the certificate shown there ends.
-func (t *table) bind(i int, instance string, certEnds time.Time) {
+// bind resets row i for a new session, because a new Manager in the same process restarts the version counter.
+func (t *table) bind(i int, certExpiry time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	r := &t.rows[i]
-	// A new Manager in the same process restarts the version counter.
-	r.bound, r.certExpiry, r.version, r.announced = instance, certEnds, 0, 0
-	bindings := make(map[string][]int, len(t.rows))
-	for i := range t.rows {
-		if b := t.rows[i].bound; b != "" {
-			bindings[b] = append(bindings[b], i)
-		}
-	}
-	t.bindings.Store(&bindings)
+	r.certExpiry, r.version, r.announced = certExpiry, 0, 0
 }
 
-// boundTo returns the rows that are bound to the instance, usually one; none if
-// it is not a configured peer. It takes no lock: memberlist calls it while it holds its own.
-func (t *table) boundTo(instance string) []int { return (*t.bindings.Load())[instance] }
+// row returns a copy of row i.
+func (t *table) row(i int) row {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.rows[i]
+}
 
-// bound reports whether a configured host is bound to the instance.
-func (t *table) bound(instance string) bool { return len(t.boundTo(instance)) > 0 }
+// self returns what election.Observe compares a peer with. t.mu is held.
+func (t *table) self() election.Self {
+	return election.Self{NodeName: t.own.NodeName, InstanceID: t.own.InstanceID, JobSetID: t.own.JobSetID, DriftAfter: t.own.driftAfter}
+}
 
 // succeed records an answer of the peer in row i. instance is the one of the session.
-func (t *table) succeed(i int, instance string, s state, scheduled bool, now time.Time) {
+func (t *table) succeed(i int, instance string, s state, scheduled bool) {
 	s.report.InstanceID = instance
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.closed {
 		return
 	}
-	r := &t.rows[i]
+	r, now := &t.rows[i], time.Now()
 	before, version := r.peer.Status, r.version
-	r.peer = election.Observe(r.peer, t.self, election.Observation{At: now, Scheduled: scheduled, Report: s.report})
-	r.peer.LastError = mismatchText(&r.peer, t.self)
-	if s.report.JobSetID == t.self.JobSetID {
-		r.synced = t.self.JobSetID
+	r.peer = election.Observe(r.peer, t.self(), election.Observation{At: now, Scheduled: scheduled, Report: s.report})
+	r.peer.LastError = mismatchText(&r.peer, t.self())
+	if s.report.JobSetID == t.own.JobSetID {
+		r.synced = t.own.JobSetID
 	}
 	r.version = s.version
 	if !s.partial {
@@ -249,7 +237,7 @@ func (t *table) recordSkew(i int, instance string, ahead, maxError time.Duration
 }
 
 // fail records that the peer in row i was not reached, or not trusted.
-func (t *table) fail(i int, f election.Failure, scheduled bool, now time.Time) {
+func (t *table) fail(i int, f election.Failure, scheduled bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.closed {
@@ -257,54 +245,33 @@ func (t *table) fail(i int, f election.Failure, scheduled bool, now time.Time) {
 	}
 	r := &t.rows[i]
 	before := r.peer
-	r.peer = election.Observe(r.peer, t.self, election.Observation{At: now, Scheduled: scheduled, Failure: &f})
+	r.peer = election.Observe(r.peer, t.self(), election.Observation{At: time.Now(), Scheduled: scheduled, Failure: &f})
 	if r.peer.Status != before.Status || r.peer.LastError != before.LastError {
 		t.invalidate()
 	}
 }
 
-// announced records a version announced by an instance. It returns the rows that have an older version
-// and need an exchange.
-func (t *table) announced(instance string, version uint64) []int {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	var behind []int
-	for _, i := range t.boundTo(instance) {
-		if r := &t.rows[i]; version > r.version && version > r.announced {
-			r.announced = version
-			behind = append(behind, i)
-		}
-	}
-	return behind
-}
-
-// reached reports whether row i holds a state of at least this version, from an
-// instance; more is closed when the table has changed.
-func (t *table) reached(i int, instance string, version uint64) (ok bool, more <-chan struct{}) {
+// announced records a version that the peer in row i has announced, and reports whether it is new.
+func (t *table) announced(i int, version uint64) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	r := &t.rows[i]
-	return r.bound == instance && r.peer.Status.Fresh() && r.version >= version, t.newer
+	news := version > max(r.version, r.announced)
+	r.announced = max(r.announced, version)
+	return news
 }
 
 // exchangedWith returns the number of other nodes whose state was merged under this node's job-set ID.
 func (t *table) exchangedWith() int {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	seen := map[string]bool{t.self.InstanceID: true}
+	seen := map[string]bool{t.own.InstanceID: true}
 	for i := range t.rows {
-		if r := &t.rows[i]; r.synced == t.self.JobSetID && r.peer.Status != election.StatusSelf {
+		if r := &t.rows[i]; r.synced == t.own.JobSetID && r.peer.Status != election.StatusSelf {
 			seen[r.peer.InstanceID] = true
 		}
 	}
 	return len(seen) - 1
-}
-
-// snapshot returns the newest summaries of row i.
-func (t *table) snapshot(i int) snapshot {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return t.rows[i].snapshot
 }
 
 // nodeName returns the name under which an instance is known, or the instance id.
@@ -324,11 +291,4 @@ func nodeName(v *election.View, instance string) string {
 		}
 	}
 	return instance
-}
-
-// boundInstance returns the instance that a row is bound to, or "".
-func (t *table) boundInstance(i int) string {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return t.rows[i].bound
 }

@@ -2,11 +2,14 @@ package gossip
 
 import (
 	"bytes"
+	"encoding/binary"
 	"errors"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 
+	"github.com/hashicorp/go-msgpack/v2/codec"
 	"github.com/hashicorp/memberlist"
 )
 
@@ -20,11 +23,10 @@ type transport struct {
 
 	exchanges sync.Map // link label → the *memberStream that the link has opened for a push/pull
 
-	probes  *probes
-	packets chan *memberlist.Packet
-	streams chan net.Conn
-	done    chan struct{}
-	once    sync.Once
+	packets  chan *memberlist.Packet
+	streams  chan net.Conn
+	done     chan struct{}
+	lastPing atomic.Uint32 // the sequence number of memberlist's newest ping
 }
 
 var _ memberlist.NodeAwareTransport = (*transport)(nil)
@@ -32,10 +34,7 @@ var _ memberlist.NodeAwareTransport = (*transport)(nil)
 func newTransport(self string, r *registry, count func(name ...string)) *transport {
 	return &transport{
 		self: self, registry: r, count: count,
-		probes:  newProbes(len(r.table.rows)),
-		packets: make(chan *memberlist.Packet, 512),
-		streams: make(chan net.Conn),
-		done:    make(chan struct{}),
+		packets: make(chan *memberlist.Packet), streams: make(chan net.Conn), done: make(chan struct{}),
 	}
 }
 
@@ -61,9 +60,17 @@ func (t *transport) WriteToAddress(b []byte, a memberlist.Address) (time.Time, e
 	if len(b) > maxPacket {
 		return time.Time{}, errors.New("the packet is too long")
 	}
-	// Tracked even if it cannot be sent: memberlist still waits for an answer.
-	if !t.probes.outgoing(b, time.Now()) {
+	// Noted even if it cannot be sent: memberlist still waits for an answer.
+	for _, m := range messages(b) {
+		var ping sequenced
+		if m[0] == msgPing && codec.NewDecoderBytes(m[1:], &codec.MsgpackHandle{}).Decode(&ping) == nil {
+			t.lastPing.Store(ping.SeqNo)
+		}
+	}
+	select {
+	case <-t.done:
 		return time.Time{}, errStopped // memberlist does not attribute this error to the peer
+	default:
 	}
 	s := t.registry.route(a.Name)
 	if s == nil {
@@ -78,14 +85,14 @@ func (t *transport) WriteToAddress(b []byte, a memberlist.Address) (time.Time, e
 // PacketCh delivers the packets of all sessions.
 func (t *transport) PacketCh() <-chan *memberlist.Packet { return t.packets }
 
-// deliver passes a packet of a session to memberlist, or drops it.
+// deliver passes a packet of a session to memberlist, unless it is malformed.
 func (t *transport) deliver(instance string, packet []byte) {
-	if m := messages(packet); m == nil || !t.probes.incoming(m) {
+	if messages(packet) == nil {
 		return
 	}
 	select {
 	case t.packets <- &memberlist.Packet{Buf: packet, From: labelAddr(instance), Timestamp: time.Now()}:
-	default:
+	case <-t.done:
 	}
 }
 
@@ -123,8 +130,77 @@ func (t *transport) deliverStream(stream *muxStream) {
 	}
 }
 
-// Shutdown ends the delivery of streams. The sessions are not memberlist's to close.
+// sequenced is the part of a ping or ack that matches the two.
+type sequenced struct{ SeqNo uint32 }
+
+// recentPings is more than the pings that memberlist normally waits for at a time: its own probe, and those
+// that it forwards for other members.
+const recentPings = 32
+
+// Shutdown refuses further packets and acknowledges the recent pings. The goroutines that wait for their
+// answers would otherwise outlive the Manager. memberlist calls Shutdown once, while it still reads packets.
 func (t *transport) Shutdown() error {
-	t.once.Do(func() { close(t.done) })
+	close(t.done)
+	last := t.lastPing.Load()
+	for i := range uint32(recentPings) {
+		ack := bytes.NewBuffer([]byte{msgAck})
+		if err := codec.NewEncoder(ack, &codec.MsgpackHandle{}).Encode(sequenced{last - i}); err != nil {
+			return err
+		}
+		t.packets <- &memberlist.Packet{Buf: ack.Bytes(), From: labelAddr(t.self), Timestamp: time.Now()}
+	}
 	return nil
+}
+
+// The message types of memberlist that may open a stream or answer on one. All others
+// (compressed and encrypted messages, user messages, labels) are not used here, and
+// some of them make memberlist allocate what a peer asks for.
+const (
+	msgPing         = 0
+	msgIndirectPing = 1
+	msgAck          = 2
+	msgSuspect      = 3
+	msgAlive        = 4
+	msgDead         = 5
+	msgPushPull     = 6
+	msgCompound     = 7
+	msgUser         = 8
+	msgNack         = 11
+	msgChecksum     = 12
+	msgError        = 13
+)
+
+// messages returns the messages of a packet, which may be a compound of several: a count,
+// their lengths (16 bits), and their bytes. It returns nil if the packet is malformed or has a
+// message of a type that this package does not use.
+func messages(b []byte) [][]byte {
+	if len(b) >= 5 && b[0] == msgChecksum {
+		b = b[5:]
+	}
+	if len(b) == 0 {
+		return nil
+	}
+	list := [][]byte{b}
+	if b[0] == msgCompound {
+		if len(b) < 2 || len(b) < 2+2*int(b[1]) {
+			return nil
+		}
+		lengths, rest := b[2:], b[2+2*int(b[1]):]
+		list = make([][]byte, b[1])
+		for i := range list {
+			size := int(binary.BigEndian.Uint16(lengths[2*i:]))
+			if size == 0 || size > len(rest) {
+				return nil
+			}
+			list[i], rest = rest[:size], rest[size:]
+		}
+	}
+	for _, m := range list {
+		switch m[0] {
+		case msgPing, msgIndirectPing, msgAck, msgSuspect, msgAlive, msgDead, msgUser, msgNack:
+		default:
+			return nil
+		}
+	}
+	return list
 }

@@ -15,20 +15,13 @@ import (
 	"github.com/yacron2/yacron2/election"
 )
 
-// verifyChain verifies a peer's certificates, leaf first, at the time now. An empty host skips the name
-// check.
-func verifyChain(chain []*x509.Certificate, pool *x509.CertPool, host string, usage x509.ExtKeyUsage, now time.Time) error {
-	if len(chain) == 0 {
-		return errors.New("no certificate")
-	}
+// verifyChain verifies a peer's certificates, leaf first. An empty host skips the name check.
+func verifyChain(chain []*x509.Certificate, pool *x509.CertPool, host string, usage x509.ExtKeyUsage) error {
 	between := x509.NewCertPool()
 	for _, c := range chain[1:] {
 		between.AddCert(c)
 	}
-	_, err := chain[0].Verify(x509.VerifyOptions{
-		Roots: pool, Intermediates: between, CurrentTime: now,
-		DNSName: host, KeyUsages: []x509.ExtKeyUsage{usage},
-	})
+	_, err := chain[0].Verify(x509.VerifyOptions{Roots: pool, Intermediates: between, DNSName: host, KeyUsages: []x509.ExtKeyUsage{usage}})
 	return err
 }
 

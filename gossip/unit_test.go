@@ -14,7 +14,7 @@ import (
 )
 
 func TestValidate(t *testing.T) {
-	good := DefaultConfig()
+	good := baseConfig()
 	good.NodeName, good.Listen, good.Peers = "a", "0.0.0.0:8443", []string{"b:8443", "[::1]:8443"}
 	good.CAFile, good.CertFile, good.KeyFile = "ca", "cert", "key"
 	if err := good.Validate(); err != nil {
@@ -141,7 +141,7 @@ func TestPacketAllowed(t *testing.T) {
 
 func TestFrameGuard(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		g := newFrameGuard(nil, func() {})
+		g := newFrameGuard(nil, func(error) {})
 		ping := []byte{0, framePing, 0, 1, 0, 0, 0, 0, 0, 0, 0, 1}
 		for range 2 { // a pause restores one burst and no more
 			for range pingBurst {
@@ -213,7 +213,7 @@ func TestLimiter(t *testing.T) {
 
 // memberlist takes a member that is out of reach for failed, and not itself.
 func TestTransportNeverDials(t *testing.T) {
-	tr := newTransport(NewInstanceID(), &registry{table: newTable(&Config{}, func() *oneShots { return &oneShots{} }, func() {})}, func(...string) {})
+	tr := newTransport(NewInstanceID(), &registry{}, func(...string) {})
 	to := memberlist.Address{Addr: "127.0.0.1:1", Name: NewInstanceID()}
 	_, packet := tr.WriteToAddress([]byte{msgPing}, to)
 	_, nameless := tr.WriteTo([]byte{msgPing}, to.Addr)
@@ -249,50 +249,35 @@ func TestLabels(t *testing.T) {
 	}
 }
 
-// Stopping blocks new pings and waits a limited time for outstanding ones.
-func TestProbes(t *testing.T) {
+// Shutdown acknowledges the pings that memberlist waits for, and refuses new ones.
+func TestShutdownEndsProbes(t *testing.T) {
+	tr := newTransport(NewInstanceID(), &registry{}, func(...string) {})
+	to := memberlist.Address{Name: NewInstanceID()}
 	ping := func(seq uint32) []byte {
-		return encodeMessage(t, msgPing, map[string]any{"SeqNo": seq, "Node": NewInstanceID()})
+		return encodeMessage(t, msgPing, map[string]any{"SeqNo": seq, "Node": to.Name})
 	}
-	ack := func(seq uint32) []byte { return encodeMessage(t, msgAck, map[string]any{"SeqNo": seq}) }
-	p := newProbes(0)
-	now := time.Now().Add(patience) // so that nothing but the answers ends the wait in time
-	if d := p.remaining(now); d != 0 {
-		t.Errorf("waits %v for nothing", d)
-	}
-	suspicious := append([]byte{msgCompound, 2, 0, byte(len(ping(7))), 0, 1}, append(ping(7), msgSuspect)...)
-	for _, packet := range [][]byte{ping(1), ping(2), append([]byte{msgChecksum, 0, 0, 0, 0}, suspicious...), {msgUser, 1}} {
-		if !p.outgoing(packet, now) || messages(packet) == nil {
-			t.Errorf("%x is held back", packet)
+	suspicious := append([]byte{msgChecksum, 0, 0, 0, 0, msgCompound, 2, 0, byte(len(ping(107))), 0, 1}, append(ping(107), msgSuspect)...)
+	for _, packet := range [][]byte{ping(101), ping(102), suspicious, {msgUser, 1}} {
+		if _, err := tr.WriteToAddress(packet, to); errors.Is(err, errStopped) {
+			t.Errorf("%x was refused", packet)
 		}
 	}
-	if len(p.sent) != 3 || p.remaining(now) != probeLife {
-		t.Errorf("%d pings under way, %v to wait", len(p.sent), p.remaining(now))
+	done := make(chan error)
+	go func() { done <- tr.Shutdown() }()
+	acks := map[string]bool{}
+	for range recentPings {
+		acks[string((<-tr.PacketCh()).Buf)] = true
 	}
-	p.refuse()
-	if p.outgoing(ping(3), now) || !p.outgoing([]byte{msgUser, 1}, now) {
-		t.Error("a ping got out, or something else did not")
+	if err := <-done; err != nil {
+		t.Fatal(err)
 	}
-	if p.incoming(messages(encodeMessage(t, msgIndirectPing, map[string]any{"SeqNo": 9}))) || !p.incoming(messages(ack(1))) {
-		t.Error("a request got in, or an answer did not")
+	for _, seq := range []uint32{101, 102, 107} {
+		if !acks[string(encodeMessage(t, msgAck, map[string]any{"SeqNo": seq}))] {
+			t.Errorf("ping %d was not acknowledged", seq)
+		}
 	}
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		p.wait(patience)
-	}()
-	p.incoming(messages(ack(2)))
-	p.incoming(messages(append([]byte{msgCompound, 1, 0, byte(len(ack(7)))}, ack(7)...)))
-	select {
-	case <-done:
-	case <-time.After(patience / 2):
-		t.Error("waits although everything is answered")
+	if _, err := tr.WriteToAddress(ping(108), to); !errors.Is(err, errStopped) {
+		t.Errorf("a ping after the shutdown: %v", err)
 	}
-	q := newProbes(0)
-	q.outgoing(ping(1), time.Now().Add(-probeLife))
-	q.outgoing(ping(2), time.Now())
-	q.wait(time.Millisecond)
-	if d := q.remaining(time.Now()); d <= 0 || len(q.sent) != 1 {
-		t.Errorf("%d pings under way, %v to wait", len(q.sent), d)
-	}
+	tr.deliver(to.Name, ping(9)) // must not block
 }

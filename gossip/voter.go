@@ -48,18 +48,24 @@ type oneShots struct {
 // NewVoter returns a voter that starts now, with the votes loaded from store. If store is nil, votes are
 // kept in memory only.
 func NewVoter(store VoteStore) (*Voter, error) {
-	v := &Voter{store: store, started: time.Now(), wall: time.Now, votes: election.NewVotes()}
-	if store != nil {
-		m, known, err := store.Load()
-		if err != nil {
-			return nil, err
-		}
-		if known {
-			v.votes = election.RestoreVotes(m)
-		}
+	v := newVoter(time.Now)
+	if v.store = store; store == nil {
+		return v, nil
 	}
-	v.ran.Store(&oneShots{})
+	m, known, err := store.Load()
+	if err != nil {
+		return nil, err
+	}
+	if known {
+		v.votes = election.RestoreVotes(m)
+	}
 	return v, nil
+}
+
+func newVoter(wall func() time.Time) *Voter {
+	v := &Voter{started: time.Now(), wall: wall, votes: election.NewVotes()}
+	v.ran.Store(&oneShots{})
+	return v
 }
 
 // KeepUnsettled makes v keep its votes on firings that are not settled, however old they are:

@@ -14,24 +14,19 @@ import (
 	"github.com/yacron2/yacron2/internal/notify"
 )
 
-// viewGap is the minimum interval between background view updates, scaled by perExtraPeers. Computing a
-// view is quadratic in the number of peers.
-const viewGap = 20 * time.Millisecond
-
 // watch signals Updates and logs what changes from view to view.
 func (m *Manager) watch(ctx context.Context) {
 	n := len(m.links)
 	w := &watcher{log: m.log, peers: slices.Repeat([]election.Peer{{Status: election.StatusUnknown}}, n), skewed: make([]bool, n)}
 	for {
+		changed := m.table.changed()
+		notify.Send(m.updates)
+		w.logChanges(m.View())
+		sleep(ctx, perExtraPeers(n, viewGap))
 		select {
 		case <-ctx.Done():
 			return
-		case <-m.dirty:
-			notify.Send(m.updates)
-			w.logChanges(m.View())
-		}
-		if !sleep(ctx, perExtraPeers(n, viewGap)) {
-			return
+		case <-changed:
 		}
 	}
 }
@@ -139,13 +134,6 @@ func (w *watcher) logClock(i int, p *election.Peer) {
 		w.log.Warn(fmt.Sprintf("clock skew with peer is too large: claims need clocks within %v of each other", election.ClockSkew), args...)
 	} else {
 		w.log.Info("clock skew with peer is within the limit again", args...)
-	}
-}
-
-// warnAboutSize warns about an even cluster size.
-func (m *Manager) warnAboutSize() {
-	if n := len(m.cfg.Peers) + 1; m.cfg.ElectLeader && n > 2 && n%2 == 0 {
-		m.log.Warn("an even number of nodes tolerates no more failures than one node less", "size", n)
 	}
 }
 

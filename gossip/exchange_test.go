@@ -79,8 +79,8 @@ func TestNews(t *testing.T) {
 	sink := &counters{n: map[string]int{}}
 	for _, h := range []string{"a", "b", "c"} {
 		c.node(h, often, func(c *Config) {
-			c.Summaries = func() (map[string]JobSummary, bool) {
-				return map[string]JobSummary{"on-" + h: {Running: running.Load()}}, false
+			c.Summaries = func() map[string]JobSummary {
+				return map[string]JobSummary{"on-" + h: {Running: running.Load()}}
 			}
 		})
 	}
@@ -154,8 +154,8 @@ func TestNewsOfOddPeers(t *testing.T) {
 					t.Errorf("whole %v: spared %v", whole, spared)
 				}
 			}
-			if l.known.noNews != test.mute { // nothing else happens before the next round
-				t.Errorf("asked no more: %v", l.known.noNews)
+			if l.unsupported[typeNews] != test.mute { // nothing else happens before the next round
+				t.Errorf("asked no more: %v", l.unsupported[typeNews])
 			}
 			if p := a.row("c"); p.Status != election.StatusAgreed {
 				t.Errorf("%+v", p)

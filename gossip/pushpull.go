@@ -2,83 +2,49 @@ package gossip
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
+	"slices"
+	"strconv"
+	"strings"
 
 	"github.com/hashicorp/go-msgpack/v2/codec"
-	"github.com/hashicorp/yamux"
 )
 
-// The bounds of one stream.
+// The limits of a push.
 const (
-	maxStreamBytes = 512 << 10 // read from a stream, all in all
-	maxStateBytes  = 256 << 10 // delegate state, as sent and as received
-	maxPushNodes   = 4096      // members in one push; memberlist allocates before it reads
-	maxPushHeader  = 1024      // bytes of the header of a push
+	maxStateBytes = 256 << 10 // delegate state, as sent and as received
+	maxPushNodes  = 4096      // members; memberlist allocates before it reads
+	maxPushHeader = 1024      // bytes
 )
 
-var errStreamTooLong = errors.New("the peer exceeded the stream size limit")
+// linkLabel begins the name under which a link passes its stream to memberlist. No instance ID begins so.
+const linkLabel = "peer-"
 
-// muxStream is a stream of a session with a budget of bytes to be read.
-type muxStream struct {
-	*yamux.Stream
-	calls   *calls // of its session
-	budget  int64
-	release func() // called by each Close
-}
-
-// Read reads within the budget.
-func (s *muxStream) Read(b []byte) (int, error) {
-	if s.budget <= 0 {
-		return 0, errStreamTooLong
+// fetch runs a push/pull and returns the state that was read on its stream.
+func (l *link) fetch() (state, error) {
+	opened, err := l.session.open(kindMemberlist)
+	if err != nil {
+		return state{}, err
 	}
-	if int64(len(b)) > s.budget {
-		b = b[:s.budget]
+	defer opened.Close()
+	stream, label := &memberStream{muxStream: opened, answer: true}, linkLabel+strconv.Itoa(l.row)
+	l.m.transport.exchanges.Store(label, stream)
+	// Join is memberlist's only way to start a push/pull. It requires an address, which the transport ignores.
+	const address = "0.0.0.0:1"
+	if _, err := l.m.members.Join([]string{label + "/" + address}); err != nil {
+		_, cause, _ := strings.Cut(err.Error(), address+": ")
+		return state{}, l.session.explain(cmp.Or(stream.err, errors.New(cmp.Or(strings.TrimSpace(cause), err.Error()))))
 	}
-	if !s.calls.enter() {
-		return 0, io.EOF
+	data, err := cutState(stream.kept.Bytes())
+	if err != nil {
+		return state{}, err
 	}
-	defer s.calls.leave()
-	n, err := s.Stream.Read(b)
-	s.budget -= int64(n)
-	return n, err
+	return decodeState(data)
 }
-
-// Write writes unless the session is over.
-func (s *muxStream) Write(b []byte) (int, error) {
-	if s.calls.ended() {
-		return 0, yamux.ErrStreamClosed
-	}
-	return s.Stream.Write(b)
-}
-
-// Close closes this end and releases the stream's slot.
-func (s *muxStream) Close() error {
-	err := s.Stream.Close()
-	s.calls.remove(s)
-	s.release()
-	return err
-}
-
-// The message types of memberlist that may open a stream or answer on one. All others
-// (compressed and encrypted messages, user messages, labels) are not used here, and
-// some of them make memberlist allocate what a peer asks for.
-const (
-	msgPing         = 0
-	msgIndirectPing = 1
-	msgAck          = 2
-	msgSuspect      = 3
-	msgAlive        = 4
-	msgDead         = 5
-	msgPushPull     = 6
-	msgCompound     = 7
-	msgUser         = 8
-	msgNack         = 11
-	msgChecksum     = 12
-	msgError        = 13
-)
 
 // memberStream validates the header of a stream before memberlist reads it, and records the bytes read.
 type memberStream struct {
@@ -159,9 +125,7 @@ const (
 
 // appendTrailer returns state with its trailer.
 func appendTrailer(state []byte) []byte {
-	out := make([]byte, 0, len(state)+trailerLen)
-	out = append(out, state...)
-	out = binary.BigEndian.AppendUint32(out, uint32(len(state))) //nolint:gosec // far below 4 GiB
+	out := binary.BigEndian.AppendUint32(slices.Clip(state), uint32(len(state))) //nolint:gosec // far below 4 GiB
 	return append(out, trailerMark...)
 }
 
@@ -176,39 +140,4 @@ func cutState(stream []byte) ([]byte, error) {
 		return nil, fmt.Errorf("the response declares a state of %d bytes", n)
 	}
 	return body[len(body)-int(n):], nil
-}
-
-// messages returns the messages of a packet, which may be a compound of several: a count,
-// their lengths (16 bits), and they. It returns nil if the packet is malformed or has a
-// message of a type that this package does not use.
-func messages(b []byte) [][]byte {
-	if len(b) >= 5 && b[0] == msgChecksum {
-		b = b[5:]
-	}
-	if len(b) == 0 {
-		return nil
-	}
-	list := [][]byte{b}
-	if b[0] == msgCompound {
-		if len(b) < 2 || len(b) < 2+2*int(b[1]) {
-			return nil
-		}
-		lengths, rest := b[2:], b[2+2*int(b[1]):]
-		list = make([][]byte, b[1])
-		for i := range list {
-			size := int(binary.BigEndian.Uint16(lengths[2*i:]))
-			if size == 0 || size > len(rest) {
-				return nil
-			}
-			list[i], rest = rest[:size], rest[size:]
-		}
-	}
-	for _, m := range list {
-		switch m[0] {
-		case msgPing, msgIndirectPing, msgAck, msgSuspect, msgAlive, msgDead, msgUser, msgNack:
-		default:
-			return nil
-		}
-	}
-	return list
 }
