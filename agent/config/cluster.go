@@ -3,6 +3,7 @@ package config
 import (
 	"cmp"
 	"slices"
+	"strconv"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -37,8 +38,14 @@ func (l *loader) cluster(s *node) *Cluster {
 		return c
 	}
 	l.leaseBackend = c.Backend
-	if block := s.get(c.Backend); block == nil || block.kind == mapping {
-		map[string]func(c *Cluster, s, block *node){backendKubernetes: l.kubernetes, backendEtcd: l.etcd, backendConsul: l.consul}[c.Backend](c, s, block)
+	switch block := s.get(c.Backend); {
+	case block != nil && block.kind != mapping:
+	case c.Backend == backendKubernetes:
+		l.kubernetes(c, s, block)
+	case c.Backend == backendEtcd:
+		l.etcd(c, block)
+	default:
+		l.consul(c, s, block)
 	}
 	l.tlsFiles(s.get(c.Backend).get("tls"), "cluster."+c.Backend+".tls", TLSStore)
 	if n := s.get("electLeader"); n != nil && !c.ElectLeader {
@@ -100,4 +107,29 @@ func (l *loader) gossip(c *Cluster, s *node) {
 	l.watch(g.CAFile)
 	l.watch(g.CertFile)
 	l.peers(c, s)
+}
+
+// Limits of one tag and of all tags joined by spaces, in bytes. Peers reject longer ones.
+const (
+	maxTagLength  = 64
+	maxTagsLength = 256
+)
+
+// tags checks the tags of this node.
+func (l *loader) tags(c *Cluster, s *node) {
+	n := s.get("tags")
+	if len(strings.Join(c.Tags, " ")) > maxTagsLength {
+		l.fail(n.pos, "cluster.tags", "the tags have more than "+strconv.Itoa(maxTagsLength)+" bytes in total", "use fewer or shorter tags")
+	}
+	seen := map[string]bool{}
+	for _, item := range n.elements() {
+		switch {
+		case item.text == "" || len(item.text) > maxTagLength || strings.HasPrefix(item.text, "!") ||
+			strings.ContainsFunc(item.text, func(r rune) bool { return !unicode.IsPrint(r) || r == ' ' }):
+			l.fail(item.pos, "cluster.tags", quote(item.text)+" is not a valid tag", "write 1 to 64 printable characters without spaces, such as db; do not start with !")
+		case seen[item.text]:
+			l.fail(item.pos, "cluster.tags", "duplicate tag "+item.text, "remove one of them")
+		}
+		seen[item.text] = true
+	}
 }

@@ -26,8 +26,8 @@ func schemaPaths(f *field, prefix string, out []string) []string {
 	return out
 }
 
-// receiver reports whether a key belongs to a receiver outside onFailure. All hooks share these keys.
-func receiver(path string) bool {
+// inOtherHook reports whether a key belongs to a receiver outside onFailure. All hooks share these keys.
+func inOtherHook(path string) bool {
 	hook, _, below := strings.Cut(path, ".report.")
 	return below && hook != "jobs.onFailure"
 }
@@ -53,7 +53,7 @@ func TestCorpusIsComplete(t *testing.T) {
 	}
 	for _, path := range schemaPaths(fileKeys, "", nil) {
 		for _, form := range []string{" valid", " invalid"} {
-			if !have[path+form] && !receiver(path) {
+			if !have[path+form] && !inOtherHook(path) {
 				t.Errorf("no case %q", path+form)
 			}
 			delete(have, path+form)

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"bytes"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -52,8 +53,9 @@ type crontabScope struct {
 // have been read.
 type crontabEntry struct {
 	schedule      string
-	command       string // as written, with the user until takeUsers
-	user          *node  // nil without a user column
+	command       string    // as written, with the user until takeUsers
+	first         firstWord // of command; set by detectUsers
+	user          *node     // nil without a user column
 	at, commandAt pos
 	crontabScope
 
@@ -106,7 +108,7 @@ func (l *loader) readCrontab(src *source, kind crontabKind) ([]crontabEntry, Dia
 	}
 	switch kind {
 	case systemCrontab:
-		r.takeUsers(func(int) bool { return true })
+		r.takeUsers(aProgram)
 	case configCrontab:
 		r.detectUsers()
 	}
@@ -203,4 +205,52 @@ func cutWord(s string) (word, rest string) {
 		return s, ""
 	}
 	return s[:i], strings.TrimLeft(s[i:], " \t")
+}
+
+// blankComments replaces form feeds and vertical tabs in comments and blank lines with spaces.
+func blankComments(text []byte) []byte {
+	if !bytes.ContainsAny(text, "\f\v") {
+		return text
+	}
+	out := bytes.Clone(text)
+	for line := range bytes.Lines(out) {
+		if body := bytes.TrimLeft(line, " \t\f\v\r\n"); len(body) == 0 || body[0] == '#' {
+			for i, c := range line {
+				if c == '\f' || c == '\v' {
+					line[i] = ' '
+				}
+			}
+		}
+	}
+	return out
+}
+
+// cutInput splits a command at its first bare %, as cron does, and turns \% into % before
+// it. A backslash after another one escapes nothing: in \\% the % is bare. The cron of Debian
+// also turns \\ into one backslash, cronie does not.
+func cutInput(s string, debian bool) (command, input string, found bool) {
+	var b strings.Builder
+	for i := 0; i < len(s); i++ {
+		switch {
+		case s[i] == '%':
+			return b.String(), s[i+1:], true
+		case s[i] == '\\' && i+1 < len(s):
+			i++
+			if s[i] != '%' && !(debian && s[i] == '\\') {
+				b.WriteByte('\\')
+			}
+		}
+		b.WriteByte(s[i])
+	}
+	return b.String(), "", false
+}
+
+// inputText converts the text after the first unescaped % to standard input: each further % is a
+// newline, and \% is a literal %.
+func inputText(s string) string {
+	if s == "" {
+		return ""
+	}
+	text := strings.NewReplacer(`\%`, "%", "%", "\n").Replace(s)
+	return strings.TrimSuffix(text, "\n") + "\n"
 }

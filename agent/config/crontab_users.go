@@ -38,40 +38,35 @@ const (
 // detectUsers detects a user column, as in /etc/crontab. The text takes precedence over local
 // accounts, so that all nodes of a cluster read the file alike.
 func (r *crontabReader) detectUsers() {
-	kinds := make([]firstWord, len(r.entries))
 	var found [aUser + 1]int
 	for i := range r.entries {
-		kinds[i] = r.firstWord(&r.entries[i])
-		found[kinds[i]]++
+		e := &r.entries[i]
+		e.first = r.firstWord(e)
+		found[e.first]++
 	}
-	if found[aProgram] == 0 {
-		if found[aUser]+found[maybeUser] == 0 {
-			return
-		}
+	switch {
+	case found[aUser]+found[maybeUser] == 0:
+	case found[aProgram] == 0:
 		if found[aUser] == 0 {
-			e := &r.entries[slices.Index(kinds, maybeUser)]
+			e := &r.entries[slices.IndexFunc(r.entries, func(e crontabEntry) bool { return e.first == maybeUser })]
 			word, _ := cutWord(e.command)
 			r.note(e.commandAt, "user", quote(word)+" is treated as the account to run the job as, as in /etc/crontab",
 				"if it is a program, write its absolute path")
 		}
-		r.takeUsers(func(int) bool { return true })
-		return
-	}
-	if found[aUser] == 0 {
-		// Some entries certainly have no user column, so assume that none has.
-		for i, kind := range kinds {
-			if e := &r.entries[i]; kind == maybeUser {
-				word, _ := cutWord(e.command)
+		r.takeUsers(aProgram)
+	case found[aUser] == 0: // some entries certainly have no user column, so assume that none has
+		for _, e := range r.entries {
+			if word, _ := cutWord(e.command); e.first == maybeUser {
 				r.note(e.commandAt, "command", quote(word)+" is not a program on this machine, but is run as one because other entries in this file have no user column",
 					"to run the job as another account, write it in a YAML or HCL file with the key user")
 			}
 		}
-		return
+	default:
+		e := &r.entries[slices.IndexFunc(r.entries, func(e crontabEntry) bool { return e.first < maybeUser })]
+		r.warn(e.commandAt, "user", "this entry has no user column, unlike others in this file: it runs as the agent's account",
+			"write the account between the time fields and the command in all entries, or in none")
+		r.takeUsers(maybeUser)
 	}
-	i := slices.IndexFunc(kinds, func(kind firstWord) bool { return kind < maybeUser })
-	r.warn(r.entries[i].commandAt, "user", "this entry has no user column, unlike others in this file: it runs as the agent's account",
-		"write the account between the time fields and the command in all entries, or in none")
-	r.takeUsers(func(i int) bool { return kinds[i] >= maybeUser })
 }
 
 // firstWord classifies the first word of an entry's command.
@@ -115,13 +110,13 @@ func (r *crontabReader) isProgram(e *crontabEntry, word string) bool {
 	return r.host.Executable(word)
 }
 
-// takeUsers splits the user column off the entries that have one.
-func (r *crontabReader) takeUsers(has func(i int) bool) {
-	var kept []crontabEntry
-	for i, e := range r.entries {
+// takeUsers splits the user column off the entries whose first word is at least as likely an account as least.
+func (r *crontabReader) takeUsers(least firstWord) {
+	kept := r.entries[:0]
+	for _, e := range r.entries {
 		word, rest := cutWord(e.command)
 		switch {
-		case !has(i):
+		case e.first < least:
 			kept = append(kept, e)
 		case !userName().MatchString(word):
 			r.fail(e.commandAt, "this entry has no user column", "write the account between the time fields and the command, as in /etc/crontab")

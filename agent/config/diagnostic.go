@@ -46,14 +46,13 @@ type Diagnostic struct {
 
 // Position returns file:line:column, as far as known.
 func (d Diagnostic) Position() string {
-	text := d.File
-	for _, n := range []int{d.Line, d.Column} {
-		if n == 0 || d.File == "" {
-			break
-		}
-		text += ":" + strconv.Itoa(n)
+	switch {
+	case d.File == "" || d.Line == 0:
+		return d.File
+	case d.Column == 0:
+		return fmt.Sprintf("%s:%d", d.File, d.Line)
 	}
-	return text
+	return fmt.Sprintf("%s:%d:%d", d.File, d.Line, d.Column)
 }
 
 // Error returns the problem in one line: position, severity, job, message and hint.

@@ -67,17 +67,15 @@ func openCrontab(path string, followLinks bool) (*os.File, error) {
 
 // FileOwner returns the user ID that a file belongs to, and whether it is known.
 func FileOwner(info fs.FileInfo) (uint32, bool) {
-	stat, ok := info.Sys().(*syscall.Stat_t)
-	if !ok {
-		return 0, false
+	if stat, ok := info.Sys().(*syscall.Stat_t); ok {
+		return stat.Uid, true
 	}
-	return stat.Uid, true
+	return 0, false
 }
 
 func linkCount(info fs.FileInfo) uint64 {
-	stat, ok := info.Sys().(*syscall.Stat_t)
-	if !ok {
-		return 1
+	if stat, ok := info.Sys().(*syscall.Stat_t); ok {
+		return uint64(stat.Nlink) //nolint:unconvert // its type differs between platforms
 	}
-	return uint64(stat.Nlink) //nolint:unconvert // its type differs between platforms
+	return 1
 }

@@ -15,32 +15,6 @@ import (
 // maxNameLength is the longest job name, in characters.
 const maxNameLength = 128
 
-// jobs builds the jobs of all files and checks the rules that involve several of them.
-func (l *loader) jobs(raw []rawJob) {
-	l.cfg.Jobs = make([]*scheduler.Job, len(raw))
-	byName := make(map[string]*rawJob, len(raw))
-	for i := range raw {
-		r := &raw[i]
-		l.cfg.Jobs[i] = l.builder(r).build()
-		if first := byName[r.job.Name]; first == nil {
-			byName[r.job.Name] = r
-		} else if r.job.Name != "" {
-			hint := "rename one of them"
-			if r.own.src.dialect == crontabDialect {
-				hint = "crontab jobs are named after their file and line: rename one of the files"
-			}
-			l.out.add(r.own.get("name").pos, Diagnostic{Severity: Error, Job: r.job.Name, Key: "name",
-				Message: "duplicate job name, first defined at " + place(first.own.get("name").pos), Hint: hint})
-		}
-	}
-	c := chains{loader: l, byName: byName, done: map[*rawJob]bool{}}
-	for i := range raw {
-		c.link(&raw[i])
-	}
-	l.warnSimultaneous(raw)
-	l.warnNoDataDir(raw)
-}
-
 // jobBuilder converts one job to its typed form. It skips malformed values, which the checker has
 // already reported.
 type jobBuilder struct {
@@ -156,7 +130,7 @@ func (b *jobBuilder) key(key string, n *node) {
 			b.noEffect(n, "sla.", "on a job that runs @reboot: it is never due", "remove it", "lateAfterSeconds")
 		}
 	case "healthchecks":
-		j.Healthchecks = reporter(b.loader, b.all, jobKeys, key, hasCheckURL)
+		j.Healthchecks = receiver[report.Healthchecks](b.loader, b.all, jobKeys, key, nil)
 	case "statsd":
 		j.Statsd = &report.Statsd{}
 		b.decode(n, jobKeys.key(key), "statsd.", j.Statsd)

@@ -25,8 +25,8 @@ var fileKeys = object("",
 	).absent("none").doc("requests a URL every minute while there is a leader and a majority, so that an external monitor can detect an outage"),
 	float("startingDeadline").inSeconds().or("30").between(0, 300).rangeAs("0 (never late) to 300").doc("how late a firing may start; 0 disables late starts"),
 	float("shutdownTimeout").inSeconds().limits("> 0").absent("no limit").doc("how long a stopping agent waits for running jobs before it cancels them"),
-	enum("logLevel", "trace", "debug", "info", "warn", "error").or("info").doc("lowest level that is logged"),
-	enum("logFormat", "text", "json").or("text").doc("log format"),
+	enum("logLevel", "trace", "debug", "info", "warn", "error").to("Level").or("info").doc("lowest level that is logged"),
+	enum("logFormat", "text", "json").to("Format").or("text").doc("log format"),
 )
 
 // jobKeys is one job.

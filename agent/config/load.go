@@ -5,11 +5,13 @@ import (
 	"io/fs"
 	"maps"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/report"
 	"github.com/yacron2/yacron2/scheduler/schedule"
 )
 
@@ -147,17 +149,6 @@ func (l *loader) noEffect(parent *node, path, when, hint string, keys ...string)
 	}
 }
 
-// inFile returns a position that refers to a whole file.
-func inFile(path string) pos { return pos{src: &source{name: path}} }
-
-// spell returns a key as the file of a node spells it.
-func spell(n *node, key string) string {
-	if n != nil && n.src != nil {
-		return n.src.spell(key)
-	}
-	return key
-}
-
 // watch records a path that the result depends on.
 func (l *loader) watch(path string) {
 	if path != "" {
@@ -222,7 +213,7 @@ func (l *loader) assemble(roots []*file) *Config {
 		cfg.Cluster = l.cluster(e.value)
 		cfg.OnTrouble = l.hooks("cluster.onTrouble", e.value.get("onTrouble"))
 	}
-	cfg.Heartbeat = reporter(l, all, fileKeys, "heartbeat", hasCheckURL)
+	cfg.Heartbeat = receiver[report.Healthchecks](l, all, fileKeys, "heartbeat", nil)
 	l.defaultJob.StartingDeadline = cfg.StartingDeadline
 	l.secretEnv = secretVariables(jobs, all)
 	l.jobs(jobs)
@@ -242,5 +233,28 @@ func (l *loader) assemble(roots []*file) *Config {
 	return cfg
 }
 
-// place returns file:line.
-func place(at pos) string { return Origin{at.src.name, int(at.line)}.String() }
+// memo caches the results of a lookup, including errors. The zero value is empty.
+type memo[K comparable, V any] map[K]memoResult[V]
+
+type memoResult[V any] struct {
+	value V
+	err   error
+}
+
+func (m *memo[K, V]) get(key K, lookup func(K) (V, error)) (V, error) {
+	if *m == nil {
+		*m = memo[K, V]{}
+	}
+	r, ok := (*m)[key]
+	if !ok {
+		r.value, r.err = lookup(key)
+		(*m)[key] = r
+	}
+	return r.value, r.err
+}
+
+// lazyRegexp compiles expr on first use. Most patterns of this package are needed only for crontabs
+// or error messages, and compiling all of them would allocate 0.7 MB in every process.
+func lazyRegexp(expr string) func() *regexp.Regexp {
+	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(expr) })
+}

@@ -6,15 +6,11 @@ import "strings"
 func (l *loader) logging(top *node) Logging {
 	out := Logging{Stream: "stderr"}
 	s := top.get("logging")
-	for _, short := range []struct {
-		key, long string
-		to        *string
-	}{{"logLevel", "level", &out.Level}, {"logFormat", "format", &out.Format}} {
-		n := top.get(short.key)
-		*short.to = textOr(n, *fileKeys.key(short.key).fallback)
-		if own := s.get(short.long); n.is(scalar) && own != nil {
-			l.fail(own.pos, "logging."+short.long, "logging."+short.long+" and "+spell(n, short.key)+" are both set, the other one is in "+place(n.pos),
-				"keep one of the two")
+	l.decode(top, fileKeys, "", &out)
+	for _, short := range []string{"logLevel", "logFormat"} {
+		key := strings.ToLower(strings.TrimPrefix(short, "log"))
+		if n, own := top.get(short), s.get(key); n.is(scalar) && own != nil {
+			l.fail(own.pos, "logging."+key, "logging."+key+" and "+spell(n, short)+" are both set, the other one is in "+place(n.pos), "keep one of the two")
 		}
 	}
 	if v := s.get("version"); v != nil {

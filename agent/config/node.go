@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -151,6 +152,76 @@ func pairsOf(n *node) *node {
 			value = e.value.entries[0]
 		}
 		out.items = append(out.items, mappingOf(e.pos, textEntry("key", e.pos, e.key), value))
+	}
+	return out
+}
+
+// inFile returns a position that refers to a whole file.
+func inFile(path string) pos { return pos{src: &source{name: path}} }
+
+// place returns file:line.
+func place(at pos) string { return Origin{at.src.name, int(at.line)}.String() }
+
+// spell returns a key as the file of a node spells it.
+func spell(n *node, key string) string {
+	if n != nil && n.src != nil {
+		return n.src.spell(key)
+	}
+	return key
+}
+
+// merged overlays own on inherited. Mappings other than secrets are merged by key and variables by
+// name; all other values are replaced. It modifies neither and shares unchanged nodes.
+func merged(inherited, own *node, f *field) *node {
+	switch {
+	case inherited == nil || own == nil || f == nil || f.kind == secretKind || inherited.kind != own.kind:
+		return cmp.Or(own, inherited)
+	case f.pairs && own.kind == list:
+		items := lastByKey(slices.Concat(inherited.items, own.items), func(item *node) string { return item.str("key") })
+		return &node{kind: list, pos: own.pos, items: items}
+	case len(inherited.entries) == 0:
+		return own
+	case len(own.entries) == 0:
+		return inherited
+	case f.kind == freeMapKind:
+		return mappingOf(own.pos, lastEntries(inherited.entries, own.entries)...)
+	}
+	entries := append(make([]entry, 0, len(inherited.entries)+len(own.entries)), inherited.entries...)
+	for _, e := range own.entries {
+		if i := slices.IndexFunc(inherited.entries, func(old entry) bool { return old.key == e.key }); i >= 0 {
+			entries[i] = entry{e.key, e.pos, merged(entries[i].value, e.value, f.key(e.key))}
+		} else {
+			entries = append(entries, e)
+		}
+	}
+	return mappingOf(own.pos, entries...)
+}
+
+// mergedDefaults merges one or more layers of defaults; later ones win. It merges halves, so that
+// a variable is not copied once for each later layer.
+func mergedDefaults(layers []*node) *node {
+	half := len(layers) / 2
+	if half == 0 {
+		return layers[0]
+	}
+	return merged(mergedDefaults(layers[:half]), mergedDefaults(layers[half:]), jobKeys)
+}
+
+// lastEntries concatenates lists of entries and applies lastByKey.
+func lastEntries(lists ...[]entry) []entry {
+	return lastByKey(slices.Concat(lists...), func(e entry) string { return e.key })
+}
+
+// lastByKey removes duplicates in place. Each key keeps its first position and its last item.
+func lastByKey[T any](items []T, key func(T) string) []T {
+	out, at := items[:0], make(map[string]int, len(items))
+	for _, item := range items {
+		if i, ok := at[key(item)]; ok {
+			out[i] = item
+		} else {
+			at[key(item)] = len(out)
+			out = append(out, item)
+		}
 	}
 	return out
 }

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"errors"
 	"net/netip"
 	"strconv"
 	"strings"
@@ -36,20 +37,10 @@ func (p *peerList) add(peer, host string, port int) bool {
 	return false
 }
 
-// ownLoopback reports whether a literal loopback address is of the family on which
-// the node listens.
+// ownLoopback reports whether a host is a literal loopback address of the family on which the node listens.
 func (p *peerList) ownLoopback(host string) bool {
-	addr, err := netip.ParseAddr(host)
-	if err != nil || !addr.Unmap().IsLoopback() {
-		return false
-	}
-	switch p.listenHost {
-	case "0.0.0.0":
-		return addr.Unmap().Is4()
-	case "::":
-		return addr.Is6()
-	}
-	return true
+	addr, _ := netip.ParseAddr(host) // invalid for a name
+	return isLoopback(host) && (p.listenHost == "*" || p.listenHost == "::" && addr.Is6() || p.listenHost == "0.0.0.0" && addr.Unmap().Is4())
 }
 
 // looksLikeSelf reports whether a peer that was kept may still be this node. Each address
@@ -72,11 +63,8 @@ func (p *peerList) looksLikeSelf(host string, port int) bool {
 
 // isLocalhost reports whether a host is the name localhost or an address that it stands for.
 func isLocalhost(host string) bool {
-	addr, err := netip.ParseAddr(host)
-	if err != nil {
-		return host == "localhost"
-	}
-	return addr.Unmap() == netip.AddrFrom4([4]byte{127, 0, 0, 1}) || addr == netip.IPv6Loopback()
+	addr, _ := netip.ParseAddr(host) // invalid for a name
+	return host == "localhost" || addr.Unmap() == netip.AddrFrom4([4]byte{127, 0, 0, 1}) || addr == netip.IPv6Loopback()
 }
 
 // size is the number of nodes: the peers and this one.
@@ -133,4 +121,51 @@ func (l *loader) peers(c *Cluster, s *node) {
 	if c.Distribution == election.Spread && !c.ElectLeader {
 		l.warn(s.get("distribution").pos, "cluster.distribution", "distribution spread has no effect without "+elect, "set "+elect+": true")
 	}
+}
+
+// splitHostPort splits host:port strictly: a host, a port of 1 to 65535 in digits,
+// and brackets around an IPv6 address. It returns the host without brackets.
+func splitHostPort(s string) (host string, port int, err error) {
+	const want = "write host:port"
+	i := strings.LastIndexByte(s, ':')
+	switch {
+	case strings.Contains(s, "://"):
+		return "", 0, errors.New("unexpected URL: " + want)
+	case i < 0:
+		return "", 0, errors.New("missing port: " + want)
+	}
+	host, bracketed := strings.CutPrefix(s[:i], "[")
+	if bracketed {
+		if strings.IndexByte(s, ']') != i-1 {
+			return "", 0, errors.New("misplaced brackets: write [address]:port")
+		}
+		host = strings.TrimSuffix(host, "]")
+	}
+	switch addr, _ := netip.ParseAddr(host); {
+	case bracketed && !addr.Is6():
+		return "", 0, errors.New("invalid IPv6 address in brackets")
+	case bracketed:
+	case strings.ContainsRune(host, ':'):
+		return "", 0, errors.New("an IPv6 address needs brackets: write [address]:port")
+	case strings.ContainsAny(host, "[]/ \t@"):
+		return "", 0, errors.New("invalid host: " + want)
+	case host == "":
+		return "", 0, errors.New("missing host: " + want)
+	}
+	port, err = parsePort(s[i+1:])
+	return host, port, err
+}
+
+func parsePort(s string) (int, error) {
+	port, err := strconv.ParseUint(s, 10, 16)
+	if err != nil || port == 0 {
+		return 0, errors.New("the port must be a number from 1 to 65535")
+	}
+	return int(port), nil
+}
+
+// isLoopback reports whether a host is a literal loopback address.
+func isLoopback(host string) bool {
+	addr, err := netip.ParseAddr(host)
+	return err == nil && addr.Unmap().IsLoopback()
 }

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"golang.org/x/net/http/httpguts"
+
 	"github.com/yacron2/yacron2/scheduler/report"
 )
 
@@ -19,16 +21,15 @@ func (l *loader) hooks(key string, n *node) *report.Hooks {
 	}
 	key += ".report."
 	h := report.Hooks{
-		Mail:    reporter(l, r, reportKeys, key+"mail", l.mail),
-		Sentry:  reporter(l, r, reportKeys, key+"sentry", l.sentry),
-		Shell:   l.shellReport(key+"shell", r.get("shell")),
-		Webhook: reporter(l, r, reportKeys, key+"webhook", l.webhook),
-
-		Slack:     reporter(l, r, reportKeys, key+"slack", hasChatURL),
-		Teams:     reporter(l, r, reportKeys, key+"teams", hasChatURL),
-		Discord:   reporter(l, r, reportKeys, key+"discord", hasChatURL),
-		Ntfy:      reporter(l, r, reportKeys, key+"ntfy", l.ntfy),
-		PagerDuty: reporter(l, r, reportKeys, key+"pagerduty", hasIntegrationKey),
+		Mail:      l.mail(r, key+"mail"),
+		Sentry:    receiver(l, r, reportKeys, key+"sentry", l.sentry),
+		Shell:     l.shellReport(r, key+"shell"),
+		Webhook:   receiver(l, r, reportKeys, key+"webhook", l.webhook),
+		Slack:     receiver[report.Chat](l, r, reportKeys, key+"slack", nil),
+		Teams:     receiver[report.Chat](l, r, reportKeys, key+"teams", nil),
+		Discord:   receiver[report.Chat](l, r, reportKeys, key+"discord", nil),
+		Ntfy:      receiver(l, r, reportKeys, key+"ntfy", l.ntfy),
+		PagerDuty: receiver[report.PagerDuty](l, r, reportKeys, key+"pagerduty", nil),
 	}
 	if h == (report.Hooks{}) {
 		return nil
@@ -37,10 +38,10 @@ func (l *loader) hooks(key string, n *node) *report.Hooks {
 	return &h
 }
 
-// reporter decodes the receiver with the path key, and checks its secrets. parent is the mapping that
-// contains it, and schema that of parent. It returns nil if the receiver is absent, or if enabled,
-// which applies the receiver's own rules, returns false.
-func reporter[T any](l *loader, parent *node, schema *field, key string, enabled func(key string, n *node, r *T) bool) *T {
+// receiver decodes the receiver with the path key, and checks its secrets. parent is the mapping that
+// contains it, and schema that of parent. check, unless nil, applies the receiver's own rules. The result
+// is nil if the receiver is absent, or if its first key is a secret that is not set.
+func receiver[T any](l *loader, parent *node, schema *field, key string, check func(key string, n *node, r *T)) *T {
 	n, f := parent.get(lastKey(key)), schema.key(lastKey(key))
 	if !n.is(mapping) {
 		return nil
@@ -58,7 +59,10 @@ func reporter[T any](l *loader, parent *node, schema *field, key string, enabled
 			l.fail(v.pos, key+".url", "url must begin with http:// or https:// and have a host", "")
 		}
 	}
-	if !enabled(key, n, r) {
+	if check != nil {
+		check(key, n, r)
+	}
+	if first := f.keys[0]; first.kind == secretKind && !secretOf(n.get(first.name)).IsSet() {
 		return nil
 	}
 	return r
@@ -68,12 +72,6 @@ func isHTTP(address string) bool {
 	u, err := url.Parse(address)
 	return err == nil && (u.Scheme == "http" || u.Scheme == "https") && u.Host != ""
 }
-
-func hasChatURL(_ string, _ *node, c *report.Chat) bool { return c.URL.IsSet() }
-
-func hasCheckURL(_ string, _ *node, c *report.Healthchecks) bool { return c.URL.IsSet() }
-
-func hasIntegrationKey(_ string, _ *node, p *report.PagerDuty) bool { return p.IntegrationKey.IsSet() }
 
 // template reads a template, and checks it if the loader has a function for that.
 func (l *loader) template(key string, n *node) *string {
@@ -87,7 +85,12 @@ func (l *loader) template(key string, n *node) *string {
 	return text
 }
 
-func (l *loader) mail(key string, n *node, m *report.Mail) bool {
+// mail reads the receiver mail of a report. It returns nil without a sender or a recipient.
+func (l *loader) mail(parent *node, key string) *report.Mail {
+	n, m := parent.get("mail"), receiver[report.Mail](l, parent, reportKeys, key, nil)
+	if m == nil {
+		return nil
+	}
 	m.To = strings.TrimSpace(m.To)
 	boolOf(n.get("validate_certs"), &m.ValidateAlways)
 	if m.TLS && m.StartTLS {
@@ -97,7 +100,7 @@ func (l *loader) mail(key string, n *node, m *report.Mail) bool {
 		l.warn(n.pos, key, "mail has a username or a password but not both: authentication is disabled", "set both or neither")
 	}
 	if m.From == "" || m.To == "" {
-		return false
+		return nil
 	}
 	for _, part := range []string{"from", "to"} {
 		// No error, because yacron2 1.2 left names such as root to the server.
@@ -105,13 +108,13 @@ func (l *loader) mail(key string, n *node, m *report.Mail) bool {
 			l.warn(n.get(part).pos, key+"."+part, err.Error()+": no mail is sent", "include the domain: name@example.com")
 		}
 	}
-	return true
+	return m
 }
 
 // sentryLevels are the levels that Sentry has.
 var sentryLevels = []string{"fatal", "error", "warning", "info", "debug"}
 
-func (l *loader) sentry(key string, n *node, s *report.Sentry) bool {
+func (l *loader) sentry(key string, n *node, s *report.Sentry) {
 	if !slices.Contains(sentryLevels, s.Level) {
 		l.warn(n.get("level").pos, key+".level", "unknown Sentry level "+quote(s.Level), "the levels are "+orList(sentryLevels))
 	}
@@ -122,12 +125,9 @@ func (l *loader) sentry(key string, n *node, s *report.Sentry) bool {
 		s.Extra = append(s.Extra, report.Extra{Key: e.key, Value: extraValue(e.value.text)})
 	}
 	slices.SortFunc(s.Extra, func(a, b report.Extra) int { return cmp.Compare(a.Key, b.Key) })
-	if v := s.DSN.Value; v != "" {
-		if u, err := url.Parse(v); err != nil || u.Scheme == "" || u.Host == "" {
-			l.fail(n.get("dsn").pos, key+".dsn", "dsn is not a valid Sentry DSN", "the format is https://key@host/number")
-		}
+	if u, err := url.Parse(s.DSN.Value); s.DSN.Value != "" && (err != nil || u.Scheme == "" || u.Host == "") {
+		l.fail(n.get("dsn").pos, key+".dsn", "dsn is not a valid Sentry DSN", "the format is https://key@host/number")
 	}
-	return s.DSN.IsSet()
 }
 
 // extraValue converts text to an integer or a boolean if that is lossless.
@@ -141,7 +141,8 @@ func extraValue(text string) any {
 	return text
 }
 
-func (l *loader) shellReport(key string, n *node) *report.Shell {
+func (l *loader) shellReport(parent *node, key string) *report.Shell {
+	n := parent.get("shell")
 	c := n.get("command")
 	if c == nil {
 		return nil
@@ -155,7 +156,7 @@ func (l *loader) shellReport(key string, n *node) *report.Shell {
 	return s
 }
 
-func (l *loader) webhook(key string, n *node, w *report.Webhook) bool {
+func (l *loader) webhook(key string, n *node, w *report.Webhook) {
 	if !validHeader(w.Method, w.ContentType) {
 		l.fail(n.pos, key, "method or "+spell(n, "contentType")+" contains characters that HTTP does not allow", "")
 	}
@@ -165,12 +166,27 @@ func (l *loader) webhook(key string, n *node, w *report.Webhook) bool {
 		l.warn(n.get("timeout").pos, key+".timeout", "a timeout of "+quote(n.get("timeout").text)+" would never expire: using 10 seconds", "use a number above 0")
 		w.Timeout = 10 * time.Second
 	}
-	return w.URL.IsSet()
 }
 
-func (l *loader) ntfy(key string, n *node, t *report.Ntfy) bool {
+func (l *loader) ntfy(key string, n *node, t *report.Ntfy) {
 	if u, err := url.Parse(t.URL.Value); err == nil && u.Host != "" && strings.Trim(u.Path, "/") == "" {
 		l.fail(n.get("url").pos, key+".url", "url has no topic", "the format is https://ntfy.sh/TOPIC")
 	}
-	return t.URL.IsSet()
+}
+
+// headers reads HTTP headers.
+func (l *loader) headers(key string, n *node) []Header {
+	var headers []Header
+	for _, e := range n.members() {
+		if !validHeader(e.key, e.value.text) {
+			l.failHidden(e.pos, key, "this header cannot be sent: its name or value contains characters that HTTP does not allow")
+		}
+		headers = append(headers, Header{Name: e.key, Value: e.value.text})
+	}
+	return headers
+}
+
+// validHeader reports whether a header can be sent without breaking the protocol.
+func validHeader(name, value string) bool {
+	return httpguts.ValidHeaderFieldName(name) && httpguts.ValidHeaderFieldValue(value)
 }

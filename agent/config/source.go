@@ -3,7 +3,7 @@ package config
 import (
 	"bytes"
 	"encoding/binary"
-	"sort"
+	"slices"
 	"strings"
 	"unicode/utf16"
 	"unicode/utf8"
@@ -105,7 +105,7 @@ func decodeUTF16(text []byte) []byte {
 // place returns the position of a byte offset.
 func (s *source) place(offset int) pos {
 	s.line(1)
-	n := sort.SearchInts(s.starts, offset+1)
+	n, _ := slices.BinarySearch(s.starts, offset+1)
 	from, at := s.starts[n-1], pos{s, int32(n), 1}
 	if s.lastPlace.line == at.line { // a long line is not counted from its start for each value
 		from, at = s.lastOffset, s.lastPlace

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -21,23 +20,17 @@ func (l *loader) kubernetes(c *Cluster, s, b *node) {
 	l.decode(b, clusterKeys.key(backendKubernetes), "cluster.kubernetes.", k)
 	c.Kubernetes = k
 	k.Identity, k.ClientLibrary = cmp.Or(k.Identity, c.NodeName), cmp.Or(k.ClientLibrary, "auto")
-	for _, name := range []struct {
-		key, what, allowed string
-		most               int
-		valid              func() *regexp.Regexp
-	}{
-		{"leaseName", "a Lease", "lower-case letters, digits, - and . inside, at most 253 characters", 253, leaseName},
-		{"leaseNamespace", "a namespace", "lower-case letters, digits and - inside, at most 63 characters", 63, leaseNamespace},
-	} {
-		if n := b.get(name.key); n != nil && (n.text != "" || name.key == "leaseName") && (len(n.text) > name.most || !name.valid().MatchString(n.text)) {
-			l.fail(n.pos, "cluster.kubernetes."+name.key, spell(n, name.key)+" "+quote(n.text)+" is not a valid name for "+name.what, name.allowed)
-		}
+	if n := b.get("leaseName"); n != nil && (len(n.text) > 253 || !leaseName().MatchString(n.text)) {
+		l.fail(n.pos, "cluster.kubernetes.leaseName", spell(n, "leaseName")+" "+quote(n.text)+" is not a valid name for a Lease",
+			"lower-case letters, digits, - and . inside, at most 253 characters")
 	}
-	if k.APIServer != "" {
-		if u, err := url.Parse(k.APIServer); err != nil || u.Scheme != "https" || u.Host == "" {
-			n := b.get("apiServer")
-			l.fail(n.pos, "cluster.kubernetes.apiServer", spell(n, "apiServer")+" "+quoteURL(n.text)+" must begin with https://", "")
-		}
+	if n := b.get("leaseNamespace"); k.LeaseNamespace != "" && (len(n.text) > 63 || !leaseNamespace().MatchString(n.text)) {
+		l.fail(n.pos, "cluster.kubernetes.leaseNamespace", spell(n, "leaseNamespace")+" "+quote(n.text)+" is not a valid name for a namespace",
+			"lower-case letters, digits and - inside, at most 63 characters")
+	}
+	if u, err := url.Parse(k.APIServer); k.APIServer != "" && (err != nil || u.Scheme != "https" || u.Host == "") {
+		n := b.get("apiServer")
+		l.fail(n.pos, "cluster.kubernetes.apiServer", spell(n, "apiServer")+" "+quoteURL(n.text)+" must begin with https://", "")
 	}
 	l.leaseTimes(k, s, b)
 	if n := b.get("clientLibrary"); n != nil {
@@ -54,47 +47,43 @@ func (l *loader) leaseTimes(k *Kubernetes, s, b *node) {
 	duration, renew, retry := k.LeaseDuration, k.RenewDeadline, k.RetryPeriod
 	d, rd, rp := spell(b, "leaseDurationSeconds"), spell(b, "renewDeadlineSeconds"), spell(b, "retryPeriodSeconds")
 	values := fmt.Sprintf(" (%s %d, %s %d, %s %d)", d, duration/time.Second, rd, renew/time.Second, rp, retry/time.Second)
-	for _, rule := range []struct {
-		broken       bool
-		key, message string
-	}{
-		{renew <= 0, "renewDeadlineSeconds", rd + " must be above 0"},
-		{duration <= renew, "leaseDurationSeconds", d + " must be above " + rd},
-		{retry <= 0, "retryPeriodSeconds", rp + " must be above 0"},
-		{retry >= renew, "retryPeriodSeconds", rp + " must be below " + rd},
-		{duration > renew && retry < renew && renew+retry >= duration, "leaseDurationSeconds", rd + " plus " + rp + " must be below " + d},
-	} {
-		if rule.broken {
-			l.fail(cmp.Or(b.get(rule.key), b, s).pos, "cluster.kubernetes."+rule.key, rule.message+values, "")
+	require := func(ok bool, key, message string) {
+		if !ok {
+			l.fail(cmp.Or(b.get(key), b, s).pos, "cluster.kubernetes."+key, message+values, "")
 		}
+	}
+	require(renew > 0, "renewDeadlineSeconds", rd+" must be above 0")
+	require(duration > renew, "leaseDurationSeconds", d+" must be above "+rd)
+	require(retry > 0, "retryPeriodSeconds", rp+" must be above 0")
+	require(retry < renew, "retryPeriodSeconds", rp+" must be below "+rd)
+	if retry < renew && renew < duration {
+		require(renew+retry < duration, "leaseDurationSeconds", rd+" plus "+rp+" must be below "+d)
 	}
 }
 
-func (l *loader) etcd(c *Cluster, _, b *node) {
+func (l *loader) etcd(c *Cluster, b *node) {
 	e := &Etcd{}
 	l.decode(b, clusterKeys.key(backendEtcd), "cluster.etcd.", e)
 	c.Etcd = e
 	if e.TTL >= 3*time.Second && e.TTL <= 8*time.Second {
 		l.warn(b.get("ttl").pos, "cluster.etcd.ttl", "a ttl of "+number(e.TTL.Seconds())+" s leaves less than a second for each request", "use 9 or more")
 	}
-	secure, plain := false, false
-	if n := b.get("endpoints"); n == nil {
+	endpoints := b.get("endpoints")
+	secure, plain := false, endpoints == nil
+	if endpoints == nil {
 		e.Endpoints = []string{"http://127.0.0.1:2379"}
-		plain = true
-	} else {
-		if n.kind == list && len(n.items) == 0 {
-			l.fail(n.pos, "cluster.etcd.endpoints", "endpoints is an empty list", "remove the key for http://127.0.0.1:2379")
+	} else if endpoints.kind == list && len(endpoints.items) == 0 {
+		l.fail(endpoints.pos, "cluster.etcd.endpoints", "endpoints is an empty list", "remove the key for http://127.0.0.1:2379")
+	}
+	for i, item := range endpoints.elements() {
+		scheme, err := storeURL(item.text)
+		if err != nil {
+			l.fail(item.pos, "cluster.etcd.endpoints["+strconv.Itoa(i)+"]", "endpoint "+quoteURL(item.text)+": "+err.Error(), "")
 		}
-		for i, item := range n.items {
-			scheme, err := storeURL(item.text)
-			if err != nil {
-				l.fail(item.pos, "cluster.etcd.endpoints["+strconv.Itoa(i)+"]", "endpoint "+quoteURL(item.text)+": "+err.Error(), "")
-			}
-			secure, plain = secure || scheme == "https", plain || scheme != "https"
-		}
+		secure, plain = secure || scheme == "https", plain || scheme != "https"
 	}
 	l.tlsPair(b, backendEtcd, e.TLS, secure, "an https endpoint")
-	password := l.resolved(b.get("password"), "cluster.etcd.password", e.Password)
+	password := l.storeSecret(b.get("password"), "cluster.etcd.password")
 	if e.Username != "" && !password {
 		l.fail(b.get("username").pos, "cluster.etcd.username", "username is set without a password", "set password with fromFile or fromEnvVar")
 	}
@@ -127,19 +116,9 @@ func storeURL(address string) (scheme string, err error) {
 	return u.Scheme, err
 }
 
-// tlsPair checks the TLS files of a store.
-func (l *loader) tlsPair(b *node, backend string, files TLSFiles, secure bool, what string) {
-	if (files.Cert == "") != (files.Key == "") {
-		l.fail(b.get("tls").pos, "cluster."+backend+".tls", "tls.cert and tls.key must be set together", "set both or neither")
-	}
-	if files != (TLSFiles{}) && !secure {
-		l.fail(b.get("tls").pos, "cluster."+backend+".tls", "TLS files need "+what, "use https, or remove the files")
-	}
-}
-
-// resolved reports whether a secret is set, and adds an error if it cannot be read.
-func (l *loader) resolved(n *node, key string, s Secret) bool {
-	if !s.IsSet() {
+// storeSecret reports whether a secret is set, and adds an error if it cannot be read.
+func (l *loader) storeSecret(n *node, key string) bool {
+	if !secretOf(n).IsSet() {
 		return false
 	}
 	if err := l.resolve(n, key); err != nil {
@@ -160,7 +139,7 @@ func (l *loader) consul(c *Cluster, s, b *node) {
 		l.fail(b.get("key").pos, "cluster.consul.key", "key "+quote(o.Key)+" must not begin with /", "")
 	}
 	l.tlsPair(b, backendConsul, o.TLS, scheme == "https", "an https address")
-	token := l.resolved(b.get("token"), "cluster.consul.token", o.Token)
+	token := l.storeSecret(b.get("token"), "cluster.consul.token")
 	if u, err := url.Parse(o.Address); token && err == nil && scheme == "http" && !isLoopback(u.Hostname()) && u.Hostname() != "localhost" {
 		l.warn(b.get("token").pos, "cluster.consul.token", "the token is sent over an unencrypted connection", "use an https address")
 	}

@@ -3,10 +3,13 @@ package config
 import (
 	"bytes"
 	"fmt"
+	"iter"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/yacron2/yacron2/scheduler/schedule"
 )
 
 // dialect is the language of a file.
@@ -154,4 +157,41 @@ func (b *treeBuilder) find(n *node, key string) *entry {
 		return &n.entries[i]
 	}
 	return mappingOf(n.pos, n.entries[:scannedKeys]...).find(key)
+}
+
+// looksLikeCrontab detects a crontab by its first line that is neither blank nor a comment. Variable
+// assignments count as a match if assignments is true, and are skipped otherwise.
+func looksLikeCrontab(text []byte, assignments bool) bool {
+	for line := range crontabLines(text) {
+		if !crontabAssignment().MatchString(line) {
+			return looksLikeEntry(line)
+		} else if assignments {
+			return true
+		}
+	}
+	return false
+}
+
+// crontabLines lists the lines of a text that are neither blank nor comments.
+func crontabLines(text []byte) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		for line := range strings.Lines(string(unixLines(text))) {
+			line = strings.Trim(line, " \t\r\n\f\v\ufeff")
+			if line != "" && line[0] != '#' && !yield(line) {
+				return
+			}
+		}
+	}
+}
+
+func looksLikeEntry(line string) bool {
+	if strings.HasPrefix(line, "@") {
+		return true
+	}
+	fields := strings.Fields(strings.TrimPrefix(line, "-"))
+	if len(fields) < 6 {
+		return false
+	}
+	_, err := schedule.Parse(strings.Join(fields[:5], " "), schedule.DayMatchOr)
+	return err == nil
 }

@@ -40,3 +40,13 @@ func (l *loader) tlsFiles(block *node, key string, use TLSUse) TLSFiles {
 	}
 	return files
 }
+
+// tlsPair checks the TLS files of a store.
+func (l *loader) tlsPair(b *node, backend string, files TLSFiles, secure bool, what string) {
+	if (files.Cert == "") != (files.Key == "") {
+		l.fail(b.get("tls").pos, "cluster."+backend+".tls", "tls.cert and tls.key must be set together", "set both or neither")
+	}
+	if files != (TLSFiles{}) && !secure {
+		l.fail(b.get("tls").pos, "cluster."+backend+".tls", "TLS files need "+what, "use https, or remove the files")
+	}
+}

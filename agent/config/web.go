@@ -7,8 +7,6 @@ import (
 	"net/url"
 	"strconv"
 	"strings"
-
-	"golang.org/x/net/http/httpguts"
 )
 
 // authTokenName is the name of the token that the key authToken gives.
@@ -52,23 +50,6 @@ func (l *loader) web(n *node) *Web {
 	}
 	l.listeners(n, w)
 	return w
-}
-
-// headers reads HTTP headers.
-func (l *loader) headers(key string, n *node) []Header {
-	var headers []Header
-	for _, e := range n.members() {
-		if !validHeader(e.key, e.value.text) {
-			l.failHidden(e.pos, key, "this header cannot be sent: its name or value contains characters that HTTP does not allow")
-		}
-		headers = append(headers, Header{Name: e.key, Value: e.value.text})
-	}
-	return headers
-}
-
-// validHeader reports whether a header can be sent without breaking the protocol.
-func validHeader(name, value string) bool {
-	return httpguts.ValidHeaderFieldName(name) && httpguts.ValidHeaderFieldValue(value)
 }
 
 // listeners reads web.listen. It skips invalid entries with a warning, so that the others still work,

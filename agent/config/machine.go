@@ -3,10 +3,13 @@ package config
 import (
 	"bytes"
 	"errors"
+	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"runtime"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/yacron2/yacron2/scheduler"
@@ -100,11 +103,12 @@ func (m *machineCrontabs) read(path, root string, kind crontabKind) {
 		owner = as.UID
 	}
 	text, err := readOwned(path, owner)
-	if refusal, ok := errors.AsType[*crontabRefusal](err); ok {
-		m.warn(inFile(path), "", "this crontab is not used: "+refusal.message, refusal.hint)
-		return
-	} else if err != nil {
-		m.warn(inFile(path), "", "this crontab cannot be read: "+reason(err), "")
+	if err != nil {
+		d, ok := errors.AsType[Diagnostic](err)
+		if !ok {
+			d.Message = "this crontab cannot be read: " + reason(err)
+		}
+		m.warn(inFile(path), "", d.Message, d.Hint)
 		return
 	}
 	src := &source{name: path, path: path, text: text, dialect: crontabDialect}
@@ -128,11 +132,10 @@ func (m *machineCrontabs) read(path, root string, kind crontabKind) {
 	found := m.out
 	m.out = outer
 	for _, d := range found.list {
-		if d.Severity == Note {
-			continue
+		if d.Severity != Note {
+			d.Severity, d.Job = Warning, "" // the job has no final name yet
+			m.out.add(d.at, d)
 		}
-		d.Severity, d.Job = Warning, "" // the job has no final name yet
-		m.out.add(d.at, d)
 	}
 	if found.errors > 0 && m.host.Debian() {
 		m.warn(inFile(path), "", "this crontab is not used: like Debian's cron, the agent ignores the whole file if it has an error", "correct the error")
@@ -149,4 +152,87 @@ func (m *machineCrontabs) account(name string) (scheduler.RunAs, bool) {
 		m.cfg.AbsentAccounts = append(m.cfg.AbsentAccounts, name)
 	}
 	return as, err == nil
+}
+
+// Limits of one crontab, so that an account cannot fill the agent's memory. Debian's cron
+// reads as many lines.
+const (
+	crontabMaxSize  = 4 << 20 // bytes
+	crontabMaxLines = 10_000
+	// crontabMaxInherited limits the variables of all entries together, because each has its own copy.
+	crontabMaxInherited = 200_000
+)
+
+// unusable returns the error for a crontab that is rejected as a whole.
+func unusable(reason, hint string) error {
+	return Diagnostic{Message: "this crontab is not used: " + reason, Hint: hint}
+}
+
+// readOwned reads a crontab after checking its owner and mode. It must belong to root, the agent's
+// account or, for a user crontab, that user.
+func readOwned(path string, account *uint32) ([]byte, error) {
+	info, err := os.Lstat(path)
+	if err != nil {
+		return nil, err
+	}
+	if info.Mode().Type() == fs.ModeSymlink {
+		if account != nil {
+			return nil, unusable("a user crontab must not be a symbolic link", "install it with the crontab command")
+		}
+		if err := checkOwner(path, info, nil, "this link"); err != nil {
+			return nil, err
+		}
+		if info, err = os.Stat(path); err != nil {
+			return nil, err
+		}
+	}
+	if !info.Mode().IsRegular() { // opening a pipe or a device can block or change it
+		return nil, unusable("this is not a regular file", "remove it")
+	}
+	f, err := openCrontab(path, account == nil)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	if info, err = f.Stat(); err != nil {
+		return nil, err
+	}
+	switch links := linkCount(info); {
+	case !info.Mode().IsRegular():
+		return nil, unusable("this is not a regular file", "remove it")
+	case info.Mode().Perm()&0o022 != 0:
+		return nil, unusable("other accounts can write this file", "chmod go-w "+path)
+	case links > 1:
+		return nil, unusable("this file has "+strconv.FormatUint(links, 10)+" hard links, and one of them may belong to another user", "replace it with a copy")
+	}
+	if err := checkOwner(path, info, account, "this file"); err != nil {
+		return nil, err
+	}
+	text, err := io.ReadAll(io.LimitReader(f, crontabMaxSize+1))
+	switch {
+	case err != nil:
+		return nil, err
+	case len(text) > crontabMaxSize:
+		return nil, unusable("a crontab can have at most 4 MiB", "")
+	case bytes.Count(text, []byte("\n")) > crontabMaxLines:
+		return nil, unusable("a crontab can have at most 10000 lines", "")
+	}
+	return text, nil
+}
+
+// checkOwner accepts root, the agent's account and, if it is given, the crontab's account.
+func checkOwner(path string, info fs.FileInfo, account *uint32, what string) error {
+	owner, known := FileOwner(info)
+	if !known || owner == 0 || int64(owner) == int64(os.Geteuid()) || account != nil && owner == *account {
+		return nil
+	}
+	should, option := "root", ""
+	if account != nil {
+		should = strconv.FormatUint(uint64(*account), 10)
+	}
+	if info.Mode().Type() == fs.ModeSymlink {
+		option = "-h "
+	}
+	return unusable(what+" belongs to the account "+strconv.FormatUint(uint64(owner), 10)+", which is not an allowed owner",
+		"chown "+option+should+" "+path)
 }

@@ -1,0 +1,165 @@
+package config
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/run/cgroup"
+)
+
+// nodes reads where the job may run.
+func (b *jobBuilder) nodes() {
+	n := b.all.get("nodes")
+	if !n.is(list) {
+		return
+	}
+	if len(n.items) > 0 && b.leaseBackend != "" && b.job.ClusterPolicy != election.EveryNode {
+		b.fail(n.pos, "nodes", "nodes needs the gossip backend: with "+b.leaseBackend+", the holder of the lease runs every "+string(b.job.ClusterPolicy)+" job",
+			"remove the key, set "+spell(n, "clusterPolicy")+" to EveryNode, or set cluster.backend to gossip")
+	}
+	seen := map[string]bool{}
+	for _, item := range n.items {
+		switch name := strings.TrimPrefix(item.text, "!"); {
+		case item.bad || item.kind != scalar:
+		case name == "":
+			b.fail(item.pos, "nodes", quote(item.text)+" is not a node name or tag", "write the name or a tag of a node")
+		case strings.ContainsFunc(name, election.Misleads):
+			b.fail(item.pos, "nodes", quote(item.text)+" contains control characters", "remove them")
+		case seen[name]:
+			b.fail(item.pos, "nodes", quote(name)+" is listed twice", "remove one of them")
+		default:
+			seen[name] = true
+			b.job.Nodes = append(b.job.Nodes, item.text)
+		}
+	}
+	if c := b.cfg.Cluster; c != nil {
+		b.job.Excluded = !b.job.Nodes.Matches(cmp.Or(b.sources.NodeName, c.NodeName), c.Tags)
+		return
+	}
+	host, _ := b.host.Hostname() // an agent without a name does not start
+	name := cmp.Or(b.sources.NodeName, host)
+	b.job.Excluded = !b.job.Nodes.Matches(name, nil)
+	if b.job.Excluded && b.out.errors == 0 {
+		b.warn(n.pos, "nodes", "this node ("+name+") does not match, and there is no cluster: the job never runs", "add the name of this node, or remove the key")
+	}
+}
+
+// Bounds of shared limits.
+const (
+	maxLimits    = 1000 // in one configuration
+	maxSlots     = 100
+	maxLimitName = 32 // bytes
+	maxUses      = 8  // of one job
+)
+
+var limitName = lazyRegexp(`^[A-Za-z0-9][A-Za-z0-9_.-]*$`)
+
+// sharedLimit is one entry of a section `limits`.
+type sharedLimit struct {
+	slots int
+	at    pos
+}
+
+// addLimits adds the section `limits` of one file to those of the files before it.
+func (l *loader) addLimits(section *node) {
+	for _, e := range section.entries {
+		key := "limits." + e.key
+		if first, ok := l.limits[e.key]; ok {
+			l.fail(e.pos, key, "duplicate limit "+quote(e.key)+", first defined at "+place(first.at), "keep one of the two")
+			continue
+		}
+		if len(l.limits) == maxLimits {
+			l.fail(e.pos, "limits", "the configuration has more than "+strconv.Itoa(maxLimits)+" limits", "remove some of them")
+			return
+		}
+		if len(e.key) > maxLimitName || !limitName().MatchString(e.key) {
+			l.fail(e.pos, "limits", quote(e.key)+" is not a valid name for a limit",
+				"use 1 to "+strconv.Itoa(maxLimitName)+" of the characters A-Z a-z 0-9 _ . -, and begin with a letter or digit")
+			continue
+		}
+		slots, _ := intOf(e.value)
+		if e.value.kind == scalar && !e.value.bad && (slots < 1 || slots > maxSlots) {
+			l.fail(e.value.pos, key, "the limit "+e.key+" must be 1 to "+strconv.Itoa(maxSlots)+", not "+quote(e.value.text),
+				"write how many jobs may use it at a time")
+		}
+		l.limits[e.key] = sharedLimit{slots, e.pos}
+	}
+}
+
+// uses resolves the limits that the job names. An approval runs no command and needs no slot.
+func (b *jobBuilder) uses() {
+	n := b.all.get("uses")
+	switch {
+	case n == nil || len(n.items) == 0 || b.job.Approval:
+		return
+	case len(n.items) > maxUses:
+		b.fail(n.pos, "uses", "a job can use at most "+strconv.Itoa(maxUses)+" limits", "remove some of them")
+		return
+	case b.leaseBackend != "":
+		b.fail(n.pos, "uses", "uses needs the gossip backend, not "+b.leaseBackend, "remove the key, or set cluster.backend to gossip")
+	}
+	for _, item := range n.items {
+		limit, known := b.limits[item.text]
+		use := scheduler.Limit{Name: item.text, Slots: limit.slots}
+		switch {
+		case item.kind != scalar || item.bad:
+		case !known:
+			b.fail(item.pos, "uses", "unknown limit "+quote(item.text), suggest(b.loader, item.text, b.limits, "add it to limits at the top level, with its number of slots"))
+		case slices.Contains(b.job.Uses, use):
+			b.fail(item.pos, "uses", quote(item.text)+" is listed twice", "remove one of them")
+		default:
+			b.job.Uses = append(b.job.Uses, use)
+		}
+	}
+	slices.SortFunc(b.job.Uses, func(x, y scheduler.Limit) int { return strings.Compare(x.Name, y.Name) })
+}
+
+// sizeUnits are the letters after a number of bytes, as powers of 1,024.
+const sizeUnits = "KMGT"
+
+// resources reads the limits of a run.
+func (b *jobBuilder) resources() {
+	b.memoryLimit()
+	b.checkLimit("memoryLimit", cgroup.Limits{Memory: b.job.MemoryLimit})
+	b.checkLimit("cpuLimit", cgroup.Limits{CPU: b.job.CPULimit})
+}
+
+// checkLimit warns once for each key that this machine cannot enforce. It is not an error, because
+// the nodes of a cluster share their jobs, and files are validated on other machines.
+func (b *jobBuilder) checkLimit(key string, limit cgroup.Limits) {
+	if limit == (cgroup.Limits{}) || slices.Contains(b.checkedLimits, key) {
+		return
+	}
+	b.checkedLimits = append(b.checkedLimits, key)
+	if err := b.host.CheckLimits(limit); err != nil {
+		n := b.all.get(key)
+		b.warn(n.pos, key, spell(n, key)+" has no effect here: "+err.Error(),
+			"the agent needs a cgroup that it can write to, such as that of a systemd service with Delegate=cpu memory")
+	}
+}
+
+func (b *jobBuilder) memoryLimit() {
+	n := b.all.get("memoryLimit")
+	if !n.is(scalar) || n.text == "null" {
+		return
+	}
+	text := strings.ToUpper(strings.TrimSpace(n.text))
+	text = strings.TrimSuffix(strings.TrimSuffix(text, "B"), "I")
+	unit := 1.0
+	if text != "" {
+		if i := strings.IndexByte(sizeUnits, text[len(text)-1]); i >= 0 {
+			unit, text = math.Pow(1024, float64(i+1)), text[:len(text)-1]
+		}
+	}
+	number, ok := parseFloat(strings.TrimSpace(text))
+	if bytes := number * unit; ok && bytes >= cgroup.MinMemory && bytes < math.MaxInt64 {
+		b.job.MemoryLimit = int64(bytes)
+		return
+	}
+	b.must(n, "memoryLimit", "at least 1M, in bytes or with K, M, G or T, such as 512M")
+}

@@ -1,0 +1,189 @@
+package config
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/report"
+)
+
+// crontabOutputLines is how many lines of output a mail can have.
+const crontabOutputLines = 100_000
+
+// build makes the job of an entry as cron would run it. owner is the user of an entry without a
+// user column.
+func (m *machineCrontabs) build(e crontabEntry, owner, root string) rawJob {
+	user := cmp.Or(e.user, &node{pos: e.commandAt, text: owner})
+	as, ok := m.account(user.text)
+	if !ok {
+		m.fail(user.pos, "user", "there is no account "+quote(user.text)+" on this machine", "")
+		return rawJob{}
+	}
+	vars := m.variables(e, as)
+	_, err := m.localZone()
+	unnamedZone := err != nil && e.node.get("timezone") == nil
+	set := func(key, text string) { e.node.set(textEntry(key, e.at, text)) }
+	e.node.set(entry{"user", e.at, user})
+	e.node.set(entry{"environment", e.at, pairsOf(vars)})
+	set("clusterPolicy", "EveryNode")
+	set("utc", strconv.FormatBool(unnamedZone)) // local time; an unnamed zone is set below, without a warning
+	set("captureStdout", "true")
+	set("captureStderr", "false") // it is part of standard output
+	set("saveLimit", strconv.Itoa(crontabOutputLines))
+	if home := vars.str("HOME"); filepath.IsAbs(home) {
+		set("workingDirectory", home)
+	}
+	raw := rawJob{own: e.node}
+	job := m.builder(&raw).build()
+	if unnamedZone {
+		job.UTC, job.Timezone, job.Location = false, "", time.Local
+	}
+	job.Crontab = &scheduler.Crontab{Root: root, Input: e.input}
+	if job.RunAs != nil {
+		job.OnSuccess = m.mail(e, vars, job.RunAs)
+		job.OnFailure = job.OnSuccess
+	}
+	return raw
+}
+
+// variables returns the environment of a job as a mapping: the session's variables, cron's, then the
+// crontab's. A crontab cannot change LOGNAME, and can change USER only on Debian.
+func (m *machineCrontabs) variables(e crontabEntry, as scheduler.RunAs) *node {
+	v := func(name, value string) entry { return textEntry(name, e.at, value) }
+	cron := []entry{v("SHELL", "/bin/sh"), v("PATH", "/usr/bin:/bin"), v("HOME", as.Home), v("USER", as.Login)}
+	vars := slices.Concat(m.session, cron, e.variables.entries, []entry{v("LOGNAME", as.Login)})
+	if !m.host.Debian() {
+		vars = append(vars, v("USER", as.Login))
+	}
+	for i, old := range vars {
+		vars[i] = v(old.key, old.value.text) // the entry is the origin of all of them
+	}
+	return mappingOf(e.at, lastEntries(vars)...)
+}
+
+// sessionVariables reads the variables that cron's jobs get from PAM, such as LANG.
+func (l *loader) sessionVariables() (vars []entry) {
+	for _, path := range []string{"/etc/environment", "/etc/default/locale"} {
+		l.watch(path)
+		text, _ := readFile(path) // most machines lack one of them
+		for line := range strings.Lines(string(text)) {
+			line = strings.TrimPrefix(strings.TrimSpace(line), "export ")
+			if m := crontabAssignment().FindStringSubmatch(line); m != nil {
+				vars = append(vars, textEntry(m[1], pos{}, strings.Trim(m[2], `"'`)))
+			}
+		}
+	}
+	return vars
+}
+
+// mailRecipient matches what cron accepts as a recipient: an account or an address. It
+// cannot be an option of sendmail or begin a header.
+var mailRecipient = lazyRegexp(`^[A-Za-z0-9_][A-Za-z0-9_@!:%+.=-]*$`)
+
+// mail returns the hooks that mail a job's output, or nil. vars is the job's environment.
+func (m *machineCrontabs) mail(e crontabEntry, vars *node, as *scheduler.RunAs) *report.Hooks {
+	to := vars.str("MAILTO")
+	if vars.get("MAILTO") == nil {
+		to = as.Login
+	}
+	if strings.TrimSpace(to) == "" {
+		return nil
+	}
+	mail := &report.CronMail{
+		Login: as.Login, Home: as.Home, UID: as.UID, GID: as.GID, Groups: as.Groups,
+		ContentType: vars.str("CONTENT_TYPE"), Server: m.mailer,
+	}
+	for _, name := range []string{"SHELL", "HOME", "PATH", "LOGNAME"} {
+		mail.Variables = append(mail.Variables, name+"="+vars.str(name))
+	}
+	for recipient := range strings.SplitSeq(to, ",") {
+		recipient = strings.TrimSpace(recipient)
+		if !mailRecipient().MatchString(recipient) {
+			m.warn(cmp.Or(e.variables.get("MAILTO"), e.node).pos, "", "MAILTO contains "+quote(recipient)+", which is not an address: the output of this crontab is not mailed",
+				"write accounts or addresses, separated by commas")
+			return nil
+		}
+		mail.To = append(mail.To, recipient)
+	}
+	if from := strings.TrimSpace(vars.str("MAILFROM")); mailRecipient().MatchString(from) {
+		mail.From = from
+	} else if from != "" {
+		m.warn(cmp.Or(e.variables.get("MAILFROM"), e.node).pos, "", "MAILFROM is "+quote(from)+", which is not an address: it is ignored", "write one address")
+	}
+	return &report.Hooks{CronMail: mail}
+}
+
+// defaultMail returns the mail reporter of the defaults, nil if they have none.
+func (l *loader) defaultMail(defaults *node) *report.Mail {
+	for _, hook := range []string{"onFailure", "onPermanentFailure", "onSuccess"} {
+		if r := defaults.get(hook).get("report"); r.get("mail") != nil {
+			return l.mail(r, "defaults."+hook+".report.mail")
+		}
+	}
+	return nil
+}
+
+// addJobs adds the jobs to the configuration with unique names of the form FILE:PROGRAM, and a checksum
+// of the command on collisions. Names omit line numbers and schedules, so they survive most edits.
+func (m *machineCrontabs) addJobs() {
+	taken, repeats := map[string]int{}, map[string]int{}
+	for _, j := range m.cfg.Jobs {
+		taken[j.Name]++
+	}
+	for _, j := range m.jobs {
+		j.job.Name = filepath.Base(j.own.src.path) + ":" + programOf(j.job.Command.Line)
+		taken[j.job.Name]++
+	}
+	for _, j := range m.jobs {
+		name := j.job.Name
+		if taken[name] > 1 {
+			sum := sha256.Sum256([]byte(name + "\x00" + j.job.Command.Line))
+			name += "-" + hex.EncodeToString(sum[:4])
+			for first := name; taken[name] > 0; repeats[first]++ { // the same command at several times
+				name = first + "-" + strconv.Itoa(repeats[first]+2)
+			}
+			taken[name]++
+		}
+		j.job.Name = name
+		m.cfg.Jobs = append(m.cfg.Jobs, j.job)
+	}
+}
+
+var (
+	// commandEnd matches what separates the commands of a line for a shell.
+	commandEnd = lazyRegexp(`[;&|(){}\n]+`)
+	// plainProgram matches program names that are safe to show. Other words may be secrets.
+	plainProgram = lazyRegexp(`^[A-Za-z0-9_./][A-Za-z0-9_.+/-]{0,63}$`)
+	// preparation matches setup commands before the main one. keyword matches prefixes of a command.
+	preparation = lazyRegexp(`^(?:\[|\[\[|:|\.|cd|command|export|set|sleep|test|true|ulimit|umask|which)$`)
+	keyword     = lazyRegexp(`^(?:!|if|then|else|exec|nice|ionice|nohup|time|[A-Za-z_][A-Za-z0-9_]*=.*|-.*|[0-9]+)$`)
+)
+
+// programOf guesses the main program of a command line.
+func programOf(command string) string {
+	command, _, _ = strings.Cut(command, `"`) // nothing is looked for in quoted text
+	command, _, _ = strings.Cut(command, `'`)
+	for _, part := range commandEnd().Split(command, -1) {
+		words := strings.Fields(part)
+		for _, word := range words {
+			if keyword().MatchString(word) {
+				continue
+			}
+			if filepath.Base(word) == "run-parts" {
+				word = words[len(words)-1] // the folder is more descriptive, such as cron.daily
+			}
+			if plainProgram().MatchString(word) && !preparation().MatchString(word) {
+				return filepath.Base(word)
+			}
+			break
+		}
+	}
+	return "job"
+}
