@@ -179,7 +179,7 @@ func (c checker) freeMap(n *node, f *field) bool {
 			}
 			c.out.add(e.value.pos, d)
 			ok = false
-		} else if c.src.public && f.sealed && secretName().MatchString(e.key) {
+		} else if c.src.public && f.sealed && isSecretName(e.key) {
 			c.src.secretAt = e.value.pos
 		}
 	}
@@ -216,7 +216,7 @@ func (c checker) mapping(n *node, f *field) bool {
 			ok = false
 		}
 	}
-	if v := n.get("value"); c.src.public && v != nil && !v.blank() && f.key("value") != nil && (f.key("key") == nil || secretName().MatchString(n.str("key"))) {
+	if v := n.get("value"); c.src.public && v != nil && !v.blank() && f.key("value") != nil && (f.key("key") == nil || isSecretName(n.str("key"))) {
 		c.src.secretAt = v.pos
 	}
 	return ok

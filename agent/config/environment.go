@@ -118,7 +118,7 @@ func (l *loader) loadEnvFile(n *node, path string) (envFile, error) {
 		return envFile{}, err
 	}
 	l.trust(absolute(path), false)
-	if slices.ContainsFunc(f.vars, func(v scheduler.EnvVar) bool { return secretName().MatchString(v.Key) }) {
+	if slices.ContainsFunc(f.vars, func(v scheduler.EnvVar) bool { return isSecretName(v.Key) }) {
 		l.privateFile(n, "env_file", path, false)
 	}
 	if len(f.badNames) > 0 {

@@ -111,10 +111,7 @@ func (x *explainer) value(path string, f *field, n *node) {
 		}
 	default:
 		for _, e := range n.entries {
-			x.value(path+"."+e.key, &field{kind: anyKind, sealed: f.sealed || secretName().MatchString(e.key)}, e.value)
+			x.value(path+"."+e.key, &field{kind: anyKind, sealed: f.sealed || isSecretName(e.key)}, e.value)
 		}
 	}
 }
-
-// secretName matches the names that variables, headers and free keys with secrets have.
-var secretName = lazyRegexp(`(?i)pass|pwd|(?:^|_)pw(?:$|_)|secret|token|credential|authorization|dsn|url|(?:^|[_-])key$`)

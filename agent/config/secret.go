@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 )
 
 // secretOf reads a secret block.
@@ -46,7 +47,7 @@ func secretVariables(jobs []rawJob, top *node) []string {
 		for _, e := range n.entries {
 			// Entries of environment also pass on ordinary variables, so their name decides.
 			if e.key == "fromEnvVar" && e.value.text != "" &&
-				(n.get("key") == nil || secretName().MatchString(e.value.text)) {
+				(n.get("key") == nil || isSecretName(e.value.text)) {
 				names[e.value.text] = true
 			}
 			visit(e.value)
@@ -109,4 +110,16 @@ func (l *loader) trust(path string, listed bool) bool {
 	}
 	l.trusted[path] = safe
 	return safe
+}
+
+// isSecretName reports whether the name of a variable, a header or a free key suggests a secret. As a
+// regular expression, it took 5% of the time to load a world-readable file with 10,000 jobs.
+func isSecretName(name string) bool {
+	name = "_" + strings.ToLower(name)
+	for _, part := range []string{"pass", "pwd", "_pw_", "secret", "token", "credential", "authorization", "dsn", "url"} {
+		if strings.Contains(name, part) {
+			return true
+		}
+	}
+	return strings.HasSuffix(name, "_pw") || strings.HasSuffix(name, "_key") || strings.HasSuffix(name, "-key")
 }
