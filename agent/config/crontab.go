@@ -96,6 +96,10 @@ func (l *loader) readCrontab(src *source, kind crontabKind) ([]crontabEntry, Dia
 			r.assign(strings.Trim(text[m[2]:m[3]], `"'`), value, at, at.moved(utf8.RuneCountInString(text[:m[4]])))
 			continue
 		}
+		if len(r.entries)+len(r.problems) >= MaxJobs {
+			l.exceeded(src, tooManyJobs)
+			return nil, nil
+		}
 		if len(r.assigned) > 0 {
 			r.variables = mappingOf(pos{}, lastEntries(r.variables.entries, r.assigned)...)
 			r.environment = merged(r.environment, pairsOf(mappingOf(pos{}, r.assigned...)), jobKeys.key("environment"))

@@ -1,7 +1,6 @@
 package config
 
 import (
-	"bytes"
 	"cmp"
 	"errors"
 	"io/fs"
@@ -159,17 +158,6 @@ func (l *loader) read(src *source) *file {
 	l.size += int64(len(src.text))
 	if l.size > maxConfigSize {
 		l.exceeded(src, "the configuration is larger than the limit of "+strconv.Itoa(maxConfigSize>>20)+" MiB")
-	}
-	if src.dialect == crontabDialect && bytes.Count(src.text, []byte("\n")) > MaxJobs {
-		entries := 0 // parsing them would take long
-		for line := range crontabLines(src.text) {
-			if !crontabAssignment().MatchString(line) {
-				entries++
-			}
-		}
-		if entries > MaxJobs {
-			l.exceeded(src, tooManyJobs)
-		}
 	}
 	l.checkMemory(src)
 	if l.full {

@@ -3,7 +3,6 @@ package config
 import (
 	"bytes"
 	"fmt"
-	"iter"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -162,26 +161,16 @@ func (b *treeBuilder) find(n *node, key string) *entry {
 // looksLikeCrontab detects a crontab by its first line that is neither blank nor a comment. Variable
 // assignments count as a match if assignments is true, and are skipped otherwise.
 func looksLikeCrontab(text []byte, assignments bool) bool {
-	for line := range crontabLines(text) {
-		if !crontabAssignment().MatchString(line) {
+	for line := range strings.Lines(string(unixLines(text))) {
+		switch line = strings.Trim(line, " \t\r\n\f\v\ufeff"); {
+		case line == "" || line[0] == '#':
+		case !crontabAssignment().MatchString(line):
 			return looksLikeEntry(line)
-		} else if assignments {
+		case assignments:
 			return true
 		}
 	}
 	return false
-}
-
-// crontabLines lists the lines of a text that are neither blank nor comments.
-func crontabLines(text []byte) iter.Seq[string] {
-	return func(yield func(string) bool) {
-		for line := range strings.Lines(string(unixLines(text))) {
-			line = strings.Trim(line, " \t\r\n\f\v\ufeff")
-			if line != "" && line[0] != '#' && !yield(line) {
-				return
-			}
-		}
-	}
 }
 
 func looksLikeEntry(line string) bool {
