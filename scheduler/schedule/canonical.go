@@ -1,10 +1,12 @@
 package schedule
 
 import (
-	"bytes"
+	"cmp"
 	"fmt"
 	"math/bits"
+	"slices"
 	"strconv"
+	"strings"
 )
 
 // Canonical returns a text that is equal for equivalent schedules. It normalises macros, names, 0
@@ -15,101 +17,70 @@ func (s *Schedule) Canonical() string { return s.canonical }
 
 // canonical is part of job-set IDs, so its format must not change.
 func (s *spec) canonical() string {
-	c := &s.calendar
-	b := make([]byte, 0, 128) // each list item is followed by a comma until endField
-	b = endField(appendSet(b, c.values.Second, allSixty))
-	b = endField(appendSet(b, c.values.Minute, allSixty))
-	b = endField(appendSet(b, c.values.Hour, allHours))
-	b = endField(c.appendMonthDays(b))
-	b = endField(appendSet(b, c.values.Month, allMonths))
-	b = endField(c.appendWeekdays(b))
-	b = endField(c.appendYears(b))
-	if c.either {
-		b = append(b, "either-day "...)
-	}
-	if !s.fixed && c.values.Minute != allSixty && c.values.Hour != allHours {
-		b = append(b, "follows-clock "...)
-	}
-	return string(b[:len(b)-1])
-}
-
-// endField replaces the last comma with a space. A field without items is written as "none".
-func endField(b []byte) []byte {
-	b, found := bytes.CutSuffix(b, []byte(","))
-	if !found {
-		b = append(b, "none"...)
-	}
-	return append(b, ' ')
-}
-
-func appendRange(b []byte, first, last int) []byte {
-	if first < last {
-		b = append(strconv.AppendInt(b, int64(first), 10), '-')
-	}
-	return append(strconv.AppendInt(b, int64(last), 10), ',')
-}
-
-// appendSet appends a bit set as ascending numbers and ranges, or as "*".
-func appendSet(b []byte, set, all uint64) []byte {
-	if set == all {
-		return append(b, "*,"...)
-	}
-	for set != 0 {
-		first := bits.TrailingZeros64(set)
-		n := bits.TrailingZeros64(^(set >> first))
-		b = appendRange(b, first, first+n-1)
-		set &^= (1<<n - 1) << first
-	}
-	return b
-}
-
-func (c *calendar) appendMonthDays(b []byte) []byte {
-	b = appendSet(b, c.values.Dom, allDays)
-	if c.fromEnd&1 != 0 {
-		b = append(b, "L,"...)
-	}
-	for rest := c.fromEnd &^ 1; rest != 0; rest &= rest - 1 {
-		b = fmt.Appendf(b, "L-%d,", bits.TrailingZeros32(rest))
+	c, v := &s.calendar, &s.calendar.values
+	dom, dow := bitRanges(v.Dom, allDays), bitRanges(v.Dow, allWeekday)
+	for rest := c.fromEnd; rest != 0; rest &= rest - 1 {
+		dom = append(dom, lastMinus(bits.TrailingZeros32(rest)))
 	}
 	for rest := c.nearWeekday; rest != 0; rest &= rest - 1 {
-		b = fmt.Appendf(b, "%dW,", bits.TrailingZeros32(rest))
+		dom = append(dom, fmt.Sprintf("%dW", bits.TrailingZeros32(rest)))
 	}
 	if c.lastWeekday {
-		b = append(b, "LW,"...)
+		dom = append(dom, "LW")
 	}
-	return b
-}
-
-func (c *calendar) appendWeekdays(b []byte) []byte {
-	b = appendSet(b, c.values.Dow, allWeekday)
 	for d := range 7 {
 		for n, set := range c.nth {
 			if set&(1<<d) != 0 {
-				b = fmt.Appendf(b, "%d#%d,", d, n)
+				dow = append(dow, fmt.Sprintf("%d#%d", d, n))
 			}
 		}
 		if c.lastDow&(1<<d) != 0 {
-			b = fmt.Appendf(b, "L%d,", d)
+			dow = append(dow, fmt.Sprintf("L%d", d))
 		}
 	}
-	return b
+	years := ranges(firstYear, lastYear, c.years.has)
+	if slices.Equal(years, []string{"1970-2099"}) {
+		years[0] = "*"
+	}
+	words := make([]string, 0, len(fields))
+	for _, items := range [][]string{bitRanges(v.Second, allSixty), bitRanges(v.Minute, allSixty), bitRanges(v.Hour, allHours), dom, bitRanges(v.Month, allMonths), dow, years} {
+		words = append(words, cmp.Or(strings.Join(items, ","), "none"))
+	}
+	if c.either {
+		words = append(words, "either-day")
+	}
+	if !s.fixed && v.Minute != allSixty && v.Hour != allHours {
+		words = append(words, "follows-clock")
+	}
+	return strings.Join(words, " ")
 }
 
-func (c *calendar) appendYears(b []byte) []byte {
-	for year := firstYear; year <= lastYear; year++ {
-		first := year
-		for c.years.has(year) {
-			year++
+// bitRanges is ranges for a bit set. It returns "*" for all values.
+func bitRanges(set, all uint64) []string {
+	if set == all {
+		return []string{"*"}
+	}
+	return ranges(bits.TrailingZeros64(set), bits.Len64(set), func(n int) bool { return set&(1<<n) != 0 })
+}
+
+// ranges lists a set of numbers between low and high as ascending numbers and ranges.
+func ranges(low, high int, has func(int) bool) (items []string) {
+	for n := low; n <= high; n++ {
+		first := n
+		for has(n) {
+			n++
 		}
-		if first == firstYear && year > lastYear {
-			return append(b, "*,"...)
-		}
-		if year > first {
-			b = appendRange(b, first, year-1)
+		if n > first+1 {
+			items = append(items, strconv.Itoa(first)+"-"+strconv.Itoa(n-1))
+		} else if n > first {
+			items = append(items, strconv.Itoa(first))
 		}
 	}
-	return b
+	return items
 }
+
+// lastMinus returns the item for n days before the last day of the month.
+func lastMinus(n int) string { return strings.TrimSuffix("L-"+strconv.Itoa(n), "-0") }
 
 // Key is equal for schedules with the same firings.
 type Key struct{ canonical, zone string }

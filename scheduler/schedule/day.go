@@ -55,7 +55,7 @@ func (p *parser) beforeLast(f *field, w word, text string) error {
 	var instead []string
 	for ; a <= b; a++ {
 		p.calendar.fromEnd |= 1 << a
-		instead = append(instead, strings.TrimSuffix("L-"+strconv.Itoa(a), "-0"))
+		instead = append(instead, lastMinus(a))
 	}
 	p.warn("day of month: %q is deprecated, write %q", w.text, strings.Join(instead, ","))
 	return nil

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode"
 )
 
 // The fields in the order of the seven-field form.
@@ -156,7 +157,7 @@ func (p *parser) step(f *field, w word, text string, from int) (int, error) {
 		return 0, p.fail(f, w, "a step of 0", fmt.Sprintf("a step is at least 1; write \"*\" for every %s", f.unit()))
 	case err != nil || from+n > f.max:
 		hint := fmt.Sprintf("write %q", strconv.Itoa(from))
-		if f.names != nil && from <= f.top() && strings.ContainsAny(w.text, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ") {
+		if f.names != nil && from <= f.top() && strings.ContainsFunc(w.text, unicode.IsLetter) {
 			hint = fmt.Sprintf("write %q", f.nameOf(from))
 		}
 		if most := f.max - from; most >= 1 {
@@ -183,8 +184,7 @@ func (p *parser) value(f *field, w word, text string) (int, error) {
 	at := within(w, text)
 	switch {
 	case text == "":
-		hint := fmt.Sprintf("values are %s", f.allowed())
-		return 0, p.fail(f, w, "a value is missing", hint)
+		return 0, p.fail(f, w, "a value is missing", "values are "+f.allowed())
 	case !digits(text):
 		return 0, p.fail(f, at, "invalid value", unknownValueHint(f, text))
 	}

@@ -12,12 +12,9 @@ import (
 
 // suggestSeconds adds a hint to an error in six fields if they are valid with seconds first.
 func (p *parser) suggestSeconds(err error) {
-	var e *Error
-	if !errors.As(err, &e) {
-		return
-	}
 	seven := strings.Join(strings.Fields(p.text), " ") + " *"
-	if _, err := Parse(seven, ""); err == nil {
+	e, ok := errors.AsType[*Error](err)
+	if _, err := Parse(seven, ""); ok && err == nil {
 		e.Hint = fmt.Sprintf("six fields end with the year (minute, hour, day of month, month, day of week, year); if the first one is meant as seconds, write %q", seven)
 	}
 }
@@ -84,20 +81,14 @@ func reversedHint(f *field, from, to string, lo, hi int) string {
 	if f.index == fieldYear {
 		return fmt.Sprintf("write %q", to+"-"+from)
 	}
-	first, last := strconv.Itoa(f.min), strconv.Itoa(f.max)
-	low := f.min
-	_, named := f.named(from)
-	if named {
-		first, last = f.nameOf(f.min), f.nameOf(f.max)
+	low, spell := f.min, strconv.Itoa
+	if f.index == fieldDayOfWeek {
+		low = 1 // the first part reaches Sunday already
 	}
-	if f.index == fieldDayOfWeek { // the first part reaches Sunday already
-		low = 1
-		first = "1"
-		if named {
-			first = "mon"
-		}
+	if _, named := f.named(from); named {
+		spell = f.nameOf
 	}
-	upper, lower := from+"-"+last, first+"-"+to
+	upper, lower := from+"-"+spell(f.max), spell(low)+"-"+to
 	if lo == f.max {
 		upper = from
 	}

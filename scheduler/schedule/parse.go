@@ -271,20 +271,14 @@ type Error struct {
 
 // Error names the field, the offending text, the reason and the remedy in one line.
 func (e *Error) Error() string {
-	var b strings.Builder
-	fmt.Fprintf(&b, "schedule %q: ", shorten(e.Text))
+	text := fmt.Sprintf("schedule %q: ", shorten(e.Text))
 	if e.Field != "" {
-		fmt.Fprintf(&b, "%s: ", e.Field)
+		text += e.Field + ": "
 	}
 	if e.Value != "" && e.Value != e.Text {
-		fmt.Fprintf(&b, "%q: ", shorten(e.Value))
+		text += fmt.Sprintf("%q: ", shorten(e.Value))
 	}
-	b.WriteString(e.Reason)
-	if e.Hint != "" {
-		b.WriteString("; ")
-		b.WriteString(e.Hint)
-	}
-	return b.String()
+	return text + strings.TrimSuffix(e.Reason+"; "+e.Hint, "; ")
 }
 
 // shorten truncates user input for an error message.
