@@ -126,7 +126,7 @@ func (c checker) mismatch(n *node, f *field) {
 		got = "nothing"
 	case f.secret() || n.kind == scalar && f.nodeKind() != scalar && f.holdsSecret():
 		// A string in place of a section may be a misspelt line of it, such as authToken:SECRET.
-		d.sealed = n.column
+		d.maskFrom = n.column
 	case n.kind == scalar:
 		got = quote(n.text)
 	}
@@ -171,15 +171,15 @@ func (c checker) freeMap(n *node, f *field) bool {
 	ok := true
 	for _, e := range n.entries {
 		if e.value.kind != scalar {
-			d := Diagnostic{Severity: Error, Key: pathString(c.path), hidden: f.sealed}
-			if f.sealed { // a secret may be written as the key
+			d := Diagnostic{Severity: Error, Key: pathString(c.path), hidden: f.sensitive}
+			if f.sensitive { // a secret may be written as the key
 				d.Message = c.name(f) + ": this value must be a string"
 			} else {
 				d.Message = c.name(f) + ": the value of " + quote(e.key) + " must be " + cmp.Or(f.elem, freeValue).noun()
 			}
 			c.out.add(e.value.pos, d)
 			ok = false
-		} else if c.src.public && f.sealed && isSecretName(e.key) {
+		} else if c.src.public && f.sensitive && isSecretName(e.key) {
 			c.src.secretAt = e.value.pos
 		}
 	}
@@ -225,7 +225,7 @@ func (c checker) mapping(n *node, f *field) bool {
 // unknown reports a key that the schema does not have at this place.
 func (c checker) unknown(e entry, f *field) {
 	d, path := c.src.dialect, c.at(step{key: e.key}).path
-	takesSecret := slices.ContainsFunc(f.keys, func(k *field) bool { return k.sealed })
+	takesSecret := slices.ContainsFunc(f.keys, func(k *field) bool { return k.sensitive })
 	var meant *field
 	var names, places []string
 	if takesSecret || !c.out.dropsErrors() { // near a secret, the message depends on the hint
@@ -263,9 +263,9 @@ func (c checker) unknown(e entry, f *field) {
 	problem := Diagnostic{Severity: Error, Key: pathString(path), Message: "unknown key " + quote(e.key) + where, Hint: hint}
 	if !plainKey(e.key) || takesSecret && !guided || e.value.blank() && c.src.belowSecret(int(e.pos.line)) {
 		// The key is probably a misplaced value, which may be a secret.
-		problem.Key, problem.Message, problem.sealed = pathString(c.path), "invalid key"+where, e.pos.column
+		problem.Key, problem.Message, problem.maskFrom = pathString(c.path), "invalid key"+where, e.pos.column
 	} else if unknown := meant == nil && len(places) == 0; (unknown || meant != nil && meant.secret()) && !neverSecret(e.value) {
-		problem.sealed = afterKey(e.pos) // it may be a secret
+		problem.maskFrom = afterKey(e.pos) // it may be a secret
 	}
 	c.out.add(e.pos, problem)
 }

@@ -1,6 +1,6 @@
 // Package config turns configuration files into the jobs and settings of one agent.
 //
-// Three front ends (YAML, HCL, crontab) read a file into one neutral tree of
+// Three parsers (YAML, HCL, crontab) read a file into one common tree of
 // mappings, lists and scalars, each with its position; a scalar keeps its text. One
 // schema checks that tree, defaults and includes are merged on it, and only then is
 // it turned into typed values. So every rule exists once, whatever the spelling of

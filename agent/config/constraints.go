@@ -70,7 +70,7 @@ func (l *loader) addLimits(section *node) {
 	for _, e := range section.entries {
 		key := "limits." + e.key
 		if first, ok := l.limits[e.key]; ok {
-			l.fail(e.pos, key, "duplicate limit "+quote(e.key)+", first defined at "+place(first.at), "keep one of the two")
+			l.fail(e.pos, key, "duplicate limit "+quote(e.key)+", first defined at "+fileLine(first.at), "keep one of the two")
 			continue
 		}
 		if len(l.limits) == maxLimits {

@@ -117,9 +117,9 @@ func (l *loader) loadEnvFile(n *node, path string) (envFile, error) {
 	if err != nil {
 		return envFile{}, err
 	}
-	l.trust(absolute(path), false)
+	l.checkWriters(absolute(path), false)
 	if slices.ContainsFunc(f.vars, func(v scheduler.EnvVar) bool { return isSecretName(v.Key) }) {
-		l.privateFile(n, "env_file", path, false)
+		l.warnIfPublic(n, "env_file", path, false)
 	}
 	if len(f.badNames) > 0 {
 		l.warn(n.pos, "env_file", "env_file "+n.text+": "+linesText(f.badNames)+": not a valid shell variable name",

@@ -87,7 +87,7 @@ func (x *explainer) value(path string, f *field, n *node) {
 		x.add(path, nil, *f.fallback, false)
 	case n == nil && !f.implied:
 	case n.is(scalar):
-		x.add(path, n, n.text, f.sealed)
+		x.add(path, n, n.text, f.sensitive)
 	case f.pairs:
 		for _, item := range n.items {
 			name := path + "." + item.str("key")
@@ -100,7 +100,7 @@ func (x *explainer) value(path string, f *field, n *node) {
 	case n.is(list):
 		elem := f.listElem()
 		if f.kind == anyKind {
-			elem = f // stays sealed
+			elem = f // stays hidden
 		}
 		for i, item := range n.items {
 			x.value(path+"["+strconv.Itoa(i)+"]", elem, item)
@@ -111,7 +111,7 @@ func (x *explainer) value(path string, f *field, n *node) {
 		}
 	default:
 		for _, e := range n.entries {
-			x.value(path+"."+e.key, &field{kind: anyKind, sealed: f.sealed || isSecretName(e.key)}, e.value)
+			x.value(path+"."+e.key, &field{kind: anyKind, sensitive: f.sensitive || isSecretName(e.key)}, e.value)
 		}
 	}
 }

@@ -52,7 +52,7 @@ type rawJob struct {
 // directory reads the files of one directory, by name.
 func (l *loader) directory(dir string) []*file {
 	l.watch(dir)
-	l.trust(absolute(dir), true)
+	l.checkWriters(absolute(dir), true)
 	entries, err := readfile.Dir(dir)
 	if err != nil {
 		l.fail(inFile(dir), "", "cannot read this directory: "+reason(err), "")
@@ -130,7 +130,7 @@ func (l *loader) open(name string, read func(path string, limit int64) ([]byte, 
 		l.files[path] = nil
 		return nil
 	}
-	l.trust(path, false)
+	l.checkWriters(path, false)
 	text = decodeUTF16(text)
 	info, err := l.stats.get(path, os.Stat)
 	src := &source{name: name, path: path, text: text, dialect: languageOf(filepath.Base(name), text), public: err == nil && readableByAll(info)}
@@ -186,7 +186,7 @@ func (l *loader) read(src *source) *file {
 		if len(strings.Fields(root.text)) >= 6 {
 			hint = "if this is a crontab, rename it to end in .crontab or .cron"
 		}
-		l.out.add(root.pos, Diagnostic{Severity: Error, Message: "the file must be a mapping with keys like jobs, not " + describe(root), Hint: hint, sealed: root.column})
+		l.out.add(root.pos, Diagnostic{Severity: Error, Message: "the file must be a mapping with keys like jobs, not " + describe(root), Hint: hint, maskFrom: root.column})
 	}
 	return f
 }

@@ -27,7 +27,7 @@ func parseHCL(src *source) (*node, Diagnostics) {
 		return nil, problems(pos{src: src}, "the file is larger than "+strconv.Itoa(maxHCLSize>>20)+" MiB", "split it")
 	}
 	if i := looksLikeYAML().FindSubmatchIndex(src.text); i != nil {
-		return nil, problems(src.place(i[2]), "this is not HCL", "if it is YAML, rename it to end in .yaml")
+		return nil, problems(src.position(i[2]), "this is not HCL", "if it is YAML, rename it to end in .yaml")
 	}
 	text, start := src.text, hcl.InitialPos
 	if trimmed, ok := bytes.CutPrefix(text, []byte("\ufeff")); ok {
@@ -55,7 +55,9 @@ func parseHCL(src *source) (*node, Diagnostics) {
 // hclConverter turns the syntax tree of an HCL file into nodes.
 type hclConverter struct{ treeBuilder }
 
-func (c *hclConverter) pos(r hcl.Range) pos { return c.src.place(min(r.Start.Byte, len(c.src.text))) }
+func (c *hclConverter) pos(r hcl.Range) pos {
+	return c.src.position(min(r.Start.Byte, len(c.src.text)))
+}
 
 // textOf returns the source text of a range.
 func (c *hclConverter) textOf(r hcl.Range) string {

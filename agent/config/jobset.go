@@ -26,7 +26,7 @@ func (l *loader) jobs(raw []rawJob) {
 				hint = "crontab jobs are named after their file and line: rename one of the files"
 			}
 			l.out.add(r.own.get("name").pos, Diagnostic{Severity: Error, Job: r.job.Name, Key: "name",
-				Message: "duplicate job name, first defined at " + place(first.own.get("name").pos), Hint: hint})
+				Message: "duplicate job name, first defined at " + fileLine(first.own.get("name").pos), Hint: hint})
 		}
 	}
 	c := chains{loader: l, byName: byName, done: map[*rawJob]bool{}}

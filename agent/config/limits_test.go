@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-// TestLimits feeds the front ends what would exhaust an unbounded reader, and expects
+// TestLimits feeds the parsers what would exhaust an unbounded reader, and expects
 // an error and bounded memory: the largest legal file takes about 500 MB at its worst.
 func TestLimits(t *testing.T) {
 	const most = 1 << 30

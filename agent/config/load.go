@@ -92,7 +92,7 @@ type loader struct {
 	stats         memo[string, fs.FileInfo]
 	templates     memo[string, *string]
 	schedules     memo[scheduleKey, *schedule.Schedule]
-	trusted       map[string]bool // see trust
+	safePaths     map[string]bool // see checkWriters
 	checkedLimits []string        // see checkLimit
 	excepted      exceptions
 
@@ -107,15 +107,15 @@ type loader struct {
 
 func newLoader(sources Sources) *loader {
 	l := &loader{
-		sources:  sources,
-		host:     cmp.Or[Host](sources.Host, System{}),
-		out:      newCollector(),
-		cfg:      &Config{},
-		files:    map[string]*file{},
-		watched:  map[string]bool{},
-		trusted:  map[string]bool{},
-		limits:   map[string]sharedLimit{},
-		excepted: exceptions{byNode: map[*node]*schedule.Dates{}, byText: map[string]*schedule.Dates{}, files: map[string]*schedule.DateSet{}},
+		sources:   sources,
+		host:      cmp.Or[Host](sources.Host, System{}),
+		out:       newCollector(),
+		cfg:       &Config{},
+		files:     map[string]*file{},
+		watched:   map[string]bool{},
+		safePaths: map[string]bool{},
+		limits:    map[string]sharedLimit{},
+		excepted:  exceptions{byNode: map[*node]*schedule.Dates{}, byText: map[string]*schedule.Dates{}, files: map[string]*schedule.DateSet{}},
 	}
 	l.now, l.localZone = l.host.Now(), sync.OnceValues(l.loadLocalZone)
 	l.decode(nil, jobKeys, "", &l.defaultJob)
@@ -186,7 +186,7 @@ func (l *loader) assemble(roots []*file) *Config {
 				continue
 			}
 			if first := all.find(e.key); first != nil {
-				l.fail(e.pos, e.key, "duplicate key "+spell(e.value, e.key)+", first defined at "+place(first.pos),
+				l.fail(e.pos, e.key, "duplicate key "+spell(e.value, e.key)+", first defined at "+fileLine(first.pos),
 					"keep one of the two")
 				continue
 			}

@@ -10,7 +10,7 @@ func (l *loader) logging(top *node) Logging {
 	for _, short := range []string{"logLevel", "logFormat"} {
 		key := strings.ToLower(strings.TrimPrefix(short, "log"))
 		if n, own := top.get(short), s.get(key); n.is(scalar) && own != nil {
-			l.fail(own.pos, "logging."+key, "logging."+key+" and "+spell(n, short)+" are both set, the other one is in "+place(n.pos), "keep one of the two")
+			l.fail(own.pos, "logging."+key, "logging."+key+" and "+spell(n, short)+" are both set, the other one is in "+fileLine(n.pos), "keep one of the two")
 		}
 	}
 	if v := s.get("version"); v != nil {

@@ -116,7 +116,7 @@ func (m *machineCrontabs) read(path, root string, kind crontabKind) {
 	outer := m.out
 	m.out = newCollector()
 	if n := len(text); n > 0 && text[n-1] != '\n' && m.host.Debian() {
-		m.fail(src.place(bytes.LastIndexByte(text, '\n')+1), "", "the last line does not end with a newline", "add one")
+		m.fail(src.position(bytes.LastIndexByte(text, '\n')+1), "", "the last line does not end with a newline", "add one")
 	}
 	entries, problems := m.readCrontab(src, kind)
 	for _, p := range problems {

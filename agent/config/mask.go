@@ -24,7 +24,7 @@ var mask = []rune("***")
 // misspellings.
 var secretNames = func() string {
 	names := []string{"authTokens", "header"}
-	for name, plain := range harmless {
+	for name, plain := range neverSecretKey {
 		if !plain && name != "" {
 			names = append(names, name)
 		}
@@ -33,9 +33,9 @@ var secretNames = func() string {
 	return strings.Join(names, "|")
 }()
 
-// seal requests extra masking of a line: everything from a column on and, if strict, all values except
+// masking requests extra masking of a line: everything from a column on and, if strict, all values except
 // those of known keys.
-type seal struct {
+type masking struct {
 	from   int // 0: nothing
 	strict bool
 }
@@ -47,10 +47,10 @@ func shownBelow(key string) bool {
 
 // shownInBroken reports whether a key is safe to show in a file that cannot be parsed. Any other key
 // may be the name of a variable.
-func shownInBroken(key string) bool { return harmless[key] }
+func shownInBroken(key string) bool { return neverSecretKey[key] }
 
-// harmless is true for key names, in any language, that never contain a secret.
-var harmless = func() map[string]bool {
+// neverSecretKey is true for key names, in any language, that never contain a secret.
+var neverSecretKey = func() map[string]bool {
 	found := map[string]bool{}
 	fileKeys.visit(yamlDialect, "", func(_ string, k *field) {
 		for _, name := range []string{k.name, k.hclName, k.block} {
@@ -64,7 +64,7 @@ var harmless = func() map[string]bool {
 // span is a part of a line, in bytes.
 type span struct{ from, to int }
 
-// maskLine replaces what may be a secret in a line and returns the caret's new place.
+// maskLine replaces what may be a secret in a line and returns the caret's new index.
 // Only values of keys for which shown returns true stay; a nil shown masks only what looks
 // like a secret.
 func maskLine(line []rune, caret int, d dialect, shown func(key string) bool) ([]rune, int) {
@@ -297,10 +297,10 @@ var (
 // secretWord is the name of a key whose value may be a secret, or may hold some.
 var secretWord = lazyRegexp(`(?i)(?:^|[\s{,"'])(?:` + secretNames + `|env)\b`)
 
-// inSecret reports whether a place may belong to the value of such a key, by the text
+// inSecret reports whether a position may belong to the value of such a key, by the text
 // before it in its line and by the lines above.
 func (s *source) inSecret(at pos) bool {
-	harmlessColumns, _ := s.secretColumns.get(int(at.line), func(line int) (int, error) {
+	safeColumns, _ := s.secretColumns.get(int(at.line), func(line int) (int, error) {
 		if s.belowSecret(line) {
 			return -1, nil
 		}
@@ -310,7 +310,7 @@ func (s *source) inSecret(at pos) bool {
 		}
 		return math.MaxInt, nil
 	})
-	return int(at.column) > harmlessColumns
+	return int(at.column) > safeColumns
 }
 
 // belowSecret reports whether a line is nested under a secret key. It uses only indentation and

@@ -22,14 +22,14 @@ type pos struct {
 	line, column int32 // from 1; column counts characters
 }
 
-// moved returns the place n characters further right.
+// moved returns the position n characters further right.
 func (p pos) moved(n int) pos {
 	p.column += int32(n)
 	return p
 }
 
 // node is one value of a file, whatever the file's language. Nodes are never changed
-// once a front end has returned them, and may be shared (a YAML alias, defaults).
+// once a parser has returned them, and may be shared (a YAML alias, defaults).
 type node struct {
 	kind kind
 	bad  bool // already reported as invalid; suppresses further errors
@@ -159,8 +159,8 @@ func pairsOf(n *node) *node {
 // inFile returns a position that refers to a whole file.
 func inFile(path string) pos { return pos{src: &source{name: path}} }
 
-// place returns file:line.
-func place(at pos) string { return Origin{at.src.name, int(at.line)}.String() }
+// fileLine returns file:line.
+func fileLine(at pos) string { return Origin{at.src.name, int(at.line)}.String() }
 
 // spell returns a key as the file of a node spells it.
 func spell(n *node, key string) string {

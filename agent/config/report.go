@@ -53,7 +53,7 @@ func receiver[T any](l *loader, parent *node, schema *field, key string, check f
 		text := textOr(v, "")
 		if k.kind == secretKind {
 			text = v.str("value")
-			l.privateFile(v.get("fromFile"), key+"."+k.name, v.str("fromFile"), true)
+			l.warnIfPublic(v.get("fromFile"), key+"."+k.name, v.str("fromFile"), true)
 		}
 		if k.name == "url" && text != "" && !isHTTP(text) {
 			l.fail(v.pos, key+".url", "url must begin with http:// or https:// and have a host", "")

@@ -62,7 +62,7 @@ func (b *jobBuilder) oneSchedule(n *node) (*schedule.Schedule, string) {
 	if !ok {
 		return nil, ""
 	}
-	line := scattered(text, b.job.Name)
+	line := resolveHashed(text, b.job.Name)
 	if b.job.DayMatch != schedule.DayMatchOr {
 		b.job.DayMatch = schedule.DayMatchAnd // the checker reports other values
 	}
@@ -165,12 +165,12 @@ func (b *jobBuilder) scheduleError(n *node, text string, se *schedule.Error) {
 	b.fail(at, key, "the schedule "+quote(text)+" cannot be read: "+message, hint)
 }
 
-// scatteredField is H, H(10-29) or H/15.
-var scatteredField = lazyRegexp(`^H(?:\((\d+)-(\d+)\))?(?:/(\d+))?$`)
+// hashedItem is H, H(10-29) or H/15.
+var hashedItem = lazyRegexp(`^H(?:\((\d+)-(\d+)\))?(?:/(\d+))?$`)
 
-// scattered replaces each H in a schedule by a value derived from a hash of the job name, so all nodes
+// resolveHashed replaces each H in a schedule by a value derived from a hash of the job name, so all nodes
 // get the same result.
-func scattered(text, job string) string {
+func resolveHashed(text, job string) string {
 	if job == "" || !strings.Contains(text, "H") {
 		return text
 	}
@@ -187,17 +187,17 @@ func scattered(text, job string) string {
 		_, _ = h.Write([]byte(job + "\x00" + strconv.Itoa(i-len(fields)))) // never fails
 		elements := strings.Split(field, ",")
 		for k, element := range elements {
-			elements[k] = scatteredElement(element, ranges[i][0], ranges[i][1], uint64(h.Sum32()))
+			elements[k] = resolveHashedItem(element, ranges[i][0], ranges[i][1], uint64(h.Sum32()))
 		}
 		fields[i] = strings.Join(elements, ",")
 	}
 	return strings.Join(fields, " ")
 }
 
-// scatteredElement replaces H in one element of a field with the values first to last. An
+// resolveHashedItem replaces H in one element of a field with the values first to last. An
 // invalid element stays as it is, for the parser to report.
-func scatteredElement(element string, first, last, hash uint64) string {
-	parts := scatteredField().FindStringSubmatch(element)
+func resolveHashedItem(element string, first, last, hash uint64) string {
+	parts := hashedItem().FindStringSubmatch(element)
 	if parts == nil {
 		return element
 	}

@@ -43,18 +43,18 @@ var kindNames = [...]struct{ message, page string }{
 
 // field describes one key.
 type field struct {
-	name     string // in camelCase, as YAML files spell it
-	hclName  string // snake_case
-	kind     valueKind
-	required bool
-	instead  string   // a key whose presence makes it not required
-	sealed   bool     // the text is a secret or may hold one: never show it
-	enum     []string // of enumKind
-	keys     []*field // of mapKind and secretKind
-	byName   map[string]*field
-	elem     *field // of listKind; the values of freeMapKind, unless texts; the scalar form of eitherKind
-	other    *field // the list or mapping form of eitherKind
-	several  *field // of eitherKind: a list of such values, if that is allowed too
+	name      string // in camelCase, as YAML files spell it
+	hclName   string // snake_case
+	kind      valueKind
+	required  bool
+	instead   string   // a key whose presence makes it not required
+	sensitive bool     // the text is a secret or may hold one: never show it
+	enum      []string // of enumKind
+	keys      []*field // of mapKind and secretKind
+	byName    map[string]*field
+	elem      *field // of listKind; the values of freeMapKind, unless texts; the scalar form of eitherKind
+	other     *field // the list or mapping form of eitherKind
+	several   *field // of eitherKind: a list of such values, if that is allowed too
 	// block is the name of an HCL block that stands for one element of a list or
 	// for the mapping itself; label is the key that the block's label holds.
 	block, label string
@@ -110,7 +110,7 @@ func object(name string, keys ...*field) *field {
 }
 
 func secret(name string) *field {
-	f := object(name, text("value").seal(), text("fromFile"), text("fromEnvVar"))
+	f := object(name, text("value").hide(), text("fromFile"), text("fromEnvVar"))
 	f.kind = secretKind
 	return f
 }
@@ -129,7 +129,7 @@ func either(name string, scalarForm, otherForm *field) *field {
 
 func (f *field) need() *field                   { f.required = true; return f }
 func (f *field) unless(other string) *field     { f.instead = other; return f }
-func (f *field) seal() *field                   { f.sealed = true; return f }
+func (f *field) hide() *field                   { f.sensitive = true; return f }
 func (f *field) blocks(b, label string) *field  { f.block, f.label = b, label; return f }
 func (f *field) asPairs() *field                { f.pairs, f.block = true, f.hclName; return f }
 func (f *field) inSeconds() *field              { f.seconds = true; return f }
@@ -180,8 +180,8 @@ func (f *field) alias(name string) *field {
 
 // secret reports whether a value of the field is a secret, or holds some.
 func (f *field) secret() bool {
-	sealed := func(k *field) bool { return k.sealed || k.kind == secretKind }
-	return sealed(f) || f.kind == listKind && (sealed(f.elem) || slices.ContainsFunc(f.elem.keys, sealed))
+	direct := func(k *field) bool { return k.sensitive || k.kind == secretKind }
+	return direct(f) || f.kind == listKind && (direct(f.elem) || slices.ContainsFunc(f.elem.keys, direct))
 }
 
 // holdsSecret reports whether a value of the field may be a secret or contain one at any depth.

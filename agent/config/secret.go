@@ -32,7 +32,7 @@ func secretSources(n *node) (keys []string, last pos) {
 // resolve checks the permissions of a secret's file, and returns an error if the secret cannot be read.
 func (l *loader) resolve(n *node, key string) error {
 	s := secretOf(n)
-	l.privateFile(n, key, s.FromFile, false)
+	l.warnIfPublic(n, key, s.FromFile, false)
 	_, err := s.Resolve()
 	return err
 }
@@ -67,9 +67,9 @@ func secretVariables(jobs []rawJob, top *node) []string {
 	return slices.Sorted(maps.Keys(names))
 }
 
-// privateFile warns if a secret or key file is world-readable. If missing is true, it also warns if
+// warnIfPublic warns if a secret or key file is world-readable. If missing is true, it also warns if
 // the file is inaccessible. An empty path is ignored.
-func (l *loader) privateFile(at *node, key, path string, missing bool) {
+func (l *loader) warnIfPublic(at *node, key, path string, missing bool) {
 	if path == "" {
 		return
 	}
@@ -84,22 +84,22 @@ func (l *loader) privateFile(at *node, key, path string, missing bool) {
 	case err == nil && readableByAll(info):
 		l.warn(at.pos, key, "all users on this machine can read "+quote(path), "chmod o-rwx "+path)
 	}
-	l.trust(absolute(path), false)
+	l.checkWriters(absolute(path), false)
 }
 
 func readableByAll(info fs.FileInfo) bool {
 	return info.Mode().IsRegular() && info.Mode().Perm()&0o004 != 0
 }
 
-// trust reports whether only root and the agent's account can modify a file or its parent directories.
+// checkWriters reports whether only root and the agent's account can modify a file or its parent directories.
 // This matters because the agent runs the file's commands. It warns about the topmost unsafe path. If
 // listed is true, the right to create files in the directory also counts.
-func (l *loader) trust(path string, listed bool) bool {
-	if safe, known := l.trusted[path]; known {
+func (l *loader) checkWriters(path string, listed bool) bool {
+	if safe, known := l.safePaths[path]; known {
 		return safe
 	}
 	parent := filepath.Dir(path)
-	safe := parent == path || l.trust(parent, false)
+	safe := parent == path || l.checkWriters(parent, false)
 	if info, err := l.stats.get(path, os.Stat); safe && err == nil && (info.IsDir() || info.Mode().IsRegular()) {
 		// In a directory with the sticky bit, such as /tmp, only its owner replaces a file.
 		ownerOnly := info.IsDir() && info.Mode()&fs.ModeSticky != 0 && !listed
@@ -108,7 +108,7 @@ func (l *loader) trust(path string, listed bool) bool {
 			l.warn(inFile(path), "", message, hint)
 		}
 	}
-	l.trusted[path] = safe
+	l.safePaths[path] = safe
 	return safe
 }
 

@@ -19,8 +19,8 @@ type source struct {
 	parents []int32 // by line number: the line it is nested under, or 0; computed when first needed
 
 	secretColumns memo[int, int] // by line number: see inSecret
-	lastOffset    int            // argument of the last call of place
-	lastPlace     pos            // and its result
+	lastOffset    int            // argument of the last call of position
+	lastPosition  pos            // and its result
 
 	public   bool // all users on this machine can read the file
 	secretAt pos  // a secret in a public file; line 0: none
@@ -102,20 +102,20 @@ func decodeUTF16(text []byte) []byte {
 	return []byte(string(utf16.Decode(units)))
 }
 
-// place returns the position of a byte offset.
-func (s *source) place(offset int) pos {
+// position returns the position of a byte offset.
+func (s *source) position(offset int) pos {
 	s.line(1)
 	n, _ := slices.BinarySearch(s.starts, offset+1)
 	from, at := s.starts[n-1], pos{s, int32(n), 1}
-	if s.lastPlace.line == at.line { // a long line is not counted from its start for each value
-		from, at = s.lastOffset, s.lastPlace
+	if s.lastPosition.line == at.line { // a long line is not counted from its start for each value
+		from, at = s.lastOffset, s.lastPosition
 	}
 	if from <= offset {
 		at = at.moved(utf8.RuneCount(s.text[from:offset]))
 	} else {
 		at = at.moved(-utf8.RuneCount(s.text[offset:from]))
 	}
-	s.lastOffset, s.lastPlace = offset, at
+	s.lastOffset, s.lastPosition = offset, at
 	return at
 }
 
@@ -142,14 +142,14 @@ const (
 // excerpt returns a line as it may be shown, with secrets masked, control characters
 // replaced and the rest of long lines cut off, and how many of its characters stand
 // before the given column. It returns -1 if the column is not within the line.
-func (s *source) excerpt(line, column int, sealed seal) (string, int) {
+func (s *source) excerpt(line, column int, extra masking) (string, int) {
 	text := strings.ToValidUTF8(s.line(line), "\ufffd")
 	if strings.TrimSpace(text) == "" {
 		return "", -1
 	}
 	runes := []rune(text)
-	if sealed.from > 0 && sealed.from <= len(runes) {
-		runes = append(runes[:sealed.from-1], mask...)
+	if extra.from > 0 && extra.from <= len(runes) {
+		runes = append(runes[:extra.from-1], mask...)
 	}
 	if s.dialect == crontabDialect {
 		if short := []rune(shownEntry(string(runes))); len(short) < len(runes) {
@@ -160,7 +160,7 @@ func (s *source) excerpt(line, column int, sealed seal) (string, int) {
 	switch {
 	case s.belowSecret(line):
 		shown = shownBelow
-	case sealed.strict:
+	case extra.strict:
 		shown = shownInBroken
 	}
 	runes, caret := maskLine(runes, column-1, s.dialect, shown)

@@ -73,7 +73,7 @@ func foreignFormat(src *source) Diagnostics {
 			continue
 		}
 		if at := f.mark().FindSubmatchIndex(src.text); at != nil && (f.all == nil || f.all().Match(src.text)) {
-			return problems(src.place(at[2]), "this is "+f.name+", not a yacron2 configuration", f.hint)
+			return problems(src.position(at[2]), "this is "+f.name+", not a yacron2 configuration", f.hint)
 		}
 	}
 	return nil
@@ -95,13 +95,13 @@ func checkText(src *source) Diagnostics {
 	for i := 0; i < len(text) && !valid; {
 		r, size := utf8.DecodeRune(text[i:])
 		if r == utf8.RuneError && size == 1 {
-			return problems(src.place(i), fmt.Sprintf("byte %#x is not UTF-8", text[i]), "save the file as UTF-8")
+			return problems(src.position(i), fmt.Sprintf("byte %#x is not UTF-8", text[i]), "save the file as UTF-8")
 		}
 		i += size
 	}
 	for i, c := range text {
 		if c < ' ' && c != '\n' && c != '\r' && c != '\t' || c == 0x7f {
-			return problems(src.place(i), fmt.Sprintf("control character %#x", c), "remove it")
+			return problems(src.position(i), fmt.Sprintf("control character %#x", c), "remove it")
 		}
 	}
 	values := 1

@@ -31,7 +31,7 @@ type CheckTLS func(use TLSUse, files TLSFiles, now time.Time) []TLSProblem
 func (l *loader) tlsFiles(block *node, key string, use TLSUse) TLSFiles {
 	files := TLSFiles{CA: block.str("ca"), Cert: block.str("cert"), Key: block.str("key")}
 	if use != TLSStore {
-		l.privateFile(block.get("key"), key+".key", files.Key, false)
+		l.warnIfPublic(block.get("key"), key+".key", files.Key, false)
 	}
 	if l.sources.CheckTLS != nil && block != nil {
 		for _, p := range l.sources.CheckTLS(use, files, l.now) {

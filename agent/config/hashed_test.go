@@ -7,7 +7,7 @@ import (
 )
 
 // The numbers must never change: jobs would fire at other times, and nodes of two versions would not agree.
-func TestScattered(t *testing.T) {
+func TestResolveHashed(t *testing.T) {
 	for text, want := range map[string]string{
 		"H 3 * * *":            "27 3 * * *",
 		"H H H * * * *":        "25 26 15 * * * *",
@@ -17,13 +17,13 @@ func TestScattered(t *testing.T) {
 		"5 4 * * THU":          "5 4 * * THU",
 		"@hourly":              "@hourly",
 	} {
-		if got := scattered(text, "backup"); got != want {
+		if got := resolveHashed(text, "backup"); got != want {
 			t.Errorf("%q is %q, want %q", text, got, want)
 		}
 	}
 	minutes := map[string]bool{}
 	for i := range 1000 {
-		minute, _, _ := strings.Cut(scattered("H 3 * * *", "job-"+strconv.Itoa(i)), " ")
+		minute, _, _ := strings.Cut(resolveHashed("H 3 * * *", "job-"+strconv.Itoa(i)), " ")
 		minutes[minute] = true
 	}
 	if len(minutes) != 60 {
