@@ -153,9 +153,9 @@ func secretValues(text string, part span, shown func(key string) bool) (spans []
 	}
 	// between masks letters and digits outside of keys and values.
 	between := func(to int) {
-		alphanumeric := func(r rune) bool { return unicode.IsLetter(r) || unicode.IsNumber(r) }
-		if first := strings.IndexFunc(text[at:to], alphanumeric); first >= 0 {
-			spans = append(spans, span{at + first, at + strings.LastIndexFunc(text[at:to], alphanumeric) + 1})
+		other := func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsNumber(r) }
+		if body := strings.TrimRightFunc(text[at:to], other); body != "" {
+			spans = append(spans, span{at + len(body) - len(strings.TrimLeftFunc(body, other)), at + len(body)})
 		}
 	}
 	for {

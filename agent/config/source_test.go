@@ -19,6 +19,7 @@ func TestMaskLine(t *testing.T) {
 		{yamlDialect, "    value: hunter2", 13, "    value: ***", 11},
 		{yamlDialect, `password: {value: "a, b", x: 1}`, 26, `password: {value: ***, x: ***}`, 23},
 		{yamlDialect, `{value: a, fromFile: b}`, 11, `{value: ***, fromFile: b}`, 13},
+		{yamlDialect, "password: {café}", 0, "password: {***}", 0},
 		{yamlDialect, "authToken: abc", 0, "authToken: ***", 0},
 		{yamlDialect, "authToken: {fromEnvVar: ABC}", 3, "authToken: {fromEnvVar: ABC}", 3},
 		{yamlDialect, `command: curl -H "Authorization: Bearer abc"`, 0, `command: curl -H "Authorization: ***`, 0},
