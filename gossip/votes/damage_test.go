@@ -204,18 +204,17 @@ func TestExamine(t *testing.T) {
 		if err := db.Close(); err != nil {
 			t.Fatal(err)
 		}
-		check := func(what string, want health, fails error) {
+		check := func(what string, want bool, fails error) {
 			t.Helper()
-			f, err := os.Open(path)
-			if err != nil {
-				t.Fatal(err)
-			}
-			defer f.Close()
-			if got, err := examine(f); got != want || !errors.Is(err, fails) {
+			f, got, err := openFile(path, time.Second)
+			if got != want || !errors.Is(err, fails) {
 				t.Errorf("pages of %d bytes, %s: %v, %v; want %v, %v", size, what, got, err, want, fails)
 			}
+			if err := closeAfter(f, nil); err != nil {
+				t.Fatal(err)
+			}
 		}
-		check("as made", intact, nil)
+		check("as made", false, nil)
 		data := mustRead(t, path)
 		for i, first := range []int{0, size} {
 			b := bytes.Clone(data)
@@ -223,12 +222,12 @@ func TestExamine(t *testing.T) {
 			if err := os.WriteFile(path, b, 0o600); err != nil {
 				t.Fatal(err)
 			}
-			check(fmt.Sprintf("without page %d", i), metaDamaged, nil)
+			check(fmt.Sprintf("without page %d", i), true, nil)
 		}
 		if err := os.WriteFile(path, data[:2*size], 0o600); err != nil {
 			t.Fatal(err)
 		}
-		check("cut off", intact, ErrDamaged)
+		check("cut off", false, ErrDamaged)
 		if err := os.Remove(path); err != nil {
 			t.Fatal(err)
 		}

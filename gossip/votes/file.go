@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"hash/fnv"
-	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -19,10 +18,10 @@ import (
 	"github.com/yacron2/yacron2/internal/boltfile"
 )
 
-// closeAfter closes the file unless err is a panic of bbolt. Close could then block forever, so
+// closeAfter closes the file, if any, unless err is a panic of bbolt. Close could then block forever, so
 // the file stays open and locked until the process exits.
 func closeAfter(db *boltfile.File, err error) error {
-	if errors.Is(err, boltfile.ErrPanicked) {
+	if db == nil || errors.Is(err, boltfile.ErrPanicked) {
 		return nil
 	}
 	return db.Close()
@@ -55,13 +54,31 @@ func syncDir(path string) error {
 	return errors.Join(d.Sync(), d.Close())
 }
 
-// openFile opens an existing file and locks it.
-func openFile(path string, lockWait time.Duration) (*boltfile.File, health, error) {
+// openFile opens and locks an existing file. metaDamaged means that one of its two meta pages is damaged, so
+// the newest transaction may be missing.
+func openFile(path string, lockWait time.Duration) (db *boltfile.File, metaDamaged bool, err error) {
 	until := time.Now().Add(lockWait)
 	for {
-		db, health, err := openOnce(path, time.Until(until))
-		if !errors.Is(err, errReplaced) {
-			return db, health, err
+		switch info, err := os.Stat(path); {
+		case err != nil:
+			return nil, false, err
+		case !info.Mode().IsRegular():
+			return nil, false, errors.New("it is not a regular file")
+		case info.Size() == 0:
+			return nil, false, fmt.Errorf("%w: it is empty", ErrDamaged) // bbolt would initialise it
+		}
+		db, err = boltfile.Open(path, 0, time.Until(until))
+		switch {
+		case errors.As(err, new(syscall.Errno)), errors.Is(err, ErrLocked), errors.Is(err, ErrDamaged):
+			return nil, false, err
+		case err != nil: // bbolt's validation errors have no common type
+			return nil, false, fmt.Errorf("%w: %w", ErrDamaged, err)
+		}
+		if metaDamaged, err = examine(db, path); err == nil {
+			return db, metaDamaged, nil
+		}
+		if closed := db.Close(); closed != nil || !errors.Is(err, errReplaced) {
+			return nil, false, errors.Join(err, closed)
 		}
 	}
 }
@@ -69,116 +86,85 @@ func openFile(path string, lockWait time.Duration) (*boltfile.File, health, erro
 // errReplaced means that the file was replaced while this process waited for its lock.
 var errReplaced = errors.New("the file was replaced")
 
-func openOnce(path string, lockWait time.Duration) (db *boltfile.File, h health, err error) {
-	switch info, err := os.Stat(path); {
-	case err != nil:
-		return nil, 0, err
-	case !info.Mode().IsRegular():
-		return nil, 0, errors.New("it is not a regular file")
-	case info.Size() == 0:
-		return nil, 0, fmt.Errorf("%w: it is empty", ErrDamaged) // bbolt would initialise it
-	}
-	db, err = boltfile.Open(path, 0, lockWait)
-	var system syscall.Errno
-	switch {
-	case errors.As(err, &system), errors.Is(err, ErrLocked), errors.Is(err, ErrDamaged):
-		return nil, 0, err
-	case err != nil: // bbolt's validation errors have no common type
-		return nil, 0, fmt.Errorf("%w: %w", ErrDamaged, err)
-	}
-	named, err := os.Stat(path)
-	if err == nil {
-		var locked fs.FileInfo
-		if locked, err = db.Handle.Stat(); err == nil && !os.SameFile(named, locked) {
-			err = errReplaced
-		}
-	}
-	if err == nil {
-		h, err = examine(db.Handle)
-	}
-	if err != nil {
-		return nil, 0, errors.Join(err, db.Close())
-	}
-	return db, h, nil
-}
-
-// health is the state of a file's two meta pages.
-type health int
-
-const (
-	intact      health = iota
-	metaDamaged        // one of the two is damaged: the newest transaction may be missing
-)
-
 // Layout of bbolt's meta pages. Pages 0 and 1 describe the last even and the last odd transaction,
 // each with a checksum. If the newer page is damaged, bbolt silently uses the older one.
 const (
-	metaAt      = 16 // after the page header
-	metaLen     = 64
-	metaMagic   = 0xED0CDAED
-	pageSizeAt  = 8
-	pagesAt     = 40 // the number of pages in use
-	txAt        = 48
-	sumAt       = 56
-	maxPageSize = 64 << 10
+	metaAt  = 16 // after the page header
+	metaLen = 64
+	txAt    = 48
+	sumAt   = 56
 )
 
-// examine checks the meta pages and the size of the file.
-func examine(f *os.File) (health, error) {
-	info, err := f.Stat()
-	if err != nil {
-		return 0, err
+// examine checks that the open file is still at path, and checks its size and meta pages.
+func examine(db *boltfile.File, path string) (metaDamaged bool, err error) {
+	named, err := os.Stat(path)
+	locked, err2 := db.Handle.Stat()
+	if err := errors.Join(err, err2); err != nil {
+		return false, err
 	}
-	var metas [][]byte
-	first, err := readMeta(f, 0, 0)
-	if err != nil {
-		return 0, err
+	if !os.SameFile(named, locked) {
+		return false, errReplaced
 	}
-	if first != nil {
-		metas = append(metas, first)
-	}
-	for size := int64(1 << 10); size <= maxPageSize; size *= 2 {
-		second, err := readMeta(f, size, 1)
-		if err != nil {
-			return 0, err
+	intact := 0
+	for page := range uint32(2) {
+		var m [metaLen]byte
+		if _, err := db.Handle.ReadAt(m[:], int64(page)*int64(db.Info().PageSize)+metaAt); err != nil {
+			return false, err
 		}
-		if second != nil && int64(binary.NativeEndian.Uint32(second[pageSizeAt:])) == size {
-			metas = append(metas, second)
-			break
+		sum := fnv.New64a()
+		sum.Write(m[:sumAt])
+		if binary.NativeEndian.Uint64(m[sumAt:]) == sum.Sum64() && binary.NativeEndian.Uint64(m[txAt:])%2 == uint64(page) {
+			intact++
 		}
 	}
-	var size uint64 // according to the newest meta page
-	var newest uint64
-	for _, m := range metas {
-		if tx := binary.NativeEndian.Uint64(m[txAt:]); tx >= newest {
-			newest = tx
-			size = binary.NativeEndian.Uint64(m[pagesAt:]) * uint64(binary.NativeEndian.Uint32(m[pageSizeAt:]))
+	if intact == 0 {
+		return false, fmt.Errorf("%w: both meta pages are corrupt", ErrDamaged)
+	}
+	return intact == 1, db.View(func(tx *bolt.Tx) error {
+		if locked.Size() < tx.Size() {
+			return fmt.Errorf("%w: it has %d bytes and should have %d", ErrDamaged, locked.Size(), tx.Size())
 		}
-	}
-	switch {
-	case len(metas) == 0:
-		return 0, fmt.Errorf("%w: both meta pages are corrupt", ErrDamaged)
-	case uint64(info.Size()) < size: //nolint:gosec // a size is never negative
-		return 0, fmt.Errorf("%w: it has %d bytes and should have %d", ErrDamaged, info.Size(), size)
-	case len(metas) == 1:
-		return metaDamaged, nil
-	}
-	return intact, nil
+		return nil
+	})
 }
 
-// readMeta returns the meta page at an offset, or nil if it is damaged or not the expected page.
-func readMeta(f *os.File, at int64, page uint64) ([]byte, error) {
-	m := make([]byte, metaLen)
-	if _, err := f.ReadAt(m, at+metaAt); errors.Is(err, io.EOF) {
-		return nil, nil
-	} else if err != nil {
-		return nil, err
+// renew copies the votes to a new file that replaces the old one. After a failed write or sync, the
+// kernel may mark unwritten pages as clean, so a later successful sync proves nothing. mu is held.
+func (s *Store) renew() error {
+	fresh, temp, err := boltfile.CreateTemp(s.path)
+	if err != nil {
+		return err
 	}
-	h := fnv.New64a()
-	h.Write(m[:sumAt])
-	if binary.NativeEndian.Uint32(m) != metaMagic || binary.NativeEndian.Uint64(m[sumAt:]) != h.Sum64() ||
-		binary.NativeEndian.Uint64(m[txAt:])%2 != page {
-		return nil, nil
+	defer os.Remove(temp) // no effect after the rename
+	h, m, err := read(s.db, format, s.head.Node)
+	if err == nil {
+		err = fresh.Update(func(tx *bolt.Tx) error { return fill(tx, h, m) })
 	}
-	return m, nil
+	if err != nil {
+		return errors.Join(err, fresh.Close())
+	}
+	if err := s.replace(fresh, temp); err != nil {
+		return err
+	}
+	s.head = h
+	return syncDir(s.path) // or a crash could restore the old file, which lacks later votes
+}
+
+// replace renames the new file while it is locked, so that no other process can open it. Windows renames and
+// replaces only closed files. After an error the old file stays in use. mu is held.
+func (s *Store) replace(fresh *boltfile.File, temp string) error {
+	if s.closeFirst {
+		err := errors.Join(fresh.Close(), s.db.Close())
+		if err == nil {
+			err = os.Rename(temp, s.path)
+		}
+		s.db, _, s.broken = openFile(s.path, DefaultLockWait)
+		return errors.Join(err, s.broken)
+	}
+	if err := os.Rename(temp, s.path); err != nil {
+		return errors.Join(err, fresh.Close())
+	}
+	_ = s.db.Close() // already replaced
+	s.db = fresh
+	return nil
 }

@@ -16,7 +16,6 @@ import (
 // file and applies its fence instead of using outdated votes. After another upgrade both files
 // exist, and the votes of both count.
 type former struct {
-	path  string
 	db    *boltfile.File // nil: there is no such file
 	head  head
 	votes []election.Vote
@@ -25,13 +24,9 @@ type former struct {
 // openFormer reads the former file of cfg. fence is the instant up to which votes may be
 // missing in it if it is damaged.
 func openFormer(cfg Config, fence time.Time) (*former, error) {
-	old := &former{path: cfg.Former}
-	if cfg.Former == "" {
-		return old, nil
-	}
-	db, health, err := openFile(cfg.Former, cfg.LockWait)
-	if errors.Is(err, fs.ErrNotExist) {
-		return old, nil
+	db, metaDamaged, err := openFile(cfg.Former, cfg.LockWait)
+	if errors.Is(err, fs.ErrNotExist) { // also for the path ""
+		return &former{}, nil
 	}
 	if err != nil {
 		return nil, err
@@ -40,32 +35,22 @@ func openFormer(cfg Config, fence time.Time) (*former, error) {
 	if err != nil {
 		return nil, errors.Join(err, closeAfter(db, err))
 	}
-	if health == metaDamaged {
+	if metaDamaged {
 		h.Complete = fence
 	}
-	old.db, old.head, old.votes = db, h, m.Votes
-	return old, nil
-}
-
-func (f *former) exists() bool { return f.db != nil }
-
-func (f *former) close() error {
-	if !f.exists() {
-		return nil
-	}
-	return f.db.Close()
+	return &former{db, h, m.Votes}, nil
 }
 
 // remove deletes the file after its votes were copied. It stays locked until then, so that no other
 // process can open it, except on Windows, which cannot delete open files.
-func (f *former) remove(closeFirst bool) error {
-	if !f.exists() {
+func (f *former) remove(path string, closeFirst bool) error {
+	switch {
+	case f.db == nil:
 		return nil
+	case closeFirst:
+		return errors.Join(f.db.Close(), os.Remove(path), syncDir(path))
 	}
-	if closeFirst {
-		return errors.Join(f.close(), os.Remove(f.path), syncDir(f.path))
-	}
-	return errors.Join(os.Remove(f.path), syncDir(f.path), f.close())
+	return errors.Join(os.Remove(path), syncDir(path), f.db.Close())
 }
 
 func later(a, b time.Time) time.Time {

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"hash/crc32"
+	"hash/fnv"
 	"time"
 
 	bolt "go.etcd.io/bbolt"
@@ -90,7 +91,12 @@ func (h *head) put(b *bolt.Bucket, key, value []byte) error {
 	return b.Put(key, value)
 }
 
-func (h *head) add(tx *bolt.Tx, votes []election.Vote) error {
+func (h *head) add(tx *bolt.Tx, votes []election.Vote) error { return h.putVotes(tx, votes, true) }
+
+func (h *head) remove(tx *bolt.Tx, votes []election.Vote) error { return h.putVotes(tx, votes, false) }
+
+// putVotes writes or deletes votes. Those on @reboot firings are not stored.
+func (h *head) putVotes(tx *bolt.Tx, votes []election.Vote, present bool) error {
 	b := tx.Bucket(bucketVotes)
 	b.FillPercent = 0.9 // most keys are appended
 	for _, v := range votes {
@@ -98,21 +104,10 @@ func (h *head) add(tx *bolt.Tx, votes []election.Vote) error {
 			continue
 		}
 		key, value := encode(v)
+		if !present {
+			value = nil
+		}
 		if err := h.put(b, key, value); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func (h *head) remove(tx *bolt.Tx, votes []election.Vote) error {
-	b := tx.Bucket(bucketVotes)
-	for _, v := range votes {
-		if v.Firing.Reboot() {
-			continue
-		}
-		key, _ := encode(v)
-		if err := h.put(b, key, nil); err != nil {
 			return err
 		}
 	}
@@ -266,19 +261,15 @@ func decodeRanges(value []byte) (election.Ranges, error) {
 	return ranges, nil
 }
 
-// hashOf returns the hash of a record: FNV-1a over the length of the key, the key and
-// the value. It is written out because it runs for every vote of every claim.
+// hashOf returns the hash of a record: FNV-1a over the length of the key (little endian, ended by a zero), the
+// key and the value.
 func hashOf(key, value []byte) uint64 {
-	const offset, prime = 14695981039346656037, 1099511628211
-	h := uint64(offset)
+	h := fnv.New64a()
 	for n := len(key); n > 0; n >>= 8 {
-		h = (h ^ uint64(n&0xff)) * prime
+		h.Write([]byte{byte(n & 0xff)})
 	}
-	h *= prime // ends the length
-	for _, part := range [2][]byte{key, value} {
-		for _, b := range part {
-			h = (h ^ uint64(b)) * prime
-		}
-	}
-	return h
+	h.Write([]byte{0})
+	h.Write(key)
+	h.Write(value)
+	return h.Sum64()
 }

@@ -77,9 +77,9 @@ func Open(cfg Config) (*Store, error) {
 		return nil, fmt.Errorf("votes file %s: %w", cfg.Former, advise(err, cfg, cfg.Path))
 	}
 	if err := s.open(cfg, old); err != nil {
-		return nil, fmt.Errorf("votes file %s: %w", cfg.Path, advise(errors.Join(err, old.close()), cfg, cfg.Former))
+		return nil, fmt.Errorf("votes file %s: %w", cfg.Path, advise(errors.Join(err, closeAfter(old.db, nil)), cfg, cfg.Former))
 	}
-	if err := old.remove(s.closeFirst); err != nil {
+	if err := old.remove(cfg.Former, s.closeFirst); err != nil {
 		return nil, fmt.Errorf("votes file %s: %w", cfg.Former, errors.Join(err, s.Close()))
 	}
 	return s, nil
@@ -107,26 +107,26 @@ func advise(err error, cfg Config, other string) error {
 
 func (s *Store) open(cfg Config, old *former) error {
 	first := head{Format: format, Node: cfg.NodeName, Complete: s.fence()}
-	if old.exists() {
+	if old.db != nil {
 		first.Complete, first.LowWater = old.head.Complete, old.head.LowWater
 	}
 	made, err := createFile(cfg.Path, first, old.votes)
 	if err != nil {
 		return err
 	}
-	db, health, err := openFile(cfg.Path, cfg.LockWait)
+	db, metaDamaged, err := openFile(cfg.Path, cfg.LockWait)
 	if err != nil {
 		return err
 	}
-	if err := boltfile.Guard(func() error { return s.adopt(db, cfg.NodeName, health, old) }); err != nil {
+	if err := boltfile.Guard(func() error { return s.adopt(db, cfg.NodeName, metaDamaged, old) }); err != nil {
 		return errors.Join(err, closeAfter(db, err))
 	}
-	s.db, s.known = db, !made || old.exists()
+	s.db, s.known = db, !made || old.db != nil
 	return nil
 }
 
 // adopt verifies a file, loads its head, and imports the votes of the former file.
-func (s *Store) adopt(db *boltfile.File, node string, health health, old *former) error {
+func (s *Store) adopt(db *boltfile.File, node string, metaDamaged bool, old *former) error {
 	h, m, err := read(db, format, node)
 	if err != nil {
 		return err
@@ -134,7 +134,7 @@ func (s *Store) adopt(db *boltfile.File, node string, health health, old *former
 	s.head = h
 	h.Complete, h.LowWater = later(h.Complete, old.head.Complete), later(h.LowWater, old.head.LowWater)
 	fence := s.fence()
-	if health == metaDamaged || h.Complete.After(fence) {
+	if metaDamaged || h.Complete.After(fence) {
 		// Either the last transaction may be missing, or the clock was ahead when the file was
 		// created and the mark would deny future firings.
 		h.Complete = fence
@@ -167,19 +167,11 @@ func (s *Store) fence() time.Time {
 // Load returns the votes of earlier processes of this node. known is false if this process created
 // the file: the node may then have voted without a record.
 func (s *Store) Load() (m election.Memory, known bool, err error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if err := s.usable(); err != nil {
-		return election.Memory{}, false, s.wrap(err)
-	}
-	err = s.do(func() error {
+	err = s.use(func() (err error) {
 		_, m, err = read(s.db, format, s.head.Node)
 		return err
 	})
-	if err != nil {
-		return election.Memory{}, false, s.wrap(err)
-	}
-	return m, s.known, nil
+	return m, s.known && err == nil, err
 }
 
 // Append returns when all votes are on disk. After an error none of them may be counted, and the
@@ -195,54 +187,53 @@ func (s *Store) Prune(p election.Pruning) error {
 
 // update runs one transaction that changes the votes, and their head.
 func (s *Store) update(change func(*bolt.Tx, *head) error) error {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if err := s.usable(); err != nil {
-		return s.wrap(err)
-	}
-	if s.writeFailed {
-		if err := s.renew(); err != nil {
-			return s.wrap(fmt.Errorf("rewrite after a failed write: %w", err))
+	return s.use(func() error {
+		if s.writeFailed {
+			if err := s.renew(); err != nil {
+				return fmt.Errorf("rewrite after a failed write: %w", err)
+			}
 		}
-	}
-	h := s.head
-	if fence := s.fence(); !s.known && fence.After(h.Complete) {
-		h.Complete = fence // the clock was corrected meanwhile
-	}
-	err := s.do(func() error {
-		return s.db.Update(func(tx *bolt.Tx) error {
+		h := s.head
+		if !s.known {
+			h.Complete = later(h.Complete, s.fence()) // the clock may have been corrected meanwhile
+		}
+		err := s.db.Update(func(tx *bolt.Tx) error {
 			if err := change(tx, &h); err != nil {
 				return err
 			}
 			return h.write(tx)
 		})
+		if s.writeFailed = err != nil; err == nil {
+			s.head = h
+		}
+		return err
 	})
-	if err != nil {
-		s.writeFailed = true
-		return s.wrap(err)
-	}
-	s.head = h
-	return nil
 }
 
-// usable returns an error if the Store is closed or broken. mu is held.
-func (s *Store) usable() error {
-	if s.db == nil && s.broken == nil {
-		return ErrClosed
+// use runs an operation with mu held, unless the Store is closed or broken. If the operation finds damage,
+// the file is not used again.
+func (s *Store) use(operation func() error) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	switch {
+	case s.broken != nil:
+		return s.wrap(s.broken)
+	case s.db == nil:
+		return s.wrap(ErrClosed)
 	}
-	return s.broken
-}
-
-// do runs an operation on the file. If that finds damage, the file is not used again. mu is held.
-func (s *Store) do(what func() error) error {
-	err := boltfile.Guard(what)
+	err := boltfile.Guard(operation)
 	if errors.Is(err, ErrDamaged) {
 		s.broken = err
 	}
-	return err
+	return s.wrap(err)
 }
 
-func (s *Store) wrap(err error) error { return fmt.Errorf("votes file %s: %w", s.path, err) }
+func (s *Store) wrap(err error) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("votes file %s: %w", s.path, err)
+}
 
 // Close closes the file. All other methods fail afterwards.
 func (s *Store) Close() error {
@@ -250,11 +241,5 @@ func (s *Store) Close() error {
 	defer s.mu.Unlock()
 	db := s.db
 	s.db = nil
-	if db == nil {
-		return nil
-	}
-	if err := closeAfter(db, s.broken); err != nil {
-		return s.wrap(err)
-	}
-	return nil
+	return s.wrap(closeAfter(db, s.broken))
 }
