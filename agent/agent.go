@@ -55,9 +55,9 @@ type Agent struct {
 	watch   *watcher
 	seen    map[string]fileState // the configuration's files as they were last read
 
-	service  atomic.Int32 // for probes
-	stopping sync.Once
-	stopErr  error
+	running, quiescing atomic.Bool // for probes
+	stopping           sync.Once
+	stopErr            error
 
 	config atomic.Pointer[config.Config]      // in effect
 	loaded atomic.Pointer[httpapi.LoadStatus] // of the newest attempt
@@ -84,10 +84,7 @@ func New(opts Options) (*Agent, error) {
 		return nil, err
 	}
 	logs.Use(target)
-	a := &Agent{
-		opts: opts, logs: logs, log: logs.Root.Named("agent"), instanceID: instance,
-		seen: seen,
-	}
+	a := &Agent{opts: opts, logs: logs, log: logs.Root.Named("agent"), instanceID: instance, seen: seen}
 	a.name.Store(&node)
 	if err := a.wire(logs.Root, cfg); err != nil {
 		return nil, errors.Join(err, a.down.unwind(context.Background()), logs.Close())
@@ -146,7 +143,7 @@ func (a *Agent) Start(ctx context.Context) error {
 		a.down.push("file watch", a.watch.stop)
 	}
 	resident.Trim()
-	a.service.CompareAndSwap(notStarted, inService)
+	a.running.Store(true)
 	a.log.Info("started", "node", a.node())
 	return nil
 }
@@ -154,7 +151,7 @@ func (a *Agent) Start(ctx context.Context) error {
 // Stop starts no more jobs, hands leadership over, waits for running jobs, and stops everything
 // else. If ctx ends first, it cancels the running jobs. Stop is idempotent.
 func (a *Agent) Stop(ctx context.Context) error {
-	a.service.Store(outOfService)
+	a.quiescing.Store(true)
 	a.dispatcher.Quiesce()
 	a.stopping.Do(func() {
 		// Wait for a reload, and prevent others. Do not hold the lock any longer:
@@ -186,20 +183,13 @@ func (a *Agent) shutdown(ctx context.Context) error {
 	return errors.Join(err, a.logs.Close())
 }
 
-// The values of Agent.service.
-const (
-	notStarted int32 = iota
-	inService
-	outOfService
-)
-
 // ready returns the reason why the agent is not ready, or nil.
 func (a *Agent) ready() error {
-	switch a.service.Load() {
-	case notStarted:
-		return errNotStarted
-	case outOfService:
+	switch {
+	case a.quiescing.Load():
 		return scheduler.ErrStopping
+	case !a.running.Load():
+		return errNotStarted
 	}
 	return nil
 }

@@ -1,7 +1,6 @@
 package agent
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -13,27 +12,6 @@ import (
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/report"
 )
-
-// alarmRole returns whether this node reports cluster-wide problems. The node that runs PreferLeader jobs
-// does.
-func (a *Agent) alarmRole() alarm.Role {
-	alone := alarm.Role{Reports: true, Alive: func(string) bool { return false }}
-	if a.config.Load().Cluster == nil {
-		alone.Majority, alone.Leads = true, true
-		return alone
-	}
-	view := a.coordination.View()
-	if view == nil { // the cluster cannot start
-		return alone
-	}
-	leads := view.IsAvailableLeader() && view.Quorate() && !view.Conflict()
-	return alarm.Role{Reports: view.IsAvailableLeader(), Majority: view.Quorate(), Leads: leads, Alive: func(process string) bool {
-		if l := view.Lease(); l != nil {
-			return l.Fresh && l.HolderID == process
-		}
-		return slices.ContainsFunc(view.Peers(), func(p election.Peer) bool { return p.InstanceID == process && p.Status.Fresh() })
-	}}
-}
 
 // troubles lists the current cluster problems, as seen by this node.
 func (a *Agent) troubles() (all []alarm.Trouble) {
@@ -47,38 +25,11 @@ func (a *Agent) troubles() (all []alarm.Trouble) {
 		all = append(all, alarm.Trouble{Check: alarm.Certificate, Node: a.node(),
 			Reason: "certificates of node " + a.node() + " expire soon: " + strings.Join(ending, ", ")})
 	}
-	view, err := a.coordination.State()
-	if view == nil {
-		reason := "node " + a.node() + " cannot join the cluster"
-		if err != nil {
-			reason += ": " + err.Error()
-		}
-		return append(all, alarm.Trouble{Check: alarm.NoQuorum, Reason: reason})
-	}
-	if !view.Quorate() {
-		reason := fmt.Sprintf("there is no majority: %d of %d nodes agree with node %s, %d are needed", len(view.MutualAgreeing())+1, view.Size(), a.node(), view.Quorum())
-		if view.Lease() != nil {
-			reason = "node " + a.node() + " cannot use the lease store"
-		}
-		all = append(all, alarm.Trouble{Check: alarm.NoQuorum, Reason: reason + "; Leader jobs do not run"})
-	}
 	if reason := a.dataDirTrouble(); reason != "" {
 		all = append(all, alarm.Trouble{Check: alarm.NoDataDir, Reason: reason})
 	}
-	var others []string
-	for _, p := range view.Peers() {
-		switch {
-		case p.Status == election.StatusSelf:
-		case !p.Status.Fresh():
-			all = append(all, alarm.Trouble{Check: alarm.MemberMissing, Node: p.Host, Reason: "node " + p.Host + " has been unreachable for 5 minutes"})
-		case p.Status == election.StatusDrifted:
-			others = append(others, cmp.Or(p.NodeName, p.Host))
-		}
-	}
-	if len(others) > 0 {
-		all = append(all, alarm.Trouble{Check: alarm.JobsDiffer, Reason: "nodes whose jobs differ from node " + a.node() + ": " + strings.Join(others, ", ")})
-	}
-	return all
+	view, err := a.coordination.State()
+	return append(all, alarm.TroublesOf(a.node(), view, err)...)
 }
 
 // dataDirTrouble says that too few nodes have a data directory for the chains of the cluster; "" if that is

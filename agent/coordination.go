@@ -2,7 +2,10 @@ package agent
 
 import (
 	"context"
+	"reflect"
+	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -22,12 +25,23 @@ const (
 // backend is the agent's interface to a coordination backend.
 type backend interface {
 	scheduler.Coordinator
-	// SetJobSet announces a new job set to the cluster without a restart.
-	SetJobSet(set jobSet)
-	// CanAdopt reports whether the backend can keep running with a new cluster section; Adopt applies such a
-	// section. Neither is called concurrently.
-	CanAdopt(next *config.Cluster) bool
-	Adopt(next *config.Cluster)
+	// Adopt applies a job set, and a section for which canAdopt holds, without a restart.
+	Adopt(next *config.Cluster, set jobSet)
+}
+
+// canAdopt reports whether a backend can keep running when its section changes. The node name cannot change
+// at run time. Gossip ignores the order of peers, and can change what is not part of a session.
+func canAdopt(before, next *config.Cluster) bool {
+	fixed := func(c config.Cluster) config.Cluster {
+		c.NodeName = ""
+		if c.Gossip != nil {
+			g := *c.Gossip
+			g.Interval, g.DriftAfter, g.Peers = 0, 0, slices.Sorted(slices.Values(g.Peers))
+			c.Tags, c.Gossip = nil, &g
+		}
+		return c
+	}
+	return reflect.DeepEqual(fixed(*before), fixed(*next))
 }
 
 // jobSet holds the jobs and their fingerprint, for the backend.
@@ -56,20 +70,19 @@ type coordination struct {
 	install func(scheduler.Coordinator) // nil: none
 	settle  func(context.Context)       // waits until no claim is in progress
 
-	kick   chan struct{}
-	cancel context.CancelFunc
-	done   sync.WaitGroup
+	kick     chan struct{}
+	cancel   context.CancelFunc
+	done     sync.WaitGroup
+	resigned atomic.Bool
 
-	change sync.Mutex // held while a backend is started or stopped
-	// gone is set if the installed backend was stopped and not yet replaced. Guarded by change.
-	gone bool
+	change    sync.Mutex   // held while a backend is started or stopped; guards the next three fields
+	plan      *backendPlan // nil: no cluster section
+	set       jobSet
+	installed bool // the dispatcher has a backend, which may have stopped
 
-	mu      sync.Mutex   // guards the fields below, and is never held over a call
-	plan    *backendPlan // nil: no cluster section
-	set     jobSet
+	mu      sync.Mutex // never held over a call; current and failure are written with change held too
 	current backend
 	failure error
-	resign  bool
 }
 
 func newCoordination(log hclog.Logger, install func(scheduler.Coordinator), settle func(context.Context)) *coordination {
@@ -80,8 +93,74 @@ func newCoordination(log hclog.Logger, install func(scheduler.Coordinator), sett
 func (c *coordination) Start() {
 	ctx, cancel := context.WithCancel(context.Background())
 	c.cancel = cancel
-	c.attempt(ctx)
-	c.done.Go(func() { c.run(ctx) })
+	failed := c.attempt(ctx)
+	c.done.Go(func() {
+		for pause := firstRestart; ctx.Err() == nil; failed = c.attempt(ctx) {
+			var again <-chan time.Time
+			if failed {
+				again = time.After(pause)
+			}
+			select {
+			case <-ctx.Done():
+			case <-c.kick:
+				pause = firstRestart
+			case <-again:
+				pause = min(2*pause, lastRestart)
+			}
+		}
+	})
+}
+
+// attempt starts the configured backend unless it runs, and reports whether that failed.
+func (c *coordination) attempt(ctx context.Context) (failed bool) {
+	c.change.Lock()
+	defer c.change.Unlock()
+	before := c.failure
+	if c.resigned.Load() || c.plan == nil || c.current != nil || ctx.Err() != nil {
+		return false
+	}
+	b, err := c.plan.build(c.set)
+	if err == nil {
+		err = b.Start(ctx)
+	}
+	if err != nil {
+		c.setCurrent(nil, err)
+		c.uninstall()
+		if before == nil || before.Error() != err.Error() {
+			c.log.Error("coordination cannot start: Leader jobs stay idle, PreferLeader and EveryNode jobs run on this node; trying again",
+				"error", err)
+		} else {
+			c.log.Debug("coordination still cannot start", "error", err)
+		}
+		return true
+	}
+	c.setCurrent(b, nil)
+	if before != nil {
+		c.log.Info("coordination recovered")
+	}
+	c.installed = true
+	c.install(b)
+	if c.resigned.Load() { // during the start: peers must learn that this node is stopping
+		if err := b.Resign(ctx); err != nil {
+			c.log.Warn("leadership was not handed over cleanly", "error", err)
+		}
+	}
+	return false
+}
+
+// setCurrent publishes the running backend, or why there is none. change is held.
+func (c *coordination) setCurrent(b backend, failure error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.current, c.failure = b, failure
+}
+
+// uninstall leaves the dispatcher without a coordinator. change is held.
+func (c *coordination) uninstall() {
+	if c.installed {
+		c.installed = false
+		c.install(nil)
+	}
 }
 
 // Check rejects a plan whose backend cannot start, because applying it would stop Leader jobs. If the
@@ -89,157 +168,60 @@ func (c *coordination) Start() {
 func (c *coordination) Check(plan *backendPlan) error {
 	c.change.Lock()
 	defer c.change.Unlock()
-	c.mu.Lock()
-	running, before := c.current, c.plan
-	c.mu.Unlock()
 	switch {
 	case plan == nil:
 		return nil
-	case before == nil:
+	case c.plan == nil:
 		return plan.check(nil)
-	case running == nil || running.CanAdopt(plan.cluster):
+	case c.current == nil || canAdopt(c.plan.cluster, plan.cluster):
 		return nil
 	}
-	return plan.check(before.cluster)
+	return plan.check(c.plan.cluster)
 }
 
 // Apply activates plan (nil: no cluster) and set. A running backend is kept if it can adopt the plan.
 func (c *coordination) Apply(ctx context.Context, plan *backendPlan, set jobSet) {
 	c.change.Lock()
 	defer c.change.Unlock()
-	old := c.running()
-	stays := old != nil && plan != nil && old.CanAdopt(plan.cluster)
-
-	c.mu.Lock()
+	defer notify.Send(c.kick)
+	old, before := c.current, c.plan
 	c.plan, c.set = plan, set
-	if !stays {
-		c.current = nil
-	}
-	if plan == nil {
-		c.failure = nil
-	}
-	c.mu.Unlock()
-
 	switch {
-	case stays:
-		old.Adopt(plan.cluster)
-		old.SetJobSet(set)
-	case old != nil && plan != nil:
-		// Keep the old backend's final view (the handover) until there is a new one. Without a coordinator,
-		// PreferLeader jobs could run both here and elsewhere.
-		c.log.Info("cluster section changed: restarting coordination")
-		c.stopBackend(ctx, old)
-		c.gone = true
-	case old != nil:
-		c.log.Info("cluster section removed: stopping coordination")
-		if v := old.View(); v != nil && v.Quorate() {
-			waiting, cancel := context.WithTimeout(ctx, claimsLimit)
-			c.settle(waiting)
-			cancel()
-		}
-		c.install(nil)
-		c.stopBackend(ctx, old)
 	case plan == nil:
-		c.uninstall()
-	}
-	c.wake()
-}
-
-// uninstall removes the installed coordinator if its backend has stopped. change is held.
-func (c *coordination) uninstall() {
-	if c.gone {
-		c.gone = false
-		c.install(nil)
-	}
-}
-
-func (c *coordination) wake() {
-	notify.Send(c.kick)
-}
-
-func (c *coordination) run(ctx context.Context) {
-	pause := firstRestart
-	for {
-		var again <-chan time.Time
-		if c.needsStart() {
-			again = time.After(pause)
-		}
-		select {
-		case <-ctx.Done():
-			return
-		case <-c.kick:
-			pause = firstRestart
-		case <-again:
-			pause = min(2*pause, lastRestart)
-		}
-		c.attempt(ctx)
-	}
-}
-
-// needsStart reports whether a backend is configured and none runs.
-func (c *coordination) needsStart() bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.plan != nil && c.current == nil && !c.resign
-}
-
-// attempt starts the configured backend unless it runs.
-func (c *coordination) attempt(ctx context.Context) {
-	c.change.Lock()
-	defer c.change.Unlock()
-	if !c.needsStart() || ctx.Err() != nil {
-		return
-	}
-	c.mu.Lock()
-	plan, set, before := c.plan, c.set, c.failure
-	c.mu.Unlock()
-
-	b, err := plan.build(set)
-	if err == nil {
-		err = b.Start(ctx)
-	}
-	c.mu.Lock()
-	c.failure = err
-	if err == nil {
-		c.current = b
-	}
-	resigned := c.resign
-	c.mu.Unlock()
-
-	if err != nil {
-		c.uninstall()
-	}
-	switch {
-	case err == nil:
-		if before != nil {
-			c.log.Info("coordination recovered")
-		}
-		c.gone = false
-		c.install(b)
-		if resigned {
-			// Resign was called during startup. Peers must learn that this node is stopping.
-			if err := b.Resign(ctx); err != nil {
-				c.log.Warn("leadership was not handed over cleanly", "error", err)
+		c.setCurrent(nil, nil)
+		if old != nil {
+			c.log.Info("cluster section removed: stopping coordination")
+			if v := old.View(); v != nil && v.Quorate() {
+				waiting, cancel := context.WithTimeout(ctx, claimsLimit)
+				c.settle(waiting)
+				cancel()
 			}
 		}
-	case before == nil || before.Error() != err.Error():
-		c.log.Error("coordination cannot start: Leader jobs stay idle, PreferLeader and EveryNode jobs run on this node; trying again",
-			"error", err)
+		c.uninstall()
+	case old == nil:
+	case canAdopt(before.cluster, plan.cluster):
+		old.Adopt(plan.cluster, set)
+		return
 	default:
-		c.log.Debug("coordination still cannot start", "error", err)
+		// The old backend stays installed with its final view (the handover) until there is a new one. Without a
+		// coordinator, PreferLeader jobs could run both here and elsewhere.
+		c.setCurrent(nil, nil)
+		c.log.Info("cluster section changed: restarting coordination")
+	}
+	if old != nil {
+		if err := old.Stop(ctx); err != nil {
+			c.log.Warn("coordination did not stop cleanly", "error", err)
+		}
 	}
 }
 
 // Resign hands leadership over and prevents further backend starts.
 func (c *coordination) Resign(ctx context.Context) error {
-	c.mu.Lock()
-	c.resign = true
-	b := c.current
-	c.mu.Unlock()
-	if b == nil {
-		return nil
+	c.resigned.Store(true)
+	if b := c.running(); b != nil {
+		return b.Resign(ctx)
 	}
-	return b.Resign(ctx)
+	return nil
 }
 
 // Stop ends the backend and the attempts to start one.
@@ -250,21 +232,14 @@ func (c *coordination) Stop(ctx context.Context) error {
 	}
 	c.change.Lock()
 	defer c.change.Unlock()
-	c.mu.Lock()
 	b := c.current
-	c.current, c.plan = nil, nil
-	c.mu.Unlock()
+	c.plan = nil
 	if b == nil {
 		return nil
 	}
-	c.install(nil)
+	c.setCurrent(nil, nil)
+	c.uninstall()
 	return b.Stop(ctx)
-}
-
-func (c *coordination) stopBackend(ctx context.Context, b backend) {
-	if err := b.Stop(ctx); err != nil {
-		c.log.Warn("coordination did not stop cleanly", "error", err)
-	}
 }
 
 // View returns the newest view, nil without a running backend.

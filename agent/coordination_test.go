@@ -37,17 +37,11 @@ func (b *scriptedBackend) Resign(context.Context) error { b.resigned = true; ret
 func (b *scriptedBackend) View() *election.View {
 	return election.NewView(election.State{NodeName: "n", JobSetID: b.set.id})
 }
-func (b *scriptedBackend) SetJobSet(set jobSet) {
+func (b *scriptedBackend) Adopt(next *config.Cluster, set jobSet) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.set = set
+	b.cluster, b.set = next, set
 }
-
-// CanAdopt takes sections that differ in the connect timeout alone.
-func (b *scriptedBackend) CanAdopt(next *config.Cluster) bool {
-	return b.cluster.NodeName == next.NodeName
-}
-func (b *scriptedBackend) Adopt(next *config.Cluster) { b.cluster = next }
 
 // pass lets the time of a bubble pass.
 func pass(d time.Duration) { <-time.After(d) }
@@ -89,7 +83,7 @@ func TestCoordinationTriesUntilTheBackendStarts(t *testing.T) {
 			if attempts < 4 {
 				return &scriptedBackend{err: failure}, nil
 			}
-			good.SetJobSet(set)
+			good.Adopt(nil, set)
 			return good, nil
 		}}, jobSet{id: "v1:x"})
 		c.Start()
@@ -119,10 +113,10 @@ func TestCoordinationKeepsABackendThatSuits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newBench()
 		var built []*scriptedBackend
-		plan := func(name string, timeout time.Duration) *backendPlan {
-			cluster := &config.Cluster{NodeName: name, ConnectTimeout: timeout}
+		plan := func(name string, interval time.Duration) *backendPlan {
+			cluster := &config.Cluster{Backend: name, Gossip: &config.Gossip{Interval: interval}}
 			return &backendPlan{cluster: cluster, check: func(before *config.Cluster) error {
-				return errors.New("not in place of " + before.NodeName)
+				return errors.New("not in place of " + before.Backend)
 			}, build: func(set jobSet) (backend, error) {
 				b := &scriptedBackend{set: set, cluster: cluster}
 				built = append(built, b)
@@ -225,7 +219,7 @@ func TestCoordinationBetweenTwoBackends(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				c := newBench()
 				plan := func(name string, err error) *backendPlan {
-					cluster := &config.Cluster{NodeName: name}
+					cluster := &config.Cluster{Backend: name}
 					return &backendPlan{cluster: cluster, build: func(jobSet) (backend, error) {
 						return &scriptedBackend{cluster: cluster, err: err}, nil
 					}}
@@ -245,7 +239,7 @@ func TestCoordinationBetweenTwoBackends(t *testing.T) {
 					if b == nil {
 						got = append(got, "none")
 					} else {
-						got = append(got, b.(*scriptedBackend).cluster.NodeName)
+						got = append(got, b.(*scriptedBackend).cluster.Backend)
 					}
 				}
 				if !slices.Equal(got, test.want) {

@@ -20,35 +20,31 @@ type fileState struct {
 	mode     fs.FileMode
 	owner    uint32            // user ID: a crontab can be refused for it
 	target   string            // what a symbolic link leads to: projected volumes swap links
-	sum      [sha256.Size]byte // of the content; only in what stampFiles returns
+	sum      [sha256.Size]byte // of the content
 }
 
 // stampFiles reads every file: an edit can keep the size and the modification time.
 func stampFiles(files []string) map[string]fileState {
 	stamps := make(map[string]fileState, len(files))
 	for _, name := range files {
-		text, err := readfile.Regular(name, config.MaxFileSize)
-		if errors.Is(err, readfile.ErrTimeout) {
-			stamps[name] = fileState{} // looking at it would block as well
-			continue
-		}
-		state := stateOf(name)
-		if err == nil {
-			state.sum = sha256.Sum256(text)
-		}
-		stamps[name] = state
+		stamps[name] = stateOf(name)
 	}
 	return stamps
 }
 
-// stateOf returns a file's metadata without reading its content.
-func stateOf(name string) fileState {
-	info, err := os.Stat(name)
-	if err != nil {
-		return fileState{exists: !errors.Is(err, fs.ErrNotExist)}
+func stateOf(name string) (state fileState) {
+	text, err := readfile.Regular(name, config.MaxFileSize)
+	if errors.Is(err, readfile.ErrTimeout) {
+		return state // Stat would block as well
 	}
-	// If EvalSymlinks fails, target is empty and only the other fields detect changes.
-	target, _ := filepath.EvalSymlinks(name)
-	owner, _ := config.FileOwner(info)
-	return fileState{exists: true, modified: info.ModTime(), size: info.Size(), mode: info.Mode(), owner: owner, target: target}
+	if err == nil {
+		state.sum = sha256.Sum256(text)
+	}
+	info, err := os.Stat(name)
+	if state.exists = !errors.Is(err, fs.ErrNotExist); err == nil {
+		state.modified, state.size, state.mode = info.ModTime(), info.Size(), info.Mode()
+		state.target, _ = filepath.EvalSymlinks(name) // after an error, the other fields detect changes
+		state.owner, _ = config.FileOwner(info)
+	}
+	return state
 }

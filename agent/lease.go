@@ -2,7 +2,6 @@ package agent
 
 import (
 	"fmt"
-	"reflect"
 	"slices"
 
 	"github.com/hashicorp/go-hclog"
@@ -18,12 +17,16 @@ import (
 // leaseBackend adapts a lease manager to the backend interface.
 type leaseBackend struct {
 	*lease.Manager
-	log     hclog.Logger
-	cluster *config.Cluster // as it is in effect
+	log hclog.Logger
 }
 
-// SetJobSet switches the store's record of @reboot jobs to a new job set.
-func (b *leaseBackend) SetJobSet(set jobSet) { b.Manager.SetJobSet(set.id, set.unclaimed()) }
+// Adopt also rechecks the credentials, so that a reload picks up renewals.
+func (b *leaseBackend) Adopt(_ *config.Cluster, set jobSet) {
+	if err := b.Reload(); err != nil {
+		b.log.Warn("cannot reload lease store credentials; keeping the previous ones", "error", err)
+	}
+	b.SetJobSet(set.id, set.unclaimed())
+}
 
 // unclaimed returns the PreferLeader jobs whose firings are not claimed in a lease store,
 // because that has room for the claims of MaxLeaseJobs jobs and Leader jobs come first. Nodes
@@ -51,91 +54,62 @@ func (s jobSet) unclaimed() map[string]bool {
 	return unclaimed
 }
 
-// CanAdopt ignores the node name, which cannot change while the agent runs.
-func (b *leaseBackend) CanAdopt(next *config.Cluster) bool {
-	before, after := *b.cluster, *next
-	before.NodeName, after.NodeName = "", ""
-	return reflect.DeepEqual(before, after)
-}
-
-// Adopt rechecks the credentials, so that a reload picks up renewals.
-func (b *leaseBackend) Adopt(next *config.Cluster) {
-	b.cluster = next
-	if err := b.Reload(); err != nil {
-		b.log.Warn("cannot reload lease store credentials; keeping the previous ones", "error", err)
-	}
-}
-
 // openStore returns the store of a lease backend and its timing parameters.
 func (a *Agent) openStore(cluster *config.Cluster) (lease.Store, lease.Timing, error) {
-	id := lease.Identity{NodeName: a.node(), InstanceID: a.instanceID}
-	switch {
-	case cluster.Etcd != nil:
-		return a.openEtcd(id, cluster)
-	case cluster.Consul != nil:
-		return a.openConsul(id, cluster)
-	case cluster.Kubernetes != nil:
-		return a.openKubernetes(id, cluster)
+	id, timeout, log := lease.Identity{NodeName: a.node(), InstanceID: a.instanceID}, cluster.ConnectTimeout, a.logs.Root
+	if c := cluster.Etcd; c != nil {
+		s, err := etcd.New(etcd.Config{
+			Identity:       id,
+			ConnectTimeout: timeout,
+			Logger:         log,
+			Endpoints:      c.Endpoints,
+			ElectionName:   c.ElectionName,
+			TTL:            c.TTL,
+			Username:       c.Username,
+			Password:       resolver(c.Password),
+			CA:             c.TLS.CA,
+			Cert:           c.TLS.Cert,
+			Key:            c.TLS.Key,
+		})
+		return s, etcd.Timing(c.TTL), err
+	}
+	if c := cluster.Consul; c != nil {
+		s, err := consul.New(consul.Config{
+			Identity:       id,
+			ConnectTimeout: timeout,
+			Logger:         log,
+			Address:        c.Address,
+			Datacenter:     c.Datacenter,
+			Namespace:      c.Namespace,
+			Partition:      c.Partition,
+			ElectionKey:    c.Key,
+			TTL:            c.SessionTTL,
+			LockDelay:      c.LockDelay,
+			Token:          resolver(c.Token),
+			CA:             c.TLS.CA,
+			Cert:           c.TLS.Cert,
+			Key:            c.TLS.Key,
+		})
+		return s, consul.Timing(c.SessionTTL), err
+	}
+	if c := cluster.Kubernetes; c != nil {
+		s, err := kubernetes.New(kubernetes.Config{
+			Identity:       id,
+			ConnectTimeout: timeout,
+			Logger:         log,
+			HolderIdentity: c.Identity,
+			LeaseName:      c.LeaseName,
+			LeaseNamespace: c.LeaseNamespace,
+			Duration:       c.LeaseDuration,
+			RenewDeadline:  c.RenewDeadline,
+			RetryPeriod:    c.RetryPeriod,
+			Kubeconfig:     c.Kubeconfig,
+			APIServer:      c.APIServer,
+			ClientLibrary:  c.ClientLibrary,
+		})
+		return s, kubernetes.Timing(c.LeaseDuration, c.RenewDeadline, c.RetryPeriod), err
 	}
 	return nil, lease.Timing{}, fmt.Errorf("this version has no %s backend", cluster.Backend)
-}
-
-func (a *Agent) openEtcd(id lease.Identity, cluster *config.Cluster) (lease.Store, lease.Timing, error) {
-	c := cluster.Etcd
-	s, err := etcd.New(etcd.Config{
-		Identity:       id,
-		Endpoints:      c.Endpoints,
-		ElectionName:   c.ElectionName,
-		TTL:            c.TTL,
-		Username:       c.Username,
-		Password:       resolver(c.Password),
-		CA:             c.TLS.CA,
-		Cert:           c.TLS.Cert,
-		Key:            c.TLS.Key,
-		ConnectTimeout: cluster.ConnectTimeout,
-		Logger:         a.logs.Root,
-	})
-	return s, etcd.Timing(c.TTL), err
-}
-
-func (a *Agent) openConsul(id lease.Identity, cluster *config.Cluster) (lease.Store, lease.Timing, error) {
-	c := cluster.Consul
-	s, err := consul.New(consul.Config{
-		Identity:       id,
-		Address:        c.Address,
-		Token:          resolver(c.Token),
-		Datacenter:     c.Datacenter,
-		Namespace:      c.Namespace,
-		Partition:      c.Partition,
-		CA:             c.TLS.CA,
-		Cert:           c.TLS.Cert,
-		Key:            c.TLS.Key,
-		ElectionKey:    c.Key,
-		TTL:            c.SessionTTL,
-		LockDelay:      c.LockDelay,
-		ConnectTimeout: cluster.ConnectTimeout,
-		Logger:         a.logs.Root,
-	})
-	return s, consul.Timing(c.SessionTTL), err
-}
-
-func (a *Agent) openKubernetes(id lease.Identity, cluster *config.Cluster) (lease.Store, lease.Timing, error) {
-	c := cluster.Kubernetes
-	s, err := kubernetes.New(kubernetes.Config{
-		Identity:       id,
-		HolderIdentity: c.Identity,
-		LeaseName:      c.LeaseName,
-		LeaseNamespace: c.LeaseNamespace,
-		Duration:       c.LeaseDuration,
-		RenewDeadline:  c.RenewDeadline,
-		RetryPeriod:    c.RetryPeriod,
-		Kubeconfig:     c.Kubeconfig,
-		APIServer:      c.APIServer,
-		ClientLibrary:  c.ClientLibrary,
-		ConnectTimeout: cluster.ConnectTimeout,
-		Logger:         a.logs.Root,
-	})
-	return s, kubernetes.Timing(c.LeaseDuration, c.RenewDeadline, c.RetryPeriod), err
 }
 
 // resolver reads a secret whenever it is needed; nil if there is none.
@@ -169,7 +143,7 @@ func (a *Agent) newLease(cluster *config.Cluster, set jobSet) (backend, error) {
 		_ = store.Close() // it holds nothing yet
 		return nil, err
 	}
-	return &leaseBackend{Manager: m, log: a.log, cluster: cluster}, nil
+	return &leaseBackend{Manager: m, log: a.log}, nil
 }
 
 // checkLease checks that the section's backend could start now. An unreachable store is not an error.
@@ -183,11 +157,14 @@ func (a *Agent) checkLease(cluster *config.Cluster) error {
 
 // guarded lists the running jobs of which no second instance may start.
 func (a *Agent) guarded() []string {
-	var names []string
-	for _, name := range a.dispatcher.Running() {
-		if a.needRunning(name) {
-			names = append(names, name)
+	return slices.DeleteFunc(a.dispatcher.Running(), func(job string) bool { return !a.needRunning(job) })
+}
+
+// received imports the pages that other nodes wrote to the lease store.
+func (a *Agent) received(pages []lease.Page) {
+	for _, p := range pages {
+		if err := a.ledger.Received(p.Data); err != nil {
+			a.log.Warn("the records of another node cannot be read", "node", p.NodeName, "error", err)
 		}
 	}
-	return names
 }

@@ -4,6 +4,9 @@ import (
 	"io"
 	"net/http"
 	"time"
+
+	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/scheduler/report"
 )
 
 // Options are the options of the command line. They override the configuration; zero values do
@@ -33,3 +36,45 @@ type Options struct {
 	wrapAPI    func(http.Handler) http.Handler // nil: none
 	maxStreams int                             // event streams that may be open; 0: the default
 }
+
+// Load reads the configuration as New and Reload do, without applying it.
+func Load(opts Options) (*config.Config, config.Diagnostics) { return config.Load(sources(opts)) }
+
+// Explain is Load, and fills Config.Explanation: each value, and where it came from.
+func Explain(opts Options) (*config.Config, config.Diagnostics) {
+	s := sources(opts)
+	s.Explain = true
+	return config.Load(s)
+}
+
+// sources returns the sources that the options name.
+func sources(opts Options) config.Sources {
+	s := config.Sources{Files: opts.ConfigFiles, Dirs: opts.ConfigDirs, NodeName: opts.NodeName,
+		CheckTemplate: report.CheckTemplate, CheckTLS: checkTLS}
+	if opts.Dev {
+		s.Inline = append(s.Inline, config.Inline{Name: "dev.yaml", Text: devConfig})
+	}
+	return s
+}
+
+// devConfig is the configuration of -dev: one in-memory node with sample jobs.
+const devConfig = `
+web:
+  listen:
+    - http://127.0.0.1:8080
+jobs:
+  - name: hello
+    command: echo "hello from $YACRON2_NODE, firing $YACRON2_FIRING"
+    schedule:
+      second: "*/10"
+    captureStdout: true
+  - name: sometimes-fails
+    command: test $(( $(date +%s) / 60 % 2 )) -eq 0
+    schedule: "* * * * *"
+    onFailure:
+      retry:
+        maximumRetries: 2
+        initialDelay: 2
+        maximumDelay: 10
+        backoffMultiplier: 2
+`

@@ -1,11 +1,14 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
+	"github.com/yacron2/yacron2/agent/alarm"
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/httpapi"
 	"github.com/yacron2/yacron2/scheduler"
@@ -112,6 +115,42 @@ func (a *Agent) reload(ctx context.Context) (config.Diagnostics, error) {
 	a.log.Info("configuration loaded", "jobs", len(cfg.Jobs), "job-set-id", cfg.JobSetID,
 		"job-set-changed", old.JobSetID != cfg.JobSetID)
 	return diags, nil
+}
+
+// install puts a configuration into effect. Everything that can fail was done before.
+func (a *Agent) install(ctx context.Context, cfg *config.Config, plan *backendPlan, web httpapi.Settings) {
+	a.config.Store(cfg)
+	a.metrics.Apply(cfg, a.dispatcher.IsRunning)
+	a.alarms.Apply(alarm.Settings{
+		Jobs: cfg.Jobs, Elect: cfg.Cluster != nil && cfg.Cluster.ElectLeader, Cluster: cfg.OnTrouble != nil, Beats: cfg.Heartbeat != nil,
+	})
+	jobs := scheduler.Plan{Jobs: cfg.Jobs, JobSet: cfg.JobSetID, Node: a.node()}
+	if c := cfg.Cluster; c != nil && c.ElectLeader {
+		jobs.Elect, jobs.Backend = true, c.Backend
+	}
+	a.dispatcher.Apply(jobs)
+	a.voting.begin(cfg)
+	set := jobSet{id: cfg.JobSetID, jobs: make(map[string]*scheduler.Job, len(cfg.Jobs))}
+	for _, j := range slices.Concat(cfg.Jobs, a.dispatcher.Retired()) {
+		set.jobs[j.Name] = j
+	}
+	a.coordination.Apply(ctx, plan, set)
+	a.endVoting(cfg)
+	_ = a.web.Apply(web) // it logs addresses that cannot be bound
+}
+
+// endVoting removes the votes if cfg, which is in effect, needs none.
+func (a *Agent) endVoting(cfg *config.Config) {
+	if err := a.voting.end(cfg, a.dataInUse); err != nil {
+		a.log.Warn("votes from an earlier election cannot be removed", "error", err)
+	}
+}
+
+// logSettings returns the logging section, overridden by the options.
+func logSettings(opts Options, cfg *config.Config) config.Logging {
+	out := cfg.Logging
+	out.Level, out.Format = cmp.Or(opts.LogLevel, out.Level), cmp.Or(opts.LogFormat, out.Format)
+	return out
 }
 
 // logProblems logs every problem of a configuration in a line of its own.

@@ -8,7 +8,6 @@ import (
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/report"
-	"github.com/yacron2/yacron2/scheduler/run"
 )
 
 // reporting turns events of the dispatcher into reports, for the reporters that each job
@@ -67,19 +66,18 @@ func (r reporting) finished(e scheduler.Event) {
 	defer receipt.Release()
 	switch e.Run.Outcome {
 	case history.Success:
-		r.send(report.OnSuccess, e.Job.OnSuccess, e, receipt)
-		r.check(report.OnSuccess, e, receipt)
+		r.sendFinal(report.OnSuccess, e.Job.OnSuccess, e, receipt)
 	case history.Failure, history.Lost:
 		r.send(report.OnFailure, e.Job.OnFailure, e, receipt)
 		if e.RetryAt.IsZero() {
-			r.send(report.OnPermanentFailure, e.Job.OnPermanentFailure, e, receipt)
-			r.check(report.OnPermanentFailure, e, receipt)
+			r.sendFinal(report.OnPermanentFailure, e.Job.OnPermanentFailure, e, receipt)
 		}
 	}
 }
 
-// check sends the result of a run to Healthchecks.
-func (r reporting) check(hook report.Hook, e scheduler.Event, receipt *report.Receipt) {
+// sendFinal sends the result of the last attempt, which also goes to Healthchecks.
+func (r reporting) sendFinal(hook report.Hook, hooks *report.Hooks, e scheduler.Event, receipt *report.Receipt) {
+	r.send(hook, hooks, e, receipt)
 	if e.Job.Healthchecks != nil {
 		r.send(hook, &report.Hooks{Healthchecks: e.Job.Healthchecks}, e, receipt)
 	}
@@ -94,8 +92,7 @@ func (r reporting) abandoned(e scheduler.Event) {
 		about.FailReason = e.Run.FailReason + "; the last attempt: " + last.FailReason
 		e.Run, e.Attempt = &about, last.Attempt
 	}
-	r.send(report.OnPermanentFailure, e.Job.OnPermanentFailure, e, receipt)
-	r.check(report.OnPermanentFailure, e, receipt)
+	r.sendFinal(report.OnPermanentFailure, e.Job.OnPermanentFailure, e, receipt)
 }
 
 func (r reporting) send(hook report.Hook, hooks *report.Hooks, e scheduler.Event, receipt *report.Receipt) {
@@ -111,7 +108,8 @@ func (r reporting) send(hook report.Hook, hooks *report.Hooks, e scheduler.Event
 	out.ExitCode = e.Run.ExitCode
 	out.Environ = e.Environ
 	if e.Result != nil {
-		out.Stdout, out.Stderr = reportOutput(e.Result.Stdout), reportOutput(e.Result.Stderr)
+		out.Stdout = report.Output{Captured: e.Result.Stdout.Captured, Text: e.Result.Stdout.Text}
+		out.Stderr = report.Output{Captured: e.Result.Stderr.Captured, Text: e.Result.Stderr.Text}
 	}
 	out.RunID, out.Trigger, out.Attempt = e.RunID, string(e.Trigger), e.Attempt
 	out.Firing, out.StartedAt, out.FinishedAt = e.Firing, e.Run.StartedAt, e.Run.FinishedAt
@@ -141,10 +139,6 @@ func (r reporting) about(hook report.Hook, j *scheduler.Job) *report.Report {
 		Hook: hook, Job: j.Name, Line: j.Command.Line, Argv: j.Command.Argv, Shell: j.Shell,
 		Schedule: j.ScheduleText, Node: r.node(),
 	}
-}
-
-func reportOutput(s run.Stream) report.Output {
-	return report.Output{Captured: s.Captured, Text: s.Text}
 }
 
 // reportStopLimit is how long the agent's stop waits for reports to be delivered.

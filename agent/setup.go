@@ -3,10 +3,12 @@ package agent
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -67,7 +69,8 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 	})
 	a.reports = reporting{reporter: reporter, node: a.node, reported: hist.Reported}
 	a.alarms = alarm.New(alarm.Config{
-		Process: a.instanceID, Node: a.node, Store: hist, Role: a.alarmRole, Troubles: a.troubles, Report: a.reportAlarm, Beat: a.heartbeat,
+		Process: a.instanceID, Node: a.node, Store: hist, Troubles: a.troubles, Report: a.reportAlarm, Beat: a.heartbeat,
+		Role:       func() alarm.Role { return alarm.RoleOf(a.config.Load().Cluster != nil, a.coordination.View()) },
 		Unfinished: func(job string) (time.Time, string) { return a.dispatcher.Unfinished(job) },
 	})
 	dispatcher, err := scheduler.NewDispatcher(scheduler.DispatcherConfig{
@@ -118,13 +121,11 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 		},
 	})
 	handler, err := httpapi.NewHandler(httpapi.Config{
-		Logger:  log.Named("http"),
-		Node:    a.node,
-		Current: a.config.Load,
-		Loaded:  func() httpapi.LoadStatus { return *a.loaded.Load() },
-		Reload: func(ctx context.Context) error {
-			return a.reloadFor(ctx, TriggerAPI)
-		},
+		Logger:       log.Named("http"),
+		Node:         a.node,
+		Current:      a.config.Load,
+		Loaded:       func() httpapi.LoadStatus { return *a.loaded.Load() },
+		Reload:       func(ctx context.Context) error { return a.reloadFor(ctx, TriggerAPI) },
 		Ready:        a.ready,
 		Dispatcher:   dispatcher,
 		History:      hist,
@@ -222,46 +223,53 @@ func fileOf(w io.Writer) *os.File {
 	return f
 }
 
-// install puts a configuration into effect. Everything that can fail was done before.
-func (a *Agent) install(ctx context.Context, cfg *config.Config, plan *backendPlan, web httpapi.Settings) {
-	a.config.Store(cfg)
-	a.metrics.Apply(cfg, a.dispatcher.IsRunning)
-	a.alarms.Apply(alarm.Settings{
-		Jobs: cfg.Jobs, Elect: cfg.Cluster != nil && cfg.Cluster.ElectLeader, Cluster: cfg.OnTrouble != nil, Beats: cfg.Heartbeat != nil,
+// backendPlan describes the backend configured by cfg; nil without a cluster section.
+func (a *Agent) backendPlan(cfg *config.Config) *backendPlan {
+	cluster := cfg.Cluster
+	if cluster == nil {
+		return nil
+	}
+	if cluster.Gossip != nil {
+		voter := a.voting.voter
+		return &backendPlan{
+			cluster: cluster,
+			build:   func(set jobSet) (backend, error) { return a.newGossip(cluster, set, voter) },
+			check:   func(before *config.Cluster) error { return a.checkGossip(before, cluster) },
+		}
+	}
+	return &backendPlan{
+		cluster: cluster,
+		build:   func(set jobSet) (backend, error) { return a.newLease(cluster, set) },
+		check:   func(*config.Cluster) error { return a.checkLease(cluster) },
+	}
+}
+
+// needRunning reports whether a firing must wait for the peers to report if the job is still running.
+func (a *Agent) needRunning(job string) bool {
+	status, ok := a.dispatcher.Job(job)
+	return ok && status.Job.ConcurrencyPolicy != scheduler.Allow && status.Job.ClusterPolicy == election.Leader
+}
+
+// cleanupStack undoes setup steps in reverse order. A failed New, a failed Start and Stop all use it, so
+// there is a single shutdown path.
+type cleanupStack []func(context.Context) error
+
+func (s *cleanupStack) push(name string, run func(context.Context) error) {
+	*s = append(*s, func(ctx context.Context) error {
+		if err := run(ctx); err != nil {
+			return fmt.Errorf("%s: %w", name, err)
+		}
+		return nil
 	})
-	jobs := scheduler.Plan{Jobs: cfg.Jobs, JobSet: cfg.JobSetID, Node: a.node()}
-	if c := cfg.Cluster; c != nil && c.ElectLeader {
-		jobs.Elect, jobs.Backend = true, c.Backend
-	}
-	a.dispatcher.Apply(jobs)
-	a.voting.begin(cfg)
-	set := newJobSet(cfg)
-	for _, j := range a.dispatcher.Retired() {
-		set.jobs[j.Name] = j
-	}
-	a.coordination.Apply(ctx, plan, set)
-	a.endVoting(cfg)
-	_ = a.web.Apply(web) // it logs addresses that cannot be bound
 }
 
-// endVoting removes the votes if cfg, which is in effect, needs none.
-func (a *Agent) endVoting(cfg *config.Config) {
-	if err := a.voting.end(cfg, a.dataInUse); err != nil {
-		a.log.Warn("votes from an earlier election cannot be removed", "error", err)
+// unwind runs every step, the newest first, and empties the stack. A failing step
+// does not keep the others from running.
+func (s *cleanupStack) unwind(ctx context.Context) error {
+	var errs []error
+	for _, step := range slices.Backward(*s) {
+		errs = append(errs, step(ctx))
 	}
-}
-
-// logSettings returns the logging section, overridden by the options.
-func logSettings(opts Options, cfg *config.Config) config.Logging {
-	out := cfg.Logging
-	out.Level, out.Format = cmp.Or(opts.LogLevel, out.Level), cmp.Or(opts.LogFormat, out.Format)
-	return out
-}
-
-func newJobSet(cfg *config.Config) jobSet {
-	set := jobSet{id: cfg.JobSetID, jobs: make(map[string]*scheduler.Job, len(cfg.Jobs))}
-	for _, j := range cfg.Jobs {
-		set.jobs[j.Name] = j
-	}
-	return set
+	*s = nil
+	return errors.Join(errs...)
 }

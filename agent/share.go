@@ -3,14 +3,10 @@ package agent
 import (
 	"cmp"
 	"context"
-	"encoding/json"
-	"errors"
 	"slices"
 	"time"
 
 	"github.com/yacron2/yacron2/election"
-	"github.com/yacron2/yacron2/gossip"
-	"github.com/yacron2/yacron2/lease"
 	"github.com/yacron2/yacron2/ledger"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
@@ -19,48 +15,18 @@ import (
 // recordsLimit bounds how long shutdown waits for peers to receive the newest records.
 const recordsLimit = time.Second
 
-// peers connects the ledger to the other nodes through a gossip manager.
-type peers struct{ *gossip.Manager }
-
-func (p peers) Reachable() []ledger.Peer {
-	members := p.Manager.Reachable()
-	list := make([]ledger.Peer, len(members))
-	for i, m := range members {
-		list[i] = ledger.Peer{Process: m.InstanceID, Node: m.NodeName}
-	}
-	return list
-}
-
-// Ask maps the error of peers without ledger support to the ledger's own.
-func (p peers) Ask(ctx context.Context, process string, body json.RawMessage) (json.RawMessage, error) {
-	answer, err := p.Manager.Ask(ctx, process, body)
-	if errors.Is(err, gossip.ErrUnsupported) {
-		return nil, ledger.ErrSilent
-	}
-	return answer, err
-}
-
 // share replicates this node's records through the current backend.
 func (a *Agent) share(c scheduler.Coordinator) {
 	var network ledger.Network
 	var board ledger.Board
 	switch b := c.(type) {
 	case *gossipBackend:
-		network = peers{b.Manager}
+		network = b
 	case *leaseBackend:
 		board = b.Manager
 	}
 	a.ledger.Connect(network)
 	a.ledger.Post(board)
-}
-
-// received imports the pages that other nodes wrote to the lease store.
-func (a *Agent) received(pages []lease.Page) {
-	for _, p := range pages {
-		if err := a.ledger.Received(p.Data); err != nil {
-			a.log.Warn("the records of another node cannot be read", "node", p.NodeName, "error", err)
-		}
-	}
 }
 
 // records exposes the records of all nodes to the HTTP API.

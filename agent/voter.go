@@ -3,6 +3,7 @@ package agent
 import (
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -22,9 +23,14 @@ import (
 // so it is removed, and the next election starts with a fence. Guarded by Agent.change.
 type voting struct {
 	voter *gossip.Voter // nil: there was no election yet
-	store *votes.Store  // nil: in memory
+	store voteStore     // nil: in memory
 	idle  bool          // the configuration in effect has no election by gossip
 	ended time.Time     // when idle began
+}
+
+type voteStore interface {
+	gossip.VoteStore
+	io.Closer
 }
 
 // votesOn reports whether cfg has an election by gossip.
@@ -40,11 +46,16 @@ const (
 )
 
 // removeVotes removes the votes in a data directory, if there is one.
-func removeVotes(dataDir string) error {
+func removeVotes(dataDir string) (err error) {
 	if dataDir == "" {
 		return nil
 	}
-	return errors.Join(removeFile(filepath.Join(dataDir, votesName)), removeFile(filepath.Join(dataDir, formerVotesName)))
+	for _, name := range []string{votesName, formerVotesName} {
+		if failure := os.Remove(filepath.Join(dataDir, name)); !errors.Is(failure, fs.ErrNotExist) {
+			err = errors.Join(err, failure)
+		}
+	}
+	return err
 }
 
 // prepare opens the vote store and creates the voter, if cfg needs them. After an error the node must
@@ -53,7 +64,6 @@ func (v *voting) prepare(log hclog.Logger, cfg *config.Config, node, dataDir str
 	if !votesOn(cfg) || v.voter != nil && !v.idle {
 		return nil
 	}
-	var store gossip.VoteStore
 	if dataDir != "" {
 		if v.idle {
 			if err := removeVotes(dataDir); err != nil {
@@ -66,12 +76,12 @@ func (v *voting) prepare(log hclog.Logger, cfg *config.Config, node, dataDir str
 			return err
 		}
 		log.Info("storing votes on disk", "file", path)
-		v.store, store = opened, opened
+		v.store = opened
 	}
 	if v.voter != nil {
 		return nil
 	}
-	voter, err := gossip.NewVoter(store)
+	voter, err := gossip.NewVoter(v.store)
 	if err != nil {
 		return errors.Join(err, v.close())
 	}
@@ -82,15 +92,10 @@ func (v *voting) prepare(log hclog.Logger, cfg *config.Config, node, dataDir str
 // begin activates the voter for cfg. Call it after the dispatcher has stopped starting Leader jobs
 // without a vote, and before a manager uses the voter.
 func (v *voting) begin(cfg *config.Config) {
-	if !v.idle || !votesOn(cfg) {
-		return
+	if v.idle && votesOn(cfg) {
+		v.idle = false
+		v.voter.Restart(v.store, v.ended)
 	}
-	v.idle = false
-	if v.store == nil { // not a nil *votes.Store in the interface
-		v.voter.Restart(nil, v.ended)
-		return
-	}
-	v.voter.Restart(v.store, v.ended)
 }
 
 // end removes the votes if cfg, which is in effect, has no election by gossip. No manager
@@ -103,14 +108,6 @@ func (v *voting) end(cfg *config.Config, dataDir string) error {
 		v.idle, v.ended = true, time.Now()
 	}
 	return errors.Join(v.close(), removeVotes(dataDir))
-}
-
-// removeFile removes a file that may be missing.
-func removeFile(path string) error {
-	if err := os.Remove(path); !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-	return nil
 }
 
 // close closes the votes file. No manager may use the voter any more.

@@ -1,6 +1,7 @@
 package alarm
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -24,7 +25,6 @@ type state struct {
 // problem is a condition that must be reported.
 type problem struct {
 	id       string // the same on all nodes, and for as long as the problem lasts
-	limit    time.Duration
 	observed time.Duration
 	reason   string
 }
@@ -56,9 +56,7 @@ func (s *state) sinceSuccess(limit time.Duration, r history.Alarm, now time.Time
 		r.Since = start
 	}
 	if !s.held.IsZero() {
-		if r.Held.IsZero() {
-			r.Held = s.held
-		}
+		r.Held = cmp.Or(r.Held, s.held)
 		return r, nil
 	}
 	if !r.Held.IsZero() {
@@ -69,7 +67,7 @@ func (s *state) sinceSuccess(limit time.Duration, r history.Alarm, now time.Time
 	if took < limit {
 		return r, nil
 	}
-	return r, &problem{id: instant(start), limit: limit, observed: took,
+	return r, &problem{id: instant(start), observed: took,
 		reason: fmt.Sprintf("no run has succeeded since %s; maxTimeSinceSuccessSeconds allows %s", instant(start), limit)}
 }
 
@@ -80,9 +78,7 @@ func (s *state) late(limit time.Duration, r history.Alarm, now time.Time) (histo
 		r.Since, r.Schedule, r.Held = now, s.sum, time.Time{}
 	}
 	if !s.held.IsZero() {
-		if r.Held.IsZero() {
-			r.Held = s.held
-		}
+		r.Held = cmp.Or(r.Held, s.held)
 		return r, nil
 	}
 	if !r.Held.IsZero() {
@@ -95,7 +91,7 @@ func (s *state) late(limit time.Duration, r history.Alarm, now time.Time) (histo
 	if due.IsZero() || now.Sub(due) < limit {
 		return r, nil
 	}
-	return r, &problem{id: instant(due), limit: limit, observed: now.Sub(due),
+	return r, &problem{id: instant(due), observed: now.Sub(due),
 		reason: fmt.Sprintf("the firing of %s has not started; lateAfterSeconds allows %s", instant(due), limit)}
 }
 
@@ -105,7 +101,7 @@ func (s *state) overlong(limit time.Duration, r history.Alarm, now time.Time) (h
 	if run == nil || !s.held.IsZero() || now.Sub(run.StartedAt) < limit {
 		return r, nil
 	}
-	return r, &problem{id: run.ID, limit: limit, observed: now.Sub(run.StartedAt),
+	return r, &problem{id: run.ID, observed: now.Sub(run.StartedAt),
 		reason: fmt.Sprintf("a run has been active since %s on node %s; maxRuntimeSeconds allows %s", instant(run.StartedAt), run.Node, limit)}
 }
 
@@ -114,7 +110,7 @@ func (s *state) unfinished(limit time.Duration, r history.Alarm, now time.Time) 
 	if s.round.IsZero() || !s.held.IsZero() || now.Sub(s.round) < limit {
 		return r, nil
 	}
-	return r, &problem{id: instant(s.round), limit: limit, observed: now.Sub(s.round),
+	return r, &problem{id: instant(s.round), observed: now.Sub(s.round),
 		reason: fmt.Sprintf("the chain started at %s has not finished by %s (%s)", instant(s.round), instant(s.round.Add(limit)), s.cause)}
 }
 

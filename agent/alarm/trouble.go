@@ -1,9 +1,13 @@
 package alarm
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
+	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/report"
 )
@@ -25,12 +29,70 @@ const (
 	quorumGrace = 30 * time.Second
 )
 
+// Role determines which problems a node reports.
+type Role struct {
+	// Reports is true if this node reports cluster-wide problems. Majority is true if it has a quorum, or
+	// there is no cluster.
+	Reports, Majority bool
+	// Leads: this node leads a cluster whose Leader jobs run, or there is no cluster.
+	Leads bool
+	// Alive reports whether the process with this instance ID can be expected to finish sending its reports.
+	Alive func(process string) bool
+}
+
+// RoleOf returns the role of a node; view is nil if its cluster is not running. The node that runs
+// PreferLeader jobs reports cluster-wide problems.
+func RoleOf(clustered bool, view *election.View) Role {
+	if !clustered || view == nil {
+		return Role{Reports: true, Majority: !clustered, Leads: !clustered, Alive: func(string) bool { return false }}
+	}
+	leads := view.IsAvailableLeader() && view.Quorate() && !view.Conflict()
+	return Role{Reports: view.IsAvailableLeader(), Majority: view.Quorate(), Leads: leads, Alive: func(process string) bool {
+		if l := view.Lease(); l != nil {
+			return l.Fresh && l.HolderID == process
+		}
+		return slices.ContainsFunc(view.Peers(), func(p election.Peer) bool { return p.InstanceID == process && p.Status.Fresh() })
+	}}
+}
+
 // Trouble is a current cluster problem, as seen by this node.
 type Trouble struct {
 	Check string
 	// Node is the affected node; "" for the whole cluster.
 	Node   string
 	Reason string
+}
+
+// TroublesOf lists the problems in a node's view. If that is nil, err says why the cluster is not running.
+func TroublesOf(node string, view *election.View, err error) (all []Trouble) {
+	if view == nil {
+		reason := "node " + node + " cannot join the cluster"
+		if err != nil {
+			reason += ": " + err.Error()
+		}
+		return append(all, Trouble{Check: NoQuorum, Reason: reason})
+	}
+	if !view.Quorate() {
+		reason := fmt.Sprintf("there is no majority: %d of %d nodes agree with node %s, %d are needed", len(view.MutualAgreeing())+1, view.Size(), node, view.Quorum())
+		if view.Lease() != nil {
+			reason = "node " + node + " cannot use the lease store"
+		}
+		all = append(all, Trouble{Check: NoQuorum, Reason: reason + "; Leader jobs do not run"})
+	}
+	var others []string
+	for _, p := range view.Peers() {
+		switch {
+		case p.Status == election.StatusSelf:
+		case !p.Status.Fresh():
+			all = append(all, Trouble{Check: MemberMissing, Node: p.Host, Reason: "node " + p.Host + " has been unreachable for 5 minutes"})
+		case p.Status == election.StatusDrifted:
+			others = append(others, cmp.Or(p.NodeName, p.Host))
+		}
+	}
+	if len(others) > 0 {
+		all = append(all, Trouble{Check: JobsDiffer, Reason: "nodes whose jobs differ from node " + node + ": " + strings.Join(others, ", ")})
+	}
+	return all
 }
 
 // ends holds the recovery message of each check.
@@ -44,20 +106,9 @@ var ends = map[string]string{
 
 type troubleKey struct{ check, node string }
 
-// clusterTroubles returns the current cluster problems, if the cluster is monitored.
-func (w *Watcher) clusterTroubles() []Trouble {
-	w.mu.Lock()
-	watched := w.settings.Cluster
-	w.mu.Unlock()
-	if !watched {
-		return nil
-	}
-	return w.cfg.Troubles()
-}
-
 // evaluateCluster returns the functions that report new and resolved cluster problems. Each node reports
 // its own certificates, which the others do not know. mu is held.
-func (w *Watcher) evaluateCluster(now time.Time, troubles []Trouble, role Role, reports bool) (notify []func()) {
+func (w *Watcher) evaluateCluster(now time.Time, troubles []Trouble, reports bool) (notify []func()) {
 	current, lasting := make(map[troubleKey]*problem), make(map[troubleKey]time.Time)
 	for _, t := range troubles {
 		key := troubleKey{t.Check, t.Node}
@@ -91,7 +142,7 @@ func (w *Watcher) evaluateCluster(now time.Time, troubles []Trouble, role Role, 
 		if p != nil {
 			p.id = fmt.Sprint(before.Revision + 1) // equal on nodes with the same record
 		}
-		after, changed := w.transition(before, p, role)
+		after, changed := transition(before, p, w.cfg.Process, w.role.Alive)
 		if !changed {
 			continue
 		}

@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// checkInterval is the interval between checks.
 	checkInterval = 2 * time.Second
+	beatEvery     = time.Minute // between two heartbeats
 
 	// startGrace suppresses reports while a new process catches up on due firings and syncs with its peers.
 	startGrace = 10 * time.Second
@@ -60,9 +60,6 @@ type Settings struct {
 	Beats   bool // there is a heartbeat
 }
 
-// beatEvery is the time between two heartbeats.
-const beatEvery = time.Minute
-
 // Watcher reports overdue jobs and cluster problems. It is safe for concurrent use.
 type Watcher struct {
 	cfg    Config
@@ -87,6 +84,7 @@ type watched struct {
 	shared  bool      // one node of the cluster runs each firing
 	version [4]uint64 // of the runs that state was read from
 	read    bool
+	checks  []*check // those with a limit
 	late    map[string]bool
 	counts  map[string]uint64 // problems that this node has reported
 }
@@ -125,6 +123,11 @@ func (w *Watcher) Apply(s Settings) {
 		if job.Excluded && !j.shared {
 			continue
 		}
+		for i := range checks {
+			if checks[i].limit(job) > 0 {
+				j.checks = append(j.checks, &checks[i])
+			}
+		}
 		if old := before[job.Name]; old != nil {
 			j.late, j.counts = old.late, old.counts
 		} else {
@@ -137,65 +140,61 @@ func (w *Watcher) Apply(s Settings) {
 
 // run checks periodically while there is anything to watch.
 func (w *Watcher) run(ctx context.Context) {
-	ticker := time.NewTicker(checkInterval)
-	defer ticker.Stop()
 	for {
-		tick := ticker.C
-		if !w.busy() {
-			ticker.Stop()
-			tick = nil
+		var tick <-chan time.Time
+		if s, jobs := w.watching(); jobs || s.Cluster || s.Beats {
+			tick = time.After(checkInterval)
 		}
 		select {
 		case <-ctx.Done():
 			return
 		case <-w.wake:
-			ticker.Reset(checkInterval)
 		case <-tick:
 			w.evaluate(time.Now())
 		}
 	}
 }
 
-func (w *Watcher) busy() bool {
+// watching returns the settings, and whether any job has a limit.
+func (w *Watcher) watching() (s Settings, jobs bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return len(w.jobs) > 0 || w.settings.Cluster || w.settings.Beats
+	return w.settings, len(w.jobs) > 0
 }
 
 // evaluate runs all checks once.
 func (w *Watcher) evaluate(now time.Time) {
-	role, troubles := w.cfg.Role(), w.clusterTroubles()
+	role := w.cfg.Role()
+	var troubles []Trouble
+	if s, _ := w.watching(); s.Cluster {
+		troubles = w.cfg.Troubles()
+	}
 	wall := now.UTC().Round(0) // what is recorded is compared with what comes from other nodes
-	var notify []func()        // once mu is free
-	defer func() {
-		for _, t := range notify {
-			t()
-		}
-	}()
+	var send []func()
 	w.mu.Lock()
-	defer w.mu.Unlock()
 	reports := w.mayReport(role, now)
 	if w.settings.Beats && reports && role.Leads && now.Sub(w.beat) >= beatEvery {
 		w.beat = now
-		notify = append(notify, w.cfg.Beat)
+		send = append(send, w.cfg.Beat)
 	}
 	if w.settings.Cluster {
-		notify = append(notify, w.evaluateCluster(now, troubles, role, reports)...)
+		send = append(send, w.evaluateCluster(now, troubles, reports)...)
 	}
 	for _, j := range w.jobs {
-		node := w.cfg.Node()
-		if j.shared {
-			node = ""
+		node, may := "", reports
+		if !j.shared {
+			node, may = w.cfg.Node(), now.Sub(w.began) >= startGrace
 		}
 		w.update(j, node, wall)
-		for i := range checks {
-			if limit := checks[i].limit(j.job); limit > 0 {
-				may := reports || !j.shared && now.Sub(w.began) >= startGrace
-				if t := w.check(j, &checks[i], limit, node, role, may, wall); t != nil {
-					notify = append(notify, t)
-				}
+		for _, c := range j.checks {
+			if report := w.check(j, c, node, may, wall); report != nil {
+				send = append(send, report)
 			}
 		}
+	}
+	w.mu.Unlock()
+	for _, report := range send {
+		report()
 	}
 }
 
@@ -248,16 +247,16 @@ func (w *Watcher) update(j *watched, node string, now time.Time) {
 
 // check evaluates one limit of a job. It returns a function that reports a new or resolved problem, or
 // nil if there is nothing to report. mu is held.
-func (w *Watcher) check(j *watched, c *check, limit time.Duration, node string, s Role, reports bool, now time.Time) func() {
-	before := w.cfg.Store.Alarm(j.job.Name, c.name, node)
+func (w *Watcher) check(j *watched, c *check, node string, reports bool, now time.Time) func() {
+	limit, before := c.limit(j.job), w.cfg.Store.Alarm(j.job.Name, c.name, node)
 	after, current := c.evaluate(&j.state, limit, before, now)
 	j.late[c.name] = current != nil
 	if !reports {
 		return nil
 	}
-	after, notify := w.transition(after, current, s)
+	after, notify := transition(after, current, w.cfg.Process, w.role.Alive)
 	// A node in a minority may lack the latest runs.
-	alone := j.shared && !s.Majority
+	alone := j.shared && !w.role.Majority
 	if !notify && (after == before || alone) {
 		return nil
 	}
@@ -279,14 +278,26 @@ func (w *Watcher) check(j *watched, c *check, limit time.Duration, node string, 
 	if alone {
 		reason += "; this node sees no majority, so runs on unreachable nodes are unknown"
 	}
-	job := j.job
-	return func() { w.cfg.Report(job, late, reason, func() { w.markSent(after) }) }
+	return func() { w.cfg.Report(j.job, late, reason, func() { w.markSent(after) }) }
 }
 
-// transition computes the next state of a record for this node.
-func (w *Watcher) transition(r history.Alarm, current *problem, s Role) (after history.Alarm, notify bool) {
-	self := w.cfg.Process
-	return transition(r, current, self, func(process string) bool { return process == self || s.Alive(process) })
+// transition returns the updated record and whether process self must send a report now: for a new problem, a
+// resolved one, or one that another process did not finish reporting.
+func transition(r history.Alarm, current *problem, self string, alive func(string) bool) (after history.Alarm, notify bool) {
+	if r.Problem != "" && !r.Told && (r.By == self || alive(r.By)) {
+		return r, false
+	}
+	open := r.Problem != "" && !r.Over
+	switch {
+	case current != nil && !open:
+		r.Problem, r.Over = current.id, false
+	case current == nil && open:
+		r.Over = true
+	case r.Problem == "" || r.Told:
+		return r, false
+	}
+	r.By, r.Told = self, false
+	return r, true
 }
 
 // markSent records that a message was delivered or abandoned.
@@ -312,8 +323,8 @@ func (w *Watcher) Late(job string) (names []string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if j := w.byName[job]; j != nil {
-		for _, c := range checks {
-			if c.limit(j.job) > 0 && j.late[c.name] {
+		for _, c := range j.checks {
+			if j.late[c.name] {
 				names = append(names, c.name)
 			}
 		}
@@ -327,10 +338,8 @@ func (w *Watcher) Checks() map[string][]Check {
 	defer w.mu.Unlock()
 	all := make(map[string][]Check, len(w.jobs))
 	for _, j := range w.jobs {
-		for _, c := range checks {
-			if c.limit(j.job) > 0 {
-				all[j.job.Name] = append(all[j.job.Name], Check{c.name, j.late[c.name], j.counts[c.name]})
-			}
+		for _, c := range j.checks {
+			all[j.job.Name] = append(all[j.job.Name], Check{c.name, j.late[c.name], j.counts[c.name]})
 		}
 	}
 	return all

@@ -1,0 +1,157 @@
+package agent
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/gossip"
+	"github.com/yacron2/yacron2/ledger"
+)
+
+// gossipBackend adapts a gossip manager to the backend interface.
+type gossipBackend struct {
+	*gossip.Manager
+	log hclog.Logger
+}
+
+// Adopt also rechecks the certificates, so that a reload picks up renewals.
+func (b *gossipBackend) Adopt(next *config.Cluster, set jobSet) {
+	if err := b.Retune(next.Gossip.Interval, next.Gossip.DriftAfter); err != nil {
+		b.log.Warn("cannot change the gossip interval", "error", err)
+	}
+	b.SetTags(next.Tags)
+	if err := b.ReloadCertificates(); err != nil {
+		b.log.Warn("cannot reload certificates; keeping the previous ones", "error", err)
+	}
+	b.SetJobSet(set.id, set.claimedJobs())
+}
+
+// claimedJobs lists the jobs whose firings run on a single node. It includes jobs whose account is
+// missing on this machine, because this node still votes on them.
+func (s jobSet) claimedJobs() []string {
+	var names []string
+	for name, j := range s.jobs {
+		if (j.Enabled || j.DisabledReason != "") && j.ClusterPolicy != election.EveryNode {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// gossipConfig converts the cluster section to a manager's config, without state that outlives the
+// manager.
+func (a *Agent) gossipConfig(cluster *config.Cluster) gossip.Config {
+	g := cluster.Gossip
+	return gossip.Config{
+		NodeName:        a.node(),
+		InstanceID:      a.instanceID,
+		Tags:            cluster.Tags,
+		Listen:          g.Listen,
+		Peers:           g.Peers,
+		CAFile:          g.CAFile,
+		CertFile:        g.CertFile,
+		KeyFile:         g.KeyFile,
+		VerifyPeerNames: g.VerifyPeerNames,
+		Interval:        g.Interval,
+		DriftAfter:      g.DriftAfter,
+		ConnectTimeout:  cluster.ConnectTimeout,
+		ElectLeader:     cluster.ElectLeader,
+		Distribution:    cluster.Distribution,
+		Running:         a.dispatcher.IsRunning,
+		NeedRunning:     a.needRunning,
+		Summaries:       a.summaries,
+		Serve:           a.ledger.Serve,
+		Met:             a.ledger.Met,
+		Metrics:         a.metrics.Sink,
+		Logger:          a.logs.Root,
+		Now:             a.opts.now,
+	}
+}
+
+func (a *Agent) newGossip(cluster *config.Cluster, set jobSet, voter *gossip.Voter) (backend, error) {
+	g := a.gossipConfig(cluster)
+	g.JobSetID, g.LeaderJobs, g.Voter = set.id, set.claimedJobs(), voter
+	if voter != nil {
+		voter.KeepUnsettled(a.dispatcher.OldestOpen)
+	}
+	m, err := gossip.New(g)
+	if err != nil {
+		return nil, err
+	}
+	return &gossipBackend{Manager: m, log: a.log}, nil
+}
+
+// checkGossip checks that a manager for the section could start now. The port cannot be tested while the
+// manager of the previous section (nil if none) is bound to it.
+func (a *Agent) checkGossip(before, cluster *config.Cluster) error {
+	g := a.gossipConfig(cluster)
+	if err := g.Validate(); err != nil {
+		return err
+	}
+	if err := g.CheckCertificates(); err != nil {
+		return fmt.Errorf("certificates: %w", err)
+	}
+	if before != nil && before.Gossip != nil && portOf(before.Gossip.Listen) == portOf(g.Listen) {
+		return nil
+	}
+	return g.CheckListen()
+}
+
+func portOf(address string) string { return address[strings.LastIndexByte(address, ':')+1:] }
+
+// Reachable and Ask connect the ledger to the other nodes.
+func (b *gossipBackend) Reachable() []ledger.Peer {
+	members := b.Manager.Reachable()
+	list := make([]ledger.Peer, len(members))
+	for i, m := range members {
+		list[i] = ledger.Peer{Process: m.InstanceID, Node: m.NodeName}
+	}
+	return list
+}
+
+// Ask maps the error of peers without ledger support to the ledger's own.
+func (b *gossipBackend) Ask(ctx context.Context, process string, body json.RawMessage) (json.RawMessage, error) {
+	answer, err := b.Manager.Ask(ctx, process, body)
+	if errors.Is(err, gossip.ErrUnsupported) {
+		return nil, ledger.ErrSilent
+	}
+	return answer, err
+}
+
+// summaries returns the job summaries that this node sends to its peers.
+func (a *Agent) summaries() map[string]gossip.JobSummary {
+	now := time.Now()
+	out := make(map[string]gossip.JobSummary)
+	for _, s := range a.dispatcher.Jobs() {
+		j := gossip.JobSummary{Running: s.Running, Enabled: s.Job.Enabled}
+		if !s.Running && !s.NextAt.IsZero() {
+			j.ScheduledIn = new(max(s.NextAt.Sub(now), 0).Seconds())
+		}
+		if last := s.LastRun; last != nil {
+			j.Last = &gossip.LastRun{Outcome: string(last.Outcome), FinishedAt: api.At(last.FinishedAt).String(), ExitCode: last.ExitCode}
+			if took, ok := last.Duration(); ok {
+				j.Last.Duration = new(took.Seconds())
+			}
+		}
+		out[s.Job.Name] = j
+	}
+	return out
+}
+
+// Fleet returns the job summaries of all nodes, this one first; false unless gossip is running.
+func (c *coordination) Fleet() ([]gossip.FleetNode, bool) {
+	b, ok := c.running().(*gossipBackend)
+	if !ok {
+		return nil, false
+	}
+	return b.Fleet(), true
+}
