@@ -14,10 +14,13 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/yacron2/yacron2/agent/alarm"
+	"github.com/yacron2/yacron2/agent/boot"
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/httpapi"
 	"github.com/yacron2/yacron2/agent/logging"
 	"github.com/yacron2/yacron2/agent/metrics"
+	"github.com/yacron2/yacron2/agent/reporting"
+	"github.com/yacron2/yacron2/agent/watch"
 	"github.com/yacron2/yacron2/gossip"
 	"github.com/yacron2/yacron2/internal/resident"
 	"github.com/yacron2/yacron2/internal/version"
@@ -42,7 +45,7 @@ type Agent struct {
 	ledger       *ledger.Ledger // the records of all nodes
 	coordination *coordination
 	events       *httpapi.Events
-	reports      reporting
+	reports      reporting.Sender
 	alarms       *alarm.Watcher
 	metrics      *metrics.Metrics
 	web          *httpapi.Server
@@ -52,8 +55,8 @@ type Agent struct {
 	started bool
 	stopped bool // no Start and no Reload any more
 	down    cleanupStack
-	watch   *watcher
-	seen    map[string]fileState // the configuration's files as they were last read
+	watch   *watch.Watcher
+	seen    watch.Stamps // the configuration's files as they were last read
 
 	running, quiescing atomic.Bool // for probes
 	stopping           sync.Once
@@ -72,7 +75,7 @@ func New(opts Options) (*Agent, error) {
 	if diags.HasErrors() {
 		return nil, diags.Errors()
 	}
-	seen := stampFiles(watchedFiles(opts, cfg))
+	seen := opts.stampFiles(cfg)
 	node, err := configuredName(opts, cfg)
 	if err != nil {
 		return nil, err
@@ -130,17 +133,17 @@ func (a *Agent) Start(ctx context.Context) error {
 	a.started = true
 	a.dispatcher.Adopt(a.history.Started()) // first, since they count in the cluster too
 	a.coordination.Start()
-	roots := a.config.Load().Crontabs
-	a.dispatcher.SkipReboots(newBootRecord(a.dataInUse).ran(a.log, roots))
+	a.dispatcher.SkipReboots(boot.Ran(a.log, a.dataInUse, a.config.Load().Crontabs))
 	if err := a.dispatcher.Start(context.WithoutCancel(ctx)); err != nil {
 		return fmt.Errorf("scheduler: %w", err)
 	}
-	a.reports.resume(a.history, a.config.Load().Jobs, a.dispatcher.NextAttempt, a.log)
+	a.reports.Resume(a.log)
 	a.alarms.Start()
 	a.web.Start() // after the dispatcher: a client that gets an answer can start jobs
 	if !a.opts.Dev {
-		a.startWatch()
-		a.down.push("file watch", a.watch.stop)
+		a.watch = watch.Start(a.log, a.fileMatters, a.reloadIfChanged)
+		a.watch.Watch(a.config.Load())
+		a.down.push("file watch", a.watch.Stop)
 	}
 	resident.Trim()
 	a.running.Store(true)

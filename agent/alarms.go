@@ -8,16 +8,17 @@ import (
 
 	"github.com/yacron2/yacron2/agent/alarm"
 	"github.com/yacron2/yacron2/agent/metrics"
+	"github.com/yacron2/yacron2/agent/tlscheck"
+	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler"
-	"github.com/yacron2/yacron2/scheduler/report"
 )
 
 // troubles lists the current cluster problems, as seen by this node.
 func (a *Agent) troubles() (all []alarm.Trouble) {
 	var ending []string
 	for _, c := range a.certificates() {
-		if time.Until(c.Expires.Time) < renewBefore {
+		if time.Until(c.Expires.Time) < tlscheck.RenewBefore {
 			ending = append(ending, c.Use+" at "+c.Expires.String())
 		}
 	}
@@ -67,23 +68,6 @@ func (c clusterState) Troubles() (list []string) {
 	return list
 }
 
-// reportAlarm reports a problem with a job, or with the cluster if job is nil, or the end of the problem.
-func (a *Agent) reportAlarm(job *scheduler.Job, what report.Alarm, reason string, done func()) {
-	out, hooks := &report.Report{Hook: report.OnTrouble, Node: a.node()}, a.config.Load().OnTrouble
-	if job != nil {
-		out, hooks = a.reports.about(report.OnLate, job), job.OnLate
-	}
-	out.Alarm, out.Success, out.FailReason, out.FinishedAt = &what, what.Over, reason, time.Now()
-	out.Receipt = report.NewReceipt(done)
-	defer out.Receipt.Release()
-	a.reports.reporter.Report(hooks, out)
-}
-
-// heartbeat pings the URL of an external monitor.
-func (a *Agent) heartbeat() {
-	a.reports.reporter.Report(&report.Hooks{Healthchecks: a.config.Load().Heartbeat}, &report.Report{Hook: report.OnHeartbeat, Node: a.node(), Success: true})
-}
-
 // limits returns the monitored limits of each job, for the metrics.
 func (a *Agent) limits() map[string][]metrics.Limit {
 	all := make(map[string][]metrics.Limit)
@@ -93,4 +77,26 @@ func (a *Agent) limits() map[string][]metrics.Limit {
 		}
 	}
 	return all
+}
+
+// certificates lists the expiry of the node certificate, the earliest CA and the web certificate. It
+// reports the certificates in use, and reads the files only while the cluster is not running.
+func (a *Agent) certificates() []api.Certificate {
+	var own, authority time.Time
+	if b, ok := a.coordination.running().(*gossipBackend); ok {
+		own, authority = b.CertificateExpiry()
+	}
+	if c := a.config.Load().Cluster; own.IsZero() && c != nil && c.Gossip != nil {
+		own, authority = tlscheck.Expiry(c.Gossip.CertFile, c.Gossip.CAFile)
+	}
+	var list []api.Certificate
+	for _, e := range []struct {
+		use string
+		at  time.Time
+	}{{"cluster", own}, {"cluster_ca", authority}, {"web", a.web.CertificateExpiry()}} {
+		if !e.at.IsZero() {
+			list = append(list, api.Certificate{Use: e.use, Expires: api.At(e.at)})
+		}
+	}
+	return list
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/agent/tlscheck"
 	"github.com/yacron2/yacron2/scheduler/report"
 )
 
@@ -50,7 +51,7 @@ func Explain(opts Options) (*config.Config, config.Diagnostics) {
 // sources returns the sources that the options name.
 func sources(opts Options) config.Sources {
 	s := config.Sources{Files: opts.ConfigFiles, Dirs: opts.ConfigDirs, NodeName: opts.NodeName,
-		CheckTemplate: report.CheckTemplate, CheckTLS: checkTLS}
+		CheckTemplate: report.CheckTemplate, CheckTLS: tlscheck.Check}
 	if opts.Dev {
 		s.Inline = append(s.Inline, config.Inline{Name: "dev.yaml", Text: devConfig})
 	}

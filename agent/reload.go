@@ -5,12 +5,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
 	"github.com/yacron2/yacron2/agent/alarm"
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/httpapi"
+	"github.com/yacron2/yacron2/agent/watch"
 	"github.com/yacron2/yacron2/scheduler"
 )
 
@@ -39,13 +41,15 @@ func (a *Agent) reloadFor(ctx context.Context, trigger Trigger) error {
 	}
 	before := a.loaded.Load()
 	// Before the files are read: a change during the read is seen the next time.
-	stamps := stampFiles(a.watched())
+	stamps := a.opts.stampFiles(a.config.Load())
 	status := httpapi.LoadStatus{
 		Trigger: string(trigger), By: scheduler.Origin(ctx), At: time.Now(), LoadedAt: before.LoadedAt,
 		Reloads: before.Reloads, Failures: before.Failures,
 	}
 	status.Problems, status.Failure = a.reload(ctx)
-	a.rewatch() // before the reload is visible, so that a change after it is noticed
+	if a.watch != nil {
+		a.watch.Watch(a.config.Load()) // before the reload is visible, so that a change after it is noticed
+	}
 	a.seen = stamps
 	if status.Failure != nil {
 		a.endVoting(a.config.Load()) // what was prepared for the rejected configuration
@@ -58,7 +62,7 @@ func (a *Agent) reloadFor(ctx context.Context, trigger Trigger) error {
 		status.LoadedAt = status.At
 		status.Reloads++
 		// The new configuration may read other files, and those stamped earlier may have changed since.
-		a.seen = stampFiles(a.watched())
+		a.seen = a.opts.stampFiles(a.config.Load())
 		for name := range a.seen {
 			if was, ok := stamps[name]; ok {
 				a.seen[name] = was
@@ -69,6 +73,34 @@ func (a *Agent) reloadFor(ctx context.Context, trigger Trigger) error {
 	a.metrics.Reloaded(status.At, !status.Problems.HasErrors(), status.Failure == nil)
 	a.events.Reloaded(status, a.config.Load())
 	return status.Failure
+}
+
+// stampFiles returns the fingerprints of the files whose changes trigger a reload.
+func (o Options) stampFiles(cfg *config.Config) watch.Stamps {
+	return watch.Stamp(slices.Concat(o.ConfigDirs, o.ConfigFiles, cfg.Files))
+}
+
+// fileMatters reports whether an event for a path can affect the configuration. After a failed reload
+// any event can, because the files of the rejected configuration are unknown.
+func (a *Agent) fileMatters(path string) bool {
+	a.change.Lock()
+	defer a.change.Unlock()
+	return a.loaded.Load().Failure != nil || a.watch.Match(path)
+}
+
+// reloadIfChanged reloads if a file has changed since it was read. The periodic check also retries a
+// failed reload, whose cause may be outside the files, and enables jobs whose account exists again.
+func (a *Agent) reloadIfChanged(ctx context.Context, periodic bool) {
+	a.change.Lock()
+	seen, cfg, failed := a.seen, a.config.Load(), a.loaded.Load().Failure != nil
+	a.change.Unlock()
+	trigger := TriggerFile
+	if periodic {
+		trigger = TriggerCheck
+	}
+	if !maps.Equal(seen, a.opts.stampFiles(cfg)) || periodic && (failed || config.AccountsReturned(cfg)) {
+		_ = a.reloadFor(ctx, trigger) // it logs its errors
+	}
 }
 
 // reload performs every step that can fail before it applies any change.

@@ -44,7 +44,7 @@ func benchAgent(b *testing.B, text string, stdout io.Writer) (a *Agent, write fu
 	}
 	write(text)
 	a = launch(b, Options{ConfigFiles: []string{file}, Stdout: stdout, Stderr: io.Discard, LogLevel: "error"})
-	a.watch.stop(context.Background())
+	a.watch.Stop(context.Background())
 	return a, write
 }
 

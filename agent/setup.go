@@ -17,6 +17,7 @@ import (
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/httpapi"
 	"github.com/yacron2/yacron2/agent/metrics"
+	"github.com/yacron2/yacron2/agent/reporting"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/version"
 	"github.com/yacron2/yacron2/ledger"
@@ -24,6 +25,12 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/report"
 	"github.com/yacron2/yacron2/scheduler/run"
+)
+
+// How long shutdown waits for reports to be delivered, and for peers to receive the newest records.
+const (
+	reportStopLimit = 20 * time.Second
+	recordsLimit    = time.Second
 )
 
 // wire builds the components and binds the addresses. Each step registers its cleanup; Stop
@@ -67,9 +74,12 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 		a.metrics.ViewChanged(view)
 		return view, err
 	})
-	a.reports = reporting{reporter: reporter, node: a.node, reported: hist.Reported}
+	a.reports = reporting.Sender{
+		Reporter: reporter, History: hist, Config: a.config.Load, Node: a.node,
+		NextAttempt: func(r *history.Run) time.Time { return a.dispatcher.NextAttempt(r) },
+	}
 	a.alarms = alarm.New(alarm.Config{
-		Process: a.instanceID, Node: a.node, Store: hist, Troubles: a.troubles, Report: a.reportAlarm, Beat: a.heartbeat,
+		Process: a.instanceID, Node: a.node, Store: hist, Troubles: a.troubles, Report: a.reports.Alarm, Beat: a.reports.Heartbeat,
 		Role:       func() alarm.Role { return alarm.RoleOf(a.config.Load().Cluster != nil, a.coordination.View()) },
 		Unfinished: func(job string) (time.Time, string) { return a.dispatcher.Unfinished(job) },
 	})
@@ -93,7 +103,7 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 			if e.Chained {
 				a.ledger.Hurry()
 			}
-			a.reports.observe(e)
+			a.reports.Observe(e)
 			a.metrics.Observe(e)
 			a.events.Observe(e)
 		},
@@ -135,7 +145,7 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 		Events:       a.events,
 		Log:          a.logs,
 		Metrics:      a.metrics.Scrape,
-		TestReports:  a.reports.sample,
+		TestReports:  a.reports.Sample,
 		MaxStreams:   a.opts.maxStreams,
 	})
 	if err != nil {

@@ -4,16 +4,12 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"time"
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/ledger"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
-
-// recordsLimit bounds how long shutdown waits for peers to receive the newest records.
-const recordsLimit = time.Second
 
 // share replicates this node's records through the current backend.
 func (a *Agent) share(c scheduler.Coordinator) {
@@ -73,4 +69,18 @@ func (a *Agent) removedNode(node string) bool {
 		!slices.ContainsFunc(view.Peers(), func(p election.Peer) bool {
 			return p.Status != election.StatusSelf && (p.NodeName == "" || p.NodeName == node)
 		})
+}
+
+// reportLost reports the runs that the ledger has declared lost. Their entries have no number, unlike those
+// that another node has sent.
+func (a *Agent) reportLost(news []history.Entry) {
+	for _, e := range news {
+		if e.Number != 0 || e.Run == nil || e.Run.Outcome != history.Lost {
+			continue
+		}
+		view := a.coordination.View()
+		if status, ok := a.dispatcher.Job(e.Run.Job); ok && view != nil {
+			a.reports.Lost(view, status.Job, e.Run)
+		}
+	}
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/agent/tlscheck"
 	"github.com/yacron2/yacron2/internal/pki"
 )
 
@@ -90,7 +91,7 @@ func TestCheckTLS(t *testing.T) {
 			return f.path(name)
 		}
 		files := config.TLSFiles{CA: path(test.ca), Cert: path(test.cert), Key: path(test.key)}
-		problems := checkTLS(test.use, files, f.epoch.AddDate(0, 0, test.days))
+		problems := tlscheck.Check(test.use, files, f.epoch.AddDate(0, 0, test.days))
 		for i, p := range problems {
 			got := p.Key + ": " + strings.ReplaceAll(p.Message, f.dir+string(filepath.Separator), "")
 			if i >= len(test.want) || !strings.HasPrefix(got, test.want[i]) {

@@ -3,6 +3,7 @@ package agent
 import (
 	"bytes"
 	"context"
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -51,10 +52,40 @@ func TestChangeMeanwhileIsNoticed(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			(&watcher{agent: a}).reloadIfChanged(t.Context(), TriggerFile)
+			a.reloadIfChanged(t.Context(), false)
 			if got := a.config.Load().Jobs[0].Name; got != "written-late" {
 				t.Errorf("in effect is the job %q", got)
 			}
 		})
 	}
+}
+
+func TestIndirectChangesAreNoticed(t *testing.T) {
+	a := startAgent(t, "jobs: []\n", "")
+	at := func(name string) string { return filepath.Join(a.dir, name) }
+	write := func(name, job string) error {
+		return os.WriteFile(at(name), []byte(strings.ReplaceAll(oneJob, "only", job)), 0o600)
+	}
+	expect := func(job string, errs ...error) {
+		t.Helper()
+		if err := errors.Join(errs...); err != nil {
+			t.Fatal(err)
+		}
+		eventually(t, "the job "+job+" is loaded", func() bool {
+			jobs := a.config.Load().Jobs
+			return len(jobs) == 1 && jobs[0].Name == job
+		})
+	}
+	// project updates the directory as Kubernetes updates the volume of a ConfigMap.
+	project := func(job string) error {
+		return errors.Join(os.Mkdir(at(".."+job), 0o700), write(".."+job+"/jobs.yaml", job),
+			os.Symlink(".."+job, at("..data_tmp")), os.Rename(at("..data_tmp"), at("..data")))
+	}
+	expect("projected", project("projected"), os.Symlink("..data/jobs.yaml", at("tmp")), os.Rename(at("tmp"), at("jobs.yaml")))
+	expect("swapped", project("swapped"))
+	expect("renamed", write("tmp", "renamed"), os.Rename(at("tmp"), at("jobs.yaml")))
+
+	a.write("jobs.yaml", "include: [_late.yaml]\n")
+	eventually(t, "the missing include is reported", func() bool { return a.loaded.Load().Failure != nil })
+	expect("created", write("tmp", "created"), os.Rename(at("tmp"), at("_late.yaml")))
 }

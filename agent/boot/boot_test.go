@@ -1,4 +1,4 @@
-package agent
+package boot
 
 import (
 	"os"
@@ -12,7 +12,7 @@ func TestRebootJobsRunOncePerBoot(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "data", "reboot")
 	log := hclog.NewNullLogger()
 	start := func(boot string, roots ...string) map[string]bool {
-		return bootRecord{path, boot}.ran(log, roots)
+		return record{path, boot}.ran(log, roots)
 	}
 	if ran := start("one", "/a"); ran["/a"] {
 		t.Error("the first start of a boot runs nothing")
@@ -47,7 +47,7 @@ func TestCronHasRunRebootJobs(t *testing.T) {
 	}
 	defer func(old []string) { cronRan = old }(cronRan)
 	cronRan = []string{mark}
-	ran := bootRecord{filepath.Join(t.TempDir(), "reboot"), "one"}.ran(hclog.NewNullLogger(), []string{"/etc/cron.d", "/srv/cron.d"})
+	ran := record{filepath.Join(t.TempDir(), "reboot"), "one"}.ran(hclog.NewNullLogger(), []string{"/etc/cron.d", "/srv/cron.d"})
 	if !ran["/etc/cron.d"] || ran["/srv/cron.d"] {
 		t.Errorf("taken for done: %v", ran)
 	}

@@ -1,34 +1,38 @@
-package agent
+// Package reporting turns the events of the dispatcher, and alarms, into reports for the configured receivers.
+package reporting
 
 import (
 	"fmt"
 	"strings"
 	"time"
 
+	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/report"
 )
 
-// reporting turns events of the dispatcher into reports, for the reporters that each job
-// configures.
-type reporting struct {
-	reporter *report.Reporter
-	node     func() string
-	reported func(keys ...string) // see history.DB.Reported
+// Sender sends the reports of one node. All fields are required.
+type Sender struct {
+	Reporter *report.Reporter
+	History  *history.DB
+	Config   func() *config.Config // in effect
+	Node     func() string
+	// NextAttempt is scheduler.Dispatcher.NextAttempt.
+	NextAttempt func(*history.Run) time.Time
 }
 
-// observe sends the reports that the job configures for an event.
-func (r reporting) observe(e scheduler.Event) {
+// Observe sends the reports that the job configures for an event.
+func (r Sender) Observe(e scheduler.Event) {
 	switch e.Kind {
 	case scheduler.RunStarted:
 		if e.Job.Statsd != nil {
-			r.reporter.RunStarted(e.Job.Statsd, e.Job.Name)
+			r.Reporter.RunStarted(e.Job.Statsd, e.Job.Name)
 		}
 		if e.Job.Healthchecks != nil {
 			out := r.about(report.OnStart, e.Job)
 			out.RunID = e.RunID
-			r.reporter.Report(&report.Hooks{Healthchecks: e.Job.Healthchecks}, out)
+			r.Reporter.Report(&report.Hooks{Healthchecks: e.Job.Healthchecks}, out)
 		}
 	case scheduler.RunReplaced:
 		r.statsd(e)
@@ -43,25 +47,25 @@ func (r reporting) observe(e scheduler.Event) {
 }
 
 // receipt returns a receipt that marks the stored record as reported; nil if none is pending.
-func (r reporting) receipt(unreported bool, key string) *report.Receipt {
+func (r Sender) receipt(unreported bool, key string) *report.Receipt {
 	if !unreported {
 		return nil
 	}
-	return report.NewReceipt(func() { r.reported(key) })
+	return report.NewReceipt(func() { r.History.Reported(key) })
 }
 
 // statsd sends the end of a process to statsd. Success means the same as in the history:
 // a run that was replaced did not succeed.
-func (r reporting) statsd(e scheduler.Event) {
+func (r Sender) statsd(e scheduler.Event) {
 	if e.Job.Statsd == nil || e.Result == nil || e.Result.PID == 0 {
 		return
 	}
 	success := e.Run != nil && e.Run.Outcome == history.Success
-	r.reporter.RunEnded(e.Job.Statsd, e.Job.Name, success, e.Result.FinishedAt.Sub(e.Result.StartedAt))
+	r.Reporter.RunEnded(e.Job.Statsd, e.Job.Name, success, e.Result.FinishedAt.Sub(e.Result.StartedAt))
 }
 
 // finished reports a finished run, unless it was cancelled. Healthchecks receives only the last attempt.
-func (r reporting) finished(e scheduler.Event) {
+func (r Sender) finished(e scheduler.Event) {
 	receipt := r.receipt(e.Run.Unreported, e.Run.ID)
 	defer receipt.Release()
 	switch e.Run.Outcome {
@@ -76,7 +80,7 @@ func (r reporting) finished(e scheduler.Event) {
 }
 
 // sendFinal sends the result of the last attempt, which also goes to Healthchecks.
-func (r reporting) sendFinal(hook report.Hook, hooks *report.Hooks, e scheduler.Event, receipt *report.Receipt) {
+func (r Sender) sendFinal(hook report.Hook, hooks *report.Hooks, e scheduler.Event, receipt *report.Receipt) {
 	r.send(hook, hooks, e, receipt)
 	if e.Job.Healthchecks != nil {
 		r.send(hook, &report.Hooks{Healthchecks: e.Job.Healthchecks}, e, receipt)
@@ -84,7 +88,7 @@ func (r reporting) sendFinal(hook report.Hook, hooks *report.Hooks, e scheduler.
 }
 
 // abandoned reports a permanent failure after a pending retry was dropped.
-func (r reporting) abandoned(e scheduler.Event) {
+func (r Sender) abandoned(e scheduler.Event) {
 	receipt := r.receipt(e.Run.Unreported, e.Run.ID)
 	defer receipt.Release()
 	if last := e.Failed; last != nil {
@@ -95,7 +99,7 @@ func (r reporting) abandoned(e scheduler.Event) {
 	r.sendFinal(report.OnPermanentFailure, e.Job.OnPermanentFailure, e, receipt)
 }
 
-func (r reporting) send(hook report.Hook, hooks *report.Hooks, e scheduler.Event, receipt *report.Receipt) {
+func (r Sender) send(hook report.Hook, hooks *report.Hooks, e scheduler.Event, receipt *report.Receipt) {
 	if hooks == nil {
 		return
 	}
@@ -113,11 +117,11 @@ func (r reporting) send(hook report.Hook, hooks *report.Hooks, e scheduler.Event
 	}
 	out.RunID, out.Trigger, out.Attempt = e.RunID, string(e.Trigger), e.Attempt
 	out.Firing, out.StartedAt, out.FinishedAt = e.Firing, e.Run.StartedAt, e.Run.FinishedAt
-	r.reporter.Report(hooks, out)
+	r.Reporter.Report(hooks, out)
 }
 
 // missed reports a firing that was not run.
-func (r reporting) missed(e scheduler.Event) {
+func (r Sender) missed(e scheduler.Event) {
 	if e.Job == nil || e.Job.OnMiss == nil {
 		return
 	}
@@ -130,16 +134,30 @@ func (r reporting) missed(e scheduler.Event) {
 		out.FailReason = fmt.Sprintf("%d firings from %s on: %s", n, e.Missed.First.Format(time.RFC3339), e.Missed.Reason)
 	}
 	out.Firing, out.FinishedAt = e.Missed.Firing, e.Missed.At
-	r.reporter.Report(e.Job.OnMiss, out)
+	r.Reporter.Report(e.Job.OnMiss, out)
 }
 
 // about returns a report with the fields that depend on the job only.
-func (r reporting) about(hook report.Hook, j *scheduler.Job) *report.Report {
+func (r Sender) about(hook report.Hook, j *scheduler.Job) *report.Report {
 	return &report.Report{
 		Hook: hook, Job: j.Name, Line: j.Command.Line, Argv: j.Command.Argv, Shell: j.Shell,
-		Schedule: j.ScheduleText, Node: r.node(),
+		Schedule: j.ScheduleText, Node: r.Node(),
 	}
 }
 
-// reportStopLimit is how long the agent's stop waits for reports to be delivered.
-const reportStopLimit = 20 * time.Second
+// Alarm reports a problem with a job, or with the cluster if job is nil, or the end of the problem.
+func (r Sender) Alarm(job *scheduler.Job, what report.Alarm, reason string, done func()) {
+	out, hooks := &report.Report{Hook: report.OnTrouble, Node: r.Node()}, r.Config().OnTrouble
+	if job != nil {
+		out, hooks = r.about(report.OnLate, job), job.OnLate
+	}
+	out.Alarm, out.Success, out.FailReason, out.FinishedAt = &what, what.Over, reason, time.Now()
+	out.Receipt = report.NewReceipt(done)
+	defer out.Receipt.Release()
+	r.Reporter.Report(hooks, out)
+}
+
+// Heartbeat pings the URL of an external monitor.
+func (r Sender) Heartbeat() {
+	r.Reporter.Report(&report.Hooks{Healthchecks: r.Config().Heartbeat}, &report.Report{Hook: report.OnHeartbeat, Node: r.Node(), Success: true})
+}

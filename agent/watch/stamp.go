@@ -1,4 +1,4 @@
-package agent
+package watch
 
 import (
 	"crypto/sha256"
@@ -12,6 +12,9 @@ import (
 	"github.com/yacron2/yacron2/internal/readfile"
 )
 
+// Stamps holds the fingerprints of files, by path.
+type Stamps map[string]fileState
+
 // fileState is a fingerprint used to detect changes to a file.
 type fileState struct {
 	exists   bool
@@ -23,9 +26,9 @@ type fileState struct {
 	sum      [sha256.Size]byte // of the content
 }
 
-// stampFiles reads every file: an edit can keep the size and the modification time.
-func stampFiles(files []string) map[string]fileState {
-	stamps := make(map[string]fileState, len(files))
+// Stamp reads every file: an edit can keep the size and the modification time.
+func Stamp(files []string) Stamps {
+	stamps := make(Stamps, len(files))
 	for _, name := range files {
 		stamps[name] = stateOf(name)
 	}

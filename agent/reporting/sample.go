@@ -1,11 +1,12 @@
-package agent
+package reporting
 
 import (
 	"context"
+	"fmt"
+	"math/rand/v2"
 	"time"
 
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/gossip"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/report"
 )
@@ -13,12 +14,12 @@ import (
 // sampleLimit bounds how long the receivers of a job may take to answer its samples.
 const sampleLimit = 50 * time.Second
 
-// sample sends a report that is marked as a test to every receiver of a job, and returns what they
+// Sample sends a report that is marked as a test to every receiver of a job, and returns what they
 // answered.
-func (r reporting) sample(ctx context.Context, job *scheduler.Job) []api.ReportAnswer {
+func (r Sender) Sample(ctx context.Context, job *scheduler.Job) []api.ReportAnswer {
 	ctx, cancel := context.WithTimeout(ctx, sampleLimit)
 	defer cancel()
-	id, now := "test-"+gossip.NewInstanceID()[:8], time.Now()
+	id, now := fmt.Sprintf("test-%08x", rand.Uint32()), time.Now() //nolint:gosec // not a secret
 	answers := []api.ReportAnswer{}
 	for _, h := range []struct {
 		hook  report.Hook
@@ -42,7 +43,7 @@ func (r reporting) sample(ctx context.Context, job *scheduler.Job) []api.ReportA
 			out.RunID, out.Attempt, out.StartedAt = id, 1, now
 			out.Stdout = report.Output{Captured: true, Text: "example job output\n"}
 		}
-		for _, a := range r.reporter.Try(ctx, h.hooks, out) {
+		for _, a := range r.Reporter.Try(ctx, h.hooks, out) {
 			answers = append(answers, api.ReportAnswer{Hook: string(h.hook), Reporter: a.Reporter, Delivered: a.Delivered, Answer: a.Text})
 		}
 	}

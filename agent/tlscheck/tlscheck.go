@@ -1,4 +1,5 @@
-package agent
+// Package tlscheck finds the problems of TLS files before they are used.
+package tlscheck
 
 import (
 	"crypto/x509"
@@ -13,19 +14,19 @@ import (
 	"github.com/yacron2/yacron2/internal/readfile"
 )
 
-// renewBefore is how long before expiry a certificate is reported. A short-lived certificate is reported
+// RenewBefore is how long before expiry a certificate is reported. A short-lived certificate is reported
 // in the last third of its lifetime.
-const renewBefore = 14 * 24 * time.Hour
+const RenewBefore = 14 * 24 * time.Hour
 
-// tlsCheck collects the problems of one section's TLS files.
-type tlsCheck struct {
+// checker collects the problems of one section's TLS files.
+type checker struct {
 	now      time.Time
 	problems []config.TLSProblem
 }
 
-// checkTLS implements config.CheckTLS.
-func checkTLS(use config.TLSUse, files config.TLSFiles, now time.Time) []config.TLSProblem {
-	c := &tlsCheck{now: now}
+// Check returns the problems of one section's files; see config.Sources.CheckTLS.
+func Check(use config.TLSUse, files config.TLSFiles, now time.Time) []config.TLSProblem {
+	c := &checker{now: now}
 	authorities := c.read("ca", files.CA)
 	own := c.read("cert", files.Cert)
 	key := c.read("key", files.Key)
@@ -43,7 +44,7 @@ func checkTLS(use config.TLSUse, files config.TLSFiles, now time.Time) []config.
 	for _, problem := range pki.Check(cert, pkiUse(use), now) {
 		c.add("cert", "%s: %s", files.Cert, problem)
 	}
-	if left := cert.NotAfter.Sub(now); left > 0 && left < min(renewBefore, cert.NotAfter.Sub(cert.NotBefore)/3) {
+	if left := cert.NotAfter.Sub(now); left > 0 && left < min(RenewBefore, cert.NotAfter.Sub(cert.NotBefore)/3) {
 		c.add("cert", "%s expires soon, on %s", files.Cert, cert.NotAfter.UTC().Format(time.RFC3339))
 	}
 	if use == config.TLSNode && authorities != nil {
@@ -67,12 +68,12 @@ func pkiUse(use config.TLSUse) pki.Use {
 	return pki.NodeUse
 }
 
-func (c *tlsCheck) add(key, format string, args ...any) {
+func (c *checker) add(key, format string, args ...any) {
 	c.problems = append(c.problems, config.TLSProblem{Key: key, Message: fmt.Sprintf(format, args...)})
 }
 
 // read parses a PEM file. It returns nil if path is empty or the file is unusable.
-func (c *tlsCheck) read(key, path string) *pki.Bundle {
+func (c *checker) read(key, path string) *pki.Bundle {
 	if path == "" {
 		return nil
 	}
@@ -92,6 +93,18 @@ func (c *tlsCheck) read(key, path string) *pki.Bundle {
 	return nil
 }
 
+// Expiry returns when the first certificate of certFile and the earliest one of caFile expire. A time is zero
+// if its file is unusable.
+func Expiry(certFile, caFile string) (own, authority time.Time) {
+	if b, err := readBundle(certFile); err == nil && len(b.Certificates) > 0 {
+		own = b.Certificates[0].NotAfter
+	}
+	if b, err := readBundle(caFile); err == nil && len(b.Certificates) > 0 {
+		authority = slices.MinFunc(b.Certificates, byExpiry).NotAfter
+	}
+	return own, authority
+}
+
 func readBundle(path string) (*pki.Bundle, error) {
 	data, err := readfile.Regular(path, readfile.MaxCredential)
 	if err != nil {
@@ -102,7 +115,7 @@ func readBundle(path string) (*pki.Bundle, error) {
 
 // authorities reports a CA file without a valid certificate. Expired ones are allowed next to a valid
 // one.
-func (c *tlsCheck) authorities(path string, list []*x509.Certificate) {
+func (c *checker) authorities(path string, list []*x509.Certificate) {
 	valid := func(cert *x509.Certificate) bool { return !c.now.Before(cert.NotBefore) && !c.now.After(cert.NotAfter) }
 	switch {
 	case len(list) == 0:

@@ -1,4 +1,6 @@
-package agent
+// Package boot records which crontabs have run their @reboot jobs since the machine booted. As with cron,
+// these jobs run once per boot, not after an agent restart or an edit.
+package boot
 
 import (
 	"errors"
@@ -11,48 +13,38 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// bootRecord stores which crontabs have run their @reboot jobs since the machine booted. As with cron,
-// these jobs run once per boot, not after an agent restart or an edit.
-type bootRecord struct {
+type record struct {
 	path string // a line with the boot, then one for each configured path; "" remembers nothing
 	boot string // "" if every start of the agent counts as a boot
 }
 
-// newBootRecord returns the record in the data directory or, without one, in the runtime directory,
-// which is cleared at boot.
-func newBootRecord(dataDir string) bootRecord {
-	if dataDir == "" {
-		dataDir = "/run/yacron2"
-		if os.Geteuid() != 0 {
-			runtimeDir := os.Getenv("XDG_RUNTIME_DIR")
-			if runtimeDir == "" {
-				return bootRecord{boot: bootID()}
-			}
-			dataDir = filepath.Join(runtimeDir, "yacron2")
-		}
+// Ran returns the configured paths whose @reboot jobs have run since the boot, and marks all paths as
+// run. It does so before the jobs start: a duplicate run can do harm, while a job missed because of a
+// crash runs after the next boot.
+//
+// The record is in the data directory or, without one, in the runtime directory, which is cleared at boot.
+func Ran(log hclog.Logger, dataDir string, roots []string) map[string]bool {
+	r := record{boot: bootID()}
+	switch runtimeDir := os.Getenv("XDG_RUNTIME_DIR"); {
+	case dataDir != "":
+		r.path = filepath.Join(dataDir, "reboot")
+	case os.Geteuid() == 0:
+		r.path = "/run/yacron2/reboot"
+	case runtimeDir != "":
+		r.path = filepath.Join(runtimeDir, "yacron2", "reboot")
 	}
-	return bootRecord{filepath.Join(dataDir, "reboot"), bootID()}
+	return r.ran(log, roots)
 }
 
 // bootID identifies the boot of the machine. In a container it returns "", because the
 // kernel that it shares boots at other times than the container starts.
 func bootID() string {
-	if inContainer() {
+	if os.Getpid() == 1 || os.Getenv("KUBERNETES_SERVICE_HOST") != "" || os.Getenv("container") != "" ||
+		slices.ContainsFunc([]string{"/.dockerenv", "/run/.containerenv", "/run/systemd/container"}, exists) {
 		return ""
 	}
-	id, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
-	if err != nil {
-		return ""
-	}
+	id, _ := os.ReadFile("/proc/sys/kernel/random/boot_id") // only Linux has it
 	return strings.TrimSpace(string(id))
-}
-
-// inContainer reports whether the agent runs in a container.
-func inContainer() bool {
-	if os.Getpid() == 1 || os.Getenv("KUBERNETES_SERVICE_HOST") != "" || os.Getenv("container") != "" {
-		return true
-	}
-	return slices.ContainsFunc([]string{"/.dockerenv", "/run/.containerenv", "/run/systemd/container"}, exists)
 }
 
 func exists(path string) bool {
@@ -67,10 +59,7 @@ var (
 	cronRan   = []string{"/run/crond.reboot", "/run/cron.reboot"}
 )
 
-// ran returns the configured paths whose @reboot jobs have run since the boot, and marks all paths as
-// run. It does so before the jobs start: a duplicate run can do harm, while a job missed because of a
-// crash runs after the next boot.
-func (r bootRecord) ran(log hclog.Logger, roots []string) map[string]bool {
+func (r record) ran(log hclog.Logger, roots []string) map[string]bool {
 	done := map[string]bool{}
 	if r.boot == "" || len(roots) == 0 {
 		return done

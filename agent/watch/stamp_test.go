@@ -1,4 +1,4 @@
-package agent
+package watch
 
 import (
 	"maps"
@@ -12,14 +12,14 @@ import (
 // as tools do that copy files with their times.
 func TestStampFiles(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "a.yaml")
-	write := func(text string) map[string]fileState {
+	write := func(text string) Stamps {
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
 		if err := os.Chtimes(path, time.Time{}, time.Unix(1e9, 0)); err != nil {
 			t.Fatal(err)
 		}
-		return stampFiles([]string{path})
+		return Stamp([]string{path})
 	}
 	old := write("jobs: [] # 1")
 	if !maps.Equal(old, write("jobs: [] # 1")) {

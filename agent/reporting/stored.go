@@ -1,0 +1,86 @@
+package reporting
+
+import (
+	"slices"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/run"
+)
+
+// Resume sends the reports that a previous agent did not deliver, and those of its lost runs. It uses
+// the current job definitions.
+func (r Sender) Resume(log hclog.Logger) {
+	runs, missed, err := r.History.Unreported()
+	if err != nil {
+		log.Error("cannot load undelivered reports", "error", err)
+	}
+	byName := make(map[string]*scheduler.Job)
+	for _, job := range r.Config().Jobs {
+		byName[job.Name] = job
+	}
+	for _, last := range runs {
+		job := byName[last.Job]
+		if job == nil {
+			r.History.Reported(last.ID)
+			continue
+		}
+		last.Unreported = true
+		e := r.storedEvent(job, &last)
+		e.Result = output(r.History, &last)
+		if last.Outcome == history.Cancelled {
+			r.abandoned(e)
+		} else {
+			r.finished(e)
+		}
+	}
+	for _, m := range missed {
+		if job := byName[m.Job]; job != nil && job.OnMiss != nil {
+			m.Unreported = true
+			r.missed(scheduler.Event{Job: job, Missed: &m})
+		} else {
+			r.History.Reported(m.ReportKey())
+		}
+	}
+}
+
+// storedEvent rebuilds the event of a finished run from its record.
+func (r Sender) storedEvent(job *scheduler.Job, of *history.Run) scheduler.Event {
+	return scheduler.Event{Job: job, RunID: of.ID, Trigger: scheduler.Trigger(of.Trigger), Firing: of.Firing, Attempt: of.Attempt, Run: of, RetryAt: r.NextAttempt(of)}
+}
+
+// output rebuilds the output of a run from the history.
+func output(store *history.DB, last *history.Run) *run.Result {
+	lines, _ := store.Output(last.Job, last.ID) // a report without output is better than none
+	if len(lines) == 0 {
+		return nil
+	}
+	result := &run.Result{}
+	for _, line := range lines {
+		stream := &result.Stdout
+		if line.Stream == "stderr" {
+			stream = &result.Stderr
+		}
+		stream.Captured = true
+		stream.Text += line.Text + "\n"
+	}
+	return result
+}
+
+// Lost reports a run whose node can no longer do so, if that is this node's task: it holds the lease, or has
+// the first name among the remaining nodes.
+func (r Sender) Lost(view *election.View, job *scheduler.Job, lost *history.Run) {
+	precedes := func(p election.Peer) bool {
+		return p.Status.Fresh() && p.Status != election.StatusSelf && p.NodeName != lost.Node && p.NodeName < r.Node()
+	}
+	sends := view.Quorate() && lost.Node != r.Node() && !slices.ContainsFunc(view.Peers(), precedes)
+	if lease := view.Lease(); lease != nil {
+		sends = lease.Leading
+	}
+	if sends {
+		r.finished(r.storedEvent(job, lost))
+	}
+}
