@@ -55,8 +55,8 @@ SIM_TIME    ?= 10m
 # happens when (0 takes a new one and prints it).
 CHAOS_TIME  ?= 10m
 CHAOS_SEED  ?= 0
-# How often make peers measures each scheduler; a round takes three minutes.
-ROUNDS      ?= 5
+# How long make peers measures. Each minute has one turn for cron and four for the others.
+MINUTES     ?= 5
 # How many nodes the clusters have that make scale runs in one process.
 SCALE       ?= 3,9,25,51,101
 # Where tests run that need network namespaces, and how long networks fail at random.
@@ -146,7 +146,7 @@ bin/supercronic: tools/peers/go.mod tools/peers/go.sum
 
 .PHONY: peers
 peers: build bin/supercronic ## Compare starts and memory with supercronic, Debian's cron and a bare loop
-	@$(GO) run ./internal/peers -rounds $(ROUNDS)
+	@$(GO) run ./internal/peers -minutes $(MINUTES)
 
 .PHONY: fuzz
 fuzz: ## Let every fuzz target search for FUZZTIME

@@ -1,17 +1,20 @@
 //go:build linux
 
 // Command peers runs the same shell jobs, all due at one instant, through the agent and other schedulers. It
-// prints their costs relative to a bare fork/exec loop. The schedulers take turns, one each minute, and the
-// loop runs half a minute after each, under similar conditions.
+// prints their costs relative to a bare fork/exec loop. The schedulers take turns, and the loop runs a few
+// seconds after each, under similar conditions.
 package main
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"os"
 	"os/signal"
 	"path/filepath"
+	"slices"
+	"strconv"
 	"strings"
 	"time"
 )
@@ -30,12 +33,12 @@ func run(ctx context.Context, args []string) error {
 	agent := fs.String("agent", "bin/yacron2", "`PROGRAM` of the agent")
 	supercronic := fs.String("supercronic", "bin/supercronic", "`PROGRAM` of supercronic")
 	jobs := fs.Int("jobs", 1000, "`NUMBER` of jobs that are due at one instant")
-	rounds := fs.Int("rounds", 5, "how often each scheduler is measured, 1 to 15; a round takes a minute for each")
+	minutes := fs.Int("minutes", 5, "`NUMBER` of minutes to measure, 1 to 50")
 	if err := fs.Parse(args); err != nil {
 		return err
 	}
-	if *jobs < 1 || *rounds < 1 || *rounds > 15 {
-		return fmt.Errorf("-jobs must be positive and -rounds from 1 to 15")
+	if *jobs < 1 || *minutes < 1 || *minutes > 50 {
+		return errors.New("-jobs must be positive and -minutes from 1 to 50")
 	}
 	dir, err := os.MkdirTemp("", "yacron2-peers-")
 	if err != nil {
@@ -50,21 +53,24 @@ func run(ctx context.Context, args []string) error {
 
 	list := schedulers(*agent, *supercronic)
 	begin := time.Now().Add(10 * time.Second).Truncate(time.Minute).Add(time.Minute)
-	for i, s := range list {
-		var minutes []string
-		for r := range *rounds {
-			minutes = append(minutes, fmt.Sprint(begin.Add(time.Duration(r*len(list)+i)*time.Minute).UTC().Minute()))
-		}
-		line := fmt.Sprintf("%s * * * * %s\n", strings.Join(minutes, ","), starts.command())
+	var due []string
+	for m := range *minutes {
+		due = append(due, strconv.Itoa(begin.Add(time.Duration(m)*time.Minute).UTC().Minute()))
+	}
+	for _, s := range list {
+		line := s.schedule(strings.Join(due, ",")) + " " + starts.command() + "\n"
 		if err := s.start(ctx, filepath.Join(dir, s.name), strings.Repeat(line, *jobs)); err != nil {
 			return fmt.Errorf("%s: %w", s.name, err)
 		}
 		defer s.stop()
 	}
-	for r := range *rounds {
-		for i, s := range list {
-			at := begin.Add(time.Duration(r*len(list)+i) * time.Minute)
-			fmt.Fprintf(os.Stderr, "%s: round %d of %d, %s\n", at.Format(time.TimeOnly), r+1, *rounds, s.name)
+	for second := range *minutes * 60 {
+		at := begin.Add(time.Duration(second) * time.Second)
+		for _, s := range list {
+			if !slices.Contains(s.seconds, second%60) {
+				continue
+			}
+			fmt.Fprintln(os.Stderr, at.Format(time.TimeOnly), s.name)
 			if err := s.measure(ctx, starts, at, *jobs); err != nil {
 				return fmt.Errorf("%s: %w", s.name, err)
 			}

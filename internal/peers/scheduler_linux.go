@@ -7,6 +7,8 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
+	"strings"
 	"syscall"
 	"time"
 
@@ -15,17 +17,19 @@ import (
 
 // scheduler is a program that runs the jobs of a crontab.
 type scheduler struct {
-	name string
+	name    string
+	seconds []int         // of each minute at which the jobs are due
+	turn    time.Duration // from then until the bare loop runs
 	// prepare writes the crontab where the program looks for it, below dir, and returns
 	// how to start the program there.
 	prepare func(dir, crontab string) ([]string, error)
 	cmd     *exec.Cmd
 	idle    procfs.ProcStatus // before the first firing
-	rested  procfs.ProcStatus // half a minute after the last one
+	rested  procfs.ProcStatus // at the end of the last turn
 	samples []sample
 }
 
-// sample is one firing of all jobs, and the bare loop that ran half a minute later.
+// sample is one firing of all jobs, and the bare loop that ran after it.
 type sample struct{ own, bare figures }
 
 // figures are the costs of starting all jobs once.
@@ -35,18 +39,22 @@ type figures struct {
 	cpu   time.Duration // processor time of the scheduler and its jobs
 }
 
+// environment is that of the schedulers and of the bare loop. A larger one would slow down only the shells
+// that inherit it.
+var environment = []string{"PATH=/usr/sbin:/usr/bin:/sbin:/bin", "TZ=UTC"}
+
 func schedulers(agent, supercronic string) []*scheduler {
 	list := []*scheduler{
-		{name: "yacron2", prepare: func(dir, crontab string) ([]string, error) {
+		{name: "yacron2", seconds: []int{12, 24, 36, 48}, turn: 3 * time.Second, prepare: func(dir, crontab string) ([]string, error) {
 			return []string{agent, "agent", "-config-dir", dir}, write(filepath.Join(dir, "jobs.crontab"), crontab)
 		}},
-		{name: "supercronic", prepare: func(dir, crontab string) ([]string, error) {
+		{name: "supercronic", seconds: []int{18, 30, 42, 54}, turn: 3 * time.Second, prepare: func(dir, crontab string) ([]string, error) {
 			file := filepath.Join(dir, "crontab")
 			return []string{supercronic, "-passthrough-logs", "-quiet", file}, write(file, crontab)
 		}},
 	}
 	if cron, err := exec.LookPath("cron"); err == nil && os.Geteuid() == 0 {
-		list = append(list, &scheduler{name: "cron", prepare: func(dir, crontab string) ([]string, error) {
+		list = append(list, &scheduler{name: "cron", seconds: []int{0}, turn: 9 * time.Second, prepare: func(dir, crontab string) ([]string, error) {
 			return cronAlone(cron, dir), write(filepath.Join(dir, "crontabs", "root"), crontab)
 		}})
 	} else {
@@ -73,6 +81,14 @@ func write(file, text string) error {
 	return os.WriteFile(file, []byte(text), 0o600)
 }
 
+// schedule returns the time fields for the given minutes: five for cron, which has no seconds, else seven.
+func (s *scheduler) schedule(minutes string) string {
+	if slices.Equal(s.seconds, []int{0}) {
+		return minutes + " * * * *"
+	}
+	return strings.ReplaceAll(strings.Trim(fmt.Sprint(s.seconds), "[]"), " ", ",") + " " + minutes + " * * * * *"
+}
+
 // start starts the scheduler with its jobs. Its output goes nowhere.
 func (s *scheduler) start(ctx context.Context, dir, crontab string) error {
 	args, err := s.prepare(dir, crontab)
@@ -80,7 +96,7 @@ func (s *scheduler) start(ctx context.Context, dir, crontab string) error {
 		return err
 	}
 	s.cmd = exec.CommandContext(ctx, args[0], args[1:]...)
-	s.cmd.Env = append(os.Environ(), "TZ=UTC")
+	s.cmd.Env = environment
 	return s.cmd.Start()
 }
 
@@ -89,11 +105,14 @@ func (s *scheduler) stop() {
 	_ = s.cmd.Wait()
 }
 
+// bareLimit is how long the bare loop may take. The next turn begins soon after.
+const bareLimit = 2800 * time.Millisecond
+
 // measure waits for the firing at the given instant, and runs the bare loop after it.
 func (s *scheduler) measure(ctx context.Context, starts *starts, at time.Time, jobs int) error {
-	ctx, cancel := context.WithDeadline(ctx, at.Add(55*time.Second))
+	ctx, cancel := context.WithDeadline(ctx, at.Add(s.turn+bareLimit))
 	defer cancel()
-	if err := until(ctx, at.Add(-time.Second)); err != nil {
+	if err := until(ctx, at.Add(-100*time.Millisecond)); err != nil {
 		return err
 	}
 	before, memory, err := usage(s.cmd.Process.Pid)
@@ -107,7 +126,7 @@ func (s *scheduler) measure(ctx context.Context, starts *starts, at time.Time, j
 	if err != nil {
 		return err
 	}
-	if err := until(ctx, at.Add(30*time.Second)); err != nil { // all have been waited for
+	if err := until(ctx, at.Add(s.turn)); err != nil { // all have been waited for
 		return err
 	}
 	after, memory, err := usage(s.cmd.Process.Pid)
@@ -142,7 +161,7 @@ func bareLoop(ctx context.Context, starts *starts, jobs int) (figures, error) {
 		return figures{}, err
 	}
 	defer null.Close()
-	attr := &syscall.ProcAttr{Env: os.Environ(), Files: []uintptr{null.Fd(), null.Fd(), null.Fd()}}
+	attr := &syscall.ProcAttr{Env: environment, Files: []uintptr{null.Fd(), null.Fd(), null.Fd()}}
 	begin := time.Now()
 	var pids []int
 	for range jobs {
