@@ -68,11 +68,7 @@ type Run struct {
 }
 
 // Line is one line of output.
-type Line struct {
-	Stream string `json:"s"`           // stdout or stderr
-	Text   string `json:"t"`           // without newline; valid UTF-8
-	At     int64  `json:"a,omitempty"` // when it was printed, in milliseconds since 1970; 0: not known
-}
+type Line = run.Line
 
 // Limits of the output kept with a run.
 const (
@@ -153,15 +149,10 @@ func compareMissed(a, b *Missed) int {
 // LastLines returns the end of what a run has printed, within the limits of what is kept with
 // it.
 func LastLines(log *run.Log) []Line {
-	if log == nil || log.Size() == 0 {
+	if log == nil {
 		return nil
 	}
-	lines := log.Last(OutputLines)
-	out := make([]Line, len(lines))
-	for i, line := range lines {
-		out[i] = Line(line)
-	}
-	return lastOutput(out)
+	return lastOutput(log.Last(OutputLines))
 }
 
 // lastOutput cuts lines down to the last ones within the limits.

@@ -20,8 +20,7 @@
 // # What a run costs
 //
 // Each run has one goroutine that waits for the process, and one for each captured stream.
-// They wait in the network poller, so that they block no thread, and take a buffer only while
-// there is something to read. Start may be called from a few goroutines at once: a fork waits
+// They wait in the network poller, so that they block no thread. Start may be called from a few goroutines at once: a fork waits
 // until its child has called exec, and on a busy machine those waits pass together.
 //
 // Nothing is left when Done is closed, with one exception: a goroutine that is stuck in a

@@ -4,8 +4,9 @@ import (
 	"context"
 	"errors"
 	"io"
+	"slices"
 	"sync"
-	"time"
+	"unsafe"
 )
 
 const (
@@ -31,20 +32,14 @@ var ErrSubscriptionClosed = errors.New("subscription closed")
 // may be kept when the Process is gone. All methods are safe for concurrent use.
 type Log struct {
 	mu     sync.Mutex
-	ring   lineRing
-	next   uint64 // number of the next line; the ring ends before it
+	queue  lineQueue
+	next   uint64 // number of the next line; the queue ends before it
 	wake   chan struct{}
 	ended  bool
 	follow int // open subscriptions
 }
 
-func newLog() *Log {
-	return &Log{
-		ring: lineRing{maxLines: LogLines, maxBytes: logBytes},
-	}
-}
-
-var streamNames = [...]string{StdoutName, StderrName}
+func newLog() *Log { return &Log{queue: lineQueue{maxLines: LogLines, maxBytes: logBytes}} }
 
 // Lines returns the last lines, at most LogLines.
 func (l *Log) Lines() []Line { return l.Last(LogLines) }
@@ -53,26 +48,20 @@ func (l *Log) Lines() []Line { return l.Last(LogLines) }
 func (l *Log) Last(n int) []Line {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	from := max(0, l.ring.count-max(0, min(n, LogLines)))
-	lines := make([]Line, 0, l.ring.count-from)
-	l.ring.each(from, func(text []byte, line ringLine) bool {
-		lines = append(lines, Line{Stream: streamNames[line.tag], Text: string(text), At: line.at})
-		return true
-	})
-	return lines
+	lines := l.queue.lines()
+	return slices.Clone(lines[len(lines)-max(0, min(n, LogLines, len(lines))):])
 }
 
 // Size returns the memory that the lines take, in bytes.
 func (l *Log) Size() int {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return len(l.ring.buf) + len(l.ring.lines)*16
+	return l.queue.bytes + cap(l.queue.buf)*int(unsafe.Sizeof(Line{}))
 }
 
 // push adds a line; l.mu is held by the caller, which calls signal afterwards.
-func (l *Log) push(text []byte, tag uint8) {
-	l.ring.push(text, tag)
-	l.ring.stamp(time.Now().UnixMilli())
+func (l *Log) push(line Line) {
+	l.queue.push(line)
 	l.next++
 }
 
@@ -98,12 +87,10 @@ func (l *Log) trim() {
 	if l.follow > 0 {
 		return
 	}
-	l.ring.maxLines = LogLines
-	for l.ring.count > LogLines {
-		l.ring.drop()
-	}
+	l.queue.maxLines = LogLines
+	l.queue.trim()
 	if l.ended {
-		l.ring.compact()
+		l.queue.compact()
 	}
 }
 
@@ -121,8 +108,8 @@ func (l *Log) Subscribe() *Subscription {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.follow++
-	l.ring.maxLines = followedLines
-	return &Subscription{log: l, cursor: l.next - uint64(min(l.ring.count, LogLines))} //nolint:gosec // a count of lines
+	l.queue.maxLines = followedLines
+	return &Subscription{log: l, cursor: l.next - uint64(min(len(l.queue.lines()), LogLines))} //nolint:gosec // a count of lines
 }
 
 // SubscribeAfter resumes where another subscription to the same log was: after its
@@ -167,12 +154,12 @@ func (s *Subscription) take() (lines []Line, lost int, wake <-chan struct{}, err
 	if s.closed {
 		return nil, 0, nil, ErrSubscriptionClosed
 	}
-	if oldest := l.next - uint64(l.ring.count); s.cursor < oldest { //nolint:gosec // a count of lines
+	oldest := l.next - uint64(len(l.queue.lines()))
+	if s.cursor < oldest {
 		lost = int(oldest - s.cursor) //nolint:gosec // a count of lines
 		s.cursor = oldest
 	}
-	behind := int(l.next - s.cursor) //nolint:gosec // a count of lines
-	if behind == 0 {
+	if s.cursor == l.next {
 		if l.ended {
 			return nil, 0, nil, io.EOF
 		}
@@ -181,11 +168,7 @@ func (s *Subscription) take() (lines []Line, lost int, wake <-chan struct{}, err
 		}
 		return nil, 0, l.wake, nil
 	}
-	lines = make([]Line, 0, min(behind, nextLines))
-	l.ring.each(l.ring.count-behind, func(text []byte, line ringLine) bool {
-		lines = append(lines, Line{Stream: streamNames[line.tag], Text: string(text), At: line.at})
-		return len(lines) < cap(lines)
-	})
+	lines = slices.Clone(l.queue.lines()[s.cursor-oldest : min(s.cursor+nextLines, l.next)-oldest])
 	s.cursor += uint64(len(lines))
 	return lines, lost, nil, nil
 }

@@ -15,7 +15,7 @@ func (l *Log) pushTest(texts ...string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, text := range texts {
-		l.push([]byte(text), 0)
+		l.push(Line{Stream: StdoutName, Text: text})
 	}
 	l.signal()
 }
@@ -137,13 +137,13 @@ func TestLogShrinksWhenNobodyFollows(t *testing.T) {
 	l.pushTest(numbered(0, 5000)...)
 	s.Close()
 	s.Close()
-	if l.ring.count != 5000 {
-		t.Errorf("%d lines for the other follower", l.ring.count)
+	if len(l.queue.lines()) != 5000 {
+		t.Errorf("%d lines for the other follower", len(l.queue.lines()))
 	}
 	l.end()
 	other.Close()
-	if l.ring.count != LogLines || l.Size() > LogLines*(16+16) {
-		t.Errorf("%d lines in %d bytes", l.ring.count, l.Size())
+	if len(l.queue.lines()) != LogLines || l.Size() > LogLines*(40+16) {
+		t.Errorf("%d lines in %d bytes", len(l.queue.lines()), l.Size())
 	}
 	if lines := l.Lines(); lines[0].Text != "line 4000" {
 		t.Errorf("first line %v", lines[0])

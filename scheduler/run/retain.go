@@ -14,7 +14,7 @@ const retainedBytes = 32 << 20
 type retention struct {
 	headLines int // still to be kept at the beginning
 	head      []byte
-	tail      lineRing
+	tail      lineQueue
 	discarded int
 	open      bool // the last line had no newline
 }
@@ -23,12 +23,12 @@ func newRetention(saveLimit int) retention {
 	head := saveLimit / 2
 	return retention{
 		headLines: head,
-		tail:      lineRing{maxLines: saveLimit - head, maxBytes: retainedBytes / 2},
+		tail:      lineQueue{maxLines: saveLimit - head, maxBytes: retainedBytes / 2},
 	}
 }
 
 // add takes a line without its newline; terminated says whether it had one.
-func (r *retention) add(line []byte, terminated bool) {
+func (r *retention) add(line string, terminated bool) {
 	r.open = !terminated
 	if r.tail.maxLines <= 0 {
 		r.discarded++
@@ -40,28 +40,25 @@ func (r *retention) add(line []byte, terminated bool) {
 		return
 	}
 	r.headLines = 0 // the beginning ends at the first line that did not fit
-	r.discarded += r.tail.push(line, 0)
+	r.discarded += r.tail.push(Line{Text: line})
 }
-
-// size returns the number of retained bytes.
-func (r *retention) size() int { return len(r.head) + r.tail.used() + r.tail.count }
 
 // text joins what was retained.
 func (r *retention) text() string {
-	if len(r.head) == 0 && r.tail.count == 0 {
+	tail := r.tail.lines()
+	if len(r.head) == 0 && len(tail) == 0 {
 		return ""
 	}
 	var b strings.Builder
-	b.Grow(r.size() + 64)
+	b.Grow(len(r.head) + r.tail.bytes + len(tail) + 64)
 	b.Write(r.head)
-	if r.discarded > 0 && r.tail.count > 0 {
+	if r.discarded > 0 {
 		fmt.Fprintf(&b, "[... %d lines dropped ...]\n", r.discarded)
 	}
-	r.tail.each(0, func(line []byte, _ ringLine) bool {
-		b.Write(line)
+	for _, line := range tail {
+		b.WriteString(line.Text)
 		b.WriteByte('\n')
-		return true
-	})
+	}
 	if r.open {
 		return strings.TrimSuffix(b.String(), "\n")
 	}

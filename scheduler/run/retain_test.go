@@ -11,7 +11,7 @@ import (
 func retained(limit int, lines []string, open bool) Stream {
 	r := newRetention(limit)
 	for i, line := range lines {
-		r.add([]byte(line), !open || i < len(lines)-1)
+		r.add(line, !open || i < len(lines)-1)
 	}
 	return Stream{Captured: true, Text: r.text(), Discarded: r.discarded}
 }
@@ -71,12 +71,12 @@ func TestRetentionKeepsBothEnds(t *testing.T) {
 
 func TestRetentionBoundsBytes(t *testing.T) {
 	r := newRetention(4096)
-	line := []byte(strings.Repeat("x", 1<<20))
+	line := strings.Repeat("x", 1<<20)
 	const lines = 100
 	for range lines {
 		r.add(line, true)
 	}
-	if n := len(r.head) + len(r.tail.buf); n > 2*retainedBytes {
+	if n := len(r.head) + r.tail.bytes; n > retainedBytes {
 		t.Errorf("%d bytes held, the limit is %d", n, retainedBytes)
 	}
 	text := r.text()
@@ -91,7 +91,7 @@ func TestRetentionBoundsBytes(t *testing.T) {
 func TestRetentionKeepsOneLineOfAnyLength(t *testing.T) {
 	r := newRetention(10)
 	line := strings.Repeat("x", retainedBytes)
-	r.add([]byte(line), true)
+	r.add(line, true)
 	if text := r.text(); text != line+"\n" {
 		t.Errorf("%d bytes retained of a line of %d", len(text), len(line))
 	}

@@ -36,22 +36,6 @@ func exitOfState(state *os.ProcessState, _ int64) exit {
 // SignalName returns "unknown": Windows has no signals.
 func SignalName(int) string { return "unknown" }
 
-// pump reads the stream to its end, or until it is cut.
-func (s *stream) pump() {
-	defer s.finish()
-	defer s.file.Close()
-	chunk := make([]byte, chunkSize)
-	for {
-		n, err := s.file.Read(chunk)
-		if n > 0 {
-			s.take(chunk[:n])
-		}
-		if err != nil {
-			return
-		}
-	}
-}
-
 // program returns the file to execute.
 func (s *Spec) program() (string, error) {
 	if err := s.check(); err != nil {

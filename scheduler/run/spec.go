@@ -78,11 +78,13 @@ const (
 	StderrName = "stderr"
 )
 
-// Line is one captured line, as live viewers see it.
+var streamNames = [...]string{StdoutName, StderrName}
+
+// Line is one captured line. Its JSON form is stored, and sent to other nodes.
 type Line struct {
-	Stream string // stdout or stderr
-	Text   string // without newline; valid UTF-8
-	At     int64  // when it was read, in milliseconds since 1970
+	Stream string `json:"s"`           // StdoutName or StderrName
+	Text   string `json:"t"`           // without newline; valid UTF-8
+	At     int64  `json:"a,omitempty"` // when it was read, in milliseconds since 1970; 0: not known
 }
 
 // Result describes how a run ended.

@@ -13,7 +13,8 @@ import (
 )
 
 const (
-	// chunkSize is what a stream reads at once: as much as a pipe holds.
+	// A stream reads between minChunk and chunkSize bytes at once. The latter is what a pipe holds.
+	minChunk  = 256
 	chunkSize = 64 << 10
 
 	// keepPending is the largest buffer for an unfinished line that is kept for the
@@ -28,16 +29,12 @@ const (
 	warnLines = 20
 )
 
-// Buffers shared by all runs: for reading, and for the lines to be re-emitted.
-var (
-	chunks   = sync.Pool{New: func() any { return new([chunkSize]byte) }}
-	emission = sync.Pool{New: func() any { return new([]byte) }}
-)
+// emission holds buffers for the lines to be re-emitted.
+var emission = sync.Pool{New: func() any { return new([]byte) }}
 
 // stream captures one stream of one run. Its pump reads the pipe.
 type stream struct {
 	name   string
-	tag    uint8 // index in streamNames
 	job    string
 	format string // of the prefix
 	max    int    // bytes per line; 0: no limit
@@ -53,6 +50,7 @@ type stream struct {
 	pending  []byte // an unfinished line
 	skipping bool   // within a line that is too long
 	scratch  []byte // for decoding
+	readAt   int64  // of the newest chunk, see Line.At
 
 	// Guarded by log.mu, since a run may end while a Write is stuck.
 	retained retention
@@ -64,7 +62,6 @@ type stream struct {
 func newStream(spec *Spec, tag uint8, p *Process) *stream {
 	return &stream{
 		name:     streamNames[tag],
-		tag:      tag,
 		job:      spec.JobName,
 		format:   spec.StreamPrefix,
 		max:      max(0, spec.MaxLineLength),
@@ -76,8 +73,30 @@ func newStream(spec *Spec, tag uint8, p *Process) *stream {
 	}
 }
 
+// pump reads the stream to its end, or until it is cut. Its buffer follows the size of the reads, so that a
+// quiet stream costs little more than its goroutine.
+func (s *stream) pump() {
+	defer s.finish()
+	for chunk := make([]byte, minChunk); ; {
+		n, err := s.file.Read(chunk)
+		switch {
+		case errors.Is(err, os.ErrDeadlineExceeded):
+			go abandon(s.file) // ends as soon as the pipe is handed over
+			return
+		case err != nil:
+			s.file.Close()
+			return
+		}
+		s.take(chunk[:n])
+		if n == len(chunk) && n < chunkSize || n < len(chunk)/16 && len(chunk) > minChunk {
+			chunk = make([]byte, min(max(4*n, minChunk), chunkSize))
+		}
+	}
+}
+
 // take handles one chunk: lines first, then their re-emission in one Write.
 func (s *stream) take(b []byte) {
+	s.readAt = time.Now().UnixMilli()
 	out := emission.Get().(*[]byte)
 	*out = s.feed((*out)[:0], b)
 	s.emit(out)
@@ -143,8 +162,9 @@ func (s *stream) line(out, text []byte, terminated bool) []byte {
 		text = s.scratch
 	}
 	if !s.detached {
-		s.retained.add(text, terminated)
-		s.log.push(text, s.tag)
+		line := Line{Stream: s.name, Text: string(text), At: s.readAt}
+		s.retained.add(line.Text, terminated)
+		s.log.push(line)
 	}
 	if s.out == nil || s.outErr != nil {
 		return out
