@@ -71,6 +71,7 @@ func tellsExit(t *testing.T) bool {
 }
 
 func TestAdoptCapturesWhatWasWrittenSince(t *testing.T) {
+	t.Parallel()
 	spec, id := orphan(t, `until [ -e alone ]; do sleep 0.01; done
 		echo while alone; echo error >&2; touch written
 		until [ -e go ]; do sleep 0.01; done
@@ -103,6 +104,7 @@ func TestAdoptCapturesWhatWasWrittenSince(t *testing.T) {
 }
 
 func TestAdoptFindsOutputOfTheSession(t *testing.T) {
+	t.Parallel()
 	spec, id := orphan(t, `(until [ -e go ]; do sleep 0.01; done; echo of a child) & exec >/dev/null; wait`)
 	p := Adopt(spec, id)
 	touch(t, spec.Dir, "go")
@@ -112,6 +114,7 @@ func TestAdoptFindsOutputOfTheSession(t *testing.T) {
 }
 
 func TestAdoptedRunIsCancelled(t *testing.T) {
+	t.Parallel()
 	spec, id := orphan(t, `sleep 600 & sleep 600`)
 	p := Adopt(spec, id)
 	p.Cancel()
@@ -121,6 +124,7 @@ func TestAdoptedRunIsCancelled(t *testing.T) {
 }
 
 func TestAdoptedRunKeepsItsTimeLimit(t *testing.T) {
+	t.Parallel()
 	spec, id := orphan(t, `touch begun; sleep 600`)
 	awaitFile(t, spec.Dir, "begun")
 	spec.ExecutionTimeout = sinceBoot() - id.Before // over since it began

@@ -75,15 +75,14 @@ func (p *Process) awaitGroup() {
 // drain waits up to DrainWait for the streams, and then cuts them. It returns a note for each cut stream.
 func (p *Process) drain() (notes []string) {
 	defer p.awaitGroup() // the run can be cancelled until it is over
-	grace := time.NewTimer(DrainWait)
-	defer grace.Stop()
+	grace := time.After(DrainWait)
 	for _, s := range p.streams {
 		if s == nil {
 			continue
 		}
 		select {
 		case <-s.done:
-		case <-grace.C:
+		case <-grace:
 			p.awaitGroup() // capture what it writes while it terminates
 			return p.cut()
 		}

@@ -1,10 +1,10 @@
 package run
 
 import (
-	"io"
-	"os"
 	"sync"
 	"time"
+
+	"github.com/hashicorp/go-hclog"
 
 	"github.com/yacron2/yacron2/scheduler/run/cgroup"
 )
@@ -103,45 +103,6 @@ func (p *Process) limit(timeout time.Duration) {
 	p.mu.Lock() // the run may be over before the timer is set
 	defer p.mu.Unlock()
 	p.limitTimer = time.AfterFunc(timeout-time.Since(p.result.StartedAt), p.timeout)
-}
-
-// prepare makes the standard files of the child and the captured streams.
-func (p *Process) prepare(l *launch) error {
-	if errNull != nil {
-		return errNull
-	}
-	l.files = [...]*os.File{null, null, null}
-	if l.spec.Input != "" {
-		if err := l.feed(l.spec.Input); err != nil {
-			return err
-		}
-	}
-	for tag, captured := range [...]bool{l.spec.CaptureStdout, l.spec.CaptureStderr} {
-		if streamNames[tag] == StderrName && l.spec.MergeStderr {
-			l.files[2] = l.files[1]
-			continue
-		}
-		if captured {
-			s := newStream(l.spec, uint8(tag), p)
-			if err := l.capture(1+tag, s); err != nil {
-				return err
-			}
-			p.streams[tag] = s
-			continue
-		}
-		if f, ok := l.spec.output(uint8(tag)).(*os.File); ok && f != nil && int(f.Fd()) >= 0 { // not closed
-			l.files[1+tag] = f
-		}
-	}
-	return p.prepareLimits(l)
-}
-
-// output returns where a stream is re-emitted to.
-func (s *Spec) output(tag uint8) io.Writer {
-	if streamNames[tag] == StderrName {
-		return s.Stderr
-	}
-	return s.Stdout
 }
 
 // fail ends a run that was not started.
@@ -244,4 +205,16 @@ func (p *Process) finish(e exit, notes []string) {
 	r.Notes = append(r.Notes, notes...)
 	p.log.end()
 	close(p.done)
+}
+
+// logger is an hclog.Logger that may be nil.
+type logger struct {
+	hclog.Logger
+	job string
+}
+
+func (l logger) warn(text string, args ...any) {
+	if l.Logger != nil {
+		l.Warn(text, append([]any{"job", l.job}, args...)...)
+	}
 }

@@ -18,6 +18,45 @@ type launch struct {
 // numbers above those of the child's files.
 var null, errNull = os.OpenFile(os.DevNull, os.O_RDWR, 0)
 
+// prepare makes the standard files of the child and the captured streams.
+func (p *Process) prepare(l *launch) error {
+	if errNull != nil {
+		return errNull
+	}
+	l.files = [...]*os.File{null, null, null}
+	if l.spec.Input != "" {
+		if err := l.feed(l.spec.Input); err != nil {
+			return err
+		}
+	}
+	for tag, captured := range [...]bool{l.spec.CaptureStdout, l.spec.CaptureStderr} {
+		if streamNames[tag] == StderrName && l.spec.MergeStderr {
+			l.files[2] = l.files[1]
+			continue
+		}
+		if captured {
+			s := newStream(l.spec, uint8(tag), p)
+			if err := l.capture(1+tag, s); err != nil {
+				return err
+			}
+			p.streams[tag] = s
+			continue
+		}
+		if f, ok := l.spec.output(uint8(tag)).(*os.File); ok && f != nil && int(f.Fd()) >= 0 { // not closed
+			l.files[1+tag] = f
+		}
+	}
+	return p.prepareLimits(l)
+}
+
+// output returns where a stream is re-emitted to.
+func (s *Spec) output(tag uint8) io.Writer {
+	if streamNames[tag] == StderrName {
+		return s.Stderr
+	}
+	return s.Stdout
+}
+
 // capture makes file i the write end of a pipe that s reads.
 func (l *launch) capture(i int, s *stream) error {
 	r, w, err := newPipe()

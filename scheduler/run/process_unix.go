@@ -3,9 +3,14 @@
 package run
 
 import (
+	"os"
 	"runtime"
+	"strconv"
+	"sync"
 	"syscall"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 // exitOf converts the result of wait4. floor is the peak memory of this process at the start
@@ -57,3 +62,37 @@ func (s *Spec) attributes() *syscall.SysProcAttr {
 	}
 	return attr
 }
+
+// SignalName returns the name of a signal, such as SIGKILL; "unknown" if it has none.
+func SignalName(number int) string {
+	if name := unix.SignalName(syscall.Signal(number)); name != "" {
+		return name
+	}
+	return "unknown"
+}
+
+func (c *child) terminateGroup() {
+	_ = c.signal(syscall.SIGTERM) // the group may be empty
+	_ = c.signal(syscall.SIGCONT) // a stopped process does not handle SIGTERM
+}
+
+func (c *child) killGroup() { _ = c.signal(syscall.SIGKILL) }
+
+// setNice sets the priority of a process group.
+func setNice(pgid, nice int) error { return syscall.Setpriority(syscall.PRIO_PGRP, pgid, nice) }
+
+// closeInherited marks the descriptors that this process was itself started with, apart
+// from the standard ones, to be closed in every job. Go opens its own that way.
+var closeInherited = sync.OnceFunc(func() {
+	dir, err := os.Open("/dev/fd")
+	if err != nil {
+		return
+	}
+	defer dir.Close()
+	names, _ := dir.Readdirnames(-1)
+	for _, name := range names {
+		if fd, err := strconv.Atoi(name); err == nil && fd > syscall.Stderr {
+			syscall.CloseOnExec(fd)
+		}
+	}
+})
