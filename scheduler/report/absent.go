@@ -14,12 +14,11 @@ func (none) String() string                          { return "None" }
 func (none) GetAttribute(string) (*exec.Value, bool) { return exec.AsValue(undefined(nil)), true }
 func (none) GetItem(any) (*exec.Value, bool)         { return exec.AsValue(undefined(nil)), true }
 func (none) MarshalJSON() ([]byte, error)            { return []byte("null"), nil }
-func (undefined) String() string                     { return "" }
-func (undefined) GetAttribute(string) (*exec.Value, bool) {
-	return exec.AsValue(undefined(nil)), true
-}
-func (undefined) GetItem(any) (*exec.Value, bool) { return exec.AsValue(undefined(nil)), true }
-func (undefined) MarshalJSON() ([]byte, error)    { return []byte("null"), nil }
+
+func (undefined) String() string                          { return "" }
+func (undefined) GetAttribute(string) (*exec.Value, bool) { return exec.AsValue(undefined(nil)), true }
+func (undefined) GetItem(any) (*exec.Value, bool)         { return exec.AsValue(undefined(nil)), true }
+func (undefined) MarshalJSON() ([]byte, error)            { return []byte("null"), nil }
 
 // variables are the attributes of a map by name; one that is missing is undefined.
 type variables map[string]string
@@ -49,14 +48,10 @@ func isUndefined(v *exec.Value) bool {
 // adapt makes the engine's filters and tests recognise none and undefined.
 func adapt(filters *exec.FilterSet, tests *exec.TestSet) {
 	for _, name := range []string{"default", "d", "tojson"} {
-		original, ok := filters.Get(name)
-		if !ok {
-			continue
-		}
-		plain := name == "tojson"
+		original, _ := filters.Get(name) // all are built in
 		filters.Update(exec.NewFilterSet(map[string]exec.FilterFunction{
 			name: func(e *exec.Evaluator, in *exec.Value, params *exec.VarArgs) *exec.Value {
-				if isUndefined(in) || plain && isNone(in) {
+				if isUndefined(in) || name == "tojson" && isNone(in) {
 					in = exec.AsValue(nil)
 				}
 				return original(e, in, params)

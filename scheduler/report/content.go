@@ -5,12 +5,7 @@ import (
 	"strings"
 	"sync"
 	"time"
-	"unicode/utf8"
 )
-
-// maxText is how much output of each stream templates get, in bytes. Few servers accept
-// more.
-const maxText = 1 << 20
 
 // The default templates.
 const (
@@ -51,8 +46,8 @@ func (r *Report) variables() templateData {
 		"grouped":     orNil(len(r.Group), len(r.Group) > 0),
 		"fail_reason": orNil(r.FailReason, r.FailReason != ""),
 		"exit_code":   nil,
-		"stdout":      r.Stdout.variable(),
-		"stderr":      r.Stderr.variable(),
+		"stdout":      orNil(r.Stdout.plain(), r.Stdout.Captured),
+		"stderr":      orNil(r.Stderr.plain(), r.Stderr.Captured),
 		"environment": orNil(environ(r.Environ), r.Environ != nil),
 		"run_id":      r.RunID,
 		"report_id":   r.ID(),
@@ -102,74 +97,26 @@ func environ(entries []string) variables {
 	return v
 }
 
-func (o Output) variable() any { return orNil(o.plain(), o.Captured) }
-
-// plain returns the text without control sequences, and without its middle if it is
-// too long.
-func (o Output) plain() string { return shorten(stripANSI(o.Text), maxText) }
-
-// shorten replaces the middle of a text of more than limit bytes by a note.
-func shorten(text string, limit int) string {
-	if len(text) <= limit {
-		return text
-	}
-	head, tail := text[:limit/2], text[len(text)-limit/2:]
-	for len(head) > 0 && !utf8.RuneStart(text[len(head)]) {
-		head = head[:len(head)-1]
-	}
-	for len(tail) > 0 && !utf8.RuneStart(tail[0]) {
-		tail = tail[1:]
-	}
-	return fmt.Sprintf("%s\n[... %d bytes left out ...]\n%s", head, len(text)-len(head)-len(tail), tail)
-}
-
-// fit composes a message with as much of a text as fits. It begins with limit bytes.
-func fit(text string, limit int, fits func(message string) bool, compose func(text string) string) string {
-	for ; ; limit = limit * 9 / 10 {
-		if message := compose(shorten(text, limit)); limit == 0 || fits(message) {
-			return message
-		}
-	}
-}
-
-// first returns the first n characters of text, and whether there were more.
-func first(text string, n int) (string, bool) {
-	for i := range text {
-		if n == 0 {
-			return text[:i], true
-		}
-		n--
-	}
-	return text, false
-}
-
 // defaults holds the default templates, because compiling one takes far longer than rendering it.
 var defaults = map[string]func() (*compiledTemplate, error){
 	defaultSubject: sync.OnceValues(func() (*compiledTemplate, error) { return compile(defaultSubject) }),
 	defaultBody:    sync.OnceValues(func() (*compiledTemplate, error) { return compile(defaultBody) }),
 }
 
-func compileCached(source string) (*compiledTemplate, error) {
-	if cached := defaults[source]; cached != nil {
-		return cached()
-	}
-	return compile(source)
-}
-
 // templateData renders the templates of one report with its variables.
 type templateData map[string]any
 
 // text renders a template, or the default one in its place.
-func (w templateData) text(template *string, standard string) (string, error) {
-	source := standard
+func (w templateData) text(template *string, standard string) (text string, err error) {
+	var compiled *compiledTemplate
 	if template != nil {
-		source = *template
+		compiled, err = compile(*template)
+	} else {
+		compiled, err = defaults[standard]()
 	}
-	compiled, err := compileCached(source)
-	if err != nil {
-		return "", fmt.Errorf("template: %w", err)
+	if err == nil {
+		text, err = compiled.render(w)
 	}
-	text, err := compiled.render(w)
 	if err != nil {
 		return "", fmt.Errorf("template: %w", err)
 	}
@@ -183,5 +130,3 @@ func (w templateData) message(subjectTemplate, bodyTemplate *string) (subject, b
 	}
 	return oneLine(subject), body, err
 }
-
-func oneLine(text string) string { return strings.Join(strings.Fields(text), " ") }

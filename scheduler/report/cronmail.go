@@ -43,18 +43,17 @@ func sendmailPath() string {
 	return ""
 }
 
-func (c *CronMail) prepare(r *Reporter, report *Report, secrets []string) (sender, error) {
+func (c *CronMail) prepare(o *outgoing) (sender, error) {
+	report := o.report
 	if report.Stdout.Text == "" {
 		return nil, nil
 	}
 	subject := c.subject(report)
 	if program := sendmailPath(); program != "" {
-		spec := c.sendmail(program, report, subject)
-		spec.ExecutionTimeout, spec.KillTimeout = r.limits.shell, r.limits.kill
-		return execution(spec), nil
+		return o.commandSender(c.sendmail(program, report, subject)), nil
 	}
 	if c.Server == nil {
-		r.cfg.Logger.Info("output is not mailed: this machine has no sendmail", "job", report.Job, "run", report.RunID)
+		o.reporter.cfg.Logger.Info("output is not mailed: this machine has no sendmail", "job", report.Job, "run", report.RunID)
 		return nil, nil
 	}
 	// A remote server cannot deliver to local account names.
@@ -67,7 +66,7 @@ func (c *CronMail) prepare(r *Reporter, report *Report, secrets []string) (sende
 		server.From = c.From
 	}
 	server.HTML = strings.HasPrefix(c.ContentType, "text/html")
-	return server.transfer(r, report, subject, report.Stdout.Text, secrets)
+	return server.transfer(o, subject, report.Stdout.Text)
 }
 
 // subject is cron's: the account, the host and the command.
@@ -81,10 +80,9 @@ func (c *CronMail) subject(report *Report) string {
 // are in the headers, so that nothing from a crontab is an argument but a checked sender.
 func (c *CronMail) sendmail(program string, report *Report, subject string) run.Spec {
 	spec := run.Spec{
-		JobName: report.Job,
-		Argv:    []string{program, "-FCronDaemon", "-i", "-B8BITMIME", "-oem", "-t"},
-		Env:     []string{"PATH=/usr/sbin:/usr/bin:/sbin:/bin", "HOME=" + c.Home, "LOGNAME=" + c.Login, "USER=" + c.Login},
-		Dir:     "/",
+		Argv: []string{program, "-FCronDaemon", "-i", "-B8BITMIME", "-oem", "-t"},
+		Env:  []string{"PATH=/usr/sbin:/usr/bin:/sbin:/bin", "HOME=" + c.Home, "LOGNAME=" + c.Login, "USER=" + c.Login},
+		Dir:  "/",
 	}
 	if c.From != "" {
 		spec.Argv = append(spec.Argv, "-f", c.From)

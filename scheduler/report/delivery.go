@@ -8,14 +8,14 @@ import (
 // delivery is one reporter of one hook.
 type delivery struct {
 	kind string // the reporter's name in the configuration
-	lane string // the queue key. It may contain secrets: do not log it
+	lane string // the queue key. It may contain sources: do not log it
 	// group identifies the receivers for Hooks.Group; "" if reports to them are never grouped.
-	group   string
-	ordered bool // reports in the lane are sent one at a time
-	// secrets are resolved once per report, passed to prepare, and redacted from errors.
-	secrets []Secret
+	group string
+	width int // how many reports in the lane are sent concurrently; 0 is laneWidth
+	// sources are resolved once per report into outgoing.secrets, and redacted from errors.
+	sources []Secret
 	// prepare renders the report and returns its sender; nil if there is nothing to send.
-	prepare func(r *Reporter, report *Report, secrets []string) (sender, error)
+	prepare func(*outgoing) (sender, error)
 }
 
 // sender makes one delivery attempt and returns the receiver's response, if any.
@@ -27,16 +27,16 @@ func (h *Hooks) deliveries(job string) (all []delivery) {
 		return nil
 	}
 	if m := h.Mail; m != nil {
-		all = append(all, delivery{kind: "mail", lane: m.address(), group: m.address() + "\x00" + m.To, secrets: m.secrets(), prepare: m.prepare})
+		all = append(all, delivery{kind: "mail", lane: m.address(), group: m.address() + "\x00" + m.To, sources: m.secrets(), prepare: m.prepare})
 	}
 	if s := h.Sentry; s != nil {
-		all = append(all, delivery{kind: "sentry", lane: s.DSN.key(), secrets: []Secret{s.DSN}, prepare: s.prepare})
+		all = append(all, delivery{kind: "sentry", lane: s.DSN.key(), sources: []Secret{s.DSN}, prepare: s.prepare})
 	}
 	if s := h.Shell; s != nil {
 		all = append(all, delivery{kind: "shell", lane: job, group: s.Line + "\x00" + strings.Join(s.Argv, "\x00"), prepare: s.prepare})
 	}
 	if w := h.Webhook; w != nil {
-		all = append(all, delivery{kind: "webhook", lane: w.URL.key(), group: w.URL.key(), secrets: w.secrets(), prepare: w.prepare})
+		all = append(all, delivery{kind: "webhook", lane: w.URL.key(), group: w.URL.key(), sources: w.secrets(), prepare: w.prepare})
 	}
 	if h.Slack != nil {
 		all = append(all, service("slack", slackMessage, h.Slack.URL))
@@ -57,34 +57,10 @@ func (h *Hooks) deliveries(job string) (all []delivery) {
 	}
 	if c := h.Healthchecks; c != nil {
 		// A start that arrived after its end would look like a run that never finishes.
-		all = append(all, delivery{kind: "healthchecks", lane: c.URL.key(), ordered: true, secrets: []Secret{c.URL}, prepare: preparePing})
+		all = append(all, delivery{kind: "healthchecks", lane: c.URL.key(), width: 1, sources: []Secret{c.URL}, prepare: preparePing})
 	}
 	if c := h.CronMail; c != nil {
-		all = append(all, delivery{kind: "cron mail", secrets: c.Server.secrets(), prepare: c.prepare})
+		all = append(all, delivery{kind: "cron mail", sources: c.Server.secrets(), prepare: c.prepare})
 	}
 	return all
-}
-
-// outgoing is one report on its way to one destination.
-type outgoing struct {
-	delivery
-	report   *Report
-	resolved []string // the values of secrets; "" for those that are not set
-	send     sender   // nil if there is nothing to send
-	made     int      // attempts
-}
-
-// render resolves the secrets and prepares the report. The result is never nil.
-func (r *Reporter) render(d delivery, report *Report) (o *outgoing, err error) {
-	o = &outgoing{delivery: d, report: report, resolved: make([]string, len(d.secrets))}
-	if err := r.ctx.Err(); err != nil { // Stop is abandoning the queue
-		return o, err
-	}
-	for i, secret := range d.secrets {
-		if o.resolved[i], err = secret.Resolve(); err != nil && secret.IsSet() {
-			return o, err
-		}
-	}
-	o.send, err = d.prepare(r, report, o.resolved)
-	return o, err
 }

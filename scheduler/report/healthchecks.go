@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
-	"unicode/utf8"
 )
 
 // Healthchecks pings a check on healthchecks.io, or a compatible server, when a run starts and ends. The
@@ -19,8 +18,9 @@ type Healthchecks struct {
 // maxPing limits the output in a ping, in bytes. Servers keep at least the first 10,000.
 const maxPing = 9000
 
-func preparePing(r *Reporter, report *Report, secrets []string) (sender, error) {
-	address, err := pingAddress(secrets[0], report)
+func preparePing(o *outgoing) (sender, error) {
+	report := o.report
+	address, err := pingAddress(o.secrets[0], report)
 	if err != nil {
 		return nil, err
 	}
@@ -31,10 +31,7 @@ func preparePing(r *Reporter, report *Report, secrets []string) (sender, error) 
 			return nil, err
 		}
 	}
-	send := r.httpSender(httpRequest{
-		method: method, url: address, contentType: "text/plain; charset=utf-8",
-		body: printable(body), id: report.ID(), timeout: serviceTimeout, repeatable: true,
-	})
+	send := o.httpSender(httpRequest{method: method, url: address, contentType: "text/plain; charset=utf-8", body: printable(body), repeatable: true})
 	return func(ctx context.Context) (string, error) {
 		answer, err := send(ctx)
 		if t, ok := errors.AsType[*temporary](err); ok && report.Hook == OnStart {
@@ -75,10 +72,7 @@ func withLastOutput(report *Report) *Report {
 	for _, o := range []*Output{&out.Stdout, &out.Stderr} {
 		text := o.plain()
 		if len(text) > room {
-			text = text[len(text)-room:]
-			for text != "" && !utf8.RuneStart(text[0]) {
-				text = text[1:]
-			}
+			text = lastBytes(text, room)
 			if _, rest, more := strings.Cut(text, "\n"); more && rest != "" {
 				text = rest
 			}

@@ -1,116 +1,110 @@
 package report
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
+	"fmt"
 	"io"
 	"net"
 	"net/http"
 	"net/http/httptrace"
 	"net/url"
+	"strconv"
 	"strings"
 	"time"
 	"unicode/utf8"
 )
 
-// maxRedirects is how many redirects one request follows.
-const maxRedirects = 5
-
-// maxAnswer is how many characters of an error answer get into the log.
-const maxAnswer = 1024
-
-// showAnswer is a context key that requests the body of successful responses too.
-type showAnswer struct{}
+const (
+	maxRedirects = 5                // of one request
+	maxAnswer    = 1024             // characters of an error response that are logged
+	httpTimeout  = 10 * time.Second // of one request
+)
 
 // httpRequest is a report encoded for an HTTP receiver.
 type httpRequest struct {
-	method, url string
+	url         string
+	method      string // "" is POST
 	contentType string
 	headers     []Header // override all others
 	body        string
-	id          string // sent as Idempotency-Key; "": none
-	timeout     time.Duration
-	repeatable  bool // the receiver deduplicates requests
+	timeout     time.Duration // 0 is httpTimeout
+	noID        bool          // do not send the report's ID as Idempotency-Key
+	repeatable  bool          // the receiver deduplicates requests
 }
 
-func (r *Reporter) httpSender(q httpRequest) sender {
+// httpSender returns a sender whose answer is the status and the beginning of the body.
+func (o *outgoing) httpSender(q httpRequest) sender {
 	return func(ctx context.Context) (string, error) {
-		ctx, cancel := context.WithTimeout(ctx, q.timeout)
+		ctx, cancel := context.WithTimeout(ctx, cmp.Or(q.timeout, httpTimeout))
 		defer cancel()
-		req, err := http.NewRequestWithContext(ctx, q.method, q.url, strings.NewReader(q.body))
+		req, err := o.newRequest(ctx, q)
 		if err != nil {
 			return "", errors.New("the url or the method is not valid") // the error would show it
 		}
-		req.Header.Set("Content-Type", q.contentType)
-		req.Header.Set("User-Agent", r.userAgent())
-		if q.id != "" {
-			req.Header.Set("Idempotency-Key", q.id)
+		resp, err := o.reporter.exchange(req, q.repeatable)
+		if err != nil {
+			return "", err
 		}
-		for _, h := range q.headers {
-			if strings.EqualFold(h.Name, "Host") {
-				req.Host = h.Value
-				continue
-			}
-			req.Header.Set(h.Name, h.Value)
+		defer resp.Body.Close()
+		text := ""
+		if resp.StatusCode >= 300 || o.wantAnswer {
+			data, _ := io.ReadAll(io.LimitReader(resp.Body, utf8.UTFMax*maxAnswer)) // a partial body is useful too
+			text = first(string(data), maxAnswer)
 		}
-		if user := req.URL.User; user != nil && req.Header.Get("Authorization") == "" {
-			password, _ := user.Password()
-			req.SetBasicAuth(user.Username(), password)
-		}
-		return r.do(req, q.repeatable)
+		answer := strings.TrimSuffix(resp.Status+": "+strings.TrimSpace(text), ": ")
+		return answer, refusal(resp, answer, q.repeatable)
 	}
+}
+
+func (o *outgoing) newRequest(ctx context.Context, q httpRequest) (*http.Request, error) {
+	req, err := http.NewRequestWithContext(ctx, cmp.Or(q.method, http.MethodPost), q.url, strings.NewReader(q.body))
+	if err != nil {
+		return nil, err
+	}
+	req.Header.Set("Content-Type", q.contentType)
+	req.Header.Set("User-Agent", o.reporter.userAgent())
+	if !q.noID {
+		req.Header.Set("Idempotency-Key", o.report.ID())
+	}
+	for _, h := range q.headers {
+		req.Header.Set(h.Name, h.Value)
+	}
+	req.Host = cmp.Or(req.Header.Get("Host"), req.Host) // net/http ignores the header
+	if user := req.URL.User; user != nil && req.Header.Get("Authorization") == "" {
+		password, _ := user.Password()
+		req.SetBasicAuth(user.Username(), password)
+	}
+	return req, nil
 }
 
 func (r *Reporter) userAgent() string { return strings.TrimSuffix("yacron2/"+r.cfg.Version, "/") }
 
-// do sends req and returns the response text, or an error if it was not accepted.
-func (r *Reporter) do(req *http.Request, repeatable bool) (string, error) {
-	resp, err := r.exchange(req)
-	if err != nil {
-		if repeatable {
-			err = &temporary{err: err}
-		}
-		return "", err
-	}
-	defer resp.Body.Close()
-	text := ""
-	if resp.StatusCode >= 300 || req.Context().Value(showAnswer{}) != nil {
-		data, _ := io.ReadAll(io.LimitReader(resp.Body, utf8.UTFMax*maxAnswer)) // a partial body is useful too
-		text, _ = first(string(data), maxAnswer)
-		text = strings.TrimSpace(text)
-	}
-	if err := refusal(resp, text, repeatable, time.Now()); err != nil {
-		return "", err
-	}
-	return strings.TrimSuffix(resp.Status+": "+text, ": "), nil
-}
-
 // exchange sends a request and follows redirects on the same host, with the same method,
 // headers and body. Any other redirect is returned as the response.
-func (r *Reporter) exchange(req *http.Request) (*http.Response, error) {
+func (r *Reporter) exchange(req *http.Request, repeatable bool) (*http.Response, error) {
 	for n := 0; ; n++ {
 		connected := false
 		trace := &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { connected = true }}
 		resp, err := r.http.RoundTrip(req.WithContext(httptrace.WithClientTrace(req.Context(), trace)))
 		if err != nil {
-			var certificate *tls.CertificateVerificationError
-			if !connected && !errors.As(err, &certificate) {
-				err = &temporary{err: err} // nothing was sent
+			_, untrusted := errors.AsType[*tls.CertificateVerificationError](err)
+			if repeatable || !connected && !untrusted { // a retry cannot cause a duplicate
+				err = &temporary{err: err}
 			}
 			return nil, err
 		}
 		next := redirect(req.URL, resp)
-		if next == nil || n == maxRedirects || req.GetBody == nil {
+		if next == nil || n == maxRedirects {
 			return resp, nil
 		}
 		resp.Body.Close()
 		req = req.Clone(req.Context())
 		req.URL = next
-		if req.Body, err = req.GetBody(); err != nil {
-			return nil, err
-		}
+		req.Body, _ = req.GetBody() // the body is a string
 	}
 }
 
@@ -147,4 +141,29 @@ func newTransport(roots *x509.CertPool) *http.Transport {
 		ForceAttemptHTTP2:      true,
 		MaxResponseHeaderBytes: 64 << 10,
 	}
+}
+
+// refusal turns the status of an HTTP response into an error, or nil.
+func refusal(resp *http.Response, answer string, repeatable bool) error {
+	err := errors.New("the server answered " + answer)
+	switch code := resp.StatusCode; {
+	case code < 300:
+		return nil
+	case code < 400:
+		return fmt.Errorf("the server answered %s, a redirect that is not followed", resp.Status)
+	case code == http.StatusTooManyRequests, code == http.StatusServiceUnavailable, repeatable && code >= 500:
+		return &temporary{err: err, after: retryAfter(resp.Header.Get("Retry-After"), time.Now()), minutes: repeatable && code == http.StatusTooManyRequests}
+	}
+	return err // after others, such as 504, the report may have arrived
+}
+
+// retryAfter reads the header of that name: seconds or a date.
+func retryAfter(value string, now time.Time) time.Duration {
+	if seconds, err := strconv.ParseUint(value, 10, 31); err == nil {
+		return time.Duration(seconds) * time.Second
+	}
+	if at, err := http.ParseTime(value); err == nil {
+		return max(0, at.Sub(now))
+	}
+	return 0
 }

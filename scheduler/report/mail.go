@@ -28,22 +28,22 @@ func (m *Mail) secrets() []Secret {
 	return []Secret{m.Password}
 }
 
-func (m *Mail) prepare(r *Reporter, report *Report, secrets []string) (sender, error) {
-	subject, body, err := report.variables().message(m.Subject, m.Body)
+func (m *Mail) prepare(o *outgoing) (sender, error) {
+	subject, body, err := o.report.variables().message(m.Subject, m.Body)
 	if err != nil {
 		return nil, err
 	}
-	if report.Success && strings.TrimSpace(body) == "" {
+	if o.report.Success && strings.TrimSpace(body) == "" {
 		return nil, nil
 	}
 	if m.HTML && m.Body == nil { // the default body is plain text
 		body = "<pre>" + html.EscapeString(body) + "</pre>\n"
 	}
-	return m.transfer(r, report, subject, body, secrets)
+	return m.transfer(o, subject, body)
 }
 
 // transfer composes the message and returns its sender.
-func (m *Mail) transfer(r *Reporter, report *Report, subject, body string, secrets []string) (sender, error) {
+func (m *Mail) transfer(o *outgoing, subject, body string) (sender, error) {
 	from, err := ParseAddresses(m.From)
 	if err != nil {
 		return nil, fmt.Errorf("from: %w", err)
@@ -57,8 +57,8 @@ func (m *Mail) transfer(r *Reporter, report *Report, subject, body string, secre
 	msg.ToMailAddress(to...)
 	msg.Subject(subject)
 	msg.SetDateWithValue(time.Now().UTC())
-	msg.SetMessageIDWithValue(report.ID() + "@yacron2")
-	msg.SetUserAgent(r.userAgent())
+	msg.SetMessageIDWithValue(o.report.ID() + "@yacron2")
+	msg.SetUserAgent(o.reporter.userAgent())
 	msg.SetGenHeader("Auto-Submitted", "auto-generated") // keeps mailboxes from answering
 	kind := gomail.TypeTextPlain
 	if m.HTML {
@@ -66,7 +66,7 @@ func (m *Mail) transfer(r *Reporter, report *Report, subject, body string, secre
 	}
 	msg.SetBodyString(kind, body)
 
-	t := &mailTransfer{Mail: m, reporter: r, msg: msg}
+	t := &mailTransfer{Mail: m, reporter: o.reporter, msg: msg}
 	if t.from, err = msg.GetSender(false); err != nil {
 		return nil, err
 	}
@@ -74,7 +74,7 @@ func (m *Mail) transfer(r *Reporter, report *Report, subject, body string, secre
 		return nil, err
 	}
 	if m.Username != "" {
-		t.password = secrets[0]
+		t.password = o.secrets[0]
 	}
 	return t.send, nil
 }

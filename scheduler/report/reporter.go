@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"context"
 	"crypto/x509"
-	"errors"
 	"fmt"
 	"net/http"
 	"os"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -15,39 +15,22 @@ import (
 	"golang.org/x/time/rate"
 )
 
-// limits holds timeouts and retry delays. Tests shorten them.
+// limits holds the timeouts and retry delays that tests shorten.
 type limits struct {
-	report     time.Duration // one report, with its attempts and the pauses between them
 	pauses     [attempts - 1]time.Duration
 	mailPauses [attempts - 1]time.Duration // after a 4xx reply of a mail server
-	longPause  time.Duration               // from here on, a pause does not hold up others
-
-	mail     time.Duration // one attempt to send a mail
-	mailDial time.Duration // its connection
-	mailStep time.Duration // each reply of the server
-	mailEnd  time.Duration // the reply to the whole message
-	sentry   time.Duration // one request
-	shell    time.Duration // one command, until SIGTERM
-	kill     time.Duration // from there to SIGKILL
-	statsd   time.Duration // the look-up of the server's address
+	mailStep   time.Duration               // each reply of a mail server
+	mailEnd    time.Duration               // the reply to the whole message
+	shell      time.Duration               // one command, until SIGTERM
 }
 
-func defaultLimits() limits {
-	return limits{
-		report: time.Hour,
-		pauses: [...]time.Duration{time.Second, 5 * time.Second},
-		// Servers that greylist accept a mail 5 minutes after the first attempt.
-		mailPauses: [...]time.Duration{5 * time.Second, 6 * time.Minute},
-		longPause:  time.Minute,
-		mail:       30 * time.Minute,
-		mailDial:   30 * time.Second,
-		mailStep:   5 * time.Minute,  // at least what RFC 5321, section 4.5.3.2, asks for
-		mailEnd:    10 * time.Minute, // the same section
-		sentry:     30 * time.Second,
-		shell:      time.Minute,
-		kill:       5 * time.Second,
-		statsd:     5 * time.Second,
-	}
+var defaultLimits = limits{
+	pauses: [...]time.Duration{time.Second, 5 * time.Second},
+	// Servers that greylist accept a mail 5 minutes after the first attempt.
+	mailPauses: [...]time.Duration{5 * time.Second, 6 * time.Minute},
+	mailStep:   5 * time.Minute,  // at least what RFC 5321, section 4.5.3.2, asks for
+	mailEnd:    10 * time.Minute, // the same section
+	shell:      time.Minute,
 }
 
 const (
@@ -79,7 +62,11 @@ type Reporter struct {
 	lanes  *lanes
 	http   *http.Transport
 	failed atomic.Uint64
-	groups groups
+
+	// groups holds the reports that follow another to the same receivers within Hooks.Group. They are
+	// sent as one list at the end of that window. An empty list waits for its first report.
+	groups   map[string][]*Report
+	groupsMu sync.Mutex
 
 	// Stop ends running at once, which ends all pauses. It ends ctx, which aborts deliveries, last.
 	running, ctx context.Context
@@ -101,9 +88,9 @@ func New(cfg Config) *Reporter {
 	running, stop := context.WithCancel(ctx)
 	return &Reporter{
 		cfg:         cfg,
-		limits:      defaultLimits(),
+		limits:      defaultLimits,
 		lanes:       newLanes(queueBytes),
-		groups:      groups{open: make(map[string][]*Report)},
+		groups:      make(map[string][]*Report),
 		http:        newTransport(cfg.RootCAs),
 		ctx:         ctx,
 		cancel:      cancel,
@@ -113,25 +100,18 @@ func New(cfg Config) *Reporter {
 	}
 }
 
-// Report queues r for every reporter of the hooks, which may be nil. It does not wait.
+// Report queues the report for every reporter of the hooks, which may be nil. It does not wait.
 func (r *Reporter) Report(hooks *Hooks, report *Report) {
-	for _, d := range hooks.deliveries(report.Job) {
-		if !r.addToGroup(d, hooks.Group, report) {
-			r.queue(d, report)
-		}
-	}
-}
-
-func (r *Reporter) queue(d delivery, report *Report) {
-	report.Receipt.hold()
+	report.Receipt.hold() // until all are queued
 	defer report.Receipt.Release()
-	width := laneWidth
-	if d.ordered {
-		width = 1
-	}
-	queued := r.enqueue(d, report, width, "", func() { r.deliver(d, report) })
-	if !queued && (r.running.Err() == nil || !report.Receipt.keep()) {
-		r.dropped(d.kind, report.Job)
+	for _, d := range hooks.deliveries(report.Job) {
+		if r.addToGroup(d, hooks.Group, report) {
+			continue
+		}
+		queued := r.enqueue(d, report, cmp.Or(d.width, laneWidth), "", func() { r.deliver(d, report) })
+		if !queued && (r.running.Err() == nil || !report.Receipt.keep()) {
+			r.dropped(d.kind, report.Job)
+		}
 	}
 }
 
@@ -166,87 +146,6 @@ func (r *Reporter) Pending() int { return int(r.lanes.pending.Load()) }
 // Failed returns how many reports were not delivered, after all attempts.
 func (r *Reporter) Failed() uint64 { return r.failed.Load() }
 
-// deliver sends one report, with a few attempts.
-func (r *Reporter) deliver(d delivery, report *Report) {
-	switch p, err := r.render(d, report); {
-	case err != nil:
-		r.fail(p, err)
-	case p.send != nil:
-		r.attempt(p)
-	}
-}
-
-// attempt sends with retries. Long delays use a separate queue, so that they do not block other
-// reports to the same destination.
-func (r *Reporter) attempt(p *outgoing) {
-	ctx, cancel := context.WithTimeout(r.ctx, r.limits.report)
-	defer cancel()
-	for {
-		p.made++
-		_, err := p.send(ctx)
-		if err == nil {
-			return
-		}
-		wait, again := r.pause(err, p.made)
-		resume := func() {
-			if early := r.sleep(r.ctx, wait); early != nil {
-				r.fail(p, both(err, early))
-				return
-			}
-			r.attempt(p)
-		}
-		if again && wait >= r.limits.longPause && r.enqueue(p.delivery, p.report, laneLength, " later", resume) {
-			return
-		}
-		if again {
-			if early := r.sleep(ctx, wait); early != nil {
-				again, err = false, both(err, early)
-			}
-		}
-		if !again {
-			r.fail(p, err)
-			return
-		}
-	}
-}
-
-// fail logs and counts a report that was not delivered.
-func (r *Reporter) fail(p *outgoing, err error) {
-	log := []any{"job", p.report.Job, "hook", string(p.report.Hook), "reporter", p.kind, "error", newRedactor(p.resolved...).error(err)}
-	if (errors.Is(err, errStopping) || r.ctx.Err() != nil) && p.report.Receipt.keep() {
-		r.cfg.Logger.Warn("a report was not delivered yet: it will be sent after the next start", log...)
-		return
-	}
-	r.failed.Add(1)
-	if p.report.RunID != "" {
-		log = append(log, "run", p.report.RunID)
-	}
-	if p.made > 1 {
-		log = append(log, "attempts", p.made)
-	}
-	r.cfg.Logger.Error("a report was not delivered", log...)
-}
-
-// Reasons why a delivery is not retried.
-var (
-	errStopping = errors.New("not retried because the agent is stopping")
-	errTooLate  = errors.New("not retried because the report is too old")
-)
-
-// sleep waits until the next attempt, or returns why there is none.
-func (r *Reporter) sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-time.After(d):
-		return nil
-	case <-r.running.Done():
-	case <-ctx.Done():
-	}
-	if r.running.Err() != nil {
-		return errStopping
-	}
-	return errTooLate
-}
-
 // Stop rejects new reports and delivers the queued ones without retries. When ctx ends, it abandons the
 // rest.
 func (r *Reporter) Stop(ctx context.Context) error {
@@ -259,4 +158,34 @@ func (r *Reporter) Stop(ctx context.Context) error {
 		return fmt.Errorf("abandoned pending reports: %w", ctx.Err())
 	}
 	return nil
+}
+
+// Answer is the result of a delivery made by Try.
+type Answer struct {
+	Reporter  string // as the configuration calls it
+	Delivered bool
+	Text      string // what the receiver answered, or why the report did not arrive; without secrets
+}
+
+// Try sends a report through each reporter of hooks, which may be nil, without queueing or retries. It
+// returns one Answer per reporter.
+func (r *Reporter) Try(ctx context.Context, hooks *Hooks, report *Report) []Answer {
+	all := hooks.deliveries(report.Job)
+	answers := make([]Answer, len(all))
+	var sent sync.WaitGroup
+	for i, d := range all {
+		sent.Go(func() {
+			o := &outgoing{delivery: d, reporter: r, report: report, wantAnswer: true}
+			text, err := "nothing to send", o.render()
+			if err == nil && o.send != nil {
+				text, err = o.send(ctx)
+			}
+			if text = newRedactor(o.secrets...).Replace(text); err != nil {
+				text = o.errorText(err)
+			}
+			answers[i] = Answer{Reporter: d.kind, Delivered: err == nil, Text: text}
+		})
+	}
+	sent.Wait()
+	return answers
 }

@@ -138,7 +138,7 @@ func TestRedactor(t *testing.T) {
 		"bad token tok en":                              "bad token (hidden)",
 		"about that":                                    "about that",
 	} {
-		if got := r.text(in); got != want {
+		if got := r.Replace(in); got != want {
 			t.Errorf("%q: got %q, want %q", in, got, want)
 		}
 	}

@@ -3,6 +3,7 @@ package report
 import (
 	"errors"
 	"fmt"
+	"net/url"
 	"os"
 	"strings"
 
@@ -71,3 +72,43 @@ func (s Secret) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
 
 // key identifies the source without reading it. It may contain the secret: use it only as a map key.
 func (s Secret) key() string { return s.Value + "\x00" + s.FromFile + "\x00" + s.FromEnvVar }
+
+// newRedactor hides the secrets in external text, such as library errors and server responses. For
+// URLs it also hides each component that may be sensitive.
+func newRedactor(secrets ...string) *strings.Replacer {
+	var pairs []string
+	add := func(part string) {
+		if len(part) >= 4 { // shorter ones would hide ordinary words
+			pairs = append(pairs, part, "(hidden)")
+		}
+	}
+	for _, s := range secrets {
+		add(s)
+		add(url.QueryEscape(s))
+		add(url.PathEscape(s))
+		u, err := url.Parse(s)
+		if err != nil || u.Host == "" {
+			continue
+		}
+		if u.User != nil {
+			add(u.User.String())
+			add(u.User.Username())
+			password, _ := u.User.Password()
+			add(password)
+		}
+		add(u.RequestURI())
+		add(u.Path)
+		add(u.RawQuery)
+		for _, segment := range strings.Split(u.Path, "/") {
+			if len(segment) >= 8 {
+				add(segment)
+			}
+		}
+		for _, values := range u.Query() {
+			for _, v := range values {
+				add(v)
+			}
+		}
+	}
+	return strings.NewReplacer(pairs...)
+}

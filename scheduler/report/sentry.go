@@ -3,27 +3,26 @@ package report
 import (
 	"errors"
 	"maps"
-	"net/http"
 	"net/url"
 	"path"
 	"slices"
 	"time"
 )
 
-func (s *Sentry) prepare(r *Reporter, report *Report, secrets []string) (sender, error) {
-	endpoint, auth, err := parseDSN(secrets[0])
+func (s *Sentry) prepare(o *outgoing) (sender, error) {
+	endpoint, auth, err := parseDSN(o.secrets[0])
 	if err != nil {
 		return nil, err
 	}
-	event, err := s.event(r, report)
+	event, err := s.event(o.report, o.reporter.cfg.Version)
 	if err != nil {
 		return nil, err
 	}
 	// An envelope has three lines: its header, the header of the event, and the event.
-	envelope := encode(object{"event_id": report.ID()}) + encode(object{"type": "event"}) + encode(event)
-	return r.httpSender(httpRequest{
-		method: http.MethodPost, url: endpoint, contentType: "application/x-sentry-envelope",
-		headers: []Header{{"X-Sentry-Auth", auth}}, body: envelope, timeout: r.limits.sentry,
+	envelope := encode(object{"event_id": o.report.ID()}) + encode(object{"type": "event"}) + encode(event)
+	return o.httpSender(httpRequest{
+		url: endpoint, contentType: "application/x-sentry-envelope", headers: []Header{{"X-Sentry-Auth", auth}},
+		body: envelope, timeout: 30 * time.Second, noID: true,
 	}), nil
 }
 
@@ -45,7 +44,7 @@ func parseDSN(dsn string) (endpoint, auth string, err error) {
 }
 
 // event returns the payload described at https://develop.sentry.dev/sdk/data-model/event-payloads/.
-func (s *Sentry) event(r *Reporter, report *Report) (object, error) {
+func (s *Sentry) event(report *Report, version string) (object, error) {
 	w := report.variables()
 	subject, message, err := w.message(nil, s.Body)
 	if err != nil {
@@ -75,7 +74,7 @@ func (s *Sentry) event(r *Reporter, report *Report) (object, error) {
 	}
 	event := object{
 		"event_id": report.ID(), "timestamp": time.Now().UTC(), "level": s.Level, "message": s.cut(message),
-		"environment": s.Environment, "platform": "other", "logger": "yacron2", "server_name": report.Node, "release": r.cfg.Version,
+		"environment": s.Environment, "platform": "other", "logger": "yacron2", "server_name": report.Node, "release": version,
 		"fingerprint": orNil(fingerprint, len(fingerprint) > 0),
 		"tags":        object{"job": report.Job, "hook": report.Hook},
 		"contexts":    object{"extra": extra},
@@ -86,14 +85,12 @@ func (s *Sentry) event(r *Reporter, report *Report) (object, error) {
 
 // cut truncates text to MaxStringLength characters.
 func (s *Sentry) cut(text string) string {
-	limit := s.MaxStringLength
-	short, more := first(text, limit)
-	if limit <= 0 || !more {
+	switch limit := s.MaxStringLength; {
+	case limit <= 0 || first(text, limit) == text:
 		return text
+	case limit > 3:
+		return first(text, limit-3) + "..."
+	default:
+		return first(text, limit)
 	}
-	if limit > 3 {
-		short, _ = first(short, limit-3)
-		short += "..."
-	}
-	return short
 }

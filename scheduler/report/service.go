@@ -1,33 +1,141 @@
 package report
 
 import (
-	"net/http"
+	"cmp"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"net/url"
+	"path"
+	"regexp"
 	"strings"
-	"time"
+	"unicode/utf16"
 )
 
-// serviceTimeout bounds one request to a service.
-const serviceTimeout = 10 * time.Second
+// Limits of the services, in characters unless stated otherwise.
+const (
+	maxTitle       = 250 // of a subject that becomes the title of a short message
+	maxSlackHeader = 150
+	maxSlackText   = 3000
+	maxDiscord     = 2000 // UTF-16 code units, the strictest reading of Discord's limit
+	maxNtfy        = 4096 // bytes of a message. The JSON around it may have twice as many
+
+	maxPagerDutySummary = 1024
+	maxPagerDutyText    = 100 << 10 // bytes; JSON may need twice as many, and an event may have 512 KB
+	maxPagerDutyKey     = 255       // characters, or bytes
+)
 
 // message is the content sent to a service. Its only control characters are line feeds and tabs.
 type message struct {
-	report  *Report
-	subject string // one line
-	body    string
-	secrets []string // the service's keys, "" for those that are not set
+	*outgoing
+	subject    string // one line
+	body, node string
 }
 
 // service returns the delivery to a receiver with its own JSON format. The first key identifies the
-// destination. compose sets at least the URL and body.
+// destination.
 func service(kind string, compose func(*message) (httpRequest, error), keys ...Secret) delivery {
-	prepare := func(r *Reporter, report *Report, secrets []string) (sender, error) {
-		subject, body, err := report.variables().message(nil, nil)
+	prepare := func(o *outgoing) (sender, error) {
+		subject, body, err := o.report.variables().message(nil, nil)
 		if err != nil {
 			return nil, err
 		}
-		q, err := compose(&message{report, printable(subject), strings.TrimSpace(printable(body)), secrets})
-		q.method, q.contentType, q.id, q.timeout = http.MethodPost, "application/json", report.ID(), serviceTimeout
-		return r.httpSender(q), err
+		q, err := compose(&message{o, printable(subject), strings.TrimSpace(printable(body)), printable(o.report.Node)})
+		q.contentType = "application/json"
+		return o.httpSender(q), err
 	}
-	return delivery{kind: kind, lane: keys[0].key(), group: keys[0].key(), secrets: keys, prepare: prepare}
+	return delivery{kind: kind, lane: keys[0].key(), group: keys[0].key(), sources: keys, prepare: prepare}
+}
+
+// teamsMessage posts the same card to Microsoft Teams, whatever the host of the workflow.
+func teamsMessage(m *message) (httpRequest, error) {
+	return httpRequest{url: m.secrets[0], body: fitChat(m.subject+"\n\n"+m.body, m.node, true)}, nil
+}
+
+// slackMessage uses plain-text blocks, so that job output cannot create links or mentions. The
+// notification text supports markup and is escaped.
+func slackMessage(m *message) (httpRequest, error) {
+	plain := func(text string, limit int) object {
+		return object{"type": "plain_text", "text": first(text, limit), "emoji": false}
+	}
+	blocks := []object{{"type": "header", "text": plain(m.subject, maxSlackHeader)}}
+	if m.body != "" {
+		blocks = append(blocks, object{"type": "rich_text", "elements": []object{{
+			"type": "rich_text_preformatted", "elements": []object{{"type": "text", "text": shorten(m.body, maxSlackText-100)}},
+		}}})
+	}
+	if m.node != "" {
+		blocks = append(blocks, object{"type": "context", "elements": []object{plain("Node: "+m.node, maxSlackText)}})
+	}
+	notice := strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;").Replace(m.subject)
+	return httpRequest{url: m.secrets[0], body: encode(object{"text": notice, "blocks": blocks})}, nil
+}
+
+// discordMessage shows the subject in bold and the body as code. Mentions are disabled.
+func discordMessage(m *message) (httpRequest, error) {
+	const noPreviews = 1 << 2 // the flag of messages whose links have no previews
+	subject := "**" + punctuation.ReplaceAllString(first(m.subject, maxTitle), `\$0`) + "**"
+	content := fit(m.body, maxDiscord, func(content string) bool { return len(utf16.Encode([]rune(content))) <= maxDiscord },
+		func(text string) string {
+			if text == "" {
+				return subject
+			}
+			// A zero-width space prevents three backticks from closing the code block.
+			return subject + "\n```\n" + strings.ReplaceAll(text, "``", "`\u200b`\u200b") + "\n```"
+		})
+	body := encode(object{"content": content, "flags": noPreviews, "allowed_mentions": object{"parse": []string{}}})
+	return httpRequest{url: m.secrets[0], body: body}, nil
+}
+
+// punctuation matches the characters that could form Markdown or links.
+var punctuation = regexp.MustCompile(`[[:punct:]]`)
+
+// Message priorities range from 1 to 5.
+const (
+	ntfyDefault = 3
+	ntfyHigh    = 4
+)
+
+// ntfyMessage publishes JSON to the server's root URL, because titles in headers must be ASCII.
+func ntfyMessage(m *message) (httpRequest, error) {
+	server, err := url.Parse(m.secrets[0])
+	if err != nil || path.Base(server.Path) == "/" || path.Base(server.Path) == "." {
+		return httpRequest{}, errors.New("the url has no topic: expected https://ntfy.sh/TOPIC") // without the address
+	}
+	topic := path.Base(server.Path)
+	server.Path, server.RawPath = path.Dir(server.Path), ""
+	priority, tag := ntfyHigh, "warning"
+	if m.report.Success {
+		priority, tag = ntfyDefault, "white_check_mark"
+	}
+	body := fit(m.body, maxNtfy-100, func(body string) bool { return len(body) <= 2*maxNtfy }, func(text string) string {
+		return encode(object{"topic": topic, "title": first(m.subject, maxTitle), "message": text, "priority": priority, "tags": []string{tag}})
+	})
+	q := httpRequest{url: server.String(), body: body}
+	if token := m.secrets[1]; token != "" {
+		q.headers = []Header{{"Authorization", "Bearer " + token}}
+	}
+	return q, nil
+}
+
+// event opens an alert, or resolves it after a success. Further failures of the job are added to the
+// open alert.
+func (p *PagerDuty) event(m *message) (httpRequest, error) {
+	r := m.report
+	key := "yacron2 " + r.subject()
+	if len(key) > maxPagerDutyKey {
+		key = fmt.Sprintf("yacron2 %x", sha256.Sum256([]byte(key)))
+	}
+	event := object{"routing_key": m.secrets[0], "event_action": "resolve", "dedup_key": key}
+	if !r.Success {
+		payload := object{
+			"summary": first(m.subject, maxPagerDutySummary), "source": cmp.Or(m.node, "yacron2"), "severity": p.Severity, "component": r.Job, "class": string(r.Hook),
+			"custom_details": object{"report": shorten(m.body, maxPagerDutyText), "run_id": r.RunID, "report_id": r.ID()},
+		}
+		if !r.FinishedAt.IsZero() {
+			payload["timestamp"] = rfc3339(r.FinishedAt)
+		}
+		event["event_action"], event["payload"], event["client"] = "trigger", payload, "yacron2"
+	}
+	return httpRequest{url: p.URL, body: encode(event), repeatable: true}, nil
 }

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"runtime"
@@ -8,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"github.com/yacron2/yacron2/scheduler/run"
 )
@@ -15,17 +17,9 @@ import (
 // shellText is how many characters of each stream a shell reporter gets.
 const shellText = 16384
 
-func (s *Shell) prepare(r *Reporter, report *Report, _ []string) (sender, error) {
-	spec := run.Spec{
-		JobName:          report.Job,
-		Argv:             s.argv(),
-		Env:              shellEnviron(r.cfg.Environ, report),
-		ExecutionTimeout: r.limits.shell,
-		KillTimeout:      r.limits.kill,
-		Stdout:           r.cfg.Stdout,
-		Stderr:           r.cfg.Stderr,
-	}
-	return execution(spec), nil
+func (s *Shell) prepare(o *outgoing) (sender, error) {
+	cfg := &o.reporter.cfg
+	return o.commandSender(run.Spec{Argv: s.argv(), Env: shellEnviron(cfg.Environ, o.report), Stdout: cfg.Stdout, Stderr: cfg.Stderr}), nil
 }
 
 func (s *Shell) argv() []string {
@@ -40,43 +34,35 @@ func (s *Shell) argv() []string {
 	return []string{"/bin/sh", "-c", s.Line}
 }
 
-// execution returns a sender that runs a command.
-func execution(spec run.Spec) sender {
-	return func(ctx context.Context) (string, error) { return "exit code 0", execute(ctx, spec) }
-}
-
-// execute runs a command and returns why it failed.
-func execute(ctx context.Context, spec run.Spec) error {
-	p := run.Start(spec)
-	unwatch := context.AfterFunc(ctx, p.Cancel)
-	defer unwatch()
-	result := p.Result()
-	switch {
-	case result.StartError != "":
-		return fmt.Errorf("not started: %s", result.StartError)
-	case result.TimedOut:
-		return fmt.Errorf("timed out after %s", spec.ExecutionTimeout)
-	case result.Cancelled:
-		return fmt.Errorf("cancelled: %w", context.Cause(ctx))
-	case result.ExitCode != 0:
-		return fmt.Errorf("exit code %d", result.ExitCode)
+// commandSender returns a sender that runs a command with a time limit.
+func (o *outgoing) commandSender(spec run.Spec) sender {
+	spec.JobName, spec.ExecutionTimeout, spec.KillTimeout = o.report.Job, o.reporter.limits.shell, 5*time.Second
+	return func(ctx context.Context) (string, error) {
+		p := run.Start(spec)
+		defer context.AfterFunc(ctx, p.Cancel)()
+		switch result := p.Result(); {
+		case result.StartError != "":
+			return "", fmt.Errorf("not started: %s", result.StartError)
+		case result.TimedOut:
+			return "", fmt.Errorf("timed out after %s", spec.ExecutionTimeout)
+		case result.Cancelled:
+			return "", fmt.Errorf("cancelled: %w", context.Cause(ctx))
+		case result.ExitCode != 0:
+			return "", fmt.Errorf("exit code %d", result.ExitCode)
+		}
+		return "exit code 0", nil
 	}
-	return nil
 }
 
 // shellEnviron adds the report's YACRON2_ variables to base.
 func shellEnviron(base []string, report *Report) []string {
-	stdout, stdoutCut := first(report.Stdout.plain(), shellText)
-	stderr, stderrCut := first(report.Stderr.plain(), shellText)
+	stdout, stderr := report.Stdout.plain(), report.Stderr.plain()
 	code := ""
 	if report.ExitCode != nil {
 		code = strconv.Itoa(*report.ExitCode)
 	}
-	trouble, late := "", report.Alarm
-	if late == nil {
-		late = new(Alarm)
-	}
-	check := late.Check
+	late := cmp.Or(report.Alarm, new(Alarm))
+	trouble, check := "", late.Check
 	if report.Hook == OnTrouble {
 		trouble, check = check, ""
 	}
@@ -87,10 +73,10 @@ func shellEnviron(base []string, report *Report) []string {
 		{"YACRON2_JOB_COMMAND", report.Command()},
 		{"YACRON2_JOB_SCHEDULE", report.Schedule},
 		{"YACRON2_RETCODE", code},
-		{"YACRON2_STDOUT", stdout},
-		{"YACRON2_STDERR", stderr},
-		{"YACRON2_STDOUT_TRUNCATED", flag(stdoutCut)},
-		{"YACRON2_STDERR_TRUNCATED", flag(stderrCut)},
+		{"YACRON2_STDOUT", first(stdout, shellText)},
+		{"YACRON2_STDERR", first(stderr, shellText)},
+		{"YACRON2_STDOUT_TRUNCATED", flag(utf8.RuneCountInString(stdout) > shellText)},
+		{"YACRON2_STDERR_TRUNCATED", flag(utf8.RuneCountInString(stderr) > shellText)},
 		{"YACRON2_HOOK", string(report.Hook)},
 		{"YACRON2_RUN_ID", report.RunID},
 		{"YACRON2_NODE", report.Node},

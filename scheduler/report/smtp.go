@@ -7,16 +7,30 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"net/netip"
 	"net/textproto"
 	"os"
 	"slices"
 	"strings"
+	"time"
 
 	gomail "github.com/wneessen/go-mail"
 	"github.com/wneessen/go-mail/smtp"
 )
 
-var errNoSTARTTLS = errors.New("the server does not offer STARTTLS")
+const (
+	mailTimeout     = 30 * time.Minute // of one attempt
+	mailDialTimeout = 30 * time.Second
+	maxReplies      = 1 << 20 // bytes that a server may send in one session
+)
+
+var (
+	errNoSTARTTLS  = errors.New("the server does not offer STARTTLS")
+	errReplies     = fmt.Errorf("the server sent more than %d KiB", maxReplies>>10)
+	errUnconfirmed = errors.New("the server may have accepted the message, but did not confirm it")
+	errPlainLogin  = errors.New("the connection is not encrypted, so the password was not sent; set tls or starttls, or leave out username")
+	errNoLogin     = errors.New("the server offers no supported authentication mechanism (SCRAM-SHA-256, SCRAM-SHA-1, CRAM-MD5, PLAIN, LOGIN)")
+)
 
 // mailTransfer delivers one message, over all attempts.
 type mailTransfer struct {
@@ -26,13 +40,14 @@ type mailTransfer struct {
 	from     string
 	password string // "" sends without login
 
-	to      []string // recipients that have neither got the message nor were refused
-	refused error    // the permanent refusals so far
+	conn    *mailConn // of the current session
+	to      []string  // recipients that have neither got the message nor were refused
+	refused error     // the permanent refusals so far
 }
 
 // send makes one attempt to deliver the message to the remaining recipients.
 func (t *mailTransfer) send(ctx context.Context) (string, error) {
-	ctx, cancel := context.WithTimeout(ctx, t.reporter.limits.mail)
+	ctx, cancel := context.WithTimeout(ctx, mailTimeout)
 	defer cancel() // closes all connections
 	s, err := t.connect(ctx)
 	if err == nil {
@@ -45,7 +60,7 @@ func (t *mailTransfer) send(ctx context.Context) (string, error) {
 }
 
 // transact sends the message. One refused recipient does not keep it from the others.
-func (t *mailTransfer) transact(s *mailSession) error {
+func (t *mailTransfer) transact(s *smtp.Client) error {
 	if err := s.Mail(t.from); err != nil {
 		return fmt.Errorf("sender %s: %w", t.from, err)
 	}
@@ -68,7 +83,7 @@ func (t *mailTransfer) transact(s *mailSession) error {
 	}
 	t.to = append(accepted, deferred...)
 	if len(accepted) > 0 {
-		if err := s.data(t.msg); err != nil {
+		if err := t.data(s); err != nil {
 			return fmt.Errorf("message: %w", err)
 		}
 		t.to = deferred
@@ -77,9 +92,25 @@ func (t *mailTransfer) transact(s *mailSession) error {
 	return deferral
 }
 
+// data transmits the message after its recipients.
+func (t *mailTransfer) data(s *smtp.Client) error {
+	w, err := s.Data()
+	if err != nil {
+		return err
+	}
+	if _, err := t.msg.WriteTo(w); err != nil {
+		return err
+	}
+	t.conn.limit = t.reporter.limits.mailEnd
+	if err = w.Close(); err != nil && replyCode(err) == 0 {
+		return fmt.Errorf("%w: %w", errUnconfirmed, err)
+	}
+	return err
+}
+
 // connect returns a session that is ready for the message. After a rejected login it tries
 // the next mechanism, on a new connection, because many servers close the old one.
-func (t *mailTransfer) connect(ctx context.Context) (*mailSession, error) {
+func (t *mailTransfer) connect(ctx context.Context) (*smtp.Client, error) {
 	auth := &login{username: t.Username, password: t.password, tried: make(map[string]bool)}
 	var rejection error
 	for {
@@ -101,32 +132,30 @@ func (t *mailTransfer) connect(ctx context.Context) (*mailSession, error) {
 
 // open connects, and upgrades the connection by STARTTLS if that is wanted and offered.
 // ctx closes the connection when it ends.
-func (t *mailTransfer) open(ctx context.Context, upgrade bool) (*mailSession, error) {
-	dialer := net.Dialer{Timeout: t.reporter.limits.mailDial}
+func (t *mailTransfer) open(ctx context.Context, upgrade bool) (*smtp.Client, error) {
+	dialer := net.Dialer{Timeout: mailDialTimeout}
 	tcp, err := dialer.DialContext(ctx, "tcp", t.address())
 	if err != nil {
 		return nil, err
 	}
 	context.AfterFunc(ctx, func() { tcp.Close() })
-	s := &mailSession{conn: &mailConn{Conn: tcp, limit: t.reporter.limits.mailStep, left: maxReplies}, end: t.reporter.limits.mailEnd}
-	var conn net.Conn = s.conn
+	t.conn = &mailConn{Conn: tcp, limit: t.reporter.limits.mailStep, left: maxReplies}
+	var conn net.Conn = t.conn
 	if t.TLS {
 		conn = tls.Client(conn, t.tlsConfig())
 	}
-	if s.Client, err = smtp.NewClient(conn, t.host()); err != nil {
+	s, err := smtp.NewClient(conn, t.host())
+	if err != nil {
 		return nil, fmt.Errorf("greeting: %w", err)
 	}
 	name, _ := os.Hostname()
 	if err := s.Hello(helloName(name, tcp.LocalAddr())); err != nil {
 		return nil, err
 	}
-	if !upgrade {
-		return s, nil
-	}
-	if offered, _ := s.Extension("STARTTLS"); !offered {
-		if t.StartTLS {
-			return nil, errNoSTARTTLS
-		}
+	switch offered, _ := s.Extension("STARTTLS"); {
+	case upgrade && !offered && t.StartTLS:
+		return nil, errNoSTARTTLS
+	case !upgrade || !offered:
 		return s, nil
 	}
 	if err = s.StartTLS(t.tlsConfig()); err == nil {
@@ -159,12 +188,9 @@ func (t *mailTransfer) tlsConfig() *tls.Config {
 func mailError(err error) error {
 	var op *net.OpError
 	switch code := replyCode(err); {
-	case code >= 500:
-		return err
+	case code >= 500, errors.Is(err, errUnconfirmed):
 	case code >= 400:
 		return &temporary{err: err, minutes: true}
-	case errors.Is(err, errUnconfirmed):
-		return err
 	case errors.Is(err, io.EOF), errors.As(err, &op) && (op.Op == "dial" || op.Op == "read" && !op.Timeout()):
 		return &temporary{err: err}
 	}
@@ -187,11 +213,6 @@ func both(a, b error) error {
 	}
 	return fmt.Errorf("%w; %w", a, b)
 }
-
-var (
-	errPlainLogin = errors.New("the connection is not encrypted, so the password was not sent; set tls or starttls, or leave out username")
-	errNoLogin    = errors.New("the server offers no supported authentication mechanism (SCRAM-SHA-256, SCRAM-SHA-1, CRAM-MD5, PLAIN, LOGIN)")
-)
 
 // login uses the best mechanism that the server offers and that was not tried before, on
 // encrypted connections only.
@@ -224,4 +245,49 @@ func (l *login) Start(server *smtp.ServerInfo) (string, []byte, error) {
 		}
 	}
 	return "", nil, errNoLogin
+}
+
+// mailConn gives each read and each write its own time limit: a slow server is fine as long
+// as it responds.
+type mailConn struct {
+	net.Conn
+	limit time.Duration
+	left  int // bytes that the server may still send
+}
+
+func (c *mailConn) Read(p []byte) (int, error) {
+	if err := c.SetReadDeadline(time.Now().Add(c.limit)); err != nil {
+		return 0, err
+	}
+	n, err := c.Conn.Read(p)
+	if c.left -= n; c.left < 0 {
+		return 0, errReplies
+	}
+	return n, err
+}
+
+func (c *mailConn) Write(p []byte) (int, error) {
+	if err := c.SetWriteDeadline(time.Now().Add(c.limit)); err != nil {
+		return 0, err
+	}
+	return c.Conn.Write(p)
+}
+
+// helloName returns what to send in EHLO: the host name if it is a full one, else the local
+// address as a literal. Many servers reject anything else.
+func helloName(host string, local net.Addr) string {
+	host = strings.TrimSuffix(host, ".")
+	_, notAddress := netip.ParseAddr(host)
+	invalid := strings.ContainsFunc(host, func(r rune) bool {
+		return r != '.' && r != '-' && (r < '0' || r > '9') && (r < 'a' || r > 'z') && (r < 'A' || r > 'Z')
+	})
+	if strings.Contains(host, ".") && !strings.HasPrefix(host, "localhost.") && !invalid && notAddress != nil {
+		return host
+	}
+	at, _ := netip.ParseAddrPort(local.String())
+	ip := at.Addr().Unmap().WithZone("")
+	if ip.Is6() {
+		return "[IPv6:" + ip.String() + "]"
+	}
+	return "[" + ip.String() + "]"
 }

@@ -111,10 +111,8 @@ func inspect(text string, env *exec.Environment) (names []string, err error) {
 type source string
 
 func (s source) Read(name string) (io.Reader, error) {
-	if name != "template" {
-		return nil, errNoFiles
-	}
-	return strings.NewReader(string(s)), nil
+	_, err := s.Resolve(name)
+	return strings.NewReader(string(s)), err
 }
 
 func (s source) Resolve(name string) (string, error) {

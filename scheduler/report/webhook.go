@@ -1,6 +1,11 @@
 package report
 
-import "strings"
+import (
+	"bytes"
+	"encoding/json"
+	"regexp"
+	"strings"
+)
 
 // secrets returns the URL, followed by the header values.
 func (hook *Webhook) secrets() []Secret {
@@ -12,20 +17,72 @@ func (hook *Webhook) secrets() []Secret {
 	return secrets
 }
 
-func (hook *Webhook) prepare(r *Reporter, report *Report, secrets []string) (sender, error) {
-	w := report.variables()
+func (hook *Webhook) prepare(o *outgoing) (sender, error) {
+	w := o.report.variables()
 	subject, body, err := w.message(nil, nil)
 	if err != nil {
 		return nil, err
 	}
 	if text := subject + "\n" + body; hook.Body == nil {
-		body = chatMessage(text, report.Node, secrets[0])
+		body = chatMessage(text, o.report.Node, o.secrets[0])
 	} else {
 		w["default_text"] = text
 		body, err = w.text(hook.Body, "")
 	}
-	return r.httpSender(httpRequest{
-		method: hook.Method, url: secrets[0], contentType: hook.ContentType, headers: hook.Headers,
-		body: body, id: report.ID(), timeout: hook.Timeout,
+	return o.httpSender(httpRequest{
+		method: hook.Method, url: o.secrets[0], contentType: hook.ContentType, headers: hook.Headers, body: body, timeout: hook.Timeout,
 	}), err
+}
+
+// maxChatMessage is the size of the largest default webhook body, in bytes. Microsoft Teams
+// rejects messages of more than 28 KB. Slack cuts texts after 40,000 characters, and
+// Mattermost splits them after 16,383.
+const maxChatMessage = 24_000
+
+// teamsWorkflow matches the hosts of webhooks that belong to workflows of Microsoft Teams.
+var teamsWorkflow = regexp.MustCompile(`(?i)^https://[^/]*\.(?:logic\.azure|powerplatform)\.[a-z]+(?::\d+)?/`)
+
+// chatMessage returns the default body of webhooks, which Slack, Mattermost, Google Chat and
+// Microsoft Teams accept. A text that is too long loses its middle.
+func chatMessage(text, node, url string) string {
+	return fitChat(printable(text), printable(node), teamsWorkflow.MatchString(url))
+}
+
+func fitChat(text, node string, card bool) string {
+	return fit(text, maxChatMessage/2, func(body string) bool { return len(body) <= maxChatMessage }, func(text string) string {
+		return encodeChat(text, "Node: "+node, card)
+	})
+}
+
+// encodeChat returns an object with the text, and for workflows of Teams also with a card that
+// shows it: they read nothing else, and Google Chat rejects fields that it does not know.
+func encodeChat(text, origin string, card bool) string {
+	// Unlike a TextBlock, this one shows Markdown and line breaks as they are.
+	block := func(text string) object {
+		return object{"type": "RichTextBlock", "inlines": []object{{"type": "TextRun", "text": text}}}
+	}
+	message := object{"text": text}
+	if card {
+		message["attachments"] = []object{{
+			"contentType": "application/vnd.microsoft.card.adaptive",
+			"content": object{
+				"$schema": "http://adaptivecards.io/schemas/adaptive-card.json",
+				"type":    "AdaptiveCard", "version": "1.2",
+				"body": []object{block(text), block(origin)},
+			},
+		}}
+	}
+	return encode(message)
+}
+
+// object is a JSON object. It contains only values that can always be encoded.
+type object map[string]any
+
+// encode returns an object as JSON. Unlike json.Marshal it leaves <, > and & as they are.
+func encode(o object) string {
+	var out bytes.Buffer
+	encoder := json.NewEncoder(&out)
+	encoder.SetEscapeHTML(false)
+	_ = encoder.Encode(o)
+	return out.String()
 }

@@ -1,0 +1,155 @@
+package report
+
+import (
+	"context"
+	"errors"
+	"net/url"
+	"time"
+)
+
+const (
+	// attempts is the maximum number of delivery attempts.
+	attempts = 3
+
+	// maxRetryAfter is the longest Retry-After delay that is honoured.
+	maxRetryAfter = 10 * time.Minute
+
+	// longPause is the shortest pause that is spent in a separate queue, so that it does not block other
+	// reports to the same destination.
+	longPause = time.Minute
+
+	// maxDelivery limits one report, with its attempts and the pauses between them.
+	maxDelivery = time.Hour
+)
+
+// Reasons why a delivery is not retried.
+var (
+	errStopping = errors.New("not retried because the agent is stopping")
+	errTooLate  = errors.New("not retried because the report is too old")
+)
+
+// outgoing is one report on its way to one destination.
+type outgoing struct {
+	delivery
+	reporter   *Reporter
+	report     *Report
+	wantAnswer bool      // read the body of successful HTTP responses too
+	deadline   time.Time // of all attempts
+
+	secrets []string // the values of sources; "" for those that are not set
+	send    sender   // nil if there is nothing to send
+	made    int      // failed attempts
+}
+
+// render resolves the secrets and prepares the report.
+func (o *outgoing) render() (err error) {
+	if err := o.reporter.ctx.Err(); err != nil { // Stop is abandoning the queue
+		return err
+	}
+	for _, source := range o.sources {
+		secret, err := source.Resolve()
+		if err != nil && source.IsSet() {
+			return err
+		}
+		o.secrets = append(o.secrets, secret)
+	}
+	o.send, err = o.prepare(o)
+	return err
+}
+
+// errorText returns the text of err without the secrets.
+func (o *outgoing) errorText(err error) string {
+	if u, ok := errors.AsType[*url.Error](err); ok {
+		err = u.Err // its text has the whole address
+	}
+	return newRedactor(o.secrets...).Replace(err.Error())
+}
+
+// deliver sends one report, with a few attempts.
+func (r *Reporter) deliver(d delivery, report *Report) {
+	o := &outgoing{delivery: d, reporter: r, report: report, deadline: time.Now().Add(maxDelivery)}
+	if err := o.render(); err != nil {
+		r.fail(o, err)
+	} else if o.send != nil {
+		r.attempt(o)
+	}
+}
+
+// attempt sends the report, and again after a pause if the failure is temporary.
+func (r *Reporter) attempt(o *outgoing) {
+	ctx, cancel := context.WithDeadline(r.ctx, o.deadline)
+	_, err := o.send(ctx)
+	cancel()
+	if err == nil {
+		return
+	}
+	o.made++
+	wait, again := r.pause(err, o.made)
+	retry := func() {
+		switch {
+		case !r.sleep(wait):
+			r.fail(o, both(err, errStopping))
+		case time.Now().After(o.deadline):
+			r.fail(o, both(err, errTooLate))
+		default:
+			r.attempt(o)
+		}
+	}
+	if !again {
+		r.fail(o, err)
+	} else if wait < longPause || !r.enqueue(o.delivery, o.report, laneLength, " later", retry) {
+		retry()
+	}
+}
+
+// sleep waits for d. It returns false early if the Reporter stops.
+func (r *Reporter) sleep(d time.Duration) bool {
+	select {
+	case <-time.After(d):
+		return true
+	case <-r.running.Done():
+		return false
+	}
+}
+
+// fail logs and counts a report that was not delivered.
+func (r *Reporter) fail(o *outgoing, err error) {
+	log := []any{"job", o.report.Job, "hook", string(o.report.Hook), "reporter", o.kind, "error", o.errorText(err)}
+	if (errors.Is(err, errStopping) || r.ctx.Err() != nil) && o.report.Receipt.keep() {
+		r.cfg.Logger.Warn("a report was not delivered yet: it will be sent after the next start", log...)
+		return
+	}
+	r.failed.Add(1)
+	if o.report.RunID != "" {
+		log = append(log, "run", o.report.RunID)
+	}
+	if o.made > 1 {
+		log = append(log, "attempts", o.made)
+	}
+	r.cfg.Logger.Error("a report was not delivered", log...)
+}
+
+// temporary is an error of a delivery that certainly did not arrive and may succeed
+// later.
+type temporary struct {
+	err     error
+	after   time.Duration // the pause that the server asked for; 0: none
+	minutes bool          // the server refuses for some minutes, as greylisting does
+}
+
+func (e *temporary) Error() string { return e.err.Error() }
+func (e *temporary) Unwrap() error { return e.err }
+
+// pause returns how long to wait after attempt number n failed; false if there is no other
+// attempt.
+func (r *Reporter) pause(err error, n int) (time.Duration, bool) {
+	t, ok := errors.AsType[*temporary](err)
+	if !ok || t.after > maxRetryAfter || n >= attempts {
+		return 0, false
+	}
+	pauses := r.limits.pauses
+	if t.minutes {
+		pauses = r.limits.mailPauses
+	}
+	return max(pauses[n-1], t.after), true
+}

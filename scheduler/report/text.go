@@ -1,0 +1,85 @@
+package report
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+)
+
+// maxText is how much output of each stream templates get, in bytes. Few servers accept
+// more.
+const maxText = 1 << 20
+
+// plain returns the text without control sequences, and without its middle if it is
+// too long.
+func (o Output) plain() string { return shorten(stripANSI(o.Text), maxText) }
+
+// escapeSequence matches a terminal control sequence, or as much of it as there is on the line: colours and
+// cursor movement (CSI), titles and links (a string up to BEL or ESC \), and the short escapes.
+var escapeSequence = regexp.MustCompile(`\x1b(?:\[[ -?]*[@-~]?|[\]P^_](?:.*?(?:\a|\x1b\\)|.*)|[ -/]*[0-~]?)`)
+
+func stripANSI(text string) string {
+	if !strings.Contains(text, "\x1b") {
+		return text // without a copy
+	}
+	return escapeSequence.ReplaceAllString(text, "")
+}
+
+// printable replaces control characters, some of which Mattermost cannot store, and bytes
+// that are not UTF-8. Carriage returns become line feeds.
+func printable(text string) string {
+	return strings.Map(func(r rune) rune {
+		switch {
+		case r == '\r':
+			return '\n'
+		case r != '\n' && r != '\t' && unicode.IsControl(r):
+			return utf8.RuneError
+		}
+		return r
+	}, strings.ReplaceAll(text, "\r\n", "\n"))
+}
+
+func oneLine(text string) string { return strings.Join(strings.Fields(text), " ") }
+
+// shorten replaces the middle of a text of more than limit bytes by a note.
+func shorten(text string, limit int) string {
+	if len(text) <= limit {
+		return text
+	}
+	head, tail := text[:limit/2], lastBytes(text, limit/2)
+	for len(head) > 0 && !utf8.RuneStart(text[len(head)]) {
+		head = head[:len(head)-1]
+	}
+	return fmt.Sprintf("%s\n[... %d bytes left out ...]\n%s", head, len(text)-len(head)-len(tail), tail)
+}
+
+// lastBytes returns the end of a longer text: at most n bytes, and only whole characters.
+func lastBytes(text string, n int) string {
+	text = text[len(text)-n:]
+	for text != "" && !utf8.RuneStart(text[0]) {
+		text = text[1:]
+	}
+	return text
+}
+
+// fit composes a message with as much of a text as fits. It begins with limit bytes.
+func fit(text string, limit int, fits func(message string) bool, compose func(text string) string) string {
+	for ; ; limit = limit * 9 / 10 {
+		if message := compose(shorten(text, limit)); limit == 0 || fits(message) {
+			return message
+		}
+	}
+}
+
+// first returns the first n characters of text.
+func first(text string, n int) string {
+	for i := range text {
+		if n == 0 {
+			return text[:i]
+		}
+		n--
+	}
+	return text
+}
