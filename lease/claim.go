@@ -75,17 +75,15 @@ func (m *Manager) claim(ctx context.Context, firings []election.Firing, send cla
 			guarded[f.Job] = true
 		}
 	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
 	var runs []string
 	if len(guarded) > 0 {
-		m.marking.Lock()
+		runs = m.lockMark(m.cfg.Guarded)
 		defer m.marking.Unlock()
-		runs = m.cfg.Guarded()
 	}
-
-	m.mu.Lock()
 	now := m.clock()
 	if !m.leads(now) {
-		m.mu.Unlock()
 		return pending(len(firings), CodeNotHolder, "this node does not hold the lease")
 	}
 	hold := *m.hold
@@ -96,7 +94,6 @@ func (m *Manager) claim(ctx context.Context, firings []election.Firing, send cla
 		}
 		mark = new(m.nextMark(runs, now))
 	}
-	m.mu.Unlock()
 	if hold.Token == 0 {
 		return pending(len(firings), CodeNoToken, "cannot claim firings: the store provides no increasing fencing token")
 	}
@@ -107,9 +104,6 @@ func (m *Manager) claim(ctx context.Context, firings []election.Firing, send cla
 		results, marks, err = send(ctx, hold, firings, mark)
 		return err
 	})
-
-	m.mu.Lock()
-	defer m.mu.Unlock()
 	now = m.clock()
 	if marks != nil {
 		m.sawMarks(marks, now)
@@ -187,6 +181,8 @@ func (m *Manager) claimReboots(ctx context.Context, hold Hold, firings []electio
 // Probe returns the verdicts that claims of scheduled firings would get, without claiming
 // them: Denied for those that a process already holds.
 func (m *Manager) Probe(ctx context.Context, firings []election.Firing) []election.Verdict {
+	m.mu.Lock()
+	defer m.mu.Unlock()
 	var verdicts []election.Verdict
 	err := m.call(ctx, "probe", func(ctx context.Context) (err error) {
 		verdicts, err = m.store.Claimed(ctx, firings)

@@ -1,6 +1,7 @@
 package lease
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -10,6 +11,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/yacron2/yacron2/election"
 )
 
 const (
@@ -38,30 +41,37 @@ type claimRecord struct {
 	Jobs      map[string]int `json:"jobs"` // by name: an index of Claimants
 }
 
-// holder returns the process that has claimed the job's firing, if any.
-func (c *claimRecord) holder(job string) (claimant, bool) {
-	i, given := c.Jobs[job]
-	if !given {
-		return claimant{}, false
+// with returns a copy of the record in which the firings with the indexes belong to the claimant.
+func (c claimRecord) with(to claimant, firings []election.Firing, indexes []int) claimRecord {
+	next := claimRecord{Claimants: slices.Clone(c.Claimants), Jobs: make(map[string]int, len(c.Jobs)+len(indexes))}
+	maps.Copy(next.Jobs, c.Jobs)
+	if !slices.Contains(next.Claimants, to) {
+		next.Claimants = append(next.Claimants, to)
 	}
-	return c.Claimants[i], true
+	owner := slices.Index(next.Claimants, to)
+	for _, i := range indexes {
+		next.Jobs[firings[i].Job] = owner
+	}
+	return next
 }
 
-// Give records a claim. The firing must not be claimed yet.
-func (c *claimRecord) Give(job string, to claimant) {
-	i := slices.Index(c.Claimants, to)
-	if i < 0 {
-		i = len(c.Claimants)
-		c.Claimants = append(c.Claimants, to)
+// verdict returns the verdict for a firing that the instance claims; Pending if the firing is free.
+func (c claimRecord) verdict(f election.Firing, instance string, floor time.Time) election.Verdict {
+	switch i, given := c.Jobs[f.Job]; {
+	case given && c.Claimants[i].Instance == instance: // the response to its write was lost
+		return election.Verdict{Outcome: election.Granted}
+	case given:
+		holder := c.Claimants[i]
+		name := cmp.Or(holder.Node, holder.Instance)
+		return election.Verdict{Outcome: election.Denied, Holder: name, Code: string(election.RefusedTaken),
+			HolderID: strconv.FormatUint(holder.Token, 10), Held: true,
+			Reason: "this firing was claimed by " + name}
+	case !f.At.After(floor):
+		return election.Verdict{Outcome: election.Denied, Code: string(election.RefusedTooOld),
+			Reason: fmt.Sprintf("claims up to %s have been deleted, so it is unknown whether another process claimed this firing",
+				floor.UTC().Format(time.RFC3339))}
 	}
-	if c.Jobs == nil {
-		c.Jobs = map[string]int{}
-	}
-	c.Jobs[job] = i
-}
-
-func (c *claimRecord) Clone() claimRecord {
-	return claimRecord{Claimants: slices.Clone(c.Claimants), Jobs: maps.Clone(c.Jobs)}
+	return election.Verdict{Outcome: election.Pending}
 }
 
 // decodeClaims parses a stored record. No data is an empty record. A corrupt record is an error,
@@ -108,36 +118,25 @@ func parseClaimKey(key string) (time.Time, error) {
 
 func formatFloor(at time.Time) string { return at.UTC().Format(claimInstant) }
 
-// parseFloor is the inverse of formatFloor. "" is the zero time.
-func parseFloor(text string) (time.Time, error) {
-	if text == "" {
-		return time.Time{}, nil
-	}
-	at, err := time.Parse(claimInstant, text)
-	if err != nil {
-		return time.Time{}, fmt.Errorf("invalid claim floor: %w", err)
-	}
-	return at, nil
-}
-
 // pruning decides which claim records can be deleted. The latest instant ever deleted is stored as
 // the floor, and no firing at or before it is granted. A wrong clock therefore cannot make a firing
 // run twice.
 type pruning struct {
-	seen sightings
+	seen map[string]time.Duration // when each key was first listed
 }
 
 // Due returns the instant up to which records can be deleted, or zero if none can. keys must be
 // sorted. now is wall time and clock is monotonic time.
 func (p *pruning) Due(keys []string, now time.Time, clock time.Duration) (floor time.Time, err error) {
-	present := make(map[string]string, len(keys))
+	seen := make(map[string]time.Duration, len(keys))
 	for _, key := range keys {
-		present[key] = ""
+		since, known := p.seen[key]
+		if !known {
+			since = clock
+		}
+		seen[key] = since
 	}
-	if p.seen == nil {
-		p.seen = sightings{}
-	}
-	p.seen.see(present, clock)
+	p.seen = seen
 	var errs []error
 	for _, key := range keys {
 		at, err := parseClaimKey(key)
@@ -145,7 +144,7 @@ func (p *pruning) Due(keys []string, now time.Time, clock time.Duration) (floor 
 			errs = append(errs, err)
 			continue
 		}
-		if p.seen.unchanged(key, clock) < claimAge || now.Sub(at) < claimAge {
+		if clock-seen[key] < claimAge || now.Sub(at) < claimAge {
 			break
 		}
 		floor = at

@@ -1,8 +1,11 @@
 package lease
 
 import (
+	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"maps"
 	"reflect"
 	"slices"
 	"strings"
@@ -78,7 +81,7 @@ func FuzzDecodeClaims(f *testing.F) {
 			return
 		}
 		for job := range c.Jobs {
-			if _, given := c.holder(job); !given {
+			if v := c.verdict(election.Firing{Job: job, At: noon}, "me", time.Time{}); v.Outcome == election.Pending {
 				t.Fatalf("%q is in the record and not given", job)
 			}
 		}
@@ -98,56 +101,58 @@ func FuzzDecodeRan(f *testing.F) {
 		if err != nil {
 			return
 		}
-		want, known := r.Ran(set, job)
+		want, known := r.Jobs(set)[job]
 		if !known {
 			want = "me"
 		}
-		if by, ran := r.Add(set, "me", job).Ran(set, job); by != want || !ran {
+		if by, ran := r.Add(set, "me", job).Jobs(set)[job]; by != want || !ran {
 			t.Fatalf("%s after adding %q under %q: %q, %v", data, job, set, by, ran)
 		}
 	})
 }
 
-// A batch never gives what is given, however its writes fail, and settles everything once
-// they do not.
-func TestBatch(t *testing.T) {
+// limitedKV fails the test if a transaction exceeds the limit, and loses the responses that lose selects.
+type limitedKV struct {
+	KV
+	t     rapid.TB
+	limit int
+	lose  func() bool
+}
+
+func (kv limitedKV) Commit(ctx context.Context, _ *Hold, writes []KeyWrite) (bool, error) {
+	if records := len(writes) - 1; records > kv.limit { // one checks the floor
+		kv.t.Fatalf("%d records at once, the limit is %d", records, kv.limit)
+	}
+	done, err := kv.KV.Commit(ctx, nil, writes)
+	if kv.lose() {
+		return false, errUnreachable
+	}
+	return done, err
+}
+
+// No firing is granted twice, however many responses are lost, and all are decided once none is.
+func TestClaimsWithLostResponses(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		records := map[string]memoryRecord{}
+		world := newMemory(false, simTTL)
 		owners := map[election.Firing]string{}
-		var version uint64
 		for round := range rapid.IntRange(1, 6).Draw(t, "claimants") {
 			me := claimant{Token: uint64(round + 1), Instance: fmt.Sprintf("i%d", round%3), Node: "n"}
 			var firings []election.Firing
 			for i := range rapid.IntRange(1, 40).Draw(t, "firings") {
 				firings = append(firings, election.Firing{Job: fmt.Sprintf("job-%d", i), At: noon.Add(time.Duration(rapid.IntRange(0, 2).Draw(t, "instant")) * time.Second)})
 			}
-			b := newBatch(me, firings)
-			limit := rapid.IntRange(1, 9).Draw(t, "records at once")
-			for {
-				writes := b.Next(noon.Add(-time.Second), limit, rapid.IntRange(1, 4000).Draw(t, "bytes"))
-				if len(writes) == 0 {
-					break
-				}
-				if len(writes) > limit {
-					t.Fatalf("%d records at once, the limit is %d", len(writes), limit)
-				}
-				if slices.ContainsFunc(writes, func(w claimWrite) bool { return records[w.Key].version != w.Revision }) {
-					for _, w := range writes {
-						if err := b.Saw(w.Key, records[w.Key].data, records[w.Key].version); err != nil {
-							t.Fatal(err)
-						}
-					}
-					continue
-				}
-				for _, w := range writes {
-					version++
-					records[w.Key] = memoryRecord{w.Data, version}
-				}
-				if rapid.Bool().Draw(t, "answered") {
-					b.Written(writes)
-				}
+			r := world.openAs(round, Identity{NodeName: me.Node, InstanceID: me.Instance}).Records
+			r.MaxWrites, r.MaxBytes = rapid.IntRange(1, 9).Draw(t, "records at once"), rapid.IntRange(1, 4000).Draw(t, "bytes")
+			losses := rapid.IntRange(0, 20).Draw(t, "lost responses")
+			r.KV = limitedKV{r.KV, t, r.MaxWrites, func() bool { losses--; return losses >= 0 && rapid.Bool().Draw(t, "lost") }}
+			verdicts, _, err := r.Claim(t.Context(), Hold{Token: me.Token}, firings, nil)
+			for errors.Is(err, errUnreachable) {
+				verdicts, _, err = r.Claim(t.Context(), Hold{Token: me.Token}, firings, nil)
 			}
-			for i, v := range b.Verdicts() {
+			if err != nil {
+				t.Fatal(err)
+			}
+			for i, v := range verdicts {
 				f := firings[i]
 				switch owner := owners[f]; {
 				case v.Outcome == election.Pending:
@@ -168,14 +173,19 @@ func TestFloorDeniesWhatMayHaveBeenGiven(t *testing.T) {
 	at := func(s int) election.Firing {
 		return election.Firing{Job: "a", At: noon.Add(time.Duration(s) * time.Second)}
 	}
-	b := newBatch(claimant{Token: 1, Instance: "i"}, []election.Firing{at(-1), at(0), at(1)})
-	writes := b.Next(noon, 100, 1<<20)
-	if len(writes) != 1 || writes[0].Key != claimKey("a", noon.Add(time.Second)) {
-		t.Fatalf("writes %+v", writes)
+	world := newMemory(false, simTTL)
+	s := world.open(0)
+	world.records[s.Floor] = memoryRecord{[]byte(formatFloor(noon)), 1}
+	hold, err := s.Acquire(t.Context(), Record{})
+	if err != nil {
+		t.Fatal(err)
 	}
-	b.Written(writes)
+	verdicts, _, err := s.Claim(t.Context(), hold, []election.Firing{at(-1), at(0), at(1)}, nil)
+	if written := world.list(s.Claims); err != nil || len(written) != 1 || written[0].Key != s.Claims+claimKey("a", noon.Add(time.Second)) {
+		t.Fatalf("written: %+v, %v", written, err)
+	}
 	for i, want := range []election.Outcome{election.Denied, election.Denied, election.Granted} {
-		if v := b.Verdicts()[i]; v.Outcome != want || want == election.Denied && v.Code != string(election.RefusedTooOld) {
+		if v := verdicts[i]; v.Outcome != want || want == election.Denied && v.Code != string(election.RefusedTooOld) {
 			t.Errorf("firing %d: %+v, want %s", i, v, want)
 		}
 	}
@@ -219,10 +229,10 @@ func TestRanRecordForgetsTheOldestSets(t *testing.T) {
 		r = r.Add(fmt.Sprint("set-", i), "i", "boot")
 		r = r.Add(fmt.Sprint("set-", i), "j", "warm")
 	}
-	if _, ran := r.Ran("set-0", "boot"); ran {
+	if _, ran := r.Jobs("set-0")["boot"]; ran {
 		t.Error("the oldest set is still there")
 	}
-	if got := r.Jobs("set-1"); !reflect.DeepEqual(got, []string{"boot", "warm"}) {
+	if got := slices.Sorted(maps.Keys(r.Jobs("set-1"))); !reflect.DeepEqual(got, []string{"boot", "warm"}) {
 		t.Errorf("jobs of the second set: %v", got)
 	}
 	data := r.Encode()

@@ -6,10 +6,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-func newClock() clock {
-	var ts unix.Timespec
-	if err := unix.ClockGettime(unix.CLOCK_BOOTTIME, &ts); err != nil {
-		return since(time.Now())
+// bootClock returns a monotonic clock that advances while the machine is suspended, as the store's clock
+// does; nil if there is none.
+func bootClock() func() time.Duration {
+	if unix.ClockGettime(unix.CLOCK_BOOTTIME, new(unix.Timespec)) != nil {
+		return nil
 	}
 	return func() time.Duration {
 		var ts unix.Timespec

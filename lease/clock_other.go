@@ -4,4 +4,5 @@ package lease
 
 import "time"
 
-func newClock() clock { return since(time.Now()) }
+// bootClock returns nil: only Linux has a monotonic clock that is known to advance during a suspend.
+func bootClock() func() time.Duration { return nil }

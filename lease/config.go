@@ -44,7 +44,7 @@ type Config struct {
 	// Now reads the wall clock; nil means time.Now. Leadership does not depend on it.
 	Now func() time.Time
 	// Clock measures all deadlines. It must be monotonic and should advance while the machine is
-	// suspended. nil means the system's clock.
+	// suspended. nil means the system's clock, which does that on Linux.
 	Clock func() time.Duration
 }
 

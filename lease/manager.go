@@ -30,21 +30,20 @@ type Manager struct {
 	cfg   Config
 	store Store
 	log   hclog.Logger
-	clock clock
+	clock func() time.Duration
 
 	updates chan struct{}
 	kick    chan struct{} // starts the next pass early
+	dirty   chan struct{} // has an element while the store lacks this node's page
 	cancel  context.CancelFunc
 	workers sync.WaitGroup
-
-	published chan struct{} // this node's page is to be stored
-
-	claims *coalescer[election.Firing, election.Verdict]
+	claims  *coalescer[election.Firing, election.Verdict]
 
 	// marking is held while this process's mark is written, so that an older mark never
-	// replaces a newer one.
+	// replaces a newer one. It is taken before mu.
 	marking sync.Mutex
 
+	// mu guards the fields below. call releases it while it waits for the store.
 	mu           sync.Mutex
 	phase        phase
 	released     chan struct{} // closed once a resigned process holds nothing
@@ -64,13 +63,14 @@ type Manager struct {
 	read     time.Duration // when the newest successful read was sent
 	wasRead  bool
 	stale    bool // the snapshot may be outdated, so the next pass reads
-	record   sighting
+	// recordSince is when this process first saw this version of the record. Timestamps written by other
+	// machines are not trusted.
+	recordSince time.Duration
 	// deletedHeldUntil is the time until which a record deleted by a third party still counts as held, because its
 	// holder may not have noticed yet.
 	deletedHeldUntil time.Duration
 
-	others     sightings                // marks of other processes, by instance
-	marksRead  time.Duration            // when others was updated
+	others     []seenMark               // marks of other processes
 	granted    map[string]time.Duration // jobs to be marked, by when they were granted
 	beat       uint64
 	written    []string // the jobs of this process's mark as the store has it
@@ -81,17 +81,13 @@ type Manager struct {
 	unsettled  warnings        // claims
 	lowGrant   bool            // the granted duration is below the floor, and that was logged
 	lastLeader string
-	wasLeading bool
-	wasFresh   bool
-	wasFull    bool
 
 	page        []byte // of this node, as of the last Publish
-	pageDirty   bool   // the store does not have it yet
 	unpublished warnings
 	duplicates  warnings // other processes with this node's name
 
 	maintainedAt  time.Duration
-	reloadFailure string // used only by pass
+	reloadFailure string
 }
 
 // New returns a Manager for cfg without contacting the store. The Manager takes ownership of the store.
@@ -123,13 +119,15 @@ func New(cfg Config) (*Manager, error) {
 	m := &Manager{
 		cfg: cfg, store: cfg.Store, log: cfg.Logger.Named("lease"), clock: cfg.Clock,
 		updates: make(chan struct{}, 1), kick: make(chan struct{}, 1),
-		published: make(chan struct{}, 1), released: make(chan struct{}), jobSetID: cfg.JobSetID, unclaimed: cfg.Unclaimed,
-		others: sightings{}, granted: map[string]time.Duration{}, claimed: map[string]bool{},
-		wasFresh: true,
+		dirty: make(chan struct{}, 1), released: make(chan struct{}), jobSetID: cfg.JobSetID, unclaimed: cfg.Unclaimed,
+		granted: map[string]time.Duration{}, claimed: map[string]bool{},
 	}
 	m.claims, m.reboots = newCoalescer(m.claimAll), m.newRebootRecorder(cfg.JobSetID)
 	if m.clock == nil {
-		m.clock = newClock()
+		m.clock = bootClock()
+	}
+	if start := time.Now(); m.clock == nil {
+		m.clock = func() time.Duration { return time.Since(start) }
 	}
 	return m, nil
 }
@@ -184,22 +182,22 @@ func (m *Manager) Stop(ctx context.Context) error {
 		return nil
 	}
 	err := m.Resign(ctx)
-	m.mu.Lock()
-	m.phase = stopped
-	clear(m.granted) // so that the last mark is empty
-	m.mu.Unlock()
 	m.cancel()
 	m.workers.Wait()
-	if pageErr := m.putPage(ctx); pageErr != nil {
-		m.log.Info("failed to store this node's latest history", "error", pageErr)
-	}
-	if markErr := m.mark(ctx, func() []string { return nil }); markErr != nil {
-		m.log.Warn("failed to delete this node's running mark; it will expire", "error", markErr)
-	}
-	err = errors.Join(err, m.store.Close())
 	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.phase = stopped
 	m.publish()
-	m.mu.Unlock()
+	if len(m.dirty) > 0 {
+		if err := m.putPage(ctx); err != nil {
+			m.log.Info("failed to store this node's latest history", "error", err)
+		}
+	}
+	clear(m.granted) // so that the last mark is empty
+	if err := m.mark(ctx, func() []string { return nil }); err != nil {
+		m.log.Warn("failed to delete this node's running mark; it will expire", "error", err)
+	}
+	m.unlocked(func() { err = errors.Join(err, m.store.Close()) })
 	m.log.Info("left the election")
 	return err
 }
@@ -208,13 +206,13 @@ func (m *Manager) Stop(ctx context.Context) error {
 // continues.
 func (m *Manager) SetJobSet(id string, unclaimed map[string]bool) {
 	m.mu.Lock()
+	defer m.mu.Unlock()
 	m.unclaimed = unclaimed
 	if m.jobSetID != id {
 		m.jobSetID, m.reboots = id, m.newRebootRecorder(id)
 		m.stale = true
 		m.publish()
 	}
-	m.mu.Unlock()
 	m.wake()
 }
 
@@ -239,7 +237,7 @@ func (m *Manager) View() *election.View {
 func (m *Manager) RebootRan(job string) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	instance, ran := m.snapshot.Ran.Ran(m.jobSetID, job)
+	instance, ran := m.snapshot.Ran.Jobs(m.jobSetID)[job]
 	// If the response to this process's own claim was lost, the job has not run yet and is
 	// claimed again.
 	return ran && !(instance == m.cfg.Identity.InstanceID && m.claimed[job])
@@ -273,3 +271,29 @@ func (m *Manager) newRebootRecorder(jobSetID string) *coalescer[string, error] {
 }
 
 func (m *Manager) wake() { notify.Send(m.kick) }
+
+// unlocked runs do without mu, which is held before and after.
+func (m *Manager) unlocked(do func()) {
+	m.mu.Unlock()
+	defer m.mu.Lock()
+	do()
+}
+
+// call calls the store with a timeout and records metrics. mu is held, and released during the call.
+func (m *Manager) call(ctx context.Context, name string, do func(context.Context) error) (err error) {
+	limit := m.cfg.Timing.Call
+	if name == "renew" {
+		limit = m.cfg.Timing.RenewCall
+	}
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	start := m.clock()
+	m.unlocked(func() { err = do(ctx) })
+	switch {
+	case err == nil:
+		m.cfg.Metrics.AddSample([]string{"yacron2", "lease", name}, float32((m.clock()-start).Seconds()*1000))
+	case !errors.Is(err, ErrHeld) && !errors.Is(err, ErrLockDelay) && !errors.Is(err, ErrLost):
+		m.cfg.Metrics.IncrCounter([]string{"yacron2", "lease", "failure"}, 1)
+	}
+	return err
+}

@@ -282,8 +282,8 @@ func TestRunningElsewhereIsTold(t *testing.T) {
 		a.runs.set()
 		a.stop(t)
 		b.stop(t)
-		if len(world.marks) != 0 {
-			t.Errorf("marks are left: %v", world.marks)
+		if marks := world.list(runningPrefix); len(marks) != 0 {
+			t.Errorf("marks are left: %v", marks)
 		}
 	})
 }
@@ -311,8 +311,8 @@ func TestRenewedMarkIsKept(t *testing.T) {
 		pass(3 * maintenanceInterval)
 		world.mu.Lock()
 		defer world.mu.Unlock()
-		if len(world.marks) != 0 {
-			t.Errorf("the mark of an unreachable process was not deleted: %v", world.marks)
+		if marks := world.list(runningPrefix); len(marks) != 0 {
+			t.Errorf("the mark of an unreachable process was not deleted: %v", marks)
 		}
 	})
 }

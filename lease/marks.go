@@ -4,7 +4,6 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"strconv"
 	"time"
 )
 
@@ -12,33 +11,39 @@ import (
 // to run yet.
 const grace = time.Second
 
-// sawMarks stores the newest marks, and when those of other processes changed. mu is held.
+// seenMark is the mark of another process.
+type seenMark struct {
+	Mark
+	since time.Duration // when this process first saw its Beat
+	// expired: it was unchanged for a whole lease duration when it was last read. The time since then does
+	// not count, because a holder rarely reads.
+	expired bool
+}
+
+// sawMarks stores the newest marks. mu is held.
 func (m *Manager) sawMarks(marks []Mark, now time.Duration) {
-	beats := make(map[string]string, len(marks))
+	before := m.others
+	m.others = nil
 	for _, mark := range marks {
+		since := now
+		if i := slices.IndexFunc(before, func(o seenMark) bool { return o.InstanceID == mark.InstanceID && o.Beat == mark.Beat }); i >= 0 {
+			since = before[i].since
+		}
 		if mark.InstanceID != m.cfg.Identity.InstanceID {
-			beats[mark.InstanceID] = strconv.FormatUint(mark.Beat, 10)
+			m.others = append(m.others, seenMark{Mark: mark, since: since, expired: now-since >= m.cfg.Timing.Duration})
 		}
 	}
-	m.others.see(beats, now)
-	m.snapshot.Marks, m.marksRead = marks, now
 }
 
 // runningOn returns a node that reports the job as running, and whose mark has changed within
 // the last lease duration. mu is held.
 func (m *Manager) runningOn(job string) string {
-	for _, mark := range m.snapshot.Marks {
-		if mark.InstanceID != m.cfg.Identity.InstanceID && !m.markExpired(mark.InstanceID) && slices.Contains(mark.Jobs, job) {
+	for _, mark := range m.others {
+		if !mark.expired && slices.Contains(mark.Jobs, job) {
 			return mark.NodeName
 		}
 	}
 	return ""
-}
-
-// markExpired reports whether a process had not renewed its mark for a whole duration when the marks
-// were last read. The time since then does not count, because a holder rarely reads. mu is held.
-func (m *Manager) markExpired(instance string) bool {
-	return m.others.unchanged(instance, m.marksRead) >= m.cfg.Timing.Duration
 }
 
 // marked returns the jobs of this process's mark: those that must not overlap, and run here or
@@ -60,61 +65,54 @@ func (m *Manager) nextMark(guarded []string, now time.Duration) Mark {
 	return Mark{InstanceID: m.cfg.Identity.InstanceID, NodeName: m.cfg.Identity.NodeName, Jobs: m.marked(guarded, now), Beat: m.beat}
 }
 
-// refreshMarks renews this process's mark, and removes those of processes that are gone.
+// refreshMarks renews this process's mark, and removes those of processes that are gone. mu is held.
 func (m *Manager) refreshMarks(ctx context.Context) {
-	guarded := m.cfg.Guarded()
-	m.mu.Lock()
+	var guarded []string
+	m.unlocked(func() { guarded = m.cfg.Guarded() })
 	now := m.clock()
 	jobs := m.marked(guarded, now)
 	// No node waits for the leader's own jobs, so finished ones may stay in its mark
 	// until the next renewal.
-	due := len(jobs)+len(m.written) > 0 && now-m.writtenAt >= m.cfg.Timing.Duration/3 ||
-		m.hold == nil && !slices.Equal(jobs, m.written)
-	var gone []string
-	if m.hold != nil {
-		for _, mark := range m.snapshot.Marks {
-			if mark.InstanceID != m.cfg.Identity.InstanceID && m.markExpired(mark.InstanceID) {
-				gone = append(gone, mark.InstanceID)
-			}
-		}
-	}
-	m.mu.Unlock()
-	if due {
+	if len(jobs)+len(m.written) > 0 && now-m.writtenAt >= m.cfg.Timing.Duration/3 || m.hold == nil && !slices.Equal(jobs, m.written) {
 		if err := m.mark(ctx, m.cfg.Guarded); err != nil {
 			m.log.Debug("failed to write the running mark", "error", err)
 		}
 	}
-	if len(gone) > 0 {
-		err := m.call(ctx, "mark", func(ctx context.Context) error { return m.store.DropMarks(ctx, gone) })
-		m.mu.Lock()
-		if err != nil {
-			m.log.Debug("failed to delete expired running marks", "error", err)
-		} else {
-			m.snapshot.Marks = slices.DeleteFunc(slices.Clone(m.snapshot.Marks), func(mark Mark) bool {
-				return slices.Contains(gone, mark.InstanceID)
-			})
+	var gone []string
+	for _, mark := range m.others {
+		if mark.expired && m.hold != nil {
+			gone = append(gone, mark.InstanceID)
 		}
-		m.mu.Unlock()
 	}
+	if len(gone) == 0 {
+		return
+	}
+	if err := m.call(ctx, "mark", func(ctx context.Context) error { return m.store.DropMarks(ctx, gone) }); err != nil {
+		m.log.Debug("failed to delete expired running marks", "error", err)
+		return
+	}
+	m.others = slices.DeleteFunc(m.others, func(mark seenMark) bool { return slices.Contains(gone, mark.InstanceID) })
 }
 
-// mark writes this process's mark with the running jobs, unless it is and stays empty.
+// lockMark takes the lock marking, and then returns the running jobs. mu is held, and released meanwhile.
+func (m *Manager) lockMark(running func() []string) (jobs []string) {
+	m.unlocked(func() {
+		m.marking.Lock()
+		jobs = running()
+	})
+	return jobs
+}
+
+// mark writes this process's mark with the running jobs, unless it is and stays empty. mu is held.
 func (m *Manager) mark(ctx context.Context, running func() []string) error {
-	m.marking.Lock()
+	guarded := m.lockMark(running)
 	defer m.marking.Unlock()
-	guarded := running()
-	m.mu.Lock()
 	now := m.clock()
-	if len(m.marked(guarded, now))+len(m.written) == 0 {
-		m.mu.Unlock()
+	mark := m.nextMark(guarded, now)
+	if len(mark.Jobs)+len(m.written) == 0 {
 		return nil
 	}
-	mark := m.nextMark(guarded, now)
-	m.mu.Unlock()
-	err := m.call(ctx, "mark", func(ctx context.Context) error { return m.store.SetMark(ctx, mark) })
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if err != nil {
+	if err := m.call(ctx, "mark", func(ctx context.Context) error { return m.store.SetMark(ctx, mark) }); err != nil {
 		m.writtenAt = m.clock() // delays the next attempt
 		return err
 	}

@@ -7,8 +7,11 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
+
+	"github.com/hashicorp/go-hclog"
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/notify"
@@ -24,10 +27,8 @@ type memory struct {
 	holder    *memoryHold
 	release   bool
 	records   map[string]memoryRecord
-	floor     time.Time
 	ran       RanRecord
-	ranWrites int // calls of MarkRan
-	marks     map[string]Mark
+	ranWrites int    // calls of MarkRan
 	pages     []Page // in the order in which they were written
 	watchers  map[chan struct{}]bool
 	tokens    []uint64 // in the order in which they were given out
@@ -49,7 +50,7 @@ type memoryRecord struct {
 }
 
 func newMemory(stands bool, ttl time.Duration) *memory {
-	return &memory{stands: stands, ttl: ttl, records: map[string]memoryRecord{}, marks: map[string]Mark{},
+	return &memory{stands: stands, ttl: ttl, records: map[string]memoryRecord{},
 		watchers: map[chan struct{}]bool{}}
 }
 
@@ -71,8 +72,9 @@ func (m *memory) notify() {
 // memoryStore is how one process gets at it.
 type memoryStore struct {
 	*memory
-	who  Identity
-	seen int // how many of the pages Pages has looked at; -1 before its first call
+	*Records // claims and marks, as etcd and Consul keep them
+	who      Identity
+	seen     int // how many of the pages Pages has looked at; -1 before its first call
 
 	line sync.Mutex
 	// The chances that a call is lost, that its answer is, and that it arrives long after
@@ -132,10 +134,7 @@ func (s *memoryStore) do(ctx context.Context, do func()) error {
 
 func (s *memoryStore) Read(ctx context.Context) (out Snapshot, err error) {
 	err = s.do(ctx, func() {
-		out.Ran = s.ran
-		for _, m := range s.marks {
-			out.Marks = append(out.Marks, m)
-		}
+		out.Ran, out.Marks = s.memory.ran, s.marks(s.list(runningPrefix))
 		h := s.current()
 		if h == nil {
 			out.Record.Released = s.release
@@ -177,6 +176,7 @@ func (s *memoryStore) Acquire(ctx context.Context, seen Record) (Hold, error) {
 	case held:
 		return Hold{}, ErrHeld
 	}
+	s.Reset()
 	return hold, nil
 }
 
@@ -251,83 +251,84 @@ func (s *memoryStore) Watch(ctx context.Context, changed func()) error {
 	}
 }
 
-func (s *memoryStore) Claim(ctx context.Context, hold Hold, firings []election.Firing, mark *Mark) ([]election.Verdict, []Mark, error) {
-	b := newBatch(claimant{Token: hold.Token, Instance: s.who.InstanceID, Node: s.who.NodeName}, firings)
-	for {
-		s.mu.Lock()
-		floor := s.floor
-		s.mu.Unlock()
-		writes := b.Next(floor, 2, 1<<10)
-		if len(writes) == 0 {
-			s.mu.Lock()
-			defer s.mu.Unlock()
-			return b.Verdicts(), s.others(), nil
+const runningPrefix = "running/"
+
+// list returns the keys with the prefix, in order. mu is held.
+func (m *memory) list(prefix string) (kvs []KeyValue) {
+	for key, r := range m.records {
+		if strings.HasPrefix(key, prefix) {
+			kvs = append(kvs, KeyValue{Key: key, Value: r.data, Revision: r.version})
 		}
-		lost, done := false, false
-		err := s.delayed(ctx, func() {
-			if lost = !s.holds(hold) && s.mutant != "claims without proof"; lost {
-				return
-			}
-			done = s.floor.Equal(floor) && !slices.ContainsFunc(writes, func(w claimWrite) bool { return s.records[w.Key].version != w.Revision })
-			if !done {
-				return
-			}
-			if newest := s.tokens[len(s.tokens)-1]; hold.Token != newest {
-				s.stale = append(s.stale, fmt.Sprintf("a claim was taken under token %d after %d was given out", hold.Token, newest))
-			}
-			for _, w := range writes {
-				if s.mutant != "claims forgotten" {
-					s.records[w.Key] = memoryRecord{w.Data, s.next()}
-				}
-			}
-			if mark != nil {
-				s.marks[s.who.InstanceID] = *mark
-			}
-		})
-		switch {
-		case err != nil:
-			return b.Verdicts(), nil, err
-		case lost:
-			return b.Verdicts(), nil, ErrLost
-		case done:
-			b.Written(writes)
-			continue
+	}
+	slices.SortFunc(kvs, func(a, b KeyValue) int { return strings.Compare(a.Key, b.Key) })
+	return kvs
+}
+
+// Get, List and Keys take no time and never fail.
+func (s *memoryStore) Get(_ context.Context, key string) (KeyValue, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return KeyValue{Key: key, Value: s.records[key].data, Revision: s.records[key].version}, nil
+}
+
+func (s *memoryStore) List(_ context.Context, prefix string) ([]KeyValue, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.list(prefix), nil
+}
+
+func (s *memoryStore) Keys(ctx context.Context, prefix string) (keys []string, err error) {
+	kvs, err := s.List(ctx, prefix)
+	for _, kv := range kvs {
+		keys = append(keys, kv.Key)
+	}
+	return keys, err
+}
+
+func (s *memoryStore) Commit(ctx context.Context, hold *Hold, writes []KeyWrite) (bool, error) {
+	revisions := map[string]uint64{} // a copy, because the call may be applied after it has returned
+	for _, w := range writes {
+		if w.If != nil {
+			revisions[w.Key] = *w.If
 		}
-		s.mu.Lock()
+	}
+	lost, done := false, false
+	err := s.delayed(ctx, func() {
+		if lost = hold != nil && !s.holds(*hold) && s.mutant != "claims without proof"; lost {
+			return
+		}
+		if done = !slices.ContainsFunc(writes, func(w KeyWrite) bool { return w.If != nil && s.records[w.Key].version != revisions[w.Key] }); !done {
+			return
+		}
+		if hold != nil && hold.Token != s.tokens[len(s.tokens)-1] {
+			s.stale = append(s.stale, fmt.Sprintf("a claim was taken under token %d after %d was given out", hold.Token, s.tokens[len(s.tokens)-1]))
+		}
 		for _, w := range writes {
-			r := s.records[w.Key]
-			if err := b.Saw(w.Key, r.data, r.version); err != nil {
-				s.mu.Unlock()
-				return nil, nil, err
+			switch {
+			case w.Check, s.mutant == "claims forgotten":
+			case w.Value == nil:
+				delete(s.records, w.Key)
+			default:
+				s.records[w.Key] = memoryRecord{w.Value, s.next()}
 			}
 		}
-		s.mu.Unlock()
-	}
-}
-
-// others returns the marks. mu is held.
-func (s *memoryStore) others() []Mark {
-	marks := []Mark{}
-	for _, m := range s.marks {
-		marks = append(marks, m)
-	}
-	return marks
-}
-
-func (s *memoryStore) Claimed(ctx context.Context, firings []election.Firing) (v []election.Verdict, err error) {
-	err = s.do(ctx, func() {
-		v, err = lookUpClaims(firings, s.floor, func(key string) ([]byte, error) { return s.records[key].data, nil })
 	})
-	return v, err
+	switch {
+	case err != nil:
+		return false, err
+	case lost:
+		return false, ErrLost
+	}
+	return done, nil
 }
 
 func (s *memoryStore) ClaimReboot(ctx context.Context, hold Hold, jobSetID string, jobs []string, _ *Mark) (v []election.Verdict, marks []Mark, err error) {
 	lost := false
 	err = s.do(ctx, func() {
 		if lost = !s.holds(hold); !lost {
-			v, s.ran = Reboots(s.ran, s.who.InstanceID, jobSetID, jobs)
+			v, s.memory.ran = Reboots(s.memory.ran, s.who.InstanceID, jobSetID, jobs)
 		}
-		marks = s.others()
+		marks = s.marks(s.list(runningPrefix))
 	})
 	if err == nil && lost {
 		err = ErrLost
@@ -340,26 +341,8 @@ func (s *memoryStore) ClaimReboot(ctx context.Context, hold Hold, jobSetID strin
 
 func (s *memoryStore) MarkRan(ctx context.Context, jobSetID string, jobs ...string) error {
 	return s.do(ctx, func() {
-		s.ran = s.ran.Add(jobSetID, s.who.InstanceID, jobs...)
+		s.memory.ran = s.memory.ran.Add(jobSetID, s.who.InstanceID, jobs...)
 		s.ranWrites++
-	})
-}
-
-func (s *memoryStore) SetMark(ctx context.Context, mark Mark) error {
-	return s.do(ctx, func() {
-		if len(mark.Jobs) == 0 {
-			delete(s.marks, mark.InstanceID)
-			return
-		}
-		s.marks[mark.InstanceID] = mark
-	})
-}
-
-func (s *memoryStore) DropMarks(ctx context.Context, instances []string) error {
-	return s.do(ctx, func() {
-		for _, i := range instances {
-			delete(s.marks, i)
-		}
 	})
 }
 
@@ -390,15 +373,20 @@ func (s *memoryStore) Pages(ctx context.Context) (pages []Page, err error) {
 	}
 }
 
-func (s *memoryStore) Tidy(context.Context, Hold, time.Time, time.Duration) error { return nil }
-func (s *memoryStore) Reload() error                                              { return nil }
-func (s *memoryStore) Close() error                                               { return nil }
+func (s *memoryStore) Reload() error { return nil }
+func (s *memoryStore) Close() error  { return nil }
 
 var _ Store = (*memoryStore)(nil)
 
-// open gives a process its way to the store.
+// open connects the n-th process to the store.
 func (m *memory) open(n int) *memoryStore {
+	return m.openAs(n, Identity{NodeName: fmt.Sprintf("node-%c", 'a'+n), InstanceID: fmt.Sprintf("%032x", n+1)})
+}
+
+func (m *memory) openAs(n int, who Identity) *memoryStore {
 	r := rand.New(rand.NewPCG(uint64(n), 1))
-	return &memoryStore{memory: m, chance: r.Float64, seen: -1,
-		who: Identity{NodeName: fmt.Sprintf("node-%c", 'a'+n), InstanceID: fmt.Sprintf("%032x", n+1)}}
+	s := &memoryStore{memory: m, chance: r.Float64, seen: -1, who: who}
+	s.Records = &Records{KV: s, Identity: s.who, Log: hclog.NewNullLogger(), Claims: "claims/", Running: runningPrefix, Floor: "floor",
+		MaxWrites: 2, MaxBytes: 1 << 10, WholeMark: m.ttl / 5}
+	return s
 }

@@ -42,9 +42,9 @@ func (m *Manager) Publish(page []byte) {
 		return
 	}
 	m.mu.Lock()
-	m.page, m.pageDirty = page, true
-	m.mu.Unlock()
-	notify.Send(m.published)
+	defer m.mu.Unlock()
+	m.page = page
+	notify.Send(m.dirty)
 }
 
 // receivePages passes on changed pages of other processes.
@@ -61,33 +61,29 @@ func (m *Manager) receivePages(ctx context.Context) {
 				m.log.Warn("failed to decompress history page", "node", p.NodeName, "error", err)
 			}
 		}
-		own := slices.IndexFunc(pages, func(p Page) bool { return p.NodeName == m.cfg.Identity.NodeName })
-		if !first && own >= 0 {
-			m.warnOfDuplicate(pages[own])
+		if own := slices.IndexFunc(pages, func(p Page) bool { return p.NodeName == m.cfg.Identity.NodeName }); own >= 0 {
+			m.sawOwnPage(pages[own], first)
 		}
-		if published := slices.DeleteFunc(slices.Clone(pages), func(p Page) bool { return len(p.Data) == 0 }); len(published) > 0 {
-			m.cfg.Received(published)
+		if pages = slices.DeleteFunc(pages, func(p Page) bool { return len(p.Data) == 0 }); len(pages) > 0 {
+			m.cfg.Received(pages)
 		}
 		if first {
 			first = false
-			m.mu.Lock()
-			if m.page == nil && own >= 0 {
-				m.page = pages[own].Data // until Publish is called
-			}
-			m.pageDirty = true
-			m.mu.Unlock()
-			notify.Send(m.published)
+			notify.Send(m.dirty)
 			m.workers.Go(func() { m.sendPages(ctx) })
 		}
 	}
 }
 
-// warnOfDuplicate logs that another process has replaced this node's page. Every process
-// writes a page when it starts, after it has read the one of the process before.
-func (m *Manager) warnOfDuplicate(page Page) {
+// sawOwnPage handles a page that another process wrote under this node's name. Every process writes a
+// page when it starts, after it has read that of its predecessor. So any later one is of a duplicate.
+func (m *Manager) sawOwnPage(page Page, first bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.phase == running {
+	switch {
+	case first && m.page == nil:
+		m.page = page.Data // until Publish is called
+	case !first && m.phase == running:
 		m.duplicates.warn(m.log, m.clock(), "another running process has this node's name: set a unique nodeName on each node",
 			errors.New("duplicate node name "+page.NodeName), "instance", page.InstanceID)
 	}
@@ -95,49 +91,29 @@ func (m *Manager) warnOfDuplicate(page Page) {
 
 // sendPages writes this node's page after each Publish.
 func (m *Manager) sendPages(ctx context.Context) {
-	refresh := time.NewTicker(pageRefresh)
-	defer refresh.Stop()
-	for {
+	for pause := time.Duration(0); Sleep(ctx, pause) == nil; {
 		select {
 		case <-ctx.Done():
 			return
-		case <-m.published:
-		case <-refresh.C:
-			m.mu.Lock()
-			m.pageDirty = true
-			m.mu.Unlock()
+		case <-m.dirty:
+		case <-time.After(pageRefresh):
 		}
-		pause := pagePause
-		if err := m.putPage(ctx); err != nil && ctx.Err() == nil {
-			pause = max(pause, m.cfg.Timing.Retry)
-			m.mu.Lock()
-			m.unpublished.warn(m.log, m.clock(), "failed to store history page; retrying", err)
-			m.mu.Unlock()
-			notify.Send(m.published)
+		pause = pagePause
+		m.mu.Lock()
+		if err := m.putPage(ctx); err != nil {
+			notify.Send(m.dirty)
+			if pause = max(pause, m.cfg.Timing.Retry); ctx.Err() == nil {
+				m.unpublished.warn(m.log, m.clock(), "failed to store history page; retrying", err)
+			}
 		}
-		if Sleep(ctx, pause) != nil {
-			return
-		}
+		m.mu.Unlock()
 	}
 }
 
-// putPage writes this node's page if the store does not have it yet.
+// putPage writes this node's page. mu is held.
 func (m *Manager) putPage(ctx context.Context) error {
-	m.mu.Lock()
-	page, dirty := m.page, m.pageDirty
-	m.pageDirty = false
-	m.mu.Unlock()
-	if !dirty {
-		return nil
-	}
-	data := compress(page)
-	err := m.call(ctx, "page", func(ctx context.Context) error { return m.store.PutPage(ctx, data) })
-	if err != nil {
-		m.mu.Lock()
-		m.pageDirty = true
-		m.mu.Unlock()
-	}
-	return err
+	page := m.page
+	return m.call(ctx, "page", func(ctx context.Context) error { return m.store.PutPage(ctx, compress(page)) })
 }
 
 // compress makes a page smaller, because etcd keeps every version of it until it is compacted,

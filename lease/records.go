@@ -1,8 +1,10 @@
 package lease
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -74,97 +76,139 @@ func (r *Records) Reset() {
 	r.own.Store(nil)
 }
 
-// Claim implements Store.
-func (r *Records) Claim(ctx context.Context, hold Hold, firings []election.Firing, mark *Mark) ([]election.Verdict, []Mark, error) {
-	room := r.MaxBytes - len(JSON(mark))
-	b := newBatch(claimant{Token: hold.Token, Instance: r.Identity.InstanceID, Node: r.Identity.NodeName}, firings)
-	for unwritten := mark; ; {
-		floor, err := r.cachedFloor(ctx)
-		if err != nil {
-			return b.Verdicts(), nil, err
-		}
-		claims := b.Next(floor.at, r.MaxWrites, room)
-		if len(claims) == 0 {
-			break
-		}
-		done, err := r.claim(ctx, hold, floor, claims, unwritten)
-		switch {
-		case err != nil:
-			return b.Verdicts(), nil, err
-		case done:
-			b.Written(claims)
-			unwritten = nil
-			continue
-		}
-		// The hold is still valid, so a record or the floor differs from what was assumed.
-		r.floor.Store(nil)
-		for _, c := range claims {
-			kv, err := r.KV.Get(ctx, r.Claims+c.Key)
-			if err != nil {
-				return b.Verdicts(), nil, err
-			}
-			if err := b.Saw(c.Key, kv.Value, kv.Revision); err != nil {
-				return b.Verdicts(), nil, fmt.Errorf("key %s: %w", r.Claims+c.Key, err)
-			}
-		}
-	}
-	return r.withMarks(ctx, b.Verdicts(), mark)
+// shard is a claim record and the firings of one call that belong to it.
+type shard struct {
+	key      string
+	firings  []int // indexes
+	claims   claimRecord
+	revision uint64 // 0: the record does not exist, or was not read
 }
 
-// claim writes some records of claims in one transaction with the mark, unless that is nil.
-func (r *Records) claim(ctx context.Context, hold Hold, floor floor, claims []claimWrite, mark *Mark) (done bool, err error) {
-	writes := []KeyWrite{{Key: r.Floor, If: &floor.revision, Check: true}}
-	for _, c := range claims {
-		writes = append(writes, KeyWrite{Key: r.Claims + c.Key, Value: c.Data, If: &c.Revision})
+// decide stores the verdicts of the shard's firings, and returns the indexes of those that are free.
+func (s *shard) decide(firings []election.Firing, verdicts []election.Verdict, instance string, floor time.Time) (free []int) {
+	for _, i := range s.firings {
+		if verdicts[i] = s.claims.verdict(firings[i], instance, floor); verdicts[i].Outcome == election.Pending {
+			free = append(free, i)
+		}
 	}
-	if mark == nil {
-		return r.KV.Commit(ctx, &hold, writes)
+	return free
+}
+
+// shards groups firings by their record, oldest first.
+func (r *Records) shards(firings []election.Firing) []*shard {
+	byKey := map[string]*shard{}
+	for i, f := range firings {
+		key := claimKey(f.Job, f.At)
+		if byKey[key] == nil {
+			byKey[key] = &shard{key: r.Claims + key}
+		}
+		byKey[key].firings = append(byKey[key].firings, i)
 	}
-	add, own := r.addToMark(*mark)
-	done, err = r.KV.Commit(ctx, &hold, append(writes, add...))
-	if done {
-		r.own.Store(own)
-	} else if err != nil {
-		r.own.Store(nil)
+	return slices.SortedFunc(maps.Values(byKey), func(a, b *shard) int { return cmp.Compare(a.key, b.key) })
+}
+
+// load reads the records of the shards.
+func (r *Records) load(ctx context.Context, shards []*shard) error {
+	for _, s := range shards {
+		kv, err := r.KV.Get(ctx, s.key)
+		if err != nil {
+			return err
+		}
+		if s.claims, err = decodeClaims(kv.Value); err != nil {
+			return fmt.Errorf("key %s: %w", s.key, err)
+		}
+		s.revision = kv.Revision
 	}
-	return done, err
+	return nil
+}
+
+// Claim implements Store. It assumes at first that no record exists, and reads the records only after a
+// transaction was refused.
+func (r *Records) Claim(ctx context.Context, hold Hold, firings []election.Firing, mark *Mark) ([]election.Verdict, []Mark, error) {
+	me := claimant{Token: hold.Token, Instance: r.Identity.InstanceID, Node: r.Identity.NodeName}
+	verdicts := make([]election.Verdict, len(firings))
+	room := r.MaxBytes - len(JSON(mark))
+	for shards, unwritten := r.shards(firings), mark; len(shards) > 0; {
+		floor, err := r.cachedFloor(ctx)
+		if err != nil {
+			return verdicts, nil, err
+		}
+		// The transaction covers the first n shards: as many as fit, but at least one.
+		var writes []KeyWrite
+		var granted []int
+		n, size := 0, 0
+		for ; n < len(shards) && len(writes) < r.MaxWrites; n++ {
+			s := shards[n]
+			free := s.decide(firings, verdicts, me.Instance, floor.at)
+			if len(free) == 0 {
+				continue
+			}
+			data := JSON(s.claims.with(me, firings, free))
+			if size += len(data); len(writes) > 0 && size > room {
+				break
+			}
+			writes, granted = append(writes, KeyWrite{Key: s.key, Value: data, If: &s.revision}), append(granted, free...)
+		}
+		if len(writes) == 0 {
+			break
+		}
+		done, err := r.commitWithMark(ctx, hold, append(writes, KeyWrite{Key: r.Floor, If: &floor.revision, Check: true}), unwritten)
+		if done {
+			for _, i := range granted {
+				verdicts[i].Outcome = election.Granted
+			}
+			shards, unwritten = shards[n:], nil
+		} else if err == nil { // the hold is still valid, so a record or the floor differs from what was assumed
+			r.floor.Store(nil)
+			err = r.load(ctx, shards[:n])
+		}
+		if err != nil {
+			return verdicts, nil, err
+		}
+	}
+	return r.withMarks(ctx, verdicts, mark)
 }
 
 // cachedFloor returns the floor. Only the holder of the record changes it, so it is read once for
 // each hold.
-func (r *Records) cachedFloor(ctx context.Context) (floor, error) {
+func (r *Records) cachedFloor(ctx context.Context) (*floor, error) {
 	if known := r.floor.Load(); known != nil {
-		return *known, nil
+		return known, nil
 	}
 	f, err := r.readFloor(ctx)
-	if err == nil {
-		r.floor.Store(&f)
-	}
+	r.floor.Store(f)
 	return f, err
 }
 
-func (r *Records) readFloor(ctx context.Context) (floor, error) {
+func (r *Records) readFloor(ctx context.Context) (*floor, error) {
 	kv, err := r.KV.Get(ctx, r.Floor)
-	if err != nil {
-		return floor{}, err
-	}
-	at, err := parseFloor(string(kv.Value))
-	if err != nil {
-		return floor{}, fmt.Errorf("key %s: %w", r.Floor, err)
-	}
-	return floor{at: at, revision: kv.Revision}, nil
-}
-
-// Claimed implements Store.
-func (r *Records) Claimed(ctx context.Context, firings []election.Firing) ([]election.Verdict, error) {
-	f, err := r.readFloor(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return lookUpClaims(firings, f.at, func(key string) ([]byte, error) {
-		kv, err := r.KV.Get(ctx, r.Claims+key)
-		return kv.Value, err
-	})
+	f := &floor{revision: kv.Revision}
+	if len(kv.Value) > 0 {
+		if f.at, err = time.Parse(claimInstant, string(kv.Value)); err != nil {
+			return nil, fmt.Errorf("key %s: invalid claim floor: %w", r.Floor, err)
+		}
+	}
+	return f, nil
+}
+
+// Claimed implements Store. It reads the floor last, because Tidy raises it before it deletes records.
+func (r *Records) Claimed(ctx context.Context, firings []election.Firing) ([]election.Verdict, error) {
+	shards := r.shards(firings)
+	if err := r.load(ctx, shards); err != nil {
+		return nil, err
+	}
+	floor, err := r.readFloor(ctx)
+	if err != nil {
+		return nil, err
+	}
+	verdicts := make([]election.Verdict, len(firings))
+	for _, s := range shards {
+		s.decide(firings, verdicts, "", floor.at)
+	}
+	return verdicts, nil
 }
 
 // Tidy implements Store: it raises the floor, and then removes the claims up to it.
@@ -190,13 +234,12 @@ func (r *Records) Tidy(ctx context.Context, hold Hold, now time.Time, clock time
 		if err != nil || !done {
 			return err
 		}
-		if f, err = r.cachedFloor(ctx); err != nil {
-			return err
-		}
+	} else {
+		up = f.at
 	}
 	var old []KeyWrite
 	for _, key := range keys {
-		if at, err := parseClaimKey(key); err == nil && !at.After(f.at) {
+		if at, err := parseClaimKey(key); err == nil && !at.After(up) {
 			old = append(old, KeyWrite{Key: r.Claims + key})
 		}
 	}
@@ -236,9 +279,9 @@ func (r *Records) updateRan(ctx context.Context, hold *Hold, mark *Mark, change 
 		if err != nil {
 			return err
 		}
-		ran, err := DecodeRan(kv.Value)
+		ran, err := r.ran(kv)
 		if err != nil {
-			return fmt.Errorf("key %s: %w", r.Reboot, err)
+			return err
 		}
 		writes := []KeyWrite{{Key: r.Reboot, Value: change(ran).Encode(), If: &kv.Revision}}
 		if mark != nil {
@@ -250,4 +293,21 @@ func (r *Records) updateRan(ctx context.Context, hold *Hold, mark *Mark, change 
 			return err
 		}
 	}
+}
+
+// Snapshot returns the result of a Read that found the record, and these keys beside it.
+func (r *Records) Snapshot(record Record, kvs []KeyValue) (s Snapshot, err error) {
+	s = Snapshot{Record: record, Marks: r.marks(kvs)}
+	if i := slices.IndexFunc(kvs, func(kv KeyValue) bool { return kv.Key == r.Reboot }); i >= 0 {
+		s.Ran, err = r.ran(kvs[i])
+	}
+	return s, err
+}
+
+func (r *Records) ran(kv KeyValue) (RanRecord, error) {
+	ran, err := DecodeRan(kv.Value)
+	if err != nil {
+		return nil, fmt.Errorf("key %s: %w", r.Reboot, err)
+	}
+	return ran, nil
 }

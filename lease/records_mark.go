@@ -46,6 +46,21 @@ func (r *Records) addToMark(mark Mark) ([]KeyWrite, *ownMark) {
 	return []KeyWrite{write}, &ownMark{jobs: own.jobs, recent: mark.Jobs, at: own.at}
 }
 
+// commitWithMark is KV.Commit for the writes and those that add the mark, unless that is nil.
+func (r *Records) commitWithMark(ctx context.Context, hold Hold, writes []KeyWrite, mark *Mark) (done bool, err error) {
+	if mark == nil {
+		return r.KV.Commit(ctx, &hold, writes)
+	}
+	add, own := r.addToMark(*mark)
+	done, err = r.KV.Commit(ctx, &hold, append(writes, add...))
+	if done {
+		r.own.Store(own)
+	} else if err != nil {
+		r.own.Store(nil)
+	}
+	return done, err
+}
+
 // without returns the jobs that are not in the sorted list.
 func without(jobs, sorted []string) []string {
 	return slices.DeleteFunc(slices.Clone(jobs), func(job string) bool {
@@ -60,9 +75,9 @@ func encodeMark(mark Mark) []byte {
 	return JSON(mark)
 }
 
-// Marks returns the running marks among some keys, one for each process. Marks that cannot be
+// marks returns the running marks among some keys, one for each process. Marks that cannot be
 // decoded are skipped; they expire within one lease duration.
-func (r *Records) Marks(kvs []KeyValue) []Mark {
+func (r *Records) marks(kvs []KeyValue) []Mark {
 	marks := []Mark{}
 	for _, kv := range kvs {
 		name, ok := strings.CutPrefix(kv.Key, r.Running)
@@ -96,7 +111,7 @@ func (r *Records) withMarks(ctx context.Context, verdicts []election.Verdict, wr
 	if err != nil {
 		return nil, nil, err // a retry grants the same firings again
 	}
-	return verdicts, r.Marks(kvs), nil
+	return verdicts, r.marks(kvs), nil
 }
 
 // SetMark implements Store.

@@ -128,8 +128,7 @@ func (s simulation) run(t *testing.T, mutant string) []string {
 // begin starts a new process at a node.
 func (r *simRun) begin(n *simNode) {
 	r.lives++
-	n.store = r.world.open(n.number)
-	n.store.who.InstanceID = fmt.Sprintf("%032x", r.lives)
+	n.store = r.world.openAs(n.number, Identity{NodeName: fmt.Sprintf("node-%c", 'a'+n.number), InstanceID: fmt.Sprintf("%032x", r.lives)})
 	n.store.before, n.store.after, n.store.late, n.store.slow = r.Before, r.After, r.Late, r.Slow
 	start := r.start
 	now := time.Now

@@ -39,7 +39,10 @@ func (m *Manager) publish() {
 	if l.Fresh && (m.expires == 0 || fresh < m.expires) {
 		m.expires = fresh
 	}
-	before := m.view
+	before, was := m.view, &election.Lease{Fresh: true}
+	if before != nil {
+		was = before.Lease()
+	}
 	m.view = election.NewView(election.State{
 		Backend:     m.cfg.Backend,
 		NodeName:    m.cfg.Identity.NodeName,
@@ -49,7 +52,7 @@ func (m *Manager) publish() {
 		Stopping:    m.phase != running,
 		Lease:       &l,
 	})
-	m.report(&l)
+	m.report(was, &l)
 	if m.expiry != nil {
 		m.expiry.Stop()
 	}
@@ -79,28 +82,27 @@ func differs(a, b *election.View) bool {
 }
 
 // report logs changes of the leader and of the store's state. mu is held.
-func (m *Manager) report(l *election.Lease) {
-	if l.Fresh != m.wasFresh {
-		switch m.wasFresh = l.Fresh; {
+func (m *Manager) report(was, l *election.Lease) {
+	if l.Fresh != was.Fresh {
+		const effect = ": Leader jobs stay idle, PreferLeader jobs run on this node"
+		switch {
 		case l.Fresh:
 			m.log.Info("lease store is reachable again")
 		case !m.wasRead:
-			m.log.Warn("lease store unreachable since startup: Leader jobs stay idle, PreferLeader jobs run on this node",
-				"error", m.failure)
+			m.log.Warn("lease store unreachable since startup"+effect, "error", m.failure)
 		default:
-			m.log.Warn("lease store unreachable for a full lease duration: Leader jobs stay idle, PreferLeader jobs run on this node",
-				"error", m.failure)
+			m.log.Warn("lease store unreachable for a full lease duration"+effect, "error", m.failure)
 		}
 	}
-	if l.Full != m.wasFull {
-		if m.wasFull = l.Full; l.Full {
+	if l.Full != was.Full {
+		if l.Full {
 			m.log.Error("the lease store rejects writes: Leader jobs cannot run", "error", m.snapshot.Full)
 		} else {
 			m.log.Info("the lease store accepts writes again")
 		}
 	}
-	if l.Leading != m.wasLeading {
-		switch m.wasLeading = l.Leading; {
+	if l.Leading != was.Leading {
+		switch {
 		case l.Leading:
 			m.log.Info("this node leads now", "token", m.hold.Token, "expiry", l.Expiry.UTC().Format(time.RFC3339))
 		case m.phase != running:

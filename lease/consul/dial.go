@@ -38,9 +38,10 @@ func (s *Store) Reload() error {
 		TLSHandshakeTimeout: s.cfg.ConnectTimeout,
 		MaxIdleConnsPerHost: 4,
 	}
+	scheme, _, _ := strings.Cut(s.cfg.Address, "://")
 	c, err := api.NewClient(&api.Config{
 		Address:    strings.TrimSuffix(s.cfg.Address, "/"),
-		Scheme:     scheme(s.cfg.Address), // overrides CONSUL_HTTP_SSL
+		Scheme:     scheme, // overrides CONSUL_HTTP_SSL
 		Datacenter: s.cfg.Datacenter,
 		Token:      "-", // keeps the library from reading a token file named in the environment
 		HttpClient: &http.Client{Transport: &configTransport{cfg: &s.cfg, token: m.Secret, next: transport}, CheckRedirect: noRedirect},
@@ -96,13 +97,6 @@ var errNotConsul = errors.New("the response is not JSON: the address is not a Co
 // noRedirect keeps the token from being sent to another address.
 func noRedirect(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
 
-func scheme(address string) string {
-	if strings.HasPrefix(address, "https://") {
-		return "https"
-	}
-	return "http"
-}
-
 // The library reports some responses only as text with these prefixes: failed transactions without
 // the status, and failed session calls without the body.
 const (
@@ -112,7 +106,7 @@ const (
 
 // statusOf reports whether an error is a response from the server, and its HTTP status if known.
 func statusOf(err error) (code int, answered bool) {
-	if status := (api.StatusError{}); errors.As(err, &status) {
+	if status, ok := errors.AsType[api.StatusError](err); ok {
 		return status.Code, true
 	}
 	text := err.Error()
@@ -138,7 +132,7 @@ func (s *Store) failure(err error) error {
 	case errors.Is(err, errNotConsul):
 		return fmt.Errorf("%s: %w", at, errNotConsul)
 	case !answered:
-		if u := (*url.Error)(nil); errors.As(err, &u) {
+		if u, ok := errors.AsType[*url.Error](err); ok {
 			err = u.Err // its text repeats the address
 		}
 		return fmt.Errorf("%s cannot be reached: %w", at, err)

@@ -284,9 +284,7 @@ func TestAnswerToTheLockIsLost(t *testing.T) {
 		t.Errorf("%v after it was granted for %v, %q holds it", time.Since(sent), hold.Duration, held)
 	}
 	// An expired session cannot be recovered.
-	s.mu.Lock()
-	s.acquiring = true
-	s.mu.Unlock()
+	s.spent = false
 	d.Invalidate(session)
 	if hold, err := s.Acquire(limited(t), seen.Record); !errors.Is(err, lease.ErrHeld) {
 		t.Errorf("acquiring with a session that is gone: %+v, %v", hold, err)

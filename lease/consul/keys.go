@@ -38,14 +38,11 @@ func (k keys) Get(ctx context.Context, key string) (lease.KeyValue, error) {
 
 func (k keys) List(ctx context.Context, prefix string) ([]lease.KeyValue, error) {
 	pairs, _, err := k.client.Load().KV().List(prefix, consistent(ctx))
-	if err != nil {
-		return nil, k.failure(err)
-	}
 	out := make([]lease.KeyValue, len(pairs))
 	for i, p := range pairs {
 		out[i] = lease.KeyValue{Key: p.Key, Value: p.Value, Revision: p.ModifyIndex}
 	}
-	return out, nil
+	return out, k.failure(err)
 }
 
 func (k keys) Keys(ctx context.Context, prefix string) ([]string, error) {

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -54,15 +53,15 @@ func (c *Config) credentials() lease.Credentials {
 // Timing returns the Manager's timing for a TTL. The session is renewed after half of it, as Consul
 // recommends.
 func Timing(ttl time.Duration) lease.Timing {
-	call := ttl / 6
+	call := min(ttl/6, 10*time.Second)
 	return lease.Timing{
 		Duration:  ttl,
 		Floor:     2 * lease.ClockMargin,
 		Renew:     ttl / 2,
 		Observe:   min(ttl/3, 10*time.Second),
 		Retry:     min(max(ttl/15, 250*time.Millisecond), 5*time.Second),
-		Call:      min(call, 10*time.Second),
-		RenewCall: min(call, 10*time.Second),
+		Call:      call,
+		RenewCall: call,
 	}
 }
 
@@ -75,11 +74,10 @@ type Store struct {
 
 	blocking time.Duration // wait time of a blocking query
 
-	mu        sync.Mutex
-	session   string // of this process; "": none yet
-	acquiring bool   // a request to acquire with this session may have succeeded
-	spent     bool   // the session has held the record, so the next hold needs a new one
-	delayed   bool   // the lock delay was logged
+	session atomic.Value // the ID of this process's session; unset or "": none
+	// Used only by Acquire and Release, which are not called concurrently.
+	spent   bool // the session has held the record, so the next hold needs a new one
+	delayed bool // the lock delay was logged
 
 	// Used only by Pages: the query for changes, and the indexes of the pages that were read.
 	pageQuery *blockingQuery
@@ -139,16 +137,7 @@ func (s *Store) Read(ctx context.Context) (lease.Snapshot, error) {
 	if err != nil {
 		return lease.Snapshot{}, err
 	}
-	out := lease.Snapshot{Record: s.record(p), Marks: s.Marks(below)}
-	for _, kv := range below {
-		if kv.Key != s.Reboot {
-			continue
-		}
-		if out.Ran, err = lease.DecodeRan(kv.Value); err != nil {
-			return lease.Snapshot{}, fmt.Errorf("consul: key %s: %w", kv.Key, err)
-		}
-	}
-	return out, nil
+	return s.Snapshot(s.record(p), below)
 }
 
 // record decodes the leader record.
@@ -176,26 +165,11 @@ func (s *Store) record(p api.KVPair) lease.Record {
 
 // Acquire implements lease.Store.
 func (s *Store) Acquire(ctx context.Context, seen lease.Record) (lease.Hold, error) {
-	s.mu.Lock()
-	acquiring := s.acquiring
-	s.mu.Unlock()
-	if index, ok := seen.Opaque.(uint64); seen.Own && ok {
-		if acquiring { // the response to an earlier write was lost
-			alive, err := s.renewSession(ctx, seen.HolderID)
-			switch {
-			case err != nil:
-				return lease.Hold{}, err
-			case !alive:
-				return lease.Hold{}, lease.ErrHeld // the session has expired
-			}
-			return s.acquired(seen.HolderID, index), nil
-		}
+	unconfirmed := seen.Own && !s.spent // the response to an earlier write was lost
+	if seen.Own && s.spent {
 		// The hold is past its local deadline. End it and start a new one. Unlocking first avoids
 		// the lock delay.
 		if _, err := s.unlock(ctx, seen.HolderID, false); err != nil {
-			return lease.Hold{}, err
-		}
-		if err := s.destroy(ctx, seen.HolderID); err != nil {
 			return lease.Hold{}, err
 		}
 	}
@@ -203,9 +177,12 @@ func (s *Store) Acquire(ctx context.Context, seen lease.Record) (lease.Hold, err
 	if err != nil {
 		return lease.Hold{}, err
 	}
-	s.mu.Lock()
-	s.acquiring = true
-	s.mu.Unlock()
+	if index, ok := seen.Opaque.(uint64); ok && unconfirmed {
+		if session != seen.HolderID {
+			return lease.Hold{}, lease.ErrHeld // that session has expired
+		}
+		return s.acquired(session, index), nil
+	}
 	data := lease.JSON(value{Holder: s.cfg.Identity.NodeName, Instance: s.cfg.Identity.InstanceID})
 	locked, _, err := s.client.Load().KV().Acquire(&api.KVPair{Key: s.key, Value: data, Session: session}, writeOptions(ctx))
 	if err != nil {
@@ -216,7 +193,10 @@ func (s *Store) Acquire(ctx context.Context, seen lease.Record) (lease.Hold, err
 	case err != nil:
 		return lease.Hold{}, err // the next read shows whether this process holds the record
 	case !locked && p.Session == "":
-		s.logLockDelay()
+		if !s.delayed { // Consul does not report the remaining time
+			s.delayed = true
+			s.Log.Info("waiting for the lock delay of an invalidated session", "key", s.key, "lock-delay", s.cfg.LockDelay)
+		}
 		return lease.Hold{}, lease.ErrLockDelay
 	case !locked || p.Session != session:
 		return lease.Hold{}, lease.ErrHeld
@@ -226,9 +206,7 @@ func (s *Store) Acquire(ctx context.Context, seen lease.Record) (lease.Hold, err
 
 func (s *Store) acquired(session string, index uint64) lease.Hold {
 	s.Reset()
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.acquiring, s.spent, s.delayed = false, true, false
+	s.spent, s.delayed = true, false
 	return lease.Hold{Token: index, Duration: s.cfg.TTL, Opaque: session}
 }
 
@@ -238,23 +216,11 @@ func sessionOf(hold lease.Hold) string {
 	return id
 }
 
-// logLockDelay logs each lock delay once. Consul does not report the remaining time.
-func (s *Store) logLockDelay() {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if !s.delayed {
-		s.delayed = true
-		s.Log.Info("waiting for the lock delay of an invalidated session", "key", s.key, "lock-delay", s.cfg.LockDelay)
-	}
-}
-
 // openSession returns a session that has never held the record. It renews the current one or
 // creates a new one.
 func (s *Store) openSession(ctx context.Context) (string, error) {
-	s.mu.Lock()
-	id, spent := s.session, s.spent
-	s.mu.Unlock()
-	if id != "" && spent {
+	id, _ := s.session.Load().(string)
+	if id != "" && s.spent {
 		if err := s.destroy(ctx, id); err != nil {
 			return "", err
 		}
@@ -272,9 +238,8 @@ func (s *Store) openSession(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", s.failure(err)
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.session, s.acquiring, s.spent = id, false, false
+	s.session.Store(id)
+	s.spent = false
 	return id, nil
 }
 
@@ -285,22 +250,14 @@ func (s *Store) renewSession(ctx context.Context, id string) (alive bool, err er
 }
 
 // own reports whether the session belongs to this process.
-func (s *Store) own(session string) bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return session != "" && session == s.session
-}
+func (s *Store) own(session string) bool { return session != "" && session == s.session.Load() }
 
 // destroy ends the session. Older servers with ACLs return an error if it has already ended.
 func (s *Store) destroy(ctx context.Context, id string) error {
 	if _, err := s.client.Load().Session().Destroy(id, writeOptions(ctx)); err != nil && !strings.Contains(err.Error(), "Unknown session") {
 		return s.failure(err)
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.session == id {
-		s.session, s.acquiring, s.spent = "", false, false
-	}
+	s.session.CompareAndSwap(id, "")
 	return nil
 }
 
@@ -328,7 +285,6 @@ func (s *Store) Renew(ctx context.Context, hold lease.Hold) (lease.Hold, error) 
 	case p.Session != id:
 		return lease.Hold{}, fmt.Errorf("%w: key %s was deleted or unlocked", lease.ErrLost, s.key)
 	}
-	hold.Duration = s.cfg.TTL
 	return hold, nil
 }
 

@@ -1,12 +1,11 @@
 package etcd
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -17,8 +16,6 @@ import (
 	"google.golang.org/grpc/backoff"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/connectivity"
-
-	"github.com/yacron2/yacron2/lease"
 )
 
 const (
@@ -34,195 +31,146 @@ const (
 	connectLimit = 5 * time.Second
 )
 
-// dialer connects when that is first needed, and again after the credentials have changed.
-type dialer struct {
-	cfg *Config
-
-	mu      sync.Mutex
-	current *client
-	closed  bool
-	used    lease.Material // the credentials of current
-	health  health
-}
-
 type client struct {
 	*clientv3.Client
-	login    *login        // nil without a user
-	replaced chan struct{} // closed when a new client replaces this one
-	health   *health       // of the dialer
-
-	mu     sync.Mutex
-	stream etcdserverpb.Lease_LeaseKeepAliveClient
-	cancel context.CancelFunc
+	login *login // nil without a user
 }
 
-// client returns the connection without sending anything. It replaces one that has been silent for
-// a third of the TTL, early enough for the new one to renew the lease.
-func (d *dialer) client() (*client, error) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	switch {
-	case d.closed:
-		return nil, errors.New("etcd: closed")
-	case d.current != nil && !(d.current.ActiveConnection().GetState() == connectivity.Ready && d.health.silent(d.cfg.TTL/3)):
-		return d.current, nil
+// connect returns the connection without sending anything. It makes a new one at first use, after the
+// credentials have changed, and after a third of the TTL without a response, which is early enough to renew
+// the lease.
+func (s *Store) connect() (*client, error) {
+	s.connMu.Lock()
+	defer s.connMu.Unlock()
+	if s.closed {
+		return nil, errors.New("closed")
 	}
-	c, used, err := d.dial()
-	if err != nil && d.current != nil {
-		return d.current, nil // it may answer again
+	if s.conn == nil || s.conn.ActiveConnection().GetState() == connectivity.Ready && s.health.silent(s.cfg.TTL/3) {
+		if err := s.dial(); err != nil && s.conn == nil { // a silent connection may answer again
+			return nil, err
+		}
 	}
-	if err != nil {
-		return nil, fmt.Errorf("etcd: %w", err)
-	}
-	old := d.current
-	d.current, d.used = c, used
-	d.health.restart()
-	if old != nil {
-		_ = old.close() // nothing uses it any more
-	}
-	return c, nil
+	return s.conn, nil
 }
 
-func (d *dialer) dial() (*client, lease.Material, error) {
-	m, err := d.cfg.credentials().Load()
+// dial replaces the connection. connMu is held.
+func (s *Store) dial() error {
+	m, err := s.cfg.credentials().Load()
 	if err != nil {
-		return nil, m, err
+		return err
 	}
 	cfg := clientv3.Config{
-		Endpoints:            d.cfg.Endpoints,
-		DialTimeout:          d.cfg.ConnectTimeout,
+		Endpoints:            s.cfg.Endpoints,
+		DialTimeout:          s.cfg.ConnectTimeout,
 		DialKeepAliveTime:    probe,
 		DialKeepAliveTimeout: probeTimeout,
 		Logger:               zap.NewNop(),
 	}
-	for _, e := range d.cfg.Endpoints {
-		if strings.HasPrefix(e, "https://") {
-			cfg.TLS = m.TLS
-		}
+	if slices.ContainsFunc(s.cfg.Endpoints, func(e string) bool { return strings.HasPrefix(e, "https://") }) {
+		cfg.TLS = m.TLS
 	}
-	out := &client{replaced: make(chan struct{}), health: &d.health}
 	cfg.DialOptions = []grpc.DialOption{grpc.WithConnectParams(grpc.ConnectParams{
 		Backoff:           backoff.Config{BaseDelay: connectPause / 4, Multiplier: 1.6, Jitter: 0.2, MaxDelay: connectPause},
 		MinConnectTimeout: connectLimit,
 	})}
-	if d.cfg.Username != "" {
-		out.login = newLogin(d.cfg)
-		cfg.DialOptions = append(cfg.DialOptions, out.login.options()...)
+	c := new(client)
+	if s.cfg.Username != "" {
+		c.login = newLogin(&s.cfg)
+		cfg.DialOptions = append(cfg.DialOptions, grpc.WithChainUnaryInterceptor(c.login.unary), grpc.WithChainStreamInterceptor(c.login.stream))
 	}
 	// After the login, so that calls that wait for one do not count as unanswered.
-	cfg.DialOptions = append(cfg.DialOptions, grpc.WithChainUnaryInterceptor(out.health.unary))
-	if out.Client, err = clientv3.New(cfg); err != nil {
-		return nil, m, err
+	cfg.DialOptions = append(cfg.DialOptions, grpc.WithChainUnaryInterceptor(s.health.unary))
+	if c.Client, err = clientv3.New(cfg); err != nil {
+		return err
 	}
-	return out, m, nil
+	s.disconnect()
+	s.conn, s.used = c, m
+	s.health.restart()
+	return nil
 }
 
-// reload replaces the connection if the credentials have changed. New ones that are not
-// valid are an error, and the connection stays.
-func (d *dialer) reload() error {
-	m, err := d.cfg.credentials().Load()
+// disconnect closes the connection, if there is one. connMu is held.
+func (s *Store) disconnect() {
+	if s.conn == nil {
+		return
+	}
+	if s.conn.login != nil {
+		s.conn.login.close()
+	}
+	_ = s.conn.Close() // it only fails if it is closed already
+	s.conn = nil
+}
+
+// Reload closes the connection if the credentials have changed. Invalid ones are an error, and the
+// connection stays.
+func (s *Store) Reload() error {
+	m, err := s.cfg.credentials().Load()
 	if err != nil {
 		return fmt.Errorf("etcd: %w", err)
 	}
-	d.mu.Lock()
-	old := d.current
-	if old == nil || d.closed || m.Equal(d.used) {
-		d.mu.Unlock()
-		return nil
-	}
-	d.current = nil
-	d.mu.Unlock()
-	return old.close()
-}
-
-func (d *dialer) close() error {
-	d.mu.Lock()
-	old := d.current
-	d.current, d.closed = nil, true
-	d.mu.Unlock()
-	if old == nil {
-		return nil
-	}
-	return old.close()
-}
-
-func (c *client) close() error {
-	close(c.replaced)
-	if c.login != nil {
-		c.login.close()
-	}
-	err := c.Close() // ends a keepAlive, which holds mu
-	c.mu.Lock()
-	c.closeStream()
-	c.mu.Unlock()
-	if err != nil && !errors.Is(err, context.Canceled) {
-		return fmt.Errorf("etcd: %w", err)
+	s.connMu.Lock()
+	defer s.connMu.Unlock()
+	if !m.Equal(s.used) {
+		s.disconnect()
 	}
 	return nil
 }
 
-// keepAlive renews a lease and returns its TTL in seconds, or 0 if it has expired.
-func (c *client) keepAlive(ctx context.Context, id clientv3.LeaseID) (int64, error) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	count := uint64(0)
-	if c.login != nil {
-		count = c.login.logins()
-	}
-	start := time.Now()
-	ttl, err := c.sendKeepAlive(ctx, id)
-	if c.login != nil && needsLogin(err) {
-		if err := c.login.renew(ctx, c.ActiveConnection(), count); err != nil {
-			return 0, err
-		}
-		start = time.Now()
-		ttl, err = c.sendKeepAlive(ctx, id)
-	}
-	c.health.note(start, err)
-	return ttl, err
+// Close implements lease.Store.
+func (s *Store) Close() error {
+	s.connMu.Lock()
+	defer s.connMu.Unlock()
+	s.closed = true
+	s.disconnect()
+	return nil
 }
 
-// sendKeepAlive is one attempt of keepAlive. It reuses the stream until an attempt fails or times out. mu is
-// held.
-func (c *client) sendKeepAlive(ctx context.Context, id clientv3.LeaseID) (int64, error) {
-	if c.stream == nil {
-		streaming, cancel := context.WithCancel(c.Ctx())
-		stop := context.AfterFunc(ctx, cancel)
-		stream, err := etcdserverpb.NewLeaseClient(c.ActiveConnection()).
-			LeaseKeepAlive(clientv3.WithRequireLeader(streaming)) // fails with the cause if not connected
-		if !stop() && err == nil {
-			err = ctx.Err()
-		}
-		if err != nil {
-			cancel()
-			return 0, cmp.Or(ctx.Err(), err)
-		}
-		c.stream, c.cancel = stream, cancel
-	}
-	stop := context.AfterFunc(ctx, c.cancel)
-	err := c.stream.Send(&etcdserverpb.LeaseKeepAliveRequest{ID: int64(id)})
-	var r *etcdserverpb.LeaseKeepAliveResponse
-	if err == nil || errors.Is(err, context.Canceled) {
-		r, err = c.stream.Recv()
-	} else if _, reason := c.stream.Recv(); reason != nil {
-		err = reason // Send reports only that the stream has ended
-	}
-	if !stop() && err == nil {
-		err = ctx.Err() // the stream was cancelled
+// call runs one request on the connection, and adds a remedy to its error.
+func call[T any](s *Store, request func(*client) (T, error)) (response T, err error) {
+	c, err := s.connect()
+	if err == nil {
+		response, err = request(c)
 	}
 	if err != nil {
-		c.closeStream()
-		return 0, cmp.Or(ctx.Err(), err)
+		err = s.failure(err)
 	}
-	return r.TTL, nil
+	return response, err
 }
 
-// closeStream ends the stream. mu is held.
-func (c *client) closeStream() {
-	if c.cancel != nil {
-		c.cancel()
+func (s *Store) get(ctx context.Context, key string, options ...clientv3.OpOption) (*clientv3.GetResponse, error) {
+	return call(s, func(c *client) (*clientv3.GetResponse, error) { return c.Get(ctx, key, options...) })
+}
+
+// txn applies the operations if all conditions hold. Otherwise it reads the record.
+func (s *Store) txn(ctx context.Context, conditions []clientv3.Cmp, ops ...clientv3.Op) (*clientv3.TxnResponse, error) {
+	return call(s, func(c *client) (*clientv3.TxnResponse, error) {
+		return c.Txn(ctx).If(conditions...).Then(ops...).Else(clientv3.OpGet(s.key)).Commit()
+	})
+}
+
+// keepAlive renews a lease and returns its TTL in seconds, or 0 if it has expired. The library's
+// KeepAliveOnce would retry until ctx ends, and hide the cause of a failure.
+func (c *client) keepAlive(ctx context.Context, id int64, h *health) (ttl int64, err error) {
+	ctx, cancel := context.WithCancel(clientv3.WithRequireLeader(ctx))
+	defer cancel()
+	send := func(ctx context.Context) (err error) {
+		defer func(start time.Time) { h.note(start, err) }(time.Now())
+		stream, err := etcdserverpb.NewLeaseClient(c.ActiveConnection()).LeaseKeepAlive(ctx)
+		if err != nil {
+			return err
+		}
+		// Recv reports why these have failed.
+		_, _ = stream.Send(&etcdserverpb.LeaseKeepAliveRequest{ID: id}), stream.CloseSend()
+		r, err := stream.Recv()
+		ttl = r.GetTTL()
+		return err
 	}
-	c.stream, c.cancel = nil, nil
+	if c.login == nil {
+		err = send(ctx)
+	} else {
+		err = c.login.do(ctx, c.ActiveConnection(), send)
+	}
+	return ttl, err
 }
 
 // failure adds the endpoints and a remedy to an error.
@@ -238,12 +186,10 @@ func (s *Store) failure(err error) error {
 	case errors.Is(err, rpctypes.ErrUserEmpty):
 		hint = "etcd requires authentication: set username and password, or a client certificate whose common name is a user"
 	case errors.Is(err, rpctypes.ErrNoSpace):
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		s.full = true
+		s.full.Store(true)
 		return errFull
 	case codeOf(err) == codes.DeadlineExceeded, codeOf(err) == codes.Unavailable:
-		if cause := s.dialer.health.cause(); cause != "" {
+		if cause := s.health.cause(); cause != "" {
 			return fmt.Errorf("etcd at %s cannot be reached: %s", endpoints, cause)
 		}
 		hint = "timeout waiting for " + endpoints

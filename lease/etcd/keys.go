@@ -40,13 +40,9 @@ func (k keys) Keys(ctx context.Context, prefix string) ([]string, error) {
 }
 
 func (k keys) find(ctx context.Context, key string, options ...clientv3.OpOption) ([]lease.KeyValue, error) {
-	c, err := k.dialer.client()
+	r, err := k.get(ctx, key, options...)
 	if err != nil {
 		return nil, err
-	}
-	r, err := c.Get(ctx, key, options...)
-	if err != nil {
-		return nil, k.failure(err)
 	}
 	return keyValues(r.Kvs), nil
 }
@@ -60,14 +56,10 @@ func keyValues(kvs []*mvccpb.KeyValue) []lease.KeyValue {
 }
 
 func (k keys) Commit(ctx context.Context, hold *lease.Hold, writes []lease.KeyWrite) (done bool, err error) {
-	c, err := k.dialer.client()
-	if err != nil {
-		return false, err
-	}
 	var conditions []clientv3.Cmp
 	var ops []clientv3.Op
 	if hold != nil {
-		conditions = append(conditions, k.held(*hold))
+		conditions = k.createdAt(hold.Token)
 	}
 	for _, w := range writes {
 		if w.If != nil {
@@ -81,15 +73,12 @@ func (k keys) Commit(ctx context.Context, hold *lease.Hold, writes []lease.KeyWr
 			ops = append(ops, clientv3.OpPut(w.Key, string(w.Value)))
 		}
 	}
-	t, err := c.Txn(ctx).If(conditions...).Then(ops...).Else(clientv3.OpGet(k.key)).Commit()
-	switch {
-	case err != nil:
-		return false, k.failure(err)
-	case t.Succeeded || hold == nil:
-		return t.Succeeded, nil
+	t, err := k.txn(ctx, conditions, ops...)
+	if err != nil {
+		return false, err
 	}
-	if kv := first(t.Responses[0]); kv == nil || uint64(kv.CreateRevision) != hold.Token {
+	if !t.Succeeded && hold != nil && uint64(first(t.Responses[0]).GetCreateRevision()) != hold.Token {
 		return false, lease.ErrLost
 	}
-	return false, nil
+	return t.Succeeded, nil
 }

@@ -24,41 +24,32 @@ func (s *Store) PageLimit() int { return 256 << 10 }
 // PutPage implements lease.Store. The page is bound to a lease, so that etcd removes it when
 // it has not been replaced for lease.PageAge.
 func (s *Store) PutPage(ctx context.Context, page []byte) error {
-	c, err := s.dialer.client()
-	if err != nil {
-		return err
-	}
 	key := s.pagesPrefix() + s.cfg.Identity.NodeName
 	// All processes of a node share one lease a day, so that restarts do not pile up leases.
 	name := fnv.New64a()
 	_, _ = name.Write([]byte(time.Now().UTC().Format(time.DateOnly) + key)) // never fails
 	id := int64(name.Sum64() & math.MaxInt64)
-	if s.pageLease.Load() != id {
+	_, err := call(s, func(c *client) (any, error) {
+		value, bind := s.cfg.Identity.InstanceID+"\n"+string(page), clientv3.WithLease(clientv3.LeaseID(id))
+		if _, err := c.Put(ctx, key, value, bind); !errors.Is(err, rpctypes.ErrLeaseNotFound) {
+			return nil, err
+		}
 		_, err := etcdserverpb.NewLeaseClient(c.ActiveConnection()).LeaseGrant(ctx,
 			&etcdserverpb.LeaseGrantRequest{ID: id, TTL: int64(lease.PageAge / time.Second)})
 		if err != nil && !errors.Is(rpctypes.Error(err), rpctypes.ErrLeaseExist) {
-			return s.failure(err)
+			return nil, err
 		}
-	}
-	_, err = c.Put(ctx, key, s.cfg.Identity.InstanceID+"\n"+string(page), clientv3.WithLease(clientv3.LeaseID(id)))
-	if err != nil {
-		s.pageLease.Store(0) // it may have been revoked
-		return s.failure(err)
-	}
-	s.pageLease.Store(id)
-	return nil
+		return c.Put(ctx, key, value, bind)
+	})
+	return err
 }
 
 // Pages implements lease.Store.
 func (s *Store) Pages(ctx context.Context) (pages []lease.Page, err error) {
 	if s.pagesRead == 0 {
-		c, err := s.dialer.client()
+		r, err := s.get(ctx, s.pagesPrefix(), clientv3.WithPrefix())
 		if err != nil {
 			return nil, err
-		}
-		r, err := c.Get(ctx, s.pagesPrefix(), clientv3.WithPrefix())
-		if err != nil {
-			return nil, s.failure(err)
 		}
 		s.pagesRead = r.Header.Revision
 		return s.pages(r.Kvs...), nil

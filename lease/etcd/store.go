@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -14,8 +15,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
-	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
+	"golang.org/x/time/rate"
 
 	"github.com/yacron2/yacron2/lease"
 )
@@ -69,15 +70,18 @@ type Store struct {
 	*lease.Records
 	cfg    Config
 	key    string
-	dialer dialer
+	health health
 
-	mu            sync.Mutex
-	warnedNoLease bool      // the record has no lease, and that was logged
-	full          bool      // etcd rejects writes for lack of space
-	checked       time.Time // when etcd was last asked for its alarms
+	connMu sync.Mutex     // guards the next three fields
+	conn   *client        // nil until it is needed
+	used   lease.Material // the credentials of conn
+	closed bool
+
+	warnedNoLease atomic.Bool // the record has no lease, and that was logged
+	full          atomic.Bool // etcd rejects writes for lack of space
+	spaceCheck    rate.Sometimes
 
 	leaseID   atomic.Int64 // of this process; 0: none
-	pageLease atomic.Int64 // lease of this node's page; 0: none yet
 	pagesRead int64        // the revision up to which Pages has read; used only by Pages
 }
 
@@ -96,13 +100,12 @@ func New(cfg Config) (*Store, error) {
 	if cfg.Logger == nil {
 		cfg.Logger = hclog.NewNullLogger()
 	}
-	s := &Store{cfg: cfg, key: cfg.ElectionName}
-	s.dialer = dialer{cfg: &s.cfg}
+	s := &Store{cfg: cfg, key: cfg.ElectionName, spaceCheck: rate.Sometimes{Interval: time.Minute}}
 	s.Records = &lease.Records{KV: keys{s}, Identity: cfg.Identity, Log: cfg.Logger.Named("etcd"),
 		Claims: s.key + "/claims/", Running: s.key + "/running/", Reboot: s.key + "/reboot", Floor: s.key + "/floor",
 		MaxWrites: maxWrites, MaxBytes: maxBytes, WholeMark: cfg.TTL / 5}
-	if _, err := cfg.credentials().Load(); err != nil {
-		return nil, fmt.Errorf("etcd: %w", err)
+	if err := s.Reload(); err != nil {
+		return nil, err
 	}
 	return s, nil
 }
@@ -112,36 +115,42 @@ func (s *Store) releasedKey() string { return s.key + "/released" }
 // Read implements lease.Store. It reads all keys in one linearizable transaction, so that
 // they are consistent with each other.
 func (s *Store) Read(ctx context.Context) (lease.Snapshot, error) {
-	c, err := s.dialer.client()
+	r, err := s.txn(ctx, nil, clientv3.OpGet(s.key), clientv3.OpGet(s.releasedKey()), clientv3.OpGet(s.Reboot), clientv3.OpGet(s.Running, clientv3.WithPrefix()))
 	if err != nil {
 		return lease.Snapshot{}, err
 	}
-	r, err := c.Txn(ctx).Then(
-		clientv3.OpGet(s.key),
-		clientv3.OpGet(s.releasedKey()),
-		clientv3.OpGet(s.Reboot),
-		clientv3.OpGet(s.Running, clientv3.WithPrefix()),
-	).Commit()
-	if err != nil {
-		return lease.Snapshot{}, s.failure(err)
+	others := append(r.Responses[2].GetResponseRange().Kvs, r.Responses[3].GetResponseRange().Kvs...)
+	out, err := s.Snapshot(s.record(first(r.Responses[0]), first(r.Responses[1]) != nil), keyValues(others))
+	if s.outOfSpace(ctx) {
+		out.Full = errFull
 	}
-	out := lease.Snapshot{Marks: s.Marks(keyValues(r.Responses[3].GetResponseRange().Kvs))}
-	if out.Ran, err = lease.DecodeRan(first(r.Responses[2]).GetValue()); err != nil {
-		return lease.Snapshot{}, fmt.Errorf("key %s: %w", s.Reboot, err)
+	return out, err
+}
+
+var errFull = fmt.Errorf("%w: etcd has reached its quota. Compact and defragment it, or raise --quota-backend-bytes; then run: etcdctl alarm disarm", lease.ErrFull)
+
+// outOfSpace reports whether etcd rejects writes for lack of space. It asks once a minute, and each time
+// while etcd is full. If the request fails, the previous result applies.
+func (s *Store) outOfSpace(ctx context.Context) bool {
+	ask := s.full.Load()
+	if s.spaceCheck.Do(func() { ask = true }); !ask {
+		return false
 	}
-	out.Record = s.record(first(r.Responses[0]), first(r.Responses[1]) != nil)
-	out.Full = s.outOfSpace(ctx, c)
-	return out, nil
+	r, err := call(s, func(c *client) (*etcdserverpb.StatusResponse, error) {
+		return etcdserverpb.NewMaintenanceClient(c.ActiveConnection()).Status(ctx, &etcdserverpb.StatusRequest{})
+	})
+	if err == nil {
+		s.full.Store(strings.Contains(strings.Join(r.Errors, " "), etcdserverpb.AlarmType_NOSPACE.String()))
+	}
+	return s.full.Load()
 }
 
 // record decodes the leader record. kv is nil if the key does not exist.
 func (s *Store) record(kv *mvccpb.KeyValue, released bool) lease.Record {
-	s.mu.Lock()
-	defer s.mu.Unlock()
 	r := lease.Record{Detail: map[string]any{"electionName": s.key, "leaseId": nil}}
 	if kv == nil {
 		r.Released = released
-		s.warnedNoLease = false
+		s.warnedNoLease.Store(false)
 		return r
 	}
 	r.Holder = cmp.Or(string(kv.Value), "?") // an empty name would mean free
@@ -151,8 +160,7 @@ func (s *Store) record(kv *mvccpb.KeyValue, released bool) lease.Record {
 	r.Own = kv.Lease != 0 && kv.Lease == s.leaseID.Load()
 	r.Detail["leaseId"] = strconv.FormatInt(kv.Lease, 10)
 	r.Opaque = kv.CreateRevision
-	if kv.Lease == 0 && !s.warnedNoLease {
-		s.warnedNoLease = true
+	if kv.Lease == 0 && !s.warnedNoLease.Swap(true) {
 		s.Log.Warn("the election key was written manually and has no lease: no node can lead until it is deleted",
 			"key", s.key, "value", string(kv.Value))
 	}
@@ -161,24 +169,18 @@ func (s *Store) record(kv *mvccpb.KeyValue, released bool) lease.Record {
 
 // Acquire implements lease.Store.
 func (s *Store) Acquire(ctx context.Context, seen lease.Record) (lease.Hold, error) {
-	c, err := s.dialer.client()
-	if err != nil {
-		return lease.Hold{}, err
-	}
-	id, granted, err := s.grant(ctx, c)
+	granted, err := s.grant(ctx)
 	if err != nil {
 		return lease.Hold{}, err
 	}
 	if revision, ok := seen.Opaque.(int64); seen.Own && ok {
 		// The response to an earlier write was lost, or the hold is past its local deadline.
-		return s.Renew(ctx, lease.Hold{Token: uint64(revision), Duration: granted})
+		return s.Renew(ctx, lease.Hold{Token: uint64(revision)})
 	}
-	r, err := c.Txn(ctx).
-		If(clientv3.Compare(clientv3.CreateRevision(s.key), "=", 0)).
-		Then(clientv3.OpPut(s.key, s.cfg.Identity.NodeName, clientv3.WithLease(id)), clientv3.OpDelete(s.releasedKey())).
-		Commit()
+	put := clientv3.OpPut(s.key, s.cfg.Identity.NodeName, clientv3.WithLease(clientv3.LeaseID(s.leaseID.Load())))
+	r, err := s.txn(ctx, s.createdAt(0), put, clientv3.OpDelete(s.releasedKey()))
 	if err != nil {
-		return lease.Hold{}, s.failure(err)
+		return lease.Hold{}, err
 	}
 	if !r.Succeeded {
 		return lease.Hold{}, lease.ErrHeld
@@ -187,56 +189,47 @@ func (s *Store) Acquire(ctx context.Context, seen lease.Record) (lease.Hold, err
 	return lease.Hold{Token: uint64(r.Header.Revision), Duration: granted}, nil
 }
 
-// grant returns this process's lease after renewing it. All attempts use the same lease
+// grant renews this process's lease, or requests one, and returns its TTL. All attempts use the same lease
 // until it ends: a record that a timed-out request creates later is then recognised as this
 // process's own.
-func (s *Store) grant(ctx context.Context, c *client) (clientv3.LeaseID, time.Duration, error) {
-	id := clientv3.LeaseID(s.leaseID.Load())
-	if id != clientv3.NoLease {
-		granted, err := s.keepAlive(ctx, c, id)
-		if !errors.Is(err, lease.ErrLost) {
-			return id, granted, err
-		}
+func (s *Store) grant(ctx context.Context) (time.Duration, error) {
+	if granted, err := s.keepAlive(ctx); !errors.Is(err, lease.ErrLost) {
+		return granted, err
 	}
-	r, err := c.Grant(ctx, int64(s.cfg.TTL/time.Second))
+	r, err := call(s, func(c *client) (*clientv3.LeaseGrantResponse, error) {
+		return c.Grant(ctx, int64(s.cfg.TTL/time.Second))
+	})
 	if err != nil {
-		return 0, 0, s.failure(err)
+		return 0, err
 	}
 	s.leaseID.Store(int64(r.ID))
-	return r.ID, time.Duration(r.TTL) * time.Second, nil
+	return time.Duration(r.TTL) * time.Second, nil
 }
 
-// keepAlive renews the lease and returns its TTL.
-func (s *Store) keepAlive(ctx context.Context, c *client, id clientv3.LeaseID) (time.Duration, error) {
-	ttl, err := c.keepAlive(ctx, id)
-	if err != nil {
-		return 0, s.failure(err)
+// keepAlive renews this process's lease and returns its TTL, or ErrLost if there is none.
+func (s *Store) keepAlive(ctx context.Context) (time.Duration, error) {
+	id := s.leaseID.Load()
+	if id == 0 {
+		return 0, lease.ErrLost
 	}
-	if ttl <= 0 {
-		s.leaseID.CompareAndSwap(int64(id), 0)
-		return 0, fmt.Errorf("%w: it expired or was revoked in etcd", lease.ErrLost)
+	ttl, err := call(s, func(c *client) (int64, error) { return c.keepAlive(ctx, id, &s.health) })
+	if err == nil && ttl <= 0 {
+		s.leaseID.Store(0)
+		err = fmt.Errorf("%w: it expired or was revoked in etcd", lease.ErrLost)
 	}
-	return time.Duration(ttl) * time.Second, nil
+	return time.Duration(ttl) * time.Second, err
 }
 
 // Renew implements lease.Store. It also checks the key, which can be deleted while its lease
 // is still alive.
 func (s *Store) Renew(ctx context.Context, hold lease.Hold) (lease.Hold, error) {
-	c, err := s.dialer.client()
+	granted, err := s.keepAlive(ctx)
 	if err != nil {
 		return lease.Hold{}, err
 	}
-	id := clientv3.LeaseID(s.leaseID.Load())
-	if id == clientv3.NoLease {
-		return lease.Hold{}, lease.ErrLost
-	}
-	granted, err := s.keepAlive(ctx, c, id)
+	r, err := s.get(ctx, s.key, clientv3.WithKeysOnly())
 	if err != nil {
 		return lease.Hold{}, err
-	}
-	r, err := c.Get(ctx, s.key, clientv3.WithKeysOnly())
-	if err != nil {
-		return lease.Hold{}, s.failure(err)
 	}
 	if len(r.Kvs) == 0 || uint64(r.Kvs[0].CreateRevision) != hold.Token {
 		return lease.Hold{}, fmt.Errorf("%w: key %s was deleted or replaced", lease.ErrLost, s.key)
@@ -245,29 +238,24 @@ func (s *Store) Renew(ctx context.Context, hold lease.Hold) (lease.Hold, error) 
 	return hold, nil
 }
 
-// held is the condition that the hold is still valid.
-func (s *Store) held(hold lease.Hold) clientv3.Cmp {
-	return clientv3.Compare(clientv3.CreateRevision(s.key), "=", int64(hold.Token))
+// createdAt is the condition that the record is that of the hold with the token; with 0, that it is free.
+func (s *Store) createdAt(token uint64) []clientv3.Cmp {
+	return []clientv3.Cmp{clientv3.Compare(clientv3.CreateRevision(s.key), "=", int64(token))}
 }
 
 // Release implements lease.Store.
 func (s *Store) Release(ctx context.Context, hold lease.Hold) error {
-	c, err := s.dialer.client()
+	held, free := s.createdAt(hold.Token), clientv3.OpDelete(s.key)
+	r, err := s.txn(ctx, held, clientv3.OpPut(s.releasedKey(), strconv.FormatUint(hold.Token, 10)), free)
+	if errors.Is(err, lease.ErrFull) {
+		r, err = s.txn(ctx, held, free) // a deletion needs no space
+	}
 	if err != nil {
 		return err
 	}
-	free := clientv3.OpDelete(s.key)
-	r, err := c.Txn(ctx).If(s.held(hold)).
-		Then(clientv3.OpPut(s.releasedKey(), strconv.FormatUint(hold.Token, 10)), free).Commit()
-	if errors.Is(rpctypes.Error(err), rpctypes.ErrNoSpace) {
-		r, err = c.Txn(ctx).If(s.held(hold)).Then(free).Commit() // a deletion needs no space
-	}
-	if err != nil {
-		return s.failure(err)
-	}
 	if id := clientv3.LeaseID(s.leaseID.Swap(0)); id != clientv3.NoLease {
 		// No key is bound to it any more. If this fails, it expires.
-		if _, err := c.Revoke(ctx, id); err != nil {
+		if _, err := call(s, func(c *client) (any, error) { return c.Revoke(ctx, id) }); err != nil {
 			s.Log.Debug("failed to revoke the lease", "error", err)
 		}
 	}
@@ -290,38 +278,19 @@ func (s *Store) Watch(ctx context.Context, changed func()) error {
 
 // watch passes each response of a watch to done, until that returns true or the watch fails.
 func (s *Store) watch(ctx context.Context, key string, done func(clientv3.WatchResponse) bool, options ...clientv3.OpOption) error {
-	c, err := s.dialer.client()
-	if err != nil {
-		return err
-	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	// Without this a member that has lost etcd's leader would keep the watch open and silent.
-	events := c.Watch(clientv3.WithRequireLeader(ctx), key, append(options, clientv3.WithCreatedNotify())...)
-	for {
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-c.replaced:
-			return errors.New("the connection was replaced")
-		case r, open := <-events:
-			switch {
-			case !open:
-				return errors.New("the watch has ended")
-			case r.Err() != nil:
-				return s.failure(r.Err())
-			case done(r):
-				return nil
+	_, err := call(s, func(c *client) (any, error) {
+		// Without this a member that has lost etcd's leader would keep the watch open and silent.
+		for r := range c.Watch(clientv3.WithRequireLeader(ctx), key, append(options, clientv3.WithCreatedNotify())...) {
+			if r.Err() != nil || done(r) {
+				return nil, r.Err()
 			}
 		}
-	}
+		return nil, cmp.Or(ctx.Err(), errors.New("the watch has ended"))
+	})
+	return err
 }
-
-// Reload implements lease.Store.
-func (s *Store) Reload() error { return s.dialer.reload() }
-
-// Close implements lease.Store.
-func (s *Store) Close() error { return s.dialer.close() }
 
 // first returns the first key of a range response, or nil.
 func first(r *etcdserverpb.ResponseOp) *mvccpb.KeyValue {

@@ -111,8 +111,8 @@ func fit(l *coordination.Lease, self string) error {
 	for size > maxAnnotations {
 		if key := oldest(l, pageKeys, ""); key != "" {
 			delete(l.Annotations, key)
-		} else if ran, err := ranOf(l); err == nil && ran.Sets() > 1 {
-			setRan(l, ran.DropOldest())
+		} else if ran, err := ranOf(l); err == nil && len(ran) > 1 {
+			setRan(l, ran[1:])
 		} else if key := oldest(l, runningKeys, runningKey(self)); key != "" {
 			delete(l.Annotations, key)
 		} else {

@@ -63,7 +63,7 @@ func TestFitDropsWhatIsLeastMissed(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		return fmt.Sprint(has, " ran ", r.Sets())
+		return fmt.Sprint(has, " ran ", len(r))
 	}
 	if err := fit(l, "self"); err != nil {
 		t.Fatal(err)

@@ -2,6 +2,7 @@ package leasetest
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"sync"
 	"testing"
@@ -25,10 +26,10 @@ func testReboot(t *testing.T, s *Setup) {
 	outcomes(t, "first claims", claim(a, hold, "v1:a", "x", "y"), "GG")
 	outcomes(t, "the same again, and a new one", claim(a, hold, "v1:a", "x", "z"), "GG")
 	for _, c := range []*client{a, b} {
-		if ran := c.read().Ran.Jobs("v1:a"); !slices.Equal(ran, []string{"x", "y", "z"}) {
+		if ran := slices.Sorted(maps.Keys(c.read().Ran.Jobs("v1:a"))); !slices.Equal(ran, []string{"x", "y", "z"}) {
 			t.Errorf("%s reads that %v ran", c.NodeName, ran)
 		}
-		if ran := c.read().Ran.Jobs("v1:b"); ran != nil {
+		if ran := slices.Sorted(maps.Keys(c.read().Ran.Jobs("v1:b"))); ran != nil {
 			t.Errorf("%s reads that %v ran under another job set", c.NodeName, ran)
 		}
 	}
@@ -36,7 +37,7 @@ func testReboot(t *testing.T, s *Setup) {
 	next := b.acquire()
 	outcomes(t, "claims of the next holder", claim(b, next, "v1:a", "x", "new", "y"), "DGD")
 	outcomes(t, "the same under another job set", claim(b, next, "v1:b", "x"), "G")
-	if instance, ran := a.read().Ran.Ran("v1:a", "x"); !ran || instance != a.InstanceID {
+	if instance, ran := a.read().Ran.Jobs("v1:a")["x"]; !ran || instance != a.InstanceID {
 		t.Errorf("the one-shot of %s ran by %q, %t", a.InstanceID, instance, ran)
 	}
 	b.release(next)
@@ -60,7 +61,7 @@ func testMarkRan(t *testing.T, s *Setup) {
 	wg.Wait()
 	want := []string{"job-0", "job-1", "job-2", "job-3", "job-4"}
 	for _, c := range all {
-		if ran := c.read().Ran.Jobs("v1:a"); !slices.Equal(ran, want) {
+		if ran := slices.Sorted(maps.Keys(c.read().Ran.Jobs("v1:a"))); !slices.Equal(ran, want) {
 			t.Errorf("%s reads that %v ran, want %v", c.NodeName, ran, want)
 		}
 	}
