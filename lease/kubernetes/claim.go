@@ -27,7 +27,9 @@ func (s *Store) Claim(ctx context.Context, hold lease.Hold, firings []election.F
 	}
 	s.logReset(c.reset)
 	s.mu.Lock()
-	s.memory.add(c.raises, s.now())
+	for _, r := range c.raises {
+		s.memory.add(r, true, s.now())
+	}
 	s.mu.Unlock()
 	return c.verdicts, marksOf(l), nil
 }
@@ -41,7 +43,6 @@ type claim struct {
 
 	// The result of the latest attempt, valid once it is written.
 	reset    claimsReset
-	by       owner
 	verdicts []election.Verdict
 	raises   []raise
 }
@@ -65,7 +66,7 @@ func (c *claim) verdictsAfterFailure() []election.Verdict {
 func (c *claim) lost(replaced *coordination.Lease) {
 	if len(c.raises) > 0 {
 		c.memory.lost = append(c.memory.lost, pendingWrite{
-			uid: replaced.UID, version: replaced.ResourceVersion, by: c.by, raises: c.raises, read: c.reads})
+			uid: replaced.UID, version: replaced.ResourceVersion, raises: c.raises, read: c.reads})
 	}
 }
 
@@ -78,7 +79,7 @@ func (c *claim) compute(next *coordination.Lease) (changed bool, err error) {
 	}
 	c.mu.Lock()
 	check := claimChecker{store: c.Store, lease: next, table: table, by: ownerOf(next), own: true}
-	c.by, c.verdicts, c.raises = check.by, make([]election.Verdict, len(c.firings)), nil
+	c.verdicts, c.raises = make([]election.Verdict, len(c.firings)), nil
 	raised := make(map[jobKey]int) // indexes of c.raises
 	serverTime, known := c.server.latest()
 	for i, f := range c.firings {

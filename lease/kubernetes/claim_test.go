@@ -123,6 +123,31 @@ func TestLostAnswerThatNobodyCanFindAgain(t *testing.T) {
 	}
 }
 
+// A claim of two jobs never reaches the server, and a later one claims only the first job. That is no
+// evidence that this process owns the firing of the second.
+func TestLostClaimIsNotConfirmedByAnother(t *testing.T) {
+	due := from(time.Now())(-5)
+	r := newRecord(t, kube.Get(t))
+	a, b := r.connect(t, "node-a", nil), r.connect(t, "node-b", nil)
+	hold := a.acquire()
+	a.proxy.SetFault(func(_ http.ResponseWriter, q *http.Request) bool {
+		if puts(q) {
+			panic(http.ErrAbortHandler)
+		}
+		return false
+	})
+	if _, _, err := a.Claim(a.ctx(), hold, []election.Firing{{Job: "first", At: due}, {Job: "second", At: due}}, nil); err == nil {
+		t.Fatal("a claim that did not reach the server succeeded")
+	}
+	a.proxy.SetFault(nil)
+	must(t, "the first job alone", a.claim(hold, "first", due), election.Granted)
+	a.release(hold)
+	next := b.acquire()
+	must(t, "the second job, for the next holder", b.claim(next, "second", due), election.Granted)
+	b.release(next)
+	must(t, "the second job, for the former holder", a.claim(a.acquire(), "second", due), election.Denied)
+}
+
 // A node whose clock is far ahead does not take the firings of hours to come.
 func TestClaimsOfTheFutureWait(t *testing.T) {
 	second := from(time.Now())

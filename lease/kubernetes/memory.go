@@ -19,6 +19,7 @@ const (
 type span struct {
 	from, to instant
 	added    time.Duration
+	certain  bool // false: this process tried to claim them, and the result cannot be determined
 }
 
 // raise is one watermark that a write moves up, from the old one.
@@ -32,7 +33,6 @@ type raise struct {
 type pendingWrite struct {
 	uid     types.UID
 	version string // the resourceVersion that the write replaces
-	by      owner
 	raises  []raise
 	// read is the number of reads started before the failure. Their results may predate the write.
 	read uint64
@@ -41,42 +41,31 @@ type pendingWrite struct {
 // memory tracks the instants that this process owns: those between an old watermark and a new one
 // that it wrote. No other process can claim them.
 type memory struct {
-	spans     map[jobKey][]span
-	lost      []pendingWrite
-	uncertain map[jobKey][]span // of writes whose outcome cannot be determined
-	swept     time.Duration
+	spans map[jobKey][]span
+	lost  []pendingWrite
+	swept time.Duration
 }
 
-func (m *memory) owns(job jobKey, at instant) bool { return within(m.spans[job], at) }
+func (m *memory) owns(job jobKey, at instant) bool { return m.has(job, at, true) }
 
-func (m *memory) isUncertain(job jobKey, at instant) bool { return within(m.uncertain[job], at) }
+func (m *memory) isUncertain(job jobKey, at instant) bool { return m.has(job, at, false) }
 
-func within(spans []span, at instant) bool {
-	return slices.ContainsFunc(spans, func(s span) bool { return s.from < at && at <= s.to })
+func (m *memory) has(job jobKey, at instant, certain bool) bool {
+	return slices.ContainsFunc(m.spans[job], func(s span) bool { return s.certain == certain && s.from < at && at <= s.to })
 }
 
-// add records the claims of a successful write.
-func (m *memory) add(raises []raise, now time.Duration) {
-	m.spans = addSpans(m.spans, raises, now)
+// add records a raise that was written, or may have been.
+func (m *memory) add(r raise, certain bool, now time.Duration) {
+	if m.spans == nil {
+		m.spans = make(map[jobKey][]span)
+	}
+	s := m.spans[r.job]
+	if n := len(s); n > 0 && s[n-1].to == r.from && s[n-1].certain == certain {
+		s[n-1].to, s[n-1].added = r.at, now
+	} else {
+		m.spans[r.job] = append(s[max(0, n+1-maxSpans):], span{from: r.from, to: r.at, added: now, certain: certain})
+	}
 	m.sweep(now)
-}
-
-func addSpans(spans map[jobKey][]span, raises []raise, now time.Duration) map[jobKey][]span {
-	if spans == nil {
-		spans = make(map[jobKey][]span)
-	}
-	for _, r := range raises {
-		s := spans[r.job]
-		if n := len(s); n > 0 && s[n-1].to == r.from {
-			s[n-1].to, s[n-1].added = r.at, now
-			continue
-		}
-		if s = append(s, span{from: r.from, to: r.at, added: now}); len(s) > maxSpans {
-			s = s[1:]
-		}
-		spans[r.job] = s
-	}
-	return spans
 }
 
 // sweep removes spans older than spanRetention.
@@ -85,12 +74,10 @@ func (m *memory) sweep(now time.Duration) {
 		return
 	}
 	m.swept = now
-	for _, all := range []map[jobKey][]span{m.spans, m.uncertain} {
-		for job, s := range all {
-			s = slices.DeleteFunc(s, func(s span) bool { return now-s.added > spanRetention })
-			if all[job] = s; len(s) == 0 {
-				delete(all, job)
-			}
+	for job, s := range m.spans {
+		s = slices.DeleteFunc(s, func(s span) bool { return now-s.added > spanRetention })
+		if m.spans[job] = s; len(s) == 0 {
+			delete(m.spans, job)
 		}
 	}
 }
@@ -103,47 +90,27 @@ type observation struct {
 	read    uint64  // the number of the read
 }
 
-// settle resolves the writes whose responses were lost.
+// settle resolves the writes whose responses were lost. Each watermark is evidence only for its own job,
+// because another write of this process may have raised it instead.
 func (m *memory) settle(s observation, now time.Duration) {
 	m.lost = slices.DeleteFunc(m.lost, func(u pendingWrite) bool {
 		if s.read <= u.read || s.uid == u.uid && s.version == u.version {
 			return false // it may still be applied
 		}
-		switch u.outcome(s) {
-		case done:
-			m.add(u.raises, now)
-		case unknown:
-			m.uncertain = addSpans(m.uncertain, u.raises, now)
+		for _, r := range u.raises {
+			if s.uid != u.uid || s.claims == nil {
+				m.add(r, false, now)
+				continue
+			}
+			switch w, claimed := s.claims.last(r.job); {
+			case w.at < r.at: // it was not written
+			case claimed && w.by == r.by: // no other process writes under this number
+				m.add(r, true, now)
+			case claimed && w.at == r.at: // it was not written, or the other owner could not have claimed it
+			default: // replaced by a later claim or by the floor
+				m.add(r, false, now)
+			}
 		}
 		return true
 	})
-}
-
-type outcome int
-
-const (
-	unknown outcome = iota
-	done
-	failed
-)
-
-// outcome determines from a later state of the Lease whether the write was applied. Writes are
-// atomic, so one conclusive watermark is enough.
-func (u *pendingWrite) outcome(s observation) outcome {
-	if s.uid != u.uid || s.claims == nil {
-		return unknown
-	}
-	for _, r := range u.raises {
-		w, claimed := s.claims.last(r.job)
-		switch {
-		case w.at < r.at:
-			return failed
-		case !claimed: // replaced by the floor: inconclusive
-		case w.by == u.by:
-			return done // no other process writes under this number
-		case w.at == r.at:
-			return failed // otherwise the other owner could not have claimed it
-		}
-	}
-	return unknown
 }

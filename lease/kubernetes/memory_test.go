@@ -9,7 +9,7 @@ import (
 
 func TestOutcomeOfALostWrite(t *testing.T) {
 	const me, other = owner(4), owner(5)
-	lost := pendingWrite{uid: "u", version: "10", by: me, read: 3, raises: []raise{
+	lost := pendingWrite{uid: "u", version: "10", read: 3, raises: []raise{
 		{watermark: watermark{job: 1, at: 20, by: me}, from: 10},
 		{watermark: watermark{job: 2, at: 30, by: me}, from: 15}}}
 	at := func(floor instant, ws ...watermark) *claims {
@@ -32,7 +32,9 @@ func TestOutcomeOfALostWrite(t *testing.T) {
 		{name: "another one has the same instant", seen: observation{uid: "u", version: "12", read: 4,
 			claims: at(0, watermark{job: 1, at: 20, by: other}, watermark{job: 2, at: 30, by: other})}, settled: true},
 		{name: "another one has gone on with one job only", seen: observation{uid: "u", version: "12", read: 4,
-			claims: at(0, watermark{job: 1, at: 21, by: other}, watermark{job: 2, at: 30, by: me})}, settled: true, mine: true},
+			claims: at(0, watermark{job: 1, at: 21, by: other}, watermark{job: 2, at: 30, by: me})}, settled: true, uncertain: true},
+		{name: "a later write has raised only the other job", seen: observation{uid: "u", version: "11", read: 4,
+			claims: at(0, watermark{job: 2, at: 30, by: me})}, settled: true},
 		{name: "another one has gone on with both", seen: observation{uid: "u", version: "12", read: 4,
 			claims: at(0, watermark{job: 1, at: 21, by: other}, watermark{job: 2, at: 31, by: other})}, settled: true, uncertain: true},
 		{name: "all of it was dropped", seen: observation{uid: "u", version: "12", read: 4, claims: at(50)}, settled: true, uncertain: true},
@@ -62,7 +64,7 @@ func TestOutcomeOfALostWrite(t *testing.T) {
 func TestMemoryForgets(t *testing.T) {
 	m := memory{}
 	claim := func(job jobKey, from, to instant, now time.Duration) {
-		m.add([]raise{{watermark: watermark{job: job, at: to}, from: from}}, now)
+		m.add(raise{watermark: watermark{job: job, at: to}, from: from}, true, now)
 	}
 	claim(1, 0, 10, time.Minute)
 	claim(1, 10, 20, 10*time.Minute) // joins the one before
@@ -120,9 +122,9 @@ func TestNoInstantIsOfTwoProcesses(t *testing.T) {
 					table, version = next, version+1
 				}
 				if written && rapid.Bool().Draw(t, "answered") {
-					p.memory.add(raises, 0)
+					p.memory.add(raises[0], true, 0)
 				} else {
-					p.memory.lost = append(p.memory.lost, pendingWrite{uid: "u", version: before, by: by, raises: raises, read: p.reads})
+					p.memory.lost = append(p.memory.lost, pendingWrite{uid: "u", version: before, raises: raises, read: p.reads})
 				}
 			},
 			"read": func(t *rapid.T) { look(&processes[rapid.IntRange(0, len(processes)-1).Draw(t, "reader")]) },
