@@ -30,8 +30,8 @@ func OneLine(text string, limit int) string {
 	return text
 }
 
-// JSON encodes a value that consists of strings, integers, booleans and current times, which
-// cannot fail. Do not use it for other types.
+// JSON encodes a value that consists of strings, integers, booleans, and times with four-digit years,
+// which cannot fail. Do not use it for other types.
 func JSON(v any) []byte {
 	data, _ := json.Marshal(v)
 	return data

@@ -58,9 +58,6 @@ func (s *Store) annotationError(key string, err error) error {
 func claimsOf(l *coordination.Lease) (*claims, error) { return decodeClaims(l.Annotations[claimsKey]) }
 
 func ranOf(l *coordination.Lease) (lease.RanRecord, error) {
-	if l == nil {
-		return lease.RanRecord{}, nil
-	}
 	return lease.DecodeRan([]byte(l.Annotations[ranKey]))
 }
 
@@ -107,8 +104,7 @@ var errNoRoom = errors.New("it is full")
 // pages, then job sets of one-shots but the newest, then running marks except that of the
 // process itself. The oldest go first. Watermarks always have room.
 func fit(l *coordination.Lease, self string) error {
-	size := annotationSize(l, "")
-	for size > maxAnnotations {
+	for size := annotationSize(l, ""); size > maxAnnotations; size = annotationSize(l, "") {
 		if key := oldest(l, pageKeys, ""); key != "" {
 			delete(l.Annotations, key)
 		} else if ran, err := ranOf(l); err == nil && len(ran) > 1 {
@@ -119,17 +115,19 @@ func fit(l *coordination.Lease, self string) error {
 			return fmt.Errorf("%w: its annotations need %d bytes, the limit is %d (claims %d, @reboot jobs %d, running jobs %d, other annotations %d)",
 				errNoRoom, size, maxAnnotations, len(l.Annotations[claimsKey]), len(l.Annotations[ranKey]), len(l.Annotations[runningKey(self)]), size-annotationSize(l, "yacron2/"))
 		}
-		size = annotationSize(l, "")
 	}
 	return nil
 }
 
+// keysOf returns the names of the annotations with the prefix, in order.
+func keysOf(l *coordination.Lease, prefix string) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(l.Annotations)), func(key string) bool { return !strings.HasPrefix(key, prefix) })
+}
+
 // annotationSize returns the size of the annotations whose names have the prefix.
 func annotationSize(l *coordination.Lease, prefix string) (size int) {
-	for key, text := range l.Annotations {
-		if strings.HasPrefix(key, prefix) {
-			size += len(key) + len(text)
-		}
+	for _, key := range keysOf(l, prefix) {
+		size += len(key) + len(l.Annotations[key])
 	}
 	return size
 }
@@ -138,11 +136,8 @@ func annotationSize(l *coordination.Lease, prefix string) (size int) {
 // there is none.
 func oldest(l *coordination.Lease, prefix, except string) string {
 	first, written := "", int64(0)
-	for _, key := range slices.Sorted(maps.Keys(l.Annotations)) {
-		if key == except || !strings.HasPrefix(key, prefix) {
-			continue
-		}
-		if at := writtenAt(l.Annotations[key]); first == "" || at < written {
+	for _, key := range keysOf(l, prefix) {
+		if at := writtenAt(l.Annotations[key]); key != except && (first == "" || at < written) {
 			first, written = key, at
 		}
 	}
@@ -155,8 +150,6 @@ func writtenAt(text string) int64 {
 	var a struct {
 		Written int64 `json:"written"`
 	}
-	if json.Unmarshal([]byte(text), &a) != nil {
-		return 0
-	}
+	_ = json.Unmarshal([]byte(text), &a) // invalid ones are dropped first
 	return a.Written
 }

@@ -136,7 +136,7 @@ func TestMarksOfOthersSurviveNonsense(t *testing.T) {
 	if len(marks) != 2 || marks[0].InstanceID != "a" || marks[1].InstanceID != "b" {
 		t.Errorf("the marks are %+v", marks)
 	}
-	if marks := marksOf(nil); marks == nil || len(marks) != 0 {
+	if marks := marksOf(new(coordination.Lease)); marks == nil || len(marks) != 0 {
 		t.Errorf("the marks of no Lease are %#v", marks)
 	}
 }

@@ -269,7 +269,7 @@ func TestClaimsOfMaxJobs(t *testing.T) {
 	if err != nil || len(table.marks) > MaxJobs || table.floor > instantOf(second(0)) {
 		t.Errorf("%d watermarks above %s, %v", len(table.marks), table.floor, err)
 	}
-	if _, free := (&claimChecker{store: plain("x"), lease: l, table: table}).verdict(keyOf(firings[1].Job), instantOf(firings[1].At)); free {
+	if _, raises := plain("x").decide(l, table, firings[1:2], 1); len(raises) > 0 {
 		t.Error("an instant is free again")
 	}
 	if _, err := a.Renew(a.ctx(), hold); err != nil {

@@ -10,11 +10,14 @@ import (
 	"net/http"
 	"net/http/httptrace"
 	"net/url"
-	"sync"
+	"strconv"
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/sync/semaphore"
 	coordination "k8s.io/api/coordination/v1"
+
+	"github.com/yacron2/yacron2/lease"
 )
 
 // maxResponse limits a response body. An object has at most 1.5 MiB.
@@ -31,9 +34,7 @@ type client struct {
 	http            *http.Client
 	transport       *http.Transport
 
-	slots chan struct{} // of requests through a plugin
-	// requests are those through a plugin, which may outlast their context.
-	requests sync.WaitGroup
+	slots *semaphore.Weighted // of requests through a plugin, which may outlast their context
 }
 
 // server returns the address without credentials, for messages.
@@ -42,12 +43,32 @@ func (c *client) server() string {
 	return u.String()
 }
 
-func (c *client) url(v verb) string {
-	path := []string{"apis/coordination.k8s.io/v1/namespaces", c.namespace, "leases"}
-	if v != create && v != watch { // these address the collection
-		path = append(path, c.name)
+// open sends a request, with l as its body unless that is nil.
+func (c *client) open(ctx context.Context, v verb, l *coordination.Lease) (*http.Response, error) {
+	method, u := http.MethodGet, c.credentials.base.JoinPath("apis/coordination.k8s.io/v1/namespaces", c.namespace, "leases")
+	switch v {
+	case get:
+		u = u.JoinPath(c.name)
+	case update:
+		method, u = http.MethodPut, u.JoinPath(c.name)
+	case create:
+		method = http.MethodPost
+	case watch:
+		u.RawQuery = url.Values{"watch": {"true"}, "fieldSelector": {"metadata.name=" + c.name},
+			"timeoutSeconds": {strconv.Itoa(int(watchTimeout / time.Second))}}.Encode()
 	}
-	return c.credentials.base.JoinPath(path...).String()
+	header := http.Header{"Accept": {"application/json"}}
+	var body []byte
+	if l != nil {
+		header.Set("Content-Type", "application/json")
+		body = lease.JSON(l)
+	}
+	request, err := http.NewRequestWithContext(ctx, method, u.String(), bytes.NewReader(body))
+	if err != nil {
+		return nil, err
+	}
+	request.Header = header
+	return c.http.Do(request)
 }
 
 // stage is how far a request got.
@@ -59,115 +80,83 @@ const (
 	atServer                  // possibly sent
 )
 
-// response is a decoded response of the API server.
+// response is a response of the API server.
 type response struct {
-	lease *coordination.Lease // nil on error
-	// date is the Date header, or zero. sent is when the request was sent.
-	date, sent time.Time
+	code   int
+	header http.Header
+	body   []byte
+	sent   time.Time           // when the request was sent
+	lease  *coordination.Lease // the decoded body; nil on error
 }
 
 // do sends one request. An unsuccessful status is a *statusError.
 func (c *client) do(ctx context.Context, v verb, l *coordination.Lease) (response, error) {
-	var body []byte
-	if l != nil {
-		var err error
-		if body, err = json.Marshal(l); err != nil {
-			return response{}, unsent{fmt.Errorf("encoding the Lease: %w", err)}
-		}
-	}
 	var at atomic.Int32
-	trace := &httptrace.ClientTrace{
+	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
 		GetConn: func(string) { at.Store(int32(atConnecting)) },
 		GotConn: func(httptrace.GotConnInfo) { at.Store(int32(atServer)) },
-	}
-	request, err := http.NewRequestWithContext(httptrace.WithClientTrace(ctx, trace), v.method(), c.url(v), bytes.NewReader(body))
-	if err != nil {
-		return response{}, unsent{err}
-	}
-	request.Header.Set("Accept", "application/json")
-	if body != nil {
-		request.Header.Set("Content-Type", "application/json")
-	}
+	})
 	sent := time.Now()
-	r, err := c.send(ctx, request)
-	if err != nil {
+	r, err := c.send(ctx, v, l)
+	if r.sent = sent; err != nil {
 		return response{}, c.transportError(ctx, v, err, time.Since(sent), stage(at.Load()))
 	}
-	a := response{sent: sent}
-	a.date, _ = http.ParseTime(r.header.Get("Date"))
 	if r.code != http.StatusOK && r.code != http.StatusCreated {
-		return a, c.newStatusError(v, r)
+		return r, c.newStatusError(v, r)
 	}
-	lease := new(coordination.Lease)
-	if err := json.Unmarshal(r.body, lease); err != nil {
-		return a, fmt.Errorf("the response of the API server %s is not a Lease: %w", c.server(), err)
+	got := new(coordination.Lease)
+	if err := json.Unmarshal(r.body, got); err != nil {
+		return r, fmt.Errorf("the response of the API server %s is not a Lease: %w", c.server(), err)
 	}
-	if lease.Name != c.name || lease.ResourceVersion == "" {
-		return a, fmt.Errorf("the response of the API server %s is not the Lease %s/%s", c.server(), c.namespace, c.name)
+	if got.Name != c.name || !exists(got) {
+		return r, fmt.Errorf("the response of the API server %s is not the Lease %s/%s", c.server(), c.namespace, c.name)
 	}
-	a.lease = lease
-	return a, nil
+	r.lease = got
+	return r, nil
 }
 
-type reply struct {
-	code   int
-	header http.Header
-	body   []byte
-}
-
-func (c *client) send(ctx context.Context, request *http.Request) (reply, error) {
+func (c *client) send(ctx context.Context, v verb, l *coordination.Lease) (response, error) {
 	if !c.credentials.plugin {
-		return c.exchange(request)
+		return readResponse(c.open(ctx, v, l))
 	}
 	// A credential plugin cannot be cancelled, so the request runs in a goroutine that is abandoned
 	// when ctx ends. slots limits these goroutines, and Close waits for them.
-	select {
-	case c.slots <- struct{}{}:
-	case <-ctx.Done():
-		return reply{}, ctx.Err()
+	if err := c.slots.Acquire(ctx, 1); err != nil {
+		return response{}, err
 	}
-	type result struct {
-		reply reply
-		err   error
-	}
-	done := make(chan result, 1)
-	c.requests.Go(func() {
-		defer func() { <-c.slots }()
-		r, err := c.exchange(request)
-		done <- result{r, err}
-	})
+	var r response
+	done := make(chan error, 1)
+	go func() {
+		defer c.slots.Release(1)
+		var err error
+		r, err = readResponse(c.open(ctx, v, l))
+		done <- err
+	}()
 	select {
-	case r := <-done:
-		return r.reply, r.err
+	case err := <-done:
+		return r, err
 	case <-ctx.Done():
-		return reply{}, ctx.Err()
+		return response{}, ctx.Err()
 	}
 }
 
-func (c *client) exchange(request *http.Request) (reply, error) {
-	resp, err := c.http.Do(request)
+// readResponse reads and closes the result of open.
+func readResponse(resp *http.Response, err error) (response, error) {
 	if err != nil {
-		return reply{}, err
+		return response{}, err
 	}
 	defer resp.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(resp.Body, maxResponse+1))
 	if err == nil && len(body) > maxResponse {
 		err = errors.New("response too large")
 	}
-	return reply{code: resp.StatusCode, header: resp.Header, body: body}, err
+	return response{code: resp.StatusCode, header: resp.Header, body: body}, err
 }
 
 // close waits up to limit for requests that use a plugin, and then closes the connections.
 func (c *client) close(limit time.Duration) {
-	timer := time.NewTimer(limit)
-	defer timer.Stop()
-	for range maxRequests {
-		select {
-		case c.slots <- struct{}{}: // never released, which blocks further requests
-		case <-timer.C:
-			return
-		}
-	}
-	c.requests.Wait()
+	ctx, cancel := context.WithTimeout(context.Background(), limit)
+	defer cancel()
+	_ = c.slots.Acquire(ctx, maxRequests) // never released, which blocks further requests
 	c.transport.CloseIdleConnections()
 }

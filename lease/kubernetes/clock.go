@@ -1,6 +1,7 @@
 package kubernetes
 
 import (
+	"net/http"
 	"time"
 
 	"github.com/yacron2/yacron2/election"
@@ -18,8 +19,8 @@ type serverClock struct {
 }
 
 func (c *serverClock) learn(a response) {
-	if !a.date.IsZero() && a.sent.After(c.sent) {
-		c.date, c.sent = a.date, a.sent
+	if date, err := http.ParseTime(a.header.Get("Date")); err == nil && a.sent.After(c.sent) {
+		c.date, c.sent = date, a.sent
 	}
 }
 

@@ -15,6 +15,7 @@ import (
 	"strings"
 	"time"
 
+	"golang.org/x/sync/semaphore"
 	utilnet "k8s.io/apimachinery/pkg/util/net"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
@@ -37,7 +38,7 @@ type credentials struct {
 	secret    bool     // there is a token, password or plugin, so TLS is required
 	// digest detects changes of the files. It includes the token file, which the transport itself
 	// reads only once a minute.
-	digest [sha256.Size]byte
+	digest string
 }
 
 func (c *Config) load() (*credentials, error) {
@@ -64,23 +65,18 @@ func (c *Config) load() (*credentials, error) {
 	if loaded.base.Scheme == "http" && loaded.secret {
 		return nil, fmt.Errorf("the API server %s is not https: credentials would be sent unencrypted", loaded.base.Host)
 	}
-	loaded.digest = read.sum()
+	loaded.digest = read.digest
 	return loaded, nil
 }
 
 // files hashes everything that it reads, to detect changes.
-type files struct{ content []byte }
+type files struct{ digest string }
 
 func (f *files) read(path string) ([]byte, error) {
 	data, err := readfile.Regular(path, readfile.MaxCredential)
-	if err == nil {
-		sum := sha256.Sum256(data)
-		f.content = append(f.content, sum[:]...)
-	}
+	f.digest += fmt.Sprintf("%x", sha256.Sum256(data))
 	return data, err
 }
-
-func (f *files) sum() [sha256.Size]byte { return sha256.Sum256(f.content) }
 
 // fromPod reads the pod's service account.
 func (c *Config) fromPod(read *files) (*credentials, error) {
@@ -120,16 +116,10 @@ func (c *Config) fromKubeconfig(read *files) (*credentials, error) {
 	}
 	overrides := &clientcmd.ConfigOverrides{ClusterInfo: clientcmdapi.Cluster{Server: c.APIServer}}
 	loader := clientcmd.NewNonInteractiveDeferredLoadingClientConfig(&clientcmd.ClientConfigLoadingRules{ExplicitPath: c.Kubeconfig}, overrides)
-	config, err := loader.ClientConfig()
-	if err != nil {
-		return nil, fmt.Errorf("kubeconfig %s: %w", c.Kubeconfig, err)
-	}
-	namespace, _, err := loader.Namespace()
-	if err != nil {
-		return nil, fmt.Errorf("kubeconfig %s: %w", c.Kubeconfig, err)
-	}
-	raw, err := loader.RawConfig()
-	if err != nil {
+	config, configErr := loader.ClientConfig()
+	namespace, _, namespaceErr := loader.Namespace()
+	raw, rawErr := loader.RawConfig()
+	if err := cmp.Or(configErr, namespaceErr, rawErr); err != nil {
 		return nil, fmt.Errorf("kubeconfig %s: %w", c.Kubeconfig, err)
 	}
 	plugin := config.ExecProvider != nil || config.AuthProvider != nil
@@ -231,5 +221,5 @@ func (c *Config) dial(cr *credentials) (*client, error) {
 	}
 	noRedirect := func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse } // an API server never sends one
 	return &client{name: c.LeaseName, namespace: c.LeaseNamespace, credentials: cr, transport: base,
-		http: &http.Client{Transport: rt, CheckRedirect: noRedirect}, slots: make(chan struct{}, maxRequests)}, nil
+		http: &http.Client{Transport: rt, CheckRedirect: noRedirect}, slots: semaphore.NewWeighted(maxRequests)}, nil
 }

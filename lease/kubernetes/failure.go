@@ -3,7 +3,6 @@ package kubernetes
 import (
 	"context"
 	"crypto/tls"
-	"crypto/x509"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -30,16 +29,6 @@ const (
 	watch  verb = "watch"
 )
 
-func (v verb) method() string {
-	switch v {
-	case create:
-		return http.MethodPost
-	case update:
-		return http.MethodPut
-	}
-	return http.MethodGet
-}
-
 // statusError is an unsuccessful response of the API server.
 type statusError struct {
 	verb            verb
@@ -50,7 +39,7 @@ type statusError struct {
 	retryAfter      time.Duration // 0 if the server named none
 }
 
-func (c *client) newStatusError(v verb, got reply) *statusError {
+func (c *client) newStatusError(v verb, got response) *statusError {
 	r := &statusError{verb: v, name: c.name, namespace: c.namespace, server: c.server(), code: got.code}
 	var status meta.Status
 	if json.Unmarshal(got.body, &status) == nil && status.Kind == "Status" {
@@ -123,10 +112,16 @@ func (r *statusError) Error() string {
 
 // code returns the HTTP status of a *statusError, or 0 for other errors.
 func code(err error) int {
-	if r := (*statusError)(nil); errors.As(err, &r) {
+	if r, ok := errors.AsType[*statusError](err); ok {
 		return r.code
 	}
 	return 0
+}
+
+// isConflict reports whether another process changed, created or deleted the Lease before a write.
+func isConflict(err error) bool {
+	r, ok := errors.AsType[*statusError](err)
+	return ok && (r.code == http.StatusConflict || r.code == http.StatusNotFound && r.verb == update)
 }
 
 // ambiguous reports whether a failed request may have been applied.
@@ -147,7 +142,7 @@ func (e unsent) Unwrap() []error { return []error{e.error, errNotSent} }
 
 // transportError describes a request that got no response.
 func (c *client) transportError(ctx context.Context, v verb, err error, took time.Duration, stage stage) error {
-	if u := (*url.Error)(nil); errors.As(err, &u) {
+	if u, ok := errors.AsType[*url.Error](err); ok {
 		err = u.Err // its text repeats the address
 	}
 	what := fmt.Sprintf("to %s the Lease %s/%s", v, c.namespace, c.name)
@@ -170,14 +165,7 @@ func (c *client) transportError(ctx context.Context, v verb, err error, took tim
 
 // isTLSError reports whether the TLS handshake failed.
 func isTLSError(err error) bool {
-	var (
-		verification *tls.CertificateVerificationError
-		authority    x509.UnknownAuthorityError
-		invalid      x509.CertificateInvalidError
-		host         x509.HostnameError
-		alert        tls.AlertError
-		header       tls.RecordHeaderError
-	)
-	return errors.As(err, &verification) || errors.As(err, &authority) || errors.As(err, &invalid) ||
-		errors.As(err, &host) || errors.As(err, &alert) || errors.As(err, &header)
+	_, untrusted := errors.AsType[*tls.CertificateVerificationError](err)
+	_, notTLS := errors.AsType[tls.RecordHeaderError](err)
+	return untrusted || notTLS
 }

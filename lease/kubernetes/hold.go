@@ -13,21 +13,19 @@ import (
 
 // Acquire writes this process into the Lease as its holder.
 func (s *Store) Acquire(ctx context.Context, seen lease.Record) (lease.Hold, error) {
-	from := basis{given: true}
-	from.lease, _ = seen.Opaque.(*coordination.Lease)
 	var reset claimsReset
-	l, err := s.write(ctx, urgent, from, func(before *coordination.Lease) (*coordination.Lease, error) {
-		if holder := holderOf(before); holder != "" && holder != s.id && versionOf(before) != seen.Version {
-			return nil, lease.ErrHeld
+	l, err := s.write(ctx, change{urgent: true, edit: func(next *coordination.Lease) (bool, error) {
+		if holder := holderOf(next); holder != "" && holder != s.id && versionOf(next) != seen.Version {
+			return false, lease.ErrHeld
 		}
-		next := s.take(before)
+		s.take(next)
 		reset = s.ensureClaims(next)
-		return next, nil
-	}, nil)
+		return true, nil
+	}})
+	if isConflict(err) {
+		err = fmt.Errorf("%w: %w", lease.ErrHeld, err)
+	}
 	if err != nil {
-		if isConflict(err) {
-			return lease.Hold{}, fmt.Errorf("%w: %w", lease.ErrHeld, err)
-		}
 		return lease.Hold{}, err
 	}
 	s.logReset(reset)
@@ -40,25 +38,21 @@ func (s *Store) Acquire(ctx context.Context, seen lease.Record) (lease.Hold, err
 	return hold, nil
 }
 
-// take returns the Lease with this process as a new holder.
-func (s *Store) take(before *coordination.Lease) *coordination.Lease {
-	next := copyOf(before)
+// take makes this process a new holder of the Lease.
+func (s *Store) take(l *coordination.Lease) {
 	now := s.cfg.WallClock()
 	acquired := micro(now)
-	if before != nil && acquired.UnixMicro() == micros(before.Spec.AcquireTime) {
+	if acquired.UnixMicro() == micros(l.Spec.AcquireTime) {
 		acquired = micro(now.Add(time.Microsecond)) // the acquire time must identify the hold
 	}
-	next.Spec.AcquireTime, next.Spec.RenewTime = acquired, micro(now)
-	next.Spec.LeaseDurationSeconds = new(seconds(s.cfg.Duration))
-	switch {
-	case before == nil:
-		next.Spec.LeaseTransitions = new(int32(0))
-	case holderOf(before) != s.id:
-		next.Spec.LeaseTransitions = new((transitionsOf(before) + 1) & 0x7fffffff)
+	transitions := transitionsOf(l)
+	if exists(l) && holderOf(l) != s.id {
+		transitions = (transitions + 1) & 0x7fffffff
 	}
-	next.Spec.HolderIdentity = new(s.id)
-	addHolder(next)
-	return next
+	l.Spec.HolderIdentity, l.Spec.LeaseTransitions = new(s.id), &transitions
+	l.Spec.AcquireTime, l.Spec.RenewTime = acquired, micro(now)
+	l.Spec.LeaseDurationSeconds = new(seconds(s.cfg.Duration))
+	addHolder(l)
 }
 
 // claimsReset describes a new claims annotation. It is logged after the write.
@@ -92,19 +86,18 @@ func (s *Store) logReset(n claimsReset) {
 
 // Renew writes the time of the renewal.
 func (s *Store) Renew(ctx context.Context, hold lease.Hold) (lease.Hold, error) {
-	_, err := s.writeHeld(ctx, urgent, hold, func(next *coordination.Lease) (bool, error) {
+	_, err := s.write(ctx, change{hold: &hold, urgent: true, edit: func(next *coordination.Lease) (bool, error) {
 		next.Spec.RenewTime = micro(s.cfg.WallClock())
 		next.Spec.LeaseDurationSeconds = new(seconds(s.cfg.Duration))
 		return true, nil
-	}, nil)
-	hold.Duration = s.cfg.Duration
+	}})
 	return hold, err
 }
 
 // lost returns an ErrLost with its cause.
 func lost(l *coordination.Lease) error {
 	switch holder := holderOf(l); {
-	case l == nil:
+	case !exists(l):
 		return fmt.Errorf("%w: the Lease was deleted", lease.ErrLost)
 	case holder == "":
 		return fmt.Errorf("%w: the Lease has no holder", lease.ErrLost)
@@ -115,18 +108,17 @@ func lost(l *coordination.Lease) error {
 
 // Release empties the holder.
 func (s *Store) Release(ctx context.Context, hold lease.Hold) error {
-	unanswered := false
-	_, err := s.write(ctx, urgent, basis{cached: true}, func(before *coordination.Lease) (*coordination.Lease, error) {
-		if !s.holds(before, hold) {
-			if unanswered && before != nil && holderOf(before) == "" && holdIDOf(before) == hold.Opaque {
-				return nil, nil // the write whose response was lost has released it
-			}
-			return nil, lost(before)
+	attempted := false
+	_, err := s.write(ctx, change{urgent: true, edit: func(next *coordination.Lease) (bool, error) {
+		if attempted && holderOf(next) == "" && holdIDOf(next) == hold.Opaque {
+			return false, nil // an attempt whose response was lost has released it
 		}
-		next := before.DeepCopy()
-		next.Spec.HolderIdentity = new("")
-		next.Spec.RenewTime = micro(s.cfg.WallClock())
-		return next, nil
-	}, func(*coordination.Lease) { unanswered = true })
+		if !s.holds(next, hold) {
+			return false, lost(next)
+		}
+		attempted = true
+		next.Spec.HolderIdentity, next.Spec.RenewTime = new(""), micro(s.cfg.WallClock())
+		return true, nil
+	}})
 	return err
 }

@@ -28,6 +28,13 @@ type raise struct {
 	from instant
 }
 
+func watermarks(raises []raise) (ws []watermark) {
+	for _, r := range raises {
+		ws = append(ws, r.watermark)
+	}
+	return ws
+}
+
 // pendingWrite is a write of claims whose response was lost. It may have been applied, or may still
 // be.
 type pendingWrite struct {

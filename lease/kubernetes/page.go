@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"maps"
-	"slices"
 	"strings"
 	"time"
 
@@ -42,7 +41,7 @@ func (s *Store) PutPage(ctx context.Context, page []byte) error {
 	})
 }
 
-// setLatest stores the last received Lease, nil if there is none, and wakes Pages. mu is held.
+// setLatest stores the last received Lease and wakes Pages. mu is held.
 func (s *Store) setLatest(l *coordination.Lease) {
 	s.latest = l
 	notify.Send(s.updated)
@@ -76,15 +75,9 @@ func (s *Store) Pages(ctx context.Context) ([]lease.Page, error) {
 func (s *Store) newPages(l *coordination.Lease) []lease.Page {
 	before := s.pagesRead
 	s.pagesRead = make(map[string]string)
-	if l == nil {
-		return nil
-	}
 	var pages []lease.Page
-	for _, key := range slices.Sorted(maps.Keys(l.Annotations)) {
+	for _, key := range keysOf(l, pageKeys) {
 		text := l.Annotations[key]
-		if !strings.HasPrefix(key, pageKeys) {
-			continue
-		}
 		s.pagesRead[key] = text
 		var p storedPage
 		if before[key] != text && json.Unmarshal([]byte(text), &p) == nil && p.Instance != s.cfg.Identity.InstanceID {

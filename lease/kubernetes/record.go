@@ -35,38 +35,23 @@ func nameOf(holder string) string {
 	return holder
 }
 
+// exists is false for the empty Lease that stands for a missing one.
+func exists(l *coordination.Lease) bool { return l.ResourceVersion != "" }
+
 // holderOf returns the holder of a Lease, "" if it is free or there is none.
-func holderOf(l *coordination.Lease) string {
-	if l == nil || l.Spec.HolderIdentity == nil {
-		return ""
-	}
-	return *l.Spec.HolderIdentity
-}
+func holderOf(l *coordination.Lease) string { return orZero(l.Spec.HolderIdentity) }
+
+func orZero[T any](p *T) T { return *cmp.Or(p, new(T)) }
 
 func transitionsOf(l *coordination.Lease) int32 { return orZero(l.Spec.LeaseTransitions) }
-
-func orZero(n *int32) int32 {
-	if n == nil {
-		return 0
-	}
-	return *n
-}
-
-// copyOf returns a copy that may be modified, or an empty Lease if l is nil.
-func copyOf(l *coordination.Lease) *coordination.Lease {
-	return cmp.Or(l.DeepCopy(), new(coordination.Lease))
-}
 
 // ownerOf returns the number under which the current holder claims.
 func ownerOf(l *coordination.Lease) owner { return owner(transitionsOf(l)) } //nolint:gosec // truncation is intended
 
-// recordOf returns the leader record of a Lease. l is nil if it does not exist.
+// recordOf returns the leader record of a Lease.
 func (s *Store) recordOf(l *coordination.Lease) lease.Record {
-	r := lease.Record{
-		Detail: map[string]any{"name": s.cfg.LeaseName, "namespace": s.cfg.LeaseNamespace, "identity": s.cfg.HolderIdentity},
-		Opaque: l,
-	}
-	if l == nil {
+	r := lease.Record{Detail: map[string]any{"name": s.cfg.LeaseName, "namespace": s.cfg.LeaseNamespace, "identity": s.cfg.HolderIdentity}}
+	if !exists(l) {
 		return r
 	}
 	r.HolderID = holderOf(l)
@@ -111,8 +96,7 @@ func holdIDOf(l *coordination.Lease) holdID {
 
 // holds reports whether this process still has the given hold.
 func (s *Store) holds(l *coordination.Lease, hold lease.Hold) bool {
-	h, ok := hold.Opaque.(holdID)
-	return ok && l != nil && holderOf(l) == s.id && holdIDOf(l) == h
+	return holderOf(l) == s.id && holdIDOf(l) == hold.Opaque
 }
 
 // seconds converts a duration to leaseDurationSeconds.

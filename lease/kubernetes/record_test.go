@@ -59,7 +59,7 @@ func TestRecordOfALease(t *testing.T) {
 	if r := s.recordOf(l); r.Holder != "" || r.Released || r.Version == "" {
 		t.Errorf("a record that nobody has held: %+v", r)
 	}
-	if r := s.recordOf(nil); r.Holder != "" || r.Released || r.Version != "" || r.Detail == nil {
+	if r := s.recordOf(new(coordination.Lease)); r.Holder != "" || r.Released || r.Version != "" || r.Detail == nil {
 		t.Errorf("no record: %+v", r)
 	}
 }
@@ -91,7 +91,12 @@ func TestTakeKeepsWhatIsNotTheRecord(t *testing.T) {
 	s := plain("node-a")
 	now := time.Date(2026, 11, 30, 4, 5, 6, 123456789, time.FixedZone("", 3600))
 	s.cfg.WallClock = func() time.Time { return now }
-	next := s.take(parse(t, foreign))
+	take := func(l *coordination.Lease) *coordination.Lease {
+		l = l.DeepCopy()
+		s.take(l)
+		return l
+	}
+	next := take(parse(t, foreign))
 	text, err := json.Marshal(next.Spec)
 	if err != nil {
 		t.Fatal(err)
@@ -104,11 +109,11 @@ func TestTakeKeepsWhatIsNotTheRecord(t *testing.T) {
 		t.Errorf("the rest is %+v", next.ObjectMeta)
 	}
 	// Taking one's own record again, even within a microsecond, is another hold.
-	again := s.take(next)
+	again := take(next)
 	if transitionsOf(again) != 8 || holdIDOf(again) == holdIDOf(next) {
 		t.Errorf("taken again: %+v after %+v", holdIDOf(again), holdIDOf(next))
 	}
-	if first := s.take(nil); transitionsOf(first) != 0 {
+	if first := take(new(coordination.Lease)); transitionsOf(first) != 0 {
 		t.Errorf("the first holder: %+v", first)
 	}
 }

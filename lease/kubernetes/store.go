@@ -22,6 +22,7 @@ type Store struct {
 	writeLock   writeLock
 	client      atomic.Pointer[client] // replaced with mu held
 	warnNoToken sync.Once
+	unwatched   atomic.Bool // the server does not let this node watch the Lease
 
 	pagesRead map[string]string // the annotations that Pages has returned; used only by Pages
 	updated   chan struct{}     // latest was replaced
@@ -29,7 +30,7 @@ type Store struct {
 	mu      sync.Mutex
 	retired []*client // replaced by reloads
 	closed  bool
-	// current caches the Lease for writes; nil if it is missing or possibly outdated. reads counts
+	// current caches the Lease for writes; nil if it may be outdated. reads counts
 	// started reads, and writes counts finished writes.
 	current       *coordination.Lease
 	reads, writes uint64
@@ -37,7 +38,6 @@ type Store struct {
 	memory        memory
 	server        serverClock
 	resume        time.Time // end of the server's Retry-After
-	unwatched     bool      // the server does not let this node watch the Lease
 }
 
 var _ lease.Store = (*Store)(nil)
@@ -61,7 +61,7 @@ func New(cfg Config) (*Store, error) {
 	if cr.config.Insecure {
 		cfg.Logger.Warn("the certificate of the API server is not verified: the kubeconfig sets insecure-skip-tls-verify", "server", c.server())
 	}
-	s := &Store{cfg: cfg, id: holderID(cfg.HolderIdentity), started: time.Now(), updated: make(chan struct{}, 1)}
+	s := &Store{cfg: cfg, id: holderID(cfg.HolderIdentity), started: time.Now(), writeLock: newWriteLock(), updated: make(chan struct{}, 1)}
 	s.client.Store(c)
 	return s, nil
 }

@@ -8,8 +8,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"net/url"
-	"strconv"
 	"time"
 
 	coordination "k8s.io/api/coordination/v1"
@@ -25,10 +23,7 @@ const watchTimeout = 10 * time.Minute
 // periodic reads detect changes. There is also no watch with a credential plugin, which cannot be
 // cancelled.
 func (s *Store) Watch(ctx context.Context, changed func()) error {
-	s.mu.Lock()
-	forbidden := s.unwatched
-	s.mu.Unlock()
-	if c := s.client.Load(); !forbidden && !c.credentials.plugin {
+	if c := s.client.Load(); !s.unwatched.Load() && !c.credentials.plugin {
 		if err := s.await(ctx, watch); err != nil {
 			return err
 		}
@@ -67,7 +62,7 @@ func (s *Store) follow(ctx context.Context, c *client, changed func()) error {
 		s.mu.Lock()
 		s.setLatest(l)
 		s.mu.Unlock()
-		if last != nil && l != nil && holderOf(l) == holderOf(last) && holdIDOf(l) == holdIDOf(last) {
+		if last != nil && exists(l) && holderOf(l) == holderOf(last) && holdIDOf(l) == holdIDOf(last) {
 			continue // renewed, or only annotations are new
 		}
 		last = l
@@ -84,9 +79,7 @@ func (s *Store) noWatch(err error) bool {
 	default:
 		return false
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.unwatched = true
+	s.unwatched.Store(true)
 	s.cfg.Logger.Info("not allowed to watch the Lease, polling instead; "+
 		"add the verb watch to the Role for faster failover", "every", s.cfg.RetryPeriod, "error", err)
 	return true
@@ -94,30 +87,19 @@ func (s *Store) noWatch(err error) bool {
 
 // watch starts a watch. An unsuccessful status is a *statusError.
 func (c *client) watch(ctx context.Context) (io.ReadCloser, error) {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, c.url(watch), nil)
-	if err != nil {
-		return nil, err
-	}
-	request.URL.RawQuery = url.Values{"watch": {"true"}, "fieldSelector": {"metadata.name=" + c.name},
-		"timeoutSeconds": {strconv.Itoa(int(watchTimeout / time.Second))}}.Encode()
-	request.Header.Set("Accept", "application/json")
 	sent := time.Now()
-	resp, err := c.http.Do(request)
+	resp, err := c.open(ctx, watch, nil)
+	if err == nil && resp.StatusCode == http.StatusOK {
+		return resp.Body, nil
+	}
+	r, err := readResponse(resp, err)
 	if err != nil {
 		return nil, c.transportError(ctx, watch, err, time.Since(sent), atServer)
 	}
-	if resp.StatusCode != http.StatusOK {
-		defer resp.Body.Close()
-		body, err := io.ReadAll(io.LimitReader(resp.Body, maxResponse))
-		if err != nil {
-			return nil, err
-		}
-		return nil, c.newStatusError(watch, reply{code: resp.StatusCode, header: resp.Header, body: body})
-	}
-	return resp.Body, nil
+	return nil, c.newStatusError(watch, r)
 }
 
-// nextEvent waits for the next change and returns the Lease as it is then; nil if it is gone.
+// nextEvent waits for the next change and returns the Lease as it is then; an empty one if it is gone.
 func nextEvent(events *json.Decoder, bound *io.LimitedReader) (*coordination.Lease, error) {
 	for {
 		var got struct {
@@ -133,7 +115,7 @@ func nextEvent(events *json.Decoder, bound *io.LimitedReader) (*coordination.Lea
 			l := new(coordination.Lease)
 			return l, json.Unmarshal(got.Object, l)
 		case "DELETED":
-			return nil, nil
+			return new(coordination.Lease), nil
 		case "ERROR":
 			var status meta.Status
 			if err := json.Unmarshal(got.Object, &status); err != nil {

@@ -109,9 +109,7 @@ func TestWatchIsNotAllowed(t *testing.T) {
 	n.proxy.SetFault(watched(&asked, nil))
 	w := n.watch()
 	testcluster.Eventually(t, "the server is asked", func() error {
-		n.mu.Lock()
-		defer n.mu.Unlock()
-		if !n.unwatched {
+		if !n.unwatched.Load() {
 			return errors.New("no watch was refused")
 		}
 		return nil

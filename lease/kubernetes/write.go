@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"time"
 
+	"golang.org/x/sync/semaphore"
 	coordination "k8s.io/api/coordination/v1"
 
 	"github.com/yacron2/yacron2/lease"
@@ -25,22 +26,22 @@ const (
 
 // request sends one request, after any Retry-After has passed. After an authentication or TLS
 // failure it reloads the credentials, and retries once if they may have changed.
-func (s *Store) request(ctx context.Context, v verb, l *coordination.Lease) (response, error) {
+func (s *Store) request(ctx context.Context, v verb, l *coordination.Lease) (*coordination.Lease, error) {
 	if err := s.await(ctx, v); err != nil {
-		return response{}, err
+		return nil, err
 	}
 	c := s.client.Load()
 	a, err := c.do(ctx, v, l)
 	if code(err) == http.StatusUnauthorized || isTLSError(err) {
 		if bad := s.Reload(); bad != nil {
-			return a, fmt.Errorf("%w (%w)", err, bad)
+			return nil, fmt.Errorf("%w (%w)", err, bad)
 		}
 		if next := s.client.Load(); next != c || c.credentials.plugin { // a plugin runs again after a rejection
 			a, err = next.do(ctx, v, l)
 		}
 	}
 	s.learn(a, err)
-	return a, err
+	return a.lease, err
 }
 
 // learn records the server's time and Retry-After from a response.
@@ -59,212 +60,179 @@ func (s *Store) learn(a response, err error) {
 // await waits until the server's Retry-After has passed.
 func (s *Store) await(ctx context.Context, v verb) error {
 	s.mu.Lock()
-	resume := s.resume
+	wait := time.Until(s.resume)
 	s.mu.Unlock()
-	wait := time.Until(resume)
-	if wait <= 0 {
-		return ctx.Err()
-	}
-	if end, limited := ctx.Deadline(); limited && end.Before(resume) {
+	if end, limited := ctx.Deadline(); limited && wait > max(time.Until(end), 0) {
 		return unsent{fmt.Errorf("the API server's Retry-After ends in %s, so the request to %s the Lease was not sent", wait.Round(10*time.Millisecond), v)}
 	}
 	return lease.Sleep(ctx, wait)
 }
 
-// read reads the object; nil if there is none.
+// read gets the Lease. One that does not exist is empty.
 func (s *Store) read(ctx context.Context) (*coordination.Lease, error) {
 	s.mu.Lock()
 	s.reads++
 	number, writes := s.reads, s.writes
 	s.mu.Unlock()
-	a, err := s.request(ctx, get, nil)
-	if err != nil && code(err) != http.StatusNotFound {
+	l, err := s.request(ctx, get, nil)
+	if code(err) == http.StatusNotFound {
+		l = new(coordination.Lease)
+	} else if err != nil {
 		return nil, err
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.setLatest(a.lease)
-	s.settle(a.lease, number)
+	s.received(l, number)
 	if s.writes == writes { // otherwise it may predate a write
-		s.current = a.lease
+		s.current = l
 	}
-	return a.lease, nil
+	return l, nil
 }
 
-// settle uses a state of the Lease to resolve claims whose responses were lost. mu is held.
-func (s *Store) settle(l *coordination.Lease, read uint64) {
-	if len(s.memory.lost) == 0 {
-		return
+// received passes on the result of a read or write: to Pages, and to claims whose responses were lost. mu
+// is held.
+func (s *Store) received(l *coordination.Lease, read uint64) {
+	s.setLatest(l)
+	if len(s.memory.lost) > 0 {
+		table, _ := claimsOf(l) // nil if it cannot be read
+		s.memory.settle(observation{uid: l.UID, version: l.ResourceVersion, claims: table, read: read}, s.now())
 	}
-	saw := observation{read: read}
-	if l != nil {
-		saw.uid, saw.version = l.UID, l.ResourceVersion
-		saw.claims, _ = claimsOf(l)
-	}
-	s.memory.settle(saw, s.now())
 }
 
-// change computes the new Lease from the current one, which is nil if there is none. It returns nil
-// if no write is needed. It is called for each attempt, and must not modify its argument.
-type change func(*coordination.Lease) (*coordination.Lease, error)
-
-// basis selects the Lease from which the first attempt of a write is computed.
-type basis struct {
-	given  bool // use lease, even if it is nil
-	lease  *coordination.Lease
-	cached bool // use Store.current if it is set; otherwise read
+// change describes one write.
+type change struct {
+	// edit modifies a copy of the Lease and reports whether it must be written. It is called for each attempt.
+	edit func(next *coordination.Lease) (changed bool, err error)
+	// hold, unless nil, must be valid, or the write fails with ErrLost.
+	hold *lease.Hold
+	// urgent is set to acquire, renew or release.
+	urgent bool
+	// unanswered, unless nil, is called with mu held when the response to an attempt was lost.
+	unanswered func(replaced *coordination.Lease)
 }
 
-// lostWrite is called with mu held when the response to a write was lost.
-type lostWrite func(replaced *coordination.Lease)
-
-// write applies a change and returns the resulting Lease. It recomputes the change after a
-// conflict.
-func (s *Store) write(ctx context.Context, u priority, from basis, do change, lost lostWrite) (*coordination.Lease, error) {
-	pause := pauseMin
+// write applies a change and returns the resulting Lease. It creates a missing Lease, and tries again after
+// a conflict.
+func (s *Store) write(ctx context.Context, c change) (*coordination.Lease, error) {
 	lostRetries := 0
-	for try := 1; ; try++ {
-		l, err := s.try(ctx, u, from, do, lost)
-		if err == nil {
-			return l, nil
-		}
-		again := isConflict(err)
-		if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
-			// Only this attempt timed out; the caller has time for another.
-			again = true
-			try--
-		} else if lostRetries < maxLostRetries && ctx.Err() == nil && ambiguous(err) && !errors.Is(err, lease.ErrLost) && !errors.Is(err, lease.ErrHeld) {
-			again = true
+	for try, pause := 1, pauseMin; ; try, pause = try+1, min(2*pause, pauseMax) {
+		l, err := s.try(ctx, c)
+		switch {
+		case err == nil || ctx.Err() != nil:
+			return l, err
+		case errors.Is(err, context.DeadlineExceeded):
+			try-- // only this attempt timed out; the caller has time for another
+		case ambiguous(err) && lostRetries < maxLostRetries:
 			lostRetries++
-		}
-		if !again || try == maxAttempts || lease.Sleep(ctx, pause/2+rand.N(pause/2)) != nil { //nolint:gosec // not used for security
+		case errors.Is(err, errNoRoom) && try == 1: // others may have made room since the Lease was cached
+		case !isConflict(err):
 			return nil, err
 		}
-		pause = min(2*pause, pauseMax)
-		from = basis{cached: true}
-	}
-}
-
-// edit modifies a copy of the Lease and reports whether it must be written.
-type edit func(next *coordination.Lease) (changed bool, err error)
-
-func (e edit) apply(before *coordination.Lease) (*coordination.Lease, error) {
-	next := copyOf(before)
-	if changed, err := e(next); err != nil || !changed {
-		return nil, err
-	}
-	return next, nil
-}
-
-// writeHeld applies an edit if this process still has the hold. Otherwise it returns ErrLost.
-func (s *Store) writeHeld(ctx context.Context, u priority, hold lease.Hold, e edit, unanswered lostWrite) (*coordination.Lease, error) {
-	return s.write(ctx, u, basis{cached: true}, func(before *coordination.Lease) (*coordination.Lease, error) {
-		if !s.holds(before, hold) {
-			return nil, lost(before)
+		if try == maxAttempts || lease.Sleep(ctx, pause/2+rand.N(pause/2)) != nil { //nolint:gosec // not used for security
+			return nil, err
 		}
-		return e.apply(before)
-	}, unanswered)
+	}
 }
 
-// annotateOnly applies an edit of annotations, with or without a hold. A missing Lease is created
-// without a holder.
-func (s *Store) annotateOnly(ctx context.Context, e edit) error {
-	s.mu.Lock()
-	mine := holderOf(s.current) == s.id
-	s.mu.Unlock()
-	// Only the holder's cached version is likely to be current.
-	_, err := s.write(ctx, normal, basis{cached: mine}, e.apply, nil)
+// annotateOnly applies an edit of annotations, with or without a hold.
+func (s *Store) annotateOnly(ctx context.Context, edit func(*coordination.Lease) (bool, error)) error {
+	_, err := s.write(ctx, change{edit: edit})
 	return err
 }
 
-// isConflict reports whether another process changed, created or deleted the Lease before a write.
-func isConflict(err error) bool {
-	r := (*statusError)(nil)
-	return errors.As(err, &r) && (r.code == http.StatusConflict || r.code == http.StatusNotFound && r.verb == update)
-}
-
-// attemptTimeout keeps a hanging request from blocking other writes.
-func (s *Store) attemptTimeout(u priority) time.Duration {
-	if u == urgent {
-		return max(s.cfg.RenewDeadline/2, time.Second)
-	}
-	return max(s.cfg.RenewDeadline/3, time.Second)
-}
-
-// compute applies a change and fits the result to the size limit. It returns nil if no write is
-// needed.
-func (s *Store) compute(before *coordination.Lease, do change) (*coordination.Lease, error) {
-	next, err := do(before)
-	if err != nil || next == nil {
-		return nil, err
-	}
-	if err := fit(next, s.cfg.Identity.InstanceID); err != nil {
-		return nil, unsent{fmt.Errorf("the Lease %s/%s cannot be written: %w", s.cfg.LeaseNamespace, s.cfg.LeaseName, err)}
-	}
-	return next, nil
-}
-
 // try makes one attempt of a write.
-func (s *Store) try(ctx context.Context, u priority, from basis, do change, lost lostWrite) (*coordination.Lease, error) {
-	v := update
-	if from.given && from.lease == nil {
-		v = create
-	}
+func (s *Store) try(ctx context.Context, c change) (*coordination.Lease, error) {
 	// Do not hold the lock while waiting for Retry-After.
-	if err := s.await(ctx, v); err != nil {
+	if err := s.await(ctx, update); err != nil {
 		return nil, err
 	}
-	if err := s.writeLock.lock(ctx, u); err != nil {
+	unlock, err := s.writeLock.lock(ctx, c.urgent)
+	if err != nil {
 		return nil, unsent{fmt.Errorf("waiting for other writes to the Lease: %w", err)}
 	}
-	defer s.writeLock.unlock()
-	ctx, cancel := context.WithTimeout(ctx, s.attemptTimeout(u))
+	defer unlock()
+	limit := s.cfg.RenewDeadline / 3 // a hanging request must not block other writes
+	if c.urgent {
+		limit = s.cfg.RenewDeadline / 2
+	}
+	ctx, cancel := context.WithTimeout(ctx, max(limit, time.Second))
 	defer cancel()
 
-	before, known := from.lease, from.given
-	if !known && from.cached {
-		s.mu.Lock()
-		before = s.current
-		s.mu.Unlock()
-		known = before != nil
-	}
-	if !known {
-		var err error
+	s.mu.Lock()
+	before := s.current
+	s.mu.Unlock()
+	if before == nil || holderOf(before) != s.id { // only the holder's copy is likely to be current
 		if before, err = s.read(ctx); err != nil {
 			return nil, err
 		}
 	}
-	next, err := s.compute(before, do)
-	if errors.Is(err, errNoRoom) && known {
-		// Others may have made room since.
-		if before, err = s.read(ctx); err != nil {
-			return nil, err
-		}
-		next, err = s.compute(before, do)
+	next, err := s.apply(c, before)
+	if err == nil && next == nil {
+		return before, nil
 	}
-	if err != nil || next == nil {
-		return before, err
+	if err == nil {
+		next, err = s.request(ctx, verbFor(before), next)
 	}
-	if v = update; before == nil {
-		v = create
-		next.Name, next.Namespace = s.cfg.LeaseName, s.cfg.LeaseNamespace
-	}
-	next.APIVersion, next.Kind = "coordination.k8s.io/v1", "Lease"
-	next.ManagedFields = nil // the server keeps its own
-	a, err := s.request(ctx, v, next)
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.writes++
-	if err != nil {
-		s.current = nil
-		if ambiguous(err) && lost != nil {
-			lost(before)
-		}
+	s.current = next // nil after a failure
+	if err == nil {
+		s.received(next, math.MaxUint64)
+	} else if ambiguous(err) && c.unanswered != nil {
+		c.unanswered(before)
+	}
+	return next, err
+}
+
+// verbFor returns the verb that replaces the Lease.
+func verbFor(before *coordination.Lease) verb {
+	if exists(before) {
+		return update
+	}
+	return create
+}
+
+// apply returns the changed Lease, within the size limit; nil if no write is needed.
+func (s *Store) apply(c change, before *coordination.Lease) (*coordination.Lease, error) {
+	if c.hold != nil && !s.holds(before, *c.hold) {
+		return nil, unsent{lost(before)}
+	}
+	next := before.DeepCopy()
+	if changed, err := c.edit(next); err != nil {
+		return nil, unsent{err}
+	} else if !changed {
+		return nil, nil
+	}
+	if err := fit(next, s.cfg.Identity.InstanceID); err != nil {
+		return nil, unsent{fmt.Errorf("the Lease %s/%s cannot be written: %w", s.cfg.LeaseNamespace, s.cfg.LeaseName, err)}
+	}
+	next.APIVersion, next.Kind = "coordination.k8s.io/v1", "Lease"
+	next.Name, next.Namespace = s.cfg.LeaseName, s.cfg.LeaseNamespace
+	next.ManagedFields = nil // the server keeps its own
+	return next, nil
+}
+
+// writeLock serialises the writes of this process, which would otherwise conflict with each other. Claims
+// and marks wait in a queue before they wait for the lock, so urgent writes overtake them.
+type writeLock struct{ queue, active *semaphore.Weighted }
+
+func newWriteLock() writeLock { return writeLock{semaphore.NewWeighted(1), semaphore.NewWeighted(1)} }
+
+func (w writeLock) lock(ctx context.Context, urgent bool) (unlock func(), err error) {
+	if urgent {
+		return func() { w.active.Release(1) }, w.active.Acquire(ctx, 1)
+	}
+	if err := w.queue.Acquire(ctx, 1); err != nil {
 		return nil, err
 	}
-	s.setLatest(a.lease)
-	s.settle(a.lease, math.MaxUint64)
-	s.current = a.lease
-	return a.lease, nil
+	if err := w.active.Acquire(ctx, 1); err != nil {
+		w.queue.Release(1)
+		return nil, err
+	}
+	return func() {
+		w.active.Release(1)
+		w.queue.Release(1)
+	}, nil
 }

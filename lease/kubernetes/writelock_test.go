@@ -11,8 +11,10 @@ import (
 
 func TestRenewalsGoFirst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var writes writeLock
-		if err := writes.lock(t.Context(), normal); err != nil {
+		const urgent, normal = true, false
+		writes := newWriteLock()
+		unlock, err := writes.lock(t.Context(), normal)
+		if err != nil {
 			t.Fatal(err)
 		}
 		var (
@@ -20,15 +22,16 @@ func TestRenewalsGoFirst(t *testing.T) {
 			order []string
 			wg    sync.WaitGroup
 		)
-		wait := func(ctx context.Context, name string, u priority) {
+		wait := func(ctx context.Context, name string, u bool) {
 			wg.Go(func() {
-				if writes.lock(ctx, u) != nil {
+				unlock, err := writes.lock(ctx, u)
+				if err != nil {
 					return
 				}
 				mu.Lock()
 				order = append(order, name)
 				mu.Unlock()
-				writes.unlock()
+				unlock()
 			})
 			synctest.Wait() // it stands in line
 		}
@@ -41,12 +44,12 @@ func TestRenewalsGoFirst(t *testing.T) {
 		wait(t.Context(), "renewal 2", urgent)
 		giveUp()
 		synctest.Wait()
-		writes.unlock()
+		unlock()
 		wg.Wait()
 		if want := []string{"renewal 1", "renewal 2", "claim 1", "claim 2"}; !slices.Equal(order, want) {
 			t.Errorf("the turns went to %q, want %q", order, want)
 		}
-		if err := writes.lock(t.Context(), urgent); err != nil {
+		if _, err := writes.lock(t.Context(), urgent); err != nil {
 			t.Errorf("afterwards the turn is not free: %v", err)
 		}
 	})
@@ -56,7 +59,7 @@ func TestRenewalsGoFirst(t *testing.T) {
 // the turn is never lost.
 func TestTurnsAreNeitherSharedNorLost(t *testing.T) {
 	var (
-		writes writeLock
+		writes = newWriteLock()
 		inner  int // guarded by the turn: the race detector sees two
 		wg     sync.WaitGroup
 	)
@@ -67,13 +70,13 @@ func TestTurnsAreNeitherSharedNorLost(t *testing.T) {
 				if n%3 == 0 {
 					go cancel()
 				}
-				err := writes.lock(ctx, i%2 == 0)
+				unlock, err := writes.lock(ctx, i%2 == 0)
 				if err == nil {
 					if inner++; inner != 1 {
 						t.Errorf("%d have the turn", inner)
 					}
 					inner--
-					writes.unlock()
+					unlock()
 				} else if !errors.Is(err, context.Canceled) {
 					t.Error(err)
 				}
@@ -82,7 +85,7 @@ func TestTurnsAreNeitherSharedNorLost(t *testing.T) {
 		})
 	}
 	wg.Wait()
-	if writes.busy {
+	if !writes.queue.TryAcquire(1) || !writes.active.TryAcquire(1) {
 		t.Error("nobody has given the turn back")
 	}
 }

@@ -1,14 +1,13 @@
 package kubernetes
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"slices"
-	"strings"
 
 	coordination "k8s.io/api/coordination/v1"
 
+	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/lease"
 )
 
@@ -21,19 +20,15 @@ type storedMark struct {
 	Written int64 `json:"written"`
 }
 
-// marksOf returns the running marks of all processes, by instance.
+// marksOf returns the running marks of all processes.
 func marksOf(l *coordination.Lease) []lease.Mark {
 	marks := []lease.Mark{}
-	if l == nil {
-		return marks
-	}
-	for key, text := range l.Annotations {
-		var m storedMark
-		if strings.HasPrefix(key, runningKeys) && json.Unmarshal([]byte(text), &m) == nil && m.InstanceID != "" {
-			marks = append(marks, m.Mark)
+	for _, key := range keysOf(l, runningKeys) {
+		var m lease.Mark
+		if json.Unmarshal([]byte(l.Annotations[key]), &m) == nil && m.InstanceID != "" {
+			marks = append(marks, m)
 		}
 	}
-	slices.SortFunc(marks, func(a, b lease.Mark) int { return cmp.Compare(a.InstanceID, b.InstanceID) })
 	return marks
 }
 
@@ -63,5 +58,40 @@ func (s *Store) DropMarks(ctx context.Context, instances []string) error {
 			changed = s.setMark(next, lease.Mark{InstanceID: instance}) || changed
 		}
 		return changed, nil
+	})
+}
+
+// ClaimReboot adds the one-shots to those that ran. The record names the process: if the
+// response to a write is lost, the next read shows whether the write succeeded.
+func (s *Store) ClaimReboot(ctx context.Context, hold lease.Hold, jobSetID string, jobs []string, mark *lease.Mark) ([]election.Verdict, []lease.Mark, error) {
+	var verdicts []election.Verdict
+	l, err := s.write(ctx, change{hold: &hold, edit: func(next *coordination.Lease) (bool, error) {
+		ran, err := ranOf(next)
+		if err != nil {
+			return false, err
+		}
+		verdicts, ran = lease.Reboots(ran, s.cfg.Identity.InstanceID, jobSetID, jobs)
+		setRan(next, ran)
+		if mark != nil {
+			s.setMark(next, *mark)
+		}
+		return slices.ContainsFunc(verdicts, isGranted), nil
+	}})
+	if err != nil {
+		return make([]election.Verdict, len(jobs)), nil, err
+	}
+	return verdicts, marksOf(l), nil
+}
+
+// MarkRan adds one-shots to the annotation of those that ran.
+func (s *Store) MarkRan(ctx context.Context, jobSetID string, jobs ...string) error {
+	return s.annotateOnly(ctx, func(next *coordination.Lease) (bool, error) {
+		ran, err := ranOf(next)
+		if err != nil {
+			return false, err
+		}
+		before := next.Annotations[ranKey]
+		setRan(next, ran.Add(jobSetID, s.cfg.Identity.InstanceID, jobs...))
+		return next.Annotations[ranKey] != before, nil
 	})
 }
