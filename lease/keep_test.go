@@ -11,11 +11,20 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// odd is a store whose Watch and Acquire can be overridden.
+// odd is a store whose Watch, Acquire and free space can be overridden.
 type odd struct {
 	*memoryStore
 	watch   func(ctx context.Context, changed func()) error
 	acquire func() error // nil goes on to the store
+	full    atomic.Bool
+}
+
+func (o *odd) Read(ctx context.Context) (Snapshot, error) {
+	s, err := o.memoryStore.Read(ctx)
+	if o.full.Load() {
+		s.Full = ErrFull
+	}
+	return s, err
 }
 
 func (o *odd) Watch(ctx context.Context, changed func()) error {
@@ -103,6 +112,31 @@ func TestBarredRecordIsAskedForWithPauses(t *testing.T) {
 		}
 		if n := log.count("request failed"); n != 0 {
 			t.Errorf("that was logged as a failure %d times", n)
+		}
+		if err := m.Stop(t.Context()); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
+// A full store changes Quorate, so it is signalled like any other change of the view.
+func TestFullStoreIsSignalled(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		store := &odd{memoryStore: newMemory(false, simTTL).open(0)}
+		m, _ := manage(t, store)
+		pass(simTTL)
+		<-m.Updates()
+		for _, full := range []bool{true, false} {
+			store.full.Store(full)
+			pass(maintenanceInterval + simTTL)
+			select {
+			case <-m.Updates():
+			default:
+				t.Errorf("no update after the store became full=%t", full)
+			}
+			if m.View().Quorate() == full {
+				t.Errorf("full and quorate are both %t", full)
+			}
 		}
 		if err := m.Stop(t.Context()); err != nil {
 			t.Error(err)

@@ -73,12 +73,12 @@ func (m *Manager) expire() {
 	}
 }
 
-// differs reports whether the change can affect a decision. The expiry, which moves with
+// differs reports whether the change can affect a decision or Quorate. The expiry, which moves with
 // each renewal, cannot.
 func differs(a, b *election.View) bool {
 	x, y := *a.Lease(), *b.Lease()
 	return a.JobSetID() != b.JobSetID() || a.Stopping() != b.Stopping() ||
-		x.Fresh != y.Fresh || x.Leading != y.Leading || x.Own != y.Own || x.Holder != y.Holder || x.HolderID != y.HolderID
+		x.Fresh != y.Fresh || x.Leading != y.Leading || x.Own != y.Own || x.Full != y.Full || x.Holder != y.Holder || x.HolderID != y.HolderID
 }
 
 // report logs changes of the leader and of the store's state. mu is held.
