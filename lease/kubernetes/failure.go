@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -167,5 +168,6 @@ func (c *client) transportError(ctx context.Context, v verb, err error, took tim
 func isTLSError(err error) bool {
 	_, untrusted := errors.AsType[*tls.CertificateVerificationError](err)
 	_, notTLS := errors.AsType[tls.RecordHeaderError](err)
-	return untrusted || notTLS
+	op, ok := errors.AsType[*net.OpError](err)
+	return untrusted || notTLS || ok && op.Op == "remote error" // an alert, whose type is not exported
 }

@@ -2,8 +2,10 @@ package kubernetes
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"io"
+	"log"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -142,5 +144,21 @@ func TestAmbiguousErrors(t *testing.T) {
 	}
 	if err := (unsent{context.DeadlineExceeded}); !errors.Is(err, context.DeadlineExceeded) || !errors.Is(err, errNotSent) {
 		t.Error("an unsent error hides its cause")
+	}
+}
+
+// A server that rejects the client certificate during the handshake causes a reload of the credentials.
+func TestRejectedCertificateIsATLSError(t *testing.T) {
+	server := httptest.NewUnstartedServer(http.NotFoundHandler())
+	server.Config.ErrorLog = log.New(io.Discard, "", 0)
+	server.TLS = &tls.Config{ClientAuth: tls.RequireAnyClientCert, MaxVersion: tls.VersionTLS12}
+	server.StartTLS()
+	defer server.Close()
+	resp, err := server.Client().Get(server.URL)
+	if err == nil {
+		resp.Body.Close()
+	}
+	if !isTLSError(err) {
+		t.Errorf("%v is not recognised", err)
 	}
 }
