@@ -169,7 +169,7 @@ func TestClaimsWithLostResponses(t *testing.T) {
 	})
 }
 
-func TestFloorDeniesWhatMayHaveBeenGiven(t *testing.T) {
+func TestFloorDeniesOlderFirings(t *testing.T) {
 	at := func(s int) election.Firing {
 		return election.Firing{Job: "a", At: noon.Add(time.Duration(s) * time.Second)}
 	}

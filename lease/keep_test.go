@@ -11,15 +11,15 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// odd is a store whose Watch, Acquire and free space can be overridden.
-type odd struct {
+// stubStore is a store whose Watch, Acquire and free space can be overridden.
+type stubStore struct {
 	*memoryStore
 	watch   func(ctx context.Context, changed func()) error
 	acquire func() error // nil goes on to the store
 	full    atomic.Bool
 }
 
-func (o *odd) Read(ctx context.Context) (Snapshot, error) {
+func (o *stubStore) Read(ctx context.Context) (Snapshot, error) {
 	s, err := o.memoryStore.Read(ctx)
 	if o.full.Load() {
 		s.Full = ErrFull
@@ -27,14 +27,14 @@ func (o *odd) Read(ctx context.Context) (Snapshot, error) {
 	return s, err
 }
 
-func (o *odd) Watch(ctx context.Context, changed func()) error {
+func (o *stubStore) Watch(ctx context.Context, changed func()) error {
 	if o.watch == nil {
 		return o.memoryStore.Watch(ctx, changed)
 	}
 	return o.watch(ctx, changed)
 }
 
-func (o *odd) Acquire(ctx context.Context, seen Record) (Hold, error) {
+func (o *stubStore) Acquire(ctx context.Context, seen Record) (Hold, error) {
 	if o.acquire != nil {
 		if err := o.acquire(); err != nil {
 			return Hold{}, err
@@ -44,7 +44,7 @@ func (o *odd) Acquire(ctx context.Context, seen Record) (Hold, error) {
 }
 
 // manage starts a process on the store.
-func manage(t *testing.T, store *odd) (*Manager, *logBuffer) {
+func manage(t *testing.T, store *stubStore) (*Manager, *logBuffer) {
 	t.Helper()
 	start, log := time.Now(), &logBuffer{}
 	m, err := New(Config{Backend: "memory", Identity: store.who, JobSetID: "v1:a", Timing: simTiming(), Store: store,
@@ -60,7 +60,7 @@ func manage(t *testing.T, store *odd) (*Manager, *logBuffer) {
 }
 
 // A watch that keeps failing is restarted with backoff. A long-lived one resets the backoff.
-func TestWatchIsBegunAgain(t *testing.T) {
+func TestWatchIsRestarted(t *testing.T) {
 	for name, test := range map[string]struct {
 		lasts       time.Duration
 		least, most int // in two minutes
@@ -71,7 +71,7 @@ func TestWatchIsBegunAgain(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				var watches atomic.Int32
-				m, _ := manage(t, &odd{memoryStore: newMemory(false, simTTL).open(0), watch: func(ctx context.Context, changed func()) error {
+				m, _ := manage(t, &stubStore{memoryStore: newMemory(false, simTTL).open(0), watch: func(ctx context.Context, changed func()) error {
 					watches.Add(1)
 					changed()
 					_ = Sleep(ctx, test.lasts) // to its end, or that of ctx
@@ -90,12 +90,12 @@ func TestWatchIsBegunAgain(t *testing.T) {
 }
 
 // During a lock delay, the record is requested once per pause, and no failure is logged.
-func TestBarredRecordIsAskedForWithPauses(t *testing.T) {
+func TestLockDelayIsPolled(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const barred = 15 * time.Second
 		start := time.Now()
 		var requests atomic.Int32
-		m, log := manage(t, &odd{memoryStore: newMemory(false, simTTL).open(0), acquire: func() error {
+		m, log := manage(t, &stubStore{memoryStore: newMemory(false, simTTL).open(0), acquire: func() error {
 			requests.Add(1)
 			if time.Since(start) < barred {
 				return ErrLockDelay
@@ -122,7 +122,7 @@ func TestBarredRecordIsAskedForWithPauses(t *testing.T) {
 // A full store changes Quorate, so it is signalled like any other change of the view.
 func TestFullStoreIsSignalled(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		store := &odd{memoryStore: newMemory(false, simTTL).open(0)}
+		store := &stubStore{memoryStore: newMemory(false, simTTL).open(0)}
 		m, _ := manage(t, store)
 		pass(simTTL)
 		<-m.Updates()

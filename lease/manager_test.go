@@ -64,7 +64,7 @@ func join(t *testing.T, world *memory, n int) *member {
 	return joinBy(t, world.open(n), nil)
 }
 
-// joinBy starts a process with its way to the store. It receives pages unless received is nil.
+// joinBy starts a process on the store. It receives pages unless received is nil.
 func joinBy(t *testing.T, store *memoryStore, received func([]Page)) *member {
 	t.Helper()
 	start := time.Now()
@@ -101,13 +101,13 @@ func firing(job string) []election.Firing {
 }
 
 func inBubble(t *testing.T, f func(t *testing.T, world *memory)) {
-	for _, stands := range []bool{false, true} {
-		name := "ends by itself"
-		if stands {
-			name = "stands"
+	for _, noExpiry := range []bool{false, true} {
+		name := "store expires"
+		if noExpiry {
+			name = "challenger expires"
 		}
 		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) { f(t, newMemory(stands, simTTL)) })
+			synctest.Test(t, func(t *testing.T) { f(t, newMemory(noExpiry, simTTL)) })
 		})
 	}
 }
@@ -148,7 +148,7 @@ func TestResignHandsOverAtOnce(t *testing.T) {
 
 // The record is deleted without its holder noticing. If challengers decide on expiry, they wait
 // until that holder's lease has ended.
-func TestRemovedRecordStandsForItsTime(t *testing.T) {
+func TestDeletedRecordCountsAsHeld(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		world := newMemory(true, simTTL)
 		a, b := join(t, world, 0), join(t, world, 1)
@@ -178,7 +178,7 @@ func TestLeadershipEndsByTheOwnClock(t *testing.T) {
 		a := join(t, world, 0)
 		pass(time.Second + time.Millisecond)
 		a.store.setCut(true)
-		// At the latest a moment ago was the newest renewal.
+		// The last renewal was before this point.
 		pass(simTTL - ClockMargin)
 		if v := a.View(); v.IsLeader() || !v.Lease().Expiry.IsZero() {
 			t.Error("it leads although nothing renewed its lease")
@@ -222,7 +222,7 @@ func TestStoreDownAtStart(t *testing.T) {
 	})
 }
 
-func TestNobodyIsSkippedWhenTheStoreCannotBeSeen(t *testing.T) {
+func TestPreferLeaderRunsWithoutStore(t *testing.T) {
 	inBubble(t, func(t *testing.T, world *memory) {
 		a, b := join(t, world, 0), join(t, world, 1)
 		pass(3 * time.Second)
@@ -241,7 +241,7 @@ func TestNobodyIsSkippedWhenTheStoreCannotBeSeen(t *testing.T) {
 	})
 }
 
-func TestRunningElsewhereIsTold(t *testing.T) {
+func TestRunningElsewhereIsReported(t *testing.T) {
 	inBubble(t, func(t *testing.T, world *memory) {
 		a, b := join(t, world, 0), join(t, world, 1)
 		pass(3 * time.Second)
@@ -253,7 +253,7 @@ func TestRunningElsewhereIsTold(t *testing.T) {
 		if err := a.Resign(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		// For as long as the former leader is there, and for all that it does not lead.
+		// The former leader keeps renewing its mark.
 		pass(4 * simTTL)
 		if v := b.Claim(t.Context(), firing("forbid"))[0]; v.Outcome != election.Granted || v.RunningOn != "node-a" {
 			t.Errorf("while the job runs at the former leader: %+v", v)
@@ -266,7 +266,7 @@ func TestRunningElsewhereIsTold(t *testing.T) {
 		if v := b.Claim(t.Context(), firing("forbid"))[0]; v.Outcome != election.Granted || v.RunningOn != "" {
 			t.Errorf("after its end: %+v", v)
 		}
-		// A process that ends without a word is not waited for longer than a lease.
+		// The mark of a crashed process expires after one lease duration.
 		a.runs.set("forbid")
 		pass(2 * time.Second)
 		a.store.setCut(true)
@@ -364,21 +364,21 @@ func TestJobsWithoutRoomAreNotClaimed(t *testing.T) {
 	})
 }
 
-// An answer that is lost must not turn a one-shot that never ran into one that did.
-func TestLostAnswerOfAOneShotIsAskedForAgain(t *testing.T) {
+// A lost response must not mark a one-shot as run.
+func TestOneShotIsClaimedAgainAfterLostResponse(t *testing.T) {
 	inBubble(t, func(t *testing.T, world *memory) {
 		a := join(t, world, 0)
 		pass(time.Millisecond)
-		a.store.line.Lock()
+		a.store.faultsMu.Lock()
 		a.store.after = 1
-		a.store.line.Unlock()
+		a.store.faultsMu.Unlock()
 		boot := []election.Firing{{Job: "boot"}}
 		if v := a.Claim(t.Context(), boot)[0]; v.Outcome != election.Pending || v.Code != CodeNoStore {
 			t.Fatalf("without an answer: %+v", v)
 		}
-		a.store.line.Lock()
+		a.store.faultsMu.Lock()
 		a.store.after = 0
-		a.store.line.Unlock()
+		a.store.faultsMu.Unlock()
 		pass(2 * simTTL)
 		if a.RebootRan("boot") {
 			t.Error("what was asked for and not answered counts as run")

@@ -21,7 +21,7 @@ import (
 // backend packages test against real stores.
 type memory struct {
 	mu        sync.Mutex
-	stands    bool // the record does not end by itself
+	noExpiry  bool // the store does not expire the record, as in Kubernetes
 	ttl       time.Duration
 	index     uint64
 	holder    *memoryHold
@@ -31,10 +31,10 @@ type memory struct {
 	ranWrites int    // calls of MarkRan
 	pages     []Page // in the order in which they were written
 	watchers  map[chan struct{}]bool
-	tokens    []uint64 // in the order in which they were given out
-	stale     []string // what was done by those who had lost the record
-	onTheWay  sync.WaitGroup
-	mutant    string // a rule that this store breaks, for the test of the tests
+	tokens    []uint64 // in order of issue
+	stale     []string // writes of processes that had lost the record
+	inFlight  sync.WaitGroup
+	mutant    string // a rule that this store breaks, for mutation tests
 }
 
 type memoryHold struct {
@@ -49,14 +49,14 @@ type memoryRecord struct {
 	version uint64
 }
 
-func newMemory(stands bool, ttl time.Duration) *memory {
-	return &memory{stands: stands, ttl: ttl, records: map[string]memoryRecord{},
+func newMemory(noExpiry bool, ttl time.Duration) *memory {
+	return &memory{noExpiry: noExpiry, ttl: ttl, records: map[string]memoryRecord{},
 		watchers: map[chan struct{}]bool{}}
 }
 
 // current returns who holds the record now. mu is held.
 func (m *memory) current() *memoryHold {
-	if m.holder != nil && !m.stands && !time.Now().Before(m.holder.until) {
+	if m.holder != nil && !m.noExpiry && !time.Now().Before(m.holder.until) {
 		m.holder, m.release = nil, false
 		m.notify()
 	}
@@ -69,16 +69,16 @@ func (m *memory) notify() {
 	}
 }
 
-// memoryStore is how one process gets at it.
+// memoryStore is one process's connection to a memory.
 type memoryStore struct {
 	*memory
 	*Records // claims and marks, as etcd and Consul keep them
 	who      Identity
 	seen     int // how many of the pages Pages has looked at; -1 before its first call
 
-	line sync.Mutex
-	// The chances that a call is lost, that its answer is, and that it arrives long after
-	// its time; slow delays every call and answer, and cut lets none pass.
+	faultsMu sync.Mutex
+	// The probabilities that a call is lost, that its response is, and that it arrives after
+	// its timeout; slow delays every call and answer, and cut lets none pass.
 	before, after, late float64
 	slow                time.Duration
 	cut                 bool
@@ -90,13 +90,13 @@ var errUnreachable = errors.New("no answer")
 // delayed is like do, but the call may be applied after its caller has timed out. do must not touch
 // data that the caller still uses.
 func (s *memoryStore) delayed(ctx context.Context, do func()) error {
-	s.line.Lock()
+	s.faultsMu.Lock()
 	late, by := s.chance() < s.late, time.Duration(s.chance()*float64(2*s.ttl))
-	s.line.Unlock()
+	s.faultsMu.Unlock()
 	if !late {
 		return s.do(ctx, do)
 	}
-	s.onTheWay.Go(func() {
+	s.inFlight.Go(func() {
 		<-time.After(by)
 		s.mu.Lock()
 		defer s.mu.Unlock()
@@ -108,10 +108,10 @@ func (s *memoryStore) delayed(ctx context.Context, do func()) error {
 
 // do is one call: do runs at the store, unless the call is lost on the way.
 func (s *memoryStore) do(ctx context.Context, do func()) error {
-	s.line.Lock()
+	s.faultsMu.Lock()
 	slow, cut := s.slow, s.cut
 	lost, unanswered := s.chance() < s.before, s.chance() < s.after
-	s.line.Unlock()
+	s.faultsMu.Unlock()
 	if cut || lost {
 		<-ctx.Done()
 		return errUnreachable
@@ -142,7 +142,7 @@ func (s *memoryStore) Read(ctx context.Context) (out Snapshot, err error) {
 		}
 		out.Record = Record{Holder: h.who.NodeName, HolderID: fmt.Sprint(h.who.InstanceID, "/", h.token), HoldID: strconv.FormatUint(h.token, 10), Own: h.who == s.who,
 			Version: strconv.FormatUint(h.version, 10), Opaque: h.token}
-		if s.stands {
+		if s.noExpiry {
 			out.Record.TTL = s.ttl
 			if s.mutant == "takes over early" {
 				out.Record.TTL = s.ttl / 2
@@ -160,7 +160,7 @@ func (s *memoryStore) Acquire(ctx context.Context, seen Record) (Hold, error) {
 		case h != nil && seen.Own && h.who == s.who:
 			h.until, h.version = time.Now().Add(s.ttl), s.next()
 			hold = Hold{Token: h.token, Duration: s.ttl}
-		case h != nil && !(s.stands && strconv.FormatUint(h.version, 10) == seen.Version):
+		case h != nil && !(s.noExpiry && strconv.FormatUint(h.version, 10) == seen.Version):
 			held = true
 		default:
 			token := s.next()
@@ -222,7 +222,7 @@ func (s *memoryStore) Release(ctx context.Context, hold Hold) error {
 }
 
 func (s *memoryStore) Watch(ctx context.Context, changed func()) error {
-	if s.stands {
+	if s.noExpiry {
 		<-ctx.Done()
 		return ctx.Err()
 	}
@@ -241,9 +241,9 @@ func (s *memoryStore) Watch(ctx context.Context, changed func()) error {
 			return ctx.Err()
 		case <-w:
 		}
-		s.line.Lock()
+		s.faultsMu.Lock()
 		cut := s.cut
-		s.line.Unlock()
+		s.faultsMu.Unlock()
 		if cut {
 			return errUnreachable
 		}

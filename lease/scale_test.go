@@ -13,8 +13,8 @@ import (
 )
 
 func (s *memoryStore) setDelay(d time.Duration) {
-	s.line.Lock()
-	defer s.line.Unlock()
+	s.faultsMu.Lock()
+	defer s.faultsMu.Unlock()
 	s.slow = d
 }
 

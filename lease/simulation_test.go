@@ -36,7 +36,7 @@ type simFault struct {
 // simulation is a run of some nodes with faults.
 type simulation struct {
 	Nodes               int
-	Stands              bool
+	NoExpiry            bool
 	Before, After, Late float64 // chances that a call or an answer is lost, or a call arrives late
 	Slow                time.Duration
 	Hour                int // the node whose wall clock is an hour ahead, -1 for none
@@ -45,13 +45,13 @@ type simulation struct {
 
 func drawSimulation(t *rapid.T) simulation {
 	s := simulation{
-		Nodes:  rapid.IntRange(1, 5).Draw(t, "nodes"),
-		Stands: rapid.Bool().Draw(t, "stands"),
-		Before: rapid.SampledFrom([]float64{0, 0, 0.05, 0.3}).Draw(t, "lost calls"),
-		After:  rapid.SampledFrom([]float64{0, 0, 0.05, 0.3}).Draw(t, "lost answers"),
-		Late:   rapid.SampledFrom([]float64{0, 0.05, 0.2}).Draw(t, "late calls"),
-		Slow:   rapid.SampledFrom([]time.Duration{0, 10, 200}).Draw(t, "slow") * time.Millisecond,
-		Hour:   rapid.IntRange(-1, 4).Draw(t, "an hour ahead"),
+		Nodes:    rapid.IntRange(1, 5).Draw(t, "nodes"),
+		NoExpiry: rapid.Bool().Draw(t, "noExpiry"),
+		Before:   rapid.SampledFrom([]float64{0, 0, 0.05, 0.3}).Draw(t, "lost calls"),
+		After:    rapid.SampledFrom([]float64{0, 0, 0.05, 0.3}).Draw(t, "lost answers"),
+		Late:     rapid.SampledFrom([]float64{0, 0.05, 0.2}).Draw(t, "late calls"),
+		Slow:     rapid.SampledFrom([]time.Duration{0, 10, 200}).Draw(t, "slow") * time.Millisecond,
+		Hour:     rapid.IntRange(-1, 4).Draw(t, "an hour ahead"),
 	}
 	for range rapid.IntRange(0, 8).Draw(t, "faults") {
 		s.Faults = append(s.Faults, simFault{
@@ -97,7 +97,7 @@ func (r *simRun) fail(format string, args ...any) {
 
 // run returns what went wrong. The clock is a bubble's.
 func (s simulation) run(t *testing.T, mutant string) []string {
-	r := &simRun{simulation: s, world: newMemory(s.Stands, simTTL), start: time.Now(),
+	r := &simRun{simulation: s, world: newMemory(s.NoExpiry, simTTL), start: time.Now(),
 		granted: map[election.Firing]string{}, tokens: map[uint64]string{}}
 	r.world.mutant = mutant
 	for i := range s.Nodes {
@@ -110,7 +110,7 @@ func (s simulation) run(t *testing.T, mutant string) []string {
 	for now := range tick.C {
 		at := now.Sub(r.start)
 		for len(faults) > 0 && faults[0].At <= at {
-			r.strike(faults[0])
+			r.inject(faults[0])
 			faults = faults[1:]
 		}
 		r.watch()
@@ -153,7 +153,7 @@ func (r *simRun) begin(n *simNode) {
 	synctest.Wait()
 }
 
-// clock is the steady clock of the processes.
+// clock is the monotonic clock of the processes.
 func (r *simRun) clock(start time.Time) func() time.Duration {
 	if r.world.mutant == "slow clock" {
 		return func() time.Duration { return time.Since(start) / 2 }
@@ -161,8 +161,8 @@ func (r *simRun) clock(start time.Time) func() time.Duration {
 	return func() time.Duration { return time.Since(start) }
 }
 
-// strike lets a fault begin, and end.
-func (r *simRun) strike(f simFault) {
+// inject starts a fault and schedules its end.
+func (r *simRun) inject(f simFault) {
 	n := r.nodes[f.Node]
 	switch f.Kind {
 	case "cut", "outage":
@@ -194,12 +194,12 @@ func (r *simRun) strike(f simFault) {
 }
 
 func (s *memoryStore) setCut(cut bool) {
-	s.line.Lock()
-	defer s.line.Unlock()
+	s.faultsMu.Lock()
+	defer s.faultsMu.Unlock()
 	s.cut = cut
 }
 
-// watch checks that no two processes take themselves for the leader.
+// watch checks that no two processes lead at once.
 func (r *simRun) watch() {
 	var leaders []string
 	for _, n := range r.nodes {
@@ -265,13 +265,13 @@ func (r *simRun) account(who Identity, firings []election.Firing, verdicts []ele
 // heal ends all faults. All nodes must then agree on a leader, and due firings must be granted.
 func (r *simRun) heal(t *testing.T) {
 	for _, n := range r.nodes {
-		n.store.line.Lock()
+		n.store.faultsMu.Lock()
 		n.store.before, n.store.after, n.store.late, n.store.cut = 0, 0, 0, false
-		n.store.line.Unlock()
+		n.store.faultsMu.Unlock()
 	}
 	r.claims.Wait()
 	synctest.Wait() // nothing is sent on its way any more
-	r.world.onTheWay.Wait()
+	r.world.inFlight.Wait()
 	<-time.After(3 * simTTL)
 	leaders := map[string]bool{}
 	var leader *simNode
@@ -318,7 +318,7 @@ func TestSimulation(t *testing.T) {
 	})
 }
 
-// The simulation finds what it is there to find: each broken rule within a few runs.
+// The simulation detects each broken rule within a few runs.
 func TestSimulationFindsMutants(t *testing.T) {
 	for _, mutant := range []string{"claims without proof", "claims forgotten", "takes over early", "slow clock", "indexes restart"} {
 		t.Run(mutant, func(t *testing.T) {

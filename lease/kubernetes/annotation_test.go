@@ -36,7 +36,7 @@ func markText(t *testing.T, instance string, written int64, size int) string {
 	return string(text)
 }
 
-func TestFitDropsWhatIsLeastMissed(t *testing.T) {
+func TestFitDropsLeastImportantFirst(t *testing.T) {
 	var ran lease.RanRecord
 	for i := range 3 {
 		ran = ran.Add(fmt.Sprint("v1:", i), "self", strings.Repeat("x", 40<<10))
@@ -128,7 +128,7 @@ func TestHoldersAreRemembered(t *testing.T) {
 	}
 }
 
-func TestMarksOfOthersSurviveNonsense(t *testing.T) {
+func TestInvalidMarksAreSkipped(t *testing.T) {
 	l := annotated(map[string]string{
 		runningKey("b"): markText(t, "b", 1, 3), runningKey("a"): markText(t, "a", 2, 3),
 		runningKey("c"): "{", runningKey("d"): "{}", "yacron2/else": markText(t, "e", 2, 3)})

@@ -97,7 +97,7 @@ func TestLostAnswers(t *testing.T) {
 }
 
 // The hold is over before anything is known of the claim, and the next holder has gone on.
-func TestLostAnswerThatNobodyCanFindAgain(t *testing.T) {
+func TestLostResponseWithUnknownOutcome(t *testing.T) {
 	second := from(time.Now())
 	r := newRecord(t, kube.Get(t))
 	a, b := r.connect(t, "node-a", nil), r.connect(t, "node-b", nil)

@@ -16,7 +16,7 @@ import (
 )
 
 // Unexpected responses give clear errors and are not treated as a lost hold.
-func TestAnswersThatAreNoLease(t *testing.T) {
+func TestUnexpectedResponses(t *testing.T) {
 	const status = `{"kind":"Status","apiVersion":"v1","status":"Failure","message":"because\n of  this","reason":"X"}`
 	answers := map[string]struct {
 		code int

@@ -86,7 +86,7 @@ func TestMemoryForgets(t *testing.T) {
 
 // Several processes raise one watermark in turn, and some responses are lost. No instant ever has
 // two owners.
-func TestNoInstantIsOfTwoProcesses(t *testing.T) {
+func TestNoInstantHasTwoOwners(t *testing.T) {
 	type process struct {
 		memory memory
 		reads  uint64

@@ -64,7 +64,7 @@ func TestRecordOfALease(t *testing.T) {
 	}
 }
 
-func TestVersionIsOfTheRecordAlone(t *testing.T) {
+func TestVersionIgnoresAnnotations(t *testing.T) {
 	l := parse(t, foreign)
 	before := versionOf(l)
 	l.ResourceVersion = "1235"
@@ -87,7 +87,7 @@ func TestVersionIsOfTheRecordAlone(t *testing.T) {
 	}
 }
 
-func TestTakeKeepsWhatIsNotTheRecord(t *testing.T) {
+func TestTakeKeepsMetadata(t *testing.T) {
 	s := plain("node-a")
 	now := time.Date(2026, 11, 30, 4, 5, 6, 123456789, time.FixedZone("", 3600))
 	s.cfg.WallClock = func() time.Time { return now }

@@ -57,7 +57,7 @@ func TestRenewalsGoFirst(t *testing.T) {
 
 // Many writers, of which some give up at any moment: there is never more than one, and
 // the turn is never lost.
-func TestTurnsAreNeitherSharedNorLost(t *testing.T) {
+func TestWriteLockIsExclusive(t *testing.T) {
 	var (
 		writes = newWriteLock()
 		inner  int // guarded by the turn: the race detector sees two

@@ -64,7 +64,7 @@ func testClaimMany(t *testing.T, s *Setup) {
 	hold := a.acquire()
 	var firings []election.Firing
 	for i := range 1000 {
-		// Names as long as they may be, since stores bound what one write takes.
+		// Names of the maximum length, because stores limit the size of a write.
 		firings = append(firings, at(0, fmt.Sprintf("%0128d", i)))
 	}
 	for i, v := range a.claim(hold, nil, firings...) {
@@ -108,7 +108,7 @@ func testContendedClaims(t *testing.T, s *Setup) {
 					return
 				}
 				// Sometimes the holder changes, with or without a release.
-				switch rand.N(20) { //nolint:gosec // which fault comes next is no secret
+				switch rand.N(20) { //nolint:gosec // not used for security
 				case 0, 1, 2, 3, 4:
 					claimant.giveUp()
 				case 5, 6, 7, 8, 9:
@@ -155,7 +155,7 @@ type claimant struct {
 	abstains bool
 }
 
-// settle asks until each firing is given, to whomever.
+// settle claims until each firing is granted to some process.
 func (c *claimant) settle(batch []election.Firing) error {
 	return testcluster.Poll(testcluster.Patience, pace(5*time.Millisecond), func() error {
 		if err := c.tryAcquire(); err != nil {
@@ -225,8 +225,8 @@ func (c *claimant) giveUp() {
 	c.hold = nil
 }
 
-// forget lets another one claim with the record of this one gone, as a process does that
-// stood still: its next claim is one with a hold that may be over.
+// forget simulates a frozen process: the record is removed, and its next claim uses a hold that may have
+// ended.
 func (c *claimant) forget() {
 	c.t.Helper()
 	if c.hold == nil {

@@ -16,9 +16,9 @@ import (
 	"github.com/yacron2/yacron2/lease"
 )
 
-// Cluster is a number of nodes in this process that lead by one record, each with its own
-// way to the store. While they run, each claims ten firings a second whenever it may, and
-// it is watched that no two of them lead and that nothing is given twice.
+// Cluster is several nodes in this process that share one record, each with its own connection to the
+// store. The leader claims ten firings a second. The test fails if two nodes lead or a firing is granted
+// twice.
 type Cluster struct {
 	Nodes []*Node
 
@@ -32,7 +32,7 @@ type Cluster struct {
 	tampered atomic.Bool
 }
 
-// Node is one of them.
+// Node is one member of a Cluster.
 type Node struct {
 	Client
 	lease.Identity
@@ -51,18 +51,17 @@ func (n *Node) Prefers() bool {
 	return election.Decide(election.PreferLeader, true, n.Manager.View(), "any").Action == election.Run
 }
 
-// links does something to every way of the node to the store.
+// links calls do for each of the node's links to the store.
 func (n *Node) links(do func(*realstore.Proxy)) {
 	for _, l := range n.Links {
 		do(l)
 	}
 }
 
-// Cut resets the node's connections and every new one, Block lets nothing pass them, and
-// Heal ends either.
+// Cut resets the node's connections and every new one.
 func (n *Node) Cut() { n.links((*realstore.Proxy).Cut) }
 
-// Block lets nothing pass and keeps the connections.
+// Block drops all traffic and keeps the connections open.
 func (n *Node) Block() { n.links((*realstore.Proxy).Block) }
 
 // BlockAnswers lets only the node's requests pass.
@@ -74,7 +73,7 @@ func (n *Node) Heal() { n.links((*realstore.Proxy).Heal) }
 // Stop stops the node gracefully.
 func (n *Node) Stop(t *testing.T) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), callTimeout)
 	defer cancel()
 	n.stopped.Store(true)
 	if err := n.Manager.Stop(ctx); err != nil {
@@ -91,7 +90,7 @@ func Start(t *testing.T, s *Setup, n int, adjust func(i int, cfg *lease.Config))
 	for i := range n {
 		c.Nodes = append(c.Nodes, c.node(i, adjust))
 	}
-	// After the nodes' own cleanups were asked for: their links end later than they do.
+	// Registered last, so that the nodes stop before their links are closed.
 	t.Cleanup(c.close)
 	for _, node := range c.Nodes {
 		if err := node.Manager.Start(ctx); err != nil {
@@ -126,7 +125,7 @@ func (c *Cluster) node(i int, adjust func(int, *lease.Config)) *Node {
 func (c *Cluster) close() {
 	c.cancel()
 	c.wg.Wait()
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), callTimeout)
 	defer cancel()
 	var wg sync.WaitGroup
 	for _, n := range c.Nodes {
@@ -148,8 +147,7 @@ func pace(interval time.Duration) time.Duration {
 	return interval
 }
 
-// work claims what is due, and for a while what was due and is not settled, as a
-// dispatcher does.
+// work claims due firings and retries recent pending ones, as a dispatcher does.
 func (c *Cluster) work(ctx context.Context, n *Node) {
 	settled := map[election.Firing]bool{}
 	tick := time.NewTicker(pace(100 * time.Millisecond))
@@ -189,8 +187,7 @@ func due(now time.Time) []election.Firing {
 	return firings
 }
 
-// watch looks all the time whether two nodes lead. One that leads in two looks does so in
-// between.
+// watch checks continuously that no two nodes lead. A node that leads in two samples also leads between them.
 func (c *Cluster) watch(ctx context.Context) {
 	tick := time.NewTicker(pace(5 * time.Millisecond))
 	defer tick.Stop()
@@ -223,8 +220,7 @@ func (c *Cluster) leaders() []*Node {
 	return leaders
 }
 
-// eventually waits for a condition. Leases that last long take their time beside that of a
-// busy machine.
+// eventually waits for a condition, for three lease durations longer than usual.
 func (c *Cluster) eventually(what string, check func() error) {
 	c.t.Helper()
 	testcluster.EventuallyWithin(c.t, testcluster.Patience+3*c.setup.Timing.Duration, what, check)
@@ -257,7 +253,7 @@ func (c *Cluster) AwaitLeader(among ...*Node) (*Node, time.Duration) {
 }
 
 // AwaitNone waits until none of the nodes runs Leader jobs, and each of them runs
-// PreferLeader jobs: the store is out of their sight.
+// PreferLeader jobs: they cannot reach the store.
 func (c *Cluster) AwaitNone(nodes ...*Node) {
 	c.t.Helper()
 	c.eventually("Leader jobs stay idle, PreferLeader jobs run", func() error {
@@ -282,7 +278,7 @@ func (c *Cluster) AwaitIdle() {
 	})
 }
 
-// AwaitFirings waits until firings that become due from now on are given.
+// AwaitFirings waits until firings that become due from now on are granted.
 func (c *Cluster) AwaitFirings() {
 	c.t.Helper()
 	from := time.Now().UTC()
@@ -294,25 +290,25 @@ func (c *Cluster) AwaitFirings() {
 	})
 }
 
-// ledger remembers to whom each firing was given.
+// ledger records which process each firing was granted to.
 type ledger struct {
 	t *testing.T
 
 	mu     sync.Mutex
 	given  map[election.Firing]string
 	tokens map[uint64]string
-	top    uint64 // the highest token that was given anything
+	top    uint64 // the highest token of any grant
 }
 
-// newest is the highest token that was given anything so far.
+// newest returns the highest token of any grant so far.
 func (l *ledger) newest() uint64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.top
 }
 
-// give notes a firing that was given to a process. newest is what it was when the process
-// asked: from then on no older holder may be given anything.
+// give records a grant. newest is the highest token at the time of the claim: an older holder must not
+// get a grant after that.
 func (l *ledger) give(f election.Firing, instance string, token, newest uint64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -1,9 +1,7 @@
-// Package leasetest has the tests that every store of package lease must pass, on the
-// real store wherever there is one. [Run] asks the Store itself, one call after the
-// other; [RunManagers] lets several nodes lead, claim and give up by it; [RunFaults]
-// breaks the store, and the way to it, under them.
+// Package leasetest has the tests that every store of package lease must pass, on the real store where
+// one is available. [Run] calls the Store directly, [RunManagers] runs a cluster of several nodes on it,
+// and [RunFaults] breaks the store and the network under such a cluster.
 //
-// Over each of these clusters is watched all the time that no two nodes lead, that no firing
-// is given to two processes, and that nothing is given to a former holder once a later one
-// was given something.
+// Every cluster is checked continuously: no two nodes lead, no firing is granted to two processes, and
+// nothing is granted to a former holder after a grant to a later one.
 package leasetest

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// RunFaults breaks the store under nodes that lead by it. Each Setup of own has a store of
-// its own, which is killed and stopped; those of shared only lose their records.
+// RunFaults breaks the store under a running cluster. Each Setup of own has a separate
+// store, which is killed and paused; those of shared only lose their records.
 func RunFaults(t *testing.T, own, shared New) {
 	t.Helper()
 	own.runParallel(t, []test{
@@ -15,12 +15,12 @@ func RunFaults(t *testing.T, own, shared New) {
 		{"StorePaused", testPaused},
 	})
 	shared.runParallel(t, []test{
-		{"RecordDeleted", func(t *testing.T, s *Setup) { testHarmed(t, s, s.Delete) }},
+		{"RecordDeleted", func(t *testing.T, s *Setup) { testRemovals(t, s, s.Delete) }},
 		{"SessionRevoked", testSessionRevoked},
 	})
 }
 
-// RunOutages lets the store refuse to serve in each way that Setup.Outages names, in parallel.
+// RunOutages injects each of Setup.Outages, in parallel.
 // Each Setup must have a store of its own.
 func RunOutages(t *testing.T, n New) {
 	t.Helper()
@@ -65,7 +65,7 @@ func testOutages(t *testing.T, s *Setup, outages []Outage) {
 }
 
 // Claims survive repeated removal of the record.
-func testHarmed(t *testing.T, s *Setup, harm func(testing.TB)) {
+func testRemovals(t *testing.T, s *Setup, remove func(testing.TB)) {
 	c := Start(t, s, 5, nil)
 	c.tampered.Store(true)
 	times := 5
@@ -76,7 +76,7 @@ func testHarmed(t *testing.T, s *Setup, harm func(testing.TB)) {
 		c.AwaitLeader()
 		c.AwaitFirings()
 		start := time.Now()
-		harm(t)
+		remove(t)
 		leader, _ := c.AwaitLeader()
 		t.Logf("%s leads after %v", leader.NodeName, time.Since(start))
 	}
@@ -85,7 +85,7 @@ func testHarmed(t *testing.T, s *Setup, harm func(testing.TB)) {
 
 func testSessionRevoked(t *testing.T, s *Setup) {
 	if s.Revoke != nil { // else the store has no sessions
-		testHarmed(t, s, s.Revoke)
+		testRemovals(t, s, s.Revoke)
 	}
 }
 

@@ -16,9 +16,9 @@ func RunManagers(t *testing.T, n New) {
 	t.Helper()
 	n.runParallel(t, []test{
 		{"HandOver", testHandOver},
-		{"LeaderCut", outOfReach((*Node).Cut)},
-		{"LeaderBlocked", outOfReach((*Node).Block)},
-		{"LeaderDeaf", outOfReach((*Node).BlockAnswers)},
+		{"LeaderCut", isolateLeader((*Node).Cut)},
+		{"LeaderBlocked", isolateLeader((*Node).Block)},
+		{"LeaderDeaf", isolateLeader((*Node).BlockAnswers)},
 		{"ClockAhead", wrongClocks(time.Hour, 0, -time.Hour)},
 		{"ClockBehind", wrongClocks(-time.Hour, time.Hour, 0)},
 		{"Reboot", testManagerReboot},
@@ -46,7 +46,7 @@ func testHandOver(t *testing.T, s *Setup) {
 	}
 }
 
-// Token returns the token with which the leader is given firings.
+// Token returns the token of the leader's grants.
 func (c *Cluster) Token(leader *Node) uint64 {
 	c.t.Helper()
 	var v election.Verdict
@@ -60,9 +60,9 @@ func (c *Cluster) Token(leader *Node) uint64 {
 	return v.Token
 }
 
-// outOfReach disconnects the leader from the store. It stops leading before another node starts, and
+// isolateLeader disconnects the leader from the store. It stops leading before another node starts, and
 // keeps running PreferLeader jobs.
-func outOfReach(lose func(*Node)) func(*testing.T, *Setup) {
+func isolateLeader(lose func(*Node)) func(*testing.T, *Setup) {
 	return func(t *testing.T, s *Setup) {
 		c := Start(t, s, 3, nil)
 		// On a busy machine a renewal can be late, so that any node may take over, but not every time.
@@ -187,9 +187,9 @@ func testRunsElsewhere(t *testing.T, s *Setup) {
 			running[i].set("guarded")
 		}
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), callTimeout)
 	defer cancel()
-	leader.stopped.Store(true) // it takes no part any more
+	leader.stopped.Store(true) // it is no longer a candidate
 	if err := leader.Manager.Resign(ctx); err != nil {
 		t.Fatal(err)
 	}

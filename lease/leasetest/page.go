@@ -30,7 +30,7 @@ func testPages(t *testing.T, s *Setup) {
 	expect := func(c *client, want map[string]string) {
 		t.Helper()
 		got := map[string]string{}
-		defer c.readOn()()
+		defer c.keepReading()()
 		for ctx := c.ctx(); !maps.Equal(got, want); {
 			pages, err := c.Pages(ctx)
 			if err != nil {
@@ -50,7 +50,7 @@ func testPages(t *testing.T, s *Setup) {
 	}
 	full := make([]byte, a.PageLimit())
 	for i := range full {
-		full[i] = byte(rand.N(256)) //nolint:gosec // any bytes do, and they are no secret
+		full[i] = byte(rand.N(256)) //nolint:gosec // not used for security
 	}
 	put(a, full)
 	expect(b, map[string]string{a.InstanceID: a.NodeName + " " + string(full)})
@@ -61,7 +61,7 @@ func testPages(t *testing.T, s *Setup) {
 	put(b, []byte("b"))
 	expect(a, map[string]string{b.InstanceID: b.NodeName + " b"})
 
-	// The next process of a node reads what the one before has left, and then replaces it.
+	// The next process of a node reads the page of its predecessor, and then replaces it.
 	next := &client{Identity: lease.Identity{NodeName: a.NodeName, InstanceID: fmt.Sprintf("%032x", 0xb0)}, t: t}
 	next.Store = s.Open(t, Process{Identity: next.Identity, Logger: logger(t)}).Store
 	defer next.Close()
@@ -72,8 +72,8 @@ func testPages(t *testing.T, s *Setup) {
 	expect(last, map[string]string{next.InstanceID: a.NodeName + " next", b.InstanceID: b.NodeName + " b"})
 }
 
-// readOn reads the record again and again until stop is called, as a Manager does.
-func (c *client) readOn() (stop func()) {
+// keepReading reads the record repeatedly until stop is called, as a Manager does.
+func (c *client) keepReading() (stop func()) {
 	ctx, cancel := context.WithCancel(c.ctx())
 	var wg sync.WaitGroup
 	wg.Go(func() {

@@ -33,7 +33,7 @@ func testAcquire(t *testing.T, s *Setup) {
 	if _, err := b.Acquire(b.ctx(), free); !errors.Is(err, lease.ErrHeld) {
 		t.Errorf("acquiring a record that was free a moment ago: %v, want ErrHeld", err)
 	}
-	// A holder whose own acquisition was not answered asks again.
+	// A holder retries an acquisition whose response was lost.
 	again, err := a.Acquire(a.ctx(), own)
 	if err != nil || again.Token < hold.Token {
 		t.Errorf("acquiring the own record again: %+v, %v; the token was %d", again, err, hold.Token)
@@ -181,7 +181,7 @@ func testRelease(t *testing.T, s *Setup) {
 		t.Errorf("the record reads %+v, want it held by %s", r, b.NodeName)
 	}
 	b.release(next)
-	// Its own former hold does not keep a process from the next one.
+	// A process can acquire the record again after it has lost it.
 	if last := a.acquire(); last.Token <= next.Token {
 		t.Errorf("the token went from %d to %d", next.Token, last.Token)
 	}

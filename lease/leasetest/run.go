@@ -29,9 +29,9 @@ func (n New) runParallel(t *testing.T, tests []test) {
 	}
 }
 
-// Run checks a Store, one call after the other. The leases of brief are soon over, which
-// some tests wait for; those of lasting are not, even where a busy machine takes its time
-// between two calls. A store whose holds do not end by themselves needs no difference.
+// Run checks a Store with sequential calls. The leases of brief are short, because some tests wait for
+// their end. Those of lasting are long enough for a busy machine. A store that does not expire holds
+// itself can use the same for both.
 func Run(t *testing.T, brief, lasting New) {
 	t.Helper()
 	brief.run(t, []test{

@@ -20,10 +20,10 @@ type Setup struct {
 	Backend string
 	// Timing is as short as the backend's configuration allows.
 	Timing lease.Timing
-	// Open connects one process. The store is closed by who opened it.
+	// Open connects one process. The caller closes the store.
 	Open func(tb testing.TB, p Process) Client
 
-	// Delete removes the record behind the back of its holder.
+	// Delete removes the record without its holder noticing.
 	Delete func(tb testing.TB)
 	// Revoke ends the holder's session and so its hold; nil for a store without any.
 	Revoke func(tb testing.TB)
@@ -34,32 +34,32 @@ type Setup struct {
 	Outages []Outage
 }
 
-// Outage is one way in which a store can be of no use for a while.
+// Outage is a temporary failure of the store.
 type Outage struct{ Begin, End func() }
 
-// Process is one process that takes part.
+// Process is one participant.
 type Process struct {
 	lease.Identity
 	Logger hclog.Logger
-	// Now is its wall clock; nil is the right one.
+	// Now is its wall clock; nil is time.Now.
 	Now func() time.Time
 }
 
-// Client is a process's way to the store.
+// Client is a process's connection to the store.
 type Client struct {
 	Store lease.Store
-	Links []*realstore.Proxy // all of them
+	Links []*realstore.Proxy // one for each server
 }
 
-// patience bounds one call of a test; a store that hangs fails the test.
-const patience = 20 * time.Second
+// callTimeout bounds one call of a test; a store that hangs fails the test.
+const callTimeout = 20 * time.Second
 
 // who returns the identity of the n-th process, from 0.
 func who(n int) lease.Identity {
 	return lease.Identity{NodeName: fmt.Sprintf("node-%c", 'a'+n), InstanceID: fmt.Sprintf("%032x", 0xa0+n)}
 }
 
-// client is a Client with what the tests ask of it.
+// client wraps a Store with helpers that fail the test on errors.
 type client struct {
 	lease.Store
 	lease.Identity
@@ -93,7 +93,7 @@ func logger(tb testing.TB) hclog.Logger {
 }
 
 func (c *client) ctx() context.Context {
-	ctx, cancel := context.WithTimeout(c.t.Context(), patience)
+	ctx, cancel := context.WithTimeout(c.t.Context(), callTimeout)
 	c.t.Cleanup(cancel)
 	return ctx
 }
@@ -137,8 +137,7 @@ func (c *client) release(hold lease.Hold) {
 	}
 }
 
-// takeOver waits until the record of a holder that does not renew it can be had, as a
-// challenger does, and acquires it.
+// takeOver waits like a challenger until an unrenewed record has expired, and acquires it.
 func (c *client) takeOver() lease.Hold {
 	c.t.Helper()
 	var (
@@ -161,7 +160,7 @@ func (c *client) takeOver() lease.Hold {
 	return hold
 }
 
-// claim asks for firings, which must be settled.
+// claim claims firings, and fails the test on an error.
 func (c *client) claim(hold lease.Hold, mark *lease.Mark, firings ...election.Firing) []election.Verdict {
 	c.t.Helper()
 	verdicts, _, err := c.Claim(c.ctx(), hold, firings, mark)
@@ -171,7 +170,7 @@ func (c *client) claim(hold lease.Hold, mark *lease.Mark, firings ...election.Fi
 	return verdicts
 }
 
-// loses checks that nothing can be done with a hold that is over.
+// loses checks that all requests with an ended hold fail.
 func (c *client) loses(hold lease.Hold) {
 	c.t.Helper()
 	want := func(what string, err error) {

@@ -65,7 +65,7 @@ func testMarkRan(t *testing.T, s *Setup) {
 			t.Errorf("%s reads that %v ran, want %v", c.NodeName, ran, want)
 		}
 	}
-	hold = all[0].renew(hold) // nobody took it for another's
+	hold = all[0].renew(hold) // the writes of followers did not end the hold
 	verdicts, _, err := all[0].ClaimReboot(all[0].ctx(), hold, "v1:a", []string{"job-3", "job-9"}, nil)
 	if err != nil {
 		t.Fatal(err)
@@ -125,7 +125,7 @@ func testMarks(t *testing.T, s *Setup) {
 			t.Errorf("the mark of %s beats %d, want 2", b.NodeName, m.Beat)
 		}
 	}
-	// A mark outlives the hold of who set it: what runs there still runs.
+	// A mark outlives the hold of its process, because its jobs still run.
 	all[0].release(hold)
 	next := b.acquire()
 	if got, want := marksOf(b.read().Marks), "[node-a of a0: [job of node-a] node-b of a1: [x y]]"; got != want {
