@@ -191,6 +191,45 @@ func TestFloorDeniesOlderFirings(t *testing.T) {
 	}
 }
 
+// hookedKV calls before at the start of each Get.
+type hookedKV struct {
+	KV
+	before func(key string)
+}
+
+func (kv hookedKV) Get(ctx context.Context, key string) (KeyValue, error) {
+	kv.before(key)
+	return kv.KV.Get(ctx, key)
+}
+
+// A claim that the leader deletes during a look-up is not reported as free.
+func TestLookUpDuringTidy(t *testing.T) {
+	world := newMemory(true, simTTL)
+	leader, other := world.open(0), world.open(1)
+	hold, err := leader.Acquire(t.Context(), Record{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	firings := []election.Firing{{Job: "a", At: noon}}
+	if _, _, err := leader.Claim(t.Context(), hold, firings, nil); err != nil {
+		t.Fatal(err)
+	}
+	other.KV = hookedKV{other.KV, func(key string) {
+		if key == other.Floor {
+			return
+		}
+		for _, clock := range []time.Duration{0, claimAge} {
+			if err := leader.Tidy(t.Context(), hold, noon.Add(claimAge), clock); err != nil {
+				t.Error(err)
+			}
+		}
+	}}
+	v, err := other.Claimed(t.Context(), firings)
+	if err != nil || v[0].Outcome != election.Denied || len(world.list(leader.Claims)) != 0 {
+		t.Errorf("verdicts %+v, %v; records %v", v, err, world.list(leader.Claims))
+	}
+}
+
 // Records are deleted in order, and only when they are old by both the monotonic and the wall clock.
 func TestPruning(t *testing.T) {
 	keys := []string{claimKey("a", noon), claimKey("a", noon.Add(time.Minute)), claimKey("a", noon.Add(2*time.Minute))}

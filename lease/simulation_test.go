@@ -46,7 +46,7 @@ type simulation struct {
 func drawSimulation(t *rapid.T) simulation {
 	s := simulation{
 		Nodes:    rapid.IntRange(1, 5).Draw(t, "nodes"),
-		NoExpiry: rapid.Bool().Draw(t, "noExpiry"),
+		NoExpiry: rapid.Bool().Draw(t, "no expiry"),
 		Before:   rapid.SampledFrom([]float64{0, 0, 0.05, 0.3}).Draw(t, "lost calls"),
 		After:    rapid.SampledFrom([]float64{0, 0, 0.05, 0.3}).Draw(t, "lost answers"),
 		Late:     rapid.SampledFrom([]float64{0, 0.05, 0.2}).Draw(t, "late calls"),

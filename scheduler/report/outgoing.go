@@ -147,9 +147,9 @@ func (r *Reporter) pause(err error, n int) (time.Duration, bool) {
 	if !ok || t.after > maxRetryAfter || n >= attempts {
 		return 0, false
 	}
-	pauses := r.limits.pauses
+	pauses := r.limits.pauses[:]
 	if t.minutes {
-		pauses = r.limits.mailPauses
+		pauses = r.limits.mailPauses[:]
 	}
 	return max(pauses[n-1], t.after), true
 }
