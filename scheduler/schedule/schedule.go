@@ -96,12 +96,16 @@ func (s *Schedule) Next(after time.Time, loc *time.Location) time.Time {
 func (s *Schedule) Prev(until time.Time, loc *time.Location) time.Time {
 	// No firing lies in (end, until]. Search backwards in growing steps until one is found, then bisect.
 	end, last := min(until.Unix(), latest-1), int64(earliest-1)
-	for step := int64(0); last < end; step = min(2*step+1, latest) {
+	for step := int64(0); last < end; step = min(8*step+7, latest) {
 		from := end - min(step, (end-last-1)/2)
-		if at, ok := s.firings.next(from, loc); ok && at <= end {
-			last = at
-		} else {
+		at, ok := s.firings.next(from, loc)
+		if !ok || at > end {
 			end = from - 1
+			continue
+		}
+		last = at
+		if at, ok = s.firings.next(last+1, loc); !ok || at > end {
+			break
 		}
 	}
 	if last < earliest {
