@@ -4,8 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"maps"
-	"slices"
 	"sync"
 	"time"
 
@@ -103,16 +101,13 @@ type Ledger struct {
 	published time.Time               // when it was written
 	pages     map[string]bool         // nodes whose page was read
 	peers     map[string]*peer        // by process
-	silent    map[string]string       // process → node, for peers that returned ErrSilent
 
-	encoding sync.Mutex // guards cached; not mu, because the store may wait for its disk
-	cached   encoded    // the newest message with changes
-}
-
-// encoded is a message with changes, which is the same for all nodes that are up to date.
-type encoded struct {
-	after, upto uint64
-	body        json.RawMessage
+	// cached is the newest message with changes. Without it, each change would be encoded once per peer.
+	cached struct {
+		sync.Mutex  // not mu, because the store may wait for its disk
+		after, upto uint64
+		body        json.RawMessage
+	}
 }
 
 // New returns a Ledger that is not connected. Stop ends it.
@@ -134,7 +129,7 @@ func New(cfg Config) *Ledger {
 	}
 	l := &Ledger{
 		cfg: cfg, log: cfg.Logger.Named("ledger"), changed: make(chan struct{}, 1), began: time.Now(),
-		seen: map[string]history.Seen{}, pages: map[string]bool{}, peers: map[string]*peer{}, silent: map[string]string{},
+		seen: map[string]history.Seen{}, pages: map[string]bool{}, peers: map[string]*peer{},
 	}
 	l.ctx, l.cancel = context.WithCancel(context.Background())
 	cfg.Store.OnChange(func() { notify.Send(l.changed) })
@@ -254,7 +249,12 @@ func (l *Ledger) Silent(node string) bool {
 	if l.board != nil {
 		return !l.pages[node]
 	}
-	return slices.Contains(slices.Collect(maps.Values(l.silent)), node)
+	for _, p := range l.peers {
+		if name := p.silent.Load(); name != nil && *name == node {
+			return true
+		}
+	}
+	return false
 }
 
 // Others returns what other nodes have reported about firings that were due, and whether all reachable
@@ -266,15 +266,16 @@ func (l *Ledger) Others(details bool) (all history.Seen, complete bool) {
 	defer l.mu.Unlock()
 	complete = l.board == nil || len(l.pages) > 0
 	for _, r := range peers {
-		if _, silent := l.silent[r.Process]; silent {
+		p := l.peers[r.Process]
+		if p != nil && p.silent.Load() != nil {
 			return history.Seen{Until: time.Now()}, true
 		}
-		p := l.peers[r.Process]
 		complete = complete && p != nil && p.known.Load()
 	}
 	if !details {
 		return all, complete
 	}
+	all.Open = make(map[string][]time.Time)
 	for _, seen := range l.seen {
 		if seen.Until.After(all.Until) {
 			all.Until = seen.Until
@@ -284,9 +285,6 @@ func (l *Ledger) Others(details bool) (all history.Seen, complete bool) {
 		}
 		all.Owed = append(all.Owed, seen.Owed...)
 		for job, firings := range seen.Open {
-			if all.Open == nil {
-				all.Open = make(map[string][]time.Time)
-			}
 			all.Open[job] = append(all.Open[job], firings...)
 		}
 	}
@@ -327,14 +325,18 @@ func (l *Ledger) storeSeen(from string, seen *history.Seen) {
 	l.seen[from] = *seen
 }
 
-func (l *Ledger) reachable() []Peer {
+// links returns the network and the board. Each may be nil.
+func (l *Ledger) links() (Network, Board) {
 	l.mu.Lock()
-	n := l.network
-	l.mu.Unlock()
-	if n == nil {
-		return nil
+	defer l.mu.Unlock()
+	return l.network, l.board
+}
+
+func (l *Ledger) reachable() []Peer {
+	if n, _ := l.links(); n != nil {
+		return n.Reachable()
 	}
-	return n.Reachable()
+	return nil
 }
 
 // ask sends a message and decodes the answer.
@@ -348,9 +350,7 @@ func (l *Ledger) ask(ctx context.Context, process string, m message) (reply, err
 
 // send is ask for an encoded message.
 func (l *Ledger) send(ctx context.Context, process string, body json.RawMessage) (r reply, err error) {
-	l.mu.Lock()
-	n := l.network
-	l.mu.Unlock()
+	n, _ := l.links()
 	if n == nil {
 		return reply{}, errors.New("this node is not connected to the others")
 	}

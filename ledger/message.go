@@ -3,6 +3,7 @@ package ledger
 import (
 	"encoding/json"
 	"errors"
+	"slices"
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/history"
@@ -46,7 +47,7 @@ type reply struct {
 
 // Serve answers a message of another node. Messages that are malformed are an error, and
 // change nothing.
-func (l *Ledger) Serve(process string, body json.RawMessage) (json.RawMessage, error) {
+func (l *Ledger) Serve(process string, body json.RawMessage) (answer json.RawMessage, err error) {
 	var m message
 	if err := json.Unmarshal(body, &m); err != nil {
 		return nil, errors.New("malformed message")
@@ -65,21 +66,17 @@ func (l *Ledger) Serve(process string, body json.RawMessage) (json.RawMessage, e
 		}
 		r.Has = store.Marks()[m.Changes.Origin]
 	}
-	if len(m.Pauses) > 0 {
-		l.mergePauses(m.Pauses)
-	}
+	l.mergePauses(m.Pauses)
 	if m.Marks != nil {
 		r.Pauses, r.Seen = l.state()
 		r.Changes, r.More = l.missingChanges(m.Marks, max(maxBody-size(r), minChanges))
 	}
 	if m.Output != nil {
-		var err error
 		if r.Output, err = l.cfg.Output(m.Output.Job, m.Output.Run); err != nil {
 			return nil, errors.New("the output cannot be read")
 		}
 	}
 	if m.Question != nil && l.cfg.Answer != nil {
-		var err error
 		if r.Answer, err = l.cfg.Answer(m.Question); err != nil {
 			return nil, errors.New("the request failed")
 		}
@@ -107,8 +104,8 @@ func (l *Ledger) missingChanges(marks map[string]uint64, room int) (batches []hi
 // merge merges changes and announces the new ones, unless they are malformed. It reports whether earlier
 // ones are missing.
 func (l *Ledger) merge(b *history.Batch) (missing bool, err error) {
-	if err := check(b); err != nil {
-		return false, err
+	if !wellFormed(b) {
+		return false, errMalformed
 	}
 	news, missing := l.cfg.Store.Merge(*b)
 	if len(news) > 0 {
@@ -118,10 +115,9 @@ func (l *Ledger) merge(b *history.Batch) (missing bool, err error) {
 }
 
 func (l *Ledger) mergePauses(pauses []history.ClusterPause) {
-	for _, p := range pauses {
-		if !election.Printable(p.Job, maxName) {
-			return
-		}
+	malformed := func(p history.ClusterPause) bool { return !election.Printable(p.Job, maxName) }
+	if len(pauses) == 0 || slices.ContainsFunc(pauses, malformed) {
+		return
 	}
 	if news := l.cfg.Store.MergePauses(pauses); len(news) > 0 {
 		l.cfg.Paused(news)
@@ -137,8 +133,8 @@ const (
 
 var errMalformed = errors.New("the records are malformed")
 
-// check returns an error if a batch is malformed.
-func check(b *history.Batch) error {
+// wellFormed reports whether the names and texts of a batch are within these limits.
+func wellFormed(b *history.Batch) bool {
 	good := election.Printable(b.Origin, maxName) && election.Printable(b.Node, maxName)
 	for i := range b.Entries {
 		e := &b.Entries[i]
@@ -154,8 +150,5 @@ func check(b *history.Batch) error {
 				len(r.FailReason) <= maxText && len(r.Trigger) <= maxName && len(r.Outcome) <= maxName && len(r.Notes) <= maxName)
 		}
 	}
-	if !good {
-		return errMalformed
-	}
-	return nil
+	return good
 }

@@ -19,10 +19,11 @@ import (
 type peer struct {
 	process    string
 	wake       chan struct{}
-	hurry      chan struct{} // ends the pause after a message
-	needsFetch atomic.Bool   // ask for what this node lacks
-	known      atomic.Bool   // all of its records have been received
-	acked      atomic.Uint64 // up to which number the peer has this node's changes
+	hurry      chan struct{}          // ends the pause after a message
+	needsFetch atomic.Bool            // ask for what this node lacks
+	known      atomic.Bool            // all of its records have been received
+	acked      atomic.Uint64          // up to which number the peer has this node's changes
+	silent     atomic.Pointer[string] // its node name, once it has returned ErrSilent
 }
 
 // notify makes the peer's goroutine send what is new.
@@ -51,7 +52,6 @@ func (l *Ledger) peer(process string) *peer {
 func (l *Ledger) exchange(p *peer) {
 	defer func() {
 		l.mu.Lock()
-		delete(l.silent, p.process)
 		delete(l.peers, p.process)
 		delete(l.seen, p.process)
 		l.mu.Unlock()
@@ -70,9 +70,7 @@ func (l *Ledger) exchange(p *peer) {
 		}
 		err := l.update(l.ctx, p)
 		if errors.Is(err, ErrSilent) {
-			l.mu.Lock()
-			l.silent[p.process] = peers[i].Node
-			l.mu.Unlock()
+			p.silent.Store(&peers[i].Node)
 		}
 		var hurry <-chan struct{}
 		if err == nil {
@@ -163,32 +161,24 @@ func (l *Ledger) fetch(ctx context.Context, p *peer) error {
 // changes returns a message with this node's changes after a number, which must not be the newest.
 func (l *Ledger) changes(after uint64) (body json.RawMessage, upto uint64, err error) {
 	origin, _ := l.cfg.Store.Origin()
-	l.encoding.Lock()
-	defer l.encoding.Unlock()
-	if l.cached.body != nil && l.cached.after == after {
-		return l.cached.body, l.cached.upto, nil
+	c := &l.cached
+	c.Lock()
+	defer c.Unlock()
+	if c.body == nil || c.after != after {
+		var b history.Batch
+		b, c.body, err = l.batch(origin, after, maxBody)
+		c.after, c.upto = after, b.Upto
 	}
-	b, body, err := l.batch(origin, after, maxBody)
-	if err != nil {
-		return nil, 0, err
-	}
-	l.cached = encoded{after: after, upto: b.Upto, body: body}
-	return body, b.Upto, nil
+	return c.body, c.upto, err
 }
 
 // flush waits until the reachable nodes have all changes of this node, or for ctx.
 func (l *Ledger) flush(ctx context.Context) {
 	_, newest := l.cfg.Store.Origin()
 	behind := func(r Peer) bool {
-		l.mu.Lock()
-		_, silent := l.silent[r.Process]
-		l.mu.Unlock()
-		if silent {
-			return false
-		}
 		p := l.peer(r.Process)
 		p.notify()
-		return p != nil && p.acked.Load() < newest
+		return p != nil && p.silent.Load() == nil && p.acked.Load() < newest
 	}
 	for slices.ContainsFunc(l.reachable(), behind) {
 		select {

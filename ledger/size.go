@@ -81,11 +81,8 @@ func (l *Ledger) outdatedElsewhere(job string) bool {
 // hasRoomFor reports whether all active pauses and a new one fit into half of a message. Otherwise a new node
 // might not receive the oldest. The rest of their room is for patterns and resumes, which are never refused.
 func (l *Ledger) hasRoomFor(pause history.Pause) bool {
-	l.mu.Lock()
-	board := l.board
-	l.mu.Unlock()
 	limit, now := maxState, time.Now()
-	if board != nil {
+	if _, board := l.links(); board != nil {
 		limit = cmp.Or(board.PageLimit(), limit)
 	}
 	active := slices.DeleteFunc(l.cfg.Store.ClusterPauses(), func(p history.ClusterPause) bool {
