@@ -27,8 +27,6 @@ func (v *View) computeConflicts() {
 		}
 	}
 	delete(v.conflictingInstances, s.InstanceID)
-	slices.Sort(v.conflictNames)
-	v.conflictNames = slices.Compact(v.conflictNames)
 
 	for _, p := range fresh {
 		if p.Status != StatusAgreed {
@@ -43,10 +41,9 @@ func (v *View) computeConflicts() {
 			v.conflictingInstances[p.InstanceID] = true
 		}
 	}
-	slices.Sort(v.conflictingSizes)
-	v.conflictingSizes = slices.Compact(v.conflictingSizes)
-	slices.Sort(v.conflictingPolicies)
-	v.conflictingPolicies = slices.Compact(v.conflictingPolicies)
+	v.conflictNames = sortedSet(v.conflictNames)
+	v.conflictingSizes = sortedSet(v.conflictingSizes)
+	v.conflictingPolicies = sortedSet(v.conflictingPolicies)
 }
 
 // addNameConflicts adds the names that two processes in a members list use. Both answered
@@ -81,17 +78,12 @@ func (v *View) policyDifferences(p *Peer) []string {
 		out = append(out, fmt.Sprintf("distribution '%s' != '%s'", p.DeclaredPolicy, v.Distribution()))
 	}
 	if e := p.DeclaredElectLeader; e != nil && *e != v.state.ElectLeader {
-		out = append(out, fmt.Sprintf("electLeader %s != %s", formatBool(*e), formatBool(v.state.ElectLeader)))
+		out = append(out, fmt.Sprintf("electLeader %s != %s", formatBool[*e], formatBool[v.state.ElectLeader]))
 	}
 	return out
 }
 
-func formatBool(b bool) string {
-	if b {
-		return "True"
-	}
-	return "False"
-}
+var formatBool = map[bool]string{true: "True", false: "False"}
 
 // ConflictText says in words what pauses Leader jobs; "" without a conflict.
 func (v *View) ConflictText() string {
@@ -119,4 +111,35 @@ func joinFirst[T any](list []T) string {
 		texts = append(texts, fmt.Sprintf("and %d more", more))
 	}
 	return strings.Join(texts, ", ")
+}
+
+// twin is a lower instance of this node's own name, with the nodes among which it
+// chooses.
+type twin struct {
+	instanceID string
+	electorate []string
+}
+
+// computeTwins collects the instances that run PreferLeader jobs before this one: fresh
+// rows with this node's name and a lower instance id.
+func (v *View) computeTwins() {
+	s := &v.state
+	for i := range s.Peers {
+		p := &s.Peers[i]
+		if p.NodeName != s.NodeName || p.Status == StatusSelf || !p.Status.Fresh() || p.Stopping ||
+			p.InstanceID == "" || p.InstanceID >= s.InstanceID {
+			continue
+		}
+		v.twins = append(v.twins, twin{p.InstanceID, normalize(slices.Concat([]string{s.NodeName}, p.MutualAgreeing))})
+	}
+}
+
+// lowerTwin returns the twin that is the available owner of job according to its report, "" if none is.
+func (v *View) lowerTwin(job string) string {
+	for _, t := range v.twins {
+		if choose(job, t.electorate) == v.state.NodeName {
+			return t.instanceID
+		}
+	}
+	return ""
 }

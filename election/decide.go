@@ -2,6 +2,33 @@ package election
 
 import "fmt"
 
+// Policy says how one job behaves when several nodes could run it. It matters only
+// while election is on.
+type Policy string
+
+// The policies of a job.
+const (
+	// Leader runs on the quorum-gated leader (or owner, under spread) only, and
+	// only a firing that a majority granted. It may skip, it never doubles.
+	Leader Policy = "Leader"
+	// PreferLeader runs on the lowest reachable node (or owner). It may double
+	// across a partition, it never skips.
+	PreferLeader Policy = "PreferLeader"
+	// EveryNode runs on every node, always.
+	EveryNode Policy = "EveryNode"
+)
+
+// Distribution says whether one leader runs all gated jobs or each job has an owner.
+type Distribution string
+
+// The distributions of a cluster.
+const (
+	// SingleLeader lets the lowest node name run every gated job.
+	SingleLeader Distribution = "single-leader"
+	// Spread gives each job its own owner by rendezvous hashing.
+	Spread Distribution = "spread"
+)
+
 // Action is what a node does with one firing, retry or one-shot.
 type Action int
 
@@ -19,17 +46,7 @@ const (
 )
 
 // String returns the action in lower case.
-func (a Action) String() string {
-	switch a {
-	case Run:
-		return "run"
-	case Defer:
-		return "defer"
-	case Abandon:
-		return "abandon"
-	}
-	return "skip"
-}
+func (a Action) String() string { return [...]string{"skip", "run", "defer", "abandon"}[a] }
 
 // The codes of decisions: stable, for the API, metrics and tests.
 const (
@@ -95,7 +112,7 @@ func DecideRetry(policy Policy, elect bool, v *View, job string) Decision {
 	if v == nil || v.Conflict() || !v.Quorate() || !v.Settled() {
 		return d
 	}
-	if owner := v.availableFor(job); owner != "" && !v.isMe(owner) {
+	if owner := v.AvailableOwner(v.spreadBy(job)); owner != "" && !v.isMe(owner) {
 		d.Action = Abandon
 	}
 	return d
@@ -123,10 +140,7 @@ func DecideReboot(policy Policy, elect bool, v *View, job string, ran bool) Deci
 const holdReason = "the cluster view is still converging after the start"
 
 func (v *View) decideLeader(job string) Decision {
-	owner := v.Leader()
-	if v.spreads() {
-		owner = v.JobOwner(job)
-	}
+	owner := v.JobOwner(v.spreadBy(job))
 	switch {
 	case v.Stopping():
 		return v.stopping(owner)
@@ -149,11 +163,7 @@ func (v *View) decideLeader(job string) Decision {
 }
 
 func (v *View) decidePreferLeader(job string) Decision {
-	owner := v.availableFor(job)
-	twin := v.lowerTwin()
-	if v.spreads() {
-		twin = v.lowerTwinOf(job)
-	}
+	owner, twin := v.AvailableOwner(v.spreadBy(job)), v.lowerTwin(v.spreadBy(job))
 	switch l := v.Lease(); {
 	case v.Stopping():
 		return v.stopping(owner)
@@ -179,7 +189,7 @@ func (v *View) decidePreferLeader(job string) Decision {
 // decideByOwner returns the decision for a job whose owner is known.
 func (v *View) decideByOwner(owner string) Decision {
 	d := Decision{Owner: owner}
-	switch mine, perJob := v.isMe(owner), v.spreads() || v.selector != nil; {
+	switch mine, perJob := v.isMe(owner), v.Distribution() == Spread || v.selector != nil; {
 	case mine && perJob:
 		d.Action, d.Code, d.Reason = Run, CodeOwner, "this node owns the job"
 	case mine:
@@ -200,13 +210,10 @@ func (v *View) stopping(owner string) Decision {
 	return d
 }
 
-// spreads reports whether each job has an owner of its own.
-func (v *View) spreads() bool { return v.Distribution() == Spread }
-
-// availableFor returns the node that runs job under the never-skip rule.
-func (v *View) availableFor(job string) string {
-	if v.spreads() {
-		return v.AvailableOwner(job)
+// spreadBy returns job if each job has an owner of its own, and "" if the leader runs all.
+func (v *View) spreadBy(job string) string {
+	if v.Distribution() != Spread {
+		return ""
 	}
-	return v.AvailableLeader()
+	return job
 }

@@ -1,5 +1,7 @@
 package election
 
+import "slices"
+
 // BridgeCandidates lists nodes out of this node's reach that enough of its mutual
 // peers agree with; sorted.
 func (v *View) BridgeCandidates() []string { return v.bridges }
@@ -21,12 +23,12 @@ func (v *View) IsJobOwner(job string) bool {
 	if v.state.Lease != nil {
 		return v.IsLeader()
 	}
-	return v.isMe(v.JobOwner(job)) && !v.nameInConflict()
+	return v.isMe(v.JobOwner(job)) && !slices.Contains(v.conflictNames, v.NodeName())
 }
 
 // IsAvailableOwner is IsAvailableLeader for one job under spread.
 func (v *View) IsAvailableOwner(job string) bool {
-	return v.isMe(v.AvailableOwner(job)) && v.settled && v.lowerTwinOf(job) == ""
+	return v.isMe(v.AvailableOwner(job)) && v.settled && v.lowerTwin(job) == ""
 }
 
 // Ran reports whether the job's one-shot is known to have run, or to be granted to a process, under the

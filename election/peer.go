@@ -1,6 +1,9 @@
 package election
 
-import "time"
+import (
+	"strings"
+	"time"
+)
 
 // Status is this node's assessment of one configured peer.
 type Status string
@@ -74,4 +77,182 @@ type Peer struct {
 	Skew *Skew
 	// CertificateExpires is the expiry of the peer's latest certificate, for display; zero if unknown.
 	CertificateExpires time.Time
+}
+
+// skewRecovered is the offset at which a warning ends. It is below ClockSkew for hysteresis.
+const skewRecovered = ClockSkew * 3 / 4
+
+// Skew is the measured offset of a peer's clock. It does not affect the election.
+type Skew struct {
+	Ahead time.Duration // negative: behind
+	Error time.Duration // how far Ahead may be off, at most; not negative
+	// Excessive: the clocks are certainly further apart than ClockSkew, or were and have not come
+	// clearly closer since. Claims between the two nodes can then be denied although no process holds
+	// the firing.
+	Excessive bool
+}
+
+// Compare combines a new measurement with the previous one, before, which may be nil.
+func Compare(before *Skew, ahead, maxError time.Duration) *Skew {
+	s := &Skew{Ahead: ahead, Error: max(maxError, 0)}
+	apart := ahead.Abs()
+	if before != nil && before.Excessive {
+		s.Excessive = apart > skewRecovered
+	} else {
+		s.Excessive = apart-s.Error > ClockSkew
+	}
+	return s
+}
+
+// Self holds the local values with which a peer's report is compared.
+type Self struct {
+	NodeName   string
+	InstanceID string
+	JobSetID   string // scheme:digest, as "v1:…"
+	// DriftAfter is the number of consecutive scheduled rounds with another job-set
+	// id after which a peer counts as drifted; values below 1 count as 1.
+	DriftAfter int
+}
+
+// Report is what one node sends to another in an exchange, already bounded and checked by the decoder.
+// Zero values mean "not reported".
+type Report struct {
+	NodeName       string
+	InstanceID     string
+	JobSetID       string
+	Size           int
+	Policy         Distribution
+	ElectLeader    *bool
+	Members        []Member
+	MutualAgreeing []string
+	QuorateVouched []string
+	RanRebootJobs  []string
+	RebootHolders  map[string]string // see Votes.RanHolders
+	Stopping       bool
+}
+
+// Failure says why an exchange failed.
+type Failure struct {
+	// Untrusted: the certificate or its host name did not verify, or the peer
+	// refused ours. Otherwise the peer was not reached.
+	Untrusted bool
+	Text      string // human-readable
+}
+
+// Observation is the outcome of one exchange with a configured peer, or the end of its session.
+type Observation struct {
+	At time.Time // wall clock of the observer
+	// Scheduled: the exchange belongs to a scheduled round. Only those move the
+	// drift streak upwards; an extra exchange between two rounds does not, so a busy
+	// cluster does not call a rolling deployment drift.
+	Scheduled bool
+	Failure   *Failure // nil: the peer answered with Report
+	Report    Report
+}
+
+// Observe returns row after o. It is the only way in which a row's status changes.
+func Observe(row Peer, self Self, o Observation) Peer {
+	if o.Failure != nil {
+		return fail(row, *o.Failure)
+	}
+	status, streak := classify(row.MismatchStreak, self, o)
+	r := o.Report
+	next := Peer{
+		Host:                row.Host,
+		Status:              status,
+		NodeName:            r.NodeName,
+		InstanceID:          r.InstanceID,
+		Tags:                r.tags(),
+		JobSetID:            r.JobSetID,
+		MismatchStreak:      streak,
+		LastSeen:            o.At,
+		Other:               row.Other || status != StatusSelf,
+		Members:             r.Members,
+		MutualAgreeing:      r.MutualAgreeing,
+		QuorateVouched:      r.QuorateVouched,
+		RanRebootJobs:       r.RanRebootJobs,
+		RebootHolders:       r.RebootHolders,
+		DeclaredSize:        r.Size,
+		DeclaredPolicy:      r.Policy,
+		DeclaredElectLeader: r.ElectLeader,
+		Stopping:            r.Stopping,
+	}
+	if next.InstanceID == "" {
+		// Keep a known instance ID if the peer stops reporting it; otherwise N would grow.
+		next.InstanceID = row.InstanceID
+	}
+	if next.InstanceID == row.InstanceID {
+		next.Skew = row.Skew
+	}
+	return next
+}
+
+// tags returns the tags of the node that made the report: they are in its own entry among the
+// members.
+func (r *Report) tags() []string {
+	for i := range r.Members {
+		if r.Members[i].InstanceID == r.InstanceID {
+			return r.Members[i].Tags
+		}
+	}
+	return nil
+}
+
+// fail returns row updated for a failed exchange. State reported by the peer is cleared, with two
+// exceptions: its identity, so that N does not change when a node dies, and its stopping flag, which is
+// irreversible.
+func fail(row Peer, f Failure) Peer {
+	row.LastError = f.Text
+	if row.LastError == "" {
+		row.LastError = "no answer" // "" would read as success
+	}
+	row.Members = nil
+	row.MutualAgreeing = nil
+	row.QuorateVouched = nil
+	row.RanRebootJobs = nil
+	row.RebootHolders = nil
+	row.Skew = nil
+	switch {
+	case row.Status == StatusSelf:
+		// The host still refers to this process, even if it is unreachable.
+	case f.Untrusted:
+		row.Status = StatusUntrusted
+	default:
+		row.Status = StatusUnreachable
+	}
+	return row
+}
+
+// classify returns the peer's status and mismatch streak after an answer.
+func classify(streak int, self Self, o Observation) (Status, int) {
+	r := o.Report
+	if r.NodeName == self.NodeName {
+		if r.InstanceID == "" || r.InstanceID == self.InstanceID {
+			return StatusSelf, 0
+		}
+		return StatusConflict, streak
+	}
+	if Scheme(r.JobSetID) != Scheme(self.JobSetID) {
+		return StatusDrifted, streak
+	}
+	if r.JobSetID == self.JobSetID {
+		return StatusAgreed, 0
+	}
+	if o.Scheduled && streak < maxStreak {
+		streak++
+	}
+	if streak < max(self.DriftAfter, 1) {
+		return StatusSyncing, streak
+	}
+	return StatusDrifted, streak
+}
+
+// maxStreak prevents integer overflow.
+const maxStreak = 1 << 30
+
+// Scheme returns the part of a job-set id before its colon: ids of two schemes can't
+// be compared.
+func Scheme(jobSetID string) string {
+	s, _, _ := strings.Cut(jobSetID, ":")
+	return s
 }

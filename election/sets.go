@@ -1,6 +1,7 @@
 package election
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 )
@@ -13,45 +14,30 @@ const maxReported = 4096
 // fresh manager; its view is held until then.
 const holdRounds = 3
 
-// names is a set of node names.
-type names map[string]struct{}
+// names is a set of node names or instance IDs.
+type names map[string]bool
 
-func (n names) add(name string)      { n[name] = struct{}{} }
-func (n names) has(name string) bool { _, ok := n[name]; return ok }
-func (n names) sorted() []string     { return slices.Sorted(maps.Keys(n)) }
+func (n names) sorted() []string { return slices.Sorted(maps.Keys(n)) }
 
-// first returns the lowest of sorted names, "" if there are none.
-func first(sorted []string) string {
-	if len(sorted) == 0 {
-		return ""
-	}
-	return sorted[0]
+// sortedSet sorts a list and removes its duplicates, in place.
+func sortedSet[T cmp.Ordered](list []T) []T {
+	slices.Sort(list)
+	return slices.Compact(list)
 }
 
-// normalize returns the usable part of a peer's list, sorted: each name once, no empty ones. Peers normally
-// send sorted lists; those are returned as they are.
+// normalize returns the usable part of a peer's list, sorted: each name once, no empty ones.
 func normalize(list []string) []string {
 	list = list[:min(len(list), maxReported)]
-	ascending := true
 	for i, name := range list {
 		if name == "" || i > 0 && list[i-1] >= name {
-			ascending = false
-			break
+			return sortedSet(slices.DeleteFunc(slices.Clone(list), func(name string) bool { return name == "" }))
 		}
 	}
-	if ascending {
-		return list
-	}
-	list = slices.Clone(list)
-	slices.Sort(list)
-	list = slices.Compact(list)
-	if list[0] == "" {
-		list = list[1:]
-	}
-	return list
+	return list // the usual case needs no copy
 }
 
-// minus returns the names of a that are not in b. Both are sorted, and a has no name twice.
+// minus returns the names of a that are not in b. Both are sorted, and a has no name twice. Each view
+// does this for the lists of all peers, so it uses no map.
 func minus(a, b []string) (rest []string) {
 	for len(a) > 0 {
 		switch {
@@ -82,17 +68,6 @@ func (p *Peer) mentions(instanceID string) (mentioned, agreed bool) {
 	return mentioned, false
 }
 
-// compute fills in a gossip view. Each step depends on the previous ones.
-func (v *View) compute() {
-	v.computeSize()
-	v.computeConflicts()
-	mutual := v.computeMutual()
-	v.computeSets(mutual)
-	v.settled = v.converged()
-	v.computeTwins()
-	v.computeTags()
-}
-
 func (v *View) computeSize() {
 	s := &v.state
 	configured := s.ConfiguredSize
@@ -110,10 +85,10 @@ func (v *View) computeSize() {
 				misresolved++
 			}
 		case p.InstanceID == "":
-		case seen.has(p.InstanceID):
+		case seen[p.InstanceID]:
 			repeats++
 		default:
-			seen.add(p.InstanceID)
+			seen[p.InstanceID] = true
 		}
 	}
 	v.size = max(configured-self-repeats, 1)
@@ -132,7 +107,7 @@ func (v *View) computeMutual() []*Peer {
 	for i := range v.state.Peers {
 		p := &v.state.Peers[i]
 		if p.Status != StatusAgreed || p.NodeName == "" || p.NodeName == v.state.NodeName ||
-			seen.has(p.InstanceID) || v.otherSize(p) || len(v.policyDifferences(p)) > 0 {
+			seen[p.InstanceID] || v.otherSize(p) || len(v.policyDifferences(p)) > 0 {
 			continue
 		}
 		if p.Members != nil {
@@ -141,7 +116,7 @@ func (v *View) computeMutual() []*Peer {
 			}
 		}
 		if p.InstanceID != "" {
-			seen.add(p.InstanceID)
+			seen[p.InstanceID] = true
 		}
 		rows = append(rows, p)
 		v.mutual = append(v.mutual, p.NodeName)
@@ -158,17 +133,17 @@ func (v *View) stoppingNames() names {
 	for i := range v.state.Peers {
 		p := &v.state.Peers[i]
 		if p.Status.Fresh() {
-			met.add(p.InstanceID)
+			met[p.InstanceID] = true
 		}
 		if p.Stopping {
-			stopping.add(p.InstanceID)
+			stopping[p.InstanceID] = true
 		}
 	}
 	for i := range v.state.Peers {
 		if p := &v.state.Peers[i]; p.Status.Fresh() {
 			for _, m := range p.members() {
-				if m.Stopping && !met.has(m.InstanceID) {
-					stopping.add(m.InstanceID)
+				if m.Stopping && !met[m.InstanceID] {
+					stopping[m.InstanceID] = true
 				}
 			}
 		}
@@ -180,10 +155,10 @@ func (v *View) stoppingNames() names {
 	active := make(names)
 	note := func(name, instanceID string, alive bool) {
 		switch {
-		case stopping.has(instanceID):
-			set.add(name)
+		case stopping[instanceID]:
+			set[name] = true
 		case alive:
-			active.add(name)
+			active[name] = true
 		}
 	}
 	for i := range v.state.Peers {
@@ -201,6 +176,7 @@ func (v *View) stoppingNames() names {
 	return set
 }
 
+// computeSets finds the nodes that can be elected. The package comment defines the terms.
 func (v *View) computeSets(mutual []*Peer) {
 	me := v.state.NodeName
 	stopping := v.stoppingNames()
@@ -209,8 +185,7 @@ func (v *View) computeSets(mutual []*Peer) {
 
 	// Two instances of one name are one witness: their reports could come from one node before and after
 	// a restart.
-	witnesses := make(map[string]int) // per name that is not known
-	reported := make(map[[2]string]bool)
+	witnesses := make(map[string]names) // per name that is not known
 	available := make(names)
 	confirmed := make(names) // eligible, as a set
 	for _, p := range mutual {
@@ -219,50 +194,48 @@ func (v *View) computeSets(mutual []*Peer) {
 		case p.Stopping:
 		case len(agreeing) >= v.quorum-1:
 			v.eligible = append(v.eligible, p.NodeName)
-			confirmed.add(p.NodeName)
+			confirmed[p.NodeName] = true
 		default:
 			v.unconfirmedMutual = true
 		}
 		for _, name := range minus(agreeing, known) {
-			if stopping.has(name) {
+			if stopping[name] {
 				continue
 			}
-			available.add(name)
-			if key := [2]string{name, p.NodeName}; !reported[key] {
-				reported[key] = true
-				witnesses[name]++
+			available[name] = true
+			if witnesses[name] == nil {
+				witnesses[name] = make(names)
 			}
+			witnesses[name][p.NodeName] = true
 		}
 	}
-	bridges := make(names)
-	for name, n := range witnesses {
-		if n+1 >= v.quorum {
-			bridges.add(name)
-			confirmed.add(name)
+	v.availableContenders = available.sorted()
+	for _, name := range v.availableContenders {
+		if len(witnesses[name])+1 >= v.quorum {
+			v.bridges = append(v.bridges, name)
+			confirmed[name] = true
 		}
 	}
 	unconfirmed := make(names)
 	for _, p := range mutual {
 		for _, name := range minus(normalize(p.QuorateVouched), known) {
-			if !confirmed.has(name) && !stopping.has(name) {
-				unconfirmed.add(name)
+			if !confirmed[name] && !stopping[name] {
+				unconfirmed[name] = true
 			}
 		}
 	}
 
-	v.bridges = bridges.sorted()
 	v.eligible = append(v.eligible, v.bridges...)
 	slices.Sort(v.eligible)
 	v.unconfirmed = unconfirmed.sorted()
-	v.availableContenders = available.sorted()
 
 	if !v.state.Stopping {
-		confirmed.add(me)
-		available.add(me)
+		confirmed[me] = true
+		available[me] = true
 	}
 	for _, p := range mutual {
 		if !p.Stopping {
-			available.add(p.NodeName)
+			available[p.NodeName] = true
 		}
 	}
 	v.availableElectorate = available.sorted()

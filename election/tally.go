@@ -3,7 +3,6 @@ package election
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 )
 
@@ -15,8 +14,6 @@ type Voter struct {
 	InstanceID string
 	NodeName   string
 }
-
-func (v Voter) own() bool { return v.Host == "" }
 
 // Codes of verdicts that no single voter's refusal describes; the others are those of
 // Refusal.
@@ -122,29 +119,33 @@ func (t *Tally) Verdict(name func(instanceID string) string) Verdict {
 	if v.Outcome == Granted {
 		return v
 	}
-	v.Unclaimable = t.unclaimable()
-	votes, taken := t.holders()
-	if taken > 0 {
-		v.HolderID = slices.MinFunc(slices.Sorted(maps.Keys(votes)), func(a, b string) int {
-			return cmp.Compare(votes[b], votes[a]) // the first of those with most votes
-		})
-		certain := votes[v.HolderID] >= Quorum(t.n)
-		v.Held = certain || votes[v.HolderID]+t.presumedVote(v.HolderID) >= Quorum(t.n)
-		v.Presumed = v.Held && !certain
-	}
-	switch granted := t.granted(); v.Outcome {
-	case Denied:
-		t.explainDenial(&v, granted, votes, taken, name)
-	case Pending:
-		t.explainPending(&v, granted)
+	quorum, granted := Quorum(t.n), t.granted()
+	_, most, unknown := t.votes()
+	v.Unclaimable = most+unknown < quorum
+
+	taken := t.count(func(a Answer) bool { return a.Refusal == RefusedTaken })
+	holder, held := mostFrequent(t.answers, func(a Answer) (string, bool) { return a.Holder, a.Refusal == RefusedTaken })
+	v.HolderID, v.Held = holder, held > 0 && held+t.presumedVote(holder) >= quorum
+	// Nodes without a final answer may all have voted for the holder.
+	open := t.n - t.count(func(a Answer) bool { return a.Granted() || a.Refusal.Final() })
+	switch {
+	case v.Outcome == Pending:
+		t.explainPending(&v)
+	case taken == 0:
+		refusal, n := mostFrequent(t.answers, func(a Answer) (Refusal, bool) { return a.Refusal, a.Refusal.Final() })
+		v.Code = string(refusal)
+		v.Reason = fmt.Sprintf("no majority is possible: %d of %d nodes %s%s", n, t.n, refusal.Text(), t.refusers(refusal))
+	case held+open < quorum && (granted > 0 || held < taken):
+		v.Code = CodeSplit
+		v.Reason = fmt.Sprintf("competing claims split the votes: %d of %d for this node, %d for others", granted, t.n, taken)
+	default:
+		v.Code, v.Holder = string(RefusedTaken), holder
+		if name != nil {
+			v.Holder = cmp.Or(name(holder), holder)
+		}
+		v.Reason = fmt.Sprintf("%s holds it (%d of %d votes seen)", v.Holder, held, t.n)
 	}
 	return v
-}
-
-// unclaimable reports whether no process can have a majority, now or later.
-func (t *Tally) unclaimable() bool {
-	_, most, unknown := t.votes()
-	return most+unknown < Quorum(t.n)
 }
 
 // Splitting reports whether that many outstanding answers, and the claimant's own vote, may still prove
@@ -184,7 +185,7 @@ func (t *Tally) votes() (mine, most, unknown int) {
 func (t *Tally) runningOn() string {
 	var on string
 	for _, c := range t.answers {
-		if !c.answer.Running || c.voter.own() {
+		if !c.answer.Running || c.voter.Host == "" {
 			continue
 		}
 		if where := cmp.Or(c.voter.NodeName, c.voter.Host); on == "" || where < on {
@@ -192,19 +193,6 @@ func (t *Tally) runningOn() string {
 		}
 	}
 	return on
-}
-
-// holders returns how many voters had given their vote to which other process, and how
-// many there are in all.
-func (t *Tally) holders() (votes map[string]int, taken int) {
-	votes = make(map[string]int)
-	for _, c := range t.answers {
-		if c.answer.Refusal == RefusedTaken {
-			votes[c.answer.Holder]++
-			taken++
-		}
-	}
-	return votes, taken
 }
 
 // presumedVote returns 1 if the instance has not answered, else 0. A claimant casts its own vote when that
@@ -216,35 +204,11 @@ func (t *Tally) presumedVote(instance string) int {
 	return 1
 }
 
-// explainDenial fills in why a majority is no longer possible.
-func (t *Tally) explainDenial(v *Verdict, granted int, votes map[string]int, taken int, name func(string) string) {
-	if taken == 0 {
-		refusal, n := t.mostFrequent(Refusal.Final)
-		v.Code = string(refusal)
-		v.Reason = fmt.Sprintf("no majority is possible: %d of %d nodes %s%s", n, t.n, refusal.Text(), t.refusers(refusal))
-		return
-	}
-	holder := v.HolderID
-	// Nodes without a final answer may all have voted for it.
-	open := t.n - t.count(func(a Answer) bool { return a.Granted() || a.Refusal.Final() })
-	if votes[holder]+open < Quorum(t.n) && (granted > 0 || len(votes) > 1) {
-		v.Code = CodeSplit
-		v.Reason = fmt.Sprintf("competing claims split the votes: %d of %d for this node, %d for others", granted, t.n, taken)
-		return
-	}
-	v.Code = string(RefusedTaken)
-	v.Holder = holder
-	if name != nil {
-		v.Holder = cmp.Or(name(holder), holder)
-	}
-	v.Reason = fmt.Sprintf("%s holds it (%d of %d votes seen)", v.Holder, votes[holder], t.n)
-}
-
 // explainPending fills in what is still missing.
-func (t *Tally) explainPending(v *Verdict, granted int) {
+func (t *Tally) explainPending(v *Verdict) {
 	v.Code = CodeUnanswered
-	v.Reason = fmt.Sprintf("%d of %d votes so far, %d are needed", granted, t.n, Quorum(t.n))
-	if refusal, n := t.mostFrequent(func(Refusal) bool { return true }); n > 0 {
+	v.Reason = fmt.Sprintf("%d of %d votes so far, %d are needed", t.granted(), t.n, Quorum(t.n))
+	if refusal, n := mostFrequent(t.answers, func(a Answer) (Refusal, bool) { return a.Refusal, !a.Granted() }); n > 0 {
 		v.Code = string(refusal)
 		v.Reason += fmt.Sprintf("; %d %s%s", n, refusal.Text(), t.refusers(refusal))
 	}
@@ -272,19 +236,16 @@ func (t *Tally) refusers(refusal Refusal) string {
 	return " (" + joinFirst(names) + ")"
 }
 
-// mostFrequent returns the refusal given most often among those that count, the first
-// by code if several are, and how often; 0 if there is none.
-func (t *Tally) mostFrequent(counts func(Refusal) bool) (refusal Refusal, n int) {
-	times := make(map[Refusal]int)
-	for _, c := range t.answers {
-		if r := c.answer.Refusal; r != "" && counts(r) {
-			times[r]++
+// mostFrequent returns the most frequent key of the answers that have one, and how often it occurs. Of
+// several it returns the lowest.
+func mostFrequent[K ~string](answers []counted, keyOf func(Answer) (K, bool)) (most K, n int) {
+	times := make(map[K]int)
+	for _, c := range answers {
+		if key, ok := keyOf(c.answer); ok {
+			if times[key]++; times[key] > n || times[key] == n && key < most {
+				most, n = key, times[key]
+			}
 		}
 	}
-	for _, r := range slices.Sorted(maps.Keys(times)) {
-		if times[r] > n {
-			refusal, n = r, times[r]
-		}
-	}
-	return refusal, n
+	return most, n
 }

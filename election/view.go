@@ -80,7 +80,12 @@ func NewView(s State) *View {
 		v.settled = true
 		return v
 	}
-	v.compute()
+	v.computeSize() // each step depends on the previous ones
+	v.computeConflicts()
+	v.computeSets(v.computeMutual())
+	v.settled = v.converged()
+	v.computeTwins()
+	v.computeTags()
 	return v
 }
 
@@ -145,20 +150,20 @@ func (v *View) Quorate() bool {
 func (v *View) MutualAgreeing() []string { return v.mutual }
 
 // Leader returns the leader's name, "" if there is none.
-func (v *View) Leader() string {
-	if l := v.state.Lease; l != nil {
-		switch {
-		case l.Leading:
-			return v.state.NodeName
-		case l.Fresh:
-			return l.Holder
-		}
-		return ""
+func (v *View) Leader() string { return v.JobOwner("") }
+
+// JobOwner returns the owner of job under spread, "" if there is none. For the job "", and on a lease
+// backend, that is the leader.
+func (v *View) JobOwner(job string) string {
+	switch l := v.state.Lease; {
+	case l == nil && v.Quorate():
+		return choose(job, v.electorate)
+	case l != nil && l.Leading:
+		return v.state.NodeName
+	case l != nil && l.Fresh:
+		return l.Holder
 	}
-	if !v.Quorate() {
-		return ""
-	}
-	return first(v.electorate)
+	return ""
 }
 
 // IsLeader reports whether this node leads. If another process uses the same node name,
@@ -167,42 +172,31 @@ func (v *View) IsLeader() bool {
 	if l := v.state.Lease; l != nil {
 		return l.Leading && !v.state.Stopping
 	}
-	return v.isMe(v.Leader()) && !v.nameInConflict()
-}
-
-// JobOwner returns the owner of job under spread, "" if there is none. On a lease
-// backend the leader owns every job.
-func (v *View) JobOwner(job string) string {
-	if v.state.Lease != nil {
-		return v.Leader()
-	}
-	if !v.Quorate() {
-		return ""
-	}
-	return rendezvous(job, v.electorate)
+	return v.isMe(v.Leader()) && !slices.Contains(v.conflictNames, v.state.NodeName)
 }
 
 // AvailableLeader returns the node that runs PreferLeader jobs as far as this node can
 // tell, quorum or not; "" only while this node stops and knows no other.
-func (v *View) AvailableLeader() string {
-	if v.state.Lease != nil {
-		return v.availableHolder()
+func (v *View) AvailableLeader() string { return v.AvailableOwner("") }
+
+// AvailableOwner is AvailableLeader for one job under spread. On a lease backend, a node that sees a holder
+// defers to it, and any other node runs the job.
+func (v *View) AvailableOwner(job string) string {
+	switch {
+	case v.state.Lease == nil:
+		return choose(job, v.availableElectorate)
+	case v.heldElsewhere():
+		return v.state.Lease.Holder
+	case v.state.Stopping:
+		return ""
 	}
-	return first(v.availableElectorate)
+	return v.state.NodeName
 }
 
 // IsAvailableLeader reports whether this node runs PreferLeader jobs: it is the
 // available leader, its view is settled, and no lower instance of its name does.
 func (v *View) IsAvailableLeader() bool {
-	return v.isMe(v.AvailableLeader()) && v.settled && v.lowerTwin() == ""
-}
-
-// AvailableOwner is AvailableLeader for one job under spread.
-func (v *View) AvailableOwner(job string) string {
-	if v.state.Lease != nil {
-		return v.availableHolder()
-	}
-	return rendezvous(job, v.availableElectorate)
+	return v.isMe(v.AvailableLeader()) && v.settled && v.lowerTwin("") == ""
 }
 
 // Settled reports whether the view has converged since its manager started. PreferLeader jobs wait for
@@ -216,9 +210,6 @@ func (v *View) Conflict() bool {
 
 // ConflictNames lists the names that two or more processes use; sorted.
 func (v *View) ConflictNames() []string { return v.conflictNames }
-
-// nameInConflict reports whether another process uses this node's name.
-func (v *View) nameInConflict() bool { return slices.Contains(v.conflictNames, v.state.NodeName) }
 
 // ConflictingSizes lists the other sizes that agreed peers declare; sorted.
 func (v *View) ConflictingSizes() []int { return v.conflictingSizes }
@@ -241,16 +232,4 @@ func (v *View) isMe(elected string) bool {
 func (v *View) heldElsewhere() bool {
 	l := v.state.Lease
 	return l != nil && l.Fresh && !l.Leading && !l.Own && l.Holder != ""
-}
-
-// availableHolder is the lease form of the never-skip rule: a node that sees a holder defers to it, any
-// other node runs the job.
-func (v *View) availableHolder() string {
-	if v.heldElsewhere() {
-		return v.state.Lease.Holder
-	}
-	if v.state.Stopping {
-		return ""
-	}
-	return v.state.NodeName
 }

@@ -285,6 +285,4 @@ func (t *Table) states(more ...NodeState) []NodeState {
 	return all
 }
 
-func (t *Table) wakeLoop() {
-	notify.Send(t.wake)
-}
+func (t *Table) wakeLoop() { notify.Send(t.wake) }

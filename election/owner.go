@@ -1,9 +1,45 @@
 package election
 
 import (
+	"crypto/sha256"
+	"encoding/binary"
 	"slices"
 	"strings"
 )
+
+// choose returns the owner of job among sorted nodes, "" if there are none. The job "" stands for the
+// leadership, which goes to the lowest name.
+func choose(job string, nodes []string) string {
+	if job == "" && len(nodes) > 0 {
+		return nodes[0]
+	}
+	return rendezvous(job, nodes)
+}
+
+// rendezvous returns the node with the highest score for job, "" for no nodes. When a
+// node goes, only its own jobs move.
+func rendezvous(job string, nodes []string) string {
+	var (
+		winner string
+		high   uint64
+		buf    [256]byte // most names fit: no allocation
+	)
+	key := append(append(buf[:0], job...), 0)
+	for i, node := range nodes {
+		score := score(append(key, node...))
+		if i == 0 || score > high || score == high && node > winner {
+			winner, high = node, score
+		}
+	}
+	return winner
+}
+
+// score is the first eight bytes of the SHA-256 of job, a zero byte and node, read as
+// a big-endian number.
+func score(jobAndNode []byte) uint64 {
+	sum := sha256.Sum256(jobAndNode)
+	return binary.BigEndian.Uint64(sum[:8])
+}
 
 // Selector says on which nodes a job may run. Each term is the name or a tag of a node; "!" before
 // a term excludes the nodes that have it. The empty Selector matches all nodes.
