@@ -10,10 +10,8 @@ import (
 	"crypto/sha256"
 	"embed"
 	"encoding/hex"
-	"fmt"
 	"maps"
 	"net/http"
-	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -30,79 +28,58 @@ var files embed.FS
 // Index is the name of the page itself.
 const Index = "index.html"
 
-// contentTypes maps file extensions to media types. With nosniff, browsers reject modules and
-// style sheets of any other type.
-var contentTypes = map[string]string{
-	".html": "text/html; charset=utf-8",
-	".js":   "text/javascript; charset=utf-8",
-	".css":  "text/css; charset=utf-8",
-	".svg":  "image/svg+xml; charset=utf-8",
-}
-
 // policy is the Content-Security-Policy: resources only from this agent, no inline code, no markup
 // from strings, and no framing.
 const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; " +
 	"connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; " +
 	"require-trusted-types-for 'script'; trusted-types 'none'"
 
-// paths maps the name under which a file is served to its path in files.
-var paths = map[string]string{
-	Index:      Index,
-	"app.css":  "bundle/app.css",
-	"app.js":   "bundle/app.js",
-	"early.js": "early.js",
-	"icon.svg": "icon.svg",
+// site has the files of the dashboard by the name under which they are served.
+var site = map[string]func() file{
+	Index:      load(Index, "text/html"),
+	"app.css":  load("bundle/app.css", "text/css"),
+	"app.js":   load("bundle/app.js", "text/javascript"),
+	"early.js": load("early.js", "text/javascript"),
+	"icon.svg": load("icon.svg", "image/svg+xml"),
 }
 
 // Names lists the files of the dashboard, sorted.
-func Names() []string { return slices.Sorted(maps.Keys(paths)) }
-
-// Site serves the files of the dashboard.
-type Site struct {
-	files map[string]func() file
-}
+func Names() []string { return slices.Sorted(maps.Keys(site)) }
 
 // file is one file, ready to be sent.
 type file struct {
-	contentType string
+	contentType string // with nosniff, browsers reject modules and style sheets of a wrong type
 	digest      string // of plain, in hex
 	plain       []byte
 	packed      []byte // plain in gzip
 }
 
-// New returns the dashboard. A file is read and packed at its first request: most agents never
-// get one.
-func New() (*Site, error) {
-	s := &Site{files: make(map[string]func() file)}
-	for _, name := range Names() {
-		contentType, known := contentTypes[path.Ext(name)]
-		if !known {
-			return nil, fmt.Errorf("dashboard: %s has no content type", name)
-		}
-		s.files[name] = sync.OnceValue(func() file {
-			plain, _ := files.ReadFile(paths[name]) // embedded, so it is there
-			return prepare(contentType, plain)
-		})
-	}
-	return s, nil
+// load returns a function that reads and compresses a file at its first request: most agents
+// never get one.
+func load(path, mediaType string) func() file {
+	return sync.OnceValue(func() file {
+		plain, _ := files.ReadFile(path) // embedded, so it is there
+		sum := sha256.Sum256(plain)
+		return file{mediaType + "; charset=utf-8", hex.EncodeToString(sum[:16]), plain, Gzip(plain, gzip.DefaultCompression)}
+	})
 }
 
-func prepare(contentType string, plain []byte) file {
-	sum := sha256.Sum256(plain)
+// Gzip compresses data at one of the levels of package gzip.
+func Gzip(data []byte, level int) []byte {
 	var packed bytes.Buffer
-	w := gzip.NewWriter(&packed)
-	_, _ = w.Write(plain) // writing to a buffer cannot fail
+	w, _ := gzip.NewWriterLevel(&packed, level)
+	_, _ = w.Write(data) // writing to a buffer cannot fail
 	_ = w.Close()
-	return file{contentType: contentType, digest: hex.EncodeToString(sum[:16]), plain: plain, packed: packed.Bytes()}
+	return packed.Bytes()
 }
 
-// Has reports whether there is a file of that name.
-func (s *Site) Has(name string) bool { return s.files[name] != nil }
-
-// Serve answers a GET or HEAD request with a file; there must be one of that name. Before
-// anything is sent, override may change the headers, except those that describe the body.
-func (s *Site) Serve(w http.ResponseWriter, r *http.Request, name string, override func(http.Header)) {
-	f := s.files[name]()
+// Serve answers a GET or HEAD request with a file, or returns false if there is none of that name.
+// Before anything is sent, override may change the headers, except those that describe the body.
+func Serve(w http.ResponseWriter, r *http.Request, name string, override func(http.Header)) bool {
+	if site[name] == nil {
+		return false
+	}
+	f := site[name]()
 	h := w.Header()
 	h.Set("Content-Security-Policy", policy)
 	h.Set("X-Content-Type-Options", "nosniff")
@@ -123,6 +100,7 @@ func (s *Site) Serve(w http.ResponseWriter, r *http.Request, name string, overri
 	h.Set("Content-Type", f.contentType)
 	h.Set("Content-Length", strconv.Itoa(len(body))) // which ServeContent leaves out with an encoding
 	http.ServeContent(w, r, name, time.Time{}, bytes.NewReader(body))
+	return true
 }
 
 // AcceptsGzip reports whether a request allows an answer in gzip.

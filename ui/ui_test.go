@@ -19,7 +19,7 @@ import (
 func TestWeight(t *testing.T) {
 	const maxPlain, maxPacked = 250_000, 70_000 // bytes of all files together
 	plain, packed := 0, 0
-	for _, load := range theSite(t).files {
+	for _, load := range site {
 		plain += len(load().plain)
 		packed += len(load().packed)
 	}
@@ -47,30 +47,27 @@ func TestBundleIsCurrent(t *testing.T) {
 		digest.Write(source)
 	}
 	for _, name := range []string{"app.js", "app.css"} {
-		if !bytes.Contains(theSite(t).files[name]().plain, hex.AppendEncode(nil, digest.Sum(nil))) {
+		if !bytes.Contains(site[name]().plain, hex.AppendEncode(nil, digest.Sum(nil))) {
 			t.Errorf(`bundle/%s is out of date: run "make bundle"`, name)
 		}
 	}
 }
 
-func theSite(t testing.TB) *Site {
-	t.Helper()
-	s, err := New()
-	if err != nil {
-		t.Fatal(err)
-	}
-	return s
+var contentTypes = map[string]string{
+	".html": "text/html; charset=utf-8",
+	".js":   "text/javascript; charset=utf-8",
+	".css":  "text/css; charset=utf-8",
+	".svg":  "image/svg+xml; charset=utf-8",
 }
 
 // The page loads every file, by a relative path so that it works behind a proxy, and nothing
 // from another host.
 func TestReferences(t *testing.T) {
-	s := theSite(t)
 	for _, name := range Names() {
-		if name != Index && !bytes.Contains(s.files[Index]().plain, []byte(`="ui/`+name+`"`)) {
+		if name != Index && !bytes.Contains(site[Index]().plain, []byte(`="ui/`+name+`"`)) {
 			t.Errorf("the page does not load %s", name)
 		}
-		data := s.files[name]().plain
+		data := site[name]().plain
 		for _, url := range regexp.MustCompile(`https?://[^\s"'`+"`"+`)]+`).FindAllString(string(data), -1) {
 			if url != "http://www.w3.org/2000/svg" { // the name of a kind of elements; nobody fetches it
 				t.Errorf("%s has the URL %s", name, url)
@@ -93,27 +90,29 @@ func TestNothingInline(t *testing.T) {
 }
 
 // get asks the site for a file.
-func get(s *Site, method, name string, header http.Header, override func(http.Header)) *http.Response {
+func get(method, name string, header http.Header, override func(http.Header)) *http.Response {
 	r := httptest.NewRequest(method, "/ui/"+name, nil)
 	for key, values := range header {
 		r.Header[key] = values
 	}
 	w := httptest.NewRecorder()
-	s.Serve(w, r, name, override)
+	Serve(w, r, name, override)
 	return w.Result()
 }
 
 func unchanged(http.Header) {}
 
 func TestServe(t *testing.T) {
-	s := theSite(t)
 	for _, name := range Names() {
-		want, err := files.ReadFile(paths[name])
+		want, err := files.ReadFile(name)
+		if err != nil {
+			want, err = files.ReadFile("bundle/" + name)
+		}
 		if err != nil {
 			t.Fatal(err)
 		}
-		plain := get(s, http.MethodGet, name, nil, unchanged)
-		packed := get(s, http.MethodGet, name, http.Header{"Accept-Encoding": {"br, gzip;q=0.5"}}, unchanged)
+		plain := get(http.MethodGet, name, nil, unchanged)
+		packed := get(http.MethodGet, name, http.Header{"Accept-Encoding": {"br, gzip;q=0.5"}}, unchanged)
 		for _, resp := range []*http.Response{plain, packed} {
 			body, err := io.ReadAll(resp.Body)
 			if err != nil {
@@ -169,9 +168,8 @@ func TestPolicy(t *testing.T) {
 }
 
 func TestServeAgain(t *testing.T) {
-	s := theSite(t)
-	tag := get(s, http.MethodGet, Index, nil, unchanged).Header.Get("ETag")
-	packed := get(s, http.MethodGet, Index, http.Header{"Accept-Encoding": {"gzip"}}, unchanged).Header.Get("ETag")
+	tag := get(http.MethodGet, Index, nil, unchanged).Header.Get("ETag")
+	packed := get(http.MethodGet, Index, http.Header{"Accept-Encoding": {"gzip"}}, unchanged).Header.Get("ETag")
 	for name, tt := range map[string]struct {
 		known, accept string
 		status        int
@@ -193,7 +191,7 @@ func TestServeAgain(t *testing.T) {
 			if tt.accept != "" {
 				header.Set("Accept-Encoding", tt.accept)
 			}
-			resp := get(s, http.MethodGet, Index, header, unchanged)
+			resp := get(http.MethodGet, Index, header, unchanged)
 			body, err := io.ReadAll(resp.Body)
 			if err != nil {
 				t.Fatal(err)
@@ -213,7 +211,7 @@ func TestServeAgain(t *testing.T) {
 
 // What guards the page may be replaced, what describes the body not.
 func TestServeOverride(t *testing.T) {
-	resp := get(theSite(t), http.MethodGet, Index, nil, func(h http.Header) {
+	resp := get(http.MethodGet, Index, nil, func(h http.Header) {
 		h.Set("X-Frame-Options", "SAMEORIGIN")
 		h.Set("Content-Type", "text/plain")
 		h.Set("Content-Encoding", "br")
@@ -231,10 +229,9 @@ func TestServeOverride(t *testing.T) {
 	}
 }
 
-func TestHas(t *testing.T) {
-	s := theSite(t)
+func TestServeOnlyKnownNames(t *testing.T) {
 	for name, want := range map[string]bool{Index: true, "ui.go": false, "": false, ".": false, "../ui.go": false, "INDEX.HTML": false} {
-		if got := s.Has(name); got != want {
+		if got := Serve(httptest.NewRecorder(), httptest.NewRequest(http.MethodGet, "/", nil), name, unchanged); got != want {
 			t.Errorf("%q: %v", name, got)
 		}
 	}

@@ -7,7 +7,7 @@ import (
 // TestAnonymous: with anonymousScopes, requests without a token may read, and those with a
 // wrong one may not.
 func TestAnonymous(t *testing.T) {
-	g := newGuard(append([]token{anonymous}, someTokens...), newHostNames(nil, ""), nil, nil, served)
+	g := guarded(append([]token{anonymous}, someTokens...))
 	for _, tt := range []struct {
 		method, authorization string
 		want                  int

@@ -1,12 +1,19 @@
 package httpapi
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"crypto/subtle"
 	"net/http"
+	"net/netip"
 	"slices"
 	"strings"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+	"golang.org/x/time/rate"
 )
 
 // scope is the permission level of a token.
@@ -17,6 +24,9 @@ const (
 	scopeApprove              // also decisions on approvals
 	scopeOperate              // everything
 )
+
+// mayOnlyRead is the reason for which a token of scope read is refused.
+const mayOnlyRead = "this token may only read"
 
 // token is a bearer token. Digests are compared, so that the time does not depend on the length.
 type token struct {
@@ -33,31 +43,33 @@ func newToken(name, secret string, s scope) token {
 	return token{name: name, digest: sha256.Sum256([]byte(secret)), scope: s}
 }
 
-// guard passes requests with a valid token to next. It comes before the router, so that others
-// do not learn which paths exist. Without tokens it checks the host name only.
+// guard holds the settings in effect, by which requests are checked.
 type guard struct {
-	tokens      []token
-	open        []string      // paths that need no token, exactly as sent
-	hosts       *hostNames    // without tokens
-	failures    *failureLimit // nil: none
-	crossOrigin http.CrossOriginProtection
-	next        http.Handler
-
+	Settings
 	// streams is cancelled when the tokens change, which closes the streams opened with the old ones.
 	streams    context.Context
 	endStreams context.CancelFunc
 }
 
-func newGuard(tokens []token, hosts *hostNames, open []string, failures *failureLimit, next http.Handler) *guard {
-	g := &guard{tokens: tokens, hosts: hosts, open: open, failures: failures, next: next}
-	g.streams, g.endStreams = context.WithCancel(context.Background())
-	return g
+func newGuard(s Settings) *guard {
+	streams, endStreams := context.WithCancel(context.Background())
+	return &guard{s, streams, endStreams}
 }
 
-func (g *guard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	t, err := g.authenticate(w, r)
+// The context keys of a request's token and of guard.streams.
+type (
+	tokenContext struct{}
+	guardContext struct{}
+)
+
+// ServeHTTP answers a request if it has a valid token or needs none. The check comes before the
+// router, so that others do not learn which paths exist.
+func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	r.Body = http.MaxBytesReader(w, r.Body, maxBodyBytes)
+	g := s.guard.Load()
+	t, err := g.authenticate(w, r, s.failures)
 	// Pages of other sites can make a browser send requests that change something (CSRF).
-	if err == nil && g.crossOrigin.Check(r) != nil {
+	if err == nil && http.NewCrossOriginProtection().Check(r) != nil {
 		err = bareError(http.StatusForbidden, "cross-origin request rejected")
 	}
 	if err != nil {
@@ -68,14 +80,12 @@ func (g *guard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if t != nil {
 		ctx = context.WithValue(ctx, tokenContext{}, t)
 	}
-	g.next.ServeHTTP(w, r.WithContext(ctx))
+	s.api.ServeHTTP(w, r.WithContext(ctx))
 }
 
-// guardContext is the context key of guard.streams.
-type guardContext struct{}
-
-// authenticate returns the token of a request, or nil if the request needs none.
-func (g *guard) authenticate(w http.ResponseWriter, r *http.Request) (*token, error) {
+// authenticate returns the token of a request, or nil if the request needs none. Without tokens it
+// checks the host name only.
+func (g *guard) authenticate(w http.ResponseWriter, r *http.Request, failures *failureLimit) (*token, error) {
 	scheme, secret, _ := strings.Cut(r.Header.Get("Authorization"), " ")
 	bearer := strings.EqualFold(scheme, "Bearer")
 	reads := r.Method == http.MethodGet || r.Method == http.MethodHead
@@ -91,7 +101,7 @@ func (g *guard) authenticate(w http.ResponseWriter, r *http.Request) (*token, er
 	}
 	t := g.find(secret)
 	switch {
-	case t == nil && g.failures != nil && !g.failures.allow(clientOf(r)):
+	case t == nil && !failures.allow(clientOf(r)):
 		w.Header().Set("Retry-After", "1")
 		return nil, bareStatus(http.StatusTooManyRequests)
 	case t == nil:
@@ -115,24 +125,72 @@ func (g *guard) find(secret string) *token {
 	return found
 }
 
-// tokenContext is the context key of the token of a request.
-type tokenContext struct{}
-
-// tokenOf returns the name of a request's token, "" without one.
-func tokenOf(r *http.Request) string {
-	if t, ok := r.Context().Value(tokenContext{}).(*token); ok {
-		return t.name
-	}
-	return ""
+// tokenOf returns the token of a request. Where none is needed, it has no name and may do everything.
+func tokenOf(r *http.Request) *token {
+	t, _ := r.Context().Value(tokenContext{}).(*token)
+	return cmp.Or(t, &token{scope: scopeOperate})
 }
 
-// scopeOf returns what a request may do: everything where no token is needed.
-func scopeOf(r *http.Request) scope {
-	if t, ok := r.Context().Value(tokenContext{}).(*token); ok {
-		return t.scope
-	}
-	return scopeOperate
+// Rate limit for invalid tokens: a burst, to allow for a token rollout, then one per second.
+const (
+	failuresAtOnce = 30
+	failingClients = 4096 // how many are remembered
+)
+
+// failureLimit limits the requests with a wrong token for each client, and logs who exceeds
+// it. Several programs can share an address, so it must not block valid tokens.
+type failureLimit struct {
+	log hclog.Logger
+
+	mu      sync.Mutex
+	clients map[string]*failingClient
 }
 
-// mayOnlyRead is the reason for which a token of scope read is refused.
-const mayOnlyRead = "this token may only read"
+type failingClient struct {
+	*rate.Limiter
+	logged time.Time
+}
+
+func newFailureLimit(log hclog.Logger) *failureLimit {
+	return &failureLimit{log: log, clients: make(map[string]*failingClient)}
+}
+
+// allow counts a wrong token, and reports whether the client is below the limit. Clients of
+// a unix socket have no name and no limit.
+func (f *failureLimit) allow(client string) bool {
+	if client == "" {
+		return true
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	c := f.clients[client]
+	if c == nil {
+		if len(f.clients) >= failingClients {
+			clear(f.clients)
+		}
+		c = &failingClient{Limiter: rate.NewLimiter(1, failuresAtOnce)}
+		f.clients[client] = c
+	}
+	if c.Allow() {
+		return true
+	}
+	if time.Since(c.logged) > time.Minute {
+		c.logged = time.Now()
+		f.log.Warn("too many requests with a wrong token: rate limiting the client", "from", client)
+	}
+	return false
+}
+
+// clientOf returns the rate limit key of a request: the IPv4 address, the IPv6 /64 network, or "" for
+// a unix socket. X-Forwarded-For is ignored because clients can forge it.
+func clientOf(r *http.Request) string {
+	remote, err := netip.ParseAddrPort(r.RemoteAddr)
+	if err != nil {
+		return ""
+	}
+	addr := remote.Addr().Unmap().WithZone("")
+	if addr.Is6() {
+		return netip.PrefixFrom(addr, 64).Masked().String()
+	}
+	return addr.String()
+}

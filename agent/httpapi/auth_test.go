@@ -10,10 +10,19 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+
+	"github.com/yacron2/yacron2/agent/config"
 )
 
-// ask sends one request through a guard and returns the answer.
-func ask(g *guard, method, path string, header map[string]string) *http.Response {
+// guarded returns a server of the handler served, with tokens and paths that need none.
+func guarded(tokens []token, open ...string) *Server {
+	s := NewServer(hclog.NewNullLogger(), served)
+	_ = s.Apply(Settings{tokens: tokens, open: open, hosts: newHostNames(&config.Web{}, "")})
+	return s
+}
+
+// ask sends one request to a server and returns the response.
+func ask(g *Server, method, path string, header map[string]string) *http.Response {
 	w := httptest.NewRecorder()
 	r := httptest.NewRequest(method, path, nil)
 	for name, value := range header {
@@ -28,14 +37,14 @@ func ask(g *guard, method, path string, header map[string]string) *http.Response
 }
 
 var served = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-	w.Header().Set("Token", tokenOf(r))
+	w.Header().Set("Token", tokenOf(r).name)
 	w.WriteHeader(http.StatusNoContent)
 })
 
 var someTokens = []token{newToken("looker", "look", scopeRead), newToken("operator", "schlüssel", scopeOperate)}
 
 func TestGuardTokens(t *testing.T) {
-	g := newGuard(someTokens, nil, []string{pathHealth}, nil, served)
+	g := guarded(someTokens, pathHealth)
 	for _, tt := range []struct {
 		method, path, header string
 		want                 int
@@ -73,7 +82,7 @@ func TestGuardTokens(t *testing.T) {
 }
 
 func TestGuardWithoutTokensIsOpen(t *testing.T) {
-	if resp := ask(newGuard(nil, nil, nil, nil, served), "POST", "/", nil); resp.StatusCode != http.StatusNoContent {
+	if resp := ask(guarded(nil), "POST", "/", nil); resp.StatusCode != http.StatusNoContent {
 		t.Errorf("got %d", resp.StatusCode)
 	}
 }
@@ -102,20 +111,20 @@ func TestGuardRefusesOtherSites(t *testing.T) {
 			for k, v := range tt.header {
 				header[k] = v
 			}
-			resp := ask(newGuard(tokens, nil, nil, nil, served), tt.method, "/jobs/a/start", header)
+			resp := ask(guarded(tokens), tt.method, "/jobs/a/start", header)
 			if resp.StatusCode != tt.want {
 				t.Errorf("%s, %d tokens: got %d, want %d", tt.name, len(tokens), resp.StatusCode, tt.want)
 			}
 		}
 	}
-	if resp := ask(newGuard(someTokens, nil, nil, nil, served), "POST", "/", map[string]string{"Origin": "null"}); resp.StatusCode != 401 {
+	if resp := ask(guarded(someTokens), "POST", "/", map[string]string{"Origin": "null"}); resp.StatusCode != 401 {
 		t.Errorf("a stranger learns more than that: %d", resp.StatusCode)
 	}
 }
 
 func TestGuardSlowsGuesses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		g := newGuard(someTokens, nil, nil, newFailureLimit(hclog.NewNullLogger()), served)
+		g := guarded(someTokens)
 		const guesser, other = "192.0.2.1:1000", "192.0.2.2:1000"
 		try := func(from, header string) int {
 			return ask(g, "GET", "/jobs", map[string]string{"from": from, "Authorization": header}).StatusCode

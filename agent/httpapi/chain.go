@@ -20,17 +20,12 @@ func (h *handler) chain(w http.ResponseWriter, r *http.Request) error {
 	if !ok {
 		return errNotFound
 	}
-	answer := api.Chain{Name: c.First, DAG: c.Steps[0].Job.DAG, Firing: api.At(c.At), Rounds: []api.Instant{}, Steps: make([]api.Step, len(c.Steps))}
-	for _, round := range c.Rounds {
-		answer.Rounds = append(answer.Rounds, api.At(round))
-	}
-	for i := range c.Steps {
-		answer.Steps[i] = apiStep(&c.Steps[i])
-	}
+	answer := api.Chain{Name: c.First, DAG: c.Steps[0].Job.DAG, Firing: api.At(c.At), Steps: each(c.Steps, apiStep)}
+	answer.Rounds = append([]api.Instant{}, each(c.Rounds, api.At)...)
 	return h.json(w, answer)
 }
 
-func apiStep(s *scheduler.Step) api.Step {
+func apiStep(s scheduler.Step) api.Step {
 	out := api.Step{Name: s.Job.Name, After: s.Job.After, Approval: s.Job.Approval, State: string(s.State), Reason: s.Reason}
 	if s.Run != nil {
 		out.Node, out.StartedAt = s.Run.Node, api.At(s.Run.StartedAt)
@@ -48,10 +43,7 @@ func (h *handler) startChain(w http.ResponseWriter, r *http.Request) error {
 		answer, err := startOf("", err)
 		return h.respondOrder(w, r, answer, err)
 	}
-	orders := make([]Order, len(firsts))
-	for i, job := range firsts {
-		orders[i] = Order{Job: job.Name, Firing: at, NewRound: true}
-	}
+	orders := each(firsts, func(job *scheduler.Job) Order { return Order{Job: job.Name, Firing: at, NewRound: true} })
 	return h.startAll(w, r, orders...)
 }
 
@@ -89,6 +81,6 @@ func (h *handler) decide(w http.ResponseWriter, r *http.Request, name string, at
 		return badRequest("reason is limited to 500 characters, and by to 100")
 	}
 	_, err = h.Dispatcher.Decide(r.Context(), scheduler.Approval{Job: name, At: cmp.Or(at, request.Firing.Time), Granted: request.Decision == api.Approve,
-		By: cmp.Or(request.By, tokenOf(r)), Reason: request.Reason, Again: request.Again})
+		By: cmp.Or(request.By, tokenOf(r).name), Reason: request.Reason, Again: request.Again})
 	return h.respondEmpty(w, r, name, err)
 }

@@ -1,11 +1,18 @@
 package httpapi
 
 import (
+	"context"
+	"maps"
 	"net/http"
+	"slices"
+	"sync"
 	"time"
 
+	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/gossip"
+	"github.com/yacron2/yacron2/scheduler"
 )
 
 func (h *handler) cluster(w http.ResponseWriter, _ *http.Request) error {
@@ -78,7 +85,7 @@ func apiCluster(v *election.View, failure error) api.Cluster {
 			Clock:          apiClock(p.Skew),
 
 			CertificateExpires: api.At(p.CertificateExpires),
-			Members:            apiMembers(p.Members),
+			Members:            each(p.Members, apiMember),
 			ClusterSize:        p.DeclaredSize,
 			Distribution:       string(p.DeclaredPolicy),
 			ElectLeader:        p.DeclaredElectLeader,
@@ -87,12 +94,8 @@ func apiCluster(v *election.View, failure error) api.Cluster {
 	return c
 }
 
-func apiMembers(members []election.Member) []api.ToldMember {
-	var list []api.ToldMember
-	for _, m := range members {
-		list = append(list, api.ToldMember{NodeName: m.NodeName, InstanceID: m.InstanceID, Agreed: m.Agreed, Stopping: m.Stopping})
-	}
-	return list
+func apiMember(m election.Member) api.ToldMember {
+	return api.ToldMember{NodeName: m.NodeName, InstanceID: m.InstanceID, Agreed: m.Agreed, Stopping: m.Stopping}
 }
 
 func apiClock(s *election.Skew) *api.Clock {
@@ -102,4 +105,81 @@ func apiClock(s *election.Skew) *api.Clock {
 	return &api.Clock{
 		Ahead: s.Ahead.Round(time.Microsecond).Seconds(), Within: s.Error.Round(time.Microsecond).Seconds(), Excessive: s.Excessive,
 	}
+}
+
+// fleet serves the jobs of all nodes as last reported, without contacting peers.
+func (h *handler) fleet(w http.ResponseWriter, r *http.Request) error {
+	return h.largeJSON(w, r, func() any { return h.apiFleet() })
+}
+
+func (h *handler) apiFleet() api.Fleet {
+	nodes, ok := h.Cluster.Fleet()
+	view, cluster := h.view(), h.Current().Cluster
+	if !ok || view == nil || cluster == nil || cluster.Gossip == nil {
+		return api.Fleet{}
+	}
+	return api.Fleet{
+		Enabled:      true,
+		Backend:      view.Backend(),
+		NodeName:     view.NodeName(),
+		Distribution: string(view.Distribution()),
+		ElectLeader:  view.ElectLeader(),
+		Interval:     int(cluster.Gossip.Interval.Seconds()),
+		Nodes:        each(nodes, apiFleetNode),
+	}
+}
+
+func apiFleetNode(n gossip.FleetNode) api.FleetNode {
+	out := api.FleetNode{
+		NodeName: api.NullString(n.NodeName), Host: api.NullString(n.Host), Self: n.Self,
+		Status: string(n.Status), AsOf: api.At(n.AsOf), Truncated: n.Truncated,
+	}
+	if n.Jobs != nil {
+		out.Jobs = make(map[string]api.JobSummary, len(n.Jobs))
+	}
+	for name, j := range n.Jobs {
+		summary := api.JobSummary{Running: j.Running, Enabled: j.Enabled, ScheduledIn: j.ScheduledIn}
+		if last := j.Last; last != nil {
+			summary.Last = &api.LastSummary{
+				Outcome: api.NullString(last.Outcome), FinishedAt: api.NullString(last.FinishedAt),
+				Duration: last.Duration, ExitCode: last.ExitCode,
+			}
+		}
+		out.Jobs[name] = summary
+	}
+	return out
+}
+
+// maxCompared limits how many nodes are compared. Further nodes usually differ for the same reason.
+const maxCompared = 10
+
+// differences serves the differing jobs of each node whose job set is not the same as this node's.
+func (h *handler) differences(w http.ResponseWriter, r *http.Request) error {
+	answer := []api.Differences{}
+	if view := h.view(); view != nil {
+		for _, p := range view.Peers() {
+			if p.Status.Fresh() && p.JobSetID != "" && p.JobSetID != view.JobSetID() && len(answer) < maxCompared {
+				answer = append(answer, api.Differences{Node: p.NodeName})
+			}
+		}
+	}
+	var asked sync.WaitGroup
+	for i := range answer {
+		asked.Go(func() { answer[i] = h.compare(r.Context(), answer[i].Node) })
+	}
+	asked.Wait()
+	return h.json(w, answer)
+}
+
+// compare asks a node how its jobs differ from those of this one.
+func (h *handler) compare(ctx context.Context, node string) api.Differences {
+	d, err := h.Records.Differences(ctx, node)
+	out := api.Differences{Node: node, Missing: d.Missing, Extra: d.Extra, Error: errorText(err)}
+	jobs := h.Current().Jobs
+	for _, name := range slices.Sorted(maps.Keys(d.Changed)) {
+		if i := slices.IndexFunc(jobs, func(j *scheduler.Job) bool { return j.Name == name }); i >= 0 {
+			out.Changed = append(out.Changed, api.ChangedJob{Job: name, Keys: config.ChangedKeys(jobs[i], d.Changed[name])})
+		}
+	}
+	return out
 }

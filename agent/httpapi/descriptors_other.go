@@ -2,9 +2,7 @@
 
 package httpapi
 
-import (
-	"math"
-)
+import "math"
 
 // descriptorLimit is how many file descriptors this process may have.
 func descriptorLimit() int { return math.MaxInt32 }

@@ -52,6 +52,23 @@ func writeError(w http.ResponseWriter, r *http.Request, err error, extra []confi
 	write(w, e.status, contentType, body, extra)
 }
 
+// quoteName puts a name into single quotes, or into double quotes if it has a single one and
+// no double one.
+func quoteName(name string) string {
+	if strings.Contains(name, "'") && !strings.Contains(name, `"`) {
+		return `"` + name + `"`
+	}
+	return "'" + name + "'"
+}
+
+// errorText returns the message of err, or "" for nil.
+func errorText(err error) string {
+	if err == nil {
+		return ""
+	}
+	return err.Error()
+}
+
 // jobError converts a scheduler error to its response. Other errors are returned unchanged.
 func jobError(name string, err error) error {
 	name = quoteName(name)
@@ -82,21 +99,4 @@ func jobError(name string, err error) error {
 		return unavailable("the agent is stopping: start the job on another node")
 	}
 	return err
-}
-
-// quoteName puts a name into single quotes, or into double quotes if it has a single one and
-// no double one.
-func quoteName(name string) string {
-	if strings.Contains(name, "'") && !strings.Contains(name, `"`) {
-		return `"` + name + `"`
-	}
-	return "'" + name + "'"
-}
-
-// errorText returns the message of err, or "" for nil.
-func errorText(err error) string {
-	if err == nil {
-		return ""
-	}
-	return err.Error()
 }

@@ -75,8 +75,7 @@ const maxEventAge = time.Minute
 // OnRemoteRecords adds events for the records of other nodes, for clients with cluster scope.
 func (e *Events) OnRemoteRecords(news []history.Entry) {
 	for i := range news {
-		event, ok := remoteEvent(&news[i])
-		if ok && time.Since(event.At.Time) < maxEventAge {
+		if event, ok := remoteEvent(&news[i]); ok && time.Since(event.At.Time) < maxEventAge {
 			e.feed.Add(feed.Message{Kind: event.Kind, Job: event.Job, Remote: true, JSON: feed.JSON(&event)})
 		}
 	}

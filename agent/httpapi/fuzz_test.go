@@ -16,14 +16,14 @@ func FuzzAuthorization(f *testing.F) {
 	f.Add("bearer secret ", "/health")
 	f.Add("Bearer\tsecret", "/health/../jobs")
 	f.Add("Bearer caf\xe9", "/ready?x")
-	g := newGuard([]token{newToken("t", "secret", scopeRead)}, nil, []string{pathHealth, pathReady}, nil, served)
+	g := guarded([]token{newToken("t", "secret", scopeRead)}, pathHealth, pathReady)
 	f.Fuzz(func(t *testing.T, header, path string) {
 		u, err := url.ParseRequestURI(path)
 		if err != nil {
 			return
 		}
 		r := httptest.NewRequest(http.MethodGet, "/", nil)
-		r.URL = u
+		r.URL, r.RemoteAddr = u, "@" // a unix socket has no rate limit
 		r.Header.Set("Authorization", header)
 		w := httptest.NewRecorder()
 		g.ServeHTTP(w, r)

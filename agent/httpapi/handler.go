@@ -4,7 +4,6 @@ package httpapi
 import (
 	"cmp"
 	"context"
-	_ "embed"
 	"errors"
 	"net/http"
 
@@ -16,10 +15,8 @@ import (
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/gossip"
 	"github.com/yacron2/yacron2/internal/exposition"
-	"github.com/yacron2/yacron2/internal/version"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
-	"github.com/yacron2/yacron2/ui"
 )
 
 // Config holds the dependencies of the handler.
@@ -68,6 +65,23 @@ type Cluster interface {
 	Fleet() ([]gossip.FleetNode, bool)
 }
 
+// Records gives access to the runs and jobs of other nodes.
+type Records interface {
+	// Output returns the tail of the output of a run on any node.
+	Output(ctx context.Context, run history.Run) ([]history.Line, error)
+	// Pause pauses a job on all nodes, or resumes it there if over is true. unreached names
+	// the nodes that do not know of it yet.
+	Pause(ctx context.Context, pause history.Pause, over bool) (unreached []string, err error)
+	// Differences returns how the jobs of another node differ from those of this one.
+	Differences(ctx context.Context, node string) (config.JobDifferences, error)
+	// Order lets another node start or cancel a job.
+	Order(ctx context.Context, node string, o Order) (api.Start, error)
+	// Tail returns the next lines of a run on a node, which may be this one.
+	Tail(ctx context.Context, node string, t Tail) (TailLines, error)
+	// Search returns runs of all nodes whose output has a text, with the first such line.
+	Search(ctx context.Context, text string) []Found
+}
+
 // handler serves the API routes from the agent's components.
 type handler struct {
 	Config
@@ -76,17 +90,11 @@ type handler struct {
 	answers *largeResponses
 	list    jobList // of GET /jobs
 	all     jobList // of GET /jobs?scope=cluster
-	site    *ui.Site
 }
 
 // NewHandler returns a handler of all routes. It does not check tokens; Server does.
 func NewHandler(c Config) (http.Handler, error) {
-	site, err := ui.New()
-	if err != nil {
-		return nil, err
-	}
-	h := &handler{Config: c, answers: newLargeResponses(), site: site}
-	h.streams = make(chan struct{}, cmp.Or(c.MaxStreams, connectionLimit()/2))
+	h := &handler{Config: c, answers: newLargeResponses(), streams: make(chan struct{}, cmp.Or(c.MaxStreams, connectionLimit()/2))}
 	h.router = h.routes()
 	return h, nil
 }
@@ -165,29 +173,8 @@ func (h *handler) routes() router {
 		{method: http.MethodGet, pattern: "/config/status", handler: h.configStatus},
 		{method: http.MethodPost, pattern: "/reload", handler: h.reloadConfig},
 		{method: http.MethodGet, pattern: pathPage, handler: h.dashboard, on: h.dashboardOn},
-		{method: http.MethodGet, pattern: pathFiles + "{file}", handler: h.dashboardFile, on: h.dashboardOn},
+		{method: http.MethodGet, pattern: pathFiles + "{file}", handler: h.dashboard, on: h.dashboardOn},
 	}
-}
-
-func (h *handler) version(w http.ResponseWriter, _ *http.Request) error {
-	return h.text(w, version.Version)
-}
-
-func (h *handler) jobSetID(w http.ResponseWriter, r *http.Request) error {
-	c := h.Current()
-	if wantsJSON(r) {
-		return h.json(w, api.JobSetID{JobSetID: c.JobSetID, Jobs: len(c.Jobs)})
-	}
-	return h.text(w, c.JobSetID)
-}
-
-// openAPI describes the API. Tests compare it with the routes and with every answer.
-//
-//go:embed openapi.yaml
-var openAPI []byte
-
-func (h *handler) description(w http.ResponseWriter, _ *http.Request) error {
-	return h.send(w, http.StatusOK, "application/yaml", openAPI)
 }
 
 // jobHandler is a handlerFunc for one job.

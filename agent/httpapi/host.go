@@ -21,29 +21,18 @@ type hostNames struct {
 	any bool
 }
 
-// newHostNames accepts the names in a configuration, and those of the machine and the node.
+// newHostNames accepts the names in a configuration, and those of the machine and the node. HTTP/1.0
+// clients send none.
 func newHostNames(web *config.Web, node string) *hostNames {
-	h := &hostNames{own: map[string]bool{}}
-	add := func(name string) {
-		if name != "" {
-			h.own[plainHost(name)] = true
-		}
-	}
-	add(node)
-	if machine, err := os.Hostname(); err == nil {
-		add(machine)
-	}
-	if web == nil {
-		return h
+	h := &hostNames{own: map[string]bool{}, any: slices.Contains(web.Hosts, "*")}
+	machine, _ := os.Hostname() // "" on error
+	for _, name := range slices.Concat(web.Hosts, []string{"", "localhost", "*.localhost", node, machine}) {
+		h.own[plainHost(name)] = true
 	}
 	for _, l := range web.Listen {
 		if host, _, err := net.SplitHostPort(l.Address); err == nil {
-			add(host)
+			h.own[plainHost(host)] = true
 		}
-	}
-	for _, name := range web.Hosts {
-		h.any = h.any || name == "*"
-		add(name)
 	}
 	return h
 }
@@ -59,10 +48,7 @@ func (h *hostNames) admits(r *http.Request) bool {
 		return true // DNS rebinding affects only plain TCP
 	}
 	name := hostOf(r.Host)
-	if name == "" || name == "localhost" || strings.HasSuffix(name, ".localhost") || h.own[name] {
-		return true
-	}
-	if _, err := netip.ParseAddr(name); err == nil {
+	if _, err := netip.ParseAddr(name); err == nil || h.own[name] {
 		return true
 	}
 	for i, c := range name {

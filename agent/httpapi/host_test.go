@@ -85,7 +85,7 @@ func TestHostNames(t *testing.T) {
 	if all := newHostNames(&config.Web{Hosts: []string{"*"}}, "a"); !all.admits(asked("evil.example", loopback)) {
 		t.Error("* does not stand for every name")
 	}
-	if none := newHostNames(nil, "a"); none.admits(asked("evil.example", loopback)) || !none.admits(asked("A", loopback)) {
+	if none := newHostNames(&config.Web{}, "a"); none.admits(asked("evil.example", loopback)) || !none.admits(asked("A", loopback)) {
 		t.Error("without a configuration")
 	}
 }

@@ -22,15 +22,10 @@ const (
 func (h *handler) status(w http.ResponseWriter, r *http.Request) error {
 	list := func() []api.JobStatus {
 		now := time.Now()
-		jobs := h.Dispatcher.Jobs()
-		list := make([]api.JobStatus, len(jobs))
-		for i, j := range jobs {
-			list[i] = jobStatus(j, now)
-		}
-		return list
+		return each(h.Dispatcher.Jobs(), func(j scheduler.JobStatus) api.JobStatus { return jobStatus(j, now) })
 	}
 	if wantsJSON(r) {
-		return h.largeJSON(w, r, func() any { return list() })
+		return h.largeJSON(w, r, func() any { return append([]api.JobStatus{}, list()...) })
 	}
 	return h.large(w, r, contentTypeText, func() ([]byte, error) { return []byte(api.StatusText(list())), nil })
 }
@@ -98,13 +93,11 @@ func apiJob(j scheduler.JobStatus, now time.Time, elect bool, view *election.Vie
 	for _, p := range j.Job.Parameters {
 		out.Parameters = append(out.Parameters, api.Parameter{Name: p.Name, Default: p.Default, Description: p.Description, Pattern: p.Expression(), Values: p.Values})
 	}
-	recent := runs.recent(j.Job.Name, shownHistory)
-	if n := len(recent); n > 0 {
-		out.LastRun = new(apiRun(recent[n-1]))
-		out.History = make([]api.HistoryEntry, n)
-		for i, r := range recent {
-			out.History[i] = api.HistoryEntry{Outcome: string(r.Outcome), Duration: duration(r)}
-		}
+	if recent := runs.recent(j.Job.Name, shownHistory); len(recent) > 0 {
+		out.LastRun = new(apiRun(recent[len(recent)-1]))
+		out.History = each(recent, func(r history.Run) api.HistoryEntry {
+			return api.HistoryEntry{Outcome: string(r.Outcome), Duration: duration(r)}
+		})
 	}
 	if runs.cluster {
 		runs.addProblems(&out, !elect || j.Job.ClusterPolicy == election.EveryNode)
@@ -129,50 +122,6 @@ func commandText(c scheduler.Command) string {
 		return strings.Join(c.Argv, " ")
 	}
 	return c.Line
-}
-
-// duration returns how long a run took in seconds, nil if that is unknown.
-func duration(r history.Run) *float64 {
-	if took, ok := r.Duration(); ok {
-		return new(took.Seconds())
-	}
-	return nil
-}
-
-func apiRun(r history.Run) api.Run {
-	out := api.Run{
-		Outcome:    string(r.Outcome),
-		ExitCode:   r.ExitCode,
-		StartedAt:  api.At(r.StartedAt),
-		FinishedAt: api.At(r.FinishedAt),
-		Duration:   duration(r),
-		FailReason: api.NullString(r.FailReason),
-		ID:         r.ID,
-		Firing:     api.At(r.Firing),
-		Trigger:    r.Trigger,
-		Attempt:    r.Attempt,
-		Node:       r.Node,
-		By:         r.By,
-		Notes:      r.Notes,
-
-		RetryAt:     api.At(r.RetryAt),
-		MaxRSSBytes: r.MaxRSS,
-	}
-	if cpu := r.UserCPU + r.SystemCPU; cpu > 0 {
-		out.CPUSeconds = new(cpu.Seconds())
-	}
-	return out
-}
-
-func (h *handler) runs(w http.ResponseWriter, r *http.Request, job scheduler.JobStatus) error {
-	answer := api.Runs{Name: job.Job.Name}
-	answer.Runs, answer.Missed = h.recorded(answer.Name, clusterScope(r))
-	answer.Stats = answer.Sum()
-	return h.json(w, answer)
-}
-
-func apiMissed(m history.Missed) api.Missed {
-	return api.Missed{Firing: api.At(m.Firing), At: api.At(m.At), Code: m.Code, Reason: m.Reason, First: api.At(m.First), Count: m.Count}
 }
 
 func apiOwed(o *scheduler.OwedStatus) *api.Owed {

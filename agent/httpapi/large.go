@@ -1,10 +1,10 @@
 package httpapi
 
 import (
-	"bytes"
 	"compress/gzip"
 	"net/http"
 	"runtime"
+	"strconv"
 
 	"golang.org/x/sync/singleflight"
 
@@ -16,8 +16,8 @@ import (
 // at most half of the processors, so that clients cannot delay the jobs. Requests that arrive
 // before a build starts share its result, so that no answer is older than its request.
 //
-// With a thousand jobs and ten clients, an answer takes 0.6 ms instead of the 1.7 ms of a
-// build of its own (BenchmarkAPIClients, BenchmarkAPI).
+// The README's p99 of GET /jobs with ten clients depends on the sharing: without it, 23 ms instead
+// of 12 ms (BenchmarkAPIClients).
 type largeResponses struct {
 	slots   chan struct{}
 	waiting singleflight.Group
@@ -43,35 +43,24 @@ func (l *largeResponses) get(what string, build func() ([]byte, error)) ([]byte,
 // path, scope, content type and encoding.
 func (h *handler) large(w http.ResponseWriter, r *http.Request, contentType string, build func() ([]byte, error)) error {
 	what := r.URL.Path + " " + r.URL.Query().Get("scope") + " " + contentType
-	if contentType == contentTypeJSON {
-		w.Header().Add("Vary", "Accept-Encoding")
-		if ui.AcceptsGzip(r.Header) {
-			w.Header().Set("Content-Encoding", "gzip")
-			what, build = what+" gzip", gzipped(build)
+	compress := contentType == contentTypeJSON && ui.AcceptsGzip(r.Header)
+	data, err := h.answers.get(what+" "+strconv.FormatBool(compress), func() ([]byte, error) {
+		data, err := build()
+		if compress {
+			data = ui.Gzip(data, gzip.BestSpeed) // job entries are repetitive: this reduces them to a tenth
 		}
-	}
-	data, err := h.answers.get(what, build)
+		return data, err
+	})
 	if err != nil {
-		w.Header().Del("Content-Encoding")
 		return err
 	}
-	return h.send(w, http.StatusOK, contentType, data)
-}
-
-// gzipped compresses the result of build. Job entries are repetitive, so a low compression level reduces
-// them to a tenth.
-func gzipped(build func() ([]byte, error)) func() ([]byte, error) {
-	return func() ([]byte, error) {
-		data, err := build()
-		if err != nil {
-			return nil, err
-		}
-		var out bytes.Buffer
-		z, _ := gzip.NewWriterLevel(&out, gzip.BestSpeed) // the level is valid
-		_, _ = z.Write(data)                              // writing to a buffer cannot fail
-		_ = z.Close()
-		return out.Bytes(), nil
+	if contentType == contentTypeJSON {
+		w.Header().Add("Vary", "Accept-Encoding")
 	}
+	if compress {
+		w.Header().Set("Content-Encoding", "gzip")
+	}
+	return h.send(w, http.StatusOK, contentType, data)
 }
 
 // largeJSON is large for a JSON value.

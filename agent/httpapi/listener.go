@@ -20,22 +20,26 @@ import (
 const defaultSocketMode = 0o660
 
 // listen binds one address. mode is for unix sockets; 0 means the default.
-func listen(l config.Listener, mode os.FileMode, certs *certificates) (net.Listener, error) {
+func listen(l config.Listener, mode os.FileMode, certificate func(*tls.ClientHelloInfo) (*tls.Certificate, error)) (net.Listener, error) {
 	switch l.Scheme {
 	case "http":
 		return net.Listen(bind.TCP(l.Address))
 	case "https":
-		if _, err := certs.get(nil); err != nil {
+		if _, err := certificate(nil); err != nil {
 			return nil, err
 		}
 		network, address := bind.TCP(l.Address)
 		return tls.Listen(network, address, &tls.Config{
 			MinVersion:     tls.VersionTLS12,
-			GetCertificate: certs.get,
+			GetCertificate: certificate,
 			NextProtos:     []string{"http/1.1"},
 		})
 	case "unix":
-		return listenUnix(l.Address, mode)
+		listener, err := listenUnix(l.Address, mode)
+		if err != nil {
+			return nil, fmt.Errorf("socket %s: %w", l.Address, err)
+		}
+		return listener, nil
 	}
 	return nil, fmt.Errorf("listen address %q: the scheme must be http, https or unix", l)
 }
@@ -43,7 +47,6 @@ func listen(l config.Listener, mode os.FileMode, certs *certificates) (net.Liste
 // listenUnix binds the socket in a private folder and moves it into place once it has its mode,
 // so that no client can connect earlier. The umask would affect the whole process.
 func listenUnix(path string, mode os.FileMode) (net.Listener, error) {
-	mode = cmp.Or(mode, defaultSocketMode)
 	if err := replaceable(path); err != nil {
 		return nil, err
 	}
@@ -52,21 +55,18 @@ func listenUnix(path string, mode os.FileMode) (net.Listener, error) {
 	_ = os.Mkdir(dir, 0o755) //nolint:gosec // the mode of the socket says who can use it
 	private, err := os.MkdirTemp(dir, ".yacron2-")
 	if err != nil {
-		return nil, fmt.Errorf("socket %s: %w", path, err)
+		return nil, err
 	}
 	defer func() { _ = os.RemoveAll(private) }()
 	hidden := filepath.Join(private, "s")
 	l, err := net.ListenUnix("unix", &net.UnixAddr{Name: hidden, Net: "unix"})
 	if err != nil {
-		return nil, fmt.Errorf("socket %s: %w", path, err)
+		return nil, err
 	}
 	l.SetUnlinkOnClose(false)
-	if err := errors.Join(os.Chmod(hidden, mode), os.Rename(hidden, path)); err != nil {
-		return nil, errors.Join(fmt.Errorf("socket %s: %w", path, err), l.Close())
-	}
-	info, err := os.Lstat(path)
-	if err != nil {
-		return nil, errors.Join(fmt.Errorf("socket %s: %w", path, err), l.Close())
+	info, err := os.Lstat(hidden)
+	if err = errors.Join(err, os.Chmod(hidden, cmp.Or(mode, defaultSocketMode)), os.Rename(hidden, path)); err != nil {
+		return nil, errors.Join(err, l.Close())
 	}
 	return &unixListener{Listener: l, path: path, info: info}, nil
 }
@@ -79,13 +79,13 @@ func replaceable(path string) error {
 	case errors.Is(err, fs.ErrNotExist):
 		return nil
 	case err != nil:
-		return fmt.Errorf("socket %s: %w", path, err)
+		return err
 	case info.Mode().Type() != fs.ModeSocket:
-		return fmt.Errorf("socket %s: the path exists and is not a socket", path)
+		return errors.New("the path exists and is not a socket")
 	}
 	conn, err := net.DialTimeout("unix", path, time.Second)
 	if err == nil {
-		return errors.Join(fmt.Errorf("socket %s: another process is listening on it: %w", path, syscall.EADDRINUSE), conn.Close())
+		return errors.Join(fmt.Errorf("another process is listening on it: %w", syscall.EADDRINUSE), conn.Close())
 	}
 	return nil
 }

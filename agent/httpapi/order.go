@@ -59,13 +59,13 @@ func (o Order) Execute(ctx context.Context, d *scheduler.Dispatcher) api.Start {
 // startOf converts the result of a start. It returns an error if the start could not be attempted.
 func startOf(id string, err error) (api.Start, error) {
 	answer := api.Start{RunID: id, State: api.StartStarted}
-	not, failed := errors.AsType[*scheduler.NotStartedError](err)
+	notStarted, failed := errors.AsType[*scheduler.NotStartedError](err)
 	waiting, waits := errors.AsType[*scheduler.WaitingError](err)
 	switch {
 	case waits:
 		answer.State, answer.Reason = api.StartWaiting, waiting.Reason
 	case failed:
-		answer.State, answer.Reason = api.StartFailed, not.Reason
+		answer.State, answer.Reason = api.StartFailed, notStarted.Reason
 	case errors.Is(err, context.DeadlineExceeded):
 		answer.State, answer.Reason = api.StartWaiting, "it starts when the instances that it replaces have ended"
 	case err != nil:

@@ -28,12 +28,11 @@ const (
 
 // pause suspends a job for a time, on this node or on all.
 func (h *handler) pause(w http.ResponseWriter, r *http.Request) error {
-	name := jobName(r)
-	p, err := newPause(r, name)
-	if err != nil {
+	p, err := newPause(r, jobName(r))
+	switch {
+	case err != nil:
 		return err
-	}
-	if clusterScope(r) {
+	case clusterScope(r):
 		return h.replicatePause(w, r, p, false)
 	}
 	answer := apiPause(&p)
@@ -41,9 +40,9 @@ func (h *handler) pause(w http.ResponseWriter, r *http.Request) error {
 	if unstored, ok := errors.AsType[*scheduler.NotStoredError](err); ok {
 		answer.Warning = "the pause lasts until the agent stops, because it cannot be stored: " + unstored.Err.Error()
 	} else if err != nil {
-		return jobError(name, err)
+		return jobError(p.Job, err)
 	}
-	h.logRequest(r, name)
+	h.logRequest(r, p.Job)
 	h.Events.PauseChanged(p, false)
 	return h.json(w, answer)
 }
@@ -59,7 +58,7 @@ func newPause(r *http.Request, job string) (history.Pause, error) {
 		length = time.Duration(*request.Seconds * float64(time.Second))
 	}
 	now := time.Now().UTC().Round(0)
-	return history.Pause{Job: job, Since: now, Until: now.Add(length), Note: request.Note, By: cmp.Or(request.By, tokenOf(r))}, nil
+	return history.Pause{Job: job, Since: now, Until: now.Add(length), Note: request.Note, By: cmp.Or(request.By, tokenOf(r).name)}, nil
 }
 
 // pauseMatching pauses all jobs whose names match a pattern, on all nodes.
@@ -85,7 +84,7 @@ func (h *handler) resumeMatching(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	return h.replicatePause(w, r, history.Pause{Job: pattern, Pattern: true, Since: time.Now().UTC().Round(0), By: tokenOf(r)}, true)
+	return h.replicatePause(w, r, history.Pause{Job: pattern, Pattern: true, Since: time.Now().UTC().Round(0), By: tokenOf(r).name}, true)
 }
 
 // maxPattern is the maximum pattern length in characters. Other nodes reject longer patterns.
@@ -126,7 +125,7 @@ func (h *handler) replicatePause(w http.ResponseWriter, r *http.Request, p histo
 // resume ends the pause of a job, on this node or on all.
 func (h *handler) resume(w http.ResponseWriter, r *http.Request) error {
 	name := jobName(r)
-	end := history.Pause{Job: name, Since: time.Now().UTC().Round(0), By: tokenOf(r)}
+	end := history.Pause{Job: name, Since: time.Now().UTC().Round(0), By: tokenOf(r).name}
 	if clusterScope(r) {
 		return h.replicatePause(w, r, end, true)
 	}

@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"net/http"
+	"slices"
 	"strconv"
 	"time"
 
@@ -60,4 +61,13 @@ func setHeaders(head http.Header, extra []config.Header) {
 	for _, header := range extra {
 		head.Set(header.Name, header.Value)
 	}
+}
+
+// each converts the elements of a list for a response. It returns nil for an empty list.
+func each[T, U any](list []T, convert func(T) U) []U {
+	out := slices.Grow([]U(nil), len(list))
+	for _, element := range list {
+		out = append(out, convert(element))
+	}
+	return out
 }

@@ -49,7 +49,7 @@ func (rt router) serve(w http.ResponseWriter, r *http.Request) error {
 		if route.method == http.MethodPost && route.scope == scopeRead {
 			route.scope = scopeOperate
 		}
-		if has := scopeOf(r); route.scope > has {
+		if has := tokenOf(r).scope; route.scope > has {
 			reason := mayOnlyRead
 			if has == scopeApprove {
 				reason += " and approve"

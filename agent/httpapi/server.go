@@ -3,6 +3,7 @@ package httpapi
 import (
 	"cmp"
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"net"
@@ -39,14 +40,13 @@ const (
 type Server struct {
 	log         hclog.Logger
 	api         http.Handler
-	guard       atomic.Pointer[guard] // checks requests before api
+	guard       atomic.Pointer[guard] // has the settings in effect
 	failures    *failureLimit
 	connections *connections
+	lastPair    atomic.Pointer[tls.Certificate] // the newest valid one from the configured files
 
 	mu      sync.Mutex
-	config  Settings // in effect
 	servers map[config.Listener]*boundServer
-	certs   *certificates
 	serving bool
 	retry   *time.Timer // runs while an address could not be bound
 	wg      sync.WaitGroup
@@ -54,17 +54,18 @@ type Server struct {
 
 // boundServer is one address.
 type boundServer struct {
+	*http.Server
 	listener net.Listener
-	server   *http.Server
-	end      context.CancelFunc // of the streams
 }
 
 // NewServer returns a server of api, without addresses.
 func NewServer(log hclog.Logger, api http.Handler) *Server {
-	return &Server{
-		log: log, api: api, servers: make(map[config.Listener]*boundServer), certs: &certificates{},
+	s := &Server{
+		log: log, api: api, servers: make(map[config.Listener]*boundServer),
 		failures: newFailureLimit(log), connections: newConnections(log, connectionLimit()),
 	}
+	s.guard.Store(newGuard(Settings{}))
+	return s
 }
 
 // Apply puts settings into effect. Addresses that cannot be bound are logged, returned as an
@@ -72,33 +73,24 @@ func NewServer(log hclog.Logger, api http.Handler) *Server {
 func (s *Server) Apply(cfg Settings) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	g := newGuard(cfg.tokens, cfg.hosts, append([]string{pathHealth, pathReady}, cfg.open...), s.failures, s.api)
-	if old := s.guard.Load(); old != nil && slices.Equal(old.tokens, g.tokens) {
-		g.streams, g.endStreams = old.streams, old.endStreams
+	old := s.guard.Load()
+	if slices.Equal(old.tokens, cfg.tokens) {
+		s.guard.Store(&guard{cfg, old.streams, old.endStreams})
+	} else {
+		s.guard.Store(newGuard(cfg))
+		old.endStreams() // only now, so that clients cannot reconnect with an old token
 	}
-	if old := s.guard.Swap(g); old != nil && old.streams != g.streams {
-		old.endStreams() // after the swap, so that clients cannot reconnect with an old token
+	if cfg.certFile != old.certFile || cfg.keyFile != old.keyFile {
+		s.lastPair.Store(nil)
 	}
-	s.certs.setFiles(cfg.certFile, cfg.keyFile)
-	changedMode := cfg.socketMode != s.config.socketMode
-	s.config = cfg
-	for address, bound := range s.servers {
-		if slices.Contains(cfg.listen, address) {
-			if changedMode && address.Scheme == "unix" {
-				if err := os.Chmod(address.Address, cmp.Or(cfg.socketMode, defaultSocketMode)); err != nil {
-					s.log.Error("cannot change the socket mode", "address", address, "error", err)
-				}
+	for address := range s.servers {
+		if !slices.Contains(cfg.listen, address) {
+			s.unbind(context.Background(), address)
+		} else if address.Scheme == "unix" && cfg.socketMode != old.socketMode {
+			if err := os.Chmod(address.Address, cmp.Or(cfg.socketMode, defaultSocketMode)); err != nil {
+				s.log.Error("cannot change the socket mode", "address", address, "error", err)
 			}
-			continue
 		}
-		delete(s.servers, address)
-		_ = bound.listener.Close() // at once: the new settings may need the port
-		// In the background: the request for this reload may have come over this address.
-		s.wg.Go(func() {
-			ctx, cancel := context.WithTimeout(context.Background(), stopLimit)
-			defer cancel()
-			s.close(ctx, address, bound)
-		})
 	}
 	return s.bindMissing(s.log.Error)
 }
@@ -107,32 +99,28 @@ func (s *Server) Apply(cfg Settings) error {
 // often the process that uses it is just ending. mu is held.
 func (s *Server) bindMissing(report func(msg string, args ...any)) error {
 	var errs []error
-	for _, address := range s.config.listen {
+	cfg := s.guard.Load()
+	for _, address := range cfg.listen {
 		if s.servers[address] != nil {
 			continue
 		}
-		l, err := listen(address, s.config.socketMode, s.certs)
+		l, err := listen(address, cfg.socketMode, s.certificate)
 		if err != nil {
 			report("cannot serve the HTTP API on this address, trying again", "address", address, "error", err)
 			errs = append(errs, fmt.Errorf("web.listen: %w", err))
 			continue
 		}
-		bound := s.bind(l)
-		s.servers[address] = bound
+		s.servers[address] = &boundServer{s.newHTTPServer(), l}
 		s.log.Info("HTTP API listening", "address", address)
 		if s.serving {
-			s.serve(address, bound)
+			s.serve(address)
 		}
 	}
-	if s.retry != nil {
-		s.retry.Stop()
-		s.retry = nil
-	}
-	if len(errs) > 0 && s.serving {
+	if len(errs) > 0 && s.serving && s.retry == nil {
 		s.retry = time.AfterFunc(bindRetry, func() {
 			s.mu.Lock()
 			defer s.mu.Unlock()
-			if s.serving {
+			if s.retry = nil; s.serving {
 				_ = s.bindMissing(s.log.Debug)
 			}
 		})
@@ -140,11 +128,12 @@ func (s *Server) bindMissing(report func(msg string, args ...any)) error {
 	return errors.Join(errs...)
 }
 
-func (s *Server) bind(l net.Listener) *boundServer {
-	streams, end := context.WithCancel(context.Background())
-	base := context.WithValue(context.Background(), streamsContext{}, streams)
-	return &boundServer{listener: l, end: end, server: &http.Server{
-		BaseContext:       func(net.Listener) context.Context { return base },
+func (s *Server) newHTTPServer() *http.Server {
+	streams, endStreams := context.WithCancel(context.Background())
+	server := &http.Server{
+		BaseContext: func(net.Listener) context.Context {
+			return context.WithValue(context.Background(), streamsContext{}, streams)
+		},
 		Handler:           s,
 		ConnState:         s.connections.changed,
 		ReadHeaderTimeout: headerTimeout,
@@ -152,13 +141,30 @@ func (s *Server) bind(l net.Listener) *boundServer {
 		IdleTimeout:       idleTimeout,
 		MaxHeaderBytes:    maxHeaderBytes,
 		ErrorLog:          s.log.StandardLogger(&hclog.StandardLoggerOptions{ForceLevel: hclog.Debug}),
-	}}
+	}
+	server.RegisterOnShutdown(endStreams)
+	return server
 }
 
-// ServeHTTP answers a request if it has a token or needs none.
-func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	r.Body = http.MaxBytesReader(w, r.Body, maxBodyBytes)
-	s.guard.Load().ServeHTTP(w, r)
+// certificate reads the certificate for each TLS handshake, so that a renewal needs no reload. While
+// certificate and key do not match, as during a renewal, the old pair stays in use.
+func (s *Server) certificate(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
+	pair, err := s.guard.Load().certificate(hello)
+	if err == nil {
+		s.lastPair.Store(pair)
+	} else if pair = s.lastPair.Load(); pair == nil {
+		return nil, err
+	}
+	return pair, nil
+}
+
+// CertificateExpiry returns the expiry time of the certificate currently served; zero if there is none.
+func (s *Server) CertificateExpiry() time.Time {
+	pair, err := s.certificate(nil)
+	if err != nil || pair.Leaf == nil {
+		return time.Time{}
+	}
+	return pair.Leaf.NotAfter
 }
 
 // Start begins to answer requests.
@@ -166,46 +172,48 @@ func (s *Server) Start() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.serving = true
-	for address, bound := range s.servers {
-		s.serve(address, bound)
+	for address := range s.servers {
+		s.serve(address)
 	}
 	_ = s.bindMissing(s.log.Debug) // Apply has logged what could not be bound
 }
 
-func (s *Server) serve(address config.Listener, bound *boundServer) {
+// serve answers requests on a bound address. mu is held.
+func (s *Server) serve(address config.Listener) {
+	bound := s.servers[address]
 	s.wg.Go(func() {
-		if err := bound.server.Serve(bound.listener); !errors.Is(err, http.ErrServerClosed) && !errors.Is(err, net.ErrClosed) {
+		if err := bound.Serve(bound.listener); !errors.Is(err, http.ErrServerClosed) && !errors.Is(err, net.ErrClosed) {
 			s.log.Error("HTTP API stopped serving", "address", address, "error", err)
 		}
 	})
 }
 
-// close closes one address. Requests may finish until ctx ends.
-func (s *Server) close(ctx context.Context, address config.Listener, bound *boundServer) {
-	bound.end()
-	if err := bound.server.Shutdown(ctx); err != nil {
-		_ = bound.server.Close()
-	}
-	// Shutdown closes the listener only if Serve was called.
-	_ = bound.listener.Close()
-	s.log.Debug("HTTP API closed", "address", address)
+// unbind closes an address. Its requests may finish in the background, until ctx ends and for
+// stopLimit at most: one of them may have asked for this reload. mu is held.
+func (s *Server) unbind(ctx context.Context, address config.Listener) {
+	bound := s.servers[address]
+	delete(s.servers, address)
+	_ = bound.listener.Close() // at once: new settings may need the port
+	s.wg.Go(func() {
+		ctx, cancel := context.WithTimeout(ctx, stopLimit)
+		defer cancel()
+		if err := bound.Shutdown(ctx); err != nil {
+			_ = bound.Close()
+		}
+		s.log.Debug("HTTP API closed", "address", address)
+	})
 }
 
 // Stop closes every address and waits for its goroutines.
 func (s *Server) Stop(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, stopLimit)
-	defer cancel()
 	s.mu.Lock()
 	s.serving = false
 	if s.retry != nil {
 		s.retry.Stop()
 	}
-	var closing sync.WaitGroup
-	for address, bound := range s.servers {
-		closing.Go(func() { s.close(ctx, address, bound) })
+	for address := range s.servers {
+		s.unbind(ctx, address)
 	}
-	closing.Wait()
-	clear(s.servers)
 	s.mu.Unlock()
 	s.wg.Wait()
 	return nil

@@ -1,11 +1,16 @@
 package httpapi
 
 import (
+	"cmp"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 
 	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/internal/readfile"
+	"github.com/yacron2/yacron2/ui"
 )
 
 // Settings are the web section of a configuration, with its tokens resolved. The zero value
@@ -15,8 +20,8 @@ type Settings struct {
 	certFile, keyFile string // of https listeners
 	socketMode        os.FileMode
 	tokens            []token
-	hosts             *hostNames
-	open              []string // paths that need neither token nor host
+	hosts             *hostNames // accepted without tokens
+	open              []string   // paths that need neither token nor host, exactly as sent
 }
 
 // scopes maps configured scopes to permission levels. The default is scopeRead.
@@ -25,10 +30,8 @@ var scopes = map[config.Scope]scope{config.ScopeApprove: scopeApprove, config.Sc
 // NewSettings resolves the tokens of a web section; nil has none. If a token cannot be
 // resolved, the API must stay down: without it, the API would be open to everybody.
 func NewSettings(web *config.Web, node string) (Settings, error) {
-	out := Settings{hosts: newHostNames(web, node)}
-	if web == nil {
-		return out, nil
-	}
+	web = cmp.Or(web, &config.Web{})
+	out := Settings{listen: web.Listen, certFile: web.CertFile, keyFile: web.KeyFile, hosts: newHostNames(web, node), open: []string{pathHealth, pathReady}}
 	var errs []error
 	for _, t := range web.Tokens {
 		secret, err := t.Secret.Resolve()
@@ -44,15 +47,30 @@ func NewSettings(web *config.Web, node string) (Settings, error) {
 	if web.Metrics.Enabled && web.Metrics.Public {
 		out.open = append(out.open, pathMetrics)
 	}
-	if web.UI {
-		out.open = append(out.open, dashboardPaths()...)
+	if web.UI { // the browser has no token before the page can ask for it, and the files hold no data
+		out.open = append(out.open, pathPage)
+		for _, name := range ui.Names() {
+			out.open = append(out.open, pathFiles+name)
+		}
 	}
-	out.listen = web.Listen
-	out.certFile, out.keyFile = web.CertFile, web.KeyFile
 	if web.SocketMode != nil {
 		out.socketMode = *web.SocketMode
 	}
 	return out, errors.Join(errs...)
+}
+
+// certificate reads the certificate of the https listeners. It is a tls.Config.GetCertificate.
+func (s *Settings) certificate(*tls.ClientHelloInfo) (*tls.Certificate, error) {
+	if s.certFile == "" || s.keyFile == "" {
+		return nil, errors.New("https needs web.tls.cert and web.tls.key")
+	}
+	cert, certErr := readfile.Regular(s.certFile, readfile.MaxCredential)
+	key, keyErr := readfile.Regular(s.keyFile, readfile.MaxCredential)
+	pair, err := tls.X509KeyPair(cert, key)
+	if err := cmp.Or(certErr, keyErr, err); err != nil {
+		return nil, fmt.Errorf("web.tls: %w", err)
+	}
+	return &pair, nil
 }
 
 // CheckListen reports everything that would keep the HTTP API of web from serving: an
@@ -60,20 +78,14 @@ func NewSettings(web *config.Web, node string) (Settings, error) {
 // not resolve. It binds each address for a moment, so that those of a running agent
 // are reported as taken.
 func CheckListen(web *config.Web) []error {
-	var problems []error
 	cfg, err := NewSettings(web, "")
-	if err != nil {
-		problems = append(problems, err)
-	}
-	certs := &certificates{certFile: cfg.certFile, keyFile: cfg.keyFile}
+	problems := []error{err}
 	for _, address := range cfg.listen {
-		l, err := listen(address, cfg.socketMode, certs)
+		l, err := listen(address, cfg.socketMode, cfg.certificate)
 		if err == nil {
 			err = l.Close()
 		}
-		if err != nil {
-			problems = append(problems, err)
-		}
+		problems = append(problems, err)
 	}
-	return problems
+	return slices.DeleteFunc(problems, func(err error) bool { return err == nil })
 }

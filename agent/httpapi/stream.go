@@ -4,8 +4,20 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"errors"
+	"fmt"
 	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
 	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/yacron2/yacron2/agent/feed"
+	"github.com/yacron2/yacron2/agent/logging"
+	"github.com/yacron2/yacron2/api"
 )
 
 // How event streams are kept alive.
@@ -92,4 +104,120 @@ func (s *eventStream) flush() error {
 		return err
 	}
 	return http.NewResponseController(s.w).Flush()
+}
+
+// eventPause is the time between two writes to a client without a backlog. Events in between are sent
+// together, because a thousand clients would otherwise cost a thousand writes per event.
+const eventPause = 100 * time.Millisecond
+
+// events streams the events of this node. The parameter last adds past events, the header
+// Last-Event-ID resumes after an event, and the parameters job and kind filter.
+func (h *handler) events(w http.ResponseWriter, r *http.Request) error {
+	query := r.URL.Query()
+	job, cluster, kinds := query.Get("job"), clusterScope(r), map[string]bool{}
+	for _, list := range query["kind"] {
+		for kind := range strings.SplitSeq(list, ",") {
+			if !slices.Contains(api.EventKinds(), kind) {
+				return badRequest("unknown event kind " + quoteName(kind) + ": must be one of " + strings.Join(api.EventKinds(), ", "))
+			}
+			kinds[kind] = true
+		}
+	}
+	wants := func(m *feed.Message) bool {
+		return (cluster || !m.Remote) && (job == "" || job == m.Job) && (len(kinds) == 0 || kinds[m.Kind])
+	}
+	last, err := lastParam(query, eventsKept)
+	if err != nil {
+		return err
+	}
+	return h.stream(w, r, func(s *eventStream) error {
+		reader, known := h.Events.feed.Reader(wants, r.Header.Get("Last-Event-ID"), last)
+		return s.followFeed(reader, known, func(lost int) any {
+			return api.Event{Kind: api.EventLost, At: api.At(time.Now()), Node: h.Node(), Lost: &lost}
+		})
+	})
+}
+
+// monitor streams the agent's own log: the lines of a level and above. The parameter last adds
+// past lines, and the header Last-Event-ID resumes after a line. The log has addresses and file
+// names, so it needs a token that may operate.
+func (h *handler) monitor(w http.ResponseWriter, r *http.Request) error {
+	query := r.URL.Query()
+	level, err := logging.ParseLevel(query.Get("level"))
+	if err != nil || !slices.Contains(api.LogLevels(), level.String()) {
+		return badRequest("unknown log level " + quoteName(query.Get("level")) + ": must be one of " + strings.Join(api.LogLevels(), ", "))
+	}
+	last, err := lastParam(query, logging.LinesKept)
+	if err != nil {
+		return err
+	}
+	return h.stream(w, r, func(s *eventStream) error {
+		reader, known, release := h.Log.Follow(level, r.Header.Get("Last-Event-ID"), last)
+		defer release()
+		// Do not log why the stream ended: the line would appear in other clients' streams.
+		_ = s.followFeed(reader, known, linesMissing)
+		return nil
+	})
+}
+
+// linesMissing replaces lost lines; lost is 0 if their number is unknown.
+func linesMissing(lost int) any {
+	line := api.AgentLine{At: api.At(time.Now()), Level: hclog.Warn.String(), Component: "monitor", Message: "lines may be missing here", Lost: &lost}
+	if lost > 0 {
+		line.Message = fmt.Sprintf("%d lines are missing here: the client is too slow or was disconnected for too long", lost)
+	}
+	return line
+}
+
+// lastParam returns the parameter last, the number of past messages to send first.
+func lastParam(query url.Values, limit int) (int, error) {
+	n, err := strconv.Atoi(query.Get("last"))
+	if query.Has("last") && (err != nil || n < 0 || n > limit) {
+		return 0, badRequest(fmt.Sprintf("last must be a number from 0 to %d, not %s", limit, quoteName(query.Get("last"))))
+	}
+	return n, nil
+}
+
+// followFeed sends the messages of a feed until the stream ends. gap returns the event that replaces
+// lost messages; lost is 0 if their number is unknown. If known is false, the stream starts with one.
+//
+// The header is sent only now that the reader exists, because a client may cause events as soon as it
+// has the header.
+func (s *eventStream) followFeed(reader *feed.Reader, known bool, gap func(lost int) any) error {
+	if !known {
+		s.add("", api.EventLost, feed.JSON(gap(0)))
+	}
+	pause := time.NewTimer(0)
+	defer pause.Stop()
+	for {
+		if err := s.flush(); err != nil {
+			return err
+		}
+		for pingAt := time.Now().Add(pingInterval); s.buf.Len() == 0; {
+			select {
+			case <-pause.C:
+			case <-s.ctx.Done():
+				return s.ctx.Err()
+			}
+			wait, cancel := context.WithDeadline(s.ctx, pingAt)
+			list, lost, err := reader.Wait(wait)
+			cancel()
+			switch {
+			case errors.Is(err, context.DeadlineExceeded):
+				s.comment("ping")
+			case err != nil:
+				return err
+			case lost > 0:
+				s.add("", api.EventLost, feed.JSON(gap(lost)))
+			}
+			for _, m := range list {
+				s.add(m.ID, m.Kind, m.JSON)
+			}
+			if len(list) == feed.Batch { // more are probably waiting
+				pause.Reset(0)
+			} else {
+				pause.Reset(eventPause)
+			}
+		}
+	}
 }

@@ -13,63 +13,62 @@ import (
 // why explains the firings of a job, or the one at the instant in the parameter at: what this
 // node has decided, and their outcomes on this node or on all.
 func (h *handler) why(w http.ResponseWriter, r *http.Request, job scheduler.JobStatus) error {
-	name := job.Job.Name
 	at, err := timeParam(r, "at", time.Time{})
 	if err != nil {
 		return err
 	}
-	asked := func(first, last time.Time) bool {
-		return at.IsZero() || !at.Before(first) && !at.After(last)
+	j, runs := job.Job, h.runsOf(clusterScope(r))
+	why := api.Why{Name: j.Name, Node: h.Node(), Owed: apiOwed(job.Owed), Running: runs.runningOn(j.Name)}
+	why.Runs, why.Missed = runs.recorded(j.Name)
+	why.Decisions = each(h.Dispatcher.Decisions(j.Name), apiDecision)
+	if runs.cluster {
+		for i := range why.Decisions {
+			why.Decisions[i].Node = why.Node
+		}
 	}
-	cluster := clusterScope(r)
-	answer := api.Why{Name: name, Node: h.Node()}
 	if at.IsZero() {
-		answer.Now = h.whyNow(job)
+		why.Now = h.whyNow(job)
+		return h.json(w, why)
 	}
-	if o := job.Owed; o != nil && asked(o.First, o.Last) {
-		answer.Owed = apiOwed(o)
+
+	outside := func(first, last api.Instant) bool { return at.Before(first.Time) || at.After(last.Time) }
+	if why.Owed != nil && outside(why.Owed.First, why.Owed.Last) {
+		why.Owed = nil
 	}
-	for _, d := range h.Dispatcher.Decisions(name) {
-		if asked(d.First, d.Firing) {
-			answer.Decisions = append(answer.Decisions, apiDecision(d))
-		}
-	}
-	if cluster {
-		for i := range answer.Decisions {
-			answer.Decisions[i].Node = answer.Node
-		}
-		answer.Running = slices.DeleteFunc(h.runsOf(true).runningOn(name), func(r api.RunningRun) bool { return !asked(r.Firing.Time, r.Firing.Time) })
-	}
-	answer.Runs, answer.Missed = h.recorded(name, cluster)
-	answer.Runs = slices.DeleteFunc(answer.Runs, func(r api.Run) bool { return !asked(r.Firing.Time, r.Firing.Time) })
-	answer.Missed = slices.DeleteFunc(answer.Missed, func(m api.Missed) bool {
-		if m.Count > 0 {
-			return !asked(m.First.Time, m.Firing.Time)
-		}
-		return !asked(m.Firing.Time, m.Firing.Time)
+	why.Decisions = slices.DeleteFunc(why.Decisions, func(d api.Decision) bool { return outside(d.First, d.Firing) })
+	why.Running = slices.DeleteFunc(why.Running, func(r api.RunningRun) bool { return !r.Firing.Equal(at) })
+	why.Runs = slices.DeleteFunc(why.Runs, func(r api.Run) bool { return !r.Firing.Equal(at) })
+	why.Missed = slices.DeleteFunc(why.Missed, func(m api.Missed) bool {
+		return !m.Firing.Equal(at) && (m.Count == 0 || outside(m.First, m.Firing))
 	})
-	explainExcept(&answer, job.Job, at)
-	return h.json(w, answer)
+	// An instant on an excepted date is not a firing, so nothing is recorded for it.
+	if len(why.Decisions)+len(why.Running)+len(why.Runs)+len(why.Missed) == 0 && j.Schedule.Excludes(at, j.Location) {
+		why.Decisions = []api.Decision{apiDecision(scheduler.Decided{First: at, Firing: at, At: at, Count: 1,
+			Trigger: scheduler.TriggerSchedule, Outcome: scheduler.DecidedSkipped, Code: codeExcept, Reason: exceptReason(j, at)})}
+	}
+	return h.json(w, why)
 }
 
 // whyNow is the verdict on a firing that is due now. Other nodes can still deny the claim of
 // a Leader job.
 func (h *handler) whyNow(job scheduler.JobStatus) *api.WhyNow {
-	if reason := job.Job.DisabledReason; reason != "" {
-		return &api.WhyNow{Action: election.Skip.String(), Code: scheduler.CodeDisabled, Reason: reason + ": the job is disabled"}
+	skip := func(code, reason string) *api.WhyNow {
+		return &api.WhyNow{Action: election.Skip.String(), Code: code, Reason: reason}
 	}
-	if !job.Job.Enabled {
-		return &api.WhyNow{Action: election.Skip.String(), Code: "disabled", Reason: "the job is disabled"}
+	j, now := job.Job, time.Now()
+	switch pause, paused := h.History.Pause(j.Name); {
+	case j.DisabledReason != "":
+		return skip(scheduler.CodeDisabled, j.DisabledReason+": the job is disabled")
+	case !j.Enabled:
+		return skip("disabled", "the job is disabled")
+	case len(j.After) == 0 && j.Schedule.Excludes(now, j.Location):
+		return skip(codeExcept, exceptReason(j, now))
+	case paused && pause.Active(now):
+		return skip(scheduler.CodePaused, scheduler.PauseText(pause))
 	}
-	if j, now := job.Job, time.Now(); len(j.After) == 0 && j.Schedule.Excludes(now, j.Location) {
-		return &api.WhyNow{Action: election.Skip.String(), Code: codeExcept, Reason: exceptReason(j, now)}
-	}
-	if p, ok := h.History.Pause(job.Job.Name); ok && p.Active(time.Now()) {
-		return &api.WhyNow{Action: election.Skip.String(), Code: scheduler.CodePaused, Reason: scheduler.PauseText(p)}
-	}
-	d := job.Job.Decide(h.elects(), h.view())
+	d := j.Decide(h.elects(), h.view())
 	if d.Action == election.Run && job.Running {
-		switch job.Job.ConcurrencyPolicy {
+		switch j.ConcurrencyPolicy {
 		case scheduler.Forbid:
 			d.Action, d.Code, d.Reason = election.Skip, scheduler.CodeRunning, scheduler.RunningText
 		case scheduler.Replace:
@@ -90,13 +89,4 @@ const codeExcept = "except"
 
 func exceptReason(j *scheduler.Job, at time.Time) string {
 	return "except leaves out " + at.In(j.Location).Format(time.DateOnly)
-}
-
-// explainExcept explains an instant on an excepted date from the current configuration. Such an
-// instant is not a firing, so nothing is recorded for it.
-func explainExcept(answer *api.Why, j *scheduler.Job, at time.Time) {
-	if len(answer.Decisions)+len(answer.Running)+len(answer.Runs)+len(answer.Missed) == 0 && j.Schedule.Excludes(at, j.Location) {
-		answer.Decisions = []api.Decision{apiDecision(scheduler.Decided{First: at, Firing: at, At: at, Count: 1,
-			Trigger: scheduler.TriggerSchedule, Outcome: scheduler.DecidedSkipped, Code: codeExcept, Reason: exceptReason(j, at)})}
-	}
 }

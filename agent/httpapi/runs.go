@@ -1,0 +1,245 @@
+package httpapi
+
+import (
+	"cmp"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/run"
+)
+
+// jobRuns reads the history of this node or, with cluster scope, of all nodes.
+type jobRuns struct {
+	History
+	cluster   bool
+	reachable func(node string) bool // nil with node scope
+}
+
+// runsOf returns the runs of this node or of the cluster.
+func (h *handler) runsOf(cluster bool) jobRuns {
+	if !cluster {
+		return jobRuns{History: h.History}
+	}
+	view, reached := h.view(), map[string]bool{h.Node(): true}
+	if view != nil {
+		for _, p := range view.Peers() {
+			if p.Status.Fresh() {
+				reached[p.NodeName] = true
+			}
+		}
+	}
+	unknown := view != nil && view.Lease() != nil // the nodes of a lease do not ask each other
+	return jobRuns{History: h.History, cluster: true, reachable: func(node string) bool { return unknown || reached[node] }}
+}
+
+// recent returns the last n finished runs of a job, oldest first.
+func (c jobRuns) recent(job string, n int) []history.Run {
+	if c.cluster {
+		return c.ClusterRuns(job, n)
+	}
+	return c.RecentRuns(job, n)
+}
+
+// recorded returns the finished runs and the missed firings of a job.
+func (c jobRuns) recorded(job string) ([]api.Run, []api.Missed) {
+	if c.cluster {
+		return each(c.ClusterRuns(job, shownRuns), apiRun), each(c.ClusterMissed(job, shownMissed), apiClusterMissed)
+	}
+	return each(c.Runs(job), apiRun), each(c.Missed(job, shownMissed), apiMissed)
+}
+
+// runningOn returns the active runs of a job on all nodes; nil with node scope.
+func (c jobRuns) runningOn(job string) []api.RunningRun {
+	if !c.cluster {
+		return nil
+	}
+	return each(c.Running(job), func(r history.Run) api.RunningRun {
+		return api.RunningRun{
+			ID: r.ID, Node: r.Node, StartedAt: api.At(r.StartedAt), Trigger: r.Trigger, Attempt: r.Attempt, By: r.By, Firing: api.At(r.Firing),
+			Unreachable: !c.reachable(r.Node),
+		}
+	})
+}
+
+// addProblems adds missed firings and failures on any node to a job's entry. everywhere is true if
+// the job runs on every node.
+func (c jobRuns) addProblems(out *api.Job, everywhere bool) {
+	out.Missed = c.lastMissed(out)
+	var failed history.Run
+	for _, r := range c.ClusterRuns(out.Name, 1) {
+		failed = r
+	}
+	if everywhere {
+		newest := make(map[string]history.Run)
+		for _, r := range c.ClusterRuns(out.Name, shownRuns) {
+			newest[r.Node] = r
+		}
+		for _, node := range slices.Sorted(maps.Keys(newest)) {
+			if r := newest[node]; r.Outcome == history.Failure {
+				out.FailingOn = append(out.FailingOn, node)
+				failed = r
+			}
+		}
+	}
+	if failed.Outcome == history.Failure {
+		lines, _ := c.Output(out.Name, failed.ID) // what cannot be read is left out
+		out.LastError = lastError(lines)
+	}
+}
+
+// lastMissed returns the newest missed firing of a job, nil if the job has run since.
+func (c jobRuns) lastMissed(job *api.Job) *api.Missed {
+	for _, m := range slices.Backward(c.ClusterMissed(job.Name, shownHistory)) {
+		since := func(at api.Instant) bool { return at.After(m.Firing) }
+		switch {
+		case job.LastRun != nil && since(job.LastRun.StartedAt),
+			slices.ContainsFunc(job.RunningOn, func(r api.RunningRun) bool { return since(r.StartedAt) }):
+			return nil
+		case m.Code == scheduler.CodeRunning || m.Code == scheduler.CodeCovered || m.Code == scheduler.CodeRemoved:
+			continue // nothing is lost
+		}
+		return new(apiClusterMissed(m))
+	}
+	return nil
+}
+
+// maxError is how many characters of the last line of a failed run are shown.
+const maxError = 300
+
+// lastError returns the last line that a run has printed, if possible on the standard error output.
+func lastError(lines []history.Line) (text string) {
+	for _, line := range slices.Backward(lines) {
+		trimmed := strings.TrimSpace(line.Text)
+		if trimmed == "" {
+			continue
+		}
+		if line.Stream == run.StderrName {
+			text = trimmed
+			break
+		}
+		text = cmp.Or(text, trimmed)
+	}
+	if runes := []rune(text); len(runes) > maxError {
+		return string(runes[:maxError]) + " …"
+	}
+	return text
+}
+
+// duration returns how long a run took in seconds, nil if that is unknown.
+func duration(r history.Run) *float64 {
+	if took, ok := r.Duration(); ok {
+		return new(took.Seconds())
+	}
+	return nil
+}
+
+func apiRun(r history.Run) api.Run {
+	out := api.Run{
+		Outcome:    string(r.Outcome),
+		ExitCode:   r.ExitCode,
+		StartedAt:  api.At(r.StartedAt),
+		FinishedAt: api.At(r.FinishedAt),
+		Duration:   duration(r),
+		FailReason: api.NullString(r.FailReason),
+		ID:         r.ID,
+		Firing:     api.At(r.Firing),
+		Trigger:    r.Trigger,
+		Attempt:    r.Attempt,
+		Node:       r.Node,
+		By:         r.By,
+		Notes:      r.Notes,
+
+		RetryAt:     api.At(r.RetryAt),
+		MaxRSSBytes: r.MaxRSS,
+	}
+	if cpu := r.UserCPU + r.SystemCPU; cpu > 0 {
+		out.CPUSeconds = new(cpu.Seconds())
+	}
+	return out
+}
+
+func apiMissed(m history.Missed) api.Missed {
+	return api.Missed{Firing: api.At(m.Firing), At: api.At(m.At), Code: m.Code, Reason: m.Reason, First: api.At(m.First), Count: m.Count}
+}
+
+// apiClusterMissed is apiMissed with the node that recorded it.
+func apiClusterMissed(m history.Missed) api.Missed {
+	out := apiMissed(m)
+	out.Node = m.Node
+	return out
+}
+
+func (h *handler) runs(w http.ResponseWriter, r *http.Request, job scheduler.JobStatus) error {
+	answer := api.Runs{Name: job.Job.Name}
+	answer.Runs, answer.Missed = h.runsOf(clusterScope(r)).recorded(answer.Name)
+	answer.Stats = answer.Sum()
+	return h.json(w, answer)
+}
+
+// findRun returns the record of a run of any node.
+func (h *handler) findRun(job, id string) (history.Run, bool) {
+	running := h.History.Running(job) // first, so that a run that ends now is in one of the lists
+	for _, run := range slices.Concat(h.History.Runs(job), h.History.ClusterRuns(job, 2*shownRuns), running) {
+		if run.ID == id {
+			return run, true
+		}
+	}
+	return history.Run{}, false
+}
+
+func unknownRun(id string) error {
+	return bareError(http.StatusNotFound, "no run "+quoteName(id)+" of this job is known")
+}
+
+// output serves the last output lines of a run on any node.
+func (h *handler) output(w http.ResponseWriter, r *http.Request, job scheduler.JobStatus) error {
+	run, ok := h.findRun(job.Job.Name, r.PathValue("id"))
+	if !ok {
+		return unknownRun(r.PathValue("id"))
+	}
+	lines, err := h.Records.Output(r.Context(), run)
+	switch {
+	case err != nil:
+		return unavailable(err.Error())
+	case wantsJSON(r):
+		return h.json(w, api.RunOutput{RunID: run.ID, Node: run.Node, Lines: each(lines, apiLine)})
+	}
+	return h.text(w, strings.Join(each(lines, func(line history.Line) string { return line.Text + "\n" }), ""))
+}
+
+// Found is a line of output that matches a search.
+type Found struct {
+	Job  string       `json:"job"`
+	Run  string       `json:"run"`
+	Node string       `json:"node"`
+	Line history.Line `json:"line"`
+}
+
+// Limits of a search.
+const (
+	shortestSearch = 3 // characters
+	longestSearch  = 200
+	shownFound     = 100
+)
+
+// search looks for a text in the output of the newest runs of all jobs, on all nodes.
+func (h *handler) search(w http.ResponseWriter, r *http.Request) error {
+	text := r.URL.Query().Get("text")
+	if n := utf8.RuneCountInString(text); n < shortestSearch || n > longestSearch {
+		return badRequest("text must have 3 to 200 characters")
+	}
+	found := h.Records.Search(r.Context(), text)
+	slices.SortStableFunc(found, func(a, b Found) int { return cmp.Compare(b.Line.At, a.Line.At) })
+	answer := make([]api.FoundLine, min(len(found), shownFound))
+	for i := range answer {
+		f := &found[i]
+		answer[i] = api.FoundLine{Job: f.Job, RunID: f.Run, Node: f.Node, LogLine: apiLine(f.Line)}
+	}
+	return h.json(w, answer)
+}
