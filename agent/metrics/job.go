@@ -1,7 +1,6 @@
 package metrics
 
 import (
-	"maps"
 	"slices"
 	"time"
 
@@ -28,18 +27,6 @@ type jobCounts struct {
 }
 
 func newJobCounts(bounds int) *jobCounts { return &jobCounts{buckets: make([]uint64, bounds)} }
-
-// clone returns a copy that no later event changes.
-func (c *jobCounts) clone() jobCounts {
-	out := *c
-	out.missed, out.buckets = maps.Clone(c.missed), slices.Clone(c.buckets)
-	return out
-}
-
-// resetDurations starts the histogram again, with other bounds.
-func (c *jobCounts) resetDurations(bounds int) {
-	c.buckets, c.timed, c.duration = make([]uint64, bounds), 0, 0
-}
 
 // observe counts an event of the job.
 func (c *jobCounts) observe(e scheduler.Event, bounds []float64) {

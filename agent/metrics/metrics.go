@@ -2,7 +2,7 @@
 package metrics
 
 import (
-	"maps"
+	"cmp"
 	"slices"
 	"sync"
 	"time"
@@ -11,6 +11,7 @@ import (
 	metricsink "github.com/hashicorp/go-metrics/prometheus"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
+	"github.com/prometheus/client_golang/prometheus/promauto"
 
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/api"
@@ -53,81 +54,55 @@ type Metrics struct {
 	Sink     *metricsink.PrometheusSink // of the packages that count with go-metrics
 	started  time.Time
 
-	delay    *prometheus.HistogramVec
-	claims   *prometheus.CounterVec
-	asked    prometheus.Counter // claims
-	decided  *prometheus.CounterVec
-	reloads  *prometheus.CounterVec
-	problems prometheus.Counter // of scrapes
+	delay                    *prometheus.HistogramVec
+	claims, decided, reloads *prometheus.CounterVec
+	asked, scrapeErrors      prometheus.Counter
+	valid, validAt           prometheus.Gauge // of the configuration files
 
 	scrape sync.Mutex // held during a scrape
-	length int        // of the newest scrape, in bytes
 
-	mu          sync.Mutex // guards the fields below, and is never held over a call
-	bounds      []float64  // of the histograms of run times
-	jobs        map[string]*jobCounts
-	wasQuorate  bool // in the newest view
+	mu          sync.Mutex            // guards the fields below, and is never held over a call
+	bounds      []float64             // of the histograms of run times
+	jobs        map[string]*jobCounts // Apply replaces the map
+	wasQuorate  bool                  // in the newest view
 	wasLeading  bool
 	transitions struct{ quorum, leader float64 }
-	files       struct { // of the configuration
-		valid   bool      // when they were last read
-		validAt time.Time // when they were last valid
-	}
 }
 
 // New returns metrics with a registry of their own.
-func New(now time.Time, from Sources) (*Metrics, error) {
+func New(now time.Time, from Sources) (m *Metrics, err error) {
 	registry := prometheus.NewRegistry()
-	m := &Metrics{
-		Sources: from, registry: registry, started: now, bounds: config.DefaultBuckets(), jobs: make(map[string]*jobCounts),
-		delay: prometheus.NewHistogramVec(prometheus.HistogramOpts{
+	registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	add := promauto.With(registry)
+	// counters returns a counter for each value of a label, all of them 0.
+	counters := func(name, help, label string, values ...string) *prometheus.CounterVec {
+		vec := add.NewCounterVec(prometheus.CounterOpts{Name: name, Help: help}, []string{label})
+		for _, value := range values {
+			vec.WithLabelValues(value)
+		}
+		return vec
+	}
+	m = &Metrics{
+		Sources: from, registry: registry, started: now, bounds: config.DefaultBuckets(),
+		delay: add.NewHistogramVec(prometheus.HistogramOpts{
 			Name: "yacron2_firing_delay_seconds", Help: "Time from the scheduled instant of a firing to the start of its run.", Buckets: delayBuckets,
 		}, []string{"trigger"}),
-		claims: newCounters("yacron2_claims_total", "Claims made by this node, by verdict; late means that none arrived in time.",
-			"verdict", claimGranted, claimDenied, claimLate),
-		asked: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "yacron2_claims_asked_total", Help: "Claim attempts made by this node, including retries.",
-		}),
-		decided: newCounters("yacron2_firings_total", "Firings due on this node, by outcome.", "outcome", decidedOutcomes...),
-		reloads: newCounters("yacron2_config_reloads_total", "Configuration reloads, by result.",
-			"result", resultSuccess, resultFailure),
-		problems: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "yacron2_scrape_errors_total", Help: "Scrapes that failed to gather some metrics.",
+		claims:  counters("yacron2_claims_total", "Claims made by this node, by verdict; late means that none arrived in time.", "verdict", "granted", "denied", "late"),
+		decided: counters("yacron2_firings_total", "Firings due on this node, by outcome.", "outcome", decidedOutcomes...),
+		reloads: counters("yacron2_config_reloads_total", "Configuration reloads, by result.", "result", "success", "failure"),
+
+		asked:        add.NewCounter(prometheus.CounterOpts{Name: "yacron2_claims_asked_total", Help: "Claim attempts made by this node, including retries."}),
+		scrapeErrors: add.NewCounter(prometheus.CounterOpts{Name: "yacron2_scrape_errors_total", Help: "Scrapes that failed to gather some metrics."}),
+		valid:        add.NewGauge(prometheus.GaugeOpts{Name: "yacron2_config_last_reload_successful", Help: "Whether the last configuration load succeeded."}),
+		validAt: add.NewGauge(prometheus.GaugeOpts{
+			Name: "yacron2_config_last_reload_success_timestamp_seconds", Help: "When the configuration was last loaded successfully, in Unix time.",
 		}),
 	}
 	m.delay.WithLabelValues(string(scheduler.TriggerSchedule))
 	m.delay.WithLabelValues(string(scheduler.TriggerLate))
-	for _, c := range []prometheus.Collector{
-		m.delay, m.claims, m.asked, m.decided, m.reloads, m.problems,
-		collector{m}, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
-	} {
-		if err := registry.Register(c); err != nil {
-			return nil, err
-		}
-	}
-	var err error
 	m.Sink, err = metricsink.NewPrometheusSinkFrom(metricsink.PrometheusOpts{Registerer: registry, Name: "yacron2_go_metrics"})
 	return m, err
 }
-
-// newCounters returns a counter for each value of a label, all of them 0.
-func newCounters(name, help, label string, values ...string) *prometheus.CounterVec {
-	vec := prometheus.NewCounterVec(prometheus.CounterOpts{Name: name, Help: help}, []string{label})
-	for _, value := range values {
-		vec.WithLabelValues(value)
-	}
-	return vec
-}
-
-// The verdicts on claims, and the results of reloads.
-const (
-	claimGranted = "granted"
-	claimDenied  = "denied"
-	claimLate    = "late"
-
-	resultSuccess = "success"
-	resultFailure = "failure"
-)
 
 // decidedOutcomes are the final outcomes. Pending firings are counted once they are decided.
 var decidedOutcomes = []string{
@@ -169,88 +144,70 @@ func (m *Metrics) observeDecision(d *scheduler.Decided) {
 	if slices.Contains(decidedOutcomes, d.Outcome) {
 		m.decided.WithLabelValues(d.Outcome).Inc()
 	}
-	switch d.Code {
-	case scheduler.CodeGranted, scheduler.CodeRunningElsewhere:
-		m.claims.WithLabelValues(claimGranted).Inc()
-	case scheduler.CodeDenied:
-		m.claims.WithLabelValues(claimDenied).Inc()
-	case scheduler.CodeUnsettled:
-		if d.Outcome == scheduler.DecidedMissed {
-			m.claims.WithLabelValues(claimLate).Inc()
-		}
+	switch {
+	case d.Code == scheduler.CodeGranted, d.Code == scheduler.CodeRunningElsewhere:
+		m.claims.WithLabelValues("granted").Inc()
+	case d.Code == scheduler.CodeDenied:
+		m.claims.WithLabelValues("denied").Inc()
+	case d.Code == scheduler.CodeUnsettled && d.Outcome == scheduler.DecidedMissed:
+		m.claims.WithLabelValues("late").Inc()
 	}
 }
 
 // Loaded records an attempt to read the configuration. valid means that its files have no
 // errors. It can fail for other reasons, such as a token that cannot be resolved.
 func (m *Metrics) Loaded(at time.Time, valid bool) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.files.valid = valid
+	m.valid.Set(boolValue(valid))
 	if valid {
-		m.files.validAt = at
+		m.validAt.Set(unixSeconds(at))
 	}
 }
 
 // Reloaded records and counts an attempt to read the configuration again.
 func (m *Metrics) Reloaded(at time.Time, valid, ok bool) {
 	m.Loaded(at, valid)
-	result := resultSuccess
-	if !ok {
-		result = resultFailure
+	if ok {
+		m.reloads.WithLabelValues("success").Inc()
+	} else {
+		m.reloads.WithLabelValues("failure").Inc()
 	}
-	m.reloads.WithLabelValues(result).Inc()
 }
 
 // ViewChanged counts quorum and leadership transitions. v is nil without a cluster.
 func (m *Metrics) ViewChanged(v *election.View) {
-	quorate, leading := false, false
-	if v != nil {
-		quorate, leading = v.Quorate(), v.IsLeader() && v.Distribution() != election.Spread
-	}
+	quorate := v != nil && v.Quorate()
+	leading := v != nil && v.IsLeader() && v.Distribution() != election.Spread
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if quorate != m.wasQuorate {
-		m.wasQuorate = quorate
-		m.transitions.quorum++
-	}
-	if leading != m.wasLeading {
-		m.wasLeading = leading
-		m.transitions.leader++
-	}
+	m.transitions.quorum += boolValue(quorate != m.wasQuorate)
+	m.transitions.leader += boolValue(leading != m.wasLeading)
+	m.wasQuorate, m.wasLeading = quorate, leading
 }
 
 // Apply drops the counters of jobs that are neither configured nor running. A change of the bucket
-// bounds resets the histograms.
+// bounds resets the histograms. Calls must not overlap.
 func (m *Metrics) Apply(cfg *config.Config, running func(job string) bool) {
 	bounds := config.DefaultBuckets()
 	if cfg.Web != nil {
 		bounds = cfg.Web.Metrics.DurationBuckets
 	}
-	m.mu.Lock()
-	gone := maps.Clone(m.jobs)
-	m.mu.Unlock()
+	jobs := make(map[string]*jobCounts, len(cfg.Jobs))
 	for _, j := range cfg.Jobs {
-		delete(gone, j.Name)
+		jobs[j.Name] = cmp.Or(m.jobs[j.Name], newJobCounts(len(bounds)))
 	}
-	maps.DeleteFunc(gone, func(name string, _ *jobCounts) bool { return running(name) })
-
+	for name, counts := range m.jobs {
+		if jobs[name] == nil && running(name) {
+			jobs[name] = counts
+		}
+	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	for name := range gone {
-		delete(m.jobs, name)
-	}
-	for _, j := range cfg.Jobs {
-		if m.jobs[j.Name] == nil {
-			m.jobs[j.Name] = newJobCounts(len(m.bounds))
-		}
-	}
 	if !slices.Equal(bounds, m.bounds) {
-		m.bounds = bounds
-		for _, counts := range m.jobs {
-			counts.resetDurations(len(bounds))
+		for _, c := range jobs {
+			c.buckets, c.timed, c.duration = make([]uint64, len(bounds)), 0, 0
 		}
 	}
+	m.jobs, m.bounds = jobs, bounds
 }
 
 // Restore restores the time of each job's last success and failure from the history.

@@ -1,11 +1,9 @@
 package exposition
 
 import (
-	"bytes"
 	"fmt"
 	"math"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 
@@ -13,7 +11,6 @@ import (
 	"github.com/prometheus/common/expfmt"
 	"github.com/prometheus/common/model"
 	"google.golang.org/protobuf/proto"
-	"pgregory.net/rapid"
 )
 
 func labels(pairs ...string) []*dto.LabelPair {
@@ -24,7 +21,7 @@ func labels(pairs ...string) []*dto.LabelPair {
 	return list
 }
 
-func family(name, help string, kind dto.MetricType, metrics ...*dto.Metric) *dto.MetricFamily {
+func newFamily(name, help string, kind dto.MetricType, metrics ...*dto.Metric) *dto.MetricFamily {
 	return &dto.MetricFamily{Name: &name, Help: &help, Type: &kind, Metric: metrics}
 }
 
@@ -37,39 +34,37 @@ func counter(v float64, pairs ...string) *dto.Metric {
 }
 
 // written is families in text.
-func written(out []byte, f Format, families ...*dto.MetricFamily) (string, error) {
-	w := NewWriter(out, f)
+func written(f Format, families ...*dto.MetricFamily) (string, error) {
+	p := Page{}
 	for _, family := range families {
-		if err := w.Family(family); err != nil {
+		if err := p.Add(family); err != nil {
 			return "", err
 		}
 	}
-	return string(w.End()), nil
+	return string(p.Bytes(f)), nil
 }
 
 func sampleFamilies() []*dto.MetricFamily {
 	return []*dto.MetricFamily{
-		family("a_empty", "Nothing.", dto.MetricType_GAUGE),
-		family("a_info", "What it is.", dto.MetricType_GAUGE, gauge(1, "version", "1.0")),
-		family("b_gauge", "Back\\slash, \"quotes\"\nand a line.", dto.MetricType_GAUGE,
+		newFamily("a_empty", "Nothing.", dto.MetricType_GAUGE),
+		newFamily("a_info", "What it is.", dto.MetricType_GAUGE, gauge(1, "version", "1.0")),
+		newFamily("b_gauge", "Back\\slash, \"quotes\"\nand a line.", dto.MetricType_GAUGE,
 			gauge(0), gauge(-15, "code", "x"), gauge(0.1), gauge(1764460800), gauge(1764460800.25), gauge(9007199254740991), gauge(9007199254740992),
 			gauge(math.Inf(1)), gauge(math.Inf(-1)), gauge(1e-9)),
-		family("c_runs_total", "Runs.", dto.MetricType_COUNTER, counter(3, "job", "a\\b\"c\nd é", "status", "success")),
-		family("d_seconds", "Durations.", dto.MetricType_HISTOGRAM, &dto.Metric{Label: labels("job", "x"), Histogram: &dto.Histogram{
+		newFamily("c_runs_total", "Runs.", dto.MetricType_COUNTER, counter(3, "job", "a\\b\"c\nd é", "status", "success")),
+		newFamily("d_seconds", "Durations.", dto.MetricType_HISTOGRAM, &dto.Metric{Label: labels("job", "x"), Histogram: &dto.Histogram{
 			SampleCount: proto.Uint64(4), SampleSum: proto.Float64(3601.5),
 			Bucket: []*dto.Bucket{
 				{UpperBound: proto.Float64(0.1), CumulativeCount: proto.Uint64(1)}, {UpperBound: proto.Float64(1), CumulativeCount: proto.Uint64(2)},
 				{UpperBound: proto.Float64(3600), CumulativeCount: proto.Uint64(3)}, {UpperBound: proto.Float64(1000000), CumulativeCount: proto.Uint64(3)},
 			},
 		}}),
-		family("e_summary", "Times.", dto.MetricType_SUMMARY, &dto.Metric{Summary: &dto.Summary{
+		newFamily("e_summary", "Times.", dto.MetricType_SUMMARY, &dto.Metric{Summary: &dto.Summary{
 			SampleCount: proto.Uint64(2), SampleSum: proto.Float64(7),
 			Quantile: []*dto.Quantile{{Quantile: proto.Float64(0.5), Value: proto.Float64(3)}},
 		}}),
-		family("f_untyped", "", dto.MetricType_UNTYPED, &dto.Metric{Untyped: &dto.Untyped{Value: proto.Float64(2)}}),
-		family("g_not_info", "Not always one.", dto.MetricType_GAUGE, gauge(2)),
-		family("h_odd_info", "Not always one.", dto.MetricType_GAUGE, gauge(2)),
-		family("i_count", "A counter with another name.", dto.MetricType_COUNTER, counter(5)),
+		newFamily("g_not_info", "Not always one.", dto.MetricType_GAUGE, gauge(2)),
+		newFamily("h_odd_info", "Not always one.", dto.MetricType_GAUGE, gauge(2)),
 	}
 }
 
@@ -105,28 +100,23 @@ d_seconds_count{job="x"} 4
 e_summary{quantile="0.5"} 3
 e_summary_sum 7
 e_summary_count 2
-# TYPE f_untyped untyped
-f_untyped 2
 # HELP g_not_info Not always one.
 # TYPE g_not_info gauge
 g_not_info 2
 # HELP h_odd_info Not always one.
 # TYPE h_odd_info gauge
 h_odd_info 2
-# HELP i_count A counter with another name.
-# TYPE i_count counter
-i_count 5
 `
 
 func TestText(t *testing.T) {
-	got, err := written([]byte("before\n"), Text, sampleFamilies()...)
-	if err != nil || got != "before\n"+wantText {
+	got, err := written(Text, sampleFamilies()...)
+	if err != nil || got != wantText {
 		t.Errorf("%v, got\n%s", err, got)
 	}
 }
 
 func TestOpenMetrics(t *testing.T) {
-	got, err := written(nil, OpenMetrics, sampleFamilies()...)
+	got, err := written(OpenMetrics, sampleFamilies()...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -134,7 +124,6 @@ func TestOpenMetrics(t *testing.T) {
 		"# HELP a_info", "# HELP a", "# TYPE a_info gauge", "# TYPE a info",
 		`"quotes"`, `\"quotes\"`,
 		"# HELP c_runs_total", "# HELP c_runs", "# TYPE c_runs_total", "# TYPE c_runs",
-		"untyped\nf", "unknown\nf", "i_count 5", "i_count_total 5",
 	).Replace(wantText) + "# EOF\n"
 	if got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
@@ -143,93 +132,19 @@ func TestOpenMetrics(t *testing.T) {
 
 // A family that cannot be written leaves the others alone.
 func TestWhatHasNoText(t *testing.T) {
-	w := NewWriter(nil, OpenMetrics)
-	if err := w.Family(family("x", "", dto.MetricType_GAUGE_HISTOGRAM, gauge(1))); err == nil {
+	p := Page{}
+	if err := p.Add(newFamily("x", "", dto.MetricType_GAUGE_HISTOGRAM, gauge(1))); err == nil {
 		t.Error("a gauge histogram was written")
 	}
-	if err := w.Family(family("y", "", dto.MetricType_GAUGE, gauge(1))); err != nil {
+	if err := p.Add(newFamily("y", "", dto.MetricType_GAUGE, gauge(1))); err != nil {
 		t.Error(err)
 	}
-	if got := string(w.End()); got != "# TYPE y gauge\ny 1\n# EOF\n" {
+	if got := string(p.Bytes(OpenMetrics)); got != "# TYPE y gauge\ny 1\n# EOF\n" {
 		t.Errorf("got %q", got)
 	}
-	if got, err := written(nil, OpenMetrics); err != nil || got != "# EOF\n" {
+	if got, err := written(OpenMetrics); err != nil || got != "# EOF\n" {
 		t.Errorf("nothing is %q, %v", got, err)
 	}
-}
-
-// Writing single samples gives the same text as writing whole families.
-func TestSamplesAreThoseOfFamilies(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		format := rapid.SampledFrom([]Format{Text, OpenMetrics}).Draw(t, "format")
-		value := rapid.OneOf(rapid.Float64(), rapid.Just(1.0), rapid.Just(float64(exact)))
-		count := rapid.OneOf(rapid.Uint64Max(9), rapid.Uint64())
-		bounds := slices.Compact(slices.Sorted(slices.Values(rapid.SliceOfN(rapid.Float64Range(0.001, 1e6), 0, 4).Draw(t, "bounds"))))
-		w := NewWriter(nil, format)
-		var all []*dto.MetricFamily
-		for i := range rapid.IntRange(0, 4).Draw(t, "families") {
-			name, help := fmt.Sprint("f", i), rapid.String().Draw(t, "help")
-			kind := rapid.SampledFrom([]Kind{Counter, Gauge, Info, Histogram}).Draw(t, "kind")
-			f := family(name, help, map[Kind]dto.MetricType{
-				Counter: dto.MetricType_COUNTER, Gauge: dto.MetricType_GAUGE, Info: dto.MetricType_GAUGE, Histogram: dto.MetricType_HISTOGRAM,
-			}[kind])
-			switch kind {
-			case Counter:
-				*f.Name += "_total"
-			case Info:
-				*f.Name += "_info"
-			}
-			w.Begin(f.GetName(), help, kind)
-			for range rapid.IntRange(0, 3).Draw(t, "samples") {
-				m := &dto.Metric{}
-				var encoded []Labels
-				for k := range rapid.IntRange(0, 3).Draw(t, "labels") {
-					label := rapid.String().Draw(t, "label")
-					m.Label = append(m.Label, labels(fmt.Sprint("l", k), label)...)
-					encoded = append(encoded, AppendLabel(nil, fmt.Sprint("l", k), label))
-				}
-				switch kind {
-				case Counter:
-					n := count.Draw(t, "n")
-					m.Counter = &dto.Counter{Value: proto.Float64(float64(n))}
-					w.Value(float64(n), encoded...)
-				case Gauge:
-					v := value.Draw(t, "v")
-					m.Gauge = &dto.Gauge{Value: &v}
-					w.Value(v, encoded...)
-				case Info:
-					m.Gauge = &dto.Gauge{Value: proto.Float64(1)}
-					w.Value(1, encoded...)
-				case Histogram:
-					h := &dto.Histogram{SampleCount: proto.Uint64(count.Draw(t, "n")), SampleSum: proto.Float64(value.Draw(t, "sum"))}
-					upTo := make([]uint64, len(bounds))
-					for k := range bounds {
-						upTo[k] = count.Draw(t, "n")
-						h.Bucket = append(h.Bucket, &dto.Bucket{UpperBound: &bounds[k], CumulativeCount: &upTo[k]})
-					}
-					m.Histogram = h
-					w.Buckets(Bounds(bounds), upTo, h.GetSampleSum(), h.GetSampleCount(), Labels(bytes.Join(plain(encoded), []byte(","))))
-				}
-				f.Metric = append(f.Metric, m)
-			}
-			all = append(all, f)
-		}
-		want, err := written(nil, format, all...)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if got := string(w.End()); got != want {
-			t.Fatalf("got\n%s\nwant\n%s", got, want)
-		}
-	})
-}
-
-func plain(labels []Labels) [][]byte {
-	all := make([][]byte, len(labels))
-	for i, l := range labels {
-		all[i] = l
-	}
-	return all
 }
 
 func TestNegotiate(t *testing.T) {
@@ -259,14 +174,14 @@ func FuzzText(f *testing.F) {
 	blanks := regexp.MustCompile(`^[ \t]+`)
 	f.Fuzz(func(t *testing.T, label, help string, v float64, n uint64) {
 		label, help = strings.ToValidUTF8(label, "?"), strings.ToValidUTF8(help, "?")
-		n %= exact
+		n %= 1 << 53 // a float64 holds it exactly
 		in := []*dto.MetricFamily{
-			family("a", help, dto.MetricType_GAUGE, gauge(v, "l", label)),
-			family("b", help, dto.MetricType_HISTOGRAM, &dto.Metric{Label: labels("l", label), Histogram: &dto.Histogram{
+			newFamily("a", help, dto.MetricType_GAUGE, gauge(v, "l", label)),
+			newFamily("b", help, dto.MetricType_HISTOGRAM, &dto.Metric{Label: labels("l", label), Histogram: &dto.Histogram{
 				SampleCount: &n, SampleSum: &v, Bucket: []*dto.Bucket{{UpperBound: proto.Float64(0.5), CumulativeCount: &n}},
 			}}),
 		}
-		text, err := written(nil, Text, in...)
+		text, err := written(Text, in...)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -292,30 +207,28 @@ func FuzzText(f *testing.F) {
 
 // BenchmarkWriter writes two samples for each of 10,000 jobs.
 func BenchmarkWriter(b *testing.B) {
-	success, failure := AppendLabel(nil, "status", "success"), AppendLabel(nil, "status", "failure")
-	var jobs []Labels
+	var jobs []string
 	for i := range 10_000 {
-		jobs = append(jobs, AppendLabel(nil, "job_name", fmt.Sprint("some-job-with-a-name-", i)))
+		jobs = append(jobs, fmt.Sprint("some-job-with-a-name-", i))
 	}
 	var out []byte
 	b.ReportAllocs()
 	for b.Loop() {
-		w := NewWriter(out[:0], Text)
-		w.Begin("yacron2_job_runs_total", "Runs.", Counter)
+		p := Page{}
 		for i, job := range jobs {
-			w.Value(float64(i), job, success)
-			w.Value(0, job, failure)
+			p.Counter("yacron2_job_runs_total", "Runs.", float64(i), "job_name", job, "status", "success")
+			p.Counter("yacron2_job_runs_total", "Runs.", 0, "job_name", job, "status", "failure")
 		}
-		out = w.End()
+		out = p.Bytes(Text)
 	}
 	b.SetBytes(int64(len(out)))
 }
 
 // Names that differ only in a suffix must not give one family twice in OpenMetrics.
 func TestOpenMetricsNamesFamiliesOnce(t *testing.T) {
-	got, err := written(nil, OpenMetrics,
-		family("bytes", "", dto.MetricType_GAUGE, gauge(1)), family("bytes_info", "", dto.MetricType_GAUGE, gauge(1)),
-		family("bytes_total", "", dto.MetricType_COUNTER, counter(2)), family("runs_total", "", dto.MetricType_COUNTER, counter(3)))
+	got, err := written(OpenMetrics,
+		newFamily("bytes", "", dto.MetricType_GAUGE, gauge(1)), newFamily("bytes_info", "", dto.MetricType_GAUGE, gauge(1)),
+		newFamily("bytes_total", "", dto.MetricType_COUNTER, counter(2)), newFamily("runs_total", "", dto.MetricType_COUNTER, counter(3)))
 	want := `# TYPE bytes gauge
 bytes 1
 # TYPE bytes_info gauge
@@ -328,5 +241,31 @@ runs_total 3
 `
 	if err != nil || got != want {
 		t.Errorf("%v\n%s", err, got)
+	}
+}
+
+// Samples of several families can alternate, and a name from a peer need not be UTF-8.
+func TestSamplesAreGrouped(t *testing.T) {
+	p := Page{}
+	for _, node := range []string{"a", "b\xff"} {
+		p.Gauge("y", "", 1, "node", node)
+		p.Counter("x_total", "", 2, "node", node)
+	}
+	want := "# TYPE x_total counter\nx_total{node=\"a\"} 2\nx_total{node=\"b\uFFFD\"} 2\n# TYPE y gauge\ny{node=\"a\"} 1\ny{node=\"b\uFFFD\"} 1\n"
+	if got := string(p.Bytes(Text)); got != want {
+		t.Errorf("got\n%s\nwant\n%s", got, want)
+	}
+}
+
+// This package is needed only while the library writes other labels than the released ones.
+func TestLibraryWritesOtherLabels(t *testing.T) {
+	var library strings.Builder
+	for _, f := range sampleFamilies()[1:] {
+		if _, err := expfmt.MetricFamilyToText(&library, f); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if strings.Contains(library.String(), `le="1.0"`) {
+		t.Errorf("expfmt may be able to replace this package now:\n%s", &library)
 	}
 }
