@@ -176,3 +176,33 @@ func (c *Client) Cluster(ctx context.Context) (Cluster, error) {
 func (c *Client) Fleet(ctx context.Context) (Fleet, error) {
 	return get[Fleet](ctx, c, "/fleet")
 }
+
+// ScopeCluster is the value of the scope parameter in requests that cover all nodes. The response
+// repeats it in the header HeaderScope.
+const (
+	ScopeCluster = "cluster"
+	HeaderScope  = "Yacron2-Scope"
+)
+
+// ErrNodeOnly means that the agent's version does not support cluster scope.
+var ErrNodeOnly = errors.New("the agent is too old to answer for all nodes of the cluster")
+
+// AllNodes returns a client whose Jobs, Job, Runs, Why, Logs and Events cover all nodes of the cluster
+// and not only that of the agent asked. Without a cluster there is no difference. They return
+// ErrNodeOnly if the agent is too old.
+func (c *Client) AllNodes() *Client {
+	all := *c
+	all.allNodes = true
+	return &all
+}
+
+// scoped adds the parameter scope to a path if the client asks about all nodes.
+func (c *Client) scoped(path string) string {
+	switch {
+	case !c.allNodes:
+		return path
+	case strings.Contains(path, "?"):
+		return path + "&scope=" + ScopeCluster
+	}
+	return path + "?scope=" + ScopeCluster
+}

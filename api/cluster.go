@@ -136,13 +136,6 @@ func (c Cluster) MarshalJSON() ([]byte, error) {
 	return encode(wire(c))
 }
 
-func orEmpty[T any](list []T) []T {
-	if list == nil {
-		return []T{}
-	}
-	return list
-}
-
 // Lease is what a lease backend knows of its store.
 type Lease struct {
 	Identity string

@@ -1,5 +1,7 @@
 package api
 
+import "strconv"
+
 // Job is one entry of GET /jobs.
 type Job struct {
 	Name    string `json:"name"`
@@ -234,4 +236,33 @@ func (s *Stats) rate() {
 type JobSetID struct {
 	JobSetID string `json:"job_set_id"` // v1: and 64 hex digits
 	Jobs     int    `json:"jobs"`       // number of configured jobs
+}
+
+// RunningRun is a run in progress.
+type RunningRun struct {
+	ID        string  `json:"run_id"`
+	Node      string  `json:"node"`
+	StartedAt Instant `json:"started_at"`
+	Trigger   string  `json:"trigger"`         // as in Run
+	Attempt   int     `json:"attempt"`         // from 1
+	By        string  `json:"by,omitempty"`    // as in Run
+	Firing    Instant `json:"firing,omitzero"` // scheduled instant; absent if there is none
+	// Unreachable is set if the node cannot be reached. The run may have ended.
+	Unreachable bool `json:"unreachable,omitempty"`
+}
+
+// signalNames are those of signals that end processes, with the numbers that they have on
+// Linux (and, apart from SIGBUS, SIGUSR1 and SIGUSR2, elsewhere).
+var signalNames = map[int]string{
+	1: "SIGHUP", 2: "SIGINT", 3: "SIGQUIT", 4: "SIGILL", 5: "SIGTRAP", 6: "SIGABRT", 7: "SIGBUS", 8: "SIGFPE",
+	9: "SIGKILL", 10: "SIGUSR1", 11: "SIGSEGV", 12: "SIGUSR2", 13: "SIGPIPE", 14: "SIGALRM", 15: "SIGTERM",
+	24: "SIGXCPU", 25: "SIGXFSZ", 31: "SIGSYS",
+}
+
+// ExitText formats an exit code: the name of the signal that ended the process, or else the number.
+func ExitText(code int) string {
+	if name := signalNames[-code]; name != "" {
+		return name
+	}
+	return strconv.Itoa(code)
 }

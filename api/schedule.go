@@ -3,7 +3,46 @@ package api
 import (
 	"context"
 	"net/url"
+	"strconv"
+	"time"
 )
+
+// Next is the response to GET /jobs/{name}/next: the upcoming firings according to the schedule,
+// ignoring cluster state and pauses.
+type Next struct {
+	Name     string     `json:"name"`
+	Enabled  bool       `json:"enabled"`
+	Schedule string     `json:"schedule"`
+	Timezone NullString `json:"timezone"`
+	Firings  []Firing   `json:"firings"`
+	// ConcurrencyPolicy applies to a firing while the job is running: Allow, Forbid or Replace; ""
+	// from an older agent.
+	ConcurrencyPolicy string `json:"concurrencyPolicy"`
+	// Owed holds past firings that are still to run, as in Job.
+	Owed *Owed `json:"owed,omitempty"`
+	// DayMatch says how the two day fields of the schedule combine: and, or; "" from an
+	// older agent.
+	DayMatch string `json:"dayMatch"`
+}
+
+// Firing is one coming firing.
+type Firing struct {
+	At    Instant    `json:"at"`
+	Local string     `json:"local"` // RFC 3339 in the job's zone
+	Note  NullString `json:"note"`  // effect of daylight saving time
+}
+
+// MarshalJSON implements json.Marshaler. Lists are never null.
+func (n Next) MarshalJSON() ([]byte, error) {
+	n.Firings = orEmpty(n.Firings)
+	type wire Next // without methods
+	return encode(wire(n))
+}
+
+// Next returns the next n firings of a job after an instant; the zero instant is now.
+func (c *Client) Next(ctx context.Context, job string, n int, after time.Time) (Next, error) {
+	return get[Next](ctx, c, jobPath(job, "next", "n", strconv.Itoa(n), "from", timeParam(after)))
+}
 
 // SchedulePreview is the response to GET /schedule/next: when a given schedule would fire.
 type SchedulePreview struct {
@@ -35,4 +74,34 @@ type ScheduleError struct {
 // minute to year; timezone, utc, dayMatch), the number of firings n, and the start time from.
 func (c *Client) SchedulePreview(ctx context.Context, query url.Values) (SchedulePreview, error) {
 	return get[SchedulePreview](ctx, c, "/schedule/next?"+query.Encode())
+}
+
+// Calendar is the JSON response to GET /calendar.ics: the firings of the coming days, computed from the
+// schedules only.
+type Calendar struct {
+	From    Instant          `json:"from"`
+	To      Instant          `json:"to"`
+	Firings []CalendarFiring `json:"firings"` // by time
+	// Frequent names the jobs that are left out, because they fire more than 24 times a day.
+	Frequent []string `json:"frequent"`
+	// Truncated is set if firings were omitted to limit the size of the response.
+	Truncated bool `json:"truncated,omitempty"`
+}
+
+// CalendarFiring is one firing of a Calendar.
+type CalendarFiring struct {
+	Job string  `json:"job"`
+	At  Instant `json:"at"`
+}
+
+// MarshalJSON implements json.Marshaler. Lists are never null.
+func (c Calendar) MarshalJSON() ([]byte, error) {
+	c.Firings, c.Frequent = orEmpty(c.Firings), orEmpty(c.Frequent)
+	type wire Calendar // without methods
+	return encode(wire(c))
+}
+
+// Calendar returns what is due in the next seven days.
+func (c *Client) Calendar(ctx context.Context) (Calendar, error) {
+	return get[Calendar](ctx, c, "/calendar.ics")
 }

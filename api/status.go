@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"strconv"
+	"strings"
 	"time"
 )
 
@@ -35,60 +36,47 @@ type JobStatus struct {
 }
 
 // String returns the line of the text form: the job's name and state.
-func (s JobStatus) String() string { return string(s.appendText(nil)) }
-
-// appendText appends what String returns. It saves GET /status several allocations per job.
-func (s *JobStatus) appendText(out []byte) []byte {
-	out = append(append(out, s.Job...), ": "...)
+func (s JobStatus) String() string {
+	state := s.Status
 	switch {
 	case s.Status == StatusRunning:
-		out = append(out, "running (pid: "...)
+		pids := make([]string, len(s.PIDs))
 		for i, pid := range s.PIDs {
-			if i > 0 {
-				out = append(out, ", "...)
-			}
-			out = strconv.AppendInt(out, int64(pid), 10)
+			pids[i] = strconv.Itoa(pid)
 		}
-		out = append(out, ')')
+		state += " (pid: " + strings.Join(pids, ", ") + ")"
 	case s.Status != StatusScheduled:
-		out = append(out, s.Status...)
 	case s.Reboot:
-		out = append(out, "scheduled ("+rebootText+")"...)
+		state += " (" + rebootText + ")"
 	case s.ScheduledIn == nil:
-		out = append(out, "scheduled (never fires)"...)
+		state += " (never fires)"
 	default:
-		out = append(appendIn(append(out, "scheduled ("...), *s.ScheduledIn), ')')
+		state += " (" + In(*s.ScheduledIn) + ")"
 	}
-	switch {
-	case s.Paused == nil:
-		return out
-	case s.Paused.Until.IsZero():
-		return append(out, ", paused until it is resumed"...)
+	if s.Paused != nil && s.Paused.Until.IsZero() {
+		state += ", paused until it is resumed"
+	} else if s.Paused != nil {
+		state += ", paused until " + s.Paused.Until.UTC().Format(time.RFC3339)
 	}
-	return s.Paused.Until.UTC().AppendFormat(append(out, ", paused until "...), time.RFC3339)
+	return s.Job + ": " + state
 }
 
 // In formats seconds as a relative time: "in 14 seconds". It truncates, and treats negative values as
 // zero.
-func In(seconds float64) string { return string(appendIn(nil, seconds)) }
-
-func appendIn(out []byte, seconds float64) []byte {
-	seconds = max(seconds, 0)
-	value, unit := seconds, " second"
+func In(seconds float64) string {
+	value, unit := max(seconds, 0), "second"
 	switch {
 	case seconds >= 48*3600:
-		value, unit = seconds/86400, " day"
+		value, unit = seconds/86400, "day"
 	case seconds >= 120*60:
-		value, unit = seconds/3600, " hour"
+		value, unit = seconds/3600, "hour"
 	case seconds >= 120:
-		value, unit = seconds/60, " minute"
+		value, unit = seconds/60, "minute"
 	}
-	out = strconv.AppendInt(append(out, "in "...), int64(value), 10)
-	out = append(out, unit...)
 	if value >= 2 {
-		out = append(out, 's')
+		unit += "s"
 	}
-	return out
+	return fmt.Sprintf("in %d %s", int64(value), unit)
 }
 
 // jobStatusWire is JobStatus as its JSON keys, each present in some states only.
@@ -141,12 +129,9 @@ func (s *JobStatus) UnmarshalJSON(data []byte) error {
 // StatusText returns the text form of GET /status: one line per job, without a final
 // newline.
 func StatusText(jobs []JobStatus) string {
-	var out []byte
-	for i := range jobs {
-		if i > 0 {
-			out = append(out, '\n')
-		}
-		out = jobs[i].appendText(out)
+	lines := make([]string, len(jobs))
+	for i, job := range jobs {
+		lines[i] = job.String()
 	}
-	return string(out)
+	return strings.Join(lines, "\n")
 }

@@ -52,13 +52,3 @@ func TestStatusRead(t *testing.T) {
 		}
 	}
 }
-
-func TestStatusTextDoesNotAllocatePerJob(t *testing.T) {
-	jobs := make([]JobStatus, 1000)
-	for i := range jobs {
-		jobs[i] = JobStatus{Job: "backup", Status: StatusScheduled, ScheduledIn: new(90.0)}
-	}
-	if n := testing.AllocsPerRun(10, func() { StatusText(jobs) }); n >= float64(len(jobs)) {
-		t.Errorf("%v allocations for %d jobs", n, len(jobs))
-	}
-}

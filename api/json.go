@@ -4,8 +4,59 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"time"
+	"unicode/utf16"
+	"unicode/utf8"
 )
+
+// Marshal returns v as JSON in plain ASCII: other characters are written as \uXXXX,
+// as surrogate pairs beyond the basic plane, so that no reader can take the text for
+// another encoding.
+func Marshal(v any) ([]byte, error) {
+	data, err := encode(v)
+	if err != nil {
+		return nil, err
+	}
+	return ascii(data), nil
+}
+
+// encode is json.Marshal without HTML escaping.
+func encode(v any) ([]byte, error) {
+	var buf bytes.Buffer
+	enc := json.NewEncoder(&buf)
+	enc.SetEscapeHTML(false)
+	if err := enc.Encode(v); err != nil {
+		return nil, err
+	}
+	return bytes.TrimSuffix(buf.Bytes(), []byte("\n")), nil
+}
+
+// ascii escapes the non-ASCII characters of a JSON text. They occur inside strings
+// only, and the encoder has made them valid UTF-8.
+func ascii(data []byte) []byte {
+	if !slices.ContainsFunc(data, func(c byte) bool { return c >= utf8.RuneSelf }) {
+		return data
+	}
+	out := make([]byte, 0, len(data))
+	for _, r := range string(data) {
+		if r < utf8.RuneSelf {
+			out = utf8.AppendRune(out, r)
+			continue
+		}
+		for _, unit := range utf16.AppendRune(nil, r) {
+			out = fmt.Appendf(out, `\u%04x`, unit)
+		}
+	}
+	return out
+}
+
+func orEmpty[T any](list []T) []T {
+	if list == nil {
+		return []T{}
+	}
+	return list
+}
 
 const (
 	secondsLayout = "2006-01-02T15:04:05-07:00"
@@ -66,7 +117,7 @@ func quoteOrNull(s string) []byte {
 }
 
 func parseInstant(data []byte, t *time.Time) error {
-	if bytes.Equal(data, []byte("null")) {
+	if string(data) == "null" {
 		*t = time.Time{}
 		return nil
 	}
@@ -90,12 +141,7 @@ func (s NullString) MarshalJSON() ([]byte, error) {
 	if s == "" {
 		return []byte("null"), nil
 	}
-	for i := range len(s) {
-		if c := s[i]; c < ' ' || c > '~' || c == '"' || c == '\\' {
-			return encode(string(s))
-		}
-	}
-	return []byte(`"` + s + `"`), nil // common case: nothing to escape
+	return encode(string(s))
 }
 
 // UnmarshalJSON implements json.Unmarshaler.
