@@ -1,8 +1,9 @@
-// Package openapi checks answers of the HTTP API against its description, for tests.
+// Package openapi checks responses of the HTTP API against its description, for tests.
 package openapi
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -32,7 +33,7 @@ func Load(file string) (*Description, error) {
 	return d, yaml.Unmarshal(text, &d.doc)
 }
 
-// at returns what lies at a path of keys, nil if nothing does.
+// at returns the value at a path of keys, or nil.
 func at(v any, keys ...string) any {
 	for _, key := range keys {
 		m, _ := v.(map[string]any)
@@ -99,20 +100,13 @@ func (d *Description) Find(method, escaped string) *Operation {
 
 // matches compares an escaped path with one that has {parameters}.
 func matches(pattern, escaped string) bool {
-	want, got := strings.Split(pattern, "/"), strings.Split(escaped, "/")
-	if len(want) != len(got) {
-		return false
-	}
-	for i, segment := range want {
-		text, err := url.PathUnescape(got[i])
-		if err != nil || strings.HasPrefix(segment, "{") && text == "" || !strings.HasPrefix(segment, "{") && text != segment {
-			return false
-		}
-	}
-	return true
+	return slices.EqualFunc(strings.Split(pattern, "/"), strings.Split(escaped, "/"), func(want, got string) bool {
+		text, err := url.PathUnescape(got)
+		return err == nil && (text == want || text != "" && strings.HasPrefix(want, "{"))
+	})
 }
 
-// Check reports how an answer differs from what is described.
+// Check reports how a response differs from what is described.
 func (d *Description) Check(method, escaped string, status int, header http.Header, body []byte) error {
 	op := d.Find(method, escaped)
 	if status == http.StatusNotModified {
@@ -141,29 +135,23 @@ func (d *Description) Check(method, escaped string, status int, header http.Head
 		return fmt.Errorf("status %d: the media type %s is not described", status, media)
 	}
 	schema := at(content, "schema")
-	switch {
-	case media == "application/json":
+	switch media {
+	case "application/json":
 		return d.checkJSON(schema, body)
-	case media == "text/event-stream":
-		for _, event := range bytes.Split(body, []byte("\n\n")) {
-			for line := range bytes.Lines(event) {
-				if data, ok := bytes.CutPrefix(line, []byte("data: ")); ok {
-					if err := d.checkJSON(schema, data); err != nil {
-						return err
-					}
-				}
+	case "text/event-stream":
+		for line := range bytes.Lines(body) {
+			if data, ok := bytes.CutPrefix(line, []byte("data: ")); ok {
+				err = cmp.Or(err, d.checkJSON(schema, data))
 			}
 		}
-		return nil
+		return err
 	}
 	return d.conforms(schema, string(body), "body")
 }
 
 func (d *Description) checkJSON(schema any, body []byte) error {
-	for _, b := range body {
-		if b >= utf8.RuneSelf {
-			return fmt.Errorf("not plain ASCII: %s", body)
-		}
+	if slices.ContainsFunc(body, func(b byte) bool { return b >= utf8.RuneSelf }) {
+		return fmt.Errorf("not plain ASCII: %s", body)
 	}
 	var v any
 	if err := json.Unmarshal(body, &v); err != nil {
@@ -178,98 +166,87 @@ func (d *Description) conforms(schema, v any, where string) error {
 	if !ok {
 		return fmt.Errorf("%s: no schema", where)
 	}
-	bad := func(format string, args ...any) error { return fmt.Errorf(where+": "+format, args...) }
+	// As in JSON Schema, a keyword applies only to values of its type.
+	text, isText := v.(string)
+	n, isNumber := v.(float64)
+	list, isList := v.([]any)
+	object, isObject := v.(map[string]any)
+	var errs []error
 	for keyword, want := range s {
+		valid := true
 		switch keyword {
 		case "type":
-			if !slices.ContainsFunc(listOf(want), func(kind any) bool { return isOf(kind, v) }) {
-				return bad("%v is not of type %v", v, want)
-			}
+			valid = hasType(v, want)
 		case "const":
-			if v != want {
-				return bad("%v is not %v", v, want)
-			}
+			valid = v == want
 		case "enum":
-			if !slices.Contains(want.([]any), v) {
-				return bad("%v is none of %v", v, want)
-			}
-		case "anyOf", "oneOf":
-			matching := 0
-			var errs []string
-			for _, one := range want.([]any) {
-				if err := d.conforms(one, v, where); err == nil {
-					matching++
-				} else {
-					errs = append(errs, err.Error())
-				}
-			}
-			if matching == 0 || keyword == "oneOf" && matching > 1 {
-				return bad("%d of %s match: %s", matching, keyword, strings.Join(errs, "; "))
-			}
-		case "pattern", "minLength", "maxLength":
-			if text, ok := v.(string); ok && !fits(keyword, want, text) {
-				return bad("%.100q violates %s %v", text, keyword, want)
-			}
+			valid = slices.Contains(want.([]any), v)
+		case "pattern":
+			valid = !isText || compile(want.(string)).MatchString(text)
+		case "minLength", "maxLength":
+			valid = !isText || within(keyword, want, float64(utf8.RuneCountInString(text)))
 		case "minimum", "maximum":
-			if n, ok := v.(float64); ok && (keyword == "minimum" && n < number(want) || keyword == "maximum" && n > number(want)) {
-				return bad("%v violates %s %v", n, keyword, want)
-			}
+			valid = !isNumber || within(keyword, want, n)
 		case "minItems", "maxItems":
-			if list, ok := v.([]any); ok && (keyword == "minItems" && len(list) < want.(int) || keyword == "maxItems" && len(list) > want.(int)) {
-				return bad("%d items violate %s %v", len(list), keyword, want)
-			}
-		case "items":
-			list, _ := v.([]any)
-			for i, item := range list {
-				if err := d.conforms(want, item, fmt.Sprintf("%s[%d]", where, i)); err != nil {
-					return err
-				}
-			}
+			valid = !isList || within(keyword, want, float64(len(list)))
 		case "required":
-			object, ok := v.(map[string]any)
-			for _, key := range want.([]any) {
-				if _, has := object[key.(string)]; ok && !has {
-					return bad("%v is missing", key)
-				}
+			valid = !isObject || !slices.ContainsFunc(want.([]any), func(key any) bool { _, has := object[key.(string)]; return !has })
+		case "anyOf", "oneOf":
+			errs = append(errs, d.conformsToSome(keyword, want.([]any), v, where))
+		case "items":
+			for i, item := range list {
+				errs = append(errs, d.conforms(want, item, fmt.Sprintf("%s[%d]", where, i)))
 			}
-		case "properties", "additionalProperties":
-			object, _ := v.(map[string]any)
-			for key, value := range object {
-				schema, known := at(s, "properties", key), at(s, "properties", key) != nil
-				if !known {
-					if schema = s["additionalProperties"]; schema == false {
-						return bad("%s is not described", key)
-					}
-				}
-				if _, ok := schema.(map[string]any); ok {
-					if err := d.conforms(schema, value, where+"."+key); err != nil {
-						return err
-					}
-				}
-			}
-		case "description", "default", "format":
+		case "properties", "additionalProperties", "description", "default", "format":
 		default:
-			return bad("the keyword %s is not known here", keyword)
+			return fmt.Errorf("%s: the keyword %s is not known here", where, keyword)
 		}
+		if !valid {
+			return fmt.Errorf("%s: %.200q violates %s %v", where, fmt.Sprint(v), keyword, want)
+		}
+	}
+	for key, value := range object {
+		switch inner := cmp.Or(at(s, "properties", key), s["additionalProperties"]); inner {
+		case nil, true:
+		case false:
+			return fmt.Errorf("%s: %s is not described", where, key)
+		default:
+			errs = append(errs, d.conforms(inner, value, where+"."+key))
+		}
+	}
+	return cmp.Or(errs...)
+}
+
+// conformsToSome checks the keyword anyOf or oneOf.
+func (d *Description) conformsToSome(keyword string, schemas []any, v any, where string) error {
+	var failures []error
+	for _, schema := range schemas {
+		if err := d.conforms(schema, v, where); err != nil {
+			failures = append(failures, err)
+		}
+	}
+	if matching := len(schemas) - len(failures); matching == 0 || keyword == "oneOf" && matching > 1 {
+		return fmt.Errorf("%s: %d of %s match: %v", where, matching, keyword, failures)
 	}
 	return nil
 }
 
-func listOf(v any) []any {
-	if list, ok := v.([]any); ok {
-		return list
+// within compares n with the limit of a keyword that begins with min or max.
+func within(keyword string, limit any, n float64) bool {
+	if whole, ok := limit.(int); ok {
+		limit = float64(whole)
 	}
-	return []any{v}
+	if strings.HasPrefix(keyword, "min") {
+		return n >= limit.(float64)
+	}
+	return n <= limit.(float64)
 }
 
-func number(v any) float64 {
-	if n, ok := v.(int); ok {
-		return float64(n)
+// hasType reports whether a value has a type, or one of a list of types.
+func hasType(v, kind any) bool {
+	if kinds, ok := kind.([]any); ok {
+		return slices.ContainsFunc(kinds, func(kind any) bool { return hasType(v, kind) })
 	}
-	return v.(float64)
-}
-
-func isOf(kind, v any) bool {
 	switch v := v.(type) {
 	case nil:
 		return kind == "null"
@@ -290,17 +267,10 @@ func isOf(kind, v any) bool {
 // patterns caches compiled regular expressions by their text.
 var patterns sync.Map
 
-func fits(keyword string, want any, text string) bool {
-	switch keyword {
-	case "pattern":
-		re, ok := patterns.Load(want)
-		if !ok {
-			re = regexp.MustCompile(want.(string))
-			patterns.Store(want, re)
-		}
-		return re.(*regexp.Regexp).MatchString(text)
-	case "minLength":
-		return utf8.RuneCountInString(text) >= want.(int)
+func compile(pattern string) *regexp.Regexp {
+	re, ok := patterns.Load(pattern)
+	if !ok {
+		re, _ = patterns.LoadOrStore(pattern, regexp.MustCompile(pattern))
 	}
-	return utf8.RuneCountInString(text) <= want.(int)
+	return re.(*regexp.Regexp)
 }

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"go.yaml.in/yaml/v4"
+
 	"github.com/yacron2/yacron2/api"
 )
 
@@ -201,6 +203,41 @@ func TestOpenAPIHasEveryField(t *testing.T) {
 			if !fields[key] {
 				t.Errorf("%s.%s is described, and there is no such field", path, key)
 			}
+		}
+	}
+}
+
+// Each keyword accepts one value and rejects another.
+func TestKeywords(t *testing.T) {
+	for _, tt := range []struct{ schema, valid, invalid string }{
+		{`{type: integer}`, `1`, `1.5`},
+		{`{type: [string, "null"]}`, `null`, `[]`},
+		{`{const: true}`, `true`, `{}`},
+		{`{enum: [a, b]}`, `"b"`, `"c"`},
+		{`{pattern: "^a"}`, `"ab"`, `"ba"`},
+		{`{minLength: 1}`, `"a"`, `""`},
+		{`{maxLength: 1}`, `"\u00fc"`, `"ab"`},
+		{`{minimum: 0.5}`, `0.5`, `0`},
+		{`{maximum: 1}`, `"text"`, `2`},
+		{`{minItems: 1}`, `[1]`, `[]`},
+		{`{maxItems: 1}`, `[1]`, `[1, 2]`},
+		{`{items: {type: string}}`, `["a"]`, `["a", 1]`},
+		{`{required: [a]}`, `{"a": null}`, `{"b": 1}`},
+		{`{properties: {a: {type: string}}}`, `{"a": "", "b": 1}`, `{"a": 1}`},
+		{`{properties: {a: {}}, additionalProperties: false}`, `{"a": 1}`, `{"b": 1}`},
+		{`{additionalProperties: {type: string}}`, `{"a": ""}`, `{"a": 1}`},
+		{`{anyOf: [{type: number}, {type: integer}]}`, `1`, `"a"`},
+		{`{oneOf: [{type: number}, {type: integer}]}`, `1.5`, `1`},
+	} {
+		d := &Description{}
+		if err := yaml.Unmarshal([]byte(tt.schema), &d.doc); err != nil {
+			t.Fatal(err)
+		}
+		if err := d.checkJSON(d.doc, []byte(tt.valid)); err != nil {
+			t.Errorf("%s: %v", tt.schema, err)
+		}
+		if d.checkJSON(d.doc, []byte(tt.invalid)) == nil {
+			t.Errorf("%s accepts %s", tt.schema, tt.invalid)
 		}
 	}
 }
