@@ -14,13 +14,6 @@ import (
 	"github.com/yacron2/yacron2/agent/config"
 )
 
-// Log formats and streams.
-const (
-	formatText   = "text"
-	formatJSON   = "json"
-	streamStdout = "stdout"
-)
-
 // Log is the log of this process. A reload may change its level, format and target, while
 // every component keeps its logger. Each line goes to exactly one target.
 type Log struct {
@@ -33,8 +26,6 @@ type Log struct {
 	current *Target
 	recent  *recent
 }
-
-var _ hclog.SinkAdapter = (*Log)(nil)
 
 // Target is a place to log to, ready for use.
 type Target struct {
@@ -80,20 +71,16 @@ func (l *Log) Accept(name string, level hclog.Level, msg string, args ...any) {
 // onOneLine quotes the values that have line breaks. Otherwise hclog writes them on several
 // lines, which log collectors take for several events.
 func onOneLine(args []any) []any {
-	copied := false
 	for i := 1; i < len(args); i += 2 {
 		text := ""
 		switch v := args[i].(type) {
 		case string:
 			text = v
-		case time.Duration: // logged for every run, and never on two lines
 		case error, fmt.Stringer:
 			text = fmt.Sprint(v)
 		}
-		if strings.Contains(text, "\n") || strings.Contains(text, "\r") {
-			if !copied {
-				args, copied = slices.Clone(args), true
-			}
+		if strings.ContainsAny(text, "\r\n") {
+			args = slices.Clone(args) // the original belongs to the caller
 			args[i] = hclog.Quote(text)
 		}
 	}
@@ -106,12 +93,10 @@ func (l *Log) Open(s config.Logging) (*Target, error) {
 	if err != nil {
 		return nil, err
 	}
-	switch s.Format {
-	case "", formatText, formatJSON:
-	default:
+	if s.Format != "" && s.Format != "text" && s.Format != "json" {
 		return nil, fmt.Errorf("unknown log format %q: must be text or json", s.Format)
 	}
-	t := &Target{level: level, text: s.Format != formatJSON}
+	t := &Target{level: level, text: s.Format != "json"}
 	out := l.stderr
 	switch {
 	case s.File != "":
@@ -119,13 +104,13 @@ func (l *Log) Open(s config.Logging) (*Target, error) {
 			return nil, err
 		}
 		out = t.file
-	case s.Stream == streamStdout:
+	case s.Stream == "stdout":
 		out = l.stdout
 	}
 	t.sink = hclog.NewSinkAdapter(&hclog.LoggerOptions{
 		Level:      level,
 		Output:     out,
-		JSONFormat: s.Format == formatJSON,
+		JSONFormat: !t.text,
 		TimeFormat: "2006-01-02T15:04:05.000Z07:00",
 	})
 	return t, nil
@@ -135,27 +120,21 @@ func (l *Log) Open(s config.Logging) (*Target, error) {
 func (l *Log) Use(t *Target) {
 	l.mu.Lock()
 	old := l.current
-	l.current = t
-	l.recent.own = t.level
+	l.current, l.recent.own = t, t.level
 	l.setRootLevel()
 	l.mu.Unlock()
-	if old != nil {
-		_ = old.close() // all its lines are written
-	}
+	_ = old.close() // all its lines are written
 }
 
 // Close closes the file. Later lines go to the standard error.
 func (l *Log) Close() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.current == nil {
-		return nil
-	}
 	return l.current.close()
 }
 
 func (t *Target) close() error {
-	if t.file == nil {
+	if t == nil || t.file == nil {
 		return nil
 	}
 	return t.file.Close()

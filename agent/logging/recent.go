@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"maps"
 	"strings"
-	"sync"
 	"time"
 	"unicode/utf8"
 
@@ -67,31 +66,17 @@ func (m *recent) record(now time.Time, name string, level hclog.Level, msg strin
 		return
 	}
 	room := lineLimit
-	message, fields := cut(msg, &room), make([][2]string, 0, (len(args)+1)/2)
+	line := api.AgentLine{At: api.At(now), Level: level.String(), Component: name, Message: cut(msg, &room), Fields: map[string]string{}}
 	for len(args) > 0 && room > 0 {
 		key, value := hclog.MissingKey, args[0]
 		if len(args) > 1 {
-			key, value = format(args[0]), args[1]
+			key, value = fmt.Sprint(args[0]), args[1]
 		}
 		args = args[min(2, len(args)):]
-		fields = append(fields, [2]string{cut(key, &room), cut(format(value), &room)})
+		key = cut(key, &room)
+		line.Fields[key] = cut(fmt.Sprint(value), &room)
 	}
-	// Most lines have no reader, so the rest is done on demand.
-	m.lines.Add(feed.Message{Kind: api.EventLine, Level: level, JSON: sync.OnceValues(func() ([]byte, error) {
-		line := api.AgentLine{At: api.At(now), Level: level.String(), Component: name, Message: message, Fields: map[string]string{}}
-		for _, f := range fields {
-			line.Fields[f[0]] = f[1]
-		}
-		return api.Marshal(line)
-	})})
-}
-
-// format is fmt.Sprint, without a copy for strings.
-func format(value any) string {
-	if text, ok := value.(string); ok {
-		return text
-	}
-	return fmt.Sprint(value)
+	m.lines.Add(feed.Message{Kind: api.EventLine, Level: level, JSON: feed.JSON(line)})
 }
 
 // cut shortens text to the bytes left in room, and takes them from it.

@@ -78,13 +78,6 @@ func endName(usage x509.ExtKeyUsage) string {
 // Verify describes why a certificate with the intermediates in chain does not verify against
 // authorities. It omits the problems that Check reports.
 func Verify(cert *x509.Certificate, chain, authorities []*x509.Certificate, use Use, now time.Time) []string {
-	roots, between := x509.NewCertPool(), x509.NewCertPool()
-	for _, c := range authorities {
-		roots.AddCert(c)
-	}
-	for _, c := range chain {
-		between.AddCert(c)
-	}
 	// Check covers the certificate's own validity period and usage, so ignore them here.
 	at := now
 	if at.After(cert.NotAfter) {
@@ -94,7 +87,7 @@ func Verify(cert *x509.Certificate, chain, authorities []*x509.Certificate, use 
 		at = cert.NotBefore
 	}
 	verify := func(usages ...x509.ExtKeyUsage) error {
-		_, err := cert.Verify(x509.VerifyOptions{Roots: roots, Intermediates: between, CurrentTime: at, KeyUsages: usages})
+		_, err := cert.Verify(x509.VerifyOptions{Roots: poolOf(authorities...), Intermediates: poolOf(chain...), CurrentTime: at, KeyUsages: usages})
 		return err
 	}
 	err := verify(x509.ExtKeyUsageAny)
