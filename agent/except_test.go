@@ -9,6 +9,7 @@ import (
 
 // A chain with two schedules stays idle on excepted dates, and runs once the file has changed.
 func TestExceptFileIsReloaded(t *testing.T) {
+	t.Parallel()
 	file := filepath.Join(t.TempDir(), "holidays.txt")
 	write := func(text string) {
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {

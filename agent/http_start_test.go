@@ -49,6 +49,7 @@ func TestStartSaysWhatCameOfIt(t *testing.T) {
 }
 
 func TestJobsNamedByDots(t *testing.T) {
+	t.Parallel()
 	a := startAgent(t, startJobs, "")
 	ctx := t.Context()
 	for _, name := range []string{".", "..", "-"} {

@@ -197,6 +197,7 @@ func TestMetricsCountRuns(t *testing.T) {
 
 // The page is what Prometheus' own linter wants, in both formats and in a cluster.
 func TestMetricsPage(t *testing.T) {
+	t.Parallel()
 	agents := startCluster(t, 3, countedJobs, "")
 	leader := awaitLeader(t, agents)
 	i := slices.IndexFunc(agents, func(a *testAgent) bool { return a.node() == leader })

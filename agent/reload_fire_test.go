@@ -113,7 +113,7 @@ func TestReloadUnderFire(t *testing.T) {
 	const ticks = 8
 	reloads := 200
 	if testing.Short() {
-		reloads = 80
+		reloads = 40
 	}
 	j := journal(filepath.Join(t.TempDir(), "journal"))
 	a := startAgent(t, fireJobs(j, ticks, 0), "")

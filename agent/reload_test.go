@@ -54,6 +54,7 @@ func TestReloadOverTheAPI(t *testing.T) {
 }
 
 func TestChangedFilesAreNoticed(t *testing.T) {
+	t.Parallel()
 	a := startAgent(t, someJobs, "")
 	jobs := func() int {
 		status, err := a.client.ConfigStatus(t.Context())

@@ -61,6 +61,7 @@ func TestChangeMeanwhileIsNoticed(t *testing.T) {
 }
 
 func TestIndirectChangesAreNoticed(t *testing.T) {
+	t.Parallel()
 	a := startAgent(t, "jobs: []\n", "")
 	at := func(name string) string { return filepath.Join(a.dir, name) }
 	write := func(name, job string) error {

@@ -57,7 +57,7 @@ func (c *credentials) refresh() (changed bool, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	used, files, problem := c.get(), c.newest, c.problem.load()
-	err = c.load()
+	err = c.parse()
 	c.problem.store(err)
 	if err != nil && problem != nil && err.Error() == problem.Error() && c.newest == files {
 		return false, nil
@@ -65,8 +65,14 @@ func (c *credentials) refresh() (changed bool, err error) {
 	return c.get() != used, err
 }
 
-// load reads the files and uses them if they are valid. mu is held, or there is no other user yet.
-func (c *credentials) load() (err error) {
+// load is refresh, but also returns an error that was returned before.
+func (c *credentials) load() error {
+	_, _ = c.refresh()
+	return c.problem.load()
+}
+
+// parse reads the files and uses them if they are valid. mu is held.
+func (c *credentials) parse() (err error) {
 	if c.newest, err = c.read(); err != nil {
 		return err
 	}

@@ -60,7 +60,6 @@
 //
 // # Ownership
 //
-// A Manager owns every goroutine that it starts and waits for it in Stop. memberlist
-// and yamux end theirs by themselves when they are shut down; for the one that outlives
-// that, memberlist's last probe, Stop waits too.
+// A Manager owns every goroutine that it starts and waits for it in Stop. Those of memberlist and
+// yamux end when these are shut down; see transport.Shutdown for memberlist's probes.
 package gossip

@@ -36,8 +36,7 @@ type Manager struct {
 
 	interval  atomic.Int64  // time.Duration from one scheduled round to the next
 	retuned   chan struct{} // the interval has changed
-	turn      int           // selects the peer for the next full exchange; used by runRounds only
-	clockTurn int           // the link whose clock is read next
+	clockTurn int           // the link whose clock is read next; used by runRounds only
 	updates   chan struct{}
 
 	life    sync.Mutex // serialises Start and Stop
@@ -75,13 +74,11 @@ func newJobSet(id string, leaderJobs []string) *jobSet {
 	return s
 }
 
-// The reasons for which the manager ends a session or refuses a call.
+// The reasons for which the manager ends a session.
 var (
 	errStopped         = errors.New("this node is stopping")
 	errReplaced        = errors.New("replaced by a newer session")
 	errTooManySessions = errors.New("too many sessions of this kind")
-	// ErrStopped is returned by Start after Stop: make a new Manager.
-	ErrStopped = errors.New("the gossip manager has been stopped")
 )
 
 // New checks the configuration and returns a node that is not yet connected. It reads
@@ -118,7 +115,7 @@ func (m *Manager) Start(ctx context.Context) error {
 	defer m.life.Unlock()
 	switch {
 	case m.stopped:
-		return ErrStopped
+		return errors.New("the gossip manager has been stopped")
 	case m.running:
 		return nil
 	}
@@ -284,16 +281,14 @@ func (m *Manager) SetJobSet(id string, leaderJobs []string) {
 	}
 }
 
-// Retune changes the interval and the number of rounds after which another job set is
-// drift, while the manager runs: no session is renewed, and no status or streak is
-// forgotten. The next round comes an interval after the newest one.
+// Retune changes Config.Interval and Config.DriftAfter. Sessions, statuses and streaks are kept. The next round
+// comes one interval after the newest.
 func (m *Manager) Retune(interval time.Duration, driftAfter int) error {
 	if interval <= 0 || driftAfter < 1 {
 		return fmt.Errorf("interval %v, drift after %d rounds: both must be positive", interval, driftAfter)
 	}
-	if m.interval.Swap(int64(interval)) != int64(interval) {
-		notify.Send(m.retuned)
-	}
+	m.interval.Store(int64(interval))
+	notify.Send(m.retuned)
 	m.table.update(func(s *ownState) { s.driftAfter = driftAfter })
 	return nil
 }

@@ -37,9 +37,7 @@ func (m *Manager) runRounds(ctx context.Context) {
 			began = time.Now()
 			checks.Reset(checkEvery)
 			m.check()
-			if !m.round(ctx) {
-				return
-			}
+			m.round(ctx)
 		}
 		rounds.Reset(time.Duration(m.interval.Load()) - time.Since(began))
 	}
@@ -64,31 +62,29 @@ func (m *Manager) check() {
 	}
 }
 
-// round runs one exchange on every link. It returns false if ctx ends first.
-func (m *Manager) round(ctx context.Context) bool {
-	began := time.Now()
+// round runs one exchange on every link. The links take turns to fetch the whole state.
+func (m *Manager) round(ctx context.Context) {
+	began, turn := time.Now(), m.View().State().Rounds
 	calls := make([]*roundCall, len(m.links))
 	for i, l := range m.links {
-		calls[i] = &roundCall{done: make(chan struct{}), whole: i == m.turn%len(m.links)}
+		calls[i] = &roundCall{done: make(chan struct{}), whole: i == turn%len(m.links)}
 		select {
 		case l.rounds <- calls[i]:
 		case <-ctx.Done():
-			return false
+			return
 		}
 	}
-	m.turn++
 	for _, c := range calls {
 		select {
 		case <-c.done:
 		case <-ctx.Done():
-			return false
+			return
 		}
 	}
 	// After the links, so that new certificates have their new sessions first.
 	m.reverifyInbound()
 	m.table.update(func(s *ownState) { s.Rounds++ })
 	m.sample(began, "round")
-	return true
 }
 
 // Troubles describes local problems that an operator must fix because they prevent, or soon will

@@ -115,7 +115,7 @@ func (t *table) compute() {
 // report returns the advertised state of the last computed view. t.mu is held.
 func (t *table) report() *wireState { return &t.reports[t.version%uint64(len(t.reports))] }
 
-// update changes the node's own part and publishes.
+// update changes the node's own part.
 func (t *table) update(change func(*ownState)) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

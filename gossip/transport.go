@@ -152,9 +152,8 @@ func (t *transport) Shutdown() error {
 	return nil
 }
 
-// The message types of memberlist that may open a stream or answer on one. All others
-// (compressed and encrypted messages, user messages, labels) are not used here, and
-// some of them make memberlist allocate what a peer asks for.
+// The message types of memberlist that this package uses. The others (compressed and encrypted messages,
+// labels) are refused, because some of them make memberlist allocate what a peer asks for.
 const (
 	msgPing         = 0
 	msgIndirectPing = 1

@@ -1,4 +1,4 @@
-// Package bind says how the addresses of a configuration are bound.
+// Package bind converts configured listen addresses to the arguments of net.Listen.
 package bind
 
 import (
@@ -6,9 +6,9 @@ import (
 	"strings"
 )
 
-// TCP returns the network and the address to listen on for host:port. A host of "*" is
-// every address of every family; 0.0.0.0, as any address of IPv4, is bound for IPv4 alone:
-// whoever wrote it may have a firewall for nothing else.
+// TCP returns the network and the address to listen on for host:port. The host "*" means
+// all addresses of all families. An IPv4 address, including 0.0.0.0, is bound for IPv4 only,
+// because the firewall may not cover IPv6.
 func TCP(hostPort string) (network, address string) {
 	if port, wild := strings.CutPrefix(hostPort, "*:"); wild {
 		return "tcp", ":" + port
