@@ -143,9 +143,9 @@ func decodeAnswer(w *wireAnswer, firings []election.Firing) ([]election.Answer, 
 		running[job] = true
 	}
 	answers := make([]election.Answer, len(firings))
-	for i, v := range votes {
-		a := &answers[i]
-		a.Refusal, a.Running = election.ParseRefusal(v.Refusal), running[firings[i].Job]
+	for i, f := range firings {
+		a, v := &answers[i], votes[i]
+		a.Refusal, a.Running = election.ParseRefusal(v.Refusal), running[f.Job]
 		if a.Granted() && !v.Granted {
 			a.Refusal = election.RefusedOther
 		}
