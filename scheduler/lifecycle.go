@@ -57,11 +57,14 @@ func (d *Dispatcher) quiesce() {
 	d.phase = phaseQuiesced
 	close(d.quiesced)
 	for _, e := range d.jobs {
-		if r := e.retry; r != nil && r.failure != nil && d.retrySurvivesStop(e.job) {
+		switch r := e.retry; {
+		case r == nil:
+		case !d.retrySurvivesStop(e.job):
+			d.abandonRetry(e, abandonedStopping)
+		case r.phase == retryNone, r.phase == retryPlanned: // if the run fails, its record names the next attempt
+		default:
 			d.cancelRetry(e) // the next owner finds the pending retry in the failure record
-			continue
 		}
-		d.abandonRetry(e, abandonedStopping)
 	}
 	d.endOwed()
 	d.endOpen(d.now())

@@ -301,3 +301,19 @@ func TestLeaderJobsDoNotCatchUpAcrossAChangeOfBackend(t *testing.T) {
 	}
 	agents(t, time.Hour, life("gossip"), life("gossip", "00:30/1"), life("etcd"), life("etcd", "02:30/1"))
 }
+
+// A run that fails while its agent drains is retried by the next agent.
+func TestFailureWhileStoppingIsRetried(t *testing.T) {
+	job := testJob(t, "j", "1 0 * * *", retries(2, 10*time.Second, 10*time.Second))
+	failWhileStopping := func(want string) func(*harness) {
+		return func(h *harness) {
+			h.runner.behave = func(string, int) behaviour { return behaviour{code: 1, lasts: 2 * time.Minute} }
+			h.begin(false, nil, job)
+			wait(90 * time.Second)
+			h.Quiesce()
+			wait(5 * time.Minute)
+			equal(h.t, "starts", h.firings("j"), []string{want})
+		}
+	}
+	agents(t, time.Second, failWhileStopping("00:01/1"), failWhileStopping("00:01/2"), failWhileStopping("00:01/3"))
+}
