@@ -476,7 +476,7 @@ func (p *process) progress(c *claim) {
 		p.consumed[c.firing] = true
 		if c.firing.Reboot() {
 			p.pending = false
-			p.votes.MarkRan(simJobSet, c.firing.Job)
+			p.votes.LearnRan(simJobSet, []string{c.firing.Job}, nil)
 		} else if !p.world.owed(c.firing) && p.clock().Wall.After(c.firing.At.Add(simDeadline)) {
 			return
 		}

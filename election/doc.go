@@ -70,6 +70,5 @@
 //
 // The claimant must follow two rules. It first asks with Probe set, and claims only when a majority
 // would grant: a vote cast before the cluster is ready would block the eventual leader. And it abandons
-// a pending one-shot only if it ran elsewhere ([Votes.RanElsewhere]), not because of its own recorded
-// votes.
+// a pending one-shot only if it ran elsewhere, not because of its own recorded votes.
 package election

@@ -86,6 +86,7 @@ func (v *Votes) SetJobSet(id string) {
 }
 
 // LearnRan merges a peer's @reboot records: the jobs and, where reported, their holders (may be nil).
+// It also records, without holders, the jobs that this node starts without a claim.
 // Records under another job-set id, and those beyond the size limit, are ignored.
 func (v *Votes) LearnRan(jobSetID string, jobs []string, holders map[string]string) {
 	if v.oneShots.ids[0] != jobSetID {
@@ -94,17 +95,6 @@ func (v *Votes) LearnRan(jobSetID string, jobs []string, holders map[string]stri
 	for _, job := range jobs {
 		v.oneShots.learn(job, holders[job])
 	}
-}
-
-// MarkRan records @reboot jobs as run, without a holder: for those that this node starts without a
-// claim, and for peers that report no holders.
-func (v *Votes) MarkRan(jobSetID string, jobs ...string) { v.LearnRan(jobSetID, jobs, nil) }
-
-// RanElsewhere reports whether the job's one-shot has run, or was granted, under the current job-set id.
-// Records held by instanceID are ignored, so that a claimant does not give up because of its own votes.
-func (v *Votes) RanElsewhere(job, instanceID string) bool {
-	record, ok := v.oneShots.current()[job]
-	return ok && record.holder != instanceID
 }
 
 // RanJobs lists the one-shots that have run or were granted under the current job-set id, sorted.

@@ -46,15 +46,15 @@ func TestOneShotRecordsOfPeers(t *testing.T) {
 		want  Refusal // for i-1
 	}{
 		{"nothing told", func(*Votes) {}, ""},
-		{"told without a holder", func(v *Votes) { v.MarkRan("v1:same", "warm") }, RefusedAlreadyRan},
+		{"told without a holder", func(v *Votes) { v.LearnRan("v1:same", []string{"warm"}, nil) }, RefusedAlreadyRan},
 		{"told for the claimant", func(v *Votes) { v.LearnRan("v1:same", []string{"warm"}, map[string]string{"warm": "i-1"}) }, ""},
 		{"told for another", func(v *Votes) { v.LearnRan("v1:same", []string{"warm"}, map[string]string{"warm": "i-2"}) }, RefusedTaken},
 		{"told for two", func(v *Votes) {
 			v.LearnRan("v1:same", []string{"warm"}, map[string]string{"warm": "i-1"})
 			v.LearnRan("v1:same", []string{"warm"}, map[string]string{"warm": "i-2"})
 		}, RefusedAlreadyRan},
-		{"told under another job set", func(v *Votes) { v.MarkRan("v1:other", "warm") }, ""},
-		{"another job told", func(v *Votes) { v.MarkRan("v1:same", "cold", "") }, ""},
+		{"told under another job set", func(v *Votes) { v.LearnRan("v1:other", []string{"warm"}, nil) }, ""},
+		{"another job told", func(v *Votes) { v.LearnRan("v1:same", []string{"cold", ""}, nil) }, ""},
 	} {
 		v := rebooted()
 		c.learn(v)
@@ -67,7 +67,7 @@ func TestOneShotRecordsOfPeers(t *testing.T) {
 func TestOneShotOwnVoteOutlastsWhatPeersTell(t *testing.T) {
 	v, c := rebooted(), voterAt(noon, 0)
 	ask(v, c, "i-1", oneShotFiring)
-	v.MarkRan("v1:same", "warm")
+	v.LearnRan("v1:same", []string{"warm"}, nil)
 	v.LearnRan("v1:same", []string{"warm"}, map[string]string{"warm": "i-2"})
 	if a := ask(v, c, "i-1", oneShotFiring); !a.Granted() {
 		t.Errorf("the holder of the vote: %+v", a)
@@ -114,7 +114,7 @@ func TestOneShotRecordsBelongToAJobSet(t *testing.T) {
 func TestOneShotMemoryIsBounded(t *testing.T) {
 	v := rebooted()
 	for i := range 2 * maxRanRecords {
-		v.MarkRan("v1:same", fmt.Sprint("job-", i))
+		v.LearnRan("v1:same", []string{fmt.Sprint("job-", i)}, nil)
 	}
 	if n := len(v.RanJobs()); n != maxRanRecords {
 		t.Errorf("%d records, want %d", n, maxRanRecords)

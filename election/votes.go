@@ -258,6 +258,3 @@ func (v *Votes) Record(votes []Vote, c Clock) {
 		v.grants[keyOf(vote.Firing)] = grant{unique.Make(vote.InstanceID), c.Uptime}
 	}
 }
-
-// Len returns the number of scheduled votes held.
-func (v *Votes) Len() int { return len(v.grants) }

@@ -10,10 +10,6 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// A job with After is a step of a chain. A round is all that follows from one firing of the chain's
-// first jobs, and is identified by the instant of that firing. Each step owes a round from its start,
-// on all nodes, so it is claimed, survives a restart and moves to another node like any owed firing.
-
 // TriggerRule says when a step of a chain runs.
 type TriggerRule string
 

@@ -12,7 +12,7 @@
 //	claim   claim.go   get the cluster's grant, for Leader and PreferLeader jobs
 //	launch  launch.go  apply the concurrency policy, and start the process
 //	finish  finish.go  wait for the process, store the outcome, and plan a retry
-//	record  record.go  keep the decision of each stage, store misses, and deliver events
+//	record  record.go  keep the decision of each stage, and store misses
 //
 // A firing that can't proceed waits in one of four places. The loop reviews them (loop.go), and returns
 // the firing to the claim or launch stage:
@@ -26,6 +26,9 @@
 // for a firing.
 //
 // # Decisions
+//
+// Three types carry decisions. An election.Decision says whether this node should run a job, from its own
+// view. An election.Verdict is the cluster's answer to a claim. [Decided] is what the dispatcher made of both.
 //
 // Package election decides which node owns a due firing, from the Coordinator's latest view. The owner
 // claims a firing of a Leader job before running it, never before it is due. It repeats the claim until
@@ -46,8 +49,8 @@
 // # Chains
 //
 // A job with After is a step of a chain. One firing of the chain's first jobs starts a round, identified
-// by the time of that firing. Each step owes the round from its start, and runs once the jobs before it
-// satisfy its [TriggerRule].
+// by the time of that firing. Each step owes the round from its start, on all nodes, so it is claimed,
+// survives a restart and moves like any owed firing. It runs once the jobs before it satisfy its [TriggerRule].
 //
 // # Nodes
 //
@@ -57,8 +60,8 @@
 // # Limits
 //
 // A job with Uses holds one slot of each [Limit] while it runs; package slots counts them across the
-// cluster. Firings and retries wait for their slots before they are claimed. Manual and @reboot starts
-// wait as instances without a process.
+// cluster. Firings and retries wait for their slots before they are claimed. The firings are owed on all
+// nodes meanwhile. Manual and @reboot starts wait as instances without a process.
 //
 // # Guarantees
 //

@@ -9,11 +9,6 @@ import (
 	"github.com/yacron2/yacron2/scheduler/slots"
 )
 
-// A job with Uses starts only with a ticket of the slot table, and its instance holds that until it
-// ends. Firings and retries wait for the ticket before they are claimed, the firings as owed ones on
-// all nodes. So they survive a restart and move to another node while they wait. Manual and @reboot
-// starts wait as instances without a process.
-
 // Limit is a number of slots that jobs share in the whole cluster.
 type Limit = slots.Limit
 

@@ -320,7 +320,7 @@ func TestProcessFencingToken(t *testing.T) {
 	}
 }
 
-// What runs ends in peace; what does not end is ended.
+// Running jobs may finish; those that do not are cancelled.
 func TestProcessesAtTheEnd(t *testing.T) {
 	a := newAgent(t)
 	a.Apply(Plan{Jobs: []*Job{

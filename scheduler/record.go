@@ -48,7 +48,8 @@ const (
 	CodeBootRan          = "boot-ran"          // it has run since the machine booted
 )
 
-// Decided is the outcome of one firing, or of several in a row with the same decision.
+// Decided is the outcome of one firing, or of several in a row with the same outcome. Dispatcher.record
+// fills in the fields before Outcome.
 type Decided struct {
 	Firing  time.Time // scheduled instant (the newest of a row); zero for @reboot
 	First   time.Time // the oldest of a row

@@ -80,7 +80,7 @@ func TestTimetableDue(t *testing.T) {
 	}
 }
 
-// A job whose last firing has passed leaves the table in peace.
+// A job whose last firing has passed is no longer due, but stays in the table.
 func TestTimetableRunsOut(t *testing.T) {
 	job := timedJob(t, "last", "0 0 1 1 * 2027", "UTC")
 	table := NewTimetable([]*Job{job}, testutil.Time(t, "2026-12-31T23:59:59Z"))

@@ -56,7 +56,7 @@ type change struct {
 	version int
 }
 
-// ledger is what happened in a run. The world's mu guards it.
+// account is what happened in a run. The world's mu guards it.
 type account struct {
 	w        *world
 	problems []string
@@ -77,7 +77,7 @@ type account struct {
 	views     []*election.View // at the end; nil for what is down
 }
 
-func newLedger(w *world) *account {
+func newAccount(w *world) *account {
 	return &account{
 		w: w, launches: map[election.Firing][]launch{}, retries: map[string]launch{}, boots: map[string][]launch{},
 		requests: map[string]bool{}, losses: map[election.Firing][]record{}, votes: map[election.Firing]map[string]int{},

@@ -96,10 +96,10 @@ func (l *account) lastAttempt(job string, at time.Time) *launch {
 
 // disordered returns a step that started before the jobs before it had ended or succeeded.
 func (w *world) disordered(jobs []*scheduler.Job) string {
-	for f, runs := range w.ledger.launches {
+	for f, runs := range w.account.launches {
 		j := jobs[slices.IndexFunc(jobs, func(j *scheduler.Job) bool { return j.Name == f.Job })]
 		for _, before := range j.After {
-			y := w.ledger.lastAttempt(before, f.At)
+			y := w.account.lastAttempt(before, f.At)
 			if y != nil && y.until > runs[0].at || j.TriggerRule == scheduler.AllSuccess && (y == nil || y.code != 0) {
 				return fmt.Sprintf("out of order: %s; %s before it: %+v", w.tell(f), before, y)
 			}
@@ -151,7 +151,7 @@ func TestRandomChains(t *testing.T) {
 			sc := rapid.Custom(drawChains).Example(seed)
 			sc.Version = chainVersions + seed
 			w, jobs := simulate(t, sc), randomChains(sc.Version)
-			starts += len(w.ledger.launches)
+			starts += len(w.account.launches)
 			judge(t, w, w.disordered(jobs), w.unfinished(jobs))
 		})
 	}

@@ -42,7 +42,7 @@ func (w *world) leaderJobs() []string {
 func (w *world) unrun(from, to time.Duration) (list []election.Firing) {
 	for _, job := range w.leaderJobs() {
 		for _, f := range w.firings(job, from, to) {
-			if len(w.ledger.launches[f]) == 0 && !w.overlaps(f) {
+			if len(w.account.launches[f]) == 0 && !w.overlaps(f) {
 				list = append(list, f)
 			}
 		}
@@ -57,7 +57,7 @@ func (w *world) overlaps(f election.Firing) bool {
 		return false
 	}
 	from := f.At.Sub(w.began)
-	for g, runs := range w.ledger.launches {
+	for g, runs := range w.account.launches {
 		if g.Job != f.Job || g == f {
 			continue
 		}
@@ -73,7 +73,7 @@ func (w *world) overlaps(f election.Firing) bool {
 // excuse says why a firing may be lost although the network was good from its instant
 // on; "" if nothing excuses it.
 func (w *world) excuse(f election.Firing) string {
-	l := w.ledger
+	l := w.account
 	quorum := election.Quorum(w.sc.N)
 	there := 0 // processes that were there before, and stay
 	for _, x := range l.lives {
@@ -113,7 +113,7 @@ func (w *world) lost() string {
 		}
 	}
 	for _, f := range w.firings(jobCheap, good, good+w.sc.Calm-converging-2*time.Second) {
-		n := len(w.ledger.launches[f])
+		n := len(w.account.launches[f])
 		apart := bits.OnesCount(w.sc.Gone)
 		if w.sc.Dead {
 			apart = 0
@@ -129,7 +129,7 @@ func (w *world) lost() string {
 // end.
 func (w *world) disagree() string {
 	leader := ""
-	for i, v := range w.ledger.views {
+	for i, v := range w.account.views {
 		if v == nil || w.sc.Gone>>i&1 == 1 {
 			continue
 		}
@@ -149,7 +149,7 @@ func (w *world) disagree() string {
 // although a node was there to do so from its instant on.
 func (w *world) unrecorded(until time.Duration) string {
 	for _, f := range w.unrun(0, until) {
-		if len(w.ledger.losses[f]) == 0 && w.witness(f) != "" && !w.unaware(f) {
+		if len(w.account.losses[f]) == 0 && w.witness(f) != "" && !w.unaware(f) {
 			return fmt.Sprintf("nobody wrote down, though %s was there: %s", w.witness(f), w.tell(f))
 		}
 	}
@@ -161,8 +161,8 @@ func (w *world) unrecorded(until time.Duration) string {
 // process that much later takes it that it has run the job, or has written down why not.
 func (w *world) unaware(f election.Firing) bool {
 	const startSlack = time.Second
-	m, ok := w.ledger.majority[f]
-	return ok && slices.ContainsFunc(w.ledger.lives, func(x *life) bool {
+	m, ok := w.account.majority[f]
+	return ok && slices.ContainsFunc(w.account.lives, func(x *life) bool {
 		return x.instance == m.instance && x.to > m.at+startSlack
 	})
 }
@@ -172,7 +172,7 @@ func (w *world) unaware(f election.Firing) bool {
 func (w *world) witness(f election.Firing) string {
 	at := f.At.Sub(w.began)
 	from, to := at-2*time.Second, at+simDeadline+2*time.Second
-	for _, x := range w.ledger.lives {
+	for _, x := range w.account.lives {
 		if x.from > from || x.to != 0 && x.to < to || x.set {
 			continue
 		}
@@ -185,14 +185,14 @@ func (w *world) witness(f election.Firing) string {
 
 // tell describes what is known of a firing.
 func (w *world) tell(f election.Firing) string {
-	l := w.ledger
+	l := w.account
 	return fmt.Sprintf("%s at %v: launches %v, votes %v, refused %v, losses %v", f.Job, f.At.Sub(w.began),
 		l.launches[f], l.votes[f], l.refused[f], l.losses[f])
 }
 
 // explain describes what happened, for a failure message.
 func (w *world) explain() string {
-	text := fmt.Sprintf("scenario %+v\ndecided %v", w.sc, w.ledger.decided)
+	text := fmt.Sprintf("scenario %+v\ndecided %v", w.sc, w.account.decided)
 	for _, m := range w.machines {
 		if m.proc == nil {
 			text += "\n" + m.name + " is down"
@@ -207,10 +207,10 @@ func (w *world) explain() string {
 // oneShots returns an @reboot job that was started twice under one job set, in a run in
 // which no process ended: its votes don't outlive a process.
 func (w *world) oneShots() string {
-	if slices.ContainsFunc(w.ledger.lives, func(x *life) bool { return x.to != 0 }) || w.sc.Resize.By != 0 || w.sc.Joiners != 0 {
+	if slices.ContainsFunc(w.account.lives, func(x *life) bool { return x.to != 0 }) || w.sc.Resize.By != 0 || w.sc.Joiners != 0 {
 		return ""
 	}
-	for set, runs := range w.ledger.boots {
+	for set, runs := range w.account.boots {
 		if len(runs) > 1 {
 			return fmt.Sprintf("the one-shot of %s ran %d times: %v", set, len(runs), runs)
 		}
@@ -222,13 +222,13 @@ func (w *world) oneShots() string {
 func (w *world) handedOver() string {
 	end := w.sc.Length + w.sc.Calm - simDeadline - time.Second
 	for _, f := range w.unrun(converging, end) {
-		if !w.died(f) && len(w.ledger.votes[f]) < 2 {
+		if !w.died(f) && len(w.account.votes[f]) < 2 {
 			return "lost in a hand-over: " + w.tell(f)
 		}
 	}
 	for _, f := range w.firings(jobCheap, converging, end) {
-		at, n, most := f.At.Sub(w.began), len(w.ledger.launches[f]), 1
-		for _, x := range w.ledger.lives {
+		at, n, most := f.At.Sub(w.began), len(w.account.launches[f]), 1
+		for _, x := range w.account.lives {
 			if x.to != 0 && x.stop == 0 && at > x.to-500*time.Millisecond && at < x.to {
 				most = 2 // it died before it could report that it ran the job
 			}
@@ -243,8 +243,8 @@ func (w *world) handedOver() string {
 // owed returns a firing that was still to run and did not, or not once, or that no node recorded.
 func (w *world) owed() string {
 	for _, f := range w.firings(jobOwed, converging, w.sc.Length+converging) {
-		runs, losses := len(w.ledger.launches[f]), len(w.ledger.losses[f])
-		if runs > 1 || runs == 0 && losses == 0 || runs == 0 && len(w.ledger.votes[f]) == 0 {
+		runs, losses := len(w.account.launches[f]), len(w.account.losses[f])
+		if runs > 1 || runs == 0 && losses == 0 || runs == 0 && len(w.account.votes[f]) == 0 {
 			return fmt.Sprintf("owed, and ran %d times: %s", runs, w.tell(f))
 		}
 	}
@@ -254,12 +254,12 @@ func (w *world) owed() string {
 // forgotten returns a step that was to follow a job and did not, although no node recorded that.
 func (w *world) forgotten() string {
 	for _, f := range w.firings(jobNext, 0, w.sc.Length) {
-		next := w.ledger.launches[f]
-		x := w.ledger.newest(jobOwed, f.At)
-		if x == nil || len(next) > 0 || len(w.ledger.losses[f]) > 0 || (w.died(f) || len(w.ledger.votes[f]) > 1) && w.lostEverywhere(f) {
+		next := w.account.launches[f]
+		x := w.account.newest(jobOwed, f.At)
+		if x == nil || len(next) > 0 || len(w.account.losses[f]) > 0 || (w.died(f) || len(w.account.votes[f]) > 1) && w.lostEverywhere(f) {
 			continue
 		}
-		if l := w.ledger.lives[slices.IndexFunc(w.ledger.lives, func(l *life) bool { return l.instance == x.instance })]; l.to == 0 || l.to > x.until+time.Second {
+		if l := w.account.lives[slices.IndexFunc(w.account.lives, func(l *life) bool { return l.instance == x.instance })]; l.to == 0 || l.to > x.until+time.Second {
 			return "a step was forgotten: " + w.tell(f)
 		}
 	}
@@ -278,15 +278,15 @@ func (w *world) lostEverywhere(f election.Firing) bool {
 // misreported returns a firing that a node has on record as missed at the end although it ran,
 // or that was reported more than once in a run without faults.
 func (w *world) misreported() string {
-	for f, losses := range w.ledger.losses {
+	for f, losses := range w.account.losses {
 		if len(losses) > 1 && w.sc.Orderly && !crossed(losses) {
 			return "reported twice: " + w.tell(f)
 		}
-		runs := w.ledger.launches[f]
+		runs := w.account.launches[f]
 		if len(runs) == 0 || f.At.Sub(w.began) > w.sc.Length {
 			continue
 		}
-		if x := w.ledger.lives[slices.IndexFunc(w.ledger.lives, func(x *life) bool { return x.instance == runs[0].instance })]; x.to != 0 {
+		if x := w.account.lives[slices.IndexFunc(w.account.lives, func(x *life) bool { return x.instance == runs[0].instance })]; x.to != 0 {
 			continue // it may have died before it reported that it ran the job
 		}
 		for _, m := range w.machines {
@@ -301,8 +301,8 @@ func (w *world) misreported() string {
 // died reports whether a process to which votes for a firing were given has ended soon
 // after.
 func (w *world) died(f election.Firing) bool {
-	for instance := range w.ledger.votes[f] {
-		for _, x := range w.ledger.lives {
+	for instance := range w.account.votes[f] {
+		for _, x := range w.account.lives {
 			if x.instance == instance && x.to != 0 && x.to < f.At.Sub(w.began)+3*time.Second {
 				return true
 			}
@@ -316,13 +316,13 @@ func (w *world) stoodDown() string {
 	end := w.sc.Length + w.sc.Calm - 2*time.Second
 	for _, job := range w.leaderJobs() {
 		for _, f := range w.firings(job, converging, end) {
-			if len(w.ledger.launches[f]) > 0 {
+			if len(w.account.launches[f]) > 0 {
 				return "ran in spite of a conflict: " + w.tell(f)
 			}
 		}
 	}
 	for _, f := range w.firings(jobCheap, converging, end) {
-		if n := len(w.ledger.launches[f]); n != 1 {
+		if n := len(w.account.launches[f]); n != 1 {
 			return fmt.Sprintf("ran %d times: %s", n, w.tell(f))
 		}
 	}

@@ -26,7 +26,7 @@ func (g *member) Claim(ctx context.Context, firings []election.Firing) []electio
 	g.delay(firings)
 	g.p.gate(nameOf(firings))
 	g.w.mu.Lock()
-	g.w.ledger.asked(g.p, firings)
+	g.w.account.asked(g.p, firings)
 	g.w.mu.Unlock()
 	var scheduled, reboots, promised []election.Firing
 	for _, f := range firings {
@@ -54,8 +54,8 @@ func (g *member) Claim(ctx context.Context, firings []election.Firing) []electio
 	g.p.gate(nameOf(firings)) // it may have been frozen while it waited
 	g.w.mu.Lock()
 	defer g.w.mu.Unlock()
-	g.w.ledger.answered(g.p, verdicts)
-	if g.w.elapsed() < g.p.m.doomed && !g.p.dead && g.w.ledger.granted(verdicts) {
+	g.w.account.answered(g.p, verdicts)
+	if g.w.elapsed() < g.p.m.doomed && !g.p.dead && g.w.account.granted(verdicts) {
 		g.p.m.doomed = 0
 		g.w.after(share(g.w.roll("doom", g.p.m.index), 2*time.Millisecond), g.p.m.crash)
 	}

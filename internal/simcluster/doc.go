@@ -8,7 +8,7 @@
 // the scenario's seed, and no two events share an instant, so a run is its scenario and
 // nothing else.
 //
-// During a run, a ledger notes who asked for what and what was started where. It
+// During a run, an account notes who asked for what and what was started where. It
 // complains at once when something happens that must never happen; what has to happen
 // in good times is looked for at the end.
 package simcluster

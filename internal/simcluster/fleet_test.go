@@ -79,15 +79,15 @@ func drawFleet(t *rapid.T) scenario {
 // process end with it.
 func (w *world) overbooked() string {
 	var runs []launch
-	for _, list := range w.ledger.launches {
+	for _, list := range w.account.launches {
 		runs = append(runs, list...)
 	}
 	for i, x := range runs {
-		life := w.ledger.lives[slices.IndexFunc(w.ledger.lives, func(l *life) bool { return l.instance == x.instance })]
+		life := w.account.lives[slices.IndexFunc(w.account.lives, func(l *life) bool { return l.instance == x.instance })]
 		if life.to != 0 {
 			runs[i].until = min(x.until, life.to)
 		}
-		if at, cancelled := w.ledger.cancelled[x]; cancelled {
+		if at, cancelled := w.account.cancelled[x]; cancelled {
 			runs[i].until = min(runs[i].until, at)
 		}
 	}
@@ -109,8 +109,8 @@ func (w *world) starved() string {
 	for _, j := range fleetJobs() {
 		for due := 4 * time.Second; due <= 44*time.Second; due += 2 * time.Second {
 			f := election.Firing{Job: j.Name, At: w.began.Add(due).UTC()}
-			if len(w.ledger.launches[f]) == 0 &&
-				(due > w.sc.Length+converging || len(w.ledger.losses[f]) == 0 && w.witness(f) != "" && !w.unaware(f)) {
+			if len(w.account.launches[f]) == 0 &&
+				(due > w.sc.Length+converging || len(w.account.losses[f]) == 0 && w.witness(f) != "" && !w.unaware(f)) {
 				return "never got a slot: " + w.tell(f)
 			}
 		}

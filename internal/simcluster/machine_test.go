@@ -78,7 +78,7 @@ func (m *machine) start() {
 		m.lives++
 		p := newProcess(m)
 		m.proc = p
-		m.w.ledger.started(p)
+		m.w.account.started(p)
 		m.w.mu.Unlock()
 		p.run()
 	})
@@ -115,7 +115,7 @@ func (m *machine) stop(limit time.Duration) {
 	p.gate("stop")
 	m.w.mu.Lock()
 	p.stopped = m.wall()
-	m.w.ledger.lifeOf(p).stop = m.w.elapsed()
+	m.w.account.lifeOf(p).stop = m.w.elapsed()
 	m.w.mu.Unlock()
 	p.d.Quiesce()
 	settle()
@@ -149,7 +149,7 @@ func (m *machine) freeze(d time.Duration) {
 	}
 	thaw := make(chan struct{})
 	m.frozen = thaw
-	m.w.ledger.froze(m, d)
+	m.w.account.froze(m, d)
 	m.w.after(d, func() {
 		m.w.mu.Lock()
 		defer m.w.mu.Unlock()
@@ -169,7 +169,7 @@ func (m *machine) setClock(by time.Duration) {
 	m.offset.Add(int64(by))
 	if p := m.proc; p != nil {
 		p.clockSet = true
-		m.w.ledger.lifeOf(p).set = true
+		m.w.account.lifeOf(p).set = true
 		select {
 		case p.watch <- struct{}{}:
 		default:

@@ -67,7 +67,7 @@ func (g *member) begin() {
 func (g *member) usurp() {
 	if usurps := g.w.usurps(g.p.m); usurps != g.usurping {
 		g.usurping = usurps
-		g.w.ledger.traced("%s usurps: %v", g.p.instance, usurps)
+		g.w.account.traced("%s usurps: %v", g.p.instance, usurps)
 		g.signal()
 	}
 	if g.w.sc.Free>>g.p.m.index&1 == 1 {
@@ -101,7 +101,7 @@ func (g *member) publish() {
 	})
 	g.since = time.Now()
 	g.signal()
-	g.w.ledger.traced("%s has a new view", g.p.instance)
+	g.w.account.traced("%s has a new view", g.p.instance)
 	if r := g.report(); !reflect.DeepEqual(r, g.told) {
 		g.told = r
 		g.announce()
@@ -304,7 +304,8 @@ func (g *member) Updates() <-chan struct{} { return g.updates }
 func (g *member) RebootRan(job string) bool {
 	g.w.mu.Lock()
 	defer g.w.mu.Unlock()
-	return g.p.oneShots[g.p.set.id+" "+job] || g.p.votes.RanElsewhere(job, g.p.instance)
+	elsewhere := slices.Contains(g.p.votes.RanJobs(), job) && g.p.votes.RanHolders()[job] != g.p.instance
+	return elsewhere || g.p.oneShots[g.p.set.id+" "+job]
 }
 
 // MarkRebootRan implements scheduler.Coordinator.
@@ -314,7 +315,7 @@ func (g *member) MarkRebootRan(_ context.Context, job string) error {
 	defer g.w.mu.Unlock()
 	if !g.p.dead {
 		g.p.oneShots[g.p.set.id+" "+job] = true
-		g.p.votes.MarkRan(g.p.set.id, job)
+		g.p.votes.LearnRan(g.p.set.id, []string{job}, nil)
 		g.publish()
 	}
 	return nil

@@ -140,7 +140,7 @@ func (p *process) apply(version int) {
 	settle()
 	p.w.mu.Lock()
 	defer p.w.mu.Unlock()
-	p.w.ledger.reloaded(p, version)
+	p.w.account.reloaded(p, version)
 	p.set = setOf(version)
 	p.votes.SetJobSet(p.set.id)
 	p.member.publish()
@@ -183,7 +183,7 @@ func (p *process) die() {
 	p.dead = true
 	p.m.sealed = time.Now()
 	close(p.gone)
-	p.w.ledger.died(p)
+	p.w.account.died(p)
 	// A peer that has a session with it notices at once, as far as packets get through.
 	for _, other := range p.w.machines {
 		if other != p.m {
@@ -221,7 +221,7 @@ func (p *process) gate(what string) {
 			return
 		}
 		p.w.mu.Lock()
-		p.w.ledger.traced("%s frozen at %s", p.instance, what)
+		p.w.account.traced("%s frozen at %s", p.instance, what)
 		p.w.mu.Unlock()
 		select {
 		case <-frozen:
@@ -275,7 +275,7 @@ func (p *process) vote(r election.ClaimRequest, bound bool) []election.Answer {
 		}
 	}
 	p.votes.Record(recorded, c.Clock)
-	p.w.ledger.voted(p, r, b)
+	p.w.account.voted(p, r, b)
 	if slices.ContainsFunc(b.Cast, func(v election.Vote) bool { return v.Firing.Reboot() }) {
 		p.member.publish()
 	}
@@ -300,7 +300,7 @@ func (p *process) note(e scheduler.Event) {
 	p.w.mu.Lock()
 	defer p.w.mu.Unlock()
 	if !p.dead {
-		p.w.ledger.event(p, e)
+		p.w.account.event(p, e)
 	}
 }
 
@@ -336,7 +336,7 @@ func (k keeper) AddMissed(m history.Missed) error {
 		return nil
 	}
 	k.p.w.mu.Lock()
-	k.p.w.ledger.missed(k.p, m)
+	k.p.w.account.missed(k.p, m)
 	k.p.w.mu.Unlock()
 	return k.DB.AddMissed(m)
 }

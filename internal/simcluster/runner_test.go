@@ -67,7 +67,7 @@ func (r runner) Start(spec run.Spec) scheduler.Process {
 	}
 	l.until, l.code = l.at+lasts, x.code
 	x.pid, x.launch = 1, l
-	p.w.ledger.launched(p, l)
+	p.w.account.launched(p, l)
 	x.timer = time.AfterFunc(lasts, func() { x.end(false) })
 	return x
 }
@@ -112,7 +112,7 @@ func (x *execution) Cancel() {
 	if x.timer != nil {
 		x.timer.Stop()
 		x.p.w.mu.Lock()
-		x.p.w.ledger.cancelled[x.launch] = x.p.w.elapsed()
+		x.p.w.account.cancelled[x.launch] = x.p.w.elapsed()
 		x.p.w.mu.Unlock()
 		x.end(true)
 	}

@@ -82,7 +82,7 @@ func simulate(t *testing.T, sc scenario) *world {
 func (w *world) live() {
 	sc := w.sc
 	w.began = time.Now()
-	w.ledger = newLedger(w)
+	w.account = newAccount(w)
 	for i := range sc.machines() {
 		m := &machine{
 			w: w, index: i, name: fmt.Sprintf("n%d", i), host: hostOf(i), durable: sc.Durable>>i&1 == 1,
@@ -179,7 +179,7 @@ func (w *world) agree() {
 // finish ends the run: what the dispatchers still have to write down, they do.
 func (w *world) finish() {
 	w.mu.Lock()
-	w.ledger.close()
+	w.account.close()
 	machines := w.machines
 	w.mu.Unlock()
 	for _, m := range machines {

@@ -61,7 +61,7 @@ func repeat(t *testing.T) func(batch int) {
 }
 
 // problems returns what a run must never show.
-func problems(w *world) string { return strings.Join(w.ledger.problems, "\n") }
+func problems(w *world) string { return strings.Join(w.account.problems, "\n") }
 
 // judge fails a check with the first problem there is. If YACRON2_SIM_STORY names a file, it gets
 // all that happened in the run.
@@ -69,8 +69,8 @@ func judge(t rapid.TB, w *world, found ...string) {
 	for _, problem := range append([]string{problems(w)}, found...) {
 		if problem != "" {
 			if file := os.Getenv(storyVariable); file != "" {
-				slices.Sort(w.ledger.story)
-				_ = os.WriteFile(file, []byte(strings.Join(w.ledger.story, "\n")), 0o600)
+				slices.Sort(w.account.story)
+				_ = os.WriteFile(file, []byte(strings.Join(w.account.story, "\n")), 0o600)
 			}
 			t.Fatal(problem + "\n" + w.explain())
 		}
@@ -81,7 +81,7 @@ func TestNoLeaderFiringRunsTwice(t *testing.T) {
 	launched := 0
 	explore(t, 0.4, func(rt *rapid.T) {
 		w := simulate(t, drawAny(rt))
-		launched += len(w.ledger.launches)
+		launched += len(w.account.launches)
 		judge(rt, w, w.oneShots())
 	})
 	if launched == 0 {
@@ -130,11 +130,11 @@ func TestARunIsItsScenario(t *testing.T) {
 		a, b := &world{sc: sc, verbose: true}, &world{sc: sc, verbose: true}
 		for _, w := range []*world{a, b} {
 			synctest.Test(t, func(*testing.T) { w.live() })
-			slices.Sort(w.ledger.story)
+			slices.Sort(w.account.story)
 		}
-		if !slices.Equal(a.ledger.story, b.ledger.story) {
+		if !slices.Equal(a.account.story, b.account.story) {
 			differ++
-			example = firstDifference(a.ledger.story, b.ledger.story) + "\n" + a.explain()
+			example = firstDifference(a.account.story, b.account.story) + "\n" + a.explain()
 		}
 	})
 	t.Logf("%d scenarios differ", differ)

@@ -19,7 +19,7 @@ type world struct {
 	// for what is safe under any lock.
 	mu       sync.Mutex
 	machines []*machine
-	ledger   *account
+	account  *account
 	ended    bool
 	verbose  bool
 	plans    int // how many things were planned for the run
@@ -82,7 +82,7 @@ func (w *world) send(from, to *machine, what string, deliver func()) {
 		return
 	}
 	delay := 200*time.Microsecond + share(r>>8, w.delayNow())
-	w.ledger.traced("send %s from %d to %d, %v", what, from.index, to.index, delay)
+	w.account.traced("send %s from %d to %d, %v", what, from.index, to.index, delay)
 	w.after(delay, func() { to.receive(deliver) })
 }
 
@@ -137,5 +137,5 @@ func hostOf(index int) string { return fmt.Sprintf("h%d:8443", index) }
 
 // complain notes that something happened that must never happen. mu is held.
 func (w *world) complain(format string, args ...any) {
-	w.ledger.problems = append(w.ledger.problems, fmt.Sprintf("at %v: ", w.elapsed())+fmt.Sprintf(format, args...))
+	w.account.problems = append(w.account.problems, fmt.Sprintf("at %v: ", w.elapsed())+fmt.Sprintf(format, args...))
 }

@@ -17,7 +17,7 @@ const (
 	Partition             // Mask against the rest
 	Crash                 // A dies, and comes back after Last
 	Grant                 // A dies when it is next granted something, and comes back
-	Stop                  // A stops in peace, and comes back
+	Stop                  // A stops gracefully, and comes back
 	Freeze                // A is frozen
 	Disk                  // A's durable writes fail
 	Clock                 // A's clock is set by By, and back after Last
