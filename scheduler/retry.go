@@ -67,7 +67,7 @@ func (d *Dispatcher) beginRetries(inst *instance) {
 		}
 	default:
 		if e.handover != nil && !e.retrying() {
-			e.takeHandover() // so that abandonRetry records it
+			d.takeHandover(e) // so that abandonRetry records it
 		}
 		d.abandonRetry(e, abandonedNewer)
 		if inst.job.Retry.Maximum != 0 {

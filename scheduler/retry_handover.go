@@ -151,13 +151,15 @@ func (d *Dispatcher) reviewHandover(e *entry, now time.Time) {
 // resumeRetry arms the handed-over attempt.
 func (d *Dispatcher) resumeRetry(e *entry) {
 	due := e.handover.RetryAt
-	e.takeHandover()
+	d.takeHandover(e)
 	d.log.Info("resuming a retry from an earlier agent or another node", "job", e.name, "attempt", e.retry.count+1, "due", due)
 	d.arm(e.retry, max(0, due.Sub(d.now())))
 }
 
-// takeHandover continues the handed-over sequence of retries on this node.
-func (e *entry) takeHandover() {
+// takeHandover continues the handed-over sequence of retries on this node. It ends the sequence before: an
+// attempt of that one may still be running, and a job with two sequences could make one attempt twice.
+func (d *Dispatcher) takeHandover(e *entry) {
+	d.cancelRetry(e)
 	run := e.handover
 	e.handover = nil
 	e.retry = &retryState{entry: e, at: run.Firing, repeat: run.Repeat, token: run.Token, owed: run.Owed, count: run.Attempt,

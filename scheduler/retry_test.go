@@ -10,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/scheduler/history"
 )
 
 func fails(string, int) behaviour { return behaviour{code: 1} }
@@ -373,5 +374,20 @@ func TestManualFailureDuringRetryClaim(t *testing.T) {
 		}
 		wait(time.Minute)
 		equal(t, "starts", h.runner.of("j"), []string{"00:01:01", "00:01:11", "00:01:12", "00:01:23"})
+	})
+}
+
+// A new firing ends both the sequence of a running attempt and a retry that another node has left.
+func TestNewFiringEndsOwnAndHandedOverRetries(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		h.runner.behave = func(string, int) behaviour { return behaviour{code: 1, lasts: 90 * time.Second} }
+		h.begin(true, newFakeCoordinator(leading(time.Now())),
+			testJob(t, "j", "1,2 0 * * *", policy(election.Leader), retries(1, 10*time.Second, 10*time.Second)))
+		wait(time.Minute + time.Second)
+		h.OnRemoteRecords([]history.Entry{{Run: &history.Run{
+			ID: "r", Job: "j", Node: "c", Firing: due.Add(-time.Minute), Attempt: 1, Outcome: history.Failure, RetryAt: time.Now(),
+		}}})
+		wait(10 * time.Minute)
+		equal(t, "starts", h.firings("j"), []string{"00:01/1", "00:02/1", "00:02/2"})
 	})
 }
