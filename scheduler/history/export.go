@@ -35,15 +35,11 @@ func byNumber(a, b Entry) int { return cmp.Compare(a.Number, b.Number) }
 // Firing returns the job and the scheduled instant that the entry is about; the instant is
 // zero for runs that no schedule started.
 func (e *Entry) Firing() (job string, at time.Time) {
-	switch {
-	case e.Run != nil:
+	if e.Run != nil {
 		return e.Run.Job, e.Run.Firing
-	case e.Missed != nil:
-		return e.Missed.Job, e.Missed.Firing
-	case e.Skipped != nil:
-		return e.Skipped.Job, e.Skipped.Firing
-	case e.Open != nil:
-		return e.Open.Job, e.Open.Firing
+	}
+	if x := cmp.Or(e.Missed, e.Skipped, e.Open); x != nil {
+		return x.Job, x.Firing
 	}
 	return "", time.Time{}
 }
@@ -93,24 +89,24 @@ func (h *DB) publish(e Entry) {
 	r.changed()
 }
 
-// Skip tells the other nodes that a firing was skipped.
-func (h *DB) Skip(job string, firing time.Time) {
+// announce sends an entry to the other nodes without storing it.
+func (h *DB) announce(e Entry) {
 	_ = h.change(func() {
-		h.publish(Entry{Number: h.nextNumber(), Skipped: &Missed{Job: job, Firing: firing}})
+		e.Number = h.nextNumber()
+		h.publish(e)
 	})
+}
+
+// Skip tells the other nodes that a firing was skipped.
+func (h *DB) Skip(job string, at time.Time) {
+	h.announce(Entry{Skipped: &Missed{Job: job, Firing: at}})
 }
 
 // Remind tells the other nodes that a firing was due and that no node has settled it.
-func (h *DB) Remind(job string, firing time.Time) {
-	_ = h.change(func() {
-		h.publish(Entry{Number: h.nextNumber(), Open: &Missed{Job: job, Firing: firing}})
-	})
-}
+func (h *DB) Remind(job string, at time.Time) { h.announce(Entry{Open: &Missed{Job: job, Firing: at}}) }
 
 // Propose sends a decision on an approval to the other nodes.
-func (h *DB) Propose(decision Run) {
-	_ = h.change(func() { h.publish(Entry{Number: h.nextNumber(), Proposal: &decision}) })
-}
+func (h *DB) Propose(decision Run) { h.announce(Entry{Proposal: &decision}) }
 
 // OnChange makes the store call changed after every change to the shared records. It must not block or
 // call the store.

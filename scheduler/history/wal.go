@@ -27,9 +27,8 @@ type wal struct {
 	added  uint64 // lines that were ever queued
 	clear  bool   // the file must be emptied before the queue is written
 	closed bool
-	// written is closed when the newest line is in the file or the database; nil before the first.
-	written chan struct{}
-	taken   bool // work has taken written, so the next line needs a new one
+	// waiting are closed when the lines before them are in the file or the database.
+	waiting []chan struct{}
 }
 
 // walPath returns the path of the write-ahead log of a history file.
@@ -50,9 +49,6 @@ func (l *wal) add(run *Run) {
 	l.mu.Lock()
 	l.queue = append(l.queue, run)
 	l.added++
-	if l.written == nil || l.taken {
-		l.written, l.taken = make(chan struct{}), false
-	}
 	l.mu.Unlock()
 	notify.Send(l.wake)
 }
@@ -60,12 +56,11 @@ func (l *wal) add(run *Run) {
 // await waits until all lines are written, but at most a second, so that a disk that hangs does not
 // stop replication.
 func (l *wal) await() {
+	written := make(chan struct{})
 	l.mu.Lock()
-	written := l.written
+	l.waiting = append(l.waiting, written)
 	l.mu.Unlock()
-	if written == nil {
-		return
-	}
+	notify.Send(l.wake)
 	select {
 	case <-written:
 	case <-l.done:
@@ -97,12 +92,8 @@ func (l *wal) work() {
 	size := 0
 	for range l.wake {
 		l.mu.Lock()
-		queue, empty, closed := l.queue, l.clear, l.closed
-		var written chan struct{}
-		if !l.taken {
-			written = l.written
-		}
-		l.queue, l.clear, l.taken = nil, false, true
+		queue, waiting, empty, closed := l.queue, l.waiting, l.clear, l.closed
+		l.queue, l.waiting, l.clear = nil, nil, false
 		l.mu.Unlock()
 		if empty && l.file.Truncate(0) == nil {
 			size = 0
@@ -121,7 +112,7 @@ func (l *wal) work() {
 				_ = l.file.Truncate(int64(size)) // or the next line would continue a partial one
 			}
 		}
-		if written != nil {
+		for _, written := range waiting {
 			close(written)
 		}
 		if closed {
