@@ -11,6 +11,8 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/coreos/go-systemd/v22/daemon"
+
 	"github.com/yacron2/yacron2/agent"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/notify"
@@ -75,18 +77,36 @@ func (c *command) runAgent(ctx context.Context, options agent.Options) error {
 		return errors.Join(err, a.Stop(ctx))
 	}
 
-	systemd, err := newNotifier(c.Getenv)
-	if err != nil {
-		c.errorf("cannot notify systemd: %v", err)
+	if _, err := daemon.SdNotify(false, daemon.SdNotifyReady); err != nil {
+		c.errorf("cannot notify systemd: NOTIFY_SOCKET: %v", err)
 	}
-	defer systemd.close()
-	ctx, cancel := context.WithCancel(ctx)
 	var watchdog sync.WaitGroup
-	watchdog.Go(func() { systemd.keepAlive(ctx, a.Ping) })
 	defer watchdog.Wait()
+	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	systemd.notify(stateReady)
-	return supervise(a, signals, func() { systemd.notify(stateStopping) })
+	if limit, _ := daemon.SdWatchdogEnabled(false); limit > 0 { // 0 if the variables are invalid
+		watchdog.Go(func() { keepAlive(ctx, limit, a.Ping, notifySystemd) })
+	}
+	return supervise(a, signals, func() { notifySystemd(daemon.SdNotifyStopping) })
+}
+
+// notifySystemd sends a state. It ignores errors, because the first one is already reported.
+func notifySystemd(state string) { _, _ = daemon.SdNotify(false, state) }
+
+// keepAlive reports to the watchdog, at half of its time limit, each time that alive returns,
+// until ctx ends.
+func keepAlive(ctx context.Context, limit time.Duration, alive func(), report func(state string)) {
+	tick := time.NewTicker(limit / 2)
+	defer tick.Stop()
+	for {
+		alive()
+		report(daemon.SdNotifyWatchdog)
+		select {
+		case <-tick.C:
+		case <-ctx.Done():
+			return
+		}
+	}
 }
 
 const devIntroduction = `This is yacron2 in development mode: one node, everything in memory, two sample jobs.

@@ -84,7 +84,7 @@ func TestMonitor(t *testing.T) {
 }
 
 // The command reconnects and resumes until the agent rejects the request.
-func TestMonitorGoesOn(t *testing.T) {
+func TestMonitorReconnects(t *testing.T) {
 	address, asked := lineServer(t, 1)
 	r := run(t, map[string]string{envAddress: address}, "monitor", "-retry=20ms", "-last=2")
 	r.expect(t, exitFailed, []string{"agent: started: node=a", "3 lines are missing here"},

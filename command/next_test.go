@@ -90,7 +90,7 @@ func TestNextOfMany(t *testing.T) {
 	}
 }
 
-func TestNextNothing(t *testing.T) {
+func TestNextWithoutFirings(t *testing.T) {
 	dir := configDir(t, map[string]string{"jobs.yaml": zonedJobs})
 	run(t, nil, "next", dir, "-job=boot").expect(t, exitOK, []string{"No upcoming firings.\n"}, nil)
 	run(t, nil, "next", dir, "-job=off", "-n=1").expect(t, exitOK, []string{"2026-03-02 00:00:00Z"}, nil)
@@ -110,7 +110,7 @@ func TestNextMisuse(t *testing.T) {
 }
 
 // A schedule is tried without a configuration, or beside one.
-func TestNextTries(t *testing.T) {
+func TestNextPreviewsSchedule(t *testing.T) {
 	r := run(t, nil, "next", "-schedule", "30 2 * * *", "-timezone=Europe/Berlin", "-from=2026-03-28", "-n=2")
 	r.expect(t, exitOK, []string{
 		"2026-03-28 01:30:00Z  Sat 2026-03-28 02:30:00 +01:00  Europe/Berlin",
@@ -132,7 +132,7 @@ func TestNextTries(t *testing.T) {
 	run(t, nil, "next", "-schedule=0 0 13 * 5").expect(t, exitOK, []string{"2026-03-13 00:00:00Z"}, []string{"warning: day of month and day of week are both restricted"})
 }
 
-func TestNextTriesInVain(t *testing.T) {
+func TestNextRejectsInvalidSchedule(t *testing.T) {
 	run(t, nil, "next", "-schedule=0 61 * * *").expect(t, exitFailed, nil, []string{
 		`schedule:1:3: error: the schedule "0 61 * * *" cannot be read: hour "61": out of range`, "1 | 0 61 * * *", "  |   ^",
 	})

@@ -7,14 +7,20 @@ import (
 	"net"
 	"os"
 	"path/filepath"
-	"strconv"
 	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
 )
 
-// listenNotify plays the service manager. It returns the socket's path and a function
+// The states of sd_notify(3).
+const (
+	stateReady    = "READY=1"
+	stateStopping = "STOPPING=1"
+	stateAlive    = "WATCHDOG=1"
+)
+
+// listenNotify stands in for systemd. It returns the socket's path and a function
 // that reads the next message.
 func listenNotify(t *testing.T) (path string, next func() string) {
 	t.Helper()
@@ -56,22 +62,22 @@ func TestAgentUnderSystemd(t *testing.T) {
 		case stateAlive:
 			alive++
 		default:
-			t.Fatalf("told %q", message)
+			t.Fatalf("got %q", message)
 		}
 	}
 	if ready != 1 {
-		t.Errorf("told %d times that it is ready", ready)
+		t.Errorf("READY was sent %d times", ready)
 	}
 	p.signal(syscall.SIGTERM)
 	for message := next(); message != stateStopping; message = next() {
 		if message != stateAlive {
-			t.Fatalf("told %q", message)
+			t.Fatalf("got %q", message)
 		}
 	}
 	p.exits(exitOK)
 }
 
-func TestAgentWithoutItsSystemd(t *testing.T) {
+func TestAgentWithMissingNotifySocket(t *testing.T) {
 	dir := configDir(t, map[string]string{"jobs.yaml": "jobs:\n" + daily})
 	p := startWith(t, []string{"NOTIFY_SOCKET=/does/not/exist"}, "agent", "-config-dir", dir)
 	p.await("cannot notify systemd: NOTIFY_SOCKET: ")
@@ -79,72 +85,31 @@ func TestAgentWithoutItsSystemd(t *testing.T) {
 	p.exits(exitOK)
 }
 
-func TestNotifierEnvironment(t *testing.T) {
-	path, _ := listenNotify(t)
-	for _, test := range []struct {
-		usec, pid string
-		want      time.Duration
-	}{
-		{"", "", 0}, {"3000000", "", 3 * time.Second}, {"3000000", strconv.Itoa(os.Getpid()), 3 * time.Second},
-		{"3000000", "1", 0}, {"0", "", 0}, {"-5", "", 0}, {"soon", "", 0},
-	} {
-		env := map[string]string{"NOTIFY_SOCKET": path, "WATCHDOG_USEC": test.usec, "WATCHDOG_PID": test.pid}
-		n, err := newNotifier(func(name string) string { return env[name] })
-		if err != nil {
-			t.Fatal(err)
-		}
-		n.close()
-		if n.watchdog != test.want {
-			t.Errorf("%+v: watchdog %v", test, n.watchdog)
-		}
-	}
-	// Without NOTIFY_SOCKET, all methods do nothing.
-	n, err := newNotifier(func(string) string { return "" })
-	if err != nil {
-		t.Fatal(err)
-	}
-	n.notify(stateReady)
-	n.keepAlive(t.Context(), func() { t.Error("asked whether it is alive") })
-	n.close()
-}
-
-// recorder is a connection that counts what is written.
-type recorder struct {
-	net.Conn
-	messages []string
-}
-
-func (r *recorder) Write(p []byte) (int, error) {
-	r.messages = append(r.messages, string(p))
-	return len(p), nil
-}
-
 // A hung agent does not ping the watchdog.
 func TestKeepAlive(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		conn := &recorder{}
-		n := &notifier{conn: conn, watchdog: 10 * time.Second}
+		var messages []string
 		ctx, cancel := context.WithCancel(t.Context())
 		hang := make(chan struct{})
 		asked := 0
 		ended := make(chan struct{})
 		go func() {
 			defer close(ended)
-			n.keepAlive(ctx, func() {
+			keepAlive(ctx, 10*time.Second, func() {
 				if asked++; asked > 3 {
 					<-hang
 				}
-			})
+			}, func(state string) { messages = append(messages, state) })
 		}()
 		<-time.After(14 * time.Second) // at 0, 5 and 10 s
 		synctest.Wait()
-		if len(conn.messages) != 3 || conn.messages[0] != stateAlive {
-			t.Errorf("after 14 s: %q", conn.messages)
+		if len(messages) != 3 || messages[0] != stateAlive {
+			t.Errorf("after 14 s: %q", messages)
 		}
 		<-time.After(time.Minute)
 		synctest.Wait()
-		if len(conn.messages) != 3 {
-			t.Errorf("while it hangs: %q", conn.messages)
+		if len(messages) != 3 {
+			t.Errorf("while it hangs: %q", messages)
 		}
 		cancel()
 		close(hang)

@@ -102,9 +102,9 @@ func TestGuardRefusesOtherSites(t *testing.T) {
 		{"an old browser's form", "POST", map[string]string{"Origin": "https://evil.example"}, 403},
 		{"another port", "POST", map[string]string{"Origin": "http://example.com:81"}, 403},
 		{"a sandboxed frame", "POST", map[string]string{"Origin": "null"}, 403},
-		{"a sister host", "POST", map[string]string{"Sec-Fetch-Site": "same-site"}, 403},
+		{"another host of the site", "POST", map[string]string{"Sec-Fetch-Site": "same-site"}, 403},
 		{"another site's picture", "GET", map[string]string{"Sec-Fetch-Site": "cross-site"}, 204},
-		{"a strange method", "DELETE", map[string]string{"Sec-Fetch-Site": "cross-site"}, 403},
+		{"another method", "DELETE", map[string]string{"Sec-Fetch-Site": "cross-site"}, 403},
 	} {
 		for _, tokens := range [][]token{nil, someTokens} {
 			header := map[string]string{"Authorization": "Bearer schlüssel"}
@@ -118,7 +118,7 @@ func TestGuardRefusesOtherSites(t *testing.T) {
 		}
 	}
 	if resp := ask(guarded(someTokens), "POST", "/", map[string]string{"Origin": "null"}); resp.StatusCode != 401 {
-		t.Errorf("a stranger learns more than that: %d", resp.StatusCode)
+		t.Errorf("without a token: got %d, want 401", resp.StatusCode)
 	}
 }
 
@@ -176,7 +176,7 @@ func TestFailureLimitIsBounded(t *testing.T) {
 func TestClientOf(t *testing.T) {
 	for _, tt := range []struct{ remote, forwarded, want string }{
 		{"192.0.2.1:5", "", "192.0.2.1"},
-		{"192.0.2.1:5", "198.51.100.1", "192.0.2.1"}, // anybody can say so
+		{"192.0.2.1:5", "198.51.100.1", "192.0.2.1"}, // clients can forge it
 		{"[2001:db8:1:2:3::4]:5", "", "2001:db8:1:2::/64"},
 		{"[::ffff:192.0.2.1]:5", "", "192.0.2.1"},
 		{"[fe80::1%eth0]:5", "", "fe80::/64"},

@@ -103,8 +103,8 @@ const shownProblems = 50
 
 // LoadStatus is the result of the newest attempt to load the configuration.
 type LoadStatus struct {
-	Trigger           string // what asked for it
-	By                string // who, by the API
+	Trigger           string // the cause of the attempt
+	By                string // who requested it through the API
 	At                time.Time
 	LoadedAt          time.Time // of the configuration in effect
 	Problems          config.Diagnostics

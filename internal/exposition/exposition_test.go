@@ -131,7 +131,7 @@ func TestOpenMetrics(t *testing.T) {
 }
 
 // A family that cannot be written leaves the others alone.
-func TestWhatHasNoText(t *testing.T) {
+func TestUnsupportedType(t *testing.T) {
 	p := Page{}
 	if err := p.Add(newFamily("x", "", dto.MetricType_GAUGE_HISTOGRAM, gauge(1))); err == nil {
 		t.Error("a gauge histogram was written")
