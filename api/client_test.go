@@ -154,6 +154,11 @@ func TestClientReloadRefused(t *testing.T) {
 	if s, err := c.Reload(t.Context()); err != nil || s.State != ConfigFailed || len(s.Errors) != 1 || s.Errors[0].Message != "no" {
 		t.Errorf("got %+v, %v", s, err)
 	}
+	long := strings.Repeat("x", 2*maxErrorSize)
+	text = `{"state": "failed", "errors": [{"message": "` + long + `"}]}`
+	if s, err := c.Reload(t.Context()); err != nil || len(s.Errors) != 1 || s.Errors[0].Message != long {
+		t.Errorf("a long list of errors: %v", err)
+	}
 	text = "no JSON"
 	if s, err := c.Reload(t.Context()); !errors.Is(err, ErrNotAgent) {
 		t.Errorf("got %+v, %v", s, err)

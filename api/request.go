@@ -66,10 +66,7 @@ func post[T any](ctx context.Context, c *Client, path string, content any) (T, e
 // call sends a request and decodes its JSON response. expected lists the error statuses whose body is
 // also a T.
 func call[T any](ctx context.Context, c *Client, method, path string, content any, expected ...int) (result T, err error) {
-	body, err := c.do(ctx, method, path, "application/json", content)
-	if failed, ok := errors.AsType[*Error](err); ok && slices.Contains(expected, failed.StatusCode) {
-		body, err = []byte(failed.Body), nil
-	}
+	body, err := c.do(ctx, method, path, "application/json", content, expected...)
 	if err != nil {
 		return result, err
 	}
@@ -85,8 +82,8 @@ func decode[T any](source string, data []byte) (result T, err error) {
 }
 
 // do sends a request and returns the response body.
-func (c *Client) do(ctx context.Context, method, path, accept string, content any) ([]byte, error) {
-	resp, err := c.open(ctx, method, path, map[string]string{"Accept": accept}, content)
+func (c *Client) do(ctx context.Context, method, path, accept string, content any, expected ...int) ([]byte, error) {
+	resp, err := c.open(ctx, method, path, map[string]string{"Accept": accept}, content, expected...)
 	if err != nil {
 		return nil, err
 	}
@@ -102,8 +99,8 @@ func (c *Client) do(ctx context.Context, method, path, accept string, content an
 }
 
 // open sends a request with the non-empty headers, and with content as JSON unless it is nil. An
-// unsuccessful response is an *Error, and a connection failure an *UnreachableError.
-func (c *Client) open(ctx context.Context, method, path string, headers map[string]string, content any) (resp *http.Response, err error) {
+// unsuccessful response is an *Error unless its status is expected, and a connection failure an *UnreachableError.
+func (c *Client) open(ctx context.Context, method, path string, headers map[string]string, content any, expected ...int) (resp *http.Response, err error) {
 	var body []byte
 	if content != nil {
 		headers["Content-Type"] = "application/json"
@@ -127,6 +124,7 @@ func (c *Client) open(ctx context.Context, method, path string, headers map[stri
 	switch resp, err = c.http.Do(req); {
 	case err != nil:
 		return nil, c.unreachable(ctx, err)
+	case slices.Contains(expected, resp.StatusCode):
 	case resp.StatusCode < 200 || resp.StatusCode > 299:
 		defer resp.Body.Close()
 		if body, err = io.ReadAll(io.LimitReader(resp.Body, maxErrorSize)); err != nil {
