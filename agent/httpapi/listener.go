@@ -98,9 +98,12 @@ type unixListener struct {
 }
 
 func (l *unixListener) Close() error {
-	err := l.Listener.Close()
-	if now, statErr := os.Lstat(l.path); statErr == nil && os.SameFile(now, l.info) {
-		err = errors.Join(err, os.Remove(l.path))
+	// Once the socket is closed and removed, a new one can get its inode number.
+	if err := l.Listener.Close(); err != nil {
+		return err
 	}
-	return err
+	if now, err := os.Lstat(l.path); err == nil && os.SameFile(now, l.info) {
+		return os.Remove(l.path)
+	}
+	return nil
 }

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"errors"
 	"net"
 	"os"
 	"path/filepath"
@@ -84,5 +85,22 @@ func TestListenServesTheFamilyThatIsNamed(t *testing.T) {
 		if err := l.Close(); err != nil {
 			t.Error(err)
 		}
+	}
+}
+
+// The server closes a listener more than once. By then the path may be a new socket with the same
+// inode number, which a hard link simulates.
+func TestUnixListenerRemovesItsSocketOnce(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "s")
+	l, err := listenUnix(path, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := errors.Join(os.Link(path, path+"2"), l.Close(), os.Rename(path+"2", path)); err != nil {
+		t.Fatal(err)
+	}
+	_ = l.Close()
+	if _, err := os.Lstat(path); err != nil {
+		t.Errorf("the second Close removed the new socket: %v", err)
 	}
 }
