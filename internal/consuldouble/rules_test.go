@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/consul/api"
 
 	"github.com/yacron2/yacron2/internal/realstore"
+	"github.com/yacron2/yacron2/internal/testutil"
 )
 
 // rules are the documented behaviours that the double implements. They use the official client and
@@ -185,13 +186,7 @@ func lockDelay(_ *testing.T, r *reader) {
 	}
 	free := r.get()
 	r.is(free.Session == "" && string(free.Value) == "a" && free.ModifyIndex > held.ModifyIndex, "it is free: %+v", free)
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
-	for !r.lock(b, "b") {
-		if <-tick.C; time.Since(start) > 30*time.Second {
-			r.t.Fatal("it can't be locked")
-		}
-	}
+	testutil.Await(r.t, "the end of the lock delay", func() bool { return r.lock(b, "b") })
 	// The server counts from when it destroyed the session, after start.
 	r.is(time.Since(start) >= delay, "nobody locks it before the delay is over, but after %v", time.Since(start))
 }

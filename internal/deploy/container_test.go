@@ -1,7 +1,6 @@
 package deploy
 
 import (
-	"bytes"
 	"maps"
 	"os"
 	"os/exec"
@@ -13,6 +12,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/internal/testcluster"
+	"github.com/yacron2/yacron2/internal/testutil"
 )
 
 // project is a compose file whose services run.
@@ -41,25 +41,7 @@ type engine interface {
 type container struct {
 	cmd    *exec.Cmd
 	exited chan struct{}
-	out    *output
-}
-
-// output collects a container's output across restarts.
-type output struct {
-	mu   sync.Mutex
-	text bytes.Buffer
-}
-
-func (o *output) Write(p []byte) (int, error) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	return o.text.Write(p)
-}
-
-func (o *output) String() string {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	return o.text.String()
+	out    *testutil.Buffer // kept across restarts
 }
 
 // up starts all services of a compose file, those first that others wait for.
@@ -98,7 +80,7 @@ func (p *project) start(name string) {
 	cmd := p.engine.command(p, name)
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	c := &container{cmd: cmd, exited: make(chan struct{}), out: &output{}}
+	c := &container{cmd: cmd, exited: make(chan struct{}), out: &testutil.Buffer{}}
 	if before := p.containers[name]; before != nil {
 		c.out = before.out
 	}

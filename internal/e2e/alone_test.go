@@ -1,11 +1,9 @@
 package e2e
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -51,34 +49,20 @@ func startAlone(t testing.TB, jobs ...testcluster.Job) *alone {
 func (a *alone) begin() {
 	a.t.Helper()
 	a.cluster.Start()
-	a.awaitAnswer()
+	a.AwaitAPI()
 }
-
-func (a *alone) awaitAnswer() {
-	a.t.Helper()
-	testcluster.Eventually(a.t, "the agent's answer", func() error {
-		if !a.Running() {
-			a.t.Fatal("the agent has ended")
-		}
-		_, err := a.Client.Version(a.context())
-		return err
-	})
-}
-
-// context ends with the test.
-func (a *alone) context() context.Context { return a.t.Context() }
 
 // again starts the agent after it has ended, and waits for its API.
 func (a *alone) again() {
 	a.t.Helper()
 	a.Start()
-	a.awaitAnswer()
+	a.AwaitAPI()
 }
 
 // launch starts a job by hand.
 func (a *alone) launch(job string) {
 	a.t.Helper()
-	if err := a.Client.Start(a.context(), job); err != nil {
+	if err := a.Client.Start(a.t.Context(), job); err != nil {
 		a.t.Fatalf("start of %s: %v", job, err)
 	}
 }
@@ -86,7 +70,7 @@ func (a *alone) launch(job string) {
 // runs returns the finished runs of a job.
 func (a *alone) runs(job string) []api.Run {
 	a.t.Helper()
-	runs, err := a.Client.Runs(a.context(), job)
+	runs, err := a.Client.Runs(a.t.Context(), job)
 	if err != nil {
 		a.t.Fatal(err)
 	}
@@ -119,7 +103,7 @@ func (a *alone) run(job string) api.Run {
 // they came.
 func (a *alone) output(job string) (lines []string) {
 	a.t.Helper()
-	end, err := a.Client.LogsSoFar(a.context(), job, func(l api.LogLine) error {
+	end, err := a.Client.LogsSoFar(a.t.Context(), job, func(l api.LogLine) error {
 		lines = append(lines, l.Line)
 		return nil
 	})
@@ -138,34 +122,6 @@ func exitCode(r api.Run) string {
 		return "none"
 	}
 	return fmt.Sprint(*r.ExitCode)
-}
-
-// get returns what the API answers to a plain GET.
-func (a *alone) get(path string) string {
-	a.t.Helper()
-	transport := &http.Transport{}
-	base := a.API()
-	if a.Socket != "" {
-		base = "http://agent"
-		transport.DialContext = func(ctx context.Context, _, _ string) (net.Conn, error) {
-			return (&net.Dialer{}).DialContext(ctx, "unix", a.Socket)
-		}
-	}
-	defer transport.CloseIdleConnections()
-	req, err := http.NewRequestWithContext(a.context(), http.MethodGet, base+path, nil)
-	if err != nil {
-		a.t.Fatal(err)
-	}
-	resp, err := transport.RoundTrip(req)
-	if err != nil {
-		a.t.Fatalf("GET %s: %v", path, err)
-	}
-	defer func() { _ = resp.Body.Close() }()
-	body, err := io.ReadAll(resp.Body)
-	if err != nil || resp.StatusCode != http.StatusOK {
-		a.t.Fatalf("GET %s: %s, %v: %s", path, resp.Status, err, body)
-	}
-	return string(body)
 }
 
 // write puts content into a file.

@@ -41,10 +41,9 @@ func untilGone(t *testing.T) (file, command string) {
 }
 
 // awaitVotes waits until the nodes of a new cluster vote on a round that starts now.
-func awaitVotes(tb testing.TB, c *testcluster.Cluster, leader string) {
+func awaitVotes(c *testcluster.Cluster, leader string) {
 	c.AwaitAgreement(leader)
-	fence := time.Now().Add(3 * time.Second)
-	testcluster.Eventually(tb, "the end of the fence", func() error { return testcluster.Expect("over", time.Now().After(fence), true) })
+	testcluster.SleepUntil(time.Now().Add(fence + time.Second))
 }
 
 // The node of a step is killed and removed from the peers. Then the step is retried, the last step is removed
@@ -69,7 +68,7 @@ dags:
 		n.WriteFile("jobs.yaml", dag+fmt.Sprintf("      - {id: send, dependsOn: [ask], command: %q}\n", c.Journal.Write()))
 	}
 	c.Start()
-	awaitVotes(t, c, "yacron-a")
+	awaitVotes(c, "yacron-a")
 	gone, asked := c.Nodes[0], c.Nodes[2]
 	post := func(path, token, body string, want int) {
 		t.Helper()

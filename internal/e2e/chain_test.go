@@ -15,10 +15,7 @@ import (
 func TestChain(t *testing.T) {
 	testutil.Long(t, "TestOperatorSeesARoundThrough runs a chain with fewer restarts")
 	t.Parallel()
-	rounds := 12
-	if testing.Short() {
-		rounds = 5
-	}
+	const rounds = 12
 	const every = 2 * time.Second
 	names := []string{"dump", "check", "upload"}
 	c := testcluster.New(t, testcluster.Options{Durable: true, Jobs: func(j testcluster.Journal) (jobs []testcluster.Job) {
@@ -33,17 +30,14 @@ func TestChain(t *testing.T) {
 	testcluster.Eventually(t, "a first round", c.Journal.RanOn("upload", "yacron-a", testcluster.NextSecond()))
 	from := time.Now().Truncate(every).Add(every)
 	for i := range rounds {
-		n := c.Nodes[i%2] // the leader, and the one that follows it
 		testcluster.Eventually(t, "the next round", func() error {
 			if last := c.Entries().Of("dump"); !last[len(last)-1].Firing.After(from.Add(time.Duration(i) * every)) {
 				return fmt.Errorf("the newest is %+v", last[len(last)-1])
 			}
 			return nil
 		})
-		if !testing.Short() {
-			// The third node stays up, because a killed node can lose its last 0.1 seconds of records.
-			n = c.Nodes[rand.IntN(2)]
-		}
+		// The third node stays up, because a killed node can lose its last 0.1 seconds of records.
+		n := c.Nodes[rand.IntN(2)]
 		n.Kill()
 		n.Start()
 	}

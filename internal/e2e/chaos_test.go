@@ -1,10 +1,6 @@
 package e2e
 
 import (
-	"math/rand/v2"
-	"os"
-	"strconv"
-	"syscall"
 	"testing"
 	"time"
 
@@ -15,25 +11,11 @@ import (
 // cluster must agree afterwards. YACRON2_CHAOS_TIME sets the duration, and YACRON2_CHAOS_SEED repeats a run.
 func TestChaos(t *testing.T) {
 	t.Parallel()
-	duration, seed := 20*time.Second, uint64(0)
+	duration := 20 * time.Second
 	if testing.Short() {
 		duration = 8 * time.Second
 	}
-	var err error
-	if v := os.Getenv("YACRON2_CHAOS_TIME"); v != "" {
-		if duration, err = time.ParseDuration(v); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if v := os.Getenv("YACRON2_CHAOS_SEED"); v != "" {
-		if seed, err = strconv.ParseUint(v, 10, 64); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if seed == 0 {
-		seed = rand.Uint64()
-	}
-	t.Logf("faults of seed %d for %v", seed, duration)
+	chaos := testcluster.NewChaos(t, "YACRON2_CHAOS_TIME", "YACRON2_CHAOS_SEED", duration)
 
 	c := testcluster.New(t, testcluster.Options{Jobs: ticks})
 	c.Start()
@@ -41,22 +23,10 @@ func TestChaos(t *testing.T) {
 	awaitLeaderRun(t, c)
 	from := testcluster.NextSecond()
 
-	m := monkey{rand: rand.New(rand.NewPCG(seed, 0)), count: map[string]int{}}
+	chaos.Run(chaos.Duration, 1500*time.Millisecond, func() { toggleFault(chaos, chaos.Pick(c.Nodes)) })
 	for _, n := range c.Nodes {
-		m.victims = append(m.victims, &victim{Node: n})
+		n.Restore()
 	}
-	end := time.NewTimer(duration)
-	defer end.Stop()
-	for ended := false; !ended; {
-		select {
-		case <-time.After(m.pause()):
-			m.act()
-		case <-end.C:
-			ended = true
-		}
-	}
-
-	m.heal()
 	c.AwaitAgreement("yacron-a")
 	awaitLeaderRun(t, c)
 	mustNotDouble(t, c, leaderJob)
@@ -68,82 +38,30 @@ func TestChaos(t *testing.T) {
 			lost++
 		}
 	}
-	t.Logf("faults %v; %d firings ran, %d did not", m.count, ran, lost)
+	t.Logf("faults %v; %d firings ran, %d did not", chaos.Count, ran, lost)
 	if ran == 0 {
 		t.Error("no firing ran at all")
 	}
 }
 
-// monkey injects faults into agents.
-type monkey struct {
-	rand    *rand.Rand
-	victims []*victim
-	count   map[string]int // faults by kind
-}
-
-type victim struct {
-	*testcluster.Node
-	frozen   bool
-	stopping bool // SIGTERM was sent
-}
-
-// pause is the time to the next act.
-func (m *monkey) pause() time.Duration {
-	return time.Duration(m.rand.IntN(1500)) * time.Millisecond
-}
-
-// act injects or ends one fault. It usually restores an agent before it takes down another, so that there is
-// often a majority, but not always.
-func (m *monkey) act() {
-	v := m.victims[m.rand.IntN(len(m.victims))]
-	for _, other := range m.victims {
-		if other.away() && m.rand.IntN(4) > 0 {
-			v = other
-		}
-	}
-	if v.away() {
-		v.mend()
+// toggleFault restores a node that is down, and otherwise injects a random fault.
+func toggleFault(chaos *testcluster.Chaos, n *testcluster.Node) {
+	if n.Down() {
+		n.Restore()
 		return
 	}
-	switch m.rand.IntN(3) {
+	switch chaos.Rand.IntN(3) {
 	case 0:
-		v.Kill()
-		m.count["killed"]++
+		n.Kill()
+		chaos.Count["killed"]++
 	case 1:
-		if _, err := v.Cluster(); err != nil {
-			return // too young to know the signal
+		if _, err := n.Cluster(); err != nil {
+			return // it may not have a signal handler yet
 		}
-		v.Signal(syscall.SIGTERM)
-		v.stopping = true
-		m.count["stopped"]++
+		n.Terminate()
+		chaos.Count["stopped"]++
 	case 2:
-		v.Pause()
-		v.frozen = true
-		m.count["frozen"]++
-	}
-}
-
-// away reports whether the agent has an active fault.
-func (v *victim) away() bool { return v.frozen || v.stopping || !v.Running() }
-
-// mend brings an agent back.
-func (v *victim) mend() {
-	switch {
-	case v.frozen:
-		v.Resume()
-		v.frozen = false
-	case v.stopping:
-		v.AwaitExit()
-		v.stopping = false
-		v.Start()
-	case !v.Running():
-		v.Start()
-	}
-}
-
-// heal brings all agents back.
-func (m *monkey) heal() {
-	for _, v := range m.victims {
-		v.mend()
+		n.Pause()
+		chaos.Count["frozen"]++
 	}
 }

@@ -3,7 +3,6 @@ package e2e
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/yacron2/yacron2/internal/testcluster"
@@ -25,7 +24,7 @@ func TestDuplicateName(t *testing.T) {
 	third.Start()
 	for _, n := range c.Nodes {
 		testcluster.Eventually(t, "conflict", hasConflict(n, "yacron-a"))
-		testcluster.Eventually(t, "an ERROR line", logs(n, 0, "[ERROR]", "yacron-a"))
+		testcluster.Eventually(t, "an ERROR line", n.Logged("[ERROR]", "yacron-a"))
 	}
 	testcluster.Eventually(t, "the twin's row", c.Nodes[0].SeesPeer(third, "conflict"))
 	mustStandDown(t, c, c.Nodes[1])
@@ -90,18 +89,5 @@ func hasConflict(n *testcluster.Node, names ...string) func() error {
 			return nil
 		}
 		return fmt.Errorf("%s: conflict %v, names %q, want %q", n.NodeName, v.Conflict, v.ConflictNames, names)
-	}
-}
-
-// logs returns the condition that the node has logged a line with all these words
-// after the first bytes of its log.
-func logs(n *testcluster.Node, after int, words ...string) func() error {
-	return func() error {
-		for line := range strings.Lines(n.Log()[after:]) {
-			if !slices.ContainsFunc(words, func(w string) bool { return !strings.Contains(line, w) }) {
-				return nil
-			}
-		}
-		return fmt.Errorf("%s: no log line with %q", n.NodeName, words)
 	}
 }

@@ -54,9 +54,6 @@ func TestAgentReplacesCron(t *testing.T) {
 		"0 0 1 1 * nobody id -un; echo \"$SHELL $LOGNAME $HOME $PATH ${SECRET-unset}\" >&2; cat%first%second\n"+
 		"@reboot root echo booted >> "+dir+"/boots\n", 0o644)
 	write(t, filepath.Join(packages, "bad"), "0 0 1 1 * nobody true\n", 0o666)
-	if err := os.Chmod(filepath.Join(packages, "bad"), 0o666); err != nil {
-		t.Fatal(err)
-	}
 	if err := syscall.Mkfifo(filepath.Join(packages, "pipe"), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -107,7 +104,7 @@ func TestAgentReplacesCron(t *testing.T) {
 		t.Fatal(err)
 	}
 	testcluster.Eventually(t, "the crontab that belongs to root now", func() error {
-		_, err := a.Client.Job(a.context(), "foreign:id")
+		_, err := a.Client.Job(t.Context(), "foreign:id")
 		return err
 	})
 	// What crontab -e does.
@@ -117,7 +114,7 @@ func TestAgentReplacesCron(t *testing.T) {
 	}
 	write(t, filepath.Join(dir, "crontab"), "# edited\n@reboot root echo booted >> "+dir+"/boots\n", 0o644)
 	testcluster.Eventually(t, "the edited crontabs", func() error {
-		jobs, err := a.Client.Jobs(a.context())
+		jobs, err := a.Client.Jobs(t.Context())
 		if err != nil {
 			return err
 		}

@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"bytes"
 	"fmt"
 	"net"
 	"os"
@@ -9,7 +8,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
-	"sync"
 	"syscall"
 	"testing"
 
@@ -17,29 +15,11 @@ import (
 	"github.com/yacron2/yacron2/internal/testutil"
 )
 
-// output is a buffer that a process writes and a test reads.
-type output struct {
-	mu  sync.Mutex
-	buf bytes.Buffer
-}
-
-func (o *output) Write(p []byte) (int, error) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	return o.buf.Write(p)
-}
-
-func (o *output) String() string {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	return o.buf.String()
-}
-
 // demoCommand prepares the demo on ports and in a folder of its own.
-func demoCommand(t *testing.T) (cmd *exec.Cmd, out *output, dir string, ports []int) {
+func demoCommand(t *testing.T) (cmd *exec.Cmd, out *testutil.Buffer, dir string, ports []int) {
 	t.Helper()
 	ports = testcluster.FreePorts(t, 6)
-	out, dir = new(output), t.TempDir()
+	out, dir = new(testutil.Buffer), t.TempDir()
 	cmd = exec.Command(testcluster.DemoBinary(t), "-binary", testcluster.Binary(t), "-dir", dir,
 		"-api-ports", fmt.Sprintf("%d,%d,%d", ports[0], ports[1], ports[2]),
 		"-cluster-ports", fmt.Sprintf("%d,%d,%d", ports[3], ports[4], ports[5]))

@@ -62,7 +62,7 @@ func TestBrokenReload(t *testing.T) {
 	before := len(a.Log())
 	a.Reload()
 	testcluster.Eventually(t, "the error in the log", testcluster.All(
-		logs(a, before, "[ERROR]", "reload"), logs(a, before, "jobs.yaml:3:5", "scheduel")))
+		a.LoggedAfter(before, "[ERROR]", "reload"), a.LoggedAfter(before, "jobs.yaml:3:5", "scheduel")))
 	awaitLeaderRun(t, c)
 	c.AwaitAgreement("yacron-a")
 	mustNotDouble(t, c, leaderJob)

@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"os"
 	"slices"
-	"strings"
 	"syscall"
 	"testing"
 	"time"
 
 	"github.com/yacron2/yacron2/internal/testcluster"
+	"github.com/yacron2/yacron2/internal/testutil"
 )
 
 // dueJobs is how many jobs are due at one instant.
@@ -30,9 +30,9 @@ func BenchmarkJobsDueAtOnce(b *testing.B) {
 		for b.Loop() {
 			// Well before an instant, so that nothing but it is measured.
 			at := time.Now().Add(2 * time.Second).Truncate(10 * time.Second).Add(10 * time.Second)
-			<-time.After(time.Until(at.Add(-500 * time.Millisecond)))
+			testcluster.SleepUntil(at.Add(-500 * time.Millisecond))
 			before := withChildren(b, a.PID())
-			<-time.After(time.Until(at.Add(2 * time.Second)))
+			testcluster.SleepUntil(at.Add(2 * time.Second))
 			cpu += withChildren(b, a.PID()) - before
 			testcluster.Eventually(b, "the end of all runs", func() error {
 				list, err := a.Client.Jobs(b.Context())
@@ -102,11 +102,10 @@ func reportStarts(b *testing.B, delays []time.Duration, total, cpu time.Duration
 // waited for, in steps of 10 ms.
 func withChildren(tb testing.TB, pid int) time.Duration {
 	tb.Helper()
-	data, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
-	if err != nil {
-		tb.Fatal(err)
+	fields := testutil.ProcStat(pid)
+	if fields == nil {
+		tb.Fatalf("no process %d", pid)
 	}
-	fields := strings.Fields(string(data)[strings.LastIndex(string(data), ")")+2:])
 	var ticks, sum int
 	for _, field := range fields[11:15] { // utime, stime and those of the children
 		if _, err := fmt.Sscan(field, &ticks); err != nil {

@@ -38,7 +38,7 @@ func TestLinesOfCrontabs(t *testing.T) {
 	}
 	a.WriteFile("CONF-05.crontab", strings.Join(percent, "\n"))
 	a.begin()
-	jobs, err := a.Client.Jobs(a.context())
+	jobs, err := a.Client.Jobs(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -75,7 +75,7 @@ func TestLinesOfCrontabs(t *testing.T) {
 
 	// As a whole, the file with bare percent signs is refused, and the running set stays.
 	a.WriteFile("CONF-05.crontab", crontabCase(t, "CONF-05.crontab"))
-	status, err := a.Client.Reload(a.context())
+	status, err := a.Client.Reload(t.Context())
 	if err != nil || status.State != api.ConfigFailed || len(status.Errors) != 2 || status.Errors[0].Line != 4 || status.Errors[1].Line != 6 {
 		t.Errorf("reload: %+v, %v", status, err)
 	}
@@ -99,7 +99,7 @@ func TestDaysOfCrontabs(t *testing.T) {
 	if got := firings(t, file, job, from.Format(time.RFC3339), len(want)); !slices.Equal(got, want) {
 		t.Errorf("the program says %v, want %v", got, want)
 	}
-	next, err := a.Client.Next(a.context(), job, len(want), from)
+	next, err := a.Client.Next(t.Context(), job, len(want), from)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -111,8 +111,8 @@ func TestDaysOfCrontabs(t *testing.T) {
 		t.Errorf("the agent says %v, want %v", got, want)
 	}
 	// So does the next scheduled firing.
-	next, err = a.Client.Next(a.context(), job, 1, time.Time{})
-	j, jobErr := a.Client.Job(a.context(), job)
+	next, err = a.Client.Next(t.Context(), job, 1, time.Time{})
+	j, jobErr := a.Client.Job(t.Context(), job)
 	if err != nil || jobErr != nil || len(next.Firings) != 1 || j.ScheduledIn == nil {
 		t.Fatalf("%+v, %+v, %v, %v", next, j, err, jobErr)
 	}

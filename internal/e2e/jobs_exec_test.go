@@ -201,11 +201,11 @@ jobs:
 	}
 	told := map[string]string{"log": a.Log(), "reports": strings.Join(reports, "\n")}
 	for _, path := range []string{"/jobs", "/status", "/metrics", "/config/status"} {
-		told[path] = a.get(path)
+		told[path] = a.MustGet(path)
 	}
 	for name := range jobs {
 		for _, of := range []string{"", "/runs", "/why", "/next"} {
-			told[name+of] = a.get("/jobs/" + name + of)
+			told[name+of] = a.MustGet("/jobs/" + name + of)
 		}
 	}
 	for where, text := range told {

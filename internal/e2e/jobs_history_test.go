@@ -38,7 +38,7 @@ func TestHistoryOfAKilledAgent(t *testing.T) {
 		return err
 	})
 	// Writes are batched. A pause flushes the batch.
-	if _, err := a.Client.Pause(a.context(), "talks", api.PauseRequest{}); err != nil {
+	if _, err := a.Client.Pause(t.Context(), "talks", api.PauseRequest{}); err != nil {
 		t.Fatal(err)
 	}
 	a.Kill()
@@ -67,7 +67,7 @@ func TestHistoryOfAKilledAgent(t *testing.T) {
 		r.StartedAt.IsZero() || r.FinishedAt.Before(r.StartedAt.Time) || r.FinishedAt.After(killed) {
 		t.Errorf("lost run %+v", r)
 	}
-	job, err := a.Client.Job(a.context(), "long")
+	job, err := a.Client.Job(t.Context(), "long")
 	if err != nil || job.Running || job.LastRun == nil || job.LastRun.Outcome != api.OutcomeLost || len(job.History) != 1 || job.History[0].Duration != nil {
 		t.Errorf("the job: %+v, %v", job, err)
 	}
@@ -105,7 +105,7 @@ func TestPauseOfAJob(t *testing.T) {
 		return []testcluster.Job{{Name: "tick", Command: j.Write()}, {Name: "tock", Command: j.Write()}}
 	}})
 	a.begin()
-	id, err := a.Client.JobSetID(a.context())
+	id, err := a.Client.JobSetID(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -137,7 +137,7 @@ func TestPauseOfAJob(t *testing.T) {
 		if ran := a.cluster.Entries().Of("tick").Between(from, time.Now()); len(ran) > 0 {
 			t.Errorf("%s: the paused job ran: %+v", when, ran)
 		}
-		job, err := a.Client.Job(a.context(), "tick")
+		job, err := a.Client.Job(t.Context(), "tick")
 		if err != nil || job.Paused == nil || job.Paused.Until.Sub(until).Abs() > 2*time.Second || job.Paused.Note != "the disk is full" || job.Paused.By != "eve" {
 			t.Errorf("%s: the job shows %+v, %v", when, job.Paused, err)
 		}
@@ -145,13 +145,13 @@ func TestPauseOfAJob(t *testing.T) {
 		if err != nil || why.Now == nil || why.Now.Code != "paused" {
 			t.Errorf("%s: why says %+v, %v", when, why.Now, err)
 		}
-		if text := a.get("/status"); !strings.Contains(text, "tick: scheduled (in 0 second), paused until "+job.Paused.Until.UTC().Format("2006-01-02T15:04:05Z")) {
+		if text := a.MustGet("/status"); !strings.Contains(text, "tick: scheduled (in 0 second), paused until "+job.Paused.Until.UTC().Format("2006-01-02T15:04:05Z")) {
 			t.Errorf("%s: status\n%s", when, text)
 		}
 		if list, _, _ := a.Command("job", "list"); !strings.Contains(list, "paused until ") {
 			t.Errorf("%s: list\n%s", when, list)
 		}
-		if now, err := a.Client.JobSetID(a.context()); err != nil || now.JobSetID != id.JobSetID {
+		if now, err := a.Client.JobSetID(t.Context()); err != nil || now.JobSetID != id.JobSetID {
 			t.Errorf("%s: the job-set id changed: %+v, %v", when, now, err)
 		}
 		from = testcluster.NextSecond()
@@ -169,12 +169,12 @@ func TestPauseOfAJob(t *testing.T) {
 		t.Fatalf("job resume: %d %s%s", code, stdout, stderr)
 	}
 	ticks("after the resume")
-	if job, err := a.Client.Job(a.context(), "tick"); err != nil || job.Paused != nil {
+	if job, err := a.Client.Job(t.Context(), "tick"); err != nil || job.Paused != nil {
 		t.Errorf("after the resume the job shows %+v, %v", job.Paused, err)
 	}
 	a.Kill()
 	a.again()
-	if job, err := a.Client.Job(a.context(), "tick"); err != nil || job.Paused != nil {
+	if job, err := a.Client.Job(t.Context(), "tick"); err != nil || job.Paused != nil {
 		t.Errorf("after the resume and SIGKILL the job shows %+v, %v", job.Paused, err)
 	}
 }

@@ -115,7 +115,7 @@ func TestFrozenAgent(t *testing.T) {
 	a.awaitRuns("patient", 2)
 	a.Pause()
 	frozen := testcluster.NextSecond()
-	<-time.After(time.Until(frozen.Add(3500 * time.Millisecond))) // what the test is about
+	testcluster.SleepUntil(frozen.Add(3500 * time.Millisecond))
 	a.Resume()
 	testcluster.Eventually(t, "the firings after the freeze", func() error {
 		for _, job := range []string{"patient", "prompt"} {

@@ -17,31 +17,13 @@ import (
 	"github.com/yacron2/yacron2/internal/testcluster"
 )
 
-// usage is one sample of an agent's resource usage.
-type usage struct {
-	descriptors, threads, goroutines int
-	rss                              int64
-}
-
-func (a *alone) usage() usage {
+func (a *alone) usage() testcluster.Usage {
 	a.t.Helper()
-	return usage{a.Descriptors(), a.Threads(), int(a.metric("go_goroutines")), a.DataRSS()}
-}
-
-// metric returns the value of a series without labels.
-func (a *alone) metric(name string) float64 {
-	a.t.Helper()
-	for _, line := range strings.Split(a.get("/metrics"), "\n") {
-		if text, ok := strings.CutPrefix(line, name+" "); ok {
-			value, err := strconv.ParseFloat(text, 64)
-			if err != nil {
-				a.t.Fatal(err)
-			}
-			return value
-		}
+	usage, err := a.Usage()
+	if err != nil {
+		a.t.Fatal(err)
 	}
-	a.t.Fatalf("no %s in /metrics", name)
-	return 0
+	return usage
 }
 
 // moreMemory is the tolerated growth: a Go heap varies by megabytes, and the race detector retains shadow
@@ -56,11 +38,11 @@ func moreMemory() int64 {
 // awaitNoMoreThan waits until the agent holds no more than before, but for a few
 // descriptors of the test's own connections, threads that the runtime may start, and
 // some memory.
-func (a *alone) awaitNoMoreThan(before usage, when string) {
+func (a *alone) awaitNoMoreThan(before testcluster.Usage, when string) {
 	a.t.Helper()
 	testcluster.Eventually(a.t, "no more than before "+when, func() error {
 		now := a.usage()
-		if now.descriptors > before.descriptors+3 || now.threads > before.threads+6 || now.goroutines > before.goroutines+6 || now.rss > before.rss+moreMemory() {
+		if now.Descriptors > before.Descriptors+3 || now.Threads > before.Threads+6 || now.Goroutines > before.Goroutines+6 || now.DataRSS > before.DataRSS+moreMemory() {
 			return fmt.Errorf("%+v, before %+v", now, before)
 		}
 		return nil
@@ -89,7 +71,7 @@ func TestManyRunsLeaveNothing(t *testing.T) {
 		for _, name := range names {
 			wg.Go(func() {
 				for range perPart {
-					if err := a.Client.Start(a.context(), name); err != nil {
+					if err := a.Client.Start(t.Context(), name); err != nil {
 						t.Error(err)
 						return
 					}
@@ -98,7 +80,7 @@ func TestManyRunsLeaveNothing(t *testing.T) {
 		}
 		wg.Wait()
 		testcluster.Eventually(t, "the end of all runs", func() error {
-			jobs, err := a.Client.Jobs(a.context())
+			jobs, err := a.Client.Jobs(t.Context())
 			if err != nil {
 				return err
 			}
@@ -139,7 +121,7 @@ func TestReadersAndReloadsLeaveNothing(t *testing.T) {
 	a.launch("long")
 	read := func(n int) {
 		t.Helper()
-		ctx, vanish := context.WithCancel(a.context())
+		ctx, vanish := context.WithCancel(t.Context())
 		defer vanish()
 		var wg sync.WaitGroup
 		var reading sync.WaitGroup
@@ -169,7 +151,7 @@ func TestReadersAndReloadsLeaveNothing(t *testing.T) {
 		t.Helper()
 		for n := from; n < to; n++ {
 			a.WriteJobs(job(n)...)
-			if status, err := a.Client.Reload(a.context()); err != nil || status.State != api.ConfigLoaded {
+			if status, err := a.Client.Reload(t.Context()); err != nil || status.State != api.ConfigLoaded {
 				t.Fatalf("reload %d: %+v, %v", n, status, err)
 			}
 		}
@@ -183,7 +165,7 @@ func TestReadersAndReloadsLeaveNothing(t *testing.T) {
 	a.awaitNoMoreThan(before, "500 readers")
 	reload(20, 120)
 	a.awaitNoMoreThan(before, "120 reloads")
-	if err := a.Client.Cancel(a.context(), "long"); err != nil {
+	if err := a.Client.Cancel(t.Context(), "long"); err != nil {
 		t.Error(err)
 	}
 }
@@ -207,7 +189,7 @@ func TestSeriesFollowTheJobs(t *testing.T) {
 	a.begin()
 	series := func() map[string]int {
 		names := map[string]int{}
-		page := bufio.NewScanner(strings.NewReader(a.get("/metrics")))
+		page := bufio.NewScanner(strings.NewReader(a.MustGet("/metrics")))
 		label := regexp.MustCompile(`job_name="([^"]*)"`)
 		for page.Scan() {
 			if strings.Contains(page.Text(), "tell-no-one") {
@@ -225,7 +207,7 @@ func TestSeriesFollowTheJobs(t *testing.T) {
 	}
 	for n := 1; n <= 30; n++ {
 		crontab(n)
-		if status, err := a.Client.Reload(a.context()); err != nil || status.State != api.ConfigLoaded {
+		if status, err := a.Client.Reload(t.Context()); err != nil || status.State != api.ConfigLoaded {
 			t.Fatalf("reload %d: %+v, %v", n, status, err)
 		}
 		if n%10 == 0 {

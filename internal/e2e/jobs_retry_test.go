@@ -40,7 +40,7 @@ func TestRetriesOfJobs(t *testing.T) {
 	// A retry waits when its job is removed.
 	a.awaitRuns("removed", 1)
 	a.WriteJobs(kept...)
-	if _, err := a.Client.Reload(a.context()); err != nil {
+	if _, err := a.Client.Reload(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	if !strings.Contains(a.Log(), "retry abandoned: the job was removed from the configuration: job=removed") {

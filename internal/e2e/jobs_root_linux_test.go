@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"bytes"
 	"fmt"
 	"os"
 	"os/exec"
@@ -61,15 +60,7 @@ jobs:
 func TestUsersAreCheckedAtLoad(t *testing.T) {
 	t.Parallel()
 	asRoot(t)
-	// Users other than root must be able to read it.
-	dir, err := os.MkdirTemp("", "y2-users-")
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = os.RemoveAll(dir) })
-	if err := os.Chmod(dir, 0o755); err != nil {
-		t.Fatal(err)
-	}
+	dir := publicDir(t)
 	binary := filepath.Join(dir, "yacron2")
 	if out, err := exec.Command("cp", testcluster.Binary(t), binary).CombinedOutput(); err != nil {
 		t.Fatalf("%v %s", err, out)
@@ -128,7 +119,7 @@ func TestAgentIsPID1(t *testing.T) {
 		testcluster.Eventually(t, "12 runs of "+job, func() error {
 			runs := a.runs(job)
 			if len(runs) != seen { // reading all of /proc is expensive
-				most, seen = max(most, len(zombiesOf(t, a.PID()))), len(runs)
+				most, seen = max(most, testutil.Zombies(t, a.PID())), len(runs)
 			}
 			for _, r := range runs {
 				if exitCode(r) != strconv.Itoa(code) {
@@ -151,29 +142,6 @@ func TestAgentIsPID1(t *testing.T) {
 	a.WriteJobs(testcluster.Job{Name: "never", Schedule: byHand, Command: "true"})
 	a.Reload()
 	testcluster.Eventually(t, "the last orphans", func() error {
-		if left := zombiesOf(t, a.PID()); len(left) > 0 {
-			return fmt.Errorf("%d zombies", len(left))
-		}
-		return nil
+		return testcluster.Expect("zombies", testutil.Zombies(t, a.PID()), 0)
 	})
-}
-
-// zombiesOf lists the ended children of a process that nobody has waited for.
-func zombiesOf(t *testing.T, parent int) (pids []string) {
-	t.Helper()
-	entries, err := os.ReadDir("/proc")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, e := range entries {
-		stat, err := os.ReadFile(filepath.Join("/proc", e.Name(), "stat"))
-		if err != nil {
-			continue // no process, or one that has ended
-		}
-		f := strings.Fields(string(stat[bytes.LastIndexByte(stat, ')')+1:]))
-		if len(f) > 1 && f[0] == "Z" && f[1] == strconv.Itoa(parent) {
-			pids = append(pids, e.Name())
-		}
-	}
-	return pids
 }

@@ -117,7 +117,7 @@ func TestUnknownZone(t *testing.T) {
 	}})
 	a.begin()
 	a.WriteJobs(testcluster.Job{Name: "tick", Command: journal.Write()}, testcluster.Job{Name: "typo", Schedule: "0 7 * * *", Command: "true", More: "timezone: Europe/Madird\n"})
-	status, err := a.Client.Reload(a.context())
+	status, err := a.Client.Reload(t.Context())
 	if err != nil || status.State != api.ConfigFailed || len(status.Errors) == 0 {
 		t.Fatalf("reload: %+v, %v", status, err)
 	}

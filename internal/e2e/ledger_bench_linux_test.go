@@ -31,7 +31,7 @@ func BenchmarkNextStep(b *testing.B) {
 			}
 			c := testcluster.New(b, testcluster.Options{Durable: true, Distribution: distribution, Jobs: func(testcluster.Journal) []testcluster.Job { return jobs }})
 			c.Start()
-			awaitVotes(b, c, map[string]string{"single-leader": "yacron-a"}[distribution])
+			awaitVotes(c, map[string]string{"single-leader": "yacron-a"}[distribution])
 			client := c.Nodes[0].Client
 			var gaps []time.Duration
 			for b.Loop() {
@@ -70,8 +70,8 @@ func BenchmarkOwedAfterOutage(b *testing.B) {
 	}})
 	c.Start()
 	for b.Loop() {
-		awaitVotes(b, c, "yacron-a")
-		<-time.After(time.Until(testcluster.NextSecond().Add(time.Second / 2)))
+		awaitVotes(c, "yacron-a")
+		testcluster.SleepUntil(testcluster.NextSecond().Add(time.Second / 2))
 		from := testcluster.NextSecond()
 		c.Kill()
 		<-time.After(time.Minute)
@@ -109,7 +109,7 @@ func BenchmarkRollingRestarts(b *testing.B) {
 		return []testcluster.Job{{Name: leaderJob, Policy: "Leader", Command: j.Write()}, {Name: preferJob, Policy: "PreferLeader", Command: j.Write()}}
 	}})
 	c.Start()
-	awaitVotes(b, c, "yacron-a")
+	awaitVotes(c, "yacron-a")
 	from := testcluster.NextSecond()
 	for b.Loop() {
 		for i := range 10 * len(c.Nodes) {
@@ -142,7 +142,7 @@ func BenchmarkRecords(b *testing.B) {
 					n.Prepare = func(cmd *exec.Cmd) { cmd.Path = binary }
 				}
 				c.Start()
-				awaitVotes(b, c, "yacron-a")
+				awaitVotes(c, "yacron-a")
 				clusters = append(clusters, c)
 			}
 			for b.Loop() {
@@ -168,7 +168,7 @@ func measureDelays(b *testing.B, clusters []*testcluster.Cluster) {
 	at := time.Now().Truncate(6 * time.Second).Add(6 * time.Second)
 	for range 9 {
 		for turn, c := range clusters {
-			<-time.After(time.Until(at.Add(2500 * time.Millisecond)))
+			testcluster.SleepUntil(at.Add(2500 * time.Millisecond))
 			jobs, err := c.Nodes[0].Client.Jobs(b.Context())
 			if err != nil {
 				b.Fatal(err)

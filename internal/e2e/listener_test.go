@@ -54,7 +54,7 @@ func TestBrokenListener(t *testing.T) {
 					func() error { return contains("error", v.Error, test.says) },
 				)()
 			})
-			testcluster.Eventually(t, "the reason in the log", logs(a, 0, "[ERROR]", test.says))
+			testcluster.Eventually(t, "the reason in the log", a.Logged("[ERROR]", test.says))
 			from := testcluster.NextSecond()
 			testcluster.Eventually(t, "jobs that need no cluster", testcluster.All(
 				c.Journal.RanOn(preferJob, "yacron-a", from), c.Journal.RanOn(everyJob, "yacron-a", from)))

@@ -33,12 +33,7 @@ func TestWholeClusterDown(t *testing.T) {
 	testcluster.Eventually(t, "firings before the outage", c.Journal.RanOn("skip", "yacron-a", from.Add(2*time.Second)))
 	c.Kill()
 	down := testcluster.NextSecond()
-	testcluster.Eventually(t, "four firings without an agent", func() error {
-		if left := time.Until(down.Add(3500 * time.Millisecond)); left > 0 {
-			return fmt.Errorf("%v to go", left)
-		}
-		return nil
-	})
+	testcluster.SleepUntil(down.Add(3500 * time.Millisecond)) // four firings without an agent
 	last := down.Add(3 * time.Second)
 	c.Start()
 	testcluster.Eventually(t, "firings after the outage", c.Journal.RanOn("skip", "yacron-a", last.Add(time.Second)))

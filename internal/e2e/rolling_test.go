@@ -99,13 +99,6 @@ func mustNotReport(t *testing.T, c *testcluster.Cluster, from time.Time) {
 	}
 }
 
-// answers waits until the agent of a node answers; before, a signal can end it as it ends any
-// process.
-func answers(t *testing.T, n *testcluster.Node) {
-	t.Helper()
-	testcluster.Eventually(t, "the API of "+n.NodeName, func() error { _, err := n.Cluster(); return err })
-}
-
 // A rolling restart that does not wait for the nodes loses no firing and repeats none.
 func TestRollingRestarts(t *testing.T) {
 	t.Parallel()
@@ -122,7 +115,7 @@ func TestRollingRestarts(t *testing.T) {
 		for _, n := range c.Nodes {
 			n.Stop()
 			n.Start()
-			answers(t, n)
+			n.AwaitAPI()
 		}
 	}
 	c.AwaitAgreement("yacron-a")
@@ -181,7 +174,7 @@ func TestStartTogether(t *testing.T) {
 	between(t, 2*time.Second, everyThree)
 	c.Start()
 	for _, n := range c.Nodes {
-		answers(t, n)
+		n.AwaitAPI()
 	}
 	began := time.Now()
 	c.AwaitAgreement("yacron-a")

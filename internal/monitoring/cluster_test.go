@@ -3,8 +3,6 @@ package monitoring
 import (
 	"bufio"
 	"fmt"
-	"io"
-	"net/http"
 	"os/exec"
 	"slices"
 	"strings"
@@ -28,28 +26,7 @@ func missFirings(tb testing.TB, n *testcluster.Node) {
 	tb.Helper()
 	n.Pause()
 	defer n.Resume()
-	until := time.Now().Add(4 * time.Second)
-	testcluster.Eventually(tb, "firings that are too late", func() error {
-		if left := time.Until(until); left > 0 {
-			return fmt.Errorf("in %s", left)
-		}
-		return nil
-	})
-}
-
-// page returns a node's metrics.
-func page(tb testing.TB, n *testcluster.Node) string {
-	tb.Helper()
-	resp, err := http.Get(n.API() + "/metrics")
-	if err != nil {
-		tb.Fatal(err)
-	}
-	defer func() { _ = resp.Body.Close() }()
-	text, err := io.ReadAll(resp.Body)
-	if err != nil || resp.StatusCode != http.StatusOK {
-		tb.Fatalf("%s: %s, %v", n.NodeName, resp.Status, err)
-	}
-	return string(text)
+	testcluster.SleepUntil(time.Now().Add(4 * time.Second))
 }
 
 // names returns the names of the series of a page.
@@ -71,7 +48,7 @@ func TestSeriesExist(t *testing.T) {
 	c.AwaitAgreement("yacron-a")
 	var healthy string
 	testcluster.Eventually(t, "a run of each", func() error {
-		healthy = page(t, c.Nodes[0])
+		healthy = c.Nodes[0].MustGet("/metrics")
 		for _, series := range []string{`last_success_timestamp_seconds{job_name="good"}`, `last_failure_timestamp_seconds{job_name="bad"}`} {
 			if !strings.Contains(healthy, "\nyacron2_job_"+series) {
 				return fmt.Errorf("no %s", series)
@@ -87,7 +64,7 @@ func TestSeriesExist(t *testing.T) {
 	missFirings(t, c.Nodes[0])
 	var alone string
 	testcluster.Eventually(t, "a missed firing", func() error {
-		if alone = page(t, c.Nodes[0]); !strings.Contains(alone, "\nyacron2_job_firings_missed_total{") {
+		if alone = c.Nodes[0].MustGet("/metrics"); !strings.Contains(alone, "\nyacron2_job_firings_missed_total{") {
 			return fmt.Errorf("there is none")
 		}
 		return nil

@@ -54,22 +54,17 @@ func startPrometheus(tb testing.TB, nodes []*testcluster.Node) *prometheus {
 	address := fmt.Sprintf("127.0.0.1:%d", testcluster.FreePorts(tb, 1)[0])
 	p := &prometheus{tb: tb, url: "http://" + address}
 	logFile := filepath.Join(dir, "log")
-	log, err := os.Create(logFile)
-	if err != nil {
-		tb.Fatal(err)
-	}
-	defer func() { _ = log.Close() }() // the process has its own descriptor
 	cmd := exec.Command(path, "--config.file="+filepath.Join(dir, "prometheus.yml"), "--storage.tsdb.path="+filepath.Join(dir, "data"),
 		"--web.listen-address="+address, "--log.level=warn")
-	cmd.Stdout, cmd.Stderr = log, log
 	cmd.SysProcAttr = testcluster.ProcessAttributes()
-	if err := cmd.Start(); err != nil {
+	run, err := testcluster.Launch(cmd, logFile, nil)
+	if err != nil {
 		tb.Fatal(err)
 	}
 	tb.Cleanup(func() {
 		_ = cmd.Process.Signal(syscall.SIGTERM)
-		if err := cmd.Wait(); err != nil {
-			tb.Errorf("prometheus: %v", err)
+		if <-run.Exited; !cmd.ProcessState.Success() {
+			tb.Errorf("prometheus: %v", cmd.ProcessState)
 		}
 		if text, err := os.ReadFile(logFile); err == nil && (tb.Failed() || strings.Contains(string(text), "level=error")) {
 			tb.Errorf("log of prometheus:\n%s", text)

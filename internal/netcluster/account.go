@@ -93,12 +93,7 @@ func (a *Account) Balance() Balance {
 
 // cause returns what explains that a firing did not run, "" if nothing does.
 func (a *Account) cause(at time.Time) string {
-	for _, r := range a.Missed {
-		if r.covers(at) {
-			return fmt.Sprintf("%s: %s", r.Node, r.Reason)
-		}
-	}
-	for _, r := range a.Passed {
+	for _, r := range slices.Concat(a.Missed, a.Passed) {
 		if r.covers(at) {
 			return fmt.Sprintf("%s: %s", r.Node, r.Reason)
 		}
@@ -116,8 +111,8 @@ func (a *Account) cause(at time.Time) string {
 			return fmt.Sprintf("granted to %s by %d nodes, and it was killed", d.Node, n)
 		}
 	}
-	if d, died := a.diedWith(at); died && a.ranInto(at) {
-		return "a run of it went on, and what skipped it died with " + d.Node
+	if crashes := a.crashesDuring(at); len(crashes) > 0 && a.ranInto(at) {
+		return "the previous run was in progress, and the record of the skip was lost with " + crashes[0].Node
 	}
 	if n := a.killed(at); a.InMemory && n > a.Nodes/2 {
 		return fmt.Sprintf("%d nodes were killed, and with them what they knew of it", n)
@@ -134,24 +129,18 @@ func (a *Account) ranInto(at time.Time) bool {
 	return a.Lasts > 0 && len(a.Ran.Between(at.Add(-a.Lasts-a.Deadline), at.Add(-1))) > 0
 }
 
-// diedWith returns the death of a process that may have taken the only record of the firing
-// along: that a run forbids another is in its memory alone.
-func (a *Account) diedWith(at time.Time) (Death, bool) {
-	for _, d := range a.Deaths {
-		if !d.At.Before(at) && !d.At.After(at.Add(a.Deadline)) {
-			return d, true
-		}
-	}
-	return Death{}, false
+// crashesDuring returns the crashes between a firing's due time and its deadline.
+func (a *Account) crashesDuring(at time.Time) []Death {
+	return slices.DeleteFunc(slices.Clone(a.Deaths), func(d Death) bool {
+		return d.At.Before(at) || d.At.After(at.Add(a.Deadline))
+	})
 }
 
 // killed returns how many nodes lost a process between the firing's instant and its deadline.
 func (a *Account) killed(at time.Time) int {
 	nodes := map[string]bool{}
-	for _, d := range a.Deaths {
-		if !d.At.Before(at) && !d.At.After(at.Add(a.Deadline)) {
-			nodes[d.Node] = true
-		}
+	for _, d := range a.crashesDuring(at) {
+		nodes[d.Node] = true
 	}
 	return len(nodes)
 }
@@ -171,8 +160,8 @@ func (a *Account) unseen(at time.Time) bool {
 // died returns the death of a process after a firing's instant. The process is identified by instance
 // ID or node name.
 func (a *Account) died(process string, at time.Time) (Death, bool) {
-	for _, d := range a.Deaths {
-		if process != "" && (d.Instance == process || d.Node == process) && !d.At.Before(at) && !d.At.After(at.Add(a.Deadline)) {
+	for _, d := range a.crashesDuring(at) {
+		if process != "" && (d.Instance == process || d.Node == process) {
 			return d, true
 		}
 	}

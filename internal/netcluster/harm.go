@@ -2,7 +2,6 @@ package netcluster
 
 import (
 	"slices"
-	"syscall"
 	"time"
 
 	"github.com/yacron2/yacron2/internal/testcluster"
@@ -38,7 +37,7 @@ func (w *Watch) Kill(n *testcluster.Node) {
 // Terminate sends SIGTERM to a node's agent.
 func (w *Watch) Terminate(n *testcluster.Node) {
 	w.leave(n)
-	n.Signal(syscall.SIGTERM)
+	n.Terminate()
 }
 
 // Freeze stops a node's agent until Thaw.
@@ -47,16 +46,17 @@ func (w *Watch) Freeze(n *testcluster.Node) {
 	n.Pause()
 }
 
-// Thaw resumes a frozen agent.
-func (w *Watch) Thaw(n *testcluster.Node) {
-	n.Resume()
-	w.comeBack(n)
-}
-
-// Start starts a node's agent again, after the end of the one before.
-func (w *Watch) Start(n *testcluster.Node) {
-	n.Start()
-	w.comeBack(n)
+// Restore resumes or restarts a node's agent, if it is down.
+func (w *Watch) Restore(n *testcluster.Node) {
+	if !n.Down() {
+		return
+	}
+	n.Restore()
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if x := w.absent(n); x != nil {
+		x.back = time.Now()
+	}
 }
 
 // leave begins an absence.
@@ -64,15 +64,6 @@ func (w *Watch) leave(n *testcluster.Node) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.absences = append(w.absences, &Absence{Node: n.NodeName, From: time.Now()})
-}
-
-// comeBack notes that the absence ends with the next answer.
-func (w *Watch) comeBack(n *testcluster.Node) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if x := w.absent(n); x != nil {
-		x.back = time.Now()
-	}
 }
 
 // answered ends an absence: the node has answered what was asked at that moment. w.mu is

@@ -23,7 +23,7 @@ func TestAddressesMove(t *testing.T) {
 	w.Terminate(second)
 	second.AwaitExit()
 	c.Net.Move(second.NodeName, "10.77.0.102", true)
-	w.Start(second)
+	w.Restore(second)
 	mustLeadAgain(t, c)
 
 	// While it runs, its connections break silently. New ones can follow within milliseconds, so only the
@@ -41,7 +41,7 @@ func TestAddressesMove(t *testing.T) {
 		c.Net.Move(n.NodeName, []string{"10.77.0.201", "10.77.0.202", "10.77.0.203"}[i], true)
 	}
 	for _, n := range c.Nodes {
-		w.Start(n)
+		w.Restore(n)
 	}
 	mustLeadAgain(t, c)
 	mustBalance(t, w, from)
@@ -60,7 +60,7 @@ func TestNamesComeLate(t *testing.T) {
 		c.Net.SetName(other.NodeName, first.NodeName, netip.Addr{})
 	}
 	c.Start()
-	testcluster.Eventually(t, "names that mean nothing", logs(first, c.Nodes[1].PeerAddress(), "unreachable", "lookup"))
+	testcluster.Eventually(t, "names that mean nothing", first.Logged(c.Nodes[1].PeerAddress(), "unreachable", "lookup"))
 	testcluster.Eventually(t, "the others", leads(c.Nodes[1], true))
 	mustStandDown(t, c, first, 5)
 	for _, other := range c.Nodes[1:] {
@@ -90,7 +90,7 @@ func TestNamesGetLost(t *testing.T) {
 	mustStandDown(t, c, first, 3)
 	c.Net.Heal()
 	mustLeadAgain(t, c)
-	testcluster.Eventually(t, "the address that was used", logs(first, "[WARN]", c.Nodes[1].PeerAddress(), "last known address", "lookup"))
+	testcluster.Eventually(t, "the address that was used", first.Logged("[WARN]", c.Nodes[1].PeerAddress(), "last known address", "lookup"))
 
 	first.Kill()
 	testcluster.Eventually(t, "another leader", leads(c.Nodes[1], true))
@@ -145,7 +145,7 @@ func TestCertificatesByName(t *testing.T) {
 		for _, n := range c.Nodes[:2] {
 			testcluster.Eventually(t, "the refusal", testcluster.All(
 				n.SeesPeer(last, "untrusted"),
-				logs(n, "[WARN]", last.PeerAddress(), "untrusted", bad.says),
+				n.Logged("[WARN]", last.PeerAddress(), "untrusted", bad.says),
 				n.Sees(3, 2, c.Nodes[0].NodeName),
 			))
 		}

@@ -33,7 +33,7 @@ func TestHandOverDuringARun(t *testing.T) {
 			if limited {
 				leader.WriteFile("limit.yaml", "shutdownTimeout: 3\n")
 				leader.Reload()
-				testcluster.Eventually(t, "the reload", logs(leader, "configuration loaded"))
+				testcluster.Eventually(t, "the reload", leader.Logged("configuration loaded"))
 			}
 			testcluster.Eventually(t, "the long job", c.Journal.RanOn("long", leader.NodeName, time.Time{}))
 			from := testcluster.NextSecond()
@@ -42,7 +42,7 @@ func TestHandOverDuringARun(t *testing.T) {
 			testcluster.Eventually(t, "the next leader", leads(next, true))
 			testcluster.Eventually(t, "its runs", c.Journal.RanOn(leaderJob, next.NodeName, testcluster.NextSecond()))
 			if !limited {
-				testcluster.Eventually(t, "some seconds", func() error { return hasPassed(from.Add(6 * time.Second)) })
+				testcluster.SleepUntil(from.Add(6 * time.Second))
 				if !leader.Running() {
 					t.Error("the agent has ended before its job")
 				}
@@ -57,8 +57,8 @@ func TestHandOverDuringARun(t *testing.T) {
 				t.Errorf("the job was cut short: %t, want %t", cut, limited)
 			}
 			if limited {
-				testcluster.Eventually(t, "what was cut short, in the log", logs(leader, "shutdown wait ended: cancelling the remaining jobs"))
-				testcluster.Eventually(t, "the job that was", logs(leader, "job=long", "cancelled"))
+				testcluster.Eventually(t, "what was cut short, in the log", leader.Logged("shutdown wait ended: cancelling the remaining jobs"))
+				testcluster.Eventually(t, "the job that was", leader.Logged("job=long", "cancelled"))
 			}
 			overlap := long[:0:0]
 			for _, e := range long {
@@ -72,7 +72,7 @@ func TestHandOverDuringARun(t *testing.T) {
 			if err := os.WriteFile(release, nil, 0o600); err != nil {
 				t.Fatal(err)
 			}
-			w.Start(leader)
+			w.Restore(leader)
 			mustLeadAgain(t, c)
 			b := mustBalance(t, w, from)
 			if len(b.Lost) > 0 {

@@ -2,9 +2,6 @@ package nettest
 
 import (
 	"fmt"
-	"math/rand/v2"
-	"os"
-	"strconv"
 	"testing"
 	"time"
 
@@ -40,26 +37,23 @@ func TestChaosWithLoss(t *testing.T) {
 }
 
 func chaos(t *testing.T, o testcluster.Options, lossy bool) {
-	duration, seed := setting(t)
-	t.Logf("faults of seed %d for %v", seed, duration)
+	random := testcluster.NewChaos(t, "YACRON2_NETCHAOS_TIME", "YACRON2_NETCHAOS_SEED", chaosTime)
 	c := start(t, o)
 	w := c.Watch(leaderJob)
 	defer w.Stop()
-	m := &monkey{
-		Cluster: c, watch: w, rand: rand.New(rand.NewPCG(seed, uint64(len(c.Nodes)))),
-		thin: map[string]bool{}, count: map[string]int{},
-	}
-	for n := range c.Nodes {
-		m.victims = append(m.victims, &victim{Node: c.Nodes[n]})
-	}
+	m := &monkey{Cluster: c, Chaos: random, watch: w, thin: map[string]bool{}, frozenUntil: map[string]time.Time{}}
 	acts := m.acts(lossy)
-	for end := time.Now().Add(duration); time.Now().Before(end); {
+	for end := time.Now().Add(m.Duration); time.Now().Before(end); {
 		from := testcluster.NextSecond()
-		m.play(acts, min(chaosTime, time.Until(end)))
+		m.Run(min(chaosTime, time.Until(end)), 2500*time.Millisecond, func() {
+			a := acts[m.Rand.IntN(len(acts))]
+			m.Count[a.name]++
+			a.do()
+		})
 		m.heal()
 		c.AwaitAgreement(c.Nodes[0].NodeName)
 		testcluster.Eventually(t, "the first leader's runs", c.Journal.RanOn(leaderJob, c.Nodes[0].NodeName, testcluster.NextSecond()))
-		t.Logf("faults: %v", m.count)
+		t.Logf("faults: %v", m.Count)
 		if lossy {
 			balance(t, w, from)
 		} else {
@@ -71,60 +65,13 @@ func chaos(t *testing.T, o testcluster.Options, lossy bool) {
 	}
 }
 
-// setting reads how long and with what seed.
-func setting(t *testing.T) (duration time.Duration, seed uint64) {
-	t.Helper()
-	duration = chaosTime
-	var err error
-	if v := os.Getenv("YACRON2_NETCHAOS_TIME"); v != "" {
-		if duration, err = time.ParseDuration(v); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if v := os.Getenv("YACRON2_NETCHAOS_SEED"); v != "" {
-		if seed, err = strconv.ParseUint(v, 10, 64); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if seed == 0 {
-		seed = rand.Uint64()
-	}
-	return duration, seed
-}
-
-// monkey does harm to a cluster.
+// monkey injects faults into the agents and the network of a cluster.
 type monkey struct {
 	*netcluster.Cluster
-	watch   *netcluster.Watch
-	rand    *rand.Rand
-	victims []*victim
-	thin    map[string]bool // cables, by node
-	count   map[string]int  // faults by kind
-}
-
-// victim is an agent to which harm is done.
-type victim struct {
-	*testcluster.Node
-	frozen   time.Time // until when; zero if it is not
-	stopping bool      // SIGTERM was sent
-}
-
-// away reports whether harm was done to the agent and has not ended.
-func (v *victim) away() bool { return !v.frozen.IsZero() || v.stopping || !v.Running() }
-
-// mend brings an agent back.
-func (v *victim) mend(w *netcluster.Watch) {
-	switch {
-	case !v.frozen.IsZero():
-		w.Thaw(v.Node)
-		v.frozen = time.Time{}
-	case v.stopping:
-		v.AwaitExit()
-		v.stopping = false
-		w.Start(v.Node)
-	case !v.Running():
-		w.Start(v.Node)
-	}
+	*testcluster.Chaos
+	watch       *netcluster.Watch
+	thin        map[string]bool      // by node name
+	frozenUntil map[string]time.Time // by node name
 }
 
 // acts returns the kinds of harm, in a fixed order.
@@ -144,14 +91,9 @@ func (m *monkey) acts(lossy bool) []act {
 			}
 		}},
 		{"healed", net.Heal}, {"healed", net.Heal}, {"healed", net.Heal},
-		{"killed", func() { m.harm(func(v *victim) { m.watch.Kill(v.Node) }) }},
-		{"stopped", func() { m.harm(func(v *victim) { m.watch.Terminate(v.Node); v.stopping = true }) }},
-		{"frozen", func() {
-			m.harm(func(v *victim) {
-				m.watch.Freeze(v.Node)
-				v.frozen = time.Now().Add(time.Duration(m.rand.IntN(10_000)) * time.Millisecond)
-			})
-		}},
+		{"killed", func() { m.toggleFault(m.watch.Kill) }},
+		{"stopped", func() { m.toggleFault(m.watch.Terminate) }},
+		{"frozen", func() { m.toggleFault(m.freeze) }},
 	}
 	if !lossy {
 		return all
@@ -178,43 +120,26 @@ type act struct {
 // some returns the names of that many nodes.
 func (m *monkey) some(n int) []string {
 	var names []string
-	for _, i := range m.rand.Perm(len(m.Nodes))[:n] {
+	for _, i := range m.Rand.Perm(len(m.Nodes))[:n] {
 		names = append(names, m.Nodes[i].NodeName)
 	}
 	return names
 }
 
-// harm does harm to an agent, or brings back one that is away. Mostly there is a
-// majority of agents, but not always.
-func (m *monkey) harm(do func(v *victim)) {
-	v := m.victims[m.rand.IntN(len(m.victims))]
-	for _, other := range m.victims {
-		if other.away() && m.rand.IntN(4) > 0 {
-			v = other
-		}
-	}
-	switch {
-	case !v.away():
-		do(v)
-	case v.frozen.IsZero() || time.Now().After(v.frozen):
-		v.mend(m.watch)
+// toggleFault picks a node, and injects a fault if it is up or restores it if it is down.
+func (m *monkey) toggleFault(inject func(*testcluster.Node)) {
+	switch n := m.Pick(m.Nodes); {
+	case !n.Down():
+		inject(n)
+	case time.Now().After(m.frozenUntil[n.NodeName]):
+		m.watch.Restore(n)
 	}
 }
 
-// play does harm at random moments for some time.
-func (m *monkey) play(acts []act, duration time.Duration) {
-	end := time.NewTimer(duration)
-	defer end.Stop()
-	for {
-		select {
-		case <-time.After(time.Duration(m.rand.IntN(2500)) * time.Millisecond):
-			a := acts[m.rand.IntN(len(acts))]
-			m.count[a.name]++
-			a.do()
-		case <-end.C:
-			return
-		}
-	}
+// freeze freezes an agent for a random minimum time of up to ten seconds.
+func (m *monkey) freeze(n *testcluster.Node) {
+	m.watch.Freeze(n)
+	m.frozenUntil[n.NodeName] = time.Now().Add(time.Duration(m.Rand.IntN(10_000)) * time.Millisecond)
 }
 
 // heal ends all harm.
@@ -224,7 +149,8 @@ func (m *monkey) heal() {
 		m.Net.Widen(name)
 		delete(m.thin, name)
 	}
-	for _, v := range m.victims {
-		v.mend(m.watch)
+	clear(m.frozenUntil)
+	for _, n := range m.Nodes {
+		m.watch.Restore(n)
 	}
 }

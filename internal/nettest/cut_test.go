@@ -117,9 +117,7 @@ func TestHalfCut(t *testing.T) {
 			defer w.Stop()
 			from := testcluster.NextSecond()
 			test.cut(c, c.Net)
-			testcluster.Eventually(t, "half a minute of firings", func() error {
-				return hasPassed(from.Add(25 * time.Second))
-			})
+			testcluster.SleepUntil(from.Add(25 * time.Second))
 			testcluster.Eventually(t, "Leader firings that go on", func() error {
 				if len(c.Entries().Of(leaderJob).Between(time.Now().Add(-5*time.Second), time.Now())) == 0 {
 					return fmt.Errorf("none in 5 s; leaders are %v", leaders(c))
@@ -131,14 +129,6 @@ func TestHalfCut(t *testing.T) {
 			mustBalance(t, w, from)
 		})
 	}
-}
-
-// hasPassed returns an error until an instant has passed.
-func hasPassed(at time.Time) error {
-	if left := time.Until(at); left > 0 {
-		return fmt.Errorf("%v to go", left)
-	}
-	return nil
 }
 
 // A leader that is frozen for ten seconds and wakes up in the belief that it leads runs
@@ -155,8 +145,8 @@ func TestFrozenLeader(t *testing.T) {
 		w.Freeze(leader)
 		t.Logf("a new leader after %v", testcluster.Measure(t, "the next leader", leads(next, true)))
 		testcluster.Eventually(t, "its runs", c.Journal.RanOn(leaderJob, next.NodeName, testcluster.NextSecond()))
-		testcluster.Eventually(t, "ten seconds", func() error { return hasPassed(thaw) })
-		w.Thaw(leader)
+		testcluster.SleepUntil(thaw)
+		w.Restore(leader)
 		mustLeadAgain(t, c)
 	}
 	mustBalance(t, w, from)
@@ -173,7 +163,7 @@ func TestLostPackets(t *testing.T) {
 	for _, n := range c.Nodes {
 		c.Net.Lose(n.NodeName, 30)
 	}
-	testcluster.Eventually(t, "some time", func() error { return hasPassed(from.Add(25 * time.Second)) })
+	testcluster.SleepUntil(from.Add(25 * time.Second))
 	c.Net.Heal()
 	mustLeadAgain(t, c)
 	balance(t, w, from)
@@ -191,7 +181,7 @@ func TestThinCables(t *testing.T) {
 			t.Skip("this kernel makes no thin cables (no tbf)")
 		}
 	}
-	testcluster.Eventually(t, "some time", func() error { return hasPassed(from.Add(20 * time.Second)) })
+	testcluster.SleepUntil(from.Add(20 * time.Second))
 	testcluster.Eventually(t, "firings over thin cables", c.Journal.RanOn(leaderJob, c.Nodes[0].NodeName, testcluster.NextSecond()))
 	for _, n := range c.Nodes {
 		c.Net.Widen(n.NodeName)
@@ -221,7 +211,7 @@ func TestLeaderKilledBeforeAFiring(t *testing.T) {
 		testcluster.Measure(t, "the next leader", leads(next, true))
 		t.Logf("a new leader after %v", time.Since(killed))
 		testcluster.Eventually(t, "its runs", c.Journal.RanOn(leaderJob, next.NodeName, testcluster.NextSecond()))
-		w.Start(leader)
+		w.Restore(leader)
 		mustLeadAgain(t, c)
 	}
 	// If this machine was so busy that the leader was killed after the instant, what it
@@ -242,13 +232,13 @@ func TestLongCutAndCrashLoop(t *testing.T) {
 	until := time.Now().Add(45 * time.Second)
 	testcluster.Eventually(t, "the loss of the peer", c.Nodes[0].SeesPeer(last, "unreachable"))
 	mustStandDown(t, c, last, 10)
-	testcluster.EventuallyWithin(t, 2*testcluster.Patience, "the end of a long cut", func() error { return hasPassed(until) })
+	testcluster.SleepUntil(until)
 	c.Net.Heal()
 	mustLeadAgain(t, c)
 
 	for range 20 {
 		w.Kill(last)
-		w.Start(last)
+		w.Restore(last)
 		testcluster.Eventually(t, "its return", c.Nodes[0].SeesPeer(last, "agreed"))
 	}
 	for _, n := range c.Nodes {

@@ -2,7 +2,6 @@ package nettest
 
 import (
 	"fmt"
-	"strings"
 	"testing"
 	"time"
 
@@ -66,22 +65,6 @@ func leaders(c *netcluster.Cluster) []string {
 	return names
 }
 
-// logs returns the condition that the node has logged a line with all these texts.
-func logs(n *testcluster.Node, texts ...string) func() error {
-	return func() error {
-	lines:
-		for line := range strings.Lines(n.Log()) {
-			for _, text := range texts {
-				if !strings.Contains(line, text) {
-					continue lines
-				}
-			}
-			return nil
-		}
-		return fmt.Errorf("%s has not logged %q", n.NodeName, texts)
-	}
-}
-
 // mustBalance lets all firings up to now be settled and fails the test if one ran twice
 // or is lost without an explanation.
 func mustBalance(t testing.TB, w *netcluster.Watch, from time.Time) netcluster.Balance {
@@ -98,7 +81,7 @@ func balance(t testing.TB, w *netcluster.Watch, from time.Time) netcluster.Balan
 	t.Helper()
 	to := time.Now().Truncate(time.Second)
 	settled := to.Add(startingDeadline + recorded)
-	testcluster.Eventually(t, "the records of all missed firings", func() error { return hasPassed(settled) })
+	testcluster.SleepUntil(settled)
 	a, err := w.Account(from, to, time.Second, startingDeadline)
 	if err != nil {
 		t.Fatal(err)

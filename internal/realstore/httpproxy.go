@@ -7,8 +7,10 @@ import (
 	"fmt"
 	"io"
 	"log"
+	"maps"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
 	"sync"
@@ -101,11 +103,7 @@ func (p *HTTPProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func (p *HTTPProxy) Requests() map[string]int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	requests := make(map[string]int, len(p.requests))
-	for method, n := range p.requests {
-		requests[method] = n
-	}
-	return requests
+	return maps.Clone(p.requests)
 }
 
 // SetFault lets a fault look at each request from now on; nil ends it.
@@ -172,17 +170,10 @@ func (p *HTTPProxy) LoseAnswers(n int, match func(*http.Request) bool) Fault {
 		if !match(r) || !left() {
 			return false
 		}
-		p.forward.ServeHTTP(&discard{header: http.Header{}}, r.WithContext(context.WithoutCancel(r.Context())))
+		p.forward.ServeHTTP(httptest.NewRecorder(), r.WithContext(context.WithoutCancel(r.Context())))
 		panic(http.ErrAbortHandler)
 	}
 }
-
-// discard drops a response.
-type discard struct{ header http.Header }
-
-func (d *discard) Header() http.Header         { return d.header }
-func (d *discard) Write(p []byte) (int, error) { return len(p), nil }
-func (d *discard) WriteHeader(int)             {}
 
 // counter returns a function that returns true n times, for ever if n is negative.
 func counter(n int) func() bool {

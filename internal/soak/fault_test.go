@@ -3,7 +3,6 @@
 package soak
 
 import (
-	"math/rand/v2"
 	"time"
 
 	"github.com/yacron2/yacron2/internal/netcluster"
@@ -12,62 +11,39 @@ import (
 
 // monkey injects faults into agents.
 type monkey struct {
-	rand    *rand.Rand
-	watch   *netcluster.Watch
-	victims []*victim
+	*testcluster.Chaos
+	watch *netcluster.Watch
+	nodes []*testcluster.Node
+	// steady is frozen and reloaded but never restarted, so its resource usage is comparable over time.
+	steady  *testcluster.Node
 	jobs    []testcluster.Job
-	version int            // of the configuration
-	count   map[string]int // faults by kind
+	version int // of the configuration
 }
 
-type victim struct {
-	*testcluster.Node
-	frozen   bool
-	stopping bool // SIGTERM was sent
-	// steady agents are frozen and reloaded but never restarted, so their resource usage is comparable over
-	// time.
-	steady bool
-}
-
-// away reports whether the agent has an active fault.
-func (v *victim) away() bool { return v.frozen || v.stopping || !v.Running() }
-
-// pause is the time to the next act.
-func (m *monkey) pause() time.Duration {
-	return time.Duration(m.rand.IntN(6000)) * time.Millisecond
-}
-
-// act injects or ends one fault. It usually restores an agent before it takes down another.
+// act injects or ends one fault.
 func (m *monkey) act() {
-	v := m.victims[m.rand.IntN(len(m.victims))]
-	for _, other := range m.victims {
-		if other.away() && m.rand.IntN(4) > 0 {
-			v = other
-		}
-	}
-	if v.away() {
-		m.mend(v)
+	n := m.Pick(m.nodes)
+	if n.Down() {
+		m.watch.Restore(n)
 		return
 	}
-	switch m.rand.IntN(4) {
+	switch m.Rand.IntN(4) {
 	case 0:
-		if !v.steady {
-			m.watch.Kill(v.Node)
-			m.count["killed"]++
+		if n != m.steady {
+			m.watch.Kill(n)
+			m.Count["killed"]++
 		}
 	case 1:
 		// Its Forbid skips are recorded only in memory. An agent that does not answer yet has no signal
 		// handler.
-		if v.steady || m.watch.LookAt(v.Node) != nil {
+		if n == m.steady || m.watch.LookAt(n) != nil {
 			return
 		}
-		m.watch.Terminate(v.Node)
-		v.stopping = true
-		m.count["stopped"]++
+		m.watch.Terminate(n)
+		m.Count["stopped"]++
 	case 2:
-		m.watch.Freeze(v.Node)
-		v.frozen = true
-		m.count["frozen"]++
+		m.watch.Freeze(n)
+		m.Count["frozen"]++
 	default:
 		m.reload()
 	}
@@ -77,47 +53,21 @@ func (m *monkey) act() {
 // the change when they start.
 func (m *monkey) reload() {
 	m.version++
-	m.count["reloaded"]++
+	m.Count["reloaded"]++
 	all := changed(m.jobs, m.version)
-	for _, i := range m.rand.Perm(len(m.victims)) {
-		v := m.victims[i]
-		v.WriteJobs(all...)
-		if _, err := v.Cluster(); err == nil {
-			v.Reload() // one that does not answer may not know the signal yet
+	for _, i := range m.Rand.Perm(len(m.nodes)) {
+		n := m.nodes[i]
+		n.WriteJobs(all...)
+		if _, err := n.Cluster(); err == nil {
+			n.Reload() // one that does not answer may not know the signal yet
 		}
 	}
 }
 
-// mend brings an agent back.
-func (m *monkey) mend(v *victim) {
-	switch {
-	case v.frozen:
-		m.watch.Thaw(v.Node)
-		v.frozen = false
-	case v.stopping:
-		v.AwaitExit()
-		v.stopping = false
-		m.watch.Start(v.Node)
-	case !v.Running():
-		m.watch.Start(v.Node)
-	}
-}
-
-// play injects faults at random times for a while, and then ends them all.
+// play injects faults at random times for a duration, and then restores all nodes.
 func (m *monkey) play(duration time.Duration) {
-	end := time.NewTimer(duration)
-	defer end.Stop()
-	next := time.After(m.pause())
-	for {
-		select {
-		case <-next:
-			m.act()
-			next = time.After(m.pause())
-		case <-end.C:
-			for _, v := range m.victims {
-				m.mend(v)
-			}
-			return
-		}
+	m.Run(duration, 6*time.Second, m.act)
+	for _, n := range m.nodes {
+		m.watch.Restore(n)
 	}
 }

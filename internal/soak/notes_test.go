@@ -3,12 +3,8 @@
 package soak
 
 import (
-	"context"
 	"fmt"
-	"io"
-	"net/http"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 	"text/tabwriter"
@@ -24,22 +20,15 @@ const (
 	minNotes = int(cycle/noteEvery) / 2
 )
 
-// held is one sample of an agent's resource usage.
-type held struct {
-	rss                              int64 // bytes
-	descriptors, threads, goroutines int
-}
-
 // notes are the resource samples by node. They are taken between rounds, with all agents up and the same
 // leader, because usage depends on which jobs an agent runs. Each series covers one cycle of the workload.
 type notes struct {
-	names  []string // in their order
-	taken  map[string][][]held
-	client *http.Client
+	names []string // in their order
+	taken map[string][][]testcluster.Usage
 }
 
 func newNotes(c *testcluster.Cluster) *notes {
-	n := &notes{taken: map[string][][]held{}, client: &http.Client{Timeout: testcluster.Patience}}
+	n := &notes{taken: map[string][][]testcluster.Usage{}}
 	for _, node := range c.Nodes {
 		n.names = append(n.names, node.NodeName)
 	}
@@ -60,53 +49,21 @@ func (n *notes) take(t *testing.T, c *testcluster.Cluster, from, to time.Time) {
 		}
 		count++
 		for _, node := range c.Nodes {
-			n.note(t, node)
+			if usage, err := node.Usage(); err == nil {
+				takings := n.taken[node.NodeName]
+				takings[len(takings)-1] = append(takings[len(takings)-1], usage)
+			}
 		}
 	}
-}
-
-// note samples an agent, if it answers.
-func (n *notes) note(t *testing.T, node *testcluster.Node) {
-	t.Helper()
-	goroutines, err := n.goroutines(node)
-	if err != nil || !node.Running() {
-		return
-	}
-	takings := n.taken[node.NodeName]
-	last := &takings[len(takings)-1]
-	*last = append(*last, held{rss: node.DataRSS(), descriptors: node.Descriptors(), threads: node.Threads(), goroutines: goroutines})
-}
-
-// goroutines asks the agent's metrics how many goroutines it has.
-func (n *notes) goroutines(node *testcluster.Node) (int, error) {
-	req, err := http.NewRequestWithContext(context.Background(), http.MethodGet, node.API()+"/metrics", nil)
-	if err != nil {
-		return 0, err
-	}
-	resp, err := n.client.Do(req)
-	if err != nil {
-		return 0, err
-	}
-	defer resp.Body.Close()
-	page, err := io.ReadAll(resp.Body)
-	if err != nil {
-		return 0, err
-	}
-	for line := range strings.Lines(string(page)) {
-		if value, found := strings.CutPrefix(line, "go_goroutines "); found {
-			return strconv.Atoi(strings.TrimSpace(value))
-		}
-	}
-	return 0, fmt.Errorf("%s: no go_goroutines", node.NodeName)
 }
 
 // quarter returns a node's usage in quarter 0 to 3 of the series, or in the first or last series if there
 // are few. It takes the median of memory, and the minimum of the values that vary with running jobs.
-func (n *notes) quarter(name string, i int) held {
+func (n *notes) quarter(name string, i int) testcluster.Usage {
 	takings := n.taken[name]
 	from := len(takings) * i / 4
 	part := slices.Concat(takings[from:max(from+1, len(takings)*(i+1)/4)]...)
-	median := func(of func(held) int64) int64 {
+	median := func(of func(testcluster.Usage) int64) int64 {
 		var values []int64
 		for _, h := range part {
 			values = append(values, of(h))
@@ -114,24 +71,24 @@ func (n *notes) quarter(name string, i int) held {
 		slices.Sort(values)
 		return values[len(values)/2]
 	}
-	least := func(of func(held) int) int {
+	least := func(of func(testcluster.Usage) int) int {
 		value := of(part[0])
 		for _, h := range part {
 			value = min(value, of(h))
 		}
 		return value
 	}
-	return held{
-		rss:         median(func(h held) int64 { return h.rss }),
-		descriptors: least(func(h held) int { return h.descriptors }),
-		threads:     least(func(h held) int { return h.threads }),
-		goroutines:  least(func(h held) int { return h.goroutines }),
+	return testcluster.Usage{
+		DataRSS:     median(func(h testcluster.Usage) int64 { return h.DataRSS }),
+		Descriptors: least(func(h testcluster.Usage) int { return h.Descriptors }),
+		Threads:     least(func(h testcluster.Usage) int { return h.Threads }),
+		Goroutines:  least(func(h testcluster.Usage) int { return h.Goroutines }),
 	}
 }
 
 // enough reports whether a node has enough samples to compare quarters.
 func (n *notes) enough(name string) bool {
-	return len(n.taken[name]) >= 2 && !slices.ContainsFunc(n.taken[name], func(taking []held) bool {
+	return len(n.taken[name]) >= 2 && !slices.ContainsFunc(n.taken[name], func(taking []testcluster.Usage) bool {
 		return len(taking) < minNotes
 	})
 }
@@ -147,7 +104,7 @@ func (n *notes) String() string {
 		}
 		for i := range 4 {
 			q := n.quarter(name, i)
-			fmt.Fprintf(w, "%s\t%d\t%.1f\t%d\t%d\t%d\t\n", name, i+1, float64(q.rss)/(1<<20), q.descriptors, q.threads, q.goroutines)
+			fmt.Fprintf(w, "%s\t%d\t%.1f\t%d\t%d\t%d\t\n", name, i+1, float64(q.DataRSS)/(1<<20), q.Descriptors, q.Threads, q.Goroutines)
 		}
 	}
 	_ = w.Flush() // into memory
@@ -165,19 +122,19 @@ func (n *notes) mustBeFlat(t *testing.T) {
 			continue
 		}
 		first, last := n.quarter(name, 0), n.quarter(name, 3)
-		if last.rss > first.rss+moreMemory {
-			t.Errorf("the memory of %s grew from %d to %d MB", name, first.rss>>20, last.rss>>20)
+		if last.DataRSS > first.DataRSS+moreMemory {
+			t.Errorf("the memory of %s grew from %d to %d MB", name, first.DataRSS>>20, last.DataRSS>>20)
 		}
 		for _, c := range []struct {
 			what        string
 			first, last int
 			more        int // that counts as none
 		}{
-			{"descriptors", first.descriptors, last.descriptors, 10},
+			{"descriptors", first.Descriptors, last.Descriptors, 10},
 			// Go keeps idle threads, so one burst of system calls raises this for good. A leak would
 			// add one for each of about a thousand runs, and a blocked thread also keeps a goroutine.
-			{"threads", first.threads, last.threads, 100},
-			{"goroutines", first.goroutines, last.goroutines, 20},
+			{"threads", first.Threads, last.Threads, 100},
+			{"goroutines", first.Goroutines, last.Goroutines, 20},
 		} {
 			if c.last > c.first+c.more {
 				t.Errorf("the %s of %s grew from %d to %d", c.what, name, c.first, c.last)

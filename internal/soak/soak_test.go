@@ -6,10 +6,8 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"math/rand/v2"
 	"os"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -27,8 +25,10 @@ const (
 )
 
 func TestSoak(t *testing.T) {
-	duration, seed := setting(t)
-	t.Logf("faults of seed %d for %v", seed, duration)
+	if os.Getenv("YACRON2_SOAK") == "" {
+		t.Skip("only with YACRON2_SOAK=TIME, as make soak sets it: it takes minutes")
+	}
+	chaos := testcluster.NewChaos(t, "YACRON2_SOAK", "YACRON2_SOAK_SEED", 0)
 	var timings []netcluster.Timing
 	var all []testcluster.Job
 	c := testcluster.New(t, testcluster.Options{Durable: true, Jobs: func(j testcluster.Journal) []testcluster.Job {
@@ -44,50 +44,25 @@ func TestSoak(t *testing.T) {
 	}
 	w := netcluster.NewWatch(c, watchEvery, watched...)
 	defer w.Stop()
-	m := &monkey{rand: rand.New(rand.NewPCG(seed, 0)), watch: w, jobs: all, count: map[string]int{}}
-	for i, n := range c.Nodes {
-		m.victims = append(m.victims, &victim{Node: n, steady: i == 1})
-	}
+	m := &monkey{Chaos: chaos, watch: w, nodes: c.Nodes, steady: c.Nodes[1], jobs: all}
 	notes := newNotes(c)
 	defer func() { t.Logf("what agents held:\n%s", notes) }()
 	sum := &total{causes: map[string]int{}}
-	end := time.Now().Add(duration)
+	end := time.Now().Add(m.Duration)
 	// Comparing resource usage needs two rounds. The first can overrun while it waits for jobs.
 	for rounds := 0; (rounds < 2 || time.Now().Before(end)) && !t.Failed(); rounds++ {
 		from := nextFiring()
-		m.play(min(round, duration/2, time.Until(end)))
+		m.play(min(round, m.Duration/2, time.Until(end)))
 		c.AwaitAgreement(c.Nodes[0].NodeName)
 		// All firings up to now are settled some seconds after their deadlines. And after a
 		// cycle every agent has as many runs at a time as it will ever have.
 		to := time.Now().UTC()
 		notes.take(t, c, to.Add(cycle), to.Add(max(2*cycle, deadline+15*time.Second)))
 		closeBooks(t, w, timings, from, to, sum)
-		t.Logf("faults so far %v; firings %s", m.count, sum)
+		t.Logf("faults so far %v; firings %s", m.Count, sum)
 	}
 	notes.mustBeFlat(t)
 	mustHaveRun(t, c, all)
-}
-
-// setting reads the duration and the seed.
-func setting(t *testing.T) (duration time.Duration, seed uint64) {
-	t.Helper()
-	v := os.Getenv("YACRON2_SOAK")
-	if v == "" {
-		t.Skip("only with YACRON2_SOAK=TIME, as make soak sets it: it takes minutes")
-	}
-	duration, err := time.ParseDuration(v)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if v := os.Getenv("YACRON2_SOAK_SEED"); v != "" {
-		if seed, err = strconv.ParseUint(v, 10, 64); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if seed == 0 {
-		seed = rand.Uint64()
-	}
-	return duration, seed
 }
 
 // nextFiring returns the next instant at which all jobs fire, at least a few seconds away: new nodes do not

@@ -48,9 +48,9 @@ func ReleasedBinary(tb testing.TB) string { return released.get(tb) }
 // StaticBinary returns the path of this source tree's agent, built with the options of ReleasedBinary.
 func StaticBinary(tb testing.TB) string { return static.get(tb) }
 
-// RemoveBinaries removes what Binary and DemoBinary built; TestMain calls it when all
+// removeBinaries removes what Binary and DemoBinary built; TestMain calls it when all
 // tests have ended.
-func RemoveBinaries() error {
+func removeBinaries() error {
 	for _, p := range []*program{agent, demo, released, static} {
 		if p.dir == "" {
 			continue

@@ -18,7 +18,7 @@ func Main(m *testing.M, parallel int) int {
 		return 1
 	}
 	code := m.Run()
-	if err := RemoveBinaries(); err != nil {
+	if err := removeBinaries(); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		return 1
 	}

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -34,6 +35,8 @@ type Node struct {
 
 	mu      sync.Mutex
 	process *Run // the newest one, nil before the first Start
+
+	paused, stopping atomic.Bool // of the newest process
 }
 
 // Start starts the node's agent and does not wait for anything.
@@ -52,6 +55,8 @@ func (n *Node) Start() {
 		n.tb.Fatal(err)
 	}
 	n.process = p
+	n.paused.Store(false)
+	n.stopping.Store(false)
 }
 
 // current returns the newest process, nil if there never was one.
@@ -99,10 +104,17 @@ func (n *Node) Kill() {
 	n.Await()
 }
 
+// Terminate sends SIGTERM and does not wait.
+func (n *Node) Terminate() {
+	n.tb.Helper()
+	n.Signal(syscall.SIGTERM)
+	n.stopping.Store(true)
+}
+
 // Stop sends SIGTERM and waits for a clean exit.
 func (n *Node) Stop() {
 	n.tb.Helper()
-	n.Signal(syscall.SIGTERM)
+	n.Terminate()
 	n.AwaitExit()
 }
 
@@ -172,10 +184,18 @@ func (n *Node) awaitExit() error {
 }
 
 // Pause freezes the agent until Resume.
-func (n *Node) Pause() { n.tb.Helper(); n.do((*Run).Freeze) }
+func (n *Node) Pause() {
+	n.tb.Helper()
+	n.do((*Run).Freeze)
+	n.paused.Store(true)
+}
 
 // Resume ends a Pause.
-func (n *Node) Resume() { n.tb.Helper(); n.do((*Run).Thaw) }
+func (n *Node) Resume() {
+	n.tb.Helper()
+	n.do((*Run).Thaw)
+	n.paused.Store(false)
+}
 
 // Reload makes the agent read its configuration again.
 func (n *Node) Reload() { n.tb.Helper(); n.Signal(syscall.SIGHUP) }

@@ -1,7 +1,6 @@
 package testcluster
 
 import (
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -64,12 +63,7 @@ func (n *Node) memory(key string) int64 {
 // WatchPeak returns a function that reports the largest growth of DataRSS since this call, in bytes.
 func (n *Node) WatchPeak() func() int64 {
 	n.tb.Helper()
-	Eventually(n.tb, "the end of the start, which unmaps pages", func() error {
-		if !strings.Contains(n.Log(), " started: node=") {
-			return errors.New("not logged yet")
-		}
-		return nil
-	})
+	Eventually(n.tb, "the end of the start, which unmaps pages", n.Logged(" started: node="))
 	const resetPeak = "5"
 	if err := os.WriteFile(fmt.Sprintf("/proc/%d/clear_refs", n.PID()), []byte(resetPeak), 0); err != nil {
 		n.tb.Fatal(err)
@@ -78,11 +72,35 @@ func (n *Node) WatchPeak() func() int64 {
 	return func() int64 { return n.memory("VmHWM:") - n.memory("RssFile:") - n.memory("RssShmem:") - before }
 }
 
-// Descriptors returns how many files the running agent has open.
-func (n *Node) Descriptors() int { n.tb.Helper(); return n.entries("fd") }
+// Usage is one sample of an agent's resource usage.
+type Usage struct {
+	Descriptors, Threads, Goroutines int
+	DataRSS                          int64 // bytes
+}
 
-// Threads returns how many threads the running agent has.
-func (n *Node) Threads() int { n.tb.Helper(); return n.entries("task") }
+// Usage samples the running agent. It returns an error if the agent does not respond.
+func (n *Node) Usage() (Usage, error) {
+	n.tb.Helper()
+	goroutines, err := n.metric("go_goroutines")
+	if err != nil {
+		return Usage{}, err
+	}
+	return Usage{Descriptors: n.entries("fd"), Threads: n.entries("task"), Goroutines: int(goroutines), DataRSS: n.DataRSS()}, nil
+}
+
+// metric returns the value of a series without labels.
+func (n *Node) metric(name string) (float64, error) {
+	page, err := n.Get("/metrics")
+	if err != nil {
+		return 0, err
+	}
+	for line := range strings.Lines(page) {
+		if value, ok := strings.CutPrefix(line, name+" "); ok {
+			return strconv.ParseFloat(strings.TrimSpace(value), 64)
+		}
+	}
+	return 0, fmt.Errorf("%s: no %s in /metrics", n.NodeName, name)
+}
 
 // entries counts the entries of a directory in the agent's /proc/PID.
 func (n *Node) entries(list string) int {

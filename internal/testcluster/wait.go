@@ -50,6 +50,10 @@ func Poll(limit, every time.Duration, check func() error) error {
 	}
 }
 
+// SleepUntil is for tests whose subject is time, such as the length of an outage. Anything else
+// should wait for a condition.
+func SleepUntil(at time.Time) { <-time.After(time.Until(at)) }
+
 // All joins the errors of several conditions, so that a failure shows all that hold
 // it up.
 func All(checks ...func() error) func() error {

@@ -19,7 +19,7 @@ const stopwatch = `new MutationObserver((_, o) => {
 // painted, and until the jobs are there and keys work.
 func BenchmarkDashboardLoad(b *testing.B) {
 	n := start(b, testcluster.Options{Names: []string{"solo"}}, manyJobs(100)...).Nodes[0]
-	awaitAPI(b, n)
+	n.AwaitAPI()
 	var paint, usable, weight float64
 	for b.Loop() {
 		p := browser.Open(b, browser.Options{})

@@ -67,7 +67,7 @@ func open(t testing.TB, n *testcluster.Node, o browser.Options) *browser.Page {
 func openAt(t testing.TB, n *testcluster.Node, path string, o browser.Options) *browser.Page {
 	t.Helper()
 	p := browser.Open(t, o)
-	awaitAPI(t, n)
+	n.AwaitAPI()
 	p.Visit(n.API() + path)
 	p.See(browser.TestID("link-state") + ".is-ok")
 	if !strings.Contains(path, "#") {
@@ -76,16 +76,10 @@ func openAt(t testing.TB, n *testcluster.Node, path string, o browser.Options) *
 	return p
 }
 
-// awaitAPI waits until the agent answers.
-func awaitAPI(t testing.TB, n *testcluster.Node) {
-	t.Helper()
-	testcluster.Eventually(t, n.NodeName+" answers", func() error { _, err := n.Cluster(); return err })
-}
-
 // command does something on an agent by the command line, as soon as the agent answers.
 func command(t testing.TB, n *testcluster.Node, args ...string) {
 	t.Helper()
-	awaitAPI(t, n)
+	n.AwaitAPI()
 	if _, stderr, code := n.Command(args...); code != 0 {
 		t.Fatalf("%q: exit code %d: %s", args, code, stderr)
 	}

@@ -17,6 +17,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	bolt "go.etcd.io/bbolt"
+
+	"github.com/yacron2/yacron2/internal/testutil"
 )
 
 func openPath(t *testing.T, path string) *DB {
@@ -367,12 +369,7 @@ func TestSignsOfLife(t *testing.T) {
 		must(t, f.writer.db.View(func(tx *bolt.Tx) error { at = readTime(tx, keyAlive); return nil }))
 		return at
 	}
-	for deadline := time.Now().Add(waitLimit); alive().Sub(begun) < 50*time.Millisecond; {
-		if time.Now().After(deadline) {
-			t.Fatal("no sign of life")
-		}
-		<-time.After(time.Millisecond)
-	}
+	testutil.Await(t, "a heartbeat in the file", func() bool { return alive().Sub(begun) >= 50*time.Millisecond })
 	must(t, f.Close())
 	f = openPath(t, path)
 	defer f.Close()

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/yacron2/yacron2/internal/testutil"
 	"github.com/yacron2/yacron2/scheduler/run"
 )
 
@@ -37,17 +38,6 @@ func openUncommitted(t *testing.T) (f *DB, path string) {
 	return f, cfg.Path
 }
 
-// await waits for a condition.
-func await(t *testing.T, what string, ok func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(30 * time.Second); !ok(); {
-		if time.Now().After(deadline) {
-			t.Fatalf("not within 30 s: %s", what)
-		}
-		<-time.After(time.Millisecond)
-	}
-}
-
 func TestStartedProcessIsKnownAtOnce(t *testing.T) {
 	sleep := run.Start(run.Spec{JobName: "long", Argv: []string{"sleep", "600"}})
 	end := func() { sleep.Cancel(); sleep.Result() }
@@ -62,7 +52,7 @@ func TestStartedProcessIsKnownAtOnce(t *testing.T) {
 		must(t, err)
 		return info.Size()
 	}
-	await(t, "the log entry", func() bool { return size() > 0 })
+	testutil.Await(t, "the log entry", func() bool { return size() > 0 })
 
 	check := func(what, path string) {
 		t.Helper()
@@ -80,7 +70,7 @@ func TestStartedProcessIsKnownAtOnce(t *testing.T) {
 	check("before the commit", unwritten)
 	check("after another crash", unwritten)
 	must(t, f.Flush(t.Context()))
-	await(t, "an empty log after the commit", func() bool { return size() == 0 })
+	testutil.Await(t, "an empty log after the commit", func() bool { return size() == 0 })
 	written := crashed(t, path)
 	check("after the commit", written)
 
@@ -110,7 +100,7 @@ func TestEndIsKnownAtOnce(t *testing.T) {
 	}
 	must(t, f.DropStarted("replaced"))
 	must(t, f.DropStarted("short, replaced"))
-	await(t, "the log entries", func() bool {
+	testutil.Await(t, "the log entries", func() bool {
 		text, err := os.ReadFile(walPath(path))
 		must(t, err)
 		return bytes.Count(text, []byte("\n")) == 6

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/yacron2/yacron2/internal/testutil"
 )
 
 // orphan starts a script in a folder of its own as an agent does that is killed afterwards,
@@ -51,7 +53,7 @@ func touch(t *testing.T, dir, name string) { writeFile(t, filepath.Join(dir, nam
 
 func awaitFile(t *testing.T, dir, name string) {
 	t.Helper()
-	eventually(t, name, func() bool { _, err := os.Stat(filepath.Join(dir, name)); return err == nil })
+	testutil.Await(t, name, func() bool { _, err := os.Stat(filepath.Join(dir, name)); return err == nil })
 }
 
 // tellsExit reports whether the kernel tells the exit code of a process that was reaped.

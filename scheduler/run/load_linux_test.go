@@ -13,6 +13,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/yacron2/yacron2/internal/testutil"
 )
 
 func openDescriptors(t *testing.T) int {
@@ -63,11 +65,11 @@ func TestNothingIsLeftBehind(t *testing.T) {
 		})
 	}
 	wg.Wait()
-	eventually(t, "goroutines back to the start", func() bool { return runtime.NumGoroutine() <= goroutines })
+	testutil.Await(t, "goroutines back to the start", func() bool { return runtime.NumGoroutine() <= goroutines })
 	if n := openDescriptors(t); n > descriptors {
 		t.Errorf("%d descriptors, %d at the start", n, descriptors)
 	}
-	if n := zombies(t); n > 0 {
+	if n := testutil.Zombies(t, os.Getpid()); n > 0 {
 		t.Errorf("%d zombies", n)
 	}
 }

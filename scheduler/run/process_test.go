@@ -13,6 +13,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/yacron2/yacron2/internal/testutil"
 )
 
 // shell returns a Spec that captures everything a script writes.
@@ -41,21 +43,10 @@ func finish(t *testing.T, p *Process) Result {
 	return p.Result()
 }
 
-// eventually waits for a condition.
-func eventually(t *testing.T, what string, ok func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(waitLimit); !ok(); {
-		if time.Now().After(deadline) {
-			t.Fatalf("not within %s: %s", waitLimit, what)
-		}
-		<-time.After(2 * time.Millisecond)
-	}
-}
-
 // awaitLines waits until the run has written n lines and returns them.
 func awaitLines(t *testing.T, p *Process, n int) []Line {
 	t.Helper()
-	eventually(t, fmt.Sprintf("%d lines", n), func() bool { return len(p.Log().Lines()) >= n })
+	testutil.Await(t, fmt.Sprintf("%d lines", n), func() bool { return len(p.Log().Lines()) >= n })
 	return p.Log().Lines()
 }
 
@@ -224,7 +215,7 @@ func TestTimeoutKillsATreeThatIgnoresTERM(t *testing.T) {
 		if r.ExitCode != ExitTimeout {
 			t.Errorf("captured %v: exit code %d", captured, r.ExitCode)
 		}
-		eventually(t, "the tree is gone", func() bool { return !groupHasMembers(r.PID) })
+		testutil.Await(t, "the tree is gone", func() bool { return !groupHasMembers(r.PID) })
 	}
 }
 
@@ -281,7 +272,7 @@ func TestCancelWaitsForTheGroup(t *testing.T) {
 func TestCancelReachesAStoppedProcess(t *testing.T) {
 	p := Start(shell("echo ready; kill -STOP $$; sleep 600"))
 	awaitLines(t, p, 1)
-	eventually(t, "stopped", func() bool { return processState(p.PID()) == "T" })
+	testutil.Await(t, "stopped", func() bool { return processState(p.PID()) == "T" })
 	p.Cancel()
 	if r := finish(t, p); r.ExitCode != -15 {
 		t.Errorf("exit code %d, want -15", r.ExitCode)
@@ -298,7 +289,7 @@ func TestHelperThatKeepsThePipe(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer syscall.Kill(helper, syscall.SIGKILL)
-	eventually(t, "process gone", func() bool { return p.PID() == 0 })
+	testutil.Await(t, "process gone", func() bool { return p.PID() == 0 })
 	select {
 	case <-p.Done():
 		t.Error("over before the pipes had been given their time")
@@ -323,7 +314,7 @@ func TestCancelEndsTheWaitForAHelper(t *testing.T) {
 	spec := shell(`sleep 300 & echo "work done"; exit 0`)
 	p := Start(spec)
 	awaitLines(t, p, 1)
-	eventually(t, "process gone", func() bool { return p.PID() == 0 })
+	testutil.Await(t, "process gone", func() bool { return p.PID() == 0 })
 	p.Cancel()
 	r := finish(t, p)
 	if r.ExitCode != 0 || !r.Cancelled || len(r.Notes) > 0 {
@@ -398,7 +389,7 @@ func groupHasMembers(pgid int) bool {
 		if err != nil {
 			continue
 		}
-		fields := statFields(pid)
+		fields := testutil.ProcStat(pid)
 		if len(fields) > 2 && fields[0] != "Z" && fields[2] == strconv.Itoa(pgid) {
 			return true
 		}
@@ -407,18 +398,8 @@ func groupHasMembers(pgid int) bool {
 }
 
 func processState(pid int) string {
-	if fields := statFields(pid); len(fields) > 0 {
+	if fields := testutil.ProcStat(pid); len(fields) > 0 {
 		return fields[0]
 	}
 	return ""
-}
-
-// statFields returns /proc/PID/stat from the state on.
-func statFields(pid int) []string {
-	data, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
-	if err != nil {
-		return nil
-	}
-	_, rest, _ := strings.Cut(string(data), ") ")
-	return strings.Fields(rest)
 }

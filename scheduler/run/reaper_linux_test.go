@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"strconv"
 	"strings"
 	"sync"
 	"syscall"
@@ -12,26 +11,9 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
-)
 
-// zombies counts ended children of this process that nobody has waited for.
-func zombies(t *testing.T) (n int) {
-	t.Helper()
-	entries, err := os.ReadDir("/proc")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, e := range entries {
-		pid, err := strconv.Atoi(e.Name())
-		if err != nil {
-			continue
-		}
-		if f := statFields(pid); len(f) > 1 && f[0] == "Z" && f[1] == strconv.Itoa(os.Getpid()) {
-			n++
-		}
-	}
-	return n
-}
+	"github.com/yacron2/yacron2/internal/testutil"
+)
 
 // inSubprocess repeats the calling test in a process of its own, since orphans of
 // all tests would be adopted otherwise. It reports whether this is that process.
@@ -87,7 +69,7 @@ func reapAmongOthers(t *testing.T) {
 				return
 			}
 			// Late, so that the reaper meets it first.
-			eventually(t, "zombie", func() bool { return processState(cmd.Process.Pid) == "Z" })
+			testutil.Await(t, "zombie", func() bool { return processState(cmd.Process.Pid) == "Z" })
 			<-time.After(5 * reapAgain)
 			cmd.Wait()
 			if code := cmd.ProcessState.ExitCode(); code != 5 {
@@ -102,7 +84,7 @@ func reapAmongOthers(t *testing.T) {
 		t.Errorf("exit code %d", res.ExitCode)
 	}
 	wg.Wait()
-	eventually(t, "no zombie", func() bool { return zombies(t) == 0 })
+	testutil.Await(t, "no zombie", func() bool { return testutil.Zombies(t, os.Getpid()) == 0 })
 	for pid := range r.runs.Range {
 		t.Errorf("the reaper still lists process %d", pid)
 	}
@@ -146,9 +128,9 @@ func TestOrphansStayZombiesWithoutReaper(t *testing.T) {
 	if res := finish(t, Start(shell("(sleep 0 &)"))); res.ExitCode != 0 {
 		t.Fatal(res)
 	}
-	eventually(t, "an orphan", func() bool { return zombies(t) == 1 })
+	testutil.Await(t, "an orphan", func() bool { return testutil.Zombies(t, os.Getpid()) == 1 })
 	r := NewReaper(nil)
-	eventually(t, "no zombie", func() bool { return zombies(t) == 0 })
+	testutil.Await(t, "no zombie", func() bool { return testutil.Zombies(t, os.Getpid()) == 0 })
 	r.Close()
 	r.Close()
 }
@@ -164,7 +146,7 @@ func TestSiginfoPID(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "zombie", func() bool { return processState(pid) == "Z" })
+	testutil.Await(t, "zombie", func() bool { return processState(pid) == "Z" })
 	if got := firstZombie(); got != pid {
 		t.Errorf("zombie %d, want %d", got, pid)
 	}

@@ -4,7 +4,8 @@ import (
 	"os"
 	"os/exec"
 	"testing"
-	"time"
+
+	"github.com/yacron2/yacron2/internal/testutil"
 )
 
 func TestLocate(t *testing.T) {
@@ -57,9 +58,5 @@ func TestSweep(t *testing.T) {
 		t.Fatal("an open cgroup was removed")
 	}
 	g.dirs[0].Close()
-	for deadline := time.Now().Add(30 * time.Second); survives(); <-time.After(10 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatal("an abandoned cgroup was not removed")
-		}
-	}
+	testutil.Await(t, "removal of the abandoned cgroup", func() bool { return !survives() })
 }
