@@ -23,27 +23,27 @@ linters:
     - revive
   settings:
     depguard:
-      # imports_test.go checks all directions with go list; these rules say the
-      # same of the two strictest packages while one types.
+      # imports_test.go checks all import rules. These repeat the two strictest ones, so that
+      # editors show violations.
       rules:
         election:
           list-mode: lax
           files: ["**/election/*.go", "!$test"]
           deny:
-            - {pkg: "net", desc: "election is values in, verdicts out"}
-            - {pkg: "os", desc: "election is values in, verdicts out"}
-            - {pkg: "sync", desc: "election is values in, verdicts out"}
-            - {pkg: "context", desc: "election is values in, verdicts out"}
-            - {pkg: "log", desc: "election is values in, verdicts out"}
+            - {pkg: "net", desc: "election must consist of pure functions"}
+            - {pkg: "os", desc: "election must consist of pure functions"}
+            - {pkg: "sync", desc: "election must consist of pure functions"}
+            - {pkg: "context", desc: "election must consist of pure functions"}
+            - {pkg: "log", desc: "election must consist of pure functions"}
             - {pkg: "math/rand", desc: "randomness is an argument"}
-            - {pkg: "github.com", desc: "election imports the standard library alone"}
+            - {pkg: "github.com", desc: "election imports only the standard library"}
         api:
           list-mode: lax
           files: ["**/api/*.go", "!$test"]
           deny:
             - {pkg: "github.com/yacron2/yacron2", desc: "api is for other programs too"}
     errcheck:
-      # Their errors stay until Flush, which is checked.
+      # Their errors are sticky, and Flush is checked.
       exclude-functions: [(*bufio.Writer).Write, (*bufio.Writer).WriteByte, (*bufio.Writer).WriteRune, (*bufio.Writer).WriteString]
     errorlint:
       asserts: true
@@ -57,8 +57,8 @@ linters:
           msg: return an error; only main programs exit
     gosec:
       excludes:
-        - G104 # errcheck finds errors that are dropped, and knows which may be
-        - G304 # files are named by who starts a program or writes its configuration, never by a request
+        - G104 # errcheck covers unchecked errors
+        - G304 # file paths come from the operator, never from a request
     nolintlint:
       require-explanation: true
       require-specific: true
@@ -80,25 +80,24 @@ linters:
         - name: unexported-return
         - name: var-declaration
     staticcheck:
-      # Without rewrites that are a matter of taste, and without the rules on names
-      # and comments that revive has already.
+      # Omit stylistic quick fixes, and the naming and comment rules that revive covers.
       checks: ["all", "-QF*", "-ST1000", "-ST1003", "-ST1016", "-ST1020", "-ST1021", "-ST1022"]
   exclusions:
     # Unchecked errors of Close, Flush and printing to a terminal.
     presets: [std-error-handling]
     rules:
-      # A test may ignore what does not matter to it, and be a main program itself.
+      # Tests may ignore errors that are irrelevant to them.
       - path: _test\.go
         linters: [bodyclose, durationcheck, errcheck, errorlint]
-      # Nor does it attack anybody: its files are temporary, its secrets made up.
+      # Test files are temporary and test secrets are fake.
       - path: _test\.go
         linters: [gosec]
-      # What developers run starts compilers and agents, and writes files for all to read.
+      # Developer tools start compilers and agents, and write world-readable files.
       - path: ^internal/(benchtable|browser|confdoc|consuldouble|demo|netcluster|peers|realstore|release|site|smtptest|testcluster)/
         linters: [gosec]
         text: ^G(122|204|301|302|306|404|70[23])
-      # G115, numbers that lose bits: lines and columns of files of 32 MiB at most, and
-      # revisions of etcd, which are signed there and never negative.
+      # G115, integer overflow: configuration files are at most 32 MiB, and etcd revisions are
+      # never negative.
       - path: ^(agent/config|lease/etcd)/
         linters: [gosec]
         text: ^G115

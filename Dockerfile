@@ -4,8 +4,8 @@
 # PROGRAM says where the agent comes from: "bin" copies bin/yacron2, "source" compiles it, as
 # the compose files do.
 #
-# The agent collects orphans itself; no other init is needed. It runs as root, so that
-# jobs can have a user. Where none of them has one, better build it with
+# The agent reaps orphans itself; no other init is needed. It runs as root, so that
+# jobs can have a user. If no job has one, build it with
 #
 #     make image IMAGEFLAGS="--build-arg USER=nobody"
 #
@@ -34,8 +34,9 @@ COPY --from=program /yacron2 /usr/local/bin/yacron2
 ARG USER=root
 USER ${USER}
 
-# Needs the API at its usual place. If it is elsewhere, or wants a token, set
-# YACRON2_HTTP_ADDR, and YACRON2_HTTP_TOKEN or YACRON2_HTTP_TOKEN_FILE; without an API, run it with --no-healthcheck.
+# The health check uses the default API address. For another address or a token, set
+# YACRON2_HTTP_ADDR, and YACRON2_HTTP_TOKEN or YACRON2_HTTP_TOKEN_FILE. Without an API, run
+# the container with --no-healthcheck.
 HEALTHCHECK --interval=30s --timeout=5s --start-period=10s CMD ["yacron2", "job", "list"]
 
 STOPSIGNAL SIGTERM

@@ -1,12 +1,12 @@
-# Ten nodes with jobs that need the processor. Each job has an owner of its own:
+# Ten nodes with CPU-intensive jobs. Each job has its own owner:
 #
 #     docker compose -f docker-compose-cluster-large.yml up --build
-#     docker stats                              # all nodes are at work
+#     docker stats                              # all nodes are busy
 #
 # The same with one leader for all jobs, for comparison:
 #
 #     DISTRIBUTION=single-leader docker compose -f docker-compose-cluster-large.yml up -d
-#     docker stats                              # one node is
+#     docker stats                              # only one node is busy
 #
 # The nodes' dashboards are on http://localhost:8080 to 8089. The service `certificates` prints
 # the token that they ask for. Things to try:
@@ -14,8 +14,8 @@
 #     docker compose -f docker-compose-cluster-large.yml exec node-3 yacron2 fleet
 #     docker compose -f docker-compose-cluster-large.yml stop node-0 node-1 node-2 node-3
 #
-# Six of ten are a majority, so that four may be away. Ten is an even number: the nodes warn
-# that nine would do as well.
+# Six of ten are a majority, so four nodes may be down. The nodes warn that an even size
+# tolerates no more failures than nine.
 #
 # example/docker/node writes each node's cluster section from NODES and DISTRIBUTION.
 

@@ -1,4 +1,4 @@
-# Three nodes with a throwaway authority, and a job of each policy:
+# Three nodes with a temporary CA, and a job of each policy:
 #
 #     docker compose -f docker-compose-cluster.yml up --build
 #
@@ -6,16 +6,16 @@
 # prints the token that they ask for. Things to try:
 #
 #     alias on='docker compose -f docker-compose-cluster.yml exec'
-#     on yacron-a yacron2 members              # who is there
+#     on yacron-a yacron2 members              # list the nodes
 #     docker compose -f docker-compose-cluster.yml stop yacron-a
 #     on yacron-b yacron2 leader               # yacron-b took over
 #     docker compose -f docker-compose-cluster.yml stop yacron-b
-#     on yacron-c yacron2 why send             # no majority: Leader jobs stand down,
-#                                              # the others go on
+#     on yacron-c yacron2 why send             # no majority: Leader jobs stop,
+#                                              # the others continue
 #     docker compose -f docker-compose-cluster.yml start yacron-a yacron-b
 #
-# Change example/cluster/jobs.yaml and `on yacron-a yacron2 reload`: yacron-a has other
-# jobs now, and the two others go on without it until they have read them too.
+# Edit example/cluster/jobs.yaml and run `on yacron-a yacron2 reload`. yacron-a then has a
+# different job set, and the two others continue without it until they reload too.
 
 x-node: &node
   build: {context: ., args: {PROGRAM: source}}
@@ -26,7 +26,7 @@ x-node: &node
   stop_grace_period: 60s
 
 services:
-  # The authority's key stays in the volume, which a real cluster would not do.
+  # The CA key stays in the volume. Do not do that in production.
   certificates:
     build: {context: ., args: {PROGRAM: source}}
     image: yacron2

@@ -1,5 +1,5 @@
 # The first of three nodes; the others differ in node_name, cert, key and peers. The jobs
-# stand in other files, which are the same everywhere. The same in YAML: cluster.yaml
+# are in other files, which are the same everywhere. The same in YAML: cluster.yaml
 data_dir         = "/var/lib/yacron2"
 shutdown_timeout = 600
 log_format       = "json"
@@ -27,7 +27,7 @@ cluster {
   node_name         = "yacron-a"
   listen            = "0.0.0.0:9443"
   elect_leader      = true
-  distribution      = "spread" # each job has an owner of its own
+  distribution      = "spread" # each job has its own owner
   verify_peer_names = true
   tls {
     ca   = "/etc/yacron2/tls/ca.pem"

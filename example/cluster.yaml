@@ -1,5 +1,5 @@
 # The first of three nodes; the others differ in nodeName, cert, key and peers. The jobs
-# stand in other files, which are the same everywhere. The same in HCL: cluster.hcl
+# are in other files, which are the same everywhere. The same in HCL: cluster.hcl
 dataDir: /var/lib/yacron2
 shutdownTimeout: 600
 logFormat: json
@@ -18,7 +18,7 @@ cluster:
   nodeName: yacron-a
   listen: 0.0.0.0:9443
   electLeader: true
-  distribution: spread       # each job has an owner of its own
+  distribution: spread       # each job has its own owner
   verifyPeerNames: true
   tls:
     ca: /etc/yacron2/tls/ca.pem

@@ -1,11 +1,11 @@
-# What jobs can say. The same in YAML: jobs.yaml
+# Common job settings. The same in YAML: jobs.yaml
 defaults {
   shell          = "/bin/bash"
   timezone       = "Europe/Berlin"
   capture_stdout = true
 }
 
-# A command as a text is for the shell ...
+# A string is passed to the shell ...
 job "disk-report" {
   schedule = "0 7 * * mon-fri"
   command  = <<-EOT
@@ -14,19 +14,19 @@ job "disk-report" {
   EOT
 }
 
-# ... and a list is executed as it is.
+# ... and a list is executed directly.
 job "thumbnails" {
   schedule = "@every 90s"
   command  = ["/usr/local/bin/thumbnails", "--from", "/srv/my pictures"]
   environment {
     THUMBNAIL_SIZE = 512
   }
-  concurrency_policy = "Forbid" # never beside itself
+  concurrency_policy = "Forbid" # runs never overlap
   execution_timeout  = 80
   kill_timeout       = 5
 }
 
-# Tries again after 10, 20 and 40 seconds, each a little random.
+# Retries after 10, 20 and 40 seconds, with jitter.
 job "fetch-rates" {
   schedule = "5 */4 * * *"
   command  = "curl --fail --silent https://rates.example.org/today > /srv/rates"
@@ -45,7 +45,7 @@ job "fetch-rates" {
   }
 }
 
-# The last working day of a month, in time or not at all.
+# The last working day of a month, on time or not at all.
 job "invoices" {
   schedule {
     minute       = 30

@@ -1,28 +1,28 @@
-# What jobs can say. The same in HCL: jobs.hcl
+# Common job settings. The same in HCL: jobs.hcl
 defaults:
   shell: /bin/bash
   timezone: Europe/Berlin
   captureStdout: true
 
 jobs:
-  # A command as a text is for the shell ...
+  # A string is passed to the shell ...
   - name: disk-report
     schedule: "0 7 * * mon-fri"
     command: |
       set -o pipefail
       df -h / /srv | tail -n +2 | sort -k5
 
-  # ... and a list is executed as it is.
+  # ... and a list is executed directly.
   - name: thumbnails
     schedule: "@every 90s"
     command: [/usr/local/bin/thumbnails, --from, /srv/my pictures]
     environment:
       - {key: THUMBNAIL_SIZE, value: "512"}
-    concurrencyPolicy: Forbid      # never beside itself
+    concurrencyPolicy: Forbid      # runs never overlap
     executionTimeout: 80
     killTimeout: 5
 
-  # Tries again after 10, 20 and 40 seconds, each a little random.
+  # Retries after 10, 20 and 40 seconds, with jitter.
   - name: fetch-rates
     schedule: "5 */4 * * *"
     command: curl --fail --silent https://rates.example.org/today > /srv/rates
@@ -30,7 +30,7 @@ jobs:
     onFailure:
       retry: {maximumRetries: 3, initialDelay: 10, maximumDelay: 300, backoffMultiplier: 2, jitter: 0.2}
 
-  # The last working day of a month, in time or not at all.
+  # The last working day of a month, on time or not at all.
   - name: invoices
     schedule: {minute: "30", hour: "17", dayOfMonth: LW}
     command: /usr/local/bin/invoices

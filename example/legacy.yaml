@@ -1,5 +1,5 @@
-# The jobs of legacy.crontab, line by line, with the same job-set id. From here on they can
-# have names that last, time limits, reports and all the rest.
+# The jobs of legacy.crontab, line by line, with the same job-set id. In this format they can
+# also have stable names, time limits and reports.
 defaults:
   shell: /bin/bash
   timezone: Europe/Berlin

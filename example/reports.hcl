@@ -1,4 +1,4 @@
-# Who is told of what. The same in YAML: reports.yaml
+# Reports and their receivers. The same in YAML: reports.yaml
 defaults {
   statsd {
     prefix = "cron.web"

@@ -1,4 +1,4 @@
-# Who is told of what. The same in HCL: reports.hcl
+# Reports and their receivers. The same in HCL: reports.hcl
 defaults:
   statsd: {prefix: cron.web, host: 127.0.0.1, port: 8125}
 

@@ -11,7 +11,7 @@ jobs:
     clusterPolicy: Leader
     concurrencyPolicy: Forbid
 
-  # At least somewhere; on both sides while the network is cut.
+  # At least once; on both sides during a network partition.
   - name: renew
     schedule: "@every 5s"
     command: echo "certificate renewed by $YACRON2_NODE"

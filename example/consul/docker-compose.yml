@@ -9,8 +9,8 @@
 #     on consul consul kv get yacron2/leader
 #     on yacron2-b yacron2 leader
 #
-# Stop it, and the other one takes over; kill it, and it does once Consul has given its
-# session up, which may take twice the sessionTTL.
+# If you stop the leader, the other agent takes over. If you kill it, that happens when its
+# Consul session expires, which can take twice the sessionTTL.
 
 x-agent: &agent
   build: {context: ../.., args: {PROGRAM: source}}
@@ -26,7 +26,7 @@ x-agent: &agent
     - ./cluster.yaml:/etc/yacron2.d/cluster.yaml:ro
 
 services:
-  # One server that keeps nothing: for trying, not for work.
+  # A single server without persistence, not for production.
   consul:
     image: hashicorp/consul:1.21
     hostname: consul

@@ -10,7 +10,7 @@
 #
 #     docker exec yacron2 yacron2 job list
 #     docker exec yacron2 yacron2 job logs -f greet
-#     docker stop --time 60 yacron2                    # waits for jobs that run
+#     docker stop --time 60 yacron2                    # waits for running jobs
 
 # The image's health check asks the API on port 8080.
 web:
@@ -28,7 +28,7 @@ jobs:
     timezone: Asia/Tokyo
     command: echo "run $YACRON2_RUN_ID begins at $(TZ=Asia/Tokyo date +%T%z)"
 
-  # What this leaves behind is collected by the agent, the container's first process.
+  # The agent is PID 1 in the container, and reaps the orphan that this job leaves.
   - name: leave
     schedule: "*/15 * * * * * *"
     command: setsid sleep 1 >/dev/null 2>&1 & echo "left $!"

@@ -1,4 +1,4 @@
-# The same on both agents: their names are those of their hosts.
+# The same on both agents: their node names are their host names.
 web:
   listen: ["http://0.0.0.0:8080"]
   authToken: {fromFile: /secret/token}

@@ -9,12 +9,12 @@
 #     on etcd etcdctl get yacron2/leader
 #     on yacron2-b yacron2 leader
 #
-# Stop it, and the other one takes over at once; kill it, and it does after the ttl:
+# The other agent takes over at once if you stop the leader, and after the ttl if you kill it:
 #
 #     docker compose -f example/etcd/docker-compose.yml stop yacron2-a
 #     docker compose -f example/etcd/docker-compose.yml kill yacron2-b
 #
-# Without the store, `send` stands down, and the two other jobs go on:
+# Without the store, `send` does not run, and the two other jobs continue:
 #
 #     docker compose -f example/etcd/docker-compose.yml stop etcd
 

@@ -18,7 +18,7 @@ rules:
     resourceNames: ["yacron2-leader"]
     # With "watch" too, the others notice at once that a leader stops, not within 2 s.
     verbs: ["get", "update"]
-  # To make it for the first time. A name can't restrict this verb.
+  # To create the Lease. This verb cannot be restricted by name.
   - apiGroups: ["coordination.k8s.io"]
     resources: ["leases"]
     verbs: ["create"]
@@ -50,7 +50,7 @@ spec:
       labels: {app.kubernetes.io/name: yacron2}
     spec:
       serviceAccountName: yacron2
-      # Running jobs are awaited.
+      # Time for running jobs to finish.
       terminationGracePeriodSeconds: 600
       securityContext:
         runAsNonRoot: true
@@ -58,7 +58,7 @@ spec:
         runAsGroup: 65534
         fsGroup: 65534
         seccompProfile: {type: RuntimeDefault}
-      # Not all replicas on one machine.
+      # Spread the replicas across machines.
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname

@@ -1,4 +1,4 @@
-# The jobs of both manifests, as kubectl makes a ConfigMap of them.
+# The jobs of both manifests, to be loaded into a ConfigMap with kubectl.
 defaults:
   utc: true
   captureStdout: true

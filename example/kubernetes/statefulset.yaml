@@ -1,4 +1,4 @@
-# Three agents that gossip, for jobs that must go on while the API server is away. Needs
+# Three agents that gossip, for jobs that must continue while the API server is down. Needs
 # no account, but a Secret "yacron2-tls" with the nodes' certificates and the token of the API.
 apiVersion: v1
 kind: Service
@@ -32,7 +32,7 @@ metadata:
 spec:
   serviceName: yacron2
   replicas: 3
-  # All at once: Leader jobs wait for a majority.
+  # Start all pods at once: Leader jobs wait for a majority.
   podManagementPolicy: Parallel
   selector:
     matchLabels: {app.kubernetes.io/name: yacron2}

@@ -1,4 +1,4 @@
-# The same jobs, as one would write them now. Nodes of both files would agree.
+# The same jobs in the current syntax. Both files have the same job-set ID.
 dataDir: /var/lib/yacron2
 
 logLevel: info
@@ -22,8 +22,8 @@ jobs:
     onFailure:
       retry: {maximumRetries: 3, initialDelay: 60, maximumDelay: 900, backoffMultiplier: 3}
 
-  # A Monday that is the first of a month: said outright, so that nobody takes it for cron's
-  # either-or.
+  # A Monday that is also the first of a month. This is explicit, because cron would accept
+  # either day.
   - name: report
     schedule: "0 6 1 * mon"
     dayMatch: and

@@ -1,4 +1,4 @@
-# A configuration of yacron2 1.2, as it was.
+# An unchanged configuration of yacron2 1.2.
 defaults:
   shell: /bin/bash
   captureStdout: true

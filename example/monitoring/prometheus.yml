@@ -1,4 +1,4 @@
-# Scrapes three agents. One job is one cluster: the rules compare what is in one.
+# Scrapes three agents. Use one scrape job per cluster: the rules compare series within a job.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s

@@ -1,6 +1,6 @@
 # promtool test rules yacron2.rules.test.yml
 #
-# Each alert fires where it should, and is silent where it should be.
+# Each alert has a case in which it fires and one in which it does not.
 rule_files:
   - yacron2.rules.yml
 

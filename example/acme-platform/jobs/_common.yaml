@@ -1,4 +1,4 @@
-# What all teams of Acme agree on.
+# Defaults for all teams of Acme.
 defaults:
   timezone: Europe/Berlin
   captureStdout: true

@@ -1,4 +1,4 @@
-# Money: once, or not at all.
+# Billing jobs run at most once.
 include: [_common.yaml]
 defaults:
   clusterPolicy: Leader
@@ -14,7 +14,7 @@ jobs:
     schedule: "5-59/10 * * * * * *"
     command: sleep 2; echo "payments booked"
 
-  # The bank's server answers every second time.
+  # The bank's server fails every second request.
   - name: billing/statements
     schedule: "0,30 * * * * * *"
     command: |

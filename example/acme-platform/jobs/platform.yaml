@@ -1,4 +1,4 @@
-# The machines themselves: each looks after its own.
+# Maintenance jobs, which run on every node.
 include: [_common.yaml]
 defaults:
   clusterPolicy: EveryNode
@@ -12,7 +12,7 @@ jobs:
     schedule: "@reboot"
     command: echo "$YACRON2_NODE is up"
 
-  # Hangs, and its time limit ends it.
+  # Hangs until its time limit ends it.
   - name: platform/stuck
     schedule: "50 * * * * * *"
     command: sleep 3600

@@ -1,4 +1,4 @@
-# The shop: better twice than not at all, but for the newsletter.
+# Shop jobs may run twice rather than be missed, except for the newsletter.
 include: [_common.yaml]
 defaults:
   clusterPolicy: PreferLeader
@@ -20,7 +20,7 @@ jobs:
     command: echo "newsletter of $YACRON2_FIRING sent"
     clusterPolicy: Leader
 
-  # Once in the life of this set of jobs, on one node.
+  # Runs once per job set, on one node.
   - name: shop/migrate
     schedule: "@reboot"
     command: echo "tables migrated by $YACRON2_NODE"
