@@ -13,7 +13,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler"
 )
 
-// Accounts of a directory server are known to getent and id alone.
+// Accounts from a directory server can be looked up only with getent and id.
 func TestAccountsOfNameServices(t *testing.T) {
 	if runtime.GOOS == "windows" {
 		t.Skip("accounts cannot be set on Windows")

@@ -279,7 +279,7 @@ func TestExplanation(t *testing.T) {
 		}
 	}
 	if plain, _ := Load(Sources{Files: []string{"a.yaml"}, Host: testHost{}}); plain.Explanation != nil {
-		t.Error("an explanation nobody asked for")
+		t.Error("an explanation was built without being requested")
 	}
 }
 

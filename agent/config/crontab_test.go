@@ -8,7 +8,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler/schedule"
 )
 
-// crontabText renders what a crontab is read as: a line for each job, then the problems.
+// crontabText formats a parsed crontab: one line per job, then the diagnostics.
 func crontabText(kind crontabKind, host testHost, text string) string {
 	l := newLoader(Sources{Host: host})
 	jobs, problems := l.readCrontab(&source{name: "c", path: "/c", text: []byte(text), dialect: crontabDialect}, kind)
@@ -71,7 +71,7 @@ func TestReadCrontab(t *testing.T) {
 	}
 }
 
-// A day field that begins with * leaves the day to the other one, as in cron.
+// If one day field starts with *, both must match, as in cron.
 func TestCrontabDayRule(t *testing.T) {
 	for fields, both := range map[string]bool{"0 0 */2 * mon": true, "0 0 1 * */2": true, "0 0 1-31/2 * mon": false} {
 		or, err := schedule.Parse(fields, schedule.DayMatchOr)

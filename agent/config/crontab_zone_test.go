@@ -12,10 +12,10 @@ import (
 func TestCrontabZoneNote(t *testing.T) {
 	berlin := testHost{zone: "Europe/Berlin"}
 	for _, test := range []struct {
-		name string
-		host testHost
-		text string
-		told int
+		name  string
+		host  testHost
+		text  string
+		notes int
 	}{
 		{"a fixed time", berlin, "15 3 * * * backup\n0 4 * * * again\n", 1},
 		{"a nickname", berlin, "@daily backup\n", 1},
@@ -35,17 +35,17 @@ func TestCrontabZoneNote(t *testing.T) {
 			if cfg == nil {
 				t.Fatal(diags)
 			}
-			told := 0
+			notes := 0
 			for _, d := range diags {
 				if strings.Contains(d.Message, "crontab schedules use UTC") {
-					told++
+					notes++
 					if d.Severity != Note || !strings.Contains(d.Hint, "CRON_TZ=Europe/Berlin") {
 						t.Errorf("%+v", d)
 					}
 				}
 			}
-			if told != test.told {
-				t.Errorf("told %d times: %v", told, diags)
+			if notes != test.notes {
+				t.Errorf("%d notes: %v", notes, diags)
 			}
 		})
 	}

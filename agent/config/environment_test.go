@@ -8,11 +8,11 @@ import (
 	"github.com/yacron2/yacron2/scheduler"
 )
 
-// Both languages name variables of the agent in the same way, and jobs of other accounts
-// inherit none of those that hold secrets.
+// YAML and HCL refer to the agent's environment variables in the same way. Jobs of other users do not
+// inherit variables that hold secrets.
 func TestVariablesOfTheAgent(t *testing.T) {
 	t.Setenv("DB_PASSWORD", "hunter2")
-	t.Setenv("LANG", "C.UTF-8") // no secret: others go on inheriting it
+	t.Setenv("LANG", "C.UTF-8") // not a secret, so other users' jobs still inherit it
 	yaml := yamlFile(`
 web: {listen: ["http://127.0.0.1:1"], authToken: {fromEnvVar: API_TOKEN}}
 defaults: {onFailure: {report: {webhook: {url: {fromEnvVar: HOOK}}}}}

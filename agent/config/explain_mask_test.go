@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// TestExplanationHidesSecrets: `config show` prints no secret of a valid configuration.
+// "config show" prints no secret of a valid configuration.
 func TestExplanationHidesSecrets(t *testing.T) {
 	const text = `
 defaults:

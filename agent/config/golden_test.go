@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// testdata is the folder of the cases, wherever a test has changed to.
+// testdata is the absolute path of the cases, because tests change the working directory.
 var testdata = func() string {
 	dir, err := filepath.Abs("testdata")
 	if err != nil {
@@ -18,11 +18,10 @@ var testdata = func() string {
 	return dir
 }()
 
-var update = flag.Bool("update", false, "write the golden files anew")
+var update = flag.Bool("update", false, "rewrite the golden files")
 
-// A golden file holds many cases: each has a headline "=== name", the files of one
-// configuration ("--- file name", the first one is loaded), and after a line "--->"
-// everything that the load has to say.
+// A golden file holds many cases. Each has a heading "=== name", the files of one configuration ("---
+// file name"; the first one is loaded), and the expected diagnostics after a line "--->".
 type goldenCase struct {
 	name  string
 	files []goldenFile

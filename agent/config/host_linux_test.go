@@ -15,7 +15,7 @@ func TestCronRuns(t *testing.T) {
 	}
 	dir := t.TempDir()
 	cron := filepath.Join(dir, "crond")
-	if err := os.Symlink(program, cron); err != nil { // its process is called like the link
+	if err := os.Symlink(program, cron); err != nil { // the process gets the name of the link
 		t.Fatal(err)
 	}
 	cmd := exec.Command(cron, "600")

@@ -10,7 +10,7 @@ import (
 type testHost struct {
 	root     bool
 	debian   bool
-	cron     bool // runs too
+	cron     bool // a cron daemon is running
 	self     uint32
 	zone     string
 	zoneErr  error

@@ -14,8 +14,7 @@ func idOf(t *testing.T, text string) string {
 
 func oneJob(keys string) string { return "jobs: [{" + keys + "}]\n" }
 
-// TestJobSetIDChanges: every key that changes what a job does changes the id, and no
-// two of the changes collide.
+// Every key that affects what a job does changes the ID, and no two changes collide.
 func TestJobSetIDChanges(t *testing.T) {
 	seen := map[string]string{idOf(t, oneJob(plainJob)): plainJob, idOf(t, "jobs: []"): ""}
 	for _, keys := range []string{
@@ -122,8 +121,7 @@ func TestJobSetIDStays(t *testing.T) {
 	}
 }
 
-// TestJobSetIDIsPinned: an id is compared between nodes of different builds, so a
-// change of it is a change of the scheme.
+// Nodes of different versions compare IDs, so the ID of a configuration must never change.
 func TestJobSetIDIsPinned(t *testing.T) {
 	const want = "v1:24b42fbfe2818a99340868e1439fe655319b4ee3d6e52a051166bbbe839a96b0"
 	if got := idOf(t, oneJob(plainJob)); got != want {
@@ -131,7 +129,7 @@ func TestJobSetIDIsPinned(t *testing.T) {
 	}
 }
 
-// TestJobSetIDOfReports: what is reported where is part of the id, secrets are not.
+// The contents and destinations of reports are part of the ID; secrets are not.
 func TestJobSetIDOfReports(t *testing.T) {
 	hook := func(report string) string {
 		return oneJob(plainJob + ", onFailure: {report: {" + report + "}}")

@@ -11,8 +11,8 @@ import (
 	"testing"
 )
 
-// TestLimits feeds the parsers what would exhaust an unbounded reader, and expects
-// an error and bounded memory: the largest legal file takes about 500 MB at its worst.
+// Inputs that would exhaust an unbounded parser cause an error and use bounded memory. The largest
+// valid file needs about 500 MB in the worst case.
 func TestLimits(t *testing.T) {
 	const most = 1 << 30
 	dir := t.TempDir()
@@ -64,7 +64,7 @@ func TestLimits(t *testing.T) {
 	}
 }
 
-// TestManyIncludes: wide and deep include trees load; every file is read once.
+// Wide and deep include trees load, and every file is read once.
 func TestManyIncludes(t *testing.T) {
 	const n = 1000
 	job := func(i int) string {

@@ -245,8 +245,8 @@ func TestBackends(t *testing.T) {
 	}
 }
 
-// TestIncludes checks what a file inherits: what it sets itself wins, then the later
-// include, and jobs of an include are complete without it.
+// A file's own settings override those of its includes, and later includes override earlier ones. Jobs
+// of an included file inherit nothing from the including one.
 func TestIncludes(t *testing.T) {
 	cfg := mustLoad(t, testHost{},
 		yamlFile(`
@@ -369,8 +369,7 @@ func TestUnreadableSources(t *testing.T) {
 	}
 }
 
-// TestLocalZone covers a machine whose zone has no name: a warning alone, an error
-// under election.
+// A local zone without a name is a warning on a standalone agent, and an error with an election.
 func TestLocalZone(t *testing.T) {
 	const job = "jobs: [{name: a, command: x, schedule: '@daily', utc: no}]\n"
 	host := testHost{zoneErr: errors.New("no name")}

@@ -260,7 +260,8 @@ func TestWarnOfCron(t *testing.T) {
 	}
 }
 
-// CRON_TZ belongs to cronie, and a step beyond its field is the field's first value for both.
+// Only cronie supports CRON_TZ. In both crons, a step larger than its field matches the field's first
+// value.
 func TestTimesOfMachineCrontabs(t *testing.T) {
 	dir := machineFiles(t, map[string]string{"crontab": "CRON_TZ=Asia/Tokyo\n*/60 */24 * */12 * alice x\n", "cron.d/a": "", "users/alice": ""})
 	for _, debian := range []bool{true, false} {

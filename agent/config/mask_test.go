@@ -98,9 +98,9 @@ func TestSecretsInWrongPlaces(t *testing.T) {
 		}
 		switch all := allOutput(t, name, text); {
 		case all == "null":
-			t.Errorf("nothing is told of\n%s", text)
+			t.Errorf("no diagnostic for\n%s", text)
 		case strings.Contains(all, hunter):
-			t.Errorf("the secret is told:\n%s\n%s", text, all)
+			t.Errorf("the secret is revealed:\n%s\n%s", text, all)
 		}
 	}
 }

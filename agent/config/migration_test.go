@@ -57,8 +57,8 @@ jobs:
 	}
 }
 
-// TestUnsupportedKeys: each key that the successor has and this program lacks is one error
-// that says what to do, and none is a key of the schema.
+// Each cronstable key that yacron2 does not support causes one error with advice, and is not in the
+// schema.
 func TestUnsupportedKeys(t *testing.T) {
 	const job = "jobs:\n  - name: a\n    command: x\n    schedule: '@daily'\n"
 	const web = "web:\n  listen: ['unix:///x']\n"

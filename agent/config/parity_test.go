@@ -9,8 +9,8 @@ import (
 	"testing"
 )
 
-// hclWriter spells a tree in HCL: blocks where the schema has them, attributes for the
-// rest, every scalar as a string.
+// hclWriter formats a tree as HCL: blocks where the schema has them, and otherwise attributes. Every
+// scalar becomes a string.
 type hclWriter struct {
 	b     strings.Builder
 	depth int
@@ -44,7 +44,7 @@ func hclString(s string) string {
 	return b.String() + `"`
 }
 
-// value spells a value as an expression.
+// value formats a value as an expression.
 func (w *hclWriter) value(n *node, f *field) string {
 	switch n.kind {
 	case list:
@@ -75,7 +75,7 @@ func (w *hclWriter) value(n *node, f *field) string {
 	return hclString(n.text)
 }
 
-// body spells the keys of a mapping.
+// body formats the keys of a mapping.
 func (w *hclWriter) body(n *node, f *field, without string) {
 	for _, e := range n.entries {
 		k := f.key(e.key)
@@ -119,8 +119,7 @@ func (w *hclWriter) block(head string, n *node, f *field, without string) {
 	w.line("}")
 }
 
-// TestParity writes every valid YAML case anew in HCL and expects the same
-// configuration and the same job-set id.
+// Every valid YAML case, converted to HCL, gives the same configuration and job-set ID.
 func TestParity(t *testing.T) {
 	count := 0
 	check := func(t *testing.T, name, text string, others []goldenFile) {
@@ -179,7 +178,7 @@ func TestParity(t *testing.T) {
 	}
 }
 
-// TestOneSetInThreeLanguages: a crontab, YAML and HCL that say the same have one id.
+// Equivalent crontab, YAML and HCL files have the same job-set ID.
 func TestOneSetInThreeLanguages(t *testing.T) {
 	crontab := goldenFile{"x.crontab", "SHELL=/bin/bash\nA = \"b c\"\nCRON_TZ=Europe/Berlin\n*/5 0-6 * * mon-fri echo 50\\% \"$A\"\n@midnight echo ${HOME}\n0 16 1,15 * fri echo pay\n"}
 	yaml := goldenFile{"x.yaml", `

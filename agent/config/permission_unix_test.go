@@ -12,8 +12,8 @@ import (
 	"testing"
 )
 
-// TestPermissions: files that others can change or that show secrets get one warning each,
-// however they are reached.
+// Files that other users can write, or that expose secrets, get one warning each, however they are
+// included.
 func TestPermissions(t *testing.T) {
 	const job = "jobs: [{name: a, command: x, schedule: '@daily'}]\n"
 	const token = "web: {listen: ['unix:///x'], authToken: {value: secret}}\n"
@@ -59,8 +59,7 @@ func TestPermissions(t *testing.T) {
 	}
 }
 
-// TestOwners: an owner other than root and the agent's account can change a file whatever
-// its mode is.
+// An owner other than root or the agent's user can change a file, regardless of its mode.
 func TestOwners(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "a")
 	if err := os.WriteFile(path, nil, 0o600); err != nil {
@@ -88,7 +87,7 @@ func TestOwners(t *testing.T) {
 	}
 }
 
-// ownedInfo is a file as it would be with another owner, which only root can give it.
+// ownedInfo fakes a file's owner, because only root can change it.
 type ownedInfo struct {
 	fs.FileInfo
 	mode fs.FileMode

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// given reads "key=text" pairs.
+// given parses "key=text" pairs.
 func given(pairs ...string) []Given {
 	var list []Given
 	for _, pair := range pairs {

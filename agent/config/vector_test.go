@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// caseFiles returns the case of that name, and the one of the folder that
-// YACRON2_VECTORS names if it has one.
+// caseFiles returns the named case from testdata, and from the directory in YACRON2_VECTORS if it
+// exists there.
 func caseFiles(name string) []string {
 	files := []string{filepath.Join(testdata, "cases", name)}
 	if dir := os.Getenv("YACRON2_VECTORS"); dir != "" {

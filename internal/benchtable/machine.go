@@ -17,7 +17,7 @@ import (
 // limit is a baseline measurement of the machine.
 type limit struct {
 	name    string
-	times   int // how often it is measured; the median counts
+	times   int // number of samples; the median is used
 	measure func(times int) ([]time.Duration, error)
 }
 
@@ -51,7 +51,7 @@ func (t *table) addLimits(all []limit) error {
 	return nil
 }
 
-// each measures one thing several times.
+// each repeats a measurement.
 func each(times int, do func() error) ([]time.Duration, error) {
 	took := make([]time.Duration, times)
 	for i := range took {
@@ -117,7 +117,7 @@ func exchanges(times int) (took []time.Duration, err error) {
 	return took, errors.Join(err, c.Close(), <-echoed)
 }
 
-// timers measures how much later than asked for a timer fires.
+// timers measures how late a timer fires.
 func timers(times int) ([]time.Duration, error) {
 	const asked = 2 * time.Millisecond
 	took, err := each(times, func() error { <-time.After(asked); return nil })

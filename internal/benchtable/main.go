@@ -50,7 +50,7 @@ func run(args []string) int {
 		fmt.Fprintln(os.Stderr, "benchtable:", readErr)
 		return 1
 	}
-	// Measured when the benchmarks have ended, so that neither disturbs the other.
+	// Measure after the benchmarks, so that they do not disturb each other.
 	if lerr := t.addLimits(limits()); lerr != nil {
 		fmt.Fprintln(os.Stderr, "benchtable:", lerr)
 		return 1
@@ -70,7 +70,7 @@ func run(args []string) int {
 // here returns the current date and machine.
 func here() string {
 	cpuinfo, err := os.Open("/proc/cpuinfo")
-	if err != nil { // no Linux
+	if err != nil { // not Linux
 		return describe(time.Now(), strings.NewReader(""))
 	}
 	defer cpuinfo.Close()

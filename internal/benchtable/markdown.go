@@ -75,7 +75,7 @@ func readable(v float64, unit string) (scale float64, name string) {
 	return 1e9, "s/" + rest
 }
 
-// figure writes a number with three digits that count, or all of a whole part that has more.
+// figure formats a number with three significant digits, or with all digits of a longer integer part.
 func figure(v float64) string {
 	if v == math.Trunc(v) {
 		return strconv.FormatFloat(v, 'f', 0, 64)

@@ -36,14 +36,13 @@ const hit = (x, y) => { let e = document.elementFromPoint(x, y); while (e?.shado
 const inside = (e, outer) => { for (; e; e = e.parentNode ?? e.host) if (e === outer) return true; return false; };
 `
 
-// Quote returns s as text in JavaScript.
+// Quote returns s as a JavaScript string literal.
 func Quote(s string) string {
-	data, _ := json.Marshal(s) // text can always be encoded
+	data, _ := json.Marshal(s) // encoding a string cannot fail
 	return string(data)
 }
 
-// TestID returns the selector of the elements with that data-testid; attributes, in pairs
-// of name and value, narrow it.
+// TestID returns the selector for a data-testid. Additional attributes are name-value pairs.
 func TestID(id string, attributes ...string) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "[data-testid=%s]", attribute(id))
@@ -53,7 +52,7 @@ func TestID(id string, attributes ...string) string {
 	return b.String()
 }
 
-// attribute returns s as text in a selector.
+// attribute returns s as a CSS string.
 func attribute(s string) string {
 	var b strings.Builder
 	b.WriteByte('"')
@@ -116,19 +115,19 @@ func (p *Page) poll(what string, check func() (bool, error), state func() string
 	}
 }
 
-// See waits until an element can be seen.
+// See waits until an element is visible.
 func (p *Page) See(selector string) {
 	p.tb.Helper()
 	p.Await(selector+" can be seen", "one("+Quote(selector)+")")
 }
 
-// Gone waits until no such element can be seen.
+// Gone waits until no matching element is visible.
 func (p *Page) Gone(selector string) {
 	p.tb.Helper()
 	p.Await(selector+" is gone", "!one("+Quote(selector)+")")
 }
 
-// SeeText waits until an element, or several together, show these words in whatever case.
+// SeeText waits until the matching elements together show all these words, ignoring case.
 func (p *Page) SeeText(selector string, words ...string) {
 	p.tb.Helper()
 	shown := ""
@@ -146,13 +145,13 @@ func (p *Page) SeeText(selector string, words ...string) {
 	}, func() string { return fmt.Sprintf("it shows %q", shown) })
 }
 
-// Text returns what an element, or several together, show; "" if none can be seen.
+// Text returns the text of the visible matching elements.
 func (p *Page) Text(selector string) string {
 	p.tb.Helper()
 	return Eval[string](p, "text("+Quote(selector)+")")
 }
 
-// spot is where an element is, and why it can't be clicked there.
+// spot is the position of an element, and the reason if it cannot be clicked there.
 type spot struct {
 	X, Y    float64
 	Problem string
@@ -165,13 +164,13 @@ func (p *Page) Click(selector string) {
 	p.click("a click on "+selector, "one("+Quote(selector)+")")
 }
 
-// ClickButton is Click on the button inside of an element that has these words on it.
+// ClickButton clicks the button with the given label inside an element.
 func (p *Page) ClickButton(within, words string) {
 	p.tb.Helper()
 	p.click("a click on "+words, "all("+Quote(within+" button")+").find((b) => visible(b) && b.innerText.trim() === "+Quote(words)+")")
 }
 
-// click clicks into the middle of what a JavaScript expression finds.
+// click clicks the centre of the element that a JavaScript expression returns.
 func (p *Page) click(what, element string) {
 	p.tb.Helper()
 	var at spot
@@ -189,7 +188,7 @@ func (p *Page) click(what, element string) {
 				if (now && inside(event.composedPath()[0], now)) now.addEventListener('click', () => { window.reached = true; }, {capture: true, once: true});
 				else { event.stopPropagation(); event.preventDefault(); }
 			}, {capture: true, once: true});
-			return {X, Y, Problem: top && inside(top, e) ? '' : 'over it lies ' + (top ? top.outerHTML.slice(0, 200) : 'the edge')};
+			return {X, Y, Problem: top && inside(top, e) ? '' : 'covered by ' + (top ? top.outerHTML.slice(0, 200) : 'the edge')};
 		})()`)
 		if err == nil && at.Problem == "" && at != before {
 			return false, nil // it may still move
@@ -209,15 +208,14 @@ func (p *Page) click(what, element string) {
 	}, func() string { return fmt.Sprintf("%+v", at) })
 }
 
-// Press presses keys one after the other on whatever has the focus. Those without a
-// letter are in the package kb of chromedp.
+// Press sends keys to the focused element. Special keys are in chromedp's package kb.
 func (p *Page) Press(keys string) { p.tb.Helper(); p.do(press(keys, chromedp.ModifierNone)) }
 
 // PressControl presses one key while the control key is held.
 func (p *Page) PressControl(key string) { p.tb.Helper(); p.do(press(key, chromedp.ModifierCtrl)) }
 
-// press differs from KeyEvent of chromedp in that a key and its letter are one event, as
-// they are on a keyboard: where the page takes the key for itself, no letter is written.
+// press sends a key and its character as one event, unlike chromedp.KeyEvent. As with a real keyboard,
+// preventDefault then suppresses the character.
 func press(keys string, held chromedp.Modifier) chromedp.Action[chromedp.Void] {
 	return chromedp.Func(func(ctx context.Context, _ *chromedp.Target) error {
 		for _, r := range keys {

@@ -46,7 +46,7 @@ func axe(tb testing.TB) string {
 	}
 	data, err := os.ReadFile(filepath.Join(root, axePath))
 	if err != nil {
-		leave(tb, fmt.Errorf("%w (make uitools brings it)", err))
+		skipOrFail(tb, fmt.Errorf("%w (make uitools installs it)", err))
 	}
 	return string(data)
 }
@@ -74,7 +74,7 @@ func (p *Page) Accessible(what string) {
 	p.Await("the end of animations", "document.getAnimations().every((a) => a.effect.getComputedTiming().endTime === Infinity)")
 	code := axe(p.tb)
 	if !Eval[bool](p, "'axe' in window") {
-		// Not by a script element: the page's policy allows no code but its own.
+		// The content security policy would block a script element.
 		Eval[bool](p, "(() => {"+code+"\nreturn true;})()")
 	}
 	answer := Eval[string](p, `window.axe.run(document, {resultTypes: ['violations']}).then((r) => JSON.stringify({violations: r.violations, passes: r.passes.length}))`)

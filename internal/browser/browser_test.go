@@ -102,9 +102,9 @@ func TestActions(t *testing.T) {
 	}
 }
 
-// An element that is replaced under the pointer was clicked if its successor was; one that
-// the page kept the click from was not.
-func TestClickOnWhatIsReplaced(t *testing.T) {
+// A click on an element that is replaced counts if it reaches the replacement. A click that the page
+// intercepts is repeated.
+func TestClickOnReplacedElement(t *testing.T) {
 	url := serve(t, map[string]string{
 		"/": head + `<script src="page.js" defer></script></head><body><main><button>Go</button></main><output></output></body>`,
 		"/page.js": `
@@ -126,7 +126,7 @@ func TestClickOnWhatIsReplaced(t *testing.T) {
 	p.SeeText("output", "1 clicks, 2 held")
 }
 
-// recorder is a test that only notes how it ended.
+// recorder is a testing.TB that records whether it was skipped or failed.
 type recorder struct {
 	testing.TB
 	ended string
@@ -137,11 +137,11 @@ func (r *recorder) Skip(...any)  { r.ended = "skipped" }
 func (r *recorder) Fatal(...any) { r.ended = "failed" }
 
 // A missing browser skips a test, except in CI.
-func TestLeave(t *testing.T) {
+func TestSkipOrFail(t *testing.T) {
 	for ci, want := range map[string]string{"": "skipped", "false": "skipped", "true": "failed"} {
 		t.Setenv("CI", ci)
 		r := &recorder{TB: t}
-		leave(r, os.ErrNotExist)
+		skipOrFail(r, os.ErrNotExist)
 		if r.ended != want {
 			t.Errorf("CI=%q: %s, want %s", ci, r.ended, want)
 		}

@@ -8,11 +8,11 @@ import (
 	"github.com/chromedp/chromedp"
 )
 
-// Work is how long a browser has worked so far, in seconds of a processor.
+// Work is the CPU time that a browser has used so far, in seconds.
 type Work struct {
-	Page   float64 // the main thread of the page, its tasks alone
-	Script float64 // the part of them in scripts
-	Layout float64 // the part of them in layout and style
+	Page   float64 // tasks on the page's main thread
+	Script float64 // the part of Page spent in scripts
+	Layout float64 // the part of Page spent in layout and style
 	All    float64 // all processes of the browser
 }
 
@@ -21,7 +21,7 @@ func (w Work) Minus(earlier Work) Work {
 	return Work{w.Page - earlier.Page, w.Script - earlier.Script, w.Layout - earlier.Layout, w.All - earlier.All}
 }
 
-// Work returns how long the page and its browser have worked.
+// Work returns the CPU time of the page and its browser.
 func (p *Page) Work() Work {
 	p.tb.Helper()
 	ctx, cancel := context.WithTimeout(p.ctx, stepLimit)

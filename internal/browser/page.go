@@ -12,8 +12,7 @@ import (
 	"github.com/chromedp/chromedp"
 )
 
-// stepLimit bounds one step that does not wait for the page to do something. Checking a
-// large page is one, on a machine that has other things to do.
+// stepLimit is the timeout of one browser command. Checking a large page on a busy machine is slow.
 const stepLimit = 2 * time.Minute
 
 // Sizes of a window in CSS pixels.
@@ -28,15 +27,15 @@ type Size struct{ Width, Height int64 }
 // Options configure how a page is opened.
 type Options struct {
 	Size  Size // the zero value is Desktop
-	Dark  bool // what the system prefers
-	Touch bool // fingers, and the way phones lay pages out
+	Dark  bool // prefers-color-scheme
+	Touch bool // touch input and mobile layout
 	// Motion allows animations. They are off by default, because drawing them needs much CPU.
 	Motion bool
 	// Contrast asks for more contrast.
 	Contrast bool
 }
 
-// Page is one tab. Nothing that another page stored is known in it.
+// Page is one tab, with its own storage and cookies.
 type Page struct {
 	tb       testing.TB
 	ctx      context.Context
@@ -44,8 +43,7 @@ type Page struct {
 	close    func()
 }
 
-// Open opens an empty page. When the test ends, or at Close, it fails if anything went
-// wrong in the page that the test did not expect.
+// Open opens an empty page. Unexpected page errors fail the test at Close or when the test ends.
 func Open(tb testing.TB, o Options) *Page {
 	tb.Helper()
 	Require(tb)
@@ -141,7 +139,7 @@ func (p *Page) Permit(name string, granted bool) {
 	}))
 }
 
-// Inject runs JavaScript in each page that is visited from now on, before its own.
+// Inject runs JavaScript in every later document, before the document's own scripts.
 func (p *Page) Inject(source string) {
 	p.tb.Helper()
 	p.do(chromedp.Func(func(ctx context.Context, _ *chromedp.Target) error {

@@ -12,7 +12,7 @@ import (
 	"github.com/chromedp/chromedp"
 )
 
-// Picture writes what can be seen of the page as a small PNG file.
+// Picture writes the viewport to a small PNG file.
 func (p *Page) Picture(file string) {
 	p.tb.Helper()
 	ctx, cancel := context.WithTimeout(p.ctx, stepLimit)
@@ -37,8 +37,8 @@ func (p *Page) Picture(file string) {
 // maxColours is the palette size of a picture. Most other colours come from anti-aliasing.
 const maxColours = 32
 
-// indexed returns a picture of no more than maxColours colours. Each is the one of those
-// left that weighs most: by how often it is there, and how far it is from those before it.
+// indexed reduces a picture to maxColours colours. It chooses them greedily, by frequency and by
+// distance from those already chosen.
 func indexed(from image.Image) *image.Paletted {
 	count := map[color.RGBA]int{}
 	b := from.Bounds()
@@ -80,10 +80,10 @@ func indexed(from image.Image) *image.Paletted {
 	return to
 }
 
-// code gives colours an order.
+// code returns a sort key for a colour.
 func code(c color.RGBA) int { return int(c.R)<<16 | int(c.G)<<8 | int(c.B) }
 
-// distance is the square of how far two colours are apart.
+// distance returns the squared distance between two colours.
 func distance(a, b color.RGBA) int {
 	r, g, l := int(a.R)-int(b.R), int(a.G)-int(b.G), int(a.B)-int(b.B)
 	return r*r + g*g + l*l

@@ -6,8 +6,7 @@ import (
 	"testing"
 )
 
-// A picture keeps its few colours as they are; of many shades it keeps those that are far
-// from each other, however rare they are.
+// A few colours are kept exactly. Of many shades, the distant ones are kept even if they are rare.
 func TestIndexed(t *testing.T) {
 	few := image.NewRGBA(image.Rect(0, 0, 10, 10))
 	few.SetRGBA(3, 4, color.RGBA{200, 0, 0, 255})

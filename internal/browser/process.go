@@ -28,12 +28,12 @@ type process struct {
 func Require(tb testing.TB) {
 	tb.Helper()
 	if _, err := executable(); err != nil {
-		leave(tb, err)
+		skipOrFail(tb, err)
 	}
 }
 
-// leave skips a test for want of a program, but not on a CI machine.
-func leave(tb testing.TB, err error) {
+// skipOrFail skips a test that lacks a program. In CI the test fails instead.
+func skipOrFail(tb testing.TB, err error) {
 	tb.Helper()
 	if os.Getenv("CI") == "true" {
 		tb.Fatal(err)

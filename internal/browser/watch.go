@@ -24,7 +24,7 @@ const violationBinding = "yacron2TestViolation"
 const watchViolations = `document.addEventListener('securitypolicyviolation', (e) =>
 	` + violationBinding + `(e.violatedDirective + ' of ' + e.blockedURI + ' at ' + e.sourceFile + ':' + e.lineNumber));`
 
-// watching returns the steps after which problems sees everything.
+// watching returns the steps that enable the events that problems observes.
 func watching() []chromedp.Action[chromedp.Void] {
 	return []chromedp.Action[chromedp.Void]{
 		chromedp.Func(func(ctx context.Context, _ *chromedp.Target) error {
@@ -51,7 +51,7 @@ type problems struct {
 	expected []*regexp.Regexp
 }
 
-// observe takes the events of a page; it is called in their order.
+// observe handles the events of a page, in order.
 func (ps *problems) observe(event any) {
 	ps.mu.Lock()
 	defer ps.mu.Unlock()
@@ -86,7 +86,7 @@ func (ps *problems) observe(event any) {
 			ps.add("request %s: status %d", ps.urls[e.RequestID], e.Response.Status)
 		}
 	case *network.EventLoadingFailed:
-		// A page may break off its own requests.
+		// A page may cancel its own requests.
 		if !e.Canceled {
 			ps.add("request %s: %s", ps.urls[e.RequestID], e.ErrorText)
 		}
@@ -97,7 +97,7 @@ func (ps *problems) add(format string, args ...any) {
 	ps.seen = append(ps.seen, fmt.Sprintf(format, args...))
 }
 
-// words returns the arguments of a call of the console as text.
+// words formats the arguments of a console call.
 func words(args []*runtime.RemoteObject) string {
 	var list []string
 	for _, a := range args {

@@ -1,32 +1,25 @@
-// Package consuldouble is a test double of a Consul server, for machines on which no
-// real one can be had. It is not Consul: it keeps the rules that Consul documents for
-// sessions, the key/value store, transactions and blocking queries, as far as a lock on
-// one key needs them, and takes the harshest reading where they leave room:
+// Package consuldouble is a test double of a Consul server. It implements Consul's documented rules
+// for sessions, the key/value store, transactions and blocking queries, as far as a lock on one key
+// needs them. Where the documentation leaves room, it chooses the least favourable behaviour:
 //
-//   - Sessions (HTTP API, "Session"; "Sessions and distributed locks"): a session with a
-//     time to live is invalidated some time between the TTL and twice the TTL after its
-//     last renewal; Options say at which end. Each election of a leader begins that time
-//     anew, and nothing ends while there is no leader. An unknown session cannot be
-//     renewed (404) and cannot lock (500, "invalid session"). To destroy one is answered
-//     200 today, and was an error where there are access lists; Options choose.
-//   - A session without a list of checks has that of its node, and ends when it fails;
-//     every session ends with its node's registration.
-//   - Invalidation, by its TTL or by being destroyed, frees the keys that the session
-//     holds (behavior release) or deletes them (behavior delete), and no session can lock
-//     them for the lock delay: 15 s unless asked for, 60 s at most, and a number below
-//     1,000 ns counts as seconds. A key that was unlocked has no delay. The delay is
-//     kept by the leader alone, and forgotten when it goes.
-//   - Indexes: every write has the next index. A key's CreateIndex, ModifyIndex and
-//     LockIndex are as documented under "KV store"; a write that changes nothing leaves
-//     them alone. X-Consul-Index is the ModifyIndex of the key that was asked for, the
-//     highest one under a prefix, deletions included, or that of all keys where there is
-//     none; it is above 0.
-//   - Transactions do all of at most 64 operations (newer servers: 128) in 512 kB or none,
-//     and tell which ones failed.
-//   - Blocking queries answer once the index is above the one asked for, or after the
-//     wait and up to a sixteenth of it more: 5 minutes unless asked for, 10 at most.
-//   - Without a leader every call is answered 500, "No cluster leader"; without the right
-//     token, 403.
+//   - A session expires between its TTL and twice its TTL after the last renewal; Options choose.
+//     Each leader election restarts that time, and nothing expires without a leader. An unknown
+//     session cannot be renewed (404) or lock a key (500, "invalid session"). Destroying one
+//     returns 200, or an error in older versions with ACLs; Options choose.
+//   - A session without a list of checks has its node's check, and is invalidated when that fails.
+//     Deregistering a node invalidates all its sessions.
+//   - Invalidation releases or deletes the session's keys, depending on its behavior. They cannot
+//     be locked during the lock delay: 15 s by default, at most 60 s; a value below 1,000 ns is
+//     read as seconds. An explicit unlock has no delay. Delays are lost when the leader changes.
+//   - Every write has the next index. A write that changes nothing keeps the key's CreateIndex,
+//     ModifyIndex and LockIndex. X-Consul-Index is the ModifyIndex of the requested key, or the
+//     highest one under a prefix, including deletions. Without a match it is the highest index of
+//     all keys. It is never 0.
+//   - Transactions are atomic and report which operations failed. They are limited to 512 kB and
+//     64 operations (128 on newer servers).
+//   - A blocking query returns when the index exceeds the requested one, or after the wait time
+//     plus up to 1/16 of it. The wait time is 5 minutes by default and at most 10.
+//   - Without a leader every request gets 500, "No cluster leader"; with a wrong token, 403.
 //
 // The methods of Server inject faults: kill and restart, stall, restore from a snapshot, reject all
 // requests, or mishandle blocking queries in the ways that the documentation warns of.

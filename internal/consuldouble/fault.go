@@ -10,19 +10,17 @@ import (
 // Blocking is how a server answers blocking queries.
 type Blocking int
 
-// The ways of which the documentation of blocking queries warns, and that of a server
-// that never answers.
+// The misbehaviours that Consul's documentation warns of, and a server that never responds.
 const (
-	Waits         Blocking = iota // as it should
-	ZeroIndex                     // at once, and each answer has the index 0
-	SameIndex                     // at once, though nothing is new
-	GrowingIndex                  // at once, each time as if something were new
-	FallingIndex                  // at once, each time as if the servers had been restored
-	NeverAnswered                 // not at all, whatever happens and however long it takes
+	Waits         Blocking = iota // correct behaviour
+	ZeroIndex                     // responds at once with index 0
+	SameIndex                     // responds at once with an unchanged index
+	GrowingIndex                  // responds at once with a higher index
+	FallingIndex                  // responds at once with a lower index, as after a restore
+	NeverAnswered                 // never responds
 )
 
-// SetBlocking makes blocking queries be answered that way from now on, those under way
-// excepted.
+// SetBlocking sets the behaviour of later blocking queries.
 func (s *Server) SetBlocking(b Blocking) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -58,7 +56,7 @@ func (s *Server) Kill() {
 	clear(s.delays)
 }
 
-// Restart lets a server that was killed serve again.
+// Restart ends a Kill.
 func (s *Server) Restart() {
 	s.mu.Lock()
 	s.startTimers()
@@ -66,7 +64,7 @@ func (s *Server) Restart() {
 	s.gate.open()
 }
 
-// SetLeader lets the cluster have a leader or none.
+// SetLeader sets whether Consul has a leader.
 func (s *Server) SetLeader(has bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -105,8 +103,7 @@ func (s *Server) RequireToken(token string) {
 	s.token = token
 }
 
-// Deny makes transactions fail that touch one of the keys, as for a token whose policy
-// does not reach that far. None allows everything.
+// Deny rejects transactions on these keys, like an ACL policy. Without keys, it allows all.
 func (s *Server) Deny(keys ...string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -116,7 +113,7 @@ func (s *Server) Deny(keys ...string) {
 	}
 }
 
-// refusal is what every call is answered.
+// refusal is a fixed response to every request.
 type refusal struct {
 	code int
 	kind string
@@ -129,8 +126,8 @@ func (f *refusal) write(w http.ResponseWriter) {
 	_, _ = w.Write([]byte(f.text)) // the client may be gone
 }
 
-// Refuse answers every call with a status and a text of that media type, be it the
-// server's own or that of something in front of it.
+// Refuse responds to every request with a status, content type and body, as the server or a proxy in
+// front of it might.
 func (s *Server) Refuse(code int, kind, text string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -165,8 +162,7 @@ func (s *Server) Invalidate(id string) {
 	s.invalidate(id)
 }
 
-// FailNode lets the check of the node fail to which the sessions belong, and with it
-// those that have that check.
+// FailNode fails the node's health check, which invalidates the sessions that have that check.
 func (s *Server) FailNode() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -177,7 +173,7 @@ func (s *Server) FailNode() {
 	}
 }
 
-// Deregister removes the node to which the sessions belong, and them with it.
+// Deregister removes the node, which invalidates all sessions.
 func (s *Server) Deregister() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -186,7 +182,7 @@ func (s *Server) Deregister() {
 	}
 }
 
-// Snapshot returns a function that restores what the server has now: indexes go back.
+// Snapshot returns a function that restores the current state, including its lower indexes.
 func (s *Server) Snapshot() (restore func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -205,7 +201,7 @@ func (s *Server) Snapshot() (restore func()) {
 
 // clone copies the state. The values in its maps are immutable.
 func (s state) clone() state {
-	s.keys, s.graves, s.sessions = maps.Clone(s.keys), maps.Clone(s.graves), maps.Clone(s.sessions)
+	s.keys, s.tombstones, s.sessions = maps.Clone(s.keys), maps.Clone(s.tombstones), maps.Clone(s.sessions)
 	return s
 }
 
@@ -231,7 +227,6 @@ func (g *gatedConn) Close() error {
 	return g.Conn.Close()
 }
 
-// Accept implements net.Listener.
 func (d *gate) Accept() (net.Conn, error) {
 	for {
 		c, err := d.Listener.Accept()
@@ -267,7 +262,7 @@ func (d *gate) open() {
 	d.closed = false
 }
 
-// reset ends a connection without a word.
+// reset closes a connection with a TCP reset.
 func reset(c net.Conn) {
 	if t, ok := c.(*net.TCPConn); ok {
 		_ = t.SetLinger(0) // if it fails, the client sees an orderly end

@@ -27,27 +27,27 @@ type pair struct {
 
 func key(r *http.Request) string { return strings.TrimPrefix(r.URL.Path, "/v1/kv/") }
 
-// query is a question for one key, or for those with a prefix.
+// query selects one key, or all keys with a prefix.
 type query struct {
 	key    string
 	prefix bool
 }
 
-func (q query) asksFor(key string) bool {
+func (q query) matches(key string) bool {
 	return key == q.key || q.prefix && strings.HasPrefix(key, q.key)
 }
 
-// find returns what is asked for, and its index.
+// find returns the matching pairs and their index.
 func (s *Server) find(q query) (found []*pair, index uint64) {
 	for _, k := range slices.Sorted(maps.Keys(s.state.keys)) {
-		if q.asksFor(k) {
+		if q.matches(k) {
 			found = append(found, s.state.keys[k])
 			index = max(index, s.state.keys[k].ModifyIndex)
 		}
 	}
 	if q.prefix {
-		for k, at := range s.state.graves {
-			if q.asksFor(k) {
+		for k, at := range s.state.tombstones {
+			if q.matches(k) {
 				index = max(index, at)
 			}
 		}
@@ -58,7 +58,7 @@ func (s *Server) find(q query) (found []*pair, index uint64) {
 	return found, index
 }
 
-// read answers a question for a key, the keys with a prefix, or their names.
+// read handles a GET of a key, of a prefix or of key names.
 func (s *Server) read(w http.ResponseWriter, r *http.Request) {
 	params := r.URL.Query()
 	q := query{key: key(r), prefix: params.Has("recurse") || params.Has("keys")}
@@ -89,8 +89,7 @@ func (s *Server) read(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// await waits until what a blocking query asks for is there: an index above the one that
-// is known.
+// await blocks until the index of a query exceeds after, or its wait time is over.
 func (s *Server) await(r *http.Request, q query, after uint64) ([]*pair, uint64) {
 	wait, err := time.ParseDuration(r.URL.Query().Get("wait"))
 	if err != nil || wait <= 0 {
@@ -115,7 +114,7 @@ func (s *Server) await(r *http.Request, q query, after uint64) ([]*pair, uint64)
 			over = true
 		}
 		s.mu.Lock()
-		for s.stalled != nil { // a server that stands still answers nobody
+		for s.stalled != nil { // a stalled server does not respond
 			stalled := s.stalled
 			s.mu.Unlock()
 			select {
@@ -130,7 +129,7 @@ func (s *Server) await(r *http.Request, q query, after uint64) ([]*pair, uint64)
 	}
 }
 
-// write answers a put, with a lock, an unlock or a condition.
+// write handles a PUT, including acquire, release and cas.
 func (s *Server) write(w http.ResponseWriter, r *http.Request, body []byte) {
 	if len(body) > maxValue {
 		http.Error(w, fmt.Sprintf("Request body(%d bytes) too large, max size: %d bytes.", len(body), maxValue), http.StatusRequestEntityTooLarge)
@@ -162,7 +161,7 @@ func (s *Server) write(w http.ResponseWriter, r *http.Request, body []byte) {
 	answer(w, http.StatusOK, ok)
 }
 
-// put writes a key's value, and who holds it stays.
+// put writes a key's value and keeps its lock.
 func (s *Server) put(key string, value []byte, index uint64) {
 	next := &pair{Key: key, CreateIndex: index}
 	if p := s.state.keys[key]; p != nil {
@@ -172,7 +171,7 @@ func (s *Server) put(key string, value []byte, index uint64) {
 	s.store(next, index)
 }
 
-// store replaces a key, unless nothing would be different.
+// store replaces a key, unless nothing changes.
 func (s *Server) store(next *pair, index uint64) {
 	before := s.state.keys[next.Key]
 	if before != nil && before.Session == next.Session && before.LockIndex == next.LockIndex && slices.Equal(before.Value, next.Value) {
@@ -180,30 +179,30 @@ func (s *Server) store(next *pair, index uint64) {
 	}
 	next.ModifyIndex = index
 	s.state.keys[next.Key], s.state.keysAt = next, index
-	delete(s.state.graves, next.Key)
+	delete(s.state.tombstones, next.Key)
 }
 
-func (s *Server) remove(key string) { s.bury(key, s.change()) }
+func (s *Server) remove(key string) { s.deleteKey(key, s.change()) }
 
-// clear removes what is asked for, in one write.
+// clear deletes the matching keys in one write.
 func (s *Server) clear(q query) {
 	found, _ := s.find(q)
 	index := s.change()
 	for _, p := range found {
-		s.bury(p.Key, index)
+		s.deleteKey(p.Key, index)
 	}
 }
 
-func (s *Server) bury(key string, index uint64) {
+func (s *Server) deleteKey(key string, index uint64) {
 	if s.state.keys[key] != nil {
 		delete(s.state.keys, key)
-		s.state.graves[key], s.state.keysAt = index, index
+		s.state.tombstones[key], s.state.keysAt = index, index
 	}
 }
 
 func (s *Server) lock(key string, value []byte, id string) bool {
 	if time.Now().Before(s.delays[key]) {
-		return false // also to who would lock it again
+		return false // also for the previous holder
 	}
 	index := s.change()
 	next := &pair{Key: key, CreateIndex: index}

@@ -18,20 +18,20 @@ import (
 // also run against a real Consul.
 var rules = map[string]func(t *testing.T, r *reader){
 	"a lock has one holder":                           oneHolder,
-	"a write that changes nothing has no index":       sameValue,
+	"a write that changes nothing keeps the index":    sameValue,
 	"an unlocked key can be locked at once":           unlock,
 	"a session that is destroyed leaves a lock delay": lockDelay,
 	"a session that is unknown":                       unknownSession,
 	"a time to live that is too short":                shortTTL,
 	"compare and swap":                                compareAndSwap,
-	"a transaction is done as a whole or not at all":  wholeTransaction,
-	"limits":                                            limits,
-	"the index is that of the key":                      keyIndex,
-	"a question waits for its key alone":                blockingQuery,
-	"a question under a prefix is told of a deletion":   prefixIndex,
-	"a deleted key begins again with a higher index":    deletedKey,
-	"a write without a session leaves the lock alone":   plainWrite,
-	"a session of behavior delete takes its keys along": behaviorDelete,
+	"a transaction is atomic":                         wholeTransaction,
+	"limits":                                          limits,
+	"the index is that of the key":                    keyIndex,
+	"a blocking query waits only for its key":         blockingQuery,
+	"a deletion raises the index of a prefix":         prefixIndex,
+	"a deleted key begins again with a higher index":  deletedKey,
+	"a write without a session leaves the lock alone": plainWrite,
+	"a session with behavior delete deletes its keys": behaviorDelete,
 }
 
 func TestRulesOnDouble(t *testing.T) {
@@ -128,11 +128,11 @@ func (r *reader) put(key, value string) {
 	}
 }
 
-// is checks something that must be so.
+// is reports an error unless ok is true.
 func (r *reader) is(ok bool, what string, args ...any) {
 	r.t.Helper()
 	if !ok {
-		r.t.Errorf("not so: "+what, args...)
+		r.t.Errorf("expected: "+what, args...)
 	}
 }
 
@@ -188,7 +188,7 @@ func lockDelay(_ *testing.T, r *reader) {
 	r.is(free.Session == "" && string(free.Value) == "a" && free.ModifyIndex > held.ModifyIndex, "it is free: %+v", free)
 	testutil.Await(r.t, "the end of the lock delay", func() bool { return r.lock(b, "b") })
 	// The server counts from when it destroyed the session, after start.
-	r.is(time.Since(start) >= delay, "nobody locks it before the delay is over, but after %v", time.Since(start))
+	r.is(time.Since(start) >= delay, "no lock before the delay is over; it took %v", time.Since(start))
 }
 
 func unknownSession(_ *testing.T, r *reader) {
@@ -208,7 +208,7 @@ func shortTTL(_ *testing.T, r *reader) {
 	_, _, err := r.Session().CreateNoChecks(&api.SessionEntry{TTL: "9s"}, nil)
 	r.is(err != nil && strings.Contains(err.Error(), "Invalid Session TTL"), "9 s are refused: %v", err)
 	entry, _, err := r.Session().Renew(r.session(nil), nil)
-	r.is(err == nil && entry != nil && entry.TTL != "", "a renewal tells the time to live: %+v, %v", entry, err)
+	r.is(err == nil && entry != nil && entry.TTL != "", "a renewal returns the time to live: %+v, %v", entry, err)
 }
 
 func compareAndSwap(_ *testing.T, r *reader) {
@@ -252,7 +252,7 @@ func wholeTransaction(_ *testing.T, r *reader) {
 	pairs, _, err := r.KV().List(r.key+"/", r.query())
 	r.is(err == nil && len(pairs) == 2 && pairs[0].ModifyIndex == pairs[1].ModifyIndex, "both are there, by one write: %+v, %v", pairs, err)
 	ok, answer, err = r.transact(check(b), &api.KVTxnOp{Verb: api.KVCAS, Key: r.key + "/2", Index: 1})
-	r.is(err == nil && !ok && len(answer.Errors) == 2, "all that fails is told: %+v, %v", answer, err)
+	r.is(err == nil && !ok && len(answer.Errors) == 2, "all failed operations are reported: %+v, %v", answer, err)
 }
 
 func limits(_ *testing.T, r *reader) {
@@ -314,19 +314,19 @@ func blockingQuery(_ *testing.T, r *reader) {
 	}
 	select {
 	case err := <-answered:
-		r.t.Errorf("what is written elsewhere is told: %v", err)
+		r.t.Errorf("a write to another key ended the query: %v", err)
 	default:
 	}
 	r.put(r.key, "y")
 	if err := <-answered; err != nil {
-		r.t.Errorf("a change is told: %v", err)
+		r.t.Errorf("the query after a change: %v", err)
 	}
 	answered = r.ask(r.index(r.key))
 	if _, err := r.KV().Delete(r.key, nil); err != nil {
 		r.t.Fatal(err)
 	}
 	if err := <-answered; err != nil {
-		r.t.Errorf("a deletion is told: %v", err)
+		r.t.Errorf("the query after a deletion: %v", err)
 	}
 	q := r.query()
 	q.WaitIndex, q.WaitTime = r.index(r.key), 10*time.Millisecond
@@ -334,7 +334,7 @@ func blockingQuery(_ *testing.T, r *reader) {
 	if err != nil {
 		r.t.Fatal(err)
 	}
-	r.is(meta.LastIndex >= q.WaitIndex, "a wait that is over tells the index as it is")
+	r.is(meta.LastIndex >= q.WaitIndex, "a query that times out returns the current index")
 }
 
 func prefixIndex(_ *testing.T, r *reader) {
@@ -359,7 +359,7 @@ func deletedKey(_ *testing.T, r *reader) {
 		r.t.Fatal(err)
 	}
 	r.is(r.get() == nil, "it is gone")
-	r.is(r.lock(r.session(nil), "b"), "anybody locks it, without a delay")
+	r.is(r.lock(r.session(nil), "b"), "another session locks it without a delay")
 	now := r.get()
 	r.is(now.LockIndex == 1 && now.CreateIndex > held.ModifyIndex, "it is another key: %+v", now)
 }

@@ -14,17 +14,16 @@ import (
 // Expiry is when a session that is not renewed ends.
 type Expiry int
 
-// Both ends of what Consul documents.
+// The bounds that Consul documents.
 const (
-	Late  Expiry = iota // after twice its time to live, as servers do
-	Early               // after its time to live, as they may
+	Late  Expiry = iota // after twice its TTL, as real servers do
+	Early               // after its TTL, the earliest allowed
 )
 
-// Options are what servers differ in. The zero value is a Consul of today.
+// Options select between behaviours of different Consul versions. The zero value is a current Consul.
 type Options struct {
 	Expiry Expiry
-	// UnknownSession: to destroy a session that is not there is an error, as it was where
-	// there are access lists.
+	// UnknownSession makes it an error to destroy an unknown session, as in older versions with ACLs.
 	UnknownSession bool
 }
 
@@ -38,7 +37,7 @@ type Server struct {
 	mu       sync.Mutex
 	state    state
 	changed  chan struct{} // closed at each change
-	restored int           // how often a snapshot was restored: that ends blocking queries
+	restored int           // number of restores; each one ends blocking queries
 	delays   map[string]time.Time
 	timers   map[string]*time.Timer // of sessions
 	token    string
@@ -51,14 +50,14 @@ type Server struct {
 	requests map[string]int
 }
 
-// state is what a server keeps on its disk. It is replaced, never shared.
+// state is the data that a server persists.
 type state struct {
-	index    uint64 // of the newest write
-	keysAt   uint64 // of the newest write to a key
-	keys     map[string]*pair
-	graves   map[string]uint64 // of deleted keys: when
-	sessions map[string]*session
-	made     uint64 // sessions so far
+	index      uint64 // of the newest write
+	keysAt     uint64 // of the newest write to a key
+	keys       map[string]*pair
+	tombstones map[string]uint64 // index at which each key was deleted
+	sessions   map[string]*session
+	made       uint64 // sessions so far
 }
 
 // Start serves on a free port of the loopback address.
@@ -69,7 +68,7 @@ func Start(o Options) (*Server, error) {
 	}
 	s := &Server{
 		options: o, gate: &gate{Listener: l, conns: map[net.Conn]bool{}}, done: make(chan struct{}), changed: make(chan struct{}),
-		state:  state{index: 10, keys: map[string]*pair{}, graves: map[string]uint64{}, sessions: map[string]*session{}},
+		state:  state{index: 10, keys: map[string]*pair{}, tombstones: map[string]uint64{}, sessions: map[string]*session{}},
 		delays: map[string]time.Time{}, timers: map[string]*time.Timer{}, leader: true, requests: map[string]int{},
 	}
 	s.http = &http.Server{Handler: s, ReadHeaderTimeout: 10 * time.Second}
@@ -80,7 +79,7 @@ func Start(o Options) (*Server, error) {
 	return s, nil
 }
 
-// Close ends the server and all calls under way.
+// Close stops the server and aborts requests in progress.
 func (s *Server) Close() {
 	s.Stall(false)
 	_ = s.http.Close()
@@ -94,16 +93,15 @@ func (s *Server) Close() {
 // URL is the server's address.
 func (s *Server) URL() string { return "http://" + s.gate.Addr().String() }
 
-// Requests returns how many requests there were: by method and kind of path, such as
-// "GET kv"; with "?index" for blocking queries, and "?stale" for reads that did not ask
-// for what the servers agree on.
+// Requests counts requests by method and endpoint, such as "GET kv". Blocking queries have the suffix
+// "?index", and reads that are not consistent "?stale".
 func (s *Server) Requests() map[string]int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return maps.Clone(s.requests)
 }
 
-// kind is how Requests calls a request.
+// kind returns the key of a request in Requests.
 func kind(r *http.Request, path string) string {
 	k := r.Method + " " + path
 	if r.Method != http.MethodGet {
@@ -119,7 +117,7 @@ func kind(r *http.Request, path string) string {
 	return k
 }
 
-// ServeHTTP answers one call.
+// ServeHTTP applies the active faults and routes the request.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	path := strings.Split(strings.TrimPrefix(r.URL.Path, "/v1/"), "/")
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, 2*maxValue))
@@ -171,8 +169,7 @@ func answer(w http.ResponseWriter, code int, v any) {
 	_ = json.NewEncoder(w).Encode(v) // the client may be gone
 }
 
-// change makes a write visible to blocking queries, and returns its index. mu is held, as
-// everywhere below.
+// change wakes blocking queries and returns the index of a new write. s.mu must be held.
 func (s *Server) change() uint64 {
 	s.state.index++
 	close(s.changed)

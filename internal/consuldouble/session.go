@@ -46,7 +46,7 @@ func (s *Server) Sessions() int {
 	return len(s.state.sessions)
 }
 
-// LockDelay returns what the session has asked for.
+// LockDelay returns a session's lock delay, or 0 if the session does not exist.
 func (s *Server) LockDelay(id string) time.Duration {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -117,7 +117,7 @@ func (s *Server) create(w http.ResponseWriter, body []byte) {
 	answer(w, http.StatusOK, map[string]string{"ID": made.ID})
 }
 
-// startTimer begins the time of a session.
+// startTimer starts or resets a session's expiry timer.
 func (s *Server) startTimer(session *session) {
 	if old := s.timers[session.ID]; old != nil {
 		old.Stop()
@@ -154,7 +154,7 @@ func (s *Server) startTimers() {
 	}
 }
 
-// invalidate ends a session and what it holds.
+// invalidate removes a session and releases or deletes its keys.
 func (s *Server) invalidate(id string) {
 	session := s.state.sessions[id]
 	if session == nil {

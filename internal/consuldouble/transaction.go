@@ -23,7 +23,7 @@ type failure struct {
 	What    string
 }
 
-// transaction does all operations or none.
+// transaction applies all operations or none.
 func (s *Server) transaction(w http.ResponseWriter, body []byte) {
 	if len(body) > maxValue {
 		http.Error(w, fmt.Sprintf("Request body too large, max size: %d bytes", maxValue), http.StatusRequestEntityTooLarge)
@@ -38,8 +38,8 @@ func (s *Server) transaction(w http.ResponseWriter, body []byte) {
 		http.Error(w, fmt.Sprintf("Transaction contains too many operations (%d > %d)", len(asked), maxOperations), http.StatusRequestEntityTooLarge)
 		return
 	}
-	// Nothing is done before everything is known to be possible: no operation that this
-	// double takes depends on an earlier one of the same transaction.
+	// Check all operations first. This works because no supported operation depends on an earlier one
+	// in the same transaction.
 	var failures []failure
 	for i, op := range asked {
 		what := "no operation specified"
@@ -60,7 +60,7 @@ func (s *Server) transaction(w http.ResponseWriter, body []byte) {
 		case "set", "cas":
 			s.put(op.KV.Key, op.KV.Value, index)
 		case "delete":
-			s.bury(op.KV.Key, index)
+			s.deleteKey(op.KV.Key, index)
 		}
 	}
 	answer(w, http.StatusOK, map[string]any{"Results": []any{}, "Errors": nil})

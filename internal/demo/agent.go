@@ -16,8 +16,7 @@ import (
 // stopLimit is how long the agents may take to stop; their jobs last less than a second.
 const stopLimit = 10 * time.Second
 
-// agent is one running agent. Its log goes to a file, what its jobs print to the
-// terminal.
+// agent is one running agent. Its log goes to a file, and the output of its jobs to the terminal.
 type agent struct {
 	name    string
 	logFile string
@@ -45,7 +44,7 @@ func startAgent(binary, dir, name string, out *lineWriter) (*agent, error) {
 	go func() { // ends with the process, which stopAll ends and awaits
 		defer close(a.ended)
 		out.copy(fmt.Sprintf("%s | ", name), stdout)
-		_ = a.cmd.Wait() // how it ended is in ProcessState
+		_ = a.cmd.Wait() // the result is in ProcessState
 	}()
 	pid := strconv.Itoa(a.pid()) + "\n"
 	return a, os.WriteFile(filepath.Join(dir, "pid"), []byte(pid), 0o600)
@@ -102,5 +101,5 @@ func (l *lineWriter) copy(prefix string, r io.Reader) {
 	for lines.Scan() {
 		l.printf("%s%s", prefix, lines.Text())
 	}
-	_, _ = io.Copy(io.Discard, r) // past an overlong line: never hold up the agent
+	_, _ = io.Copy(io.Discard, r) // after an overlong line, keep reading so that the agent does not block
 }

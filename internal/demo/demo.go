@@ -83,7 +83,7 @@ func (d *demo) run(ctx context.Context) error {
 	return nil
 }
 
-// checkFree returns an error that helps if something listens on the port.
+// checkFree returns an error with advice if the port is in use.
 func checkFree(port int) error {
 	l, err := net.Listen("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(port)))
 	if err != nil {
@@ -95,7 +95,7 @@ func checkFree(port int) error {
 
 func (d *demo) address(node int) string { return fmt.Sprintf("http://127.0.0.1:%d", d.apiPorts[node]) }
 
-// relative shortens a path for people.
+// relative shortens a path for display.
 func (d *demo) relative(path string) string {
 	wd, err := os.Getwd()
 	if err != nil {
@@ -133,7 +133,7 @@ func (d *demo) awaitLeader(ctx context.Context, agents []*agent) (string, error)
 	}
 }
 
-// leader returns the leader on whom all nodes agree, "" if there is none yet.
+// leader returns the leader that all nodes agree on, or "".
 func (d *demo) leader(ctx context.Context) string {
 	ctx, cancel := context.WithTimeout(ctx, requestLimit)
 	defer cancel()

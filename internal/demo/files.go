@@ -93,19 +93,19 @@ func (d *demo) guide(leader string, agents []*agent) string {
 	a, b, dir := d.address(0), d.address(1), d.relative(d.dir)
 	token := ""
 	if d.token != "" {
-		token = "\n  export YACRON2_HTTP_TOKEN=" + d.token + "   # root's jobs start with this token only, also in the browser"
+		token = "\n  export YACRON2_HTTP_TOKEN=" + d.token + "   # needed to start jobs as root, also in the browser"
 	}
 	return fmt.Sprintf(`
 A cluster of three runs, and %[1]s leads it. Every five seconds a job of each policy
 fires: tick-leader-only and tick-prefer-leader run on the leader, tick-every-node on all
-three. Their output appears here; the agents' logs are %[5]s/yacron-?/log. Nodes that have
-just started don't vote yet on what is due in the first two seconds, so that the first
-firing of tick-leader-only may be missed; why, below, says so.
+three. Their output appears here; the agents' logs are %[5]s/yacron-?/log. Nodes do not vote
+in their first two seconds, so the first firing of tick-leader-only may be missed. The
+command "why" below shows that.
 
-Look, in a browser: the dashboard is at %[2]s
-and, of the other nodes, at %[3]s and %[7]s
+Open the dashboard at %[2]s
+The other nodes are at %[3]s and %[7]s
 
-Look, in another terminal:%[8]s
+Try these in another terminal:%[8]s
   %[4]s members -address %[2]s
   %[4]s leader -address %[2]s
   curl -s %[2]s/cluster
@@ -113,15 +113,15 @@ Look, in another terminal:%[8]s
   %[4]s why -address %[2]s tick-leader-only
   %[4]s job run -address %[2]s tick-leader-only
 
-Let the leader die, ask another node, and start it again:
+Kill the leader, query another node, and restart the leader:
   kill -9 %[6]d
   %[4]s leader -address %[3]s
   %[4]s members -address %[3]s
   %[4]s agent -config-dir %[5]s/yacron-a/config
-The new leader goes on with both jobs, and no firing runs twice.
+The new leader takes over both jobs, and no firing runs twice.
 
-Change a job in %[5]s/yacron-c/config/jobs.yaml: the agent reads it, and runs other jobs
-than the two that are left as a majority:
+Change a job in %[5]s/yacron-c/config/jobs.yaml. That agent reloads it and then
+differs from the other two, which keep the majority:
   %[4]s members -address %[7]s
 
 Ctrl-C stops everything.

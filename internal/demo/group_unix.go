@@ -4,6 +4,6 @@ package main
 
 import "syscall"
 
-// ownGroup puts a process into a process group of its own: Ctrl-C must reach this program
-// alone, which then stops the agents.
+// ownGroup starts a process in a new process group. Ctrl-C then reaches only the demo, which stops the
+// agents.
 func ownGroup() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setpgid: true} }

@@ -1,6 +1,6 @@
-// Command demo runs a cluster of three agents on loopback: it mints throwaway
-// certificates with the agent's own command, writes three configuration directories,
-// starts the agents, says what to look at, and stops everything on Ctrl-C.
+// Command demo runs a cluster of three agents on loopback. It creates temporary certificates and three
+// configuration directories, starts the agents, prints commands to try, and stops everything on
+// Ctrl-C.
 package main
 
 import (

@@ -30,8 +30,8 @@ func (p *project) members(name string) (members, error) {
 	return m, nil
 }
 
-// agree returns the condition that these nodes see each other agree, and that leader; ""
-// is not looked at.
+// agree returns the condition that exactly these nodes agree with each other and see the leader. An
+// empty leader is not checked.
 func (p *project) agree(leader string, nodes ...string) func() error {
 	return func() error {
 		for _, node := range nodes {
@@ -57,9 +57,8 @@ func (p *project) agree(leader string, nodes ...string) func() error {
 	}
 }
 
-// says returns the condition that a service has printed a line with a text more often
-// than so many times.
-func (p *project) says(name, text string, more int) func() error {
+// printed returns the condition that a service has printed a text more than the given number of times.
+func (p *project) printed(name, text string, more int) func() error {
 	return func() error {
 		if n := p.count(name, text); n <= more {
 			return fmt.Errorf("%s has printed %q %d times", name, text, n)
@@ -78,8 +77,8 @@ func (p *project) count(name, text string) int {
 	return n
 }
 
-// mustNotDouble fails the test if a line that names a firing was printed twice.
-func (p *project) mustNotDouble(line *regexp.Regexp, nodes ...string) {
+// mustNotRunTwice fails the test if a line that names a firing was printed twice.
+func (p *project) mustNotRunTwice(line *regexp.Regexp, nodes ...string) {
 	p.t.Helper()
 	count := map[string]int{}
 	for _, l := range p.lines(nodes...) {
@@ -103,9 +102,9 @@ func TestComposeCluster(t *testing.T) {
 	p := up(t, "docker-compose-cluster.yml", nil)
 	nodes := []string{"yacron-a", "yacron-b", "yacron-c"}
 	testcluster.Eventually(t, "agreement", p.agree("yacron-a", nodes...))
-	testcluster.Eventually(t, "invoices", p.says("yacron-a", "invoices sent by yacron-a", 0))
+	testcluster.Eventually(t, "invoices", p.printed("yacron-a", "invoices sent by yacron-a", 0))
 	for _, n := range nodes {
-		testcluster.Eventually(t, "a rotated log", p.says(n, "log of "+n+" rotated", 0))
+		testcluster.Eventually(t, "a rotated log", p.printed(n, "log of "+n+" rotated", 0))
 		healthy := slices.Clone(p.image.healthcheck)
 		if out, code := p.exec(n, healthy...); code != 0 {
 			t.Errorf("%s is not healthy: %s", n, out)
@@ -114,7 +113,7 @@ func TestComposeCluster(t *testing.T) {
 
 	p.stop("yacron-a")
 	testcluster.Eventually(t, "another leader", p.agree("yacron-b", "yacron-b", "yacron-c"))
-	testcluster.Eventually(t, "invoices", p.says("yacron-b", "invoices sent by yacron-b", 0))
+	testcluster.Eventually(t, "invoices", p.printed("yacron-b", "invoices sent by yacron-b", 0))
 	p.stop("yacron-b")
 	testcluster.Eventually(t, "no majority", func() error {
 		if out, code := p.exec("yacron-c", "yacron2", "leader"); code != 2 {
@@ -126,15 +125,15 @@ func TestComposeCluster(t *testing.T) {
 		}
 		return nil
 	})
-	testcluster.Eventually(t, "the other jobs go on", p.says("yacron-c", "certificate renewed by yacron-c", p.count("yacron-c", "certificate renewed")))
+	testcluster.Eventually(t, "the other jobs continue", p.printed("yacron-c", "certificate renewed by yacron-c", p.count("yacron-c", "certificate renewed")))
 	if n := p.count("yacron-c", "invoices sent"); n != 0 {
 		t.Errorf("a node without a majority sent %d invoices", n)
 	}
 	p.start("yacron-a")
 	p.start("yacron-b")
 	testcluster.Eventually(t, "agreement again", p.agree("yacron-a", nodes...))
-	testcluster.Eventually(t, "invoices again", p.says("yacron-a", "invoices sent by yacron-a", p.count("yacron-a", "invoices sent")))
-	p.mustNotDouble(regexp.MustCompile(`invoices sent by \S+ for (\S+)`), nodes...)
+	testcluster.Eventually(t, "invoices again", p.printed("yacron-a", "invoices sent by yacron-a", p.count("yacron-a", "invoices sent")))
+	p.mustNotRunTwice(regexp.MustCompile(`invoices sent by \S+ for (\S+)`), nodes...)
 }
 
 // The walk-through of example/acme-platform/README.md.
@@ -169,7 +168,7 @@ func TestComposeAcme(t *testing.T) {
 		return nil
 	})
 	for _, n := range all {
-		testcluster.Eventually(t, "each node's own @reboot job", p.says(n, n+" is up", 0))
+		testcluster.Eventually(t, "each node's own @reboot job", p.printed(n, n+" is up", 0))
 	}
 	migrated := 0
 	for _, n := range all {
@@ -200,7 +199,7 @@ func TestComposeAcme(t *testing.T) {
 	})
 	warmed := func() int { return p.count("vienna", "cache warm") + p.count("prague", "cache warm") }
 	before := warmed()
-	testcluster.Eventually(t, "the cache is warmed all the same", func() error {
+	testcluster.Eventually(t, "the cache is still warmed", func() error {
 		if n := warmed(); n <= before {
 			return fmt.Errorf("warmed %d times", n)
 		}
@@ -210,10 +209,10 @@ func TestComposeAcme(t *testing.T) {
 		p.start(n)
 	}
 	testcluster.Eventually(t, "all agree again", p.agree("", all...))
-	p.mustNotDouble(regexp.MustCompile(`12 invoices sent for (\S+)`), all...)
+	p.mustNotRunTwice(regexp.MustCompile(`12 invoices sent for (\S+)`), all...)
 }
 
-// Ten nodes deal the jobs out, or give all to one.
+// Ten nodes spread the jobs, or run all of them on the leader.
 func TestComposeLarge(t *testing.T) {
 	t.Parallel()
 	for _, distribution := range []string{"", "single-leader"} {
@@ -267,24 +266,24 @@ func TestComposeEtcd(t *testing.T) {
 					return fmt.Errorf("leader (%d): %s", code, out)
 				}
 			}
-			return errors.New("nobody leads")
+			return errors.New("no agent leads")
 		}
 	}
 	testcluster.Eventually(t, "a leader", leads(""))
 	first := leader
-	testcluster.Eventually(t, "an invoice with a token", p.says(first, "invoices sent by "+first+" with token ", 0))
+	testcluster.Eventually(t, "an invoice with a token", p.printed(first, "invoices sent by "+first+" with token ", 0))
 	for _, a := range agents {
-		testcluster.Eventually(t, "each agent's own job", p.says(a, "log of "+a+" rotated", 0))
+		testcluster.Eventually(t, "each agent's own job", p.printed(a, "log of "+a+" rotated", 0))
 	}
 	p.stop(first)
 	testcluster.Eventually(t, "another leader", leads(first))
-	testcluster.Eventually(t, "its invoices", p.says(leader, "invoices sent by "+leader+" with token ", 0))
+	testcluster.Eventually(t, "its invoices", p.printed(leader, "invoices sent by "+leader+" with token ", 0))
 	token := regexp.MustCompile(`with token (\d+)`)
 	newest := func(a string) int {
 		n := 0
 		for _, line := range p.lines(a) {
 			if m := token.FindStringSubmatch(line); m != nil {
-				n, _ = strconv.Atoi(m[1]) // it has digits alone
+				n, _ = strconv.Atoi(m[1]) // the pattern matches only digits
 			}
 		}
 		return n
@@ -293,11 +292,11 @@ func TestComposeEtcd(t *testing.T) {
 		t.Errorf("the tokens are %d and then %d", newest(first), newest(leader))
 	}
 	p.kill("etcd")
-	testcluster.EventuallyWithin(t, 2*testcluster.Patience, "Leader jobs stand down", func() error {
+	testcluster.EventuallyWithin(t, 2*testcluster.Patience, "Leader jobs stop", func() error {
 		if out, code := p.exec(leader, "yacron2", "leader"); code != 2 {
 			return fmt.Errorf("leader (%d): %s", code, out)
 		}
 		return nil
 	})
-	testcluster.Eventually(t, "the others go on", p.says(leader, "certificate renewed by", p.count(leader, "certificate renewed by")))
+	testcluster.Eventually(t, "the other jobs continue", p.printed(leader, "certificate renewed by", p.count(leader, "certificate renewed by")))
 }

@@ -14,7 +14,7 @@ import (
 	"go.yaml.in/yaml/v4"
 )
 
-// compose is a compose file, as far as those of this project go.
+// compose is the subset of the compose format that this project uses.
 type compose struct {
 	Services map[string]*service `yaml:"services"`
 	Volumes  map[string]any      `yaml:"volumes"`
@@ -44,8 +44,7 @@ type build struct {
 	Args    map[string]string `yaml:"args"`
 }
 
-// readCompose reads a compose file below the source tree, with these variables in its
-// environment.
+// readCompose reads a compose file of the repository and interpolates the variables.
 func readCompose(t *testing.T, name string, variables map[string]string) *compose {
 	t.Helper()
 	path, err := filepath.Abs(filepath.Join(root, name))
@@ -62,11 +61,11 @@ func readCompose(t *testing.T, name string, variables map[string]string) *compos
 	}
 	for s, service := range c.Services {
 		for key := range service.Unknown {
-			t.Errorf("%s: the test knows nothing of %s.%s", name, s, key)
+			t.Errorf("%s: the test does not support %s.%s", name, s, key)
 		}
 		if b := service.Build; b != nil {
 			if _, err := os.Stat(filepath.Join(c.dir, b.Context, "Dockerfile")); err != nil {
-				t.Errorf("%s: %s is built from nothing: %v", name, s, err)
+				t.Errorf("%s: %s has no Dockerfile: %v", name, s, err)
 			}
 			if b.Args["PROGRAM"] != "source" {
 				t.Errorf("%s: %s needs a program that was built before", name, s)
@@ -98,7 +97,7 @@ func interpolate(text string, variables map[string]string) string {
 	})
 }
 
-// volume is where a volume comes from: a file or folder of the source tree, or a name.
+// volume is a bind mount from the repository or a named volume.
 type volume struct {
 	file, name, to string
 	readOnly       bool
@@ -125,8 +124,8 @@ func (c *compose) volume(t *testing.T, text string) volume {
 	return v
 }
 
-// first returns the services that must have ended well before this one starts.
-func (s *service) first() []string {
+// dependencies returns the services that must complete successfully before this one starts.
+func (s *service) dependencies() []string {
 	var names []string
 	conditions, _ := s.DependsOn.(map[string]any)
 	for name, how := range conditions {
@@ -170,8 +169,8 @@ func readImage(t *testing.T) image {
 	return i
 }
 
-// words are the command line of a service.
-func (s *service) words(i image) []string {
+// commandLine returns the command line of a service.
+func (s *service) commandLine(i image) []string {
 	switch {
 	case s.Image != "yacron2":
 		return s.Command

@@ -15,7 +15,7 @@ import (
 	"github.com/yacron2/yacron2/internal/testutil"
 )
 
-// project is a compose file whose services run.
+// project is a running compose project.
 type project struct {
 	*compose
 	t      *testing.T
@@ -31,8 +31,8 @@ type project struct {
 type engine interface {
 	// command returns a command that runs a service in the foreground and forwards SIGTERM.
 	command(p *project, service string) *exec.Cmd
-	// beside returns a command that runs a program in a service's container.
-	beside(p *project, service string, words ...string) *exec.Cmd
+	// exec returns a command that runs a program in a service's container.
+	exec(p *project, service string, words ...string) *exec.Cmd
 	// kill ends a service at once.
 	kill(p *project, service string) error
 }
@@ -44,7 +44,7 @@ type container struct {
 	out    *testutil.Buffer // kept across restarts
 }
 
-// up starts all services of a compose file, those first that others wait for.
+// up starts all services of a compose file, dependencies first.
 func up(t *testing.T, name string, variables map[string]string) *project {
 	t.Helper()
 	c := readCompose(t, name, variables)
@@ -62,7 +62,7 @@ func up(t *testing.T, name string, variables map[string]string) *project {
 			return
 		}
 		started[name] = true
-		for _, before := range c.Services[name].first() {
+		for _, before := range c.Services[name].dependencies() {
 			start(before)
 			p.awaitSuccess(before)
 		}
@@ -74,7 +74,7 @@ func up(t *testing.T, name string, variables map[string]string) *project {
 	return p
 }
 
-// start starts a service, again after its end as well.
+// start starts or restarts a service.
 func (p *project) start(name string) {
 	p.t.Helper()
 	cmd := p.engine.command(p, name)
@@ -92,7 +92,7 @@ func (p *project) start(name string) {
 	}
 	go func() { // ends with the process, which down kills and awaits
 		defer close(c.exited)
-		_ = cmd.Wait() // how it ended stays in cmd.ProcessState
+		_ = cmd.Wait() // the result is in cmd.ProcessState
 	}()
 	p.containers[name] = c
 }
@@ -123,7 +123,7 @@ func (p *project) awaitEnd(name string) *container {
 	select {
 	case <-c.exited:
 	case <-time.After(testcluster.Patience):
-		p.t.Fatalf("%s goes on:\n%s", name, c.out)
+		p.t.Fatalf("%s is still running:\n%s", name, c.out)
 	}
 	return c
 }
@@ -135,7 +135,7 @@ func (p *project) awaitSuccess(name string) {
 	}
 }
 
-// stop ends services as "docker compose stop" does; they must end well.
+// stop stops services as "docker compose stop" does. They must exit with code 0.
 func (p *project) stop(names ...string) {
 	p.t.Helper()
 	for _, name := range names {
@@ -158,7 +158,7 @@ func (p *project) kill(name string) {
 	p.awaitEnd(name)
 }
 
-// down kills all that runs, and shows what it printed if the test has failed.
+// down kills all running services, and prints their output if the test has failed.
 func (p *project) down() {
 	for name, c := range p.containers {
 		if c.running() {
@@ -171,11 +171,11 @@ func (p *project) down() {
 	}
 }
 
-// exec runs a program beside a service, as "docker compose exec" does, and returns its
-// output and exit code.
+// exec runs a program in a service's container, as "docker compose exec" does, and returns its output
+// and exit code.
 func (p *project) exec(name string, words ...string) (out string, code int) {
 	p.t.Helper()
-	cmd := p.engine.beside(p, name, words...)
+	cmd := p.engine.exec(p, name, words...)
 	text, err := cmd.CombinedOutput()
 	if cmd.ProcessState == nil {
 		p.t.Fatal(err)

@@ -62,7 +62,7 @@ func runAlone(t *testing.T, file string, options ...string) *alone {
 	return c
 }
 
-// healthy is the image's own check.
+// healthy runs the image's health check.
 func (c *alone) healthy() error {
 	_, err := runPodman("healthcheck", "run", c.name)
 	return err
@@ -131,7 +131,7 @@ func TestImageAlone(t *testing.T) {
 		}
 		return nil
 	})
-	testcluster.Eventually(t, "what was left is collected", func() error {
+	testcluster.Eventually(t, "the orphan is reaped", func() error {
 		return testcluster.Expect("its parent and state", c.sh(`sed -n '/^PPid\|^State/p' /proc/`+left+`/status 2>/dev/null || true`), "")
 	})
 	if zombies := c.sh(`grep -l '^State:.Z' /proc/[0-9]*/status || true`); zombies != "" {

@@ -102,7 +102,7 @@ func TestRBAC(t *testing.T) {
 	}
 }
 
-// checkPods looks at what both manifests have in common.
+// checkPods checks the settings that both manifests share.
 func checkPods(t *testing.T, workload object) {
 	t.Helper()
 	pod := []string{"spec", "template", "spec"}

@@ -16,8 +16,7 @@ import (
 // image builds. If it is set, containers are run by podman.
 const imageVariable = "YACRON2_IMAGE"
 
-// podman runs containers of one project. Its networks and storage are those that it is
-// configured with: see scripts/containers.
+// podman runs the containers of one project. scripts/containers configures its networks and storage.
 type podman struct{ project, image string }
 
 // requireImage skips a test without an image, and returns its name.
@@ -42,7 +41,7 @@ func newPodman(t *testing.T, p *project) engine {
 	return e
 }
 
-// projectName turns the name of a test into one that podman takes.
+// projectName converts the name of a test to a valid podman name.
 func projectName(t *testing.T) string {
 	return strings.ToLower(strings.NewReplacer("/", "-", "=", "-").Replace(t.Name()))
 }
@@ -50,11 +49,11 @@ func projectName(t *testing.T) string {
 // runPodman returns what podman prints to its standard output.
 func runPodman(words ...string) (string, error) {
 	cmd := exec.Command("podman", words...)
-	var complaints bytes.Buffer
-	cmd.Stderr = &complaints
+	var stderr bytes.Buffer
+	cmd.Stderr = &stderr
 	out, err := cmd.Output()
 	if err != nil {
-		return string(out), fmt.Errorf("podman %s: %w: %s", strings.Join(words, " "), err, complaints.String())
+		return string(out), fmt.Errorf("podman %s: %w: %s", strings.Join(words, " "), err, stderr.String())
 	}
 	return string(out), nil
 }
@@ -74,7 +73,7 @@ func (e podman) command(p *project, name string) *exec.Cmd {
 	p.t.Helper()
 	s := p.Services[name]
 	if s.Image != "yacron2" {
-		p.t.Fatalf("%s: where is the image %s to come from?", name, s.Image)
+		p.t.Fatalf("%s: the image %s is not available", name, s.Image)
 	}
 	// Remove the previous container first.
 	words := []string{
@@ -110,7 +109,7 @@ func (e podman) command(p *project, name string) *exec.Cmd {
 	return exec.Command("podman", append(append(words, e.image), s.Command...)...)
 }
 
-func (e podman) beside(_ *project, name string, words ...string) *exec.Cmd {
+func (e podman) exec(_ *project, name string, words ...string) *exec.Cmd {
 	return exec.Command("podman", append([]string{"exec", e.name(name)}, words...)...)
 }
 

@@ -78,7 +78,7 @@ func (e processes) command(p *project, name string) *exec.Cmd {
 		host = name
 	}
 	words := append(e.net.Prefix(name), "unshare", "--uts", "sh", "-ec", enter, "sh", filepath.Join(dir, "root"), host, list)
-	words = append(words, s.words(p.image)...)
+	words = append(words, s.commandLine(p.image)...)
 	cmd := exec.Command(words[0], words[1:]...)
 	cmd.Env = []string{"PATH=/program:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME=/"}
 	for _, key := range slices.Sorted(maps.Keys(s.Environment)) {
@@ -87,8 +87,8 @@ func (e processes) command(p *project, name string) *exec.Cmd {
 	return cmd
 }
 
-// beside shares no more than the network.
-func (e processes) beside(p *project, name string, words ...string) *exec.Cmd {
+// exec enters only the service's network namespace.
+func (e processes) exec(p *project, name string, words ...string) *exec.Cmd {
 	p.t.Helper()
 	words = slices.Clone(words)
 	if words[0] == "yacron2" {
@@ -97,7 +97,7 @@ func (e processes) beside(p *project, name string, words ...string) *exec.Cmd {
 	words = append(e.net.Prefix(name), words...)
 	cmd := exec.Command(words[0], words[1:]...)
 	if file := p.Services[name].Environment[tokenVariable]; file != "" {
-		cmd.Env = append(os.Environ(), tokenVariable+"="+p.outside(name, file))
+		cmd.Env = append(os.Environ(), tokenVariable+"="+p.hostPath(name, file))
 	}
 	return cmd
 }
@@ -105,8 +105,8 @@ func (e processes) beside(p *project, name string, words ...string) *exec.Cmd {
 // tokenVariable names the file with the token of the API.
 const tokenVariable = "YACRON2_HTTP_TOKEN_FILE"
 
-// outside returns where a file in a volume of a service is on this machine.
-func (p *project) outside(name, file string) string {
+// hostPath returns the path on this machine of a file in a service's volume.
+func (p *project) hostPath(name, file string) string {
 	p.t.Helper()
 	for _, text := range p.Services[name].Volumes {
 		v := p.volume(p.t, text)

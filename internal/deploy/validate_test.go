@@ -36,8 +36,8 @@ func composeFiles(t *testing.T) []string {
 	return names
 }
 
-// Every agent of every compose file would find a valid configuration, with a name of its
-// own and ports that no other service publishes.
+// Every agent in every compose file has a valid configuration, its own host name and unique published
+// ports.
 func TestComposeFilesAreValid(t *testing.T) {
 	for _, name := range composeFiles(t) {
 		t.Run(name, func(t *testing.T) {
@@ -69,8 +69,8 @@ func TestComposeFilesAreValid(t *testing.T) {
 	}
 }
 
-// checkService lays out the files that a service mounts as its configuration and
-// validates them. One whose cluster section is written when it starts is left to run.
+// checkService copies the configuration files that a service mounts and validates them. A cluster
+// section that is generated at startup is not covered.
 func checkService(t *testing.T, c *compose, name string) {
 	t.Helper()
 	dir := t.TempDir()
@@ -117,7 +117,7 @@ func validate(t *testing.T, paths ...string) {
 	}
 }
 
-// The other configurations among the deployments.
+// The example configurations that no compose file uses are valid.
 func TestConfigurationsAreValid(t *testing.T) {
 	t.Setenv("YACRON2_HTTP_TOKEN", "0123456789abcdef0123") // alone.yaml names it
 	for _, paths := range [][]string{

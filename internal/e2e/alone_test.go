@@ -14,9 +14,8 @@ import (
 	"github.com/yacron2/yacron2/internal/testcluster"
 )
 
-// byHand is a schedule that does not fire while tests run: such a job is started by
-// hand.
-const byHand = "0 0 1 1 * 2099"
+// manualOnly is a schedule that does not fire during tests.
+const manualOnly = "0 0 1 1 * 2099"
 
 // alone is an agent without a cluster.
 type alone struct {
@@ -25,8 +24,7 @@ type alone struct {
 	t       testing.TB
 }
 
-// newAlone writes the configuration of an agent that is not started yet; without jobs it
-// has one that never fires.
+// newAlone writes the configuration of an agent and does not start it. The default job never fires.
 func newAlone(t testing.TB, o testcluster.Options, jobs ...testcluster.Job) *alone {
 	t.Helper()
 	o.Names = []string{"yacron-a"}
@@ -52,14 +50,14 @@ func (a *alone) begin() {
 	a.AwaitAPI()
 }
 
-// again starts the agent after it has ended, and waits for its API.
-func (a *alone) again() {
+// restart starts the agent after it has exited, and waits for its API.
+func (a *alone) restart() {
 	a.t.Helper()
 	a.Start()
 	a.AwaitAPI()
 }
 
-// launch starts a job by hand.
+// launch starts a job manually.
 func (a *alone) launch(job string) {
 	a.t.Helper()
 	if err := a.Client.Start(a.t.Context(), job); err != nil {
@@ -90,7 +88,7 @@ func (a *alone) awaitRuns(job string, n int) []api.Run {
 	return runs
 }
 
-// run starts a job by hand and waits for its end.
+// run starts a job manually and waits until the run has finished.
 func (a *alone) run(job string) api.Run {
 	a.t.Helper()
 	before := len(a.runs(job))
@@ -99,8 +97,7 @@ func (a *alone) run(job string) api.Run {
 	return runs[len(runs)-1]
 }
 
-// output returns the lines that the newest run of a job has captured, both streams as
-// they came.
+// output returns the captured lines of a job's newest run, with both streams interleaved.
 func (a *alone) output(job string) (lines []string) {
 	a.t.Helper()
 	end, err := a.Client.LogsSoFar(a.t.Context(), job, func(l api.LogLine) error {
@@ -108,7 +105,7 @@ func (a *alone) output(job string) (lines []string) {
 		return nil
 	})
 	if err == nil && end.Reason == api.LogEndRunning {
-		err = errors.New("the run goes on")
+		err = errors.New("the run is still in progress")
 	}
 	if err != nil {
 		a.t.Fatalf("output of %s: %v", job, err)
@@ -116,7 +113,7 @@ func (a *alone) output(job string) (lines []string) {
 	return lines
 }
 
-// exitCode is a run's exit code in words.
+// exitCode formats a run's exit code.
 func exitCode(r api.Run) string {
 	if r.ExitCode == nil {
 		return "none"
@@ -124,18 +121,18 @@ func exitCode(r api.Run) string {
 	return fmt.Sprint(*r.ExitCode)
 }
 
-// write puts content into a file.
+// write writes a file with exactly the given mode.
 func write(t testing.TB, path, content string, mode os.FileMode) {
 	t.Helper()
 	if err := os.WriteFile(path, []byte(content), mode); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.Chmod(path, mode); err != nil { // whatever the umask says
+	if err := os.Chmod(path, mode); err != nil { // override the umask
 		t.Fatal(err)
 	}
 }
 
-// sink is a server that takes webhooks.
+// sink is a server that records webhooks.
 type sink struct {
 	*httptest.Server
 	t      testing.TB
@@ -149,7 +146,7 @@ func newSink(t testing.TB) *sink {
 	s.Server = httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		body, err := io.ReadAll(r.Body)
 		if err != nil {
-			return // the test misses it
+			return // the test fails when it waits for this body
 		}
 		s.mu.Lock()
 		defer s.mu.Unlock()

@@ -13,7 +13,7 @@ import (
 	"github.com/yacron2/yacron2/internal/testcluster"
 )
 
-// prints returns the condition that the output of a command has a text, whatever the width of its columns.
+// prints returns the condition that a command's output contains a text, ignoring column widths.
 func prints(n *testcluster.Node, text string, args ...string) func() error {
 	return func() error {
 		out, hint, _ := n.Command(args...)
@@ -48,7 +48,7 @@ func awaitVotes(c *testcluster.Cluster, leader string) {
 
 // The node of a step is killed and removed from the peers. Then the step is retried, the last step is removed
 // by a reload and runs all the same after an approval, and the round is repeated.
-func TestOperatorSeesARoundThrough(t *testing.T) {
+func TestOperatorRecoversARound(t *testing.T) {
 	t.Parallel()
 	c := testcluster.New(t, testcluster.Options{Durable: true, Names: []string{"yacron-a", "yacron-b", "yacron-c", "yacron-d"},
 		Web: "tokens: [{name: anna, scope: approve, value: may-approve}, {name: ops, scope: operate, value: may-operate}]\nanonymousScopes: [view]"})

@@ -10,10 +10,10 @@ import (
 	"github.com/yacron2/yacron2/internal/testutil"
 )
 
-// While nodes are killed and started again, each round of a chain goes through all its jobs once, in their
-// order, unless a run was lost with its node: then the chain stops there.
+// While nodes are killed and restarted, each round of a chain runs its jobs once and in order. It
+// stops only where a run was lost with its node.
 func TestChain(t *testing.T) {
-	testutil.Long(t, "TestOperatorSeesARoundThrough runs a chain with fewer restarts")
+	testutil.Long(t, "TestOperatorRecoversARound runs a chain with fewer restarts")
 	t.Parallel()
 	const rounds = 12
 	const every = 2 * time.Second
@@ -62,7 +62,7 @@ func TestChain(t *testing.T) {
 		}
 		for at, n := range c.Entries().Of("upload").Times(from, to, every) {
 			if n == 0 && !lost[at.UTC().String()] {
-				return fmt.Errorf("the round of %s has not come to its end", at.Format(time.TimeOnly))
+				return fmt.Errorf("the round of %s has not finished", at.Format(time.TimeOnly))
 			}
 		}
 		return nil

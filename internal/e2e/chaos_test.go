@@ -29,7 +29,7 @@ func TestChaos(t *testing.T) {
 	}
 	c.AwaitAgreement("yacron-a")
 	awaitLeaderRun(t, c)
-	mustNotDouble(t, c, leaderJob)
+	mustNotRunTwice(t, c, leaderJob)
 	ran, lost := 0, 0
 	for _, times := range c.Entries().Of(leaderJob).Times(from, time.Now().Add(-time.Second), time.Second) {
 		if times > 0 {

@@ -10,11 +10,11 @@ import (
 	"github.com/yacron2/yacron2/internal/testcluster"
 )
 
-// repetitions of each measurement: one operation of a benchmark is all of them, and
-// what is reported is their median and maximum.
+// repetitions is the number of samples in one benchmark iteration. Their median and maximum are
+// reported.
 const repetitions = 20
 
-// failoverGoal is how long there should be no leader at most, as a rule.
+// failoverGoal is the target for the median time without a leader.
 const failoverGoal = time.Second
 
 // From the start of three processes at once to agreement of all on the leader.
@@ -31,13 +31,13 @@ func BenchmarkColdStart(b *testing.B) {
 	}
 }
 
-// From the SIGKILL of the leader until both others see the next one, and how many of a
-// job's firings, one a second, are lost by it on average.
+// From the SIGKILL of the leader until both other nodes see the next one. It also reports the mean
+// number of lost firings of a job that fires every second.
 func BenchmarkKilledLeader(b *testing.B) {
 	benchmarkFailover(b, syscall.SIGKILL)
 }
 
-// The same for a leader that is told to stop.
+// The same for a graceful stop.
 func BenchmarkStoppedLeader(b *testing.B) {
 	benchmarkFailover(b, syscall.SIGTERM)
 }
@@ -54,7 +54,7 @@ func benchmarkFailover(b *testing.B, end os.Signal) {
 		var times []time.Duration
 		for range repetitions {
 			awaitLeaderRun(b, c)
-			// At any instant, not only just after a firing.
+			// Vary the phase, so that the signal does not always come just after a firing.
 			<-time.After(rand.N(time.Second))
 			leader.Signal(end)
 			times = append(times, testcluster.Measure(b, "the next leader", next))
@@ -77,7 +77,7 @@ func benchmarkFailover(b *testing.B, end os.Signal) {
 	}
 }
 
-// From the SIGHUP of a node that had other jobs until all agree.
+// From the SIGHUP of a node with a different job set until all nodes agree.
 func BenchmarkReloadToAgreement(b *testing.B) {
 	for b.Loop() {
 		c := testcluster.New(b, testcluster.Options{Jobs: ticks})

@@ -15,23 +15,23 @@ import (
 	"github.com/yacron2/yacron2/internal/testcluster"
 )
 
-// What scripts rely on: the exit codes of the commands against real agents.
+// Scripts rely on the exit codes of the commands. This checks them against real agents.
 func TestCommands(t *testing.T) {
 	t.Parallel()
 	c := testcluster.New(t, testcluster.Options{})
 	a, b := c.Nodes[0], c.Nodes[1]
-	nobody := fmt.Sprintf("127.0.0.1:%d", testcluster.FreePorts(t, 1)[0])
+	closedPort := fmt.Sprintf("127.0.0.1:%d", testcluster.FreePorts(t, 1)[0])
 	c.Start()
 	c.AwaitAgreement("yacron-a")
 
 	configured := []string{"-config-dir", filepath.Join(c.Dir, "yacron-a", "config")}
 	id, _, _ := testcluster.Command(t, append([]string{"validate", "-job-set-id"}, configured...)...)
-	told, err := a.Client.JobSetID(context.Background())
+	loaded, err := a.Client.JobSetID(context.Background())
 	if err != nil {
 		t.Fatal(err)
 	}
-	if strings.TrimSpace(id) != told.JobSetID {
-		t.Errorf("validate says job set %q, the agent %q", id, told.JobSetID)
+	if strings.TrimSpace(id) != loaded.JobSetID {
+		t.Errorf("validate says job set %q, the agent %q", id, loaded.JobSetID)
 	}
 
 	for _, test := range []struct {
@@ -45,10 +45,10 @@ func TestCommands(t *testing.T) {
 		{a, []string{"leader", "-self"}, 0, ""},
 		{b, []string{"leader", "-self"}, 2, ""},
 		{a, []string{"members"}, 0, "yacron-c"},
-		{nil, []string{"leader", "-address", nobody}, 1, nobody},
-		{nil, []string{"members", "-address", nobody}, 1, nobody},
+		{nil, []string{"leader", "-address", closedPort}, 1, closedPort},
+		{nil, []string{"members", "-address", closedPort}, 1, closedPort},
 		{nil, []string{"version"}, 0, "."},
-		{nil, append([]string{"validate"}, configured...), 0, told.JobSetID},
+		{nil, append([]string{"validate"}, configured...), 0, loaded.JobSetID},
 		{nil, []string{"validate", "-config-dir", filepath.Join(c.Dir, "nowhere")}, 1, "nowhere"},
 		{nil, []string{"agent", "-config-dir", filepath.Join(c.Dir, "nowhere")}, 1, "nowhere"},
 		{nil, []string{"leeder"}, 2, "leader"},
@@ -59,11 +59,11 @@ func TestCommands(t *testing.T) {
 			run = test.node.Command
 		}
 		stdout, stderr, code := run(test.args...)
-		said := stdout
+		output := stdout
 		if test.code == 1 || test.code == 2 && test.node == nil {
-			said = stderr
+			output = stderr
 		}
-		if code != test.code || !strings.Contains(said, test.says) {
+		if code != test.code || !strings.Contains(output, test.says) {
 			t.Errorf("yacron2 %s: exit code %d, want %d and %q said; standard output %q, error %q",
 				strings.Join(test.args, " "), code, test.code, test.says, stdout, stderr)
 		}
@@ -85,15 +85,14 @@ func TestCommands(t *testing.T) {
 	}
 }
 
-// A job that a person starts runs on the node that was asked, and can be cancelled
-// there.
+// A manually started job runs on the node that got the request, and can be cancelled there.
 func TestManualStart(t *testing.T) {
 	t.Parallel()
 	c := testcluster.New(t, testcluster.Options{Jobs: func(j testcluster.Journal) []testcluster.Job {
 		return []testcluster.Job{
-			{Name: "by-hand", Schedule: byHand, Policy: "Leader", Command: j.Write() + "; exec sleep 300"},
-			{Name: "off", Schedule: byHand, Command: "true", More: "enabled: false"},
-			{Name: "seven", Schedule: byHand, Command: "echo $WHAT; sleep 0.3; exit 7", More: "captureStdout: true\nparameters: [{name: WHAT, default: idle, pattern: \"[a-z ]+\"}]"},
+			{Name: "by-hand", Schedule: manualOnly, Policy: "Leader", Command: j.Write() + "; exec sleep 300"},
+			{Name: "off", Schedule: manualOnly, Command: "true", More: "enabled: false"},
+			{Name: "seven", Schedule: manualOnly, Command: "echo $WHAT; sleep 0.3; exit 7", More: "captureStdout: true\nparameters: [{name: WHAT, default: idle, pattern: \"[a-z ]+\"}]"},
 		}
 	}})
 	follower := c.Nodes[1]
@@ -141,6 +140,6 @@ func TestManualStart(t *testing.T) {
 	err = follower.Client.Cancel(ctx, "by-hand")
 	var answer *api.Error
 	if !errors.As(err, &answer) || answer.StatusCode != http.StatusConflict || answer.Message() != "job 'by-hand' is not running" {
-		t.Errorf("cancel of what does not run: %v", err)
+		t.Errorf("cancelling a job that is not running: %v", err)
 	}
 }

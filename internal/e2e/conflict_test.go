@@ -27,7 +27,7 @@ func TestDuplicateName(t *testing.T) {
 		testcluster.Eventually(t, "an ERROR line", n.Logged("[ERROR]", "yacron-a"))
 	}
 	testcluster.Eventually(t, "the twin's row", c.Nodes[0].SeesPeer(third, "conflict"))
-	mustStandDown(t, c, c.Nodes[1])
+	mustRunNoLeaderJob(t, c, c.Nodes[1])
 
 	third.Kill()
 	third.NodeName = "yacron-c"
@@ -38,10 +38,10 @@ func TestDuplicateName(t *testing.T) {
 		testcluster.Eventually(t, "the end of the conflict", hasConflict(n))
 	}
 	awaitLeaderRun(t, c)
-	mustNotDouble(t, c, leaderJob)
+	mustNotRunTwice(t, c, leaderJob)
 }
 
-// A process that no peer list names takes no part, whatever it is called.
+// A process that is in no peer list does not take part, even with the name of a member.
 func TestUnlistedTwin(t *testing.T) {
 	testutil.Long(t, "four agents run for 8 s")
 	t.Parallel()
@@ -58,11 +58,11 @@ func TestUnlistedTwin(t *testing.T) {
 	twin.WriteConfig()
 	twin.WriteJobs(testcluster.Job{Name: "twin-only", Policy: "Leader", Command: c.Journal.Write()})
 	twin.Start()
-	testcluster.Eventually(t, "what the twin sees", func() error {
+	testcluster.Eventually(t, "the twin's API", func() error {
 		_, err := twin.Cluster()
 		return err
 	})
-	// With the members' own jobs it would be one more candidate for their firings.
+	// With the members' job set, it could compete for their firings.
 	twin.WriteJobs(ticks(c.Journal)...)
 	twin.Reload()
 	testcluster.Eventually(t, "the twin's members", twin.SeesPeer(members[1], "agreed"))
@@ -70,15 +70,15 @@ func TestUnlistedTwin(t *testing.T) {
 	from := testcluster.NextSecond()
 	testcluster.Eventually(t, "firings of the cluster", ranEach(c, leaderJob, from, 5, 1))
 	for _, n := range members {
-		testcluster.Eventually(t, "the members go on", n.Sees(3, 3, "yacron-a"))
+		testcluster.Eventually(t, "unaffected members", n.Sees(3, 3, "yacron-a"))
 	}
 	if ran := c.Entries().Of("twin-only"); len(ran) > 0 {
 		t.Errorf("the twin ran Leader jobs of its own: %v", ran)
 	}
-	mustNotDouble(t, c, leaderJob)
+	mustNotRunTwice(t, c, leaderJob)
 }
 
-// hasConflict returns the condition that the node sees exactly these names doubled.
+// hasConflict returns the condition that the node reports exactly these duplicate names.
 func hasConflict(n *testcluster.Node, names ...string) func() error {
 	return func() error {
 		v, err := n.Cluster()

@@ -28,7 +28,7 @@ func publicDir(t *testing.T) string {
 	return dir
 }
 
-// mkdir makes a folder with a mode, whatever the umask.
+// mkdir creates a directory with exactly the given mode.
 func mkdir(t *testing.T, mode os.FileMode, path ...string) string {
 	t.Helper()
 	dir := filepath.Join(path...)
@@ -41,8 +41,8 @@ func mkdir(t *testing.T, mode os.FileMode, path ...string) string {
 	return dir
 }
 
-// An agent takes the place of cron: accounts, variables, directories, standard input and
-// mail are cron's, and edits count at once.
+// An agent replaces cron: users, variables, directories, standard input and mail behave as in cron,
+// and edits apply immediately.
 func TestAgentReplacesCron(t *testing.T) {
 	t.Parallel()
 	asRoot(t)
@@ -107,7 +107,7 @@ func TestAgentReplacesCron(t *testing.T) {
 		_, err := a.Client.Job(t.Context(), "foreign:id")
 		return err
 	})
-	// What crontab -e does.
+	// Replace the file as crontab -e does.
 	write(t, filepath.Join(users, "tmp.x"), "MAILTO=\"\"\n0 0 1 1 * echo edited\n", 0o600)
 	if err := os.Rename(filepath.Join(users, "tmp.x"), filepath.Join(users, "root")); err != nil {
 		t.Fatal(err)
@@ -132,7 +132,7 @@ func TestAgentReplacesCron(t *testing.T) {
 		t.Errorf("the @reboot job wrote %q, %v", boots, err)
 	}
 	if found, _ := filepath.Glob(mails + "/*.mail"); len(found) != 1 {
-		t.Errorf("%d mails, although one job alone has output and a recipient", len(found))
+		t.Errorf("%d mails, but only one job has output and a recipient", len(found))
 	}
 }
 

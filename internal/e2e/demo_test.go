@@ -38,7 +38,7 @@ func TestDemo(t *testing.T) {
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
-		_ = cmd.Wait() // how it ended stays in cmd.ProcessState
+		_ = cmd.Wait() // the result is in cmd.ProcessState
 	}()
 	t.Cleanup(func() {
 		_ = cmd.Process.Signal(syscall.SIGTERM) // unless it has ended
@@ -123,6 +123,6 @@ func TestDemoPortTaken(t *testing.T) {
 		t.Errorf("output %q does not say %q", out, want)
 	}
 	if strings.Contains(out.String(), "started") {
-		t.Errorf("agents were started all the same: %s", out)
+		t.Errorf("agents were started anyway: %s", out)
 	}
 }

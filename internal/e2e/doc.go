@@ -1,4 +1,3 @@
-// Package e2e holds the end-to-end tests and benchmarks: real agent processes on
-// loopback with real certificates, judged by their HTTP interface, their exit codes
-// and by what their jobs write.
+// Package e2e holds the end-to-end tests and benchmarks. They run real agents on loopback with real
+// certificates, and check their HTTP API, their exit codes and the output of their jobs.
 package e2e

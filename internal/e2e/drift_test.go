@@ -8,8 +8,8 @@ import (
 	"github.com/yacron2/yacron2/internal/testcluster"
 )
 
-// A node with other jobs is syncing, then drifted, and agreed again once it has read
-// the right files.
+// A node with a different job set is syncing, then drifted, and agreed again after it loads the right
+// one.
 func TestDrift(t *testing.T) {
 	t.Parallel()
 	const driftAfter = 3
@@ -49,7 +49,7 @@ func TestDrift(t *testing.T) {
 	c.AwaitAgreement("yacron-a")
 }
 
-// A reload with a mistake changes nothing, and says so.
+// A reload of an invalid configuration changes nothing and logs the error.
 func TestBrokenReload(t *testing.T) {
 	t.Parallel()
 	c := testcluster.New(t, testcluster.Options{Jobs: ticks})
@@ -65,5 +65,5 @@ func TestBrokenReload(t *testing.T) {
 		a.LoggedAfter(before, "[ERROR]", "reload"), a.LoggedAfter(before, "jobs.yaml:3:5", "scheduel")))
 	awaitLeaderRun(t, c)
 	c.AwaitAgreement("yacron-a")
-	mustNotDouble(t, c, leaderJob)
+	mustNotRunTwice(t, c, leaderJob)
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/yacron2/yacron2/internal/testcluster"
 )
 
-// The next node takes over from a leader that dies, and gives way when it is back.
+// The next node takes over from a killed leader, and steps down when that one returns.
 func TestKilledLeader(t *testing.T) {
 	t.Parallel()
 	c := testcluster.New(t, testcluster.Options{Jobs: ticks})
@@ -34,7 +34,7 @@ func TestKilledLeader(t *testing.T) {
 	a.Start()
 	c.AwaitAgreement("yacron-a")
 	testcluster.Eventually(t, "the old leader's runs", c.Journal.RanOn(leaderJob, "yacron-a", testcluster.NextSecond()))
-	mustNotDouble(t, c, leaderJob)
+	mustNotRunTwice(t, c, leaderJob)
 }
 
 // A stopping leader hands over at once, waits for its job and exits. No firing is duplicated or lost.
@@ -65,7 +65,7 @@ func TestStoppedLeaderHandsOver(t *testing.T) {
 		t.Error("yacron-a has ended before its job")
 	}
 	if _, err := os.Stat(release + ".done"); err == nil {
-		t.Error("the long job has ended before it was let go")
+		t.Error("the long job has ended before it was released")
 	}
 	long := c.Entries().Of("long")
 	if len(long.On(b.NodeName)) > 0 {
@@ -78,19 +78,19 @@ func TestStoppedLeaderHandsOver(t *testing.T) {
 	a.AwaitExit()
 	ended, err := os.ReadFile(release + ".done")
 	if err != nil || !strings.HasPrefix(string(ended), "done\n") {
-		t.Errorf("the long job did not end in peace: %q, %v", ended, err)
+		t.Errorf("the long job did not finish normally: %q, %v", ended, err)
 	}
 	until := testcluster.NextSecond()
 	testcluster.Eventually(t, "a firing after the exit", c.Journal.RanOn(leaderJob, "yacron-b", until))
-	// Jobs run side by side: one that was started before another may write after it.
+	// Runs are concurrent, so an earlier one can write its entry later.
 	testcluster.Eventually(t, "each firing over the hand-over", func() error {
 		return each(c, leaderJob, from, until, 1)
 	})
-	mustNotDouble(t, c, leaderJob)
-	mustNotDouble(t, c, "long")
+	mustNotRunTwice(t, c, leaderJob)
+	mustNotRunTwice(t, c, "long")
 }
 
-// Without a majority no Leader job runs, the others do; with one it is quorate again.
+// Without a majority, only Leader jobs stop. They resume when the majority returns.
 func TestMinority(t *testing.T) {
 	t.Parallel()
 	c := testcluster.New(t, testcluster.Options{Jobs: ticks})
@@ -102,7 +102,7 @@ func TestMinority(t *testing.T) {
 	c.Nodes[0].Stop()
 	c.Nodes[1].Stop()
 	testcluster.Eventually(t, "the end of quorum", isQuorate(last, false))
-	mustStandDown(t, c, last)
+	mustRunNoLeaderJob(t, c, last)
 	from := testcluster.NextSecond()
 	testcluster.Eventually(t, "PreferLeader jobs", c.Journal.RanOn(preferJob, last.NodeName, from))
 	if out, _, code := last.Command("leader"); code != 2 {
@@ -113,7 +113,7 @@ func TestMinority(t *testing.T) {
 	testcluster.Eventually(t, "quorum", testcluster.All(isQuorate(last, true), isQuorate(c.Nodes[1], true)))
 	c.AwaitAgreement("yacron-b")
 	testcluster.Eventually(t, "Leader jobs", c.Journal.RanOn(leaderJob, "yacron-b", testcluster.NextSecond()))
-	mustNotDouble(t, c, leaderJob)
+	mustNotRunTwice(t, c, leaderJob)
 }
 
 // leaderIs returns the condition that the node sees that leader.

@@ -8,8 +8,7 @@ import (
 	"github.com/yacron2/yacron2/internal/testcluster"
 )
 
-// Memory and processor time of an agent that only waits, alone and as the leader of
-// three.
+// Memory and CPU time of an idle agent, standalone and as the leader of three.
 func BenchmarkIdle(b *testing.B) {
 	const window = 20 * time.Second
 	for _, members := range []int{1, 3} {
@@ -41,7 +40,7 @@ func BenchmarkIdle(b *testing.B) {
 	}
 }
 
-// idleJobs returns jobs with schedules that differ and are not due for long.
+// idleJobs returns jobs with different schedules, all far in the future.
 func idleJobs(n int) []testcluster.Job {
 	jobs := make([]testcluster.Job, n)
 	for i := range jobs {

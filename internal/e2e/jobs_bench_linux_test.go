@@ -28,12 +28,12 @@ func BenchmarkJobsDueAtOnce(b *testing.B) {
 		var delays []time.Duration
 		var total, cpu time.Duration
 		for b.Loop() {
-			// Well before an instant, so that nothing but it is measured.
+			// Choose a due time that is far enough away to measure only its runs.
 			at := time.Now().Add(2 * time.Second).Truncate(10 * time.Second).Add(10 * time.Second)
 			testcluster.SleepUntil(at.Add(-500 * time.Millisecond))
-			before := withChildren(b, a.PID())
+			before := cpuWithChildren(b, a.PID())
 			testcluster.SleepUntil(at.Add(2 * time.Second))
-			cpu += withChildren(b, a.PID()) - before
+			cpu += cpuWithChildren(b, a.PID()) - before
 			testcluster.Eventually(b, "the end of all runs", func() error {
 				list, err := a.Client.Jobs(b.Context())
 				if err != nil {
@@ -66,7 +66,7 @@ func BenchmarkJobsDueAtOnce(b *testing.B) {
 		defer func() { _ = null.Close() }()
 		attr := &syscall.ProcAttr{Env: os.Environ(), Files: []uintptr{null.Fd(), null.Fd(), null.Fd()}}
 		for b.Loop() {
-			before := withChildren(b, os.Getpid())
+			before := cpuWithChildren(b, os.Getpid())
 			at := time.Now()
 			pids := make([]int, dueJobs)
 			for i := range pids {
@@ -81,7 +81,7 @@ func BenchmarkJobsDueAtOnce(b *testing.B) {
 				}
 			}
 			total += time.Since(at)
-			cpu += withChildren(b, os.Getpid()) - before
+			cpu += cpuWithChildren(b, os.Getpid()) - before
 		}
 		reportStarts(b, delays, total, cpu)
 	})
@@ -98,9 +98,9 @@ func reportStarts(b *testing.B, delays []time.Duration, total, cpu time.Duration
 	b.ReportMetric(0, "ns/op")
 }
 
-// withChildren returns the processor time of a process and of the children that it has
-// waited for, in steps of 10 ms.
-func withChildren(tb testing.TB, pid int) time.Duration {
+// cpuWithChildren returns the CPU time of a process and its reaped children, with a resolution of 10
+// ms.
+func cpuWithChildren(tb testing.TB, pid int) time.Duration {
 	tb.Helper()
 	fields := testutil.ProcStat(pid)
 	if fields == nil {

@@ -14,7 +14,7 @@ import (
 	"github.com/yacron2/yacron2/internal/testcluster"
 )
 
-// crontabCase reads a crontab of the reports that people sent.
+// crontabCase reads a crontab from the test cases of the configuration package.
 func crontabCase(t *testing.T, name string) string {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join("../../agent/config/testdata/cases", name))
@@ -69,11 +69,11 @@ func TestLinesOfCrontabs(t *testing.T) {
 			return nil
 		})
 	}
-	if r := a.run("CONF-07.crontab:7"); exitCode(r) != "127" { // there is no ./run, whatever follows it
+	if r := a.run("CONF-07.crontab:7"); exitCode(r) != "127" { // ./run does not exist
 		t.Errorf("%+v", r)
 	}
 
-	// As a whole, the file with bare percent signs is refused, and the running set stays.
+	// The complete file has unescaped percent signs. It is rejected, and the loaded jobs stay.
 	a.WriteFile("CONF-05.crontab", crontabCase(t, "CONF-05.crontab"))
 	status, err := a.Client.Reload(t.Context())
 	if err != nil || status.State != api.ConfigFailed || len(status.Errors) != 2 || status.Errors[0].Line != 4 || status.Errors[1].Line != 6 {
@@ -90,7 +90,7 @@ func TestDaysOfCrontabs(t *testing.T) {
 	a.WriteFile("CRON-03.crontab", crontabCase(t, "CRON-03.crontab"))
 	a.begin()
 	if !strings.Contains(a.Log(), "both day fields are restricted") {
-		t.Errorf("nobody is told:\n%s", a.Log())
+		t.Errorf("the warning is missing:\n%s", a.Log())
 	}
 	want := []string{"2026-05-01T16:00Z", "2026-05-08T16:00Z", "2026-05-15T16:00Z", "2026-05-22T16:00Z", "2026-05-29T16:00Z", "2026-06-01T16:00Z"}
 	from := time.Date(2026, 5, 1, 0, 0, 0, 0, time.UTC)

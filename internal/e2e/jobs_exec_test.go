@@ -17,12 +17,12 @@ import (
 // captured is the key that keeps a job's standard output.
 const captured = "captureStdout: true\n"
 
-// A helper that keeps the job's output open neither keeps the run going nor the job
-// from running again, and it is left alone.
-func TestJobLeavesAHelperBehind(t *testing.T) {
+// A background process that holds the job's output open does not prolong the run or block the next
+// one, and it is not killed.
+func TestJobWithBackgroundProcess(t *testing.T) {
 	t.Parallel()
 	pid := filepath.Join(t.TempDir(), "pid")
-	a := startAlone(t, testcluster.Job{Name: "leaves-helper", Schedule: byHand,
+	a := startAlone(t, testcluster.Job{Name: "leaves-helper", Schedule: manualOnly,
 		Command: "sleep 300 & echo $! > " + pid + "; echo work done", More: captured + "concurrencyPolicy: Forbid\n"})
 	for range 2 {
 		r := a.run("leaves-helper")
@@ -55,7 +55,7 @@ sh -c 'echo $$ >> `+pids+`; trap "" TERM; sleep 611 & echo $! >> `+pids+`; while
 sleep 612 & echo $! >> `+pids+`
 wait
 `, 0o755)
-	a := startAlone(t, testcluster.Job{Name: "tree", Schedule: byHand, Command: tree,
+	a := startAlone(t, testcluster.Job{Name: "tree", Schedule: manualOnly, Command: tree,
 		More: captured + "executionTimeout: 4\nkillTimeout: 1\nconcurrencyPolicy: Forbid\n"})
 	for n := range 2 {
 		r := a.run("tree")
@@ -68,12 +68,12 @@ wait
 		}
 		all := strings.Fields(string(data))
 		if len(all) != 4*(n+1) {
-			t.Fatalf("%d processes have said who they are, want %d", len(all), 4*(n+1))
+			t.Fatalf("%d processes wrote their PIDs, want %d", len(all), 4*(n+1))
 		}
 		testcluster.Eventually(t, "the end of the tree", func() error {
 			for _, pid := range all {
 				if exec.Command("kill", "-0", pid).Run() == nil {
-					return errors.New("process " + pid + " lives")
+					return errors.New("process " + pid + " is still running")
 				}
 			}
 			return nil
@@ -82,12 +82,12 @@ wait
 }
 
 // A job does not inherit the agent's standard input.
-func TestJobReadsNothing(t *testing.T) {
+func TestJobHasNoStandardInput(t *testing.T) {
 	t.Parallel()
 	jobs := []testcluster.Job{
-		{Name: "reads", Schedule: byHand, Command: `cat; echo "cat ended with $?"`, More: captured},
-		{Name: "asks", Schedule: byHand, Command: `read -r answer && echo "got $answer" || echo "end of input"`, More: captured},
-		{Name: "looks", Schedule: byHand, Command: `test -t 0 && echo "a terminal" || echo "no terminal"`, More: captured},
+		{Name: "reads", Schedule: manualOnly, Command: `cat; echo "cat ended with $?"`, More: captured},
+		{Name: "asks", Schedule: manualOnly, Command: `read -r answer && echo "got $answer" || echo "end of input"`, More: captured},
+		{Name: "looks", Schedule: manualOnly, Command: `test -t 0 && echo "a terminal" || echo "no terminal"`, More: captured},
 	}
 	for name, words := range map[string][]string{
 		"nothing": nil,
@@ -120,17 +120,17 @@ func TestJobCommands(t *testing.T) {
 	a := newAlone(t, testcluster.Options{})
 	a.WriteFile("jobs.yaml", `defaults: {captureStdout: true}
 jobs:
-  - {name: pipe,     schedule: "`+byHand+`", command: "printf a | tr a b"}
-  - {name: and,      schedule: "`+byHand+`", command: "cd .. && cd - >/dev/null && echo ok"}
-  - {name: nice,     schedule: "`+byHand+`", command: "sleep 0.3; nice", nice: 7}
-  - {name: subshell, schedule: "`+byHand+`", command: "echo \"$(printf 'hi there')\""}
-  - {name: argv,     schedule: "`+byHand+`", command: ["printf", "[%s]\n", "two words", "", "$HOME", "*"]}
+  - {name: pipe,     schedule: "`+manualOnly+`", command: "printf a | tr a b"}
+  - {name: and,      schedule: "`+manualOnly+`", command: "cd .. && cd - >/dev/null && echo ok"}
+  - {name: nice,     schedule: "`+manualOnly+`", command: "sleep 0.3; nice", nice: 7}
+  - {name: subshell, schedule: "`+manualOnly+`", command: "echo \"$(printf 'hi there')\""}
+  - {name: argv,     schedule: "`+manualOnly+`", command: ["printf", "[%s]\n", "two words", "", "$HOME", "*"]}
   - name: quotes
-    schedule: "`+byHand+`"
+    schedule: "`+manualOnly+`"
     command: |-
       printf '%s\n' "a'b\"c"
   - name: multi
-    schedule: "`+byHand+`"
+    schedule: "`+manualOnly+`"
     command: |
       x=1
       echo "x is $x"
@@ -199,16 +199,16 @@ jobs:
 			t.Errorf("%s: no report of its permanent failure in %q", name, reports)
 		}
 	}
-	told := map[string]string{"log": a.Log(), "reports": strings.Join(reports, "\n")}
+	outputs := map[string]string{"log": a.Log(), "reports": strings.Join(reports, "\n")}
 	for _, path := range []string{"/jobs", "/status", "/metrics", "/config/status"} {
-		told[path] = a.MustGet(path)
+		outputs[path] = a.MustGet(path)
 	}
 	for name := range jobs {
 		for _, of := range []string{"", "/runs", "/why", "/next"} {
-			told[name+of] = a.MustGet("/jobs/" + name + of)
+			outputs[name+of] = a.MustGet("/jobs/" + name + of)
 		}
 	}
-	for where, text := range told {
+	for where, text := range outputs {
 		if strings.Contains(text, secret) {
 			t.Errorf("the environment shows in %s", where)
 		}

@@ -21,8 +21,8 @@ func TestHistoryOfAKilledAgent(t *testing.T) {
 	t.Parallel()
 	pid := filepath.Join(t.TempDir(), "pid")
 	a := newAlone(t, testcluster.Options{Durable: true},
-		testcluster.Job{Name: "talks", Schedule: byHand, Command: "echo one; echo two >&2; dd if=/dev/zero of=/dev/null bs=300000000 count=1 2>/dev/null", More: captured + "captureStderr: true\nfailsWhen: {producesStdout: false, producesStderr: false}\n"},
-		testcluster.Job{Name: "long", Schedule: byHand, Command: "echo $$ > " + pid + "; exec sleep 300"},
+		testcluster.Job{Name: "talks", Schedule: manualOnly, Command: "echo one; echo two >&2; dd if=/dev/zero of=/dev/null bs=300000000 count=1 2>/dev/null", More: captured + "captureStderr: true\nfailsWhen: {producesStdout: false, producesStderr: false}\n"},
+		testcluster.Job{Name: "long", Schedule: manualOnly, Command: "echo $$ > " + pid + "; exec sleep 300"},
 	)
 	a.begin()
 	before := a.run("talks")
@@ -33,7 +33,7 @@ func TestHistoryOfAKilledAgent(t *testing.T) {
 	testcluster.Eventually(t, "the long job", func() error {
 		process, err := os.ReadFile(pid)
 		if err == nil && !strings.HasSuffix(string(process), "\n") {
-			err = errors.New("it is about to say who it is")
+			err = errors.New("the PID is not written yet")
 		}
 		return err
 	})
@@ -48,11 +48,11 @@ func TestHistoryOfAKilledAgent(t *testing.T) {
 	} else if out, err := exec.Command("kill", strings.TrimSpace(string(process))).CombinedOutput(); err != nil {
 		t.Errorf("a job must outlive its agent's death: %v %s", err, out)
 	}
-	a.again()
+	a.restart()
 
 	runs := a.runs("talks")
-	if len(runs) != 1 || whole(runs[0]) != whole(before) {
-		t.Errorf("the run is now\n%s, want\n%s", whole(runs[0]), whole(before))
+	if len(runs) != 1 || formatRun(runs[0]) != formatRun(before) {
+		t.Errorf("the run is now\n%s, want\n%s", formatRun(runs[0]), formatRun(before))
 	}
 	lines := a.output("talks")
 	slices.Sort(lines)
@@ -84,8 +84,8 @@ func TestHistoryOfAKilledAgent(t *testing.T) {
 	}
 }
 
-// whole is all of a run as text.
-func whole(r api.Run) string {
+// formatRun formats all fields of a run for comparison.
+func formatRun(r api.Run) string {
 	took, cpu := -1.0, -1.0
 	if r.Duration != nil {
 		took = *r.Duration
@@ -158,10 +158,10 @@ func TestPauseOfAJob(t *testing.T) {
 	}
 	check("after the pause")
 	a.Stop()
-	a.again()
+	a.restart()
 	check("after a restart")
 	a.Kill()
-	a.again()
+	a.restart()
 	check("after SIGKILL")
 
 	stdout, stderr, code = a.Command("job", "resume", "tick")
@@ -173,7 +173,7 @@ func TestPauseOfAJob(t *testing.T) {
 		t.Errorf("after the resume the job shows %+v, %v", job.Paused, err)
 	}
 	a.Kill()
-	a.again()
+	a.restart()
 	if job, err := a.Client.Job(t.Context(), "tick"); err != nil || job.Paused != nil {
 		t.Errorf("after the resume and SIGKILL the job shows %+v, %v", job.Paused, err)
 	}

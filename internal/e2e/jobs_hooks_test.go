@@ -17,8 +17,8 @@ import (
 	"github.com/yacron2/yacron2/internal/testcluster"
 )
 
-// The hooks of one job through all reporters but mail: every attempt, the last one, a
-// success, and what statsd is told.
+// The hooks of one job with all reporters except mail: each failure, the permanent failure, no
+// success, and the statsd packets.
 func TestHooksOfAJob(t *testing.T) {
 	t.Parallel()
 	sentry, hooks := newSink(t), newSink(t)
@@ -27,14 +27,14 @@ func TestHooksOfAJob(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = statsd.Close() }()
-	told := filepath.Join(t.TempDir(), "told")
+	reportFile := filepath.Join(t.TempDir(), "told")
 	dsn := strings.Replace(sentry.URL, "http://", "http://publickey@", 1) + "/42"
 	a := startAlone(t, testcluster.Job{Name: "twice", Schedule: "@reboot", Command: `printf '\033[31mred\033[0m out\n'; echo err >&2; exit 3`, More: captured + `environment: [{key: COLOUR, value: green}]
 statsd: {prefix: the.job, host: 127.0.0.1, port: ` + fmt.Sprint(statsd.LocalAddr().(*net.UDPAddr).Port) + `}
 onFailure:
   retry: {maximumRetries: 1, initialDelay: 0, maximumDelay: 1, backoffMultiplier: 1}
   report:
-    shell: {command: 'echo "$YACRON2_HOOK $YACRON2_ATTEMPT $YACRON2_RETCODE $YACRON2_FAILED $YACRON2_STDOUT" >> ` + told + `'}
+    shell: {command: 'echo "$YACRON2_HOOK $YACRON2_ATTEMPT $YACRON2_RETCODE $YACRON2_FAILED $YACRON2_STDOUT" >> ` + reportFile + `'}
     webhook: {url: {value: "` + hooks.URL + `"}, body: "{{ hook }} {{ attempt }} {{ environment.COLOUR }} {{ stdout|trim }} {{ stderr|trim }}"}
 onPermanentFailure:
   report:
@@ -49,11 +49,11 @@ onSuccess:
 		t.Errorf("webhooks %q, want %q", got, want)
 	}
 	testcluster.Eventually(t, "the shell reports", func() error {
-		data, err := os.ReadFile(told)
+		data, err := os.ReadFile(reportFile)
 		if err != nil {
 			return err
 		}
-		// Two reports that come together are delivered side by side, as the webhooks are.
+		// Reports are delivered concurrently, so their order varies.
 		reports := strings.SplitAfter(string(data), "\n\n")
 		slices.Sort(reports)
 		if want := []string{"", "onFailure 1 3 1 red out\n\n", "onFailure 2 3 1 red out\n\n"}; !slices.Equal(reports, want) {
@@ -128,7 +128,7 @@ func TestFrozenAgent(t *testing.T) {
 	// Only the newest firing that is due starts late, which is the fourth at least.
 	for _, job := range []string{"patient", "prompt"} {
 		if during := a.cluster.Entries().Of(job).Between(frozen.Add(time.Second), frozen.Add(2*time.Second)); len(during) > 0 {
-			t.Errorf("frozen from %s on, %s ran all the same: %+v", frozen, job, during)
+			t.Errorf("frozen from %s on, %s ran anyway: %+v", frozen, job, during)
 		}
 		why, err := a.Why(job)
 		if err != nil || !slices.ContainsFunc(why.Missed, func(m api.Missed) bool { return m.Firing.Equal(frozen.Add(time.Second)) && m.Code == "superseded" }) {

@@ -35,9 +35,8 @@ func moreMemory() int64 {
 	return 12 << 20
 }
 
-// awaitNoMoreThan waits until the agent holds no more than before, but for a few
-// descriptors of the test's own connections, threads that the runtime may start, and
-// some memory.
+// awaitNoMoreThan waits until resource usage is back at an earlier level. It tolerates the test's own
+// connections, additional runtime threads and some memory.
 func (a *alone) awaitNoMoreThan(before testcluster.Usage, when string) {
 	a.t.Helper()
 	testcluster.Eventually(a.t, "no more than before "+when, func() error {
@@ -58,10 +57,10 @@ func TestManyRunsLeaveNothing(t *testing.T) {
 	}
 	names := []string{"s1", "s2", "s3", "s4"}
 	jobs := []testcluster.Job{
-		{Name: "s1", Schedule: byHand, Command: "head -c 2000 /dev/zero | tr '\\0' a", More: captured},
-		{Name: "s2", Schedule: byHand, Command: "head -c 2000 /dev/zero | tr '\\0' b; exit 1", More: captured},
-		{Name: "s3", Schedule: byHand, Command: "true"},
-		{Name: "s4", Schedule: byHand, Command: "false"},
+		{Name: "s1", Schedule: manualOnly, Command: "head -c 2000 /dev/zero | tr '\\0' a", More: captured},
+		{Name: "s2", Schedule: manualOnly, Command: "head -c 2000 /dev/zero | tr '\\0' b; exit 1", More: captured},
+		{Name: "s3", Schedule: manualOnly, Command: "true"},
+		{Name: "s4", Schedule: manualOnly, Command: "false"},
 		{Name: "each-second", Command: "echo 1", More: captured},
 	}
 	a := startAlone(t, jobs...)
@@ -108,12 +107,12 @@ func TestManyRunsLeaveNothing(t *testing.T) {
 	}
 }
 
-// Readers of logs that vanish, and reloads of a changed configuration, leave nothing.
+// Disconnected log readers and reloads leak no resources.
 func TestReadersAndReloadsLeaveNothing(t *testing.T) {
 	t.Parallel()
 	job := func(n int) []testcluster.Job {
 		return []testcluster.Job{
-			{Name: "long", Schedule: byHand, Command: "echo begun; exec sleep 600", More: captured},
+			{Name: "long", Schedule: manualOnly, Command: "echo begun; exec sleep 600", More: captured},
 			{Name: fmt.Sprintf("changes-%d", n), Command: "echo " + strconv.Itoa(n), More: captured},
 		}
 	}
@@ -121,8 +120,8 @@ func TestReadersAndReloadsLeaveNothing(t *testing.T) {
 	a.launch("long")
 	read := func(n int) {
 		t.Helper()
-		ctx, vanish := context.WithCancel(t.Context())
-		defer vanish()
+		ctx, disconnect := context.WithCancel(t.Context())
+		defer disconnect()
 		var wg sync.WaitGroup
 		var reading sync.WaitGroup
 		reading.Add(n)
@@ -144,7 +143,7 @@ func TestReadersAndReloadsLeaveNothing(t *testing.T) {
 			})
 		}
 		reading.Wait()
-		vanish()
+		disconnect()
 		wg.Wait()
 	}
 	reload := func(from, to int) {
@@ -193,7 +192,7 @@ func TestSeriesFollowTheJobs(t *testing.T) {
 		label := regexp.MustCompile(`job_name="([^"]*)"`)
 		for page.Scan() {
 			if strings.Contains(page.Text(), "tell-no-one") {
-				t.Errorf("a label tells the command: %s", page.Text())
+				t.Errorf("a label contains the command: %s", page.Text())
 			}
 			if m := label.FindStringSubmatch(page.Text()); m != nil {
 				names[m[1]]++
@@ -230,13 +229,13 @@ func TestJobFloodsItsOutput(t *testing.T) {
 	}
 	a := newAlone(t, testcluster.Options{Jobs: func(j testcluster.Journal) []testcluster.Job {
 		return []testcluster.Job{
-			{Name: "flood", Schedule: byHand,
+			{Name: "flood", Schedule: manualOnly,
 				Command: fmt.Sprintf(`echo FIRST; yes "the quick brown fox jumps over the lazy dog 0123" | head -n %d; echo LAST`, lines),
 				More:    captured + "onSuccess:\n  report:\n    webhook:\n      url: {value: \"" + got.URL + "\"}\n      body: \"{{ stdout }}\"\n"},
 			{Name: "tick", Command: j.Write()},
 		}
 	}})
-	a.Prepare = func(cmd *exec.Cmd) { cmd.Stdout = nil } // else all of it would be written into the log
+	a.Prepare = func(cmd *exec.Cmd) { cmd.Stdout = nil } // keep the flood out of the log file
 	a.begin()
 	a.awaitRuns("tick", 1)
 	from := testcluster.NextSecond()

@@ -28,7 +28,7 @@ func awaitStored(t *testing.T, n *testcluster.Node, job string) {
 func TestJobOutlivesItsAgent(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	a := newAlone(t, testcluster.Options{Durable: true}, testcluster.Job{Name: "long", Schedule: byHand,
+	a := newAlone(t, testcluster.Options{Durable: true}, testcluster.Job{Name: "long", Schedule: manualOnly,
 		Command: "cd " + dir + "; echo start >> starts; echo one; until [ -e go ]; do sleep 0.05; done; echo two; touch printed; until [ -e end ]; do sleep 0.05; done; echo three",
 		More:    captured + "concurrencyPolicy: Forbid\n"})
 	a.begin()
@@ -41,7 +41,7 @@ func TestJobOutlivesItsAgent(t *testing.T) {
 	a.Kill()
 	write(t, filepath.Join(dir, "go"), "", 0o600)
 	testcluster.Eventually(t, "output without an agent", exists("printed"))
-	a.again()
+	a.restart()
 
 	job, err := a.Job("long")
 	if err != nil || !job.Running {
@@ -77,7 +77,7 @@ func TestJobOfARestartedNodeRunsNowhereElse(t *testing.T) {
 	var job testcluster.Job
 	c := testcluster.New(t, testcluster.Options{Durable: true, Jobs: func(j testcluster.Journal) []testcluster.Job {
 		end = filepath.Join(filepath.Dir(string(j)), "end")
-		job = testcluster.Job{Name: "long", Policy: "Leader", Schedule: byHand, More: "concurrencyPolicy: Forbid\n",
+		job = testcluster.Job{Name: "long", Policy: "Leader", Schedule: manualOnly, More: "concurrencyPolicy: Forbid\n",
 			Command: j.Write() + "; until [ -e " + end + " ]; do sleep 0.05; done"}
 		return []testcluster.Job{job}
 	}})
@@ -115,7 +115,7 @@ func TestJobOfARestartedNodeRunsNowhereElse(t *testing.T) {
 		return nil
 	})
 	if runs := c.Entries(); len(runs) != 1 {
-		t.Errorf("the job ran beside itself: %v", runs)
+		t.Errorf("runs of the job overlapped: %v", runs)
 	}
 	write(t, end, "", 0o600)
 	testcluster.Eventually(t, "the next run", c.Journal.RanOn("long", "yacron-a", time.Time{}))

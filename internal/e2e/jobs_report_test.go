@@ -23,8 +23,7 @@ func failing(name, reporter string) testcluster.Job {
 	return testcluster.Job{Name: name, Schedule: "@reboot", Command: "exit 3", More: "onFailure:\n  report:\n    " + reporter + "\n"}
 }
 
-// awaitReport waits for the log line of a report of the job that could not be
-// delivered. There must be one.
+// awaitReport waits for the single log line about a job's undelivered report, and checks its text.
 func (a *alone) awaitReport(job, reporter string, says ...string) {
 	a.t.Helper()
 	line := regexp.MustCompile(`a report was not delivered: job=` + job + ` .*reporter=` + reporter + ` .*`)
@@ -92,9 +91,9 @@ func TestMailsOfJobs(t *testing.T) {
 		}
 	}
 	if strings.Contains(a.Log(), "job=silent hook") {
-		t.Error("a server that has not answered yet was given up")
+		t.Error("the mail to the silent server failed too early")
 	}
-	a.Kill() // the mail to that server would be waited for
+	a.Kill() // a graceful stop would wait for the silent server
 	for _, s := range []*smtptest.Server{encrypted, plain, silent} {
 		s.AwaitClosed(t)
 	}
@@ -103,7 +102,7 @@ func TestMailsOfJobs(t *testing.T) {
 	}
 }
 
-// hook is a webhook server that behaves in some way, and counts.
+// hook is a webhook server that records the time of each request.
 type hook struct {
 	mu sync.Mutex
 	at []time.Time
@@ -122,15 +121,15 @@ func (h *hook) start(t *testing.T, answer http.HandlerFunc) (url string) {
 	return s.URL
 }
 
-// requests returns when requests came.
+// requests returns the times of the requests so far.
 func (h *hook) requests() []time.Time {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return slices.Clone(h.at)
 }
 
-// Receivers that fail: tried again only where nothing can have arrived, with growing
-// pauses, named in the log by job and reporter and never by their address.
+// A failed webhook is retried with backoff, but only if it cannot have been processed. The log names
+// the job and the reporter, never the URL.
 func TestWebhooksOfJobs(t *testing.T) {
 	t.Parallel()
 	release := make(chan struct{})
@@ -150,7 +149,7 @@ func TestWebhooksOfJobs(t *testing.T) {
 				t.Error(err)
 				return
 			}
-			_ = conn.(*net.TCPConn).SetLinger(0) // a reset instead of an end
+			_ = conn.(*net.TCPConn).SetLinger(0) // send RST instead of FIN
 			_ = conn.Close()
 		},
 	}
@@ -201,5 +200,5 @@ func TestWebhooksOfJobs(t *testing.T) {
 	if strings.Contains(a.Log(), "secretsecret") {
 		t.Error("the secret part of an address is in the log")
 	}
-	a.Kill() // the hanging command would be waited for
+	a.Kill() // a graceful stop would wait for the hanging command
 }

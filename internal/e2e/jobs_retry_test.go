@@ -12,7 +12,7 @@ import (
 	"github.com/yacron2/yacron2/internal/testutil"
 )
 
-// Retries against the next firing, against replacement and against removal.
+// How retries interact with the next firing, with replacement and with removal of the job.
 func TestRetriesOfJobs(t *testing.T) {
 	testutil.Long(t, "it waits for 15 s of retries")
 	t.Parallel()
@@ -37,7 +37,7 @@ func TestRetriesOfJobs(t *testing.T) {
 		return a.cluster.Entries().Of(job)
 	}
 
-	// A retry waits when its job is removed.
+	// Remove a job while its retry is pending.
 	a.awaitRuns("removed", 1)
 	a.WriteJobs(kept...)
 	if _, err := a.Client.Reload(t.Context()); err != nil {
@@ -73,7 +73,7 @@ func TestRetriesOfJobs(t *testing.T) {
 			t.Errorf("a retry outlived its slot: %+v", e)
 		}
 	}
-	// The delay of an endless sequence grows from nothing to its maximum.
+	// The delay of unlimited retries grows from zero to its maximum.
 	forever := a.runs("forever")
 	if len(forever) < 5 {
 		t.Fatalf("%d attempts", len(forever))
@@ -92,7 +92,7 @@ func TestRetriesOfJobs(t *testing.T) {
 			t.Errorf("a replaced run was tried again: %+v", e)
 		}
 	}
-	if told, err := os.ReadFile(reports); err == nil {
-		t.Errorf("replaced runs were reported: %s", told)
+	if text, err := os.ReadFile(reports); err == nil {
+		t.Errorf("replaced runs were reported: %s", text)
 	}
 }

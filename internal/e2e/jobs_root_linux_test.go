@@ -25,12 +25,12 @@ func TestJobsOfOtherUsers(t *testing.T) {
 	a.WriteFile("jobs.yaml", `
 defaults: {captureStdout: true}
 jobs:
-  - {name: as-name,    schedule: "`+byHand+`", user: nobody, `+show+`}
-  - {name: as-number,  schedule: "`+byHand+`", user: 65534, `+show+`}
-  - {name: as-text,    schedule: "`+byHand+`", user: "65534", `+show+`}
-  - {name: nameless,   schedule: "`+byHand+`", user: 64999, `+show+`}
-  - {name: with-group, schedule: "`+byHand+`", user: nobody, group: "0", `+show+`}
-  - {name: itself,     schedule: "`+byHand+`", `+show+`}
+  - {name: as-name,    schedule: "`+manualOnly+`", user: nobody, `+show+`}
+  - {name: as-number,  schedule: "`+manualOnly+`", user: 65534, `+show+`}
+  - {name: as-text,    schedule: "`+manualOnly+`", user: "65534", `+show+`}
+  - {name: nameless,   schedule: "`+manualOnly+`", user: 64999, `+show+`}
+  - {name: with-group, schedule: "`+manualOnly+`", user: nobody, group: "0", `+show+`}
+  - {name: itself,     schedule: "`+manualOnly+`", `+show+`}
 `)
 	a.Prepare = func(cmd *exec.Cmd) {
 		cmd.SysProcAttr.Credential = &syscall.Credential{Groups: []uint32{0, 4, 24}} // as a root shell has
@@ -101,7 +101,7 @@ func TestAgentIsPID1(t *testing.T) {
 	const orphans = `i=0; while [ $i -lt 20 ]; do ( ( sleep 0.3; exit 9 ) & ) ; i=$((i+1)); done; exit `
 	codes := map[string]int{"orphans-ok": 0, "orphans-fail": 7, "quick-1": 0, "quick-2": 3}
 	a := newAlone(t, testcluster.Options{},
-		testcluster.Job{Name: "pid", Schedule: byHand, Command: "echo $PPID", More: captured},
+		testcluster.Job{Name: "pid", Schedule: manualOnly, Command: "echo $PPID", More: captured},
 		testcluster.Job{Name: "orphans-ok", Command: orphans + "0", More: "captureStderr: false\n"},
 		testcluster.Job{Name: "orphans-fail", Command: orphans + "7", More: "captureStderr: false\n"},
 		testcluster.Job{Name: "quick-1", Command: "exit 0"},
@@ -132,14 +132,14 @@ func TestAgentIsPID1(t *testing.T) {
 			return nil
 		})
 	}
-	// Twenty a second ended: had they stayed, there would be hundreds.
+	// Each run leaves twenty orphans. Without reaping there would be hundreds of zombies.
 	if most > 60 {
 		t.Errorf("up to %d zombies", most)
 	}
 	if n := strings.Count(a.Log(), "exit code 5"); n == 0 || strings.Contains(a.Log(), "no child processes") {
 		t.Error("the shell reporter's exit code was not seen")
 	}
-	a.WriteJobs(testcluster.Job{Name: "never", Schedule: byHand, Command: "true"})
+	a.WriteJobs(testcluster.Job{Name: "never", Schedule: manualOnly, Command: "true"})
 	a.Reload()
 	testcluster.Eventually(t, "the last orphans", func() error {
 		return testcluster.Expect("zombies", testutil.Zombies(t, a.PID()), 0)

@@ -24,9 +24,8 @@ func ticks(j testcluster.Journal) []testcluster.Job {
 	}
 }
 
-// awaitLeaderRun waits for a firing of the Leader job. In their first two seconds,
-// agents grant no claims, since they might have granted the same firing to another
-// before they were started again; so agreement alone does not yet make it run.
+// awaitLeaderRun waits for a run of the Leader job. Agreement is not enough: agents grant no claims in
+// their first two seconds, because they might have voted before a restart.
 func awaitLeaderRun(t testing.TB, c *testcluster.Cluster) {
 	t.Helper()
 	from := time.Now()
@@ -42,8 +41,7 @@ func awaitLeaderRun(t testing.TB, c *testcluster.Cluster) {
 	})
 }
 
-// ranEach returns the condition that the job's firings of that many seconds from one
-// on are all in the journal, each n times.
+// ranEach returns the condition that each firing in the given seconds after from has run n times.
 func ranEach(c *testcluster.Cluster, job string, from time.Time, seconds, n int) func() error {
 	return func() error { return each(c, job, from, from.Add(time.Duration(seconds-1)*time.Second), n) }
 }
@@ -81,23 +79,22 @@ func each(c *testcluster.Cluster, job string, from, to time.Time, n int) error {
 	return nil
 }
 
-// mustNotDouble fails the test if a firing of a Leader job ran twice.
-func mustNotDouble(t testing.TB, c *testcluster.Cluster, job string) {
+// mustNotRunTwice fails the test if a firing of a Leader job ran twice.
+func mustNotRunTwice(t testing.TB, c *testcluster.Cluster, job string) {
 	t.Helper()
 	if doubled := c.Entries().Of(job).Duplicates(); len(doubled) > 0 {
 		t.Errorf("firings of %s ran more than once: %v", job, doubled)
 	}
 }
 
-// mustStandDown lets the cluster's other jobs run for some seconds from now on and
-// fails the test if a firing of the Leader job from then on ran anywhere. EveryNode
-// jobs of the node are the clock.
-func mustStandDown(t testing.TB, c *testcluster.Cluster, node *testcluster.Node) {
+// mustRunNoLeaderJob fails the test if the Leader job runs on any node in the next few seconds. It
+// measures that time by the node's EveryNode job.
+func mustRunNoLeaderJob(t testing.TB, c *testcluster.Cluster, node *testcluster.Node) {
 	t.Helper()
 	const seconds = 5
 	from := testcluster.NextSecond()
-	testcluster.Eventually(t, everyJob+" goes on", c.Journal.RanOn(everyJob, node.NodeName, from.Add(seconds*time.Second)))
+	testcluster.Eventually(t, everyJob+" continues", c.Journal.RanOn(everyJob, node.NodeName, from.Add(seconds*time.Second)))
 	if ran := c.Entries().Of(leaderJob).Between(from, time.Now()); len(ran) > 0 {
-		t.Errorf("%s ran although nobody may run it: %v", leaderJob, ran)
+		t.Errorf("%s ran although no node may run it: %v", leaderJob, ran)
 	}
 }

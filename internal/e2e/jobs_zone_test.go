@@ -81,7 +81,7 @@ func TestFiringsAroundClockChanges(t *testing.T) {
 }
 
 // Time zones work without system zone files, as in a minimal image.
-func TestZonesWithoutTheSystems(t *testing.T) {
+func TestZonesWithoutSystemFiles(t *testing.T) {
 	t.Parallel()
 	asRoot(t)
 	hide := `for d in /usr/share/zoneinfo /usr/share/lib/zoneinfo /usr/lib/locale/TZ /etc/zoneinfo; do

@@ -130,8 +130,9 @@ func BenchmarkRollingRestarts(b *testing.B) {
 	reportOnce(b, c, lost)
 }
 
-// What the shared records cost on three nodes, beside the released version, which has none. Both clusters
-// run at the same time, because the speed of a shared machine changes from minute to minute.
+// The cost of history replication on three nodes, compared with the released version, which has none.
+// Both clusters run at the same time, because the speed of a shared machine changes from minute to
+// minute.
 func BenchmarkRecords(b *testing.B) {
 	compare := func(name string, jobs func(turn int) []testcluster.Job, measure func(*testing.B, []*testcluster.Cluster)) {
 		b.Run(name, func(b *testing.B) {

@@ -8,13 +8,13 @@ import (
 	"github.com/yacron2/yacron2/internal/testcluster"
 )
 
-// An agent whose cluster listener can't start stays up: Leader jobs stay idle, the
-// others run, the reason can be read, and it recovers by itself.
+// An agent whose cluster listener cannot start stays up. It runs all but Leader jobs, reports the
+// reason and recovers automatically.
 func TestBrokenListener(t *testing.T) {
 	for _, test := range []struct {
 		name string
-		// breakIt is called before the first start and returns how to mend it.
-		breakIt func(*testing.T, *testcluster.Cluster, *testcluster.Node) (mend func())
+		// breakIt is called before the first start and returns a function that repairs the fault.
+		breakIt func(*testing.T, *testcluster.Cluster, *testcluster.Node) (repair func())
 		says    string // part of the reason
 	}{
 		{"port in use", func(t *testing.T, _ *testcluster.Cluster, n *testcluster.Node) func() {
@@ -40,7 +40,7 @@ func TestBrokenListener(t *testing.T) {
 			t.Parallel()
 			c := testcluster.New(t, testcluster.Options{Jobs: ticks})
 			a := c.Nodes[0]
-			mend := test.breakIt(t, c, a)
+			repair := test.breakIt(t, c, a)
 			c.Start()
 			testcluster.Eventually(t, "the others elect without it", testcluster.All(
 				leaderIs(c.Nodes[1], "yacron-b"), leaderIs(c.Nodes[2], "yacron-b")))
@@ -62,10 +62,10 @@ func TestBrokenListener(t *testing.T) {
 				t.Errorf("Leader jobs ran without a cluster: %v", ran)
 			}
 
-			mend()
+			repair()
 			c.AwaitAgreement("yacron-a")
 			testcluster.Eventually(t, "Leader jobs", c.Journal.RanOn(leaderJob, "yacron-a", testcluster.NextSecond()))
-			mustNotDouble(t, c, leaderJob)
+			mustNotRunTwice(t, c, leaderJob)
 		})
 	}
 }

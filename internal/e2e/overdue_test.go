@@ -29,12 +29,12 @@ func TestOverdueJobWhoseReporterIsKilled(t *testing.T) {
 		first := len(got) == 1
 		mu.Unlock()
 		if first {
-			<-r.Context().Done() // until its sender is dead
+			<-r.Context().Done() // until the sender is killed
 		}
 	}))
 	defer receiver.Close()
 	c := testcluster.New(t, testcluster.Options{Jobs: func(testcluster.Journal) []testcluster.Job {
-		return []testcluster.Job{{Name: "stuck", Schedule: byHand, Command: "exec sleep 300", More: `sla: {maxRuntimeSeconds: 1}
+		return []testcluster.Job{{Name: "stuck", Schedule: manualOnly, Command: "exec sleep 300", More: `sla: {maxRuntimeSeconds: 1}
 onLate: {report: {webhook: {url: {value: "` + receiver.URL + `"}, timeout: 60, body: "{{ report_id }} {{ node }} {{ recovered }}"}}}
 `}}
 	}})
@@ -65,7 +65,7 @@ onLate: {report: {webhook: {url: {value: "` + receiver.URL + `"}, timeout: 60, b
 	killed := time.Now()
 	c.Node("yacron-a").Kill()
 	again, node, recovered := message(2)
-	t.Logf("told again after %v", time.Since(killed))
+	t.Logf("reported again after %v", time.Since(killed))
 	if again != id || node != "yacron-b" || recovered != "False" {
 		t.Errorf("the second message is %s from %s, recovered: %s; the first one was %s", again, node, recovered, id)
 	}

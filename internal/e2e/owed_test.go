@@ -83,7 +83,7 @@ func TestWholeClusterDown(t *testing.T) {
 func TestRetriesOutliveTheirNode(t *testing.T) {
 	t.Parallel()
 	c := testcluster.New(t, testcluster.Options{Durable: true, Jobs: func(testcluster.Journal) []testcluster.Job {
-		return []testcluster.Job{{Name: "later", Schedule: byHand, Command: "true"}}
+		return []testcluster.Job{{Name: "later", Schedule: manualOnly, Command: "true"}}
 	}})
 	c.Start()
 	c.AwaitAgreement("yacron-a")
@@ -144,7 +144,7 @@ func TestReportsOutliveTheirAgent(t *testing.T) {
 			http.Error(w, "maintenance", http.StatusServiceUnavailable)
 		}
 	})
-	a := newAlone(t, testcluster.Options{Durable: true}, testcluster.Job{Name: "fails", Schedule: byHand, Command: "exit 3",
+	a := newAlone(t, testcluster.Options{Durable: true}, testcluster.Job{Name: "fails", Schedule: manualOnly, Command: "exit 3",
 		More: "onFailure:\n  report:\n    webhook: {url: {value: \"" + url + "\"}}\n"})
 	a.begin()
 	a.run("fails")
@@ -164,7 +164,7 @@ func TestReportsOutliveTheirAgent(t *testing.T) {
 	open = true
 	before := len(ids)
 	mu.Unlock()
-	a.again()
+	a.restart()
 	testcluster.Eventually(t, "the report", func() error {
 		if len(sent()) == before {
 			return errors.New("it was not sent again")

@@ -15,7 +15,7 @@ import (
 	"github.com/yacron2/yacron2/internal/testutil"
 )
 
-// everyThree is the time between two firings of the jobs of reported.
+// everyThree is the period of the jobs that reported returns.
 const everyThree = 3 * time.Second
 
 // reported returns a Leader and a PreferLeader job, whose missed firings are reported into the
@@ -49,8 +49,8 @@ type exception struct {
 	most     int
 }
 
-// mustRunOnce waits for a firing after now, and fails the test unless each firing from an
-// instant on ran once, and no node has a record that one was missed.
+// mustRunOnce waits for the next firing. It fails the test unless each firing since from ran once and
+// is not recorded as missed on any node.
 func mustRunOnce(t *testing.T, c *testcluster.Cluster, from time.Time, exceptions ...exception) {
 	t.Helper()
 	allowed := func(job string, at time.Time, times int) bool {
@@ -123,8 +123,8 @@ func TestRollingRestarts(t *testing.T) {
 	mustNotReport(t, c, from)
 }
 
-// between waits until the newest firing is between these ages.
-func between(t *testing.T, from, to time.Duration) {
+// awaitPhase waits until the time since the last firing is in a range.
+func awaitPhase(t *testing.T, from, to time.Duration) {
 	t.Helper()
 	testcluster.Eventually(t, "the time between two firings", func() error {
 		if age := time.Since(time.Now().Truncate(everyThree)); age < from || age >= to {
@@ -134,9 +134,9 @@ func between(t *testing.T, from, to time.Duration) {
 	})
 }
 
-// A PreferLeader job runs once while its owner is stopped or killed right after a firing, and
-// while it is back.
-func TestOwnerGoesAndComes(t *testing.T) {
+// A PreferLeader job runs once per firing when its owner is stopped or killed, and when the owner
+// returns.
+func TestOwnerRestarts(t *testing.T) {
 	testutil.Long(t, "two clusters run for 15 s")
 	t.Parallel()
 	for name, end := range map[string]func(*testcluster.Node){"stopped": (*testcluster.Node).Stop, "killed": (*testcluster.Node).Kill} {
@@ -149,10 +149,10 @@ func TestOwnerGoesAndComes(t *testing.T) {
 			awaitLeaderRun(t, c)
 			from := time.Now()
 			testcluster.Eventually(t, "a firing on the owner", c.Journal.RanOn(preferJob, owner.NodeName, from))
-			between(t, time.Second, 2*time.Second)
+			awaitPhase(t, time.Second, 2*time.Second)
 			newest := time.Now().Truncate(everyThree)
 			end(owner)
-			if time.Since(newest) > everyThree { // it may have claimed the next firing and taken it along
+			if time.Since(newest) > everyThree { // it may have claimed the next firing without running it
 				from = newest.Add(everyThree)
 			}
 			testcluster.Eventually(t, "a firing on the next node", c.Journal.RanOn(preferJob, "yacron-b", from))
@@ -165,13 +165,13 @@ func TestOwnerGoesAndComes(t *testing.T) {
 	}
 }
 
-// Nodes without a data directory that start together cannot run what is due at once. They report
-// each firing that is missed once.
+// Nodes without a data directory that start together miss the first firings. They report each one
+// once.
 func TestStartTogether(t *testing.T) {
 	t.Parallel()
 	c := testcluster.New(t, testcluster.Options{Jobs: reported})
-	testcluster.Binary(t) // built before
-	between(t, 2*time.Second, everyThree)
+	testcluster.Binary(t) // build first, so that the start is not delayed
+	awaitPhase(t, 2*time.Second, everyThree)
 	c.Start()
 	for _, n := range c.Nodes {
 		n.AwaitAPI()
@@ -182,8 +182,8 @@ func TestStartTogether(t *testing.T) {
 	testcluster.Eventually(t, "a report of each missed firing, and of no other", func() error {
 		missed := missedReports(t, c.Journal)
 		for at, ran := range c.Entries().Of(leaderJob).Times(began.Truncate(everyThree).Add(everyThree), time.Now().Add(-everyThree), everyThree) {
-			if told := missed[leaderJob+" "+at.Format(time.RFC3339)]; ran+told != 1 {
-				return fmt.Errorf("%s ran %d times, and %d reports say that it was missed", at.Format(time.TimeOnly), ran, told)
+			if reports := missed[leaderJob+" "+at.Format(time.RFC3339)]; ran+reports != 1 {
+				return fmt.Errorf("%s ran %d times, and %d reports say that it was missed", at.Format(time.TimeOnly), ran, reports)
 			}
 		}
 		return nil

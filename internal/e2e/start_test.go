@@ -21,7 +21,7 @@ func TestColdStart(t *testing.T) {
 	}
 }
 
-// Each policy runs its job as often as it says.
+// Each cluster policy runs its job on the expected number of nodes.
 func TestPolicies(t *testing.T) {
 	t.Parallel()
 	seconds := 30
@@ -46,7 +46,7 @@ func TestPolicies(t *testing.T) {
 			}
 		}
 	}
-	mustNotDouble(t, c, leaderJob)
+	mustNotRunTwice(t, c, leaderJob)
 }
 
 // With distribution spread each job has its own owner.
@@ -87,7 +87,7 @@ func TestSpread(t *testing.T) {
 			}
 		}
 	}
-	mustNotDouble(t, c, leaderJob)
+	mustNotRunTwice(t, c, leaderJob)
 }
 
 // Without election a cluster only observes: every node runs every job.

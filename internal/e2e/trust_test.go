@@ -45,7 +45,7 @@ func TestUntrusted(t *testing.T) {
 					n.SeesPeer(bad, "untrusted"),
 					func() error { return lastErrorSays(n, bad, test.says) },
 				))
-				testcluster.Eventually(t, "the others go on", n.Sees(3, 2, "yacron-a"))
+				testcluster.Eventually(t, "a quorum of the other nodes", n.Sees(3, 2, "yacron-a"))
 			}
 			awaitLeaderRun(t, c)
 			testcluster.Eventually(t, "no quorum with a bad certificate", isQuorate(bad, false))
@@ -57,7 +57,7 @@ func TestUntrusted(t *testing.T) {
 			bad.WriteCertificate(c.CA, testcluster.GoodCertificate("yacron-0"))
 			bad.Reload()
 			c.AwaitAgreement("yacron-0")
-			mustNotDouble(t, c, leaderJob)
+			mustNotRunTwice(t, c, leaderJob)
 		})
 	}
 }

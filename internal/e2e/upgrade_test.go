@@ -42,7 +42,7 @@ func testUpgrade(t *testing.T, order []int) {
 	for _, i := range order {
 		n := c.Nodes[i]
 		testcluster.Eventually(t, "a firing", c.Journal.RanOn(leaderJob, "yacron-a", time.Now()))
-		between(t, 3*time.Second/2, 5*time.Second/2)
+		awaitPhase(t, 3*time.Second/2, 5*time.Second/2)
 		stopped := time.Now()
 		n.Stop()
 		n.Prepare = nil

@@ -13,8 +13,7 @@ import (
 	"github.com/yacron2/yacron2/internal/testcluster"
 )
 
-// fence is how long after its start an agent without durable votes grants nothing that
-// was scheduled before.
+// fence is the time after its start in which an agent without stored votes grants no firing.
 const fence = 2 * time.Second
 
 // A firing does not run twice when its voters restart and another node claims it. With stored votes they
@@ -31,9 +30,8 @@ func TestRestartedVoters(t *testing.T) {
 	})
 }
 
-// testRestartedVoters expects refusals that say the first text while one of the
-// restarted agents is asked, and in the end that outcome and the second text with both, on
-// the node that leads then.
+// testRestartedVoters expects a pending claim with the reason one while one voter has restarted. After
+// both have restarted, it expects the outcome end with the reason both on the current leader.
 func testRestartedVoters(t *testing.T, durable bool, one, end, both string) {
 	for range 8 {
 		if askRestartedVoters(t, durable, one, end, both) {
@@ -56,7 +54,7 @@ func askRestartedVoters(t *testing.T, durable bool, one, end, both string) bool 
 	c.AwaitAgreement(claimant.NodeName)
 	awaitLeaderRun(t, c)
 
-	// The one that asks later is frozen over the instant, so that it has no vote in it.
+	// Freeze the later claimant across the due time, so that it does not vote.
 	var firing time.Time
 	testcluster.Eventually(t, "the seconds before a firing", func() error {
 		firing = time.Now().Truncate(every).Add(every)
@@ -96,14 +94,14 @@ func askRestartedVoters(t *testing.T, durable bool, one, end, both string) bool 
 	})
 	if informed {
 		c.Kill()
-		mustNotDouble(t, c, leaderJob)
+		mustNotRunTwice(t, c, leaderJob)
 		return false
 	}
 	claimant.Start()
 	testcluster.Eventually(t, "the refusal of both", func() error {
 		err := refused(asking, end, both)
 		if err != nil && refused(claimant, end, both) == nil {
-			return nil // it leads again, and has asked in its turn
+			return nil // it leads again and has repeated the claim
 		}
 		return err
 	})
@@ -112,11 +110,11 @@ func askRestartedVoters(t *testing.T, durable bool, one, end, both string) bool 
 	if ran := c.Entries().Of(leaderJob).Between(firing, firing); len(ran) != 1 {
 		t.Errorf("the firing ran %d times, want once: %v", len(ran), ran)
 	}
-	mustNotDouble(t, c, leaderJob)
+	mustNotRunTwice(t, c, leaderJob)
 	return true
 }
 
-// decision returns the newest that a node made of a firing.
+// decision returns a node's newest decision about a firing.
 func decision(n *testcluster.Node, job string, firing time.Time) (api.Decision, error) {
 	why, err := n.Why(job)
 	if err != nil {
@@ -130,9 +128,8 @@ func decision(n *testcluster.Node, job string, firing time.Time) (api.Decision, 
 	return api.Decision{}, fmt.Errorf("%s has decided nothing about %s: %+v", n.NodeName, firing.Format(time.TimeOnly), why.Decisions)
 }
 
-// A leader without whose vote there is no majority is killed and started again at once.
-// With its votes on disk it votes on what is due right after its start, and without it
-// does not.
+// A leader whose vote is needed for a majority is killed and restarted at once. It votes on firings
+// right after its start only if it has stored votes.
 func TestRestartedLeader(t *testing.T) {
 	t.Parallel()
 	for _, durable := range []bool{true, false} {
@@ -160,7 +157,7 @@ func TestRestartedLeader(t *testing.T) {
 				c.Journal.RanOn(leaderJob, leader.NodeName, to.Add(time.Second)),
 				func() error { return c.Entries().Of(leaderJob).Each(from, to, want, nil) },
 			))
-			mustNotDouble(t, c, leaderJob)
+			mustNotRunTwice(t, c, leaderJob)
 		})
 	}
 }
@@ -181,12 +178,12 @@ func TestRestartedSingleNode(t *testing.T) {
 	}
 	c.AwaitAgreement(a.NodeName)
 	awaitLeaderRun(t, c)
-	mustNotDouble(t, c, leaderJob)
+	mustNotRunTwice(t, c, leaderJob)
 }
 
-// An agent whose votes can't be read, or are another node's, does not start, and leaves
-// them alone; nor does one whose votes another agent uses.
-func TestVotesKeepTheAgentFromStarting(t *testing.T) {
+// An agent does not start if its vote file is damaged, belongs to another node or is in use. It leaves
+// the file unchanged.
+func TestInvalidVoteFilePreventsStart(t *testing.T) {
 	t.Parallel()
 	c := testcluster.New(t, testcluster.Options{Durable: true})
 	a, b := c.Nodes[0], c.Nodes[1]

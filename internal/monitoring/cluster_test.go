@@ -80,7 +80,7 @@ func TestSeriesExist(t *testing.T) {
 		for _, s := range list {
 			asked++
 			if name, _, _ := strings.Cut(s, "{"); !shown[name] {
-				t.Errorf("%s asks for %s, which no agent shows", where, name)
+				t.Errorf("%s asks for %s, which no agent exports", where, name)
 			}
 		}
 	}

@@ -41,7 +41,7 @@ func theDashboard(tb testing.TB) dashboard {
 	return d
 }
 
-// queries returns every expression of the dashboard and of the rules with where it is.
+// queries returns every expression of the dashboard and the rules, by location.
 func queries(tb testing.TB) map[string]string {
 	tb.Helper()
 	all := map[string]string{}
@@ -68,11 +68,10 @@ func queries(tb testing.TB) map[string]string {
 	return all
 }
 
-// selector is one choice of series in an expression: a name, and matchers in braces.
+// selector matches a series selector: a metric name and optional label matchers.
 var selector = regexp.MustCompile(`\b((?:yacron2|memberlist|process|go)_[a-z0-9_]+|up)\b(\{[^}]*\})?`)
 
-// selectors lists those of an expression, with the variables of the dashboard as they are
-// when everything is chosen.
+// selectors lists the selectors of an expression, with the dashboard's variables set to "All".
 func selectors(expr string) []string {
 	var list []string
 	expr = strings.NewReplacer(`$job_name`, `.*`, `$job`, `.*`, `$__rate_interval`, `1m`).Replace(expr)
@@ -82,7 +81,7 @@ func selectors(expr string) []string {
 	return list
 }
 
-// Panels have a place of their own, and use variables that are there.
+// Panels do not overlap and use only defined variables.
 func TestDashboard(t *testing.T) {
 	d := theDashboard(t)
 	known := map[string]bool{"__rate_interval": true}

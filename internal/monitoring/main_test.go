@@ -24,9 +24,8 @@ func read(tb testing.TB, name string) string {
 	return string(text)
 }
 
-// program returns the path of a program of Debian's package prometheus. Without it the
-// test is skipped, but where everything must be there a test that did not run is a
-// failure.
+// program returns the path of a program of Debian's package prometheus. If it is missing, the test is
+// skipped, or fails in CI.
 func program(tb testing.TB, name string) string {
 	tb.Helper()
 	path, err := exec.LookPath(name)

@@ -23,8 +23,7 @@ import (
 	"github.com/yacron2/yacron2/internal/testutil"
 )
 
-// prometheus is one that scrapes agents, by the shipped configuration but for the time
-// that everything takes.
+// prometheus is a Prometheus server with the example configuration and shorter intervals.
 type prometheus struct {
 	tb  testing.TB
 	url string
@@ -73,7 +72,7 @@ func startPrometheus(tb testing.TB, nodes []*testcluster.Node) *prometheus {
 	return p
 }
 
-// get reads an answer of Prometheus.
+// get decodes the data of a Prometheus API response.
 func (p *prometheus) get(path string, into any) error {
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()
@@ -110,8 +109,8 @@ func (p *prometheus) query(expr string) (int, error) {
 	return len(answer.Result), err
 }
 
-// firing returns the alerts that fire, each with its instances or jobs, and since when no
-// rule has been evaluated.
+// firing returns the firing alerts with their instances or jobs, and the oldest evaluation time of the
+// rule groups.
 func (p *prometheus) firing() (alerts map[string][]string, evaluated time.Time, err error) {
 	var answer struct {
 		Groups []struct {
@@ -164,7 +163,7 @@ func (p *prometheus) settle(what string, want map[string][]string, either ...str
 			delete(alerts, name)
 		}
 		if len(alerts) > 0 {
-			return fmt.Errorf("what should be silent fires: %v", alerts)
+			return fmt.Errorf("unexpected alerts: %v", alerts)
 		}
 		return nil
 	}
@@ -172,7 +171,7 @@ func (p *prometheus) settle(what string, want map[string][]string, either ...str
 		alerts, _, err := p.firing()
 		return errors.Join(err, differs(alerts))
 	})
-	// More rounds than an alert waits.
+	// Longer than the "for" duration of the alerts.
 	from := time.Now().Add(3 * time.Second)
 	testcluster.Eventually(p.tb, what+", further rounds", func() error {
 		alerts, evaluated, err := p.firing()
@@ -186,9 +185,8 @@ func (p *prometheus) settle(what string, want map[string][]string, either ...str
 	})
 }
 
-// seesFailures waits until the failing job of each of n agents has failed since an instant
-// and was scraped: an agent that starts again shows nothing of it at first, which ends the
-// alerts for a while.
+// seesFailures waits until Prometheus has scraped a new failure from n agents. A restarted agent has
+// no failure at first, which resolves the alerts for a while.
 func (p *prometheus) seesFailures(n int, since time.Time) {
 	p.tb.Helper()
 	testcluster.Eventually(p.tb, "failures of each agent", func() error {
@@ -219,7 +217,7 @@ func TestPrometheus(t *testing.T) {
 		slices.Sort(list)
 		return list
 	}
-	// Always, since one job fails.
+	// These always fire, because one job fails.
 	always := func(more map[string][]string) map[string][]string {
 		all := map[string][]string{"Yacron2JobFailed": {"bad"}, "Yacron2JobFailing": {"bad"}}
 		maps.Copy(all, more)

@@ -49,8 +49,7 @@ func TestRulesPassTheirTests(t *testing.T) {
 	promtool(t, "test", "rules", shipped("yacron2.rules.test.yml"))
 }
 
-// Each alert has a case in which it fires and one in which it is silent, and says what it
-// is about.
+// Each alert has a firing and a silent test case, a severity, annotations and an entry in the README.
 func TestAlertsAreTested(t *testing.T) {
 	var cases struct {
 		Tests []struct {
@@ -86,7 +85,7 @@ func TestAlertsAreTested(t *testing.T) {
 				t.Errorf("%s: severity %q", r.Alert, s)
 			}
 			if r.Annotations["summary"] == "" || r.Annotations["description"] == "" {
-				t.Errorf("%s says nothing", r.Alert)
+				t.Errorf("%s lacks a summary or description", r.Alert)
 			}
 			if !strings.Contains(page, "`"+r.Alert+"`") {
 				t.Errorf("%s is not in the README", r.Alert)

@@ -6,7 +6,7 @@ import (
 	"github.com/yacron2/yacron2/internal/testcluster"
 )
 
-// peerPort is where each agent listens for the others, on its own host.
+// peerPort is the gossip port of every agent. Each has its own host.
 const peerPort = "9443"
 
 // Cluster is a cluster in which each node has its own host, named after the node.
@@ -15,14 +15,13 @@ type Cluster struct {
 	Net *Net
 }
 
-// NewCluster makes the network of a cluster and the configuration of its nodes, which
-// know each other by name.
+// NewCluster creates the network and the configuration of a cluster whose peers are host names.
 func NewCluster(tb testing.TB, o testcluster.Options) *Cluster {
 	tb.Helper()
 	if o.Names == nil {
 		o.Names = Names(3)
 	}
-	// Before the cluster, so that it is taken down after it.
+	// Create the network first, so that it is removed after the agents have stopped.
 	n := New(tb, o.Names...)
 	o.Places = func(name string) testcluster.Place {
 		return testcluster.Place{
@@ -32,7 +31,7 @@ func NewCluster(tb testing.TB, o testcluster.Options) *Cluster {
 	return &Cluster{Cluster: testcluster.New(tb, o), Net: n}
 }
 
-// Names returns the names of that many nodes, in the order in which they lead.
+// Names returns n node names in order of election priority.
 func Names(n int) []string {
 	names := make([]string, n)
 	for i := range names {

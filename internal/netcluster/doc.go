@@ -1,13 +1,11 @@
-// Package netcluster runs clusters of real agent processes in network namespaces, for
-// tests of what networks do: every agent has a host of its own, with an address, a cable
-// to a common switch, a table of names and a packet filter. Cables can be cut, in one
-// direction or both, lose a part of their packets, or become thin.
+// Package netcluster runs clusters of real agents in network namespaces, to test network faults. Each
+// agent has its own host with an address, a link to a shared bridge, a hosts file and a packet filter.
+// Links can be cut in one or both directions, drop packets or be throttled.
 //
-// It needs Linux, root, and the programs ip and nft (and tc for thin cables); see Require.
-// Nothing of it is visible outside its namespaces: agents are asked over unix sockets,
-// which know no network. All namespaces are removed when the test ends; if the test was
-// killed, by the next one that runs.
+// It needs Linux, root, ip and nft, and tc for throttling; see Require. It changes nothing outside its
+// namespaces, and tests reach the agents over Unix sockets. The namespaces are removed when the test
+// ends, or by the next test if this one was killed.
 //
-// A Watch collects the agents' records of every firing during the test, and a Ledger compares them
+// A Watch collects the agents' records of every firing during the test, and an Audit compares them
 // with what the jobs wrote.
 package netcluster

@@ -6,22 +6,22 @@ import (
 	"strings"
 )
 
-// direction is one direction of the way between two hosts.
+// direction is one direction of the path between two hosts.
 type direction struct{ from, to string }
 
-// fault is what a packet on its way has to expect.
+// fault is the fault of one direction. The zero value is no fault.
 type fault struct {
 	cut  bool
-	loss int // percent of the packets that get lost
+	loss int // percentage of dropped packets
 }
 
-// CutOneWay lets no packet from one host arrive at another.
+// CutOneWay drops all packets from one host to another.
 func (n *Net) CutOneWay(from, to string) {
 	n.tb.Helper()
 	n.change(func(set func(from, to string, f fault)) { set(from, to, fault{cut: true}) })
 }
 
-// Cut lets no packet between two hosts arrive.
+// Cut drops all packets between two hosts.
 func (n *Net) Cut(a, b string) {
 	n.tb.Helper()
 	n.change(func(set func(from, to string, f fault)) {
@@ -44,8 +44,8 @@ func (n *Net) Isolate(names ...string) {
 	})
 }
 
-// Lose lets a percentage of all packets between a host and the others get lost.
-func (n *Net) Lose(name string, percent int) {
+// DropPackets drops a percentage of the packets between a host and all others.
+func (n *Net) DropPackets(name string, percent int) {
 	n.tb.Helper()
 	n.change(func(set func(from, to string, f fault)) {
 		for _, other := range n.hosts {
@@ -57,8 +57,8 @@ func (n *Net) Lose(name string, percent int) {
 	})
 }
 
-// Mend ends the faults between two hosts.
-func (n *Net) Mend(a, b string) {
+// HealLink removes the faults between two hosts.
+func (n *Net) HealLink(a, b string) {
 	n.tb.Helper()
 	n.change(func(set func(from, to string, f fault)) {
 		set(a, b, fault{})
@@ -66,7 +66,7 @@ func (n *Net) Mend(a, b string) {
 	})
 }
 
-// Heal ends all faults but thin cables.
+// Heal removes all faults except throttling.
 func (n *Net) Heal() {
 	n.tb.Helper()
 	n.change(func(set func(from, to string, f fault)) {
@@ -76,19 +76,18 @@ func (n *Net) Heal() {
 	})
 }
 
-// change changes faults and puts them into effect on the hosts concerned, one after the
-// other.
+// change updates faults and applies them to the affected hosts, one host at a time.
 func (n *Net) change(do func(set func(from, to string, f fault))) {
 	n.tb.Helper()
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	concerned := map[string]bool{}
+	affected := map[string]bool{}
 	do(func(from, to string, f fault) {
 		d := direction{from, to}
 		if n.links[d] == f {
 			return
 		}
-		concerned[to] = true
+		affected[to] = true
 		if f == (fault{}) {
 			delete(n.links, d)
 		} else {
@@ -96,20 +95,20 @@ func (n *Net) change(do func(set func(from, to string, f fault))) {
 		}
 	})
 	for _, h := range n.hosts {
-		if !concerned[h.Name] {
+		if !affected[h.Name] {
 			continue
 		}
-		if err := run(n.filter(h), "ip", "netns", "exec", h.space, "nft", "-f", "-"); err != nil {
+		if err := run(n.filter(h), "ip", "netns", "exec", h.namespace, "nft", "-f", "-"); err != nil {
 			n.tb.Fatal(err)
 		}
 	}
 }
 
-// filter returns the packet filter of a host: what gets lost does so right before it
-// arrives, so that the sender notices nothing. n.mu is held.
+// filter returns the nftables rules of a host. Packets are dropped on input, so that the sender gets
+// no error. n.mu must be held.
 func (n *Net) filter(h *Host) string {
 	var b strings.Builder
-	b.WriteString("table ip faults {}\ndelete table ip faults\n") // as one change with what follows
+	b.WriteString("table ip faults {}\ndelete table ip faults\n") // atomic with the following rules
 	b.WriteString("table ip faults {\nchain arriving {\ntype filter hook input priority 0; policy accept;\n")
 	for _, other := range n.hosts {
 		switch f := n.links[direction{other.Name, h.Name}]; {
@@ -123,22 +122,21 @@ func (n *Net) filter(h *Host) string {
 	return b.String()
 }
 
-// Thin lets at most that many kilobits a second leave a host. It reports whether the
-// kernel can do that.
-func (n *Net) Thin(name string, kilobits int) bool {
+// Throttle limits a host's outgoing traffic, in kbit/s. It returns false if the kernel lacks support.
+func (n *Net) Throttle(name string, kilobits int) bool {
 	n.tb.Helper()
-	err := run("", "tc", "-netns", n.Host(name).space, "qdisc", "replace", "dev", cable, "root",
+	err := run("", "tc", "-netns", n.Host(name).namespace, "qdisc", "replace", "dev", device, "root",
 		"tbf", "rate", fmt.Sprintf("%dkbit", kilobits), "burst", "4kb", "latency", "400ms")
 	if err != nil {
-		n.tb.Logf("no thin cable: %v", err)
+		n.tb.Logf("cannot throttle: %v", err)
 	}
 	return err == nil
 }
 
-// Widen ends what Thin began.
-func (n *Net) Widen(name string) {
+// Unthrottle removes the limit that Throttle set.
+func (n *Net) Unthrottle(name string) {
 	n.tb.Helper()
-	if err := run("", "tc", "-netns", n.Host(name).space, "qdisc", "delete", "dev", cable, "root"); err != nil {
+	if err := run("", "tc", "-netns", n.Host(name).namespace, "qdisc", "delete", "dev", device, "root"); err != nil {
 		n.tb.Fatal(err)
 	}
 }

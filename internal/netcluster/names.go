@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// SetName lets a name mean an address on one host; an invalid address forgets the name.
+// SetName sets a name in the hosts file of one host. An invalid address removes the name.
 func (n *Net) SetName(host, name string, addr netip.Addr) {
 	n.tb.Helper()
 	h := n.Host(host)
@@ -23,8 +23,8 @@ func (n *Net) SetName(host, name string, addr netip.Addr) {
 	}
 }
 
-// writeNames writes the table of names in place: a file that is bound over another one
-// can't be replaced. It is never shorter than it was for a moment.
+// writeNames rewrites the hosts file in place, because it is bind-mounted. It truncates after writing,
+// so that readers never see an empty file.
 func (h *Host) writeNames() error {
 	var b strings.Builder
 	b.WriteString("127.0.0.1 localhost\n")
@@ -42,22 +42,22 @@ func (h *Host) writeNames() error {
 	return f.Truncate(int64(b.Len()))
 }
 
-// Move gives a host another address. If tell is set, its name is updated on all hosts. Faults must
+// Move gives a host another address. If updateNames is set, its name is updated on all hosts. Faults must
 // have been healed, because they match addresses.
-func (n *Net) Move(name, address string, tell bool) {
+func (n *Net) Move(name, address string, updateNames bool) {
 	n.tb.Helper()
 	h := n.Host(name)
 	addr, err := netip.ParseAddr(address)
 	if err != nil {
 		n.tb.Fatal(err)
 	}
-	// The old one first: what is added beside it would go with it.
-	change := fmt.Sprintf("addr delete %s/%d dev %s\naddr add %s/%d dev %s\n", h.Addr, bits, cable, addr, bits, cable)
-	if err := run(change, "ip", "-netns", h.space, "-batch", "-"); err != nil {
+	// Delete the old address first: deleting a primary address also deletes the secondary ones.
+	change := fmt.Sprintf("addr delete %s/%d dev %s\naddr add %s/%d dev %s\n", h.Addr, bits, device, addr, bits, device)
+	if err := run(change, "ip", "-netns", h.namespace, "-batch", "-"); err != nil {
 		n.tb.Fatal(err)
 	}
 	h.Addr = addr
-	if tell {
+	if updateNames {
 		for _, other := range n.hosts {
 			n.SetName(other.Name, name, addr)
 		}

@@ -15,39 +15,39 @@ import (
 	"testing"
 )
 
-// Net is hosts on one switch.
+// Net is a set of hosts on one bridge.
 type Net struct {
 	tb    testing.TB
 	dir   string
-	id    string // begins the names of its namespaces
+	id    string // prefix of its namespace names
 	hosts []*Host
 
 	mu    sync.Mutex
-	links map[direction]fault // those that are not in order
+	links map[direction]fault // only faulty directions
 }
 
-// Host is a network namespace with one cable to the switch.
+// Host is a network namespace with one link to the bridge.
 type Host struct {
-	Name  string
-	Addr  netip.Addr
-	space string // name of the namespace
-	names map[string]netip.Addr
-	file  string // the table of names, bound over /etc/hosts
+	Name      string
+	Addr      netip.Addr
+	namespace string
+	names     map[string]netip.Addr
+	file      string // hosts file, bind-mounted on /etc/hosts
 }
 
 const (
-	cable  = "cable" // the device of a host
+	device = "eth0" // a host's network interface
 	subnet = "10.77.0"
 	bits   = 24
 )
 
 // nets numbers the networks of this process.
 var nets struct {
-	sync.Mutex // also keeps "ip netns" from being run twice at a time
+	sync.Mutex // also serialises calls of "ip netns"
 	made       int
 }
 
-// New makes a network of hosts that all reach each other, by name too.
+// New creates a network in which all hosts reach each other by address and by name.
 func New(tb testing.TB, names ...string) *Net {
 	tb.Helper()
 	Require(tb)
@@ -66,7 +66,7 @@ func New(tb testing.TB, names ...string) *Net {
 	for i, name := range names {
 		h := &Host{
 			Name: name, Addr: netip.MustParseAddr(fmt.Sprintf("%s.%d", subnet, i+1)),
-			space: n.id + strconv.Itoa(i), file: filepath.Join(n.dir, name+".hosts"),
+			namespace: n.id + strconv.Itoa(i), file: filepath.Join(n.dir, name+".hosts"),
 		}
 		n.hosts = append(n.hosts, h)
 	}
@@ -76,27 +76,27 @@ func New(tb testing.TB, names ...string) *Net {
 	return n
 }
 
-func (n *Net) switchSpace() string { return n.id + "switch" }
+func (n *Net) bridgeNamespace() string { return n.id + "switch" }
 
-// build makes the namespaces, cables and tables.
+// build creates the namespaces, links and hosts files.
 func (n *Net) build() error {
-	var spaces, ports strings.Builder
-	fmt.Fprintf(&spaces, "netns add %s\n", n.switchSpace())
+	var namespaces, ports strings.Builder
+	fmt.Fprintf(&namespaces, "netns add %s\n", n.bridgeNamespace())
 	ports.WriteString("link add switch type bridge mcast_snooping 0\nlink set switch up\n")
 	for i, h := range n.hosts {
-		fmt.Fprintf(&spaces, "netns add %s\n", h.space)
-		fmt.Fprintf(&ports, "link add port%d type veth peer name %s netns %s\n", i, cable, h.space)
+		fmt.Fprintf(&namespaces, "netns add %s\n", h.namespace)
+		fmt.Fprintf(&ports, "link add port%d type veth peer name %s netns %s\n", i, device, h.namespace)
 		fmt.Fprintf(&ports, "link set port%d master switch up\n", i)
 	}
-	if err := run(spaces.String(), "ip", "-batch", "-"); err != nil {
+	if err := run(namespaces.String(), "ip", "-batch", "-"); err != nil {
 		return err
 	}
-	if err := run(ports.String(), "ip", "-netns", n.switchSpace(), "-batch", "-"); err != nil {
+	if err := run(ports.String(), "ip", "-netns", n.bridgeNamespace(), "-batch", "-"); err != nil {
 		return err
 	}
 	for _, h := range n.hosts {
-		up := fmt.Sprintf("addr add %s/%d dev %s\nlink set %s up\nlink set lo up\n", h.Addr, bits, cable, cable)
-		if err := run(up, "ip", "-netns", h.space, "-batch", "-"); err != nil {
+		up := fmt.Sprintf("addr add %s/%d dev %s\nlink set %s up\nlink set lo up\n", h.Addr, bits, device, device)
+		if err := run(up, "ip", "-netns", h.namespace, "-batch", "-"); err != nil {
 			return err
 		}
 		h.names = make(map[string]netip.Addr)
@@ -107,7 +107,7 @@ func (n *Net) build() error {
 			return err
 		}
 	}
-	// Where no name server answers, asking one takes no time.
+	// Nothing listens at this address, so DNS queries fail immediately.
 	return os.WriteFile(n.resolver(), []byte("nameserver 127.0.0.1\noptions timeout:1 attempts:1\n"), 0o644)
 }
 
@@ -125,64 +125,62 @@ func (n *Net) Host(name string) *Host {
 	return nil
 }
 
-// Prefix returns the words that run a program on a host: its own follow them. The
-// process that runs them becomes the program.
+// Prefix returns the command prefix that runs a program on a host. The program keeps the PID of the
+// command.
 func (n *Net) Prefix(name string) []string {
 	n.tb.Helper()
 	const script = `mount --bind "$0" /etc/hosts
 		if [ -e /etc/resolv.conf ]; then mount --bind "$1" /etc/resolv.conf; fi
 		shift; exec "$@"`
 	h := n.Host(name)
-	return []string{"ip", "netns", "exec", h.space, "sh", "-e", "-c", script, h.file, n.resolver()}
+	return []string{"ip", "netns", "exec", h.namespace, "sh", "-e", "-c", script, h.file, n.resolver()}
 }
 
-// prefix begins the names of all namespaces that this package makes. The number behind it
-// is the process that made them.
+// prefix starts the name of every namespace of this package. The PID of its creator follows.
 const prefix = "yacron2-"
 
-// remove takes the network down. Whatever still runs on its hosts was started there by
-// the agents, and is ended.
+// remove deletes the network and kills the processes that agents left on its hosts.
 func (n *Net) remove() {
 	nets.Lock()
 	defer nets.Unlock()
-	for _, space := range append([]string{n.switchSpace()}, n.spaces()...) {
-		if err := removeSpace(space); err != nil {
+	for _, namespace := range append([]string{n.bridgeNamespace()}, n.namespaces()...) {
+		if err := removeNamespace(namespace); err != nil {
 			n.tb.Error(err)
 		}
 	}
 }
 
-func (n *Net) spaces() []string {
-	var spaces []string
+func (n *Net) namespaces() []string {
+	var namespaces []string
 	for _, h := range n.hosts {
-		spaces = append(spaces, h.space)
+		namespaces = append(namespaces, h.namespace)
 	}
-	return spaces
+	return namespaces
 }
 
-// spacesDir is where the system has the names of namespaces.
-const spacesDir = "/run/netns"
+// namespaceDir is where "ip netns" keeps named namespaces.
+const namespaceDir = "/run/netns"
 
-// removeSpace removes a namespace, if it exists, after ending the processes in it.
-func removeSpace(space string) error {
-	if _, err := os.Stat(filepath.Join(spacesDir, space)); errors.Is(err, os.ErrNotExist) {
+// removeNamespace removes a namespace, if it exists, after ending the processes in it.
+func removeNamespace(namespace string) error {
+	if _, err := os.Stat(filepath.Join(namespaceDir, namespace)); errors.Is(err, os.ErrNotExist) {
 		return nil
 	}
-	out, err := exec.Command("ip", "netns", "pids", space).Output()
+	out, err := exec.Command("ip", "netns", "pids", namespace).Output()
 	if err != nil {
-		return fmt.Errorf("processes of %s: %w", space, err)
+		return fmt.Errorf("processes of %s: %w", namespace, err)
 	}
 	for _, word := range strings.Fields(string(out)) {
 		if pid, err := strconv.Atoi(word); err == nil {
 			_ = syscall.Kill(pid, syscall.SIGKILL) // it may have ended meanwhile
 		}
 	}
-	return run("", "ip", "netns", "delete", space)
+	return run("", "ip", "netns", "delete", namespace)
 }
 
-// sweep removes what test processes have left behind that were killed.
+// sweep removes the namespaces of test processes that were killed.
 func sweep() error {
-	entries, err := os.ReadDir(spacesDir)
+	entries, err := os.ReadDir(namespaceDir)
 	if errors.Is(err, os.ErrNotExist) {
 		return nil
 	}
@@ -193,18 +191,18 @@ func sweep() error {
 	for _, e := range entries {
 		rest, ours := strings.CutPrefix(e.Name(), prefix)
 		number, _, _ := strings.Cut(rest, "-")
-		maker, err := strconv.Atoi(number)
-		if !ours || err != nil || maker <= 0 {
+		creator, err := strconv.Atoi(number)
+		if !ours || err != nil || creator <= 0 {
 			continue
 		}
-		if err := syscall.Kill(maker, 0); errors.Is(err, syscall.ESRCH) {
-			errs = append(errs, removeSpace(e.Name()))
+		if err := syscall.Kill(creator, 0); errors.Is(err, syscall.ESRCH) {
+			errs = append(errs, removeNamespace(e.Name()))
 		}
 	}
 	return errors.Join(errs...)
 }
 
-// run runs a program with input and returns what it complains about.
+// run runs a program with the given input. Its error includes the program's output.
 func run(input, name string, args ...string) error {
 	cmd := exec.Command(name, args...)
 	cmd.Stdin = strings.NewReader(input)

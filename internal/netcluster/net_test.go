@@ -41,7 +41,7 @@ func TestMain(m *testing.M) {
 	}
 }
 
-// datagrams is how many are sent at a time: no more than a receiver's buffer holds.
+// datagrams is the number of datagrams per check. They must fit in the receive buffer.
 const datagrams = 200
 
 func send(what string) error {
@@ -134,8 +134,8 @@ func startReceiver(t *testing.T, n *Net, host string) *receiver {
 	return r
 }
 
-// arrived sends datagrams from a host and returns how many arrive before one that another
-// host sends afterwards, from which everything arrives.
+// arrived sends datagrams from a host and counts those that arrive. One datagram from the host last,
+// whose link must work, marks the end.
 func (r *receiver) arrived(t *testing.T, n *Net, from, last string) int {
 	t.Helper()
 	for _, s := range []struct {
@@ -164,7 +164,7 @@ func TestFaults(t *testing.T) {
 	left, right := startReceiver(t, n, "left"), startReceiver(t, n, "right")
 	check := func(what string, toRight, toLeft int) {
 		t.Helper()
-		// Of a third that gets lost, the number is not known exactly.
+		// Packet loss is random, so the count is not exact.
 		slack := func(want int) int {
 			if want == 0 || want == datagrams {
 				return 0
@@ -183,20 +183,20 @@ func TestFaults(t *testing.T) {
 	check("one way", 0, datagrams)
 	n.Cut("left", "right")
 	check("both ways", 0, 0)
-	n.Mend("left", "right")
-	check("mended", datagrams, datagrams)
-	n.Lose("left", 30)
-	n.Mend("left", "middle")
+	n.HealLink("left", "right")
+	check("link healed", datagrams, datagrams)
+	n.DropPackets("left", 30)
+	n.HealLink("left", "middle")
 	check("loss", datagrams*7/10, datagrams*7/10)
 	n.Heal()
 	n.Isolate("left", "middle")
-	n.Mend("right", "middle") // who ends what is sent
+	n.HealLink("right", "middle") // middle sends the end marker
 	check("isolated", 0, 0)
 	n.Heal()
 	check("healed", datagrams, datagrams)
-	if n.Thin("left", 1000) {
-		n.Widen("left")
-		check("wide again", datagrams, datagrams)
+	if n.Throttle("left", 1000) {
+		n.Unthrottle("left")
+		check("unthrottled", datagrams, datagrams)
 	}
 }
 
@@ -223,33 +223,33 @@ func TestNames(t *testing.T) {
 	}
 }
 
-// What a test process leaves behind that was killed is gone when the next one begins.
+// The namespaces of a killed test process are removed by the next one.
 func TestSweep(t *testing.T) {
 	Require(t)
 	gone := exec.Command("true")
 	if err := gone.Run(); err != nil {
 		t.Fatal(err)
 	}
-	space := fmt.Sprintf("%s%d-1-0", prefix, gone.Process.Pid)
+	namespace := fmt.Sprintf("%s%d-1-0", prefix, gone.Process.Pid)
 	nets.Lock()
 	defer nets.Unlock()
-	if err := run("", "ip", "netns", "add", space); err != nil {
+	if err := run("", "ip", "netns", "add", namespace); err != nil {
 		t.Fatal(err)
 	}
-	defer func() { _ = removeSpace(space) }()
+	defer func() { _ = removeNamespace(namespace) }()
 	if err := sweep(); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := os.Stat(spacesDir + "/" + space); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("%s is still there: %v", space, err)
+	if _, err := os.Stat(namespaceDir + "/" + namespace); !errors.Is(err, os.ErrNotExist) {
+		t.Errorf("%s is still there: %v", namespace, err)
 	}
 }
 
-// What the tests themselves need can be told from what is missing.
+// Without the environment variable, tests are skipped even in CI.
 func TestRequire(t *testing.T) {
 	t.Setenv(Enabled, "")
 	t.Setenv("CI", "true")
-	skipped := t.Run("not asked for", func(t *testing.T) {
+	skipped := t.Run("not enabled", func(t *testing.T) {
 		defer func() {
 			if !t.Skipped() {
 				t.Error("not skipped")
@@ -258,6 +258,6 @@ func TestRequire(t *testing.T) {
 		Require(t)
 	})
 	if !skipped {
-		t.Error("a test that nobody asked for fails")
+		t.Error("a test that was not enabled fails")
 	}
 }

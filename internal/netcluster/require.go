@@ -8,13 +8,12 @@ import (
 	"testing"
 )
 
-// Enabled is the environment variable that lets tests with namespaces run. They take
-// minutes, so they are not among those that "go test ./..." runs.
+// Enabled is the environment variable that enables tests with namespaces. They take minutes, so "go
+// test ./..." skips them.
 const Enabled = "YACRON2_NETNS"
 
-// Require skips a test or benchmark that cannot make networks here, or lacks one of more
-// programs, with the reason. On a CI machine, where CI is true, what is missing is a
-// failure.
+// Require skips a test that cannot create networks here or lacks one of the additional programs. In CI
+// the test fails instead.
 func Require(tb testing.TB, programs ...string) {
 	tb.Helper()
 	if os.Getenv(Enabled) != "1" {

@@ -17,25 +17,25 @@ import (
 	"github.com/yacron2/yacron2/internal/testcluster"
 )
 
-// lookEvery is the pause between two questions to an agent about one job. Agents without a data
-// directory forget their records when they are killed.
-const lookEvery = 200 * time.Millisecond
+// pollEvery is the polling interval per job. It is short because agents without a data directory lose
+// their records when they are killed.
+const pollEvery = 200 * time.Millisecond
 
-// Record is what a node said of one firing of a job, or of several in a row.
+// Record is a node's record of one firing of a job, or of consecutive firings.
 type Record struct {
 	Node        string
 	Job         string
 	First, Last time.Time
 	Code        string
 	Reason      string
-	Holder      string // node name or instance id that has the firing, as far as known
+	Holder      string // node name or instance ID of the firing's holder, if known
 }
 
 // covers reports whether the record is about a firing.
 func (r Record) covers(at time.Time) bool { return !at.Before(r.First) && !at.After(r.Last) }
 
-// Watch collects what all nodes say of the firings of some jobs. What is done to the
-// agents is done through it, so that it knows when they were there.
+// Watch collects all nodes' records of the firings of some jobs. Tests inject process faults through
+// it, so that it also knows each agent's downtime.
 type Watch struct {
 	cluster *testcluster.Cluster
 	jobs    []string
@@ -43,40 +43,39 @@ type Watch struct {
 	cancel  context.CancelFunc
 	wg      sync.WaitGroup
 
-	mu       sync.Mutex
-	missed   map[Record]bool
-	denied   map[Record]bool
-	passed   map[Record]bool
-	deaths   []Death
-	absences []*Absence
+	mu        sync.Mutex
+	missed    map[Record]bool
+	denied    map[Record]bool
+	skipped   map[Record]bool
+	crashes   []Crash
+	downtimes []*Downtime
 }
 
-// Watch begins to ask all nodes about a job. Stop must follow.
-func (c *Cluster) Watch(job string) *Watch { return NewWatch(c.Cluster, lookEvery, job) }
+// Watch starts polling all nodes for the records of a job. The caller must call Stop.
+func (c *Cluster) Watch(job string) *Watch { return NewWatch(c.Cluster, pollEvery, job) }
 
-// NewWatch begins to ask all nodes of a cluster, on whatever network it is, about some
-// jobs: all of them once in a while. Stop must follow.
+// NewWatch starts polling all nodes of a cluster for the records of some jobs, each job once per
+// interval. The caller must call Stop.
 func NewWatch(c *testcluster.Cluster, every time.Duration, jobs ...string) *Watch {
 	ctx, cancel := context.WithCancel(context.Background())
 	w := &Watch{
 		cluster: c, jobs: jobs, every: every, cancel: cancel,
-		missed: map[Record]bool{}, denied: map[Record]bool{}, passed: map[Record]bool{},
+		missed: map[Record]bool{}, denied: map[Record]bool{}, skipped: map[Record]bool{},
 	}
 	for _, n := range c.Nodes {
-		w.wg.Go(func() { w.ask(ctx, n) })
+		w.wg.Go(func() { w.poll(ctx, n) })
 	}
 	return w
 }
 
-// Stop ends the questions.
+// Stop stops polling.
 func (w *Watch) Stop() {
 	w.cancel()
 	w.wg.Wait()
 }
 
-// ask asks one node again and again, about one job at a time. Whether it answers is no
-// matter here.
-func (w *Watch) ask(ctx context.Context, n *testcluster.Node) {
+// poll queries one node for one job at a time. Errors are ignored, because nodes can be down.
+func (w *Watch) poll(ctx context.Context, n *testcluster.Node) {
 	tick := time.NewTicker(w.every / time.Duration(len(w.jobs)))
 	defer tick.Stop()
 	for i := 0; ; i++ {
@@ -84,28 +83,28 @@ func (w *Watch) ask(ctx context.Context, n *testcluster.Node) {
 		case <-ctx.Done():
 			return
 		case <-tick.C:
-			_ = w.look(n, w.jobs[i%len(w.jobs)])
+			_ = w.collectJob(n, w.jobs[i%len(w.jobs)])
 		}
 	}
 }
 
-// LookAt collects a node's current records of all jobs, if it answers.
-func (w *Watch) LookAt(n *testcluster.Node) error {
+// Collect collects a node's current records of all jobs, if it answers.
+func (w *Watch) Collect(n *testcluster.Node) error {
 	for _, job := range w.jobs {
-		if err := w.look(n, job); err != nil {
+		if err := w.collectJob(n, job); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// mustLookAt is LookAt for an agent that is there, on a machine that may be very busy: each
-// question is asked again until it is answered.
-func (w *Watch) mustLookAt(n *testcluster.Node) error {
+// collectWithRetries is like Collect, but retries each request, because a busy machine causes
+// timeouts.
+func (w *Watch) collectWithRetries(n *testcluster.Node) error {
 	for _, job := range w.jobs {
-		err := w.look(n, job)
+		err := w.collectJob(n, job)
 		for again := 0; err != nil && again < 10; again++ {
-			err = w.look(n, job)
+			err = w.collectJob(n, job)
 		}
 		if err != nil {
 			return err
@@ -114,8 +113,8 @@ func (w *Watch) mustLookAt(n *testcluster.Node) error {
 	return nil
 }
 
-// look collects a node's current records of a job.
-func (w *Watch) look(n *testcluster.Node, job string) error {
+// collectJob collects a node's current records of a job.
+func (w *Watch) collectJob(n *testcluster.Node, job string) error {
 	asked := time.Now()
 	why, err := n.Why(job)
 	if err != nil {
@@ -123,7 +122,7 @@ func (w *Watch) look(n *testcluster.Node, job string) error {
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.answered(n, asked)
+	w.endDowntime(n, asked)
 	for _, m := range why.Missed {
 		at := m.Firing.Time.UTC()
 		w.missed[Record{Node: n.NodeName, Job: job, First: at, Last: at, Code: m.Code, Reason: m.Reason}] = true
@@ -137,7 +136,7 @@ func (w *Watch) look(n *testcluster.Node, job string) error {
 		case d.Outcome == "denied":
 			w.denied[r] = true
 		case d.Outcome == "skipped" && (d.Code == "running" || d.Code == "running-elsewhere"):
-			w.passed[r] = true
+			w.skipped[r] = true
 		}
 	}
 	return nil
@@ -148,7 +147,7 @@ var (
 	missedLine = regexp.MustCompile(`firing missed: job=(\S+) firing=(\S+) reason=(.*)`)
 )
 
-// instances returns the instance ids of a node's processes, in their order.
+// instances returns the instance IDs of a node's processes, oldest first.
 func instances(n *testcluster.Node) []string {
 	var ids []string
 	for _, m := range joinedLine.FindAllStringSubmatch(n.Log(), -1) {
@@ -162,33 +161,31 @@ type Timing struct {
 	Job      string
 	Period   time.Duration
 	Deadline time.Duration
-	// Lasts is how long a run takes, if the job forbids a second one beside it, else 0.
-	Lasts time.Duration
+	// RunTime is the duration of a run if the job forbids overlapping runs, and otherwise 0.
+	RunTime time.Duration
 }
 
-// Account is Accounts for a Watch of one job.
-func (w *Watch) Account(from, to time.Time, period, deadline time.Duration) (*Account, error) {
-	all, err := w.Accounts(from, to, Timing{Job: w.jobs[0], Period: period, Deadline: deadline})
+// Audit is like Audits, for a Watch of one job.
+func (w *Watch) Audit(from, to time.Time, period, deadline time.Duration) (*Audit, error) {
+	all, err := w.Audits(from, to, Timing{Job: w.jobs[0], Period: period, Deadline: deadline})
 	if err != nil {
 		return nil, err
 	}
 	return all[0], nil
 }
 
-// Accounts closes the books on the firings from one instant to another of jobs that are
-// watched, in their order: what ran, what was recorded, and what the disks of the nodes
-// say. All that can still happen to those firings must have happened. From must be an
-// instant at which all of them fire.
-func (w *Watch) Accounts(from, to time.Time, timings ...Timing) ([]*Account, error) {
+// Audits returns an Audit of the time range for each timing, from the journal, the records and the
+// stored votes. All firings in the range must be settled, and all jobs must fire at from.
+func (w *Watch) Audits(from, to time.Time, timings ...Timing) ([]*Audit, error) {
 	entries, err := w.cluster.Journal.Read()
 	if err != nil {
 		return nil, err
 	}
-	var cast []Grant
+	var stored []Grant
 	var logged []Record
 	for _, n := range w.cluster.Nodes {
 		if n.Running() {
-			if err := w.mustLookAt(n); err != nil {
+			if err := w.collectWithRetries(n); err != nil {
 				return nil, err
 			}
 		}
@@ -204,33 +201,33 @@ func (w *Watch) Accounts(from, to time.Time, timings ...Timing) ([]*Account, err
 		if err != nil {
 			return nil, err
 		}
-		cast = append(cast, granted...)
+		stored = append(stored, granted...)
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	var accounts []*Account
+	var audits []*Audit
 	for _, t := range timings {
-		a := &Account{
-			From: from, To: to, Period: t.Period, Deadline: t.Deadline, Lasts: t.Lasts, Nodes: len(w.cluster.Nodes),
-			Ran:    entries.Of(t.Job).Between(from, to),
-			Missed: append(of(t.Job, slices.Values(logged)), of(t.Job, maps.Keys(w.missed))...),
-			Denied: of(t.Job, maps.Keys(w.denied)),
-			Passed: of(t.Job, maps.Keys(w.passed)),
-			Deaths: slices.Clone(w.deaths),
+		a := &Audit{
+			From: from, To: to, Period: t.Period, Deadline: t.Deadline, RunTime: t.RunTime, Nodes: len(w.cluster.Nodes),
+			Ran:     entries.Of(t.Job).Between(from, to),
+			Missed:  append(of(t.Job, slices.Values(logged)), of(t.Job, maps.Keys(w.missed))...),
+			Denied:  of(t.Job, maps.Keys(w.denied)),
+			Skipped: of(t.Job, maps.Keys(w.skipped)),
+			Crashes: slices.Clone(w.crashes),
 
 			InMemory: !slices.ContainsFunc(w.cluster.Nodes, func(n *testcluster.Node) bool { return n.DataDir != "" }),
 		}
-		for _, g := range cast {
+		for _, g := range stored {
 			if g.Job == t.Job {
 				a.Grants = append(a.Grants, g)
 			}
 		}
-		for _, x := range w.absences {
-			a.Absences = append(a.Absences, *x)
+		for _, x := range w.downtimes {
+			a.Downtimes = append(a.Downtimes, *x)
 		}
-		accounts = append(accounts, a)
+		audits = append(audits, a)
 	}
-	return accounts, nil
+	return audits, nil
 }
 
 // of returns the records of a job.
@@ -244,8 +241,7 @@ func of(job string, all iter.Seq[Record]) []Record {
 	return records
 }
 
-// missedInLog returns the losses that a node's processes have logged, which outlive
-// them.
+// missedInLog returns the missed firings in a node's log, which survives restarts.
 func missedInLog(n *testcluster.Node) ([]Record, error) {
 	var records []Record
 	lines := bufio.NewScanner(strings.NewReader(n.Log()))

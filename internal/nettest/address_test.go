@@ -11,8 +11,8 @@ import (
 	"github.com/yacron2/yacron2/internal/testcluster"
 )
 
-// Peers are names, which mean something else from time to time.
-func TestAddressesMove(t *testing.T) {
+// Peers are host names, and their addresses can change.
+func TestAddressChanges(t *testing.T) {
 	t.Parallel()
 	c := start(t, testcluster.Options{})
 	w := c.Watch(leaderJob)
@@ -44,25 +44,25 @@ func TestAddressesMove(t *testing.T) {
 		w.Restore(n)
 	}
 	mustLeadAgain(t, c)
-	mustBalance(t, w, from)
+	auditStrictly(t, w, from)
 }
 
-// An agent that starts before the names of the others mean anything finds them later.
-func TestNamesComeLate(t *testing.T) {
+// An agent that starts before its peers' names resolve finds them later.
+func TestNamesResolveLate(t *testing.T) {
 	t.Parallel()
 	c := netcluster.NewCluster(t, testcluster.Options{Jobs: ticks})
 	first := c.Nodes[0]
 	for _, other := range c.Nodes[1:] {
 		c.Net.SetName(first.NodeName, other.NodeName, netip.Addr{})
 	}
-	// The others do not reach the first one either, and so can't be found by being called.
+	// The others cannot resolve the first node either, so it gets no incoming connections.
 	for _, other := range c.Nodes[1:] {
 		c.Net.SetName(other.NodeName, first.NodeName, netip.Addr{})
 	}
 	c.Start()
-	testcluster.Eventually(t, "names that mean nothing", first.Logged(c.Nodes[1].PeerAddress(), "unreachable", "lookup"))
+	testcluster.Eventually(t, "failed lookups", first.Logged(c.Nodes[1].PeerAddress(), "unreachable", "lookup"))
 	testcluster.Eventually(t, "the others", leads(c.Nodes[1], true))
-	mustStandDown(t, c, first, 5)
+	mustRunNoLeaderJob(t, c, first, 5)
 	for _, other := range c.Nodes[1:] {
 		c.Net.SetName(first.NodeName, other.NodeName, c.Net.Host(other.NodeName).Addr)
 		c.Net.SetName(other.NodeName, first.NodeName, c.Net.Host(first.NodeName).Addr)
@@ -70,9 +70,9 @@ func TestNamesComeLate(t *testing.T) {
 	mustLeadAgain(t, c)
 }
 
-// While no name means anything, those who had met find each other, and one that starts is
-// found by the others and finds them by that.
-func TestNamesGetLost(t *testing.T) {
+// While no name resolves, nodes use the last known addresses. A restarted node learns them from
+// incoming connections.
+func TestNamesStopResolving(t *testing.T) {
 	t.Parallel()
 	c := netcluster.NewCluster(t, testcluster.Options{Jobs: ticks})
 	c.Start()
@@ -87,7 +87,7 @@ func TestNamesGetLost(t *testing.T) {
 	first := c.Nodes[0]
 	c.Net.Isolate(first.NodeName)
 	testcluster.Eventually(t, "another leader", leads(c.Nodes[1], true))
-	mustStandDown(t, c, first, 3)
+	mustRunNoLeaderJob(t, c, first, 3)
 	c.Net.Heal()
 	mustLeadAgain(t, c)
 	testcluster.Eventually(t, "the address that was used", first.Logged("[WARN]", c.Nodes[1].PeerAddress(), "last known address", "lookup"))
@@ -110,9 +110,8 @@ func TestOnlyAPublicAddress(t *testing.T) {
 	mustLeadAgain(t, c)
 }
 
-// Certificates have the names of the peers and no addresses, although all traffic goes
-// to addresses. One of another authority, for another name or from the past is refused,
-// in words that say which it was, and its node counts for nothing.
+// Certificates contain the peers' names and no IP addresses. One from another CA, for another name or
+// expired is rejected with the reason, and its node does not count for the quorum.
 func TestCertificatesByName(t *testing.T) {
 	t.Parallel()
 	byName := func(name string) pki.CertOptions {
@@ -149,7 +148,7 @@ func TestCertificatesByName(t *testing.T) {
 				n.Sees(3, 2, c.Nodes[0].NodeName),
 			))
 		}
-		mustStandDown(t, c, last, 2)
+		mustRunNoLeaderJob(t, c, last, 2)
 	}
 	last.Stop()
 	last.WriteCertificate(c.CA, byName(last.NodeName))

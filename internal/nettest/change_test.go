@@ -57,8 +57,8 @@ func TestHandOverDuringARun(t *testing.T) {
 				t.Errorf("the job was cut short: %t, want %t", cut, limited)
 			}
 			if limited {
-				testcluster.Eventually(t, "what was cut short, in the log", leader.Logged("shutdown wait ended: cancelling the remaining jobs"))
-				testcluster.Eventually(t, "the job that was", leader.Logged("job=long", "cancelled"))
+				testcluster.Eventually(t, "the log of the shutdown timeout", leader.Logged("shutdown wait ended: cancelling the remaining jobs"))
+				testcluster.Eventually(t, "the log of the cancelled job", leader.Logged("job=long", "cancelled"))
 			}
 			overlap := long[:0:0]
 			for _, e := range long {
@@ -74,9 +74,9 @@ func TestHandOverDuringARun(t *testing.T) {
 			}
 			w.Restore(leader)
 			mustLeadAgain(t, c)
-			b := mustBalance(t, w, from)
+			b := auditStrictly(t, w, from)
 			if len(b.Lost) > 0 {
-				t.Errorf("a hand-over in peace has lost firings: %v", b.Lost)
+				t.Errorf("a graceful hand-over lost firings: %v", b.Lost)
 			}
 		})
 	}
@@ -102,8 +102,8 @@ func TestRollingChange(t *testing.T) {
 		case 0: // isolated: the other two continue
 			testcluster.Eventually(t, "drift", testcluster.All(
 				c.Nodes[1].SeesPeer(n, "drifted"), n.SeesPeer(c.Nodes[1], "drifted"), leads(c.Nodes[1], true)))
-			testcluster.Eventually(t, "what both have", c.Journal.RanOn(leaderJob, c.Nodes[1].NodeName, testcluster.NextSecond()))
-			mustStandDown(t, c, n, 3)
+			testcluster.Eventually(t, "the job that is in both sets", c.Journal.RanOn(leaderJob, c.Nodes[1].NodeName, testcluster.NextSecond()))
+			mustRunNoLeaderJob(t, c, n, 3)
 			if ran := c.Entries().Of(added.Name); len(ran) > 0 {
 				t.Errorf("the new job ran before a majority had it: %v", ran)
 			}
@@ -114,13 +114,13 @@ func TestRollingChange(t *testing.T) {
 		}
 	}
 	mustLeadAgain(t, c)
-	mustBalance(t, w, from)
+	auditStrictly(t, w, from)
 	if doubled := c.Entries().Of(added.Name).Duplicates(); len(doubled) > 0 {
 		t.Errorf("firings of the new job ran more than once: %v", doubled)
 	}
 	for _, n := range c.Nodes {
 		if strings.Contains(n.Log(), "unreachable before=agreed") {
-			t.Errorf("%s took a node for dead that only had other jobs", n.NodeName)
+			t.Errorf("%s reported a node with another job set as unreachable", n.NodeName)
 		}
 	}
 }

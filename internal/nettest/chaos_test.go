@@ -13,9 +13,9 @@ import (
 // this length, each checked at its end.
 const chaosTime = 2 * time.Minute
 
-// TestChaos cuts networks and harms agents at random, any number of them at a time. No
-// firing of the Leader job runs twice, and each that does not run is explained by a
-// record on some node. YACRON2_NETCHAOS_SEED repeats a run's faults.
+// TestChaos injects random network and process faults, any number at a time. No Leader firing may run
+// twice, and each one that does not run must be explained. YACRON2_NETCHAOS_SEED repeats a run's
+// faults.
 func TestChaos(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
@@ -29,8 +29,8 @@ func TestChaos(t *testing.T) {
 	}
 }
 
-// TestChaosWithLoss is TestChaos where packets get lost at random and cables are thin, too.
-// Then no firing runs twice; what else becomes of it is only shown.
+// TestChaosWithLoss adds packet loss and throttling. No firing may run twice; lost firings are only
+// logged.
 func TestChaosWithLoss(t *testing.T) {
 	t.Parallel()
 	chaos(t, testcluster.Options{Names: netcluster.Names(3)}, true)
@@ -41,7 +41,7 @@ func chaos(t *testing.T, o testcluster.Options, lossy bool) {
 	c := start(t, o)
 	w := c.Watch(leaderJob)
 	defer w.Stop()
-	m := &monkey{Cluster: c, Chaos: random, watch: w, thin: map[string]bool{}, frozenUntil: map[string]time.Time{}}
+	m := &monkey{Cluster: c, Chaos: random, watch: w, throttled: map[string]bool{}, frozenUntil: map[string]time.Time{}}
 	acts := m.acts(lossy)
 	for end := time.Now().Add(m.Duration); time.Now().Before(end); {
 		from := testcluster.NextSecond()
@@ -55,9 +55,9 @@ func chaos(t *testing.T, o testcluster.Options, lossy bool) {
 		testcluster.Eventually(t, "the first leader's runs", c.Journal.RanOn(leaderJob, c.Nodes[0].NodeName, testcluster.NextSecond()))
 		t.Logf("faults: %v", m.Count)
 		if lossy {
-			balance(t, w, from)
+			audit(t, w, from)
 		} else {
-			mustBalance(t, w, from)
+			auditStrictly(t, w, from)
 		}
 		if t.Failed() {
 			return
@@ -70,20 +70,20 @@ type monkey struct {
 	*netcluster.Cluster
 	*testcluster.Chaos
 	watch       *netcluster.Watch
-	thin        map[string]bool      // by node name
+	throttled   map[string]bool      // by node name
 	frozenUntil map[string]time.Time // by node name
 }
 
-// acts returns the kinds of harm, in a fixed order.
+// acts returns the kinds of fault, in a fixed order.
 func (m *monkey) acts(lossy bool) []act {
 	net := m.Net
 	all := []act{
-		{"isolated", func() { net.Isolate(m.some(1)...) }},
-		{"split", func() { net.Isolate(m.some(len(m.Nodes) / 2)...) }},
-		{"cut", func() { two := m.some(2); net.Cut(two[0], two[1]) }},
-		{"cut one way", func() { two := m.some(2); net.CutOneWay(two[0], two[1]) }},
-		{"deaf", func() { // it can send but not receive
-			one := m.some(1)[0]
+		{"isolated", func() { net.Isolate(m.randomNames(1)...) }},
+		{"split", func() { net.Isolate(m.randomNames(len(m.Nodes) / 2)...) }},
+		{"cut", func() { two := m.randomNames(2); net.Cut(two[0], two[1]) }},
+		{"cut one way", func() { two := m.randomNames(2); net.CutOneWay(two[0], two[1]) }},
+		{"input blocked", func() {
+			one := m.randomNames(1)[0]
 			for _, n := range m.Nodes {
 				if n.NodeName != one {
 					net.CutOneWay(n.NodeName, one)
@@ -98,27 +98,27 @@ func (m *monkey) acts(lossy bool) []act {
 	if !lossy {
 		return all
 	}
-	lose := act{"lossy", func() { net.Lose(m.some(1)[0], 30) }}
-	thin := act{"thin", func() {
-		name := m.some(1)[0]
-		if m.thin[name] {
-			net.Widen(name)
-			delete(m.thin, name)
-		} else if net.Thin(name, 64) {
-			m.thin[name] = true
+	lose := act{"lossy", func() { net.DropPackets(m.randomNames(1)[0], 30) }}
+	throttled := act{"throttled", func() {
+		name := m.randomNames(1)[0]
+		if m.throttled[name] {
+			net.Unthrottle(name)
+			delete(m.throttled, name)
+		} else if net.Throttle(name, 64) {
+			m.throttled[name] = true
 		}
 	}}
-	return append(all, lose, lose, thin)
+	return append(all, lose, lose, throttled)
 }
 
-// act is one kind of harm.
+// act is one kind of fault.
 type act struct {
 	name string
 	do   func()
 }
 
-// some returns the names of that many nodes.
-func (m *monkey) some(n int) []string {
+// randomNames returns the names of n different nodes.
+func (m *monkey) randomNames(n int) []string {
 	var names []string
 	for _, i := range m.Rand.Perm(len(m.Nodes))[:n] {
 		names = append(names, m.Nodes[i].NodeName)
@@ -142,12 +142,12 @@ func (m *monkey) freeze(n *testcluster.Node) {
 	m.frozenUntil[n.NodeName] = time.Now().Add(time.Duration(m.Rand.IntN(10_000)) * time.Millisecond)
 }
 
-// heal ends all harm.
+// heal removes all faults.
 func (m *monkey) heal() {
 	m.Net.Heal()
-	for name := range m.thin {
-		m.Net.Widen(name)
-		delete(m.thin, name)
+	for name := range m.throttled {
+		m.Net.Unthrottle(name)
+		delete(m.throttled, name)
 	}
 	clear(m.frozenUntil)
 	for _, n := range m.Nodes {

@@ -25,17 +25,17 @@ func TestLeaderCutOff(t *testing.T) {
 				took, down := cutOff(t, c)
 				t.Logf("a new leader after %v, the old one stood down after %v", took, down)
 				testcluster.Eventually(t, "the new leader's runs", c.Journal.RanOn(leaderJob, next.NodeName, testcluster.NextSecond()))
-				mustStandDown(t, c, old, 5)
+				mustRunNoLeaderJob(t, c, old, 5)
 				c.Net.Heal()
 				mustLeadAgain(t, c)
 			}
-			mustBalance(t, w, from)
+			auditStrictly(t, w, from)
 		})
 	}
 }
 
-// cutOff cuts the leader off, and returns after what time the next one led and the old
-// one did not any more.
+// cutOff isolates the leader. It returns the times until the next node leads and until the old leader
+// steps down.
 func cutOff(t testing.TB, c *netcluster.Cluster) (took, down time.Duration) {
 	t.Helper()
 	cut := time.Now()
@@ -56,9 +56,9 @@ func cutOff(t testing.TB, c *netcluster.Cluster) (took, down time.Duration) {
 	return took, down
 }
 
-// mustStandDown fails the test if the node runs a Leader job during a few seconds in which its other
+// mustRunNoLeaderJob fails the test if the node runs a Leader job during a few seconds in which its other
 // jobs run.
-func mustStandDown(t testing.TB, c *netcluster.Cluster, n *testcluster.Node, seconds int) {
+func mustRunNoLeaderJob(t testing.TB, c *netcluster.Cluster, n *testcluster.Node, seconds int) {
 	t.Helper()
 	from := testcluster.NextSecond()
 	testcluster.Eventually(t, "the node's other jobs", c.Journal.RanOn(everyJob, n.NodeName, from.Add(time.Duration(seconds)*time.Second)))
@@ -67,7 +67,7 @@ func mustStandDown(t testing.TB, c *netcluster.Cluster, n *testcluster.Node, sec
 	}
 }
 
-// mustLeadAgain waits until all agree that the first node leads, and it does.
+// mustLeadAgain waits until all nodes agree that the first one leads, and it runs Leader jobs.
 func mustLeadAgain(t testing.TB, c *netcluster.Cluster) {
 	t.Helper()
 	first := c.Nodes[0].NodeName
@@ -80,29 +80,29 @@ func mustLeadAgain(t testing.TB, c *netcluster.Cluster) {
 
 // With one-way links or a cut between two nodes, no firing runs twice, most run, and the rest are
 // recorded.
-func TestHalfCut(t *testing.T) {
+func TestPartialPartitions(t *testing.T) {
 	t.Parallel()
 	for _, test := range []struct {
 		name string
 		cut  func(c *netcluster.Cluster, n *netcluster.Net)
 	}{
-		{"leader hears nobody", func(c *netcluster.Cluster, n *netcluster.Net) {
+		{"leader receives nothing", func(c *netcluster.Cluster, n *netcluster.Net) {
 			for _, other := range c.Nodes[1:] {
 				n.CutOneWay(other.NodeName, c.Nodes[0].NodeName)
 			}
 		}},
-		{"nobody hears the leader", func(c *netcluster.Cluster, n *netcluster.Net) {
+		{"leader sends nothing", func(c *netcluster.Cluster, n *netcluster.Net) {
 			for _, other := range c.Nodes[1:] {
 				n.CutOneWay(c.Nodes[0].NodeName, other.NodeName)
 			}
 		}},
-		{"leader does not hear the next one", func(c *netcluster.Cluster, n *netcluster.Net) {
+		{"leader receives nothing from its successor", func(c *netcluster.Cluster, n *netcluster.Net) {
 			n.CutOneWay(c.Nodes[1].NodeName, c.Nodes[0].NodeName)
 		}},
-		{"leader and the next one meet only through a third", func(c *netcluster.Cluster, n *netcluster.Net) {
+		{"no link between the leader and its successor", func(c *netcluster.Cluster, n *netcluster.Net) {
 			n.Cut(c.Nodes[0].NodeName, c.Nodes[1].NodeName)
 		}},
-		{"two pairs that meet only through a fifth", func(c *netcluster.Cluster, n *netcluster.Net) {
+		{"two pairs are connected only through a fifth node", func(c *netcluster.Cluster, n *netcluster.Net) {
 			for _, a := range c.Nodes[:2] {
 				for _, b := range c.Nodes[2:4] {
 					n.Cut(a.NodeName, b.NodeName)
@@ -118,7 +118,7 @@ func TestHalfCut(t *testing.T) {
 			from := testcluster.NextSecond()
 			test.cut(c, c.Net)
 			testcluster.SleepUntil(from.Add(25 * time.Second))
-			testcluster.Eventually(t, "Leader firings that go on", func() error {
+			testcluster.Eventually(t, "recent Leader firings", func() error {
 				if len(c.Entries().Of(leaderJob).Between(time.Now().Add(-5*time.Second), time.Now())) == 0 {
 					return fmt.Errorf("none in 5 s; leaders are %v", leaders(c))
 				}
@@ -126,13 +126,12 @@ func TestHalfCut(t *testing.T) {
 			})
 			c.Net.Heal()
 			mustLeadAgain(t, c)
-			mustBalance(t, w, from)
+			auditStrictly(t, w, from)
 		})
 	}
 }
 
-// A leader that is frozen for ten seconds and wakes up in the belief that it leads runs
-// nothing that others ran meanwhile.
+// A leader that resumes after a freeze of ten seconds repeats no firing that another node ran.
 func TestFrozenLeader(t *testing.T) {
 	t.Parallel()
 	c := start(t, testcluster.Options{})
@@ -149,49 +148,48 @@ func TestFrozenLeader(t *testing.T) {
 		w.Restore(leader)
 		mustLeadAgain(t, c)
 	}
-	mustBalance(t, w, from)
+	auditStrictly(t, w, from)
 }
 
-// A third of all packets gets lost. Then only one thing is asked for: that nothing runs
-// twice; and that all is well again when the packets are back.
-func TestLostPackets(t *testing.T) {
+// With 30% packet loss nothing runs twice, and the cluster recovers afterwards.
+func TestPacketLoss(t *testing.T) {
 	t.Parallel()
 	c := start(t, testcluster.Options{})
 	w := c.Watch(leaderJob)
 	defer w.Stop()
 	from := testcluster.NextSecond()
 	for _, n := range c.Nodes {
-		c.Net.Lose(n.NodeName, 30)
+		c.Net.DropPackets(n.NodeName, 30)
 	}
 	testcluster.SleepUntil(from.Add(25 * time.Second))
 	c.Net.Heal()
 	mustLeadAgain(t, c)
-	balance(t, w, from)
+	audit(t, w, from)
 }
 
-// Cables as thin as a modem's slow everything down and break nothing.
-func TestThinCables(t *testing.T) {
+// Links of 64 kbit/s cause no duplicate and no unexplained loss.
+func TestThrottledLinks(t *testing.T) {
 	t.Parallel()
 	c := start(t, testcluster.Options{})
 	w := c.Watch(leaderJob)
 	defer w.Stop()
 	from := testcluster.NextSecond()
 	for _, n := range c.Nodes {
-		if !c.Net.Thin(n.NodeName, 64) {
-			t.Skip("this kernel makes no thin cables (no tbf)")
+		if !c.Net.Throttle(n.NodeName, 64) {
+			t.Skip("this kernel has no tbf qdisc")
 		}
 	}
 	testcluster.SleepUntil(from.Add(20 * time.Second))
-	testcluster.Eventually(t, "firings over thin cables", c.Journal.RanOn(leaderJob, c.Nodes[0].NodeName, testcluster.NextSecond()))
+	testcluster.Eventually(t, "firings over throttled links", c.Journal.RanOn(leaderJob, c.Nodes[0].NodeName, testcluster.NextSecond()))
 	for _, n := range c.Nodes {
-		c.Net.Widen(n.NodeName)
+		c.Net.Unthrottle(n.NodeName)
 	}
 	mustLeadAgain(t, c)
-	mustBalance(t, w, from)
+	auditStrictly(t, w, from)
 }
 
-// A leader that dies right before a firing costs nothing: the next one runs it late. Nor
-// does its return.
+// If the leader is killed right before a firing, the next leader runs it late. Its return loses no
+// firing either.
 func TestLeaderKilledBeforeAFiring(t *testing.T) {
 	t.Parallel()
 	c := start(t, testcluster.Options{})
@@ -214,9 +212,9 @@ func TestLeaderKilledBeforeAFiring(t *testing.T) {
 		w.Restore(leader)
 		mustLeadAgain(t, c)
 	}
-	// If this machine was so busy that the leader was killed after the instant, what it
-	// had been granted may be lost, and is then explained by that.
-	mustBalance(t, w, from)
+	// On a busy machine the kill can come after the due time. The audit explains such a loss by the
+	// crash.
+	auditStrictly(t, w, from)
 }
 
 // A partition longer than all membership timeouts heals like a short one, and a crash loop leaves no
@@ -231,7 +229,7 @@ func TestLongCutAndCrashLoop(t *testing.T) {
 	c.Net.Isolate(last.NodeName)
 	until := time.Now().Add(45 * time.Second)
 	testcluster.Eventually(t, "the loss of the peer", c.Nodes[0].SeesPeer(last, "unreachable"))
-	mustStandDown(t, c, last, 10)
+	mustRunNoLeaderJob(t, c, last, 10)
 	testcluster.SleepUntil(until)
 	c.Net.Heal()
 	mustLeadAgain(t, c)
@@ -244,10 +242,10 @@ func TestLongCutAndCrashLoop(t *testing.T) {
 	for _, n := range c.Nodes {
 		testcluster.Eventually(t, "three members and no more", n.Sees(3, 3, c.Nodes[0].NodeName))
 	}
-	mustBalance(t, w, from)
+	auditStrictly(t, w, from)
 }
 
-// How long it takes until a cut-off leader has stood down and another one leads.
+// Measures the time until an isolated leader steps down and until another node leads.
 func BenchmarkCutOff(b *testing.B) {
 	for _, size := range []int{3, 5} {
 		b.Run(fmt.Sprintf("nodes=%d", size), func(b *testing.B) {

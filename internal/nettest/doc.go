@@ -1,4 +1,4 @@
-// Package nettest tests clusters of real agents in networks that fail: cut, cut in one
-// direction, lossy, thin, and with names that move. "make netns" runs it; see package
-// netcluster for what it needs.
+// Package nettest tests clusters of real agents under network faults: partitions, one-way links,
+// packet loss, throttling and changing addresses. "make netns" runs it; see package netcluster for the
+// requirements.
 package nettest

@@ -18,8 +18,9 @@ const (
 // startingDeadline of the Leader job: after it, a firing that did not run is lost.
 const startingDeadline = 10 * time.Second
 
-// recorded is how long after that a firing is recorded as missed if a majority is there.
-const recorded = 15 * time.Second
+// recordDelay is the maximum time from the deadline to the record of a missed firing, given a
+// majority.
+const recordDelay = 15 * time.Second
 
 func ticks(j testcluster.Journal) []testcluster.Job {
 	return []testcluster.Job{
@@ -43,7 +44,7 @@ func start(t testing.TB, o testcluster.Options) *netcluster.Cluster {
 	return c
 }
 
-// leads returns the condition that the node takes itself for the leader, or does not.
+// leads returns the condition that the node's is_leader equals want.
 func leads(n *testcluster.Node, want bool) func() error {
 	return func() error {
 		v, err := n.Cluster()
@@ -54,7 +55,7 @@ func leads(n *testcluster.Node, want bool) func() error {
 	}
 }
 
-// leaders returns the nodes that take themselves for the leader, of those that answer.
+// leaders returns the responding nodes that report themselves as the leader.
 func leaders(c *netcluster.Cluster) []string {
 	var names []string
 	for _, n := range c.Running() {
@@ -65,34 +66,33 @@ func leaders(c *netcluster.Cluster) []string {
 	return names
 }
 
-// mustBalance lets all firings up to now be settled and fails the test if one ran twice
-// or is lost without an explanation.
-func mustBalance(t testing.TB, w *netcluster.Watch, from time.Time) netcluster.Balance {
+// auditStrictly is like audit, but also fails the test if a firing was lost without an explanation.
+func auditStrictly(t testing.TB, w *netcluster.Watch, from time.Time) netcluster.Report {
 	t.Helper()
-	b := balance(t, w, from)
+	b := audit(t, w, from)
 	if lost := b.Unexplained(); len(lost) > 0 {
-		t.Errorf("%d firings are lost and nothing explains it: %v", len(lost), lost)
+		t.Errorf("%d firings were lost without an explanation: %v", len(lost), lost)
 	}
 	return b
 }
 
-// balance lets all firings up to now be settled and fails the test if one ran twice.
-func balance(t testing.TB, w *netcluster.Watch, from time.Time) netcluster.Balance {
+// audit waits until all past firings are settled, and fails the test if one ran twice.
+func audit(t testing.TB, w *netcluster.Watch, from time.Time) netcluster.Report {
 	t.Helper()
 	to := time.Now().Truncate(time.Second)
-	settled := to.Add(startingDeadline + recorded)
+	settled := to.Add(startingDeadline + recordDelay)
 	testcluster.SleepUntil(settled)
-	a, err := w.Account(from, to, time.Second, startingDeadline)
+	a, err := w.Audit(from, to, time.Second, startingDeadline)
 	if err != nil {
 		t.Fatal(err)
 	}
-	b := a.Balance()
+	b := a.Report()
 	t.Logf("%s", &b)
-	if len(b.Doubled) > 0 {
-		t.Errorf("firings ran more than once: %v", b.Doubled)
+	if len(b.Duplicates) > 0 {
+		t.Errorf("firings ran more than once: %v", b.Duplicates)
 	}
-	if len(b.Outvoted) > 0 {
-		t.Errorf("firings have more than one majority: %v", b.Outvoted)
+	if len(b.TwoMajorities) > 0 {
+		t.Errorf("firings have more than one majority: %v", b.TwoMajorities)
 	}
 	if b.Ran == 0 {
 		t.Error("no firing ran at all")

@@ -11,7 +11,7 @@ import (
 	"github.com/yacron2/yacron2/internal/pki"
 )
 
-// Certificates is an authority for a store and its clients.
+// Certificates is a CA for a store and its clients.
 type Certificates struct {
 	CA  *pki.CA
 	dir string
@@ -23,7 +23,7 @@ type Files struct {
 	Cert, Key, CA string
 }
 
-// NewCertificates makes an authority whose files lie in the test's folder.
+// NewCertificates creates a CA with its files in the test's temporary directory.
 func NewCertificates(tb testing.TB) *Certificates {
 	tb.Helper()
 	c, err := newCertificates(tb.TempDir())

@@ -51,7 +51,7 @@ func (c *Consul) Start() {
 		_, _, err = client.Session().CreateNoChecks(nil, nil)
 		return err
 	})
-	c.server.prefer()
+	c.server.raisePriority()
 }
 
 // Kill ends the server by SIGKILL.

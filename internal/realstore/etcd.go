@@ -23,17 +23,17 @@ import (
 type EtcdOptions struct {
 	Flavour Flavour // "" is Current
 	Members int     // 0 is one
-	// TLS serves https and lets in only clients with a certificate of the authority.
+	// TLS enables HTTPS and requires client certificates from the CA.
 	TLS bool
 	// Users turns authentication on.
 	Users []EtcdUser
-	// TokenTTL is how long an authentication token lives, in whole seconds; 0 leaves
-	// etcd's 300. With users.
+	// TokenTTL is the lifetime of an authentication token, in whole seconds; 0 is etcd's default of
+	// 300. It applies only with Users.
 	TokenTTL time.Duration
-	// Quota is how large the database of a member may grow, in bytes; 0 leaves etcd's 2 GB.
+	// Quota is the maximum size of a member's database in bytes; 0 is etcd's default of 2 GB.
 	Quota int64
-	// ElectionTimeout is that of the members; 0 leaves etcd's second. The shortest lease that
-	// etcd grants is half as long again.
+	// ElectionTimeout is the Raft election timeout; 0 is etcd's default of one second. The shortest
+	// lease that etcd grants is 1.5 times as long.
 	ElectionTimeout time.Duration
 }
 
@@ -44,7 +44,7 @@ type EtcdUser struct {
 
 // Etcd is an etcd of one member or several.
 type Etcd struct {
-	// Certificates has the authority, nil without TLS.
+	// Certificates is nil without TLS.
 	Certificates *Certificates
 
 	tb      testing.TB
@@ -60,8 +60,8 @@ type member struct {
 }
 
 const (
-	// startLimit is how long a store may take until it answers. On a machine that
-	// builds beside it kube-apiserver needs ten seconds, on one that does much more, minutes.
+	// startLimit is the timeout for a store's start. kube-apiserver can need minutes on a busy
+	// machine.
 	startLimit = 5 * time.Minute
 	// callLimit bounds one call of the harness itself.
 	callLimit = 10 * time.Second
@@ -98,7 +98,7 @@ func StartEtcd(tb testing.TB, o EtcdOptions) *Etcd {
 	return e
 }
 
-// plan writes the command line of each member.
+// plan builds the command line of each member.
 func (e *Etcd) plan(program string) {
 	e.tb.Helper()
 	dir := e.tb.TempDir()
@@ -174,26 +174,25 @@ func (e *Etcd) AwaitReady() {
 			if _, err := m.current(); err != nil {
 				return err
 			}
-			return e.answers(client)
+			return e.ping(client)
 		})
-		m.prefer()
+		m.raisePriority()
 		if err := client.Close(); err != nil {
 			e.tb.Logf("closing the client of member %d: %v", i, err)
 		}
 	}
 }
 
-// answers asks for a key by way of the members' agreement, so that an etcd without a
-// leader does not pass.
-func (e *Etcd) answers(client *clientv3.Client) error {
+// ping makes a linearizable read, which fails while etcd has no leader.
+func (e *Etcd) ping(client *clientv3.Client) error {
 	ctx, cancel := context.WithTimeout(e.tb.Context(), time.Second)
 	defer cancel()
 	_, err := client.Get(ctx, "health")
 	return err
 }
 
-// Do lets a step use a client that may do everything. Each step has its own: where users
-// are, a login of the older servers can not be renewed once it has ended.
+// Do calls step with a new admin client. Clients are not reused, because older servers cannot renew an
+// expired token.
 func (e *Etcd) Do(step func(context.Context, *clientv3.Client) error) {
 	e.tb.Helper()
 	client := e.client(e.admin, e.Endpoints()...)
@@ -219,14 +218,13 @@ func (e *Etcd) client(user EtcdUser, endpoints ...string) *clientv3.Client {
 	return client
 }
 
-// tlsConfig is that of a client which is let in.
+// tlsConfig returns a client configuration with a valid certificate.
 func (e *Etcd) tlsConfig() *tls.Config {
 	return &tls.Config{RootCAs: e.Certificates.CA.Pool(),
 		Certificates: []tls.Certificate{e.Certificates.issue(e.tb, "harness").TLS()}}
 }
 
-// enableUsers makes the users and turns authentication on; from then on the harness is
-// root.
+// enableUsers creates the users and enables authentication. The harness then logs in as root.
 func (e *Etcd) enableUsers() {
 	e.tb.Helper()
 	ctx, cancel := context.WithTimeout(e.tb.Context(), callLimit)
@@ -251,7 +249,7 @@ func (e *Etcd) enableUsers() {
 	for _, u := range e.options.Users {
 		from, to := u.Prefix, clientv3.GetPrefixRangeEnd(u.Prefix)
 		if from == "" {
-			from, to = "\x00", "\x00" // etcd's way to say all keys
+			from, to = "\x00", "\x00" // the range of all keys
 		}
 		_, err := client.RoleAdd(ctx, u.Name)
 		must(err)
@@ -265,7 +263,7 @@ func (e *Etcd) enableUsers() {
 	e.admin = root
 }
 
-// Leader returns which member leads, by its number in Endpoints.
+// Leader returns the index of the Raft leader in Endpoints.
 func (e *Etcd) Leader() int {
 	e.tb.Helper()
 	leader := -1
@@ -281,12 +279,12 @@ func (e *Etcd) Leader() int {
 				return nil
 			}
 		}
-		return fmt.Errorf("none of %d members says so", len(e.members))
+		return fmt.Errorf("none of %d members is the leader", len(e.members))
 	})
 	return leader
 }
 
-// MoveLeader makes another member etcd's own leader, and returns which.
+// MoveLeader transfers Raft leadership to another member and returns its index.
 func (e *Etcd) MoveLeader() int {
 	e.tb.Helper()
 	from := e.Leader()
@@ -307,7 +305,7 @@ func (e *Etcd) MoveLeader() int {
 	return to
 }
 
-// Kill ends members by SIGKILL; without numbers, all of them.
+// Kill kills the members with the given indexes, or all members if none is given.
 func (e *Etcd) Kill(numbers ...int) {
 	e.tb.Helper()
 	for _, m := range e.chosen(numbers) {

@@ -13,7 +13,7 @@ import (
 	"github.com/yacron2/yacron2/internal/testcluster"
 )
 
-// within gives one call of a test its time.
+// within returns a context with the timeout of one call.
 func within(t *testing.T) context.Context {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), callLimit)

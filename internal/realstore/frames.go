@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 )
 
-// preface is what a client of HTTP/2 sends first.
+// preface is the HTTP/2 client connection preface.
 const preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
 
 const (
@@ -14,19 +14,18 @@ const (
 	dataFrame   = 0 // type
 )
 
-// frameCounter counts the messages in what a client sends over one connection of
-// HTTP/2: the frames with data, of which gRPC sends one for each message as small as
-// those of a lease. A connection of another protocol has none.
+// frameCounter counts the non-empty DATA frames from the client of an HTTP/2 connection. gRPC sends
+// one per small message. It counts nothing for other protocols.
 type frameCounter struct {
 	count *atomic.Uint64
 
-	started bool   // the preface has passed
-	foreign bool   // it has not: nothing to count
-	head    []byte // of what comes next, as far as it has come
-	skip    int    // payload of the present frame still to come
+	started bool   // the preface was read
+	foreign bool   // the connection is not HTTP/2
+	head    []byte // partial preface or frame header
+	skip    int    // remaining payload bytes of the current frame
 }
 
-// feed takes the next piece.
+// feed processes the next bytes of the stream.
 func (c *frameCounter) feed(data []byte) {
 	for len(data) > 0 && !c.foreign {
 		if n := min(c.skip, len(data)); n > 0 {
@@ -47,7 +46,7 @@ func (c *frameCounter) feed(data []byte) {
 	}
 }
 
-// take looks at a head that is whole.
+// take processes a complete preface or frame header.
 func (c *frameCounter) take() {
 	if !c.started {
 		c.started, c.foreign = true, !bytes.Equal(c.head, []byte(preface))

@@ -20,9 +20,8 @@ import (
 	"github.com/yacron2/yacron2/internal/pki"
 )
 
-// HTTPProxy is a Proxy that also knows the requests, so that it can count them and
-// answer some in the store's place. Behind TLS it shows a certificate of its own, and
-// takes no client's: tokens pass.
+// HTTPProxy is a Proxy that parses HTTP, so that it can count requests and respond instead of the
+// store. It terminates TLS with its own certificate, so tokens work but client certificates do not.
 type HTTPProxy struct {
 	*Proxy
 
@@ -37,8 +36,8 @@ type HTTPProxy struct {
 // must return when the request's context ends.
 type Fault func(w http.ResponseWriter, r *http.Request) bool
 
-// NewHTTPProxy puts a proxy in front of the store at a URL. For https, ca is the authority
-// of both certificates, the store's and the proxy's own.
+// NewHTTPProxy puts a proxy in front of the store at a URL. For HTTPS, ca verifies the store's
+// certificate and issues the proxy's.
 func NewHTTPProxy(tb testing.TB, store string, ca *pki.CA) *HTTPProxy {
 	tb.Helper()
 	target, err := url.Parse(store)
@@ -65,8 +64,8 @@ func NewHTTPProxy(tb testing.TB, store string, ca *pki.CA) *HTTPProxy {
 		Rewrite:       func(r *httputil.ProxyRequest) { r.SetURL(target) },
 		Transport:     transport,
 		ErrorLog:      server.ErrorLog,
-		FlushInterval: -1, // a watch is told at once
-		// The client sees a connection that broke, as it would without the proxy.
+		FlushInterval: -1, // forward watch events immediately
+		// Abort the connection, as the client would see it without the proxy.
 		ErrorHandler: func(http.ResponseWriter, *http.Request, error) { panic(http.ErrAbortHandler) },
 	}
 	var wg sync.WaitGroup
@@ -86,7 +85,7 @@ func NewHTTPProxy(tb testing.TB, store string, ca *pki.CA) *HTTPProxy {
 	return p
 }
 
-// ServeHTTP implements http.Handler.
+// ServeHTTP counts a request, and forwards it unless the fault responds.
 func (p *HTTPProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	p.mu.Lock()
 	p.requests[r.Method]++
@@ -98,15 +97,14 @@ func (p *HTTPProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	p.forward.ServeHTTP(w, r)
 }
 
-// Requests returns how many requests have come, by method, those answered in the store's
-// place too.
+// Requests returns the number of requests by method, including those that a fault handled.
 func (p *HTTPProxy) Requests() map[string]int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return maps.Clone(p.requests)
 }
 
-// SetFault lets a fault look at each request from now on; nil ends it.
+// SetFault applies a fault to all later requests; nil removes it.
 func (p *HTTPProxy) SetFault(f Fault) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -128,15 +126,14 @@ func Answer(n int, match func(*http.Request) bool, status int, body string) Faul
 	}
 }
 
-// Conflicts returns the fault by which n writes of objects are refused as a Kubernetes
-// API server refuses those of a stale version, although theirs is not.
+// Conflicts returns a fault that rejects n Kubernetes updates as if their resource version were stale.
 func Conflicts(n int) Fault {
 	return Answer(n, func(r *http.Request) bool { return r.Method == http.MethodPut || r.Method == http.MethodPatch },
 		http.StatusConflict, kubernetesStatus(http.StatusConflict, "Conflict",
 			"the object has been modified; please apply your changes to the latest version and try again"))
 }
 
-// kubernetesStatus is the body of a refusal.
+// kubernetesStatus returns the body of a Kubernetes error response.
 func kubernetesStatus(code int, reason, message string) string {
 	return fmt.Sprintf(`{"kind":"Status","apiVersion":"v1","metadata":{},"status":"Failure","message":%q,"reason":%q,"code":%d}`,
 		message, reason, code)
@@ -145,7 +142,7 @@ func kubernetesStatus(code int, reason, message string) string {
 // Stall returns a fault that delays every request. Cancelled requests are not forwarded.
 func Stall(d time.Duration) Fault {
 	return func(_ http.ResponseWriter, r *http.Request) bool {
-		// That a client gives up is noticed only once its request was read.
+		// The server detects a disconnected client only after the body was read.
 		body, err := io.ReadAll(r.Body)
 		if err != nil {
 			panic(http.ErrAbortHandler)

@@ -25,8 +25,7 @@ import (
 // certificates.
 type APIServer struct {
 	URL string // https
-	// CA is the authority of its certificate and of its clients', and CAFile is where
-	// its certificate lies.
+	// CA issued the server and client certificates. CAFile is the path of its certificate.
 	CA     *pki.CA
 	CAFile string
 
@@ -35,14 +34,12 @@ type APIServer struct {
 	client       *http.Client
 }
 
-// adminToken is the harness's own; the server is open to this machine alone, for as
-// long as the tests run.
+// adminToken is the token of the harness. The server listens only on loopback, and only during the
+// tests.
 const adminToken = "harness"
 
-// StartAPIServer starts a server for one test, which may kill it. It ends with the test;
-// its log is shown if the test failed. A test that does not harm the server takes the one
-// of a SharedAPIServer.
-// With -short it skips the test.
+// StartAPIServer starts a server for one test that kills or freezes it; other tests use a
+// SharedAPIServer. The log is printed if the test fails. With -short the test is skipped.
 func StartAPIServer(tb testing.TB) *APIServer {
 	tb.Helper()
 	testutil.Long(tb, "each start of an API server takes seconds of CPU time")
@@ -61,8 +58,8 @@ func StartAPIServer(tb testing.TB) *APIServer {
 	return s
 }
 
-// SharedAPIServer is one server for all tests of a package. The zero value starts it for
-// the first test that asks; TestMain closes it.
+// SharedAPIServer is one server for all tests of a package. The zero value starts it on first use;
+// TestMain closes it.
 type SharedAPIServer struct {
 	mu     sync.Mutex
 	server *APIServer
@@ -112,7 +109,7 @@ func (s *SharedAPIServer) Close() error {
 	return os.RemoveAll(s.dir)
 }
 
-// newAPIServer prepares a server whose files lie in dir, and starts nothing.
+// newAPIServer prepares a server with its files in dir, without starting it.
 func newAPIServer(tb testing.TB, dir string) (*APIServer, error) {
 	tb.Helper()
 	etcd, kube := built(tb, "etcd"), built(tb, "kube-apiserver")
@@ -146,7 +143,7 @@ func newAPIServer(tb testing.TB, dir string) (*APIServer, error) {
 		"--tls-cert-file="+files.Cert, "--tls-private-key-file="+files.Key,
 		"--service-account-issuer="+url+"/", "--service-account-key-file="+files.Cert,
 		"--service-account-signing-key-file="+files.Key,
-		// A namespace has no default account here: nothing would make one.
+		// No controller runs that would create default service accounts.
 		"--disable-admission-plugins=ServiceAccount")
 	s.client = &http.Client{Timeout: callLimit,
 		Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: c.CA.Pool()}, MaxIdleConnsPerHost: 16, IdleConnTimeout: callLimit}}
@@ -169,8 +166,8 @@ func (s *APIServer) awaitReady(ctx context.Context) error {
 	for {
 		code, answer, err := s.request(ctx, adminToken, http.MethodGet, "/readyz", nil)
 		if err == nil && code == http.StatusOK {
-			s.etcd.prefer()
-			s.server.prefer()
+			s.etcd.raisePriority()
+			s.server.raisePriority()
 			return nil
 		}
 		if _, dead := s.server.current(); dead != nil {
@@ -245,7 +242,7 @@ func (s *APIServer) Request(tb testing.TB, token, method, path string, object an
 	return code, answer
 }
 
-// Admin sends an object as one who may do everything. The server must agree.
+// Admin sends an object with the admin token. An error status fails the test.
 func (s *APIServer) Admin(tb testing.TB, method, path string, object any) []byte {
 	tb.Helper()
 	code, answer := s.Request(tb, adminToken, method, path, object)

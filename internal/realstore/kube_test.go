@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// The whole of it in one test, since each server takes seconds and 300 MB.
+// This is a single test, because each server takes seconds and 300 MB.
 func TestAPIServer(t *testing.T) {
 	t.Parallel()
 	s := StartAPIServer(t)
@@ -31,8 +31,8 @@ func TestAPIServer(t *testing.T) {
 	}
 	expect("a create", http.StatusCreated, token, http.MethodPost, n.LeasePath(""), lease("leader", "a", ""))
 	expect("one more", http.StatusConflict, token, http.MethodPost, n.LeasePath(""), lease("leader", "b", ""))
-	expect("another's read", http.StatusForbidden, token, http.MethodGet, n.LeasePath("other"), nil)
-	expect("a stranger's read", http.StatusUnauthorized, "no token", http.MethodGet, n.LeasePath("leader"), nil)
+	expect("a read of another Lease", http.StatusForbidden, token, http.MethodGet, n.LeasePath("other"), nil)
+	expect("a read with an invalid token", http.StatusUnauthorized, "no token", http.MethodGet, n.LeasePath("leader"), nil)
 
 	var got struct {
 		Metadata struct{ ResourceVersion string }

@@ -12,7 +12,7 @@ import (
 	"github.com/yacron2/yacron2/internal/testcluster"
 )
 
-// object is one of the API, as JSON.
+// object is a Kubernetes API object as JSON.
 type object = map[string]any
 
 const rbac = "/apis/rbac.authorization.k8s.io/v1/namespaces/"
@@ -29,8 +29,7 @@ type Rule struct {
 	Names []string
 }
 
-// LeaderRules returns what a node needs to take part in an election by the Lease of that
-// name, and nothing more.
+// LeaderRules returns the minimal permissions for an election with the named Lease.
 func LeaderRules(lease string) []Rule {
 	return []Rule{{Verbs: []string{"get", "update"}, Names: []string{lease}}, {Verbs: []string{"create"}}}
 }
@@ -98,7 +97,7 @@ func (n *Namespace) bind(tb testing.TB, name string, subject object, rules []Rul
 		"subjects": []object{subject}})
 }
 
-// SetRules replaces what an account may do, and waits until that is in force.
+// SetRules replaces an account's rules and waits until they apply.
 func (n *Namespace) SetRules(tb testing.TB, account, token string, rules ...Rule) {
 	tb.Helper()
 	n.Server.Admin(tb, http.MethodPut, rbac+n.Name+"/roles/"+account, n.role(account, rules))
@@ -118,8 +117,7 @@ func (n *Namespace) role(name string, rules []Rule) object {
 		"metadata": object{"name": name}, "rules": list}
 }
 
-// awaitRules waits until the server decides by these rules: it follows changes with a
-// delay.
+// awaitRules waits until the rules apply. The server's authorizer sees changes with a delay.
 func (n *Namespace) awaitRules(tb testing.TB, token string, rules []Rule) {
 	tb.Helper()
 	names := []string{"any"}
@@ -166,8 +164,7 @@ func (n *Namespace) LeasePath(name string) string {
 	return path
 }
 
-// Kubeconfig writes a file by which a client finds the server at a URL, such as that of a
-// proxy, and shows a token.
+// Kubeconfig writes a kubeconfig file with a token and a server URL, which can be that of a proxy.
 func (n *Namespace) Kubeconfig(tb testing.TB, url, token string) (path string) {
 	tb.Helper()
 	data, err := json.Marshal(object{"apiVersion": "v1", "kind": "Config", "current-context": "test",

@@ -15,7 +15,7 @@ import (
 	"github.com/yacron2/yacron2/internal/testcluster"
 )
 
-// process is one program, which may run several times, one run after the other.
+// process is a program that can be restarted.
 type process struct {
 	name string
 	argv []string
@@ -62,9 +62,9 @@ func (p *process) current() (*testcluster.Run, error) {
 	return p.latest, nil
 }
 
-// prefer gives a store that has started more CPU time than the tests, if this account may do that.
-// On a busy machine it would otherwise miss the short timeouts of their leases.
-func (p *process) prefer() {
+// raisePriority lowers the nice value of a started store, if permitted. On a busy machine the store
+// would otherwise miss the short lease timeouts of the tests.
+func (p *process) raisePriority() {
 	if r, err := p.current(); err == nil {
 		_ = exec.Command("renice", "-n", "-8", "-g", strconv.Itoa(r.Cmd.Process.Pid)).Run()
 	}
@@ -82,8 +82,7 @@ func (p *process) do(what func(*testcluster.Run) error) error {
 	return what(r)
 }
 
-// kill ends the process by SIGKILL, also a stopped one, and waits for its end. One that
-// has ended, or never ran, is left alone.
+// kill sends SIGKILL and waits for the exit. It does nothing if the process is not running.
 func (p *process) kill() {
 	if r, err := p.current(); err == nil {
 		_ = r.Cmd.Process.Kill() // fails only if it has ended meanwhile
@@ -91,8 +90,7 @@ func (p *process) kill() {
 	}
 }
 
-// terminate asks the process to end and waits until it has; it is killed if it takes
-// its time.
+// terminate sends SIGTERM and waits for the exit. It kills the process after a timeout.
 func (p *process) terminate() {
 	r, err := p.current()
 	if err != nil {

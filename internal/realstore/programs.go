@@ -18,7 +18,7 @@ type Flavour string
 const (
 	// Current is the release that `make stores` builds.
 	Current Flavour = "current"
-	// Debian is the one of the package etcd-server, years older.
+	// Debian is the older etcd of Debian's package etcd-server.
 	Debian Flavour = "debian"
 
 	debianEtcd = "/usr/bin/etcd"
@@ -27,7 +27,7 @@ const (
 // Flavours returns all of them, for tests that run on each.
 func Flavours() []Flavour { return []Flavour{Current, Debian} }
 
-// programs knows, after the first question, where the built programs are.
+// programs returns the directory of the built programs. It is looked up once.
 var programs = sync.OnceValues(func() (string, error) {
 	c, err := cache.Open(context.Background(), ".")
 	if err != nil {
@@ -65,8 +65,8 @@ func built(tb testing.TB, name string) string {
 	return filepath.Join(dir, name)
 }
 
-// missing ends a test that can not run here. Where everything must be there, a test
-// that did not run is a failure: a green run has had the real stores.
+// missing skips a test that cannot run here. In CI the test fails instead, so that a passing run has
+// used the real stores.
 func missing(tb testing.TB, reason string) {
 	tb.Helper()
 	if os.Getenv("CI") == "true" {

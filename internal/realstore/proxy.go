@@ -9,8 +9,7 @@ import (
 	"time"
 )
 
-// Proxy passes TCP connections on to a store, counts what passes, and fails as networks
-// do. It starts healthy.
+// Proxy forwards TCP connections to a store, counts the traffic and injects network faults.
 type Proxy struct {
 	scheme, target string
 	listener       net.Listener
@@ -33,7 +32,7 @@ type Traffic struct {
 	// Messages is the gRPC messages that clients have sent, if their connections are not
 	// encrypted.
 	Messages           uint64
-	BytesUp, BytesDown uint64 // as the proxy saw them: with encryption, without TCP
+	BytesUp, BytesDown uint64 // TCP payload, including TLS overhead
 }
 
 // Sub returns what has passed since an earlier moment.
@@ -53,15 +52,15 @@ func openGate() gate {
 	return g
 }
 
-// link is one connection of a client, with the one to the store that belongs to it.
+// link is a client connection and its connection to the store.
 type link struct {
 	client, store net.Conn
 	ended         chan struct{} // closed by end
 	once          sync.Once
-	stranded      atomic.Bool // nothing passes any more
+	stranded      atomic.Bool // set by Strand
 }
 
-// end closes both connections: at once, without a word about it, if reset is set.
+// end closes both connections, with a TCP reset if reset is set.
 func (l *link) end(reset bool) {
 	l.once.Do(func() {
 		close(l.ended)
@@ -91,7 +90,7 @@ func NewProxy(tb testing.TB, store string) *Proxy {
 	return p
 }
 
-// URL is where the store is to be had by way of the proxy.
+// URL returns the address at which clients reach the store through the proxy.
 func (p *Proxy) URL() string { return p.scheme + "://" + p.listener.Addr().String() }
 
 // Traffic returns what has passed so far.
@@ -144,7 +143,7 @@ func (p *Proxy) BlockAnswers() {
 	p.down = shut(p.down)
 }
 
-// Delay holds up each piece that passes, in both directions.
+// Delay delays each chunk of data, in both directions.
 func (p *Proxy) Delay(d time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -160,7 +159,7 @@ func (p *Proxy) Heal() {
 	open(p.down)
 }
 
-// shut returns a gate that is shut.
+// shut returns a gate that blocks.
 func shut(g gate) gate {
 	select {
 	case <-g:
@@ -209,7 +208,7 @@ func (p *Proxy) serve(client net.Conn) {
 	wg.Wait()
 }
 
-// add makes a link known, unless none may be.
+// add registers a link. It returns false if the proxy is cut or closed.
 func (p *Proxy) add(l *link) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -226,9 +225,9 @@ func (p *Proxy) remove(l *link) {
 	delete(p.links, l)
 }
 
-// pass copies one direction of a link. The end of one direction ends both: none of the
-// stores' protocols leaves one of them open.
-func (p *Proxy) pass(l *link, from, to net.Conn, count *atomic.Uint64, look func([]byte)) {
+// pass copies one direction of a link. When it ends, both are closed: no store protocol uses
+// half-closed connections.
+func (p *Proxy) pass(l *link, from, to net.Conn, count *atomic.Uint64, observe func([]byte)) {
 	defer l.end(false)
 	buf := make([]byte, 64<<10)
 	for {
@@ -238,7 +237,7 @@ func (p *Proxy) pass(l *link, from, to net.Conn, count *atomic.Uint64, look func
 				return
 			}
 			count.Add(uint64(n))
-			look(buf[:n])
+			observe(buf[:n])
 			if _, err := to.Write(buf[:n]); err != nil {
 				return
 			}

@@ -41,18 +41,18 @@ func echo(t *testing.T) *Proxy {
 	return NewProxy(t, "tcp://"+l.Addr().String())
 }
 
-// say sends a word and returns what comes back within a moment.
-func say(t *testing.T, c net.Conn, word string, moment time.Duration) (string, error) {
+// roundTrip sends a word and reads the echo within a timeout.
+func roundTrip(t *testing.T, c net.Conn, word string, timeout time.Duration) (string, error) {
 	t.Helper()
 	if _, err := io.WriteString(c, word); err != nil {
 		return "", err
 	}
-	return hear(t, c, len(word), moment)
+	return receive(t, c, len(word), timeout)
 }
 
-func hear(t *testing.T, c net.Conn, n int, moment time.Duration) (string, error) {
+func receive(t *testing.T, c net.Conn, n int, timeout time.Duration) (string, error) {
 	t.Helper()
-	if err := c.SetReadDeadline(time.Now().Add(moment)); err != nil {
+	if err := c.SetReadDeadline(time.Now().Add(timeout)); err != nil {
 		t.Fatal(err)
 	}
 	buf := make([]byte, n)
@@ -76,7 +76,7 @@ func TestProxyPassesAndCounts(t *testing.T) {
 	p := echo(t)
 	c := dial(t, p)
 	for range 3 {
-		if got, err := say(t, c, "word", soon); got != "word" {
+		if got, err := roundTrip(t, c, "word", soon); got != "word" {
 			t.Fatalf("%q, %v", got, err)
 		}
 	}
@@ -94,11 +94,11 @@ func TestProxyBlocksAndHeals(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			p := echo(t)
 			c := dial(t, p)
-			if _, err := say(t, c, "first", soon); err != nil {
+			if _, err := roundTrip(t, c, "first", soon); err != nil {
 				t.Fatal(err)
 			}
 			block(p)
-			if got, err := say(t, c, "late", never); err == nil {
+			if got, err := roundTrip(t, c, "late", never); err == nil {
 				t.Fatalf("%q passed", got)
 			}
 			want := uint64(len("first"))
@@ -109,7 +109,7 @@ func TestProxyBlocksAndHeals(t *testing.T) {
 				return testcluster.Expect("what has reached the store", p.Traffic().BytesUp, want)
 			})
 			p.Heal()
-			if got, err := hear(t, c, 4, soon); got != "late" {
+			if got, err := receive(t, c, 4, soon); got != "late" {
 				t.Fatalf("after healing came %q, %v", got, err)
 			}
 		})
@@ -119,22 +119,22 @@ func TestProxyBlocksAndHeals(t *testing.T) {
 func TestProxyCuts(t *testing.T) {
 	p := echo(t)
 	c := dial(t, p)
-	if _, err := say(t, c, "first", soon); err != nil {
+	if _, err := roundTrip(t, c, "first", soon); err != nil {
 		t.Fatal(err)
 	}
 	p.Cut()
-	if _, err := say(t, c, "x", soon); err == nil {
+	if _, err := roundTrip(t, c, "x", soon); err == nil {
 		t.Error("a connection has outlived a cut")
 	}
 	// A new connection is reset while it is made, or right after.
 	if c, err := net.Dial("tcp", p.listener.Addr().String()); err == nil {
-		if _, err := say(t, c, "x", soon); err == nil {
+		if _, err := roundTrip(t, c, "x", soon); err == nil {
 			t.Error("a new connection was let through a cut")
 		}
 		c.Close()
 	}
 	p.Heal()
-	if got, err := say(t, dial(t, p), "word", soon); got != "word" {
+	if got, err := roundTrip(t, dial(t, p), "word", soon); got != "word" {
 		t.Errorf("after healing: %q, %v", got, err)
 	}
 }
@@ -144,12 +144,12 @@ func TestProxyDelays(t *testing.T) {
 	c := dial(t, p)
 	p.Delay(50 * time.Millisecond)
 	start := time.Now()
-	if got, err := say(t, c, "word", soon); got != "word" || time.Since(start) < 100*time.Millisecond {
+	if got, err := roundTrip(t, c, "word", soon); got != "word" || time.Since(start) < 100*time.Millisecond {
 		t.Errorf("%q, %v after %v", got, err, time.Since(start))
 	}
 }
 
-// Frames are counted wherever the pieces that pass happen to end.
+// Frames are counted regardless of how the stream is split.
 func TestFrameCounter(t *testing.T) {
 	var stream bytes.Buffer
 	stream.WriteString(preface)
@@ -159,7 +159,7 @@ func TestFrameCounter(t *testing.T) {
 			f.WriteSettings(),
 			f.WriteHeaders(http2.HeadersFrameParam{StreamID: 1, BlockFragment: []byte("abc"), EndHeaders: true}),
 			f.WriteData(1, false, []byte("a message")),
-			f.WriteData(1, true, nil), // the end of a stream is none
+			f.WriteData(1, true, nil), // an empty frame is not a message
 		} {
 			if err != nil {
 				t.Fatal(err)
@@ -184,7 +184,7 @@ func TestFrameCounter(t *testing.T) {
 	}
 }
 
-// counting returns a server that counts its PUTs, and the way to it.
+// counting returns a proxy to a server, and the server's count of PUT requests.
 func counting(t *testing.T) (*HTTPProxy, *atomic.Int64) {
 	t.Helper()
 	var n atomic.Int64
@@ -213,7 +213,7 @@ func send(t *testing.T, p *HTTPProxy, method string, limit time.Duration) (int, 
 	return answer.StatusCode, answer.Body.Close()
 }
 
-func TestHTTPProxyAnswersInTheStoresPlace(t *testing.T) {
+func TestHTTPProxyRespondsInsteadOfTheStore(t *testing.T) {
 	p, n := counting(t)
 	p.SetFault(Conflicts(2))
 	for i, want := range []int{http.StatusConflict, http.StatusConflict, http.StatusOK} {

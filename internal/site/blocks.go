@@ -13,12 +13,12 @@ import (
 // blocks renders highlighted code, tabs for one example in several languages, and scrollable tables.
 type blocks struct{ tabs int }
 
-// RegisterFuncs implements renderer.NodeRenderer.
+// RegisterFuncs registers the renderers of the block types that the site customises.
 func (b *blocks) RegisterFuncs(r renderer.NodeRendererFuncRegisterer) {
 	r.Register(ast.KindFencedCodeBlock, b.fenced)
 	r.Register(ast.KindCodeBlock, b.indented)
 	r.Register(ast.KindHeading, b.heading)
-	r.Register(ast.KindHTMLBlock, skip) // comments to the tests
+	r.Register(ast.KindHTMLBlock, skip) // comments for internal/doctest
 	r.Register(extast.KindTable, b.table)
 }
 
@@ -85,7 +85,7 @@ func isConfiguration(n *ast.FencedCodeBlock, source []byte) bool {
 	return false
 }
 
-// previous is the block before n that shows, nil if there is none.
+// previous returns the visible block before n, or nil.
 func previous(n ast.Node) ast.Node {
 	n = n.PreviousSibling()
 	for n != nil && n.Kind() == ast.KindHTMLBlock {
@@ -126,7 +126,7 @@ func (b *blocks) heading(w util.BufWriter, _ []byte, n ast.Node, entering bool) 
 	return ast.WalkContinue, nil
 }
 
-// table lets a table scroll where it is wider than the page.
+// table makes a table scroll if it is wider than the page.
 func (b *blocks) table(w util.BufWriter, _ []byte, _ ast.Node, entering bool) (ast.WalkStatus, error) {
 	if entering {
 		fmt.Fprint(w, "<div class=\"wide\" tabindex=\"0\" role=\"region\" aria-label=\"Table\"><table>\n")

@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// check returns an error that lists the links of all pages that lead nowhere.
+// check returns an error that lists all broken links.
 func (s *site) check() error {
 	var errs []error
 	for _, name := range slices.Sorted(maps.Keys(s.pages)) {

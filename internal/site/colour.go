@@ -12,8 +12,8 @@ var key = map[string]*regexp.Regexp{
 	"hcl":  regexp.MustCompile(`^(\s*)(\w+)(\s*(?:=|\{|"[^"]*" \{).*)$`),
 }
 
-// coloured is a text of code as HTML in which comments and keys are marked. Other
-// languages than those of configuration files are only escaped.
+// coloured returns code as HTML with comments and keys highlighted. Languages other than YAML and HCL
+// are only escaped.
 func coloured(language, code string) string {
 	var b strings.Builder
 	for line := range strings.Lines(code) {
@@ -42,8 +42,7 @@ func keyOf(language, line string) []string {
 	return nil
 }
 
-// cutComment cuts a line where its comment begins: at a # at the beginning or behind a
-// blank, outside of quotes.
+// cutComment splits a line at its comment: an unquoted # at the start or after a space.
 func cutComment(language, line string) (text, comment string) {
 	switch language {
 	case "yaml", "hcl", "crontab", "sh", "ini", "dockerfile":

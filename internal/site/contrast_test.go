@@ -6,8 +6,7 @@ import (
 	"testing"
 )
 
-// luminance is how bright a colour of six hexadecimal digits appears, from 0 to 1, as
-// WCAG 2 defines it.
+// luminance returns the WCAG 2 relative luminance of a six-digit hex colour, from 0 to 1.
 func luminance(t *testing.T, hex string) float64 {
 	t.Helper()
 	sum := 0.0

@@ -19,14 +19,14 @@ import (
 
 // page is one page of the website.
 type page struct {
-	path    string // below the website
-	source  string // below the source tree
-	chapter string // "" for pages that the navigation lacks
+	path    string // relative to the site root
+	source  string // relative to the repository
+	chapter string // "" for pages outside the navigation
 	title   string
 	summary string // its first paragraph, as plain text
-	heads   []head // of its second level
+	heads   []head // level-2 headings
 	anchors map[string]bool
-	links   []string // as they stand in the source, but for those to other hosts
+	links   []string // as in the source, without external links
 	body    template.HTML
 
 	sections []section // for the search index
@@ -115,7 +115,7 @@ func (p *page) target(link string) string {
 	if file == "" {
 		return link
 	}
-	at := path.Join(path.Dir(p.source), file) // below the source tree
+	at := path.Join(path.Dir(p.source), file) // relative to the repository
 	for to, from := range copied() {
 		if at == from {
 			at = to
@@ -142,7 +142,7 @@ func relative(from, to string) string {
 	return strings.Repeat("../", strings.Count(from, "/")) + to
 }
 
-// plain is the text of a node without its marks.
+// plain returns the text of a node without markup.
 func plain(n ast.Node, source []byte) string {
 	var b strings.Builder
 	_ = ast.Walk(n, func(n ast.Node, entering bool) (ast.WalkStatus, error) { // it never fails

@@ -15,12 +15,11 @@ import (
 
 // site is a website in memory.
 type site struct {
-	files map[string][]byte // by path below the website, with slashes
+	files map[string][]byte // by slash-separated path from the site root
 	pages map[string]*page  // those of files that are pages
 }
 
-// copied are files of the source tree that become files of the website as they are, by
-// their paths there.
+// copied returns the repository files that are copied unchanged, by their paths in the site.
 func copied() map[string]string {
 	return map[string]string{"openapi.yaml": "agent/httpapi/openapi.yaml", "LICENSE.txt": "LICENSE"}
 }
@@ -169,7 +168,7 @@ func (s *site) addExamples(root string) ([]*page, error) {
 	return pages, err
 }
 
-// htmlPath is where a page goes whose source is a Markdown file.
+// htmlPath returns the output path of a Markdown file.
 func htmlPath(source string) string {
 	dir, name := path.Split(strings.TrimSuffix(source, ".md"))
 	if name == "README" {
@@ -198,8 +197,8 @@ func (s *site) write(out string) error {
 	return nil
 }
 
-// mustBeOurs keeps a mistyped folder from being emptied: one that has something in it must
-// be a website that this command wrote.
+// mustBeOurs returns an error unless the directory is empty or holds a site that this command wrote.
+// This protects a mistyped directory from being emptied.
 func mustBeOurs(out string) error {
 	entries, err := os.ReadDir(out)
 	if errors.Is(err, fs.ErrNotExist) || err == nil && len(entries) == 0 {

@@ -140,8 +140,8 @@ func checkPage(t *testing.T, s *site, name string) {
 	}
 }
 
-// checkStyle holds the colours to a contrast that can be read, in both schemes, and the
-// style sheet to this host.
+// checkStyle checks the contrast of both colour schemes, and that the style sheet loads nothing from
+// other hosts.
 func checkStyle(t *testing.T, css string) {
 	t.Helper()
 	if strings.Contains(css, "url(") || strings.Contains(css, "@import") {
@@ -168,8 +168,7 @@ func checkStyle(t *testing.T, css string) {
 	}
 }
 
-// Pages of the source tree that are not part of the website: their links must lead
-// somewhere within the tree.
+// Markdown files outside the website have no broken links either.
 func TestLinksOfTheTree(t *testing.T) {
 	for _, name := range []string{"README.md", "CONTRIBUTING.md", "CHANGELOG.md", "example/README.md"} {
 		text, err := os.ReadFile(filepath.Join(root, name))

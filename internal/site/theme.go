@@ -21,7 +21,7 @@ func newTheme() (*theme, error) {
 type view struct {
 	Title, Summary string
 	Chapter        string
-	Root           string // the way to the website's first folder
+	Root           string // relative path to the site root
 	Body           template.HTML
 	Home           bool
 	Heads          []head

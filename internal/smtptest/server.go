@@ -1,4 +1,4 @@
-// Package smtptest has a mail server for tests, which speaks SMTP for real.
+// Package smtptest provides an SMTP server for tests.
 package smtptest
 
 import (
@@ -14,20 +14,19 @@ import (
 	"time"
 )
 
-// Server takes mails. Its exported fields are set before Start.
+// Server accepts and records mail. Set its exported fields before Start.
 type Server struct {
 	Host     string            // address to listen on; "" is 127.0.0.1
-	TLS      *tls.Config       // offers STARTTLS, or encrypts from the start
-	Implicit bool              // from the start
+	TLS      *tls.Config       // enables STARTTLS, or implicit TLS
+	Implicit bool              // use implicit TLS
 	Auth     string            // mechanisms offered, "" for none
 	Users    map[string]string // password by user
 	Silent   bool              // never greets
 	Delay    time.Duration     // before each reply
 
-	// Refuse and RefuseOnce hold replies by how a command begins, such as "RCPT" or
-	// "RCPT TO:<a@example.com>"; "CONNECT" stands for the greeting and "." for the end
-	// of a message. Those of RefuseOnce are used for the first such command only. After
-	// a reply with code 421 the connection is closed.
+	// Refuse and RefuseOnce map command prefixes, such as "RCPT" or "RCPT TO:<a@example.com>", to
+	// replies. "CONNECT" is the greeting and "." the end of a message. An entry of RefuseOnce is used
+	// once. A reply with code 421 closes the connection.
 	Refuse, RefuseOnce map[string]string
 
 	listener net.Listener
@@ -39,12 +38,12 @@ type Server struct {
 	mails []Mail
 }
 
-// Mail is one mail that was taken.
+// Mail is an accepted message.
 type Mail struct {
-	From string   // of the envelope, as To
-	To   []string // in the order of the commands
+	From string   // envelope sender
+	To   []string // envelope recipients, in order
 	Data string   // header and body
-	User string   // who logged in, "" for nobody
+	User string   // authenticated user, or ""
 	TLS  bool     // the connection was encrypted
 }
 
@@ -94,7 +93,7 @@ func (s *Server) accept() {
 	}
 }
 
-// Mails returns the mails that were taken so far.
+// Mails returns the messages accepted so far.
 func (s *Server) Mails() []Mail {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -134,8 +133,8 @@ type session struct {
 	mail  Mail
 }
 
-func (x *session) say(format string, args ...any) {
-	<-time.After(x.delay) // as a busy server
+func (x *session) reply(format string, args ...any) {
+	<-time.After(x.delay) // simulate a busy server
 	fmt.Fprintf(x.conn, format+"\r\n", args...)
 }
 
@@ -156,14 +155,14 @@ func (s *Server) refuse(x *session, command string) (refused, open bool) {
 	if reply == "" {
 		return false, true
 	}
-	x.say("%s", reply)
+	x.reply("%s", reply)
 	return true, !strings.HasPrefix(reply, "421")
 }
 
 func (s *Server) serve(conn net.Conn) {
 	x := &session{delay: s.Delay, conn: conn, in: bufio.NewReader(conn)}
 	if s.Silent {
-		_, _ = x.in.ReadByte() // until the client goes
+		_, _ = x.in.ReadByte() // until the client disconnects
 		return
 	}
 	if s.Implicit && !x.encrypt(s.TLS) {
@@ -172,7 +171,7 @@ func (s *Server) serve(conn net.Conn) {
 	if refused, _ := s.refuse(x, "CONNECT"); refused {
 		return
 	}
-	x.say("220 test ESMTP")
+	x.reply("220 test ESMTP")
 	for {
 		line, err := x.in.ReadString('\n')
 		if err != nil {
@@ -209,27 +208,27 @@ func (s *Server) command(x *session, line string) bool {
 	}
 	switch verb {
 	case "EHLO":
-		x.say("250-test")
+		x.reply("250-test")
 		if s.TLS != nil && !x.tls {
-			x.say("250-STARTTLS")
+			x.reply("250-STARTTLS")
 		}
 		if s.Auth != "" {
-			x.say("250-AUTH %s", s.Auth)
+			x.reply("250-AUTH %s", s.Auth)
 		}
-		x.say("250 8BITMIME")
+		x.reply("250 8BITMIME")
 	case "STARTTLS":
-		x.say("220 go")
+		x.reply("220 go")
 		return x.encrypt(s.TLS)
 	case "AUTH":
 		s.login(x, rest)
 	case "MAIL":
 		x.mail.From, x.mail.To = angle(rest), nil
-		x.say("250 ok")
+		x.reply("250 ok")
 	case "RCPT":
 		x.mail.To = append(x.mail.To, angle(rest))
-		x.say("250 ok")
+		x.reply("250 ok")
 	case "DATA":
-		x.say("354 send")
+		x.reply("354 send")
 		var data strings.Builder
 		for {
 			l, err := x.in.ReadString('\n')
@@ -248,12 +247,12 @@ func (s *Server) command(x *session, line string) bool {
 		s.mu.Lock()
 		s.mails = append(s.mails, x.mail)
 		s.mu.Unlock()
-		x.say("250 taken")
+		x.reply("250 taken")
 	case "QUIT":
-		x.say("221 bye")
+		x.reply("221 bye")
 		return false
 	default:
-		x.say("250 ok")
+		x.reply("250 ok")
 	}
 	return true
 }
@@ -261,7 +260,7 @@ func (s *Server) command(x *session, line string) bool {
 func (s *Server) login(x *session, rest string) {
 	mechanism, initial, _ := strings.Cut(rest, " ")
 	ask := func(prompt string) string {
-		x.say("334 %s", base64.StdEncoding.EncodeToString([]byte(prompt)))
+		x.reply("334 %s", base64.StdEncoding.EncodeToString([]byte(prompt)))
 		l, _ := x.in.ReadString('\n')
 		answer, _ := base64.StdEncoding.DecodeString(strings.TrimSpace(l))
 		return string(answer)
@@ -278,11 +277,11 @@ func (s *Server) login(x *session, rest string) {
 		password = ask("Password:")
 	}
 	if want, ok := s.Users[user]; !ok || want != password {
-		x.say("535 5.7.8 bad credentials for %s %s", user, password) // as careless as servers are
+		x.reply("535 5.7.8 bad credentials for %s %s", user, password) // some real servers echo the password
 		return
 	}
 	x.mail.User = user
-	x.say("235 ok")
+	x.reply("235 ok")
 }
 
 func angle(text string) string {

@@ -36,7 +36,7 @@ func (m *monkey) act() {
 	case 1:
 		// Its Forbid skips are recorded only in memory. An agent that does not answer yet has no signal
 		// handler.
-		if n == m.steady || m.watch.LookAt(n) != nil {
+		if n == m.steady || m.watch.Collect(n) != nil {
 			return
 		}
 		m.watch.Terminate(n)
@@ -49,8 +49,8 @@ func (m *monkey) act() {
 	}
 }
 
-// reload changes the jobs of all agents, one after the other. Those that do not run find
-// the change when they start.
+// reload changes the jobs of all agents in random order. Stopped agents load the change when they
+// start.
 func (m *monkey) reload() {
 	m.version++
 	m.Count["reloaded"]++
@@ -59,7 +59,7 @@ func (m *monkey) reload() {
 		n := m.nodes[i]
 		n.WriteJobs(all...)
 		if _, err := n.Cluster(); err == nil {
-			n.Reload() // one that does not answer may not know the signal yet
+			n.Reload() // an agent that does not respond may not have a signal handler yet
 		}
 	}
 }

@@ -22,12 +22,12 @@ const (
 	cycle = 2 * period
 )
 
-// kind is a way for a job to behave.
+// kind is a job behaviour.
 type kind struct {
 	name    string
-	command string // after the job has written into the journal
+	command string // runs after the job has written its journal entry
 	more    string
-	lasts   time.Duration // of a run, where it forbids another
+	runTime time.Duration // duration of a run, if the job forbids overlapping runs
 }
 
 // kinds returns the job behaviours. Where a long run affects the next firing, only every second run is long.
@@ -39,31 +39,30 @@ func kinds() []kind {
 	return []kind{
 		{name: "quick", command: "true"},
 		{name: "allow", command: long, more: "concurrencyPolicy: Allow\n"},
-		{name: "forbid", command: second, more: "concurrencyPolicy: Forbid\n", lasts: period + 3*time.Second},
-		{name: "replace", command: second, more: "concurrencyPolicy: Replace\nkillTimeout: 2\n", lasts: period + 3*time.Second},
+		{name: "forbid", command: second, more: "concurrencyPolicy: Forbid\n", runTime: period + 3*time.Second},
+		{name: "replace", command: second, more: "concurrencyPolicy: Replace\nkillTimeout: 2\n", runTime: period + 3*time.Second},
 		{name: "failing", command: "exit 3"},
 		{name: "retried", command: "exit 4",
 			more: "onFailure:\n  retry: {maximumRetries: 2, initialDelay: 1, maximumDelay: 2, backoffMultiplier: 1}\n"},
 		{name: "chatty", command: `i=0; while [ $i -lt 60 ]; do echo "line $i of a job that says much"; i=$((i+1)); done; echo done >&2`,
 			more: "captureStdout: true\ncaptureStderr: true\nfailsWhen: {producesStdout: false, producesStderr: false}\n"},
-		{name: "silent", command: "exec >/dev/null; sleep 1", more: "captureStdout: true\nconcurrencyPolicy: Forbid\n", lasts: time.Second},
+		{name: "silent", command: "exec >/dev/null; sleep 1", more: "captureStdout: true\nconcurrencyPolicy: Forbid\n", runTime: time.Second},
 		{name: "limited", command: "sleep 60", more: "executionTimeout: 1\nkillTimeout: 1\n"},
 		{name: "listed", command: "cat", more: "captureStdout: true\nenvironment: [{key: COLOUR, value: blue}]\n"},
 	}
 }
 
-// policies are dealt out in this order: half of the jobs are Leader's.
+// policies are assigned in this order, so half of the jobs are Leader jobs.
 var policies = []string{"Leader", "EveryNode", "Leader", "PreferLeader"}
 
-// plan returns all jobs, and when those of policy Leader fire.
+// plan returns all jobs, and the timings of the Leader jobs.
 func plan(j testcluster.Journal) ([]testcluster.Job, []netcluster.Timing) {
 	var all []testcluster.Job
 	var timings []netcluster.Timing
-	ways := kinds()
+	behaviours := kinds()
 	for i := range jobs {
-		// 4 policies and 10 kinds have a factor in common; the division shifts them
-		// against each other, so that each policy meets each kind.
-		k, policy := ways[i%len(ways)], policies[(i+i/len(ways))%len(policies)]
+		// 4 policies and 10 kinds have a common factor. The offset gives every combination of the two.
+		k, policy := behaviours[i%len(behaviours)], policies[(i+i/len(behaviours))%len(policies)]
 		every := period
 		if i%5 == 4 {
 			every = cycle
@@ -75,14 +74,13 @@ func plan(j testcluster.Journal) ([]testcluster.Job, []netcluster.Timing) {
 			More:     k.more + fmt.Sprintf("startingDeadline: %d\n", int(deadline.Seconds())),
 		})
 		if policy == "Leader" {
-			timings = append(timings, netcluster.Timing{Job: name, Period: every, Deadline: deadline, Lasts: k.lasts})
+			timings = append(timings, netcluster.Timing{Job: name, Period: every, Deadline: deadline, RunTime: k.runTime})
 		}
 	}
 	return all, timings
 }
 
-// changed returns the jobs with one that differs from version to version, and one that is
-// there in every second version only.
+// changed adds a job that differs in every version, and one that exists only in even versions.
 func changed(all []testcluster.Job, version int) []testcluster.Job {
 	extra := []testcluster.Job{{
 		Name: "changing", Policy: "Leader", Command: "true",

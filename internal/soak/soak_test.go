@@ -20,7 +20,7 @@ const (
 	// round is the time between checks of all firings. Votes are kept for ten minutes, so it must be
 	// shorter.
 	round = 3 * time.Minute
-	// watchEvery is the pause between two questions about one job.
+	// watchEvery is the polling interval per job.
 	watchEvery = 4 * time.Second
 )
 
@@ -45,8 +45,8 @@ func TestSoak(t *testing.T) {
 	w := netcluster.NewWatch(c, watchEvery, watched...)
 	defer w.Stop()
 	m := &monkey{Chaos: chaos, watch: w, nodes: c.Nodes, steady: c.Nodes[1], jobs: all}
-	notes := newNotes(c)
-	defer func() { t.Logf("what agents held:\n%s", notes) }()
+	samples := newSamples(c)
+	defer func() { t.Logf("resource usage:\n%s", samples) }()
 	sum := &total{causes: map[string]int{}}
 	end := time.Now().Add(m.Duration)
 	// Comparing resource usage needs two rounds. The first can overrun while it waits for jobs.
@@ -54,14 +54,14 @@ func TestSoak(t *testing.T) {
 		from := nextFiring()
 		m.play(min(round, m.Duration/2, time.Until(end)))
 		c.AwaitAgreement(c.Nodes[0].NodeName)
-		// All firings up to now are settled some seconds after their deadlines. And after a
-		// cycle every agent has as many runs at a time as it will ever have.
+		// Firings are settled a few seconds after their deadlines. After one cycle, every agent has
+		// reached its steady number of concurrent runs.
 		to := time.Now().UTC()
-		notes.take(t, c, to.Add(cycle), to.Add(max(2*cycle, deadline+15*time.Second)))
-		closeBooks(t, w, timings, from, to, sum)
+		samples.take(t, c, to.Add(cycle), to.Add(max(2*cycle, deadline+15*time.Second)))
+		audit(t, w, timings, from, to, sum)
 		t.Logf("faults so far %v; firings %s", m.Count, sum)
 	}
-	notes.mustBeFlat(t)
+	samples.mustBeFlat(t)
 	mustHaveRun(t, c, all)
 }
 
@@ -86,30 +86,30 @@ func (s *total) String() string {
 	return b.String()
 }
 
-// closeBooks accounts for all firings of a time. None may have run twice, and each that
-// did not run must be explained.
-func closeBooks(t *testing.T, w *netcluster.Watch, timings []netcluster.Timing, from, to time.Time, sum *total) {
+// audit checks all firings in a time range. None may have run twice, and each one that did not run
+// must be explained.
+func audit(t *testing.T, w *netcluster.Watch, timings []netcluster.Timing, from, to time.Time, sum *total) {
 	t.Helper()
-	accounts, err := w.Accounts(from, to, timings...)
+	audits, err := w.Audits(from, to, timings...)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for i, a := range accounts {
-		b := a.Balance()
+	for i, a := range audits {
+		b := a.Report()
 		sum.firings += b.Firings
 		sum.ran += b.Ran
 		sum.lost += len(b.Lost)
 		for _, l := range b.Lost {
 			sum.causes[cmp.Or(l.Kind(), "unexplained")]++
 		}
-		if len(b.Doubled) > 0 {
-			t.Errorf("%s ran more than once: %v", timings[i].Job, b.Doubled)
+		if len(b.Duplicates) > 0 {
+			t.Errorf("%s ran more than once: %v", timings[i].Job, b.Duplicates)
 		}
-		if len(b.Outvoted) > 0 {
-			t.Errorf("%s has firings with more than one majority: %v", timings[i].Job, b.Outvoted)
+		if len(b.TwoMajorities) > 0 {
+			t.Errorf("%s has firings with more than one majority: %v", timings[i].Job, b.TwoMajorities)
 		}
 		if lost := b.Unexplained(); len(lost) > 0 {
-			t.Errorf("%s: %d firings are lost and nothing explains it: %v", timings[i].Job, len(lost), lost)
+			t.Errorf("%s: %d firings were lost without an explanation: %v", timings[i].Job, len(lost), lost)
 		}
 	}
 }

@@ -11,34 +11,34 @@ import (
 
 // A leader is stopped, killed, or frozen for longer than its lease. Another node takes over and
 // nothing runs twice, even after the frozen node resumes.
-func TestLeaderGoes(t *testing.T) {
+func TestLeaderFailover(t *testing.T) {
 	t.Parallel()
 	rounds := 2
 	if testing.Short() {
 		rounds = 1
 	}
-	for name, change := range map[string]struct{ away, back func(*testcluster.Node) }{
+	for name, change := range map[string]struct{ inject, restore func(*testcluster.Node) }{
 		"stopped": {(*testcluster.Node).Stop, (*testcluster.Node).Start},
 		"killed":  {(*testcluster.Node).Kill, (*testcluster.Node).Start},
 		"frozen":  {(*testcluster.Node).Pause, (*testcluster.Node).Resume},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			onEach(t, false, func(t *testing.T, build maker) {
-				w := build(t, steady, ticks)
-				w.Start()
+			onEach(t, false, func(t *testing.T, build builder) {
+				f := build(t, steady, ticks)
+				f.Start()
 				for range rounds {
-					leader := w.awaitLeader(t, w.Nodes...)
-					w.awaitRuns(t, leaderJob, leader)
-					change.away(leader)
-					next := w.awaitLeader(t, w.others(leader)...)
-					w.awaitRuns(t, leaderJob, next)
-					change.back(leader)
-					if now := w.awaitLeader(t, w.Nodes...); now != next {
+					leader := f.awaitLeader(t, f.Nodes...)
+					f.awaitRuns(t, leaderJob, leader)
+					change.inject(leader)
+					next := f.awaitLeader(t, f.others(leader)...)
+					f.awaitRuns(t, leaderJob, next)
+					change.restore(leader)
+					if now := f.awaitLeader(t, f.Nodes...); now != next {
 						t.Errorf("%s leads, not %s any more", now.NodeName, next.NodeName)
 					}
 				}
-				w.check(t)
+				f.check(t)
 			})
 		})
 	}
@@ -48,37 +48,37 @@ func TestLeaderGoes(t *testing.T) {
 // PreferLeader jobs.
 func TestLeaderCutOff(t *testing.T) {
 	t.Parallel()
-	onEach(t, false, func(t *testing.T, build maker) {
-		w := build(t, fastest, ticks)
-		w.Start()
-		leader := w.awaitLeader(t, w.Nodes...)
-		w.awaitRuns(t, leaderJob, leader)
-		for _, link := range w.links[leader.NodeName] {
+	onEach(t, false, func(t *testing.T, build builder) {
+		f := build(t, fastest, ticks)
+		f.Start()
+		leader := f.awaitLeader(t, f.Nodes...)
+		f.awaitRuns(t, leaderJob, leader)
+		for _, link := range f.links[leader.NodeName] {
 			link.Block()
 		}
-		next := w.awaitLeader(t, w.others(leader)...)
-		w.awaitRuns(t, leaderJob, next)
-		w.awaitRuns(t, preferJob, leader, next)
-		for _, link := range w.links[leader.NodeName] {
+		next := f.awaitLeader(t, f.others(leader)...)
+		f.awaitRuns(t, leaderJob, next)
+		f.awaitRuns(t, preferJob, leader, next)
+		for _, link := range f.links[leader.NodeName] {
 			link.Heal()
 		}
-		w.awaitLeader(t, w.Nodes...)
-		w.check(t)
+		f.awaitLeader(t, f.Nodes...)
+		f.check(t)
 	})
 }
 
-// The store is killed, then frozen. While it is away no Leader job runs and every node
-// runs PreferLeader jobs; when it is back one node leads.
-func TestStoreGoes(t *testing.T) {
+// The store is killed, then frozen. During each outage no Leader job runs and every node runs
+// PreferLeader jobs. Afterwards one node leads.
+func TestStoreOutage(t *testing.T) {
 	t.Parallel()
-	onEach(t, true, func(t *testing.T, build maker) {
-		w := build(t, fastest, ticks)
-		w.Start()
-		for _, outage := range []struct{ begin, end func() }{{w.kill, w.start}, {w.pause, w.resume}} {
-			leader := w.awaitLeader(t, w.Nodes...)
-			w.awaitRuns(t, leaderJob, leader)
+	onEach(t, true, func(t *testing.T, build builder) {
+		f := build(t, fastest, ticks)
+		f.Start()
+		for _, outage := range []struct{ begin, end func() }{{f.kill, f.start}, {f.pause, f.resume}} {
+			leader := f.awaitLeader(t, f.Nodes...)
+			f.awaitRuns(t, leaderJob, leader)
 			outage.begin()
-			for _, n := range w.Nodes {
+			for _, n := range f.Nodes {
 				testcluster.Eventually(t, n.NodeName+" is without a store", func() error {
 					v, err := n.Cluster()
 					if err == nil && (v.IsLeader || v.Quorate) {
@@ -87,11 +87,11 @@ func TestStoreGoes(t *testing.T) {
 					return err
 				})
 			}
-			w.awaitRuns(t, preferJob, w.Nodes...)
+			f.awaitRuns(t, preferJob, f.Nodes...)
 			outage.end()
-			w.awaitRuns(t, leaderJob, w.awaitLeader(t, w.Nodes...))
+			f.awaitRuns(t, leaderJob, f.awaitLeader(t, f.Nodes...))
 		}
-		w.check(t)
+		f.check(t)
 	})
 }
 
@@ -99,13 +99,13 @@ func TestStoreGoes(t *testing.T) {
 func TestApprovalOnAFollower(t *testing.T) {
 	t.Parallel()
 	testutil.Long(t, "it starts three agents for each store")
-	onEach(t, false, func(t *testing.T, build maker) {
-		w := build(t, steady, ticks)
-		for _, n := range w.Nodes {
+	onEach(t, false, func(t *testing.T, build builder) {
+		f := build(t, steady, ticks)
+		for _, n := range f.Nodes {
 			n.WriteFile("dag.yaml", "dags: [{name: d, schedule: '* * * * * * *', tasks: [{id: ask, type: approval}]}]")
 		}
-		w.Start()
-		follower := w.others(w.awaitLeader(t, w.Nodes...))[0]
+		f.Start()
+		follower := f.others(f.awaitLeader(t, f.Nodes...))[0]
 		testcluster.Eventually(t, "a confirmed decision", func() error {
 			_, hint, code := follower.Command("chain", "approve", "d.ask")
 			return testcluster.Expect(hint, code, 0)
@@ -117,17 +117,17 @@ func TestApprovalOnAFollower(t *testing.T) {
 func TestChain(t *testing.T) {
 	t.Parallel()
 	testutil.Long(t, "it starts three agents for each store")
-	onEach(t, false, func(t *testing.T, build maker) {
-		w := build(t, steady, func(j testcluster.Journal) []testcluster.Job {
+	onEach(t, false, func(t *testing.T, build builder) {
+		f := build(t, steady, func(j testcluster.Journal) []testcluster.Job {
 			return []testcluster.Job{{Name: leaderJob, Command: j.Write()}, {Name: "step", After: leaderJob, Command: j.Write()}}
 		})
-		w.Start()
-		leader := w.awaitLeader(t, w.Nodes...)
-		w.awaitRuns(t, "step", leader)
+		f.Start()
+		leader := f.awaitLeader(t, f.Nodes...)
+		f.awaitRuns(t, "step", leader)
 		leader.Stop()
-		w.awaitRuns(t, "step", w.awaitLeader(t, w.others(leader)...))
+		f.awaitRuns(t, "step", f.awaitLeader(t, f.others(leader)...))
 		next := map[int64]string{}
-		for _, e := range w.Entries() {
+		for _, e := range f.Entries() {
 			if want := cmp.Or(next[e.Firing.Unix()], leaderJob); e.Job != want {
 				t.Errorf("%+v ran in place of %s", e, want)
 			}

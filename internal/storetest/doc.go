@@ -1,3 +1,3 @@
-// Package storetest runs real agents that coordinate through real stores, and ends,
-// freezes and cuts off either. It has tests and benchmarks only.
+// Package storetest tests real agents that coordinate through real stores, while agents and stores are
+// stopped, frozen or partitioned.
 package storetest

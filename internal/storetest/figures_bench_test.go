@@ -16,22 +16,22 @@ import (
 	"github.com/yacron2/yacron2/internal/testcluster"
 )
 
-// repetitions of each failover: one operation of a benchmark is all of them, and what is
-// reported is their median and maximum.
+// repetitions is the number of failovers in one benchmark iteration. Their median and maximum are
+// reported.
 const repetitions = 3
 
 // onEachSpeed runs a benchmark on stores, with their default settings and with the
 // fastest.
-func onEachSpeed(b *testing.B, stores map[string]maker, bench func(b *testing.B, w *world)) {
+func onEachSpeed(b *testing.B, stores map[string]builder, bench func(b *testing.B, f *fixture)) {
 	b.Helper()
 	for _, name := range slices.Sorted(maps.Keys(stores)) {
 		for _, s := range []speed{byDefault, fastest} {
 			b.Run(fmt.Sprintf("%s/%s", name, s), func(b *testing.B) {
 				for b.Loop() {
-					w := stores[name](b, s, ticks)
-					w.Start()
-					bench(b, w)
-					w.check(b)
+					f := stores[name](b, s, ticks)
+					f.Start()
+					bench(b, f)
+					f.check(b)
 				}
 			})
 		}
@@ -41,43 +41,43 @@ func onEachSpeed(b *testing.B, stores map[string]maker, bench func(b *testing.B,
 // From the SIGKILL of the leader until both others see the next one. The goal is the
 // lease's duration and one retry.
 func BenchmarkKilledLeader(b *testing.B) {
-	onEachSpeed(b, makers(false), func(b *testing.B, w *world) { benchmarkFailover(b, w, syscall.SIGKILL, 0) })
+	onEachSpeed(b, builders(false), func(b *testing.B, f *fixture) { benchmarkFailover(b, f, syscall.SIGKILL, 0) })
 }
 
 // The same for a graceful stop. The goal is half a second.
 func BenchmarkStoppedLeader(b *testing.B) {
-	stores := makers(false)
+	stores := builders(false)
 	stores["kubernetes-watched"] = onWatchedKubernetes
-	onEachSpeed(b, stores, func(b *testing.B, w *world) { benchmarkFailover(b, w, syscall.SIGTERM, 500*time.Millisecond) })
+	onEachSpeed(b, stores, func(b *testing.B, f *fixture) { benchmarkFailover(b, f, syscall.SIGTERM, 500*time.Millisecond) })
 }
 
-func benchmarkFailover(b *testing.B, w *world, end os.Signal, goal time.Duration) {
+func benchmarkFailover(b *testing.B, f *fixture, end os.Signal, goal time.Duration) {
 	b.Helper()
 	var times []time.Duration
 	for range repetitions {
-		leader := w.awaitLeader(b, w.Nodes...)
-		w.awaitRuns(b, leaderJob, leader)
-		// At any moment of a renewal's period, not only just after a firing.
+		leader := f.awaitLeader(b, f.Nodes...)
+		f.awaitRuns(b, leaderJob, leader)
+		// Vary the phase within the renewal period.
 		<-time.After(rand.N(5 * time.Second))
 		var next *testcluster.Node
-		others := w.others(leader)
+		others := f.others(leader)
 		leader.Signal(end)
-		times = append(times, testcluster.Measure(b, "the next leader", led(others, &next)))
+		times = append(times, testcluster.Measure(b, "the next leader", oneLeader(others, &next)))
 		leader.Await()
 		leader.Start()
 	}
 	testcluster.Report(b, times, goal)
 }
 
-// From the start of a store that was killed, and was away for longer than a lease lasts,
-// until one node leads. The goal is the lease's duration.
+// From the restart of a store that was down for longer than the lease duration until one node leads.
+// The goal is the lease duration.
 func BenchmarkRestartedStore(b *testing.B) {
-	onEachSpeed(b, makers(true), func(b *testing.B, w *world) {
+	onEachSpeed(b, builders(true), func(b *testing.B, f *fixture) {
 		var times []time.Duration
-		for range 2 { // each takes an outage and its end
-			w.awaitRuns(b, leaderJob, w.awaitLeader(b, w.Nodes...))
-			w.kill()
-			for _, n := range w.Nodes {
+		for range 2 { // each sample needs a full outage
+			f.awaitRuns(b, leaderJob, f.awaitLeader(b, f.Nodes...))
+			f.kill()
+			for _, n := range f.Nodes {
 				testcluster.Eventually(b, n.NodeName+" is without a store", func() error {
 					v, err := n.Cluster()
 					if err == nil && v.Quorate {
@@ -87,8 +87,8 @@ func BenchmarkRestartedStore(b *testing.B) {
 				})
 			}
 			var leader *testcluster.Node
-			w.start()
-			times = append(times, testcluster.Measure(b, "a leader", led(w.Nodes, &leader)))
+			f.start()
+			times = append(times, testcluster.Measure(b, "a leader", oneLeader(f.Nodes, &leader)))
 		}
 		testcluster.Report(b, times, 0)
 	})
@@ -97,23 +97,22 @@ func BenchmarkRestartedStore(b *testing.B) {
 // Measures messages and bytes per minute between three agents and the store. For etcd, gRPC messages
 // are counted. For Kubernetes they cannot be, because connections are encrypted.
 func BenchmarkLoadOnStore(b *testing.B) {
-	stores := makers(false)
+	stores := builders(false)
 	stores["kubernetes-watched"] = onWatchedKubernetes
 	for _, name := range slices.Sorted(maps.Keys(stores)) {
 		for _, perMinute := range []int{0, 1020} {
 			b.Run(name+"/"+strconv.Itoa(perMinute), func(b *testing.B) {
 				for b.Loop() {
-					w := stores[name](b, byDefault, func(testcluster.Journal) []testcluster.Job { return load(perMinute) })
-					w.Start()
-					benchmarkLoad(b, w)
+					f := stores[name](b, byDefault, func(testcluster.Journal) []testcluster.Job { return load(perMinute) })
+					f.Start()
+					benchmarkLoad(b, f)
 				}
 			})
 		}
 	}
 }
 
-// load is so many firings a minute, of jobs that are due at each second; one that is
-// never due if there are none.
+// load returns jobs that fire every second and add up to perMinute firings, plus one that never fires.
 func load(perMinute int) []testcluster.Job {
 	jobs := []testcluster.Job{{Name: "never", Policy: "Leader", Schedule: "0 0 1 1 * 2099", Command: "true"}}
 	for i := range perMinute / 60 {
@@ -122,23 +121,23 @@ func load(perMinute int) []testcluster.Job {
 	return jobs
 }
 
-func benchmarkLoad(b *testing.B, w *world) {
+func benchmarkLoad(b *testing.B, f *fixture) {
 	b.Helper()
 	const period = 15 * time.Second
-	leader := w.awaitLeader(b, w.Nodes...)
+	leader := f.awaitLeader(b, f.Nodes...)
 	before := map[string]realstore.Traffic{}
-	for _, n := range w.Nodes {
-		before[n.NodeName] = w.links[n.NodeName][0].Traffic()
+	for _, n := range f.Nodes {
+		before[n.NodeName] = f.links[n.NodeName][0].Traffic()
 	}
 	<-time.After(period)
-	if now := w.awaitLeader(b, w.Nodes...); now != leader {
+	if now := f.awaitLeader(b, f.Nodes...); now != leader {
 		b.Errorf("leadership went from %s to %s", leader.NodeName, now.NodeName)
 	}
 	perMinute := float64(time.Minute / period)
-	for role, nodes := range map[string][]*testcluster.Node{"leader": {leader}, "follower": w.others(leader)} {
+	for role, nodes := range map[string][]*testcluster.Node{"leader": {leader}, "follower": f.others(leader)} {
 		var sum realstore.Traffic
 		for _, n := range nodes {
-			t := w.links[n.NodeName][0].Traffic().Sub(before[n.NodeName])
+			t := f.links[n.NodeName][0].Traffic().Sub(before[n.NodeName])
 			sum.Messages += t.Messages
 			sum.BytesUp += t.BytesUp
 			sum.BytesDown += t.BytesDown

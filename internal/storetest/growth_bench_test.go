@@ -27,7 +27,7 @@ func BenchmarkGrowth(b *testing.B) {
 	} {
 		b.Run(load.name, func(b *testing.B) {
 			for b.Loop() {
-				w := onEtcd(b, byDefault, func(testcluster.Journal) []testcluster.Job {
+				f := onEtcd(b, byDefault, func(testcluster.Journal) []testcluster.Job {
 					var jobs []testcluster.Job
 					for i := range 1000 {
 						jobs = append(jobs, testcluster.Job{Name: "job-" + strconv.Itoa(i), Policy: "Leader", Schedule: load.schedule(i),
@@ -35,29 +35,29 @@ func BenchmarkGrowth(b *testing.B) {
 					}
 					return jobs
 				})
-				w.Start()
-				w.awaitLeader(b, w.Nodes...)
-				measureGrowth(b, w)
+				f.Start()
+				f.awaitLeader(b, f.Nodes...)
+				measureGrowth(b, f)
 			}
 		})
 	}
 }
 
-func measureGrowth(b *testing.B, w *world) {
+func measureGrowth(b *testing.B, f *fixture) {
 	b.Helper()
 	const period = 2 * time.Minute
-	<-time.After(time.Minute) // until as many long jobs run as will
-	from, before := size(b, w)
+	<-time.After(time.Minute) // until the number of running jobs is steady
+	from, before := size(b, f)
 	<-time.After(period)
-	w.etcd.Do(func(ctx context.Context, admin *clientv3.Client) error {
+	f.etcd.Do(func(ctx context.Context, admin *clientv3.Client) error {
 		_, err := admin.Delete(ctx, "yacron2/leader/claims/", clientv3.WithPrefix())
 		return err
 	})
-	to, after := size(b, w)
+	to, after := size(b, f)
 
 	perMinute := 1 / period.Minutes()
 	bytes := map[string]int{}
-	w.etcd.Do(func(ctx context.Context, admin *clientv3.Client) error {
+	f.etcd.Do(func(ctx context.Context, admin *clientv3.Client) error {
 		for r := range admin.Watch(ctx, "", clientv3.WithPrefix(), clientv3.WithRev(from+1)) {
 			if err := r.Err(); err != nil {
 				return err
@@ -81,13 +81,13 @@ func measureGrowth(b *testing.B, w *world) {
 }
 
 // size returns etcd's revision and how large its database is without free pages.
-func size(b *testing.B, w *world) (revision, bytes int64) {
+func size(b *testing.B, f *fixture) (revision, bytes int64) {
 	b.Helper()
-	w.etcd.Do(func(ctx context.Context, admin *clientv3.Client) error {
-		if _, err := admin.Defragment(ctx, w.etcd.Endpoints()[0]); err != nil {
+	f.etcd.Do(func(ctx context.Context, admin *clientv3.Client) error {
+		if _, err := admin.Defragment(ctx, f.etcd.Endpoints()[0]); err != nil {
 			return err
 		}
-		s, err := admin.Status(ctx, w.etcd.Endpoints()[0])
+		s, err := admin.Status(ctx, f.etcd.Endpoints()[0])
 		if err == nil {
 			revision, bytes = s.Header.Revision, s.DbSizeInUse
 		}

@@ -9,7 +9,7 @@ import (
 	"github.com/yacron2/yacron2/internal/testcluster"
 )
 
-// kube is the API server of the tests that do not harm it.
+// kube is the API server shared by tests that do not kill or freeze it.
 var kube realstore.SharedAPIServer
 
 func TestMain(m *testing.M) {

@@ -13,7 +13,7 @@ import (
 // program is one main package of this module, built at most once per test process.
 type program struct {
 	pkg    string // import path
-	commit string // of this repository; "" is the source tree as it is
+	commit string // "" is the working tree
 	static bool   // built like a release
 	once   sync.Once
 	dir    string // holds the binary; "" until it is built
@@ -29,8 +29,8 @@ var (
 	static   = &program{pkg: "github.com/yacron2/yacron2", static: true}
 )
 
-// Binary returns the path of the agent: the one that YACRON2_E2E_BINARY names, such as
-// a release to be tried, else one built from this source tree.
+// Binary returns the path of the agent. It is built from the working tree unless YACRON2_E2E_BINARY
+// names another one, such as a release candidate.
 func Binary(tb testing.TB) string {
 	if given := os.Getenv("YACRON2_E2E_BINARY"); given != "" {
 		return given
@@ -48,8 +48,7 @@ func ReleasedBinary(tb testing.TB) string { return released.get(tb) }
 // StaticBinary returns the path of this source tree's agent, built with the options of ReleasedBinary.
 func StaticBinary(tb testing.TB) string { return static.get(tb) }
 
-// removeBinaries removes what Binary and DemoBinary built; TestMain calls it when all
-// tests have ended.
+// removeBinaries deletes all programs that were built.
 func removeBinaries() error {
 	for _, p := range []*program{agent, demo, released, static} {
 		if p.dir == "" {
@@ -71,8 +70,8 @@ func (p *program) get(tb testing.TB) string {
 	return p.path
 }
 
-// build copies the program out of Go's build cache, where "go run" keeps what it links:
-// all test packages share one build, and each keeps its copy when the source changes.
+// build copies the program out of Go's build cache, where "go run" stores executables. All test
+// packages therefore share one link step, and a later change of the source does not affect them.
 func (p *program) build() error {
 	var err error
 	if p.dir, err = os.MkdirTemp("", "yacron2-test-"); err != nil {
@@ -81,7 +80,7 @@ func (p *program) build() error {
 	p.path = filepath.Join(p.dir, filepath.Base(p.pkg))
 	args := []string{"run", "-exec", "cp"}
 	if p.static {
-		// It is cached whatever the directory, and its data races fail no test.
+		// -trimpath makes the build cacheable across directories. There is no race detector.
 		args = append(args, "-trimpath")
 	} else if RaceEnabled {
 		args = append(args, "-race")

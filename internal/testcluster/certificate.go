@@ -26,8 +26,7 @@ func NewCA(tb testing.TB) *pki.CA {
 	return ca
 }
 
-// GoodCertificate describes a certificate that is valid now and good for a node
-// reached at 127.0.0.1 or localhost.
+// GoodCertificate describes a currently valid certificate for a node at 127.0.0.1 or localhost.
 func GoodCertificate(nodeName string) pki.CertOptions {
 	now := time.Now()
 	return pki.CertOptions{
@@ -57,7 +56,7 @@ func (n *Node) WriteCA(ca *pki.CA) {
 	n.write(n.CAFile(), string(ca.CertPEM()))
 }
 
-// CAFile is the file of the authority that the node trusts.
+// CAFile is the path of the node's trusted CA certificate.
 func (n *Node) CAFile() string { return filepath.Join(n.tlsDir(), "ca.pem") }
 
 // CertFile is the file of the node's certificate.

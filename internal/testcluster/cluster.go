@@ -26,26 +26,25 @@ type Options struct {
 	Distribution string
 	Interval     int // seconds, 0 for the agent's default
 	DriftAfter   int
-	// Web and Token are those of the Settings of all nodes.
+	// Web and Token are copied to the Settings of all nodes.
 	Web, Token string
 	// Durable gives each node a data directory.
 	Durable bool
 	// Store returns a node's Settings.Store; nil selects gossip.
 	Store func(name string) string
-	// Places says where the nodes are; nil leaves them on the loopback interface.
+	// Places returns the location of each node; nil puts them on the loopback interface.
 	Places func(name string) Place
 }
 
-// Place is where a node is, if not on the loopback interface.
+// Place is the location of a node that is not on the loopback interface.
 type Place struct {
 	Listen  string // host:port of the cluster listener
-	Address string // host:port by which the other nodes know it
-	// Prefix is the words that run a program there: its command line follows them.
+	Address string // host:port in the peer lists of the other nodes
+	// Prefix is prepended to the agent's command line, for example to enter a namespace.
 	Prefix []string
 }
 
-// Cluster is a number of nodes that list each other as peers. None runs yet when New
-// returns.
+// Cluster is a set of nodes that list each other as peers. New does not start them.
 type Cluster struct {
 	Nodes   []*Node // in the order of their names in Options
 	CA      *pki.CA
@@ -106,7 +105,7 @@ func (o *Options) place(tb testing.TB) func(name string) (Settings, []string) {
 			return Settings{Listen: loopback(ports[0]), APIPort: ports[1]}, nil
 		}
 	}
-	// The path of a socket is short; the test's own folder may not be.
+	// t.TempDir can be too long for a socket path.
 	dir, err := os.MkdirTemp("", "y2-")
 	if err != nil {
 		tb.Fatal(err)
@@ -122,7 +121,7 @@ func (o *Options) place(tb testing.TB) func(name string) (Settings, []string) {
 	}
 }
 
-// newNode makes the folders of a node, with a good certificate.
+// newNode creates the directories of a node and a valid certificate.
 func (c *Cluster) newNode(folder string, s Settings) *Node {
 	c.tb.Helper()
 	n := &Node{Settings: s, tb: c.tb, dir: filepath.Join(c.Dir, folder)}
@@ -141,8 +140,7 @@ func (c *Cluster) newNode(folder string, s Settings) *Node {
 	return n
 }
 
-// Add makes one more node, which no other lists as a peer. The caller writes its
-// configuration.
+// Add creates a node that is in no peer list. The caller writes its configuration.
 func (c *Cluster) Add(folder string, s Settings) *Node {
 	c.tb.Helper()
 	n := c.newNode(folder, s)
@@ -162,21 +160,21 @@ func (c *Cluster) Node(name string) *Node {
 	return nil
 }
 
-// Start starts all agents at the same moment.
+// Start starts all agents without waiting for them.
 func (c *Cluster) Start() {
 	c.tb.Helper()
-	Binary(c.tb) // built before the first starts
+	Binary(c.tb) // build first, so that the agents start together
 	for _, n := range c.Nodes {
 		n.Start()
 	}
 }
 
-// Running returns the nodes whose agents run.
+// Running returns the nodes whose agents are running.
 func (c *Cluster) Running() []*Node {
 	return slices.DeleteFunc(slices.Clone(c.Nodes), func(n *Node) bool { return !n.Running() })
 }
 
-// Kill ends all agents by SIGKILL.
+// Kill kills all agents with SIGKILL.
 func (c *Cluster) Kill() {
 	c.tb.Helper()
 	for _, n := range c.Running() {
@@ -194,8 +192,7 @@ func (c *Cluster) Entries() Entries {
 	return entries
 }
 
-// AwaitAgreement waits until all running agents agree on all of them as members, and
-// on the leader, who must be the node named leader.
+// AwaitAgreement waits until all running agents agree with each other and see the given leader.
 func (c *Cluster) AwaitAgreement(leader string) {
 	c.tb.Helper()
 	Eventually(c.tb, "agreement with leader "+leader, c.Agrees(leader))
@@ -235,7 +232,7 @@ func (n *Node) Sees(size, agreeing int, leader string) func() error {
 	}
 }
 
-// SeesPeer returns the condition that the node gives other one of these statuses.
+// SeesPeer returns the condition that the node reports one of these statuses for other.
 func (n *Node) SeesPeer(other *Node, statuses ...string) func() error {
 	return func() error {
 		p, err := n.Peer(other)
@@ -250,11 +247,11 @@ func (n *Node) SeesPeer(other *Node, statuses ...string) func() error {
 	}
 }
 
-// close stops the agents that still run, checks that they end well and shows the logs
-// of a test that failed.
+// close stops the remaining agents and checks that they exit cleanly. It prints their logs if the test
+// has failed.
 func (c *Cluster) close() {
 	if !c.tb.Failed() {
-		c.stopInPeace()
+		c.stopGracefully()
 	}
 	c.Kill()
 	for _, n := range c.Nodes {
@@ -272,11 +269,11 @@ func (c *Cluster) close() {
 	}
 }
 
-func (c *Cluster) stopInPeace() {
+func (c *Cluster) stopGracefully() {
 	running := c.Running()
 	for _, n := range running {
 		n.Signal(thaw) // it may have been paused
-		// Before it answers, the signal may still end it as it ends any process.
+		// An agent that does not respond yet may not have a signal handler.
 		if err := Poll(Patience, pollEvery, func() error { _, err := n.Cluster(); return err }); err != nil {
 			c.tb.Errorf("%s does not answer: %v", n.NodeName, err)
 		}

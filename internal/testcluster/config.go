@@ -13,24 +13,23 @@ import (
 type Settings struct {
 	NodeName string
 	Listen   string   // of the cluster listener, host:port
-	Address  string   // host:port by which the other nodes know it; "" is Listen
+	Address  string   // host:port in the peer lists of the other nodes; "" is Listen
 	APIPort  int      // on 127.0.0.1
 	Socket   string   // of the API, instead of a port; a path
 	Peers    []string // host:port of every other node
 
 	Tags         []string
 	ElectLeader  bool
-	Distribution string // "" leaves it out, as the zero values below do
+	Distribution string // omitted if zero, as are the next two
 	Interval     int    // seconds
 	DriftAfter   int    // rounds
 
-	// Web is further keys of the web section, one a line, without indentation.
+	// Web holds additional keys of the web section, one per line, without indentation.
 	Web string
 	// Token is the bearer token of the node's client.
 	Token string
 
-	// Store is the lines of a cluster section whose backend is a store, in YAML and
-	// without indentation; "" is gossip.
+	// Store holds the unindented YAML of a cluster section with a store backend; "" selects gossip.
 	Store string
 	// DataDir is the node's data directory; "" for none.
 	DataDir string
@@ -46,10 +45,10 @@ func (s Settings) API() string {
 	return "http://" + loopback(s.APIPort)
 }
 
-// PeerAddress returns the host:port by which the other nodes know this one.
+// PeerAddress returns the host:port at which the other nodes reach this one.
 func (s Settings) PeerAddress() string { return cmp.Or(s.Address, s.Listen) }
 
-// yaml returns the settings as a configuration file whose certificates lie in tls.
+// yaml returns the settings as a configuration file. The certificates are in the directory tls.
 func (s Settings) yaml(tls string) string {
 	var b strings.Builder
 	line := func(indent int, key, value string) {
@@ -109,10 +108,10 @@ type Job struct {
 	After    string // the job before it in its chain; it has no schedule then
 	Policy   string // "" leaves clusterPolicy out
 	Command  string // for the shell
-	More     string // further keys, one a line, without indentation
+	More     string // additional keys, one per line, without indentation
 }
 
-// EverySecond fires at each second.
+// EverySecond is the schedule that fires every second.
 const EverySecond = "* * * * * * *"
 
 // Jobs returns a configuration file with the given jobs.
@@ -141,14 +140,13 @@ func Jobs(jobs ...Job) string {
 	return b.String()
 }
 
-// WriteConfig writes the node's settings, as they are now, into its configuration. An
-// agent that runs takes them up at its next reload or start.
+// WriteConfig writes the node's current settings. A running agent applies them at its next reload.
 func (n *Node) WriteConfig() {
 	n.tb.Helper()
 	n.WriteFile("cluster.yaml", n.yaml(n.tlsDir()))
 }
 
-// WriteFile puts content into a file of the node's configuration directory.
+// WriteFile writes a file in the node's configuration directory.
 func (n *Node) WriteFile(name, content string) {
 	n.tb.Helper()
 	n.write(filepath.Join(n.configDir(), name), content)
@@ -160,7 +158,7 @@ func (n *Node) WriteJobs(jobs ...Job) {
 	n.WriteFile("jobs.yaml", Jobs(jobs...))
 }
 
-// write replaces a file at once, so that an agent never reads a part of it.
+// write replaces a file atomically, so that an agent never reads a partial file.
 func (n *Node) write(path, content string) {
 	n.tb.Helper()
 	fresh := filepath.Join(n.dir, "fresh")

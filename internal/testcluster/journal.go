@@ -11,14 +11,14 @@ import (
 	"time"
 )
 
-// Journal is the file into which jobs write a line when they run. One echo of a short
-// line is one append, so lines of several processes never mix.
+// Journal is a file to which jobs append a line when they run. A short echo is a single write, so
+// lines of different processes do not interleave.
 type Journal string
 
 // Entry is one line of a journal.
 type Entry struct {
 	Job     string
-	Firing  time.Time // zero for a run that is no firing, such as a manual one
+	Firing  time.Time // zero for unscheduled runs, such as manual ones
 	Node    string
 	RunID   string
 	Attempt int // from 1
@@ -33,8 +33,8 @@ func (j Journal) Write() string {
 		`} $YACRON2_NODE $YACRON2_RUN_ID $YACRON2_ATTEMPT" >> ` + string(j)
 }
 
-// Read returns all entries in the order in which they were written. A line that is no
-// entry is an error: then a job saw a wrong environment.
+// Read returns all entries in the order in which they were written. A malformed line is an error: it
+// means that a job got the wrong environment.
 func (j Journal) Read() (Entries, error) {
 	data, err := os.ReadFile(string(j))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -89,7 +89,7 @@ func (es Entries) On(node string) Entries {
 	return es.filter(func(e Entry) bool { return e.Node == node })
 }
 
-// Between returns the entries of firings from one instant to another, both included.
+// Between returns the entries whose firings are in an inclusive time range.
 func (es Entries) Between(from, to time.Time) Entries {
 	return es.filter(func(e Entry) bool { return !e.Firing.Before(from) && !e.Firing.After(to) })
 }
@@ -111,7 +111,7 @@ type firing struct {
 	attempt int
 }
 
-// Duplicates returns the entries of firings that ran more often than once.
+// Duplicates returns the entries of firings that ran more than once.
 func (es Entries) Duplicates() Entries {
 	count := map[firing]int{}
 	key := func(e Entry) firing { return firing{e.Job, e.Firing.UTC(), e.Attempt} }
@@ -123,8 +123,8 @@ func (es Entries) Duplicates() Entries {
 	return es.filter(func(e Entry) bool { return count[key(e)] > 1 })
 }
 
-// Times returns how many entries each firing from one instant to another has, both
-// included, if the job fires every period. Those that did not run have 0.
+// Times counts the entries of each firing in an inclusive time range, for a job that fires every
+// period. Firings that did not run have the count 0.
 func (es Entries) Times(from, to time.Time, period time.Duration) map[time.Time]int {
 	times := map[time.Time]int{}
 	for at := from.UTC(); !at.After(to); at = at.Add(period) {
@@ -152,7 +152,7 @@ func (es Entries) Each(from, to time.Time, n int, excused map[time.Time]int) err
 	return fmt.Errorf("%d firings did not run %d times: %s", len(wrong), n, strings.Join(wrong, ", "))
 }
 
-// RanOn returns the condition that the job has run on a node at an instant or later.
+// RanOn returns the condition that a firing of the job at or after from has run on a node.
 func (j Journal) RanOn(job, node string, from time.Time) func() error {
 	return func() error {
 		entries, err := j.Read()

@@ -17,8 +17,8 @@ func TestJournal(t *testing.T) {
 	lines := []string{
 		"tick 2026-03-01T12:00:00Z a r1 1",
 		"tick 2026-03-01T12:00:01Z a r2 1",
-		"tick 2026-03-01T12:00:01Z b r3 1", // doubled
-		"tick 2026-03-01T12:00:01Z b r4 2", // a retry is no double
+		"tick 2026-03-01T12:00:01Z b r3 1", // duplicate
+		"tick 2026-03-01T12:00:01Z b r4 2", // a retry is not a duplicate
 		"other 2026-03-01T12:00:01Z b r5 1",
 		"tick 2026-03-01T12:00:03Z b r6 1", // 12:00:02 is missing
 		"tick - b r7 1",
@@ -53,11 +53,11 @@ func TestJournal(t *testing.T) {
 	excused := map[time.Time]int{at.UTC().Add(time.Second): 1, at.UTC().Add(2 * time.Second): 1}
 	err = first.Each(at, at.Add(3*time.Second), 1, excused)
 	if err == nil || err.Error() != "1 firings did not run 1 times: 12:00:01 ran 2 times" {
-		t.Errorf("Each with excuses: %v", err)
+		t.Errorf("Each with excused firings: %v", err)
 	}
 }
 
-func TestJournalRefusesStrangeLines(t *testing.T) {
+func TestJournalRejectsMalformedLines(t *testing.T) {
 	for _, line := range []string{
 		"tick 2026-03-01T12:00:00Z  r1 1", // no node
 		"tick yesterday a r1 1",

@@ -8,8 +8,8 @@ import (
 	"github.com/yacron2/yacron2/internal/testutil"
 )
 
-// Main runs the tests of a package that starts agents, that many parallel ones at a time,
-// and removes the binaries that were built for them. It returns the exit code.
+// Main runs the tests of a package that starts agents, with the given parallelism, and then removes
+// the binaries that were built. It returns the exit code.
 func Main(m *testing.M, parallel int) int {
 	testutil.Parallel(parallel)
 	// By default, each process with the race detector sleeps for a second before it exits.

@@ -27,5 +27,5 @@ func Report(b *testing.B, times []time.Duration, goal time.Duration) {
 	if goal > 0 {
 		b.ReportMetric(ms(goal), "goal:median-ms")
 	}
-	b.ReportMetric(0, "ns/op") // the sum of it all, with the way back, says nothing
+	b.ReportMetric(0, "ns/op") // the total includes recovery, so it is meaningless
 }

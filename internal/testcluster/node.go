@@ -22,7 +22,7 @@ import (
 // requestTimeout bounds one request to an agent, which may be frozen by the test.
 const requestTimeout = 5 * time.Second
 
-// Node is one agent: its files, and its process while there is one.
+// Node is the files of one agent, and its process if it was started.
 type Node struct {
 	Settings // as in its configuration; WriteConfig puts changes into effect
 	Client   *api.Client
@@ -31,7 +31,7 @@ type Node struct {
 
 	tb     testing.TB
 	dir    string
-	prefix []string // words before the agent's command line; see Place
+	prefix []string // see Place.Prefix
 
 	mu      sync.Mutex
 	process *Run // the newest one, nil before the first Start
@@ -39,13 +39,13 @@ type Node struct {
 	paused, stopping atomic.Bool // of the newest process
 }
 
-// Start starts the node's agent and does not wait for anything.
+// Start starts the node's agent and does not wait for it.
 func (n *Node) Start() {
 	n.tb.Helper()
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.process.Running() {
-		n.tb.Fatalf("%s runs already", n.NodeName)
+		n.tb.Fatalf("%s is already running", n.NodeName)
 	}
 	words := append(slices.Clone(n.prefix), Binary(n.tb), "agent", "-config-dir", n.configDir())
 	cmd := exec.Command(words[0], words[1:]...)
@@ -66,7 +66,7 @@ func (n *Node) current() *Run {
 	return n.process
 }
 
-// Running reports whether the node's agent runs.
+// Running reports whether the node's agent is running.
 func (n *Node) Running() bool {
 	return n.current().Running()
 }
@@ -75,7 +75,7 @@ func (n *Node) Running() bool {
 func (n *Node) PID() int {
 	n.tb.Helper()
 	if !n.Running() {
-		n.tb.Fatalf("%s does not run", n.NodeName)
+		n.tb.Fatalf("%s is not running", n.NodeName)
 	}
 	return n.current().Cmd.Process.Pid
 }
@@ -86,18 +86,18 @@ func (n *Node) Signal(sig os.Signal) {
 	n.do(func(r *Run) error { return r.Cmd.Process.Signal(sig) })
 }
 
-// do does something to the running agent's process.
+// do applies an operation to the running agent's process. An error fails the test.
 func (n *Node) do(what func(*Run) error) {
 	n.tb.Helper()
 	if !n.Running() {
-		n.tb.Fatalf("%s does not run", n.NodeName)
+		n.tb.Fatalf("%s is not running", n.NodeName)
 	}
 	if err := what(n.current()); err != nil {
 		n.tb.Fatalf("%s: %v", n.NodeName, err)
 	}
 }
 
-// Kill ends the agent by SIGKILL and waits for its end.
+// Kill sends SIGKILL and waits until the agent has exited.
 func (n *Node) Kill() {
 	n.tb.Helper()
 	n.Signal(syscall.SIGKILL)
@@ -118,9 +118,8 @@ func (n *Node) Stop() {
 	n.AwaitExit()
 }
 
-// Await waits for the end of an agent that is about to end, however it ends, and for its
-// ports: a child that it was about to start can hold them a moment longer. Those of a
-// node that is elsewhere are not looked at.
+// Await waits until the agent has exited, with any exit code, and its ports are free: a forked child
+// can hold them until it calls exec. Ports are not checked for a node with a Place.
 func (n *Node) Await() {
 	n.tb.Helper()
 	if err := n.await(); err != nil {
@@ -130,7 +129,7 @@ func (n *Node) Await() {
 		return
 	}
 	for _, address := range []string{n.Listen, loopback(n.APIPort)} {
-		Eventually(n.tb, "the ports of the ended agent", func() error {
+		Eventually(n.tb, "the release of the agent's ports", func() error {
 			l, err := net.Listen("tcp", address)
 			if err != nil {
 				return err
@@ -147,7 +146,7 @@ func (n *Node) await() error {
 		return nil
 	case <-time.After(Patience):
 	}
-	// SIGQUIT makes it write where its goroutines are into its log.
+	// SIGQUIT makes the agent dump its goroutines to its log.
 	_ = p.Cmd.Process.Signal(syscall.SIGQUIT)
 	select {
 	case <-p.Exited:
@@ -156,16 +155,16 @@ func (n *Node) await() error {
 	return fmt.Errorf("%s has not ended within %v; its log shows its goroutines", n.NodeName, Patience)
 }
 
-// ExitCode returns the exit code of an agent that has ended; -1 if a signal ended it.
+// ExitCode returns the exit code of an agent that has exited; -1 if a signal killed it.
 func (n *Node) ExitCode() int {
 	n.tb.Helper()
 	if n.Running() {
-		n.tb.Fatalf("%s runs", n.NodeName)
+		n.tb.Fatalf("%s is still running", n.NodeName)
 	}
 	return n.current().Cmd.ProcessState.ExitCode()
 }
 
-// AwaitExit waits for an agent that was told to stop. It must exit with code 0.
+// AwaitExit waits for a stopping agent. It must exit with code 0.
 func (n *Node) AwaitExit() {
 	n.tb.Helper()
 	if err := n.awaitExit(); err != nil {

@@ -19,7 +19,7 @@ func stopped(pid int) error {
 	var info unix.Siginfo
 	err := unix.Waitid(unix.P_PID, pid, &info, unix.WSTOPPED|unix.WNOHANG|unix.WNOWAIT, nil)
 	if err == nil && info.Signo == 0 {
-		err = errors.New("it goes on")
+		err = errors.New("the process has not stopped")
 	}
 	return err
 }

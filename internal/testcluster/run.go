@@ -9,7 +9,7 @@ import (
 // Run is one run of a program.
 type Run struct {
 	Cmd    *exec.Cmd     // its ProcessState is set when Exited is closed
-	Exited chan struct{} // closed when it has ended and was waited for
+	Exited chan struct{} // closed when the process has exited and was reaped
 }
 
 // Launch starts a program and appends its output to a file. prepare, if not nil, can change the command. The
@@ -30,12 +30,12 @@ func Launch(cmd *exec.Cmd, logFile string, prepare func(*exec.Cmd)) (*Run, error
 	r := &Run{Cmd: cmd, Exited: make(chan struct{})}
 	go func() { // ends with the process
 		defer close(r.Exited)
-		_ = cmd.Wait() // how it ended stays in cmd.ProcessState
+		_ = cmd.Wait() // the result is in cmd.ProcessState
 	}()
 	return r, nil
 }
 
-// Running reports whether it has not ended yet; that of nil is false.
+// Running reports whether the process has not exited yet. It is false for a nil Run.
 func (r *Run) Running() bool {
 	if r == nil {
 		return false

@@ -10,7 +10,7 @@ const (
 	thaw   = syscall.Signal(-1)
 )
 
-// ProcessAttributes asks for nothing in particular.
+// ProcessAttributes returns nil: no attributes are needed on this system.
 func ProcessAttributes() *syscall.SysProcAttr { return nil }
 
 func stopped(int) error { return nil }

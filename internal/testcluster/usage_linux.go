@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// CPU returns the processor time that the running agent has used so far.
+// CPU returns the CPU time that the running agent has used so far.
 func (n *Node) CPU() time.Duration {
 	n.tb.Helper()
 	tasks, err := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/schedstat", n.PID()))
@@ -20,7 +20,7 @@ func (n *Node) CPU() time.Duration {
 	for _, task := range tasks {
 		data, err := os.ReadFile(task)
 		if os.IsNotExist(err) {
-			continue // a thread that ended since
+			continue // the thread has exited
 		}
 		if err != nil {
 			n.tb.Fatal(err)

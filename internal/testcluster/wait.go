@@ -22,8 +22,7 @@ func Eventually(tb testing.TB, what string, check func() error) {
 	EventuallyWithin(tb, Patience, what, check)
 }
 
-// EventuallyWithin is Eventually for conditions that by their nature take longer, such
-// as a job's firings over half a minute.
+// EventuallyWithin is like Eventually with another timeout, for conditions that take longer.
 func EventuallyWithin(tb testing.TB, limit time.Duration, what string, check func() error) {
 	tb.Helper()
 	if err := Poll(limit, pollEvery, check); err != nil {
@@ -54,8 +53,7 @@ func Poll(limit, every time.Duration, check func() error) error {
 // should wait for a condition.
 func SleepUntil(at time.Time) { <-time.After(time.Until(at)) }
 
-// All joins the errors of several conditions, so that a failure shows all that hold
-// it up.
+// All combines conditions. Its error lists every condition that is not met.
 func All(checks ...func() error) func() error {
 	return func() error {
 		var errs []error
@@ -66,7 +64,7 @@ func All(checks ...func() error) func() error {
 	}
 }
 
-// Expect returns an error that says what differs, unless got is want.
+// Expect returns a descriptive error if got differs from want.
 func Expect[T comparable](what string, got, want T) error {
 	if got == want {
 		return nil

@@ -13,8 +13,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// WithoutHardLinks runs do as on a file system without hard links: the kernel refuses to
-// make any for its goroutine, with the error of exFAT. do must not call t.FailNow.
+// WithoutHardLinks runs do with a seccomp filter that makes hard links fail as on exFAT. The filter
+// applies only to the goroutine of do, which must not call t.FailNow.
 func WithoutHardLinks(t *testing.T, do func()) {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "file")
@@ -24,7 +24,7 @@ func WithoutHardLinks(t *testing.T, do func()) {
 	done := make(chan error)
 	go func() {
 		defer close(done)
-		// The thread ends with the goroutine, because it stays locked, and the filter with it.
+		// The thread stays locked, so it exits with the goroutine and the filter goes with it.
 		runtime.LockOSThread()
 		if err := refuseLinks(); err != nil {
 			done <- err
@@ -49,7 +49,7 @@ func refuseLinks() error {
 		answer = unix.BPF_RET | unix.BPF_K
 	)
 	filter := [...]unix.SockFilter{
-		{Code: load, K: 0}, // the number of the call
+		{Code: load, K: 0}, // system call number
 		{Code: equal, Jf: 1, K: unix.SYS_LINKAT},
 		{Code: answer, K: unix.SECCOMP_RET_ERRNO | uint32(unix.EPERM)},
 		{Code: answer, K: unix.SECCOMP_RET_ALLOW},

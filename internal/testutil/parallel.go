@@ -5,8 +5,8 @@ import (
 	"strconv"
 )
 
-// Parallel sets how many parallel tests of a package run at a time, unless the command
-// line does: tests that wait need no core each. TestMain calls it.
+// Parallel sets the default of -test.parallel, for packages whose tests mostly wait and need little
+// CPU. TestMain calls it.
 func Parallel(n int) {
 	flag.Parse()
 	given := false

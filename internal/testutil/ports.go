@@ -10,30 +10,25 @@ import (
 	"testing"
 )
 
-// Ports must be known before an agent binds them, since each node's peer list names
-// those of the others. Asking the kernel for a free one and closing it again would
-// let another process, or an outgoing connection, take it meanwhile. So ports come
-// from blocks below the range that kernels take for outgoing connections, a block
-// belongs to the process that listens on its first port, and no port is handed out
-// twice.
+// Ports must be known before an agent binds them, because they are in the peer lists of the other
+// nodes. An ephemeral port could be taken between its release and that bind. So ports come from blocks
+// below the ephemeral range. A process reserves a block by listening on its first port.
 const (
 	firstPort = 10000
 	lastPort  = 32000
 	blockSize = 200
 )
 
-// ports hands out this process's ports.
 var ports portPool
 
 type portPool struct {
 	mu     sync.Mutex
-	owners []net.Listener // of the blocks taken so far, open until the process ends
+	owners []net.Listener // one for each reserved block, open until the process exits
 	next   int
 	end    int
 }
 
-// FreePorts returns n ports of 127.0.0.1 that nobody listens on and that this process
-// never hands out again.
+// FreePorts returns n unused ports of 127.0.0.1. It never returns a port twice.
 func FreePorts(tb testing.TB, n int) []int {
 	tb.Helper()
 	free := make([]int, 0, n)
@@ -64,8 +59,7 @@ func (p *portPool) take() (int, error) {
 	}
 }
 
-// takeBlock moves on to a block that no other test process has. The blocks before stay
-// this process's, since their ports may be in use.
+// takeBlock reserves a new block. Earlier blocks stay reserved, because their ports may be in use.
 func (p *portPool) takeBlock() error {
 	blocks := (lastPort - firstPort) / blockSize
 	var errs []error

@@ -15,7 +15,7 @@ func Zone(t testing.TB, name string) *time.Location {
 	return loc
 }
 
-// Time returns the instant of an RFC 3339 text, in UTC.
+// Time parses an RFC 3339 timestamp and returns it in UTC.
 func Time(t testing.TB, text string) time.Time {
 	t.Helper()
 	at, err := time.Parse(time.RFC3339, text)

@@ -9,8 +9,7 @@ import (
 	"github.com/yacron2/yacron2/internal/testcluster"
 )
 
-// A configuration that can't be loaded is on the page with the file, the line and the
-// reason, until one can.
+// A configuration error is shown with its file, line and reason until it is fixed.
 func TestReloadError(t *testing.T) {
 	t.Parallel()
 	n := alone(t, testcluster.Job{Name: "job", Schedule: never, Command: "true"})
@@ -48,7 +47,7 @@ func TestBackground(t *testing.T) {
 	p.SeeText(row("job"), "has not run yet")
 	const ticks = "new Promise((done) => setTimeout(() => done(true), 2500))"
 	browser.Eval[bool](p, "yacron2TestHide(true)")
-	browser.Eval[bool](p, ticks) // what it asked for before comes
+	browser.Eval[bool](p, ticks) // let earlier requests finish
 	browser.Eval[bool](p, "yacron2TestSkip(60000)")
 	browser.Eval[bool](p, ticks)
 	if got := browser.Eval[string](p, "document.title"); strings.Contains(got, "no signal") {
@@ -62,7 +61,7 @@ func TestBackground(t *testing.T) {
 	p.Gone(banner("stale"))
 }
 
-// An agent that waits for its last run says so, and refuses to start another.
+// A stopping agent shows that it waits for its last run, and rejects new starts.
 func TestStopping(t *testing.T) {
 	long(t)
 	t.Parallel()

@@ -12,7 +12,7 @@ import (
 // refused matches the errors that a page may report while its agent is down.
 const refused = `net::ERR_|status 503|status of 503|Failed to load resource`
 
-// A page that is open while the leader dies shows the next one, without being touched.
+// An open page shows the next leader without a reload.
 func TestLeaderKilled(t *testing.T) {
 	t.Parallel()
 	c := three(t, testcluster.Job{Name: "job", Schedule: never, Command: "true", Policy: "Leader"})
@@ -41,7 +41,7 @@ func TestLeaderKilled(t *testing.T) {
 }
 
 // Problems of the viewed node are shown until they are fixed.
-func TestOwnTroubles(t *testing.T) {
+func TestOwnProblems(t *testing.T) {
 	long(t)
 	t.Parallel()
 	c := three(t, testcluster.Job{Name: "job", Schedule: never, Command: "true", Policy: "Leader"})
@@ -62,7 +62,7 @@ func TestOwnTroubles(t *testing.T) {
 	p.Await("it is over", `!text(`+browser.Quote(panel)+`).includes("files are invalid")`)
 }
 
-// A page whose own agent dies says that what it shows is old, and recovers by itself.
+// When its own agent is killed, the page marks its data as stale, and it recovers automatically.
 func TestOwnAgentKilled(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -72,7 +72,7 @@ func TestOwnAgentKilled(t *testing.T) {
 	p.Expect(refused)
 	n.Kill()
 	p.See(banner("stale"))
-	p.See(row("job")) // the last that was known stays
+	p.See(row("job")) // the last known data stays
 	n.Start()
 	p.Gone(banner("stale"))
 	press(p, "job", "run-button")
@@ -95,7 +95,7 @@ func TestConflict(t *testing.T) {
 	p.See(banner("conflict"))
 	p.SeeText(banner("conflict"), "yacron-a", "paused")
 	p.SeeText(panel, "standing down")
-	p.Await("nobody is drawn as leader", "all("+browser.Quote(panel+" .leads")+").length === 0 && !text("+browser.Quote(summary)+").includes('leader')")
+	p.Await("no node is drawn as leader", "all("+browser.Quote(panel+" .leads")+").length === 0 && !text("+browser.Quote(summary)+").includes('leader')")
 
 	third.Kill()
 	third.NodeName = "yacron-c"
@@ -138,7 +138,7 @@ func TestSpreadOwners(t *testing.T) {
 	p.SeeText(panel, "spread", "owns")
 }
 
-// Each job is there once, with its newest run on whatever node, as soon as that node knows of it.
+// Each job is listed once, with its newest run on any node.
 func TestOneList(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -180,7 +180,7 @@ func TestOneList(t *testing.T) {
 	p.SeeText(jobPage, "Cancelled at")
 	g.open(t)
 
-	// So does each run of another node, by an address of its own.
+	// Each run of another node has its own URL.
 	p.Visit(a.API() + "/#job/there")
 	p.SeeText(logView, "no space left")
 	p.Click(browser.TestID("run-list") + " a")
@@ -211,7 +211,7 @@ func TestDifferences(t *testing.T) {
 	p.SeeText(browser.TestID("differences"), "backup has another command on yacron-b.")
 }
 
-// A store that can't be reached stops the Leader jobs, and the page says so and why.
+// An unreachable store stops Leader jobs, and the page shows the reason.
 func TestStoreUnreachable(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -223,8 +223,8 @@ func TestStoreUnreachable(t *testing.T) {
 		},
 	})
 	n := c.Nodes[0]
-	nobody := testcluster.FreePorts(t, 1)[0]
-	n.WriteFile("store.yaml", fmt.Sprintf("cluster:\n  backend: etcd\n  nodeName: solo\n  etcd:\n    endpoints: [\"http://127.0.0.1:%d\"]\n", nobody))
+	closedPort := testcluster.FreePorts(t, 1)[0]
+	n.WriteFile("store.yaml", fmt.Sprintf("cluster:\n  backend: etcd\n  nodeName: solo\n  etcd:\n    endpoints: [\"http://127.0.0.1:%d\"]\n", closedPort))
 	c.Start()
 	p := openAt(t, n, "/#nodes", browser.Options{})
 	p.See(banner("store"))

@@ -1,3 +1,3 @@
-// Package uitest tests the dashboard as a person uses it: a real browser looks at real
-// agents, which run jobs, fail, lose their leader and stop.
+// Package uitest tests the dashboard in a real browser, against real agents that run jobs, fail, lose
+// their leader and stop.
 package uitest

@@ -73,7 +73,7 @@ func TestHostileText(t *testing.T) {
 		const red = find('red'), plain = one('[data-testid=log-view]');
 		return red && getComputedStyle(red).color !== getComputedStyle(plain).color;
 	})()`)
-	// The line with the mark for the other direction ends within itself.
+	// A bidirectional override affects only its own line.
 	p.Await("the lines are isolated", `all('[data-testid=log-view] *').some((e) => e.textContent.includes('right to left') && (e.localName === 'bdi' || ['isolate', 'plaintext', 'isolate-override'].includes(getComputedStyle(e).unicodeBidi)))`)
 	g.open(t)
 	testcluster.Eventually(t, "the end", lastOutcome(n, "print", "success"))

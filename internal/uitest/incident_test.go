@@ -147,7 +147,7 @@ func TestTail(t *testing.T) {
 	p.SeeText(tail, "At most 4 jobs")
 	p.SeeText(lines, "one speaks", "two speaks")
 
-	// A run that is over before the page hears of it.
+	// A run that finishes before the page learns of it.
 	command(t, n, "job", "run", "broken")
 	p.Await("both runs", "text("+browser.Quote(lines)+").split('broken speaks').length === 3")
 	p.Await("each ended once", "text("+browser.Quote(lines)+").split('end of run output').length === 3")
@@ -167,9 +167,9 @@ func TestTail(t *testing.T) {
 	g.open(t)
 }
 
-// A reload puts rows between those that are there. A click in that moment was aimed at the row that
-// had been there, and must not open the job of the one that is there now.
-func TestMovedUnderThePointer(t *testing.T) {
+// A reload inserts rows. A click at that moment was aimed at the previous row, and must not open the
+// job that took its place.
+func TestClickOnMovedRow(t *testing.T) {
 	long(t)
 	t.Parallel()
 	jobs := []testcluster.Job{{Name: "other", Schedule: never, Command: "true"}}
@@ -191,6 +191,6 @@ func TestMovedUnderThePointer(t *testing.T) {
 	n.Reload()
 	p.Await("the click is held", "document.body.dataset.said?.includes('nothing was done')")
 	p.Gone(jobPage)
-	p.Click(row("other")) // as late as a person can click
+	p.Click(row("other")) // after a human reaction time
 	p.SeeText(jobPage, "other")
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/yacron2/yacron2/internal/testcluster"
 )
 
-// lastOutcome returns the condition that the newest run of a job ended that way.
+// lastOutcome returns the condition that a job's newest run has the given outcome.
 func lastOutcome(n *testcluster.Node, job, outcome string) func() error {
 	return func() error {
 		j, err := n.Job(job)
@@ -23,7 +23,7 @@ func lastOutcome(n *testcluster.Node, job, outcome string) func() error {
 	}
 }
 
-// A job is started and stopped by two clicks, on the node that the page is of.
+// A job is started and cancelled with two clicks, on the node that serves the page.
 func TestRunAndCancel(t *testing.T) {
 	t.Parallel()
 	c := three(t,
@@ -67,7 +67,7 @@ func TestRunAndCancel(t *testing.T) {
 	}
 }
 
-// What a run prints appears while it runs, and again for the next run.
+// Output appears live, also for the next run.
 func TestFollowLog(t *testing.T) {
 	t.Parallel()
 	g := newGate(t)
@@ -94,7 +94,8 @@ func TestFollowLog(t *testing.T) {
 	}
 	p.Await("the lines of both runs", `['first line', 'last line'].every((line) => text(`+browser.Quote(logView)+`).split(line).length === 3)`)
 	p.SeeText(logView, "end of run output")
-	// Once, however long the page takes to hear that a run is over, and beside the lines.
+	// The separator appears once and outside the lines, however late the page learns that the run has
+	// ended.
 	if got := browser.Eval[string](p, "all('.rule').length + ' ' + all('.rule .line').length"); got != "1 0" {
 		t.Errorf("ends of runs, and lines within them: %s, want 1 0", got)
 	}
@@ -158,7 +159,7 @@ func TestSearchLog(t *testing.T) {
 	p.Await("and after a reload", look+" === 'pre true false'")
 }
 
-// Without captured streams the log says so, and what to set.
+// If no stream is captured, the log view says so and names the setting.
 func TestNothingCaptured(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -303,7 +304,7 @@ func TestOpenByAddress(t *testing.T) {
 	p.Reload()
 	p.SeeText(jobPage, "plain", "has not run yet")
 
-	// A job that leaves the configuration leaves a word on its page.
+	// The page of a removed job says that it was removed.
 	p.Expect("status 404|status of 404")
 	n.WriteJobs(testcluster.Job{Name: "a/b ü #1", Schedule: never, Command: "true"})
 	n.Reload()

@@ -9,7 +9,7 @@ import (
 	"github.com/yacron2/yacron2/internal/testcluster"
 )
 
-// Everything that matters goes without a mouse, and the focus is never lost.
+// All main actions work without a mouse, and the focus is never lost.
 func TestKeyboard(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -85,7 +85,7 @@ func TestKeyboard(t *testing.T) {
 	p.Gone(palette)
 	testcluster.Eventually(t, "the run", lastOutcome(n, "three", "success"))
 
-	// The tab key reaches what can be clicked, and what has the focus can be seen.
+	// Tab reaches every clickable element, and the focus is visible.
 	seen := map[string]bool{}
 	for range 40 {
 		p.Press(kb.Tab)

@@ -8,15 +8,14 @@ import (
 	"github.com/yacron2/yacron2/internal/testcluster"
 )
 
-// stopwatch notes in the page when the first job is there: then it can be used.
+// stopwatch records when the first job appears, which is when the page becomes usable.
 const stopwatch = `new MutationObserver((_, o) => {
 	if (!document.querySelector('[data-testid=job-row]')) return;
 	o.disconnect();
 	requestAnimationFrame(() => setTimeout(() => { window.yacron2TestUsable = performance.now(); }));
 }).observe(document, {childList: true, subtree: true});`
 
-// The times of a page that is opened for the first time, on loopback: until something is
-// painted, and until the jobs are there and keys work.
+// Measures a first visit on loopback: the times until the first paint and until the page is usable.
 func BenchmarkDashboardLoad(b *testing.B) {
 	n := start(b, testcluster.Options{Names: []string{"solo"}}, manyJobs(100)...).Nodes[0]
 	n.AwaitAPI()

@@ -17,7 +17,7 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// The parts of the page by the names that they have for tests.
+// Selectors for the parts of the page.
 var (
 	anyRow     = browser.TestID("job-row")
 	jobPage    = browser.TestID("job-page")
@@ -54,7 +54,7 @@ func press(p *browser.Page, job, id string) {
 	p.Gone(jobPage)
 }
 
-// never is a schedule that is far away, on the last day of a year as well.
+// never is a schedule that does not fire during tests, even on the last day of a year.
 const never = "0 0 1 1 * 2099"
 
 // open opens a node's dashboard and waits until it shows the jobs.
@@ -76,7 +76,7 @@ func openAt(t testing.TB, n *testcluster.Node, path string, o browser.Options) *
 	return p
 }
 
-// command does something on an agent by the command line, as soon as the agent answers.
+// command waits for the agent's API and runs a CLI command, which must succeed.
 func command(t testing.TB, n *testcluster.Node, args ...string) {
 	t.Helper()
 	n.AwaitAPI()
@@ -123,7 +123,7 @@ func (g gate) wait() string {
 	return fmt.Sprintf("while [ -d %s ] && [ ! -e %s ]; do sleep 0.25; done", filepath.Dir(string(g)), g)
 }
 
-// open lets the job go on.
+// open releases the job.
 func (g gate) open(t testing.TB) {
 	t.Helper()
 	if err := os.WriteFile(string(g), nil, 0o600); err != nil {
@@ -131,8 +131,8 @@ func (g gate) open(t testing.TB) {
 	}
 }
 
-// long leaves a test to the long version, which CI runs. Each browser test costs one to three
-// seconds of CPU, so -short covers only the main workflows.
+// long skips a test with -short. Each browser test costs one to three seconds of CPU, so -short covers
+// only the main workflows.
 func long(t *testing.T) {
 	t.Helper()
 	if testing.Short() {

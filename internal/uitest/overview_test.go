@@ -34,7 +34,7 @@ func TestHeatMap(t *testing.T) {
 	p.Visit(n.API() + "/#timeline/outcomes")
 	heat := browser.TestID("heat-map")
 	p.SeeText(heat, "mixed", "good", "now")
-	// Cells are counted back from now: no full hour comes between the runs of some seconds.
+	// Cells are relative to now, so runs within a few seconds are in the same cell.
 	cells := func(job string) string {
 		return fmt.Sprintf("all(%s).map((e) => e.classList[1] + ' ' + e.dataset.runs).join()", browser.Quote(heat+` [data-job="`+job+`"] .heat`))
 	}
@@ -61,7 +61,7 @@ func TestHeatMap(t *testing.T) {
 	p.SeeText(jobPage, "mixed")
 }
 
-// The radar shows what fires next, the soonest first and the sooner the nearer.
+// The radar lists the next firings in order, with sooner ones nearer to the centre.
 func TestRadar(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -155,7 +155,7 @@ func TestWallboard(t *testing.T) {
 	p.Press("w")
 	p.SeeText(wall, "PAUSED")
 	if got := p.Text(wall); strings.Contains(got, "All clear") {
-		t.Errorf("all is clear, and nobody asks: %q", got)
+		t.Errorf("the wallboard is healthy although polling is off: %q", got)
 	}
 	n.Signal(syscall.SIGTERM)
 	n.AwaitExit()

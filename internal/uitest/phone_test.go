@@ -8,7 +8,7 @@ import (
 	"github.com/yacron2/yacron2/internal/testcluster"
 )
 
-// On a small phone nothing is cut off, and fingers reach everything.
+// On a small phone nothing is cut off, and everything works by touch.
 func TestPhone(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -23,7 +23,7 @@ func TestPhone(t *testing.T) {
 		p.Await(what+" fits", "document.documentElement.scrollWidth <= innerWidth")
 	}
 	fits("the table")
-	p.SeeText(row("talk"), "has not run yet", "2099") // when it fires, too
+	p.SeeText(row("talk"), "has not run yet", "2099") // and its next firing
 	p.Click(row("talk"))
 	p.See(jobPage)
 	p.Click(button(jobPage, "run-button"))

@@ -24,12 +24,12 @@ type proxy struct {
 	mu      sync.Mutex
 	refused string
 	held    string
-	got     chan struct{} // closed when the held answer is there
+	got     chan struct{} // closed when the held response has arrived
 	release chan struct{}
-	begun   bool // the first byte of the held answer passes
+	begun   bool // forward the first byte of the held response
 }
 
-// behind puts a proxy before an agent.
+// behind puts a proxy in front of an agent.
 func behind(t *testing.T, n *testcluster.Node) *proxy {
 	t.Helper()
 	target, err := url.Parse(n.API())
@@ -39,7 +39,7 @@ func behind(t *testing.T, n *testcluster.Node) *proxy {
 	p := &proxy{}
 	s := httptest.NewServer(&httputil.ReverseProxy{
 		Rewrite:        func(r *httputil.ProxyRequest) { r.SetURL(target) },
-		FlushInterval:  -1, // events at once
+		FlushInterval:  -1, // forward events immediately
 		ModifyResponse: p.hold,
 		ErrorHandler:   func(http.ResponseWriter, *http.Request, error) { /* the agent or the page is gone */ },
 	})
@@ -65,15 +65,15 @@ func (p *proxy) refuses(path string) bool {
 	return path == p.refused
 }
 
-// refuse answers a path with an error from now on, or none if it is "".
+// refuse makes requests for a path fail; "" ends that.
 func (p *proxy) refuse(path string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.refused = path
 }
 
-// holdNext keeps the next answer to a path from the page. The first function that it
-// returns waits until the agent has given it, the second one passes it on.
+// holdNext delays the next response for a path. The first returned function waits until the agent has
+// responded, and the second forwards the response.
 func (p *proxy) holdNext(path string) (given, pass func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -82,7 +82,7 @@ func (p *proxy) holdNext(path string) (given, pass func()) {
 	return func() { <-got }, sync.OnceFunc(func() { close(release) })
 }
 
-// holdRest is holdNext, but the answer begins: its head and the first byte reach the page.
+// holdRest is like holdNext, but forwards the headers and the first byte.
 func (p *proxy) holdRest(path string) (given, pass func()) {
 	given, pass = p.holdNext(path)
 	p.mu.Lock()
@@ -91,7 +91,7 @@ func (p *proxy) holdRest(path string) (given, pass func()) {
 	return given, pass
 }
 
-// heldBack reads as empty, once it is released.
+// heldBack is an empty reader that blocks until it is released.
 type heldBack struct {
 	ctx     context.Context
 	release chan struct{}
@@ -106,7 +106,7 @@ func (h heldBack) Read([]byte) (int, error) {
 	}
 }
 
-// hold waits with an answer that is to be held back.
+// hold delays a response if holdNext or holdRest asked for that.
 func (p *proxy) hold(resp *http.Response) error {
 	p.mu.Lock()
 	if resp.Request.URL.Path != p.held {
@@ -155,7 +155,7 @@ func TestLateAnswer(t *testing.T) {
 	p.SeeText(row("job"), "running")
 	pass()
 	p.Await("the late answer", fmt.Sprintf("%s > %d", answers, before))
-	browser.Eval[bool](p, "new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(() => done(true))))") // it is drawn
+	browser.Eval[bool](p, "new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(() => done(true))))") // wait for rendering
 	if got := p.Text(row("job")); !strings.Contains(got, "Running since") {
 		t.Errorf("the late answer is shown: %q", got)
 	}
@@ -190,7 +190,7 @@ func TestLateRefusal(t *testing.T) {
 }
 
 // If only the cluster request fails, the cluster is not shown as healthy.
-func TestClusterNotTold(t *testing.T) {
+func TestClusterRequestFails(t *testing.T) {
 	long(t)
 	t.Parallel()
 	c := three(t, testcluster.Job{Name: "job", Schedule: never, Command: "true", Policy: "Leader"})

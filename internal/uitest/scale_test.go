@@ -9,7 +9,7 @@ import (
 	"github.com/yacron2/yacron2/internal/testcluster"
 )
 
-// manyJobs returns so many jobs, of which the last one is named last.
+// manyJobs returns n jobs. The last one is named "last".
 func manyJobs(n int) []testcluster.Job {
 	jobs := make([]testcluster.Job, 0, n)
 	for i := range n - 1 {
@@ -18,7 +18,7 @@ func manyJobs(n int) []testcluster.Job {
 	return append(jobs, testcluster.Job{Name: "the-last-one", Schedule: never, Command: "true"})
 }
 
-// isBounded checks that a page has a few rows, and no more elements than a browser draws at once.
+// isBounded checks that a page has some rows and a bounded number of elements.
 func isBounded(t *testing.T, p *browser.Page, when string) {
 	t.Helper()
 	if got := browser.Eval[int](p, "all("+browser.Quote(anyRow)+").length"); got == 0 || got > 100 {
@@ -29,8 +29,7 @@ func isBounded(t *testing.T, p *browser.Page, when string) {
 	}
 }
 
-// Ten thousand jobs make no more elements than a screen can show, and every one of them
-// can be reached.
+// With ten thousand jobs the number of elements stays bounded, and every job is reachable.
 func TestTenThousandJobs(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -90,7 +89,7 @@ func TestHundredNodes(t *testing.T) {
 	p.Accessible("a hundred nodes")
 }
 
-// hangsUp returns the address of a server that ends each connection at once.
+// hangsUp returns the address of a server that closes each connection immediately.
 func hangsUp(t *testing.T) string {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")

@@ -8,19 +8,19 @@ import (
 	"github.com/yacron2/yacron2/internal/testcluster"
 )
 
-// setting is one choice of the settings, and how it shows.
+// setting is one change of the settings and its visible effect.
 type setting struct {
 	name   string
 	change func(p *browser.Page) // in the open dialog
 	effect string                // false before, true afterwards
 }
 
-// choose is a change of one of the lists.
+// choose returns a change of a select element.
 func choose(id, value string) func(p *browser.Page) {
 	return func(p *browser.Page) { p.Choose(browser.TestID(id), value) }
 }
 
-// check is a change of one of the boxes.
+// check returns a change of a checkbox.
 func check(id string) func(p *browser.Page) {
 	return func(p *browser.Page) { p.Click(browser.TestID(id)) }
 }
@@ -77,7 +77,7 @@ func TestSettings(t *testing.T) {
 		t.Errorf("kept are %q", kept)
 	}
 
-	// A page that asks for nothing shows nothing new, until it asks again.
+	// With polling off, the page does not update until polling is on again.
 	g.open(t)
 	testcluster.Eventually(t, "the run", lastOutcome(n, "busy", "success"))
 	p.SeeText(row("busy"), "running")
@@ -88,7 +88,7 @@ func TestSettings(t *testing.T) {
 	p.SeeText(row("busy"), "done")
 }
 
-// watchNotices notes the notifications that a page shows.
+// watchNotices records the notifications that a page shows.
 const watchNotices = `window.yacron2TestNotices = [];
 window.Notification = class extends Notification {
 	constructor(title, options) { super(title, options); window.yacron2TestNotices.push(title + ': ' + options.body); }
@@ -112,7 +112,7 @@ func TestNotices(t *testing.T) {
 	p.Click(browser.TestID("settings-button"))
 	p.Click(browser.TestID("notify-check"))
 	p.Press("\x1b")
-	p.Reload() // what happened before is no news
+	p.Reload() // earlier failures cause no notification
 	press(p, "good", "run-button")
 	p.SeeText(row("good"), "done")
 	press(p, "again", "run-button")

@@ -34,7 +34,7 @@ func TestToken(t *testing.T) {
 	press(p, "guarded", "run-button")
 	p.SeeText(toast, "guarded", "may only read")
 	if j, err := n.Job("guarded"); err != nil || j.LastRun != nil {
-		t.Errorf("it ran all the same: %+v, %v", j.LastRun, err)
+		t.Errorf("the job ran anyway: %+v, %v", j.LastRun, err)
 	}
 	p.Reload()
 	p.See(row("guarded"))

@@ -12,7 +12,7 @@ import (
 	"github.com/yacron2/yacron2/internal/testcluster"
 )
 
-// shop is what a small shop runs at night.
+// shop returns the nightly jobs of a small online shop.
 func shop(g gate) []testcluster.Job {
 	job := func(name, schedule, policy, command string) testcluster.Job {
 		return testcluster.Job{
@@ -43,8 +43,8 @@ func shop(g gate) []testcluster.Job {
 	}
 }
 
-// busy runs the shop on three agents until there is something to look at: runs that went
-// well, failed and were cancelled, one that goes on, and a pause.
+// busy runs the shop on three agents until there are successful, failed, cancelled and running runs,
+// and a pause.
 func busy(t *testing.T, g gate) *testcluster.Cluster {
 	t.Helper()
 	c := three(t, shop(g)...)
@@ -187,7 +187,7 @@ func TestScreenshots(t *testing.T) {
 		for _, theme := range viewThemes {
 			t.Run(theme, func(t *testing.T) {
 				t.Parallel()
-				look(t, c.Nodes[0], theme)
+				visitViews(t, c.Nodes[0], theme)
 			})
 		}
 	})
@@ -195,8 +195,8 @@ func TestScreenshots(t *testing.T) {
 	alarms(t, c)
 }
 
-// look visits every view in a theme.
-func look(t *testing.T, n *testcluster.Node, theme string) {
+// visitViews visits every view in a theme.
+func visitViews(t *testing.T, n *testcluster.Node, theme string) {
 	t.Helper()
 	p := open(t, n, browser.Options{Dark: theme == "dark"})
 	for _, v := range views {
@@ -227,7 +227,7 @@ func alarms(t *testing.T, c *testcluster.Cluster) {
 	for _, theme := range viewThemes {
 		pages[theme] = open(t, n, browser.Options{Dark: theme == "dark"})
 	}
-	look := func(name string, ready func(p *browser.Page)) {
+	visitViews := func(name string, ready func(p *browser.Page)) {
 		t.Helper()
 		for theme, p := range pages {
 			ready(p)
@@ -236,18 +236,18 @@ func alarms(t *testing.T, c *testcluster.Cluster) {
 	}
 	n.WriteFile("more.yaml", "jobs:\n  - name: new-importer\n    schedule: \"61 * * * *\"\n    command: /srv/import\n")
 	n.Reload()
-	look("reload-failed", func(p *browser.Page) { p.SeeText(banner("reload"), "more.yaml", "61") })
+	visitViews("reload-failed", func(p *browser.Page) { p.SeeText(banner("reload"), "more.yaml", "61") })
 	n.WriteFile("more.yaml", "jobs: []\n")
 	n.Reload()
 	c.Nodes[2].Kill()
-	look("member-gone", func(p *browser.Page) { p.Gone(banner("reload")); p.SeeText(browser.TestID("node-row"), "yacron-c") })
+	visitViews("member-gone", func(p *browser.Page) { p.Gone(banner("reload")); p.SeeText(browser.TestID("node-row"), "yacron-c") })
 	c.Nodes[1].Kill()
-	look("no-quorum", func(p *browser.Page) { p.See(banner("quorum")) })
+	visitViews("no-quorum", func(p *browser.Page) { p.See(banner("quorum")) })
 	for _, p := range pages {
 		p.Expect(refused)
 	}
 	n.Kill()
-	look("no-signal", func(p *browser.Page) { p.See(banner("stale")) })
+	visitViews("no-signal", func(p *browser.Page) { p.See(banner("stale")) })
 }
 
 // A chosen theme overrides the system preference and survives a reload. Each theme is readable.

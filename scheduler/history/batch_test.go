@@ -10,7 +10,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler/slots"
 )
 
-// A rewrite from memory gives the same file as the single changes, forevery kind of record.
+// A rewrite from memory gives the same file as the single changes, for every kind of record.
 func TestSnapshotIsComplete(t *testing.T) {
 	here, there := openNode(t, filepath.Join(t.TempDir(), "history.db"), "a"), NewMemory()
 	defer here.Close()

@@ -30,8 +30,8 @@ func openPath(t *testing.T, path string) *DB {
 	return f
 }
 
-// writeUntilKilled is another process: it writes runs, and says so when they are on
-// the disk, until it is killed.
+// writeUntilKilled runs in a child process. It writes runs and prints each one that is durable, until
+// it is killed.
 func writeUntilKilled(path string) {
 	f, err := OpenFile(DefaultFileConfig(path))
 	if err != nil {
@@ -70,7 +70,7 @@ func TestSurvivesSIGKILL(t *testing.T) {
 			}
 		}
 		must(t, cmd.Process.Kill())
-		for lines.Scan() { // what it said before it died
+		for lines.Scan() { // read what it printed before the kill
 			fmt.Sscan(lines.Text(), &acknowledged)
 		}
 		cmd.Wait()
@@ -106,8 +106,8 @@ func TestSurvivesSIGKILL(t *testing.T) {
 	}
 }
 
-// TestTornWrites puts together what a disk may hold after the power went in the middle
-// of a commit: any of the new pages without the new header, or part of the header.
+// TestTornWrites simulates a power failure during a commit: any subset of the new pages without the
+// new header, or a partial header.
 func TestTornWrites(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "history.db")
@@ -169,7 +169,7 @@ func TestTornWrites(t *testing.T) {
 	}
 }
 
-func TestDamagedFilesAreLeftAlone(t *testing.T) {
+func TestDamagedFilesAreNotModified(t *testing.T) {
 	dir := t.TempDir()
 	good := filepath.Join(dir, "good")
 	f := openPath(t, good)
@@ -264,7 +264,7 @@ func TestTooManyChangesAtOnce(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "history.db")
 	cfg := DefaultFileConfig(path)
 	cfg.QueueLimit = 10
-	cfg.WriteDelay = time.Hour // only when someone waits
+	cfg.WriteDelay = time.Hour // write only on Flush
 	f, err := OpenFile(cfg)
 	must(t, err)
 	write := func(from, to int) {
@@ -305,8 +305,8 @@ func TestTooManyChangesAtOnce(t *testing.T) {
 	}
 }
 
-// TestFailedWritesAreMadeUpFor closes the database under the writer for a while.
-func TestFailedWritesAreMadeUpFor(t *testing.T) {
+// Writes that fail are repeated when the disk works again.
+func TestFailedWritesAreRetried(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "history.db")
 	var log bytes.Buffer
 	cfg := DefaultFileConfig(path)
@@ -316,8 +316,7 @@ func TestFailedWritesAreMadeUpFor(t *testing.T) {
 	must(t, f.AddRun(finished("j", 0)))
 	must(t, f.Flush(t.Context()))
 
-	// A write transaction of ours makes the disk as good as absent: MaxSize is
-	// below what the file has.
+	// Simulate a full disk: MaxSize is below the current file size.
 	f.writer.db.MaxSize = 1
 	for i := 1; i < 40; i++ {
 		r := finished("j", i)
@@ -340,10 +339,10 @@ func TestFailedWritesAreMadeUpFor(t *testing.T) {
 	must(t, f.Flush(t.Context()))
 	must(t, f.Close())
 	if n := strings.Count(log.String(), "failed to write history"); n != 1 {
-		t.Errorf("told %d times: %s", n, log.String())
+		t.Errorf("logged %d times: %s", n, log.String())
 	}
 	if !strings.Contains(log.String(), "history writes have recovered") {
-		t.Errorf("not told of the end: %s", log.String())
+		t.Errorf("the recovery is not logged: %s", log.String())
 	}
 	f = openPath(t, path)
 	defer f.Close()
@@ -355,8 +354,8 @@ func TestFailedWritesAreMadeUpFor(t *testing.T) {
 	}
 }
 
-// TestSignsOfLife checks that a long run is closed at a late instant.
-func TestSignsOfLife(t *testing.T) {
+// A lost run ends at the agent's last heartbeat, not at its start.
+func TestLostRunEndsAtLastHeartbeat(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "history.db")
 	cfg := DefaultFileConfig(path)
 	cfg.AliveEvery = time.Millisecond

@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// released has the history of an agent of commit 18c2ff9 that was killed while a job was
-// running: its file, and what that version read from it, as written by records.
+// released holds the history file of an agent of commit 18c2ff9 that was killed during a run, and the
+// records that this version read from it.
 const released = "testdata/18c2ff9"
 
 // dumpRecords lists what a store has of the jobs in the released file.

@@ -31,8 +31,8 @@ func TestMatch(t *testing.T) {
 	}
 }
 
-// A pause of many jobs holds beside those of single ones, of which the one that ends last counts. A
-// job that is resumed meanwhile is left out, and so is what the pause does not cover.
+// A pause of many jobs coexists with pauses of single jobs, and the one that ends last applies. It
+// does not affect jobs that were resumed since or that it does not match.
 func TestPauseOfManyJobs(t *testing.T) {
 	now := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 	m := NewMemoryWith(DefaultLimits(), func() time.Time { return now })

@@ -22,14 +22,14 @@ func openNode(t *testing.T, path, node string) *DB {
 	return f
 }
 
-// copyFile copies what is on the disk of a file that is in use.
+// copyFile copies a file that is in use.
 func copyFile(t *testing.T, f *DB, to string) {
 	t.Helper()
 	must(t, f.Flush(context.Background()))
 	must(t, f.writer.db.View(func(tx *bolt.Tx) error { return tx.CopyFile(to, 0o600) }))
 }
 
-func TestRestartKeepsWhatOtherNodesTold(t *testing.T) {
+func TestRestartKeepsRemoteRecords(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "history.db")
 	here, there := openNode(t, path, "a"), NewMemory()
 	there.OnChange(func() {})
@@ -80,8 +80,8 @@ func TestRestartKeepsWhatOtherNodesTold(t *testing.T) {
 	}
 }
 
-// What is still to run, and how far the agent was, outlive it.
-func TestOwedOutlivesTheAgent(t *testing.T) {
+// Owed firings and the agent's progress survive a restart.
+func TestOwedFiringsSurviveRestart(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "history.db")
 	f := openNode(t, path, "a")
 	if w := f.Watched(); !w.Until.IsZero() || w.Knows(7) {
@@ -108,8 +108,8 @@ func TestOwedOutlivesTheAgent(t *testing.T) {
 	}
 }
 
-// TestNumbersAfterCrash loses the newest changes of a node, which another one has already. The
-// other one must learn of those that follow.
+// A crash loses changes that another node has already received. That node must still receive the later
+// ones.
 func TestNumbersAfterCrash(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "0")
@@ -120,7 +120,7 @@ func TestNumbersAfterCrash(t *testing.T) {
 		copyFile(t, f, path)
 		id := fmt.Sprint("run-", round)
 		must(t, f.AddStarted(Run{ID: id, Job: "j", Node: "a", StartedAt: epoch.Add(time.Duration(round) * time.Minute)}))
-		if round == 2 { // the crash loses nothing but how the run ends
+		if round == 2 { // the crash loses only the run's outcome
 			copyFile(t, f, path)
 		}
 		catchUp(t, peer, f)

@@ -32,7 +32,7 @@ func sharedView(m *DB, jobs []string) string {
 	return view
 }
 
-// catchUp makes a store ask another one foreverything that it lacks, in small parts.
+// catchUp makes a store fetch everything that it lacks from another one, in small batches.
 func catchUp(t interface{ Fatalf(string, ...any) }, m, from *DB) {
 	for origin, upto := range from.Marks() {
 		for m.Marks()[origin] < upto {
@@ -44,8 +44,8 @@ func catchUp(t interface{ Fatalf(string, ...any) }, m, from *DB) {
 	}
 }
 
-// TestMergeInAnyOrder lets nodes record runs and missed firings, and loses, repeats and mixes
-// the batches that they send. Once each node has caught up, all know the same.
+// Nodes record runs and missed firings, and their batches are lost, duplicated and reordered. After
+// catching up, all nodes have the same records.
 func TestMergeInAnyOrder(t *testing.T) {
 	jobs := []string{"backup", "cleanup"} // one node runs backup, every node runs cleanup
 	rapid.Check(t, func(t *rapid.T) {

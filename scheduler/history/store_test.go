@@ -98,7 +98,7 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// equalRuns compares what time.Time and pointers hold, not how.
+// equalRuns compares times and pointers by value.
 func equalRuns(a, b Run) bool {
 	code := func(r Run) int {
 		if r.ExitCode == nil {
@@ -228,7 +228,7 @@ func TestManyNamesAreBounded(t *testing.T) {
 	})
 }
 
-func TestOldRecordsGo(t *testing.T) {
+func TestOldRecordsExpire(t *testing.T) {
 	limits := DefaultLimits()
 	limits.Age = 24 * time.Hour
 	for _, path := range []string{"", filepath.Join(t.TempDir(), "history.db")} {

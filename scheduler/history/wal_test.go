@@ -85,7 +85,7 @@ func TestStartedProcessIsKnownAtOnce(t *testing.T) {
 	}
 }
 
-// What ended right before the agent was killed is no lost run.
+// A run that ended right before the agent was killed is not recorded as lost.
 func TestEndIsKnownAtOnce(t *testing.T) {
 	f, path := openUncommitted(t)
 	for _, id := range []string{"succeeded", "replaced"} {
@@ -116,8 +116,8 @@ func TestEndIsKnownAtOnce(t *testing.T) {
 	}
 }
 
-// A run that ended, or whose agent was killed, before the database knew of it is on record all
-// the same, and a damaged write-ahead log costs no more than the damaged lines.
+// The write-ahead log recovers runs that were not yet committed to the database. If it is damaged,
+// only the damaged lines are lost.
 func TestLoggedRunIsNeverWithoutRecord(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "history.db")
 	f := openPath(t, path)

@@ -16,8 +16,8 @@ import (
 	"github.com/yacron2/yacron2/internal/testutil"
 )
 
-// orphan starts a script in a folder of its own as an agent does that is killed afterwards,
-// and returns what a later agent needs to adopt it.
+// orphan starts a script from a child process that acts as a killed agent. It returns what the next
+// agent needs to adopt the run.
 func orphan(t *testing.T, script string) (Spec, Identity) {
 	t.Helper()
 	const variable = "YACRON2_TEST_ORPHAN"
@@ -56,8 +56,8 @@ func awaitFile(t *testing.T, dir, name string) {
 	testutil.Await(t, name, func() bool { _, err := os.Stat(filepath.Join(dir, name)); return err == nil })
 }
 
-// tellsExit reports whether the kernel tells the exit code of a process that was reaped.
-func tellsExit(t *testing.T) bool {
+// kernelReportsExit reports whether a pidfd provides the exit code of a reaped process.
+func kernelReportsExit(t *testing.T) bool {
 	cmd := exec.Command("true")
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
@@ -94,7 +94,7 @@ func TestAdoptCapturesWhatWasWrittenSince(t *testing.T) {
 		t.Errorf("result %+v", r)
 	}
 	want := ExitUnknown
-	if tellsExit(t) {
+	if kernelReportsExit(t) {
 		want = 7
 	}
 	if r.ExitCode != want {
@@ -129,7 +129,7 @@ func TestAdoptedRunKeepsItsTimeLimit(t *testing.T) {
 	t.Parallel()
 	spec, id := orphan(t, `touch begun; sleep 600`)
 	awaitFile(t, spec.Dir, "begun")
-	spec.ExecutionTimeout = sinceBoot() - id.Before // over since it began
+	spec.ExecutionTimeout = sinceBoot() - id.Before // already expired
 	if r := finish(t, Adopt(spec, id)); !r.TimedOut || r.ExitCode != ExitTimeout || r.Duration() < spec.ExecutionTimeout {
 		t.Errorf("result %+v", r)
 	}

@@ -16,8 +16,8 @@ func TestAppendValid(t *testing.T) {
 		"\xff\xfe":             bad + bad,
 		"\x80\x80":             bad + bad,
 		"é€😀":                  "é€😀",
-		"\xe2\x82":             bad,             // a rune cut short is one
-		"\xe2\x82x":            bad + "x",       // wherever it is
+		"\xe2\x82":             bad,             // a truncated rune is replaced once
+		"\xe2\x82x":            bad + "x",       // also before other text
 		"\xf0\x9f\x98":         bad,             //
 		"\xf0\x9f\x98\xe2\x82": bad + bad,       // two of them
 		"\xf0\x9f":             bad,             //

@@ -26,9 +26,8 @@ func openDescriptors(t *testing.T) int {
 	return len(entries)
 }
 
-// TestNothingIsLeftBehind makes many runs of every kind, most of them with children
-// that outlive their parent.
-func TestNothingIsLeftBehind(t *testing.T) {
+// Many runs of every kind leak nothing, although most have children that outlive their parent.
+func TestRunsLeakNothing(t *testing.T) {
 	total := 10_000
 	if testing.Short() {
 		total = 1_000
@@ -47,7 +46,7 @@ func TestNothingIsLeftBehind(t *testing.T) {
 	want := []int{0, 4, 1, 127, ExitTimeout}
 	specs[4].CaptureStderr = false
 
-	finish(t, Start(specs[0])) // whatever is opened once for all
+	finish(t, Start(specs[0])) // open what is initialised only once
 	descriptors, goroutines := openDescriptors(t), runtime.NumGoroutine()
 	slots := make(chan struct{}, 16)
 	var wg sync.WaitGroup
@@ -57,7 +56,7 @@ func TestNothingIsLeftBehind(t *testing.T) {
 			defer func() { <-slots }()
 			kind := i % len(specs)
 			if i%50 != 4 && kind == 4 {
-				kind = 0 // two forks and a wait each: a tenth of them will do
+				kind = 0 // these are expensive, so use only a tenth of them
 			}
 			if r := Start(specs[kind]).Result(); r.ExitCode != want[kind] || len(r.Notes) > 0 {
 				t.Errorf("run %d: exit code %d, want %d; %s %q", i, r.ExitCode, want[kind], r.StartError, r.Notes)
@@ -201,7 +200,7 @@ func TestBlockedOutputDoesNotHoldUpTheEnd(t *testing.T) {
 	if !strings.HasPrefix(res.Stdout.Text, "y\ny\n") {
 		t.Errorf("stdout %.20q", res.Stdout.Text)
 	}
-	r.Close() // lets the stuck goroutine go
+	r.Close() // unblocks the writing goroutine
 	<-p.streams[0].done
 }
 
@@ -252,7 +251,7 @@ func TestNoDescriptorsLeft(t *testing.T) {
 	}
 }
 
-// BenchmarkFlood measures what comes through a pipe, captured and re-emitted.
+// BenchmarkFlood measures the throughput of output that is captured and re-emitted.
 func BenchmarkFlood(b *testing.B) {
 	const size = 256 << 20
 	f, err := os.OpenFile(os.DevNull, os.O_WRONLY, 0)

@@ -71,7 +71,7 @@ func TestLogKeepsTheLastLines(t *testing.T) {
 // TestReplayThenLive joins at many moments of a run and expects no gap, no duplicate.
 func TestReplayThenLive(t *testing.T) {
 	l := newLog()
-	const total = 6000 // within what a follower may fall behind
+	const total = 6000 // within the lag limit of a follower
 	var wg sync.WaitGroup
 	type outcome struct {
 		texts []string
@@ -113,7 +113,7 @@ func TestReplayThenLive(t *testing.T) {
 	}
 }
 
-func TestSlowFollowerLosesTheOldestAndIsTold(t *testing.T) {
+func TestSlowFollowerSkipsOldestLines(t *testing.T) {
 	l := newLog()
 	l.pushTest("first")
 	s := l.Subscribe()
@@ -122,7 +122,7 @@ func TestSlowFollowerLosesTheOldestAndIsTold(t *testing.T) {
 		t.Fatal(lines, lost, err)
 	}
 	const total = followedLines + 5000
-	l.pushTest(numbered(0, total)...) // returns: nobody waits for the follower
+	l.pushTest(numbered(0, total)...) // does not block on the follower
 	l.end()
 	texts, lost := follow(t, s)
 	if lost != 5000 || len(texts) != followedLines || texts[0] != "line 5000" {
@@ -130,7 +130,7 @@ func TestSlowFollowerLosesTheOldestAndIsTold(t *testing.T) {
 	}
 }
 
-func TestLogShrinksWhenNobodyFollows(t *testing.T) {
+func TestLogShrinksWithoutFollowers(t *testing.T) {
 	l := newLog()
 	s := l.Subscribe()
 	other := l.Subscribe()
@@ -204,7 +204,7 @@ func TestNextWaits(t *testing.T) {
 	})
 }
 
-func TestSubscribeAfterGoesOn(t *testing.T) {
+func TestSubscribeAfterResumes(t *testing.T) {
 	l := newLog()
 	l.pushTest(numbered(0, 10)...)
 	first := l.Subscribe()

@@ -7,7 +7,7 @@ import (
 	"go.uber.org/goleak"
 )
 
-// waitLimit is how long tests wait for what must happen.
+// waitLimit is the timeout for expected events.
 const waitLimit = 30 * time.Second
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

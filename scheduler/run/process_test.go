@@ -31,7 +31,7 @@ func shell(script string) Spec {
 	}
 }
 
-// finish waits for a run and cancels it, with what it started, when it takes too long.
+// finish waits for a run, and cancels it after a timeout.
 func finish(t *testing.T, p *Process) Result {
 	t.Helper()
 	select {
@@ -123,7 +123,7 @@ func TestOwnSessionAndGroup(t *testing.T) {
 	}
 }
 
-func TestEnvironmentIsWhole(t *testing.T) {
+func TestEnvironmentIsExact(t *testing.T) {
 	t.Setenv("YACRON2_TEST_LEAK", "agent")
 	spec := shell("")
 	spec.Argv = []string{"env"}
@@ -196,7 +196,7 @@ func TestExecutionTimeout(t *testing.T) {
 	}
 }
 
-func TestExecutionTimeoutStaysWhateverTheProcessDoes(t *testing.T) {
+func TestExecutionTimeoutOverridesExitCode(t *testing.T) {
 	spec := shell("trap 'exit 0' TERM; echo ready; while :; do sleep 0.05; done")
 	spec.ExecutionTimeout = 300 * time.Millisecond
 	if r := finish(t, Start(spec)); r.ExitCode != ExitTimeout {
@@ -237,7 +237,7 @@ func TestCancel(t *testing.T) {
 	if id := p.Identity(); id.PID != r.PID || r.PID == 0 {
 		t.Errorf("it was given the pid %d, or %d", id.PID, r.PID)
 	}
-	p.Cancel() // no effect any more
+	p.Cancel() // a second call has no effect
 }
 
 func TestCancelWithoutKillTimeoutKills(t *testing.T) {
@@ -381,7 +381,7 @@ func writeFile(t *testing.T, path, text string, mode os.FileMode) {
 	}
 }
 
-// groupHasMembers looks for living processes of a group.
+// groupHasMembers reports whether a process group has a running process.
 func groupHasMembers(pgid int) bool {
 	entries, _ := os.ReadDir("/proc")
 	for _, e := range entries {

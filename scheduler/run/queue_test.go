@@ -8,7 +8,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestLineQueue compares the queue with a slice that forgets its first elements.
+// TestLineQueue compares the queue with a slice that drops its oldest elements.
 func TestLineQueue(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		maxLines := rapid.IntRange(1, 40).Draw(t, "maxLines")

@@ -68,7 +68,7 @@ func reapAmongOthers(t *testing.T) {
 				t.Error(err)
 				return
 			}
-			// Late, so that the reaper meets it first.
+			// Wait late, so that the reaper sees the zombie first.
 			testutil.Await(t, "zombie", func() bool { return processState(cmd.Process.Pid) == "Z" })
 			<-time.After(5 * reapAgain)
 			cmd.Wait()

@@ -6,7 +6,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// seccomp puts a filter in force for all threads of this process.
+// seccomp installs a filter for all threads of this process.
 func seccomp(program []unix.SockFilter) error {
 	if err := unix.Prctl(unix.PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0); err != nil {
 		return err

@@ -105,7 +105,7 @@ func TestUserSwitch(t *testing.T) {
 	}
 }
 
-func TestWhatTheUserMayNot(t *testing.T) {
+func TestUserLacksPermission(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("switching users needs root")
 	}

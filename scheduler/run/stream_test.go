@@ -29,9 +29,8 @@ func feedAll(spec Spec, input []byte, cuts []int) (s *stream, log *Log, emitted 
 	return s, log, out.String()
 }
 
-// TestStreamSplitsAlike checks that where the pipe happens to cut the output makes no
-// difference, against a plain split at newlines.
-func TestStreamSplitsAlike(t *testing.T) {
+// However the pipe splits the output, the lines equal those of a plain split at newlines.
+func TestStreamIgnoresChunkBoundaries(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		limit := rapid.IntRange(1, 12).Draw(t, "maxLineLength")
 		piece := rapid.OneOf(
@@ -103,7 +102,7 @@ func TestTooLongLines(t *testing.T) {
 	if _, notes := one.result(); !slices.Equal(notes, []string{"stdout: dropped 1 line longer than 4 bytes"}) {
 		t.Errorf("notes %q", notes)
 	}
-	// Only a line that is too long, so nothing that counts.
+	// A line that is too long does not count as output.
 	s, _, _ = feedAll(spec, []byte("abcde"), nil)
 	if got, _ := s.result(); !got.Empty() {
 		t.Errorf("a dropped line counts: %+v", got)
@@ -163,7 +162,7 @@ func TestExpandPrefix(t *testing.T) {
 	}
 }
 
-// BenchmarkStream measures what a flood costs once it is read.
+// BenchmarkStream measures the processing of output, without reading it from a pipe.
 func BenchmarkStream(b *testing.B) {
 	for name, line := range map[string]string{
 		"50B":    "the quick brown fox jumps over the lazy dog 0123",

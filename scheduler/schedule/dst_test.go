@@ -8,8 +8,8 @@ import (
 	"github.com/yacron2/yacron2/internal/testutil"
 )
 
-// TestScheduleClockChanges spells out what happens where clocks change, in local
-// time with its offset, one row per schedule and place.
+// TestScheduleClockChanges lists the firings around clock changes in local time, one row per schedule
+// and zone.
 func TestScheduleClockChanges(t *testing.T) {
 	for _, c := range []struct {
 		name, zone, text string
@@ -76,7 +76,7 @@ func TestScheduleClockChanges(t *testing.T) {
 			[]string{"2011-12-31T00:00:00+14:00", "2012-12-30T12:00:00+14:00"}},
 		{"Samoa, every hour", "Pacific/Apia", "@hourly", "2011-12-29T22:30:00-10:00",
 			[]string{"2011-12-29T23:00:00-10:00", "2011-12-31T00:00:00+14:00", "2011-12-31T01:00:00+14:00"}},
-		{"Caracas moved by half an hour for good", "America/Caracas", "45 2 * * *", "2016-04-30T12:00:00-04:30",
+		{"Caracas moved by half an hour permanently", "America/Caracas", "45 2 * * *", "2016-04-30T12:00:00-04:30",
 			[]string{"2016-05-01T03:00:00-04:00", "2016-05-02T02:45:00-04:00"}},
 		{"Pyongyang moved forward at 23:30", "Asia/Pyongyang", "45 23 * * *", "2018-05-04T12:00:00+08:30",
 			[]string{"2018-05-05T00:00:00+09:00", "2018-05-05T23:45:00+09:00"}},
@@ -117,8 +117,8 @@ func TestScheduleClockChanges(t *testing.T) {
 	}
 }
 
-// In the second pass of a repeated hour the last firing may be one of the first pass
-// that the clock does not show yet.
+// During the second pass of a repeated hour, the previous firing can have a later wall time, from the
+// first pass.
 func TestSchedulePrevBetweenPasses(t *testing.T) {
 	loc := testutil.Zone(t, "Europe/Berlin")
 	for text, want := range map[string]string{

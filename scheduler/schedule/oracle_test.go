@@ -12,14 +12,14 @@ import (
 	"github.com/yacron2/yacron2/internal/testutil"
 )
 
-// The oracle knows schedules as predicates on wall times and finds firings by trying
-// every second or minute. It shares nothing with the package but the definition.
+// The oracle represents a schedule as a predicate on wall times, and finds firings by testing every
+// second or minute. It shares no code with the package.
 
 // oracle is a generated schedule.
 type oracle struct {
 	text  string
 	rule  DayMatch
-	fixed bool // hour and minute are
+	fixed bool // the hour and minute are fixed
 	match func(wall time.Time) bool
 }
 
@@ -206,7 +206,7 @@ func (o oracle) firings(from, to time.Time, step time.Duration, loc *time.Locati
 	}
 	var list []time.Time
 	begin := from
-	if o.fixed && loc != time.UTC { // remember what the clock showed before
+	if o.fixed && loc != time.UTC { // track the wall times that have already occurred
 		begin = from.Add(-27 * time.Hour)
 	}
 	seen := map[time.Time]bool{}
@@ -274,8 +274,8 @@ func difference(got, want []time.Time) string {
 	return ""
 }
 
-// changes lists instants at which the clocks of zones change, found by looking at
-// every half hour, with ones that differ in size, hour, direction and kind.
+// changes lists clock changes of different sizes, hours and directions. They are found by scanning in
+// steps of half an hour.
 var changes = sync.OnceValue(func() []change {
 	var list []change
 	for _, z := range []struct {
@@ -285,16 +285,16 @@ var changes = sync.OnceValue(func() []change {
 		{"Europe/Berlin", 2026, 2027},
 		{"Europe/Dublin", 2026, 2026}, // winter is the exception
 		{"America/New_York", 2026, 2026},
-		{"America/Sao_Paulo", 2018, 2018},   // midnight is left out
+		{"America/Sao_Paulo", 2018, 2018},   // midnight is skipped
 		{"Asia/Beirut", 2026, 2026},         // likewise
 		{"America/Havana", 2026, 2026},      // likewise, and 00:00 to 01:00 repeated
 		{"Australia/Lord_Howe", 2026, 2026}, // half an hour
 		{"Antarctica/Troll", 2026, 2026},    // two hours
 		{"Africa/Casablanca", 2026, 2026},   // back for Ramadan
-		{"Asia/Pyongyang", 2015, 2018},      // half hours, for good
+		{"Asia/Pyongyang", 2015, 2018},      // half hours, permanently
 		{"America/Caracas", 2007, 2016},     // likewise
 		{"Asia/Kathmandu", 1985, 1986},      // a quarter of an hour
-		{"Pacific/Apia", 2011, 2011},        // a day is left out
+		{"Pacific/Apia", 2011, 2011},        // a day is skipped
 		{"Pacific/Kwajalein", 1993, 1993},   // likewise
 		{"America/New_York", 2043, 2044},    // beyond the table, leap year
 		{"Africa/Monrovia", 1972, 1972},     // by 44 minutes and 30 seconds
@@ -404,9 +404,9 @@ func TestScheduleCountsLongTimes(t *testing.T) {
 	})
 }
 
-// TestScheduleCanonicalDecides: schedules with one canonical text have one set of
-// firings, and a text that is spelled differently keeps its canonical text.
-func TestScheduleCanonicalDecides(t *testing.T) {
+// Schedules with the same canonical text have the same firings, and different spellings have the same
+// canonical text.
+func TestScheduleCanonicalDeterminesFirings(t *testing.T) {
 	loc := testutil.Zone(t, "Europe/Berlin")
 	from := testutil.Time(t, "2026-03-28T00:00:00Z") // the next day the clock goes forward
 	collisions := 0
@@ -458,7 +458,7 @@ func TestScheduleCanonicalDecides(t *testing.T) {
 	}
 }
 
-// TestScheduleRespelled: order, repetition, blanks, names and case don't matter.
+// Order, repetition, spaces, names and case do not matter.
 func TestScheduleRespelled(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		o := drawSchedule(t, 7, 3, 3, 3)

@@ -270,7 +270,7 @@ func TestScheduleWarnings(t *testing.T) {
 		{"0 0 13 * 5", DayMatchAnd, []string{"both restricted"}},
 		{"0 0 13 * 5", "", []string{"both restricted"}},
 		{"0 0 13 * 5", DayMatchOr, nil},
-		{"0 0 */2 * 0", DayMatchAnd, nil}, // cron, too, takes both
+		{"0 0 */2 * 0", DayMatchAnd, nil}, // cron also requires both
 		{"0 0 13 * ?", DayMatchAnd, nil},
 		{"0 0 13 * 0-6", DayMatchAnd, nil},
 		{"0 0 LW * L5", DayMatchAnd, []string{"both restricted"}},
@@ -404,7 +404,7 @@ func TestScheduleNeverFires(t *testing.T) {
 		"0 0 30 2 *":           true,
 		"0 0 1 1 * 2020":       true,
 		"0 0 1 1 * 2099":       false,
-		"*/10 2 28 3 * 2027":   true, // only within the hour that the clock leaves out
+		"*/10 2 28 3 * 2027":   true, // only in the skipped hour
 		"30 2 28 3 * 2027":     false,
 		"0 0 29 2 *":           false,
 		"0 0 31 12 fri#5 2026": true,
@@ -475,7 +475,7 @@ func TestScheduleAgreesWithRobfig(t *testing.T) {
 	}
 }
 
-// An instant is a firing if it is the next one after the second before.
+// An instant is a firing if Next of the previous second returns it.
 func TestMomentFires(t *testing.T) {
 	zones := []string{"Europe/Berlin", "Australia/Lord_Howe", "America/Sao_Paulo", "UTC"}
 	rapid.Check(t, func(t *rapid.T) {

@@ -12,8 +12,8 @@ import (
 	_ "time/tzdata"
 )
 
-// vectorFiles returns the paths of a vector file: the one in testdata and, when
-// YACRON2_VECTORS names a folder that has it, the one there.
+// vectorFiles returns the paths of a vector file in testdata, and in the directory in YACRON2_VECTORS
+// if it exists there.
 func vectorFiles(t *testing.T, pattern string) []string {
 	t.Helper()
 	files, err := filepath.Glob(filepath.Join("testdata", pattern))

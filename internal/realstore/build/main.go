@@ -1,5 +1,5 @@
-// Command build builds the real stores that the tests of the lease backends run, unless
-// they are there already, and prints their folder.
+// Command build builds etcd and kube-apiserver for the tests, unless they are cached, and prints their
+// directory.
 package main
 
 import (

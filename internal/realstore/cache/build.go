@@ -23,8 +23,8 @@ func (c *Cache) Build(ctx context.Context, w io.Writer) error {
 	if err != nil {
 		return err
 	}
-	// The compiler's own cache would keep gigabytes of packages that nothing else ever
-	// imports, so the build has one for itself and leaves only the programs.
+	// Use a temporary build cache: the shared one would keep gigabytes of packages that nothing else
+	// imports.
 	defer os.RemoveAll(work)
 	for _, p := range programs() {
 		if err := c.buildOne(ctx, p, work, w); err != nil {
@@ -62,7 +62,7 @@ func (c *Cache) buildOne(ctx context.Context, p program, work string, w io.Write
 	return nil
 }
 
-// arguments are those of the go command that builds a program into a file.
+// arguments returns the arguments of the go command that builds a program.
 func (c *Cache) arguments(p program, file string) []string {
 	flags := "-s -w"
 	if p.stamp != "" {
@@ -71,6 +71,5 @@ func (c *Cache) arguments(p program, file string) []string {
 	return []string{"build", "-trimpath", "-ldflags", flags, "-o", file, p.main}
 }
 
-// environment is what the result must not take from the machine: a C compiler, a
-// workspace around the module.
+// environment makes the build independent of the machine's C compiler and Go workspace.
 func environment() []string { return []string{"CGO_ENABLED=0", "GOWORK=off"} }

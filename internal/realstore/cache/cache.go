@@ -1,7 +1,5 @@
-// Package cache builds the real stores of the tests, etcd and kube-apiserver, and keeps
-// them where the next clone finds them: in a folder of the user's cache, named by what
-// went into the build. Building takes minutes and gigabytes; a folder that is there costs
-// nothing.
+// Package cache builds etcd and kube-apiserver for the tests. A build takes minutes and gigabytes, so
+// the programs are kept in the user's cache directory, under a hash of their inputs.
 package cache
 
 import (
@@ -20,22 +18,21 @@ const (
 	// cache.
 	Env = "YACRON2_STORES"
 
-	// module is the folder, below the root of this module, of the one that names the
-	// programs and their versions.
+	// module is the directory of the Go module that pins the programs' versions, relative to the
+	// repository.
 	module = "internal/realstore/programs"
 )
 
-// A program is one of those that are built.
+// A program is one of the executables to build.
 type program struct {
-	name string // of its file
-	// main is its main package, and owner the module whose version it answers.
+	name string // file name
+	// main is its main package, and owner the module whose version it prints.
 	main, owner string
 	// stamp is the linker's variable for that version; "" if it is in the source.
 	stamp string
 }
 
-// programs are built in this order: the second is by far the larger one, so that a fault
-// in the first shows early.
+// programs returns the programs in build order. The small one is first, so that errors show early.
 func programs() []program {
 	return []program{
 		{name: "etcd", main: "go.etcd.io/etcd/server/v3", owner: "go.etcd.io/etcd/server/v3"},
@@ -44,15 +41,15 @@ func programs() []program {
 	}
 }
 
-// A Cache is the place of one set of programs.
+// A Cache is the directory of one set of programs.
 type Cache struct {
-	source   string            // folder of the module that names them
-	dir      string            // where they are once built
-	versions map[string]string // of each owner, as its module says
+	source   string            // directory of the module that pins them
+	dir      string            // directory of the executables
+	versions map[string]string // by owner, from go.mod
 }
 
-// Open finds the place of the programs that the module around folder from asks for. It
-// builds nothing and writes nothing.
+// Open returns the cache for the repository that contains the directory from. It builds and writes
+// nothing.
 func Open(ctx context.Context, from string) (*Cache, error) {
 	root, err := findRoot(from)
 	if err != nil {
@@ -78,7 +75,7 @@ func Open(ctx context.Context, from string) (*Cache, error) {
 	return c, nil
 }
 
-// Dir is the folder of the programs, whether they are there or not.
+// Dir returns the directory of the programs, which may not exist yet.
 func (c *Cache) Dir() string { return c.dir }
 
 // Check returns an error that names a program that is missing or has the wrong version.
@@ -96,8 +93,7 @@ func (c *Cache) Check(ctx context.Context) error {
 	return nil
 }
 
-// key is a hash of all that the programs depend on: their modules, how they are built,
-// and the compiler.
+// key hashes all inputs of the build: the modules, the build arguments and the compiler version.
 func (c *Cache) key(ctx context.Context) (string, error) {
 	hash := sha256.New()
 	for _, name := range []string{"go.mod", "go.sum"} {

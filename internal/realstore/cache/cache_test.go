@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// modules writes a folder like the root of this module, with an etcd of that version.
+// modules creates a fake repository that pins the given version of etcd.
 func modules(t *testing.T, etcd string) (root string) {
 	t.Helper()
 	root = t.TempDir()
@@ -28,12 +28,12 @@ func modules(t *testing.T, etcd string) (root string) {
 }
 
 // script writes a program that prints its version.
-func script(t *testing.T, dir, name, says string) {
+func script(t *testing.T, dir, name, version string) {
 	t.Helper()
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.WriteFile(filepath.Join(dir, name), []byte("#!/bin/sh\necho '"+says+"'\n"), 0o700); err != nil {
+	if err := os.WriteFile(filepath.Join(dir, name), []byte("#!/bin/sh\necho '"+version+"'\n"), 0o700); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -47,7 +47,7 @@ func open(t *testing.T, from string) *Cache {
 	return c
 }
 
-func TestFolderFollowsWhatIsBuilt(t *testing.T) {
+func TestDirDependsOnInputs(t *testing.T) {
 	t.Setenv(Env, "")
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
 	root := modules(t, "v3.0.1")
@@ -69,11 +69,11 @@ func TestFolderFollowsWhatIsBuilt(t *testing.T) {
 		t.Error("another go.sum has the same folder")
 	}
 	if _, err := Open(t.Context(), t.TempDir()); err == nil {
-		t.Error("a folder without the module of the programs is good enough")
+		t.Error("Open accepts a directory without the module of the programs")
 	}
 }
 
-func TestCheckAsksForVersions(t *testing.T) {
+func TestCheckComparesVersions(t *testing.T) {
 	dir := t.TempDir()
 	t.Setenv(Env, dir)
 	c := open(t, modules(t, "v3.0.1"))
@@ -89,9 +89,9 @@ func TestCheckAsksForVersions(t *testing.T) {
 		t.Error(err)
 	}
 	// Existing programs are not rebuilt.
-	var said bytes.Buffer
-	if err := c.Build(t.Context(), &said); err != nil || said.Len() > 0 {
-		t.Errorf("building what is there: %v, and said %q", err, said.String())
+	var output bytes.Buffer
+	if err := c.Build(t.Context(), &output); err != nil || output.Len() > 0 {
+		t.Errorf("building what is there: %v, and said %q", err, output.String())
 	}
 	script(t, dir, "etcd", "etcd Version: 3.0.0")
 	if err := c.Check(t.Context()); err == nil || !strings.Contains(err.Error(), "3.0.0") {
@@ -99,7 +99,7 @@ func TestCheckAsksForVersions(t *testing.T) {
 	}
 }
 
-// A build that fails leaves nothing that could be taken for a whole one.
+// A failed build leaves no partial result.
 func TestFailedBuildLeavesNothing(t *testing.T) {
 	cacheDir := t.TempDir()
 	t.Setenv(Env, "")
@@ -107,9 +107,9 @@ func TestFailedBuildLeavesNothing(t *testing.T) {
 	t.Setenv("GOFLAGS", "-mod=mod")
 	t.Setenv("GOPROXY", "off")
 	c := open(t, modules(t, "v0.0.0-none"))
-	var said bytes.Buffer
-	if err := c.Build(t.Context(), &said); err == nil || !strings.Contains(said.String(), "building etcd v0.0.0-none") {
-		t.Fatalf("building nothing: %v, and said %q", err, said.String())
+	var output bytes.Buffer
+	if err := c.Build(t.Context(), &output); err == nil || !strings.Contains(output.String(), "building etcd v0.0.0-none") {
+		t.Fatalf("building nothing: %v, and said %q", err, output.String())
 	}
 	left, err := os.ReadDir(filepath.Dir(c.Dir()))
 	if err != nil || len(left) > 0 {

@@ -29,7 +29,7 @@ for (const [name, line, want] of cases) {
   });
 }
 
-test("lines of a megabyte take no time that grows faster", () => {
+test("lines of a megabyte are processed in linear time", () => {
   for (const part of ["\x1b[", "\x1b]", "\x1b[31m", "\r", "\x1b"]) {
     const text = plain(part.repeat(200_000));
     assert.ok(text.length <= 400_000, part);

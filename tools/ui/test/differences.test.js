@@ -7,7 +7,7 @@ globalThis.customElements = { define() { /* nothing is drawn */ } };
 const { load } = await import("./load.js");
 const { sentences } = await load("node-differences.js");
 
-test("differences are told in words", () => {
+test("differences are described in words", () => {
   assert.deepEqual(sentences({
     node: "db2", missing: ["a"], extra: ["b"],
     changed: [{ job: "backup", keys: ["command"] }, { job: "report", keys: ["schedule", "timezone", "user"] }],

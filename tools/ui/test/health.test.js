@@ -31,7 +31,7 @@ test("health", () => {
   assert.ok(!failing(job("a", run("failure", 5), { enabled: false })));
 });
 
-test("unusual durations are told by the median of what succeeded", () => {
+test("unusual durations are relative to the median of successful runs", () => {
   const took = (...list) => list.map((duration) => ({ outcome: "success", duration }));
   assert.equal(usual(took(9, 1, 5)), 5);
   assert.equal(usual([...took(9, 1), { outcome: "failure", duration: 5 }]), null);
@@ -48,7 +48,7 @@ test("jobs are alike if they ended with the same line", () => {
   assert.deepEqual(withSameError([failed("a", undefined), failed("b", undefined), failed("c", "no route")]), []);
 });
 
-test("roles and members become stretches", () => {
+test("roles and members become intervals", () => {
   const role = (second, more) => ({ kind: "role", at: at(second), node: "a", role: { enabled: true, leader: "b", is_leader: false, quorate: true, conflict: false, ...more } });
   const list = roleIntervals([role(0, {}), role(1, {}), role(2, { quorate: false, leader: null }), role(3, { is_leader: true })]);
   assert.deepEqual(list.map((s) => [s.words, s.from, s.to]), [["leader: b", ms(0), ms(2)], ["no quorum", ms(2), ms(3)], ["leader", ms(3), null]]);
@@ -58,7 +58,7 @@ test("roles and members become stretches", () => {
   assert.equal(lanes.get("b:1").name, "b");
 });
 
-test("a run is drawn once, whoever told of it", () => {
+test("a run is drawn once, even if several nodes report it", () => {
   const last = run("success", 30);
   const entry = (j, nextAt = null) => ({ job: j, nextAt });
   const events = [

@@ -9,7 +9,7 @@ const hour = 3_600_000;
 const to = Date.parse("2026-03-01T12:00:00Z");
 const from = to - heatBuckets * hour;
 
-/** A run that ended so many hours before the end of the map. */
+/** A run that ended the given number of hours before the end of the map. */
 const run = (outcome, hoursAgo) => ({ outcome, finished_at: new Date(to - hoursAgo * hour).toISOString() });
 
 /** The cells with runs in them: place, runs, failures, kind. */
@@ -30,7 +30,7 @@ for (const [name, [runs, want]] of Object.entries(cases)) {
   test(name, () => assert.deepEqual(filled(runs), want));
 }
 
-test("what is no longer kept is not taken for nothing", () => {
+test("expired history is not shown as a time without runs", () => {
   const many = (n, oldest) => Array.from({ length: n }, (_, i) => run("success", oldest - (i * oldest) / n));
   assert.equal(heatCells(many(49, 3), from, to).unknown, 0);
   assert.equal(heatCells(many(50, 3), from, to).unknown, 21);

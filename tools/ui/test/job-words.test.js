@@ -38,14 +38,14 @@ for (const [want, j] of Object.entries(cases)) {
   test(want, () => assert.equal(sentence(j, now), want));
 }
 
-test("what proves it", () => {
+test("the detail gives the reason", () => {
   assert.equal(detail(job(run("failure", "02:09"), { last_error: "disk full" })), "disk full");
   assert.equal(detail(job(run("failure", "02:09", { fail_reason: "retcode=3" }))), "exit 3: retcode=3");
   assert.equal(detail(cases["Missed at 05:15."]), "no majority");
   assert.equal(detail(cases["Done at 04:09 in 12 s."]), "");
 });
 
-test("days are those of the reader, also where the clock changes", () => {
+test("days are in the reader's zone, also across clock changes", () => {
   for (const [instant, want] of [
     ["2026-10-12T22:00:00Z", "00:00"], ["2026-10-12T21:59:59Z", "23:59 yesterday"], ["2026-10-14T21:59:00Z", "23:59 tomorrow"],
     ["2026-10-15T10:00:00Z", "12:00 on Thu"], ["2026-10-06T10:00:00Z", "12:00 on 6 Oct"], ["2099-01-01T00:00:00Z", "01:00 on 1 Jan 2099"],

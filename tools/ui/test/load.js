@@ -1,5 +1,5 @@
-// Loads modules of the dashboard outside a browser. They are no package, so that older
-// versions of Node would take them for scripts: they are read from a copy that is one.
+// Loads dashboard modules outside a browser. They have no package.json, so older versions of Node
+// would treat them as scripts. They are therefore loaded from a copy that has one.
 import { cpSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -5,7 +5,7 @@ import { load } from "./load.js";
 
 const { links, members, remaining, role } = await load("members.js");
 
-/** A peer that tells of the nodes with the letters in agreed. */
+/** A peer that reports agreement with the nodes whose letters are in agreed. */
 const peer = (name, status, agreed) => ({
   host: `${name}:1`, node_name: name, instance_id: `i${name}`, status, job_set_id: "v1:00", last_seen: null, last_error: null, mismatch_streak: 0,
   members: agreed === undefined ? undefined : ["a", "b", "c"].map((n) => ({ node_name: n, instance_id: `i${n}`, agreed: agreed.includes(n) })),
@@ -34,7 +34,7 @@ test("the leader is marked once", () => {
   assert.deepEqual(marked(cluster(peer("b", "agreed", "ab"))), ["b:1"]);
   assert.deepEqual(marked({ ...cluster(peer("b", "agreed", "ab")), conflict: true }), []);
   assert.deepEqual(marked({ ...cluster(peer("b", "agreed", "ab")), conflict: true, is_leader: true, leader: "a" }), []);
-  // Another process with the name of the leader is no second one.
+  // Another process with the name of the leader is not a second leader.
   assert.deepEqual(marked({ ...cluster(peer("a", "conflict", "a")), leader: "a", is_leader: true }), ["self"]);
 });
 
@@ -50,7 +50,7 @@ test("roles", () => {
   assert.equal(role({ ...c, backend: "etcd", leader: null, quorate: false }), "no quorum (store unreachable)");
 });
 
-test("certificates want to be seen in time", () => {
+test("expiring certificates are highlighted", () => {
   const now = Date.parse("2026-01-01T00:00:00Z");
   assert.equal(remaining("2026-03-01T00:00:00+00:00", now).kind, "");
   assert.equal(remaining("2026-01-10T00:00:00+00:00", now).kind, "is-warning");

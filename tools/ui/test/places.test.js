@@ -5,7 +5,7 @@ import { load } from "./load.js";
 
 const { RowMoves } = await load("places.js");
 
-test("what moved is known by its time, the rest has not", () => {
+test("only rows that moved have a move time", () => {
   const places = new RowMoves(400);
   places.arranged(["a", "b"], ["a", "new", "b"], 1000);
   assert.equal(places.movedAt("a"), -Infinity);
@@ -13,7 +13,7 @@ test("what moved is known by its time, the rest has not", () => {
   assert.equal(places.movedAt("b"), 1000);
 });
 
-test("an order that stays as it is does not make forget what moved just before", () => {
+test("an unchanged order keeps recent move times", () => {
   const places = new RowMoves(400);
   places.arranged(["a", "b"], ["b", "a"], 1000);
   places.arranged(["b", "a"], ["b", "a"], 1200);
@@ -23,7 +23,7 @@ test("an order that stays as it is does not make forget what moved just before",
   assert.equal(places.movedAt("b"), 1000);
 });
 
-test("what has gone or moved long ago is forgotten", () => {
+test("removed rows and old moves are forgotten", () => {
   const places = new RowMoves(400);
   places.arranged(["a", "b"], ["b"], 1000);
   assert.equal(places.movedAt("a"), -Infinity);

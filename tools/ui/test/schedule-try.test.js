@@ -7,7 +7,7 @@ const { address, parseAddress, bothDays, keep, lines, marked, query, tried } = a
 
 const trial = (schedule, zone = "", either = false) => ({ schedule, zone, either });
 
-test("the question has what a job would say", () => {
+test("the request has the same fields as a job", () => {
   assert.equal(query(trial("*/5 * * * *"), 12), "schedule=*%2F5+*+*+*+*&n=12");
   assert.equal(query(trial("@daily", "Europe/Berlin", true), 1), "schedule=%40daily&n=1&timezone=Europe%2FBerlin&dayMatch=or");
   assert.equal(query(trial("@daily", "local"), 1), "schedule=%40daily&n=1&utc=no");
@@ -21,7 +21,7 @@ for (const each of trials) {
   });
 }
 
-test("other addresses are none", () => {
+test("other addresses are ignored", () => {
   assert.equal(parseAddress("#jobs"), null);
   assert.equal(parseAddress(""), null);
   assert.deepEqual(parseAddress("#sandbox/%zz"), trial("%zz"));
@@ -41,7 +41,7 @@ test("ten are kept, the newest first, each once", () => {
   assert.deepEqual(tried(JSON.parse(JSON.stringify(keep([], trial("@daily", "", true))))), [trial("@daily", "", true)]);
 });
 
-test("what another program has stored is left out", () => {
+test("invalid stored entries are ignored", () => {
   for (const odd of [null, 5, "x", {}, [null, 5, "x", {}, [], [1, 2], [""], ["", "UTC"], ["@daily"]]]) {
     assert.deepEqual(tried(odd), []);
   }

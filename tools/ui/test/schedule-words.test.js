@@ -55,7 +55,7 @@ test("clocks change in zones that have them", () => {
   assert.deepEqual(remarks("@reboot", "UTC"), []);
 });
 
-test("what is left out", () => {
+test("dates that some months or years lack", () => {
   assert.match(rare("0 0 29 2 *"), /leap years/);
   assert.match(rare("0 0 30 * *"), /without a day 30/);
   for (const schedule of ["0 0 28 * *", "0 0 31 12 *", "@daily", "nonsense", ""]) {

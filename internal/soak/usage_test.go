@@ -14,21 +14,22 @@ import (
 )
 
 const (
-	// noteEvery is the sampling interval.
-	noteEvery = time.Second
-	// minNotes is how many notes of an agent each round needs.
-	minNotes = int(cycle/noteEvery) / 2
+	// sampleEvery is the sampling interval.
+	sampleEvery = time.Second
+	// minSamples is the number of samples that each round needs per agent.
+	minSamples = int(cycle/sampleEvery) / 2
 )
 
-// notes are the resource samples by node. They are taken between rounds, with all agents up and the same
-// leader, because usage depends on which jobs an agent runs. Each series covers one cycle of the workload.
-type notes struct {
-	names []string // in their order
+// samples holds the resource usage by node. It is sampled between rounds, with all agents up and the
+// same leader, because usage depends on which jobs an agent runs. Each series covers one cycle of the
+// workload.
+type samples struct {
+	names []string
 	taken map[string][][]testcluster.Usage
 }
 
-func newNotes(c *testcluster.Cluster) *notes {
-	n := &notes{taken: map[string][][]testcluster.Usage{}}
+func newSamples(c *testcluster.Cluster) *samples {
+	n := &samples{taken: map[string][][]testcluster.Usage{}}
 	for _, node := range c.Nodes {
 		n.names = append(n.names, node.NodeName)
 	}
@@ -36,22 +37,22 @@ func newNotes(c *testcluster.Cluster) *notes {
 }
 
 // take samples all agents during a time range, and longer if a busy machine yielded too few samples.
-func (n *notes) take(t *testing.T, c *testcluster.Cluster, from, to time.Time) {
+func (n *samples) take(t *testing.T, c *testcluster.Cluster, from, to time.Time) {
 	t.Helper()
 	for _, name := range n.names {
 		n.taken[name] = append(n.taken[name], nil)
 	}
-	tick := time.NewTicker(noteEvery)
+	tick := time.NewTicker(sampleEvery)
 	defer tick.Stop()
-	for now, count := time.Now(), 0; now.Before(to) || count < 2*minNotes; now = <-tick.C {
+	for now, count := time.Now(), 0; now.Before(to) || count < 2*minSamples; now = <-tick.C {
 		if now.Before(from) {
 			continue
 		}
 		count++
 		for _, node := range c.Nodes {
 			if usage, err := node.Usage(); err == nil {
-				takings := n.taken[node.NodeName]
-				takings[len(takings)-1] = append(takings[len(takings)-1], usage)
+				rounds := n.taken[node.NodeName]
+				rounds[len(rounds)-1] = append(rounds[len(rounds)-1], usage)
 			}
 		}
 	}
@@ -59,10 +60,10 @@ func (n *notes) take(t *testing.T, c *testcluster.Cluster, from, to time.Time) {
 
 // quarter returns a node's usage in quarter 0 to 3 of the series, or in the first or last series if there
 // are few. It takes the median of memory, and the minimum of the values that vary with running jobs.
-func (n *notes) quarter(name string, i int) testcluster.Usage {
-	takings := n.taken[name]
-	from := len(takings) * i / 4
-	part := slices.Concat(takings[from:max(from+1, len(takings)*(i+1)/4)]...)
+func (n *samples) quarter(name string, i int) testcluster.Usage {
+	rounds := n.taken[name]
+	from := len(rounds) * i / 4
+	part := slices.Concat(rounds[from:max(from+1, len(rounds)*(i+1)/4)]...)
 	median := func(of func(testcluster.Usage) int64) int64 {
 		var values []int64
 		for _, h := range part {
@@ -87,14 +88,14 @@ func (n *notes) quarter(name string, i int) testcluster.Usage {
 }
 
 // enough reports whether a node has enough samples to compare quarters.
-func (n *notes) enough(name string) bool {
-	return len(n.taken[name]) >= 2 && !slices.ContainsFunc(n.taken[name], func(taking []testcluster.Usage) bool {
-		return len(taking) < minNotes
+func (n *samples) enough(name string) bool {
+	return len(n.taken[name]) >= 2 && !slices.ContainsFunc(n.taken[name], func(series []testcluster.Usage) bool {
+		return len(series) < minSamples
 	})
 }
 
 // String returns a table of all quarters.
-func (n *notes) String() string {
+func (n *samples) String() string {
 	var b strings.Builder
 	w := tabwriter.NewWriter(&b, 0, 0, 2, ' ', tabwriter.AlignRight)
 	fmt.Fprintln(w, "node\tquarter\tmemory, MB\tdescriptors\tthreads\tgoroutines\t")
@@ -107,18 +108,18 @@ func (n *notes) String() string {
 			fmt.Fprintf(w, "%s\t%d\t%.1f\t%d\t%d\t%d\t\n", name, i+1, float64(q.DataRSS)/(1<<20), q.Descriptors, q.Threads, q.Goroutines)
 		}
 	}
-	_ = w.Flush() // into memory
+	_ = w.Flush() // writing to memory cannot fail
 	return b.String()
 }
 
 // mustBeFlat fails the test if usage grew from the first quarter to the last, beyond an allowance for
 // history.
-func (n *notes) mustBeFlat(t *testing.T) {
+func (n *samples) mustBeFlat(t *testing.T) {
 	t.Helper()
 	const moreMemory = 24 << 20
 	for _, name := range n.names {
 		if !n.enough(name) {
-			t.Errorf("%s was not seen often enough: %v", name, n.taken[name])
+			t.Errorf("%s has too few samples: %v", name, n.taken[name])
 			continue
 		}
 		first, last := n.quarter(name, 0), n.quarter(name, 3)
@@ -128,7 +129,7 @@ func (n *notes) mustBeFlat(t *testing.T) {
 		for _, c := range []struct {
 			what        string
 			first, last int
-			more        int // that counts as none
+			more        int // tolerated growth
 		}{
 			{"descriptors", first.Descriptors, last.Descriptors, 10},
 			// Go keeps idle threads, so one burst of system calls raises this for good. A leak would

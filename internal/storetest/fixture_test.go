@@ -13,14 +13,13 @@ import (
 	"github.com/yacron2/yacron2/internal/testutil"
 )
 
-// world is agents and the store by which they coordinate. Each agent has its own way to
-// the store.
-type world struct {
+// fixture is a cluster and its store. Each agent reaches the store through its own proxies.
+type fixture struct {
 	*testcluster.Cluster
 	links map[string][]*realstore.Proxy // by node name
 	etcd  *realstore.Etcd               // nil on other stores
 
-	// The store's own processes.
+	// These act on the store's processes.
 	kill, start, pause, resume func()
 }
 
@@ -29,13 +28,13 @@ type speed string
 
 const (
 	byDefault speed = "default"
-	fastest   speed = "fastest" // as short as a configuration may say
-	// steady leaves a busy machine the time for several renewals, for tests in which
-	// leadership must stay.
+	fastest   speed = "fastest" // the shortest valid settings
+	// steady allows several renewals to be late on a busy machine, for tests in which the leader must
+	// not change.
 	steady speed = "steady"
 )
 
-// The jobs: both are due at each second and write what they ran.
+// Both jobs fire every second and write to the journal.
 const (
 	leaderJob = "leader"
 	preferJob = "prefer"
@@ -48,22 +47,22 @@ func ticks(j testcluster.Journal) []testcluster.Job {
 	}
 }
 
-// maker makes a world.
-type maker func(tb testing.TB, s speed, jobs func(testcluster.Journal) []testcluster.Job) *world
+// builder creates a fixture.
+type builder func(tb testing.TB, s speed, jobs func(testcluster.Journal) []testcluster.Job) *fixture
 
-// makers are the stores by name. harmed are those of tests that harm the store, and so
-// need one of their own; others share what takes long to start.
-func makers(harmed bool) map[string]maker {
-	if harmed {
-		return map[string]maker{"etcd": onEtcd, "kubernetes": onKubernetes}
+// builders returns a builder for each store. Tests that kill or freeze the store need an exclusive
+// one; the others share the API server, which starts slowly.
+func builders(exclusive bool) map[string]builder {
+	if exclusive {
+		return map[string]builder{"etcd": onEtcd, "kubernetes": onKubernetes}
 	}
-	return map[string]maker{"etcd": onEtcd, "kubernetes": onSharedKubernetes}
+	return map[string]builder{"etcd": onEtcd, "kubernetes": onSharedKubernetes}
 }
 
 // onEach runs a test on each store.
-func onEach(t *testing.T, harmed bool, test func(t *testing.T, build maker)) {
+func onEach(t *testing.T, exclusive bool, test func(t *testing.T, build builder)) {
 	t.Helper()
-	for name, build := range makers(harmed) {
+	for name, build := range builders(exclusive) {
 		t.Run(name, func(t *testing.T) {
 			if name == "kubernetes" {
 				testutil.Long(t, "lease/kubernetes already starts an API server")
@@ -74,16 +73,16 @@ func onEach(t *testing.T, harmed bool, test func(t *testing.T, build maker)) {
 	}
 }
 
-func onEtcd(tb testing.TB, s speed, jobs func(testcluster.Journal) []testcluster.Job) *world {
+func onEtcd(tb testing.TB, s speed, jobs func(testcluster.Journal) []testcluster.Job) *fixture {
 	tb.Helper()
 	e := realstore.StartEtcd(tb, realstore.EtcdOptions{})
-	w := &world{links: map[string][]*realstore.Proxy{}, etcd: e,
+	f := &fixture{links: map[string][]*realstore.Proxy{}, etcd: e,
 		kill: func() { e.Kill() }, start: func() { e.Start() }, pause: func() { e.Pause() }, resume: func() { e.Resume() }}
-	w.Cluster = testcluster.New(tb, testcluster.Options{Jobs: jobs, Store: func(name string) string {
+	f.Cluster = testcluster.New(tb, testcluster.Options{Jobs: jobs, Store: func(name string) string {
 		var urls []string
 		for _, endpoint := range e.Endpoints() {
 			link := realstore.NewProxy(tb, endpoint)
-			w.links[name] = append(w.links[name], link)
+			f.links[name] = append(f.links[name], link)
 			urls = append(urls, link.URL())
 		}
 		lines := "backend: etcd\netcd:\n  endpoints: [" + strings.Join(urls, ", ") + "]\n"
@@ -95,21 +94,21 @@ func onEtcd(tb testing.TB, s speed, jobs func(testcluster.Journal) []testcluster
 		}
 		return lines
 	}})
-	return w
+	return f
 }
 
-func onKubernetes(tb testing.TB, s speed, jobs func(testcluster.Journal) []testcluster.Job) *world {
+func onKubernetes(tb testing.TB, s speed, jobs func(testcluster.Journal) []testcluster.Job) *fixture {
 	tb.Helper()
 	return onServer(tb, realstore.StartAPIServer(tb), realstore.LeaderRules(leaseName), s, jobs)
 }
 
-func onSharedKubernetes(tb testing.TB, s speed, jobs func(testcluster.Journal) []testcluster.Job) *world {
+func onSharedKubernetes(tb testing.TB, s speed, jobs func(testcluster.Journal) []testcluster.Job) *fixture {
 	tb.Helper()
 	return onServer(tb, kube.Get(tb), realstore.LeaderRules(leaseName), s, jobs)
 }
 
 // onWatchedKubernetes gives agents the right to watch the Lease too.
-func onWatchedKubernetes(tb testing.TB, s speed, jobs func(testcluster.Journal) []testcluster.Job) *world {
+func onWatchedKubernetes(tb testing.TB, s speed, jobs func(testcluster.Journal) []testcluster.Job) *fixture {
 	tb.Helper()
 	return onServer(tb, kube.Get(tb), realstore.WatcherRules(leaseName), s, jobs)
 }
@@ -117,16 +116,16 @@ func onWatchedKubernetes(tb testing.TB, s speed, jobs func(testcluster.Journal) 
 // leaseName is the configuration's default.
 const leaseName = "yacron2-leader"
 
-func onServer(tb testing.TB, server *realstore.APIServer, rules []realstore.Rule, s speed, jobs func(testcluster.Journal) []testcluster.Job) *world {
+func onServer(tb testing.TB, server *realstore.APIServer, rules []realstore.Rule, s speed, jobs func(testcluster.Journal) []testcluster.Job) *fixture {
 	tb.Helper()
 	n := server.Namespace(tb)
 	token := n.Account(tb, "agent", rules...)
-	w := &world{links: map[string][]*realstore.Proxy{},
+	f := &fixture{links: map[string][]*realstore.Proxy{},
 		kill: server.Kill, start: func() { server.Start(tb) },
 		pause: func() { server.Pause(tb) }, resume: func() { server.Resume(tb) }}
-	w.Cluster = testcluster.New(tb, testcluster.Options{Jobs: jobs, Store: func(name string) string {
+	f.Cluster = testcluster.New(tb, testcluster.Options{Jobs: jobs, Store: func(name string) string {
 		link := realstore.NewProxy(tb, server.URL)
-		w.links[name] = []*realstore.Proxy{link}
+		f.links[name] = []*realstore.Proxy{link}
 		lines := "backend: kubernetes\nkubernetes:\n  leaseNamespace: " + n.Name +
 			"\n  kubeconfig: " + n.Kubeconfig(tb, link.URL(), token) + "\n"
 		switch s {
@@ -137,12 +136,12 @@ func onServer(tb testing.TB, server *realstore.APIServer, rules []realstore.Rule
 		}
 		return lines
 	}})
-	return w
+	return f
 }
 
-// led returns the condition that exactly one of these nodes leads and the others see it,
-// and puts that node into leader.
-func led(nodes []*testcluster.Node, leader **testcluster.Node) func() error {
+// oneLeader returns the condition that exactly one of the nodes leads and all of them see it. It
+// stores that node in leader.
+func oneLeader(nodes []*testcluster.Node, leader **testcluster.Node) func() error {
 	return func() error {
 		seen := map[string]bool{}
 		*leader = nil
@@ -168,26 +167,25 @@ func led(nodes []*testcluster.Node, leader **testcluster.Node) func() error {
 
 // awaitLeader waits until one of these nodes leads and returns it. A Consul session takes 20 s to
 // expire, and longer on a busy machine.
-func (w *world) awaitLeader(tb testing.TB, nodes ...*testcluster.Node) *testcluster.Node {
+func (f *fixture) awaitLeader(tb testing.TB, nodes ...*testcluster.Node) *testcluster.Node {
 	tb.Helper()
 	var leader *testcluster.Node
-	testcluster.EventuallyWithin(tb, 2*testcluster.Patience, "one node leads", led(nodes, &leader))
+	testcluster.EventuallyWithin(tb, 2*testcluster.Patience, "one node leads", oneLeader(nodes, &leader))
 	return leader
 }
 
-// others returns the nodes but one.
-func (w *world) others(but *testcluster.Node) []*testcluster.Node {
-	return slices.DeleteFunc(slices.Clone(w.Nodes), func(n *testcluster.Node) bool { return n == but })
+// others returns all nodes except one.
+func (f *fixture) others(but *testcluster.Node) []*testcluster.Node {
+	return slices.DeleteFunc(slices.Clone(f.Nodes), func(n *testcluster.Node) bool { return n == but })
 }
 
-// awaitRuns waits until each of the nodes has run firings of a job that are due from now
-// on.
-func (w *world) awaitRuns(tb testing.TB, job string, nodes ...*testcluster.Node) {
+// awaitRuns waits until each of the nodes has run two new firings of a job.
+func (f *fixture) awaitRuns(tb testing.TB, job string, nodes ...*testcluster.Node) {
 	tb.Helper()
 	from := time.Now()
 	testcluster.Eventually(tb, job+" runs", func() error {
 		var errs []error
-		entries := w.Entries().Of(job).Between(from, from.Add(time.Hour))
+		entries := f.Entries().Of(job).Between(from, from.Add(time.Hour))
 		for _, n := range nodes {
 			if len(entries.On(n.NodeName)) < 2 {
 				errs = append(errs, fmt.Errorf("%s has not run it", n.NodeName))
@@ -198,9 +196,9 @@ func (w *world) awaitRuns(tb testing.TB, job string, nodes ...*testcluster.Node)
 }
 
 // check fails the test if a Leader firing ran twice.
-func (w *world) check(tb testing.TB) {
+func (f *fixture) check(tb testing.TB) {
 	tb.Helper()
-	ran := w.Entries().Of(leaderJob)
+	ran := f.Entries().Of(leaderJob)
 	if doubled := ran.Duplicates(); len(doubled) > 0 {
 		tb.Errorf("doubled firings: %v", doubled)
 	}

@@ -8,13 +8,13 @@ import (
 	"github.com/yacron2/yacron2/internal/testcluster"
 )
 
-// noon and what is some seconds after it.
+// noon returns a time that is some seconds after a fixed noon.
 func noon(seconds float64) time.Time {
 	return time.Date(2026, 7, 1, 12, 0, 0, 0, time.UTC).Add(time.Duration(seconds * float64(time.Second)))
 }
 
-func TestBalance(t *testing.T) {
-	a := Account{
+func TestReport(t *testing.T) {
+	a := Audit{
 		From: noon(0), To: noon(9), Period: time.Second, Deadline: 10 * time.Second, Nodes: 3,
 		Missed: []Record{{Node: "b", First: noon(2), Last: noon(2), Code: "no-quorum", Reason: "no quorum"}},
 		Denied: []Record{
@@ -26,11 +26,11 @@ func TestBalance(t *testing.T) {
 			{"a", "x", noon(5), "1"}, {"b", "x", noon(5), "1"},
 			{"b", "x", noon(7), "1"}, {"c", "x", noon(7), "2"}, // no majority
 		},
-		Deaths: []Death{
+		Crashes: []Crash{
 			{Node: "a", Instance: "1", At: noon(5.1)},
-			{Node: "c", At: noon(5.9)}, // before what c is said to hold
+			{Node: "c", At: noon(5.9)}, // before the firing that c holds
 		},
-		Absences: []Absence{
+		Downtimes: []Downtime{
 			{Node: "a", From: noon(-9), To: noon(8.5)}, {Node: "b", From: noon(17.9)}, {Node: "c", From: noon(8.1), To: noon(8.2)},
 		},
 	}
@@ -41,16 +41,16 @@ func TestBalance(t *testing.T) {
 	ran(1, "a")
 	ran(1, "b")
 	ran(9, "b")
-	b := a.Balance()
-	if b.Firings != 10 || b.Ran != 3 || len(b.Doubled) != 2 || b.Took != 8*time.Second || len(b.Outvoted) != 0 {
-		t.Errorf("balance %+v", b)
+	b := a.Report()
+	if b.Firings != 10 || b.Ran != 3 || len(b.Duplicates) != 2 || b.LongestGap != 8*time.Second || len(b.TwoMajorities) != 0 {
+		t.Errorf("report %+v", b)
 	}
 	causes := map[float64]string{
 		2: "b: no quorum",
 		3: "granted to a, which was killed", 4: "granted to a, which was killed",
 		5: "granted to a by 2 nodes, and it was killed",
 		6: "", 7: "",
-		8: "no agent was there from its instant to its deadline",
+		8: "all agents were down before its deadline",
 	}
 	if len(b.Lost) != len(causes) {
 		t.Errorf("%d losses, want %d", len(b.Lost), len(causes))
@@ -64,61 +64,60 @@ func TestBalance(t *testing.T) {
 		t.Errorf("unexplained: %v", got)
 	}
 	if text := b.String(); !strings.Contains(text, "10 firings: 3 ran") || !strings.Contains(text, "2  unexplained") {
-		t.Errorf("it says %q", text)
+		t.Errorf("summary %q", text)
 	}
 }
 
-func TestBalanceSeesTwoMajorities(t *testing.T) {
-	a := Account{From: noon(0), To: noon(0), Period: time.Second, Nodes: 3, Grants: []Grant{
+func TestReportFindsTwoMajorities(t *testing.T) {
+	a := Audit{From: noon(0), To: noon(0), Period: time.Second, Nodes: 3, Grants: []Grant{
 		{"a", "x", noon(0), "1"}, {"b", "x", noon(0), "1"}, {"c", "x", noon(0), "2"}, {"b", "x", noon(0), "2"},
 	}}
-	if b := a.Balance(); len(b.Outvoted) != 1 {
-		t.Errorf("outvoted: %v", b.Outvoted)
+	if b := a.Report(); len(b.TwoMajorities) != 1 {
+		t.Errorf("two majorities: %v", b.TwoMajorities)
 	}
 }
 
-// What a run of the job kept from starting is explained by that run only if the record
-// may have died.
-func TestBalanceOfAJobThatForbids(t *testing.T) {
-	a := Account{
+// An overlapping run explains a lost firing only if a crash may have lost the record of the skip.
+func TestReportOfForbidJob(t *testing.T) {
+	a := Audit{
 		From: noon(0), To: noon(2), Period: time.Second, Deadline: 10 * time.Second, Nodes: 3,
 		Ran: testcluster.Entries{{Job: "x", Firing: noon(0), Node: "a", Attempt: 1}},
 	}
 	for _, c := range []struct {
-		lasts       time.Duration
-		deaths      []Death
+		runTime     time.Duration
+		crashes     []Crash
 		unexplained int
 	}{
-		{0, []Death{{Node: "a", At: noon(2.5)}}, 2},
+		{0, []Crash{{Node: "a", At: noon(2.5)}}, 2},
 		{5 * time.Second, nil, 2},
-		{5 * time.Second, []Death{{Node: "a", At: noon(0.5)}}, 2},
-		{5 * time.Second, []Death{{Node: "a", At: noon(1.5)}}, 1},
-		{5 * time.Second, []Death{{Node: "a", At: noon(2.5)}}, 0},
+		{5 * time.Second, []Crash{{Node: "a", At: noon(0.5)}}, 2},
+		{5 * time.Second, []Crash{{Node: "a", At: noon(1.5)}}, 1},
+		{5 * time.Second, []Crash{{Node: "a", At: noon(2.5)}}, 0},
 	} {
-		a.Lasts, a.Deaths = c.lasts, c.deaths
-		b := a.Balance()
+		a.RunTime, a.Crashes = c.runTime, c.crashes
+		b := a.Report()
 		if got := b.Unexplained(); len(got) != c.unexplained {
-			t.Errorf("%v, %v: unexplained %v, want %d", c.lasts, c.deaths, got, c.unexplained)
+			t.Errorf("%v, %v: unexplained %v, want %d", c.runTime, c.crashes, got, c.unexplained)
 		}
 	}
 }
 
 // Without data directories, a firing leaves no trace if a majority that knew of it is killed.
-func TestBalanceOfNodesWithoutDisks(t *testing.T) {
+func TestReportWithoutDataDirs(t *testing.T) {
 	for _, c := range []struct {
 		inMemory    bool
-		deaths      []Death
+		crashes     []Crash
 		unexplained int
 	}{
-		{true, []Death{{Node: "a", At: noon(5)}, {Node: "c", At: noon(8)}}, 0},
-		{true, []Death{{Node: "a", At: noon(5)}, {Node: "a", At: noon(8)}}, 1},
-		{true, []Death{{Node: "a", At: noon(5)}, {Node: "c", At: noon(11)}}, 1},
-		{false, []Death{{Node: "a", At: noon(5)}, {Node: "c", At: noon(8)}}, 1},
+		{true, []Crash{{Node: "a", At: noon(5)}, {Node: "c", At: noon(8)}}, 0},
+		{true, []Crash{{Node: "a", At: noon(5)}, {Node: "a", At: noon(8)}}, 1},
+		{true, []Crash{{Node: "a", At: noon(5)}, {Node: "c", At: noon(11)}}, 1},
+		{false, []Crash{{Node: "a", At: noon(5)}, {Node: "c", At: noon(8)}}, 1},
 	} {
-		a := Account{From: noon(0), To: noon(0), Period: time.Second, Deadline: 10 * time.Second, Nodes: 3, Deaths: c.deaths, InMemory: c.inMemory}
-		b := a.Balance()
+		a := Audit{From: noon(0), To: noon(0), Period: time.Second, Deadline: 10 * time.Second, Nodes: 3, Crashes: c.crashes, InMemory: c.inMemory}
+		b := a.Report()
 		if got := b.Unexplained(); len(got) != c.unexplained {
-			t.Errorf("%v, in memory %v: unexplained %v", c.deaths, c.inMemory, got)
+			t.Errorf("%v, in memory %v: unexplained %v", c.crashes, c.inMemory, got)
 		}
 	}
 }
