@@ -153,7 +153,7 @@ func (s *Store) txn(ctx context.Context, conditions []clientv3.Cmp, ops ...clien
 func (c *client) keepAlive(ctx context.Context, id int64, h *health) (ttl int64, err error) {
 	ctx, cancel := context.WithCancel(clientv3.WithRequireLeader(ctx))
 	defer cancel()
-	send := func(ctx context.Context) (err error) {
+	err = c.authorized(ctx, func(ctx context.Context) (err error) {
 		defer func(start time.Time) { h.note(start, err) }(time.Now())
 		stream, err := etcdserverpb.NewLeaseClient(c.ActiveConnection()).LeaseKeepAlive(ctx)
 		if err != nil {
@@ -164,13 +164,16 @@ func (c *client) keepAlive(ctx context.Context, id int64, h *health) (ttl int64,
 		r, err := stream.Recv()
 		ttl = r.GetTTL()
 		return err
-	}
-	if c.login == nil {
-		err = send(ctx)
-	} else {
-		err = c.login.do(ctx, c.ActiveConnection(), send)
-	}
+	})
 	return ttl, err
+}
+
+// authorized makes a call whose context has the current token, if there is a user.
+func (c *client) authorized(ctx context.Context, call func(context.Context) error) error {
+	if c.login == nil {
+		return call(ctx)
+	}
+	return c.login.do(ctx, c.ActiveConnection(), call)
 }
 
 // failure adds the endpoints and a remedy to an error.

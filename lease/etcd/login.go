@@ -94,6 +94,8 @@ func withToken(ctx context.Context, token string) context.Context {
 	md, _ := metadata.FromOutgoingContext(ctx) // a copy
 	if md = metadata.Join(md); token != "" {
 		md.Set(rpctypes.TokenFieldNameGRPC, token)
+	} else {
+		md.Delete(rpctypes.TokenFieldNameGRPC) // a watch that reconnects may have an earlier one
 	}
 	return metadata.NewOutgoingContext(ctx, md)
 }

@@ -11,6 +11,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/notify"
 	"github.com/yacron2/yacron2/internal/realstore"
 	"github.com/yacron2/yacron2/internal/testcluster"
 	"github.com/yacron2/yacron2/lease"
@@ -235,6 +236,39 @@ func TestPagesAfterCompaction(t *testing.T) {
 		pages, err = s.Pages(t.Context())
 	}
 	if err != nil || len(pages) != 1 || string(pages[0].Data) != "page" {
+		t.Errorf("pages %+v, %v", pages, err)
+	}
+}
+
+// Pages are received after the token has ended with which the watch of the record was started.
+func TestPagesAfterTokenEnds(t *testing.T) {
+	t.Parallel()
+	e := newEtcd(t, realstore.EtcdOptions{Users: []realstore.EtcdUser{user()}})
+	s, _, _ := e.hold(t, "yacron2/leader")
+	if _, err := s.Pages(limited(t)); err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithCancel(limited(t))
+	watching, ended := make(chan struct{}, 1), make(chan error, 1)
+	go func() { ended <- s.Watch(ctx, func() { notify.Send(watching) }) }()
+	select {
+	case <-watching:
+		defer func() { cancel(); <-ended }()
+	case err := <-ended:
+		cancel()
+		t.Fatal(err)
+	}
+	e.Do(func(ctx context.Context, admin *clientv3.Client) error {
+		if _, err := admin.Put(ctx, s.pagesPrefix()+"b", "2\npage"); err != nil {
+			return err
+		}
+		_, err := admin.UserChangePassword(ctx, user().Name, user().Password) // ends the user's tokens
+		return err
+	})
+	if _, err := s.Read(limited(t)); err != nil { // logs in again
+		t.Fatal(err)
+	}
+	if pages, err := s.Pages(limited(t)); err != nil || len(pages) != 1 {
 		t.Errorf("pages %+v, %v", pages, err)
 	}
 }

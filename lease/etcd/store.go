@@ -281,13 +281,17 @@ func (s *Store) watch(ctx context.Context, key string, done func(clientv3.WatchR
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	_, err := call(s, func(c *client) (any, error) {
-		// Without this a member that has lost etcd's leader would keep the watch open and silent.
-		for r := range c.Watch(clientv3.WithRequireLeader(ctx), key, append(options, clientv3.WithCreatedNotify())...) {
-			if r.Err() != nil || done(r) {
-				return nil, r.Err()
+		// Watches with equal metadata share a stream, and etcd checks each new one against the token that opened
+		// the stream. With the token in the metadata, no watch joins a stream of an earlier login.
+		return nil, c.authorized(ctx, func(ctx context.Context) error {
+			// Without this a member that has lost etcd's leader would keep the watch open and silent.
+			for r := range c.Watch(clientv3.WithRequireLeader(ctx), key, append(options, clientv3.WithCreatedNotify())...) {
+				if r.Err() != nil || done(r) {
+					return r.Err()
+				}
 			}
-		}
-		return nil, cmp.Or(ctx.Err(), errors.New("the watch has ended"))
+			return cmp.Or(ctx.Err(), errors.New("the watch has ended"))
+		})
 	})
 	return err
 }
