@@ -159,10 +159,14 @@ func (c *client) keepAlive(ctx context.Context, id int64, h *health) (ttl int64,
 		if err != nil {
 			return err
 		}
-		// Recv reports why these have failed.
-		_, _ = stream.Send(&etcdserverpb.LeaseKeepAliveRequest{ID: id}), stream.CloseSend()
+		_ = stream.Send(&etcdserverpb.LeaseKeepAliveRequest{ID: id}) // Recv reports why it has failed
 		r, err := stream.Recv()
-		ttl = r.GetTTL()
+		if ttl = r.GetTTL(); err == nil {
+			// Close the stream only now, or etcd's gRPC proxy drops the response. Wait for its end, because
+			// etcd counts a cancelled stream as a failed request.
+			_ = stream.CloseSend()
+			_, _ = stream.Recv()
+		}
 		return err
 	})
 	return ttl, err
