@@ -67,28 +67,31 @@ func jitter(d time.Duration) time.Duration {
 func (m *Manager) pass(ctx context.Context) time.Duration {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	m.reloadCredentials() // first, because the store may reject the current ones
 	if wait := m.release(ctx); wait > 0 {
 		return wait
 	}
 	if wait := m.renew(ctx); wait > 0 {
 		return wait
 	}
-	if wait := m.observe(ctx); wait > 0 {
+	wait, reachable := m.observe(ctx)
+	if reachable { // even if acquiring failed: the next leader must know which jobs still run here
+		m.refreshMarks(ctx)
+	}
+	if wait > 0 {
 		return wait
 	}
-	m.refreshMarks(ctx)
 	m.maintain(ctx)
 	return m.untilDue()
 }
 
-// maintain reloads credentials, removes old claims and checks the store's space, if that is due.
-func (m *Manager) maintain(ctx context.Context) {
+// reloadCredentials loads changed credentials, if that is due.
+func (m *Manager) reloadCredentials() {
 	now := m.clock()
-	if now-m.maintainedAt < maintenanceInterval {
+	if now-m.reloadedAt < maintenanceInterval {
 		return
 	}
-	m.maintainedAt = now
-	m.stale = true // a holder does not read otherwise, and learns here that the store is full
+	m.reloadedAt = now
 	var err error
 	m.unlocked(func() { err = m.store.Reload() })
 	switch {
@@ -98,11 +101,21 @@ func (m *Manager) maintain(ctx context.Context) {
 		m.reloadFailure = err.Error()
 		m.log.Warn("failed to reload the store's credentials; keeping the current ones", "error", err)
 	}
+}
+
+// maintain removes old claims and checks the store's space, if that is due.
+func (m *Manager) maintain(ctx context.Context) {
+	now := m.clock()
+	if now-m.maintainedAt < maintenanceInterval {
+		return
+	}
+	m.maintainedAt = now
+	m.stale = true // a holder does not read otherwise, and learns here that the store is full
 	hold := m.hold
 	if hold == nil {
 		return
 	}
-	err = m.call(ctx, "tidy", func(ctx context.Context) error {
+	err := m.call(ctx, "tidy", func(ctx context.Context) error {
 		wall := m.cfg.Now()
 		if m.cfg.Oldest != nil {
 			if oldest := m.cfg.Oldest(); !oldest.IsZero() && oldest.Before(wall) {
@@ -210,30 +223,30 @@ func (m *Manager) lose(token uint64, why error) {
 }
 
 // observe reads the record if that is due, and acquires it if it is free. It returns the
-// pause after a failure, else 0.
-func (m *Manager) observe(ctx context.Context) time.Duration {
+// pause after a failure, else 0, and false if the read failed.
+func (m *Manager) observe(ctx context.Context) (wait time.Duration, reachable bool) {
 	for range maxAcquireAttempts {
 		now := m.clock()
 		if !m.stale && m.wasRead && (m.hold != nil || now < m.nextRead()) {
-			return 0
+			return 0, true
 		}
 		if err := m.readRecord(ctx); err != nil {
 			defer m.publish()
-			return m.failed(ctx, "reading the lease", err, now)
+			return m.failed(ctx, "reading the lease", err, now), false
 		}
 		if now = m.clock(); !m.mayAcquire(now) {
-			return 0
+			return 0, true
 		}
 		switch err := m.acquire(ctx); {
 		case err == nil:
-			return 0
+			return 0, true
 		case errors.Is(err, ErrLockDelay):
-			return m.cfg.Timing.Retry
+			return m.cfg.Timing.Retry, true
 		case !errors.Is(err, ErrHeld):
-			return m.failed(ctx, "acquiring the lease", err, now)
+			return m.failed(ctx, "acquiring the lease", err, now), true
 		}
 	}
-	return m.cfg.Timing.Retry
+	return m.cfg.Timing.Retry, true
 }
 
 // nextRead returns when a process without a hold must read the record again: after the usual pause, or

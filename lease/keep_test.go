@@ -9,14 +9,25 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+
+	"github.com/yacron2/yacron2/election"
 )
 
-// stubStore is a store whose Watch, Acquire and free space can be overridden.
+// stubStore is a store whose Watch, Acquire, Reload and free space can be overridden.
 type stubStore struct {
 	*memoryStore
 	watch   func(ctx context.Context, changed func()) error
 	acquire func() error // nil goes on to the store
+	reload  func()
 	full    atomic.Bool
+	running []string // the guarded jobs of the process
+}
+
+func (o *stubStore) Reload() error {
+	if o.reload != nil {
+		o.reload()
+	}
+	return nil
 }
 
 func (o *stubStore) Read(ctx context.Context) (Snapshot, error) {
@@ -48,8 +59,10 @@ func manage(t *testing.T, store *stubStore) (*Manager, *logBuffer) {
 	t.Helper()
 	start, log := time.Now(), &logBuffer{}
 	m, err := New(Config{Backend: "memory", Identity: store.who, JobSetID: "v1:a", Timing: simTiming(), Store: store,
-		Clock:  func() time.Duration { return time.Since(start) },
-		Logger: hclog.New(&hclog.LoggerOptions{Output: log, Level: hclog.Debug})})
+		NeedRunning: func(job string) bool { return job == "forbid" },
+		Guarded:     func() []string { return store.running },
+		Clock:       func() time.Duration { return time.Since(start) },
+		Logger:      hclog.New(&hclog.LoggerOptions{Output: log, Level: hclog.Debug})})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -137,6 +150,64 @@ func TestFullStoreIsSignalled(t *testing.T) {
 			if m.View().Quorate() == full {
 				t.Errorf("full and quorate are both %t", full)
 			}
+		}
+		if err := m.Stop(t.Context()); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
+// A former leader keeps renewing its mark while it cannot acquire the free record.
+func TestMarkIsRenewedWhileAcquiringFails(t *testing.T) {
+	for name, refusal := range map[string]error{"lock delay": ErrLockDelay, "failure": errUnreachable} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				world := newMemory(false, simTTL)
+				var refused, over atomic.Bool
+				a, _ := manage(t, &stubStore{memoryStore: world.open(0), running: []string{"forbid"}, acquire: func() error {
+					if refused.Load() {
+						return refusal
+					}
+					return nil
+				}})
+				b, _ := manage(t, &stubStore{memoryStore: world.open(1), acquire: func() error {
+					if !over.Load() {
+						return refusal
+					}
+					return nil
+				}})
+				pass(simTTL)
+				refused.Store(true)
+				world.mu.Lock()
+				world.holder = nil
+				clear(world.watchers) // so that the claim comes before a sees the new leader
+				world.mu.Unlock()
+				pass(3 * simTTL)
+				over.Store(true)
+				for !b.View().IsLeader() {
+					<-b.Updates()
+				}
+				if v := b.Claim(t.Context(), firing("forbid"))[0]; v.Outcome != election.Granted || v.RunningOn != "node-a" {
+					t.Errorf("while the job runs at the former leader: %+v", v)
+				}
+				if err := errors.Join(a.Stop(t.Context()), b.Stop(t.Context())); err != nil {
+					t.Error(err)
+				}
+			})
+		})
+	}
+}
+
+// Renewed credentials are loaded although the store rejects the current ones.
+func TestReloadWhileRequestsFail(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		store := &stubStore{memoryStore: newMemory(false, simTTL).open(0)}
+		store.reload = func() { store.setCut(false) }
+		m, _ := manage(t, store)
+		store.setCut(true)
+		pass(maintenanceInterval + simTTL)
+		if !m.View().IsLeader() {
+			t.Error("it does not lead again")
 		}
 		if err := m.Stop(t.Context()); err != nil {
 			t.Error(err)

@@ -87,6 +87,7 @@ type Manager struct {
 	duplicates  warnings // other processes with this node's name
 
 	maintainedAt  time.Duration
+	reloadedAt    time.Duration
 	reloadFailure string
 }
 
@@ -143,7 +144,7 @@ func (m *Manager) Start(ctx context.Context) error {
 		"instance", m.cfg.Identity.InstanceID, "duration", m.cfg.Timing.Duration)
 	run, cancel := context.WithCancel(context.Background())
 	m.cancel = cancel
-	m.maintainedAt = m.clock()
+	m.maintainedAt, m.reloadedAt = m.clock(), m.clock()
 	pause := m.pass(ctx)
 	m.workers.Go(func() { m.keep(run, pause) })
 	m.workers.Go(func() { m.watch(run) })
