@@ -8,7 +8,7 @@ import (
 // delivery is one reporter of one hook.
 type delivery struct {
 	kind string // the reporter's name in the configuration
-	lane string // the queue key. It may contain sources: do not log it
+	lane string // the queue key. It may contain secrets: do not log it
 	// group identifies the receivers for Hooks.Group; "" if reports to them are never grouped.
 	group string
 	width int // how many reports in the lane are sent concurrently; 0 is laneWidth

@@ -85,9 +85,10 @@ func (r *Reporter) attempt(o *outgoing) {
 	}
 	o.made++
 	wait, again := r.pause(err, o.made)
+	due := time.Now().Add(wait) // time in the queue counts as part of the pause
 	retry := func() {
 		switch {
-		case !r.sleep(wait):
+		case !r.sleep(time.Until(due)):
 			r.fail(o, both(err, errStopping))
 		case time.Now().After(o.deadline):
 			r.fail(o, both(err, errTooLate))
@@ -106,10 +107,9 @@ func (r *Reporter) attempt(o *outgoing) {
 func (r *Reporter) sleep(d time.Duration) bool {
 	select {
 	case <-time.After(d):
-		return true
 	case <-r.running.Done():
-		return false
 	}
+	return r.running.Err() == nil
 }
 
 // fail logs and counts a report that was not delivered.
