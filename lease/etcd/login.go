@@ -27,10 +27,9 @@ const (
 type login struct {
 	cfg *Config
 
-	// All attempts run in ctx; close ends it and waits for them.
+	// All attempts run in ctx; close ends it.
 	ctx    context.Context
 	cancel context.CancelFunc
-	wg     sync.WaitGroup
 
 	mu        sync.Mutex // guards the fields below
 	last      *attempt   // nil before the first one
@@ -116,7 +115,7 @@ func (l *login) current(cc *grpc.ClientConn, rejected *attempt) *attempt {
 	if l.last == nil || l.last == rejected || l.failed && !time.Now().Before(l.notBefore) {
 		a := &attempt{done: make(chan struct{})}
 		l.last, l.failed = a, false
-		l.wg.Go(func() { l.run(cc, a) })
+		go l.run(cc, a)
 	}
 	return l.last
 }
@@ -150,8 +149,13 @@ func (l *login) ask(cc *grpc.ClientConn) (token string, err error) {
 	return r.GetToken(), err
 }
 
-// close cancels an attempt in progress and waits for it.
+// close cancels an attempt in progress and waits for it. Attempts of later calls fail at once.
 func (l *login) close() {
 	l.cancel()
-	l.wg.Wait()
+	l.mu.Lock()
+	a := l.last
+	l.mu.Unlock()
+	if a != nil {
+		<-a.done
+	}
 }
