@@ -177,8 +177,11 @@ func (p Page) Bytes(format Format) []byte {
 // appendNumber appends the shortest form that reads back as the same number, without an exponent
 // unless that would be long.
 func appendNumber(out []byte, v float64) []byte {
-	if size := math.Abs(v); size >= 1e16 || size < 1e-4 && size > 0 {
+	switch size := math.Abs(v); {
+	case size >= 1e16 || size < 1e-4 && size > 0:
 		return strconv.AppendFloat(out, v, 'g', -1, 64)
+	case v == math.Trunc(v): // most values are counts
+		return strconv.AppendInt(out, int64(v), 10)
 	}
 	return strconv.AppendFloat(out, v, 'f', -1, 64)
 }
