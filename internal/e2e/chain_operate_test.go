@@ -47,7 +47,7 @@ func awaitVotes(c *testcluster.Cluster, leader string) {
 }
 
 // The node of a step is killed and removed from the peers. Then the step is retried, the last step is removed
-// by a reload and runs all the same after an approval, and the round is repeated.
+// by a reload and still runs after an approval, and the round is repeated.
 func TestOperatorRecoversARound(t *testing.T) {
 	t.Parallel()
 	c := testcluster.New(t, testcluster.Options{Durable: true, Names: []string{"yacron-a", "yacron-b", "yacron-c", "yacron-d"},

@@ -174,7 +174,7 @@ defaults:
     retry: {maximumRetries: 1, initialDelay: 0, maximumDelay: 1, backoffMultiplier: 1}
     report: {webhook: {url: {value: "` + got.URL + `"}}}
   onPermanentFailure:
-    report: {webhook: {url: {value: "` + got.URL + `"}, body: "{{ name }} {{ exit_code }} for good"}}
+    report: {webhook: {url: {value: "` + got.URL + `"}, body: "{{ name }} {{ exit_code }} permanently"}}
 jobs:
   - {name: healthy, command: "true", schedule: "` + testcluster.EverySecond + `"}
 `
@@ -195,7 +195,7 @@ jobs:
 	}
 	reports := got.await(3 * len(jobs))
 	for name, job := range jobs {
-		if !slices.Contains(reports, name+" "+job.code+" for good") {
+		if !slices.Contains(reports, name+" "+job.code+" permanently") {
 			t.Errorf("%s: no report of its permanent failure in %q", name, reports)
 		}
 	}

@@ -27,7 +27,7 @@ func TestHooksOfAJob(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = statsd.Close() }()
-	reportFile := filepath.Join(t.TempDir(), "told")
+	reportFile := filepath.Join(t.TempDir(), "reports")
 	dsn := strings.Replace(sentry.URL, "http://", "http://publickey@", 1) + "/42"
 	a := startAlone(t, testcluster.Job{Name: "twice", Schedule: "@reboot", Command: `printf '\033[31mred\033[0m out\n'; echo err >&2; exit 3`, More: captured + `environment: [{key: COLOUR, value: green}]
 statsd: {prefix: the.job, host: 127.0.0.1, port: ` + fmt.Sprint(statsd.LocalAddr().(*net.UDPAddr).Port) + `}

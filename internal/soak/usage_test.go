@@ -132,7 +132,7 @@ func (n *samples) mustBeFlat(t *testing.T) {
 			more        int // tolerated growth
 		}{
 			{"descriptors", first.Descriptors, last.Descriptors, 10},
-			// Go keeps idle threads, so one burst of system calls raises this for good. A leak would
+			// Go keeps idle threads, so one burst of system calls raises this permanently. A leak would
 			// add one for each of about a thousand runs, and a blocked thread also keeps a goroutine.
 			{"threads", first.Threads, last.Threads, 100},
 			{"goroutines", first.Goroutines, last.Goroutines, 20},
