@@ -1,11 +1,10 @@
-# Everything a developer or a CI machine runs is a target of this file.
-# `make` alone lists them.
+# Targets for developers and CI. `make` alone lists them.
 
 GO          ?= go
 PKGS        ?= ./...
 BIN         := bin/yacron2
 LINTER      := bin/golangci-lint
-# What checks the dashboard's modules and pages, as npm installs it from its lock file.
+# The dashboard's checkers, which npm installs from its lock file.
 UITOOLS     := tools/ui/node_modules/.package-lock.json
 
 # Builds, tests and linters use the settings of a release, so they share their compiled packages.
@@ -25,7 +24,7 @@ SLOW        := ./internal/e2e ./lease/kubernetes ./lease/etcd ./lease/consul ./i
 	./scheduler/run ./internal/monitoring ./internal/uitest ./internal/simcluster
 # Packages whose goroutines share data: their long tests run under the race detector.
 RACED       ?= ./internal/e2e ./lease/... ./agent ./agent/feed ./agent/httpapi ./agent/logging ./agent/metrics ./api ./command ./gossip/... ./ledger
-# Likewise, but their long tests would take minutes there, so the detector gets the short ones.
+# Packages that run only their short tests under the race detector, since the long ones take minutes there.
 RACEDSHORT  ?= ./internal/simcluster ./scheduler/...
 # Packages with long tests that only compute: they pass however little CPU time they get.
 COMPUTING   := ./internal/simcluster ./election ./agent/alarm ./scheduler/schedule ./internal/release
@@ -38,9 +37,8 @@ LONG        ?= $(shell grep -rlE --include='*_test.go' 'testing\.Short\(\)|rapid
 # How long each fuzz target searches, and the folders of packages that have any.
 FUZZTIME    ?= 10s
 FUZZPKGS    ?= $(shell grep -rl --include='*_test.go' '^func Fuzz' . | xargs -n 1 dirname | sort -u)
-# Which benchmarks run (but for those of make scale), of which packages (all that have any),
-# how long each of them, how often, and TABLE=columns for plain text with allocations in
-# place of Markdown.
+# Selection, duration and repetitions of benchmarks. TABLE=columns prints plain text with
+# allocations instead of Markdown.
 BENCH       ?= .
 BENCHSKIP   ?= ^BenchmarkScale$$
 BENCHPKGS   ?= $(shell grep -rl --include='*_test.go' '^func Benchmark' . | xargs -n 1 dirname | sort -u)
@@ -51,24 +49,23 @@ TABLE       ?= markdown
 # whole clusters are simulated.
 SIM_CHECKS  ?= 20000
 SIM_TIME    ?= 10m
-# How long agents are killed, stopped and frozen at random, and the seed of what
-# happens when (0 takes a new one and prints it).
+# Duration and seed of random process faults. Seed 0 draws a new one and prints it.
 CHAOS_TIME  ?= 10m
 CHAOS_SEED  ?= 0
 # How long make peers measures. Each minute has one turn for cron and four for the others.
 MINUTES     ?= 5
 # How many nodes the clusters have that make scale runs in one process.
 SCALE       ?= 3,9,25,51,101
-# Where tests run that need network namespaces, and how long networks fail at random.
+# Packages that need network namespaces, and the duration of random network faults.
 NETPKGS     := ./internal/netcluster ./internal/nettest ./internal/deploy
 NETCHAOS_TIME ?= 10m
-# What builds images, with which options, and the image's name. If BASE names a suite of
-# Debian, what the image begins with is made of Debian's packages and taken from no registry.
+# The container engine, its options and the image name. If BASE names a Debian suite, the base
+# image is built from Debian's packages instead of being pulled from a registry.
 ENGINE      ?= $(notdir $(firstword $(foreach e,docker podman,$(shell command -v $(e) 2>/dev/null))))
 IMAGEFLAGS  ?=
 IMAGE       ?= yacron2
 BASE        ?=
-# How long a cluster with many jobs is watched while it is harmed.
+# Duration of the soak test.
 SOAK        ?= 1h
 
 .DEFAULT_GOAL := help
@@ -149,7 +146,7 @@ peers: build bin/supercronic ## Compare starts and memory with supercronic, Debi
 	@$(GO) run ./internal/peers -minutes $(MINUTES)
 
 .PHONY: fuzz
-fuzz: ## Let every fuzz target search for FUZZTIME
+fuzz: ## Run each fuzz target for FUZZTIME
 	@GO='$(GO)' sh scripts/fuzz $(FUZZTIME) $(FUZZPKGS)
 
 .PHONY: sim
@@ -167,7 +164,7 @@ stores: ## Build the real etcd and kube-apiserver that tests run, once, and prin
 	@$(GO) run ./internal/realstore/build
 
 .PHONY: soak
-soak: ## Run 3 agents with 200 jobs through faults for SOAK; what they hold must not grow
+soak: ## Run 3 agents with 200 jobs and faults for SOAK; resource usage must not grow
 	YACRON2_SOAK=$(SOAK) YACRON2_SOAK_SEED=$(CHAOS_SEED) \
 		$(GO) test -count=1 -v -timeout 0 -run '^TestSoak$$' ./internal/soak
 
@@ -176,7 +173,7 @@ netns: ## Test real agents in networks that fail; needs Linux, root, ip and nft
 	YACRON2_NETNS=1 $(GO) test -count=1 -p 1 -timeout 30m $(NETPKGS)
 
 .PHONY: netchaos
-netchaos: ## Let networks and agents fail at random for NETCHAOS_TIME (and CHAOS_SEED)
+netchaos: ## Inject random network and process faults for NETCHAOS_TIME (and CHAOS_SEED)
 	YACRON2_NETNS=1 YACRON2_NETCHAOS_TIME=$(NETCHAOS_TIME) YACRON2_NETCHAOS_SEED=$(CHAOS_SEED) \
 		$(GO) test -count=1 -v -timeout 0 -run '^TestChaos' ./internal/nettest
 
@@ -207,15 +204,15 @@ containers: ## Run podman's image IMAGE, alone and as clusters; needs Linux and 
 		-run '^Test(Image|Compose(Cluster|Acme|Large)$$)' ./internal/deploy
 
 .PHONY: licenses
-licenses: ## List the licenses of all that is built into the program
+licenses: ## List the licenses of all linked modules
 	@$(GO) run ./internal/release -licenses
 
 .PHONY: vuln
-vuln: bin/govulncheck ## Look for known vulnerabilities; fails for findings alone
+vuln: bin/govulncheck ## Check for known vulnerabilities; an unreachable database is no error
 	@sh scripts/vuln bin/govulncheck $(PKGS)
 
 .PHONY: imports
-imports: ## Check which package may import which, and the rules that hold the core pure
+imports: ## Check the import rules, and that package election has no side effects
 	$(GO) test -count=1 imports_test.go
 
 .PHONY: vet
@@ -225,7 +222,7 @@ vet: ## Check formatting, go vet, and that go.mod is tidy
 	$(GO) vet $(PKGS)
 	$(GO) mod tidy -diff
 
-# What the program consists of: other packages run agents in ways that Windows lacks.
+# The packages of the program. The test harnesses do not compile for Windows.
 PROGRAM := . ./agent/... ./api/... ./command/... ./election/... ./gossip/... ./lease/... ./ledger ./scheduler/... \
 	./ui/... ./internal/exposition ./internal/pki ./internal/version
 
@@ -247,7 +244,7 @@ lint: $(LINTER) ## Run the linter with .golangci.yml
 	$(LINTER) run $(PKGS)
 
 .PHONY: uitools
-uitools: ## Install what checks the dashboard into tools/ui; needs Node.js and npm
+uitools: ## Install the dashboard's checkers into tools/ui; needs Node.js and npm
 	@command -v npm >/dev/null && exec $(MAKE) -s $(UITOOLS) || test "$$CI" != true && \
 		echo 'there is no npm: the modules of the dashboard are not checked here'
 

@@ -109,7 +109,7 @@ func (l *Log) Subscribe() *Subscription {
 	defer l.mu.Unlock()
 	l.follow++
 	l.queue.maxLines = followedLines
-	return &Subscription{log: l, cursor: l.next - uint64(min(len(l.queue.lines()), LogLines))} //nolint:gosec // a count of lines
+	return &Subscription{log: l, cursor: l.next - uint64(min(len(l.queue.lines()), LogLines))}
 }
 
 // SubscribeAfter resumes where another subscription to the same log was: after its
