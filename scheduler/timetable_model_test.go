@@ -34,7 +34,7 @@ func (m *modelJob) setBack(now time.Time) {
 func (m *modelJob) due(now time.Time) []time.Time {
 	var list []time.Time
 	for at := m.position.Truncate(time.Minute).Add(time.Minute); !at.After(now); at = at.Add(time.Minute) {
-		if m.job.Schedule.Prev(at, time.UTC).Equal(at) && !(m.job.Schedule.FixedTime() && m.had[at]) {
+		if m.job.firesAt(at) && !(m.job.Schedule.FixedTime() && m.had[at]) {
 			list = append(list, at)
 		}
 	}
