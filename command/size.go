@@ -64,6 +64,7 @@ func sizeOf(nodes int, up, firings float64) clusterSize {
 		s.Skips += ways * math.Pow(up, float64(k)) * math.Pow(1-up, float64(nodes-k))
 		ways = ways * float64(nodes-k) / float64(k+1)
 	}
+	s.Skips = max(s.Skips, math.SmallestNonzeroFloat64) // 0 would have infinitely many nines
 	s.Runs, s.Nines, s.Skipped = 1-s.Skips, -math.Log10(s.Skips), s.Skips*firings
 	switch {
 	case nodes == 2:

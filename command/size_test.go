@@ -61,6 +61,16 @@ func TestSizeIsBinomial(t *testing.T) {
 	})
 }
 
+// A probability that is too small for a float64 is still a number in both formats.
+func TestSizeUnderflow(t *testing.T) {
+	r := run(t, nil, "size", "-nodes=99", "-p=0.99999999")
+	r.expect(t, exitOK, []string{"100.000000000000%"}, nil)
+	if strings.Contains(r.out, "BADPREC") || strings.Contains(r.out, "Inf") {
+		t.Errorf("got\n%s", r.out)
+	}
+	run(t, nil, "size", "-nodes=99", "-p=0.99999999", "-format=json").expect(t, exitOK, []string{`"nodes": 99`}, nil)
+}
+
 func TestSizeMisuse(t *testing.T) {
 	for args, want := range map[string]string{
 		"-nodes=0": "-nodes=0: must be 1 to 99", "-nodes=100": "-nodes=100: must be 1 to 99",
