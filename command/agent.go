@@ -77,36 +77,20 @@ func (c *command) runAgent(ctx context.Context, options agent.Options) error {
 		return errors.Join(err, a.Stop(ctx))
 	}
 
-	if _, err := daemon.SdNotify(false, daemon.SdNotifyReady); err != nil {
+	systemd, err := newNotifier()
+	if err != nil {
 		c.errorf("cannot notify systemd: NOTIFY_SOCKET: %v", err)
 	}
-	var watchdog sync.WaitGroup
-	defer watchdog.Wait()
+	defer systemd.close()
+	systemd.send(daemon.SdNotifyReady)
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	if limit, _ := daemon.SdWatchdogEnabled(false); limit > 0 { // 0 if the variables are invalid
-		watchdog.Go(func() { keepAlive(ctx, limit, a.Ping, notifySystemd) })
+	if systemd.watchdog > 0 {
+		systemd.senders.Go(func() { keepAlive(ctx, systemd.watchdog, a.Ping, systemd.send) })
 	}
-	return supervise(a, signals, func() { notifySystemd(daemon.SdNotifyStopping) })
-}
-
-// notifySystemd sends a state. It ignores errors, because the first one is already reported.
-func notifySystemd(state string) { _, _ = daemon.SdNotify(false, state) }
-
-// keepAlive reports to the watchdog, at half of its time limit, each time that alive returns,
-// until ctx ends.
-func keepAlive(ctx context.Context, limit time.Duration, alive func(), report func(state string)) {
-	tick := time.NewTicker(limit / 2)
-	defer tick.Stop()
-	for {
-		alive()
-		report(daemon.SdNotifyWatchdog)
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return
-		}
-	}
+	return supervise(a, signals, func() {
+		systemd.senders.Go(func() { systemd.send(daemon.SdNotifyStopping) })
+	})
 }
 
 const devIntroduction = `This is yacron2 in development mode: one node, everything in memory, two sample jobs.

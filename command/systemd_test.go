@@ -7,6 +7,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"strconv"
 	"syscall"
 	"testing"
 	"testing/synctest"
@@ -30,12 +31,17 @@ func listenNotify(t *testing.T) (path string, next func() string) {
 	}
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })
 	path = filepath.Join(dir, "n")
+	return path, listenNotifyAt(t, path)
+}
+
+func listenNotifyAt(t *testing.T, path string) (next func() string) {
+	t.Helper()
 	conn, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: path, Net: "unixgram"})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = conn.Close() })
-	return path, func() string {
+	return func() string {
 		t.Helper()
 		if err := conn.SetReadDeadline(time.Now().Add(waitLimit)); err != nil {
 			t.Fatal(err)
@@ -83,6 +89,49 @@ func TestAgentWithMissingNotifySocket(t *testing.T) {
 	p.await("cannot notify systemd: NOTIFY_SOCKET: ")
 	p.signal(syscall.SIGTERM)
 	p.exits(exitOK)
+}
+
+// A supervisor that has stopped reading does not keep the agent from stopping.
+func TestAgentWithFullNotifySocket(t *testing.T) {
+	path, next := listenNotify(t)
+	dir := configDir(t, map[string]string{"jobs.yaml": "jobs:\n" + daily})
+	p := startWith(t, []string{"NOTIFY_SOCKET=" + path, "WATCHDOG_USEC=20000"}, "agent", "-config-dir", dir)
+	if message := next(); message != stateReady {
+		t.Fatalf("got %q", message)
+	}
+	// Each message gets its own socket, so that the limit is that of the receiver.
+	for full := false; !full; {
+		fd, err := syscall.Socket(syscall.AF_UNIX, syscall.SOCK_DGRAM, 0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		full = syscall.Sendto(fd, []byte("x"), syscall.MSG_DONTWAIT, &syscall.SockaddrUnix{Name: path}) != nil
+		_ = syscall.Close(fd)
+	}
+	p.signal(syscall.SIGTERM)
+	p.exits(exitOK)
+}
+
+// The watchdog is on if its limit is valid and meant for this process.
+func TestNotifierEnvironment(t *testing.T) {
+	path, _ := listenNotify(t)
+	for _, test := range []struct {
+		socket, usec, pid string
+		want              time.Duration
+	}{
+		{path, "3000000", "", 3 * time.Second}, {path, "3000000", strconv.Itoa(os.Getpid()), 3 * time.Second},
+		{path, "3000000", strconv.Itoa(os.Getpid() + 1), 0}, {"", "3000000", "", 0},
+		{path, "", "", 0}, {path, "0", "", 0}, {path, "-5", "", 0}, {path, "soon", "", 0},
+	} {
+		t.Setenv("NOTIFY_SOCKET", test.socket)
+		t.Setenv("WATCHDOG_USEC", test.usec)
+		t.Setenv("WATCHDOG_PID", test.pid)
+		n, err := newNotifier()
+		if err != nil || n.watchdog != test.want {
+			t.Errorf("%+v: watchdog %v, error %v", test, n.watchdog, err)
+		}
+		n.close()
+	}
 }
 
 // A hung agent does not ping the watchdog.
