@@ -202,6 +202,8 @@ Exit codes: 0 cancelled, 1 not running or the request failed, 2 invalid usage.`)
 			return err
 		case done.State == api.StartFailed:
 			return failf("%s: %s", *node, done.Reason)
+		case done.State == api.StartWaiting:
+			c.warnf("it has not ended yet: %s", done.Reason)
 		}
 		c.printf("Cancelled %s on %s.\n", plain(c.job), plain(*node))
 		return nil

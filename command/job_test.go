@@ -107,6 +107,16 @@ func TestJobHistory(t *testing.T) {
 	run(t, nil, "job", "history", "-n=0", "a").expect(t, exitMisuse, nil, []string{"-n=0: must be a number above 0"})
 }
 
+// With -node, the agent waits only a few seconds for a job to end.
+func TestJobCancelOfSlowJob(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		_ = json.NewEncoder(w).Encode(api.Start{State: api.StartWaiting, Node: "b", Reason: "termination requested"})
+	}))
+	t.Cleanup(server.Close)
+	run(t, nil, "job", "cancel", "slow", "-node=b", "-address", server.URL).
+		expect(t, exitOK, []string{"Cancelled slow on b.\n"}, []string{"warning: it has not ended yet: termination requested\n"})
+}
+
 func TestJobRunAndCancel(t *testing.T) {
 	var asked string
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
