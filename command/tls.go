@@ -89,7 +89,7 @@ Then create the node certificates with yacron2 tls cert create.`)
 			{"Wrote " + keyFile, "its private key: keep it safe, no node needs it"},
 		})
 		c.printf("Valid until %s.\n\nNext, once for each node:\n\n  yacron2 tls cert create -ca %s -key %s -name NODE -dns HOST\n",
-			notAfter.UTC().Format(time.DateOnly), certFile, keyFile)
+			notAfter.UTC().Format(time.DateOnly), shellJoin(certFile), shellJoin(keyFile))
 		return nil
 	}
 }

@@ -130,3 +130,10 @@ func TestTLSFailures(t *testing.T) {
 	}
 	run(t, nil, "tls", "ca", "create", "-dir", filepath.Join(file, "below")).expect(t, exitFailed, nil, []string{"not a directory"})
 }
+
+// The suggested command can be pasted into a shell.
+func TestTLSCreateQuotesPaths(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "my certs")
+	want := "create -ca '" + filepath.Join(dir, "ca.pem") + "' -key '" + filepath.Join(dir, "ca-key.pem") + "' -name NODE"
+	run(t, nil, "tls", "ca", "create", "-dir", dir).expect(t, exitOK, []string{want}, nil)
+}
