@@ -196,6 +196,10 @@ func (d *Dispatcher) catchUp(shared bool, from, to time.Time) {
 		if p, ok := d.cfg.History.Pause(e.name); ok {
 			list = list.outside(job, p)
 		}
+		// This process may know the newest firings from a reminder. Those get their own outcome.
+		for len(list) > 0 && !job.catchesUp() && (d.opened.get(keyOf(e.name, list.last())) != nil || d.claimed.has(e.name, list.last())) {
+			list = list.before(job, list.last())
+		}
 		switch {
 		case len(list) == 0:
 		case job.catchesUp():

@@ -317,3 +317,24 @@ func TestFailureWhileStoppingIsRetried(t *testing.T) {
 	}
 	agents(t, time.Second, failWhileStopping("00:01/1"), failWhileStopping("00:01/2"), failWhileStopping("00:01/3"))
 }
+
+// A firing from the downtime that a peer reminds of still starts within its deadline. Only the older ones
+// are missed.
+func TestReminderDuringDowntime(t *testing.T) {
+	job := testJob(t, "j", "* * * * *", policy(election.Leader))
+	agents(t, 3*time.Minute, func(h *harness) {
+		h.begin(true, newFakeCoordinator(leading(time.Now())), job)
+		wait(time.Second)
+	}, func(h *harness) {
+		co := newFakeCoordinator(alone(time.Now()))
+		h.begin(true, co, job)
+		h.OnRemoteRecords([]history.Entry{{Open: &history.Missed{Job: "j", Firing: due.Add(2 * time.Minute)}}})
+		wait(time.Second)
+		co.set(leading(time.Now()))
+		wait(30 * time.Second)
+		equal(h.t, "starts", h.firings("j"), []string{"00:03/1"})
+		if missed := h.cfg.History.(*history.DB).Missed("j", 10); len(missed) != 1 || missed[0].Count != 2 {
+			h.t.Errorf("missed %+v", missed)
+		}
+	})
+}
