@@ -298,12 +298,16 @@ func (w *world) misreported() string {
 	return ""
 }
 
-// died reports whether a process to which votes for a firing were given has ended soon
-// after.
+// died reports whether a process that got votes for a firing ended soon after it was due. For a step, which
+// may be claimed long after its round began, the time counts from the grant.
 func (w *world) died(f election.Firing) bool {
+	due := f.At.Sub(w.began)
+	if after[f.Job] != nil {
+		due = max(due, w.account.majority[f].at)
+	}
 	for instance := range w.account.votes[f] {
 		for _, x := range w.account.lives {
-			if x.instance == instance && x.to != 0 && x.to < f.At.Sub(w.began)+3*time.Second {
+			if x.instance == instance && x.to != 0 && x.to < due+3*time.Second {
 				return true
 			}
 		}
