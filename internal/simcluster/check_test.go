@@ -289,6 +289,9 @@ func (w *world) misreported() string {
 		if x := w.account.lives[slices.IndexFunc(w.account.lives, func(x *life) bool { return x.instance == runs[0].instance })]; x.to != 0 {
 			continue // it may have died before it reported that it ran the job
 		}
+		if w.sc.Gone>>runs[0].machine&1 == 1 {
+			continue // a node that is never reachable runs PreferLeader jobs, and can't report that
+		}
 		for _, m := range w.machines {
 			if m.proc != nil && w.sc.Gone>>m.index&1 == 0 && slices.ContainsFunc(m.records.ClusterMissed(f.Job, 50), func(x history.Missed) bool { return x.Firing.Equal(f.At) }) {
 				return fmt.Sprintf("node %d has it as missed, and it ran: %s", m.index, w.tell(f))
