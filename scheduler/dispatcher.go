@@ -148,6 +148,7 @@ type entry struct {
 	job       *Job       // nil while no such job is configured
 	lastJob   *Job       // the last known definition, for events; never nil
 	newest    time.Time  // the latest firing that came due
+	manual    time.Time  // the latest firing that was started manually on this node
 	owed      *owedQueue // nil: nothing is owed
 	chain     *jobChain  // nil: the job is not part of one
 	next      []*entry   // the steps that follow it directly

@@ -95,7 +95,8 @@ func (d *Dispatcher) admit(l *launch) bool {
 	case now.After(deadline(job, l.at)) && (l.trigger == TriggerSchedule || l.trigger == TriggerLate) && !l.owed && !job.catchesUp():
 		d.record(l.firing, tooLate(job, l.at, now))
 	case l.retry != nil && l.retry.phase == retryCancelled:
-	case l.owed && l.repeat.IsZero() && d.ran(e, l.at):
+	case (l.owed || l.tracksFiring() && d.needsClaim(job) && !l.at.After(e.manual)) && l.repeat.IsZero() && d.ran(e, l.at):
+		// Voters don't prevent this: they grant a process its own claim again.
 		d.record(l.firing, skip(CodeManual, "it was already started manually"))
 	case len(e.instances) > 0 && l.owed && job.sequential() && e.owed != nil:
 		e.owed.granted, e.owed.busy, l.postponed = l, false, true

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
@@ -84,5 +85,33 @@ func TestPauseOnAFullDisk(t *testing.T) {
 		if status, _ := d.Job("j"); (status.Pause != nil) != act.paused {
 			t.Errorf("paused: %+v", status.Pause)
 		}
+	}
+}
+
+// Voters grant a process its own claim again, so they don't prevent this second run.
+func TestFiringThatWasStartedManuallyDoesNotStartLate(t *testing.T) {
+	for name, view := range map[string]func() *election.View{
+		"left to a leader that then fails": following,
+		"its claim is pending":             func() *election.View { return leading(time.Now()) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			bubble(t, func(t *testing.T, h *harness) {
+				h.runner.behave = func(string, int) behaviour { return behaviour{lasts: time.Minute} }
+				c := newFakeCoordinator(view())
+				grant := c.answer
+				c.answers(func(election.Firing) election.Verdict { return election.Verdict{} })
+				h.begin(true, c, testJob(t, "j", "1 0 * * *", policy(election.Leader)))
+				due := time.Now().Add(time.Minute)
+				wait(62 * time.Second)
+				c.answers(grant)
+				if _, err := h.StartFiring(t.Context(), "j", due, false, 0); err != nil {
+					t.Fatal(err)
+				}
+				c.set(leading(time.Now()))
+				wait(10 * time.Minute)
+				equal(t, "starts", h.runner.of("j"), []string{"00:01:02"})
+				equal(t, "missed", h.history.missedOf("j"), nil)
+			})
+		})
 	}
 }
