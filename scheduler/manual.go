@@ -96,6 +96,9 @@ func (d *Dispatcher) pastFiring(ctx context.Context, name string, at time.Time, 
 		return nil, ErrRan
 	}
 	// Before the claim, which would keep other nodes from running it.
+	if _, err := e.job.parameterValues(ctx); err != nil {
+		return nil, err
+	}
 	if err := d.checkForbid(e); err != nil || !d.needsClaim(e.job) || e.job.Approval {
 		return f, err
 	}

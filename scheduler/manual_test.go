@@ -115,3 +115,24 @@ func TestFiringThatWasStartedManuallyDoesNotStartLate(t *testing.T) {
 		})
 	}
 }
+
+// The cluster would count the firing as run, and no node would run it.
+func TestStartWithWrongParametersClaimsNothing(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		c := newFakeCoordinator(following())
+		h.begin(true, c, testJob(t, "boot", "@reboot", policy(election.Leader)), testJob(t, "j", "1 0 * * *", policy(election.Leader)))
+		due := time.Now().Add(time.Minute)
+		wait(62 * time.Second)
+		ctx := WithParameters(t.Context(), map[string]string{"TYPO": "1"})
+		if _, err := h.Dispatcher.StartJob(ctx, "boot", 0); !errors.As(err, new(*ParameterError)) {
+			t.Errorf("StartJob: %v", err)
+		}
+		if _, err := h.StartFiring(ctx, "j", due, false, 0); !errors.As(err, new(*ParameterError)) {
+			t.Errorf("StartFiring: %v", err)
+		}
+		equal(t, "claims", c.askedFor("j"), nil)
+		c.set(leading(time.Now()))
+		wait(time.Second)
+		equal(t, "boot runs", h.runner.of("boot"), []string{"00:01:02"})
+	})
+}

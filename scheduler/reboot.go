@@ -211,6 +211,9 @@ func (d *Dispatcher) takeReboot(ctx context.Context, name string) {
 	if d.startable(name) != nil || d.reboots[name] == nil {
 		return
 	}
+	if _, err := d.entries[name].job.parameterValues(ctx); err != nil {
+		return // the start will be refused
+	}
 	delete(d.reboots, name)
 	d.record(d.entries[name].bootFiring(), Decided{Outcome: DecidedRetired, Code: CodeManual,
 		Reason: "a manual start counted as its boot run", Owner: d.node()})
