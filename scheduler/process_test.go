@@ -18,6 +18,7 @@ import (
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/run"
 )
 
 // agent is a Dispatcher that starts real processes.
@@ -273,7 +274,7 @@ func TestProcessLogs(t *testing.T) {
 		t.Errorf("the log was said to be of run %s, not %s", id, last.ID)
 	}
 	eventually(t, "the end of the run", func() bool { return !a.IsRunning("j") })
-	if log, of, ok := a.Logs("j"); !ok || of != id || len(log.Lines()) != 2 {
+	if log, of, ok := a.Logs("j"); !ok || of != id || len(log.Last(run.LogLines)) != 2 {
 		t.Error("the log is gone with the run")
 	}
 
@@ -289,7 +290,7 @@ func TestProcessLogs(t *testing.T) {
 	if _, _, ok := a.Logs("j"); ok {
 		t.Error("the bound is not kept")
 	}
-	if log, _, ok := a.Logs("k"); !ok || len(log.Lines()) != 1 {
+	if log, _, ok := a.Logs("k"); !ok || len(log.Last(run.LogLines)) != 1 {
 		t.Error("the newest log is gone")
 	}
 	a.Apply(Plan{})

@@ -240,7 +240,7 @@ func TestLeftoverWriterIsNotBlocked(t *testing.T) {
 	}
 	touch(t, spec.Dir, "go")
 	awaitFile(t, spec.Dir, "written")
-	if text := p.Log().Lines(); bytes.ContainsRune([]byte(text[len(text)-1].Text), 0) {
+	if text := p.Log().Last(LogLines); bytes.ContainsRune([]byte(text[len(text)-1].Text), 0) {
 		t.Error("later output is in the log")
 	}
 }

@@ -41,9 +41,6 @@ type Log struct {
 
 func newLog() *Log { return &Log{queue: lineQueue{maxLines: LogLines, maxBytes: logBytes}} }
 
-// Lines returns the last lines, at most LogLines.
-func (l *Log) Lines() []Line { return l.Last(LogLines) }
-
 // Last returns the last n lines, at most LogLines.
 func (l *Log) Last(n int) []Line {
 	l.mu.Lock()

@@ -52,7 +52,7 @@ func follow(t *testing.T, s *Subscription) (texts []string, lost int) {
 func TestLogKeepsTheLastLines(t *testing.T) {
 	l := newLog()
 	l.pushTest(numbered(0, 2500)...)
-	lines := l.Lines()
+	lines := l.Last(LogLines)
 	if len(lines) != LogLines || lines[0].Text != "line 1500" || lines[999].Text != "line 2499" {
 		t.Errorf("%d lines from %v on", len(lines), lines[:1])
 	}
@@ -145,7 +145,7 @@ func TestLogShrinksWithoutFollowers(t *testing.T) {
 	if len(l.queue.lines()) != LogLines || l.Size() > LogLines*(40+16) {
 		t.Errorf("%d lines in %d bytes", len(l.queue.lines()), l.Size())
 	}
-	if lines := l.Lines(); lines[0].Text != "line 4000" {
+	if lines := l.Last(LogLines); lines[0].Text != "line 4000" {
 		t.Errorf("first line %v", lines[0])
 	}
 	if _, _, err := s.Next(t.Context()); !errors.Is(err, ErrSubscriptionClosed) {

@@ -38,7 +38,7 @@ func finish(t *testing.T, p *Process) Result {
 	case <-p.Done():
 	case <-time.After(waitLimit):
 		p.Cancel()
-		t.Fatalf("the run did not end within %s; lines: %v", waitLimit, p.Log().Lines())
+		t.Fatalf("the run did not end within %s; lines: %v", waitLimit, p.Log().Last(LogLines))
 	}
 	return p.Result()
 }
@@ -46,8 +46,8 @@ func finish(t *testing.T, p *Process) Result {
 // awaitLines waits until the run has written n lines and returns them.
 func awaitLines(t *testing.T, p *Process, n int) []Line {
 	t.Helper()
-	testutil.Await(t, fmt.Sprintf("%d lines", n), func() bool { return len(p.Log().Lines()) >= n })
-	return p.Log().Lines()
+	testutil.Await(t, fmt.Sprintf("%d lines", n), func() bool { return len(p.Log().Last(LogLines)) >= n })
+	return p.Log().Last(LogLines)
 }
 
 func TestExitCodes(t *testing.T) {

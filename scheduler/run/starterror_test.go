@@ -74,7 +74,7 @@ func TestNotStarted(t *testing.T) {
 				t.Errorf("stdout %+v", r.Stdout)
 			}
 			p.Cancel()
-			if lines := p.Log().Lines(); len(lines) > 0 {
+			if lines := p.Log().Last(LogLines); len(lines) > 0 {
 				t.Errorf("lines %v of a run that never was", lines)
 			}
 		})

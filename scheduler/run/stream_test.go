@@ -65,7 +65,7 @@ func TestStreamIgnoresChunkBoundaries(t *testing.T) {
 			t.Fatalf("retained %q, want %q", got.Text, text)
 		}
 		var live []string
-		for _, l := range log.Lines() {
+		for _, l := range log.Last(LogLines) {
 			live = append(live, l.Text)
 		}
 		if !slices.Equal(live, lines) {
