@@ -137,7 +137,7 @@ func (a *Agent) summaries() map[string]gossip.JobSummary {
 			j.ScheduledIn = new(max(s.NextAt.Sub(now), 0).Seconds())
 		}
 		if last := s.LastRun; last != nil {
-			j.Last = &gossip.LastRun{Outcome: string(last.Outcome), FinishedAt: api.At(last.FinishedAt).String(), ExitCode: last.ExitCode}
+			j.Last = &gossip.LastRun{Outcome: string(last.Outcome), FinishedAt: gossip.Timestamp(api.At(last.FinishedAt).String()), ExitCode: last.ExitCode}
 			if took, ok := last.Duration(); ok {
 				j.Last.Duration = new(took.Seconds())
 			}

@@ -105,7 +105,7 @@ func TestStateDegrades(t *testing.T) {
 func TestStateTooLong(t *testing.T) {
 	jobs := make(map[string]JobSummary)
 	for i := range maxSummaries {
-		jobs[fmt.Sprintf("%s-%03d", strings.Repeat("j", maxJobLen-4), i)] = JobSummary{Last: &LastRun{Outcome: "success", FinishedAt: strings.Repeat("9", maxFinishedLen)}}
+		jobs[fmt.Sprintf("%s-%03d", strings.Repeat("j", maxJobLen-4), i)] = JobSummary{Last: &LastRun{Outcome: "success", FinishedAt: Timestamp(strings.Repeat("9", maxFinishedLen))}}
 	}
 	w := wireReport(election.Report{NodeName: "a"})
 	w.Summaries = validSummaries(jobs)
@@ -151,5 +151,14 @@ func TestCapSummaries(t *testing.T) {
 	w := validSummaries(map[string]JobSummary{"x": {ScheduledIn: &bad, Last: &LastRun{Outcome: "success", FinishedAt: "\x00", Duration: &bad}}, "y": {Last: &LastRun{Outcome: "odd"}}})
 	if data, err := json.Marshal(w); err != nil || strings.Contains(string(data), "Inf") || w["y"].Last != nil || w["x"].Last.FinishedAt != "" {
 		t.Errorf("%s, %v", data, err)
+	}
+}
+
+// Unknown values are sent as null, as released versions do.
+func TestUnknownSummaryFieldsAreNull(t *testing.T) {
+	data, err := json.Marshal(validSummaries(map[string]JobSummary{"job": {Last: &LastRun{Outcome: "success"}}}))
+	const want = `{"job":{"running":false,"enabled":false,"scheduled_in":null,"last":{"outcome":"success","finished_at":null,"duration":null,"exit_code":null}}}`
+	if err != nil || string(data) != want {
+		t.Errorf("got %s, %v", data, err)
 	}
 }

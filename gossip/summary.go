@@ -20,10 +20,21 @@ type JobSummary struct {
 
 // LastRun is the newest finished run of a job.
 type LastRun struct {
-	Outcome    string   `json:"outcome"`     // success, failure or cancelled
-	FinishedAt string   `json:"finished_at"` // RFC 3339; at most 64 characters; "" if not known
-	Duration   *float64 `json:"duration"`    // seconds
-	ExitCode   *int     `json:"exit_code"`
+	Outcome    string    `json:"outcome"` // success, failure or cancelled
+	FinishedAt Timestamp `json:"finished_at"`
+	Duration   *float64  `json:"duration"` // seconds
+	ExitCode   *int      `json:"exit_code"`
+}
+
+// Timestamp is a time in RFC 3339, of at most 64 characters; "" if not known.
+type Timestamp string
+
+// MarshalJSON encodes an unknown time as null.
+func (t Timestamp) MarshalJSON() ([]byte, error) {
+	if t == "" {
+		return []byte("null"), nil
+	}
+	return json.Marshal(string(t))
 }
 
 // The limits on summaries, sent and received.
@@ -134,7 +145,7 @@ func validSummaries(jobs map[string]JobSummary) map[string]JobSummary {
 	for name, j := range jobs {
 		valid := JobSummary{Running: j.Running, Enabled: j.Enabled, ScheduledIn: finite(j.ScheduledIn)}
 		if l := j.Last; l != nil && knownOutcome(l.Outcome) {
-			valid.Last = &LastRun{l.Outcome, text(l.FinishedAt, maxFinishedLen), finite(l.Duration), l.ExitCode}
+			valid.Last = &LastRun{l.Outcome, Timestamp(text(string(l.FinishedAt), maxFinishedLen)), finite(l.Duration), l.ExitCode}
 		}
 		jobs[name] = valid
 	}
@@ -155,7 +166,7 @@ func decodeSummaries(raw json.RawMessage) map[string]JobSummary {
 			ScheduledIn      json.RawMessage `json:"scheduled_in"`
 			Last             struct {
 				Outcome    string
-				FinishedAt string `json:"finished_at"`
+				FinishedAt Timestamp `json:"finished_at"`
 				Duration   json.RawMessage
 				ExitCode   json.RawMessage `json:"exit_code"`
 			}
