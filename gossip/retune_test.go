@@ -120,3 +120,18 @@ func TestListenTCPServesTheFamilyThatIsNamed(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+// A reload right after the start does not postpone the first round.
+func TestRetuneKeepsFirstRound(t *testing.T) {
+	a := newTestCluster(t).node("a", rarely)
+	for range 10 { // the first round and the change are ready at once, and either may be handled first
+		if err := a.prepare().Retune(time.Hour, 3); err != nil {
+			t.Fatal(err)
+		}
+		if err := a.Start(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		wait(t, "the first round", func() bool { return a.View().State().Rounds == 1 })
+		a.kill()
+	}
+}

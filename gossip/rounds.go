@@ -24,7 +24,7 @@ func (m *Manager) runRounds(ctx context.Context) {
 	defer rounds.Stop()
 	checks := time.NewTicker(checkEvery)
 	defer checks.Stop()
-	began := time.Now()
+	var began time.Time // of the newest round; zero keeps the first one due after a Retune
 	for {
 		select {
 		case <-ctx.Done():
