@@ -2,6 +2,7 @@ package gossip
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"testing"
 	"time"
@@ -58,5 +59,21 @@ func TestJoinReachesAllOfALargeCluster(t *testing.T) {
 			}
 			return true
 		})
+	}
+}
+
+// Any member can announce a version in the name of another. That must not hide the real announcements.
+func TestWrongAnnouncementIsForgotten(t *testing.T) {
+	c := newTestCluster(t)
+	a, b := c.node("a", rarely), c.node("b", rarely)
+	c.startAll()
+	c.settled(2, "a", "a", "b")
+	wait(t, "the first round", func() bool { return a.View().State().Rounds == 1 })
+	before := time.Now()
+	delegate{a.Manager}.NotifyMsg(appendAnnouncement(nil, b.InstanceID(), math.MaxUint64))
+	wait(t, "an exchange", func() bool { return a.row("b").LastSeen.After(before) })
+	for _, id := range []string{"v1:second", "v1:third"} { // a pending exchange may fetch the first
+		b.SetJobSet(id, nil)
+		wait(t, "the new job set", func() bool { return a.row("b").JobSetID == id })
 	}
 }

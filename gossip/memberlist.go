@@ -64,7 +64,7 @@ type delegate struct{ m *Manager }
 // NodeMeta returns nothing: memberlist panics if the metadata is too long.
 func (d delegate) NodeMeta(int) []byte { return nil }
 
-// NotifyMsg takes a version announcement. It may be forged, so it only causes an exchange, once per version.
+// NotifyMsg takes a version announcement. It may be forged, so it only causes an exchange.
 func (d delegate) NotifyMsg(b []byte) {
 	instance, version, ok := parseAnnouncement(b)
 	if !ok || instance == d.m.cfg.InstanceID {

@@ -44,7 +44,7 @@ type row struct {
 	certExpiry time.Time // of the certificate in the newest handshake
 	synced     string    // the newest job-set ID under which both ends agreed
 	version    uint64    // of the newest state
-	announced  uint64    // the newest announced version
+	announced  uint64    // the newest version announced since then
 	snapshot   snapshot
 }
 
@@ -198,7 +198,7 @@ func (t *table) succeed(i int, instance string, s state, scheduled bool) {
 	if s.report.JobSetID == t.own.JobSetID {
 		r.synced = t.own.JobSetID
 	}
-	r.version = s.version
+	r.version, r.announced = s.version, 0 // any member can have sent the announcement, so it may be wrong
 	if !s.partial {
 		r.snapshot = snapshot{at: now, jobs: s.summaries, truncated: s.truncated}
 	}
