@@ -5,14 +5,12 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/httpapi"
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/slots"
 )
 
@@ -125,39 +123,9 @@ func (r records) Differences(ctx context.Context, node string) (d config.JobDiff
 	return d, err
 }
 
-// The limits of a search on one node.
-const (
-	searchedRuns = 10 // newest runs of each job
-	searchTime   = 2 * time.Second
-	maxFound     = 50
-	maxFoundText = 300 // bytes of a line
-)
-
-// search finds text, ignoring case, in the stored output of this node's runs.
-func (a *Agent) search(text string) (found []httpapi.Found) {
-	text = strings.ToLower(text)
-	end := time.Now().Add(searchTime)
-	for _, job := range a.config.Load().Jobs {
-		for _, run := range slices.Backward(a.history.RecentRuns(job.Name, searchedRuns)) {
-			if len(found) >= maxFound || time.Now().After(end) {
-				return found
-			}
-			lines, err := a.history.Output(job.Name, run.ID)
-			if err != nil {
-				continue
-			}
-			at := slices.IndexFunc(lines, func(line history.Line) bool { return strings.Contains(strings.ToLower(line.Text), text) })
-			if at < 0 {
-				continue
-			}
-			line := lines[at]
-			if len(line.Text) > maxFoundText {
-				line.Text = strings.ToValidUTF8(line.Text[:maxFoundText], "") + " …"
-			}
-			found = append(found, httpapi.Found{Job: job.Name, Run: run.ID, Node: a.node(), Line: line})
-		}
-	}
-	return found
+// search finds text in the stored output of this node's runs.
+func (a *Agent) search(text string) []httpapi.Found {
+	return httpapi.SearchOutput(a.history, a.config.Load().Jobs, a.node(), text)
 }
 
 // Search queries this node and all reachable peers concurrently. Peers that fail are skipped.

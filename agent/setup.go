@@ -130,7 +130,7 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 			a.reportLost(news)
 		},
 	})
-	handler, err := httpapi.NewHandler(httpapi.Config{
+	handler := httpapi.NewHandler(httpapi.Config{
 		Logger:       log.Named("http"),
 		Node:         a.node,
 		Current:      a.config.Load,
@@ -148,9 +148,6 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 		TestReports:  a.reports.Sample,
 		MaxStreams:   a.opts.maxStreams,
 	})
-	if err != nil {
-		return err
-	}
 	if a.opts.wrapAPI != nil {
 		handler = a.opts.wrapAPI(handler)
 	}

@@ -93,10 +93,10 @@ type handler struct {
 }
 
 // NewHandler returns a handler of all routes. It does not check tokens; Server does.
-func NewHandler(c Config) (http.Handler, error) {
+func NewHandler(c Config) http.Handler {
 	h := &handler{Config: c, answers: newLargeResponses(), streams: make(chan struct{}, cmp.Or(c.MaxStreams, connectionLimit()/2))}
 	h.router = h.routes()
-	return h, nil
+	return h
 }
 
 func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) { h.serve(w, r, h.router.serve) }

@@ -6,7 +6,6 @@ import (
 	"net/http"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler"
@@ -211,35 +210,4 @@ func (h *handler) output(w http.ResponseWriter, r *http.Request, job scheduler.J
 		return h.json(w, api.RunOutput{RunID: run.ID, Node: run.Node, Lines: each(lines, apiLine)})
 	}
 	return h.text(w, strings.Join(each(lines, func(line history.Line) string { return line.Text + "\n" }), ""))
-}
-
-// Found is a line of output that matches a search.
-type Found struct {
-	Job  string       `json:"job"`
-	Run  string       `json:"run"`
-	Node string       `json:"node"`
-	Line history.Line `json:"line"`
-}
-
-// Limits of a search.
-const (
-	shortestSearch = 3 // characters
-	longestSearch  = 200
-	shownFound     = 100
-)
-
-// search looks for a text in the output of the newest runs of all jobs, on all nodes.
-func (h *handler) search(w http.ResponseWriter, r *http.Request) error {
-	text := r.URL.Query().Get("text")
-	if n := utf8.RuneCountInString(text); n < shortestSearch || n > longestSearch {
-		return badRequest("text must have 3 to 200 characters")
-	}
-	found := h.Records.Search(r.Context(), text)
-	slices.SortStableFunc(found, func(a, b Found) int { return cmp.Compare(b.Line.At, a.Line.At) })
-	answer := make([]api.FoundLine, min(len(found), shownFound))
-	for i := range answer {
-		f := &found[i]
-		answer[i] = api.FoundLine{Job: f.Job, RunID: f.Run, Node: f.Node, LogLine: apiLine(f.Line)}
-	}
-	return h.json(w, answer)
 }
