@@ -281,7 +281,8 @@ func TestHostileInput(t *testing.T) {
 			[]byte{msgChecksum, 0, 0, 0, 0}, []byte{msgUser}, append([]byte{msgUser}, make([]byte, announcementLen)...),
 			encodeMessage(t, msgDead, map[string]any{"Incarnation": 1 << 30, "Node": a.InstanceID(), "From": a.InstanceID()}))
 		r2 := dialRogue(t, c, a, "c", c.nodes["c"].InstanceID())
-		s := r2.stream(kindPackets, []byte{0xff, 0xff})
+		s := r2.stream(kindPackets, nil)
+		_, _ = s.Write([]byte{0xff, 0xff}) // fails if the session ends before it returns
 		closed(t, s)
 		wait(t, "a packet too long ends the session", r2.mux.IsClosed)
 	})
