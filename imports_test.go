@@ -112,7 +112,7 @@ var testsMayImport = map[string][]string{
 	"internal/confdoc":      {"scheduler/report", "scheduler/run/cgroup"},
 	"scheduler/report":      {"internal/smtptest"},
 	"gossip/votes":          {"gossip"}, // whose VoteStore it is
-	"lease/etcd":            {"lease/leasetest", "internal/realstore", "internal/testcluster"},
+	"lease/etcd":            {"lease/leasetest", "internal/notify", "internal/realstore", "internal/testcluster"},
 	"lease/kubernetes":      {"lease/leasetest", "internal/realstore", "internal/testcluster"},
 	"lease/consul":          {"lease/leasetest", "internal/consuldouble", "internal/realstore", "internal/testcluster"},
 	"internal/consuldouble": {"internal/realstore"},
