@@ -161,7 +161,9 @@ func (l *link) serve(ctx context.Context) error {
 			continue
 		case <-l.want:
 			if due == nil {
-				wait := max(l.pace.Reserve().Delay(), paceGap(len(l.m.links))-time.Since(exchanged))
+				// Tokens that ended sessions have reserved must not add up to a longer wait.
+				token := min(l.pace.Reserve().Delay(), paceInterval(len(l.m.links), paceEvery))
+				wait := max(token, paceGap(len(l.m.links))-time.Since(exchanged))
 				due = time.After(wait + rand.N(jitterMax)) //nolint:gosec // jitter
 			}
 			continue
