@@ -196,6 +196,13 @@ func (d *Dispatcher) catchUp(shared bool, from, to time.Time) {
 		if p, ok := d.cfg.History.Pause(e.name); ok {
 			list = list.outside(job, p)
 		}
+		if shared && !job.catchesUp() { // an open firing holds back the stored progress, while later ones run
+			for _, r := range d.knownRuns(e) {
+				if list.has(r.Firing) && job.firesAt(r.Firing) {
+					list = list.without(job, r.Firing, r.Firing)
+				}
+			}
+		}
 		// This process may know the newest firings from a reminder. Those get their own outcome.
 		for len(list) > 0 && !job.catchesUp() && (d.opened.get(keyOf(e.name, list.last())) != nil || d.claimed.has(e.name, list.last())) {
 			list = list.before(job, list.last())
@@ -209,7 +216,8 @@ func (d *Dispatcher) catchUp(shared bool, from, to time.Time) {
 		case shared:
 			x := d.open(firing{entry: e, at: list.last(), first: list.first(), count: list.count(job), trigger: TriggerSchedule}, downtime)
 			if x != nil {
-				x.givenUp = true
+				// A peer that is reminded before the deadline would start the newest of them.
+				x.givenUp, x.remind = true, x.until.Add(propagationDelay)
 			}
 		default:
 			d.missOwed(e, list, downtime, true)

@@ -338,3 +338,30 @@ func TestReminderDuringDowntime(t *testing.T) {
 		}
 	})
 }
+
+// The downtime begins before an open firing, and leaves out the later ones that ran. No reminder is sent
+// while the newest could still start, because a peer would run it despite onMissed: skip.
+func TestDowntimeRecordOfACluster(t *testing.T) {
+	job := testJob(t, "j", "* * * * *", policy(election.Leader))
+	agents(t, 4*time.Minute, func(h *harness) {
+		h.begin(true, newFakeCoordinator(leading(time.Now())), job)
+		wait(time.Second)
+	}, func(h *harness) {
+		db := h.cfg.History.(*history.DB)
+		db.OnChange(func() {})
+		origin, before := db.Origin()
+		if err := db.AddRun(history.Run{ID: "1", Job: "j", Firing: due.Add(time.Minute), Outcome: history.Success, FinishedAt: time.Now()}); err != nil {
+			h.t.Fatal(err)
+		}
+		h.begin(true, newFakeCoordinator(leading(time.Now())), job)
+		wait(20 * time.Second)
+		if missed := db.Missed("j", 10); len(missed) != 1 || missed[0].Count != 3 || !missed[0].First.Equal(due) {
+			h.t.Errorf("missed %+v", missed)
+		}
+		for _, e := range db.Batch(origin, before, 1<<20).Entries {
+			if e.Open != nil {
+				h.t.Errorf("a reminder of %s", e.Open.Firing)
+			}
+		}
+	})
+}
