@@ -90,6 +90,7 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 		Logger:  log.Named("scheduler"),
 		Stdout:  a.opts.Stdout,
 		Stderr:  a.opts.Stderr,
+		TempDir: a.dataInUse,
 
 		ClockSet:  a.watchClock(log.Named("scheduler")),
 		Silent:    func(node string) bool { return a.ledger.Silent(node) },

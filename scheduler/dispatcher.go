@@ -41,6 +41,8 @@ type DispatcherConfig struct {
 	Environ []string
 	// Stdout and Stderr receive the jobs' output; nil means the agent's own.
 	Stdout, Stderr io.Writer
+	// TempDir is the directory for very long lines of output; "" means the system's.
+	TempDir string
 	// Silent reports whether a node runs a version that does not share its run records. It must not
 	// block; nil: none does.
 	Silent func(node string) bool

@@ -34,6 +34,9 @@ type ProcessRunner struct{}
 // Start implements Runner.
 func (ProcessRunner) Start(spec run.Spec) Process { return run.Start(spec) }
 
+// mailedBytes bounds the output that is kept of a crontab job. Its mail has all of it, unlike other reports.
+const mailedBytes = 32 << 20
+
 // spec describes the run of an instance.
 func (d *Dispatcher) spec(inst *instance) run.Spec {
 	job := inst.job
@@ -51,6 +54,7 @@ func (d *Dispatcher) spec(inst *instance) run.Spec {
 		SaveLimit:     job.SaveLimit,
 		MaxLineLength: job.MaxLineLength,
 		StreamPrefix:  job.StreamPrefix,
+		TempDir:       d.cfg.TempDir,
 
 		ExecutionTimeout: job.ExecutionTimeout,
 		KillTimeout:      job.KillTimeout,
@@ -61,6 +65,7 @@ func (d *Dispatcher) spec(inst *instance) run.Spec {
 	}
 	if c := job.Crontab; c != nil {
 		spec.Input, spec.MergeStderr = c.Input, true
+		spec.SaveBytes = mailedBytes
 	}
 	return spec
 }

@@ -37,6 +37,9 @@ func (n *Node) CPU() time.Duration {
 // RSS returns the resident memory of the running agent in bytes.
 func (n *Node) RSS() int64 { n.tb.Helper(); return n.memory("VmRSS:") }
 
+// PeakRSS returns the largest RSS that the running agent has had, as recorded by the kernel.
+func (n *Node) PeakRSS() int64 { n.tb.Helper(); return n.memory("VmHWM:") }
+
 // DataRSS returns the anonymous part of RSS. Unlike mapped files, it does not depend on which code has run.
 func (n *Node) DataRSS() int64 { n.tb.Helper(); return n.memory("RssAnon:") }
 

@@ -32,14 +32,14 @@ var ErrSubscriptionClosed = errors.New("subscription closed")
 // may be kept when the Process is gone. All methods are safe for concurrent use.
 type Log struct {
 	mu     sync.Mutex
-	queue  lineQueue
+	queue  lineQueue[Line]
 	next   uint64 // number of the next line; the queue ends before it
 	wake   chan struct{}
 	ended  bool
 	follow int // open subscriptions
 }
 
-func newLog() *Log { return &Log{queue: lineQueue{maxLines: LogLines, maxBytes: logBytes}} }
+func newLog() *Log { return &Log{queue: lineQueue[Line]{maxLines: LogLines, maxBytes: logBytes}} }
 
 // Last returns the last n lines, at most LogLines.
 func (l *Log) Last(n int) []Line {

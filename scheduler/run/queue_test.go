@@ -13,7 +13,7 @@ func TestLineQueue(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		maxLines := rapid.IntRange(1, 40).Draw(t, "maxLines")
 		maxBytes := rapid.IntRange(0, 300).Draw(t, "maxBytes")
-		queue := lineQueue{maxLines: maxLines, maxBytes: maxBytes}
+		queue := lineQueue[Line]{maxLines: maxLines, maxBytes: maxBytes}
 		var model []Line
 		size := func() (n int) {
 			for _, m := range model {

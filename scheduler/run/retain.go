@@ -5,42 +5,50 @@ import (
 	"strings"
 )
 
-// retainedBytes bounds the text retained of one stream. It is far above what the
-// default of 4,096 lines needs for lines of ordinary length, and keeps a flood of
-// lines of megabytes from taking all memory.
-const retainedBytes = 32 << 20
+// defaultSaveBytes is twice as much as the templates of reports get.
+const defaultSaveBytes = 2 << 20
+
+// retainedLine is a line without its newline.
+type retainedLine struct {
+	text    string
+	omitted int // bytes of a long line that text lacks
+}
+
+func (l retainedLine) length() int { return len(l.text) + l.omitted }
 
 // retention keeps the beginning and the end of a stream.
 type retention struct {
 	headLines int // still to be kept at the beginning
+	headBytes int // likewise; the last line may exceed it
 	head      []byte
-	tail      lineQueue
+	tail      lineQueue[retainedLine]
 	discarded int
 	open      bool // the last line had no newline
 }
 
-func newRetention(saveLimit int) retention {
+func newRetention(saveLimit, saveBytes int) retention {
 	head := saveLimit / 2
 	return retention{
 		headLines: head,
-		tail:      lineQueue{maxLines: saveLimit - head, maxBytes: retainedBytes / 2},
+		headBytes: saveBytes / 2,
+		tail:      lineQueue[retainedLine]{maxLines: saveLimit - head, maxBytes: saveBytes / 2},
 	}
 }
 
-// add takes a line without its newline; terminated says whether it had one.
-func (r *retention) add(line string, terminated bool) {
+// add takes a line; terminated says whether it had a newline.
+func (r *retention) add(line retainedLine, terminated bool) {
 	r.open = !terminated
 	if r.tail.maxLines <= 0 {
 		r.discarded++
 		return
 	}
-	if r.headLines > 0 && len(r.head)+len(line) < retainedBytes/2 {
+	if r.headLines > 0 && r.headBytes > 0 {
 		r.headLines--
-		r.head = append(append(r.head, line...), '\n')
+		r.headBytes -= line.length() + 1
+		r.head = append(append(r.head, line.text...), '\n')
 		return
 	}
-	r.headLines = 0 // the beginning ends at the first line that did not fit
-	r.discarded += r.tail.push(Line{Text: line})
+	r.discarded += r.tail.push(line)
 }
 
 // text joins what was retained.
@@ -50,13 +58,17 @@ func (r *retention) text() string {
 		return ""
 	}
 	var b strings.Builder
-	b.Grow(len(r.head) + r.tail.bytes + len(tail) + 64)
+	size := len(r.head) + 64
+	for _, line := range tail {
+		size += len(line.text) + 1
+	}
+	b.Grow(size)
 	b.Write(r.head)
 	if r.discarded > 0 {
 		fmt.Fprintf(&b, "[... %d lines dropped ...]\n", r.discarded)
 	}
 	for _, line := range tail {
-		b.WriteString(line.Text)
+		b.WriteString(line.text)
 		b.WriteByte('\n')
 	}
 	if r.open {

@@ -9,9 +9,9 @@ import (
 )
 
 func retained(limit int, lines []string, open bool) Stream {
-	r := newRetention(limit)
+	r := newRetention(limit, defaultSaveBytes)
 	for i, line := range lines {
-		r.add(line, !open || i < len(lines)-1)
+		r.add(retainedLine{text: line}, !open || i < len(lines)-1)
 	}
 	return Stream{Captured: true, Text: r.text(), Discarded: r.discarded}
 }
@@ -70,11 +70,12 @@ func TestRetentionKeepsBothEnds(t *testing.T) {
 }
 
 func TestRetentionBoundsBytes(t *testing.T) {
-	r := newRetention(4096)
-	line := strings.Repeat("x", 1<<20)
+	const retainedBytes = 32 << 20
+	r := newRetention(4096, retainedBytes)
+	line := strings.Repeat("x", 1<<20-1)
 	const lines = 100
 	for range lines {
-		r.add(line, true)
+		r.add(retainedLine{text: line}, true)
 	}
 	if n := len(r.head) + r.tail.bytes; n > retainedBytes {
 		t.Errorf("%d bytes held, the limit is %d", n, retainedBytes)
@@ -89,9 +90,9 @@ func TestRetentionBoundsBytes(t *testing.T) {
 }
 
 func TestRetentionKeepsOneLineOfAnyLength(t *testing.T) {
-	r := newRetention(10)
-	line := strings.Repeat("x", retainedBytes)
-	r.add(line, true)
+	r := newRetention(10, defaultSaveBytes)
+	line := strings.Repeat("x", defaultSaveBytes)
+	r.add(retainedLine{text: line}, true)
 	if text := r.text(); text != line+"\n" {
 		t.Errorf("%d bytes retained of a line of %d", len(text), len(line))
 	}

@@ -27,7 +27,9 @@ type Spec struct {
 	CaptureStdout bool
 	CaptureStderr bool
 	MergeStderr   bool   // standard error goes where standard output does, in order; CaptureStderr is ignored
-	SaveLimit     int    // lines retained per stream; see Stream for the limit in bytes
+	SaveLimit     int    // lines retained per stream
+	SaveBytes     int    // bytes retained per stream, see Stream; 0: 2 MiB
+	TempDir       string // for unfinished lines of more than 1 MiB; "" is the system's
 	MaxLineLength int    // bytes without the newline; 0 or less: no limit
 	StreamPrefix  string // {job_name} and {stream_name} are replaced, {{ and }} are braces
 
@@ -61,8 +63,9 @@ const (
 )
 
 // Stream is what was retained of one captured stream: the first SaveLimit/2 lines
-// and the last of the rest up to SaveLimit lines in all. Long lines are bounded in
-// bytes too: when SaveLimit lines would take more than 32 MiB, fewer are kept.
+// and the last of the rest up to SaveLimit lines in all. Each of the two parts has
+// at most SaveBytes/2 bytes and one more line. A line of more than 1 MiB counts with its whole
+// length, but only 128 KiB of each end are kept, with a note between them.
 type Stream struct {
 	Captured  bool
 	Text      string // retained lines, with one marker line where the middle was dropped
@@ -86,6 +89,8 @@ type Line struct {
 	Text   string `json:"t"`           // without newline; valid UTF-8
 	At     int64  `json:"a,omitempty"` // when it was read, in milliseconds since 1970; 0: not known
 }
+
+func (l Line) length() int { return len(l.Text) }
 
 // Result describes how a run ended.
 type Result struct {

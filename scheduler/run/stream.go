@@ -2,6 +2,7 @@ package run
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -52,6 +53,11 @@ type stream struct {
 	scratch  []byte // for decoding
 	readAt   int64  // of the newest chunk, see Line.At
 
+	// For long lines; only the pump uses these.
+	tempDir     string
+	spool       *spool // replaces pending; nil: the line is not long
+	spoolFailed bool   // a warning was logged
+
 	// Guarded by log.mu, since a run may end while a Write is stuck.
 	retained retention
 	tooLong  int   // lines dropped for their length
@@ -69,7 +75,8 @@ func newStream(spec *Spec, tag uint8, p *Process) *stream {
 		log:      p.log,
 		logger:   p.logger,
 		done:     make(chan struct{}),
-		retained: newRetention(max(0, spec.SaveLimit)),
+		retained: newRetention(max(0, spec.SaveLimit), cmp.Or(spec.SaveBytes, defaultSaveBytes)),
+		tempDir:  spec.TempDir,
 	}
 }
 
@@ -94,9 +101,10 @@ func (s *stream) pump() {
 	}
 }
 
-// take handles one chunk: lines first, then their re-emission in one Write.
+// take handles one chunk of at most chunkSize bytes: lines first, then their re-emission in one Write.
 func (s *stream) take(b []byte) {
 	s.readAt = time.Now().UnixMilli()
+	b = s.takeLong(b)
 	out := emission.Get().(*[]byte)
 	*out = s.feed((*out)[:0], b)
 	s.emit(out)
@@ -115,9 +123,7 @@ func (s *stream) feed(out, b []byte) []byte {
 			part = b[:end]
 		}
 		if !s.skipping && s.max > 0 && len(s.pending)+len(part) > s.max {
-			s.skipping = true
-			s.pending = nil
-			s.dropped()
+			s.drop()
 		}
 		switch {
 		case end < 0:
@@ -163,22 +169,31 @@ func (s *stream) line(out, text []byte, terminated bool) []byte {
 	}
 	if !s.detached {
 		line := Line{Stream: s.name, Text: string(text), At: s.readAt}
-		s.retained.add(line.Text, terminated)
+		s.retained.add(retainedLine{text: line.Text}, terminated)
 		s.log.push(line)
 	}
-	if s.out == nil || s.outErr != nil {
+	if !s.forwards() {
 		return out
-	}
-	if s.prefix == nil {
-		s.prefix = append([]byte{}, expandPrefix(s.format, s.job, s.name)...)
 	}
 	out = append(append(out, s.prefix...), text...)
 	// Always end the line: the next one in the shared output may belong to another run.
 	return append(out, '\n')
 }
 
-// dropped counts a line that is too long; log.mu is held.
-func (s *stream) dropped() {
+// forwards reports whether lines are re-emitted, and prepares their prefix; log.mu is held.
+func (s *stream) forwards() bool {
+	if s.out == nil || s.outErr != nil {
+		return false
+	}
+	if s.prefix == nil {
+		s.prefix = append([]byte{}, expandPrefix(s.format, s.job, s.name)...)
+	}
+	return true
+}
+
+// drop skips and counts a line that is too long; log.mu is held.
+func (s *stream) drop() {
+	s.skipping, s.pending = true, nil
 	s.tooLong++
 	if s.tooLong <= warnLines {
 		s.logger.warn("dropped a line longer than maxLineLength", "stream", s.name, "max_bytes", s.max)
@@ -187,6 +202,9 @@ func (s *stream) dropped() {
 
 // finish ends an unterminated last line and the stream.
 func (s *stream) finish() {
+	if s.spool != nil {
+		s.endLong(false)
+	}
 	if len(s.pending) > 0 {
 		out := emission.Get().(*[]byte)
 		s.log.mu.Lock()
@@ -210,14 +228,20 @@ func (s *stream) cut() {
 // block and holds no lock.
 func (s *stream) emit(out *[]byte) {
 	if len(*out) > 0 {
-		if _, err := s.out.Write(*out); err != nil {
-			s.log.mu.Lock()
-			s.outErr = err
-			s.log.mu.Unlock()
-		}
+		_, err := s.out.Write(*out)
+		s.stopForwarding(err)
 	}
 	if cap(*out) <= keepEmission {
 		emission.Put(out)
+	}
+}
+
+// stopForwarding ends re-emission if err is not nil.
+func (s *stream) stopForwarding(err error) {
+	if err != nil {
+		s.log.mu.Lock()
+		defer s.log.mu.Unlock()
+		s.outErr = err
 	}
 }
 

@@ -1,0 +1,101 @@
+package run
+
+import (
+	"bytes"
+	"runtime"
+	"sync"
+	"weak"
+)
+
+const (
+	// longLine is the length in bytes above which a line is spooled. Such a line is forwarded whole, but
+	// only its ends are kept.
+	longLine = 1 << 20
+
+	// Bytes kept of each end of a long line. Those for the log fit into the history.
+	retainedEnd = 128 << 10
+	loggedEnd   = 4 << 10
+)
+
+// forwarding is the one buffer for long lines. A line goes out in a single Write, so that other output
+// cannot interrupt it. The pointer is weak to free the buffer when no long lines come.
+var forwarding struct {
+	sync.Mutex
+	buffer weak.Pointer[[]byte]
+}
+
+// takeLong handles the start of a chunk if it belongs to a long line, and returns the rest. Other lines of
+// the chunk cannot be long, because a chunk is shorter than longLine.
+func (s *stream) takeLong(chunk []byte) []byte {
+	part, rest, terminated := bytes.Cut(chunk, []byte{'\n'})
+	length := len(s.pending) + len(part)
+	if s.spool != nil {
+		length += s.spool.taken
+	}
+	switch {
+	case s.skipping || length <= longLine:
+		return chunk
+	case s.max > 0 && length > s.max:
+		s.closeSpool()
+		s.log.mu.Lock()
+		defer s.log.mu.Unlock()
+		s.drop()
+		return chunk
+	case s.spool == nil:
+		s.spool = newSpool(s.tempDir)
+		s.spool.add(s.pending, false)
+		s.pending = nil
+	}
+	s.spool.add(part, false)
+	if terminated {
+		s.endLong(true)
+	}
+	return rest
+}
+
+// endLong records and forwards the spooled line.
+func (s *stream) endLong(terminated bool) {
+	defer s.closeSpool()
+	s.spool.add(nil, true)
+	retained, logged := s.spool.ends(retainedEnd), s.spool.ends(loggedEnd)
+	s.log.mu.Lock()
+	if !s.detached {
+		s.retained.add(retainedLine{text: retained, omitted: s.spool.size() - len(retained)}, terminated)
+		s.log.push(Line{Stream: s.name, Text: logged, At: s.readAt})
+		s.log.signal()
+	}
+	forward := s.forwards()
+	s.log.mu.Unlock()
+	if !forward {
+		return
+	}
+
+	forwarding.Lock()
+	defer forwarding.Unlock()
+	size := len(s.prefix) + s.spool.size() + 1
+	buffer := forwarding.buffer.Value()
+	if buffer == nil || len(*buffer) < size {
+		buffer = new(make([]byte, size+longLine)) // with room for a slightly longer line
+		forwarding.buffer = weak.Make(buffer)
+	}
+	line := (*buffer)[:size]
+	line[size-1] = '\n'
+	err := s.spool.read(line[copy(line, s.prefix):size-1], 0)
+	if err == nil {
+		_, err = s.out.Write(line)
+	}
+	s.stopForwarding(err)
+	runtime.KeepAlive(buffer)
+}
+
+func (s *stream) closeSpool() {
+	if s.spool == nil {
+		return
+	}
+	if s.spool.err != nil && !s.spoolFailed {
+		s.spoolFailed = true
+		s.logger.warn("held a long line in memory: cannot write a temporary file", "stream", s.name, "error", s.spool.err)
+	}
+	s.spool.close()
+	s.spool = nil
+}

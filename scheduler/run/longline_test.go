@@ -1,0 +1,117 @@
+package run
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+	"testing"
+
+	"pgregory.net/rapid"
+)
+
+// chunksOf returns the cuts with which a full pipe delivers the input.
+func chunksOf(input string) []int { return slices.Repeat([]int{chunkSize}, len(input)/chunkSize) }
+
+func TestLongLines(t *testing.T) {
+	long := "<" + strings.Repeat("x", longLine-1) + ">" // the shortest long line
+	ends := func(n int) string {
+		return fmt.Sprintf("%s[... %d bytes left out ...]%s", long[:n], len(long)-2*n, long[len(long)-n:])
+	}
+	kept, logged, whole := ends(retainedEnd), ends(loggedEnd), long[1:]
+	for name, c := range map[string]struct {
+		limit, saveLimit           int
+		input, forwarded, retained string
+		logged                     []string
+	}{
+		"between others":  {0, 10, "a\n" + long + "\nb\n", "j:a\nj:" + long + "\nj:b\n", "a\n" + kept + "\nb\n", []string{"a", logged, "b"}},
+		"unterminated":    {0, 10, long, "j:" + long + "\n", kept, []string{logged}},
+		"not long":        {0, 10, whole + "\n", "j:" + whole + "\n", whole + "\n", []string{whole}},
+		"at the limit":    {len(long), 10, long + "\n", "j:" + long + "\n", kept + "\n", []string{logged}},
+		"above the limit": {2*len(long) - 1, 10, long + long + "\nb\n", "j:b\n", "b\n", []string{"b"}},
+		"saveLimit":       {0, 1, long + "\nb\n", "j:" + long + "\nj:b\n", "[... 1 lines dropped ...]\nb\n", []string{logged, "b"}},
+		"three": {
+			0, 10, strings.Repeat(long+"\n", 3), strings.Repeat("j:"+long+"\n", 3),
+			kept + "\n[... 1 lines dropped ...]\n" + kept + "\n", []string{logged, logged, logged},
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			spec := Spec{StreamPrefix: "j:", MaxLineLength: c.limit, SaveLimit: c.saveLimit, TempDir: t.TempDir()}
+			s, log, forwarded := feedAll(spec, []byte(c.input), chunksOf(c.input))
+			if forwarded != c.forwarded {
+				t.Errorf("forwarded %d bytes, want %d", len(forwarded), len(c.forwarded))
+			}
+			got, notes := s.result()
+			if got.Text != c.retained || (len(notes) == 1) != (name == "above the limit") {
+				t.Errorf("retained %d bytes, want %d; notes %q", len(got.Text), len(c.retained), notes)
+			}
+			if lines := log.Last(10); !slices.EqualFunc(lines, c.logged, func(l Line, text string) bool { return l.Text == text }) {
+				t.Errorf("logged %.20v, want %.20q", lines, c.logged)
+			}
+			if left, err := os.ReadDir(spec.TempDir); len(left) > 0 || err != nil || s.spool != nil {
+				t.Errorf("left %v, %v, %v", left, err, s.spool)
+			}
+		})
+	}
+}
+
+// However a line is split, and whenever its file fails, the spool holds the same text.
+func TestSpool(t *testing.T) {
+	dir := t.TempDir()
+	rapid.Check(t, func(t *rapid.T) {
+		input := []byte(strings.Join(rapid.SliceOf(rapid.SampledFrom([]string{"a", "€", "😀", "\xff", "\xf0\x9f", "\xe2", "\x82"})).Draw(t, "input"), ""))
+		want := appendValid(nil, input)
+		s := newSpool(dir)
+		defer s.close()
+		for _, n := range rapid.SliceOf(rapid.IntRange(-1, 9)).Draw(t, "cuts") {
+			if n < 0 {
+				s.err = os.ErrPermission
+			}
+			n = max(0, min(n, len(input)))
+			s.add(input[:n], false)
+			input = input[n:]
+		}
+		s.add(input, true)
+		from := rapid.IntRange(0, len(want)).Draw(t, "from")
+		got := make([]byte, rapid.IntRange(0, len(want)-from).Draw(t, "length"))
+		if err := s.read(got, from); err != nil || s.size() != len(want) || !bytes.HasPrefix(want[from:], got) {
+			t.Fatalf("read %q of %d bytes, want %q from %d; %v", got, s.size(), want, from, err)
+		}
+	})
+}
+
+func TestLongLineWithoutTemporaryFile(t *testing.T) {
+	missing := filepath.Join(t.TempDir(), "missing")
+	t.Setenv("TMPDIR", missing)
+	input := strings.Repeat("€", longLine) + "\n"
+	s, _, forwarded := feedAll(Spec{SaveLimit: 1, TempDir: missing}, []byte(input), chunksOf(input))
+	if got, _ := s.result(); forwarded != input || !strings.Contains(got.Text, "€[... ") || !strings.Contains(got.Text, " ...]€") {
+		t.Errorf("forwarded %d of %d bytes, retained %d", len(forwarded), len(input), len(got.Text))
+	}
+}
+
+// Unfinished and retained lines take little memory, also with the byte limit of crontabs.
+func TestLongLinesTakeLittleMemory(t *testing.T) {
+	live := func() int64 {
+		var m runtime.MemStats
+		runtime.GC()
+		runtime.ReadMemStats(&m)
+		return int64(m.HeapAlloc)
+	}
+	spec := Spec{SaveLimit: 4096, SaveBytes: 32 << 20, Stdout: discard{}, TempDir: t.TempDir()}
+	s := newStream(&spec, 0, newProcess(&spec))
+	defer s.finish()
+	chunk, before := bytes.Repeat([]byte("x"), chunkSize), live()
+	for range 5 {
+		s.take([]byte("\n"))
+		for range 10 << 20 / chunkSize {
+			s.take(chunk)
+		}
+	}
+	if grown := live() - before; grown > 2<<20 {
+		t.Errorf("the stream holds %d bytes", grown)
+	}
+}

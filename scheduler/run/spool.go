@@ -1,0 +1,94 @@
+package run
+
+import (
+	"fmt"
+	"os"
+	"runtime"
+	"slices"
+	"strings"
+	"unicode/utf8"
+)
+
+// spool holds one long line in a temporary file, as valid UTF-8. A line is forwarded only when it is
+// complete, so without the file every job could occupy MaxLineLength bytes of memory.
+type spool struct {
+	file    *os.File // nil if none could be created
+	stored  int      // bytes in the file
+	rest    []byte   // follows them; it grows only if the file cannot be written
+	err     error    // why it cannot
+	taken   int      // bytes before decoding
+	partial []byte   // the start of a rune that the next part may complete
+	scratch []byte   // for decoding
+}
+
+// newSpool creates the file in dir, or else in the system's directory for temporary files.
+func newSpool(dir string) *spool {
+	s := new(spool)
+	for _, dir := range []string{dir, ""} {
+		if s.file, s.err = os.CreateTemp(dir, "yacron2-line-"); s.err == nil {
+			_ = os.Remove(s.file.Name()) // fails on Windows, where close removes it
+			break
+		}
+	}
+	return s
+}
+
+// add appends a part of the line; last says that it ends the line.
+func (s *spool) add(part []byte, last bool) {
+	s.taken += len(part)
+	if len(s.partial) > 0 {
+		part, s.partial = append(s.partial, part...), nil
+	}
+	for i := max(0, len(part)-utf8.UTFMax+1); i < len(part) && !last; i++ {
+		if !utf8.FullRune(part[i:]) {
+			part, s.partial = part[:i], slices.Clone(part[i:])
+		}
+	}
+	if !utf8.Valid(part) {
+		s.scratch = appendValid(s.scratch[:0], part)
+		part = s.scratch
+	}
+	if s.err == nil {
+		var n int
+		n, s.err = s.file.Write(part)
+		s.stored, part = s.stored+n, part[n:]
+	}
+	s.rest = append(s.rest, part...)
+}
+
+// size returns the length of the decoded line in bytes.
+func (s *spool) size() int { return s.stored + len(s.rest) }
+
+// read fills b with the bytes of the line from an offset on.
+func (s *spool) read(b []byte, offset int) error {
+	n := min(len(b), max(0, s.stored-offset))
+	copy(b[n:], s.rest[max(0, offset-s.stored):])
+	if n == 0 {
+		return nil
+	}
+	_, err := s.file.ReadAt(b[:n], int64(offset))
+	return err
+}
+
+// ends returns up to n bytes of each end of the line, with a note between them.
+func (s *spool) ends(n int) string {
+	b := make([]byte, n)
+	end := func(offset int) string {
+		if s.read(b, offset) != nil {
+			return "" // the note counts it
+		}
+		return strings.ToValidUTF8(string(b), "") // without the rune that was cut
+	}
+	head, tail := end(0), end(s.size()-n)
+	return fmt.Sprintf("%s[... %d bytes left out ...]%s", head, s.size()-len(head)-len(tail), tail)
+}
+
+func (s *spool) close() {
+	if s.file == nil {
+		return
+	}
+	s.file.Close()
+	if runtime.GOOS == "windows" {
+		_ = os.Remove(s.file.Name())
+	}
+}
