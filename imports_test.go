@@ -24,7 +24,7 @@ const module = "github.com/yacron2/yacron2"
 var mayImport = map[string][]string{
 	".":       {"command"},
 	"api":     {}, // other programs import it: nothing internal
-	"command": {"api", "election", "agent", "agent/config", "agent/httpapi", "scheduler", "scheduler/schedule", "internal/pki", "internal/readfile", "internal/version", "internal/notify"},
+	"command": {"api", "election", "agent", "agent/config", "agent/httpapi", "scheduler", "scheduler/run", "scheduler/schedule", "internal/pki", "internal/readfile", "internal/version", "internal/notify"},
 
 	// Only the agent sees its parts together.
 	"agent": {"agent/...", "api", "election", "gossip", "gossip/votes", "lease/...", "ledger", "scheduler/...",
@@ -39,7 +39,8 @@ var mayImport = map[string][]string{
 	"agent/tlscheck":  {"agent/config", "internal/pki", "internal/readfile"},
 	"agent/watch":     {"agent/config", "internal/readfile"},
 	"agent/feed":      {"api"},
-	"agent/config":    {"scheduler", "scheduler/run/cgroup", "scheduler/report", "scheduler/run", "scheduler/schedule", "gossip", "lease", "election", "internal/readfile"},
+	"agent/pam":       {"scheduler/run"},
+	"agent/config":    {"agent/pam", "scheduler", "scheduler/run/cgroup", "scheduler/report", "scheduler/run", "scheduler/schedule", "gossip", "lease", "election", "internal/readfile"},
 
 	// Siblings may import election, but not each other. The agent connects them.
 	"election":         {},

@@ -16,6 +16,7 @@ import (
 	"github.com/mitchellh/cli"
 
 	"github.com/yacron2/yacron2/internal/version"
+	jobrun "github.com/yacron2/yacron2/scheduler/run"
 )
 
 // The headings of the list of commands, in order.
@@ -87,6 +88,9 @@ func commands(env Env) (list []*command) {
 // Run executes the command line args, without the program's name, and returns the
 // exit code.
 func Run(args []string, env Env) int {
+	if code, isHelper := jobrun.SessionHelper(args); isHelper {
+		return code
+	}
 	root, all := &command{Env: env}, commands(env)
 	completes := env.Getenv("COMP_LINE") != ""
 	if !completes && len(args) == 0 {

@@ -7,6 +7,7 @@ import (
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/report"
+	"github.com/yacron2/yacron2/scheduler/run"
 	"github.com/yacron2/yacron2/scheduler/schedule"
 )
 
@@ -72,6 +73,19 @@ type RunAs struct {
 type Crontab struct {
 	Root  string // the configured path: the crontab itself, or the directory that holds it
 	Input string // standard input: the text after the first % of the command
+
+	Session run.Session // limits and umask of the account
+	// Expired says why the job does not start from Expires on; "": it always does.
+	Expired string
+	Expires time.Time
+}
+
+// Refusal returns why the job's account may not run it at a time, or "".
+func (c *Crontab) Refusal(now time.Time) string {
+	if now.Before(c.Expires) {
+		return ""
+	}
+	return c.Expired
 }
 
 // Job is one job of the effective configuration: everything merged, validated and

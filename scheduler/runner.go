@@ -66,6 +66,7 @@ func (d *Dispatcher) spec(inst *instance) run.Spec {
 	if c := job.Crontab; c != nil {
 		spec.Input, spec.MergeStderr = c.Input, true
 		spec.SaveBytes = mailedBytes
+		spec.Session, spec.Refusal = c.Session, c.Refusal(d.now())
 	}
 	return spec
 }

@@ -28,6 +28,9 @@ type Host interface {
 	// Debian reports whether the machine runs Debian or a descendant, whose cron differs
 	// from cronie.
 	Debian() bool
+	// ReadFile and Glob access the files of the system itself, such as /etc/shadow.
+	ReadFile(path string) ([]byte, error)
+	Glob(pattern string) []string
 	// CronRuns reports whether a cron daemon runs on the machine.
 	CronRuns() bool
 	// KnowsZone reports whether the machine's own zone files have a zone; true if
@@ -66,6 +69,15 @@ func (System) Executable(name string) bool {
 func (System) Debian() bool {
 	_, err := os.Stat("/etc/debian_version")
 	return err == nil
+}
+
+// ReadFile reads a regular file of at most MaxFileSize bytes.
+func (System) ReadFile(path string) ([]byte, error) { return readFile(path) }
+
+// Glob returns the sorted paths that match a pattern, without hidden files.
+func (System) Glob(pattern string) []string {
+	paths, _ := filepath.Glob(pattern) // an invalid pattern matches nothing
+	return slices.DeleteFunc(paths, func(path string) bool { return filepath.Base(path)[0] == '.' })
 }
 
 // CronRuns checks the PID file of Debian's cron and cronie.

@@ -1,6 +1,10 @@
 package config
 
 import (
+	"io/fs"
+	"maps"
+	"path"
+	"slices"
 	"time"
 
 	"github.com/yacron2/yacron2/scheduler/run/cgroup"
@@ -15,6 +19,7 @@ type testHost struct {
 	zone     string
 	zoneErr  error
 	hostname string
+	files    map[string]string // of the system, by path
 }
 
 func (h testHost) Hostname() (string, error) {
@@ -29,6 +34,9 @@ func (h testHost) Root() bool { return h.root }
 func (h testHost) LookupUser(key string) (Account, error) {
 	if key == "alice" || key == "1001" {
 		return Account{UID: new(uint32(1001)), GID: new(uint32(1002)), Groups: []uint32{1002, 27}, Login: "alice", Home: "/home/alice"}, nil
+	}
+	if key == "root" && h.files != nil {
+		return Account{UID: new(uint32(0)), GID: new(uint32(0)), Login: "root", Home: "/root"}, nil
 	}
 	return Account{}, errNoEntry
 }
@@ -47,6 +55,17 @@ func (h testHost) Executable(name string) bool { return name == "sync" || name =
 func (h testHost) CheckLimits(cgroup.Limits) error { return nil }
 
 func (h testHost) Debian() bool { return h.debian }
+
+func (h testHost) ReadFile(path string) ([]byte, error) {
+	if text, ok := h.files[path]; ok {
+		return []byte(text), nil
+	}
+	return nil, fs.ErrNotExist
+}
+
+func (h testHost) Glob(pattern string) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(h.files)), func(name string) bool { ok, _ := path.Match(pattern, name); return !ok })
+}
 
 func (h testHost) CronRuns() bool { return h.cron }
 

@@ -12,17 +12,22 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/pam"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/report"
+	"github.com/yacron2/yacron2/scheduler/run"
 )
 
 // machineCrontabs reads this machine's crontabs in place of cron. Errors become warnings, so that one
 // crontab does not affect the others.
 type machineCrontabs struct {
 	*loader
-	mailer  *report.Mail // sends the output of jobs if there is no sendmail; may be nil
-	session []entry      // variables of every job
-	jobs    []rawJob
+	mailer   *report.Mail // sends the output of jobs if there is no sendmail; may be nil
+	session  []entry      // variables of every job
+	pam      *pam.Service
+	sessions memo[string, run.Session] // by account
+	kind     crontabKind               // of the file being read
+	jobs     []rawJob
 }
 
 // crontabs reads the section, adds its jobs to the configuration and returns them. defaults are
@@ -35,7 +40,7 @@ func (l *loader) crontabs(s *entry, defaults *node) []rawJob {
 	if l.host.CronRuns() {
 		l.warn(s.pos, "crontabs", "cron is running on this machine: both cron and the agent will start the jobs in these files", "systemctl disable --now cron (or crond)")
 	}
-	m := &machineCrontabs{loader: l, mailer: l.defaultMail(defaults), session: l.sessionVariables()}
+	m := &machineCrontabs{loader: l, mailer: l.defaultMail(defaults), session: l.sessionVariables(), pam: l.readPAM()}
 	for _, item := range s.value.get("system").elements() {
 		m.path(item, "crontabs.system", systemCrontab)
 	}
@@ -92,6 +97,7 @@ func (m *machineCrontabs) readDir(root string, kind crontabKind) {
 // read loads the jobs of one crontab. A user crontab is named after its account.
 func (m *machineCrontabs) read(path, root string, kind crontabKind) {
 	m.watch(path)
+	m.kind = kind
 	account := filepath.Base(path)
 	var owner *uint32
 	if kind == userCrontab {

@@ -46,6 +46,7 @@ func (m *machineCrontabs) build(e crontabEntry, owner, root string) rawJob {
 		job.UTC, job.Timezone, job.Location = false, "", time.Local
 	}
 	job.Crontab = &scheduler.Crontab{Root: root, Input: e.input}
+	m.addSession(job.Crontab, as, user)
 	if job.RunAs != nil {
 		job.OnSuccess = m.mail(e, vars, job.RunAs)
 		job.OnFailure = job.OnSuccess
@@ -66,21 +67,6 @@ func (m *machineCrontabs) variables(e crontabEntry, as scheduler.RunAs) *node {
 		vars[i] = v(old.key, old.value.text) // the entry is the origin of all of them
 	}
 	return mappingOf(e.at, lastEntries(vars)...)
-}
-
-// sessionVariables reads the variables that cron's jobs get from PAM, such as LANG.
-func (l *loader) sessionVariables() (vars []entry) {
-	for _, path := range []string{"/etc/environment", "/etc/default/locale"} {
-		l.watch(path)
-		text, _ := readFile(path) // most machines lack one of them
-		for line := range strings.Lines(string(text)) {
-			line = strings.TrimPrefix(strings.TrimSpace(line), "export ")
-			if m := crontabAssignment().FindStringSubmatch(line); m != nil {
-				vars = append(vars, textEntry(m[1], pos{}, strings.Trim(m[2], `"'`)))
-			}
-		}
-	}
-	return vars
 }
 
 // mailRecipient matches what cron accepts as a recipient: an account or an address. It

@@ -14,7 +14,7 @@ type dirRole uint8
 
 const (
 	parentDir  dirRole = iota // none
-	configDir                 // those that config.Loads accepts
+	configDir                 // those that config.Loads accepts, and those of limits.d
 	crontabDir                // any
 )
 
@@ -72,5 +72,5 @@ func (p watchPaths) addElements(path string, visited map[string]bool) {
 // match reports whether an event for a path can affect the configuration.
 func (p watchPaths) match(path string) bool {
 	name, role := filepath.Base(path), p.dirs[filepath.Dir(path)]
-	return p.names[strings.ToLower(name)] || role == crontabDir || role == configDir && config.Loads(name)
+	return p.names[strings.ToLower(name)] || role == crontabDir || role == configDir && (config.Loads(name) || filepath.Ext(name) == ".conf")
 }

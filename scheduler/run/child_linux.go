@@ -49,6 +49,9 @@ func startChild(l *launch) (*child, error) {
 		path, argv = gateShell, append([]string{gateShell, "-c", gateScript, "yacron2", path}, argv[1:]...)
 		attr.Files = append(attr.Files, l.gate.Fd())
 	}
+	if path, argv, err = l.spec.wrapInSession(path, argv, attr); err != nil {
+		return nil, err
+	}
 	if attr.Env == nil {
 		attr.Env = []string{} // nil would inherit
 	}

@@ -28,7 +28,7 @@ func explain(s *Spec, err error) (code int, text string) {
 			return code, text
 		}
 		return ExitNotFound, missing.Error()
-	case errors.Is(err, errNoCommand), errors.Is(err, errNUL):
+	case errors.Is(err, errNoCommand), errors.Is(err, errNUL), errors.As(err, new(refusal)):
 		return ExitNotExecutable, err.Error()
 	}
 	var errno syscall.Errno

@@ -1,6 +1,7 @@
 package run
 
 import (
+	"os"
 	"testing"
 	"time"
 
@@ -10,4 +11,9 @@ import (
 // waitLimit is the timeout for expected events.
 const waitLimit = 30 * time.Second
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	if code, isHelper := SessionHelper(os.Args[1:]); isHelper {
+		os.Exit(code)
+	}
+	goleak.VerifyTestMain(m)
+}

@@ -64,6 +64,9 @@ func Adopt(spec Spec, id Identity) *Process {
 	return p
 }
 
+// SessionHelper returns false: sessions apply on Linux only.
+func SessionHelper([]string) (code int, isHelper bool) { return 0, false }
+
 func newPipe() (r, w *os.File, err error) { return os.Pipe() }
 
 func inodeOf(int) uint64 { return 0 }

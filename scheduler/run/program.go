@@ -23,8 +23,11 @@ func (e *notInPath) Error() string {
 	return "program " + e.name + " not found in PATH"
 }
 
-// check returns why no system can execute the command, or nil.
+// check returns why the command cannot be executed on any system, or nil.
 func (s *Spec) check() error {
+	if s.Refusal != "" {
+		return refusal(s.Refusal)
+	}
 	if len(s.Argv) == 0 || s.Argv[0] == "" {
 		return errNoCommand
 	}

@@ -20,6 +20,9 @@ type Spec struct {
 	Input   string // standard input; "" is /dev/null
 	Nice    int    // priority of its processes, -20 to 19; 0: the agent's. Not on Windows
 
+	Session Session
+	Refusal string // if set, nothing is started, and this is the StartError
+
 	// Limits apply before the command begins. If one cannot be set, the command runs without it,
 	// with a note in the Result.
 	Limits cgroup.Limits

@@ -1,0 +1,69 @@
+package config
+
+import (
+	"cmp"
+	"path"
+	"strings"
+
+	"github.com/yacron2/yacron2/agent/pam"
+	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/run"
+)
+
+// systemFile reads a file of the machine's own configuration, and reloads when it changes.
+func (l *loader) systemFile(name string) ([]byte, error) {
+	if !strings.HasPrefix(name, "/proc/") { // times of these files change without an edit
+		l.watch(name)
+	}
+	return l.host.ReadFile(name)
+}
+
+// readPAM reads cron's PAM configuration, and notes what the agent does not apply.
+func (l *loader) readPAM() *pam.Service {
+	service := pam.Cron(pam.Machine{
+		ReadFile: l.systemFile,
+		Glob: func(pattern string) []string {
+			l.watch(path.Dir(pattern))
+			return l.host.Glob(pattern)
+		},
+		GroupID: func(name string) (uint32, bool) {
+			gid, err := l.groups.get(name, l.host.LookupGroup)
+			return gid, err == nil
+		},
+		Debian: l.host.Debian(),
+	})
+	for _, n := range service.Notes {
+		at := inFile(n.File)
+		at.line = int32(n.Line)
+		l.note(at, "", n.Message, "")
+	}
+	return service
+}
+
+// sessionVariables reads the variables that cron's jobs get from PAM, such as LANG.
+func (l *loader) sessionVariables() (vars []entry) {
+	for _, name := range pam.EnvironmentFiles {
+		text, _ := l.systemFile(name) // most machines lack one of them
+		for line := range strings.Lines(string(text)) {
+			line = strings.TrimPrefix(strings.TrimSpace(line), "export ")
+			if m := crontabAssignment().FindStringSubmatch(line); m != nil {
+				vars = append(vars, textEntry(m[1], pos{}, strings.Trim(m[2], `"'`)))
+			}
+		}
+	}
+	return vars
+}
+
+// addSession gives a job what PAM gives it under cron. user is where its account is named.
+func (m *machineCrontabs) addSession(c *scheduler.Crontab, as Account, user *node) {
+	if !m.host.Debian() && m.kind == systemCrontab && *as.UID == 0 {
+		return // cronie does not use PAM for these
+	}
+	c.Session, _ = m.sessions.get(as.Login, func(string) (run.Session, error) {
+		return m.pam.Session(pam.Account{Name: as.Login, UID: *as.UID, GID: *cmp.Or(as.GID, as.UID), Groups: as.Groups}), nil
+	})
+	c.Expires, c.Expired = m.pam.Expiry(as.Login)
+	if c.Refusal(m.now) != "" {
+		m.warn(inFile(user.src.path), "user", c.Expired+": as under cron, its jobs do not start", "see chage -l "+as.Login)
+	}
+}
