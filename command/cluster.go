@@ -143,9 +143,10 @@ func leaderCommand(c *command) action {
 Shows the leader, the quorum, and any conflicts that block Leader jobs. If there
 is no leader, it explains why and suggests a fix.
 
-Exit codes: 0 there is a leader, 2 there is none, 1 the request failed. With
-distribution: spread, the code is 0 with a quorum and 2 without. An agent
-without a cluster or without electLeader has no leader.`)
+Exit codes: 0 there is a leader, 2 there is none or Leader jobs cannot run, as
+in a conflict, 1 the request failed. With distribution: spread, a quorum takes
+the place of the leader. An agent without a cluster or without electLeader has
+no leader.`)
 	self := c.flags.Bool("self", false, "Exit with 0 only if the connected agent is the leader, otherwise with 2. Prints nothing with -format=table.")
 	c.formatFlag()
 	return func(ctx context.Context) error {
@@ -162,8 +163,9 @@ without a cluster or without electLeader has no leader.`)
 		case *self:
 			yes = result.IsLeader
 		case cluster.Distribution == api.Spread:
-			yes = cluster.ElectLeader && cluster.Quorate
+			yes = cluster.ElectLeader
 		}
+		yes = yes && cluster.Quorate && len(result.Conflicts) == 0
 		if !yes && cluster.ElectLeader && !*self || len(result.Conflicts)+len(cluster.Troubles) > 0 {
 			result.Advice = advice(&cluster)
 		}

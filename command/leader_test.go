@@ -21,6 +21,10 @@ func TestLeader(t *testing.T) {
 	split.Quorate, split.Agreeing = false, 1
 	storeless := byLease()
 	storeless.Quorate, storeless.Leader = false, ""
+	spreadConflict := spread()
+	spreadConflict.Conflict, spreadConflict.ConflictNames = true, []string{"yacron-c"}
+	full := byLease()
+	full.Quorate = false
 	for _, test := range []struct {
 		name       string
 		cluster    api.Cluster
@@ -30,11 +34,13 @@ func TestLeader(t *testing.T) {
 		{"leader", threeNodes(), exitOK, exitOK, []string{"Leader     yacron-a (this node)\n", "Quorum     yes, 3 of 3 nodes in agreement, 2 needed\n", "Conflicts  none\n"}},
 		{"follower", follower, exitOK, exitNo, []string{"Leader     yacron-a\n"}},
 		{"no quorum", headless, exitNo, exitNo, []string{"Leader     none\n", "Quorum     no, 1 of 3 nodes in agreement, 2 needed\n"}},
-		{"conflict", conflicting, exitOK, exitOK, []string{"Conflicts  two processes use the node name yacron-c: Leader jobs do not run\n"}},
+		{"conflict", conflicting, exitNo, exitNo, []string{"Conflicts  two processes use the node name yacron-c: Leader jobs do not run\n"}},
 		{"troubled", troubled(), exitNo, exitNo, []string{"peers count 3, 5 nodes, this node 4; peers have different settings: electLeader False != True"}},
 		{"election off", quiet, exitNo, exitNo, []string{"none, leader election is off"}},
 		{"spread", spread(), exitOK, exitNo, []string{"none, jobs are spread over the nodes"}},
 		{"spread without quorum", split, exitNo, exitNo, []string{"none, jobs are spread over the nodes", "Quorum     no, "}},
+		{"spread with a conflict", spreadConflict, exitNo, exitNo, []string{"Leader jobs do not run"}},
+		{"lease in a full store", full, exitNo, exitNo, []string{"Leader     yacron-b\n"}},
 		{"lease", byLease(), exitOK, exitNo, []string{"Leader     yacron-b\n", "Quorum     the store is reachable\n"}},
 		{"lease without store", storeless, exitNo, exitNo, []string{"Leader     none\n", "Quorum     the store is unreachable\n"}},
 		{"alone", api.Cluster{}, exitNo, exitNo, []string{"This agent has no cluster"}},
