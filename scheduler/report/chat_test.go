@@ -8,14 +8,13 @@ import (
 	"unicode/utf8"
 )
 
-// chat is what the services read of a message.
+// chat is what Teams reads of a message.
 type chat struct {
-	Text        string  // Slack, Mattermost, connectors of Teams
-	Type        *string // Mattermost
+	Text, Type  string
 	Attachments []struct {
-		Text, Fallback string // Slack, Mattermost
-		ContentType    string // Workflows of Teams
-		Content        struct {
+		ContentType string
+		ContentURL  json.RawMessage
+		Content     struct {
 			Type, Version string
 			Body          []struct {
 				Type    string
@@ -25,7 +24,7 @@ type chat struct {
 	}
 }
 
-// readChat decodes a message and checks what the services demand of every message.
+// readChat decodes a message and checks what Teams demands of every message.
 func readChat(t *testing.T, body string) chat {
 	t.Helper()
 	var m chat
@@ -42,6 +41,9 @@ func readChat(t *testing.T, body string) chat {
 		t.Fatalf("%d attachments", len(m.Attachments))
 	}
 	a := m.Attachments[0]
+	if m.Type != "message" || string(a.ContentURL) != "null" {
+		t.Errorf("type %q, contentUrl %s", m.Type, a.ContentURL)
+	}
 	if a.ContentType != "application/vnd.microsoft.card.adaptive" || a.Content.Type != "AdaptiveCard" || a.Content.Version == "" ||
 		len(a.Content.Body) != 2 || len(a.Content.Body[0].Inlines) != 1 || a.Content.Body[0].Inlines[0].Text != m.Text {
 		t.Errorf("card %+v does not show %q", a, m.Text)
@@ -81,6 +83,30 @@ func TestChatMessageOfAnyOutput(t *testing.T) {
 			if len(body) < maxChatMessage*3/4 && size >= 100_000 {
 				t.Errorf("%d bytes, mixture %d: only %d were used", size, mix, len(body))
 			}
+		}
+	}
+}
+
+// Job output in the default webhook body cannot notify anyone in Slack, Mattermost or Google Chat.
+func TestDefaultBodyHasNoMentions(t *testing.T) {
+	for text, want := range map[string]string{
+		"<!channel> <!subteam^S1> <#C1>": "‹!channel> ‹!subteam^S1> ‹#C1>",
+		"<@U1>":                          "‹@\u200bU1>",
+		"<<users/all>":                   "<‹users/all>",
+		"<5fb5f7iw8tfrfcwssd1xmx3j7y>":   "‹5fb5f7iw8tfrfcwssd1xmx3j7y>",
+		"@all (@here) x.@ann _@@channel": "@\u200ball (@\u200bhere) x.@\u200bann _@@\u200bchannel",
+		"&#64;all &commat;all":           "&#\u200b64;all &commat\u200b;all",
+		"in <module>: 1 < 2 && ann@b.c":  "in <module>: 1 < 2 && ann@b.c",
+	} {
+		if got := decode[chat](t, chatMessage(text, "a", "https://chat.example/hook")).Text; got != want {
+			t.Errorf("%q became %q, want %q", text, got, want)
+		}
+	}
+	// Shortening can cut a mail address in front of its @.
+	for pad := range 6 {
+		body := chatMessage(strings.Repeat("x@all ", maxChatMessage)+strings.Repeat(" ", pad), "a", "https://chat.example/hook")
+		if strings.Contains(decode[chat](t, body).Text, "\n@all") {
+			t.Errorf("with %d more bytes, the shortened text has a mention", pad)
 		}
 	}
 }

@@ -32,6 +32,7 @@ type httpRequest struct {
 	headers     []Header // override all others
 	body        string
 	timeout     time.Duration // 0 is httpTimeout
+	retryUnit   time.Duration // of a number in Retry-After; 0 is a second
 	noID        bool          // do not send the report's ID as Idempotency-Key
 	repeatable  bool          // the receiver deduplicates requests
 }
@@ -56,7 +57,7 @@ func (o *outgoing) httpSender(q httpRequest) sender {
 			text = first(string(data), maxAnswer)
 		}
 		answer := strings.TrimSuffix(resp.Status+": "+strings.TrimSpace(text), ": ")
-		return answer, refusal(resp, answer, q.repeatable)
+		return answer, q.refusal(resp, answer)
 	}
 }
 
@@ -144,23 +145,24 @@ func newTransport(roots *x509.CertPool) *http.Transport {
 }
 
 // refusal turns the status of an HTTP response into an error, or nil.
-func refusal(resp *http.Response, answer string, repeatable bool) error {
+func (q *httpRequest) refusal(resp *http.Response, answer string) error {
 	err := errors.New("the server answered " + answer)
 	switch code := resp.StatusCode; {
 	case code < 300:
 		return nil
 	case code < 400:
 		return fmt.Errorf("the server answered %s, a redirect that is not followed", resp.Status)
-	case code == http.StatusTooManyRequests, code == http.StatusServiceUnavailable, repeatable && code >= 500:
-		return &temporary{err: err, after: retryAfter(resp.Header.Get("Retry-After"), time.Now()), minutes: repeatable && code == http.StatusTooManyRequests}
+	case code == http.StatusTooManyRequests, code == http.StatusServiceUnavailable, q.repeatable && code >= 500:
+		after := retryAfter(resp.Header.Get("Retry-After"), cmp.Or(q.retryUnit, time.Second), time.Now())
+		return &temporary{err: err, after: after, minutes: q.repeatable && code == http.StatusTooManyRequests}
 	}
 	return err // after others, such as 504, the report may have arrived
 }
 
-// retryAfter reads the header of that name: seconds or a date.
-func retryAfter(value string, now time.Time) time.Duration {
-	if seconds, err := strconv.ParseUint(value, 10, 31); err == nil {
-		return time.Duration(seconds) * time.Second
+// retryAfter reads the header of that name: a number of units, or a date.
+func retryAfter(value string, unit time.Duration, now time.Time) time.Duration {
+	if n, err := strconv.ParseUint(value, 10, 31); err == nil {
+		return time.Duration(n) * unit
 	}
 	if at, err := http.ParseTime(value); err == nil {
 		return max(0, at.Sub(now))

@@ -9,6 +9,7 @@ import (
 	"path"
 	"regexp"
 	"strings"
+	"time"
 	"unicode/utf16"
 )
 
@@ -84,7 +85,26 @@ func discordMessage(m *message) (httpRequest, error) {
 			return subject + "\n```\n" + strings.ReplaceAll(text, "``", "`\u200b`\u200b") + "\n```"
 		})
 	body := encode(object{"content": content, "flags": noPreviews, "allowed_mentions": object{"parse": []string{}}})
-	return httpRequest{url: m.secrets[0], body: body}, nil
+	hook, err := url.Parse(m.secrets[0])
+	if err != nil {
+		return httpRequest{}, errors.New("the url is not valid") // the error would show it
+	}
+	query := hook.Query()
+	query.Set("wait", "true") // otherwise Discord also confirms messages that it does not save
+	hook.RawQuery = query.Encode()
+	return httpRequest{url: hook.String(), body: body, retryUnit: discordRetryUnit(hook.Path)}, nil
+}
+
+// discordVersion8 matches the paths of Discord's API from version 8 on.
+var discordVersion8 = regexp.MustCompile(`/api/v(?:[89]|\d\d+)/`)
+
+// discordRetryUnit returns the unit of Retry-After for a webhook. The URLs that Discord hands out have no
+// version, which selects version 6.
+func discordRetryUnit(address string) time.Duration {
+	if discordVersion8.MatchString(address) {
+		return time.Second
+	}
+	return time.Millisecond
 }
 
 // punctuation matches the characters that could form Markdown or links.
@@ -99,11 +119,11 @@ const (
 // ntfyMessage publishes JSON to the server's root URL, because titles in headers must be ASCII.
 func ntfyMessage(m *message) (httpRequest, error) {
 	server, err := url.Parse(m.secrets[0])
-	if err != nil || path.Base(server.Path) == "/" || path.Base(server.Path) == "." {
+	if err != nil || strings.Trim(server.Path, "/") == "" {
 		return httpRequest{}, errors.New("the url has no topic: expected https://ntfy.sh/TOPIC") // without the address
 	}
-	topic := path.Base(server.Path)
-	server.Path, server.RawPath = path.Dir(server.Path), ""
+	root, topic := path.Split(path.Clean(server.Path))
+	server.Path, server.RawPath = path.Clean(root), ""
 	priority, tag := ntfyHigh, "warning"
 	if m.report.Success {
 		priority, tag = ntfyDefault, "white_check_mark"

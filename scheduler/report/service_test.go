@@ -2,11 +2,13 @@ package report
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 	"unicode/utf16"
 	"unicode/utf8"
 )
@@ -113,7 +115,10 @@ func discordRules(t *testing.T) rules {
 		case m.AllowedMentions.Parse == nil || len(*m.AllowedMentions.Parse) > 0 || m.Flags != 4:
 			t.Errorf("%+v can notify people, or shows previews", m)
 		}
-		return 204, ""
+		if r.query != "wait=true" {
+			t.Errorf("with the query %q, Discord does not confirm that it saved the message", r.query)
+		}
+		return 200, `{"id": "1"}`
 	}
 }
 
@@ -290,6 +295,31 @@ func TestServicesAreAskedAgain(t *testing.T) {
 				b.wantNoFailure(t)
 			}
 		})
+	}
+}
+
+// Discord gives Retry-After in milliseconds, unless the URL selects version 8 or later.
+func TestDiscordRetryAfter(t *testing.T) {
+	s := newSink(t, func(w http.ResponseWriter, _ int) {
+		w.Header().Set("Retry-After", "1500")
+		w.WriteHeader(http.StatusTooManyRequests)
+	})
+	b := newBench(t, Config{})
+	for api, want := range map[string]time.Duration{
+		"/api": 1500 * time.Millisecond, "/api/v6": 1500 * time.Millisecond, "/api/v8": 1500 * time.Second, "/api/v10": 1500 * time.Second,
+	} {
+		hooks := &Hooks{Discord: &Chat{Secret{Value: s.URL + api + "/webhooks/1/token?thread_id=7&wait=false"}}}
+		o := &outgoing{delivery: hooks.deliveries("j")[0], reporter: b.Reporter, report: failed("j")}
+		if err := o.render(); err != nil {
+			t.Fatal(err)
+		}
+		_, err := o.send(t.Context())
+		if busy, ok := errors.AsType[*temporary](err); !ok || busy.after != want {
+			t.Errorf("%s: %#v, want a pause of %s", api, err, want)
+		}
+	}
+	if got := s.requests()[0].query; got != "thread_id=7&wait=true" {
+		t.Errorf("query %q", got)
 	}
 }
 

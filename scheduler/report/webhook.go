@@ -29,10 +29,14 @@ func (hook *Webhook) prepare(o *outgoing) (sender, error) {
 		w["default_text"] = text
 		body, err = w.text(hook.Body, "")
 	}
-	return o.httpSender(httpRequest{
-		method: hook.Method, url: o.secrets[0], contentType: hook.ContentType, headers: hook.Headers, body: body, timeout: hook.Timeout,
-	}), err
+	q := httpRequest{method: hook.Method, url: o.secrets[0], contentType: hook.ContentType, headers: hook.Headers, body: body, timeout: hook.Timeout}
+	if discordHost.MatchString(q.url) {
+		q.retryUnit = discordRetryUnit(q.url)
+	}
+	return o.httpSender(q), err
 }
+
+var discordHost = regexp.MustCompile(`(?i)^https://(?:\w+\.)?discord(?:app)?\.com/`)
 
 // maxChatMessage is the size of the largest default webhook body, in bytes. Microsoft Teams
 // rejects messages of more than 28 KB. Slack cuts texts after 40,000 characters, and
@@ -61,18 +65,33 @@ func encodeChat(text, origin string, card bool) string {
 	block := func(text string) object {
 		return object{"type": "RichTextBlock", "inlines": []object{{"type": "TextRun", "text": text}}}
 	}
-	message := object{"text": text}
-	if card {
-		message["attachments"] = []object{{
-			"contentType": "application/vnd.microsoft.card.adaptive",
-			"content": object{
-				"$schema": "http://adaptivecards.io/schemas/adaptive-card.json",
-				"type":    "AdaptiveCard", "version": "1.2",
-				"body": []object{block(text), block(origin)},
-			},
-		}}
+	if !card {
+		return encode(object{"text": withoutMentions(text)})
 	}
-	return encode(message)
+	return encode(object{"type": "message", "text": text, "attachments": []object{{
+		"contentType": "application/vnd.microsoft.card.adaptive",
+		"contentUrl":  nil,
+		"content": object{
+			"$schema": "http://adaptivecards.io/schemas/adaptive-card.json",
+			"type":    "AdaptiveCard", "version": "1.2",
+			"body": []object{block(text), block(origin)},
+		},
+	}}})
+}
+
+var (
+	// bracketMention matches the start of <!channel>, <@U1> and <#C1> (Slack), <users/all> (Google Chat)
+	// and a user ID in brackets (Mattermost).
+	bracketMention = regexp.MustCompile(`<([!@#]|users/|[a-zA-Z0-9]{26}>)`)
+	// wordMention matches the start of @channel and @name, but no mail address. Mattermost also finds
+	// mentions that are written with character references.
+	wordMention = regexp.MustCompile(`(?:^|[^\pL\pN@])@+|&#|&commat`)
+)
+
+// withoutMentions returns a text that looks almost the same and notifies nobody. The services have no
+// escape character in common, so it uses a similar bracket and a zero-width space.
+func withoutMentions(text string) string {
+	return wordMention.ReplaceAllString(bracketMention.ReplaceAllString(text, "‹$1"), "$0\u200b")
 }
 
 // object is a JSON object. It contains only values that can always be encoded.

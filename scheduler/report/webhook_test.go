@@ -243,7 +243,7 @@ func TestRetryAfter(t *testing.T) {
 		"": 0, "7": 7 * time.Second, "-1": 0, "soon": 0, "99999999999999999999": 0,
 		"Wed, 01 Jan 2031 00:01:00 GMT": time.Minute, "Tue, 31 Dec 2030 00:00:00 GMT": 0,
 	} {
-		if got := retryAfter(value, now); got != want {
+		if got := retryAfter(value, time.Second, now); got != want {
 			t.Errorf("%q: got %s, want %s", value, got, want)
 		}
 	}
