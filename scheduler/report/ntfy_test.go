@@ -19,7 +19,7 @@ import (
 func startNtfy(t *testing.T) (base, token string) {
 	t.Helper()
 	program, err := exec.LookPath("ntfy")
-	if err != nil && os.Getenv("CI") == "true" {
+	if err != nil && os.Getenv("CI") == "true" && os.Getenv("YACRON2_TEST_WITHOUT_NTFY") == "" {
 		t.Fatal(err)
 	} else if err != nil {
 		t.Skip("needs ntfy")
