@@ -5,13 +5,15 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
+	"path"
 	"strconv"
 	"strings"
 	"time"
+	"unicode"
 )
 
 var (
-	leaseName      = lazyRegexp(`^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$`)
+	leaseName      = lazyRegexp(`^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$`)
 	leaseNamespace = lazyRegexp(`^[a-z0-9]([-a-z0-9]*[a-z0-9])?$`)
 )
 
@@ -22,7 +24,7 @@ func (l *loader) kubernetes(c *Cluster, s, b *node) {
 	k.Identity, k.ClientLibrary = cmp.Or(k.Identity, c.NodeName), cmp.Or(k.ClientLibrary, "auto")
 	if n := b.get("leaseName"); n != nil && (len(n.text) > 253 || !leaseName().MatchString(n.text)) {
 		l.fail(n.pos, "cluster.kubernetes.leaseName", spell(n, "leaseName")+" "+quote(n.text)+" is not a valid name for a Lease",
-			"lower-case letters, digits, - and . inside, at most 253 characters")
+			"lower-case letters, digits, - and . inside, at most 253 characters; a . only between letters or digits")
 	}
 	if n := b.get("leaseNamespace"); k.LeaseNamespace != "" && (len(n.text) > 63 || !leaseNamespace().MatchString(n.text)) {
 		l.fail(n.pos, "cluster.kubernetes.leaseNamespace", spell(n, "leaseNamespace")+" "+quote(n.text)+" is not a valid name for a namespace",
@@ -135,8 +137,14 @@ func (l *loader) consul(c *Cluster, s, b *node) {
 	if err != nil {
 		l.fail(cmp.Or(b.get("address"), b, s).pos, "cluster.consul.address", "address "+quoteURL(o.Address)+": "+err.Error(), "")
 	}
-	if strings.HasPrefix(o.Key, "/") {
-		l.fail(b.get("key").pos, "cluster.consul.key", "key "+quote(o.Key)+" must not begin with /", "")
+	switch n := b.get("key"); {
+	case n == nil:
+	case strings.HasPrefix(o.Key, "/"):
+		l.fail(n.pos, "cluster.consul.key", "key "+quote(o.Key)+" must not begin with /", "")
+	case path.Clean("/"+o.Key) == "/":
+		l.fail(n.pos, "cluster.consul.key", "key "+quote(o.Key)+" is an empty path", "use a key such as yacron2/leader")
+	case strings.ContainsFunc(o.Key, func(r rune) bool { return !unicode.IsPrint(r) }):
+		l.fail(n.pos, "cluster.consul.key", "key "+quote(o.Key)+" has a character that is not printable", "remove it: Consul refuses such keys")
 	}
 	l.tlsPair(b, backendConsul, o.TLS, scheme == "https", "an https address")
 	token := l.storeSecret(b.get("token"), "cluster.consul.token")

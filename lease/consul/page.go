@@ -2,8 +2,10 @@ package consul
 
 import (
 	"context"
+	"encoding/hex"
 	"encoding/json"
 	"errors"
+	"path"
 	"strings"
 	"time"
 
@@ -20,7 +22,15 @@ type pageInfo struct {
 }
 
 func (s *Store) pageInfoPrefix() string { return s.key + "-pages/info/" }
-func (s *Store) pageDataPrefix() string { return s.key + "-pages/data/" }
+
+// pageDataKey returns the key of a node's page. A name such as "a//b" or ".." is encoded, because Consul
+// would redirect the request for it.
+func (s *Store) pageDataKey(node string) string {
+	if name := "/" + strings.TrimSuffix(node, "/"); name == "/" || path.Clean(name) != name {
+		node = hex.EncodeToString([]byte(node))
+	}
+	return s.key + "-pages/data/" + node
+}
 
 // PageLimit implements lease.Store. A transaction takes 512 kB, with its values in base 64.
 func (s *Store) PageLimit() int { return 256 << 10 }
@@ -29,7 +39,7 @@ func (s *Store) PageLimit() int { return 256 << 10 }
 func (s *Store) PutPage(ctx context.Context, page []byte) error {
 	info := lease.JSON(pageInfo{Instance: s.cfg.Identity.InstanceID, Written: time.Now().UTC()})
 	node := s.cfg.Identity.NodeName
-	done, err := s.KV.Commit(ctx, nil, []lease.KeyWrite{{Key: s.pageDataPrefix() + node, Value: page}, {Key: s.pageInfoPrefix() + node, Value: info}})
+	done, err := s.KV.Commit(ctx, nil, []lease.KeyWrite{{Key: s.pageDataKey(node), Value: page}, {Key: s.pageInfoPrefix() + node, Value: info}})
 	if err == nil && !done {
 		err = errors.New("consul rejected this node's history page")
 	}
@@ -70,7 +80,7 @@ func (s *Store) readPages(ctx context.Context, infos api.KVPairs) (pages []lease
 		}
 		node := strings.TrimPrefix(p.Key, s.pageInfoPrefix())
 		if time.Since(info.Written) > lease.PageAge {
-			if _, err := s.KV.Commit(ctx, nil, []lease.KeyWrite{{Key: s.pageDataPrefix() + node}, {Key: p.Key}}); err != nil {
+			if _, err := s.KV.Commit(ctx, nil, []lease.KeyWrite{{Key: s.pageDataKey(node)}, {Key: p.Key}}); err != nil {
 				return nil, err
 			}
 			continue
@@ -78,7 +88,7 @@ func (s *Store) readPages(ctx context.Context, infos api.KVPairs) (pages []lease
 		if read[node] = p.ModifyIndex; s.pagesRead[node] == p.ModifyIndex {
 			continue
 		}
-		data, err := s.KV.Get(ctx, s.pageDataPrefix()+node)
+		data, err := s.KV.Get(ctx, s.pageDataKey(node))
 		switch {
 		case err != nil:
 			return nil, err

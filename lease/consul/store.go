@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"path"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -36,7 +37,8 @@ type Config struct {
 	// CA, Cert and Key are PEM files for an https address; without a CA the system's
 	// are trusted.
 	CA, Cert, Key string
-	// ElectionKey is the key of the record.
+	// ElectionKey is the key of the record. Empty segments, "." and ".." are resolved as in a path, because
+	// Consul redirects requests that have them.
 	ElectionKey string
 	// TTL is the session's time to live, from MinTTL to MaxTTL. LockDelay is for how
 	// long the key of an invalidated session stays free, at most a minute.
@@ -95,10 +97,11 @@ type value struct {
 
 // New validates cfg and reads the certificates. The Store connects on first use.
 func New(cfg Config) (*Store, error) {
+	key := path.Clean("/" + cfg.ElectionKey)[1:]
 	switch {
 	case cfg.Address == "":
 		return nil, errors.New("consul: no address")
-	case cfg.ElectionKey == "":
+	case key == "":
 		return nil, errors.New("consul: no key")
 	case cfg.TTL < MinTTL || cfg.TTL > MaxTTL:
 		return nil, fmt.Errorf("consul: session ttl is %s, must be between %s and %s", cfg.TTL, MinTTL, MaxTTL)
@@ -108,7 +111,7 @@ func New(cfg Config) (*Store, error) {
 	if cfg.Logger == nil {
 		cfg.Logger = hclog.NewNullLogger()
 	}
-	s := &Store{cfg: cfg, key: cfg.ElectionKey, blocking: blocking, pageQuery: newBlockingQuery()}
+	s := &Store{cfg: cfg, key: key, blocking: blocking, pageQuery: newBlockingQuery(pagesPause)}
 	s.Records = &lease.Records{KV: keys{s}, Identity: cfg.Identity, Log: cfg.Logger.Named("consul"),
 		Claims: s.key + "-claims/", Running: s.key + "/running/", Reboot: s.key + "/reboot", Floor: s.key + "/floor",
 		MaxWrites: maxWrites, MaxBytes: maxBytes, WholeMark: cfg.TTL / 5}

@@ -22,12 +22,14 @@ const (
 	// that responds immediately does not cause a busy loop.
 	watchBurst = 10
 	watchPause = 5 * time.Second
+	// pagesPause replaces watchPause for pages, which change twice a second on each busy node.
+	pagesPause = 100 * time.Millisecond
 )
 
 // Watch reports the first state of the key and each change, unless this process holds it.
 func (s *Store) Watch(ctx context.Context, changed func()) error {
 	var last *api.KVPair
-	query := newBlockingQuery()
+	query := newBlockingQuery(watchPause)
 	for {
 		var pair *api.KVPair
 		err := s.next(ctx, query, func(c *api.Client, o *api.QueryOptions) (meta *api.QueryMeta, err error) {
@@ -52,8 +54,8 @@ type blockingQuery struct {
 	limit *rate.Limiter
 }
 
-func newBlockingQuery() *blockingQuery {
-	return &blockingQuery{limit: rate.NewLimiter(rate.Every(watchPause), watchBurst)}
+func newBlockingQuery(pause time.Duration) *blockingQuery {
+	return &blockingQuery{limit: rate.NewLimiter(rate.Every(pause), watchBurst)}
 }
 
 // next waits for the next result and stores its index for the following query. If the index

@@ -58,6 +58,17 @@ func testPages(t *testing.T, s *Setup) {
 		put(a, bytes.Repeat([]byte{'a'}, i))
 	}
 	expect(b, map[string]string{a.InstanceID: a.NodeName + " aaaa"})
+	// A busy node changes its page all the time. No rate limit may make the readers wait for seconds.
+	busy, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	for i := range 30 {
+		if put(a, fmt.Append(nil, i)); busy.Err() != nil {
+			t.Fatalf("only %d changes were read within a minute", i)
+		}
+		expect(b, map[string]string{a.InstanceID: fmt.Sprint(a.NodeName, " ", i)})
+	}
+	put(a, []byte("aaaa"))
+	expect(b, map[string]string{a.InstanceID: a.NodeName + " aaaa"})
 	put(b, []byte("b"))
 	expect(a, map[string]string{b.InstanceID: b.NodeName + " b"})
 
