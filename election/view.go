@@ -199,6 +199,23 @@ func (v *View) IsAvailableLeader() bool {
 	return v.isMe(v.AvailableLeader()) && v.settled && v.lowerTwin("") == ""
 }
 
+// JobSetsAhead returns how many other job sets have precedence over this node's for the PreferLeader firings
+// that they share with it: those of reachable peers that have a quorum or a lower ID. It is 0 with a quorum.
+func (v *View) JobSetsAhead() int {
+	if v.Quorate() {
+		return 0
+	}
+	ahead := make(names)
+	for i := range v.state.Peers {
+		p := &v.state.Peers[i]
+		if (p.Status == StatusSyncing || p.Status == StatusDrifted) && !p.Stopping &&
+			(1+len(p.MutualAgreeing) >= v.quorum || p.JobSetID < v.state.JobSetID) {
+			ahead[p.JobSetID] = true
+		}
+	}
+	return len(ahead)
+}
+
 // Settled reports whether the view has converged since its manager started. PreferLeader jobs wait for
 // that.
 func (v *View) Settled() bool { return v.settled }

@@ -42,8 +42,8 @@ func (d *Dispatcher) adoptedInstance(r history.Run) *instance {
 	}
 	f := &firing{entry: e, at: r.Firing, repeat: r.Repeat, trigger: Trigger(r.Trigger)}
 	inst := &instance{
-		launch: launch{firing: f, attempt: r.Attempt, token: r.Token},
-		job:    e.lastJob, id: r.ID, started: r.StartedAt, ticket: d.slots.Occupy(r.Job, r.StartedAt, r.Uses),
+		launch: launch{firing: f, id: r.ID, attempt: r.Attempt, token: r.Token},
+		job:    e.lastJob, started: r.StartedAt, ticket: d.slots.Occupy(r.Job, r.StartedAt, r.Uses),
 	}
 	if (inst.trigger != TriggerManual || inst.inRound()) && inst.job.Enabled && inst.job.Retry.Maximum != 0 {
 		d.cancelRetry(e) // of a run that was started before

@@ -100,11 +100,25 @@ func (d *Dispatcher) mayClaim(job *Job, v election.Decision) bool {
 // have a quorum. When a quorum forms, both nodes lead for a moment. If both claimed the same firing at
 // once, they would split the votes.
 func (d *Dispatcher) contested(job *Job) bool {
-	if job.ClusterPolicy != election.Leader || d.usesLease() {
+	if job.ClusterPolicy != election.Leader || !d.elect || d.usesLease() {
 		return false
 	}
 	first := election.Decide(election.PreferLeader, d.elect, d.view.Among(job.Nodes), job.Name).Owner
 	return first != "" && first != d.node()
+}
+
+// headStart returns how long the first attempt of a firing waits for a record from another node that may
+// start it as well; 0: there is none. Nodes with different job sets elect separately and refuse each other's
+// claims, but they share their records. So they take turns with a PreferLeader firing.
+func (d *Dispatcher) headStart(job *Job, left time.Duration) time.Duration {
+	switch {
+	case d.contested(job):
+		return max(1, min(contestWait, left/2))
+	case job.ClusterPolicy == election.PreferLeader && d.elect && d.view != nil:
+		n := time.Duration(d.view.JobSetsAhead())
+		return max(0, min(n*jobSetWait, left*n/(n+1)))
+	}
+	return 0
 }
 
 // yields reports whether the claim of an owed firing or a handed-over retry must wait because the job

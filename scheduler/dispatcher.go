@@ -111,12 +111,13 @@ type Dispatcher struct {
 	changed     chan struct{}  // closed and replaced when they change
 
 	// Firings on their way from the timetable to a run.
-	table    *Timetable
-	clock    clock
-	claimed  claimedSet
-	inFlight inFlight
-	launcher launcher
-	logs     finishedLogs
+	table       *Timetable
+	clock       clock
+	claimed     claimedSet
+	inFlight    inFlight
+	unjournaled []*launch // see journalQueued
+	launcher    launcher
+	logs        finishedLogs
 
 	// Firings that wait.
 	opened      openFirings
@@ -131,12 +132,14 @@ type Dispatcher struct {
 	swept  time.Time // see sweepRounds; monotonic
 
 	// The start of this agent.
-	startedAt   time.Time     // what was due before is not in the timetable
-	previous    history.Watch // the progress of the previous agent
-	booted      bool          // the first pass has handled @reboot jobs, and the downtime of local jobs
-	caughtUp    bool          // the downtime of clustered jobs was handled too
-	synced      bool          // this node has the records of all reachable nodes; current while firings are owed
-	quorumSince time.Time     // since when there is a majority; monotonic
+	startedAt   time.Time       // what was due before is not in the timetable
+	previous    history.Watch   // the progress of the previous agent
+	booted      bool            // the first pass has handled @reboot jobs, and the downtime of local jobs
+	caughtUp    bool            // the downtime of clustered jobs was handled too
+	synced      bool            // this node has the records of all reachable nodes; current while firings are owed
+	quorumSince time.Time       // since when there is a majority; monotonic
+	recordsDue  context.Context // see awaitRecords; nil: none are due
+	recordsCame context.CancelFunc
 	reboots     map[string]*pendingReboot
 	ranAlone    []string        // clustered @reboot jobs that ran here without an election
 	bootRan     map[string]bool // see SkipReboots
@@ -150,7 +153,6 @@ type entry struct {
 	job       *Job       // nil while no such job is configured
 	lastJob   *Job       // the last known definition, for events; never nil
 	newest    time.Time  // the latest firing that came due
-	manual    time.Time  // the latest firing that was started manually on this node
 	owed      *owedQueue // nil: nothing is owed
 	chain     *jobChain  // nil: the job is not part of one
 	next      []*entry   // the steps that follow it directly

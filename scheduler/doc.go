@@ -10,6 +10,7 @@
 //	due     loop.go    wake at the next instant of the timetable, and read the cluster view
 //	decide  due.go     check owner, pause, limits and deadline
 //	claim   claim.go   get the cluster's grant, for Leader and PreferLeader jobs
+//	journal journal.go write the run to disk, once for each batch
 //	launch  launch.go  apply the concurrency policy, and start the process
 //	finish  finish.go  wait for the process, store the outcome, and plan a retry
 //	record  record.go  keep the decision of each stage, and store misses

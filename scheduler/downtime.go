@@ -192,9 +192,9 @@ func (d *Dispatcher) catchUp(shared bool, from, to time.Time) {
 		if first.IsZero() || last.Before(first) {
 			continue
 		}
-		list := firingSet{{First: first, Last: last}}
-		if p, ok := d.cfg.History.Pause(e.name); ok {
-			list = list.outside(job, p)
+		list := d.unpaused(job, firingSet{{First: first, Last: last}})
+		if p, ok := d.cfg.History.Pause(e.name); ok { // no other node was running either
+			list = list.without(job, p.Since, p.Period().Last)
 		}
 		if shared && !job.catchesUp() { // an open firing holds back the stored progress, while later ones run
 			for _, r := range d.knownRuns(e) {

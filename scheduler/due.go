@@ -127,9 +127,9 @@ func (d *Dispatcher) decide(f *firing, now time.Time) bool {
 		d.record(f, miss(CodeDisabled, job.DisabledReason))
 	case now.After(deadline(job, f.at)):
 		d.recordMiss(f, tooLate(job, f.at, now))
-	case d.mustClaim(job) && d.contested(job):
+	case d.headStart(job, deadline(job, f.at).Sub(now)) > 0:
 		if x := d.open(*f, miss(CodeUnclaimed, "it was due during a change of leader, and no node claimed it")); x != nil {
-			d.opened.reviewAt(x.yield(now))
+			d.opened.reviewAt(d.yield(x, now))
 		}
 	case d.mustClaim(job):
 		return d.prepareClaim(f)
@@ -222,8 +222,8 @@ func (d *Dispatcher) supersede(e *entry, m Due, now time.Time) {
 	shared := d.needsClaim(e.job)
 	if d.canCatchUp(&firing{entry: e, at: m.Missed[0]}) || e.job.limited() && shared && !d.jumpedOver(m.Missed[0]) {
 		d.owe(e, m.First, m.Missed[len(m.Missed)-1])
-		if e.owed != nil && shared {
-			e.owed.from = now.Add(propagationDelay) // other nodes may have run them: wait for their records
+		if e.owed != nil && (shared || d.view != nil) {
+			e.owed.from = now.Add(propagationDelay) // other nodes may have run or paused them: wait for their records
 		}
 		return
 	}

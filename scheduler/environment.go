@@ -8,12 +8,14 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/yacron2/yacron2/scheduler/run"
 )
 
 // ownNames are the variables that the agent sets for its jobs. If the agent was itself started as a job,
 // the values that it inherited do not apply to its own jobs.
 var ownNames = []string{
-	"YACRON2_JOB_NAME", "YACRON2_FIRING", "YACRON2_ATTEMPT", "YACRON2_RUN_ID", "YACRON2_NODE", "YACRON2_FENCING_TOKEN",
+	"YACRON2_JOB_NAME", "YACRON2_FIRING", "YACRON2_ATTEMPT", run.IDVariable, "YACRON2_NODE", "YACRON2_FENCING_TOKEN",
 }
 
 // serviceNames are systemd's variables for the agent. With them a job could send notifications as the
@@ -87,7 +89,7 @@ func (d *Dispatcher) environmentOf(inst *instance) []string {
 		env = append(env, v.Key+"="+v.Value)
 	}
 	env = append(env, "YACRON2_JOB_NAME="+job.Name, "YACRON2_ATTEMPT="+strconv.Itoa(inst.attempt),
-		"YACRON2_RUN_ID="+inst.id, "YACRON2_NODE="+d.node())
+		run.IDVariable+"="+inst.id, "YACRON2_NODE="+d.node())
 	if !inst.at.IsZero() {
 		env = append(env, "YACRON2_FIRING="+inst.at.Format(time.RFC3339))
 	}

@@ -24,22 +24,22 @@ func TestEnvironment(t *testing.T) {
 		inst instance
 		want []string
 	}{
-		"manual": {Job{Name: "j"}, instance{id: "r1", launch: launch{attempt: 1, firing: &firing{}}}, []string{
+		"manual": {Job{Name: "j"}, instance{launch: launch{id: "r1", attempt: 1, firing: &firing{}}}, []string{
 			"A=3", "B=2", "HOME=/root", "LOGNAME=root", "SHELL=/bin/sh", "HOSTNAME=box", "YACRON2_HTTP_TOKEN=kept",
 			"YACRON2_JOB_NAME=j", "YACRON2_ATTEMPT=1", "YACRON2_RUN_ID=r1", "YACRON2_NODE=b"}},
 		"everything": {Job{Name: "j", RunAs: &RunAs{UID: &uid, Login: "joe", Home: "/home/joe", Shell: "/bin/zsh"},
 			Environment: []EnvVar{{"B", "5"}, {"C", "x=y"}, {"HOME", "/srv"}, {"YACRON2_NODE", "forged"}}},
-			instance{id: "r1", launch: launch{attempt: 3, token: 12, firing: &firing{at: at}}}, []string{
+			instance{launch: launch{id: "r1", attempt: 3, token: 12, firing: &firing{at: at}}}, []string{
 				"A=3", "B=5", "HOME=/srv", "LOGNAME=joe", "SHELL=/bin/zsh", "HOSTNAME=box", "YACRON2_HTTP_TOKEN=kept", "USER=joe",
 				"C=x=y", "YACRON2_NODE=b", "YACRON2_JOB_NAME=j", "YACRON2_ATTEMPT=3", "YACRON2_RUN_ID=r1",
 				"YACRON2_FIRING=2031-02-03T04:05:06Z", "YACRON2_FENCING_TOKEN=12"}},
-		"no account": {Job{Name: "j", RunAs: &RunAs{UID: &uid}}, instance{id: "r1", launch: launch{attempt: 1, firing: &firing{}}}, []string{
+		"no account": {Job{Name: "j", RunAs: &RunAs{UID: &uid}}, instance{launch: launch{id: "r1", attempt: 1, firing: &firing{}}}, []string{
 			"A=3", "B=2", "HOME=/root", "LOGNAME=root", "SHELL=/bin/sh", "HOSTNAME=box", "YACRON2_HTTP_TOKEN=kept",
 			"YACRON2_JOB_NAME=j", "YACRON2_ATTEMPT=1", "YACRON2_RUN_ID=r1", "YACRON2_NODE=b"}},
-		"secrets of the agent": {Job{Name: "j", WithheldEnv: []string{"A", "YACRON2_HTTP_TOKEN"}}, instance{id: "r1", launch: launch{attempt: 1, firing: &firing{}}}, []string{
+		"secrets of the agent": {Job{Name: "j", WithheldEnv: []string{"A", "YACRON2_HTTP_TOKEN"}}, instance{launch: launch{id: "r1", attempt: 1, firing: &firing{}}}, []string{
 			"B=2", "HOME=/root", "LOGNAME=root", "SHELL=/bin/sh", "HOSTNAME=box",
 			"YACRON2_JOB_NAME=j", "YACRON2_ATTEMPT=1", "YACRON2_RUN_ID=r1", "YACRON2_NODE=b"}},
-		"a secret that the job lists": {Job{Name: "j", WithheldEnv: []string{"A", "B"}, Environment: []EnvVar{{"A", "9"}}}, instance{id: "r1", launch: launch{attempt: 1, firing: &firing{}}}, []string{
+		"a secret that the job lists": {Job{Name: "j", WithheldEnv: []string{"A", "B"}, Environment: []EnvVar{{"A", "9"}}}, instance{launch: launch{id: "r1", attempt: 1, firing: &firing{}}}, []string{
 			"HOME=/root", "LOGNAME=root", "SHELL=/bin/sh", "HOSTNAME=box", "YACRON2_HTTP_TOKEN=kept", "A=9",
 			"YACRON2_JOB_NAME=j", "YACRON2_ATTEMPT=1", "YACRON2_RUN_ID=r1", "YACRON2_NODE=b"}},
 	} {

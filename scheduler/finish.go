@@ -30,7 +30,7 @@ func (d *Dispatcher) finish(inst *instance) {
 		// Written while the job still counts as running, so that the record exists once
 		// the job is seen to have ended.
 		d.logHistoryError(inst.job, d.cfg.History.AddRun(*record))
-	case inst.process != nil:
+	default:
 		d.logHistoryError(inst.job, d.cfg.History.DropStarted(inst.id))
 	}
 
@@ -64,6 +64,7 @@ func (d *Dispatcher) finish(inst *instance) {
 		if inst.retry != nil && inst.retry == e.retry {
 			d.cancelRetry(e)
 		}
+		d.dropEndedRetry(e)
 		if d.expectRetry(e, record) { // it was lost
 			event.RetryAt = d.nextAttempt(e, record)
 		}

@@ -82,14 +82,6 @@ func (b firingSet) before(j *Job, at time.Time) firingSet {
 	return b.without(j, at, at.AddDate(1000, 0, 0))
 }
 
-// outside returns the firings that were not due during a pause.
-func (b firingSet) outside(j *Job, p history.Pause) firingSet {
-	if p.Until.IsZero() {
-		return b.before(j, p.Since)
-	}
-	return b.without(j, p.Since, p.Until.Add(-1))
-}
-
 // has reports whether a firing of the job is in the set.
 func (b firingSet) has(at time.Time) bool {
 	return slices.ContainsFunc(b, func(s history.Span) bool { return within(s, at) })

@@ -237,14 +237,16 @@ func equal[T comparable](t *testing.T, what string, got, want []T) {
 // nothingOwed is the part of a History that has no earlier records.
 type nothingOwed struct{}
 
-func (nothingOwed) Ran(string, time.Time, string) bool             { return false }
-func (nothingOwed) Attempt(string, time.Time, string) *history.Run { return nil }
-func (nothingOwed) Running(string) []history.Run                   { return nil }
-func (nothingOwed) ClusterRuns(string, int) []history.Run          { return nil }
-func (nothingOwed) ClusterMissed(string, int) []history.Missed     { return nil }
-func (nothingOwed) Propose(history.Run)                            {}
-func (nothingOwed) Owed() []history.Owed                           { return nil }
-func (nothingOwed) SetOwed(history.Owed)                           {}
-func (nothingOwed) Watched() history.Watch                         { return history.Watch{} }
-func (nothingOwed) SetWatched(history.Watch)                       {}
-func (nothingOwed) Due()                                           {}
+func (nothingOwed) Ran(string, time.Time, string) bool               { return false }
+func (nothingOwed) Attempt(string, time.Time, string) *history.Run   { return nil }
+func (nothingOwed) Running(string) []history.Run                     { return nil }
+func (nothingOwed) ClusterRuns(string, int) []history.Run            { return nil }
+func (nothingOwed) ClusterMissed(string, int) []history.Missed       { return nil }
+func (nothingOwed) AddStarting(context.Context, []history.Run) error { return nil }
+func (nothingOwed) PausedPeriods(string) []history.Span              { return nil }
+func (nothingOwed) Propose(history.Run)                              {}
+func (nothingOwed) Owed() []history.Owed                             { return nil }
+func (nothingOwed) SetOwed(history.Owed)                             {}
+func (nothingOwed) Watched() history.Watch                           { return history.Watch{} }
+func (nothingOwed) SetWatched(history.Watch)                         {}
+func (nothingOwed) Due()                                             {}

@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"context"
 	"slices"
 	"time"
 
@@ -9,8 +10,10 @@ import (
 
 // History stores runs and missed firings. Its methods are safe for concurrent use.
 type History interface {
-	// AddStarted records a run in progress, so that the record survives a crash. AddRun completes it;
-	// DropStarted removes it without a trace in the history.
+	// AddStarting notes runs that are about to start for the next agent, and waits for the disk or ctx.
+	// AddStarted records a run in progress. AddRun completes either; DropStarted removes it without a trace
+	// in the history.
+	AddStarting(ctx context.Context, runs []history.Run) error
 	AddStarted(run history.Run) error
 	DropStarted(id string) error
 	AddRun(run history.Run) error
@@ -19,6 +22,8 @@ type History interface {
 	LastRun(job string) (history.Run, bool)
 	// Pause returns the job's pause, in force or over. It is asked for every firing.
 	Pause(job string) (history.Pause, bool)
+	// PausedPeriods returns when the job was paused on all nodes, as far as that is still known.
+	PausedPeriods(job string) []history.Span
 	// Skip tells the other nodes that a firing was skipped.
 	Skip(job string, firing time.Time)
 	// Remind tells them that no node has settled a firing.

@@ -11,7 +11,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/slots"
 )
 
@@ -19,7 +18,6 @@ import (
 type instance struct {
 	launch
 	job      *Job // as it was started
-	id       string
 	started  time.Time
 	process  Process       // nil until it was started
 	ticket   *slots.Ticket // nil without shared limits
@@ -43,14 +41,6 @@ func (inst *instance) event(kind EventKind, at time.Time) Event {
 	return Event{
 		Kind: kind, At: at, Job: inst.job, RunID: inst.id, Trigger: inst.trigger,
 		Firing: inst.at, Attempt: inst.attempt, By: inst.by,
-	}
-}
-
-// record returns the fields that the records of the start and the end have in common.
-func (inst *instance) record(node string) history.Run {
-	return history.Run{
-		ID: inst.id, Job: inst.job.Name, Firing: inst.at, Trigger: string(inst.trigger),
-		Attempt: inst.attempt, Repeat: inst.repeat, By: inst.by, Node: node, Owed: inst.owed && !inst.ahead,
 	}
 }
 

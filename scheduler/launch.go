@@ -5,7 +5,9 @@ import "github.com/yacron2/yacron2/scheduler/history"
 // launch is a request to start a job. If admitted, it becomes an instance.
 type launch struct {
 	*firing
-	adHoc      bool // a manual start that stands for no firing: it has no decision and is part of no round
+	id         string // of the run
+	journaled  bool   // the run is on disk; see journalQueued
+	adHoc      bool   // a manual start that stands for no firing: it has no decision and is part of no round
 	attempt    int
 	by         string   // the requester of a manual start
 	parameters []EnvVar // parameters that were given for it
@@ -25,18 +27,46 @@ func (l *launch) tracksFiring() bool {
 	return !l.adHoc && !l.at.IsZero() && l.trigger != TriggerRetry && !l.owed
 }
 
+// expires reports whether the launch must not start after the deadline of its firing.
+func (l *launch) expires(job *Job) bool {
+	return (l.trigger == TriggerSchedule || l.trigger == TriggerLate) && !l.owed && !job.catchesUp()
+}
+
+// record returns the fields that the records of the start and the end of a run have in common.
+func (l *launch) record(node string) history.Run {
+	return history.Run{
+		ID: l.id, Job: l.entry.name, Firing: l.at, Trigger: string(l.trigger),
+		Attempt: l.attempt, Repeat: l.repeat, By: l.by, Node: node, Owed: l.owed && !l.ahead,
+	}
+}
+
+// jobOf returns the definition with which a launch would start now.
+func (d *Dispatcher) jobOf(l *launch) *Job {
+	if l.trigger == TriggerAfter || l.trigger == TriggerRetry {
+		return d.jobIn(l.entry, l.at)
+	}
+	return l.entry.lastJob
+}
+
 // fire queues the first attempt of a firing. token is the fencing token of its grant, or 0.
 func (d *Dispatcher) fire(f *firing, token uint64, v Decided) {
 	d.enqueue(&launch{firing: f, attempt: 1, token: token, decision: v})
 }
 
-// enqueue hands a launch to the launchers.
+// enqueue queues a launch for the journal, and then for the launchers.
 func (d *Dispatcher) enqueue(l *launch) {
 	d.hold()
-	l.postponed = false
+	l.id, l.journaled, l.postponed = newRunID(d.now()), true, false
 	if l.tracksFiring() {
 		d.inFlight[l.key()]++ // until launchDone
 	}
+	if d.unjournaled = append(d.unjournaled, l); len(d.unjournaled) == 1 {
+		d.spawn(d.journalQueued)
+	}
+}
+
+// launch hands a launch to the launchers.
+func (d *Dispatcher) launch(l *launch) {
 	if d.launcher.add(l) {
 		d.workers.Go(d.launchQueued)
 	}
@@ -55,6 +85,7 @@ func (d *Dispatcher) launchQueued() {
 		if d.admit(l) {
 			inst = d.newInstance(l)
 		} else {
+			d.logHistoryError(l.entry.lastJob, d.cfg.History.DropStarted(l.id))
 			l.unreserve().Release()
 			if !l.postponed {
 				d.launchDone(l, false)
@@ -92,12 +123,14 @@ func (d *Dispatcher) admit(l *launch) bool {
 			v.Outcome = DecidedRetired // it has no instant that could be missed
 		}
 		d.record(l.firing, v)
-	case now.After(deadline(job, l.at)) && (l.trigger == TriggerSchedule || l.trigger == TriggerLate) && !l.owed && !job.catchesUp():
+	case now.After(deadline(job, l.at)) && l.expires(job):
 		d.record(l.firing, tooLate(job, l.at, now))
 	case l.retry != nil && l.retry.phase == retryCancelled:
-	case (l.owed || l.tracksFiring() && d.needsClaim(job) && !l.at.After(e.manual)) && l.repeat.IsZero() && d.ran(e, l.at):
+	case (l.owed || l.tracksFiring() && d.needsClaim(job)) && l.repeat.IsZero() && d.ran(e, l.at):
 		// Voters don't prevent this: they grant a process its own claim again.
-		d.record(l.firing, skip(CodeManual, "it was already started manually"))
+		d.record(l.firing, skip(CodeManual, "it was already started, manually or as a late firing"))
+	case l.tracksFiring() && d.dueInPause(l.firing):
+		d.record(l.firing, pausedThen)
 	case len(e.instances) > 0 && l.owed && job.sequential() && e.owed != nil:
 		e.owed.granted, e.owed.busy, l.postponed = l, false, true
 	case len(e.instances) > 0 && job.ConcurrencyPolicy == Forbid:
@@ -119,11 +152,8 @@ func (d *Dispatcher) logOverlap(e *entry) {
 
 // newInstance turns an admitted launch into an instance. The caller must call startAdmitted.
 func (d *Dispatcher) newInstance(l *launch) *instance {
-	e, job := l.entry, l.entry.job
-	if l.trigger == TriggerAfter || l.trigger == TriggerRetry {
-		job = d.jobIn(e, l.at)
-	}
-	inst := &instance{launch: *l, job: job, id: newRunID(d.now()), ticket: d.ticketFor(l, job)}
+	e, job := l.entry, d.jobOf(l)
+	inst := &instance{launch: *l, job: job, ticket: d.ticketFor(l, job)}
 	if len(e.instances) > 0 {
 		d.logOverlap(e)
 		if e.job.ConcurrencyPolicy == Replace {
@@ -147,6 +177,8 @@ func (d *Dispatcher) startAdmitted(inst *instance) {
 		return
 	}
 	go func() { // both waits can be long, and must not block a launcher
+		inst.journaled = false // a crash during the wait must not leave a lost run
+		d.logHistoryError(inst.job, d.cfg.History.DropStarted(inst.id))
 		for _, old := range inst.replaces {
 			<-old.done
 		}
@@ -165,6 +197,9 @@ func (d *Dispatcher) start(inst *instance) {
 		d.launchDone(&inst.launch, true)
 		d.mu.Unlock()
 	}()
+	if !inst.journaled {
+		d.journal(journalWait, inst.startRecord(inst.job, d.node(), d.now()))
+	}
 	if inst.ctx.Err() != nil {
 		return
 	}
@@ -181,8 +216,8 @@ func (d *Dispatcher) start(inst *instance) {
 	}
 	d.attach(inst, process)
 	if e.Kind == RunStarted {
-		r := inst.record(d.node())
-		r.StartedAt, r.Process, r.Token, r.Uses = inst.started, processIdentity(process), inst.token, inst.job.Uses
+		r := inst.startRecord(inst.job, d.node(), inst.started)
+		r.Process = processIdentity(process)
 		d.logHistoryError(inst.job, d.cfg.History.AddStarted(r))
 		d.log.Info("job started", "job", inst.job.Name, "run", inst.id, "trigger", inst.trigger, "attempt", inst.attempt, "pid", e.PID)
 	}

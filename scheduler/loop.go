@@ -49,14 +49,9 @@ func (d *Dispatcher) pass() (updates <-chan struct{}, sleep time.Duration) {
 	coordinator := d.coordinator
 	reboots := slices.Collect(maps.Keys(d.reboots))
 	starting := !d.caughtUp
-	needsOthers := starting || len(d.owing) > 0
+	needsOthers := starting || len(d.owing) > 0 || d.recordsDue != nil
 	d.mu.Unlock()
 
-	var others history.Seen
-	complete := true
-	if needsOthers {
-		others, complete = d.cfg.Others(starting)
-	}
 	var view *election.View
 	ran := make(map[string]bool)
 	if coordinator != nil {
@@ -65,6 +60,11 @@ func (d *Dispatcher) pass() (updates <-chan struct{}, sleep time.Duration) {
 		for _, name := range reboots {
 			ran[name] = coordinator.RebootRan(name)
 		}
+	}
+	var others history.Seen
+	complete := true
+	if needsOthers { // after the view, so that it covers the nodes in that view
+		others, complete = d.cfg.Others(starting)
 	}
 
 	d.mu.Lock()
@@ -80,6 +80,9 @@ func (d *Dispatcher) pass() (updates <-chan struct{}, sleep time.Duration) {
 	}
 	now := d.now()
 	if view != d.view {
+		if view != nil && (d.view == nil || view.Quorate() && !d.hasQuorum()) {
+			d.awaitRecords()
+		}
 		d.view = view
 		d.recheck = true
 		close(d.changed)
@@ -94,7 +97,7 @@ func (d *Dispatcher) pass() (updates <-chan struct{}, sleep time.Duration) {
 		d.catchUp(false, d.previous.Until, d.startedAt)
 	}
 	d.synced = needsOthers && complete
-	again := d.reviewDowntime(others, complete)
+	again := min(d.reviewDowntime(others, complete), d.reviewRecords())
 	// Late firings come before those that are due now, so that a job's firings are
 	// claimed in their order.
 	changed := d.recheck

@@ -179,9 +179,8 @@ func (d *Dispatcher) admitManual(ctx context.Context, name string, f *firing, ag
 	if err != nil {
 		return nil, err
 	}
-	l := &launch{firing: cmp.Or(f, new(firing)), adHoc: f == nil, attempt: 1, by: Origin(ctx), parameters: parameters}
+	l := &launch{firing: cmp.Or(f, new(firing)), id: newRunID(d.now()), adHoc: f == nil, attempt: 1, by: Origin(ctx), parameters: parameters}
 	l.entry, l.trigger = e, TriggerManual
-	e.manual = later(e.manual, l.at)
 	l.decision = Decided{Outcome: DecidedRun, Code: CodeManual, Owner: d.node(), Reason: "it was started manually"}
 	return d.newInstance(l), nil
 }

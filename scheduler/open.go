@@ -22,6 +22,8 @@ const (
 	recordWait = time.Second
 	// contestWait is how long a claim waits for a node that is about to take the job over.
 	contestWait = time.Second / 2
+	// jobSetWait is how long a PreferLeader firing waits for the record of a node with another job set.
+	jobSetWait = 3 * time.Second
 	// openLimit bounds the open firings. Beyond it, the oldest are recorded as missed.
 	openLimit = 50_000
 )
@@ -141,11 +143,11 @@ func (d *Dispatcher) reviewOpen(now time.Time, viewChanged bool) (claims []*firi
 			over = true
 			d.queue(&x.firing, v, now)
 		case !d.mayClaim(job, v):
-		case !x.yielded && d.contested(job):
-			again = x.yield(now)
+		case !x.yielded && d.headStart(job, x.until.Sub(now)) > 0:
+			again = d.yield(x, now)
 		default:
 			over = true
-			if d.skipPaused(&x.firing, now) {
+			if d.skipPaused(&x.firing, now) || d.skipFailed(&x.firing) {
 				break
 			}
 			f := x.firing

@@ -23,7 +23,7 @@ type openFiring struct {
 
 	remind   time.Time // when to tell the other nodes that it is open
 	ready    time.Time // until then, a record of it may be on its way from another node
-	yielded  bool      // it has waited once because its job was contested
+	yielded  bool      // it has waited once for another node; see headStart
 	givenUp  bool      // it must not start any more, although its deadline is not over
 	silent   bool      // its owner runs a version that records nothing for others
 	other    string    // the last other node that owned it, "" if none did
@@ -33,8 +33,8 @@ type openFiring struct {
 }
 
 // yield postpones the claim within the deadline, and returns until when.
-func (x *openFiring) yield(now time.Time) time.Time {
-	x.yielded, x.ready = true, now.Add(min(contestWait, x.until.Sub(now)/2))
+func (d *Dispatcher) yield(x *openFiring, now time.Time) time.Time {
+	x.yielded, x.ready = true, now.Add(d.headStart(x.entry.job, x.until.Sub(now)))
 	return x.ready
 }
 

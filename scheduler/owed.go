@@ -77,11 +77,7 @@ func (d *Dispatcher) owe(e *entry, first, last time.Time) {
 		e.owed = &owedQueue{from: d.now().Add(spreadOver(e.job.CatchupJitter, e.name))}
 		d.owing[e.name] = e
 	}
-	list := firingSet{{First: first, Last: last}}
-	if p, ok := d.cfg.History.Pause(e.name); ok && !e.job.step() && (p.Everywhere || !d.needsClaim(e.job)) {
-		list = list.outside(e.job, p)
-	}
-	for _, s := range list {
+	for _, s := range d.unpaused(e.job, firingSet{{First: first, Last: last}}) {
 		e.owed.list = e.owed.list.with(e.job, s.First, s.Last)
 	}
 	d.saveOwed(e)
@@ -107,7 +103,12 @@ func (d *Dispatcher) saveOwed(e *entry) {
 
 // settleOwed takes firings off a job's queue that have run, or never will.
 func (d *Dispatcher) settleOwed(e *entry, first, last time.Time) {
-	if left := e.owedFirings().without(e.job, first, last); !slices.Equal(left, e.owedFirings()) {
+	d.keepOwed(e, e.owedFirings().without(e.job, first, last))
+}
+
+// keepOwed replaces a job's queue by a part of it.
+func (d *Dispatcher) keepOwed(e *entry, left firingSet) {
+	if !slices.Equal(left, e.owedFirings()) {
 		e.owed.list = left
 		d.saveOwed(e)
 	}

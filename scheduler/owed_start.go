@@ -13,6 +13,9 @@ import (
 // reviewOwed starts a job's next owed firing if it is its turn, or returns it if it has to be claimed.
 func (d *Dispatcher) reviewOwed(e *entry, chains *evaluator, now time.Time) *firing {
 	if e.owed != nil {
+		d.keepOwed(e, d.unpaused(e.job, e.owed.list)) // a pause may become known after its firings
+	}
+	if e.owed != nil {
 		d.applyQueuePolicy(e)
 	}
 	upstream := ""
@@ -86,7 +89,7 @@ func (d *Dispatcher) owedWaits(e *entry, upstream string, now time.Time) string 
 		return "it will start at " + o.from.UTC().Format(time.RFC3339)
 	case held:
 		return paused.Reason
-	case shared && !d.caughtUp:
+	case shared && !d.caughtUp, d.recordsDue != nil:
 		return waitsForRecords
 	case shared && v.Action != election.Run:
 		if v.Owner != "" && v.Owner != d.node() {

@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"context"
 	"time"
 
 	"github.com/yacron2/yacron2/scheduler/history"
@@ -20,10 +21,66 @@ func (d *Dispatcher) pausedNow(name string, now time.Time) (Decided, bool) {
 // skipPaused skips a firing that a pause keeps from running.
 func (d *Dispatcher) skipPaused(f *firing, now time.Time) bool {
 	v, paused := d.pausedNow(f.entry.name, now)
+	if !paused {
+		v, paused = pausedThen, d.dueInPause(f)
+	}
 	if paused {
 		d.record(f, v)
 	}
 	return paused
+}
+
+var pausedThen = skip(CodePaused, "the job was paused when it was due")
+
+// pausedPeriods returns the periods whose firings must never run, also if this node hears of the pause only
+// after its end. A pause of this node alone does not count for a job that another node may own. Steps wait
+// for the end of a pause instead.
+func (d *Dispatcher) pausedPeriods(job *Job) []history.Span {
+	if job.step() {
+		return nil
+	}
+	periods := d.cfg.History.PausedPeriods(job.Name)
+	if p, ok := d.cfg.History.Pause(job.Name); ok && !p.Everywhere && !d.needsClaim(job) {
+		periods = append(periods, p.Period())
+	}
+	return periods
+}
+
+// dueInPause reports whether a firing was due during a pause.
+func (d *Dispatcher) dueInPause(f *firing) bool {
+	return f.count == 0 && firingSet(d.pausedPeriods(f.entry.lastJob)).has(f.at)
+}
+
+// unpaused returns the firings of a list that were not due during a pause.
+func (d *Dispatcher) unpaused(job *Job, list firingSet) firingSet {
+	for _, s := range d.pausedPeriods(job) {
+		list = list.without(job, s.First, s.Last)
+	}
+	return list
+}
+
+// pausesWait is how long starts wait for the pauses of other nodes at most.
+const pausesWait = 2 * time.Second
+
+// awaitRecords makes starts wait for the records of the other nodes, after this node has started or was cut
+// off from them. They may have paused a job meanwhile.
+func (d *Dispatcher) awaitRecords() {
+	if d.recordsDue == nil {
+		d.recordsDue, d.recordsCame = context.WithTimeout(d.ctx, pausesWait)
+	}
+}
+
+// reviewRecords ends that wait if it can, and returns how long the loop may sleep.
+func (d *Dispatcher) reviewRecords() (again time.Duration) {
+	if d.recordsDue == nil {
+		return clockCheckWatched
+	}
+	if d.recordsDue.Err() == nil && d.view != nil && !(d.view.Settled() && d.synced) {
+		return pausesWait / 100
+	}
+	d.recordsCame()
+	d.recordsDue, d.recheck = nil, true
+	return clockCheckWatched
 }
 
 // NotStoredError says that a pause or its end is in effect, but was not stored: a restart

@@ -141,6 +141,9 @@ func tooLate(job *Job, at, now time.Time) Decided {
 // skip to the other nodes.
 func (d *Dispatcher) record(f *firing, v Decided) {
 	job := f.entry.lastJob
+	if v.Outcome == DecidedMissed && v.Code != CodeUntold && d.dueInPause(f) {
+		v = pausedThen // it was not to run anyway
+	}
 	v.Firing, v.First, v.Count, v.At, v.Trigger = f.at, f.first, int(f.count), d.now(), f.trigger
 	f.entry.decided.add(v)
 	switch {

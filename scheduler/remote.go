@@ -78,14 +78,11 @@ func (d *Dispatcher) onReminder(job string, at time.Time) {
 	if !e.job.firesAt(at) || !d.unchanged(&f) || d.claimed.has(job, at) || d.opened.has(&f) || d.cfg.History.Settled(job, at) {
 		return
 	}
-	if d.queues(&f, d.ownership(e.job), d.now()) {
-		if !d.upcoming(job, at) {
+	// A firing that can be caught up may be among what was due while this node was down, and must not run twice.
+	if d.queues(&f, d.ownership(e.job), d.now()) || d.canCatchUp(&f) {
+		if !d.upcoming(job, at) { // or the next tick would claim it too
 			d.owe(e, f.at, f.at)
 		}
-		return
-	}
-	if d.canCatchUp(&f) { // it may be among what was due while this node was down, and must not run twice
-		d.owe(e, f.at, f.at)
 		return
 	}
 	if x := d.open(f, miss(CodeUnclaimed, "it was due while this node was starting or frozen, and no other node claimed it")); x != nil {
@@ -121,7 +118,11 @@ func (d *Dispatcher) onRemoteOutcome(n *history.Entry, at time.Time) {
 // onRemoteRun tracks the outcomes of attempts on other nodes, and ends the wait for one that was made.
 func (d *Dispatcher) onRemoteRun(r *history.Run) {
 	e := d.configured(r.Job)
-	if e == nil || !d.needsClaim(e.job) || r.Trigger == string(TriggerManual) && (e.chain == nil || r.Firing.IsZero()) {
+	if e == nil || !d.needsClaim(e.job) {
+		return
+	}
+	if r.Trigger == string(TriggerManual) && (e.chain == nil || r.Firing.IsZero()) {
+		d.dropEndedRetry(e)
 		return
 	}
 	if old := e.handover; old != nil && (r.Firing.Before(old.Firing) || r.Firing.Equal(old.Firing) && r.Attempt <= old.Attempt && !r.Repeat.After(old.Repeat)) {

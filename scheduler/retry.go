@@ -205,6 +205,7 @@ func (d *Dispatcher) relaunch(r *retryState) {
 		v.Action, v.Code, v.Reason = election.Defer, held.Code, held.Reason
 	}
 	switch {
+	case v.Action == election.Run && d.retryOverlaps(r, f, d.runsElsewhere(e.job)):
 	case v.Action == election.Run && !d.reserve(&e.retrySlots, d.jobIn(e, r.at), d.now()):
 		r.deferred, r.phase = waitsForSlot, retryWaiting
 	case v.Action == election.Run && d.claimsRetries(e.job) && r.failure != nil:
@@ -221,6 +222,19 @@ func (d *Dispatcher) relaunch(r *retryState) {
 	default:
 		d.deferRetry(r, f, v)
 	}
+}
+
+// retryOverlaps postpones a retry that must not start beside a run on another node, and reports whether it
+// did. node is "" if no such run is known.
+func (d *Dispatcher) retryOverlaps(r *retryState, f *firing, node string) bool {
+	job := r.entry.job
+	if node == "" || job.ConcurrencyPolicy == Allow || !d.needsClaim(job) {
+		return false
+	}
+	v := runningElsewhere(node, job)
+	d.deferRetry(r, f, election.Decision{Code: v.Code, Reason: v.Reason, Owner: node})
+	d.arm(r, deferMin) // it waits for the end of that run, not for another delay
+	return true
 }
 
 // retryNow launches a retry.

@@ -2,6 +2,7 @@ package scheduler
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"github.com/yacron2/yacron2/election"
@@ -45,12 +46,31 @@ func (d *Dispatcher) NextAttempt(r *history.Run) time.Time {
 // expectRetry prepares this node to make the attempt after a run, and reports whether one follows.
 func (d *Dispatcher) expectRetry(e *entry, r *history.Run) bool {
 	run := *r
-	if run.RetryAt = d.nextAttempt(e, r); run.RetryAt.IsZero() || e.abandoned != "" && e.abandoned == r.ID {
+	if run.RetryAt = d.nextAttempt(e, r); run.RetryAt.IsZero() || e.abandoned != "" && e.abandoned == r.ID || d.endedManually(e, r) {
 		return false
 	}
 	e.handover = &run
 	d.touch(e)
 	return true
+}
+
+// endedManually reports whether a manual run on any node has succeeded or was cancelled since a failure,
+// which ends its retries. In a chain, only runs of the same round do.
+func (d *Dispatcher) endedManually(e *entry, failure *history.Run) bool {
+	return failure != nil && e.chain == nil && e.job != nil && slices.ContainsFunc(d.knownRuns(e), func(r history.Run) bool {
+		return r.Trigger == string(TriggerManual) && (r.Outcome == history.Success || r.Outcome == history.Cancelled) &&
+			r.FinishedAt.After(failure.FinishedAt)
+	})
+}
+
+// dropEndedRetry forgets the pending attempt of a job if a manual run has ended its retries.
+func (d *Dispatcher) dropEndedRetry(e *entry) {
+	if d.endedManually(e, e.handover) {
+		e.handover = nil
+	}
+	if e.retrying() && e.retry.phase != retryPlanned && d.endedManually(e, e.retry.failure) {
+		d.cancelRetry(e)
+	}
 }
 
 // outdated reports whether the history has something newer than a run of a firing. Records of different
@@ -103,6 +123,9 @@ func (d *Dispatcher) retryClaimed(r *retryState, f *firing, answer election.Verd
 		return
 	}
 	r.token = cmp.Or(answer.Token, r.token)
+	if answer.Outcome == election.Granted && d.retryOverlaps(r, f, answer.RunningOn) {
+		return
+	}
 	if answer.Outcome == election.Granted || answer.Outcome == election.Pending && d.ignoresPending(r.entry.job) || d.ignoresFence(r, answer) {
 		d.retryNow(r, f, run)
 		return

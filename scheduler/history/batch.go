@@ -17,6 +17,7 @@ type batch struct {
 	unreported map[key]any // the changes to bucketUnreported, which a snapshot can't restore
 	// rewrite replaces the content of the file by a snapshot, after a failed write or too many changes.
 	rewrite bool
+	failed  bool // the write before this one failed
 
 	number      uint64    // of the newest change
 	until, now  time.Time // for keyWatched and keyAlive
@@ -43,6 +44,9 @@ func (h *DB) snapshot() map[key]any {
 	}
 	for id, k := range h.own.started.byID {
 		all[key{bucketStarted, id}] = &k.value
+	}
+	for id, run := range h.starting {
+		all[key{bucketStarted, id}] = run
 	}
 	for _, k := range h.others.started.byID {
 		all[runKey(k)] = &k.value

@@ -48,6 +48,7 @@ type DB struct {
 	mu         sync.RWMutex // guards what follows
 	number     uint64       // number of the newest record
 	own        records
+	starting   map[string]*Run // by ID; see AddStarting
 	outputs    outputs
 	pauses     map[string]Pause
 	others     others
@@ -67,7 +68,7 @@ type others struct {
 	marks  map[string]watermark    // by origin
 	pauses map[string]ClusterPause // by Pause.key
 
-	patterns []Pause // those of pauses that are about many jobs and not over
+	patterns []ClusterPause // those of pauses that are about many jobs
 }
 
 // watermark says how much is known of the records of one origin.
@@ -85,13 +86,14 @@ func NewMemory() *DB { return NewMemoryWith(DefaultLimits(), time.Now) }
 // NewMemoryWith returns an empty DB without a file; now is the clock used to age records.
 func NewMemoryWith(limits Limits, now func() time.Time) *DB {
 	h := &DB{
-		limits:  limits,
-		now:     now,
-		origin:  newOrigin(),
-		outputs: outputs{limit: limits.Output, byID: make(map[string]*list.Element)},
-		pauses:  make(map[string]Pause),
-		owed:    make(map[string]Owed),
-		alarms:  make(map[string]*record[Alarm]),
+		limits:   limits,
+		now:      now,
+		origin:   newOrigin(),
+		outputs:  outputs{limit: limits.Output, byID: make(map[string]*list.Element)},
+		pauses:   make(map[string]Pause),
+		starting: make(map[string]*Run),
+		owed:     make(map[string]Owed),
+		alarms:   make(map[string]*record[Alarm]),
 	}
 	h.own = h.newRecords()
 	h.others = others{records: h.newRecords(), marks: make(map[string]watermark), pauses: make(map[string]ClusterPause)}
@@ -134,6 +136,27 @@ func (h *DB) changeDurably(do func()) error {
 	return h.Flush(context.Background())
 }
 
+// AddStarting notes runs whose processes are about to start, and waits for the disk like Flush. After a failed
+// write it does not wait, because the writer retries by itself. Only the next agent sees these runs, as if
+// they had been passed to AddStarted. AddStarted, AddRun or DropStarted replaces the note.
+func (h *DB) AddStarting(ctx context.Context, runs []Run) error {
+	if h.writer == nil {
+		return nil
+	}
+	failing := false
+	err := h.change(func() {
+		failing = h.writer.pending.failed
+		for i := range runs {
+			h.starting[runs[i].ID] = &runs[i]
+			h.writer.put(key{bucketStarted, runs[i].ID}, &runs[i])
+		}
+	})
+	if err != nil || failing {
+		return err
+	}
+	return h.Flush(ctx)
+}
+
 // AddStarted records a run in progress. If the agent dies, the next one finds it in Started while its
 // process exists, otherwise it is recorded as Lost. AddRun or DropStarted ends it.
 func (h *DB) AddStarted(run Run) error {
@@ -141,6 +164,7 @@ func (h *DB) AddStarted(run Run) error {
 	return h.change(func() {
 		k := &record[Run]{number: h.nextNumber(), value: run}
 		h.own.started.add(k)
+		delete(h.starting, run.ID)
 		h.writer.put(key{bucketStarted, run.ID}, &k.value)
 		if run.Process != nil {
 			h.writer.writeAhead(&k.value)
@@ -164,6 +188,7 @@ func (h *DB) DropStarted(id string) error {
 		if k := h.own.started.end(id); k != nil {
 			h.publish(Entry{Number: h.nextNumber(), Run: &Run{ID: id, Job: k.value.Job}, Dropped: true})
 		}
+		delete(h.starting, id)
 		h.writer.delete(key{bucketStarted, id})
 		h.writer.writeAhead(&Run{ID: id})
 	})
@@ -185,6 +210,7 @@ func (h *DB) AddRun(run Run) error {
 // endRun replaces a started run of this node by its final record; mu is held.
 func (h *DB) endRun(run Run, output []Line) *record[Run] {
 	h.own.started.end(run.ID)
+	delete(h.starting, run.ID)
 	h.writer.delete(key{bucketStarted, run.ID})
 	k := &record[Run]{number: h.nextNumber(), value: run}
 	if run.Unreported {

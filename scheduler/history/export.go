@@ -207,6 +207,10 @@ func (h *DB) withoutEnded(entries []Entry) []Entry {
 	return slices.DeleteFunc(slices.Clone(entries), func(e Entry) bool { return e.Run != nil && e.Run.Outcome == "" && ended[e.Run.ID] })
 }
 
+// skipsShown is how long a page has a skipped firing. A node that has not seen it would catch it up after a
+// change of leader.
+const skipsShown = 15 * time.Second
+
 // Page returns as many of this store's newest changes as fit into about limit bytes of JSON. Active runs
 // have priority for three quarters of that. An entry above entryLimit bytes loses its first output lines.
 // Page waits like Batch.
@@ -219,7 +223,7 @@ func (h *DB) Page(limit, entryLimit int) Batch {
 	if len(entries) < recentKept/2 {
 		entries = h.search("", 0, h.number)
 		for _, e := range h.recent.entries {
-			if e.Proposal != nil {
+			if e.Proposal != nil || e.Skipped != nil && h.now().Sub(e.Skipped.Firing) < skipsShown {
 				entries = append(entries, e)
 			}
 		}
@@ -324,8 +328,8 @@ func (e *Entry) size() int {
 			n += 2 * len(note)
 		}
 	}
-	if e.Missed != nil {
-		n += 160 + len(e.Missed.Job) + 2*len(e.Missed.Reason)
+	if x := cmp.Or(e.Missed, e.Skipped, e.Open); x != nil {
+		n += 160 + len(x.Job) + 2*len(x.Reason)
 	}
 	if a := e.Alarm; a != nil {
 		n += 360 + len(a.Job) + len(a.Node) + len(a.Problem)

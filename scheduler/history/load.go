@@ -8,9 +8,12 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	bolt "go.etcd.io/bbolt"
+
+	"github.com/yacron2/yacron2/scheduler/run"
 )
 
 // numberGap is more than the number of changes that a crash can lose.
@@ -136,9 +139,13 @@ func (h *DB) replayWAL(started map[string]Run) error {
 // recoverRuns records the started runs of the previous agent as lost, unless their process exists. alive
 // is the last heartbeat of that agent.
 func (h *DB) recoverRuns(started map[string]Run, alive time.Time) {
-	log, lost := h.writer.cfg.Logger, 0
+	log, lost, processes := h.writer.cfg.Logger, 0, sync.OnceValue(run.Find)
 	for _, id := range slices.Sorted(maps.Keys(started)) {
 		run := started[id]
+		if run.Process == nil { // see AddStarting
+			run.Process = processes()[id]
+			h.writer.put(key{bucketStarted, id}, run)
+		}
 		if run.Process != nil && run.Process.Alive() {
 			h.own.started.add(&record[Run]{number: h.nextNumber(), value: run})
 			continue

@@ -1,11 +1,8 @@
 package history
 
 import (
-	"cmp"
 	"context"
 	"errors"
-	"maps"
-	"slices"
 	"strings"
 	"time"
 )
@@ -61,6 +58,14 @@ func (p Pause) Active(now time.Time) bool {
 	return p.Job != "" && (p.Until.IsZero() || now.Before(p.Until))
 }
 
+// Period returns the first and the last instant at which the pause is in force, unless it is resumed.
+func (p Pause) Period() Span {
+	if p.Until.IsZero() {
+		return Span{p.Since, p.Since.AddDate(1000, 0, 0)}
+	}
+	return Span{p.Since, p.Until.Add(-1)}
+}
+
 // SetPause pauses a job, replacing an earlier pause, and waits for the disk. After a write error the pause
 // is in effect, but may not survive a restart.
 func (h *DB) SetPause(pause Pause) error {
@@ -100,76 +105,9 @@ func (h *DB) Pause(job string) (Pause, bool) {
 	for _, q := range h.others.patterns {
 		// A job that was resumed since is left out.
 		resumed := decided && everywhere.Over && everywhere.Since.After(q.Since)
-		if !resumed && q.Active(h.now()) && Match(q.Job, job) && (!ok || !p.Active(h.now()) || q.outlasts(p)) {
-			p, ok = q, true
+		if !q.Over && !resumed && q.Active(h.now()) && Match(q.Job, job) && (!ok || !p.Active(h.now()) || q.outlasts(p)) {
+			p, ok = q.Pause, true
 		}
 	}
 	return p, ok
-}
-
-// ClusterPause is the newest decision on whether a job is paused on all nodes.
-type ClusterPause struct {
-	Pause
-	Revision uint64 `json:"revision"` // the highest one that was known when it was made, plus one
-	Over     bool   `json:"over,omitempty"`
-}
-
-// compare orders the decisions on one job in the same way on all nodes.
-func (p ClusterPause) compare(q ClusterPause) int {
-	return cmp.Or(cmp.Compare(p.Revision, q.Revision), p.Since.Compare(q.Since), p.Until.Compare(q.Until),
-		cmp.Compare(p.By+"\x00"+p.Note, q.By+"\x00"+q.Note))
-}
-
-// setPause keeps the newest decision on a pause.
-func (o *others) setPause(p ClusterPause) {
-	o.pauses[p.key()] = p
-	if !p.Pattern {
-		return
-	}
-	o.patterns = slices.DeleteFunc(o.patterns, func(q Pause) bool { return q.Job == p.Job })
-	if !p.Over {
-		o.patterns = append(o.patterns, p.Pause)
-	}
-}
-
-// PauseEverywhere pauses a job on all nodes, or ends its pauses on all nodes, and returns the decision,
-// to be sent to them.
-func (h *DB) PauseEverywhere(pause Pause, over bool) (ClusterPause, error) {
-	pause.Everywhere = true
-	var p ClusterPause
-	err := h.change(func() {
-		p = ClusterPause{Pause: pause, Revision: h.others.pauses[pause.key()].Revision + 1, Over: over}
-		h.applyPause(p)
-	})
-	return p, err
-}
-
-// MergePauses merges decisions of other nodes and returns those that are in effect now and
-// were not before.
-func (h *DB) MergePauses(pauses []ClusterPause) (news []ClusterPause) {
-	_ = h.change(func() {
-		for _, p := range pauses {
-			if known, ok := h.others.pauses[p.key()]; !ok || p.compare(known) > 0 {
-				h.applyPause(p)
-				news = append(news, p)
-			}
-		}
-	})
-	return news
-}
-
-func (h *DB) applyPause(p ClusterPause) {
-	h.others.setPause(p)
-	h.writer.put(clusterKey(kindPause, p.key()), &p)
-	if _, here := h.pauses[p.Job]; here && p.Over && !p.Pattern {
-		delete(h.pauses, p.Job)
-		h.writer.delete(key{bucketPauses, p.Job})
-	}
-}
-
-// ClusterPauses returns the newest decision on each job that was ever paused on all nodes.
-func (h *DB) ClusterPauses() []ClusterPause {
-	h.mu.RLock()
-	defer h.mu.RUnlock()
-	return slices.SortedFunc(maps.Values(h.others.pauses), func(a, b ClusterPause) int { return strings.Compare(a.key(), b.key()) })
 }

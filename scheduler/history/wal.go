@@ -9,12 +9,12 @@ import (
 	"github.com/yacron2/yacron2/internal/notify"
 )
 
-// walLimit bounds the write-ahead log, in bytes. Beyond it, a crash can lose what was started
-// or ended in the last tenth of a second.
+// walLimit bounds the write-ahead log, in bytes. Beyond it, a crash can lose the processes
+// and the ends of the runs of the last tenth of a second.
 const walLimit = 4 << 20
 
 // wal is a write-ahead log beside the database, with the runs that have started or ended since its last
-// commit, one JSON object a line. A process keeps running when the agent is killed, so it must be
+// commit, one JSON object a line. A process keeps running when the agent is killed, so its identity must be
 // recorded at once; without fsync that is cheap, and a crash of the machine ends the processes anyway.
 // Only its goroutine writes.
 type wal struct {

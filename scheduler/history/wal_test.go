@@ -159,3 +159,27 @@ func TestPublishedRunIsLogged(t *testing.T) {
 		}
 	}
 }
+
+// The agent dies before it has recorded which of three runs have started.
+func TestStartingRunsSurviveACrash(t *testing.T) {
+	f, path := openUncommitted(t)
+	id := func(name string) string { return f.origin + name }
+	must(t, f.AddStarting(t.Context(), []Run{{ID: id("alive"), Job: "j"}, {ID: id("gone"), Job: "j"}, {ID: id("refused"), Job: "j"}}))
+	if runs := f.ClusterStarted(); len(runs) > 0 {
+		t.Errorf("this agent shows %+v", runs)
+	}
+	must(t, f.DropStarted(id("refused")))
+	f.writer.awaitWAL()
+	sleep := run.Start(run.Spec{JobName: "j", Argv: []string{"sleep", "600"}, Env: []string{"PATH=" + os.Getenv("PATH"), run.IDVariable + "=" + id("alive")}})
+	defer func() { sleep.Cancel(); sleep.Result() }()
+	testutil.Await(t, "the environment of the process", func() bool { return run.Find()[id("alive")] != nil })
+
+	next := openPath(t, crashed(t, path))
+	defer next.Close()
+	if got := next.Started(); len(got) != 1 || got[0].ID != id("alive") || got[0].Process.PID != sleep.PID() {
+		t.Errorf("started: %+v", got)
+	}
+	if got := next.Runs("j"); len(got) != 1 || got[0].ID != id("gone") || got[0].Outcome != Lost {
+		t.Errorf("ended: %+v", got)
+	}
+}

@@ -123,7 +123,7 @@ func (w *writer) commit() {
 	} else {
 		w.memory.mu.Lock()
 		maps.Copy(b.unreported, w.pending.unreported)
-		w.pending = &batch{rewrite: true, unreported: b.unreported, waiting: w.pending.waiting}
+		w.pending = &batch{rewrite: true, failed: true, unreported: b.unreported, waiting: w.pending.waiting}
 		w.memory.mu.Unlock()
 	}
 	switch {

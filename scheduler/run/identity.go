@@ -2,6 +2,9 @@ package run
 
 import "time"
 
+// IDVariable is the environment variable that has the ID of a run; see Find.
+const IDVariable = "YACRON2_RUN_ID"
+
 // Identity describes a started process so that a later agent can find it again. A PID
 // alone does not: the system gives it to other processes later.
 type Identity struct {

@@ -54,6 +54,9 @@ func (c *child) identity([2]*stream) Identity { return Identity{PID: c.pid} }
 // Alive reports false: processes are found again on Linux only.
 func (id *Identity) Alive() bool { return false }
 
+// Find returns nothing: processes are found again on Linux only.
+func Find() map[string]*Identity { return nil }
+
 // Adopt returns a run that has ended with ExitUnknown: processes of an earlier agent are
 // found again on Linux only.
 func Adopt(spec Spec, id Identity) *Process {

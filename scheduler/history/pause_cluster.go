@@ -1,0 +1,153 @@
+package history
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+)
+
+// ClusterPause is the newest decision on whether a job is paused on all nodes.
+type ClusterPause struct {
+	Pause
+	// Revision is a hybrid clock: the time of the decision in Unix milliseconds, or the highest revision that
+	// was known then plus one. The newer decision wins even if its node did not know the older one.
+	Revision uint64 `json:"revision"`
+	Over     bool   `json:"over,omitempty"`
+	// Earlier has up to earlierKept decisions that this one replaced, oldest first. A node that was away
+	// learns from them which firings must not be caught up.
+	Earlier []decision `json:"earlier,omitempty"`
+}
+
+// earlierKept bounds ClusterPause.Earlier. Each entry takes about 25 bytes of a message.
+const earlierKept = 16
+
+// decision is the time of a pause or a resume in Unix milliseconds, and the length of the pause in
+// milliseconds; 0 for a resume.
+type decision [2]int64
+
+func (p ClusterPause) decision() decision {
+	if p.Over {
+		return decision{p.Since.UnixMilli(), 0}
+	}
+	return decision{p.Since.UnixMilli(), p.Period().Last.UnixMilli() + 1 - p.Since.UnixMilli()}
+}
+
+func (p ClusterPause) decisions() []decision { return append(slices.Clip(p.Earlier), p.decision()) }
+
+// replacing returns p with the decisions of an older record added to Earlier.
+func (p ClusterPause) replacing(old ClusterPause) ClusterPause {
+	all := slices.DeleteFunc(slices.Concat(p.Earlier, old.decisions()), func(d decision) bool { return d == p.decision() })
+	slices.SortFunc(all, func(a, b decision) int { return slices.Compare(a[:], b[:]) })
+	p.Earlier = tail(slices.Compact(all), earlierKept)
+	return p
+}
+
+// appendPeriods appends the periods in which the decisions of p paused a job. Each pause ends with the next
+// decision, or with a resume among those of the job itself.
+func (p ClusterPause) appendPeriods(periods []Span, own []decision) []Span {
+	all := p.decisions()
+	for i, d := range all {
+		since, until := d[0], d[0]+d[1]
+		for _, next := range all[i+1:] {
+			until = min(until, next[0])
+		}
+		for _, resume := range own {
+			if resume[1] == 0 && resume[0] > since {
+				until = min(until, resume[0])
+			}
+		}
+		if until > since {
+			periods = append(periods, Span{time.UnixMilli(since + 1).Add(-1).UTC(), time.UnixMilli(until).Add(-1).UTC()})
+		}
+	}
+	return periods
+}
+
+// PausedPeriods returns the periods in which a job was or is paused on all nodes, by name or by a pattern.
+// They are in no order and may overlap.
+func (h *DB) PausedPeriods(job string) (periods []Span) {
+	h.mu.RLock()
+	defer h.mu.RUnlock()
+	var own []decision
+	if p, ok := h.others.pauses[job]; ok {
+		own, periods = p.decisions(), p.appendPeriods(periods, nil)
+	}
+	for _, p := range h.others.patterns {
+		if Match(p.Job, job) {
+			periods = p.appendPeriods(periods, own)
+		}
+	}
+	return periods
+}
+
+// compare orders the decisions on one job in the same way on all nodes.
+func (p ClusterPause) compare(q ClusterPause) int {
+	return cmp.Or(cmp.Compare(p.Revision, q.Revision), p.Since.Compare(q.Since), p.Until.Compare(q.Until),
+		cmp.Compare(p.By+"\x00"+p.Note, q.By+"\x00"+q.Note))
+}
+
+// setPause keeps the newest decision on a pause.
+func (o *others) setPause(p ClusterPause) {
+	o.pauses[p.key()] = p
+	if !p.Pattern {
+		return
+	}
+	o.patterns = append(slices.DeleteFunc(o.patterns, func(q ClusterPause) bool { return q.Job == p.Job }), p)
+}
+
+// PauseEverywhere pauses a job on all nodes, or ends its pauses on all nodes, and returns the decision,
+// to be sent to them.
+func (h *DB) PauseEverywhere(pause Pause, over bool) (ClusterPause, error) {
+	pause.Everywhere = true
+	var p ClusterPause
+	err := h.change(func() {
+		known, ok := h.others.pauses[pause.key()]
+		p = ClusterPause{Pause: pause, Revision: max(known.Revision+1, uint64(max(0, pause.Since.UnixMilli()))), Over: over}
+		if ok {
+			p = p.replacing(known)
+		}
+		h.applyPause(p)
+	})
+	return p, err
+}
+
+// MergePauses merges decisions of other nodes and returns those that are in effect now and
+// were not before.
+func (h *DB) MergePauses(pauses []ClusterPause) (news []ClusterPause) {
+	_ = h.change(func() {
+		for _, p := range pauses {
+			p.Earlier = tail(p.Earlier, earlierKept)
+			switch known, ok := h.others.pauses[p.key()]; {
+			case !ok:
+			case p.compare(known) > 0:
+				p = p.replacing(known)
+			default:
+				if p = known.replacing(p); !slices.Equal(p.Earlier, known.Earlier) {
+					h.applyPause(p)
+				}
+				continue
+			}
+			h.applyPause(p)
+			news = append(news, p)
+		}
+	})
+	return news
+}
+
+func (h *DB) applyPause(p ClusterPause) {
+	h.others.setPause(p)
+	h.writer.put(clusterKey(kindPause, p.key()), &p)
+	if own, here := h.pauses[p.Job]; here && p.Over && !p.Pattern && !own.Since.After(p.Since) {
+		delete(h.pauses, p.Job)
+		h.writer.delete(key{bucketPauses, p.Job})
+	}
+}
+
+// ClusterPauses returns the newest decision on each job that was ever paused on all nodes.
+func (h *DB) ClusterPauses() []ClusterPause {
+	h.mu.RLock()
+	defer h.mu.RUnlock()
+	return slices.SortedFunc(maps.Values(h.others.pauses), func(a, b ClusterPause) int { return strings.Compare(a.key(), b.key()) })
+}

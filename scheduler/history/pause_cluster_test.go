@@ -1,0 +1,108 @@
+package history
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"pgregory.net/rapid"
+)
+
+func minute(n int) time.Time { return epoch.Add(time.Duration(n) * time.Minute) }
+
+// decide pauses a job, or all for "*", from one minute to another; it resumes if they are equal.
+func decide(t testing.TB, h *DB, job string, since, until int) {
+	t.Helper()
+	if _, err := h.PauseEverywhere(Pause{Job: job, Pattern: job == "*", Since: minute(since), Until: minute(until)}, since == until); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestNewerPauseOutranksDecisionsThatItsNodeMissed(t *testing.T) {
+	now := func() time.Time { return minute(4) }
+	away, others := NewMemoryWith(DefaultLimits(), now), NewMemoryWith(DefaultLimits(), now)
+	decide(t, others, "everywhere", 1, 60)
+	decide(t, others, "everywhere", 2, 2)
+	decide(t, others, "here", 2, 2)
+	decide(t, away, "everywhere", 3, 60)
+	must(t, away.SetPause(Pause{Job: "here", Since: minute(3)}))
+	away.MergePauses(others.ClusterPauses())
+	others.MergePauses(away.ClusterPauses())
+	for _, c := range []struct {
+		store *DB
+		job   string
+	}{{away, "everywhere"}, {others, "everywhere"}, {away, "here"}} {
+		if p, ok := c.store.Pause(c.job); !ok || !p.Since.Equal(minute(3)) {
+			t.Errorf("%s: %+v, %v", c.job, p, ok)
+		}
+	}
+
+	decide(t, others, "everywhere", 0, 0) // by a clock that is behind
+	away.MergePauses(others.ClusterPauses())
+	if p, ok := away.Pause("everywhere"); ok {
+		t.Errorf("a resume that knew the pause left %+v", p)
+	}
+}
+
+func TestPausedPeriods(t *testing.T) {
+	h := NewMemory()
+	decide(t, h, "j", 0, 3)     // expires
+	decide(t, h, "j", 5, 60)    // is replaced
+	decide(t, h, "j", 6, 8)     // by a shorter one
+	decide(t, h, "*", 10, 60)   // is resumed
+	decide(t, h, "j", 12, 12)   // earlier for one job
+	decide(t, h, "*", 14, 14)   // than for the others
+	decide(t, h, "j", 16, 1000) // is in force
+	data, err := json.Marshal(h.ClusterPauses())
+	must(t, err)
+	var sent []ClusterPause
+	must(t, json.Unmarshal(data, &sent))
+	late := NewMemory()
+	late.MergePauses(sent)
+	for job, want := range map[string]string{"j": "xxx..xxx..xx....xx", "other": "..........xxxx...."} {
+		got := ""
+		for n := range len(want) {
+			at := minute(n).Add(time.Second)
+			got += map[bool]string{true: "x", false: "."}[slices.ContainsFunc(late.PausedPeriods(job), func(s Span) bool {
+				return !at.Before(s.First) && !at.After(s.Last)
+			})]
+		}
+		if got != want {
+			t.Errorf("%s is paused in the minutes\n%s, want\n%s", job, got, want)
+		}
+	}
+}
+
+func TestPausesConvergeInAnyOrder(t *testing.T) {
+	rapid.Check(t, func(r *rapid.T) {
+		nodes := []*DB{NewMemory(), NewMemory(), NewMemory()}
+		node := rapid.SampledFrom(nodes)
+		for i := range rapid.IntRange(1, 3*earlierKept).Draw(r, "steps") {
+			since := i + rapid.IntRange(0, 3).Draw(r, "skew")
+			decide(t, node.Draw(r, "decides"), "j", since, since+rapid.IntRange(0, 2).Draw(r, "length"))
+			node.Draw(r, "to").MergePauses(node.Draw(r, "from").ClusterPauses())
+		}
+		for i := range 2 * len(nodes) {
+			nodes[(i+1)%3].MergePauses(nodes[i%3].ClusterPauses())
+		}
+		for _, n := range nodes {
+			if got, want := n.ClusterPauses(), nodes[0].ClusterPauses(); fmt.Sprint(got) != fmt.Sprint(want) || len(got[0].Earlier) > earlierKept {
+				r.Fatalf("one node has %v, another %v", got, want)
+			}
+		}
+	})
+}
+
+// A follower that has not seen the skip would run the firing after a change of leader.
+func TestPageHasRecentSkips(t *testing.T) {
+	h := NewMemoryWith(DefaultLimits(), func() time.Time { return minute(1) })
+	h.OnChange(func() {})
+	h.Skip("j", minute(0))
+	h.Skip("j", minute(1))
+	news, _ := NewMemory().Merge(h.Page(10_000, 10_000))
+	if len(news) != 1 || news[0].Skipped == nil || !news[0].Skipped.Firing.Equal(minute(1)) {
+		t.Errorf("the page has %+v", news)
+	}
+}
