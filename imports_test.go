@@ -111,6 +111,7 @@ var testsMayImport = map[string][]string{
 	"agent/httpapi":         {"internal/openapi"},
 	"internal/openapi":      {"api"},
 	"internal/confdoc":      {"scheduler/report", "scheduler/run/cgroup"},
+	"ledger":                {"scheduler/slots"},
 	"scheduler/report":      {"internal/smtptest"},
 	"gossip/votes":          {"gossip"}, // whose VoteStore it is
 	"lease/etcd":            {"lease/leasetest", "internal/notify", "internal/realstore", "internal/testcluster"},

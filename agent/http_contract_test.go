@@ -437,9 +437,11 @@ func (x *contractRun) byAnotherName() {
 // withTooManyPauses pauses a job when other pauses already fill a message between nodes.
 func (x *contractRun) withTooManyPauses() {
 	a := startCluster(x.t, 1, contractJobs, "")[0]
-	large := history.Pause{Job: "off", Since: time.Now(), Until: time.Now().Add(time.Hour), Note: strings.Repeat("x", 1<<20)}
-	if _, err := a.history.PauseEverywhere(large, false); err != nil {
-		x.t.Fatal(err)
+	for i := range 100 {
+		large := history.Pause{Job: strings.Repeat("j", 1+i), Since: time.Now(), Until: time.Now().Add(time.Hour), Note: strings.Repeat("x", 4000)}
+		if _, err := a.history.PauseEverywhere(large, false); err != nil {
+			x.t.Fatal(err)
+		}
 	}
 	if got := x.exchange(a.transport(), "POST", "/jobs/long/pause?scope=cluster", asJSON, ""); got.status != 409 || !strings.Contains(got.body, "resume some") {
 		x.t.Errorf("one pause too many: %d %s", got.status, got.body)

@@ -94,6 +94,9 @@ func (l *Ledger) missingChanges(marks map[string]uint64, room int) (batches []hi
 			return batches, true
 		}
 		b, body, _ := l.batch(origin, marks[origin], room) // Serve reports encoding errors
+		if len(body) > room && len(batches) > 0 {          // only the first batch may exceed the room
+			return batches, true
+		}
 		batches = append(batches, b)
 		more = more || b.Upto < upto
 		room -= len(body)
@@ -115,8 +118,7 @@ func (l *Ledger) merge(b *history.Batch) (missing bool, err error) {
 }
 
 func (l *Ledger) mergePauses(pauses []history.ClusterPause) {
-	malformed := func(p history.ClusterPause) bool { return !election.Printable(p.Job, maxName) }
-	if len(pauses) == 0 || slices.ContainsFunc(pauses, malformed) {
+	if len(pauses) == 0 || slices.ContainsFunc(pauses, malformedPause) {
 		return
 	}
 	if news := l.cfg.Store.MergePauses(pauses); len(news) > 0 {
@@ -127,28 +129,33 @@ func (l *Ledger) mergePauses(pauses []history.ClusterPause) {
 
 // Limits on input from other nodes.
 const (
-	maxName = 256     // characters of the name of a job or a node, or of an ID
-	maxText = 4 << 10 // bytes of a reason or a note
+	maxName = history.MaxName // characters of the name of a job or a node, or of an ID
+	maxText = history.MaxText // bytes of a reason
 )
 
 var errMalformed = errors.New("the records are malformed")
 
 // wellFormed reports whether the names and texts of a batch are within these limits.
 func wellFormed(b *history.Batch) bool {
-	good := election.Printable(b.Origin, maxName) && election.Printable(b.Node, maxName)
-	for i := range b.Entries {
-		e := &b.Entries[i]
-		for _, m := range []*history.Missed{e.Missed, e.Skipped, e.Open} {
-			good = good && (m == nil || election.Printable(m.Job, maxName) && len(m.Reason) <= maxText && len(m.Code) <= maxName)
-		}
-		if a := e.Alarm; a != nil {
-			good = good && election.Printable(a.Check, maxName) && len(a.Job) <= 4*maxName && len(a.Node) <= 4*maxName &&
-				len(a.Problem) <= maxName && len(a.By) <= maxName
-		}
-		for _, r := range []*history.Run{e.Run, e.Proposal} {
-			good = good && (r == nil || election.Printable(r.Job, maxName) && election.Printable(r.ID, maxName) && len(r.Node) <= 4*maxName &&
-				len(r.FailReason) <= maxText && len(r.Trigger) <= maxName && len(r.Outcome) <= maxName && len(r.Notes) <= maxName)
-		}
-	}
-	return good
+	return election.Printable(b.Origin, maxName) && election.Printable(b.Node, maxName) && !slices.ContainsFunc(b.Entries, malformedEntry)
 }
+
+// malformedEntry reports whether a node rejects every message that has the entry.
+func malformedEntry(e history.Entry) bool {
+	good := true
+	for _, m := range []*history.Missed{e.Missed, e.Skipped, e.Open} {
+		good = good && (m == nil || election.Printable(m.Job, maxName) && len(m.Reason) <= maxText && len(m.Code) <= maxName)
+	}
+	if a := e.Alarm; a != nil {
+		good = good && election.Printable(a.Check, maxName) && len(a.Job) <= 4*maxName && len(a.Node) <= 4*maxName &&
+			len(a.Problem) <= maxName && len(a.By) <= maxName
+	}
+	for _, r := range []*history.Run{e.Run, e.Proposal} {
+		good = good && (r == nil || election.Printable(r.Job, maxName) && election.Printable(r.ID, maxName) && len(r.Node) <= 4*maxName &&
+			len(r.FailReason) <= maxText && len(r.Trigger) <= maxName && len(r.Outcome) <= maxName && len(r.Notes) <= maxName)
+	}
+	return !good
+}
+
+// malformedPause is malformedEntry for a pause.
+func malformedPause(p history.ClusterPause) bool { return !election.Printable(p.Job, maxName) }

@@ -3,6 +3,7 @@ package ledger
 import (
 	"encoding/json"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/yacron2/yacron2/internal/notify"
@@ -57,9 +58,9 @@ func (l *Ledger) publish(limit int) bool {
 	}
 	pauses, seen := l.pauses(b.PageLimit()), l.cfg.Seen()
 	for limit = min(limit, b.PageLimit()); limit > 0; limit = limit * 3 / 4 { // batch sizes are estimates
-		seen.Owed = seen.Owed[:min(len(seen.Owed), limit/owedSize)]
+		seen.Owed = truncate(seen.Owed[:min(len(seen.Owed), limit/owedSize)], limit/4)
 		changes := l.cfg.Store.Page(limit, b.PageLimit()/4)
-		changes.Node = l.cfg.Node()
+		changes.Node, changes.Entries = l.cfg.Node(), slices.DeleteFunc(changes.Entries, malformedEntry)
 		if size(changes.Running) > (b.PageLimit()-size(pauses))*3/4 {
 			changes.Whole, changes.Running = false, nil // the list would leave no room for records
 		}

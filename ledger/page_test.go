@@ -51,6 +51,7 @@ func TestPages(t *testing.T) {
 		reader.receive(t, <-b.pages)
 		writer.run(all[30])
 		writer.store.AddStarted(history.Run{ID: "long", Job: "k", Node: "writer", StartedAt: time.Now()})
+		wait(2 * postGap) // a page may have been written between these changes
 		synctest.Wait()
 		reader.receive(t, <-b.pages)
 		if known := len(reader.store.ClusterRuns("j", 50)); known == 0 || known >= 31 {

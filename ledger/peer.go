@@ -194,6 +194,7 @@ func (l *Ledger) flush(ctx context.Context) {
 // processes that know of it now. The other nodes follow when they can be reached. The error is
 // history.ErrTooManyPauses or that of the store.
 func (l *Ledger) Pause(ctx context.Context, pause history.Pause, over bool) (acked []string, err error) {
+	pause = pause.Shortened()
 	if !over && !pause.Pattern && !l.hasRoomFor(pause) {
 		return nil, history.ErrTooManyPauses
 	}

@@ -16,6 +16,7 @@ const (
 	maxBody    = 800_000
 	maxState   = 700_000 // of the pauses and owed firings in a message
 	minChanges = 20_000  // room for changes beside them
+	maxEntry   = 150_000 // fits beside them too, and is more than a run with the longest texts and output
 )
 
 // size returns the length of a value as JSON. Encoding errors are reported when it is sent.
@@ -24,25 +25,33 @@ func size(value any) int {
 	return len(data)
 }
 
-// truncate returns the longest prefix of a list that fits into limit bytes of JSON.
-func truncate[T any](list []T, limit int) []T {
+// truncate returns the first items of a list that fit into limit bytes of JSON. It skips an item that would
+// not even fit alone.
+func truncate[T any](list []T, limit int) (kept []T) {
+	room := limit
 	for i := range list {
-		if limit -= size(&list[i]) + len(","); limit < 0 {
-			return list[:i]
+		n := size(&list[i]) + len(",")
+		if n > limit {
+			continue
 		}
+		if room -= n; room < 0 {
+			break
+		}
+		kept = append(kept, list[i])
 	}
-	return list
+	return kept
 }
 
 // pauses returns the cluster pauses that fit into three quarters of limit bytes: first the active ones, then
 // recent resumes, each the newest first. The store never deletes ended pauses, so those decided over an
 // hour ago come last and fill only the first quarter.
 func (l *Ledger) pauses(limit int) []history.ClusterPause {
-	all, now := l.cfg.Store.ClusterPauses(), time.Now()
+	all, now := slices.DeleteFunc(l.cfg.Store.ClusterPauses(), malformedPause), time.Now()
 	slices.SortStableFunc(all, func(a, b history.ClusterPause) int { return a.Since.Compare(b.Since) })
 	var active, recent, ended []history.ClusterPause
 	pattern := false // a resume after an active pattern exempts its job
 	for _, p := range all {
+		p.Pause = p.Shortened()
 		switch {
 		case !p.Over && p.Active(now):
 			active, pattern = append(active, p), pattern || p.Pattern
@@ -88,24 +97,35 @@ func (l *Ledger) hasRoomFor(pause history.Pause) bool {
 	active := slices.DeleteFunc(l.cfg.Store.ClusterPauses(), func(p history.ClusterPause) bool {
 		return p.Over || !p.Active(now) || p.Job == pause.Job
 	})
+	for i := range active {
+		active[i].Pause = active[i].Shortened()
+	}
 	return size(active)+size(pause) <= limit/2
 }
 
 // state returns the pauses and due firings that nodes compare, within maxState.
 func (l *Ledger) state() ([]history.ClusterPause, *history.Seen) {
 	pauses, seen := l.pauses(maxState), l.cfg.Seen()
-	seen.Owed = truncate(seen.Owed, maxState-size(pauses))
+	seen.Owed = truncate(seen.Owed, maxState-size(pauses)-size(seen.Open))
 	return pauses, seen
 }
 
-// batch returns changes of any origin, also encoded as a message of at most limit bytes or one entry.
+// batch returns changes of any origin, also encoded as a message of at most limit bytes or one entry. It
+// leaves out entries that other nodes would reject, because they would block all later ones.
 func (l *Ledger) batch(origin string, after uint64, limit int) (history.Batch, json.RawMessage, error) {
 	for estimate := limit; ; estimate /= 2 { // escaped output can be larger than the store estimates
 		b := l.cfg.Store.Batch(origin, after, estimate)
 		if b.Node == "" {
 			b.Node = l.cfg.Node()
 		}
-		if body, err := json.Marshal(message{Changes: &b}); len(body) <= limit || len(b.Entries) <= 1 {
+		b.Entries = slices.DeleteFunc(b.Entries, malformedEntry)
+		body, err := json.Marshal(message{Changes: &b})
+		if len(b.Entries) == 1 && len(body) > limit && size(b.Entries) > maxEntry {
+			l.log.Warn("a record is too large to be shared with other nodes", "number", b.Entries[0].Number, "bytes", len(body))
+			b.Entries = nil
+			body, err = json.Marshal(message{Changes: &b})
+		}
+		if len(body) <= limit || len(b.Entries) <= 1 {
 			return b, body, err
 		}
 	}

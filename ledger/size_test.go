@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/slots"
 )
 
 func (n *node) addResumed(count int) {
@@ -171,4 +172,89 @@ func TestActiveRunsBeyondAShortPageFollow(t *testing.T) {
 			t.Errorf("%d of 60 active runs are known", known)
 		}
 	})
+}
+
+// No single record keeps earlier or later ones from other nodes, whichever version has stored it.
+func TestNoRecordBlocksOthers(t *testing.T) {
+	huge, now := strings.Repeat("<\x00ü", 300_000), time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC) // as in synctest
+	run := func(change func(*history.Run)) func(*node) {
+		return func(n *node) {
+			r := history.Run{ID: "odd", Job: "odd", Node: n.name, StartedAt: now}
+			change(&r)
+			n.store.AddStarted(r)
+			r.FinishedAt, r.Outcome = now, history.Failure
+			n.store.AddRun(r)
+		}
+	}
+	seen := func(s history.Seen) func(*node) {
+		return func(n *node) {
+			n.net.mu.Lock()
+			defer n.net.mu.Unlock()
+			n.seen = s
+		}
+	}
+	pause := func(p history.Pause) func(*node) {
+		p.Since = now.Add(time.Minute)
+		return func(n *node) { n.store.PauseEverywhere(p, false) }
+	}
+	hasRun := func(db *history.DB) bool { return len(db.ClusterRuns("odd", 1)) == 1 }
+	for name, c := range map[string]struct {
+		add     func(*node)
+		arrived func(*history.DB) bool // nil: the record itself is not shared, or not stored
+	}{
+		"parameter": {run(func(r *history.Run) { r.Notes = []string{"timeout", "started with A=" + huge} }), func(db *history.DB) bool {
+			return hasRun(db) && strings.HasPrefix(strings.Join(db.ClusterRuns("odd", 1)[0].Notes, ";"), "timeout;started with A=<")
+		}},
+		"many parameters": {run(func(r *history.Run) { r.Notes = names("n", 300) }), hasRun},
+		"reason":          {run(func(r *history.Run) { r.FailReason = huge[:5000] }), hasRun},
+		"author":          {run(func(r *history.Run) { r.By = huge }), hasRun},
+		"everything": {run(func(r *history.Run) {
+			r.By, r.FailReason, r.Notes = huge, huge, []string{huge}
+			r.Output = slices.Repeat([]history.Line{{Text: strings.Repeat("\x00", 160)}}, history.OutputLines)
+		}), hasRun},
+		"job name": {run(func(r *history.Run) { r.Job = "caf\xe9\n" }), nil},
+		"limits":   {run(func(r *history.Run) { r.Uses = []slots.Limit{{Name: huge}} }), nil},
+		"miss": {
+			func(n *node) { n.store.AddMissed(history.Missed{Job: "odd", Firing: now, At: now, Reason: huge}) },
+			func(db *history.DB) bool { return db.Settled("odd", now) },
+		},
+		"approval": {func(n *node) { n.store.Propose(history.Run{ID: "odd", Job: "odd", FailReason: huge, By: huge}) }, nil},
+		"alarm": {
+			func(n *node) { n.store.SetAlarm(history.Alarm{Check: "odd", Problem: huge}) },
+			func(db *history.DB) bool { return db.Alarm("", "odd", "").Problem != "" },
+		},
+		"pause": {
+			pause(history.Pause{Job: "odd", Note: huge, By: huge}),
+			func(db *history.DB) bool { _, paused := db.Pause("odd"); return paused },
+		},
+		"name in a pause": {pause(history.Pause{Job: huge[:300]}), nil},
+		"owed firings":    {seen(history.Seen{Owed: []history.Owed{{Job: "odd", Spans: make([]history.Span, 15_000)}}}), nil},
+	} {
+		for backend, page := range map[string]int{"gossip": 0, "etcd": 256 << 10, "kubernetes": 12 << 10} {
+			t.Run(name+"/"+backend, func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) {
+					net := newNetwork(t, "a")
+					a := net.nodes[0]
+					a.store.PauseEverywhere(history.Pause{Job: "paused", Since: now}, false)
+					a.run("1")
+					c.add(a)
+					a.run("2")
+					if page > 0 {
+						net = newNetwork(t)
+					}
+					b := net.start(t, "b")
+					if page > 0 {
+						a.Post(directBoard{page, b})
+					}
+					b.knows(t, "1", "2")
+					wait(compareEvery)
+					a.run("3")
+					b.knows(t, "1", "2", "3")
+					if _, paused := b.store.Pause("paused"); !paused || c.arrived != nil && !c.arrived(b.store) {
+						t.Errorf("the record or the other pause (%t) has not arrived", paused)
+					}
+				})
+			})
+		}
+	}
 }

@@ -61,9 +61,33 @@ func WithParameters(ctx context.Context, values map[string]string) context.Conte
 	return context.WithValue(ctx, parametersKey{}, values)
 }
 
+// MaxParameterBytes bounds the names and values that one start sets, in all. It is half of what Linux allows
+// for one variable, and fits into a request to another node. Values that equal their default do not count.
+const MaxParameterBytes = 64 << 10
+
+// CheckParameterSize returns a *ParameterError if the values exceed MaxParameterBytes.
+func (j *Job) CheckParameterSize(values map[string]string) error {
+	size := 0
+	for name, value := range values {
+		size += len(name) + len(value)
+	}
+	for _, p := range j.Parameters {
+		if value, ok := values[p.Name]; ok && value == p.Default {
+			size -= len(p.Name) + len(value)
+		}
+	}
+	if size > MaxParameterBytes {
+		return &ParameterError{fmt.Sprintf("the parameters have %d bytes, and the limit is %d: pass larger data in a file", size, MaxParameterBytes)}
+	}
+	return nil
+}
+
 // parameterValues returns the variables that a context sets for a run of the job, in the order of its parameters.
 func (j *Job) parameterValues(ctx context.Context) (set []EnvVar, err error) {
 	values, _ := ctx.Value(parametersKey{}).(map[string]string)
+	if err := j.CheckParameterSize(values); err != nil {
+		return nil, err
+	}
 	var names []string
 	for _, p := range j.Parameters {
 		names = append(names, p.Name)

@@ -204,6 +204,9 @@ func usedVariables(command string, names []string) (used []string) {
 // variableName matches portable shell variable names.
 var variableName = lazyRegexp(`^[A-Za-z_][A-Za-z0-9_]*$`)
 
+// maxVariable is the length of NAME=value, in bytes, at which Linux refuses to start a program.
+const maxVariable = 128 << 10
+
 // parameters reads the variables that can be set when the job is started by hand.
 func (b *jobBuilder) parameters() {
 	known := map[string]bool{}
@@ -232,6 +235,9 @@ func (b *jobBuilder) parameters() {
 		if v := item.get("default"); v != nil {
 			if err := p.Check(p.Default); err != nil {
 				b.fail(v.pos, "parameters.default", "invalid default: "+err.Error(), "")
+			}
+			if len(p.Name)+len("=")+len(p.Default) >= maxVariable {
+				b.warn(v.pos, "parameters.default", "the default of "+p.Name+" is too long: Linux does not start a job with a variable of 128 KiB or more", "pass the data in a file")
 			}
 		}
 		b.job.Parameters = append(b.job.Parameters, p)

@@ -92,3 +92,13 @@ jobs: [{name: a, command: "` + command + `", schedule: "@daily", user: alice}]
 		}
 	}
 }
+
+// A long default loads. It gets a warning only if the job could not start.
+func TestLongParameterDefault(t *testing.T) {
+	for length, warnings := range map[int]int{maxVariable - 3: 0, maxVariable - 2: 1} {
+		cfg, ds := loadFiles(t, testHost{}, yamlFile(oneJob(plainJob+", parameters: [{name: A, default: "+strings.Repeat("x", length)+"}]")))
+		if cfg == nil || len(ds.Warnings()) != warnings {
+			t.Errorf("%d bytes: %.300v", length, ds)
+		}
+	}
+}

@@ -156,15 +156,23 @@ func (h *handler) startFiring(w http.ResponseWriter, r *http.Request) error {
 // startAll carries out orders to start jobs. It answers with the result of the first one that failed, or
 // else of the first one. Each job with parameters gets those of the request.
 func (h *handler) startAll(w http.ResponseWriter, r *http.Request, orders ...Order) error {
-	body := sync.OnceValues(func() (api.StartRequest, error) { return readBody[api.StartRequest](r.Body, "parameters, or empty") })
+	body := sync.OnceValues(func() (api.StartRequest, error) {
+		return readBody[api.StartRequest](r.Body, "parameters, or empty")
+	})
 	for i := range orders {
 		job, ok := h.Dispatcher.Job(orders[i].Job)
 		if !ok || len(job.Job.Parameters) == 0 {
 			continue
 		}
 		request, err := body()
+		if r.ContentLength > maxBodyBytes {
+			err = badRequest("the body is too large: parameters may have at most 64 KiB")
+		}
 		if err != nil {
 			return err
+		}
+		if err := job.Job.CheckParameterSize(request.Parameters); err != nil { // before they are sent to another node
+			return badRequest(err.Error())
 		}
 		orders[i].Parameters = request.Parameters
 	}

@@ -174,7 +174,7 @@ func (h *DB) Batch(origin string, after uint64, limit int) Batch {
 		b.Whole = true
 	}
 	for i, e := range entries {
-		e = h.outgoing(e)
+		e = h.outgoing(e, MaxText)
 		if limit -= e.size(); limit < 0 && i > 0 {
 			b.Upto, b.Whole = entries[i-1].Number, false
 			break
@@ -212,8 +212,8 @@ func (h *DB) withoutEnded(entries []Entry) []Entry {
 const skipsShown = 15 * time.Second
 
 // Page returns as many of this store's newest changes as fit into about limit bytes of JSON. Active runs
-// have priority for three quarters of that. An entry above entryLimit bytes loses its first output lines.
-// Page waits like Batch.
+// have priority for three quarters of that. An entry above entryLimit bytes loses the end of long texts and
+// its first output lines. One that is still larger than the page is left out. Page waits like Batch.
 func (h *DB) Page(limit, entryLimit int) Batch {
 	defer h.writer.awaitWAL()
 	h.mu.RLock()
@@ -229,15 +229,19 @@ func (h *DB) Page(limit, entryLimit int) Batch {
 		}
 		slices.SortFunc(entries, byNumber)
 	}
-	active, reserved := h.activeRuns(""), limit/4
+	active, whole, reserved, text := h.activeRuns(""), limit, limit/4, min(MaxText, entryLimit/4)
 	for _, k := range active {
 		b.Running = append(b.Running, k.value.ID)
 	}
 	slices.SortFunc(active, func(a, b *record[Run]) int { return cmp.Compare(b.number, a.number) })
 	for _, k := range active {
-		e := h.outgoing(Entry{Number: k.number, Run: &k.value})
+		e := h.outgoing(Entry{Number: k.number, Run: &k.value}, text)
+		if e.size() > whole-reserved {
+			b.After = max(b.After, k.number)
+			continue
+		}
 		if limit-e.size() < reserved {
-			b.After = k.number
+			b.After = max(b.After, k.number)
 			break
 		}
 		limit -= e.size()
@@ -247,15 +251,19 @@ func (h *DB) Page(limit, entryLimit int) Batch {
 		if e.Run != nil && e.Run.Outcome == "" && !e.Dropped {
 			continue // already included if it is still running
 		}
-		e = h.outgoing(e)
-		for len(e.Output) > 0 && e.size() > entryLimit {
-			e.Output = e.Output[1:]
+		e = h.outgoing(e, text)
+		size := e.size()
+		for ; len(e.Output) > 0 && size > entryLimit; e.Output = e.Output[1:] {
+			size -= lineSize(e.Output[0])
 		}
-		if limit -= e.size(); limit < 0 {
-			b.After = max(b.After, e.Number)
+		if size <= limit {
+			limit -= size
+			b.Entries = append(b.Entries, e)
+			continue
+		}
+		if b.After = max(b.After, e.Number); size <= whole {
 			break
 		}
-		b.Entries = append(b.Entries, e)
 	}
 	slices.SortFunc(b.Entries, byNumber)
 	return b
@@ -297,22 +305,17 @@ func (h *DB) search(origin string, after, upto uint64) (entries []Entry) {
 	return entries
 }
 
-// outgoing adds the output of a run that did not succeed, and leaves out what concerns its
-// node alone; mu is held.
-func (h *DB) outgoing(e Entry) Entry {
-	if e.Missed != nil && e.Missed.Unreported {
-		missed := *e.Missed
-		missed.Unreported = false
-		e.Missed = &missed
+// outgoing adds the output of a run that did not succeed, leaves out what concerns its
+// node alone, and shortens texts to a number of bytes; mu is held.
+func (h *DB) outgoing(e Entry, text int) Entry {
+	e = e.shortened(text) // with copies of the records
+	if e.Missed != nil {
+		e.Missed.Unreported = false
 	}
 	if e.Run == nil {
 		return e
 	}
-	if e.Run.Process != nil || e.Run.Token != 0 || e.Run.Unreported {
-		run := *e.Run
-		run.Process, run.Token, run.Unreported = nil, 0, false
-		e.Run = &run
-	}
+	e.Run.Process, e.Run.Token, e.Run.Unreported = nil, 0, false
 	if e.Run.Outcome != Success && e.Run.Outcome != "" {
 		e.Output = h.outputs.get(e.Run.ID)
 	}
@@ -323,19 +326,21 @@ func (h *DB) outgoing(e Entry) Entry {
 func (e *Entry) size() int {
 	n := 64
 	if r := cmp.Or(e.Run, e.Proposal); r != nil {
-		n += 320 + len(r.Job) + 2*len(r.FailReason)
-		for _, note := range r.Notes {
-			n += 2 * len(note)
+		n += 320 + textSize(r.Job, r.FailReason, r.By) + textSize(r.Notes...) + 3*len(r.Notes)
+		for _, limit := range r.Uses {
+			n += 32 + textSize(limit.Name)
 		}
 	}
 	if x := cmp.Or(e.Missed, e.Skipped, e.Open); x != nil {
 		n += 160 + len(x.Job) + 2*len(x.Reason)
 	}
 	if a := e.Alarm; a != nil {
-		n += 360 + len(a.Job) + len(a.Node) + len(a.Problem)
+		n += 360 + textSize(a.Job, a.Node, a.Problem)
 	}
 	for _, line := range e.Output {
-		n += 32 + 2*len(line.Text) // quotes and other characters that JSON escapes
+		n += lineSize(line)
 	}
 	return n
 }
+
+func lineSize(line Line) int { return 40 + textSize(line.Text) }

@@ -1,0 +1,97 @@
+package history
+
+import (
+	"fmt"
+	"slices"
+	"unicode/utf8"
+)
+
+// Limits of the texts that are sent to other nodes. The node's own records keep the whole text.
+const (
+	// MaxText is the longest reason that other nodes accept, in bytes. It also bounds all notes of a run.
+	MaxText = 4 << 10
+	// MaxName is the longest name, ID or code that they accept, and the highest number of notes.
+	MaxName = 256
+
+	minNote = 64 // bytes that a shortened note keeps
+)
+
+// shortened returns the entry with each text cut to at most limit bytes of JSON. It does not change
+// the records that e points to.
+func (e Entry) shortened(limit int) Entry {
+	for _, p := range []**Run{&e.Run, &e.Proposal} {
+		if *p != nil {
+			r := **p
+			r.FailReason, r.By, r.Notes = shorten(r.FailReason, limit), shorten(r.By, limit), shortenNotes(r.Notes, limit)
+			*p = &r
+		}
+	}
+	if e.Missed != nil {
+		m := *e.Missed
+		m.Reason = shorten(m.Reason, limit)
+		e.Missed = &m
+	}
+	if a := e.Alarm; a != nil && len(a.Problem) > MaxName {
+		e.Alarm = new(*a)
+		e.Alarm.Problem = shorten(a.Problem, MaxName)
+	}
+	return e
+}
+
+// Shortened returns the pause with a note and an author of at most MaxText bytes of JSON together.
+func (p Pause) Shortened() Pause {
+	p.By = shorten(p.By, MaxText/4)
+	p.Note = shorten(p.Note, MaxText-textSize(p.By))
+	return p
+}
+
+// shortenNotes returns notes of at most limit bytes of JSON in all, with an equal share for each.
+func shortenNotes(notes []string, limit int) []string {
+	if len(notes) <= MaxName && textSize(notes...) <= limit {
+		return notes
+	}
+	short := slices.Clone(notes[:min(len(notes), max(1, limit/minNote))])
+	if last := len(short) - 1; len(short) < len(notes) {
+		short[last] = fmt.Sprintf("%d more notes are on the run's node", len(notes)-last)
+	}
+	for i := range short {
+		short[i] = shorten(short[i], limit/len(short))
+	}
+	return short
+}
+
+// shorten replaces the end of a text that has more than limit bytes of JSON with an ellipsis.
+func shorten(text string, limit int) string {
+	const ellipsis = "…"
+	size, end := 0, 0
+	for i, r := range text {
+		if size+len(ellipsis) <= limit {
+			end = i
+		}
+		if size += runeSize(r); size > limit {
+			return text[:end] + ellipsis
+		}
+	}
+	return text
+}
+
+// textSize returns the length of texts as JSON, without their quotes.
+func textSize(texts ...string) (n int) {
+	for _, text := range texts {
+		for _, r := range text {
+			n += runeSize(r)
+		}
+	}
+	return n
+}
+
+// runeSize returns at least the number of bytes that encoding/json writes for a rune.
+func runeSize(r rune) int {
+	switch {
+	case r == '"', r == '\\', r == '\n', r == '\r', r == '\t':
+		return len(`\n`)
+	case r < ' ', r == '<', r == '>', r == '&', r == '\u2028', r == '\u2029', r == utf8.RuneError:
+		return len(`\u0000`)
+	}
+	return utf8.RuneLen(r)
+}
