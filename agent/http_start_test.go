@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"net/http"
 	"slices"
 	"strings"
 	"testing"
@@ -97,5 +98,57 @@ func TestLogValuesStayOnOneLine(t *testing.T) {
 	}
 	if !slices.Equal(args, given) {
 		t.Errorf("changed the arguments of the caller: %q", args)
+	}
+}
+
+func TestParametersAreLimited(t *testing.T) {
+	t.Parallel()
+	long := strings.Repeat("x", 70_000)
+	a := startAgent(t, `jobs: [{name: j, schedule: "@yearly", command: "true", parameters: [{name: A}, {name: B, default: `+long+`}]}]`, "")
+	for _, c := range []struct {
+		node, a, b, refusal string
+	}{
+		{"", long[:64<<10-1], long, ""}, // the default does not count
+		{"", long[:64<<10], long, "the parameters have 65537 bytes, and the limit is 65536"},
+		{"", long[:40_000], long[:40_000], "the limit is 65536"},
+		{"other", strings.Repeat("x", 1e6), "", "the limit is 65536"},
+		{"", strings.Repeat("x", 2e6), "", "at most 64 KiB"},
+	} {
+		start, err := a.client.StartWith(t.Context(), "j", c.node, map[string]string{"A": c.a, "B": c.b})
+		if c.refusal == "" && start.State != api.StartStarted || c.refusal != "" && (api.StatusOf(err) != 400 || !strings.Contains(err.Error(), c.refusal)) {
+			t.Errorf("%d and %d bytes: %+v, %.200v", len(c.a), len(c.b), start, err)
+		}
+	}
+}
+
+// Go's zero time never stands for "none", which would start a job now or decide on another round.
+func TestZeroTimeIsRefused(t *testing.T) {
+	t.Parallel()
+	a := startAgent(t, `dags: [{name: d, schedule: "@yearly", tasks: [{id: ask, type: approval}]}]`+startJobs, "")
+	for _, zero := range []string{"0001-01-01T00:00:00Z", "0000-12-31T23:00:00-01:00"} {
+		for request, body := range map[string]string{
+			"GET /jobs/held/why?at=TIME":                "",
+			"GET /jobs/d.ask/chain?at=TIME":             "",
+			"POST /jobs/held/firings/TIME/start":        "",
+			"POST /jobs/d.ask/decision":                 `{"decision": "approve", "firing": "` + zero + `"}`,
+			"POST /dags/d/runs/TIME/tasks/ask/decision": `{"decision": "approve"}`,
+		} {
+			method, path, _ := strings.Cut(strings.Replace(request, "TIME", zero, 1), " ")
+			r, err := http.NewRequestWithContext(t.Context(), method, "http://localhost"+path, strings.NewReader(body))
+			if err != nil {
+				t.Fatal(err)
+			}
+			r.Close = true
+			answer, err := a.transport().RoundTrip(r)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if answer.Body.Close(); answer.StatusCode != http.StatusBadRequest {
+				t.Errorf("%s %s: %s", method, path, answer.Status)
+			}
+		}
+	}
+	if chain, err := a.client.Chain(t.Context(), "d.ask", time.Time{}.Add(time.Millisecond)); err != nil || chain.Firing.Year() != 1 || chain.Firing.IsZero() {
+		t.Errorf("asked for a round just after the zero time: %+v, %v", chain, err)
 	}
 }

@@ -47,7 +47,10 @@ type Step struct {
 // Chain returns the round of a job's chain that began at the given time, or the newest round if the time
 // is zero. A version 0.1 agent responds as if the job did not exist.
 func (c *Client) Chain(ctx context.Context, job string, at time.Time) (Chain, error) {
-	return get[Chain](ctx, c, jobPath(job, "chain", "at", timeParam(at.Truncate(time.Second))))
+	if whole := at.Truncate(time.Second); !whole.IsZero() { // a time that is set must not become zero
+		at = whole
+	}
+	return get[Chain](ctx, c, jobPath(job, "chain", "at", timeParam(at)))
 }
 
 // StartChain starts a round of a chain, which is named by a first job or by its DAG.

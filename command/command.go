@@ -181,7 +181,11 @@ func (c *command) timeFlag(name, usage string) *time.Time {
 	at := new(time.Time)
 	c.flags.Func(name, usage, func(value string) (err error) {
 		for _, layout := range []string{time.RFC3339, "2006-01-02 15:04:05Z07:00", time.DateOnly} {
-			if *at, err = time.Parse(layout, value); err == nil {
+			switch *at, err = time.Parse(layout, value); {
+			case err != nil:
+			case at.UTC().Year() <= 1: // the zero time would mean that the option was not given
+				return errors.New("must be after the year 1")
+			default:
 				return nil
 			}
 		}

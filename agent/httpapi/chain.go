@@ -71,7 +71,10 @@ func (h *handler) taskDecision(w http.ResponseWriter, r *http.Request) error {
 
 // decide decides on the round at an instant; if that is zero, on the round that the body names.
 func (h *handler) decide(w http.ResponseWriter, r *http.Request, name string, at time.Time) error {
-	request, err := readBody[api.DecisionRequest](r.Body, "decision, reason, by, firing and again")
+	request, err := readBody[struct {
+		api.DecisionRequest
+		Firing *api.Instant `json:"firing"` // nil: absent or null
+	}](r.Body, "decision, reason, by, firing and again")
 	switch {
 	case err != nil:
 		return err
@@ -79,8 +82,13 @@ func (h *handler) decide(w http.ResponseWriter, r *http.Request, name string, at
 		return badRequest("decision must be approve or reject")
 	case utf8.RuneCountInString(request.Reason) > maxPauseNote, utf8.RuneCountInString(request.By) > maxPauseBy:
 		return badRequest("reason is limited to 500 characters, and by to 100")
+	case request.Firing == nil:
+	case request.Firing.IsZero():
+		return zeroTime("firing")
+	case at.IsZero():
+		at = request.Firing.Time
 	}
-	_, err = h.Dispatcher.Decide(r.Context(), scheduler.Approval{Job: name, At: cmp.Or(at, request.Firing.Time), Granted: request.Decision == api.Approve,
+	_, err = h.Dispatcher.Decide(r.Context(), scheduler.Approval{Job: name, At: at, Granted: request.Decision == api.Approve,
 		By: cmp.Or(request.By, tokenOf(r).name), Reason: request.Reason, Again: request.Again})
 	return h.respondEmpty(w, r, name, err)
 }

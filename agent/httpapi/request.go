@@ -63,7 +63,15 @@ func timeParam(r *http.Request, name string, fallback time.Time) (time.Time, err
 	if err != nil {
 		return at, badRequest(name + " must be a timestamp such as 2026-01-31T06:00:00Z")
 	}
+	if at.IsZero() && fallback.IsZero() {
+		return at, zeroTime(name)
+	}
 	return at, nil
+}
+
+// zeroTime refuses Go's zero time where it would be taken for a missing value.
+func zeroTime(name string) error {
+	return badRequest(name + " must be after 0001-01-01T00:00:00Z: leave it out for the default")
 }
 
 // countParam returns a query parameter from 1 to limit, or fallback if it is empty.
