@@ -28,7 +28,7 @@ var mayImport = map[string][]string{
 
 	// Only the agent sees its parts together.
 	"agent": {"agent/...", "api", "election", "gossip", "gossip/votes", "lease/...", "ledger", "scheduler/...",
-		"internal/notify", "internal/pki", "internal/readfile", "internal/resident", "internal/version"},
+		"internal/notify", "internal/pki", "internal/readfile", "internal/version"},
 	"agent/httpapi": {"agent/config", "agent/feed", "agent/logging", "api", "ui", "election", "gossip", "scheduler/...",
 		"internal/bind", "internal/exposition", "internal/readfile", "internal/version"},
 	"agent/metrics":   {"agent/config", "api", "election", "scheduler", "scheduler/history", "internal/exposition", "internal/version"},
@@ -68,7 +68,6 @@ var mayImport = map[string][]string{
 	"internal/boltfile":   {},
 	"internal/openapi":    {},
 	"internal/readfile":   {},
-	"internal/resident":   {},
 	"internal/version":    {},
 	"internal/pki":        {},
 	"internal/simfault":   {},

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"runtime/debug"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -22,7 +23,6 @@ import (
 	"github.com/yacron2/yacron2/agent/reporting"
 	"github.com/yacron2/yacron2/agent/watch"
 	"github.com/yacron2/yacron2/gossip"
-	"github.com/yacron2/yacron2/internal/resident"
 	"github.com/yacron2/yacron2/internal/version"
 	"github.com/yacron2/yacron2/ledger"
 	"github.com/yacron2/yacron2/scheduler"
@@ -145,7 +145,7 @@ func (a *Agent) Start(ctx context.Context) error {
 		a.watch.Watch(a.config.Load())
 		a.down.push("file watch", a.watch.Stop)
 	}
-	resident.Trim()
+	debug.FreeOSMemory() // loading a configuration allocates far more than it retains
 	a.running.Store(true)
 	a.log.Info("started", "node", a.node())
 	return nil

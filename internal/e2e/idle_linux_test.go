@@ -33,6 +33,7 @@ func BenchmarkIdle(b *testing.B) {
 					cpu := a.CPU() - before
 					b.ReportMetric(cpu.Seconds()*float64(time.Minute/window), "cpu-s/min")
 					b.ReportMetric(float64(a.RSS())/1e6, "rss-MB")
+					b.ReportMetric(float64(a.DataRSS())/1e6, "anon-MB")
 					b.ReportMetric(0, "ns/op")
 				}
 			})

@@ -209,5 +209,6 @@ func measureUsage(b *testing.B, clusters []*testcluster.Cluster) {
 			b.ReportMetric(100*(n.CPU()-before[n]).Seconds()/window.Seconds(), versions[turn]+role+"-cpu-%")
 		}
 		b.ReportMetric(float64(c.Nodes[1].RSS())/1e6, versions[turn]+"member-rss-MB")
+		b.ReportMetric(float64(c.Nodes[1].DataRSS())/1e6, versions[turn]+"member-anon-MB")
 	}
 }

@@ -66,7 +66,7 @@ func (n *Node) memory(key string) int64 {
 // WatchPeak returns a function that reports the largest growth of DataRSS since this call, in bytes.
 func (n *Node) WatchPeak() func() int64 {
 	n.tb.Helper()
-	Eventually(n.tb, "the end of the start, which unmaps pages", n.Logged(" started: node="))
+	Eventually(n.tb, "the end of the start, which frees memory", n.Logged(" started: node="))
 	const resetPeak = "5"
 	if err := os.WriteFile(fmt.Sprintf("/proc/%d/clear_refs", n.PID()), []byte(resetPeak), 0); err != nil {
 		n.tb.Fatal(err)
