@@ -99,6 +99,16 @@ func calendarText(c *api.Calendar, now time.Time) []byte {
 	line("VERSION", "2.0")
 	line("PRODID", "-//yacron2//yacron2//EN")
 	line("X-WR-CALNAME", "yacron2")
+	if len(c.Firings) == 0 { // a calendar needs a component, and programs do not display this one
+		line("BEGIN", "VTIMEZONE")
+		line("TZID", "UTC")
+		line("BEGIN", "STANDARD")
+		line("DTSTART", "19700101T000000")
+		line("TZOFFSETFROM", "+0000")
+		line("TZOFFSETTO", "+0000")
+		line("END", "STANDARD")
+		line("END", "VTIMEZONE")
+	}
 	escape := strings.NewReplacer(`\`, `\\`, ";", `\;`, ",", `\,`)
 	for _, f := range c.Firings {
 		at := f.At.UTC().Format(instant)

@@ -76,6 +76,17 @@ func hourlyJobs(n int) (jobs []*scheduler.Job) {
 	return jobs
 }
 
+// RFC 5545 requires a component in a calendar, and these properties in a time zone.
+func TestCalendarWithoutFirings(t *testing.T) {
+	now := time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
+	c := calendarOf(nil, "*", now, now.AddDate(0, 0, 1))
+	text := strings.ReplaceAll(string(calendarText(&c, now)), "\r\n", " ")
+	const want = " BEGIN:VTIMEZONE TZID:UTC BEGIN:STANDARD DTSTART:19700101T000000 TZOFFSETFROM:+0000 TZOFFSETTO:+0000 END:STANDARD END:VTIMEZONE END:VCALENDAR "
+	if !strings.HasSuffix(text, want) || strings.Contains(text, "VEVENT") {
+		t.Errorf("got %q", text)
+	}
+}
+
 func TestCalendarKeepsEarliestFirings(t *testing.T) {
 	jobs, from := hourlyJobs(100), time.Date(2026, 3, 27, 12, 0, 0, 0, time.UTC)
 	want := calendarOf(jobs, "*", from, from.Add(maxCalendar/100*time.Hour))
