@@ -99,8 +99,13 @@ func (l *loader) exceptFile(n *node, path string) *schedule.DateSet {
 			"write a date such as 2030-12-25, or the path of a local file, relative to this file's directory")
 		return set
 	}
-	if bad, ok := errors.AsType[*schedule.DateError](set.AddFile(string(unixLines(decodeUTF16(text))))); ok {
-		at := inFile(path) // without its text: the path may lead to a secret by mistake
+	at := inFile(path) // without its text: the path may lead to a secret by mistake
+	warnings, err := set.AddFile(string(unixLines(decodeUTF16(text))))
+	for _, w := range warnings {
+		at.line = int32(w.Line)
+		l.warn(at, "except", "except: "+w.Reason, w.Hint)
+	}
+	if bad, ok := errors.AsType[*schedule.DateError](err); ok {
 		at.line = int32(bad.Line)
 		l.fail(at, "except", "except: "+bad.Reason, bad.Hint)
 	} else if last := set.Last(); last.IsZero() {
