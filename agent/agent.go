@@ -51,12 +51,14 @@ type Agent struct {
 	web          *httpapi.Server
 
 	// change serialises Start, Reload and Stop.
-	change  sync.Mutex
-	started bool
-	stopped bool // no Start and no Reload any more
-	down    cleanupStack
-	watch   *watch.Watcher
-	seen    watch.Stamps // the configuration's files as they were last read
+	change   sync.Mutex
+	started  bool
+	stopped  bool      // no Start and no Reload any more
+	leaving  bool      // it stops for a handover
+	previous *handover // from New until Start; nil: none
+	down     cleanupStack
+	watch    *watch.Watcher
+	seen     watch.Stamps // the configuration's files as they were last read
 
 	running, quiescing atomic.Bool // for probes
 	stopping           sync.Once
@@ -71,6 +73,10 @@ type Agent struct {
 // bound is only logged.
 func New(opts Options) (*Agent, error) {
 	opts.Stdout, opts.Stderr = cmp.Or[io.Writer](opts.Stdout, os.Stdout), cmp.Or[io.Writer](opts.Stderr, os.Stderr)
+	previous, err := inherit(opts.Handover)
+	if err != nil {
+		return nil, err
+	}
 	cfg, diags := Load(opts)
 	if diags.HasErrors() {
 		return nil, diags.Errors()
@@ -87,7 +93,7 @@ func New(opts Options) (*Agent, error) {
 		return nil, err
 	}
 	logs.Use(target)
-	a := &Agent{opts: opts, logs: logs, log: logs.Root.Named("agent"), instanceID: instance, seen: seen}
+	a := &Agent{opts: opts, logs: logs, log: logs.Root.Named("agent"), instanceID: instance, seen: seen, previous: previous}
 	a.name.Store(&node)
 	if err := a.wire(logs.Root, cfg); err != nil {
 		return nil, errors.Join(err, a.down.unwind(context.Background()), logs.Close())
@@ -131,7 +137,9 @@ func (a *Agent) Start(ctx context.Context) error {
 		return errors.New("the agent is already running")
 	}
 	a.started = true
-	a.dispatcher.Adopt(a.history.Started()) // first, since they count in the cluster too
+	if err := a.takeOver(); err != nil { // first, since the runs count in the cluster too
+		return err
+	}
 	a.coordination.Start()
 	a.dispatcher.SkipReboots(boot.Ran(a.log, a.dataInUse, a.config.Load().Crontabs))
 	if err := a.dispatcher.Start(context.WithoutCancel(ctx)); err != nil {

@@ -32,6 +32,9 @@ type Options struct {
 	// process. Only one agent of a process can have them.
 	ProcessMetrics bool
 
+	// Handover has what Agent.HandOver wrote before this program was executed; nil otherwise.
+	Handover io.Reader
+
 	// For tests:
 	now        func() time.Time                // wall clock that peers see; nil: the real one
 	wrapAPI    func(http.Handler) http.Handler // nil: none

@@ -154,7 +154,7 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 	}
 	a.web = httpapi.NewServer(log.Named("http"), handler)
 	a.down.push("http", a.web.Stop)
-	a.down.push("cluster", a.coordination.Stop)
+	a.down.push("cluster", a.stopCluster)
 	a.down.push("ledger", func(ctx context.Context) error {
 		ctx, cancel := context.WithTimeout(ctx, recordsLimit)
 		defer cancel()
@@ -180,7 +180,15 @@ func (a *Agent) dataDir(cfg *config.Config) string { return cmp.Or(a.opts.DataDi
 // openHistory opens the history in the data directory, or one in memory without it.
 func (a *Agent) openHistory(log hclog.Logger, cfg *config.Config) (*history.DB, error) {
 	dir := a.dataDir(cfg)
+	if a.previous != nil {
+		dir = a.previous.DataDir // only a restart changes it
+	} else {
+		a.previous = a.leftBehind(dir)
+	}
 	a.dataInUse = dir
+	if a.previous != nil && a.previous.History != nil {
+		return history.Restore(a.previous.History)
+	}
 	if dir == "" {
 		return history.NewMemory(), nil
 	}
@@ -190,6 +198,7 @@ func (a *Agent) openHistory(log hclog.Logger, cfg *config.Config) (*history.DB, 
 	file := history.DefaultFileConfig(filepath.Join(dir, "history.db"))
 	file.Logger = log.Named("history")
 	file.Node = a.node()
+	file.HandedOver = a.previous.runIDs()
 	return history.OpenFile(file)
 }
 
@@ -217,7 +226,11 @@ func (a *Agent) newRunner(log hclog.Logger) scheduler.Runner {
 	if !run.IsReaper() {
 		return scheduler.ProcessRunner{}
 	}
-	reaper := run.NewReaper(log.Named("reaper"))
+	var resumed []*run.Handover
+	if a.previous != nil {
+		resumed = a.previous.Scheduler.Processes()
+	}
+	reaper := run.NewReaper(log.Named("reaper"), resumed...)
 	a.down.push("reaper", func(context.Context) error {
 		reaper.Close()
 		return nil

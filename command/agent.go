@@ -27,6 +27,7 @@ standard output and standard error.
   a second one     cancel running jobs
   a third one      exit immediately and leave jobs running
   SIGHUP           reload the configuration
+  SIGUSR2          upgrade in place, keeping running jobs (Linux)
 
 Supports systemd's Type=notify and watchdog.
 
@@ -37,8 +38,11 @@ Exit codes: 0 stopped by a signal, 1 startup or runtime error, 2 invalid usage.`
 	c.flags.StringVar(&o.LogLevel, "log-level", "", "Lowest `LEVEL` to log, overriding logLevel: "+strings.Join(api.LogLevels(), ", ")+".")
 	c.flags.StringVar(&o.LogFormat, "log-format", "", "`FORMAT` of the log, overriding logFormat: text or json.")
 	c.flags.StringVar(&o.NodeName, "node-name", "", "`NAME` of this node. Overrides cluster.nodeName. The default is the host name.")
+	check := c.flags.Int("check-handover", 0, "Only check that this binary can take over from an agent with that handover `FORMAT`. SIGUSR2 uses it.")
 	return func(ctx context.Context) error {
 		switch {
+		case *check != 0 && *check != agent.HandoverFormat:
+			return usagef("handover format %d is not supported by this version", *check)
 		case o.Dev && (o.given() || o.DataDir != ""):
 			return usagef("-dev does not read or write files: omit -config-dir, -config-file and -data-dir")
 		case o.LogLevel != "" && !slices.Contains(api.LogLevels(), o.LogLevel):
@@ -50,9 +54,29 @@ Exit codes: 0 stopped by a signal, 1 startup or runtime error, 2 invalid usage.`
 				return c.explain(err).withHint("or try the sample jobs: yacron2 agent -dev")
 			}
 		}
+		if *check != 0 {
+			err := agent.Check(o.Options)
+			if err == nil {
+				c.printf("%s\n", checkPassed)
+			}
+			return err
+		}
 		o.ProcessMetrics, o.Stdout, o.Stderr = true, c.Stdout, c.Stderr
 		return c.runAgent(ctx, o.Options)
 	}
+}
+
+// checkPassed is the output of -check-handover. Other versions read it.
+const checkPassed = "ready to take over"
+
+// agentProcess is the agent of this process.
+type agentProcess struct {
+	*agent.Agent
+	options agent.Options
+	binary  string // the path that an upgrade executes
+	signals chan os.Signal
+	systemd *notifier
+	warn    func(format string, args ...any)
 }
 
 // runAgent runs an agent until a signal stops it, and reports its state to systemd.
@@ -60,12 +84,22 @@ func (c *command) runAgent(ctx context.Context, options agent.Options) error {
 	// Before the start, so that a signal during it is not lost.
 	signals := make(chan os.Signal, 8)
 	signal.Notify(signals, syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP)
+	if upgradeSignal != nil {
+		signal.Notify(signals, upgradeSignal)
+	}
 	defer signal.Stop(signals)
 
-	if options.Dev {
+	p := &agentProcess{options: options, signals: signals, warn: c.warnf}
+	state := p.inherit()
+	if state != nil {
+		options.Handover = state
+	} else if options.Dev {
 		c.printf(devIntroduction, api.DefaultAddress)
 	}
 	a, err := agent.New(options)
+	if state != nil {
+		state.Close()
+	}
 	if err != nil {
 		return err
 	}
@@ -82,13 +116,15 @@ func (c *command) runAgent(ctx context.Context, options agent.Options) error {
 		c.errorf("cannot notify systemd: NOTIFY_SOCKET: %v", err)
 	}
 	defer systemd.close()
+	p.Agent, p.systemd = a, systemd
 	systemd.send(daemon.SdNotifyReady)
+	systemd.status(runningStatus)
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	if systemd.watchdog > 0 {
 		systemd.senders.Go(func() { keepAlive(ctx, systemd.watchdog, a.Ping, systemd.send) })
 	}
-	return supervise(a, signals, func() {
+	return supervise(p, signals, restartSignal(), func() {
 		systemd.senders.Go(func() { systemd.send(daemon.SdNotifyStopping) })
 	})
 }
@@ -108,6 +144,8 @@ Ctrl-C stops it. To run your own jobs: yacron2 agent -config-dir DIR
 type lifecycle interface {
 	Reload(ctx context.Context) error
 	Stop(ctx context.Context) error
+	Leave(ctx context.Context) error
+	Upgrade(ctx context.Context) error
 	CancelRunning()
 }
 
@@ -118,8 +156,9 @@ var errAbandoned = errors.New("received a third signal: exiting without waiting 
 const sameSignal = 200 * time.Millisecond
 
 // supervise passes signals on to a started agent until it has stopped. It calls
-// stopping when the first of them asks for that.
-func supervise(a lifecycle, signals <-chan os.Signal, stopping func()) error {
+// stopping when the first of them asks for that. If that is the signal restart, which may be nil, the agent
+// leaves its jobs to the next one.
+func supervise(a lifecycle, signals <-chan os.Signal, restart os.Signal, stopping func()) error {
 	ctx := context.Background()
 	// Reload in another goroutine, so that a signal to stop does not wait for it. Several
 	// SIGHUP during one reload cause one more reload.
@@ -130,11 +169,20 @@ func supervise(a lifecycle, signals <-chan os.Signal, stopping func()) error {
 			_ = a.Reload(ctx) // logged by the agent, and nothing has changed then
 		}
 	})
-	for s := range signals {
-		if s != syscall.SIGHUP {
-			break
+	var stop func(context.Context) error
+	for stop == nil {
+		switch <-signals {
+		case syscall.SIGHUP:
+			notify.Send(reloads)
+		case upgradeSignal:
+			if err := a.Upgrade(ctx); err != nil {
+				stop = func(context.Context) error { return err }
+			}
+		case restart:
+			stop = a.Leave
+		default:
+			stop = a.Stop
 		}
-		notify.Send(reloads)
 	}
 	last := time.Now()
 	close(reloads)
@@ -142,7 +190,7 @@ func supervise(a lifecycle, signals <-chan os.Signal, stopping func()) error {
 
 	stopped := make(chan error, 1)
 	go func() {
-		err := a.Stop(ctx)
+		err := stop(ctx)
 		reloading.Wait()
 		stopped <- err
 	}()
@@ -151,7 +199,7 @@ func supervise(a lifecycle, signals <-chan os.Signal, stopping func()) error {
 		case err := <-stopped:
 			return err
 		case s := <-signals:
-			if s == syscall.SIGHUP || time.Since(last) < sameSignal {
+			if s == syscall.SIGHUP || s == upgradeSignal || time.Since(last) < sameSignal {
 				continue
 			}
 			last = time.Now()

@@ -428,12 +428,15 @@ func (p *fakeAgent) Stop(context.Context) error {
 	return <-p.stop
 }
 
+func (p *fakeAgent) Leave(context.Context) error   { return errors.ErrUnsupported }
+func (p *fakeAgent) Upgrade(context.Context) error { return errors.ErrUnsupported }
+
 func (p *fakeAgent) CancelRunning() { p.cancelled <- struct{}{} }
 
 // supervised starts supervise and returns where its result arrives.
 func supervised(p *fakeAgent, signals <-chan os.Signal) <-chan error {
 	ended := make(chan error)
-	go func() { ended <- supervise(p, signals, func() {}) }()
+	go func() { ended <- supervise(p, signals, nil, func() {}) }()
 	return ended
 }
 

@@ -36,6 +36,19 @@ func (n *notifier) send(state string) {
 	}
 }
 
+// status sets the text that systemctl status shows. It waits at most a second.
+func (n *notifier) status(text string) {
+	sent := make(chan struct{})
+	n.senders.Go(func() {
+		defer close(sent)
+		n.send("STATUS=" + text)
+	})
+	select {
+	case <-sent:
+	case <-time.After(time.Second):
+	}
+}
+
 // close waits for the senders, and gives up on their messages after a second.
 func (n *notifier) close() {
 	if n.conn != nil {

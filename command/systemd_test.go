@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+	"strings"
 	"syscall"
 	"testing"
 	"testing/synctest"
@@ -22,7 +23,7 @@ const (
 )
 
 // listenNotify stands in for systemd. It returns the socket's path and a function
-// that reads the next message.
+// that reads the next message, apart from status texts.
 func listenNotify(t *testing.T) (path string, next func() string) {
 	t.Helper()
 	dir, err := os.MkdirTemp("", "yacron2-")
@@ -47,11 +48,15 @@ func listenNotifyAt(t *testing.T, path string) (next func() string) {
 			t.Fatal(err)
 		}
 		buf := make([]byte, 100)
-		n, err := conn.Read(buf)
-		if err != nil {
-			t.Fatal(err)
+		for {
+			n, err := conn.Read(buf)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if message := string(buf[:n]); !strings.HasPrefix(message, "STATUS=") {
+				return message
+			}
 		}
-		return string(buf[:n])
 	}
 }
 

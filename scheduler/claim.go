@@ -244,5 +244,10 @@ func (d *Dispatcher) request(ctx context.Context, keys []election.Firing, timeou
 	if c := d.coordinator; c != nil {
 		d.unlocked(func() { copy(verdicts, c.Claim(ctx, keys)) })
 	}
+	for i, v := range verdicts {
+		if v.Outcome == election.Granted && v.RunningOn == "" {
+			verdicts[i].RunningOn = d.heldBy(keys[i].Job)
+		}
+	}
 	return verdicts
 }

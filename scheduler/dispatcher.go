@@ -85,6 +85,7 @@ type Dispatcher struct {
 
 	wake     chan struct{} // wakes the loop
 	quiesced chan struct{} // closed by quiesce
+	detach   chan struct{} // closed by HandOver
 	ctx      context.Context
 	cancel   context.CancelFunc
 	workers  sync.WaitGroup // the loop, claims and launchers
@@ -143,6 +144,8 @@ type Dispatcher struct {
 	reboots     map[string]*pendingReboot
 	ranAlone    []string        // clustered @reboot jobs that ran here without an election
 	bootRan     map[string]bool // see SkipReboots
+
+	incoming, outgoing *Handover // from the previous agent and for the next; nil: none
 }
 
 // entry is the state of one job name. It remains after the job is removed while instances run.
@@ -215,6 +218,7 @@ func NewDispatcher(cfg DispatcherConfig) (*Dispatcher, error) {
 		changed:  make(chan struct{}),
 		released: make(chan struct{}),
 		quiesced: make(chan struct{}),
+		detach:   make(chan struct{}),
 	}
 	d.name.Store(&cfg.Node)
 	d.live.running = make(map[string]int)

@@ -20,7 +20,8 @@ var ownNames = []string{
 
 // serviceNames are systemd's variables for the agent. With them a job could send notifications as the
 // agent or take over its sockets.
-var serviceNames = []string{"NOTIFY_SOCKET", "WATCHDOG_PID", "WATCHDOG_USEC", "LISTEN_PID", "LISTEN_FDS", "LISTEN_FDNAMES", "LISTEN_PIDFDID"}
+var serviceNames = []string{"NOTIFY_SOCKET", "WATCHDOG_PID", "WATCHDOG_USEC", "LISTEN_PID", "LISTEN_FDS", "LISTEN_FDNAMES", "LISTEN_PIDFDID",
+	"YACRON2_RESTART_SIGNAL"}
 
 // inheritedEnvironment returns what every job inherits. It adds HOSTNAME, and HOME, LOGNAME and SHELL, which
 // systemd does not set for a service without a user.

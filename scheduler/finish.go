@@ -13,6 +13,9 @@ import (
 // finish waits for the end of an instance, records it, arms its next retry and wakes the waiters. mu is not held.
 func (d *Dispatcher) finish(inst *instance) {
 	defer d.runs.Done()
+	if d.handedOver(inst) {
+		return
+	}
 	var result run.Result
 	if inst.process != nil { // else it was cancelled before it started
 		<-inst.process.Done()

@@ -112,7 +112,7 @@ func (d *Dispatcher) admit(l *launch) bool {
 			v.Outcome = DecidedSkipped
 		}
 		d.record(l.firing, v)
-	case d.phase == phaseStopped && l.owed && d.cfg.Durable && !d.needsClaim(job):
+	case d.phase == phaseStopped && l.owed && d.durable() && !d.needsClaim(job):
 		l.postponed = true // for the next agent
 	case d.phase == phaseStopped:
 		v := agentStopped

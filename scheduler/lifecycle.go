@@ -30,9 +30,13 @@ func (d *Dispatcher) Start(ctx context.Context) error {
 	d.ctx, d.cancel = context.WithCancel(context.WithoutCancel(ctx))
 	d.clock.reset(d.now())
 	d.startedAt = d.clock.wall
+	if d.incoming != nil {
+		d.startedAt = earlier(d.startedAt, d.incoming.At)
+		defer d.resumeWaiting()
+	}
 	if d.planned {
 		// Firings from before the start are left to reviewDowntime.
-		d.table = NewTimetable(d.plannedJobs(), d.clock.wall)
+		d.table = NewTimetable(d.plannedJobs(), d.startedAt)
 		d.restore()
 	}
 	go d.recorder.run(d.log)

@@ -171,7 +171,7 @@ func (d *Dispatcher) endOwed() {
 
 // leaveOwed makes a firing that did not start here owed, if the next agent will find it.
 func (d *Dispatcher) leaveOwed(f *firing) bool {
-	if !d.cfg.Durable || f.count > 0 || !d.canCatchUp(f) {
+	if !d.durable() || f.count > 0 || !d.canCatchUp(f) {
 		return false
 	}
 	d.owe(f.entry, f.at, f.at)

@@ -38,7 +38,7 @@ func (d *Dispatcher) boot() {
 	for _, e := range d.jobs {
 		job := e.job
 		switch {
-		case !job.Enabled || !job.Schedule.Reboot() || d.ignores(job):
+		case !job.Enabled || !job.Schedule.Reboot() || d.ignores(job) || d.ranBefore(job.Name):
 		case job.Crontab != nil && d.bootRan[job.Crontab.Root]:
 			d.record(e.bootFiring(), retire(CodeBootRan, "the @reboot jobs of "+job.Crontab.Root+" have run since this machine booted"))
 		case d.needsClaim(job):

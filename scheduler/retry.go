@@ -164,7 +164,7 @@ func (d *Dispatcher) armPlanned(r *retryState, failure *history.Run) {
 // retrySurvivesStop reports whether the next agent or another node continues the job's retries after this
 // agent stops.
 func (d *Dispatcher) retrySurvivesStop(job *Job) bool {
-	return d.cfg.Durable || d.needsClaim(job) && d.hasSuccessor()
+	return d.durable() || d.needsClaim(job) && d.hasSuccessor()
 }
 
 // arm puts a retry on the list.

@@ -17,7 +17,7 @@ func TestUnit(t *testing.T) {
 		t.Fatal(err)
 	}
 	unit := string(text)
-	for _, line := range []string{"Type=notify", "KillMode=process", "OOMPolicy=continue", "WatchdogSec=30", "WantedBy=multi-user.target"} {
+	for _, line := range []string{"Type=notify", "KillMode=process", "RestartKillSignal=SIGINT", "OOMPolicy=continue", "WatchdogSec=30", "WantedBy=multi-user.target"} {
 		if !strings.Contains(unit, "\n"+line+"\n") {
 			t.Errorf("the unit lacks %s", line)
 		}

@@ -169,7 +169,7 @@ func checkInstallation(t *testing.T, nfpm, deb string) {
 		t.Fatal(err)
 	}
 	expect("systemctl at an upgrade", d.dpkg("--install", filepath.Join(next.out, "yacron2_9.8.8_amd64.deb")),
-		"daemon-reload\ntry-restart --no-block yacron2.service\n")
+		"daemon-reload\nshow --value -p StatusText yacron2.service\ntry-restart --no-block yacron2.service\n")
 	d.holds("etc/yacron2.d/jobs.yaml", true)
 	d.holds("etc/yacron2.d/agent.yaml", false)
 	d.holds("var/lib/yacron2/history.db", true)

@@ -81,7 +81,7 @@ func (b *batch) write(tx *bolt.Tx) error {
 	maps.Copy(b.changes, b.unreported)
 	bucket(tx, bucketRuns).FillPercent, bucket(tx, bucketMissed).FillPercent = 0.9, 0.9 // keys only grow
 	// bbolt splits pages only at the commit, so inserts in random order would take quadratic time.
-	for _, k := range slices.SortedFunc(maps.Keys(b.changes), func(x, y key) int { return strings.Compare(x.name, y.name) }) {
+	for _, k := range slices.SortedFunc(maps.Keys(b.changes), compareNames) {
 		if err := k.write(tx, b.changes[k]); err != nil {
 			return err
 		}
@@ -94,6 +94,8 @@ func (b *batch) write(tx *bolt.Tx) error {
 	}
 	return cmp.Or(meta.Put(keyNumber, encodeNumber(b.number)), meta.Put(keyAlive, []byte(b.now.UTC().Format(time.RFC3339Nano))))
 }
+
+func compareNames(x, y key) int { return strings.Compare(x.name, y.name) }
 
 func (k key) write(tx *bolt.Tx, value any) error {
 	if value == nil {

@@ -56,6 +56,7 @@ type DB struct {
 	owed       map[string]Owed // by job
 	alarms     map[string]*record[Alarm]
 	slotStates []slots.NodeState
+	unreported map[string]any // in place of bucketUnreported, without a file
 	watch      Watch
 	until      func() time.Time // see OnCommit; may be nil
 	swept      time.Time        // when records were last checked for their age
@@ -95,6 +96,7 @@ func NewMemoryWith(limits Limits, now func() time.Time) *DB {
 		owed:     make(map[string]Owed),
 		alarms:   make(map[string]*record[Alarm]),
 	}
+	h.unreported = make(map[string]any)
 	h.own = h.newRecords()
 	h.others = others{records: h.newRecords(), marks: make(map[string]watermark), pauses: make(map[string]ClusterPause)}
 	h.others.runs.compare, h.others.missed.compare = compareRuns, compareMissed
@@ -214,7 +216,7 @@ func (h *DB) endRun(run Run, output []Line) *record[Run] {
 	h.writer.delete(key{bucketStarted, run.ID})
 	k := &record[Run]{number: h.nextNumber(), value: run}
 	if run.Unreported {
-		h.writer.put(key{bucketUnreported, run.ID}, &k.value)
+		h.setUnreported(run.ID, &k.value)
 	}
 	h.keepRun(k, output)
 	return k
@@ -241,7 +243,7 @@ func (h *DB) evictRun(k *record[Run]) {
 func (h *DB) Reported(keys ...string) {
 	_ = h.change(func() {
 		for _, name := range keys {
-			h.writer.delete(key{bucketUnreported, name})
+			h.setUnreported(name, nil)
 		}
 	})
 }
@@ -254,7 +256,7 @@ func (h *DB) AddMissed(missed Missed) error {
 		}
 		k := &record[Missed]{number: h.nextNumber(), value: missed}
 		if missed.Unreported {
-			h.writer.put(key{bucketUnreported, missed.ReportKey()}, &k.value)
+			h.setUnreported(missed.ReportKey(), &k.value)
 		}
 		h.keepMissed(k)
 		h.publish(Entry{Number: k.number, Missed: &k.value})

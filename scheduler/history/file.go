@@ -46,6 +46,10 @@ type FileConfig struct {
 	AliveEvery time.Duration
 	// LockWait is how long to wait for a process that has the file open.
 	LockWait time.Duration
+
+	// HandedOver has the IDs of the runs that the previous agent handed over. They are in progress, even
+	// if their process has ended since.
+	HandedOver map[string]bool
 }
 
 // DefaultFileConfig returns the usual configuration for a file at path.
@@ -133,13 +137,11 @@ func (h *DB) view(read func(*bolt.Tx) error) error {
 // Unreported returns the runs and missed firings that an earlier agent had to report and did not pass to
 // Reported, and the runs that were lost with it. It reads from the disk.
 func (h *DB) Unreported() (runs []Run, missed []Missed, err error) {
-	err = h.view(func(tx *bolt.Tx) error {
-		return read(tx, bucketUnreported, func(name string, data []byte) error {
-			if strings.HasPrefix(name, "missed ") {
-				return appendJSON(&missed, data)
-			}
-			return appendJSON(&runs, data)
-		})
+	err = h.readUnreported(func(name string, data []byte) error {
+		if strings.HasPrefix(name, "missed ") {
+			return appendJSON(&missed, data)
+		}
+		return appendJSON(&runs, data)
 	})
 	slices.SortFunc(runs, func(a, b Run) int { return a.StartedAt.Compare(b.StartedAt) })
 	slices.SortFunc(missed, func(a, b Missed) int { return a.Firing.Compare(b.Firing) })

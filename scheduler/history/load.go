@@ -146,7 +146,7 @@ func (h *DB) recoverRuns(started map[string]Run, alive time.Time) {
 			run.Process = processes()[id]
 			h.writer.put(key{bucketStarted, id}, run)
 		}
-		if run.Process != nil && run.Process.Alive() {
+		if h.writer.cfg.HandedOver[id] || run.Process != nil && run.Process.Alive() {
 			h.own.started.add(&record[Run]{number: h.nextNumber(), value: run})
 			continue
 		}

@@ -57,6 +57,9 @@ type Run struct {
 	Token   uint64        `json:"token,omitempty"`
 	// Uses has the shared limits of which a run in progress holds a slot.
 	Uses []slots.Limit `json:"uses,omitempty"`
+	// HeldUntil is set when the run is handed over to the next agent of its node. Until then it counts as
+	// running, even if the node does not answer.
+	HeldUntil time.Time `json:"held_until,omitzero"`
 
 	// Unreported is set while a notification about the run is pending. See DB.Reported.
 	Unreported bool `json:"unreported,omitempty"`

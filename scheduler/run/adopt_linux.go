@@ -37,21 +37,27 @@ func Adopt(spec Spec, id Identity) *Process {
 		if inode == 0 {
 			continue
 		}
-		fd, err := openPipe(id.PID, inode)
-		if err != nil {
-			p.logger.warn("cannot read the output of an adopted job",
-				"pid", id.PID, "stream", streamNames[tag], "error", err)
+		if file := p.reopen(id, tag); file != nil {
+			s := newStream(&spec, uint8(tag), p)
+			s.file, s.inode = file, inode
+			p.streams[tag] = s
 		}
-		if fd < 0 {
-			continue
-		}
-		s := newStream(&spec, uint8(tag), p)
-		s.file, s.inode = os.NewFile(uintptr(fd), "pipe"), inode
-		p.streams[tag] = s
 	}
 	p.limit(spec.ExecutionTimeout)
 	p.watch()
 	return p
+}
+
+// reopen opens the pipe of a stream that an earlier agent captured; nil if that fails.
+func (p *Process) reopen(id Identity, tag int) *os.File {
+	fd, err := openPipe(id.PID, id.Pipes[tag])
+	if err != nil {
+		p.logger.warn("cannot read the output of an adopted job", "pid", id.PID, "stream", streamNames[tag], "error", err)
+	}
+	if fd < 0 {
+		return nil
+	}
+	return os.NewFile(uintptr(fd), "pipe")
 }
 
 // openPipe opens the pipe for reading that a process was started with. The process may have

@@ -22,8 +22,10 @@ type child struct {
 	after, before time.Duration // see Identity
 	adopted       *Identity     // set if an earlier agent started the process
 
-	mu    sync.Mutex // guards pidfd, and reaping against signals by PID
-	pidfd *os.File   // nil: none
+	mu       sync.Mutex // guards what follows, and reaping against signals by PID
+	pidfd    *os.File   // nil: none
+	reaped   *exit      // nil until the process was reaped
+	detached bool       // the next agent reaps it
 }
 
 // noPidfdAtStart is set once the kernel has refused to create a process with its pidfd, as
@@ -94,22 +96,25 @@ func pollable(pidfd int) *os.File {
 	return os.NewFile(uintptr(pidfd), "pidfd")
 }
 
-// wait blocks until the process has ended.
-func (c *child) wait() exit {
+// wait blocks until the process has ended. It returns false if the process was detached before.
+func (c *child) wait() (e exit, ok bool) {
+	if c.reaped != nil { // by the previous agent; only this goroutine sets it
+		return *c.reaped, true
+	}
 	c.await()
 	ended := time.Now()
 	if c.adopted != nil {
 		e := c.adoptedExit()
 		e.at = ended
-		return e
+		return e, true
 	}
-	for {
-		if e, ok := c.reap(); ok {
-			e.at = ended
-			return e
-		}
+	for !c.reap(ended) {
 		c.block()
 	}
+	if c.reaped == nil {
+		return e, false
+	}
+	return *c.reaped, true
 }
 
 // await waits for the end of the process.
@@ -126,17 +131,21 @@ func (c *child) await() {
 	}
 }
 
-// reap takes the status of the process if it has ended. It holds the lock, so that no signal
-// is sent to a reused PID.
-func (c *child) reap() (e exit, ok bool) {
+// reap takes the status of the process if it has ended, and reports whether the wait is over. It holds
+// the lock, so that no signal is sent to a reused PID.
+func (c *child) reap(ended time.Time) (over bool) {
+	var e exit
 	var status syscall.WaitStatus
 	var usage syscall.Rusage
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if c.detached {
+		return true
+	}
 	pid, err := syscall.Wait4(c.pid, &status, syscall.WNOHANG, &usage)
 	switch {
 	case errors.Is(err, syscall.EINTR) || err == nil && pid != c.pid:
-		return exit{}, false
+		return false
 	case err != nil:
 		e = exit{code: ExitUnknown} // something else in this process took it
 	default:
@@ -145,7 +154,8 @@ func (c *child) reap() (e exit, ok bool) {
 	if c.onReaped != nil {
 		c.onReaped()
 	}
-	return e, true
+	e.at, c.reaped = ended, &e
+	return true
 }
 
 // block waits until the process has ended, for kernels without pidfds: with a blocked thread,

@@ -39,6 +39,10 @@
 // both ends of its pipe. The job continues, and waits once the pipe is full (64 KiB). A later
 // agent that knows its Identity takes it over with Adopt.
 //
+// An agent that has a successor calls Detach, and the successor Resume. That also keeps the output so far
+// and the state of a cancellation. If the successor is the same process after an exec, it inherits the
+// pipes and remains the parent, so no output or exit code is lost.
+//
 // # Waiting for children
 //
 // Every run waits for its own pid and for nothing else, so it cannot take the status

@@ -18,25 +18,31 @@ func (p *Process) timeout() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	// A process that exited in time keeps its exit code, even if a background process keeps its pipes open.
-	if p.exited || p.cancelled {
+	if p.exited || p.over || p.cancelled {
 		return
 	}
 	p.timedOut = true
 	p.endGroup()
 }
 
-// endGroup sends SIGTERM to the group, once, and SIGKILL after killTimeout; p.mu is held.
+// endGroup sends SIGTERM to the group, once, and SIGKILL after KillTimeout; p.mu is held.
 func (p *Process) endGroup() {
 	if isClosed(p.ending) {
 		return
 	}
 	close(p.ending)
-	if p.killTimeout <= 0 {
+	if p.settings.KillTimeout <= 0 {
 		p.killGroup()
 		return
 	}
 	p.child.terminateGroup()
-	p.killTimer = time.AfterFunc(p.killTimeout, func() {
+	p.killAfter(p.settings.KillTimeout)
+}
+
+// killAfter sends SIGKILL to the group after a delay; p.mu is held.
+func (p *Process) killAfter(delay time.Duration) {
+	p.killAt = time.Now().Add(delay)
+	p.killTimer = time.AfterFunc(delay, func() {
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		p.killGroup()

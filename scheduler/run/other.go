@@ -37,14 +37,14 @@ func startChild(l *launch) (*child, error) {
 }
 
 // wait blocks until the process has ended.
-func (c *child) wait() exit {
+func (c *child) wait() (e exit, ok bool) {
 	state, err := c.process.Wait()
-	e := exit{code: ExitUnknown} // if something else in this process took the status
+	e = exit{code: ExitUnknown} // if something else in this process took the status
 	if err == nil {
 		e = exitOfState(state, c.floor)
 	}
 	e.at = time.Now()
-	return e
+	return e, true
 }
 
 func (c *child) release() {}
@@ -70,6 +70,18 @@ func Adopt(spec Spec, id Identity) *Process {
 // SessionHelper returns false: sessions apply on Linux only.
 func SessionHelper([]string) (code int, isHelper bool) { return 0, false }
 
+// Detach returns nil: runs are handed over on Linux only.
+func (p *Process) Detach() *Handover { return nil }
+
+// Inherit does nothing.
+func (h *Handover) Inherit(bool) {}
+
+// Release does nothing.
+func (h *Handover) Release() {}
+
+// Resume is Adopt.
+func Resume(spec Spec, h *Handover) *Process { return Adopt(spec, h.Identity) }
+
 func newPipe() (r, w *os.File, err error) { return os.Pipe() }
 
 func inodeOf(int) uint64 { return 0 }
@@ -84,7 +96,7 @@ func IsReaper() bool { return false }
 type Reaper struct{}
 
 // NewReaper returns a Reaper.
-func NewReaper(hclog.Logger) *Reaper { return &Reaper{} }
+func NewReaper(hclog.Logger, ...*Handover) *Reaper { return &Reaper{} }
 
 // Start calls the function Start.
 func (*Reaper) Start(spec Spec) *Process { return Start(spec) }

@@ -26,12 +26,12 @@ const (
 // Process is one run of one command, from Start to its Result. All methods are safe
 // for concurrent use.
 type Process struct {
-	killTimeout time.Duration
-	logger      logger
-	log         *Log
-	streams     [2]*stream // by tag; nil: not captured
-	child       *child     // nil: not started
-	cgroup      cgroup.Group
+	settings settings
+	logger   logger
+	log      *Log
+	streams  [2]*stream // by tag; nil: not captured
+	child    *child     // nil: not started
+	cgroup   cgroup.Group
 
 	ending chan struct{} // closed when the group is signalled to end
 	killed chan struct{} // closed when the group was sent SIGKILL
@@ -40,11 +40,13 @@ type Process struct {
 
 	mu         sync.Mutex // guards what follows
 	exited     bool       // the process has ended; its group may live on
-	over       bool       // the run has ended
+	over       bool       // the run has ended, or was detached
+	detached   bool
 	timedOut   bool
 	cancelled  bool
 	limitTimer *time.Timer // ExecutionTimeout
 	killTimer  *time.Timer // KillTimeout
+	killAt     time.Time   // when killTimer fires
 }
 
 // exit is what the system reports about an ended process.
@@ -86,12 +88,12 @@ func start(spec *Spec, fork func(*launch) (*child, error)) *Process {
 
 func newProcess(spec *Spec) *Process {
 	return &Process{
-		killTimeout: spec.KillTimeout,
-		logger:      logger{spec.Logger, spec.JobName},
-		log:         newLog(),
-		ending:      make(chan struct{}),
-		killed:      make(chan struct{}),
-		done:        make(chan struct{}),
+		settings: spec.settings(),
+		logger:   logger{spec.Logger, spec.JobName},
+		log:      newLog(),
+		ending:   make(chan struct{}),
+		killed:   make(chan struct{}),
+		done:     make(chan struct{}),
 	}
 }
 
@@ -165,7 +167,10 @@ func (p *Process) watch() {
 		}
 	}
 	go func() { // ends by closing done
-		e := p.child.wait()
+		e, ok := p.child.wait()
+		if !ok {
+			return // detached
+		}
 		p.mu.Lock()
 		p.exited = true
 		if p.limitTimer != nil {
@@ -180,6 +185,10 @@ func (p *Process) watch() {
 // finish completes the Result and publishes it.
 func (p *Process) finish(e exit, notes []string) {
 	p.mu.Lock()
+	if p.detached {
+		p.mu.Unlock()
+		return
+	}
 	p.exited, p.over = true, true
 	if p.killTimer != nil {
 		p.killTimer.Stop()

@@ -57,10 +57,17 @@ type Reaper struct {
 	since   time.Time
 }
 
-// NewReaper starts reaping orphans, until Close. The logger may be nil.
-func NewReaper(log hclog.Logger) *Reaper {
+// NewReaper starts reaping orphans, until Close. It leaves the runs alone that are to be resumed. The logger
+// may be nil.
+func NewReaper(log hclog.Logger, resumed ...*Handover) *Reaper {
 	ctx, stop := context.WithCancel(context.Background())
 	r := &Reaper{log: cmp.Or(log, hclog.NewNullLogger()), stop: stop}
+	for _, h := range resumed {
+		if pid := h.Identity.PID; h.Child && h.Exit == nil {
+			r.runs.Store(pid, h)
+			h.onReaped = func() { r.runs.CompareAndDelete(pid, h) }
+		}
+	}
 	r.wg.Go(func() { r.loop(ctx) })
 	return r
 }

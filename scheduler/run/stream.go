@@ -9,6 +9,7 @@ import (
 	"os"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 	"unicode/utf8"
 )
@@ -42,9 +43,11 @@ type stream struct {
 	out    io.Writer
 	log    *Log // its mutex guards the fields marked below
 	logger logger
-	file   *os.File      // the read end of the pipe
+	file   *os.File      // the read end of the pipe; nil reads like a closed one
 	inode  uint64        // of the pipe, for Identity
 	done   chan struct{} // closed at the end of the stream
+
+	handedOver atomic.Bool // the next agent continues the stream when the pump has ended
 
 	// Only the pump uses these.
 	prefix   []byte // made with the first line
@@ -87,7 +90,7 @@ func (s *stream) pump() {
 	for chunk := make([]byte, minChunk); ; {
 		n, err := s.file.Read(chunk)
 		switch {
-		case errors.Is(err, os.ErrDeadlineExceeded):
+		case errors.Is(err, os.ErrDeadlineExceeded) && !s.handedOver.Load():
 			go abandon(s.file) // ends as soon as the pipe is handed over
 			return
 		case err != nil:
@@ -202,6 +205,10 @@ func (s *stream) drop() {
 
 // finish ends an unterminated last line and the stream.
 func (s *stream) finish() {
+	if s.handedOver.Load() {
+		close(s.done)
+		return
+	}
 	if s.spool != nil {
 		s.endLong(false)
 	}

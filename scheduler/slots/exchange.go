@@ -3,6 +3,7 @@ package slots
 import (
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"time"
 
@@ -35,7 +36,7 @@ func (t *Table) Start(announce bool) {
 	t.workers.Go(func() { t.run(ctx) })
 }
 
-// Stop frees all slots of this node and ends the goroutines, within about a second. It is called
+// Stop frees the slots of this node, unless they are kept, and ends the goroutines, within about a second. It is called
 // after Start, when no run is left, and is idempotent.
 func (t *Table) Stop() {
 	t.cancel()
@@ -64,10 +65,10 @@ func (t *Table) run(ctx context.Context) {
 	}
 }
 
-// leave sends an empty state.
+// leave sends a state without the slots that are not kept.
 func (t *Table) leave() {
 	t.mu.Lock()
-	clear(t.held)
+	maps.DeleteFunc(t.held, func(k *Ticket, _ bool) bool { return !k.kept })
 	clear(t.queues)
 	t.mu.Unlock()
 	ctx, cancel := context.WithTimeout(context.Background(), stopTimeout)

@@ -66,6 +66,7 @@ type Ticket struct {
 	number  int
 	request Request
 	ready   chan struct{}
+	kept    bool // see Keep
 }
 
 // New returns a Table that grants nothing and answers no other node before Start.
@@ -115,6 +116,18 @@ func (t *Table) Occupy(job string, due time.Time, limits []Limit) *Ticket {
 		close(k.ready)
 	}
 	return k
+}
+
+// Keep makes the slots of a granted ticket stay taken after Stop, until the next process of this node
+// sends its state. It returns their limits, for Occupy.
+func (k *Ticket) Keep() []Limit {
+	if k == nil {
+		return nil
+	}
+	k.table.mu.Lock()
+	defer k.table.mu.Unlock()
+	k.kept = true
+	return k.request.Limits
 }
 
 // Ready is closed when the run may start.

@@ -1,0 +1,249 @@
+package agent
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/yacron2/yacron2/agent/httpapi"
+	"github.com/yacron2/yacron2/agent/logging"
+	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+// HandoverFormat identifies the JSON form of what an agent passes to the next one. Adding a field that
+// may be ignored does not change it.
+const HandoverFormat = 1
+
+const (
+	// reportsWait is how long AwaitReports waits.
+	reportsWait = 3 * time.Second
+	// restartWait is how long Leave waits for jobs. It lets short ones end, whose exit codes would be lost.
+	restartWait = 300 * time.Millisecond
+	// stepLimit is how long each component may wait for peers, clients or receivers during a handover.
+	stepLimit = 250 * time.Millisecond
+	// handoverAge is how long the file of Leave is valid.
+	handoverAge = time.Minute
+)
+
+// handover is what an agent passes to the next one.
+type handover struct {
+	Format    int                 `json:"format"`
+	Written   time.Time           `json:"written"`
+	DataDir   string              `json:"data_dir,omitempty"`
+	Scheduler *scheduler.Handover `json:"scheduler"`
+	History   *history.Dump       `json:"history,omitempty"` // nil with a data directory
+}
+
+// Check returns why an agent with these options could not take over from a running one, or nil.
+func Check(opts Options) error {
+	cfg, diags := Load(opts)
+	if diags.HasErrors() {
+		return diags.Errors()
+	}
+	node, err := configuredName(opts, cfg)
+	if err != nil {
+		return err
+	}
+	if _, err := httpapi.NewSettings(cfg.Web, node); err != nil {
+		return fmt.Errorf("web: %w", err)
+	}
+	logs := logging.New(io.Discard, io.Discard, "")
+	target, err := logs.Open(logSettings(opts, cfg))
+	if err != nil {
+		return err
+	}
+	logs.Use(target)
+	return logs.Close()
+}
+
+// Logger returns the log of the agent.
+func (a *Agent) Logger() hclog.Logger { return a.log }
+
+// AwaitReports waits up to three seconds for a moment without pending reports. A handover interrupts
+// deliveries, and the next agent repeats them.
+func (a *Agent) AwaitReports() {
+	for until := time.Now().Add(reportsWait); a.reports.Reporter.Pending() > 0 && time.Now().Before(until); {
+		<-time.After(10 * time.Millisecond)
+	}
+}
+
+// HandOver stops a started agent without waiting for its jobs, and writes its state to w. The caller must then
+// execute a program that passes this state to New as Options.Handover. It inherits the pipes of the jobs.
+func (a *Agent) HandOver(ctx context.Context, w io.Writer) error {
+	h, err := a.suspend(ctx, 0)
+	if err != nil {
+		return err
+	}
+	for _, p := range h.Scheduler.Processes() {
+		p.Inherit(true)
+	}
+	return json.NewEncoder(w).Encode(h)
+}
+
+// Leave stops a started agent without waiting for long jobs, and stores its state for an agent that starts
+// within a minute. Without a data directory or a runtime directory of systemd, it is Stop.
+func (a *Agent) Leave(ctx context.Context) error {
+	path := handoverPath(a.dataInUse)
+	if path == "" {
+		return a.Stop(ctx)
+	}
+	a.AwaitReports()
+	h, err := a.suspend(ctx, restartWait)
+	if err != nil {
+		return err
+	}
+	for _, p := range h.Scheduler.Processes() {
+		p.Release()
+	}
+	h.Scheduler.Booted = false // @reboot jobs run at each start
+	text, err := json.Marshal(h)
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(path, text, 0o600) // the next agent ignores a partial file
+}
+
+// handoverPath returns where Leave stores the state; "" if there is no place.
+func handoverPath(dataDir string) string {
+	if dataDir == "" {
+		dataDir, _, _ = strings.Cut(os.Getenv("RUNTIME_DIRECTORY"), ":")
+	}
+	if dataDir == "" {
+		return ""
+	}
+	return filepath.Join(dataDir, "handover.json")
+}
+
+// suspend is Stop, but detaches the jobs that still run after wait.
+func (a *Agent) suspend(ctx context.Context, wait time.Duration) (h *handover, err error) {
+	err = scheduler.ErrStopping
+	a.stopping.Do(func() {
+		a.change.Lock()
+		a.stopped = true
+		a.change.Unlock()
+		a.quiescing.Store(true)
+		a.leaving = true
+		a.dispatcher.Suspend(ctx)
+		a.log.Info("handing over to the next agent")
+		within := func(limit time.Duration, step func(context.Context) error) error {
+			ctx, cancel := context.WithTimeout(ctx, limit)
+			defer cancel()
+			return step(ctx)
+		}
+		failed := within(stepLimit, a.coordination.Resign)
+		_ = within(wait, a.dispatcher.Drain)
+		h = &handover{Format: HandoverFormat, DataDir: a.dataInUse, Scheduler: a.dispatcher.HandOver()}
+		for _, step := range slices.Backward(a.down) {
+			failed = errors.Join(failed, within(stepLimit, step))
+		}
+		if failed != nil { // the jobs must be handed over regardless
+			a.log.Warn("not everything has stopped cleanly", "error", failed)
+		}
+		h.Written = time.Now()
+		h.History, err = a.history.Dump()
+		a.log.Info("stopped", "runs_handed_over", len(h.Scheduler.Runs))
+		_ = a.logs.Close()
+	})
+	return h, err
+}
+
+// stopCluster stops the backend. Before a handover, gossip does not wait for its next round to broadcast that
+// this node leaves: the peers know from Resign.
+func (a *Agent) stopCluster(ctx context.Context) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	if _, gossips := a.coordination.running().(*gossipBackend); gossips && a.leaving {
+		cancel()
+	}
+	return a.coordination.Stop(ctx)
+}
+
+func decodeHandover(r io.Reader) (*handover, error) {
+	h := new(handover)
+	if err := json.NewDecoder(r).Decode(h); err != nil {
+		return nil, err
+	}
+	if h.Format != HandoverFormat || h.Scheduler == nil {
+		return nil, fmt.Errorf("format %d is not supported by this version", h.Format)
+	}
+	return h, nil
+}
+
+// inherit reads the state that HandOver has written; nil without a reader.
+func inherit(r io.Reader) (*handover, error) {
+	if r == nil {
+		return nil, nil
+	}
+	h, err := decodeHandover(r)
+	if err != nil {
+		return nil, fmt.Errorf("state of the previous agent: %w", err)
+	}
+	for _, p := range h.Scheduler.Processes() {
+		p.Inherit(false)
+	}
+	return h, nil
+}
+
+// leftBehind reads the state that Leave has stored; nil if there is none that is valid.
+func (a *Agent) leftBehind(dataDir string) *handover {
+	f, err := os.Open(handoverPath(dataDir))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	var h *handover
+	if err == nil {
+		defer f.Close()
+		h, err = decodeHandover(f)
+	}
+	switch {
+	case err != nil:
+		a.log.Warn("cannot read the state of the previous agent", "error", err)
+	case time.Since(h.Written).Abs() < handoverAge && (dataDir == "") == (h.History != nil):
+		return h
+	}
+	return nil
+}
+
+// runIDs returns the IDs of the runs whose processes are handed over. h may be nil.
+func (h *handover) runIDs() map[string]bool {
+	ids := make(map[string]bool)
+	if h != nil {
+		for _, r := range h.Scheduler.Runs {
+			ids[r.Record.ID] = r.Process != nil
+		}
+	}
+	return ids
+}
+
+// takeOver continues the runs of the previous agent.
+func (a *Agent) takeOver() error {
+	h := a.previous
+	a.previous = nil
+	if a.opts.Handover == nil {
+		// If it were read twice, firings would run twice.
+		if err := os.Remove(handoverPath(a.dataInUse)); err != nil && h != nil {
+			return fmt.Errorf("state of the previous agent: %w", err)
+		}
+		if h != nil && a.history.Watched().Until.After(h.Written) {
+			h = nil // a version that does not know the file has run since
+		}
+	}
+	handed := h.runIDs()
+	a.dispatcher.Adopt(slices.DeleteFunc(a.history.Started(), func(r history.Run) bool { return handed[r.ID] }))
+	if h != nil {
+		a.dispatcher.Resume(h.Scheduler)
+		a.log.Info("took over from the previous agent", "runs", len(handed), "pause", time.Since(h.Scheduler.At).Round(time.Millisecond))
+	}
+	return nil
+}
