@@ -62,7 +62,7 @@ func (r *icalReader) ruleDays(p property, first int64, zone *time.Location) (day
 		last = min(last, day)
 	}
 	if first >= last || r.budget.exceeded(p.line) != nil {
-		return nil, nil
+		return nil, nil //nolint:nilerr // addCalendar reports the exceeded budget
 	}
 	start := time.Unix(first*secondsPerDay, 0).UTC().AddDate(ruleShift, 0, 0)
 	rule.Dtstart, rule.Until = start, time.Date(rrule.MAXYEAR+1, 1, 1, 0, 0, 0, 0, time.UTC)

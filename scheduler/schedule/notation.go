@@ -81,7 +81,7 @@ func (m mention) fields() (n [3]int, yearLast, ok bool) {
 	case len(parts[0]) == 4 && named != 0:
 		return n, false, true
 	case named >= 0:
-		return [3]int{n[2], n[named], n[1-named]}, false, true
+		return [3]int{n[2], n[named], n[1-named]}, false, true //nolint:gosec // wordyDate has the month first or second
 	}
 	return n, true, len(parts[2]) == 4
 }
