@@ -12,44 +12,64 @@ import (
 	"github.com/zclconf/go-cty/cty"
 )
 
-// maxHCLSize bounds an HCL file: its parser takes about a hundred times the memory of
-// the text in the worst case.
+// maxHCLSize bounds an HCL file, in bytes.
 const maxHCLSize = 8 << 20
 
 // parseHCL reads one HCL file. It accepts only strings, numbers, lists, objects, and the functions env
 // and file for secrets. The template sequences ${ and %{ are rejected with a hint on escaping.
+//
+// To bound the memory for tokens, the file is parsed in parts, up to the first with a syntax error.
 func parseHCL(src *source) (*node, Diagnostics) {
 	src.text = unixLines(src.text)
-	if ps := checkText(src); ps != nil {
-		return nil, ps
-	}
 	if len(src.text) > maxHCLSize {
 		return nil, problems(pos{src: src}, "the file is larger than "+strconv.Itoa(maxHCLSize>>20)+" MiB", "split it")
 	}
 	if i := looksLikeYAML().FindSubmatchIndex(src.text); i != nil {
 		return nil, problems(src.position(i[2]), "this is not HCL", "if it is YAML, rename it to end in .yaml")
 	}
-	text, start := src.text, hcl.InitialPos
-	if trimmed, ok := bytes.CutPrefix(text, []byte("\ufeff")); ok {
-		text, start.Byte = trimmed, len("\ufeff")
+	ends, ps := splitHCL(src, hclPartSize)
+	if ps == nil {
+		ps = checkText(src)
+	}
+	if ps != nil {
+		return nil, ps
 	}
 	c := hclConverter{treeBuilder{src: src, index: map[mappingKey]int{}}}
-	tokens, _ := hclsyntax.LexConfig(text, src.name, start)
-	if c.tokens(tokens); len(c.problems) > 0 {
-		return nil, c.problems
+	root, start := mappingOf(pos{src, 1, 1}), 0
+	for _, end := range ends {
+		converted := c.problems // these do not stop the parser
+		c.problems = nil
+		body := c.parse(start, end)
+		if body == nil {
+			return nil, c.problems
+		}
+		c.problems, start = converted, end
+		c.fill(root, body, fileKeys)
 	}
-	file, ds := hclsyntax.ParseConfig(text, src.name, start)
+	return root, c.problems
+}
+
+// parse returns the syntax tree of a part of the file, or nil after reporting its errors.
+func (c *hclConverter) parse(start, end int) *hclsyntax.Body {
+	text, from := c.src.text[start:end], hcl.Pos{Line: int(c.src.position(start).line), Column: 1, Byte: start}
+	if trimmed, ok := bytes.CutPrefix(text, []byte("\ufeff")); ok {
+		text, from.Byte = trimmed, start+len("\ufeff")
+	}
+	tokens, _ := hclsyntax.LexConfig(text, c.src.name, from)
+	if c.tokens(tokens); len(c.problems) > 0 {
+		return nil
+	}
+	file, ds := hclsyntax.ParseConfig(text, c.src.name, from)
 	for _, d := range ds {
 		if d.Severity == hcl.DiagError {
 			c.diagnostic(d)
 		}
 	}
-	body, ok := file.Body.(*hclsyntax.Body)
-	if len(c.problems) > 0 || !ok {
-		return nil, c.problems
+	body, _ := file.Body.(*hclsyntax.Body)
+	if len(c.problems) > 0 {
+		return nil
 	}
-	root := c.body(body, fileKeys, pos{src, 1, 1})
-	return root, c.problems
+	return body
 }
 
 // hclConverter turns the syntax tree of an HCL file into nodes.
@@ -64,19 +84,11 @@ func (c *hclConverter) textOf(r hcl.Range) string {
 	return string(c.src.text[min(r.Start.Byte, len(c.src.text)):min(r.End.Byte, len(c.src.text))])
 }
 
-// tokens rejects templates, operators, and nesting that would overflow the parser's stack.
+// tokens rejects templates and operators.
 func (c *hclConverter) tokens(tokens hclsyntax.Tokens) {
-	open := 0
 	for i := 0; i < len(tokens); i++ {
 		t := &tokens[i]
 		switch t.Type {
-		case hclsyntax.TokenOBrace, hclsyntax.TokenOBrack, hclsyntax.TokenOParen:
-			if open++; open > maxDepth {
-				c.fail(c.pos(t.Range), "the file is nested too deeply", "")
-				return
-			}
-		case hclsyntax.TokenCBrace, hclsyntax.TokenCBrack, hclsyntax.TokenCParen:
-			open = max(open-1, 0)
 		case hclsyntax.TokenTemplateInterp, hclsyntax.TokenTemplateControl:
 			i = c.template(tokens, i)
 		case hclsyntax.TokenApostrophe:
@@ -163,9 +175,15 @@ func (c *hclConverter) diagnostic(d *hcl.Diagnostic) {
 	c.fail(at, message, strings.TrimSuffix(hint, "."))
 }
 
-// body converts the body of a block (or of the file) to a mapping.
+// body converts the body of a block to a mapping.
 func (c *hclConverter) body(body *hclsyntax.Body, f *field, at pos) *node {
 	out := mappingOf(at)
+	c.fill(out, body, f)
+	return out
+}
+
+// fill adds the attributes and blocks of a body to a mapping.
+func (c *hclConverter) fill(out *node, body *hclsyntax.Body, f *field) {
 	parts := make([]hclsyntax.Node, 0, len(body.Attributes)+len(body.Blocks))
 	for _, a := range body.Attributes {
 		parts = append(parts, a)
@@ -186,7 +204,6 @@ func (c *hclConverter) body(body *hclsyntax.Body, f *field, at pos) *node {
 	if len(out.entries) > 0 {
 		out.pos = out.entries[0].pos
 	}
-	return out
 }
 
 // add appends a key, or reports it as a duplicate.

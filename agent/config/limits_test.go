@@ -24,15 +24,6 @@ func TestLimits(t *testing.T) {
 		{"line.hcl", nil},
 		{"line.crontab", nil},
 		{"values.yaml", append([]byte("["), bytes.Repeat([]byte("1,"), 2<<20)...)},
-		{"brackets.yaml", bytes.Repeat([]byte("["), 1<<20)},
-		{"brackets.hcl", append([]byte("x = "), bytes.Repeat([]byte("["), 1<<20)...)},
-		{"bangs.hcl", append([]byte("x = "), bytes.Repeat([]byte("!"), 1<<20)...)},
-		{"minus.hcl", append([]byte("x = "), bytes.Repeat([]byte("-"), 1<<20)...)},
-		{"templates.hcl", append([]byte(`x = "`), bytes.Repeat([]byte(`${"`), 1<<18)...)},
-		{"blocks.hcl", bytes.Repeat([]byte("a {\n"), 1<<18)},
-		{"maps.yaml", bytes.Repeat([]byte("{a: "), 1<<18)},
-		{"keys.yaml", append(bytes.Repeat([]byte("? "), 1<<18), 'a')},
-		{"dashes.yaml", append(bytes.Repeat([]byte("- "), 1<<18), 'a')},
 		{"commas.crontab", append([]byte("0"), append(bytes.Repeat([]byte(",0"), 1<<20), []byte(" * * * * x\n")...)...)},
 	} {
 		path := filepath.Join(dir, tt.name)
@@ -60,6 +51,49 @@ func TestLimits(t *testing.T) {
 		}
 		if err := os.Remove(path); err != nil {
 			t.Fatal(err)
+		}
+	}
+}
+
+// Deep nesting and long runs of tokens are rejected with their line and limit, before a parser
+// allocates memory for all of them.
+func TestSyntaxLimits(t *testing.T) {
+	const size, most = 2_000_000, 200 << 20
+	for _, tt := range []struct{ file, begin, repeated, want string }{
+		{"a.hcl", "\nx = ", "[", "2:105: error: the file is nested deeper than the limit of 100 levels"},
+		{"a.hcl", "x = ", "(", "100 levels"},
+		{"a.hcl", "x = ", "{a=", "100 levels"},
+		{"a.hcl", "", "a {\n", "101:3: error: the file is nested"},
+		{"a.hcl", `x = "`, `${"`, "1:6: error: \"${…}\" is a template"},
+		{"a.hcl", `x = "${`, "[", "is a template"},
+		{"a.hcl", "x = <<A\n", "${<<A\n", "is a template"},
+		{"a.hcl", "x = ", "!", "250000 tokens"},
+		{"a.hcl", "x = ", "-", "250000 tokens"},
+		{"a.hcl", "x = ", "a?b:", "250000 tokens"},
+		{"a.hcl", "x = a", "[0]", "250000 tokens"},
+		{"a.hcl", "x = [", "1,\n", "250000 tokens"},
+		{"a.hcl", "jobs = [", "{},", "250000 tokens"},
+		{"a.hcl", "", "]", "250000 tokens"},
+		{"a.hcl", "", "/* ", "1:1: error"},
+		{"a.hcl", "", "word\n", "1:1: error"},
+		{"a.hcl", "x = ", "1", "1000 characters"},
+		{"a.hcl", `x = "`, "$a", "1:5: error: this string has more than the limit of 10000"},
+		{"a.hcl", "x = <<A\n", "a\n", "10000 lines"},
+		{"a.hcl", `x = "`, "a", "1 MiB"},
+		{"a.yaml", "\n", "[", "2:101: error: the file is nested deeper than the limit of 100 levels"},
+		{"a.yaml", "", "{a: ", "100 levels"},
+		{"a.yaml", "", "? ", "100 levels"},
+		{"a.yaml", "", "- ", "100 levels"},
+		{"a.yaml", strings.Repeat("\n", 100_000), ",", "100001:1997152: error: the file has more than the limit of 2097152 values"},
+		{"a.json", "", `{"a":`, "100 levels"},
+	} {
+		file := goldenFile{tt.file, tt.begin + strings.Repeat(tt.repeated, size/len(tt.repeated))}
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		_, ds := loadFiles(t, testHost{}, file)
+		runtime.ReadMemStats(&after)
+		if taken := after.TotalAlloc - before.TotalAlloc; !ds.HasErrors() || !strings.Contains(ds[0].Error(), tt.want) || taken > most {
+			t.Errorf("%s of %q: allocated %d MB, want %q in %.200v", tt.file, tt.repeated, taken>>20, tt.want, ds)
 		}
 	}
 }

@@ -1,7 +1,6 @@
 package config
 
 import (
-	"bytes"
 	"fmt"
 	"path/filepath"
 	"regexp"
@@ -27,6 +26,8 @@ const (
 	maxValues   = 2 << 20  // values of one file, and values that its aliases expand to
 	maxDepth    = 100      // of nesting; the schema needs six levels
 )
+
+var tooDeep = fmt.Sprintf("the file is nested deeper than the limit of %d levels", maxDepth)
 
 // languageOf selects the parser by file name or, failing that, by content.
 func languageOf(name string, text []byte) dialect {
@@ -104,12 +105,13 @@ func checkText(src *source) Diagnostics {
 			return problems(src.position(i), fmt.Sprintf("control character %#x", c), "remove it")
 		}
 	}
-	values := 1
-	for _, sep := range []string{"\n", ",", ":", "[", "{", "- "} {
-		values += bytes.Count(text, []byte(sep))
-	}
-	if values > maxValues {
-		return problems(pos{src: src}, "the file contains too many values", "split it")
+	values := 1 // estimated by their separators
+	for i, c := range text {
+		if strings.IndexByte("\n,:[{", c) >= 0 || c == ' ' && i > 0 && text[i-1] == '-' {
+			if values++; values > maxValues {
+				return problems(src.position(i), fmt.Sprintf("the file has more than the limit of %d values, lines and brackets", maxValues), "split it")
+			}
+		}
 	}
 	return nil
 }

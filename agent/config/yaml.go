@@ -13,6 +13,7 @@ import (
 	"unicode/utf8"
 
 	"go.yaml.in/yaml/v4"
+	"go.yaml.in/yaml/v4/plugin/loaderlimits"
 )
 
 // parseYAML reads one YAML document. It returns nil without problems for a file that
@@ -21,7 +22,7 @@ func parseYAML(src *source) (*node, Diagnostics) {
 	if ps := checkText(src); ps != nil {
 		return nil, ps
 	}
-	loader, err := yaml.NewLoader(bytes.NewReader(src.text))
+	loader, err := yaml.NewLoader(bytes.NewReader(src.text), yaml.WithPlugin(loaderlimits.New(loaderlimits.DepthValue(maxDepth))))
 	if err != nil {
 		return nil, problems(pos{src: src}, err.Error(), "")
 	}
@@ -67,6 +68,8 @@ func explainYAML(src *source, err error) Diagnostic {
 	line, rest := src.line(int(at.line)), at.rest()
 	indented := strings.TrimLeft(line, " ")
 	switch {
+	case strings.HasPrefix(le.Message, "exceeded max depth"):
+		return syntaxError(at, tooDeep, "")
 	case strings.HasPrefix(indented, "\t") && (strings.HasPrefix(rest, "\t") || strings.Contains(le.Message, "tab")):
 		at.column = int32(len(line)-len(indented)) + 1
 		return syntaxError(at, "this line is indented with a tab", "indent with spaces: YAML does not allow tabs here")
@@ -164,7 +167,7 @@ func (c *yamlConverter) value(n *yaml.Node, depth int) *node {
 	}
 	switch {
 	case depth >= maxDepth:
-		out = c.abort(n, "the file is nested too deeply")
+		out = c.abort(n, tooDeep)
 	case n.Kind == yaml.AliasNode:
 		return c.alias(n, depth+1)
 	case n.Kind == yaml.MappingNode:
@@ -193,7 +196,7 @@ func (c *yamlConverter) alias(n *yaml.Node, depth int) *node {
 	before := c.values
 	out := c.convert(n.Alias, depth)
 	if c.expanded += c.values - before; c.expanded > maxValues {
-		return c.abort(n, "the aliases of this file expand to too many values")
+		return c.abort(n, "the aliases of this file expand to more than the limit of "+strconv.Itoa(maxValues)+" values")
 	}
 	return out
 }
