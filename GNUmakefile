@@ -188,6 +188,10 @@ $(RELEASETOOLS): tools/release/go.mod tools/release/go.sum
 	cd tools/release && $(GO) build -o ../../bin/nfpm github.com/goreleaser/nfpm/v2/cmd/nfpm
 	cd tools/release && $(GO) build -o ../../bin/govulncheck golang.org/x/vuln/cmd/govulncheck
 
+.PHONY: systemd
+systemd: bin/nfpm ## Test the Debian package under a real systemd; needs Linux, root and debootstrap
+	YACRON2_SYSTEMD=1 $(GO) test -count=1 -parallel 3 -timeout 30m ./internal/hosttest
+
 .PHONY: release
 release: bin/nfpm ## Build archives, Debian packages and their sums into dist/ (VERSION, TARGET)
 	$(GO) run ./internal/release -out dist -version '$(VERSION)' -target '$(TARGET)'

@@ -93,6 +93,7 @@ var mayImport = map[string][]string{
 	"internal/soak":            {},
 	"internal/storetest":       {},
 	"internal/uitest":          {},
+	"internal/hosttest":        {},
 	"internal/nettest":         {},
 	"internal/monitoring":      {},
 	"internal/deploy":          {},
