@@ -93,6 +93,9 @@ func New(opts Options) (*Agent, error) {
 		return nil, err
 	}
 	logs.Use(target)
+	if opts.Stdout, opts.Stderr, err = logging.JobOutput(opts.Stdout, opts.Stderr); err != nil {
+		logs.Root.Warn("the output of jobs shares the log's connection to the journal", "error", err)
+	}
 	a := &Agent{opts: opts, logs: logs, log: logs.Root.Named("agent"), instanceID: instance, seen: seen, previous: previous}
 	a.name.Store(&node)
 	if err := a.wire(logs.Root, cfg); err != nil {

@@ -107,6 +107,9 @@ func (l *Log) Open(s config.Logging) (*Target, error) {
 	case s.Stream == "stdout":
 		out = l.stdout
 	}
+	if isJournal(out) {
+		out = journalWriter{out}
+	}
 	t.sink = hclog.NewSinkAdapter(&hclog.LoggerOptions{
 		Level:      level,
 		Output:     out,

@@ -1,0 +1,13 @@
+//go:build !linux
+
+package logging
+
+import (
+	"errors"
+	"io"
+	"os"
+)
+
+func isJournal(io.Writer) bool { return false }
+
+func openJobStream() (*os.File, error) { return nil, errors.ErrUnsupported }
