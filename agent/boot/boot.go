@@ -3,6 +3,7 @@
 package boot
 
 import (
+	"bytes"
 	"errors"
 	"io/fs"
 	"os"
@@ -28,6 +29,8 @@ func Ran(log hclog.Logger, dataDir string, roots []string) map[string]bool {
 	switch runtimeDir := os.Getenv("XDG_RUNTIME_DIR"); {
 	case dataDir != "":
 		r.path = filepath.Join(dataDir, "reboot")
+	case filepath.Base(os.Getenv("RUNTIME_DIRECTORY")) == "yacron2": // set by the unit, also with User=
+		r.path = filepath.Join(os.Getenv("RUNTIME_DIRECTORY"), "reboot")
 	case os.Geteuid() == 0:
 		r.path = "/run/yacron2/reboot"
 	case runtimeDir != "":
@@ -36,15 +39,30 @@ func Ran(log hclog.Logger, dataDir string, roots []string) map[string]bool {
 	return r.ran(log, roots)
 }
 
-// bootID identifies the boot of the machine. In a container it returns "", because the
-// kernel that it shares boots at other times than the container starts.
+// bootID identifies the boot of the machine. A container starts at other times than the kernel that it
+// shares. If it runs systemd, the start of that counts as its boot. In other containers bootID returns "".
 func bootID() string {
-	if os.Getpid() == 1 || os.Getenv("KUBERNETES_SERVICE_HOST") != "" || os.Getenv("container") != "" ||
-		slices.ContainsFunc([]string{"/.dockerenv", "/run/.containerenv", "/run/systemd/container"}, exists) {
+	text, _ := os.ReadFile("/proc/sys/kernel/random/boot_id") // only Linux has it
+	id := strings.TrimSpace(string(text))
+	switch {
+	case os.Getpid() == 1:
+		return ""
+	case exists("/run/systemd/container"):
+		return withInitStart(id)
+	case os.Getenv("KUBERNETES_SERVICE_HOST") != "" || os.Getenv("container") != "" || exists("/.dockerenv") || exists("/run/.containerenv"):
 		return ""
 	}
-	id, _ := os.ReadFile("/proc/sys/kernel/random/boot_id") // only Linux has it
-	return strings.TrimSpace(string(id))
+	return id
+}
+
+// withInitStart appends the start time of process 1 to id. It returns "" if that is hidden.
+func withInitStart(id string) string {
+	const startTime = 19 // among the fields after the name
+	stat, _ := os.ReadFile("/proc/1/stat")
+	if fields := strings.Fields(string(stat[bytes.LastIndexByte(stat, ')')+1:])); len(fields) > startTime {
+		return id + " " + fields[startTime]
+	}
+	return ""
 }
 
 func exists(path string) bool {
