@@ -26,7 +26,7 @@ func Adopt(spec Spec, id Identity) *Process {
 	p.result.StartedAt = time.Now().Add(id.After - sinceBoot())
 	p.child = &child{pid: id.PID, after: id.After, before: id.Before, adopted: &id, pidfd: pollable(openPidfd(id.PID))}
 	var err error
-	p.cgroup, err = cgroup.Open(id.cgroup(), spec.Limits)
+	p.cgroup, err = cgroup.Open(id.cgroup(), spec.cgroupLimits())
 	p.notSet("a resource limit", err)
 	// Check after opening the pidfd: the PID may have been reused.
 	if !id.Alive() {

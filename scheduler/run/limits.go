@@ -26,20 +26,34 @@ func CheckLimits(limits cgroup.Limits) error {
 	return nil
 }
 
-// prepareLimits creates the gate if at least one limit can be enforced.
+// prepareLimits creates the gate if the run gets a cgroup: for its nice level, or for at least one limit.
 func (p *Process) prepareLimits(l *launch) (err error) {
+	if l.spec.Nice != 0 && cgroup.UsesScopes() {
+		return l.createGate()
+	}
 	for _, one := range []cgroup.Limits{{Memory: l.spec.Limits.Memory}, {CPU: l.spec.Limits.CPU}} {
 		if one == (cgroup.Limits{}) {
 			continue
 		}
 		if err = CheckLimits(one); err == nil {
-			l.gate, l.openGate, err = os.Pipe()
-			l.own = append(l.own, l.gate, l.openGate)
-			return err
+			return l.createGate()
 		}
 	}
 	p.notSet("a resource limit", err)
 	return nil
+}
+
+func (l *launch) createGate() (err error) {
+	l.gate, l.openGate, err = os.Pipe()
+	l.own = append(l.own, l.gate, l.openGate)
+	return err
+}
+
+// cgroupLimits returns the limits together with the nice level.
+func (s *Spec) cgroupLimits() cgroup.Limits {
+	limits := s.Limits
+	limits.Nice = s.Nice
+	return limits
 }
 
 // restrict sets the priority and the limits of the new process, and opens its gate.
@@ -50,7 +64,7 @@ func (p *Process) restrict(l *launch) {
 	if l.gate != nil {
 		id := p.Identity()
 		var err error
-		p.cgroup, err = cgroup.Create(id.cgroup(), l.spec.Limits)
+		p.cgroup, err = cgroup.Create(id.cgroup(), l.spec.cgroupLimits())
 		p.notSet("a resource limit", err)
 		_, _ = l.openGate.WriteString("\n") // the pipe is empty, and its other end is open here
 	}

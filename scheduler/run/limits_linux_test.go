@@ -53,22 +53,8 @@ func testLimitsAreSet(t *testing.T) {
 	if awaitLines(t, p, 1)[0].Text == "0" {
 		t.Error("the command began outside its cgroup")
 	}
-	id := p.Identity()
-	var dirs []string
-	_ = filepath.WalkDir("/sys/fs/cgroup", func(path string, _ fs.DirEntry, _ error) error {
-		if filepath.Base(path) == fmt.Sprintf("yacron2-run-%d-%d", id.PID, id.After) {
-			dirs = append(dirs, path)
-		}
-		return nil
-	})
-	var values []byte
-	for _, name := range []string{"memory.max", "memory.limit_in_bytes", "cpu.max", "cpu.cfs_quota_us", "cpu.cfs_period_us"} {
-		for _, dir := range dirs {
-			text, _ := os.ReadFile(filepath.Join(dir, name))
-			values = append(values, text...)
-		}
-	}
-	if got := strings.Join(strings.Fields(string(values)), " "); got != "16777216 50000 100000" {
+	dirs := cgroupDirs(p)
+	if got := cgroupValues(dirs, "memory.max", "memory.limit_in_bytes", "cpu.max", "cpu.cfs_quota_us", "cpu.cfs_period_us"); got != "16777216 50000 100000" {
 		t.Errorf("the kernel has the limits %q", got)
 	}
 	p.Cancel()
@@ -80,4 +66,44 @@ func testLimitsAreSet(t *testing.T) {
 			t.Errorf("%s is left", dir)
 		}
 	}
+}
+
+// Sessions and cgroups hide the nice level of their processes, so they need it too.
+func TestNiceAppliesToSessionAndCgroup(t *testing.T) {
+	spec := limited("exec sleep 1000")
+	spec.Nice = 10
+	p := Start(spec)
+	defer finish(t, p)
+	defer p.Cancel()
+	group, err := os.ReadFile(fmt.Sprintf("/proc/%d/autogroup", p.PID()))
+	if err == nil && os.Geteuid() == 0 && !strings.HasSuffix(string(group), " nice 10\n") {
+		t.Errorf("the session has %q", group)
+	}
+	if got := cgroupValues(cgroupDirs(p), "cpu.weight", "cpu.shares"); CheckLimits(testLimits) == nil && got != "11" && got != "110" {
+		t.Errorf("the cgroup has the weight %q", got)
+	}
+}
+
+// cgroupDirs returns the cgroups of a run.
+func cgroupDirs(p *Process) (dirs []string) {
+	id := p.Identity()
+	_ = filepath.WalkDir("/sys/fs/cgroup", func(path string, _ fs.DirEntry, _ error) error {
+		if filepath.Base(path) == fmt.Sprintf("yacron2-run-%d-%d", id.PID, id.After) {
+			dirs = append(dirs, path)
+		}
+		return nil
+	})
+	return dirs
+}
+
+// cgroupValues returns the contents of those files that exist, on one line.
+func cgroupValues(dirs []string, names ...string) string {
+	var values []byte
+	for _, name := range names {
+		for _, dir := range dirs {
+			text, _ := os.ReadFile(filepath.Join(dir, name))
+			values = append(values, text...)
+		}
+	}
+	return strings.Join(strings.Fields(string(values)), " ")
 }

@@ -79,7 +79,14 @@ func (c *child) terminateGroup() {
 func (c *child) killGroup() { _ = c.signal(syscall.SIGKILL) }
 
 // setNice sets the priority of a process group.
-func setNice(pgid, nice int) error { return syscall.Setpriority(syscall.PRIO_PGRP, pgid, nice) }
+func setNice(pgid, nice int) error {
+	// Outside of cgroups, Linux may share the processor equally among sessions, and each run has its own.
+	if f, err := os.OpenFile("/proc/"+strconv.Itoa(pgid)+"/autogroup", os.O_WRONLY, 0); err == nil {
+		_, _ = f.WriteString(strconv.Itoa(nice)) // only root may do this more than ten times a second
+		f.Close()
+	}
+	return syscall.Setpriority(syscall.PRIO_PGRP, pgid, nice)
+}
 
 // closeInherited marks the descriptors that this process was itself started with, apart
 // from the standard ones, to be closed in every job. Go opens its own that way.

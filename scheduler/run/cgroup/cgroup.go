@@ -1,5 +1,6 @@
 // Package cgroup limits the memory and processor time of a run with Linux control groups,
-// version 2 or 1. Each run gets a child of the cgroup that the agent was started in.
+// version 2 or 1. Each run gets a child of the cgroup that the agent was started in, or with a
+// nice level of a systemd scope next to it.
 //
 // In version 2, a cgroup whose children have limits cannot contain processes. So the first run
 // with limits moves the agent and its other processes to a child of their own.
@@ -16,6 +17,7 @@ const (
 type Limits struct {
 	Memory int64   // bytes, swap included
 	CPU    float64 // cores
+	Nice   int     // -20 to 19; sets the weight of the cgroup, which hides the nice levels of its processes
 }
 
 // ID identifies a cgroup by its first process, so that a later agent finds it again.

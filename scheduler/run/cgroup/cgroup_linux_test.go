@@ -60,3 +60,25 @@ func TestSweep(t *testing.T) {
 	g.dirs[0].Close()
 	testutil.Await(t, "removal of the abandoned cgroup", func() bool { return !survives() })
 }
+
+func TestWeight(t *testing.T) {
+	for nice, want := range map[int]int{-20: 8674, -5: 305, 0: 100, 10: 11, 19: 1} {
+		if got := (Limits{Nice: nice}).weight(normalWeight); got != want {
+			t.Errorf("nice %d: weight %d, want %d", nice, got, want)
+		}
+	}
+}
+
+func TestRunsLeaveOnlyAnUnrestrictedService(t *testing.T) {
+	const packaged = "MainPID=7\nDelegate=yes\nKillMode=process\nTasksMax=99\nMemoryMax=infinity\nCPUWeight=[not set]\nDevicePolicy=auto\nAllowedCPUs=\n"
+	if tasksMax, ok := mayLeave(packaged, 7); !ok || tasksMax != "99" {
+		t.Errorf("the packaged unit: %q, %v", tasksMax, ok)
+	}
+	for _, change := range []string{
+		"MainPID=8", "Delegate=no", "KillMode=mixed", "MemoryMax=1073741824", "CPUWeight=20", "DevicePolicy=closed", "IPAddressDeny=0.0.0.0/0",
+	} {
+		if _, ok := mayLeave(packaged+change, 7); ok {
+			t.Errorf("runs leave a service with %s", change)
+		}
+	}
+}

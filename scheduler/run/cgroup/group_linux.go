@@ -7,6 +7,7 @@ import (
 	"math"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"time"
 
@@ -17,6 +18,10 @@ import (
 const (
 	nameFormat = "yacron2-run-%d-%d"
 	cpuPeriod  = 100_000 // microseconds; the kernel's default
+
+	// The weight of nice level 0 in versions 2 and 1.
+	normalWeight = 100
+	normalShares = 1024
 )
 
 // Group is the cgroup of one run. The zero value is empty.
@@ -31,7 +36,18 @@ func (id ID) dir(p parent) string {
 // Create makes a cgroup and moves the process into it. If one limit fails, the other still
 // applies: the caller must close the Group after an error too.
 func Create(id ID, limits Limits) (g Group, failed error) {
-	for _, p := range limits.parents() {
+	parents := limits.parents()
+	if limits.Nice != 0 && UsesScopes() {
+		weight := limits.weight(normalWeight)
+		scope := parent{dir: scopeDir(strconv.Itoa(weight)), v2: true}
+		if failed = holdScope(scope.dir, weight); failed == nil {
+			for i := range parents {
+				parents[i].dir, parents[i].v2 = scope.dir, true
+			}
+			parents = append(parents, scope)
+		}
+	}
+	for _, p := range parents {
 		failed = cmp.Or(failed, g.create(p, id, limits))
 	}
 	return g, failed
@@ -58,6 +74,11 @@ func (g *Group) create(p parent, id ID, limits Limits) error {
 // the limits again, because the systemd unit lifts them when the agent ends. The caller must
 // close the Group after an error too.
 func Open(id ID, limits Limits) (g Group, failed error) {
+	for _, scope := range existingScopes() {
+		if g.open(id.dir(scope)) == nil { // its limits were not lifted
+			return g, holdScope(scope.dir, limits.weight(normalWeight))
+		}
+	}
 	for _, p := range limits.parents() {
 		if p.dir != "" && g.open(id.dir(p)) == nil && p.v2 {
 			failed = cmp.Or(failed, p.enable(), p.limit(id.dir(p), limits))
@@ -75,11 +96,22 @@ func (g *Group) open(dir string) error {
 	return err
 }
 
-// limit writes the limit of the parent's controller to one of its children.
+// weight returns the weight for the nice level. As for processes, each level is a factor of 1.25.
+func (l Limits) weight(normal float64) int {
+	return int(math.Round(normal * math.Pow(1.25, float64(-l.Nice))))
+}
+
+// limit writes the weight and the limit of the parent's controller to one of its children.
 func (p parent) limit(dir string, l Limits) error {
+	if l.Nice != 0 { // at most one of the files exists, and only with the cpu controller
+		_ = write(dir, "cpu.weight", l.weight(normalWeight))
+		_ = write(dir, "cpu.shares", l.weight(normalShares))
+	}
 	quota := int64(math.Round(l.CPU * cpuPeriod))
 	// The files for swap are missing if the kernel does not account for it.
 	switch {
+	case p.controller == "":
+		return nil
 	case p.controller == memory && p.v2:
 		return cmp.Or(write(dir, "memory.max", l.Memory), ignore(unix.ENOENT, write(dir, "memory.swap.max", 0)))
 	case p.controller == memory:
@@ -130,7 +162,8 @@ var sweeps = rate.Sometimes{Interval: time.Minute}
 // Several agents may share a parent: a cgroup is in use while its first process exists or an
 // agent holds its lock.
 func sweep() {
-	for _, p := range ownParents() {
+	own := ownParents()
+	for _, p := range append(existingScopes(), own[:]...) {
 		entries, _ := os.ReadDir(p.dir) // none if it is not mounted
 		for _, e := range entries {
 			var id ID

@@ -12,6 +12,9 @@ type Group struct{}
 // Check always returns an error on this system.
 func Check(Limits) error { return errUnsupported }
 
+// UsesScopes returns false.
+func UsesScopes() bool { return false }
+
 // Create always returns an error on this system.
 func Create(ID, Limits) (Group, error) { return Group{}, errUnsupported }
 

@@ -23,7 +23,7 @@ const agentLeaf = "yacron2-agent"
 
 // parent is the cgroup below which runs get theirs, for one controller.
 type parent struct {
-	controller string
+	controller string // "": none is needed
 	dir        string // "": not mounted
 	v2         bool
 }
@@ -119,6 +119,9 @@ var enabling sync.Mutex
 
 // enable makes the controller available to children.
 func (p parent) enable() error {
+	if p.controller == "" {
+		return nil
+	}
 	// vacate must not move a process that another run has just put into its cgroup.
 	enabling.Lock()
 	defer enabling.Unlock()
