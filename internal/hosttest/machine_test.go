@@ -64,7 +64,7 @@ type machine struct {
 func boot(t *testing.T) *machine {
 	t.Helper()
 	require(t)
-	go currentPackage() //nolint:errcheck // the call below waits for it and gets its error
+	go currentPackage() // the call below waits for it and gets its error
 	root, err := debianRoot()
 	deb, debErr := currentPackage()
 	if err := errors.Join(err, debErr); err != nil {

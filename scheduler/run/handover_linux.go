@@ -183,7 +183,7 @@ func Resume(spec Spec, h *Handover) *Process {
 	gone := !h.Child && h.PIDFD == 0 && (h.Exit != nil || !id.Alive())
 	p.child = c
 	var err error
-	p.cgroup, err = cgroup.Open(id.cgroup(), spec.Limits)
+	p.cgroup, err = cgroup.Open(id.cgroup(), spec.cgroupLimits())
 	p.notSet("a resource limit", err)
 
 	for tag, from := range h.Streams {
