@@ -2,7 +2,10 @@
 
 package hosttest
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
 // inCronsPlace makes the agent read the crontabs of the machine.
 const inCronsPlace = "crontabs: {system: [/etc/crontab, /etc/cron.d], users: /var/spool/cron/crontabs}\n"
@@ -13,6 +16,8 @@ echo "environment $HOME $LOGNAME $SHELL $PATH $FOO $LANG"
 echo "directory $PWD"
 echo "account $(id -un) $(id -Gn)"
 echo "input $(tr '\n' ,)"
+echo "umask $(umask)"
+echo "limits $(ulimit -Sn) $(ulimit -Hn) $(ulimit -u) $(nice)"
 echo end
 `
 
@@ -22,7 +27,11 @@ func TestJobsRunAsUnderCron(t *testing.T) {
 	m := installed(t)
 	m.write("/etc/yacron2.d/cron.yaml", inCronsPlace)
 	m.write("/usr/local/bin/probe", probe)
-	m.run(`useradd --create-home --groups users alice
+	m.write("/etc/security/limits.conf", "alice soft nofile 2000\nalice hard nofile 3000\n@users hard nproc 200\nalice - priority 5\n")
+	m.run(`useradd --create-home expired
+		echo '@reboot touch /tmp/expired' | crontab -u expired -
+		usermod --expiredate 1 expired
+		useradd --create-home --groups users alice
 		echo FOO=bar >/etc/environment
 		echo LANG=C.UTF-8 >/etc/default/locale
 		echo '@reboot bash /usr/local/bin/probe%a%b' | crontab -u alice -`)
@@ -30,12 +39,18 @@ func TestJobsRunAsUnderCron(t *testing.T) {
 
 	m.run("systemctl start cron")
 	want := m.await(mail)
+	if !strings.Contains(want, "limits 2000 3000 200 5") {
+		t.Fatalf("cron ignores limits.conf:\n%s", want)
+	}
+	m.await("journalctl --unit cron | grep 'account expired has expired'")
 	m.run("yacron2 validate 2>&1 | grep 'cron is running'")
 
 	m.run("systemctl stop cron; rm /run/crond.reboot; systemctl start yacron2")
 	if got := m.await(mail); got != want {
 		t.Errorf("under the agent:\n%s\nunder cron:\n%s", got, want)
 	}
+	m.await("yacron2 job history expired:touch | grep failure")
+	m.run("test ! -e /tmp/expired")
 }
 
 func TestCrontabCommandApplies(t *testing.T) {
