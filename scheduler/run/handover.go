@@ -40,10 +40,11 @@ type settings struct {
 	MaxLineLength    int           `json:"max_line_length,omitempty"`
 	StreamPrefix     string        `json:"stream_prefix,omitempty"`
 	Limits           cgroup.Limits `json:"limits,omitzero"`
+	Nice             int           `json:"nice,omitempty"`
 }
 
 func (s *Spec) settings() settings {
-	return settings{s.ExecutionTimeout, s.KillTimeout, s.SaveLimit, s.SaveBytes, s.MaxLineLength, s.StreamPrefix, s.Limits}
+	return settings{s.ExecutionTimeout, s.KillTimeout, s.SaveLimit, s.SaveBytes, s.MaxLineLength, s.StreamPrefix, s.Limits, s.Nice}
 }
 
 type handedExit struct {
