@@ -1,0 +1,109 @@
+//go:build linux
+
+package hosttest
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"strings"
+	"testing"
+)
+
+// service is a job that writes for ever, as a daemon started by @reboot does.
+const service = `
+jobs:
+  - name: service
+    schedule: "@reboot"
+    captureStdout: true
+    command: "echo $$ >>/run/services; for i in $(seq 100000); do echo $i; sleep 0.1; done"
+`
+
+// runsInstalled is true while the agent executes the installed binary.
+const runsInstalled = `systemctl is-active yacron2 && [ /proc/$(systemctl show -P MainPID yacron2)/exe -ef /usr/bin/yacron2 ]`
+
+// A long job and a daemon delay neither an upgrade nor a restart, and continue through both.
+func TestUpgradeAndRestartKeepJobs(t *testing.T) {
+	t.Parallel()
+	m := installed(t)
+	m.write("/etc/yacron2.d/jobs.yaml", heldJob)
+	m.write("/etc/yacron2.d/service.yaml", service)
+	m.run("systemctl start yacron2")
+	agent, job, daemon := m.agentPID(), m.await("grep . /run/starts"), m.await("grep . /run/services")
+	stillRun := func() {
+		t.Helper()
+		m.awaitTicks()
+		m.expect("cat /run/starts /run/services", job+"\n"+daemon)
+		m.run("kill -0 " + job + " " + daemon)
+	}
+
+	m.write("/etc/yacron2.d/bad.yaml", "surprise: 1")
+	if out := m.run("dpkg --install /root/yacron2.deb"); !strings.Contains(out, "upgrade refused") || !strings.Contains(out, "bad.yaml") {
+		t.Errorf("the installation does not say why the old agent stays:\n%s", out)
+	}
+	stillRun()
+
+	m.run("rm /etc/yacron2.d/bad.yaml; dpkg --install /root/yacron2.deb; " + runsInstalled)
+	stillRun()
+	if now := m.agentPID(); now != agent {
+		t.Errorf("the agent is process %s, was %s", now, agent)
+	}
+	m.run("touch /run/release")
+	m.await("yacron2 job history held | grep -E 'failure +7 '")
+
+	m.run(": >/run/starts; rm /run/release")
+	job = m.await("grep . /run/starts")
+	m.run("systemctl restart yacron2")
+	stillRun()
+	if m.agentPID() == agent {
+		t.Error("the restart has not replaced the agent")
+	}
+	m.run("yacron2 job cancel service")
+	lines := strings.Fields(m.run("yacron2 job logs service 2>/dev/null"))
+	for i, line := range lines {
+		if line != fmt.Sprint(i+1) {
+			t.Fatalf("output of the daemon: %q", lines)
+		}
+	}
+	if len(lines) == 0 {
+		t.Error("the daemon has no output")
+	}
+}
+
+// releasedPackage builds the package of version 0.2.0 from the repository's history.
+func releasedPackage(t *testing.T) string {
+	t.Helper()
+	tree := t.TempDir()
+	export := exec.Command("bash", "-ec", `set -o pipefail; git archive e72164a1 | tar -xC "$0"`, tree)
+	export.Dir, export.Stderr = sourceTree, os.Stderr
+	if err := export.Run(); err != nil {
+		t.Fatalf("the repository's history is needed: %v", err)
+	}
+	deb, err := buildPackage(tree)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return deb
+}
+
+// Version 0.2.0 cannot hand jobs over. It waits for them and exits cleanly, also under the new unit. A
+// downgrade to it waits too.
+func TestUpgradeFromTheReleaseAndBack(t *testing.T) {
+	t.Parallel()
+	m := boot(t)
+	m.copy(releasedPackage(t), "/root/released.deb")
+	m.run("dpkg --install /root/released.deb")
+	m.write("/etc/yacron2.d/jobs.yaml", heldJob)
+	m.run("systemctl start yacron2")
+	for i, deb := range []string{"/root/yacron2.deb", "/root/released.deb"} {
+		job := m.await("grep . /run/starts")
+		m.run("dpkg --install " + deb)
+		m.await("systemctl is-active yacron2 | grep deactivating")
+		m.run("kill -0 " + job + "; touch /run/release")
+		m.await(runsInstalled)
+		m.awaitTicks()
+		m.expect("journalctl -u yacron2 | grep -c 'job failed: job=held .*exit_code=7'", fmt.Sprint(i+1))
+		m.expect("journalctl -u yacron2 | grep -c 'Failed with result'", "0")
+		m.run(": >/run/starts; rm /run/release")
+	}
+}
