@@ -77,7 +77,7 @@ func hold() {
 	panic(syscall.Exec(filepath.Join(dir, "agent"), os.Args, os.Environ()))
 }
 
-func init() { hold() }
+func init() { hold() } //nolint:gochecknoinits // it must run before the test flags are parsed
 
 // awaitLog waits until the log of a node has a text n times.
 func awaitLog(t *testing.T, node *testcluster.Node, text string, n int) {

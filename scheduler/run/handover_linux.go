@@ -133,7 +133,7 @@ func (h *Handover) Inherit(inherit bool) {
 		flags = 0
 	}
 	for _, fd := range h.descriptors() {
-		_, _ = unix.FcntlInt(uintptr(*fd), unix.F_SETFD, flags) //nolint:gosec // descriptors are not negative
+		_, _ = unix.FcntlInt(uintptr(*fd), unix.F_SETFD, flags)
 	}
 }
 
@@ -142,7 +142,7 @@ func (h *Handover) Release() {
 	h.Child = false
 	for _, s := range h.Streams {
 		if s != nil && s.Pipe != 0 && h.Exit != nil { // that agent could not find the processes that still write
-			abandon(os.NewFile(uintptr(s.Pipe), "pipe")) //nolint:gosec // descriptors are not negative
+			abandon(os.NewFile(uintptr(s.Pipe), "pipe"))
 			s.Pipe = 0
 		}
 	}
@@ -194,7 +194,7 @@ func Resume(spec Spec, h *Handover) *Process {
 		s.restore(from)
 		s.inode, p.streams[tag] = id.Pipes[tag], s
 		if from.Pipe != 0 {
-			s.file = os.NewFile(uintptr(from.Pipe), "pipe") //nolint:gosec // descriptors are not negative
+			s.file = os.NewFile(uintptr(from.Pipe), "pipe")
 		} else if !gone {
 			s.file = p.reopen(id, tag)
 		}
