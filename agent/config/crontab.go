@@ -29,7 +29,7 @@ var crontabNicknames = []string{"@reboot", "@yearly", "@annually", "@monthly", "
 
 // crontabAssignment is a line that sets a variable for the entries below it. As in cron, any
 // word can be a name, and quotes around it are not part of it.
-var crontabAssignment = lazyRegexp(`^("[^"=]+"|'[^'=]+'|[^\s"'=]+)[ \t]*=[ \t]*(.*)$`)
+var crontabAssignment = lazyRegexp(`^("[^"=]+"|'[^'=]+'|[^\s"'=][^\s=]*|""|''|)\s*=[ \t]*(.*)$`)
 
 // crontabReader converts the lines of a crontab to jobs. As in cron, they inherit no defaults.
 type crontabReader struct {
@@ -52,7 +52,8 @@ type crontabScope struct {
 // crontabEntry is a line with a schedule. Whether it has a user column is known only after all lines
 // have been read.
 type crontabEntry struct {
-	schedule      string
+	schedule      string // in the syntax of package schedule
+	dayMatch      schedule.DayMatch
 	command       string    // as written, with the user until takeUsers
 	first         firstWord // of command; set by detectUsers
 	user          *node     // nil without a user column
@@ -60,6 +61,7 @@ type crontabEntry struct {
 	crontabScope
 
 	node  *node  // the job as it would be written in YAML
+	quiet bool   // cronie's -n: only the output of a failed run is mailed
 	input string // standard input: the text after the first unescaped %
 }
 
@@ -77,20 +79,27 @@ func (l *loader) parseCrontab(src *source) (*node, Diagnostics) {
 // the jobs of all other lines are returned with them: the caller decides whether a bad line
 // rejects the file. There are no jobs if the file is not text or exceeds a limit.
 func (l *loader) readCrontab(src *source, kind crontabKind) ([]crontabEntry, Diagnostics) {
-	src.text = blankComments(unixLines(src.text))
-	if ps := checkText(src); ps != nil {
-		return nil, ps
+	if kind == configCrontab { // cron itself accepts any bytes
+		src.text = blankComments(unixLines(src.text))
+		if ps := checkText(src); ps != nil {
+			return nil, ps
+		}
+	} else if !bytes.Contains(src.text, []byte("\n")) {
+		src.text = unixLines(src.text)
 	}
 	r := crontabReader{loader: l, src: src, kind: kind, crontabScope: crontabScope{&node{kind: mapping}, &node{kind: list}}}
 	number, inherited := int32(0), 0
 	for line := range strings.Lines(strings.TrimPrefix(string(src.text), "\ufeff")) {
 		number++
-		line = strings.TrimRight(line, " \t\r\n")
-		text := strings.TrimLeft(line, " \t")
-		if text == "" || text[0] == '#' {
+		line = strings.TrimRight(line, " \t\r\n\x00")
+		if isComment(line) {
 			continue
 		}
+		text := strings.TrimLeft(line, " \t")
 		at := pos{src, number, int32(len(line)-len(text)) + 1}
+		if !utf8.ValidString(text) {
+			r.warn(at, "", "this line is not UTF-8: commands get its bytes unchanged, but they are shown as \ufffd", "save the file as UTF-8, unless a command needs these bytes")
+		}
 		if m := crontabAssignment().FindStringSubmatchIndex(text); m != nil {
 			value := text[m[4]:m[5]]
 			r.assign(strings.Trim(text[m[2]:m[3]], `"'`), value, at, at.moved(utf8.RuneCountInString(text[:m[4]])))
@@ -119,11 +128,18 @@ func (l *loader) readCrontab(src *source, kind crontabKind) ([]crontabEntry, Dia
 	jobs := make([]crontabEntry, 0, len(r.entries))
 	for i := range r.entries {
 		e := &r.entries[i]
+		if word, rest := cutWord(e.command); word == "-n" && r.cronie() {
+			e.quiet, e.commandAt, e.command = true, e.commandAt.moved(len(e.command)-len(rest)), rest
+		}
 		command, input, found := cutInput(e.command, kind != configCrontab && l.host.Debian())
 		if found && kind == configCrontab {
 			at := utf8.RuneCountInString(e.command[:len(e.command)-len(input)-1])
 			r.fail(e.commandAt.moved(at), "unescaped % in a command: cron would end the command here and pass the rest as standard input",
 				`write \% for a literal %; for input, use a pipe: printf 'one\ntwo\n' | command`)
+			continue
+		}
+		if kind != configCrontab && strings.TrimSpace(command) == "" {
+			r.noCommand(e.commandAt, "write it before the %")
 			continue
 		}
 		e.node, e.input = r.job(e, command), inputText(input)
@@ -136,8 +152,30 @@ func (r *crontabReader) fail(at pos, message, hint string) {
 	r.problems = append(r.problems, syntaxError(at, message, hint))
 }
 
+// noCommand reports an entry without a command. Debian's cron accepts it, so it must not cost the file.
+func (r *crontabReader) noCommand(at pos, hint string) {
+	if r.kind == configCrontab || r.cronie() {
+		r.fail(at, "this entry has no command", hint)
+	} else {
+		r.warn(at, "", "this entry has no command", hint)
+	}
+}
+
+// cronie reports whether the file is one of the machine's crontabs, and follows the rules of cronie.
+func (r *crontabReader) cronie() bool { return r.kind != configCrontab && !r.host.Debian() }
+
+// isComment reports whether a line is blank or a comment.
+func isComment(line string) bool {
+	text := strings.TrimLeft(line, " \t\f\v\r\x00")
+	return text == "" || text[0] == '#'
+}
+
 // assign sets a variable for the entries below.
 func (r *crontabReader) assign(name, value string, at, valueAt pos) {
+	if name == "" {
+		r.warn(at, "", "this variable has no name: the line is ignored", "write NAME=value")
+		return
+	}
 	if isQuoted(value) {
 		value = value[1 : len(value)-1]
 		valueAt = valueAt.moved(1)
@@ -166,28 +204,29 @@ func (r *crontabReader) entry(text string, at pos) {
 	if !ok {
 		return
 	}
-	if r.kind != configCrontab {
-		schedule = cronSteps(schedule)
-	}
 	if rest == "" {
-		r.fail(at, "this entry has no command", "write it after the schedule")
+		r.noCommand(at, "write it after the schedule")
 		return
 	}
 	r.entries = append(r.entries, crontabEntry{
 		schedule: schedule, command: rest, at: at,
 		commandAt: at.moved(utf8.RuneCountInString(text[:len(text)-len(rest)])), crontabScope: r.crontabScope,
 	})
+	r.translateSchedule(&r.entries[len(r.entries)-1])
 }
 
 // job builds the job node of an entry.
 func (r *crontabReader) job(e *crontabEntry, command string) *node {
 	name := filepath.Base(r.src.path) + ":" + strconv.Itoa(int(e.at.line))
+	if r.kind != configCrontab {
+		name = machineJobName(r.src.path, strconv.Itoa(int(e.at.line)))
+	}
 	r.adviseEntry(name, e)
 	n := mappingOf(e.at,
 		textEntry("name", e.at, name),
 		textEntry("command", e.commandAt, command),
 		textEntry("schedule", e.at, e.schedule),
-		textEntry("dayMatch", e.at, string(schedule.DayMatchOr)),
+		textEntry("dayMatch", e.at, string(e.dayMatch)),
 		entry{"environment", e.at, e.environment},
 	)
 	if e.user != nil {

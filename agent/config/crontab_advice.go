@@ -34,7 +34,7 @@ func (r *crontabReader) adviseVariable(name, value string, at pos) {
 
 // adviseEntry adds warnings and notes about surprising behaviour of an entry.
 func (r *crontabReader) adviseEntry(job string, e *crontabEntry) {
-	or, err := r.parseSchedule(e.schedule, schedule.DayMatchOr)
+	or, err := r.parseSchedule(e.schedule, e.dayMatch)
 	if err != nil {
 		return // reported with the job
 	}
@@ -107,6 +107,10 @@ func (r *crontabReader) adviseCommand(e *crontabEntry) {
 	if word, _ := cutWord(e.command); bsdOptions().MatchString(word) {
 		r.warn(e.commandAt, "command", word+" is an option of BSD's cron; here it is run as the first word of the command",
 			"remove it")
+	}
+	if word, _ := cutWord(e.command); r.kind == userCrontab && isTimeField(word) {
+		r.warn(e.commandAt, "command", "cron has five time fields: "+quote(word)+" is run as the first word of the command",
+			"for seconds or a year, write the job in a YAML or HCL file")
 	}
 	if body := strings.TrimRight(e.command, `\`); (len(e.command)-len(body))%2 != 0 {
 		r.warn(e.commandAt.moved(utf8.RuneCountInString(e.command)-1), "command", "the command ends with this backslash: as in cron, the next line does not continue it",

@@ -18,7 +18,7 @@ func isTimeField(word string) bool {
 const timeNames = `sun|mon|tue|wed|thu|fri|sat|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec`
 
 // likeTimeField matches a word that starts like a time field, even if it is malformed.
-var likeTimeField = lazyRegexp(`(?i)^(?:[0-9*?]|(?:` + timeNames + `|l|lw)(?:$|[^a-z]))`)
+var likeTimeField = lazyRegexp(`(?i)^(?:[0-9*?~]|(?:` + timeNames + `|l|lw)(?:$|[^a-z]))`)
 
 // letters matches a program name or a misspelt day name. Both are safe to show.
 var letters = lazyRegexp(`^[A-Za-z][A-Za-z_-]*$`)
@@ -53,12 +53,17 @@ func shownEntry(line string) string {
 // plainWords matches words that hold no secret: names of programs and accounts.
 var plainWords = lazyRegexp(`^[A-Za-z_./][A-Za-z0-9_./-]*$`)
 
+// beginsCommand reports whether cron accepts a word after the schedule that looks like a time field.
+func (r *crontabReader) beginsCommand(word string) bool {
+	return r.kind == userCrontab && word[0] != '*' || r.kind == systemCrontab && r.isLogin(word)
+}
+
 // cutSchedule splits an entry into its schedule and the rest of the line. Errors show
 // nothing after the first word that is not a time field: commands may hold passwords.
 func (r *crontabReader) cutSchedule(text string, at pos) (schedule, rest string, ok bool) {
 	if strings.HasPrefix(text, "@") {
 		schedule, rest = cutWord(text)
-		if word, _ := cutWord(rest); isTimeField(word) {
+		if word, _ := cutWord(rest); isTimeField(word) && !r.beginsCommand(word) {
 			r.fail(at, schedule+" cannot be followed by a time field", "remove one of the two")
 			return "", "", false
 		}
@@ -94,7 +99,7 @@ func (r *crontabReader) cutSchedule(text string, at pos) (schedule, rest string,
 	more := 0
 	for after := rest; ; more++ {
 		var word string
-		if word, after = cutWord(after); !isTimeField(word) {
+		if word, after = cutWord(after); !isTimeField(word) || more == 0 && r.beginsCommand(word) {
 			break
 		}
 		if more == 1 {
@@ -111,23 +116,4 @@ func (r *crontabReader) cutSchedule(text string, at pos) (schedule, rest string,
 			"for every 30 seconds write */30 * * * * * *, then the command")
 	}
 	return "", "", false
-}
-
-// cronSteps replaces steps that are longer than their field by its first value, as cron reads
-// them: */60 in the minutes is 0.
-func cronSteps(text string) string {
-	fields := strings.Fields(text)
-	if len(fields) != 5 {
-		return text
-	}
-	for _, f := range []struct {
-		index, size int
-		first       string
-	}{{0, 60, "0"}, {1, 24, "0"}, {3, 12, "1"}} {
-		step, found := strings.CutPrefix(fields[f.index], "*/")
-		if n, err := strconv.Atoi(step); found && err == nil && n >= f.size {
-			fields[f.index] = f.first
-		}
-	}
-	return strings.Join(fields, " ")
 }

@@ -118,10 +118,10 @@ func (r *crontabReader) takeUsers(least firstWord) {
 		switch {
 		case e.first < least:
 			kept = append(kept, e)
-		case !userName().MatchString(word):
+		case !userName().MatchString(word) && !(r.kind == systemCrontab && r.isLogin(word)):
 			r.fail(e.commandAt, "this entry has no user column", "write the account between the time fields and the command, as in /etc/crontab")
 		case rest == "":
-			r.fail(e.commandAt, "this entry has no command", "write the command after the account "+quote(word))
+			r.noCommand(e.commandAt, "write the command after the account "+quote(word))
 		default:
 			e.user = &node{pos: e.commandAt, text: word}
 			e.commandAt = e.commandAt.moved(len(e.command) - len(rest))
@@ -130,6 +130,12 @@ func (r *crontabReader) takeUsers(least firstWord) {
 		}
 	}
 	r.entries = kept
+}
+
+// isLogin reports whether an account has this name. Directory services have names such as bob@example.org.
+func (r *crontabReader) isLogin(word string) bool {
+	as, _ := r.users.get(word, r.host.LookupUser)
+	return as.Login == word
 }
 
 func isPOSIXShell(shell string) bool {

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"sync"
 	"time"
+	"unicode/utf8"
 
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/report"
@@ -190,6 +191,9 @@ func canonicalJob(j *scheduler.Job, variables []string) canonical {
 	c.OnSuccess, c.OnMiss = canonicalHook(j.OnSuccess), canonicalHook(j.OnMiss)
 	if j.Command.Argv == nil {
 		c.Line = &j.Command.Line
+		if !utf8.ValidString(*c.Line) { // JSON would give all invalid bytes one value; no command has a NUL
+			c.Line = new("\x00" + strconv.Quote(*c.Line))
+		}
 	}
 	if j.Schedule != nil {
 		c.Schedule = j.Schedule.Canonical()

@@ -41,6 +41,7 @@ func (l *loader) crontabs(s *entry, defaults *node) []rawJob {
 		l.warn(s.pos, "crontabs", "cron is running on this machine: both cron and the agent will start the jobs in these files", "systemctl disable --now cron (or crond)")
 	}
 	m := &machineCrontabs{loader: l, mailer: l.defaultMail(defaults), session: l.sessionVariables(), pam: l.readPAM()}
+	m.session = append(m.session, textEntry("PATH", pos{}, m.defaultPath()))
 	for _, item := range s.value.get("system").elements() {
 		m.path(item, "crontabs.system", systemCrontab)
 	}
@@ -73,9 +74,12 @@ func (m *machineCrontabs) path(n *node, key string, kind crontabKind) {
 	}
 }
 
-// packageName matches the names that cron reads in /etc/cron.d. Package managers and
+// packageName matches the names that Debian's cron reads in /etc/cron.d. Package managers and
 // editors leave others there, such as php.dpkg-old and backup~.
 var packageName = lazyRegexp(`^[A-Za-z0-9_-]+$`)
+
+// leftover matches the names that cronie ignores there.
+var leftover = lazyRegexp(`^[.#]|~$|.\.rpm(?:save|orig|new)$`)
 
 func (m *machineCrontabs) readDir(root string, kind crontabKind) {
 	entries, err := os.ReadDir(root)
@@ -86,7 +90,9 @@ func (m *machineCrontabs) readDir(root string, kind crontabKind) {
 		switch name, path := e.Name(), filepath.Join(root, e.Name()); {
 		case name == ".placeholder": // Debian's, to keep the directory
 		case kind == userCrontab && (strings.HasPrefix(name, ".") || strings.HasPrefix(name, "tmp.")): // temporary files of crontab -e
-		case kind == systemCrontab && !packageName().MatchString(name):
+		case kind == systemCrontab && !m.host.Debian() && leftover().MatchString(name):
+			m.note(inFile(path), "", "this file is not read: as in cronie, hidden files and backups are ignored", "")
+		case kind == systemCrontab && m.host.Debian() && !packageName().MatchString(name):
 			m.note(inFile(path), "", "this file is not read: as in cron, file names may only contain letters, digits, - and _", "")
 		default:
 			m.read(path, root, kind)
@@ -108,7 +114,7 @@ func (m *machineCrontabs) read(path, root string, kind crontabKind) {
 		}
 		owner = as.UID
 	}
-	text, err := readOwned(path, owner)
+	text, err := m.readOwned(path, owner)
 	if err != nil {
 		d, ok := errors.AsType[Diagnostic](err)
 		if !ok {
@@ -121,8 +127,8 @@ func (m *machineCrontabs) read(path, root string, kind crontabKind) {
 	// Collected separately: an error in this crontab does not reject the configuration.
 	outer := m.out
 	m.out = newCollector()
-	if n := len(text); n > 0 && text[n-1] != '\n' && m.host.Debian() {
-		m.fail(src.position(bytes.LastIndexByte(text, '\n')+1), "", "the last line does not end with a newline", "add one")
+	if last := bytes.LastIndexByte(text, '\n') + 1; !isComment(string(text[last:])) && m.host.Debian() {
+		m.fail(src.position(last), "", "the last line does not end with a newline", "add one")
 	}
 	entries, problems := m.readCrontab(src, kind)
 	for _, p := range problems {
@@ -163,8 +169,8 @@ func (m *machineCrontabs) account(name string) (scheduler.RunAs, bool) {
 // Limits of one crontab, so that an account cannot fill the agent's memory. Debian's cron
 // reads as many lines.
 const (
-	crontabMaxSize  = 4 << 20 // bytes
-	crontabMaxLines = 10_000
+	crontabMaxSize  = 4 << 20    // bytes
+	crontabMaxLines = 10_000 + 3 // the command crontab adds a header
 	// crontabMaxInherited limits the variables of all entries together, because each has its own copy.
 	crontabMaxInherited = 200_000
 )
@@ -176,7 +182,7 @@ func unusable(reason, hint string) error {
 
 // readOwned reads a crontab after checking its owner and mode. It must belong to root, the agent's
 // account or, for a user crontab, that user.
-func readOwned(path string, account *uint32) ([]byte, error) {
+func (m *machineCrontabs) readOwned(path string, account *uint32) ([]byte, error) {
 	info, err := os.Lstat(path)
 	if err != nil {
 		return nil, err
@@ -208,7 +214,7 @@ func readOwned(path string, account *uint32) ([]byte, error) {
 		return nil, unusable("this is not a regular file", "remove it")
 	case info.Mode().Perm()&0o022 != 0:
 		return nil, unusable("other accounts can write this file", "chmod go-w "+path)
-	case links > 1:
+	case links > 1 && (account != nil || m.host.Debian()):
 		return nil, unusable("this file has "+strconv.FormatUint(links, 10)+" hard links, and one of them may belong to another user", "replace it with a copy")
 	}
 	if err := checkOwner(path, info, account, "this file"); err != nil {

@@ -9,9 +9,10 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode/utf8"
 
+	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler"
-	"github.com/yacron2/yacron2/scheduler/report"
 )
 
 // crontabOutputLines is how many lines of output a mail can have.
@@ -48,8 +49,9 @@ func (m *machineCrontabs) build(e crontabEntry, owner, root string) rawJob {
 	job.Crontab = &scheduler.Crontab{Root: root, Input: e.input}
 	m.addSession(job.Crontab, as, user)
 	if job.RunAs != nil {
-		job.OnSuccess = m.mail(e, vars, job.RunAs)
-		job.OnFailure = job.OnSuccess
+		if job.OnFailure = m.mail(e, vars, job.RunAs); !e.quiet {
+			job.OnSuccess = job.OnFailure
+		}
 	}
 	return raw
 }
@@ -58,7 +60,7 @@ func (m *machineCrontabs) build(e crontabEntry, owner, root string) rawJob {
 // crontab's. A crontab cannot change LOGNAME, and can change USER only on Debian.
 func (m *machineCrontabs) variables(e crontabEntry, as scheduler.RunAs) *node {
 	v := func(name, value string) entry { return textEntry(name, e.at, value) }
-	cron := []entry{v("SHELL", "/bin/sh"), v("PATH", "/usr/bin:/bin"), v("HOME", as.Home), v("USER", as.Login)}
+	cron := []entry{v("SHELL", "/bin/sh"), v("HOME", as.Home), v("USER", as.Login)}
 	vars := slices.Concat(m.session, cron, e.variables.entries, []entry{v("LOGNAME", as.Login)})
 	if !m.host.Debian() {
 		vars = append(vars, v("USER", as.Login))
@@ -69,51 +71,35 @@ func (m *machineCrontabs) variables(e crontabEntry, as scheduler.RunAs) *node {
 	return mappingOf(e.at, lastEntries(vars)...)
 }
 
-// mailRecipient matches what cron accepts as a recipient: an account or an address. It
-// cannot be an option of sendmail or begin a header.
-var mailRecipient = lazyRegexp(`^[A-Za-z0-9_][A-Za-z0-9_@!:%+.=-]*$`)
+// ubuntu matches /etc/os-release of Ubuntu and its descendants, and oldUbuntu that of releases to 20.04.
+var (
+	ubuntu    = lazyRegexp(`(?m)^ID(?:_LIKE)?=.*\bubuntu\b`)
+	oldUbuntu = lazyRegexp(`(?m)^UBUNTU_CODENAME=.*(?:xenial|bionic|focal)`)
+)
 
-// mail returns the hooks that mail a job's output, or nil. vars is the job's environment.
-func (m *machineCrontabs) mail(e crontabEntry, vars *node, as *scheduler.RunAs) *report.Hooks {
-	to := vars.str("MAILTO")
-	if vars.get("MAILTO") == nil {
-		to = as.Login
+// defaultPath returns the PATH of jobs whose crontab sets none.
+func (m *machineCrontabs) defaultPath() string {
+	release, _ := m.host.ReadFile("/etc/os-release") // only Ubuntu's matters
+	switch {
+	case !m.host.Debian():
+		return "/usr/bin:/bin:/usr/sbin:/sbin"
+	case ubuntu().Match(release) && !oldUbuntu().Match(release):
+		// Its cron runs with -P and sets no PATH. The fallback is that of systemd's services.
+		return cmp.Or(mappingOf(pos{}, lastEntries(m.session)...).str("PATH"), "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin")
 	}
-	if strings.TrimSpace(to) == "" {
-		return nil
-	}
-	mail := &report.CronMail{
-		Login: as.Login, Home: as.Home, UID: as.UID, GID: as.GID, Groups: as.Groups,
-		ContentType: vars.str("CONTENT_TYPE"), Server: m.mailer,
-	}
-	for _, name := range []string{"SHELL", "HOME", "PATH", "LOGNAME"} {
-		mail.Variables = append(mail.Variables, name+"="+vars.str(name))
-	}
-	for recipient := range strings.SplitSeq(to, ",") {
-		recipient = strings.TrimSpace(recipient)
-		if !mailRecipient().MatchString(recipient) {
-			m.warn(cmp.Or(e.variables.get("MAILTO"), e.node).pos, "", "MAILTO contains "+quote(recipient)+", which is not an address: the output of this crontab is not mailed",
-				"write accounts or addresses, separated by commas")
-			return nil
-		}
-		mail.To = append(mail.To, recipient)
-	}
-	if from := strings.TrimSpace(vars.str("MAILFROM")); mailRecipient().MatchString(from) {
-		mail.From = from
-	} else if from != "" {
-		m.warn(cmp.Or(e.variables.get("MAILFROM"), e.node).pos, "", "MAILFROM is "+quote(from)+", which is not an address: it is ignored", "write one address")
-	}
-	return &report.Hooks{CronMail: mail}
+	return "/usr/bin:/bin"
 }
 
-// defaultMail returns the mail reporter of the defaults, nil if they have none.
-func (l *loader) defaultMail(defaults *node) *report.Mail {
-	for _, hook := range []string{"onFailure", "onPermanentFailure", "onSuccess"} {
-		if r := defaults.get(hook).get("report"); r.get("mail") != nil {
-			return l.mail(r, "defaults."+hook+".report.mail")
+// machineJobName returns a valid job name of the form FILE:SUFFIX. cronie reads files with any name.
+func machineJobName(path, suffix string) string {
+	const checksum = len("-01234567-99") // see addJobs
+	file := []rune(filepath.Base(path))
+	for i, c := range file {
+		if c == utf8.RuneError || election.Misleads(c) {
+			file[i] = '_'
 		}
 	}
-	return nil
+	return string(file[:min(len(file), maxNameLength-checksum-1-len(suffix))]) + ":" + suffix
 }
 
 // addJobs adds the jobs to the configuration with unique names of the form FILE:PROGRAM, and a checksum
@@ -124,7 +110,7 @@ func (m *machineCrontabs) addJobs() {
 		taken[j.Name]++
 	}
 	for _, j := range m.jobs {
-		j.job.Name = filepath.Base(j.own.src.path) + ":" + programOf(j.job.Command.Line)
+		j.job.Name = machineJobName(j.own.src.path, programOf(j.job.Command.Line))
 		taken[j.job.Name]++
 	}
 	for _, j := range m.jobs {

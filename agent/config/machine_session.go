@@ -46,7 +46,7 @@ func (l *loader) sessionVariables() (vars []entry) {
 		text, _ := l.systemFile(name) // most machines lack one of them
 		for line := range strings.Lines(string(text)) {
 			line = strings.TrimPrefix(strings.TrimSpace(line), "export ")
-			if m := crontabAssignment().FindStringSubmatch(line); m != nil {
+			if m := crontabAssignment().FindStringSubmatch(line); m != nil && m[1] != "" {
 				vars = append(vars, textEntry(m[1], pos{}, strings.Trim(m[2], `"'`)))
 			}
 		}

@@ -268,9 +268,9 @@ func TestTimesOfMachineCrontabs(t *testing.T) {
 		host := berlinRoot
 		host.debian = debian
 		cfg, diags := loadMachine(t, dir, host, "")
-		zone, warnings := "Asia/Tokyo", 0
+		zone, warnings := "Asia/Tokyo", 3
 		if debian {
-			zone, warnings = "Europe/Berlin", 1
+			zone, warnings = "Europe/Berlin", 4
 		}
 		if len(cfg.Jobs) != 1 || len(diags) != warnings {
 			t.Fatalf("debian %v: %d jobs, %v", debian, len(cfg.Jobs), diags)

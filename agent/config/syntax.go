@@ -90,9 +90,9 @@ func problems(at pos, message, hint string) Diagnostics {
 	return Diagnostics{syntaxError(at, message, hint)}
 }
 
-// checkText rejects invalid UTF-8, control characters and files with too many values.
+// checkText rejects control characters, files with too many values and, except in crontabs, invalid UTF-8.
 func checkText(src *source) Diagnostics {
-	text, valid := src.text, utf8.Valid(src.text)
+	text, valid := src.text, src.dialect == crontabDialect || utf8.Valid(src.text)
 	for i := 0; i < len(text) && !valid; {
 		r, size := utf8.DecodeRune(text[i:])
 		if r == utf8.RuneError && size == 1 {

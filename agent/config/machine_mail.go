@@ -1,0 +1,81 @@
+package config
+
+import (
+	"cmp"
+	"strings"
+
+	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/report"
+)
+
+// mailRecipient matches what cron accepts as a recipient: an account or an address. It
+// cannot be an option of sendmail or begin a header.
+var mailRecipient = lazyRegexp(`^[A-Za-z0-9_][A-Za-z0-9_@!:%+.=-]*$`)
+
+// mail returns the hooks that mail a job's output, or nil. vars is the job's environment.
+func (m *machineCrontabs) mail(e crontabEntry, vars *node, as *scheduler.RunAs) *report.Hooks {
+	to := m.address(vars, "MAILTO")
+	if vars.get("MAILTO") == nil {
+		to = as.Login
+	}
+	if strings.TrimSpace(to) == "" {
+		return nil
+	}
+	mail := &report.CronMail{
+		Login: as.Login, Home: as.Home, UID: as.UID, GID: as.GID, Groups: as.Groups,
+		ContentType: vars.str("CONTENT_TYPE"), Server: m.mailer,
+	}
+	for _, name := range []string{"SHELL", "HOME", "PATH", "LOGNAME"} {
+		mail.Variables = append(mail.Variables, name+"="+vars.str(name))
+	}
+	for recipient := range strings.SplitSeq(to, ",") {
+		recipient = strings.TrimSpace(recipient)
+		if !mailRecipient().MatchString(recipient) {
+			shown := recipient
+			if to != vars.str("MAILTO") {
+				shown = vars.str("MAILTO") // the value of a variable may be secret
+			}
+			m.warn(cmp.Or(e.variables.get("MAILTO"), e.node).pos, "", "MAILTO contains "+quote(shown)+", which is not an address: the output of this crontab is not mailed",
+				"write accounts or addresses, separated by commas")
+			return nil
+		}
+		mail.To = append(mail.To, recipient)
+	}
+	if from := strings.TrimSpace(m.address(vars, "MAILFROM")); mailRecipient().MatchString(from) {
+		mail.From = from
+	} else if from != "" {
+		m.warn(cmp.Or(e.variables.get("MAILFROM"), e.node).pos, "", "MAILFROM is "+quote(vars.str("MAILFROM"))+", which is not an address: it is ignored", "write one address")
+	}
+	return &report.Hooks{CronMail: mail}
+}
+
+// mailVariable matches $NAME and ${NAME}.
+var mailVariable = lazyRegexp(`\$(?:[A-Za-z_]\w*|\{[A-Za-z_]\w*\})`)
+
+// address returns MAILTO or MAILFROM. cronie expands variables in them, up to 254 bytes. They are the
+// job's variables: the agent's may be secret.
+func (m *machineCrontabs) address(vars *node, name string) string {
+	const most = 254
+	text := vars.str(name)
+	if m.host.Debian() || len(text) > most {
+		return text
+	}
+	expanded := mailVariable().ReplaceAllStringFunc(text, func(ref string) string {
+		value := vars.str(strings.Trim(ref, "${}"))
+		return value[:min(len(value), most+1)]
+	})
+	if len(expanded) > most {
+		return text
+	}
+	return expanded
+}
+
+// defaultMail returns the mail reporter of the defaults, nil if they have none.
+func (l *loader) defaultMail(defaults *node) *report.Mail {
+	for _, hook := range []string{"onFailure", "onPermanentFailure", "onSuccess"} {
+		if r := defaults.get(hook).get("report"); r.get("mail") != nil {
+			return l.mail(r, "defaults."+hook+".report.mail")
+		}
+	}
+	return nil
+}
