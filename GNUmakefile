@@ -49,8 +49,10 @@ TABLE       ?= markdown
 # whole clusters are simulated.
 SIM_CHECKS  ?= 20000
 SIM_TIME    ?= 10m
-# Duration and seed of random process faults. Seed 0 draws a new one and prints it.
-CHAOS_TIME  ?= 10m
+# The clusters that the outside checker runs at once, and the duration and seed of their faults.
+# Seed 0 draws a new one and prints it.
+CHAOS_SETUP ?= single gossip3 gossip5+spread gossip3+wipe etcd consul kubernetes
+CHAOS_TIME  ?= 3m
 CHAOS_SEED  ?= 0
 # How long make peers measures. Each minute has one turn for cron and four for the others.
 MINUTES     ?= 5
@@ -155,9 +157,9 @@ sim: ## Simulate clusters for SIM_TIME, and check the election with SIM_CHECKS r
 	$(GO) test -count=1 -timeout 0 ./election/... -rapid.checks=$(SIM_CHECKS)
 
 .PHONY: chaos
-chaos: ## Kill, stop and freeze agents of a cluster at random for CHAOS_TIME
-	YACRON2_CHAOS_TIME=$(CHAOS_TIME) YACRON2_CHAOS_SEED=$(CHAOS_SEED) \
-		$(GO) test -count=1 -v -timeout 0 -run '^TestChaos$$' ./internal/e2e
+chaos: ## Check real agents from outside, with all features and faults (CHAOS_SETUP, CHAOS_TIME, CHAOS_SEED)
+	YACRON2_CHAOS_SETUP='$(CHAOS_SETUP)' YACRON2_CHAOS_TIME=$(CHAOS_TIME) YACRON2_CHAOS_SEED=$(CHAOS_SEED) \
+		$(GO) test -count=1 -v -timeout 0 -parallel 16 -run '^TestChaos$$' ./internal/chaos
 
 .PHONY: stores
 stores: ## Build the real etcd and kube-apiserver that tests run, once, and print where they are

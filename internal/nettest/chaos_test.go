@@ -1,7 +1,6 @@
 package nettest
 
 import (
-	"fmt"
 	"testing"
 	"time"
 
@@ -15,18 +14,10 @@ const chaosTime = 2 * time.Minute
 
 // TestChaos injects random network and process faults, any number at a time. No Leader firing may run
 // twice, and each one that does not run must be explained. YACRON2_NETCHAOS_SEED repeats a run's
-// faults.
+// faults. Unlike package chaos, it cuts links in one direction, and its nodes have no dataDir.
 func TestChaos(t *testing.T) {
 	t.Parallel()
-	for _, c := range []struct {
-		size    int
-		durable bool
-	}{{3, false}, {5, true}} {
-		t.Run(fmt.Sprintf("nodes=%d/durable=%t", c.size, c.durable), func(t *testing.T) {
-			t.Parallel()
-			chaos(t, testcluster.Options{Names: netcluster.Names(c.size), Durable: c.durable}, false)
-		})
-	}
+	chaos(t, testcluster.Options{Names: netcluster.Names(3)}, false)
 }
 
 // TestChaosWithLoss adds packet loss and throttling. No firing may run twice; lost firings are only

@@ -25,8 +25,9 @@ var (
 	agent = &program{pkg: "github.com/yacron2/yacron2"}
 	demo  = &program{pkg: "github.com/yacron2/yacron2/internal/demo"}
 
-	released = &program{pkg: "github.com/yacron2/yacron2", commit: "18c2ff9", static: true}
-	static   = &program{pkg: "github.com/yacron2/yacron2", static: true}
+	released   = &program{pkg: "github.com/yacron2/yacron2", commit: "18c2ff9", static: true}
+	version020 = &program{pkg: "github.com/yacron2/yacron2", commit: "e72164a1", static: true}
+	static     = &program{pkg: "github.com/yacron2/yacron2", static: true}
 )
 
 // Binary returns the path of the agent. It is built from the working tree unless YACRON2_E2E_BINARY
@@ -45,12 +46,15 @@ func DemoBinary(tb testing.TB) string { return demo.get(tb) }
 // upgraded node by node. It is built from the repository's history.
 func ReleasedBinary(tb testing.TB) string { return released.get(tb) }
 
+// BinaryOf020 is ReleasedBinary for version 0.2.0.
+func BinaryOf020(tb testing.TB) string { return version020.get(tb) }
+
 // StaticBinary returns the path of this source tree's agent, built with the options of ReleasedBinary.
 func StaticBinary(tb testing.TB) string { return static.get(tb) }
 
 // removeBinaries deletes all programs that were built.
 func removeBinaries() error {
-	for _, p := range []*program{agent, demo, released, static} {
+	for _, p := range []*program{agent, demo, released, version020, static} {
 		if p.dir == "" {
 			continue
 		}

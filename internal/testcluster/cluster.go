@@ -34,6 +34,10 @@ type Options struct {
 	Store func(name string) string
 	// Places returns the location of each node; nil puts them on the loopback interface.
 	Places func(name string) Place
+	// Binary is the path of the agent; "" selects the function Binary.
+	Binary string
+	// OmitLogs is for tests that keep the agents' logs themselves: a failure does not print them.
+	OmitLogs bool
 }
 
 // Place is the location of a node that is not on the loopback interface.
@@ -51,7 +55,8 @@ type Cluster struct {
 	Journal Journal
 	Dir     string // of the test's files
 
-	tb testing.TB
+	tb       testing.TB
+	omitLogs bool
 }
 
 // New writes the configuration of a cluster. When the test ends, running agents must stop cleanly. After a
@@ -61,7 +66,7 @@ func New(tb testing.TB, o Options) *Cluster {
 	if o.Names == nil {
 		o.Names = []string{"yacron-a", "yacron-b", "yacron-c"}
 	}
-	c := &Cluster{CA: NewCA(tb), Dir: tb.TempDir(), tb: tb}
+	c := &Cluster{CA: NewCA(tb), Dir: tb.TempDir(), tb: tb, omitLogs: o.OmitLogs}
 	c.Journal = Journal(filepath.Join(c.Dir, "journal"))
 	jobs := []Job{{Name: "never", Schedule: "0 0 1 1 * 2099", Command: "true"}}
 	if o.Jobs != nil {
@@ -80,7 +85,7 @@ func New(tb testing.TB, o Options) *Cluster {
 			s.DataDir = filepath.Join(c.Dir, name, "data")
 		}
 		n := c.newNode(name, s)
-		n.prefix = prefix
+		n.prefix, n.binary = prefix, o.Binary
 		c.Nodes = append(c.Nodes, n)
 	}
 	for _, n := range c.Nodes {
@@ -163,7 +168,6 @@ func (c *Cluster) Node(name string) *Node {
 // Start starts all agents without waiting for them.
 func (c *Cluster) Start() {
 	c.tb.Helper()
-	Binary(c.tb) // build first, so that the agents start together
 	for _, n := range c.Nodes {
 		n.Start()
 	}
@@ -262,7 +266,7 @@ func (c *Cluster) close() {
 			}
 		}
 	}
-	if c.tb.Failed() {
+	if c.tb.Failed() && !c.omitLogs {
 		for _, n := range c.Nodes {
 			c.tb.Logf("log of %s:\n%s", n.dir, tail(n.Log(), 1000))
 		}

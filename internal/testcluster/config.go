@@ -23,6 +23,7 @@ type Settings struct {
 	Distribution string // omitted if zero, as are the next two
 	Interval     int    // seconds
 	DriftAfter   int    // rounds
+	OnTrouble    string // the hook, on one line; omitted if empty
 
 	// Web holds additional keys of the web section, one per line, without indentation.
 	Web string
@@ -68,6 +69,9 @@ func (s Settings) yaml(tls string) string {
 	line(1, "nodeName", strconv.Quote(s.NodeName))
 	if len(s.Tags) > 0 {
 		line(1, "tags", "["+strings.Join(s.Tags, ", ")+"]")
+	}
+	if s.OnTrouble != "" {
+		line(1, "onTrouble", s.OnTrouble)
 	}
 	if s.Store != "" {
 		for l := range strings.Lines(s.Store) {

@@ -32,6 +32,7 @@ type Node struct {
 	tb     testing.TB
 	dir    string
 	prefix []string // see Place.Prefix
+	binary string   // see Options.Binary
 
 	mu      sync.Mutex
 	process *Run // the newest one, nil before the first Start
@@ -47,7 +48,11 @@ func (n *Node) Start() {
 	if n.process.Running() {
 		n.tb.Fatalf("%s is already running", n.NodeName)
 	}
-	words := append(slices.Clone(n.prefix), Binary(n.tb), "agent", "-config-dir", n.configDir())
+	binary := n.binary
+	if binary == "" {
+		binary = Binary(n.tb)
+	}
+	words := append(slices.Clone(n.prefix), binary, "agent", "-config-dir", n.configDir())
 	cmd := exec.Command(words[0], words[1:]...)
 	cmd.SysProcAttr = ProcessAttributes()
 	p, err := Launch(cmd, n.logFile(), n.Prepare)

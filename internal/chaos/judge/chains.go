@@ -1,0 +1,101 @@
+package judge
+
+import (
+	"slices"
+	"time"
+
+	"github.com/yacron2/yacron2/api"
+)
+
+// chainOrder checks that a step starts only when its triggerRule allows it, and runs its rounds one at a time.
+func chainOrder(e *Evidence) []Finding {
+	var fs findings
+	for _, j := range filter(e.Jobs, func(j Job) bool { return j.After != nil }) {
+		runs := e.runsOf(j.Name)
+		for i, r := range runs {
+			for _, name := range j.After {
+				if why := e.obstacle(j, r, e.job(name)); why != "" {
+					fs.run(r, "started although %s %s", name, why)
+				}
+			}
+			for _, old := range filter(runs[:i], func(old Run) bool { return !e.lost(old) }) {
+				if e.aliveUntil(old).After(r.Start) {
+					fs.run(r, "overlaps its round %s on %s", old.Firing, old.Node)
+				} else if old.Firing.After(r.Firing) && !e.hit(anyNode, r.Firing, r.Start, outages...) {
+					fs.run(r, "follows its later round %s", old.Firing)
+				}
+			}
+		}
+	}
+	return fs
+}
+
+// obstacle returns why a job before a step did not allow the step's run to start, or "".
+func (e *Evidence) obstacle(step Job, r Run, before Job) string {
+	attempts := e.attempts(before, r.Firing, r.Node)
+	switch {
+	case before.Approval:
+		decided := func(action string, counts func(Request) bool) bool {
+			return slices.ContainsFunc(e.requests(action, before.Name), func(q Request) bool {
+				return q.Firing.Equal(r.Firing) && q.Sent.Before(r.Start) && counts(q)
+			})
+		}
+		if !decided(api.Approve, func(Request) bool { return true }) {
+			return "was not approved"
+		}
+		if decided(api.Reject, func(q Request) bool { return q.Error == "" }) && !decided(api.Approve, func(q Request) bool { return q.Again }) {
+			return "was rejected"
+		}
+	case step.AllDone:
+		if slices.ContainsFunc(attempts, func(a Run) bool { return e.aliveUntil(a).After(r.Start) && !e.lost(a) }) {
+			return "had not ended"
+		}
+	case !slices.ContainsFunc(attempts, func(a Run) bool { return a.succeeded() && a.End.Before(r.Start) }):
+		return "had not succeeded"
+	}
+	return ""
+}
+
+// chainStalled checks that each round goes on until its steps have ended.
+func chainStalled(e *Evidence) []Finding {
+	var fs findings
+	for _, first := range filter(e.Jobs, func(j Job) bool { return j.After == nil && e.inChain(j) }) {
+		for _, round := range e.firings(first) {
+			if !e.recorded(first, round, anyNode, api.OutcomeSuccess) {
+				continue
+			}
+			// Jobs are listed after those that they follow.
+			ended, succeeded := map[string]bool{first.Name: true}, map[string]bool{first.Name: true}
+			for _, j := range filter(e.Jobs, func(j Job) bool { return j.After != nil }) {
+				if slices.ContainsFunc(j.After, func(name string) bool { return !ended[name] }) {
+					continue
+				}
+				blocked := !j.AllDone && slices.ContainsFunc(j.After, func(name string) bool { return !succeeded[name] })
+				succeeded[j.Name] = e.recorded(j, round, anyNode, api.OutcomeSuccess)
+				if ended[j.Name] = blocked || succeeded[j.Name] || e.givenUp(j, round); !ended[j.Name] {
+					fs.add(j.Name, round, "", round, "has no result after %d attempts, although %v have ended", len(e.attempts(j, round, anyNode)), j.After)
+				}
+			}
+		}
+	}
+	return fs
+}
+
+// givenUp reports whether a step was missed in a round, or has used its last attempt without success.
+func (e *Evidence) givenUp(j Job, round time.Time) bool {
+	return len(e.missed(j, round, anyNode)) > 0 || slices.ContainsFunc(e.Shown[j.Name].Runs, func(s api.Run) bool {
+		return s.Firing.Equal(round) && s.Attempt > j.Retries
+	})
+}
+
+// twoDecisions checks that a round accepts only the first decision.
+func twoDecisions(e *Evidence) []Finding {
+	var fs findings
+	accepted := filter(e.Requests, func(q Request) bool { return !q.Firing.IsZero() && q.Error == "" && !q.Again })
+	for i, q := range accepted {
+		for _, first := range filter(accepted[:i], func(p Request) bool { return p.Job == q.Job && p.Firing.Equal(q.Firing) }) {
+			fs.add(q.Job, q.Firing, q.Node, q.Sent, "accepted %q, and %s accepted %q", q.Action, first.Node, first.Action)
+		}
+	}
+	return fs
+}

@@ -1,0 +1,218 @@
+package judge
+
+import (
+	"slices"
+	"time"
+
+	"github.com/yacron2/yacron2/api"
+)
+
+// Evidence is everything that was observed in one run of the checker. All times come from one clock.
+type Evidence struct {
+	Setup  Setup
+	Jobs   []Job
+	Limits map[string]int // slots by name
+
+	// Firings from From to To are judged. All faults have ended at Healed, which lies between them.
+	From, Healed, To time.Time
+
+	Runs     []Run // by start time
+	Faults   []Fault
+	Requests []Request
+	Reports  []Report // in the order of arrival
+	// Problems lists agents that exited by themselves, did not stop, or did not answer at the end.
+	Problems []string
+
+	// Shown has every record that any node has shown at any time, by job. The history drops old ones.
+	Shown map[string]Records
+	// Final has the records that each node shows after To, by node and job.
+	Final map[string]map[string]Records
+}
+
+// Setup describes the cluster.
+type Setup struct {
+	Name  string
+	Nodes []string
+	Store string // etcd, consul or kubernetes; "" for gossip and for a single agent
+	// Failover bounds the time that the cluster needs to adapt when a fault begins or ends.
+	Failover time.Duration
+}
+
+// The values of Job.Policy.
+const (
+	Leader       = "Leader"
+	PreferLeader = "PreferLeader"
+	EveryNode    = "EveryNode"
+)
+
+// The values of Job.OnMissed that catch up.
+const (
+	RunOnce = "run-once"
+	RunAll  = "run-all"
+)
+
+// Job is the configuration of a job, as far as promises depend on it.
+type Job struct {
+	Name     string
+	Policy   string
+	Period   time.Duration // it is due at the multiples of this; 0 for a step of a chain
+	Deadline time.Duration // startingDeadline
+	OnMissed string
+	Forbid   bool
+	Retries  int      // each after RetryDelay
+	Uses     string   // a limit
+	Nodes    []string // that match its key nodes; nil for all
+
+	After    []string
+	AllDone  bool // triggerRule
+	Approval bool
+
+	MaxSinceSuccess time.Duration // of its sla; 0 for none
+	Broken          bool          // it fails until that has been reported to onLate
+	Lasts           time.Duration // the least duration of a run
+}
+
+// RetryDelay is the delay before each retry.
+const RetryDelay = time.Second
+
+// Run is a process of a job, as it described itself.
+type Run struct {
+	Job, Node, ID string
+	Firing        time.Time // zero for a manual start
+	Attempt       int
+	Start, End    time.Time // End is zero if it still runs or was killed
+	Exit          int
+}
+
+func (r Run) succeeded() bool { return !r.End.IsZero() && r.Exit == 0 }
+
+// Kind is a kind of fault.
+type Kind string
+
+// The kinds of fault.
+const (
+	Kill      Kind = "kill"       // SIGKILL for the agent; its jobs continue
+	Crash     Kind = "crash"      // the same, sent by a job that has just started
+	PowerOff  Kind = "power-off"  // SIGKILL for the agent and its jobs
+	Wipe      Kind = "wipe"       // the same, and the node returns with an empty dataDir
+	Stop      Kind = "stop"       // SIGTERM
+	Freeze    Kind = "freeze"     // SIGSTOP for the agent
+	Cut       Kind = "cut"        // the nodes lose some of their links to other nodes or the store
+	StoreDown Kind = "store-down" // SIGSTOP for the store
+	Reload    Kind = "reload"     // an unrelated job is added or removed, node by node
+	Stall     Kind = "stall"      // not injected: the machine was too busy to run the checker on time
+)
+
+// Fault is a fault of some nodes. To is when it was undone, for example by starting the agent.
+type Fault struct {
+	Kind     Kind
+	Nodes    []string
+	From, To time.Time
+}
+
+// The values of Request.Action, besides api.Approve and api.Reject.
+const (
+	Pause  = "pause" // on all nodes
+	Resume = "resume"
+	Start  = "start"
+)
+
+// Request is a call of a node's API. One with an Error may still have had its effect.
+type Request struct {
+	Action, Job, Node string
+	Sent, Done        time.Time
+	Error             string        `json:",omitempty"`
+	Length            time.Duration `json:",omitempty"` // of a pause
+	Firing            time.Time     `json:",omitzero"`  // of the round that is decided
+	Again             bool          `json:",omitempty"` // the decision may replace another one
+	RunID             string        `json:",omitempty"` // of a manual start that has started
+}
+
+// Report is a message that the webhook received. The JSON names are those of the template variables.
+type Report struct {
+	At        time.Time `json:"at"`
+	Sender    string    `json:"sender"`
+	ID        string    `json:"report_id"`
+	Hook      string    `json:"hook"`
+	Job       string    `json:"name"`
+	Firing    time.Time `json:"firing,omitzero"`
+	RunID     string    `json:"run_id,omitempty"`
+	Reason    string    `json:"fail_reason,omitempty"`
+	Lost      bool      `json:"lost,omitempty"`
+	Trouble   string    `json:"trouble,omitempty"`
+	Recovered bool      `json:"recovered,omitempty"`
+}
+
+// Records is the history of one job, for the whole cluster.
+type Records struct {
+	Runs   []api.Run
+	Missed []api.Missed
+}
+
+// Retained is how many runs, and how many missed firings, the history keeps of a job.
+const Retained = 50
+
+func (e *Evidence) job(name string) Job {
+	if i := slices.IndexFunc(e.Jobs, func(j Job) bool { return j.Name == name }); i >= 0 {
+		return e.Jobs[i]
+	}
+	return Job{}
+}
+
+// nodesOf returns the nodes on which a job may run.
+func (e *Evidence) nodesOf(j Job) []string {
+	if j.Nodes != nil {
+		return j.Nodes
+	}
+	return e.Setup.Nodes
+}
+
+// inChain reports whether a job is a step or has steps.
+func (e *Evidence) inChain(j Job) bool {
+	return j.After != nil || slices.ContainsFunc(e.Jobs, func(step Job) bool { return slices.Contains(step.After, j.Name) })
+}
+
+// firings returns the judged firings of a job.
+func (e *Evidence) firings(j Job) []time.Time {
+	var due []time.Time
+	for at := e.From.Truncate(j.Period).Add(j.Period); j.Period > 0 && !at.After(e.To); at = at.Add(j.Period) {
+		due = append(due, at)
+	}
+	return due
+}
+
+func (e *Evidence) runsOf(job string) []Run {
+	return filter(e.Runs, func(r Run) bool { return r.Job == job })
+}
+
+// attempts returns the runs of a firing. For an EveryNode job, these are the runs on one node.
+func (e *Evidence) attempts(j Job, firing time.Time, node string) []Run {
+	return filter(e.Runs, func(r Run) bool {
+		return r.Job == j.Name && r.Firing.Equal(firing) && (j.Policy != EveryNode || r.Node == node)
+	})
+}
+
+// recorded reports whether any node has shown a run of a firing with one of these outcomes.
+func (e *Evidence) recorded(j Job, firing time.Time, node string, outcomes ...string) bool {
+	return slices.ContainsFunc(e.Shown[j.Name].Runs, func(r api.Run) bool {
+		return r.Firing.Equal(firing) && (j.Policy != EveryNode || r.Node == node) && slices.Contains(outcomes, r.Outcome)
+	})
+}
+
+// lost reports whether any node has shown a run as lost.
+func (e *Evidence) lost(r Run) bool {
+	return slices.ContainsFunc(e.Shown[r.Job].Runs, func(s api.Run) bool { return s.ID == r.ID && s.Outcome == api.OutcomeLost })
+}
+
+func filter[T any](all []T, keep func(T) bool) []T {
+	var kept []T
+	for _, v := range all {
+		if keep(v) {
+			kept = append(kept, v)
+		}
+	}
+	return kept
+}
+
+// within reports whether t lies between from and to, both included.
+func within(t, from, to time.Time) bool { return !t.Before(from) && !t.After(to) }

@@ -1,0 +1,94 @@
+package judge
+
+import (
+	"slices"
+	"time"
+)
+
+// slack is the time that a healthy agent may take to start a process, or to tell other nodes of something.
+const slack = 2 * time.Second
+
+// Groups of faults with the same effect.
+var (
+	// crashes end the agent without notice.
+	crashes = []Kind{Kill, Crash, PowerOff, Wipe}
+	// downs end the agent.
+	downs = []Kind{Kill, Crash, PowerOff, Wipe, Stop}
+	// halts keep the agent from acting.
+	halts = []Kind{Kill, Crash, PowerOff, Wipe, Stop, Freeze, Stall}
+	// partitions keep a running agent from hearing the others. A frozen agent looks the same to them.
+	partitions = []Kind{Cut, StoreDown, Freeze, Stall}
+	// silences keep a node from telling the others what it does.
+	silences = []Kind{Kill, Crash, PowerOff, Wipe, Cut, StoreDown, Freeze, Stall}
+	// outages are all faults but reloads.
+	outages = []Kind{Kill, Crash, PowerOff, Wipe, Stop, Cut, StoreDown, Freeze, Stall}
+)
+
+// anyNode selects the faults of all nodes.
+const anyNode = ""
+
+// faults returns the faults of a node that were in effect at some time from from to to.
+func (e *Evidence) faults(node string, from, to time.Time, kinds ...Kind) []Fault {
+	return filter(e.Faults, func(f Fault) bool {
+		return slices.Contains(kinds, f.Kind) && (node == anyNode || slices.Contains(f.Nodes, node)) &&
+			!f.From.After(to) && !f.To.Before(from)
+	})
+}
+
+// hit reports whether there are such faults.
+func (e *Evidence) hit(node string, from, to time.Time, kinds ...Kind) bool {
+	return len(e.faults(node, from, to, kinds...)) > 0
+}
+
+// unsettled reports whether a fault was in effect in a period, or so shortly before it that the cluster may
+// not have adapted.
+func (e *Evidence) unsettled(node string, from, to time.Time, kinds ...Kind) bool {
+	return e.hit(node, from.Add(-e.Setup.Failover), to, kinds...)
+}
+
+// healthy returns those of the nodes that were not unsettled in a period.
+func (e *Evidence) healthy(nodes []string, from, to time.Time) []string {
+	return filter(nodes, func(n string) bool { return !e.unsettled(n, from, to, outages...) })
+}
+
+// quorate reports whether enough nodes for Leader jobs were healthy during a period.
+func (e *Evidence) quorate(from, to time.Time) bool {
+	n := len(e.healthy(e.Setup.Nodes, from, to))
+	return n > len(e.Setup.Nodes)/2 || n > 0 && e.Setup.Store != ""
+}
+
+// steady reports whether there was a quorum during a period, and no fault began or ended. Faults of a
+// minority may be in effect.
+func (e *Evidence) steady(from, to time.Time) bool {
+	since := from.Add(-e.Setup.Failover)
+	return e.quorate(from, to) && !e.hit(anyNode, since, to, Reload) &&
+		!slices.ContainsFunc(e.Faults, func(f Fault) bool { return within(f.From, since, to) || within(f.To, since, to) })
+}
+
+// wipedAfter reports whether a node lost its dataDir after t.
+func (e *Evidence) wipedAfter(node string, t time.Time) bool { return e.hit(node, t, e.To, Wipe) }
+
+// noticed returns when the agent of a node has certainly seen something that happened there at t.
+func (e *Evidence) noticed(node string, t time.Time, kinds ...Kind) time.Time {
+	for t = t.Add(slack); ; {
+		later := filter(e.faults(node, t.Add(-slack), t, kinds...), func(f Fault) bool { return f.To.Add(slack).After(t) })
+		if len(later) == 0 {
+			return t
+		}
+		t = later[0].To.Add(slack)
+	}
+}
+
+// aliveUntil returns the last time at which a run's process certainly existed.
+func (e *Evidence) aliveUntil(r Run) time.Time {
+	if !r.End.IsZero() {
+		return r.End
+	}
+	end := r.Start.Add(e.job(r.Job).Lasts)
+	for _, f := range e.faults(r.Node, r.Start, end, PowerOff, Wipe) {
+		if f.From.Before(end) {
+			end = f.From
+		}
+	}
+	return end
+}

@@ -1,0 +1,142 @@
+package judge
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/yacron2/yacron2/api"
+)
+
+// absent calls found for each firing that did not run, unless a pause or Forbid may have skipped it. Skips
+// leave no record. For an EveryNode job it is called for each node, and otherwise with anyNode.
+func (e *Evidence) absent(found func(j Job, firing time.Time, node string)) {
+	for _, j := range e.Jobs {
+		nodes := []string{anyNode}
+		if j.Policy == EveryNode {
+			nodes = e.nodesOf(j)
+		}
+		for _, firing := range e.firings(j) {
+			for _, node := range nodes {
+				if len(e.attempts(j, firing, node)) == 0 && !e.mayBePaused(j, firing) && !e.mayBeForbidden(j, firing) {
+					found(j, firing, node)
+				}
+			}
+		}
+	}
+}
+
+// mayBeForbidden reports whether an agent may have taken a Forbid job for running when it decided on a firing.
+func (e *Evidence) mayBeForbidden(j Job, firing time.Time) bool {
+	decided := firing.Add(slack)
+	if !e.steady(firing, decided) {
+		decided = e.noticed(anyNode, firing.Add(j.Deadline), Freeze, Stall)
+	}
+	return j.Forbid && slices.ContainsFunc(e.runsOf(j.Name), func(r Run) bool {
+		known := e.noticed(r.Node, e.aliveUntil(r), outages...)
+		if !e.steady(r.Start, known) {
+			known = known.Add(e.Setup.Failover)
+		}
+		return r.Start.Before(decided) && known.After(firing)
+	})
+}
+
+// covers reports whether a record of missed firings includes a firing.
+func covers(m api.Missed, j Job, firing time.Time, node string) bool {
+	return within(firing, cmp.Or(m.First.Time, m.Firing.Time), m.Firing.Time) && (j.Policy != EveryNode || m.Node == node)
+}
+
+// missed returns the records that say that a firing was missed. A record counts if a node still shows it, or
+// if it may have been dropped from a full history or wiped with its node.
+func (e *Evidence) missed(j Job, firing time.Time, node string) []api.Missed {
+	return filter(e.Shown[j.Name].Missed, func(m api.Missed) bool {
+		return covers(m, j, firing, node) && (e.wipedAfter(m.Node, m.At.Time) || slices.ContainsFunc(e.Setup.Nodes, func(n string) bool {
+			final := e.Final[n][j.Name].Missed
+			return len(final) >= Retained || slices.ContainsFunc(final, func(m api.Missed) bool { return covers(m, j, firing, node) })
+		}))
+	})
+}
+
+// unrecordedFiring checks that a firing that does not run is recorded with the reason.
+func unrecordedFiring(e *Evidence) []Finding {
+	var fs findings
+	e.absent(func(j Job, firing time.Time, node string) {
+		switch {
+		case len(e.missed(j, firing, node)) > 0 || e.recorded(j, firing, node, api.OutcomeLost):
+		case j.Policy == EveryNode && e.wipedAfter(node, firing.Add(-slack)): // only that node knew
+		case slices.ContainsFunc(e.Reports, func(r Report) bool {
+			return r.Hook == onMiss && r.Job == j.Name && r.Firing.Equal(firing) && e.wipedAfter(r.Sender, r.At)
+		}):
+		default:
+			fs.add(j.Name, firing, node, firing, "did not run, and no node has a record of it")
+		}
+	})
+	return fs
+}
+
+// notRun checks that firings run unless a fault prevents it. A record is not enough.
+func notRun(e *Evidence) []Finding {
+	var fs findings
+	e.absent(func(j Job, firing time.Time, node string) {
+		deadline := firing.Add(j.Deadline)
+		var possible bool
+		switch j.Policy {
+		case EveryNode:
+			possible = !e.hit(node, firing.Add(-slack), deadline, halts...) && !e.unsettled(node, firing, firing, downs...)
+		case PreferLeader:
+			possible = len(e.healthy(e.nodesOf(j), firing, deadline)) > 0 && !e.recorded(j, firing, node, api.OutcomeLost) &&
+				!e.hit(anyNode, firing, firing.Add(slack), PowerOff, Wipe)
+		default:
+			possible = e.steady(firing, firing.Add(slack)) && len(e.healthy(e.nodesOf(j), firing, deadline)) > 0 &&
+				(j.OnMissed != RunOnce && j.Uses == "" || e.steady(firing.Add(-catchUpTime), deadline))
+		}
+		if possible {
+			fs.add(j.Name, firing, node, firing, "did not run, although no fault prevented it%s", reasonOf(e.missed(j, firing, node)))
+		}
+	})
+	return fs
+}
+
+// catchUpTime is the time in which a job is expected to work off a backlog.
+const catchUpTime = 10 * time.Second
+
+func reasonOf(missed []api.Missed) string {
+	if len(missed) == 0 {
+		return ""
+	}
+	return "; " + missed[0].Node + " recorded " + missed[0].Code + ": " + missed[0].Reason
+}
+
+// noCatchUp checks onMissed: run-all runs every firing that certainly has not run, and run-once a later one.
+func noCatchUp(e *Evidence) []Finding {
+	var fs findings
+	e.absent(func(j Job, firing time.Time, node string) {
+		missed := e.missed(j, firing, node)
+		switch {
+		case len(missed) == 0 || slices.ContainsFunc(missed, uncertain):
+		case j.OnMissed == RunOnce && slices.ContainsFunc(e.runsOf(j.Name), func(r Run) bool { return r.Firing.After(firing) }):
+		case e.Setup.Store == "kubernetes": // jobs.md: firings older than one that has started are recorded as missed
+		case e.wipedAfter(node, firing.Add(-e.Setup.Failover)): // too few nodes may know that it has not run
+		case j.OnMissed != "":
+			fs.add(j.Name, firing, node, firing, "was not caught up%s", reasonOf(missed))
+		}
+	})
+	return fs
+}
+
+// noRetry checks that a failed attempt is retried. Outside chains, a later start or a fault may end the retries.
+func noRetry(e *Evidence) []Finding {
+	var fs findings
+	for _, r := range filter(e.Runs, func(r Run) bool { return r.Exit != 0 && within(r.Firing, e.From, e.To) }) {
+		j, due := e.job(r.Job), r.End.Add(RetryDelay+slack)
+		if r.Attempt > j.Retries || e.inChain(j) || e.unsettled(anyNode, r.Start, due, outages...) || !e.steady(r.Start, due) {
+			continue
+		}
+		if !slices.ContainsFunc(e.runsOf(j.Name), func(next Run) bool {
+			return next.Start.After(r.Start) && (next.Firing.Equal(r.Firing) || next.Start.Before(due))
+		}) {
+			fs.run(r, "failed and was not retried")
+		}
+	}
+	return fs
+}

@@ -1,0 +1,123 @@
+// Package judge compares the evidence of a run under faults with the promises of the manual. It has no
+// clock and no I/O, and knows the product only through package api. Package chaos collects the evidence.
+//
+// A rule makes an exception only where the manual does. Defects of the product that are known and not yet
+// fixed are listed in known.go.
+package judge
+
+import (
+	"fmt"
+	"time"
+)
+
+// Finding is a broken promise.
+type Finding struct {
+	Rule      string
+	Job, Node string    // "" if it is not about one
+	Firing    time.Time // zero if it is not about one
+	At        time.Time // when it happened; the firing's time if there is no other
+	Text      string
+	// Eventual is set if later evidence can remove the finding, such as a record that has yet to arrive.
+	Eventual bool
+	// Known is the symptom of the known failure that explains the finding; "" for a new one.
+	Known string
+}
+
+// String returns the finding as one line.
+func (f Finding) String() string {
+	s := f.Rule + ":"
+	if f.Job != "" {
+		s += " job " + f.Job
+	}
+	if !f.Firing.IsZero() {
+		s += " due " + f.Firing.UTC().Format(time.TimeOnly)
+	}
+	if f.Node != "" {
+		s += " on " + f.Node
+	}
+	return s + " " + f.Text
+}
+
+// rule is one promise.
+type rule struct {
+	name     string
+	eventual bool
+	check    func(*Evidence) []Finding
+}
+
+var rules = []rule{
+	{"agent-failed", true, agentFailed},
+
+	{"ran-twice", false, ranTwice},
+	{"prefer-leader-twice", false, preferLeaderTwice},
+	{"wrong-start", false, wrongStart},
+	{"ran-in-pause", false, ranInPause},
+	{"forbid-overlap", false, forbidOverlap},
+	{"limit-exceeded", false, limitExceeded},
+	{"wrong-retry", true, wrongRetry},
+
+	{"unrecorded-firing", true, unrecordedFiring},
+	{"not-run", true, notRun},
+	{"no-catch-up", true, noCatchUp},
+	{"no-retry", true, noRetry},
+
+	{"false-miss", false, falseMiss},
+	{"false-record", true, falseRecord},
+	{"unrecorded-run", true, unrecordedRun},
+	{"nodes-disagree", true, nodesDisagree},
+
+	{"chain-order", true, chainOrder},
+	{"chain-stalled", true, chainStalled},
+	{"two-decisions", false, twoDecisions},
+
+	{"false-report", false, falseReport},
+	{"repeated-report", false, repeatedReport},
+	{"missing-report", true, missingReport},
+	{"false-alarm", false, falseAlarm},
+	{"repeated-alarm", false, repeatedAlarm},
+	{"missing-alarm", true, missingAlarm},
+}
+
+// Judge returns all broken promises, including those of known failures.
+func Judge(e *Evidence) []Finding {
+	var all []Finding
+	for _, r := range rules {
+		for _, f := range r.check(e) {
+			f.Rule, f.Eventual = r.name, r.eventual
+			f.Known = explain(e, f)
+			all = append(all, f)
+		}
+	}
+	return all
+}
+
+// findings collects the result of a rule.
+type findings []Finding
+
+func (fs *findings) add(job string, firing time.Time, node string, at time.Time, format string, args ...any) {
+	for i, arg := range args {
+		if t, ok := arg.(time.Time); ok {
+			args[i] = t.UTC().Format("15:04:05.000")
+		}
+	}
+	*fs = append(*fs, Finding{Job: job, Firing: firing, Node: node, At: at, Text: fmt.Sprintf(format, args...)})
+}
+
+// run adds a finding about a run.
+func (fs *findings) run(r Run, format string, args ...any) {
+	fs.add(r.Job, r.Firing, r.Node, r.Start, "(attempt %d, started %s) "+format, append([]any{r.Attempt, r.Start}, args...)...)
+}
+
+// agentFailed checks that agents exit only when told to, and answer once the faults have ended.
+func agentFailed(e *Evidence) []Finding {
+	var fs findings
+	for _, p := range e.Problems {
+		fs.add("", time.Time{}, "", e.To, "%s", p)
+	}
+	for _, n := range e.Setup.Nodes {
+		if e.Final[n] == nil {
+			fs.add("", time.Time{}, n, e.To, "the API did not answer after the faults")
+		}
+	}
+	return fs
+}

@@ -1,0 +1,182 @@
+package judge
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/yacron2/yacron2/api"
+)
+
+func at(seconds float64) time.Time {
+	return time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC).Add(time.Duration(seconds * float64(time.Second)))
+}
+
+// world builds the evidence of three nodes. Its scheduled jobs are due at second 60.
+type world struct{ Evidence }
+
+// healthy returns a world in which every promise was kept.
+func healthy() *world {
+	w := &world{Evidence{
+		Setup:  Setup{Nodes: []string{"a", "b", "c"}, Failover: 5 * time.Second},
+		Limits: map[string]int{"db": 1}, From: at(1), Healed: at(100), To: at(110), Shown: map[string]Records{},
+	}}
+	for _, j := range []Job{
+		{Name: "tick", MaxSinceSuccess: time.Minute}, {Name: "prefer", Policy: PreferLeader}, {Name: "all", OnMissed: RunAll},
+		{Name: "forbid", Forbid: true}, {Name: "slot", Uses: "db"}, {Name: "pinned", Nodes: []string{"a"}},
+		{Name: "flaky", Retries: 1}, {Name: "first"},
+	} {
+		j.Period, j.Deadline = time.Minute, 5*time.Second
+		w.Jobs = append(w.Jobs, j)
+		w.run(j.Name, "a", 60, 1, 60, 0)
+	}
+	w.Jobs = append(w.Jobs, Job{Name: "step", After: []string{"first"}}, Job{Name: "tidy", After: []string{"step"}, AllDone: true},
+		Job{Name: "gate", After: []string{"first"}, Approval: true}, Job{Name: "ship", After: []string{"gate"}})
+	w.run("step", "a", 60, 1, 62, 0)
+	w.run("tidy", "a", 60, 1, 64, 0)
+	w.Requests = []Request{{Action: api.Approve, Job: "gate", Firing: at(60), Sent: at(62), Done: at(62)}}
+	w.Shown["gate"] = Records{Runs: []api.Run{{Firing: api.Instant{Time: at(60)}, Outcome: api.OutcomeSuccess}}}
+	w.run("ship", "a", 60, 1, 63, 0)
+	return w
+}
+
+// run adds a run of one second, with its record and its report. Firing 0 is a manual start.
+func (w *world) run(job, node string, firing float64, attempt int, start float64, exit int) {
+	r := Run{Job: job, Node: node, ID: fmt.Sprint(job, node, start), Attempt: attempt, Start: at(start), End: at(start + 1), Exit: exit}
+	if firing > 0 {
+		r.Firing = at(firing)
+	} else {
+		w.Requests = append(w.Requests, Request{Action: Start, Job: job})
+	}
+	outcome, hook := api.OutcomeSuccess, onSuccess
+	if exit != 0 {
+		outcome, hook = api.OutcomeFailure, onFailure
+	}
+	w.Runs = append(w.Runs, r)
+	w.Reports = append(w.Reports, Report{At: r.End, Sender: node, ID: r.ID, Hook: hook, Job: job, Firing: r.Firing, RunID: r.ID})
+	w.Shown[job] = Records{Missed: w.Shown[job].Missed, Runs: append(w.Shown[job].Runs, api.Run{
+		ID: r.ID, Node: node, Attempt: attempt, Outcome: outcome,
+		Firing: api.Instant{Time: r.Firing}, StartedAt: api.Instant{Time: r.Start}, FinishedAt: api.Instant{Time: r.End}})}
+}
+
+// erase removes all traces of a job's runs.
+func (w *world) erase(job string) *world {
+	w.Runs = filter(w.Runs, func(r Run) bool { return r.Job != job })
+	w.Reports = filter(w.Reports, func(r Report) bool { return r.Job != job })
+	delete(w.Shown, job)
+	return w
+}
+
+// miss records the firing of a job as missed, and reports that.
+func (w *world) miss(job, reason string) *world {
+	w.Shown[job] = Records{w.Shown[job].Runs, []api.Missed{{Firing: api.Instant{Time: at(60)}, At: api.Instant{Time: at(80)}, Node: "b", Reason: reason}}}
+	w.Reports = append(w.Reports, Report{At: at(80), Sender: "b", Hook: onMiss, Job: job, Firing: at(60), Reason: reason})
+	return w
+}
+
+func (w *world) fault(kind Kind, from, to float64, nodes ...string) *world {
+	w.Faults = append(w.Faults, Fault{kind, nodes, at(from), at(to)})
+	return w
+}
+
+func (w *world) pause(job string) *world {
+	w.Requests = append(w.Requests, Request{Action: Pause, Job: job, Node: "b", Sent: at(50), Done: at(50), Length: 20 * time.Second})
+	return w
+}
+
+func (w *world) late(second float64, recovered bool) *world {
+	w.Reports = append(w.Reports, Report{At: at(second), Sender: "a", Hook: onLate, Job: "tick", Recovered: recovered})
+	return w
+}
+
+// broken returns the rules with findings that no known failure explains. Nodes show all records by default.
+func (w *world) broken() []string {
+	if w.Final == nil {
+		w.Final = map[string]map[string]Records{"a": w.Shown, "b": w.Shown, "c": w.Shown}
+	}
+	slices.SortStableFunc(w.Runs, func(a, b Run) int { return a.Start.Compare(b.Start) })
+	var names []string
+	for _, f := range Judge(&w.Evidence) {
+		if f.Known == "" {
+			names = append(names, f.Rule)
+		}
+	}
+	return names
+}
+
+func TestEachRuleCatchesAViolation(t *testing.T) {
+	tested := map[string]bool{}
+	for i, c := range []struct {
+		rule  string
+		plant func(*world)
+	}{
+		{"agent-failed", func(w *world) { w.Problems = []string{"a had exited"} }},
+		{"ran-twice", func(w *world) { w.fault(Kill, 60, 61, "a").fault(Cut, 50, 70, "b").run("tick", "b", 60, 1, 62, 0) }},
+		{"prefer-leader-twice", func(w *world) { w.fault(Reload, 50, 70, "b").run("prefer", "b", 60, 1, 60, 0) }},
+		{"wrong-start", func(w *world) { w.erase("pinned").run("pinned", "b", 60, 1, 60, 0) }},
+		{"wrong-start", func(w *world) { w.run("tick", "a", 61, 1, 61, 0) }},
+		{"wrong-start", func(w *world) { w.erase("tick").run("tick", "a", 60, 1, 80, 0) }},
+		{"ran-in-pause", func(w *world) { w.pause("tick") }},
+		{"ran-in-pause", func(w *world) { w.erase("all").pause("all").fault(Stop, 45, 90, "a").run("all", "a", 60, 1, 90, 0) }},
+		{"forbid-overlap", func(w *world) { w.run("forbid", "a", 0, 1, 60.5, 0) }},
+		{"limit-exceeded", func(w *world) { w.fault(Cut, 50, 70, "b").run("slot", "b", 0, 1, 60.5, 0) }},
+		{"wrong-retry", func(w *world) { w.run("flaky", "a", 60, 2, 63, 0) }},
+		{"wrong-retry", func(w *world) { w.erase("tick").run("tick", "a", 60, 1, 60, 1); w.run("tick", "a", 60, 2, 63, 0) }},
+		{"unrecorded-firing", func(w *world) { w.erase("tick").fault(Kill, 59, 70, "a") }},
+		{"not-run", func(w *world) { w.erase("tick").miss("tick", "it may have run").fault(Kill, 10, 90, "c") }},
+		{"not-run", func(w *world) { w.erase("prefer").miss("prefer", "").fault(Kill, 10, 90, "a", "b") }},
+		{"no-catch-up", func(w *world) { w.erase("all").miss("all", "").fault(Stop, 50, 70, "a", "b", "c") }},
+		{"no-retry", func(w *world) { w.erase("flaky").run("flaky", "a", 60, 1, 60, 1) }},
+		{"false-miss", func(w *world) { w.miss("tick", "no quorum") }},
+		{"false-record", func(w *world) { w.Runs[0].Exit = 1 }},
+		{"false-record", func(w *world) { w.Runs = w.Runs[1:] }},
+		{"unrecorded-run", func(w *world) { delete(w.Shown, "tick") }},
+		{"nodes-disagree", func(w *world) { w.Final = map[string]map[string]Records{"a": w.Shown, "b": w.Shown, "c": {}} }},
+		{"chain-order", func(w *world) { w.erase("first").run("first", "a", 60, 1, 60, 1) }},
+		{"chain-order", func(w *world) { w.erase("tidy").run("tidy", "a", 60, 1, 62.5, 0) }},
+		{"chain-order", func(w *world) { w.Requests[0].Action = api.Reject }},
+		{"chain-stalled", func(w *world) { w.erase("ship") }},
+		{"two-decisions", func(w *world) { w.Requests = append(w.Requests, w.Requests[0]) }},
+		{"false-report", func(w *world) { w.Reports[0].Hook = onFailure }},
+		{"false-report", func(w *world) { w.miss("tick", "no quorum") }},
+		{"repeated-report", func(w *world) { w.Reports = append(w.Reports, w.Reports[0]) }},
+		{"missing-report", func(w *world) { w.Reports = w.Reports[1:] }},
+		{"false-alarm", func(w *world) { w.late(90, false) }},
+		{"false-alarm", func(w *world) { w.late(30, true) }},
+		{"repeated-alarm", func(w *world) { w.late(30, false).late(31, false) }},
+		{"missing-alarm", func(w *world) { w.late(30, false) }},
+		{"missing-alarm", func(w *world) { w.Jobs[0].Broken = true }},
+		{"missing-alarm", func(w *world) { w.fault(Kill, 5, 55, "b").fault(Kill, 5, 55, "c") }},
+	} {
+		w := healthy()
+		c.plant(w)
+		if tested[c.rule] = true; !slices.Contains(w.broken(), c.rule) {
+			t.Errorf("case %d: %s finds nothing; others: %v", i, c.rule, w.broken())
+		}
+	}
+	for _, r := range rules {
+		if !tested[r.name] {
+			t.Errorf("rule %s has no case", r.name)
+		}
+	}
+}
+
+func TestDocumentedBehaviourPasses(t *testing.T) {
+	for name, change := range map[string]func(*world){
+		"no fault":                     func(*world) {},
+		"a recorded miss":              func(w *world) { w.erase("tick").miss("tick", "").fault(Kill, 59, 70, "a") },
+		"a miss that may have run":     func(w *world) { w.miss("tick", "it may have run").fault(Cut, 59, 90, "a") },
+		"PreferLeader on both sides":   func(w *world) { w.fault(Cut, 50, 70, "b").run("prefer", "b", 60, 1, 60, 0) },
+		"a pause skips":                func(w *world) { w.erase("all").pause("all") },
+		"a pause does not cross a cut": func(w *world) { w.pause("prefer").fault(Cut, 45, 70, "b") },
+		"Forbid skips":                 func(w *world) { w.erase("forbid").run("forbid", "b", 0, 1, 59.5, 0) },
+		"a retry":                      func(w *world) { w.erase("flaky").run("flaky", "a", 60, 1, 60, 1); w.run("flaky", "a", 60, 2, 62, 0) },
+		"an alarm and its recovery":    func(w *world) { w.late(30, false).late(62, true) },
+	} {
+		w := healthy()
+		if change(w); w.broken() != nil {
+			t.Errorf("%s: %v", name, Judge(&w.Evidence))
+		}
+	}
+}

@@ -1,0 +1,131 @@
+package judge
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/yacron2/yacron2/api"
+)
+
+// uncertain reports whether a record of a miss says that the firing may have run.
+func uncertain(m api.Missed) bool { return m.Code == "untold" || admitsRun(m.Reason) }
+
+func admitsRun(reason string) bool {
+	return strings.Contains(reason, "may have") || strings.Contains(reason, "not known")
+}
+
+// falseMiss checks that no node ever shows a firing that ran as certainly missed.
+func falseMiss(e *Evidence) []Finding {
+	var fs findings
+	for _, j := range e.Jobs {
+		for _, m := range filter(e.Shown[j.Name].Missed, func(m api.Missed) bool { return !uncertain(m) }) {
+			ran := filter(e.runsOf(j.Name), func(r Run) bool { return r.Attempt == 1 && covers(m, j, r.Firing, r.Node) })
+			// A record can stand for fewer firings than its range has.
+			if j.Period > 0 && m.Count > 0 && int(m.Firing.Sub(m.First.Time)/j.Period)+1-len(ran) >= int(m.Count) {
+				continue
+			}
+			if len(ran) > 0 {
+				fs.add(j.Name, ran[0].Firing, m.Node, m.At.Time, "is recorded at %s as missed (%s: %s), but ran on %s",
+					m.At.Time, m.Code, m.Reason, ran[0].Node)
+			}
+		}
+	}
+	return fs
+}
+
+// falseRecord checks each record of a run against what the process wrote.
+func falseRecord(e *Evidence) []Finding {
+	var fs findings
+	for _, j := range filter(e.Jobs, func(j Job) bool { return !j.Approval }) {
+		runs := e.runsOf(j.Name)
+		for _, s := range filter(e.Shown[j.Name].Runs, func(s api.Run) bool { return s.Outcome != api.OutcomeCancelled }) {
+			wrong := func(format string, args ...any) {
+				fs.add(j.Name, s.Firing.Time, s.Node, s.StartedAt.Time, "(run %s) is recorded as %s, "+format, append([]any{s.ID, s.Outcome}, args...)...)
+			}
+			i := slices.IndexFunc(runs, func(r Run) bool { return r.ID == s.ID })
+			switch {
+			case s.Outcome == api.OutcomeLost:
+				if !e.hit(s.Node, cmp.Or(s.StartedAt.Time, s.Firing.Time).Add(-slack), s.FinishedAt.Add(slack), crashes...) {
+					wrong("but its agent did not crash")
+				}
+			case s.Outcome == api.OutcomeFailure && e.hit(s.Node, s.StartedAt.Time, s.FinishedAt.Time, PowerOff, Wipe):
+			case i < 0:
+				wrong("but there was no such process")
+			case !runs[i].Firing.Equal(s.Firing.Time) || runs[i].Attempt != s.Attempt || runs[i].Node != s.Node:
+				wrong("but the process was attempt %d of %s on %s", runs[i].Attempt, runs[i].Firing, runs[i].Node)
+			case runs[i].End.IsZero():
+				wrong("but the process did not reach its end")
+			case runs[i].succeeded() != (s.Outcome == api.OutcomeSuccess):
+				wrong("but the process exited with %d", runs[i].Exit)
+			}
+		}
+	}
+	for _, q := range e.Requests {
+		if q.RunID != "" && !e.hit(anyNode, q.Sent, q.Done.Add(slack), PowerOff, Wipe) &&
+			!slices.ContainsFunc(e.Runs, func(r Run) bool { return r.ID == q.RunID }) {
+			fs.add(q.Job, time.Time{}, q.Node, q.Sent, "(run %s) was answered with \"started\" at %s, but there was no such process", q.RunID, q.Done)
+		}
+	}
+	return fs
+}
+
+// unrecordedRun checks that each run appears in the history, unless its node lost its dataDir.
+func unrecordedRun(e *Evidence) []Finding {
+	var fs findings
+	for _, r := range e.Runs {
+		j := e.job(r.Job)
+		if j.Name != "" && within(r.Start, e.From, e.To) && !e.wipedAfter(r.Node, r.Start) &&
+			!slices.ContainsFunc(e.Shown[r.Job].Runs, func(s api.Run) bool { return s.ID == r.ID }) {
+			fs.run(r, "is in no node's history")
+		}
+	}
+	return fs
+}
+
+// nodesDisagree checks that all nodes show the same history after the faults. A store passes on only recent
+// records, so nodes may lack those from the time of the faults.
+func nodesDisagree(e *Evidence) []Finding {
+	var fs findings
+	for _, j := range e.Jobs {
+		since := e.comparableSince(j)
+		for _, n := range filter(e.Setup.Nodes, func(n string) bool { return e.Final[n] != nil }) {
+			mine := e.Final[n][j.Name]
+			told := map[string]bool{}
+			for _, other := range e.Setup.Nodes {
+				theirs := e.Final[other][j.Name]
+				for _, s := range theirs.Runs {
+					if !told[s.ID] && within(s.FinishedAt.Time, since, e.To) && s.StartedAt.After(since) &&
+						!slices.ContainsFunc(mine.Runs, func(r api.Run) bool { return r.ID == s.ID && r.Outcome == s.Outcome }) {
+						told[s.ID] = true
+						fs.add(j.Name, s.Firing.Time, n, s.StartedAt.Time, "lacks the %s of run %s on %s, which %s shows", s.Outcome, s.ID, s.Node, other)
+					}
+				}
+				for _, m := range theirs.Missed {
+					if key := m.Firing.String(); !told[key] && len(mine.Missed) < Retained && within(m.Firing.Time, since, e.To) &&
+						!slices.ContainsFunc(mine.Missed, func(k api.Missed) bool { return covers(k, j, m.Firing.Time, m.Node) }) {
+						told[key] = true
+						fs.add(j.Name, m.Firing.Time, n, m.At.Time, "lacks the miss (%s) that %s recorded and %s shows", m.Code, m.Node, other)
+					}
+				}
+			}
+		}
+	}
+	return fs
+}
+
+// comparableSince returns the time from which all nodes must have the records of a job.
+func (e *Evidence) comparableSince(j Job) time.Time {
+	since := e.From
+	if e.Setup.Store != "" {
+		since = e.Healed.Add(e.Setup.Failover)
+	}
+	for _, final := range e.Final {
+		// The nodes are asked one after the other, while new runs displace old ones.
+		if runs := final[j.Name].Runs; len(runs) >= Retained && runs[Retained/5].FinishedAt.After(since) {
+			since = runs[Retained/5].FinishedAt.Time
+		}
+	}
+	return since
+}

@@ -1,0 +1,156 @@
+package judge
+
+import (
+	"slices"
+	"time"
+)
+
+// repeats calls found for each run of an attempt that had started before.
+func (e *Evidence) repeats(j Job, found func(first, second Run)) {
+	type attempt struct {
+		firing int64
+		number int
+		node   string
+	}
+	started := map[attempt]Run{}
+	for _, r := range e.runsOf(j.Name) {
+		key := attempt{firing: r.Firing.Unix(), number: r.Attempt}
+		if j.Policy == EveryNode {
+			key.node = r.Node
+		}
+		if first, ok := started[key]; ok && !r.Firing.IsZero() {
+			found(first, r)
+		}
+		started[key] = r
+	}
+}
+
+// ranTwice checks that no attempt of a Leader job runs twice, and none of an EveryNode job twice on a node.
+func ranTwice(e *Evidence) []Finding {
+	var fs findings
+	for _, j := range e.Jobs {
+		e.repeats(j, func(first, second Run) {
+			wiped := e.hit(first.Node, first.Start, second.Start, Wipe)
+			switch {
+			case j.Policy == PreferLeader && len(e.Setup.Nodes) > 1:
+			case j.Policy == EveryNode && wiped:
+			case e.Setup.Store != "" && e.inChain(j) && second.Attempt > 1 && wiped: // guarantees.md, "Lease backends"
+			default:
+				fs.run(second, "had already started on %s at %s", first.Node, first.Start)
+			}
+		})
+	}
+	return fs
+}
+
+// preferLeaderTwice checks that a PreferLeader firing runs twice only during a partition, or if its node
+// crashed before it could announce the start.
+func preferLeaderTwice(e *Evidence) []Finding {
+	var fs findings
+	for _, j := range filter(e.Jobs, func(j Job) bool { return j.Policy == PreferLeader && len(e.Setup.Nodes) > 1 }) {
+		e.repeats(j, func(first, second Run) {
+			if !e.unsettled(anyNode, first.Firing, second.Start, partitions...) &&
+				!e.hit(first.Node, first.Firing, first.Start.Add(slack), crashes...) {
+				fs.run(second, "had already started on %s at %s, without a partition or a crash", first.Node, first.Start)
+			}
+		})
+	}
+	return fs
+}
+
+// wrongStart checks that each run was due or asked for, is on a matching node, and keeps its deadline.
+func wrongStart(e *Evidence) []Finding {
+	var fs findings
+	for _, j := range e.Jobs {
+		asked := len(filter(e.Requests, func(q Request) bool { return q.Action == Start && q.Job == j.Name }))
+		for _, r := range e.runsOf(j.Name) {
+			deadline := r.Firing.Add(j.Deadline)
+			switch {
+			case !slices.Contains(e.nodesOf(j), r.Node):
+				fs.run(r, "may run only on %v", j.Nodes)
+			case r.Firing.IsZero():
+				if asked--; asked < 0 {
+					fs.run(r, "is one manual start more than were requested")
+				}
+			case r.Start.Before(r.Firing) || !r.Firing.Truncate(j.Period).Equal(r.Firing):
+				fs.run(r, "was not due")
+			case j.Period > 0 && j.OnMissed == "" && j.Uses == "" && r.Attempt == 1 &&
+				r.Start.After(e.noticed(r.Node, deadline, Freeze, Stall)) && r.Firing.After(e.From):
+				fs.run(r, "is past its deadline of %v", j.Deadline)
+			}
+		}
+	}
+	return fs
+}
+
+// forbidOverlap checks concurrencyPolicy Forbid. It does not count runs on a node that cannot be reached, and
+// a manual start can coincide with a start on another node.
+func forbidOverlap(e *Evidence) []Finding {
+	var fs findings
+	for _, j := range filter(e.Jobs, func(j Job) bool { return j.Forbid }) {
+		runs := e.runsOf(j.Name)
+		for i, r := range runs {
+			for _, old := range filter(runs[:i], func(old Run) bool { return e.aliveUntil(old).After(r.Start) }) {
+				apart := e.unsettled(old.Node, old.Start, r.Start, silences...) || e.unsettled(r.Node, old.Start, r.Start, outages...)
+				coincide := (r.Firing.IsZero() || old.Firing.IsZero()) && r.Start.Sub(old.Start) < slack/2
+				if old.Node == r.Node || !apart && !coincide {
+					fs.run(r, "overlaps the run that started on %s at %s", old.Node, old.Start)
+				}
+			}
+		}
+	}
+	return fs
+}
+
+// limitExceeded checks that no more runs use a limit than it has slots.
+func limitExceeded(e *Evidence) []Finding {
+	var fs findings
+	for limit, slots := range e.Limits {
+		runs := filter(e.Runs, func(r Run) bool { return e.job(r.Job).Uses == limit })
+		for i, r := range runs {
+			if held := filter(runs[:i], func(old Run) bool { return e.aliveUntil(old).After(r.Start) }); len(held) >= slots {
+				fs.run(r, "exceeds limit %s of %d, in use by %s on %s since %s", limit, slots, held[0].Job, held[0].Node, held[0].Start)
+			}
+		}
+	}
+	return fs
+}
+
+// wrongRetry checks that retries are bounded, follow a failure after the delay, and end with a success.
+func wrongRetry(e *Evidence) []Finding {
+	var fs findings
+	for _, r := range filter(e.Runs, func(r Run) bool { return r.Attempt > 1 }) {
+		j := e.job(r.Job)
+		before := filter(e.attempts(j, r.Firing, r.Node), func(b Run) bool { return b.Attempt == r.Attempt-1 })
+		switch {
+		case r.Attempt > j.Retries+1 || r.Firing.IsZero():
+			fs.run(r, "is more than its retries allow")
+		case len(before) == 0:
+			// In a chain, an attempt is also retried if it was lost before its process wrote anything.
+			if !e.inChain(j) || !e.hit(anyNode, r.Firing, r.Start, silences...) {
+				fs.run(r, "has no attempt before it")
+			}
+		case e.inChain(j) && e.lost(before[0]):
+		case before[0].End.IsZero() || before[0].succeeded():
+			fs.run(r, "follows an attempt that did not fail")
+		case r.Start.Before(before[0].End.Add(RetryDelay)):
+			fs.run(r, "does not wait after the failure at %s", before[0].End)
+		case !e.inChain(j) && j.OnMissed == "":
+			if s, ok := e.successBetween(before[0].End, r); ok {
+				fs.run(r, "follows the success on %s at %s, which ends retries", s.Node, s.End)
+			}
+		}
+	}
+	return fs
+}
+
+// successBetween returns a run that succeeded after a failure, and of which the retry's node must have heard.
+func (e *Evidence) successBetween(failure time.Time, retry Run) (Run, bool) {
+	for _, s := range e.runsOf(retry.Job) {
+		if s.succeeded() && s.Start.After(failure) && s.End.Add(slack).Before(retry.Start) &&
+			!e.unsettled(s.Node, s.Start, retry.Start, silences...) && !e.unsettled(retry.Node, s.Start, retry.Start, outages...) {
+			return s, true
+		}
+	}
+	return Run{}, false
+}
