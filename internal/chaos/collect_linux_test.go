@@ -111,6 +111,8 @@ func (r *run) keep(findings []judge.Finding) string {
 	r.must(err)
 	write := func(name, content string) { r.must(os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600)) }
 	r.note(func(e *judge.Evidence) {
+		e.Runs, err = readJournal(r.file(journalFile)) // it must be as new as the reports
+		r.must(err)
 		write(evidenceFile, toJSON(e))
 		write("faults.txt", timeline(e))
 	})

@@ -188,8 +188,14 @@ func (e *Evidence) runsOf(job string) []Run {
 // attempts returns the runs of a firing. For an EveryNode job, these are the runs on one node.
 func (e *Evidence) attempts(j Job, firing time.Time, node string) []Run {
 	return filter(e.Runs, func(r Run) bool {
-		return r.Job == j.Name && r.Firing.Equal(firing) && (j.Policy != EveryNode || r.Node == node)
+		return r.Job == j.Name && r.Firing.Equal(firing) && (j.Policy != EveryNode || r.Node == node) && !e.manual(r)
 	})
+}
+
+// manual reports whether a run was started by a request.
+func (e *Evidence) manual(r Run) bool {
+	return r.Firing.IsZero() || slices.ContainsFunc(e.Requests, func(q Request) bool { return q.RunID == r.ID }) ||
+		slices.ContainsFunc(e.Shown[r.Job].Runs, func(s api.Run) bool { return s.ID == r.ID && s.Trigger == "manual" })
 }
 
 // recorded reports whether any node has shown a run of a firing with one of these outcomes.

@@ -127,13 +127,13 @@ func noCatchUp(e *Evidence) []Finding {
 // noRetry checks that a failed attempt is retried. Outside chains, a later start or a fault may end the retries.
 func noRetry(e *Evidence) []Finding {
 	var fs findings
-	for _, r := range filter(e.Runs, func(r Run) bool { return r.Exit != 0 && within(r.Firing, e.From, e.To) }) {
+	for _, r := range filter(e.Runs, func(r Run) bool { return r.Exit != 0 && within(r.Firing, e.From, e.To) && !e.manual(r) }) {
 		j, due := e.job(r.Job), r.End.Add(RetryDelay+slack)
 		if r.Attempt > j.Retries || e.inChain(j) || e.unsettled(anyNode, r.Start, due, outages...) || !e.steady(r.Start, due) {
 			continue
 		}
 		if !slices.ContainsFunc(e.runsOf(j.Name), func(next Run) bool {
-			return next.Start.After(r.Start) && (next.Firing.Equal(r.Firing) || next.Start.Before(due))
+			return (next.Start.After(r.Start) || e.manual(next) && next.End.After(r.Start)) && (next.Firing.Equal(r.Firing) || next.Start.Before(due))
 		}) {
 			fs.run(r, "failed and was not retried")
 		}

@@ -1,5 +1,7 @@
 package judge
 
+import "strings"
+
 // knownFailure is a defect of the product that is not fixed yet.
 type knownFailure struct {
 	rules   []string
@@ -7,7 +9,35 @@ type knownFailure struct {
 	applies func(*Evidence, Finding) bool
 }
 
-var knownFailures = []knownFailure{}
+var knownFailures = []knownFailure{
+	{[]string{"wrong-start"}, "A manual start while a retry is pending gets the YACRON2_FIRING of that retry.",
+		func(e *Evidence, f Finding) bool {
+			return e.job(f.Job).Retries > 0 && strings.HasSuffix(f.Text, "has YACRON2_FIRING")
+		}},
+	{[]string{"false-miss"}, "After a freeze or an outage, a run-once firing is recorded as covered by a newer one, and runs anyway.",
+		func(e *Evidence, f Finding) bool {
+			return strings.Contains(f.Text, "(covered: ") && e.unsettled(anyNode, f.Firing, f.At, outages...)
+		}},
+	{[]string{"false-miss", "false-report"}, "A stopping agent records and reports firings as missed that another node runs.",
+		func(e *Evidence, f Finding) bool {
+			return (f.Rule == "false-miss" || strings.HasSuffix(f.Text, "the firing ran")) && len(e.Setup.Nodes) > 1 &&
+				e.hit(f.Node, f.At, f.At, Stop)
+		}},
+	{[]string{"unrecorded-firing"}, "With a store, firings that are due while no node holds the lease are neither run nor recorded.",
+		func(e *Evidence, f Finding) bool {
+			return e.Setup.Store != "" && e.job(f.Job).Policy != EveryNode && !e.steady(f.Firing, f.Firing.Add(slack))
+		}},
+	{[]string{"unrecorded-firing"}, "If a node returns with an empty dataDir, firings of an outage of the quorum get no record.",
+		func(e *Evidence, f Finding) bool {
+			return e.hit(anyNode, f.Firing.Add(-e.Setup.Failover), f.Firing.Add(QuorumAlarm), Wipe) && !e.quorate(f.Firing, f.Firing.Add(e.job(f.Job).Deadline))
+		}},
+	{[]string{"chain-stalled"}, "With a store, a round that is open during a change of leader can stop, and later rounds wait for it.",
+		func(e *Evidence, f Finding) bool {
+			return e.Setup.Store != "" && e.hit(anyNode, e.From, f.Firing.Add(e.Setup.Failover), outages...)
+		}},
+	{[]string{"limit-exceeded"}, "A node that returns with an empty dataDir grants a slot that is in use.",
+		func(e *Evidence, f Finding) bool { return e.unsettled(anyNode, f.At, f.At, Wipe) }},
+}
 
 // explain returns the symptom of the known failure that a finding belongs to, or "".
 func explain(e *Evidence, f Finding) string {

@@ -13,12 +13,12 @@ func (e *Evidence) repeats(j Job, found func(first, second Run)) {
 		node   string
 	}
 	started := map[attempt]Run{}
-	for _, r := range e.runsOf(j.Name) {
+	for _, r := range filter(e.runsOf(j.Name), func(r Run) bool { return !e.manual(r) }) {
 		key := attempt{firing: r.Firing.Unix(), number: r.Attempt}
 		if j.Policy == EveryNode {
 			key.node = r.Node
 		}
-		if first, ok := started[key]; ok && !r.Firing.IsZero() {
+		if first, ok := started[key]; ok {
 			found(first, r)
 		}
 		started[key] = r
@@ -72,6 +72,8 @@ func wrongStart(e *Evidence) []Finding {
 				if asked--; asked < 0 {
 					fs.run(r, "is one manual start more than were requested")
 				}
+			case e.manual(r):
+				fs.run(r, "is a manual start, but has YACRON2_FIRING")
 			case r.Start.Before(r.Firing) || !r.Firing.Truncate(j.Period).Equal(r.Firing):
 				fs.run(r, "was not due")
 			case j.Period > 0 && j.OnMissed == "" && j.Uses == "" && r.Attempt == 1 &&
@@ -92,7 +94,7 @@ func forbidOverlap(e *Evidence) []Finding {
 		for i, r := range runs {
 			for _, old := range filter(runs[:i], func(old Run) bool { return e.aliveUntil(old).After(r.Start) }) {
 				apart := e.unsettled(old.Node, old.Start, r.Start, silences...) || e.unsettled(r.Node, old.Start, r.Start, outages...)
-				coincide := (r.Firing.IsZero() || old.Firing.IsZero()) && r.Start.Sub(old.Start) < slack/2
+				coincide := (e.manual(r) || e.manual(old)) && r.Start.Sub(old.Start) < slack/2
 				if old.Node == r.Node || !apart && !coincide {
 					fs.run(r, "overlaps the run that started on %s at %s", old.Node, old.Start)
 				}
