@@ -68,8 +68,8 @@ func TestRelease020Fails(t *testing.T) {
 	for i := range time.Duration(5) { // it is a race
 		steps = append(steps, step{at: (13+4*i)*time.Second + time.Second/2, fault: judge.Crash, nodes: s.Nodes})
 	}
-	findings := unknown(newRun(t, s, testcluster.BinaryOf020(t)).play(steps))
-	if !slices.ContainsFunc(findings, func(f judge.Finding) bool { return f.Rule == "ran-twice" || f.Rule == "ran-in-pause" }) {
+	_, findings := newRun(t, s, testcluster.BinaryOf020(t)).play(steps)
+	if !slices.ContainsFunc(unknown(findings), func(f judge.Finding) bool { return f.Rule == "ran-twice" || f.Rule == "ran-in-pause" }) {
 		t.Errorf("neither defect was found; the findings are %v", findings)
 	}
 }
@@ -77,15 +77,19 @@ func TestRelease020Fails(t *testing.T) {
 // check makes one run, and keeps its evidence if it fails.
 func check(t *testing.T, s setup, seed uint64, duration time.Duration) {
 	r := newRun(t, s, testcluster.Binary(t))
+	var e *judge.Evidence
 	var findings []judge.Finding
 	defer func() {
+		if e == nil { // the run was aborted
+			e = r.snapshot()
+		}
 		if t.Failed() || os.Getenv("YACRON2_CHAOS_KEEP") != "" {
 			t.Logf("the evidence is in %s; repeat the faults with\nmake chaos CHAOS_SETUP=%s CHAOS_SEED=%d CHAOS_TIME=%v",
-				r.keep(findings), s.Name, seed, duration)
+				r.keep(e, findings), s.Name, seed, duration)
 		}
 	}()
-	findings = r.play(plan(s, seed, duration))
-	r.note(func(e *judge.Evidence) { report(t, e, findings) })
+	e, findings = r.play(plan(s, seed, duration))
+	report(t, e, findings)
 }
 
 // report fails the test with the first new findings of each rule, and counts those of known failures.

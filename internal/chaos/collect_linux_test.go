@@ -106,16 +106,12 @@ func merge[T any](old, fresh []T, key func(T) string) []T {
 const evidenceFile = "evidence.json"
 
 // keep copies the evidence, the journal, and each node's log and configuration into a new directory.
-func (r *run) keep(findings []judge.Finding) string {
+func (r *run) keep(e *judge.Evidence, findings []judge.Finding) string {
 	dir, err := os.MkdirTemp("", "yacron2-chaos-"+r.setup.Name+"-")
 	r.must(err)
 	write := func(name, content string) { r.must(os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600)) }
-	r.note(func(e *judge.Evidence) {
-		e.Runs, err = readJournal(r.file(journalFile)) // it must be as new as the reports
-		r.must(err)
-		write(evidenceFile, toJSON(e))
-		write("faults.txt", timeline(e))
-	})
+	write(evidenceFile, toJSON(e))
+	write("faults.txt", timeline(e))
 	var lines strings.Builder
 	for _, f := range findings {
 		fmt.Fprintln(&lines, f, f.Known)

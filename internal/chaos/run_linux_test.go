@@ -2,6 +2,7 @@ package chaos
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http/httptest"
@@ -141,7 +142,7 @@ func (r *run) awaitStart() {
 }
 
 // play executes a plan, ends all faults, and returns the findings once nothing is outstanding.
-func (r *run) play(steps []step) []judge.Finding {
+func (r *run) play(steps []step) (*judge.Evidence, []judge.Finding) {
 	start := now().Truncate(2 * time.Second).Add(2 * time.Second)
 	for _, s := range steps {
 		r.schedule(start.Add(s.at), func() { r.perform(s) })
@@ -160,26 +161,35 @@ func (r *run) play(steps []step) []judge.Finding {
 }
 
 // settle judges the evidence repeatedly, until there is no new finding, or one that time cannot remove.
-func (r *run) settle() []judge.Finding {
-	var findings []judge.Finding
-	_ = testcluster.Poll(settleLimit, 3*time.Second, func() error { // the findings are the result
+func (r *run) settle() (*judge.Evidence, []judge.Finding) {
+	for {
 		for _, n := range r.cluster.Nodes {
 			r.expectRunning(n)
 			r.collect(n, true)
 		}
-		r.note(func(e *judge.Evidence) {
-			// The journal is read last, so that it has the runs of all records and reports.
-			var err error
-			e.Runs, err = readJournal(r.file(journalFile))
-			r.must(err)
-			findings = judge.Judge(e)
-		})
-		if fresh := unknown(findings); len(fresh) > 0 && !slices.ContainsFunc(fresh, func(f judge.Finding) bool { return !f.Eventual }) {
-			return errors.New("not settled")
+		e := r.snapshot()
+		findings := judge.Judge(e)
+		fresh := unknown(findings)
+		if len(fresh) == 0 || time.Since(e.To) > settleLimit || slices.ContainsFunc(fresh, func(f judge.Finding) bool { return !f.Eventual }) {
+			return e, findings
 		}
-		return nil
-	})
-	return findings
+		<-time.After(4 * time.Second)
+	}
+}
+
+// snapshot returns a copy of the evidence, so that judging it does not delay the webhook.
+func (r *run) snapshot() *judge.Evidence {
+	var data string
+	r.note(func(e *judge.Evidence) { data = toJSON(e) })
+	e := new(judge.Evidence)
+	r.must(json.Unmarshal([]byte(data), e))
+	// The journal is read last, so that it has the runs of all records and reports.
+	var err error
+	e.Runs, err = readJournal(r.file(journalFile))
+	r.must(err)
+	// Requests are read after it, so that they explain all runs.
+	r.note(func(live *judge.Evidence) { e.Requests = slices.Clone(live.Requests) })
+	return e
 }
 
 // unknown returns the findings that no known failure explains.
