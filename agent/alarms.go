@@ -14,8 +14,10 @@ import (
 	"github.com/yacron2/yacron2/scheduler"
 )
 
-// troubles lists the current cluster problems, as seen by this node.
-func (a *Agent) troubles() (all []alarm.Trouble) {
+// findings returns the current cluster problems, as seen by this node.
+func (a *Agent) findings() alarm.Findings {
+	view, err := a.coordination.State()
+	f := alarm.FindingsOf(a.node(), view, err)
 	var ending []string
 	for _, c := range a.certificates() {
 		if time.Until(c.Expires.Time) < tlscheck.RenewBefore {
@@ -23,14 +25,13 @@ func (a *Agent) troubles() (all []alarm.Trouble) {
 		}
 	}
 	if len(ending) > 0 {
-		all = append(all, alarm.Trouble{Check: alarm.Certificate, Node: a.node(),
+		f.Troubles = append(f.Troubles, alarm.Trouble{Check: alarm.Certificate, Node: a.node(),
 			Reason: "certificates of node " + a.node() + " expire soon: " + strings.Join(ending, ", ")})
 	}
 	if reason := a.dataDirTrouble(); reason != "" {
-		all = append(all, alarm.Trouble{Check: alarm.NoDataDir, Reason: reason})
+		f.Troubles = append(f.Troubles, alarm.Trouble{Check: alarm.NoDataDir, Reason: reason})
 	}
-	view, err := a.coordination.State()
-	return append(all, alarm.TroublesOf(a.node(), view, err)...)
+	return f
 }
 
 // dataDirTrouble says that too few nodes have a data directory for the chains of the cluster; "" if that is

@@ -79,7 +79,7 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 		NextAttempt: func(r *history.Run) time.Time { return a.dispatcher.NextAttempt(r) },
 	}
 	a.alarms = alarm.New(alarm.Config{
-		Process: a.instanceID, Node: a.node, Store: hist, Troubles: a.troubles, Report: a.reports.Alarm, Beat: a.reports.Heartbeat,
+		Process: a.instanceID, Node: a.node, Store: hist, Findings: a.findings, Report: a.reports.Alarm, Beat: a.reports.Heartbeat,
 		Role:       func() alarm.Role { return alarm.RoleOf(a.config.Load().Cluster != nil, a.coordination.View()) },
 		Unfinished: func(job string) (time.Time, string) { return a.dispatcher.Unfinished(job) },
 	})

@@ -13,10 +13,8 @@ import (
 // BenchmarkLook evaluates 10,000 jobs, which happens every two seconds.
 func BenchmarkLook(b *testing.B) {
 	store := history.NewMemory()
-	w := New(Config{Process: "p", Node: func() string { return "a" }, Store: store, Troubles: func() []Trouble { return nil },
-		Role: func() Role {
-			return Role{Reports: true, Majority: true, Alive: func(string) bool { return false }}
-		},
+	w := New(Config{Process: "p", Node: func() string { return "a" }, Store: store,
+		Role:   func() Role { return Role{Reports: true, Majority: true} },
 		Report: func(_ *scheduler.Job, _ report.Alarm, _ string, done func()) { done() }})
 	var jobs []*scheduler.Job
 	for i := range 10_000 {

@@ -8,4 +8,13 @@
 // cannot reach the nodes that know it was sent.
 //
 // A node without a majority waits longer, because the others may already have reported the problem.
+//
+// Nodes with different jobs or settings share their records too, but each group of them has its own
+// reporting node. These rules keep the groups from contradicting each other:
+//
+//   - A group that sees another one with a majority leaves the reports to it. Without a majority, the
+//     groups report in the order of their names.
+//   - The end of a problem is reported by the group that reported its start, unless that process is gone.
+//   - A process reverses a record of the same disagreeing process only once while its own finding stays
+//     the same. This bounds the messages if the other one is out of sight, or runs version 0.2.0.
 package alarm

@@ -123,7 +123,6 @@ func TestOverlongRun(t *testing.T) {
 // The transitions of a record, and which process reports them.
 func TestTurn(t *testing.T) {
 	wrong := &problem{id: "x"}
-	alive := func(process string) bool { return process == "me" || process == "other" }
 	for _, test := range []struct {
 		name   string
 		before history.Alarm
@@ -138,11 +137,14 @@ func TestTurn(t *testing.T) {
 		{"it lasts", history.Alarm{Problem: "x", By: "dead", Told: true}, wrong, false, false},
 		{"it is over", history.Alarm{Problem: "x", By: "other", Told: true}, nil, true, true},
 		{"it is over before it was told", history.Alarm{Problem: "x", By: "other"}, nil, false, false},
+		{"its sender sees things differently", history.Alarm{Problem: "x", By: "differing", Told: true}, nil, false, false},
 		{"its end was told", history.Alarm{Problem: "x", By: "other", Told: true, Over: true}, nil, false, true},
 		{"who told its end has died", history.Alarm{Problem: "x", By: "dead", Over: true}, nil, true, true},
 		{"the next problem", history.Alarm{Problem: "w", By: "other", Told: true, Over: true}, wrong, true, false},
 	} {
-		after, notify := transition(test.before, test.wrong, "me", alive)
+		w := New(Config{Process: "me"})
+		w.role.Peers = map[string]bool{"other": true, "differing": false}
+		after, notify := w.transition(test.before, test.wrong, epoch)
 		if notify != test.notify || after.Over != test.over || notify && (after.By != "me" || after.Told) {
 			t.Errorf("%s: tells %v, record %+v", test.name, notify, after)
 		}

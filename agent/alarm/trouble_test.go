@@ -6,20 +6,25 @@ import (
 	"time"
 )
 
-// troublesOf is what a node of the simulated cluster sees.
-func troublesOf(m *member) (all []Trouble) {
-	if !m.role().Majority {
-		all = append(all, Trouble{Check: NoQuorum, Reason: "no majority"})
+// newCluster returns nodes that watch their cluster, which has been healthy for two minutes.
+func newCluster(t *testing.T, seed uint64, nodes int) *world {
+	w := newWorld(t, seed, nodes)
+	w.cluster = true
+	for _, m := range w.nodes {
+		m.watcher.Apply(Settings{Cluster: true})
 	}
-	for _, o := range m.nodes {
-		if _, seen := m.sees[o.index]; !seen && o != m {
-			all = append(all, Trouble{Check: MemberMissing, Node: o.name(), Reason: "missing"})
-		}
+	w.expect("all is well", 2*time.Minute, "")
+	return w
+}
+
+// expect lets time pass and compares the messages.
+func (w *world) expect(what string, d time.Duration, want string) {
+	w.t.Helper()
+	w.pass(d, never, calm)
+	sent := w.sent
+	if got := w.messages(); got != want {
+		w.t.Fatalf("%s: told of %q, want %q: %+v", what, got, want, sent)
 	}
-	if m.index == 2 && m.now.After(epoch.Add(time.Hour)) {
-		all = append(all, Trouble{Check: Certificate, Node: m.name(), Reason: "ends soon"})
-	}
-	return all
 }
 
 // messages returns the reports since the last call: the check, its node and whether it is resolved.
@@ -38,20 +43,9 @@ func (w *world) messages() string {
 
 // Each cluster problem is reported once, and once more when it is resolved.
 func TestTroublesOfTheCluster(t *testing.T) {
-	w := newWorld(t, 3, 3)
-	w.troubles = troublesOf
-	for _, m := range w.nodes {
-		m.watcher.Apply(Settings{Cluster: true})
-	}
-	step := func(what string, d time.Duration, want string) {
-		t.Helper()
-		w.pass(d, never, calm)
-		if got := w.messages(); got != want {
-			t.Fatalf("%s: told of %q, want %q", what, got, want)
-		}
-	}
+	w := newCluster(t, 3, 3)
+	step := w.expect
 	a, b, c := w.nodes[0], w.nodes[1], w.nodes[2]
-	step("all is well", 2*time.Minute, "")
 	c.kill()
 	step("a restart", 4*time.Minute, "")
 	c.start()
@@ -79,7 +73,7 @@ func TestTroublesOfTheCluster(t *testing.T) {
 	b.start()
 	c.start()
 	step("all have started", 2*time.Minute, "")
-	w.now = epoch.Add(2 * time.Hour)
+	c.troubles = []Trouble{{Check: Certificate, Node: "c", Reason: "ends soon"}}
 	step("a certificate ends soon", time.Minute, "certificate c")
 	c.kill()
 	step("its node restarts", 10*time.Second, "")

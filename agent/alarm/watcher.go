@@ -41,8 +41,8 @@ type Config struct {
 	Node    func() string
 	Store   Store
 	Role    func() Role
-	// Troubles lists the current cluster problems.
-	Troubles func() []Trouble
+	// Findings returns the current cluster problems.
+	Findings func() Findings
 	// Report sends a new or resolved problem with a job, or with the cluster if job is nil. It does not
 	// block, and calls done once delivery has succeeded or been abandoned.
 	Report func(job *scheduler.Job, what report.Alarm, reason string, done func())
@@ -74,8 +74,11 @@ type Watcher struct {
 	role     Role
 	since    time.Time // when the role last changed
 	settings Settings
-	troubles map[troubleKey]time.Time // since when
-	beat     time.Time                // the newest one
+	beat     time.Time // the newest one
+
+	findings  map[troubleKey]finding
+	overruled map[alarmKey]overruled
+	sending   map[alarmKey]bool // a message of this process is on its way
 }
 
 // watched is a job with limits.
@@ -90,7 +93,9 @@ type watched struct {
 }
 
 // New returns a Watcher that watches nothing yet.
-func New(cfg Config) *Watcher { return &Watcher{cfg: cfg, wake: make(chan struct{}, 1)} }
+func New(cfg Config) *Watcher {
+	return &Watcher{cfg: cfg, wake: make(chan struct{}, 1), overruled: make(map[alarmKey]overruled), sending: make(map[alarmKey]bool)}
+}
 
 // Start runs periodic checks until Stop is called.
 func (w *Watcher) Start() {
@@ -165,9 +170,9 @@ func (w *Watcher) watching() (s Settings, jobs bool) {
 // evaluate runs all checks once.
 func (w *Watcher) evaluate(now time.Time) {
 	role := w.cfg.Role()
-	var troubles []Trouble
+	var findings Findings
 	if s, _ := w.watching(); s.Cluster {
-		troubles = w.cfg.Troubles()
+		findings = w.cfg.Findings()
 	}
 	wall := now.UTC().Round(0) // what is recorded is compared with what comes from other nodes
 	var send []func()
@@ -178,10 +183,10 @@ func (w *Watcher) evaluate(now time.Time) {
 		send = append(send, w.cfg.Beat)
 	}
 	if w.settings.Cluster {
-		send = append(send, w.evaluateCluster(now, troubles, reports)...)
+		send = append(send, w.evaluateCluster(now, findings, reports)...)
 	}
 	for _, j := range w.jobs {
-		node, may := "", reports
+		node, may := "", reports && !role.Outvoted
 		if !j.shared {
 			node, may = w.cfg.Node(), now.Sub(w.began) >= startGrace
 		}
@@ -200,7 +205,7 @@ func (w *Watcher) evaluate(now time.Time) {
 
 // mayReport reports whether this node may report cluster-wide problems. mu is held.
 func (w *Watcher) mayReport(s Role, now time.Time) bool {
-	if s.Reports != w.role.Reports || s.Majority != w.role.Majority || w.since.IsZero() {
+	if s.Reports != w.role.Reports || s.Majority != w.role.Majority || s.Outvoted != w.role.Outvoted || w.since.IsZero() {
 		w.since = now
 	}
 	w.role = s
@@ -208,7 +213,7 @@ func (w *Watcher) mayReport(s Role, now time.Time) bool {
 	if !s.Majority {
 		delay = minorityDelay
 	}
-	return s.Reports && now.Sub(w.since) >= delay && now.Sub(w.began) >= startGrace
+	return s.Reports && now.Sub(w.since) >= delay+s.wait() && now.Sub(w.began) >= startGrace
 }
 
 // update refreshes a job's state from its runs on node, or on all nodes if node is "". mu is held.
@@ -251,10 +256,12 @@ func (w *Watcher) check(j *watched, c *check, node string, reports bool, now tim
 	limit, before := c.limit(j.job), w.cfg.Store.Alarm(j.job.Name, c.name, node)
 	after, current := c.evaluate(&j.state, limit, before, now)
 	j.late[c.name] = current != nil
-	if !reports {
+	w.observe(before, current != nil)
+	// The majority leaves the recovery to an outvoted node that reported the problem.
+	if recovers := w.role.Outvoted && before.By == w.cfg.Process && current == nil; !reports && !recovers {
 		return nil
 	}
-	after, notify := transition(after, current, w.cfg.Process, w.role.Alive)
+	after, notify := w.transition(after, current, now)
 	// A node in a minority may lack the latest runs.
 	alone := j.shared && !w.role.Majority
 	if !notify && (after == before || alone) {
@@ -264,7 +271,7 @@ func (w *Watcher) check(j *watched, c *check, node string, reports bool, now tim
 	if !notify {
 		return nil
 	}
-	if !after.Over && (before.Problem == "" || before.Over) {
+	if !after.Over && !isOpen(before) {
 		j.counts[c.name]++
 	}
 	late := report.Alarm{Check: c.name, Problem: after.Problem, Over: after.Over, Limit: limit, LastSuccess: j.success}
@@ -279,36 +286,6 @@ func (w *Watcher) check(j *watched, c *check, node string, reports bool, now tim
 		reason += "; this node sees no majority, so runs on unreachable nodes are unknown"
 	}
 	return func() { w.cfg.Report(j.job, late, reason, func() { w.markSent(after) }) }
-}
-
-// transition returns the updated record and whether process self must send a report now: for a new problem, a
-// resolved one, or one that another process did not finish reporting.
-func transition(r history.Alarm, current *problem, self string, alive func(string) bool) (after history.Alarm, notify bool) {
-	if r.Problem != "" && !r.Told && (r.By == self || alive(r.By)) {
-		return r, false
-	}
-	open := r.Problem != "" && !r.Over
-	switch {
-	case current != nil && !open:
-		r.Problem, r.Over = current.id, false
-	case current == nil && open:
-		r.Over = true
-	case r.Problem == "" || r.Told:
-		return r, false
-	}
-	r.By, r.Told = self, false
-	return r, true
-}
-
-// markSent records that a message was delivered or abandoned.
-func (w *Watcher) markSent(a history.Alarm) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	now := w.cfg.Store.Alarm(a.Job, a.Check, a.Node)
-	if now.Problem == a.Problem && now.Over == a.Over && now.By == a.By {
-		now.Told = true
-		w.cfg.Store.SetAlarm(now)
-	}
 }
 
 // Check is the status of one limit of a job.

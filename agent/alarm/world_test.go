@@ -1,12 +1,15 @@
 package alarm
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
+	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/report"
@@ -19,6 +22,7 @@ var epoch = time.Date(2031, 3, 1, 12, 0, 0, 0, time.UTC)
 const (
 	period    = 10 * time.Minute // of the job
 	lateAfter = time.Minute
+	round     = 30 * time.Second // of gossip
 )
 
 // newJob returns a job that is due every ten minutes.
@@ -31,8 +35,8 @@ func newJob(tb testing.TB, sla scheduler.SLA) *scheduler.Job {
 	return &scheduler.Job{Name: "backup", Enabled: true, Schedule: s, ScheduleText: "*/10 * * * *", Timezone: "UTC", Location: time.UTC, SLA: sla}
 }
 
-// world is a cluster in simulated time. The nodes are real Watchers with real stores; simulated are
-// what they see of each other, the runs of one job, and the receivers of messages.
+// world is a cluster in simulated time. The nodes are real Watchers with real stores and views;
+// simulated are the network, the runs of one job, and the receivers of messages.
 type world struct {
 	t      *testing.T
 	random *rand.Rand
@@ -44,15 +48,15 @@ type world struct {
 	excused map[string]int
 	missing map[time.Time]bool // firings that did not start
 	beats   []time.Time
-	// troubles is what a node sees; nil: the cluster is not watched.
-	troubles func(*member) []Trouble
+	changed time.Time // the condition of a node
+	cluster bool      // the nodes watch the cluster instead of the job
 }
 
 // sentMessage is what a receiver got.
 type sentMessage struct {
 	report.Alarm
-	node string
-	at   time.Time
+	node, reason string
+	at           time.Time
 }
 
 func (m *sentMessage) id() string { return fmt.Sprint(m.Problem, " ", m.Over) }
@@ -60,14 +64,38 @@ func (m *sentMessage) id() string { return fmt.Sprint(m.Problem, " ", m.Over) }
 // member is a node.
 type member struct {
 	*world
-	index   int
+	index    int
+	process  string
+	store    *history.DB
+	watcher  *Watcher
+	up       bool
+	side     int // nodes on different sides of a partition do not reach each other
+	pending  []delivery
+	rows     map[int]election.Peer // by node
+	view     *election.View
+	report   election.Report // of view
+	current  Role            // likewise
+	troubles []Trouble       // besides those of the view
+	was      condition
+	settings
+}
+
+// condition is all of a node that affects views.
+type condition struct {
 	process string
-	store   *history.DB
-	watcher *Watcher
 	up      bool
-	side    int            // nodes on different sides of a partition do not reach each other
-	sees    map[int]string // processes by node, as this node last knew
-	pending []delivery
+	side    int
+	settings
+}
+
+// settings are what can differ between nodes. The zero value is that of a healthy gossip cluster.
+type settings struct {
+	nodeName, jobSet string
+	unlisted         string // the hosts that are not among its peers
+	cut              string // the hosts that it has no connection to
+	distribution     election.Distribution
+	noElection       bool
+	lease            *election.Lease
 }
 
 // delivery is a message on its way.
@@ -86,7 +114,10 @@ func newWorld(t *testing.T, seed uint64, nodes int) *world {
 	return w
 }
 
-func (m *member) name() string { return string(rune('a' + m.index)) }
+func (m *member) host() string { return string(rune('a' + m.index)) }
+func (m *member) name() string { return cmp.Or(m.nodeName, m.host()) }
+
+func (m *member) lists(o *member) bool { return m != o && !strings.Contains(m.unlisted, o.host()) }
 
 // start starts a process with the records of the previous one. If no other node is up, it cannot learn
 // what was reported meanwhile.
@@ -96,10 +127,11 @@ func (m *member) start() {
 			m.excused[s.id()]++
 		}
 	}
-	m.up, m.process, m.sees = true, fmt.Sprint(m.name(), m.now.Unix()), map[int]string{}
-	m.watcher = New(Config{Process: m.process, Node: m.name, Store: m.store, Role: m.role, Report: m.notify, Beat: m.heartbeat, Troubles: func() []Trouble { return m.troubles(m) }})
+	m.up, m.process, m.rows = true, fmt.Sprint(m.host(), m.now.Unix()), map[int]election.Peer{}
+	m.watcher = New(Config{Process: m.process, Node: m.name, Store: m.store, Role: m.role, Report: m.notify, Beat: m.heartbeat, Findings: m.findings})
 	m.watcher.began = m.now
-	if m.troubles != nil {
+	m.look()
+	if m.cluster {
 		m.watcher.Apply(Settings{Cluster: true})
 		return
 	}
@@ -129,44 +161,77 @@ func (m *member) excuse() {
 	}
 }
 
-func (m *member) role() Role {
-	lowest := true
-	for i := range m.sees {
-		lowest = lowest && i > m.index
-	}
-	return Role{Reports: lowest, Majority: len(m.sees)+1 > len(m.nodes)/2, Leads: lowest && len(m.sees)+1 > len(m.nodes)/2, Alive: func(process string) bool {
-		for _, p := range m.sees {
-			if p == process {
-				return true
-			}
+// look computes the node's view from its settings and what it knows of its peers.
+func (m *member) look() {
+	state := election.State{NodeName: m.name(), InstanceID: m.process, JobSetID: "v1:" + m.jobSet, ElectLeader: !m.noElection,
+		Distribution: m.distribution, Rounds: int(m.now.Sub(m.watcher.began) / round), Lease: m.lease}
+	for _, o := range m.nodes {
+		if m.lists(o) && m.lease == nil {
+			row := m.rows[o.index]
+			row.Host, row.Status = o.host(), cmp.Or(row.Status, election.StatusUnknown)
+			state.Peers = append(state.Peers, row)
 		}
-		return false
-	}}
+	}
+	m.view = election.NewView(state)
+	m.report, m.current = m.view.Report(nil), RoleOf(true, m.view)
+}
+
+// scheduled reports whether the node has a round of gossip now.
+func (m *member) scheduled() bool { return (m.now.Unix()+7*int64(m.index))%int64(round.Seconds()) == 0 }
+
+// exchange updates what the node knows of a peer.
+func (m *member) exchange(o *member) {
+	seen := election.Observation{Scheduled: m.scheduled(), Report: o.report}
+	if !m.reaches(o) {
+		if m.random.IntN(2) == 0 { // within seconds it is noticed
+			return
+		}
+		seen.Failure = &election.Failure{}
+	}
+	m.rows[o.index] = election.Observe(m.rows[o.index], election.Self{NodeName: m.name(), InstanceID: m.process, JobSetID: m.view.JobSetID(), DriftAfter: 3}, seen)
+}
+
+func (m *member) role() Role { return m.current }
+
+func (m *member) findings() Findings {
+	f := FindingsOf(m.name(), m.view, nil)
+	f.Troubles = append(f.Troubles, m.troubles...)
+	return f
 }
 
 func (m *member) heartbeat() { m.beats = append(m.beats, m.now) }
 
-func (m *member) notify(_ *scheduler.Job, late report.Alarm, _ string, done func()) {
-	m.pending = append(m.pending, delivery{sentMessage{late, m.name(), time.Time{}}, done})
+func (m *member) notify(_ *scheduler.Job, late report.Alarm, reason string, done func()) {
+	m.pending = append(m.pending, delivery{sentMessage{late, m.name(), reason, time.Time{}}, done})
 }
 
 // reaches reports whether two nodes are connected.
-func (m *member) reaches(o *member) bool { return m != o && m.up && o.up && m.side == o.side }
+func (m *member) reaches(o *member) bool {
+	return m != o && m.up && o.up && m.side == o.side && !strings.Contains(m.cut, o.host()) && !strings.Contains(o.cut, m.host())
+}
 
 // step lets a second pass.
 func (w *world) step() {
 	w.now = w.now.Add(time.Second)
 	for _, m := range w.nodes {
+		if now := (condition{m.process, m.up, m.side, m.settings}); now != m.was {
+			m.was, w.changed = now, w.now
+		}
+	}
+	for _, m := range w.nodes {
+		if m.scheduled() || w.now.Sub(w.changed) < 15*time.Second { // otherwise the view stays the same
+			for _, o := range w.nodes {
+				m.exchange(o)
+			}
+			m.look()
+		}
+		marks := m.store.Marks()
 		for _, o := range w.nodes {
-			if !m.reaches(o) {
-				if m.random.IntN(2) == 0 { // within seconds it is noticed
-					delete(m.sees, o.index)
-				}
+			if !m.reaches(o) || !m.lists(o) || !o.lists(m) {
 				continue
 			}
-			m.sees[o.index] = o.process
 			for origin, upto := range o.store.Marks() {
-				if m.store.Marks()[origin] < upto && m.random.IntN(4) > 0 {
+				if marks[origin] < upto && m.random.IntN(4) > 0 {
 					m.store.Merge(o.store.Batch(origin, m.store.Marks()[origin], 1<<20))
 				}
 			}

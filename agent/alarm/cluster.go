@@ -1,0 +1,119 @@
+package alarm
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/report"
+)
+
+const (
+	// quorumGrace is how long after startup a missing majority is ignored: all nodes may be starting.
+	quorumGrace = 30 * time.Second
+
+	// recoveryDelay is how long a problem must be gone before that is reported. A node that reported the
+	// problem but is no longer the reporting node waits for lateRecoveryDelay, so that the other one is first.
+	recoveryDelay     = 2 * checkInterval
+	lateRecoveryDelay = 30 * time.Second
+)
+
+// clusterJob is Alarm.Job in the records of cluster problems; no job can have this name. Version 0.2.0 uses
+// "", and reports the end of any problem under that name that it does not see itself.
+const clusterJob = "\ncluster"
+
+// ends holds the recovery message of each check.
+var ends = map[string]string{
+	NoQuorum:      "a majority of the nodes agrees again, or one holds the lease; Leader jobs can run",
+	Conflict:      "the conflict is over; Leader jobs can run",
+	MemberMissing: "node %s is back, or is no longer a member",
+	JobsDiffer:    "all nodes have the same jobs again",
+	NoDataDir:     "enough nodes have a dataDir, as far as this node knows",
+	Certificate:   "the certificates of node %s no longer expire soon",
+}
+
+type troubleKey struct{ check, node string }
+
+// finding says since when this node has seen a problem, or has been sure that it is gone.
+type finding struct {
+	trouble *Trouble // nil: it is gone
+	since   time.Time
+}
+
+// evaluateCluster returns the functions that report new and resolved cluster problems. mu is held.
+func (w *Watcher) evaluateCluster(now time.Time, f Findings, reports bool) (notify []func()) {
+	records := make(map[troubleKey]history.Alarm)
+	for _, a := range slices.Concat(w.cfg.Store.Alarms(""), w.cfg.Store.Alarms(clusterJob)) {
+		if ends[a.Check] != "" && (isOpen(a) || !a.Told) {
+			records[troubleKey{a.Check, a.Node}] = a
+		}
+	}
+	if isOpen(records[troubleKey{check: Conflict}]) && !w.role.Leads {
+		f.Undecided = append(f.Undecided, NoQuorum) // a node with other jobs does not see the conflict
+	}
+	findings := make(map[troubleKey]finding)
+	for key := range records {
+		if !slices.Contains(f.Undecided, key.check) {
+			findings[key] = finding{nil, now}
+		}
+	}
+	for _, t := range f.Troubles {
+		findings[troubleKey{t.Check, t.Node}] = finding{&t, now}
+	}
+	for key, found := range findings {
+		if old, ok := w.findings[key]; ok && (old.trouble == nil) == (found.trouble == nil) {
+			found.since = old.since
+			findings[key] = found
+		}
+		before, ok := records[key]
+		if !ok {
+			before = w.cfg.Store.Alarm(clusterJob, key.check, key.node)
+		}
+		w.observe(before, found.trouble != nil)
+		if !w.due(before, found, reports, now) {
+			continue
+		}
+		reason := ends[key.check]
+		if key.node != "" {
+			reason = fmt.Sprintf(reason, key.node)
+		}
+		var current *problem
+		if found.trouble != nil {
+			// The ID is equal on nodes with the same record, and differs from those of version 0.2.0.
+			current, reason = &problem{id: fmt.Sprint("revision ", before.Revision+1)}, found.trouble.Reason
+			if !isOpen(before) && before.Job != clusterJob {
+				before = w.cfg.Store.Alarm(clusterJob, key.check, key.node)
+			}
+		}
+		if after, changed := w.transition(before, current, now); changed {
+			w.cfg.Store.SetAlarm(after)
+			alarm := report.Alarm{Check: key.check, Node: key.node, Problem: after.Problem, Over: after.Over}
+			notify = append(notify, func() { w.cfg.Report(nil, alarm, reason, func() { w.markSent(after) }) })
+		}
+	}
+	for key := range w.findings {
+		if _, ok := findings[key]; !ok {
+			w.observe(history.Alarm{Job: clusterJob, Check: key.check, Node: key.node}, false)
+		}
+	}
+	w.findings = findings
+	return notify
+}
+
+// due reports whether it is this node's turn to act on a finding. mu is held.
+func (w *Watcher) due(r history.Alarm, f finding, reports bool, now time.Time) bool {
+	lasted, rank := now.Sub(f.since), w.role.wait()
+	switch {
+	case r.Check == Certificate: // the other nodes do not know this node's certificates
+		return r.Node == w.cfg.Node() && now.Sub(w.began) >= startGrace
+	case f.trouble == nil && reports && !w.role.Outvoted:
+		return lasted >= recoveryDelay+rank
+	case f.trouble == nil:
+		return r.By == w.cfg.Process && lasted >= lateRecoveryDelay
+	case r.Check == NoQuorum && now.Sub(w.began) < quorumGrace:
+		return false
+	}
+	// An outvoted node reports a conflict, because the majority may run version 0.2.0, which does not.
+	return reports && (!w.role.Outvoted || r.Check == Conflict) && lasted >= f.trouble.Grace+rank
+}

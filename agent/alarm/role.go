@@ -1,0 +1,83 @@
+package alarm
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/yacron2/yacron2/election"
+)
+
+// Role determines which problems a node reports.
+type Role struct {
+	// Reports is true if this node reports cluster-wide problems for the nodes that agree with it. Majority is
+	// true if it has a quorum, or there is no cluster.
+	Reports, Majority bool
+	// Leads: this node leads a cluster whose Leader jobs run, or there is no cluster.
+	Leads bool
+	// Holder: this node holds the lease, so no other node that shares its records reports for the cluster.
+	Holder bool
+	// Outvoted: nodes with other jobs or settings have the majority, and report in place of this node.
+	Outvoted bool
+	// Rank counts the reachable nodes with other jobs or settings that report before this one.
+	Rank int
+	// Peers has the instance IDs of the other processes that are known to run. The value is true if the
+	// process has the same jobs and settings as this one.
+	Peers map[string]bool
+}
+
+// wait returns the time in which this node learns whether one of lower Rank has reported a problem.
+func (r Role) wait() time.Duration {
+	const maxRank = 3
+	return time.Duration(min(r.Rank, maxRank)) * 2 * checkInterval
+}
+
+// RoleOf returns the role of a node; view is nil if its cluster is not running. The node that runs
+// PreferLeader jobs reports cluster-wide problems.
+func RoleOf(clustered bool, view *election.View) Role {
+	if !clustered || view == nil {
+		return Role{Reports: true, Majority: !clustered, Leads: !clustered}
+	}
+	r := Role{Reports: view.IsAvailableLeader(), Majority: view.Quorate(), Peers: make(map[string]bool)}
+	r.Holder = view.Lease() != nil && view.IsLeader()
+	r.Leads = r.Reports && r.Majority && leaderJobsRun(view)
+	peers := answering(view)
+	for _, p := range peers { // records also come from the nodes that only a peer reaches
+		for _, m := range p.Members {
+			r.Peers[m.InstanceID] = r.Peers[m.InstanceID] || m.Agreed && agrees(view, p)
+		}
+	}
+	for _, p := range peers {
+		if r.Peers[p.InstanceID] = agrees(view, p); agrees(view, p) {
+			continue
+		}
+		before := cmp.Or(cmp.Compare(p.NodeName, view.NodeName()), cmp.Compare(p.InstanceID, view.InstanceID())) < 0
+		if quorate(p) != r.Majority {
+			before = quorate(p)
+			r.Outvoted = r.Outvoted || before
+		}
+		if before {
+			r.Rank++
+		}
+	}
+	return r
+}
+
+// answering returns the peers that answered in the latest exchange.
+func answering(view *election.View) (peers []*election.Peer) {
+	for i := range view.Peers() {
+		if p := &view.Peers()[i]; p.Status.Fresh() && p.Status != election.StatusSelf {
+			peers = append(peers, p)
+		}
+	}
+	return peers
+}
+
+// agrees reports whether a peer has the same jobs and settings as this node, and a name of its own.
+func agrees(view *election.View, p *election.Peer) bool {
+	return p.Status == election.StatusAgreed && !view.ConflictsWith(p.InstanceID)
+}
+
+// quorate reports whether a peer has a majority, according to its own report.
+func quorate(p *election.Peer) bool {
+	return p.DeclaredSize > 0 && len(p.MutualAgreeing)+1 >= election.Quorum(p.DeclaredSize)
+}
