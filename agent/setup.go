@@ -75,7 +75,7 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 		return view, err
 	})
 	a.reports = reporting.Sender{
-		Reporter: reporter, History: hist, Config: a.config.Load, Node: a.node,
+		Reporter: reporter, History: hist, Config: a.config.Load, Node: a.node, Durable: a.dataInUse != "",
 		NextAttempt: func(r *history.Run) time.Time { return a.dispatcher.NextAttempt(r) },
 	}
 	a.alarms = alarm.New(alarm.Config{

@@ -10,7 +10,8 @@ import (
 func reportTestCommand(c *command) action {
 	c.describe("Send a test to each receiver of a job's reports", "[options] JOB", `
 Sends a message marked as a test to each receiver of each of the job's hooks,
-and prints the responses. The job does not run. PagerDuty opens a real alert.
+and prints the responses. The job does not run. PagerDuty opens a real alert,
+which is resolved at once.
 
 Exit codes: 0 all delivered, 1 a delivery or the request failed or there are no
 receivers, 2 invalid usage.`)

@@ -18,6 +18,7 @@ type Sender struct {
 	History  *history.DB
 	Config   func() *config.Config // in effect
 	Node     func() string
+	Durable  bool // History survives a restart
 	// NextAttempt is scheduler.Dispatcher.NextAttempt.
 	NextAttempt func(*history.Run) time.Time
 }
@@ -117,7 +118,7 @@ func (r Sender) send(hook report.Hook, hooks *report.Hooks, e scheduler.Event, r
 	}
 	out.RunID, out.Trigger, out.Attempt = e.RunID, string(e.Trigger), e.Attempt
 	out.Firing, out.StartedAt, out.FinishedAt = e.Firing, e.Run.StartedAt, e.Run.FinishedAt
-	r.Reporter.Report(hooks, out)
+	r.deliver(e.Job, e.Run.Node, hooks, out)
 }
 
 // missed reports a firing that was not run.
@@ -134,7 +135,7 @@ func (r Sender) missed(e scheduler.Event) {
 		out.FailReason = fmt.Sprintf("%d firings from %s on: %s", n, e.Missed.First.Format(time.RFC3339), e.Missed.Reason)
 	}
 	out.Firing, out.FinishedAt = e.Missed.Firing, e.Missed.At
-	r.Reporter.Report(e.Job.OnMiss, out)
+	r.deliver(e.Job, e.Missed.Node, e.Job.OnMiss, out)
 }
 
 // about returns a report with the fields that depend on the job only.

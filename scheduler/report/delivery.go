@@ -12,6 +12,8 @@ type delivery struct {
 	// group identifies the receivers for Hooks.Group; "" if reports to them are never grouped.
 	group string
 	width int // how many reports in the lane are sent concurrently; 0 is laneWidth
+	// persistent: retries follow limits.alertPauses, and later reports in the lane wait for them.
+	persistent bool
 	// sources are resolved once per report into outgoing.secrets, and redacted from errors.
 	sources []Secret
 	// prepare renders the report and returns its sender; nil if there is nothing to send.
@@ -51,9 +53,7 @@ func (h *Hooks) deliveries(job string) (all []delivery) {
 		all = append(all, service("ntfy", ntfyMessage, h.Ntfy.URL, h.Ntfy.Token))
 	}
 	if p := h.PagerDuty; p != nil {
-		d := service("pagerduty", p.event, p.IntegrationKey)
-		d.group = "" // PagerDuty groups alerts itself
-		all = append(all, d)
+		all = append(all, p.delivery(job))
 	}
 	if c := h.Healthchecks; c != nil {
 		// A start that arrived after its end would look like a run that never finishes.

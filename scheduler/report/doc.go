@@ -6,6 +6,7 @@
 // reports. Queues are limited in length and bytes; overflow is dropped, counted and logged.
 //
 // Temporary failures (connection refused, server busy, rate limit) are retried a few times with backoff.
-// A delivery that may have arrived, for example after a timeout, is not retried, to avoid duplicates. A
+// A delivery that may have arrived, for example after a timeout, is not retried, to avoid duplicates.
+// PagerDuty removes duplicates, so its events are retried in any case, for longer, and in order. A
 // failed report produces one log line with the job, hook and reporter, and no secrets.
 package report

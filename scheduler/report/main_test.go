@@ -59,7 +59,7 @@ func newBench(t *testing.T, cfg Config) *bench {
 	cfg.Version = "1.2.3"
 	b := &bench{New(cfg), log}
 	b.limits.pauses = [...]time.Duration{time.Millisecond, 2 * time.Millisecond}
-	b.limits.mailPauses = b.limits.pauses
+	b.limits.mailPauses, b.limits.alertPauses = b.limits.pauses, b.limits.pauses[:]
 	t.Cleanup(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), waitLimit)
 		defer cancel()

@@ -10,6 +10,8 @@ import (
 const (
 	// attempts is the maximum number of delivery attempts.
 	attempts = 3
+	// alertAttempts replaces it for PagerDuty. They take half an hour.
+	alertAttempts = 20
 
 	// maxRetryAfter is the longest Retry-After delay that is honoured.
 	maxRetryAfter = 10 * time.Minute
@@ -26,6 +28,7 @@ const (
 var (
 	errStopping = errors.New("not retried because the agent is stopping")
 	errTooLate  = errors.New("not retried because the report is too old")
+	errQueued   = errors.New("not sent because it waited an hour for earlier reports")
 )
 
 // outgoing is one report on its way to one destination.
@@ -84,7 +87,10 @@ func (r *Reporter) attempt(o *outgoing) {
 		return
 	}
 	o.made++
-	wait, again := r.pause(err, o.made)
+	wait, again := r.pause(err, o.made, o.persistent)
+	if again && o.made == attempts {
+		r.cfg.Logger.Warn("a report is delayed: still trying", "job", o.report.Job, "reporter", o.kind, "error", o.errorText(err))
+	}
 	due := time.Now().Add(wait) // time in the queue counts as part of the pause
 	retry := func() {
 		switch {
@@ -98,7 +104,7 @@ func (r *Reporter) attempt(o *outgoing) {
 	}
 	if !again {
 		r.fail(o, err)
-	} else if wait < longPause || !r.enqueue(o.delivery, o.report, laneLength, " later", retry) {
+	} else if wait < longPause || o.persistent || !r.enqueue(o.delivery, o.report, laneLength, " later", retry) {
 		retry()
 	}
 }
@@ -142,8 +148,12 @@ func (e *temporary) Unwrap() error { return e.err }
 
 // pause returns how long to wait after attempt number n failed; false if there is no other
 // attempt.
-func (r *Reporter) pause(err error, n int) (time.Duration, bool) {
+func (r *Reporter) pause(err error, n int, persistent bool) (time.Duration, bool) {
 	t, ok := errors.AsType[*temporary](err)
+	if ok && persistent {
+		pauses := r.limits.alertPauses
+		return max(pauses[min(n, len(pauses))-1], min(t.after, maxRetryAfter)), n < alertAttempts
+	}
 	if !ok || t.after > maxRetryAfter || n >= attempts {
 		return 0, false
 	}

@@ -50,6 +50,7 @@ type Report struct {
 	FinishedAt time.Time
 
 	Alarm *Alarm // only for OnLate and OnTrouble
+	Alert *Alert // nil: PagerDuty gets the report in any case, under the name of the job
 
 	// Group has the reports that this one lists. Job has their names and FailReason a line for each.
 	Group []*Report
@@ -103,6 +104,8 @@ func (r *Report) subject() string {
 	subject := r.Job
 	if r.Alarm != nil {
 		subject = strings.TrimSpace(subject + ": " + r.Alarm.Check + " " + r.Alarm.Node)
+	} else if r.Alert != nil && r.Alert.Node != "" {
+		subject += ": node " + r.Alert.Node
 	}
 	if r.Sample {
 		return "test of " + subject

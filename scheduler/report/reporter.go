@@ -17,20 +17,23 @@ import (
 
 // limits holds the timeouts and retry delays that tests shorten.
 type limits struct {
-	pauses     [attempts - 1]time.Duration
-	mailPauses [attempts - 1]time.Duration // after a 4xx reply of a mail server
-	mailStep   time.Duration               // each reply of a mail server
-	mailEnd    time.Duration               // the reply to the whole message
-	shell      time.Duration               // one command, until SIGTERM
+	pauses      [attempts - 1]time.Duration
+	mailPauses  [attempts - 1]time.Duration // after a 4xx reply of a mail server
+	alertPauses []time.Duration             // of PagerDuty; the last one repeats up to alertAttempts
+	mailStep    time.Duration               // each reply of a mail server
+	mailEnd     time.Duration               // the reply to the whole message
+	shell       time.Duration               // one command, until SIGTERM
 }
 
 var defaultLimits = limits{
 	pauses: [...]time.Duration{time.Second, 5 * time.Second},
 	// Servers that greylist accept a mail 5 minutes after the first attempt.
 	mailPauses: [...]time.Duration{5 * time.Second, 6 * time.Minute},
-	mailStep:   5 * time.Minute,  // at least what RFC 5321, section 4.5.3.2, asks for
-	mailEnd:    10 * time.Minute, // the same section
-	shell:      time.Minute,
+	// PagerDuty asks for a backoff of some minutes.
+	alertPauses: []time.Duration{time.Second, 5 * time.Second, 15 * time.Second, 30 * time.Second, time.Minute, 2 * time.Minute},
+	mailStep:    5 * time.Minute,  // at least what RFC 5321, section 4.5.3.2, asks for
+	mailEnd:     10 * time.Minute, // the same section
+	shell:       time.Minute,
 }
 
 const (
@@ -105,13 +108,25 @@ func (r *Reporter) Report(hooks *Hooks, report *Report) {
 	report.Receipt.hold() // until all are queued
 	defer report.Receipt.Release()
 	for _, d := range hooks.deliveries(report.Job) {
-		if r.addToGroup(d, hooks.Group, report) {
-			continue
+		if !r.addToGroup(d, hooks.Group, report) {
+			r.queue(d, report)
 		}
-		queued := r.enqueue(d, report, cmp.Or(d.width, laneWidth), "", func() { r.deliver(d, report) })
-		if !queued && (r.running.Err() == nil || !report.Receipt.keep()) {
-			r.dropped(d.kind, report.Job)
+	}
+}
+
+// queue queues the report for one reporter.
+func (r *Reporter) queue(d delivery, report *Report) {
+	since := time.Now()
+	queued := r.enqueue(d, report, cmp.Or(d.width, laneWidth), "", func() {
+		// Each persistent report blocks its lane, so a long outage would otherwise fill the queue.
+		if d.persistent && time.Since(since) > maxDelivery {
+			r.fail(&outgoing{delivery: d, report: report}, errQueued)
+			return
 		}
+		r.deliver(d, report)
+	})
+	if !queued && (r.running.Err() == nil || !report.Receipt.keep()) {
+		r.dropped(d.kind, report.Job)
 	}
 }
 

@@ -1,10 +1,7 @@
 package report
 
 import (
-	"cmp"
-	"crypto/sha256"
 	"errors"
-	"fmt"
 	"net/url"
 	"path"
 	"regexp"
@@ -20,10 +17,6 @@ const (
 	maxSlackText   = 3000
 	maxDiscord     = 2000 // UTF-16 code units, the strictest reading of Discord's limit
 	maxNtfy        = 4096 // bytes of a message. The JSON around it may have twice as many
-
-	maxPagerDutySummary = 1024
-	maxPagerDutyText    = 100 << 10 // bytes; JSON may need twice as many, and an event may have 512 KB
-	maxPagerDutyKey     = 255       // characters, or bytes
 )
 
 // message is the content sent to a service. Its only control characters are line feeds and tabs.
@@ -33,15 +26,20 @@ type message struct {
 	body, node string
 }
 
+func newMessage(o *outgoing) (*message, error) {
+	subject, body, err := o.report.variables().message(nil, nil)
+	return &message{o, printable(subject), strings.TrimSpace(printable(body)), printable(o.report.Node)}, err
+}
+
 // service returns the delivery to a receiver with its own JSON format. The first key identifies the
 // destination.
 func service(kind string, compose func(*message) (httpRequest, error), keys ...Secret) delivery {
 	prepare := func(o *outgoing) (sender, error) {
-		subject, body, err := o.report.variables().message(nil, nil)
+		m, err := newMessage(o)
 		if err != nil {
 			return nil, err
 		}
-		q, err := compose(&message{o, printable(subject), strings.TrimSpace(printable(body)), printable(o.report.Node)})
+		q, err := compose(m)
 		q.contentType = "application/json"
 		return o.httpSender(q), err
 	}
@@ -136,26 +134,4 @@ func ntfyMessage(m *message) (httpRequest, error) {
 		q.headers = []Header{{"Authorization", "Bearer " + token}}
 	}
 	return q, nil
-}
-
-// event opens an alert, or resolves it after a success. Further failures of the job are added to the
-// open alert.
-func (p *PagerDuty) event(m *message) (httpRequest, error) {
-	r := m.report
-	key := "yacron2 " + r.subject()
-	if len(key) > maxPagerDutyKey {
-		key = fmt.Sprintf("yacron2 %x", sha256.Sum256([]byte(key)))
-	}
-	event := object{"routing_key": m.secrets[0], "event_action": "resolve", "dedup_key": key}
-	if !r.Success {
-		payload := object{
-			"summary": first(m.subject, maxPagerDutySummary), "source": cmp.Or(m.node, "yacron2"), "severity": p.Severity, "component": r.Job, "class": string(r.Hook),
-			"custom_details": object{"report": shorten(m.body, maxPagerDutyText), "run_id": r.RunID, "report_id": r.ID()},
-		}
-		if !r.FinishedAt.IsZero() {
-			payload["timestamp"] = rfc3339(r.FinishedAt)
-		}
-		event["event_action"], event["payload"], event["client"] = "trigger", payload, "yacron2"
-	}
-	return httpRequest{url: p.URL, body: encode(event), repeatable: true}, nil
 }

@@ -240,27 +240,6 @@ func TestServicesShowMarkupAsText(t *testing.T) {
 	}
 }
 
-// PagerDuty resolves the alert of a job when the job succeeds.
-func TestPagerDutyResolves(t *testing.T) {
-	hooks, sinks := allServices(t)
-	b := newBench(t, Config{})
-	hooks = &Hooks{PagerDuty: hooks.PagerDuty}
-	sample := failed("j")
-	sample.Sample = true
-	for _, r := range []*Report{failed("j"), succeeded("j"), sample} {
-		b.send(hooks, r)
-	}
-	b.wantNoFailure(t)
-	var got []string
-	for _, r := range sinks["pagerduty"].requests() {
-		e := decode[pagerDutyEvent](t, r.body)
-		got = append(got, e.Action+" "+e.Key)
-	}
-	if want := []string{"trigger yacron2 j", "resolve yacron2 j", "trigger yacron2 test of j"}; !slices.Equal(got, want) {
-		t.Errorf("events %q, want %q", got, want)
-	}
-}
-
 // A service that is busy is asked again. Only one that recognises a message that it has got
 // is asked again when it may have taken it.
 func TestServicesAreAskedAgain(t *testing.T) {

@@ -263,7 +263,7 @@ func TestRetryAfter(t *testing.T) {
 		{&temporary{err: io.EOF, after: maxRetryAfter + time.Second}, 1, 0, false},
 		{&temporary{err: io.EOF, minutes: true}, 2, 6 * time.Minute, true},
 	} {
-		if got, ok := r.pause(c.err, c.n); got != c.want || ok != c.ok {
+		if got, ok := r.pause(c.err, c.n, false); got != c.want || ok != c.ok {
 			t.Errorf("%v, attempt %d: got %s %v, want %s %v", c.err, c.n, got, ok, c.want, c.ok)
 		}
 	}
