@@ -18,20 +18,33 @@ import (
 func (a *Agent) findings() alarm.Findings {
 	view, err := a.coordination.State()
 	f := alarm.FindingsOf(a.node(), view, err)
-	var ending []string
-	for _, c := range a.certificates() {
-		if time.Until(c.Expires.Time) < tlscheck.RenewBefore {
-			ending = append(ending, c.Use+" at "+c.Expires.String())
-		}
-	}
-	if len(ending) > 0 {
-		f.Troubles = append(f.Troubles, alarm.Trouble{Check: alarm.Certificate, Node: a.node(),
-			Reason: "certificates of node " + a.node() + " expire soon: " + strings.Join(ending, ", ")})
-	}
+	f.Troubles = append(f.Troubles, certificateTroubles(a.node(), a.certificates(), time.Now())...)
 	if reason := a.dataDirTrouble(); reason != "" {
 		f.Troubles = append(f.Troubles, alarm.Trouble{Check: alarm.NoDataDir, Reason: reason})
 	}
 	return f
+}
+
+// certificateTroubles reports the certificates that expire soon. The CA is one problem for all nodes, and includes
+// the node certificates that do not expire before it.
+func certificateTroubles(node string, all []api.Certificate, now time.Time) (troubles []alarm.Trouble) {
+	all = slices.DeleteFunc(all, func(c api.Certificate) bool { return c.Expires.Sub(now) >= tlscheck.RenewBefore })
+	if len(all) == 0 {
+		return nil
+	}
+	ca := slices.IndexFunc(all, func(c api.Certificate) bool { return c.Use == "cluster_ca" })
+	if ca >= 0 {
+		troubles = append(troubles, alarm.Trouble{Check: alarm.Certificate,
+			Reason: "the certificate of the cluster's CA expires soon, and with it those of all nodes: at " + all[ca].Expires.String()})
+	}
+	own := alarm.Trouble{Check: alarm.Certificate, Node: node, Included: ca >= 0}
+	var ending []string
+	for _, c := range all {
+		ending = append(ending, c.Use+" at "+c.Expires.String())
+		own.Included = own.Included && c.Use != "web" && !c.Expires.Before(all[ca].Expires.Time)
+	}
+	own.Reason = "certificates of node " + node + " expire soon: " + strings.Join(ending, ", ")
+	return append(troubles, own)
 }
 
 // dataDirTrouble says that too few nodes have a data directory for the chains of the cluster; "" if that is

@@ -59,7 +59,13 @@ func (w *Watcher) evaluateCluster(now time.Time, f Findings, reports bool) (noti
 		}
 	}
 	for _, t := range f.Troubles {
-		findings[troubleKey{t.Check, t.Node}] = finding{&t, now}
+		key := troubleKey{t.Check, t.Node}
+		if t.Included {
+			if t.Grace = includedGrace; isOpen(records[troubleKey{check: t.Check}]) && !isOpen(records[key]) {
+				continue
+			}
+		}
+		findings[key] = finding{&t, now}
 	}
 	for key, found := range findings {
 		if old, ok := w.findings[key]; ok && (old.trouble == nil) == (found.trouble == nil) {
@@ -77,6 +83,8 @@ func (w *Watcher) evaluateCluster(now time.Time, f Findings, reports bool) (noti
 		reason := ends[key.check]
 		if key.node != "" {
 			reason = fmt.Sprintf(reason, key.node)
+		} else if key.check == Certificate {
+			reason = "the certificate of the CA no longer expires soon on node " + w.cfg.Node()
 		}
 		var current *problem
 		if found.trouble != nil {
@@ -105,8 +113,8 @@ func (w *Watcher) evaluateCluster(now time.Time, f Findings, reports bool) (noti
 func (w *Watcher) due(r history.Alarm, f finding, reports bool, now time.Time) bool {
 	lasted, rank := now.Sub(f.since), w.role.wait()
 	switch {
-	case r.Check == Certificate: // the other nodes do not know this node's certificates
-		return r.Node == w.cfg.Node() && now.Sub(w.began) >= startGrace
+	case r.Check == Certificate && r.Node != "": // the other nodes do not know this node's certificates
+		return r.Node == w.cfg.Node() && now.Sub(w.began) >= startGrace && (f.trouble == nil || lasted >= f.trouble.Grace)
 	case f.trouble == nil && reports && !w.role.Outvoted:
 		return lasted >= recoveryDelay+rank
 	case f.trouble == nil:

@@ -24,6 +24,7 @@ const (
 const (
 	memberGrace   = 5 * time.Minute // allows for a restart
 	holderGrace   = time.Minute     // allows for the handover of a lease
+	includedGrace = time.Minute // allows for the report of the whole cluster, and for a fix on all nodes
 	conflictGrace = 4 * time.Second // allows for a reload of all nodes at once
 )
 
@@ -35,6 +36,9 @@ type Trouble struct {
 	Reason string
 	// Grace is how long the problem must last before it is reported.
 	Grace time.Duration
+	// Included: the problem of Node is part of the one with the same Check for the whole cluster. It is
+	// reported only if the reporting node does not see that one.
+	Included bool
 }
 
 // Findings is what a node knows about the problems of the cluster.

@@ -101,3 +101,18 @@ func TestHeartbeat(t *testing.T) {
 	w.nodes[0].start()
 	beats(5*time.Minute, 4, 5)
 }
+
+// An expiring CA is one problem. A node that still uses it after the reporting node reports that itself.
+func TestExpiringCA(t *testing.T) {
+	w := newCluster(t, 1, 3)
+	for _, m := range w.nodes {
+		m.troubles = []Trouble{{Check: Certificate}, {Check: Certificate, Node: m.name(), Included: true}}
+	}
+	w.expect("the CA expires", 5*time.Minute, "certificate")
+	w.nodes[0].troubles = nil
+	w.expect("it is replaced on a", 30*time.Second, "certificate over")
+	w.nodes[1].troubles = nil
+	w.expect("and on b", 5*time.Minute, "certificate c")
+	w.nodes[2].troubles = nil
+	w.expect("and on c", time.Minute, "certificate c over")
+}

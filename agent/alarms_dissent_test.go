@@ -1,0 +1,140 @@
+package agent
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/testutil"
+)
+
+// newReceiver returns the URL of a server, and a function that returns the bodies that it has got.
+func newReceiver(t *testing.T) (url string, bodies func() []string) {
+	var mu sync.Mutex
+	var got []string
+	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		mu.Lock()
+		defer mu.Unlock()
+		got = append(got, string(body))
+	}))
+	t.Cleanup(server.Close)
+	return server.URL, func() []string {
+		mu.Lock()
+		defer mu.Unlock()
+		return slices.Clone(got)
+	}
+}
+
+// One node has other jobs, or too few peers. One message names that, and another one reports the fix.
+func TestDifferingNodeIsReportedOnce(t *testing.T) {
+	testutil.Long(t, "agents report nothing in their first 10 s")
+	t.Parallel()
+	const jobs = "jobs: [{name: j, command: 'true', schedule: '@yearly'}]\n"
+	for check, test := range map[string]struct {
+		nodes int
+		text  string
+		set   func(m *member, peers []string, broken bool)
+	}{
+		"jobs-differ": {3, "nodes whose jobs differ", func(m *member, _ []string, broken bool) {
+			m.write("jobs.yaml", map[bool]string{false: jobs, true: "jobs: []\n"}[broken])
+		}},
+		"conflict": {5, "Leader jobs do not run because of a conflict", func(m *member, peers []string, broken bool) {
+			m.peers = map[bool][]string{false: peers, true: peers[:2]}[broken]
+		}},
+	} {
+		t.Run(check, func(t *testing.T) {
+			t.Parallel()
+			url, bodies := newReceiver(t)
+			members := startMembers(t, test.nodes, jobs)
+			for _, m := range members {
+				m.change(map[string]string{"interval": "1",
+					"onTrouble": `{report: {webhook: {url: {value: "` + url + `"}, body: "{{ trouble }} {{ recovered }} {{ fail_reason }}"}}}`})
+			}
+			awaitAgreement(t, members)
+			messages := func() []string { // the certificates of the test last a day
+				return slices.DeleteFunc(bodies(), func(body string) bool { return strings.HasPrefix(body, "certificate") })
+			}
+			last := members[len(members)-1]
+			peers := last.peers
+			for i, want := range []string{check + " False ", check + " True "} {
+				test.set(last, peers, i == 0)
+				last.change(nil)
+				eventually(t, "a message", func() bool { return len(messages()) > i })
+				if got := messages(); len(got) != i+1 || !strings.HasPrefix(got[i], want) || !strings.Contains(got[0], test.text) {
+					t.Fatalf("messages %q", got)
+				}
+			}
+		})
+	}
+}
+
+// An EveryNode job fails on one node. The successes on the others do not resolve its alert.
+func TestPagerDutyAlertPerNode(t *testing.T) {
+	t.Parallel()
+	url, bodies := newReceiver(t)
+	hook := `{report: {pagerduty: {integrationKey: {value: key}, url: "` + url + `"}}}`
+	agents := startCluster(t, 3, `jobs: [{name: disk, command: "test $YACRON2_NODE = node-a", schedule: "@yearly", clusterPolicy: EveryNode,
+  onPermanentFailure: `+hook+`, onSuccess: `+hook+"}]\n", "")
+	awaitLeader(t, agents)
+	events := func() (all []string) {
+		for _, body := range bodies() {
+			var e map[string]any
+			if err := json.Unmarshal([]byte(body), &e); err != nil {
+				t.Fatal(err)
+			}
+			all = append(all, fmt.Sprint(e["event_action"], " ", e["dedup_key"]))
+		}
+		return all
+	}
+	want := []string{"trigger yacron2 disk: node node-b", "resolve yacron2 disk: node node-a"}
+	for i, a := range []*testAgent{agents[1], agents[0]} {
+		if err := a.client.Start(t.Context(), "disk"); err != nil {
+			t.Fatal(err)
+		}
+		eventually(t, want[i], func() bool {
+			return slices.Contains(events(), want[i]) && len(agents[0].history.ClusterRuns("disk", 2)) == i+1
+		})
+	}
+	if err := agents[0].Stop(t.Context()); err != nil { // delivers all that is queued
+		t.Fatal(err)
+	}
+	if got := events(); !slices.Equal(got, want) {
+		t.Errorf("events %q, want %q", got, want)
+	}
+}
+
+// An expiring CA is a problem of the cluster. A node has one of its own if a certificate does not depend on that.
+func TestCertificateTroubles(t *testing.T) {
+	now := time.Now()
+	for _, test := range []struct {
+		cluster, ca, web int // days
+		want             string
+	}{
+		{90, 900, 90, ""},
+		{2, 900, 90, `"a" false;`},
+		{2, 2, 90, `"" false;"a" true;`},
+		{90, 2, 90, `"" false;"a" true;`},
+		{1, 2, 90, `"" false;"a" false;`},
+		{2, 2, 3, `"" false;"a" false;`},
+	} {
+		in := func(use string, days int) api.Certificate {
+			return api.Certificate{Use: use, Expires: api.At(now.AddDate(0, 0, days))}
+		}
+		got := ""
+		for _, trouble := range certificateTroubles("a", []api.Certificate{in("cluster", test.cluster), in("cluster_ca", test.ca), in("web", test.web)}, now) {
+			got += fmt.Sprintf("%q %v;", trouble.Node, trouble.Included)
+		}
+		if got != test.want {
+			t.Errorf("%+v: got %s", test, got)
+		}
+	}
+}
