@@ -115,8 +115,8 @@ func (d *Dispatcher) headStart(job *Job, left time.Duration) time.Duration {
 	case d.contested(job):
 		return max(1, min(contestWait, left/2))
 	case job.ClusterPolicy == election.PreferLeader && d.elect && d.view != nil:
-		n := time.Duration(d.view.JobSetsAhead())
-		return max(0, min(n*jobSetWait, left*n/(n+1)))
+		n := d.view.JobSetsAhead()
+		return time.Duration(n) * max(0, min(jobSetWait, left/time.Duration(n+1)))
 	}
 	return 0
 }

@@ -91,3 +91,18 @@ func TestReminderBeforeTheTickStartsNothingTwice(t *testing.T) {
 		})
 	}
 }
+
+// After a freeze, the newest firing starts while the one before it is on its way to the launchers.
+func TestCoveredFiringDoesNotRun(t *testing.T) {
+	agents(t, 0, func(h *harness) {
+		h.lasts("j", time.Minute)
+		co := &lateView{fakeCoordinator: newFakeCoordinator(nil), gate: make(chan struct{}, 1)}
+		h.begin(false, co, testJob(t, "j", everyHour, onMissed(MissedRunOnce)))
+		wait(time.Minute + time.Second)
+		co.gate <- struct{}{}
+		wait(3*time.Hour - time.Minute)
+		<-co.gate
+		wait(10 * time.Minute)
+		equal(t, "runs", h.firings("j"), []string{"03:00/1"})
+	})
+}

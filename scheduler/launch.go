@@ -129,6 +129,7 @@ func (d *Dispatcher) admit(l *launch) bool {
 	case (l.owed || l.tracksFiring() && d.needsClaim(job)) && l.repeat.IsZero() && d.ran(e, l.at):
 		// Voters don't prevent this: they grant a process its own claim again.
 		d.record(l.firing, skip(CodeManual, "it was already started, manually or as a late firing"))
+	case l.owed && e.owed != nil && !l.at.After(e.owed.covered) && !e.owesRound(l.at): // it is recorded as missed
 	case l.tracksFiring() && d.dueInPause(l.firing):
 		d.record(l.firing, pausedThen)
 	case len(e.instances) > 0 && l.owed && job.sequential() && e.owed != nil:

@@ -38,6 +38,7 @@ type owedQueue struct {
 	asked       time.Time   // the firing that was claimed last
 	unconfirmed []time.Time // further firings whose claims got no final answer; each becomes asked in its turn
 	granted     *launch     // it is claimed, and waits for the end of other runs
+	covered     time.Time   // the newest firing that a later run has replaced; it may be with the launchers
 	stale       bool        // other nodes kept running while this one was down, and may have run them
 	waits       string      // human-readable reason why the next one waits
 	remind      time.Time   // when to remind the other nodes; zero: not planned yet
@@ -150,9 +151,17 @@ func (d *Dispatcher) limitOwed(e *entry) {
 
 // cover records that the run of a firing, on any node, stands for the older ones of a job with run-once.
 func (d *Dispatcher) cover(e *entry, at time.Time) {
-	if e.job.OnMissed == MissedRunOnce {
-		d.missOwed(e, e.owed.list.before(e.job, at), miss(CodeCovered, "the run of "+at.Format(time.RFC3339)+" replaces it (onMissed: run-once)"), false)
+	if e.job.OnMissed != MissedRunOnce {
+		return
 	}
+	older := e.owed.list.before(e.job, at)
+	for _, inst := range e.instances { // one of them may be starting right now
+		older = older.without(e.job, inst.at, inst.at)
+	}
+	if len(older) > 0 {
+		e.owed.covered = older.last()
+	}
+	d.missOwed(e, older, miss(CodeCovered, "the run of "+at.Format(time.RFC3339)+" replaces it (onMissed: run-once)"), false)
 }
 
 // endOwed records what jobs still owe when this agent stops, unless the next agent or another node takes
