@@ -24,7 +24,7 @@ const (
 const (
 	memberGrace   = 5 * time.Minute // allows for a restart
 	holderGrace   = time.Minute     // allows for the handover of a lease
-	includedGrace = time.Minute // allows for the report of the whole cluster, and for a fix on all nodes
+	includedGrace = time.Minute     // allows for the report of the whole cluster, and for a fix on all nodes
 	conflictGrace = 4 * time.Second // allows for a reload of all nodes at once
 )
 
