@@ -192,7 +192,7 @@ func (h *DB) DropStarted(id string) error {
 		}
 		delete(h.starting, id)
 		h.writer.delete(key{bucketStarted, id})
-		h.writer.writeAhead(&Run{ID: id})
+		h.writer.writeAhead(&Run{ID: id, FinishedAt: h.now()})
 	})
 }
 

@@ -122,6 +122,8 @@ func (h *DB) replayWAL(started map[string]Run) error {
 		var run Run
 		switch {
 		case json.Unmarshal(line, &run) != nil, run.ID == "", h.hasRun(run.Job, run.ID):
+		case run.Job == "" && !run.FinishedAt.IsZero() && started[run.ID].StartedAt.After(run.FinishedAt):
+			// It was dropped while it waited for a slot, and passed to AddStarting again.
 		case run.Job == "": // see DropStarted
 			delete(started, run.ID)
 			h.writer.delete(key{bucketStarted, run.ID})

@@ -183,3 +183,20 @@ func TestStartingRunsSurviveACrash(t *testing.T) {
 		t.Errorf("ended: %+v", got)
 	}
 }
+
+// A run that waits for a slot is dropped, and noted again before it starts. The log may still have the drop.
+func TestStartingRunOutlastsItsEarlierDrop(t *testing.T) {
+	f, path := openUncommitted(t)
+	must(t, f.DropStarted("1"))
+	f.writer.awaitWAL()
+	log, err := os.ReadFile(walPath(path))
+	must(t, err)
+	must(t, f.AddStarting(t.Context(), []Run{{ID: "1", Job: "j", StartedAt: time.Now().Add(time.Millisecond)}}))
+	path = crashed(t, path)
+	must(t, os.WriteFile(walPath(path), log, 0o600))
+	next := openPath(t, path)
+	defer next.Close()
+	if got := next.Runs("j"); len(got) != 1 || got[0].Outcome != Lost {
+		t.Errorf("ended: %+v", got)
+	}
+}
