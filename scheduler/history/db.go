@@ -190,9 +190,13 @@ func (h *DB) DropStarted(id string) error {
 		if k := h.own.started.end(id); k != nil {
 			h.publish(Entry{Number: h.nextNumber(), Run: &Run{ID: id, Job: k.value.Job}, Dropped: true})
 		}
+		drop := &Run{ID: id}
+		if noted := h.starting[id]; noted != nil {
+			drop.StartedAt = noted.StartedAt // it may be noted again
+		}
 		delete(h.starting, id)
 		h.writer.delete(key{bucketStarted, id})
-		h.writer.writeAhead(&Run{ID: id, FinishedAt: h.now()})
+		h.writer.writeAhead(drop)
 	})
 }
 

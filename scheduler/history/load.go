@@ -122,7 +122,7 @@ func (h *DB) replayWAL(started map[string]Run) error {
 		var run Run
 		switch {
 		case json.Unmarshal(line, &run) != nil, run.ID == "", h.hasRun(run.Job, run.ID):
-		case run.Job == "" && !run.FinishedAt.IsZero() && started[run.ID].StartedAt.After(run.FinishedAt):
+		case run.Job == "" && !run.StartedAt.IsZero() && !run.StartedAt.Equal(started[run.ID].StartedAt):
 			// It was dropped while it waited for a slot, and passed to AddStarting again.
 		case run.Job == "": // see DropStarted
 			delete(started, run.ID)

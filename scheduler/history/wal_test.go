@@ -187,11 +187,12 @@ func TestStartingRunsSurviveACrash(t *testing.T) {
 // A run that waits for a slot is dropped, and noted again before it starts. The log may still have the drop.
 func TestStartingRunOutlastsItsEarlierDrop(t *testing.T) {
 	f, path := openUncommitted(t)
+	must(t, f.AddStarting(t.Context(), []Run{{ID: "1", Job: "j", StartedAt: epoch}}))
 	must(t, f.DropStarted("1"))
 	f.writer.awaitWAL()
 	log, err := os.ReadFile(walPath(path))
 	must(t, err)
-	must(t, f.AddStarting(t.Context(), []Run{{ID: "1", Job: "j", StartedAt: time.Now().Add(time.Millisecond)}}))
+	must(t, f.AddStarting(t.Context(), []Run{{ID: "1", Job: "j", StartedAt: epoch.Add(time.Second)}}))
 	path = crashed(t, path)
 	must(t, os.WriteFile(walPath(path), log, 0o600))
 	next := openPath(t, path)
