@@ -91,7 +91,7 @@ func (d *Dispatcher) environmentOf(inst *instance) []string {
 	}
 	env = append(env, "YACRON2_JOB_NAME="+job.Name, "YACRON2_ATTEMPT="+strconv.Itoa(inst.attempt),
 		run.IDVariable+"="+inst.id, "YACRON2_NODE="+d.node())
-	if !inst.at.IsZero() {
+	if !inst.at.IsZero() && !inst.adHoc { // a manual start may have joined the retries of a firing
 		env = append(env, "YACRON2_FIRING="+inst.at.Format(time.RFC3339))
 	}
 	if inst.token != 0 {

@@ -94,3 +94,17 @@ func TestOwnManualRunEndsARetryOfAnotherNode(t *testing.T) {
 		equal(t, "starts", h.runner.of("j"), []string{"01:00:01"})
 	})
 }
+
+func TestManualStartBetweenRetriesHasNoFiring(t *testing.T) {
+	agents(t, 0, func(h *harness) {
+		h.failsOnce()
+		h.begin(false, nil, retried(t))
+		wait(65 * time.Minute)
+		if err := h.StartJob(h.t.Context(), "j"); err != nil {
+			t.Fatal(err)
+		}
+		if starts := h.runner.all(); len(starts) != 2 || starts[1].firing != "" {
+			t.Errorf("starts: %+v", starts)
+		}
+	})
+}
