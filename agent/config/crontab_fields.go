@@ -148,8 +148,9 @@ func (v *cronValues) differs(why, hint string) { v.different, v.why, v.hint = tr
 
 // addRange adds the values of an item. to and step may be "". It returns false if they are invalid.
 func (v *cronValues) addRange(f *cronField, from, to, step string) bool {
-	low, high, ok := f.low, f.high, true
+	low, high := f.low, f.high
 	if from != "*" {
+		var ok bool
 		if low, ok = f.value(from, -1); !ok || to == "" && step != "" {
 			return false
 		}

@@ -149,7 +149,7 @@ func (s *Service) domain(text string) (rank, func(Account) bool) {
 	case !group:
 		return forUser, func(a Account) bool { return within(a.UID) }
 	case from == "":
-		return forGroup, func(a Account) bool { return member(a, uint32(low)) }
+		return forGroup, func(a Account) bool { return member(a, uint32(low)) } //nolint:gosec // parsed with 32 bits
 	}
 	return forGroup, func(a Account) bool { return within(a.GID) } // a range tests only the primary group
 }

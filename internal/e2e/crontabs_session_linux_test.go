@@ -59,3 +59,21 @@ func TestCrontabJobsGetTheirSession(t *testing.T) {
 		return testcluster.Expect("notes", strings.Join(last.Notes, "\n"), "not started: the account alice expired on 1970-01-02")
 	})
 }
+
+// Bytes that are not UTF-8 reach the shell unchanged, and the API still answers.
+func TestCrontabInLatin1(t *testing.T) {
+	t.Parallel()
+	asRoot(t)
+	file := filepath.Join(publicDir(t), "crontab")
+	write(t, file, "# M\xfcller\nMAILTO=\"\"\nV=\xe4\n0 0 1 1 * root printf \xfc$V | od -An -tx1; echo \xdf\n", 0o644)
+	a := newAlone(t, testcluster.Options{})
+	a.WriteFile("crontabs.yaml", "crontabs: {system: ["+file+"]}\n")
+	a.begin()
+	a.run("crontab:printf")
+	if got := strings.Join(strings.Fields(strings.Join(a.output("crontab:printf"), " ")), " "); got != "fc e4 \ufffd" {
+		t.Errorf("output %q", got)
+	}
+	if job, err := a.Client.Job(t.Context(), "crontab:printf"); err != nil || !strings.HasPrefix(job.Command, "printf \ufffd$V") {
+		t.Errorf("%+v, %v", job, err)
+	}
+}
