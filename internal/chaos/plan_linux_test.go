@@ -3,7 +3,9 @@ package chaos
 import (
 	"cmp"
 	"math/rand/v2"
+	"reflect"
 	"slices"
+	"testing"
 	"time"
 
 	"github.com/yacron2/yacron2/internal/chaos/judge"
@@ -141,4 +143,20 @@ func (p planner) starts(duration time.Duration) []step {
 		}
 	}
 	return steps
+}
+
+func TestPlanDependsOnlyOnTheSeed(t *testing.T) {
+	s, err := parseSetup("gossip5+spread+wipe")
+	if err != nil {
+		t.Fatal(err)
+	}
+	steps := plan(s, 1, 10*time.Minute)
+	if !reflect.DeepEqual(steps, plan(s, 1, 10*time.Minute)) || reflect.DeepEqual(steps, plan(s, 2, 10*time.Minute)) {
+		t.Error("equal seeds must give equal plans, and other seeds other plans")
+	}
+	for _, kind := range []judge.Kind{judge.Kill, judge.Crash, judge.PowerOff, judge.Wipe, judge.Stop, judge.Freeze, judge.Cut, judge.Reload} {
+		if !slices.ContainsFunc(steps, func(s step) bool { return s.fault == kind }) {
+			t.Errorf("the plan has no %s", kind)
+		}
+	}
 }

@@ -160,7 +160,7 @@ func (r *run) play(steps []step) (*judge.Evidence, []judge.Finding) {
 	return r.settle()
 }
 
-// settle judges the evidence repeatedly, until there is no new finding, or one that time cannot remove.
+// settle judges the evidence repeatedly, until there is no new finding or the time is up.
 func (r *run) settle() (*judge.Evidence, []judge.Finding) {
 	for {
 		for _, n := range r.cluster.Nodes {
@@ -170,7 +170,11 @@ func (r *run) settle() (*judge.Evidence, []judge.Finding) {
 		e := r.snapshot()
 		findings := judge.Judge(e)
 		fresh := unknown(findings)
-		if len(fresh) == 0 || time.Since(e.To) > settleLimit || slices.ContainsFunc(fresh, func(f judge.Finding) bool { return !f.Eventual }) {
+		limit := settleLimit
+		if slices.ContainsFunc(fresh, func(f judge.Finding) bool { return !f.Eventual }) {
+			limit /= 10 // the run has failed; this only removes findings about the last firings
+		}
+		if len(fresh) == 0 || time.Since(e.To) > limit {
 			return e, findings
 		}
 		<-time.After(4 * time.Second)

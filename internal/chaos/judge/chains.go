@@ -56,10 +56,12 @@ func (e *Evidence) obstacle(step Job, r Run, before Job) string {
 	return ""
 }
 
-// chainStalled checks that each round goes on until its steps have ended.
+// chainStalled checks that each round goes on until its steps have ended. Later rounds of a stalled step,
+// and of the steps after it, only wait for it and are left out.
 func chainStalled(e *Evidence) []Finding {
 	var fs findings
 	for _, first := range filter(e.Jobs, func(j Job) bool { return j.After == nil && e.inChain(j) }) {
+		stalled := map[string]bool{}
 		for _, round := range e.firings(first) {
 			if !e.recorded(first, round, anyNode, api.OutcomeSuccess) {
 				continue
@@ -72,13 +74,31 @@ func chainStalled(e *Evidence) []Finding {
 				}
 				blocked := !j.AllDone && slices.ContainsFunc(j.After, func(name string) bool { return !succeeded[name] })
 				succeeded[j.Name] = e.recorded(j, round, anyNode, api.OutcomeSuccess)
-				if ended[j.Name] = blocked || succeeded[j.Name] || e.givenUp(j, round); !ended[j.Name] {
-					fs.add(j.Name, round, "", round, "has no result after %d attempts, although %v have ended", len(e.attempts(j, round, anyNode)), j.After)
+				if ended[j.Name] = blocked || succeeded[j.Name] || e.givenUp(j, round); ended[j.Name] {
+					continue
 				}
+				if !stalled[j.Name] && !slices.ContainsFunc(j.After, func(name string) bool { return stalled[name] }) {
+					fs.add(j.Name, round, "", e.lastProgress(j, round), "has no result after %d attempts, although %v have ended",
+						len(e.attempts(j, round, anyNode)), j.After)
+				}
+				stalled[j.Name] = true
 			}
 		}
 	}
 	return fs
+}
+
+// lastProgress returns the end of the last run that a step had to wait for in a round, or of its own.
+func (e *Evidence) lastProgress(j Job, round time.Time) time.Time {
+	last := round
+	for _, name := range append([]string{j.Name}, j.After...) {
+		for _, s := range e.Shown[name].Runs {
+			if !s.Firing.After(round) && s.FinishedAt.After(last) {
+				last = s.FinishedAt.Time
+			}
+		}
+	}
+	return last
 }
 
 // givenUp reports whether a step was missed in a round, or has used its last attempt without success.

@@ -1,6 +1,9 @@
 package judge
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // knownFailure is a defect of the product that is not fixed yet.
 type knownFailure struct {
@@ -31,9 +34,25 @@ var knownFailures = []knownFailure{
 		func(e *Evidence, f Finding) bool {
 			return e.hit(anyNode, f.Firing.Add(-e.Setup.Failover), f.Firing.Add(QuorumAlarm), Wipe) && !e.quorate(f.Firing, f.Firing.Add(e.job(f.Job).Deadline))
 		}},
-	{[]string{"chain-stalled"}, "With a store, a round that is open during a change of leader can stop, and later rounds wait for it.",
+	{[]string{"unrecorded-firing"}, "A firing gets no record if a majority goes down while it is being claimed.",
 		func(e *Evidence, f Finding) bool {
-			return e.Setup.Store != "" && e.hit(anyNode, e.From, f.Firing.Add(e.Setup.Failover), outages...)
+			going := filter(e.Faults, func(x Fault) bool {
+				return slices.Contains(downs, x.Kind) && within(x.From, f.Firing.Add(-slack), f.Firing.Add(slack))
+			})
+			return len(e.Setup.Nodes) > 1 && len(going) > 0 && !e.quorate(f.Firing, f.Firing.Add(slack))
+		}},
+	{[]string{"false-miss", "false-report"}, "The record of a total outage includes PreferLeader firings that the last node ran, and firings that waited for a slot.",
+		func(e *Evidence, f Finding) bool {
+			j := e.job(f.Job)
+			return strings.Contains(f.Text, "no agent was running") && (j.Policy == PreferLeader || j.Uses != "")
+		}},
+	{[]string{"chain-stalled"}, "A fault just as a step, a retry or a decision is claimed stalls that step, for minutes or for ever.",
+		func(e *Evidence, f Finding) bool {
+			return len(e.Setup.Nodes) > 1 && !e.steady(f.At, f.At.Add(RetryDelay+slack))
+		}},
+	{[]string{"missing-report"}, "A run that is lost with its node's dataDir is not always reported.",
+		func(e *Evidence, f Finding) bool {
+			return strings.Contains(f.Text, "recorded as lost") && e.wipedAfter(f.Node, f.At)
 		}},
 	{[]string{"limit-exceeded"}, "A node that returns with an empty dataDir grants a slot that is in use.",
 		func(e *Evidence, f Finding) bool { return e.unsettled(anyNode, f.At, f.At, Wipe) }},

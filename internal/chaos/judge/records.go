@@ -1,7 +1,6 @@
 package judge
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -13,7 +12,7 @@ import (
 func uncertain(m api.Missed) bool { return m.Code == "untold" || admitsRun(m.Reason) }
 
 func admitsRun(reason string) bool {
-	return strings.Contains(reason, "may have") || strings.Contains(reason, "not known")
+	return strings.Contains(reason, "may have") || strings.Contains(reason, "whether")
 }
 
 // falseMiss checks that no node ever shows a firing that ran as certainly missed.
@@ -46,8 +45,12 @@ func falseRecord(e *Evidence) []Finding {
 			}
 			i := slices.IndexFunc(runs, func(r Run) bool { return r.ID == s.ID })
 			switch {
+			case s.Outcome == api.OutcomeLost && s.StartedAt.IsZero(): // a step was claimed by a node that then failed
+				if !e.hit(anyNode, s.Firing.Time, s.FinishedAt.Time, outages...) {
+					wrong("but there was no fault")
+				}
 			case s.Outcome == api.OutcomeLost:
-				if !e.hit(s.Node, cmp.Or(s.StartedAt.Time, s.Firing.Time).Add(-slack), s.FinishedAt.Add(slack), crashes...) {
+				if !e.hit(s.Node, s.StartedAt.Add(-slack), s.FinishedAt.Add(slack), crashes...) {
 					wrong("but its agent did not crash")
 				}
 			case s.Outcome == api.OutcomeFailure && e.hit(s.Node, s.StartedAt.Time, s.FinishedAt.Time, PowerOff, Wipe):

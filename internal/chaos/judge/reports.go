@@ -43,7 +43,9 @@ func falseReport(e *Evidence) []Finding {
 // again with the same ID. A miss may also be reported by a stopping agent, and on each side of a partition.
 func repeatedReport(e *Evidence) []Finding {
 	var fs findings
-	reports := filter(e.Reports, func(m Report) bool { return m.Hook != onLate && m.Hook != onTrouble })
+	reports := filter(e.Reports, func(m Report) bool {
+		return m.Hook != onLate && m.Hook != onTrouble && (m.Hook != onMiss || m.Firing.After(e.From))
+	})
 	for i, m := range reports {
 		j := e.job(m.Job)
 		for _, first := range reports[:i] {
