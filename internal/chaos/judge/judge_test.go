@@ -180,3 +180,11 @@ func TestDocumentedBehaviourPasses(t *testing.T) {
 		}
 	}
 }
+
+func TestASecondStartIsNeverAKnownFailure(t *testing.T) {
+	for _, k := range knownFailures {
+		if slices.Contains(k.rules, "ran-twice") {
+			t.Errorf("%q breaks the main guarantee: fix it", k.symptom)
+		}
+	}
+}

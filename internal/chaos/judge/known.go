@@ -3,6 +3,7 @@ package judge
 import (
 	"slices"
 	"strings"
+	"time"
 )
 
 // knownFailure is a defect of the product that is not fixed yet.
@@ -28,7 +29,13 @@ var knownFailures = []knownFailure{
 		}},
 	{[]string{"unrecorded-firing"}, "With a store, firings that are due while no node holds the lease are neither run nor recorded.",
 		func(e *Evidence, f Finding) bool {
-			return e.Setup.Store != "" && e.job(f.Job).Policy != EveryNode && !e.steady(f.Firing, f.Firing.Add(slack))
+			led := func(from time.Time) bool {
+				return slices.ContainsFunc(e.Runs, func(r Run) bool {
+					return e.job(r.Job).Policy == Leader && within(r.Firing, from, from.Add(slack)) && r.Start.Before(r.Firing.Add(slack))
+				})
+			}
+			return e.Setup.Store != "" && e.job(f.Job).Policy != EveryNode && !e.steady(f.Firing, f.Firing.Add(slack)) &&
+				(!led(f.Firing.Add(-time.Second-slack)) || !led(f.Firing.Add(time.Second)))
 		}},
 	{[]string{"unrecorded-firing"}, "If a node returns with an empty dataDir, firings of an outage of the quorum get no record.",
 		func(e *Evidence, f Finding) bool {
