@@ -2,16 +2,16 @@ package simcluster
 
 import (
 	"bytes"
-	"encoding/json"
 	"errors"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"runtime"
 	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/yacron2/yacron2/internal/testutil"
 )
 
 // mutated reports whether this run is to break a rule that the simulation itself keeps,
@@ -19,7 +19,7 @@ import (
 func mutated(rule string) bool { return os.Getenv(mutantVariable) == rule }
 
 // mutantVariable names the rule to break.
-const mutantVariable = "YACRON2_MUTANT"
+const mutantVariable = testutil.MutantVariable
 
 // kindVariable names the kind of runs with which that is looked for.
 const kindVariable = "YACRON2_SIM_KIND"
@@ -105,7 +105,13 @@ func TestMutantsAreCaught(t *testing.T) {
 	if os.Getenv(mutantVariable) != "" {
 		return // this is a mutant
 	}
-	binary := buildMutants(t)
+	var changes []testutil.Mutant
+	for _, m := range mutants {
+		if m.file != "" {
+			changes = append(changes, testutil.Mutant{Rule: m.rule, File: m.file, Old: m.old, New: m.new})
+		}
+	}
+	binary := testutil.BuildMutants(t, "../..", changes)
 	slots := make(chan struct{}, runtime.NumCPU())
 	for _, m := range mutants {
 		if testing.Short() && !slices.Contains(quickMutants, m.rule) {
@@ -127,63 +133,6 @@ func TestMutantsAreCaught(t *testing.T) {
 			t.Logf("%s noticed after %v: %s", m.by, time.Since(began).Round(time.Millisecond), firstLine(out))
 		})
 	}
-}
-
-// buildMutants builds this package's tests with all mutants in the source, of which the
-// environment chooses one. The source itself stays as it is.
-func buildMutants(t *testing.T) (binary string) {
-	t.Helper()
-	dir := t.TempDir()
-	root, err := filepath.Abs("../..")
-	if err != nil {
-		t.Fatal(err)
-	}
-	sources := map[string]string{}
-	for _, m := range mutants {
-		if m.file == "" {
-			continue
-		}
-		if sources[m.file] == "" {
-			data, err := os.ReadFile(filepath.Join(root, m.file))
-			if err != nil {
-				t.Fatal(err)
-			}
-			sources[m.file] = string(data)
-		}
-		if n := strings.Count(sources[m.file], m.old); n != 1 {
-			t.Fatalf("%s: the text to replace stands %d times in %s", m.rule, n, m.file)
-		}
-		sources[m.file] = strings.Replace(sources[m.file], m.old, strings.ReplaceAll(m.new, "MUTANT", `(mutant == "`+m.rule+`")`), 1)
-	}
-	overlay := struct{ Replace map[string]string }{map[string]string{}}
-	put := func(file, source string) {
-		path := filepath.Join(dir, strings.ReplaceAll(file, "/", "_"))
-		if err := os.WriteFile(path, []byte(source), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		overlay.Replace[filepath.Join(root, file)] = path
-	}
-	packages := []string{}
-	for file, source := range sources {
-		put(file, source)
-		if p := filepath.Dir(file); !slices.Contains(packages, p) {
-			packages = append(packages, p)
-			put(p+"/mutant.go", "package "+filepath.Base(p)+"\n\nimport \"os\"\n\nvar mutant = os.Getenv(\""+mutantVariable+"\")\n")
-		}
-	}
-	data, err := json.Marshal(overlay)
-	if err != nil {
-		t.Fatal(err)
-	}
-	list := filepath.Join(dir, "overlay.json")
-	if err := os.WriteFile(list, data, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	binary = filepath.Join(dir, "mutants.test")
-	if out, err := exec.Command("go", "test", "-c", "-vet=off", "-ldflags=-s", "-overlay", list, "-o", binary, ".").CombinedOutput(); err != nil {
-		t.Fatalf("build the mutants: %v\n%s", err, out)
-	}
-	return binary
 }
 
 // tail returns the end of what a run wrote.
