@@ -27,7 +27,7 @@ RACED       ?= ./internal/e2e ./lease/... ./agent ./agent/feed ./agent/httpapi .
 # Packages that run only their short tests under the race detector, since the long ones take minutes there.
 RACEDSHORT  ?= ./internal/simcluster ./scheduler/...
 # Packages with long tests that only compute: they pass however little CPU time they get.
-COMPUTING   := ./internal/simcluster ./election ./agent/alarm ./scheduler/schedule ./internal/release
+COMPUTING   := ./core ./internal/simulation ./internal/simcluster ./election ./agent/alarm ./scheduler/schedule ./internal/release
 # Tests that measure the memory of agents, need goroutines in their usual order, or build agents
 # themselves: the race detector would falsify the first two and slow down the last.
 UNRACED     := ^Test(MutantsAreCaught|ARunIsItsScenario|ManyRunsLeaveNothing|ReadersAndReloadsLeaveNothing|JobFloodsItsOutput)$$
@@ -49,6 +49,8 @@ TABLE       ?= markdown
 # whole clusters are simulated.
 SIM_CHECKS  ?= 20000
 SIM_TIME    ?= 10m
+# How many seeds each scenario of the next core is run with.
+SIM_RUNS    ?= 200
 # The clusters that the outside checker runs at once, and the duration and seed of their faults.
 # Seed 0 draws a new one and prints it.
 CHAOS_SETUP ?= single gossip3 gossip5+spread gossip3+wipe etcd consul kubernetes
@@ -155,6 +157,10 @@ fuzz: ## Run each fuzz target for FUZZTIME
 sim: ## Simulate clusters for SIM_TIME, and check the election with SIM_CHECKS random histories
 	YACRON2_SIM_RANDOM=1 YACRON2_SIM_TIME=$(SIM_TIME) $(GO) test -count=1 -timeout 0 ./internal/simcluster
 	$(GO) test -count=1 -timeout 0 ./election/... -rapid.checks=$(SIM_CHECKS)
+
+.PHONY: sim-core
+sim-core: ## Simulate the next core with SIM_RUNS seeds for each scenario, and print the speed
+	YACRON2_SIM_RUNS=$(SIM_RUNS) $(GO) test -count=1 -v -timeout 0 -run '^TestScenarios$$' ./internal/simulation
 
 .PHONY: chaos
 chaos: ## Check real agents from outside, with all features and faults (CHAOS_SETUP, CHAOS_TIME, CHAOS_SEED)

@@ -44,6 +44,8 @@ var mayImport = map[string][]string{
 
 	// Siblings may import election, but not each other. The agent connects them.
 	"election":         {},
+	"core":             {},
+	"core/register":    {"core"},
 	"gossip":           {"election", "internal/bind", "internal/version", "internal/readfile", "internal/notify"},
 	"gossip/votes":     {"election", "internal/boltfile"},
 	"lease":            {"election", "internal/readfile", "internal/notify"},
@@ -92,6 +94,7 @@ var mayImport = map[string][]string{
 	"internal/doctest":         {},
 	"internal/e2e":             {},
 	"internal/simcluster":      {},
+	"internal/simulation":      {},
 	"internal/soak":            {},
 	"internal/storetest":       {},
 	"internal/uitest":          {},
@@ -125,6 +128,7 @@ var testsMayImport = map[string][]string{
 	"internal/storetest":    {"internal/testcluster", "internal/realstore", "internal/consuldouble", "api"},
 	"internal/nettest":      {"internal/testcluster", "internal/netcluster", "api", "election"},
 	"internal/simcluster":   {"election", "internal/simfault", "ledger", "scheduler", "scheduler/schedule", "scheduler/run", "scheduler/slots", "scheduler/history"},
+	"internal/simulation":   {"core/..."},
 	"internal/uitest":       {"internal/testcluster", "internal/browser", "api"},
 	"internal/monitoring":   {"internal/testcluster"},
 	"internal/soak":         {"internal/testcluster", "internal/netcluster"},
@@ -134,11 +138,11 @@ var testsMayImport = map[string][]string{
 	"internal/site":         {"internal/browser"},
 }
 
-// electionImports are the only packages that package election may name: no clock, no
+// pureImports are the only packages that election and core may name: no clock, no
 // goroutine, no I/O, no randomness of its own.
-var electionImports = []string{
+var pureImports = []string{
 	"bytes", "cmp", "container/heap", "container/list", "crypto/sha256", "encoding/binary",
-	"encoding/hex", "errors", "fmt", "hash", "hash/fnv", "iter", "maps", "math", "math/bits",
+	"encoding/hex", "encoding/json", "errors", "fmt", "hash", "hash/fnv", "iter", "maps", "math", "math/bits",
 	"slices", "sort", "strconv", "strings", "time", "unicode", "unicode/utf8", "unique",
 }
 
@@ -225,22 +229,30 @@ func TestRequiredLibraries(t *testing.T) {
 	}
 }
 
-func TestImportsOfElection(t *testing.T) {
-	p := findPackage(t, "election")
+func TestImportsOfPurePackages(t *testing.T) {
+	for _, p := range listPackages(t) {
+		if covers([]string{"election", "core/..."}, p.path()) {
+			checkPure(t, p)
+		}
+	}
+}
+
+func checkPure(t *testing.T, p *goPackage) {
+	t.Helper()
 	for _, path := range p.Imports {
-		if !slices.Contains(electionImports, path) {
-			t.Errorf("election imports %s, which is not in electionImports: it has no clock, goroutine or I/O", path)
+		if !slices.Contains(pureImports, path) && local(path) == "" {
+			t.Errorf("%s imports %s, which is not in pureImports: it has no clock, goroutine or I/O", p.path(), path)
 		}
 	}
 	for _, f := range parseFiles(t, p, p.GoFiles) {
 		ast.Inspect(f.ast, func(n ast.Node) bool {
 			switch n := n.(type) {
 			case *ast.GoStmt:
-				t.Errorf("%s: election starts a goroutine", f.pos(n))
+				t.Errorf("%s: a goroutine in a pure package", f.pos(n))
 			case *ast.SelectorExpr:
 				if clock := calls(n, "time", "Now", "Since", "Until", "Sleep", "After", "AfterFunc",
 					"Tick", "NewTimer", "NewTicker"); clock != "" {
-					t.Errorf("%s: election uses %s; instants are arguments", f.pos(n), clock)
+					t.Errorf("%s: %s in a pure package; instants are arguments", f.pos(n), clock)
 				}
 			}
 			return true

@@ -1,0 +1,145 @@
+package core
+
+import (
+	"hash/fnv"
+	"slices"
+	"strconv"
+)
+
+// Time is an instant in Unix milliseconds, or a duration in milliseconds. The instant 0 stands for none.
+type Time int64
+
+// Schedule enumerates firings.
+type Schedule interface {
+	Next(after Time) Time         // the first firing after an instant; 0: none
+	Prev(upTo Time) Time          // the last firing up to an instant; 0: none
+	Count(after, upTo Time) int64 // the firings between two instants
+}
+
+// Timetable is the schedule of a chain.
+type Timetable struct {
+	Schedule
+	// Sum identifies the firings on all nodes: schedule, zone, excepted dates, and whether the first jobs are
+	// enabled. It is never 0.
+	Sum uint32
+}
+
+// Chain is a job with a schedule and all steps after it. It must not change once it is in use.
+type Chain struct {
+	Key       string // of its state in the store; not SlotsKey
+	Jobs      []*Job // the first jobs, which have no After, and then each step after those that it follows
+	Timetable Timetable
+	Since     Time      // when this node loaded the Timetable
+	Before    Timetable // the one that it had until then; zero: not known
+	// NewestOnly: of several firings that are due at once and not caught up, only the newest starts. It is
+	// for jobs that no other node can take over.
+	NewestOnly bool
+	MaxWaiting int // firings of a job that wait at most; positive
+}
+
+// Concurrency says what a firing does while its job is running.
+type Concurrency uint8
+
+// The concurrency policies.
+const (
+	Allow   Concurrency = iota // start another run
+	Forbid                     // skip the firing
+	Replace                    // cancel the run, and start after its end; like Forbid if it is on another node
+)
+
+// OnMissed says what happens to firings that could not start within their deadline.
+type OnMissed uint8
+
+// The policies for such firings.
+const (
+	Skip    OnMissed = iota // they are missed
+	RunOnce                 // the newest runs
+	RunAll                  // all run, oldest first
+)
+
+// Job has the settings of a job that decisions depend on.
+type Job struct {
+	Name     string
+	Disabled bool
+
+	After        []string // the jobs that must end before this step
+	AllDone      bool     // they need not succeed
+	Approval     bool     // a person decides it; it has no process
+	SkipOnReject bool     // a rejection is no failure
+
+	Concurrency         Concurrency
+	OnMissed            OnMissed
+	Deadline            Time // how late a firing may start; positive
+	MissedWithin        Time // how long a firing may wait to be caught up, or for a slot; 0: without limit
+	OnlyIfLastSucceeded bool
+	Retry               Retry
+	Uses                []string // shared limits
+}
+
+// Retry says how a failed run is repeated.
+type Retry struct {
+	Maximum                    int // -1: endless
+	InitialDelay, MaximumDelay Time
+	Multiplier                 float64
+	Jitter                     float64 // 0 to 1: share of a delay that differs from run to run
+}
+
+func (j *Job) step() bool      { return len(j.After) > 0 }
+func (j *Job) limited() bool   { return len(j.Uses) > 0 }
+func (j *Job) catchesUp() bool { return j.OnMissed != Skip }
+
+// until returns the last instant at which a firing may start; 0: any.
+func (j *Job) until(firing Time) Time {
+	switch {
+	case j.step():
+		return 0
+	case !j.catchesUp() && !j.limited():
+		return firing + j.Deadline
+	case j.MissedWithin == 0:
+		return 0
+	}
+	return firing + max(j.Deadline, j.MissedWithin)
+}
+
+// delay returns the pause after a failed attempt. The jitter is a hash, so all nodes compute the same.
+func (r Retry) delay(failed Run) Time {
+	floor := Time(1000) // or a multiplier below one would end in a busy loop
+	if r.InitialDelay > 0 {
+		floor = min(floor, r.InitialDelay)
+	}
+	d := float64(r.InitialDelay)
+	for range min(failed.Attempt, 1000) - 1 {
+		d = min(max(d*r.Multiplier, float64(floor)), float64(r.MaximumDelay))
+	}
+	h := fnv.New32a()
+	_, _ = h.Write(strconv.AppendInt([]byte(failed.Job), int64(failed.Firing)+int64(failed.Attempt), 10)) // never fails
+	return Time(min(d, float64(r.MaximumDelay)) * (1 - r.Jitter*float64(h.Sum32())/(1<<32)))
+}
+
+// job returns a job of the chain, nil if there is none of that name.
+func (c *Chain) job(name string) *Job {
+	if i := slices.IndexFunc(c.Jobs, func(j *Job) bool { return j.Name == name }); i >= 0 {
+		return c.Jobs[i]
+	}
+	return nil
+}
+
+// firsts returns the jobs that begin a round.
+func (c *Chain) firsts() []*Job {
+	if i := slices.IndexFunc(c.Jobs, (*Job).step); i >= 0 {
+		return c.Jobs[:i]
+	}
+	return c.Jobs
+}
+
+// lead returns the first job whose firings wait longest. The backlog follows its policy, and the other
+// first jobs apply theirs when a round opens.
+func (c *Chain) lead() *Job {
+	lead := c.Jobs[0]
+	for _, j := range c.firsts() {
+		if a, b := lead.until(0), j.until(0); a != 0 && (b == 0 || b > a) {
+			lead = j
+		}
+	}
+	return lead
+}

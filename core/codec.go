@@ -1,0 +1,193 @@
+package core
+
+import (
+	"encoding/binary"
+	"errors"
+)
+
+// format is the first byte of an encoded state.
+const format = 1
+
+// ErrFormat means that a stored value is damaged, or of a later version.
+var ErrFormat = errors.New("the stored state cannot be read")
+
+// coder reads or writes a value, so that one function describes both directions. Numbers are varints. Each
+// instant is relative to the one before, and the name of a job is empty if it equals the key. Kubernetes keeps
+// the states of all jobs in one object, and these compress well.
+type coder struct {
+	data    []byte
+	reading bool
+	failed  bool
+	key     string
+	last    Time
+}
+
+func number[T ~uint8 | ~uint32 | ~uint64 | ~int | ~int64](c *coder, v *T) {
+	if !c.reading {
+		c.data = binary.AppendUvarint(c.data, uint64(*v))
+		return
+	}
+	x, n := binary.Uvarint(c.data)
+	c.failed = c.failed || n <= 0
+	*v, c.data = T(x), c.data[max(n, 0):]
+}
+
+func list[S ~[]T, T any](c *coder, l *S, code func(*T)) {
+	n := uint64(len(*l))
+	if number(c, &n); !c.reading {
+		for i := range *l {
+			code(&(*l)[i])
+		}
+		return
+	}
+	for ; n > 0 && !c.failed; n-- { // memory grows with the input, whatever n says
+		var v T
+		code(&v)
+		*l = append(*l, v)
+	}
+}
+
+// signed codes a difference, with the sign in its lowest bit.
+func (c *coder) signed(d int64) int64 {
+	x := uint64(d<<1 ^ d>>63) //nolint:gosec // only the bits count
+	number(c, &x)
+	return int64(x>>1) ^ -int64(x&1)
+}
+
+func (c *coder) times(times ...*Time) {
+	for _, t := range times {
+		d := int64(*t - c.last)
+		switch { // 0 stands for no instant
+		case *t == 0:
+			d = 0
+		case d >= 0:
+			d++
+		}
+		if d = c.signed(d); d != 0 {
+			c.last += Time(d - min(max(d, 0), 1))
+			*t = c.last
+		}
+	}
+}
+
+// token codes a fencing token relative to the last instant, from which most tokens are derived.
+func (c *coder) token(t *uint64) {
+	base, present := uint64(c.last)*1000, *t != 0 //nolint:gosec // it may wrap, in both directions alike
+	if c.flags(&present); present {
+		*t = base + uint64(c.signed(int64(*t-base))) //nolint:gosec // it may wrap, in both directions alike
+	}
+}
+
+func (c *coder) flags(flags ...*bool) {
+	var bits uint8
+	for i, f := range flags {
+		if *f {
+			bits |= 1 << i
+		}
+	}
+	number(c, &bits)
+	for i, f := range flags {
+		*f = bits&(1<<i) != 0
+	}
+}
+
+func (c *coder) name(s *string) {
+	text := *s
+	if text == c.key {
+		text = ""
+	}
+	n := uint64(len(text))
+	switch number(c, &n); {
+	case !c.reading:
+		c.data = append(c.data, text...)
+	case n > uint64(len(c.data)):
+		c.failed = true
+	case n == 0:
+		*s = c.key
+	default:
+		*s, c.data = string(c.data[:n]), c.data[n:]
+	}
+}
+
+func (c *coder) span(s *Span) { c.times(&s.First, &s.Last) }
+
+func (c *coder) run(r *Run) {
+	c.name(&r.Chain)
+	c.name(&r.Job)
+	c.times(&r.Firing)
+	number(c, &r.Request)
+	number(c, &r.Attempt)
+}
+
+func (s *State) code(c *coder) {
+	number(c, &s.Timetable)
+	c.times(&s.Since, &s.Fence)
+	list(c, &s.Unrun, c.span)
+	c.times(&s.Gap.First, &s.Gap.Last, &s.Next, &s.Decided)
+	c.token(&s.Token)
+	list(c, &s.Backlog, c.span)
+	list(c, &s.Rounds, func(r *Round) {
+		number(c, &r.Request)
+		c.times(&r.Firing, &r.Asked)
+		list(c, &r.Work, func(w *Work) {
+			c.name(&w.Job)
+			number(c, &w.Attempt)
+			number(c, &w.Holder)
+			c.token(&w.Token)
+			c.times(&w.From, &w.Until)
+			number(c, &w.Result)
+			number(c, &w.Cause)
+			c.flags(&w.Owed, &w.Manual, &w.Last, &w.Settled)
+		})
+	})
+	list(c, &s.Outbox, func(o *Outcome) {
+		c.run(&o.Run)
+		c.times(&o.First)
+		number(c, &o.Count)
+		number(c, &o.Result)
+		number(c, &o.Cause)
+		number(c, &o.Holder)
+		c.flags(&o.Final)
+	})
+	list(c, &s.Failing, c.name)
+	list(c, &s.Answered, func(r *Receipt) {
+		number(c, &r.ID)
+		c.times(&r.At)
+	})
+}
+
+func (q *Queue) code(c *coder) {
+	list(c, q, func(t *Ticket) {
+		c.run(&t.Run)
+		number(c, &t.Holder)
+		list(c, &t.Uses, c.name)
+		c.times(&t.Due)
+		c.flags(&t.Held)
+	})
+}
+
+func encode(key string, code func(*coder)) []byte {
+	c := &coder{data: append(make([]byte, 0, 128), format), key: key}
+	code(c)
+	return c.data
+}
+
+func decode(key string, data []byte, code func(*coder)) error {
+	if len(data) == 0 {
+		return nil
+	}
+	c := &coder{data: data[1:], reading: true, failed: data[0] != format, key: key}
+	if code(c); c.failed || len(c.data) > 0 {
+		return ErrFormat
+	}
+	return nil
+}
+
+// Encode returns the value to store for the chain with a key.
+func (s State) Encode(key string) []byte { return encode(key, s.code) }
+
+// Decode reads a stored value. No value is the zero State. The error is ErrFormat.
+func Decode(key string, data []byte) (s State, err error) {
+	err = decode(key, data, s.code)
+	return s, err
+}

@@ -1,0 +1,74 @@
+package core
+
+import (
+	"bytes"
+	"compress/flate"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"reflect"
+	"testing"
+
+	"pgregory.net/rapid"
+)
+
+func TestStatesSurviveEncoding(t *testing.T) {
+	instant := rapid.Map(rapid.Int64Range(0, 1<<45), func(ms int64) Time { return Time(ms) })
+	name := rapid.SampledFrom([]string{"key", "other", "ü\x00"})
+	states := rapid.MakeCustom[State](rapid.MakeConfig{Types: map[reflect.Type]*rapid.Generator[any]{
+		reflect.TypeFor[Time](): instant.AsAny(), reflect.TypeFor[string](): name.AsAny(),
+	}})
+	rapid.Check(t, func(t *rapid.T) {
+		s := states.Draw(t, "state")
+		want, data := fmt.Sprintf("%+v", s), s.Encode("key")
+		if got, err := Decode("key", data); err != nil || fmt.Sprintf("%+v", got) != want {
+			t.Fatalf("decoded as %+v, %v", got, err)
+		}
+		if _, err := Decode("key", data[:len(data)-1]); !errors.Is(err, ErrFormat) {
+			t.Fatalf("a truncated value gives %v", err)
+		}
+	})
+}
+
+func FuzzDecode(f *testing.F) {
+	f.Add(Plan(hourly("j", 1), State{}, owner(hour)).State.Encode("j"))
+	f.Add([]byte{format, 1, 0, 0, 0xff, 0xff, 0xff, 0xff, 0x0f})
+	f.Fuzz(func(t *testing.T, data []byte) {
+		var q Queue
+		_ = decode(SlotsKey, data, q.code)
+		if s, err := Decode("j", data); err == nil {
+			if _, err := Decode("j", s.Encode("j")); err != nil {
+				t.Errorf("%+v: %v", s, err)
+			}
+		}
+	})
+}
+
+// Kubernetes keeps all states in the annotations of one Lease, which are text of at most 256 KiB. Each job
+// here has its own schedule, an outcome in its outbox and a run, and is identified by six bytes of a hash.
+func TestTenThousandHeldJobsFitIntoALease(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 1))
+	var states []byte
+	for i := range 10_000 {
+		c := hourly(fmt.Sprint("job-", i), random.Uint32())
+		in := owner(hour)
+		first := Plan(c, State{}, in)
+		ended := first.Starts[0].Entry
+		ended.Result, in.Now = Succeeded, 2*hour
+		in.Journal = map[Run]*Entry{ended.Run: &ended}
+		s := Plan(c, first.State, in).State
+		if len(s.Rounds) != 1 || len(s.Outbox) != 1 {
+			t.Fatalf("%+v", s)
+		}
+		states = append(states, s.Encode(c.Key)...)
+	}
+	var packed bytes.Buffer
+	w, _ := flate.NewWriter(&packed, flate.DefaultCompression)
+	w.Write(states)
+	w.Close()
+	size := base64.StdEncoding.EncodedLen(6*10_000 + packed.Len())
+	if t.Logf("%d bytes, from %d bytes of states", size, len(states)); size > 256<<10 {
+		t.Error("too large")
+	}
+}

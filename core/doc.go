@@ -1,0 +1,33 @@
+// Package core decides what happens to each firing. It has no clock, lock, goroutine or I/O.
+//
+// The agent does not use it yet. It is to replace the dispatcher of package scheduler once the stores
+// implement its contract; see "The next core" in CONTRIBUTING.md.
+//
+// # Rules
+//
+//  1. Each [Chain] has one small [State] that the nodes agree on. It changes only by compare-and-swap. A job
+//     without steps is a chain of one. All shared limits have one state together.
+//  2. One function decides: [Plan]. A node grants work only to itself, and only of jobs that it owns. Safety
+//     does not depend on the election: two owners only compete for the same write.
+//  3. Write, then act. A process starts only after the state that grants it is stored, and after the run is
+//     synced to the node's journal. A [Holder] is therefore a journal: it outlives an agent, but not a disk.
+//  4. The history is for people. No decision reads it, and none depends on how long a message takes.
+//
+// # Path of a firing
+//
+//	due.go      time moves firings into the backlog, which is trimmed by pauses and deadlines
+//	open.go     a firing leaves the backlog as a round, with work for each job of the chain
+//	grant.go    waiting work is skipped, missed or granted
+//	settle.go   ended work becomes an outcome, and perhaps a retry
+//	request.go  people start jobs and decide approvals
+//	slots.go    runs queue for shared limits
+//
+// [Loop] calls Plan when something has changed or is due, and returns the effects that follow.
+//
+// # Contract of a store
+//
+// A store maps keys to bytes. For each key in [Effects.Update] it reads the value, calls [Loop.Change],
+// and writes the result unless the value was replaced meanwhile. It then calls [Loop.Stored], or
+// [Loop.Failed] if the write failed or its result is unknown. It passes the values that other nodes wrote
+// to [Loop.Observe], eventually and in any order, as long as the newest comes last.
+package core

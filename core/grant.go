@@ -1,0 +1,180 @@
+package core
+
+import "slices"
+
+// load is what a job has in all rounds.
+type load struct {
+	mine      []Run // held by this node
+	elsewhere bool  // held by another one that is alive
+	silent    bool  // held by one that is not
+	retrying  bool
+	waiting   int  // first attempts that the pass has yet to reach
+	queued    bool // the pass has left an older attempt waiting for its turn
+}
+
+func (l *load) running() bool { return len(l.mine) > 0 || l.elsewhere }
+
+// loads returns the load of each job that has work.
+func (p *planner) loads() map[string]*load {
+	loads := make(map[string]*load)
+	for r, w := range p.all() {
+		if loads[w.Job] == nil {
+			loads[w.Job] = new(load)
+		}
+		switch l := loads[w.Job]; {
+		case w.held() && w.Holder == p.Me:
+			l.mine = append(l.mine, p.run(r, w))
+		case w.held() && p.Presence(w.Holder) == Alive:
+			l.elsewhere = true
+		case w.held():
+			l.silent = true
+		case w.waiting() && w.Attempt > 1:
+			l.retrying = true
+		case w.waiting():
+			l.waiting++
+		}
+	}
+	return loads
+}
+
+// grant goes through the waiting work, oldest first. It ends what will never start, and grants what is ready.
+// It reports whether any work has ended, after which others may be ready.
+func (p *planner) grant() (ended bool) {
+	p.queued = nil
+	loads := p.loads()
+	for r, w := range p.all() {
+		if !w.waiting() {
+			continue
+		}
+		j, l := p.chain.job(w.Job), loads[w.Job]
+		if w.Attempt == 1 {
+			l.waiting--
+		}
+		if w.Result, w.Cause = p.verdict(r, w, j, l); w.Result != 0 {
+			ended = true
+			continue
+		}
+		if p.Role(j.Name) != Elsewhere {
+			p.wakeAfter(w.Until)
+		}
+		if !p.ready(r, w, j, l) {
+			continue
+		}
+		if j.limited() && !p.Slots[p.run(r, w)] {
+			p.queued, l.queued = append(p.queued, p.ticket(r, w, j)), true
+			continue
+		}
+		ended = p.hold(r, w, j) || ended
+		l.mine = append(l.mine, p.run(r, w))
+	}
+	return ended
+}
+
+// verdict returns why waiting work will never start; 0 if it still may.
+func (p *planner) verdict(r *Round, w *Work, j *Job, l *load) (Result, Cause) {
+	switch {
+	case p.fenced(r):
+		return Unknown, Fenced
+	case (j == nil || j.Disabled) && w.Attempt > 1:
+		return Cancelled, Changed
+	case j == nil || j.Disabled:
+		return Missed, Changed
+	case w.Attempt > 1:
+		return 0, 0
+	}
+	if _, obstacle := r.upstream(j); obstacle != 0 {
+		return obstacle, Upstream
+	}
+	switch scheduled := r.Request == 0; {
+	case p.Role(j.Name) == Elsewhere, w.Manual: // only the owner knows its own pauses
+	case scheduled && p.paused(j.Name, r.Firing):
+		return Skipped, Paused
+	case w.Until != 0 && p.Now > w.Until:
+		return Missed, p.lateCause(j)
+	case l.waiting >= p.chain.MaxWaiting:
+		return Missed, Overflow
+	case j.step():
+	case w.Owed && j.OnMissed == RunOnce && (l.waiting > 0 || len(p.Backlog) > 0 && p.Backlog[len(p.Backlog)-1].Last > r.Firing):
+		return Missed, Superseded
+	case w.Owed && (l.running() || l.retrying):
+	case j.OnlyIfLastSucceeded && slices.Contains(p.Failing, j.Name):
+		return Skipped, LastFailed
+	case w.Owed:
+	case j.Concurrency == Forbid && (l.running() || l.queued), j.Concurrency == Replace && l.elsewhere:
+		return Skipped, Running
+	case j.Concurrency == Replace && l.waiting > 0:
+		return Skipped, Superseded
+	}
+	return 0, 0
+}
+
+// upstream reports whether the jobs before a step are settled, and if so, what keeps it from running. A job
+// that is not part of the round does not count.
+func (r *Round) upstream(j *Job) (settled bool, obstacle Result) {
+	for _, name := range j.After {
+		switch w := r.work(name); {
+		case w == nil:
+		case !w.Settled:
+			return false, 0
+		case w.Result == Succeeded, j.AllDone:
+		case w.Result == Skipped && obstacle != Blocked:
+			obstacle = Skipped
+		default:
+			obstacle = Blocked
+		}
+	}
+	return true, obstacle
+}
+
+// ready reports whether waiting work lacks at most its slots.
+func (p *planner) ready(r *Round, w *Work, j *Job, l *load) bool {
+	if settled, _ := r.upstream(j); !settled || j.Approval || p.Role(j.Name) != Here {
+		return false
+	}
+	if w.From > p.Now+j.Retry.MaximumDelay+SetBack { // it was planned while the clocks were ahead
+		w.From = p.Now
+	}
+	p.wakeAt(w.From)
+	switch inTurn := j.step() || w.Owed; {
+	case w.From > p.Now, l.queued, !w.Manual && p.paused(j.Name, p.Now):
+		return false
+	case inTurn && (l.running() || l.retrying && w.Attempt == 1 || l.silent && j.step()):
+		return false
+	case j.Concurrency == Replace && len(l.mine) > 0 && w.Attempt == 1:
+		// It starts when they have ended, however long that takes.
+		p.out.Cancels, w.Until = append(p.out.Cancels, l.mine...), 0
+		return false
+	}
+	return j.Concurrency == Allow || !l.running()
+}
+
+func (p *planner) ticket(r *Round, w *Work, j *Job) Ticket {
+	return Ticket{Run: p.run(r, w), Holder: p.Me, Uses: j.Uses, Due: max(r.Firing, r.Asked, w.From)}
+}
+
+// hold grants work to this node. A new firing ends the retries of those before it; hold reports whether it
+// has ended one that was waiting.
+func (p *planner) hold(r *Round, w *Work, j *Job) (ended bool) {
+	// A lost state had only tokens from before the fence, and this round is after it.
+	p.Token = max(p.Token+1, uint64(max(r.Firing, r.Asked, 0))*1000)
+	w.Holder, w.Token = p.Me, p.Token
+	p.out.Starts = append(p.out.Starts, Start{Entry{Run: p.run(r, w), Token: w.Token, Uses: j.Uses}, w.Until})
+	if j.limited() {
+		p.out.Wants = append(p.out.Wants, p.ticket(r, w, j))
+	}
+	return w.Attempt == 1 && !w.Manual && !j.step() && p.endRetries(w)
+}
+
+// endRetries ends the retries of a job in all other rounds, and reports whether one was waiting.
+func (p *planner) endRetries(by *Work) (ended bool) {
+	for _, w := range p.all() {
+		switch {
+		case w == by || w.Job != by.Job:
+		case w.waiting() && w.Attempt > 1:
+			w.Result, w.Cause, ended = Cancelled, Superseded, true
+		case w.Holder != 0:
+			w.Last = true
+		}
+	}
+	return ended
+}

@@ -1,0 +1,128 @@
+package core
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+)
+
+// The tests of internal/simulation combine all features under faults. These pin down single rules.
+
+const hour Time = 3_600_000
+
+// hours fires every so many hours.
+type hours Time
+
+func (h hours) Next(after Time) Time { return h.Prev(after) + Time(h)*hour }
+func (h hours) Prev(upTo Time) Time  { return upTo - upTo%(Time(h)*hour) }
+func (h hours) Count(after, upTo Time) int64 {
+	return int64((h.Prev(upTo) - h.Prev(after)) / (Time(h) * hour))
+}
+
+// sole is a node that owns all jobs.
+type sole struct{}
+
+func (sole) Role(string) Role         { return Here }
+func (sole) Presence(Holder) Presence { return Alive }
+func (sole) Pauses(string) []Span     { return nil }
+
+func owner(now Time) Input { return Input{Cluster: sole{}, Me: 0x9e3779b97f4a7c15, Now: now} }
+
+func hourly(name string, sum uint32) *Chain {
+	return &Chain{Key: name, Jobs: []*Job{{Name: name, Deadline: 30_000}}, Timetable: Timetable{hours(1), sum}, Since: hour / 2, MaxWaiting: 1000}
+}
+
+// drain plans until nothing starts any more; each run succeeds at once. It returns the hours of the firings
+// that ran, and the other outcomes.
+func drain(c *Chain, s *State, in Input) (ran []Time, others []string) {
+	for again := true; again; {
+		d := Plan(c, *s, in)
+		in.Journal, in.Requests, again = make(map[Run]*Entry), nil, len(d.Starts) > 0
+		for _, start := range d.Starts {
+			start.Result = Succeeded
+			ran, in.Journal[start.Run] = append(ran, start.Firing/hour), &start.Entry
+		}
+		for _, o := range d.State.Outbox {
+			if o.Result != Succeeded {
+				others = append(others, outcome(o.First/hour, o.Firing/hour, o.Count, o.Cause))
+			}
+		}
+		*s, s.Outbox = d.State, nil
+	}
+	return ran, others
+}
+
+func outcome(first, last Time, count int64, cause Cause) string {
+	return fmt.Sprintf("%d-%d (%d) cause %d", first, last, count, cause)
+}
+
+// The agent runs the firing at 01:00, and is down until 07:30.
+func TestDowntime(t *testing.T) {
+	for name, c := range map[string]struct {
+		change func(c *Chain, j *Job)
+		ran    []Time
+		other  string
+	}{
+		"skip":         {func(*Chain, *Job) {}, nil, outcome(2, 7, 6, Down)},
+		"run-once":     {func(_ *Chain, j *Job) { j.OnMissed = RunOnce }, []Time{7}, outcome(2, 6, 5, Superseded)},
+		"not too old":  {func(_ *Chain, j *Job) { j.OnMissed, j.MissedWithin = RunAll, 3*hour }, []Time{5, 6, 7}, outcome(2, 4, 3, Late)},
+		"not too many": {func(c *Chain, j *Job) { j.OnMissed, c.MaxWaiting = RunAll, 2 }, []Time{6, 7}, outcome(2, 5, 4, Overflow)},
+		"a new schedule finishes the old one": {func(c *Chain, j *Job) {
+			j.OnMissed, c.Before, c.Timetable, c.Since = RunAll, c.Timetable, Timetable{hours(3), 3}, 4*hour+1
+		}, []Time{2, 3, 4, 6}, ""},
+		"or records what it drops": {func(c *Chain, j *Job) {
+			j.OnMissed, c.Timetable, c.Since = RunAll, Timetable{hours(3), 3}, 4*hour+1
+		}, []Time{6}, outcome(2, 4, 0, Changed)},
+	} {
+		var s State
+		chain := hourly("j", 1)
+		drain(chain, &s, owner(hour))
+		c.change(chain, chain.Jobs[0])
+		in := owner(7*hour + hour/2)
+		in.Started = in.Now
+		ran, others := drain(chain, &s, in)
+		if !slices.Equal(ran, c.ran) || len(others) > 1 || append(others, "")[0] != c.other {
+			t.Errorf("%s: ran %v, and recorded %q", name, ran, others)
+		}
+	}
+}
+
+// The chain was loaded at 10:30 and runs the firing at 11:00.
+func TestBackfillRunsEachFiringOnce(t *testing.T) {
+	var s State
+	chain := hourly("j", 1)
+	chain.Since = 10*hour + hour/2
+	drain(chain, &s, owner(11*hour))
+	for pass, want := range [][]Time{{8, 9, 10}, nil} {
+		var all []Time
+		for at := 8 * hour; at <= 11*hour; at += hour {
+			in := owner(11*hour + 1000)
+			in.Requests = []Request{{ID: uint64(at) + uint64(pass), Action: Backfill, Jobs: []string{"j"}, Firing: at}}
+			ran, _ := drain(chain, &s, in)
+			all = append(all, ran...)
+		}
+		if !slices.Equal(all, want) {
+			t.Errorf("backfill %d ran %v, want %v", pass+1, all, want)
+		}
+	}
+}
+
+func TestRaisedLimitWakesWaitersInOrder(t *testing.T) {
+	var wanted []Ticket
+	for due := range Time(4) {
+		wanted = append(wanted, Ticket{Run: Run{Firing: due}, Holder: 1, Uses: []string{"db"}, Due: 10 - due})
+	}
+	var q Queue
+	for size, want := range [][]Time{1: {3}, 2: {3, 2}, 3: {3, 2, 1}} {
+		q = PlanSlots(q, wanted, map[string]int{"db": size}, 1, sole{})
+		var held []Time
+		for _, ticket := range q {
+			if ticket.Held {
+				held = append(held, ticket.Firing)
+			}
+		}
+		if !slices.Equal(held, want) {
+			t.Errorf("with %d slots, %v have one", size, held)
+		}
+	}
+}

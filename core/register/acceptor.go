@@ -1,0 +1,64 @@
+package register
+
+import "github.com/yacron2/yacron2/core"
+
+// Cell is an acceptor's part of one register.
+type Cell struct {
+	Copy
+	Promised Ballot
+}
+
+// Disk is what an acceptor keeps.
+type Disk struct {
+	Members Members   // the newest list that it has heard of; zero: none
+	Age     core.Time // how long it has run with this disk, by monotonic clocks; it may be too low
+	Cells   []Cell    // in Effects.Sync, only those that have changed
+}
+
+// cell is a Cell with the number of the change that wrote its value.
+type cell struct {
+	Cell
+	change uint64
+}
+
+// margin covers a writer that was one skew ahead of the right clocks, their own spread, a reader that is one
+// skew behind them, and an acceptor that is one skew behind the reader.
+func (n *Node) margin() core.Time { return 4 * n.cfg.Skew }
+
+func (n *Node) age() core.Time { return n.aged + n.now.Uptime }
+
+// answer is the whole acceptor. It does not answer while it is new, nor a node with an older list or another time.
+func (n *Node) answer(r Request) (reply Reply, ok bool) {
+	now := n.now.Wall
+	horizon := now - n.age() + n.margin()
+	if now < horizon || r.List < n.members.Version || r.Now > now+n.cfg.Skew || r.Now < now-n.cfg.Skew {
+		return reply, false
+	}
+	c := n.cells[r.Key]
+	reply = Reply{Copy: c.Copy, To: r.Ballot, Promised: c.Promised, Horizon: horizon}
+	if reply.Key = r.Key; !c.Ballot.above(r.Has) {
+		reply.Value = nil
+	}
+	switch {
+	case !c.exists() && r.Ballot.Epoch < horizon:
+		reply.Promised = Ballot{Epoch: now}
+	case !c.Promised.above(r.Ballot):
+		reply.OK, c.Key, c.Promised = true, r.Key, r.Ballot
+		if r.Value != nil {
+			n.changes++
+			c.Copy, c.change = Copy{r.Key, r.Ballot, r.Value}, n.changes
+			n.hear(c.Copy)
+		}
+		n.cells[r.Key] = c
+		n.sync().Cells = append(n.sync().Cells, c.Cell)
+	}
+	return reply, true
+}
+
+// sync returns what the next Effects write to the disk.
+func (n *Node) sync() *Disk {
+	if n.out.Sync == nil {
+		n.out.Sync = new(Disk)
+	}
+	return n.out.Sync
+}

@@ -1,0 +1,137 @@
+package register
+
+import (
+	"encoding/json"
+	"slices"
+
+	"github.com/yacron2/yacron2/core"
+)
+
+// MembersKey is the key of the list of members.
+const MembersKey = "\x00members"
+
+// Members names the acceptors. It differs from the version before it by one node, so that their majorities meet.
+type Members struct {
+	Version uint64 // 0: from the configuration, not agreed
+	Nodes   []string
+	// Fence is when the list was last replaced without a majority of the one before. Writes up to then may be lost.
+	Fence core.Time
+}
+
+func (m Members) majority(match func(node string) bool) bool {
+	n := 0
+	for _, node := range m.Nodes {
+		if match(node) {
+			n++
+		}
+	}
+	return n > len(m.Nodes)/2
+}
+
+// toward returns the next list on the way to the wanted nodes, or the same list. Silent nodes leave first, a
+// node joins once it answers, and the others leave last. A majority of the next list must answer.
+func (m Members) toward(want []string, answers func(node string) bool) Members {
+	missing := slices.DeleteFunc(slices.Clone(want), func(node string) bool { return slices.Contains(m.Nodes, node) })
+	unwanted := func(node string) bool { return !slices.Contains(want, node) }
+	next := Members{Version: m.Version + 1, Fence: m.Fence}
+	if i := slices.IndexFunc(m.Nodes, func(node string) bool { return unwanted(node) && !answers(node) }); i >= 0 {
+		next.Nodes = slices.Delete(slices.Clone(m.Nodes), i, i+1)
+	} else if i := slices.IndexFunc(missing, answers); i >= 0 {
+		next.Nodes = append(slices.Clone(m.Nodes), missing[i])
+	} else if i := slices.IndexFunc(m.Nodes, unwanted); i >= 0 && len(missing) == 0 {
+		next.Nodes = slices.Delete(slices.Clone(m.Nodes), i, i+1)
+	}
+	if !next.majority(answers) {
+		return m
+	}
+	return next
+}
+
+// learn adopts a newer list.
+func (n *Node) learn(m Members) {
+	if m.Version > n.members.Version {
+		n.members = m
+		n.sync()
+	}
+}
+
+// membership is the client of the register of the members.
+type membership struct {
+	n              *Node
+	next, proposal Members
+	newest         uint64 // the version of the newest copy
+	rewrite        bool
+	quorate        core.Time // the uptime at which a majority last answered, or the configuration changed
+}
+
+func (c *membership) Observe(_ string, value []byte) {
+	var m Members
+	if json.Unmarshal(value, &m) == nil {
+		c.newest = m.Version
+	}
+}
+
+func (c *membership) Change(_ string, value []byte, _ core.Time, _ core.Clock) ([]byte, error) {
+	c.proposal = Members{}
+	if len(value) > 0 && json.Unmarshal(value, &c.proposal) != nil {
+		return nil, core.ErrFormat
+	}
+	if c.proposal.Version < c.next.Version {
+		c.proposal = c.next
+	}
+	return json.Marshal(c.proposal)
+}
+
+func (c *membership) Stored(string, core.Clock) { c.rewrite = false; c.n.learn(c.proposal) }
+func (c *membership) Failed(string, core.Clock) {}
+func (c *membership) Rewrite(string)            { c.rewrite = true }
+
+// review moves the list one step towards the configuration, after each key was written under the present list.
+func (c *membership) review() {
+	n, list := c.n, c.n.members
+	if n.register(MembersKey).asking != nil || c.recover() {
+		return
+	}
+	c.next = list
+	if n.cfg.Owns(MembersKey) && list.Version == 0 {
+		c.next.Version = 1 // once agreed, it outranks what a node without a disk reads from its configuration
+	} else if n.cfg.Owns(MembersKey) {
+		c.next = list.toward(n.configured, n.answers)
+	}
+	if c.next.Version > max(list.Version, 1) && !n.sweep() {
+		return
+	}
+	if c.rewrite || max(c.next.Version, c.newest) > list.Version {
+		n.Update([]string{MembersKey}, n.now)
+	}
+}
+
+// sweep rewrites the keys whose last write is not known to have used the present list, and reports whether
+// there are none. This node knows all keys once it has the copies of a majority.
+func (n *Node) sweep() (done bool) {
+	done = n.members.majority(func(node string) bool { return n.answers(node) && n.peers[node].synced })
+	for _, key := range n.keys {
+		if k := n.registers[key]; key != MembersKey && k.newest.exists() && k.list != n.members.Version {
+			n.client.Rewrite(key)
+			done = false
+		}
+	}
+	return done
+}
+
+// recover adopts the configured list behind a fence if a majority of the agreed list stays silent, and all
+// configured nodes answer with the same configuration. It reports whether it did.
+func (c *membership) recover() bool {
+	n := c.n
+	if n.members.majority(n.answers) {
+		c.quorate = n.now.Uptime
+	}
+	differs := func(node string) bool {
+		return !n.answers(node) || !slices.Equal(n.peers[node].configured, n.configured)
+	}
+	if n.now.Uptime-c.quorate < n.cfg.RecoverAfter || n.configured[0] != n.cfg.Name || slices.ContainsFunc(n.configured, differs) {
+		return false
+	}
+	n.learn(Members{Version: n.members.Version + 1, Nodes: n.configured, Fence: n.now.Wall + n.margin()})
+	return true
+}

@@ -1,0 +1,146 @@
+package register
+
+import (
+	"slices"
+
+	"github.com/yacron2/yacron2/core"
+)
+
+// Client has the values. *core.Loop is one, and documents the methods.
+type Client interface {
+	Observe(key string, value []byte)
+	Rewrite(key string)
+	Change(key string, value []byte, fence core.Time, now core.Clock) ([]byte, error)
+	Stored(key string, now core.Clock)
+	Failed(key string, now core.Clock)
+}
+
+var _ Client = (*core.Loop)(nil)
+
+// Config holds the settings of a Node. Times are positive.
+type Config struct {
+	Name    string
+	Process uint64   // random for each start of the agent; not 0
+	Nodes   []string // the configured members, with this one
+	// Owns reports whether this node looks after a key. Mostly one node should; safety does not depend on it.
+	Owns func(key string) bool
+
+	Skew         core.Time // a majority of the clocks are at most this far apart; the others may show anything
+	Timeout      core.Time // of one round trip
+	BeatEvery    core.Time
+	RecoverAfter core.Time // how long a majority must be silent before an edited configuration replaces it
+}
+
+// Effects are what a Node asks for. Sync must be durable before any message is sent.
+type Effects struct {
+	Sync  *Disk // nil: nothing has changed
+	Send  []Message
+	Sleep core.Time // call Ready again after this time at the latest; positive
+}
+
+// Node is the acceptor and the proposer of one agent. Its caller passes it events, then calls Ready and carries
+// out the effects. It is not safe for concurrent use.
+type Node struct {
+	cfg    Config
+	client Client
+	now    core.Clock
+	out    Effects
+
+	aged    core.Time // Disk.Age at the start
+	cells   map[string]cell
+	changes uint64 // numbers the values that it has accepted
+
+	registers map[string]*register
+	keys      []string   // of registers, sorted
+	asking    []*attempt // by deadline; some are over
+
+	members    Members
+	configured []string
+	membership membership
+	peers      map[string]*peer
+	nextBeat   core.Time // uptime
+}
+
+// New returns the node of an agent that has just started. disk is the zero value if it has none.
+func New(cfg Config, disk Disk, client Client) *Node {
+	n := &Node{cfg: cfg, client: client, aged: disk.Age, members: disk.Members,
+		cells: make(map[string]cell), registers: make(map[string]*register), peers: make(map[string]*peer)}
+	n.membership.n = n
+	n.Configure(cfg.Nodes)
+	for _, c := range disk.Cells {
+		n.cells[c.Key] = cell{Cell: c}
+		if c.exists() {
+			n.changes++
+			n.cells[c.Key] = cell{c, n.changes}
+			n.hear(c.Copy)
+		}
+	}
+	return n
+}
+
+// Configure replaces the configured members. There is at least one.
+func (n *Node) Configure(nodes []string) {
+	n.configured, n.membership.quorate = slices.Sorted(slices.Values(nodes)), n.now.Uptime
+	if n.members.Version == 0 {
+		n.members.Nodes = n.configured
+	}
+}
+
+// Members returns the newest list that this node has heard of.
+func (n *Node) Members() Members { return n.members }
+
+func (n *Node) clientOf(key string) Client {
+	if key == MembersKey {
+		return &n.membership
+	}
+	return n.client
+}
+
+// Receive takes in a message.
+func (n *Node) Receive(m Message, now core.Clock) {
+	n.now = now
+	n.learn(m.Members)
+	for _, r := range m.Requests {
+		if reply, ok := n.answer(r); ok {
+			to := n.message(m.From)
+			to.Replies = append(to.Replies, reply)
+		}
+	}
+	for _, r := range m.Replies {
+		n.replied(m.From, r)
+	}
+	if m.Beat != nil {
+		n.beaten(m.From, m.Beat)
+	}
+}
+
+// message returns the next message to a node.
+func (n *Node) message(to string) *Message {
+	i := slices.IndexFunc(n.out.Send, func(m Message) bool { return m.To == to })
+	if i < 0 {
+		i, n.out.Send = len(n.out.Send), append(n.out.Send, Message{From: n.cfg.Name, To: to})
+	}
+	return &n.out.Send[i]
+}
+
+// Ready returns the effects of all calls since the last one, and of the time that has passed.
+func (n *Node) Ready(now core.Clock) Effects {
+	if n.now = now; now.Uptime >= n.nextBeat {
+		n.nextBeat = now.Uptime + n.cfg.BeatEvery
+		n.beat()
+		n.membership.review()
+	}
+	wake := n.nextBeat
+	if next := n.expire(); next != 0 {
+		wake = min(wake, next)
+	}
+	out := n.out
+	n.out, out.Sleep = Effects{}, wake-now.Uptime
+	for i := range out.Send {
+		out.Send[i].Members = n.members
+	}
+	if out.Sync != nil {
+		out.Sync.Members, out.Sync.Age = n.members, n.age()
+	}
+	return out
+}

@@ -1,0 +1,177 @@
+package register
+
+import (
+	"slices"
+
+	"github.com/yacron2/yacron2/core"
+)
+
+// register is this process's side of one key.
+type register struct {
+	newest       Copy      // that it has heard of
+	ballot, seen Ballot    // its own, and the highest of others
+	chosen       []byte    // its last write; nil: it must prepare first
+	list         uint64    // Members.Version at that write
+	offset       core.Time // of the wall clock against the uptime, at the prepare
+	asking       *attempt  // nil: no request is under way
+}
+
+// attempt is a request that waits for its replies.
+type attempt struct {
+	Request
+	members  Members
+	had      Copy // see Request.Has
+	replies  map[string]Reply
+	deadline core.Time // uptime
+}
+
+func (a *attempt) consents(node string) bool { return a.replies[node].OK }
+
+func (n *Node) register(key string) *register {
+	if n.registers[key] == nil {
+		n.registers[key] = &register{newest: Copy{Key: key}}
+		i, _ := slices.BinarySearch(n.keys, key)
+		n.keys = slices.Insert(n.keys, i, key)
+	}
+	return n.registers[key]
+}
+
+// hear notes a copy with its value, and passes it on if it is the newest.
+func (n *Node) hear(c Copy) {
+	if k := n.register(c.Key); c.Ballot.above(k.newest.Ballot) {
+		k.newest = c
+		k.see(c.Ballot)
+		n.clientOf(c.Key).Observe(c.Key, c.Value)
+	}
+}
+
+func (k *register) see(b Ballot) {
+	if b.above(k.seen) {
+		k.seen = b
+	}
+}
+
+// Update begins to update keys; see the contract in package core. None of them is being updated.
+func (n *Node) Update(keys []string, now core.Clock) {
+	n.now = now
+	for _, key := range keys {
+		k := n.register(key)
+		if k.chosen != nil && !k.seen.above(k.ballot) && k.list == n.members.Version {
+			n.write(k, n.members, k.chosen, 0)
+			continue
+		}
+		k.see(k.ballot)
+		k.ballot = Ballot{Epoch: max(k.seen.Epoch, n.members.Fence), Round: k.seen.Round + 1, Process: n.cfg.Process}
+		k.chosen, k.offset = nil, now.Wall-now.Uptime
+		n.ask(k, n.members, nil)
+	}
+}
+
+// write asks the client for the value after one that was read, and sends it.
+func (n *Node) write(k *register, members Members, value []byte, fence core.Time) {
+	key := k.newest.Key
+	// After its clock was set, a node prepares again, so that the others can refuse its time. Its own acceptor
+	// would take a value from the future, and the next reader would have to continue from that.
+	if step := n.now.Wall - n.now.Uptime - k.offset; max(step, -step) > n.cfg.Skew/4 {
+		n.fail(k)
+		return
+	}
+	next, err := n.clientOf(key).Change(key, value, fence, n.now)
+	if err != nil {
+		n.fail(k)
+		return
+	}
+	k.ballot.Write++
+	n.ask(k, members, next)
+}
+
+func (n *Node) ask(k *register, members Members, value []byte) {
+	r := Request{Key: k.newest.Key, Ballot: k.ballot, Value: value, Has: k.newest.Ballot, Now: n.now.Wall, List: members.Version}
+	k.asking = &attempt{Request: r, members: members, had: k.newest, replies: make(map[string]Reply), deadline: n.now.Uptime + n.cfg.Timeout}
+	n.asking = append(n.asking, k.asking)
+	for _, node := range members.Nodes {
+		m := n.message(node)
+		m.Requests = append(m.Requests, r)
+	}
+}
+
+func (n *Node) fail(k *register) {
+	k.chosen, k.asking = nil, nil
+	n.clientOf(k.newest.Key).Failed(k.newest.Key, n.now)
+}
+
+// replied counts a reply, and concludes the attempt if the other replies can't change its result.
+func (n *Node) replied(from string, r Reply) {
+	k := n.registers[r.Key]
+	if k == nil || k.asking == nil || k.asking.Ballot != r.To {
+		return
+	}
+	a := k.asking
+	a.replies[from] = r
+	answered := func(node string) bool { _, ok := a.replies[node]; return ok }
+	if !a.members.majority(answered) {
+		return
+	}
+	// Answers from a majority show that this node's clock is right. Only then may it take over an epoch.
+	for _, r := range a.replies {
+		k.see(r.Promised)
+	}
+	_, _, exact := a.read()
+	if a.members.majority(a.consents) && (a.Value != nil || exact) || len(a.replies) == len(a.members.Nodes) ||
+		!a.members.majority(func(node string) bool { return !answered(node) || a.consents(node) }) {
+		n.conclude(k)
+	}
+}
+
+// conclude ends an attempt with the replies that it has.
+func (n *Node) conclude(k *register) {
+	a := k.asking
+	newest, horizon, exact := a.read()
+	refused := slices.ContainsFunc(a.members.Nodes, func(node string) bool { r, ok := a.replies[node]; return ok && !r.OK })
+	switch {
+	case !a.members.majority(a.consents), a.Value == nil && !exact && refused: // a node that refused may have the value
+		n.fail(k)
+	case a.Value != nil:
+		k.chosen, k.list, k.asking = a.Value, a.members.Version, nil
+		n.hear(Copy{a.Key, a.Ballot, a.Value})
+		n.clientOf(a.Key).Stored(a.Key, n.now)
+	default:
+		var fence core.Time
+		if !exact {
+			fence = horizon
+		}
+		if newest.Ballot.Epoch < a.members.Fence {
+			fence = max(fence, a.members.Fence)
+		}
+		n.write(k, a.members, newest.Value, fence)
+	}
+}
+
+// read returns the newest value among the promises. It is not exact if a majority may have accepted a newer
+// one before horizon, and forgotten it.
+func (a *attempt) read() (newest Copy, horizon core.Time, exact bool) {
+	newest = a.had
+	for _, r := range a.replies {
+		if r.OK && !r.exists() {
+			horizon = max(horizon, r.Horizon)
+		} else if r.OK && r.Ballot.above(newest.Ballot) {
+			newest = r.Copy
+		}
+	}
+	return newest, horizon, !a.members.majority(func(node string) bool { return !a.consents(node) || !a.replies[node].exists() })
+}
+
+// expire concludes the attempts whose time is over, and returns when the next one is.
+func (n *Node) expire() (next core.Time) {
+	for len(n.asking) > 0 {
+		a := n.asking[0]
+		k := n.registers[a.Key]
+		if k.asking == a && a.deadline > n.now.Uptime {
+			return a.deadline
+		}
+		if n.asking = n.asking[1:]; k.asking == a {
+			n.conclude(k)
+		}
+	}
+	return 0
+}

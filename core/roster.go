@@ -1,0 +1,55 @@
+package core
+
+import "maps"
+
+// Roster turns signs of life into presences. Sessions provide those on gossip, and heartbeat keys on a store.
+type Roster struct {
+	SilentAfter, GoneAfter Time // of silence; positive
+
+	silence map[Holder]Time
+	nodes   map[Holder]string
+}
+
+// Presence returns the presence of a holder. The silence of an unknown one counts from now on.
+func (r *Roster) Presence(h Holder) Presence {
+	switch silence := r.track(h); {
+	case silence >= r.GoneAfter:
+		return Gone
+	case silence >= r.SilentAfter:
+		return Silent
+	}
+	return Alive
+}
+
+func (r *Roster) track(h Holder) Time {
+	if r.silence == nil {
+		r.silence, r.nodes = make(map[Holder]Time), make(map[Holder]string)
+	}
+	r.silence[h] += 0
+	return r.silence[h]
+}
+
+// Tick counts the time since the last call, and reports whether a presence has changed. heard has the holders
+// that this node hears or that those hear, with the names of their nodes. Without a majority, the fault may be
+// this node's, so the time does not count. A holder is gone once its node answers with another journal.
+func (r *Roster) Tick(elapsed Time, heard map[Holder]string, majority bool) (changed bool) {
+	answering := make(map[string]bool, len(heard))
+	for h, node := range heard {
+		r.track(h)
+		answering[node] = true
+	}
+	maps.Copy(r.nodes, heard)
+	for h := range r.silence {
+		before := r.Presence(h)
+		switch {
+		case heard[h] != "":
+			r.silence[h] = 0
+		case answering[r.nodes[h]]:
+			r.silence[h] = r.GoneAfter
+		case majority:
+			r.silence[h] += elapsed
+		}
+		changed = changed || r.Presence(h) != before
+	}
+	return changed
+}

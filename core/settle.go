@@ -1,0 +1,62 @@
+package core
+
+import "slices"
+
+// settle turns ended work into outcomes and retries, and removes the rounds that are over.
+func (p *planner) settle() {
+	for _, w := range p.all() {
+		if w.held() && w.Holder != p.Me && p.Presence(w.Holder) == Gone {
+			w.Result, w.From = Lost, p.Now
+		}
+		// In a chain, only runs of the same round count.
+		if w.Manual && !w.Settled && w.Holder != 0 && len(p.chain.Jobs) == 1 && (w.Result == Succeeded || w.Result == Cancelled) {
+			p.endRetries(w)
+		}
+	}
+	for r, w := range p.all() {
+		if w.Result != 0 && !w.Settled {
+			p.conclude(r, w)
+		}
+	}
+	p.Rounds = slices.DeleteFunc(p.Rounds, func(r Round) bool {
+		if r.Request == 0 && p.void(&r) {
+			p.neverStarted(p.chain.Timetable, Span{r.Firing, r.Firing})
+			return true
+		}
+		return !slices.ContainsFunc(r.Work, func(w Work) bool { return !w.Settled })
+	})
+}
+
+// conclude records the end of an attempt, and plans the next one.
+func (p *planner) conclude(r *Round, w *Work) {
+	j, run := p.chain.job(w.Job), p.run(r, w)
+	// A lost run may have done its work. It is repeated only in a chain, which would stop otherwise.
+	retry := (w.Result == Failed || w.Result == Lost && len(p.chain.Jobs) > 1) && !w.Last && j != nil && !j.Disabled &&
+		(j.Retry.Maximum < 0 || w.Attempt <= j.Retry.Maximum)
+	p.Outbox = append(p.Outbox, Outcome{Run: run, First: r.Firing, Count: 1, Result: w.Result, Cause: w.Cause, Holder: w.Holder, Final: !retry})
+	if w.Holder != 0 {
+		p.Failing = slices.DeleteFunc(p.Failing, func(name string) bool { return name == w.Job })
+		if w.Result != Succeeded && j != nil && j.OnlyIfLastSucceeded {
+			p.Failing = append(p.Failing, w.Job)
+		}
+	}
+	if w.Settled = true; retry {
+		*w = Work{Job: w.Job, Attempt: w.Attempt + 1, From: w.From + j.Retry.delay(run), Owed: w.Owed}
+	}
+}
+
+// void reports whether a round never began: all of its first jobs were missed or skipped. Its steps then
+// have no outcome, as if the firing had been dropped from the backlog.
+func (p *planner) void(r *Round) bool {
+	passed := false
+	for _, w := range r.Work {
+		j := p.chain.job(w.Job)
+		switch unstarted := w.Holder == 0 && w.Attempt == 1; {
+		case unstarted && w.Settled && (w.Result == Missed || w.Result == Skipped):
+			passed = passed || j == nil || !j.step()
+		case !unstarted || w.Result != 0 || j == nil || !j.step():
+			return false
+		}
+	}
+	return passed
+}

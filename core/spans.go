@@ -1,0 +1,82 @@
+package core
+
+import (
+	"cmp"
+	"slices"
+)
+
+// Span is the time from First to Last, both included. The zero value is empty.
+type Span struct{ First, Last Time }
+
+func (s Span) has(at Time) bool { return s.First <= at && at <= s.Last && at != 0 }
+
+// reach ranks spans by how long they are worth keeping: a long one for as long again.
+func (s Span) reach() Time { return s.Last + (s.Last - s.First) }
+
+// count returns the firings of a span that begins and ends with one.
+func (s Span) count(t Schedule) int64 { return 1 + t.Count(s.First, s.Last) }
+
+// Spans are in order and do not overlap. As a set of firings, each span has its two ends and all firings of
+// the timetable between them. A span of one instant therefore means the same under any timetable.
+type Spans []Span
+
+func (l Spans) has(at Time) bool {
+	return slices.ContainsFunc(l, func(s Span) bool { return s.has(at) })
+}
+
+// add inserts firings that are not in the set. It joins spans only after since, when t came into force.
+func (l *Spans) add(t Schedule, since Time, s Span) {
+	i, _ := slices.BinarySearchFunc(*l, s.First, func(s Span, at Time) int { return cmp.Compare(s.First, at) })
+	if i > 0 && (*l)[i-1].Last > since && t.Next((*l)[i-1].Last) == s.First {
+		(*l)[i-1].Last = s.Last
+		return
+	}
+	*l = slices.Insert(*l, i, s)
+}
+
+// cut removes the firings from one instant to another, and returns them.
+func (l *Spans) cut(t Schedule, from, to Time) (removed Spans) {
+	var kept Spans
+	for _, s := range *l {
+		part := s
+		if s.First < from && from <= s.Last {
+			part.First = min(cmp.Or(t.Next(from-1), s.Last), s.Last)
+		}
+		if s.Last < from || part.First > to {
+			kept = append(kept, s)
+			continue
+		}
+		if s.First < from {
+			kept = append(kept, Span{s.First, max(s.First, t.Prev(from-1))})
+		}
+		if s.Last > to {
+			part.Last = max(part.First, t.Prev(to))
+			kept = append(kept, Span{min(cmp.Or(t.Next(to), s.Last), s.Last), s.Last})
+		}
+		removed = append(removed, part)
+	}
+	*l = kept
+	return removed
+}
+
+// newest returns the oldest of the newest n firings; 0 if there are no more than n.
+func (l Spans) newest(t Schedule, n int) Time {
+	total := int64(0)
+	for _, s := range l {
+		total += s.count(t)
+	}
+	if total <= int64(n) {
+		return 0
+	}
+	for _, s := range slices.Backward(l) {
+		for at := s.Last; ; at = max(s.First, t.Prev(at-1)) {
+			if n--; n == 0 {
+				return at
+			}
+			if at == s.First {
+				break
+			}
+		}
+	}
+	return 0
+}

@@ -1,0 +1,154 @@
+package core
+
+import "slices"
+
+// Holder identifies the journal of a node. It is random, and 0 stands for none.
+type Holder uint64
+
+// State is what the nodes agree on about a chain. The zero value is that of a chain that was never planned.
+type State struct {
+	Timetable uint32 // Timetable.Sum of the firings below
+	Since     Time   // when that timetable came into force
+	Decided   Time   // each firing up to here is in Backlog or Rounds, or has an outcome
+	Next      Time   // the firing after Decided, for a node that does not know the timetable
+
+	Backlog Spans     // firings that are due and have no round yet
+	Rounds  []Round   // in the order of their firings
+	Outbox  []Outcome // outcomes that may not have reached the history
+
+	Failing  []string  // the jobs whose newest run did not succeed
+	Unrun    Spans     // some periods in which no firing has started; a backfill takes its firing from here
+	Gap      Span      // the longest recent such period, which is planned again if all clocks return into it
+	Fence    Time      // rounds up to here may have been granted in a state that was lost
+	Token    uint64    // of the newest grant
+	Answered []Receipt // recent requests that were applied
+}
+
+// Round is the work for one firing, or for one request.
+type Round struct {
+	Firing  Time   // 0 for a manual start that stands for no firing
+	Request uint64 // Request.ID; 0 for a scheduled round
+	Asked   Time   // when the request was applied
+	Work    []Work // one for each job
+}
+
+// Work is the current attempt of one job in a round. It waits, is held, has ended, or is settled.
+type Work struct {
+	Job         string
+	Attempt     int  // from 1
+	From, Until Time // it may start in this interval; Until 0: no limit. After its end, From is the time of that
+	Owed        bool // it could not start when it was due, and waits for the runs before it
+	Manual      bool // a person asked for this job to run
+	Last        bool // no retry follows
+
+	Holder  Holder // 0 while it waits
+	Token   uint64
+	Result  Result // 0 until it has ended
+	Cause   Cause
+	Settled bool // its outcome went to the outbox
+}
+
+func (w *Work) waiting() bool { return w.Holder == 0 && w.Result == 0 }
+func (w *Work) held() bool    { return w.Holder != 0 && w.Result == 0 }
+
+// Run identifies one start of a process.
+type Run struct {
+	Chain, Job string
+	Firing     Time
+	Request    uint64
+	Attempt    int
+}
+
+// Result is how an attempt ended, or that it never started.
+type Result uint8
+
+// The results. A process ends with one of the first four.
+const (
+	Succeeded Result = iota + 1
+	Failed
+	Cancelled
+	Lost      // it may have started, and its end is not known
+	Unknown   // it may have started under a state that was lost
+	Missed    // it should have started, and did not
+	Skipped   // it was not to start
+	Blocked   // a job before it did not succeed
+	Withdrawn // the clocks were set back: earlier outcomes of these firings no longer count
+)
+
+// Cause says why an attempt never started.
+type Cause uint8
+
+// The causes.
+const (
+	Late       Cause = iota + 1 // no node could start it before its deadline
+	Down                        // it was due before the deciding agent started
+	NoNode                      // no node that may run the job was available
+	ClockJump                   // the clock was set forward over it
+	Superseded                  // a newer firing or request takes its place
+	Overflow                    // more than Chain.MaxWaiting firings were waiting
+	Changed                     // the job was changed, disabled or removed
+	Fenced                      // see Unknown
+	Paused
+	Running    // the job was still running
+	LastFailed // see Job.OnlyIfLastSucceeded
+	Upstream   // see Blocked; a job before it may also have been skipped
+	Rejected   // a person rejected the approval
+)
+
+// Outcome is the record of an attempt, or of several firings of a job that did not start. Each attempt has
+// exactly one. Only Lost and Unknown can be refined, by the journal of the node that ran it.
+type Outcome struct {
+	Run
+	First  Time  // the oldest of the firings; Run.Firing is the newest
+	Count  int64 // how many they are; 0: not known, because their timetable is not
+	Result Result
+	Cause  Cause
+	Holder Holder
+	Final  bool // no retry follows
+}
+
+// Receipt shows that a request was applied, in case the node that wrote it does not learn the result.
+type Receipt struct {
+	ID uint64
+	At Time
+}
+
+// clone returns a copy that shares no memory with s.
+func (s State) clone() State {
+	s.Backlog, s.Unrun, s.Outbox = slices.Clone(s.Backlog), slices.Clone(s.Unrun), slices.Clone(s.Outbox)
+	s.Failing, s.Answered, s.Rounds = slices.Clone(s.Failing), slices.Clone(s.Answered), slices.Clone(s.Rounds)
+	for i := range s.Rounds {
+		s.Rounds[i].Work = slices.Clone(s.Rounds[i].Work)
+	}
+	return s
+}
+
+// Fenced returns the state after a read that may have missed writes up to an instant. What this state shows
+// as not started may have started in those writes.
+func (s State) Fenced(upTo Time) State {
+	s = s.clone()
+	s.Fence, s.Unrun, s.Gap = max(s.Fence, upTo), nil, Span{}
+	for i := range s.Outbox {
+		if o := &s.Outbox[i]; o.Holder == 0 && o.First <= upTo && o.Result != Withdrawn {
+			o.Result, o.Cause = Unknown, Fenced
+		}
+	}
+	return s
+}
+
+// forget drops what is no longer needed.
+func (s *State) forget(delivered map[Outcome]bool, now Time) {
+	s.Outbox = slices.DeleteFunc(s.Outbox, func(o Outcome) bool { return delivered[o] })
+	s.Answered = slices.DeleteFunc(s.Answered, func(r Receipt) bool { return r.At < now-4*RequestLimit })
+}
+
+// fenced reports whether the work of a round must never be granted.
+func (s *State) fenced(r *Round) bool { return max(r.Firing, r.Asked) <= s.Fence }
+
+// work returns the work of a job, nil if that is not part of the round.
+func (r *Round) work(job string) *Work {
+	if i := slices.IndexFunc(r.Work, func(w Work) bool { return w.Job == job }); i >= 0 {
+		return &r.Work[i]
+	}
+	return nil
+}

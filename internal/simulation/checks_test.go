@@ -1,0 +1,238 @@
+package simulation
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+
+	"github.com/yacron2/yacron2/core"
+)
+
+// checker knows what really happened.
+type checker struct {
+	violations []string
+
+	processes []*process
+	ran       map[core.Run]*process
+	once      map[core.Run]bool // the firings that were started by their schedule, or by a backfill without Again
+	requests  map[uint64]*request
+	decisions map[Time]int // accepted for the approval of a firing
+
+	outcomes  map[core.Run]core.Outcome // the history, in which Unknown and Lost never replace anything else
+	delivered map[core.Run]bool         // with Attempt 0: a final outcome of the job in that round
+	newest    map[string]core.State     // the newest proposal for each key
+	writes    int                       // in the calm phase
+	idle      int                       // those that changed nothing
+
+	// What operators did.
+	paused     map[string][]core.Span // until the end has reached all nodes
+	awaiting   []Time
+	latest     int // edition
+	lastReload Time
+	configured int
+
+	// The grounds for exceptions.
+	holders     map[core.Holder]*node
+	lostDisk    map[core.Holder]bool
+	wiped       Time              // when a disk was last lost
+	away        [machines]Time    // in total: down, frozen or without a majority
+	claimed     map[claim]Time    // how long a node had been away when it first asked for a grant or a slot
+	interrupted map[core.Run]bool // the power failed under it, or its agent crashed between journal and start
+	fence       map[string]Time
+	cold        map[string]Time // since when a chain is planned that had no state
+	excursion   core.Span       // when all clocks were ahead
+}
+
+type claim struct {
+	core.Run
+	holder core.Holder
+}
+
+type request struct {
+	core.Request
+	agent *agent
+	at    Time
+	reply core.Reply
+}
+
+func newChecker() checker {
+	return checker{ran: map[core.Run]*process{}, once: map[core.Run]bool{}, requests: map[uint64]*request{}, decisions: map[Time]int{},
+		outcomes: map[core.Run]core.Outcome{}, delivered: map[core.Run]bool{}, newest: map[string]core.State{},
+		paused: map[string][]core.Span{}, holders: map[core.Holder]*node{}, lostDisk: map[core.Holder]bool{}, claimed: map[claim]Time{},
+		interrupted: map[core.Run]bool{}, fence: map[string]Time{}, cold: map[string]Time{}}
+}
+
+func (w *world) check(ok bool, rule string, about any) {
+	if !ok {
+		w.note("VIOLATION", rule, about)
+		w.violations = append(w.violations, fmt.Sprintf("%s at %d: %+v", rule, w.time, about))
+	}
+}
+
+func attempt(r core.Run, job string, n int) core.Run { r.Job, r.Attempt = job, n; return r }
+
+func within(spans []core.Span, from, to Time) bool {
+	return slices.ContainsFunc(spans, func(s core.Span) bool { return s.First <= to && from <= s.Last })
+}
+
+// absent reports whether a holder has lost its disk, or was away for about so long since it asked for a run.
+func (w *world) absent(run core.Run, h core.Holder, long Time) bool {
+	before, asked := w.claimed[claim{run, h}]
+	return asked && (w.lostDisk[h] || w.away[w.holders[h].index]-before >= long-5*electEvery)
+}
+
+// fenced reports whether a state that had the round may have been lost.
+func (w *world) fenced(r core.Run) bool {
+	if q := w.requests[r.Request]; q != nil {
+		return q.At <= w.fence[r.Chain]
+	}
+	return r.Firing <= w.fence[r.Chain]
+}
+
+// proposed sees each value before it is sent to the store.
+func (w *world) proposed(a *agent, key string, before, next []byte, fence Time, err error) {
+	w.check(err == nil, "unreadable state", key)
+	if w.time > calmFrom {
+		if w.writes++; bytes.Equal(before, next) && key != "prepare" { // each request is a write
+			w.idle++
+		}
+	}
+	if fence > w.fence[key] {
+		lost := w.wiped != 0 || w.deaths > w.size/2 || fence < begin+15_000 || len(before) == 0 && w.fence[key] == 0
+		w.check(lost && (!w.quiet || w.time < faultsFrom), "fence without cause", key)
+		w.fence[key] = fence
+	}
+	if key == core.SlotsKey {
+		return
+	}
+	old, _ := core.Decode(key, before)
+	s, _ := core.Decode(key, next)
+	if w.newest[key] = s; old.Timetable == 0 {
+		w.cold[key] = max(w.cold[key], s.Since)
+	}
+	if verbose {
+		fmt.Printf("%d %s proposes %s fence %d: %+v\n", w.time, a.name, key, fence, s)
+	}
+	for _, r := range s.Rounds {
+		for _, x := range r.Work {
+			c := claim{core.Run{Chain: key, Job: x.Job, Firing: r.Firing, Request: r.Request, Attempt: x.Attempt}, x.Holder}
+			if _, known := w.claimed[c]; !known && x.Holder == a.disk.holder {
+				w.claimed[c] = w.away[a.index]
+				w.check(a.roles[x.Job] == core.Here || x.Manual && x.Attempt == 1, "granted by another than the owner", c)
+			}
+		}
+	}
+}
+
+func (w *world) answered(a core.Answer) {
+	q := w.requests[a.ID]
+	w.note("answer", a)
+	w.check(q.reply == 0, "two answers", q.Request)
+	if q.reply = a.Reply; a.Reply == core.Accepted && q.Action >= core.Approve {
+		w.decisions[q.Firing]++
+		w.check(w.decisions[q.Firing] <= 1+w.repeats(q.Chain, q.Firing), "two decisions", q.Request)
+	}
+}
+
+// repeats counts the requests that may have added a round for a firing.
+func (w *world) repeats(chain string, firing Time) (n int) {
+	for _, q := range w.requests {
+		if q.Chain == chain && q.Firing == firing && q.Action < core.Approve {
+			n++
+		}
+	}
+	return n
+}
+
+func (w *world) started(p *process) {
+	run, j, q, n := p.Run, jobs[p.Job], w.requests[p.Request], p.node
+	w.note("start", n.name, run, p.Token)
+	w.check(w.ran[run] == nil, "twice", run)
+	if once := (core.Run{Job: run.Job, Firing: run.Firing}); run.Attempt == 1 && !j.step() && (q == nil || q.Action == core.Backfill && !q.Again) {
+		// A cluster that has lost all of a state can't know what ran before.
+		w.check(!w.once[once] || q != nil && run.Firing <= w.cold[run.Chain], "twice", run)
+		w.once[once] = true
+	}
+	w.check(q == nil || q.reply <= core.Accepted || q.reply == core.Unconfirmed, "a refused request ran", run)
+	w.check(run.Firing <= w.time+2*skew || w.ahead && w.time >= w.excursion.First && run.Firing <= w.excursion.Last+shift+skew ||
+		q != nil, "early", run)
+	if q == nil && run.Attempt == 1 {
+		w.check(j.step() || j.OnMissed != core.Skip || len(j.Uses) > 0 || j.Concurrency == core.Replace || n.now() <= run.Firing+deadline, "after the deadline", run)
+		w.check(!slices.ContainsFunc(n.pauses[j.Name], func(x pause) bool {
+			return x.heard != 0 && x.heard < p.plan.at && x.First <= run.Firing && run.Firing <= min(x.Last, w.pauseEnd(j.Name, x.First))
+		}), "ran in a pause", run)
+	}
+	w.checkOrder(p, j, q)
+	w.checkOverlap(p, j)
+	w.processes, w.ran[run] = append(w.processes, p), p
+}
+
+// pauseEnd returns the last instant that is certainly part of the pause with a start.
+func (w *world) pauseEnd(job string, first Time) Time {
+	i := slices.IndexFunc(w.paused[job], func(s core.Span) bool { return s.First == first })
+	return w.paused[job][i].Last - 3000 - skew
+}
+
+// checkOrder checks that a retry follows a failure, and a step the jobs before it.
+func (w *world) checkOrder(p *process, j *job, q *request) {
+	run := p.Run
+	if run.Attempt > 1 {
+		previous := attempt(run, run.Job, run.Attempt-1)
+		lost := w.outcomes[previous].Result == core.Lost || w.mayBeLost(previous)
+		w.check(run.Attempt <= 1+j.Retry.Maximum && (w.ran[previous] != nil && w.ran[previous].result == core.Failed || lost && len(chainOf[j.Name].jobs) > 1),
+			"retry without a failure", run)
+	}
+	if q != nil && slices.Contains(q.Jobs, j.Name) {
+		return
+	}
+	for _, name := range j.After {
+		succeeded, running, part := jobs[name].Approval && w.approved(run.Firing), false, q == nil
+		for n := 1; n <= 1+retry.Maximum; n++ {
+			if before := w.ran[attempt(run, name, n)]; before != nil {
+				succeeded, part = succeeded || before.result == core.Succeeded, true
+				running = running || before.result == 0 && !w.mayBeLost(before.Run) && w.repeats(run.Chain, run.Firing) == 0
+			}
+		}
+		w.check(succeeded || j.AllDone && !running || !part, "out of order", run)
+	}
+}
+
+func (w *world) approved(firing Time) bool {
+	for _, q := range w.requests {
+		if q.Action == core.Approve && q.Firing == firing && (q.reply <= core.Accepted || q.reply == core.Unconfirmed) {
+			return true
+		}
+	}
+	return false
+}
+
+// mayBeLost reports whether there is a reason to record a run as lost.
+func (w *world) mayBeLost(run core.Run) bool {
+	for h := range w.holders {
+		if w.absent(run, h, goneAfter) {
+			return true
+		}
+	}
+	return w.interrupted[run]
+}
+
+// checkOverlap checks Forbid, Replace, the order of the rounds of a step, and the limits. A run does not count
+// if its holder is absent, or if the state that names it may be lost.
+func (w *world) checkOverlap(p *process, j *job) {
+	others := func(long Time, match func(*process) bool) (n int) {
+		for _, o := range w.processes {
+			stateLost := w.store == gossip && !w.rolling && (w.wiped != 0 || w.deaths > w.size/2) &&
+				(w.fenced(o.Run) || o.plan.at <= w.fence[core.SlotsKey]+goneAfter && long == goneAfter)
+			if o.result == 0 && match(o) && !stateLost && !w.absent(o.Run, o.holder, long) && !w.absent(p.Run, p.holder, long) {
+				n++
+			}
+		}
+		return n
+	}
+	if j.Concurrency != core.Allow {
+		w.check(others(silentAfter, func(o *process) bool { return o.Job == p.Job }) == 0, "overlap", p.Run)
+	}
+	for _, limit := range j.Uses {
+		w.check(others(goneAfter, func(o *process) bool { return slices.Contains(o.Uses, limit) }) < sizes[min(1, w.lastReload)][limit], "over the limit", p.Run)
+	}
+}

@@ -1,0 +1,97 @@
+package simulation
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/yacron2/yacron2/core"
+)
+
+// The election is a model. Its nodes disagree while links are cut, and a rival takes itself for the owner of
+// everything, so the checks show that safety does not depend on it.
+
+const (
+	electEvery  = 200
+	silentAfter = 3000
+	goneAfter   = 12_000
+)
+
+// hears reports whether a node gets signs of life from another one.
+func (n *node) hears(o *node) bool {
+	if n.store == shared {
+		return o.awake() && !n.cut[n.index][storeAt] && !n.cut[o.index][storeAt]
+	}
+	return o.awake() && !n.cut[o.index][n.index]
+}
+
+// quorate reports whether some nodes may decide together.
+func (n *node) quorate(with []*node) bool {
+	if n.store == shared {
+		return len(with) > 0
+	}
+	return len(slices.DeleteFunc(slices.Clone(with), func(o *node) bool { return !slices.Contains(n.members, o.name) })) > len(n.members)/2
+}
+
+// elect gives each agent its roles and its signs of life.
+func (w *world) elect() {
+	for _, n := range w.nodes {
+		heard := slices.DeleteFunc(slices.Clone(w.nodes), func(o *node) bool { return !n.hears(o) })
+		if !n.awake() || !n.quorate(heard) {
+			w.away[n.index] += electEvery
+		}
+		if n.awake() {
+			n.agent.elect(heard)
+			n.agent.step()
+		}
+	}
+	w.after(electEvery, nil, w.elect)
+}
+
+func (a *agent) elect(heard []*node) {
+	holders := make(map[core.Holder]string)
+	for _, o := range a.nodes {
+		if slices.ContainsFunc(heard, func(between *node) bool { return between.hears(o) }) {
+			holders[o.disk.holder] = o.name
+		}
+	}
+	changed := a.roster.Tick(electEvery, holders, a.quorate(heard))
+	if a.store == shared && len(heard) > 0 {
+		a.rewatch()
+	}
+
+	agreeing := slices.DeleteFunc(slices.Clone(heard), func(o *node) bool {
+		return a.store == gossip && (o.edition != a.edition || max(o.offset-a.offset, a.offset-o.offset) >= skew) || !slices.Contains(a.members, o.name)
+	})
+	roles := make(map[string]core.Role)
+	decides := a.quorate(agreeing)
+	a.leads = decides && (agreeing[0] == a.node || a.rival == a.index)
+	for name, j := range jobs {
+		switch last := a.members[len(a.members)-1]; {
+		case !decides:
+		case j.pinned && a.name == last, !j.pinned && (agreeing[a.spread(name)%len(agreeing)] == a.node || a.rival == a.index):
+			roles[name] = core.Here
+		case j.pinned && a.leads && !slices.ContainsFunc(agreeing, func(o *node) bool { return o.name == last }):
+			roles[name] = core.Nowhere
+		}
+	}
+	if changed || !maps.Equal(roles, a.roles) {
+		a.roles = roles
+		a.loop.ClusterChanged()
+	}
+}
+
+// spread gives jobs different owners, except on a store, whose leader runs all.
+func (w *world) spread(job string) int {
+	if w.store == shared {
+		return 0
+	}
+	return len(job)
+}
+
+// owns reports whether the agent looks after a key of the register.
+func (a *agent) owns(key string) bool {
+	if jobs[key] != nil {
+		return a.roles[key] != core.Elsewhere
+	}
+	return a.leads
+}

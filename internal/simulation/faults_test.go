@@ -1,0 +1,222 @@
+package simulation
+
+import (
+	"slices"
+
+	"github.com/yacron2/yacron2/core"
+)
+
+// scenario says what goes wrong. Unless it is quiet, agents crash and freeze, the power fails, links are cut,
+// messages are lost, late and doubled, the election is wrong, jobs are paused, started manually and reloaded.
+type scenario struct {
+	name    string
+	store   storeKind
+	size    int
+	deaths  int      // so many nodes die for good, and the configuration then names only the others
+	wipes   bool     // any number of disks are lost
+	clocks  bool     // a minority of the clocks is set, a little or far, ahead or back
+	ahead   bool     // all clocks are far ahead for some seconds
+	changes bool     // the configured members change again and again
+	become  []string // the configured members change once
+	rolling bool     // one node after the other restarts without its disk
+	quiet   bool     // nothing else goes wrong, and all must run on time throughout
+}
+
+var scenarios = []scenario{
+	{name: "single", store: local, size: 1},
+	{name: "single, clock ahead and back", store: local, size: 1, ahead: true},
+	{name: "store", store: shared, size: 3},
+	{name: "store, disks lost, one dies", store: shared, size: 3, wipes: true, deaths: 1},
+	{name: "store, all clocks ahead and back", store: shared, size: 2, ahead: true},
+	{name: "gossip", store: gossip, size: 3},
+	{name: "gossip of 5, two die", store: gossip, size: 5, deaths: 2},
+	{name: "gossip, disks lost", store: gossip, size: 3, wipes: true},
+	{name: "gossip, disks lost, a clock wrong", store: gossip, size: 3, wipes: true, clocks: true},
+	{name: "gossip of 5, disks lost, two clocks wrong", store: gossip, size: 5, wipes: true, clocks: true},
+	{name: "gossip, all clocks ahead and back", store: gossip, size: 3, ahead: true},
+	{name: "gossip, members change", store: gossip, size: 3, changes: true},
+	{name: "gossip, a majority dies", store: gossip, size: 3, deaths: 2},
+	{name: "quiet, grow from 1 to 3", store: gossip, size: 1, become: []string{"0", "1", "2"}, quiet: true},
+	{name: "quiet, grow from 3 to 5", store: gossip, size: 3, become: []string{"0", "1", "2", "3", "4"}, quiet: true},
+	{name: "quiet, rolling restart without disks", store: gossip, size: 3, rolling: true, quiet: true},
+}
+
+// shift is how far all clocks are ahead.
+const shift = 500_000
+
+// recoverAfter outlasts all partitions, unless the others are really gone.
+func (s scenario) recoverAfter() Time {
+	if s.deaths > s.size/2 {
+		return 5000
+	}
+	return end
+}
+
+func (w *world) script() {
+	w.at(begin+1000, w.approve)
+	if !w.quiet {
+		w.at(faultsFrom, func() { w.faulty = true; w.fault(); w.operate() })
+		w.at(faultsTo, func() { w.faulty, w.trap, w.rival = false, 0, -1; w.heal() })
+	}
+	if w.deaths > 0 {
+		w.at(faultsFrom+w.upTo(faultsTo-faultsFrom), w.die)
+	}
+	if w.become != nil {
+		w.at(begin+25_000+w.upTo(10_000), func() { w.configure(w.become) })
+	}
+	for i := 0; w.rolling && i < 3*w.size; i++ {
+		w.at(faultsFrom+Time(i)*6000+w.upTo(500), func() { w.nodes[i%w.size].crash(300, powerAndDisk) })
+	}
+	if w.ahead {
+		from := begin + 30_000 + w.upTo(10_000)
+		w.excursion = core.Span{First: from, Last: from + 4000 + w.upTo(7000)}
+		for _, n := range w.nodes {
+			w.at(from+w.upTo(1000), func() { n.offset += shift })
+			w.at(w.excursion.Last-w.upTo(1000), func() { n.offset -= shift })
+		}
+	}
+}
+
+func (w *world) heal() { w.cut, w.loss = [machines + 1][machines + 1]bool{}, 0 }
+
+// member returns a node that has been started.
+func (w *world) member() *node {
+	started := slices.DeleteFunc(slices.Clone(w.nodes), func(n *node) bool { return n.loaded == 0 })
+	return started[w.rand.IntN(len(started))]
+}
+
+// die ends nodes for good. Their operator edits the configuration when the faults are over.
+func (w *world) die() {
+	left := slices.Clone(w.nodes[0].members)
+	for _, i := range w.rand.Perm(w.size)[:w.deaths] {
+		n := w.nodes[i]
+		n.crash(0, power)
+		n.dead, left = true, slices.DeleteFunc(left, func(name string) bool { return name == n.name })
+	}
+	w.at(faultsTo, func() { w.configure(left) })
+}
+
+// partition cuts the nodes whose bit is set off from the others.
+func (w *world) partition(side int) {
+	for a := range w.cut {
+		for b := range w.cut {
+			w.cut[a][b] = side>>a&1 != side>>b&1
+		}
+	}
+}
+
+func (w *world) damage() damage {
+	if w.wipes {
+		return damage(w.rand.IntN(4))
+	}
+	return damage(w.rand.IntN(2))
+}
+
+func (w *world) fault() {
+	if !w.faulty {
+		return
+	}
+	w.faults++
+	n, wait := w.member(), 200+w.upTo(3000)
+	switch w.rand.IntN(17) {
+	case 0, 1, 2:
+		n.crash(w.upTo(1<<(6+w.rand.IntN(9))), w.damage())
+	case 3:
+		if n.agent != nil {
+			n.agent.frozen = max(n.agent.frozen, w.time+w.upTo(9000))
+		}
+	case 4, 5:
+		w.partition(w.rand.IntN(2 << machines))
+		wait += w.upTo(6000)
+	case 6:
+		o := w.member()
+		w.cut[n.index][o.index], w.cut[o.index][n.index] = n != o, n != o && w.oneIn(2)
+		wait += w.upTo(6000)
+	case 7, 8:
+		w.heal()
+	case 9:
+		w.loss, w.rival = w.rand.IntN(35), w.rand.IntN(9)-2
+	case 10:
+		for _, n := range w.nodes[:machines*w.rand.IntN(2)] {
+			n.crash(2000+w.upTo(9000), w.damage())
+		}
+	case 11:
+		w.trap = 1 + w.rand.IntN(60)
+	case 12, 13:
+		if w.clocks {
+			w.nodes[w.rand.IntN((w.size-1)/2)].setClock([]Time{20_000, -20_000, w.upTo(4*skew) - 2*skew}[w.rand.IntN(3)])
+		}
+	default:
+		if w.changes {
+			w.changeMembers()
+		} else if w.wipes && w.store == gossip && w.time < faultsTo-10_000 {
+			wait += w.strand(n)
+		}
+	}
+	w.note("fault", w.loss, w.rival)
+	w.after(wait, nil, w.fault)
+}
+
+// setClock makes a clock wrong for some seconds.
+func (n *node) setClock(by Time) {
+	if !n.wrong {
+		n.note("clock", n.name, by)
+		n.wrong, n.offset = true, n.offset+by
+		n.after(n.upTo(7000), nil, func() { n.wrong, n.offset = false, n.offset-by })
+	}
+}
+
+// strand lets a node fall behind. Then others lose their disks, and it meets only those.
+func (w *world) strand(stale *node) Time {
+	d := w.upTo(7000)
+	if w.partition(1 << stale.index); stale.agent != nil && w.oneIn(2) {
+		stale.agent.frozen = max(stale.agent.frozen, w.time+d+Time(w.rand.IntN(2))*8*skew)
+	}
+	w.after(d+w.upTo(1000), nil, func() {
+		side := 1 << stale.index
+		for _, n := range w.nodes[:w.size] {
+			if n != stale && !w.oneIn(3) {
+				side |= 1 << n.index
+				if n.crash(w.upTo(200), diskOnly); w.clocks && n.index < (w.size-1)/2 {
+					n.setClock([]Time{20_000, -20_000, -w.upTo(2 * skew)}[w.rand.IntN(3)])
+				}
+			}
+		}
+		w.partition(side)
+	})
+	return d + 12*skew
+}
+
+// changeMembers configures any list in which the nodes that have heard of no list are a minority.
+func (w *world) changeMembers() {
+	var list []string
+	fresh := 0
+	for _, i := range w.rand.Perm(machines)[:1+2*w.rand.IntN(3)] {
+		n := w.nodes[i]
+		if list = append(list, n.name); n.disk == nil || n.disk.acceptor.Members.Version == 0 {
+			fresh++
+		}
+	}
+	if slices.Sort(list); fresh <= len(list)/2 {
+		w.configure(list)
+	}
+}
+
+// configure names new members, on each node at another time, and starts those that are new.
+func (w *world) configure(members []string) {
+	w.note("members", members)
+	w.configured++
+	turn := w.configured
+	for _, n := range w.nodes {
+		w.after(w.upTo(2000), nil, func() {
+			if turn != w.configured {
+				return
+			}
+			if n.members = members; n.agent != nil && n.store == gossip {
+				n.agent.gossip.Configure(members)
+			} else if n.loaded == 0 && slices.Contains(members, n.name) {
+				n.boot()
+			}
+		})
+	}
+}

@@ -1,0 +1,139 @@
+package simulation
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/yacron2/yacron2/core"
+)
+
+// each calls f for the firings of an outcome.
+func each(o core.Outcome, f func(core.Run)) {
+	c := chainOf[o.Job]
+	for run := o.Run; run.Firing >= o.First; run.Firing = (run.Firing - 1) / 1000 * 1000 {
+		// Both timetables have the firings that are checked.
+		if o.Count == 1 || run.Firing%c.periods[0] == 0 && run.Firing%c.periods[1] == 0 {
+			f(run)
+		}
+		if o.Count == 1 {
+			return
+		}
+	}
+}
+
+// publish checks outcomes, and adds them to the history.
+func (w *world) publish(by *node, outcomes []core.Outcome) {
+	for _, o := range outcomes {
+		w.note("outcome", by.name, o)
+		each(o, func(run core.Run) {
+			old, known := w.outcomes[run]
+			// The outcomes of the time when all clocks were ahead are withdrawn, but arrive in any order.
+			provisional := w.ahead && run.Firing > w.excursion.First-deadline-skew && run.Request == 0 && o.Holder == 0 && run.Attempt == 1
+			if o.Result == core.Withdrawn {
+				w.check(w.ahead || w.clocks, "withdrawn without cause", o)
+				return
+			}
+			if provisional && !jobs[o.Job].step() && w.time < calmFrom-skew || provisional && run.Firing > w.time+2*skew || provisional && o.Count > 20 {
+				return
+			}
+			w.checkOutcome(run, o)
+			unsure := w.fenced(run) && (old.Result == core.Unknown || o.Result == core.Unknown || old.Result == core.Lost || o.Result == core.Lost)
+			w.check(!known || old.Result == o.Result || unsure, "two outcomes", []core.Outcome{old, o})
+			if !known || old.Result == core.Unknown {
+				w.outcomes[run] = o
+			}
+		})
+	}
+}
+
+func (w *world) deliver(outcomes []core.Outcome) {
+	for _, o := range outcomes {
+		each(o, func(run core.Run) {
+			w.delivered[run] = true
+			if o.Final {
+				w.delivered[attempt(run, run.Job, 0)] = true
+			}
+		})
+	}
+}
+
+// checkOutcome checks that an outcome is true, and has a reason.
+func (w *world) checkOutcome(run core.Run, o core.Outcome) {
+	p, j := w.ran[run], jobs[run.Job]
+	w.check(run.Firing >= begin || run.Request != 0, "record from before the job was loaded", o)
+	switch {
+	case o.Result == core.Unknown:
+		w.check(w.fenced(run) || o.First <= w.fence[run.Chain], "unknown without cause", o)
+	case o.Result == core.Lost:
+		w.check(w.mayBeLost(run) || w.repeats(run.Chain, run.Firing) > 0 && w.absent(run, o.Holder, silentAfter), "lost without cause", o)
+	case o.Holder != 0:
+		w.check(p != nil && p.result == o.Result, "false record", o)
+	case j.Approval && o.Result == core.Succeeded:
+		w.check(w.approved(run.Firing), "false record", o)
+	case o.Cause == core.Late, o.Cause == core.NoNode, o.Cause == core.Down:
+		w.check(w.time+2*skew > run.Firing+deadline, "missed before the deadline", o)
+		w.check(j.OnMissed == core.Skip || j.MissedWithin > 0, "missed although it catches up", o)
+	case o.Cause == core.Paused:
+		w.check(within(w.paused[run.Job], run.Firing-skew, run.Firing) || w.ahead, "paused without a pause", o)
+	}
+}
+
+// finish runs the checks that need the whole run.
+func (w *world) finish() {
+	slices.SortFunc(w.processes, func(a, b *process) int {
+		return cmp.Or(cmp.Compare(a.plan.order, b.plan.order), cmp.Compare(a.Token, b.Token))
+	})
+	tokens := make(map[string]uint64)
+	for _, p := range w.processes {
+		w.check(p.Token > tokens[p.Chain], "token did not rise", p.Run)
+		tokens[p.Chain] = p.Token
+		o, known := w.outcomes[p.Run]
+		w.check(!known || o.Holder != 0 || o.Result == core.Unknown, "false record", o)
+		// A lost state takes its manual starts and retries with it. The firing still has an outcome.
+		w.check(w.delivered[p.Run] || p.plan.at > calmTo || w.fenced(p.Run), "attempt without outcome", p.Run)
+	}
+	for i := range chains {
+		c := &chains[i]
+		for at := begin + 1000; at < calmTo; at += 1000 {
+			if at%c.periods[0] == 0 && at%c.periods[1] == 0 && at > w.cold[c.key()] {
+				w.checkRound(c, core.Run{Chain: c.key(), Firing: at})
+			}
+		}
+	}
+	for id := range uint64(w.serial) {
+		if q := w.requests[id]; q != nil {
+			w.check(q.reply != 0 || !q.agent.alive() || q.at > calmTo, "request without answer", q.Request)
+		}
+	}
+	w.check(w.idle*20 <= w.writes, "writes that change nothing", []int{w.idle, w.writes})
+	for _, n := range w.nodes {
+		if n.agent != nil && n.store == gossip && slices.Contains(n.members, n.name) {
+			agreed := n.agent.gossip.Members()
+			w.check(slices.Equal(slices.Sorted(slices.Values(agreed.Nodes)), n.members), "change of members not finished", agreed)
+		}
+	}
+}
+
+// checkRound checks that each job of a round has a final outcome, and in the calm phase that it ran on time.
+func (w *world) checkRound(c *chain, round core.Run) {
+	strict := round.Firing >= calmFrom || w.quiet && !w.rolling && round.Firing > faultsFrom
+	// What was decided while all clocks were ahead stays decided; it lies after the end of the run.
+	began := slices.ContainsFunc(c.jobs, func(j *job) bool { return !j.step() && w.ran[attempt(round, j.Name, 1)] != nil })
+	for _, j := range c.jobs {
+		first := attempt(round, j.Name, 1)
+		if j.second || j.step() && (!began || w.fenced(round)) {
+			continue
+		}
+		w.check(w.delivered[attempt(round, j.Name, 0)], "no outcome", first)
+		if !strict {
+			continue
+		}
+		switch p, o := w.ran[first], w.outcomes[first]; {
+		case p != nil:
+			w.check(j.step() || len(j.Uses) > 0 || p.plan.at <= round.Firing+1500, "late", first)
+		case j.Approval, o.Result == core.Blocked, o.Cause == core.Upstream:
+		default:
+			w.check(o.Cause == core.LastFailed || o.Cause == core.Running && j.Concurrency != core.Allow, "not run", []any{first, o})
+		}
+	}
+}

@@ -1,0 +1,109 @@
+package simulation
+
+import "github.com/yacron2/yacron2/core"
+
+type Time = core.Time
+
+// every fires at the multiples of a period.
+type every Time
+
+func (e every) Next(after Time) Time { return (after/Time(e) + 1) * Time(e) }
+func (e every) Prev(upTo Time) Time  { return upTo / Time(e) * Time(e) }
+func (e every) Count(after, upTo Time) int64 {
+	return max(0, int64(upTo/Time(e)-after/Time(e)))
+}
+
+func timetable(period Time) core.Timetable {
+	return core.Timetable{Schedule: every(period), Sum: uint32(period)}
+}
+
+// job is a core.Job with what its processes do.
+type job struct {
+	core.Job
+	lasts  Time
+	fails  int  // one run in so many fails; 0: none
+	pinned bool // only the last node runs it
+	second bool // only the second edition has it
+}
+
+// chain has the jobs of a core.Chain. Reloads switch between two editions of the configuration.
+type chain struct {
+	periods [2]Time // by edition
+	jobs    []*job
+}
+
+const (
+	deadline   = 3000
+	maxWaiting = 6
+)
+
+var retry = core.Retry{Maximum: 2, InitialDelay: 300, MaximumDelay: 900, Multiplier: 2, Jitter: 0.5}
+
+// sizes are those of the shared limits, by edition.
+var sizes = [2]map[string]int{{"one": 1, "some": 2}, {"one": 1, "some": 3}}
+
+func after(names ...string) []string { return names }
+
+func periodic(period Time, jobs ...*job) chain {
+	return chain{periods: [2]Time{period, period}, jobs: jobs}
+}
+
+var chains = []chain{
+	periodic(1000, &job{Job: core.Job{Name: "tick"}, lasts: 50}),
+	periodic(2000, &job{Job: core.Job{Name: "all", OnMissed: core.RunAll}, lasts: 100, pinned: true}),
+	periodic(4000, &job{Job: core.Job{Name: "all-in-turn", OnMissed: core.RunAll, Concurrency: core.Forbid, Retry: retry, MissedWithin: 20_000}, lasts: 200, fails: 3}),
+	periodic(3000, &job{Job: core.Job{Name: "once", OnMissed: core.RunOnce}, lasts: 300}),
+	periodic(4000, &job{Job: core.Job{Name: "forbid", Concurrency: core.Forbid, Retry: retry}, lasts: 1500, fails: 3}),
+	periodic(3000, &job{Job: core.Job{Name: "replace", Concurrency: core.Replace}, lasts: 3500}),
+	periodic(5000, &job{Job: core.Job{Name: "fussy", OnlyIfLastSucceeded: true}, lasts: 100, fails: 8}),
+	periodic(15_000, &job{Job: core.Job{Name: "long", Concurrency: core.Forbid, Uses: []string{"some"}}, lasts: 9000}),
+	periodic(8000, &job{Job: core.Job{Name: "slot", Uses: []string{"one"}}, lasts: 800}),
+	periodic(8000, &job{Job: core.Job{Name: "slots", Uses: []string{"one", "some"}, MissedWithin: 9000}, lasts: 800}),
+	{periods: [2]Time{2000, 3000}, jobs: []*job{{Job: core.Job{Name: "moving", OnMissed: core.RunAll}, lasts: 50, pinned: true}}},
+	periodic(6000,
+		&job{Job: core.Job{Name: "dump", Retry: retry}, lasts: 100, fails: 4},
+		&job{Job: core.Job{Name: "left", After: after("dump"), Retry: retry, Uses: []string{"some"}}, lasts: 300, fails: 3},
+		&job{Job: core.Job{Name: "right", After: after("dump")}, lasts: 700, fails: 5, pinned: true},
+		&job{Job: core.Job{Name: "join", After: after("left", "right")}, lasts: 50},
+		&job{Job: core.Job{Name: "tidy", After: after("join"), AllDone: true}, lasts: 50},
+		&job{Job: core.Job{Name: "added", After: after("dump")}, lasts: 50, second: true}),
+	periodic(7000,
+		&job{Job: core.Job{Name: "prepare", OnMissed: core.RunAll}, lasts: 100},
+		&job{Job: core.Job{Name: "fetch"}, lasts: 100},
+		&job{Job: core.Job{Name: "checked", After: after("prepare", "fetch"), Approval: true}},
+		&job{Job: core.Job{Name: "send", After: after("checked")}, lasts: 50}),
+}
+
+// jobs and chainOf find jobs and their chains by name.
+var jobs, chainOf = func() (map[string]*job, map[string]*chain) {
+	jobs, chainOf := make(map[string]*job), make(map[string]*chain)
+	for i := range chains {
+		for _, j := range chains[i].jobs {
+			j.Deadline = deadline
+			jobs[j.Name], chainOf[j.Name] = j, &chains[i]
+		}
+	}
+	return jobs, chainOf
+}()
+
+func (c *chain) key() string { return c.jobs[0].Name }
+func (j *job) step() bool    { return len(j.After) > 0 }
+
+// configuration returns the chains of a node.
+func (n *node) configuration() (list []*core.Chain) {
+	for i := range chains {
+		c := &chains[i]
+		out := &core.Chain{Key: c.key(), Timetable: timetable(c.periods[n.edition]), Since: n.loaded,
+			NewestOnly: n.store == local, MaxWaiting: maxWaiting}
+		if c.periods[0] != c.periods[1] && n.reloaded != 0 {
+			out.Since, out.Before = n.reloaded, timetable(c.periods[1-n.edition])
+		}
+		for _, j := range c.jobs {
+			if !j.second || n.edition == 1 {
+				out.Jobs = append(out.Jobs, &j.Job)
+			}
+		}
+		list = append(list, out)
+	}
+	return list
+}

@@ -1,0 +1,283 @@
+package simulation
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/core/register"
+)
+
+// node is a machine.
+type node struct {
+	*world
+	index   int
+	name    string
+	offset  Time // of its wall clock
+	wrong   bool // the clock is off by itself
+	dead    bool
+	agent   *agent // nil: none is running
+	disk    *disk
+	running []*process // also those that have ended without an agent, until one adopts them
+
+	members          []string // in its configuration
+	edition          int
+	loaded, reloaded Time
+	pauses           map[string][]pause // as far as they have reached it
+}
+
+// pause is a pause as one node knows it.
+type pause struct {
+	core.Span
+	heard Time
+}
+
+// disk is a data directory.
+type disk struct {
+	holder          core.Holder
+	journal, synced []core.Entry // with and without what a power failure drops
+	local           map[string][]byte
+	acceptor        register.Disk
+	cells           map[string]register.Cell
+}
+
+// agent is one start of the agent on a node.
+type agent struct {
+	*node
+	loop    *core.Loop
+	gossip  *register.Node
+	roster  core.Roster
+	roles   map[string]core.Role
+	leads   bool
+	booted  Time
+	frozen  Time
+	wake    Time
+	planned map[string]plan // by key
+	watched map[string]int  // the revisions of the shared store that it has seen
+}
+
+// plan says when a key was last planned.
+type plan struct{ at, order Time }
+
+func (n *node) now() Time    { return n.time + n.offset }
+func (n *node) awake() bool  { return n.agent != nil && n.agent.frozen <= n.time }
+func (a *agent) alive() bool { return a.node.agent == a }
+
+func (a *agent) clock() core.Clock { return core.Clock{Wall: a.now(), Uptime: a.time - a.booted} }
+
+func (a *agent) Role(job string) core.Role            { return a.roles[job] }
+func (a *agent) Presence(h core.Holder) core.Presence { return a.roster.Presence(h) }
+
+func (a *agent) Pauses(job string) (spans []core.Span) {
+	for _, p := range a.pauses[job] {
+		spans = append(spans, p.Span)
+	}
+	return spans
+}
+
+// The agent stands between a store and the loop, so that the checks see each write.
+
+func (a *agent) Observe(key string, value []byte)  { a.loop.Observe(key, value) }
+func (a *agent) Rewrite(key string)                { a.loop.Rewrite(key) }
+func (a *agent) Failed(key string, now core.Clock) { a.loop.Failed(key, now) }
+func (a *agent) Stored(key string, now core.Clock) { a.loop.Stored(key, now) }
+
+func (a *agent) Change(key string, value []byte, fence Time, now core.Clock) ([]byte, error) {
+	next, err := a.loop.Change(key, value, fence, now)
+	a.planned[key] = plan{a.time, a.next()}
+	a.proposed(a, key, value, next, fence, err)
+	return next, err
+}
+
+func (n *node) boot() {
+	if n.agent != nil || n.dead {
+		return
+	}
+	n.note("boot", n.name)
+	if n.disk == nil {
+		n.disk = &disk{holder: core.Holder(n.next()), local: make(map[string][]byte), cells: make(map[string]register.Cell)}
+		n.holders[n.disk.holder] = n
+		n.loaded, n.reloaded = n.now(), 0
+	}
+	a := &agent{node: n, booted: n.time, planned: make(map[string]plan), watched: make(map[string]int),
+		roster: core.Roster{SilentAfter: silentAfter, GoneAfter: goneAfter}}
+	n.agent, a.loop = a, core.NewLoop(n.disk.holder, a, n.disk.journal, a.clock())
+	a.loop.Configure(n.configuration(), sizes[n.edition])
+	for _, e := range n.disk.journal {
+		i := slices.IndexFunc(n.running, func(p *process) bool { return p.Run == e.Run && p.holder == n.disk.holder })
+		switch {
+		case e.Result != 0:
+		case i < 0:
+			a.end(e.Run, core.Lost)
+		case n.running[i].result != 0:
+			a.end(e.Run, n.running[i].result)
+		}
+	}
+	n.running = slices.DeleteFunc(n.running, func(p *process) bool { return p.result != 0 })
+	switch n.store {
+	case local:
+		for _, key := range slices.Sorted(maps.Keys(n.disk.local)) {
+			a.Observe(key, n.disk.local[key])
+		}
+	case gossip:
+		saved := n.disk.acceptor
+		saved.Cells = nil
+		for _, key := range slices.Sorted(maps.Keys(n.disk.cells)) {
+			saved.Cells = append(saved.Cells, n.disk.cells[key])
+		}
+		a.gossip = register.New(register.Config{Name: n.name, Process: uint64(n.next()), Nodes: n.members, Owns: a.owns,
+			Skew: skew, Timeout: 200, BeatEvery: 500, RecoverAfter: n.recoverAfter()}, saved, a)
+	}
+	n.after(1, a, func() {})
+}
+
+type damage int
+
+const (
+	agentOnly damage = iota
+	power
+	diskOnly // the jobs go on, as they do when an agent without a data directory crashes
+	powerAndDisk
+)
+
+func (n *node) crash(down Time, d damage) {
+	if n.agent == nil {
+		return
+	}
+	n.note("crash", n.name, d)
+	n.agent = nil
+	if d == power || d == powerAndDisk {
+		n.disk.journal = slices.Clone(n.disk.synced)
+		for _, e := range n.disk.journal {
+			n.interrupted[e.Run] = true
+		}
+		for _, p := range n.running {
+			if p.result == 0 {
+				p.result = core.Lost
+			}
+		}
+		n.running = nil
+	}
+	if d >= diskOnly {
+		n.wiped, n.lostDisk[n.disk.holder] = n.time, true
+		n.disk = nil
+	}
+	n.after(down, nil, n.boot)
+}
+
+// survives reports whether the agent lives to cause one more effect.
+func (a *agent) survives() bool {
+	if a.trap > 0 && a.alive() {
+		if a.trap--; a.trap == 0 {
+			a.crash(a.upTo(500), damage(a.rand.IntN(2)))
+		}
+	}
+	return a.alive()
+}
+
+// step carries out the effects of whatever has happened to the agent.
+func (a *agent) step() {
+	if !a.alive() {
+		return
+	}
+	sleep := end
+	if a.gossip != nil {
+		a.exchange()
+	}
+	if e := a.loop.Ready(a.clock()); a.carryOut(e) && e.Sleep > 0 {
+		sleep = e.Sleep
+	}
+	if a.gossip != nil && a.alive() {
+		sleep = min(sleep, a.exchange())
+	}
+	if at := a.time + sleep; a.wake <= a.time || at < a.wake {
+		a.wake = at
+		a.after(sleep, a, func() {})
+	}
+}
+
+func (a *agent) carryOut(e core.Effects) (alive bool) {
+	for _, answer := range e.Answers {
+		a.answered(answer)
+	}
+	if len(e.Publish) > 0 && a.survives() {
+		a.publish(a.node, e.Publish)
+		a.after(100+a.upTo(400), a, func() {
+			a.deliver(e.Publish)
+			a.loop.Delivered(e.Publish)
+		})
+	}
+	if len(e.Start) > 0 && a.survives() {
+		a.disk.journal = append(a.disk.journal, e.Start...)
+		a.disk.synced = slices.Clone(a.disk.journal)
+		for _, entry := range e.Start {
+			if a.survives() {
+				a.start(entry)
+			} else {
+				a.interrupted[entry.Run] = true
+			}
+		}
+	}
+	if !a.alive() {
+		return false
+	}
+	for _, p := range a.running {
+		if slices.Contains(e.Cancel, p.Run) && !p.cancelled {
+			p.cancelled = true
+			a.after(a.upTo(300), nil, func() { p.end(core.Cancelled) })
+		}
+	}
+	a.disk.journal = slices.DeleteFunc(a.disk.journal, func(x core.Entry) bool { return slices.Contains(e.Forget, x.Run) })
+	if len(e.Update) > 0 && a.survives() {
+		a.update(e.Update)
+	}
+	return a.alive()
+}
+
+// process is a run of a job. It goes on when its agent crashes.
+type process struct {
+	core.Entry
+	node      *node
+	holder    core.Holder
+	plan      plan
+	away      Time // of its node, when it started
+	result    core.Result
+	cancelled bool
+}
+
+func (a *agent) start(e core.Entry) {
+	p := &process{Entry: e, node: a.node, holder: a.disk.holder, plan: a.planned[e.Chain], away: a.away[a.index]}
+	a.started(p)
+	a.running = append(a.running, p)
+	j, result := jobs[e.Job], core.Succeeded
+	if j.fails > 0 && a.oneIn(j.fails) {
+		result = core.Failed
+	}
+	a.after(j.lasts, nil, func() { p.end(result) })
+}
+
+func (p *process) end(result core.Result) {
+	n := p.node
+	if p.result != 0 {
+		return
+	}
+	p.result = result
+	if a := n.agent; a != nil {
+		n.after(0, a, func() {
+			n.running = slices.DeleteFunc(n.running, func(other *process) bool { return other == p })
+			if p.holder == n.disk.holder {
+				a.end(p.Run, result)
+			}
+		})
+	}
+}
+
+// end adds the end of a run to the journal, without a sync.
+func (a *agent) end(run core.Run, result core.Result) {
+	for i := range a.disk.journal {
+		if e := &a.disk.journal[i]; e.Run == run {
+			e.Result, e.EndedAt = result, a.now()
+		}
+	}
+	a.loop.Ended(run, result, a.now())
+}
