@@ -141,7 +141,7 @@ func (p *agentProcess) prepareUpgrade(ctx context.Context) (*os.File, error) {
 	}
 	fd, err := unix.MemfdCreate("yacron2-handover", unix.MFD_CLOEXEC)
 	if err == nil {
-		return os.NewFile(uintptr(fd), "handover"), nil //nolint:gosec // descriptors are not negative
+		return os.NewFile(uintptr(fd), "handover"), nil
 	}
 	file, err := os.CreateTemp("", "yacron2-handover-") // before Linux 3.17, or under seccomp
 	if err == nil {
