@@ -83,7 +83,7 @@ func (r *run) collect(n *testcluster.Node, final bool) {
 		for job, answer := range answers {
 			e.Shown[job] = judge.Records{
 				Runs:   merge(e.Shown[job].Runs, answer.Runs, func(r api.Run) string { return r.ID + r.Outcome + r.Firing.String() }),
-				Missed: merge(e.Shown[job].Missed, answer.Missed, func(m api.Missed) string { return toJSON(m) }),
+				Missed: merge(e.Shown[job].Missed, answer.Missed, func(m api.Missed) string { return m.Node + m.Code + m.First.String() + m.Firing.String() + m.Reason }),
 			}
 			if final {
 				// Runs of earlier answers stay, or a difference between nodes would leave the history with time.

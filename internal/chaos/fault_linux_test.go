@@ -174,7 +174,7 @@ func (r *run) problem(format string, args ...any) {
 // watchStalls records the times at which the machine was too busy to run the checker or sync a file promptly.
 // To the agents, that is like a freeze of all nodes.
 func (r *run) watchStalls() {
-	const interval, tolerated = 250 * time.Millisecond, 500 * time.Millisecond
+	const interval, tolerated = 250 * time.Millisecond, 200 * time.Millisecond
 	probe, err := os.OpenFile(r.file("probe"), os.O_CREATE|os.O_WRONLY|os.O_SYNC, 0o600)
 	if err != nil {
 		r.t.Error(err)
@@ -183,7 +183,7 @@ func (r *run) watchStalls() {
 	defer probe.Close()
 	last := now()
 	r.every(interval, func() {
-		if _, err := probe.WriteAt([]byte{0}, 0); err != nil {
+		if _, err := probe.Write([]byte{0}); err != nil {
 			r.t.Error(err)
 		}
 		if from, to := last, now(); to.Sub(from) > interval+tolerated {

@@ -93,7 +93,7 @@ func (e *Evidence) lastProgress(j Job, round time.Time) time.Time {
 	last := round
 	for _, name := range append([]string{j.Name}, j.After...) {
 		for _, s := range e.Shown[name].Runs {
-			if !s.Firing.After(round) && s.FinishedAt.After(last) {
+			if !s.Firing.After(round) && !s.StartedAt.IsZero() && s.FinishedAt.After(last) {
 				last = s.FinishedAt.Time
 			}
 		}

@@ -14,14 +14,6 @@ type knownFailure struct {
 }
 
 var knownFailures = []knownFailure{
-	{[]string{"wrong-start"}, "A manual start while a retry is pending gets the YACRON2_FIRING of that retry.",
-		func(e *Evidence, f Finding) bool {
-			return e.job(f.Job).Retries > 0 && strings.HasSuffix(f.Text, "has YACRON2_FIRING")
-		}},
-	{[]string{"false-miss"}, "After a freeze or an outage, a run-once firing is recorded as covered by a newer one, and runs anyway.",
-		func(e *Evidence, f Finding) bool {
-			return strings.Contains(f.Text, "(covered: ") && e.unsettled(anyNode, f.Firing, f.At, outages...)
-		}},
 	{[]string{"false-miss", "false-report"}, "A stopping agent records and reports firings as missed that another node runs.",
 		func(e *Evidence, f Finding) bool {
 			return (f.Rule == "false-miss" || strings.HasSuffix(f.Text, "the firing ran")) && len(e.Setup.Nodes) > 1 &&
@@ -56,6 +48,19 @@ var knownFailures = []knownFailure{
 	{[]string{"chain-stalled"}, "A fault just as a step, a retry or a decision is claimed stalls that step, for minutes or for ever.",
 		func(e *Evidence, f Finding) bool {
 			return len(e.Setup.Nodes) > 1 && !e.steady(f.At, f.At.Add(RetryDelay+slack))
+		}},
+	{[]string{"false-miss", "false-report"}, "If a node loses its dataDir right after a start, another one records that firing as certainly missed.",
+		func(e *Evidence, f Finding) bool {
+			return (f.Rule == "false-miss" || strings.HasSuffix(f.Text, "the firing ran")) &&
+				slices.ContainsFunc(e.attempts(e.job(f.Job), f.Firing, f.Node), func(r Run) bool { return e.hit(r.Node, r.Start, r.Start.Add(slack), Wipe) })
+		}},
+	{[]string{"false-miss", "false-report"}, "With Kubernetes, a new leader records a firing that ran as missed if a later one was claimed.",
+		func(e *Evidence, f Finding) bool {
+			return e.Setup.Store == "kubernetes" && strings.Contains(f.Text, "earlier claims are not stored")
+		}},
+	{[]string{"missing-alarm"}, "An onLate that is sent around a fault of its sender is not followed by a recovery.",
+		func(e *Evidence, f Finding) bool {
+			return f.Job != "" && f.Node != "" && e.hit(f.Node, f.At.Add(-slack), f.At.Add(alarmDelay), silences...)
 		}},
 	{[]string{"missing-report"}, "A run that is lost with its node's dataDir is not always reported.",
 		func(e *Evidence, f Finding) bool {

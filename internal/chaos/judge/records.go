@@ -56,7 +56,8 @@ func falseRecord(e *Evidence) []Finding {
 			case s.Outcome == api.OutcomeFailure && e.hit(s.Node, s.StartedAt.Time, s.FinishedAt.Time, PowerOff, Wipe):
 			case i < 0:
 				wrong("but there was no such process")
-			case !runs[i].Firing.Equal(s.Firing.Time) || runs[i].Attempt != s.Attempt || runs[i].Node != s.Node:
+			// The record of a manual start names the firing whose retries it has ended.
+			case !runs[i].Firing.Equal(s.Firing.Time) && !e.manual(runs[i]) || runs[i].Attempt != s.Attempt || runs[i].Node != s.Node:
 				wrong("but the process was attempt %d of %s on %s", runs[i].Attempt, runs[i].Firing, runs[i].Node)
 			case runs[i].End.IsZero():
 				wrong("but the process did not reach its end")

@@ -95,6 +95,9 @@ func forbidOverlap(e *Evidence) []Finding {
 			for _, old := range filter(runs[:i], func(old Run) bool { return e.aliveUntil(old).After(r.Start) }) {
 				apart := e.unsettled(old.Node, old.Start, r.Start, silences...) || e.unsettled(r.Node, old.Start, r.Start, outages...)
 				coincide := (e.manual(r) || e.manual(old)) && r.Start.Sub(old.Start) < slack/2
+				if e.Setup.Store != "" && e.manual(old) { // only a leader's runs are marked in the store
+					apart = apart || e.unsettled(anyNode, old.Start, r.Start, outages...)
+				}
 				if old.Node == r.Node || !apart && !coincide {
 					fs.run(r, "overlaps the run that started on %s at %s", old.Node, old.Start)
 				}
@@ -138,7 +141,8 @@ func wrongRetry(e *Evidence) []Finding {
 		case r.Start.Before(before[0].End.Add(RetryDelay)):
 			fs.run(r, "does not wait after the failure at %s", before[0].End)
 		case !e.inChain(j) && j.OnMissed == "":
-			if s, ok := e.successBetween(before[0].End, r); ok {
+			// A frozen agent sees the failure late.
+			if s, ok := e.successBetween(e.noticed(before[0].Node, before[0].End, halts...).Add(-slack), r); ok {
 				fs.run(r, "follows the success on %s at %s, which ends retries", s.Node, s.End)
 			}
 		}
