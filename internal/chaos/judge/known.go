@@ -58,9 +58,15 @@ var knownFailures = []knownFailure{
 		func(e *Evidence, f Finding) bool {
 			return e.Setup.Store == "kubernetes" && strings.Contains(f.Text, "earlier claims are not stored")
 		}},
-	{[]string{"missing-alarm"}, "An onLate that is sent around a fault of its sender is not followed by a recovery.",
+	{[]string{"missing-alarm"}, "A node that was frozen or cut off repeats an onLate that has ended, and no recovery follows.",
 		func(e *Evidence, f Finding) bool {
-			return f.Job != "" && f.Node != "" && e.hit(f.Node, f.At.Add(-slack), f.At.Add(alarmDelay), silences...)
+			return f.Job != "" && f.Node != "" && e.hit(f.Node, f.At.Add(-alarmDelay), f.At, silences...)
+		}},
+	{[]string{"forbid-overlap"}, "With a store, a new leader does not see a manual run that has just started on another node.",
+		func(e *Evidence, f Finding) bool {
+			return e.Setup.Store != "" && !e.steady(f.At, f.At) && slices.ContainsFunc(e.runsOf(f.Job), func(r Run) bool {
+				return e.manual(r) && r.Node != f.Node && within(f.At, r.Start, e.aliveUntil(r))
+			})
 		}},
 	{[]string{"missing-report"}, "A run that is lost with its node's dataDir is not always reported.",
 		func(e *Evidence, f Finding) bool {

@@ -95,9 +95,6 @@ func forbidOverlap(e *Evidence) []Finding {
 			for _, old := range filter(runs[:i], func(old Run) bool { return e.aliveUntil(old).After(r.Start) }) {
 				apart := e.unsettled(old.Node, old.Start, r.Start, silences...) || e.unsettled(r.Node, old.Start, r.Start, outages...)
 				coincide := (e.manual(r) || e.manual(old)) && r.Start.Sub(old.Start) < slack/2
-				if e.Setup.Store != "" && e.manual(old) { // only a leader's runs are marked in the store
-					apart = apart || e.unsettled(anyNode, old.Start, r.Start, outages...)
-				}
 				if old.Node == r.Node || !apart && !coincide {
 					fs.run(r, "overlaps the run that started on %s at %s", old.Node, old.Start)
 				}
