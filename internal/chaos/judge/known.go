@@ -68,6 +68,11 @@ var knownFailures = []knownFailure{
 				return e.manual(r) && r.Node != f.Node && within(f.At, r.Start, e.aliveUntil(r))
 			})
 		}},
+	{[]string{"false-miss"}, "A run-once firing that started on a node that then failed is recorded as covered by a newer one.",
+		func(e *Evidence, f Finding) bool {
+			return len(e.Setup.Nodes) > 1 && strings.Contains(f.Text, "(covered: ") &&
+				slices.ContainsFunc(e.attempts(e.job(f.Job), f.Firing, f.Node), func(r Run) bool { return e.unsettled(r.Node, r.Start, f.At, silences...) })
+		}},
 	{[]string{"missing-report"}, "A run that is lost with its node's dataDir is not always reported.",
 		func(e *Evidence, f Finding) bool {
 			return strings.Contains(f.Text, "recorded as lost") && e.wipedAfter(f.Node, f.At)
