@@ -21,13 +21,14 @@ var knownFailures = []knownFailure{
 		}},
 	{[]string{"unrecorded-firing"}, "With a store, firings that are due while no node holds the lease are neither run nor recorded.",
 		func(e *Evidence, f Finding) bool {
-			led := func(from time.Time) bool {
+			// leads reports whether a Leader firing that was due within a second after t started on time.
+			leads := func(t time.Time) bool {
 				return slices.ContainsFunc(e.Runs, func(r Run) bool {
-					return e.job(r.Job).Policy == Leader && within(r.Firing, from, from.Add(slack)) && r.Start.Before(r.Firing.Add(slack))
+					return e.job(r.Job).Policy == Leader && within(r.Firing, t, t.Add(time.Second)) && r.Start.Before(r.Firing.Add(slack))
 				})
 			}
 			return e.Setup.Store != "" && e.job(f.Job).Policy != EveryNode && !e.steady(f.Firing, f.Firing.Add(slack)) &&
-				(!led(f.Firing.Add(-time.Second-slack)) || !led(f.Firing.Add(time.Second)))
+				(!leads(f.Firing.Add(-slack)) || !leads(f.Firing) || !leads(f.Firing.Add(slack)) || e.beginsNear(f.Firing, silences...))
 		}},
 	{[]string{"unrecorded-firing"}, "If a node returns with an empty dataDir, firings of an outage of the quorum get no record.",
 		func(e *Evidence, f Finding) bool {
@@ -35,10 +36,7 @@ var knownFailures = []knownFailure{
 		}},
 	{[]string{"unrecorded-firing"}, "A firing gets no record if a majority goes down while it is being claimed.",
 		func(e *Evidence, f Finding) bool {
-			going := filter(e.Faults, func(x Fault) bool {
-				return slices.Contains(downs, x.Kind) && within(x.From, f.Firing.Add(-slack), f.Firing.Add(slack))
-			})
-			return len(e.Setup.Nodes) > 1 && len(going) > 0 && !e.quorate(f.Firing, f.Firing.Add(slack))
+			return len(e.Setup.Nodes) > 1 && e.beginsNear(f.Firing, downs...) && !e.quorate(f.Firing, f.Firing.Add(slack))
 		}},
 	{[]string{"false-miss", "false-report"}, "The record of a total outage includes PreferLeader firings that the last node ran, and firings that waited for a slot.",
 		func(e *Evidence, f Finding) bool {
@@ -68,10 +66,9 @@ var knownFailures = []knownFailure{
 				return e.manual(r) && r.Node != f.Node && within(f.At, r.Start, e.aliveUntil(r))
 			})
 		}},
-	{[]string{"false-miss"}, "A run-once firing that started on a node that then failed is recorded as covered by a newer one.",
+	{[]string{"false-miss"}, "During a change of owner, a run-once firing runs on one node and is recorded as covered on another.",
 		func(e *Evidence, f Finding) bool {
-			return len(e.Setup.Nodes) > 1 && strings.Contains(f.Text, "(covered: ") &&
-				slices.ContainsFunc(e.attempts(e.job(f.Job), f.Firing, f.Node), func(r Run) bool { return e.unsettled(r.Node, r.Start, f.At, silences...) })
+			return len(e.Setup.Nodes) > 1 && strings.Contains(f.Text, "(covered: ") && !e.steady(f.Firing, f.At)
 		}},
 	{[]string{"missing-report"}, "A run that is lost with its node's dataDir is not always reported.",
 		func(e *Evidence, f Finding) bool {
@@ -91,4 +88,9 @@ func explain(e *Evidence, f Finding) string {
 		}
 	}
 	return ""
+}
+
+// beginsNear reports whether a fault of one of these kinds begins at about t.
+func (e *Evidence) beginsNear(t time.Time, kinds ...Kind) bool {
+	return slices.ContainsFunc(e.faults(anyNode, t.Add(-slack), t.Add(slack), kinds...), func(f Fault) bool { return f.From.After(t.Add(-slack)) })
 }
