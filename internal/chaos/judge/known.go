@@ -34,9 +34,12 @@ var knownFailures = []knownFailure{
 		func(e *Evidence, f Finding) bool {
 			return e.hit(anyNode, f.Firing.Add(-e.Setup.Failover), f.Firing.Add(QuorumAlarm), Wipe) && !e.quorate(f.Firing, f.Firing.Add(e.job(f.Job).Deadline))
 		}},
-	{[]string{"unrecorded-firing"}, "A firing gets no record if a majority goes down while it is being claimed.",
+	{[]string{"unrecorded-firing"}, "A firing that a fault has left unsettled gets no record if a majority restarts before it is settled.",
 		func(e *Evidence, f Finding) bool {
-			return len(e.Setup.Nodes) > 1 && e.beginsNear(f.Firing, downs...) && !e.quorate(f.Firing, f.Firing.Add(slack))
+			const settled = 150 * time.Second // nodes wait two minutes for an unreachable holder
+			restarted := filter(e.Setup.Nodes, func(n string) bool { return e.hit(n, f.Firing, f.Firing.Add(settled), downs...) })
+			return len(e.Setup.Nodes) > 1 && e.job(f.Job).Policy != EveryNode && !e.steady(f.Firing, f.Firing.Add(slack)) &&
+				len(restarted) > len(e.Setup.Nodes)/2
 		}},
 	{[]string{"false-miss", "false-report"}, "The record of a total outage includes PreferLeader firings that the last node ran, and firings that waited for a slot.",
 		func(e *Evidence, f Finding) bool {
