@@ -116,6 +116,7 @@ type Dispatcher struct {
 	clock       clock
 	claimed     claimedSet
 	inFlight    inFlight
+	unstored    inFlight  // missed firings whose records are with the recorder
 	unjournaled []*launch // see journalQueued
 	launcher    launcher
 	logs        finishedLogs
@@ -214,6 +215,7 @@ func NewDispatcher(cfg DispatcherConfig) (*Dispatcher, error) {
 		owing:    make(map[string]*entry),
 		rounds:   make(map[firingKey]keptStep),
 		inFlight: make(inFlight),
+		unstored: make(inFlight),
 		reboots:  make(map[string]*pendingReboot),
 		changed:  make(chan struct{}),
 		released: make(chan struct{}),

@@ -38,8 +38,10 @@ func (d *Dispatcher) Watched() time.Time {
 	if next := d.table.Next(); !next.IsZero() && !next.After(until) {
 		until = next.Add(-1)
 	}
-	for key := range d.inFlight {
-		until = earlier(until, time.Unix(0, key.at-1).UTC())
+	for _, pending := range []inFlight{d.inFlight, d.unstored} {
+		for key := range pending {
+			until = earlier(until, time.Unix(0, key.at-1).UTC())
+		}
 	}
 	for x := range d.opened.all {
 		until = earlier(until, earliest(x.first, x.at).Add(-1))

@@ -63,8 +63,8 @@ func (d *Dispatcher) emit(e Event) {
 }
 
 // store queues a write to a job's history, ahead of the events that are emitted later.
-func (d *Dispatcher) store(job *Job, write func() error) {
-	d.recorder.add(func() {
+func (d *Dispatcher) store(job *Job, write func() error) (queued bool) {
+	return d.recorder.add(func() {
 		d.logHistoryError(job, write())
 		d.jobsChanged(job.Name) // a step may wait for the record
 	})
@@ -89,15 +89,16 @@ func newRecorder() *recorder {
 	return &recorder{wake: make(chan struct{}, 1), done: make(chan struct{})}
 }
 
-func (r *recorder) add(f func()) {
+func (r *recorder) add(f func()) (queued bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if len(r.queue) < recorderLimit {
+	if queued = len(r.queue) < recorderLimit; queued {
 		r.queue = append(r.queue, f)
 	} else {
 		r.dropped++
 	}
 	notify.Send(r.wake)
+	return queued
 }
 
 // run works off the queue until stop.

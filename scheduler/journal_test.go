@@ -106,3 +106,30 @@ func TestCoveredFiringDoesNotRun(t *testing.T) {
 		equal(t, "runs", h.firings("j"), []string{"03:00/1"})
 	})
 }
+
+// slowMisses is a history that takes a minute to record a miss.
+type slowMisses struct{ History }
+
+func (s slowMisses) AddMissed(m history.Missed) error {
+	<-time.After(time.Minute)
+	return s.History.AddMissed(m)
+}
+
+// If the agent crashed before the record of its downtime is stored, the next one must find that downtime again.
+func TestProgressWaitsForTheRecordOfADowntime(t *testing.T) {
+	agents(t, 3*time.Hour, func(h *harness) {
+		h.begin(false, nil, testJob(t, "j", everyHour))
+		wait(time.Minute)
+	}, func(h *harness) {
+		h.cfg.History = slowMisses{h.cfg.History}
+		h.begin(false, nil, testJob(t, "j", everyHour))
+		wait(time.Second)
+		if got := h.Watched(); !got.Before(oneOClock) {
+			h.t.Errorf("the progress is %v before the record", got)
+		}
+		wait(time.Minute)
+		if got := h.Watched(); !got.Equal(h.now()) {
+			h.t.Errorf("the progress is %v after the record", got)
+		}
+	})
+}

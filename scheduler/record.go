@@ -168,7 +168,18 @@ func (d *Dispatcher) storeMissed(f *firing, v Decided, unreported bool) *history
 	if v.Code == CodeUntold {
 		m.Holder = v.Owner
 	}
-	d.store(f.entry.lastJob, func() error { return d.cfg.History.AddMissed(*m) })
+	// The stored progress must not pass these firings before their record does.
+	key := keyOf(m.Job, earliest(m.First, m.Firing))
+	queued := d.store(f.entry.lastJob, func() error {
+		err := d.cfg.History.AddMissed(*m)
+		d.mu.Lock()
+		defer d.mu.Unlock()
+		d.unstored.remove(key)
+		return err
+	})
+	if queued {
+		d.unstored[key]++
+	}
 	return m
 }
 

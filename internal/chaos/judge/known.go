@@ -73,12 +73,6 @@ var knownFailures = []knownFailure{
 		func(e *Evidence, f Finding) bool {
 			return len(e.Setup.Nodes) > 1 && strings.Contains(f.Text, "(covered: ") && !e.steady(f.Firing, f.At)
 		}},
-	{[]string{"unrecorded-firing", "false-miss"}, "A single agent that crashes again right after its start loses or falsifies the records of its downtime.",
-		func(e *Evidence, f Finding) bool {
-			return len(e.Setup.Nodes) == 1 && slices.ContainsFunc(e.faults(anyNode, f.Firing, f.Firing.Add(slack), downs...), func(down Fault) bool {
-				return slices.ContainsFunc(e.faults(anyNode, down.To, down.To.Add(slack), crashes...), func(next Fault) bool { return next.From.After(down.From) })
-			})
-		}},
 	{[]string{"missing-report"}, "A run that is lost with its node's dataDir is not always reported.",
 		func(e *Evidence, f Finding) bool {
 			return strings.Contains(f.Text, "recorded as lost") && e.wipedAfter(f.Node, f.At)
