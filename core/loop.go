@@ -57,6 +57,7 @@ type unit struct {
 	journal   map[Run]*Entry
 	requests  []Request
 	published map[Outcome]bool // true once delivered
+	token     uint64           // State.Token of the value that was planned last
 	decision  Decision         // of the newest plan
 	reported  []Run            // the ended runs that it had
 }
@@ -241,6 +242,14 @@ func (l *Loop) plan(u *unit, value []byte, fence Time) ([]byte, error) {
 	if fence != 0 {
 		s = s.Fenced(fence)
 	}
+	for _, r := range s.Rounds {
+		for _, w := range r.Work {
+			if w.held() && w.Token > u.token {
+				l.cluster.Heard(w.Holder)
+			}
+		}
+	}
+	u.token = s.Token
 	u.decision = Plan(u.chain, s, Input{
 		Cluster: l.cluster, Me: l.me, Now: l.clock.Wall, Started: l.started, Jumped: l.jumped,
 		Journal: u.journal, Slots: l.slots.held, Delivered: u.published, Requests: u.requests,

@@ -9,8 +9,9 @@ import (
 type slotsKey struct {
 	key
 	sizes map[string]int
-	held  map[Run]bool // stored as held, and not given back in any write since
-	next  Queue        // of the newest plan
+	held  map[Run]bool   // stored as held, and not given back in any write since
+	seen  map[Run]Holder // the held tickets of the value that was planned last
+	next  Queue          // of the newest plan
 }
 
 // tickets returns what this node needs slots for: its runs, its grants, and the next work of its jobs.
@@ -35,6 +36,15 @@ func (l *Loop) planSlots(value []byte) ([]byte, error) {
 	var q Queue
 	if err := decode(SlotsKey, value, q.code); err != nil {
 		return nil, err
+	}
+	known := l.slots.seen
+	l.slots.seen = make(map[Run]Holder)
+	for _, t := range q {
+		if t.Held {
+			if l.slots.seen[t.Run] = t.Holder; known[t.Run] != t.Holder {
+				l.cluster.Heard(t.Holder)
+			}
+		}
 	}
 	l.slots.next = PlanSlots(q, l.tickets(), l.slots.sizes, l.me, l.cluster)
 	return encode(SlotsKey, l.slots.next.code), nil

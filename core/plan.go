@@ -29,6 +29,8 @@ const (
 type Cluster interface {
 	Role(job string) Role
 	Presence(Holder) Presence
+	// Heard says that a state shows a new grant or slot of a holder. Its earlier silence must not count against that.
+	Heard(Holder)
 	// Pauses returns when the job was or is paused, in any order.
 	Pauses(job string) []Span
 }

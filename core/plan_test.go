@@ -24,6 +24,7 @@ type sole struct{}
 
 func (sole) Role(string) Role         { return Here }
 func (sole) Presence(Holder) Presence { return Alive }
+func (sole) Heard(Holder)             {}
 func (sole) Pauses(string) []Span     { return nil }
 
 func owner(now Time) Input { return Input{Cluster: sole{}, Me: 0x9e3779b97f4a7c15, Now: now} }

@@ -21,6 +21,12 @@ func (r *Roster) Presence(h Holder) Presence {
 	return Alive
 }
 
+// Heard ends the silence of a holder.
+func (r *Roster) Heard(h Holder) {
+	r.track(h)
+	r.silence[h] = 0
+}
+
 func (r *Roster) track(h Holder) Time {
 	if r.silence == nil {
 		r.silence, r.nodes = make(map[Holder]Time), make(map[Holder]string)

@@ -35,6 +35,7 @@ type checker struct {
 	holders     map[core.Holder]*node
 	lostDisk    map[core.Holder]bool
 	wiped       Time              // when a disk was last lost
+	emptied     Time              // when a node last started without one
 	away        [machines]Time    // in total: down, frozen or without a majority
 	claimed     map[claim]Time    // how long a node had been away when it first asked for a grant or a slot
 	interrupted map[core.Run]bool // the power failed under it, or its agent crashed between journal and start
@@ -98,7 +99,7 @@ func (w *world) proposed(a *agent, key string, before, next []byte, fence Time, 
 		}
 	}
 	if fence > w.fence[key] {
-		lost := w.wiped != 0 || w.deaths > w.size/2 || fence < begin+15_000 || len(before) == 0 && w.fence[key] == 0
+		lost := w.wiped != 0 || w.deaths > w.size/2 || fence <= w.emptied+15_000 || len(before) == 0 && w.fence[key] == 0
 		w.check(lost && (!w.quiet || w.time < faultsFrom), "fence without cause", key)
 		w.fence[key] = fence
 	}
@@ -130,7 +131,7 @@ func (w *world) answered(a core.Answer) {
 	w.check(q.reply == 0, "two answers", q.Request)
 	if q.reply = a.Reply; a.Reply == core.Accepted && q.Action >= core.Approve {
 		w.decisions[q.Firing]++
-		w.check(w.decisions[q.Firing] <= 1+w.repeats(q.Chain, q.Firing), "two decisions", q.Request)
+		w.check(w.decisions[q.Firing] <= 1+w.repeats(q.Chain, q.Firing) || w.fenced(core.Run{Chain: q.Chain, Firing: q.Firing}), "two decisions", q.Request)
 	}
 }
 

@@ -65,8 +65,12 @@ func (a *agent) elect(heard []*node) {
 	roles := make(map[string]core.Role)
 	decides := a.quorate(agreeing)
 	a.leads = decides && (agreeing[0] == a.node || a.rival == a.index)
+	last := a.members[len(a.members)-1]
+	if a.quiet {
+		last = a.members[0] // a node that joins may not be up yet
+	}
 	for name, j := range jobs {
-		switch last := a.members[len(a.members)-1]; {
+		switch {
 		case !decides:
 		case j.pinned && a.name == last, !j.pinned && (agreeing[a.spread(name)%len(agreeing)] == a.node || a.rival == a.index):
 			roles[name] = core.Here

@@ -33,7 +33,7 @@ func (w *world) publish(by *node, outcomes []core.Outcome) {
 				w.check(w.ahead || w.clocks, "withdrawn without cause", o)
 				return
 			}
-			if provisional && !jobs[o.Job].step() && w.time < calmFrom-skew || provisional && run.Firing > w.time+2*skew || provisional && o.Count > 20 {
+			if provisional && !jobs[o.Job].step() && w.time < calmFrom-skew || w.ahead && o.Holder == 0 && o.Firing > w.time+2*skew {
 				return
 			}
 			w.checkOutcome(run, o)

@@ -22,7 +22,7 @@ type job struct {
 	core.Job
 	lasts  Time
 	fails  int  // one run in so many fails; 0: none
-	pinned bool // only the last node runs it
+	pinned bool // only one node may run it
 	second bool // only the second edition has it
 }
 

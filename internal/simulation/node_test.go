@@ -68,6 +68,8 @@ func (a *agent) clock() core.Clock { return core.Clock{Wall: a.now(), Uptime: a.
 func (a *agent) Role(job string) core.Role            { return a.roles[job] }
 func (a *agent) Presence(h core.Holder) core.Presence { return a.roster.Presence(h) }
 
+func (a *agent) Heard(h core.Holder) { a.roster.Heard(h) }
+
 func (a *agent) Pauses(job string) (spans []core.Span) {
 	for _, p := range a.pauses[job] {
 		spans = append(spans, p.Span)
@@ -97,7 +99,7 @@ func (n *node) boot() {
 	if n.disk == nil {
 		n.disk = &disk{holder: core.Holder(n.next()), local: make(map[string][]byte), cells: make(map[string]register.Cell)}
 		n.holders[n.disk.holder] = n
-		n.loaded, n.reloaded = n.now(), 0
+		n.loaded, n.reloaded, n.emptied = n.now(), 0, n.time
 	}
 	a := &agent{node: n, booted: n.time, planned: make(map[string]plan), watched: make(map[string]int),
 		roster: core.Roster{SilentAfter: silentAfter, GoneAfter: goneAfter}}

@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -32,6 +33,22 @@ func TestScenarios(t *testing.T) {
 			days := float64(runs) * float64(end-begin) / float64(24*time.Hour.Milliseconds())
 			t.Logf("%d runs, %d faults, %d starts; %.2f cluster-days a minute", runs, faults, starts, days/time.Since(began).Minutes())
 		})
+	}
+}
+
+// These seeds found defects.
+func TestEarlierFindings(t *testing.T) {
+	for _, c := range []struct {
+		defect, scenario string
+		seed             uint64
+	}{
+		{"a backfill while the clock was ahead closed the gap", "single, clock ahead and back", 0},
+		{"the earlier silence of a holder made its new run lost", "store", 26},
+	} {
+		s := scenarios[slices.IndexFunc(scenarios, func(s scenario) bool { return s.name == c.scenario })]
+		if w := simulate(s, c.seed); len(w.violations) > 0 {
+			t.Errorf("%s: %s", c.defect, w.violations[0])
+		}
 	}
 }
 
