@@ -30,6 +30,9 @@ func (p *planner) settle() {
 // conclude records the end of an attempt, and plans the next one.
 func (p *planner) conclude(r *Round, w *Work) {
 	j, run := p.chain.job(w.Job), p.run(r, w)
+	if w.Holder == 0 && p.fenced(r) { // a lost state may have started it, or ended it in another way
+		w.Result, w.Cause = Unknown, Fenced
+	}
 	// A lost run may have done its work. It is repeated only in a chain, which would stop otherwise.
 	retry := (w.Result == Failed || w.Result == Lost && len(p.chain.Jobs) > 1) && !w.Last && j != nil && !j.Disabled &&
 		(j.Retry.Maximum < 0 || w.Attempt <= j.Retry.Maximum)

@@ -128,15 +128,10 @@ func (s State) clone() State {
 func (s State) Fenced(upTo Time) State {
 	s = s.clone()
 	s.Fence, s.Unrun, s.Gap = max(s.Fence, upTo), nil, Span{}
-	for _, r := range s.Rounds {
-		for i := range r.Work {
-			if w := &r.Work[i]; w.Holder == 0 && w.Result != 0 && !w.Settled && s.fenced(&r) {
-				w.Result, w.Cause = Unknown, Fenced // a lost state may have had another decision
-			}
-		}
-	}
 	for i := range s.Outbox {
-		if o := &s.Outbox[i]; o.Holder == 0 && o.First <= upTo && o.Result != Withdrawn {
+		o := &s.Outbox[i]
+		askedLater := slices.ContainsFunc(s.Answered, func(r Receipt) bool { return r.ID == o.Request && r.At > upTo })
+		if o.Holder == 0 && o.First <= upTo && o.Result != Withdrawn && !askedLater {
 			o.Result, o.Cause = Unknown, Fenced
 		}
 	}

@@ -99,7 +99,9 @@ func (n *Node) clientOf(key string) Client {
 // Receive takes in a message.
 func (n *Node) Receive(m Message, now core.Clock) {
 	n.now = now
-	n.learn(m.Members)
+	if n.learn(m.Members); m.Members.Version < n.members.Version && len(m.Requests) > 0 {
+		n.message(m.From) // its requests are ignored, so it needs the list at once
+	}
 	for _, r := range m.Requests {
 		if reply, ok := n.answer(r); ok {
 			to := n.message(m.From)

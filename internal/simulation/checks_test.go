@@ -36,7 +36,7 @@ type checker struct {
 	lostDisk    map[core.Holder]bool
 	wiped       Time              // when a disk was last lost
 	emptied     Time              // when a node last started without one
-	away        [machines]Time    // in total: down, frozen or without a majority
+	away        [machines]Time    // in total: down, frozen, or cut off from a majority in either direction
 	claimed     map[claim]Time    // how long a node had been away when it first asked for a grant or a slot
 	interrupted map[core.Run]bool // the power failed under it, or its agent crashed between journal and start
 	fence       map[string]Time

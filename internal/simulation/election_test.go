@@ -36,7 +36,8 @@ func (n *node) quorate(with []*node) bool {
 func (w *world) elect() {
 	for _, n := range w.nodes {
 		heard := slices.DeleteFunc(slices.Clone(w.nodes), func(o *node) bool { return !n.hears(o) })
-		if !n.awake() || !n.quorate(heard) {
+		hearing := slices.DeleteFunc(slices.Clone(w.nodes), func(o *node) bool { return !o.hears(n) || o.agent == nil })
+		if !n.awake() || !n.quorate(heard) || !n.quorate(hearing) {
 			w.away[n.index] += electEvery
 		}
 		if n.awake() {

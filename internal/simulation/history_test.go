@@ -60,7 +60,8 @@ func (w *world) deliver(outcomes []core.Outcome) {
 // checkOutcome checks that an outcome is true, and has a reason.
 func (w *world) checkOutcome(run core.Run, o core.Outcome) {
 	p, j := w.ran[run], jobs[run.Job]
-	w.check(run.Firing >= begin || run.Request != 0, "record from before the job was loaded", o)
+	// A node without a disk takes the time of loading from its own clock, which may be behind.
+	w.check(run.Firing >= begin || run.Request != 0 || w.clocks && o.Result == core.Unknown, "record from before the job was loaded", o)
 	switch {
 	case o.Result == core.Unknown:
 		w.check(w.fenced(run) || o.First <= w.fence[run.Chain], "unknown without cause", o)

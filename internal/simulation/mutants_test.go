@@ -45,7 +45,7 @@ var mutants = []mutant{
 	off("runs keep their slots", "loop_slots.go", "len(e.Uses) > 0", "single"),
 	off("a limit is full", "slots.go", "taken[limit] >= size", "single"),
 	off("a silent holder keeps its slots", "slots.go", "presence == Silent", "store"),
-	{"silence counts only with a majority", "roster.go", "case majority:", "case MUTANT || majority:", "store"},
+	{"silence counts only with a majority", "roster.go", "case majority:", "case MUTANT || majority:", "gossip"},
 	on("a request is applied once", "request.go", "!slices.ContainsFunc(p.Answered, func(r Receipt) bool { return r.ID == q.ID })", "store"),
 	off("a backfill runs once", "request.go", "!p.Unrun.has(q.Firing)", "single"),
 	off("the gap is planned again", "due.go", "p.Now+SetBack < p.Gap.Last", setBack),
