@@ -2,6 +2,7 @@ package history
 
 import (
 	"cmp"
+	"context"
 	"maps"
 	"slices"
 	"strings"
@@ -97,8 +98,11 @@ func (o *others) setPause(p ClusterPause) {
 	o.patterns = append(slices.DeleteFunc(o.patterns, func(q ClusterPause) bool { return q.Job == p.Job }), p)
 }
 
-// PauseEverywhere pauses a job on all nodes, or ends its pauses on all nodes, and returns the decision,
-// to be sent to them.
+// pauseSyncWait is how long PauseEverywhere waits for the disk.
+const pauseSyncWait = 2 * time.Second
+
+// PauseEverywhere pauses a job on all nodes, or ends its pauses on all nodes, and waits for the disk. It
+// returns the decision, to be sent to them.
 func (h *DB) PauseEverywhere(pause Pause, over bool) (ClusterPause, error) {
 	pause.Everywhere = true
 	var p ClusterPause
@@ -110,6 +114,11 @@ func (h *DB) PauseEverywhere(pause Pause, over bool) (ClusterPause, error) {
 		}
 		h.applyPause(p)
 	})
+	if err == nil {
+		ctx, cancel := context.WithTimeout(context.Background(), pauseSyncWait)
+		defer cancel()
+		_ = h.Flush(ctx) // the writer logs errors, and the other nodes store the decision too
+	}
 	return p, err
 }
 

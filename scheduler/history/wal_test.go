@@ -201,3 +201,15 @@ func TestStartingRunOutlastsItsEarlierDrop(t *testing.T) {
 		t.Errorf("ended: %+v", got)
 	}
 }
+
+func TestAcceptedClusterPauseSurvivesACrash(t *testing.T) {
+	f, path := openUncommitted(t)
+	_, err := f.PauseEverywhere(Pause{Job: "j", Since: time.Now()}, false)
+	must(t, err)
+	testutil.Await(t, "the pause on disk", func() bool { // without the flush, nothing is written for an hour
+		next := openPath(t, crashed(t, path))
+		defer next.Close()
+		_, paused := next.Pause("j")
+		return paused
+	})
+}

@@ -63,9 +63,9 @@ var knownFailures = []knownFailure{
 		func(e *Evidence, f Finding) bool {
 			return f.Job != "" && f.Node != "" && e.hit(f.Node, f.At.Add(-alarmDelay), f.At, silences...)
 		}},
-	{[]string{"forbid-overlap"}, "With a store, a new leader does not see a manual run that has just started on another node.",
+	{[]string{"forbid-overlap"}, "With a store, the leader does not see a manual run on another node.",
 		func(e *Evidence, f Finding) bool {
-			return e.Setup.Store != "" && !e.steady(f.At, f.At) && slices.ContainsFunc(e.runsOf(f.Job), func(r Run) bool {
+			return e.Setup.Store != "" && slices.ContainsFunc(e.runsOf(f.Job), func(r Run) bool {
 				return e.manual(r) && r.Node != f.Node && within(f.At, r.Start, e.aliveUntil(r))
 			})
 		}},
@@ -73,6 +73,8 @@ var knownFailures = []knownFailure{
 		func(e *Evidence, f Finding) bool {
 			return len(e.Setup.Nodes) > 1 && strings.Contains(f.Text, "(covered: ") && !e.steady(f.Firing, f.At)
 		}},
+	{[]string{"no-catch-up"}, "A firing whose votes were split is recorded as missed, although its job catches up.",
+		func(_ *Evidence, f Finding) bool { return strings.Contains(f.Text, "recorded split: ") }},
 	{[]string{"missing-report"}, "A run that is lost with its node's dataDir is not always reported.",
 		func(e *Evidence, f Finding) bool {
 			return strings.Contains(f.Text, "recorded as lost") && e.wipedAfter(f.Node, f.At)

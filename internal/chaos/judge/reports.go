@@ -69,7 +69,9 @@ func missingReport(e *Evidence) []Finding {
 	for _, j := range filter(e.Jobs, func(j Job) bool { return !j.Approval }) {
 		reports := filter(e.Reports, func(m Report) bool { return m.Job == j.Name })
 		crashed := func(node string, at time.Time) bool {
-			return slices.ContainsFunc(e.faults(node, at, e.noticed(node, at, Freeze, Stall), crashes...), func(f Fault) bool {
+			// A delivery that is frozen beyond its time limit is not repeated, because it may have arrived.
+			timedOut := slices.ContainsFunc(e.faults(node, at, at.Add(slack), Freeze), func(f Fault) bool { return f.To.Sub(f.From) > 5*slack-time.Second })
+			return timedOut || slices.ContainsFunc(e.faults(node, at, e.noticed(node, at, Freeze, Stall), crashes...), func(f Fault) bool {
 				return f.From.After(at.Add(-slack))
 			})
 		}
