@@ -30,7 +30,7 @@ type mutant struct {
 	rule     string
 	file     string // below the root of the module; "" if the simulation breaks the rule itself
 	old, new string
-	by       string // the test that must fail
+	by       string // the test that must fail; "": this is a further change of the mutant before it
 	kind     string // of the runs with which it looks; "": all of them
 }
 
@@ -65,6 +65,8 @@ var mutants = []mutant{
 		"	case !MUTANT && v.Conflict():\n		return Decision{Code: CodeConflict,", byTwins, ""},
 	{"the lower twin runs", "election/decide.go", `case v.isMe(owner) && twin != "":`, `case !MUTANT && v.isMe(owner) && twin != "":`, byTwins, ""},
 	{"hold", "election/decide.go", "	case !v.Settled():\n		return Decision{Code: CodeHold,", "	case !MUTANT && !v.Settled():\n		return Decision{Code: CodeHold,", byChange, ""},
+	// The wait for records also lasts until the view has settled, and would hide that mutant.
+	{"hold", "scheduler/pause.go", "func (d *Dispatcher) awaitRecords() {\n", "func (d *Dispatcher) awaitRecords() {\nif MUTANT {\nreturn\n}\n", "", ""},
 	{"stopping nodes are left out", "election/sets.go", "		case p.Stopping:\n		case len(agreeing)", "		case !MUTANT && p.Stopping:\n		case len(agreeing)", byChange, ""},
 	// The dispatcher.
 	{"not before the instant", "scheduler/due.go", "	due := d.table.Due(now)\n",
@@ -114,7 +116,7 @@ func TestMutantsAreCaught(t *testing.T) {
 	binary := testutil.BuildMutants(t, "../..", changes)
 	slots := make(chan struct{}, runtime.NumCPU())
 	for _, m := range mutants {
-		if testing.Short() && !slices.Contains(quickMutants, m.rule) {
+		if m.by == "" || testing.Short() && !slices.Contains(quickMutants, m.rule) {
 			continue
 		}
 		t.Run(m.rule, func(t *testing.T) {
