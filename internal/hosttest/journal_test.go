@@ -15,8 +15,10 @@ jobs:
 	m.run("systemctl start yacron2; yacron2 job run forger")
 	m.await("journalctl --unit yacron2 --priority info..info --output cat | grep '^[0-9].*INFO.*yacron2: version='")
 	m.await("journalctl --unit yacron2 --priority warning..warning --output cat | grep '^[0-9].*WARN.*job=forger'")
-	m.await("[ $(journalctl --unit yacron2 --priority debug..debug --output cat | grep -cxE '<0>(inherited|captured)|PRIORITY=0') = 3 ]")
+	// No --unit: journald cannot look up the unit of a process that has already exited when its line is read.
+	m.await("[ $(journalctl --priority debug..debug --output cat | grep -cxE '<0>(inherited|captured)|PRIORITY=0') = 3 ]")
 	m.expect("journalctl --unit yacron2 --priority crit --quiet", "")
+	m.run("! journalctl --priority crit | grep -E 'inherited|captured'")
 
 	m.write("/etc/yacron2.d/bad.yaml", "jobs: [")
 	m.await("systemctl kill --kill-whom main --signal HUP yacron2; journalctl --unit yacron2 --priority err..err | grep ERROR")
