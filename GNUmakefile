@@ -112,7 +112,8 @@ test-full: test test-cpu test-long race netns ## Run make test, and then all lon
 
 .PHONY: test-cpu
 test-cpu: ## Run the long tests that only compute: simulations, mutants, reproducible builds
-	$(GOTEST) $(COMPUTING)
+	$(GOTEST) $(filter-out ./internal/simulation,$(COMPUTING))
+	$(GOTEST) ./internal/simulation # afterwards: the search for mutants in simcluster has a time limit
 
 .PHONY: test-long
 test-long: ## Run the long tests that test-cpu, race and netns leave out

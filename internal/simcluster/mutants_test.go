@@ -87,6 +87,8 @@ var mutants = []mutant{
 	{"slots are confirmed", "scheduler/slots/exchange.go", "if read && slices.Contains(confirmed, k) {", "if read && (MUTANT || slices.Contains(confirmed, k)) {", byLimit, ""},
 	// What is due while no agent runs.
 	{"owed firings are claimed", "scheduler/owed_start.go", "	o.busy = true\n	if d.needsClaim(job) {", "	o.busy = true\n	if !MUTANT && d.needsClaim(job) {", byOwed, ""},
+	// With the wait for records, the history mostly prevents the second start, and the search takes minutes.
+	{"owed firings are claimed", "scheduler/pause.go", "func (d *Dispatcher) awaitRecords() {\n", "func (d *Dispatcher) awaitRecords() {\nif MUTANT {\nreturn\n}\n", "", ""},
 	{"what others owe is adopted", "scheduler/downtime.go", "for _, o := range others.Owed {", "for _, o := range others.Owed {\nif MUTANT {\nbreak\n}", byOwed, ""},
 	{"downtime is owed", "scheduler/downtime.go", "		d.catchUp(true, until, to)", "		if !MUTANT {\n			d.catchUp(true, until, to)\n		}", byOwed, ""},
 	{"steps wait for the jobs before them", "scheduler/chain_state.go", "case !before.State.ended():", "case MUTANT && before.State == StepRunning:\ncase !before.State.ended():", byOwed, ""},
