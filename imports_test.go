@@ -46,6 +46,7 @@ var mayImport = map[string][]string{
 	"election":         {},
 	"core":             {},
 	"core/register":    {"core"},
+	"store":            {"core"},
 	"gossip":           {"election", "internal/bind", "internal/version", "internal/readfile", "internal/notify"},
 	"gossip/votes":     {"election", "internal/boltfile"},
 	"lease":            {"election", "internal/readfile", "internal/notify"},
