@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/store"
 )
 
 // ClockMargin is how much earlier than the store a holder considers its lease over.
@@ -21,7 +22,32 @@ var (
 	ErrLost = errors.New("lease lost")
 	// ErrFull: the store rejects writes for lack of space.
 	ErrFull = errors.New("the store has no space left")
+	// ErrTooLarge: there is no room for the value of one key. Other keys can still be written.
+	ErrTooLarge = errors.New("the state is too large for the store")
 )
+
+// BeatPrefix begins the key of each node's heartbeat. The node's name follows.
+const BeatPrefix = "\x00node/"
+
+// States is the part of a Store that keeps the values of [store.Store]. The Manager merges concurrent
+// updates, limits their time, fills in Read.Token, writes the heartbeats as ordinary keys, and calls the Watcher.
+type States interface {
+	// Update is store.Store.Update. It is never called concurrently, and tries again after a lost
+	// compare-and-swap until ctx ends. It sets Read.Value and Read.Fence, and calls change on the caller's
+	// goroutine. A result that equals the value need not be written, but the value must be confirmed as current.
+	//
+	// If hold is not nil, each write succeeds only while the hold lasts, and atomically keeps versions before 0.3
+	// from claiming firings up to the time at which change returned. The error of a key is that of change, ErrLost,
+	// ErrFull, ErrTooLarge or a failure.
+	Update(ctx context.Context, hold *Hold, keys []string, change store.Change) []error
+	// Changes waits until other processes have written or removed values since the last successful call, and
+	// returns their keys, also if it was Update that noticed them. The first call reads the store, and returns all
+	// keys without waiting. It is never called concurrently.
+	Changes(ctx context.Context) (keys []string, err error)
+	// Peek returns the newest value of a key that this process has read or written, without a request. It does
+	// not wait for Update or Changes, and the caller does not change the result.
+	Peek(key string) []byte
+}
 
 // Store gives one process access to the leader record and related data in a coordination store. All
 // methods are safe for concurrent use and return when ctx ends; Acquire, Renew and Release are never
