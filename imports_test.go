@@ -47,6 +47,7 @@ var mayImport = map[string][]string{
 	"core":             {},
 	"core/register":    {"core"},
 	"store":            {"core"},
+	"store/storetest":  {"store"},
 	"gossip":           {"election", "internal/bind", "internal/version", "internal/readfile", "internal/notify"},
 	"gossip/votes":     {"election", "internal/boltfile"},
 	"lease":            {"core", "store", "election", "internal/readfile", "internal/notify"},
@@ -108,7 +109,7 @@ var mayImport = map[string][]string{
 // testsMayImport lists the additional imports allowed in test files. Only end-to-end tests may start real
 // agents.
 var testsMayImport = map[string][]string{
-	"*": {"internal/testutil", "internal/pki"},
+	"*": {"internal/testutil", "internal/pki", "store/storetest"},
 
 	".":                     {"api"},
 	"election":              {"internal/simfault"},
