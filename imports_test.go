@@ -54,7 +54,7 @@ var mayImport = map[string][]string{
 	"lease/etcd":       {"election", "lease"},
 	"lease/kubernetes": {"core", "store", "election", "lease", "internal/readfile", "internal/version", "internal/notify"},
 	"lease/consul":     {"election", "lease"},
-	"lease/leasetest":  {"election", "internal/notify", "lease", "internal/realstore", "internal/testcluster"},
+	"lease/leasetest":  {"core", "store", "store/storetest", "election", "internal/notify", "lease", "internal/realstore", "internal/testcluster"},
 	"scheduler":        {"election", "scheduler/...", "internal/notify"},
 	"ledger":           {"election", "scheduler/history", "internal/notify"},
 

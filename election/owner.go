@@ -74,10 +74,27 @@ func (s Selector) Unavailable() Decision {
 }
 
 // Among returns the view in which only the nodes that match s can lead or own a job. All nodes
-// still count for the quorum. A nil view, and that of a lease backend, are returned unchanged.
+// still count for the quorum. A nil view is returned unchanged.
+//
+// On a lease backend, the view is unchanged if the leader matches or is unknown. Otherwise the first matching
+// candidate owns the job without the lease, so the result has no Lease.
 func (v *View) Among(s Selector) *View {
-	if v == nil || len(s) == 0 || v.state.Lease != nil {
+	if v == nil || len(s) == 0 {
 		return v
+	}
+	if l := v.state.Lease; l != nil {
+		among := *v
+		among.selector, among.state.Lease, among.state.ElectLeader, among.state.Distribution = s, nil, true, SingleLeader
+		unchanged := len(l.Candidates) == 0
+		for _, c := range l.Candidates {
+			if s.Matches(c.NodeName, c.Tags) {
+				among.electorate, unchanged = append(among.electorate, c.NodeName), unchanged || c.Leads
+			}
+		}
+		if among.availableElectorate = among.electorate; unchanged {
+			return v
+		}
+		return &among
 	}
 	matching := func(nodes []string) []string {
 		return slices.DeleteFunc(slices.Clone(nodes), func(name string) bool { return !s.Matches(name, v.tags[name]) })

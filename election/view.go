@@ -26,7 +26,7 @@ type State struct {
 type Lease struct {
 	// Fresh: a read of the store succeeded within one lease duration.
 	Fresh bool
-	// Full: the store rejects writes, so that no firing can be claimed.
+	// Full: the store rejects writes, so that no firing can be granted.
 	Full bool
 	// Leading: this node holds the lease and its local deadline has not passed.
 	Leading bool
@@ -34,12 +34,22 @@ type Lease struct {
 	// process acts as the holder then.
 	Own    bool
 	Holder string // observed holder, "" if none
-	// HolderID names the hold, as the HolderID of verdicts on what was granted under it; different for
+	// HolderID names the hold, and is different for
 	// every process that acquires the lease, "" if it is not held.
 	HolderID string
 	Expiry   time.Time // local deadline while this node leads, else zero
 	// Detail holds the backend's own fields of the API's lease block.
 	Detail map[string]any
+	// Candidates are the leader and the live nodes with its job-set ID, sorted by name. There are none while the
+	// leader is unknown.
+	Candidates []Candidate
+}
+
+// Candidate is a node that can own a job with a Selector on a lease backend.
+type Candidate struct {
+	NodeName string
+	Tags     []string
+	Leads    bool
 }
 
 // View is an immutable snapshot with everything that follows from one State computed

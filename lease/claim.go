@@ -155,7 +155,7 @@ func pending(n int, code, reason string) []election.Verdict {
 
 func (m *Manager) claimReboots(ctx context.Context, hold Hold, firings []election.Firing, mark *Mark) ([]election.Verdict, []Mark, error) {
 	m.mu.Lock()
-	jobSetID := m.jobSetID
+	jobSetID := m.jobs.ID
 	jobs := make([]string, len(firings))
 	for n, f := range firings {
 		jobs[n] = f.Job

@@ -119,13 +119,13 @@ type limitedKV struct {
 	lose  func() bool
 }
 
-func (kv limitedKV) Commit(ctx context.Context, _ *Hold, writes []KeyWrite) (bool, error) {
+func (kv limitedKV) Commit(ctx context.Context, _ *Hold, writes []KeyWrite) (uint64, error) {
 	if records := len(writes) - 1; records > kv.limit { // one checks the floor
 		kv.t.Fatalf("%d records at once, the limit is %d", records, kv.limit)
 	}
 	done, err := kv.KV.Commit(ctx, nil, writes)
 	if kv.lose() {
-		return false, errUnreachable
+		return 0, errUnreachable
 	}
 	return done, err
 }

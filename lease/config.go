@@ -7,6 +7,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/go-metrics"
+
+	"github.com/yacron2/yacron2/core"
 )
 
 // Config describes one node that coordinates through a store.
@@ -14,6 +16,11 @@ type Config struct {
 	// Backend is etcd, kubernetes or consul.
 	Backend  string
 	Identity Identity
+	// Holder is this node's journal.
+	Holder core.Holder
+	// Tags are those of this node. Placed is set if the owner of a job depends on them. SetPlacement replaces both.
+	Tags   []string
+	Placed bool
 	// JobSetID is the fingerprint of this node's jobs. Unclaimed names the jobs whose firings
 	// the store has no room to claim: their claims stay Pending. SetJobSet replaces both.
 	JobSetID  string
@@ -46,6 +53,13 @@ type Config struct {
 	// Clock measures all deadlines. It must be monotonic and should advance while the machine is
 	// suspended. nil means the system's clock, which does that on Linux.
 	Clock func() time.Duration
+}
+
+// JobSet is what a reload can change.
+type JobSet struct {
+	ID     string   // the fingerprint of this node's jobs
+	Tags   []string // of this node
+	Placed bool     // the owner of a job depends on names or tags, so all nodes must be heard
 }
 
 // Timing holds the intervals and timeouts of a Manager's calls to its store.

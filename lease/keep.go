@@ -111,10 +111,12 @@ func (m *Manager) maintain(ctx context.Context) {
 	}
 	m.maintainedAt = now
 	m.stale = true // a holder does not read otherwise, and learns here that the store is full
+	m.refollow()   // a watch on a store that was restored may stay silent
 	hold := m.hold
 	if hold == nil {
 		return
 	}
+	m.dropBeats(ctx)
 	err := m.call(ctx, "tidy", func(ctx context.Context) error {
 		wall := m.cfg.Now()
 		if m.cfg.Oldest != nil {
@@ -157,6 +159,10 @@ func (m *Manager) failed(ctx context.Context, doing string, err error, started t
 
 // responded notes that the store has answered a request that was sent at the instant.
 func (m *Manager) responded(sent time.Duration) {
+	if m.failure != "" {
+		m.refollow() // its connection may be dead
+		m.publish()  // the time of the failure does not count as silence
+	}
 	m.read, m.wasRead, m.failure = sent, true, ""
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/go-metrics"
 
+	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/notify"
 )
@@ -27,6 +28,7 @@ const (
 // Manager takes part in the election for one node. It implements the scheduler's
 // Coordinator. All methods are safe for concurrent use.
 type Manager struct {
+	states
 	cfg   Config
 	store Store
 	log   hclog.Logger
@@ -35,6 +37,7 @@ type Manager struct {
 	updates chan struct{}
 	kick    chan struct{} // starts the next pass early
 	dirty   chan struct{} // has an element while the store lacks this node's page
+	rebeat  chan struct{} // the heartbeat may be outdated
 	cancel  context.CancelFunc
 	workers sync.WaitGroup
 	claims  *coalescer[election.Firing, election.Verdict]
@@ -48,7 +51,8 @@ type Manager struct {
 	phase        phase
 	released     chan struct{} // closed once a resigned process holds nothing
 	releasedOnce sync.Once
-	jobSetID     string
+	jobs         JobSet
+	presence     presence
 	reboots      *coalescer[string, error] // records one-shots under jobSetID
 	unclaimed    map[string]bool
 	view         *election.View
@@ -72,7 +76,7 @@ type Manager struct {
 
 	others     []seenMark               // marks of other processes
 	granted    map[string]time.Duration // jobs to be marked, by when they were granted
-	beat       uint64
+	markBeat   uint64
 	written    []string // the jobs of this process's mark as the store has it
 	writtenAt  time.Duration
 	claimed    map[string]bool // one-shots whose claim is not settled
@@ -120,10 +124,13 @@ func New(cfg Config) (*Manager, error) {
 	m := &Manager{
 		cfg: cfg, store: cfg.Store, log: cfg.Logger.Named("lease"), clock: cfg.Clock,
 		updates: make(chan struct{}, 1), kick: make(chan struct{}, 1),
-		dirty: make(chan struct{}, 1), released: make(chan struct{}), jobSetID: cfg.JobSetID, unclaimed: cfg.Unclaimed,
+		dirty: make(chan struct{}, 1), released: make(chan struct{}), rebeat: make(chan struct{}, 1), jobs: JobSet{cfg.JobSetID, cfg.Tags, cfg.Placed}, unclaimed: cfg.Unclaimed,
 		granted: map[string]time.Duration{}, claimed: map[string]bool{},
 	}
 	m.claims, m.reboots = newCoalescer(m.claimAll), m.newRebootRecorder(cfg.JobSetID)
+	m.states = states{m: m, batches: newCoalescer(m.write), keys: map[string]bool{}, refollow: func() {}}
+	m.backend, _ = cfg.Store.(States)
+	m.presence = presence{window: cfg.Timing.Duration, beats: map[string]seenBeat{}, signs: map[core.Holder]sign{}}
 	if m.clock == nil {
 		m.clock = bootClock()
 	}
@@ -147,6 +154,13 @@ func (m *Manager) Start(ctx context.Context) error {
 	m.maintainedAt, m.reloadedAt = m.clock(), m.clock()
 	pause := m.pass(ctx)
 	m.workers.Go(func() { m.keep(run, pause) })
+	if m.backend != nil {
+		m.workers.Go(func() { m.follow(run) })
+		if m.View().Quorate() {
+			m.beat(ctx, false)
+		}
+		m.workers.Go(func() { m.keepBeating(run) })
+	}
 	m.workers.Go(func() { m.watch(run) })
 	m.workers.Go(func() { m.receivePages(run) })
 	return nil
@@ -185,6 +199,9 @@ func (m *Manager) Stop(ctx context.Context) error {
 	err := m.Resign(ctx)
 	m.cancel()
 	m.workers.Wait()
+	if _, reachable := m.Heard(); reachable && m.backend != nil {
+		m.beat(ctx, true)
+	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.phase = stopped
@@ -209,12 +226,20 @@ func (m *Manager) SetJobSet(id string, unclaimed map[string]bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.unclaimed = unclaimed
-	if m.jobSetID != id {
-		m.jobSetID, m.reboots = id, m.newRebootRecorder(id)
+	if m.jobs.ID != id {
+		m.jobs.ID, m.reboots = id, m.newRebootRecorder(id)
 		m.stale = true
 		m.publish()
 	}
 	m.wake()
+}
+
+// SetPlacement replaces Config.Tags and Config.Placed.
+func (m *Manager) SetPlacement(tags []string, placed bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.jobs.Tags, m.jobs.Placed = tags, placed
+	m.publish()
 }
 
 // Reload loads credentials and certificates whose files changed.
@@ -227,18 +252,22 @@ func (m *Manager) Updates() <-chan struct{} { return m.updates }
 func (m *Manager) View() *election.View {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	// The process may have been frozen since the view was computed.
+	m.catchUp()
+	return m.view
+}
+
+// catchUp recomputes the view if its time is over, because the process may have been frozen. mu is held.
+func (m *Manager) catchUp() {
 	if m.expires != 0 && m.clock() >= m.expires {
 		m.publish()
 	}
-	return m.view
 }
 
 // RebootRan reports whether the one-shot is known to have run under the job-set id.
 func (m *Manager) RebootRan(job string) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	instance, ran := m.snapshot.Ran.Jobs(m.jobSetID)[job]
+	instance, ran := m.snapshot.Ran.Jobs(m.jobs.ID)[job]
 	// If the response to this process's own claim was lost, the job has not run yet and is
 	// claimed again.
 	return ran && !(instance == m.cfg.Identity.InstanceID && m.claimed[job])
@@ -283,8 +312,11 @@ func (m *Manager) unlocked(do func()) {
 // call calls the store with a timeout and records metrics. mu is held, and released during the call.
 func (m *Manager) call(ctx context.Context, name string, do func(context.Context) error) (err error) {
 	limit := m.cfg.Timing.Call
-	if name == "renew" {
+	switch name {
+	case "renew":
 		limit = m.cfg.Timing.RenewCall
+	case "claim":
+		limit = max(limit, updateLimit)
 	}
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()

@@ -61,8 +61,8 @@ func union(a, b []string) []string {
 
 // nextMark returns the mark as it is to be written now. mu is held.
 func (m *Manager) nextMark(guarded []string, now time.Duration) Mark {
-	m.beat++
-	return Mark{InstanceID: m.cfg.Identity.InstanceID, NodeName: m.cfg.Identity.NodeName, Jobs: m.marked(guarded, now), Beat: m.beat}
+	m.markBeat++
+	return Mark{InstanceID: m.cfg.Identity.InstanceID, NodeName: m.cfg.Identity.NodeName, Jobs: m.marked(guarded, now), Beat: m.markBeat}
 }
 
 // refreshMarks renews this process's mark, and removes those of processes that are gone. mu is held.

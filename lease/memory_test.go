@@ -31,8 +31,9 @@ type memory struct {
 	ranWrites int    // calls of MarkRan
 	pages     []Page // in the order in which they were written
 	watchers  map[chan struct{}]bool
-	tokens    []uint64 // in order of issue
-	stale     []string // writes of processes that had lost the record
+	written   chan struct{} // closed by the next transaction
+	tokens    []uint64      // in order of issue
+	stale     []string      // writes of processes that had lost the record
 	inFlight  sync.WaitGroup
 	mutant    string // a rule that this store breaks, for mutation tests
 }
@@ -51,7 +52,7 @@ type memoryRecord struct {
 
 func newMemory(noExpiry bool, ttl time.Duration) *memory {
 	return &memory{noExpiry: noExpiry, ttl: ttl, records: map[string]memoryRecord{},
-		watchers: map[chan struct{}]bool{}}
+		watchers: map[chan struct{}]bool{}, written: make(chan struct{})}
 }
 
 // current returns who holds the record now. mu is held.
@@ -285,41 +286,64 @@ func (s *memoryStore) Keys(ctx context.Context, prefix string) (keys []string, e
 	return keys, err
 }
 
-func (s *memoryStore) Commit(ctx context.Context, hold *Hold, writes []KeyWrite) (bool, error) {
+func (s *memoryStore) Commit(ctx context.Context, hold *Hold, writes []KeyWrite) (uint64, error) {
 	revisions := map[string]uint64{} // a copy, because the call may be applied after it has returned
 	for _, w := range writes {
 		if w.If != nil {
 			revisions[w.Key] = *w.If
 		}
 	}
-	lost, done := false, false
+	lost, revision := false, uint64(0)
 	err := s.delayed(ctx, func() {
 		if lost = hold != nil && !s.holds(*hold) && s.mutant != "claims without proof"; lost {
 			return
 		}
-		if done = !slices.ContainsFunc(writes, func(w KeyWrite) bool { return w.If != nil && s.records[w.Key].version != revisions[w.Key] }); !done {
+		if slices.ContainsFunc(writes, func(w KeyWrite) bool { return w.If != nil && s.records[w.Key].version != revisions[w.Key] }) {
 			return
 		}
 		if hold != nil && hold.Token != s.tokens[len(s.tokens)-1] {
 			s.stale = append(s.stale, fmt.Sprintf("a claim was taken under token %d after %d was given out", hold.Token, s.tokens[len(s.tokens)-1]))
 		}
+		revision = s.next()
+		defer s.wrote()
 		for _, w := range writes {
 			switch {
 			case w.Check, s.mutant == "claims forgotten":
 			case w.Value == nil:
 				delete(s.records, w.Key)
 			default:
-				s.records[w.Key] = memoryRecord{w.Value, s.next()}
+				s.records[w.Key] = memoryRecord{w.Value, revision}
 			}
 		}
 	})
 	switch {
 	case err != nil:
-		return false, err
+		return 0, err
 	case lost:
-		return false, ErrLost
+		return 0, ErrLost
 	}
-	return done, nil
+	return revision, nil
+}
+
+// wrote wakes the callers of Await. mu is held.
+func (m *memory) wrote() {
+	close(m.written)
+	m.written = make(chan struct{})
+}
+
+func (s *memoryStore) Await(ctx context.Context, key string, done func(uint64) bool) error {
+	for {
+		var revision uint64
+		var written chan struct{}
+		if err := s.do(ctx, func() { revision, written = s.records[key].version, s.written }); err != nil || done(revision) {
+			return err
+		}
+		select {
+		case <-written:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
 }
 
 func (s *memoryStore) ClaimReboot(ctx context.Context, hold Hold, jobSetID string, jobs []string, _ *Mark) (v []election.Verdict, marks []Mark, err error) {

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"io"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/yacron2/yacron2/internal/notify"
@@ -116,12 +117,20 @@ func (m *Manager) putPage(ctx context.Context) error {
 	return m.call(ctx, "page", func(ctx context.Context) error { return m.store.PutPage(ctx, compress(page)) })
 }
 
-// compress makes a page smaller, because etcd keeps every version of it until it is compacted,
+// compressors are reused, because each has a megabyte of tables.
+var compressors = sync.Pool{New: func() any {
+	w, _ := flate.NewWriter(nil, flate.DefaultCompression) // the level is valid
+	return w
+}}
+
+// compress makes a page or a bucket smaller, because etcd keeps every version of it until it is compacted,
 // and Consul keeps thousands in its log.
 func compress(page []byte) []byte {
 	var out bytes.Buffer
-	w, _ := flate.NewWriter(&out, flate.BestSpeed) // the level is valid
-	_, _ = w.Write(page)                           // writes to a buffer cannot fail
+	w := compressors.Get().(*flate.Writer)
+	defer compressors.Put(w)
+	w.Reset(&out)
+	_, _ = w.Write(page) // writes to a buffer cannot fail
 	_ = w.Close()
 	return out.Bytes()
 }

@@ -37,8 +37,12 @@ type KV interface {
 	List(ctx context.Context, prefix string) ([]KeyValue, error)
 	// Keys returns the names of all keys with the prefix, in ascending order.
 	Keys(ctx context.Context, prefix string) ([]string, error)
-	// Commit applies all writes or none. It returns ErrLost if hold is not nil and has ended.
-	Commit(ctx context.Context, hold *Hold, writes []KeyWrite) (done bool, err error)
+	// Commit applies all writes or none. It returns the revision of the keys that it has changed, which is 0 unless it
+	// has succeeded. It returns ErrLost if hold is not nil and has ended.
+	Commit(ctx context.Context, hold *Hold, writes []KeyWrite) (revision uint64, err error)
+	// Await passes each new revision of a key to done, until that returns true. It may skip revisions that were replaced,
+	// and those that an earlier call has passed. It is never called concurrently.
+	Await(ctx context.Context, key string, done func(revision uint64) bool) error
 }
 
 // Records implements the part of Store that keeps claims, one-shots and running marks, for
@@ -231,7 +235,7 @@ func (r *Records) Tidy(ctx context.Context, hold Hold, now time.Time, clock time
 	if up.After(f.at) {
 		done, err := r.KV.Commit(ctx, &hold, []KeyWrite{{Key: r.Floor, Value: []byte(formatFloor(up)), If: &f.revision}})
 		r.floor.Store(nil)
-		if err != nil || !done {
+		if err != nil || done == 0 {
 			return err
 		}
 	} else {
@@ -289,7 +293,7 @@ func (r *Records) updateRan(ctx context.Context, hold *Hold, mark *Mark, change 
 			writes = append(writes, whole...)
 			r.own.Store(nil) // the next claim writes all of it again
 		}
-		if done, err := r.KV.Commit(ctx, hold, writes); err != nil || done {
+		if done, err := r.KV.Commit(ctx, hold, writes); err != nil || done != 0 {
 			return err
 		}
 	}

@@ -49,11 +49,12 @@ func (r *Records) addToMark(mark Mark) ([]KeyWrite, *ownMark) {
 // commitWithMark is KV.Commit for the writes and those that add the mark, unless that is nil.
 func (r *Records) commitWithMark(ctx context.Context, hold Hold, writes []KeyWrite, mark *Mark) (done bool, err error) {
 	if mark == nil {
-		return r.KV.Commit(ctx, &hold, writes)
+		revision, err := r.KV.Commit(ctx, &hold, writes)
+		return revision != 0, err
 	}
 	add, own := r.addToMark(*mark)
-	done, err = r.KV.Commit(ctx, &hold, append(writes, add...))
-	if done {
+	revision, err := r.KV.Commit(ctx, &hold, append(writes, add...))
+	if done = revision != 0; done {
 		r.own.Store(own)
 	} else if err != nil {
 		r.own.Store(nil)
@@ -117,7 +118,7 @@ func (r *Records) withMarks(ctx context.Context, verdicts []election.Verdict, wr
 // SetMark implements Store.
 func (r *Records) SetMark(ctx context.Context, mark Mark) error {
 	writes, own := r.wholeMark(mark)
-	if done, err := r.KV.Commit(ctx, nil, writes); !done {
+	if done, err := r.KV.Commit(ctx, nil, writes); done == 0 {
 		r.own.Store(nil)
 		return cmp.Or(err, errors.New("the store rejected this node's running mark"))
 	}

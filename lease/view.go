@@ -1,6 +1,7 @@
 package lease
 
 import (
+	"reflect"
 	"time"
 
 	"github.com/yacron2/yacron2/election"
@@ -39,6 +40,7 @@ func (m *Manager) publish() {
 	if l.Fresh && (m.expires == 0 || fresh < m.expires) {
 		m.expires = fresh
 	}
+	heard := m.listen(&l, now)
 	before, was := m.view, &election.Lease{Fresh: true}
 	if before != nil {
 		was = before.Lease()
@@ -47,7 +49,8 @@ func (m *Manager) publish() {
 		Backend:     m.cfg.Backend,
 		NodeName:    m.cfg.Identity.NodeName,
 		InstanceID:  m.cfg.Identity.InstanceID,
-		JobSetID:    m.jobSetID,
+		JobSetID:    m.jobs.ID,
+		Tags:        m.jobs.Tags,
 		ElectLeader: true,
 		Stopping:    m.phase != running,
 		Lease:       &l,
@@ -59,8 +62,9 @@ func (m *Manager) publish() {
 	if m.expires != 0 && m.phase != stopped {
 		m.expiry = time.AfterFunc(m.expires-now, m.expire)
 	}
-	if before == nil || differs(before, m.view) {
+	if before == nil || heard || differs(before, m.view) {
 		notify.Send(m.updates)
+		notify.Send(m.rebeat)
 	}
 }
 
@@ -78,7 +82,8 @@ func (m *Manager) expire() {
 func differs(a, b *election.View) bool {
 	x, y := *a.Lease(), *b.Lease()
 	return a.JobSetID() != b.JobSetID() || a.Stopping() != b.Stopping() ||
-		x.Fresh != y.Fresh || x.Leading != y.Leading || x.Own != y.Own || x.Full != y.Full || x.Holder != y.Holder || x.HolderID != y.HolderID
+		x.Fresh != y.Fresh || x.Leading != y.Leading || x.Own != y.Own || x.Full != y.Full || x.Holder != y.Holder || x.HolderID != y.HolderID ||
+		!reflect.DeepEqual(x.Candidates, y.Candidates)
 }
 
 // report logs changes of the leader and of the store's state. mu is held.

@@ -54,16 +54,19 @@ func (s *Server) transaction(w http.ResponseWriter, body []byte) {
 		answer(w, http.StatusConflict, map[string]any{"Results": nil, "Errors": failures})
 		return
 	}
-	index := s.change()
+	index, results := s.change(), []any{}
 	for _, op := range asked {
 		switch op.KV.Verb {
 		case "set", "cas":
 			s.put(op.KV.Key, op.KV.Value, index)
+			written := *s.state.keys[op.KV.Key]
+			written.Value = nil
+			results = append(results, map[string]pair{"KV": written})
 		case "delete":
 			s.deleteKey(op.KV.Key, index)
 		}
 	}
-	answer(w, http.StatusOK, map[string]any{"Results": []any{}, "Errors": nil})
+	answer(w, http.StatusOK, map[string]any{"Results": results, "Errors": nil})
 }
 
 // refuses returns why the operation would fail, "" if it would not.

@@ -135,10 +135,8 @@ func (r *remote) setup(t *testing.T) *leasetest.Setup {
 	t.Helper()
 	key := fmt.Sprintf("yacron2-test/%d/leader", time.Now().UnixNano())
 	t.Cleanup(func() {
-		for _, prefix := range []string{key, key + "-claims/"} {
-			if _, err := r.client.KV().DeleteTree(prefix, nil); err != nil {
-				t.Error(err)
-			}
+		if _, err := r.client.KV().DeleteTree(key, nil); err != nil {
+			t.Error(err)
 		}
 	})
 	open := opener(r.address, func(c *Config) {
@@ -188,6 +186,12 @@ func (r *remote) setup(t *testing.T) *leasetest.Setup {
 		Kill: each((*realstore.Proxy).Cut), Start: each((*realstore.Proxy).Heal),
 		Pause: each((*realstore.Proxy).Block), Resume: each((*realstore.Proxy).Heal),
 	}
+}
+
+func TestStates(t *testing.T) {
+	t.Parallel()
+	t.Run("double", func(t *testing.T) { leasetest.RunStates(t, newDouble(t, doubles["late"]).setup(t)) })
+	t.Run("real", func(t *testing.T) { leasetest.RunStates(t, realConsul(t).setup(t)) })
 }
 
 func TestOnRealConsul(t *testing.T) {

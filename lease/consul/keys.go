@@ -1,6 +1,7 @@
 package consul
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -50,7 +51,24 @@ func (k keys) Keys(ctx context.Context, prefix string) ([]string, error) {
 	return names, k.failure(err)
 }
 
-func (k keys) Commit(ctx context.Context, hold *lease.Hold, writes []lease.KeyWrite) (done bool, err error) {
+func (k keys) Await(ctx context.Context, key string, done func(revision uint64) bool) error {
+	for {
+		var pair *api.KVPair
+		err := k.next(ctx, k.stateQuery, func(c *api.Client, o *api.QueryOptions) (meta *api.QueryMeta, err error) {
+			pair, meta, err = c.KV().Get(key, o)
+			return meta, err
+		})
+		if err != nil {
+			k.stateQuery.index = 0 // the servers may have been restored
+			return err
+		}
+		if done(cmp.Or(pair, new(api.KVPair)).ModifyIndex) {
+			return nil
+		}
+	}
+}
+
+func (k keys) Commit(ctx context.Context, hold *lease.Hold, writes []lease.KeyWrite) (revision uint64, err error) {
 	var ops []*api.TxnOp
 	add := func(op api.KVTxnOp) {
 		// Operations do not inherit these from the client.
@@ -77,20 +95,25 @@ func (k keys) Commit(ctx context.Context, hold *lease.Hold, writes []lease.KeyWr
 	done, r, _, err := k.client.Load().Txn().Txn(ops, (&api.QueryOptions{}).WithContext(ctx))
 	switch {
 	case err != nil:
-		return false, k.failure(err)
+		return 0, k.failure(err)
 	case done:
-		return true, nil
+		for _, result := range r.Results {
+			if result.KV != nil {
+				revision = max(revision, result.KV.ModifyIndex)
+			}
+		}
+		return max(revision, 1), nil // a deletion has no result
 	}
 	var what []string
 	for _, e := range r.Errors {
 		if strings.Contains(e.What, "Permission denied") { // the hold may still be valid
-			return false, k.failure(api.StatusError{Code: http.StatusForbidden, Body: e.What})
+			return 0, k.failure(api.StatusError{Code: http.StatusForbidden, Body: e.What})
 		}
 		what = append(what, e.What)
 	}
 	if hold != nil && slices.ContainsFunc(r.Errors, func(e *api.TxnError) bool { return e.OpIndex == 0 }) {
-		return false, fmt.Errorf("%w: %s", lease.ErrLost, strings.Join(what, ", "))
+		return 0, fmt.Errorf("%w: %s", lease.ErrLost, strings.Join(what, ", "))
 	}
 	k.Log.Debug("a transaction was refused", "reasons", what)
-	return false, nil
+	return 0, nil
 }

@@ -70,6 +70,7 @@ func Timing(ttl time.Duration) lease.Timing {
 // Store is a record in Consul. It implements lease.Store.
 type Store struct {
 	*lease.Records
+	*lease.Buckets
 	cfg    Config
 	key    string
 	client atomic.Pointer[client]
@@ -84,6 +85,8 @@ type Store struct {
 	// Used only by Pages: the query for changes, and the indexes of the pages that were read.
 	pageQuery *blockingQuery
 	pagesRead map[string]uint64
+
+	stateQuery *blockingQuery // used only by Await
 }
 
 var _ lease.Store = (*Store)(nil)
@@ -111,10 +114,11 @@ func New(cfg Config) (*Store, error) {
 	if cfg.Logger == nil {
 		cfg.Logger = hclog.NewNullLogger()
 	}
-	s := &Store{cfg: cfg, key: key, blocking: blocking, pageQuery: newBlockingQuery(pagesPause)}
+	s := &Store{cfg: cfg, key: key, blocking: blocking, pageQuery: newBlockingQuery(pagesPause), stateQuery: newBlockingQuery(pagesPause)}
 	s.Records = &lease.Records{KV: keys{s}, Identity: cfg.Identity, Log: cfg.Logger.Named("consul"),
 		Claims: s.key + "-claims/", Running: s.key + "/running/", Reboot: s.key + "/reboot", Floor: s.key + "/floor",
 		MaxWrites: maxWrites, MaxBytes: maxBytes, WholeMark: cfg.TTL / 5}
+	s.Buckets = lease.NewBuckets(s.Records, s.key+"-state/")
 	if err := s.Reload(); err != nil {
 		return nil, err
 	}

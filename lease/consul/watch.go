@@ -22,7 +22,7 @@ const (
 	// that responds immediately does not cause a busy loop.
 	watchBurst = 10
 	watchPause = 5 * time.Second
-	// pagesPause replaces watchPause for pages, which change twice a second on each busy node.
+	// pagesPause replaces watchPause for pages and states, which change twice a second on each busy node.
 	pagesPause = 100 * time.Millisecond
 )
 

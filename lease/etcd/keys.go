@@ -1,6 +1,7 @@
 package etcd
 
 import (
+	"cmp"
 	"context"
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
@@ -55,7 +56,7 @@ func keyValues(kvs []*mvccpb.KeyValue) []lease.KeyValue {
 	return out
 }
 
-func (k keys) Commit(ctx context.Context, hold *lease.Hold, writes []lease.KeyWrite) (done bool, err error) {
+func (k keys) Commit(ctx context.Context, hold *lease.Hold, writes []lease.KeyWrite) (revision uint64, err error) {
 	var conditions []clientv3.Cmp
 	var ops []clientv3.Op
 	if hold != nil {
@@ -75,10 +76,27 @@ func (k keys) Commit(ctx context.Context, hold *lease.Hold, writes []lease.KeyWr
 	}
 	t, err := k.txn(ctx, conditions, ops...)
 	if err != nil {
-		return false, err
+		return 0, err
 	}
 	if !t.Succeeded && hold != nil && uint64(first(t.Responses[0]).GetCreateRevision()) != hold.Token {
-		return false, lease.ErrLost
+		return 0, lease.ErrLost
 	}
-	return t.Succeeded, nil
+	if !t.Succeeded {
+		return 0, nil
+	}
+	return uint64(t.Header.Revision), nil
+}
+
+func (k keys) Await(ctx context.Context, key string, done func(revision uint64) bool) error {
+	var failed error
+	err := k.watch(ctx, key, func(r clientv3.WatchResponse) bool {
+		var kv lease.KeyValue
+		if n := len(r.Events); n == 0 { // the watch has begun
+			kv, failed = k.Get(ctx, key)
+		} else {
+			kv.Revision = uint64(r.Events[n-1].Kv.ModRevision)
+		}
+		return failed != nil || done(kv.Revision)
+	})
+	return cmp.Or(err, failed)
 }

@@ -21,6 +21,17 @@ func TestManagers(t *testing.T) {
 	}
 }
 
+// The user has the narrow role of the documentation.
+func TestStates(t *testing.T) {
+	t.Parallel()
+	for _, flavour := range realstore.Flavours() {
+		t.Run(string(flavour), func(t *testing.T) {
+			t.Parallel()
+			leasetest.RunStates(t, newEtcd(t, realstore.EtcdOptions{Flavour: flavour, Users: []realstore.EtcdUser{user()}}).record(patient))
+		})
+	}
+}
+
 func TestFaults(t *testing.T) {
 	t.Parallel()
 	for _, flavour := range realstore.Flavours() {

@@ -68,6 +68,7 @@ func Timing(ttl time.Duration) lease.Timing {
 // Store is a record in etcd. It implements lease.Store.
 type Store struct {
 	*lease.Records
+	*lease.Buckets
 	cfg    Config
 	key    string
 	health health
@@ -104,6 +105,7 @@ func New(cfg Config) (*Store, error) {
 	s.Records = &lease.Records{KV: keys{s}, Identity: cfg.Identity, Log: cfg.Logger.Named("etcd"),
 		Claims: s.key + "/claims/", Running: s.key + "/running/", Reboot: s.key + "/reboot", Floor: s.key + "/floor",
 		MaxWrites: maxWrites, MaxBytes: maxBytes, WholeMark: cfg.TTL / 5}
+	s.Buckets = lease.NewBuckets(s.Records, s.key+"/state/")
 	if err := s.Reload(); err != nil {
 		return nil, err
 	}

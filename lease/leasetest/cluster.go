@@ -25,6 +25,7 @@ type Cluster struct {
 	t      *testing.T
 	setup  *Setup
 	ledger ledger
+	ctx    context.Context
 	cancel context.CancelFunc
 	wg     sync.WaitGroup
 	// tampered takes the record from a healthy holder. It may still report that it leads, but its claims
@@ -84,9 +85,19 @@ func (n *Node) Stop(t *testing.T) {
 // Start starts n nodes on a record. adjust, unless nil, may change how each is configured.
 func Start(t *testing.T, s *Setup, n int, adjust func(i int, cfg *lease.Config)) *Cluster {
 	t.Helper()
+	c := startIdle(t, s, n, adjust)
+	for _, node := range c.Nodes {
+		c.wg.Go(func() { c.work(c.ctx, node) })
+	}
+	return c
+}
+
+// startIdle is Start for nodes that grant nothing.
+func startIdle(t *testing.T, s *Setup, n int, adjust func(i int, cfg *lease.Config)) *Cluster {
+	t.Helper()
 	c := &Cluster{t: t, setup: s, ledger: ledger{t: t, given: map[election.Firing]string{}, tokens: map[uint64]string{}}}
 	ctx, cancel := context.WithCancel(t.Context())
-	c.cancel = cancel
+	c.ctx, c.cancel = ctx, cancel
 	for i := range n {
 		c.Nodes = append(c.Nodes, c.node(i, adjust))
 	}
@@ -96,9 +107,6 @@ func Start(t *testing.T, s *Setup, n int, adjust func(i int, cfg *lease.Config))
 		if err := node.Manager.Start(ctx); err != nil {
 			t.Fatal(err)
 		}
-	}
-	for _, node := range c.Nodes {
-		c.wg.Go(func() { c.work(ctx, node) })
 	}
 	c.wg.Go(func() { c.watch(ctx) })
 	return c

@@ -1,0 +1,211 @@
+package lease
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/store"
+)
+
+const (
+	// maxBeatPause is the longest pause between the heartbeats of a node that has to be heard.
+	maxBeatPause = 5 * time.Second
+	// beatAge is how long a heartbeat stays in the store after its last change.
+	beatAge = 24 * time.Hour
+)
+
+// beat is the value of a node's heartbeat key.
+type beat struct {
+	Holder   core.Holder `json:"holder"`
+	Instance string      `json:"instance"`
+	Tags     []string    `json:"tags,omitempty"`
+	JobSetID string      `json:"jobs"`
+	Hold     string      `json:"hold,omitempty"` // Record.HoldID, if the process holds the lease
+	Phase    phase       `json:"phase,omitempty"`
+	Count    uint64      `json:"n"`
+}
+
+// seenBeat is a heartbeat with the time at which this process first saw it.
+type seenBeat struct {
+	beat
+	value []byte
+	at    time.Duration
+}
+
+// sign is a sign of life of a holder.
+type sign struct {
+	node  string
+	until time.Duration
+}
+
+// presence knows which nodes are running. The Manager's mu guards it.
+type presence struct {
+	window time.Duration       // for how long a heartbeat counts
+	beats  map[string]seenBeat // by node name
+	signs  map[core.Holder]sign
+
+	sent   beat // the last one that this process has stored
+	sentAt time.Duration
+
+	heard     map[core.Holder]string // replaced, never changed
+	reachable bool
+}
+
+// saw takes the value of a heartbeat key.
+func (p *presence) saw(key string, value []byte, now time.Duration) {
+	node := strings.TrimPrefix(key, BeatPrefix)
+	before, known := p.beats[node]
+	b := seenBeat{value: value, at: now}
+	switch {
+	case bytes.Equal(value, before.value):
+		return
+	case json.Unmarshal(value, &b.beat) != nil:
+		delete(p.beats, node)
+		return
+	case b.Phase == stopped:
+		delete(p.signs, b.Holder)
+	case known && before.Holder != b.Holder:
+		// The earlier holder may be another running process with that name. If not, it is gone once this one is heard alone.
+		p.signs[b.Holder] = sign{node, now + 2*p.window}
+	default:
+		p.signs[b.Holder] = sign{node, max(now+p.window, p.signs[b.Holder].until)}
+	}
+	p.beats[node] = b
+}
+
+// ownBeat returns this process's heartbeat with the last count. mu is held.
+func (m *Manager) ownBeat() beat {
+	b := beat{Holder: m.cfg.Holder, Instance: m.cfg.Identity.InstanceID, Tags: m.jobs.Tags, JobSetID: m.jobs.ID,
+		Phase: m.phase, Count: m.presence.sent.Count}
+	if m.snapshot.Record.Own {
+		b.Hold = m.snapshot.Record.HoldID
+	}
+	return b
+}
+
+// listen works out who is heard, fills in l.Candidates, and reports whether the result of Heard has changed. mu is held.
+func (m *Manager) listen(l *election.Lease, now time.Duration) (changed bool) {
+	p, me := &m.presence, m.cfg.Identity.NodeName
+	heard := map[core.Holder]string{m.cfg.Holder: me}
+	for holder, s := range p.signs {
+		if !l.Fresh || m.failure != "" { // the others may be unable to write, or this process to read
+			s.until = max(s.until, now+p.window)
+			p.signs[holder] = s
+		}
+		if now < s.until {
+			heard[holder] = s.node
+		} else {
+			delete(p.signs, holder)
+		}
+	}
+	beats, leader := map[string]beat{}, ""
+	for node, b := range p.beats {
+		if beats[node] = b.beat; b.Hold != "" && b.Hold == l.HolderID && b.Phase != stopped && !l.Own {
+			heard[b.Holder], leader = node, node
+		}
+	}
+	if leader != me {
+		beats[me] = m.ownBeat()
+	}
+	if l.Leading {
+		leader = me
+	}
+	for node, b := range beats {
+		if l.Fresh && leader != "" && (node == leader || heard[b.Holder] != "" && b.Phase == running && b.JobSetID == beats[leader].JobSetID) {
+			l.Candidates = append(l.Candidates, election.Candidate{NodeName: node, Tags: b.Tags, Leads: node == leader})
+		}
+	}
+	slices.SortFunc(l.Candidates, func(a, b election.Candidate) int { return cmp.Compare(a.NodeName, b.NodeName) })
+	reachable := l.Fresh && !l.Full && !m.unwritten && m.phase != stopped
+	changed = reachable != p.reachable || !maps.Equal(heard, p.heard)
+	p.heard, p.reachable = heard, reachable
+	return changed
+}
+
+// Heard implements store.Store. A holder is heard for one lease duration after its heartbeat has changed, and while it
+// holds the lease. Updates is signalled when the result changes.
+func (m *Manager) Heard() (holders map[core.Holder]string, reachable bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.catchUp()
+	return m.presence.heard, m.presence.reachable
+}
+
+// keepBeating writes this process's heartbeats, and notices when those of others end.
+func (m *Manager) keepBeating(ctx context.Context) {
+	pause := min(m.cfg.Timing.Duration/3, maxBeatPause)
+	tick := time.NewTicker(min(pause/4, time.Second))
+	defer tick.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+		case <-m.rebeat:
+		}
+		m.mu.Lock()
+		p, w, now := &m.presence, m.watcher, m.clock()
+		if len(p.signs) > 0 {
+			m.publish()
+		}
+		_, stored := p.beats[m.cfg.Identity.NodeName]
+		// A heartbeat also finds out whether a failing store accepts writes again.
+		needed := m.unwritten || !stored && now-p.sentAt < beatAge/2 || !reflect.DeepEqual(m.ownBeat(), p.sent)
+		due, placed, fresh := now-p.sentAt >= pause, m.jobs.Placed, m.view.Quorate()
+		m.mu.Unlock()
+		if fresh && (needed || due && (placed || w != nil && w.Busy())) {
+			m.beat(ctx, false)
+		}
+	}
+}
+
+// beat writes this process's heartbeat, which is the last one if final is set.
+func (m *Manager) beat(ctx context.Context, final bool) {
+	m.mu.Lock()
+	p, b, now := &m.presence, m.ownBeat(), m.clock()
+	if b.Count++; final {
+		b.Phase = stopped
+	}
+	own, value := BeatPrefix+m.cfg.Identity.NodeName, JSON(b)
+	m.mu.Unlock()
+	if m.Update(ctx, []string{own}, func(string, store.Read) ([]byte, error) { return value, nil })[0] != nil {
+		return // write has logged it
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	p.sent, p.sentAt = b, now
+	p.saw(own, value, now)
+}
+
+// dropBeats removes the heartbeats of other nodes that have not changed for beatAge. mu is held.
+func (m *Manager) dropBeats(ctx context.Context) {
+	silent := map[string][]byte{}
+	for node, b := range m.presence.beats {
+		if m.clock()-b.at > beatAge && node != m.cfg.Identity.NodeName {
+			silent[BeatPrefix+node] = b.value
+		}
+	}
+	if len(silent) == 0 {
+		return
+	}
+	m.unlocked(func() { // after a failure, the next call tries again
+		m.Update(ctx, slices.Collect(maps.Keys(silent)), func(key string, read store.Read) ([]byte, error) {
+			if bytes.Equal(read.Value, silent[key]) {
+				return nil, nil
+			}
+			return read.Value, nil
+		})
+	})
+	for key := range silent {
+		m.presence.saw(key, m.backend.Peek(key), m.clock())
+	}
+}

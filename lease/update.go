@@ -1,0 +1,199 @@
+package lease
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/yacron2/yacron2/store"
+)
+
+// updateLimit is the shortest timeout of the requests for one batch of updates.
+const updateLimit = 3 * time.Second
+
+// states is the Manager's implementation of store.Store, apart from Heard.
+type states struct {
+	m       *Manager
+	backend States
+	batches *coalescer[update, error]
+
+	// The Manager's mu guards these.
+	watcher   store.Watcher   // nil before Watch
+	keys      map[string]bool // all that have a value, without heartbeats
+	unwritten bool            // the last batch has failed
+	unstored  warnings
+	refollow  context.CancelFunc // restarts the wait for changes
+}
+
+var _ store.Store = (*Manager)(nil)
+
+// update is one key of a call of Update.
+type update struct {
+	key    string
+	change store.Change
+}
+
+// Update implements store.Store. Concurrent calls share requests. While this process leads, a write succeeds only
+// under its hold.
+func (s *states) Update(ctx context.Context, keys []string, change store.Change) []error {
+	// The batch may go on after this call has returned.
+	var changing sync.Mutex
+	guarded := func(key string, read store.Read) ([]byte, error) {
+		changing.Lock()
+		defer changing.Unlock()
+		if err := ctx.Err(); err != nil {
+			return nil, err
+		}
+		return change(key, read)
+	}
+	updates := make([]update, len(keys))
+	for i, key := range keys {
+		updates[i] = update{key, guarded}
+	}
+	errs, err := s.batches.do(ctx, updates)
+	if err != nil {
+		changing.Lock()
+		defer changing.Unlock()
+		return slices.Repeat([]error{err}, len(keys))
+	}
+	return errs
+}
+
+// write sends one batch.
+func (s *states) write(ctx context.Context, updates []update) []error {
+	m := s.m
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.phase == stopped || s.backend == nil || len(updates) == 0 {
+		return slices.Repeat([]error{errors.New("this node has left the election")}, len(updates))
+	}
+	var hold *Hold
+	var token uint64
+	if m.leads(m.clock()) {
+		hold, token = m.hold, m.hold.Token
+	}
+	keys, index := make([]string, 0, len(updates)), make(map[string]int, len(updates))
+	changes, refusals := make([]store.Change, len(updates)), make([]error, len(updates))
+	for _, u := range updates {
+		if _, again := index[u.key]; !again { // the earlier call was cancelled
+			index[u.key], keys = len(keys), append(keys, u.key)
+		}
+		changes[index[u.key]] = u.change
+	}
+	var errs []error
+	failure := m.call(ctx, "claim", func(ctx context.Context) error {
+		errs = s.backend.Update(ctx, hold, keys, func(key string, read store.Read) (value []byte, err error) {
+			read.Token = token
+			value, err = changes[index[key]](key, read)
+			refusals[index[key]] = err
+			return value, err
+		})
+		for i, err := range errs {
+			if err != nil && !errors.Is(err, refusals[i]) && !errors.Is(err, ErrTooLarge) {
+				return err
+			}
+		}
+		return nil
+	})
+	results := make([]error, len(updates))
+	for i, u := range updates {
+		switch results[i] = errs[index[u.key]]; {
+		case results[i] == nil:
+			s.note(u.key)
+		case errors.Is(results[i], ErrTooLarge):
+			s.unstored.warn(m.log, m.clock(), "failed to store a state", results[i], "key", u.key)
+		}
+	}
+	switch {
+	case ctx.Err() != nil: // the caller has given up
+	case errors.Is(failure, ErrLost):
+		m.lose(token, failure)
+		m.wake()
+	case failure != nil:
+		s.unstored.warn(m.log, m.clock(), "failed to write to the lease store", failure)
+		s.unwritten = true
+		if errors.Is(failure, ErrFull) && m.snapshot.Full == nil {
+			m.stale = true
+			m.wake()
+		}
+		m.publish()
+	case s.unwritten && slices.Contains(errs, nil):
+		s.unwritten = false
+		m.publish()
+	}
+	return results
+}
+
+// note keeps the list of keys current after a value has changed. mu is held.
+func (s *states) note(key string) {
+	if len(s.backend.Peek(key)) == 0 {
+		delete(s.keys, key)
+	} else if !strings.HasPrefix(key, BeatPrefix) {
+		s.keys[key] = true
+	}
+}
+
+// Watch implements store.Store.
+func (s *states) Watch(w store.Watcher) {
+	s.m.mu.Lock()
+	s.watcher = w
+	keys := slices.Collect(maps.Keys(s.keys))
+	s.m.mu.Unlock()
+	s.show(w, keys)
+}
+
+// show passes values to a Watcher, which may be nil. It passes a value again if it was replaced meanwhile, so
+// that the newest comes last.
+func (s *states) show(w store.Watcher, keys []string) {
+	for _, key := range keys {
+		for again := w != nil && !strings.HasPrefix(key, BeatPrefix); again; {
+			value := s.backend.Peek(key)
+			w.Observe(key, value)
+			again = !bytes.Equal(value, s.backend.Peek(key))
+		}
+	}
+}
+
+// follow passes on what other processes write.
+func (s *states) follow(ctx context.Context) {
+	for ctx.Err() == nil {
+		s.receive(ctx)
+	}
+}
+
+// receive waits for changes once.
+func (s *states) receive(ctx context.Context) {
+	m := s.m
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	m.mu.Lock()
+	s.refollow = cancel
+	m.mu.Unlock()
+	keys, err := s.backend.Changes(ctx)
+	if err != nil {
+		if ctx.Err() == nil {
+			m.log.Debug("failed to read the states; retrying", "error", err)
+			_ = Sleep(ctx, jitter(m.cfg.Timing.Retry)) // the caller checks ctx
+		}
+		return
+	}
+	m.mu.Lock()
+	beats := false
+	for _, key := range keys {
+		if s.note(key); strings.HasPrefix(key, BeatPrefix) {
+			m.presence.saw(key, s.backend.Peek(key), m.clock())
+			beats = true
+		}
+	}
+	if beats {
+		m.publish()
+	}
+	w := s.watcher
+	m.mu.Unlock()
+	s.show(w, keys)
+}

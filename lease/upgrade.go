@@ -1,0 +1,103 @@
+package lease
+
+// Versions before 0.3 claim each firing in a key whose name has its instant, and only while they hold the lease.
+// They claim nothing up to the instant in the floor key. This file keeps them and this version from granting the same
+// firing, in whatever order they lead.
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/yacron2/yacron2/core"
+)
+
+const (
+	// oldInstant is the layout of the floor, and of the instant in the key of a claim.
+	oldInstant = "20060102T150405.000000000Z"
+	// oldAge is how long a hold lasts before it removes the claims and running marks of old versions.
+	oldAge = 10 * time.Minute
+	// maxDeletes is how many keys one transaction removes. Consul allows 64 operations.
+	maxDeletes = 60
+)
+
+// oldClaims is what old versions had claimed when a hold began.
+type oldClaims struct {
+	token  uint64    // of the hold
+	newest core.Time // 0: none
+	floor  core.Time
+	read   time.Time
+	tidied bool
+}
+
+// parseOld returns the instant at the start of a text, or 0 if there is none.
+func parseOld(text string) core.Time {
+	text, _, _ = strings.Cut(text, "/")
+	at, err := time.Parse(oldInstant, text)
+	if err != nil {
+		return 0
+	}
+	return core.Time(at.UnixMilli())
+}
+
+// readOldClaims is called in the turn of the first write under a hold.
+func (b *Buckets) readOldClaims(ctx context.Context, hold Hold) error {
+	r := b.records
+	keys, err := r.KV.Keys(ctx, r.Claims)
+	if err != nil {
+		return err
+	}
+	floor, err := r.KV.Get(ctx, r.Floor)
+	if err != nil {
+		return err
+	}
+	// The head is read after the floor, so it is at least as new.
+	if err := b.refresh(ctx); err != nil {
+		return err
+	}
+	b.old = oldClaims{token: hold.Token, floor: parseOld(string(floor.Value)), read: time.Now()}
+	if b.old.floor > b.head.floor { // an old version has removed its claims up to there
+		b.old.newest = b.old.floor
+	}
+	for _, key := range keys {
+		b.old.newest = max(b.old.newest, parseOld(strings.TrimPrefix(key, r.Claims)))
+	}
+	return nil
+}
+
+// raiseFloor returns the write that moves the floor to the present, and notes that in the head.
+func (b *Buckets) raiseFloor(h *head) KeyWrite {
+	h.floor = max(h.floor, b.old.floor, b.old.newest, core.Time(time.Now().UnixMilli()))
+	// Retries and steps are claimed a few nanoseconds after their firing.
+	at := time.UnixMilli(int64(h.floor)).Add(time.Millisecond - 1)
+	return KeyWrite{Key: b.records.Floor, Value: []byte(at.UTC().Format(oldInstant))}
+}
+
+// TidyOld removes the claims and running marks of old versions once for each hold, when the
+// fence and the floor in the store cover them.
+func (b *Buckets) TidyOld(ctx context.Context, hold Hold, now time.Time) error {
+	return b.inTurn(ctx, func() error {
+		r, old := b.records, &b.old
+		if old.token != hold.Token || old.tidied || now.Sub(old.read) < oldAge || min(b.head.fence, b.head.floor) < old.newest {
+			return nil
+		}
+		for _, prefix := range []string{r.Claims, r.Running} {
+			keys, err := r.KV.Keys(ctx, prefix)
+			if err != nil {
+				return err
+			}
+			for some := range slices.Chunk(keys, maxDeletes) {
+				writes := make([]KeyWrite, len(some))
+				for i, key := range some {
+					writes[i].Key = key
+				}
+				if _, err := r.KV.Commit(ctx, &hold, writes); err != nil {
+					return err
+				}
+			}
+		}
+		old.tidied = true
+		return nil
+	})
+}
