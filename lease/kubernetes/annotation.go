@@ -19,6 +19,9 @@ import (
 
 // The annotations that this package writes.
 const (
+	// statesKey looks like a running mark to versions before 0.3. They skip it, and after a rollback they drop it
+	// if their claims need the room.
+	statesKey   = runningKeys + "states"
 	claimsKey   = "yacron2/claims"
 	holdersKey  = "yacron2/holders"
 	ranKey      = "yacron2/ran"
@@ -119,6 +122,13 @@ func fit(l *coordination.Lease, self string) error {
 	return nil
 }
 
+// roomIn returns how large the states may be in a Lease with the given claims. Pages give way to them.
+func roomIn(l *coordination.Lease, claims string) int {
+	const slack = 1 << 10 // for the names of both annotations, and for what a new holder adds
+	others := annotationSize(l, "") - annotationSize(l, pageKeys) - len(l.Annotations[statesKey]) - len(l.Annotations[claimsKey])
+	return maxAnnotations - others - len(claims) - slack
+}
+
 // keysOf returns the names of the annotations with the prefix, in order.
 func keysOf(l *coordination.Lease, prefix string) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(l.Annotations)), func(key string) bool { return !strings.HasPrefix(key, prefix) })
@@ -137,7 +147,7 @@ func annotationSize(l *coordination.Lease, prefix string) (size int) {
 func oldest(l *coordination.Lease, prefix, except string) string {
 	first, written := "", int64(0)
 	for _, key := range keysOf(l, prefix) {
-		if at := writtenAt(l.Annotations[key]); key != except && (first == "" || at < written) {
+		if at := writtenAt(l.Annotations[key]); key != except && key != statesKey && (first == "" || at < written) {
 			first, written = key, at
 		}
 	}

@@ -9,7 +9,6 @@ import (
 
 	coordination "k8s.io/api/coordination/v1"
 
-	"github.com/yacron2/yacron2/internal/notify"
 	"github.com/yacron2/yacron2/lease"
 )
 
@@ -39,12 +38,6 @@ func (s *Store) PutPage(ctx context.Context, page []byte) error {
 		annotate(next, keyFor(pageKeys, s.cfg.Identity.NodeName), string(text))
 		return true, nil
 	})
-}
-
-// setLatest stores the last received Lease and wakes Pages. mu is held.
-func (s *Store) setLatest(l *coordination.Lease) {
-	s.latest = l
-	notify.Send(s.updated)
 }
 
 // Pages implements lease.Store. Only the first call sends a request; later calls use the results of

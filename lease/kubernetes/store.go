@@ -24,8 +24,11 @@ type Store struct {
 	warnNoToken sync.Once
 	unwatched   atomic.Bool // the server does not let this node watch the Lease
 
-	pagesRead map[string]string // the annotations that Pages has returned; used only by Pages
-	updated   chan struct{}     // latest was replaced
+	pagesRead     map[string]string // the annotations that Pages has returned; used only by Pages
+	updated       chan struct{}     // latest was replaced
+	nextUpdate    time.Time         // the end of the pause after a write; used only by Update
+	changesRead   bool              // Changes has returned all keys; used only by Changes
+	statesChanged chan struct{}     // changed has grown
 
 	mu      sync.Mutex
 	retired []*client // replaced by reloads
@@ -34,13 +37,18 @@ type Store struct {
 	// started reads, and writes counts finished writes.
 	current       *coordination.Lease
 	reads, writes uint64
-	latest        *coordination.Lease // the state that was received last
+	latest        *coordination.Lease // the newest copy
+	copies        uint64              // how often latest was replaced
+	states        *states             // of latest
+	proposed      *states             // of this process's newest write
+	changed       map[string]bool     // the keys that Changes has yet to return
 	memory        memory
 	server        serverClock
 	resume        time.Time // end of the server's Retry-After
 }
 
 var _ lease.Store = (*Store)(nil)
+var _ lease.States = (*Store)(nil)
 
 // New checks the configuration and reads the credentials. It sends nothing.
 func New(cfg Config) (*Store, error) {
@@ -61,7 +69,8 @@ func New(cfg Config) (*Store, error) {
 	if cr.config.Insecure {
 		cfg.Logger.Warn("the certificate of the API server is not verified: the kubeconfig sets insecure-skip-tls-verify", "server", c.server())
 	}
-	s := &Store{cfg: cfg, id: holderID(cfg.HolderIdentity), started: time.Now(), writeLock: newWriteLock(), updated: make(chan struct{}, 1)}
+	s := &Store{cfg: cfg, id: holderID(cfg.HolderIdentity), started: time.Now(), writeLock: newWriteLock(), updated: make(chan struct{}, 1),
+		statesChanged: make(chan struct{}, 1), states: new(states), changed: map[string]bool{}}
 	s.client.Store(c)
 	return s, nil
 }

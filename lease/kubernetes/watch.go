@@ -60,7 +60,7 @@ func (s *Store) follow(ctx context.Context, c *client, changed func()) error {
 		}
 		timer.Reset(silence)
 		s.mu.Lock()
-		s.setLatest(l)
+		s.setLatest(l, false)
 		s.mu.Unlock()
 		if last != nil && exists(l) && holderOf(l) == holderOf(last) && holdIDOf(l) == holdIDOf(last) {
 			continue // renewed, or only annotations are new

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sync/semaphore"
 	coordination "k8s.io/api/coordination/v1"
 
+	"github.com/yacron2/yacron2/internal/notify"
 	"github.com/yacron2/yacron2/lease"
 )
 
@@ -72,7 +73,7 @@ func (s *Store) await(ctx context.Context, v verb) error {
 func (s *Store) read(ctx context.Context) (*coordination.Lease, error) {
 	s.mu.Lock()
 	s.reads++
-	number, writes := s.reads, s.writes
+	number, writes, copies := s.reads, s.writes, s.copies
 	s.mu.Unlock()
 	l, err := s.request(ctx, get, nil)
 	if code(err) == http.StatusNotFound {
@@ -82,6 +83,7 @@ func (s *Store) read(ctx context.Context) (*coordination.Lease, error) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.setLatest(l, s.copies == copies)
 	s.received(l, number)
 	if s.writes == writes { // otherwise it may predate a write
 		s.current = l
@@ -89,10 +91,22 @@ func (s *Store) read(ctx context.Context) (*coordination.Lease, error) {
 	return l, nil
 }
 
+// setLatest keeps a copy of the Lease unless a newer one has overtaken it. fresh means that no other copy has
+// arrived since this one was requested. Its version may then be lower, as after a restore. mu is held.
+func (s *Store) setLatest(l *coordination.Lease, fresh bool) {
+	if !fresh && s.latest != nil && tokenOf(l) < tokenOf(s.latest) {
+		return
+	}
+	if s.latest, s.copies = l, s.copies+1; s.current != nil {
+		s.current = l
+	}
+	s.setStates(l.Annotations[statesKey])
+	notify.Send(s.updated)
+}
+
 // received passes on the result of a read or write: to Pages, and to claims whose responses were lost. mu
 // is held.
 func (s *Store) received(l *coordination.Lease, read uint64) {
-	s.setLatest(l)
 	if len(s.memory.lost) > 0 {
 		table, _ := claimsOf(l) // nil if it cannot be read
 		s.memory.settle(observation{uid: l.UID, version: l.ResourceVersion, claims: table, read: read}, s.now())
@@ -179,6 +193,7 @@ func (s *Store) try(ctx context.Context, c change) (*coordination.Lease, error) 
 	s.writes++
 	s.current = next // nil after a failure
 	if err == nil {
+		s.setLatest(next, false)
 		s.received(next, math.MaxUint64)
 	} else if ambiguous(err) && c.unanswered != nil {
 		c.unanswered(before)

@@ -1,0 +1,134 @@
+// Package packed turns the states of all jobs into the text of one annotation, and decides which writes
+// have room in it.
+package packed
+
+import (
+	"bytes"
+	"compress/zlib"
+	"encoding/ascii85"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/yacron2/yacron2/store"
+)
+
+const (
+	// format begins the text. The rest is ASCII85 of a zlib stream: the header, the keys in order, each without
+	// the prefix that it shares with the one before, and then their values.
+	format = "1:"
+	// maxPlain and maxKeys bound the memory that a text can ask for.
+	maxPlain = 32 << 20
+	maxKeys  = 100_000
+)
+
+// ErrFormat means that a later version wrote the text, which therefore must not be replaced.
+var ErrFormat = errors.New("it was written by a later version")
+
+// Header is stored with the values. This package does not interpret it.
+type Header struct {
+	Nonce        uint64 // differs from write to write
+	Fence, Floor int64  // Unix seconds
+}
+
+// Table is the content of the annotation.
+type Table struct {
+	Header
+	Values map[string][]byte // none is empty
+}
+
+// Pack returns the text of a table, or false if Unpack would reject that as too large.
+func (t Table) Pack() (string, bool) {
+	keys := slices.Sorted(maps.Keys(t.Values))
+	plain, _ := binary.Append(nil, binary.BigEndian, t.Header) // fails only for types without a fixed size
+	plain = binary.AppendUvarint(plain, uint64(len(keys)))
+	last := ""
+	for _, key := range keys {
+		shared := 0
+		for shared < min(len(key), len(last)) && key[shared] == last[shared] {
+			shared++
+		}
+		plain, last = appendField(binary.AppendUvarint(plain, uint64(shared)), key[shared:]), key
+	}
+	names := len(plain)
+	for _, key := range keys {
+		plain = appendField(plain, t.Values[key])
+	}
+	text := bytes.NewBufferString(format)
+	encoder := ascii85.NewEncoder(text)
+	w := zlib.NewWriter(encoder)
+	// Writing to memory cannot fail. Flush gives keys and values their own Huffman codes.
+	_, _ = w.Write(plain[:names])
+	_ = w.Flush()
+	_, _ = w.Write(plain[names:])
+	_, _ = w.Close(), encoder.Close()
+	return text.String(), len(plain) <= maxPlain && len(keys) <= maxKeys
+}
+
+func appendField[T string | []byte](b []byte, field T) []byte {
+	return append(binary.AppendUvarint(b, uint64(len(field))), field...)
+}
+
+// Unpack is the inverse of Pack. An empty text is an empty table. Any error but ErrFormat means that the text
+// is damaged.
+func Unpack(text string) (t Table, err error) {
+	body, known := strings.CutPrefix(text, format)
+	switch {
+	case text == "":
+		return Table{}, nil
+	case !known && len(text) > 1 && text[0] > '1' && text[0] <= '9' && text[1] == ':':
+		return Table{}, ErrFormat
+	}
+	var plain []byte
+	r, err := zlib.NewReader(ascii85.NewDecoder(strings.NewReader(body)))
+	if err == nil {
+		plain, err = io.ReadAll(io.LimitReader(r, maxPlain+1))
+	}
+	if err != nil {
+		return Table{}, fmt.Errorf("corrupt states: %w", err)
+	}
+	n, err := binary.Decode(plain, binary.BigEndian, &t.Header)
+	in := reader{data: plain[n:], failed: err != nil || len(plain) > maxPlain}
+	keys, last := make([]string, in.number(min(maxKeys, len(plain)))), ""
+	for i := range keys {
+		last = last[:in.number(len(last))] + string(in.field(store.MaxKey))
+		if keys[i] = last; len(last) > store.MaxKey {
+			in.failed = true
+		}
+	}
+	t.Values = make(map[string][]byte, len(keys))
+	for _, key := range keys {
+		t.Values[key] = in.field(maxPlain)
+	}
+	if in.failed || len(in.data) > 0 {
+		return Table{}, errors.New("corrupt states: invalid lengths")
+	}
+	return t, nil
+}
+
+// reader returns only zero values after its first failure.
+type reader struct {
+	data   []byte
+	failed bool
+}
+
+func (r *reader) number(most int) int {
+	x, n := binary.Uvarint(r.data)
+	if r.failed = r.failed || n <= 0 || x > uint64(most); r.failed { //nolint:gosec // most is not negative
+		return 0
+	}
+	r.data = r.data[n:]
+	return int(x) //nolint:gosec // at most most
+}
+
+func (r *reader) field(most int) (field []byte) {
+	n := r.number(most)
+	if r.failed = r.failed || n > len(r.data); !r.failed {
+		field, r.data = r.data[:n:n], r.data[n:]
+	}
+	return field
+}

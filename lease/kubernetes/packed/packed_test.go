@@ -1,0 +1,77 @@
+package packed
+
+import (
+	"bytes"
+	"compress/zlib"
+	"encoding/ascii85"
+	"errors"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/yacron2/yacron2/store"
+)
+
+func sample() Table {
+	return Table{Header{Nonce: 1, Fence: 2, Floor: 3}, map[string][]byte{
+		"": {0}, "a": {1}, "ab": {0, 0, 0, 0}, "\xff\x00": []byte("value"), strings.Repeat("a", store.MaxKey): {2},
+	}}
+}
+
+// Later versions must keep reading this text.
+func TestStoredText(t *testing.T) {
+	const text = "1:Gar5n!(JB]\"JqMh6%XrPf3&_V_'ks??t;r?@/A1L!!!$!s'fMHA7T4[!@9bWZG`9]<'UE`!<<(g9'=V"
+	got, err := Unpack(text)
+	if err != nil || !reflect.DeepEqual(got, sample()) {
+		t.Errorf("got %+v, %v", got, err)
+	}
+}
+
+func TestUnpackNoticesDamage(t *testing.T) {
+	text, _ := sample().Pack()
+	for i := len(format); i < len(text); i++ {
+		for _, damaged := range []string{text[:i], text[:i] + "~" + text[i+1:], text[:i] + string(text[i]^2) + text[i+1:]} {
+			if got, err := Unpack(damaged); errors.Is(err, ErrFormat) || err == nil && !reflect.DeepEqual(got, sample()) {
+				t.Errorf("%q: got %+v, %v", damaged, got, err)
+			}
+		}
+	}
+	if _, err := Unpack("2:" + text[2:]); !errors.Is(err, ErrFormat) {
+		t.Errorf("a later format: %v", err)
+	}
+}
+
+// A table that compresses well is refused before it becomes unreadable.
+func TestPlainSizeIsLimited(t *testing.T) {
+	text, ok := Table{Values: map[string][]byte{"a": make([]byte, maxPlain)}}.Pack()
+	if _, err := Unpack(text); ok || err == nil {
+		t.Errorf("Pack: %t, Unpack: %v", ok, err)
+	}
+}
+
+// The input is compressed first, so that it passes the checksum.
+func FuzzUnpack(f *testing.F) {
+	f.Add(append(make([]byte, 24), 2, 0, 1, 'a', 1, 1, 'b', 1, 7, 2, 8, 9))
+	f.Add(append(make([]byte, 24), 1, 5, 0, 0))
+	f.Add(append(make([]byte, 24), 0xff, 0xff, 0xff, 0x7f))
+	f.Fuzz(func(t *testing.T, plain []byte) {
+		_, _ = Unpack(string(plain))
+		text := bytes.NewBufferString(format)
+		encoder := ascii85.NewEncoder(text)
+		w := zlib.NewWriter(encoder)
+		w.Write(plain)
+		w.Close()
+		encoder.Close()
+		table, err := Unpack(text.String())
+		if err != nil {
+			return
+		}
+		packed, _ := table.Pack()
+		again, err := Unpack(packed)
+		if err != nil || again.Header != table.Header || !maps.EqualFunc(again.Values, table.Values, slices.Equal) {
+			t.Errorf("%+v became %+v, %v", table, again, err)
+		}
+	})
+}

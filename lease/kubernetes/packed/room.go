@@ -1,0 +1,157 @@
+package packed
+
+import (
+	"cmp"
+	"maps"
+	"math/bits"
+	"slices"
+	"sort"
+
+	"github.com/yacron2/yacron2/core"
+)
+
+// Sizes in bytes of text.
+const (
+	// Limit is the size of all annotations of an object, with their names.
+	Limit = 256 << 10
+	// endCost is kept free for each run. The dearest end is a failure with a retry at a random time.
+	endCost = 11
+	// Grants leave grantReserve free in addition. New keys and other growth leave growthReserve, so that they
+	// cannot stop the jobs that have a state.
+	grantReserve, growthReserve = 4 << 10, 16 << 10
+)
+
+// fewRuns is how many runs a full table still allows, if their grants do not grow a value. Waiting retries
+// free their room only by running.
+const fewRuns = 64
+
+// Estimate returns the room that jobs need while few of them run, from their keys and the number of different
+// schedules. It includes the reserves, and is to be compared with Limit.
+func Estimate(keys []string, schedules int) int {
+	t := Table{Values: make(map[string][]byte, len(keys))}
+	for _, key := range keys {
+		t.Values[key] = []byte{0}
+	}
+	text, ok := t.Pack()
+	if !ok {
+		return 2 * Limit
+	}
+	return len(text) + len(keys)*(1+bits.Len(uint(schedules))) + growthReserve + grantReserve //nolint:gosec // a count
+}
+
+// Write replaces the value of a key. An empty Value removes it.
+type Write struct {
+	Key   string
+	Value []byte
+	Vital bool // it may use the reserves in any case
+
+	growth, runs int  // what it adds to the value's length, and to the number of runs
+	ends, known  bool // it ends a run; the key has a value
+}
+
+// Apply returns the table with as many of the writes as have room, and its text. Writes that end a run or do
+// not grow a value may use all the room; the others must leave the reserves. If no write has room, the text is
+// empty. t is not changed.
+func (t Table) Apply(writes []Write, room int) (next Table, text string, refused []Write) {
+	runs := 0
+	for key, value := range t.Values {
+		n, _ := runsOf(key, value)
+		runs += n
+	}
+	refused = slices.Clone(writes)
+	for i := range refused {
+		w := &refused[i]
+		old := t.Values[w.Key]
+		before, oldToken := runsOf(w.Key, old)
+		after, token := runsOf(w.Key, w.Value)
+		w.growth, w.runs, w.known = len(w.Value)-len(old), after-before, len(old) > 0
+		w.ends = after < before || after == before && after > 0 && token != oldToken
+	}
+	slices.SortStableFunc(refused, byGrowth)
+	d := draft{table: t, runs: runs, left: refused}
+	if d.try(t, runs, refused, leaves(room-growthReserve)) {
+		return d.table, d.text, nil
+	}
+	// Annotations of others may have taken the room. The table can still shrink then.
+	before, _ := t.Pack()
+	most := max(room, len(before))
+	d.admit(func(w Write) bool { return w.Vital || w.ends || w.growth <= 0 && w.runs <= 0 },
+		func(size, _ int) bool { return size <= most })
+	d.admit(func(w Write) bool { return w.known && w.runs > 0 }, leaves(room-grantReserve))
+	d.admit(func(w Write) bool { return w.growth <= 0 && w.runs > 0 },
+		func(size, runs int) bool { return size <= most && runs <= fewRuns })
+	d.admit(func(Write) bool { return true }, leaves(room-growthReserve))
+	return d.table, d.text, d.left
+}
+
+// runsOf returns how many runs a value holds, and the token of its newest grant. A value that is no state has none.
+func runsOf(key string, value []byte) (runs int, token uint64) {
+	s, err := core.Decode(key, value)
+	if err != nil {
+		return 0, 0
+	}
+	for _, r := range s.Rounds {
+		for _, w := range r.Work {
+			if w.Holder != 0 && w.Result == 0 {
+				runs++
+			}
+		}
+	}
+	return runs, s.Token
+}
+
+// rule reports whether a table with a size and a number of runs may be written.
+type rule func(size, runs int) bool
+
+// leaves is the rule that the table still fits when all its runs have ended.
+func leaves(room int) rule {
+	return func(size, runs int) bool { return size+endCost*runs <= room }
+}
+
+// draft is a table with the writes that were admitted so far.
+type draft struct {
+	table Table
+	text  string
+	runs  int
+	left  []Write // smallest first
+}
+
+// admit applies as many of the selected writes as the rule allows. Only packing shows a size, so it bisects.
+func (d *draft) admit(selected func(Write) bool, fits rule) {
+	var batch, others []Write
+	for _, w := range d.left {
+		if selected(w) {
+			batch = append(batch, w)
+		} else {
+			others = append(others, w)
+		}
+	}
+	base, runs, n := d.table, d.runs, len(batch)
+	switch try := func(n int) bool { return d.try(base, runs, batch[:n], fits) }; {
+	case n == 0 || try(n):
+	case n == 1 || !try(1):
+		return
+	default: // the last success of the search is the longest
+		n = 1 + sort.Search(n-2, func(i int) bool { return !try(i + 2) })
+	}
+	d.left = append(others, batch[n:]...)
+	slices.SortStableFunc(d.left, byGrowth)
+}
+
+func byGrowth(a, b Write) int { return cmp.Compare(a.growth, b.growth) }
+
+// try makes base with the writes the draft, if the rule allows that.
+func (d *draft) try(base Table, runs int, writes []Write, fits rule) bool {
+	t := Table{base.Header, make(map[string][]byte, len(base.Values))}
+	maps.Copy(t.Values, base.Values)
+	for _, w := range writes {
+		if t.Values[w.Key], runs = w.Value, runs+w.runs; len(w.Value) == 0 {
+			delete(t.Values, w.Key)
+		}
+	}
+	text, ok := t.Pack()
+	if ok = ok && fits(len(text), runs); ok {
+		d.table, d.text, d.runs = t, text, runs
+	}
+	return ok
+}

@@ -1,0 +1,213 @@
+package kubernetes
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"time"
+
+	coordination "k8s.io/api/coordination/v1"
+
+	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/internal/notify"
+	"github.com/yacron2/yacron2/lease"
+	"github.com/yacron2/yacron2/lease/kubernetes/packed"
+	"github.com/yacron2/yacron2/store"
+)
+
+// pausePerByte follows each write of the states, for each of their bytes. It keeps a busy leader below 500 kB a
+// second, which the API server keeps for minutes, and leaves the other nodes time for their writes.
+const pausePerByte = 2 * time.Microsecond
+
+// errReplaced means that the states or claims from which a write was computed are no longer those of the Lease.
+var errReplaced = errors.New("other nodes keep changing the states in the Lease")
+
+// states is a decoded annotation. It does not change.
+type states struct {
+	packed.Table
+	text string
+	err  error // why the text cannot be read; the table is then empty
+}
+
+// Update implements lease.States. It calls change and packs the results without the write lock, so neither
+// delays a renewal, and neither is repeated after a conflict with one.
+func (s *Store) Update(ctx context.Context, hold *lease.Hold, keys []string, change store.Change) []error {
+	if err := lease.Sleep(ctx, time.Until(s.nextUpdate)); err != nil {
+		return slices.Repeat([]error{err}, len(keys))
+	}
+	errs := make([]error, len(keys))
+	for {
+		clear(errs)
+		again, err := s.tryUpdate(ctx, hold, keys, change, errs)
+		if again && ctx.Err() == nil {
+			continue
+		}
+		for i := range errs {
+			if errs[i] == nil {
+				errs[i] = err
+			}
+		}
+		return errs
+	}
+}
+
+// tryUpdate computes one write from the newest copy of the Lease. It puts the errors of single keys into errs.
+// again means that the write has lost against another, and will never be stored.
+func (s *Store) tryUpdate(ctx context.Context, hold *lease.Hold, keys []string, update store.Change, errs []error) (again bool, err error) {
+	base, old, err := s.newest(ctx)
+	if err != nil {
+		return false, err
+	}
+	if errors.Is(old.err, packed.ErrFormat) {
+		return false, s.annotationError(statesKey, old.err)
+	}
+	table := old.Table
+	table.Nonce = rand.Uint64() //nolint:gosec // not used for security
+	floor, err := s.fence(base, &table.Header)
+	if err != nil {
+		return false, err
+	}
+	var writes []packed.Write
+	for i, key := range keys {
+		w := packed.Write{Key: key, Vital: strings.HasPrefix(key, lease.BeatPrefix)}
+		if w.Value, errs[i] = update(key, store.Read{Value: table.Values[key], Fence: core.Time(table.Fence * 1000)}); errs[i] == nil {
+			writes = append(writes, w)
+		}
+	}
+	if len(writes) == 0 {
+		return false, nil
+	}
+	claims := base.Annotations[claimsKey]
+	if hold != nil {
+		if table.Floor, err = s.raise(floor); err != nil {
+			return false, err
+		}
+		claims = encodeFloor(table.Floor)
+	}
+	next := new(states)
+	var refused []packed.Write
+	if next.Table, next.text, refused = table.Apply(writes, roomIn(base, claims)); len(refused) > 0 {
+		s.refuse(keys, refused, errs)
+	}
+	if next.text == "" {
+		return false, nil
+	}
+	s.mu.Lock()
+	s.proposed = next
+	s.mu.Unlock()
+
+	unknown := false
+	_, err = s.write(ctx, change{hold: hold, unanswered: func(*coordination.Lease) { unknown = true }, edit: func(l *coordination.Lease) (bool, error) {
+		switch text := l.Annotations[statesKey]; {
+		case text == next.text: // stored by an attempt whose response was lost
+			return false, nil
+		case text != old.text || l.UID != base.UID || l.Annotations[claimsKey] != base.Annotations[claimsKey]:
+			return false, errReplaced
+		}
+		if annotate(l, statesKey, next.text); hold != nil {
+			annotate(l, claimsKey, claims)
+		}
+		return true, nil
+	}})
+	if err == nil {
+		s.nextUpdate = time.Now().Add(time.Duration(len(next.text)) * pausePerByte)
+	}
+	if err == nil && old.err != nil {
+		s.cfg.Logger.Warn("the states in the Lease were corrupt and were reset: earlier firings may have run", "error", old.err)
+	}
+	return !unknown && (errors.Is(err, errReplaced) || isConflict(err)), err
+}
+
+// refuse sets the error of the keys that have no room.
+func (s *Store) refuse(keys []string, refused []packed.Write, errs []error) {
+	err := fmt.Errorf("%w: the Lease %s/%s is full; remove jobs, shorten their names, divide them among clusters "+
+		"with different leaseNames, or use another backend", lease.ErrTooLarge, s.cfg.LeaseNamespace, s.cfg.LeaseName)
+	full := make(map[string]bool, len(refused))
+	for _, w := range refused {
+		full[w.Key] = true
+	}
+	for i, key := range keys {
+		if full[key] {
+			errs[i] = err
+		}
+	}
+}
+
+// newest returns the newest copy of the Lease with its states. It reads the Lease only if there is no copy yet.
+func (s *Store) newest(ctx context.Context) (*coordination.Lease, *states, error) {
+	for {
+		s.mu.Lock()
+		l, st := s.latest, s.states
+		s.mu.Unlock()
+		if l != nil {
+			return l, st, nil
+		}
+		if _, err := s.read(ctx); err != nil {
+			return nil, nil, err
+		}
+	}
+}
+
+// setStates takes the annotation of the newest Lease, and notes the keys that others have changed. mu is held.
+func (s *Store) setStates(text string) {
+	old := s.states
+	if text == old.text {
+		return
+	}
+	if s.proposed != nil && text == s.proposed.text {
+		s.states = s.proposed
+		return
+	}
+	s.states = &states{text: text}
+	s.states.Table, s.states.err = packed.Unpack(text)
+	for key, value := range s.states.Values {
+		if !slices.Equal(value, old.Values[key]) {
+			s.changed[key] = true
+		}
+	}
+	for key := range old.Values {
+		if s.states.Values[key] == nil {
+			s.changed[key] = true
+		}
+	}
+	notify.Send(s.statesChanged)
+}
+
+// Changes implements lease.States. Only the first call sends a request; later calls use the results of the
+// watch, reads and writes.
+func (s *Store) Changes(ctx context.Context) ([]string, error) {
+	first := !s.changesRead
+	if first {
+		if _, err := s.read(ctx); err != nil {
+			return nil, err
+		}
+		s.changesRead = true
+	}
+	for {
+		s.mu.Lock()
+		keys := slices.Collect(maps.Keys(s.changed))
+		if clear(s.changed); first {
+			keys = slices.Collect(maps.Keys(s.states.Values))
+		}
+		s.mu.Unlock()
+		if first || len(keys) > 0 {
+			return keys, nil
+		}
+		select {
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		case <-s.statesChanged:
+		}
+	}
+}
+
+// Peek implements lease.States.
+func (s *Store) Peek(key string) []byte {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.states.Values[key]
+}

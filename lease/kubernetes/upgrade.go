@@ -1,0 +1,80 @@
+package kubernetes
+
+// Versions before 0.3 keep claims instead of states: a floor, and one watermark for each job. They claim only
+// firings after both. This file keeps either version from starting what the other has granted.
+
+import (
+	"encoding/base64"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"time"
+
+	coordination "k8s.io/api/coordination/v1"
+
+	"github.com/yacron2/yacron2/lease/kubernetes/packed"
+)
+
+// encodeFloor returns claims without watermarks.
+func encodeFloor(floor int64) string {
+	b := binary.BigEndian.AppendUint64(nil, uint64(floor))[8-claimsHeader:] //nolint:gosec // after 1970
+	b[0] = claimsFormat
+	return base64.RawStdEncoding.EncodeToString(b)
+}
+
+// newestClaim returns the newest instant that claims cover, in Unix seconds.
+func newestClaim(text string) (int64, error) {
+	b, err := base64.RawStdEncoding.Strict().DecodeString(text)
+	switch {
+	case text == "":
+		return 0, errNoClaims
+	case err != nil:
+		return 0, fmt.Errorf("corrupt claim record: %w", err)
+	case len(b) >= claimsHeader && b[0] != claimsFormat:
+		return 0, fmt.Errorf("%w: format %d, expected %d", errClaimsFormat, b[0], claimsFormat)
+	case len(b) < claimsHeader || (len(b)-claimsHeader)%markSize != 0:
+		return 0, errors.New("corrupt claim record: truncated")
+	}
+	instant := func(b []byte) int64 { return int64(b[0])<<32 | int64(binary.BigEndian.Uint32(b[1:])) }
+	newest := instant(b[1:])
+	for b = b[claimsHeader:]; len(b) > 0; b = b[markSize:] {
+		newest = max(newest, instant(b[8:]))
+	}
+	return newest, nil
+}
+
+// fence raises the fence of the states over all that was claimed or granted without a trace in them, and returns
+// the lowest floor that may replace the claims.
+//
+// The states remember the floor that was written with them. Any other floor is that of an older version, of a
+// new Lease, or of states that were lost since.
+func (s *Store) fence(l *coordination.Lease, h *packed.Header) (floor int64, err error) {
+	floor, err = newestClaim(l.Annotations[claimsKey])
+	if errors.Is(err, errClaimsFormat) {
+		return 0, s.annotationError(claimsKey, err)
+	} else if err != nil {
+		floor = s.firstFloor()
+	}
+	if floor != h.Floor {
+		h.Fence = max(h.Fence, floor)
+	}
+	return max(floor, h.Fence), nil
+}
+
+// firstFloor returns the floor of a Lease whose claims are missing.
+func (s *Store) firstFloor() int64 {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return int64(s.server.floor(s.cfg.WallClock()))
+}
+
+// raise returns the floor that covers all firings that are due. It fails if this node's clock is far ahead.
+func (s *Store) raise(floor int64) (int64, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	now := s.cfg.WallClock()
+	if server, known := s.server.latest(); known && now.Sub(server) > maxAhead {
+		return 0, fmt.Errorf("this node's clock is %s ahead of the API server's: check the clocks of both", now.Sub(server).Round(time.Second))
+	}
+	return max(floor, now.Unix()), nil
+}
