@@ -54,9 +54,11 @@ var mayImport = map[string][]string{
 	"lease/etcd":       {"election", "lease"},
 	"lease/kubernetes": {"core", "store", "election", "lease", "internal/readfile", "internal/version", "internal/notify"},
 	"lease/consul":     {"election", "lease"},
-	"lease/leasetest":  {"core", "store", "store/storetest", "election", "internal/notify", "lease", "internal/realstore", "internal/testcluster"},
-	"scheduler":        {"election", "scheduler/...", "internal/notify"},
-	"ledger":           {"election", "scheduler/history", "internal/notify"},
+
+	"lease/kubernetes/packed": {"core", "store"},
+	"lease/leasetest":         {"core", "store", "store/storetest", "election", "internal/notify", "lease", "internal/realstore", "internal/testcluster"},
+	"scheduler":               {"election", "scheduler/...", "internal/notify"},
+	"ledger":                  {"election", "scheduler/history", "internal/notify"},
 
 	"scheduler/run/cgroup": {},
 	"scheduler/run":        {"scheduler/run/cgroup"},

@@ -55,7 +55,7 @@ func newFleet(n *node, jobs, schedules int) *fleet {
 	tasks := strings.Fields("backup export cleanup sync reindex invoice digest rotate vacuum import")
 	for len(f.chains) < jobs {
 		name := fmt.Sprintf("%s-%s-customer-%05d", teams[f.random.IntN(10)], tasks[f.random.IntN(10)], f.random.IntN(100_000))
-		job := &core.Job{Name: name, Deadline: 30_000, Retry: core.Retry{Maximum: 1, InitialDelay: 60_000, MaximumDelay: 60_000, Jitter: 0.2}}
+		job := &core.Job{Name: name, Deadline: 30_000, Retry: core.Retry{Maximum: 1, InitialDelay: 60_000, MaximumDelay: day, Jitter: 0.2}}
 		f.chains[name] = &core.Chain{Key: name, Jobs: []*core.Job{job}, Timetable: timetables[f.random.IntN(schedules)], Since: loaded, MaxWaiting: 1}
 	}
 	return f
@@ -137,7 +137,7 @@ func TestFullLeaseDoesNotWedge(t *testing.T) {
 	notes := func(free int) {
 		r.edit(t, func(l *coordination.Lease) { annotate(l, "example.org/notes", strings.Repeat("x", packed.Limit-free)) })
 	}
-	notes(40 << 10)
+	notes(32 << 10)
 	f := newFleet(r.connect(t, "node-a", longTimes), 3000, 60)
 	_, refused := f.plan(f.keys(), -day)
 	keys := slices.DeleteFunc(f.keys(), func(key string) bool { return slices.Contains(refused, key) })
