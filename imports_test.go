@@ -40,7 +40,7 @@ var mayImport = map[string][]string{
 	"agent/watch":     {"agent/config", "internal/readfile"},
 	"agent/feed":      {"api"},
 	"agent/pam":       {"scheduler/run"},
-	"agent/config":    {"agent/pam", "scheduler", "scheduler/run/cgroup", "scheduler/report", "scheduler/run", "scheduler/schedule", "gossip", "lease", "election", "internal/readfile"},
+	"agent/config":    {"agent/pam", "scheduler", "scheduler/run/cgroup", "scheduler/report", "scheduler/run", "scheduler/schedule", "gossip", "lease", "lease/kubernetes/packed", "election", "internal/readfile"},
 
 	// Siblings may import election, but not each other. The agent connects them.
 	"election":         {},
@@ -52,13 +52,13 @@ var mayImport = map[string][]string{
 	"gossip/votes":     {"election", "internal/boltfile"},
 	"lease":            {"core", "store", "election", "internal/readfile", "internal/notify"},
 	"lease/etcd":       {"election", "lease"},
-	"lease/kubernetes": {"core", "store", "election", "lease", "internal/readfile", "internal/version", "internal/notify"},
+	"lease/kubernetes": {"core", "store", "election", "lease", "lease/kubernetes/packed", "internal/readfile", "internal/version", "internal/notify"},
 	"lease/consul":     {"election", "lease"},
+	"lease/leasetest":  {"core", "store", "store/storetest", "election", "internal/notify", "lease", "internal/realstore", "internal/testcluster"},
+	"scheduler":        {"election", "scheduler/...", "internal/notify"},
+	"ledger":           {"election", "scheduler/history", "internal/notify"},
 
 	"lease/kubernetes/packed": {"core", "store"},
-	"lease/leasetest":         {"core", "store", "store/storetest", "election", "internal/notify", "lease", "internal/realstore", "internal/testcluster"},
-	"scheduler":               {"election", "scheduler/...", "internal/notify"},
-	"ledger":                  {"election", "scheduler/history", "internal/notify"},
 
 	"scheduler/run/cgroup": {},
 	"scheduler/run":        {"scheduler/run/cgroup"},

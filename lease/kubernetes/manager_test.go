@@ -14,6 +14,20 @@ func TestManagers(t *testing.T) {
 	leasetest.RunManagers(t, func(t *testing.T) *leasetest.Setup { return newRecord(t, server).setup() })
 }
 
+func TestStates(t *testing.T) {
+	t.Parallel()
+	server := kube.Get(t)
+	for name, rules := range map[string][]realstore.Rule{
+		"reading":  realstore.LeaderRules(leaseName),
+		"watching": realstore.WatcherRules(leaseName),
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			leasetest.RunStates(t, newRecordFor(t, server, rules).timed(30*time.Second, 20*time.Second, 200*time.Millisecond))
+		})
+	}
+}
+
 func TestFaults(t *testing.T) {
 	t.Parallel()
 	shared := kube.Get(t)
