@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/lease/kubernetes/packed"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/schedule"
 )
@@ -77,25 +78,31 @@ func (l *loader) warnNoDataDir(raw []rawJob) {
 // MaxLeaseJobs is the number of Leader jobs whose claims fit in a Kubernetes Lease.
 const MaxLeaseJobs = 10_000
 
-// leaderJobs checks that the backend can store the claims or votes of the Leader jobs.
+// leaderJobs checks that the backend can store the states of the jobs.
 func (l *loader) leaderJobs() {
-	found, enabled := false, 0
-	for _, j := range l.cfg.Jobs {
-		if j.ClusterPolicy == election.Leader {
-			found = true
-			if j.Enabled {
-				enabled++
-			}
-		}
-	}
+	found := slices.ContainsFunc(l.cfg.Jobs, func(j *scheduler.Job) bool { return j.ClusterPolicy == election.Leader })
 	switch c := l.cfg.Cluster; {
 	case c == nil:
-	case c.Kubernetes != nil && enabled > MaxLeaseJobs:
-		l.fail(l.clusterAt, "cluster.backend", fmt.Sprintf("a Kubernetes Lease can store claims for at most %d jobs with clusterPolicy Leader, and there are %d", MaxLeaseJobs, enabled),
-			"give some of them another clusterPolicy, or use another backend")
+	case c.Kubernetes != nil:
+		l.leaseRoom()
 	case c.Gossip != nil && c.ElectLeader && found && l.cfg.DataDir == "":
 		l.note(l.clusterAt, "dataDir", "without dataDir a node loses its votes on restart: if most nodes restart within a few seconds, Leader jobs that are due then do not run",
 			"set dataDir on each node, or restart one node at a time, some seconds apart")
+	}
+}
+
+// leaseRoom checks that a Kubernetes Lease has room for the states. A chain has one state.
+func (l *loader) leaseRoom() {
+	var names []string
+	schedules := map[[2]string]bool{}
+	for _, j := range l.cfg.Jobs {
+		if j.Enabled && j.ClusterPolicy != election.EveryNode && len(j.After) == 0 && j.Schedule != nil && !j.Schedule.Reboot() {
+			names, schedules[[2]string{j.Schedule.Canonical(), j.Timezone}] = append(names, j.Name), true
+		}
+	}
+	if size := packed.Estimate(names, len(schedules)); size > packed.Limit {
+		l.fail(l.clusterAt, "cluster.backend", fmt.Sprintf("%d Leader and PreferLeader jobs need about %d KiB, and a Kubernetes Lease holds %d KiB", len(names), (size+1023)>>10, packed.Limit>>10),
+			"shorten their names, divide them among clusters with different leaseNames, or use another backend")
 	}
 }
 

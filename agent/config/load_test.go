@@ -1,6 +1,7 @@
 package config
 
 import (
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -194,25 +195,22 @@ cluster:
 	}
 }
 
-// The number of Leader jobs is limited with a Kubernetes Lease.
-func TestLeaseJobLimit(t *testing.T) {
-	jobs := func(leaders, others int) string {
+// The jobs must fit into a Kubernetes Lease, with their compressed names.
+func TestLeaseRoom(t *testing.T) {
+	jobs := func(n, digits int, policy string) string {
 		var b strings.Builder
 		b.WriteString("cluster: {backend: kubernetes}\njobs:\n")
-		for i := range leaders + others {
-			policy := "Leader"
-			if i >= leaders {
-				policy = "PreferLeader"
-			}
-			fmt.Fprintf(&b, "  - {name: j%d, command: x, schedule: '@daily', clusterPolicy: %s}\n", i, policy)
+		for i := range n {
+			sum := sha256.Sum256(fmt.Append(nil, i))
+			fmt.Fprintf(&b, "  - {name: %064d-%x, command: x, schedule: '@daily', clusterPolicy: %s}\n", i, sum[:digits/2], policy)
 		}
 		return b.String()
 	}
-	mustLoad(t, testHost{}, yamlFile(jobs(MaxLeaseJobs, 1)))
-	_, problems := loadFiles(t, testHost{}, yamlFile(jobs(MaxLeaseJobs+1, 0)))
-	if len(problems) == 0 || problems[0].Key != "cluster.backend" ||
-		!strings.Contains(problems[0].Message, "claims for at most 10000 jobs with clusterPolicy Leader, and there are 10001") {
-		t.Errorf("one job more: %v", problems)
+	mustLoad(t, testHost{}, yamlFile(jobs(10_000, 8, "Leader")))
+	mustLoad(t, testHost{}, yamlFile(jobs(6000, 62, "EveryNode")))
+	_, problems := loadFiles(t, testHost{}, yamlFile(jobs(6000, 62, "PreferLeader")))
+	if len(problems) == 0 || problems[0].Key != "cluster.backend" || !strings.Contains(problems[0].Message, "6000 Leader and PreferLeader jobs need about") {
+		t.Errorf("long random names: %v", problems)
 	}
 }
 
