@@ -48,7 +48,8 @@ var mayImport = map[string][]string{
 	"core/register":    {"core"},
 	"store":            {"core"},
 	"store/storetest":  {"store"},
-	"gossip":           {"election", "internal/bind", "internal/version", "internal/readfile", "internal/notify"},
+	"gossip/states":    {"core/...", "internal/boltfile"},
+	"gossip":           {"core/...", "election", "gossip/states", "store", "internal/bind", "internal/version", "internal/readfile", "internal/notify"},
 	"gossip/votes":     {"election", "internal/boltfile"},
 	"lease":            {"core", "store", "election", "internal/readfile", "internal/notify"},
 	"lease/etcd":       {"election", "lease"},
@@ -122,6 +123,7 @@ var testsMayImport = map[string][]string{
 	"internal/confdoc":      {"scheduler/report", "scheduler/run/cgroup"},
 	"ledger":                {"scheduler/slots"},
 	"scheduler/report":      {"internal/smtptest"},
+	"gossip":                {"store/storetest"},
 	"gossip/votes":          {"gossip"}, // whose VoteStore it is
 	"lease/etcd":            {"lease/leasetest", "internal/notify", "internal/realstore", "internal/testcluster"},
 	"lease/kubernetes":      {"lease/leasetest", "internal/realstore", "internal/testcluster"},

@@ -43,17 +43,21 @@ type Member struct {
 	Agreed     bool // the reporter lists this node as agreed
 	Stopping   bool // this node announced to the reporter that it is stopping
 	Tags       []string
+	Holder     uint64 // see State.Holder
 }
 
 // Peer is one configured peer as this node sees it. The zero values of the reported fields mean "not
 // reported".
 type Peer struct {
-	Host           string // as configured, host:port
-	Status         Status
-	NodeName       string   // "" until first contact
-	InstanceID     string   // 32 hex digits; kept over failures
-	Tags           []string // likewise; nil if it has none or is of a version without tags
-	JobSetID       string
+	Host       string // as configured, host:port
+	Status     Status
+	NodeName   string   // "" until first contact
+	InstanceID string   // 32 hex digits; kept over failures
+	Holder     uint64   // likewise; see State.Holder
+	Tags       []string // likewise; nil if it has none or is of a version without tags
+	JobSetID   string
+	// Older: it runs a version before 0.3, which does not share the states of the jobs. It counts as drifted.
+	Older          bool
 	MismatchStreak int       // consecutive scheduled rounds with another job-set id
 	LastSeen       time.Time // zero until first contact
 	LastError      string    // "" after a success
@@ -120,6 +124,7 @@ type Report struct {
 	NodeName       string
 	InstanceID     string
 	JobSetID       string
+	Older          bool // see Peer.Older
 	Size           int
 	Policy         Distribution
 	ElectLeader    *bool
@@ -162,8 +167,10 @@ func Observe(row Peer, self Self, o Observation) Peer {
 		Status:              status,
 		NodeName:            r.NodeName,
 		InstanceID:          r.InstanceID,
-		Tags:                r.tags(),
+		Tags:                r.own().Tags,
+		Holder:              r.own().Holder,
 		JobSetID:            r.JobSetID,
+		Older:               r.Older,
 		MismatchStreak:      streak,
 		LastSeen:            o.At,
 		Other:               row.Other || status != StatusSelf,
@@ -187,15 +194,14 @@ func Observe(row Peer, self Self, o Observation) Peer {
 	return next
 }
 
-// tags returns the tags of the node that made the report: they are in its own entry among the
-// members.
-func (r *Report) tags() []string {
+// own returns the entry of the node that made the report among its members.
+func (r *Report) own() Member {
 	for i := range r.Members {
 		if r.Members[i].InstanceID == r.InstanceID {
-			return r.Members[i].Tags
+			return r.Members[i]
 		}
 	}
-	return nil
+	return Member{}
 }
 
 // fail returns row updated for a failed exchange. State reported by the peer is cleared, with two
@@ -232,7 +238,7 @@ func classify(streak int, self Self, o Observation) (Status, int) {
 		}
 		return StatusConflict, streak
 	}
-	if Scheme(r.JobSetID) != Scheme(self.JobSetID) {
+	if r.Older || Scheme(r.JobSetID) != Scheme(self.JobSetID) {
 		return StatusDrifted, streak
 	}
 	if r.JobSetID == self.JobSetID {

@@ -279,14 +279,14 @@ func (v *View) Report(ranReboot []string) Report {
 	s := &v.state
 	elect := s.ElectLeader
 	members := make([]Member, 1, len(s.Peers)+1)
-	members[0] = Member{NodeName: s.NodeName, InstanceID: s.InstanceID, Agreed: true, Stopping: s.Stopping, Tags: s.Tags}
+	members[0] = Member{NodeName: s.NodeName, InstanceID: s.InstanceID, Agreed: true, Stopping: s.Stopping, Tags: s.Tags, Holder: s.Holder}
 	for i := range s.Peers {
 		p := &s.Peers[i]
 		if p.Status == StatusSelf || !p.Status.Fresh() || p.NodeName == "" {
 			continue
 		}
 		members = append(members, Member{
-			NodeName: p.NodeName, InstanceID: p.InstanceID, Agreed: p.Status == StatusAgreed, Stopping: p.Stopping, Tags: p.Tags,
+			NodeName: p.NodeName, InstanceID: p.InstanceID, Agreed: p.Status == StatusAgreed, Stopping: p.Stopping, Tags: p.Tags, Holder: p.Holder,
 		})
 	}
 	return Report{

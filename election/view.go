@@ -11,6 +11,7 @@ type State struct {
 	Backend        string // gossip, etcd, kubernetes, consul
 	NodeName       string
 	InstanceID     string // random per process start
+	Holder         uint64 // identifies the node's journal, a core.Holder; 0: none
 	Tags           []string
 	JobSetID       string
 	ElectLeader    bool

@@ -206,9 +206,6 @@ func (m *Manager) conclude(c *claim) []election.Verdict {
 	return verdicts
 }
 
-// storeLogEvery is how often votes that can't be stored are logged.
-const storeLogEvery = time.Minute
-
 // vote answers a claim of this node or a peer. conflict is whether the claimant conflicts with this node.
 func (m *Manager) vote(r election.ClaimRequest, conflict bool) []election.Answer {
 	before := m.voter.failure.load()

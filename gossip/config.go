@@ -14,6 +14,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/go-metrics"
 
+	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/bind"
 )
@@ -79,6 +80,11 @@ type Config struct {
 	// Voter is the process's voter; nil makes one that keeps its votes in memory and
 	// forgets them with the Manager.
 	Voter *Voter
+	// Replica is the process's part of the store. It is used only with ElectLeader; nil makes one that is kept in
+	// memory and ends with the Manager.
+	Replica *Replica
+	// Holder identifies this node's journal to the others; see Manager.Heard.
+	Holder core.Holder
 
 	Logger hclog.Logger // nil: silent
 	// Metrics takes what is counted and measured, under yacron2.gossip. Counters:

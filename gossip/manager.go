@@ -1,6 +1,7 @@
 package gossip
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -14,8 +15,11 @@ import (
 	"github.com/hashicorp/memberlist"
 	"golang.org/x/sync/singleflight"
 
+	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/gossip/states"
 	"github.com/yacron2/yacron2/internal/notify"
+	"github.com/yacron2/yacron2/store"
 )
 
 // Manager is one node of a gossip cluster. Create it with New. Start may be retried after an error; Stop
@@ -29,6 +33,8 @@ type Manager struct {
 	registry *registry
 	links    []*link
 	voter    *Voter
+	replica  *Replica // nil without an election
+	holders  atomic.Pointer[map[core.Holder]string]
 	jobs     atomic.Pointer[jobSet]
 	ranHere  sync.Map // set of the oneShot values passed to MarkRebootRan
 
@@ -41,6 +47,7 @@ type Manager struct {
 
 	life    sync.Mutex // serialises Start and Stop
 	stopped bool
+	watcher store.Watcher   // from a call of Watch before Start
 	ctx     context.Context // ends all goroutines and sessions
 	cancel  context.CancelCauseFunc
 
@@ -99,12 +106,16 @@ func New(cfg Config) (*Manager, error) {
 	if m.voter == nil {
 		m.voter = newVoter(cfg.Now)
 	}
+	if cfg.ElectLeader {
+		m.replica = cmp.Or(cfg.Replica, newReplica(ReplicaConfig{NodeName: cfg.NodeName, Logger: cfg.Logger, Now: cfg.Now}, nil, states.Content{}))
+	}
 	m.voter.setJobSet(cfg.JobSetID)
 	m.table = newTable(&cfg, m.voter.advertised)
 	for i, host := range cfg.Peers {
 		m.links = append(m.links, newLink(m, i, host))
 	}
 	m.registry = &registry{links: m.links, onCount: m.countSessions}
+	m.noteHolders(m.View())
 	return m, nil
 }
 
@@ -134,6 +145,10 @@ func (m *Manager) Start(ctx context.Context) error {
 	}
 	ctx, m.cancel = context.WithCancelCause(context.WithoutCancel(ctx))
 	m.ctx = ctx
+	if m.replica != nil {
+		m.replica.attach(m)
+		m.wg.Go(func() { m.replica.run(ctx) })
+	}
 	m.setRunning(true)
 	m.wg.Go(func() { newListener(m, ln).run(ctx) })
 	for _, l := range m.links {
@@ -171,6 +186,8 @@ func (m *Manager) serveStream(kind byte, stream *muxStream) {
 		m.serveRequest(stream)
 	case kindClock:
 		m.serveClock(stream)
+	case kindStates:
+		m.receiveStates(stream)
 	default:
 		stream.Close()
 	}
@@ -239,7 +256,7 @@ func (m *Manager) leave() { m.wg.Done() }
 // View returns the newest snapshot; it is never nil.
 func (m *Manager) View() *election.View { return m.table.view() }
 
-// Updates is signalled, never blocking and coalesced, after the view has changed.
+// Updates is signalled, never blocking and coalesced, after the view or the result of Heard has changed.
 func (m *Manager) Updates() <-chan struct{} { return m.updates }
 
 // RebootRan reports whether the job's @reboot one-shot is known to have run under the

@@ -51,7 +51,8 @@ type wireMember struct {
 	Stopping   bool   `json:"stopping,omitempty"`
 	// Tags are separated by spaces, so that members are comparable, see changesOf. Earlier versions
 	// do not send them.
-	Tags string `json:"tags,omitempty"`
+	Tags   string `json:"tags,omitempty"`
+	Holder uint64 `json:"holder,omitempty,string"`
 }
 
 // wireReport returns the part of the state that elections use.
@@ -65,7 +66,7 @@ func wireReport(r election.Report) wireState {
 		Members:       make([]wireMember, len(r.Members)),
 	}
 	for i, m := range r.Members {
-		w.Members[i] = wireMember{NodeName: m.NodeName, InstanceID: m.InstanceID, Agreed: m.Agreed, Stopping: m.Stopping, Tags: strings.Join(m.Tags, " ")}
+		w.Members[i] = wireMember{NodeName: m.NodeName, InstanceID: m.InstanceID, Agreed: m.Agreed, Stopping: m.Stopping, Tags: strings.Join(m.Tags, " "), Holder: m.Holder}
 	}
 	w.RebootHolders = holdersOf(w.RanRebootJobs, r.RebootHolders)
 	return w
@@ -203,7 +204,7 @@ func validMembers(list []wireMember) []election.Member {
 		if !election.Printable(w.NodeName, maxNameLen) || !election.Printable(w.InstanceID, maxNameLen) {
 			continue
 		}
-		m := election.Member{NodeName: intern(w.NodeName), InstanceID: intern(w.InstanceID), Agreed: w.Agreed, Stopping: w.Stopping}
+		m := election.Member{NodeName: intern(w.NodeName), InstanceID: intern(w.InstanceID), Agreed: w.Agreed, Stopping: w.Stopping, Holder: w.Holder}
 		if election.Printable(w.Tags, maxNameLen) {
 			m.Tags = strings.Fields(w.Tags)
 		}

@@ -94,6 +94,11 @@ func (m *Manager) Troubles() []string {
 	if err := m.voter.failure.load(); err != nil {
 		list = append(list, fmt.Sprintf("cannot store votes, so this node refuses all claims: %v", err))
 	}
+	if m.replica != nil {
+		if err := m.replica.failure.load(); err != nil {
+			list = append(list, fmt.Sprintf("cannot store the states of the jobs, so this node does not count for a majority: %v", err))
+		}
+	}
 	if err := m.creds.problem.load(); err != nil {
 		list = append(list, fmt.Sprintf("the certificate files are invalid; still using the previous ones: %v", err))
 	}

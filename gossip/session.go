@@ -24,6 +24,7 @@ const (
 	kindMemberlist = 'm'
 	kindRequest    = 'r'
 	kindClock      = 't'
+	kindStates     = 's'
 )
 
 // The limits of one session.
@@ -68,6 +69,7 @@ type session struct {
 	claims   *semaphore.Weighted // one per unanswered claim of this node
 
 	paired    atomic.Bool // the one packet stream exists
+	storing   atomic.Bool // the one stream of the store exists
 	comparing atomic.Bool // the peer's clock is being measured
 }
 

@@ -52,7 +52,7 @@ func newTable(c *Config, ran func() *oneShots) *table {
 	t := &table{
 		ran: ran,
 		own: ownState{driftAfter: c.DriftAfter, State: election.State{
-			Backend: "gossip", NodeName: c.NodeName, InstanceID: c.InstanceID, Tags: c.Tags, JobSetID: c.JobSetID,
+			Backend: "gossip", NodeName: c.NodeName, InstanceID: c.InstanceID, Holder: uint64(c.Holder), Tags: c.Tags, JobSetID: c.JobSetID,
 			ElectLeader: c.ElectLeader, Distribution: c.Distribution, ConfiguredSize: len(c.Peers) + 1,
 		}},
 		reports: make([]wireState, reportsKept+len(c.Peers)),

@@ -20,8 +20,13 @@ func (m *Manager) watch(ctx context.Context) {
 	w := &watcher{log: m.log, peers: slices.Repeat([]election.Peer{{Status: election.StatusUnknown}}, n), skewed: make([]bool, n)}
 	for {
 		changed := m.table.changed()
+		v := m.View()
+		m.noteHolders(v)
+		if m.replica != nil {
+			notify.Send(m.replica.viewChanged)
+		}
 		notify.Send(m.updates)
-		w.logChanges(m.View())
+		w.logChanges(v)
 		sleep(ctx, perExtraPeers(n, viewGap))
 		select {
 		case <-ctx.Done():

@@ -21,16 +21,12 @@ type cell struct {
 	change uint64
 }
 
-// margin covers a writer that was one skew ahead of the right clocks, their own spread, a reader that is one
-// skew behind them, and an acceptor that is one skew behind the reader.
-func (n *Node) margin() core.Time { return 4 * n.cfg.Skew }
-
 func (n *Node) age() core.Time { return n.aged + n.now.Uptime }
 
 // answer is the whole acceptor. It does not answer while it is new, nor a node with an older list or another time.
 func (n *Node) answer(r Request) (reply Reply, ok bool) {
 	now := n.now.Wall
-	horizon := now - n.age() + n.margin()
+	horizon := now - n.age() + n.cfg.Margin
 	if now < horizon || r.List < n.members.Version || r.Now > now+n.cfg.Skew || r.Now < now-n.cfg.Skew {
 		return reply, false
 	}
@@ -53,6 +49,15 @@ func (n *Node) answer(r Request) (reply Reply, ok bool) {
 		n.sync().Cells = append(n.sync().Cells, c.Cell)
 	}
 	return reply, true
+}
+
+// Snapshot returns all that the disk must have.
+func (n *Node) Snapshot() Disk {
+	d := Disk{Members: n.members, Age: n.age(), Cells: make([]Cell, 0, len(n.cells))}
+	for _, c := range n.cells {
+		d.Cells = append(d.Cells, c.Cell)
+	}
+	return d
 }
 
 // sync returns what the next Effects write to the disk.

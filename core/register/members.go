@@ -1,6 +1,7 @@
 package register
 
 import (
+	"cmp"
 	"encoding/json"
 	"slices"
 
@@ -18,7 +19,8 @@ type Members struct {
 	Fence core.Time
 }
 
-func (m Members) majority(match func(node string) bool) bool {
+// Majority reports whether more than half of the nodes match.
+func (m Members) Majority(match func(node string) bool) bool {
 	n := 0
 	for _, node := range m.Nodes {
 		if match(node) {
@@ -41,14 +43,21 @@ func (m Members) toward(want []string, answers func(node string) bool) Members {
 	} else if i := slices.IndexFunc(m.Nodes, unwanted); i >= 0 && len(missing) == 0 {
 		next.Nodes = slices.Delete(slices.Clone(m.Nodes), i, i+1)
 	}
-	if !next.majority(answers) {
+	if !next.Majority(answers) {
 		return m
 	}
 	return next
 }
 
-// learn adopts a newer list.
+// learn adopts a newer list. Two lists of one version come from clusters that ran apart, and would never meet
+// otherwise. The longer one replaces both, behind a fence.
 func (n *Node) learn(m Members) {
+	if own := n.members.Nodes; m.Version > 0 && m.Version == n.members.Version && !slices.Equal(m.Nodes, own) {
+		if cmp.Or(cmp.Compare(len(own), len(m.Nodes)), slices.Compare(own, m.Nodes)) > 0 {
+			m.Nodes = own
+		}
+		m.Version, m.Fence = m.Version+1, n.now.Wall+n.cfg.Margin
+	}
 	if m.Version > n.members.Version {
 		n.members = m
 		n.sync()
@@ -61,6 +70,7 @@ type membership struct {
 	next, proposal Members
 	newest         uint64 // the version of the newest copy
 	rewrite        bool
+	edited         bool      // the configuration, since the last review
 	quorate        core.Time // the uptime at which a majority last answered, or the configuration changed
 }
 
@@ -109,7 +119,7 @@ func (c *membership) review() {
 // sweep rewrites the keys whose last write is not known to have used the present list, and reports whether
 // there are none. This node knows all keys once it has the copies of a majority.
 func (n *Node) sweep() (done bool) {
-	done = n.members.majority(func(node string) bool { return n.answers(node) && n.peers[node].synced })
+	done = n.members.Majority(func(node string) bool { return n.answers(node) && n.peers[node].synced })
 	for _, key := range n.keys {
 		if k := n.registers[key]; key != MembersKey && k.newest.exists() && k.list != n.members.Version {
 			n.client.Rewrite(key)
@@ -123,8 +133,8 @@ func (n *Node) sweep() (done bool) {
 // configured nodes answer with the same configuration. It reports whether it did.
 func (c *membership) recover() bool {
 	n := c.n
-	if n.members.majority(n.answers) {
-		c.quorate = n.now.Uptime
+	if c.edited || n.members.Majority(n.answers) {
+		c.quorate, c.edited = n.now.Uptime, false
 	}
 	differs := func(node string) bool {
 		return !n.answers(node) || !slices.Equal(n.peers[node].configured, n.configured)
@@ -132,6 +142,6 @@ func (c *membership) recover() bool {
 	if n.now.Uptime-c.quorate < n.cfg.RecoverAfter || n.configured[0] != n.cfg.Name || slices.ContainsFunc(n.configured, differs) {
 		return false
 	}
-	n.learn(Members{Version: n.members.Version + 1, Nodes: n.configured, Fence: n.now.Wall + n.margin()})
+	n.learn(Members{Version: n.members.Version + 1, Nodes: n.configured, Fence: n.now.Wall + n.cfg.Margin})
 	return true
 }

@@ -25,8 +25,13 @@ type Config struct {
 	// Owns reports whether this node looks after a key. Mostly one node should; safety does not depend on it.
 	Owns func(key string) bool
 
+	// Reaches reports whether a node, also this one, is connected and answers. No request waits for the others.
+	// If it is nil, requests wait for all nodes, and a node answers as long as its beats arrive.
+	Reaches func(node string) bool
+
 	Skew         core.Time // a majority of the clocks are at most this far apart; the others may show anything
-	Timeout      core.Time // of one round trip
+	Margin       core.Time // how far an earlier process can have accepted ahead of this one's start; at least Skew
+	Timeout      core.Time // of one round trip; it is longer for thousands of keys
 	BeatEvery    core.Time
 	RecoverAfter core.Time // how long a majority must be silent before an edited configuration replaces it
 }
@@ -52,6 +57,7 @@ type Node struct {
 
 	registers map[string]*register
 	keys      []string   // of registers, sorted
+	valued    int        // how many of them have a value
 	asking    []*attempt // by deadline; some are over
 
 	members    Members
@@ -80,7 +86,7 @@ func New(cfg Config, disk Disk, client Client) *Node {
 
 // Configure replaces the configured members. There is at least one.
 func (n *Node) Configure(nodes []string) {
-	n.configured, n.membership.quorate = slices.Sorted(slices.Values(nodes)), n.now.Uptime
+	n.configured, n.membership.edited = slices.Sorted(slices.Values(nodes)), true
 	if n.members.Version == 0 {
 		n.members.Nodes = n.configured
 	}
@@ -88,6 +94,18 @@ func (n *Node) Configure(nodes []string) {
 
 // Members returns the newest list that this node has heard of.
 func (n *Node) Members() Members { return n.members }
+
+// Beat makes the next Ready send beats and review the members, before Config.BeatEvery is over.
+func (n *Node) Beat() { n.nextBeat = 0 }
+
+// Replay passes the newest copy of each value to the client again.
+func (n *Node) Replay() {
+	for _, key := range n.keys {
+		if c := n.registers[key].newest; c.exists() {
+			n.clientOf(key).Observe(key, c.Value)
+		}
+	}
+}
 
 func (n *Node) clientOf(key string) Client {
 	if key == MembersKey {

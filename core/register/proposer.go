@@ -6,8 +6,12 @@ import (
 	"github.com/yacron2/yacron2/core"
 )
 
+// keysPerTimeout is how many requests may be under way for each Config.Timeout that they are given.
+const keysPerTimeout = 4000
+
 // register is this process's side of one key.
 type register struct {
+	number       int       // counts the registers
 	newest       Copy      // that it has heard of
 	ballot, seen Ballot    // its own, and the highest of others
 	chosen       []byte    // its last write; nil: it must prepare first
@@ -29,7 +33,7 @@ func (a *attempt) consents(node string) bool { return a.replies[node].OK }
 
 func (n *Node) register(key string) *register {
 	if n.registers[key] == nil {
-		n.registers[key] = &register{newest: Copy{Key: key}}
+		n.registers[key] = &register{number: len(n.keys), newest: Copy{Key: key}}
 		i, _ := slices.BinarySearch(n.keys, key)
 		n.keys = slices.Insert(n.keys, i, key)
 	}
@@ -39,6 +43,9 @@ func (n *Node) register(key string) *register {
 // hear notes a copy with its value, and passes it on if it is the newest.
 func (n *Node) hear(c Copy) {
 	if k := n.register(c.Key); c.Ballot.above(k.newest.Ballot) {
+		if !k.newest.exists() {
+			n.valued++
+		}
 		k.newest = c
 		k.see(c.Ballot)
 		n.clientOf(c.Key).Observe(c.Key, c.Value)
@@ -87,7 +94,8 @@ func (n *Node) write(k *register, members Members, value []byte, fence core.Time
 
 func (n *Node) ask(k *register, members Members, value []byte) {
 	r := Request{Key: k.newest.Key, Ballot: k.ballot, Value: value, Has: k.newest.Ballot, Now: n.now.Wall, List: members.Version}
-	k.asking = &attempt{Request: r, members: members, had: k.newest, replies: make(map[string]Reply), deadline: n.now.Uptime + n.cfg.Timeout}
+	timeout := n.cfg.Timeout * core.Time(1+len(n.asking)/keysPerTimeout)
+	k.asking = &attempt{Request: r, members: members, had: k.newest, replies: make(map[string]Reply), deadline: n.now.Uptime + timeout}
 	n.asking = append(n.asking, k.asking)
 	for _, node := range members.Nodes {
 		m := n.message(node)
@@ -109,7 +117,7 @@ func (n *Node) replied(from string, r Reply) {
 	a := k.asking
 	a.replies[from] = r
 	answered := func(node string) bool { _, ok := a.replies[node]; return ok }
-	if !a.members.majority(answered) {
+	if !a.members.Majority(answered) {
 		return
 	}
 	// Answers from a majority show that this node's clock is right. Only then may it take over an epoch.
@@ -117,8 +125,9 @@ func (n *Node) replied(from string, r Reply) {
 		k.see(r.Promised)
 	}
 	_, _, exact := a.read()
-	if a.members.majority(a.consents) && (a.Value != nil || exact) || len(a.replies) == len(a.members.Nodes) ||
-		!a.members.majority(func(node string) bool { return !answered(node) || a.consents(node) }) {
+	awaited := func(node string) bool { return !answered(node) && (n.cfg.Reaches == nil || n.cfg.Reaches(node)) }
+	if a.members.Majority(a.consents) && (a.Value != nil || exact) || !slices.ContainsFunc(a.members.Nodes, awaited) ||
+		!a.members.Majority(func(node string) bool { return !answered(node) || a.consents(node) }) {
 		n.conclude(k)
 	}
 }
@@ -129,7 +138,7 @@ func (n *Node) conclude(k *register) {
 	newest, horizon, exact := a.read()
 	refused := slices.ContainsFunc(a.members.Nodes, func(node string) bool { r, ok := a.replies[node]; return ok && !r.OK })
 	switch {
-	case !a.members.majority(a.consents), a.Value == nil && !exact && refused: // a node that refused may have the value
+	case !a.members.Majority(a.consents), a.Value == nil && !exact && refused: // a node that refused may have the value
 		n.fail(k)
 	case a.Value != nil:
 		k.chosen, k.list, k.asking = a.Value, a.members.Version, nil
@@ -158,7 +167,7 @@ func (a *attempt) read() (newest Copy, horizon core.Time, exact bool) {
 			newest = r.Copy
 		}
 	}
-	return newest, horizon, !a.members.majority(func(node string) bool { return !a.consents(node) || !a.replies[node].exists() })
+	return newest, horizon, !a.members.Majority(func(node string) bool { return !a.consents(node) || !a.replies[node].exists() })
 }
 
 // expire concludes the attempts whose time is over, and returns when the next one is.

@@ -82,7 +82,7 @@ func Plan(c *Chain, s State, in Input) Decision {
 	off("old lists are refused", "register/acceptor.go", "r.List < n.members.Version", changing),
 	{"an inexact read is fenced", "register/proposer.go", "		if !exact {\n", "		if !exact && !MUTANT {\n", wiped},
 	off("a replaced list is fenced", "register/proposer.go", "newest.Ballot.Epoch < a.members.Fence", "gossip, a majority dies"),
-	off("empty members are refilled", "register/beat.go", "!p.has[key]", "quiet, rolling restart without disks"),
+	off("empty members are refilled", "register/beat.go", "k.asking == nil && p.lacks(k)", "quiet, rolling restart without disks"),
 	off("keys are written before the list changes", "register/members.go", "!n.sweep()", changing),
 	off("nothing wedges", "register/members.go", "c.recover()", "gossip, a majority dies"),
 }

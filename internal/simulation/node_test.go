@@ -128,7 +128,7 @@ func (n *node) boot() {
 			saved.Cells = append(saved.Cells, n.disk.cells[key])
 		}
 		a.gossip = register.New(register.Config{Name: n.name, Process: uint64(n.next()), Nodes: n.members, Owns: a.owns,
-			Skew: skew, Timeout: 200, BeatEvery: 500, RecoverAfter: n.recoverAfter()}, saved, a)
+			Skew: skew, Margin: skew, Timeout: 200, BeatEvery: 500, RecoverAfter: n.recoverAfter()}, saved, a)
 	}
 	n.after(1, a, func() {})
 }

@@ -1,0 +1,344 @@
+package gossip
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/core/register"
+	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/gossip/states"
+	"github.com/yacron2/yacron2/internal/notify"
+	"github.com/yacron2/yacron2/store"
+)
+
+// The timing of a Replica.
+const (
+	roundTripLimit = time.Second
+	recoverAfter   = 15 * time.Second
+	lockWait       = 5 * time.Second
+	storeLogEvery  = time.Minute // between two log lines about a disk that fails
+
+	// Beats follow a change of the connections soon, and other events a little later; both are scaled by
+	// paceInterval. While nothing happens, a beat only looks for keys to refill and is not sent.
+	beatSoon, beatLater, beatIdle = 10 * time.Millisecond, 500 * time.Millisecond, 30 * time.Second
+)
+
+const maxEvents = 256 // that wait for a Replica, and that share one sync
+
+// ReplicaConfig holds the settings of a Replica.
+type ReplicaConfig struct {
+	NodeName string
+	DataDir  string           // "": it is kept in memory only
+	Logger   hclog.Logger     // nil: silent
+	Now      func() time.Time // the wall clock; nil is time.Now
+
+	recoverAfter time.Duration // overridden by tests
+}
+
+// Replica is this process's part of the store: it drives a register.Node. It outlives the Managers that use it one
+// after the other, so that a changed cluster section does not make it forget anything.
+type Replica struct {
+	cfg     ReplicaConfig
+	log     hclog.Logger
+	started time.Time
+
+	events      chan func()
+	viewChanged chan struct{}
+	reachable   atomic.Bool
+	failure     atomicError // of the newest write
+
+	// turn is held while the goroutine of the Manager runs. It alone uses the fields below then.
+	turn sync.Mutex
+	m    *Manager
+	node *register.Node
+	updates
+	neighbours
+
+	now    core.Clock
+	beatAt core.Time          // uptime
+	own    []register.Message // to itself
+
+	file         *states.File // nil: none
+	aged, stored core.Time    // Disk.Age at the start, and in the file
+	retryAt      core.Time    // the uptime before which a disk that has failed is left alone
+	failureLog   limiter
+}
+
+// OpenReplica returns the replica of a process that has just started, with what earlier ones left in the data
+// directory. See states.Open for the errors.
+func OpenReplica(cfg ReplicaConfig) (*Replica, error) {
+	if cfg.DataDir == "" {
+		return newReplica(cfg, nil, states.Content{}), nil
+	}
+	file, content, err := states.Open(cfg.DataDir, cfg.NodeName, lockWait)
+	if err != nil {
+		return nil, err
+	}
+	return newReplica(cfg, file, content), nil
+}
+
+func newReplica(cfg ReplicaConfig, file *states.File, c states.Content) *Replica {
+	if cfg.Now == nil {
+		cfg.Now = time.Now
+	}
+	r := &Replica{
+		cfg: cfg, log: cmp.Or(cfg.Logger, hclog.NewNullLogger()).Named("gossip"), started: time.Now(),
+		events: make(chan func(), maxEvents), viewChanged: make(chan struct{}, 1), file: file, aged: c.Age, stored: c.Age,
+	}
+	r.names, r.calls = c.Names, make(map[string]*keyUpdate)
+	r.node = register.New(register.Config{
+		Name: cfg.NodeName, Process: rand.Uint64() | 1, Nodes: []string{cfg.NodeName}, Owns: r.owns, Reaches: r.reaches, //nolint:gosec // not a secret
+		Skew: margin, Margin: margin, Timeout: millis(roundTripLimit), BeatEvery: millis(time.Hour), RecoverAfter: millis(cmp.Or(cfg.recoverAfter, recoverAfter)),
+	}, c.Disk, &r.updates)
+	return r
+}
+
+// margin is both how far clocks may differ and how long an empty node is silent.
+const margin = core.Time(election.ClockSkew / time.Millisecond)
+
+func millis(d time.Duration) core.Time { return core.Time(d.Milliseconds()) }
+
+// Close stores the age of the file and closes it. No Manager may use r any more.
+func (r *Replica) Close() error {
+	r.turn.Lock()
+	defer r.turn.Unlock()
+	if r.file == nil {
+		return nil
+	}
+	r.readClock()
+	err := errors.Join(r.write(nil), r.file.Close())
+	r.file = nil
+	return err
+}
+
+// readClock reads the clocks. Where the uptime stands still during a suspend, that looks like a step of the wall
+// clock, which the register allows for.
+func (r *Replica) readClock() {
+	r.now = core.Clock{Wall: core.Time(r.cfg.Now().UnixMilli()), Uptime: millis(time.Since(r.started))}
+}
+
+func (r *Replica) age() core.Time { return r.aged + r.now.Uptime }
+
+// attach makes m the manager of r. It must be followed by run.
+func (r *Replica) attach(m *Manager) {
+	r.turn.Lock()
+	r.m, r.beatAt = m, 0
+	r.outlets, r.inlets = make(map[string]*outlet), make(map[string]*inlet)
+	r.readClock()
+	r.reroute()
+	if m.watcher != nil {
+		r.watcher = m.watcher
+		r.node.Replay()
+	}
+}
+
+// do passes an event to the goroutine of r, unless ctx ends first.
+func (r *Replica) do(ctx context.Context, event func()) bool {
+	select {
+	case r.events <- event:
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}
+
+// run handles events until ctx ends. All that wait are handled together, so that they share a sync.
+func (r *Replica) run(ctx context.Context) {
+	defer r.turn.Unlock()
+	defer r.reachable.Store(false)
+	timer := time.NewTimer(0)
+	defer timer.Stop()
+	for {
+		event := func() {}
+		select {
+		case <-ctx.Done():
+			return
+		case <-timer.C:
+		case <-r.viewChanged:
+			event = r.reroute
+		case event = <-r.events:
+		}
+		r.readClock()
+		event()
+		for range len(r.events) {
+			r.readClock()
+			(<-r.events)()
+		}
+		timer.Reset(time.Duration(r.step()) * time.Millisecond)
+	}
+}
+
+// step carries out the effects of the events, and returns how long r may sleep.
+func (r *Replica) step() core.Time {
+	r.readClock()
+	own := r.own
+	r.own = nil
+	for _, m := range own {
+		r.node.Receive(m, r.now)
+	}
+	beats := r.now.Uptime >= r.beatAt
+	if beats {
+		r.beat()
+	}
+	keys, parked := r.begin(r.now.Uptime, r.survey())
+	if len(keys) > 0 {
+		r.node.Update(keys, r.now)
+		r.beatWithin(beatLater)
+	}
+	e := r.node.Ready(r.now)
+	for i, m := range e.Send {
+		if e.Sync != nil && len(m.Requests) > 0 { // requests do not depend on this node's disk
+			r.send(register.Message{From: m.From, To: m.To, Members: m.Members, Requests: m.Requests})
+			e.Send[i].Requests = nil
+		}
+	}
+	// The age is stored when the margin is over, and then each time it has doubled.
+	if e.Sync != nil || beats && (r.renamed || r.failure.load() != nil || r.age() >= max(margin, 2*r.stored)) {
+		r.sync(e.Sync)
+	}
+	for _, m := range e.Send {
+		if r.failure.load() != nil {
+			m.Replies = nil
+			if m.Beat != nil {
+				m.Beat = &register.Beat{} // see inlet
+			}
+		}
+		r.send(m)
+	}
+	if r.survey() && parked > 0 || len(r.own) > 0 || len(r.again) > 0 {
+		return 0
+	}
+	return min(e.Sleep, r.beatAt-r.now.Uptime, cmp.Or(parked, e.Sleep))
+}
+
+// beat makes the node send beats. Those that repeat the one before are left out, so it repeats those of the peers.
+func (r *Replica) beat() {
+	r.beatAt = r.now.Uptime + millis(beatIdle)
+	if young := margin - r.age(); young > 0 {
+		r.beatAt = r.now.Uptime + young
+	}
+	if list := r.node.Members(); !r.reachable.Load() || r.failure.load() != nil || r.complete && (list.Version == 0 || !sameSet(list.Nodes, r.configured)) {
+		r.beatWithin(beatLater)
+	}
+	for name, p := range r.routes {
+		r.repeatBeat(name, p)
+		// A clock that was set is noticed by the timeouts that follow, and one that was corrected by asking again.
+		if r.timedOut || p.skewed {
+			notify.Send(p.link.compare)
+			r.beatWithin(beatLater)
+		}
+	}
+	r.timedOut = false
+	r.node.Beat()
+}
+
+func sameSet(list, sorted []string) bool {
+	return slices.Equal(slices.Sorted(slices.Values(list)), sorted)
+}
+
+func (r *Replica) beatWithin(d time.Duration) {
+	r.beatAt = min(r.beatAt, r.now.Uptime+millis(paceInterval(len(r.m.links), d)))
+}
+
+// survey publishes whether a majority would answer a request now, and returns whether one is connected.
+func (r *Replica) survey() (connected bool) {
+	list := r.node.Members()
+	reachable := list.Majority(func(node string) bool { return r.reaches(node) && !r.routes[node].skewed })
+	if r.reachable.Swap(reachable) != reachable {
+		notify.Send(r.m.updates)
+	}
+	return reachable || list.Majority(r.reaches)
+}
+
+// owns implements register.Config.Owns. A list of members is agreed only if it has no placeholders.
+func (r *Replica) owns(key string) bool {
+	if key == register.MembersKey {
+		v := r.m.View()
+		return r.complete && v.IsLeader() && !v.Conflict()
+	}
+	return r.watcher != nil && r.watcher.Owns(key)
+}
+
+// sync makes d durable, which may be nil, with the age and the names. It sets r.failure.
+func (r *Replica) sync(d *register.Disk) {
+	failed := r.failure.load() != nil
+	if r.file == nil || failed && r.now.Uptime < r.retryAt {
+		return
+	}
+	err := r.write(d)
+	if r.failure.store(err); err != nil {
+		r.retryAt = r.now.Uptime + millis(beatLater)
+		if more, ok := r.failureLog.allow(time.Now(), storeLogEvery); ok {
+			r.log.Error("cannot store the states of the jobs: this node does not count for a majority until storage recovers", "error", err, "more", more)
+		}
+	} else if failed {
+		r.failureLog.reset()
+		r.log.Info("the storage of the states has recovered")
+	}
+	if failed != (err != nil) {
+		r.beatWithin(beatSoon)
+	}
+}
+
+func (r *Replica) write(d *register.Disk) error {
+	changes := states.Content{Disk: *cmp.Or(d, &register.Disk{Members: r.node.Members()})}
+	if changes.Age = r.age(); r.renamed {
+		changes.Node, changes.Names = r.cfg.NodeName, r.names
+	}
+	r.renamed, r.stored = false, changes.Age
+	return r.file.Write(changes, func() states.Content {
+		all := states.Content{Disk: r.node.Snapshot(), Node: r.cfg.NodeName, Names: r.names}
+		all.Age = changes.Age
+		return all
+	})
+}
+
+// Watch implements store.Store.
+func (m *Manager) Watch(w store.Watcher) {
+	r := m.replica
+	if r == nil {
+		return
+	}
+	done := make(chan struct{})
+	event := func() {
+		r.watcher = w
+		r.node.Replay()
+		close(done)
+	}
+	m.life.Lock() // the goroutine of r neither starts nor stops meanwhile
+	defer m.life.Unlock()
+	switch {
+	case m.running:
+		r.events <- event
+		<-done
+	case !m.stopped:
+		m.watcher = w
+	}
+}
+
+// Heard implements store.Store.
+func (m *Manager) Heard() (holders map[core.Holder]string, reachable bool) {
+	return *m.holders.Load(), m.replica != nil && m.replica.reachable.Load()
+}
+
+// noteHolders collects the holders of this node, and of the members that its peers report.
+func (m *Manager) noteHolders(v *election.View) {
+	holders := map[core.Holder]string{m.cfg.Holder: m.cfg.NodeName}
+	for _, p := range v.Peers() {
+		for _, member := range p.Members {
+			holders[core.Holder(member.Holder)] = member.NodeName
+		}
+	}
+	maps.DeleteFunc(holders, func(h core.Holder, _ string) bool { return h == 0 })
+	m.holders.Store(&holders)
+}

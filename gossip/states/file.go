@@ -1,0 +1,304 @@
+// Package states keeps a node's part of the gossip store on disk.
+//
+// The file is a log. Each write appends one record and syncs once. When the log has grown, or a write has failed,
+// a new file with a single record replaces it. Numbers are big endian:
+//
+//	header    "yacron2 states 1", the length that is known to be synced (64 bits), CRC-32 of both
+//	record    length (32 bits), CRC-32 of that and the rest, length of the JSON (32 bits), JSON, a register.Disk
+//
+// The JSON has the node's name and the names of its peers. It is left out if it has not changed.
+//
+// A crash can tear only the record that was being written, and no reply was sent for that. So each write stores
+// the length before it in the header, and Close stores the whole length. Up to that length, a missing or changed
+// byte is damage. A node must not answer with a part of what it knew, so a damaged file is refused.
+package states
+
+import (
+	"bytes"
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"runtime"
+	"time"
+
+	"github.com/yacron2/yacron2/core/register"
+	"github.com/yacron2/yacron2/internal/boltfile"
+)
+
+// Name is the name of the file in a data directory.
+const Name = "states.db"
+
+const (
+	lockName   = "states.lock"
+	magic      = "yacron2 states 1"
+	headerLen  = len(magic) + 8 + 4
+	minGarbage = 4 << 20 // bytes by which the log may grow in any case
+)
+
+// Errors of Open.
+var (
+	// ErrLocked means that another process has the file open.
+	ErrLocked = boltfile.ErrLocked
+	// ErrDamaged means that the file is corrupt, or of a later version.
+	ErrDamaged = boltfile.ErrDamaged
+	// ErrForeign means that the file is that of another node.
+	ErrForeign = errors.New("it belongs to another node")
+)
+
+// Content is what a file keeps.
+type Content struct {
+	register.Disk `json:"-"`
+	Node          string            `json:"node"`
+	Names         map[string]string `json:"names"` // of the peers, by configured host
+}
+
+// File is an open and locked file. It is not safe for concurrent use.
+type File struct {
+	path  string
+	lock  *boltfile.File
+	log   *os.File // nil: the next write replaces the file
+	size  int
+	limit int // the size at which it is replaced
+}
+
+// Open locks and reads the file of a node in dir, which it creates if necessary. It waits up to lockWait for
+// another process. Errors include the remedy, and leave the file unchanged.
+//
+// If dir has the votes of a version before 0.3, that version has run since, and the file is outdated. Open removes
+// it and renames the votes, so that a downgrade does not trust them either.
+func Open(dir, node string, lockWait time.Duration) (*File, Content, error) {
+	f := &File{path: filepath.Join(dir, Name)}
+	c, err := f.open(dir, node, lockWait)
+	switch {
+	case err == nil:
+		return f, c, nil
+	case errors.Is(err, ErrLocked):
+		err = fmt.Errorf("%w (waited %v; stop the other agent, or give each its own data directory)", err, lockWait)
+	case errors.Is(err, ErrForeign):
+		err = fmt.Errorf("%w (give each node its own data directory; if this node was renamed, move the file away)", err)
+	case errors.Is(err, ErrDamaged):
+		err = fmt.Errorf("%w (move the file away: the node then gets the states of the jobs from its peers)", err)
+	}
+	return nil, Content{}, errors.Join(fmt.Errorf("states file %s: %w", f.path, err), f.Close())
+}
+
+func (f *File) open(dir, node string, lockWait time.Duration) (c Content, err error) {
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return c, err
+	}
+	// The log is replaced now and then, so another file has the lock. bbolt can lock files on every system.
+	lock := filepath.Join(dir, lockName)
+	if _, err := os.Lstat(lock); err != nil {
+		if _, err := boltfile.Create(lock, nil); err != nil {
+			return c, err
+		}
+	}
+	if f.lock, err = boltfile.Open(lock, 0, lockWait); err != nil {
+		return c, fmt.Errorf("%s: %w", lockName, err)
+	}
+	if err := retire(dir, false); err != nil {
+		return c, err
+	}
+	data, err := os.ReadFile(f.path)
+	if errors.Is(err, fs.ErrNotExist) {
+		c, err = Content{Node: node}, nil
+	} else if err == nil {
+		c, err = Parse(data)
+	}
+	if err != nil {
+		return c, err
+	}
+	if c.Node != node {
+		return c, fmt.Errorf("%w, %q", ErrForeign, c.Node)
+	}
+	// What was read may not be durable yet. If this fails, so does the first Write, and the node can still propose.
+	_ = f.replace(c)
+	return c, nil
+}
+
+// Remove removes the file in dir, if there is one, and renames the votes of earlier versions. It must not be open.
+func Remove(dir string) error { return retire(dir, true) }
+
+// retire renames the votes of earlier versions. It first removes the file if there are any, or if always is set.
+func retire(dir string, always bool) error {
+	var votes []string
+	for _, name := range []string{"grants.db", "votes.db"} {
+		if _, err := os.Lstat(filepath.Join(dir, name)); err == nil {
+			votes = append(votes, filepath.Join(dir, name))
+		}
+	}
+	if always || len(votes) > 0 {
+		err := os.Remove(filepath.Join(dir, Name))
+		if err == nil {
+			err = syncDir(dir)
+		}
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+	}
+	for _, path := range votes {
+		if err := errors.Join(os.Rename(path, path+".old"), syncDir(dir)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Parse returns the content of a file, with the newest cell of each key. The error is ErrDamaged.
+func Parse(data []byte) (c Content, err error) {
+	if len(data) < headerLen {
+		return c, fmt.Errorf("%w: it has only %d bytes", ErrDamaged, len(data))
+	}
+	synced := binary.BigEndian.Uint64(data[len(magic):])
+	if !bytes.Equal(data[:headerLen], header(synced)) {
+		return c, fmt.Errorf("%w: its header is corrupt or of another version", ErrDamaged)
+	}
+	places, at := make(map[string]int), headerLen
+	for {
+		names, disk, n := record(data[at:])
+		if n == 0 {
+			break
+		}
+		d, err := register.DecodeDisk(disk)
+		if len(names) > 0 {
+			c.Names = nil
+			err = errors.Join(err, json.Unmarshal(names, &c))
+		}
+		if err != nil {
+			return Content{}, fmt.Errorf("%w: %w", ErrDamaged, err)
+		}
+		c.Members, c.Age, at = d.Members, d.Age, at+n
+		for _, cell := range d.Cells {
+			if i, ok := places[cell.Key]; ok {
+				c.Cells[i] = cell
+			} else {
+				places[cell.Key], c.Cells = len(c.Cells), append(c.Cells, cell)
+			}
+		}
+	}
+	if uint64(at) < synced { //nolint:gosec // not negative
+		return Content{}, fmt.Errorf("%w: only %d of %d bytes are intact", ErrDamaged, at, synced)
+	}
+	return c, nil
+}
+
+func header[N int | uint64](synced N) []byte {
+	b := binary.BigEndian.AppendUint64([]byte(magic), uint64(synced))
+	return binary.BigEndian.AppendUint32(b, crc32.ChecksumIEEE(b))
+}
+
+func checksum(record []byte) uint32 {
+	return crc32.Update(crc32.ChecksumIEEE(record[:4]), crc32.IEEETable, record[8:])
+}
+
+// record returns the parts and the length of the first record in data; 0 if that is not intact.
+func record(data []byte) (names, disk []byte, n int) {
+	if len(data) < 12 {
+		return nil, nil, 0
+	}
+	end, split := int64(binary.BigEndian.Uint32(data)), 12+int64(binary.BigEndian.Uint32(data[8:]))
+	if split > end || end > int64(len(data)) || checksum(data[:end]) != binary.BigEndian.Uint32(data[4:]) {
+		return nil, nil, 0
+	}
+	return data[12:split], data[split:end], int(end)
+}
+
+// encode returns the record of c. It has the names only if c.Node is set.
+func encode(c Content) []byte {
+	var names []byte
+	if c.Node != "" {
+		names, _ = json.Marshal(c) // only strings
+	}
+	b := c.Append(append(make([]byte, 12), names...))
+	binary.BigEndian.PutUint32(b, uint32(len(b)))         //nolint:gosec // the states are far below 4 GiB
+	binary.BigEndian.PutUint32(b[8:], uint32(len(names))) //nolint:gosec // likewise
+	binary.BigEndian.PutUint32(b[4:], checksum(b))
+	return b
+}
+
+// Write returns when changes are durable. They have the cells that have changed, and Node and Names only if the
+// names have. all returns the whole content, with the changes.
+//
+// After a failed write or sync, the kernel may mark unwritten pages as clean, so a later sync proves nothing. The
+// next call therefore writes all to a new file.
+func (f *File) Write(changes Content, all func() Content) error {
+	var err error
+	if f.log == nil || f.size > f.limit {
+		err = f.replace(all())
+	} else {
+		err = f.append(encode(changes))
+	}
+	if err != nil {
+		return fmt.Errorf("states file %s: %w", f.path, errors.Join(err, f.closeLog()))
+	}
+	return nil
+}
+
+func (f *File) append(record []byte) error {
+	if _, err := f.log.WriteAt(record, int64(f.size)); err != nil {
+		return err
+	}
+	if _, err := f.log.WriteAt(header(f.size), 0); err != nil {
+		return err
+	}
+	f.size += len(record)
+	return f.log.Sync()
+}
+
+// replace closes the files before it renames them, as Windows requires.
+func (f *File) replace(c Content) error {
+	_ = f.closeLog() // its content is not needed
+	temp, err := os.OpenFile(f.path+".new", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	if err != nil {
+		return err
+	}
+	record := encode(c)
+	f.size = headerLen + len(record)
+	f.limit = 2*f.size + minGarbage
+	_, err = temp.Write(append(header(f.size), record...))
+	if err = errors.Join(err, temp.Sync(), temp.Close()); err == nil {
+		err = os.Rename(temp.Name(), f.path)
+	}
+	if err != nil {
+		return errors.Join(err, os.Remove(temp.Name()))
+	}
+	if err = syncDir(filepath.Dir(f.path)); err == nil {
+		f.log, err = os.OpenFile(f.path, os.O_WRONLY, 0)
+	}
+	return err
+}
+
+func (f *File) closeLog() (err error) {
+	if f.log != nil {
+		err, f.log = f.log.Close(), nil
+	}
+	return err
+}
+
+// Close closes and unlocks the file, which must not be used afterwards.
+func (f *File) Close() (err error) {
+	if f.log != nil {
+		err = errors.Join(f.append(nil), f.closeLog())
+	}
+	if f.lock != nil {
+		err, f.lock = errors.Join(err, f.lock.Close()), nil
+	}
+	return err
+}
+
+// syncDir makes the entries of a directory durable.
+func syncDir(dir string) error {
+	if runtime.GOOS == "windows" {
+		return nil // Windows cannot sync a directory
+	}
+	d, err := os.Open(dir)
+	if err != nil {
+		return err
+	}
+	return errors.Join(d.Sync(), d.Close())
+}

@@ -1,0 +1,159 @@
+package gossip
+
+import (
+	"bufio"
+	"encoding/binary"
+	"math"
+	"slices"
+	"time"
+
+	"golang.org/x/sync/semaphore"
+
+	"github.com/yacron2/yacron2/core/register"
+)
+
+// The messages of the store go one way, over one stream of the sender's outgoing session. Each frame is a length
+// of 32 bits and a register.Message. The nodes of its list are left out if the frame before had the same version.
+const (
+	frameTarget = 256 << 10 // bytes of requests or replies
+	maxFrame    = 32 << 20  // bytes; a beat has the keys of all jobs. As many may wait for the Replica.
+	outletQueue = 256       // messages
+)
+
+// quiet reports whether a beat only says where its sender stands. The same one is not sent again.
+func quiet(b *register.Beat) bool { return len(b.Copies)+len(b.Fetch) == 0 }
+
+// outlet is the sending end of a stream. Only the Replica uses it.
+type outlet struct {
+	instance string
+	queue    chan register.Message
+	beat     *register.Beat // the newest that was queued, if it was quiet
+	version  uint64         // of the members, likewise
+}
+
+// send queues a message, and reports whether there was room and it had something new.
+func (o *outlet) send(m register.Message) bool {
+	if a, b := o.beat, m.Beat; a != nil && b != nil && quiet(b) && a.Process == b.Process && a.Upto == b.Upto &&
+		a.SeenProcess == b.SeenProcess && a.SeenUpto == b.SeenUpto && slices.Equal(a.Configured, b.Configured) {
+		m.Beat = nil
+	}
+	if m.Beat == nil && len(m.Requests)+len(m.Replies) == 0 && m.Members.Version == o.version {
+		return false
+	}
+	select {
+	case o.queue <- m:
+	default:
+		return false
+	}
+	if o.version = m.Members.Version; m.Beat != nil {
+		if o.beat = m.Beat; !quiet(m.Beat) {
+			o.beat = nil
+		}
+	}
+	return true
+}
+
+// sendStates writes the messages for the other end of an outgoing session, until that ends.
+func (m *Manager) sendStates(s *session) {
+	stream, err := s.open(kindStates)
+	if err != nil {
+		s.fail(err)
+		return
+	}
+	defer stream.Close()
+	r, o := m.replica, &outlet{instance: s.instance, queue: make(chan register.Message, outletQueue)}
+	r.do(s.ctx, func() {
+		if r.m == m && !s.over() {
+			r.outlets[s.host] = o
+			r.beatWithin(beatSoon)
+		}
+	})
+	defer r.do(m.ctx, func() {
+		if r.outlets[s.host] == o {
+			delete(r.outlets, s.host)
+			r.beatWithin(beatLater)
+		}
+	})
+	for version := uint64(0); ; {
+		select {
+		case <-s.ctx.Done():
+			return
+		case message := <-o.queue:
+			for _, part := range message.Split(frameTarget) {
+				if part.Members.Version == version {
+					part.Members.Nodes = nil
+				}
+				version = part.Members.Version
+				frame := part.Append(make([]byte, 4, 512))
+				binary.BigEndian.PutUint32(frame, uint32(len(frame)-4)) //nolint:gosec // the receiver checks the limit
+				if _, err := stream.Write(frame); err != nil {
+					s.fail(err)
+					return
+				}
+			}
+		}
+	}
+}
+
+// inlet is the receiving end of a stream. Only the Replica uses it.
+type inlet struct {
+	opened time.Time
+	// These are from the newest beat. The sender answers requests from its first beat on, except after one without
+	// a process: its disk has failed then.
+	process, seen uint64
+	quiet         *register.Beat // nil if it was not
+	members       register.Members
+}
+
+func (in *inlet) answers() bool { return in != nil && in.process != 0 }
+
+// receiveStates reads the messages of a peer until its session ends. It begins when this node has connected to
+// the peer too, and so knows that it is a configured one.
+func (m *Manager) receiveStates(stream *muxStream) {
+	defer stream.Close()
+	r, s, in := m.replica, stream.session, &inlet{opened: time.Now()}
+	if r == nil || s.outgoing || s.storing.Swap(true) {
+		return
+	}
+	for changed := m.table.changed(); !m.registry.authentic(s); changed = m.table.changed() {
+		select {
+		case <-changed:
+		case <-s.ctx.Done():
+			return
+		}
+	}
+	defer r.do(m.ctx, func() {
+		if r.inlets[s.instance] == in {
+			delete(r.inlets, s.instance)
+			r.beatWithin(beatLater)
+		}
+	})
+	stream.budget = math.MaxInt64
+	reader, room := bufio.NewReaderSize(stream, 512), semaphore.NewWeighted(maxFrame)
+	var members register.Members
+	for {
+		frame, err := readFrame[uint32](reader, "a message of the store", maxFrame)
+		var message register.Message
+		if err == nil {
+			message, err = register.DecodeMessage(frame)
+		}
+		if message.Members.Version == members.Version {
+			message.Members.Nodes = members.Nodes
+		}
+		if members = message.Members; err == nil && members.Version > 0 && len(members.Nodes) == 0 {
+			err = register.ErrEncoding
+		}
+		if err != nil {
+			s.fail(err)
+			return
+		}
+		size := int64(len(frame))
+		if room.Acquire(s.ctx, size) != nil || !r.do(s.ctx, func() {
+			if room.Release(size); r.m == m {
+				r.receive(s.instance, in, message)
+			}
+		}) {
+			return
+		}
+	}
+}

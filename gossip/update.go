@@ -1,0 +1,178 @@
+package gossip
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/core/register"
+	"github.com/yacron2/yacron2/store"
+)
+
+var _ store.Store = (*Manager)(nil)
+
+// The errors of Update.
+var (
+	errNoElection = errors.New("this node takes no part in an election")
+	errNoMajority = errors.New("no majority of the nodes answers")
+	errNotStored  = errors.New("no majority of the nodes has confirmed the write")
+)
+
+// call is one call of Update.
+type call struct {
+	keys     []string
+	change   store.Change
+	deadline core.Time // the uptime until which it waits for a majority to connect
+	done     chan struct{}
+
+	mu   sync.Mutex // held while change runs, so that Update does not return meanwhile
+	errs []error    // nil once Update has returned
+	open int
+}
+
+// conclude notes the result of one key.
+func (c *call) conclude(i int, err error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.errs != nil {
+		c.errs[i] = err
+	}
+	if c.open--; c.open == 0 {
+		close(c.done)
+	}
+}
+
+// keyUpdate is the update of one key of a call.
+type keyUpdate struct {
+	*call
+	index            int
+	changed, retried bool
+	err              error
+	next             *keyUpdate // of a later call, which waits for this one because that was abandoned
+}
+
+// Update implements store.Store. Without a majority it waits a second for one.
+func (m *Manager) Update(ctx context.Context, keys []string, change store.Change) []error {
+	r := m.replica
+	switch {
+	case len(keys) == 0:
+		return nil
+	case r == nil:
+		return slices.Repeat([]error{errNoElection}, len(keys))
+	case !m.enter():
+		return slices.Repeat([]error{errors.New("this node's cluster manager is not running")}, len(keys))
+	}
+	defer m.leave()
+	defer m.sample(time.Now(), "claim")
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	defer context.AfterFunc(m.ctx, func() { cancel(errStopped) })()
+	unknown := errors.New("")
+	c := &call{keys: slices.Clone(keys), change: change, done: make(chan struct{}), errs: slices.Repeat([]error{unknown}, len(keys)), open: len(keys)}
+	if r.do(ctx, func() { c.deadline, r.parked = r.now.Uptime+millis(roundTripLimit), append(r.parked, c) }) {
+		select {
+		case <-c.done:
+		case <-ctx.Done():
+		}
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	errs := c.errs
+	c.errs = nil
+	for i := range errs {
+		if errs[i] == unknown { //nolint:errorlint // a placeholder
+			errs[i] = context.Cause(ctx)
+		}
+	}
+	return errs
+}
+
+// updates is the register.Client of a Replica.
+type updates struct {
+	watcher  store.Watcher // nil: none
+	parked   []*call       // not begun yet
+	calls    map[string]*keyUpdate
+	again    []string // keys of calls that begin with the next step
+	timedOut bool     // a prepare has failed twice
+}
+
+// begin returns the keys whose update begins now. Without a majority, new calls wait or fail, and wait is the time
+// until the next one fails.
+func (u *updates) begin(now core.Time, majority bool) (keys []string, wait core.Time) {
+	keys, u.again = u.again, nil
+	for ; len(u.parked) > 0; u.parked = u.parked[1:] {
+		c := u.parked[0]
+		if !majority && now < c.deadline {
+			return keys, c.deadline - now
+		}
+		for i, key := range c.keys {
+			switch k, before := (&keyUpdate{call: c, index: i}), u.calls[key]; {
+			case !majority:
+				c.conclude(i, errNoMajority)
+			case len(key) > store.MaxKey || key == register.MembersKey:
+				c.conclude(i, fmt.Errorf("the key %.40q is reserved or too long", key))
+			case before != nil:
+				before.next = k
+			default:
+				u.calls[key], keys = k, append(keys, key)
+			}
+		}
+	}
+	u.parked = nil
+	return keys, 0
+}
+
+// Change implements register.Client.
+func (u *updates) Change(key string, value []byte, fence core.Time, _ core.Clock) (next []byte, err error) {
+	k := u.calls[key]
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if k.changed, k.err = true, context.Canceled; k.errs != nil {
+		next, k.err = k.change(key, store.Read{Value: value, Fence: fence})
+	}
+	if len(next) > register.MaxValue {
+		k.err = fmt.Errorf("a value of %d bytes: at most %d are allowed", len(next), register.MaxValue)
+	}
+	return append([]byte{}, next...), k.err // nil would be a prepare
+}
+
+// Failed implements register.Client. A prepare is repeated once: the first one of a key only learns the epoch. An
+// accept is not, because it may have been stored.
+func (u *updates) Failed(key string, _ core.Clock) {
+	k := u.calls[key]
+	if !k.changed && !k.retried {
+		k.retried, u.again = true, append(u.again, key)
+		return
+	}
+	if k.err == nil {
+		k.err, u.timedOut = errNotStored, true
+	}
+	u.Stored(key, core.Clock{})
+}
+
+// Stored implements register.Client.
+func (u *updates) Stored(key string, _ core.Clock) {
+	k := u.calls[key]
+	if delete(u.calls, key); k.next != nil {
+		u.calls[key], u.again = k.next, append(u.again, key)
+	}
+	k.conclude(k.index, k.err)
+}
+
+// Observe implements register.Client.
+func (u *updates) Observe(key string, value []byte) {
+	if u.watcher != nil {
+		u.watcher.Observe(key, value)
+	}
+}
+
+// Rewrite implements register.Client.
+func (u *updates) Rewrite(key string) {
+	if u.watcher != nil {
+		u.watcher.Rewrite(key)
+	}
+}
