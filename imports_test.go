@@ -56,7 +56,7 @@ var mayImport = map[string][]string{
 	"lease/kubernetes": {"core", "store", "election", "lease", "lease/kubernetes/packed", "internal/readfile", "internal/version", "internal/notify"},
 	"lease/consul":     {"election", "lease"},
 	"lease/leasetest":  {"core", "store", "store/storetest", "election", "internal/notify", "lease", "internal/realstore", "internal/testcluster"},
-	"scheduler":        {"election", "scheduler/...", "internal/notify"},
+	"scheduler":        {"core", "election", "scheduler/...", "store", "internal/notify"},
 	"ledger":           {"election", "scheduler/history", "internal/notify"},
 
 	"lease/kubernetes/packed": {"core", "store"},
@@ -64,8 +64,7 @@ var mayImport = map[string][]string{
 	"scheduler/run/cgroup": {},
 	"scheduler/run":        {"scheduler/run/cgroup"},
 	"scheduler/schedule":   {},
-	"scheduler/slots":      {"election", "internal/notify"},
-	"scheduler/history":    {"scheduler/slots", "scheduler/run", "internal/boltfile", "internal/notify"},
+	"scheduler/history":    {"scheduler/run", "internal/boltfile", "internal/notify"},
 	"scheduler/report":     {"scheduler/run", "scheduler/history", "internal/readfile"},
 
 	"ui":                  {},
@@ -98,7 +97,6 @@ var mayImport = map[string][]string{
 	"internal/chaos/judge":     {"api"}, // the outside checker knows nothing of the internals
 	"internal/doctest":         {},
 	"internal/e2e":             {},
-	"internal/simcluster":      {},
 	"internal/simulation":      {},
 	"internal/soak":            {},
 	"internal/storetest":       {},
@@ -121,7 +119,6 @@ var testsMayImport = map[string][]string{
 	"agent/httpapi":         {"internal/openapi"},
 	"internal/openapi":      {"api"},
 	"internal/confdoc":      {"scheduler/report", "scheduler/run/cgroup"},
-	"ledger":                {"scheduler/slots"},
 	"scheduler/report":      {"internal/smtptest"},
 	"gossip":                {"store/storetest"},
 	"gossip/votes":          {"gossip"}, // whose VoteStore it is
@@ -133,7 +130,6 @@ var testsMayImport = map[string][]string{
 	"internal/chaos":        {"api", "internal/chaos/judge", "internal/testcluster", "internal/realstore"},
 	"internal/storetest":    {"internal/testcluster", "internal/realstore", "internal/consuldouble", "api"},
 	"internal/nettest":      {"internal/testcluster", "internal/netcluster", "api", "election"},
-	"internal/simcluster":   {"election", "internal/simfault", "ledger", "scheduler", "scheduler/schedule", "scheduler/run", "scheduler/slots", "scheduler/history"},
 	"internal/simulation":   {"core/..."},
 	"internal/uitest":       {"internal/testcluster", "internal/browser", "api"},
 	"internal/monitoring":   {"internal/testcluster"},

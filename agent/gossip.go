@@ -80,9 +80,6 @@ func (a *Agent) gossipConfig(cluster *config.Cluster) gossip.Config {
 func (a *Agent) newGossip(cluster *config.Cluster, set jobSet, voter *gossip.Voter) (backend, error) {
 	g := a.gossipConfig(cluster)
 	g.JobSetID, g.LeaderJobs, g.Voter = set.id, set.claimedJobs(), voter
-	if voter != nil {
-		voter.KeepUnsettled(a.dispatcher.OldestOpen)
-	}
 	m, err := gossip.New(g)
 	if err != nil {
 		return nil, err

@@ -235,15 +235,15 @@ func (a *Agent) takeOver() error {
 		if err := os.Remove(handoverPath(a.dataInUse)); err != nil && h != nil {
 			return fmt.Errorf("state of the previous agent: %w", err)
 		}
-		if h != nil && a.history.Watched().Until.After(h.Written) {
+		if old := a.history.Legacy(); h != nil && old != nil && old.Until.After(h.Written) {
 			h = nil // a version that does not know the file has run since
 		}
 	}
-	handed := h.runIDs()
-	a.dispatcher.Adopt(slices.DeleteFunc(a.history.Started(), func(r history.Run) bool { return handed[r.ID] }))
-	if h != nil {
-		a.dispatcher.Resume(h.Scheduler)
-		a.log.Info("took over from the previous agent", "runs", len(handed), "pause", time.Since(h.Scheduler.At).Round(time.Millisecond))
+	if h == nil {
+		a.dispatcher.Resume(nil)
+		return nil
 	}
+	a.log.Info("took over from the previous agent", "runs", len(h.Scheduler.Runs), "pause", time.Since(h.Scheduler.At).Round(time.Millisecond))
+	a.dispatcher.Resume(h.Scheduler)
 	return nil
 }

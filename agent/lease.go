@@ -133,8 +133,6 @@ func (a *Agent) newLease(cluster *config.Cluster, set jobSet) (backend, error) {
 		Timing:      timing,
 		Store:       store,
 		NeedRunning: a.needRunning,
-		Guarded:     a.guarded,
-		Oldest:      a.dispatcher.OldestClaim,
 		Received:    a.received,
 		Metrics:     a.metrics.Sink,
 		Logger:      a.logs.Root,
@@ -153,11 +151,6 @@ func (a *Agent) checkLease(cluster *config.Cluster) error {
 		return err
 	}
 	return store.Close()
-}
-
-// guarded lists the running jobs of which no second instance may start.
-func (a *Agent) guarded() []string {
-	return slices.DeleteFunc(a.dispatcher.Running(), func(job string) bool { return !a.needRunning(job) })
 }
 
 // received imports the pages that other nodes wrote to the lease store.

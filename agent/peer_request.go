@@ -11,21 +11,18 @@ import (
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/httpapi"
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/scheduler/slots"
 )
 
 // peerRequest is a request to another node. One of its fields is set.
 type peerRequest struct {
-	Slots  *slots.NodeState `json:"slots,omitempty"`  // who holds the slots of shared limits?
-	Jobs   config.JobSums   `json:"jobs,omitempty"`   // in which jobs does the node differ?
-	Search string           `json:"search,omitempty"` // which lines of output have this text?
-	Tail   *httpapi.Tail    `json:"tail,omitempty"`   // what has a run printed since?
-	Order  *httpapi.Order   `json:"order,omitempty"`  // start or cancel a job
+	Jobs   config.JobSums `json:"jobs,omitempty"`   // in which jobs does the node differ?
+	Search string         `json:"search,omitempty"` // which lines of output have this text?
+	Tail   *httpapi.Tail  `json:"tail,omitempty"`   // what has a run printed since?
+	Order  *httpapi.Order `json:"order,omitempty"`  // start or cancel a job
 }
 
 // reply is the response to a peerRequest.
 type reply struct {
-	Slots       []slots.NodeState      `json:"slots,omitempty"`
 	Differences *config.JobDifferences `json:"differences,omitempty"`
 	Found       []httpapi.Found        `json:"found,omitempty"`
 	Tail        httpapi.TailLines      `json:"tail,omitzero"`
@@ -39,12 +36,6 @@ func (a *Agent) answer(asked json.RawMessage) (json.RawMessage, error) {
 		return nil, err
 	}
 	var out reply
-	if q.Slots != nil {
-		var err error
-		if out.Slots, err = a.dispatcher.AnswerSlots(*q.Slots); err != nil {
-			return nil, err
-		}
-	}
 	if q.Jobs != nil {
 		out.Differences = new(config.Differ(a.config.Load().Jobs, q.Jobs))
 	}
@@ -106,12 +97,6 @@ func (a *Agent) ask(ctx context.Context, node string, q peerRequest) (out reply,
 	}
 	err = json.Unmarshal(data, &out)
 	return out, err
-}
-
-// askSlots exchanges the slots of shared limits with another node.
-func (a *Agent) askSlots(ctx context.Context, node string, own slots.NodeState) ([]slots.NodeState, error) {
-	out, err := a.ask(ctx, node, peerRequest{Slots: &own})
-	return out.Slots, err
 }
 
 // Differences compares another node's jobs with the local ones.

@@ -163,7 +163,7 @@ func (a *Agent) install(ctx context.Context, cfg *config.Config, plan *backendPl
 	a.dispatcher.Apply(jobs)
 	a.voting.begin(cfg)
 	set := jobSet{id: cfg.JobSetID, jobs: make(map[string]*scheduler.Job, len(cfg.Jobs))}
-	for _, j := range slices.Concat(cfg.Jobs, a.dispatcher.Retired()) {
+	for _, j := range cfg.Jobs {
 		set.jobs[j.Name] = j
 	}
 	a.coordination.Apply(ctx, plan, set)

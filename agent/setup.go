@@ -92,14 +92,11 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 		Stderr:  a.opts.Stderr,
 		TempDir: a.dataInUse,
 
-		ClockSet:  a.watchClock(log.Named("scheduler")),
-		Silent:    func(node string) bool { return a.ledger.Silent(node) },
-		Others:    func(details bool) (history.Seen, bool) { return a.ledger.Others(details) },
-		Published: func(node string) time.Time { return a.ledger.Published(node) },
-		Late:      a.alarms.Late,
-		AskSlots:  a.askSlots,
-		Slots:     hist,
-		Durable:   a.dataInUse != "",
+		ClockSet: a.watchClock(log.Named("scheduler")),
+		Synced:   func() bool { return a.ledger.Synced() },
+		Legacy:   func() *history.Legacy { return a.ledger.Legacy() },
+		Late:     a.alarms.Late,
+		Durable:  a.dataInUse != "",
 		Events: func(e scheduler.Event) {
 			if e.Chained {
 				a.ledger.Hurry()
@@ -113,20 +110,22 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 		return fmt.Errorf("scheduler: %w", err)
 	}
 	a.dispatcher = dispatcher
-	hist.OnCommit(dispatcher.Watched)
 	a.coordination = newCoordination(log.Named("cluster"), func(c scheduler.Coordinator) {
 		a.share(c)
 		dispatcher.SetCoordinator(c)
 		a.events.ViewChanged()
 	}, dispatcher.AwaitClaims)
 	a.ledger = ledger.New(ledger.Config{
-		Node: a.node, Store: hist, Logger: log, Output: a.output, Seen: dispatcher.Seen, Answer: a.answer, Removed: a.removedNode,
+		Node: a.node, Store: hist, Logger: log, Output: a.output, Answer: a.answer,
+		Removed: func(node string) bool { return scheduler.Removed(a.coordination.View(), node) },
+		Seen: func() *history.Seen {
+			return &history.Seen{Volatile: a.dataInUse == "", Until: time.Now(), Current: true, Legacy: hist.Legacy()}
+		},
 		Paused: func(news []history.ClusterPause) {
 			dispatcher.PausesChanged()
 			a.events.Paused(news)
 		},
 		OnRemoteRecords: func(news []history.Entry) {
-			dispatcher.OnRemoteRecords(news)
 			a.events.OnRemoteRecords(news)
 			a.reportLost(news)
 		},

@@ -62,24 +62,16 @@ func (a *Agent) output(job, id string) ([]history.Line, error) {
 	return a.history.Output(job, id)
 }
 
-// removedNode reports whether a node is certainly no longer among the peers.
-func (a *Agent) removedNode(node string) bool {
-	view := a.coordination.View()
-	return view != nil && view.Lease() == nil && view.Quorate() && !view.Conflict() && node != a.node() &&
-		!slices.ContainsFunc(view.Peers(), func(p election.Peer) bool {
-			return p.Status != election.StatusSelf && (p.NodeName == "" || p.NodeName == node)
-		})
-}
-
-// reportLost reports the runs that the ledger has declared lost. Their entries have no number, unlike those
-// that another node has sent.
+// reportLost reports the runs that the ledger has declared lost, unless the cluster's states have them. Their
+// entries have no number, unlike those that another node has sent.
 func (a *Agent) reportLost(news []history.Entry) {
 	for _, e := range news {
 		if e.Number != 0 || e.Run == nil || e.Run.Outcome != history.Lost {
 			continue
 		}
 		view := a.coordination.View()
-		if status, ok := a.dispatcher.Job(e.Run.Job); ok && view != nil {
+		status, ok := a.dispatcher.Job(e.Run.Job)
+		if ok && view != nil && (e.Run.Firing.IsZero() || !view.ElectLeader() || status.Job.ClusterPolicy == election.EveryNode) {
 			a.reports.Lost(view, status.Job, e.Run)
 		}
 	}

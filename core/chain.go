@@ -4,6 +4,7 @@ import (
 	"hash/fnv"
 	"slices"
 	"strconv"
+	"strings"
 )
 
 // Time is an instant in Unix milliseconds, or a duration in milliseconds. The instant 0 stands for none.
@@ -19,22 +20,42 @@ type Schedule interface {
 // Timetable is the schedule of a chain.
 type Timetable struct {
 	Schedule
-	// Sum identifies the firings on all nodes: schedule, zone, excepted dates, and whether the first jobs are
-	// enabled. It is never 0.
-	Sum uint32
+	// Sum identifies the firings on all nodes. Its low 32 bits stand for the schedule and the zone, and are
+	// not 0. The others stand for the excepted dates.
+	Sum uint64
 }
+
+// Never is the timetable without firings: that of a chain that is disabled, removed, or runs only on request.
+var Never = Timetable{never{}, 1}
+
+type never struct{}
+
+func (never) Next(Time) Time        { return 0 }
+func (never) Prev(Time) Time        { return 0 }
+func (never) Count(_, _ Time) int64 { return 0 }
+
+// Name returns the job in the key of a chain. Control characters before it may select a store.
+func Name(key string) string { return strings.TrimLeftFunc(key, func(r rune) bool { return r < ' ' }) }
 
 // Chain is a job with a schedule and all steps after it. It must not change once it is in use.
 type Chain struct {
-	Key       string // of its state in the store; not SlotsKey
-	Jobs      []*Job // the first jobs, which have no After, and then each step after those that it follows
+	Key string // of its state in the store; see Name
+	// Jobs has the first jobs, which have no After, and then each step after those that it follows. A chain
+	// that was removed has none.
+	Jobs []*Job
+	// Kept has earlier definitions for work that began before a reload. The keys have Attempt 0.
+	Kept      map[Run]*Job
 	Timetable Timetable
 	Since     Time      // when this node loaded the Timetable
 	Before    Timetable // the one that it had until then; zero: not known
-	// NewestOnly: of several firings that are due at once and not caught up, only the newest starts. It is
-	// for jobs that no other node can take over.
-	NewestOnly bool
+	// Sole: no other node can take the jobs over. Of several firings that are due at once and not caught up,
+	// only the newest starts then, and none from before the agent started.
+	Sole bool
+	// Rewinds: after the clock was set back, firings continue from the new time, although they may have run.
+	Rewinds    bool
 	MaxWaiting int // firings of a job that wait at most; positive
+
+	index map[string]int // of Jobs; see position
 }
 
 // Concurrency says what a firing does while its job is running.
@@ -60,7 +81,8 @@ const (
 // Job has the settings of a job that decisions depend on.
 type Job struct {
 	Name     string
-	Disabled bool
+	Disabled bool // on all nodes
+	Unable   bool // this node can't run it, so the work that it owns is missed
 
 	After        []string // the jobs that must end before this step
 	AllDone      bool     // they need not succeed
@@ -71,6 +93,7 @@ type Job struct {
 	OnMissed            OnMissed
 	Deadline            Time // how late a firing may start; positive
 	MissedWithin        Time // how long a firing may wait to be caught up, or for a slot; 0: without limit
+	CatchUpDelay        Time // how long after the start of the agent catching up begins
 	OnlyIfLastSucceeded bool
 	Retry               Retry
 	Uses                []string // shared limits
@@ -101,6 +124,13 @@ func (j *Job) until(firing Time) Time {
 	return firing + max(j.Deadline, j.MissedWithin)
 }
 
+// retries reports whether another attempt follows one that has ended. A lost run may have done its work, so it
+// is repeated only in a chain, which would stop otherwise. j is nil for a job that was removed.
+func (j *Job) retries(w *Work, result Result, chained bool) bool {
+	return (result == Failed || result == Lost && chained) && !w.Last && j != nil && !j.Disabled &&
+		(j.Retry.Maximum < 0 || w.Attempt <= j.Retry.Maximum)
+}
+
 // delay returns the pause after a failed attempt. The jitter is a hash, so all nodes compute the same.
 func (r Retry) delay(failed Run) Time {
 	floor := Time(1000) // or a multiplier below one would end in a busy loop
@@ -118,10 +148,40 @@ func (r Retry) delay(failed Run) Time {
 
 // job returns a job of the chain, nil if there is none of that name.
 func (c *Chain) job(name string) *Job {
-	if i := slices.IndexFunc(c.Jobs, func(j *Job) bool { return j.Name == name }); i >= 0 {
+	if i := c.position(name); i >= 0 {
 		return c.Jobs[i]
 	}
 	return nil
+}
+
+// position returns the index of a job in Jobs, or -1.
+func (c *Chain) position(name string) int {
+	if len(c.Jobs) < 8 {
+		return slices.IndexFunc(c.Jobs, func(j *Job) bool { return j.Name == name })
+	}
+	if c.index == nil {
+		c.index = make(map[string]int, len(c.Jobs))
+		for i, j := range c.Jobs {
+			c.index[j.Name] = i + 1
+		}
+	}
+	return c.index[name] - 1
+}
+
+// work is Round.Of. It does not search if the round has the jobs of this chain.
+func (c *Chain) work(r *Round, job string) *Work {
+	if i := c.position(job); i >= 0 && i < len(r.Work) && r.Work[i].Job == job {
+		return &r.Work[i]
+	}
+	return r.Of(job)
+}
+
+// jobOf returns the definition that applies to some work, nil if its job was removed.
+func (c *Chain) jobOf(r *Round, w *Work) *Job {
+	if j := c.Kept[Run{c.Key, w.Job, r.Firing, w.Request, 0}]; j != nil {
+		return j
+	}
+	return c.job(w.Job)
 }
 
 // firsts returns the jobs that begin a round.
@@ -135,6 +195,9 @@ func (c *Chain) firsts() []*Job {
 // lead returns the first job whose firings wait longest. The backlog follows its policy, and the other
 // first jobs apply theirs when a round opens.
 func (c *Chain) lead() *Job {
+	if len(c.Jobs) == 0 {
+		return &Job{Name: Name(c.Key)}
+	}
 	lead := c.Jobs[0]
 	for _, j := range c.firsts() {
 		if a, b := lead.until(0), j.until(0); a != 0 && (b == 0 || b > a) {

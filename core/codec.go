@@ -91,9 +91,11 @@ func (c *coder) flags(flags ...*bool) {
 	}
 }
 
-func (c *coder) name(s *string) {
+func (c *coder) name(s *string) { c.text(s, Name(c.key)) }
+
+func (c *coder) text(s *string, usual string) {
 	text := *s
-	if text == c.key {
+	if text == usual {
 		text = ""
 	}
 	n := uint64(len(text))
@@ -103,7 +105,7 @@ func (c *coder) name(s *string) {
 	case n > uint64(len(c.data)):
 		c.failed = true
 	case n == 0:
-		*s = c.key
+		*s = usual
 	default:
 		*s, c.data = string(c.data[:n]), c.data[n:]
 	}
@@ -112,7 +114,7 @@ func (c *coder) name(s *string) {
 func (c *coder) span(s *Span) { c.times(&s.First, &s.Last) }
 
 func (c *coder) run(r *Run) {
-	c.name(&r.Chain)
+	c.text(&r.Chain, c.key)
 	c.name(&r.Job)
 	c.times(&r.Firing)
 	number(c, &r.Request)
@@ -121,20 +123,20 @@ func (c *coder) run(r *Run) {
 
 func (s *State) code(c *coder) {
 	number(c, &s.Timetable)
-	c.times(&s.Since, &s.Fence)
+	c.times(&s.Since, &s.Fence, &s.Imported)
 	list(c, &s.Unrun, c.span)
 	c.times(&s.Gap.First, &s.Gap.Last, &s.Next, &s.Decided)
 	c.token(&s.Token)
 	list(c, &s.Backlog, c.span)
 	list(c, &s.Rounds, func(r *Round) {
-		number(c, &r.Request)
-		c.times(&r.Firing, &r.Asked)
+		c.times(&r.Firing)
 		list(c, &r.Work, func(w *Work) {
 			c.name(&w.Job)
+			number(c, &w.Request)
 			number(c, &w.Attempt)
 			number(c, &w.Holder)
 			c.token(&w.Token)
-			c.times(&w.From, &w.Until)
+			c.times(&w.Asked, &w.From, &w.Until)
 			number(c, &w.Result)
 			number(c, &w.Cause)
 			c.flags(&w.Owed, &w.Manual, &w.Last, &w.Settled)
@@ -142,7 +144,7 @@ func (s *State) code(c *coder) {
 	})
 	list(c, &s.Outbox, func(o *Outcome) {
 		c.run(&o.Run)
-		c.times(&o.First)
+		c.times(&o.First, &o.Asked)
 		number(c, &o.Count)
 		number(c, &o.Result)
 		number(c, &o.Cause)
@@ -152,7 +154,7 @@ func (s *State) code(c *coder) {
 	list(c, &s.Failing, c.name)
 	list(c, &s.Answered, func(r *Receipt) {
 		number(c, &r.ID)
-		c.times(&r.At)
+		c.times(&r.At, &r.Asked)
 	})
 }
 
@@ -183,8 +185,13 @@ func decode(key string, data []byte, code func(*coder)) error {
 	return nil
 }
 
-// Encode returns the value to store for the chain with a key.
-func (s State) Encode(key string) []byte { return encode(key, s.code) }
+// Encode returns the value to store for the chain with a key. That of a state without content is empty.
+func (s State) Encode(key string) []byte {
+	if s.Timetable == 0 && len(s.Rounds)+len(s.Outbox)+len(s.Answered) == 0 && s.Fence == 0 {
+		return []byte{}
+	}
+	return encode(key, s.code)
+}
 
 // Decode reads a stored value. No value is the zero State. The error is ErrFormat.
 func Decode(key string, data []byte) (s State, err error) {

@@ -9,14 +9,23 @@ import (
 // well above the difference between the clocks of two nodes.
 const SetBack Time = 10_000
 
+// Retention is how long the state of a removed chain is kept, in case a node still has the chain.
+const Retention Time = 7 * 24 * 3_600_000
+
 // unrunKept bounds State.Unrun.
 const unrunKept = 16
 
 // due moves the firings since the last plan into the backlog, and gives those an outcome that will never start.
 func (p *planner) due() {
 	t := p.chain.Timetable
+	if p.Timetable == 0 && t.Sum == Never.Sum {
+		return // there is nothing to remember
+	}
 	if p.Timetable != t.Sum {
 		p.changeTimetable()
+	}
+	if p.chain.Rewinds && p.Now < p.Decided {
+		p.rewind(t)
 	}
 	p.advance(t, p.Now)
 	p.wakeAt(p.Next)
@@ -36,6 +45,27 @@ func (p *planner) advance(t Schedule, upTo Time) {
 	p.Next = t.Next(p.Decided)
 }
 
+// rewind continues from the present time after the clock was set back, unless that is a small step.
+func (p *planner) rewind(t Schedule) {
+	const smallStep = 60_000
+	if step := p.Decided - p.Now; step >= smallStep || step >= p.Next-p.Decided {
+		p.Backlog.cut(t, p.Now, p.Decided)
+		p.Since, p.Decided, p.Next, p.Gap, p.Unrun = min(p.Since, p.Now), p.Now, t.Next(p.Now), Span{}, nil
+	}
+}
+
+// remove drops the state of a removed chain once nothing is left to do and no node can need it.
+func (p *planner) remove() {
+	if len(p.Rounds)+len(p.Outbox) > 0 || p.Timetable == 0 && p.Fence == 0 {
+		return
+	}
+	if until := max(p.Since, p.Fence) + Retention; p.Now <= until {
+		p.wakeAfter(until)
+	} else {
+		p.State = State{}
+	}
+}
+
 // changeTimetable finishes the old timetable up to the change. Nothing is recorded about the time before a
 // chain was first loaded.
 func (p *planner) changeTimetable() {
@@ -44,6 +74,10 @@ func (p *planner) changeTimetable() {
 	switch {
 	case p.Timetable == 0:
 		p.Unrun = Spans{{1, since}}
+		since = max(since, p.Now-Retention)
+		for _, s := range p.Handled(c.Key, since) { // the jobs may have had another state
+			since = max(since, min(s.Last, p.Now))
+		}
 	case p.Timetable == c.Before.Sum:
 		p.advance(c.Before, since)
 		p.trim(c.Before)
@@ -52,6 +86,8 @@ func (p *planner) changeTimetable() {
 			single = append(single, p.Backlog.cut(c.Before, 0, p.Backlog[0].First)...)
 		}
 		p.Backlog = single
+	case uint32(p.Timetable) == uint32(c.Timetable.Sum): //nolint:gosec // only the excepted dates differ
+		since = p.Decided
 	default:
 		if p.Next != 0 && p.Next <= since {
 			p.Backlog = append(p.Backlog, Span{p.Next, since})
@@ -93,7 +129,13 @@ func (p *planner) trim(t Schedule) {
 			}
 		}
 	}
+	for _, s := range p.Handled(p.chain.Key, p.Backlog[0].First) {
+		p.Backlog.cut(t, s.First, s.Last)
+	}
 	drop(0, p.Fence, Unknown, Fenced)
+	if len(p.chain.Jobs) == 0 {
+		drop(0, p.Now, Missed, Changed)
+	}
 	if len(p.chain.firsts()) == 1 { // or the others may have to run
 		for _, s := range p.Pauses(lead.Name) {
 			drop(s.First, s.Last, Skipped, Paused)
@@ -101,26 +143,35 @@ func (p *planner) trim(t Schedule) {
 	}
 	overdue := p.Now - lead.Deadline - 1
 	drop(p.Jumped.First, min(p.Jumped.Last, overdue), Missed, ClockJump)
-	if !lead.catchesUp() {
+	newestOnly := p.chain.Sole && !lead.catchesUp() && !lead.limited()
+	switch {
+	case newestOnly:
+		drop(0, p.Started, Missed, Down)
+	case !lead.catchesUp() && !lead.limited():
 		drop(0, min(p.Started, overdue), Missed, Down)
-	}
-	if window := lead.until(0); window != 0 {
-		drop(0, p.Now-window-1, Missed, p.lateCause(lead))
 	}
 	if len(p.Backlog) == 0 {
 		return
 	}
-	switch older := p.Backlog[len(p.Backlog)-1].Last - 1; {
-	case lead.OnMissed == RunOnce && !lead.limited():
-		drop(0, min(older, overdue), Missed, Superseded)
-	case lead.OnMissed == RunOnce, p.chain.NewestOnly && !lead.catchesUp() && !lead.limited():
-		drop(0, older, Missed, Superseded)
+	newest := p.Backlog[len(p.Backlog)-1].Last
+	if newestOnly && newest > overdue {
+		drop(0, newest-1, Missed, Superseded)
+	}
+	if window := lead.until(0); window != 0 {
+		drop(0, p.Now-window-1, Missed, p.lateCause(lead))
+	}
+	switch {
+	case lead.OnMissed != RunOnce:
+	case lead.limited():
+		drop(0, newest-1, Missed, Superseded)
+	default:
+		drop(0, min(newest-1, overdue), Missed, Superseded)
 	}
 	drop(0, p.Backlog.newest(t, p.chain.MaxWaiting)-1, Missed, Overflow)
 }
 
 func (p *planner) lateCause(j *Job) Cause {
-	if p.Role(j.Name) == Nowhere {
+	if p.role(j) == Nowhere {
 		return NoNode
 	}
 	return Late
@@ -131,7 +182,11 @@ func (p *planner) record(s Span, count int64, result Result, cause Cause) {
 	if s.First <= p.Fence && result != Withdrawn {
 		result, cause = Unknown, Fenced
 	}
-	for _, j := range p.chain.firsts() {
+	jobs := slices.DeleteFunc(slices.Clone(p.chain.firsts()), func(j *Job) bool { return j.Disabled })
+	if len(jobs) == 0 {
+		jobs = append(jobs, p.chain.lead())
+	}
+	for _, j := range jobs {
 		p.Outbox = append(p.Outbox, Outcome{
 			Run: Run{Chain: p.chain.Key, Job: j.Name, Firing: s.Last, Attempt: 1}, First: s.First, Count: count,
 			Result: result, Cause: cause, Final: true,

@@ -14,23 +14,29 @@ type load struct {
 
 func (l *load) running() bool { return len(l.mine) > 0 || l.elsewhere }
 
+// newLoad returns the load that a job has outside of the state. Replace ends such runs when it starts.
+func (p *planner) newLoad(job string) *load {
+	j := p.chain.job(job)
+	return &load{elsewhere: j != nil && j.Concurrency == Forbid && p.Busy(p.chain.Key, job)}
+}
+
 // loads returns the load of each job that has work.
 func (p *planner) loads() map[string]*load {
 	loads := make(map[string]*load)
 	for r, w := range p.all() {
 		if loads[w.Job] == nil {
-			loads[w.Job] = new(load)
+			loads[w.Job] = p.newLoad(w.Job)
 		}
 		switch l := loads[w.Job]; {
-		case w.held() && w.Holder == p.Me:
+		case w.Held() && w.Holder == p.Me:
 			l.mine = append(l.mine, p.run(r, w))
-		case w.held() && p.Presence(w.Holder) == Alive:
+		case w.Held() && p.Presence(w.Holder) == Alive:
 			l.elsewhere = true
-		case w.held():
+		case w.Held():
 			l.silent = true
-		case w.waiting() && w.Attempt > 1:
+		case w.Waiting() && w.Attempt > 1:
 			l.retrying = true
-		case w.waiting():
+		case w.Waiting():
 			l.waiting++
 		}
 	}
@@ -43,10 +49,10 @@ func (p *planner) grant() (ended bool) {
 	p.queued = nil
 	loads := p.loads()
 	for r, w := range p.all() {
-		if !w.waiting() {
+		if !w.Waiting() {
 			continue
 		}
-		j, l := p.chain.job(w.Job), loads[w.Job]
+		j, l := p.chain.jobOf(r, w), loads[w.Job]
 		if w.Attempt == 1 {
 			l.waiting--
 		}
@@ -54,7 +60,7 @@ func (p *planner) grant() (ended bool) {
 			ended = true
 			continue
 		}
-		if p.Role(j.Name) != Elsewhere {
+		if p.decides(j) {
 			p.wakeAfter(w.Until)
 		}
 		if !p.ready(r, w, j, l) {
@@ -73,26 +79,30 @@ func (p *planner) grant() (ended bool) {
 // verdict returns why waiting work will never start; 0 if it still may.
 func (p *planner) verdict(r *Round, w *Work, j *Job, l *load) (Result, Cause) {
 	switch {
-	case p.fenced(r):
+	case p.fenced(r, w):
 		return Unknown, Fenced
-	case (j == nil || j.Disabled) && w.Attempt > 1:
+	case w.Attempt > 1 && (j == nil || j.Disabled || j.Unable && p.role(j) == Here):
 		return Cancelled, Changed
 	case j == nil || j.Disabled:
 		return Missed, Changed
 	case w.Attempt > 1:
 		return 0, 0
 	}
-	if _, obstacle := r.upstream(j); obstacle != 0 {
+	settled, obstacle := p.upstream(r, j)
+	switch {
+	case obstacle != 0:
 		return obstacle, Upstream
-	}
-	switch scheduled := r.Request == 0; {
-	case p.Role(j.Name) == Elsewhere, w.Manual: // only the owner knows its own pauses
-	case scheduled && p.paused(j.Name, r.Firing):
+	case !p.decides(j): // only the owner knows its own pauses
+	case w.Request == 0 && p.paused(j.Name, r.Firing):
 		return Skipped, Paused
+	case j.Unable && settled && p.role(j) == Here:
+		return Missed, Changed
 	case w.Until != 0 && p.Now > w.Until:
 		return Missed, p.lateCause(j)
 	case l.waiting >= p.chain.MaxWaiting:
 		return Missed, Overflow
+	case j.step() && settled && j.OnlyIfLastSucceeded && slices.Contains(p.Failing, j.Name) && !l.running() && !l.retrying:
+		return Missed, LastFailed
 	case j.step():
 	case w.Owed && j.OnMissed == RunOnce && (l.waiting > 0 || len(p.Backlog) > 0 && p.Backlog[len(p.Backlog)-1].Last > r.Firing):
 		return Missed, Superseded
@@ -110,9 +120,9 @@ func (p *planner) verdict(r *Round, w *Work, j *Job, l *load) (Result, Cause) {
 
 // upstream reports whether the jobs before a step are settled, and if so, what keeps it from running. A job
 // that is not part of the round does not count.
-func (r *Round) upstream(j *Job) (settled bool, obstacle Result) {
+func (p *planner) upstream(r *Round, j *Job) (settled bool, obstacle Result) {
 	for _, name := range j.After {
-		switch w := r.work(name); {
+		switch w := p.chain.work(r, name); {
 		case w == nil:
 		case !w.Settled:
 			return false, 0
@@ -128,15 +138,15 @@ func (r *Round) upstream(j *Job) (settled bool, obstacle Result) {
 
 // ready reports whether waiting work lacks at most its slots.
 func (p *planner) ready(r *Round, w *Work, j *Job, l *load) bool {
-	if settled, _ := r.upstream(j); !settled || j.Approval || p.Role(j.Name) != Here {
+	if settled, _ := p.upstream(r, j); !settled || j.Approval || p.role(j) != Here {
 		return false
 	}
-	if w.From > p.Now+j.Retry.MaximumDelay+SetBack { // it was planned while the clocks were ahead
+	if w.From > p.Now+max(j.Retry.MaximumDelay, j.CatchUpDelay, RequestLimit)+SetBack { // it was planned while the clocks were ahead
 		w.From = p.Now
 	}
 	p.wakeAt(w.From)
 	switch inTurn := j.step() || w.Owed; {
-	case w.From > p.Now, l.queued, !w.Manual && p.paused(j.Name, p.Now):
+	case w.From > p.Now, l.queued, p.paused(j.Name, p.Now):
 		return false
 	case inTurn && (l.running() || l.retrying && w.Attempt == 1 || l.silent && j.step()):
 		return false
@@ -149,29 +159,32 @@ func (p *planner) ready(r *Round, w *Work, j *Job, l *load) bool {
 }
 
 func (p *planner) ticket(r *Round, w *Work, j *Job) Ticket {
-	return Ticket{Run: p.run(r, w), Holder: p.Me, Uses: j.Uses, Due: max(r.Firing, r.Asked, w.From)}
+	return Ticket{Run: p.run(r, w), Holder: p.Me, Uses: j.Uses, Due: max(r.Firing, w.Asked, w.From)}
 }
 
 // hold grants work to this node. A new firing ends the retries of those before it; hold reports whether it
 // has ended one that was waiting.
 func (p *planner) hold(r *Round, w *Work, j *Job) (ended bool) {
-	// A lost state had only tokens from before the fence, and this round is after it.
-	p.Token = max(p.Token+1, uint64(max(r.Firing, r.Asked, 0))*1000)
-	w.Holder, w.Token = p.Me, p.Token
-	p.out.Starts = append(p.out.Starts, Start{Entry{Run: p.run(r, w), Token: w.Token, Uses: j.Uses}, w.Until})
+	token := max(p.State.Token, p.Input.Token)
+	if p.Input.Token == 0 { // a lost state had only tokens from before the fence, and this work is after it
+		token = max(token+1, uint64(max(r.Firing, w.Asked, 0))*1000)
+	}
+	w.Holder, w.Token, p.State.Token = p.Me, token, token
+	entry := Entry{Run: p.run(r, w), Asked: w.Asked, Token: token, Uses: j.Uses}
+	p.out.Starts = append(p.out.Starts, Start{entry, w.Until, w.Owed, w.Manual})
 	if j.limited() {
 		p.out.Wants = append(p.out.Wants, p.ticket(r, w, j))
 	}
-	return w.Attempt == 1 && !w.Manual && !j.step() && p.endRetries(w)
+	return w.Attempt == 1 && !w.Manual && !j.step() && p.endRetries(w, Superseded)
 }
 
 // endRetries ends the retries of a job in all other rounds, and reports whether one was waiting.
-func (p *planner) endRetries(by *Work) (ended bool) {
+func (p *planner) endRetries(by *Work, cause Cause) (ended bool) {
 	for _, w := range p.all() {
 		switch {
 		case w == by || w.Job != by.Job:
-		case w.waiting() && w.Attempt > 1:
-			w.Result, w.Cause, ended = Cancelled, Superseded, true
+		case w.Waiting() && w.Attempt > 1:
+			w.Result, w.Cause, ended = Cancelled, cause, true
 		case w.Holder != 0:
 			w.Last = true
 		}

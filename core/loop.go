@@ -3,7 +3,6 @@ package core
 import (
 	"bytes"
 	"cmp"
-	"maps"
 	"slices"
 )
 
@@ -13,6 +12,8 @@ const (
 	grantLimit Time = 3000
 	// A failed write is repeated after a pause that grows between these.
 	retryMin, retryMax Time = 20, 1000
+	// endsEvery is how often the ends of runs that nothing waits for are written.
+	endsEvery Time = 500
 	// jumpLimit is how far the wall clock must get ahead of the uptime to count as set forward.
 	jumpLimit Time = 5000
 )
@@ -27,7 +28,7 @@ type Clock struct {
 type Effects struct {
 	Answers []Answer
 	Publish []Outcome // add to the history, unless it has them, and then call Loop.Delivered
-	Start   []Entry   // add to the journal and sync it, then start the processes
+	Start   []Start   // add to the journal and sync it, then start the processes
 	Cancel  []Run
 	Forget  []Run    // remove from the journal; this needs no sync
 	Update  []string // keys; see the package comment
@@ -53,12 +54,14 @@ type key struct {
 // unit is a chain with what this node has to add to its state.
 type unit struct {
 	key
-	chain     *Chain // without jobs if it was removed
-	journal   map[Run]*Entry
+	chain     *Chain         // without jobs if it was removed
+	journal   map[Run]*Entry // nil if it is empty
 	requests  []Request
+	offered   map[Run]bool     // see Input
 	published map[Outcome]bool // true once delivered
-	token     uint64           // State.Token of the value that was planned last
-	decision  Decision         // of the newest plan
+	foreign   []Run            // what other nodes held in the value that was planned last
+	decision  *Decision        // of the newest Change, until that is stored
+	wants     []Ticket         // of the newest plan
 	reported  []Run            // the ended runs that it had
 }
 
@@ -83,15 +86,32 @@ func NewLoop(me Holder, cluster Cluster, journal []Entry, now Clock) *Loop {
 	l := &Loop{me: me, cluster: cluster, started: now.Wall, clock: now, units: make(map[string]*unit)}
 	l.slots.name = SlotsKey
 	for _, e := range journal {
-		l.unit(e.Chain).journal[e.Run] = &e
+		l.unit(e.Chain).note(e)
 	}
 	return l
+}
+
+// Continue says that the previous agent handed over at an instant, so that there was no downtime since.
+func (l *Loop) Continue(at Time) { l.started = min(l.started, at) }
+
+// Adopt adds a run to the journal that no state has, so that it keeps its slots.
+func (l *Loop) Adopt(e Entry) {
+	l.unit(e.Chain).note(e)
+	l.slots.changed = true
+}
+
+// note adds a run to the journal.
+func (u *unit) note(e Entry) {
+	if u.journal == nil {
+		u.journal = make(map[Run]*Entry, 1)
+	}
+	u.journal[e.Run] = &e
 }
 
 // unit returns the unit of a key, which is new if there was none.
 func (l *Loop) unit(name string) *unit {
 	if l.units[name] == nil {
-		u := &unit{key: key{name: name, changed: true}, chain: &Chain{Key: name}, journal: make(map[Run]*Entry)}
+		u := &unit{key: key{name: name, changed: true}, chain: &Chain{Key: name, Timetable: Never, Since: l.started}}
 		i, _ := slices.BinarySearchFunc(l.ordered, name, func(u *unit, name string) int { return cmp.Compare(u.name, name) })
 		l.units[name], l.ordered = u, slices.Insert(l.ordered, i, u)
 	}
@@ -99,15 +119,24 @@ func (l *Loop) unit(name string) *unit {
 }
 
 // Configure replaces the chains and the sizes of the shared limits.
-func (l *Loop) Configure(chains []*Chain, sizes map[string]int) {
-	for _, u := range l.ordered {
-		u.chain = &Chain{Key: u.name}
-	}
+func (l *Loop) Configure(chains []*Chain, sizes map[string]int, now Clock) {
+	configured := make(map[string]bool, len(chains))
 	for _, c := range slices.SortedFunc(slices.Values(chains), func(a, b *Chain) int { return cmp.Compare(a.Key, b.Key) }) {
-		l.unit(c.Key).chain = c
+		l.unit(c.Key).chain, configured[c.Key] = c, true
+	}
+	for _, u := range l.ordered {
+		if !configured[u.name] && len(u.chain.Jobs) > 0 {
+			u.chain = &Chain{Key: u.name, Timetable: Never, Since: now.Wall, Before: u.chain.Timetable}
+		}
 	}
 	l.slots.sizes = sizes
 	l.ClusterChanged()
+}
+
+// Set replaces or adds one chain.
+func (l *Loop) Set(c *Chain) {
+	u := l.unit(c.Key)
+	u.chain, u.changed = c, true
 }
 
 // ClusterChanged says that the Cluster may answer differently now.
@@ -118,25 +147,57 @@ func (l *Loop) ClusterChanged() {
 	l.slots.changed = true
 }
 
+// Touch is ClusterChanged for one chain.
+func (l *Loop) Touch(name string) {
+	if u := l.units[name]; u != nil {
+		u.changed = true
+	}
+}
+
 // Submit adds a request. Its answer follows in the Effects.
 func (l *Loop) Submit(q Request) {
 	u := l.unit(q.Chain)
 	u.requests, u.changed = append(u.requests, q), true
 }
 
+// Withdraw takes back a request that has no answer yet. A job that it was to start on this node does not start.
+func (l *Loop) Withdraw(q Request) {
+	u := l.unit(q.Chain)
+	u.requests, u.changed = slices.DeleteFunc(u.requests, func(x Request) bool { return x.ID == q.ID }), true
+}
+
 // Ended says that the process of a run has ended. The caller has added that to the journal and to the history.
 func (l *Loop) Ended(run Run, result Result, at Time) {
 	u := l.unit(run.Chain)
-	if e := u.journal[run]; e != nil {
-		e.Result, e.EndedAt, u.changed = result, at, true
+	e := u.journal[run]
+	if e == nil {
+		return
+	}
+	e.Result, e.EndedAt = result, at
+	c := u.chain
+	if result == Succeeded && len(c.Jobs) == 1 && len(e.Uses)+len(u.requests) == 0 && run.Request == 0 &&
+		c.Jobs[0].Concurrency != Replace && len(u.journal) == 1 && !u.queues() {
+		soon := at + endsEvery - at%endsEvery // many ends share one write
+		u.wake = min(cmp.Or(u.wake, soon), soon)
+	} else {
+		u.changed = true
 	}
 }
 
-// Delivered says that outcomes would survive the loss of this node. They leave the state with its next write.
+// queues reports whether the newest copy has more to do than one run.
+func (u *unit) queues() bool {
+	s, _ := Decode(u.name, u.value)
+	return len(s.Backlog)+len(s.Rounds) != 1
+}
+
+// Delivered says that outcomes would survive the loss of this node. They leave the state with its next write, or at
+// once if another node would report them again.
 func (l *Loop) Delivered(outcomes []Outcome) {
 	for _, o := range outcomes {
 		if u := l.unit(o.Chain); u.published != nil {
 			u.published[o] = true
+			u.rewrite = u.rewrite || o.reportable()
+			u.changed = u.changed || u.rewrite
 		}
 	}
 }
@@ -155,6 +216,18 @@ func (l *Loop) Observe(name string, value []byte) {
 	}
 }
 
+// Reset drops the copies of the keys that match, because their store was replaced.
+func (l *Loop) Reset(match func(name string) bool) {
+	for _, u := range l.ordered {
+		if match(u.name) {
+			l.Observe(u.name, nil)
+		}
+	}
+	if match(SlotsKey) {
+		l.Observe(SlotsKey, nil)
+	}
+}
+
 // Rewrite asks for an update of a key even if nothing changes.
 func (l *Loop) Rewrite(name string) {
 	k := l.key(name)
@@ -162,14 +235,14 @@ func (l *Loop) Rewrite(name string) {
 }
 
 // Change returns the value that is to replace the stored one. fence is not 0 if the store may have lost writes
-// up to that instant. The error is ErrFormat, and the store must then write nothing.
-func (l *Loop) Change(name string, value []byte, fence Time, now Clock) (next []byte, err error) {
+// up to that instant. For token, see Input. The error is ErrFormat, and the store must then write nothing.
+func (l *Loop) Change(name string, value []byte, fence Time, token uint64, now Clock) (next []byte, err error) {
 	l.read(now)
 	k := l.key(name)
 	if name == SlotsKey {
 		next, err = l.changeSlots(value)
 	} else {
-		next, err = l.plan(l.units[name], value, fence)
+		next, err = l.change(l.units[name], value, fence, token)
 	}
 	k.proposal, k.planned, k.observed = next, now.Uptime, nil
 	return next, err
@@ -200,24 +273,35 @@ func (l *Loop) Stored(name string, now Clock) {
 
 // act turns a stored decision into effects.
 func (l *Loop) act(u *unit) {
-	d := &u.decision
-	published := make(map[Outcome]bool, len(d.State.Outbox))
+	d := u.decision
+	var published map[Outcome]bool
 	for _, o := range d.State.Outbox {
 		delivered, known := u.published[o]
+		if !known && !d.Records {
+			continue
+		}
+		if published == nil {
+			published = make(map[Outcome]bool, len(d.State.Outbox))
+		}
 		if published[o] = delivered; !known {
 			l.out.Publish = append(l.out.Publish, o)
 		}
 	}
-	u.published = published
+	u.published, u.decision, u.offered = published, nil, nil
 	for _, s := range d.Starts {
 		late := l.clock.Uptime-u.planned > grantLimit || s.Until != 0 && l.clock.Wall > s.Until
-		if !late && (len(s.Uses) == 0 || l.slots.held[s.Run]) {
-			u.journal[s.Run] = &s.Entry
-			l.out.Start = append(l.out.Start, s.Entry)
+		if late || len(s.Uses) > 0 && !l.slots.held[s.Run] || s.Manual && u.request(s.Request) < 0 {
+			u.offer(s.Run)
+			d.Answers = slices.DeleteFunc(d.Answers, func(a Answer) bool { return s.Manual && a.ID == s.Request })
+			continue
 		}
+		u.note(s.Entry)
+		l.out.Start = append(l.out.Start, s)
 	}
 	for _, run := range u.reported {
-		delete(u.journal, run)
+		if delete(u.journal, run); len(u.journal) == 0 {
+			u.journal = nil
+		}
 		l.out.Forget = append(l.out.Forget, run)
 	}
 	for _, a := range d.Answers {
@@ -226,58 +310,85 @@ func (l *Loop) act(u *unit) {
 	l.out.Cancel = append(l.out.Cancel, d.Cancels...)
 }
 
+func (u *unit) offer(run Run) {
+	if u.offered == nil {
+		u.offered = make(map[Run]bool, 1)
+	}
+	u.offered[run] = true
+}
+
+// request returns the index of a request that has no answer yet, or -1.
+func (u *unit) request(id uint64) int {
+	return slices.IndexFunc(u.requests, func(q Request) bool { return q.ID == id })
+}
+
 func (l *Loop) answer(u *unit, a Answer) {
-	if i := slices.IndexFunc(u.requests, func(q Request) bool { return q.ID == a.ID }); i >= 0 {
+	if i := u.request(a.ID); i >= 0 {
 		u.requests, l.out.Answers = slices.Delete(u.requests, i, i+1), append(l.out.Answers, a)
 	}
 }
 
-// plan plans a chain from a value, and returns the next one.
-func (l *Loop) plan(u *unit, value []byte, fence Time) ([]byte, error) {
+// change plans a chain from a stored value, and returns the next one.
+func (l *Loop) change(u *unit, value []byte, fence Time, token uint64) ([]byte, error) {
 	s, err := Decode(u.name, value)
 	if err != nil {
-		u.decision = Decision{}
 		return nil, err
 	}
-	if fence != 0 {
+	if fence > s.Imported {
 		s = s.Fenced(fence)
 	}
+	u.decision = new(l.plan(u, s, token))
+	for _, start := range u.decision.Starts {
+		u.offer(start.Run)
+	}
+	return u.decision.State.Encode(u.name), nil
+}
+
+// plan calls Plan with what this node knows.
+func (l *Loop) plan(u *unit, s State, token uint64) Decision {
+	known := u.foreign
+	u.foreign = nil
 	for _, r := range s.Rounds {
 		for _, w := range r.Work {
-			if w.held() && w.Token > u.token {
-				l.cluster.Heard(w.Holder)
+			if run := (Run{u.name, w.Job, r.Firing, w.Request, w.Attempt}); w.Held() && w.Holder != l.me {
+				if u.foreign = append(u.foreign, run); !slices.Contains(known, run) {
+					l.cluster.Heard(w.Holder)
+				}
 			}
 		}
 	}
-	u.token = s.Token
-	u.decision = Plan(u.chain, s, Input{
-		Cluster: l.cluster, Me: l.me, Now: l.clock.Wall, Started: l.started, Jumped: l.jumped,
-		Journal: u.journal, Slots: l.slots.held, Delivered: u.published, Requests: u.requests,
+	d := Plan(u.chain, s, Input{
+		Cluster: l.cluster, Me: l.me, Now: l.clock.Wall, Started: l.started, Jumped: l.jumped, Token: token,
+		Journal: u.journal, Offered: u.offered, Slots: l.slots.held, Delivered: u.published, Requests: u.requests,
 	})
-	u.wake, u.reported = u.decision.Wake, nil
-	for _, run := range slices.SortedFunc(maps.Keys(u.journal), compareRuns) {
-		if u.journal[run].Result != 0 {
+	u.reported = nil
+	for run, e := range u.journal {
+		if e.Result != 0 {
 			u.reported = append(u.reported, run)
 		}
 	}
-	l.slots.changed = true
-	return u.decision.State.Encode(u.name), nil
+	slices.SortFunc(u.reported, compareRuns)
+	l.slots.changed = l.slots.changed || len(u.wants)+len(d.Wants)+len(u.reported) > 0
+	u.wake, u.wants = d.Wake, d.Wants
+	return d
 }
 
 // needsUpdate plans a chain from its newest copy, and reports whether that has to be written.
 func (l *Loop) needsUpdate(u *unit) bool {
-	before, _ := Decode(u.name, u.value) // Change reports the error
-	next, _ := l.plan(u, u.value, 0)
-	d := &u.decision
+	before, err := Decode(u.name, u.value)
+	if err != nil {
+		return u.chain.ownedBy(l.cluster) // Change reports the error
+	}
+	d := l.plan(u, before, 0)
 	// A copy that is not known to be stored may vanish, with the firings that it shows as handled.
-	doubtful := !u.stored && decides(l.cluster, u.chain.firsts()) &&
+	doubtful := !u.stored && d.Records &&
 		(len(before.Rounds) > 0 || slices.ContainsFunc(before.Outbox, func(o Outcome) bool { return !u.published[o] }))
 	if doubtful || u.rewrite || len(d.Starts)+len(d.Answers)+len(u.reported) > 0 {
 		return true
 	}
 	l.out.Cancel = append(l.out.Cancel, d.Cancels...)
 	before.forget(u.published, l.clock.Wall) // that alone is not worth a write
-	return !bytes.Equal(next, before.Encode(u.name))
+	return !bytes.Equal(d.State.Encode(u.name), before.Encode(u.name))
 }
 
 // read notes the time, and whether the wall clock was set.
@@ -332,7 +443,7 @@ func (l *Loop) expire(u *unit) {
 	}
 	for _, q := range slices.Clone(u.requests) {
 		if l.clock.Wall > q.At+RequestLimit {
-			l.answer(u, Answer{q.ID, Unconfirmed})
+			l.answer(u, Answer{ID: q.ID, Reply: Unconfirmed})
 		}
 	}
 }

@@ -22,7 +22,7 @@ func (l *Loop) tickets() (wanted []Ticket) {
 				wanted = append(wanted, Ticket{Run: e.Run, Holder: l.me, Uses: e.Uses, Held: true})
 			}
 		}
-		for _, t := range u.decision.Wants {
+		for _, t := range u.wants {
 			if u.journal[t.Run] == nil {
 				wanted = append(wanted, t)
 			}
@@ -47,6 +47,9 @@ func (l *Loop) planSlots(value []byte) ([]byte, error) {
 		}
 	}
 	l.slots.next = PlanSlots(q, l.tickets(), l.slots.sizes, l.me, l.cluster)
+	if len(l.slots.next) == 0 {
+		return []byte{}, nil
+	}
 	return encode(SlotsKey, l.slots.next.code), nil
 }
 
@@ -64,8 +67,7 @@ func (s *slotsKey) mine(me Holder) map[Run]bool {
 func (l *Loop) slotsNeedUpdate() bool {
 	s := &l.slots
 	next, _ := l.planSlots(s.value) // Change reports the error
-	unused := len(s.value) == 0 && len(s.next) == 0
-	return s.rewrite || !maps.Equal(s.mine(l.me), s.held) || !unused && !bytes.Equal(next, s.value)
+	return s.rewrite || !maps.Equal(s.mine(l.me), s.held) || !bytes.Equal(next, s.value)
 }
 
 func (l *Loop) changeSlots(value []byte) ([]byte, error) {

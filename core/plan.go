@@ -27,18 +27,25 @@ const (
 
 // Cluster is what a node knows besides the states. None of it has to be current.
 type Cluster interface {
-	Role(job string) Role
+	// Role is also asked about jobs and chains that were removed. One node should answer Nowhere for those.
+	Role(chain, job string) Role
 	Presence(Holder) Presence
 	// Heard says that a state shows a new grant or slot of a holder. Its earlier silence must not count against that.
 	Heard(Holder)
 	// Pauses returns when the job was or is paused, in any order.
 	Pauses(job string) []Span
+	// Busy reports whether this node runs a job outside of a chain's state.
+	Busy(chain, job string) bool
+	// Handled returns periods, from an instant on, whose firings were decided outside of a chain's state: without
+	// a majority, by an older version, or in a state that was lost. They are dropped without an outcome.
+	Handled(chain string, from Time) []Span
 }
 
 // Entry is a run in the journal of its node.
 type Entry struct {
 	Run
-	Token   uint64   // fencing token: it rises from grant to grant of a chain
+	Asked   Time     // see Work
+	Token   uint64   // fencing token: it never falls from grant to grant of a chain
 	Uses    []string // the limits of which it has a slot
 	Result  Result   // 0 while its process may exist
 	EndedAt Time
@@ -49,10 +56,12 @@ type Input struct {
 	Cluster
 	Me      Holder
 	Now     Time
-	Started Time // of this agent
-	Jumped  Span // what this node's clock was last set forward over
+	Started Time   // of this agent
+	Jumped  Span   // what this node's clock was last set forward over
+	Token   uint64 // the fencing token of a lease; 0: tokens are derived from the firings
 
 	Journal   map[Run]*Entry
+	Offered   map[Run]bool     // the grants that this agent has tried to store, and has not started
 	Slots     map[Run]bool     // the runs for which this node has all slots
 	Delivered map[Outcome]bool // what has reached the history
 	Requests  []Request
@@ -61,7 +70,8 @@ type Input struct {
 // Start is a grant to this node.
 type Start struct {
 	Entry
-	Until Time // the last instant at which it may start; 0: any
+	Until        Time // the last instant at which it may start; 0: any
+	Owed, Manual bool // see Work
 }
 
 // Decision is a new state and what follows once that is stored.
@@ -71,6 +81,7 @@ type Decision struct {
 	Cancels []Run    // of this node, for Replace
 	Answers []Answer // requests without one still wait
 	Wants   []Ticket // for the work that lacks only its slots, and for Starts
+	Records bool     // this node passes the outbox on to the history
 	Wake    Time     // when to plan again if nothing changes; 0: never
 }
 
@@ -88,10 +99,15 @@ type planner struct {
 func Plan(c *Chain, s State, in Input) Decision {
 	p := &planner{Input: in, State: s.clone(), chain: c}
 	p.report()
-	if decides(in.Cluster, c.firsts()) {
+	p.out.Records = c.ownedBy(in.Cluster)
+	begins := p.out.Records || p.decides(c.firsts()...)
+	if begins {
 		p.due()
 	}
-	plans := decides(in.Cluster, c.Jobs)
+	plans := begins || p.decides(c.Jobs...)
+	for _, j := range c.Kept {
+		plans = plans || p.decides(j)
+	}
 	if plans {
 		p.settle() // so that requests see the steps that are ready
 	}
@@ -102,32 +118,52 @@ func Plan(c *Chain, s State, in Input) Decision {
 		p.settle()
 		again = p.grant() || p.open()
 	}
-	if len(p.Backlog) > 0 && decides(in.Cluster, c.firsts()) {
+	if len(p.Backlog) > 0 && begins {
 		p.wakeAfter(c.lead().until(p.Backlog[0].First))
+	}
+	if len(c.Jobs) == 0 && begins {
+		p.remove()
 	}
 	p.out.State, p.out.Wants = p.State, append(p.out.Wants, p.queued...)
 	return p.out
 }
 
-// decides reports whether a node has a role in one of the jobs.
-func decides(node Cluster, jobs []*Job) bool {
-	return slices.ContainsFunc(jobs, func(j *Job) bool { return node.Role(j.Name) != Elsewhere })
+// ownedBy reports whether a node looks after the state of the chain.
+func (c *Chain) ownedBy(node Cluster) bool { return node.Role(c.Key, Name(c.Key)) != Elsewhere }
+
+// decides reports whether this node has a role in one of the jobs.
+func (p *planner) decides(jobs ...*Job) bool {
+	return slices.ContainsFunc(jobs, func(j *Job) bool { return p.role(j) != Elsewhere })
 }
+
+func (p *planner) role(j *Job) Role { return p.Role(p.chain.Key, j.Name) }
 
 // report brings the state in line with this node's journal.
 func (p *planner) report() {
 	p.forget(p.Delivered, p.Now)
 	for r, w := range p.all() {
-		if w.Holder != p.Me || !w.held() {
+		if w.Holder != p.Me || !w.Held() {
 			continue
 		}
-		switch e := p.Journal[p.run(r, w)]; {
-		case e == nil: // it never started, because this node learned of the grant too late or not at all
-			w.Holder, w.Token = 0, 0
-		case e.Result != 0:
+		run := p.run(r, w)
+		switch e := p.Journal[run]; {
+		case e != nil && e.Result != 0:
 			w.Result, w.From = e.Result, e.EndedAt
+		case e != nil:
+		case !p.Offered[run]: // an earlier agent may have started it while its disk was full
+			w.Result, w.Cause, w.From = Lost, Unheard, p.Now
+		default: // it never started, because this agent learned of the grant too late or not at all
+			w.Holder, w.Token = 0, 0
+		}
+		if w.Waiting() && w.Manual && !p.asks(w) { // only its request has its parameters
+			w.Result, w.Cause = Cancelled, Resolved
 		}
 	}
+}
+
+// asks reports whether this node has the request that added some work.
+func (p *planner) asks(w *Work) bool {
+	return slices.ContainsFunc(p.Requests, func(q Request) bool { return q.ID == w.Request })
 }
 
 // all yields the work of all rounds, oldest first.
@@ -145,7 +181,7 @@ func (p *planner) all() iter.Seq2[*Round, *Work] {
 }
 
 func (p *planner) run(r *Round, w *Work) Run {
-	return Run{p.chain.Key, w.Job, r.Firing, r.Request, w.Attempt}
+	return Run{p.chain.Key, w.Job, r.Firing, w.Request, w.Attempt}
 }
 
 // wakeAt asks for another call at an instant, if that is in the future.

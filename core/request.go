@@ -1,6 +1,9 @@
 package core
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+)
 
 // RequestLimit is how long a node tries to store a request.
 const RequestLimit Time = 15_000
@@ -12,10 +15,13 @@ type Action uint8
 const (
 	// StartJob runs one job on the node that was asked, without retries and without the steps after it.
 	StartJob Action = iota + 1
-	// Backfill runs a job on that node for a past firing, and then the steps after it.
+	// Boot lets the owner run an @reboot job, with retries.
+	Boot
+	// Backfill runs a job on the node that was asked for a past firing, and then the steps after it. It takes the
+	// place of what these have yet to do for that firing.
 	Backfill
-	// StartRound lets the owners run jobs and the steps after them. It takes the place of what these have
-	// yet to do for the same firing.
+	// StartRound is Backfill for a first job in a new round. The owners start the other first jobs, unless
+	// requests for those arrive within RequestLimit.
 	StartRound
 	// Approve and Reject decide an approval that waits in the round of a firing. The first decision wins.
 	Approve
@@ -24,13 +30,17 @@ const (
 
 // Request is an action on a chain.
 type Request struct {
-	ID     uint64 // random, not 0
-	Action Action
-	Chain  string
-	Jobs   []string // exactly one, except for StartRound
-	Firing Time     // 0 for StartJob. The caller checks that it is a firing in the past, or a free instant for a new round
-	Again  bool     // Backfill: although the firing may have run
-	At     Time     // when it was received
+	ID         uint64 // random, not 0
+	Action     Action
+	Chain, Job string
+	Firing     Time // 0 for StartJob and Boot. The caller checks that it is a firing in the past, or a free instant for a new round
+	At         Time // when it was received
+
+	// Again: the firing may have run. For a decision: it replaces the one whose Work.Asked is Replaces.
+	Again    bool
+	Replaces Time
+	// Ended has the results of the other jobs in the round of Firing, in case the state no longer has it.
+	Ended map[string]Result
 }
 
 // Reply says what became of a request.
@@ -50,125 +60,202 @@ const (
 type Answer struct {
 	ID    uint64
 	Reply Reply
+	Asked Time // of the work that it has added or decided
 }
 
 // request applies a request once, however often it is planned.
 func (p *planner) request(q Request) {
-	reply := Accepted
-	if !slices.ContainsFunc(p.Answered, func(r Receipt) bool { return r.ID == q.ID }) {
-		if reply = p.apply(q); reply == Accepted {
-			p.Answered = append(p.Answered, Receipt{q.ID, p.Now})
-		}
+	if i := slices.IndexFunc(p.Answered, func(r Receipt) bool { return r.ID == q.ID }); i >= 0 {
+		p.repeated(q, p.Answered[i])
+		return
+	}
+	w, reply := p.apply(q)
+	a := Answer{ID: q.ID, Reply: reply}
+	if reply == Accepted {
+		a.Asked = w.Asked
+		p.Answered = append(p.Answered, Receipt{q.ID, p.Now, w.Asked})
 	}
 	if reply != 0 {
-		p.out.Answers = append(p.out.Answers, Answer{q.ID, reply})
+		p.out.Answers = append(p.out.Answers, a)
 	}
 }
 
-// apply returns 0 if the request has to wait.
-func (p *planner) apply(q Request) Reply {
-	decision := q.Action == Approve || q.Action == Reject
-	for _, name := range q.Jobs {
-		if j := p.chain.job(name); j == nil || j.Disabled || j.Approval != decision && q.Action != StartRound {
-			return NoSuchJob
-		}
-	}
-	switch {
-	case len(q.Jobs) == 0:
-		return NoSuchJob
-	case decision:
-		return p.decide(q, p.chain.job(q.Jobs[0]))
-	case p.Now <= p.Fence:
-		p.wakeAfter(p.Fence)
-		return 0
-	case q.Action == StartRound:
-		return p.addRound(q)
-	}
-	return p.startHere(q, p.chain.job(q.Jobs[0]))
-}
-
-// decide ends an approval.
-func (p *planner) decide(q Request, j *Job) Reply {
+// repeated answers a request that an earlier write has applied. Its job may have yet to start.
+func (p *planner) repeated(q Request, applied Receipt) {
+	reply := Accepted
 	for r, w := range p.all() {
-		if r.Firing != q.Firing || w.Job != j.Name || !w.waiting() || p.fenced(r) {
+		if w.Request != q.ID || !w.Manual || !w.Waiting() {
 			continue
 		}
-		if settled, obstacle := r.upstream(j); !settled || obstacle != 0 {
-			continue
+		if j := p.chain.job(w.Job); j != nil && !p.fenced(r, w) && p.admit(q, j) == Accepted {
+			p.hold(r, w, j)
+		} else {
+			w.Result, w.Cause, reply = Cancelled, Resolved, Unconfirmed
 		}
-		switch w.Last = true; {
-		case q.Action == Approve:
-			w.Result = Succeeded
-		case j.SkipOnReject:
-			w.Result, w.Cause = Skipped, Rejected
-		default:
-			w.Result, w.Cause = Failed, Rejected
-		}
-		return Accepted
 	}
-	return NotWaiting
+	p.out.Answers = append(p.out.Answers, Answer{q.ID, reply, applied.Asked})
 }
 
-// startHere adds a round and holds its first work in the same write, so that Forbid sees it.
-func (p *planner) startHere(q Request, j *Job) Reply {
-	once := q.Action == Backfill && !q.Again
-	l := p.loads()[j.Name]
+// apply returns the work that an accepted request is about. The reply is 0 if the request has to wait.
+func (p *planner) apply(q Request) (*Work, Reply) {
+	j, decision := p.chain.job(q.Job), q.Action == Approve || q.Action == Reject
+	switch {
+	case j == nil || j.Disabled || j.Approval != decision:
+		return nil, NoSuchJob
+	case p.Now <= p.Fence && (!decision || q.Again):
+		p.wakeAfter(p.Fence)
+		return nil, 0
+	case decision:
+		return p.decide(q, j)
+	case q.Action == Boot:
+		for r, w := range p.all() {
+			if r.Firing == 0 && w.Waiting() && w.Attempt == 1 { // an earlier agent has asked for it
+				w.Result, w.Cause = Cancelled, Resolved
+			}
+		}
+		r := p.insert(Round{Work: []Work{{Job: j.Name, Request: q.ID, Asked: p.Now, Attempt: 1}}})
+		return &r.Work[0], Accepted
+	case q.Action != StartJob && !q.Again && !p.unrun(q):
+		return nil, MayHaveRun
+	}
+	if reply := p.admit(q, j); reply != Accepted {
+		return nil, reply
+	}
+	r := p.add(q)
+	if r == nil {
+		return nil, StillRunning
+	}
+	// The work is held in the same write, so that Forbid sees it.
+	w := r.Of(j.Name)
+	w.Manual, w.Last = true, q.Action == StartJob || len(p.chain.Jobs) == 1
+	p.hold(r, w, j)
+	return w, Accepted
+}
+
+// unrun reports whether a job has certainly not run for the firing of a request.
+func (p *planner) unrun(q Request) bool {
+	if r := p.Round(q.Firing); r.Of(q.Job) != nil {
+		w := r.Of(q.Job)
+		return w.Holder == 0 && w.Attempt == 1 && !p.fenced(r, w)
+	}
+	return q.Action == StartRound || p.Unrun.has(q.Firing) || p.owes(q.Firing)
+}
+
+// owes reports whether an instant is a firing in the backlog.
+func (p *planner) owes(at Time) bool {
+	t := p.chain.Timetable
+	return p.Timetable == t.Sum && at > p.Fence && p.Backlog.has(at) && t.Next(at-1) == at
+}
+
+// admit returns Accepted if a job may start here now, and 0 if it has to wait.
+func (p *planner) admit(q Request, j *Job) Reply {
+	l := cmp.Or(p.loads()[j.Name], p.newLoad(j.Name))
 	switch run := (Run{p.chain.Key, j.Name, q.Firing, q.ID, 1}); {
-	case once && !p.Unrun.has(q.Firing):
-		return MayHaveRun
-	case l != nil && (j.Concurrency == Forbid && l.running() || j.Concurrency == Replace && l.elsewhere):
+	case j.Concurrency == Forbid && l.running():
 		return StillRunning
-	case l != nil && j.Concurrency == Replace && len(l.mine) > 0:
+	case j.Concurrency == Replace && len(l.mine) > 0:
 		p.out.Cancels = append(p.out.Cancels, l.mine...)
 		return 0
 	case j.limited() && !p.Slots[run]:
 		p.out.Wants = append(p.out.Wants, Ticket{Run: run, Holder: p.Me, Uses: j.Uses, Due: q.At})
 		return 0
 	}
-	if reply := p.addRound(q); reply != Accepted {
-		return reply
-	}
-	r := &p.Rounds[slices.IndexFunc(p.Rounds, func(r Round) bool { return r.Request == q.ID })]
-	w := r.work(j.Name)
-	w.Last = q.Action == StartJob || len(p.chain.Jobs) == 1
-	p.hold(r, w, j)
 	return Accepted
 }
 
-// addRound adds the round of a request, and ends the same work in other rounds of its firing.
-func (p *planner) addRound(q Request) Reply {
-	r := Round{Firing: q.Firing, Request: q.ID, Asked: p.Now}
+// decide ends an approval.
+func (p *planner) decide(q Request, j *Job) (*Work, Reply) {
+	r := p.Round(q.Firing)
+	w := r.Of(j.Name)
+	switch {
+	case w != nil && w.Waiting() && !p.fenced(r, w):
+		if settled, obstacle := p.upstream(r, j); !settled || obstacle != 0 {
+			return nil, NotWaiting
+		}
+	case !q.Again || w != nil && (w.Result == Succeeded || w.Asked > q.Replaces):
+		return nil, NotWaiting
+	default:
+		if w = p.add(q).Of(j.Name); w == nil {
+			return nil, StillRunning
+		}
+	}
+	switch w.Last = true; {
+	case q.Action == Approve:
+		w.Result = Succeeded
+	case j.SkipOnReject:
+		w.Result, w.Cause = Skipped, Rejected
+	default:
+		w.Result, w.Cause = Failed, Rejected
+	}
+	return w, Accepted
+}
+
+// add gives the job of a request and the steps after it new work in the round of its firing, and returns that
+// round. It returns nil if one of them is still running in it.
+func (p *planner) add(q Request) *Round {
+	asked, old := p.Now, p.Round(q.Firing)
+	names := map[string]bool{q.Job: true}
 	for _, j := range p.chain.Jobs {
-		follows := q.Action != StartJob && slices.ContainsFunc(j.After, func(name string) bool { return r.work(name) != nil })
-		if manual := slices.Contains(q.Jobs, j.Name); manual || follows {
-			r.Work = append(r.Work, Work{Job: j.Name, Attempt: 1, Manual: manual})
+		if q.Action != StartJob && slices.ContainsFunc(j.After, func(name string) bool { return names[name] }) {
+			names[j.Name] = !j.Disabled
+		}
+		if w := old.Of(j.Name); w != nil && names[j.Name] {
+			if w.Held() && (w.Holder == p.Me || p.Presence(w.Holder) == Alive) {
+				return nil
+			}
+			asked = max(asked, w.Asked+1)
 		}
 	}
-	if q.Action != StartJob {
-		var earlier []*Work
-		for old, w := range p.all() {
-			if old.Firing != q.Firing || r.work(w.Job) == nil || w.Settled {
-				continue
-			}
-			if w.held() && (w.Holder == p.Me || p.Presence(w.Holder) == Alive) {
-				return StillRunning
-			}
-			earlier = append(earlier, w)
+	r := p.roundFor(q)
+	for _, j := range p.chain.Jobs {
+		if !names[j.Name] {
+			continue
 		}
-		for _, w := range earlier {
-			if w.Last = true; w.held() {
-				w.Result = Lost
-			} else if w.waiting() {
-				w.Result, w.Cause = Cancelled, Superseded
-			}
+		next := Work{Job: j.Name, Request: q.ID, Asked: asked, Attempt: 1}
+		w := r.Of(j.Name)
+		switch {
+		case w == nil:
+			r.Work = append(r.Work, next)
+			continue
+		case w.Held():
+			w.Result, w.Cause = Lost, Unheard
+		case w.Waiting():
+			w.Result, w.Cause = Cancelled, Resolved
 		}
-		p.Unrun.cut(p.chain.Timetable, q.Firing, q.Firing)
-		if g := &p.Gap; g.has(q.Firing) && q.Firing-g.First > g.Last-q.Firing { // the longer part stays
-			g.Last = q.Firing - 1
-		} else if g.has(q.Firing) {
-			g.First = q.Firing + 1
+		if w.Last = true; !w.Settled {
+			p.conclude(r, w)
 		}
+		*w = next
 	}
-	p.insert(r)
-	return Accepted
+	return r
+}
+
+// roundFor returns the round of a request, which it opens if necessary.
+func (p *planner) roundFor(q Request) *Round {
+	if p.owes(q.Firing) {
+		p.begin(q.Firing, true)
+	}
+	p.Unrun.cut(p.chain.Timetable, q.Firing, q.Firing)
+	if g := &p.Gap; g.has(q.Firing) && q.Firing-g.First > g.Last-q.Firing { // the longer part stays
+		g.Last = q.Firing - 1
+	} else if g.has(q.Firing) {
+		g.First = q.Firing + 1
+	}
+	if r := p.Round(q.Firing); r != nil {
+		return r
+	}
+	r := Round{Firing: q.Firing}
+	for _, j := range p.chain.Jobs {
+		w := Work{Job: j.Name, Request: q.ID, Asked: p.Now, Attempt: 1}
+		switch result := q.Ended[j.Name]; {
+		case result != 0:
+			w.Asked, w.Result, w.Settled = 0, result, true
+		case q.Action != StartRound || j.Disabled || j.Name == q.Job:
+			continue
+		case !j.step():
+			w.From = p.Now + RequestLimit
+		}
+		r.Work = append(r.Work, w)
+	}
+	return p.insert(r)
 }

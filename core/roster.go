@@ -5,6 +5,10 @@ import "maps"
 // Roster turns signs of life into presences. Sessions provide those on gossip, and heartbeat keys on a store.
 type Roster struct {
 	SilentAfter, GoneAfter Time // of silence; positive
+	// Node returns the name of the node of a holder that was never heard, or "". It may be nil.
+	Node func(Holder) string
+	// Removed reports whether a node is no longer a member. It may be nil.
+	Removed func(node string) bool
 
 	silence map[Holder]Time
 	nodes   map[Holder]string
@@ -47,10 +51,13 @@ func (r *Roster) Tick(elapsed Time, heard map[Holder]string, majority bool) (cha
 	maps.Copy(r.nodes, heard)
 	for h := range r.silence {
 		before := r.Presence(h)
+		if r.nodes[h] == "" && r.Node != nil {
+			r.nodes[h] = r.Node(h)
+		}
 		switch {
 		case heard[h] != "":
 			r.silence[h] = 0
-		case answering[r.nodes[h]]:
+		case answering[r.nodes[h]], r.nodes[h] != "" && r.Removed != nil && r.Removed(r.nodes[h]):
 			r.silence[h] = r.GoneAfter
 		case majority:
 			r.silence[h] += elapsed
@@ -58,4 +65,14 @@ func (r *Roster) Tick(elapsed Time, heard map[Holder]string, majority bool) (cha
 		changed = changed || r.Presence(h) != before
 	}
 	return changed
+}
+
+// Waits reports whether a holder is not heard and not gone, so that Tick has time to count.
+func (r *Roster) Waits(heard map[Holder]string) bool {
+	for h, silence := range r.silence {
+		if heard[h] == "" && silence < r.GoneAfter {
+			return true
+		}
+	}
+	return false
 }

@@ -5,12 +5,12 @@ import "slices"
 // settle turns ended work into outcomes and retries, and removes the rounds that are over.
 func (p *planner) settle() {
 	for _, w := range p.all() {
-		if w.held() && w.Holder != p.Me && p.Presence(w.Holder) == Gone {
-			w.Result, w.From = Lost, p.Now
+		if w.Held() && w.Holder != p.Me && p.Presence(w.Holder) == Gone {
+			w.Result, w.Cause, w.From = Lost, Unheard, p.Now
 		}
 		// In a chain, only runs of the same round count.
 		if w.Manual && !w.Settled && w.Holder != 0 && len(p.chain.Jobs) == 1 && (w.Result == Succeeded || w.Result == Cancelled) {
-			p.endRetries(w)
+			p.endRetries(w, Resolved)
 		}
 	}
 	for r, w := range p.all() {
@@ -19,7 +19,7 @@ func (p *planner) settle() {
 		}
 	}
 	p.Rounds = slices.DeleteFunc(p.Rounds, func(r Round) bool {
-		if r.Request == 0 && p.void(&r) {
+		if p.void(&r) {
 			p.neverStarted(p.chain.Timetable, Span{r.Firing, r.Firing})
 			return true
 		}
@@ -29,22 +29,21 @@ func (p *planner) settle() {
 
 // conclude records the end of an attempt, and plans the next one.
 func (p *planner) conclude(r *Round, w *Work) {
-	j, run := p.chain.job(w.Job), p.run(r, w)
-	if w.Holder == 0 && p.fenced(r) { // a lost state may have started it, or ended it in another way
+	j, run := p.chain.jobOf(r, w), p.run(r, w)
+	if w.Holder == 0 && p.fenced(r, w) { // a lost state may have started it, or ended it in another way
 		w.Result, w.Cause = Unknown, Fenced
 	}
-	// A lost run may have done its work. It is repeated only in a chain, which would stop otherwise.
-	retry := (w.Result == Failed || w.Result == Lost && len(p.chain.Jobs) > 1) && !w.Last && j != nil && !j.Disabled &&
-		(j.Retry.Maximum < 0 || w.Attempt <= j.Retry.Maximum)
-	p.Outbox = append(p.Outbox, Outcome{Run: run, First: r.Firing, Count: 1, Result: w.Result, Cause: w.Cause, Holder: w.Holder, Final: !retry})
-	if w.Holder != 0 {
+	retry := j.retries(w, w.Result, len(r.Work) > 1)
+	p.Outbox = append(p.Outbox, Outcome{Run: run, First: r.Firing, Count: 1, Asked: w.Asked,
+		Result: w.Result, Cause: w.Cause, Holder: w.Holder, Final: !retry})
+	if w.Holder != 0 && w.Result <= Lost {
 		p.Failing = slices.DeleteFunc(p.Failing, func(name string) bool { return name == w.Job })
 		if w.Result != Succeeded && j != nil && j.OnlyIfLastSucceeded {
 			p.Failing = append(p.Failing, w.Job)
 		}
 	}
 	if w.Settled = true; retry {
-		*w = Work{Job: w.Job, Attempt: w.Attempt + 1, From: w.From + j.Retry.delay(run), Owed: w.Owed}
+		*w = Work{Job: w.Job, Request: w.Request, Asked: w.Asked, Attempt: w.Attempt + 1, From: w.From + j.Retry.delay(run), Owed: w.Owed}
 	}
 }
 
@@ -53,8 +52,8 @@ func (p *planner) conclude(r *Round, w *Work) {
 func (p *planner) void(r *Round) bool {
 	passed := false
 	for _, w := range r.Work {
-		j := p.chain.job(w.Job)
-		switch unstarted := w.Holder == 0 && w.Attempt == 1; {
+		j := p.chain.jobOf(r, &w)
+		switch unstarted := w.Holder == 0 && w.Attempt == 1 && w.Request == 0; {
 		case unstarted && w.Settled && (w.Result == Missed || w.Result == Skipped):
 			passed = passed || j == nil || !j.step()
 		case !unstarted || w.Result != 0 || j == nil || !j.step():

@@ -1,13 +1,16 @@
 package core
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+)
 
 // Holder identifies the journal of a node. It is random, and 0 stands for none.
 type Holder uint64
 
 // State is what the nodes agree on about a chain. The zero value is that of a chain that was never planned.
 type State struct {
-	Timetable uint32 // Timetable.Sum of the firings below
+	Timetable uint64 // Timetable.Sum of the firings below
 	Since     Time   // when that timetable came into force
 	Decided   Time   // each firing up to here is in Backlog or Rounds, or has an outcome
 	Next      Time   // the firing after Decided, for a node that does not know the timetable
@@ -20,26 +23,27 @@ type State struct {
 	Unrun    Spans     // some periods in which no firing has started; a backfill takes its firing from here
 	Gap      Span      // the longest recent such period, which is planned again if all clocks return into it
 	Fence    Time      // rounds up to here may have been granted in a state that was lost
+	Imported Time      // the fence up to which the work of versions before 0.3 was taken over
 	Token    uint64    // of the newest grant
 	Answered []Receipt // recent requests that were applied
 }
 
-// Round is the work for one firing, or for one request.
+// Round is the work for one firing, or for one start that stands for no firing.
 type Round struct {
-	Firing  Time   // 0 for a manual start that stands for no firing
-	Request uint64 // Request.ID; 0 for a scheduled round
-	Asked   Time   // when the request was applied
-	Work    []Work // one for each job
+	Firing Time   // 0 for such a start
+	Work   []Work // one for each job
 }
 
 // Work is the current attempt of one job in a round. It waits, is held, has ended, or is settled.
 type Work struct {
 	Job         string
-	Attempt     int  // from 1
-	From, Until Time // it may start in this interval; Until 0: no limit. After its end, From is the time of that
-	Owed        bool // it could not start when it was due, and waits for the runs before it
-	Manual      bool // a person asked for this job to run
-	Last        bool // no retry follows
+	Request     uint64 // the ID of the request that added it; 0: the schedule did
+	Asked       Time   // when that request was applied
+	Attempt     int    // from 1
+	From, Until Time   // it may start in this interval; Until 0: no limit. After its end, From is the time of that
+	Owed        bool   // it could not start when it was due, and waits for the runs before it
+	Manual      bool   // a person asked for this job to run
+	Last        bool   // no retry follows
 
 	Holder  Holder // 0 while it waits
 	Token   uint64
@@ -48,8 +52,11 @@ type Work struct {
 	Settled bool // its outcome went to the outbox
 }
 
-func (w *Work) waiting() bool { return w.Holder == 0 && w.Result == 0 }
-func (w *Work) held() bool    { return w.Holder != 0 && w.Result == 0 }
+// Waiting reports whether the work has yet to be granted.
+func (w *Work) Waiting() bool { return w.Holder == 0 && w.Result == 0 }
+
+// Held reports whether the work was granted and has not ended.
+func (w *Work) Held() bool { return w.Holder != 0 && w.Result == 0 }
 
 // Run identifies one start of a process.
 type Run struct {
@@ -75,7 +82,7 @@ const (
 	Withdrawn // the clocks were set back: earlier outcomes of these firings no longer count
 )
 
-// Cause says why an attempt never started.
+// Cause says why an attempt never started, or why its holder will not report its end.
 type Cause uint8
 
 // The causes.
@@ -93,6 +100,8 @@ const (
 	LastFailed // see Job.OnlyIfLastSucceeded
 	Upstream   // see Blocked; a job before it may also have been skipped
 	Rejected   // a person rejected the approval
+	Resolved   // a person has run or cancelled the job, so it needs no retry
+	Unheard    // the holder is gone, or has no trace of the run
 )
 
 // Outcome is the record of an attempt, or of several firings of a job that did not start. Each attempt has
@@ -101,16 +110,23 @@ type Outcome struct {
 	Run
 	First  Time  // the oldest of the firings; Run.Firing is the newest
 	Count  int64 // how many they are; 0: not known, because their timetable is not
+	Asked  Time  // see Work
 	Result Result
 	Cause  Cause
 	Holder Holder
 	Final  bool // no retry follows
 }
 
+// reportable reports whether no run stands behind an outcome that people are told about.
+func (o Outcome) reportable() bool {
+	return o.Result == Missed || o.Result == Unknown || o.Cause == Unheard || o.Result == Cancelled && o.Holder == 0 && o.Cause != Resolved
+}
+
 // Receipt shows that a request was applied, in case the node that wrote it does not learn the result.
 type Receipt struct {
-	ID uint64
-	At Time
+	ID    uint64
+	At    Time
+	Asked Time // of the work that it added or decided
 }
 
 // clone returns a copy that shares no memory with s.
@@ -130,8 +146,7 @@ func (s State) Fenced(upTo Time) State {
 	s.Fence, s.Unrun, s.Gap = max(s.Fence, upTo), nil, Span{}
 	for i := range s.Outbox {
 		o := &s.Outbox[i]
-		askedLater := slices.ContainsFunc(s.Answered, func(r Receipt) bool { return r.ID == o.Request && r.At > upTo })
-		if o.Holder == 0 && o.First <= upTo && o.Result != Withdrawn && !askedLater {
+		if o.Holder == 0 && max(o.First, o.Asked) <= upTo && o.Result != Withdrawn {
 			o.Result, o.Cause = Unknown, Fenced
 		}
 	}
@@ -144,11 +159,23 @@ func (s *State) forget(delivered map[Outcome]bool, now Time) {
 	s.Answered = slices.DeleteFunc(s.Answered, func(r Receipt) bool { return r.At < now-4*RequestLimit })
 }
 
-// fenced reports whether the work of a round must never be granted.
-func (s *State) fenced(r *Round) bool { return max(r.Firing, r.Asked) <= s.Fence }
+// fenced reports whether some work must never be granted.
+func (s *State) fenced(r *Round, w *Work) bool { return max(r.Firing, w.Asked) <= s.Fence }
 
-// work returns the work of a job, nil if that is not part of the round.
-func (r *Round) work(job string) *Work {
+// Round returns the round of a firing, nil if it is not open.
+func (s *State) Round(firing Time) *Round {
+	i, found := slices.BinarySearchFunc(s.Rounds, firing, func(r Round, at Time) int { return cmp.Compare(r.Firing, at) })
+	if !found || firing == 0 {
+		return nil
+	}
+	return &s.Rounds[i]
+}
+
+// Of returns the work of a job, nil if that is not part of the round. r may be nil.
+func (r *Round) Of(job string) *Work {
+	if r == nil {
+		return nil
+	}
 	if i := slices.IndexFunc(r.Work, func(w Work) bool { return w.Job == job }); i >= 0 {
 		return &r.Work[i]
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"slices"
 	"sync"
 	"time"
 
@@ -70,7 +71,7 @@ type Config struct {
 	Output func(job, run string) ([]history.Line, error)
 	// OnRemoteRecords is called with what other nodes have recorded. It must not block. May be nil.
 	OnRemoteRecords func(news []history.Entry)
-	// Seen returns what this node knows of firings that were due; if it is nil, that is not shared.
+	// Seen returns what this node tells the others about itself. May be nil.
 	Seen func() *history.Seen
 	// Answer answers the questions of other nodes, see Ledger.Question. May be nil.
 	Answer func(question json.RawMessage) (json.RawMessage, error)
@@ -96,10 +97,9 @@ type Ledger struct {
 	mu        sync.Mutex              // guards what follows
 	seen      map[string]history.Seen // reports of other nodes, by process, or by node for pages
 	network   Network                 // nil: there is none
-	board     Board                   // likewise
+	board     Board                   // nil: there is none
 	brief     bool                    // the page on the board has the newest changes only
 	published time.Time               // when it was written
-	pages     map[string]bool         // nodes whose page was read
 	peers     map[string]*peer        // by process
 
 	// cached is the newest message with changes. Without it, each change would be encoded once per peer.
@@ -129,7 +129,7 @@ func New(cfg Config) *Ledger {
 	}
 	l := &Ledger{
 		cfg: cfg, log: cfg.Logger.Named("ledger"), changed: make(chan struct{}, 1), began: time.Now(),
-		seen: map[string]history.Seen{}, pages: map[string]bool{}, peers: map[string]*peer{},
+		seen: map[string]history.Seen{}, peers: map[string]*peer{},
 	}
 	l.ctx, l.cancel = context.WithCancel(context.Background())
 	cfg.Store.OnChange(func() { notify.Send(l.changed) })
@@ -241,54 +241,28 @@ func (l *Ledger) expire() {
 	})
 }
 
-// Silent reports whether a node runs a version that does not share its records. In a store, a node
-// that does has a page.
-func (l *Ledger) Silent(node string) bool {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.board != nil {
-		return !l.pages[node]
-	}
-	for _, p := range l.peers {
-		if name := p.silent.Load(); name != nil && *name == node {
-			return true
-		}
-	}
-	return false
-}
-
-// Others returns what other nodes have reported about firings that were due, and whether all reachable
-// nodes have reported. Nodes that do not share their records are assumed to have handled every firing.
-// Without details, only complete is set, at a cost that does not depend on the firings.
-func (l *Ledger) Others(details bool) (all history.Seen, complete bool) {
+// Synced reports whether this node has the records of all reachable nodes. In a store, that takes one page.
+func (l *Ledger) Synced() bool {
 	peers := l.reachable()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	complete = l.board == nil || len(l.pages) > 0
-	for _, r := range peers {
+	return (l.board == nil || len(l.seen) > 0) && !slices.ContainsFunc(peers, func(r Peer) bool {
 		p := l.peers[r.Process]
-		if p != nil && p.silent.Load() != nil {
-			return history.Seen{Until: time.Now()}, true
-		}
-		complete = complete && p != nil && p.known.Load()
-	}
-	if !details {
-		return all, complete
-	}
-	all.Open = make(map[string][]time.Time)
+		return p == nil || !p.known.Load() && !p.silent.Load()
+	})
+}
+
+// Legacy returns the newest progress of a version before 0.3 that this node or another one knows of, or nil.
+func (l *Ledger) Legacy() *history.Legacy {
+	newest := l.cfg.Seen().Legacy
+	l.mu.Lock()
+	defer l.mu.Unlock()
 	for _, seen := range l.seen {
-		if seen.Until.After(all.Until) {
-			all.Until = seen.Until
-		}
-		if all.Since.IsZero() || seen.Since.Before(all.Since) {
-			all.Since = seen.Since
-		}
-		all.Owed = append(all.Owed, seen.Owed...)
-		for job, firings := range seen.Open {
-			all.Open[job] = append(all.Open[job], firings...)
+		if old := seen.Old(); old != nil && (newest == nil || old.Until.After(newest.Until)) {
+			newest = old
 		}
 	}
-	return all, complete
+	return newest
 }
 
 // Volatile returns how many of the reachable nodes have no data directory.

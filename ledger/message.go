@@ -142,16 +142,14 @@ func wellFormed(b *history.Batch) bool {
 
 // malformedEntry reports whether a node rejects every message that has the entry.
 func malformedEntry(e history.Entry) bool {
-	good := true
-	for _, m := range []*history.Missed{e.Missed, e.Skipped, e.Open} {
-		good = good && (m == nil || election.Printable(m.Job, maxName) && len(m.Reason) <= maxText && len(m.Code) <= maxName)
-	}
+	m := e.Missed
+	good := m == nil || election.Printable(m.Job, maxName) && len(m.Reason) <= maxText && len(m.Code) <= maxName
 	if a := e.Alarm; a != nil {
 		good = good && election.Printable(a.Check, maxName) && len(a.Job) <= 4*maxName && len(a.Node) <= 4*maxName &&
 			len(a.Problem) <= maxName && len(a.By) <= maxName
 	}
-	for _, r := range []*history.Run{e.Run, e.Proposal} {
-		good = good && (r == nil || election.Printable(r.Job, maxName) && election.Printable(r.ID, maxName) && len(r.Node) <= 4*maxName &&
+	if r := e.Run; r != nil {
+		good = good && (election.Printable(r.Job, maxName) && election.Printable(r.ID, maxName) && len(r.Node) <= 4*maxName &&
 			len(r.FailReason) <= maxText && len(r.Trigger) <= maxName && len(r.Outcome) <= maxName && len(r.Notes) <= maxName)
 	}
 	return !good

@@ -33,9 +33,6 @@ const (
 	wholePage = 128 << 10
 )
 
-// owedSize is how many bytes of a page there must be for each job whose owed firings it has.
-const owedSize = 800
-
 // postGap is the delay between two pages with changes. A lease backend writes two pages a second at
 // most, and building one can take a search through the whole history.
 const postGap = 400 * time.Millisecond
@@ -58,7 +55,7 @@ func (l *Ledger) publish(limit int) bool {
 	}
 	pauses, seen := l.pauses(b.PageLimit()), l.cfg.Seen()
 	for limit = min(limit, b.PageLimit()); limit > 0; limit = limit * 3 / 4 { // batch sizes are estimates
-		seen.Owed = truncate(seen.Owed[:min(len(seen.Owed), limit/owedSize)], limit/4)
+		seen = shortened(seen, limit/4)
 		changes := l.cfg.Store.Page(limit, b.PageLimit()/4)
 		changes.Node, changes.Entries = l.cfg.Node(), slices.DeleteFunc(changes.Entries, malformedEntry)
 		if size(changes.Running) > (b.PageLimit()-size(pauses))*3/4 {
@@ -87,16 +84,6 @@ func (l *Ledger) Received(page []byte) error {
 	}
 	l.mergePauses(m.Pauses)
 	l.storeSeen(m.Changes.Node, m.Seen)
-	l.mu.Lock()
-	l.pages[m.Changes.Node] = true
-	l.mu.Unlock()
 	l.markSynced(m.Changes.Node, m.Changes.Origin)
 	return nil
-}
-
-// Published returns history.Seen.Until of the newest page of a node, zero if there is none.
-func (l *Ledger) Published(node string) time.Time {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.seen[node].Until
 }

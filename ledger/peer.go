@@ -19,11 +19,11 @@ import (
 type peer struct {
 	process    string
 	wake       chan struct{}
-	hurry      chan struct{}          // ends the pause after a message
-	needsFetch atomic.Bool            // ask for what this node lacks
-	known      atomic.Bool            // all of its records have been received
-	acked      atomic.Uint64          // up to which number the peer has this node's changes
-	silent     atomic.Pointer[string] // its node name, once it has returned ErrSilent
+	hurry      chan struct{} // ends the pause after a message
+	needsFetch atomic.Bool   // ask for what this node lacks
+	known      atomic.Bool   // all of its records have been received
+	acked      atomic.Uint64 // up to which number the peer has this node's changes
+	silent     atomic.Bool   // it has returned ErrSilent
 }
 
 // notify makes the peer's goroutine send what is new.
@@ -70,7 +70,7 @@ func (l *Ledger) exchange(p *peer) {
 		}
 		err := l.update(l.ctx, p)
 		if errors.Is(err, ErrSilent) {
-			p.silent.Store(&peers[i].Node)
+			p.silent.Store(true)
 		}
 		var hurry <-chan struct{}
 		if err == nil {
@@ -178,7 +178,7 @@ func (l *Ledger) flush(ctx context.Context) {
 	behind := func(r Peer) bool {
 		p := l.peer(r.Process)
 		p.notify()
-		return p != nil && p.silent.Load() == nil && p.acked.Load() < newest
+		return p != nil && !p.silent.Load() && p.acked.Load() < newest
 	}
 	for slices.ContainsFunc(l.reachable(), behind) {
 		select {

@@ -103,11 +103,19 @@ func (l *Ledger) hasRoomFor(pause history.Pause) bool {
 	return size(active)+size(pause) <= limit/2
 }
 
-// state returns the pauses and due firings that nodes compare, within maxState.
+// state returns what nodes compare besides their records, within maxState.
 func (l *Ledger) state() ([]history.ClusterPause, *history.Seen) {
-	pauses, seen := l.pauses(maxState), l.cfg.Seen()
-	seen.Owed = truncate(seen.Owed, maxState-size(pauses)-size(seen.Open))
-	return pauses, seen
+	pauses := l.pauses(maxState)
+	return pauses, shortened(l.cfg.Seen(), maxState-size(pauses))
+}
+
+// shortened returns a copy of seen whose lists take at most limit bytes.
+func shortened(seen *history.Seen, limit int) *history.Seen {
+	short := *seen
+	if old := seen.Legacy; old != nil {
+		short.Legacy = &history.Legacy{Until: old.Until, Owed: truncate(old.Owed, limit)}
+	}
+	return &short
 }
 
 // batch returns changes of any origin, also encoded as a message of at most limit bytes or one entry. It

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
@@ -17,9 +17,6 @@ var (
 	ErrNotWaiting  = errors.New("the job is not waiting for approval")
 	ErrUnconfirmed = errors.New("the cluster has not confirmed the decision: check the state of the chain before you try again")
 )
-
-// proposalLife is how long the owner of a job accepts a decision after a user has made it.
-const proposalLife = 15 * time.Second
 
 // OnReject says what the rejection of an approval means for its round.
 type OnReject string
@@ -38,7 +35,7 @@ type Approval struct {
 	Job     string
 	At      time.Time // the firing with which the round began; zero: the oldest that waits
 	Granted bool
-	Again   bool   // replace a rejection, or a decision that was lost with its node
+	Again   bool   // replace a rejection
 	By      string // who; "" if not known
 	Reason  string // why; may be ""
 }
@@ -58,66 +55,82 @@ func (a *Approval) text() string {
 	return text
 }
 
-// Decide ends a round of a job that waits for an approval, and returns the instant of the round. In a
-// cluster it proposes the decision to the owner of the job, which records only one, and waits for that
-// record. The error is ErrUnknownJob, ErrDisabled, ErrStopping, ErrNoApproval, ErrNotWaiting, ErrUnconfirmed,
-// or that of the history.
-func (d *Dispatcher) Decide(ctx context.Context, a Approval) (at time.Time, err error) {
-	proposal, err := d.newProposal(a)
-	if err != nil {
-		return at, err
-	}
-	ctx, cancel := context.WithTimeout(ctx, proposalLife)
-	defer cancel()
-	for pause := 10 * time.Millisecond; ; pause = min(2*pause, time.Second) {
-		if err = d.propose(proposal); !errors.Is(err, ErrUnconfirmed) {
-			return proposal.Firing, err
-		}
-		select {
-		case <-ctx.Done():
-			return proposal.Firing, err
-		case <-time.After(pause):
-		}
-	}
+// decision is an Approval that waits for its answer.
+type decision struct {
+	entry  *entry
+	record history.Run // that it leaves if it wins
+	reply  core.Reply  // 0 until it is answered
 }
 
-// newProposal returns the record that a decision leaves if it wins. mu is not held.
-func (d *Dispatcher) newProposal(a Approval) (r history.Run, err error) {
+// Decide ends a round of a job that waits for an approval, and returns the instant of the round. Of several
+// decisions, on any nodes, the first one that is stored wins. The error is ErrUnknownJob, ErrDisabled,
+// ErrStopping, ErrNoApproval, ErrNotWaiting or ErrUnconfirmed.
+func (d *Dispatcher) Decide(ctx context.Context, a Approval) (at time.Time, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if err := d.startable(a.Job); err != nil {
-		return r, err
+		return at, err
 	}
-	e, at := d.entries[a.Job], a.At.UTC()
-	if at.IsZero() {
-		at = e.owedFirings().first()
+	e := d.plan.entries[a.Job]
+	if !e.job.Approval {
+		return at, ErrNoApproval
 	}
-	step := d.evaluator().step(e.name, at)
-	r = history.Run{ID: newRunID(d.now()), Job: e.name, Firing: at, Repeat: step.repeat, Trigger: string(TriggerManual), StartedAt: d.now(), By: a.By}
-	if a.Again {
-		r.Repeat = d.nextRepeat(step)
+	rounds := d.rounds(e.chain)
+	if at = a.At.UTC(); at.IsZero() {
+		at = rounds.oldestWaiting(a.Job)
 	}
-	switch {
-	case !step.Job.Approval:
-		return r, ErrNoApproval
-	case at.IsZero() || !step.accepts(&r) || !e.owesRound(at) && !d.wasDue(e, at):
-		return r, notWaiting(step.Run)
+	step := rounds.step(a.Job, at)
+	again := a.Again && step.Run != nil && step.State != StepSucceeded
+	if at.IsZero() || step.State != StepWaiting && !again {
+		return at, notWaiting(step.Run)
+	}
+	q := core.Request{Action: core.Reject, Chain: rounds.keyOf(at), Job: a.Job, Firing: millis(at), Again: again}
+	if again {
+		q.Replaces, q.Ended = millis(step.Run.Repeat), rounds.results(at)
+	}
+	v := &decision{entry: e, record: history.Run{Firing: at, Trigger: string(TriggerManual), Attempt: 1, StartedAt: d.now(), By: a.By}}
+	switch r := &v.record; {
 	case a.Granted:
-		r.Outcome, r.Notes = history.Success, []string{a.text()}
-	case step.Job.OnReject == RejectSkip:
+		q.Action, r.Outcome, r.Notes = core.Approve, history.Success, []string{a.text()}
+	case e.job.OnReject == RejectSkip:
 		r.Outcome, r.FailReason = history.Cancelled, a.text()
 	default:
 		r.Outcome, r.FailReason = history.Failure, a.text()
 	}
-	return r, nil
+	d.outcomes.decisions[d.submit(q).ID] = v
+	ctx, cancel := context.WithTimeout(ctx, time.Duration(core.RequestLimit)*time.Millisecond)
+	defer cancel()
+	_ = d.await(ctx, func() bool { return v.reply != 0 })
+	switch v.reply {
+	case core.Accepted:
+		return at, nil
+	case 0, core.Unconfirmed:
+		return at, ErrUnconfirmed
+	}
+	// The record of the decision that has won is on its way.
+	ctx, cancel = context.WithTimeout(ctx, deliverAfter)
+	defer cancel()
+	winner := func() *history.Run { return d.rounds(e.chain).step(a.Job, at).Run }
+	for ctx.Err() == nil && e.chain != nil && winner() == nil {
+		d.unlocked(func() { <-time.After(deliverAfter / 100) })
+	}
+	if e.chain == nil {
+		return at, ErrUnknownJob
+	}
+	return at, notWaiting(winner())
 }
 
-// accepts reports whether a proposal can still decide an approval.
-func (s *Step) accepts(proposal *history.Run) bool {
-	if s.Run != nil {
-		return s.State != StepSucceeded && proposal.Repeat.After(s.repeat)
+// answer records a decision if it has won.
+func (s *scribe) answer(a core.Answer) {
+	v := s.decisions[a.ID]
+	if v == nil {
+		return
 	}
-	return s.State == StepWaiting && len(s.awaits) == 0 && !proposal.Repeat.Before(s.repeat)
+	delete(s.decisions, a.ID)
+	if v.reply, v.record.Repeat = a.Reply, timeOf(a.Asked); a.Reply == core.Accepted {
+		s.addRun(v.entry, RunFinished, &v.record, nil)
+	}
+	s.d.announce()
 }
 
 // notWaiting returns ErrNotWaiting, with the recorded decision if there is one.
@@ -126,51 +139,4 @@ func notWaiting(decision *history.Run) error {
 		return ErrNotWaiting
 	}
 	return fmt.Errorf("%w: %s", ErrNotWaiting, cmp.Or(decision.FailReason, cmp.Or(decision.Notes...)))
-}
-
-// propose returns the result of a proposal. While there is none, it submits the proposal and returns ErrUnconfirmed.
-// mu is not held.
-func (d *Dispatcher) propose(r history.Run) error {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	step := d.evaluator().step(r.Job, r.Firing)
-	switch {
-	case step.Run != nil && step.Run.ID == r.ID:
-		return nil
-	case !step.accepts(&r):
-		return notWaiting(step.Run)
-	case d.startable(r.Job) != nil: // an earlier submission may still win
-	case !d.needsClaim(step.Job):
-		return d.endRound(d.entries[r.Job], &r)
-	default:
-		d.cfg.History.Propose(r)
-		d.arbitrate(r)
-	}
-	return ErrUnconfirmed
-}
-
-// arbitrate records a proposal if this node owns the job and no other proposal has won. It claims the round
-// first, because a previous owner may have recorded a decision that has not arrived.
-func (d *Dispatcher) arbitrate(r history.Run) {
-	valid := func() bool {
-		step := d.evaluator().step(r.Job, r.Firing)
-		return d.startable(r.Job) == nil && step.Job.Approval && step.accepts(&r) && d.now().Sub(r.StartedAt) < proposalLife
-	}
-	e := d.entries[r.Job]
-	if !valid() || !d.needsClaim(e.job) || !d.caughtUp || !d.owns(e.job) {
-		return
-	}
-	job := e.job
-	if !d.claimsRetries(job) {
-		d.logHistoryError(job, d.endRound(e, &r))
-		return
-	}
-	f := firing{entry: e, at: r.Firing, repeat: r.Repeat}
-	claimAsync(d, []*firing{&f}, func(_ *firing, v election.Verdict) {
-		// An approval can wait for longer than voters remember. Then only the records show a decision.
-		free := v.Outcome == election.Denied && v.HolderID == "" || v.Outcome == election.Pending && d.ignoresPending(job)
-		if (v.Outcome == election.Granted || free) && valid() {
-			d.logHistoryError(job, d.endRound(d.entries[r.Job], &r))
-		}
-	})
 }

@@ -4,7 +4,50 @@ import (
 	"cmp"
 	"slices"
 	"time"
+
+	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/scheduler/history"
 )
+
+// StepState is the state of a job in one round of its chain.
+type StepState string
+
+// The values of StepState.
+const (
+	StepWaiting   StepState = "waiting"
+	StepRunning   StepState = "running"
+	StepUnknown   StepState = "unknown" // it started on a node that does not answer
+	StepRetrying  StepState = "retrying"
+	StepSucceeded StepState = "succeeded"
+	StepFailed    StepState = "failed"
+	StepLost      StepState = "lost"    // its result is not known, and no retry is left
+	StepBlocked   StepState = "blocked" // a job before it did not succeed
+	StepSkipped   StepState = "skipped" // it does not run, and that is no failure
+	StepMissed    StepState = "missed"
+)
+
+// stepResults has the states that are final, unless a user repeats the round.
+var stepResults = map[StepState]core.Result{
+	StepSucceeded: core.Succeeded, StepFailed: core.Failed, StepLost: core.Lost, StepBlocked: core.Blocked,
+	StepSkipped: core.Skipped, StepMissed: core.Missed,
+}
+
+// resultStates is its inverse.
+var resultStates = map[core.Result]StepState{
+	core.Succeeded: StepSucceeded, core.Failed: StepFailed, core.Cancelled: StepFailed, core.Lost: StepLost, core.Unknown: StepLost,
+	core.Blocked: StepBlocked, core.Skipped: StepSkipped, core.Missed: StepMissed,
+}
+
+// Step is one job in one round of its chain.
+type Step struct {
+	Job    *Job
+	State  StepState    // "" before the first round
+	Reason string       // explains State; may be ""
+	Run    *history.Run // the newest attempt, without an Outcome while it runs; nil: none
+
+	repeat time.Time // the newest history.Run.Repeat of this job and those before it
+	ready  time.Time // when the last job before it ended
+}
 
 // Chain is one round of a chain.
 type Chain struct {
@@ -19,19 +62,15 @@ type Chain struct {
 func (d *Dispatcher) Chain(name string, at time.Time) (c Chain, ok bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	e := d.jobOrDAG(name)
+	e := d.plan.jobOrDAG(name)
 	if e == nil {
 		return c, false
 	}
-	members := []*entry{e}
-	if e.chain != nil {
-		members = e.chain.members
-	}
-	c = Chain{First: members[0].name, At: at.UTC(), Rounds: d.knownRounds(members)}
+	r := d.rounds(e.chain)
+	c = Chain{First: r.members[0].name, At: at.UTC(), Rounds: r.known()}
 	if left := e.job.RetainRounds; left > 0 {
-		active := d.inProgress()
 		c.Rounds = slices.DeleteFunc(c.Rounds, func(round time.Time) bool {
-			if active[keyOf(e.name, round)] {
+			if r.state.Round(millis(round)) != nil {
 				return false
 			}
 			left--
@@ -41,65 +80,15 @@ func (d *Dispatcher) Chain(name string, at time.Time) (c Chain, ok bool) {
 	if at.IsZero() && len(c.Rounds) > 0 {
 		c.At = c.Rounds[0]
 	}
-	clear(d.chains.succeeded) // a repetition may be about to start
-	s, known := d.evaluator(), slices.ContainsFunc(c.Rounds, c.At.Equal)
-	for _, member := range members {
+	known := slices.ContainsFunc(c.Rounds, c.At.Equal)
+	for _, member := range r.members {
 		step := Step{Job: member.job}
 		if known {
-			step = s.status(member, c.At)
+			step = *r.step(member.name, c.At)
 		}
 		c.Steps = append(c.Steps, step)
 	}
 	return c, true
-}
-
-// jobOrDAG returns the job with a name, else a task of the DAG with that name, else nil.
-func (d *Dispatcher) jobOrDAG(name string) *entry {
-	if e := d.configured(name); e != nil {
-		return e
-	}
-	for _, e := range d.jobs {
-		if name != "" && e.job.DAG == name {
-			return e
-		}
-	}
-	return nil
-}
-
-// knownRounds returns the rounds of some jobs, the newest first.
-func (d *Dispatcher) knownRounds(members []*entry) (rounds []time.Time) {
-	for _, e := range members {
-		rounds = append(rounds, d.roundsOf(e)...)
-		for _, r := range d.knownRuns(e) {
-			rounds = append(rounds, r.Firing)
-		}
-	}
-	slices.SortFunc(rounds, func(a, b time.Time) int { return b.Compare(a) })
-	return slices.CompactFunc(slices.DeleteFunc(rounds, time.Time.IsZero), time.Time.Equal)
-}
-
-// status is step, with what this node knows besides the records.
-func (s *evaluator) status(e *entry, at time.Time) Step {
-	step := *s.step(e.name, at)
-	switch holder := s.absentHolder(e, at); {
-	case holder != "" && (step.State == StepWaiting || step.State == StepRetrying):
-		step.State, step.Reason = StepUnknown, mayRunOn(holder)
-	case step.Run == nil && e.job.switchedOff():
-		step.State = StepSkipped
-	case step.State != StepWaiting || !step.Job.step():
-	case !e.owesRound(at):
-		if s.caughtUp && !s.takesPart(e, later(at, step.repeat)) {
-			step.State, step.Reason = StepSkipped, "it is not part of this round"
-		}
-	case step.Reason != "":
-	case step.Job.Approval:
-		step.Reason = waitsForApproval
-	case e.owed.list.first().Before(at):
-		step.Reason = "its round of " + e.owed.list.first().Format(time.RFC3339) + " comes first"
-	default:
-		step.Reason = e.owed.waits
-	}
-	return step
 }
 
 // Unfinished returns the oldest round of a job's chain that is in progress or has stopped, and the job that
@@ -107,21 +96,254 @@ func (s *evaluator) status(e *entry, at time.Time) Step {
 func (d *Dispatcher) Unfinished(job string) (at time.Time, cause string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	e := d.configured(job)
-	if e == nil || e.chain == nil {
+	e := d.plan.configured(job)
+	if e == nil || !e.chained() {
 		return at, ""
 	}
-	s := d.evaluator()
-	for _, round := range d.knownRounds(e.chain.members) {
-		i := slices.IndexFunc(e.chain.members, func(m *entry) bool {
-			state := s.status(m, round).State
+	r := d.rounds(e.chain)
+	for _, round := range r.known() {
+		i := slices.IndexFunc(r.members, func(m *entry) bool {
+			state := r.step(m.name, round).State
 			return state != StepSucceeded && state != StepSkipped
 		})
 		if i < 0 {
 			break
 		}
-		step := s.status(e.chain.members[i], round)
+		step := r.step(r.members[i].name, round)
 		at, cause = round, step.Job.Name+": "+cmp.Or(step.Reason, string(step.State))
 	}
 	return at, cause
+}
+
+// NextAttempt returns when the attempt after a run is due, zero if none follows.
+func (d *Dispatcher) NextAttempt(r *history.Run) time.Time {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if e := d.plan.configured(r.Job); r.Outcome == history.Lost && !r.Inferred && e != nil && e.chained() && !r.Firing.IsZero() {
+		if retry := e.job.Retry; retry.Maximum < 0 || r.Attempt <= retry.Maximum {
+			return r.FinishedAt.Add(retry.InitialDelay)
+		}
+	}
+	return r.RetryAt
+}
+
+// rounds shows the rounds of a chain: the open ones from its state, and the others from the history. It must not
+// be used after mu was released.
+type rounds struct {
+	*jobChain
+	d     *Dispatcher
+	state core.State           // with the rounds of all lanes
+	keys  map[core.Time]string // of the rounds that are not in the chain's lane
+	steps map[stepKey]*Step
+}
+
+type stepKey struct {
+	job string
+	at  core.Time
+}
+
+func (d *Dispatcher) rounds(c *jobChain) *rounds {
+	r := &rounds{jobChain: c, d: d, state: d.loop.State(c.key())}
+	for _, l := range []lane{shared, local, alone} {
+		if l == c.lane || l == shared && !d.plan.elect {
+			continue
+		}
+		for _, round := range d.loop.State(l.key(c.name)).Rounds {
+			if r.keys == nil {
+				r.keys = make(map[core.Time]string)
+			}
+			r.state.Rounds, r.keys[round.Firing] = append(r.state.Rounds, round), l.key(c.name)
+		}
+	}
+	if r.keys != nil {
+		slices.SortStableFunc(r.state.Rounds, func(a, b core.Round) int { return cmp.Compare(a.Firing, b.Firing) })
+	}
+	return r
+}
+
+// keyOf returns the key of the state that has a round.
+func (r *rounds) keyOf(at time.Time) string { return cmp.Or(r.keys[millis(at)], r.key()) }
+
+// scope returns the node on which a run of the job counts, "" for all.
+func (p *planned) scope(job *Job) string {
+	if p.shares(job) {
+		return ""
+	}
+	return p.d.node()
+}
+
+// known returns the instants of the rounds, the newest first.
+func (r *rounds) known() (all []time.Time) {
+	for _, round := range r.state.Rounds {
+		all = append(all, timeOf(round.Firing))
+	}
+	for _, e := range r.members {
+		node := r.d.plan.scope(e.job)
+		for _, run := range append(r.d.history.ClusterRuns(e.name, history.DefaultLimits().RunsPerJob), r.d.history.Running(e.name)...) {
+			if node == "" || run.Node == node {
+				all = append(all, run.Firing)
+			}
+		}
+	}
+	slices.SortFunc(all, func(a, b time.Time) int { return b.Compare(a) })
+	return slices.CompactFunc(slices.DeleteFunc(all, time.Time.IsZero), time.Time.Equal)
+}
+
+// ran reports whether a run of a job for a firing is known or about to start here.
+func (r *rounds) ran(e *entry, at time.Time) bool {
+	return r.d.history.Ran(e.name, at, r.d.plan.scope(e.job)) ||
+		slices.ContainsFunc(e.instances, func(i *instance) bool { return i.record.Firing.Equal(at) })
+}
+
+// began reports whether there is a round at an instant.
+func (r *rounds) began(at time.Time) bool {
+	return r.state.Round(millis(at)) != nil || slices.ContainsFunc(r.members, func(e *entry) bool { return r.ran(e, at) })
+}
+
+// results returns how the jobs of a round have ended. A job that has not run counts as missed.
+func (r *rounds) results(at time.Time) map[string]core.Result {
+	ended := make(map[string]core.Result, len(r.members))
+	for _, e := range r.members {
+		ended[e.name] = cmp.Or(stepResults[r.step(e.name, at).State], core.Missed)
+	}
+	return ended
+}
+
+// oldestWaiting returns the oldest round in which a job has yet to start; zero if there is none.
+func (r *rounds) oldestWaiting(job string) time.Time {
+	for _, round := range r.state.Rounds {
+		if w := round.Of(job); w != nil && w.Waiting() {
+			return timeOf(round.Firing)
+		}
+	}
+	return time.Time{}
+}
+
+// step returns the state of a job in a round.
+func (r *rounds) step(name string, at time.Time) *Step {
+	key := stepKey{name, millis(at)}
+	if step := r.steps[key]; step != nil {
+		return step
+	}
+	round := r.state.Round(key.at)
+	w, step := round.Of(name), &Step{Job: &Job{Name: name}, ready: at}
+	run := core.Run{Chain: r.keyOf(at), Job: name, Firing: key.at}
+	if w != nil {
+		run.Request, step.repeat = w.Request, timeOf(w.Asked)
+	}
+	if step.Job = cmp.Or(r.d.plan.jobFor(run), step.Job); r.steps == nil {
+		r.steps = make(map[stepKey]*Step)
+	}
+	r.steps[key] = step
+	awaited, obstacle := r.readBefore(step, at, w == nil)
+	if last := r.d.history.Attempt(name, at, r.d.plan.scope(step.Job)); last != nil && (!last.Repeat.Before(step.repeat) || w != nil && w.Request == 0) {
+		step.Run, step.repeat = last, last.Repeat
+	}
+	switch result := r.resultOf(name, key.at, w); {
+	case w != nil && w.Held() && (step.Run == nil || step.Run.Outcome == "" || step.Run.Attempt < w.Attempt || r.d.roles.Presence(w.Holder) != core.Alive):
+		if step.State = StepRunning; r.d.roles.Presence(w.Holder) != core.Alive {
+			step.State, step.Reason = StepUnknown, "node "+cmp.Or(r.d.roles.nodeOf(w.Holder), "unknown")+" does not answer"
+		}
+	case w != nil && w.Waiting() && w.Attempt > 1:
+		step.State, step.Reason = StepRetrying, "the next attempt is due at "+timeOf(w.From).Format(time.RFC3339)
+	case w != nil && w.Waiting():
+		step.State, step.Reason = StepWaiting, r.waitsFor(step, awaited, at)
+	case step.Run != nil && (step.Run.Outcome != "" || result == 0):
+		step.State, step.Reason = stateOfRun(step, w != nil && !w.Settled || round == nil && r.d.now().Sub(step.Run.FinishedAt) < deliverAfter)
+	case obstacle != nil && obstacle.State == StepSkipped:
+		step.State, step.Reason = StepSkipped, obstacle.Job.Name+" was skipped"
+	case obstacle != nil:
+		step.State, step.Reason = StepBlocked, obstacle.Job.Name+" did not succeed"
+	case result != 0 && result != core.Skipped:
+		step.State = resultStates[result]
+	case step.Job.switchedOff():
+		step.State, step.Reason = StepSkipped, "the job was removed or disabled"
+	case spansHave(r.d.roles.Pauses(name), key.at):
+		step.State, step.Reason = StepSkipped, pausedText
+	case r.missed(name, at):
+		step.State = StepMissed
+	case round == nil && result == 0 && (awaited != nil || r.d.now().Sub(step.ready) < deliverAfter && r.lane == shared):
+		step.State, step.Reason = StepWaiting, r.waitsFor(step, awaited, at) // the history is ahead of the copy of the state
+	case step.Job.step() || result == core.Skipped:
+		step.State, step.Reason = StepSkipped, "it is not part of this round"
+	default:
+		step.State, step.Reason = StepMissed, "there is no record of a run"
+	}
+	return step
+}
+
+// readBefore fills in what follows from the jobs before a step. It returns one that has not ended, and one that
+// keeps the step from running.
+func (r *rounds) readBefore(step *Step, at time.Time, closed bool) (awaited, obstacle *Step) {
+	for _, name := range step.Job.After {
+		before := r.step(name, at)
+		if closed {
+			step.repeat = later(step.repeat, before.repeat)
+		}
+		if before.Run != nil {
+			step.ready = later(step.ready, before.Run.FinishedAt)
+		}
+		switch {
+		case stepResults[before.State] == 0:
+			awaited = cmp.Or(awaited, before)
+		case before.State == StepSucceeded, step.Job.TriggerRule == AllDone:
+		case obstacle == nil || obstacle.State == StepSkipped:
+			obstacle = before
+		}
+	}
+	return awaited, obstacle
+}
+
+// resultOf returns how a job has ended in a round according to the state; 0 if that does not say.
+func (r *rounds) resultOf(job string, at core.Time, w *core.Work) core.Result {
+	if w != nil {
+		return w.Result
+	}
+	for _, o := range slices.Backward(r.state.Outbox) {
+		if o.Job == job && o.Firing == at && o.Final {
+			return o.Result
+		}
+	}
+	return 0
+}
+
+// missed reports whether a firing of a job is recorded as missed.
+func (r *rounds) missed(job string, at time.Time) bool {
+	return slices.ContainsFunc(r.d.history.ClusterMissed(job, history.DefaultLimits().MissedPerJob), func(m history.Missed) bool { return m.Covers(at) })
+}
+
+// waitsFor says why a step has not started.
+func (r *rounds) waitsFor(step, awaited *Step, at time.Time) string {
+	e := r.d.plan.configured(step.Job.Name)
+	switch first := r.oldestWaiting(step.Job.Name); {
+	case awaited != nil:
+		return awaited.Job.Name + " has not ended"
+	case step.Job.Approval:
+		return waitsForApproval
+	case !first.IsZero() && first.Before(at):
+		return "its round of " + first.Format(time.RFC3339) + " comes first"
+	case e == nil || e.chain == nil:
+		return ""
+	}
+	return r.obstacle(e, r.state.Round(millis(at)).Of(e.name))
+}
+
+// stateOfRun returns the state of a step by its newest record. open means that a retry may still follow.
+func stateOfRun(step *Step, open bool) (state StepState, reason string) {
+	switch run := step.Run; {
+	case run.Outcome == "":
+		return StepRunning, ""
+	case run.Outcome == history.Success && step.Job.Approval:
+		return StepSucceeded, cmp.Or(run.Notes...)
+	case run.Outcome == history.Success:
+		return StepSucceeded, ""
+	case open && !run.RetryAt.IsZero():
+		return StepRetrying, "the next attempt is due at " + run.RetryAt.UTC().Format(time.RFC3339)
+	case run.Outcome == history.Lost:
+		return StepLost, run.FailReason
+	case run.Outcome == history.Cancelled && step.Job.Approval && run.Trigger == string(TriggerManual):
+		return StepSkipped, run.FailReason
+	default:
+		return StepFailed, cmp.Or(run.FailReason, string(run.Outcome))
+	}
 }

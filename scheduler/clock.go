@@ -1,6 +1,10 @@
 package scheduler
 
-import "time"
+import (
+	"time"
+
+	"github.com/yacron2/yacron2/core"
+)
 
 // clock holds the last wall and monotonic readings, to detect steps.
 type clock struct {
@@ -9,8 +13,8 @@ type clock struct {
 
 	suspended time.Duration // how long the machine has slept since it booted
 	slept     time.Duration // how much of that lies between the newest two readings
-
-	jump struct{ from, to time.Time } // the newest step forward that was no sleep
+	began     time.Time     // monotonic
+	setBack   bool          // that has happened since
 }
 
 // stepLimit is how far the clocks may diverge between two readings before it counts as a step. Slewing
@@ -18,7 +22,7 @@ type clock struct {
 const stepLimit = time.Second
 
 func (c *clock) reset(wall time.Time) {
-	c.wall, c.mono, c.suspended = wall, time.Now(), suspended()
+	c.wall, c.mono, c.suspended, c.began = wall, time.Now(), suspended(), time.Now()
 }
 
 // read takes a new reading and returns by how much the wall clock was set since the previous one, or 0
@@ -38,23 +42,38 @@ func (c *clock) read(wall time.Time) time.Duration {
 
 // clockStepped handles a change of the wall clock.
 func (d *Dispatcher) clockStepped(step time.Duration, now time.Time) {
-	d.claimed.clockSet()
 	direction := "forward"
 	switch {
 	case step < 0:
-		direction = "back"
+		direction, d.clock.setBack = "back", true
+		d.roles.restartTicks(now)
+		d.loop.ClusterChanged()
 	case d.clock.slept >= step/2:
 		direction = "forward, because the machine slept"
-	default:
-		d.clock.jump.from, d.clock.jump.to = now.Add(-step), now
 	}
 	d.log.Warn("the wall clock was set "+direction, "by", step.Abs().Round(time.Millisecond))
 	d.emit(Event{Kind: ClockStepped, At: now})
 }
 
-// jumpedOver reports whether the clock has jumped over an instant.
-func (d *Dispatcher) jumpedOver(at time.Time) bool {
-	return at.After(d.clock.jump.from) && !at.After(d.clock.jump.to)
+// reading returns the clocks as the loop needs them.
+func (d *Dispatcher) reading() core.Clock {
+	uptime := time.Since(d.clock.began) + suspended()
+	return core.Clock{Wall: millis(d.now()), Uptime: core.Time(uptime.Milliseconds())}
+}
+
+// millis converts an instant, and timeOf converts it back. The zero time is 0.
+func millis(t time.Time) core.Time {
+	if t.IsZero() {
+		return 0
+	}
+	return core.Time(t.UnixMilli())
+}
+
+func timeOf(t core.Time) time.Time {
+	if t == 0 {
+		return time.Time{}
+	}
+	return time.UnixMilli(int64(t)).UTC()
 }
 
 // ClockWatch signals when the wall clock was set, or jumped ahead because the machine slept. Timers run
@@ -75,13 +94,6 @@ func (d *Dispatcher) now() time.Time { return wallClock(d.cfg.Now()) }
 
 // wallClock drops the monotonic reading, which comparisons would otherwise use.
 func wallClock(t time.Time) time.Time { return t.Round(0).UTC() }
-
-func earlier(a, b time.Time) time.Time {
-	if b.Before(a) {
-		return b
-	}
-	return a
-}
 
 func later(a, b time.Time) time.Time {
 	if b.After(a) {

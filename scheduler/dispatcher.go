@@ -5,37 +5,34 @@ import (
 	"context"
 	"errors"
 	"io"
-	"math/rand/v2"
 	"os"
 	"runtime"
+	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/notify"
 	"github.com/yacron2/yacron2/scheduler/history"
-	"github.com/yacron2/yacron2/scheduler/slots"
+	"github.com/yacron2/yacron2/store"
 )
 
 // DispatcherConfig holds the settings and dependencies of a Dispatcher.
 type DispatcherConfig struct {
 	Node    string // this node's name, passed to the jobs; a Plan can change it
 	Runner  Runner
-	History History
+	History *history.DB // also has the journal and the states of local jobs
 	Logger  hclog.Logger
 
-	// Now reads the wall clock; nil means time.Now. Only firings are measured by it:
-	// delays and time limits run on the monotonic clock.
+	// Now reads the wall clock; nil means time.Now.
 	Now func() time.Time
 	// ClockSet receives when the wall clock was set or the machine woke; see ClockWatch.
 	// nil: the wall clock is read every few seconds instead.
 	ClockSet <-chan struct{}
-	// Random returns numbers in [0, 1) for jitter and is safe for concurrent use; nil
-	// means math/rand.
-	Random func() float64
 	// Environ is the environment that every job inherits, KEY=value; nil means the
 	// agent's own.
 	Environ []string
@@ -43,22 +40,13 @@ type DispatcherConfig struct {
 	Stdout, Stderr io.Writer
 	// TempDir is the directory for very long lines of output; "" means the system's.
 	TempDir string
-	// Silent reports whether a node runs a version that does not share its run records. It must not
-	// block; nil: none does.
-	Silent func(node string) bool
-	// Others returns what other nodes know of firings that were due, and whether all reachable nodes
-	// have reported. Without details, only the latter is needed. nil: there are no others.
-	Others func(details bool) (seen history.Seen, complete bool)
-	// Published returns history.Seen.Until of a node's page in the lease store, zero if there is none. It
-	// must not block. It may be nil without a lease backend.
-	Published func(node string) time.Time
+	// Synced reports whether this node has the records and pauses of all reachable nodes. Legacy returns the
+	// newest progress of a version before 0.3 on any node. Neither may block, and both may be nil without a cluster.
+	Synced func() bool
+	Legacy func() *history.Legacy
 	// Late returns the names of the SLA limits that a job has exceeded. It must not call the Dispatcher.
 	// It is nil if SLAs are not monitored.
 	Late func(job string) []string
-	// AskSlots passes a slot state to AnswerSlots of another node. It is needed for shared limits under
-	// election. Slots keeps the slot states of other nodes; nil: nothing does.
-	AskSlots func(ctx context.Context, node string, own slots.NodeState) ([]slots.NodeState, error)
-	Slots    slots.Store
 	// Durable: the history outlives this process.
 	Durable bool
 	// Events receives events, in order, from one goroutine, never while the Dispatcher holds a lock. If
@@ -66,112 +54,70 @@ type DispatcherConfig struct {
 	Events func(Event)
 }
 
-// Dispatcher handles everything between a due firing and the record of its run.
-//
-// One goroutine, the loop, watches the clock and the coordinator. Nothing slow happens there: processes
-// are started by a few launchers in the order in which they became due, each batch of claims and each
-// running instance has a goroutine of its own, and a recorder stores what did not run.
-//
-// Exported methods lock mu. Unexported ones, also those of entry and evaluator, are called with mu held
-// unless their comment says otherwise. now, node, wakeLoop, jitter and emit need no lock.
-type Dispatcher struct {
-	cfg      DispatcherConfig
-	log      hclog.Logger
-	recorder *recorder
-	slots    *slots.Table
-	live     liveCounts
-	environ  []string
-	name     atomic.Pointer[string] // of this node
-
-	wake     chan struct{} // wakes the loop
-	quiesced chan struct{} // closed by quiesce
-	detach   chan struct{} // closed by HandOver
-	ctx      context.Context
-	cancel   context.CancelFunc
-	workers  sync.WaitGroup // the loop, claims and launchers
-	runs     sync.WaitGroup // one per instance
-
-	// mu guards what follows. It is not held while the coordinator, the runner or an event receiver is
-	// called, nor while the history writes (except in endRound). So they may call back and can't block a tick.
-	mu       sync.Mutex
-	phase    phase
-	claims   int           // batches that are being claimed
-	busy     int           // claims, launches and instances that Drain waits for
-	released chan struct{} // closed and replaced when busy falls
-
-	// The plan and the cluster.
-	planned     bool     // a plan was applied
-	jobs        []*entry // in configuration order
-	entries     map[string]*entry
-	elect       bool
-	backend     history.Backend
-	jobSet      string
-	coordinator Coordinator
-	view        *election.View // of the newest pass
-	recheck     bool           // the view or the plan changed since
-	changed     chan struct{}  // closed and replaced when they change
-
-	// Firings on their way from the timetable to a run.
-	table       *Timetable
-	clock       clock
-	claimed     claimedSet
-	inFlight    inFlight
-	unstored    inFlight  // missed firings whose records are with the recorder
-	unjournaled []*launch // see journalQueued
-	launcher    launcher
-	logs        finishedLogs
-
-	// Firings that wait.
-	opened      openFirings
-	owing       map[string]*entry // the jobs that have owed firings
-	retries     timeQueue[*retryState]
-	reviews     timeQueue[*entry]
-	reviewedAll time.Time // see review; monotonic
-
-	// Chains.
-	rounds map[firingKey]keptStep // while they are in progress
-	chains chainCache
-	swept  time.Time // see sweepRounds; monotonic
-
-	// The start of this agent.
-	startedAt   time.Time       // what was due before is not in the timetable
-	previous    history.Watch   // the progress of the previous agent
-	booted      bool            // the first pass has handled @reboot jobs, and the downtime of local jobs
-	caughtUp    bool            // the downtime of clustered jobs was handled too
-	synced      bool            // this node has the records of all reachable nodes; current while firings are owed
-	quorumSince time.Time       // since when there is a majority; monotonic
-	recordsDue  context.Context // see awaitRecords; nil: none are due
-	recordsCame context.CancelFunc
-	reboots     map[string]*pendingReboot
-	ranAlone    []string        // clustered @reboot jobs that ran here without an election
-	bootRan     map[string]bool // see SkipReboots
-
-	incoming, outgoing *Handover // from the previous agent and for the next; nil: none
+// Coordinator is the cluster's backend: gossip, or a lease in a store. The agent owns its life cycle. All
+// methods are safe for concurrent use.
+type Coordinator interface {
+	// Start connects and begins to take part. An error means that this node has
+	// no coordination (the "no manager" rules apply) until a later Start.
+	Start(ctx context.Context) error
+	// Resign tells the cluster that this node is stopping: leadership moves at once, while this node
+	// keeps answering for its running jobs.
+	Resign(ctx context.Context) error
+	// Stop resigns, if that was not done yet, and ends every goroutine.
+	Stop(ctx context.Context) error
+	// View returns the newest snapshot, never nil after Start. After Stop it is the last
+	// one, in which this node is stopping.
+	View() *election.View
+	// Updates is signalled (never blocking, coalesced) after the view or the result of Heard has changed.
+	Updates() <-chan struct{}
+	// Claim asks for @reboot one-shots, one verdict each in order. It returns when each is granted or denied,
+	// when no further answer is expected now, or when ctx ends (then the rest is Pending).
+	Claim(ctx context.Context, firings []election.Firing) []election.Verdict
+	// RebootRan reports whether the job's @reboot one-shot is known to have run
+	// under the current job-set id.
+	RebootRan(job string) bool
+	// MarkRebootRan records and tells the cluster that it runs now.
+	MarkRebootRan(ctx context.Context, job string) error
 }
 
-// entry is the state of one job name. It remains after the job is removed while instances run.
-type entry struct {
-	queueItem // its next review
+// Dispatcher runs the jobs of one agent.
+//
+// Exported methods lock mu. Unexported ones, also those of its parts, are called with mu held unless their
+// comment says otherwise. now, node, wakeLoop and emit need no lock.
+type Dispatcher struct {
+	cfg     DispatcherConfig
+	log     hclog.Logger
+	history *history.DB
+	events  *eventQueue
+	me      core.Holder
+	name    atomic.Pointer[string] // of this node
 
-	name      string
-	job       *Job       // nil while no such job is configured
-	lastJob   *Job       // the last known definition, for events; never nil
-	newest    time.Time  // the latest firing that came due
-	owed      *owedQueue // nil: nothing is owed
-	chain     *jobChain  // nil: the job is not part of one
-	next      []*entry   // the steps that follow it directly
-	retired   bool       // a removed step that rounds in progress still need
-	abandoned string     // ID of the newest run whose retry was given up here
-	instances []*instance
-	retry     *retryState
-	handover  *history.Run    // a failure whose next attempt this node may have to take over
-	waiters   map[*entry]bool // steps to review when this job changes
-	finished  finishedLog
-	missed    *history.Missed
-	decided   decisionRing
+	wake    chan struct{} // wakes the loop
+	ctx     context.Context
+	cancel  context.CancelFunc
+	workers sync.WaitGroup
 
-	owedSlots, retrySlots reservation
-	yieldUntil            time.Time // see yields
+	mu       sync.Mutex
+	phase    phase
+	busy     int           // the instances and claims that Drain waits for
+	released chan struct{} // closed and replaced when a condition of await may have changed
+	clock    clock
+	started  time.Time // what was due before is downtime
+	loop     *core.Loop
+
+	plan     planned
+	stores   stores
+	roles    roles
+	runs     supervisor
+	outcomes scribe
+	reboots  reboots
+	upgrade  upgrade
+}
+
+// HolderOf returns the identity of the journal in a history with an origin; see history.DB.Origin.
+func HolderOf(origin string) core.Holder {
+	n, _ := strconv.ParseUint(origin, 16, 64) // it has 16 hex digits
+	return core.Holder(n)
 }
 
 // NewDispatcher validates the configuration. Nothing runs before Start.
@@ -182,68 +128,55 @@ func NewDispatcher(cfg DispatcherConfig) (*Dispatcher, error) {
 	case cfg.History == nil:
 		return nil, errors.New("dispatcher: no history")
 	}
-	if cfg.Logger == nil {
-		cfg.Logger = hclog.NewNullLogger()
-	}
+	cfg.Logger = cmp.Or(cfg.Logger, hclog.NewNullLogger())
+	cfg.Stdout = cmp.Or[io.Writer](cfg.Stdout, os.Stdout)
+	cfg.Stderr = cmp.Or[io.Writer](cfg.Stderr, os.Stderr)
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}
-	if cfg.Random == nil {
-		cfg.Random = rand.Float64
+	if cfg.Synced == nil {
+		cfg.Synced = func() bool { return true }
 	}
-	cfg.Stdout = cmp.Or[io.Writer](cfg.Stdout, os.Stdout)
-	cfg.Stderr = cmp.Or[io.Writer](cfg.Stderr, os.Stderr)
-	if cfg.Silent == nil {
-		cfg.Silent = func(string) bool { return false }
+	if cfg.Legacy == nil {
+		cfg.Legacy = cfg.History.Legacy
 	}
-	if cfg.Others == nil {
-		cfg.Others = func(bool) (history.Seen, bool) { return history.Seen{}, true }
+	if cfg.Environ == nil {
+		cfg.Environ = os.Environ()
 	}
-	environ := cfg.Environ
-	if environ == nil {
-		environ = os.Environ()
-	}
+	cfg.Environ = inheritedEnvironment(cfg.Environ)
+	origin, _ := cfg.History.Origin()
 	d := &Dispatcher{
-		cfg:      cfg,
-		log:      cfg.Logger.Named("dispatcher"),
-		environ:  inheritedEnvironment(environ),
-		recorder: newRecorder(),
-		wake:     make(chan struct{}, 1),
-		entries:  make(map[string]*entry),
-		claimed:  make(claimedSet),
-		opened:   openFirings{byJob: make(map[string][]*openFiring)},
-		owing:    make(map[string]*entry),
-		rounds:   make(map[firingKey]keptStep),
-		inFlight: make(inFlight),
-		unstored: make(inFlight),
-		reboots:  make(map[string]*pendingReboot),
-		changed:  make(chan struct{}),
-		released: make(chan struct{}),
-		quiesced: make(chan struct{}),
-		detach:   make(chan struct{}),
+		cfg: cfg, log: cfg.Logger.Named("dispatcher"), history: cfg.History, events: newEventQueue(), me: HolderOf(origin),
+		wake: make(chan struct{}, 1), released: make(chan struct{}),
 	}
 	d.name.Store(&cfg.Node)
-	d.live.running = make(map[string]int)
-	d.slots = d.newSlots()
-	d.logs.limit = logBytes
-	d.launcher.width = max(4, runtime.GOMAXPROCS(0))
+	d.started = d.now()
+	d.clock.reset(d.started)
+	d.plan = planned{d: d, entries: make(map[string]*entry)}
+	d.roles = newRoles(d)
+	d.runs = supervisor{d: d, width: max(4, runtime.GOMAXPROCS(0)), detach: make(chan struct{}), logs: finishedLogs{limit: logBytes}}
+	d.outcomes, d.upgrade = scribe{d: d, decisions: make(map[uint64]*decision)}, upgrade{d: d}
+	d.reboots = reboots{d: d, pending: make(map[string]*pendingReboot)}
+
+	states, journal := d.runs.load()
+	d.loop = core.NewLoop(d.me, &d.roles, journal, d.reading())
+	d.stores = stores{d: d, local: store.NewLocal(states, d.history.SetValue), memory: store.NewLocal(nil, nil)}
+	for key, value := range states {
+		d.loop.Observe(key, value)
+	}
 	return d, nil
 }
 
 // SetCoordinator sets the active coordinator, or nil when there is none ("no manager"). The Dispatcher
 // is the only reader of its Updates channel and reports updates as an Event of kind ViewChanged.
 func (d *Dispatcher) SetCoordinator(c Coordinator) {
+	shared, _ := c.(store.Store)
 	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.coordinator = c
-	d.announceChange()
-}
-
-// announceChange wakes the loop and all waiting claims.
-func (d *Dispatcher) announceChange() {
-	d.recheck = true
-	close(d.changed)
-	d.changed = make(chan struct{})
+	d.stores.coordinator, d.stores.shared = c, shared
+	d.mu.Unlock()
+	if shared != nil {
+		shared.Watch(watcher{d, shared})
+	}
 	d.wakeLoop()
 }
 

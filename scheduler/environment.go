@@ -75,11 +75,11 @@ func mergeVariables(env []string) []string {
 	return merged
 }
 
-// environmentOf returns the full environment of an instance, layered in this order: inherited variables,
+// environment returns the full environment of an instance, layered in this order: inherited variables,
 // those of the account, configured ones, and those set by the agent.
-func (d *Dispatcher) environmentOf(inst *instance) []string {
-	job := inst.job
-	inherited, account := d.environ, accountVariables(job.RunAs)
+func (inst *instance) environment(d *Dispatcher) []string {
+	job, r := inst.job, &inst.record
+	inherited, account := d.cfg.Environ, accountVariables(job.RunAs)
 	if job.Crontab != nil {
 		inherited, account = nil, nil
 	}
@@ -89,13 +89,13 @@ func (d *Dispatcher) environmentOf(inst *instance) []string {
 	for _, v := range configured {
 		env = append(env, v.Key+"="+v.Value)
 	}
-	env = append(env, "YACRON2_JOB_NAME="+job.Name, "YACRON2_ATTEMPT="+strconv.Itoa(inst.attempt),
-		run.IDVariable+"="+inst.id, "YACRON2_NODE="+d.node())
-	if !inst.at.IsZero() && !inst.adHoc { // a manual start may have joined the retries of a firing
-		env = append(env, "YACRON2_FIRING="+inst.at.Format(time.RFC3339))
+	env = append(env, "YACRON2_JOB_NAME="+job.Name, "YACRON2_ATTEMPT="+strconv.Itoa(r.Attempt),
+		run.IDVariable+"="+r.ID, "YACRON2_NODE="+d.node())
+	if !r.Firing.IsZero() {
+		env = append(env, "YACRON2_FIRING="+r.Firing.Format(time.RFC3339))
 	}
-	if inst.token != 0 {
-		env = append(env, "YACRON2_FENCING_TOKEN="+strconv.FormatUint(inst.token, 10))
+	if r.Token != 0 {
+		env = append(env, "YACRON2_FENCING_TOKEN="+strconv.FormatUint(r.Token, 10))
 	}
 	if len(configured) == 0 {
 		return env // no name occurs twice

@@ -25,7 +25,7 @@ const (
 	FiringDecided EventKind = "firing-decided" // Decision is set
 	RebootRetired EventKind = "reboot-retired" // a pending one-shot will not run here; Decision is set
 	ViewChanged   EventKind = "view-changed"   // the coordinator has a new view
-	ClaimsAsked   EventKind = "claims-asked"   // the cluster is asked for Asked firings, new or once more
+	ClaimsAsked   EventKind = "claims-asked"   // Asked states or @reboot jobs go to the cluster's store
 	ClockStepped  EventKind = "clock-stepped"  // the wall clock was set
 )
 
@@ -58,62 +58,53 @@ type Event struct {
 // emit queues an event for DispatcherConfig.Events.
 func (d *Dispatcher) emit(e Event) {
 	if d.cfg.Events != nil {
-		d.recorder.add(func() { d.cfg.Events(e) })
+		d.events.add(e)
 	}
 }
 
-// store queues a write to a job's history, ahead of the events that are emitted later.
-func (d *Dispatcher) store(job *Job, write func() error) (queued bool) {
-	return d.recorder.add(func() {
-		d.logHistoryError(job, write())
-		d.jobsChanged(job.Name) // a step may wait for the record
-	})
-}
+// eventLimit bounds the queue for a slow receiver. It fits several firings of 10,000 jobs each.
+const eventLimit = 65536
 
-// recorderLimit bounds the queue for a slow disk or receiver. It fits several ticks of 10,000 jobs each.
-const recorderLimit = 65536
-
-// recorder calls functions in order, from one goroutine, so that no tick waits for a disk or for a receiver.
+// eventQueue passes events on in order, from one goroutine, so that no firing waits for a receiver.
 // It is no channel, because the buffer would take memory even while it is empty.
-type recorder struct {
+type eventQueue struct {
 	wake chan struct{}
 	done chan struct{}
 
 	mu      sync.Mutex
-	queue   []func()
+	queue   []Event
 	dropped int
 	ended   bool
 }
 
-func newRecorder() *recorder {
-	return &recorder{wake: make(chan struct{}, 1), done: make(chan struct{})}
+func newEventQueue() *eventQueue {
+	return &eventQueue{wake: make(chan struct{}, 1), done: make(chan struct{})}
 }
 
-func (r *recorder) add(f func()) (queued bool) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if queued = len(r.queue) < recorderLimit; queued {
-		r.queue = append(r.queue, f)
+func (q *eventQueue) add(e Event) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if len(q.queue) < eventLimit {
+		q.queue = append(q.queue, e)
 	} else {
-		r.dropped++
+		q.dropped++
 	}
-	notify.Send(r.wake)
-	return queued
+	notify.Send(q.wake)
 }
 
 // run works off the queue until stop.
-func (r *recorder) run(log hclog.Logger) {
-	defer close(r.done)
-	for range r.wake {
-		r.mu.Lock()
-		batch, dropped, ended := r.queue, r.dropped, r.ended
-		r.queue, r.dropped = nil, 0
-		r.mu.Unlock()
+func (q *eventQueue) run(log hclog.Logger, receive func(Event)) {
+	defer close(q.done)
+	for range q.wake {
+		q.mu.Lock()
+		batch, dropped, ended := q.queue, q.dropped, q.ended
+		q.queue, q.dropped = nil, 0
+		q.mu.Unlock()
 		if dropped > 0 {
-			log.Warn("history or event receivers are too slow, records were dropped", "dropped", dropped)
+			log.Warn("event receivers are too slow, events were dropped", "dropped", dropped)
 		}
-		for _, f := range batch {
-			f()
+		for _, e := range batch {
+			receive(e)
 		}
 		if ended {
 			return
@@ -122,10 +113,10 @@ func (r *recorder) run(log hclog.Logger) {
 }
 
 // stop waits for what is queued, and ends run.
-func (r *recorder) stop() {
-	r.mu.Lock()
-	r.ended = true
-	r.mu.Unlock()
-	notify.Send(r.wake)
-	<-r.done
+func (q *eventQueue) stop() {
+	q.mu.Lock()
+	q.ended = true
+	q.mu.Unlock()
+	notify.Send(q.wake)
+	<-q.done
 }

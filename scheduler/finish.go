@@ -4,105 +4,72 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
+	"time"
 
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/run"
 )
 
-// finish waits for the end of an instance, records it, arms its next retry and wakes the waiters. mu is not held.
-func (d *Dispatcher) finish(inst *instance) {
-	defer d.runs.Done()
-	if d.handedOver(inst) {
+// finish waits for the end of an instance, records it, and tells the loop. mu is not held.
+func (s *supervisor) finish(inst *instance) {
+	if s.handedOver(inst) {
 		return
 	}
+	d := s.d
 	var result run.Result
 	if inst.process != nil { // else it was cancelled before it started
 		<-inst.process.Done()
 		result = inst.process.Result()
 	}
-	record := d.outcome(inst, result)
-	if record != nil && record.Outcome == history.Failure {
-		d.mu.Lock()
-		record.RetryAt = d.planRetry(inst.retry, inst.job)
-		d.mu.Unlock()
-	}
-	switch {
-	case record != nil:
-		record.Unreported = inst.job.notifies(record)
-		// Written while the job still counts as running, so that the record exists once
-		// the job is seen to have ended.
-		d.logHistoryError(inst.job, d.cfg.History.AddRun(*record))
-	default:
-		d.logHistoryError(inst.job, d.cfg.History.DropStarted(inst.id))
-	}
-
+	record := inst.outcome(result, d.now())
 	var environ []string
 	if inst.job.reported() && len(inst.job.Environment) > 0 {
-		environ = d.environmentOf(inst)
+		environ = inst.environment(d)
 	}
 
 	d.mu.Lock()
-	e := inst.entry
-	if i := slices.Index(e.instances, inst); i >= 0 {
-		e.instances = slices.Delete(e.instances, i, i+1)
+	event, ending := inst.event(RunReplaced, d.now()), core.Cancelled
+	event.Run, event.Result, event.Environ, event.Chained = record, &result, environ, inst.entry.chained()
+	if record == nil {
+		d.logHistoryError(inst.job, d.history.DropStarted(inst.record.ID))
+	} else {
+		event.Kind, ending = RunFinished, results[record.Outcome]
+		record.RetryAt = timeOf(d.loop.NextAttempt(inst.run, ending, millis(event.At)))
+		record.Unreported = inst.job.notifies(record)
+		event.RetryAt, event.Permanent = record.RetryAt, record.Outcome == history.Failure && record.RetryAt.IsZero()
+		d.logHistoryError(inst.job, d.history.AddRun(*record))
 	}
-	d.live.add(e.name, -1)
-	inst.ticket.Release()
-	event := inst.event(RunReplaced, d.now())
-	event.Run, event.Result, event.Environ = record, &result, environ
-	switch {
-	case record == nil:
-		if inst.process == nil && !inst.adHoc {
-			d.record(inst.firing, skip(CodeReplaced, "replaced by a newer run before it started"))
-		}
-	case record.Outcome == history.Failure:
-		event.Kind = RunFinished
-		if event.RetryAt = record.RetryAt; !event.RetryAt.IsZero() {
-			d.armPlanned(inst.retry, record)
-		}
-		event.Permanent = event.RetryAt.IsZero()
-	default:
-		event.Kind = RunFinished
-		if inst.retry != nil && inst.retry == e.retry {
-			d.cancelRetry(e)
-		}
-		d.dropEndedRetry(e)
-		if d.expectRetry(e, record) { // it was lost
-			event.RetryAt = d.nextAttempt(e, record)
-		}
+	if inst.process != nil && inst.entry.job != nil {
+		s.logs.keep(inst.entry, inst.record.ID, inst.process.Log())
 	}
-	if event.Chained = inst.inRound(); event.Chained && record != nil {
-		d.evaluator().follow(record)
-	}
-	if inst.process != nil {
-		d.logs.keep(e, inst.id, inst.process.Log())
-	}
-	d.touch(e) // the next one may start
-	if len(e.instances) == 0 {
-		if r := e.retry; r != nil && r.phase == retryWaiting {
-			d.arm(r, 0)
-		}
-		if e.job == nil && d.entries[e.name] == e {
-			delete(d.entries, e.name)
-		}
-	}
+	s.ended(inst, ending, event.At)
+	s.remove(inst)
 	d.emit(event)
-	close(inst.done)
-	d.release()
 	d.mu.Unlock()
-	d.logFinished(inst, record)
+	inst.logEnd(d.log, record)
+}
+
+// ended tells the journal and the loop how a run has ended.
+func (s *supervisor) ended(inst *instance, result core.Result, at time.Time) {
+	if inst.run.Chain != "" {
+		s.write(inst, result, millis(at))
+		s.d.loop.Ended(inst.run, result, millis(at))
+	}
 }
 
 // outcome evaluates how an instance ended; nil if that leaves no record. mu is not held.
-func (d *Dispatcher) outcome(inst *instance, result run.Result) *history.Run {
+func (inst *instance) outcome(result run.Result, now time.Time) *history.Run {
 	cancelled := context.Cause(inst.ctx)
 	if errors.Is(cancelled, errReplaced) {
 		return nil
 	}
-	record := new(inst.record(d.node()))
+	record := new(inst.record)
+	record.Token, record.Uses, record.Process = 0, nil, nil
 	if inst.process == nil {
-		record.FinishedAt = d.now()
+		record.FinishedAt = now
 	} else {
 		if code := result.ExitCode; code != run.ExitUnknown {
 			record.ExitCode = &code
@@ -168,10 +135,10 @@ func failReason(fails FailsWhen, result run.Result) string {
 	return ""
 }
 
-// logFinished logs an ended instance, without any of its output. mu is not held.
-func (d *Dispatcher) logFinished(inst *instance, record *history.Run) {
+// logEnd logs an ended instance, without any of its output. mu is not held.
+func (inst *instance) logEnd(log hclog.Logger, record *history.Run) {
 	if record == nil {
-		d.log.Info("job replaced", "job", inst.job.Name, "run", inst.id)
+		log.Info("job replaced", "job", inst.job.Name, "run", inst.record.ID)
 		return
 	}
 	args := []any{"job", record.Job, "run", record.ID, "outcome", record.Outcome}
@@ -179,12 +146,12 @@ func (d *Dispatcher) logFinished(inst *instance, record *history.Run) {
 		args = append(args, "exit_code", *record.ExitCode, "duration", record.FinishedAt.Sub(record.StartedAt))
 	}
 	if record.Outcome == history.Success {
-		d.log.Info("job succeeded", args...)
+		log.Info("job succeeded", args...)
 		return
 	}
 	args = append(args, "reason", record.FailReason)
 	if len(record.Notes) > 0 {
 		args = append(args, "notes", record.Notes)
 	}
-	d.log.Warn("job "+map[history.Outcome]string{history.Failure: "failed", history.Cancelled: "cancelled", history.Lost: "ended"}[record.Outcome], args...)
+	log.Warn("job "+map[history.Outcome]string{history.Failure: "failed", history.Cancelled: "cancelled", history.Lost: "ended"}[record.Outcome], args...)
 }

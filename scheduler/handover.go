@@ -3,30 +3,24 @@ package scheduler
 import (
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/run"
 )
 
-const (
-	// suspendClaimWait is how long Suspend lets scheduling continue while claims are under way.
-	suspendClaimWait = time.Second
-
-	// successorWait is how long other nodes count a run that was handed over as running, although its
-	// node does not answer.
-	successorWait = 15 * time.Second
-)
+// suspendWait is how long Suspend lets scheduling continue while grants are being written.
+const suspendWait = time.Second
 
 // Handover is what a Dispatcher passes to that of the next agent, beside the history. Other versions read
 // its JSON form.
 type Handover struct {
-	// At is the instant up to which firings were taken from the timetable.
+	// At is the instant at which scheduling stopped.
 	At time.Time `json:"at"`
-	// Watched is the last result of Dispatcher.Watched.
-	Watched time.Time `json:"watched,omitzero"`
 	// Booted means that the next agent starts no @reboot jobs but those in Reboots, which are pending.
 	Booted  bool     `json:"booted,omitempty"`
 	Reboots []string `json:"reboots,omitempty"`
@@ -37,8 +31,8 @@ type Handover struct {
 // HandedRun is a run that has not ended.
 type HandedRun struct {
 	Record     history.Run   `json:"record"`
-	Process    *run.Handover `json:"process,omitempty"` // nil: it waits for a slot, or for the run that it replaces
-	AdHoc      bool          `json:"ad_hoc,omitempty"`
+	Process    *run.Handover `json:"process,omitempty"` // nil: it is a manual start that waits for its grant
+	Request    *core.Request `json:"request,omitempty"` // of such a start
 	Parameters []EnvVar      `json:"parameters,omitempty"`
 	Cancelled  string        `json:"cancelled,omitempty"` // the reason, if the run is being ended
 }
@@ -53,169 +47,153 @@ func (h *Handover) Processes() (all []*run.Handover) {
 	return all
 }
 
-// Suspend is Quiesce for an agent that has a successor: pending retries and owed firings stay in the
-// history, even if that is not durable. HandOver must follow.
+// Suspend is Quiesce for an agent that has a successor: the states of local jobs stay in the history, even if that
+// is not durable. HandOver must follow.
 func (d *Dispatcher) Suspend(ctx context.Context) {
-	d.pass() // starts what is due
-	ctx, cancel := context.WithTimeout(ctx, suspendClaimWait)
+	ctx, cancel := context.WithTimeout(ctx, suspendWait)
 	defer cancel()
+	d.AwaitClaims(ctx)
+	at := d.now()
+	d.pass() // starts what is due
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	_ = d.await(ctx, func() bool { return d.claims == 0 })
-	h := &Handover{At: d.now(), Booted: d.booted}
-	if next := d.table.Next(); !next.IsZero() {
-		h.At = earlier(h.At, next.Add(-1))
+	h := &Handover{At: at, Booted: d.reboots.booted, Reboots: slices.Sorted(maps.Keys(d.reboots.pending))}
+	for _, inst := range d.runs.asked {
+		h.Runs = append(h.Runs, HandedRun{Record: inst.record, Request: inst.request, Parameters: inst.parameters})
+		d.loop.Withdraw(*inst.request)
+		d.runs.answered(inst)
+		inst.refusal = ErrStopping
+		close(inst.begun)
+		d.runs.remove(inst)
 	}
-	for name, p := range d.reboots {
-		if !p.asking {
-			h.Reboots = append(h.Reboots, name)
-		}
-	}
-	d.outgoing = h
+	d.runs.outgoing = h
 	d.quiesce()
 }
 
-// HandOver detaches all runs after Suspend, and returns the state for Resume. Firings that were granted
-// start first. The slots of the runs stay taken.
+// HandOver detaches all runs after Suspend, and returns the state for Resume. Work that was granted starts first.
 func (d *Dispatcher) HandOver() *Handover {
-	close(d.detach)
+	close(d.runs.detach)
 	_ = d.Drain(context.Background())
-	watched := d.Watched()
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	h := d.outgoing
-	h.Watched = watched
-	for name := range d.reboots {
-		h.Reboots = append(h.Reboots, name)
-	}
-	return h
+	return d.runs.outgoing
 }
-
-// durable reports whether the next agent will have the history.
-func (d *Dispatcher) durable() bool { return d.cfg.Durable || d.outgoing != nil }
 
 // handedOver waits until an instance has ended or was passed to the next agent, and reports the latter.
 // mu is not held.
-func (d *Dispatcher) handedOver(inst *instance) bool {
-	r := HandedRun{Record: inst.record(d.node()), AdHoc: inst.adHoc, Parameters: inst.parameters}
-	r.Record.Token = inst.token
-	if inst.process != nil {
-		process, ok := inst.process.(*run.Process)
-		if !ok {
-			return false
-		}
-		select {
-		case <-process.Done():
-			return false
-		case <-d.detach:
-		}
-		if r.Process = process.Detach(); r.Process == nil {
-			return false
-		}
-		r.Record.StartedAt, r.Record.Process, r.Record.Uses = inst.started, &r.Process.Identity, inst.ticket.Keep()
-		if inst.job.ConcurrencyPolicy != Allow {
-			r.Record.HeldUntil = d.now().Add(successorWait)
-			d.logHistoryError(inst.job, d.cfg.History.AddStarted(r.Record))
-		}
-	}
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	e := inst.entry
-	switch cause := context.Cause(inst.ctx); {
-	case r.Process == nil && (d.outgoing == nil || !errors.Is(cause, errShutdown)):
+func (s *supervisor) handedOver(inst *instance) bool {
+	process, ok := inst.process.(*run.Process)
+	if !ok {
 		return false
-	case r.Process == nil:
-		d.logHistoryError(inst.job, d.cfg.History.DropStarted(inst.id))
-		inst.ticket.Release()
-		d.live.add(e.name, -1)
-	case errors.Is(cause, errReplaced):
-		for _, next := range e.instances {
-			if next.process == nil {
-				next.cancel(errShutdown) // it must not start when done is closed
-			}
-		}
-		fallthrough
-	case cause != nil:
+	}
+	select {
+	case <-process.Done():
+		return false
+	case <-s.detach:
+	}
+	r := HandedRun{Record: inst.record, Parameters: inst.parameters, Process: process.Detach()}
+	if r.Process == nil {
+		return false
+	}
+	r.Record.Process = &r.Process.Identity
+	if cause := context.Cause(inst.ctx); cause != nil {
 		r.Cancelled = cause.Error()
 	}
-	d.outgoing.Runs = append(d.outgoing.Runs, r)
-	e.instances = slices.DeleteFunc(e.instances, func(other *instance) bool { return other == inst })
-	close(inst.done)
-	d.release()
+	s.d.mu.Lock()
+	defer s.d.mu.Unlock()
+	s.outgoing.Runs = append(s.outgoing.Runs, r)
+	s.remove(inst)
 	return true
 }
 
-// heldBy returns the node that has just handed a run of the job over to its next agent; "" if none has.
-func (d *Dispatcher) heldBy(job string) string {
-	for _, r := range d.cfg.History.Running(job) {
-		if r.Node != d.node() && d.now().Before(r.HeldUntil) {
-			return r.Node
-		}
-	}
-	return ""
-}
-
-// Resume continues the work of the previous agent. Firings that were due since then start late. It is called
-// like Adopt, which must not be given the runs of h.
+// Resume continues the runs of the previous agent: those that it has handed over in h, which may be nil, and
+// those in the history whose processes still exist. They become instances of their jobs as these are configured
+// now. Firings that were due since the handover start late. It is called once, after the first Apply and before Start.
 func (d *Dispatcher) Resume(h *Handover) {
-	d.cfg.History.SetWatched(history.Watch{Until: h.Watched})
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.incoming = &Handover{At: h.At, Booted: h.Booted, Reboots: h.Reboots}
-	for _, e := range d.jobs {
-		e.newest = d.now() // makes decide look for the records of other nodes
+	var runs []HandedRun
+	if d.runs.incoming = h; h != nil {
+		d.loop.Continue(millis(h.At))
+		runs = slices.DeleteFunc(slices.Clone(h.Runs), func(r HandedRun) bool { return r.Process == nil })
 	}
-	slices.SortFunc(h.Runs, func(a, b HandedRun) int { return a.Record.StartedAt.Compare(b.Record.StartedAt) })
-	for _, r := range h.Runs {
-		if r.Process == nil {
-			continue
+	for _, r := range d.history.Started() {
+		if r.Process != nil && !slices.ContainsFunc(runs, func(handed HandedRun) bool { return handed.Record.ID == r.ID }) {
+			runs = append(runs, HandedRun{Record: r})
+			d.log.Info("a job of an earlier agent is still running", "job", r.Job, "run", r.ID, "pid", r.Process.PID, "started", r.StartedAt)
 		}
-		inst := d.adoptedInstance(r.Record)
-		inst.adHoc, inst.by, inst.parameters, inst.owed = r.AdHoc, r.Record.By, r.Parameters, r.Record.Owed
-		d.register(inst)
-		switch r.Cancelled {
-		case "":
-		case errReplaced.Error():
-			inst.cancel(errReplaced)
-		default:
-			inst.cancel(errors.New(r.Cancelled))
-			d.cancelRetry(inst.entry)
-		}
-		go func() {
-			d.attach(inst, run.Resume(d.spec(inst), r.Process))
-			close(inst.begun)
-			d.finish(inst)
-		}()
 	}
-	for _, r := range h.Runs {
-		if r.Process == nil {
-			d.incoming.Runs = append(d.incoming.Runs, r)
-		}
+	slices.SortFunc(runs, func(a, b HandedRun) int { return a.Record.StartedAt.Compare(b.Record.StartedAt) })
+	for _, r := range runs {
+		d.runs.adopt(r)
 	}
 }
 
-// resumeWaiting admits the runs again that had no process yet, in their old order.
-func (d *Dispatcher) resumeWaiting() {
-	slices.SortFunc(d.incoming.Runs, func(a, b HandedRun) int { return strings.Compare(a.Record.ID, b.Record.ID) })
-	for _, r := range d.incoming.Runs {
-		was, e := r.Record, d.configured(r.Record.Job)
-		if Trigger(was.Trigger) == TriggerRetry { // restoreRetries has found it
-			continue
-		}
-		if e == nil || !e.job.Enabled {
-			d.log.Warn("dropping a start that was waiting, because the job was removed or disabled", "job", was.Job, "run", was.ID)
-			continue
-		}
-		l := &launch{
-			firing: &firing{entry: e, at: was.Firing, repeat: was.Repeat, trigger: Trigger(was.Trigger), owed: was.Owed},
-			id:     was.ID, adHoc: r.AdHoc, attempt: was.Attempt, by: was.By, parameters: r.Parameters, token: was.Token,
-			decision: Decided{Outcome: DecidedRun, Code: CodeGranted, Owner: d.node(), Reason: "the previous agent had admitted it"},
-		}
-		go d.startAdmitted(d.newInstance(l))
+// adopt takes over a process of an earlier agent.
+func (s *supervisor) adopt(r HandedRun) {
+	d, name := s.d, r.Record.Job
+	e := d.plan.entries[name]
+	if e == nil { // the job was removed since
+		e = &entry{name: name, lastJob: &Job{Name: name, FailsWhen: FailsWhen{NonzeroReturn: true}, KillTimeout: 30 * time.Second, MaxLineLength: 1 << 20}}
+		d.plan.entries[name] = e
 	}
+	inst := s.add(e, e.lastJob, r.Record)
+	inst.parameters, inst.run = r.Parameters, s.left[r.Record.ID]
+	if delete(s.left, r.Record.ID); inst.run.Chain == "" { // no state has it, but it may have slots
+		inst.run = core.Run{Chain: alone.key(name), Job: name, Request: uint64(len(s.byRun) + 1), Attempt: 1}
+		d.loop.Adopt(core.Entry{Run: inst.run, Uses: limitNames(r.Record.Uses)})
+	}
+	s.byRun[inst.run] = inst
+	switch r.Cancelled {
+	case "":
+	case errReplaced.Error():
+		inst.cancel(errReplaced)
+	default:
+		inst.cancel(errors.New(r.Cancelled))
+	}
+	d.workers.Go(func() {
+		if r.Process != nil {
+			s.attach(inst, run.Resume(inst.spec(d), r.Process), r.Record.StartedAt)
+		} else {
+			s.attach(inst, run.Adopt(inst.spec(d), *r.Record.Process), r.Record.StartedAt)
+		}
+		close(inst.begun)
+		s.finish(inst)
+	})
 }
 
-// ranBefore reports whether the previous agent has dealt with an @reboot job.
-func (d *Dispatcher) ranBefore(job string) bool {
-	return d.incoming != nil && d.incoming.Booted && !slices.Contains(d.incoming.Reboots, job)
+// begin ends the runs in the journal that could not be adopted, and submits the manual starts again that were
+// waiting, in their old order.
+func (s *supervisor) begin() {
+	d := s.d
+	for _, run := range s.left {
+		d.loop.Ended(run, core.Lost, millis(d.now()))
+	}
+	if s.left = nil; s.incoming == nil {
+		return
+	}
+	slices.SortFunc(s.incoming.Runs, func(a, b HandedRun) int { return strings.Compare(a.Record.ID, b.Record.ID) })
+	for _, r := range s.incoming.Runs {
+		if r.Request == nil {
+			continue
+		}
+		if q := *r.Request; d.startable(q.Job) != nil || s.route(&q, d.plan.entries[q.Job]) != nil {
+			d.log.Warn("dropping a manual start that was waiting", "job", q.Job, "run", r.Record.ID)
+		} else {
+			s.ask(d.plan.entries[q.Job], q, r.Record, r.Parameters)
+		}
+	}
+	s.incoming.Runs = nil
+}
+
+// processIdentity returns what a later agent needs to adopt the process; nil if it cannot.
+func processIdentity(p Process) *run.Identity {
+	process, ok := p.(*run.Process)
+	if !ok {
+		return nil
+	}
+	if id := process.Identity(); id.Boot != "" {
+		return &id
+	}
+	return nil
 }

@@ -6,24 +6,59 @@ import (
 	"encoding/binary"
 	"encoding/hex"
 	"errors"
-	"maps"
 	"slices"
-	"sync"
 	"time"
 
-	"github.com/yacron2/yacron2/scheduler/slots"
+	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// instance is one run of a job, from admission until its end is recorded.
+// Trigger says why a run was started.
+type Trigger string
+
+// The triggers.
+const (
+	TriggerSchedule Trigger = "schedule"
+	TriggerLate     Trigger = "late"
+	TriggerRetry    Trigger = "retry"
+	TriggerReboot   Trigger = "reboot"
+	TriggerManual   Trigger = "manual"
+	TriggerAfter    Trigger = "after" // the jobs before it have ended
+)
+
+// supervisor has the instances of all jobs.
+type supervisor struct {
+	d     *Dispatcher
+	byRun map[core.Run]*instance // those in the journal
+	asked map[uint64]*instance   // manual starts that wait for their grant, by request
+
+	left map[string]core.Run // the runs in the journal that a previous agent started, by ID, until they are adopted
+
+	unsynced []*instance // wait for the journal; see sync
+	queue    []*instance // wait for a launcher
+	workers  int         // launchers, started on demand
+	width    int         // at most so many
+	logs     finishedLogs
+
+	detach             chan struct{} // closed by HandOver
+	incoming, outgoing *Handover     // from the previous agent and for the next; nil: none
+}
+
+// instance is one run of a job, from its request or grant until its end is recorded.
 type instance struct {
-	launch
-	job      *Job // as it was started
-	started  time.Time
-	process  Process       // nil until it was started
-	ticket   *slots.Ticket // nil without shared limits
-	replaces []*instance   // must end before it starts
-	begun    chan struct{} // closed when process is set or will never be
-	done     chan struct{} // closed when it is recorded and gone
+	entry      *entry
+	job        *Job        // as it was started
+	record     history.Run // the fields that the records of its start and its end have in common
+	parameters []EnvVar
+
+	request *core.Request // of a manual start, until that is answered
+	refusal error         // why the request was not accepted
+	run     core.Run      // zero unless it is in the journal
+	until   core.Time     // see core.Start
+
+	process Process       // nil until it was started
+	begun   chan struct{} // closed when process is set or will never be
+	done    chan struct{} // closed when it is recorded and gone
 
 	// cancel ends the instance early. The first cause is recorded as the reason.
 	ctx    context.Context
@@ -38,36 +73,73 @@ var (
 
 // event returns an event about the instance.
 func (inst *instance) event(kind EventKind, at time.Time) Event {
-	return Event{
-		Kind: kind, At: at, Job: inst.job, RunID: inst.id, Trigger: inst.trigger,
-		Firing: inst.at, Attempt: inst.attempt, By: inst.by,
+	r := &inst.record
+	return Event{Kind: kind, At: at, Job: inst.job, RunID: r.ID, Trigger: Trigger(r.Trigger), Firing: r.Firing, Attempt: r.Attempt, By: r.By}
+}
+
+// add returns a new instance, which counts as running until remove.
+func (s *supervisor) add(e *entry, job *Job, record history.Run) *instance {
+	record.Job, record.Node = e.name, s.d.node()
+	inst := &instance{entry: e, job: job, record: record, begun: make(chan struct{}), done: make(chan struct{})}
+	inst.ctx, inst.cancel = context.WithCancelCause(context.Background())
+	e.instances = append(e.instances, inst)
+	s.d.busy++
+	return inst
+}
+
+// remove ends an instance.
+func (s *supervisor) remove(inst *instance) {
+	d, e := s.d, inst.entry
+	e.instances = slices.DeleteFunc(e.instances, func(other *instance) bool { return other == inst })
+	if e.job == nil && d.plan.entries[e.name] == e {
+		d.plan.remove(e)
+	}
+	if e.chain != nil && inst.run.Chain != e.chain.key() { // see roles.Busy
+		d.touch(e.chain)
+	}
+	delete(s.byRun, inst.run)
+	close(inst.done)
+	d.busy--
+	d.announce()
+	d.wakeLoop()
+}
+
+// stop cancels an instance.
+func (s *supervisor) stop(inst *instance, cause error) {
+	inst.cancel(cause)
+	if q := inst.request; q != nil {
+		s.d.loop.Withdraw(*q)
+		s.answered(inst)
+		close(inst.begun)
+		s.d.workers.Go(func() { s.finish(inst) })
 	}
 }
 
-// register counts an instance as running until finish.
-func (d *Dispatcher) register(inst *instance) {
-	inst.ctx, inst.cancel = context.WithCancelCause(context.Background())
-	inst.begun, inst.done = make(chan struct{}), make(chan struct{})
-	inst.entry.instances = append(inst.entry.instances, inst)
-	d.live.add(inst.entry.name, 1)
-	d.hold()
-	d.runs.Add(1)
+// cancelWaiting cancels the manual starts that have no grant yet.
+func (s *supervisor) cancelWaiting() {
+	for _, inst := range s.asked {
+		s.stop(inst, errShutdown)
+	}
 }
 
-// attach sets the process of an instance, which is cancelled together with it. mu is not held.
-func (d *Dispatcher) attach(inst *instance, process Process) {
-	context.AfterFunc(inst.ctx, process.Cancel)
+// cancelAll cancels every instance. After quiesce it also prevents further starts, because nothing would
+// cancel them.
+func (s *supervisor) cancelAll() {
+	if s.d.phase == phaseQuiesced {
+		s.d.phase = phaseStopped
+	}
+	for _, e := range s.d.plan.entries {
+		for _, inst := range e.instances {
+			s.stop(inst, errShutdown)
+		}
+	}
+}
+
+// CancelAll cancels every running instance and returns at once; see Drain.
+func (d *Dispatcher) CancelAll() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	inst.process = process
-}
-
-// cancelInstances cancels the job's instances and returns them.
-func (e *entry) cancelInstances(cause error) []*instance {
-	for _, inst := range e.instances {
-		inst.cancel(cause)
-	}
-	return slices.Clone(e.instances)
+	d.runs.cancelAll()
 }
 
 // CancelJob cancels every instance of the job and its retries, and waits for their end. This includes
@@ -76,72 +148,35 @@ func (e *entry) cancelInstances(cause error) []*instance {
 func (d *Dispatcher) CancelJob(ctx context.Context, name, via string) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	e := d.entries[name]
+	e := d.plan.entries[name]
 	switch {
 	case e == nil:
 		return ErrUnknownJob
 	case len(e.instances) == 0:
 		return ErrNotRunning
 	}
-	d.cancelRetry(e)
-	instances := e.cancelInstances(errors.New("cancelled via " + via))
+	instances := slices.Clone(e.instances)
+	for _, inst := range instances {
+		d.runs.stop(inst, errors.New("cancelled via "+via))
+	}
 	return d.await(ctx, func() bool {
 		return !slices.ContainsFunc(e.instances, func(inst *instance) bool { return slices.Contains(instances, inst) })
 	})
 }
 
-// CancelAll cancels every running instance and returns at once; see Drain. After Quiesce it
-// also prevents the start of granted firings, because nothing would cancel them.
-func (d *Dispatcher) CancelAll() {
+// IsRunning reports whether an instance of the job runs here, or is about to start.
+func (d *Dispatcher) IsRunning(name string) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.phase == phaseQuiesced {
-		d.phase = phaseStopped
-	}
-	for _, e := range d.entries {
-		if len(e.instances) > 0 {
-			d.cancelRetry(e)
-			e.cancelInstances(errShutdown)
-		}
-	}
-}
-
-// liveCounts counts instances per job. It has its own lock, because coordinators read it while they answer
-// peers.
-type liveCounts struct {
-	mu      sync.RWMutex
-	running map[string]int
-}
-
-func (c *liveCounts) add(name string, n int) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.running[name] += n; c.running[name] == 0 {
-		delete(c.running, name)
-	}
-}
-
-// Running lists the jobs of which an instance runs here, or is about to start, in no order. It
-// is cheap, and safe to be called with any lock held.
-func (d *Dispatcher) Running() []string {
-	d.live.mu.RLock()
-	defer d.live.mu.RUnlock()
-	return slices.Collect(maps.Keys(d.live.running))
-}
-
-// IsRunning reports whether an instance of the job runs here, or is about to start. It is
-// cheap, and safe to be called with any lock held.
-func (d *Dispatcher) IsRunning(name string) bool {
-	d.live.mu.RLock()
-	defer d.live.mu.RUnlock()
-	return d.live.running[name] > 0
+	e := d.plan.entries[name]
+	return e != nil && len(e.instances) > 0
 }
 
 // newRunID returns an id that no other run has, on any node: 12 hex digits of time, so
 // that ids sort by start, and 20 random ones.
 func newRunID(now time.Time) string {
 	var b [16]byte
-	binary.BigEndian.PutUint64(b[:], uint64(now.UnixMilli())<<16)
-	rand.Read(b[6:]) // never fails
+	binary.BigEndian.PutUint64(b[:], uint64(now.UnixMilli())<<16) //nolint:gosec // it is after 1970
+	rand.Read(b[6:])                                              // never fails
 	return hex.EncodeToString(b[:])
 }

@@ -21,6 +21,29 @@ const (
 	Replace ConcurrencyPolicy = "Replace" // cancel the old ones, then start
 )
 
+// OnMissed is the policy for firings that could not run on time because no agent was running or there
+// was no quorum.
+type OnMissed string
+
+// The values of OnMissed.
+const (
+	MissedSkip    OnMissed = "skip"     // they are recorded as missed
+	MissedRunOnce OnMissed = "run-once" // the newest runs, for all of them
+	MissedRunAll  OnMissed = "run-all"  // all run, one after the other
+)
+
+// TriggerRule says when a step of a chain runs.
+type TriggerRule string
+
+// The values of TriggerRule.
+const (
+	AllSuccess TriggerRule = "all_success" // all jobs before it have succeeded
+	AllDone    TriggerRule = "all_done"    // they have ended, whatever the outcome
+)
+
+// Limit is a number of slots that jobs share in the whole cluster.
+type Limit = history.Limit
+
 // Command is what a job executes: either a line for the job's shell or an argument
 // vector that is executed as it is. Exactly one of the two is set.
 type Command struct {
@@ -175,8 +198,11 @@ type SLA struct {
 
 // ScheduleSum identifies the job's name, schedule and time zone in the history.
 func (j *Job) ScheduleSum() uint64 {
-	id, h := identityOf(j), fnv.New64a()
-	_, _ = h.Write([]byte(id.name + "\x00" + id.schedule + "\x00" + id.zone)) // never fails
+	id, h := "after\x00", fnv.New64a() // the rounds of a step do not depend on the schedule
+	if !j.step() {
+		id = j.Schedule.Canonical() + "\x00" + j.zone()
+	}
+	_, _ = h.Write([]byte(j.Name + "\x00" + id)) // never fails
 	return h.Sum64()
 }
 
@@ -185,6 +211,26 @@ func (j *Job) TimesSum() uint64 {
 	first := *j
 	first.After = nil
 	return first.ScheduleSum()
+}
+
+// zone returns the name of the job's time zone.
+func (j *Job) zone() string {
+	if j.Timezone == "" && j.Location != nil {
+		return j.Location.String()
+	}
+	return j.Timezone
+}
+
+func (j *Job) step() bool      { return len(j.After) > 0 }
+func (j *Job) limited() bool   { return len(j.Uses) > 0 }
+func (j *Job) catchesUp() bool { return j.OnMissed == MissedRunOnce || j.OnMissed == MissedRunAll }
+
+// deadline returns how late a firing may start. No process starts at the very instant.
+func (j *Job) deadline() time.Duration { return max(j.StartingDeadline, time.Second) }
+
+// firesAt reports whether a firing of the schedule is due at an instant.
+func (j *Job) firesAt(at time.Time) bool {
+	return j.Schedule.Next(at.Add(-time.Second), j.Location).Equal(at)
 }
 
 // switchedOff reports whether the configuration disables the job, on all nodes.

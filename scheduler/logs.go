@@ -53,13 +53,13 @@ func (f *finishedLogs) drop(e *entry) {
 func (d *Dispatcher) Logs(name string) (log *run.Log, id string, ok bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	e := d.entries[name]
+	e := d.plan.entries[name]
 	if e == nil {
 		return nil, "", false
 	}
 	for i := len(e.instances) - 1; i >= 0; i-- {
 		if inst := e.instances[i]; inst.process != nil {
-			return inst.process.Log(), inst.id, true
+			return inst.process.Log(), inst.record.ID, true
 		}
 	}
 	return e.finished.log, e.finished.run, e.finished.log != nil
@@ -70,13 +70,13 @@ func (d *Dispatcher) Logs(name string) (log *run.Log, id string, ok bool) {
 func (d *Dispatcher) RunLog(name, id string) (log *run.Log, pending bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	e := d.entries[name]
+	e := d.plan.entries[name]
 	if e == nil {
 		return nil, false
 	}
 	for _, inst := range e.instances {
 		switch {
-		case inst.id != id:
+		case inst.record.ID != id:
 		case inst.process == nil:
 			return nil, true
 		default:

@@ -3,24 +3,57 @@ package scheduler
 import (
 	"cmp"
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"time"
 
+	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/election"
-	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/store"
 )
 
 // Maximum sleep times of the loop. Timers use the monotonic clock, which ignores wall-clock steps and,
 // on most systems, time spent suspended. The loop therefore polls the wall clock, less often if it is
 // notified of clock changes.
 const (
-	clockCheck        = 5 * time.Second
-	clockCheckWatched = time.Minute
+	clockCheck = 5 * time.Second
+	forever    = time.Minute
 )
 
-// loop fires what is due until the Dispatcher stops. mu is not held.
-func (d *Dispatcher) loop(life context.Context) {
+// stallLimit is how long writes to the shared store may fail before PreferLeader jobs and manual starts do
+// without it.
+const stallLimit = time.Second
+
+// lane selects the store of a chain's state; see the package comment.
+type lane string
+
+const (
+	shared lane = ""
+	local  lane = "\x01"
+	alone  lane = "\x02"
+)
+
+func (l lane) key(name string) string { return string(l) + name }
+
+func laneOf(key string) lane {
+	if l := lane(key[:min(1, len(key))]); l == local || l == alone {
+		return l
+	}
+	return shared
+}
+
+// touch makes the loop plan a chain again, in all lanes. c may be nil.
+func (d *Dispatcher) touch(c *jobChain) {
+	if c != nil {
+		for _, l := range []lane{shared, local, alone} {
+			d.loop.Touch(l.key(c.name))
+		}
+	}
+}
+
+// run calls pass until the Dispatcher stops. mu is not held.
+func (d *Dispatcher) run(life context.Context) {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	over := life.Done()
@@ -42,189 +75,267 @@ func (d *Dispatcher) loop(life context.Context) {
 	}
 }
 
-// pass runs one iteration of the loop. It returns the coordinator's update channel and the time to sleep.
-// mu is not held.
+// pass gives the loop its inputs and carries out its effects. It returns the coordinator's update channel and
+// the time to sleep. mu is not held.
 func (d *Dispatcher) pass() (updates <-chan struct{}, sleep time.Duration) {
 	d.mu.Lock()
-	coordinator := d.coordinator
-	reboots := slices.Collect(maps.Keys(d.reboots))
-	starting := !d.caughtUp
-	needsOthers := starting || len(d.owing) > 0 || d.recordsDue != nil
+	coordinator, states := d.stores.coordinator, d.stores.shared
+	ran := d.reboots.names()
+	asks := !d.roles.returned.IsZero() || d.roles.view == nil || !d.roles.view.Quorate()
 	d.mu.Unlock()
 
 	var view *election.View
-	ran := make(map[string]bool)
+	var heard map[core.Holder]string
+	var reachable bool
 	if coordinator != nil {
-		updates = coordinator.Updates()
-		view = coordinator.View()
-		for _, name := range reboots {
+		updates, view = coordinator.Updates(), coordinator.View()
+		for name := range ran {
 			ran[name] = coordinator.RebootRan(name)
 		}
 	}
-	var others history.Seen
-	complete := true
-	if needsOthers { // after the view, so that it covers the nodes in that view
-		others, complete = d.cfg.Others(starting)
+	if states != nil {
+		heard, reachable = states.Heard()
 	}
+	synced := asks && d.cfg.Synced() // after the view, so that it covers the nodes in that view
 
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.phase != phaseRunning || !d.planned {
-		for _, e := range d.reviews {
-			d.reviewReserved(e)
-		}
+	switch {
+	case d.phase == phaseNew || !d.plan.applied:
 		return updates, clockCheck
-	}
-	if coordinator != d.coordinator {
+	case coordinator != d.stores.coordinator:
 		return nil, 0 // it was replaced meanwhile: ask the new one
 	}
 	now := d.now()
-	if view != d.view {
-		if view != nil && (d.view == nil || view.Quorate() && !d.hasQuorum()) {
-			d.awaitRecords()
-		}
-		d.view = view
-		d.recheck = true
-		close(d.changed)
-		d.changed = make(chan struct{})
-	}
 	if step := d.clock.read(now); step != 0 {
 		d.clockStepped(step, now)
 	}
-	if !d.booted {
-		d.booted = true
-		d.boot()
-		d.catchUp(false, d.previous.Until, d.startedAt)
-	}
-	d.synced = needsOthers && complete
-	again := min(d.reviewDowntime(others, complete), d.reviewRecords())
-	// Late firings come before those that are due now, so that a job's firings are
-	// claimed in their order.
-	changed := d.recheck
-	d.recheck = false
-	d.tick(now, d.reviewOpen(now, changed))
-	d.dueRetries(time.Now())
-	again = min(again, d.review(now, changed))
-	d.settleReboots(ran)
-	return updates, min(again, d.sweepRounds(), d.untilNext(now))
-}
-
-// untilNext returns how long the loop may sleep.
-func (d *Dispatcher) untilNext(now time.Time) time.Duration {
-	sleep := clockCheckWatched
-	if d.cfg.ClockSet == nil || len(d.reboots) > 0 { // one-shots that run on other nodes must be polled
-		sleep = clockCheck
-	}
-	if next := d.table.Next(); !next.IsZero() {
-		wait := next.Sub(now)
-		if wait > clockCheck {
-			wait -= wait / 1000 // wake early by twice the maximum clock slew
-		}
-		sleep = min(sleep, wait)
-	}
-	if len(d.retries) > 0 {
-		sleep = min(sleep, time.Until(d.retries[0].due))
-	}
-	if len(d.reviews) > 0 {
-		sleep = min(sleep, d.reviews[0].due.Sub(now))
-	}
-	if d.opened.count > 0 {
-		// A firing may still start at its deadline, and is over after it.
-		sleep = min(sleep, d.opened.next.Sub(now)+time.Millisecond)
-	}
-	return max(sleep, 0)
-}
-
-// A job is in the review queue while it has owed firings, a retry to take over, or a request for slots.
-// Each run causes several passes of the loop, so a pass reviews only the jobs that have changed or whose
-// time has come. Conditions that belong to no single job are noticed by a review of all of them.
-
-// fullReviewDelay is how soon after any pass all waiting jobs are reviewed.
-const fullReviewDelay = time.Second / 2
-
-// review advances the waiting jobs, all of them if the view or the plan has changed. It returns how long
-// the loop may sleep.
-func (d *Dispatcher) review(now time.Time, changed bool) (sleep time.Duration) {
-	sleep = fullReviewDelay - time.Since(d.reviewedAll)
-	all := changed || sleep <= 0
-	if all {
-		d.reviewedAll = time.Now()
-	}
-	var entries []*entry
-	for all && len(d.reviews) > 0 || d.reviews.hasDue(now) {
-		entries = append(entries, d.reviews.take())
-	}
-	if len(d.reviews) == 0 {
-		sleep = clockCheckWatched
-	}
-	slices.SortFunc(entries, func(a, b *entry) int { return cmp.Compare(a.name, b.name) })
-
-	var claims []*firing
-	chains := d.evaluator()
-	for _, e := range entries {
-		d.reviewHandover(e, now)
-		if f := d.reviewOwed(e, chains, now); f != nil {
-			claims = append(claims, f)
-		}
-		d.reviewReserved(e)
-		if e.place == 0 && e.needsReview() {
-			d.reviews.set(e, e.nextReview(now))
+	sleep = min(d.stores.watchStall(), d.roles.update(view, heard, reachable, synced))
+	sleep = min(sleep, d.upgrade.review())
+	d.reboots.review(ran)
+	d.runs.reroute()
+	d.outcomes.deliver()
+	sleep = min(sleep, d.stores.carryOut(), d.stores.watchStall(), d.outcomes.sleep())
+	if d.phase == phaseRunning {
+		d.roles.tick(now)
+		if next := d.roles.nextTick; !next.IsZero() {
+			sleep = min(sleep, next.Sub(d.now()))
 		}
 	}
-	claimAsync(d, claims, d.owedClaimed)
-	return sleep
+	switch {
+	case !d.roles.counted.IsZero():
+		sleep = min(sleep, time.Second)
+	case d.cfg.ClockSet == nil || len(ran) > 0: // one-shots that run on other nodes must be polled
+		sleep = min(sleep, clockCheck)
+	}
+	if sleep > clockCheck {
+		sleep -= sleep / 1000 // wake early by twice the maximum clock slew
+	}
+	return updates, sleep
 }
 
-func (e *entry) needsReview() bool {
-	return e.owed != nil || e.handover != nil || e.owedSlots.ticket != nil || e.retrySlots.ticket != nil
+// stores connects the loop to the stores of the lanes.
+type stores struct {
+	d             *Dispatcher
+	coordinator   Coordinator
+	shared        store.Store // nil without a coordinator
+	local, memory *store.Local
+
+	updates  int       // of the shared store, under way
+	granting int       // those that began while this node could grant work
+	waiting  time.Time // since when no update has succeeded; zero: the last one has
+	stalled  bool      // for longer than stallLimit
+	failure  error     // of the last update that failed
 }
 
-// nextReview returns when a waiting job must be reviewed even if nothing changes.
-func (e *entry) nextReview(now time.Time) time.Time {
-	next := now.Add(clockCheckWatched)
-	consider := func(at time.Time) {
-		if at.After(now) {
-			next = earlier(next, at)
+var (
+	errNoStore  = errors.New("the cluster backend is not running")
+	errNoLease  = errors.New("this process does not hold the lease")
+	errNoAnswer = errors.New("no majority has answered")
+)
+
+// trouble says why the shared store is of no use.
+func (s *stores) trouble() string { return cmp.Or(s.failure, errNoAnswer).Error() }
+
+// watchStall notices that the shared store has stopped or resumed answering. It returns when to call it again.
+func (s *stores) watchStall() time.Duration {
+	left := stallLimit - time.Since(s.waiting)
+	if stalled := !s.waiting.IsZero() && left <= 0; stalled != s.stalled {
+		s.stalled = stalled
+		s.d.roles.assign()
+	}
+	if s.waiting.IsZero() || s.stalled {
+		return forever
+	}
+	return left
+}
+
+// carryOut carries out the effects of the loop until there are none, and returns how long it may sleep.
+func (s *stores) carryOut() time.Duration {
+	d := s.d
+	for {
+		e := d.loop.Ready(d.reading())
+		for _, o := range e.Publish {
+			d.outcomes.publish(o)
+		}
+		d.runs.apply(&e)
+		if len(e.Publish) > 0 && len(d.plan.kept) > 0 {
+			d.plan.sweep()
+		}
+		if again := s.update(e.Update); !again && len(e.Publish)+len(e.Start) == 0 {
+			if e.Sleep == 0 {
+				return forever
+			}
+			return time.Duration(e.Sleep) * time.Millisecond
 		}
 	}
-	consider(e.yieldUntil)
-	if e.owed != nil {
-		consider(e.owed.from)
-		consider(e.owed.remind)
-	}
-	if e.handover != nil {
-		consider(e.handover.RetryAt)
-	}
-	return next
 }
 
-// touch makes the next pass review a job that has changed, and the steps that wait for it. e may be nil.
-func (d *Dispatcher) touch(e *entry) {
-	if e == nil || e.chain == nil && !e.needsReview() {
-		return
+// update begins to update keys, and reports whether some are done already.
+func (s *stores) update(keys []string) (done bool) {
+	d := s.d
+	byStore := make(map[store.Store][]string)
+	for _, key := range keys {
+		to := s.shared
+		switch l := laneOf(key); {
+		case l == local:
+			to = s.local
+		case l == alone || !d.plan.elect:
+			to = s.memory
+		}
+		byStore[to] = append(byStore[to], key)
 	}
-	d.reviews.set(e, time.Time{})
-	for step := range e.waiters {
-		d.reviews.set(step, time.Time{})
+	for _, to := range []store.Store{s.shared, s.local, s.memory} {
+		keys := byStore[to]
+		switch {
+		case len(keys) == 0:
+			continue
+		case to == nil:
+			s.concluded(keys, slices.Repeat([]error{errNoStore}, len(keys)))
+		case to == s.shared:
+			s.updateShared(keys)
+			continue
+		default:
+			s.concluded(keys, to.Update(d.ctx, keys, s.change))
+		}
+		done = true
 	}
-	e.waiters = nil
-	d.wakeLoop()
+	return done
 }
 
-// jobsChanged touches the named jobs, and wakes the loop in any case. mu is not held.
-func (d *Dispatcher) jobsChanged(names ...string) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	for _, name := range names {
-		d.touch(d.entries[name])
+// updateShared updates keys in the background, so that a slow peer delays nothing else.
+func (s *stores) updateShared(keys []string) {
+	d, to, granting := s.d, s.shared, 0
+	if d.phase == phaseRunning {
+		granting = 1
 	}
-	d.wakeLoop()
+	s.updates, s.granting, s.waiting = s.updates+1, s.granting+granting, cmp.Or(s.waiting, time.Now())
+	d.emit(Event{Kind: ClaimsAsked, At: d.now(), Asked: len(keys)})
+	d.workers.Go(func() {
+		errs := to.Update(d.ctx, keys, func(key string, read store.Read) ([]byte, error) {
+			d.mu.Lock()
+			defer d.mu.Unlock()
+			if l := d.roles.view; l != nil && l.Lease() != nil {
+				if l.Lease().Leading && read.Token == 0 && d.phase == phaseRunning {
+					return nil, errNoLease
+				}
+				read.Token = max(read.Token, 1) // the state has the token of the last leader
+			}
+			return s.change(key, read)
+		})
+		d.mu.Lock()
+		defer d.mu.Unlock()
+		s.concluded(keys, errs)
+		if i := slices.Index(errs, nil); i >= 0 {
+			s.waiting, s.failure = time.Time{}, nil
+		} else if d.ctx.Err() == nil {
+			if s.failure == nil {
+				d.log.Info("cannot write to the cluster's store; trying again", "error", errs[0])
+			}
+			s.failure = errs[0]
+		}
+		s.watchStall()
+		s.carryOut() // here, so that no grant waits for another goroutine
+		s.updates, s.granting = s.updates-1, s.granting-granting
+		d.announce()
+		d.wakeLoop()
+	})
 }
 
-// addWaiter makes the next change of this job cause a review of a step.
-func (e *entry) addWaiter(step *entry) {
-	if e.waiters == nil {
-		e.waiters = make(map[*entry]bool)
+// change is the store.Change of all stores.
+func (s *stores) change(key string, read store.Read) ([]byte, error) {
+	read, err := s.d.upgrade.prepare(key, read)
+	if err != nil {
+		return nil, err
 	}
-	e.waiters[step] = true
+	return s.d.loop.Change(key, read.Value, read.Fence, read.Token, s.d.reading())
+}
+
+// concluded tells the loop how an update has ended.
+func (s *stores) concluded(keys []string, errs []error) {
+	now := s.d.reading()
+	for i, key := range keys {
+		if errs[i] == nil {
+			s.d.loop.Stored(key, now)
+			continue
+		}
+		s.d.loop.Failed(key, now)
+		s.d.outcomes.unsettled(key, errs[i])
+	}
+}
+
+// watcher is the store.Watcher of the shared store. Its methods lock mu.
+type watcher struct {
+	d  *Dispatcher
+	of store.Store
+}
+
+// tell calls the loop, unless the store was replaced or the key is not one of its own.
+func (w watcher) tell(key string, call func()) {
+	w.d.mu.Lock()
+	defer w.d.mu.Unlock()
+	if w.of == w.d.stores.shared && w.d.plan.elect && laneOf(key) == shared {
+		call()
+		w.d.wakeLoop()
+	}
+}
+
+// Observe implements store.Watcher.
+func (w watcher) Observe(key string, value []byte) {
+	w.tell(key, func() {
+		w.d.loop.Observe(key, value)
+		w.d.plan.observed(key)
+	})
+}
+
+// Rewrite implements store.Watcher.
+func (w watcher) Rewrite(key string) { w.tell(key, func() { w.d.loop.Rewrite(key) }) }
+
+// Owns implements store.Watcher.
+func (w watcher) Owns(key string) bool {
+	w.d.mu.Lock()
+	defer w.d.mu.Unlock()
+	return w.d.roles.Role(key, core.Name(key)) != core.Elsewhere
+}
+
+// Busy implements store.Watcher.
+func (w watcher) Busy() bool {
+	w.d.mu.Lock()
+	defer w.d.mu.Unlock()
+	return slices.ContainsFunc(w.d.loop.Tickets(), func(t core.Ticket) bool { return t.Holder == w.d.me }) ||
+		slices.ContainsFunc(slices.Collect(maps.Keys(w.d.runs.byRun)), func(run core.Run) bool { return laneOf(run.Chain) == shared })
+}
+
+// observed is called when another node has written a state.
+func (p *planned) observed(key string) {
+	if len(p.kept) > 0 {
+		p.sweep()
+	}
+	if s := p.d.loop.State(key); s.Imported != 0 {
+		p.d.upgrade.watch(key, &s)
+	}
+	// The role in a PreferLeader job depends on its state while this node does not speak for the cluster.
+	if e := p.configured(key); e != nil && e.owner.Action == election.Run && e.role != core.Here {
+		p.d.roles.stale = true
+	}
 }

@@ -5,9 +5,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"math/rand/v2"
 	"slices"
 	"time"
 
+	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/run"
@@ -28,8 +31,10 @@ var (
 	ErrNoChain = errors.New("no chain begins with this job")
 	// ErrNoFiring is returned by StartFiring for an instant at which the job was not due.
 	ErrNoFiring = errors.New("the job was not due at that time")
-	// ErrRan is returned by StartFiring for a firing that has run, or that another process holds.
+	// ErrRan is returned by StartFiring for a firing that has run.
 	ErrRan = errors.New("this firing has already run")
+	// ErrMayHaveRun is returned in its place if no record of the firing is kept. It wraps ErrRan.
+	ErrMayHaveRun = fmt.Errorf("%w, or it is too old to tell", ErrRan)
 )
 
 // originKey is the context key of WithOrigin.
@@ -52,6 +57,14 @@ type NotStartedError struct{ Reason string }
 
 func (e *NotStartedError) Error() string { return "the job did not start: " + e.Reason }
 
+// WaitingError says that a manual start waits for a shared limit. The job starts when it has a slot.
+type WaitingError struct{ Reason string }
+
+func (e *WaitingError) Error() string { return e.Reason }
+
+// manualSlotWait is how long a manual start waits for its slots before it returns a *WaitingError.
+const manualSlotWait = time.Second
+
 // StartJob starts the job now, regardless of schedule and election, and returns the ID of the run. It
 // then watches the process for at most watch, because a shell reports a missing program only by its exit
 // code. The error is ErrUnknownJob, ErrDisabled, ErrStopping, a *WaitingError or a *NotStartedError.
@@ -59,97 +72,60 @@ func (e *NotStartedError) Error() string { return "the job did not start: " + e.
 // the ID with the error of ctx, and the start continues.
 func (d *Dispatcher) StartJob(ctx context.Context, name string, watch time.Duration) (runID string, err error) {
 	d.mu.Lock()
-	d.takeReboot(ctx, name)
+	d.reboots.take(ctx, name)
 	d.mu.Unlock()
-	return d.startManually(ctx, name, nil, false, watch)
+	return d.runs.startManually(ctx, core.Request{Action: core.StartJob, Job: name}, watch)
 }
 
-// StartFiring starts a job for one of its firings in the past, unless that has run; again starts it
-// regardless. Beside the errors of StartJob it returns ErrNoFiring and ErrRan. Of a clustered job, the cluster
-// must grant the firing, or the run of it that is recorded as missed. In a chain, the steps after the job
-// are repeated too.
+// StartFiring starts a job for one of its firings in the past, unless that may have run; again starts it
+// regardless. Beside the errors of StartJob it returns ErrNoFiring and ErrRan. In a chain, the steps after the
+// job are repeated too.
 func (d *Dispatcher) StartFiring(ctx context.Context, name string, at time.Time, again bool, watch time.Duration) (runID string, err error) {
+	if at.Unix() <= 0 || !at.Truncate(time.Second).Equal(at) {
+		return "", ErrNoFiring
+	}
+	return d.runs.startManually(ctx, core.Request{Action: core.Backfill, Job: name, Firing: millis(at), Again: again}, watch)
+}
+
+// StartRound starts a first job of a chain in a round from NewRound. It waits and returns errors like
+// StartJob, and ErrRan if a concurrent request got the same round.
+func (d *Dispatcher) StartRound(ctx context.Context, name string, at time.Time, watch time.Duration) (runID string, err error) {
+	return d.runs.startManually(ctx, core.Request{Action: core.StartRound, Job: name, Firing: millis(at)}, watch)
+}
+
+// startManually submits a request, and waits as StartJob describes. mu is not held.
+func (s *supervisor) startManually(ctx context.Context, q core.Request, watch time.Duration) (runID string, err error) {
+	d := s.d
 	d.mu.Lock()
-	f, err := d.pastFiring(ctx, name, at.UTC(), again)
+	inst, err := s.admit(ctx, q)
+	if err == nil {
+		runID = inst.record.ID
+	}
 	d.mu.Unlock()
 	if err != nil {
 		return "", err
 	}
-	return d.startManually(ctx, name, f, again, watch)
-}
-
-// pastFiring checks and claims the firing that StartFiring asks for. It unlocks mu meanwhile.
-func (d *Dispatcher) pastFiring(ctx context.Context, name string, at time.Time, again bool) (*firing, error) {
-	if err := d.startable(name); err != nil {
-		return nil, err
+	var impatient <-chan time.Time
+	if inst.job.limited() {
+		impatient = time.After(manualSlotWait)
 	}
-	e, f := d.entries[name], &firing{at: at}
-	if e.chain != nil {
-		f.repeat = d.nextRepeat(d.evaluator().step(name, at))
-	}
-	switch {
-	case at.After(d.now()) || !d.wasDue(e, at):
-		return nil, ErrNoFiring
-	case again:
-		return f, nil
-	case d.ran(e, at):
-		return nil, ErrRan
-	}
-	// Before the claim, which would keep other nodes from running it.
-	if _, err := e.job.parameterValues(ctx); err != nil {
-		return nil, err
-	}
-	if err := d.checkForbid(e); err != nil || !d.needsClaim(e.job) || e.job.Approval {
-		return f, err
-	}
-	return f, d.claimManual(ctx, election.Firing{Job: name, At: at})
-}
-
-// manualClaim is the claim number for manually starting a missed firing. A separate number is needed
-// because the node that recorded the miss has already claimed the firing.
-const manualClaim = 500
-
-// claimManual claims a firing for a manual start. It unlocks mu meanwhile.
-func (d *Dispatcher) claimManual(ctx context.Context, f election.Firing) error {
-	if d.coordinator == nil {
-		return &NotStartedError{"the cluster backend is not running, so it is not known whether another node has run this firing"}
-	}
-	if d.cfg.History.Settled(f.Job, f.At) {
-		f = f.Claim(manualClaim)
-	}
-	switch v := d.request(ctx, []election.Firing{f}, claimTimeout)[0]; {
-	case v.Outcome == election.Granted, v.Outcome == election.Denied && v.Code == string(election.RefusedTooOld):
-		return nil // for a firing this old, only the records show whether it ran
-	case v.Outcome == election.Denied && v.Holder != "":
-		return ErrRan
-	default:
-		return &NotStartedError{"the cluster did not grant it: " + cmp.Or(v.Reason, "no majority answered")}
-	}
-}
-
-// startManually starts a job, for a firing unless f is nil, and waits as StartJob describes. mu is not held.
-func (d *Dispatcher) startManually(ctx context.Context, name string, f *firing, again bool, watch time.Duration) (runID string, err error) {
-	d.mu.Lock()
-	inst, err := d.admitManual(ctx, name, f, again)
-	d.mu.Unlock()
-	if err != nil {
-		return "", err
-	}
-	go d.startAdmitted(inst)
-	if inst.ticket != nil {
+	for begun := false; !begun; {
 		select {
-		case <-inst.ticket.Ready():
 		case <-inst.begun:
-		case <-time.After(manualSlotWait):
+			begun = true
+		case <-ctx.Done():
+			return runID, ctx.Err()
+		case <-impatient:
 			d.mu.Lock()
-			defer d.mu.Unlock()
-			return inst.id, &WaitingError{d.slotWaitReason(inst.job)}
+			reason := d.slotWait(inst.entry)
+			d.mu.Unlock()
+			if impatient = time.After(manualSlotWait); reason != "" {
+				return runID, &WaitingError{reason}
+			}
 		}
 	}
-	select {
-	case <-inst.begun:
-	case <-ctx.Done():
-		return inst.id, ctx.Err()
+	if inst.refusal != nil {
+		return "", inst.refusal
 	}
 	if inst.process != nil && watch > 0 {
 		select {
@@ -158,54 +134,143 @@ func (d *Dispatcher) startManually(ctx context.Context, name string, f *firing, 
 		case <-ctx.Done():
 		}
 	}
-	return inst.id, inst.notStarted()
+	return runID, inst.notStarted()
 }
 
-// admitManual is admit and newInstance for a manual start.
-func (d *Dispatcher) admitManual(ctx context.Context, name string, f *firing, again bool) (*instance, error) {
-	e := d.entries[name]
-	switch err := d.startable(name); {
-	case err != nil:
+// admit checks a manual start, and submits it.
+func (s *supervisor) admit(ctx context.Context, q core.Request) (*instance, error) {
+	d := s.d
+	if err := d.startable(q.Job); err != nil {
 		return nil, err
+	}
+	e, at := d.plan.entries[q.Job], timeOf(q.Firing)
+	rounds := d.rounds(e.chain)
+	switch {
+	case q.Action == core.Backfill && (at.After(d.now()) || !e.job.firesAt(at) && !rounds.began(at)):
+		return nil, ErrNoFiring
 	case e.job.Approval:
 		return nil, &NotStartedError{"it is an approval step and has no command"}
-	case f != nil && !again && d.ran(e, f.at):
+	case q.Firing != 0 && !q.Again && rounds.ran(e, at):
 		return nil, ErrRan
-	}
-	if err := d.checkForbid(e); err != nil {
-		return nil, err
+	case e.job.ConcurrencyPolicy == Forbid && len(e.instances) > 0:
+		return nil, s.forbidden(e)
 	}
 	parameters, err := e.job.parameterValues(ctx)
 	if err != nil {
 		return nil, err
 	}
-	l := &launch{firing: cmp.Or(f, new(firing)), id: newRunID(d.now()), adHoc: f == nil, attempt: 1, by: Origin(ctx), parameters: parameters}
-	l.entry, l.trigger = e, TriggerManual
-	l.decision = Decided{Outcome: DecidedRun, Code: CodeManual, Owner: d.node(), Reason: "it was started manually"}
-	return d.newInstance(l), nil
+	if q.Action == core.Backfill && e.chained() {
+		// The state knows only that the round has begun, once that is over.
+		q.Again, q.Ended = q.Again || rounds.state.Round(q.Firing) == nil && rounds.began(at), rounds.results(at)
+	}
+	if err := s.route(&q, e); err != nil {
+		return nil, err
+	}
+	return s.ask(e, q, history.Run{ID: newRunID(d.now()), By: Origin(ctx)}, parameters), nil
 }
 
-// checkForbid returns an error if concurrencyPolicy Forbid prevents a manual start, and stores that refusal.
-// It emits no event, so that metrics and alerts do not count it as a missed firing. It unlocks mu only to
-// store a refusal.
-func (d *Dispatcher) checkForbid(e *entry) error {
-	job, now, reason := e.job, d.now(), RunningText
-	switch node := d.runsElsewhere(job); {
-	case job.ConcurrencyPolicy != Forbid:
-		return nil
-	case len(e.instances) > 0:
-	case d.needsClaim(job) && node != "":
-		reason = runningElsewhere(node, job).Reason
+// route chooses the lane of a manual start. Without a majority it is the alone lane, unless the start depends on
+// what only the cluster knows.
+func (s *supervisor) route(q *core.Request, e *entry) error {
+	d, c := s.d, e.chain
+	switch q.Chain = c.key(); {
+	case c.lane != shared, d.roles.reachable && !d.stores.stalled, e.job.limited():
+	case q.Action == core.Backfill && !q.Again:
+		return &NotStartedError{"it is not known whether another node has run this firing: " + d.stores.trouble() + "; -again runs it anyway"}
+	case q.Firing != 0 && len(c.members) > 1 && !c.mayBeAlone():
+		return &NotStartedError{"the steps of its chain need the cluster: " + d.stores.trouble()}
 	default:
-		return nil
+		q.Chain = d.plan.openAlone(c)
 	}
-	d.log.Warn("manual start refused", "job", job.Name, "reason", reason)
-	d.unlocked(func() {
-		d.logHistoryError(job, d.cfg.History.AddMissed(history.Missed{
-			Job: job.Name, Firing: now, At: now, Code: CodeRunning, Reason: "manual start: " + reason,
-		}))
-	})
+	return nil
+}
+
+// ask returns the instance of a manual start, and submits its request.
+func (s *supervisor) ask(e *entry, q core.Request, record history.Run, parameters []EnvVar) *instance {
+	record.Trigger, record.Attempt, record.Firing = string(TriggerManual), 1, timeOf(q.Firing)
+	inst := s.add(e, e.job, record)
+	inst.parameters = parameters
+	s.submit(inst, q)
+	return inst
+}
+
+func (s *supervisor) submit(inst *instance, q core.Request) {
+	q = s.d.submit(q)
+	inst.request, s.asked[q.ID] = &q, inst
+}
+
+// submit completes a request and passes it to the loop.
+func (d *Dispatcher) submit(q core.Request) core.Request {
+	q.ID, q.At = rand.Uint64()|1, cmp.Or(q.At, millis(d.now())) //nolint:gosec // it only has to be unique
+	d.loop.Submit(q)
+	d.wakeLoop()
+	return q
+}
+
+// answered notes that an instance no longer waits for its request.
+func (s *supervisor) answered(inst *instance) {
+	delete(s.asked, inst.request.ID)
+	inst.request = nil
+}
+
+// reroute moves the manual starts that wait for the shared store to the alone lane if that does not answer.
+func (s *supervisor) reroute() {
+	for _, inst := range slices.Collect(maps.Values(s.asked)) {
+		q, e := *inst.request, inst.entry
+		if e.job != nil && q.Action == core.StartJob && s.route(&q, e) == nil && q.Chain != inst.request.Chain && laneOf(inst.request.Chain) != alone {
+			s.d.loop.Withdraw(*inst.request)
+			s.answered(inst)
+			s.submit(inst, q)
+		}
+	}
+}
+
+// answer passes on the answer to a request, unless that has become a grant.
+func (d *Dispatcher) answer(a core.Answer) {
+	d.outcomes.answer(a)
+	inst := d.runs.asked[a.ID]
+	if inst == nil {
+		return
+	}
+	switch a.Reply {
+	case core.MayHaveRun:
+		inst.refusal = ErrMayHaveRun
+	case core.StillRunning:
+		inst.refusal = d.runs.forbidden(inst.entry)
+	case core.Unconfirmed:
+		inst.refusal = &NotStartedError{"the cluster did not grant it: " + d.stores.trouble()}
+	default:
+		inst.refusal = &NotStartedError{"the job was changed, disabled or removed"}
+	}
+	d.runs.answered(inst)
+	close(inst.begun)
+	d.runs.remove(inst)
+}
+
+// forbidden returns the error for a manual start of a job that is still running, and stores that refusal. It
+// emits no event, so that metrics and alerts do not count it as a missed firing.
+func (s *supervisor) forbidden(e *entry) error {
+	d, now, reason := s.d, s.d.now(), s.stillRunning(e).Reason
+	if e.lastJob.ConcurrencyPolicy != Forbid {
+		return &NotStartedError{"the job or a step after it is still running for this firing"}
+	}
+	d.log.Warn("manual start refused", "job", e.name, "reason", reason)
+	d.history.AddMissed(history.Missed{Job: e.name, Firing: now, At: now, Code: CodeRunning, Reason: "manual start: " + reason})
 	return &NotStartedError{reason}
+}
+
+// stillRunning says where a job is running whose concurrency policy prevents a start.
+func (s *supervisor) stillRunning(e *entry) election.Decision {
+	if e.chain != nil {
+		for _, r := range s.d.loop.State(e.chain.key()).Rounds {
+			if w := r.Of(e.name); w != nil && w.Held() && w.Holder != s.d.me {
+				node := cmp.Or(s.d.roles.nodeOf(w.Holder), "another node")
+				return election.Decision{Code: CodeRunningElsewhere, Owner: node,
+					Reason: fmt.Sprintf("the job is still running on %s, and concurrencyPolicy is %s", node, e.job.ConcurrencyPolicy)}
+			}
+		}
+	}
+	return election.Decision{Code: CodeRunning, Reason: RunningText}
 }
 
 // notStarted returns a *NotStartedError if the instance's command is known not to have started.
@@ -234,9 +299,9 @@ func (inst *instance) notStarted() error {
 
 // startable returns the error that prevents any manual start of the job.
 func (d *Dispatcher) startable(name string) error {
-	e := d.configured(name)
+	e := d.plan.configured(name)
 	switch {
-	case e == nil:
+	case e == nil || e.chain == nil:
 		return ErrUnknownJob
 	case d.phase != phaseRunning:
 		return ErrStopping
@@ -257,13 +322,13 @@ const roundSearch = 10 * time.Second
 func (d *Dispatcher) NewRound(name string) (at time.Time, firsts []*Job, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	e := d.jobOrDAG(name)
+	e := d.plan.jobOrDAG(name)
 	switch {
 	case e == nil:
 		return at, nil, ErrUnknownJob
 	case d.phase != phaseRunning:
 		return at, nil, ErrStopping
-	case e.chain == nil || len(e.chain.firsts) == 0 || e.name == name && e.job.step():
+	case !e.chained() || e.name == name && e.job.step():
 		return at, nil, ErrNoChain
 	}
 	for _, first := range e.chain.firsts {
@@ -274,28 +339,11 @@ func (d *Dispatcher) NewRound(name string) (at time.Time, firsts []*Job, err err
 	if len(firsts) == 0 {
 		return at, nil, ErrDisabled
 	}
-	now := d.now()
+	now, rounds := d.now(), d.rounds(e.chain)
 	for at = now.Truncate(time.Second); now.Sub(at) < roundSearch; at = at.Add(-time.Second) {
-		if !d.wasDue(e.chain.firsts[0], at) {
+		if !e.job.firesAt(at) && !rounds.began(at) {
 			return at, firsts, nil
 		}
 	}
 	return at, nil, &NotStartedError{"too many rounds: a chain can start at most one per second"}
-}
-
-// StartRound starts a first job of a chain in a round from NewRound. It waits and returns errors like
-// StartJob, and ErrRan if a concurrent request got the same round.
-func (d *Dispatcher) StartRound(ctx context.Context, name string, at time.Time, watch time.Duration) (runID string, err error) {
-	return d.startManually(ctx, name, &firing{at: at.UTC()}, false, watch)
-}
-
-// wasDue reports whether a job has a firing at an instant, by its schedule or in a manual round.
-func (d *Dispatcher) wasDue(e *entry, at time.Time) bool {
-	ran := func(e *entry) bool { return d.ran(e, at) }
-	return e.job.firesAt(at) || ran(e) || e.chain != nil && slices.ContainsFunc(e.chain.members, ran)
-}
-
-// nextRepeat returns history.Run.Repeat for a run that repeats a round from a step on.
-func (d *Dispatcher) nextRepeat(step *Step) time.Time {
-	return later(d.now(), step.repeat.Add(time.Millisecond))
 }

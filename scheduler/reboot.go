@@ -2,14 +2,25 @@ package scheduler
 
 import (
 	"context"
+	"math"
+	"slices"
 	"time"
 
+	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/election"
 )
 
-// rebootPause is how long a pending one-shot that was asked for waits before it is asked
-// for again, unless the coordinator has a new view.
-const rebootPause = time.Second
+// rebootPause is how long a pending one-shot that was asked for waits before it is asked for again.
+const rebootPause = time.Second / 2
+
+// reboots decides which node runs the @reboot jobs. Their runs and retries are then work like any other.
+type reboots struct {
+	d        *Dispatcher
+	booted   bool
+	pending  map[string]*pendingReboot
+	ranAlone []string        // clustered jobs that ran here without an election
+	skipped  map[string]bool // see SkipReboots
+}
 
 // pendingReboot is an @reboot one-shot that waits until it is clear which node runs it.
 // It is known by its name: a job that is absent for a moment stays pending, and a name
@@ -20,202 +31,249 @@ type pendingReboot struct {
 	notice string
 }
 
-func (p *pendingReboot) claim() election.Firing { return election.Firing{Job: p.name} }
-
-func (e *entry) bootFiring() *firing { return &firing{entry: e, trigger: TriggerReboot} }
+var atBoot = Decided{Trigger: TriggerReboot}
 
 // SkipReboots sets, before Start, for which values of Crontab.Root the @reboot jobs have run since the
 // machine booted.
 func (d *Dispatcher) SkipReboots(ran map[string]bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.bootRan = ran
+	d.reboots.skipped = ran
 }
 
-// boot launches the @reboot jobs, or makes them pending until the cluster has an
-// owner for them.
-func (d *Dispatcher) boot() {
-	for _, e := range d.jobs {
-		job := e.job
-		switch {
-		case !job.Enabled || !job.Schedule.Reboot() || d.ignores(job) || d.ranBefore(job.Name):
-		case job.Crontab != nil && d.bootRan[job.Crontab.Root]:
-			d.record(e.bootFiring(), retire(CodeBootRan, "the @reboot jobs of "+job.Crontab.Root+" have run since this machine booted"))
-		case d.needsClaim(job):
-			d.reboots[job.Name] = &pendingReboot{name: job.Name}
+// names returns the pending one-shots as the keys of a map.
+func (r *reboots) names() map[string]bool {
+	names := make(map[string]bool, len(r.pending))
+	for name := range r.pending {
+		names[name] = false
+	}
+	return names
+}
+
+// boot starts the @reboot jobs, or makes them pending until the cluster has an owner for them.
+func (r *reboots) boot() {
+	d, in := r.d, r.d.runs.incoming
+	for _, e := range d.plan.jobs {
+		job, shared := e.job, d.plan.shares(e.job)
+		switch pause := d.pauseOf(e.name); {
+		case !job.Enabled || !job.Schedule.Reboot() || job.Excluded && !shared:
+		case in != nil && in.Booted && !slices.Contains(in.Reboots, e.name):
+		case job.Crontab != nil && r.skipped[job.Crontab.Root]:
+			d.outcomes.note(e, atBoot.with(DecidedRetired, CodeBootRan, "the @reboot jobs of "+job.Crontab.Root+" have run since this machine booted"))
+		case shared:
+			r.pending[job.Name] = &pendingReboot{name: job.Name}
 			d.log.Info("@reboot job deferred until the cluster has an owner for it", "job", job.Name)
 		case len(e.instances) > 0 && job.ConcurrencyPolicy != Replace:
 			// Such a job is often a service, and two of them would run beside each other forever.
-			d.record(e.bootFiring(), retire(CodeRunning, "the instance that an earlier agent started is still running"))
-		case !d.skipPaused(e.bootFiring(), d.now()):
-			d.fireReboot(e, 0, decidedBy(DecidedRun, d.ownership(job)))
+			d.outcomes.note(e, atBoot.with(DecidedRetired, CodeRunning, "the instance that an earlier agent started is still running"))
+		case pause != nil:
+			d.outcomes.note(e, atBoot.with(DecidedSkipped, CodePaused, PauseText(*pause)))
+		default:
+			r.fire(e)
 		}
 	}
 }
 
-// fireReboot launches a one-shot.
-func (d *Dispatcher) fireReboot(e *entry, token uint64, v Decided) {
-	if !d.elect && e.job.ClusterPolicy != election.EveryNode {
-		d.ranAlone = append(d.ranAlone, e.name)
+// fire adds the work of a one-shot.
+func (r *reboots) fire(e *entry) {
+	d, key := r.d, e.chain.key()
+	switch {
+	case !d.plan.elect && e.job.ClusterPolicy != election.EveryNode:
+		r.ranAlone = append(r.ranAlone, e.name)
+	case e.chain.lane == shared && e.role != core.Here && e.chain.mayBeAlone():
+		key = d.plan.openAlone(e.chain)
 	}
-	delete(d.reboots, e.name)
-	d.fire(e.bootFiring(), token, v)
+	delete(r.pending, e.name)
+	d.submit(core.Request{Action: core.Boot, Chain: key, Job: e.name, At: math.MaxInt64 / 2}) // it never expires
 }
 
-// markRebootRan tells the cluster that a one-shot runs here, so that no other node runs it. A failure
+// markRan tells the cluster that a one-shot runs here, so that no other node runs it. A failure
 // does not prevent the run. It unlocks mu meanwhile.
-func (d *Dispatcher) markRebootRan(ctx context.Context, name string) {
-	c := d.coordinator
+func (r *reboots) markRan(ctx context.Context, name string) {
+	c := r.d.stores.coordinator
 	if c == nil {
 		return
 	}
-	d.unlocked(func() {
+	r.d.unlocked(func() {
 		ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 		defer cancel()
 		if err := c.MarkRebootRan(ctx, name); err != nil {
-			d.log.Warn("the run of an @reboot job could not be recorded in the cluster: another node may run it too", "job", name, "error", err)
+			r.d.log.Warn("the run of an @reboot job could not be recorded in the cluster: another node may run it too", "job", name, "error", err)
 		}
 	})
 }
 
-// settleReboots decides about the pending one-shots; ran says which of them the
-// coordinator knows to have run.
-func (d *Dispatcher) settleReboots(ran map[string]bool) {
-	if d.elect && d.view != nil && d.jobSet != "" && d.view.JobSetID() != d.jobSet {
+// review decides about the pending one-shots; ran says which of them the coordinator knows to have run.
+func (r *reboots) review(ran map[string]bool) {
+	d, view := r.d, r.d.roles.view
+	if d.phase != phaseRunning {
+		return
+	}
+	if !r.booted {
+		r.booted = true
+		r.boot()
+		d.wakeLoop() // ran has no answers for them yet
+		return
+	}
+	if d.plan.elect && view != nil && d.plan.jobSet != "" && view.JobSetID() != d.plan.jobSet {
 		return // the coordinator does not have the new job set yet, and would record the old one
 	}
-	if names := d.ranAlone; len(names) > 0 && d.elect && d.coordinator != nil {
-		d.ranAlone = nil
+	if names := r.ranAlone; len(names) > 0 && d.plan.elect && d.stores.coordinator != nil {
+		r.ranAlone = nil
 		d.spawn(func() {
 			for _, name := range names {
-				d.markRebootRan(d.ctx, name)
+				r.markRan(d.ctx, name)
 			}
 		})
 	}
-	if len(d.reboots) == 0 {
+	if len(r.pending) == 0 {
 		return
 	}
 	var claims []*pendingReboot
-	for _, e := range d.jobs { // in configuration order
-		p := d.reboots[e.name]
-		if p == nil || p.asking {
-			continue
-		}
-		job := e.job
-		v := job.restrict(election.DecideReboot(job.ClusterPolicy, d.elect, d.view.Among(job.Nodes), job.Name, ran[job.Name]), election.Defer)
-		pause, paused := d.pausedNow(e.name, d.now())
-		switch {
-		case !job.Enabled:
-			d.retireReboot(e, retire(CodeRemoved, "the job was disabled before it could run"))
-		case !job.Schedule.Reboot():
-			d.retireReboot(e, retire(CodeRemoved, "the job is no longer an @reboot job"))
-		case !d.elect:
-			d.fireReboot(e, 0, decidedBy(DecidedRun, v))
-		case job.ClusterPolicy == election.EveryNode:
-			d.retireReboot(e, retire(CodeRemoved, "the job's clusterPolicy changed to EveryNode"))
-		case v.Action == election.Abandon:
-			d.retireReboot(e, decidedBy(DecidedRetired, v))
-		case v.Action != election.Run:
-			d.rebootWaits(e, p, decidedBy(DecidedPending, v))
-		case paused:
-			pause.Outcome = DecidedPending
-			d.rebootWaits(e, p, pause)
-		case d.coordinator == nil: // PreferLeader without a manager
-			d.fireReboot(e, 0, decidedBy(DecidedRun, v))
-		case job.ClusterPolicy == election.Leader:
-			p.asking = true
-			claims = append(claims, p)
-		default:
-			p.asking = true
-			d.spawnBusy(func() { d.markAndFireReboot(p, decidedBy(DecidedRun, v)) })
+	for _, e := range d.plan.jobs { // in configuration order
+		if p := r.pending[e.name]; p != nil && !p.asking && r.decide(e, p, ran[e.name]) {
+			p.asking, claims = true, append(claims, p)
 		}
 	}
 	if len(claims) > 0 {
-		d.spawnBusy(func() { d.claimReboots(claims) })
+		r.inBackground(func() { r.claim(claims) })
 	}
 }
 
-// rebootWaits notes why a one-shot stays pending, once per reason.
-func (d *Dispatcher) rebootWaits(e *entry, p *pendingReboot, v Decided) {
-	if p.notice == v.Reason {
-		return
+// decide handles one pending one-shot, and reports whether it has to be claimed.
+func (r *reboots) decide(e *entry, p *pendingReboot, ran bool) bool {
+	d, job := r.d, e.job
+	v := job.restrict(election.DecideReboot(job.ClusterPolicy, d.plan.elect, d.roles.view.Among(job.Nodes), job.Name, ran), election.Defer)
+	switch pause := d.pauseOf(e.name); {
+	case !job.Enabled:
+		r.retire(e, atBoot.with(DecidedRetired, CodeRemoved, "the job was disabled before it could run"))
+	case !job.Schedule.Reboot():
+		r.retire(e, atBoot.with(DecidedRetired, CodeRemoved, "the job is no longer an @reboot job"))
+	case !d.plan.elect:
+		r.fire(e)
+	case job.ClusterPolicy == election.EveryNode:
+		r.retire(e, atBoot.with(DecidedRetired, CodeRemoved, "the job's clusterPolicy changed to EveryNode"))
+	case v.Action == election.Abandon:
+		r.retire(e, atBoot.because(DecidedRetired, v))
+	case v.Action != election.Run:
+		r.waits(e, p, atBoot.because(DecidedPending, v))
+	case pause != nil:
+		r.waits(e, p, atBoot.with(DecidedPending, CodePaused, PauseText(*pause)))
+	case e.held:
+	case job.ClusterPolicy == election.Leader:
+		return e.role == core.Here // or the grant could not be used yet
+	default:
+		p.asking = true
+		r.inBackground(func() { r.markAndFire(p) })
 	}
-	p.notice = v.Reason
-	d.record(e.bootFiring(), v)
+	return false
 }
 
-// retireReboot drops a one-shot that will not run here.
-func (d *Dispatcher) retireReboot(e *entry, v Decided) {
-	delete(d.reboots, e.name)
+// inBackground is spawn for work that Drain waits for.
+func (r *reboots) inBackground(f func()) {
+	d := r.d
+	d.busy++
+	d.spawn(func() {
+		f()
+		d.busy--
+		d.announce()
+	})
+}
+
+// waits notes why a one-shot stays pending, once per reason.
+func (r *reboots) waits(e *entry, p *pendingReboot, v Decided) {
+	if p.notice != v.Reason {
+		p.notice = v.Reason
+		r.d.outcomes.note(e, v)
+	}
+}
+
+// retire drops a one-shot that will not run here.
+func (r *reboots) retire(e *entry, v Decided) {
+	d := r.d
+	delete(r.pending, e.name)
 	d.log.Info("@reboot job retired", "job", e.name, "reason", v.Reason)
-	d.record(e.bootFiring(), v)
+	d.outcomes.note(e, v)
 	d.emit(Event{Kind: RebootRetired, At: d.now(), Job: e.lastJob, Trigger: TriggerReboot, Decision: e.decided.newest()})
 }
 
-// claimReboots asks the cluster for Leader one-shots. A grant is the record that they
-// ran, so they run at most once. It unlocks mu meanwhile.
-func (d *Dispatcher) claimReboots(asked []*pendingReboot) {
+// claim asks the cluster for Leader one-shots. A grant is the record that they ran, so they run at most once.
+// It unlocks mu meanwhile.
+func (r *reboots) claim(asked []*pendingReboot) {
+	d, again := r.d, false
 	d.emit(Event{Kind: ClaimsAsked, At: d.now(), Asked: len(asked)})
-	again := false
-	for i, v := range d.request(d.ctx, claimsOf(asked), 30*time.Second) {
+	firings, verdicts := make([]election.Firing, len(asked)), make([]election.Verdict, len(asked))
+	for i, p := range asked {
+		firings[i].Job = p.name
+	}
+	if c := d.stores.coordinator; c != nil {
+		ctx, cancel := context.WithTimeout(d.ctx, 30*time.Second)
+		defer cancel()
+		d.unlocked(func() { copy(verdicts, c.Claim(ctx, firings)) })
+	}
+	for i, v := range verdicts {
 		p := asked[i]
-		e := d.configured(p.name)
-		switch {
-		case d.reboots[p.name] != p:
-			// Started manually, retired or stopped meanwhile; a grant is void.
-		case v.Outcome == election.Pending, e == nil:
-			// A grant to a job that is absent for the moment is repeated to the
-			// same instance when it is back.
+		switch e := d.plan.configured(p.name); {
+		case r.pending[p.name] != p: // started manually, retired or stopped meanwhile; a grant is void
+		case e == nil: // a grant is repeated to the same instance when the job is back
 			again = true
-			if e != nil {
-				d.rebootWaits(e, p, Decided{Outcome: DecidedPending, Code: CodeUnsettled, Reason: v.Reason})
-			}
+		case v.Outcome == election.Pending:
+			again = true
+			r.waits(e, p, atBoot.with(DecidedPending, CodeUnsettled, v.Reason))
 		case v.Outcome == election.Denied:
-			d.retireReboot(e, Decided{Outcome: DecidedRetired, Code: CodeDenied, Reason: denied(v).Reason, Owner: v.Holder})
-		case v.RunningOn != "" && e.job.ConcurrencyPolicy != Allow:
-			delete(d.reboots, p.name)
-			d.record(e.bootFiring(), runningElsewhere(v.RunningOn, e.job))
+			r.retire(e, atBoot.because(DecidedRetired, election.Decision{Code: CodeDenied, Reason: v.Reason, Owner: v.Holder}))
 		default:
-			d.fireReboot(e, v.Token, d.grantedHere())
+			r.fire(e)
 		}
 	}
-	d.askAgain(again, asked...)
+	r.askAgain(again, asked...)
 }
 
-// markAndFireReboot records a PreferLeader one-shot as run, then runs it. It unlocks mu meanwhile.
-func (d *Dispatcher) markAndFireReboot(p *pendingReboot, v Decided) {
-	set := d.jobSet
-	d.markRebootRan(d.ctx, p.name)
-	e, pending := d.configured(p.name), d.reboots[p.name] == p
-	reloaded := d.jobSet != set || e == nil // it must be recorded under the new job set
+// markAndFire records a PreferLeader one-shot as run, then runs it. It unlocks mu meanwhile.
+func (r *reboots) markAndFire(p *pendingReboot) {
+	d := r.d
+	set := d.plan.jobSet
+	r.markRan(d.ctx, p.name)
+	e, pending := d.plan.configured(p.name), r.pending[p.name] == p
+	reloaded := d.plan.jobSet != set || e == nil // it must be recorded under the new job set
 	if pending && !reloaded {
-		d.fireReboot(e, 0, v)
+		r.fire(e)
 	}
-	d.askAgain(pending && reloaded, p)
+	r.askAgain(pending && reloaded, p)
 }
 
 // askAgain allows pending one-shots to be claimed again. If pause is set, it first waits without mu.
-func (d *Dispatcher) askAgain(pause bool, asked ...*pendingReboot) {
-	if pause {
-		d.pauseClaims(rebootPause, d.changed)
+func (r *reboots) askAgain(pause bool, asked ...*pendingReboot) {
+	if pause && r.d.phase == phaseRunning {
+		r.d.unlocked(func() { <-time.After(rebootPause) })
 	}
 	for _, p := range asked {
 		p.asking = false
 	}
-	d.wakeLoop()
+	r.d.wakeLoop()
 }
 
-// takeReboot makes a manual start of a pending one-shot its boot run, and records that in the cluster. It
+// take makes a manual start of a pending one-shot its boot run, and records that in the cluster. It
 // unlocks mu meanwhile.
-func (d *Dispatcher) takeReboot(ctx context.Context, name string) {
-	if d.startable(name) != nil || d.reboots[name] == nil {
+func (r *reboots) take(ctx context.Context, name string) {
+	d := r.d
+	if d.startable(name) != nil || r.pending[name] == nil {
 		return
 	}
-	if _, err := d.entries[name].job.parameterValues(ctx); err != nil {
+	e := d.plan.entries[name]
+	if _, err := e.job.parameterValues(ctx); err != nil {
 		return // the start will be refused
 	}
-	delete(d.reboots, name)
-	d.record(d.entries[name].bootFiring(), Decided{Outcome: DecidedRetired, Code: CodeManual,
-		Reason: "a manual start counted as its boot run", Owner: d.node()})
-	d.markRebootRan(ctx, name)
+	delete(r.pending, name)
+	d.outcomes.note(e, atBoot.because(DecidedRetired, election.Decision{Code: CodeManual, Reason: "a manual start counted as its boot run", Owner: d.node()}))
+	r.markRan(ctx, name)
+}
+
+// stop drops the pending one-shots. One that is granted now is written to its state, for the next owner.
+func (r *reboots) stop() {
+	for name, p := range r.pending {
+		if !p.asking {
+			delete(r.pending, name)
+		}
+	}
 }

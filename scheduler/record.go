@@ -1,12 +1,11 @@
 package scheduler
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
+	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/election"
-	"github.com/yacron2/yacron2/scheduler/history"
 )
 
 // The outcomes of a decided firing.
@@ -23,12 +22,12 @@ const (
 
 // The codes of the dispatcher's own decisions, beside those of package election.
 const (
-	CodeGranted          = "granted"           // a claim was granted
-	CodeDenied           = "denied"            // another instance holds the firing
-	CodeUnsettled        = "unsettled"         // no verdict within the starting deadline
+	CodeGranted          = "granted"           // the cluster's store has the grant
+	CodeDenied           = "denied"            // another process runs the @reboot job
+	CodeUnsettled        = "unsettled"         // the cluster's store did not answer
 	CodeLate             = "late"              // past the starting deadline
 	CodeUnclaimed        = "unclaimed"         // another node's to run, and no node claimed it
-	CodeUntold           = "untold"            // its holder ended without recording whether it ran
+	CodeFenced           = "fenced"            // it may have run under a state that was lost
 	CodeSuperseded       = "superseded"        // a newer firing of the job was due as well
 	CodeRunning          = "running"           // an instance runs, and the job forbids another
 	CodeRunningElsewhere = "running-elsewhere" // a run is still active on another node
@@ -48,8 +47,8 @@ const (
 	CodeBootRan          = "boot-ran"          // it has run since the machine booted
 )
 
-// Decided is the outcome of one firing, or of several in a row with the same outcome. Dispatcher.record
-// fills in the fields before Outcome.
+// Decided is the outcome of one firing, or of several in a row with the same outcome. scribe.note
+// fills in At, and First and Count for one firing.
 type Decided struct {
 	Firing  time.Time // scheduled instant (the newest of a row); zero for @reboot
 	First   time.Time // the oldest of a row
@@ -101,87 +100,32 @@ func (r *decisionRing) newest() *Decided {
 	return &v
 }
 
-// settles reports whether the owner of the firing has skipped it, so that no other node has to start or
-// record it.
-func (v Decided) settles() bool {
-	return v.Outcome == DecidedSkipped &&
-		slices.Contains([]string{CodePaused, CodeRunning, CodeRunningElsewhere, CodeReplaced, CodeLastFailed}, v.Code)
+// decisionOn returns a decision on a run, without an outcome.
+func decisionOn(r core.Run) Decided {
+	v := Decided{Firing: timeOf(r.Firing), Trigger: TriggerSchedule}
+	switch {
+	case r.Attempt > 1:
+		v.Trigger = TriggerRetry
+	case r.Firing == 0:
+		v.Trigger = TriggerReboot
+	}
+	return v
 }
 
-func decided(outcome, code, reason, owner string) Decided {
-	return Decided{Outcome: outcome, Code: code, Reason: reason, Owner: owner}
+// with returns the decision with an outcome.
+func (v Decided) with(outcome, code, reason string) Decided {
+	v.Outcome, v.Code, v.Reason, v.Owner = outcome, code, reason, ""
+	return v
 }
 
-// decidedBy gives an outcome the explanation of the election.
-func decidedBy(outcome string, v election.Decision) Decided {
-	return decided(outcome, v.Code, v.Reason, v.Owner)
+// because returns the decision with an outcome that the election explains.
+func (v Decided) because(outcome string, why election.Decision) Decided {
+	v.Outcome, v.Code, v.Reason, v.Owner = outcome, why.Code, why.Reason, why.Owner
+	return v
 }
-
-func skip(code, reason string) Decided   { return decided(DecidedSkipped, code, reason, "") }
-func miss(code, reason string) Decided   { return decided(DecidedMissed, code, reason, "") }
-func retire(code, reason string) Decided { return decided(DecidedRetired, code, reason, "") }
 
 // RunningText explains why concurrencyPolicy Forbid prevents a start.
 const RunningText = "the job is still running and concurrencyPolicy is Forbid"
-
-var (
-	stillRunning = skip(CodeRunning, RunningText)
-	jobRemoved   = skip(CodeRemoved, "the job was removed or disabled")
-	agentStopped = miss(election.CodeStopping, "the agent stopped before it could start")
-	downtime     = miss(CodeDown, "no agent was running when it was due")
-)
-
-// tooLate is the decision on a firing that was reached after its deadline.
-func tooLate(job *Job, at, now time.Time) Decided {
-	return miss(CodeLate, fmt.Sprintf(
-		"%s late, the starting deadline is %s", formatDelay(now, at), job.StartingDeadline))
-}
-
-// record adds the decision on a firing to the job's recent ones. It also stores a miss, and sends a final
-// skip to the other nodes.
-func (d *Dispatcher) record(f *firing, v Decided) {
-	job := f.entry.lastJob
-	if v.Outcome == DecidedMissed && v.Code != CodeUntold && d.dueInPause(f) {
-		v = pausedThen // it was not to run anyway
-	}
-	v.Firing, v.First, v.Count, v.At, v.Trigger = f.at, f.first, int(f.count), d.now(), f.trigger
-	f.entry.decided.add(v)
-	switch {
-	case v.Outcome == DecidedMissed:
-		m := d.storeMissed(f, v, job.OnMiss != nil)
-		f.entry.missed = m
-		d.log.Warn("firing missed", "job", m.Job, "firing", m.Firing.Format(time.RFC3339), "firings", max(1, m.Count), "reason", m.Reason)
-		d.emit(Event{Kind: FiringMissed, At: v.At, Job: job, Trigger: f.trigger, Firing: f.at, Missed: m})
-	case v.settles() && !f.at.IsZero() && d.needsClaim(job):
-		d.opened.closed.add(f.key(), true, v.At)
-		d.cfg.History.Skip(job.Name, f.at)
-	}
-	d.emit(Event{Kind: FiringDecided, At: v.At, Job: job, Trigger: f.trigger, Firing: f.at, Decision: &v})
-}
-
-// storeMissed stores the record of a firing that did not run, and returns it.
-func (d *Dispatcher) storeMissed(f *firing, v Decided, unreported bool) *history.Missed {
-	m := &history.Missed{
-		Job: f.entry.name, Firing: f.at, At: d.now(), Code: v.Code, Reason: v.Reason, Node: d.node(),
-		Once: d.needsClaim(f.entry.lastJob), First: f.first, Count: f.count, Unreported: unreported,
-	}
-	if v.Code == CodeUntold {
-		m.Holder = v.Owner
-	}
-	// The stored progress must not pass these firings before their record does.
-	key := keyOf(m.Job, earliest(m.First, m.Firing))
-	queued := d.store(f.entry.lastJob, func() error {
-		err := d.cfg.History.AddMissed(*m)
-		d.mu.Lock()
-		defer d.mu.Unlock()
-		d.unstored.remove(key)
-		return err
-	})
-	if queued {
-		d.unstored[key]++
-	}
-	return m
-}
 
 func (d *Dispatcher) logHistoryError(job *Job, err error) {
 	if err != nil {

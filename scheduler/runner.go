@@ -38,12 +38,12 @@ func (ProcessRunner) Start(spec run.Spec) Process { return run.Start(spec) }
 const mailedBytes = 32 << 20
 
 // spec describes the run of an instance.
-func (d *Dispatcher) spec(inst *instance) run.Spec {
+func (inst *instance) spec(d *Dispatcher) run.Spec {
 	job := inst.job
 	spec := run.Spec{
 		JobName: job.Name,
 		Argv:    argv(job),
-		Env:     d.environmentOf(inst),
+		Env:     inst.environment(d),
 		Dir:     startDirectory(job),
 		Cred:    credential(job.RunAs),
 		Nice:    job.Nice,

@@ -1,7 +1,6 @@
 package scheduler
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -44,14 +43,18 @@ const statusChunk = 256
 // Jobs returns every job in configuration order.
 func (d *Dispatcher) Jobs() []JobStatus {
 	d.mu.Lock()
-	entries := d.jobs // replaced as a whole by a reload
+	entries := d.plan.jobs // replaced as a whole by a reload
 	d.mu.Unlock()
 	jobs := make([]JobStatus, 0, len(entries))
 	for chunk := range slices.Chunk(entries, statusChunk) {
 		d.mu.Lock()
+		var r *rounds
 		for _, e := range chunk {
-			if e.job != nil { // else it was removed meanwhile
-				jobs = append(jobs, d.status(e))
+			if e.job != nil && e.chain != nil { // else it was removed meanwhile
+				if r == nil || r.jobChain != e.chain {
+					r = d.rounds(e.chain)
+				}
+				jobs = append(jobs, r.status(e))
 			}
 		}
 		d.mu.Unlock()
@@ -65,12 +68,12 @@ func (d *Dispatcher) Jobs() []JobStatus {
 // Job returns one job.
 func (d *Dispatcher) Job(name string) (JobStatus, bool) {
 	d.mu.Lock()
-	e := d.configured(name)
-	if e == nil {
+	e := d.plan.configured(name)
+	if e == nil || e.chain == nil {
 		d.mu.Unlock()
 		return JobStatus{}, false
 	}
-	s := d.status(e)
+	s := d.rounds(e.chain).status(e)
 	d.mu.Unlock()
 	d.completeStatus(&s)
 	return s, true
@@ -78,23 +81,19 @@ func (d *Dispatcher) Job(name string) (JobStatus, bool) {
 
 // completeStatus adds what the history and the alarms know. mu is not held.
 func (d *Dispatcher) completeStatus(s *JobStatus) {
-	s.LastRun = d.lastRun(s.Job.Name)
+	if last, ok := d.history.LastRun(s.Job.Name); ok {
+		s.LastRun = new(last) // &last would allocate for a job without runs too
+	}
 	if d.cfg.Late != nil && s.Job.SLA != (SLA{}) {
 		s.Late = d.cfg.Late(s.Job.Name)
 	}
 }
 
 // status returns a job's status without LastRun and Late.
-func (d *Dispatcher) status(e *entry) JobStatus {
+func (r *rounds) status(e *entry) JobStatus {
 	s := JobStatus{
-		Job:       e.job,
-		Chained:   e.chain != nil,
-		Running:   len(e.instances) > 0,
-		Instances: len(e.instances),
-		Waiting:   d.waiting(e),
-	}
-	if owed := e.owedFirings(); len(owed) > 0 {
-		s.Owed = &OwedStatus{Count: owed.count(e.job), First: owed.first(), Last: owed.last(), Waits: cmp.Or(s.Waiting, e.owed.waits)}
+		Job: e.job, Chained: e.chained(), Running: len(e.instances) > 0, Instances: len(e.instances), NextAt: e.next,
+		Retry: r.retry(e), Owed: r.owed(e), Waiting: r.d.slotWait(e), Pause: r.d.pauseOf(e.name),
 	}
 	for _, inst := range e.instances {
 		if inst.process != nil {
@@ -103,17 +102,8 @@ func (d *Dispatcher) status(e *entry) JobStatus {
 			}
 		}
 	}
-	if d.table != nil {
-		s.NextAt = d.table.NextOf(e.job)
-	}
-	if p, ok := d.cfg.History.Pause(e.name); ok && p.Active(d.now()) {
-		s.Pause = new(p) // not &p: that would be an object for each job, paused or not
-	}
-	if r := e.retry; e.retrying() {
-		s.Retry = &RetryStatus{Attempt: r.count + 1, Deferred: r.deferred}
-		if r.phase != retryWaiting {
-			s.Retry.At = d.now().Add(time.Until(r.due))
-		}
+	if !s.NextAt.IsZero() && r.state.Timetable == r.table.Sum { // after the clock was set back, that may be later
+		s.NextAt = later(s.NextAt, timeOf(r.state.Next))
 	}
 	return s
 }
@@ -122,7 +112,7 @@ func (d *Dispatcher) status(e *entry) JobStatus {
 func (d *Dispatcher) Decisions(name string) []Decided {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	e := d.entries[name]
+	e := d.plan.entries[name]
 	if e == nil {
 		return nil
 	}

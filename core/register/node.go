@@ -6,7 +6,7 @@ import (
 	"github.com/yacron2/yacron2/core"
 )
 
-// Client has the values. *core.Loop is one, and documents the methods.
+// Client has the values. core.Loop documents the methods.
 type Client interface {
 	Observe(key string, value []byte)
 	Rewrite(key string)
@@ -14,8 +14,6 @@ type Client interface {
 	Stored(key string, now core.Clock)
 	Failed(key string, now core.Clock)
 }
-
-var _ Client = (*core.Loop)(nil)
 
 // Config holds the settings of a Node. Times are positive.
 type Config struct {

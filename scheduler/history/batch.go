@@ -20,7 +20,7 @@ type batch struct {
 	failed  bool // the write before this one failed
 
 	number      uint64    // of the newest change
-	until, now  time.Time // for keyWatched and keyAlive
+	now         time.Time // for keyAlive
 	walPosition uint64
 	waiting     []chan<- error // receive the result
 }
@@ -29,11 +29,7 @@ func newBatch() *batch { return &batch{changes: make(map[key]any), unreported: m
 
 // snapshot returns all stored values that are in memory; mu is held.
 func (h *DB) snapshot() map[key]any {
-	all := map[key]any{
-		clusterKey(kindJobs, ""):    h.watch.Jobs,
-		clusterKey(kindBackend, ""): h.watch.Backend,
-		clusterKey(kindSlots, ""):   h.slotStates,
-	}
+	all := map[key]any{clusterKey(kindBackend, ""): h.backend}
 	for _, r := range []records{h.own, h.others.records} {
 		for k := range r.runs.all {
 			all[runKey(k)] = &k.value
@@ -60,8 +56,8 @@ func (h *DB) snapshot() map[key]any {
 	for name, pause := range h.others.pauses {
 		all[clusterKey(kindPause, name)] = pause
 	}
-	for job, owed := range h.owed {
-		all[clusterKey(kindOwed, job)] = owed
+	for name, value := range h.values {
+		all[key{bucketValues, name}] = value
 	}
 	for name, k := range h.alarms {
 		all[clusterKey(kindAlarm, name)] = storedAlarm{k.origin, k.number, k.value}
@@ -86,13 +82,8 @@ func (b *batch) write(tx *bolt.Tx) error {
 			return err
 		}
 	}
-	meta := bucket(tx, bucketMeta)
-	if !b.until.IsZero() {
-		if err := meta.Put(keyWatched, []byte(b.until.UTC().Format(time.RFC3339Nano))); err != nil {
-			return err
-		}
-	}
-	return cmp.Or(meta.Put(keyNumber, encodeNumber(b.number)), meta.Put(keyAlive, []byte(b.now.UTC().Format(time.RFC3339Nano))))
+	meta, now := bucket(tx, bucketMeta), []byte(b.now.UTC().Format(time.RFC3339Nano))
+	return cmp.Or(meta.Put(keyNumber, encodeNumber(b.number)), meta.Put(keyAlive, now), meta.Put(keyStamp, now))
 }
 
 func compareNames(x, y key) int { return strings.Compare(x.name, y.name) }
@@ -111,7 +102,7 @@ func (k key) write(tx *bolt.Tx, value any) error {
 // empty removes what a snapshot replaces. The output of retained runs stays, because only the newest is
 // in memory.
 func (b *batch) empty(tx *bolt.Tx) error {
-	for _, name := range []string{bucketRuns, bucketMissed, bucketStarted, bucketPauses, bucketCluster} {
+	for _, name := range []string{bucketRuns, bucketMissed, bucketStarted, bucketPauses, bucketCluster, bucketValues} {
 		if err := tx.DeleteBucket([]byte(name)); err != nil {
 			return err
 		}

@@ -4,10 +4,9 @@ import (
 	"container/list"
 	"context"
 	"errors"
+	"slices"
 	"sync"
 	"time"
-
-	"github.com/yacron2/yacron2/scheduler/slots"
 )
 
 // ErrClosed is returned after Close.
@@ -53,13 +52,12 @@ type DB struct {
 	pauses     map[string]Pause
 	others     others
 	recent     recent
-	owed       map[string]Owed // by job
 	alarms     map[string]*record[Alarm]
-	slotStates []slots.NodeState
-	unreported map[string]any // in place of bucketUnreported, without a file
-	watch      Watch
-	until      func() time.Time // see OnCommit; may be nil
-	swept      time.Time        // when records were last checked for their age
+	unreported map[string]any    // in place of bucketUnreported, without a file
+	values     map[string][]byte // see SetValue
+	backend    Backend
+	legacy     *Legacy   // nil: none
+	swept      time.Time // when records were last checked for their age
 	closed     bool
 }
 
@@ -93,7 +91,7 @@ func NewMemoryWith(limits Limits, now func() time.Time) *DB {
 		outputs:  outputs{limit: limits.Output, byID: make(map[string]*list.Element)},
 		pauses:   make(map[string]Pause),
 		starting: make(map[string]*Run),
-		owed:     make(map[string]Owed),
+		values:   make(map[string][]byte),
 		alarms:   make(map[string]*record[Alarm]),
 	}
 	h.unreported = make(map[string]any)
@@ -205,6 +203,7 @@ func (h *DB) AddRun(run Run) error {
 	output := lastOutput(run.Output)
 	run.Output = nil
 	return h.change(func() {
+		h.dropOthers(&run)
 		k := h.endRun(run, output)
 		h.writer.writeAhead(&k.value)
 		h.dropMissed(&k.value)
@@ -252,12 +251,14 @@ func (h *DB) Reported(keys ...string) {
 	})
 }
 
-// AddMissed records a firing that did not run.
-func (h *DB) AddMissed(missed Missed) error {
-	return h.change(func() {
-		if h.ran(&missed) {
-			return // a record of another node has arrived meanwhile
+// AddMissed records a firing that did not run. It reports false if it has a run or such a record already.
+func (h *DB) AddMissed(missed Missed) (added bool) {
+	_ = h.change(func() {
+		same := func(k *record[Missed]) bool { return k.value.same(&missed) }
+		if h.ran(&missed) || slices.ContainsFunc(h.own.missed.of(missed.Job), same) || slices.ContainsFunc(h.others.missed.of(missed.Job), same) {
+			return
 		}
+		added = true
 		k := &record[Missed]{number: h.nextNumber(), value: missed}
 		if missed.Unreported {
 			h.setUnreported(missed.ReportKey(), &k.value)
@@ -266,6 +267,7 @@ func (h *DB) AddMissed(missed Missed) error {
 		h.publish(Entry{Number: k.number, Missed: &k.value})
 		h.sweep()
 	})
+	return added
 }
 
 // keepMissed stores a missed firing of any node; mu is held.
@@ -290,20 +292,4 @@ func (h *DB) sweep() {
 		r.missed.expire(func(x *Missed) bool { return x.At.Before(oldest) })
 	}
 	h.expireAlarms(oldest)
-}
-
-// SlotStates returns which slots of shared limits the other nodes hold.
-func (h *DB) SlotStates() []slots.NodeState {
-	h.mu.RLock()
-	defer h.mu.RUnlock()
-	return h.slotStates
-}
-
-// SetSlotStates replaces what SlotStates returns, and waits for the disk. The caller must not change them
-// afterwards.
-func (h *DB) SetSlotStates(slotStates []slots.NodeState) error {
-	return h.changeDurably(func() {
-		h.slotStates = slotStates
-		h.writer.put(clusterKey(kindSlots, ""), slotStates)
-	})
 }

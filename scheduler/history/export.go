@@ -5,7 +5,6 @@ import (
 	"crypto/rand"
 	"encoding/hex"
 	"slices"
-	"time"
 )
 
 // Entry is one change to the records of a store, as the nodes of a cluster exchange it.
@@ -19,30 +18,11 @@ type Entry struct {
 	Output []Line `json:"output,omitempty"`
 	// Dropped: Run has ended and leaves no record.
 	Dropped bool `json:"dropped,omitempty"`
-	// Skipped is a firing that was not to run, for example because its job is paused. It is sent but not
-	// stored.
-	Skipped *Missed `json:"skipped,omitempty"`
-	// Open is a firing that was due and that no node has settled. It is sent but not stored.
-	Open *Missed `json:"open,omitempty"`
-	// Proposal is a decision on an approval, for the owner of the job to record. It is sent but not stored.
-	Proposal *Run `json:"proposal,omitempty"`
 	// Alarm is the state of a check.
 	Alarm *Alarm `json:"alarm,omitempty"`
 }
 
 func byNumber(a, b Entry) int { return cmp.Compare(a.Number, b.Number) }
-
-// Firing returns the job and the scheduled instant that the entry is about; the instant is
-// zero for runs that no schedule started.
-func (e *Entry) Firing() (job string, at time.Time) {
-	if e.Run != nil {
-		return e.Run.Job, e.Run.Firing
-	}
-	if x := cmp.Or(e.Missed, e.Skipped, e.Open); x != nil {
-		return x.Job, x.Firing
-	}
-	return "", time.Time{}
-}
 
 // Batch has the changes of one store whose numbers are greater than After, up to Upto.
 // Changes that a newer one replaced, or that were too old to be kept, are left out.
@@ -89,25 +69,6 @@ func (h *DB) publish(e Entry) {
 	r.changed()
 }
 
-// announce sends an entry to the other nodes without storing it.
-func (h *DB) announce(e Entry) {
-	_ = h.change(func() {
-		e.Number = h.nextNumber()
-		h.publish(e)
-	})
-}
-
-// Skip tells the other nodes that a firing was skipped.
-func (h *DB) Skip(job string, at time.Time) {
-	h.announce(Entry{Skipped: &Missed{Job: job, Firing: at}})
-}
-
-// Remind tells the other nodes that a firing was due and that no node has settled it.
-func (h *DB) Remind(job string, at time.Time) { h.announce(Entry{Open: &Missed{Job: job, Firing: at}}) }
-
-// Propose sends a decision on an approval to the other nodes.
-func (h *DB) Propose(decision Run) { h.announce(Entry{Proposal: &decision}) }
-
 // OnChange makes the store call changed after every change to the shared records. It must not block or
 // call the store.
 func (h *DB) OnChange(changed func()) {
@@ -122,6 +83,13 @@ func (h *DB) Origin() (name string, number uint64) {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
 	return h.origin, h.number
+}
+
+// NodeOf returns the node of another store, "" if that is not known.
+func (h *DB) NodeOf(origin string) string {
+	h.mu.RLock()
+	defer h.mu.RUnlock()
+	return h.others.marks[origin].Node
 }
 
 // Resume makes the next change get a higher number than the given one, which other nodes know from
@@ -207,10 +175,6 @@ func (h *DB) withoutEnded(entries []Entry) []Entry {
 	return slices.DeleteFunc(slices.Clone(entries), func(e Entry) bool { return e.Run != nil && e.Run.Outcome == "" && ended[e.Run.ID] })
 }
 
-// skipsShown is how long a page has a skipped firing. A node that has not seen it would catch it up after a
-// change of leader.
-const skipsShown = 15 * time.Second
-
 // Page returns as many of this store's newest changes as fit into about limit bytes of JSON. Active runs
 // have priority for three quarters of that. An entry above entryLimit bytes loses the end of long texts and
 // its first output lines. One that is still larger than the page is left out. Page waits like Batch.
@@ -222,12 +186,6 @@ func (h *DB) Page(limit, entryLimit int) Batch {
 	entries := h.recent.entries
 	if len(entries) < recentKept/2 {
 		entries = h.search("", 0, h.number)
-		for _, e := range h.recent.entries {
-			if e.Proposal != nil || e.Skipped != nil && h.now().Sub(e.Skipped.Firing) < skipsShown {
-				entries = append(entries, e)
-			}
-		}
-		slices.SortFunc(entries, byNumber)
 	}
 	active, whole, reserved, text := h.activeRuns(""), limit, limit/4, min(MaxText, entryLimit/4)
 	for _, k := range active {
@@ -325,13 +283,13 @@ func (h *DB) outgoing(e Entry, text int) Entry {
 // size estimates the length of the entry as JSON.
 func (e *Entry) size() int {
 	n := 64
-	if r := cmp.Or(e.Run, e.Proposal); r != nil {
+	if r := e.Run; r != nil {
 		n += 320 + textSize(r.Job, r.FailReason, r.By) + textSize(r.Notes...) + 3*len(r.Notes)
 		for _, limit := range r.Uses {
 			n += 32 + textSize(limit.Name)
 		}
 	}
-	if x := cmp.Or(e.Missed, e.Skipped, e.Open); x != nil {
+	if x := e.Missed; x != nil {
 		n += 160 + len(x.Job) + 2*len(x.Reason)
 	}
 	if a := e.Alarm; a != nil {

@@ -23,28 +23,26 @@ const (
 	bucketPauses     = "pauses"     // by job
 	bucketUnreported = "unreported" // runs by ID and missed firings by ReportKey; not kept in memory
 	bucketCluster    = "cluster"    // by kind and name
+	bucketValues     = "values"     // see DB.SetValue
 )
 
 // The first byte of a key in bucketCluster.
 const (
 	kindRun       = 'r' // of another node, by origin and number
-	kindMissed    = 'm' // likewise
+	kindMissed    = 'm' // of another node, by origin and number
 	kindWatermark = 'h' // by origin
 	kindPause     = 'p' // a ClusterPause, by Pause.key
-	kindOwed      = 'w' // by job
 	kindAlarm     = 'a' // of any node, by Alarm.key
-	kindJobs      = 'j' // Watch.Jobs
-	kindBackend   = 'b' // Watch.Backend
-	kindSlots     = 's' // DB.SlotStates
+	kindBackend   = 'b' // DB.Backend
 )
 
 // The keys in bucketMeta.
 var (
-	keyFormat  = []byte("format")
-	keyAlive   = []byte("alive")   // time of the last write, RFC 3339
-	keyOrigin  = []byte("origin")  // DB.Origin, a space and the node name
-	keyNumber  = []byte("number")  // of the newest change
-	keyWatched = []byte("watched") // Watch.Until, RFC 3339
+	keyFormat = []byte("format")
+	keyAlive  = []byte("alive")  // time of the last write, RFC 3339
+	keyOrigin = []byte("origin") // DB.Origin, a space and the node name
+	keyNumber = []byte("number") // of the newest change
+	keyStamp  = []byte("stamp")  // the same as keyAlive, unless a version before 0.3 has written since
 )
 
 // key locates a value in the file.
@@ -86,7 +84,7 @@ func bucket(tx *bolt.Tx, name string) *bolt.Bucket { return tx.Bucket([]byte(nam
 
 // prepare creates missing buckets and checks the format.
 func prepare(tx *bolt.Tx) error {
-	for _, name := range []string{bucketMeta, bucketRuns, bucketMissed, bucketStarted, bucketOutput, bucketPauses, bucketUnreported, bucketCluster} {
+	for _, name := range []string{bucketMeta, bucketRuns, bucketMissed, bucketStarted, bucketOutput, bucketPauses, bucketUnreported, bucketCluster, bucketValues} {
 		if _, err := tx.CreateBucketIfNotExists([]byte(name)); err != nil {
 			return err
 		}

@@ -32,7 +32,9 @@ func (h *DB) load(tx *bolt.Tx) error {
 		read(tx, bucketRuns, h.loadRun),
 		read(tx, bucketMissed, h.loadMissed),
 		read(tx, bucketPauses, into(h.pauses)),
+		h.loadLegacy(tx),
 		read(tx, bucketCluster, h.loadCluster),
+		read(tx, bucketValues, into(h.values)),
 		read(tx, bucketStarted, into(started)),
 	); err != nil {
 		return err
@@ -41,7 +43,6 @@ func (h *DB) load(tx *bolt.Tx) error {
 	// A crash may have lost the newest changes, whose numbers other nodes know.
 	h.number = max(h.number, decodeNumber(meta.Get(keyNumber))) + numberGap
 	h.recent.before = h.number
-	h.watch.Until = readTime(tx, keyWatched)
 	// A new file, or a copy of another node's, gets a new origin.
 	if origin, node, _ := strings.Cut(string(meta.Get(keyOrigin)), " "); origin != "" && node == w.cfg.Node {
 		h.origin = origin
@@ -84,14 +85,8 @@ func (h *DB) loadMissed(name string, data []byte) error {
 
 func (h *DB) loadCluster(name string, data []byte) error {
 	switch kind, name := name[0], name[1:]; kind {
-	case kindJobs:
-		return json.Unmarshal(data, &h.watch.Jobs)
 	case kindBackend:
-		return json.Unmarshal(data, &h.watch.Backend)
-	case kindSlots:
-		return json.Unmarshal(data, &h.slotStates)
-	case kindOwed:
-		return into(h.owed)(name, data)
+		return json.Unmarshal(data, &h.backend)
 	case kindWatermark:
 		return into(h.others.marks)(name, data)
 	case kindAlarm:

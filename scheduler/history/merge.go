@@ -39,8 +39,6 @@ func (h *DB) Merge(b Batch) (news []Entry, missing bool) {
 // mergeEntry merges one entry of another store, and reports whether it was new; mu is held.
 func (h *DB) mergeEntry(origin string, e Entry) bool {
 	switch {
-	case e.Skipped != nil, e.Open != nil, e.Proposal != nil:
-		return true
 	case e.Missed != nil:
 		return h.mergeMissed(&record[Missed]{origin: origin, number: e.Number, value: *e.Missed})
 	case e.Alarm != nil:
@@ -52,16 +50,13 @@ func (h *DB) mergeEntry(origin string, e Entry) bool {
 	}
 	run := *e.Run
 	k := &record[Run]{origin: origin, number: e.Number, value: run}
-	same := func(other *record[Run]) bool { return other.value.ID == run.ID }
-	if h.hasRun(run.Job, run.ID) || h.own.started.byID[run.ID] != nil {
-		return false // the other store began as a copy of this one
+	for other := range h.allRuns(run.Job) {
+		// A store that began as a copy of this one has its runs too.
+		if run.same(&other.value) && (other.origin == "" && !other.value.Inferred || !replaces(k, other)) {
+			return false
+		}
 	}
-	known := func(other *record[Run]) bool { return same(other) && !replaces(k, other) }
-	if slices.ContainsFunc(h.others.started.byJob[run.Job], known) || slices.ContainsFunc(h.others.runs.of(run.Job), known) {
-		return false
-	}
-	h.endRemote(run.ID)
-	h.others.runs.remove(run.Job, same) // it had been taken for lost
+	h.dropOthers(&run)
 	if run.Outcome == "" {
 		h.writer.put(runKey(k), &k.value)
 		h.others.started.add(k)
@@ -72,6 +67,16 @@ func (h *DB) mergeEntry(origin string, e Entry) bool {
 	return true
 }
 
+// dropOthers removes what a record supersedes, apart from this node's own runs; mu is held.
+func (h *DB) dropOthers(run *Run) {
+	same := func(other *record[Run]) bool { return run.same(&other.value) }
+	if i := slices.IndexFunc(h.others.started.byJob[run.Job], same); i >= 0 {
+		h.endRemote(h.others.started.byJob[run.Job][i].value.ID)
+	}
+	h.others.runs.remove(run.Job, same)
+	h.own.runs.remove(run.Job, func(other *record[Run]) bool { return other.value.Inferred && same(other) })
+}
+
 // replaces reports whether k supersedes another record of the same run. A known outcome supersedes Lost.
 func replaces(k, other *record[Run]) bool {
 	ended, lost := k.value.Outcome != "", k.value.Outcome == Lost
@@ -80,6 +85,10 @@ func replaces(k, other *record[Run]) bool {
 		return true
 	case ended && lost != (other.value.Outcome == Lost):
 		return !lost
+	case other.value.Inferred:
+		return ended && !lost && !k.value.Inferred
+	case k.value.Inferred:
+		return lost // it shows that the loss was reported
 	}
 	return k.number > other.number
 }

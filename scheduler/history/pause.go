@@ -10,6 +10,12 @@ import (
 // ErrTooManyPauses means that no further pause of a single job can be shared with all nodes.
 var ErrTooManyPauses = errors.New("too many jobs are paused on all nodes")
 
+// Span is a period. Both of its ends are part of it.
+type Span struct {
+	First time.Time `json:"first"`
+	Last  time.Time `json:"last"`
+}
+
 // Pause keeps a job from firing, until it is resumed or its time is over. It is not
 // part of the configuration and lasts through restarts where the store does.
 type Pause struct {

@@ -2,6 +2,7 @@ package history
 
 import (
 	"cmp"
+	"iter"
 	"maps"
 	"slices"
 	"time"
@@ -42,23 +43,43 @@ func (h *DB) Missed(job string, n int) []Missed {
 	return h.own.missed.last(job, n)
 }
 
-// Settled reports whether a node has recorded the outcome of a firing: a run, or that it was missed.
-func (h *DB) Settled(job string, firing time.Time) bool {
-	h.mu.RLock()
-	defer h.mu.RUnlock()
-	missed := func(k *record[Missed]) bool { return k.value.Covers(firing) }
-	return h.ran(&Missed{Job: job, Firing: firing, Once: true}) ||
-		slices.ContainsFunc(h.others.missed.of(job), missed) ||
-		slices.ContainsFunc(h.own.missed.of(job), missed)
-}
-
 // ran reports whether a run is known that shows that a firing was not missed; mu is held.
 func (h *DB) ran(x *Missed) bool {
-	same := func(k *record[Run]) bool { return x.disproved(&k.value) }
-	return slices.ContainsFunc(h.own.started.byJob[x.Job], same) ||
-		slices.ContainsFunc(h.others.started.byJob[x.Job], same) ||
-		slices.ContainsFunc(h.own.runs.of(x.Job), same) ||
-		slices.ContainsFunc(h.others.runs.of(x.Job), same)
+	for k := range h.allRuns(x.Job) {
+		if x.disproved(&k.value) {
+			return true
+		}
+	}
+	return false
+}
+
+// allRuns yields the ended and the running runs of a job on all nodes; mu is held.
+func (h *DB) allRuns(job string) iter.Seq[*record[Run]] {
+	return func(yield func(*record[Run]) bool) {
+		for _, runs := range [][]*record[Run]{h.own.runs.of(job), h.others.runs.of(job), h.own.started.byJob[job], h.others.started.byJob[job]} {
+			for _, k := range runs {
+				if !yield(k) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// Handled returns the firings of a job, from an instant on, that a run on any node stands for.
+func (h *DB) Handled(job string, from time.Time) (periods []Span) {
+	h.mu.RLock()
+	defer h.mu.RUnlock()
+	for k := range h.allRuns(job) {
+		switch r := &k.value; {
+		case r.Firing.Before(from):
+		case r.AloneSince.IsZero():
+			periods = append(periods, Span{r.Firing, r.Firing})
+		default:
+			periods = append(periods, Span{r.AloneSince.Add(time.Millisecond), r.Firing})
+		}
+	}
+	return periods
 }
 
 // hasRun reports whether an ended run of this node is retained; mu is held.
@@ -72,19 +93,27 @@ func (h *DB) Attempt(job string, firing time.Time, node string) *Run {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
 	var newest *Run
-	for _, runs := range [][]*record[Run]{
-		h.own.runs.of(job), h.others.runs.of(job), h.own.started.byJob[job], h.others.started.byJob[job],
-	} {
-		for _, k := range runs {
-			if r := &k.value; r.Firing.Equal(firing) && (node == "" || r.Node == node) && (newest == nil || compareAttempts(newest, r) < 0) {
-				newest = r
-			}
+	for k := range h.allRuns(job) {
+		if r := &k.value; r.Firing.Equal(firing) && (node == "" || r.Node == node) && (newest == nil || compareAttempts(newest, r) < 0) {
+			newest = r
 		}
 	}
 	if newest == nil {
 		return nil
 	}
 	return new(*newest)
+}
+
+// RecordOf returns the record of one attempt of a firing on any node, nil if there is none.
+func (h *DB) RecordOf(job string, firing, repeat time.Time, attempt int) (found *Run) {
+	h.mu.RLock()
+	defer h.mu.RUnlock()
+	for k := range h.allRuns(job) {
+		if r := &k.value; r.Firing.Equal(firing) && r.Repeat.Equal(repeat) && r.Attempt == attempt {
+			found = new(*r)
+		}
+	}
+	return found
 }
 
 // compareAttempts orders the runs of one firing. Numbers come before times, because clocks differ. An attempt

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/scheduler/run"
-	"github.com/yacron2/yacron2/scheduler/slots"
 )
 
 // Outcome is how a run ended, evaluated once and used by all consumers.
@@ -44,8 +43,14 @@ type Run struct {
 	SystemCPU time.Duration `json:"system_cpu,omitempty"`
 	MaxRSS    int64         `json:"max_rss,omitempty"` // bytes; 0: not known
 
-	// Owed: the firing could not run when it was due. All older ones that are owed are settled.
+	// Owed: the firing could not run when it was due.
 	Owed bool `json:"owed,omitempty"`
+	// AloneSince is set if the run started without a majority: its node has decided all firings after that
+	// instant, up to this one.
+	AloneSince time.Time `json:"alone_since,omitzero"`
+	// Inferred: another node than the one that ran it has written this record from the agreed state. The record
+	// of that node replaces it.
+	Inferred bool `json:"inferred,omitempty"`
 
 	// Repeat is when a user asked to repeat the round of a chain, from this job or one before it on;
 	// zero otherwise. Runs of the round with an earlier Repeat no longer count.
@@ -56,10 +61,7 @@ type Run struct {
 	Process *run.Identity `json:"process,omitempty"`
 	Token   uint64        `json:"token,omitempty"`
 	// Uses has the shared limits of which a run in progress holds a slot.
-	Uses []slots.Limit `json:"uses,omitempty"`
-	// HeldUntil is set when the run is handed over to the next agent of its node. Until then it counts as
-	// running, even if the node does not answer.
-	HeldUntil time.Time `json:"held_until,omitzero"`
+	Uses []Limit `json:"uses,omitempty"`
 
 	// Unreported is set while a notification about the run is pending. See DB.Reported.
 	Unreported bool `json:"unreported,omitempty"`
@@ -68,6 +70,12 @@ type Run struct {
 	// OutputLines of them and OutputBytes in all, and give them out through Output
 	// only, not with the Run.
 	Output []Line `json:"-"`
+}
+
+// Limit is a number of slots that jobs share in the whole cluster.
+type Limit struct {
+	Name  string `json:"name"`
+	Slots int    `json:"slots"` // how many runs may use it at a time, at least 1
 }
 
 // Line is one line of output.
@@ -92,6 +100,12 @@ func compareRuns(a, b *Run) int {
 	return cmp.Or(a.FinishedAt.Compare(b.FinishedAt), cmp.Compare(a.ID, b.ID))
 }
 
+// same reports whether two records of a job are about one run.
+func (r *Run) same(other *Run) bool {
+	return r.ID == other.ID || (r.Inferred || other.Inferred) && r.Firing.Equal(other.Firing) && r.Repeat.Equal(other.Repeat) &&
+		r.Attempt == other.Attempt && (r.Node == other.Node || r.Node == "" || other.Node == "")
+}
+
 // markLost turns a run in progress into a lost run.
 func (r *Run) markLost() {
 	r.Process, r.Token = nil, 0
@@ -107,8 +121,6 @@ type Missed struct {
 	Code   string    `json:"code"`           // short machine-readable cause, such as no-quorum
 	Reason string    `json:"reason"`         // human-readable
 	Node   string    `json:"node,omitempty"` // that recorded it
-	// Holder is the node that won the claim and may have started the job; "" if none is known.
-	Holder string `json:"holder,omitempty"`
 	// Once: one node of the cluster was to run the firing, so it was not missed if any node
 	// has run it. Otherwise the record is about Node alone.
 	Once bool `json:"once,omitempty"`
@@ -133,7 +145,8 @@ func (x *Missed) Covers(firing time.Time) bool {
 
 // disproved reports whether a run of the same job shows that the firing was not missed.
 func (x *Missed) disproved(run *Run) bool {
-	return x.Count == 0 && x.Firing.Equal(run.Firing) && !run.Firing.IsZero() && (x.once() || x.Node == run.Node)
+	setBack := x.Covers(run.Firing) && !run.StartedAt.IsZero() && run.StartedAt.Add(time.Minute).Before(x.Firing) // the clocks were ahead
+	return (setBack || x.Count == 0 && x.Firing.Equal(run.Firing)) && !run.Firing.IsZero() && (x.once() || x.Node == run.Node)
 }
 
 // once is Once, also for a record of version 0.1, which did not have it.

@@ -19,12 +19,10 @@ const (
 // shortened returns the entry with each text cut to at most limit bytes of JSON. It does not change
 // the records that e points to.
 func (e Entry) shortened(limit int) Entry {
-	for _, p := range []**Run{&e.Run, &e.Proposal} {
-		if *p != nil {
-			r := **p
-			r.FailReason, r.By, r.Notes = shorten(r.FailReason, limit), shorten(r.By, limit), shortenNotes(r.Notes, limit)
-			*p = &r
-		}
+	if e.Run != nil {
+		r := *e.Run
+		r.FailReason, r.By, r.Notes = shorten(r.FailReason, limit), shorten(r.By, limit), shortenNotes(r.Notes, limit)
+		e.Run = &r
 	}
 	if e.Missed != nil {
 		m := *e.Missed

@@ -51,7 +51,7 @@ func (w *writer) put(k key, value any) {
 
 func (w *writer) delete(k key) { w.put(k, nil) }
 
-// requestCommit makes the writer store the change number and Watch.Until, even without other changes.
+// requestCommit makes the writer store the change number, even without other changes.
 func (w *writer) requestCommit() {
 	if w != nil {
 		notify.Send(w.wake)
@@ -141,13 +141,6 @@ func (w *writer) commit() {
 // take completes the pending batch and starts a new one.
 func (w *writer) take() *batch {
 	h := w.memory
-	h.mu.RLock()
-	until := h.until
-	h.mu.RUnlock()
-	var watched time.Time
-	if until != nil { // called first, so that the batch has all records up to that instant
-		watched = until()
-	}
 	// Readers do not use pending, so a snapshot need not block them.
 	h.mu.RLock()
 	defer h.mu.RUnlock()
@@ -156,6 +149,6 @@ func (w *writer) take() *batch {
 	if b.rewrite {
 		b.changes = h.snapshot()
 	}
-	b.number, b.until, b.now, b.walPosition = h.number, watched, h.now(), w.wal.position()
+	b.number, b.now, b.walPosition = h.number, h.now(), w.wal.position()
 	return b
 }

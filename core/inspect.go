@@ -1,0 +1,40 @@
+package core
+
+// The methods in this file show what a Loop knows. Nothing is decided by them.
+
+// State returns the newest copy of the state of a chain.
+func (l *Loop) State(name string) (s State) {
+	if u := l.units[name]; u != nil {
+		s, _ = Decode(name, u.value) // Change reports the error
+	}
+	return s
+}
+
+// Tickets returns the newest copy of the state of the shared limits, with this node's changes.
+func (l *Loop) Tickets() Queue { return l.slots.next }
+
+// NextAttempt returns when the retry after a run of this node is due if it ends with a result; 0: none follows.
+func (l *Loop) NextAttempt(run Run, result Result, at Time) Time {
+	s := l.State(run.Chain)
+	for i := range s.Rounds {
+		r := &s.Rounds[i]
+		if w := r.Of(run.Job); w != nil && r.Firing == run.Firing && w.Request == run.Request && w.Attempt == run.Attempt {
+			if j := l.units[run.Chain].chain.jobOf(r, w); j.retries(w, result, len(r.Work) > 1) {
+				return at + j.Retry.delay(run)
+			}
+		}
+	}
+	return 0
+}
+
+// Unreported reports whether the journal has an ended run that its state still shows as held.
+func (l *Loop) Unreported() bool {
+	for _, u := range l.ordered {
+		for _, e := range u.journal {
+			if e.Result != 0 {
+				return true
+			}
+		}
+	}
+	return false
+}

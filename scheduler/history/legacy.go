@@ -1,0 +1,100 @@
+package history
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"time"
+
+	bolt "go.etcd.io/bbolt"
+)
+
+// This file reads what versions before 0.3 stored or send about their progress.
+
+// Legacy is how far such a version had got.
+type Legacy struct {
+	// Until is the instant up to which everything that was due was on record, running, or owed. It is zero for
+	// version 0.1.
+	Until time.Time `json:"until"`
+	Owed  []Owed    `json:"owed,omitempty"`
+	Jobs  []uint64  `json:"jobs,omitempty"` // the values of Owed.Schedule of all jobs; nil: not known
+}
+
+// Owed are firings of a job that could not run when they were due, and that are still to run.
+type Owed struct {
+	Job      string `json:"job"`
+	Schedule uint64 `json:"schedule"` // identifies the job, the schedule and the zone by which they were due
+	Spans    []Span `json:"spans"`    // in order
+}
+
+// Seen is what a node tells the others about itself.
+type Seen struct {
+	// Volatile: the node has no data directory.
+	Volatile bool `json:"volatile,omitempty"`
+
+	// Until and Owed are those of Legacy if the node runs a version before 0.3. Later versions set Current, and
+	// Until to the time, so that older ones catch up on nothing.
+	Until   time.Time `json:"until"`
+	Owed    []Owed    `json:"owed,omitempty"`
+	Current bool      `json:"current,omitempty"`
+	Legacy  *Legacy   `json:"legacy,omitempty"` // DB.Legacy of the node
+}
+
+// Old returns the progress of an old version that the node knows of, or nil.
+func (s Seen) Old() *Legacy {
+	if s.Current || s.Until.IsZero() {
+		return s.Legacy
+	}
+	return &Legacy{Until: s.Until, Owed: s.Owed}
+}
+
+// legacyName is the name of the Legacy among the values.
+const legacyName = "legacy"
+
+// loadLegacy moves the progress of an old version into the values if that has written the file last. The other
+// values are outdated then. After a downgrade, the old version finds no progress, so it repeats nothing.
+func (h *DB) loadLegacy(tx *bolt.Tx) error {
+	meta, cluster := bucket(tx, bucketMeta), bucket(tx, bucketCluster)
+	if bytes.Equal(meta.Get(keyStamp), meta.Get(keyAlive)) {
+		return nil
+	}
+	old := Legacy{Until: readTime(tx, []byte("watched"))}
+	var obsolete []string
+	err := read(tx, bucketCluster, func(name string, data []byte) (err error) {
+		switch name[0] {
+		case 'j':
+			err = json.Unmarshal(data, &old.Jobs)
+		case 'w':
+			err = appendJSON(&old.Owed, data)
+		case 's': // the slots of other nodes
+		default:
+			return nil
+		}
+		obsolete = append(obsolete, name)
+		return err
+	})
+	for _, name := range obsolete {
+		err = cmp.Or(err, cluster.Delete([]byte(name)))
+	}
+	text, _ := json.Marshal(old) // it was JSON before
+	return cmp.Or(err, meta.Delete([]byte("watched")), tx.DeleteBucket([]byte(bucketValues)), prepare(tx),
+		key{bucketValues, legacyName}.write(tx, text))
+}
+
+// Legacy returns the progress of an old version that used the file, or nil. It must not be changed.
+func (h *DB) Legacy() *Legacy {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if text := h.values[legacyName]; h.legacy == nil && text != nil {
+		_ = json.Unmarshal(text, &h.legacy) // loadLegacy has written it
+	}
+	return h.legacy
+}
+
+// DropLegacy says that the progress of the old version was taken over.
+func (h *DB) DropLegacy() {
+	_ = h.change(func() {
+		h.legacy = nil
+		h.setValue(legacyName, nil)
+	})
+}

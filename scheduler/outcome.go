@@ -1,0 +1,298 @@
+package scheduler
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/run"
+)
+
+const (
+	// deliverAfter is how long an outcome stays in a shared state after it was recorded here. If this node is lost
+	// before the record has reached the others, the next owner records it again.
+	deliverAfter = 2 * time.Second
+	// recordWait is how long the record of a run is awaited from a node that is alive.
+	recordWait = 30 * time.Second
+)
+
+// scribe writes outcomes to the history, and reports them once.
+type scribe struct {
+	d         *Dispatcher
+	pending   []published          // oldest first
+	decisions map[uint64]*decision // by request
+}
+
+// published is an outcome that the loop still keeps in its state. Its times are monotonic.
+type published struct {
+	core.Outcome
+	since, due time.Time
+}
+
+// note adds a decision to the recent ones of a job.
+func (s *scribe) note(e *entry, v Decided) {
+	v.At = s.d.now()
+	e.decided.add(v)
+	s.d.emit(Event{Kind: FiringDecided, At: v.At, Job: e.lastJob, Trigger: v.Trigger, Firing: v.Firing, Decision: &v})
+}
+
+// unsettled notes that the state of a chain could not be written while a firing is due.
+func (s *scribe) unsettled(key string, err error) {
+	e, due := s.d.plan.configured(core.Name(key)), s.d.loop.State(key).Next
+	if e == nil || e.role != core.Here || due == 0 || due > millis(s.d.now()) || e.passed.After(timeOf(due)) {
+		return
+	}
+	v := Decided{Firing: timeOf(due), Trigger: TriggerSchedule}.with(DecidedPending, CodeUnsettled, err.Error())
+	if last := e.decided.newest(); last == nil || last.Code != v.Code || !last.Firing.Equal(v.Firing) {
+		s.note(e, v)
+	}
+}
+
+// publish records an outcome, unless the node that ran it does.
+func (s *scribe) publish(o core.Outcome) {
+	d := s.d
+	e := d.plan.entries[o.Job]
+	if e == nil {
+		e = &entry{name: o.Job, lastJob: &Job{Name: o.Job}}
+	}
+	v := decisionOn(o.Run)
+	if e.lastJob.step() && o.Attempt == 1 {
+		v.Trigger = TriggerAfter
+	}
+	if o.Count != 1 {
+		v.First, v.Count = timeOf(o.First), int(max(o.Count, 1))
+	}
+	switch {
+	case o.Cause == core.Unheard:
+		s.infer(e, o)
+	case o.Holder != 0, o.Result == core.Succeeded, o.Cause == core.Rejected, o.Cause == core.Resolved, o.Result == core.Withdrawn:
+	case e.lastJob.Excluded && laneOf(o.Chain) == local: // the nodes that match run it
+	case o.Result == core.Skipped, o.Result == core.Blocked:
+		s.note(e, v.because(DecidedSkipped, s.whySkipped(e, o)))
+	case o.Attempt > 1 && o.Result == core.Unknown:
+		s.infer(e, o)
+	case o.Attempt > 1, e.lastJob.step() && (o.Cause == core.LastFailed || o.Cause == core.Changed && e.lastJob.DisabledReason != ""):
+		s.abandon(e, o, v)
+	case o.Firing != 0:
+		s.miss(e, v.because(DecidedMissed, s.whyMissed(e, o)))
+	}
+	if now := time.Now(); laneOf(o.Chain) == shared {
+		s.pending = append(s.pending, published{o, now, now.Add(deliverAfter)})
+	} else {
+		d.loop.Delivered([]core.Outcome{o}) // the state and the record share a file
+	}
+}
+
+// deliver releases the outcomes whose time has come. If the record of a run has not arrived by then and its node
+// is not heard, it writes one.
+func (s *scribe) deliver() {
+	d := s.d
+	for len(s.pending) > 0 && time.Until(s.pending[0].due) < deliverAfter/4 { // many share one pass
+		p := s.pending[0]
+		s.pending = s.pending[1:]
+		ran := p.Result == core.Succeeded || p.Result == core.Failed || p.Result == core.Lost || p.Cause == core.Rejected
+		if e := d.plan.entries[p.Job]; ran && p.Firing != 0 && p.Holder != d.me && e != nil && !s.recorded(p.Outcome) {
+			if time.Since(p.since) < recordWait && (p.Holder == 0 || d.roles.heard[p.Holder] != "") {
+				p.due = time.Now().Add(deliverAfter)
+				s.pending = append(s.pending, p)
+				continue
+			}
+			s.infer(e, p.Outcome)
+		}
+		d.loop.Delivered([]core.Outcome{p.Outcome})
+	}
+}
+
+// sleep returns the time until deliver has to be called.
+func (s *scribe) sleep() time.Duration {
+	if len(s.pending) == 0 {
+		s.pending = nil
+		return forever
+	}
+	return time.Until(s.pending[0].due)
+}
+
+// recordOf returns the record of the attempt that an outcome is about, or nil.
+func (s *scribe) recordOf(o core.Outcome) *history.Run {
+	return s.d.history.RecordOf(o.Job, timeOf(o.Firing), timeOf(o.Asked), o.Attempt)
+}
+
+// recorded reports whether the history shows the end of an attempt, or has dropped it already.
+func (s *scribe) recorded(o core.Outcome) bool {
+	if r := s.recordOf(o); r != nil {
+		return r.Outcome != "" && (r.Outcome != history.Lost || o.Result == core.Lost)
+	}
+	kept := s.d.history.ClusterRuns(o.Job, history.DefaultLimits().RunsPerJob)
+	return o.Holder == legacyHolder || len(kept) == history.DefaultLimits().RunsPerJob && o.Asked == 0 && kept[0].Firing.After(timeOf(o.Firing))
+}
+
+// infer records and reports the end of a run in place of its node.
+func (s *scribe) infer(e *entry, o core.Outcome) {
+	r := &history.Run{Firing: timeOf(o.Firing), Repeat: timeOf(o.Asked), Attempt: o.Attempt, Trigger: string(decisionOn(o.Run).Trigger)}
+	if r.Node = s.d.roles.nodeOf(o.Holder); o.Firing == 0 {
+		return // the ledger declares it lost, because only its record identifies it
+	}
+	if known := s.recordOf(o); known != nil {
+		// Each node marks the runs of a lost journal as lost by itself, and does not report them.
+		if known.Inferred || known.Outcome != "" && (known.Outcome != history.Lost || o.Holder == s.d.me) {
+			return
+		}
+		r = known
+	}
+	r.Inferred, r.Uses, r.Outcome, r.FailReason = true, nil, history.Lost, "the agent ended while the job was running"
+	switch {
+	case o.Result == core.Succeeded:
+		r.Outcome, r.FailReason = history.Success, ""
+	case o.Result == core.Failed:
+		r.Outcome, r.FailReason = history.Failure, "it failed, and its node has not shared the reason"
+	case o.Result == core.Skipped:
+		r.Outcome, r.FailReason, r.Trigger = history.Cancelled, "rejected", string(TriggerManual)
+	case o.Result == core.Unknown:
+		r.FailReason = fencedText
+	case r.StartedAt.IsZero():
+		r.FailReason = "it was granted to node " + cmp.Or(r.Node, "unknown") + ", and there is no record of a start"
+	}
+	if !o.Final {
+		r.RetryAt = s.d.now().Add(e.lastJob.Retry.InitialDelay)
+	}
+	s.addRun(e, RunFinished, r, nil)
+}
+
+// abandon records that an attempt or a step is not made.
+func (s *scribe) abandon(e *entry, o core.Outcome, v Decided) {
+	r := &history.Run{Firing: timeOf(o.Firing), Attempt: o.Attempt, Trigger: string(v.Trigger), Outcome: history.Cancelled}
+	if o.Firing != 0 {
+		r.Repeat = timeOf(o.Asked)
+	}
+	switch job := e.job; {
+	case o.Cause == core.LastFailed:
+		r.FailReason = "its newest run did not succeed, and onlyIfLastSucceeded is set"
+	case o.Attempt == 1:
+		r.FailReason = e.lastJob.DisabledReason
+	case o.Cause == core.Superseded:
+		r.FailReason = "retry abandoned: a newer firing of the job started"
+	case s.d.phase > phaseRunning:
+		r.FailReason = "retry abandoned: the agent is stopping"
+	case job == nil:
+		r.FailReason = "retry abandoned: the job was removed from the configuration"
+	case !job.Enabled:
+		r.FailReason = "retry abandoned: the job was disabled"
+	default:
+		r.FailReason = "retry abandoned: cluster ownership moved to another node"
+	}
+	failed := s.d.history.Attempt(o.Job, r.Firing, s.d.plan.scope(e.lastJob))
+	if failed != nil && failed.Attempt == o.Attempt && failed.Repeat.Equal(r.Repeat) && failed.Outcome == history.Cancelled {
+		return // an earlier owner has recorded it
+	}
+	if o.Attempt == 1 {
+		failed = nil
+	}
+	s.d.log.Warn(r.FailReason, "job", e.name, "attempt", r.Attempt)
+	s.addRun(e, RunAbandoned, r, failed)
+}
+
+// addRun completes, stores and reports the record of a run that had no process here.
+func (s *scribe) addRun(e *entry, kind EventKind, r, failed *history.Run) {
+	d, job, now := s.d, e.lastJob, s.d.now()
+	r.ID, r.Job, r.FinishedAt = cmp.Or(r.ID, newRunID(now)), e.name, now
+	if !r.Inferred {
+		r.Node = d.node()
+	}
+	r.Unreported = job.notifies(r) || kind == RunAbandoned && job.OnPermanentFailure != nil
+	d.logHistoryError(job, d.history.AddRun(*r))
+	d.emit(Event{
+		Kind: kind, At: now, Job: job, RunID: r.ID, Trigger: Trigger(r.Trigger), Firing: r.Firing, Attempt: r.Attempt, Chained: e.chained(),
+		Run: r, Failed: failed, Result: &run.Result{StartedAt: now, FinishedAt: now}, RetryAt: r.RetryAt,
+		Permanent: r.Outcome != history.Success && r.RetryAt.IsZero(),
+	})
+}
+
+// miss records and reports firings that did not run, unless the history knows better.
+func (s *scribe) miss(e *entry, v Decided) {
+	d, job := s.d, e.lastJob
+	quiet := v.Code == CodeCovered || v.Code == CodeRemoved && v.Reason != changedText // nothing is lost
+	m := &history.Missed{
+		Job: e.name, Firing: v.Firing, At: d.now(), Code: v.Code, Reason: v.Reason, Node: d.node(),
+		Once: d.plan.shares(job), First: v.First, Count: int64(v.Count), Unreported: job.OnMiss != nil && !quiet,
+	}
+	if m.First.Equal(m.Firing) {
+		m.First, m.Count = time.Time{}, 0
+	}
+	if !d.history.AddMissed(*m) || quiet {
+		return
+	}
+	d.log.Warn("firing missed", "job", m.Job, "firing", m.Firing.Format(time.RFC3339), "firings", max(1, m.Count), "reason", m.Reason)
+	d.emit(Event{Kind: FiringMissed, At: m.At, Job: job, Trigger: v.Trigger, Firing: m.Firing, Missed: m})
+	s.note(e, v)
+}
+
+const (
+	fencedText  = "too many nodes had just started without their data, so whether another node ran it is not known"
+	changedText = "the schedule was changed while no agent was running"
+)
+
+// whyMissed explains an outcome that is Missed or Unknown.
+func (s *scribe) whyMissed(e *entry, o core.Outcome) election.Decision {
+	d, job, at := s.d, e.lastJob, timeOf(o.Firing)
+	why := func(code, reason string) election.Decision { return election.Decision{Code: code, Reason: reason} }
+	switch {
+	case o.Cause == core.Fenced:
+		return why(CodeFenced, fencedText)
+	case o.Cause == core.Down:
+		return why(CodeDown, "no agent was running when it was due")
+	case o.Cause == core.NoNode:
+		return job.Nodes.Unavailable()
+	case o.Cause == core.Overflow:
+		return why(CodeOwed, fmt.Sprintf("more than %d firings to catch up on: only the newest are run", OwedLimit))
+	case o.Cause == core.Superseded && job.OnMissed == MissedRunOnce:
+		return why(CodeCovered, "the run of a newer firing replaces it (onMissed: run-once)")
+	case o.Cause == core.Superseded, o.Cause == core.ClockJump:
+		return why(CodeSuperseded, fmt.Sprintf("noticed %s late, when a newer firing was also due", d.now().Sub(at).Round(time.Millisecond)))
+	case o.Cause == core.Changed && d.phase > phaseRunning:
+		return why(election.CodeStopping, "the agent stopped while it was pending, and has no dataDir")
+	case o.Cause == core.Changed && e.job != nil && job.DisabledReason != "":
+		return why(CodeDisabled, job.DisabledReason)
+	case o.Cause == core.Changed && e.job != nil && job.Enabled && o.Count == 0:
+		return why(CodeRemoved, changedText)
+	case o.Cause == core.Changed:
+		return why(CodeRemoved, "it was pending when the job was changed, disabled or removed")
+	case job.catchesUp() || job.limited():
+		return why(CodeLate, fmt.Sprintf("no agent could run it when it was due, and it is older than the %s of startingDeadlineSeconds", job.MissedWithin))
+	}
+	for _, v := range slices.Backward(e.decided.rows) { // what this node saw when it was due
+		switch {
+		case at.Before(v.First) || at.After(v.Firing) && v.Outcome != DecidedPending || v.Outcome != DecidedSkipped && v.Outcome != DecidedPending:
+		case v.Code == election.CodeNotLeader || v.Code == election.CodeNotOwner || v.Code == election.CodeTwin:
+			return why(CodeUnclaimed, "no node started it; when it was due: "+v.Reason)
+		default:
+			return why(v.Code, v.Reason)
+		}
+	}
+	return why(CodeLate, tooLate(job, at, d.now()))
+}
+
+// whySkipped explains an outcome that is Skipped or Blocked.
+func (s *scribe) whySkipped(e *entry, o core.Outcome) election.Decision {
+	switch pause := s.d.pauseOf(e.name); {
+	case o.Cause == core.Paused && pause != nil:
+		return election.Decision{Code: CodePaused, Reason: PauseText(*pause)}
+	case o.Cause == core.Paused:
+		return election.Decision{Code: CodePaused, Reason: pausedText}
+	case o.Cause == core.Running:
+		s.d.logOverlap(e)
+		return s.d.runs.stillRunning(e)
+	case o.Cause == core.LastFailed:
+		return election.Decision{Code: CodeLastFailed, Reason: "the newest run did not succeed, and onlyIfLastSucceeded is set: fix the cause and start the job manually"}
+	case o.Cause == core.Upstream && e.chain != nil:
+		return election.Decision{Code: CodeUpstream, Reason: s.d.rounds(e.chain).step(e.name, timeOf(o.Firing)).Reason}
+	case o.Cause == core.Upstream:
+		return election.Decision{Code: CodeUpstream, Reason: "a job before it did not succeed"}
+	}
+	return election.Decision{Code: CodeReplaced, Reason: "replaced by a newer firing before it started"}
+}
+
+const pausedText = "the job was paused when it was due"

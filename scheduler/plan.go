@@ -1,0 +1,400 @@
+package scheduler
+
+import (
+	"cmp"
+	"hash/crc32"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+// OwedLimit is how many firings of a job wait at most. Older ones are recorded as missed.
+const OwedLimit = 1000
+
+// Plan is a configuration as the Dispatcher sees it.
+type Plan struct {
+	Jobs  []*Job // in configuration order, names unique
+	Elect bool   // election is configured
+	// Backend names the cluster backend that has the states; "" without election.
+	Backend string
+	// JobSet is the ID under which the cluster records which @reboot jobs have run; "" if there is
+	// no election.
+	JobSet string
+	Node   string // this node's name from now on; "" keeps it
+}
+
+// planned is the Plan in effect.
+type planned struct {
+	d       *Dispatcher
+	applied bool
+	elect   bool
+	backend history.Backend
+	jobSet  string
+
+	jobs    []*entry // in configuration order, and then the retired ones
+	entries map[string]*entry
+	chains  []*jobChain
+	// kept has the definitions with which the rounds began that were open at a reload; see core.Chain.Kept.
+	kept map[core.Run]*Job
+}
+
+// entry is the state of one job name. It remains after the job is removed while instances run.
+type entry struct {
+	name    string
+	job     *Job      // nil while no such job is configured
+	lastJob *Job      // the last known definition; never nil
+	chain   *jobChain // nil if job is nil
+	retired bool      // a removed step that open rounds still need
+
+	owner  election.Decision // by the newest view
+	role   core.Role         // in the shared lane
+	held   bool              // it waits for the pauses of the other nodes
+	next   time.Time         // its coming firing; zero: none
+	passed time.Time         // the newest firing that was due while this node did not own it
+
+	instances []*instance
+	finished  finishedLog
+	decided   decisionRing
+}
+
+// jobChain is a set of jobs that are connected by After, the tasks of a DAG, or else one job.
+type jobChain struct {
+	name    string   // the lowest among its first jobs
+	members []*entry // the first jobs, and then each step after the jobs that it follows
+	firsts  []*entry
+	lane    lane // in which it gets new firings, unless it is alone
+
+	table, before core.Timetable // see core.Chain
+	since         core.Time
+	// alone is the period in which its firings were decided in the alone lane. Last is 0 while that lasts.
+	alone core.Span
+}
+
+func (c *jobChain) key() string { return c.lane.key(c.name) }
+
+// isAlone reports whether the chain gets its firings in the alone lane.
+func (c *jobChain) isAlone() bool { return c.alone.First != 0 && c.alone.Last == 0 }
+
+// chained reports whether a job has rounds.
+func (e *entry) chained() bool {
+	return e.chain != nil && (len(e.chain.members) > 1 || e.job.DAG != "")
+}
+
+// Apply puts a plan into effect, before or after Start; running instances keep the
+// job they were started with.
+func (d *Dispatcher) Apply(plan Plan) {
+	d.pass() // what is due starts under the old plan
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	p := &d.plan
+	if plan.Node != "" {
+		d.name.Store(&plan.Node)
+	}
+	moved := p.applied && p.backend.Name != plan.Backend
+	if moved {
+		d.loop.Reset(func(key string) bool { return laneOf(key) == shared })
+	}
+	p.elect, p.jobSet, p.applied = plan.Elect, plan.JobSet, true
+	p.backend = d.history.UseBackend(plan.Backend, d.now())
+	previous := make(map[string]*jobChain, len(p.chains))
+	for _, c := range p.chains {
+		previous[c.key()] = c
+	}
+	p.replaceJobs(plan.Jobs)
+	p.link()
+	for _, c := range p.chains {
+		c.lane, c.since = local, millis(d.now())
+		if p.shares(c.firsts[0].job) {
+			c.lane = shared
+		}
+		c.table = c.timetable()
+		if old := previous[c.key()]; old != nil && !moved {
+			if c.before, c.alone = old.table, old.alone; old.table.Sum == c.table.Sum {
+				c.before, c.since = old.before, old.since
+			}
+		}
+	}
+	d.roles.reloaded()
+	p.configure()
+}
+
+// shares reports whether one node of the cluster runs the firings of a job.
+func (p *planned) shares(job *Job) bool { return p.elect && job.ClusterPolicy != election.EveryNode }
+
+// replaceJobs gives the entries their new definitions. Open rounds of chains keep the old ones, unless the job
+// is disabled or can no longer run here.
+func (p *planned) replaceJobs(jobs []*Job) {
+	kept := p.openWork()
+	before := p.entries
+	p.entries, p.jobs = make(map[string]*entry, len(jobs)), make([]*entry, 0, len(jobs))
+	for _, job := range jobs {
+		e := cmp.Or(before[job.Name], &entry{name: job.Name})
+		delete(before, job.Name)
+		e.job, e.lastJob, e.retired = job, job, false
+		p.entries[job.Name], p.jobs = e, append(p.jobs, e)
+	}
+	for run, old := range kept {
+		if e := before[run.Job]; e != nil && old.step() {
+			e.retired = true
+		} else if e := p.entries[run.Job]; e == nil || !e.job.Enabled || e.job.Excluded != old.Excluded || e.job.step() != old.step() {
+			delete(kept, run)
+		}
+	}
+	p.kept = kept
+	for _, e := range slices.SortedFunc(maps.Values(before), func(a, b *entry) int { return strings.Compare(a.name, b.name) }) {
+		if e.retired {
+			p.entries[e.name], p.jobs = e, append(p.jobs, e)
+		} else {
+			p.entries[e.name] = e
+			p.remove(e)
+		}
+	}
+}
+
+// remove forgets a job that is no longer configured, as soon as it has no instances.
+func (p *planned) remove(e *entry) {
+	e.job, e.chain = nil, nil
+	if p.d.runs.logs.drop(e); len(e.instances) == 0 {
+		delete(p.entries, e.name)
+	}
+}
+
+// openWork returns the present definitions of the work that is left in the open rounds of chains.
+func (p *planned) openWork() map[core.Run]*Job {
+	open := make(map[core.Run]*Job)
+	for _, c := range p.chains {
+		if len(c.members) == 1 {
+			continue
+		}
+		for _, r := range p.d.loop.State(c.key()).Rounds {
+			for _, w := range r.Work {
+				run := core.Run{Chain: c.key(), Job: w.Job, Firing: r.Firing, Request: w.Request}
+				// The definition of a job that can't run on this node is incomplete: it lacks RunAs.
+				if job := p.jobFor(run); job != nil && job.Enabled && !w.Settled && r.Firing != 0 {
+					open[run] = job
+				}
+			}
+		}
+	}
+	return open
+}
+
+// jobFor returns the definition that applies to a run, nil if its job is not known.
+func (p *planned) jobFor(run core.Run) *Job {
+	run.Attempt = 0
+	if e := p.entries[run.Job]; e != nil {
+		return cmp.Or(p.kept[run], e.lastJob)
+	}
+	return nil
+}
+
+// sweep drops the definitions of rounds that have ended, and the retired steps that no round needs.
+func (p *planned) sweep() {
+	open, needed := p.openWork(), make(map[string]bool)
+	for run := range p.kept {
+		if open[run] == nil {
+			delete(p.kept, run)
+		} else {
+			needed[run.Job] = true
+		}
+	}
+	for _, e := range p.jobs {
+		if e.retired && !needed[e.name] {
+			if e.chain != nil {
+				e.chain.members = slices.DeleteFunc(slices.Clone(e.chain.members), func(m *entry) bool { return m == e })
+			}
+			p.remove(e)
+			p.jobs = slices.DeleteFunc(slices.Clone(p.jobs), func(m *entry) bool { return m == e })
+		}
+	}
+}
+
+// link divides the jobs into chains.
+func (p *planned) link() {
+	neighbours := make(map[*entry][]*entry)
+	connect := func(a, b *entry) { neighbours[a], neighbours[b] = append(neighbours[a], b), append(neighbours[b], a) }
+	dags := make(map[string]*entry)
+	for _, e := range p.jobs {
+		e.chain = nil
+		for _, name := range e.job.After {
+			if before := p.configured(name); before != nil {
+				connect(e, before)
+			}
+		}
+		if dag := e.job.DAG; dag != "" {
+			dags[dag] = cmp.Or(dags[dag], e)
+			connect(e, dags[dag])
+		}
+	}
+	var join func(*entry, *jobChain)
+	join = func(e *entry, c *jobChain) {
+		if e.chain == nil {
+			e.chain = c
+			for _, other := range neighbours[e] {
+				join(other, c)
+			}
+		}
+	}
+	p.chains = make([]*jobChain, 0, len(p.jobs))
+	for _, e := range p.jobs {
+		if e.job.step() {
+			continue
+		}
+		if e.chain == nil {
+			p.chains = append(p.chains, &jobChain{name: e.name})
+			join(e, p.chains[len(p.chains)-1])
+		}
+		c := e.chain
+		c.name, c.firsts = min(c.name, e.name), append(c.firsts, e)
+		c.members = slices.Clip(c.firsts)
+	}
+	listed := make(map[*entry]bool)
+	var list func(*entry)
+	list = func(e *entry) {
+		if e != nil && e.job.step() && e.chain != nil && !listed[e] {
+			listed[e] = true
+			for _, name := range e.job.After {
+				list(p.configured(name))
+			}
+			e.chain.members = append(e.chain.members, e)
+		}
+	}
+	for _, e := range p.jobs {
+		list(e)
+	}
+}
+
+// configured returns the entry of a job in the current plan, or nil.
+func (p *planned) configured(name string) *entry {
+	if e := p.entries[name]; e != nil && e.job != nil {
+		return e
+	}
+	return nil
+}
+
+// configure passes the chains to the loop.
+func (p *planned) configure() {
+	d := p.d
+	chains, sizes := make([]*core.Chain, 0, len(p.chains)), make(map[string]int)
+	for _, c := range p.chains {
+		for _, l := range []lane{shared, local, alone} {
+			needed := l == c.lane || l == alone && c.alone.First != 0 || len(d.loop.State(l.key(c.name)).Rounds) > 0
+			if needed && !d.roles.abandons(l) {
+				chains = append(chains, p.chainIn(c, l))
+			}
+		}
+		for _, e := range c.members {
+			for _, limit := range e.job.Uses {
+				sizes[limit.Name] = limit.Slots
+			}
+		}
+	}
+	d.loop.Configure(chains, sizes, d.reading())
+	d.wakeLoop()
+}
+
+// openAlone prepares the alone lane for a request, and returns the chain's key in it.
+func (p *planned) openAlone(c *jobChain) string {
+	if c.alone.First == 0 {
+		c.alone = core.Span{First: 1, Last: 1} // no firing
+		p.d.loop.Set(p.chainIn(c, alone))
+	}
+	return alone.key(c.name)
+}
+
+// jobOrDAG returns the job with a name, else a task of the DAG with that name, else nil.
+func (p *planned) jobOrDAG(name string) *entry {
+	e := p.configured(name)
+	if i := slices.IndexFunc(p.jobs, func(e *entry) bool { return e.job.DAG == name }); e == nil && name != "" && i >= 0 {
+		e = p.jobs[i]
+	}
+	if e == nil || e.chain == nil {
+		return nil
+	}
+	return e
+}
+
+// chainIn returns a chain as the loop needs it for one lane.
+func (p *planned) chainIn(c *jobChain, l lane) *core.Chain {
+	out := &core.Chain{Key: l.key(c.name), Timetable: c.table, Since: c.since, Before: c.before, MaxWaiting: OwedLimit, Sole: l == local}
+	switch {
+	case l == alone && c.isAlone():
+		out.Since = max(c.since, c.alone.First)
+	case l != c.lane:
+		out.Timetable, out.Before, out.Since = core.Never, c.table, max(c.since, c.alone.Last)
+	case l == local:
+		out.Rewinds = !c.firsts[0].job.Schedule.FixedTime()
+	}
+	for _, e := range c.members {
+		if !e.retired {
+			out.Jobs = append(out.Jobs, e.job.rules(l))
+		}
+	}
+	for run, job := range p.kept {
+		if run.Chain == out.Key {
+			if out.Kept == nil {
+				out.Kept = make(map[core.Run]*core.Job)
+			}
+			out.Kept[run] = job.rules(l)
+		}
+	}
+	return out
+}
+
+// timetable returns the firings of a chain.
+func (c *jobChain) timetable() core.Timetable {
+	i := slices.IndexFunc(c.firsts, func(e *entry) bool { return !e.job.switchedOff() && !(e.job.Excluded && c.lane == local) })
+	if i < 0 || c.firsts[i].job.Schedule.Reboot() {
+		return core.Never
+	}
+	job := c.firsts[i].job
+	schedule, except, _ := strings.Cut(job.Schedule.Canonical(), " except ")
+	sum := max(crc32.ChecksumIEEE([]byte(schedule+"\x00"+job.zone())), uint32(core.Never.Sum)+1) //nolint:gosec // a small constant
+	return core.Timetable{Schedule: firings{job}, Sum: uint64(crc32.ChecksumIEEE([]byte(except)))<<32 | uint64(sum)}
+}
+
+// firings is the schedule of a job as a core.Schedule.
+type firings struct{ *Job }
+
+func (f firings) Next(after core.Time) core.Time {
+	return millis(f.Schedule.Next(time.UnixMilli(int64(after)), f.Location))
+}
+
+func (f firings) Prev(upTo core.Time) core.Time {
+	return millis(f.Schedule.Prev(time.UnixMilli(int64(upTo)), f.Location))
+}
+
+func (f firings) Count(after, upTo core.Time) int64 {
+	return f.Schedule.Count(time.UnixMilli(int64(after)), time.UnixMilli(int64(upTo)), f.Location)
+}
+
+// rules returns what the decisions on a job depend on.
+func (j *Job) rules(l lane) *core.Job {
+	ms := func(d time.Duration) core.Time { return core.Time((d + time.Millisecond - 1).Milliseconds()) }
+	out := &core.Job{
+		Name: j.Name, Disabled: j.switchedOff() || l == local && j.Excluded && !j.step(), Unable: !j.Enabled || j.Excluded && !j.Approval,
+		After: j.After, AllDone: j.TriggerRule == AllDone, Approval: j.Approval, SkipOnReject: j.OnReject == RejectSkip,
+		Deadline: ms(j.deadline()), MissedWithin: ms(j.MissedWithin), OnlyIfLastSucceeded: j.OnlyIfLastSucceeded,
+		CatchUpDelay: ms(time.Duration(float64(j.CatchupJitter) * float64(crc32.ChecksumIEEE([]byte(j.Name))) / (1 << 32))),
+		Retry:        core.Retry{Maximum: j.Retry.Maximum, InitialDelay: ms(j.Retry.InitialDelay), MaximumDelay: ms(j.Retry.MaximumDelay), Multiplier: j.Retry.Multiplier, Jitter: j.Retry.Jitter},
+		Concurrency:  concurrencies[j.ConcurrencyPolicy], OnMissed: catchUps[j.OnMissed], Uses: limitNames(j.Uses),
+	}
+	return out
+}
+
+var (
+	concurrencies = map[ConcurrencyPolicy]core.Concurrency{Forbid: core.Forbid, Replace: core.Replace}
+	catchUps      = map[OnMissed]core.OnMissed{MissedRunOnce: core.RunOnce, MissedRunAll: core.RunAll}
+)
+
+func limitNames(limits []Limit) (names []string) {
+	for _, l := range limits {
+		names = append(names, l.Name)
+	}
+	return names
+}

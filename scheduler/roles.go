@@ -1,0 +1,349 @@
+package scheduler
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+const (
+	// silentAfter is how long the runs of a node that is not heard count as running. It covers a restart of its agent.
+	silentAfter = 3 * time.Second
+	// goneAfter is how long they keep their slots and hold up their chains.
+	goneAfter = 24 * time.Hour
+	// pausesWait is how long a node that was away waits for the pauses of the others at most. Jobs with a short
+	// deadline wait for a quarter of that.
+	pausesWait = 2 * time.Second
+)
+
+// roles is the core.Cluster of a Dispatcher.
+type roles struct {
+	d         *Dispatcher
+	view      *election.View
+	heard     map[core.Holder]string // with this node
+	reachable bool                   // the shared store answers
+	leads     bool
+	stale     bool // the roles of the jobs must be computed again
+
+	roster  core.Roster
+	counted time.Time // when silence was last counted; zero: all are heard
+	// returned is when this node started or regained a majority, until it has the records of the others.
+	returned time.Time
+	hurried  bool      // jobs with a short deadline no longer wait for those
+	nextTick time.Time // the earliest entry.next; zero: none
+}
+
+func newRoles(d *Dispatcher) roles {
+	return roles{d: d, roster: core.Roster{
+		SilentAfter: core.Time(silentAfter.Milliseconds()), GoneAfter: core.Time(goneAfter.Milliseconds()),
+		Node:    func(h core.Holder) string { return d.history.NodeOf(fmt.Sprintf("%016x", uint64(h))) },
+		Removed: func(node string) bool { return Removed(d.roles.view, node) },
+	}}
+}
+
+// Removed reports whether a node is certainly no longer among the peers of a view, which may be nil.
+func Removed(view *election.View, node string) bool {
+	return view != nil && view.Lease() == nil && view.Quorate() && !view.Conflict() && node != view.NodeName() &&
+		!slices.ContainsFunc(view.Peers(), func(p election.Peer) bool {
+			return p.Status != election.StatusSelf && (p.NodeName == "" || p.NodeName == node)
+		})
+}
+
+// Decide says whether this node runs a firing of the job that is due now. It is election.Decide
+// among the nodes that the job may run on.
+func (j *Job) Decide(elect bool, v *election.View) election.Decision {
+	return j.restrict(election.Decide(j.ClusterPolicy, elect, v.Among(j.Nodes), j.Name), election.Skip)
+}
+
+// restrict replaces the decision to run a job on a node that it excludes. The election makes such a
+// decision if every node runs the job, and while the view has the tags from before a reload.
+func (j *Job) restrict(d election.Decision, instead election.Action) election.Decision {
+	if j.Excluded && d.Action == election.Run {
+		d = j.Nodes.Excluded()
+		d.Action = instead
+	}
+	return d
+}
+
+// Role implements core.Cluster.
+func (r *roles) Role(key, job string) core.Role {
+	l, e := laneOf(key), r.d.plan.configured(job)
+	switch {
+	case r.abandons(l):
+		return core.Nowhere
+	case r.d.phase != phaseRunning, e != nil && e.held:
+		return core.Elsewhere
+	case l != shared:
+		return core.Here
+	case e != nil && r.d.plan.shares(e.job):
+		return e.role
+	case r.leads && e != nil && !e.job.Excluded:
+		return core.Here
+	case r.leads:
+		return core.Nowhere
+	}
+	return core.Elsewhere
+}
+
+// abandons reports whether this agent is stopping, and no other will continue the work of a lane.
+func (r *roles) abandons(l lane) bool {
+	durable := r.d.cfg.Durable || r.d.runs.outgoing != nil
+	switch {
+	case r.d.phase <= phaseRunning:
+		return false
+	case l == shared:
+		return !durable && r.view != nil && r.view.Lease() == nil && r.view.Size() == 1
+	}
+	return !durable || l == alone
+}
+
+// Presence implements core.Cluster.
+func (r *roles) Presence(h core.Holder) core.Presence {
+	if h == legacyHolder || r.heard[h] != "" {
+		return core.Alive
+	}
+	r.counted = cmp.Or(r.counted, time.Now())
+	return r.roster.Presence(h)
+}
+
+// Heard implements core.Cluster.
+func (r *roles) Heard(h core.Holder) { r.roster.Heard(h) }
+
+// nodeOf returns the name of the node of a holder.
+func (r *roles) nodeOf(h core.Holder) string { return cmp.Or(r.heard[h], r.roster.Node(h)) }
+
+// Pauses implements core.Cluster.
+func (r *roles) Pauses(job string) []core.Span {
+	periods := r.d.history.PausedPeriods(job)
+	if p, ok := r.d.history.Pause(job); ok && !p.Everywhere {
+		periods = append(periods, p.Period())
+	}
+	return spansOf(periods)
+}
+
+func spansOf(periods []history.Span) (spans []core.Span) {
+	for _, s := range periods {
+		spans = append(spans, core.Span{First: millis(s.First), Last: millis(s.Last)})
+	}
+	return spans
+}
+
+// Busy implements core.Cluster.
+func (r *roles) Busy(key, job string) bool {
+	e := r.d.plan.entries[job]
+	return e != nil && slices.ContainsFunc(e.instances, func(i *instance) bool { return i.request == nil && i.run.Chain != key })
+}
+
+// Handled implements core.Cluster.
+func (r *roles) Handled(key string, from core.Time) []core.Span {
+	e := r.d.plan.configured(core.Name(key))
+	if e == nil || laneOf(key) == local {
+		return nil
+	}
+	spans := spansOf(r.d.history.Handled(e.name, timeOf(from)))
+	if c := e.chain; c != nil && laneOf(key) == shared && c.alone.Last >= from {
+		spans = append(spans, core.Span{First: c.alone.First + 1, Last: c.alone.Last})
+	}
+	return spans
+}
+
+// update takes in what the coordinator knows, and returns how long the loop may sleep.
+func (r *roles) update(view *election.View, heard map[core.Holder]string, reachable, synced bool) (sleep time.Duration) {
+	d, sleep := r.d, forever
+	if view != r.view && view != nil && (r.view == nil || view.Quorate() && !r.view.Quorate()) {
+		r.returned, r.hurried = time.Now(), false
+	}
+	r.stale = r.stale || view != r.view || reachable != r.reachable
+	r.view, r.reachable = view, reachable
+	if !r.returned.IsZero() {
+		waited := time.Since(r.returned)
+		if view == nil || view.Settled() && synced || waited >= pausesWait {
+			r.returned, r.stale = time.Time{}, true
+		} else if sleep = pausesWait / 100; waited >= pausesWait/4 && !r.hurried {
+			r.hurried, r.stale = true, true
+		}
+	}
+
+	all := make(map[core.Holder]string, len(heard)+1)
+	maps.Copy(all, heard)
+	all[d.me] = d.node()
+	var elapsed core.Time
+	if !r.counted.IsZero() {
+		elapsed = core.Time(min(time.Since(r.counted), time.Second).Milliseconds()) // a longer gap is this node's own silence
+	}
+	if r.roster.Tick(elapsed, all, reachable) {
+		d.loop.ClusterChanged()
+	}
+	if r.heard, r.counted = all, (time.Time{}); r.roster.Waits(all) {
+		r.counted = time.Now()
+	}
+	if r.stale {
+		r.assign()
+	}
+	return sleep
+}
+
+// reloaded is called after the jobs have changed.
+func (r *roles) reloaded() {
+	r.assign()
+	r.restartTicks(r.d.now())
+}
+
+// assign computes the role in each job, and tells the loop what has changed.
+func (r *roles) assign() {
+	d := r.d
+	leads := d.plan.elect && r.reachable && r.returned.IsZero() && election.Decide(election.Leader, true, r.view, "").Action == election.Run
+	if r.stale = false; leads != r.leads {
+		r.leads = leads
+		d.loop.ClusterChanged()
+	}
+	for _, c := range d.plan.chains {
+		sole, changed := false, false
+		for _, e := range c.members {
+			role, held := e.role, e.held
+			e.owner = e.job.Decide(d.plan.elect, r.view)
+			e.held = !r.returned.IsZero() && !(r.hurried && e.job.deadline() < 2*pausesWait)
+			var cutOff bool
+			if e.role, cutOff = r.sharedRole(e); e.name == c.name {
+				sole = cutOff && !e.held
+			}
+			changed = changed || e.role != role || e.held != held
+		}
+		if sole = sole && c.mayBeAlone(); sole != c.isAlone() && d.phase <= phaseRunning {
+			r.switchLane(c)
+		}
+		if changed {
+			d.touch(c)
+		}
+	}
+}
+
+// sharedRole returns this node's role in the shared state of a job. cutOff means that it would run the job, but
+// can't use that state.
+func (r *roles) sharedRole(e *entry) (role core.Role, cutOff bool) {
+	v, job := r.view, e.job
+	converging := job.ClusterPolicy == election.PreferLeader && e.owner.Code == election.CodeHold && e.owner.Owner == r.d.node() && v.Quorate()
+	switch {
+	case e.chain.lane != shared:
+		return core.Elsewhere, false
+	case e.owner.Code == election.CodeNoNode && r.leads:
+		return core.Nowhere, false
+	case e.owner.Action != election.Run && !converging:
+		return core.Elsewhere, false
+	case !r.reachable, job.ClusterPolicy == election.PreferLeader && r.d.stores.stalled:
+		return core.Elsewhere, !converging
+	case v.Quorate() && e.owner.Code != election.CodeNoHolder:
+		return core.Here, false
+	}
+	// This node does not speak for the cluster, so it must not change the schedule in the state.
+	if sum := r.d.loop.State(e.chain.key()).Timetable; sum != 0 && sum != e.chain.table.Sum {
+		return core.Elsewhere, true
+	}
+	if v.JobSetsAhead() > 0 { // those nodes have the job too
+		return core.Elsewhere, false
+	}
+	return core.Here, false
+}
+
+// mayBeAlone reports whether no job of a chain needs a majority.
+func (c *jobChain) mayBeAlone() bool {
+	return !slices.ContainsFunc(c.members, func(e *entry) bool { return e.job.ClusterPolicy != election.PreferLeader || e.job.limited() })
+}
+
+// switchLane moves the new firings of a chain to the alone lane, or back.
+func (r *roles) switchLane(c *jobChain) {
+	d, now := r.d, millis(r.d.now())
+	if c.isAlone() {
+		c.alone.Last = max(c.alone.First, d.loop.State(alone.key(c.name)).Decided)
+	} else {
+		s := d.loop.State(c.key())
+		since := s.Decided
+		for _, round := range s.Rounds { // the copy may show a grant that was never stored
+			if w := round.Of(c.name); w != nil && round.Firing != 0 && w.Attempt == 1 && (w.Waiting() || w.Held() && w.Holder == d.me) {
+				since = min(since, round.Firing-1)
+			}
+		}
+		c.alone = core.Span{First: max(since, c.since, c.alone.Last, now-core.Time(c.firsts[0].job.deadline().Milliseconds()))}
+	}
+	d.loop.Set(d.plan.chainIn(c, alone))
+	d.touch(c)
+}
+
+// restartTicks makes each job wait for its first firing after an instant, unless an earlier one is due.
+func (r *roles) restartTicks(now time.Time) {
+	r.nextTick = time.Time{}
+	for _, e := range r.d.plan.jobs {
+		if e.next = (time.Time{}); !e.job.step() && !e.job.switchedOff() {
+			e.next = e.job.Schedule.Next(now, e.job.Location)
+		}
+		r.nextTick = earliest(r.nextTick, e.next)
+	}
+}
+
+// tick notes why this node does not start the firings that are due. The state says what becomes of them.
+func (r *roles) tick(now time.Time) {
+	if r.nextTick.IsZero() || now.Before(r.nextTick) {
+		return
+	}
+	r.nextTick = time.Time{}
+	for _, e := range r.d.plan.jobs {
+		if first := e.next; !first.IsZero() && !now.Before(first) {
+			v := Decided{First: first, Firing: first, Count: 1, Trigger: TriggerSchedule}
+			if e.next = e.job.Schedule.Next(first, e.job.Location); !e.next.IsZero() && !now.Before(e.next) {
+				v.Firing, e.next = e.job.Schedule.Prev(now, e.job.Location), e.job.Schedule.Next(now, e.job.Location)
+				v.Count += int(e.job.Schedule.Count(first, now, e.job.Location))
+			}
+			r.pass(e, v)
+		}
+		r.nextTick = earliest(r.nextTick, e.next)
+	}
+}
+
+// pass notes firings of a job that are due.
+func (r *roles) pass(e *entry, v Decided) {
+	d, why := r.d, e.owner
+	switch c := e.chain; {
+	case c.lane == local && e.job.Excluded && r.noNodeFor(e.job):
+		if !spansHave(r.Pauses(e.name), millis(v.Firing)) {
+			d.outcomes.miss(e, v.because(DecidedMissed, e.job.Nodes.Unavailable()))
+		}
+		return
+	case c.lane == local && !e.job.Excluded, c.isAlone(), why.Action == election.Run && e.held:
+		return
+	case e.role == core.Here && d.clock.setBack && d.loop.State(c.key()).Decided > millis(v.Firing):
+		why = election.Decision{Code: CodeAlreadyClaimed, Reason: "the clock was set back, and this firing was decided before"}
+		if last := e.decided.newest(); last == nil || last.Code != why.Code {
+			d.log.Warn("skipping firings that were decided before the clock was set back", "job", e.name, "firing", v.Firing.Format(time.RFC3339))
+		}
+	case e.role == core.Here && !d.stores.stalled:
+		return
+	case why.Action == election.Run && (!r.reachable || d.stores.stalled):
+		why = election.Decision{Code: CodeUnsettled, Reason: d.stores.trouble()}
+	case why.Action == election.Run:
+		why = election.Decision{Code: election.CodeNotOwner, Reason: "nodes with another job set run it"}
+	}
+	e.passed = v.Firing
+	d.outcomes.note(e, v.because(DecidedSkipped, why))
+}
+
+// noNodeFor reports whether this node has to record that no node runs a job that each matching node should.
+func (r *roles) noNodeFor(job *Job) bool {
+	v := r.view
+	if v == nil {
+		return !r.d.plan.elect
+	}
+	return v.Lease() == nil && v.Quorate() && v.IsAvailableLeader() && !job.catchesUp() && v.Among(job.Nodes).AvailableLeader() == "" &&
+		!slices.ContainsFunc(v.Peers(), func(p election.Peer) bool {
+			return p.Status.Fresh() && job.Nodes.Matches(p.NodeName, p.Tags) // with another job set
+		})
+}
+
+func spansHave(spans []core.Span, at core.Time) bool {
+	return slices.ContainsFunc(spans, func(s core.Span) bool { return s.First <= at && at <= s.Last })
+}

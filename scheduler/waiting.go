@@ -1,0 +1,146 @@
+package scheduler
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/election"
+)
+
+// This file explains why work waits. Package core decides that.
+
+// namedHolders is how many of the runs that use a limit are named.
+const namedHolders = 5
+
+// owed returns the firings that a job has yet to run, nil if there are none.
+func (r *rounds) owed(e *entry) *OwedStatus {
+	var o OwedStatus
+	var next *core.Work
+	add := func(s core.Span, count int64) {
+		o.First, o.Last, o.Count = earliest(o.First, timeOf(s.First)), later(o.Last, timeOf(s.Last)), o.Count+count
+	}
+	for _, round := range r.state.Rounds {
+		if w := round.Of(e.name); w != nil && w.Waiting() && w.Attempt == 1 && round.Firing != 0 {
+			next = cmp.Or(next, w)
+			add(core.Span{First: round.Firing, Last: round.Firing}, 1)
+		}
+	}
+	if s, now := &r.state, r.d.now(); !e.job.step() && (e.job.catchesUp() || e.job.limited()) && s.Timetable == r.table.Sum {
+		spans := s.Backlog
+		if s.Next != 0 && timeOf(s.Next).Before(now.Add(-deliverAfter)) && !r.isAlone() { // no node has planned them
+			spans = append(spans, core.Span{First: s.Next, Last: r.table.Prev(millis(now))})
+		}
+		for _, span := range spans {
+			add(span, 1+r.table.Count(span.First, span.Last))
+		}
+	}
+	switch {
+	case o.Count == 0:
+		return nil
+	case e.job.step():
+		o.Waits = r.step(e.name, o.First).Reason
+	default:
+		o.Waits = r.obstacle(e, next)
+	}
+	return &o
+}
+
+// retry returns the pending retry of a job, nil if there is none or if another node will make it.
+func (r *rounds) retry(e *entry) *RetryStatus {
+	for _, round := range r.state.Rounds {
+		w := round.Of(e.name)
+		if w == nil || !w.Waiting() || w.Attempt == 1 || r.lane == shared && r.keys[round.Firing] == "" && e.owner.Action != election.Run && e.owner.Owner != "" {
+			continue
+		}
+		s := &RetryStatus{Attempt: w.Attempt, At: timeOf(w.From)}
+		if s.At.Before(r.d.now()) {
+			if s.Deferred = r.obstacle(e, w); len(e.instances) > 0 || r.d.slotWait(e) != "" {
+				s.At = time.Time{}
+			}
+		}
+		return s
+	}
+	return nil
+}
+
+// obstacle says why some work of a job does not start although the jobs before it have ended; "" if it is about
+// to. w is nil for a firing in the backlog.
+func (r *rounds) obstacle(e *entry, w *core.Work) string {
+	d := r.d
+	if reason := d.slotWait(e); reason != "" {
+		return reason
+	}
+	for _, round := range r.state.Rounds {
+		switch other := round.Of(e.name); {
+		case other == nil || other == w:
+		case other.Held() && other.Holder == d.me:
+			return "the job is still running"
+		case other.Held() && e.job.step():
+			return fmt.Sprintf("its round of %s is %s on node %s", timeOf(round.Firing).Format(time.RFC3339),
+				r.step(e.name, timeOf(round.Firing)).State, d.roles.nodeOf(other.Holder))
+		case other.Held() && d.roles.Presence(other.Holder) == core.Alive:
+			return "the job is still running on " + d.roles.nodeOf(other.Holder)
+		case other.Waiting() && other.Attempt > 1 && (w == nil || w.Attempt == 1):
+			return "a retry of the previous firing is pending"
+		}
+	}
+	switch pause := d.pauseOf(e.name); {
+	case w != nil && timeOf(w.From).After(d.now()):
+		return "it will start at " + timeOf(w.From).Format(time.RFC3339)
+	case pause != nil:
+		return PauseText(*pause)
+	case e.held:
+		return "waiting for the history of other nodes"
+	case r.lane != shared || r.isAlone():
+	case e.owner.Action != election.Run && e.owner.Owner != "" && e.owner.Owner != d.node():
+		return "it will start on " + e.owner.Owner
+	case e.owner.Action != election.Run:
+		return e.owner.Reason
+	case e.role != core.Here || d.stores.stalled:
+		return "no majority is available to grant it"
+	}
+	return ""
+}
+
+// slotWait says for which slot a start of the job waits, on this node or another; "" if none does.
+func (d *Dispatcher) slotWait(e *entry) string {
+	if e.job == nil || !e.job.limited() {
+		return ""
+	}
+	tickets := d.loop.Tickets()
+	waiting := slices.ContainsFunc(tickets, func(t core.Ticket) bool {
+		return t.Job == e.name && !t.Held && (t.Holder == d.me || laneOf(t.Chain) == shared)
+	})
+	cutOff := d.plan.elect && (!d.roles.reachable || d.stores.stalled)
+	switch {
+	case cutOff && slices.ContainsFunc(tickets, func(t core.Ticket) bool { return t.Job == e.name && d.runs.byRun[t.Run] == nil }):
+		return "waiting for a slot: no majority of the nodes has stored the request"
+	case !waiting:
+		return ""
+	}
+	for _, limit := range e.job.Uses {
+		var holders []string
+		for _, t := range tickets {
+			if !t.Held || !slices.Contains(t.Uses, limit.Name) {
+				continue
+			}
+			holder := t.Job + " on " + cmp.Or(d.roles.nodeOf(t.Holder), "another node")
+			if d.roles.heard[t.Holder] == "" {
+				holder += " (unreachable)"
+			}
+			holders = append(holders, holder)
+		}
+		if len(holders) < limit.Slots {
+			continue
+		}
+		if more := len(holders) - namedHolders; more > 0 {
+			holders = append(holders[:namedHolders], fmt.Sprintf("and %d more", more))
+		}
+		return fmt.Sprintf("waiting for a slot of limit %s, in use by %s", limit.Name, strings.Join(holders, ", "))
+	}
+	return "waiting for a slot behind runs that were due earlier"
+}
