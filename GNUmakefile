@@ -21,13 +21,13 @@ TIMEOUT     ?= 15m
 PARALLEL    ?= 6
 # Packages whose tests wait longest. They start first, and the others run meanwhile.
 SLOW        := ./internal/e2e ./lease/kubernetes ./lease/etcd ./lease/consul ./internal/storetest ./agent ./gossip \
-	./scheduler/run ./internal/monitoring ./internal/uitest ./internal/simcluster
+	./scheduler/run ./internal/monitoring ./internal/uitest
 # Packages whose goroutines share data: their long tests run under the race detector.
 RACED       ?= ./internal/e2e ./lease/... ./agent ./agent/feed ./agent/httpapi ./agent/logging ./agent/metrics ./agent/watch ./api ./command ./gossip/... ./ledger
 # Packages that run only their short tests under the race detector, since the long ones take minutes there.
-RACEDSHORT  ?= ./internal/simcluster ./scheduler/...
+RACEDSHORT  ?= ./scheduler/...
 # Packages with long tests that only compute: they pass however little CPU time they get.
-COMPUTING   := ./core ./internal/simulation ./internal/simcluster ./election ./agent/alarm ./scheduler/schedule ./internal/release
+COMPUTING   := ./core ./internal/simulation ./election ./agent/alarm ./scheduler/schedule ./internal/release
 # Tests that measure the memory of agents, need goroutines in their usual order, or build agents
 # themselves: the race detector would falsify the first two and slow down the last.
 UNRACED     := ^Test(MutantsAreCaught|ARunIsItsScenario|ManyRunsLeaveNothing|ReadersAndReloadsLeaveNothing|JobFloodsItsOutput)$$
@@ -112,8 +112,7 @@ test-full: test test-cpu test-long race netns ## Run make test, and then all lon
 
 .PHONY: test-cpu
 test-cpu: ## Run the long tests that only compute: simulations, mutants, reproducible builds
-	$(GOTEST) $(filter-out ./internal/simulation,$(COMPUTING))
-	$(GOTEST) ./internal/simulation # afterwards: the search for mutants in simcluster has a time limit
+	$(GOTEST) $(COMPUTING)
 
 .PHONY: test-long
 test-long: ## Run the long tests that test-cpu, race and netns leave out
@@ -155,13 +154,9 @@ fuzz: ## Run each fuzz target for FUZZTIME
 	@GO='$(GO)' sh scripts/fuzz $(FUZZTIME) $(FUZZPKGS)
 
 .PHONY: sim
-sim: ## Simulate clusters for SIM_TIME, and check the election with SIM_CHECKS random histories
-	YACRON2_SIM_RANDOM=1 YACRON2_SIM_TIME=$(SIM_TIME) $(GO) test -count=1 -timeout 0 ./internal/simcluster
-	$(GO) test -count=1 -timeout 0 ./election/... -rapid.checks=$(SIM_CHECKS)
-
-.PHONY: sim-core
-sim-core: ## Simulate the next core with SIM_RUNS seeds for each scenario, and print the speed
+sim: ## Simulate each scenario with SIM_RUNS seeds and print the speed; check the election with SIM_CHECKS random histories
 	YACRON2_SIM_RUNS=$(SIM_RUNS) $(GO) test -count=1 -v -timeout 0 -run '^TestScenarios$$' ./internal/simulation
+	$(GO) test -count=1 -timeout 0 ./election/... -rapid.checks=$(SIM_CHECKS)
 
 .PHONY: chaos
 chaos: ## Check real agents from outside, with all features and faults (CHAOS_SETUP, CHAOS_TIME, CHAOS_SEED)

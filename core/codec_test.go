@@ -21,6 +21,7 @@ func TestStatesSurviveEncoding(t *testing.T) {
 	}})
 	rapid.Check(t, func(t *rapid.T) {
 		s := states.Draw(t, "state")
+		s.Timetable |= 1 // or it may have no content
 		want, data := fmt.Sprintf("%+v", s), s.Encode("key")
 		if got, err := Decode("key", data); err != nil || fmt.Sprintf("%+v", got) != want {
 			t.Fatalf("decoded as %+v, %v", got, err)
@@ -32,7 +33,7 @@ func TestStatesSurviveEncoding(t *testing.T) {
 }
 
 func FuzzDecode(f *testing.F) {
-	f.Add(Plan(hourly("j", 1), State{}, owner(hour)).State.Encode("j"))
+	f.Add(Plan(hourly("j", 2), State{}, owner(hour)).State.Encode("j"))
 	f.Add([]byte{format, 1, 0, 0, 0xff, 0xff, 0xff, 0xff, 0x0f})
 	f.Fuzz(func(t *testing.T, data []byte) {
 		var q Queue
@@ -51,7 +52,7 @@ func TestTenThousandHeldJobsFitIntoALease(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 1))
 	var states []byte
 	for i := range 10_000 {
-		c := hourly(fmt.Sprint("job-", i), random.Uint32())
+		c := hourly(fmt.Sprint("job-", i), uint64(random.Uint32()))
 		in := owner(hour)
 		first := Plan(c, State{}, in)
 		ended := first.Starts[0].Entry

@@ -150,7 +150,7 @@ func (p *planner) report() {
 		case e != nil && e.Result != 0:
 			w.Result, w.From = e.Result, e.EndedAt
 		case e != nil:
-		case !p.Offered[run]: // an earlier agent may have started it while its disk was full
+		case !p.Offered[run] && !p.fenced(r, w): // an earlier agent may have started it while its disk was full
 			w.Result, w.Cause, w.From = Lost, Unheard, p.Now
 		default: // it never started, because this agent learned of the grant too late or not at all
 			w.Holder, w.Token = 0, 0

@@ -22,14 +22,16 @@ func (h hours) Count(after, upTo Time) int64 {
 // sole is a node that owns all jobs.
 type sole struct{}
 
-func (sole) Role(string) Role         { return Here }
-func (sole) Presence(Holder) Presence { return Alive }
-func (sole) Heard(Holder)             {}
-func (sole) Pauses(string) []Span     { return nil }
+func (sole) Role(_, _ string) Role       { return Here }
+func (sole) Busy(_, _ string) bool       { return false }
+func (sole) Handled(string, Time) []Span { return nil }
+func (sole) Presence(Holder) Presence    { return Alive }
+func (sole) Heard(Holder)                {}
+func (sole) Pauses(string) []Span        { return nil }
 
 func owner(now Time) Input { return Input{Cluster: sole{}, Me: 0x9e3779b97f4a7c15, Now: now} }
 
-func hourly(name string, sum uint32) *Chain {
+func hourly(name string, sum uint64) *Chain {
 	return &Chain{Key: name, Jobs: []*Job{{Name: name, Deadline: 30_000}}, Timetable: Timetable{hours(1), sum}, Since: hour / 2, MaxWaiting: 1000}
 }
 
@@ -76,7 +78,7 @@ func TestDowntime(t *testing.T) {
 		}, []Time{6}, outcome(2, 4, 0, Changed)},
 	} {
 		var s State
-		chain := hourly("j", 1)
+		chain := hourly("j", 2)
 		drain(chain, &s, owner(hour))
 		c.change(chain, chain.Jobs[0])
 		in := owner(7*hour + hour/2)
@@ -91,14 +93,14 @@ func TestDowntime(t *testing.T) {
 // The chain was loaded at 10:30 and runs the firing at 11:00.
 func TestBackfillRunsEachFiringOnce(t *testing.T) {
 	var s State
-	chain := hourly("j", 1)
+	chain := hourly("j", 2)
 	chain.Since = 10*hour + hour/2
 	drain(chain, &s, owner(11*hour))
 	for pass, want := range [][]Time{{8, 9, 10}, nil} {
 		var all []Time
 		for at := 8 * hour; at <= 11*hour; at += hour {
 			in := owner(11*hour + 1000)
-			in.Requests = []Request{{ID: uint64(at) + uint64(pass), Action: Backfill, Jobs: []string{"j"}, Firing: at}}
+			in.Requests = []Request{{ID: uint64(at) + uint64(pass), Action: Backfill, Job: "j", Firing: at}}
 			ran, _ := drain(chain, &s, in)
 			all = append(all, ran...)
 		}

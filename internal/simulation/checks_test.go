@@ -116,7 +116,10 @@ func (w *world) proposed(a *agent, key string, before, next []byte, fence Time, 
 	}
 	for _, r := range s.Rounds {
 		for _, x := range r.Work {
-			c := claim{core.Run{Chain: key, Job: x.Job, Firing: r.Firing, Request: r.Request, Attempt: x.Attempt}, x.Holder}
+			c := claim{core.Run{Chain: key, Job: x.Job, Firing: r.Firing, Request: x.Request, Attempt: x.Attempt}, x.Holder}
+			if x.Holder == a.disk.holder && x.Held() {
+				a.offered = append(a.offered, c.Run)
+			}
 			if _, known := w.claimed[c]; !known && x.Holder == a.disk.holder {
 				w.claimed[c] = w.away[a.index]
 				w.check(a.roles[x.Job] == core.Here || x.Manual && x.Attempt == 1, "granted by another than the owner", c)
@@ -183,7 +186,7 @@ func (w *world) checkOrder(p *process, j *job, q *request) {
 		w.check(run.Attempt <= 1+j.Retry.Maximum && (w.ran[previous] != nil && w.ran[previous].result == core.Failed || lost && len(chainOf[j.Name].jobs) > 1),
 			"retry without a failure", run)
 	}
-	if q != nil && slices.Contains(q.Jobs, j.Name) {
+	if q != nil && q.Job == j.Name {
 		return
 	}
 	for _, name := range j.After {
@@ -231,7 +234,10 @@ func (w *world) checkOverlap(p *process, j *job) {
 		return n
 	}
 	if j.Concurrency != core.Allow {
-		w.check(others(silentAfter, func(o *process) bool { return o.Job == p.Job }) == 0, "overlap", p.Run)
+		// Replace ends only the runs of its own node, and does not refuse a manual start.
+		q := w.requests[p.Request]
+		anywhere := j.Concurrency == core.Forbid || q == nil || q.Job != j.Name
+		w.check(others(silentAfter, func(o *process) bool { return o.Job == p.Job && (anywhere || o.holder == p.holder) }) == 0, "overlap", p.Run)
 	}
 	for _, limit := range j.Uses {
 		w.check(others(goneAfter, func(o *process) bool { return slices.Contains(o.Uses, limit) }) < sizes[min(1, w.lastReload)][limit], "over the limit", p.Run)

@@ -72,7 +72,7 @@ func (w *world) checkOutcome(run core.Run, o core.Outcome) {
 	case j.Approval && o.Result == core.Succeeded:
 		w.check(w.approved(run.Firing), "false record", o)
 	case o.Cause == core.Late, o.Cause == core.NoNode, o.Cause == core.Down:
-		w.check(w.time+2*skew > run.Firing+deadline, "missed before the deadline", o)
+		w.check(w.time+2*skew > run.Firing+deadline || w.store == local && o.Cause == core.Down, "missed before the deadline", o)
 		w.check(j.OnMissed == core.Skip || j.MissedWithin > 0, "missed although it catches up", o)
 	case o.Cause == core.Paused:
 		w.check(within(w.paused[run.Job], run.Firing-skew, run.Firing) || w.ahead, "paused without a pause", o)

@@ -14,7 +14,7 @@ func (e every) Count(after, upTo Time) int64 {
 }
 
 func timetable(period Time) core.Timetable {
-	return core.Timetable{Schedule: every(period), Sum: uint32(period)}
+	return core.Timetable{Schedule: every(period), Sum: uint64(period)}
 }
 
 // job is a core.Job with what its processes do.
@@ -94,7 +94,7 @@ func (n *node) configuration() (list []*core.Chain) {
 	for i := range chains {
 		c := &chains[i]
 		out := &core.Chain{Key: c.key(), Timetable: timetable(c.periods[n.edition]), Since: n.loaded,
-			NewestOnly: n.store == local, MaxWaiting: maxWaiting}
+			Sole: n.store == local, MaxWaiting: maxWaiting}
 		if c.periods[0] != c.periods[1] && n.reloaded != 0 {
 			out.Since, out.Before = n.reloaded, timetable(c.periods[1-n.edition])
 		}

@@ -53,6 +53,7 @@ type agent struct {
 	frozen  Time
 	wake    Time
 	planned map[string]plan // by key
+	offered []core.Run      // the grants that it has proposed
 	watched map[string]int  // the revisions of the shared store that it has seen
 }
 
@@ -65,7 +66,9 @@ func (a *agent) alive() bool { return a.node.agent == a }
 
 func (a *agent) clock() core.Clock { return core.Clock{Wall: a.now(), Uptime: a.time - a.booted} }
 
-func (a *agent) Role(job string) core.Role            { return a.roles[job] }
+func (a *agent) Role(_, job string) core.Role         { return a.roles[job] }
+func (a *agent) Busy(_, _ string) bool                { return false }
+func (a *agent) Handled(string, Time) []core.Span     { return nil }
 func (a *agent) Presence(h core.Holder) core.Presence { return a.roster.Presence(h) }
 
 func (a *agent) Heard(h core.Holder) { a.roster.Heard(h) }
@@ -85,7 +88,7 @@ func (a *agent) Failed(key string, now core.Clock) { a.loop.Failed(key, now) }
 func (a *agent) Stored(key string, now core.Clock) { a.loop.Stored(key, now) }
 
 func (a *agent) Change(key string, value []byte, fence Time, now core.Clock) ([]byte, error) {
-	next, err := a.loop.Change(key, value, fence, now)
+	next, err := a.loop.Change(key, value, fence, 0, now)
 	a.planned[key] = plan{a.time, a.next()}
 	a.proposed(a, key, value, next, fence, err)
 	return next, err
@@ -104,7 +107,7 @@ func (n *node) boot() {
 	a := &agent{node: n, booted: n.time, planned: make(map[string]plan), watched: make(map[string]int),
 		roster: core.Roster{SilentAfter: silentAfter, GoneAfter: goneAfter}}
 	n.agent, a.loop = a, core.NewLoop(n.disk.holder, a, n.disk.journal, a.clock())
-	a.loop.Configure(n.configuration(), sizes[n.edition])
+	a.loop.Configure(n.configuration(), sizes[n.edition], a.clock())
 	for _, e := range n.disk.journal {
 		i := slices.IndexFunc(n.running, func(p *process) bool { return p.Run == e.Run && p.holder == n.disk.holder })
 		switch {
@@ -147,6 +150,9 @@ func (n *node) crash(down Time, d damage) {
 		return
 	}
 	n.note("crash", n.name, d)
+	for _, run := range n.agent.offered { // the next agent can't know that they did not start
+		n.interrupted[run] = n.interrupted[run] || n.ran[run] == nil
+	}
 	n.agent = nil
 	if d == power || d == powerAndDisk {
 		n.disk.journal = slices.Clone(n.disk.synced)
@@ -210,11 +216,13 @@ func (a *agent) carryOut(e core.Effects) (alive bool) {
 		})
 	}
 	if len(e.Start) > 0 && a.survives() {
-		a.disk.journal = append(a.disk.journal, e.Start...)
+		for _, start := range e.Start {
+			a.disk.journal = append(a.disk.journal, start.Entry)
+		}
 		a.disk.synced = slices.Clone(a.disk.journal)
 		for _, entry := range e.Start {
 			if a.survives() {
-				a.start(entry)
+				a.start(entry.Entry)
 			} else {
 				a.interrupted[entry.Run] = true
 			}

@@ -21,13 +21,13 @@ func (w *world) operate() {
 		w.reload()
 	case j.Approval || j.second || j.pinned:
 	case action < 7:
-		n.submit(core.Request{Action: core.StartJob, Jobs: []string{j.Name}})
+		n.submit(core.Request{Action: core.StartJob, Job: j.Name})
 	case action < 13:
 		for range 2 { // two people have the same idea
-			w.member().submit(core.Request{Action: core.Backfill, Jobs: []string{c.key()}, Firing: past, Again: w.oneIn(8)})
+			w.member().submit(core.Request{Action: core.Backfill, Job: c.key(), Firing: past, Again: w.oneIn(8)})
 		}
 	case len(c.jobs) > 1:
-		n.submit(core.Request{Action: core.StartRound, Jobs: []string{j.Name}, Firing: past})
+		n.submit(core.Request{Action: core.Backfill, Job: j.Name, Firing: past, Again: true})
 	}
 	w.after(w.upTo(2500), nil, w.operate)
 }
@@ -44,8 +44,8 @@ func (w *world) approve() {
 	w.awaiting = slices.Compact(w.awaiting)
 	for _, at := range w.awaiting {
 		if w.open(at) {
-			w.member().submit(core.Request{Action: core.Approve, Jobs: []string{"checked"}, Firing: at})
-			w.member().submit(core.Request{Action: core.Approve + core.Action(w.rand.IntN(2)), Jobs: []string{"checked"}, Firing: at})
+			w.member().submit(core.Request{Action: core.Approve, Job: "checked", Firing: at})
+			w.member().submit(core.Request{Action: core.Approve + core.Action(w.rand.IntN(2)), Job: "checked", Firing: at})
 		}
 	}
 	w.after(1500, nil, w.approve)
@@ -63,7 +63,7 @@ func (n *node) submit(q core.Request) {
 		return
 	}
 	a := n.agent
-	q.ID, q.Chain, q.At = uint64(n.next()), chainOf[q.Jobs[0]].key(), n.now()
+	q.ID, q.Chain, q.At = uint64(n.next()), chainOf[q.Job].key(), n.now()
 	n.note("request", n.name, q)
 	n.requests[q.ID] = &request{Request: q, agent: a, at: n.time}
 	a.loop.Submit(q)
@@ -100,7 +100,7 @@ func (w *world) reload() {
 		w.after(w.upTo(2000), nil, func() {
 			if n.edition != w.latest {
 				n.edition, n.reloaded, w.lastReload = w.latest, n.now(), w.time
-				n.tell(func(l *core.Loop) { l.Configure(n.configuration(), sizes[n.edition]) })
+				n.tell(func(l *core.Loop) { l.Configure(n.configuration(), sizes[n.edition], n.agent.clock()) })
 			}
 		})
 	}
