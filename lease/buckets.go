@@ -142,10 +142,8 @@ func (b *Buckets) write(ctx context.Context, hold *Hold, keys []string, errs []e
 	} else if b.streak++; b.streak%maxStreak == 0 {
 		_ = Sleep(ctx, min(wait, time.Second)) // the next request fails if ctx has ended
 	}
-	if hold != nil && hold.Token != b.old.token {
-		if err := b.readOldClaims(ctx, *hold); err != nil {
-			return 0, err
-		}
+	if err := b.readOldClaims(ctx, hold); err != nil {
+		return 0, err
 	}
 	next := head{number: b.head.number + 1, fence: max(b.head.fence, b.lost, b.old.newest), floor: b.head.floor}
 	var batch []entry

@@ -18,33 +18,17 @@ type Config struct {
 	Identity Identity
 	// Holder is this node's journal.
 	Holder core.Holder
-	// Tags are those of this node. Placed is set if the owner of a job depends on them. SetPlacement replaces both.
-	Tags   []string
-	Placed bool
-	// JobSetID is the fingerprint of this node's jobs. Unclaimed names the jobs whose firings
-	// the store has no room to claim: their claims stay Pending. SetJobSet replaces both.
-	JobSetID  string
-	Unclaimed map[string]bool
-	Timing    Timing
-	Store     Store
-
-	// NeedRunning reports whether the job must not start while another node runs it (concurrency
-	// policy Forbid or Replace); nil means never. Guarded lists such jobs that are running or about
-	// to start on this node; nil means none. Both are called concurrently and must return quickly.
-	// They may call any method of the Manager except Claim.
-	NeedRunning func(job string) bool
-	Guarded     func() []string
-
-	// Oldest returns the oldest past instant that may still be claimed, or the zero time. It must
-	// not block. It may be nil.
-	Oldest func() time.Time
+	// JobSet can be replaced by SetJobSet.
+	JobSet JobSet
+	Timing Timing
+	Store  Store
 
 	// Received is called from one goroutine, first with all pages of other processes and then with
 	// those that change. This includes earlier processes of this node. It may be nil.
 	Received func(pages []Page)
 
-	// Metrics receives, under yacron2.lease, the durations of successful calls in ms (read, renew,
-	// claim, page) and the counters failure, acquired and lost. It may be nil.
+	// Metrics receives, under yacron2.lease, the durations of successful calls in ms (read, renew, page,
+	// claim for states, mark for heartbeats) and the counters failure, acquired and lost. It may be nil.
 	Metrics metrics.MetricSink
 	Logger  hclog.Logger // nil: silent
 

@@ -15,11 +15,8 @@ const (
 	minWatchPause, maxWatchPause = 200 * time.Millisecond, 10 * time.Second
 	// maxAcquireAttempts limits how often in a row a free record is requested.
 	maxAcquireAttempts = 3
-	// maintenanceInterval is how often old claims are removed and the credentials are checked.
+	// maintenanceInterval is how often old data is removed and the credentials are checked.
 	maintenanceInterval = time.Minute
-	// unmarkInterval is how soon a process that does not lead removes a finished job from its
-	// mark. The leader waits for that.
-	unmarkInterval = time.Second
 )
 
 // keep runs one pass after another. No other goroutine acquires, renews or releases.
@@ -74,11 +71,7 @@ func (m *Manager) pass(ctx context.Context) time.Duration {
 	if wait := m.renew(ctx); wait > 0 {
 		return wait
 	}
-	wait, reachable := m.observe(ctx)
-	if reachable { // even if acquiring failed: the next leader must know which jobs still run here
-		m.refreshMarks(ctx)
-	}
-	if wait > 0 {
+	if wait := m.observe(ctx); wait > 0 {
 		return wait
 	}
 	m.maintain(ctx)
@@ -103,7 +96,7 @@ func (m *Manager) reloadCredentials() {
 	}
 }
 
-// maintain removes old claims and checks the store's space, if that is due.
+// maintain removes old data and checks the store's space, if that is due.
 func (m *Manager) maintain(ctx context.Context) {
 	now := m.clock()
 	if now-m.maintainedAt < maintenanceInterval {
@@ -117,15 +110,7 @@ func (m *Manager) maintain(ctx context.Context) {
 		return
 	}
 	m.dropBeats(ctx)
-	err := m.call(ctx, "tidy", func(ctx context.Context) error {
-		wall := m.cfg.Now()
-		if m.cfg.Oldest != nil {
-			if oldest := m.cfg.Oldest(); !oldest.IsZero() && oldest.Before(wall) {
-				wall = oldest // nothing newer is removed
-			}
-		}
-		return m.store.Tidy(ctx, *hold, wall, now)
-	})
+	err := m.call(ctx, "tidy", func(ctx context.Context) error { return m.store.Tidy(ctx, *hold, m.cfg.Now()) })
 	if err != nil {
 		m.log.Debug("failed to delete old claims", "error", err)
 	}
@@ -138,9 +123,6 @@ func (m *Manager) untilDue() time.Duration {
 		due = m.next
 	}
 	wait := due - m.clock()
-	if len(m.written) > 0 || len(m.granted) > 0 {
-		wait = min(wait, unmarkInterval)
-	}
 	if m.stale {
 		wait = 0
 	}
@@ -229,30 +211,30 @@ func (m *Manager) lose(token uint64, why error) {
 }
 
 // observe reads the record if that is due, and acquires it if it is free. It returns the
-// pause after a failure, else 0, and false if the read failed.
-func (m *Manager) observe(ctx context.Context) (wait time.Duration, reachable bool) {
+// pause after a failure, else 0.
+func (m *Manager) observe(ctx context.Context) time.Duration {
 	for range maxAcquireAttempts {
 		now := m.clock()
 		if !m.stale && m.wasRead && (m.hold != nil || now < m.nextRead()) {
-			return 0, true
+			return 0
 		}
 		if err := m.readRecord(ctx); err != nil {
 			defer m.publish()
-			return m.failed(ctx, "reading the lease", err, now), false
+			return m.failed(ctx, "reading the lease", err, now)
 		}
 		if now = m.clock(); !m.mayAcquire(now) {
-			return 0, true
+			return 0
 		}
 		switch err := m.acquire(ctx); {
 		case err == nil:
-			return 0, true
+			return 0
 		case errors.Is(err, ErrLockDelay):
-			return m.cfg.Timing.Retry, true
+			return m.cfg.Timing.Retry
 		case !errors.Is(err, ErrHeld):
-			return m.failed(ctx, "acquiring the lease", err, now), true
+			return m.failed(ctx, "acquiring the lease", err, now)
 		}
 	}
-	return m.cfg.Timing.Retry, true
+	return m.cfg.Timing.Retry
 }
 
 // nextRead returns when a process without a hold must read the record again: after the usual pause, or
@@ -297,7 +279,6 @@ func (m *Manager) readRecord(ctx context.Context) error {
 	}
 	m.snapshot = s
 	m.responded(sent)
-	m.sawMarks(s.Marks, now)
 	if m.hold != nil && !after.Own {
 		m.hold = nil
 		m.cfg.Metrics.IncrCounter([]string{"yacron2", "lease", "lost"}, 1)
@@ -332,10 +313,6 @@ func (m *Manager) release(ctx context.Context) time.Duration {
 		return 0
 	}
 	if hold := m.hold; hold != nil {
-		// The next leader must know which jobs still run here.
-		if err := m.mark(ctx, m.cfg.Guarded); err != nil {
-			m.log.Warn("failed to record running jobs for the next leader", "error", err)
-		}
 		started := m.clock()
 		err := m.call(ctx, "release", func(ctx context.Context) error { return m.store.Release(ctx, *hold) })
 		if err != nil && !errors.Is(err, ErrLost) && m.clock() < m.renewed+hold.Duration {

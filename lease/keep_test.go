@@ -9,8 +9,6 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
-
-	"github.com/yacron2/yacron2/election"
 )
 
 // stubStore is a store whose Watch, Acquire, Reload and free space can be overridden.
@@ -20,7 +18,6 @@ type stubStore struct {
 	acquire func() error // nil goes on to the store
 	reload  func()
 	full    atomic.Bool
-	running []string // the guarded jobs of the process
 }
 
 func (o *stubStore) Reload() error {
@@ -58,11 +55,9 @@ func (o *stubStore) Acquire(ctx context.Context, seen Record) (Hold, error) {
 func manage(t *testing.T, store *stubStore) (*Manager, *logBuffer) {
 	t.Helper()
 	start, log := time.Now(), &logBuffer{}
-	m, err := New(Config{Backend: "memory", Identity: store.who, JobSetID: "v1:a", Timing: simTiming(), Store: store,
-		NeedRunning: func(job string) bool { return job == "forbid" },
-		Guarded:     func() []string { return store.running },
-		Clock:       func() time.Duration { return time.Since(start) },
-		Logger:      hclog.New(&hclog.LoggerOptions{Output: log, Level: hclog.Debug})})
+	m, err := New(Config{Backend: "memory", Identity: store.who, JobSet: JobSet{ID: "v1:a"}, Timing: simTiming(), Store: store,
+		Clock:  func() time.Duration { return time.Since(start) },
+		Logger: hclog.New(&hclog.LoggerOptions{Output: log, Level: hclog.Debug})})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -155,47 +150,6 @@ func TestFullStoreIsSignalled(t *testing.T) {
 			t.Error(err)
 		}
 	})
-}
-
-// A former leader keeps renewing its mark while it cannot acquire the free record.
-func TestMarkIsRenewedWhileAcquiringFails(t *testing.T) {
-	for name, refusal := range map[string]error{"lock delay": ErrLockDelay, "failure": errUnreachable} {
-		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				world := newMemory(false, simTTL)
-				var refused, over atomic.Bool
-				a, _ := manage(t, &stubStore{memoryStore: world.open(0), running: []string{"forbid"}, acquire: func() error {
-					if refused.Load() {
-						return refusal
-					}
-					return nil
-				}})
-				b, _ := manage(t, &stubStore{memoryStore: world.open(1), acquire: func() error {
-					if !over.Load() {
-						return refusal
-					}
-					return nil
-				}})
-				pass(simTTL)
-				refused.Store(true)
-				world.mu.Lock()
-				world.holder = nil
-				clear(world.watchers) // so that the claim comes before a sees the new leader
-				world.mu.Unlock()
-				pass(3 * simTTL)
-				over.Store(true)
-				for !b.View().IsLeader() {
-					<-b.Updates()
-				}
-				if v := b.Claim(t.Context(), firing("forbid"))[0]; v.Outcome != election.Granted || v.RunningOn != "node-a" {
-					t.Errorf("while the job runs at the former leader: %+v", v)
-				}
-				if err := errors.Join(a.Stop(t.Context()), b.Stop(t.Context())); err != nil {
-					t.Error(err)
-				}
-			})
-		})
-	}
 }
 
 // Renewed credentials are loaded although the store rejects the current ones.

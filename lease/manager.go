@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"sync"
 	"time"
 
@@ -26,7 +25,7 @@ const (
 )
 
 // Manager takes part in the election for one node. It implements the scheduler's
-// Coordinator. All methods are safe for concurrent use.
+// Coordinator, and store.Store. All methods are safe for concurrent use.
 type Manager struct {
 	states
 	cfg   Config
@@ -40,11 +39,7 @@ type Manager struct {
 	rebeat  chan struct{} // the heartbeat may be outdated
 	cancel  context.CancelFunc
 	workers sync.WaitGroup
-	claims  *coalescer[election.Firing, election.Verdict]
-
-	// marking is held while this process's mark is written, so that an older mark never
-	// replaces a newer one. It is taken before mu.
-	marking sync.Mutex
+	claims  *coalescer[string, election.Verdict]
 
 	// mu guards the fields below. call releases it while it waits for the store.
 	mu           sync.Mutex
@@ -54,7 +49,6 @@ type Manager struct {
 	jobs         JobSet
 	presence     presence
 	reboots      *coalescer[string, error] // records one-shots under jobSetID
-	unclaimed    map[string]bool
 	view         *election.View
 	expires      time.Duration // when view must be recomputed; 0: never
 	expiry       *time.Timer   // fires then
@@ -74,15 +68,9 @@ type Manager struct {
 	// holder may not have noticed yet.
 	deletedHeldUntil time.Duration
 
-	others     []seenMark               // marks of other processes
-	granted    map[string]time.Duration // jobs to be marked, by when they were granted
-	markBeat   uint64
-	written    []string // the jobs of this process's mark as the store has it
-	writtenAt  time.Duration
 	claimed    map[string]bool // one-shots whose claim is not settled
 	failure    string          // the last failure of a read or a renewal
 	failures   warnings        // of reads and renewals
-	unsettled  warnings        // claims
 	lowGrant   bool            // the granted duration is below the floor, and that was logged
 	lastLeader string
 
@@ -109,12 +97,6 @@ func New(cfg Config) (*Manager, error) {
 	if cfg.Metrics == nil {
 		cfg.Metrics = &metrics.BlackholeSink{}
 	}
-	if cfg.Guarded == nil {
-		cfg.Guarded = func() []string { return nil }
-	}
-	if cfg.NeedRunning == nil {
-		cfg.NeedRunning = func(string) bool { return false }
-	}
 	if cfg.Received == nil {
 		cfg.Received = func([]Page) {}
 	}
@@ -124,12 +106,11 @@ func New(cfg Config) (*Manager, error) {
 	m := &Manager{
 		cfg: cfg, store: cfg.Store, log: cfg.Logger.Named("lease"), clock: cfg.Clock,
 		updates: make(chan struct{}, 1), kick: make(chan struct{}, 1),
-		dirty: make(chan struct{}, 1), released: make(chan struct{}), rebeat: make(chan struct{}, 1), jobs: JobSet{cfg.JobSetID, cfg.Tags, cfg.Placed}, unclaimed: cfg.Unclaimed,
-		granted: map[string]time.Duration{}, claimed: map[string]bool{},
+		dirty: make(chan struct{}, 1), released: make(chan struct{}), rebeat: make(chan struct{}, 1),
+		jobs: cfg.JobSet, claimed: map[string]bool{},
 	}
-	m.claims, m.reboots = newCoalescer(m.claimAll), m.newRebootRecorder(cfg.JobSetID)
+	m.claims, m.reboots = newCoalescer(m.claim), m.newRebootRecorder(cfg.JobSet.ID)
 	m.states = states{m: m, batches: newCoalescer(m.write), keys: map[string]bool{}, refollow: func() {}}
-	m.backend, _ = cfg.Store.(States)
 	m.presence = presence{window: cfg.Timing.Duration, beats: map[string]seenBeat{}, signs: map[core.Holder]sign{}}
 	if m.clock == nil {
 		m.clock = bootClock()
@@ -154,13 +135,11 @@ func (m *Manager) Start(ctx context.Context) error {
 	m.maintainedAt, m.reloadedAt = m.clock(), m.clock()
 	pause := m.pass(ctx)
 	m.workers.Go(func() { m.keep(run, pause) })
-	if m.backend != nil {
-		m.workers.Go(func() { m.follow(run) })
-		if m.View().Quorate() {
-			m.beat(ctx, false)
-		}
-		m.workers.Go(func() { m.keepBeating(run) })
+	m.workers.Go(func() { m.follow(run) })
+	if m.View().Quorate() {
+		m.beat(ctx, false)
 	}
+	m.workers.Go(func() { m.keepBeating(run) })
 	m.workers.Go(func() { m.watch(run) })
 	m.workers.Go(func() { m.receivePages(run) })
 	return nil
@@ -199,7 +178,7 @@ func (m *Manager) Stop(ctx context.Context) error {
 	err := m.Resign(ctx)
 	m.cancel()
 	m.workers.Wait()
-	if _, reachable := m.Heard(); reachable && m.backend != nil {
+	if _, reachable := m.Heard(); reachable {
 		m.beat(ctx, true)
 	}
 	m.mu.Lock()
@@ -211,34 +190,20 @@ func (m *Manager) Stop(ctx context.Context) error {
 			m.log.Info("failed to store this node's latest history", "error", err)
 		}
 	}
-	clear(m.granted) // so that the last mark is empty
-	if err := m.mark(ctx, func() []string { return nil }); err != nil {
-		m.log.Warn("failed to delete this node's running mark; it will expire", "error", err)
-	}
 	m.unlocked(func() { err = errors.Join(err, m.store.Close()) })
 	m.log.Info("left the election")
 	return err
 }
 
-// SetJobSet replaces the job-set ID and the jobs whose firings are not claimed. Leadership
-// continues.
-func (m *Manager) SetJobSet(id string, unclaimed map[string]bool) {
+// SetJobSet replaces Config.JobSet. Leadership continues.
+func (m *Manager) SetJobSet(jobs JobSet) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.unclaimed = unclaimed
-	if m.jobs.ID != id {
-		m.jobs.ID, m.reboots = id, m.newRebootRecorder(id)
-		m.stale = true
-		m.publish()
+	if m.jobs.ID != jobs.ID {
+		m.reboots, m.stale = m.newRebootRecorder(jobs.ID), true
+		m.wake()
 	}
-	m.wake()
-}
-
-// SetPlacement replaces Config.Tags and Config.Placed.
-func (m *Manager) SetPlacement(tags []string, placed bool) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.jobs.Tags, m.jobs.Placed = tags, placed
+	m.jobs = jobs
 	m.publish()
 }
 
@@ -263,43 +228,6 @@ func (m *Manager) catchUp() {
 	}
 }
 
-// RebootRan reports whether the one-shot is known to have run under the job-set id.
-func (m *Manager) RebootRan(job string) bool {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	instance, ran := m.snapshot.Ran.Jobs(m.jobs.ID)[job]
-	// If the response to this process's own claim was lost, the job has not run yet and is
-	// claimed again.
-	return ran && !(instance == m.cfg.Identity.InstanceID && m.claimed[job])
-}
-
-// MarkRebootRan records that the one-shot runs now.
-func (m *Manager) MarkRebootRan(ctx context.Context, job string) error {
-	m.mu.Lock()
-	reboots := m.reboots
-	m.mu.Unlock()
-	results, err := reboots.do(ctx, []string{job})
-	if err == nil {
-		err = results[0]
-	}
-	if err != nil {
-		return fmt.Errorf("recording the @reboot job %s: %w", job, err)
-	}
-	return nil
-}
-
-func (m *Manager) newRebootRecorder(jobSetID string) *coalescer[string, error] {
-	return newCoalescer(func(ctx context.Context, jobs []string) []error {
-		err := m.store.MarkRan(ctx, jobSetID, jobs...)
-		if err == nil {
-			m.mu.Lock()
-			m.snapshot.Ran = m.snapshot.Ran.Add(jobSetID, m.cfg.Identity.InstanceID, jobs...)
-			m.mu.Unlock()
-		}
-		return slices.Repeat([]error{err}, len(jobs))
-	})
-}
-
 func (m *Manager) wake() { notify.Send(m.kick) }
 
 // unlocked runs do without mu, which is held before and after.
@@ -315,7 +243,7 @@ func (m *Manager) call(ctx context.Context, name string, do func(context.Context
 	switch name {
 	case "renew":
 		limit = m.cfg.Timing.RenewCall
-	case "claim":
+	case "claim", "mark":
 		limit = max(limit, updateLimit)
 	}
 	ctx, cancel := context.WithTimeout(ctx, limit)

@@ -20,25 +20,6 @@ type member struct {
 	*Manager
 	store *memoryStore
 	log   *logBuffer
-	runs  *runs
-}
-
-// runs are the guarded jobs that run at a member.
-type runs struct {
-	mu   sync.Mutex
-	jobs []string
-}
-
-func (r *runs) set(jobs ...string) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.jobs = jobs
-}
-
-func (r *runs) list() []string {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return r.jobs
 }
 
 type logBuffer struct {
@@ -68,14 +49,12 @@ func join(t *testing.T, world *memory, n int) *member {
 func joinBy(t *testing.T, store *memoryStore, received func([]Page)) *member {
 	t.Helper()
 	start := time.Now()
-	x := &member{store: store, log: &logBuffer{}, runs: &runs{}}
+	x := &member{store: store, log: &logBuffer{}}
 	m, err := New(Config{
-		Backend: "memory", Identity: x.store.who, JobSetID: "v1:a", Timing: simTiming(), Store: x.store,
-		NeedRunning: func(job string) bool { return strings.HasPrefix(job, "forbid") },
-		Guarded:     x.runs.list,
-		Received:    received,
-		Clock:       func() time.Duration { return time.Since(start) },
-		Logger:      hclog.New(&hclog.LoggerOptions{Output: x.log, Level: hclog.Debug}),
+		Backend: "memory", Identity: x.store.who, Holder: holderOf(store), JobSet: JobSet{ID: "v1:a"}, Timing: simTiming(), Store: x.store,
+		Received: received,
+		Clock:    func() time.Duration { return time.Since(start) },
+		Logger:   hclog.New(&hclog.LoggerOptions{Output: x.log, Level: hclog.Debug}),
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -96,10 +75,6 @@ func (x *member) stop(t *testing.T) {
 
 func pass(d time.Duration) { <-time.After(d) }
 
-func firing(job string) []election.Firing {
-	return []election.Firing{{Job: job, At: time.Now().UTC().Truncate(time.Second)}}
-}
-
 func inBubble(t *testing.T, f func(t *testing.T, world *memory)) {
 	for _, noExpiry := range []bool{false, true} {
 		name := "store expires"
@@ -119,10 +94,6 @@ func TestResignHandsOverAtOnce(t *testing.T) {
 		if !a.View().IsLeader() || b.View().Leader() != "node-a" {
 			t.Fatalf("a leads %v, b sees %q", a.View().IsLeader(), b.View().Leader())
 		}
-		claimed := firing("j")
-		if v := a.Claim(t.Context(), claimed)[0]; v.Outcome != election.Granted {
-			t.Fatalf("the claim: %+v", v)
-		}
 		if err := a.Resign(t.Context()); err != nil {
 			t.Fatal(err)
 		}
@@ -132,10 +103,6 @@ func TestResignHandsOverAtOnce(t *testing.T) {
 		pass(simTiming().Observe + time.Millisecond)
 		if l := b.View().Lease(); !l.Leading {
 			t.Errorf("the next one: %+v", l)
-		}
-		told := b.Probe(t.Context(), claimed)[0]
-		if told.Outcome != election.Denied || !told.Held || told.Holder != "node-a" {
-			t.Errorf("what the former leader claimed: %+v", told)
 		}
 		pass(2 * simTTL)
 		if a.View().Leader() != "node-b" {
@@ -190,7 +157,7 @@ func TestLeadershipEndsByTheOwnClock(t *testing.T) {
 		if a.View().Quorate() {
 			t.Error("a read is fresh that is older than the lease")
 		}
-		if v := a.Claim(t.Context(), firing("j"))[0]; v.Outcome != election.Pending || v.Code != CodeNotHolder {
+		if v := a.Claim(t.Context(), []election.Firing{{Job: "boot"}})[0]; v.Outcome != election.Pending || v.Code != CodeNotHolder {
 			t.Errorf("a claim: %+v", v)
 		}
 		if n := a.log.count("lease store request failed"); n > 2 {
@@ -241,82 +208,6 @@ func TestPreferLeaderRunsWithoutStore(t *testing.T) {
 	})
 }
 
-func TestRunningElsewhereIsReported(t *testing.T) {
-	inBubble(t, func(t *testing.T, world *memory) {
-		a, b := join(t, world, 0), join(t, world, 1)
-		pass(3 * time.Second)
-		if v := a.Claim(t.Context(), firing("forbid"))[0]; v.Outcome != election.Granted || v.RunningOn != "" {
-			t.Fatalf("the first claim: %+v", v)
-		}
-		a.runs.set("forbid")
-		pass(time.Second)
-		if err := a.Resign(t.Context()); err != nil {
-			t.Fatal(err)
-		}
-		// The former leader keeps renewing its mark.
-		pass(4 * simTTL)
-		if v := b.Claim(t.Context(), firing("forbid"))[0]; v.Outcome != election.Granted || v.RunningOn != "node-a" {
-			t.Errorf("while the job runs at the former leader: %+v", v)
-		}
-		if v := b.Claim(t.Context(), firing("other"))[0]; v.Outcome != election.Granted || v.RunningOn != "" {
-			t.Errorf("a job that may overlap: %+v", v)
-		}
-		a.runs.set()
-		pass(2 * time.Second)
-		if v := b.Claim(t.Context(), firing("forbid"))[0]; v.Outcome != election.Granted || v.RunningOn != "" {
-			t.Errorf("after its end: %+v", v)
-		}
-		// The mark of a crashed process expires after one lease duration.
-		a.runs.set("forbid")
-		pass(2 * time.Second)
-		a.store.setCut(true)
-		pass(time.Second)
-		if v := b.Claim(t.Context(), firing("forbid"))[0]; v.RunningOn != "node-a" {
-			t.Errorf("just after it fell silent: %+v", v)
-		}
-		pass(simTTL)
-		if v := b.Claim(t.Context(), firing("forbid"))[0]; v.RunningOn != "" {
-			t.Errorf("a lease later: %+v", v)
-		}
-		a.store.setCut(false)
-		a.runs.set()
-		a.stop(t)
-		b.stop(t)
-		if marks := world.list(runningPrefix); len(marks) != 0 {
-			t.Errorf("marks are left: %v", marks)
-		}
-	})
-}
-
-// A leader rarely reads the marks. It must not delete one only because its own copy is old.
-func TestRenewedMarkIsKept(t *testing.T) {
-	inBubble(t, func(t *testing.T, world *memory) {
-		a, b := join(t, world, 0), join(t, world, 1)
-		defer a.stop(t)
-		defer b.stop(t)
-		a.runs.set("forbid")
-		pass(3 * time.Second)
-		if err := a.Resign(t.Context()); err != nil {
-			t.Fatal(err)
-		}
-		for gap := simTTL; gap < 2*simTTL; gap += simTTL / 20 {
-			pass(gap)
-			if v := b.Claim(t.Context(), firing("forbid"))[0]; v.RunningOn != "node-a" {
-				t.Errorf("%v after the previous claim, the job would overlap: %+v", gap, v)
-			}
-		}
-
-		a.store.setCut(true)
-		defer a.store.setCut(false)
-		pass(3 * maintenanceInterval)
-		world.mu.Lock()
-		defer world.mu.Unlock()
-		if marks := world.list(runningPrefix); len(marks) != 0 {
-			t.Errorf("the mark of an unreachable process was not deleted: %v", marks)
-		}
-	})
-}
-
 func TestOneShotsRunOncePerJobSet(t *testing.T) {
 	inBubble(t, func(t *testing.T, world *memory) {
 		a, b := join(t, world, 0), join(t, world, 1)
@@ -339,7 +230,7 @@ func TestOneShotsRunOncePerJobSet(t *testing.T) {
 		if v := b.Claim(t.Context(), boot)[0]; v.Outcome != election.Denied || v.Code != string(election.RefusedAlreadyRan) {
 			t.Errorf("another claim: %+v", v)
 		}
-		b.SetJobSet("v1:b", nil)
+		b.SetJobSet(JobSet{ID: "v1:b"})
 		pass(time.Second)
 		if b.RebootRan("boot") {
 			t.Error("it ran under a job set that is new")
@@ -348,19 +239,6 @@ func TestOneShotsRunOncePerJobSet(t *testing.T) {
 			t.Errorf("marking: %v", err)
 		}
 		b.stop(t)
-	})
-}
-
-func TestJobsWithoutRoomAreNotClaimed(t *testing.T) {
-	inBubble(t, func(t *testing.T, world *memory) {
-		a := join(t, world, 0)
-		a.SetJobSet("v1:b", map[string]bool{"prefer": true})
-		pass(time.Millisecond)
-		v := a.Claim(t.Context(), append(firing("prefer"), firing("leader")...))
-		if v[0].Outcome != election.Pending || v[0].Code != CodeNoRoom || v[0].Reason == "" || v[1].Outcome != election.Granted {
-			t.Errorf("the claims: %+v", v)
-		}
-		a.stop(t)
 	})
 }
 

@@ -20,22 +20,23 @@ import (
 // memory is an in-memory store with fault injection, for thousands of runs in virtual time. The
 // backend packages test against real stores.
 type memory struct {
-	mu        sync.Mutex
-	noExpiry  bool // the store does not expire the record, as in Kubernetes
-	ttl       time.Duration
-	index     uint64
-	holder    *memoryHold
-	release   bool
-	records   map[string]memoryRecord
-	ran       RanRecord
-	ranWrites int    // calls of MarkRan
-	pages     []Page // in the order in which they were written
-	watchers  map[chan struct{}]bool
-	written   chan struct{} // closed by the next transaction
-	tokens    []uint64      // in order of issue
-	stale     []string      // writes of processes that had lost the record
-	inFlight  sync.WaitGroup
-	mutant    string // a rule that this store breaks, for mutation tests
+	mu             sync.Mutex
+	noExpiry       bool // the store does not expire the record, as in Kubernetes
+	ttl            time.Duration
+	index          uint64
+	holder         *memoryHold
+	release        bool
+	records        map[string]memoryRecord
+	ran            RanRecord
+	ranWrites      int    // calls of MarkRan
+	pages          []Page // in the order in which they were written
+	watchers       map[chan struct{}]bool
+	written        chan struct{} // closed by the next transaction
+	commits, bytes int           // of all transactions
+	tokens         []uint64      // in order of issue
+	stale          []string      // writes of processes that had lost the record
+	inFlight       sync.WaitGroup
+	mutant         string // a rule that this store breaks, for mutation tests
 }
 
 type memoryHold struct {
@@ -73,9 +74,10 @@ func (m *memory) notify() {
 // memoryStore is one process's connection to a memory.
 type memoryStore struct {
 	*memory
-	*Records // claims and marks, as etcd and Consul keep them
-	who      Identity
-	seen     int // how many of the pages Pages has looked at; -1 before its first call
+	*Records
+	buckets // as on etcd and Consul
+	who     Identity
+	seen    int // how many of the pages Pages has looked at; -1 before its first call
 
 	faultsMu sync.Mutex
 	// The probabilities that a call is lost, that its response is, and that it arrives after
@@ -85,6 +87,9 @@ type memoryStore struct {
 	cut                 bool
 	chance              func() float64
 }
+
+// buckets keeps the fields of Buckets from hiding those of memory.
+type buckets struct{ *Buckets }
 
 var errUnreachable = errors.New("no answer")
 
@@ -135,7 +140,7 @@ func (s *memoryStore) do(ctx context.Context, do func()) error {
 
 func (s *memoryStore) Read(ctx context.Context) (out Snapshot, err error) {
 	err = s.do(ctx, func() {
-		out.Ran, out.Marks = s.memory.ran, s.marks(s.list(runningPrefix))
+		out.Ran = s.memory.ran
 		h := s.current()
 		if h == nil {
 			out.Record.Released = s.release
@@ -150,6 +155,7 @@ func (s *memoryStore) Read(ctx context.Context) (out Snapshot, err error) {
 			}
 		}
 	})
+	s.holdID.Store(out.Record.HoldID)
 	return out, err
 }
 
@@ -177,7 +183,6 @@ func (s *memoryStore) Acquire(ctx context.Context, seen Record) (Hold, error) {
 	case held:
 		return Hold{}, ErrHeld
 	}
-	s.Reset()
 	return hold, nil
 }
 
@@ -252,8 +257,6 @@ func (s *memoryStore) Watch(ctx context.Context, changed func()) error {
 	}
 }
 
-const runningPrefix = "running/"
-
 // list returns the keys with the prefix, in order. mu is held.
 func (m *memory) list(prefix string) (kvs []KeyValue) {
 	for key, r := range m.records {
@@ -265,17 +268,14 @@ func (m *memory) list(prefix string) (kvs []KeyValue) {
 	return kvs
 }
 
-// Get, List and Keys take no time and never fail.
-func (s *memoryStore) Get(_ context.Context, key string) (KeyValue, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return KeyValue{Key: key, Value: s.records[key].data, Revision: s.records[key].version}, nil
+func (s *memoryStore) Get(ctx context.Context, key string) (kv KeyValue, err error) {
+	err = s.do(ctx, func() { kv = KeyValue{Key: key, Value: s.records[key].data, Revision: s.records[key].version} })
+	return kv, err
 }
 
-func (s *memoryStore) List(_ context.Context, prefix string) ([]KeyValue, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.list(prefix), nil
+func (s *memoryStore) List(ctx context.Context, prefix string) (kvs []KeyValue, err error) {
+	err = s.do(ctx, func() { kvs = s.list(prefix) })
+	return kvs, err
 }
 
 func (s *memoryStore) Keys(ctx context.Context, prefix string) (keys []string, err error) {
@@ -295,20 +295,20 @@ func (s *memoryStore) Commit(ctx context.Context, hold *Hold, writes []KeyWrite)
 	}
 	lost, revision := false, uint64(0)
 	err := s.delayed(ctx, func() {
-		if lost = hold != nil && !s.holds(*hold) && s.mutant != "claims without proof"; lost {
+		if lost = hold != nil && !s.holds(*hold) && s.mutant != "writes without proof"; lost {
 			return
 		}
 		if slices.ContainsFunc(writes, func(w KeyWrite) bool { return w.If != nil && s.records[w.Key].version != revisions[w.Key] }) {
 			return
 		}
 		if hold != nil && hold.Token != s.tokens[len(s.tokens)-1] {
-			s.stale = append(s.stale, fmt.Sprintf("a claim was taken under token %d after %d was given out", hold.Token, s.tokens[len(s.tokens)-1]))
+			s.stale = append(s.stale, fmt.Sprintf("a write was taken under token %d after %d was given out", hold.Token, s.tokens[len(s.tokens)-1]))
 		}
 		revision = s.next()
-		defer s.wrote()
+		defer s.wrote(writes)
 		for _, w := range writes {
 			switch {
-			case w.Check, s.mutant == "claims forgotten":
+			case s.mutant == "writes forgotten":
 			case w.Value == nil:
 				delete(s.records, w.Key)
 			default:
@@ -325,8 +325,12 @@ func (s *memoryStore) Commit(ctx context.Context, hold *Hold, writes []KeyWrite)
 	return revision, nil
 }
 
-// wrote wakes the callers of Await. mu is held.
-func (m *memory) wrote() {
+// wrote counts a transaction, and wakes the callers of Await. mu is held.
+func (m *memory) wrote(writes []KeyWrite) {
+	m.commits++
+	for _, w := range writes {
+		m.bytes += len(w.Key) + len(w.Value)
+	}
 	close(m.written)
 	m.written = make(chan struct{})
 }
@@ -335,7 +339,9 @@ func (s *memoryStore) Await(ctx context.Context, key string, done func(uint64) b
 	for {
 		var revision uint64
 		var written chan struct{}
-		if err := s.do(ctx, func() { revision, written = s.records[key].version, s.written }); err != nil || done(revision) {
+		limited, cancel := context.WithTimeout(ctx, simTTL)
+		err := s.do(limited, func() { revision, written = s.records[key].version, s.written })
+		if cancel(); err != nil || done(revision) {
 			return err
 		}
 		select {
@@ -346,21 +352,20 @@ func (s *memoryStore) Await(ctx context.Context, key string, done func(uint64) b
 	}
 }
 
-func (s *memoryStore) ClaimReboot(ctx context.Context, hold Hold, jobSetID string, jobs []string, _ *Mark) (v []election.Verdict, marks []Mark, err error) {
+func (s *memoryStore) ClaimReboot(ctx context.Context, hold Hold, jobSetID string, jobs []string) (v []election.Verdict, err error) {
 	lost := false
 	err = s.do(ctx, func() {
 		if lost = !s.holds(hold); !lost {
 			v, s.memory.ran = Reboots(s.memory.ran, s.who.InstanceID, jobSetID, jobs)
 		}
-		marks = s.marks(s.list(runningPrefix))
 	})
 	if err == nil && lost {
 		err = ErrLost
 	}
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
-	return v, marks, nil
+	return v, nil
 }
 
 func (s *memoryStore) MarkRan(ctx context.Context, jobSetID string, jobs ...string) error {
@@ -410,7 +415,7 @@ func (m *memory) open(n int) *memoryStore {
 func (m *memory) openAs(n int, who Identity) *memoryStore {
 	r := rand.New(rand.NewPCG(uint64(n), 1))
 	s := &memoryStore{memory: m, chance: r.Float64, seen: -1, who: who}
-	s.Records = &Records{KV: s, Identity: s.who, Log: hclog.NewNullLogger(), Claims: "claims/", Running: runningPrefix, Floor: "floor",
-		MaxWrites: 2, MaxBytes: 1 << 10, WholeMark: m.ttl / 5}
+	s.Records = &Records{KV: s, Identity: s.who, Log: hclog.NewNullLogger(), Claims: "claims/", Running: "running/", Floor: "floor"}
+	s.buckets = buckets{NewBuckets(s.Records, "state/")}
 	return s
 }

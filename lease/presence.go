@@ -58,6 +58,7 @@ type presence struct {
 
 	heard     map[core.Holder]string // replaced, never changed
 	reachable bool
+	listened  time.Duration // when these were worked out
 }
 
 // saw takes the value of a heartbeat key.
@@ -101,6 +102,9 @@ func (m *Manager) listen(l *election.Lease, now time.Duration) (changed bool) {
 			s.until = max(s.until, now+p.window)
 			p.signs[holder] = s
 		}
+		if overdue := s.until - p.window/3; p.listened <= overdue && overdue < now && p.beats[s.node].Instance != m.cfg.Identity.InstanceID {
+			m.refollow() // the cause may be a dead connection
+		}
 		if now < s.until {
 			heard[holder] = s.node
 		} else {
@@ -127,7 +131,7 @@ func (m *Manager) listen(l *election.Lease, now time.Duration) (changed bool) {
 	slices.SortFunc(l.Candidates, func(a, b election.Candidate) int { return cmp.Compare(a.NodeName, b.NodeName) })
 	reachable := l.Fresh && !l.Full && !m.unwritten && m.phase != stopped
 	changed = reachable != p.reachable || !maps.Equal(heard, p.heard)
-	p.heard, p.reachable = heard, reachable
+	p.heard, p.reachable, p.listened = heard, reachable, now
 	return changed
 }
 
@@ -206,6 +210,6 @@ func (m *Manager) dropBeats(ctx context.Context) {
 		})
 	})
 	for key := range silent {
-		m.presence.saw(key, m.backend.Peek(key), m.clock())
+		m.presence.saw(key, m.store.Peek(key), m.clock())
 	}
 }

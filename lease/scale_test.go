@@ -1,10 +1,8 @@
 package lease
 
 import (
-	"context"
 	"fmt"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -16,60 +14,6 @@ func (s *memoryStore) setDelay(d time.Duration) {
 	s.faultsMu.Lock()
 	defer s.faultsMu.Unlock()
 	s.slow = d
-}
-
-// Retries are claimed one by one. Those of one second share a few records, so separate writes conflict.
-func TestManySingleClaims(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		world := newMemory(false, simTTL)
-		a := join(t, world, 0)
-		at := time.Now().UTC()
-		a.Claim(t.Context(), []election.Firing{{Job: "job-7", At: at}})
-		a.stop(t)
-		b := join(t, world, 1)
-		defer b.stop(t)
-		b.store.setDelay(10 * time.Millisecond)
-
-		var wrong atomic.Int32
-		var wg sync.WaitGroup
-		for i := range 1000 {
-			wg.Go(func() {
-				want := election.Granted
-				if i == 7 {
-					want = election.Denied
-				}
-				if b.Claim(t.Context(), []election.Firing{{Job: fmt.Sprint("job-", i), At: at}})[0].Outcome != want {
-					wrong.Add(1)
-				}
-			})
-		}
-		wg.Wait()
-		if n := wrong.Load(); n > 0 {
-			t.Errorf("%d claims have the wrong outcome", n)
-		}
-	})
-}
-
-// A claim that times out behind another one must not be written later, when no caller would run it.
-func TestQueuedClaimIsDroppedWithItsContext(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		a := join(t, newMemory(false, simTTL), 0)
-		defer a.stop(t)
-		a.store.setDelay(50 * time.Millisecond)
-		go a.Claim(t.Context(), firing("first"))
-		synctest.Wait()
-
-		ctx, cancel := context.WithTimeout(t.Context(), time.Millisecond)
-		defer cancel()
-		dropped := firing("dropped")
-		if v := a.Claim(ctx, dropped)[0]; v.Outcome != election.Pending || v.Code != CodeNoStore {
-			t.Errorf("verdict %+v, want a pending one", v)
-		}
-		a.Claim(t.Context(), firing("next"))
-		if v := a.Probe(t.Context(), dropped)[0]; v.Outcome != election.Pending {
-			t.Errorf("the firing was claimed: %+v", v)
-		}
-	})
 }
 
 // PreferLeader @reboot jobs are recorded concurrently, and each write replaces the same key.

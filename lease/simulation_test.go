@@ -2,6 +2,7 @@ package lease
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -14,6 +15,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/store"
 )
 
 const (
@@ -87,6 +89,8 @@ type simRun struct {
 	tokens  map[uint64]string // who had it
 	wrong   []string
 	claims  sync.WaitGroup
+
+	updating sync.Map // a process has one update of a key under way at most
 }
 
 func (r *simRun) fail(format string, args ...any) {
@@ -135,7 +139,7 @@ func (r *simRun) begin(n *simNode) {
 	if n.number == r.Hour {
 		now = func() time.Time { return time.Now().Add(time.Hour) }
 	}
-	m, err := New(Config{Backend: "memory", Identity: n.store.who, JobSetID: "v1:a", Timing: simTiming(), Store: n.store,
+	m, err := New(Config{Backend: "memory", Identity: n.store.who, JobSet: JobSet{ID: "v1:a"}, Timing: simTiming(), Store: n.store,
 		Now: now, Clock: r.clock(start)})
 	if err != nil {
 		r.fail("%v", err)
@@ -212,14 +216,8 @@ func (r *simRun) watch() {
 	}
 }
 
-// fire lets every node that leads claim the firings of an instant, and the late ones.
+// fire lets every node that leads grant the firings of an instant. The state of a job is its newest firing.
 func (r *simRun) fire(instant time.Time, at time.Duration) {
-	var firings []election.Firing
-	for _, job := range []string{"a", "b"} {
-		for late := range 3 {
-			firings = append(firings, election.Firing{Job: job, At: instant.Add(-time.Duration(2-late) * time.Second).UTC()})
-		}
-	}
 	for _, n := range r.nodes {
 		m, who := n.m, n.store.who
 		// Some act on a view that is not new any more.
@@ -230,35 +228,47 @@ func (r *simRun) fire(instant time.Time, at time.Duration) {
 		if v := m.View(); v == nil || !v.IsLeader() {
 			continue
 		}
-		r.claims.Go(func() {
-			<-time.After(delay)
-			r.account(who, firings, m.Claim(context.Background(), firings))
-		})
+		for late, job := range []string{"a", "b"} { // b is asked for twice
+			f := election.Firing{Job: job, At: instant.Truncate(time.Duration(1+late) * time.Second).UTC()}
+			r.claims.Go(func() {
+				<-time.After(delay)
+				if _, busy := r.updating.LoadOrStore(who.InstanceID+job, true); busy {
+					return
+				}
+				defer r.updating.Delete(who.InstanceID + job)
+				if token, err := grant(m, f); err == nil {
+					r.account(who, f, token)
+				}
+			})
+		}
 	}
 }
 
+// grant writes a firing under the hold, unless that one or a later one is stored. It returns the token.
+func grant(m *Manager, f election.Firing) (token uint64, err error) {
+	next := f.At.Format(time.RFC3339)
+	err = m.Update(context.Background(), []string{f.Job}, func(_ string, read store.Read) ([]byte, error) {
+		if token = read.Token; token == 0 || next <= string(read.Value) {
+			return nil, errors.New("there is nothing to grant")
+		}
+		return []byte(next), nil
+	})[0]
+	return token, err
+}
+
 // account notes what was granted.
-func (r *simRun) account(who Identity, firings []election.Firing, verdicts []election.Verdict) {
-	for i, v := range verdicts {
-		if v.Outcome != election.Granted {
-			continue
-		}
-		f := firings[i]
-		r.mu.Lock()
-		before, known := r.granted[f]
-		r.granted[f] = who.InstanceID
-		had, used := r.tokens[v.Token]
-		r.tokens[v.Token] = who.InstanceID
-		r.mu.Unlock()
-		if known && before != who.InstanceID {
-			r.fail("%v was granted to %s and to %s", f, before, who.InstanceID)
-		}
-		if used && had != who.InstanceID {
-			r.fail("token %d was used by %s and by %s", v.Token, had, who.InstanceID)
-		}
-		if v.Token == 0 {
-			r.fail("%v was granted without a token", f)
-		}
+func (r *simRun) account(who Identity, f election.Firing, token uint64) {
+	r.mu.Lock()
+	before, known := r.granted[f]
+	r.granted[f] = who.InstanceID
+	had, used := r.tokens[token]
+	r.tokens[token] = who.InstanceID
+	r.mu.Unlock()
+	if known {
+		r.fail("%v was granted to %s and to %s", f, before, who.InstanceID)
+	}
+	if used && had != who.InstanceID {
+		r.fail("token %d was used by %s and by %s", token, had, who.InstanceID)
 	}
 }
 
@@ -284,11 +294,15 @@ func (r *simRun) heal(t *testing.T) {
 	}
 	if leader == nil || len(leaders) != 1 {
 		r.fail("after all faults, the leaders are %v", slices.Sorted(maps.Keys(leaders)))
-	} else {
-		f := []election.Firing{{Job: "last", At: time.Now().UTC().Truncate(time.Second)}}
-		v := leader.m.Claim(t.Context(), f)
-		if v[0].Outcome != election.Granted || v[0].Token == 0 {
-			r.fail("after all faults, a claim came to %+v", v[0])
+	} else if _, err := grant(leader.m, election.Firing{Job: "last", At: time.Now().UTC()}); err != nil {
+		r.fail("after all faults, a write fails: %v", err)
+	}
+	for _, n := range r.nodes {
+		if _, reachable := n.m.Heard(); !reachable {
+			r.fail("after all faults, %s cannot write", n.store.who.NodeName)
+		}
+		if got, want := n.store.Peek("a"), r.nodes[0].store.Peek("a"); string(got) != string(want) {
+			r.fail("after all faults, the copies %q and %q differ", got, want)
 		}
 	}
 	for _, wrong := range r.world.stale {
@@ -320,7 +334,7 @@ func TestSimulation(t *testing.T) {
 
 // The simulation detects each broken rule within a few runs.
 func TestSimulationFindsMutants(t *testing.T) {
-	for _, mutant := range []string{"claims without proof", "claims forgotten", "takes over early", "slow clock", "indexes restart"} {
+	for _, mutant := range []string{"writes without proof", "writes forgotten", "takes over early", "slow clock", "indexes restart"} {
 		t.Run(mutant, func(t *testing.T) {
 			scenarios := rapid.Custom(drawSimulation)
 			for seed := range 300 {

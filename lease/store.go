@@ -57,6 +57,8 @@ type States interface {
 //
 // A Store keeps no goroutine once its last call has returned, unless Close ends it.
 type Store interface {
+	States
+
 	// Read returns the current record and related data, never from a cache that may be stale.
 	Read(ctx context.Context) (Snapshot, error)
 	// Acquire makes this process the holder if the record still matches seen: free, unchanged (in stores
@@ -70,30 +72,17 @@ type Store interface {
 	// hold had already ended.
 	Release(ctx context.Context, hold Hold) error
 	// Watch calls changed, from one goroutine at a time, whenever another process may
-	// have changed the record or its mark, until ctx ends or the store ends the watch
+	// have changed the record, until ctx ends or the store ends the watch
 	// with an error. A store that cannot watch waits for the end of ctx. Watching makes
 	// takeovers faster; nothing relies on it.
 	Watch(ctx context.Context, changed func()) error
 
-	// Claim grants this process each scheduled firing that was never granted to another. The write is atomic
-	// with a check that the hold is valid, and covers as many firings as the store's limits allow; one that
-	// is already taken does not fail the others. A non-nil mark is written in the same operation, before any
-	// firing can start; jobs of earlier marks may remain until SetMark. Verdicts are in the order of
-	// firings. Undecided ones are Pending, and err gives the reason: ErrLost or a failure. If the response
-	// to a write is lost, the result is read back first. marks are those of other processes.
-	Claim(ctx context.Context, hold Hold, firings []election.Firing, mark *Mark) (verdicts []election.Verdict, marks []Mark, err error)
-	// Claimed looks up scheduled firings without claiming them. Those already granted or too old to check
-	// are Denied, with the holder and hold if known. The others are Pending.
-	Claimed(ctx context.Context, firings []election.Firing) ([]election.Verdict, error)
-	// ClaimReboot is Claim for @reboot one-shots under the job-set id. A grant is the
-	// record that the job ran.
-	ClaimReboot(ctx context.Context, hold Hold, jobSetID string, jobs []string, mark *Mark) (verdicts []election.Verdict, marks []Mark, err error)
+	// ClaimReboot grants this process each @reboot one-shot that no other has run under the job-set id. The write is
+	// atomic with a check that the hold is valid, and it is the record that the job ran. Without an error, it returns
+	// one verdict for each job, Granted or Denied.
+	ClaimReboot(ctx context.Context, hold Hold, jobSetID string, jobs []string) ([]election.Verdict, error)
 	// MarkRan records, without a hold, that one-shots ran under the job-set id.
 	MarkRan(ctx context.Context, jobSetID string, jobs ...string) error
-	// SetMark replaces this process's running mark; one without jobs removes it.
-	SetMark(ctx context.Context, mark Mark) error
-	// DropMarks removes the marks of processes that are gone.
-	DropMarks(ctx context.Context, instances []string) error
 
 	// PutPage replaces the page of this node, which has 1 to PageLimit bytes.
 	PutPage(ctx context.Context, page []byte) error
@@ -104,9 +93,9 @@ type Store interface {
 	// PageLimit returns how many bytes a page may have.
 	PageLimit() int
 
-	// Tidy does the holder's periodic cleanup, such as deleting old claims. now is wall time and clock is
-	// monotonic time. It is called about once a minute, never concurrently.
-	Tidy(ctx context.Context, hold Hold, now time.Time, clock time.Duration) error
+	// Tidy removes what versions before 0.3 have left, once that is safe. The holder calls it about once a minute,
+	// never concurrently. now is wall time.
+	Tidy(ctx context.Context, hold Hold, now time.Time) error
 
 	// Reload loads credentials and certificates whose files changed. On error, the current ones stay in use.
 	// It is called about once a minute and does nothing if no file changed.
@@ -125,7 +114,6 @@ type Identity struct {
 type Snapshot struct {
 	Record Record
 	Ran    RanRecord
-	Marks  []Mark // of all processes
 	// Full is an ErrFull with the remedy while the store rejects writes for lack of space.
 	Full error
 }
@@ -137,7 +125,7 @@ type Record struct {
 	// HolderID is different for every process that acquires the record; "" if it is
 	// free.
 	HolderID string
-	// HoldID is the HolderID in verdicts on firings claimed under this hold; "" if the record is
+	// HoldID is the same for all readers while a hold lasts, and differs from hold to hold; "" if the record is
 	// free.
 	HoldID string
 	// Own is true if this process holds the record, even after its local deadline.
@@ -159,20 +147,11 @@ type Record struct {
 type Hold struct {
 	// Token is the fencing token: the store's index of the write that acquired the
 	// record. It is the same for as long as the hold lasts, and grows from hold to
-	// hold. 0: the store's indexes do not grow, and nothing can be claimed.
+	// hold. 0: the store's indexes do not grow, and Leader jobs do not run.
 	Token uint64
 	// Duration is how long the store grants the hold without a renewal, counted from
 	// when the request was sent.
 	Duration time.Duration
 	// Opaque is private data of the Store.
 	Opaque any
-}
-
-// Mark lists the jobs that run in a process and must not overlap with runs on other nodes.
-type Mark struct {
-	InstanceID string   `json:"instance,omitempty"` // left out where the store's key has it
-	NodeName   string   `json:"node"`
-	Jobs       []string `json:"jobs"` // sorted
-	// Beat grows with every write, so that others see that the process is alive.
-	Beat uint64 `json:"beat"`
 }

@@ -19,7 +19,6 @@ const updateLimit = 3 * time.Second
 // states is the Manager's implementation of store.Store, apart from Heard.
 type states struct {
 	m       *Manager
-	backend States
 	batches *coalescer[update, error]
 
 	// The Manager's mu guards these.
@@ -69,7 +68,7 @@ func (s *states) write(ctx context.Context, updates []update) []error {
 	m := s.m
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.phase == stopped || s.backend == nil || len(updates) == 0 {
+	if m.phase == stopped || len(updates) == 0 {
 		return slices.Repeat([]error{errors.New("this node has left the election")}, len(updates))
 	}
 	var hold *Hold
@@ -79,15 +78,19 @@ func (s *states) write(ctx context.Context, updates []update) []error {
 	}
 	keys, index := make([]string, 0, len(updates)), make(map[string]int, len(updates))
 	changes, refusals := make([]store.Change, len(updates)), make([]error, len(updates))
+	metric := "mark" // heartbeats
 	for _, u := range updates {
+		if !strings.HasPrefix(u.key, BeatPrefix) {
+			metric = "claim"
+		}
 		if _, again := index[u.key]; !again { // the earlier call was cancelled
 			index[u.key], keys = len(keys), append(keys, u.key)
 		}
 		changes[index[u.key]] = u.change
 	}
 	var errs []error
-	failure := m.call(ctx, "claim", func(ctx context.Context) error {
-		errs = s.backend.Update(ctx, hold, keys, func(key string, read store.Read) (value []byte, err error) {
+	failure := m.call(ctx, metric, func(ctx context.Context) error {
+		errs = m.store.Update(ctx, hold, keys, func(key string, read store.Read) (value []byte, err error) {
 			read.Token = token
 			value, err = changes[index[key]](key, read)
 			refusals[index[key]] = err
@@ -111,17 +114,8 @@ func (s *states) write(ctx context.Context, updates []update) []error {
 	}
 	switch {
 	case ctx.Err() != nil: // the caller has given up
-	case errors.Is(failure, ErrLost):
-		m.lose(token, failure)
-		m.wake()
 	case failure != nil:
-		s.unstored.warn(m.log, m.clock(), "failed to write to the lease store", failure)
-		s.unwritten = true
-		if errors.Is(failure, ErrFull) && m.snapshot.Full == nil {
-			m.stale = true
-			m.wake()
-		}
-		m.publish()
+		s.writeFailed(failure, token)
 	case s.unwritten && slices.Contains(errs, nil):
 		s.unwritten = false
 		m.publish()
@@ -129,9 +123,26 @@ func (s *states) write(ctx context.Context, updates []update) []error {
 	return results
 }
 
+// writeFailed handles the error of a write under the hold with the token. mu is held.
+func (s *states) writeFailed(err error, token uint64) {
+	m := s.m
+	if errors.Is(err, ErrLost) {
+		m.lose(token, err)
+		m.wake()
+		return
+	}
+	if errors.Is(err, ErrFull) && m.snapshot.Full == nil {
+		m.stale = true
+		m.wake()
+	}
+	s.unstored.warn(m.log, m.clock(), "failed to write to the lease store", err)
+	s.unwritten = true
+	m.publish()
+}
+
 // note keeps the list of keys current after a value has changed. mu is held.
 func (s *states) note(key string) {
-	if len(s.backend.Peek(key)) == 0 {
+	if len(s.m.store.Peek(key)) == 0 {
 		delete(s.keys, key)
 	} else if !strings.HasPrefix(key, BeatPrefix) {
 		s.keys[key] = true
@@ -152,9 +163,9 @@ func (s *states) Watch(w store.Watcher) {
 func (s *states) show(w store.Watcher, keys []string) {
 	for _, key := range keys {
 		for again := w != nil && !strings.HasPrefix(key, BeatPrefix); again; {
-			value := s.backend.Peek(key)
+			value := s.m.store.Peek(key)
 			w.Observe(key, value)
-			again = !bytes.Equal(value, s.backend.Peek(key))
+			again = !bytes.Equal(value, s.m.store.Peek(key))
 		}
 	}
 }
@@ -174,7 +185,7 @@ func (s *states) receive(ctx context.Context) {
 	m.mu.Lock()
 	s.refollow = cancel
 	m.mu.Unlock()
-	keys, err := s.backend.Changes(ctx)
+	keys, err := m.store.Changes(ctx)
 	if err != nil {
 		if ctx.Err() == nil {
 			m.log.Debug("failed to read the states; retrying", "error", err)
@@ -186,7 +197,7 @@ func (s *states) receive(ctx context.Context) {
 	beats := false
 	for _, key := range keys {
 		if s.note(key); strings.HasPrefix(key, BeatPrefix) {
-			m.presence.saw(key, s.backend.Peek(key), m.clock())
+			m.presence.saw(key, m.store.Peek(key), m.clock())
 			beats = true
 		}
 	}

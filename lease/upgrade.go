@@ -22,9 +22,10 @@ const (
 	maxDeletes = 60
 )
 
-// oldClaims is what old versions had claimed when a hold began.
+// oldClaims is what old versions had claimed after a change of the holder.
 type oldClaims struct {
-	token  uint64    // of the hold
+	token  uint64    // of this process's hold, or 0
+	holdID any       // Records.holdID
 	newest core.Time // 0: none
 	floor  core.Time
 	read   time.Time
@@ -41,9 +42,17 @@ func parseOld(text string) core.Time {
 	return core.Time(at.UnixMilli())
 }
 
-// readOldClaims is called in the turn of the first write under a hold.
-func (b *Buckets) readOldClaims(ctx context.Context, hold Hold) error {
+// readOldClaims is called before each write. It reads the claims once for each hold of this process. Without a hold, it
+// reads them after each change of the holder, because PreferLeader jobs are granted while there is none.
+func (b *Buckets) readOldClaims(ctx context.Context, hold *Hold) error {
 	r := b.records
+	old := oldClaims{holdID: r.holdID.Load(), read: time.Now()}
+	if hold != nil {
+		old.token = hold.Token
+	}
+	if hold != nil && old.token == b.old.token || hold == nil && old.holdID == b.old.holdID {
+		return nil
+	}
 	keys, err := r.KV.Keys(ctx, r.Claims)
 	if err != nil {
 		return err
@@ -56,13 +65,13 @@ func (b *Buckets) readOldClaims(ctx context.Context, hold Hold) error {
 	if err := b.refresh(ctx); err != nil {
 		return err
 	}
-	b.old = oldClaims{token: hold.Token, floor: parseOld(string(floor.Value)), read: time.Now()}
-	if b.old.floor > b.head.floor { // an old version has removed its claims up to there
-		b.old.newest = b.old.floor
+	if old.floor = parseOld(string(floor.Value)); old.floor > b.head.floor {
+		old.newest = old.floor // an old version has removed its claims up to there
 	}
 	for _, key := range keys {
-		b.old.newest = max(b.old.newest, parseOld(strings.TrimPrefix(key, r.Claims)))
+		old.newest = max(old.newest, parseOld(strings.TrimPrefix(key, r.Claims)))
 	}
+	b.old = old
 	return nil
 }
 
@@ -74,9 +83,9 @@ func (b *Buckets) raiseFloor(h *head) KeyWrite {
 	return KeyWrite{Key: b.records.Floor, Value: []byte(at.UTC().Format(oldInstant))}
 }
 
-// TidyOld removes the claims and running marks of old versions once for each hold, when the
+// Tidy implements Store. It removes the claims and running marks of old versions once for each hold, when the
 // fence and the floor in the store cover them.
-func (b *Buckets) TidyOld(ctx context.Context, hold Hold, now time.Time) error {
+func (b *Buckets) Tidy(ctx context.Context, hold Hold, now time.Time) error {
 	return b.inTurn(ctx, func() error {
 		r, old := b.records, &b.old
 		if old.token != hold.Token || old.tidied || now.Sub(old.read) < oldAge || min(b.head.fence, b.head.floor) < old.newest {

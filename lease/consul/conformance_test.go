@@ -191,7 +191,11 @@ func (r *remote) setup(t *testing.T) *leasetest.Setup {
 func TestStates(t *testing.T) {
 	t.Parallel()
 	t.Run("double", func(t *testing.T) { leasetest.RunStates(t, newDouble(t, doubles["late"]).setup(t)) })
-	t.Run("real", func(t *testing.T) { leasetest.RunStates(t, realConsul(t).setup(t)) })
+	t.Run("real", func(t *testing.T) {
+		r := realConsul(t)
+		leasetest.RunStates(t, r.setup(t))
+		leasetest.RunLimits(t, r.setup(t))
+	})
 }
 
 func TestOnRealConsul(t *testing.T) {

@@ -12,11 +12,12 @@
 // prefix and to sessions:
 //
 //	KEY/reboot           which @reboot jobs have run, by job-set ID
-//	KEY/running/ID       the running mark of the process with that instance ID
-//	KEY/floor            firings up to this instant can no longer be claimed
-//	KEY-claims/AT/N      shard N of the claims for one instant
+//	KEY/floor            versions before 0.3 cannot claim firings up to this instant
+//	KEY-state/...        the head and the buckets of [lease.Buckets]
 //	KEY-pages/data/NODE  the page that the node publishes for the others
 //	KEY-pages/info/NODE  which process wrote the page, and when
 //
-// Each claim is a transaction that also checks that the session holds the key.
+// Those versions also write KEY-claims/ and KEY/running/, and read all of KEY/ at each poll.
+//
+// Each write of the leader is a transaction that also checks that the session holds the key.
 package consul

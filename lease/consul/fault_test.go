@@ -3,7 +3,6 @@ package consul
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -12,11 +11,11 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/consuldouble"
 	"github.com/yacron2/yacron2/internal/testcluster"
 	"github.com/yacron2/yacron2/lease"
 	"github.com/yacron2/yacron2/lease/leasetest"
+	"github.com/yacron2/yacron2/store"
 )
 
 const testKey = "yacron2/leader"
@@ -167,14 +166,11 @@ func TestRefusalsInWords(t *testing.T) {
 			s := d.open(t, nil)
 			hold := acquire(t, s)
 			test.begin(d)
-			firings := []election.Firing{{Job: "job", At: time.Now().UTC().Truncate(time.Second)}}
-			mark := &lease.Mark{InstanceID: "a", NodeName: "node-a", Jobs: []string{"job"}}
 			for name, do := range map[string]func() error{
 				"read":   func() error { _, err := s.Read(limited(t)); return err },
 				"renew":  func() error { _, err := s.Renew(limited(t), hold); return err },
-				"claim":  func() error { _, _, err := s.Claim(limited(t), hold, firings, mark); return err },
-				"reboot": func() error { _, _, err := s.ClaimReboot(limited(t), hold, "v1:x", []string{"job"}, nil); return err },
-				"mark":   func() error { return s.SetMark(limited(t), *mark) },
+				"update": func() error { return write(t, s, hold) },
+				"reboot": func() error { _, err := s.ClaimReboot(limited(t), hold, "v1:x", []string{"job"}); return err },
 				"watch":  func() error { return s.Watch(limited(t), func() {}) },
 				"free":   func() error { return s.Release(limited(t), hold) },
 			} {
@@ -200,23 +196,23 @@ func TestPolicyThatIsTooNarrow(t *testing.T) {
 	d := newDouble(t, consuldouble.Options{})
 	s := d.open(t, nil)
 	hold := acquire(t, s)
-	firings := []election.Firing{{Job: "job", At: time.Now().UTC().Truncate(time.Second)}}
-	for _, key := range []string{testKey, testKey + "-claims/" + firings[0].At.Format("20060102T150405.000000000Z") + "/4"} {
+	for _, key := range []string{testKey, testKey + "-state/head", testKey + "/floor"} {
 		d.Deny(key)
-		_, _, err := s.Claim(limited(t), hold, firings, nil)
+		err := write(t, s, hold)
 		if err == nil || errors.Is(err, lease.ErrLost) || !strings.Contains(err.Error(), "its policy needs key_prefix") {
 			t.Errorf("without a right on %s: %v", key, err)
 		}
 	}
-	d.Deny(testKey + "/running/a")
-	if err := s.SetMark(limited(t), lease.Mark{InstanceID: "a", Jobs: []string{"job"}}); err == nil {
-		t.Error("a mark that was not written is none")
-	}
 	d.Deny()
-	verdicts, _, err := s.Claim(limited(t), hold, firings, nil)
-	if err != nil || verdicts[0].Outcome != election.Granted {
-		t.Errorf("with all rights: %+v, %v", verdicts, err)
+	if err := write(t, s, hold); err != nil {
+		t.Errorf("with all rights: %v", err)
 	}
+}
+
+// write updates a state under the hold.
+func write(t *testing.T, s *Store, hold lease.Hold) error {
+	t.Helper()
+	return s.Update(limited(t), &hold, []string{"job"}, func(string, store.Read) ([]byte, error) { return []byte("state"), nil })[0]
 }
 
 // An expired session does not prevent a new one, even if destroying it fails.
@@ -326,30 +322,6 @@ func TestAddressWithAPath(t *testing.T) {
 		hold := acquire(t, s)
 		if err := s.Release(limited(t), hold); err != nil {
 			t.Errorf("%s: %v", address, err)
-		}
-	}
-}
-
-// Two thousand jobs that must not overlap, with names as long as they may be, are due at
-// one instant: with their mark that is more than Consul takes at once.
-func TestManyMarkedFirings(t *testing.T) {
-	t.Parallel()
-	d := newDouble(t, consuldouble.Options{})
-	s := d.open(t, nil)
-	hold := acquire(t, s)
-	mark := &lease.Mark{InstanceID: "a", NodeName: "node-a"}
-	var firings []election.Firing
-	for i := range 2000 {
-		firings = append(firings, election.Firing{Job: fmt.Sprintf("%0128d", i), At: time.Now().UTC().Truncate(time.Second)})
-		mark.Jobs = append(mark.Jobs, firings[i].Job)
-	}
-	verdicts, marks, err := s.Claim(limited(t), hold, firings, mark)
-	if err != nil || len(marks) != 1 || len(marks[0].Jobs) != len(firings) {
-		t.Fatalf("%d marks, %v", len(marks), err)
-	}
-	for i, v := range verdicts {
-		if v.Outcome != election.Granted {
-			t.Fatalf("firing %d: %+v", i, v)
 		}
 	}
 }

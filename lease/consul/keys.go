@@ -13,13 +13,6 @@ import (
 	"github.com/yacron2/yacron2/lease"
 )
 
-// Limits of one transaction. Consul allows 64 operations (128 in newer versions) and 512 kB, with
-// values in base64.
-const (
-	maxWrites = 60
-	maxBytes  = 300 << 10
-)
-
 // keys implements lease.KV.
 type keys struct{ *Store }
 
@@ -81,10 +74,6 @@ func (k keys) Commit(ctx context.Context, hold *lease.Hold, writes []lease.KeyWr
 	for _, w := range writes {
 		op := api.KVTxnOp{Verb: api.KVSet, Key: w.Key, Value: w.Value}
 		switch {
-		case w.Check && *w.If == 0:
-			continue // older servers cannot check that a key does not exist
-		case w.Check:
-			op.Verb, op.Index = api.KVCheckIndex, *w.If
 		case w.Value == nil:
 			op.Verb = api.KVDelete
 		case w.If != nil:

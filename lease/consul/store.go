@@ -116,8 +116,7 @@ func New(cfg Config) (*Store, error) {
 	}
 	s := &Store{cfg: cfg, key: key, blocking: blocking, pageQuery: newBlockingQuery(pagesPause), stateQuery: newBlockingQuery(pagesPause)}
 	s.Records = &lease.Records{KV: keys{s}, Identity: cfg.Identity, Log: cfg.Logger.Named("consul"),
-		Claims: s.key + "-claims/", Running: s.key + "/running/", Reboot: s.key + "/reboot", Floor: s.key + "/floor",
-		MaxWrites: maxWrites, MaxBytes: maxBytes, WholeMark: cfg.TTL / 5}
+		Claims: s.key + "-claims/", Running: s.key + "/running/", Reboot: s.key + "/reboot", Floor: s.key + "/floor"}
 	s.Buckets = lease.NewBuckets(s.Records, s.key+"-state/")
 	if err := s.Reload(); err != nil {
 		return nil, err
@@ -140,11 +139,11 @@ func (s *Store) Read(ctx context.Context) (lease.Snapshot, error) {
 	if err != nil {
 		return lease.Snapshot{}, err
 	}
-	below, err := s.KV.List(ctx, s.key+"/")
+	reboot, err := s.KV.Get(ctx, s.Reboot)
 	if err != nil {
 		return lease.Snapshot{}, err
 	}
-	return s.Snapshot(s.record(p), below)
+	return s.Snapshot(s.record(p), reboot)
 }
 
 // record decodes the leader record.
@@ -212,7 +211,6 @@ func (s *Store) Acquire(ctx context.Context, seen lease.Record) (lease.Hold, err
 }
 
 func (s *Store) acquired(session string, index uint64) lease.Hold {
-	s.Reset()
 	s.spent, s.delayed = true, false
 	return lease.Hold{Token: index, Duration: s.cfg.TTL, Opaque: session}
 }

@@ -9,10 +9,11 @@
 //
 //	NAME/released     the token of the holder that released the record
 //	NAME/reboot       which @reboot jobs have run, by job-set ID
-//	NAME/running/ID   the running mark of the process with that instance ID
-//	NAME/claims/AT/N  shard N of the claims for one instant
+//	NAME/state/...    the head and the buckets of [lease.Buckets]
 //	NAME/pages/NODE   the page that the node publishes for the others
-//	NAME/floor        firings up to this instant can no longer be claimed
+//	NAME/floor        versions before 0.3 cannot claim firings up to this instant
 //
-// Each claim is a transaction that also checks the record's create revision.
+// Those versions also write NAME/claims/ and NAME/running/.
+//
+// Each write of the leader is a transaction that also checks the record's create revision.
 package etcd

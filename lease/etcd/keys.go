@@ -10,12 +10,6 @@ import (
 	"github.com/yacron2/yacron2/lease"
 )
 
-// Limits of one transaction. By default a server allows 128 operations and 1.5 MiB.
-const (
-	maxWrites = 100
-	maxBytes  = 1 << 20
-)
-
 // keys implements lease.KV.
 type keys struct{ *Store }
 
@@ -66,11 +60,9 @@ func (k keys) Commit(ctx context.Context, hold *lease.Hold, writes []lease.KeyWr
 		if w.If != nil {
 			conditions = append(conditions, clientv3.Compare(clientv3.ModRevision(w.Key), "=", int64(*w.If)))
 		}
-		switch {
-		case w.Check:
-		case w.Value == nil:
+		if w.Value == nil {
 			ops = append(ops, clientv3.OpDelete(w.Key))
-		default:
+		} else {
 			ops = append(ops, clientv3.OpPut(w.Key, string(w.Value)))
 		}
 	}

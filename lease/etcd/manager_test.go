@@ -27,7 +27,9 @@ func TestStates(t *testing.T) {
 	for _, flavour := range realstore.Flavours() {
 		t.Run(string(flavour), func(t *testing.T) {
 			t.Parallel()
-			leasetest.RunStates(t, newEtcd(t, realstore.EtcdOptions{Flavour: flavour, Users: []realstore.EtcdUser{user()}}).record(patient))
+			e := newEtcd(t, realstore.EtcdOptions{Flavour: flavour, Users: []realstore.EtcdUser{user()}})
+			leasetest.RunStates(t, e.record(patient))
+			leasetest.RunLimits(t, e.record(patient))
 		})
 	}
 }

@@ -10,7 +10,6 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
 
-	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/notify"
 	"github.com/yacron2/yacron2/internal/realstore"
 	"github.com/yacron2/yacron2/internal/testcluster"
@@ -186,29 +185,6 @@ func TestLongerGrant(t *testing.T) {
 	e := newEtcd(t, realstore.EtcdOptions{Flavour: realstore.Debian, ElectionTimeout: longest * 2 / 3})
 	if _, _, hold := e.hold(t, "yacron2/leader"); hold.Duration <= patient {
 		t.Errorf("granted for %v, want more than %v", hold.Duration, patient)
-	}
-}
-
-// Eight thousand jobs that must not overlap, with names as long as they may be, are due at
-// one instant: with their mark that is more than etcd takes at once.
-func TestManyMarkedFirings(t *testing.T) {
-	t.Parallel()
-	e := newEtcd(t, realstore.EtcdOptions{})
-	s, _, hold := e.hold(t, "yacron2/leader")
-	mark := &lease.Mark{InstanceID: "a", NodeName: "node-a"}
-	var firings []election.Firing
-	for i := range 8000 {
-		firings = append(firings, election.Firing{Job: fmt.Sprintf("%0128d", i), At: time.Now().UTC().Truncate(time.Second)})
-		mark.Jobs = append(mark.Jobs, firings[i].Job)
-	}
-	verdicts, _, err := s.Claim(limited(t), hold, firings, mark)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for i, v := range verdicts {
-		if v.Outcome != election.Granted {
-			t.Fatalf("firing %d: %+v", i, v)
-		}
 	}
 }
 

@@ -12,10 +12,11 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
-	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/realstore"
 	"github.com/yacron2/yacron2/internal/testcluster"
+	"github.com/yacron2/yacron2/lease"
 	"github.com/yacron2/yacron2/lease/leasetest"
+	"github.com/yacron2/yacron2/store"
 )
 
 // An etcd that has reached its quota rejects writes. All nodes report that, the leader can
@@ -31,12 +32,9 @@ func TestOutOfSpace(t *testing.T) {
 			c.AwaitFirings()
 			e.fill()
 
-			claim := func() election.Verdict {
-				f := election.Firing{Job: "job", At: time.Now().UTC().Truncate(time.Second)}
-				return leader.Manager.Claim(t.Context(), []election.Firing{f})[0]
-			}
-			if v := claim(); v.Outcome != election.Pending || !strings.Contains(v.Reason, "etcdctl alarm disarm") {
-				t.Errorf("a claim without space: %+v", v)
+			err := leader.Manager.Update(t.Context(), []string{"job"}, func(string, store.Read) ([]byte, error) { return []byte("state"), nil })[0]
+			if _, reachable := leader.Manager.Heard(); reachable || !errors.Is(err, lease.ErrFull) || !strings.Contains(err.Error(), "etcdctl alarm disarm") {
+				t.Errorf("a write without space: %v, reachable %t", err, reachable)
 			}
 			testcluster.Eventually(t, "the leader reports it", func() error {
 				if v := leader.Manager.View(); v.Quorate() || !v.IsLeader() {

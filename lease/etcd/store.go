@@ -103,8 +103,7 @@ func New(cfg Config) (*Store, error) {
 	}
 	s := &Store{cfg: cfg, key: cfg.ElectionName, spaceCheck: rate.Sometimes{Interval: time.Minute}}
 	s.Records = &lease.Records{KV: keys{s}, Identity: cfg.Identity, Log: cfg.Logger.Named("etcd"),
-		Claims: s.key + "/claims/", Running: s.key + "/running/", Reboot: s.key + "/reboot", Floor: s.key + "/floor",
-		MaxWrites: maxWrites, MaxBytes: maxBytes, WholeMark: cfg.TTL / 5}
+		Claims: s.key + "/claims/", Running: s.key + "/running/", Reboot: s.key + "/reboot", Floor: s.key + "/floor"}
 	s.Buckets = lease.NewBuckets(s.Records, s.key+"/state/")
 	if err := s.Reload(); err != nil {
 		return nil, err
@@ -117,12 +116,11 @@ func (s *Store) releasedKey() string { return s.key + "/released" }
 // Read implements lease.Store. It reads all keys in one linearizable transaction, so that
 // they are consistent with each other.
 func (s *Store) Read(ctx context.Context) (lease.Snapshot, error) {
-	r, err := s.txn(ctx, nil, clientv3.OpGet(s.key), clientv3.OpGet(s.releasedKey()), clientv3.OpGet(s.Reboot), clientv3.OpGet(s.Running, clientv3.WithPrefix()))
+	r, err := s.txn(ctx, nil, clientv3.OpGet(s.key), clientv3.OpGet(s.releasedKey()), clientv3.OpGet(s.Reboot))
 	if err != nil {
 		return lease.Snapshot{}, err
 	}
-	others := append(r.Responses[2].GetResponseRange().Kvs, r.Responses[3].GetResponseRange().Kvs...)
-	out, err := s.Snapshot(s.record(first(r.Responses[0]), first(r.Responses[1]) != nil), keyValues(others))
+	out, err := s.Snapshot(s.record(first(r.Responses[0]), first(r.Responses[1]) != nil), lease.KeyValue{Value: first(r.Responses[2]).GetValue()})
 	if s.outOfSpace(ctx) {
 		out.Full = errFull
 	}
@@ -187,7 +185,6 @@ func (s *Store) Acquire(ctx context.Context, seen lease.Record) (lease.Hold, err
 	if !r.Succeeded {
 		return lease.Hold{}, lease.ErrHeld
 	}
-	s.Reset()
 	return lease.Hold{Token: uint64(r.Header.Revision), Duration: granted}, nil
 }
 

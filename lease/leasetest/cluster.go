@@ -10,14 +10,16 @@ import (
 	"testing"
 	"time"
 
+	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/realstore"
 	"github.com/yacron2/yacron2/internal/testcluster"
 	"github.com/yacron2/yacron2/lease"
+	"github.com/yacron2/yacron2/store"
 )
 
 // Cluster is several nodes in this process that share one record, each with its own connection to the
-// store. The leader claims ten firings a second. The test fails if two nodes lead or a firing is granted
+// store. The leader grants ten firings a second. The test fails if two nodes lead or a firing is granted
 // twice.
 type Cluster struct {
 	Nodes []*Node
@@ -28,7 +30,7 @@ type Cluster struct {
 	ctx    context.Context
 	cancel context.CancelFunc
 	wg     sync.WaitGroup
-	// tampered takes the record from a healthy holder. It may still report that it leads, but its claims
+	// tampered takes the record from a healthy holder. It may still report that it leads, but its writes
 	// fail.
 	tampered atomic.Bool
 }
@@ -39,6 +41,7 @@ type Node struct {
 	lease.Identity
 	Manager *lease.Manager
 
+	holder  core.Holder
 	stopped atomic.Bool
 }
 
@@ -114,12 +117,13 @@ func startIdle(t *testing.T, s *Setup, n int, adjust func(i int, cfg *lease.Conf
 
 func (c *Cluster) node(i int, adjust func(int, *lease.Config)) *Node {
 	c.t.Helper()
-	cfg := lease.Config{Backend: c.setup.Backend, Identity: who(i), JobSetID: "v1:set", Timing: c.setup.Timing,
+	cfg := lease.Config{Backend: c.setup.Backend, Identity: who(i), Holder: core.Holder(1 + i), //nolint:gosec // i is small
+		JobSet: lease.JobSet{ID: "v1:set"}, Timing: c.setup.Timing,
 		Logger: logger(c.t).Named(who(i).NodeName)}
 	if adjust != nil {
 		adjust(i, &cfg)
 	}
-	node := &Node{Identity: cfg.Identity,
+	node := &Node{Identity: cfg.Identity, holder: cfg.Holder,
 		Client: c.setup.Open(c.t, Process{Identity: cfg.Identity, Logger: cfg.Logger, Now: cfg.Now})}
 	cfg.Store = node.Store
 	var err error
@@ -155,9 +159,8 @@ func pace(interval time.Duration) time.Duration {
 	return interval
 }
 
-// work claims due firings and retries recent pending ones, as a dispatcher does.
+// work grants due firings while the node leads, as a scheduler does. The state of a job is its newest firing.
 func (c *Cluster) work(ctx context.Context, n *Node) {
-	settled := map[election.Firing]bool{}
 	tick := time.NewTicker(pace(100 * time.Millisecond))
 	defer tick.Stop()
 	for {
@@ -169,30 +172,26 @@ func (c *Cluster) work(ctx context.Context, n *Node) {
 		if !n.Leads() {
 			continue
 		}
-		batch := slices.DeleteFunc(due(time.Now()), func(f election.Firing) bool { return settled[f] })
-		newest := c.ledger.newest()
-		for i, v := range n.Manager.Claim(ctx, batch) {
-			if v.Outcome == election.Granted {
-				c.ledger.give(batch[i], n.InstanceID, v.Token, newest)
-			}
-			settled[batch[i]] = v.Outcome != election.Pending
+		// A firing is due in each tenth of a second.
+		now := time.Now().UTC()
+		var jobs []string
+		for tenth := range 1 + now.Nanosecond()/1e8 {
+			jobs = append(jobs, fmt.Sprintf("job-%d", tenth))
 		}
-	}
-}
-
-// due returns the firings of the last three seconds, one each tenth of a second. Their
-// instants are whole seconds, as those of schedules are.
-func due(now time.Time) []election.Firing {
-	var firings []election.Firing
-	second := now.UTC().Truncate(time.Second)
-	for at := second.Add(-2 * time.Second); !at.After(second); at = at.Add(time.Second) {
-		for tenth := range 10 {
-			if !at.Add(time.Duration(tenth) * time.Second / 10).After(now) {
-				firings = append(firings, election.Firing{Job: fmt.Sprintf("job-%d", tenth), At: at})
+		at, newest, tokens := now.Truncate(time.Second), c.ledger.newest(), map[string]uint64{}
+		errs := n.Manager.Update(ctx, jobs, func(job string, read store.Read) ([]byte, error) {
+			next := at.Format(time.RFC3339)
+			if tokens[job] = read.Token; read.Token == 0 || next <= string(read.Value) {
+				return nil, errors.New("there is nothing to grant")
+			}
+			return []byte(next), nil
+		})
+		for i, job := range jobs {
+			if errs[i] == nil {
+				c.ledger.give(election.Firing{Job: job, At: at}, n.InstanceID, tokens[job], newest)
 			}
 		}
 	}
-	return firings
 }
 
 // watch checks continuously that no two nodes lead. A node that leads in two samples also leads between them.
@@ -315,7 +314,7 @@ func (l *ledger) newest() uint64 {
 	return l.top
 }
 
-// give records a grant. newest is the highest token at the time of the claim: an older holder must not
+// give records a grant. newest is the highest token at the start of the update: an older holder must not
 // get a grant after that.
 func (l *ledger) give(f election.Firing, instance string, token, newest uint64) {
 	l.mu.Lock()
@@ -324,7 +323,7 @@ func (l *ledger) give(f election.Firing, instance string, token, newest uint64) 
 		l.t.Errorf("%s was given %s at %s with the token %d, after one with %d", instance, f.Job, f.At.Format(time.TimeOnly), token, newest)
 	}
 	l.top = max(l.top, token)
-	if other, taken := l.given[f]; taken && other != instance {
+	if other, taken := l.given[f]; taken {
 		l.t.Errorf("%s at %s was given to %s and to %s", f.Job, f.At.Format(time.TimeOnly), other, instance)
 	}
 	l.given[f] = instance

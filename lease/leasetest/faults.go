@@ -1,7 +1,6 @@
 package leasetest
 
 import (
-	"sync"
 	"testing"
 	"time"
 )
@@ -64,7 +63,7 @@ func testOutages(t *testing.T, s *Setup, outages []Outage) {
 	}
 }
 
-// Claims survive repeated removal of the record.
+// Grants survive repeated removal of the record.
 func testRemovals(t *testing.T, s *Setup, remove func(testing.TB)) {
 	c := Start(t, s, 5, nil)
 	c.tampered.Store(true)
@@ -87,22 +86,4 @@ func testSessionRevoked(t *testing.T, s *Setup) {
 	if s.Revoke != nil { // else the store has no sessions
 		testRemovals(t, s, s.Revoke)
 	}
-}
-
-// guard is the jobs that must not overlap and run on a node.
-type guard struct {
-	mu      sync.Mutex
-	running []string
-}
-
-func (g *guard) jobs() []string {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	return g.running
-}
-
-func (g *guard) set(jobs ...string) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	g.running = jobs
 }

@@ -1,7 +1,6 @@
 package leasetest
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"testing"
@@ -9,6 +8,7 @@ import (
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/lease"
+	"github.com/yacron2/yacron2/store"
 )
 
 // RunManagers checks leadership with a healthy Store, on many records in parallel.
@@ -22,7 +22,7 @@ func RunManagers(t *testing.T, n New) {
 		{"ClockAhead", wrongClocks(time.Hour, 0, -time.Hour)},
 		{"ClockBehind", wrongClocks(-time.Hour, time.Hour, 0)},
 		{"Reboot", testManagerReboot},
-		{"RunsElsewhere", testRunsElsewhere},
+		{"Heartbeats", testHeartbeats},
 	})
 }
 
@@ -49,15 +49,18 @@ func testHandOver(t *testing.T, s *Setup) {
 // Token returns the token of the leader's grants.
 func (c *Cluster) Token(leader *Node) uint64 {
 	c.t.Helper()
-	var v election.Verdict
-	c.eventually(leader.NodeName+" is given a firing", func() error {
-		f := election.Firing{Job: "token", At: time.Now().UTC().Truncate(time.Second)}
-		if v = leader.Manager.Claim(c.t.Context(), []election.Firing{f})[0]; v.Outcome != election.Granted {
-			return errors.New(v.Reason)
+	var token uint64
+	c.eventually(leader.NodeName+" writes under its hold", func() error {
+		err := leader.Manager.Update(c.t.Context(), []string{"token"}, func(_ string, read store.Read) ([]byte, error) {
+			token = read.Token
+			return nil, nil
+		})[0]
+		if err == nil && token == 0 {
+			err = errors.New("there is no token")
 		}
-		return nil
+		return err
 	})
-	return v.Token
+	return token
 }
 
 // isolateLeader disconnects the leader from the store. It stops leading before another node starts, and
@@ -154,57 +157,36 @@ func testManagerReboot(t *testing.T, s *Setup) {
 	if v.Outcome != election.Denied {
 		t.Errorf("the next leader's claim: %+v", v)
 	}
-	next.Manager.SetJobSet("v1:another", nil)
+	next.Manager.SetJobSet(lease.JobSet{ID: "v1:another"})
 	if next.Manager.RebootRan("one-shot") {
 		t.Error("it is said to have run under a job set that is new")
 	}
 }
 
-// The next leader sees a non-overlapping job that still runs on its predecessor, until the run ends.
-func testRunsElsewhere(t *testing.T, s *Setup) {
-	running := make([]guard, 3)
-	c := Start(t, s, 3, func(i int, cfg *lease.Config) {
-		cfg.NeedRunning = func(job string) bool { return job == "guarded" }
-		cfg.Guarded = running[i].jobs
-	})
-	claim := func(n *Node) (v election.Verdict) {
+// All nodes agree on the owner of a job with a selector. A node that stops or is cut off is no longer heard.
+func testHeartbeats(t *testing.T, s *Setup) {
+	c := Start(t, s, 3, func(_ int, cfg *lease.Config) { cfg.JobSet.Placed = true })
+	leader, _ := c.AwaitLeader()
+	others := c.others(leader)
+	await := func(owner string, nodes ...*Node) {
 		t.Helper()
-		c.eventually(n.NodeName+" claims the guarded job", func() error {
-			f := election.Firing{Job: "guarded", At: time.Now().UTC().Truncate(time.Second)}
-			if v = n.Manager.Claim(t.Context(), []election.Firing{f})[0]; v.Outcome != election.Granted {
-				return errors.New(v.Reason)
+		c.eventually(fmt.Sprintf("%d nodes are heard, and %q owns the job", len(nodes), owner), func() error {
+			for _, n := range nodes {
+				heard, _ := n.Manager.Heard()
+				d := election.Decide(election.Leader, true, n.Manager.View().Among(election.Selector{"!" + leader.NodeName}), "job")
+				if len(heard) != len(nodes) || heard[leader.holder] != leader.NodeName ||
+					d.Owner != owner || (d.Action == election.Run) != (n.NodeName == owner) {
+					return fmt.Errorf("%s hears %v and decides %+v", n.NodeName, heard, d)
+				}
 			}
 			return nil
 		})
-		return v
 	}
-	leader, _ := c.AwaitLeader()
-	if v := claim(leader); v.RunningOn != "" {
-		t.Errorf("the first run is told to be on %s", v.RunningOn)
-	}
-	for i, n := range c.Nodes {
-		if n == leader {
-			running[i].set("guarded")
-		}
-	}
-	ctx, cancel := context.WithTimeout(t.Context(), callTimeout)
-	defer cancel()
-	leader.stopped.Store(true) // it is no longer a candidate
-	if err := leader.Manager.Resign(ctx); err != nil {
-		t.Fatal(err)
-	}
-	next, _ := c.AwaitLeader()
-	if v := claim(next); v.RunningOn != leader.NodeName {
-		t.Errorf("the next leader is told that it runs on %q, want %s", v.RunningOn, leader.NodeName)
-	}
-	for i := range running {
-		running[i].set()
-	}
-	leader.Stop(t)
-	c.eventually("the run has ended", func() error {
-		if v := claim(next); v.RunningOn != "" {
-			return fmt.Errorf("it is told to be on %s", v.RunningOn)
-		}
-		return nil
-	})
+	await(others[0].NodeName, c.Nodes...)
+	others[0].Stop(t)
+	await(others[1].NodeName, leader, others[1])
+	others[1].Cut()
+	await("", leader)
+	others[1].Heal()
+	await(others[1].NodeName, leader, others[1])
 }

@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/notify"
 	"github.com/yacron2/yacron2/internal/testcluster"
 	"github.com/yacron2/yacron2/lease"
@@ -127,7 +126,9 @@ func testRevoke(t *testing.T, s *Setup) {
 func testTakenAway(t *testing.T, s *Setup, away func(testing.TB)) {
 	a, b := s.open(t, 0), s.open(t, 1)
 	hold := a.acquire()
-	outcomes(t, "a claim before", a.claim(hold, nil, at(0, "job")), "G")
+	if _, err := a.swap(&hold, "job", "before"); err != nil {
+		t.Fatal(err)
+	}
 	away(t)
 	if r := a.read().Record; r.Own || r.Holder != "" || r.Released {
 		t.Errorf("the former holder reads %+v", r)
@@ -139,10 +140,8 @@ func testTakenAway(t *testing.T, s *Setup, away func(testing.TB)) {
 	}
 	a.loses(hold)
 	b.renew(next)
-	for _, v := range b.claim(next, nil, at(0, "job")) {
-		if v.Outcome == election.Granted {
-			t.Error("what was claimed before the record was taken away was granted to another process after it")
-		}
+	if old, err := b.swap(&next, "job", "after"); old != "before" || err != nil {
+		t.Errorf("the next holder reads %q, %v", old, err)
 	}
 }
 

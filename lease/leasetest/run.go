@@ -45,13 +45,8 @@ func Run(t *testing.T, brief, lasting New) {
 		{"Delete", testDelete},
 		{"Revoke", testRevoke},
 		{"Release", testRelease},
-		{"Claim", testClaim},
-		{"ClaimManyAtOnce", testClaimMany},
-		{"ClaimsUnderContention", testContendedClaims},
 		{"Reboot", testReboot},
 		{"MarkRan", testMarkRan},
-		{"Marks", testMarks},
-		{"MarkWithClaim", testMarkWithClaim},
 		{"Pages", testPages},
 	})
 }

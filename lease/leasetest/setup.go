@@ -13,6 +13,7 @@ import (
 	"github.com/yacron2/yacron2/internal/realstore"
 	"github.com/yacron2/yacron2/internal/testcluster"
 	"github.com/yacron2/yacron2/lease"
+	"github.com/yacron2/yacron2/store"
 )
 
 // Setup is one unshared record in a store, and the faults that can be injected.
@@ -160,14 +161,13 @@ func (c *client) takeOver() lease.Hold {
 	return hold
 }
 
-// claim claims firings, and fails the test on an error.
-func (c *client) claim(hold lease.Hold, mark *lease.Mark, firings ...election.Firing) []election.Verdict {
-	c.t.Helper()
-	verdicts, _, err := c.Claim(c.ctx(), hold, firings, mark)
-	if err != nil || len(verdicts) != len(firings) {
-		c.t.Fatalf("%s claims %d firings: %d verdicts, %v", c.NodeName, len(firings), len(verdicts), err)
-	}
-	return verdicts
+// swap writes a value under the hold, which may be nil, and returns the value that it has replaced.
+func (c *client) swap(hold *lease.Hold, key, value string) (old string, err error) {
+	errs := c.Update(c.ctx(), hold, []string{key}, func(_ string, read store.Read) ([]byte, error) {
+		old = string(read.Value)
+		return []byte(value), nil
+	})
+	return old, errs[0]
 }
 
 // loses checks that all requests with an ended hold fail.
@@ -181,16 +181,10 @@ func (c *client) loses(hold lease.Hold) {
 	}
 	_, err := c.Renew(c.ctx(), hold)
 	want("renews", err)
-	late := election.Firing{Job: "by one who lost it", At: time.Now().UTC().Truncate(time.Second)}
-	verdicts, _, err := c.Claim(c.ctx(), hold, []election.Firing{late}, nil)
-	want("claims", err)
-	verdicts2, _, err := c.ClaimReboot(c.ctx(), hold, "v1:lost", []string{"one-shot"}, nil)
+	_, err = c.swap(&hold, "job", "by one who lost it")
+	want("writes", err)
+	_, err = c.ClaimReboot(c.ctx(), hold, "v1:lost", []string{"one-shot"})
 	want("claims a one-shot", err)
-	for _, v := range append(verdicts, verdicts2...) {
-		if v.Outcome == election.Granted {
-			c.t.Errorf("%s was granted a firing with a hold that is over", c.NodeName)
-		}
-	}
 	want("releases", c.Release(c.ctx(), hold))
 }
 

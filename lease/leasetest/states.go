@@ -1,8 +1,14 @@
 package leasetest
 
 import (
+	"bytes"
+	"cmp"
+	"crypto/rand"
+	"fmt"
+	"slices"
 	"testing"
 
+	"github.com/yacron2/yacron2/internal/testcluster"
 	"github.com/yacron2/yacron2/store"
 	"github.com/yacron2/yacron2/store/storetest"
 )
@@ -23,4 +29,44 @@ func RunStates(t *testing.T, s *Setup) {
 		n.Cut()
 		n.Heal()
 	})
+}
+
+// RunLimits writes the states of ten thousand jobs with the longest names at once, beside the largest state of
+// lease.Buckets. No request may exceed the store's limits, although nothing can be compressed.
+func RunLimits(t *testing.T, s *Setup) {
+	t.Helper()
+	c := startIdle(t, s, 2, nil)
+	random := func(n int) []byte {
+		data := make([]byte, n)
+		_, _ = rand.Read(data) // never fails
+		return data
+	}
+	want := map[string][]byte{"largest": random(256 << 10)}
+	keys := []string{"largest"}
+	for range 10_000 {
+		keys = append(keys, string(random(128)))
+		want[keys[len(keys)-1]] = random(100)
+	}
+	for i, n := range c.Nodes {
+		left := slices.Clone(keys)
+		testcluster.Eventually(t, "all keys are stored", func() error {
+			read := map[string][]byte{}
+			errs := n.Manager.Update(t.Context(), left, func(key string, r store.Read) ([]byte, error) {
+				read[key] = r.Value
+				return want[key], nil
+			})
+			var failed []string
+			for k, key := range left {
+				if errs[k] != nil {
+					failed = append(failed, key)
+				} else if i > 0 && !bytes.Equal(read[key], want[key]) {
+					t.Fatalf("%s does not read the value of %q", n.NodeName, key)
+				}
+			}
+			if left = failed; len(left) > 0 {
+				return fmt.Errorf("%d are left: %w", len(left), cmp.Or(errs...))
+			}
+			return nil
+		})
+	}
 }
