@@ -37,7 +37,6 @@ func (l *loader) cluster(s *node) *Cluster {
 		l.gossip(c, s)
 		return c
 	}
-	l.leaseBackend = c.Backend
 	switch block := s.get(c.Backend); {
 	case block != nil && block.kind != mapping:
 	case c.Backend == backendKubernetes:

@@ -18,10 +18,6 @@ func (b *jobBuilder) nodes() {
 	if !n.is(list) {
 		return
 	}
-	if len(n.items) > 0 && b.leaseBackend != "" && b.job.ClusterPolicy != election.EveryNode {
-		b.fail(n.pos, "nodes", "nodes needs the gossip backend: with "+b.leaseBackend+", the holder of the lease runs every "+string(b.job.ClusterPolicy)+" job",
-			"remove the key, set "+spell(n, "clusterPolicy")+" to EveryNode, or set cluster.backend to gossip")
-	}
 	seen := map[string]bool{}
 	for _, item := range n.items {
 		switch name := strings.TrimPrefix(item.text, "!"); {
@@ -100,8 +96,6 @@ func (b *jobBuilder) uses() {
 	case len(n.items) > maxUses:
 		b.fail(n.pos, "uses", "a job can use at most "+strconv.Itoa(maxUses)+" limits", "remove some of them")
 		return
-	case b.leaseBackend != "":
-		b.fail(n.pos, "uses", "uses needs the gossip backend, not "+b.leaseBackend, "remove the key, or set cluster.backend to gossip")
 	}
 	for _, item := range n.items {
 		limit, known := b.limits[item.text]

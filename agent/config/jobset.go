@@ -75,9 +75,6 @@ func (l *loader) warnNoDataDir(raw []rawJob) {
 	}
 }
 
-// MaxLeaseJobs is the number of Leader jobs whose claims fit in a Kubernetes Lease.
-const MaxLeaseJobs = 10_000
-
 // leaderJobs checks that the backend can store the states of the jobs.
 func (l *loader) leaderJobs() {
 	found := slices.ContainsFunc(l.cfg.Jobs, func(j *scheduler.Job) bool { return j.ClusterPolicy == election.Leader })

@@ -97,12 +97,11 @@ type loader struct {
 	excepted      exceptions
 
 	// Settings that jobs depend on.
-	cfg          *Config       // the result so far
-	defaultJob   scheduler.Job // with the built-in defaults
-	secretEnv    []string      // variables of the agent that hold secrets, sorted
-	limits       map[string]sharedLimit
-	leaseBackend string // "" without a cluster and with gossip
-	clusterAt    pos    // of the key cluster
+	cfg        *Config       // the result so far
+	defaultJob scheduler.Job // with the built-in defaults
+	secretEnv  []string      // variables of the agent that hold secrets, sorted
+	limits     map[string]sharedLimit
+	clusterAt  pos // of the key cluster
 }
 
 func newLoader(sources Sources) *loader {
