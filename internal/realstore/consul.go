@@ -41,17 +41,29 @@ func StartConsul(tb testing.TB) *Consul {
 func (c *Consul) Start() {
 	c.tb.Helper()
 	c.must(c.server.start())
+	testcluster.EventuallyWithin(c.tb, startLimit, "consul", func() error {
+		_, err := c.server.current()
+		c.must(err)
+		_, _, err = c.sessions().CreateNoChecks(nil, nil)
+		return err
+	})
+	c.server.raisePriority()
+}
+
+func (c *Consul) sessions() *api.Session {
+	c.tb.Helper()
 	config := api.DefaultNonPooledConfig()
 	config.Address = c.URL
 	client, err := api.NewClient(config)
 	c.must(err)
-	testcluster.EventuallyWithin(c.tb, startLimit, "consul", func() error {
-		_, err := c.server.current()
-		c.must(err)
-		_, _, err = client.Session().CreateNoChecks(nil, nil)
-		return err
-	})
-	c.server.raisePriority()
+	return client.Session()
+}
+
+// Destroy ends a session.
+func (c *Consul) Destroy(session string) {
+	c.tb.Helper()
+	_, err := c.sessions().Destroy(session, nil)
+	c.must(err)
 }
 
 // Kill ends the server by SIGKILL.

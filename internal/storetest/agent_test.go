@@ -95,7 +95,7 @@ func TestStoreOutage(t *testing.T) {
 	})
 }
 
-// Only the holder of the lease can claim, but any node accepts a decision.
+// Any node accepts a decision.
 func TestApprovalOnAFollower(t *testing.T) {
 	t.Parallel()
 	testutil.Long(t, "it starts three agents for each store")

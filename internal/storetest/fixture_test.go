@@ -3,6 +3,7 @@ package storetest
 import (
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -16,8 +17,9 @@ import (
 // fixture is a cluster and its store. Each agent reaches the store through its own proxies.
 type fixture struct {
 	*testcluster.Cluster
-	links map[string][]*realstore.Proxy // by node name
-	etcd  *realstore.Etcd               // nil on other stores
+	links  map[string][]*realstore.Proxy // by node name
+	etcd   *realstore.Etcd               // nil on other stores
+	consul *realstore.Consul             // likewise
 
 	// These act on the store's processes.
 	kill, start, pause, resume func()
@@ -54,9 +56,9 @@ type builder func(tb testing.TB, s speed, jobs func(testcluster.Journal) []testc
 // one; the others share the API server, which starts slowly.
 func builders(exclusive bool) map[string]builder {
 	if exclusive {
-		return map[string]builder{"etcd": onEtcd, "kubernetes": onKubernetes}
+		return map[string]builder{"etcd": onEtcd, "consul": onConsul, "kubernetes": onKubernetes}
 	}
-	return map[string]builder{"etcd": onEtcd, "kubernetes": onSharedKubernetes}
+	return map[string]builder{"etcd": onEtcd, "consul": onConsul, "kubernetes": onSharedKubernetes}
 }
 
 // onEach runs a test on each store.
@@ -64,13 +66,43 @@ func onEach(t *testing.T, exclusive bool, test func(t *testing.T, build builder)
 	t.Helper()
 	for name, build := range builders(exclusive) {
 		t.Run(name, func(t *testing.T) {
-			if name == "kubernetes" {
+			switch name {
+			case "kubernetes":
 				testutil.Long(t, "lease/kubernetes already starts an API server")
+			case "consul":
+				testutil.Long(t, "sessions take 20 s to expire")
 			}
 			t.Parallel()
 			test(t, build)
 		})
 	}
+}
+
+// onKeyValueStores runs a test on etcd and on Consul, also with -short.
+func onKeyValueStores(t *testing.T, test func(t *testing.T, build builder)) {
+	t.Helper()
+	for name, build := range map[string]builder{"etcd": onEtcd, "consul": onConsul} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			test(t, build)
+		})
+	}
+}
+
+func onConsul(tb testing.TB, s speed, jobs func(testcluster.Journal) []testcluster.Job) *fixture {
+	tb.Helper()
+	c := realstore.StartConsul(tb)
+	f := &fixture{links: map[string][]*realstore.Proxy{}, consul: c, kill: c.Kill, start: c.Start, pause: c.Pause, resume: c.Resume}
+	f.Cluster = testcluster.New(tb, testcluster.Options{Jobs: jobs, Store: func(name string) string {
+		link := realstore.NewProxy(tb, c.URL)
+		f.links[name] = []*realstore.Proxy{link}
+		lines := "backend: consul\nconsul:\n  address: " + link.URL() + "\n"
+		if s != byDefault {
+			lines += "  sessionTTL: 10\n"
+		}
+		return lines
+	}})
+	return f
 }
 
 func onEtcd(tb testing.TB, s speed, jobs func(testcluster.Journal) []testcluster.Job) *fixture {
@@ -139,6 +171,16 @@ func onServer(tb testing.TB, server *realstore.APIServer, rules []realstore.Rule
 	return f
 }
 
+// durable keeps the first n nodes, and gives each a data directory.
+func (f *fixture) durable(n int) *fixture {
+	f.Nodes = f.Nodes[:n]
+	for _, node := range f.Nodes {
+		node.DataDir = filepath.Join(f.Dir, node.NodeName, "data")
+		node.WriteConfig()
+	}
+	return f
+}
+
 // oneLeader returns the condition that exactly one of the nodes leads and all of them see it. It
 // stores that node in leader.
 func oneLeader(nodes []*testcluster.Node, leader **testcluster.Node) func() error {
@@ -192,6 +234,30 @@ func (f *fixture) awaitRuns(tb testing.TB, job string, nodes ...*testcluster.Nod
 			}
 		}
 		return errors.Join(errs...)
+	})
+}
+
+// awaitAccounted waits until each firing in a time range has run, or has a record on a running node. The job fires
+// every second, and from is a whole one.
+func (f *fixture) awaitAccounted(tb testing.TB, job string, from, to time.Time) {
+	tb.Helper()
+	testcluster.Eventually(tb, "each firing of "+job+" has a run or a record", func() error {
+		recorded := map[time.Time]int{}
+		for _, n := range f.Running() {
+			runs, err := n.Client.AllNodes().Runs(tb.Context(), job)
+			if err != nil {
+				return err
+			}
+			for _, m := range runs.Missed {
+				for at := m.Firing.Time; at.Equal(m.Firing.Time) || m.Count > 1 && !at.Before(m.First.Time); at = at.Add(-time.Second) {
+					recorded[at.UTC()] = 1
+				}
+			}
+			for _, r := range runs.Runs {
+				recorded[r.Firing.UTC()] = 1
+			}
+		}
+		return f.Entries().Of(job).Each(from, to, 1, recorded)
 	})
 }
 

@@ -14,7 +14,7 @@ import (
 
 // BenchmarkGrowth measures what 1,000 Leader firings a minute add to an etcd that is never
 // compacted: transactions, bytes of keys and values by kind of key, and bytes of the
-// database. The removal of old claims, which agents begin after ten minutes, is included.
+// database.
 func BenchmarkGrowth(b *testing.B) {
 	spread := func(i int) string { return strconv.Itoa(i%60) + " * * * * * *" }
 	for _, load := range []struct {
@@ -49,10 +49,6 @@ func measureGrowth(b *testing.B, f *fixture) {
 	<-time.After(time.Minute) // until the number of running jobs is steady
 	from, before := size(b, f)
 	<-time.After(period)
-	f.etcd.Do(func(ctx context.Context, admin *clientv3.Client) error {
-		_, err := admin.Delete(ctx, "yacron2/leader/claims/", clientv3.WithPrefix())
-		return err
-	})
 	to, after := size(b, f)
 
 	perMinute := 1 / period.Minutes()
@@ -63,11 +59,11 @@ func measureGrowth(b *testing.B, f *fixture) {
 				return err
 			}
 			for _, e := range r.Events {
-				if e.Kv.ModRevision > to {
-					return nil
-				}
 				kind, _, _ := strings.Cut(strings.TrimPrefix(string(e.Kv.Key), "yacron2/leader/"), "/")
 				bytes[kind] += len(e.Kv.Key) + len(e.Kv.Value)
+			}
+			if n := len(r.Events); n > 0 && r.Events[n-1].Kv.ModRevision >= to {
+				return nil
 			}
 		}
 		return ctx.Err()
