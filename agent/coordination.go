@@ -33,11 +33,11 @@ type backend interface {
 // at run time. Gossip ignores the order of peers, and can change what is not part of a session.
 func canAdopt(before, next *config.Cluster) bool {
 	fixed := func(c config.Cluster) config.Cluster {
-		c.NodeName = ""
+		c.NodeName, c.Tags = "", nil
 		if c.Gossip != nil {
 			g := *c.Gossip
 			g.Interval, g.DriftAfter, g.Peers = 0, 0, slices.Sorted(slices.Values(g.Peers))
-			c.Tags, c.Gossip = nil, &g
+			c.Gossip = &g
 		}
 		return c
 	}

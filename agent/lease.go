@@ -2,7 +2,6 @@ package agent
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/hashicorp/go-hclog"
 
@@ -12,6 +11,7 @@ import (
 	"github.com/yacron2/yacron2/lease/consul"
 	"github.com/yacron2/yacron2/lease/etcd"
 	"github.com/yacron2/yacron2/lease/kubernetes"
+	"github.com/yacron2/yacron2/scheduler"
 )
 
 // leaseBackend adapts a lease manager to the backend interface.
@@ -21,37 +21,20 @@ type leaseBackend struct {
 }
 
 // Adopt also rechecks the credentials, so that a reload picks up renewals.
-func (b *leaseBackend) Adopt(_ *config.Cluster, set jobSet) {
+func (b *leaseBackend) Adopt(cluster *config.Cluster, set jobSet) {
 	if err := b.Reload(); err != nil {
 		b.log.Warn("cannot reload lease store credentials; keeping the previous ones", "error", err)
 	}
-	b.SetJobSet(set.id, set.unclaimed())
+	b.SetJobSet(leaseJobs(cluster, set))
 }
 
-// unclaimed returns the PreferLeader jobs whose firings are not claimed in a lease store,
-// because that has room for the claims of MaxLeaseJobs jobs and Leader jobs come first. Nodes
-// with the same jobs return the same.
-func (s jobSet) unclaimed() map[string]bool {
-	room := config.MaxLeaseJobs
-	var prefer []string
-	for name, job := range s.jobs {
-		switch {
-		case !job.Enabled:
-		case job.ClusterPolicy == election.Leader:
-			room--
-		case job.ClusterPolicy == election.PreferLeader:
-			prefer = append(prefer, name)
-		}
+// leaseJobs returns what a lease backend needs to know about the jobs.
+func leaseJobs(cluster *config.Cluster, set jobSet) lease.JobSet {
+	jobs := lease.JobSet{ID: set.id, Tags: cluster.Tags}
+	for _, job := range set.jobs {
+		jobs.Placed = jobs.Placed || job.Enabled && len(job.Nodes) > 0 && job.ClusterPolicy != election.EveryNode
 	}
-	if len(prefer) <= room {
-		return nil
-	}
-	slices.Sort(prefer)
-	unclaimed := make(map[string]bool)
-	for _, name := range prefer[max(room, 0):] {
-		unclaimed[name] = true
-	}
-	return unclaimed
+	return jobs
 }
 
 // openStore returns the store of a lease backend and its timing parameters.
@@ -125,17 +108,17 @@ func (a *Agent) newLease(cluster *config.Cluster, set jobSet) (backend, error) {
 	if err != nil {
 		return nil, err
 	}
+	origin, _ := a.history.Origin()
 	m, err := lease.New(lease.Config{
-		Backend:     cluster.Backend,
-		Identity:    lease.Identity{NodeName: a.node(), InstanceID: a.instanceID},
-		JobSetID:    set.id,
-		Unclaimed:   set.unclaimed(),
-		Timing:      timing,
-		Store:       store,
-		NeedRunning: a.needRunning,
-		Received:    a.received,
-		Metrics:     a.metrics.Sink,
-		Logger:      a.logs.Root,
+		Backend:  cluster.Backend,
+		Identity: lease.Identity{NodeName: a.node(), InstanceID: a.instanceID},
+		Holder:   scheduler.HolderOf(origin),
+		JobSet:   leaseJobs(cluster, set),
+		Timing:   timing,
+		Store:    store,
+		Received: a.received,
+		Metrics:  a.metrics.Sink,
+		Logger:   a.logs.Root,
 	})
 	if err != nil {
 		_ = store.Close() // it holds nothing yet
