@@ -7,8 +7,8 @@ import (
 	"github.com/yacron2/yacron2/election"
 )
 
-// maxAhead is how far after the API server's time a claimed instant may be. Without a limit, a node
-// whose clock is hours ahead would claim hours of future firings. The limit is generous because a
+// maxAhead is how far the leader's clock may be ahead of the API server's. Without a limit, a node
+// whose clock is hours ahead would decide hours of future firings. The limit is generous because a
 // small skew only makes that node's jobs start early.
 const maxAhead = time.Minute
 
@@ -29,10 +29,10 @@ func (c *serverClock) latest() (t time.Time, known bool) {
 	return c.date.Add(time.Second + time.Since(c.sent)), !c.date.IsZero()
 }
 
-// floor returns the floor of a new Lease, which must cover every claim in a deleted predecessor. It
-// is the later of the local and the server's time plus the allowed skew, but at most maxAhead after
-// the server's time, because nothing later can have been claimed.
-func (c *serverClock) floor(wall time.Time) instant {
+// floor returns the floor of a new Lease in Unix seconds, which must cover every grant in a deleted predecessor.
+// It is the later of the local and the server's time plus the allowed skew, but at most maxAhead after
+// the server's time, because nothing later can have been granted.
+func (c *serverClock) floor(wall time.Time) int64 {
 	now, most := wall, wall.Add(maxAhead)
 	if latest, known := c.latest(); known {
 		most = latest.Add(maxAhead)
@@ -44,5 +44,5 @@ func (c *serverClock) floor(wall time.Time) instant {
 	if at.After(most) {
 		at = most
 	}
-	return instantOf(at)
+	return at.Add(time.Second - 1).Unix()
 }

@@ -45,7 +45,7 @@ type record struct {
 	token string
 }
 
-// newRecord makes the Lease of one test, as one that is not new: the suite claims firings
+// newRecord makes the Lease of one test, as one that is not new: the suite grants firings
 // that were due before it.
 func newRecord(tb testing.TB, server *realstore.APIServer) *record {
 	tb.Helper()
@@ -59,7 +59,7 @@ func newRecordFor(tb testing.TB, server *realstore.APIServer, rules []realstore.
 	r := &record{Namespace: n, token: n.Account(tb, "agent", rules...)}
 	server.Admin(tb, http.MethodPost, n.LeasePath(""), map[string]any{
 		"apiVersion": "coordination.k8s.io/v1", "kind": "Lease",
-		"metadata": map[string]any{"name": leaseName, "annotations": map[string]string{claimsKey: (&claims{}).encode()}}})
+		"metadata": map[string]any{"name": leaseName, "annotations": map[string]string{claimsKey: encodeFloor(0)}}})
 	return r
 }
 

@@ -15,29 +15,21 @@
 // The token is random and unique to the process, so two processes with the same identity are
 // different holders. All other shared state is in annotations:
 //
-//	yacron2/claims        the watermarks of the claims, see below
-//	yacron2/holders       the names of the last holders, by leaseTransitions
-//	yacron2/ran           which @reboot one-shots ran, by job-set id
-//	yacron2/running.<id>  the running mark of one process
-//	yacron2/page.<node>   the page that the node publishes for the others
+//	yacron2/running.states  the states of all jobs and the heartbeats; see package packed
+//	yacron2/claims          the floor, which keeps versions before 0.3 from starting earlier firings
+//	yacron2/ran             which @reboot one-shots ran, by job-set id
+//	yacron2/page.<node>     the page that the node publishes for the others
 //
 // Every write updates the whole object, conditional on the resourceVersion that it was computed
-// from. A successful claim therefore proves that the claimant still holds the record. Other
+// from. A successful write of the holder therefore proves that it still holds the record. Other
 // processes write only annotations, and challengers look only at the spec to decide whether the
 // holder is alive.
 //
-// # Claims
+// # Lost states
 //
-// 256 KiB of annotations cannot hold every firing, so they hold one watermark per job: the last
-// claimed instant. It is never lowered and outlives its holder. Only a later instant can be claimed.
-// The instants between the old and the new watermark belong to the process that raised it. That
-// process remembers these intervals, and grants older claims from them if their responses were lost
-// or newer claims were written first.
+// The holder raises the floor to the current time with each write of the states, and a new Lease starts
+// with its floor there. If the states are missing, damaged or older than the floor, reads are fenced up to it.
 //
-// No instant at or before the floor can be claimed. The floor replaces watermarks that are dropped
-// because they are too old or too many. A new Lease starts with its floor at the current time,
-// because the claims of a deleted predecessor are unknown.
-//
-// A claim more than a minute ahead of the API server's clock is not written, so that a node with a
-// wrong clock cannot take future firings from the others.
+// A holder whose clock is more than a minute ahead of the API server's writes no states, so that it cannot take
+// future firings from the others.
 package kubernetes

@@ -3,14 +3,12 @@ package kubernetes
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net/http"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
-	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/realstore"
 	"github.com/yacron2/yacron2/internal/testcluster"
 	"github.com/yacron2/yacron2/lease"
@@ -74,28 +72,22 @@ func TestAcquisitionsThatMeetAConflict(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// A concurrent mark leaves the record free.
-	if err := a.SetMark(a.ctx(), lease.Mark{InstanceID: "instance-of-node-a", Jobs: []string{"j"}}); err != nil {
-		t.Fatal(err)
-	}
+	a.put(nil, "job", "1") // leaves the record free
 	hold, err := b.Acquire(b.ctx(), seen.Record)
 	if err != nil {
-		t.Fatalf("acquiring a free record beside a mark: %v", err)
+		t.Fatalf("acquiring a free record beside a state: %v", err)
 	}
 	held, err := a.Read(a.ctx())
 	if err != nil {
 		t.Fatal(err)
 	}
-	// The mark of a follower does not make a dead holder look alive.
-	if err := a.SetMark(a.ctx(), lease.Mark{InstanceID: "instance-of-node-a", Jobs: []string{"j"}, Beat: 2}); err != nil {
-		t.Fatal(err)
-	}
+	a.put(nil, "job", "2") // does not make a dead holder look alive
 	marked, err := a.Read(a.ctx())
 	if err != nil {
 		t.Fatal(err)
 	}
 	if marked.Record.Version != held.Record.Version {
-		t.Errorf("a mark changed the version from %s to %s", held.Record.Version, marked.Record.Version)
+		t.Errorf("a state changed the version from %s to %s", held.Record.Version, marked.Record.Version)
 	}
 	if _, err := b.Renew(b.ctx(), hold); err != nil {
 		t.Fatal(err)
@@ -119,7 +111,6 @@ func TestAcquisitionsThatMeetAConflict(t *testing.T) {
 
 // A stalled server does not block callers past their deadlines.
 func TestStalledServer(t *testing.T) {
-	due := from(time.Now())(0)
 	r := newRecord(t, kube.Get(t))
 	n := r.connect(t, "node-a", longTimes)
 	hold := n.acquire()
@@ -130,12 +121,12 @@ func TestStalledServer(t *testing.T) {
 		return stall(w, q)
 	})
 	calls := map[string]func(context.Context) error{
-		"read":  func(ctx context.Context) error { _, err := n.Read(ctx); return err },
-		"renew": func(ctx context.Context) error { _, err := n.Renew(ctx, hold); return err },
-		"mark":  func(ctx context.Context) error { return n.MarkRan(ctx, "v1:a", "job") },
-		"claim": func(ctx context.Context) error { return n.claimErr(ctx, hold, "job", due) },
+		"read":   func(ctx context.Context) error { _, err := n.Read(ctx); return err },
+		"renew":  func(ctx context.Context) error { _, err := n.Renew(ctx, hold); return err },
+		"mark":   func(ctx context.Context) error { return n.MarkRan(ctx, "v1:a", "job") },
+		"update": func(ctx context.Context) error { _, err := n.putErr(ctx, &hold, "job", "1"); return err },
 		"reboot": func(ctx context.Context) error {
-			_, _, err := n.ClaimReboot(ctx, hold, "v1:a", []string{"x"}, nil)
+			_, err := n.ClaimReboot(ctx, hold, "v1:a", []string{"x"})
 			return err
 		},
 	}
@@ -150,20 +141,11 @@ func TestStalledServer(t *testing.T) {
 	if _, err := n.Renew(n.ctx(), hold); err != nil {
 		t.Errorf("renewing after the stall: %v", err)
 	}
-	must(t, "the claim that had no answer", n.claim(hold, "job", due), election.Granted)
+	n.put(&hold, "job", "2")
 }
 
-func (n *node) claimErr(ctx context.Context, hold lease.Hold, job string, at time.Time) error {
-	verdicts, _, err := n.Claim(ctx, hold, []election.Firing{{Job: job, At: at}}, nil)
-	if err == nil && verdicts[0].Outcome != election.Granted {
-		err = fmt.Errorf("%+v", verdicts[0])
-	}
-	return err
-}
-
-// A claim that hangs gives way to the renewal, and is settled after it.
-func TestRenewalIsNotHeldUpByAClaim(t *testing.T) {
-	due := from(time.Now())(0)
+// An update that hangs gives way to the renewal, and is settled after it.
+func TestRenewalIsNotHeldUpByAnUpdate(t *testing.T) {
 	r := newRecord(t, kube.Get(t))
 	n := r.connect(t, "node-a", nil)
 	hold := n.acquire()
@@ -174,21 +156,21 @@ func TestRenewalIsNotHeldUpByAClaim(t *testing.T) {
 		}
 		return realstore.Stall(time.Hour)(w, q)
 	})
-	claimed := make(chan error, 1)
+	updated := make(chan error, 1)
 	ctx := n.ctx()
-	go func() { claimed <- n.claimErr(ctx, hold, "job", due) }()
-	testcluster.Eventually(t, "the claim hangs", func() error {
+	go func() { _, err := n.putErr(ctx, &hold, "job", "1"); updated <- err }()
+	testcluster.Eventually(t, "the update hangs", func() error {
 		if !hanging.Load() {
 			return errors.New("it was not sent")
 		}
 		return nil
 	})
-	// Long before the claim is given up, which has twice as long.
+	// Long before the update is given up, which has twice as long.
 	if _, err := n.Renew(limited(t, 10*time.Second), hold); err != nil {
-		t.Errorf("renewing behind a claim that hangs: %v", err)
+		t.Errorf("renewing behind an update that hangs: %v", err)
 	}
-	if err := <-claimed; err != nil {
-		t.Errorf("the claim in the end: %v", err)
+	if err := <-updated; err != nil {
+		t.Errorf("the update in the end: %v", err)
 	}
 }
 
@@ -259,8 +241,7 @@ func TestServerRestart(t *testing.T) {
 	r := newRecord(t, server)
 	n := r.connect(t, "node-a", nil)
 	hold := n.acquire()
-	at := from(time.Now())(0)
-	must(t, "a claim before", n.claim(hold, "job", at), election.Granted)
+	n.put(&hold, "job", "before")
 	server.Kill()
 	if _, err := n.Renew(n.ctx(), hold); err == nil || errors.Is(err, lease.ErrLost) {
 		t.Errorf("renewing without a server: %v", err)
@@ -279,5 +260,7 @@ func TestServerRestart(t *testing.T) {
 	if _, err := n.Renew(n.ctx(), hold); err != nil {
 		t.Errorf("renewing once it goes on: %v", err)
 	}
-	must(t, "the claim of before", n.claim(hold, "job", at), election.Granted)
+	if got := n.put(&hold, "job", "after"); string(got.Value) != "before" {
+		t.Errorf("the value is %q", got.Value)
+	}
 }

@@ -15,7 +15,6 @@ import (
 	"github.com/hashicorp/go-hclog"
 	coordination "k8s.io/api/coordination/v1"
 
-	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/realstore"
 	"github.com/yacron2/yacron2/lease"
 	"github.com/yacron2/yacron2/lease/leasetest"
@@ -113,24 +112,6 @@ func (n *node) release(hold lease.Hold) {
 	}
 }
 
-// claim asks for one firing, which must be settled without an error.
-func (n *node) claim(hold lease.Hold, job string, at time.Time) election.Verdict {
-	n.t.Helper()
-	verdicts, _, err := n.Claim(n.ctx(), hold, []election.Firing{{Job: job, At: at}}, nil)
-	if err != nil {
-		n.t.Fatal(err)
-	}
-	return verdicts[0]
-}
-
-// must checks an outcome.
-func must(t *testing.T, what string, v election.Verdict, want election.Outcome) {
-	t.Helper()
-	if v.Outcome != want {
-		t.Errorf("%s is %v, want %v: %+v", what, v.Outcome, want, v)
-	}
-}
-
 // stored returns the Lease as the API server has it.
 func (r *record) stored(t *testing.T) *coordination.Lease {
 	t.Helper()
@@ -152,12 +133,6 @@ func (r *record) edit(t *testing.T, change func(*coordination.Lease)) {
 func (r *record) remove(t *testing.T) {
 	t.Helper()
 	r.Server.Admin(t, http.MethodDelete, r.LeasePath(leaseName), nil)
-}
-
-// from returns the instants some seconds from a moment, as schedules have them.
-func from(moment time.Time) func(seconds int) time.Time {
-	base := moment.UTC().Truncate(time.Second)
-	return func(seconds int) time.Time { return base.Add(time.Duration(seconds) * time.Second) }
 }
 
 // puts and gets match requests.

@@ -13,13 +13,13 @@ import (
 
 // Acquire writes this process into the Lease as its holder.
 func (s *Store) Acquire(ctx context.Context, seen lease.Record) (lease.Hold, error) {
-	var reset claimsReset
+	var reset func()
 	l, err := s.write(ctx, change{urgent: true, edit: func(next *coordination.Lease) (bool, error) {
 		if holder := holderOf(next); holder != "" && holder != s.id && versionOf(next) != seen.Version {
 			return false, lease.ErrHeld
 		}
 		s.take(next)
-		reset = s.ensureClaims(next)
+		reset = s.ensureFloor(next)
 		return true, nil
 	}})
 	if isConflict(err) {
@@ -28,11 +28,11 @@ func (s *Store) Acquire(ctx context.Context, seen lease.Record) (lease.Hold, err
 	if err != nil {
 		return lease.Hold{}, err
 	}
-	s.logReset(reset)
+	reset()
 	hold := lease.Hold{Token: tokenOf(l), Duration: s.cfg.Duration, Opaque: holdIDOf(l)}
 	if hold.Token == 0 {
 		s.warnNoToken.Do(func() {
-			s.cfg.Logger.Warn("the API server's resource versions are not numeric: firings cannot be claimed, and Leader jobs stay idle", "resourceVersion", l.ResourceVersion)
+			s.cfg.Logger.Warn("the API server's resource versions are not numeric: there is no fencing token, and Leader jobs stay idle", "resourceVersion", l.ResourceVersion)
 		})
 	}
 	return hold, nil
@@ -52,36 +52,6 @@ func (s *Store) take(l *coordination.Lease) {
 	l.Spec.HolderIdentity, l.Spec.LeaseTransitions = new(s.id), &transitions
 	l.Spec.AcquireTime, l.Spec.RenewTime = acquired, micro(now)
 	l.Spec.LeaseDurationSeconds = new(seconds(s.cfg.Duration))
-	addHolder(l)
-}
-
-// claimsReset describes a new claims annotation. It is logged after the write.
-type claimsReset struct {
-	floor instant
-	why   error // nil if the annotation was kept
-}
-
-// ensureClaims replaces a missing or corrupt claims annotation with an empty one that has a floor.
-func (s *Store) ensureClaims(next *coordination.Lease) claimsReset {
-	_, err := claimsOf(next)
-	if err == nil || errors.Is(err, errClaimsFormat) {
-		return claimsReset{}
-	}
-	s.mu.Lock()
-	c := claims{floor: s.server.floor(s.cfg.WallClock())}
-	s.mu.Unlock()
-	annotate(next, claimsKey, c.encode())
-	return claimsReset{floor: c.floor, why: err}
-}
-
-func (s *Store) logReset(n claimsReset) {
-	switch {
-	case n.why == nil:
-	case errors.Is(n.why, errNoClaims):
-		s.cfg.Logger.Info("the Lease is new: earlier firings cannot be claimed", "until", n.floor)
-	default:
-		s.cfg.Logger.Warn("the Lease's claims are corrupt and were reset: earlier firings cannot be claimed", "error", n.why, "until", n.floor)
-	}
 }
 
 // Renew writes the time of the renewal.

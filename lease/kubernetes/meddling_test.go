@@ -1,6 +1,7 @@
 package kubernetes
 
 import (
+	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -11,10 +12,10 @@ import (
 
 	coordination "k8s.io/api/coordination/v1"
 
-	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/realstore"
 	"github.com/yacron2/yacron2/internal/testcluster"
 	"github.com/yacron2/yacron2/lease"
+	"github.com/yacron2/yacron2/lease/kubernetes/packed"
 	"github.com/yacron2/yacron2/lease/leasetest"
 )
 
@@ -92,40 +93,36 @@ func TestForeignHolder(t *testing.T) {
 	if got := seen.Record; got.Holder != foreign || got.Own || got.TTL != 7*time.Second {
 		t.Errorf("the record reads %+v", got)
 	}
-	// After that time a node takes over, and the claims are unchanged.
+	// After that time a node takes over.
 	next, err := n.Acquire(n.ctx(), seen.Record)
 	if err != nil || next.Token <= hold.Token {
 		t.Errorf("taking it over: %+v, %v; the token was %d", next, err, hold.Token)
 	}
 }
 
-// Foreign annotations leave no room for claims. The leader keeps leading and reports the cause.
-// Claims succeed again once they are removed.
+// Foreign annotations leave no room. The leader keeps leading and reports the cause. The states can shrink, and
+// grow again once there is room.
 func TestForeignAnnotations(t *testing.T) {
 	r := newRecord(t, kube.Get(t))
-	n := r.connect(t, "node-a", nil)
+	n := r.connect(t, "node-a", longTimes)
 	hold := n.acquire()
-	due := from(time.Now())
-	must(t, "a claim before", n.claim(hold, "before", due(0)), election.Granted)
+	n.put(&hold, "before", rand.Text())
 	const foreign = "example.org/notes"
 	r.meddle(t, func(l *coordination.Lease) {
-		annotate(l, foreign, strings.Repeat("x", maxAnnotations-annotationSize(l, "")-len(foreign)-5))
+		annotate(l, foreign, strings.Repeat("x", packed.Limit-annotationSize(l, "")-len(foreign)-5))
 	})
 	hold = renewed(t, n, hold)
-	firings := []election.Firing{{Job: "new", At: due(0)}}
-	verdicts, _, err := n.Claim(n.ctx(), hold, firings, nil)
-	if err == nil || errors.Is(err, lease.ErrLost) || !strings.Contains(err.Error(), "other annotations 26") {
-		t.Errorf("claiming without room: %+v, %v", verdicts, err)
+	if _, err := n.putErr(n.ctx(), &hold, "new", "1"); !errors.Is(err, lease.ErrTooLarge) || !strings.Contains(err.Error(), "other annotations take 256 KiB") {
+		t.Errorf("a new key without room: %v", err)
 	}
-	must(t, "the claim of before", n.claim(hold, "before", due(0)), election.Granted)
-	must(t, "its next firing, which takes no room", n.claim(hold, "before", due(1)), election.Granted)
+	n.put(&hold, "before", "1")
 	r.meddle(t, func(l *coordination.Lease) {
-		if len(l.Annotations[foreign]) < maxAnnotations/2 {
+		if len(l.Annotations[foreign]) < packed.Limit/2 {
 			t.Error("annotations of others were removed")
 		}
 		delete(l.Annotations, foreign)
 	})
-	must(t, "a claim with room", n.claim(hold, "new", due(0)), election.Granted)
+	n.put(new(renewed(t, n, hold)), "new", "1")
 	n.release(hold)
 }
 

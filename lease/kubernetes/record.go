@@ -45,9 +45,6 @@ func orZero[T any](p *T) T { return *cmp.Or(p, new(T)) }
 
 func transitionsOf(l *coordination.Lease) int32 { return orZero(l.Spec.LeaseTransitions) }
 
-// ownerOf returns the number under which the current holder claims.
-func ownerOf(l *coordination.Lease) owner { return owner(transitionsOf(l)) } //nolint:gosec // truncation is intended
-
 // recordOf returns the leader record of a Lease.
 func (s *Store) recordOf(l *coordination.Lease) lease.Record {
 	r := lease.Record{Detail: map[string]any{"name": s.cfg.LeaseName, "namespace": s.cfg.LeaseNamespace, "identity": s.cfg.HolderIdentity}}
@@ -60,7 +57,7 @@ func (s *Store) recordOf(l *coordination.Lease) lease.Record {
 	r.Version = versionOf(l)
 	r.Released = r.HolderID == "" && l.Spec.AcquireTime != nil // nil if it was never held
 	if r.HolderID != "" {
-		r.HoldID = ownerOf(l).String()
+		r.HoldID = strconv.Itoa(int(transitionsOf(l)))
 		r.TTL = s.cfg.Duration
 		if d := l.Spec.LeaseDurationSeconds; d != nil && *d > 0 {
 			r.TTL = max(time.Duration(*d)*time.Second, minDuration)
@@ -70,7 +67,7 @@ func (s *Store) recordOf(l *coordination.Lease) lease.Record {
 }
 
 // versionOf identifies a state of the leader record. It excludes annotations, so that a follower's
-// running mark does not make a dead holder look alive.
+// write does not make a dead holder look alive.
 func versionOf(l *coordination.Lease) string {
 	duration := orZero(l.Spec.LeaseDurationSeconds)
 	return fmt.Sprintf("%s/%s/%d/%d/%d/%d", l.UID, holderOf(l), micros(l.Spec.AcquireTime), micros(l.Spec.RenewTime), duration, transitionsOf(l))

@@ -68,9 +68,9 @@ func TestVersionIgnoresAnnotations(t *testing.T) {
 	l := parse(t, foreign)
 	before := versionOf(l)
 	l.ResourceVersion = "1235"
-	annotate(l, runningKey("x"), "{}")
+	annotate(l, statesKey, "1:")
 	if versionOf(l) != before {
-		t.Error("a mark changes the version: a dead holder would never be replaced")
+		t.Error("an annotation changes the version: a dead holder would never be replaced")
 	}
 	for name, change := range map[string]func(*coordination.Lease){
 		"renewTime":   func(l *coordination.Lease) { l.Spec.RenewTime = micro(l.Spec.RenewTime.Add(time.Microsecond)) },

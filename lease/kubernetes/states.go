@@ -36,7 +36,11 @@ type states struct {
 // Update implements lease.States. It calls change and packs the results without the write lock, so neither
 // delays a renewal, and neither is repeated after a conflict with one.
 func (s *Store) Update(ctx context.Context, hold *lease.Hold, keys []string, change store.Change) []error {
-	if err := lease.Sleep(ctx, time.Until(s.nextUpdate)); err != nil {
+	err := lease.Sleep(ctx, time.Until(s.nextUpdate))
+	if hold != nil && hold.Token == 0 {
+		err = errors.New("there is no fencing token, because the API server's resource versions are not numeric")
+	}
+	if err != nil {
 		return slices.Repeat([]error{err}, len(keys))
 	}
 	errs := make([]error, len(keys))
@@ -90,8 +94,9 @@ func (s *Store) tryUpdate(ctx context.Context, hold *lease.Hold, keys []string, 
 	}
 	next := new(states)
 	var refused []packed.Write
-	if next.Table, next.text, refused = table.Apply(writes, roomIn(base, claims)); len(refused) > 0 {
-		s.refuse(keys, refused, errs)
+	room := roomIn(base, claims)
+	if next.Table, next.text, refused = table.Apply(writes, room); len(refused) > 0 {
+		s.refuse(keys, refused, room, errs)
 	}
 	if next.text == "" {
 		return false, nil
@@ -101,7 +106,7 @@ func (s *Store) tryUpdate(ctx context.Context, hold *lease.Hold, keys []string, 
 	s.mu.Unlock()
 
 	unknown := false
-	_, err = s.write(ctx, change{hold: hold, unanswered: func(*coordination.Lease) { unknown = true }, edit: func(l *coordination.Lease) (bool, error) {
+	_, err = s.write(ctx, change{hold: hold, unanswered: &unknown, edit: func(l *coordination.Lease) (bool, error) {
 		switch text := l.Annotations[statesKey]; {
 		case text == next.text: // stored by an attempt whose response was lost
 			return false, nil
@@ -123,9 +128,9 @@ func (s *Store) tryUpdate(ctx context.Context, hold *lease.Hold, keys []string, 
 }
 
 // refuse sets the error of the keys that have no room.
-func (s *Store) refuse(keys []string, refused []packed.Write, errs []error) {
-	err := fmt.Errorf("%w: the Lease %s/%s is full; remove jobs, shorten their names, divide them among clusters "+
-		"with different leaseNames, or use another backend", lease.ErrTooLarge, s.cfg.LeaseNamespace, s.cfg.LeaseName)
+func (s *Store) refuse(keys []string, refused []packed.Write, room int, errs []error) {
+	err := fmt.Errorf("%w: the Lease %s/%s is full, and its other annotations take %d KiB; remove jobs, shorten their names, divide them among "+
+		"clusters with different leaseNames, or use another backend", lease.ErrTooLarge, s.cfg.LeaseNamespace, s.cfg.LeaseName, (packed.Limit-room-1)>>10)
 	full := make(map[string]bool, len(refused))
 	for _, w := range refused {
 		full[w.Key] = true

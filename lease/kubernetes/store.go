@@ -30,25 +30,20 @@ type Store struct {
 	changesRead   bool              // Changes has returned all keys; used only by Changes
 	statesChanged chan struct{}     // changed has grown
 
-	mu      sync.Mutex
-	retired []*client // replaced by reloads
-	closed  bool
-	// current caches the Lease for writes; nil if it may be outdated. reads counts
-	// started reads, and writes counts finished writes.
-	current       *coordination.Lease
-	reads, writes uint64
-	latest        *coordination.Lease // the newest copy
-	copies        uint64              // how often latest was replaced
-	states        *states             // of latest
-	proposed      *states             // of this process's newest write
-	changed       map[string]bool     // the keys that Changes has yet to return
-	memory        memory
-	server        serverClock
-	resume        time.Time // end of the server's Retry-After
+	mu       sync.Mutex
+	retired  []*client // replaced by reloads
+	closed   bool
+	stale    bool                // a write has failed, so the next one reads first
+	latest   *coordination.Lease // the newest copy
+	copies   uint64              // how often latest was replaced
+	states   *states             // of latest
+	proposed *states             // of this process's newest write
+	changed  map[string]bool     // the keys that Changes has yet to return
+	server   serverClock
+	resume   time.Time // end of the server's Retry-After
 }
 
 var _ lease.Store = (*Store)(nil)
-var _ lease.States = (*Store)(nil)
 
 // New checks the configuration and reads the credentials. It sends nothing.
 func New(cfg Config) (*Store, error) {
@@ -88,7 +83,7 @@ func (s *Store) Read(ctx context.Context) (lease.Snapshot, error) {
 	if err != nil {
 		return lease.Snapshot{}, s.annotationError(ranKey, err)
 	}
-	return lease.Snapshot{Record: s.recordOf(l), Ran: ran, Marks: marksOf(l)}, nil
+	return lease.Snapshot{Record: s.recordOf(l), Ran: ran}, nil
 }
 
 // Reload loads a kubeconfig, token or certificates that have changed on disk. This also happens
@@ -129,6 +124,3 @@ func (s *Store) Close() error {
 	}
 	return nil
 }
-
-// Tidy has nothing to do: every claim drops the watermarks that are too old.
-func (s *Store) Tidy(context.Context, lease.Hold, time.Time, time.Duration) error { return nil }

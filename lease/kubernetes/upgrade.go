@@ -8,12 +8,33 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	coordination "k8s.io/api/coordination/v1"
 
 	"github.com/yacron2/yacron2/lease/kubernetes/packed"
 )
+
+const (
+	claimsKey   = "yacron2/claims"
+	runningKeys = "yacron2/running." // prefix of the marks that list a process's running jobs
+
+	// Claims are base64 of the format, the floor and the watermarks. A watermark is the hash of a job's name, an
+	// instant, and the number of its owner.
+	claimsFormat = 1
+	claimsHeader = 1 + instantSize
+	instantSize  = 5 // Unix seconds, big-endian
+	markSize     = 8 + instantSize + 2
+)
+
+var (
+	errNoClaims = errors.New("the Lease has no claim record")
+	// A record in an unknown format must not be replaced.
+	errClaimsFormat = errors.New("the claim record was written by another version")
+)
+
+func isRunningMark(key string) bool { return strings.HasPrefix(key, runningKeys) && key != statesKey }
 
 // encodeFloor returns claims without watermarks.
 func encodeFloor(floor int64) string {
@@ -61,11 +82,28 @@ func (s *Store) fence(l *coordination.Lease, h *packed.Header) (floor int64, err
 	return max(floor, h.Fence), nil
 }
 
+// ensureFloor replaces missing or corrupt claims with a floor. The result logs that, after the write.
+func (s *Store) ensureFloor(l *coordination.Lease) (log func()) {
+	_, err := newestClaim(l.Annotations[claimsKey])
+	if err == nil || errors.Is(err, errClaimsFormat) {
+		return func() {}
+	}
+	floor := s.firstFloor()
+	annotate(l, claimsKey, encodeFloor(floor))
+	return func() {
+		if until := time.Unix(floor, 0).UTC().Format(time.RFC3339); errors.Is(err, errNoClaims) {
+			s.cfg.Logger.Info("the Lease is new: earlier firings are not started", "until", until)
+		} else {
+			s.cfg.Logger.Warn("the Lease's claims are corrupt and were reset: earlier firings are not started", "error", err, "until", until)
+		}
+	}
+}
+
 // firstFloor returns the floor of a Lease whose claims are missing.
 func (s *Store) firstFloor() int64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return int64(s.server.floor(s.cfg.WallClock()))
+	return s.server.floor(s.cfg.WallClock())
 }
 
 // raise returns the floor that covers all firings that are due. It fails if this node's clock is far ahead.

@@ -74,7 +74,7 @@ func (w *watching) awaitEnd(t *testing.T) (err error) {
 	return err
 }
 
-// A watch reports other holders, but not renewals, claims, marks or this process's own holds.
+// A watch reports other holders, but not renewals, states or this process's own holds.
 func TestWatchTellsOfHolders(t *testing.T) {
 	r := newRecordFor(t, kube.Get(t), realstore.WatcherRules(leaseName))
 	a, b := r.connect(t, "node-a", nil), r.connect(t, "node-b", nil)
@@ -82,10 +82,9 @@ func TestWatchTellsOfHolders(t *testing.T) {
 	w.awaitHeard(t, "the Lease as it is", 1)
 	hold := a.acquire()
 	w.awaitHeard(t, "a holder", 2)
-	due := from(time.Now())
 	for i := range 5 {
 		hold = renewed(t, a, hold)
-		a.claim(hold, "job", due(-5+i))
+		a.put(&hold, "job", fmt.Sprint(i))
 	}
 	a.release(hold)
 	w.awaitHeard(t, "a release", 3)

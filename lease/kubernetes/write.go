@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"math/rand/v2"
 	"net/http"
 	"time"
@@ -72,8 +71,7 @@ func (s *Store) await(ctx context.Context, v verb) error {
 // read gets the Lease. One that does not exist is empty.
 func (s *Store) read(ctx context.Context) (*coordination.Lease, error) {
 	s.mu.Lock()
-	s.reads++
-	number, writes, copies := s.reads, s.writes, s.copies
+	copies := s.copies
 	s.mu.Unlock()
 	l, err := s.request(ctx, get, nil)
 	if code(err) == http.StatusNotFound {
@@ -84,10 +82,7 @@ func (s *Store) read(ctx context.Context) (*coordination.Lease, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.setLatest(l, s.copies == copies)
-	s.received(l, number)
-	if s.writes == writes { // otherwise it may predate a write
-		s.current = l
-	}
+	s.stale = false
 	return l, nil
 }
 
@@ -97,20 +92,9 @@ func (s *Store) setLatest(l *coordination.Lease, fresh bool) {
 	if !fresh && s.latest != nil && tokenOf(l) < tokenOf(s.latest) {
 		return
 	}
-	if s.latest, s.copies = l, s.copies+1; s.current != nil {
-		s.current = l
-	}
+	s.latest, s.copies = l, s.copies+1
 	s.setStates(l.Annotations[statesKey])
 	notify.Send(s.updated)
-}
-
-// received passes on the result of a read or write: to Pages, and to claims whose responses were lost. mu
-// is held.
-func (s *Store) received(l *coordination.Lease, read uint64) {
-	if len(s.memory.lost) > 0 {
-		table, _ := claimsOf(l) // nil if it cannot be read
-		s.memory.settle(observation{uid: l.UID, version: l.ResourceVersion, claims: table, read: read}, s.now())
-	}
 }
 
 // change describes one write.
@@ -121,8 +105,8 @@ type change struct {
 	hold *lease.Hold
 	// urgent is set to acquire, renew or release.
 	urgent bool
-	// unanswered, unless nil, is called with mu held when the response to an attempt was lost.
-	unanswered func(replaced *coordination.Lease)
+	// unanswered, unless nil, is set if the response to an attempt was lost.
+	unanswered *bool
 }
 
 // write applies a change and returns the resulting Lease. It creates a missing Lease, and tries again after
@@ -173,9 +157,9 @@ func (s *Store) try(ctx context.Context, c change) (*coordination.Lease, error) 
 	defer cancel()
 
 	s.mu.Lock()
-	before := s.current
+	before, stale := s.latest, s.stale
 	s.mu.Unlock()
-	if before == nil || holderOf(before) != s.id { // only the holder's copy is likely to be current
+	if before == nil || stale || holderOf(before) != s.id { // only the holder's copy is likely to be current
 		if before, err = s.read(ctx); err != nil {
 			return nil, err
 		}
@@ -190,13 +174,10 @@ func (s *Store) try(ctx context.Context, c change) (*coordination.Lease, error) 
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.writes++
-	s.current = next // nil after a failure
-	if err == nil {
+	if s.stale = err != nil; err == nil {
 		s.setLatest(next, false)
-		s.received(next, math.MaxUint64)
 	} else if ambiguous(err) && c.unanswered != nil {
-		c.unanswered(before)
+		*c.unanswered = true
 	}
 	return next, err
 }
@@ -220,7 +201,7 @@ func (s *Store) apply(c change, before *coordination.Lease) (*coordination.Lease
 	} else if !changed {
 		return nil, nil
 	}
-	if err := fit(next, s.cfg.Identity.InstanceID); err != nil {
+	if err := fit(next); err != nil {
 		return nil, unsent{fmt.Errorf("the Lease %s/%s cannot be written: %w", s.cfg.LeaseNamespace, s.cfg.LeaseName, err)}
 	}
 	next.APIVersion, next.Kind = "coordination.k8s.io/v1", "Lease"
@@ -229,8 +210,8 @@ func (s *Store) apply(c change, before *coordination.Lease) (*coordination.Lease
 	return next, nil
 }
 
-// writeLock serialises the writes of this process, which would otherwise conflict with each other. Claims
-// and marks wait in a queue before they wait for the lock, so urgent writes overtake them.
+// writeLock serialises the writes of this process, which would otherwise conflict with each other. States
+// and pages wait in a queue before they wait for the lock, so urgent writes overtake them.
 type writeLock struct{ queue, active *semaphore.Weighted }
 
 func newWriteLock() writeLock { return writeLock{semaphore.NewWeighted(1), semaphore.NewWeighted(1)} }

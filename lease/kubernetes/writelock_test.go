@@ -36,17 +36,17 @@ func TestRenewalsGoFirst(t *testing.T) {
 			synctest.Wait() // it stands in line
 		}
 		given, giveUp := context.WithCancel(t.Context())
-		wait(t.Context(), "claim 1", normal)
-		wait(given, "claim given up", normal)
+		wait(t.Context(), "update 1", normal)
+		wait(given, "update given up", normal)
 		wait(given, "renewal given up", urgent)
-		wait(t.Context(), "claim 2", normal)
+		wait(t.Context(), "update 2", normal)
 		wait(t.Context(), "renewal 1", urgent)
 		wait(t.Context(), "renewal 2", urgent)
 		giveUp()
 		synctest.Wait()
 		unlock()
 		wg.Wait()
-		if want := []string{"renewal 1", "renewal 2", "claim 1", "claim 2"}; !slices.Equal(order, want) {
+		if want := []string{"renewal 1", "renewal 2", "update 1", "update 2"}; !slices.Equal(order, want) {
 			t.Errorf("the turns went to %q, want %q", order, want)
 		}
 		if _, err := writes.lock(t.Context(), urgent); err != nil {
