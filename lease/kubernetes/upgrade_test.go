@@ -68,11 +68,9 @@ func TestFenceAndFloor(t *testing.T) {
 	r.edit(t, func(l *coordination.Lease) { delete(l.Annotations, statesKey) })
 	check("after the states were dropped", a, nil, 220, 210, oldClaims(210))
 	check("the leader after that", b, &hold, 230, 210, oldClaims(230))
-	set(statesKey, "damaged")
-	check("after the states were damaged", b, &hold, 240, 230, oldClaims(240))
 }
 
-// What was granted in a deleted Lease, or under damaged claims, is fenced. No clock moves the fence far.
+// What was granted in a deleted Lease, or under damaged annotations, is fenced. No clock moves the fence far.
 func TestNewLeaseIsFenced(t *testing.T) {
 	for name, skew := range map[string]time.Duration{"right": 0, "ahead": time.Hour, "behind": -time.Hour} {
 		t.Run("clock "+name, func(t *testing.T) {
@@ -84,8 +82,10 @@ func TestNewLeaseIsFenced(t *testing.T) {
 			for what, lose := range map[string]func(){
 				"deleted":               func() { r.remove(t) },
 				"deleted and acquired":  func() { r.remove(t); a.acquire() },
+				"with corrupted states": func() { r.edit(t, func(l *coordination.Lease) { annotate(l, statesKey, "??") }) },
 				"with corrupted claims": func() { r.edit(t, func(l *coordination.Lease) { annotate(l, claimsKey, "??") }) },
 			} {
+				r.edit(t, func(l *coordination.Lease) { l.Annotations = map[string]string{claimsKey: oldClaims(1)} })
 				before := time.Now()
 				lose()
 				fence := time.UnixMilli(int64(a.put(nil, "job", what).Fence))
