@@ -27,13 +27,13 @@ type storedPage struct {
 // renewal. Pages give way to the states.
 func (s *Store) PageLimit() int { return 12 << 10 }
 
-// PutPage implements lease.Store. It also removes pages, and running marks of older versions, that are too old.
+// PutPage implements lease.Store. It also removes pages that are too old.
 func (s *Store) PutPage(ctx context.Context, page []byte) error {
 	now := s.cfg.WallClock()
 	text := lease.JSON(storedPage{Node: s.cfg.Identity.NodeName, Instance: s.cfg.Identity.InstanceID, Written: now.Unix(), Data: page})
 	return s.annotateOnly(ctx, func(next *coordination.Lease) (bool, error) {
 		maps.DeleteFunc(next.Annotations, func(key, text string) bool {
-			return (strings.HasPrefix(key, pageKeys) || isRunningMark(key)) && writtenAt(text) < now.Add(-pageAge).Unix()
+			return strings.HasPrefix(key, pageKeys) && writtenAt(text) < now.Add(-pageAge).Unix()
 		})
 		annotate(next, pageKey(s.cfg.Identity.NodeName), string(text))
 		return true, nil

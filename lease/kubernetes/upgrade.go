@@ -4,15 +4,18 @@ package kubernetes
 // firings after both. This file keeps either version from starting what the other has granted.
 
 import (
+	"context"
 	"encoding/base64"
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"maps"
 	"strings"
 	"time"
 
 	coordination "k8s.io/api/coordination/v1"
 
+	"github.com/yacron2/yacron2/lease"
 	"github.com/yacron2/yacron2/lease/kubernetes/packed"
 )
 
@@ -34,7 +37,16 @@ var (
 	errClaimsFormat = errors.New("the claim record was written by another version")
 )
 
-func isRunningMark(key string) bool { return strings.HasPrefix(key, runningKeys) && key != statesKey }
+// Tidy removes the running marks that older versions have not written for an hour.
+func (s *Store) Tidy(ctx context.Context, _ lease.Hold, now time.Time) error {
+	return s.annotateOnly(ctx, func(l *coordination.Lease) (bool, error) {
+		n := len(l.Annotations)
+		maps.DeleteFunc(l.Annotations, func(key, text string) bool {
+			return strings.HasPrefix(key, runningKeys) && key != statesKey && writtenAt(text) < now.Add(-time.Hour).Unix()
+		})
+		return len(l.Annotations) < n, nil
+	})
+}
 
 // encodeFloor returns claims without watermarks.
 func encodeFloor(floor int64) string {
