@@ -37,9 +37,11 @@ type fleet struct {
 	hold    lease.Hold
 }
 
-func (*fleet) Role(string) core.Role              { return core.Here }
-func (*fleet) Presence(core.Holder) core.Presence { return core.Alive }
-func (*fleet) Pauses(string) []core.Span          { return nil }
+func (*fleet) Role(_, _ string) core.Role            { return core.Here }
+func (*fleet) Presence(core.Holder) core.Presence    { return core.Alive }
+func (*fleet) Pauses(string) []core.Span             { return nil }
+func (*fleet) Busy(_, _ string) bool                 { return false }
+func (*fleet) Handled(string, core.Time) []core.Span { return nil }
 
 const loaded core.Time = 1_790_000_000_123
 
@@ -49,7 +51,7 @@ func newFleet(n *node, jobs, schedules int) *fleet {
 		journal: map[core.Run]*core.Entry{}, history: map[core.Outcome]bool{}}
 	timetables := make([]core.Timetable, schedules)
 	for i := range timetables {
-		timetables[i] = core.Timetable{Schedule: daily(i * 1440 / schedules * 60_000), Sum: f.random.Uint32()}
+		timetables[i] = core.Timetable{Schedule: daily(i * 1440 / schedules * 60_000), Sum: uint64(f.random.Uint32())}
 	}
 	teams := strings.Fields("billing search orders mail reports inventory auth crm ads media")
 	tasks := strings.Fields("backup export cleanup sync reindex invoice digest rotate vacuum import")
@@ -71,7 +73,9 @@ func (f *fleet) plan(keys []string, after core.Time) (started, refused []string)
 		s, err := core.Decode(key, r.Value)
 		c := f.chains[key]
 		now := max(loaded, c.Timetable.Next(loaded)+after)
-		decisions[key] = core.Plan(c, s, core.Input{Cluster: f, Me: 0x9e3779b97f4a7c15, Now: now, Journal: f.journal, Delivered: f.history})
+		s.Fence, s.Imported = loaded/1000*1000, loaded/1000*1000 // as in each Lease
+		decisions[key] = core.Plan(c, s, core.Input{Cluster: f, Me: 0x9e3779b97f4a7c15, Now: now, Token: f.hold.Token,
+			Journal: f.journal, Delivered: f.history})
 		return decisions[key].State.Encode(key), err
 	})
 	for i, key := range keys {

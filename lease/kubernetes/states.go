@@ -71,7 +71,7 @@ func (s *Store) tryUpdate(ctx context.Context, hold *lease.Hold, keys []string, 
 	}
 	table := old.Table
 	table.Nonce = rand.Uint64() //nolint:gosec // not used for security
-	if old.err != nil { // the floor does not cover the grants of other nodes than the leader
+	if old.err != nil {         // the floor does not cover the grants of other nodes than the leader
 		table.Fence = s.firstFloor()
 	}
 	floor, err := s.fence(base, &table.Header)

@@ -4,6 +4,7 @@ import (
 	"encoding/base64"
 	"encoding/binary"
 	"errors"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -113,6 +114,23 @@ func TestLeaderWithAClockFarAhead(t *testing.T) {
 		t.Errorf("a write by a clock an hour ahead: %v", err)
 	}
 	if got := r.stored(t).Annotations; got[statesKey] != "" || got[claimsKey] != oldClaims(0) {
+		t.Errorf("the annotations are %q", got)
+	}
+}
+
+func TestTidyRemovesOldRunningMarks(t *testing.T) {
+	r := newRecord(t, kube.Get(t))
+	r.edit(t, func(l *coordination.Lease) {
+		annotate(l, runningKeys+"dead", `{"instance":"dead","jobs":["a"],"written":1000}`)
+		annotate(l, runningKeys+"alive", `{"instance":"alive","jobs":["a"],"written":9000}`)
+	})
+	a := r.connect(t, "node-a", longTimes)
+	hold := a.acquire()
+	a.put(&hold, "job", "1")
+	if err := a.Tidy(a.ctx(), hold, time.Unix(9001, 0)); err != nil {
+		t.Fatal(err)
+	}
+	if got := keysOf(r.stored(t), runningKeys); !slices.Equal(got, []string{runningKeys + "alive", statesKey}) {
 		t.Errorf("the annotations are %q", got)
 	}
 }

@@ -46,7 +46,7 @@ type Write struct {
 	Vital bool // it may use the reserves in any case
 
 	growth, runs int  // what it adds to the value's length, and to the number of runs
-	ends, known  bool // it ends a run; the key has a value
+	ends, known  bool // it ends at least as many runs as it grants, and not none; the key has a value
 }
 
 // Apply returns the table with as many of the writes as have room, and its text. Writes that end a run or do
@@ -55,17 +55,15 @@ type Write struct {
 func (t Table) Apply(writes []Write, room int) (next Table, text string, refused []Write) {
 	runs := 0
 	for key, value := range t.Values {
-		n, _ := runsOf(key, value)
-		runs += n
+		runs += len(runsOf(key, value))
 	}
 	refused = slices.Clone(writes)
 	for i := range refused {
 		w := &refused[i]
 		old := t.Values[w.Key]
-		before, oldToken := runsOf(w.Key, old)
-		after, token := runsOf(w.Key, w.Value)
-		w.growth, w.runs, w.known = len(w.Value)-len(old), after-before, len(old) > 0
-		w.ends = after < before || after == before && after > 0 && token != oldToken
+		before, after := runsOf(w.Key, old), runsOf(w.Key, w.Value)
+		w.growth, w.runs, w.known = len(w.Value)-len(old), len(after)-len(before), len(old) > 0
+		w.ends = w.runs <= 0 && !slices.Equal(before, after)
 	}
 	slices.SortStableFunc(refused, byGrowth)
 	d := draft{table: t, runs: runs, left: refused}
@@ -84,20 +82,20 @@ func (t Table) Apply(writes []Write, room int) (next Table, text string, refused
 	return d.table, d.text, d.left
 }
 
-// runsOf returns how many runs a value holds, and the token of its newest grant. A value that is no state has none.
-func runsOf(key string, value []byte) (runs int, token uint64) {
+// runsOf returns the runs that a value holds. A value that is no state has none.
+func runsOf(key string, value []byte) (runs []core.Run) {
 	s, err := core.Decode(key, value)
 	if err != nil {
-		return 0, 0
+		return nil
 	}
 	for _, r := range s.Rounds {
 		for _, w := range r.Work {
-			if w.Holder != 0 && w.Result == 0 {
-				runs++
+			if w.Held() {
+				runs = append(runs, core.Run{Job: w.Job, Firing: r.Firing, Request: w.Request, Attempt: w.Attempt})
 			}
 		}
 	}
-	return runs, s.Token
+	return runs
 }
 
 // rule reports whether a table with a size and a number of runs may be written.
