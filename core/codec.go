@@ -70,11 +70,15 @@ func (c *coder) times(times ...*Time) {
 	}
 }
 
-// token codes a fencing token relative to the last instant, from which most tokens are derived.
+// token codes a fencing token. One that is derived from a firing is relative to the last instant. That of a lease
+// is far lower, and is written as it is, so that it has the same bytes in all states.
 func (c *coder) token(t *uint64) {
-	base, present := uint64(c.last)*1000, *t != 0 //nolint:gosec // it may wrap, in both directions alike
-	if c.flags(&present); present {
+	base := uint64(c.last) * 1000 //nolint:gosec // it may wrap, in both directions alike
+	derived := *t > base/2
+	if c.flags(&derived); derived {
 		*t = base + uint64(c.signed(int64(*t-base))) //nolint:gosec // it may wrap, in both directions alike
+	} else {
+		number(c, t)
 	}
 }
 
