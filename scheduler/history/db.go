@@ -198,11 +198,14 @@ func (h *DB) DropStarted(id string) error {
 	})
 }
 
-// AddRun records a finished run.
+// AddRun records a finished run. An inferred one is dropped if a better record of it has arrived.
 func (h *DB) AddRun(run Run) error {
 	output := lastOutput(run.Output)
 	run.Output = nil
 	return h.change(func() {
+		if run.Inferred && h.outdated(&record[Run]{value: run}) {
+			return
+		}
 		h.dropOthers(&run)
 		k := h.endRun(run, output)
 		h.writer.writeAhead(&k.value)

@@ -50,11 +50,8 @@ func (h *DB) mergeEntry(origin string, e Entry) bool {
 	}
 	run := *e.Run
 	k := &record[Run]{origin: origin, number: e.Number, value: run}
-	for other := range h.allRuns(run.Job) {
-		// A store that began as a copy of this one has its runs too.
-		if run.same(&other.value) && (other.origin == "" && !other.value.Inferred || !replaces(k, other)) {
-			return false
-		}
+	if h.outdated(k) {
+		return false
 	}
 	h.dropOthers(&run)
 	if run.Outcome == "" {
@@ -65,6 +62,17 @@ func (h *DB) mergeEntry(origin string, e Entry) bool {
 	}
 	h.dropMissed(&k.value)
 	return true
+}
+
+// outdated reports whether a record of the same run is known that k does not supersede; mu is held.
+func (h *DB) outdated(k *record[Run]) bool {
+	for other := range h.allRuns(k.value.Job) {
+		// A store that began as a copy of this one has its runs too.
+		if k.value.same(&other.value) && (other.origin == "" && !other.value.Inferred || !replaces(k, other)) {
+			return true
+		}
+	}
+	return false
 }
 
 // dropOthers removes what a record supersedes, apart from this node's own runs; mu is held.
