@@ -58,34 +58,76 @@ func TestPauseWhileAway(t *testing.T) {
 	})
 }
 
-// A starting node learns from all others which firings were due. It knows when an answer is missing,
-// and drops the reports of departed nodes.
-func TestOthers(t *testing.T) {
+// A starting node knows when the records of a reachable node are missing. It does not wait for a node that
+// is away, or that shares nothing.
+func TestSynced(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		net := newNetwork(t, "a", "b", "c")
-		a, b, c := net.nodes[0], net.nodes[1], net.nodes[2]
-		early, late := time.Now().Add(-time.Hour), time.Now().Add(-time.Minute)
-		owed := history.Owed{Job: "j", Schedule: 7, Spans: []history.Span{{First: early, Last: late}}}
+		net := newNetwork(t, "a", "slow", "away", "old")
+		slow, away, old := net.nodes[1], net.nodes[2], net.nodes[3]
+		net.set(away, true)
 		net.mu.Lock()
-		a.seen, b.seen = history.Seen{Until: late}, history.Seen{Until: early, Owed: []history.Owed{owed}}
-		b.answers = func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() }
+		slow.answers = func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() }
+		old.answers = func(context.Context) error { return ErrSilent }
 		net.mu.Unlock()
-		net.set(c, true)
 		d := net.start(t, "d")
-		synctest.Wait()
-		if seen, complete := d.Others(true); complete || !seen.Until.Equal(late) {
-			t.Errorf("while b is silent: %+v, complete: %v", seen, complete)
+		if wait(time.Second); d.Synced() {
+			t.Error("synced before a reachable node has answered")
 		}
 		net.mu.Lock()
-		b.answers = nil
+		slow.answers = nil
 		net.mu.Unlock()
-		wait(time.Minute)
-		synctest.Wait()
-		seen, complete := d.Others(true)
-		if !complete || !seen.Until.Equal(late) || len(seen.Owed) != 1 || seen.Owed[0].Schedule != 7 {
-			t.Errorf("after all answers: %+v, complete: %v", seen, complete)
+		if wait(time.Minute); !d.Synced() {
+			t.Error("not synced after all answers")
 		}
 	})
+}
+
+func TestSyncedAfterAPage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		writer, reader := newNetwork(t, "writer").nodes[0], newNetwork(t, "reader").nodes[0]
+		if reader.Post(board{make(chan []byte, 1)}); reader.Synced() {
+			t.Error("synced without a page")
+		}
+		writer.Post(directBoard{wholePage, reader})
+		if wait(time.Second); !reader.Synced() {
+			t.Error("not synced after a page")
+		}
+	})
+}
+
+// The newest progress of an old version wins, whether a node still runs that version or has it in its file.
+func TestLegacy(t *testing.T) {
+	at := func(minute int) time.Time { return time.Date(1999, 12, 31, 23, minute, 0, 0, time.UTC) }
+	owed := []history.Owed{{Job: "j", Schedule: 7, Spans: []history.Span{{First: at(0), Last: at(1)}}}}
+	current := history.Seen{Until: at(59), Current: true}
+	upgraded := func(minute int, owed []history.Owed) history.Seen {
+		return history.Seen{Until: at(59), Current: true, Legacy: &history.Legacy{Until: at(minute), Owed: owed}}
+	}
+	for name, c := range map[string]struct {
+		own, other history.Seen
+		want       time.Time // zero: none
+	}{
+		"no old version":    {current, current, time.Time{}},
+		"version 0.1":       {current, history.Seen{}, time.Time{}},
+		"still running":     {upgraded(10, nil), history.Seen{Until: at(20), Owed: owed}, at(20)},
+		"upgraded later":    {upgraded(10, nil), upgraded(20, owed), at(20)},
+		"upgraded earlier":  {upgraded(20, owed), upgraded(10, nil), at(20)},
+		"only on the other": {current, upgraded(20, owed), at(20)},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				net := newNetwork(t, "a", "b")
+				net.mu.Lock()
+				net.nodes[0].seen, net.nodes[1].seen = c.own, c.other
+				net.mu.Unlock()
+				wait(2 * compareEvery)
+				got := net.nodes[0].Legacy()
+				if (got == nil) != c.want.IsZero() || got != nil && (!got.Until.Equal(c.want) || len(got.Owed) != 1 || got.Owed[0].Schedule != 7) {
+					t.Errorf("got %+v, want the progress of %v", got, c.want)
+				}
+			})
+		})
+	}
 }
 
 // A node that does not answer, and one that refuses, delay no other.

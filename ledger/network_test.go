@@ -32,7 +32,7 @@ type node struct {
 	down    bool
 	answers func(ctx context.Context) error // before each answer; nil: at once
 	learnt  []history.Entry
-	seen    history.Seen // its report of firings that were due
+	seen    history.Seen // what it tells the others about itself
 }
 
 func newNetwork(t *testing.T, names ...string) *network {

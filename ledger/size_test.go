@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/scheduler/history"
-	"github.com/yacron2/yacron2/scheduler/slots"
 )
 
 func (n *node) addResumed(count int) {
@@ -32,8 +31,9 @@ func TestMessagesFit(t *testing.T) {
 		"owed firings": func(n *node) {
 			n.net.mu.Lock()
 			defer n.net.mu.Unlock()
+			n.seen.Legacy = &history.Legacy{Until: time.Now(), Jobs: slices.Repeat([]uint64{1 << 63}, 10_000)}
 			for _, job := range names("waiting-", 10_000) {
-				n.seen.Owed = append(n.seen.Owed, history.Owed{Job: job, Schedule: 1 << 60, Spans: make([]history.Span, 1)})
+				n.seen.Legacy.Owed = append(n.seen.Legacy.Owed, history.Owed{Job: job, Schedule: 1 << 60, Spans: make([]history.Span, 1)})
 			}
 		},
 		"escaped output": func(n *node) {
@@ -213,12 +213,11 @@ func TestNoRecordBlocksOthers(t *testing.T) {
 			r.Output = slices.Repeat([]history.Line{{Text: strings.Repeat("\x00", 160)}}, history.OutputLines)
 		}), hasRun},
 		"job name": {run(func(r *history.Run) { r.Job = "caf\xe9\n" }), nil},
-		"limits":   {run(func(r *history.Run) { r.Uses = []slots.Limit{{Name: huge}} }), nil},
+		"limits":   {run(func(r *history.Run) { r.Uses = []history.Limit{{Name: huge}} }), nil},
 		"miss": {
 			func(n *node) { n.store.AddMissed(history.Missed{Job: "odd", Firing: now, At: now, Reason: huge}) },
-			func(db *history.DB) bool { return db.Settled("odd", now) },
+			func(db *history.DB) bool { return len(db.ClusterMissed("odd", 1)) == 1 },
 		},
-		"approval": {func(n *node) { n.store.Propose(history.Run{ID: "odd", Job: "odd", FailReason: huge, By: huge}) }, nil},
 		"alarm": {
 			func(n *node) { n.store.SetAlarm(history.Alarm{Check: "odd", Problem: huge}) },
 			func(db *history.DB) bool { return db.Alarm("", "odd", "").Problem != "" },
@@ -228,7 +227,7 @@ func TestNoRecordBlocksOthers(t *testing.T) {
 			func(db *history.DB) bool { _, paused := db.Pause("odd"); return paused },
 		},
 		"name in a pause": {pause(history.Pause{Job: huge[:300]}), nil},
-		"owed firings":    {seen(history.Seen{Owed: []history.Owed{{Job: "odd", Spans: make([]history.Span, 15_000)}}}), nil},
+		"owed firings":    {seen(history.Seen{Legacy: &history.Legacy{Owed: []history.Owed{{Job: "odd", Spans: make([]history.Span, 15_000)}}}}), nil},
 	} {
 		for backend, page := range map[string]int{"gossip": 0, "etcd": 256 << 10, "kubernetes": 12 << 10} {
 			t.Run(name+"/"+backend, func(t *testing.T) {

@@ -6,8 +6,6 @@ import (
 	"testing"
 
 	bolt "go.etcd.io/bbolt"
-
-	"github.com/yacron2/yacron2/scheduler/slots"
 )
 
 // A rewrite from memory gives the same file as the single changes, for every kind of record.
@@ -20,15 +18,14 @@ func TestSnapshotIsComplete(t *testing.T) {
 		run.Output, run.Unreported = []Line{{Stream: "stderr", Text: "failed"}}, true
 		must(t, h.AddRun(run))
 		must(t, h.AddStarted(Run{ID: job, Job: job}))
-		must(t, h.AddMissed(Missed{Job: job, Firing: epoch, At: epoch}))
+		h.AddMissed(Missed{Job: job, Firing: epoch, At: epoch})
 		h.SetAlarm(Alarm{Job: job, Check: "lateAfter"})
 	}
 	catchUp(t, here, there)
 	here.MergePauses([]ClusterPause{{Pause: Pause{Job: "*", Pattern: true}}})
-	here.SetOwed(Owed{Job: "local", Spans: []Span{{epoch, epoch}}})
-	here.SetWatched(Watch{Jobs: []uint64{1}, Backend: Backend{Name: "etcd"}})
+	here.SetValue("state", []byte{1})
+	here.UseBackend("etcd", epoch)
 	must(t, here.SetPause(Pause{Job: "local"}))
-	must(t, here.SetSlotStates([]slots.NodeState{{Node: "b"}}))
 
 	content := func() map[key]string {
 		must(t, here.Flush(t.Context()))
@@ -42,6 +39,7 @@ func TestSnapshotIsComplete(t *testing.T) {
 			})
 		}))
 		delete(all, key{bucketMeta, string(keyAlive)})
+		delete(all, key{bucketMeta, string(keyStamp)})
 		return all
 	}
 	want := content()

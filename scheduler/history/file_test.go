@@ -273,7 +273,7 @@ func TestTooManyChangesAtOnce(t *testing.T) {
 			r.Output = []Line{{Stream: "stdout", Text: fmt.Sprint("output ", i)}}
 			must(t, f.AddStarted(r))
 			must(t, f.AddRun(r))
-			must(t, f.AddMissed(Missed{Job: "j", Firing: epoch.Add(time.Duration(i) * time.Second), At: epoch}))
+			f.AddMissed(Missed{Job: "j", Firing: epoch.Add(time.Duration(i) * time.Second), At: epoch})
 		}
 		must(t, f.AddStarted(finished("going-on", from)))
 		must(t, f.SetPause(Pause{Job: fmt.Sprint("p", from), Since: epoch}))
@@ -314,6 +314,7 @@ func TestFailedWritesAreRetried(t *testing.T) {
 	f, err := OpenFile(cfg)
 	must(t, err)
 	must(t, f.AddRun(finished("j", 0)))
+	f.SetValue("removed", []byte("x"))
 	must(t, f.Flush(t.Context()))
 
 	// Simulate a full disk: MaxSize is below the current file size.
@@ -323,6 +324,8 @@ func TestFailedWritesAreRetried(t *testing.T) {
 		r.FailReason = strings.Repeat("x", 10_000)
 		must(t, f.AddRun(r)) // continues in memory
 	}
+	f.SetValue("kept", []byte{0, 0xff})
+	f.SetValue("removed", nil)
 	if err := f.Flush(t.Context()); err == nil {
 		t.Error("written, though there is no room")
 	}
@@ -352,6 +355,7 @@ func TestFailedWritesAreRetried(t *testing.T) {
 	if _, ok := f.Pause("p"); !ok {
 		t.Error("the pause is lost")
 	}
+	wantValues(t, f, map[string]string{"kept": "\x00\xff"})
 }
 
 // A lost run ends at the agent's last heartbeat, not at its start.
@@ -418,14 +422,18 @@ func TestOutputCommitsOnlyForUnwrittenLines(t *testing.T) {
 	f, err := OpenFile(cfg)
 	must(t, err)
 	defer f.Close()
-	commits := 0
-	f.OnCommit(func() time.Time { commits++; return epoch })
+	transaction := func() (id int) {
+		must(t, f.view(func(tx *bolt.Tx) error { id = tx.ID(); return nil }))
+		return id
+	}
+	opened := transaction()
 	for n := range 2 {
 		run := finished("j", n)
 		run.Output = make([]Line, n)
 		must(t, f.AddRun(run))
 		for range 3 {
-			if lines, err := f.Output("j", run.ID); err != nil || len(lines) != n || commits != n {
+			lines, err := f.Output("j", run.ID)
+			if commits := transaction() - opened; err != nil || len(lines) != n || commits != n {
 				t.Fatalf("%d lines after %d commits, want %d of each: %v", len(lines), commits, n, err)
 			}
 		}

@@ -94,15 +94,3 @@ func TestPausesConvergeInAnyOrder(t *testing.T) {
 		}
 	})
 }
-
-// A follower that has not seen the skip would run the firing after a change of leader.
-func TestPageHasRecentSkips(t *testing.T) {
-	h := NewMemoryWith(DefaultLimits(), func() time.Time { return minute(1) })
-	h.OnChange(func() {})
-	h.Skip("j", minute(0))
-	h.Skip("j", minute(1))
-	news, _ := NewMemory().Merge(h.Page(10_000, 10_000))
-	if len(news) != 1 || news[0].Skipped == nil || !news[0].Skipped.Firing.Equal(minute(1)) {
-		t.Errorf("the page has %+v", news)
-	}
-}

@@ -37,7 +37,7 @@ func TestRestartKeepsRemoteRecords(t *testing.T) {
 		run := finished("j", i)
 		run.Node, run.Output = "b", []Line{{Stream: "stderr", Text: fmt.Sprint("line ", i)}}
 		must(t, there.AddRun(run))
-		must(t, there.AddMissed(Missed{Job: "k", Firing: run.Firing, At: run.Firing, Code: "late", Node: "b", Once: true}))
+		there.AddMissed(Missed{Job: "k", Firing: run.Firing, At: run.Firing, Code: "late", Node: "b", Once: true})
 	}
 	must(t, there.AddStarted(Run{ID: "long", Job: "long", Node: "b", StartedAt: epoch}))
 	_, err := there.PauseEverywhere(Pause{Job: "j", Since: epoch, Note: "no space"}, false)
@@ -77,34 +77,6 @@ func TestRestartKeepsRemoteRecords(t *testing.T) {
 	failed := here.ClusterRuns("j", 2)[0]
 	if lines, err := here.Output("j", failed.ID); err != nil || len(lines) != 1 {
 		t.Errorf("the output of a failed run is %v, %v", lines, err)
-	}
-}
-
-// Owed firings and the agent's progress survive a restart.
-func TestOwedFiringsSurviveRestart(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "history.db")
-	f := openNode(t, path, "a")
-	if w := f.Watched(); !w.Until.IsZero() || w.Knows(7) {
-		t.Errorf("before the first agent: %+v", w)
-	}
-	until := epoch
-	f.OnCommit(func() time.Time { return until })
-	f.SetWatched(Watch{Jobs: []uint64{7, 9}})
-	spans := []Span{{First: epoch.Add(-time.Hour), Last: epoch}}
-	f.SetOwed(Owed{Job: "kept", Schedule: 7, Spans: spans})
-	f.SetOwed(Owed{Job: "paid", Schedule: 9, Spans: spans})
-	f.SetOwed(Owed{Job: "paid"})
-	must(t, f.Flush(context.Background()))
-	until = epoch.Add(time.Minute)
-	f.Due()
-	must(t, f.Close())
-	f = openNode(t, path, "a")
-	defer f.Close()
-	if w := f.Watched(); !w.Until.Equal(until) || !w.Knows(7) || !w.Knows(9) || w.Knows(8) {
-		t.Errorf("after a restart: %+v", w)
-	}
-	if o := f.Owed(); len(o) != 1 || o[0].Job != "kept" || o[0].Schedule != 7 || !slices.Equal(o[0].Spans, spans) {
-		t.Errorf("after a restart it owes %+v", o)
 	}
 }
 

@@ -68,7 +68,7 @@ func TestMergeInAnyOrder(t *testing.T) {
 			job := rapid.SampledFrom(jobs).Draw(t, "job")
 			at := epoch.Add(time.Duration(step) * time.Second)
 			firing := epoch.Add(time.Duration(step/4) * time.Minute)
-			switch rapid.SampledFrom([]string{"start", "end", "end", "miss", "skip", "alarm", "send", "send", "deliver"}).Draw(t, "what") {
+			switch rapid.SampledFrom([]string{"start", "end", "end", "miss", "alarm", "send", "send", "deliver"}).Draw(t, "what") {
 			case "start":
 				run := Run{ID: fmt.Sprint(name, step), Job: job, Firing: firing, Node: name, StartedAt: at}
 				if step%4 == 0 {
@@ -92,12 +92,9 @@ func TestMergeInAnyOrder(t *testing.T) {
 				a.By, a.Told = name, rapid.Bool().Draw(t, "told")
 				node.SetAlarm(a)
 			case "miss":
-				recorded := slices.ContainsFunc(node.Missed(job, limits.MissedPerJob), func(x Missed) bool { return x.Firing.Equal(firing) })
-				if !recorded && limits.RunsPerJob > 3 { // a run that is no longer kept disproves nothing
+				if limits.RunsPerJob > 3 { // a run that is no longer kept disproves nothing
 					node.AddMissed(Missed{Job: job, Firing: firing, At: at, Code: "late", Node: name, Once: job == "backup"})
 				}
-			case "skip":
-				node.Skip(job, firing)
 			case "send":
 				origin, newest := node.Origin()
 				b := node.Batch(origin, rapid.Uint64Range(0, newest).Draw(t, "after"), rapid.SampledFrom([]int{500, 100_000}).Draw(t, "limit"))
@@ -134,24 +131,4 @@ func TestMergeInAnyOrder(t *testing.T) {
 			}
 		}
 	})
-}
-
-// BenchmarkSettled asks about 10,000 jobs that are due while each of them still runs.
-func BenchmarkSettled(b *testing.B) {
-	m := NewMemory()
-	at := time.Now()
-	jobs := make([]string, 10_000)
-	for i := range jobs {
-		jobs[i] = fmt.Sprint("job", i)
-		if err := m.AddStarted(Run{ID: fmt.Sprint(i), Job: jobs[i], Firing: at}); err != nil {
-			b.Fatal(err)
-		}
-	}
-	for b.Loop() {
-		for _, job := range jobs {
-			if m.Settled(job, at.Add(time.Minute)) {
-				b.Fatal(job)
-			}
-		}
-	}
 }

@@ -161,7 +161,7 @@ func TestMissedFirings(t *testing.T) {
 	limits.MissedPerJob = 5
 	eachStore(t, limits, func(t *testing.T, s *DB, reopen func() *DB) {
 		for i := range 8 {
-			must(t, s.AddMissed(Missed{Job: "j", Firing: epoch.Add(time.Duration(i) * time.Second), At: epoch.Add(30 * time.Second), Code: "no-quorum", Reason: "2 of 3 nodes are away"}))
+			s.AddMissed(Missed{Job: "j", Firing: epoch.Add(time.Duration(i) * time.Second), At: epoch.Add(30 * time.Second), Code: "no-quorum", Reason: "2 of 3 nodes are away"})
 		}
 		for range 2 {
 			got := s.Missed("j", 3)
@@ -236,7 +236,7 @@ func TestOldRecordsExpire(t *testing.T) {
 		o := opener{limits: limits, path: path, now: func() time.Time { return now }}
 		s := o.open(t)
 		must(t, s.AddRun(finished("old", 0)))
-		must(t, s.AddMissed(Missed{Job: "old", Firing: epoch, At: epoch}))
+		s.AddMissed(Missed{Job: "old", Firing: epoch, At: epoch})
 		now = now.Add(limits.Age / 2)
 		young := finished("young", 0)
 		young.FinishedAt = now
@@ -385,12 +385,15 @@ func TestClosedStore(t *testing.T) {
 		must(t, s.Close())
 		_, clearErr := s.ClearPause("j")
 		for _, err := range []error{
-			s.AddRun(finished("j", 1)), s.AddMissed(Missed{Job: "j"}), s.AddStarted(finished("j", 2)),
+			s.AddRun(finished("j", 1)), s.AddStarted(finished("j", 2)),
 			s.DropStarted("x"), s.SetPause(Pause{Job: "j"}), clearErr,
 		} {
 			if !errors.Is(err, ErrClosed) {
 				t.Errorf("error %v, want %v", err, ErrClosed)
 			}
+		}
+		if s.AddMissed(Missed{Job: "j"}) {
+			t.Error("a missed firing was added")
 		}
 		if len(s.Runs("j")) != 1 {
 			t.Error("what is in memory can be read no more")
@@ -411,7 +414,7 @@ func TestConcurrentUse(t *testing.T) {
 					r.Output = []Line{{Stream: "stdout", Text: "x"}}
 					s.AddStarted(r)
 					s.AddRun(r)
-					s.AddMissed(Missed{Job: job, At: epoch})
+					s.AddMissed(Missed{Job: job, Firing: r.Firing.Add(time.Hour), At: epoch})
 				}
 			})
 			wg.Go(func() {

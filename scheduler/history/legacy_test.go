@@ -1,0 +1,77 @@
+package history
+
+import (
+	"cmp"
+	"path/filepath"
+	"reflect"
+	"testing"
+	"time"
+
+	bolt "go.etcd.io/bbolt"
+)
+
+// oldProgress is what version 0.2.0 keeps in bucketCluster about its progress, and oldLegacy what it means.
+var oldProgress = map[string]string{
+	"j":       `[7,9]`,
+	"s":       `[{"node":"b"}]`,
+	"wbackup": `{"job":"backup","schedule":7,"spans":[{"first":"2031-03-01T11:00:00Z","last":"2031-03-01T12:00:00Z"}]}`,
+}
+
+func oldLegacy(until time.Time) *Legacy {
+	return &Legacy{Until: until, Jobs: []uint64{7, 9}, Owed: []Owed{{"backup", 7, []Span{{epoch.Add(-time.Hour), epoch}}}}}
+}
+
+// useAsOldVersion writes to a file as version 0.2.0 does. It must find no progress of an earlier time.
+func useAsOldVersion(t *testing.T, path string, until time.Time) {
+	t.Helper()
+	db, err := bolt.Open(path, 0o600, nil)
+	must(t, err)
+	defer db.Close()
+	must(t, db.Update(func(tx *bolt.Tx) error {
+		meta, cluster, text := bucket(tx, bucketMeta), bucket(tx, bucketCluster), []byte(until.Format(time.RFC3339Nano))
+		if watched := meta.Get([]byte("watched")); watched != nil {
+			t.Errorf("the old version would catch up since %s", watched)
+		}
+		for name, value := range oldProgress {
+			if found := cluster.Get([]byte(name)); found != nil {
+				t.Errorf("the old version finds %s", found)
+			}
+			must(t, cluster.Put([]byte(name), []byte(value)))
+		}
+		return cmp.Or(meta.Put([]byte("watched"), text), meta.Put(keyAlive, text))
+	}))
+}
+
+// After each upgrade, the progress of the old version replaces the values, and stays until it is dropped.
+func TestUpgradeAndDowngrade(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "history.db")
+	f := openNode(t, path, "a")
+	must(t, f.AddRun(finished("j", 0)))
+	for round := range 3 {
+		f.SetValue("state", []byte("outdated"))
+		must(t, f.Close())
+		until := epoch.Add(time.Duration(round) * time.Hour)
+		useAsOldVersion(t, path, until)
+		for range 2 {
+			f = openNode(t, path, "a")
+			if got := f.Legacy(); !reflect.DeepEqual(got, oldLegacy(until)) || f.Values()["state"] != nil || len(f.Runs("j")) != 1 {
+				t.Errorf("upgrade %d: legacy %+v, values %q, runs %v", round, got, f.Values(), ids(f.Runs("j")))
+			}
+			must(t, f.Close())
+		}
+		if f = openNode(t, path, "a"); round == 0 {
+			continue // the downgrade comes before the import has ended
+		}
+		f.DropLegacy()
+		f.SetValue("state", []byte("new"))
+		for range 2 {
+			if got := f.Legacy(); got != nil {
+				t.Errorf("after DropLegacy: %+v", got)
+			}
+			wantValues(t, f, map[string]string{"state": "new"})
+			must(t, f.Close())
+			f = openNode(t, path, "a")
+		}
+	}
+	must(t, f.Close())
+}

@@ -1,0 +1,112 @@
+package history
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"pgregory.net/rapid"
+)
+
+// Nodes infer the end of a run whose node is silent. All nodes end up with one record, the best that there is,
+// in whatever order they record and merge.
+func TestInferredRecords(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		ends := []Outcome{Lost, rapid.SampledFrom([]Outcome{Success, Failure}).Draw(t, "result")}
+		started := Run{ID: "real", Job: "j", Firing: epoch, Attempt: 1, Node: "a", StartedAt: epoch}
+		runner, observer := NewMemory(), NewMemory()
+		others := []*DB{NewMemory(), NewMemory()}
+		var sent []Batch
+		send := func(h *DB) { sent = append(sent, h.Batch(h.origin, 0, 10_000)) }
+		runner.AddStarted(started)
+		send(runner)
+		ended := started
+		ended.Outcome, ended.FinishedAt = rapid.SampledFrom(ends).Draw(t, "end"), time.Now()
+		runner.AddRun(ended)
+		send(runner)
+		want := ended.Outcome
+		for i, h := range others {
+			for _, b := range sent[:rapid.IntRange(0, len(sent)).Draw(t, "known before")] {
+				h.Merge(b)
+			}
+			r := Run{
+				ID: rapid.SampledFrom([]string{"real", fmt.Sprint("new", i)}).Draw(t, "ID"), Node: rapid.SampledFrom([]string{"a", ""}).Draw(t, "node"),
+				Job: "j", Firing: epoch, Attempt: 1, Inferred: true, Outcome: rapid.SampledFrom(ends).Draw(t, "inferred"), FinishedAt: time.Now(),
+			}
+			if h.AddRun(r); r.Outcome != Lost {
+				want = r.Outcome
+			}
+			send(h)
+		}
+		for i, h := range append(others, observer) {
+			for _, b := range rapid.Permutation(slices.Concat(sent, sent)).Draw(t, "order") {
+				h.Merge(b)
+			}
+			got := h.ClusterRuns("j", 10)
+			if len(got) != 1 || got[0].Outcome != want || got[0].Inferred != (ended.Outcome == Lost) || len(h.Running("j")) > 0 {
+				t.Fatalf("node %d has %+v, running %+v; want one %s", i, got, h.Running("j"), want)
+			}
+		}
+		for _, b := range sent {
+			runner.Merge(b)
+		}
+		if got := runner.ClusterRuns("j", 10); len(got) != 1 || got[0].Inferred {
+			t.Fatalf("the node that ran it has %+v", got)
+		}
+	})
+}
+
+// An inferred record stands for one attempt on one node.
+func TestInferredRecordLeavesOtherRuns(t *testing.T) {
+	for name, change := range map[string]func(*Run){
+		"firing":  func(r *Run) { r.Firing = r.Firing.Add(time.Minute) },
+		"attempt": func(r *Run) { r.Attempt++ },
+		"repeat":  func(r *Run) { r.Repeat = epoch },
+		"node":    func(r *Run) { r.Node = "b" },
+	} {
+		here, there := NewMemory(), NewMemory()
+		r := Run{ID: "1", Job: "j", Firing: epoch, Attempt: 1, Node: "a", Outcome: Lost, FinishedAt: time.Now(), Inferred: true}
+		must(t, here.AddRun(r))
+		r.ID, r.Outcome, r.Inferred = "2", Success, false
+		change(&r)
+		must(t, there.AddRun(r))
+		if catchUp(t, here, there); len(here.ClusterRuns("j", 10)) != 2 {
+			t.Errorf("another %s: %+v", name, here.ClusterRuns("j", 10))
+		}
+	}
+}
+
+func TestHandled(t *testing.T) {
+	at := func(n int) time.Time { return epoch.Add(time.Duration(n) * time.Second) }
+	here, there := NewMemory(), NewMemory()
+	alone := finished("j", 8)
+	alone.AloneSince = at(5)
+	must(t, cmp.Or(here.AddRun(finished("j", 0)), here.AddRun(finished("j", 1)), here.AddRun(finished("other", 2)),
+		here.AddStarted(Run{ID: "manual", Job: "j"}), there.AddStarted(Run{ID: "running", Job: "j", Firing: at(3)}), there.AddRun(alone)))
+	here.AddMissed(Missed{Job: "j", Firing: at(4), At: at(4)})
+	catchUp(t, here, there)
+	got := here.Handled("j", at(1))
+	slices.SortFunc(got, func(a, b Span) int { return a.First.Compare(b.First) })
+	if want := []Span{{at(1), at(1)}, {at(3), at(3)}, {at(5).Add(time.Millisecond), at(8)}}; !slices.Equal(got, want) {
+		t.Errorf("handled %v, want %v", got, want)
+	}
+}
+
+// A firing of the cluster is missed once, and one of every node once per node. A firing that ran is not missed.
+func TestAddMissedOnlyOnce(t *testing.T) {
+	for _, once := range []bool{true, false} {
+		here, there := NewMemory(), NewMemory()
+		miss := func(h *DB, node string, n int) bool {
+			return h.AddMissed(Missed{Job: "j", Firing: finished("j", n).Firing, At: epoch, Node: node, Once: once})
+		}
+		must(t, there.AddRun(finished("j", 2))) // on node a
+		miss(there, "a", 1)
+		catchUp(t, here, there)
+		got := []bool{miss(here, "b", 0), miss(here, "b", 0), miss(here, "b", 1), miss(here, "b", 2), miss(there, "a", 2)}
+		if want := []bool{true, false, !once, !once, false}; !slices.Equal(got, want) {
+			t.Errorf("once=%t: added %v, want %v", once, got, want)
+		}
+	}
+}

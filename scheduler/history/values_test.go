@@ -1,0 +1,65 @@
+package history
+
+import (
+	"encoding/json"
+	"maps"
+	"testing"
+	"time"
+)
+
+func wantValues(t *testing.T, h *DB, want map[string]string) {
+	t.Helper()
+	if got := h.Values(); !maps.EqualFunc(got, want, func(a []byte, b string) bool { return string(a) == b }) {
+		t.Errorf("values %q, want %q", got, want)
+	}
+}
+
+// handOver returns what the next agent gets of a DB without a file.
+func handOver(t *testing.T, h *DB) *DB {
+	t.Helper()
+	must(t, h.Close())
+	dump, err := h.Dump()
+	must(t, err)
+	text, err := json.Marshal(dump)
+	must(t, err)
+	dump = nil
+	must(t, json.Unmarshal(text, &dump))
+	h, err = Restore(dump)
+	must(t, err)
+	return h
+}
+
+func TestValues(t *testing.T) {
+	eachStore(t, DefaultLimits(), func(t *testing.T, s *DB, reopen func() *DB) {
+		s.SetValue("\x00\xff", []byte{0, 0xff, '"'})
+		s.SetValue("replaced", []byte("first"))
+		s.SetValue("removed", []byte("x"))
+		s = reopen()
+		s.SetValue("replaced", []byte("second"))
+		s.SetValue("removed", nil)
+		s.SetValue("empty", []byte{})
+		clear(s.Values())
+		want := map[string]string{"\x00\xff": "\x00\xff\"", "replaced": "second"}
+		wantValues(t, s, want)
+		if s = reopen(); s.writer == nil {
+			s = handOver(t, s)
+		}
+		wantValues(t, s, want)
+		if origin, number := s.Origin(); s.Legacy() != nil || len(s.Batch(origin, 0, 1000).Entries) > 0 {
+			t.Errorf("legacy %+v, or values are among the changes up to %d", s.Legacy(), number)
+		}
+	})
+}
+
+// Only a change from one backend to another one has a time.
+func TestUseBackend(t *testing.T) {
+	eachStore(t, DefaultLimits(), func(t *testing.T, s *DB, reopen func() *DB) {
+		at := func(hour int) time.Time { return epoch.Add(time.Duration(hour) * time.Hour) }
+		for hour, want := range []Backend{{}, {Name: "gossip"}, {Name: "gossip"}, {"etcd", at(3)}, {"etcd", at(3)}} {
+			if got := s.UseBackend(want.Name, at(hour)); got.Name != want.Name || !got.Since.Equal(want.Since) {
+				t.Errorf("hour %d: %+v, want %+v", hour, got, want)
+			}
+			s = reopen()
+		}
+	})
+}
