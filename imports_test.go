@@ -27,7 +27,7 @@ var mayImport = map[string][]string{
 	"command": {"api", "election", "agent", "agent/config", "agent/httpapi", "scheduler", "scheduler/run", "scheduler/schedule", "internal/pki", "internal/readfile", "internal/version", "internal/notify"},
 
 	// Only the agent sees its parts together.
-	"agent": {"agent/...", "api", "election", "gossip", "gossip/votes", "lease/...", "ledger", "scheduler/...",
+	"agent": {"agent/...", "api", "election", "gossip/...", "lease/...", "ledger", "scheduler/...",
 		"internal/notify", "internal/pki", "internal/readfile", "internal/version"},
 	"agent/httpapi": {"agent/config", "agent/feed", "agent/logging", "api", "ui", "election", "gossip", "scheduler/...",
 		"internal/bind", "internal/exposition", "internal/readfile", "internal/version"},
@@ -50,7 +50,6 @@ var mayImport = map[string][]string{
 	"store/storetest":  {"store"},
 	"gossip/states":    {"core/...", "internal/boltfile"},
 	"gossip":           {"core/...", "election", "gossip/states", "store", "internal/bind", "internal/version", "internal/readfile", "internal/notify"},
-	"gossip/votes":     {"election", "internal/boltfile"},
 	"lease":            {"core", "store", "election", "internal/readfile", "internal/notify"},
 	"lease/etcd":       {"lease"},
 	"lease/kubernetes": {"core", "store", "election", "lease", "lease/kubernetes/packed", "internal/readfile", "internal/version", "internal/notify"},
@@ -92,7 +91,7 @@ var mayImport = map[string][]string{
 	"internal/realstore/build": {"internal/realstore/cache"},
 	"internal/realstore/cache": {},
 	"internal/testcluster":     {"api", "internal/pki", "internal/testutil"},
-	"internal/netcluster":      {"api", "gossip/votes", "internal/testcluster"},
+	"internal/netcluster":      {"api", "internal/testcluster"},
 	"internal/chaos":           {},
 	"internal/chaos/judge":     {"api"}, // the outside checker knows nothing of the internals
 	"internal/doctest":         {},
@@ -121,7 +120,6 @@ var testsMayImport = map[string][]string{
 	"internal/confdoc":      {"scheduler/report", "scheduler/run/cgroup"},
 	"scheduler/report":      {"internal/smtptest"},
 	"gossip":                {"store/storetest"},
-	"gossip/votes":          {"gossip"}, // whose VoteStore it is
 	"lease/etcd":            {"store", "lease/leasetest", "internal/notify", "internal/realstore", "internal/testcluster"},
 	"lease/kubernetes":      {"lease/leasetest", "internal/realstore", "internal/testcluster"},
 	"lease/consul":          {"store", "lease/leasetest", "internal/consuldouble", "internal/realstore", "internal/testcluster"},

@@ -12,9 +12,9 @@ import (
 
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/gossip"
 	"github.com/yacron2/yacron2/ledger"
+	"github.com/yacron2/yacron2/scheduler"
 )
 
 // gossipBackend adapts a gossip manager to the backend interface.
@@ -32,19 +32,7 @@ func (b *gossipBackend) Adopt(next *config.Cluster, set jobSet) {
 	if err := b.ReloadCertificates(); err != nil {
 		b.log.Warn("cannot reload certificates; keeping the previous ones", "error", err)
 	}
-	b.SetJobSet(set.id, set.claimedJobs())
-}
-
-// claimedJobs lists the jobs whose firings run on a single node. It includes jobs whose account is
-// missing on this machine, because this node still votes on them.
-func (s jobSet) claimedJobs() []string {
-	var names []string
-	for name, j := range s.jobs {
-		if (j.Enabled || j.DisabledReason != "") && j.ClusterPolicy != election.EveryNode {
-			names = append(names, name)
-		}
-	}
-	return names
+	b.SetJobSet(set.id)
 }
 
 // gossipConfig converts the cluster section to a manager's config, without state that outlives the
@@ -66,8 +54,6 @@ func (a *Agent) gossipConfig(cluster *config.Cluster) gossip.Config {
 		ConnectTimeout:  cluster.ConnectTimeout,
 		ElectLeader:     cluster.ElectLeader,
 		Distribution:    cluster.Distribution,
-		Running:         a.dispatcher.IsRunning,
-		NeedRunning:     a.needRunning,
 		Summaries:       a.summaries,
 		Serve:           a.ledger.Serve,
 		Met:             a.ledger.Met,
@@ -77,9 +63,11 @@ func (a *Agent) gossipConfig(cluster *config.Cluster) gossip.Config {
 	}
 }
 
-func (a *Agent) newGossip(cluster *config.Cluster, set jobSet, voter *gossip.Voter) (backend, error) {
+func (a *Agent) newGossip(cluster *config.Cluster, set jobSet, replica *gossip.Replica) (backend, error) {
 	g := a.gossipConfig(cluster)
-	g.JobSetID, g.LeaderJobs, g.Voter = set.id, set.claimedJobs(), voter
+	g.JobSetID, g.Voter, g.Replica = set.id, &a.voting.voter, replica
+	origin, _ := a.history.Origin()
+	g.Holder = scheduler.HolderOf(origin)
 	m, err := gossip.New(g)
 	if err != nil {
 		return nil, err

@@ -125,7 +125,7 @@ func (a *Agent) reload(ctx context.Context) (config.Diagnostics, error) {
 		diags = append(diags, config.Diagnostic{Severity: config.Warning, Key: "dataDir",
 			Message: "the data directory cannot change while the agent runs: a restart is required"})
 	}
-	if err := a.voting.prepare(a.log, cfg, node, a.dataInUse); err != nil {
+	if err := a.prepareVoting(cfg, node); err != nil {
 		return diags, err
 	}
 	plan := a.backendPlan(cfg)
@@ -161,7 +161,6 @@ func (a *Agent) install(ctx context.Context, cfg *config.Config, plan *backendPl
 		jobs.Elect, jobs.Backend = true, c.Backend
 	}
 	a.dispatcher.Apply(jobs)
-	a.voting.begin(cfg)
 	set := jobSet{id: cfg.JobSetID, jobs: make(map[string]*scheduler.Job, len(cfg.Jobs))}
 	for _, j := range cfg.Jobs {
 		set.jobs[j.Name] = j
@@ -171,10 +170,10 @@ func (a *Agent) install(ctx context.Context, cfg *config.Config, plan *backendPl
 	_ = a.web.Apply(web) // it logs addresses that cannot be bound
 }
 
-// endVoting removes the votes if cfg, which is in effect, needs none.
+// endVoting removes the replica if cfg, which is in effect, needs none.
 func (a *Agent) endVoting(cfg *config.Config) {
-	if err := a.voting.end(cfg, a.dataInUse); err != nil {
-		a.log.Warn("votes from an earlier election cannot be removed", "error", err)
+	if err := a.voting.settle(cfg, a.dataInUse); err != nil {
+		a.log.Warn("states from an earlier election cannot be removed", "error", err)
 	}
 }
 

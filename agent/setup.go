@@ -42,9 +42,9 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 	}
 	a.history = hist
 	a.down.push("history", func(context.Context) error { return hist.Close() })
-	// The votes may be opened later, and must be closed after the cluster has stopped.
-	a.down.push("votes", func(context.Context) error { return a.voting.close() })
-	if err := a.voting.prepare(a.log, cfg, a.node(), a.dataInUse); err != nil {
+	// The replica may be opened later, and must be closed after the cluster has stopped.
+	a.down.push("replica", func(context.Context) error { return a.voting.close() })
+	if err := a.prepareVoting(cfg, a.node()); err != nil {
 		return err
 	}
 	reporter := report.New(report.Config{
@@ -250,10 +250,10 @@ func (a *Agent) backendPlan(cfg *config.Config) *backendPlan {
 		return nil
 	}
 	if cluster.Gossip != nil {
-		voter := a.voting.voter
+		replica := a.voting.replica
 		return &backendPlan{
 			cluster: cluster,
-			build:   func(set jobSet) (backend, error) { return a.newGossip(cluster, set, voter) },
+			build:   func(set jobSet) (backend, error) { return a.newGossip(cluster, set, replica) },
 			check:   func(before *config.Cluster) error { return a.checkGossip(before, cluster) },
 		}
 	}

@@ -91,6 +91,8 @@ type Peer struct {
 	InstanceID string   `json:"instance_id,omitempty"`
 	Stopping   bool     `json:"stopping,omitempty"`
 	Tags       []string `json:"tags,omitempty"`
+	// OlderVersion is set if the peer runs a version before 0.3. It counts as drifted until it is upgraded.
+	OlderVersion bool `json:"older_version,omitempty"`
 	// Clock is the peer's offset from this node's clock; absent if its version does not report it.
 	Clock *Clock `json:"clock,omitempty"`
 	// CertificateExpires is the expiry time of the certificate that the peer last presented.
@@ -115,7 +117,7 @@ type ToldMember struct {
 type Clock struct {
 	Ahead  float64 `json:"ahead"`  // negative: behind
 	Within float64 `json:"within"` // maximum error of Ahead
-	// Excessive is set if the offset is larger than claims tolerate.
+	// Excessive is set if the offset is larger than Leader jobs tolerate.
 	Excessive bool `json:"excessive"`
 }
 

@@ -94,7 +94,7 @@ func adviceOnSettings(c *api.Cluster, p *api.Peer) []string {
 func adviceOnJobs(c *api.Cluster) string {
 	var names, ids []string
 	for _, p := range c.Peers {
-		if p.Status == api.PeerSyncing || p.Status == api.PeerDrifted {
+		if (p.Status == api.PeerSyncing || p.Status == api.PeerDrifted) && !p.OlderVersion {
 			names, ids = append(names, peerName(&p)), append(ids, string(p.JobSetID))
 		}
 	}
@@ -121,6 +121,10 @@ func adviceOnPeer(c *api.Cluster, p *api.Peer) string {
 			return name + " was stopped. Start its agent to rejoin the cluster."
 		}
 		return fmt.Sprintf("%s is unreachable: %s. %s", name, cmp.Or(string(p.LastError), "unknown error"), adviceOnError(string(p.LastError)))
+	case api.PeerDrifted:
+		if p.OlderVersion {
+			return name + " runs a version before 0.3, so the cluster is being upgraded. Upgrade that node too: until then, only the version that has a majority runs Leader jobs."
+		}
 	case api.PeerUntrusted:
 		return fmt.Sprintf("%s and this node don't trust each other: %s. On both nodes, check the clock and run `yacron2 tls inspect` on the files of cluster.tls.",
 			name, cmp.Or(string(p.LastError), "unknown error"))

@@ -20,7 +20,7 @@ how to fix them.
   self         the connected agent
   agreed       has the same jobs
   syncing      has had different jobs for a short time
-  drifted      has had different jobs for longer
+  drifted      has had different jobs for longer, or runs a version before 0.3
   unreachable  cannot be contacted
   untrusted    one side rejected the other's certificate
   conflict     has the same name as the connected agent

@@ -8,7 +8,7 @@ import (
 // The bounds of the @reboot records, so that no peer can fill the memory.
 const (
 	maxJobSets    = 8      // job-set ids whose records are kept
-	maxRanRecords = 10_000 // records under one job-set id that peers may add
+	maxRanRecords = 10_000 // records under one job-set id that peers may add; as many more come from votes
 )
 
 // oneShot is the record of one @reboot job under one job-set id: it ran, or a node has voted for a
@@ -18,93 +18,90 @@ type oneShot struct {
 	granted bool   // by this voter's own vote, which nothing changes
 }
 
-// oneShots are the @reboot records by job-set id, in the memory of one process.
-type oneShots struct {
+// OneShots are the @reboot records of one process, by job-set id. Call SetJobSet on the zero value first. They are
+// not safe for concurrent use.
+type OneShots struct {
 	ids  []string // latest first; ids[0] is the current one
 	sets map[string]map[string]oneShot
 }
 
-func newOneShots() oneShots {
-	return oneShots{ids: []string{""}, sets: map[string]map[string]oneShot{"": {}}}
-}
+func (o *OneShots) current() map[string]oneShot { return o.sets[o.ids[0]] }
 
-func (o *oneShots) current() map[string]oneShot { return o.sets[o.ids[0]] }
-
-// evaluate answers the claim of one job. A record from another node excludes every process but its holder.
-func (o *oneShots) evaluate(c VoterContext, r ClaimRequest, job string) (a Answer, isNew bool) {
-	record, known := o.sets[r.JobSetID][job]
-	switch {
-	case known && record.holder == "":
-		return Answer{Refusal: RefusedAlreadyRan}, false
-	case known && record.holder != r.InstanceID:
-		return Answer{Refusal: RefusedTaken, Holder: record.holder}, false
-	case record.granted:
-		return Answer{}, false
-	case 1+c.Exchanged < Quorum(c.Size):
-		// This node may have voted before its restart; the peers would have that record.
-		return Answer{Refusal: RefusedNotSynced}, false
+// SetJobSet makes id the current job-set id. Records of the last few ids are kept, for a reload that is reverted.
+func (o *OneShots) SetJobSet(id string) {
+	if o.sets == nil {
+		o.sets = make(map[string]map[string]oneShot)
 	}
-	return Answer{}, true
-}
-
-func (o *oneShots) grant(vote Vote) {
-	o.ensure(vote.JobSetID)[vote.Firing.Job] = oneShot{holder: vote.InstanceID, granted: true}
-}
-
-// learn merges a record from a peer. Records of two holders refuse both: one of them may have run.
-func (o *oneShots) learn(job, holder string) {
-	set := o.current()
-	known, ok := set[job]
-	switch {
-	case job == "", known.granted:
-	case !ok && len(set) < maxRanRecords:
-		set[job] = oneShot{holder: holder}
-	case ok && known.holder != holder:
-		set[job] = oneShot{}
-	}
-}
-
-// ensure returns the records under a job-set id, creating them if needed.
-func (o *oneShots) ensure(id string) map[string]oneShot {
 	if o.sets[id] == nil {
 		o.sets[id] = make(map[string]oneShot)
-		o.ids = append(o.ids, id)
 	}
-	return o.sets[id]
+	o.ids = slices.Insert(slices.DeleteFunc(o.ids, func(x string) bool { return x == id }), 0, id)
+	if len(o.ids) > maxJobSets {
+		delete(o.sets, o.ids[maxJobSets])
+		o.ids = o.ids[:maxJobSets]
+	}
 }
 
-// SetJobSet makes id the current job-set id, to which the @reboot records that are read and learnt
-// refer. Records of the last few ids are kept, for a reload that is reverted.
-func (v *Votes) SetJobSet(id string) {
-	o := &v.oneShots
-	o.ensure(id)
-	o.ids = slices.Insert(slices.DeleteFunc(o.ids, func(x string) bool { return x == id }), 0, id)
-	for len(o.ids) > maxJobSets {
-		delete(o.sets, o.ids[len(o.ids)-1])
-		o.ids = o.ids[:len(o.ids)-1]
+// Ballot is a request for votes on one-shots.
+type Ballot struct {
+	JobSetID string   `json:"job_set_id"`
+	Size     int      `json:"size"`            // the claimant's N for claims
+	Probe    bool     `json:"probe,omitempty"` // it asks what the voter would answer; nothing is recorded
+	Jobs     []string `json:"jobs"`
+}
+
+// Vote answers the ballot of an instance, and records the grants. v is the voter's view, and exchanged the number of
+// peers whose records under the current job-set id it has merged since its start.
+func (o *OneShots) Vote(v *View, exchanged int, instanceID string, b Ballot) []Answer {
+	answers, set := make([]Answer, len(b.Jobs)), o.current()
+	for i, job := range b.Jobs {
+		switch record, known := set[job]; {
+		case !v.ElectLeader() || v.ConflictsWith(instanceID) || b.Size != v.ClaimSize():
+			answers[i].Refusal = RefusedConflict
+		case b.JobSetID != o.ids[0]:
+			answers[i].Refusal = RefusedJobSet
+		case known && record.holder == "":
+			answers[i].Refusal = RefusedAlreadyRan
+		case known && record.holder != instanceID:
+			answers[i] = Answer{Refusal: RefusedTaken, Holder: record.holder}
+		case !known && len(set) >= 2*maxRanRecords:
+			answers[i].Refusal = RefusedTooMany
+		case !record.granted && 1+exchanged < Quorum(b.Size):
+			// This node may have voted before its restart; the peers would have that record.
+			answers[i].Refusal = RefusedNotSynced
+		default:
+			if answers[i].Granted = true; !b.Probe {
+				set[job] = oneShot{holder: instanceID, granted: true}
+			}
+		}
 	}
+	return answers
 }
 
 // LearnRan merges a peer's @reboot records: the jobs and, where reported, their holders (may be nil).
-// It also records, without holders, the jobs that this node starts without a claim.
-// Records under another job-set id, and those beyond the size limit, are ignored.
-func (v *Votes) LearnRan(jobSetID string, jobs []string, holders map[string]string) {
-	if v.oneShots.ids[0] != jobSetID {
-		return
-	}
+// It also records, without holders, the jobs that this node starts without a claim. Records of two holders refuse
+// both: one of them may have run. Records under another job-set id, and those beyond the size limit, are ignored.
+func (o *OneShots) LearnRan(jobSetID string, jobs []string, holders map[string]string) {
+	set := o.current()
 	for _, job := range jobs {
-		v.oneShots.learn(job, holders[job])
+		switch record, known := set[job]; {
+		case jobSetID != o.ids[0], job == "", record.granted:
+		case !known && len(set) < maxRanRecords:
+			set[job] = oneShot{holder: holders[job]}
+		case known && record.holder != holders[job]:
+			set[job] = oneShot{}
+		}
 	}
 }
 
 // RanJobs lists the one-shots that have run or were granted under the current job-set id, sorted.
-func (v *Votes) RanJobs() []string { return slices.Sorted(maps.Keys(v.oneShots.current())) }
+func (o *OneShots) RanJobs() []string { return slices.Sorted(maps.Keys(o.current())) }
 
 // RanHolders returns the known holders of RanJobs. Sending both lets a claimant keep collecting votes
 // after some have been recorded.
-func (v *Votes) RanHolders() map[string]string {
+func (o *OneShots) RanHolders() map[string]string {
 	holders := make(map[string]string)
-	for job, record := range v.oneShots.current() {
+	for job, record := range o.current() {
 		if record.holder != "" {
 			holders[job] = record.holder
 		}

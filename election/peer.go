@@ -91,8 +91,7 @@ type Skew struct {
 	Ahead time.Duration // negative: behind
 	Error time.Duration // how far Ahead may be off, at most; not negative
 	// Excessive: the clocks are certainly further apart than ClockSkew, or were and have not come
-	// clearly closer since. Claims between the two nodes can then be denied although no process holds
-	// the firing.
+	// clearly closer since. The two nodes then ignore each other's writes.
 	Excessive bool
 }
 
@@ -132,7 +131,7 @@ type Report struct {
 	MutualAgreeing []string
 	QuorateVouched []string
 	RanRebootJobs  []string
-	RebootHolders  map[string]string // see Votes.RanHolders
+	RebootHolders  map[string]string // see OneShots.RanHolders
 	Stopping       bool
 }
 

@@ -1,175 +1,141 @@
 package gossip
 
 import (
-	"errors"
-	"fmt"
+	"context"
 	"slices"
-	"time"
-	"unicode/utf8"
 
 	"github.com/yacron2/yacron2/election"
 )
 
-// wireClaim is a claim request on the wire. Firings of one instant are one group; the
-// answers follow the order of the groups.
-type wireClaim struct {
-	NodeName string      `json:"node_name"`
-	Size     int         `json:"size"`
-	JobSetID string      `json:"job_set_id"`
-	Policy   string      `json:"policy"`
-	Probe    bool        `json:"probe,omitempty"`
-	Firings  []wireGroup `json:"firings"`
-}
+// maxBallot is the number of jobs in one request for votes. Their names fit into maxRequest.
+const maxBallot = 1000
 
-// wireGroup is the firings of one instant.
-type wireGroup struct {
-	At   string   `json:"at"` // RFC 3339 in UTC; "" for @reboot one-shots
-	Jobs []string `json:"jobs"`
-}
-
-// wireAnswer is the wire form of one voter's election.Answer values for a claim.
-type wireAnswer struct {
-	// Refusal, if not "", is the answer to every firing.
-	Refusal string `json:"refusal,omitempty"`
-	// Votes answers the firings one by one.
-	Votes []wireVote `json:"votes,omitempty"`
-	// Running names the jobs of the claim that run at the answering node.
-	Running []string `json:"running,omitempty"`
-}
-
-// wireVote is the answer for one firing. Grants are explicit: missing fields and unknown formats never
-// count as a grant.
-type wireVote struct {
-	Granted bool   `json:"g,omitempty"`
-	Refusal string `json:"r,omitempty"`
-	Holder  string `json:"h,omitempty"` // instance id
-}
-
-// groupFirings returns the firings in groups, keeping their order.
-func groupFirings(firings []election.Firing) []wireGroup {
-	var groups []wireGroup
-	var last time.Time
-	for i, f := range firings {
-		if i == 0 || !f.At.Equal(last) {
-			g := wireGroup{}
-			if !f.Reboot() {
-				g.At = f.At.UTC().Format(time.RFC3339Nano)
+// Claim asks the cluster for the @reboot one-shots of the firings' jobs, one verdict each in order. It does not
+// wait for slow peers once all are decided.
+//
+// Votes are requested only after a probe shows that a majority would grant them. A premature vote would block the
+// node that leads once the cluster is ready.
+func (m *Manager) Claim(ctx context.Context, firings []election.Firing) (verdicts []election.Verdict) {
+	if !m.enter() {
+		return slices.Repeat([]election.Verdict{{Code: election.CodeUnanswered, Reason: errNotRunning.Error()}}, len(firings))
+	}
+	defer m.leave()
+	for part := range slices.Chunk(firings, maxBallot) {
+		var jobs, likely []string
+		for _, f := range part {
+			jobs = append(jobs, f.Job)
+		}
+		probed := m.poll(ctx, jobs, true)
+		for i, v := range probed {
+			if v.Outcome == election.Granted {
+				likely = append(likely, jobs[i])
 			}
-			groups = append(groups, g)
-			last = f.At
 		}
-		g := &groups[len(groups)-1]
-		g.Jobs = append(g.Jobs, f.Job)
-	}
-	return groups
-}
-
-// firings returns the firings of a claim; an error means that the claim is malformed.
-func (c *wireClaim) firings() ([]election.Firing, error) {
-	n := 0
-	for _, g := range c.Firings {
-		n += len(g.Jobs)
-	}
-	if n > election.MaxFirings {
-		return nil, fmt.Errorf("%d firings: at most %d are allowed", n, election.MaxFirings)
-	}
-	out := make([]election.Firing, 0, n)
-	for _, g := range c.Firings {
-		var at time.Time
-		if g.At != "" {
-			var err error
-			if at, err = time.Parse(time.RFC3339Nano, g.At); err != nil || at.IsZero() {
-				return nil, errors.New("invalid firing time")
+		voted := m.poll(ctx, likely, false)
+		for _, v := range probed {
+			if v.Outcome == election.Granted {
+				v, voted = voted[0], voted[1:]
 			}
-			at = at.UTC()
-		}
-		for _, job := range g.Jobs {
-			if !election.Printable(job, maxJobLen) {
-				return nil, errors.New("job name is not printable or too long")
-			}
-			out = append(out, election.Firing{Job: job, At: at})
+			verdicts = append(verdicts, v)
 		}
 	}
-	return out, nil
+	return verdicts
 }
 
-func encodeClaim(r election.ClaimRequest) *wireClaim {
-	return &wireClaim{NodeName: r.NodeName, Size: r.Size, JobSetID: r.JobSetID, Policy: string(r.Policy), Probe: r.Probe, Firings: groupFirings(r.Firings)}
-}
-
-// decodeClaim checks a peer's claim. The instance is that of its session.
-func decodeClaim(c *wireClaim, instance string) (election.ClaimRequest, error) {
-	if c == nil {
-		return election.ClaimRequest{}, errors.New("no claim")
+// poll asks all peers at once. This node's own vote is cast last, when it would make the majority.
+func (m *Manager) poll(ctx context.Context, jobs []string, probe bool) []election.Verdict {
+	if len(jobs) == 0 {
+		return nil
 	}
-	firings, err := c.firings()
-	if err != nil {
-		return election.ClaimRequest{}, err
+	ctx, cancel := context.WithTimeout(ctx, min(m.cfg.ConnectTimeout, requestTimeout))
+	defer cancel()
+	v, voters := m.View(), m.registry.voters()
+	b := election.Ballot{JobSetID: v.JobSetID(), Size: v.ClaimSize(), Probe: probe, Jobs: jobs}
+	results := make(chan []election.Answer, len(voters))
+	for _, s := range voters {
+		m.wg.Go(func() { results <- s.askVotes(ctx, &b) })
 	}
-	return election.ClaimRequest{
-		InstanceID: instance, NodeName: text(c.NodeName, maxNameLen), JobSetID: text(c.JobSetID, maxNameLen),
-		Size: c.Size, Policy: election.Distribution(c.Policy), Probe: c.Probe, Firings: firings,
-	}, nil
-}
-
-// encodeAnswer returns the wire form of a voter's answers.
-func encodeAnswer(firings []election.Firing, answers []election.Answer) *wireAnswer {
-	w := &wireAnswer{Votes: make([]wireVote, len(answers))}
-	running := make(map[string]bool)
-	for i, a := range answers {
-		w.Votes[i] = wireVote{Granted: a.Granted(), Refusal: string(a.Refusal), Holder: a.Holder}
-		if job := firings[i].Job; a.Running && !running[job] {
-			running[job] = true
-			w.Running = append(w.Running, job)
+	tallies := slices.Repeat([]election.Tally{{Size: b.Size}}, len(jobs))
+	verdicts := make([]election.Verdict, len(jobs))
+	for outstanding := len(voters); ; outstanding-- {
+		m.castOwn(b, tallies)
+		for i := range tallies {
+			verdicts[i] = tallies[i].Verdict(func(instance string) string { return sanitize(nodeName(v, instance)) })
+		}
+		if outstanding == 0 || !slices.ContainsFunc(verdicts, func(v election.Verdict) bool { return v.Outcome == election.Pending }) {
+			return verdicts
+		}
+		for i, a := range <-results {
+			tallies[i].Add(a, false)
 		}
 	}
-	return w
 }
 
-// decodeAnswer checks a peer's answer to the given firings.
-func decodeAnswer(w *wireAnswer, firings []election.Firing) ([]election.Answer, error) {
-	if w == nil {
-		return nil, errors.New("the answer has no votes")
+// askVotes returns an answer for each job, or none.
+func (s *session) askVotes(ctx context.Context, b *election.Ballot) []election.Answer {
+	switch r, err := s.ask(ctx, &request{Type: typeReboot, Ballot: b}); {
+	case err == nil && r.Answer != nil:
+		return slices.Repeat([]election.Answer{{Refusal: r.Answer.Refusal}}, len(b.Jobs))
+	case err == nil && len(r.Votes) == len(b.Jobs):
+		return r.Votes
 	}
-	votes := w.Votes
-	if w.Refusal != "" {
-		votes = slices.Repeat([]wireVote{{Refusal: w.Refusal}}, len(firings))
-	}
-	if len(votes) != len(firings) {
-		return nil, fmt.Errorf("%d answers to %d firings", len(votes), len(firings))
-	}
-	running := make(map[string]bool, len(w.Running))
-	for _, job := range w.Running {
-		running[job] = true
-	}
-	answers := make([]election.Answer, len(firings))
-	for i, f := range firings {
-		a, v := &answers[i], votes[i]
-		a.Refusal, a.Running = election.ParseRefusal(v.Refusal), running[f.Job]
-		if a.Granted() && !v.Granted {
-			a.Refusal = election.RefusedOther
-		}
-		if validInstance(v.Holder) {
-			a.Holder = v.Holder
-		}
-	}
-	return answers, nil
+	return nil
 }
 
-// splitClaim splits a batch into parts that each fit in one request.
-func splitClaim(firings []election.Firing) [][]election.Firing {
-	var parts [][]election.Firing
-	start, size := 0, 0
-	for i, f := range firings {
-		n := 6*utf8.RuneCountInString(f.Job) + len(f.Job) + 64 // at most, with JSON escapes
-		if i > start && (size+n > maxRequest-4096 || i-start == election.MaxFirings) {
-			parts = append(parts, firings[start:i])
-			start, size = i, 0
+// castOwn casts this node's own votes that are due.
+func (m *Manager) castOwn(b election.Ballot, tallies []election.Tally) {
+	var jobs []string
+	var due []*election.Tally
+	for i := range tallies {
+		if tallies[i].OwnVoteDue() {
+			jobs, due = append(jobs, b.Jobs[i]), append(due, &tallies[i])
 		}
-		size += n
 	}
-	if start < len(firings) {
-		parts = append(parts, firings[start:])
+	if b.Jobs = jobs; len(due) > 0 {
+		for i, a := range m.vote(m.cfg.InstanceID, b) {
+			due[i].Add(a, true)
+		}
 	}
-	return parts
+}
+
+// answerBallot answers a peer's request for votes.
+func (m *Manager) answerBallot(instance string, b *election.Ballot) *response {
+	if b == nil || len(b.Jobs) > maxBallot || slices.ContainsFunc(b.Jobs, func(job string) bool { return !election.Printable(job, maxJobLen) }) {
+		return &response{Error: "malformed request for votes"}
+	}
+	return &response{Votes: m.vote(instance, *b)}
+}
+
+func (m *Manager) vote(instance string, b election.Ballot) (answers []election.Answer) {
+	v, exchanged := m.View(), m.table.exchangedWith()
+	m.record(func(o *election.OneShots) { answers = o.Vote(v, exchanged, instance, b) })
+	return answers
+}
+
+// record changes the records of the one-shots, and advertises them.
+func (m *Manager) record(change func(*election.OneShots)) {
+	if m.voter.change(change) {
+		m.table.refresh()
+	}
+}
+
+// RebootRan reports whether the job's @reboot one-shot is known to have run under the
+// current job-set id. A grant to this process alone does not count: it has yet to run.
+func (m *Manager) RebootRan(job string) bool {
+	_, here := m.ranHere.Load(oneShot{m.View().JobSetID(), job})
+	ran := m.voter.ran.Load()
+	_, known := slices.BinarySearch(ran.jobs, job)
+	return here || known && ran.holders[job] != m.cfg.InstanceID
+}
+
+// oneShot is an @reboot job under a job-set id.
+type oneShot struct{ jobSetID, job string }
+
+// MarkRebootRan records that the job's @reboot one-shot runs, and returns when every
+// reachable peer knows, or ctx ends.
+func (m *Manager) MarkRebootRan(ctx context.Context, job string) error {
+	id := m.View().JobSetID()
+	m.ranHere.Store(oneShot{id, job}, struct{}{})
+	m.record(func(o *election.OneShots) { o.LearnRan(id, []string{job}, nil) })
+	return m.push(ctx)
 }

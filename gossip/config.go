@@ -55,19 +55,11 @@ type Config struct {
 	ElectLeader  bool
 	Distribution election.Distribution
 
-	// JobSetID is the fingerprint of this node's jobs, LeaderJobs the names of the
-	// enabled jobs with the policy Leader. SetJobSet replaces both.
-	JobSetID   string
-	LeaderJobs []string
+	// JobSetID is the fingerprint of this node's jobs. SetJobSet replaces it.
+	JobSetID string
 
-	// Running reports whether a job runs on this node; nil means that none does.
-	// It is called from many goroutines and must return quickly, like the others.
-	Running func(job string) bool
-	// NeedRunning reports whether a claim on this job must learn where the job runs
-	// (its concurrency policy is Forbid or Replace); nil means never.
-	NeedRunning func(job string) bool
 	// Summaries returns the state of this node's jobs for the fleet view. If nil, none are sent. Data over the
-	// limits is truncated.
+	// limits is truncated. It is called from many goroutines and must return quickly.
 	Summaries func() map[string]JobSummary
 
 	// Serve answers what another node asked with Manager.Ask: instance is the ID of its
@@ -77,8 +69,7 @@ type Config struct {
 	// was open before. It must not block; nil: not called.
 	Met func(instance string)
 
-	// Voter is the process's voter; nil makes one that keeps its votes in memory and
-	// forgets them with the Manager.
+	// Voter is the process's voter; nil makes one that ends with the Manager.
 	Voter *Voter
 	// Replica is the process's part of the store. It is used only with ElectLeader; nil makes one that is kept in
 	// memory and ends with the Manager.
@@ -89,12 +80,12 @@ type Config struct {
 	Logger hclog.Logger // nil: silent
 	// Metrics takes what is counted and measured, under yacron2.gossip. Counters:
 	// session.dialled, session.opened, session.accepted, exchange.done, exchange.failed,
-	// exchange.spared, packet.dropped. Samples in milliseconds: round, claim. Gauges: sessions, with the
-	// label direction (outgoing, inbound).
+	// exchange.spared, packet.dropped. Samples in milliseconds: round, and claim for each Update. Gauges:
+	// sessions, with the label direction (outgoing, inbound).
 	Metrics metrics.MetricSink // nil: none
 
-	// Now reads the wall clock that is compared with those of the peers, and by which a
-	// Voter that New makes votes; nil is time.Now.
+	// Now reads the wall clock that is compared with those of the peers, and that of a
+	// Replica that New makes; nil is time.Now.
 	Now func() time.Time
 
 	// Overridden by tests.

@@ -106,7 +106,7 @@ func (l *link) handshake(ctx context.Context, conn *tls.Conn) (string, error) {
 }
 
 // admit returns an error if the instance and certificate cannot belong to the peer. Counting one host under
-// two names would lower the votes that a claim needs. resolved is false for a fallback address.
+// two names would lower the quorum. resolved is false for a fallback address.
 func (l *link) admit(instance string, leaf *x509.Certificate, resolved bool) error {
 	if instance == l.m.cfg.InstanceID {
 		if !bytes.Equal(leaf.Raw, l.m.creds.get().cert.Certificate[0]) {

@@ -1,5 +1,5 @@
-// Package gossip lets the agents of one cluster attest each other and claim firings
-// from each other, without a store: a static list of peers, mutual TLS 1.3, and
+// Package gossip lets the agents of one cluster attest each other and agree on the states
+// of their jobs, without a database: a static list of peers, mutual TLS 1.3, and
 // hashicorp/memberlist underneath.
 //
 // # Connections
@@ -18,6 +18,7 @@
 //	    'm'            a stream of memberlist: push/pull, fallback ping
 //	    'r'            one request and its answer, u32 length before each
 //	    't'            questions of one byte for the time, 16 bytes in answer to each
+//	    's'            messages of the store, u32 length before each; one per session
 //
 // The instance ID of a configured host comes only from the hello of the session dialled to that host.
 //
@@ -38,24 +39,36 @@
 // turn in scheduled rounds. Otherwise it requests the changes since the version it has. Released
 // versions that do not support that request send full states.
 //
-// # Claims
+// # Store
 //
-// Manager.Claim asks the peers over their sessions and counts votes; the rules of the
-// vote are those of package election. All votes of a process, for peers and for itself,
-// go through its one Voter, which may keep them in a VoteStore. A claim is answered only
-// on a session whose certificate names the host that the claimant is bound to.
+// A Manager is a store.Store. The rules are those of package register, and the process's one [Replica] drives
+// them: it takes events, syncs once for all of them, and then replies. Its members are node names. Messages
+// count only on a session whose certificate names the configured host that the sender is bound to.
+//
+//	replica.go     the goroutine, the clocks and the disk (package states)
+//	update.go      Update, as a client of the register
+//	neighbours.go  from hosts and processes to members
+//	stream.go      messages on the wire
+//
+// A node answers from its first beat on a stream. Streams are reliable, so a beat is sent only if it differs from
+// the one before, and an idle store sends nothing.
+//
+// # One-shots
+//
+// Manager.Claim asks the peers for their votes on @reboot jobs, by the rules of package election. The process's
+// one [Voter] keeps them in memory.
 //
 // # Clocks
 //
-// Claims require closely synchronized clocks. This node periodically requests the peer's time on each
-// outgoing session and reports the offset, accurate to half the round-trip time. The offset is
-// informational only.
+// The store requires closely synchronized clocks. This node periodically requests the peer's time on each
+// outgoing session and reports the offset, accurate to half the round-trip time. Manager.Heard does not count
+// peers that are too far off.
 //
 // # Limits on input from peers
 //
 // Every size, count and rate that depends on a peer has a limit: handshakes, sessions,
 // streams and their bytes, packets, frames that yamux answers by itself, the messages and
-// headers that memberlist reads, states, claims, requests, and exchanges after announcements.
+// headers that memberlist reads, states, messages of the store, requests, and exchanges after announcements.
 // Invalid fields of a state, and text that is not printable, are dropped.
 //
 // # Ownership

@@ -47,8 +47,8 @@ func (l *link) exchange() error {
 	}
 	l.m.count("exchange", "done")
 	l.failed = 0
-	if r := &l.known.report; r.JobSetID == l.m.jobs.Load().id {
-		l.m.learnRan(r.JobSetID, r.RanRebootJobs, r.RebootHolders)
+	if r := &l.known.report; len(r.RanRebootJobs) > 0 {
+		l.m.record(func(o *election.OneShots) { o.LearnRan(r.JobSetID, r.RanRebootJobs, r.RebootHolders) })
 	}
 	l.m.table.succeed(l.row, s.instance, l.known, l.round != nil)
 	if first {

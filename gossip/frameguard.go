@@ -32,7 +32,7 @@ var errPingFlood = errors.New("the peer exceeded the ping rate limit")
 // guard ends the session instead. A ping is due once a second.
 //
 // The guard also joins the header and body that yamux writes separately, to send one TLS record instead
-// of two, which shortens claims.
+// of two, which shortens round trips.
 type frameGuard struct {
 	net.Conn
 	broken func(error) // called after each failure, before yamux sees it

@@ -226,7 +226,7 @@ func (l *listener) peerServer() *http.Server {
 	mux.HandleFunc("GET /peer", func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		w.Header().Set("Cache-Control", "no-store")
-		_, _ = w.Write(l.m.stateJSON()) // the client is gone if this fails
+		_, _ = w.Write(l.m.stateJSON(true)) // the client is gone if this fails
 	})
 	return &http.Server{
 		Handler:           http.MaxBytesHandler(mux, 1<<10),

@@ -35,7 +35,6 @@ type Manager struct {
 	voter    *Voter
 	replica  *Replica // nil without an election
 	holders  atomic.Pointer[map[core.Holder]string]
-	jobs     atomic.Pointer[jobSet]
 	ranHere  sync.Map // set of the oneShot values passed to MarkRebootRan
 
 	dials, exchanges slots
@@ -64,21 +63,7 @@ type Manager struct {
 	summaries   atomic.Pointer[snapshot]
 	summarizing singleflight.Group
 
-	expiryLog, storeLog limiter
-}
-
-// jobSet is the part of the configuration that a reload replaces.
-type jobSet struct {
-	id     string
-	leader map[string]bool
-}
-
-func newJobSet(id string, leaderJobs []string) *jobSet {
-	s := &jobSet{id: id, leader: make(map[string]bool, len(leaderJobs))}
-	for _, j := range leaderJobs {
-		s.leader[j] = true
-	}
-	return s
+	expiryLog limiter
 }
 
 // The reasons for which the manager ends a session.
@@ -96,21 +81,17 @@ func New(cfg Config) (*Manager, error) {
 	}
 	cfg.setDefaults()
 	m := &Manager{
-		cfg: cfg, log: cfg.Logger.Named("gossip"), creds: cfg.credentials(), voter: cfg.Voter,
+		cfg: cfg, log: cfg.Logger.Named("gossip"), creds: cfg.credentials(), voter: cmp.Or(cfg.Voter, new(Voter)),
 		dials: make(slots, maxDials), exchanges: make(slots, maxExchanges),
 		updates: make(chan struct{}, 1), retuned: make(chan struct{}, 1),
 	}
 	m.summaries.Store(&snapshot{})
 	m.interval.Store(int64(cfg.Interval))
-	m.jobs.Store(newJobSet(cfg.JobSetID, cfg.LeaderJobs))
-	if m.voter == nil {
-		m.voter = newVoter(cfg.Now)
-	}
 	if cfg.ElectLeader {
 		m.replica = cmp.Or(cfg.Replica, newReplica(ReplicaConfig{NodeName: cfg.NodeName, Logger: cfg.Logger, Now: cfg.Now}, nil, states.Content{}))
 	}
-	m.voter.setJobSet(cfg.JobSetID)
-	m.table = newTable(&cfg, m.voter.advertised)
+	m.voter.change(func(o *election.OneShots) { o.SetJobSet(cfg.JobSetID) })
+	m.table = newTable(&cfg, m.voter.ran.Load)
 	for i, host := range cfg.Peers {
 		m.links = append(m.links, newLink(m, i, host))
 	}
@@ -259,39 +240,9 @@ func (m *Manager) View() *election.View { return m.table.view() }
 // Updates is signalled, never blocking and coalesced, after the view or the result of Heard has changed.
 func (m *Manager) Updates() <-chan struct{} { return m.updates }
 
-// RebootRan reports whether the job's @reboot one-shot is known to have run under the
-// current job-set id. A grant to this process alone does not count: it has yet to run.
-func (m *Manager) RebootRan(job string) bool {
-	if _, here := m.ranHere.Load(oneShot{m.jobs.Load().id, job}); here {
-		return true
-	}
-	return m.voter.ranElsewhere(job, m.cfg.InstanceID)
-}
-
-// oneShot is an @reboot job under a job-set id.
-type oneShot struct{ jobSetID, job string }
-
-// MarkRebootRan records that the job's @reboot one-shot runs, and returns when every
-// reachable peer knows, or ctx ends.
-func (m *Manager) MarkRebootRan(ctx context.Context, job string) error {
-	id := m.jobs.Load().id
-	m.ranHere.Store(oneShot{id, job}, struct{}{})
-	m.learnRan(id, []string{job}, nil)
-	return m.push(ctx)
-}
-
-// learnRan records one-shots as run, with their holders if known, and advertises them.
-func (m *Manager) learnRan(jobSetID string, jobs []string, holders map[string]string) {
-	if m.voter.learnRan(jobSetID, jobs, holders) {
-		m.table.refresh()
-	}
-}
-
-// SetJobSet replaces the job-set id and the names of the enabled Leader jobs, as a
-// reload does, and notifies the peers.
-func (m *Manager) SetJobSet(id string, leaderJobs []string) {
-	m.jobs.Store(newJobSet(id, leaderJobs))
-	m.voter.setJobSet(id)
+// SetJobSet replaces the job-set id, as a reload does, and notifies the peers.
+func (m *Manager) SetJobSet(id string) {
+	m.voter.change(func(o *election.OneShots) { o.SetJobSet(id) })
 	m.table.update(func(s *ownState) { s.JobSetID = id })
 	for _, l := range m.links {
 		notify.Send(l.want)

@@ -83,7 +83,7 @@ func (d delegate) GetBroadcasts(overhead, limit int) [][]byte {
 }
 
 // LocalState returns the advertised state with its trailer.
-func (d delegate) LocalState(bool) []byte { return appendTrailer(d.m.stateJSON()) }
+func (d delegate) LocalState(bool) []byte { return appendTrailer(d.m.stateJSON(false)) }
 
 // MergeRemoteState discards the state, because its sender is unknown. See the package comment.
 func (d delegate) MergeRemoteState([]byte, bool) {}

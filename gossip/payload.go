@@ -21,6 +21,10 @@ const (
 	maxRanJobs  = 512  // @reboot jobs reported as run
 )
 
+// generation precedes the job-set id between nodes. Versions before 0.3 take it for another scheme, and this one
+// takes its absence likewise. So the two see each other as drifted, and only one side can have a quorum.
+const generation = "0.3-"
+
 // wireState is the advertised state, sent through memberlist and served at /peer. Version counts changes
 // to the fields above it; the others are for display.
 type wireState struct {
@@ -58,7 +62,7 @@ type wireMember struct {
 // wireReport returns the part of the state that elections use.
 func wireReport(r election.Report) wireState {
 	w := wireState{
-		NodeName: r.NodeName, InstanceID: r.InstanceID, JobSetID: r.JobSetID, SchemeVersion: election.Scheme(r.JobSetID),
+		NodeName: r.NodeName, InstanceID: r.InstanceID, JobSetID: generation + r.JobSetID, SchemeVersion: election.Scheme(generation + r.JobSetID),
 		ClusterSize: r.Size, Distribution: string(r.Policy), ElectLeader: r.ElectLeader != nil && *r.ElectLeader,
 		MutualAgreeing: orEmpty(r.MutualAgreeing), QuorateVouched: orEmpty(r.QuorateVouched),
 		RanRebootJobs: orEmpty(r.RanRebootJobs[:min(len(r.RanRebootJobs), maxRanJobs)]),
@@ -108,11 +112,14 @@ func (w wireState) encode() ([]byte, error) {
 	return data, nil
 }
 
-// stateJSON returns the advertised state; nil if it is too large.
-func (m *Manager) stateJSON() []byte {
+// stateJSON returns the advertised state; nil if it is too large. For people, the job-set id has no generation.
+func (m *Manager) stateJSON(forPeople bool) []byte {
 	own := m.cachedSummaries()
 	w, _ := m.table.reportSince(0)
 	w.Summaries, w.SummariesTruncated = own.jobs, own.truncated
+	if forPeople {
+		w.JobSetID, w.SchemeVersion = w.JobSetID[len(generation):], w.SchemeVersion[len(generation):]
+	}
 	data, err := w.encode()
 	if err != nil {
 		m.log.Error("cannot encode node state", "error", err)
@@ -152,10 +159,12 @@ func (w *receivedState) decode(data []byte) (state, error) {
 	if !decodeObject(data, w) {
 		return state{}, errors.New("the peer's state cannot be read")
 	}
+	id, current := strings.CutPrefix(w.JobSetID, generation)
 	r := election.Report{
 		NodeName:       text(w.NodeName, maxNameLen),
 		InstanceID:     text(w.InstanceID, maxNameLen),
-		JobSetID:       text(w.JobSetID, maxNameLen),
+		JobSetID:       text(id, maxNameLen),
+		Older:          !current,
 		ElectLeader:    optional[bool](w.ElectLeader),
 		Members:        validMembers(w.Members),
 		MutualAgreeing: validNames(w.MutualAgreeing, maxSetLen, maxNameLen),

@@ -14,7 +14,7 @@ import (
 const MaxBody = 900_000
 
 const (
-	maxAsks = 2 // requests of Ask at a time per session, so that claims do not wait for them
+	maxAsks = 2 // requests of Ask at a time per session, so that other requests do not wait for them
 
 	// A peer answers only after it has connected to this node too. Ask repeats a request
 	// that came too early for that.
@@ -90,7 +90,7 @@ func (s *session) askRecords(ctx context.Context, body json.RawMessage) (json.Ra
 	switch {
 	case err != nil:
 		return nil, err
-	case r.Answer != nil && r.Answer.Refusal == string(election.RefusedUnbound):
+	case r.Answer != nil && r.Answer.Refusal == election.RefusedUnbound:
 		return nil, ErrUnreachable
 	}
 	return r.Records, nil

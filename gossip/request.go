@@ -22,23 +22,24 @@ const (
 
 // request is one question to a peer, on a stream of its own.
 type request struct {
-	Type    string          `json:"type"`
-	Claim   *wireClaim      `json:"claim,omitempty"`
-	Version uint64          `json:"version,omitempty"` // sync, news, changes
-	Records json.RawMessage `json:"records,omitempty"`
+	Type    string           `json:"type"`
+	Ballot  *election.Ballot `json:"ballot,omitempty"`
+	Version uint64           `json:"version,omitempty"` // sync, news, changes
+	Records json.RawMessage  `json:"records,omitempty"`
 }
 
 type response struct {
-	Error   string          `json:"error,omitempty"`
-	Answer  *wireAnswer     `json:"answer,omitempty"`
-	News    *wireNews       `json:"news,omitempty"`
-	Changes json.RawMessage `json:"changes,omitempty"`
-	Records json.RawMessage `json:"records,omitempty"`
+	Error   string            `json:"error,omitempty"`
+	Answer  *election.Answer  `json:"answer,omitempty"` // a refusal of the whole request
+	Votes   []election.Answer `json:"votes,omitempty"`
+	News    *wireNews         `json:"news,omitempty"`
+	Changes json.RawMessage   `json:"changes,omitempty"`
+	Records json.RawMessage   `json:"records,omitempty"`
 }
 
-// The types of requests.
+// The types of requests. Versions before 0.3 ask for votes with the type "claim", and get none.
 const (
-	typeClaim   = "claim"   // grant these firings
+	typeReboot  = "reboot"  // vote on these one-shots
 	typeSync    = "sync"    // exchange with me until you have this version, then answer
 	typeNews    = "news"    // is this version of your state still the newest?
 	typeChanges = "changes" // what has changed in your state since this version?
@@ -117,7 +118,7 @@ func (m *Manager) serveRequest(stream *muxStream) {
 // answer handles one request. It refuses sessions that do not belong to a configured host.
 func (m *Manager) answer(s *session, stream *muxStream) *response {
 	if !m.registry.authentic(s) {
-		return &response{Answer: &wireAnswer{Refusal: string(election.RefusedUnbound)}}
+		return &response{Answer: &election.Answer{Refusal: election.RefusedUnbound}}
 	}
 	body, err := readMessage(stream)
 	if err != nil {
@@ -128,13 +129,8 @@ func (m *Manager) answer(s *session, stream *muxStream) *response {
 		return &response{Error: "malformed request"}
 	}
 	switch q.Type {
-	case typeClaim:
-		r, err := decodeClaim(q.Claim, s.instance)
-		if err != nil {
-			return &response{Error: err.Error()}
-		}
-		answers := m.vote(r, m.View().ConflictsWith(s.instance))
-		return &response{Answer: encodeAnswer(r.Firings, answers)}
+	case typeReboot:
+		return m.answerBallot(s.instance, q.Ballot)
 	case typeSync:
 		return m.answerSync(s, q.Version)
 	case typeNews:

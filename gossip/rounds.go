@@ -9,7 +9,7 @@ import (
 	"github.com/yacron2/yacron2/internal/notify"
 )
 
-// checkEvery is the maximum interval between checks of certificates, clocks and old votes.
+// checkEvery is the maximum interval between checks of certificates and clocks.
 const checkEvery = time.Minute
 
 // A warning is logged once per expiryEvery when this node's certificate expires within expiryWarning.
@@ -43,7 +43,7 @@ func (m *Manager) runRounds(ctx context.Context) {
 	}
 }
 
-// check reloads certificates, measures peer clocks and prunes old votes.
+// check reloads certificates and measures peer clocks.
 func (m *Manager) check() {
 	for range min(len(m.links), pingPeers) {
 		notify.Send(m.links[m.clockTurn].compare)
@@ -56,9 +56,6 @@ func (m *Manager) check() {
 		if _, ok := m.expiryLog.allow(time.Now(), expiryEvery); ok {
 			m.log.Warn("this node's certificate expires soon", "at", ends.UTC().Format(time.RFC3339))
 		}
-	}
-	if err := m.voter.prune(); err != nil {
-		m.log.Warn("cannot prune old votes; will retry", "error", err)
 	}
 }
 
@@ -91,9 +88,6 @@ func (m *Manager) round(ctx context.Context) {
 // prevent, this running node from taking part in the cluster.
 func (m *Manager) Troubles() []string {
 	var list []string
-	if err := m.voter.failure.load(); err != nil {
-		list = append(list, fmt.Sprintf("cannot store votes, so this node refuses all claims: %v", err))
-	}
 	if m.replica != nil {
 		if err := m.replica.failure.load(); err != nil {
 			list = append(list, fmt.Sprintf("cannot store the states of the jobs, so this node does not count for a majority: %v", err))

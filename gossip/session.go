@@ -66,7 +66,6 @@ type session struct {
 	slots    chan struct{}       // one per stream of the peer
 	requests *semaphore.Weighted // one per request of the peer
 	asks     *semaphore.Weighted // one per request of Manager.Ask
-	claims   *semaphore.Weighted // one per unanswered claim of this node
 
 	paired    atomic.Bool // the one packet stream exists
 	storing   atomic.Bool // the one stream of the store exists
@@ -92,7 +91,6 @@ func startSession(ctx context.Context, c sessionConfig) (*session, error) {
 		slots:         make(chan struct{}, maxStreams),
 		requests:      semaphore.NewWeighted(maxRequests),
 		asks:          semaphore.NewWeighted(maxAsks),
-		claims:        semaphore.NewWeighted(maxClaims),
 	}
 	s.ctx, s.close = context.WithCancelCause(ctx)
 	awaitReads := sync.OnceFunc(s.awaitReads)

@@ -18,6 +18,7 @@ var _ store.Store = (*Manager)(nil)
 // The errors of Update.
 var (
 	errNoElection = errors.New("this node takes no part in an election")
+	errNotRunning = errors.New("this node's cluster manager is not running")
 	errNoMajority = errors.New("no majority of the nodes answers")
 	errNotStored  = errors.New("no majority of the nodes has confirmed the write")
 )
@@ -64,7 +65,7 @@ func (m *Manager) Update(ctx context.Context, keys []string, change store.Change
 	case r == nil:
 		return slices.Repeat([]error{errNoElection}, len(keys))
 	case !m.enter():
-		return slices.Repeat([]error{errors.New("this node's cluster manager is not running")}, len(keys))
+		return slices.Repeat([]error{errNotRunning}, len(keys))
 	}
 	defer m.leave()
 	defer m.sample(time.Now(), "claim")

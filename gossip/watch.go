@@ -136,7 +136,7 @@ func (w *watcher) logClock(i int, p *election.Peer) {
 	w.skewed[i] = p.Skew.Excessive
 	args := []any{"peer", p.Host, "node", p.NodeName, "ahead", p.Skew.Ahead.Round(time.Microsecond), "within", p.Skew.Error.Round(time.Microsecond)}
 	if p.Skew.Excessive {
-		w.log.Warn(fmt.Sprintf("clock skew with peer is too large: claims need clocks within %v of each other", election.ClockSkew), args...)
+		w.log.Warn(fmt.Sprintf("clock skew with peer is too large: Leader jobs need clocks within %v of each other", election.ClockSkew), args...)
 	} else {
 		w.log.Info("clock skew with peer is within the limit again", args...)
 	}

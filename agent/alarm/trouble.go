@@ -25,6 +25,7 @@ const (
 	memberGrace   = 5 * time.Minute // allows for a restart
 	holderGrace   = time.Minute     // allows for the handover of a lease
 	includedGrace = time.Minute     // allows for the report of the whole cluster, and for a fix on all nodes
+	upgradeGrace  = time.Hour       // allows for an upgrade of all nodes from a version before 0.3
 	conflictGrace = 4 * time.Second // allows for a reload of all nodes at once
 )
 
@@ -67,15 +68,20 @@ func FindingsOf(node string, view *election.View, err error) Findings {
 		f.Undecided = []string{NoQuorum, Conflict, NoDataDir}
 	}
 	if t := obstacle(node, view); t != nil {
+		if t.Check == NoQuorum && slices.ContainsFunc(view.Peers(), func(p election.Peer) bool { return p.Older }) {
+			t.Grace = holderGrace // neither version has a majority while the node that decides it restarts
+		}
 		f.Troubles = append(f.Troubles, *t)
 	}
-	var others []string
+	var others, older []string
 	for _, p := range view.Peers() {
 		switch {
 		case p.Status == election.StatusSelf:
 		case !p.Status.Fresh():
 			f.Troubles = append(f.Troubles, Trouble{Check: MemberMissing, Node: p.Host, Grace: memberGrace,
 				Reason: "node " + p.Host + " has been unreachable for 5 minutes"})
+		case p.Status == election.StatusDrifted && p.Older:
+			older = append(older, cmp.Or(p.NodeName, p.Host))
 		case p.Status == election.StatusDrifted:
 			others = append(others, cmp.Or(p.NodeName, p.Host))
 		}
@@ -85,6 +91,9 @@ func FindingsOf(node string, view *election.View, err error) Findings {
 	}
 	if len(others) > 0 {
 		f.Troubles = append(f.Troubles, Trouble{Check: JobsDiffer, Reason: "nodes whose jobs differ from node " + node + ": " + strings.Join(others, ", ")})
+	} else if len(older) > 0 {
+		f.Troubles = append(f.Troubles, Trouble{Check: JobsDiffer, Grace: upgradeGrace,
+			Reason: "nodes that still run a version before 0.3 and do not count for node " + node + ": " + strings.Join(older, ", ")})
 	}
 	return f
 }

@@ -81,6 +81,7 @@ func apiCluster(v *election.View, failure error) api.Cluster {
 			MismatchStreak: p.MismatchStreak,
 			InstanceID:     p.InstanceID,
 			Stopping:       p.Stopping,
+			OlderVersion:   p.Older,
 			Tags:           p.Tags,
 			Clock:          apiClock(p.Skew),
 

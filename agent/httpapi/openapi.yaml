@@ -1489,6 +1489,7 @@ components:
         stopping: {type: boolean}
         tags: {type: array, minItems: 1, items: {type: string}}
         clock: {$ref: "#/components/schemas/Clock"}
+        older_version: {type: boolean, description: "The peer runs a version before 0.3, and counts as drifted."}
         certificate_expires: {$ref: "#/components/schemas/Instant"}
         members:
           type: array

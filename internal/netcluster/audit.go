@@ -20,16 +20,14 @@ type Audit struct {
 
 	Ran       testcluster.Entries // from the journal
 	Missed    []Record            // firings recorded as missed
-	Denied    []Record            // denied claims
 	Skipped   []Record            // firings skipped because the job was still running
-	Grants    []Grant             // votes on disk
 	Crashes   []Crash
 	Downtimes []Downtime
 	// Deadline is the job's startingDeadline.
 	Deadline time.Duration
 	// RunTime is the duration of a run if the job forbids overlapping runs, and otherwise 0.
 	RunTime time.Duration
-	// InMemory is set if no node has a data directory, so that a restart loses votes and records.
+	// InMemory is set if no node has a data directory, so that a restart loses states and records.
 	InMemory bool
 }
 
@@ -39,9 +37,7 @@ type Report struct {
 	Ran     int
 	// Duplicates are the entries of firings that ran more than once.
 	Duplicates testcluster.Entries
-	// TwoMajorities lists firings that were granted to two processes, each by a majority.
-	TwoMajorities []string
-	Lost          []Loss
+	Lost       []Loss
 	// LongestGap is the longest time between two firings that ran.
 	LongestGap time.Duration
 }
@@ -71,7 +67,7 @@ var durations = regexp.MustCompile(`\b[0-9.]+m?s\b`)
 //   - a majority was killed and no node has a data directory; or
 //   - every node was down at some time between the due time and the deadline.
 func (a *Audit) Report() Report {
-	b := Report{Duplicates: a.Ran.Duplicates(), TwoMajorities: a.twoMajorities()}
+	b := Report{Duplicates: a.Ran.Duplicates()}
 	times := a.Ran.Times(a.From, a.To, a.Period)
 	last := a.From
 	for _, at := range slices.SortedFunc(maps.Keys(times), time.Time.Compare) {
@@ -93,19 +89,6 @@ func (a *Audit) cause(at time.Time) string {
 	for _, r := range slices.Concat(a.Missed, a.Skipped) {
 		if r.covers(at) {
 			return fmt.Sprintf("%s: %s", r.Node, r.Reason)
-		}
-	}
-	for _, r := range a.Denied {
-		if !r.covers(at) {
-			continue
-		}
-		if d, dead := a.crashOf(r.Holder, at); dead {
-			return "granted to " + d.Node + ", which was killed"
-		}
-	}
-	for instance, n := range a.majorities(at) {
-		if d, dead := a.crashOf(instance, at); dead {
-			return fmt.Sprintf("granted to %s by %d nodes, and it was killed", d.Node, n)
 		}
 	}
 	if crashes := a.crashesDuring(at); len(crashes) > 0 && a.overlapsRun(at) {
@@ -151,45 +134,6 @@ func (a *Audit) allWereDown(at time.Time) bool {
 		}
 	}
 	return len(down) == a.Nodes
-}
-
-// crashOf returns the crash of a process between a firing's due time and its deadline. The process is
-// identified by instance ID or node name.
-func (a *Audit) crashOf(process string, at time.Time) (Crash, bool) {
-	for _, d := range a.crashesDuring(at) {
-		if process != "" && (d.Instance == process || d.Node == process) {
-			return d, true
-		}
-	}
-	return Crash{}, false
-}
-
-// majorities returns the vote count of each instance to which a majority granted the firing.
-func (a *Audit) majorities(at time.Time) map[string]int {
-	count := map[string]int{}
-	for _, g := range a.Grants {
-		if g.Firing.Equal(at) {
-			count[g.Instance]++
-		}
-	}
-	maps.DeleteFunc(count, func(_ string, n int) bool { return n <= a.Nodes/2 })
-	return count
-}
-
-// twoMajorities returns the firings with two majorities.
-func (a *Audit) twoMajorities() []string {
-	firings := map[time.Time]bool{}
-	for _, g := range a.Grants {
-		firings[g.Firing] = true
-	}
-	var bad []string
-	for at := range firings {
-		if m := a.majorities(at); len(m) > 1 {
-			bad = append(bad, fmt.Sprintf("%s: %v", at.Format(time.TimeOnly), m))
-		}
-	}
-	slices.Sort(bad)
-	return bad
 }
 
 // Unexplained returns the lost firings without a known cause.

@@ -9,9 +9,8 @@ import (
 
 // Crash records that an agent was killed with SIGKILL.
 type Crash struct {
-	Node     string
-	Instance string // "" if it had not logged one yet
-	At       time.Time
+	Node string
+	At   time.Time
 }
 
 // Downtime is a period in which an agent was not running, stopping or frozen.
@@ -26,9 +25,6 @@ func (w *Watch) Kill(n *testcluster.Node) {
 	d := Crash{Node: n.NodeName, At: time.Now()}
 	w.beginDowntime(n)
 	n.Kill()
-	if ids := instances(n); len(ids) > 0 {
-		d.Instance = ids[len(ids)-1]
-	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.crashes = append(w.crashes, d)

@@ -3,7 +3,6 @@ package netcluster
 import (
 	"bufio"
 	"context"
-	"errors"
 	"fmt"
 	"iter"
 	"maps"
@@ -13,7 +12,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/yacron2/yacron2/gossip/votes"
 	"github.com/yacron2/yacron2/internal/testcluster"
 )
 
@@ -28,7 +26,6 @@ type Record struct {
 	First, Last time.Time
 	Code        string
 	Reason      string
-	Holder      string // node name or instance ID of the firing's holder, if known
 }
 
 // covers reports whether the record is about a firing.
@@ -45,7 +42,6 @@ type Watch struct {
 
 	mu        sync.Mutex
 	missed    map[Record]bool
-	denied    map[Record]bool
 	skipped   map[Record]bool
 	crashes   []Crash
 	downtimes []*Downtime
@@ -60,7 +56,7 @@ func NewWatch(c *testcluster.Cluster, every time.Duration, jobs ...string) *Watc
 	ctx, cancel := context.WithCancel(context.Background())
 	w := &Watch{
 		cluster: c, jobs: jobs, every: every, cancel: cancel,
-		missed: map[Record]bool{}, denied: map[Record]bool{}, skipped: map[Record]bool{},
+		missed: map[Record]bool{}, skipped: map[Record]bool{},
 	}
 	for _, n := range c.Nodes {
 		w.wg.Go(func() { w.poll(ctx, n) })
@@ -130,12 +126,9 @@ func (w *Watch) collectJob(n *testcluster.Node, job string) error {
 	for _, d := range why.Decisions {
 		r := Record{
 			Node: n.NodeName, Job: job, First: d.First.Time.UTC(), Last: d.Firing.Time.UTC(),
-			Code: d.Code, Reason: d.Reason, Holder: string(d.Owner),
+			Code: d.Code, Reason: d.Reason,
 		}
-		switch {
-		case d.Outcome == "denied":
-			w.denied[r] = true
-		case d.Outcome == "skipped" && (d.Code == "running" || d.Code == "running-elsewhere"):
+		if d.Outcome == "skipped" && (d.Code == "running" || d.Code == "running-elsewhere") {
 			w.skipped[r] = true
 		}
 	}
@@ -143,18 +136,8 @@ func (w *Watch) collectJob(n *testcluster.Node, job string) error {
 }
 
 var (
-	joinedLine = regexp.MustCompile(`gossip started:.* instance=([0-9a-f]{32})`)
 	missedLine = regexp.MustCompile(`firing missed: job=(\S+) firing=(\S+) reason=(.*)`)
 )
-
-// instances returns the instance IDs of a node's processes, oldest first.
-func instances(n *testcluster.Node) []string {
-	var ids []string
-	for _, m := range joinedLine.FindAllStringSubmatch(n.Log(), -1) {
-		ids = append(ids, m[1])
-	}
-	return ids
-}
 
 // Timing is when a job fires and how long after that it may start.
 type Timing struct {
@@ -174,14 +157,13 @@ func (w *Watch) Audit(from, to time.Time, period, deadline time.Duration) (*Audi
 	return all[0], nil
 }
 
-// Audits returns an Audit of the time range for each timing, from the journal, the records and the
-// stored votes. All firings in the range must be settled, and all jobs must fire at from.
+// Audits returns an Audit of the time range for each timing, from the journal and the records.
+// All firings in the range must be settled, and all jobs must fire at from.
 func (w *Watch) Audits(from, to time.Time, timings ...Timing) ([]*Audit, error) {
 	entries, err := w.cluster.Journal.Read()
 	if err != nil {
 		return nil, err
 	}
-	var stored []Grant
 	var logged []Record
 	for _, n := range w.cluster.Nodes {
 		if n.Running() {
@@ -194,14 +176,6 @@ func (w *Watch) Audits(from, to time.Time, timings ...Timing) ([]*Audit, error) 
 			return nil, err
 		}
 		logged = append(logged, lost...)
-		if n.DataDir == "" {
-			continue
-		}
-		granted, err := grants(n)
-		if err != nil {
-			return nil, err
-		}
-		stored = append(stored, granted...)
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -211,16 +185,10 @@ func (w *Watch) Audits(from, to time.Time, timings ...Timing) ([]*Audit, error) 
 			From: from, To: to, Period: t.Period, Deadline: t.Deadline, RunTime: t.RunTime, Nodes: len(w.cluster.Nodes),
 			Ran:     entries.Of(t.Job).Between(from, to),
 			Missed:  append(of(t.Job, slices.Values(logged)), of(t.Job, maps.Keys(w.missed))...),
-			Denied:  of(t.Job, maps.Keys(w.denied)),
 			Skipped: of(t.Job, maps.Keys(w.skipped)),
 			Crashes: slices.Clone(w.crashes),
 
 			InMemory: !slices.ContainsFunc(w.cluster.Nodes, func(n *testcluster.Node) bool { return n.DataDir != "" }),
-		}
-		for _, g := range stored {
-			if g.Job == t.Job {
-				a.Grants = append(a.Grants, g)
-			}
 		}
 		for _, x := range w.downtimes {
 			a.Downtimes = append(a.Downtimes, *x)
@@ -258,17 +226,4 @@ func missedInLog(n *testcluster.Node) ([]Record, error) {
 		records = append(records, Record{Node: n.NodeName, Job: m[1], First: at.UTC(), Last: at.UTC(), Code: "logged", Reason: m[3]})
 	}
 	return records, lines.Err()
-}
-
-// grants returns the votes that a node has on disk. A copy taken during a write is inconsistent and is
-// retried.
-func grants(n *testcluster.Node) ([]Grant, error) {
-	var err error
-	for range 50 {
-		var granted []Grant
-		if granted, err = grantsNow(n); !errors.Is(err, votes.ErrDamaged) {
-			return granted, err
-		}
-	}
-	return nil, err
 }

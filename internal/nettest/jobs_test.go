@@ -91,9 +91,6 @@ func audit(t testing.TB, w *netcluster.Watch, from time.Time) netcluster.Report 
 	if len(b.Duplicates) > 0 {
 		t.Errorf("firings ran more than once: %v", b.Duplicates)
 	}
-	if len(b.TwoMajorities) > 0 {
-		t.Errorf("firings have more than one majority: %v", b.TwoMajorities)
-	}
 	if b.Ran == 0 {
 		t.Error("no firing ran at all")
 	}

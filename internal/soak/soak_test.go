@@ -105,9 +105,6 @@ func audit(t *testing.T, w *netcluster.Watch, timings []netcluster.Timing, from,
 		if len(b.Duplicates) > 0 {
 			t.Errorf("%s ran more than once: %v", timings[i].Job, b.Duplicates)
 		}
-		if len(b.TwoMajorities) > 0 {
-			t.Errorf("%s has firings with more than one majority: %v", timings[i].Job, b.TwoMajorities)
-		}
 		if lost := b.Unexplained(); len(lost) > 0 {
 			t.Errorf("%s: %d firings were lost without an explanation: %v", timings[i].Job, len(lost), lost)
 		}

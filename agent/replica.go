@@ -1,0 +1,65 @@
+package agent
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/gossip"
+	"github.com/yacron2/yacron2/gossip/states"
+)
+
+// voting holds this process's part of the gossip store, and its votes on @reboot jobs. Both outlive gossip
+// managers, so that they survive a change of the cluster section.
+//
+// Without a gossip election, this process runs jobs without that store. Its file is then outdated, so it is
+// removed, and the next election starts with a fence. Guarded by Agent.change.
+type voting struct {
+	voter   gossip.Voter
+	replica *gossip.Replica // nil: none
+	dataDir string
+	idle    bool // the configuration in effect has no election by gossip
+}
+
+// votesOn reports whether cfg has an election by gossip.
+func votesOn(cfg *config.Config) bool {
+	return cfg.Cluster != nil && cfg.Cluster.Gossip != nil && cfg.Cluster.ElectLeader
+}
+
+// prepare opens the replica, if cfg needs one. After an error the node must not take part in an election.
+func (v *voting) prepare(cfg *config.Config, replica gossip.ReplicaConfig) (err error) {
+	if !votesOn(cfg) || v.replica != nil && !v.idle {
+		return nil
+	}
+	// A replica from a reload that failed is older than the jobs that ran since.
+	if err := v.close(); err != nil {
+		return fmt.Errorf("states from an earlier election: %w", err)
+	}
+	v.dataDir = replica.DataDir
+	v.replica, err = gossip.OpenReplica(replica)
+	return err
+}
+
+// settle notes that cfg is in effect, and removes the replica unless cfg needs it. No manager may use it then.
+func (v *voting) settle(cfg *config.Config, dataDir string) error {
+	if v.idle, v.dataDir = !votesOn(cfg), dataDir; v.idle {
+		return v.close()
+	}
+	return nil
+}
+
+// close closes the replica, and removes its file if that is outdated. No manager may use it any more.
+func (v *voting) close() (err error) {
+	if v.replica != nil {
+		err, v.replica = v.replica.Close(), nil
+	}
+	if v.idle && v.dataDir != "" {
+		err = errors.Join(err, states.Remove(v.dataDir))
+	}
+	return err
+}
+
+// prepareVoting opens the replica of the node, if cfg needs one.
+func (a *Agent) prepareVoting(cfg *config.Config, node string) error {
+	return a.voting.prepare(cfg, gossip.ReplicaConfig{NodeName: node, DataDir: a.dataInUse, Logger: a.logs.Root, Now: a.opts.now})
+}
