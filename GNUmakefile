@@ -48,7 +48,6 @@ TABLE       ?= markdown
 # How many random histories each property of the election is checked with, and how long
 # whole clusters are simulated.
 SIM_CHECKS  ?= 20000
-SIM_TIME    ?= 10m
 # How many seeds each scenario of the next core is run with.
 SIM_RUNS    ?= 200
 # The clusters that the outside checker runs at once, and the duration and seed of their faults.
