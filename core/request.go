@@ -217,6 +217,8 @@ func (p *planner) add(q Request) *Round {
 		case w == nil:
 			r.Work = append(r.Work, next)
 			continue
+		case w.Request == q.ID: // roundFor has just added it
+			w.Settled = true
 		case w.Held():
 			w.Result, w.Cause = Lost, Unheard
 		case w.Waiting():

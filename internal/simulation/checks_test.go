@@ -39,6 +39,7 @@ type checker struct {
 	away        [machines]Time    // in total: down, frozen, or cut off from a majority in either direction
 	claimed     map[claim]Time    // how long a node had been away when it first asked for a grant or a slot
 	interrupted map[core.Run]bool // the power failed under it, or its agent crashed between journal and start
+	written     map[string]bool   // a node has learned that a value of the key is stored
 	fence       map[string]Time
 	cold        map[string]Time // since when a chain is planned that had no state
 	excursion   core.Span       // when all clocks were ahead
@@ -60,7 +61,7 @@ func newChecker() checker {
 	return checker{ran: map[core.Run]*process{}, once: map[core.Run]bool{}, requests: map[uint64]*request{}, decisions: map[Time]int{},
 		outcomes: map[core.Run]core.Outcome{}, delivered: map[core.Run]bool{}, newest: map[string]core.State{},
 		paused: map[string][]core.Span{}, holders: map[core.Holder]*node{}, lostDisk: map[core.Holder]bool{}, claimed: map[claim]Time{},
-		interrupted: map[core.Run]bool{}, fence: map[string]Time{}, cold: map[string]Time{}}
+		interrupted: map[core.Run]bool{}, written: map[string]bool{}, fence: map[string]Time{}, cold: map[string]Time{}}
 }
 
 func (w *world) check(ok bool, rule string, about any) {
@@ -99,7 +100,7 @@ func (w *world) proposed(a *agent, key string, before, next []byte, fence Time, 
 		}
 	}
 	if fence > w.fence[key] {
-		lost := w.wiped != 0 || w.deaths > w.size/2 || fence <= w.emptied+15_000 || len(before) == 0 && w.fence[key] == 0
+		lost := w.wiped != 0 || w.deaths > w.size/2 || fence <= w.emptied+15_000 || len(before) == 0 && !w.written[key]
 		w.check(lost && (!w.quiet || w.time < faultsFrom), "fence without cause", key)
 		w.fence[key] = fence
 	}
@@ -141,7 +142,7 @@ func (w *world) answered(a core.Answer) {
 // repeats counts the requests that may have added a round for a firing.
 func (w *world) repeats(chain string, firing Time) (n int) {
 	for _, q := range w.requests {
-		if q.Chain == chain && q.Firing == firing && q.Action < core.Approve {
+		if q.Chain == chain && q.Firing == firing && (q.Action < core.Approve || q.Again) {
 			n++
 		}
 	}
@@ -152,9 +153,10 @@ func (w *world) started(p *process) {
 	run, j, q, n := p.Run, jobs[p.Job], w.requests[p.Request], p.node
 	w.note("start", n.name, run, p.Token)
 	w.check(w.ran[run] == nil, "twice", run)
-	if once := (core.Run{Job: run.Job, Firing: run.Firing}); run.Attempt == 1 && !j.step() && (q == nil || q.Action == core.Backfill && !q.Again) {
+	if once := (core.Run{Job: run.Job, Firing: run.Firing}); run.Attempt == 1 && !j.step() && (q == nil || q.Firing != 0 && !q.Again && q.Action < core.Approve) {
 		// A cluster that has lost all of a state can't know what ran before.
-		w.check(!w.once[once] || q != nil && run.Firing <= w.cold[run.Chain], "twice", run)
+		// The caller of StartRound checks that the instant has no round that is over.
+		w.check(!w.once[once] || q != nil && (run.Firing <= w.cold[run.Chain] || q.Action == core.StartRound), "twice", run)
 		w.once[once] = true
 	}
 	w.check(q == nil || q.reply <= core.Accepted || q.reply == core.Unconfirmed, "a refused request ran", run)
@@ -190,15 +192,18 @@ func (w *world) checkOrder(p *process, j *job, q *request) {
 		return
 	}
 	for _, name := range j.After {
-		succeeded, running, part := jobs[name].Approval && w.approved(run.Firing), false, q == nil
-		for n := 1; n <= 1+retry.Maximum; n++ {
-			if before := w.ran[attempt(run, name, n)]; before != nil {
-				succeeded, part = succeeded || before.result == core.Succeeded, true
-				running = running || before.result == 0 && !w.mayBeLost(before.Run) && w.repeats(run.Chain, run.Firing) == 0
-			}
-		}
-		w.check(succeeded || j.AllDone && !running || !part, "out of order", run)
+		running := w.repeats(run.Chain, run.Firing) == 0 && slices.ContainsFunc(w.processes, func(before *process) bool {
+			return before.Job == name && before.Firing == run.Firing && before.result == 0 && !w.mayBeLost(before.Run)
+		})
+		w.check(w.succeeded(name, run.Firing) || j.AllDone && !running, "out of order", run)
 	}
+}
+
+// succeeded reports whether a job has ever succeeded for a firing.
+func (w *world) succeeded(job string, firing Time) bool {
+	return jobs[job].Approval && w.approved(firing) || slices.ContainsFunc(w.processes, func(p *process) bool {
+		return p.Job == job && p.Firing == firing && p.result == core.Succeeded
+	})
 }
 
 func (w *world) approved(firing Time) bool {

@@ -60,6 +60,7 @@ var chains = []chain{
 	periodic(8000, &job{Job: core.Job{Name: "slot", Uses: []string{"one"}}, lasts: 800}),
 	periodic(8000, &job{Job: core.Job{Name: "slots", Uses: []string{"one", "some"}, MissedWithin: 9000}, lasts: 800}),
 	{periods: [2]Time{2000, 3000}, jobs: []*job{{Job: core.Job{Name: "moving", OnMissed: core.RunAll}, lasts: 50, pinned: true}}},
+	periodic(2000, &job{Job: core.Job{Name: "passing", OnMissed: core.RunAll, Retry: retry}, lasts: 400, fails: 3, second: true}),
 	periodic(6000,
 		&job{Job: core.Job{Name: "dump", Retry: retry}, lasts: 100, fails: 4},
 		&job{Job: core.Job{Name: "left", After: after("dump"), Retry: retry, Uses: []string{"some"}}, lasts: 300, fails: 3},
@@ -95,6 +96,9 @@ func (n *node) configuration() (list []*core.Chain) {
 		c := &chains[i]
 		out := &core.Chain{Key: c.key(), Timetable: timetable(c.periods[n.edition]), Since: n.loaded,
 			Sole: n.store == local, MaxWaiting: maxWaiting}
+		if c.jobs[0].second {
+			out.Since = max(n.loaded, n.reloaded)
+		}
 		if c.periods[0] != c.periods[1] && n.reloaded != 0 {
 			out.Since, out.Before = n.reloaded, timetable(c.periods[1-n.edition])
 		}
@@ -103,7 +107,9 @@ func (n *node) configuration() (list []*core.Chain) {
 				out.Jobs = append(out.Jobs, &j.Job)
 			}
 		}
-		list = append(list, out)
+		if len(out.Jobs) > 0 {
+			list = append(list, out)
+		}
 	}
 	return list
 }

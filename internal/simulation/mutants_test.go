@@ -36,8 +36,8 @@ const (
 var mutants = []mutant{
 	// Plan.
 	on("work is granted", "grant.go", "!p.ready(r, w, j, l)", "single"),
-	off("only the owner grants", "grant.go", "p.Role(j.Name) != Here", "gossip"),
-	on("a run in the journal stays held", "plan.go", "e == nil", "single"),
+	off("only the owner grants", "grant.go", "p.role(j) != Here", "gossip"),
+	{"a run in the journal stays held", "plan.go", "		case e != nil:\n", "case e != nil && MUTANT:\nw.Holder = 0\ncase e != nil:\n", "single"},
 	off("runs of a holder that is gone are lost", "settle.go", "p.Presence(w.Holder) == Gone", "store, disks lost, one dies"),
 	{"runs on other nodes count", "grant.go", "l.elsewhere = true", "l.elsewhere = !MUTANT", "gossip"},
 	on("steps need a success", "grant.go", "w.Result == Succeeded", "single"),
@@ -46,14 +46,14 @@ var mutants = []mutant{
 	off("a limit is full", "slots.go", "taken[limit] >= size", "single"),
 	off("a silent holder keeps its slots", "slots.go", "presence == Silent", "store"),
 	{"silence counts only with a majority", "roster.go", "case majority:", "case MUTANT || majority:", "gossip"},
-	on("a request is applied once", "request.go", "!slices.ContainsFunc(p.Answered, func(r Receipt) bool { return r.ID == q.ID })", "store"),
-	off("a backfill runs once", "request.go", "!p.Unrun.has(q.Firing)", "single"),
+	off("a request is applied once", "request.go", "r.ID == q.ID", "store"),
+	off("a backfill runs once", "request.go", "!p.unrun(q)", "single"),
 	off("the gap is planned again", "due.go", "p.Now+SetBack < p.Gap.Last", setBack),
-	off("fenced rounds are not granted", "state.go", "max(r.Firing, r.Asked) <= s.Fence", wiped),
-	{"steps wait for the jobs before them", "grant.go", "case !w.Settled:\n", "case MUTANT && w.held():\ncase !w.Settled:\n", "single"},
+	off("fenced rounds are not granted", "state.go", "max(r.Firing, w.Asked) <= s.Fence", wiped),
+	{"steps wait for the jobs before them", "grant.go", "case !w.Settled:\n", "case MUTANT && w.Held():\ncase !w.Settled:\n", "single"},
 	{"a chain starts when it was loaded", "due.go", "	p.Decided = max(p.Decided, since)\n", "if MUTANT && p.Timetable == 0 {\nsince -= 5000\n}\n	p.Decided = max(p.Decided, since)\n", "single"},
-	{"each attempt has an outcome", "settle.go", "	if w.Holder != 0 {\n", "if MUTANT && retry {\np.Outbox = p.Outbox[:len(p.Outbox)-1]\n}\n	if w.Holder != 0 {\n", "single"},
-	{"tokens rise after a lost state", "grant.go", "	p.Token = max(p.Token+1, ", "if p.Token++; !MUTANT {\np.Token = max(p.Token, uint64(max(r.Firing, r.Asked, 0))*1000)\n}\n	_ = max(0, ", wiped},
+	{"each attempt has an outcome", "settle.go", "	if w.Settled = true; retry {\n", "if MUTANT && retry {\np.Outbox = p.Outbox[:len(p.Outbox)-1]\n}\n	if w.Settled = true; retry {\n", "single"},
+	{"tokens rise after a lost state", "grant.go", "	w.Holder, w.Token, p.State.Token =", "if MUTANT {\ntoken = p.State.Token + 1\n}\n	w.Holder, w.Token, p.State.Token =", wiped},
 	{"pauses apply by firing time", "plan.go", "func Plan(c *Chain, s State, in Input) Decision {\n", `type inForce struct {
 	Cluster
 	now Time
@@ -70,7 +70,7 @@ func Plan(c *Chain, s State, in Input) Decision {
 `, "store"},
 
 	// The loop.
-	{"write, then act", "loop.go", "	k.pause = min(", "if MUTANT && name != SlotsKey {\nl.act(l.units[name])\n}\n	k.pause = min(", "store"},
+	{"write, then act", "loop.go", "	k.pause = min(", "if MUTANT && name != SlotsKey && l.units[name].decision != nil {\nl.act(l.units[name])\n}\n	k.pause = min(", "store"},
 	on("outcomes stay until they are delivered", "state.go", "delivered[o]", "store"),
 	off("a late grant is not used", "loop.go", "l.clock.Wall > s.Until", "gossip"),
 

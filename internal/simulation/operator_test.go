@@ -19,12 +19,20 @@ func (w *world) operate() {
 		w.pause(j.Name)
 	case action == 2 && w.oneIn(3):
 		w.reload()
-	case j.Approval || j.second || j.pinned:
+	case j.Approval:
+		n.submit(core.Request{Action: core.Approve, Job: j.Name, Firing: past, Again: true})
+	case j.second || j.pinned:
 	case action < 7:
 		n.submit(core.Request{Action: core.StartJob, Job: j.Name})
 	case action < 13:
 		for range 2 { // two people have the same idea
 			w.member().submit(core.Request{Action: core.Backfill, Job: c.key(), Firing: past, Again: w.oneIn(8)})
+		}
+	case len(c.jobs) > 1 && !j.step():
+		for _, first := range c.jobs { // the request for one of them may never arrive
+			if !first.step() && !w.oneIn(4) {
+				w.member().submit(core.Request{Action: core.StartRound, Job: first.Name, Firing: w.time - w.time%1000 - 999})
+			}
 		}
 	case len(c.jobs) > 1:
 		n.submit(core.Request{Action: core.Backfill, Job: j.Name, Firing: past, Again: true})
@@ -64,6 +72,14 @@ func (n *node) submit(q core.Request) {
 	}
 	a := n.agent
 	q.ID, q.Chain, q.At = uint64(n.next()), chainOf[q.Job].key(), n.now()
+	if c := chainOf[q.Job]; len(c.jobs) > 1 && q.Firing != 0 && q.Action != core.StartRound {
+		q.Ended = make(map[string]core.Result)
+		for _, j := range c.jobs {
+			if q.Ended[j.Name] = core.Missed; n.succeeded(j.Name, q.Firing) {
+				q.Ended[j.Name] = core.Succeeded
+			}
+		}
+	}
 	n.note("request", n.name, q)
 	n.requests[q.ID] = &request{Request: q, agent: a, at: n.time}
 	a.loop.Submit(q)
