@@ -47,7 +47,7 @@ func TestFitDropsLeastImportantFirst(t *testing.T) {
 		{120, "[], 1 job sets"},
 	} {
 		annotate(l, "example.org/notes", strings.Repeat("n", c.notes<<10))
-		if room := roomIn(l, ""); room < (124-c.notes)<<10 || room > (126-c.notes)<<10 {
+		if room := roomIn(l, ""); room < (224-c.notes)<<10 || room > (225-c.notes)<<10 {
 			t.Errorf("beside %d KiB of notes, the states have %d bytes of room", c.notes, room)
 		}
 		err := fit(l)
