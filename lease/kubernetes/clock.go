@@ -1,13 +1,14 @@
 package kubernetes
 
 import (
+	"fmt"
 	"net/http"
 	"time"
 
 	"github.com/yacron2/yacron2/election"
 )
 
-// maxAhead is how far the leader's clock may be ahead of the API server's. Without a limit, a node
+// maxAhead is how far after the API server's time firings may be decided. Without a limit, a node
 // whose clock is hours ahead would decide hours of future firings. The limit is generous because a
 // small skew only makes that node's jobs start early.
 const maxAhead = time.Minute
@@ -45,4 +46,16 @@ func (c *serverClock) floor(wall time.Time) int64 {
 		at = most
 	}
 	return at.Add(time.Second - 1).Unix()
+}
+
+// planningTime returns this node's time in Unix seconds, but at most maxAhead after the API server's. If this
+// node is further ahead, ahead is the error for the states that it has decided beyond that.
+func (s *Store) planningTime() (now int64, ahead error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	wall := s.cfg.WallClock()
+	if server, known := s.server.latest(); known && wall.Sub(server) > maxAhead {
+		return server.Add(maxAhead).Unix(), fmt.Errorf("this node's clock is %s ahead of the API server's: check the clocks of both", wall.Sub(server).Round(time.Second))
+	}
+	return wall.Unix(), nil
 }

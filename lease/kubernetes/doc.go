@@ -30,6 +30,6 @@
 // The holder raises the floor to the current time with each write of the states, and a new Lease starts
 // with its floor there. If the states are missing, damaged or older than the floor, reads are fenced up to it.
 //
-// A holder whose clock is more than a minute ahead of the API server's writes no states, so that it cannot take
-// future firings from the others.
+// No write decides firings more than a minute ahead of the API server's clock, so that a node with a wrong clock
+// cannot take future firings from the others.
 package kubernetes

@@ -78,11 +78,18 @@ func (s *Store) tryUpdate(ctx context.Context, hold *lease.Hold, keys []string, 
 	if err != nil {
 		return false, err
 	}
+	values := make([][]byte, len(keys))
+	for i, key := range keys {
+		values[i], errs[i] = update(key, store.Read{Value: table.Values[key], Fence: core.Time(table.Fence * 1000)})
+	}
+	now, ahead := s.planningTime()
 	var writes []packed.Write
 	for i, key := range keys {
-		w := packed.Write{Key: key, Vital: strings.HasPrefix(key, lease.BeatPrefix)}
-		if w.Value, errs[i] = update(key, store.Read{Value: table.Values[key], Fence: core.Time(table.Fence * 1000)}); errs[i] == nil {
-			writes = append(writes, w)
+		if ahead != nil && errs[i] == nil && decided(key, values[i]) > max(core.Time(now*1000), decided(key, table.Values[key])) {
+			errs[i] = ahead
+		}
+		if errs[i] == nil {
+			writes = append(writes, packed.Write{Key: key, Value: values[i], Vital: strings.HasPrefix(key, lease.BeatPrefix)})
 		}
 	}
 	if len(writes) == 0 {
@@ -90,9 +97,7 @@ func (s *Store) tryUpdate(ctx context.Context, hold *lease.Hold, keys []string, 
 	}
 	claims := base.Annotations[claimsKey]
 	if hold != nil {
-		if table.Floor, err = s.raise(floor); err != nil {
-			return false, err
-		}
+		table.Floor = max(floor, now)
 		claims = encodeFloor(table.Floor)
 	}
 	next := new(states)
@@ -128,6 +133,14 @@ func (s *Store) tryUpdate(ctx context.Context, hold *lease.Hold, keys []string, 
 		s.cfg.Logger.Warn("the states in the Lease were corrupt and were reset: earlier firings may have run", "error", old.err)
 	}
 	return !unknown && (errors.Is(err, errReplaced) || isConflict(err)), err
+}
+
+// decided returns the instant up to which a value has decided firings; 0 if it is no state.
+func decided(key string, value []byte) core.Time {
+	if s, err := core.Decode(key, value); err == nil {
+		return s.Decided
+	}
+	return 0
 }
 
 // refuse sets the error of the keys that have no room.

@@ -117,14 +117,3 @@ func (s *Store) firstFloor() int64 {
 	defer s.mu.Unlock()
 	return s.server.floor(s.cfg.WallClock())
 }
-
-// raise returns the floor that covers all firings that are due. It fails if this node's clock is far ahead.
-func (s *Store) raise(floor int64) (int64, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	now := s.cfg.WallClock()
-	if server, known := s.server.latest(); known && now.Sub(server) > maxAhead {
-		return 0, fmt.Errorf("this node's clock is %s ahead of the API server's: check the clocks of both", now.Sub(server).Round(time.Second))
-	}
-	return max(floor, now.Unix()), nil
-}

@@ -110,11 +110,15 @@ func TestLeaderWithAClockFarAhead(t *testing.T) {
 		c.WallClock = func() time.Time { return time.Now().Add(time.Hour) }
 	})
 	hold := a.acquire()
-	if _, err := a.putErr(a.ctx(), &hold, "job", "1"); err == nil || !strings.Contains(err.Error(), "ahead of the API server's") {
+	decidedIn := func(d time.Duration) string {
+		return string(core.State{Timetable: 1, Decided: core.Time(time.Now().Add(d).UnixMilli())}.Encode("job"))
+	}
+	if _, err := a.putErr(a.ctx(), &hold, "job", decidedIn(time.Hour)); err == nil || !strings.Contains(err.Error(), "ahead of the API server's") {
 		t.Errorf("a write by a clock an hour ahead: %v", err)
 	}
-	if got := r.stored(t).Annotations; got[statesKey] != "" || got[claimsKey] != oldClaims(0) {
-		t.Errorf("the annotations are %q", got)
+	a.put(&hold, "job", decidedIn(0))
+	if floor, err := newestClaim(r.stored(t).Annotations[claimsKey]); err != nil || floor > time.Now().Add(maxAhead+2*time.Second).Unix() {
+		t.Errorf("the floor is %s, %v", time.Unix(floor, 0), err)
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/yacron2/yacron2/internal/notify"
 	"github.com/yacron2/yacron2/internal/testcluster"
 	"github.com/yacron2/yacron2/lease"
+	"github.com/yacron2/yacron2/store"
 )
 
 func testAcquire(t *testing.T, s *Setup) {
@@ -129,6 +130,7 @@ func testTakenAway(t *testing.T, s *Setup, away func(testing.TB)) {
 	if _, err := a.swap(&hold, "job", "before"); err != nil {
 		t.Fatal(err)
 	}
+	written := time.Now()
 	away(t)
 	if r := a.read().Record; r.Own || r.Holder != "" || r.Released {
 		t.Errorf("the former holder reads %+v", r)
@@ -140,8 +142,12 @@ func testTakenAway(t *testing.T, s *Setup, away func(testing.TB)) {
 	}
 	a.loses(hold)
 	b.renew(next)
-	if old, err := b.swap(&next, "job", "after"); old != "before" || err != nil {
-		t.Errorf("the next holder reads %q, %v", old, err)
+	var read store.Read
+	errs := b.Update(b.ctx(), &next, []string{"job"}, func(_ string, r store.Read) ([]byte, error) { read = r; return nil, nil })
+	// On Kubernetes the values are deleted with the record.
+	fenced := len(read.Value) == 0 && int64(read.Fence) >= written.UnixMilli()
+	if string(read.Value) != "before" && !fenced || errs[0] != nil {
+		t.Errorf("the next holder reads %+v, %v", read, errs[0])
 	}
 }
 
