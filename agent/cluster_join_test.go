@@ -5,10 +5,6 @@ import (
 	"path/filepath"
 	"testing"
 	"time"
-
-	"github.com/hashicorp/go-hclog"
-
-	"github.com/yacron2/yacron2/gossip/votes"
 )
 
 // begin starts a new agent with the member's existing files.
@@ -109,35 +105,3 @@ jobs:
 	}
 }
 
-// Votes do not outlast a time without an election: what ran meanwhile is not among them.
-func TestVotesEndWithTheElection(t *testing.T) {
-	dir := t.TempDir()
-	file := filepath.Join(dir, votesName)
-	store, err := votes.Open(votes.Config{Path: file, NodeName: "a"})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := store.Close(); err != nil {
-		t.Fatal(err)
-	}
-	var v voting
-	alone, together := gossiping(false), gossiping(true)
-	if err := v.end(alone, dir); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := os.Stat(file); !os.IsNotExist(err) {
-		t.Errorf("the votes of an earlier process are still there: %v", err)
-	}
-	for _, node := range []string{"b", "c"} { // each time under another name
-		if err := v.prepare(hclog.NewNullLogger(), together, node, dir); err != nil {
-			t.Fatal(err)
-		}
-		v.begin(together)
-		if v.idle || v.store == nil {
-			t.Errorf("%s does not vote: %+v", node, v)
-		}
-		if err := v.end(alone, dir); err != nil {
-			t.Fatal(err)
-		}
-	}
-}

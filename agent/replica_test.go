@@ -2,77 +2,69 @@ package agent
 
 import (
 	"errors"
-	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 	"testing"
 
-	"github.com/hashicorp/go-hclog"
-
 	"github.com/yacron2/yacron2/agent/config"
-	"github.com/yacron2/yacron2/election"
-	"github.com/yacron2/yacron2/gossip/votes"
-	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/gossip"
+	"github.com/yacron2/yacron2/gossip/states"
 )
 
 func gossiping(elect bool) *config.Config {
 	return &config.Config{Cluster: &config.Cluster{Gossip: &config.Gossip{}, ElectLeader: elect}}
 }
 
+func hasStates(dir string) bool {
+	_, err := os.Stat(filepath.Join(dir, states.Name))
+	return err == nil
+}
+
 func TestVotingIsPreparedOnce(t *testing.T) {
-	dir := filepath.Join(t.TempDir(), "state")
-	file := filepath.Join(dir, votesName)
-	log := hclog.NewNullLogger()
+	a := gossip.ReplicaConfig{NodeName: "node-a", DataDir: filepath.Join(t.TempDir(), "state")}
 	var v voting
 	for what, cfg := range map[string]*config.Config{
 		"no cluster": {}, "another backend": {Cluster: &config.Cluster{ElectLeader: true}}, "no election": gossiping(false),
 	} {
-		if err := v.prepare(log, cfg, "node-a", dir); err != nil || v.voter != nil {
-			t.Errorf("%s: voter %v, error %v; want none", what, v.voter, err)
+		if err := v.prepare(cfg, a); err != nil || v.replica != nil || hasStates(a.DataDir) {
+			t.Errorf("%s: replica %v, error %v; want none", what, v.replica, err)
 		}
 	}
-	if _, err := os.Stat(file); !errors.Is(err, fs.ErrNotExist) {
-		t.Errorf("the file is there before it is needed: %v", err)
+	if err := v.prepare(gossiping(true), a); err != nil || v.replica == nil {
+		t.Fatalf("replica %v, error %v", v.replica, err)
 	}
-
-	if err := v.prepare(log, gossiping(true), "node-a", dir); err != nil || v.voter == nil || v.store == nil {
-		t.Fatalf("voter %v, store %v, error %v", v.voter, v.store, err)
+	before := v.replica
+	if err := v.prepare(gossiping(true), a); err != nil || v.replica != before {
+		t.Errorf("prepared again, error %v", err)
 	}
-	before := v
-	// Another configuration, even one without the directory, changes nothing.
-	if err := v.prepare(log, gossiping(true), "node-a", ""); err != nil || v != before {
-		t.Errorf("prepared again: %v, error %v", v, err)
-	}
-	if err := v.close(); err != nil {
-		t.Fatal(err)
+	if err := v.close(); err != nil || !hasStates(a.DataDir) {
+		t.Fatalf("the file does not outlast the agent; error %v", err)
 	}
 
 	var other voting
-	if err := other.prepare(log, gossiping(true), "node-b", dir); !errors.Is(err, votes.ErrForeign) || other.voter != nil {
-		t.Errorf("voter %v, error %v; want none, %v", other.voter, err, votes.ErrForeign)
+	if err := other.prepare(gossiping(true), gossip.ReplicaConfig{NodeName: "node-b", DataDir: a.DataDir}); !errors.Is(err, states.ErrForeign) {
+		t.Errorf("error %v, want %v", err, states.ErrForeign)
 	}
-	if err := other.close(); err != nil {
-		t.Error(err)
-	}
-	var memory voting
-	if err := memory.prepare(log, gossiping(true), "node-a", ""); err != nil || memory.voter == nil || memory.store != nil {
-		t.Errorf("without a directory: voter %v, store %v, error %v", memory.voter, memory.store, err)
+	if err := other.close(); err != nil || !hasStates(a.DataDir) {
+		t.Errorf("a failed start removed the file; error %v", err)
 	}
 }
 
-// A machine without a job's account votes on its firings: others have the account.
-func TestVoteOnJobsOfMissingAccounts(t *testing.T) {
-	job := func(name string, enabled bool, reason string, policy election.Policy) *scheduler.Job {
-		return &scheduler.Job{Name: name, Enabled: enabled, DisabledReason: reason, ClusterPolicy: policy}
-	}
-	set := jobSet{jobs: map[string]*scheduler.Job{
-		"runs":     job("runs", true, "", election.Leader),
-		"lacks":    job("lacks", false, "there is no account", election.Leader),
-		"off":      job("off", false, "", election.Leader),
-		"anywhere": job("anywhere", true, "", election.EveryNode),
-	}}
-	if got := slices.Sorted(slices.Values(set.claimedJobs())); !slices.Equal(got, []string{"lacks", "runs"}) {
-		t.Errorf("votes on %q", got)
+// The states do not outlast a time without an election: what ran meanwhile is not in them.
+func TestStatesEndWithTheElection(t *testing.T) {
+	dir := t.TempDir()
+	var v voting
+	for _, node := range []string{"a", "b", "c"} { // each time under another name
+		if err := v.prepare(gossiping(true), gossip.ReplicaConfig{NodeName: node, DataDir: dir}); err != nil {
+			t.Fatal(err)
+		}
+		if node != "b" { // whose reload fails
+			if err := v.settle(gossiping(true), dir); err != nil || v.replica == nil || !hasStates(dir) {
+				t.Errorf("%s has no replica; error %v", node, err)
+			}
+		}
+		if err := v.settle(gossiping(false), dir); err != nil || v.replica != nil || hasStates(dir) {
+			t.Errorf("the replica of %s is still there; error %v", node, err)
+		}
 	}
 }

@@ -2,9 +2,7 @@ package election
 
 import (
 	"fmt"
-	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/yacron2/yacron2/internal/simfault"
@@ -30,14 +28,11 @@ const (
 
 // node is one machine: what survives the death of its process.
 type node struct {
-	world   *world
-	index   int
-	offset  time.Duration // of its wall clock
-	lives   int
-	proc    *process // nil while it is down
-	disk    map[Firing]Vote
-	closed  map[string]Ranges // on disk
-	written bool              // the vote file exists
+	world  *world
+	index  int
+	offset time.Duration // of its wall clock
+	lives  int
+	proc   *process // nil while it is down
 }
 
 func (n *node) name() string { return fmt.Sprintf("n%d", n.index) }
@@ -47,8 +42,7 @@ func (n *node) host() string { return n.name() + ":8443" }
 type process struct {
 	*node
 	instance  string
-	born      time.Time // true time
-	votes     *Votes
+	votes     OneShots
 	rows      []Peer
 	rounds    int
 	stopping  bool
@@ -57,23 +51,14 @@ type process struct {
 
 	since    time.Time // wall: firings before are not this process's
 	lastTick time.Time // wall
-	consumed map[Firing]bool
-	settled  map[Firing]bool // denied: not asked again
-	ran      map[Firing]bool // known to have run on some node
-	asked    map[Firing]bool // has asked for votes
-	claims   map[Firing]*claim
-	pending  bool // the one-shot waits
-	lastTidy time.Time
+	claim    *claim    // the newest
+	pending  bool      // the one-shot waits
 }
 
-// claim is one firing that a process asks for.
+// claim is a request for the one-shot.
 type claim struct {
-	firing Firing // without the number
-	number int
-	tally  *Tally
-	asked  time.Time // true time of the last round of requests
-	probe  bool
-	next   *claim // that followed this one
+	Tally
+	asked time.Duration
 }
 
 func (n *node) start() {
@@ -83,20 +68,11 @@ func (n *node) start() {
 	}
 	n.lives++
 	p := &process{
-		node: n, instance: fmt.Sprintf("%s#%d", n.name(), n.lives), born: w.trueTime(),
-		exchanged: make(map[string]bool), consumed: make(map[Firing]bool),
-		settled: make(map[Firing]bool), ran: make(map[Firing]bool), asked: make(map[Firing]bool), claims: make(map[Firing]*claim), pending: true,
+		node: n, instance: fmt.Sprintf("%s#%d", n.name(), n.lives),
+		exchanged: make(map[string]bool), pending: true,
 	}
-	p.since = p.clock().Wall
+	p.since = p.now()
 	p.lastTick = p.since
-	switch {
-	case w.sc.Durable && n.written:
-		p.votes = RestoreVotes(Memory{Votes: slices.Collect(maps.Values(n.disk)), Closed: n.closed})
-	default:
-		p.votes = NewVotes()
-		n.disk, n.closed = make(map[Firing]Vote), make(map[string]Ranges)
-		n.written = true
-	}
 	p.votes.SetJobSet(simJobSet)
 	for _, other := range w.nodes {
 		if other != n {
@@ -118,17 +94,6 @@ func (n *node) stop() {
 	}
 }
 
-// stepClock sets the wall clock. The process uses the new time at once; firings that it ran stay
-// consumed.
-func (n *node) stepClock(by time.Duration) {
-	n.offset += by
-	if p := n.proc; p != nil {
-		p.lastTick = p.clock().Wall
-		p.since = p.lastTick.Add(-simDeadline)
-		p.settled = make(map[Firing]bool)
-	}
-}
-
 // later runs do unless the process has died by then.
 func (p *process) later(d time.Duration, do func()) {
 	p.world.after(d, func() {
@@ -136,11 +101,6 @@ func (p *process) later(d time.Duration, do func()) {
 			do()
 		}
 	})
-}
-
-func (p *process) clock() Clock {
-	now := p.world.trueTime()
-	return Clock{Wall: now.Add(p.offset), Uptime: now.Sub(p.born)}
 }
 
 func (p *process) current() *View {
@@ -169,19 +129,17 @@ func (p *process) exchange(row int, scheduled bool) {
 	host := p.rows[row].Host
 	peer := w.nodes[slices.IndexFunc(w.nodes, func(n *node) bool { return n.host() == host })]
 	answered := false
-	var ran map[Firing]bool
 	observe := func(o Observation) {
 		if answered {
 			return
 		}
 		answered = true
-		o.At, o.Scheduled = p.clock().Wall, scheduled
+		o.At, o.Scheduled = p.now(), scheduled
 		p.rows[row] = Observe(p.rows[row], p.self(), o)
 		p.view = nil
 		if o.Failure == nil && o.Report.JobSetID == simJobSet {
 			p.votes.LearnRan(o.Report.JobSetID, o.Report.RanRebootJobs, o.Report.RebootHolders)
 			p.exchanged[host] = true
-			maps.Copy(p.ran, ran)
 		}
 	}
 	w.send(p.index, peer.index, func() {
@@ -190,10 +148,8 @@ func (p *process) exchange(row int, scheduled bool) {
 		}
 		report := peer.proc.current().Report(peer.proc.votes.RanJobs())
 		report.RebootHolders = peer.proc.votes.RanHolders()
-		told := maps.Clone(peer.proc.ran)
 		w.send(peer.index, p.index, func() {
 			if p.node.proc == p {
-				ran = told
 				observe(Observation{Report: report})
 			}
 		})
@@ -219,274 +175,91 @@ func (p *process) announce() {
 	}
 }
 
-// tick handles due firings, late firings and claim retries.
+func (p *process) now() time.Time { return epoch.Add(p.world.now + p.offset) }
+
+// tick runs the firings that this node takes for its own. The launches of the world stand for the store, which
+// grants each Leader firing once, to a node that reaches a majority, and none from before its fence.
 func (p *process) tick() {
 	p.later(tickEvery, p.tick)
-	now := p.clock().Wall
-	if now.Sub(p.lastTidy).Abs() > 2*time.Second {
-		p.lastTidy = now
-		p.tidy()
+	w, now, reached := p.world, p.now(), 0
+	for _, n := range w.nodes {
+		cut := func(f simfault.Fault) bool {
+			return f.ActiveAt(w.now) && (f.Cuts(p.index, n.index) || f.Cuts(n.index, p.index))
+		}
+		if n == p.node || n.proc != nil && !slices.ContainsFunc(w.sc.Faults, cut) {
+			reached++
+		}
 	}
-	oldest := now.Add(-simDeadline)
-	if oldest.Before(p.since) {
-		oldest = p.since
-	}
-	for at := oldest.Truncate(time.Second); !at.After(now); at = at.Add(time.Second) {
-		if at.Before(oldest) {
+	stores := !w.sc.Manual && reached >= Quorum(w.sc.N)
+	for at := now.Add(-simDeadline).Truncate(time.Second); !at.After(now); at = at.Add(time.Second) {
+		if at.Before(p.since) {
 			continue
 		}
 		for _, job := range leaderJobs {
-			if !p.world.sc.Manual {
-				p.consider(Firing{Job: job, At: at})
+			if f := (Firing{job, at}); stores && at.Sub(epoch) > ClockSkew && w.launches[f] == nil && Decide(Leader, true, p.current(), job).Action == Run {
+				w.launches[f] = []string{p.instance}
 			}
 		}
 		if at.After(p.lastTick) && Decide(PreferLeader, true, p.current(), jobPrefer).Action == Run {
-			p.world.preferred[Firing{Job: jobPrefer, At: at}]++
+			w.preferred[Firing{jobPrefer, at}]++
 		}
 	}
 	p.lastTick = now
-	p.considerOwed()
-	if p.pending && !p.world.sc.Manual {
-		p.considerOneShot()
-	}
-	p.ask()
-}
-
-// consider opens a claim for a firing that is due, if this node takes it for its own.
-func (p *process) consider(f Firing) {
-	if p.consumed[f] && !p.world.rules.forgetConsumed || p.settled[f] || p.claims[f] != nil {
-		return
-	}
-	// A free node may take itself for the owner at any moment until the deadline.
-	free := p.world.sc.Free && p.world.rng.percent(25)
-	if free || Decide(Leader, true, p.current(), f.Job).Action == Run {
-		p.open(f, 1, false)
-	}
-}
-
-func (p *process) considerOneShot() {
-	f := Firing{Job: jobOneShot}
-	if p.claims[f] != nil {
-		return
-	}
-	d := DecideReboot(Leader, true, p.current(), f.Job, p.votes.RanElsewhere(f.Job, p.instance))
-	switch {
-	case d.Action == Abandon:
-		p.pending = false
-	case d.Action == Run || p.world.sc.Free:
-		p.open(f, 1, true)
-	}
-}
-
-func (p *process) open(f Firing, number int, probe bool) *claim {
-	n := p.world.sc.N
-	if size := p.world.rules.tallySize; size != nil {
-		n = size(n)
-	}
-	tally := NewTally(n)
-	tally.Numbered = !probe && !f.Reboot()
-	p.claims[f] = &claim{firing: f, number: number, tally: tally, probe: probe}
-	return p.claims[f]
-}
-
-// ask sends every claim that has not been asked for a second to all peers, in batches.
-func (p *process) ask() {
-	var firings, probes []Firing
-	now := p.world.trueTime()
-	for f, c := range p.claims {
-		switch {
-		case now.Sub(c.asked) < time.Second:
-		case !f.Reboot() && !p.world.owed(f) && p.clock().Wall.After(f.At.Add(simDeadline)):
-			p.close(c, "deadline")
-		case c.probe:
-			c.asked = now
-			probes = append(probes, f)
-		default:
-			c.asked = now
-			p.asked[f] = true
-			if p.world.owed(f) {
-				p.open(f, c.number, false).asked = now // as often as it takes
-			}
-			firings = append(firings, f)
+	if p.pending && !w.sc.Manual && (p.claim == nil || w.now-p.claim.asked >= time.Second) {
+		d := DecideReboot(Leader, true, p.current(), jobOneShot, p.votes.RanElsewhere(jobOneShot, p.instance))
+		if p.pending = d.Action != Abandon; p.pending && (d.Action == Run || w.sc.Free) {
+			p.ask(true)
 		}
 	}
-	order := func(a, b Firing) int {
-		if d := a.At.Compare(b.At); d != 0 {
-			return d
-		}
-		return strings.Compare(a.Job, b.Job)
-	}
-	slices.SortFunc(firings, order)
-	p.request(firings, false)
-	p.request(probes, true)
 }
 
-func (p *process) request(firings []Firing, probe bool) {
-	if len(firings) == 0 {
-		return
-	}
+// ask asks all peers for the one-shot, first with a probe.
+func (p *process) ask(probe bool) {
 	w := p.world
-	claimed := make([]Firing, len(firings))
-	for i, f := range firings {
-		claimed[i] = f.Claim(p.claims[f].number)
-	}
-	r := p.current().ClaimRequest(claimed)
-	r.Probe = probe
-	for _, f := range firings {
-		if w.sc.OwnFirst {
-			p.castOwn(p.claims[f])
-		}
-	}
+	c := &claim{Tally{Size: w.sc.N}, w.now}
+	b := Ballot{JobSetID: simJobSet, Size: w.sc.N, Probe: probe, Jobs: []string{jobOneShot}}
+	p.claim = c
 	for _, other := range w.nodes {
 		if other == p.node {
 			continue
 		}
 		w.send(p.index, other.index, func() {
-			q := other.proc
-			if q == nil {
+			if other.proc == nil {
 				return
 			}
-			q.vote(r, func(answers []Answer) {
-				voter := Voter{Host: q.host(), InstanceID: q.instance, NodeName: q.name()}
-				w.send(other.index, p.index, func() {
-					if p.node.proc == p {
-						p.count(voter, r, answers)
-					}
-				})
+			a := other.proc.vote(p.instance, b)
+			w.send(other.index, p.index, func() {
+				if p.node.proc == p && p.claim == c && p.pending {
+					c.Add(a, false)
+					p.progress(b)
+				}
 			})
 		})
 	}
-	for _, f := range firings { // one node is its own majority
-		p.progress(p.claims[f])
+}
+
+func (p *process) vote(instance string, b Ballot) Answer {
+	a := p.votes.Vote(p.current(), len(p.exchanged), instance, b)[0]
+	if p.world.refusals[a.Refusal]++; a.Granted && !b.Probe {
+		p.announce()
+	}
+	return a
+}
+
+// progress acts on what the tally says now.
+func (p *process) progress(b Ballot) {
+	if p.claim.OwnVoteDue() {
+		p.claim.Add(p.vote(p.instance, b), true)
+	}
+	switch outcome := p.verdict().Outcome; {
+	case outcome == Granted && b.Probe:
+		p.ask(false)
+	case outcome == Granted:
+		f := Firing{Job: jobOneShot}
+		p.pending, p.world.launches[f] = false, append(p.world.launches[f], p.instance)
+	case outcome == Denied:
+		p.pending = false
 	}
 }
 
-// vote judges a request by the contract of the package.
-func (p *process) vote(r ClaimRequest, answer func([]Answer)) {
-	w := p.world
-	c := p.current().VoterContext(r.InstanceID, p.clock())
-	c.Bound = true // the hello of the session binds before any exchange does
-	c.LeaderJob = func(job string) bool { return job == jobOneShot || slices.Contains(leaderJobs, job) }
-	c.Exchanged = len(p.exchanged)
-	judge := w.rules.judge
-	if judge == nil {
-		judge = (*Votes).Evaluate
-	}
-	b := judge(p.votes, c, r)
-	recorded := b.Cast
-	if w.sc.Durable {
-		if w.rules.answerBeforeSync {
-			p.later(300*time.Millisecond, func() { p.write(b.Cast) })
-		} else if !p.write(b.Cast) {
-			recorded = nil
-			for i := range b.Answers {
-				b.Answers[i] = Answer{Refusal: RefusedStorage}
-			}
-		}
-	}
-	p.votes.Record(recorded, c.Clock)
-	for _, a := range b.Answers {
-		w.refusals[a.Refusal]++
-	}
-	if slices.ContainsFunc(b.Cast, func(v Vote) bool { return v.Firing.Reboot() }) {
-		defer p.announce()
-	}
-	answer(b.Answers)
-}
-
-// write stores votes and reports success. A failed write may still have reached the disk.
-func (p *process) write(votes []Vote) bool {
-	failing := slices.ContainsFunc(p.world.sc.Faults, func(f simfault.Fault) bool {
-		return f.Kind == simfault.Disk && f.A == p.index && f.ActiveAt(p.world.now)
-	})
-	if len(votes) == 0 {
-		return true
-	}
-	if !failing || p.world.rng.percent(50) {
-		for _, v := range votes {
-			if !v.Firing.Reboot() {
-				p.disk[v.Firing] = v
-			}
-		}
-	}
-	return !failing
-}
-
-// tidy prunes the votes.
-func (p *process) tidy() {
-	oldest := p.oldestOwed
-	if p.world.rules.forgetUnsettled {
-		oldest = nil
-	}
-	expired := p.votes.Expired(p.clock(), oldest)
-	for _, v := range expired.Votes {
-		delete(p.disk, v.Firing)
-		p.closed[v.Firing.Job] = p.closed[v.Firing.Job].Close(v.Firing.At)
-	}
-	p.votes.Prune(expired)
-	if p.world.rules.pruned != nil {
-		p.world.rules.pruned(p.votes)
-	}
-}
-
-func (p *process) castOwn(c *claim) {
-	r := p.current().ClaimRequest([]Firing{c.firing.Claim(c.number)})
-	r.Probe = c.probe
-	p.vote(r, func(answers []Answer) {
-		c.tally.Add(Voter{InstanceID: p.instance, NodeName: p.name()}, answers[0])
-	})
-}
-
-func (p *process) count(voter Voter, r ClaimRequest, answers []Answer) {
-	for i, f := range r.Firings {
-		if c := p.claims[scheduled(f)]; c != nil && c.probe == r.Probe && c.firing.Claim(c.number) == f {
-			c.tally.Add(voter, answers[i])
-			p.progress(c)
-		}
-	}
-}
-
-// progress acts on what a tally says now.
-func (p *process) progress(c *claim) {
-	if c == nil {
-		return
-	}
-	if c.tally.OwnVoteDue() {
-		p.castOwn(c)
-	}
-	v := c.tally.Verdict(nil)
-	switch {
-	case v.Unclaimable || v.Outcome == Denied && p.world.rules.unproven && !c.firing.Reboot():
-		p.close(c, "unclaimable")
-		c.next = p.open(c.firing, c.number+1, false)
-	case v.Outcome == Denied:
-		p.settled[c.firing] = true
-		p.close(c, v.Code)
-		if c.firing.Reboot() && v.Code != string(RefusedTaken) && v.Code != string(RefusedAlreadyRan) {
-			delete(p.settled, c.firing) // stays pending
-		} else if c.firing.Reboot() {
-			p.pending = false
-		}
-	case v.Outcome == Granted && c.probe:
-		c.next = p.open(c.firing, 1, false)
-		c.next.asked = p.world.trueTime()
-		p.request([]Firing{c.firing}, false)
-	case v.Outcome == Granted:
-		p.close(c, "granted")
-		p.consumed[c.firing] = true
-		if c.firing.Reboot() {
-			p.pending = false
-			p.votes.LearnRan(simJobSet, []string{c.firing.Job}, nil)
-		} else if !p.world.owed(c.firing) && p.clock().Wall.After(c.firing.At.Add(simDeadline)) {
-			return
-		}
-		w := p.world
-		p.ran[c.firing] = true
-		w.launches[c.firing] = append(w.launches[c.firing], launch{c.firing, p.instance, w.now})
-	}
-}
-
-func (p *process) close(c *claim, verdict string) {
-	delete(p.claims, c.firing)
-	p.world.verdicts[verdict]++
-}
+func (p *process) verdict() Verdict { return p.claim.Verdict(func(id string) string { return id }) }

@@ -31,19 +31,9 @@ func (v *View) IsAvailableOwner(job string) bool {
 	return v.isMe(v.AvailableOwner(job)) && v.settled && v.lowerTwin(job) == ""
 }
 
-// Ran reports whether the job's one-shot is known to have run, or to be granted to a process, under the
-// current job-set id.
-func (v *Votes) Ran(job string) bool {
-	_, ok := v.oneShots.current()[job]
-	return ok
-}
-
 // RanElsewhere reports whether the job's one-shot has run, or was granted, under the current job-set id.
 // Records held by instanceID are ignored, so that a claimant does not give up because of its own votes.
-func (v *Votes) RanElsewhere(job, instanceID string) bool {
-	record, ok := v.oneShots.current()[job]
+func (o *OneShots) RanElsewhere(job, instanceID string) bool {
+	record, ok := o.current()[job]
 	return ok && record.holder != instanceID
 }
-
-// Len returns the number of scheduled votes held.
-func (v *Votes) Len() int { return len(v.grants) }

@@ -3,7 +3,6 @@ package election
 import (
 	"encoding/binary"
 	"testing"
-	"time"
 
 	"pgregory.net/rapid"
 )
@@ -96,78 +95,6 @@ func FuzzObserve(f *testing.F) {
 		}
 		if o.Failure == nil && next.Status == StatusAgreed && (p.JobSetID != testSelf.JobSetID || p.NodeName == testSelf.NodeName) {
 			t.Errorf("agreed with %q of %q", p.JobSetID, p.NodeName)
-		}
-	}))
-}
-
-func FuzzJudge(f *testing.F) {
-	addSeeds(f)
-	f.Fuzz(rapid.MakeFuzz(func(t *rapid.T) {
-		v, c := rebooted(), voterAt(noon, time.Duration(rapid.Int64().Draw(t, "uptime")))
-		c.Clock.Wall = time.Unix(rapid.Int64Range(-1<<40, 1<<40).Draw(t, "wall"), 0)
-		c.Size = rapid.IntRange(-1, 9).Draw(t, "size")
-		grantee := make(map[firingKey]string)
-		for range rapid.IntRange(1, 4).Draw(t, "requests") {
-			r := ClaimRequest{
-				InstanceID: hostile.Draw(t, "instance"), Size: rapid.OneOf(rapid.Just(c.Size), rapid.Int()).Draw(t, "N"),
-				JobSetID: rapid.OneOf(rapid.Just("v1:same"), hostile).Draw(t, "job set"), Policy: SingleLeader,
-			}
-			for range rapid.IntRange(0, 5).Draw(t, "firings") {
-				near := c.Clock.Wall.Add(time.Duration(rapid.Int64Range(-int64(time.Hour), int64(time.Hour)).Draw(t, "near")))
-				far := time.Unix(rapid.Int64().Draw(t, "far"), rapid.Int64().Draw(t, "nano"))
-				at := rapid.SampledFrom([]time.Time{near, near, far, {}, c.Clock.Wall}).Draw(t, "at")
-				r.Firings = append(r.Firings, Firing{Job: hostile.Draw(t, "job"), At: at})
-			}
-			b := v.Evaluate(c, r)
-			if len(b.Answers) != len(r.Firings) || len(b.Cast) > len(r.Firings) {
-				t.Fatalf("%d firings, %d answers, %d votes", len(r.Firings), len(b.Answers), len(b.Cast))
-			}
-			v.Record(b.Cast, c.Clock)
-			for i, a := range b.Answers {
-				if a.Refusal.Text() == "" {
-					t.Errorf("%q has no words", a.Refusal)
-				}
-				if !a.Granted() {
-					continue
-				}
-				if r.InstanceID == "" || r.JobSetID != c.JobSetID || r.Size != c.Size {
-					t.Errorf("granted to %+v", r)
-				}
-				key := keyOf(r.Firings[i])
-				if earlier, ok := grantee[key]; ok && earlier != r.InstanceID {
-					t.Errorf("%v granted to %q and to %q", r.Firings[i], earlier, r.InstanceID)
-				}
-				grantee[key] = r.InstanceID
-			}
-		}
-		v.Prune(v.Expired(c.Clock, nil))
-	}))
-}
-
-func FuzzTally(f *testing.F) {
-	addSeeds(f)
-	f.Fuzz(rapid.MakeFuzz(func(t *rapid.T) {
-		n := rapid.IntRange(-1, 9).Draw(t, "n")
-		tally := NewTally(n)
-		granting := make(map[string]bool) // instances
-		for range rapid.IntRange(0, 20).Draw(t, "answers") {
-			voter := Voter{Host: hostile.Draw(t, "host"), InstanceID: hostile.Draw(t, "instance"), NodeName: hostile.Draw(t, "name")}
-			a := Answer{Refusal: Refusal(hostile.Draw(t, "refusal")), Holder: hostile.Draw(t, "holder"), Running: rapid.Bool().Draw(t, "running")}
-			if rapid.Bool().Draw(t, "taken") {
-				a.Refusal = RefusedTaken
-			}
-			tally.Add(voter, a)
-			if a.Granted() {
-				granting[voter.InstanceID] = true
-			}
-			v := tally.Verdict(nil)
-			if v.Outcome == Granted && len(granting) < Quorum(n) {
-				t.Fatalf("granted by %d of %d", len(granting), n)
-			}
-			if (v.Outcome == Granted) != (v.Code == "") || (v.Outcome == Granted) != (v.Reason == "") {
-				t.Fatalf("%+v", v)
-			}
-			_ = tally.OwnVoteDue()
 		}
 	}))
 }

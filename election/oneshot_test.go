@@ -4,109 +4,96 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"testing"
-	"time"
 )
 
 // rebooted returns a voter under the job set of the tests.
-func rebooted() *Votes {
-	v := NewVotes()
+func rebooted() *OneShots {
+	v := new(OneShots)
 	v.SetJobSet("v1:same")
 	return v
 }
 
-var oneShotFiring = Firing{Job: "warm"}
+// voterView is that of a node in a cluster of the given size.
+func voterView(size int) *View {
+	return NewView(State{NodeName: "a", InstanceID: "ia", ElectLeader: true, ConfiguredSize: size})
+}
+
+// ask asks for the vote on one job, under the voter's job set.
+func ask(o *OneShots, instance, job string) Answer {
+	return o.Vote(voterView(3), 2, instance, Ballot{JobSetID: o.ids[0], Size: 3, Jobs: []string{job}})[0]
+}
 
 func TestOneShotGrantIsARecord(t *testing.T) {
-	v, c := rebooted(), voterAt(noon, 0)
-	if a := ask(v, c, "i-1", oneShotFiring); !a.Granted() {
+	v := rebooted()
+	if a := ask(v, "i-1", "warm"); !a.Granted {
 		t.Fatalf("%+v", a)
 	}
-	if !v.Ran("warm") || !slices.Equal(v.RanJobs(), []string{"warm"}) || v.RanHolders()["warm"] != "i-1" {
+	if !v.RanElsewhere("warm", "i-0") || !slices.Equal(v.RanJobs(), []string{"warm"}) || v.RanHolders()["warm"] != "i-1" {
 		t.Errorf("ran %v, held by %v", v.RanJobs(), v.RanHolders())
 	}
 	if v.RanElsewhere("warm", "i-1") || !v.RanElsewhere("warm", "i-2") || v.RanElsewhere("cold", "i-2") {
 		t.Error("RanElsewhere must leave out what stands for the process itself")
 	}
-	if a := ask(v, c, "i-2", oneShotFiring); a.Refusal != RefusedTaken || a.Holder != "i-1" {
+	if a := ask(v, "i-2", "warm"); a.Refusal != RefusedTaken || a.Holder != "i-1" {
 		t.Errorf("another instance: %+v", a)
 	}
-	if a := ask(v, c, "i-1", oneShotFiring); !a.Granted() {
+	if a := ask(v, "i-1", "warm"); !a.Granted {
 		t.Errorf("the same instance: %+v", a)
-	}
-	if v.Len() != 0 {
-		t.Error("a one-shot counts among the scheduled votes")
 	}
 }
 
 func TestOneShotRecordsOfPeers(t *testing.T) {
 	for _, c := range []struct {
 		what  string
-		learn func(*Votes)
+		learn func(*OneShots)
 		want  Refusal // for i-1
 	}{
-		{"nothing told", func(*Votes) {}, ""},
-		{"told without a holder", func(v *Votes) { v.LearnRan("v1:same", []string{"warm"}, nil) }, RefusedAlreadyRan},
-		{"told for the claimant", func(v *Votes) { v.LearnRan("v1:same", []string{"warm"}, map[string]string{"warm": "i-1"}) }, ""},
-		{"told for another", func(v *Votes) { v.LearnRan("v1:same", []string{"warm"}, map[string]string{"warm": "i-2"}) }, RefusedTaken},
-		{"told for two", func(v *Votes) {
+		{"nothing told", func(*OneShots) {}, ""},
+		{"told without a holder", func(v *OneShots) { v.LearnRan("v1:same", []string{"warm"}, nil) }, RefusedAlreadyRan},
+		{"told for the claimant", func(v *OneShots) { v.LearnRan("v1:same", []string{"warm"}, map[string]string{"warm": "i-1"}) }, ""},
+		{"told for another", func(v *OneShots) { v.LearnRan("v1:same", []string{"warm"}, map[string]string{"warm": "i-2"}) }, RefusedTaken},
+		{"told for two", func(v *OneShots) {
 			v.LearnRan("v1:same", []string{"warm"}, map[string]string{"warm": "i-1"})
 			v.LearnRan("v1:same", []string{"warm"}, map[string]string{"warm": "i-2"})
 		}, RefusedAlreadyRan},
-		{"told under another job set", func(v *Votes) { v.LearnRan("v1:other", []string{"warm"}, nil) }, ""},
-		{"another job told", func(v *Votes) { v.LearnRan("v1:same", []string{"cold", ""}, nil) }, ""},
+		{"told under another job set", func(v *OneShots) { v.LearnRan("v1:other", []string{"warm"}, nil) }, ""},
+		{"another job told", func(v *OneShots) { v.LearnRan("v1:same", []string{"cold", ""}, nil) }, ""},
 	} {
 		v := rebooted()
 		c.learn(v)
-		if a := ask(v, voterAt(noon, 0), "i-1", oneShotFiring); a.Refusal != c.want {
+		if a := ask(v, "i-1", "warm"); a.Refusal != c.want {
 			t.Errorf("%s: %+v, want %q", c.what, a, c.want)
 		}
 	}
 }
 
 func TestOneShotOwnVoteOutlastsWhatPeersTell(t *testing.T) {
-	v, c := rebooted(), voterAt(noon, 0)
-	ask(v, c, "i-1", oneShotFiring)
+	v := rebooted()
+	ask(v, "i-1", "warm")
 	v.LearnRan("v1:same", []string{"warm"}, nil)
 	v.LearnRan("v1:same", []string{"warm"}, map[string]string{"warm": "i-2"})
-	if a := ask(v, c, "i-1", oneShotFiring); !a.Granted() {
+	if a := ask(v, "i-1", "warm"); !a.Granted {
 		t.Errorf("the holder of the vote: %+v", a)
 	}
-	if a := ask(v, c, "i-2", oneShotFiring); a.Refusal != RefusedTaken {
+	if a := ask(v, "i-2", "warm"); a.Refusal != RefusedTaken {
 		t.Errorf("another: %+v", a)
 	}
 }
 
-func TestOneShotWaitsForAQuorum(t *testing.T) {
-	for _, c := range []struct {
-		size, exchanged int
-		want            Refusal
-	}{{1, 0, ""}, {2, 0, RefusedNotSynced}, {2, 1, ""}, {3, 0, RefusedNotSynced}, {3, 1, ""}, {5, 1, RefusedNotSynced}, {5, 2, ""}} {
-		ctx, r := voterAt(noon, 0), request("i-1", oneShotFiring)
-		ctx.Size, r.Size, ctx.Exchanged = c.size, c.size, c.exchanged
-		if a := rebooted().Evaluate(ctx, r).Answers[0]; a.Refusal != c.want {
-			t.Errorf("%d of %d heard: %+v, want %q", c.exchanged, c.size, a, c.want)
-		}
-	}
-}
-
 func TestOneShotRecordsBelongToAJobSet(t *testing.T) {
-	v, c := rebooted(), voterAt(noon, 0)
-	ask(v, c, "i-1", oneShotFiring)
+	v := rebooted()
+	ask(v, "i-1", "warm")
 	v.SetJobSet("v1:next")
-	if v.Ran("warm") {
+	if v.RanElsewhere("warm", "i-0") {
 		t.Error("a new job set begins with old records")
 	}
-	c.JobSetID = "v1:next"
-	r := request("i-2", oneShotFiring)
-	r.JobSetID = "v1:next"
-	b := v.Evaluate(c, r)
-	if v.Record(b.Cast, c.Clock); !b.Answers[0].Granted() {
-		t.Errorf("under the new job set: %+v", b.Answers[0])
+	if a := ask(v, "i-2", "warm"); !a.Granted {
+		t.Errorf("under the new job set: %+v", a)
 	}
 	v.SetJobSet("v1:same") // taken back
-	c.JobSetID = "v1:same"
-	if a := ask(v, c, "i-2", oneShotFiring); a.Refusal != RefusedTaken || a.Holder != "i-1" {
+	if a := ask(v, "i-2", "warm"); a.Refusal != RefusedTaken || a.Holder != "i-1" {
 		t.Errorf("under the old job set again: %+v", a)
 	}
 }
@@ -119,24 +106,76 @@ func TestOneShotMemoryIsBounded(t *testing.T) {
 	if n := len(v.RanJobs()); n != maxRanRecords {
 		t.Errorf("%d records, want %d", n, maxRanRecords)
 	}
-	if a := ask(v, voterAt(noon, 0), "i-1", oneShotFiring); !a.Granted() || !v.Ran("warm") {
+	if a := ask(v, "i-1", "warm"); !a.Granted || !v.RanElsewhere("warm", "i-0") {
 		t.Errorf("own votes must find room: %+v", a)
+	}
+	for i := range 2 * maxRanRecords {
+		v.current()[fmt.Sprint("job-", i)] = oneShot{}
+	}
+	if a := ask(v, "i-1", "one more"); a.Refusal != RefusedTooMany {
+		t.Errorf("votes have no limit: %+v", a)
 	}
 	for i := range 100 {
 		v.SetJobSet(fmt.Sprint("v1:", i))
 	}
-	if n := len(v.oneShots.sets); n != maxJobSets || len(v.oneShots.ids) != n {
+	if n := len(v.sets); n != maxJobSets || len(v.ids) != n {
 		t.Errorf("%d job sets kept, want %d", n, maxJobSets)
 	}
-	if v.SetJobSet("v1:99"); !slices.Equal(slices.Sorted(maps.Keys(v.oneShots.sets)), slices.Sorted(slices.Values(v.oneShots.ids))) {
+	if v.SetJobSet("v1:99"); !slices.Equal(slices.Sorted(maps.Keys(v.sets)), slices.Sorted(slices.Values(v.ids))) {
 		t.Error("ids and sets differ")
 	}
 }
 
-func TestOneShotIsNotDurable(t *testing.T) {
-	v := rebooted()
-	b := v.Evaluate(voterAt(noon, time.Hour), request("i-1", at(0), oneShotFiring))
-	if len(b.Cast) != 2 || b.Cast[0].JobSetID != "" || b.Cast[1].JobSetID != "v1:same" || !b.Cast[1].Firing.Reboot() {
-		t.Errorf("cast %+v", b.Cast)
+func TestOneShotRefusals(t *testing.T) {
+	for _, c := range []struct {
+		view            *View
+		exchanged, size int
+		jobSet          string
+		want            Refusal
+	}{
+		{voterView(1), 0, 1, "v1:same", ""},
+		{voterView(2), 0, 2, "v1:same", RefusedNotSynced},
+		{voterView(3), 1, 3, "v1:same", ""},
+		{voterView(5), 1, 5, "v1:same", RefusedNotSynced},
+		{voterView(5), 2, 5, "v1:same", ""},
+		{voterView(5), 4, 3, "v1:same", RefusedConflict},
+		{voterView(3), 2, 3, "v1:other", RefusedJobSet},
+		{NewView(State{ConfiguredSize: 3}), 2, 3, "v1:same", RefusedConflict}, // no election
+	} {
+		v := rebooted()
+		a := v.Vote(c.view, c.exchanged, "i-1", Ballot{JobSetID: c.jobSet, Size: c.size, Probe: true, Jobs: []string{"warm"}})[0]
+		if a.Refusal != c.want || a.Granted != (c.want == "") || len(v.RanJobs()) > 0 {
+			t.Errorf("%+v: %+v, and the probe left %v", c, a, v.RanJobs())
+		}
+	}
+}
+
+func TestTally(t *testing.T) {
+	yes, taken := Answer{Granted: true}, Answer{Refusal: RefusedTaken, Holder: "b"}
+	for _, c := range []struct {
+		size    int
+		answers []Answer // of peers
+		due     bool
+		want    Verdict
+	}{
+		{1, nil, true, Verdict{Code: CodeUnanswered}},
+		{3, []Answer{yes}, true, Verdict{Code: CodeUnanswered}},
+		{3, []Answer{yes, yes}, true, Verdict{Outcome: Granted}},
+		{4, []Answer{yes, {Refusal: RefusedJobSet}}, false, Verdict{Code: "job-set"}},
+		{3, []Answer{{}, {Granted: true, Refusal: "moon-phase"}}, false, Verdict{Code: CodeUnanswered}},
+		{3, []Answer{taken, {Refusal: RefusedJobSet}}, false, Verdict{Code: "taken"}},
+		{3, []Answer{taken, {Refusal: RefusedAlreadyRan}}, false, Verdict{Outcome: Denied, Code: "already-ran", Holder: "B"}},
+	} {
+		tally := Tally{Size: c.size}
+		for _, a := range c.answers {
+			tally.Add(a, false)
+		}
+		got := tally.Verdict(strings.ToUpper)
+		if c.want.Reason = got.Reason; got != c.want || (got.Reason == "") != (got.Outcome == Granted) || tally.OwnVoteDue() != c.due {
+			t.Errorf("%+v of %d: %+v, own vote due: %v", c.answers, c.size, got, tally.OwnVoteDue())
+		}
+		if tally.Add(yes, true); tally.OwnVoteDue() {
+			t.Error("the own vote is due twice")
+		}
 	}
 }

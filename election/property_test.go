@@ -6,7 +6,6 @@ import (
 	"reflect"
 	"slices"
 	"testing"
-	"time"
 
 	"pgregory.net/rapid"
 )
@@ -327,10 +326,10 @@ func TestOneShotRecordsMergeInAnyOrder(t *testing.T) {
 	gen := rapid.Custom(func(t *rapid.T) told {
 		return told{rapid.SampledFrom([]string{"x", "y", "z"}).Draw(t, "job"), rapid.SampledFrom([]string{"i1", "i2", ""}).Draw(t, "holder")}
 	})
-	learn := func(all []told, own bool) *Votes {
+	learn := func(all []told, own bool) *OneShots {
 		v := rebooted()
 		if own {
-			v.Record([]Vote{{Firing: Firing{Job: "x"}, InstanceID: "i9", JobSetID: "v1:same"}}, Clock{})
+			ask(v, "i9", "x")
 		}
 		for _, r := range all {
 			v.LearnRan("v1:same", []string{r.Job}, map[string]string{r.Job: r.Holder})
@@ -344,92 +343,6 @@ func TestOneShotRecordsMergeInAnyOrder(t *testing.T) {
 		got := learn(other, own)
 		if !slices.Equal(got.RanJobs(), want.RanJobs()) || !maps.Equal(got.RanHolders(), want.RanHolders()) {
 			t.Fatalf("%v held by %v, then %v held by %v", want.RanJobs(), want.RanHolders(), got.RanJobs(), got.RanHolders())
-		}
-	})
-}
-
-// TestTallyIsIndependentOfTheOrderOfAnswers also checks the outcome against a count by
-// hand.
-func TestTallyIsIndependentOfTheOrderOfAnswers(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		n := rapid.IntRange(1, 7).Draw(t, "n")
-		type given struct {
-			Voter  Voter
-			Answer Answer
-		}
-		var all []given
-		yes, final := 0, 0
-		for i := range rapid.IntRange(0, n).Draw(t, "answers") {
-			voter := ownVoter
-			if i > 0 {
-				voter = peerVoter(fmt.Sprint("p", i))
-			}
-			a := Answer{Refusal: rapid.SampledFrom([]Refusal{"", "", RefusedTaken, RefusedFenced, RefusedJobSet}).Draw(t, "refusal"), Running: rapid.Bool().Draw(t, "running")}
-			if a.Refusal == RefusedTaken {
-				a.Holder = rapid.SampledFrom([]string{"i1", "i2"}).Draw(t, "holder")
-			}
-			switch {
-			case a.Granted():
-				yes++
-			case a.Refusal.Final():
-				final++
-			}
-			all = append(all, given{voter, a})
-		}
-		count := func(all []given) Verdict {
-			tally := NewTally(n)
-			for _, g := range all {
-				tally.Add(g.Voter, g.Answer)
-			}
-			return tally.Verdict(nil)
-		}
-		want := count(all)
-		switch {
-		case 2*yes > n:
-			if want.Outcome != Granted {
-				t.Fatalf("%d of %d votes: %+v", yes, n, want)
-			}
-		case 2*(n-final) <= n:
-			if want.Outcome != Denied {
-				t.Fatalf("%d of %d refuse for good: %+v", final, n, want)
-			}
-		case want.Outcome != Pending:
-			t.Fatalf("%d of %d votes, %d refuse for good: %+v", yes, n, final, want)
-		}
-		if got := count(rapid.Permutation(all).Draw(t, "order")); got != want {
-			t.Fatalf("%+v, then %+v", want, got)
-		}
-	})
-}
-
-// TestVoterNeverGrantsTwice: whatever is asked in whatever order, with the clock going
-// anywhere and votes pruned at any time, one firing is granted to one instance.
-func TestVoterNeverGrantsTwice(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		v, c := rebooted(), voterAt(noon, time.Hour)
-		grantee := make(map[Firing]string)
-		for range rapid.IntRange(1, 40).Draw(t, "steps") {
-			switch rapid.IntRange(0, 4).Draw(t, "step") {
-			case 0:
-				c.Clock.Wall = c.Clock.Wall.Add(rapid.SampledFrom([]time.Duration{time.Second, -time.Minute, VoteAge, -VoteAge, time.Hour}).Draw(t, "clock"))
-			case 1:
-				c.Clock.Uptime += rapid.SampledFrom([]time.Duration{time.Second, VoteAge}).Draw(t, "time")
-			case 2:
-				v.Prune(v.Expired(c.Clock, nil))
-			default:
-				f := Firing{Job: "job"}
-				if rapid.IntRange(0, 5).Draw(t, "scheduled") > 0 {
-					f.At = c.Clock.Wall.Truncate(time.Minute)
-				}
-				instance := rapid.SampledFrom([]string{"i1", "i2", "i3"}).Draw(t, "instance")
-				if !ask(v, c, instance, f).Granted() {
-					continue
-				}
-				if earlier, ok := grantee[f]; ok && earlier != instance {
-					t.Fatalf("%v granted to %s and to %s", f, earlier, instance)
-				}
-				grantee[f] = instance
-			}
 		}
 	})
 }

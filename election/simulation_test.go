@@ -17,9 +17,7 @@ func drawScenario(t *rapid.T) scenario {
 		N:            rapid.IntRange(2, 7).Draw(t, "nodes"),
 		Seed:         rapid.Uint64().Draw(t, "seed"),
 		Distribution: rapid.SampledFrom([]Distribution{SingleLeader, Spread}).Draw(t, "distribution"),
-		Durable:      rapid.Bool().Draw(t, "durable"),
 		Free:         rapid.Bool().Draw(t, "free"),
-		OwnFirst:     rapid.Bool().Draw(t, "own vote first"),
 		Loss:         rapid.SampledFrom([]int{0, 5, 30}).Draw(t, "loss"),
 		Delay:        rapid.SampledFrom([]time.Duration{5, 100, 1500}).Draw(t, "delay") * time.Millisecond,
 		Length:       10 * time.Second,
@@ -30,7 +28,7 @@ func drawScenario(t *rapid.T) scenario {
 			rapid.Map(rapid.IntRange(-1000, 1000), func(ms int) time.Duration { return time.Duration(ms) * time.Millisecond }),
 		).Draw(t, fmt.Sprintf("clock %d", i)))
 	}
-	kinds := []simfault.Kind{simfault.Crash, simfault.Crash, simfault.Crash, simfault.Cut, simfault.OneWay, simfault.Partition, simfault.Stop, simfault.Disk}
+	kinds := []simfault.Kind{simfault.Crash, simfault.Crash, simfault.Crash, simfault.Cut, simfault.OneWay, simfault.Partition, simfault.Stop}
 	for range rapid.IntRange(0, 16).Draw(t, "faults") {
 		f := simfault.Fault{
 			Kind: rapid.SampledFrom(kinds).Draw(t, "kind"),
@@ -49,92 +47,21 @@ func drawMillis(t *rapid.T, label string, low, high int) time.Duration {
 	return time.Duration(rapid.IntRange(low, high).Draw(t, label)) * time.Millisecond
 }
 
-// drawStepBack draws a run in which some clocks go back by more than VoteAge. Processes without
-// durable votes do not restart in it, because a fence cannot cover their votes after such a step.
-func drawStepBack(t *rapid.T) scenario {
-	sc := drawScenario(t)
-	sc.StepBack = rapid.UintRange(1, 1<<sc.N-1).Draw(t, "clocks that go back")
-	if !sc.Durable {
-		kept := sc.Faults[:0]
-		for _, f := range sc.Faults {
-			if f.Kind != simfault.Crash && f.Kind != simfault.Stop {
-				kept = append(kept, f)
-			}
-		}
-		sc.Faults = kept
-	}
-	return sc
-}
-
-// drawRestarts draws a run in which processes die and come back all the time, while
-// their clocks are as far apart as they may be: what the fence is for.
-func drawRestarts(t *rapid.T) scenario {
-	sc := drawScenario(t)
-	sc.N = rapid.IntRange(2, 4).Draw(t, "few nodes")
-	sc.Free, sc.Loss, sc.Delay = true, 0, 20*time.Millisecond
-	sc.Offsets, sc.Faults = nil, nil
-	for i := range sc.N {
-		sc.Offsets = append(sc.Offsets, rapid.SampledFrom([]time.Duration{-time.Second, time.Second}).Draw(t, fmt.Sprintf("clock %d", i)))
-	}
-	for range rapid.IntRange(4, 24).Draw(t, "crashes") {
-		sc.Faults = append(sc.Faults, simfault.Fault{
-			Kind: simfault.Crash,
-			A:    rapid.IntRange(0, sc.N-1).Draw(t, "a"),
-			At:   drawMillis(t, "at", 2000, 9900),
-			Last: drawMillis(t, "last", 10, 300),
-		})
-	}
-	return sc
-}
-
-// crashes reports whether a process dies in the run.
-func (sc scenario) crashes() bool {
-	for _, f := range sc.Faults {
-		if f.Kind == simfault.Crash || f.Kind == simfault.Stop {
-			return true
-		}
-	}
-	return false
-}
-
-// scheduledDoubles drops the one-shot from what doubled: its votes don't outlive a
-// process, and nothing fences them.
-func (w *world) scheduledDoubles() []string {
-	delete(w.launches, Firing{Job: jobOneShot})
-	return w.doubled()
-}
-
-// seedsPerCheck runs each drawn scenario with several orders of events.
-const seedsPerCheck = 4
-
-// neverTwice checks the promise on drawn scenarios.
-func neverTwice(t *testing.T, draw func(*rapid.T) scenario) {
-	launched, seeds := 0, seedsPerCheck
-	if testing.Short() {
-		seeds = 1
-	}
+// Votes do not outlive a process, so the promise holds only without crashes.
+func TestSimulationNoOneShotRunsTwice(t *testing.T) {
+	launched := 0
 	rapid.Check(t, func(t *rapid.T) {
-		sc := draw(t)
-		for range seeds {
-			sc.Seed++
-			w := simulate(sc, rules{})
-			launched += len(w.launches)
-			if d := w.doubled(); len(d) > 0 && !sc.crashes() {
-				t.Fatalf("doubled: %v\nfaults: %v", d, sc.Faults)
-			}
-			if d := w.scheduledDoubles(); len(d) > 0 {
-				t.Fatalf("doubled: %v\nfaults: %v", d, sc.Faults)
-			}
+		sc := drawScenario(t)
+		sc.Faults = slices.DeleteFunc(sc.Faults, func(f simfault.Fault) bool { return f.Kind == simfault.Crash || f.Kind == simfault.Stop })
+		w := simulate(sc)
+		if launched += len(w.launches[Firing{Job: jobOneShot}]); len(w.doubled()) > 0 {
+			t.Fatalf("doubled: %v\nfaults: %v", w.doubled(), sc.Faults)
 		}
 	})
 	if launched == 0 {
-		t.Fatal("nothing ever ran: the simulation proves nothing")
+		t.Fatal("it never ran: the simulation proves nothing")
 	}
 }
-
-func TestSimulationNoLeaderFiringRunsTwice(t *testing.T)      { neverTwice(t, drawScenario) }
-func TestSimulationQuickRestartsForgetNoVote(t *testing.T)    { neverTwice(t, drawRestarts) }
-func TestSimulationClocksThatGoBackFreeNoFiring(t *testing.T) { neverTwice(t, drawStepBack) }
 
 // missed lists the firings of the Leader jobs in a span of true time that did not run.
 func (w *world) missed(from, to time.Duration) []string {
@@ -151,7 +78,7 @@ func (w *world) missed(from, to time.Duration) []string {
 
 // explain describes the run, for a failure message.
 func (w *world) explain() string {
-	text := fmt.Sprintf("refusals %v, claims closed %v, faults %v", w.refusals, w.verdicts, w.sc.Faults)
+	text := fmt.Sprintf("refusals %v, faults %v", w.refusals, w.sc.Faults)
 	for _, n := range w.nodes {
 		if n.proc == nil {
 			text += "\n" + n.name() + " is down"
@@ -185,7 +112,7 @@ func TestSimulationConnectedMajorityRunsEveryFiring(t *testing.T) {
 				sc.Faults = append(sc.Faults, simfault.Fault{Kind: simfault.Partition, Mask: 1 << a, Last: time.Hour})
 			}
 		}
-		w := simulate(sc, rules{})
+		w := simulate(sc)
 		if m := w.missed(6*time.Second, 14*time.Second); len(m) > 0 {
 			t.Fatalf("missed %v\n%s", m, w.explain())
 		}
@@ -217,7 +144,7 @@ func TestSimulationHealedClusterGoesOn(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		sc := calmly(drawScenario(t))
 		sc.Calm = 14 * time.Second // faults end up to 4 s after Length
-		w := simulate(sc, rules{})
+		w := simulate(sc)
 		end := sc.Length + sc.Calm
 		if m := w.missed(end-5*time.Second, end-2*time.Second); len(m) > 0 {
 			t.Fatalf("missed %v\n%s", m, w.explain())
@@ -238,16 +165,8 @@ func TestSimulationFailoverRunsTheGapLate(t *testing.T) {
 			Last: time.Hour,
 		}
 		sc.Faults = []simfault.Fault{down}
-		w := simulate(sc, rules{})
+		w := simulate(sc)
 		missed := w.missed(4*time.Second, 16*time.Second)
-		if down.Kind == simfault.Crash {
-			// Votes for the dead claimant are lost with it, if it was just asking.
-			lost := map[string]bool{}
-			for _, job := range leaderJobs {
-				lost[fmt.Sprintf("%s at %v", job, down.At.Truncate(time.Second))] = true
-			}
-			missed = slices.DeleteFunc(missed, func(m string) bool { return lost[m] })
-		}
 		if len(missed) > 0 {
 			t.Fatalf("missed %v\n%s", missed, w.explain())
 		}

@@ -18,14 +18,13 @@ import (
 // line of dashes, and what they print. With -rewrite the tests write what is printed
 // now; read the difference before keeping it.
 //
-//	cluster N [spread] [durable] [manual]   starts n0, n1, …; manual: nobody claims by itself
+//	cluster N [spread] [manual]             starts n0, n1, …; manual: nobody claims by itself
 //	run 5s                                  lets time pass
 //	cut n0 n1 | cut n0 > n1 | isolate n0    breaks links
 //	heal                                    mends all links
 //	crash n0 | start n0 | stop n0           ends, begins, hands over
-//	clock n0 -30s                           sets a wall clock
 //	views                                   shows what each node makes of the cluster
-//	claim n0 tick 3s [at n1 …]              claims a firing, all at once for several nodes
+//	claim n0 [n1 …]                         claims the one-shot, all at once for several nodes
 //	runs                                    shows what ran since it was last asked
 var rewrite = flag.Bool("rewrite", false, "write the transcripts anew")
 
@@ -100,7 +99,7 @@ func (s *stage) do(out *strings.Builder, words []string) error {
 		return s.cut(args)
 	case "heal":
 		s.w.sc.Faults = nil
-	case "crash", "start", "stop", "clock":
+	case "crash", "start", "stop":
 		n, err := s.node(args[0])
 		if err != nil {
 			return err
@@ -112,12 +111,6 @@ func (s *stage) do(out *strings.Builder, words []string) error {
 			n.start()
 		case "stop":
 			n.stop()
-		case "clock":
-			d, err := time.ParseDuration(args[1])
-			if err != nil {
-				return err
-			}
-			n.stepClock(d)
 		}
 	case "views":
 		s.views(out)
@@ -140,8 +133,6 @@ func (s *stage) cluster(args []string) error {
 		switch word {
 		case "spread":
 			sc.Distribution = Spread
-		case "durable":
-			sc.Durable = true
 		case "manual":
 			sc.Manual = true
 		default:
@@ -149,7 +140,7 @@ func (s *stage) cluster(args []string) error {
 		}
 	}
 	sc.Offsets = make([]time.Duration, sc.N)
-	s.w, s.shown = simulate(sc, rules{}), make(map[Firing]int)
+	s.w, s.shown = simulate(sc), make(map[Firing]int)
 	return nil
 }
 
@@ -209,52 +200,6 @@ func (s *stage) views(out *strings.Builder) {
 	}
 }
 
-// claim lets nodes claim one firing: "n0 tick 3s", or "n0 n1 tick 3s" at the same
-// moment, or "n0 warm-up" for the one-shot.
-func (s *stage) claim(out *strings.Builder, args []string) error {
-	f := Firing{Job: args[len(args)-1]}
-	names := args[:len(args)-1]
-	if at, err := time.ParseDuration(f.Job); err == nil {
-		f = Firing{Job: args[len(args)-2], At: epoch.Add(at)}
-		names = args[:len(args)-2]
-	}
-	var procs []*process
-	var claims []*claim
-	for _, name := range names {
-		n, err := s.node(name)
-		if err != nil {
-			return err
-		}
-		p := n.proc
-		delete(p.settled, f)
-		procs, claims = append(procs, p), append(claims, p.open(f, 1, f.Reboot()))
-	}
-	for _, p := range procs {
-		p.ask()
-	}
-	s.w.runUntil(s.w.now + 500*time.Millisecond)
-	for i, p := range procs {
-		c := claims[i]
-		for c.next != nil {
-			c = c.next // in earnest after the probe, or under the next number
-		}
-		v := c.tally.Verdict(func(id string) string { name, _, _ := strings.Cut(id, "#"); return name })
-		if p.consumed[f] {
-			v.Outcome = Granted
-		}
-		fmt.Fprintf(out, "%s: %s", p.name(), v.Outcome)
-		if c.number > 1 {
-			fmt.Fprintf(out, " with claim %d", c.number)
-		}
-		if v.Reason != "" {
-			fmt.Fprintf(out, " [%s] %s", v.Code, v.Reason)
-		}
-		out.WriteString("\n")
-		delete(p.claims, f)
-	}
-	return nil
-}
-
 // runs shows who ran what since the last time, by node and job.
 func (s *stage) runs(out *strings.Builder) {
 	type key struct{ instance, job string }
@@ -265,7 +210,7 @@ func (s *stage) runs(out *strings.Builder) {
 			if !f.Reboot() {
 				at = f.At.Sub(epoch)
 			}
-			k := key{l.instance, f.Job}
+			k := key{l, f.Job}
 			seen[k] = append(seen[k], at)
 		}
 		s.shown[f] = len(launches)
@@ -290,4 +235,27 @@ func (s *stage) runs(out *strings.Builder) {
 	if len(keys) == 0 {
 		out.WriteString("nothing\n")
 	}
+}
+
+// claim lets nodes claim the one-shot at the same moment.
+func (s *stage) claim(out *strings.Builder, names []string) error {
+	var procs []*process
+	for _, name := range names {
+		n, err := s.node(name)
+		if err != nil {
+			return err
+		}
+		procs = append(procs, n.proc)
+		n.proc.ask(true)
+	}
+	s.w.runUntil(s.w.now + 500*time.Millisecond)
+	for _, p := range procs {
+		v := p.verdict()
+		fmt.Fprintf(out, "%s: %s", p.name(), v.Outcome)
+		if v.Reason != "" {
+			fmt.Fprintf(out, " [%s %s] %s", v.Code, v.Holder, v.Reason)
+		}
+		out.WriteString("\n")
+	}
+	return nil
 }

@@ -56,54 +56,22 @@ func (q *eventQueue) Pop() any {
 	return e
 }
 
-// rules are the parts of the promise that a mutant breaks. The zero value keeps all.
-type rules struct {
-	// judge stands in for Votes.Evaluate.
-	judge func(*Votes, VoterContext, ClaimRequest) Ballot
-	// tallySize stands in for N where a claimant counts votes.
-	tallySize func(n int) int
-	// pruned may tamper with the votes after each pruning.
-	pruned func(*Votes)
-	// answerBeforeSync lets a durable voter answer before its write completes.
-	answerBeforeSync bool
-	// forgetConsumed lets a claimant claim again what it has run.
-	forgetConsumed bool
-	// forgetUnsettled lets voters forget votes by their age alone.
-	forgetUnsettled bool
-	// unproven lets a claimant use the next number after any denial.
-	unproven bool
-}
-
-// launch is one start of a job: what must happen once per firing.
-type launch struct {
-	firing   Firing
-	instance string
-	at       time.Duration
-}
-
 // world is one run of the simulation.
 type world struct {
 	sc    scenario
-	rules rules
 	rng   splitMix
 	queue eventQueue
 	seq   int
 	now   time.Duration // since the start of the run
-	idle  time.Duration // time that passed in one leap, on all clocks
 	nodes []*node
-	// resumed: owed firings are claimed now.
-	resumed bool
 
-	launches  map[Firing][]launch
-	preferred map[Firing]int // launches of the PreferLeader job
+	launches  map[Firing][]string // the instances that ran it
+	preferred map[Firing]int      // launches of the PreferLeader job
 	refusals  map[Refusal]int
-	verdicts  map[string]int
 }
 
 // epoch is the true time at which every run starts.
 var epoch = time.Date(2026, 3, 29, 0, 0, 0, 0, time.UTC)
-
-func (w *world) trueTime() time.Time { return epoch.Add(w.now + w.idle) }
 
 func (w *world) after(d time.Duration, do func()) {
 	w.seq++
@@ -119,9 +87,6 @@ func (w *world) runUntil(end time.Duration) {
 	}
 	w.now = end
 }
-
-// leap lets time pass on all clocks without anything happening.
-func (w *world) leap(d time.Duration) { w.idle += d }
 
 // send delivers a message from one node to another, or loses it.
 func (w *world) send(from, to int, deliver func()) {
@@ -142,30 +107,22 @@ type scenario struct {
 	N            int
 	Seed         uint64
 	Distribution Distribution
-	Durable      bool // votes survive crashes
-	Free         bool // every node claims every firing, whatever its view says
-	OwnFirst     bool // claimants cast their own vote first
-	Manual       bool // no automatic claims
+	Free         bool // every node claims the one-shot, whatever its view says
+	Manual       bool // nothing runs by itself
 	Loss         int  // percent of the messages
 	Delay        time.Duration
 	Offsets      []time.Duration // of the clocks, within 1 s of the truth
 	Faults       []simfault.Fault
 	Length       time.Duration
-	// StepBack: after Length the world idles for more than VoteAge, then the clocks
-	// of the nodes in this mask go back so far that old firings are due again.
-	StepBack uint
-	// Outage: after Length the world idles for a day. What did not run until then is
-	// still owed and is claimed afterwards.
-	Outage bool
-	Calm   time.Duration // time without faults at the end
+	Calm         time.Duration // time without faults at the end
 }
 
-// simulate runs a scenario under rules.
-func simulate(sc scenario, r rules) *world {
+// simulate runs a scenario.
+func simulate(sc scenario) *world {
 	w := &world{
-		sc: sc, rules: r, rng: splitMix(sc.Seed),
-		launches: make(map[Firing][]launch), preferred: make(map[Firing]int),
-		refusals: make(map[Refusal]int), verdicts: make(map[string]int),
+		sc: sc, rng: splitMix(sc.Seed),
+		launches: make(map[Firing][]string), preferred: make(map[Firing]int),
+		refusals: make(map[Refusal]int),
 	}
 	for i := range sc.N {
 		w.nodes = append(w.nodes, &node{world: w, index: i, offset: sc.Offsets[i]})
@@ -186,21 +143,6 @@ func simulate(sc scenario, r rules) *world {
 		}
 	}
 	w.runUntil(sc.Length)
-	if sc.StepBack != 0 {
-		w.leap(VoteAge + 20*time.Second)
-		w.runUntil(sc.Length + 3*time.Second) // all nodes prune
-		for i, n := range w.nodes {
-			if sc.StepBack>>i&1 == 1 {
-				n.stepClock(-(VoteAge + 20*time.Second + sc.Length))
-			}
-		}
-		w.runUntil(2*sc.Length + 3*time.Second)
-	}
-	if sc.Outage {
-		w.leap(24 * time.Hour)
-		w.runUntil(w.now + 3*time.Second) // all nodes prune
-		w.resumed = true
-	}
 	w.runUntil(w.now + sc.Calm)
 	return w
 }

@@ -2,6 +2,7 @@ package gossip
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -11,6 +12,7 @@ import (
 	"github.com/hashicorp/memberlist"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/store"
 )
 
 // rarely makes scheduled rounds so rare that whatever a test sees between two of them
@@ -166,7 +168,7 @@ func TestDrift(t *testing.T) {
 	c.startAll()
 	c.settled(3, "a", "a", "b", "c")
 
-	a.SetJobSet("v1:other", []string{"job"})
+	a.SetJobSet("v1:other")
 	c.nodes["c"].sees("a", election.StatusSyncing)
 	b.sees("a", election.StatusDrifted)
 	a.sees("b", election.StatusDrifted)
@@ -176,7 +178,7 @@ func TestDrift(t *testing.T) {
 	// However much the peer has to say between the rounds of c, it only syncs there.
 	for i := range 2 * b.config.DriftAfter {
 		id := fmt.Sprint("v1:other-", i)
-		a.SetJobSet(id, nil)
+		a.SetJobSet(id)
 		wait(t, "c has heard", func() bool { return c.nodes["c"].row("a").JobSetID == id })
 	}
 	if p := c.nodes["c"].row("a"); p.Status != election.StatusSyncing || p.MismatchStreak != 0 {
@@ -185,14 +187,14 @@ func TestDrift(t *testing.T) {
 	c.settled(2, "b", "b", "c")
 
 	began := time.Now()
-	a.SetJobSet("v1:same", []string{"job"})
+	a.SetJobSet("v1:same")
 	c.settled(3, "a", "a", "b", "c")
 	t.Logf("agreed again after %v", time.Since(began))
 	if p := b.row("a"); p.MismatchStreak != 0 {
 		t.Errorf("the streak outlived the agreement: %+v", p)
 	}
 
-	a.SetJobSet("v2:same", nil)
+	a.SetJobSet("v2:same")
 	for _, h := range []string{"b", "c"} {
 		if p := c.nodes[h].sees("a", election.StatusDrifted); p.LastError == "" {
 			t.Errorf("%s does not say why another scheme can't be compared", h)
@@ -290,7 +292,7 @@ func TestTwoAddressesOfOneProcess(t *testing.T) {
 		t.Errorf("%d voters behind two addresses of one process", n)
 	}
 	// Both rows follow when it has news.
-	b.SetJobSet("v1:other", nil)
+	b.SetJobSet("v1:other")
 	for _, host := range []string{"b", alias} {
 		wait(t, host+" follows", func() bool { return a.row(host).JobSetID == "v1:other" })
 	}
@@ -372,6 +374,7 @@ func TestHandOver(t *testing.T) {
 	c.nodes["c"].kill()
 	c.settled(2, "b", "a", "b")
 	claimed(t, c.nodes["b"], "job") // with the vote of the stopping node
+	stored(t, c.nodes["b"], "job")
 
 	began := time.Now()
 	if err := a.Stop(context.Background()); err != nil {
@@ -382,7 +385,7 @@ func TestHandOver(t *testing.T) {
 	if err := a.Start(context.Background()); err == nil {
 		t.Error("a stopped manager started again")
 	}
-	if v := a.Claim(context.Background(), []election.Firing{{Job: "job", At: time.Now()}}); v[0].Outcome != election.Pending {
+	if v := a.Claim(context.Background(), []election.Firing{{Job: "job"}}); v[0].Outcome != election.Pending {
 		t.Errorf("a claim after Stop: %+v", v)
 	}
 	if err := a.Stop(context.Background()); err != nil {
@@ -390,16 +393,20 @@ func TestHandOver(t *testing.T) {
 	}
 }
 
-// claimed waits until the node is granted a firing of the job after all fences, and returns it.
-func claimed(t testing.TB, n *testNode, job string) election.Firing {
+// claimed waits until the node is granted the one-shot of the job.
+func claimed(t testing.TB, n *testNode, job string) {
 	t.Helper()
-	f := election.Firing{Job: job, At: time.Now().Add(3 * time.Second).Truncate(time.Second)}
-	var v election.Verdict
 	wait(t, n.host+" is granted "+job, func() bool {
-		v = n.Claim(context.Background(), []election.Firing{f})[0]
-		return v.Outcome == election.Granted
+		return n.Claim(context.Background(), []election.Firing{{Job: job}})[0].Outcome == election.Granted
 	})
-	return f
+}
+
+// stored waits until the node has written keys.
+func stored(t testing.TB, n *testNode, keys ...string) {
+	t.Helper()
+	wait(t, n.host+" writes", func() bool {
+		return errors.Join(n.Update(context.Background(), keys, func(string, store.Read) ([]byte, error) { return make([]byte, 60), nil })...) == nil
+	})
 }
 
 // A peer that only ever accepts, and never calls back, is still exchanged with.
@@ -425,13 +432,8 @@ func TestAlone(t *testing.T) {
 	c := newTestCluster(t)
 	a := c.node("a", often)
 	a.config.Peers = []string{}
-	before := election.Firing{Job: "job", At: time.Now().Truncate(time.Second)} // however long the start takes
 	a.start()
 	c.settled(1, "a", "a")
-	if v := a.Claim(context.Background(), []election.Firing{before}); v[0].Code != string(election.RefusedFenced) {
-		t.Errorf("what an earlier life may have run: %+v", v)
-	}
-	if v := a.Claim(context.Background(), []election.Firing{{Job: "job", At: unfenced(t)}}); v[0].Outcome != election.Granted {
-		t.Errorf("claim: %+v", v)
-	}
+	claimed(t, a, "job")
+	stored(t, a, "job")
 }

@@ -1,7 +1,6 @@
 package gossip
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"sync"
@@ -70,31 +69,6 @@ func BenchmarkLeaderKill(b *testing.B) {
 	b.ReportMetric(float64(times[len(times)-1].Microseconds())/1000, "ms-max")
 }
 
-// BenchmarkClaim measures the claim of one and of a thousand firings over three nodes.
-func BenchmarkClaim(b *testing.B) {
-	_, jobs := batch(time.Time{}, 1000)
-	c := agreed(b, func(c *Config) { c.LeaderJobs = jobs })
-	at := unfenced(b)
-	for _, n := range []int{1, 1000} {
-		b.Run(fmt.Sprint(n), func(b *testing.B) {
-			var times []time.Duration
-			for b.Loop() {
-				at = at.Add(time.Nanosecond) // never the same firing twice
-				firings, _ := batch(at, n)
-				began := time.Now()
-				verdicts := c.nodes["a"].Claim(context.Background(), firings)
-				times = append(times, time.Since(began))
-				if v := verdicts[n-1]; v.Outcome != election.Granted {
-					b.Fatalf("%+v", v)
-				}
-			}
-			slices.Sort(times)
-			b.ReportMetric(float64(times[len(times)*99/100].Microseconds())/1000, "ms-p99")
-			b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N*n), "ns/firing")
-		})
-	}
-}
-
 // BenchmarkState measures what one exchange costs besides the wire: telling and taking
 // the state of a node with 512 jobs.
 func BenchmarkState(b *testing.B) {
@@ -122,4 +96,21 @@ func BenchmarkState(b *testing.B) {
 			}
 		}
 	})
+}
+
+// BenchmarkUpdate measures the update of one and of many keys over three nodes without disks.
+func BenchmarkUpdate(b *testing.B) {
+	c := agreed(b)
+	for _, n := range []int{1, 1000, 10_000} {
+		keys := make([]string, n)
+		for i := range keys {
+			keys[i] = fmt.Sprintf("job-%04d", i)
+		}
+		stored(b, c.nodes["a"], keys...)
+		b.Run(fmt.Sprint(n), func(b *testing.B) {
+			for b.Loop() {
+				stored(b, c.nodes["a"], keys...)
+			}
+		})
+	}
 }

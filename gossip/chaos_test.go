@@ -1,103 +1,69 @@
 package gossip
 
 import (
-	"context"
 	"math/rand/v2"
+	"strconv"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
-	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/store"
 )
 
-// Every node claims every firing, while nodes crash and restart without stored votes, and links are
-// cut and healed in one or both directions. No firing is granted to two processes.
-func TestNoFiringTwice(t *testing.T) {
+// Every node counts one key up, while nodes restart and links are cut and healed in one or both directions. No
+// number is stored twice.
+func TestNoWriteIsLost(t *testing.T) {
 	t.Parallel()
 	seed := uint64(time.Now().UnixNano())
 	t.Logf("seed %d", seed)
 	random := rand.New(rand.NewPCG(seed, 0))
+	cluster, a, b, c := written(t)
+	nodes := []*storeNode{a, b, c}
 
-	c := newTestCluster(t)
-	hosts := []string{"a", "b", "c"}
-	_, jobs := batch(time.Time{}, 3)
-	for _, h := range hosts {
-		c.node(h, rarely, func(c *Config) { c.LeaderJobs, c.ConnectTimeout = jobs, time.Second })
-	}
-	c.startAll()
-	c.settled(3, "a", hosts...)
-
-	var (
-		mu      sync.Mutex
-		granted = map[election.Firing]string{}
-		alive   = map[string]*Manager{}
-	)
-	for _, h := range hosts {
-		alive[h] = c.nodes[h].Manager
-	}
-	const step = 50 * time.Millisecond
-	over := time.Now().Add(8 * time.Second)
-	claim := func(h string) {
-		for time.Now().Before(over) {
-			mu.Lock()
-			m := alive[h]
-			mu.Unlock()
-			var due []election.Firing
-			now := time.Now().UTC()
-			for at := now.Truncate(step); now.Sub(at) < 10*step; at = at.Add(-step) {
-				firings, _ := batch(at, len(jobs))
-				due = append(due, firings...)
-			}
-			ctx, cancel := context.WithTimeout(context.Background(), 10*step)
-			verdicts := m.Claim(ctx, due)
-			cancel()
-			mu.Lock()
-			for i, v := range verdicts {
-				if v.Outcome != election.Granted {
+	var alive [3]atomic.Pointer[Manager]
+	var numbers sync.Map
+	var writes atomic.Int64
+	var over atomic.Bool
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	defer over.Store(true)
+	for i, n := range nodes {
+		alive[i].Store(n.Manager)
+		wg.Go(func() {
+			for ; !over.Load(); <-time.After(rand.N(20 * time.Millisecond)) {
+				var number int
+				n.busy.Lock()
+				errs := alive[i].Load().Update(t.Context(), []string{"k"}, func(_ string, r store.Read) ([]byte, error) {
+					number, _ = strconv.Atoi(string(r.Value))
+					return strconv.AppendInt(nil, int64(number+1), 10), nil
+				})
+				n.busy.Unlock()
+				if errs[0] != nil {
 					continue
 				}
-				if other := granted[due[i]]; other != "" && other != m.cfg.InstanceID {
-					t.Errorf("%v granted to %s and %s", due[i], other, m.cfg.InstanceID)
+				if other, twice := numbers.LoadOrStore(number, n.host); twice {
+					t.Errorf("%s and %s counted up from %d", other, n.host, number)
 				}
-				granted[due[i]] = m.cfg.InstanceID
+				writes.Add(1)
 			}
-			mu.Unlock()
-			<-time.After(step / 5)
-		}
+		})
 	}
-	var wg sync.WaitGroup
-	for _, h := range hosts {
-		wg.Go(func() { claim(h) })
-	}
-	for time.Now().Before(over) {
-		h, other := hosts[random.IntN(len(hosts))], hosts[random.IntN(len(hosts))]
-		switch {
-		case random.IntN(8) == 0: // not more often: each restart starts a fence
-			n := c.nodes[h]
-			n.kill()
-			n.start()
-			mu.Lock()
-			alive[h] = n.Manager
-			mu.Unlock()
-		case h != other:
-			c.wires.set(h, other, cut(random.IntN(3)))
+	for range 25 {
+		i, other := random.IntN(len(nodes)), nodes[random.IntN(len(nodes))]
+		if n := nodes[i]; n == other {
+			n.crash()
+			alive[i].Store(n.boot("a", "b", "c").Manager)
+		} else {
+			cluster.wires.set(n.host, other.host, cut(random.IntN(3)))
 		}
 		<-time.After(time.Duration(random.IntN(400)) * time.Millisecond)
 		if random.IntN(3) == 0 {
-			for _, from := range hosts {
-				for _, to := range hosts {
-					c.wires.set(from, to, 0)
-				}
-			}
+			cluster.sever(0, "a b c", "a b c")
 		}
 	}
-	wg.Wait()
-	if len(granted) == 0 {
-		t.Error("no firing was granted at all: the test shows nothing")
-	}
-	byProcess := map[string]int{}
-	for _, instance := range granted {
-		byProcess[instance]++
-	}
-	t.Logf("%d firings granted to %d processes", len(granted), len(byProcess))
+	cluster.sever(0, "a b c", "a b c")
+	before := writes.Load()
+	wait(t, "the writes go on", func() bool { return writes.Load() > before+10 })
+	t.Logf("%d writes", writes.Load())
 }

@@ -2,10 +2,8 @@ package gossip
 
 import (
 	"bytes"
-	"context"
 	"io"
 	"math"
-	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -114,7 +112,7 @@ func TestClockSkew(t *testing.T) {
 			wait(t, "another round", func() bool { return a.View().State().Rounds > before })
 		}
 	}
-	const warning, recovery = "claims need clocks within 2s of each other", "within the limit again"
+	const warning, recovery = "Leader jobs need clocks within 2s of each other", "within the limit again"
 	wait(t, "the warning", func() bool { return out.has("[WARN]", warning, "peer=b:8443") })
 	rounds(5)
 
@@ -143,35 +141,6 @@ func TestClockSkew(t *testing.T) {
 	b.kill()
 	if p := a.sees("b", election.StatusUnreachable); p.Skew != nil {
 		t.Errorf("the clock of a dead process: %+v", p.Skew)
-	}
-}
-
-// What the warning says is true: a claim by a clock that is too far ahead is denied
-// until the others' clocks have come that far.
-func TestClaimsNeedClocks(t *testing.T) {
-	t.Parallel()
-	var ahead, little atomic.Int64
-	ahead.Store(int64(time.Hour))
-	little.Store(int64(time.Second))
-	c := newTestCluster(t)
-	for h, by := range map[string]*atomic.Int64{"a": &ahead, "b": {}, "c": &little} {
-		c.node(h, rarely, shifted(by))
-	}
-	c.startAll()
-	c.settled(3, "a", "a", "b", "c")
-	at := unfenced(t)
-	claim := func(host string, at time.Time) election.Verdict {
-		return c.nodes[host].Claim(context.Background(), []election.Firing{{Job: "job", At: at.Truncate(time.Second)}})[0]
-	}
-	if v := claim("a", at.Add(time.Hour)); v.Outcome == election.Granted || !strings.Contains(v.Reason, "too early") {
-		t.Errorf("an hour ahead: %+v", v)
-	}
-	// A second ahead is not too far: no more than the usual fence has to be waited for.
-	wait(t, "a grant to c", func() bool { return claim("c", at.Add(election.ClockSkew)).Outcome == election.Granted })
-	for _, h := range []string{"b", "c"} {
-		if s := c.nodes[h].row("a").Skew; s == nil || !s.Excessive {
-			t.Errorf("%s did not notice: %+v", h, s)
-		}
 	}
 }
 
@@ -222,7 +191,7 @@ func TestClocksOfOddPeers(t *testing.T) {
 			asked := make(chan struct{}, 100)
 			as := manners{
 				hello:  hello{ProtocolMin: 1, ProtocolMax: 1, Instance: NewInstanceID()},
-				answer: push(t, nil, appendTrailer([]byte(`{"node_name":"c","job_set_id":"v1:same"}`)), nil),
+				answer: push(t, nil, appendTrailer([]byte(`{"node_name":"c","job_set_id":"0.3-v1:same"}`)), nil),
 			}
 			if test.clock != nil {
 				as.clock = func(s *yamux.Stream) {

@@ -299,7 +299,6 @@ func (c *testCluster) node(host string, change ...func(*Config)) *testNode {
 	n.config.CertFile, n.config.KeyFile = c.issue(c.ca, host, pki.CertOptions{CommonName: host, DNSNames: []string{host}})
 	n.config.ElectLeader = true
 	n.config.JobSetID = "v1:same"
-	n.config.LeaderJobs = []string{"job"}
 	for _, f := range change {
 		f(&n.config)
 	}

@@ -103,14 +103,14 @@ func TestNews(t *testing.T) {
 	}
 
 	// Mismatches count as in whole exchanges.
-	c.nodes["b"].SetJobSet("v1:other", nil)
+	c.nodes["b"].SetJobSet("v1:other")
 	a.sees("b", election.StatusDrifted)
 	spared = sink.count("spared")
 	wait(t, "news of a drifted peer", func() bool { return sink.count("spared") > spared+5 })
 	if p := a.row("b"); p.Status != election.StatusDrifted || p.JobSetID != "v1:other" {
 		t.Errorf("%+v", p)
 	}
-	c.nodes["b"].SetJobSet("v1:same", []string{"job"})
+	c.nodes["b"].SetJobSet("v1:same")
 	a.sees("b", election.StatusAgreed)
 }
 
@@ -139,7 +139,7 @@ func TestNewsOfOddPeers(t *testing.T) {
 			a.config.Peers = []string{"c" + testPort}
 			serveManners(t, c, "c", manners{
 				hello:  hello{ProtocolMin: 1, ProtocolMax: 1, Instance: NewInstanceID()},
-				answer: push(t, nil, appendTrailer([]byte(`{"node_name":"c","job_set_id":"v1:same","version":1}`)), nil),
+				answer: push(t, nil, appendTrailer([]byte(`{"node_name":"c","job_set_id":"0.3-v1:same","version":1}`)), nil),
 				voice:  []byte(test.voice),
 			})
 			c.startAll("a")

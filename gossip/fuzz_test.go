@@ -131,82 +131,6 @@ func checkState(t *testing.T, s state) {
 	}
 }
 
-func FuzzClaimRequest(f *testing.F) {
-	for _, q := range []request{
-		{Type: typeSync, Version: 7},
-		{Type: typeClaim, Claim: &wireClaim{NodeName: "a", Size: 3, JobSetID: "v1:x", Policy: "spread", Firings: groupFirings([]election.Firing{
-			{Job: "x", At: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)}, {Job: "boot"}})}},
-	} {
-		data, err := json.Marshal(q)
-		if err != nil {
-			f.Fatal(err)
-		}
-		f.Add(data)
-	}
-	f.Add([]byte(`{"type":"claim","claim":{"firings":[{"at":"0001-01-01T00:00:00Z","jobs":["x"]}]}}`))
-	f.Add([]byte(`{"claim":{"firings":[{"at":"9999-12-31T23:59:59.999999999+14:00","jobs":["x"]}]}}`))
-	const claimant = "0123456789abcdef0123456789abcdef"
-	f.Fuzz(func(t *testing.T, data []byte) {
-		var q request
-		if json.Unmarshal(data, &q) != nil {
-			return
-		}
-		r, err := decodeClaim(q.Claim, claimant)
-		if err != nil {
-			return
-		}
-		if r.InstanceID != claimant || len(r.Firings) > election.MaxFirings {
-			t.Fatalf("let through: %+v", r)
-		}
-		for _, x := range r.Firings {
-			if !election.Printable(x.Job, maxJobLen) {
-				t.Errorf("job %q", x.Job)
-			}
-		}
-		voter, err := NewVoter(nil)
-		if err != nil {
-			t.Fatal(err)
-		}
-		answers, _, err := voter.vote(election.VoterContext{
-			Size: 1, Bound: true, JobSetID: r.JobSetID, Policy: r.Policy, LeaderJob: func(string) bool { return true },
-		}, r)
-		if err != nil || len(answers) != len(r.Firings) {
-			t.Fatalf("%d answers to %d firings, %v", len(answers), len(r.Firings), err)
-		}
-		if _, err := decodeAnswer(encodeAnswer(r.Firings, answers), r.Firings); err != nil {
-			t.Errorf("the answer can't be read: %v", err)
-		}
-	})
-}
-
-func FuzzClaimAnswer(f *testing.F) {
-	firings := []election.Firing{{Job: "x"}, {Job: "y"}}
-	f.Add([]byte(`{"answer":{"votes":[{},{"r":"taken","h":"0123456789abcdef0123456789abcdef"}],"running":["y"]}}`))
-	f.Add([]byte(`{"answer":{"refusal":"unbound"}}`))
-	f.Add([]byte(`{"answer":{"votes":[{"r":"\u001b[31m","h":"\u0000"},{}]}}`))
-	f.Fuzz(func(t *testing.T, data []byte) {
-		var r response
-		if json.Unmarshal(data, &r) != nil {
-			return
-		}
-		answers, err := decodeAnswer(r.Answer, firings)
-		if err != nil {
-			return
-		}
-		if len(answers) != len(firings) {
-			t.Fatalf("%d answers", len(answers))
-		}
-		for _, a := range answers {
-			if a.Refusal != "" && election.ParseRefusal(string(a.Refusal)) != a.Refusal {
-				t.Errorf("refusal %q", a.Refusal)
-			}
-			if a.Holder != "" && !validInstance(a.Holder) {
-				t.Errorf("holder %q", a.Holder)
-			}
-		}
-	})
-}
-
 // FuzzPacket feeds what a peer may send as a packet, and as the beginning of a stream.
 func FuzzPacket(f *testing.F) {
 	f.Add([]byte{msgCompound, 2, 0, 1, 0, 1, msgPing, msgAck})
@@ -266,3 +190,30 @@ func FuzzFrames(f *testing.F) {
 }
 
 var _ net.Conn = (*frameGuard)(nil)
+
+func FuzzBallot(f *testing.F) {
+	f.Add([]byte(`{"type":"reboot","ballot":{"job_set_id":"v1:same","size":1,"jobs":["x","y","x"]}}`))
+	f.Add([]byte(`{"ballot":{"probe":true,"size":-1,"jobs":["\u0000"]}}`))
+	f.Fuzz(func(t *testing.T, data []byte) {
+		var q request
+		if json.Unmarshal(data, &q) != nil {
+			return
+		}
+		cfg := baseConfig()
+		cfg.NodeName, cfg.Listen, cfg.CAFile, cfg.CertFile, cfg.KeyFile = "a", ":0", "-", "-", "-"
+		cfg.ElectLeader, cfg.JobSetID = true, "v1:same"
+		m, err := New(cfg)
+		if err != nil {
+			t.Fatal(err)
+		}
+		r := m.answerBallot(NewInstanceID(), q.Ballot)
+		for i, a := range r.Votes {
+			if b := q.Ballot; a.Granted && (b.Size != 1 || b.JobSetID != "v1:same" || !election.Printable(b.Jobs[i], maxJobLen)) {
+				t.Errorf("granted %+v", b)
+			}
+		}
+		if r.Error == "" && len(r.Votes) != len(q.Ballot.Jobs) {
+			t.Errorf("%d answers to %d jobs", len(r.Votes), len(q.Ballot.Jobs))
+		}
+	})
+}

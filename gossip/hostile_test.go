@@ -21,6 +21,7 @@ import (
 
 	"github.com/hashicorp/memberlist"
 
+	"github.com/yacron2/yacron2/core/register"
 	"github.com/yacron2/yacron2/election"
 )
 
@@ -85,15 +86,12 @@ func TestImpersonation(t *testing.T) {
 		if s := a.registry.route(b.InstanceID()); s == nil || !s.outgoing {
 			t.Error("packets for b do not go over this node's own session")
 		}
-		q, _ := json.Marshal(request{Type: typeClaim, Claim: &wireClaim{
-			NodeName: "b", Size: 3, JobSetID: "v1:same", Policy: "single-leader",
-			Firings: groupFirings([]election.Firing{{Job: "job", At: time.Now().Truncate(time.Second)}}),
-		}})
+		q, _ := json.Marshal(request{Type: typeReboot, Ballot: &election.Ballot{Size: 3, JobSetID: "v1:same", Probe: true, Jobs: []string{"job"}}})
 		var got response
 		if err := json.Unmarshal(closed(t, r.stream(kindRequest, frame(q)))[4:], &got); err != nil {
 			t.Fatal(err)
 		}
-		if instance != c.nodes["c"].InstanceID() && (got.Answer == nil || got.Answer.Refusal != string(election.RefusedUnbound)) {
+		if instance != c.nodes["c"].InstanceID() && (got.Answer == nil || got.Answer.Refusal != election.RefusedUnbound) {
 			t.Errorf("a claim in the name of %s: %+v", instance, got)
 		}
 	}
@@ -142,7 +140,7 @@ func TestStolenInstance(t *testing.T) {
 // Whatever a peer answers in an exchange, it can spoil its own row only.
 func TestHostileAnswers(t *testing.T) {
 	state := func(text string) []byte { return appendTrailer([]byte(text)) }
-	honest := state(`{"node_name":"c","job_set_id":"v1:same"}`)
+	honest := state(`{"node_name":"c","job_set_id":"0.3-v1:same"}`)
 	huge := append(bytes.Repeat([]byte(" "), maxStateBytes), honest...)
 	for _, test := range []struct {
 		name   string
@@ -152,7 +150,7 @@ func TestHostileAnswers(t *testing.T) {
 	}{
 		{"an honest state", func(t *testing.T) []byte { return push(t, nil, honest, nil) }, election.StatusAgreed, ""},
 		{"another's instance id", func(t *testing.T) []byte {
-			return push(t, nil, state(`{"node_name":"c","job_set_id":"v1:same","instance_id":"`+strings.Repeat("0", 32)+`"}`), nil)
+			return push(t, nil, state(`{"node_name":"c","job_set_id":"0.3-v1:same","instance_id":"`+strings.Repeat("0", 32)+`"}`), nil)
 		}, election.StatusAgreed, ""},
 		{"no JSON", func(t *testing.T) []byte { return push(t, nil, state("{"), nil) }, election.StatusUnreachable, "cannot be read"},
 		{"deep JSON", func(t *testing.T) []byte { return push(t, nil, state(strings.Repeat("[", 100000)), nil) }, election.StatusUnreachable, "cannot be read"},
@@ -244,8 +242,11 @@ func TestHostileInput(t *testing.T) {
 			"a request of 4 GB":    {kindRequest, []byte{0xff, 0xff, 0xff, 0xff}},
 			"no request":           {kindRequest, frame([]byte("[]"))},
 			"an unknown request":   {kindRequest, frame([]byte(`{"type":"format the disk"}`))},
-			"a claim of nothing":   {kindRequest, frame([]byte(`{"type":"claim"}`))},
-			"a claim of binary":    {kindRequest, frame([]byte(`{"type":"claim","claim":{"firings":[{"at":"","jobs":["\u0000"]}]}}`))},
+			"a claim of nothing":   {kindRequest, frame([]byte(`{"type":"reboot"}`))},
+			"a claim of binary":    {kindRequest, frame([]byte(`{"type":"reboot","ballot":{"jobs":["\u0000"]}}`))},
+			"states of 4 GB":       {kindStates, []byte{0xff, 0xff, 0xff, 0xff}},
+			"no states":            {kindStates, frame([]byte("[]"))},
+			"a list of nobody":     {kindStates, frame(register.Message{Members: register.Members{Version: 9}}.Append(nil))},
 		} {
 			r := dialRogue(t, c, a, "c", c.nodes["c"].InstanceID())
 			answer := closed(t, r.stream(x.kind, x.data))
@@ -423,8 +424,7 @@ func TestDeafPeers(t *testing.T) {
 		open++
 	}
 	// Meanwhile the other two work without delay.
-	at := unfenced(t)
-	if v := a.Claim(context.Background(), []election.Firing{{Job: "job", At: at}})[0]; v.Outcome != election.Granted {
+	if v := a.Claim(context.Background(), []election.Firing{{Job: "job"}})[0]; v.Outcome != election.Granted {
 		t.Errorf("a claim: %+v", v)
 	}
 	if p := a.row("b"); p.Status != election.StatusAgreed || a.View().Leader() != "a" {
@@ -470,7 +470,6 @@ func TestFlood(t *testing.T) {
 	c.startAll("a", "b")
 	c.settled(2, "a", "a", "b")
 	a := c.nodes["a"]
-	at := unfenced(t)
 
 	var conns []net.Conn
 	for i := range 4 * maxHandshakes {
@@ -491,7 +490,7 @@ func TestFlood(t *testing.T) {
 			if r := dialRogue(t, c, a, "c", NewInstanceID()); r.err != nil {
 				t.Fatal(r.err)
 			}
-			v := a.Claim(context.Background(), []election.Firing{{Job: "job", At: at}})[0]
+			v := a.Claim(context.Background(), []election.Firing{{Job: "job"}})[0]
 			if v.Outcome != election.Granted {
 				t.Fatalf("in the flood: %+v", v)
 			}
@@ -602,7 +601,6 @@ func TestNoCallbackAfterStop(t *testing.T) {
 		}
 		return false
 	}
-	a.config.Running, a.config.NeedRunning = called, called
 	a.config.Summaries = func() map[string]JobSummary { called(""); return nil }
 	c.node("b", rarely)
 	c.startAll()
@@ -615,10 +613,10 @@ func TestNoCallbackAfterStop(t *testing.T) {
 	d.LocalState(true)
 	d.NotifyMsg(appendAnnouncement(nil, NewInstanceID(), 1))
 	d.NotifyLeave(&memberlist.Node{Name: NewInstanceID()})
-	a.stateJSON()
+	a.stateJSON(false)
 	a.Fleet()
-	a.Claim(context.Background(), []election.Firing{{Job: "job", At: time.Now()}})
-	a.SetJobSet("v1:late", nil)
+	a.Claim(context.Background(), []election.Firing{{Job: "job"}})
+	a.SetJobSet("v1:late")
 }
 
 // A closed HTTP connection releases its slot.

@@ -44,7 +44,7 @@ func TestStartFailsAndRecovers(t *testing.T) {
 	if err := a.Start(context.Background()); err == nil || !strings.Contains(err.Error(), "address already in use") {
 		t.Errorf("with the port in use: %v", err)
 	}
-	if v := a.Claim(context.Background(), []election.Firing{{Job: "job", At: time.Now()}}); v[0].Outcome != election.Pending || v[0].Reason == "" {
+	if v := a.Claim(context.Background(), []election.Firing{{Job: "job"}}); v[0].Outcome != election.Pending || v[0].Reason == "" {
 		t.Errorf("a claim without a manager: %+v", v)
 	}
 	if err := a.Resign(context.Background()); err != nil {
@@ -76,7 +76,7 @@ func TestStopAnyTime(t *testing.T) {
 		ctx, cancel := context.WithCancel(context.Background())
 		var wg sync.WaitGroup
 		for range 3 {
-			wg.Go(func() { a.Claim(ctx, []election.Firing{{Job: "job", At: time.Now()}, {Job: "job"}}) })
+			wg.Go(func() { a.Claim(ctx, []election.Firing{{Job: "job"}, {Job: "job"}}) })
 		}
 		wg.Go(func() { _ = a.MarkRebootRan(ctx, "job") })
 		wg.Go(func() { a.Fleet() })
@@ -151,9 +151,9 @@ func TestLog(t *testing.T) {
 	line("[INFO]", "this node leads now")
 	line("[INFO]", "status=agreed", "peer=b:8443")
 	c.settled(3, "a", "a", "b", "c")
-	b.SetJobSet("v1:other", nil)
+	b.SetJobSet("v1:other")
 	line("[WARN]", "status=drifted", "peer=b:8443")
-	b.SetJobSet("v1:same", []string{"job"})
+	b.SetJobSet("v1:same")
 	line("[INFO]", "status=agreed", "before=drifted")
 	b.kill()
 	line("[WARN]", "status=unreachable", "peer=b:8443")
@@ -238,7 +238,7 @@ func TestSlowSummaries(t *testing.T) {
 	}
 	c.startAll()
 	c.settled(3, "a", "a", "b", "c")
-	c.nodes["b"].SetJobSet("v1:other", nil)
+	c.nodes["b"].SetJobSet("v1:other")
 	c.nodes["a"].sees("b", election.StatusDrifted)
 	close(release)
 	wait(t, "the summaries arrive", func() bool { return c.nodes["a"].Fleet()[1].Jobs["job"].Enabled })

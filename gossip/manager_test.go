@@ -9,7 +9,7 @@ import (
 )
 
 // Three nodes started at the same moment agree; when the leader dies, the next takes
-// over, and no firing is granted twice.
+// over, and no one-shot is granted twice.
 func TestThreeNodes(t *testing.T) {
 	t.Parallel()
 	c := newTestCluster(t)
@@ -29,11 +29,9 @@ func TestThreeNodes(t *testing.T) {
 		c.nodes[h].sees("a", election.StatusUnreachable)
 	}
 
-	// After the fence that every voter puts up at its start.
-	at := time.Now().Add(4 * time.Second).Truncate(time.Second)
-	firing := []election.Firing{{Job: "job", At: at}}
+	firing := []election.Firing{{Job: "job"}}
 	b, other := c.nodes["b"], c.nodes["c"]
-	wait(t, "b is granted the firing", func() bool {
+	wait(t, "b is granted the one-shot", func() bool {
 		return b.Claim(context.Background(), firing)[0].Outcome == election.Granted
 	})
 	if v := other.Claim(context.Background(), firing)[0]; v.Outcome == election.Granted {

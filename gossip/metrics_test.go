@@ -7,8 +7,6 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-metrics"
-
-	"github.com/yacron2/yacron2/election"
 )
 
 // ever is one interval of a sink that does not end within a test, as one of an hour does
@@ -41,7 +39,7 @@ func TestMetrics(t *testing.T) {
 	wait(t, "a session to each peer and from each", func() bool { return sessions("outgoing") == 2 && sessions("inbound") == 2 })
 	rounds := a.View().State().Rounds
 	wait(t, "more rounds", func() bool { return a.View().State().Rounds > rounds+2 })
-	a.Claim(context.Background(), []election.Firing{{Job: "job", At: time.Now()}})
+	stored(t, a, "job")
 	read(func(m *metrics.IntervalMetrics) {
 		for _, name := range []string{"session.dialled", "session.opened", "session.accepted", "exchange.done"} {
 			if v := m.Counters["yacron2.gossip."+name]; v.AggregateSample == nil || v.Count < 2 {

@@ -18,7 +18,7 @@ func TestStateRoundTrip(t *testing.T) {
 	r := election.Report{
 		NodeName: "node é", InstanceID: NewInstanceID(), JobSetID: "v1:abc", Size: 5, Policy: election.Spread, ElectLeader: &elect,
 		Members: []election.Member{
-			{NodeName: "a", InstanceID: "1", Agreed: true, Tags: []string{"db", "größe-2"}}, {NodeName: "b", InstanceID: "2"}, {NodeName: "c", InstanceID: "3", Agreed: true, Stopping: true},
+			{NodeName: "a", InstanceID: "1", Agreed: true, Tags: []string{"db", "größe-2"}}, {NodeName: "b", InstanceID: "2", Holder: 1<<64 - 1}, {NodeName: "c", InstanceID: "3", Agreed: true, Stopping: true},
 		},
 		MutualAgreeing: []string{"a"}, QuorateVouched: []string{}, RanRebootJobs: []string{"boot", "warm"},
 		RebootHolders: map[string]string{"boot": NewInstanceID()}, Stopping: true,

@@ -96,7 +96,7 @@ func TestAskRefused(t *testing.T) {
 	released := NewInstanceID()
 	serveManners(t, c, "c", manners{
 		hello:  hello{ProtocolMin: 1, ProtocolMax: 1, Instance: released},
-		answer: push(t, nil, appendTrailer([]byte(`{"node_name":"c","job_set_id":"v1:same","version":1}`)), nil),
+		answer: push(t, nil, appendTrailer([]byte(`{"node_name":"c","job_set_id":"0.3-v1:same","version":1}`)), nil),
 		voice:  []byte(`{"error":"unknown type of request"}`),
 	})
 	c.startAll("a", "b")
@@ -115,7 +115,7 @@ func TestAskRefused(t *testing.T) {
 	if err := json.Unmarshal(closed(t, r.stream(kindRequest, frame([]byte(`{"type":"records","records":1}`))))[4:], &got); err != nil {
 		t.Fatal(err)
 	}
-	if got.Records != nil || got.Answer == nil || got.Answer.Refusal != string(election.RefusedUnbound) {
+	if got.Records != nil || got.Answer == nil || got.Answer.Refusal != election.RefusedUnbound {
 		t.Errorf("a wrong instance ID: %+v", got)
 	}
 

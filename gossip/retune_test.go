@@ -24,7 +24,7 @@ func TestRetune(t *testing.T) {
 	wait(t, "the first round", func() bool { return a.View().State().Rounds == 1 })
 	session := a.registry.route(b.InstanceID())
 
-	b.SetJobSet("v1:other", nil)
+	b.SetJobSet("v1:other")
 	a.sees("b", election.StatusSyncing)
 	if err := a.Retune(10*time.Millisecond, 1000); err != nil {
 		t.Fatal(err)

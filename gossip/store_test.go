@@ -544,7 +544,7 @@ func TestHeard(t *testing.T) {
 		}
 	}
 	hears(a, b, c)
-	b.SetJobSet("v1:other", nil)
+	b.SetJobSet("v1:other")
 	cluster.sever(cutRefuse, "a", "c")
 	a.sees("c", election.StatusUnreachable)
 	a.sees("b", election.StatusSyncing)

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/yacron2/yacron2/election"
 )
@@ -24,13 +23,13 @@ func TestNewerPeer(t *testing.T) {
 	t.Parallel()
 	c := rogueCluster(t)
 	newer := NewInstanceID()
-	state := `{"node_name":"c","instance_id":"` + newer + `","job_set_id":"v1:same","cluster_size":3,"distribution":"single-leader",
+	state := `{"node_name":"c","instance_id":"` + newer + `","job_set_id":"0.3-v1:same","cluster_size":3,"distribution":"single-leader",
 		"elect_leader":true,"version":3,"stopping":false,"epoch":{"term":7,"votes":[1,2,{"deep":[[]]}]},"zone":"north","weights":[0.5,1e300],
 		"job_summaries":{"job":{"running":false,"enabled":true,"scheduled_in":null,"last":null,"tags":["x"]}},"job_summaries_truncated":false}`
 	serveManners(t, c, "c", manners{
 		hello:  futureHello(1, newer),
 		answer: push(t, nil, appendTrailer([]byte(state)), nil),
-		voice:  []byte(`{"answer":{"votes":[{"g":true,"weight":2,"lease":{"until":9}}],"epoch":7},"trace":"00-11","hint":null}`),
+		voice:  []byte(`{"votes":[{"granted":true,"weight":2,"lease":{"until":9}}],"epoch":7,"trace":"00-11","hint":null}`),
 	})
 	c.startAll("a")
 	a := c.nodes["a"]
@@ -39,8 +38,7 @@ func TestNewerPeer(t *testing.T) {
 		t.Errorf("%+v", p)
 	}
 	c.settled(2, "a", "a")
-	at := unfenced(t)
-	if v := a.Claim(context.Background(), []election.Firing{{Job: "job", At: at}})[0]; v.Outcome != election.Granted {
+	if v := a.Claim(context.Background(), []election.Firing{{Job: "job"}})[0]; v.Outcome != election.Granted {
 		t.Errorf("with the newer node's vote: %+v", v)
 	}
 	if f := a.Fleet(); len(f) != 3 || !f[2].Jobs["job"].Enabled {
@@ -62,11 +60,9 @@ func TestNewerPeer(t *testing.T) {
 		}
 		return got
 	}
-	next := at.Add(time.Second).Format(time.RFC3339Nano)
 	wait(t, "a vote for the newer node", func() bool {
-		got := ask(`{"type":"claim","trace":"00-11","deadline":12,"claim":{"node_name":"c","size":3,"job_set_id":"v1:same","policy":"single-leader",
-			"epoch":7,"firings":[{"at":"` + next + `","jobs":["job"],"zones":{"job":"north"}}]}}`)
-		return got.Answer != nil && len(got.Answer.Votes) == 1 && got.Answer.Votes[0].Granted
+		got := ask(`{"type":"reboot","trace":"00-11","deadline":12,"ballot":{"size":3,"job_set_id":"v1:same","epoch":7,"jobs":["other"]}}`)
+		return len(got.Votes) == 1 && got.Votes[0].Granted
 	})
 	if got := ask(`{"type":"rebalance","rebalance":{"to":"north"}}`); got.Error == "" || got.Answer != nil {
 		t.Errorf("a question of the future: %+v", got)
@@ -102,5 +98,32 @@ func TestTooNewPeer(t *testing.T) {
 	}
 	if rest := closed(t, conn); len(rest) > 0 {
 		t.Errorf("answered with %d bytes", len(rest))
+	}
+}
+
+// A version before 0.3 is drifted although it has the same jobs, and gets no vote. Its @reboot records count.
+func TestOlderPeer(t *testing.T) {
+	c := rogueCluster(t)
+	older := NewInstanceID()
+	serveManners(t, c, "c", manners{
+		hello:  hello{ProtocolMin: 1, ProtocolMax: 1, Instance: older},
+		answer: push(t, nil, appendTrailer([]byte(`{"node_name":"c","job_set_id":"v1:same","elect_leader":true,"ran_reboot_jobs":["boot"]}`)), nil),
+	})
+	c.startAll("a")
+	a := c.nodes["a"]
+	if p := a.sees("c", election.StatusDrifted); !p.Older || p.JobSetID != "v1:same" || !strings.Contains(p.LastError, "being upgraded") {
+		t.Errorf("%+v", p)
+	}
+	if !a.RebootRan("boot") {
+		t.Error("its @reboot job would run again")
+	}
+	claim := `{"type":"claim","claim":{"node_name":"c","size":3,"job_set_id":"v1:same","policy":"single-leader","firings":[{"at":"","jobs":["job"]}]}}`
+	if answer := closed(t, dialRogue(t, c, a, "c", older).stream(kindRequest, frame([]byte(claim)))); !strings.Contains(string(answer), unknownType) {
+		t.Errorf("answered its claim with %q", answer)
+	}
+	for forPeople, want := range map[bool]string{true: `"v1:same","scheme_version":"v1"`, false: `"0.3-v1:same","scheme_version":"0.3-v1"`} {
+		if state := string(a.stateJSON(forPeople)); !strings.Contains(state, want) {
+			t.Errorf("no %s in %s", want, state)
+		}
 	}
 }

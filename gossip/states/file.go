@@ -214,9 +214,13 @@ func encode(c Content) []byte {
 	if c.Node != "" {
 		names, _ = json.Marshal(c) // only strings
 	}
-	b := c.Append(append(make([]byte, 12), names...))
-	binary.BigEndian.PutUint32(b, uint32(len(b)))         //nolint:gosec // the states are far below 4 GiB
-	binary.BigEndian.PutUint32(b[8:], uint32(len(names))) //nolint:gosec // likewise
+	return seal(c.Append(append(make([]byte, 12), names...)), len(names))
+}
+
+// seal fills in the first 12 bytes of a record.
+func seal(b []byte, names int) []byte {
+	binary.BigEndian.PutUint32(b, uint32(len(b)))    //nolint:gosec // the states are far below 4 GiB
+	binary.BigEndian.PutUint32(b[8:], uint32(names)) //nolint:gosec // likewise
 	binary.BigEndian.PutUint32(b[4:], checksum(b))
 	return b
 }

@@ -68,15 +68,6 @@ func TestReport(t *testing.T) {
 	}
 }
 
-func TestReportFindsTwoMajorities(t *testing.T) {
-	a := Audit{From: noon(0), To: noon(0), Period: time.Second, Nodes: 3, Grants: []Grant{
-		{"a", "x", noon(0), "1"}, {"b", "x", noon(0), "1"}, {"c", "x", noon(0), "2"}, {"b", "x", noon(0), "2"},
-	}}
-	if b := a.Report(); len(b.TwoMajorities) != 1 {
-		t.Errorf("two majorities: %v", b.TwoMajorities)
-	}
-}
-
 // An overlapping run explains a lost firing only if a crash may have lost the record of the skip.
 func TestReportOfForbidJob(t *testing.T) {
 	a := Audit{
