@@ -53,25 +53,33 @@ func TestChaos(t *testing.T) {
 	}
 }
 
-// TestRelease020Fails shows that the checker finds real defects. In that version, a single agent that crashes
-// while it starts jobs starts them again, and firings of a pause run after a restart.
+// TestRelease020Fails shows that the checker finds a real defect. That version orders pauses and resumes by a
+// counter, so an older resume undoes the newer pause of a node that did not hear of it. Each step waits for
+// the one before it, and the pause outlasts the test, so the result does not depend on timing.
 func TestRelease020Fails(t *testing.T) {
 	testutil.Long(t, "it builds version 0.2.0")
-	s, err := parseSetup("single")
+	s, err := parseSetup("gossip3")
 	if err != nil {
 		t.Fatal(err)
 	}
-	steps := []step{
-		{request: judge.Pause, job: pausedJobs[0], nodes: s.Nodes, length: 8 * time.Second},
-		{at: 3 * time.Second, fault: judge.Stop, nodes: s.Nodes, length: 7 * time.Second},
-	}
-	for i := range time.Duration(5) { // it is a race
-		steps = append(steps, step{at: (13+4*i)*time.Second + time.Second/2, fault: judge.Crash, nodes: s.Nodes})
-	}
-	_, findings := newRun(t, s, testcluster.BinaryOf020(t)).play(steps)
-	if !slices.ContainsFunc(unknown(findings), func(f judge.Finding) bool { return f.Rule == "ran-twice" || f.Rule == "ran-in-pause" }) {
-		t.Errorf("neither defect was found; the findings are %v", findings)
-	}
+	r := newRun(t, s, testcluster.BinaryOf020(t))
+	a, b := r.cluster.Node("a"), r.cluster.Node("b")
+	job := pausedJobs[1] // it runs on every node, so also on the one that accepts the pause
+	pause := judge.Request{Action: judge.Pause, Job: job, Length: time.Hour}
+
+	heal := r.cut(step{nodes: []string{a.NodeName}, reset: true})()
+	r.must(r.send(b, pause))
+	r.must(r.send(b, judge.Request{Action: judge.Resume, Job: job}))
+	r.must(r.send(a, pause))
+	heal()
+
+	testcluster.Eventually(t, "the checker finds a run in the pause", func() error {
+		findings := unknown(judge.Judge(r.snapshot()))
+		if !slices.ContainsFunc(findings, func(f judge.Finding) bool { return f.Rule == "ran-in-pause" && f.Node == a.NodeName }) {
+			return fmt.Errorf("the findings are %v", findings)
+		}
+		return nil
+	})
 }
 
 // check makes one run, and keeps its evidence if it fails.
