@@ -46,6 +46,13 @@ var knownFailures = []knownFailure{
 			j := e.job(f.Job)
 			return strings.Contains(f.Text, "no agent was running") && (j.Policy == PreferLeader || j.Uses != "")
 		}},
+	{[]string{"false-miss"}, "The record of a total outage includes a firing whose node failed before it told the others of the run.",
+		func(e *Evidence, f Finding) bool {
+			return len(e.Setup.Nodes) > 1 && strings.Contains(f.Text, "no agent was running") &&
+				slices.ContainsFunc(e.attempts(e.job(f.Job), f.Firing, f.Node), func(r Run) bool {
+					return r.Node != f.Node && e.hit(r.Node, r.Start, r.Start.Add(slack), crashes...)
+				})
+		}},
 	{[]string{"chain-stalled"}, "A fault just as a step, a retry or a decision is claimed stalls that step, for minutes or for ever.",
 		func(e *Evidence, f Finding) bool {
 			return len(e.Setup.Nodes) > 1 && !e.steady(f.At, f.At.Add(RetryDelay+slack))
