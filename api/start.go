@@ -75,7 +75,7 @@ func (c *Client) start(ctx context.Context, path string) (Start, error) {
 // ReportAnswer is the result of sending a test report.
 type ReportAnswer struct {
 	Hook      string `json:"hook"`      // as in the configuration, such as onFailure
-	Reporter  string `json:"reporter"`  // likewise, such as mail
+	Reporter  string `json:"reporter"`  // as in the configuration, such as mail
 	Delivered bool   `json:"delivered"` // the receiver has accepted it
 	Answer    string `json:"answer"`    // of the receiver, or why the report did not arrive
 }

@@ -74,7 +74,7 @@ type member struct {
 	rows     map[int]election.Peer // by node
 	view     *election.View
 	report   election.Report // of view
-	current  Role            // likewise
+	current  Role            // of view
 	troubles []Trouble       // besides those of the view
 	was      condition
 	settings

@@ -117,7 +117,7 @@ func (a alert) trigger(to *report.PagerDuty, failure *report.Report) {
 	})
 }
 
-// resolve resolves the alert if it may be open, and likewise those that the job had under an earlier node
+// resolve resolves the alert if it may be open. It also resolves those that the job had under an earlier node
 // name, policy or version.
 func (a alert) resolve(success *report.Report) {
 	// Another node may have opened the alert without a record: it runs version 0.2.0, or it died.

@@ -19,7 +19,7 @@ const (
 	OnLate             Hook = "onLate"    // Alarm is set
 	OnTrouble          Hook = "onTrouble" // of the cluster: Job is "", and Alarm is set
 	OnStart            Hook = "start"     // only for Healthchecks
-	OnHeartbeat        Hook = "heartbeat" // likewise; Job is ""
+	OnHeartbeat        Hook = "heartbeat" // only for Healthchecks; Job is ""
 )
 
 // Report describes a run, or a firing that did not run. It must not be modified after it is passed to a

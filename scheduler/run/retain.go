@@ -19,7 +19,7 @@ func (l retainedLine) length() int { return len(l.text) + l.omitted }
 // retention keeps the beginning and the end of a stream.
 type retention struct {
 	headLines int // still to be kept at the beginning
-	headBytes int // likewise; the last line may exceed it
+	headBytes int // still to be kept at the beginning; the last line may exceed it
 	head      []byte
 	tail      lineQueue[retainedLine]
 	discarded int
