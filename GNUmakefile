@@ -30,7 +30,7 @@ RACEDSHORT  ?= ./scheduler/...
 COMPUTING   := ./core ./internal/simulation ./election ./agent/alarm ./scheduler/schedule ./internal/release
 # Tests that measure the memory of agents, need goroutines in their usual order, or build agents
 # themselves: the race detector would falsify the first two and slow down the last.
-UNRACED     := ^Test(MutantsAreCaught|ARunIsItsScenario|ManyRunsLeaveNothing|ReadersAndReloadsLeaveNothing|JobFloodsItsOutput)$$
+UNRACED     := ^Test(MutantsAreCaught|ARunIsItsScenario|ManyRunsLeaveNothing|ReadersAndReloadsLeaveNothing|JobFloodsItsOutput|LongLinesStayBelow150MB)$$
 # Packages with tests that have a long version: they ask testing.Short, some of them through
 # testutil, rapid, leasetest or realstore.
 LONG        ?= $(shell grep -rlE --include='*_test.go' 'testing\.Short\(\)|rapid\.(Make)?Check|leasetest\.Run|testutil\.Long|StartAPIServer' . | xargs -n 1 dirname | sort -u)
