@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -39,7 +40,7 @@ type checker struct {
 	away        [machines]Time    // in total: down, frozen, or cut off from a majority in either direction
 	claimed     map[claim]Time    // how long a node had been away when it first asked for a grant or a slot
 	interrupted map[core.Run]bool // the power failed under it, or its agent crashed between journal and start
-	written     map[string]bool   // a node has learned that a value of the key is stored
+	added       map[string]Time   // when a key was first proposed
 	fence       map[string]Time
 	cold        map[string]Time // since when a chain is planned that had no state
 	excursion   core.Span       // when all clocks were ahead
@@ -61,7 +62,7 @@ func newChecker() checker {
 	return checker{ran: map[core.Run]*process{}, once: map[core.Run]bool{}, requests: map[uint64]*request{}, decisions: map[Time]int{},
 		outcomes: map[core.Run]core.Outcome{}, delivered: map[core.Run]bool{}, newest: map[string]core.State{},
 		paused: map[string][]core.Span{}, holders: map[core.Holder]*node{}, lostDisk: map[core.Holder]bool{}, claimed: map[claim]Time{},
-		interrupted: map[core.Run]bool{}, written: map[string]bool{}, fence: map[string]Time{}, cold: map[string]Time{}}
+		interrupted: map[core.Run]bool{}, added: map[string]Time{}, fence: map[string]Time{}, cold: map[string]Time{}}
 }
 
 func (w *world) check(ok bool, rule string, about any) {
@@ -100,7 +101,9 @@ func (w *world) proposed(a *agent, key string, before, next []byte, fence Time, 
 		}
 	}
 	if fence > w.fence[key] {
-		lost := w.wiped != 0 || w.deaths > w.size/2 || fence <= w.emptied+15_000 || len(before) == 0 && !w.written[key]
+		// A member that has never had a key can't tell that from a loss, but its horizon is older than the key.
+		w.added[key] = cmp.Or(w.added[key], w.time)
+		lost := w.wiped != 0 || w.deaths > w.size/2 || fence <= w.emptied+15_000 || fence < w.added[key]
 		w.check(lost && (!w.quiet || w.time < faultsFrom), "fence without cause", key)
 		w.fence[key] = fence
 	}

@@ -37,7 +37,7 @@ func (w *world) publish(by *node, outcomes []core.Outcome) {
 				return
 			}
 			w.checkOutcome(run, o)
-			unsure := w.fenced(run) && (old.Result == core.Unknown || o.Result == core.Unknown || old.Result == core.Lost || o.Result == core.Lost)
+			unsure := (w.fenced(run) || o.Asked != 0 && o.Asked <= w.fence[run.Chain]) && (old.Result == core.Unknown || o.Result == core.Unknown || old.Result == core.Lost || o.Result == core.Lost)
 			w.check(!known || old.Result == o.Result || unsure, "two outcomes", []core.Outcome{old, o})
 			if !known || old.Result == core.Unknown {
 				w.outcomes[run] = o
