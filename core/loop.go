@@ -240,7 +240,7 @@ func (l *Loop) Change(name string, value []byte, fence Time, token uint64, now C
 	l.read(now)
 	k := l.key(name)
 	if name == SlotsKey {
-		next, err = l.changeSlots(value)
+		next, err = l.changeSlots(value, fence)
 	} else {
 		next, err = l.change(l.units[name], value, fence, token)
 	}

@@ -32,7 +32,7 @@ func (l *Loop) tickets() (wanted []Ticket) {
 }
 
 // planSlots plans the limits from a value, and returns the next one.
-func (l *Loop) planSlots(value []byte) ([]byte, error) {
+func (l *Loop) planSlots(value []byte, fence Time) ([]byte, error) {
 	var q Queue
 	if err := decode(SlotsKey, value, q.code); err != nil {
 		return nil, err
@@ -40,10 +40,15 @@ func (l *Loop) planSlots(value []byte) ([]byte, error) {
 	known := l.slots.seen
 	l.slots.seen = make(map[Run]Holder)
 	for _, t := range q {
-		if t.Held {
+		if t.Held && len(t.Uses) > 0 {
 			if l.slots.seen[t.Run] = t.Holder; known[t.Run] != t.Holder {
 				l.cluster.Heard(t.Holder)
 			}
+		}
+	}
+	if fence != 0 {
+		for _, h := range l.cluster.Holders(fence) {
+			q = append(q, Ticket{Holder: h, Held: true})
 		}
 	}
 	l.slots.next = PlanSlots(q, l.tickets(), l.slots.sizes, l.me, l.cluster)
@@ -66,12 +71,12 @@ func (s *slotsKey) mine(me Holder) map[Run]bool {
 
 func (l *Loop) slotsNeedUpdate() bool {
 	s := &l.slots
-	next, _ := l.planSlots(s.value) // Change reports the error
+	next, _ := l.planSlots(s.value, 0) // Change reports the error
 	return s.rewrite || !maps.Equal(s.mine(l.me), s.held) || !bytes.Equal(next, s.value)
 }
 
-func (l *Loop) changeSlots(value []byte) ([]byte, error) {
-	next, err := l.planSlots(value)
+func (l *Loop) changeSlots(value []byte, fence Time) ([]byte, error) {
+	next, err := l.planSlots(value, fence)
 	keeps := l.slots.mine(l.me)
 	maps.DeleteFunc(l.slots.held, func(run Run, _ bool) bool { return !keeps[run] }) // the write may succeed unnoticed
 	return next, err

@@ -39,6 +39,8 @@ type Cluster interface {
 	// Handled returns periods, from an instant on, whose firings were decided outside of a chain's state: without
 	// a majority, by an older version, or in a state that was lost. They are dropped without an outcome.
 	Handled(chain string, from Time) []Span
+	// Holders returns the other nodes that may have taken slots before an instant, and may still have them.
+	Holders(before Time) []Holder
 }
 
 // Entry is a run in the journal of its node.

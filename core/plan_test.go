@@ -26,6 +26,7 @@ func (sole) Role(_, _ string) Role       { return Here }
 func (sole) Busy(_, _ string) bool       { return false }
 func (sole) Handled(string, Time) []Span { return nil }
 func (sole) Presence(Holder) Presence    { return Alive }
+func (sole) Holders(Time) []Holder       { return nil }
 func (sole) Heard(Holder)                {}
 func (sole) Pauses(string) []Span        { return nil }
 

@@ -136,7 +136,8 @@ func (p *planner) apply(q Request) (*Work, Reply) {
 func (p *planner) unrun(q Request) bool {
 	if r := p.Round(q.Firing); r.Of(q.Job) != nil {
 		w := r.Of(q.Job)
-		return w.Holder == 0 && w.Attempt == 1 && !p.fenced(r, w)
+		first := w.Request == 0 || q.Action == StartRound && w.Waiting() // other requests may repeat a run
+		return first && w.Holder == 0 && w.Attempt == 1 && (w.Result == 0 || w.Result >= Missed) && !p.fenced(r, w)
 	}
 	return q.Action == StartRound || p.Unrun.has(q.Firing) || p.owes(q.Firing)
 }

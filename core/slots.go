@@ -12,9 +12,9 @@ const SlotsKey = "\x00slots"
 type Ticket struct {
 	Run
 	Holder Holder
-	Uses   []string
-	Due    Time // waiting tickets are served in this order
-	Held   bool // it has its slots
+	Uses   []string // none: the state was lost, and the holder may have any slot until it writes its tickets again
+	Due    Time     // waiting tickets are served in this order
+	Held   bool     // it has its slots
 }
 
 // Queue is the state of all shared limits.
@@ -50,12 +50,14 @@ func PlanSlots(q Queue, wanted []Ticket, sizes map[string]int, me Holder, c Clus
 			taken[limit]++
 		}
 	}
+	unknown := false
 	for i := range next {
 		if next[i].Held {
 			take(&next[i])
+			unknown = unknown || len(next[i].Uses) == 0
 		}
 	}
-	full := func(limit string) bool { size, ok := sizes[limit]; return ok && taken[limit] >= size }
+	full := func(limit string) bool { size, ok := sizes[limit]; return unknown || ok && taken[limit] >= size }
 	for i := range next {
 		if t := &next[i]; !t.Held {
 			t.Held = t.Holder == me && !slices.ContainsFunc(t.Uses, full)

@@ -153,6 +153,22 @@ func (r *roles) Handled(key string, from core.Time) []core.Span {
 	return spans
 }
 
+// Holders implements core.Cluster. Only gossip can lose the state of the limits while their runs go on.
+func (r *roles) Holders(before core.Time) (holders []core.Holder) {
+	if r.view == nil || r.view.Lease() != nil || r.d.now().Sub(timeOf(before)) > goneAfter {
+		return nil
+	}
+	for origin := range r.d.history.Marks() {
+		h, node := HolderOf(origin), r.d.history.NodeOf(origin)
+		if !slices.ContainsFunc(r.view.Peers(), func(p election.Peer) bool { return p.NodeName == node && p.Status.Fresh() }) {
+			holders = append(holders, h)
+		}
+	}
+	holders = slices.AppendSeq(holders, maps.Keys(r.heard))
+	slices.Sort(holders)
+	return slices.Compact(holders)
+}
+
 // update takes in what the coordinator knows, and returns how long the loop may sleep.
 func (r *roles) update(view *election.View, heard map[core.Holder]string, reachable, synced bool) (sleep time.Duration) {
 	d, sleep := r.d, forever
@@ -200,7 +216,9 @@ func (r *roles) assign() {
 	d := r.d
 	leads := d.plan.elect && r.reachable && r.returned.IsZero() && election.Decide(election.Leader, true, r.view, "").Action == election.Run
 	if r.stale = false; leads != r.leads {
-		r.leads = leads
+		if r.leads = leads; leads && slices.ContainsFunc(d.plan.jobs, func(e *entry) bool { return e.job.limited() }) {
+			d.loop.Rewrite(core.SlotsKey) // a state that exists can't be mistaken for one that was lost
+		}
 		d.loop.ClusterChanged()
 	}
 	for _, c := range d.plan.chains {

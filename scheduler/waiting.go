@@ -122,6 +122,9 @@ func (d *Dispatcher) slotWait(e *entry) string {
 	case !waiting:
 		return ""
 	}
+	if i := slices.IndexFunc(tickets, func(t core.Ticket) bool { return len(t.Uses) == 0 }); i >= 0 {
+		return "waiting for a slot: nodes have lost their data, and only " + cmp.Or(d.roles.nodeOf(tickets[i].Holder), "another node") + " knows which slots it has"
+	}
 	for _, limit := range e.job.Uses {
 		var holders []string
 		for _, t := range tickets {

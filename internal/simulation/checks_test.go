@@ -234,7 +234,7 @@ func (w *world) checkOverlap(p *process, j *job) {
 	others := func(long Time, match func(*process) bool) (n int) {
 		for _, o := range w.processes {
 			stateLost := w.store == gossip && !w.rolling && (w.wiped != 0 || w.deaths > w.size/2) &&
-				(w.fenced(o.Run) || o.plan.at <= w.fence[core.SlotsKey]+goneAfter && long == goneAfter)
+				w.fenced(o.Run) && long == silentAfter
 			if o.result == 0 && match(o) && !stateLost && !w.absent(o.Run, o.holder, long) && !w.absent(p.Run, p.holder, long) {
 				n++
 			}

@@ -71,6 +71,16 @@ func (a *agent) Busy(_, _ string) bool                { return false }
 func (a *agent) Handled(string, Time) []core.Span     { return nil }
 func (a *agent) Presence(h core.Holder) core.Presence { return a.roster.Presence(h) }
 
+// Holders returns the journals of the other nodes. The agent learns of them from the history.
+func (a *agent) Holders(Time) (holders []core.Holder) {
+	for _, n := range a.nodes {
+		if n.disk != nil && a.store == gossip {
+			holders = append(holders, n.disk.holder)
+		}
+	}
+	return holders
+}
+
 func (a *agent) Heard(h core.Holder) { a.roster.Heard(h) }
 
 func (a *agent) Pauses(job string) (spans []core.Span) {
