@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
-	"maps"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -74,7 +73,7 @@ func TestRelease020Fails(t *testing.T) {
 	heal()
 
 	testcluster.Eventually(t, "the checker finds a run in the pause", func() error {
-		findings := unknown(judge.Judge(r.snapshot()))
+		findings := judge.Judge(r.snapshot())
 		if !slices.ContainsFunc(findings, func(f judge.Finding) bool { return f.Rule == "ran-in-pause" && f.Node == a.NodeName }) {
 			return fmt.Errorf("the findings are %v", findings)
 		}
@@ -100,26 +99,21 @@ func check(t *testing.T, s setup, seed uint64, duration time.Duration) {
 	report(t, e, findings)
 }
 
-// report fails the test with the first new findings of each rule, and counts those of known failures.
+// report fails the test with the first findings of each rule.
 func report(t *testing.T, e *judge.Evidence, findings []judge.Finding) {
 	const shown = 5
-	faults, fresh, known := map[judge.Kind]int{}, map[string]int{}, map[string]int{}
+	faults, broken := map[judge.Kind]int{}, map[string]int{}
 	for _, f := range e.Faults {
 		faults[f.Kind]++
 	}
 	t.Logf("%d runs, %d requests, %d reports, faults %v", len(e.Runs), len(e.Requests), len(e.Reports), faults)
 	for _, f := range findings {
-		if f.Known != "" {
-			known[f.Known]++
-		} else if fresh[f.Rule]++; fresh[f.Rule] <= shown {
+		if broken[f.Rule]++; broken[f.Rule] <= shown {
 			t.Error(f)
 		}
 	}
-	for _, symptom := range slices.Sorted(maps.Keys(known)) {
-		t.Logf("known failure, %d times: %s", known[symptom], symptom)
-	}
-	if len(fresh) > 0 {
-		t.Logf("new findings: %v\n%s", fresh, timeline(e))
+	if len(broken) > 0 {
+		t.Logf("findings: %v\n%s", broken, timeline(e))
 	}
 }
 

@@ -114,7 +114,7 @@ func (r *run) keep(e *judge.Evidence, findings []judge.Finding) string {
 	write("faults.txt", timeline(e))
 	var lines strings.Builder
 	for _, f := range findings {
-		fmt.Fprintln(&lines, f, f.Known)
+		fmt.Fprintln(&lines, f)
 	}
 	write("findings.txt", lines.String())
 	journal, err := os.ReadFile(r.file(journalFile))

@@ -34,7 +34,7 @@ var (
 
 const limit = "db"
 
-// workload returns jobs with all features that a setup supports. Periods divide a minute.
+// workload returns jobs with all features. Periods divide a minute.
 func workload(s setup) []job {
 	const second = time.Second
 	type spec = judge.Job
@@ -58,17 +58,13 @@ func workload(s setup) []job {
 		{Job: spec{Name: "tidy", After: []string{"left", "right"}, AllDone: true}},
 		{Job: spec{Name: gateStep, After: []string{firstStep}, Approval: true}},
 		{Job: spec{Name: "ship", After: []string{gateStep}}},
-	}
-	if s.Store == "" {
-		jobs = append(jobs,
-			job{Job: spec{Name: "slot-1", Period: 4 * second, Uses: limit, Lasts: second / 2}},
-			job{Job: spec{Name: "slot-2", Period: 6 * second, Uses: limit, Lasts: second / 2, OnMissed: judge.RunAll}})
-	}
-	if s.gossip() {
-		jobs = append(jobs, job{Job: spec{Name: "pinned", Period: 3 * second, Nodes: tagged}})
+
+		{Job: spec{Name: "slot-1", Period: 4 * second, Uses: limit, Lasts: second / 2}},
+		{Job: spec{Name: "slot-2", Period: 6 * second, Uses: limit, Lasts: second / 2, OnMissed: judge.RunAll}},
 	}
 	if !s.single() {
-		jobs = append(jobs, job{Job: spec{Name: "pinned-every", Period: 6 * second, Nodes: tagged, Policy: judge.EveryNode}})
+		jobs = append(jobs, job{Job: spec{Name: "pinned", Period: 3 * second, Nodes: tagged}},
+			job{Job: spec{Name: "pinned-every", Period: 6 * second, Nodes: tagged, Policy: judge.EveryNode}})
 	}
 	for i := range jobs {
 		j := &jobs[i]

@@ -137,10 +137,7 @@ func (p planner) pauses(duration time.Duration) []step {
 func (p planner) starts(duration time.Duration) []step {
 	var steps []step
 	for at := p.between(1, 5); at < duration; at += p.between(1, 6) {
-		s := step{at: at, request: judge.Start, job: manualJobs[p.IntN(len(manualJobs))], nodes: p.shuffled()}
-		if slices.ContainsFunc(workload(p.setup), func(j job) bool { return j.Name == s.job }) {
-			steps = append(steps, s)
-		}
+		steps = append(steps, step{at: at, request: judge.Start, job: manualJobs[p.IntN(len(manualJobs))], nodes: p.shuffled()})
 	}
 	return steps
 }

@@ -55,9 +55,8 @@ func newRun(t *testing.T, s setup, binary string) *run {
 	for _, j := range r.jobs {
 		r.evidence.Jobs = append(r.evidence.Jobs, j.Job)
 	}
-	if s.Store == "" {
-		r.evidence.Limits = map[string]int{limit: 1}
-	} else {
+	r.evidence.Limits = map[string]int{limit: 1}
+	if s.Store != "" {
 		r.store = startStore(t, s.Store)
 	}
 	webhook := httptest.NewServer(r)
@@ -160,7 +159,7 @@ func (r *run) play(steps []step) (*judge.Evidence, []judge.Finding) {
 	return r.settle()
 }
 
-// settle judges the evidence repeatedly, until there is no new finding or the time is up.
+// settle judges the evidence repeatedly, until there is no finding or the time is up.
 func (r *run) settle() (*judge.Evidence, []judge.Finding) {
 	for {
 		for _, n := range r.cluster.Nodes {
@@ -169,12 +168,11 @@ func (r *run) settle() (*judge.Evidence, []judge.Finding) {
 		}
 		e := r.snapshot()
 		findings := judge.Judge(e)
-		fresh := unknown(findings)
 		limit := settleLimit
-		if slices.ContainsFunc(fresh, func(f judge.Finding) bool { return !f.Eventual }) {
+		if slices.ContainsFunc(findings, func(f judge.Finding) bool { return !f.Eventual }) {
 			limit /= 10 // the run has failed; this only removes findings about the last firings
 		}
-		if len(fresh) == 0 || time.Since(e.To) > limit {
+		if len(findings) == 0 || time.Since(e.To) > limit {
 			return e, findings
 		}
 		<-time.After(4 * time.Second)
@@ -194,11 +192,6 @@ func (r *run) snapshot() *judge.Evidence {
 	// Requests are read after it, so that they explain all runs.
 	r.note(func(live *judge.Evidence) { e.Requests = slices.Clone(live.Requests) })
 	return e
-}
-
-// unknown returns the findings that no known failure explains.
-func unknown(findings []judge.Finding) []judge.Finding {
-	return slices.DeleteFunc(slices.Clone(findings), func(f judge.Finding) bool { return f.Known != "" })
 }
 
 // task is something to do at a time.

@@ -118,7 +118,6 @@ func noCatchUp(e *Evidence) []Finding {
 		switch {
 		case len(missed) == 0 || slices.ContainsFunc(missed, uncertain):
 		case j.OnMissed == RunOnce && slices.ContainsFunc(e.runsOf(j.Name), func(r Run) bool { return r.Firing.After(firing) }):
-		case e.Setup.Store == "kubernetes": // jobs.md: firings older than one that has started are recorded as missed
 		case e.wipedAfter(node, firing.Add(-e.Setup.Failover)): // too few nodes may know that it has not run
 		case j.OnMissed != "":
 			fs.add(j.Name, firing, node, firing, "was not caught up%s", reasonOf(missed))

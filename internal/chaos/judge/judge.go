@@ -1,8 +1,7 @@
 // Package judge compares the evidence of a run under faults with the promises of the manual. It has no
 // clock and no I/O, and knows the product only through package api. Package chaos collects the evidence.
 //
-// A rule makes an exception only where the manual does. Defects of the product that are known and not yet
-// fixed are listed in known.go.
+// A rule makes an exception only where the manual does.
 package judge
 
 import (
@@ -19,8 +18,6 @@ type Finding struct {
 	Text      string
 	// Eventual is set if later evidence can remove the finding, such as a record that has yet to arrive.
 	Eventual bool
-	// Known is the symptom of the known failure that explains the finding; "" for a new one.
-	Known string
 }
 
 // String returns the finding as one line.
@@ -78,13 +75,12 @@ var rules = []rule{
 	{"missing-alarm", true, missingAlarm},
 }
 
-// Judge returns all broken promises, including those of known failures.
+// Judge returns all broken promises.
 func Judge(e *Evidence) []Finding {
 	var all []Finding
 	for _, r := range rules {
 		for _, f := range r.check(e) {
 			f.Rule, f.Eventual = r.name, r.eventual
-			f.Known = explain(e, f)
 			all = append(all, f)
 		}
 	}

@@ -90,7 +90,7 @@ func (w *world) late(second float64, recovered bool) *world {
 	return w
 }
 
-// broken returns the rules with findings that no known failure explains. Nodes show all records by default.
+// broken returns the rules with findings. Nodes show all records by default.
 func (w *world) broken() []string {
 	if w.Final == nil {
 		w.Final = map[string]map[string]Records{"a": w.Shown, "b": w.Shown, "c": w.Shown}
@@ -98,9 +98,7 @@ func (w *world) broken() []string {
 	slices.SortStableFunc(w.Runs, func(a, b Run) int { return a.Start.Compare(b.Start) })
 	var names []string
 	for _, f := range Judge(&w.Evidence) {
-		if f.Known == "" {
-			names = append(names, f.Rule)
-		}
+		names = append(names, f.Rule)
 	}
 	return names
 }
@@ -178,14 +176,6 @@ func TestDocumentedBehaviourPasses(t *testing.T) {
 		w := healthy()
 		if change(w); w.broken() != nil {
 			t.Errorf("%s: %v", name, Judge(&w.Evidence))
-		}
-	}
-}
-
-func TestASecondStartIsNeverAKnownFailure(t *testing.T) {
-	for _, k := range knownFailures {
-		if slices.Contains(k.rules, "ran-twice") {
-			t.Errorf("%q breaks the main guarantee: fix it", k.symptom)
 		}
 	}
 }

@@ -9,7 +9,7 @@ import (
 )
 
 // uncertain reports whether a record of a miss says that the firing may have run.
-func uncertain(m api.Missed) bool { return m.Code == "untold" || admitsRun(m.Reason) }
+func uncertain(m api.Missed) bool { return admitsRun(m.Reason) }
 
 func admitsRun(reason string) bool {
 	return strings.Contains(reason, "may have") || strings.Contains(reason, "whether")

@@ -34,7 +34,6 @@ func ranTwice(e *Evidence) []Finding {
 			switch {
 			case j.Policy == PreferLeader && len(e.Setup.Nodes) > 1:
 			case j.Policy == EveryNode && wiped:
-			case e.Setup.Store != "" && e.inChain(j) && second.Attempt > 1 && wiped: // guarantees.md, "Lease backends"
 			default:
 				fs.run(second, "had already started on %s at %s", first.Node, first.Start)
 			}
@@ -85,8 +84,7 @@ func wrongStart(e *Evidence) []Finding {
 	return fs
 }
 
-// forbidOverlap checks concurrencyPolicy Forbid. It does not count runs on a node that cannot be reached, and
-// a manual start can coincide with a start on another node.
+// forbidOverlap checks concurrencyPolicy Forbid. It does not count runs on a node that cannot be reached.
 func forbidOverlap(e *Evidence) []Finding {
 	var fs findings
 	for _, j := range filter(e.Jobs, func(j Job) bool { return j.Forbid }) {
@@ -94,8 +92,7 @@ func forbidOverlap(e *Evidence) []Finding {
 		for i, r := range runs {
 			for _, old := range filter(runs[:i], func(old Run) bool { return e.aliveUntil(old).After(r.Start) }) {
 				apart := e.unsettled(old.Node, old.Start, r.Start, silences...) || e.unsettled(r.Node, old.Start, r.Start, outages...)
-				coincide := (e.manual(r) || e.manual(old)) && r.Start.Sub(old.Start) < slack/2
-				if old.Node == r.Node || !apart && !coincide {
+				if old.Node == r.Node || !apart {
 					fs.run(r, "overlaps the run that started on %s at %s", old.Node, old.Start)
 				}
 			}
