@@ -138,6 +138,7 @@ func (s *State) code(c *coder) {
 			c.name(&w.Job)
 			number(c, &w.Request)
 			number(c, &w.Attempt)
+			number(c, &w.Delays)
 			number(c, &w.Holder)
 			c.token(&w.Token)
 			c.times(&w.Asked, &w.From, &w.Until)

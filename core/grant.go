@@ -142,7 +142,7 @@ func (p *planner) ready(r *Round, w *Work, j *Job, l *load) bool {
 		return false
 	}
 	if w.From > p.Now+max(j.Retry.MaximumDelay, j.CatchUpDelay, RequestLimit)+SetBack { // it was planned while the clocks were ahead
-		w.From = p.Now
+		w.From = max(p.Now, r.earliest(w))
 	}
 	p.wakeAt(w.From)
 	switch inTurn := j.step() || w.Owed; {
@@ -167,7 +167,7 @@ func (p *planner) ticket(r *Round, w *Work, j *Job) Ticket {
 func (p *planner) hold(r *Round, w *Work, j *Job) (ended bool) {
 	token := max(p.State.Token, p.Input.Token)
 	if p.Input.Token == 0 { // a lost state had only tokens from before the fence, and this work is after it
-		token = max(token+1, uint64(max(r.Firing, w.Asked, 0))*1000)
+		token = max(token+1, uint64(max(r.earliest(w), 0))*1000)
 	}
 	w.Holder, w.Token, p.State.Token = p.Me, token, token
 	entry := Entry{Run: p.run(r, w), Asked: w.Asked, Token: token, Uses: j.Uses}

@@ -43,7 +43,13 @@ func (p *planner) conclude(r *Round, w *Work) {
 		}
 	}
 	if w.Settled = true; retry {
-		*w = Work{Job: w.Job, Request: w.Request, Asked: w.Asked, Attempt: w.Attempt + 1, From: w.From + j.Retry.delay(run), Owed: w.Owed}
+		delay := j.Retry.delay(run)
+		next := Work{Job: w.Job, Request: w.Request, Asked: w.Asked, Attempt: w.Attempt + 1, From: w.From + delay, Owed: w.Owed}
+		if j.step() { // no newer firing can have ended it in a lost state, so it may outlast a fence
+			next.Delays = w.Delays + delay
+			next.From = max(next.From, r.earliest(&next))
+		}
+		*w = next
 	}
 }
 

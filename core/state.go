@@ -41,6 +41,7 @@ type Work struct {
 	Asked       Time   // when that request was applied
 	Attempt     int    // from 1
 	From, Until Time   // it may start in this interval; Until 0: no limit. After its end, From is the time of that
+	Delays      Time   // the sum of the pauses before the retries of a step, up to this one
 	Owed        bool   // it could not start when it was due, and waits for the runs before it
 	Manual      bool   // a person asked for this job to run
 	Last        bool   // no retry follows
@@ -160,7 +161,10 @@ func (s *State) forget(delivered map[Outcome]bool, now Time) {
 }
 
 // fenced reports whether some work must never be granted.
-func (s *State) fenced(r *Round, w *Work) bool { return max(r.Firing, w.Asked) <= s.Fence }
+func (s *State) fenced(r *Round, w *Work) bool { return r.earliest(w) <= s.Fence }
+
+// earliest returns the instant before which no state can have granted some work.
+func (r *Round) earliest(w *Work) Time { return max(r.Firing, w.Asked) + w.Delays }
 
 // Round returns the round of a firing, nil if it is not open.
 func (s *State) Round(firing Time) *Round {

@@ -158,11 +158,17 @@ func (r *roles) Holders(before core.Time) (holders []core.Holder) {
 	if r.view == nil || r.view.Lease() != nil || r.d.now().Sub(timeOf(before)) > goneAfter {
 		return nil
 	}
+	nodes, wiped := make(map[string]bool), false
 	for origin := range r.d.history.Marks() {
-		h, node := HolderOf(origin), r.d.history.NodeOf(origin)
+		h := HolderOf(origin)
+		node := r.nodeOf(h)
+		wiped, nodes[node] = wiped || nodes[node], true
 		if !slices.ContainsFunc(r.view.Peers(), func(p election.Peer) bool { return p.NodeName == node && p.Status.Fresh() }) {
 			holders = append(holders, h)
 		}
+	}
+	if !wiped {
+		return nil // the cluster is new
 	}
 	holders = slices.AppendSeq(holders, maps.Keys(r.heard))
 	slices.Sort(holders)
