@@ -126,6 +126,7 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 			a.events.Paused(news)
 		},
 		OnRemoteRecords: func(news []history.Entry) {
+			dispatcher.OnRemoteRecords(news)
 			a.events.OnRemoteRecords(news)
 			a.reportLost(news)
 		},

@@ -50,8 +50,9 @@ func (t *pauseTarget) describe(c *command) (string, error) {
 func jobPauseCommand(c *command) action {
 	c.describe("Pause one or more jobs", "[options] [JOB]", `
 Skips a job's firings until the pause expires or you resume the job. Skipped
-firings do not run later. Current runs continue, and yacron2 job run still
-works. With a data directory, a pause survives restarts.
+firings do not run later. Retries, and the rounds of a step in a chain, wait and
+run after the pause. Current runs continue, and yacron2 job run still works.
+With a data directory, a pause survives restarts.
 
 By default, a pause applies to the connected node, and other nodes do not take
 over. With -cluster, -all or -match, it applies to all nodes. -all and -match
@@ -91,12 +92,26 @@ Exit codes: 0 paused, 1 the request failed, 2 invalid usage.`)
 			result, err = c.client.PauseAll(ctx, c.job, request)
 		default:
 			pause, err := c.client.Pause(ctx, c.job, request)
-			return show(c, pause, err, c.printLocalPause)
+			return show(c, pause, err, func(pause api.Pause) {
+				c.printLocalPause(pause)
+				c.explainPausedStep(ctx)
+			})
 		}
 		return show(c, result, err, func(result api.ClusterPause) {
 			c.printf("Paused %s on all nodes until %s.\n", jobs, instantText(result.Pause.Until))
+			c.explainPausedStep(ctx)
 			c.warnUnreached(result.Unreached)
 		})
+	}
+}
+
+// explainPausedStep says what a pause does to a step of a chain, which has no firings to skip.
+func (c *command) explainPausedStep(ctx context.Context) {
+	if c.job == "" {
+		return
+	}
+	if job, err := c.client.Job(ctx, c.job); err == nil && len(job.After) > 0 {
+		c.printf("It is a step of a chain: its rounds wait, and run after the pause.\n")
 	}
 }
 

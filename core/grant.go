@@ -93,7 +93,7 @@ func (p *planner) verdict(r *Round, w *Work, j *Job, l *load) (Result, Cause) {
 	case obstacle != 0:
 		return obstacle, Upstream
 	case !p.decides(j): // only the owner knows its own pauses
-	case w.Request == 0 && p.paused(j.Name, r.Firing):
+	case w.Request == 0 && !j.step() && p.paused(j.Name, r.Firing):
 		return Skipped, Paused
 	case j.Unable && settled && p.role(j) == Here:
 		return Missed, Changed

@@ -34,7 +34,7 @@ type Cluster interface {
 	Heard(Holder)
 	// Pauses returns when the job was or is paused, in any order.
 	Pauses(job string) []Span
-	// Busy reports whether this node runs a job outside of a chain's state.
+	// Busy reports whether a job runs outside of a chain's state.
 	Busy(chain, job string) bool
 	// Handled returns periods, from an instant on, whose firings were decided outside of a chain's state: without
 	// a majority, by an older version, or in a state that was lost. They are dropped without an outcome.

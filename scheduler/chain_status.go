@@ -258,7 +258,7 @@ func (r *rounds) step(name string, at time.Time) *Step {
 		step.State = resultStates[result]
 	case step.Job.switchedOff():
 		step.State, step.Reason = StepSkipped, "the job was removed or disabled"
-	case spansHave(r.d.roles.Pauses(name), key.at):
+	case !step.Job.step() && spansHave(r.d.roles.Pauses(name), key.at):
 		step.State, step.Reason = StepSkipped, pausedText
 	case r.missed(name, at):
 		step.State = StepMissed

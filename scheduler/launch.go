@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -66,6 +67,8 @@ func (s *supervisor) granted(g core.Start) {
 		r.Token = g.Token
 	case l == alone && g.Request == 0 && !job.step() && g.Firing > e.chain.alone.First:
 		r.AloneSince = timeOf(e.chain.alone.First)
+	case l == alone:
+		r.AloneSince = cmp.Or(r.Firing, d.now()).Add(-time.Millisecond)
 	}
 	if len(e.instances) > 1 && job.ConcurrencyPolicy == Allow {
 		d.logOverlap(e)

@@ -152,7 +152,7 @@ func (s *supervisor) admit(ctx context.Context, q core.Request) (*instance, erro
 		return nil, &NotStartedError{"it is an approval step and has no command"}
 	case q.Firing != 0 && !q.Again && rounds.ran(e, at):
 		return nil, ErrRan
-	case e.job.ConcurrencyPolicy == Forbid && len(e.instances) > 0:
+	case e.job.ConcurrencyPolicy == Forbid && (len(e.instances) > 0 || d.roles.runsAloneOn(e.name) != ""):
 		return nil, s.forbidden(e)
 	}
 	parameters, err := e.job.parameterValues(ctx)
@@ -261,14 +261,17 @@ func (s *supervisor) forbidden(e *entry) error {
 
 // stillRunning says where a job is running whose concurrency policy prevents a start.
 func (s *supervisor) stillRunning(e *entry) election.Decision {
+	node := s.d.roles.runsAloneOn(e.name)
 	if e.chain != nil {
 		for _, r := range s.d.loop.State(e.chain.key()).Rounds {
 			if w := r.Of(e.name); w != nil && w.Held() && w.Holder != s.d.me {
-				node := cmp.Or(s.d.roles.nodeOf(w.Holder), "another node")
-				return election.Decision{Code: CodeRunningElsewhere, Owner: node,
-					Reason: fmt.Sprintf("the job is still running on %s, and concurrencyPolicy is %s", node, e.job.ConcurrencyPolicy)}
+				node = cmp.Or(s.d.roles.nodeOf(w.Holder), "another node")
 			}
 		}
+	}
+	if node != "" {
+		return election.Decision{Code: CodeRunningElsewhere, Owner: node,
+			Reason: fmt.Sprintf("the job is still running on %s, and concurrencyPolicy is %s", node, e.lastJob.ConcurrencyPolicy)}
 	}
 	return election.Decision{Code: CodeRunning, Reason: RunningText}
 }

@@ -130,7 +130,7 @@ func (s *scribe) recorded(o core.Outcome) bool {
 	return o.Holder == legacyHolder || len(kept) == history.DefaultLimits().RunsPerJob && o.Asked == 0 && kept[0].Firing.After(timeOf(o.Firing))
 }
 
-// infer records and reports the end of a run in place of its node.
+// infer records the end of a run in place of its node. It also reports it, unless that node has seen the end.
 func (s *scribe) infer(e *entry, o core.Outcome) {
 	r := &history.Run{Firing: timeOf(o.Firing), Repeat: timeOf(o.Asked), Attempt: o.Attempt, Trigger: string(decisionOn(o.Run).Trigger)}
 	if r.Node = s.d.roles.nodeOf(o.Holder); o.Firing == 0 {
@@ -159,7 +159,12 @@ func (s *scribe) infer(e *entry, o core.Outcome) {
 	if !o.Final {
 		r.RetryAt = s.d.now().Add(e.lastJob.Retry.InitialDelay)
 	}
-	s.addRun(e, RunFinished, r, nil)
+	if o.Cause == core.Unheard || o.Result == core.Unknown {
+		s.addRun(e, RunFinished, r, nil)
+		return
+	}
+	r.ID, r.Job, r.FinishedAt = cmp.Or(r.ID, newRunID(s.d.now())), e.name, s.d.now()
+	s.d.logHistoryError(e.lastJob, s.d.history.AddRun(*r))
 }
 
 // abandon records that an attempt or a step is not made.

@@ -137,7 +137,33 @@ func spansOf(periods []history.Span) (spans []core.Span) {
 // Busy implements core.Cluster.
 func (r *roles) Busy(key, job string) bool {
 	e := r.d.plan.entries[job]
-	return e != nil && slices.ContainsFunc(e.instances, func(i *instance) bool { return i.request == nil && i.run.Chain != key })
+	return e != nil && slices.ContainsFunc(e.instances, func(i *instance) bool { return i.request == nil && i.run.Chain != key }) ||
+		laneOf(key) == shared && r.runsAloneOn(job) != ""
+}
+
+// runsAloneOn returns another node that is heard and still runs a job that it started without a majority, or "".
+func (r *roles) runsAloneOn(job string) string {
+	for _, run := range r.d.history.Running(job) {
+		if !run.AloneSince.IsZero() && run.Node != r.d.node() && slices.Contains(slices.Collect(maps.Values(r.heard)), run.Node) {
+			return run.Node
+		}
+	}
+	return ""
+}
+
+// OnRemoteRecords takes in the records of other nodes: work may wait for a run that no state has.
+func (d *Dispatcher) OnRemoteRecords(news []history.Entry) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for _, n := range news {
+		if n.Run == nil || n.Run.AloneSince.IsZero() && !n.Dropped {
+			continue
+		}
+		if e := d.plan.configured(n.Run.Job); e != nil {
+			d.touch(e.chain)
+			d.wakeLoop()
+		}
+	}
 }
 
 // Handled implements core.Cluster.

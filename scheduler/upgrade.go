@@ -197,7 +197,11 @@ func (u *upgrade) take(s *core.State, c *jobChain, old *history.Legacy, fence co
 	if s.Imported = max(fence, 1); !certain {
 		s.Fence = max(s.Fence, fence)
 	}
-	s.Decided = max(s.Decided, millis(old.Until), millis(u.newestFiring(first)))
+	until := millis(old.Until)
+	if c.lane == shared && d.roles.view.Lease() != nil {
+		until = min(until, fence) // a follower of that version did not record what no leader had claimed
+	}
+	s.Decided = max(s.Decided, until, millis(u.newestFiring(first)))
 	s.Timetable, s.Since, s.Next, s.Backlog, s.Failing = c.table.Sum, s.Decided, c.table.Next(s.Decided), nil, nil
 	s.Rounds = slices.DeleteFunc(s.Rounds, func(r core.Round) bool { return r.Firing != 0 })
 	runs, done := u.runs(first), time.Time{}

@@ -100,8 +100,8 @@ onSuccess:
 	}
 }
 
-// After a freeze, the agent runs the firings that are within their deadline, and records and reports the
-// others.
+// After a freeze, the agent runs the firings that are within their deadline, and the others share one record and
+// one report.
 func TestFrozenAgent(t *testing.T) {
 	t.Parallel()
 	missed := newSink(t)
@@ -131,11 +131,13 @@ func TestFrozenAgent(t *testing.T) {
 			t.Errorf("frozen from %s on, %s ran anyway: %+v", frozen, job, during)
 		}
 		why, err := a.Why(job)
-		if err != nil || !slices.ContainsFunc(why.Missed, func(m api.Missed) bool { return m.Firing.Equal(frozen.Add(time.Second)) && m.Code == "superseded" }) {
+		if err != nil || !slices.ContainsFunc(why.Missed, func(m api.Missed) bool {
+			return !m.First.After(frozen.Add(time.Second)) && m.Count > 1 && m.Code == "superseded"
+		}) {
 			t.Errorf("%s missed %+v, %v", job, why.Missed, err)
 		}
 	}
-	reports := missed.await(2)
+	reports := missed.await(1)
 	for _, r := range reports {
 		if !strings.HasPrefix(r, "prompt 20") || len(strings.Fields(r)) < 4 {
 			t.Errorf("report %q", r)

@@ -167,7 +167,7 @@ func (w *world) started(p *process) {
 		q != nil, "early", run)
 	if q == nil && run.Attempt == 1 {
 		w.check(j.step() || j.OnMissed != core.Skip || len(j.Uses) > 0 || j.Concurrency == core.Replace || n.now() <= run.Firing+deadline, "after the deadline", run)
-		w.check(!slices.ContainsFunc(n.pauses[j.Name], func(x pause) bool {
+		w.check(j.step() || !slices.ContainsFunc(n.pauses[j.Name], func(x pause) bool {
 			return x.heard != 0 && x.heard < p.plan.at && x.First <= run.Firing && run.Firing <= min(x.Last, w.pauseEnd(j.Name, x.First))
 		}), "ran in a pause", run)
 	}

@@ -54,6 +54,10 @@ func falseRecord(e *Evidence) []Finding {
 					wrong("but its agent did not crash")
 				}
 			case s.Outcome == api.OutcomeFailure && e.hit(s.Node, s.StartedAt.Time, s.FinishedAt.Time, PowerOff, Wipe):
+			case i < 0 && s.StartedAt.IsZero() && e.hit(s.Node, s.Firing.Time, s.FinishedAt.Time, outages...) && slices.ContainsFunc(runs, func(r Run) bool {
+				// Another node has written the record from the agreed state, which has no run IDs.
+				return r.Firing.Equal(s.Firing.Time) && r.Attempt == s.Attempt && r.succeeded() == (s.Outcome == api.OutcomeSuccess)
+			}):
 			case i < 0:
 				wrong("but there was no such process")
 			// The record of a manual start names the firing whose retries it has ended.
