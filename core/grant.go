@@ -142,7 +142,7 @@ func (p *planner) ready(r *Round, w *Work, j *Job, l *load) bool {
 		return false
 	}
 	if w.From > p.Now+max(j.Retry.MaximumDelay, j.CatchUpDelay, RequestLimit)+SetBack { // it was planned while the clocks were ahead
-		w.From = max(p.Now, r.earliest(w))
+		w.From = p.Now
 	}
 	p.wakeAt(w.From)
 	switch inTurn := j.step() || w.Owed; {

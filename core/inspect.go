@@ -10,7 +10,16 @@ func (l *Loop) State(name string) (s State) {
 	return s
 }
 
-// Tickets returns the newest copy of the state of the shared limits, with this node's changes.
+// Wants returns the tickets for the next work of a chain on this node.
+func (l *Loop) Wants(name string) []Ticket {
+	if u := l.units[name]; u != nil {
+		return u.wants
+	}
+	return nil
+}
+
+// Tickets returns the newest copy of the state of the shared limits, with this node's changes. Of each node it
+// has only the work that is next.
 func (l *Loop) Tickets() Queue { return l.slots.next }
 
 // NextAttempt returns when the retry after a run of this node is due if it ends with a result; 0: none follows.

@@ -61,6 +61,7 @@ type unit struct {
 	published map[Outcome]bool // true once delivered
 	foreign   []Run            // what other nodes held in the value that was planned last
 	decision  *Decision        // of the newest Change, until that is stored
+	touched   bool             // it is in Loop.touched
 	wants     []Ticket         // of the newest plan
 	reported  []Run            // the ended runs that it had
 }
@@ -77,16 +78,22 @@ type Loop struct {
 	units   map[string]*unit
 	ordered []*unit // by key
 	slots   slotsKey
-	out     Effects
+
+	// Ready reviews only the touched units, until the first of the others is due.
+	touched     []*unit
+	touchedAll  bool
+	wake, retry Time // the earliest key.wake and key.retry; 0: none
+
+	out Effects
 }
 
 // NewLoop returns the loop of an agent that has just started. journal has what the previous agents left in
 // it. The caller adopts the processes of its runs, and calls Ended with Lost for those that it can't find.
 func NewLoop(me Holder, cluster Cluster, journal []Entry, now Clock) *Loop {
 	l := &Loop{me: me, cluster: cluster, started: now.Wall, clock: now, units: make(map[string]*unit)}
-	l.slots.name = SlotsKey
+	l.slots = slotsKey{key: key{name: SlotsKey}, running: make(map[Run][]string), waiting: make(map[string][]Ticket)}
 	for _, e := range journal {
-		l.unit(e.Chain).note(e)
+		l.Adopt(e)
 	}
 	return l
 }
@@ -94,28 +101,29 @@ func NewLoop(me Holder, cluster Cluster, journal []Entry, now Clock) *Loop {
 // Continue says that the previous agent handed over at an instant, so that there was no downtime since.
 func (l *Loop) Continue(at Time) { l.started = min(l.started, at) }
 
-// Adopt adds a run to the journal that no state has, so that it keeps its slots.
+// Adopt adds a run to the journal. One that no state has keeps its slots in this way.
 func (l *Loop) Adopt(e Entry) {
-	l.unit(e.Chain).note(e)
-	l.slots.changed = true
-}
-
-// note adds a run to the journal.
-func (u *unit) note(e Entry) {
+	u := l.unit(e.Chain)
 	if u.journal == nil {
 		u.journal = make(map[Run]*Entry, 1)
 	}
-	u.journal[e.Run] = &e
+	if u.journal[e.Run] = &e; len(e.Uses) > 0 && e.Result == 0 {
+		l.slots.running[e.Run], l.slots.changed = e.Uses, true
+	}
 }
 
-// unit returns the unit of a key, which is new if there was none.
+// unit returns the unit of a key for a change. It is new if there was none.
 func (l *Loop) unit(name string) *unit {
 	if l.units[name] == nil {
 		u := &unit{key: key{name: name, changed: true}, chain: &Chain{Key: name, Timetable: Never, Since: l.started}}
 		i, _ := slices.BinarySearchFunc(l.ordered, name, func(u *unit, name string) int { return cmp.Compare(u.name, name) })
 		l.units[name], l.ordered = u, slices.Insert(l.ordered, i, u)
 	}
-	return l.units[name]
+	u := l.units[name]
+	if !u.touched {
+		u.touched, l.touched = true, append(l.touched, u)
+	}
+	return u
 }
 
 // Configure replaces the chains and the sizes of the shared limits.
@@ -144,13 +152,13 @@ func (l *Loop) ClusterChanged() {
 	for _, u := range l.ordered {
 		u.changed = true
 	}
-	l.slots.changed = true
+	l.slots.changed, l.touchedAll = true, true
 }
 
 // Touch is ClusterChanged for one chain.
 func (l *Loop) Touch(name string) {
-	if u := l.units[name]; u != nil {
-		u.changed = true
+	if l.units[name] != nil {
+		l.unit(name).changed = true
 	}
 }
 
@@ -173,12 +181,15 @@ func (l *Loop) Ended(run Run, result Result, at Time) {
 	if e == nil {
 		return
 	}
-	e.Result, e.EndedAt = result, at
+	if e.Result, e.EndedAt = result, at; len(e.Uses) > 0 {
+		delete(l.slots.running, run)
+		l.slots.want(u.wants, nil) // they may still have this run
+		u.wants, l.slots.changed = nil, true
+	}
 	c := u.chain
 	if result == Succeeded && len(c.Jobs) == 1 && len(e.Uses)+len(u.requests) == 0 && run.Request == 0 &&
 		c.Jobs[0].Concurrency != Replace && len(u.journal) == 1 && !u.queues() {
-		soon := at + endsEvery - at%endsEvery // many ends share one write
-		u.wake = min(cmp.Or(u.wake, soon), soon)
+		u.wake = sooner(u.wake, at+endsEvery-at%endsEvery) // many ends share one write
 	} else {
 		u.changed = true
 	}
@@ -295,7 +306,7 @@ func (l *Loop) act(u *unit) {
 			d.Answers = slices.DeleteFunc(d.Answers, func(a Answer) bool { return s.Manual && a.ID == s.Request })
 			continue
 		}
-		u.note(s.Entry)
+		l.Adopt(s.Entry)
 		l.out.Start = append(l.out.Start, s)
 	}
 	for _, run := range u.reported {
@@ -368,7 +379,7 @@ func (l *Loop) plan(u *unit, s State, token uint64) Decision {
 		}
 	}
 	slices.SortFunc(u.reported, compareRuns)
-	l.slots.changed = l.slots.changed || len(u.wants)+len(d.Wants)+len(u.reported) > 0
+	l.slots.want(u.wants, d.Wants)
 	u.wake, u.wants = d.Wake, d.Wants
 	return d
 }
@@ -407,24 +418,39 @@ func (l *Loop) read(now Clock) {
 // Ready returns the effects of all calls since the last one, and of the time that has passed.
 func (l *Loop) Ready(now Clock) Effects {
 	l.read(now)
-	for _, u := range l.ordered {
+	units := l.touched
+	if l.touchedAll || l.wake != 0 && l.wake <= now.Wall || l.retry != 0 && l.retry <= now.Uptime {
+		units, l.touchedAll, l.wake, l.retry = l.ordered, false, 0, 0
+	} else {
+		slices.SortFunc(units, func(a, b *unit) int { return cmp.Compare(a.name, b.name) })
+	}
+	for _, u := range units {
+		u.touched = false
 		l.expire(u)
 		l.review(&u.key, func() bool { return l.needsUpdate(u) })
 	}
+	l.touched = nil
 	l.review(&l.slots.key, l.slotsNeedUpdate)
 	out := l.out
-	l.out = Effects{}
+	if l.out = (Effects{}); l.wake != 0 {
+		out.Sleep = max(1, l.wake-now.Wall)
+	}
+	if l.retry != 0 {
+		out.Sleep = sooner(out.Sleep, l.retry-now.Uptime)
+	}
 	return out
 }
 
+// sooner returns the lower of two times, of which a may be 0 for none.
+func sooner(a, b Time) Time { return min(cmp.Or(a, b), b) }
+
 // review begins an update of a key if it is due and needed.
 func (l *Loop) review(k *key, needed func() bool) {
-	sleep := func(d Time) { l.out.Sleep = min(cmp.Or(l.out.Sleep, d), d) }
 	switch {
 	case k.busy:
 		return
 	case l.clock.Uptime < k.retry:
-		sleep(k.retry - l.clock.Uptime)
+		l.retry = sooner(l.retry, k.retry)
 		return
 	case k.changed || k.wake != 0 && k.wake <= l.clock.Wall:
 		k.busy, k.changed = needed(), false
@@ -432,7 +458,7 @@ func (l *Loop) review(k *key, needed func() bool) {
 	if k.busy {
 		l.out.Update = append(l.out.Update, k.name)
 	} else if k.wake != 0 {
-		sleep(k.wake - l.clock.Wall)
+		l.wake = sooner(l.wake, k.wake)
 	}
 }
 

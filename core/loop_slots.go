@@ -2,7 +2,9 @@ package core
 
 import (
 	"bytes"
+	"cmp"
 	"maps"
+	"slices"
 )
 
 // slotsKey is this node's side of the shared limits. It takes the slots first, and then the grant.
@@ -12,23 +14,58 @@ type slotsKey struct {
 	held  map[Run]bool   // stored as held, and not given back in any write since
 	seen  map[Run]Holder // the held tickets of the value that was planned last
 	next  Queue          // of the newest plan
+
+	running map[Run][]string    // the limits of this node's runs
+	waiting map[string][]Ticket // what its chains want, by limit, in their order
 }
 
-// tickets returns what this node needs slots for: its runs, its grants, and the next work of its jobs.
-func (l *Loop) tickets() (wanted []Ticket) {
-	for _, u := range l.ordered {
-		for _, e := range u.journal {
-			if e.Result == 0 && len(e.Uses) > 0 {
-				wanted = append(wanted, Ticket{Run: e.Run, Holder: l.me, Uses: e.Uses, Held: true})
-			}
-		}
-		for _, t := range u.wants {
-			if u.journal[t.Run] == nil {
-				wanted = append(wanted, t)
+// want replaces the tickets of one chain.
+func (s *slotsKey) want(before, now []Ticket) {
+	if slices.EqualFunc(before, now, func(a, b Ticket) bool { return compareTickets(a, b) == 0 && slices.Equal(a.Uses, b.Uses) }) {
+		return
+	}
+	for _, t := range before {
+		for _, limit := range t.Uses {
+			if i, found := slices.BinarySearchFunc(s.waiting[limit], t, compareTickets); found {
+				s.waiting[limit] = slices.Delete(s.waiting[limit], i, i+1)
 			}
 		}
 	}
-	return wanted
+	for _, t := range now {
+		for _, limit := range t.Uses {
+			if i, found := slices.BinarySearchFunc(s.waiting[limit], t, compareTickets); !found {
+				s.waiting[limit] = slices.Insert(s.waiting[limit], i, t)
+			}
+		}
+	}
+	s.changed = true
+}
+
+// tickets returns what this node needs slots for: its runs, its grants, and the next work of its jobs. Of the
+// work that waits for a limit, only as much can be next as that has slots, so the state stays small.
+func (l *Loop) tickets() []Ticket {
+	s, wanted := &l.slots, make(map[Run]Ticket)
+	for limit, queue := range s.waiting {
+		room := cmp.Or(s.sizes[limit], len(queue))
+		for _, t := range queue {
+			if room == 0 {
+				break
+			}
+			if wanted[t.Run] = t; s.running[t.Run] == nil {
+				room--
+			}
+		}
+	}
+	for _, t := range s.next { // it is being granted, even if earlier work has arrived since
+		if t.Holder == l.me && s.held[t.Run] && slices.ContainsFunc(l.Wants(t.Chain), func(w Ticket) bool { return w.Run == t.Run }) {
+			t.Held = false
+			wanted[t.Run] = t
+		}
+	}
+	for run, uses := range s.running {
+		wanted[run] = Ticket{Run: run, Holder: l.me, Uses: uses, Held: true}
+	}
+	return slices.Collect(maps.Values(wanted)) // PlanSlots sorts them
 }
 
 // planSlots plans the limits from a value, and returns the next one.

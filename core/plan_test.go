@@ -130,3 +130,18 @@ func TestRaisedLimitWakesWaitersInOrder(t *testing.T) {
 		}
 	}
 }
+
+// The chain is loaded at 100:30 by a wrong clock and runs the firing at 101:00. Then the clock is set to 05:30.
+func TestLoadedWhileTheClockWasAhead(t *testing.T) {
+	var s State
+	chain := hourly("j", 2)
+	chain.Since = 100*hour + hour/2
+	var all []Time
+	for _, now := range []Time{101 * hour, 5*hour + hour/2, 6 * hour, 7 * hour} {
+		ran, _ := drain(chain, &s, owner(now))
+		all = append(all, ran...)
+	}
+	if want := []Time{101, 6, 7}; !slices.Equal(all, want) {
+		t.Errorf("ran %v, want %v", all, want)
+	}
+}

@@ -40,9 +40,7 @@ func PlanSlots(q Queue, wanted []Ticket, sizes map[string]int, me Holder, c Clus
 		t.Held = t.Held || held[t.Run]
 		next = append(next, t)
 	}
-	slices.SortFunc(next, func(a, b Ticket) int {
-		return cmp.Or(cmp.Compare(a.Due, b.Due), compareRuns(a.Run, b.Run), cmp.Compare(a.Holder, b.Holder))
-	})
+	slices.SortFunc(next, compareTickets)
 
 	taken := make(map[string]int)
 	take := func(t *Ticket) {
@@ -65,6 +63,13 @@ func PlanSlots(q Queue, wanted []Ticket, sizes map[string]int, me Holder, c Clus
 		}
 	}
 	return next
+}
+
+func compareTickets(a, b Ticket) int {
+	if a.Due != b.Due {
+		return cmp.Compare(a.Due, b.Due)
+	}
+	return cmp.Or(compareRuns(a.Run, b.Run), cmp.Compare(a.Holder, b.Holder))
 }
 
 func compareRuns(a, b Run) int {

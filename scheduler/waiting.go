@@ -108,18 +108,17 @@ func (r *rounds) obstacle(e *entry, w *core.Work) string {
 
 // slotWait says for which slot a start of the job waits, on this node or another; "" if none does.
 func (d *Dispatcher) slotWait(e *entry) string {
-	if e.job == nil || !e.job.limited() {
+	if e.chain == nil || !e.job.limited() {
 		return ""
 	}
 	tickets := d.loop.Tickets()
-	waiting := slices.ContainsFunc(tickets, func(t core.Ticket) bool {
-		return t.Job == e.name && !t.Held && (t.Holder == d.me || laneOf(t.Chain) == shared)
-	})
-	cutOff := d.plan.elect && (!d.roles.reachable || d.stores.stalled)
+	mine := slices.IndexFunc(d.loop.Wants(e.chain.key()), func(t core.Ticket) bool { return t.Job == e.name && d.runs.byRun[t.Run] == nil })
 	switch {
-	case cutOff && slices.ContainsFunc(tickets, func(t core.Ticket) bool { return t.Job == e.name && d.runs.byRun[t.Run] == nil }):
+	case mine >= 0 && d.plan.elect && (!d.roles.reachable || d.stores.stalled):
 		return "waiting for a slot: no majority of the nodes has stored the request"
-	case !waiting:
+	case mine >= 0 && slices.ContainsFunc(tickets, func(t core.Ticket) bool { return t.Held && t.Run == d.loop.Wants(e.chain.key())[mine].Run }):
+		return "" // it is about to start
+	case mine < 0 && !slices.ContainsFunc(tickets, func(t core.Ticket) bool { return t.Job == e.name && !t.Held && laneOf(t.Chain) == shared }):
 		return ""
 	}
 	if i := slices.IndexFunc(tickets, func(t core.Ticket) bool { return len(t.Uses) == 0 }); i >= 0 {

@@ -102,7 +102,7 @@ func (w *world) proposed(a *agent, key string, before, next []byte, fence Time, 
 	}
 	if fence > w.fence[key] {
 		// A member that has never had a key can't tell that from a loss, but its horizon is older than the key.
-		w.added[key] = cmp.Or(w.added[key], w.time)
+		w.added[key] = cmp.Or(w.added[key], a.now())
 		lost := w.wiped != 0 || w.deaths > w.size/2 || fence <= w.emptied+15_000 || fence < w.added[key]
 		w.check(lost && (!w.quiet || w.time < faultsFrom), "fence without cause", key)
 		w.fence[key] = fence
