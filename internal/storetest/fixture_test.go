@@ -20,6 +20,7 @@ type fixture struct {
 	links  map[string][]*realstore.Proxy // by node name
 	etcd   *realstore.Etcd               // nil on other stores
 	consul *realstore.Consul             // likewise
+	kube   *realstore.Namespace          // nil on other stores
 
 	// These act on the store's processes.
 	kill, start, pause, resume func()
@@ -152,7 +153,7 @@ func onServer(tb testing.TB, server *realstore.APIServer, rules []realstore.Rule
 	tb.Helper()
 	n := server.Namespace(tb)
 	token := n.Account(tb, "agent", rules...)
-	f := &fixture{links: map[string][]*realstore.Proxy{},
+	f := &fixture{links: map[string][]*realstore.Proxy{}, kube: n,
 		kill: server.Kill, start: func() { server.Start(tb) },
 		pause: func() { server.Pause(tb) }, resume: func() { server.Resume(tb) }}
 	f.Cluster = testcluster.New(tb, testcluster.Options{Jobs: jobs, Store: func(name string) string {
