@@ -14,9 +14,11 @@ import (
 
 // apply carries out the effects that concern runs.
 func (s *supervisor) apply(e *core.Effects) {
+	queued := len(s.unsynced)
 	for _, start := range e.Start {
 		s.granted(start)
 	}
+	slices.SortStableFunc(s.unsynced[queued:], func(a, b *instance) int { return a.entry.index - b.entry.index })
 	for _, a := range e.Answers {
 		s.d.answer(a)
 	}
@@ -35,14 +37,16 @@ func (d *Dispatcher) logOverlap(e *entry) {
 	d.log.Warn("job is still running", "job", e.name, "instances", len(e.instances), "concurrencyPolicy", e.lastJob.ConcurrencyPolicy)
 }
 
+const removedText = "the job was changed, disabled or removed"
+
 // granted turns a grant into an instance.
 func (s *supervisor) granted(g core.Start) {
 	d := s.d
 	e, job, inst := d.plan.entries[g.Job], d.plan.jobFor(g.Run), s.asked[g.Request]
-	if e == nil || e.job == nil || !e.job.Enabled || e.job.Excluded { // by a reload during the write
+	if e == nil || e.chain == nil || !e.job.Enabled || e.job.Excluded { // by a reload during the write
 		d.loop.Ended(g.Run, core.Missed, millis(d.now()))
 		if e != nil && !g.Manual {
-			d.outcomes.miss(e, decisionOn(g.Run).with(DecidedMissed, CodeRemoved, "the job was changed, disabled or removed"))
+			d.outcomes.miss(e, decisionOn(g.Run).with(DecidedMissed, CodeRemoved, removedText))
 		}
 		return
 	}
@@ -158,6 +162,8 @@ func (s *supervisor) refuse(inst *instance) bool {
 		return false
 	case d.phase == phaseStopped:
 		v = v.with(DecidedMissed, election.CodeStopping, "the agent stopped before it could start")
+	case inst.run.Attempt == 1 && inst.run.Request == 0 && (inst.entry.job == nil || !inst.entry.job.Enabled):
+		v = v.with(DecidedMissed, CodeRemoved, removedText)
 	case inst.until != 0 && millis(now) > inst.until:
 		v = v.with(DecidedMissed, CodeLate, tooLate(inst.job, v.Firing, now))
 	default:

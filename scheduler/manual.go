@@ -240,7 +240,7 @@ func (d *Dispatcher) answer(a core.Answer) {
 	case core.Unconfirmed:
 		inst.refusal = &NotStartedError{"the cluster did not grant it: " + d.stores.trouble()}
 	default:
-		inst.refusal = &NotStartedError{"the job was changed, disabled or removed"}
+		inst.refusal = &NotStartedError{removedText}
 	}
 	d.runs.answered(inst)
 	close(inst.begun)

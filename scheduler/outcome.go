@@ -70,7 +70,7 @@ func (s *scribe) publish(o core.Outcome) {
 	case o.Cause == core.Unheard:
 		s.infer(e, o)
 	case o.Holder != 0, o.Result == core.Succeeded, o.Cause == core.Rejected, o.Cause == core.Resolved, o.Result == core.Withdrawn:
-	case e.lastJob.Excluded && laneOf(o.Chain) == local: // the nodes that match run it
+	case e.lastJob.Excluded && laneOf(o.Chain) == local && o.Attempt == 1: // the nodes that match run it
 	case o.Result == core.Skipped, o.Result == core.Blocked:
 		s.note(e, v.because(DecidedSkipped, s.whySkipped(e, o)))
 	case o.Attempt > 1 && o.Result == core.Unknown:
@@ -255,6 +255,8 @@ func (s *scribe) whyMissed(e *entry, o core.Outcome) election.Decision {
 		return why(CodeOwed, fmt.Sprintf("more than %d firings to catch up on: only the newest are run", OwedLimit))
 	case o.Cause == core.Superseded && job.OnMissed == MissedRunOnce:
 		return why(CodeCovered, "the run of a newer firing replaces it (onMissed: run-once)")
+	case o.Cause == core.ClockJump && (job.Schedule == nil || !job.Schedule.Prev(d.now(), job.Location).After(at)):
+		return why(CodeLate, tooLate(job, at, d.now()))
 	case o.Cause == core.Superseded, o.Cause == core.ClockJump:
 		return why(CodeSuperseded, fmt.Sprintf("noticed %s late, when a newer firing was also due", d.now().Sub(at).Round(time.Millisecond)))
 	case o.Cause == core.Changed && d.phase > phaseRunning:

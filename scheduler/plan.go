@@ -49,6 +49,7 @@ type entry struct {
 	job     *Job      // nil while no such job is configured
 	lastJob *Job      // the last known definition; never nil
 	chain   *jobChain // nil if job is nil
+	index   int       // in the configuration
 	retired bool      // a removed step that open rounds still need
 
 	owner  election.Decision // by the newest view
@@ -132,10 +133,10 @@ func (p *planned) replaceJobs(jobs []*Job) {
 	kept := p.openWork()
 	before := p.entries
 	p.entries, p.jobs = make(map[string]*entry, len(jobs)), make([]*entry, 0, len(jobs))
-	for _, job := range jobs {
+	for i, job := range jobs {
 		e := cmp.Or(before[job.Name], &entry{name: job.Name})
 		delete(before, job.Name)
-		e.job, e.lastJob, e.retired = job, job, false
+		e.job, e.lastJob, e.index, e.retired = job, job, i, false
 		p.entries[job.Name], p.jobs = e, append(p.jobs, e)
 	}
 	for run, old := range kept {
