@@ -9,7 +9,7 @@ func (p *planner) settle() {
 			w.Result, w.Cause, w.From = Lost, Unheard, p.Now
 		}
 		// In a chain, only runs of the same round count.
-		if w.Manual && !w.Settled && w.Holder != 0 && len(p.chain.Jobs) == 1 && (w.Result == Succeeded || w.Result == Cancelled) {
+		if !w.Settled && w.Holder != 0 && len(p.chain.Jobs) == 1 && (w.Manual && w.Result == Succeeded || w.Result == Cancelled) {
 			p.endRetries(w, Resolved)
 		}
 	}
