@@ -12,15 +12,13 @@ import (
 )
 
 func TestAdoptedRunHoldsItsJob(t *testing.T) {
-	a := newAgent(t)
-	job := a.shell(t, "export", never, "echo again", concurrency(Forbid), func(j *Job) {
-		j.Retry = Retry{Maximum: 3, InitialDelay: time.Hour, MaximumDelay: time.Hour, Multiplier: 1}
-	})
+	a := idleAgent(t)
+	job := a.shell(t, "export", never, "echo again", concurrency(Forbid))
 	a.Apply(Plan{Jobs: []*Job{job}})
-	a.Adopt([]history.Run{
+	a.adopt(t,
 		a.outlive("export", "until [ -e go ]; do sleep 0.01; done; exit 3"),
 		a.outlive("removed", "sleep 600"),
-	})
+	)
 	if !a.IsRunning("export") || !a.IsRunning("removed") {
 		t.Error("an adopted run does not count as running")
 	}
@@ -34,20 +32,17 @@ func TestAdoptedRunHoldsItsJob(t *testing.T) {
 	if r := a.lastRun(t, "removed"); r.Outcome != history.Cancelled || r.ID != "old-removed" {
 		t.Errorf("cancelled run %+v", r)
 	}
-	if err := os.WriteFile(filepath.Join(a.dir, "go"), nil, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	must(t, os.WriteFile(filepath.Join(a.dir, "go"), nil, 0o600))
 	eventually(t, "the end", func() bool { return !a.IsRunning("export") })
 	r := a.lastRun(t, "export")
-	s, _ := a.Job("export")
 	if r.ID != "old-export" || r.Attempt != 2 || r.Firing.Unix() != 1e9 {
 		t.Errorf("run %+v", r)
 	}
 	switch { // the exit code is known from Linux 6.15 on
-	case r.Outcome == history.Failure && *r.ExitCode == 3 && s.Retry != nil && s.Retry.Attempt == 3:
-	case r.Outcome == history.Lost && r.ExitCode == nil && r.FailReason != "" && s.Retry == nil:
+	case r.Outcome == history.Failure && *r.ExitCode == 3:
+	case r.Outcome == history.Lost && r.ExitCode == nil && r.FailReason != "":
 	default:
-		t.Errorf("run %+v, retry %+v", r, s.Retry)
+		t.Errorf("run %+v", r)
 	}
 }
 
@@ -59,17 +54,15 @@ func (a *agent) outlive(job, script string) history.Run {
 }
 
 func TestAdoptedRunIsReplacedOrCancelled(t *testing.T) {
-	a := newAgent(t)
+	a := idleAgent(t)
 	a.Apply(Plan{Jobs: []*Job{
 		a.shell(t, "replaced", never, "echo again", concurrency(Replace)),
 		a.shell(t, "cancelled", never, "echo again", concurrency(Forbid), retries(3, time.Hour, time.Hour)),
 	}})
 	replaced, cancelled := a.outlive("replaced", "sleep 600"), a.outlive("cancelled", "sleep 600")
-	a.Adopt([]history.Run{replaced, cancelled})
+	a.adopt(t, replaced, cancelled)
 	id, err := a.Dispatcher.StartJob(t.Context(), "replaced", 0)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	if replaced.Process.Alive() {
 		t.Error("the new run started while the old one went on")
 	}
@@ -98,10 +91,7 @@ func TestAdoptedRebootJobIsNotStartedAgain(t *testing.T) {
 		a.shell(t, "allow", "@reboot", line), a.shell(t, "forbid", "@reboot", line, concurrency(Forbid)),
 		a.shell(t, "replace", "@reboot", line, concurrency(Replace)), a.shell(t, "ended", "@reboot", line),
 	}})
-	a.Adopt([]history.Run{a.outlive("allow", "sleep 600"), a.outlive("forbid", "sleep 600"), a.outlive("replace", "sleep 600")})
-	if err := a.Start(t.Context()); err != nil {
-		t.Fatal(err)
-	}
+	a.adopt(t, a.outlive("allow", "sleep 600"), a.outlive("forbid", "sleep 600"), a.outlive("replace", "sleep 600"))
 	started := a.wrote(t, "out", 2)
 	slices.Sort(started)
 	if !slices.Equal(started, []string{"ended", "replace"}) {
@@ -117,44 +107,13 @@ func TestAdoptedRebootJobIsNotStartedAgain(t *testing.T) {
 	}
 }
 
-// Runs that end while the agent starts are retried as if they had ended later, but those of
-// a disabled job are not, and of several runs of one job only the newest is.
-func TestRetryAfterAdoption(t *testing.T) {
-	a := idleAgent(t)
-	job := func(name string, change ...func(*Job)) *Job {
-		return a.shell(t, name, never, "", append(change, retries(5, time.Hour, time.Hour), func(j *Job) { j.FailsWhen.Always = true })...)
-	}
-	a.Apply(Plan{Jobs: []*Job{job("one"), job("disabled", func(j *Job) { j.Enabled = false }), job("several")}})
-	ended := func(job string, attempt int, started int64) history.Run {
-		return history.Run{ID: newRunID(time.Now()), Job: job, Trigger: string(TriggerSchedule), Attempt: attempt,
-			StartedAt: time.Unix(started, 0), Process: &run.Identity{PID: 1 << 30}}
-	}
-	a.Adopt([]history.Run{ended("one", 1, 1), ended("disabled", 1, 1), ended("several", 2, 2), ended("several", 4, 1)})
-	for name, attempt := range map[string]int{"one": 2, "disabled": 0, "several": 3} {
-		eventually(t, "the end of "+name, func() bool { return !a.IsRunning(name) })
-		s, _ := a.Job(name)
-		if s.Retry == nil && attempt != 0 || s.Retry != nil && s.Retry.Attempt != attempt {
-			t.Errorf("%s: retry %+v, want attempt %d", name, s.Retry, attempt)
-		}
-	}
-	if err := a.Start(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	for range 4 {
-		e := <-a.events
-		if retried := e.Job.Name == "one" || e.Attempt == 2; e.Kind != RunFinished || e.Permanent == retried {
-			t.Errorf("%s, attempt %d: event %+v", e.Job.Name, e.Attempt, e)
-		}
-	}
-}
-
 func TestUnknownExitIsNoFailure(t *testing.T) {
-	a := newAgent(t)
+	a := idleAgent(t)
 	a.Apply(Plan{Jobs: []*Job{a.shell(t, "j", never, "", func(j *Job) {
 		j.FailsWhen = FailsWhen{NonzeroReturn: true}
 		j.Retry = Retry{Maximum: 3, InitialDelay: time.Hour, MaximumDelay: time.Hour, Multiplier: 1}
 	})}})
-	a.Adopt([]history.Run{{ID: "old", Job: "j", Trigger: string(TriggerSchedule), Attempt: 1, Process: &run.Identity{PID: 1 << 30}}})
+	a.adopt(t, history.Run{ID: "old", Job: "j", Trigger: string(TriggerSchedule), Attempt: 1, Process: &run.Identity{PID: 1 << 30}})
 	r := a.lastRun(t, "j")
 	eventually(t, "the end", func() bool { return !a.IsRunning("j") })
 	if s, _ := a.Job("j"); r.Outcome != history.Lost || r.ExitCode != nil || r.FailReason == "" || len(r.Notes) > 0 || s.Retry != nil {
@@ -168,4 +127,43 @@ func TestUnknownExitIsNoFailure(t *testing.T) {
 			return
 		}
 	}
+}
+
+// adopt starts the agent with runs in its history that no state knows.
+func (a *agent) adopt(t *testing.T, runs ...history.Run) {
+	for _, r := range runs {
+		must(t, a.history.AddStarted(r))
+	}
+	a.Resume(nil)
+	must(t, a.Start(t.Context()))
+}
+
+// The next agent goes on with a run that is in the journal: it ends its step, and the round continues.
+func TestHandoverDuringARound(t *testing.T) {
+	old := idleAgent(t)
+	plan := Plan{Jobs: []*Job{old.shell(t, "first", never, "echo $YACRON2_ATTEMPT >> out; until [ -e go ]; do sleep 0.01; done; test $YACRON2_ATTEMPT = 2", retries(1, 0, 0)),
+		old.shell(t, "step", never, "echo step >> out", after("first"))}}
+	old.Apply(plan)
+	must(t, old.Start(t.Context()))
+	at, _, err := old.NewRound("first")
+	must(t, err)
+	_, err = old.StartRound(t.Context(), "first", at, 0)
+	must(t, err)
+	old.Suspend(t.Context())
+	handover := old.HandOver()
+	must(t, old.Stop(t.Context()))
+	dump, err := old.history.Dump()
+	must(t, err)
+
+	cfg := old.cfg
+	cfg.History, err = history.Restore(dump)
+	must(t, err)
+	next, err := NewDispatcher(cfg)
+	must(t, err)
+	next.Apply(plan)
+	next.Resume(handover)
+	must(t, next.Start(t.Context()))
+	defer next.Stop(t.Context())
+	must(t, os.WriteFile(filepath.Join(old.dir, "go"), nil, 0o600))
+	equal(t, "lines", old.wrote(t, "out", 3), []string{"1", "2", "step"})
 }

@@ -2,99 +2,81 @@ package scheduler
 
 import (
 	"errors"
+	"slices"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
-
-	"github.com/yacron2/yacron2/election"
-	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// awaitingApproval returns a node on which the round of 01:00 waits for the approval "ask".
-func awaitingApproval(t *testing.T, co *fakeCoordinator) *harness {
-	h, store := newHarness(t), history.NewMemory()
-	store.OnChange(func() {})
-	h.cfg.History = store
-	h.offset.Store(int64(time.Until(oneOClock) - time.Second/2))
-	h.begin(true, co, testJob(t, "prepare", "0 5 * * *", policy(election.Leader)),
-		testJob(t, "ask", "0 5 * * *", policy(election.Leader), after("prepare"), func(j *Job) { j.Approval = true }))
-	t.Cleanup(h.stop)
-	h.receive("c", history.Run{ID: "1", Job: "prepare", Firing: oneOClock, Outcome: history.Success})
-	return h
-}
-
-// readPage merges the newest changes of another node.
-func (h *harness) readPage(other *harness) {
-	page := other.cfg.History.(*history.DB).Page(1<<20, 1<<20)
-	news, _ := h.cfg.History.(*history.DB).Merge(page)
-	h.OnRemoteRecords(news)
-}
-
-func TestOneOfTwoDecisionsWins(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		co := newFakeCoordinator(leading(time.Now()))
-		co.wait = time.Second
-		owner := awaitingApproval(t, co)
-		nodes := []*harness{awaitingApproval(t, newFakeCoordinator(following())), awaitingApproval(t, newFakeCoordinator(following()))}
-		results := []chan error{make(chan error), make(chan error)}
-		for i, a := range []Approval{{Job: "ask", By: "anna"}, {Job: "ask", Granted: true}} {
-			go func() {
-				_, err := nodes[i].Decide(t.Context(), a)
-				results[i] <- err
-			}()
-			wait(time.Millisecond)
-			owner.readPage(nodes[i])
+func TestApproval(t *testing.T) {
+	agents(t, 0, func(h *harness) {
+		const hourly = "0 * * * *"
+		h.begin(false, nil, testJob(t, "prepare", hourly), testJob(t, "ask", hourly, after("prepare"), func(j *Job) { j.Approval = true }),
+			testJob(t, "send", hourly, after("ask")))
+		if _, err := h.Decide(h.t.Context(), Approval{Job: "ask", Granted: true}); !errors.Is(err, ErrNotWaiting) {
+			t.Errorf("before it waits: %v", err)
 		}
-		wait(2 * time.Second)
-		for _, h := range nodes {
-			h.readPage(owner)
+		wait(2*time.Hour + time.Minute)
+		equal(t, "before anybody has decided", h.firings("send"), nil)
+		if at, err := h.Decide(h.t.Context(), Approval{Job: "ask", By: "anna", Reason: "a mistake"}); err != nil || at.Hour() != 1 {
+			t.Errorf("rejected %v, %v", at, err)
 		}
-		if err := <-results[0]; err != nil {
-			t.Errorf("the first decision: %v", err)
-		}
-		_, late := owner.Decide(t.Context(), Approval{Job: "ask", At: oneOClock, Granted: true})
-		for _, err := range []error{<-results[1], late} {
-			if !errors.Is(err, ErrNotWaiting) || !strings.HasSuffix(err.Error(), "rejected by anna") {
-				t.Errorf("a later decision: %v", err)
-			}
-		}
-		if runs := owner.cfg.History.ClusterRuns("ask", 9); len(runs) != 1 {
-			t.Errorf("records: %+v", runs)
-		}
-	})
-}
-
-func TestDecisionThatThePreviousOwnerClaimed(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		co := newFakeCoordinator(leading(time.Now()))
-		co.answers(func(f election.Firing) election.Verdict {
-			if f.At.Equal(oneOClock) {
-				return heldBy("ia")
-			}
-			return heldBy("")
-		})
-		h := awaitingApproval(t, co)
-		if _, err := h.Decide(t.Context(), Approval{Job: "ask", Granted: true}); !errors.Is(err, ErrUnconfirmed) {
-			t.Errorf("without Again: %v", err)
-		}
-		h.wantState("ask", StepWaiting)
-		if _, err := h.Decide(t.Context(), Approval{Job: "ask", Granted: true, Again: true}); err != nil {
-			t.Errorf("with Again: %v", err)
-		}
-		h.wantState("ask", StepSucceeded)
-	})
-}
-
-func TestExpiredProposalIsIgnored(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		owner := awaitingApproval(t, newFakeCoordinator(leading(time.Now())))
-		cutOff := awaitingApproval(t, newFakeCoordinator(alone(time.Now())))
-		if _, err := cutOff.Decide(t.Context(), Approval{Job: "ask", Granted: true}); !errors.Is(err, ErrUnconfirmed) {
-			t.Errorf("without a majority: %v", err)
-		}
-		owner.readPage(cutOff)
 		wait(time.Second)
-		owner.wantState("ask", StepWaiting)
+		equal(t, "after a rejection", h.firings("send"), nil)
+		if _, err := h.Decide(h.t.Context(), Approval{Job: "ask", Granted: true}); err != nil {
+			t.Error(err)
+		}
+		wait(time.Second)
+		equal(t, "after an approval", h.firings("send"), []string{"02:00/1"})
+		equal(t, "what was run for it", h.firings("ask"), nil)
+		if runs := h.cfg.History.ClusterRuns("ask", 2); len(runs) != 2 || runs[0].FailReason != "rejected by anna: a mistake" {
+			t.Errorf("on record: %+v", runs)
+		}
+	})
+}
+
+// By the time of the decisions, the history has dropped the first runs of prepare.
+func TestApprovalAfterManyRounds(t *testing.T) {
+	agents(t, 0, func(h *harness) {
+		h.cfg.ClockSet = make(chan struct{}) // so that the loop does not poll the clock
+		h.begin(false, nil, testJob(t, "prepare", everyHour), testJob(t, "send", everyHour, after("ask")),
+			testJob(t, "ask", everyHour, after("prepare"), func(j *Job) { j.Approval, j.OnReject = true, RejectSkip }))
+		wait(60 * time.Hour)
+		for _, want := range []StepState{StepSkipped, StepSucceeded} {
+			_, err := h.Decide(h.t.Context(), Approval{Job: "ask", At: oneOClock, Granted: want == StepSucceeded, Again: want == StepSucceeded})
+			wait(time.Second)
+			if c, _ := h.Chain("send", oneOClock); err != nil || slices.ContainsFunc(c.Steps[1:], func(s Step) bool { return s.State != want }) {
+				t.Errorf("want %s: %v, %+v", want, err, c.Steps)
+			}
+		}
+		equal(t, "send", h.firings("send"), []string{"01:00/1"})
+	})
+}
+
+func TestFirstDecisionInAClusterWins(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		c.begin(testJob(t, "prepare", everyHour, leader), testJob(t, "send", everyHour, leader, after("ask")),
+			testJob(t, "ask", everyHour, leader, after("prepare"), func(j *Job) { j.Approval = true }))
+		wait(61 * time.Minute)
+		c.cut(c.c)
+		_, err := c.c.Decide(t.Context(), Approval{Job: "ask", Granted: true})
+		wantError(t, err, ErrUnconfirmed)
+		wait(2 * time.Second)
+		c.cut()
+		wait(2 * time.Second)
+		_, err = c.b.Decide(t.Context(), Approval{Job: "ask", By: "anna"})
+		must(t, err)
+		for _, h := range c.nodes() { // the first one has not heard of it yet
+			if _, err := h.Decide(t.Context(), Approval{Job: "ask", At: oneOClock, Granted: true}); !errors.Is(err, ErrNotWaiting) || !strings.HasSuffix(err.Error(), "rejected by anna") {
+				t.Errorf("a later decision on %s: %v", h.node(), err)
+			}
+		}
+		wait(time.Minute)
+		c.ran("send")
+		equal(t, "records", c.c.history.of("ask"), []string{"failure 1 rejected by anna"})
+		_, err = c.c.Decide(t.Context(), Approval{Job: "ask", At: oneOClock, Granted: true, Again: true})
+		must(t, err)
+		wait(time.Second)
+		c.ran("send", "a 01:00/1")
 	})
 }

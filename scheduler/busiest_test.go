@@ -91,3 +91,10 @@ func BenchmarkBusiest(b *testing.B) {
 		Busiest(list, instants)
 	}
 }
+
+func mustParse(t testing.TB, text string, rule schedule.DayMatch) *schedule.Schedule {
+	t.Helper()
+	s, err := schedule.Parse(text, rule)
+	must(t, err)
+	return s
+}

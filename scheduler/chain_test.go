@@ -6,9 +6,6 @@ import (
 	"fmt"
 	"testing"
 	"time"
-
-	"github.com/yacron2/yacron2/election"
-	"github.com/yacron2/yacron2/scheduler/history"
 )
 
 // after makes a job a step of a chain.
@@ -85,50 +82,6 @@ func TestChainThatStops(t *testing.T) {
 	})
 }
 
-// givesUp is a history in which the retry of a failed run is given up after a number of reads.
-type givesUp struct {
-	History
-	reads int
-}
-
-func (g *givesUp) Attempt(job string, at time.Time, node string) *history.Run {
-	run := g.History.Attempt(job, at, node)
-	if run == nil || run.RetryAt.IsZero() {
-		return run
-	}
-	if g.reads--; g.reads < 0 {
-		run.Outcome, run.RetryAt = history.Cancelled, time.Time{}
-	}
-	return run
-}
-
-// The retry before a step is given up while this node looks at the step.
-func TestStepDoesNotFollowARetryGivenUp(t *testing.T) {
-	for reads := range 12 {
-		agents(t, 0, func(h *harness) {
-			h.cfg.History = &givesUp{History: h.cfg.History, reads: reads}
-			h.runner.behave = func(string, int) behaviour { return behaviour{code: 1} }
-			h.begin(false, nil, chain(t, retries(1, time.Minute, time.Minute))...)
-			wait(time.Hour + 30*time.Second)
-			equal(t, "dump", h.firings("dump"), []string{"01:00/1"})
-			equal(t, "check", h.firings("check"), nil)
-		})
-	}
-}
-
-func TestChainByHand(t *testing.T) {
-	agents(t, 0, func(h *harness) {
-		h.begin(false, nil, chain(t)...)
-		wait(30 * time.Minute)
-		if _, _, err := h.NewRound("check"); err != ErrNoChain {
-			t.Errorf("from the middle: %v", err)
-		}
-		h.startRound("dump")
-		wait(31 * time.Minute)
-		equal(t, "tidy", h.firings("tidy"), []string{"00:30/1", "01:00/1"})
-	})
-}
-
 // Two jobs in each layer follow both of the layer before: there are 2^40 ways through the chain.
 func TestChainWithManyWays(t *testing.T) {
 	agents(t, 0, func(h *harness) {
@@ -173,48 +126,100 @@ func TestChainOutlivesTheAgent(t *testing.T) {
 	})
 }
 
-// In a cluster a step starts where it belongs, once the cluster has granted it.
-func TestChainInACluster(t *testing.T) {
+func (h *harness) startRound(name string) {
+	h.t.Helper()
+	at, firsts, err := h.NewRound(name)
+	for _, job := range firsts {
+		_, failure := h.StartRound(h.t.Context(), job.Name, at, 0)
+		err = errors.Join(err, failure)
+	}
+	if err != nil {
+		h.t.Error(err)
+	}
+}
+
+func TestManualRoundsBetweenScheduledOnes(t *testing.T) {
 	agents(t, 0, func(h *harness) {
-		co := newFakeCoordinator(leading(time.Now()))
-		co.answers(func(f election.Firing) election.Verdict {
-			if f.Job == "upload" {
-				return heldBy("another")
-			}
-			return election.Verdict{Outcome: election.Granted}
-		})
-		h.begin(true, co, chain(t, policy(election.Leader))...)
-		wait(time.Hour + time.Minute)
-		equal(t, "check", h.firings("check"), []string{"01:00/1"})
-		equal(t, "claims", co.askedFor("check"), []string{"01:00:00"})
-		equal(t, "upload, which another process has", h.firings("upload"), nil)
-		equal(t, "tidy, before that one has told", h.firings("tidy"), nil)
+		h.lasts("check", 3*time.Hour)
+		h.begin(false, nil, chain(t)...)
+		wait(90*time.Minute + 30*time.Second)
+		_, _, err := h.NewRound("check")
+		wantError(t, err, ErrNoChain)
+		h.startRound("dump")
+		h.startRound("dump") // in the same second
+		wait(12 * time.Hour)
+		equal(t, "tidy", h.firings("tidy"), []string{"01:00/1", "01:30/1", "01:30/1", "02:00/1"})
 	})
 }
 
-func TestApproval(t *testing.T) {
+func TestManualRoundOfADAGRetriesItsFirstJobs(t *testing.T) {
 	agents(t, 0, func(h *harness) {
-		const hourly = "0 * * * *"
-		h.begin(false, nil, testJob(t, "prepare", hourly), testJob(t, "ask", hourly, after("prepare"), func(j *Job) { j.Approval = true }),
-			testJob(t, "send", hourly, after("ask")))
-		if _, err := h.Decide(h.t.Context(), Approval{Job: "ask", Granted: true}); !errors.Is(err, ErrNotWaiting) {
-			t.Errorf("before it waits: %v", err)
+		h.runner.behave = func(_ string, n int) behaviour { return behaviour{code: max(0, 2-n)} }
+		task := func(j *Job) { j.DAG = "etl"; retries(1, time.Second, time.Second)(j) }
+		h.begin(false, nil, testJob(t, "sensor", everyHour, task), testJob(t, "load", everyHour, task, after("sensor")), testJob(t, "apart", everyHour, task))
+		wait(time.Minute)
+		h.startRound("etl")
+		wait(time.Minute)
+		for _, job := range []string{"sensor", "load", "apart"} {
+			equal(t, job, h.firings(job), []string{"00:01/1", "00:01/2"})
 		}
-		wait(2*time.Hour + time.Minute)
-		equal(t, "before anybody has decided", h.firings("send"), nil)
-		if at, err := h.Decide(h.t.Context(), Approval{Job: "ask", By: "anna", Reason: "a mistake"}); err != nil || at.Hour() != 1 {
-			t.Errorf("rejected %v, %v", at, err)
-		}
-		wait(time.Second)
-		equal(t, "after a rejection", h.firings("send"), nil)
-		if _, err := h.Decide(h.t.Context(), Approval{Job: "ask", Granted: true}); err != nil {
+	})
+}
+
+func TestRoundIsRepeatedFromAStepOn(t *testing.T) {
+	agents(t, 0, func(h *harness) {
+		h.lasts("check", time.Minute)
+		co := newFakeCoordinator(leading())
+		h.begin(true, co, chain(t, leader)...)
+		wait(90 * time.Minute)
+		if _, err := h.StartFiring(h.t.Context(), "check", oneOClock, true, 0); err != nil {
 			t.Error(err)
 		}
 		wait(time.Second)
-		equal(t, "after an approval", h.firings("send"), []string{"02:00/1"})
-		equal(t, "what was run for it", h.firings("ask"), nil)
-		if runs := h.cfg.History.ClusterRuns("ask", 2); len(runs) != 2 || runs[0].FailReason != "rejected by anna: a mistake" {
-			t.Errorf("on record: %+v", runs)
+		equal(t, "meanwhile", []string{h.steps(t)}, []string{"dump succeeded, check running, upload waiting, tidy waiting, "})
+		wait(time.Minute)
+		equal(t, "dump", h.firings("dump"), []string{"01:00/1"})
+		equal(t, "tidy", h.firings("tidy"), []string{"01:00/1", "01:00/1"})
+	})
+}
+
+// The reload changes the schedule, removes upload, lets tidy follow another job and adds a step.
+func TestReloadDuringARound(t *testing.T) {
+	agents(t, 0, func(h *harness) {
+		h.lasts("check", 10*time.Minute)
+		h.begin(false, nil, chain(t)...)
+		wait(time.Hour + time.Minute)
+		const half = "30 * * * *"
+		h.Apply(Plan{Jobs: []*Job{testJob(t, "dump", half), testJob(t, "check", half, after("dump")),
+			testJob(t, "tidy", half, after("dump")), testJob(t, "new", half, after("check"))}})
+		wait(45 * time.Minute)
+		equal(t, "upload", h.runner.of("upload"), []string{"01:10:00"})
+		equal(t, "tidy", h.runner.of("tidy"), []string{"01:10:00", "01:30:00"})
+		equal(t, "new", h.runner.of("new"), []string{"01:40:00"})
+		if _, listed := h.Job("upload"); listed || len(h.plan.kept) > 0 {
+			t.Errorf("after the rounds: upload is listed: %v; kept: %v", listed, h.plan.kept)
 		}
+	})
+}
+
+func TestCleanupWaitsForBranchesBeforeABlockedStep(t *testing.T) {
+	agents(t, 0, func(h *harness) {
+		h.runner.behave = func(job string, _ int) behaviour {
+			return map[string]behaviour{"slow": {lasts: time.Minute}, "broken": {code: 1}}[job]
+		}
+		h.begin(false, nil, testJob(t, "slow", everyHour), testJob(t, "broken", everyHour),
+			testJob(t, "merge", everyHour, after("slow", "broken")), testJob(t, "tidy", everyHour, after("merge"), inAnyCase))
+		wait(90 * time.Minute)
+		equal(t, "tidy", h.runner.of("tidy"), []string{"01:01:00"})
+	})
+}
+
+func TestRetainRoundsCountsFinishedRounds(t *testing.T) {
+	agents(t, 0, func(h *harness) {
+		h.lasts("check", 10*time.Minute)
+		h.begin(false, nil, chain(t, func(j *Job) { j.RetainRounds = 1 })...)
+		wait(3*time.Hour + time.Minute)
+		c, _ := h.Chain("dump", time.Time{})
+		equal(t, "rounds", c.Rounds, []time.Time{oneOClock.Add(2 * time.Hour), oneOClock.Add(time.Hour)})
 	})
 }

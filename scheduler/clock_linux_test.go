@@ -12,9 +12,7 @@ import (
 // The clock is set by a billionth of a second: the system reports that like any step.
 func TestClockWatch(t *testing.T) {
 	w, err := WatchClock()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	defer w.Close()
 	for _, ns := range []int64{1, -1} {
 		step := unix.Timex{Modes: unix.ADJ_SETOFFSET | unix.ADJ_NANO}
@@ -36,9 +34,7 @@ func TestClockWatch(t *testing.T) {
 
 func TestClockWatchCloses(t *testing.T) {
 	w, err := WatchClock()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	w.Close()
 	w.Close()
 }

@@ -1,7 +1,6 @@
 package scheduler
 
 import (
-	"strings"
 	"testing"
 	"time"
 
@@ -9,7 +8,11 @@ import (
 )
 
 // begins moves the wall clock of a bubble to an instant.
-func (h *harness) begins(at time.Time) { h.offset.Store(int64(time.Until(at))) }
+func (h *harness) begins(at time.Time) {
+	h.offset.Store(int64(time.Until(at)))
+	h.create(h.cfg)
+	h.cfg.ClockSet = make(chan struct{}) // so that the loop does not poll the clock
+}
 
 // startsOf returns when a job was started by the wall clock, in UTC.
 func (h *harness) startsOf(t *testing.T, job string) (texts []string) {
@@ -98,9 +101,7 @@ func TestDaysThatAreNotLikeOthers(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			from, err := time.Parse(time.RFC3339, c.from)
-			if err != nil {
-				t.Fatal(err)
-			}
+			must(t, err)
 			in := func(j *Job) { j.Location, j.Timezone = testutil.Zone(t, c.zone), c.zone }
 			bubble(t, func(t *testing.T, h *harness) {
 				h.begins(from)
@@ -139,14 +140,13 @@ func TestClockSetForward(t *testing.T) {
 		h.offset.Add(int64(time.Hour))
 		wait(clockCheck)
 		equal(t, "missed by the fixed job", h.history.missedOf("fixed"), []string{"01:30:00 late"})
-		equal(t, "missed by the job with wildcards", h.history.missedOf("wildcard"),
-			[]string{"01:20:00 superseded", "01:40:00 superseded", "02:00:00 late"})
+		equal(t, "missed by the job with wildcards", h.history.missedOf("wildcard"), []string{"02:00:00 late x3"})
 		if n := len(h.runner.of("patient")); n != 0 {
 			t.Errorf("%d starts of a firing that is 7 minutes late", n)
 		}
 		wait(15 * time.Minute) // 02:20
 		equal(t, "starts", h.runner.of("wildcard")[3:], []string{"01:20:00"})
-		if last := h.history.runs[len(h.history.runs)-1]; last.Firing.Format(time.TimeOnly) != "02:20:00" {
+		if last, _ := h.history.LastRun("wildcard"); last.Firing.Format(time.TimeOnly) != "02:20:00" {
 			t.Errorf("the firing is %s", last.Firing)
 		}
 		if n := h.kinds(ClockStepped, ""); n != 1 {
@@ -171,9 +171,6 @@ func TestSuspendOfTenMinutes(t *testing.T) {
 		}
 		equal(t, "missed by the patient job", h.history.missedOf("patient"), nil)
 		equal(t, "missed by the prompt job", h.history.missedOf("prompt"), []string{"00:58:00 late"})
-		missed := h.history.missedOf("minutely")
-		if len(missed) != 9 || !strings.HasPrefix(missed[8], "01:01:00 superseded") {
-			t.Errorf("missed %v, want those from 00:53 to 01:01", missed)
-		}
+		equal(t, "missed", h.history.missedOf("minutely"), []string{"00:57:00 superseded x5", "01:01:00 superseded x4"})
 	})
 }

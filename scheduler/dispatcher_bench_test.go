@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"slices"
+	"strconv"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -16,7 +17,6 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/run"
 )
@@ -52,48 +52,38 @@ func (nothing) Result() run.Result       { return run.Result{} }
 func (nothing) Cancel()                  {}
 func (nothing) Log() *run.Log            { return nil }
 
-// forgetful is a History that keeps nothing.
-type forgetful struct {
-	noPauses
-	nothingOwed
-}
-
-func (forgetful) Skip(string, time.Time)             {}
-func (forgetful) Remind(string, time.Time)           {}
-func (forgetful) Settled(string, time.Time) bool     { return false }
-func (forgetful) AddRun(history.Run) error           { return nil }
-func (forgetful) AddMissed(history.Missed) error     { return nil }
-func (forgetful) LastRun(string) (history.Run, bool) { return history.Run{}, false }
-
 // benchAgent is a Dispatcher whose wall clock stands still until it is moved.
 type benchAgent struct {
 	*Dispatcher
-	watch *stopwatch
-	clock atomic.Int64
+	applied Plan
+	watch   *stopwatch
+	clock   atomic.Int64
 }
 
-func newBenchAgent(b *testing.B, runner Runner, elect bool, jobs int) *benchAgent {
+func newBenchAgent(b *testing.B, runner Runner, elect bool, jobs int, change ...func(i int) func(*Job)) *benchAgent {
 	a := &benchAgent{watch: &stopwatch{inner: runner}}
 	start := time.Date(2030, 1, 1, 0, 0, 1, 0, time.UTC)
 	a.clock.Store(start.UnixNano())
 	d, err := NewDispatcher(DispatcherConfig{
-		Node: me, Runner: a.watch, History: forgetful{}, Logger: hclog.NewNullLogger(),
+		Node: me, Runner: a.watch, History: history.NewMemory(), Logger: hclog.NewNullLogger(),
 		Stdout: io.Discard, Stderr: io.Discard, Now: func() time.Time { return time.Unix(0, a.clock.Load()) },
 	})
-	if err != nil {
-		b.Fatal(err)
-	}
+	must(b, err)
 	a.Dispatcher = d
 	plan := Plan{Elect: elect}
 	for i := range jobs {
-		plan.Jobs = append(plan.Jobs, testJob(b, fmt.Sprintf("job-%05d", i), "* * * * *", policy(election.Leader),
+		plan.Jobs = append(plan.Jobs, testJob(b, strconv.Itoa(i), "* * * * *", leader,
 			func(j *Job) { j.Command = Command{Line: ":"}; j.CaptureStderr = false; j.FailsWhen = FailsWhen{} }))
+		for _, c := range change {
+			c(i)(plan.Jobs[i])
+		}
 	}
+	a.applied = plan
 	d.Apply(plan)
-	d.SetCoordinator(newFakeCoordinator(leading(start)))
-	if err := d.Start(context.Background()); err != nil {
-		b.Fatal(err)
-	}
+	d.SetCoordinator(newFakeCoordinator(leading()))
+	must(b, d.Start(context.Background()))
+	d.pass() // writes the first states
+	d.AwaitClaims(b.Context())
 	b.Cleanup(func() {
 		if err := d.Stop(context.Background()); err != nil {
 			b.Error(err)
@@ -231,7 +221,7 @@ func BenchmarkIdle(b *testing.B) {
 // BenchmarkFollower is one instant of a node that runs none of its 10,000 due jobs.
 func BenchmarkFollower(b *testing.B) {
 	a := newBenchAgent(b, noProcess{}, true, 10000)
-	a.coordinator.(*fakeCoordinator).set(clusterOf(time.Now(), nil, nil))
+	a.stores.coordinator.(*fakeCoordinator).set(following())
 	b.ReportAllocs()
 	for b.Loop() {
 		a.clock.Add(int64(time.Minute))
@@ -242,9 +232,8 @@ func BenchmarkFollower(b *testing.B) {
 // BenchmarkReload applies a configuration of 10,000 jobs that has not changed.
 func BenchmarkReload(b *testing.B) {
 	a := newBenchAgent(b, noProcess{}, true, 10000)
-	plan := Plan{Elect: true, Jobs: a.plannedJobs()}
 	for b.Loop() {
-		a.Apply(plan)
+		a.Apply(a.applied)
 	}
 }
 
@@ -254,5 +243,42 @@ func BenchmarkStatus(b *testing.B) {
 	b.ReportAllocs()
 	for b.Loop() {
 		a.Jobs()
+	}
+}
+
+// backlogs are ways in which many jobs wait at once. The name of job i is i.
+var backlogs = []struct {
+	name string
+	job  func(i int) func(*Job)
+}{
+	{"limit", func(int) func(*Job) { return uses("db", 2) }},
+	{"catch-up", func(int) func(*Job) { return onMissed(MissedRunAll) }},
+	{"chains", func(i int) func(*Job) {
+		if i%2 == 0 {
+			return onMissed(MissedRunAll)
+		}
+		return after(strconv.Itoa(i - 1))
+	}},
+}
+
+// BenchmarkBacklog is the cost of a run while many other jobs wait. It must not grow with their number.
+func BenchmarkBacklog(b *testing.B) {
+	for _, backlog := range backlogs {
+		for _, n := range []int{1000, 10000} {
+			b.Run(fmt.Sprintf("%s/jobs=%d", backlog.name, n), func(b *testing.B) {
+				for b.Loop() {
+					runner, started := newFakeRunner(), make(chan struct{}, 2*n)
+					runner.behave = func(string, int) behaviour { started <- struct{}{}; return behaviour{} }
+					a := newBenchAgent(b, runner, false, n, backlog.job)
+					a.clock.Add(int64(2*time.Minute + 40*time.Second)) // two firings are overdue
+					a.wakeLoop()
+					for range 2 * n {
+						<-started
+					}
+					must(b, a.Stop(b.Context()))
+				}
+				b.ReportMetric(float64(b.Elapsed().Microseconds())/float64(b.N*2*n), "µs/run")
+			})
+		}
 	}
 }

@@ -40,37 +40,6 @@ func TestDisabledByTheMachine(t *testing.T) {
 	})
 }
 
-func TestLocalTimeAndItsChanges(t *testing.T) {
-	berlin, err := time.LoadLocation("Europe/Berlin")
-	if err != nil {
-		t.Fatal(err)
-	}
-	in := func(j *Job) { j.Location, j.Timezone, j.UTC = berlin, "Europe/Berlin", false }
-	for name, c := range map[string]struct {
-		from time.Time
-		lock time.Duration
-		want []string // starts, UTC
-	}{
-		// 02:30 does not exist: once, right after the gap, at 03:00 CEST.
-		"gap": {time.Date(2000, 3, 25, 23, 0, 0, 0, time.UTC), 5 * time.Hour, []string{"01:00:00"}},
-		// 02:30 occurs twice: the first time.
-		"overlap": {time.Date(2000, 10, 28, 22, 0, 0, 0, time.UTC), 5 * time.Hour, []string{"00:30:00"}},
-	} {
-		t.Run(name, func(t *testing.T) {
-			bubble(t, func(t *testing.T, h *harness) {
-				h.offset.Store(int64(time.Until(c.from)))
-				h.begin(false, nil, testJob(t, "j", "30 2 * * *", in))
-				wait(c.lock)
-				var got []string
-				for _, s := range h.runner.all() {
-					got = append(got, s.at.Add(time.Duration(h.offset.Load())).Format("15:04:05"))
-				}
-				equal(t, "starts", got, c.want)
-			})
-		})
-	}
-}
-
 // A wall clock that goes ahead of the timers is what a suspended machine looks like.
 func TestLateWakeUp(t *testing.T) {
 	for name, c := range map[string]struct {
@@ -79,11 +48,8 @@ func TestLateWakeUp(t *testing.T) {
 		missed []string
 	}{
 		"within the deadline": {10 * time.Second, 1, nil},
-		"several instants":    {2*time.Minute + 10*time.Second, 1, []string{"00:01:00 superseded", "00:02:00 superseded"}},
-		"past the deadline": {10*time.Minute + 40*time.Second, 0, []string{
-			"00:01:00 superseded", "00:02:00 superseded", "00:03:00 superseded", "00:04:00 superseded", "00:05:00 superseded",
-			"00:06:00 superseded", "00:07:00 superseded", "00:08:00 superseded", "00:09:00 superseded", "00:10:00 superseded",
-			"00:11:00 late"}},
+		"several instants":    {2*time.Minute + 10*time.Second, 1, []string{"00:02:00 superseded x2"}},
+		"past the deadline":   {10*time.Minute + 40*time.Second, 0, []string{"00:11:00 late x11"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			bubble(t, func(t *testing.T, h *harness) {
@@ -109,7 +75,7 @@ func TestMissedFiringsTellWhy(t *testing.T) {
 		wait(9 * time.Minute)
 		h.offset.Add(int64(2 * time.Minute))
 		wait(clockCheck)
-		if missed := h.history.missed; len(missed) != 1 || missed[0].Reason != "1m5s late, the starting deadline is 0s" {
+		if missed := h.history.Missed("j", 9); len(missed) != 1 || missed[0].Reason != "1m5s late, the starting deadline is 0s" {
 			t.Errorf("missed %+v", missed)
 		}
 		if n := h.kinds(FiringMissed, "j"); n != 1 {
@@ -204,7 +170,7 @@ func TestASlowStartDelaysNobody(t *testing.T) {
 // With a single launcher the order of starts is that of the configuration.
 func TestLaunchOrder(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
-		h.launcher.width = 1
+		h.runs.width = 1
 		var jobs []*Job
 		var want []string
 		for _, name := range []string{"z", "m", "a", "q", "b"} {

@@ -5,18 +5,18 @@ import (
 	"os/user"
 	"slices"
 	"strconv"
-	"strings"
 	"testing"
 	"time"
 
+	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/run"
 )
 
 func TestEnvironment(t *testing.T) {
-	h := newHarness(t)
+	h := newHarness(t, me, history.NewMemory())
 	uid := uint32(1000)
 	at := time.Date(2031, 2, 3, 4, 5, 6, 0, time.UTC)
-	h.environ = inheritedEnvironment([]string{"A=1", "B=2", "A=3", "HOME=/root", "LOGNAME=root", "SHELL=/bin/sh", "HOSTNAME=box", "NOTHING", "=x",
+	h.cfg.Environ = inheritedEnvironment([]string{"A=1", "B=2", "A=3", "HOME=/root", "LOGNAME=root", "SHELL=/bin/sh", "HOSTNAME=box", "NOTHING", "=x",
 		"NOTIFY_SOCKET=/run/x", "WATCHDOG_USEC=1", "WATCHDOG_PID=1", "LISTEN_FDS=1", "LISTEN_PID=1", "LISTEN_FDNAMES=x",
 		"YACRON2_FIRING=old", "YACRON2_FENCING_TOKEN=9", "YACRON2_HTTP_TOKEN=kept"})
 	for name, c := range map[string]struct {
@@ -24,43 +24,33 @@ func TestEnvironment(t *testing.T) {
 		inst instance
 		want []string
 	}{
-		"manual": {Job{Name: "j"}, instance{launch: launch{id: "r1", attempt: 1, firing: &firing{}}}, []string{
+		"manual": {Job{Name: "j"}, instance{record: history.Run{ID: "r1", Attempt: 1}}, []string{
 			"A=3", "B=2", "HOME=/root", "LOGNAME=root", "SHELL=/bin/sh", "HOSTNAME=box", "YACRON2_HTTP_TOKEN=kept",
 			"YACRON2_JOB_NAME=j", "YACRON2_ATTEMPT=1", "YACRON2_RUN_ID=r1", "YACRON2_NODE=b"}},
 		"everything": {Job{Name: "j", RunAs: &RunAs{UID: &uid, Login: "joe", Home: "/home/joe", Shell: "/bin/zsh"},
 			Environment: []EnvVar{{"B", "5"}, {"C", "x=y"}, {"HOME", "/srv"}, {"YACRON2_NODE", "forged"}}},
-			instance{launch: launch{id: "r1", attempt: 3, token: 12, firing: &firing{at: at}}}, []string{
+			instance{record: history.Run{ID: "r1", Attempt: 3, Token: 12, Firing: at}}, []string{
 				"A=3", "B=5", "HOME=/srv", "LOGNAME=joe", "SHELL=/bin/zsh", "HOSTNAME=box", "YACRON2_HTTP_TOKEN=kept", "USER=joe",
 				"C=x=y", "YACRON2_NODE=b", "YACRON2_JOB_NAME=j", "YACRON2_ATTEMPT=3", "YACRON2_RUN_ID=r1",
 				"YACRON2_FIRING=2031-02-03T04:05:06Z", "YACRON2_FENCING_TOKEN=12"}},
-		"no account": {Job{Name: "j", RunAs: &RunAs{UID: &uid}}, instance{launch: launch{id: "r1", attempt: 1, firing: &firing{}}}, []string{
+		"no account": {Job{Name: "j", RunAs: &RunAs{UID: &uid}}, instance{record: history.Run{ID: "r1", Attempt: 1}}, []string{
 			"A=3", "B=2", "HOME=/root", "LOGNAME=root", "SHELL=/bin/sh", "HOSTNAME=box", "YACRON2_HTTP_TOKEN=kept",
 			"YACRON2_JOB_NAME=j", "YACRON2_ATTEMPT=1", "YACRON2_RUN_ID=r1", "YACRON2_NODE=b"}},
-		"secrets of the agent": {Job{Name: "j", WithheldEnv: []string{"A", "YACRON2_HTTP_TOKEN"}}, instance{launch: launch{id: "r1", attempt: 1, firing: &firing{}}}, []string{
+		"secrets of the agent": {Job{Name: "j", WithheldEnv: []string{"A", "YACRON2_HTTP_TOKEN"}}, instance{record: history.Run{ID: "r1", Attempt: 1}}, []string{
 			"B=2", "HOME=/root", "LOGNAME=root", "SHELL=/bin/sh", "HOSTNAME=box",
 			"YACRON2_JOB_NAME=j", "YACRON2_ATTEMPT=1", "YACRON2_RUN_ID=r1", "YACRON2_NODE=b"}},
-		"a secret that the job lists": {Job{Name: "j", WithheldEnv: []string{"A", "B"}, Environment: []EnvVar{{"A", "9"}}}, instance{launch: launch{id: "r1", attempt: 1, firing: &firing{}}}, []string{
+		"a secret that the job lists": {Job{Name: "j", WithheldEnv: []string{"A", "B"}, Environment: []EnvVar{{"A", "9"}}}, instance{record: history.Run{ID: "r1", Attempt: 1}}, []string{
 			"HOME=/root", "LOGNAME=root", "SHELL=/bin/sh", "HOSTNAME=box", "YACRON2_HTTP_TOKEN=kept", "A=9",
 			"YACRON2_JOB_NAME=j", "YACRON2_ATTEMPT=1", "YACRON2_RUN_ID=r1", "YACRON2_NODE=b"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c.inst.job = &c.job
-			got := h.environmentOf(&c.inst)
+			got := c.inst.environment(h.Dispatcher)
 			equal(t, "environment", got, c.want)
-			names := map[string]bool{}
-			for _, pair := range got {
-				name, _, _ := strings.Cut(pair, "=")
-				if names[name] {
-					t.Errorf("%s is there twice", name)
-				}
-				names[name] = true
-			}
 		})
 	}
 	account, err := user.LookupId(strconv.Itoa(os.Geteuid()))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	host, _ := os.Hostname()
 	equal(t, "of nothing", inheritedEnvironment(nil), []string{"SHELL=/bin/sh", "HOME=" + account.HomeDir, "LOGNAME=" + account.Username, "HOSTNAME=" + host})
 }

@@ -1,37 +1,67 @@
 package scheduler
 
 import (
+	"bytes"
+	"cmp"
 	"context"
+	"errors"
+	"maps"
 	"slices"
 	"sync"
+	"testing"
+	"testing/synctest"
 	"time"
 
+	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/notify"
+	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/store"
 )
 
-// fakeCoordinator answers claims as the test says.
-type fakeCoordinator struct {
-	updates chan struct{}
-
-	mu     sync.Mutex
-	view   *election.View
-	answer func(election.Firing) election.Verdict
-	wait   time.Duration // before a claim is answered
-	asked  []election.Firing
-	calls  int
-	ran    map[string]bool
-	marks  []string
-	fail   error // of MarkRebootRan
+// sharedStore has the values of several coordinators. Its mutex guards them too.
+type sharedStore struct {
+	mu      sync.Mutex
+	values  map[string][]byte
+	fence   core.Time     // of keys without a value
+	changed chan struct{} // nil unless a cluster passes the values on
 }
 
-var _ Coordinator = (*fakeCoordinator)(nil)
+func newSharedStore() *sharedStore { return &sharedStore{values: map[string][]byte{}} }
 
-func newFakeCoordinator(v *election.View) *fakeCoordinator {
-	return &fakeCoordinator{
-		updates: make(chan struct{}, 1), view: v, ran: map[string]bool{},
-		answer: func(election.Firing) election.Verdict { return election.Verdict{Outcome: election.Granted} },
-	}
+// fakeCoordinator is a node's backend. It reaches the store while its view has a majority.
+type fakeCoordinator struct {
+	*sharedStore
+	updates chan struct{}
+
+	view    *election.View
+	heard   map[core.Holder]string
+	watcher store.Watcher
+	seen    map[string][]byte // by the watcher
+	wait    time.Duration     // that a write takes
+	stalled bool              // writes fail although the view is fine
+	writes  int               // calls of Update
+
+	answer    func(election.Firing) election.Verdict // to the claim of a one-shot
+	claimWait time.Duration
+	asked     []election.Firing
+	ran       map[string]bool
+	marks     []string
+	fail      error // of MarkRebootRan
+}
+
+func granted(election.Firing) election.Verdict { return election.Verdict{Outcome: election.Granted} }
+
+func newFakeCoordinator(v *election.View) *fakeCoordinator { return newSharedStore().connect(v) }
+
+func (s *sharedStore) connect(v *election.View) *fakeCoordinator {
+	return &fakeCoordinator{sharedStore: s, updates: make(chan struct{}, 1), view: v, ran: map[string]bool{}, answer: granted}
+}
+
+func (s *sharedStore) locked(f func()) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	f()
 }
 
 func (c *fakeCoordinator) Start(context.Context) error  { return nil }
@@ -39,119 +69,252 @@ func (c *fakeCoordinator) Resign(context.Context) error { return nil }
 func (c *fakeCoordinator) Stop(context.Context) error   { return nil }
 func (c *fakeCoordinator) Updates() <-chan struct{}     { return c.updates }
 
-func (c *fakeCoordinator) View() *election.View {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.view
+func (c *fakeCoordinator) View() (v *election.View) {
+	c.locked(func() { v = c.view })
+	return v
+}
+
+func (c *fakeCoordinator) Heard() (heard map[core.Holder]string, reachable bool) {
+	c.locked(func() { heard, reachable = c.heard, c.view.Quorate() })
+	return heard, reachable
 }
 
 func (c *fakeCoordinator) set(v *election.View) {
-	c.mu.Lock()
-	c.view = v
-	c.mu.Unlock()
+	c.locked(func() { c.view = v })
 	notify.Send(c.updates)
 }
 
+func (c *fakeCoordinator) stall(on bool) { c.locked(func() { c.stalled = on }) }
+
 func (c *fakeCoordinator) answers(f func(election.Firing) election.Verdict) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.answer = f
+	c.locked(func() { c.answer = f })
 }
 
-func (c *fakeCoordinator) Claim(ctx context.Context, firings []election.Firing) []election.Verdict {
-	c.mu.Lock()
-	c.calls++
-	c.asked = append(c.asked, firings...)
-	answer, wait := c.answer, c.wait
-	c.mu.Unlock()
-	if wait > 0 {
-		select {
-		case <-ctx.Done():
-		case <-time.After(wait):
-		}
+func delay(ctx context.Context, d time.Duration) {
+	select {
+	case <-ctx.Done():
+	case <-time.After(d):
 	}
-	verdicts := make([]election.Verdict, len(firings))
-	for i, f := range firings {
-		verdicts[i] = answer(f)
+}
+
+func (c *fakeCoordinator) Update(ctx context.Context, keys []string, change store.Change) []error {
+	reads, next, errs := make([]store.Read, len(keys)), make([][]byte, len(keys)), make([]error, len(keys))
+	var down bool
+	c.locked(func() {
+		c.writes, down = c.writes+1, c.stalled || !c.view.Quorate()
+		for i, key := range keys {
+			if reads[i].Value = c.values[key]; len(reads[i].Value) == 0 {
+				reads[i].Fence = c.fence
+			}
+		}
+	})
+	if down {
+		return slices.Repeat([]error{errors.New("the store does not answer")}, len(keys))
+	}
+	for i, key := range keys {
+		next[i], errs[i] = change(key, reads[i])
+	}
+	delay(ctx, c.wait)
+	c.locked(func() {
+		for i, key := range keys {
+			if !bytes.Equal(c.values[key], reads[i].Value) {
+				errs[i] = errors.New("another node has written first")
+			} else if errs[i] == nil {
+				c.values[key], c.seen[key] = next[i], next[i]
+			}
+		}
+	})
+	notify.Send(c.changed)
+	return errs
+}
+
+func (c *fakeCoordinator) Watch(w store.Watcher) {
+	c.locked(func() { c.watcher, c.seen = w, map[string][]byte{} })
+	c.tell()
+}
+
+// tell passes the values that are new to the watcher.
+func (c *fakeCoordinator) tell() {
+	var news map[string][]byte
+	var w store.Watcher
+	c.locked(func() {
+		if w = c.watcher; w != nil && !c.stalled && c.view.Quorate() {
+			news = maps.Clone(c.values)
+			maps.DeleteFunc(news, func(key string, value []byte) bool { return bytes.Equal(value, c.seen[key]) })
+		}
+	})
+	for key, value := range news {
+		w.Observe(key, value)
+		c.locked(func() { c.seen[key] = value })
+	}
+	if len(news) > 0 {
+		c.tell() // a write may have overtaken them
+	}
+}
+
+func (c *fakeCoordinator) Claim(ctx context.Context, firings []election.Firing) (verdicts []election.Verdict) {
+	var answer func(election.Firing) election.Verdict
+	c.locked(func() { c.asked, answer = append(c.asked, firings...), c.answer })
+	delay(ctx, c.claimWait)
+	for _, f := range firings {
+		verdicts = append(verdicts, answer(f))
 	}
 	return verdicts
 }
 
-// askedFor lists how often each instant of a job was asked for, in the order asked.
-func (c *fakeCoordinator) askedFor(job string) (at []string) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	for _, f := range c.asked {
-		if f.Job == job {
-			at = append(at, f.At.Format("15:04:05"))
-		}
-	}
-	return at
-}
-
-func (c *fakeCoordinator) RebootRan(job string) bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.ran[job]
+func (c *fakeCoordinator) RebootRan(job string) (ran bool) {
+	c.locked(func() { ran = c.ran[job] })
+	return ran
 }
 
 func (c *fakeCoordinator) MarkRebootRan(_ context.Context, job string) error {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.fail != nil {
-		return c.fail
+	if c.fail == nil {
+		c.locked(func() { c.marks, c.ran[job] = append(c.marks, job), true })
 	}
-	c.marks = append(c.marks, job)
-	c.ran[job] = true
-	return nil
+	return c.fail
 }
 
-// The nodes of the test cluster are a, b and c; the tests are b.
+// The nodes of a cluster. Tests with one Dispatcher are b.
+var nodeNames = []string{"a", "b", "c"}
+
 const me = "b"
 
-// clusterOf returns b's view of the three: what is named in gone is unreachable since
-// the instant, and what is named in stopping hands over.
-func clusterOf(lastSeen time.Time, gone, stopping []string) *election.View {
-	members := func() (m []election.Member) {
-		for _, n := range []string{"a", "b", "c"} {
-			m = append(m, election.Member{NodeName: n, InstanceID: "i" + n, Agreed: true})
-		}
-		return m
-	}
+// viewOf returns the view of a node that can't reach some others.
+func viewOf(node string, gone ...string) *election.View {
 	s := election.State{
-		Backend: "gossip", NodeName: me, InstanceID: "i" + me, JobSetID: "v1:x", ElectLeader: true,
+		Backend: "gossip", NodeName: node, InstanceID: "i" + node, JobSetID: "v1:x", ElectLeader: true,
 		Distribution: election.SingleLeader, ConfiguredSize: 3, Rounds: 10,
 	}
-	for _, n := range []string{"a", "c"} {
-		p := election.Peer{Host: n + ":1", NodeName: n, InstanceID: "i" + n, LastSeen: lastSeen, JobSetID: "v1:x"}
-		if slices.Contains(gone, n) {
-			p.Status = election.StatusUnreachable
-		} else {
-			p.Status = election.StatusAgreed
-			p.Members = members()
-			p.MutualAgreeing = slices.DeleteFunc([]string{"a", "b", "c"}, func(x string) bool { return x == n || slices.Contains(gone, x) })
+	for _, n := range nodeNames {
+		p := election.Peer{Host: n + ":1", NodeName: n, InstanceID: "i" + n, LastSeen: time.Now(), JobSetID: "v1:x", Status: election.StatusUnreachable}
+		if !slices.Contains(gone, n) {
+			p.Status, p.DeclaredSize, p.DeclaredPolicy = election.StatusAgreed, 3, election.SingleLeader
+			for _, other := range nodeNames {
+				p.Members = append(p.Members, election.Member{NodeName: other, InstanceID: "i" + other, Agreed: true})
+				if other != n && !slices.Contains(gone, other) {
+					p.MutualAgreeing = append(p.MutualAgreeing, other)
+				}
+			}
 			p.QuorateVouched = p.MutualAgreeing
-			p.DeclaredSize, p.DeclaredPolicy = 3, election.SingleLeader
-			p.Stopping = slices.Contains(stopping, n)
 		}
-		s.Peers = append(s.Peers, p)
+		if n != node {
+			s.Peers = append(s.Peers, p)
+		}
 	}
 	return election.NewView(s)
 }
 
-// following is b's view while a leads, leading while a is gone, alone without quorum.
-func following() *election.View                    { return clusterOf(time.Now(), nil, nil) }
-func leading(lastSeenOfA time.Time) *election.View { return clusterOf(lastSeenOfA, []string{"a"}, nil) }
-func alone(lastSeen time.Time) *election.View      { return clusterOf(lastSeen, []string{"a", "c"}, nil) }
+// following is b's view while a leads, leading while a is gone, and cutOff without a majority.
+func following() *election.View { return viewOf(me) }
+func leading() *election.View   { return viewOf(me, "a") }
+func cutOff() *election.View    { return viewOf(me, "a", "c") }
 
-// conflicted is b's view as the leader while a peer declares another size.
-func conflicted() *election.View {
-	s := leading(time.Now()).State()
-	s.Peers = slices.Clone(s.Peers)
-	for i := range s.Peers {
-		if s.Peers[i].NodeName == "c" {
-			s.Peers[i].DeclaredSize = 5
+// cluster has three agents. Those that are connected get each other's states and records after a millisecond.
+type cluster struct {
+	*sharedStore
+	a, b, c *harness
+	t       *testing.T
+	jobs    []*Job
+	apart   []*harness // each is cut off from all others
+}
+
+// inCluster runs a test in fake time with three agents that begin has yet to start.
+func inCluster(t *testing.T, test func(t *testing.T, c *cluster)) {
+	synctest.Test(t, func(t *testing.T) {
+		c := &cluster{sharedStore: newSharedStore(), t: t}
+		c.changed = make(chan struct{}, 1)
+		c.a, c.b, c.c = c.node("a", history.NewMemory()), c.node("b", history.NewMemory()), c.node("c", history.NewMemory())
+		go func() {
+			for {
+				select {
+				case <-t.Context().Done():
+					return
+				case <-c.changed:
+				}
+				delay(t.Context(), time.Millisecond)
+				c.exchange()
+			}
+		}()
+		test(t, c)
+	})
+}
+
+func (c *cluster) node(name string, db *history.DB) *harness {
+	h := newHarness(c.t, name, db)
+	h.co, h.cfg.Durable, h.cfg.ClockSet = c.connect(viewOf(name)), true, make(chan struct{})
+	db.OnChange(func() { notify.Send(c.changed) })
+	return h
+}
+
+func (c *cluster) nodes() []*harness { return []*harness{c.a, c.b, c.c} }
+
+func (c *cluster) exchange() {
+	var connected []*harness
+	c.locked(func() {
+		connected = slices.DeleteFunc(c.nodes(), func(h *harness) bool { return slices.Contains(c.apart, h) })
+	})
+	for _, to := range connected {
+		for _, from := range connected {
+			for origin := range from.history.Marks() {
+				b := from.history.Batch(origin, to.history.Marks()[origin], 1<<30)
+				b.Node = cmp.Or(b.Node, from.node())
+				to.history.Merge(b)
+			}
+		}
+		to.co.tell()
+	}
+}
+
+// begin starts the agents, apart from those that are cut off.
+func (c *cluster) begin(jobs ...*Job) {
+	c.jobs = jobs
+	c.cut(c.apart...)
+	for _, h := range c.nodes() {
+		if !slices.Contains(c.apart, h) {
+			h.begin(true, h.co, jobs...)
 		}
 	}
-	return election.NewView(s)
+}
+
+// cut cuts nodes off, and connects the others.
+func (c *cluster) cut(apart ...*harness) {
+	c.locked(func() { c.apart = apart })
+	c.exchange()
+	for _, h := range c.nodes() {
+		var gone []string
+		heard := make(map[core.Holder]string)
+		for _, other := range c.nodes() {
+			if other != h && (slices.Contains(apart, h) || slices.Contains(apart, other)) {
+				gone = append(gone, other.node())
+			} else {
+				heard[other.me] = other.node()
+			}
+		}
+		c.locked(func() { h.co.heard = heard })
+		h.co.set(viewOf(h.node(), gone...))
+	}
+	notify.Send(c.changed)
+}
+
+// wipe replaces node a by one that has lost its disk.
+func (c *cluster) wipe() {
+	c.cut(c.a)
+	c.a.stop()
+	next := c.node("a", history.NewMemory())
+	next.runner.starts = c.a.runner.all()
+	c.locked(func() { c.a = next })
+	c.cut()
+	next.begin(true, next.co, c.jobs...)
+}
+
+// ran checks the starts of a job, by node. Each is the node, the firing and the attempt.
+func (c *cluster) ran(job string, want ...string) {
+	c.t.Helper()
+	var got []string
+	for _, h := range c.nodes() {
+		for _, text := range h.firings(job) {
+			got = append(got, h.node()+" "+text)
+		}
+	}
+	equal(c.t, "starts of "+job, got, want)
 }

@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,78 +20,25 @@ import (
 	"github.com/yacron2/yacron2/scheduler/schedule"
 )
 
-// memory is a History that forgets nothing.
-type memory struct {
-	nothingOwed
+const everyHour = "0 * * * *"
 
-	mu     sync.Mutex
-	runs   []history.Run
-	missed []history.Missed
-	going  map[string]bool // ids of started runs without an end
-	told   []string        // messages to other nodes
-	pauses map[string]history.Pause
-}
+var oneOClock = time.Date(2000, 1, 1, 1, 0, 0, 0, time.UTC)
 
-func (m *memory) AddRun(r history.Run) error {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.runs = append(m.runs, r)
-	return nil
-}
+// records shows a history in short.
+type records struct{ *history.DB }
 
-func (m *memory) AddMissed(r history.Missed) error {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.missed = append(m.missed, r)
-	return nil
-}
-
-func (m *memory) LastRun(job string) (history.Run, bool) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	for _, r := range slices.Backward(m.runs) {
-		if r.Job == job {
-			return r, true
-		}
-	}
-	return history.Run{}, false
-}
-
-func (m *memory) Skip(job string, firing time.Time)   { m.tell("skipped", job, firing) }
-func (m *memory) Remind(job string, firing time.Time) { m.tell("open", job, firing) }
-
-func (m *memory) tell(what, job string, firing time.Time) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.told = append(m.told, job+" "+firing.Format("15:04:05")+" "+what)
-}
-
-func (m *memory) Settled(job string, firing time.Time) bool {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return slices.ContainsFunc(m.runs, func(r history.Run) bool { return r.Job == job && r.Firing.Equal(firing) })
-}
-
-// of returns a job's runs in short: outcome, attempt and reason.
-func (m *memory) of(job string) (texts []string) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	for _, r := range m.runs {
-		if r.Job == job {
-			texts = append(texts, strings.TrimSpace(fmt.Sprintf("%s %d %s", r.Outcome, r.Attempt, r.FailReason)))
-		}
+// of returns a job's runs on all nodes: outcome, attempt and reason.
+func (h records) of(job string) (texts []string) {
+	for _, r := range h.ClusterRuns(job, 50) {
+		texts = append(texts, strings.TrimSpace(fmt.Sprintf("%s %d %s", r.Outcome, r.Attempt, r.FailReason)))
 	}
 	return texts
 }
 
-// missedOf returns a job's missed firings in short: instant and code.
-func (m *memory) missedOf(job string) (texts []string) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	for _, r := range m.missed {
-		if r.Job == job {
-			texts = append(texts, r.Firing.Format("15:04:05")+" "+r.Code)
-		}
+// missedOf returns a job's missed firings: the newest instant, the code, and the count of several.
+func (h records) missedOf(job string) (texts []string) {
+	for _, m := range h.ClusterMissed(job, 50) {
+		texts = append(texts, strings.TrimSuffix(fmt.Sprintf("%s %s x%d", m.Firing.Format(time.TimeOnly), m.Code, m.Count), " x0"))
 	}
 	return texts
 }
@@ -100,55 +48,61 @@ type harness struct {
 	*Dispatcher
 	t       *testing.T
 	runner  *fakeRunner
-	history *memory
-	offset  atomic.Int64 // of the wall clock
+	history records
+	co      *fakeCoordinator // in a cluster
+	offset  atomic.Int64     // of the wall clock
 
 	mu     sync.Mutex
 	events []Event
 }
 
-// ran lets another node report that it ran what was due some seconds after midnight.
-func (h *harness) ran(job string, second int) {
-	at := time.Date(2000, 1, 1, 0, 0, second, 0, time.UTC)
-	h.OnRemoteRecords([]history.Entry{{Run: &history.Run{Job: job, Firing: at}}})
-}
-
-func newHarness(t *testing.T) *harness {
-	h := &harness{t: t, runner: newFakeRunner(), history: &memory{}}
-	d, err := NewDispatcher(DispatcherConfig{
-		Node: me, Runner: h.runner, History: h.history, Environ: []string{"PATH=/bin"},
-		Logger: hclog.New(&hclog.LoggerOptions{Level: hclog.Debug, Output: logTo{t}}),
+// newHarness returns an agent that is not started, and is stopped at the end of the test.
+func newHarness(t *testing.T, node string, db *history.DB) *harness {
+	h := &harness{t: t, runner: newFakeRunner(), history: records{db}}
+	h.create(DispatcherConfig{
+		Node: node, Runner: h.runner, History: db, Environ: []string{"PATH=/bin"},
+		Logger: hclog.New(&hclog.LoggerOptions{Name: node, Output: t.Output()}),
 		Now:    func() time.Time { return time.Now().Add(time.Duration(h.offset.Load())) },
-		Random: func() float64 { return 0.5 },
 		Events: func(e Event) {
 			h.mu.Lock()
 			defer h.mu.Unlock()
 			h.events = append(h.events, e)
 		},
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	h.Dispatcher = d
+	t.Cleanup(h.stop)
 	return h
 }
 
-// logTo writes log lines to a test.
-type logTo struct{ t *testing.T }
-
-func (l logTo) Write(p []byte) (int, error) {
-	l.t.Log(strings.TrimRight(string(p), "\n"))
-	return len(p), nil
+func (h *harness) create(cfg DispatcherConfig) {
+	d, err := NewDispatcher(cfg)
+	must(h.t, err)
+	h.Dispatcher = d
 }
 
-// begin applies the jobs and starts; the end of the test's function must stop.
+// bubble runs a test in fake time. It begins at midnight, 2000-01-01 UTC.
+func bubble(t *testing.T, f func(t *testing.T, h *harness)) {
+	synctest.Test(t, func(t *testing.T) { f(t, newHarness(t, me, history.NewMemory())) })
+}
+
+// agents runs one agent after the other with one history. down is the time between two of them.
+func agents(t *testing.T, down time.Duration, lives ...func(h *harness)) {
+	synctest.Test(t, func(t *testing.T) {
+		db := history.NewMemory()
+		for _, live := range lives {
+			h := newHarness(t, me, db)
+			h.cfg.Durable = true
+			live(h)
+			h.stop()
+			wait(down)
+		}
+	})
+}
+
+// begin applies the jobs and starts.
 func (h *harness) begin(elect bool, c Coordinator, jobs ...*Job) {
-	h.t.Helper()
 	h.Apply(Plan{Jobs: jobs, Elect: elect})
 	h.SetCoordinator(c)
-	if err := h.Start(context.Background()); err != nil {
-		h.t.Fatal(err)
-	}
+	must(h.t, h.Start(context.Background()))
 }
 
 // stop ends everything; what runs is cancelled.
@@ -192,14 +146,42 @@ func wait(d time.Duration) {
 	synctest.Wait()
 }
 
-// bubble runs a test in fake time. It begins at midnight, 2000-01-01 UTC.
-func bubble(t *testing.T, f func(t *testing.T, h *harness)) {
-	synctest.Test(t, func(t *testing.T) {
-		h := newHarness(t)
-		f(t, h)
-		h.stop()
-	})
+// firings returns which firings of a job were started, and at which attempt.
+func (h *harness) firings(job string) (texts []string) {
+	for _, s := range h.runner.all() {
+		if s.job == job && s.firing == "" {
+			texts = append(texts, "none/"+s.attempt)
+		} else if s.job == job {
+			texts = append(texts, s.firing[11:16]+"/"+s.attempt)
+		}
+	}
+	return texts
 }
+
+// started checks all starts so far.
+func (h *harness) started(want string) {
+	h.t.Helper()
+	starts := h.runner.all()
+	slices.SortFunc(starts, func(a, b start) int { return cmp.Or(a.at.Compare(b.at), cmp.Compare(a.job, b.job)) })
+	if got := fmt.Sprint(starts); got != "["+want+"]" {
+		h.t.Errorf("starts:\n got %s\nwant [%s]", got, want)
+	}
+}
+
+func (h *harness) lasts(job string, d time.Duration) {
+	h.runner.behave = func(name string, _ int) behaviour {
+		if name == job {
+			return behaviour{lasts: d}
+		}
+		return behaviour{}
+	}
+}
+
+func (h *harness) failsOnce() {
+	h.runner.behave = func(_ string, n int) behaviour { return behaviour{code: max(0, 2-n)} }
+}
+
+func fails(string, int) behaviour { return behaviour{code: 1} }
 
 // testJob is an enabled job that runs on every node.
 func testJob(t testing.TB, name, text string, change ...func(*Job)) *Job {
@@ -220,6 +202,7 @@ func testJob(t testing.TB, name, text string, change ...func(*Job)) *Job {
 	return j
 }
 
+func onMissed(m OnMissed) func(*Job)             { return func(j *Job) { j.OnMissed = m } }
 func policy(p election.Policy) func(*Job)        { return func(j *Job) { j.ClusterPolicy = p } }
 func concurrency(p ConcurrencyPolicy) func(*Job) { return func(j *Job) { j.ConcurrencyPolicy = p } }
 func startsWithin(d time.Duration) func(*Job)    { return func(j *Job) { j.StartingDeadline = d } }
@@ -234,19 +217,18 @@ func equal[T comparable](t *testing.T, what string, got, want []T) {
 	}
 }
 
-// nothingOwed is the part of a History that has no earlier records.
-type nothingOwed struct{}
+var leader, prefer = policy(election.Leader), policy(election.PreferLeader)
 
-func (nothingOwed) Ran(string, time.Time, string) bool               { return false }
-func (nothingOwed) Attempt(string, time.Time, string) *history.Run   { return nil }
-func (nothingOwed) Running(string) []history.Run                     { return nil }
-func (nothingOwed) ClusterRuns(string, int) []history.Run            { return nil }
-func (nothingOwed) ClusterMissed(string, int) []history.Missed       { return nil }
-func (nothingOwed) AddStarting(context.Context, []history.Run) error { return nil }
-func (nothingOwed) PausedPeriods(string) []history.Span              { return nil }
-func (nothingOwed) Propose(history.Run)                              {}
-func (nothingOwed) Owed() []history.Owed                             { return nil }
-func (nothingOwed) SetOwed(history.Owed)                             {}
-func (nothingOwed) Watched() history.Watch                           { return history.Watch{} }
-func (nothingOwed) SetWatched(history.Watch)                         {}
-func (nothingOwed) Due()                                             {}
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func wantError(t *testing.T, got, want error) {
+	t.Helper()
+	if !errors.Is(got, want) {
+		t.Errorf("error %v, want %v", got, want)
+	}
+}

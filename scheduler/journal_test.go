@@ -1,135 +1,96 @@
 package scheduler
 
 import (
-	"context"
-	"fmt"
-	"sync/atomic"
+	"errors"
+	"maps"
+	"os"
+	"path/filepath"
+	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
-	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// slowDisk is a history whose journal takes some time to write.
-type slowDisk struct {
-	History
-	takes  time.Duration
-	writes atomic.Int32
+func openHistory(t *testing.T, path string) *history.DB {
+	db, err := history.OpenFile(history.DefaultFileConfig(path))
+	must(t, err)
+	t.Cleanup(func() { must(t, db.Close()) })
+	return db
 }
 
-func (s *slowDisk) AddStarting(ctx context.Context, _ []history.Run) error {
-	s.writes.Add(1)
-	select {
-	case <-time.After(s.takes):
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-}
+// The power fails at the moment at which a process starts. The next agent does not start it again.
+func TestRunIsOnDiskBeforeItStarts(t *testing.T) {
+	for _, elect := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			path, left := filepath.Join(t.TempDir(), "history.db"), filepath.Join(t.TempDir(), "history.db")
+			job, states, stored := testJob(t, "j", "1 0 * * *", leader, onMissed(MissedRunAll), retries(1, time.Second, time.Second)), newSharedStore(), newSharedStore()
+			h := newHarness(t, me, openHistory(t, path))
+			h.runner.behave = func(string, int) behaviour {
+				data, err := os.ReadFile(path)
+				if err := errors.Join(err, os.WriteFile(left, data, 0o600)); err != nil {
+					t.Error(err)
+				}
+				states.locked(func() { maps.Copy(stored.values, states.values) })
+				return behaviour{}
+			}
+			h.begin(elect, states.connect(leading()), job)
+			wait(61 * time.Second)
+			h.started("j@00:01:00")
 
-func (h *harness) slowDisk(takes time.Duration) *slowDisk {
-	disk := &slowDisk{History: h.cfg.History, takes: takes}
-	h.cfg.History = disk
-	return disk
-}
-
-func TestBatchIsWrittenOnceBeforeItStarts(t *testing.T) {
-	bubble(t, func(t *testing.T, h *harness) {
-		disk := h.slowDisk(time.Second)
-		var jobs []*Job
-		for i := range 100 {
-			jobs = append(jobs, testJob(t, fmt.Sprint("j", i), "1 0 * * *"))
-		}
-		h.begin(false, nil, jobs...)
-		wait(time.Minute + time.Second - 1)
-		equal(t, "starts during the write", h.runner.all(), nil)
-		wait(1)
-		if starts, writes := len(h.runner.all()), disk.writes.Load(); starts != 100 || writes != 1 {
-			t.Errorf("%d starts after %d writes", starts, writes)
-		}
-	})
-}
-
-func TestManualStartAndReplacementAreWrittenFirst(t *testing.T) {
-	bubble(t, func(t *testing.T, h *harness) {
-		h.slowDisk(time.Second)
-		h.runner.behave = func(string, int) behaviour { return behaviour{lasts: time.Hour, stubborn: 10 * time.Second} }
-		h.begin(false, nil, testJob(t, "j", "1 0 * * *", concurrency(Replace)))
-		if err := h.StartJob(t.Context(), "j"); err != nil {
-			t.Fatal(err)
-		}
-		wait(2 * time.Minute)
-		equal(t, "starts", h.runner.of("j"), []string{"00:00:01", "00:01:12"})
-	})
-}
-
-func TestJobsStartAlthoughTheDiskHangs(t *testing.T) {
-	bubble(t, func(t *testing.T, h *harness) {
-		h.slowDisk(time.Hour)
-		h.begin(false, nil, testJob(t, "patient", "1 0 * * *"), testJob(t, "punctual", "2 0 * * *", startsWithin(0)))
-		wait(3 * time.Minute)
-		equal(t, "starts", h.runner.of("patient"), []string{"00:01:05"})
-		equal(t, "starts", h.runner.of("punctual"), []string{"00:02:00"})
-	})
-}
-
-// Voters grant a process its own claim again, so they don't prevent a second start here.
-func TestReminderBeforeTheTickStartsNothingTwice(t *testing.T) {
-	for _, missed := range []OnMissed{MissedSkip, MissedRunOnce, MissedRunAll} {
-		agents(t, 0, func(h *harness) {
-			co := &lateView{fakeCoordinator: newFakeCoordinator(leading(time.Now())), gate: make(chan struct{}, 1)}
-			h.begin(true, co, testJob(t, "j", "1 0 * * *", policy(election.Leader), onMissed(missed)))
-			wait(59 * time.Second)
-			co.gate <- struct{}{}
-			wait(2 * time.Second)
-			h.OnRemoteRecords([]history.Entry{{Open: &history.Missed{Job: "j", Firing: due}}})
-			<-co.gate
+			h = newHarness(t, me, openHistory(t, left))
+			h.begin(elect, stored.connect(leading()), job)
 			wait(time.Minute)
-			equal(t, "claims with "+string(missed), co.askedFor("j"), []string{"00:01:00"})
-			equal(t, "runs with "+string(missed), h.firings("j"), []string{"00:01/1"})
+			h.started("")
+			equal(t, "runs", h.history.of("j"), []string{"lost 1 the agent ended while the job was running"})
+			for name := range h.history.Values() {
+				if strings.HasPrefix(name, journalPrefix) {
+					t.Errorf("the journal still has %q", name)
+				}
+			}
 		})
 	}
 }
 
-// After a freeze, the newest firing starts while the one before it is on its way to the launchers.
-func TestCoveredFiringDoesNotRun(t *testing.T) {
-	agents(t, 0, func(h *harness) {
-		h.lasts("j", time.Minute)
-		co := &lateView{fakeCoordinator: newFakeCoordinator(nil), gate: make(chan struct{}, 1)}
-		h.begin(false, co, testJob(t, "j", everyHour, onMissed(MissedRunOnce)))
-		wait(time.Minute + time.Second)
-		co.gate <- struct{}{}
-		wait(3*time.Hour - time.Minute)
-		<-co.gate
-		wait(10 * time.Minute)
-		equal(t, "runs", h.firings("j"), []string{"03:00/1"})
+// An agent stops while it is cut off. The next one tells the cluster how its run has ended.
+func TestEndIsReportedByTheNextAgent(t *testing.T) {
+	jobs, states := chain(t, leader), newSharedStore()
+	agents(t, time.Minute, func(h *harness) {
+		co := states.connect(leading())
+		h.lasts("upload", time.Minute)
+		h.begin(true, co, jobs...)
+		wait(time.Hour + time.Second)
+		co.set(cutOff())
+		wait(time.Minute)
+	}, func(h *harness) {
+		h.begin(true, states.connect(leading()), jobs...)
+		wait(time.Second)
+		h.started("tidy@01:02:01")
+		equal(t, "states", []string{h.steps(t)}, []string{"dump succeeded, check succeeded, upload succeeded, tidy succeeded, "})
 	})
 }
 
-// slowMisses is a history that takes a minute to record a miss.
-type slowMisses struct{ History }
+// A history that can't be written keeps no job from running, and a grant that it lacks does not start again.
+func TestBrokenHistory(t *testing.T) {
+	job, states := testJob(t, "j", "1 0 * * *", leader, retries(1, time.Second, time.Second)), newSharedStore()
+	bubble(t, func(t *testing.T, h *harness) {
+		dump, err := h.history.Dump()
+		must(t, errors.Join(err, h.history.Close()))
+		h.runner.behave = func(_ string, n int) behaviour { return behaviour{code: 1, lasts: time.Duration(n-1) * time.Hour} }
+		co := states.connect(leading())
+		h.begin(true, co, job)
+		wait(70 * time.Second)
+		h.started("j@00:01:00 j@00:01:01")
+		co.set(cutOff())
+		h.stop()
 
-func (s slowMisses) AddMissed(m history.Missed) error {
-	<-time.After(time.Minute)
-	return s.History.AddMissed(m)
-}
-
-// If the agent crashed before the record of its downtime is stored, the next one must find that downtime again.
-func TestProgressWaitsForTheRecordOfADowntime(t *testing.T) {
-	agents(t, 3*time.Hour, func(h *harness) {
-		h.begin(false, nil, testJob(t, "j", everyHour))
+		db, err := history.Restore(dump)
+		must(t, err)
+		h = newHarness(t, me, db)
+		h.begin(true, states.connect(leading()), job)
 		wait(time.Minute)
-	}, func(h *harness) {
-		h.cfg.History = slowMisses{h.cfg.History}
-		h.begin(false, nil, testJob(t, "j", everyHour))
-		wait(time.Second)
-		if got := h.Watched(); !got.Before(oneOClock) {
-			h.t.Errorf("the progress is %v before the record", got)
-		}
-		wait(time.Minute)
-		if got := h.Watched(); !got.Equal(h.now()) {
-			h.t.Errorf("the progress is %v after the record", got)
-		}
+		h.started("")
+		equal(t, "runs", h.history.of("j"), []string{"lost 2 it was granted to node b, and there is no record of a start"})
 	})
 }

@@ -43,6 +43,9 @@ func TestReplacedRunsLeaveNoRecord(t *testing.T) {
 		wait(3*time.Minute + 30*time.Second)
 		equal(t, "starts", h.runner.of("j"), []string{"00:01:00", "00:02:01", "00:03:01"})
 		equal(t, "history", h.history.of("j"), nil)
+		if running := h.history.Started(); len(running) != 1 {
+			t.Errorf("in progress: %+v", running)
+		}
 		if n := h.kinds(RunReplaced, "j"); n != 2 {
 			t.Errorf("%d events", n)
 		}
@@ -96,9 +99,7 @@ func TestManualStart(t *testing.T) {
 			h.begin(false, nil, testJob(t, "j", "0 * * * *", concurrency(Replace)))
 			begin := time.Now()
 			for range 3 {
-				if err := h.StartJob(ctx, "j"); err != nil {
-					t.Fatal(err)
-				}
+				must(t, h.StartJob(ctx, "j"))
 			}
 			if took := time.Since(begin); took != 14*time.Second {
 				t.Errorf("took %s", took)
@@ -108,30 +109,14 @@ func TestManualStart(t *testing.T) {
 			}
 		})
 	})
-	t.Run("forbid starts nothing", func(t *testing.T) {
-		bubble(t, func(t *testing.T, h *harness) {
-			h.runner.behave = func(string, int) behaviour { return behaviour{lasts: time.Hour} }
-			h.begin(false, nil, testJob(t, "j", "0 * * * *", concurrency(Forbid)))
-			for range 2 {
-				if err := h.StartJob(ctx, "j"); err != nil {
-					t.Fatal(err)
-				}
-			}
-			equal(t, "starts", h.runner.of("j"), []string{"00:00:00"})
-		})
-	})
 	t.Run("an impatient caller", func(t *testing.T) {
 		bubble(t, func(t *testing.T, h *harness) {
 			h.runner.behave = func(string, int) behaviour { return behaviour{lasts: time.Hour, stubborn: 7 * time.Second} }
 			h.begin(false, nil, testJob(t, "j", "0 * * * *", concurrency(Replace)))
-			if err := h.StartJob(ctx, "j"); err != nil {
-				t.Fatal(err)
-			}
+			must(t, h.StartJob(ctx, "j"))
 			short, cancel := context.WithTimeout(ctx, time.Second)
 			defer cancel()
-			if err := h.StartJob(short, "j"); !errors.Is(err, context.DeadlineExceeded) {
-				t.Error(err)
-			}
+			wantError(t, h.StartJob(short, "j"), context.DeadlineExceeded)
 			wait(10 * time.Second)
 			equal(t, "starts", h.runner.of("j"), []string{"00:00:00", "00:00:07"})
 		})
@@ -144,16 +129,10 @@ func TestCancel(t *testing.T) {
 		h.runner.behave = func(string, int) behaviour { return behaviour{lasts: time.Hour, stubborn: 3 * time.Second} }
 		j := testJob(t, "j", "0 * * * *", retries(5, time.Minute, time.Minute))
 		h.begin(false, nil, j)
-		if err := h.CancelJob(ctx, "j"); !errors.Is(err, ErrNotRunning) {
-			t.Error(err)
-		}
-		if err := h.CancelJob(ctx, "none"); !errors.Is(err, ErrUnknownJob) {
-			t.Error(err)
-		}
+		wantError(t, h.CancelJob(ctx, "j"), ErrNotRunning)
+		wantError(t, h.CancelJob(ctx, "none"), ErrUnknownJob)
 		wait(time.Hour)
-		if err := h.StartJob(ctx, "j"); err != nil {
-			t.Fatal(err)
-		}
+		must(t, h.StartJob(ctx, "j"))
 		if s, _ := h.Job("j"); !s.Running || len(s.PIDs) != 2 {
 			t.Errorf("status %+v", s)
 		}
@@ -172,9 +151,7 @@ func TestCancel(t *testing.T) {
 		equal(t, "starts", h.runner.of("j"), []string{"01:00:00", "01:00:00"})
 
 		// Instances outlive their job's place in the configuration, and can be ended.
-		if err := h.StartJob(ctx, "j"); err != nil {
-			t.Fatal(err)
-		}
+		must(t, h.StartJob(ctx, "j"))
 		h.Apply(Plan{})
 		if _, ok := h.Job("j"); ok || !h.IsRunning("j") {
 			t.Error("a removed job runs on, and is no job")
@@ -182,18 +159,18 @@ func TestCancel(t *testing.T) {
 		if err := h.CancelJob(ctx, "j"); err != nil {
 			t.Error(err)
 		}
-		if err := h.CancelJob(ctx, "j"); !errors.Is(err, ErrUnknownJob) {
-			t.Error(err)
-		}
+		wantError(t, h.CancelJob(ctx, "j"), ErrUnknownJob)
 	})
 }
 
-// An instance that waits to start is cancelled, too.
+// A manual start that waits for the end of the run that it replaces is cancelled, too.
 func TestCancelWhileReplacing(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
 		h.runner.behave = func(string, int) behaviour { return behaviour{lasts: time.Hour, stubborn: 90 * time.Second} }
-		h.begin(false, nil, testJob(t, "j", "1,2 * * * *", concurrency(Replace)))
-		wait(2*time.Minute + time.Second)
+		h.begin(false, nil, testJob(t, "j", "1 * * * *", concurrency(Replace)))
+		wait(2 * time.Minute)
+		go h.StartJob(t.Context(), "j")
+		wait(time.Second)
 		if err := h.CancelJob(context.Background(), "j"); err != nil {
 			t.Error(err)
 		}
@@ -226,7 +203,7 @@ func TestCancelWhileStarting(t *testing.T) {
 // What waits for a launcher when its job is disabled or its deadline passes is not started.
 func TestQueuedTooLong(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
-		h.launcher.width = 1
+		h.runs.width = 1
 		release := make(chan struct{})
 		h.runner.behave = func(job string, _ int) behaviour {
 			if job == "slow" {
@@ -246,7 +223,7 @@ func TestQueuedTooLong(t *testing.T) {
 		for job, want := range map[string][]string{"off": nil, "late": nil, "fine": {"01:00:10"}} {
 			equal(t, job, h.runner.of(job), want)
 		}
-		equal(t, "off", h.verdicts("off"), []string{"skipped removed x1"})
+		equal(t, "off", h.history.missedOf("off"), []string{"01:00:00 removed"})
 		equal(t, "late", h.history.missedOf("late"), []string{"01:00:00 late"})
 	})
 }
@@ -271,9 +248,7 @@ func TestStop(t *testing.T) {
 		h.runner.behave = func(string, int) behaviour { return behaviour{lasts: time.Hour, stubborn: time.Second} }
 		ctx, cancel := context.WithCancel(context.Background())
 		h.Apply(Plan{Jobs: []*Job{testJob(t, "j", "* * * * *")}})
-		if err := h.Start(ctx); err != nil {
-			t.Fatal(err)
-		}
+		must(t, h.Start(ctx))
 		wait(time.Minute)
 		cancel() // of Start's context: no new firings
 		wait(2 * time.Minute)

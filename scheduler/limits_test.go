@@ -2,7 +2,6 @@ package scheduler
 
 import (
 	"errors"
-	"fmt"
 	"testing"
 	"time"
 
@@ -19,21 +18,13 @@ func (h *harness) takesTenMinutes(jobs ...*Job) {
 	h.begin(false, nil, jobs...)
 }
 
-// started checks all starts so far.
-func (h *harness) started(want string) {
-	h.t.Helper()
-	if got := fmt.Sprint(h.runner.all()); got != "["+want+"]" {
-		h.t.Errorf("starts:\n got %s\nwant [%s]", got, want)
-	}
-}
-
 func TestLimitServesFiringsInTheOrderOfTheirDueTime(t *testing.T) {
 	agents(t, 0, func(h *harness) {
 		db := uses("db", 2)
 		h.takesTenMinutes(testJob(t, "a", "4 0 * * *", db), testJob(t, "b", "3 0 * * *", db),
 			testJob(t, "c", "2 0 * * *", db), testJob(t, "d", "1 0 * * *", db), testJob(t, "free", "5 0 * * *"))
 		wait(6 * time.Minute)
-		if s, _ := h.Job("a"); s.Running || s.Waiting != "waiting for a slot of limit db, in use by d on b, c on b" {
+		if s, _ := h.Job("a"); s.Running || s.Waiting != "waiting for a slot of limit db, in use by c on b, d on b" {
 			t.Errorf("running %v, %q", s.Running, s.Waiting)
 		}
 		wait(time.Hour)

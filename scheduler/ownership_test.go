@@ -21,11 +21,11 @@ func TestJobsOfCertainNodes(t *testing.T) {
 		missed []string
 	}{
 		"a follower owns it":           {following(), election.Leader, "!a", 1, nil},
-		"its node is gone":             {leading(time.Time{}), election.Leader, "a", 0, []string{"01:00:00 no-node"}},
-		"PreferLeader stays away too":  {leading(time.Time{}), election.PreferLeader, "a", 0, []string{"01:00:00 no-node"}},
+		"its node is gone":             {leading(), election.Leader, "a", 0, []string{"01:00:00 no-node"}},
+		"PreferLeader stays away too":  {leading(), election.PreferLeader, "a", 0, []string{"01:00:00 no-node"}},
 		"EveryNode, here":              {following(), election.EveryNode, me, 1, nil},
-		"EveryNode, elsewhere":         {leading(time.Time{}), election.EveryNode, "c", 0, nil},
-		"EveryNode, nowhere":           {leading(time.Time{}), election.EveryNode, "a", 0, []string{"01:00:00 no-node"}},
+		"EveryNode, elsewhere":         {leading(), election.EveryNode, "c", 0, nil},
+		"EveryNode, nowhere":           {leading(), election.EveryNode, "a", 0, []string{"01:00:00 no-node"}},
 		"only the leader records that": {following(), election.EveryNode, "gpu", 0, nil},
 		"alone":                        {nil, election.Leader, me, 1, nil},
 		"alone, and not matching":      {nil, election.Leader, "db", 0, []string{"01:00:00 no-node"}},
@@ -57,6 +57,6 @@ func TestRetryEndsWhenAReloadExcludesTheNode(t *testing.T) {
 		wait(2 * time.Minute)
 		h.Apply(Plan{Jobs: []*Job{testJob(t, "j", "1 0 * * *", retries(1, time.Hour, time.Hour), onNodes("db"))}})
 		wait(2 * time.Hour)
-		equal(t, "after the failure", h.history.of("j")[1:], []string{"cancelled 2 " + abandonedMoved})
+		equal(t, "after the failure", h.history.of("j")[1:], []string{"cancelled 2 retry abandoned: cluster ownership moved to another node"})
 	})
 }

@@ -2,7 +2,7 @@ package scheduler
 
 import (
 	"errors"
-	"maps"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -10,76 +10,12 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-func (m *memory) AddStarted(r history.Run) error {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if m.going == nil {
-		m.going = map[string]bool{}
-	}
-	m.going[r.ID] = true
-	return nil
-}
-
-func (m *memory) DropStarted(id string) error {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	delete(m.going, id)
-	return nil
-}
-
-// unfinished counts the started runs that neither ended nor were dropped.
-func (m *memory) unfinished() int {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	open := maps.Clone(m.going)
-	for _, r := range m.runs {
-		delete(open, r.ID)
-	}
-	return len(open)
-}
-
-func (m *memory) Pause(job string) (history.Pause, bool) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	p, ok := m.pauses[job]
-	return p, ok
-}
-
-func (m *memory) SetPause(p history.Pause) error {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if m.pauses == nil {
-		m.pauses = map[string]history.Pause{}
-	}
-	m.pauses[p.Job] = p
-	return nil
-}
-
-func (m *memory) ClearPause(job string) (bool, error) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	_, ok := m.pauses[job]
-	delete(m.pauses, job)
-	return ok, nil
-}
-
-// noPauses is a history that keeps none, and no runs in progress.
-type noPauses struct{}
-
-func (noPauses) AddStarted(history.Run) error            { return nil }
-func (noPauses) DropStarted(string) error                { return nil }
-func (noPauses) Pause(string) (p history.Pause, ok bool) { return p, false }
-func (noPauses) SetPause(history.Pause) error            { return nil }
-func (noPauses) ClearPause(string) (bool, error)         { return false, nil }
-
 func TestPauseSkipsFirings(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
 		h.begin(false, nil, testJob(t, "minutely", "* * * * *"), testJob(t, "other", "* * * * *"))
 		wait(90 * time.Second)
 		until := h.now().Add(10 * time.Minute)
-		if err := h.PauseJob(history.Pause{Job: "minutely", Since: h.now(), Until: until, Note: "full disk", By: "ops"}); err != nil {
-			t.Fatal(err)
-		}
+		must(t, h.PauseJob(history.Pause{Job: "minutely", Since: h.now(), Until: until, Note: "full disk", By: "ops"}))
 		wait(5 * time.Minute)
 		if n := len(h.runner.of("minutely")); n != 1 {
 			t.Errorf("%d starts in spite of the pause", n)
@@ -96,9 +32,7 @@ func TestPauseSkipsFirings(t *testing.T) {
 			t.Errorf("reason: %s", reason)
 		}
 		// A manual start is still possible.
-		if err := h.StartJob(t.Context(), "minutely"); err != nil {
-			t.Fatal(err)
-		}
+		must(t, h.StartJob(t.Context(), "minutely"))
 		wait(0)
 		if n := len(h.runner.of("minutely")); n != 2 {
 			t.Errorf("%d starts after one by hand", n)
@@ -127,16 +61,12 @@ func TestPauseUntilResumed(t *testing.T) {
 		if err := h.ResumeJob("job"); !errors.Is(err, ErrNotPaused) {
 			t.Errorf("resume without a pause: %v", err)
 		}
-		if err := h.PauseJob(history.Pause{Job: "job", Since: h.now()}); err != nil {
-			t.Fatal(err)
-		}
-		wait(24 * time.Hour)
+		must(t, h.PauseJob(history.Pause{Job: "job", Since: h.now()}))
+		wait(2 * time.Hour)
 		if n := len(h.runner.of("job")); n != 0 {
 			t.Errorf("%d starts in spite of the pause", n)
 		}
-		if err := h.ResumeJob("job"); err != nil {
-			t.Fatal(err)
-		}
+		must(t, h.ResumeJob("job"))
 		wait(time.Minute)
 		if n := len(h.runner.of("job")); n != 1 {
 			t.Errorf("%d starts in the minute after", n)
@@ -154,13 +84,11 @@ func TestPauseDefersRetriesAndOneShots(t *testing.T) {
 		}
 		h.begin(true, nil,
 			testJob(t, "retried", "0 * * * *", retries(3, 10*time.Second, time.Minute)),
-			testJob(t, "boot", "@reboot", policy(election.PreferLeader)))
+			testJob(t, "boot", "@reboot", prefer))
 		wait(0)
 		before := len(h.runner.of("boot"))
 		wait(time.Hour + time.Second) // the first attempt has failed
-		if err := h.PauseJob(history.Pause{Job: "retried", Since: h.now()}); err != nil {
-			t.Fatal(err)
-		}
+		must(t, h.PauseJob(history.Pause{Job: "retried", Since: h.now()}))
 		wait(10 * time.Minute)
 		if n := len(h.runner.of("retried")); n != 1 {
 			t.Errorf("%d starts in spite of the pause", n)
@@ -168,9 +96,7 @@ func TestPauseDefersRetriesAndOneShots(t *testing.T) {
 		if status, _ := h.Job("retried"); status.Retry == nil || status.Retry.Deferred == "" {
 			t.Errorf("the retry is not shown as deferred: %+v", status.Retry)
 		}
-		if err := h.ResumeJob("retried"); err != nil {
-			t.Fatal(err)
-		}
+		must(t, h.ResumeJob("retried"))
 		wait(time.Minute)
 		if n := len(h.runner.of("retried")); n != 2 {
 			t.Errorf("%d starts after the pause", n)
@@ -181,19 +107,76 @@ func TestPauseDefersRetriesAndOneShots(t *testing.T) {
 	})
 }
 
-// A run is recorded at its start, so that the history can report runs that died
-// with the agent.
-func TestStartedRunsAreNoted(t *testing.T) {
-	bubble(t, func(t *testing.T, h *harness) {
-		h.runner.behave = func(string, int) behaviour { return behaviour{lasts: 90 * time.Second} }
-		h.begin(false, nil, testJob(t, "job", "* * * * *", concurrency(Replace)))
-		wait(time.Minute + time.Second)
-		if n := h.history.unfinished(); n != 1 {
-			t.Errorf("%d runs noted while one goes on", n)
+// hearOfPause tells the harness what another node knows of a pause that was resumed at until, or that goes
+// on if that is zero.
+func (h *harness) hearOfPause(pause history.Pause, until time.Time) {
+	other := history.NewMemory()
+	_, _ = other.PauseEverywhere(pause, false)
+	if !until.IsZero() {
+		pause.Since = until
+		_, _ = other.PauseEverywhere(pause, true)
+	}
+	h.history.MergePauses(other.ClusterPauses())
+	h.PausesChanged()
+}
+
+// The node is down from 00:01 to 04:01. The others pause the job from 01:30 on, and tell it a second after its start.
+func TestReturningNodeRunsNothingOfAPause(t *testing.T) {
+	since := oneOClock.Add(30 * time.Minute)
+	for name, c := range map[string]struct {
+		policy  election.Policy
+		pause   history.Pause
+		resumed time.Time
+		want    []string
+	}{
+		"in force":        {election.EveryNode, history.Pause{Job: "*", Pattern: true, Since: since}, time.Time{}, nil},
+		"resumed":         {election.Leader, history.Pause{Job: "j", Since: since}, since.Add(2 * time.Hour), []string{"01:00/1", "04:00/1"}},
+		"resumed pattern": {election.EveryNode, history.Pause{Job: "j*", Pattern: true, Since: since}, since.Add(time.Hour), []string{"01:00/1", "03:00/1", "04:00/1"}},
+		"expired pattern": {election.Leader, history.Pause{Job: "*", Pattern: true, Since: since, Until: since.Add(time.Hour)}, time.Time{}, []string{"01:00/1", "03:00/1", "04:00/1"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			job := testJob(t, "j", everyHour, policy(c.policy), onMissed(MissedRunAll))
+			states := newSharedStore()
+			agents(t, 4*time.Hour, func(h *harness) {
+				h.begin(true, states.connect(leading()), job)
+				wait(time.Minute)
+			}, func(h *harness) {
+				var heard atomic.Bool
+				h.cfg.Synced = heard.Load
+				h.begin(true, states.connect(leading()), job)
+				wait(time.Second)
+				h.hearOfPause(c.pause, c.resumed)
+				heard.Store(true)
+				wait(time.Minute)
+				equal(t, "runs", h.firings("j"), c.want)
+			})
+		})
+	}
+}
+
+func TestFirstFiringWaitsBrieflyForThePausesOfOthers(t *testing.T) {
+	agents(t, 0, func(h *harness) {
+		h.cfg.Synced = func() bool { return false }
+		h.begin(true, newFakeCoordinator(following()), testJob(t, "paused", "1 0 0 * * * *"), testJob(t, "other", "1 0 0 * * * *"))
+		wait(1500 * time.Millisecond)
+		h.hearOfPause(history.Pause{Job: "paused", Since: time.Now().Add(-time.Hour)}, time.Time{})
+		wait(time.Minute)
+		equal(t, "starts", h.runner.of("paused"), nil)
+		equal(t, "starts", h.runner.of("other"), []string{"00:00:02"})
+	})
+}
+
+func TestFiringsDuringAPauseWithoutMajorityAreNotOwed(t *testing.T) {
+	agents(t, 0, func(h *harness) {
+		co := newFakeCoordinator(cutOff())
+		h.begin(true, co, testJob(t, "j", everyHour, leader, onMissed(MissedRunAll)))
+		wait(time.Hour + time.Second/2)
+		if _, err := h.history.PauseEverywhere(history.Pause{Job: "j", Since: time.Now(), Until: time.Now().Add(90 * time.Minute)}, false); err != nil {
+			t.Error(err)
 		}
-		wait(10 * time.Minute) // each replaces the one before, which leaves no record
-		if n := h.history.unfinished(); n != 1 {
-			t.Errorf("%d runs noted after ten replaced ones", n)
-		}
+		wait(150 * time.Minute)
+		co.set(leading())
+		wait(time.Minute)
+		equal(t, "runs", h.firings("j"), []string{"01:00/1", "03:00/1"})
 	})
 }

@@ -16,7 +16,6 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/run"
 )
@@ -24,29 +23,25 @@ import (
 // agent is a Dispatcher that starts real processes.
 type agent struct {
 	*Dispatcher
-	history *memory
+	history records
 	dir     string
 	events  chan Event
 }
 
 func newAgent(t *testing.T) *agent {
 	a := idleAgent(t)
-	if err := a.Start(context.Background()); err != nil {
-		t.Fatal(err)
-	}
+	must(t, a.Start(context.Background()))
 	return a
 }
 
 // idleAgent is not started yet.
 func idleAgent(t *testing.T) *agent {
-	a := &agent{history: &memory{}, dir: t.TempDir(), events: make(chan Event, 10000)}
+	a := &agent{history: records{history.NewMemory()}, dir: t.TempDir(), events: make(chan Event, 10000)}
 	d, err := NewDispatcher(DispatcherConfig{
-		Node: "b", Runner: ProcessRunner{}, History: a.history, Stdout: io.Discard, Stderr: io.Discard,
-		Logger: hclog.New(&hclog.LoggerOptions{Output: logTo{t}}), Events: func(e Event) { a.events <- e },
+		Node: "b", Runner: ProcessRunner{}, History: a.history.DB, Stdout: io.Discard, Stderr: io.Discard,
+		Logger: hclog.New(&hclog.LoggerOptions{Output: t.Output()}), Events: func(e Event) { a.events <- e },
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	a.Dispatcher = d
 	t.Cleanup(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
@@ -119,13 +114,9 @@ func TestProcessSeesItsFiring(t *testing.T) {
 		}
 		seen[at] = true
 	}
-	if err := a.StartJob(context.Background(), "manual"); err != nil {
-		t.Fatal(err)
-	}
+	must(t, a.StartJob(context.Background(), "manual"))
 	dir, err := filepath.EvalSymlinks(a.dir)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	if got := a.wrote(t, "manual", 1)[0]; got != "[] "+dir+" host" && got != "[] "+a.dir+" host" {
 		t.Errorf("%q", got)
 	}
@@ -134,17 +125,13 @@ func TestProcessSeesItsFiring(t *testing.T) {
 func TestProcessCancelled(t *testing.T) {
 	a := newAgent(t)
 	a.Apply(Plan{Jobs: []*Job{a.shell(t, "j", never, `trap 'echo told >> out; exit 0' TERM; echo up >> out; while :; do sleep 0.05; done`)}})
-	if err := a.StartJob(context.Background(), "j"); err != nil {
-		t.Fatal(err)
-	}
+	must(t, a.StartJob(context.Background(), "j"))
 	a.wrote(t, "out", 1)
 	s, _ := a.Job("j")
 	if !s.Running || len(s.PIDs) != 1 || !a.IsRunning("j") {
 		t.Errorf("status %+v", s)
 	}
-	if err := a.CancelJob(context.Background(), "j"); err != nil {
-		t.Fatal(err)
-	}
+	must(t, a.CancelJob(context.Background(), "j"))
 	last, ok := a.history.LastRun("j") // recorded when CancelJob returns
 	if !ok || last.Outcome != history.Cancelled || last.FailReason != "cancelled via web UI" || *last.ExitCode != 0 {
 		t.Errorf("%+v", last)
@@ -162,14 +149,10 @@ func TestProcessReplaced(t *testing.T) {
 		`mkdir lock || echo overlap >> out; trap 'rmdir lock; exit 0' TERM; echo up >> out; while :; do sleep 0.05; done`,
 		concurrency(Replace))}})
 	for i := range 3 {
-		if err := a.StartJob(context.Background(), "j"); err != nil {
-			t.Fatal(err)
-		}
+		must(t, a.StartJob(context.Background(), "j"))
 		a.wrote(t, "out", i+1)
 	}
-	if err := a.CancelJob(context.Background(), "j"); err != nil {
-		t.Fatal(err)
-	}
+	must(t, a.CancelJob(context.Background(), "j"))
 	equal(t, "lines", a.wrote(t, "out", 3), []string{"up", "up", "up"})
 	equal(t, "history", a.history.of("j"), []string{"cancelled 1 cancelled via web UI"})
 }
@@ -177,9 +160,7 @@ func TestProcessReplaced(t *testing.T) {
 func TestProcessOutcomes(t *testing.T) {
 	a := newAgent(t)
 	script := filepath.Join(a.dir, "script")
-	if err := os.WriteFile(script, []byte("#!/bin/sh\n"), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	must(t, os.WriteFile(script, []byte("#!/bin/sh\n"), 0o644))
 	list := func(argv ...string) func(*Job) { return func(j *Job) { j.Command = Command{Argv: argv} } }
 	jobs := map[string]struct {
 		job  *Job
@@ -201,9 +182,7 @@ func TestProcessOutcomes(t *testing.T) {
 	}
 	a.Apply(plan)
 	for name, c := range jobs {
-		if err := a.StartJob(context.Background(), name); err != nil {
-			t.Fatal(err)
-		}
+		must(t, a.StartJob(context.Background(), name))
 		last := a.lastRun(t, name)
 		if *last.ExitCode != c.code || last.FailReason != c.want || (last.Outcome == history.Success) != (c.want == "") ||
 			last.StartedAt.IsZero() || last.FinishedAt.Before(last.StartedAt) {
@@ -242,9 +221,7 @@ func TestProcessLogs(t *testing.T) {
 	if _, _, ok := a.Logs("none"); ok {
 		t.Error("a log of no job")
 	}
-	if err := a.StartJob(context.Background(), "j"); err != nil {
-		t.Fatal(err)
-	}
+	must(t, a.StartJob(context.Background(), "j"))
 	log, id, ok := a.Logs("j")
 	if !ok {
 		t.Fatal("no log of a running job")
@@ -260,13 +237,9 @@ func TestProcessLogs(t *testing.T) {
 		if errors.Is(err, io.EOF) {
 			break
 		}
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		if len(got) == 1 {
-			if err := os.WriteFile(filepath.Join(a.dir, "go"), nil, 0o644); err != nil {
-				t.Fatal(err)
-			}
+			must(t, os.WriteFile(filepath.Join(a.dir, "go"), nil, 0o644))
 		}
 	}
 	equal(t, "lines", got, []string{"one", "two"})
@@ -280,11 +253,9 @@ func TestProcessLogs(t *testing.T) {
 
 	// Beyond the bound the run that ended longest ago loses its lines.
 	a.mu.Lock()
-	a.logs.limit = 1
+	a.runs.logs.limit = 1
 	a.mu.Unlock()
-	if err := a.StartJob(context.Background(), "k"); err != nil {
-		t.Fatal(err)
-	}
+	must(t, a.StartJob(context.Background(), "k"))
 	a.lastRun(t, "k")
 	eventually(t, "the end of k", func() bool { return !a.IsRunning("k") })
 	if _, _, ok := a.Logs("j"); ok {
@@ -296,28 +267,8 @@ func TestProcessLogs(t *testing.T) {
 	a.Apply(Plan{})
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.logs.total != 0 || a.logs.order.Len() != 0 {
-		t.Errorf("%d bytes of removed jobs are kept", a.logs.total)
-	}
-}
-
-func TestProcessFencingToken(t *testing.T) {
-	a := newAgent(t)
-	c := newFakeCoordinator(leading(time.Now()))
-	c.answers(func(election.Firing) election.Verdict { return election.Verdict{Outcome: election.Granted, Token: 77} })
-	a.SetCoordinator(c)
-	a.Apply(Plan{Elect: true, Jobs: []*Job{
-		a.shell(t, "j", "* * * * * * *", `echo $YACRON2_FENCING_TOKEN $YACRON2_ATTEMPT >> out; test $YACRON2_ATTEMPT = 2`,
-			policy(election.Leader), retries(1, 10*time.Millisecond, 10*time.Millisecond)),
-	}})
-	// The next firing may come before the retry of the first.
-	var lines []string
-	eventually(t, "a retry", func() bool {
-		lines = a.wrote(t, "out", 2)
-		return slices.Contains(lines, "77 2")
-	})
-	if lines[0] != "77 1" || slices.ContainsFunc(lines, func(s string) bool { return s != "77 1" && s != "77 2" }) {
-		t.Errorf("lines %q", lines)
+	if a.runs.logs.total != 0 || a.runs.logs.order.Len() != 0 {
+		t.Errorf("%d bytes of removed jobs are kept", a.runs.logs.total)
 	}
 }
 
@@ -329,15 +280,11 @@ func TestProcessesAtTheEnd(t *testing.T) {
 		a.shell(t, "long", never, "echo up >> out; exec sleep 600"),
 	}})
 	for _, job := range []string{"short", "long"} {
-		if err := a.StartJob(context.Background(), job); err != nil {
-			t.Fatal(err)
-		}
+		must(t, a.StartJob(context.Background(), job))
 	}
 	a.wrote(t, "out", 2)
 	a.Quiesce()
-	if err := os.WriteFile(filepath.Join(a.dir, "go"), nil, 0o644); err != nil {
-		t.Fatal(err)
-	}
+	must(t, os.WriteFile(filepath.Join(a.dir, "go"), nil, 0o644))
 	if last := a.lastRun(t, "short"); last.Outcome != history.Success {
 		t.Errorf("%+v", last)
 	}
@@ -366,13 +313,9 @@ func TestProcessesLeaveNothing(t *testing.T) {
 	a.Apply(plan)
 	before := openFiles(t)
 	for i := range n {
-		if err := a.StartJob(context.Background(), fmt.Sprint("j", i)); err != nil {
-			t.Fatal(err)
-		}
+		must(t, a.StartJob(context.Background(), fmt.Sprint("j", i)))
 	}
-	if err := a.Drain(context.Background()); err != nil {
-		t.Fatal(err)
-	}
+	must(t, a.Drain(context.Background()))
 	eventually(t, "all descriptors closed", func() bool { return openFiles(t) <= before })
 	for i := range n {
 		equal(t, "history", a.history.of(fmt.Sprint("j", i)), []string{"success 1"})
@@ -382,13 +325,9 @@ func TestProcessesLeaveNothing(t *testing.T) {
 func openFiles(t *testing.T) int {
 	dir := "/dev/fd"
 	files, err := os.ReadDir(dir)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	return len(files)
 }
-
-var _ Runner = ProcessRunner{}
 
 func (a *agent) StartJob(ctx context.Context, name string) error {
 	return startJob(ctx, a.Dispatcher, name)

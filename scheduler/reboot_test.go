@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/scheduler/history"
 )
 
 func TestRebootJobsRunOnce(t *testing.T) {
@@ -28,10 +29,10 @@ func TestRebootJobsRunOnce(t *testing.T) {
 // A one-shot that ran before the node joined a cluster counts there too.
 func TestRebootBeforeElection(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
-		jobs := []*Job{testJob(t, "boot", "@reboot", policy(election.Leader)), testJob(t, "here", "@reboot", policy(election.EveryNode))}
+		jobs := []*Job{testJob(t, "boot", "@reboot", leader), testJob(t, "here", "@reboot", policy(election.EveryNode))}
 		h.begin(false, nil, jobs...)
 		wait(time.Second)
-		c := newFakeCoordinator(leading(time.Now()))
+		c := newFakeCoordinator(leading())
 		h.Apply(Plan{Elect: true, Jobs: jobs, Node: "renamed"})
 		h.SetCoordinator(c)
 		wait(time.Second)
@@ -48,11 +49,11 @@ func TestRebootUnderElection(t *testing.T) {
 	job := func(t *testing.T, p election.Policy) *Job { return testJob(t, "boot", "@reboot", policy(p)) }
 	apply := func(elect bool, change ...func(*Job)) step {
 		return func(t *testing.T, h *harness, _ *fakeCoordinator) {
-			j := testJob(t, "boot", "@reboot", append([]func(*Job){policy(election.Leader)}, change...)...)
+			j := testJob(t, "boot", "@reboot", append([]func(*Job){leader}, change...)...)
 			h.Apply(Plan{Elect: elect, Jobs: []*Job{j}})
 		}
 	}
-	lead := func(_ *testing.T, _ *harness, c *fakeCoordinator) { c.set(leading(time.Now())) }
+	lead := func(_ *testing.T, _ *harness, c *fakeCoordinator) { c.set(leading()) }
 	for name, c := range map[string]struct {
 		policy  election.Policy
 		view    func() *election.View
@@ -64,28 +65,30 @@ func TestRebootUnderElection(t *testing.T) {
 		marks   []string
 	}{
 		"every node": {policy: election.EveryNode, view: following, manager: true, starts: []string{"00:00:00"}},
-		"owner":      {policy: election.Leader, view: func() *election.View { return leading(time.Now()) }, manager: true, starts: []string{"00:00:00"}, claims: 1},
-		"owner, never skip": {policy: election.PreferLeader, view: func() *election.View { return leading(time.Now()) }, manager: true,
+		"owner":      {policy: election.Leader, view: leading, manager: true, starts: []string{"00:00:00"}, claims: 1},
+		"owner, never skip": {policy: election.PreferLeader, view: leading, manager: true,
 			starts: []string{"00:00:00"}, marks: []string{"boot"}},
 		"not the owner": {policy: election.Leader, view: following, manager: true},
 		"owner later":   {policy: election.Leader, view: following, manager: true, steps: []step{lead}, starts: []string{"00:00:10"}, claims: 1},
 		"no manager":    {policy: election.Leader},
-		"no manager, then one": {policy: election.Leader, view: func() *election.View { return leading(time.Now()) },
+		"no manager, then one": {policy: election.Leader, view: leading,
 			steps:  []step{func(_ *testing.T, h *harness, c *fakeCoordinator) { h.SetCoordinator(c) }},
 			starts: []string{"00:00:10"}, claims: 1},
 		"no manager, never skip": {policy: election.PreferLeader, starts: []string{"00:00:00"}},
 		"ran elsewhere": {policy: election.Leader, view: following, manager: true,
 			prepare: func(_ *testing.T, _ *harness, c *fakeCoordinator) { c.ran["boot"] = true }, steps: []step{lead}},
-		"denied": {policy: election.Leader, view: func() *election.View { return leading(time.Now()) }, manager: true,
+		"denied": {policy: election.Leader, view: leading, manager: true,
 			prepare: func(_ *testing.T, _ *harness, c *fakeCoordinator) {
 				c.answers(func(election.Firing) election.Verdict { return election.Verdict{Outcome: election.Denied} })
 			},
 			steps:  []step{func(_ *testing.T, _ *harness, c *fakeCoordinator) { c.answers(granted) }, lead},
 			claims: 1},
-		"pending, then granted": {policy: election.Leader, view: func() *election.View { return leading(time.Now()) }, manager: true,
-			prepare: func(_ *testing.T, _ *harness, c *fakeCoordinator) { c.answers(pendingFor("peers do not know yet")) },
-			steps:   []step{func(_ *testing.T, _ *harness, c *fakeCoordinator) { c.answers(granted); c.set(leading(time.Now())) }},
-			starts:  []string{"00:00:10"}, claims: -1},
+		"pending, then granted": {policy: election.Leader, view: leading, manager: true,
+			prepare: func(_ *testing.T, _ *harness, c *fakeCoordinator) {
+				c.answers(func(election.Firing) election.Verdict { return election.Verdict{Reason: "peers do not know yet"} })
+			},
+			steps:  []step{func(_ *testing.T, _ *harness, c *fakeCoordinator) { c.answers(granted); c.set(leading()) }},
+			starts: []string{"00:00:10"}, claims: -1},
 		"absent for a moment": {policy: election.Leader, view: following, manager: true,
 			steps: []step{
 				func(_ *testing.T, h *harness, _ *fakeCoordinator) { h.Apply(Plan{Elect: true}) },
@@ -99,7 +102,7 @@ func TestRebootUnderElection(t *testing.T) {
 			steps: []step{apply(true, policy(election.EveryNode)), apply(true), lead}},
 		"scheduled from now on": {policy: election.Leader, view: following, manager: true,
 			steps: []step{func(t *testing.T, h *harness, _ *fakeCoordinator) {
-				h.Apply(Plan{Elect: true, Jobs: []*Job{testJob(t, "boot", "@yearly", policy(election.Leader))}})
+				h.Apply(Plan{Elect: true, Jobs: []*Job{testJob(t, "boot", "@yearly", leader)}})
 			}, apply(true), lead}},
 		"started by hand": {policy: election.Leader, view: following, manager: true,
 			steps: []step{func(t *testing.T, h *harness, _ *fakeCoordinator) {
@@ -107,7 +110,7 @@ func TestRebootUnderElection(t *testing.T) {
 					t.Error(err)
 				}
 			}, lead}, starts: []string{"00:00:10"}, marks: []string{"boot"}},
-		"not to be recorded, never skip": {policy: election.PreferLeader, view: func() *election.View { return leading(time.Now()) }, manager: true,
+		"not to be recorded, never skip": {policy: election.PreferLeader, view: leading, manager: true,
 			prepare: func(_ *testing.T, _ *harness, c *fakeCoordinator) { c.fail = errors.New("store away") },
 			starts:  []string{"00:00:00"}},
 	} {
@@ -125,9 +128,7 @@ func TestRebootUnderElection(t *testing.T) {
 				if c.manager {
 					h.SetCoordinator(co)
 				}
-				if err := h.Start(context.Background()); err != nil {
-					t.Fatal(err)
-				}
+				must(t, h.Start(context.Background()))
 				for _, s := range c.steps {
 					wait(10 * time.Second)
 					s(t, h, co)
@@ -154,31 +155,30 @@ func TestRebootUnderElection(t *testing.T) {
 // A grant that comes after the one-shot was started manually is void.
 func TestManualStartBeatsTheBootClaim(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
-		c := newFakeCoordinator(leading(time.Now()))
-		c.wait = 5 * time.Second
-		h.begin(true, c, testJob(t, "boot", "@reboot", policy(election.Leader)))
+		c := newFakeCoordinator(leading())
+		c.claimWait = 5 * time.Second
+		h.begin(true, c, testJob(t, "boot", "@reboot", leader))
 		wait(time.Second)
-		if err := h.StartJob(context.Background(), "boot"); err != nil {
-			t.Fatal(err)
-		}
+		must(t, h.StartJob(context.Background(), "boot"))
 		wait(time.Minute)
 		equal(t, "starts", h.runner.of("boot"), []string{"00:00:01"})
 	})
 }
 
-// A one-shot that is granted while the agent begins to stop runs: the grant is the
-// record that it ran, and no other node will run it.
+// A one-shot that is granted while the agent begins to stop is left to the next owner: the grant is the
+// record that it ran, so no node asks for it again.
 func TestBootClaimGrantedDuringQuiesce(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
-		c := newFakeCoordinator(leading(time.Now()))
-		c.wait = 2 * time.Second
-		h.begin(true, c, testJob(t, "boot", "@reboot", policy(election.Leader)))
+		c := newFakeCoordinator(leading())
+		c.claimWait = 2 * time.Second
+		h.begin(true, c, testJob(t, "boot", "@reboot", leader))
 		wait(time.Second)
-		h.Quiesce()
-		if err := h.Drain(context.Background()); err != nil {
-			t.Error(err)
-		}
-		equal(t, "starts", h.runner.of("boot"), []string{"00:00:02"})
+		must(t, h.Stop(t.Context()))
+		next := newHarness(t, me, history.NewMemory())
+		c.ran["boot"] = true
+		next.begin(true, c, testJob(t, "boot", "@reboot", leader))
+		wait(time.Minute)
+		equal(t, "starts", append(h.runner.of("boot"), next.runner.of("boot")...), []string{"00:00:02"})
 	})
 }
 
@@ -186,14 +186,14 @@ func TestBootClaimGrantedDuringQuiesce(t *testing.T) {
 // repeated without a pause.
 func TestRebootClaimThatChangesTheViewIsRepeatedAfterAPause(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
-		c := newFakeCoordinator(leading(time.Now()))
+		c := newFakeCoordinator(leading())
 		c.answers(func(election.Firing) election.Verdict {
-			c.set(leading(time.Now()))
+			c.set(leading())
 			return election.Verdict{Reason: "some votes are missing"}
 		})
-		h.begin(true, c, testJob(t, "boot", "@reboot", policy(election.Leader)))
+		h.begin(true, c, testJob(t, "boot", "@reboot", leader))
 		wait(2 * time.Second)
-		if n := len(c.askedFor("boot")); n < 2 || n > 50 {
+		if n := len(c.asked); n < 2 || n > 50 {
 			t.Errorf("asked %d times within two seconds", n)
 		}
 	})
@@ -208,38 +208,19 @@ func TestRebootWaitsForTheNewJobSet(t *testing.T) {
 			s.JobSetID = set
 			return election.NewView(s)
 		}
-		job := testJob(t, "boot", "@reboot", policy(election.PreferLeader))
+		job := testJob(t, "boot", "@reboot", prefer)
 		c := newFakeCoordinator(of("v1:old", following()))
 		h.SetCoordinator(c)
 		h.Apply(Plan{Elect: true, Jobs: []*Job{job}, JobSet: "v1:old"})
-		if err := h.Start(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		must(t, h.Start(t.Context()))
 		wait(time.Second)
 		h.Apply(Plan{Elect: true, Jobs: []*Job{job}, JobSet: "v1:new"})
-		c.set(of("v1:old", leading(time.Now())))
+		c.set(of("v1:old", leading()))
 		wait(time.Second)
 		equal(t, "recorded under the old set", c.marks, nil)
-		c.set(of("v1:new", leading(time.Now())))
+		c.set(of("v1:new", leading()))
 		wait(time.Second)
 		equal(t, "recorded", c.marks, []string{"boot"})
 		equal(t, "starts", h.runner.of("boot"), []string{"00:00:02"})
-	})
-}
-
-// When a cluster starts, an @reboot job can fail before the voters grant anything that has a time.
-func TestRebootJobIsRetriedWhileVotersAreFenced(t *testing.T) {
-	bubble(t, func(t *testing.T, h *harness) {
-		c := newFakeCoordinator(leading(time.Now()))
-		c.answers(func(f election.Firing) election.Verdict {
-			if f.Reboot() {
-				return election.Verdict{Outcome: election.Granted}
-			}
-			return election.Verdict{Outcome: election.Denied, Code: string(election.RefusedFenced)}
-		})
-		h.runner.behave = func(string, int) behaviour { return behaviour{code: 1} }
-		h.begin(true, c, testJob(t, "j", "@reboot", policy(election.Leader), retries(1, time.Second, time.Second)))
-		wait(time.Minute)
-		equal(t, "starts", h.runner.of("j"), []string{"00:00:00", "00:00:01"})
 	})
 }

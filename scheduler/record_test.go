@@ -1,7 +1,6 @@
 package scheduler
 
 import (
-	"fmt"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -16,47 +15,60 @@ func TestSlowReceiver(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		release := make(chan struct{})
 		got := 0
-		r, receive := newRecorder(), func() { <-release; got++ }
-		go r.run(hclog.NewNullLogger())
-		r.add(receive)
+		r := newEventQueue()
+		go r.run(hclog.NewNullLogger(), func(Event) { <-release; got++ })
+		r.add(Event{})
 		synctest.Wait() // the receiver has it in hand
-		for range recorderLimit + 100 {
-			r.add(receive)
+		for range eventLimit + 100 {
+			r.add(Event{})
 		}
 		if r.dropped != 100 {
 			t.Errorf("%d dropped", r.dropped)
 		}
 		close(release)
 		r.stop()
-		if got != recorderLimit+1 {
+		if got != eventLimit+1 {
 			t.Errorf("%d received", got)
 		}
 	})
 }
 
-type brokenHistory struct{ memory }
-
-func (*brokenHistory) AddRun(history.Run) error       { return fmt.Errorf("disk full") }
-func (*brokenHistory) AddMissed(history.Missed) error { return fmt.Errorf("disk full") }
-
-// A history that cannot be written keeps no job from running.
-func TestBrokenHistory(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		h := newHarness(t)
-		h.cfg.History = &brokenHistory{}
-		h.runner.behave = fails
-		h.begin(false, nil, testJob(t, "j", "* * * * *", retries(1, time.Second, time.Second)))
-		wait(time.Minute + 10*time.Second)
-		equal(t, "starts", h.runner.of("j"), []string{"00:01:00", "00:01:01"})
-		h.stop()
-	})
-}
-
 func TestNewDispatcherNeeds(t *testing.T) {
-	if _, err := NewDispatcher(DispatcherConfig{History: &memory{}}); err == nil {
+	if _, err := NewDispatcher(DispatcherConfig{History: history.NewMemory()}); err == nil {
 		t.Error("no runner")
 	}
 	if _, err := NewDispatcher(DispatcherConfig{Runner: newFakeRunner()}); err == nil {
 		t.Error("no history")
+	}
+}
+
+func TestDecisionsCoalesce(t *testing.T) {
+	var r decisionRing
+	at := time.Unix(1_900_000_000, 0)
+	step := func(n int) time.Time { return at.Add(time.Duration(n) * time.Minute) }
+	for i := range 100 {
+		r.add(Decided{Firing: step(i), At: step(i), Outcome: DecidedSkipped, Code: "not-leader", Owner: "a"})
+	}
+	r.add(Decided{Firing: step(100), Outcome: DecidedSkipped, Code: "not-leader", Owner: "c"})
+	r.add(Decided{Firing: step(101), Outcome: DecidedPending, Code: "unsettled"})
+	r.add(Decided{Firing: step(101), Outcome: DecidedPending, Code: "conflict"})
+	r.add(Decided{Firing: step(101), Outcome: DecidedRun, Code: "granted"})
+	if len(r.rows) != 3 {
+		t.Fatalf("%+v", r.rows)
+	}
+	if v := r.rows[0]; v.Count != 100 || !v.First.Equal(at) || !v.Firing.Equal(step(99)) || !v.At.Equal(step(99)) {
+		t.Errorf("%+v", v)
+	}
+	if v := r.newest(); v.Code != "granted" || v.Count != 1 {
+		t.Errorf("%+v", v)
+	}
+	for i := range 100 {
+		r.add(Decided{Firing: step(200 + i), Outcome: DecidedRun, Code: time.Duration(i).String()})
+	}
+	if len(r.rows) != decisionsKept || r.rows[0].Code != "84ns" {
+		t.Errorf("%d rows from %+v", len(r.rows), r.rows[0])
+	}
+	if (&decisionRing{}).newest() != nil {
+		t.Error("newest of nothing")
 	}
 }

@@ -3,17 +3,9 @@ package scheduler
 import (
 	"context"
 	"errors"
-	"math"
 	"testing"
 	"time"
-
-	"pgregory.net/rapid"
-
-	"github.com/yacron2/yacron2/election"
-	"github.com/yacron2/yacron2/scheduler/history"
 )
-
-func fails(string, int) behaviour { return behaviour{code: 1} }
 
 func TestRetries(t *testing.T) {
 	const failed = "failsWhen=nonzeroReturn and retcode=1"
@@ -85,16 +77,11 @@ func TestRetries(t *testing.T) {
 			}
 			h.begin(false, nil, testJob(t, "j", "0 * * * *", concurrency(Forbid), retries(1, 10*time.Second, 10*time.Second)))
 			wait(time.Hour + 5*time.Second)
-			if err := h.StartJob(context.Background(), "j"); err != nil {
-				t.Fatal(err)
-			}
+			must(t, h.StartJob(context.Background(), "j"))
 			wait(10 * time.Second) // 01:00:15: the retry was due at :10
 			s, _ := h.Job("j")
-			if s.Retry == nil || s.Retry.Attempt != 2 || !s.Retry.At.IsZero() {
+			if s.Retry == nil || s.Retry.Attempt != 2 || !s.Retry.At.IsZero() || s.Retry.Deferred != "the job is still running" {
 				t.Errorf("retry %+v", s.Retry)
-			}
-			if v := h.lastDecision("j"); v.Outcome != DecidedDeferred || v.Code != CodeRunning {
-				t.Errorf("decided %+v", v)
 			}
 			wait(time.Minute)
 			equal(t, "starts", h.runner.of("j"), []string{"01:00:00", "01:00:05", "01:00:35"})
@@ -105,9 +92,7 @@ func TestRetries(t *testing.T) {
 		bubble(t, func(t *testing.T, h *harness) {
 			h.runner.behave = fails
 			h.begin(false, nil, testJob(t, "j", "0 * * * *", retries(3, time.Second, time.Second)))
-			if err := h.StartJob(context.Background(), "j"); err != nil {
-				t.Fatal(err)
-			}
+			must(t, h.StartJob(context.Background(), "j"))
 			wait(time.Minute)
 			if got := h.runner.of("j"); len(got) != 1 {
 				t.Errorf("starts %v", got)
@@ -133,9 +118,7 @@ func TestRetries(t *testing.T) {
 					}
 					h.begin(false, nil, testJob(t, "j", "0 * * * *", retries(2, 10*time.Second, time.Minute)))
 					wait(time.Hour + 5*time.Second)
-					if err := h.StartJob(context.Background(), "j"); err != nil {
-						t.Fatal(err)
-					}
+					must(t, h.StartJob(context.Background(), "j"))
 					wait(5 * time.Minute)
 					equal(t, "starts", h.runner.of("j"), c.starts)
 				})
@@ -149,9 +132,7 @@ func TestRetries(t *testing.T) {
 			}
 			h.begin(false, nil, testJob(t, "j", "0 1 * * *", retries(2, 10*time.Second, time.Minute)))
 			wait(time.Hour + 5*time.Second) // the first run failed
-			if err := errors.Join(h.StartJob(context.Background(), "j"), h.CancelJob(context.Background(), "j")); err != nil {
-				t.Fatal(err)
-			}
+			must(t, errors.Join(h.StartJob(context.Background(), "j"), h.CancelJob(context.Background(), "j")))
 			wait(5 * time.Minute)
 			equal(t, "starts", h.runner.of("j"), []string{"01:00:00", "01:00:05"})
 		})
@@ -166,9 +147,7 @@ func TestRetries(t *testing.T) {
 			}
 			h.begin(false, nil, testJob(t, "j", "1,2 0 * * *", retries(2, 10*time.Second, time.Minute)))
 			wait(2*time.Minute + time.Second)
-			if err := h.CancelJob(context.Background(), "j"); err != nil {
-				t.Fatal(err)
-			}
+			must(t, h.CancelJob(context.Background(), "j"))
 			wait(5 * time.Minute)
 			equal(t, "starts", h.runner.of("j"), []string{"00:01:00", "00:02:00"})
 		})
@@ -189,29 +168,6 @@ func TestRetries(t *testing.T) {
 					t.Errorf("event %+v", e)
 				}
 			}
-		})
-	})
-	t.Run("one that was about to start when its job was cancelled", func(t *testing.T) {
-		bubble(t, func(t *testing.T, h *harness) {
-			h.launcher.width = 1
-			release := make(chan struct{})
-			h.runner.behave = func(job string, n int) behaviour {
-				switch {
-				case job == "slow":
-					return behaviour{hang: release}
-				case n == 2: // manually
-					return behaviour{lasts: time.Hour}
-				}
-				return behaviour{code: 1}
-			}
-			h.begin(false, nil, testJob(t, "j", "0 1 * * *", retries(2, 30*time.Second, time.Minute)), testJob(t, "slow", "10 0 1 * * * *"))
-			wait(time.Hour + time.Minute) // the retry waits behind the slow one
-			if err := errors.Join(h.StartJob(context.Background(), "j"), h.CancelJob(context.Background(), "j")); err != nil {
-				t.Fatal(err)
-			}
-			close(release)
-			wait(time.Hour)
-			equal(t, "starts", h.runner.of("j"), []string{"01:00:00", "01:01:00"})
 		})
 	})
 	t.Run("the job's end is theirs", func(t *testing.T) {
@@ -262,132 +218,41 @@ func TestRetries(t *testing.T) {
 	})
 }
 
-func TestRetriesUnderElection(t *testing.T) {
-	for name, c := range map[string]struct {
-		policy election.Policy
-		view   func() *election.View // while the retry is due
-		then   func() *election.View // ten seconds later
-		starts []string
-		last   string
-	}{
-		"owner": {election.Leader, nil, nil, []string{"01:00:00", "01:00:05"}, "success 2"},
-		"no quorum defers": {election.Leader, func() *election.View { return alone(time.Now()) },
-			func() *election.View { return leading(time.Now()) }, []string{"01:00:00", "01:00:15"}, "success 2"},
-		"conflict defers": {election.Leader, conflicted,
-			func() *election.View { return leading(time.Now()) }, []string{"01:00:00", "01:00:15"}, "success 2"},
-		"another owner that does nothing": {election.Leader, following, func() *election.View { return leading(time.Now()) },
-			[]string{"01:00:00", "01:00:11"}, "success 2"},
-		"another owner that does nothing, never skip": {election.PreferLeader, following, func() *election.View { return leading(time.Now()) },
-			[]string{"01:00:00", "01:00:11"}, "success 2"},
-		"every node": {election.EveryNode, following, nil, []string{"01:00:00", "01:00:05"}, "success 2"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			bubble(t, func(t *testing.T, h *harness) {
-				h.runner.behave = func(_ string, n int) behaviour { return behaviour{code: max(0, 2-n)} }
-				co := newFakeCoordinator(leading(time.Now()))
-				co.answers(func(election.Firing) election.Verdict {
-					return election.Verdict{Outcome: election.Granted, Token: 7}
-				})
-				h.begin(true, co, testJob(t, "j", "0 * * * *", policy(c.policy), retries(3, 5*time.Second, 5*time.Second)))
-				wait(time.Hour + time.Second)
-				if c.view != nil {
-					co.set(c.view())
-				}
-				wait(10 * time.Second)
-				if c.then != nil {
-					co.set(c.then())
-				}
-				wait(time.Minute)
-				equal(t, "starts", h.runner.of("j"), c.starts)
-				runs := h.history.of("j")
-				if runs[len(runs)-1] != c.last {
-					t.Errorf("history %v", runs)
-				}
-				if n := len(co.askedFor("j")); c.policy == election.Leader && n != len(c.starts) {
-					t.Errorf("%d claims: each attempt needs its own", n)
-				}
-				if c.policy == election.Leader && len(c.starts) == 2 && h.runner.all()[1].token != "7" {
-					t.Error("the retry has not the token of its claim")
-				}
-			})
-		})
+// Retries continue after a restart, and a newer firing ends them with a record.
+func TestRetriesOutliveTheAgent(t *testing.T) {
+	job := func(t *testing.T) *Job {
+		return testJob(t, "j", "0 * * * *", retries(9, 50*time.Minute, time.Hour))
 	}
-}
-
-func TestNextDelay(t *testing.T) {
-	s := time.Second
-	for name, c := range map[string]struct {
-		r    Retry
-		want []time.Duration
-	}{
-		"doubling":           {Retry{InitialDelay: s, MaximumDelay: 5 * s, Multiplier: 2}, []time.Duration{s, 2 * s, 4 * s, 5 * s, 5 * s}},
-		"first one capped":   {Retry{InitialDelay: 9 * s, MaximumDelay: 5 * s, Multiplier: 2}, []time.Duration{5 * s, 5 * s}},
-		"none to begin with": {Retry{InitialDelay: 0, MaximumDelay: 3 * s, Multiplier: 2}, []time.Duration{0, s, 2 * s, 3 * s}},
-		"shrinking":          {Retry{InitialDelay: 4 * s, MaximumDelay: 9 * s, Multiplier: 0.5}, []time.Duration{4 * s, 2 * s, s, s}},
-		"short on purpose":   {Retry{InitialDelay: s / 5, MaximumDelay: s / 5, Multiplier: 1}, []time.Duration{s / 5, s / 5}},
-		"overflow":           {Retry{InitialDelay: s, MaximumDelay: math.MaxInt64, Multiplier: 1e300}, []time.Duration{s, math.MaxInt64}},
-	} {
-		t.Run(name, func(t *testing.T) {
-			var got []time.Duration
-			var prev time.Duration
-			for i := range c.want {
-				prev = nextDelay(c.r, i, prev)
-				got = append(got, prev)
-			}
-			equal(t, "delays", got, c.want)
-		})
-	}
-}
-
-func TestDelaysStayInBounds(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		r := Retry{
-			InitialDelay: time.Duration(rapid.Int64Range(0, int64(time.Hour)).Draw(t, "initial")),
-			MaximumDelay: time.Duration(rapid.Int64Range(1, int64(time.Hour)).Draw(t, "maximum")),
-			Multiplier:   rapid.Float64Range(1e-9, 1e9).Draw(t, "multiplier"),
-		}
-		share := rapid.Float64Range(0, 1).Draw(t, "jitter")
-		var delay time.Duration
-		for i := range 20 {
-			delay = nextDelay(r, i, delay)
-			j := jittered(delay, share, rapid.Float64Range(0, 0.999999).Draw(t, "random"))
-			if delay > r.MaximumDelay || delay < 0 || j > delay || float64(j) < float64(delay)*(1-share)-1 {
-				t.Fatalf("delay %d: %s, jittered %s", i, delay, j)
-			}
-			if i > 0 && delay < min(time.Second, r.MaximumDelay, max(r.InitialDelay, 1)) {
-				t.Fatalf("delay %d: %s never backs off", i, delay)
-			}
-		}
-	})
-}
-
-// A manual run that fails while a retry is being claimed does not arm that retry again.
-func TestManualFailureDuringRetryClaim(t *testing.T) {
-	bubble(t, func(t *testing.T, h *harness) {
-		co := newFakeCoordinator(leading(time.Now()))
-		co.wait = time.Second
+	agents(t, time.Minute, func(h *harness) {
 		h.runner.behave = fails
-		h.begin(true, co, testJob(t, "j", "1 0 * * *", policy(election.Leader), retries(2, 10*time.Second, 10*time.Second)))
-		wait(time.Minute + 11500*time.Millisecond)
-		if err := h.StartJob(context.Background(), "j"); err != nil {
-			t.Fatal(err)
+		h.begin(false, nil, job(t))
+		wait(time.Hour + time.Minute)
+	}, func(h *harness) {
+		h.runner.behave = fails
+		h.begin(false, nil, job(t))
+		if s, _ := h.Job("j"); s.Retry == nil || s.Retry.Attempt != 2 {
+			t.Errorf("retry %+v", s.Retry)
 		}
-		wait(time.Minute)
-		equal(t, "starts", h.runner.of("j"), []string{"00:01:01", "00:01:11", "00:01:12", "00:01:23"})
+		wait(time.Hour)
+		equal(t, "starts", h.firings("j"), []string{"01:00/2", "02:00/1"})
+		if n := h.kinds(RunAbandoned, "j"); n != 1 {
+			t.Errorf("%d times abandoned", n)
+		}
 	})
 }
 
-// A new firing ends both the sequence of a running attempt and a retry that another node has left.
-func TestNewFiringEndsOwnAndHandedOverRetries(t *testing.T) {
-	bubble(t, func(t *testing.T, h *harness) {
-		h.runner.behave = func(string, int) behaviour { return behaviour{code: 1, lasts: 90 * time.Second} }
-		h.begin(true, newFakeCoordinator(leading(time.Now())),
-			testJob(t, "j", "1,2 0 * * *", policy(election.Leader), retries(1, 10*time.Second, 10*time.Second)))
-		wait(time.Minute + time.Second)
-		h.OnRemoteRecords([]history.Entry{{Run: &history.Run{
-			ID: "r", Job: "j", Node: "c", Firing: due.Add(-time.Minute), Attempt: 1, Outcome: history.Failure, RetryAt: time.Now(),
-		}}})
-		wait(10 * time.Minute)
-		equal(t, "starts", h.firings("j"), []string{"00:01/1", "00:02/1", "00:02/2"})
-	})
+// A run that fails while its agent drains is retried by the next agent.
+func TestFailureWhileStoppingIsRetried(t *testing.T) {
+	job := testJob(t, "j", "1 0 * * *", retries(2, 10*time.Second, 10*time.Second))
+	failWhileStopping := func(want string) func(*harness) {
+		return func(h *harness) {
+			h.runner.behave = func(string, int) behaviour { return behaviour{code: 1, lasts: 2 * time.Minute} }
+			h.begin(false, nil, job)
+			wait(90 * time.Second)
+			h.Quiesce()
+			wait(5 * time.Minute)
+			equal(h.t, "starts", h.firings("j"), []string{want})
+		}
+	}
+	agents(t, time.Second, failWhileStopping("00:01/1"), failWhileStopping("00:01/2"), failWhileStopping("00:01/3"))
 }

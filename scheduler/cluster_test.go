@@ -1,0 +1,328 @@
+package scheduler
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/schedule"
+)
+
+func (c *cluster) behave(f func(job string, n int) behaviour) {
+	for _, h := range c.nodes() {
+		h.runner.behave = f
+	}
+}
+
+// reported counts the events of a kind on all nodes.
+func (c *cluster) reported(kind EventKind, job string) int {
+	return c.a.kinds(kind, job) + c.b.kinds(kind, job) + c.c.kinds(kind, job)
+}
+
+func TestFailover(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		c.begin(testJob(t, "j", "* * * * *", leader), testJob(t, "each", "2 * * * *"))
+		wait(90 * time.Second)
+		writes := c.a.co.writes
+		if wait(29 * time.Second); c.a.co.writes != writes || c.c.co.writes > 0 {
+			t.Errorf("%d writes of an idle leader, %d of a follower", c.a.co.writes-writes, c.c.co.writes)
+		}
+		c.a.co.stall(true) // the others notice that 10 seconds after the firing
+		wait(11 * time.Second)
+		c.cut(c.a)
+		c.a.co.stall(false)
+		wait(80 * time.Second)
+		c.cut()
+		wait(time.Minute)
+		c.ran("j", "a 00:01/1", "a 00:04/1", "b 00:02/1", "b 00:03/1")
+		c.ran("each", "a 00:02/1", "b 00:02/1", "c 00:02/1")
+		equal(t, "missed", c.a.history.missedOf("j"), nil)
+		equal(t, "why", c.c.verdicts("j"), []string{"skipped not-leader x2", "skipped not-leader x1", "skipped not-leader x1"})
+		if late := c.b.history.Runs("j")[0]; late.Trigger != "late" || late.StartedAt.Second() != 10 {
+			t.Errorf("the first run of the new leader: %+v", late)
+		}
+		starts := slices.DeleteFunc(append(c.a.runner.all(), c.b.runner.all()...), func(s start) bool { return s.job != "j" })
+		slices.SortFunc(starts, func(a, b start) int { return a.at.Compare(b.at) })
+		for i := 1; i < len(starts); i++ {
+			if starts[i].token <= starts[i-1].token {
+				t.Errorf("token %s follows %s", starts[i].token, starts[i-1].token)
+			}
+		}
+	})
+}
+
+func TestFiringsWithoutAMajority(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		c.begin(testJob(t, "skip", "* * * * *", leader), testJob(t, "once", "* * * * *", leader, onMissed(MissedRunOnce)),
+			testJob(t, "all", "* * * * *", leader, onMissed(MissedRunAll)))
+		wait(time.Second)
+		c.cut(c.nodes()...)
+		wait(3*time.Minute + 40*time.Second)
+		equal(t, "why", c.a.verdicts("skip"), []string{"skipped no-quorum x3"})
+		if s, _ := c.a.Job("all"); s.Owed == nil || s.Owed.Count != 3 || s.Owed.Waits == "" {
+			t.Errorf("owed: %+v", s.Owed)
+		}
+		c.cut()
+		wait(5 * time.Second)
+		c.ran("skip")
+		c.ran("once", "a 00:03/1")
+		c.ran("all", "a 00:01/1", "a 00:02/1", "a 00:03/1")
+		c.cut(c.a) // the next leader does not report them again
+		wait(5 * time.Second)
+		equal(t, "missed", c.c.history.missedOf("skip"), []string{"00:03:00 no-quorum x3"})
+		equal(t, "reports", []int{c.reported(FiringMissed, "skip"), c.reported(FiringMissed, "once")}, []int{1, 0})
+	})
+}
+
+// Each node runs the job while it is alone. Afterwards nothing runs again or counts as missed.
+func TestPreferLeaderWithoutAMajority(t *testing.T) {
+	for _, missed := range []OnMissed{MissedSkip, MissedRunAll} {
+		inCluster(t, func(t *testing.T, c *cluster) {
+			c.cut(c.c)
+			c.a.failsOnce()
+			c.begin(testJob(t, "j", "2-5 * * * *", prefer, onMissed(missed)), testJob(t, "step", "2-5 * * * *", prefer, after("j")),
+				testJob(t, "limited", "3 * * * *", prefer, uses("db", 1)))
+			wait(2*time.Minute + 10*time.Second)
+			c.cut(c.nodes()...)
+			wait(2 * time.Minute)
+			c.ran("limited")
+			c.cut(c.c)
+			wait(2 * time.Minute)
+			c.ran("j", "a 00:02/1", "a 00:03/1", "a 00:04/1", "a 00:05/1", "b 00:03/1", "b 00:04/1")
+			c.ran("step", "a 00:03/1", "a 00:04/1", "a 00:05/1", "b 00:03/1", "b 00:04/1")
+			c.ran("limited", "a 00:03/1")
+			equal(t, "missed", c.a.history.missedOf("j"), nil)
+		})
+	}
+}
+
+// What a node began alone ends there, and Forbid sees it after the majority is back.
+func TestWorkOutlastsTheTimeAlone(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		h.runner.behave = func(job string, n int) behaviour {
+			return map[string]behaviour{"long": {lasts: 90 * time.Second}, "flaky": {code: max(0, 2-n)}}[job]
+		}
+		co := newFakeCoordinator(cutOff())
+		h.begin(true, co, testJob(t, "long", "1-3 * * * *", prefer, concurrency(Forbid)), testJob(t, "flaky", "1 * * * *", prefer, retries(1, time.Minute, time.Minute)))
+		wait(70 * time.Second)
+		co.set(leading())
+		wait(10 * time.Minute)
+		h.started("flaky@00:01:00 long@00:01:00 flaky@00:02:00 long@00:03:00")
+	})
+}
+
+// The election sees a majority, but writes fail.
+func TestStalledStore(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		co := newFakeCoordinator(leading())
+		h.begin(true, co, testJob(t, "leader", "1-3 * * * *", leader), testJob(t, "prefer", "1-3 * * * *", prefer), testJob(t, "manual", "@yearly", leader))
+		wait(time.Second)
+		co.stall(true)
+		wait(69 * time.Second)
+		if v := h.lastDecision("leader"); v.Code != CodeUnsettled || v.Reason != "the store does not answer" {
+			t.Errorf("why: %+v", v)
+		}
+		must(t, h.StartJob(t.Context(), "manual"))
+		if _, err := h.StartFiring(t.Context(), "leader", oneOClock.Add(-59*time.Minute), false, 0); !errors.As(err, new(*NotStartedError)) {
+			t.Errorf("a backfill: %v", err)
+		}
+		wait(time.Minute)
+		co.stall(false)
+		wait(time.Minute)
+		equal(t, "leader", h.firings("leader"), []string{"00:02/1", "00:03/1"})
+		equal(t, "prefer", h.runner.of("prefer"), []string{"00:01:01", "00:02:00", "00:03:00"})
+		equal(t, "manual", h.runner.of("manual"), []string{"00:01:10"})
+		equal(t, "missed", append(h.history.missedOf("leader"), h.history.missedOf("prefer")...), []string{"00:01:00 unsettled"})
+		if co.writes > 500 {
+			t.Errorf("%d writes in three minutes", co.writes)
+		}
+	})
+}
+
+func TestForbidAndRetriesAcrossNodes(t *testing.T) {
+	for code, retried := range map[int][]string{0: nil, 1: {"b 01:00/2"}} {
+		inCluster(t, func(t *testing.T, c *cluster) {
+			c.a.failsOnce()
+			c.c.runner.behave = func(string, int) behaviour { return behaviour{code: code, lasts: 20 * time.Minute} }
+			c.begin(testJob(t, "j", "0 1 * * *", leader, concurrency(Forbid), retries(3, 10*time.Minute, time.Hour)))
+			wait(65 * time.Minute)
+			must(t, c.c.StartJob(t.Context(), "j"))
+			c.cut(c.a)
+			wait(10 * time.Minute)
+			if _, err := c.b.Dispatcher.StartJob(t.Context(), "j", 0); err == nil || !strings.Contains(err.Error(), "still running on c") {
+				t.Errorf("a second manual start: %v", err)
+			}
+			if s, _ := c.b.Job("j"); s.Retry == nil || s.Retry.Deferred != "the job is still running on c" {
+				t.Errorf("retry: %+v", s.Retry)
+			}
+			wait(time.Hour)
+			c.ran("j", slices.Concat([]string{"a 01:00/1"}, retried, []string{"c none/1"})...)
+		})
+	}
+}
+
+func TestSilentNodeKeepsItsSlotsButDoesNotBlockForbid(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		c.a.runner.behave = func(string, int) behaviour { return behaviour{lasts: time.Hour} }
+		c.begin(testJob(t, "forbid", "1,3 0 * * *", leader, concurrency(Forbid)), testJob(t, "limited", "1,3 0 * * *", leader, uses("db", 1)))
+		wait(2 * time.Minute)
+		c.cut(c.a)
+		wait(time.Hour)
+		c.ran("forbid", "a 00:01/1", "b 00:03/1")
+		if s, _ := c.b.Job("limited"); s.Waiting != "waiting for a slot of limit db, in use by limited on a (unreachable)" {
+			t.Errorf("waiting: %q", s.Waiting)
+		}
+		c.cut()
+		wait(time.Second)
+		c.ran("limited", "a 00:01/1", "a 00:03/1")
+	})
+}
+
+func TestStepOnANodeThatIsGone(t *testing.T) {
+	for name, test := range map[string]struct {
+		retries       int
+		then          func(*cluster)
+		check, upload []string // after the start on a
+		lost          int
+	}{
+		"it returns":            {1, func(c *cluster) { c.cut() }, []string{"a 02:00/1"}, []string{"a 01:00/1", "a 02:00/1"}, 0},
+		"wiped, and retried":    {1, (*cluster).wipe, []string{"a 01:00/2", "a 02:00/1"}, []string{"a 01:00/1", "a 02:00/1"}, 1},
+		"wiped, the round ends": {0, (*cluster).wipe, []string{"a 02:00/1"}, []string{"a 02:00/1"}, 1},
+		"away for too long": {0, func(c *cluster) {
+			c.b.Dispatcher.mu.Lock()
+			c.b.roles.roster.GoneAfter = 62 * 60_000 // a day takes too long to count
+			c.b.Dispatcher.mu.Unlock()
+		}, []string{"b 02:00/1"}, []string{"b 02:00/1"}, 1},
+		"a user repeats it": {0, func(c *cluster) {
+			_, err := c.c.StartFiring(c.t.Context(), "check", oneOClock, true, 0)
+			must(c.t, err)
+		}, []string{"b 02:00/1", "c 01:00/1"}, []string{"b 01:00/1", "b 02:00/1"}, 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inCluster(t, func(t *testing.T, c *cluster) {
+				c.a.lasts("check", time.Minute)
+				jobs := chain(t, leader, retries(test.retries, time.Second, time.Second))
+				jobs[0].Schedule = mustParse(t, "0 1,2 1 * *", schedule.DayMatchAnd)
+				c.begin(jobs...)
+				wait(time.Hour + time.Second)
+				c.cut(c.a)
+				wait(time.Minute)
+				equal(t, "states", []string{c.c.steps(t)}, []string{"dump succeeded, check unknown, upload waiting, tidy waiting, "})
+				wait(time.Hour)
+				c.ran("check", "a 01:00/1")
+				if at, cause := c.b.Unfinished("dump"); !at.Equal(oneOClock) || cause != "check: node a does not answer" {
+					t.Errorf("unfinished: %v, %s", at, cause)
+				}
+				test.then(c)
+				wait(5 * time.Minute)
+				c.ran("check", append([]string{"a 01:00/1"}, test.check...)...)
+				c.ran("upload", test.upload...)
+				lost := slices.DeleteFunc(c.c.history.ClusterRuns("check", 9), func(r history.Run) bool { return r.Outcome != history.Lost })
+				if at, cause := c.c.Unfinished("dump"); !at.IsZero() || len(lost) != test.lost || len(c.c.history.Running("check")) > 0 {
+					t.Errorf("unfinished: %v, %s; lost: %+v", at, cause, lost)
+				}
+			})
+		})
+	}
+}
+
+// Another node starts the firing that the leader was about to, or one that the leader has missed.
+func TestBackfillRunsOnceInTheCluster(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		c.begin(testJob(t, "j", everyHour, leader))
+		wait(time.Second)
+		c.a.co.stall(true)
+		wait(2 * time.Hour)
+		backfill := func(h *harness, at time.Time) error {
+			_, err := h.StartFiring(t.Context(), "j", at, false, 0)
+			return err
+		}
+		c.cut(c.a)
+		wait(time.Second)
+		must(t, backfill(c.c, oneOClock))
+		wantError(t, backfill(c.b, oneOClock), ErrRan)
+		wantError(t, backfill(c.c, oneOClock.Add(time.Hour)), ErrRan)
+		wantError(t, backfill(c.c, oneOClock.Add(time.Minute)), ErrNoFiring)
+		wantError(t, backfill(c.c, oneOClock.Add(2*time.Hour)), ErrNoFiring)
+		wait(time.Minute)
+		c.ran("j", "b 02:00/1", "c 01:00/1")
+		equal(t, "missed", c.b.history.missedOf("j"), nil)
+	})
+}
+
+// Reloads add and remove the cluster section. No firing is lost or repeated. A round that began alone goes on in
+// the cluster, but the cluster keeps its own.
+func TestJoinAndLeaveACluster(t *testing.T) {
+	agents(t, 0, func(h *harness) {
+		h.lasts("long", 150*time.Second)
+		jobs := []*Job{testJob(t, "j", "* * * * *", leader, onMissed(MissedRunAll)), testJob(t, "long", "* * * * *", leader, concurrency(Forbid)),
+			testJob(t, "step", "* * * * *", leader, after("long"))}
+		h.begin(false, nil, jobs...)
+		wait(70 * time.Second)
+		for range 2 {
+			h.Apply(Plan{Jobs: jobs, Elect: true, Backend: "gossip"})
+			h.SetCoordinator(newFakeCoordinator(leading()))
+			wait(3 * time.Minute)
+			h.Apply(Plan{Jobs: jobs})
+			h.SetCoordinator(nil)
+			wait(3 * time.Minute)
+		}
+		var want []string
+		for minute := 1; minute <= 13; minute++ {
+			want = append(want, fmt.Sprintf("00:%02d/1", minute))
+		}
+		equal(t, "j", h.firings("j"), want)
+		equal(t, "long", h.firings("long"), []string{"00:01/1", "00:04/1", "00:07/1", "00:10/1", "00:13/1"})
+		equal(t, "step", h.firings("step"), []string{"00:01/1", "00:07/1"})
+		equal(t, "missed", h.history.missedOf("j"), nil)
+	})
+}
+
+// Each kind of reload arrives while the grant of a step is being written.
+func TestReloadDuringAGrant(t *testing.T) {
+	for name, next := range map[string]func(jobs []*Job) []*Job{
+		"nothing is left":  func([]*Job) []*Job { return nil },
+		"the step is gone": func(jobs []*Job) []*Job { return jobs[:1] },
+		"another first job": func([]*Job) []*Job {
+			return []*Job{testJob(t, "other", everyHour, leader), testJob(t, "check", everyHour, leader, after("other"))}
+		},
+		"it is a first job": func([]*Job) []*Job { return []*Job{testJob(t, "check", everyHour, leader)} },
+		"on every node":     func([]*Job) []*Job { return chain(t) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			bubble(t, func(t *testing.T, h *harness) {
+				co, jobs := newFakeCoordinator(leading()), chain(t, leader)
+				co.wait = 400 * time.Millisecond
+				h.lasts("dump", time.Second)
+				h.begin(true, co, jobs...)
+				wait(time.Hour + 1600*time.Millisecond)
+				jobs = next(jobs)
+				h.Apply(Plan{Jobs: jobs, Elect: true})
+				wait(time.Minute)
+				if starts, missed := h.firings("check"), h.history.missedOf("check"); len(starts)+len(missed) != 1 {
+					t.Errorf("starts %v, missed %v", starts, missed)
+				}
+				if len(h.Jobs()) != len(jobs) || len(h.plan.entries) != len(jobs) || len(h.plan.kept) > 0 {
+					t.Errorf("%d jobs are listed, of the entries %v; kept: %v", len(h.Jobs()), h.plan.entries, h.plan.kept)
+				}
+			})
+		})
+	}
+}
+
+func TestWithoutABackend(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		h.begin(true, nil, testJob(t, "j", "0,30 * * * *", leader), testJob(t, "prefer", "0,30 * * * *", prefer))
+		wait(time.Hour + 10*time.Second)
+		equal(t, "why", h.verdicts("j"), []string{"skipped " + election.CodeNoManager + " x2"})
+		h.SetCoordinator(newFakeCoordinator(leading()))
+		wait(time.Second)
+		h.started("prefer@00:30:00 prefer@01:00:00 j@01:00:10")
+		equal(t, "missed", append(h.history.missedOf("j"), h.history.missedOf("prefer")...), []string{"00:30:00 no-manager"})
+	})
+}

@@ -1,0 +1,129 @@
+package scheduler
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+// oldWork returns jobs, and records what version 0.2 on node a has left of them when it stopped at 03:00:30.
+func oldWork(t *testing.T, db *history.DB) ([]*Job, *history.Legacy) {
+	wait(3*time.Hour + 30*time.Second)
+	job := func(name string, change ...func(*Job)) *Job {
+		return testJob(t, name, everyHour, append(change, leader)...)
+	}
+	again := retries(3, time.Hour, time.Hour)
+	jobs := []*Job{
+		job("done"), job("backlog", onMissed(MissedRunAll)), job("retry later", again), job("retry now", again),
+		job("first"), job("ready", after("first")),
+		job("prepare"), job("ask", after("prepare"), func(j *Job) { j.Approval = true }), job("send", after("ask")),
+		job("running"), job("next", after("running")),
+	}
+	three := oneOClock.Add(2 * time.Hour)
+	for _, r := range []history.Run{
+		{Job: "done", Outcome: history.Success}, {Job: "first", Outcome: history.Success}, {Job: "prepare", Outcome: history.Success},
+		{Job: "retry later", Outcome: history.Failure, RetryAt: three.Add(10 * time.Minute)},
+		{Job: "retry now", Outcome: history.Failure, RetryAt: three.Add(40 * time.Second)},
+	} {
+		r.ID, r.Node, r.Firing, r.Attempt, r.Trigger, r.StartedAt, r.FinishedAt = r.Job, "a", three, 1, "schedule", three, three
+		must(t, db.AddRun(r))
+	}
+	old := &history.Legacy{Until: time.Now()}
+	for _, j := range jobs {
+		old.Jobs = append(old.Jobs, j.ScheduleSum())
+		if first, owes := map[string]time.Time{"backlog": three.Add(-time.Hour), "ready": three, "ask": three, "send": three}[j.Name]; owes {
+			old.Owed = append(old.Owed, history.Owed{Job: j.Name, Schedule: j.ScheduleSum(), Spans: []history.Span{{First: first, Last: three}}})
+		}
+	}
+	return append(jobs, job("new", onMissed(MissedRunAll))), old
+}
+
+// stillRunning records a run of the old version, and returns the function that ends it.
+func stillRunning(t *testing.T, db *history.DB) (end func()) {
+	r := history.Run{ID: "running", Job: "running", Node: "a", Firing: oneOClock.Add(2 * time.Hour), Attempt: 1, Trigger: "schedule", StartedAt: time.Now()}
+	must(t, db.AddStarted(r))
+	return func() {
+		r.Outcome, r.FinishedAt = history.Success, time.Now()
+		must(t, db.AddRun(r))
+	}
+}
+
+func TestUpgradeOfASingleAgent(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		db := history.NewMemory()
+		jobs, old := oldWork(t, db)
+		end := stillRunning(t, db)
+		text, err := json.Marshal(old)
+		must(t, err)
+		db.SetValue("legacy", text) // as history.OpenFile does
+		for _, want := range []map[string][]string{
+			{"backlog": {"02:00/1", "03:00/1"}, "ready": {"03:00/1"}, "retry now": {"03:00/2"}},
+			{"retry later": {"03:00/2"}, "send": {"03:00/1"}, "next": {"03:00/1"}}, // after a restart
+		} {
+			h := newHarness(t, "a", db)
+			h.cfg.Durable = true
+			h.begin(false, nil, jobs...)
+			if wait(5 * time.Minute); want["send"] != nil {
+				end()
+				_, err = h.Decide(t.Context(), Approval{Job: "ask", Granted: true})
+				must(t, err)
+				wait(5 * time.Minute)
+			}
+			for _, j := range jobs {
+				equal(t, j.Name, h.firings(j.Name), want[j.Name])
+				equal(t, j.Name+", missed", h.history.missedOf(j.Name), nil)
+			}
+			h.stop()
+		}
+		if db.Legacy() != nil {
+			t.Error("the progress of the old version is still kept")
+		}
+	})
+}
+
+// Work that was ready may have started on a node that is not reachable, so it does not start again.
+func TestUpgradeOfACluster(t *testing.T) {
+	for _, reachable := range []bool{true, false} {
+		t.Run(fmt.Sprint("reachable=", reachable), func(t *testing.T) {
+			inCluster(t, func(t *testing.T, c *cluster) {
+				jobs, old := oldWork(t, c.b.history.DB)
+				end := stillRunning(t, c.b.history.DB)
+				wait(time.Minute)
+				c.fence = millis(time.Now())
+				for _, h := range c.nodes() {
+					h.create(h.cfg)
+					h.cfg.Legacy = func() *history.Legacy { return old }
+				}
+				want := map[string][]string{"retry later": {"a 03:00/2"}, "send": {"a 03:00/1"}, "next": {"a 03:00/1"}}
+				if reachable {
+					maps.Copy(want, map[string][]string{"backlog": {"a 02:00/1", "a 03:00/1"}, "ready": {"a 03:00/1"}, "retry now": {"a 03:00/2"}})
+				} else {
+					c.cut(c.c)
+				}
+				c.begin(jobs...)
+				wait(5 * time.Minute)
+				c.ran("next")
+				c.ran("send")
+				end()
+				_, err := c.b.Decide(t.Context(), Approval{Job: "ask", Granted: true})
+				must(t, err)
+				wait(10 * time.Minute)
+				for _, j := range jobs {
+					c.ran(j.Name, want[j.Name]...)
+					missed := map[string][]string{"backlog": {"03:00:00 fenced x2"}, "ready": {"03:00:00 fenced"}}[j.Name]
+					if reachable {
+						missed = nil
+					}
+					equal(t, j.Name+", missed", c.b.history.missedOf(j.Name), missed)
+				}
+				wait(45 * time.Minute)
+				c.ran("done", "a 04:00/1")
+			})
+		})
+	}
+}
