@@ -143,4 +143,5 @@ func (a *Agent) received(pages []lease.Page) {
 			a.log.Warn("the records of another node cannot be read", "node", p.NodeName, "error", err)
 		}
 	}
+	a.ledger.PagesRead()
 }

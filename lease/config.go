@@ -23,7 +23,7 @@ type Config struct {
 	Timing Timing
 	Store  Store
 
-	// Received is called from one goroutine, first with all pages of other processes and then with
+	// Received is called from one goroutine, first with all pages of other processes, even if there are none, and then with
 	// those that change. This includes earlier processes of this node. It may be nil.
 	Received func(pages []Page)
 

@@ -15,8 +15,9 @@ import (
 
 const (
 	// pagePause is the shortest time between two writes of this node's page, so that a node
-	// that runs many jobs does not fill the store with versions of it.
-	pagePause = 500 * time.Millisecond
+	// that runs many jobs does not fill the store with versions of it. It is below the delay between
+	// two pages of package ledger, which have different records.
+	pagePause = 300 * time.Millisecond
 	// pageRefresh is how often an unchanged page is written again, because stores remove
 	// pages that were not replaced for PageAge.
 	pageRefresh = 24 * time.Hour
@@ -65,7 +66,7 @@ func (m *Manager) receivePages(ctx context.Context) {
 		if own := slices.IndexFunc(pages, func(p Page) bool { return p.NodeName == m.cfg.Identity.NodeName }); own >= 0 {
 			m.sawOwnPage(pages[own], first)
 		}
-		if pages = slices.DeleteFunc(pages, func(p Page) bool { return len(p.Data) == 0 }); len(pages) > 0 {
+		if pages = slices.DeleteFunc(pages, func(p Page) bool { return len(p.Data) == 0 }); len(pages) > 0 || first {
 			m.cfg.Received(pages)
 		}
 		if first {

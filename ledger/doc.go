@@ -7,8 +7,7 @@
 // compareEvery with one node in turn. Any node answers for any other, so the record of a node that has
 // left permanently stays complete.
 //
-// Nothing is decided by these records. A record that arrives late, or not at all, leads to a
-// claim that voters refuse, never to a second run.
+// Nothing is decided by these records. One that arrives late, or not at all, never causes a second run.
 //
 // Nodes whose backend is a store have no connections to each other. They write their newest
 // changes into a page of that store, see [Ledger.Post].

@@ -90,17 +90,16 @@ type Ledger struct {
 	done   sync.WaitGroup
 
 	changed  chan struct{} // this node has recorded something
+	urgent   chan struct{} // see hurryPage
 	began    time.Time
 	synced   sync.Map // origin → when its records were last complete
 	outdated sync.Map // job or pattern → when another node last sent a pause that has ended
 
-	mu        sync.Mutex              // guards what follows
-	seen      map[string]history.Seen // reports of other nodes, by process, or by node for pages
-	network   Network                 // nil: there is none
-	board     Board                   // nil: there is none
-	brief     bool                    // the page on the board has the newest changes only
-	published time.Time               // when it was written
-	peers     map[string]*peer        // by process
+	mu      sync.Mutex              // guards what follows
+	seen    map[string]history.Seen // reports of other nodes, by process, or by node for pages
+	network Network                 // nil: there is none
+	board   posting
+	peers   map[string]*peer // by process
 
 	// cached is the newest message with changes. Without it, each change would be encoded once per peer.
 	cached struct {
@@ -130,6 +129,7 @@ func New(cfg Config) *Ledger {
 	l := &Ledger{
 		cfg: cfg, log: cfg.Logger.Named("ledger"), changed: make(chan struct{}, 1), began: time.Now(),
 		seen: map[string]history.Seen{}, peers: map[string]*peer{},
+		urgent: make(chan struct{}, 1),
 	}
 	l.ctx, l.cancel = context.WithCancel(context.Background())
 	cfg.Store.OnChange(func() { notify.Send(l.changed) })
@@ -139,10 +139,10 @@ func New(cfg Config) *Ledger {
 
 // Stop ends the exchange. Earlier records are first sent to the nodes that respond in time.
 func (l *Ledger) Stop(ctx context.Context) {
-	l.publish(wholePage)
 	l.flush(ctx)
 	l.cancel()
 	l.done.Wait()
+	l.publish(true)
 }
 
 // Connect sets the network used to reach other nodes; nil disconnects.
@@ -175,16 +175,11 @@ func (l *Ledger) run() {
 			for _, p := range l.reachable() {
 				l.peer(p.Process).notify()
 			}
-			gap := pushGap / 10
-			if l.publish(newsPage) {
-				gap = postGap
-			}
-			select {
-			case <-l.ctx.Done():
-			case <-time.After(gap):
-			}
+			l.rest(max(l.publish(false), pushGap/10))
 		case <-compare.C:
-			l.publish(wholePage)
+			if l.wholeDue() {
+				l.rest(l.publish(true))
+			}
 			l.expire()
 			l.mu.Lock()
 			for _, p := range l.peers {
@@ -241,12 +236,12 @@ func (l *Ledger) expire() {
 	})
 }
 
-// Synced reports whether this node has the records of all reachable nodes. In a store, that takes one page.
+// Synced reports whether this node has the records of all reachable nodes. In a store, those are the pages.
 func (l *Ledger) Synced() bool {
 	peers := l.reachable()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return (l.board == nil || len(l.seen) > 0) && !slices.ContainsFunc(peers, func(r Peer) bool {
+	return (l.board.Board == nil || l.board.read) && !slices.ContainsFunc(peers, func(r Peer) bool {
 		p := l.peers[r.Process]
 		return p == nil || !p.known.Load() && !p.silent.Load()
 	})
@@ -303,7 +298,7 @@ func (l *Ledger) storeSeen(from string, seen *history.Seen) {
 func (l *Ledger) links() (Network, Board) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.network, l.board
+	return l.network, l.board.Board
 }
 
 func (l *Ledger) reachable() []Peer {

@@ -82,15 +82,14 @@ func TestSynced(t *testing.T) {
 	})
 }
 
-func TestSyncedAfterAPage(t *testing.T) {
+func TestSyncedAfterThePages(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		writer, reader := newNetwork(t, "writer").nodes[0], newNetwork(t, "reader").nodes[0]
+		reader := newNetwork(t, "reader").nodes[0]
 		if reader.Post(board{make(chan []byte, 1)}); reader.Synced() {
-			t.Error("synced without a page")
+			t.Error("synced before the pages were read")
 		}
-		writer.Post(directBoard{wholePage, reader})
-		if wait(time.Second); !reader.Synced() {
-			t.Error("not synced after a page")
+		if reader.PagesRead(); !reader.Synced() {
+			t.Error("not synced in a store without pages")
 		}
 	})
 }

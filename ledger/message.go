@@ -23,6 +23,8 @@ type message struct {
 	Output *outputOf `json:"output,omitempty"`
 	// Question is for Config.Answer.
 	Question json.RawMessage `json:"question,omitempty"`
+	// Lacks names the nodes of whose pages the writer of this page has missed a version.
+	Lacks []string `json:"lacks,omitempty"`
 }
 
 // outputOf names a run.

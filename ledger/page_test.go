@@ -1,6 +1,8 @@
 package ledger
 
 import (
+	"bytes"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -43,15 +45,15 @@ func TestPages(t *testing.T) {
 		<-b.pages
 
 		all := names("", 50)
-		for _, id := range all[:30] { // more than fit into a page with news
+		for _, id := range all[:30] {
 			writer.run(id)
 		}
-		wait(2 * postGap) // the page with the first of them is replaced
+		wait(maxPostGap + postGap) // the reader misses these pages
+		writer.run(all[30])
 		synctest.Wait()
 		reader.receive(t, <-b.pages)
-		writer.run(all[30])
 		writer.store.AddStarted(history.Run{ID: "long", Job: "k", Node: "writer", StartedAt: time.Now()})
-		wait(2 * postGap) // a page may have been written between these changes
+		wait(2 * postGap)
 		synctest.Wait()
 		reader.receive(t, <-b.pages)
 		if known := len(reader.store.ClusterRuns("j", 50)); known == 0 || known >= 31 {
@@ -61,9 +63,10 @@ func TestPages(t *testing.T) {
 			t.Errorf("the reader knows of the running jobs %+v", running)
 		}
 		writer.store.DropStarted("long")
+		wait(2 * postGap)
 		synctest.Wait()
 		reader.receive(t, <-b.pages)
-		wait(compareEvery)
+		wait(2 * compareEvery)
 		synctest.Wait()
 		whole := <-b.pages
 		reader.receive(t, whole)
@@ -80,9 +83,39 @@ func TestPages(t *testing.T) {
 		reader.receive(t, news)
 		reader.receive(t, whole) // an old page
 		reader.receive(t, news)
-		wait(compareEvery)
+		wait(2 * compareEvery)
 		synctest.Wait()
 		reader.receive(t, <-b.pages)
+		reader.knows(t, all...)
+	})
+}
+
+// boardFunc passes on each version of a page.
+type boardFunc func(page []byte)
+
+func (boardFunc) PageLimit() int        { return 256 << 10 }
+func (f boardFunc) Publish(page []byte) { f(page) }
+
+// A busy node publishes each record once. A reader that has missed a page asks for a whole one.
+func TestPagesOfABusyNode(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		writer, reader := newNetwork(t, "writer").nodes[0], newNetwork(t, "reader").nodes[0]
+		var sent atomic.Int64
+		var deaf atomic.Bool
+		writer.Post(boardFunc(func(page []byte) {
+			if sent.Add(int64(bytes.Count(page, []byte(`"outcome"`)))); !deaf.Load() {
+				reader.receive(t, page)
+			}
+		}))
+		reader.Post(boardFunc(func(page []byte) { writer.receive(t, page) }))
+		all := names("", 34)
+		for i, id := range all {
+			if deaf.Store(i == 30); i == 30 && sent.Load() != 30 {
+				t.Errorf("30 records were sent %d times", sent.Load())
+			}
+			writer.run(id)
+			wait(time.Second)
+		}
 		reader.knows(t, all...)
 	})
 }

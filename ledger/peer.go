@@ -203,7 +203,7 @@ func (l *Ledger) Pause(ctx context.Context, pause history.Pause, over bool) (ack
 		return nil, err
 	}
 	l.cfg.Paused([]history.ClusterPause{p})
-	notify.Send(l.changed) // writes it into the store of a lease backend
+	l.hurryPage() // writes it into the store of a lease backend
 	var mu sync.Mutex
 	var asked sync.WaitGroup
 	for _, r := range l.reachable() {
