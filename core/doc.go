@@ -1,8 +1,5 @@
 // Package core decides what happens to each firing. It has no clock, lock, goroutine or I/O.
 //
-// The agent does not use it yet. It is to replace the dispatcher of package scheduler once the stores
-// implement its contract; see "The next core" in CONTRIBUTING.md.
-//
 // # Rules
 //
 //  1. Each [Chain] has one small [State] that the nodes agree on. It changes only by compare-and-swap. A job
@@ -11,7 +8,8 @@
 //     does not depend on the election: two owners only compete for the same write.
 //  3. Write, then act. A process starts only after the state that grants it is stored, and after the run is
 //     synced to the node's journal. A [Holder] is therefore a journal: it outlives an agent, but not a disk.
-//  4. The history is for people. No decision reads it, and none depends on how long a message takes.
+//  4. The history is for people. It never causes a start, although it can prevent one ([Cluster.Handled]). No
+//     decision depends on how long a message takes.
 //
 // # Path of a firing
 //
@@ -26,8 +24,8 @@
 //
 // # Contract of a store
 //
-// A store maps keys to bytes. For each key in [Effects.Update] it reads the value, calls [Loop.Change],
+// For each key in [Effects.Update], the caller of a Loop reads the value from a store, calls [Loop.Change],
 // and writes the result unless the value was replaced meanwhile. It then calls [Loop.Stored], or
 // [Loop.Failed] if the write failed or its result is unknown. It passes the values that other nodes wrote
-// to [Loop.Observe], eventually and in any order, as long as the newest comes last.
+// to [Loop.Observe], eventually and in any order, as long as the newest comes last. See package store.
 package core

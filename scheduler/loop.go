@@ -177,11 +177,9 @@ func (s *stores) carryOut() time.Duration {
 		e := d.loop.Ready(d.reading())
 		for _, o := range e.Publish {
 			d.outcomes.publish(o)
+			d.plan.sweep(o.Chain)
 		}
 		d.runs.apply(&e)
-		if len(e.Publish) > 0 && len(d.plan.kept) > 0 {
-			d.plan.sweep()
-		}
 		if again := s.update(e.Update); !again && len(e.Publish)+len(e.Start) == 0 {
 			if e.Sleep == 0 {
 				return forever
@@ -328,9 +326,7 @@ func (w watcher) Busy() bool {
 
 // observed is called when another node has written a state.
 func (p *planned) observed(key string) {
-	if len(p.kept) > 0 {
-		p.sweep()
-	}
+	p.sweep(key)
 	if s := p.d.loop.State(key); s.Imported != 0 {
 		p.d.upgrade.watch(key, &s)
 	}

@@ -130,7 +130,11 @@ func (p *planned) shares(job *Job) bool { return p.elect && job.ClusterPolicy !=
 // replaceJobs gives the entries their new definitions. Open rounds of chains keep the old ones, unless the job
 // is disabled or can no longer run here.
 func (p *planned) replaceJobs(jobs []*Job) {
-	kept := p.openWork()
+	keys := make([]string, len(p.chains))
+	for i, c := range p.chains {
+		keys[i] = c.key()
+	}
+	kept := p.openWork(keys...)
 	before := p.entries
 	p.entries, p.jobs = make(map[string]*entry, len(jobs)), make([]*entry, 0, len(jobs))
 	for i, job := range jobs {
@@ -165,18 +169,16 @@ func (p *planned) remove(e *entry) {
 	}
 }
 
-// openWork returns the present definitions of the work that is left in the open rounds of chains.
-func (p *planned) openWork() map[core.Run]*Job {
+// openWork returns the present definitions of the runs in progress, and of the work that is left in the open
+// rounds of chains.
+func (p *planned) openWork(keys ...string) map[core.Run]*Job {
 	open := make(map[core.Run]*Job)
-	for _, c := range p.chains {
-		if len(c.members) == 1 {
-			continue
-		}
-		for _, r := range p.d.loop.State(c.key()).Rounds {
+	for _, key := range keys {
+		for _, r := range p.d.loop.State(key).Rounds {
 			for _, w := range r.Work {
-				run := core.Run{Chain: c.key(), Job: w.Job, Firing: r.Firing, Request: w.Request}
+				run := core.Run{Chain: key, Job: w.Job, Firing: r.Firing, Request: w.Request}
 				// The definition of a job that can't run on this node is incomplete: it lacks RunAs.
-				if job := p.jobFor(run); job != nil && job.Enabled && !w.Settled && r.Firing != 0 {
+				if job := p.jobFor(run); job != nil && job.Enabled && r.Firing != 0 && (w.Held() || !w.Settled && len(r.Work) > 1) {
 					open[run] = job
 				}
 			}
@@ -194,15 +196,21 @@ func (p *planned) jobFor(run core.Run) *Job {
 	return nil
 }
 
-// sweep drops the definitions of rounds that have ended, and the retired steps that no round needs.
-func (p *planned) sweep() {
-	open, needed := p.openWork(), make(map[string]bool)
-	for run := range p.kept {
-		if open[run] == nil {
+// sweep drops the definitions of a chain's rounds that have ended, and the retired steps that no round needs.
+func (p *planned) sweep(key string) {
+	if len(p.kept) == 0 {
+		return
+	}
+	open, needed, before := p.openWork(key), make(map[string]bool), len(p.kept)
+	for run, job := range p.kept {
+		if run.Chain == key && open[run] == nil {
 			delete(p.kept, run)
-		} else {
+		} else if job.step() {
 			needed[run.Job] = true
 		}
+	}
+	if len(p.kept) == before {
+		return
 	}
 	for _, e := range p.jobs {
 		if e.retired && !needed[e.name] {
