@@ -104,4 +104,3 @@ jobs:
 		t.Errorf("the @reboot job ran %d times", n)
 	}
 }
-

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler"
 )
 
@@ -52,8 +51,7 @@ func fireJobs(j journal, n, reload int) string {
 }
 
 // fired checks that each firing of the jobs in a span ran exactly once, and that no firing ran twice.
-// On a busy machine, recorded misses are allowed: firings due while an agent was stalled, and those
-// that all members claimed in turn while their job sets were not in sync.
+// On a busy machine, recorded misses are allowed: firings due while an agent was stalled.
 func (j journal) fired(t *testing.T, jobs []string, from, to time.Time, agents ...*Agent) {
 	t.Helper()
 	for _, job := range jobs {
@@ -61,7 +59,7 @@ func (j journal) fired(t *testing.T, jobs []string, from, to time.Time, agents .
 			lost := map[string]bool{}
 			for _, a := range agents {
 				for _, m := range a.history.Missed(job, 1000) {
-					if m.Code == scheduler.CodeSuperseded || m.Code == election.CodeSplit {
+					if m.Code == scheduler.CodeSuperseded {
 						lost[m.Firing.UTC().Format(time.RFC3339)] = true
 					}
 				}

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -66,6 +67,7 @@ type Replica struct {
 
 	now    core.Clock
 	beatAt core.Time          // uptime
+	logged uint64             // the version of the members that was logged last
 	own    []register.Message // to itself
 
 	file         *states.File // nil: none
@@ -93,7 +95,7 @@ func newReplica(cfg ReplicaConfig, file *states.File, c states.Content) *Replica
 	}
 	r := &Replica{
 		cfg: cfg, log: cmp.Or(cfg.Logger, hclog.NewNullLogger()).Named("gossip"), started: time.Now(),
-		events: make(chan func(), maxEvents), viewChanged: make(chan struct{}, 1), file: file, aged: c.Age, stored: c.Age,
+		events: make(chan func(), maxEvents), viewChanged: make(chan struct{}, 1), file: file, aged: c.Age, stored: c.Age, logged: c.Members.Version,
 	}
 	r.names, r.calls = c.Names, make(map[string]*keyUpdate)
 	r.node = register.New(register.Config{
@@ -253,6 +255,10 @@ func (r *Replica) beatWithin(d time.Duration) {
 // survey publishes whether a majority would answer a request now, and returns whether one is connected.
 func (r *Replica) survey() (connected bool) {
 	list := r.node.Members()
+	if list.Version != r.logged {
+		r.logged = list.Version
+		r.log.Info("the members of the store have changed", "nodes", sanitize(strings.Join(slices.Sorted(slices.Values(list.Nodes)), ",")), "version", list.Version)
+	}
 	reachable := list.Majority(func(node string) bool { return r.reaches(node) && !r.routes[node].skewed })
 	if r.reachable.Swap(reachable) != reachable {
 		notify.Send(r.m.updates)

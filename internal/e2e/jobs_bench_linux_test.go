@@ -17,14 +17,13 @@ import (
 const dueJobs = 1000
 
 // 1,000 shell jobs are due at one instant. This measures their start delays in ms, the time until all have
-// ended and the total CPU time, for a real agent and for a bare fork/exec loop.
+// ended and the total CPU time, for a real agent, the leader of three nodes, and a bare fork/exec loop.
 func BenchmarkJobsDueAtOnce(b *testing.B) {
-	b.Run("agent", func(b *testing.B) {
-		jobs := make([]testcluster.Job, dueJobs)
-		for i := range jobs {
-			jobs[i] = testcluster.Job{Name: fmt.Sprintf("job-%04d", i), Schedule: "*/10 * * * * * *", Command: "true"}
-		}
-		a := startAlone(b, jobs...)
+	jobs := make([]testcluster.Job, dueJobs)
+	for i := range jobs {
+		jobs[i] = testcluster.Job{Name: fmt.Sprintf("job-%04d", i), Schedule: "*/10 * * * * * *", Command: "true"}
+	}
+	measure := func(b *testing.B, a *testcluster.Node) {
 		var delays []time.Duration
 		var total, cpu time.Duration
 		for b.Loop() {
@@ -55,6 +54,13 @@ func BenchmarkJobsDueAtOnce(b *testing.B) {
 			})
 		}
 		reportStarts(b, delays, total, cpu)
+	}
+	b.Run("agent", func(b *testing.B) { measure(b, startAlone(b, jobs...).Node) })
+	b.Run("three nodes", func(b *testing.B) {
+		c := testcluster.New(b, testcluster.Options{Durable: true, Jobs: func(testcluster.Journal) []testcluster.Job { return jobs }})
+		c.Start()
+		c.AwaitAgreement("yacron-a")
+		measure(b, c.Nodes[0])
 	})
 	b.Run("bare", func(b *testing.B) {
 		var delays []time.Duration
@@ -90,6 +96,7 @@ func BenchmarkJobsDueAtOnce(b *testing.B) {
 func reportStarts(b *testing.B, delays []time.Duration, total, cpu time.Duration) {
 	slices.Sort(delays)
 	ms := func(d time.Duration) float64 { return d.Seconds() * 1000 }
+	b.ReportMetric(ms(delays[0]), "min-ms")
 	b.ReportMetric(ms(delays[len(delays)/2]), "p50-ms")
 	b.ReportMetric(ms(delays[len(delays)*99/100]), "p99-ms")
 	b.ReportMetric(ms(delays[len(delays)-1]), "max-ms")

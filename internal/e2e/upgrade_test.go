@@ -5,62 +5,100 @@ import (
 	"errors"
 	"fmt"
 	"os/exec"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/netcluster"
 	"github.com/yacron2/yacron2/internal/testcluster"
 	"github.com/yacron2/yacron2/internal/testutil"
 )
 
-// A cluster of the released version is upgraded node by node. Every firing runs once, except for
-// the known faults of that version, and in the end all nodes know all runs, including the old ones.
-// Released nodes can report a firing as missed that another node ran, so reports are not checked.
+// A cluster of each released version is upgraded node by node, and downgraded again. No Leader firing runs twice,
+// and each has a run or a record. After the upgrade, all nodes know all runs, including the old ones.
 func TestUpgrade(t *testing.T) {
-	testutil.Long(t, "builds the released version")
+	testutil.Long(t, "builds the released versions")
 	t.Parallel()
-	for name, order := range map[string][]int{"leader first": {0, 1, 2}, "leader last": {2, 1, 0}} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			testUpgrade(t, order)
-		})
+	for version, binary := range map[string]func(testing.TB) string{"0.1.0": testcluster.ReleasedBinary, "0.2.0": testcluster.BinaryOf020} {
+		for name, order := range map[string][]int{"leader first": {0, 1, 2}, "leader last": {2, 1, 0}} {
+			t.Run(version+" "+name, func(t *testing.T) {
+				t.Parallel()
+				testUpgrade(t, binary(t), order)
+			})
+		}
 	}
 }
 
-func testUpgrade(t *testing.T, order []int) {
-	old := testcluster.ReleasedBinary(t)
-	testcluster.Binary(t)
+func testUpgrade(t *testing.T, old string, order []int) {
 	c := testcluster.New(t, testcluster.Options{Durable: true, Jobs: reported})
+	released := func(cmd *exec.Cmd) { cmd.Path = old }
 	for _, n := range c.Nodes {
-		n.Prepare = func(cmd *exec.Cmd) { cmd.Path = old }
+		n.Prepare = released
 	}
 	c.Start()
 	c.AwaitAgreement("yacron-a")
 	awaitLeaderRun(t, c)
-	from := time.Now()
-	leader := c.Nodes[0]
-	var faults []exception
-	for _, i := range order {
-		n := c.Nodes[i]
-		testcluster.Eventually(t, "a firing", c.Journal.RanOn(leaderJob, "yacron-a", time.Now()))
-		awaitPhase(t, 3*time.Second/2, 5*time.Second/2)
-		stopped := time.Now()
-		n.Stop()
-		n.Prepare = nil
-		n.Start()
-		c.AwaitAgreement("yacron-a")
-		switch {
-		case n == leader:
-			// A released leader can lose a firing as it stops, and released nodes run
-			// PreferLeader jobs without a claim while the leader changes.
-			since := stopped.Add(-5 * time.Second / 4)
-			faults = append(faults, exception{leaderJob, since, time.Now(), 1}, exception{preferJob, since, time.Now(), 2})
-		case leader.Prepare != nil:
-			// In its first minute, a released leader skips PreferLeader jobs while a peer joins.
-			faults = append(faults, exception{preferJob, stopped, time.Now(), 1})
+	from := time.Now().Truncate(everyThree).Add(everyThree)
+	w := netcluster.NewWatch(c, time.Second/2, leaderJob)
+	defer w.Stop()
+
+	for _, version := range []func(*exec.Cmd){nil, released} {
+		for _, i := range order {
+			awaitPhase(t, 3*time.Second/2, 5*time.Second/2) // a released leader can lose a firing as it stops
+			c.Nodes[i].Stop()
+			c.Nodes[i].Prepare = version
+			c.Nodes[i].Start()
+			leader := awaitSides(t, c)
+			testcluster.Eventually(t, "a firing on the side with the majority", c.Journal.RanOn(leaderJob, leader, time.Now()))
+		}
+		to := time.Now().Truncate(everyThree)
+		var report netcluster.Report
+		testcluster.Eventually(t, "a run or a record of each firing", func() error {
+			audit, err := w.Audit(from, to, everyThree, 0)
+			if err != nil {
+				return err
+			}
+			if report = audit.Report(); len(report.Unexplained()) > 0 {
+				return fmt.Errorf("none of %v", report.Unexplained())
+			}
+			return nil
+		})
+		t.Logf("%s", &report)
+		if version == nil {
+			mustKnowAllRuns(t, c)
 		}
 	}
-	testcluster.Eventually(t, "a firing", c.Journal.RanOn(leaderJob, "yacron-a", time.Now()))
-	mustRunOnce(t, c, from, faults...)
+	mustNotRunTwice(t, c, leaderJob)
+}
+
+// awaitSides waits until the nodes of different versions see each other as drifted, and those of one version agree.
+// It returns the leader of the side with the majority.
+func awaitSides(t *testing.T, c *testcluster.Cluster) (leader string) {
+	t.Helper()
+	for _, n := range slices.Backward(c.Nodes) {
+		for _, other := range c.Nodes {
+			switch isOld := other.Prepare != nil; {
+			case other == n:
+			case isOld == (n.Prepare != nil):
+				testcluster.Eventually(t, "agreement within a version", n.SeesPeer(other, api.PeerAgreed))
+				leader = n.NodeName
+			case isOld:
+				testcluster.Eventually(t, "drift from the old version", n.SeesPeer(other, api.PeerDrifted))
+				if out, _, _ := n.Command("members"); !strings.Contains(out, "is being upgraded") || strings.Contains(out, "different jobs") {
+					t.Errorf("members on %s:\n%s", n.NodeName, out)
+				}
+			default:
+				testcluster.Eventually(t, "drift from the new version", n.SeesPeer(other, api.PeerDrifted))
+			}
+		}
+	}
+	return leader
+}
+
+func mustKnowAllRuns(t *testing.T, c *testcluster.Cluster) {
+	t.Helper()
 	for _, job := range []string{leaderJob, preferJob} {
 		testcluster.Eventually(t, "the records of all runs on all nodes", func() (err error) {
 			ran := c.Entries().Of(job)

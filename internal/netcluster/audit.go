@@ -19,7 +19,7 @@ type Audit struct {
 	Nodes    int
 
 	Ran       testcluster.Entries // from the journal
-	Missed    []Record            // firings recorded as missed
+	Missed    []Record            // firings recorded as missed or lost
 	Skipped   []Record            // firings skipped because the job was still running
 	Crashes   []Crash
 	Downtimes []Downtime
@@ -61,8 +61,7 @@ var durations = regexp.MustCompile(`\b[0-9.]+m?s\b`)
 
 // Report compares the runs with the records. A firing that did not run is explained if:
 //
-//   - a node recorded it as missed, or as skipped because the job was still running;
-//   - the process that it was granted to was killed, possibly before it started the job;
+//   - a node recorded it as missed or lost, or as skipped because the job was still running;
 //   - the job was still running and a process was killed, because skips are kept only in memory;
 //   - a majority was killed and no node has a data directory; or
 //   - every node was down at some time between the due time and the deadline.

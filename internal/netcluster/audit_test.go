@@ -16,20 +16,7 @@ func noon(seconds float64) time.Time {
 func TestReport(t *testing.T) {
 	a := Audit{
 		From: noon(0), To: noon(9), Period: time.Second, Deadline: 10 * time.Second, Nodes: 3,
-		Missed: []Record{{Node: "b", First: noon(2), Last: noon(2), Code: "no-quorum", Reason: "no quorum"}},
-		Denied: []Record{
-			{Node: "b", First: noon(3), Last: noon(4), Holder: "a"},
-			{Node: "b", First: noon(6), Last: noon(6), Holder: "c"},
-		},
-		Grants: []Grant{
-			{"a", "x", noon(0), "1"}, {"b", "x", noon(0), "1"}, {"c", "x", noon(0), "2"},
-			{"a", "x", noon(5), "1"}, {"b", "x", noon(5), "1"},
-			{"b", "x", noon(7), "1"}, {"c", "x", noon(7), "2"}, // no majority
-		},
-		Crashes: []Crash{
-			{Node: "a", Instance: "1", At: noon(5.1)},
-			{Node: "c", At: noon(5.9)}, // before the firing that c holds
-		},
+		Missed: []Record{{Node: "b", First: noon(2), Last: noon(2), Code: "no-quorum", Reason: "no quorum"}, {Node: "a", First: noon(3), Last: noon(5), Reason: "lost"}},
 		Downtimes: []Downtime{
 			{Node: "a", From: noon(-9), To: noon(8.5)}, {Node: "b", From: noon(17.9)}, {Node: "c", From: noon(8.1), To: noon(8.2)},
 		},
@@ -42,13 +29,12 @@ func TestReport(t *testing.T) {
 	ran(1, "b")
 	ran(9, "b")
 	b := a.Report()
-	if b.Firings != 10 || b.Ran != 3 || len(b.Duplicates) != 2 || b.LongestGap != 8*time.Second || len(b.TwoMajorities) != 0 {
+	if b.Firings != 10 || b.Ran != 3 || len(b.Duplicates) != 2 || b.LongestGap != 8*time.Second {
 		t.Errorf("report %+v", b)
 	}
 	causes := map[float64]string{
 		2: "b: no quorum",
-		3: "granted to a, which was killed", 4: "granted to a, which was killed",
-		5: "granted to a by 2 nodes, and it was killed",
+		3: "a: lost", 4: "a: lost", 5: "a: lost",
 		6: "", 7: "",
 		8: "all agents were down before its deadline",
 	}

@@ -2,16 +2,19 @@ package netcluster
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"fmt"
 	"iter"
 	"maps"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
 
+	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/testcluster"
 )
 
@@ -116,12 +119,23 @@ func (w *Watch) collectJob(n *testcluster.Node, job string) error {
 	if err != nil {
 		return err
 	}
+	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
+	defer cancel()
+	runs, err := n.Client.Runs(ctx, job)
+	if err != nil {
+		return err
+	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.endDowntime(n, asked)
+	for _, r := range runs.Runs {
+		if at := r.Firing.Time.UTC(); r.Outcome == api.OutcomeLost {
+			w.missed[Record{Node: n.NodeName, Job: job, First: at, Last: at, Code: r.Outcome, Reason: "its node was killed"}] = true
+		}
+	}
 	for _, m := range why.Missed {
-		at := m.Firing.Time.UTC()
-		w.missed[Record{Node: n.NodeName, Job: job, First: at, Last: at, Code: m.Code, Reason: m.Reason}] = true
+		first, last := cmp.Or(m.First, m.Firing).UTC(), m.Firing.UTC()
+		w.missed[Record{Node: n.NodeName, Job: job, First: first, Last: last, Code: m.Code, Reason: m.Reason}] = true
 	}
 	for _, d := range why.Decisions {
 		r := Record{
@@ -135,9 +149,7 @@ func (w *Watch) collectJob(n *testcluster.Node, job string) error {
 	return nil
 }
 
-var (
-	missedLine = regexp.MustCompile(`firing missed: job=(\S+) firing=(\S+) reason=(.*)`)
-)
+var missedLine = regexp.MustCompile(`firing missed: job=(\S+) firing=(\S+)(?: firings=(\d+))? reason=(.*)`)
 
 // Timing is when a job fires and how long after that it may start.
 type Timing struct {
@@ -171,7 +183,7 @@ func (w *Watch) Audits(from, to time.Time, timings ...Timing) ([]*Audit, error) 
 				return nil, err
 			}
 		}
-		lost, err := missedInLog(n)
+		lost, err := missedInLog(n, timings)
 		if err != nil {
 			return nil, err
 		}
@@ -210,7 +222,7 @@ func of(job string, all iter.Seq[Record]) []Record {
 }
 
 // missedInLog returns the missed firings in a node's log, which survives restarts.
-func missedInLog(n *testcluster.Node) ([]Record, error) {
+func missedInLog(n *testcluster.Node, timings []Timing) ([]Record, error) {
 	var records []Record
 	lines := bufio.NewScanner(strings.NewReader(n.Log()))
 	lines.Buffer(nil, 1<<20)
@@ -223,7 +235,12 @@ func missedInLog(n *testcluster.Node) ([]Record, error) {
 		if err != nil {
 			return nil, fmt.Errorf("log of %s: %q: %w", n.NodeName, lines.Text(), err)
 		}
-		records = append(records, Record{Node: n.NodeName, Job: m[1], First: at.UTC(), Last: at.UTC(), Code: "logged", Reason: m[3]})
+		count, _ := strconv.Atoi(m[3]) // older versions log each firing
+		for _, t := range timings {
+			if first := at.Add(-time.Duration(max(count-1, 0)) * t.Period); t.Job == m[1] {
+				records = append(records, Record{Node: n.NodeName, Job: m[1], First: first.UTC(), Last: at.UTC(), Code: "logged", Reason: m[4]})
+			}
+		}
 	}
 	return records, lines.Err()
 }
