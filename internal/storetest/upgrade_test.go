@@ -61,7 +61,9 @@ func TestUpgradeAndDowngrade(t *testing.T) {
 			f.awaitRuns(t, catchUpJob, leader)
 			// The history keeps 50 records, so they are checked after each step.
 			to := time.Now().Truncate(time.Second)
-			f.awaitAccounted(t, leaderJob, from, to)
+			if !step.crash || !isOld[leader] { // 0.2.0 does not record all that it misses after a crash of any leader
+				f.awaitAccounted(t, leaderJob, from, to)
+			}
 			f.awaitAccounted(t, catchUpJob, from, to)
 			from = to
 		}
