@@ -21,6 +21,9 @@ const (
 	maxBeatPause = 5 * time.Second
 	// beatAge is how long a heartbeat stays in the store after its last change.
 	beatAge = 24 * time.Hour
+	// maxBeats is the number of heartbeats above which those of stopped nodes are removed at once. Each new pod has
+	// a new name, and its leader may be replaced before beatAge is over.
+	maxBeats = 100
 )
 
 // beat is the value of a node's heartbeat key.
@@ -194,7 +197,8 @@ func (m *Manager) beat(ctx context.Context, final bool) {
 func (m *Manager) dropBeats(ctx context.Context) {
 	silent := map[string][]byte{}
 	for node, b := range m.presence.beats {
-		if m.clock()-b.at > beatAge && node != m.cfg.Identity.NodeName {
+		surplus := b.Phase == stopped && len(m.presence.beats) > maxBeats
+		if (surplus || m.clock()-b.at > beatAge) && node != m.cfg.Identity.NodeName {
 			silent[BeatPrefix+node] = b.value
 		}
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/store"
 )
 
 // holderOf gives each process a journal of its own.
@@ -157,6 +158,26 @@ func TestSilentHeartbeatsAreRemoved(t *testing.T) {
 			if own, other := s.Peek(BeatPrefix+"node-a"), s.Peek(BeatPrefix+"node-b"); len(own) == 0 || len(other) > 0 != kept {
 				t.Errorf("after %v the heartbeats are %q and %q", time.Duration(skipped.Load()), own, other)
 			}
+		}
+	})
+}
+
+func TestHeartbeatsOfStoppedNodesDoNotPileUp(t *testing.T) {
+	inWorld(t, func(t *testing.T, world *memory) {
+		a, b := join(t, world, 0), join(t, world, 1)
+		defer a.stop(t)
+		defer b.stop(t)
+		var keys []string
+		for i := range maxBeats {
+			keys = append(keys, fmt.Sprint(BeatPrefix, "pod-", i))
+		}
+		b.Update(t.Context(), keys, func(string, store.Read) ([]byte, error) { return JSON(beat{Phase: stopped}), nil })
+		for _, kept := range []bool{true, false} {
+			pass(time.Second)
+			if pod, running := a.store.Peek(keys[0]), a.store.Peek(BeatPrefix+"node-b"); len(pod) > 0 != kept || len(running) == 0 {
+				t.Errorf("the heartbeats are %q and %q", pod, running)
+			}
+			pass(2 * maintenanceInterval)
 		}
 	})
 }
