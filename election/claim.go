@@ -47,16 +47,7 @@ type Verdict struct {
 	Code string
 	// Reason is the human-readable explanation.
 	Reason string
-
-	RunningOn, HolderID string // of the claims of package lease
-	Held                bool   // likewise
 }
-
-// Codes of the claims of package lease.
-const (
-	RefusedTooOld   Refusal = "too-old"
-	RefusedTooEarly Refusal = "too-early"
-)
 
 // CodeUnanswered means that too few voters have answered.
 const CodeUnanswered = "unanswered"

@@ -35,8 +35,7 @@ type Lease struct {
 	// process acts as the holder then.
 	Own    bool
 	Holder string // observed holder, "" if none
-	// HolderID names the hold, and is different for
-	// every process that acquires the lease, "" if it is not held.
+	// HolderID names the hold, and is different for every process that acquires the lease; "" if it is not held.
 	HolderID string
 	Expiry   time.Time // local deadline while this node leads, else zero
 	// Detail holds the backend's own fields of the API's lease block.

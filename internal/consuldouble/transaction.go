@@ -86,7 +86,7 @@ func (s *Server) refuses(op *operation) string {
 			return fmt.Sprintf("failed session check for key %q, current session %q != %q", op.Key, p.Session, op.Session)
 		}
 		return ""
-	case "cas", "check-index":
+	case "cas":
 		if !s.current(op.Key, op.Index) {
 			return fmt.Sprintf("failed to %s key %q, index is stale", op.Verb, op.Key)
 		}

@@ -250,7 +250,7 @@ func (f *fixture) awaitAccounted(tb testing.TB, job string, from, to time.Time) 
 				return err
 			}
 			for _, m := range runs.Missed {
-				for at := m.Firing.Time; at.Equal(m.Firing.Time) || m.Count > 1 && !at.Before(m.First.Time); at = at.Add(-time.Second) {
+				for at := m.Firing.Time; at.Equal(m.Firing.Time) || !m.First.IsZero() && !at.Before(m.First.Time); at = at.Add(-time.Second) {
 					recorded[at.UTC()] = 1
 				}
 			}

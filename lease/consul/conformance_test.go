@@ -14,6 +14,7 @@ import (
 	"github.com/yacron2/yacron2/internal/consuldouble"
 	"github.com/yacron2/yacron2/internal/realstore"
 	"github.com/yacron2/yacron2/internal/testutil"
+	"github.com/yacron2/yacron2/lease"
 	"github.com/yacron2/yacron2/lease/leasetest"
 )
 
@@ -195,6 +196,7 @@ func TestStates(t *testing.T) {
 		r := realConsul(t)
 		leasetest.RunStates(t, r.setup(t))
 		leasetest.RunLimits(t, r.setup(t))
+		leasetest.RunFences(t, r.setup(t), func(s lease.Store) *lease.Records { return s.(*Store).Records })
 	})
 }
 

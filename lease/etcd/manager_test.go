@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/internal/realstore"
+	"github.com/yacron2/yacron2/lease"
 	"github.com/yacron2/yacron2/lease/leasetest"
 )
 
@@ -30,6 +31,7 @@ func TestStates(t *testing.T) {
 			e := newEtcd(t, realstore.EtcdOptions{Flavour: flavour, Users: []realstore.EtcdUser{user()}})
 			leasetest.RunStates(t, e.record(patient))
 			leasetest.RunLimits(t, e.record(patient))
+			leasetest.RunFences(t, e.record(patient), func(s lease.Store) *lease.Records { return s.(*Store).Records })
 		})
 	}
 }
