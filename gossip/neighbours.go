@@ -122,6 +122,9 @@ func (r *Replica) repeatBeat(name string, p route) {
 
 // send passes on a message, or drops it.
 func (r *Replica) send(m register.Message) {
+	if m.Beat != nil && !r.complete {
+		m.Beat.Configured = nil // it changes with each peer that is met, and only a whole one can be agreed
+	}
 	if m.To != r.cfg.NodeName {
 		if o := r.outletTo(m.To); o != nil && o.send(m) && m.Beat != nil && !quiet(m.Beat) {
 			r.beatWithin(beatLater)

@@ -574,3 +574,25 @@ func TestUpdateRejectsWhatItCannotStore(t *testing.T) {
 		t.Errorf("without an election: %v", err)
 	}
 }
+
+// Each message and each beat that is not quiet makes the next beat early.
+func TestStoreBecomesIdle(t *testing.T) {
+	t.Parallel()
+	_, a, b, c := written(t)
+	idle := func(nodes ...*storeNode) {
+		t.Helper()
+		wait(t, "no beat is due soon", func() bool {
+			return !slices.ContainsFunc(nodes, func(n *storeNode) (busy bool) {
+				n.inside(func(r *Replica) { busy = r.beatAt-r.now.Uptime < millis(beatIdle)/2 })
+				return busy
+			})
+		})
+	}
+	idle(a, b, c)
+	c.crash()
+	a.exact("1", "2")
+	idle(a, b)
+	c.boot("a", "b", "c")
+	wait(t, "c has fetched what it missed", func() bool { value, _ := c.copies.Load("k"); return value == "2" })
+	idle(a, b, c)
+}

@@ -26,7 +26,7 @@ func quiet(b *register.Beat) bool { return len(b.Copies)+len(b.Fetch) == 0 }
 // outlet is the sending end of a stream. Only the Replica uses it.
 type outlet struct {
 	instance string
-	queue    chan register.Message
+	queue    chan *register.Message
 	beat     *register.Beat // the newest that was queued, if it was quiet
 	version  uint64         // of the members, likewise
 }
@@ -41,7 +41,7 @@ func (o *outlet) send(m register.Message) bool {
 		return false
 	}
 	select {
-	case o.queue <- m:
+	case o.queue <- new(m):
 	default:
 		return false
 	}
@@ -61,7 +61,7 @@ func (m *Manager) sendStates(s *session) {
 		return
 	}
 	defer stream.Close()
-	r, o := m.replica, &outlet{instance: s.instance, queue: make(chan register.Message, outletQueue)}
+	r, o := m.replica, &outlet{instance: s.instance, queue: make(chan *register.Message, outletQueue)}
 	r.do(s.ctx, func() {
 		if r.m == m && !s.over() {
 			r.outlets[s.host] = o
@@ -84,7 +84,7 @@ func (m *Manager) sendStates(s *session) {
 					part.Members.Nodes = nil
 				}
 				version = part.Members.Version
-				frame := part.Append(make([]byte, 4, 512))
+				frame := part.Append(make([]byte, 4, 512+64*(len(part.Requests)+len(part.Replies))))
 				binary.BigEndian.PutUint32(frame, uint32(len(frame)-4)) //nolint:gosec // the receiver checks the limit
 				if _, err := stream.Write(frame); err != nil {
 					s.fail(err)
@@ -148,6 +148,9 @@ func (m *Manager) receiveStates(stream *muxStream) {
 			return
 		}
 		size := int64(len(frame))
+		if size > maxFrameKept {
+			stream.Shrink()
+		}
 		if room.Acquire(s.ctx, size) != nil || !r.do(s.ctx, func() {
 			if room.Release(size); r.m == m {
 				r.receive(s.instance, in, message)

@@ -1,6 +1,10 @@
 package register
 
-import "github.com/yacron2/yacron2/core"
+import (
+	"slices"
+
+	"github.com/yacron2/yacron2/core"
+)
 
 // Cell is an acceptor's part of one register.
 type Cell struct {
@@ -46,7 +50,7 @@ func (n *Node) answer(r Request) (reply Reply, ok bool) {
 			n.hear(c.Copy)
 		}
 		n.cells[r.Key] = c
-		n.sync().Cells = append(n.sync().Cells, c.Cell)
+		n.sync().Cells = push(n, n.sync().Cells, c.Cell)
 	}
 	return reply, true
 }
@@ -58,6 +62,14 @@ func (n *Node) Snapshot() Disk {
 		d.Cells = append(d.Cells, c.Cell)
 	}
 	return d
+}
+
+// push appends to a list of the effects. When that is full, it makes room for the present batch at once.
+func push[T any](n *Node, list []T, item T) []T {
+	if len(list) == cap(list) {
+		list = slices.Grow(list, max(len(list), n.batch))
+	}
+	return append(list, item)
 }
 
 // sync returns what the next Effects write to the disk.

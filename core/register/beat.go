@@ -53,6 +53,7 @@ func (n *Node) beat() {
 			p = &peer{confirmed: n.changes} // it gets no copies, and is not told that it has all
 		}
 		b := &Beat{Process: n.cfg.Process, Configured: n.configured, Upto: n.changes, SeenProcess: p.process, SeenUpto: p.upto, Fetch: p.fetch}
+		b.Copies = slices.Grow(b.Copies, int(min(n.changes-min(p.confirmed, n.changes), uint64(n.valued)))) //nolint:gosec // at most n.valued
 		for i, size := 0, 0; p.confirmed < n.changes && i < len(n.keys); i++ {
 			if c := n.cells[n.keys[i]]; c.change > p.confirmed {
 				if _, wanted := slices.BinarySearch(p.wants, c.Key); !wanted || size > maxFetched {

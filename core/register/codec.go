@@ -55,8 +55,12 @@ func (c *coder) flag(set bool) bool {
 }
 
 func list[T any](c *coder, l *[]T, limit int, code func(*T)) {
-	for i, n := 0, c.count(len(*l), limit); i < n && !c.failed; i++ {
-		if c.reading { // memory grows with the input, whatever n says
+	n := c.count(len(*l), limit)
+	if c.reading {
+		*l = slices.Grow(*l, min(n, len(c.data)/8)) // memory grows with the input, whatever n says
+	}
+	for i := 0; i < n && !c.failed; i++ {
+		if c.reading {
 			*l = append(*l, *new(T))
 		}
 		code(&(*l)[i])

@@ -48,6 +48,7 @@ type Node struct {
 	client Client
 	now    core.Clock
 	out    Effects
+	batch  int // how many keys the newest event has
 
 	aged    core.Time // Disk.Age at the start
 	cells   map[string]cell
@@ -114,14 +115,14 @@ func (n *Node) clientOf(key string) Client {
 
 // Receive takes in a message.
 func (n *Node) Receive(m Message, now core.Clock) {
-	n.now = now
+	n.now, n.batch = now, len(m.Requests)+len(m.Replies)
 	if n.learn(m.Members); m.Members.Version < n.members.Version && len(m.Requests) > 0 {
 		n.message(m.From) // its requests are ignored, so it needs the list at once
 	}
 	for _, r := range m.Requests {
 		if reply, ok := n.answer(r); ok {
 			to := n.message(m.From)
-			to.Replies = append(to.Replies, reply)
+			to.Replies = push(n, to.Replies, reply)
 		}
 	}
 	for _, r := range m.Replies {

@@ -60,7 +60,7 @@ func (k *register) see(b Ballot) {
 
 // Update begins to update keys; see the contract in package core. None of them is being updated.
 func (n *Node) Update(keys []string, now core.Clock) {
-	n.now = now
+	n.now, n.batch = now, len(keys)
 	for _, key := range keys {
 		k := n.register(key)
 		if k.chosen != nil && !k.seen.above(k.ballot) && k.list == n.members.Version {
@@ -99,7 +99,7 @@ func (n *Node) ask(k *register, members Members, value []byte) {
 	n.asking = append(n.asking, k.asking)
 	for _, node := range members.Nodes {
 		m := n.message(node)
-		m.Requests = append(m.Requests, r)
+		m.Requests = push(n, m.Requests, r)
 	}
 }
 
@@ -124,9 +124,9 @@ func (n *Node) replied(from string, r Reply) {
 	for _, r := range a.replies {
 		k.see(r.Promised)
 	}
-	_, _, exact := a.read()
+	exact := a.Value != nil || a.exact()
 	awaited := func(node string) bool { return !answered(node) && (n.cfg.Reaches == nil || n.cfg.Reaches(node)) }
-	if a.members.Majority(a.consents) && (a.Value != nil || exact) || !slices.ContainsFunc(a.members.Nodes, awaited) ||
+	if a.members.Majority(a.consents) && exact || !slices.ContainsFunc(a.members.Nodes, awaited) ||
 		!a.members.Majority(func(node string) bool { return !answered(node) || a.consents(node) }) {
 		n.conclude(k)
 	}
@@ -135,16 +135,17 @@ func (n *Node) replied(from string, r Reply) {
 // conclude ends an attempt with the replies that it has.
 func (n *Node) conclude(k *register) {
 	a := k.asking
-	newest, horizon, exact := a.read()
+	exact := a.Value != nil || a.exact()
 	refused := slices.ContainsFunc(a.members.Nodes, func(node string) bool { r, ok := a.replies[node]; return ok && !r.OK })
 	switch {
-	case !a.members.Majority(a.consents), a.Value == nil && !exact && refused: // a node that refused may have the value
+	case !a.members.Majority(a.consents), !exact && refused: // a node that refused may have the value
 		n.fail(k)
 	case a.Value != nil:
 		k.chosen, k.list, k.asking = a.Value, a.members.Version, nil
 		n.hear(Copy{a.Key, a.Ballot, a.Value})
 		n.clientOf(a.Key).Stored(a.Key, n.now)
 	default:
+		newest, horizon := a.read()
 		var fence core.Time
 		if !exact {
 			fence = horizon
@@ -156,9 +157,13 @@ func (n *Node) conclude(k *register) {
 	}
 }
 
-// read returns the newest value among the promises. It is not exact if a majority may have accepted a newer
-// one before horizon, and forgotten it.
-func (a *attempt) read() (newest Copy, horizon core.Time, exact bool) {
+// exact is false if a majority may have accepted a newer value than the promises have, and forgotten it.
+func (a *attempt) exact() bool {
+	return !a.members.Majority(func(node string) bool { return !a.consents(node) || !a.replies[node].exists() })
+}
+
+// read returns the newest value among the promises, and up to when those without one may have forgotten it.
+func (a *attempt) read() (newest Copy, horizon core.Time) {
 	newest = a.had
 	for _, r := range a.replies {
 		if r.OK && !r.exists() {
@@ -167,7 +172,7 @@ func (a *attempt) read() (newest Copy, horizon core.Time, exact bool) {
 			newest = r.Copy
 		}
 	}
-	return newest, horizon, !a.members.Majority(func(node string) bool { return !a.consents(node) || !a.replies[node].exists() })
+	return newest, horizon
 }
 
 // expire concludes the attempts whose time is over, and returns when the next one is.
