@@ -128,6 +128,9 @@ func configuredName(opts Options, cfg *config.Config) (string, error) {
 	return host, nil
 }
 
+// settleTime is how soon after a start the first states of all jobs are usually written, which leaves garbage too.
+const settleTime = 10 * time.Second
+
 // Start starts the cluster first, so that it has a view when the first job is due, and then the
 // rest. The agent also runs if the cluster cannot start.
 func (a *Agent) Start(ctx context.Context) error {
@@ -157,6 +160,11 @@ func (a *Agent) Start(ctx context.Context) error {
 		a.down.push("file watch", a.watch.Stop)
 	}
 	debug.FreeOSMemory() // loading a configuration allocates far more than it retains
+	settled := time.AfterFunc(settleTime, debug.FreeOSMemory)
+	a.down.push("memory", func(context.Context) error {
+		settled.Stop()
+		return nil
+	})
 	a.running.Store(true)
 	a.log.Info("started", "node", a.node())
 	return nil

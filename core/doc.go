@@ -6,8 +6,9 @@
 //     without steps is a chain of one. All shared limits have one state together.
 //  2. One function decides: [Plan]. A node grants work only to itself, and only of jobs that it owns. Safety
 //     does not depend on the election: two owners only compete for the same write.
-//  3. Write, then act. A process starts only after the state that grants it is stored, and after the run is
-//     synced to the node's journal. A [Holder] is therefore a journal: it outlives an agent, but not a disk.
+//  3. Write, then act. A process starts only after the state that grants it is stored, and only in the agent that
+//     wrote it. A [Holder] is a node's journal, from which the next agent reports the end. A grant that is not in
+//     the journal is lost, so the journal needs no sync.
 //  4. The history is for people. It never causes a start, although it can prevent one ([Cluster.Handled]). No
 //     decision depends on how long a message takes.
 //

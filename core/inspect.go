@@ -1,5 +1,7 @@
 package core
 
+import "slices"
+
 // The methods in this file show what a Loop knows. Nothing is decided by them.
 
 // State returns the newest copy of the state of a chain.
@@ -38,11 +40,13 @@ func (l *Loop) NextAttempt(run Run, result Result, at Time) Time {
 
 // Unreported reports whether the journal has an ended run that its state still shows as held.
 func (l *Loop) Unreported() bool {
-	for _, u := range l.ordered {
-		for _, e := range u.journal {
-			if e.Result != 0 {
-				return true
-			}
+	return slices.ContainsFunc(l.ordered, (*unit).unreported)
+}
+
+func (u *unit) unreported() bool {
+	for _, e := range u.journal {
+		if e.Result != 0 {
+			return true
 		}
 	}
 	return false

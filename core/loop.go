@@ -28,7 +28,7 @@ type Clock struct {
 type Effects struct {
 	Answers []Answer
 	Publish []Outcome // add to the history, unless it has them, and then call Loop.Delivered
-	Start   []Start   // add to the journal and sync it, then start the processes
+	Start   []Start   // add to the journal, then start the processes; see the package comment
 	Cancel  []Run
 	Forget  []Run    // remove from the journal; this needs no sync
 	Update  []string // keys; see the package comment
@@ -61,6 +61,7 @@ type unit struct {
 	published map[Outcome]bool // true once delivered
 	foreign   []Run            // what other nodes held in the value that was planned last
 	decision  *Decision        // of the newest Change, until that is stored
+	next      Time             // the next firing, if this node plans it
 	touched   bool             // it is in Loop.touched
 	wants     []Ticket         // of the newest plan
 	reported  []Run            // the ended runs that it had
@@ -274,7 +275,8 @@ func (l *Loop) Stored(name string, now Clock) {
 	k := l.key(name)
 	// A copy that arrived meanwhile may be newer, and the store does not send it again.
 	k.rewrite = k.observed != nil && !bytes.Equal(k.observed, k.proposal)
-	k.value, k.busy, k.stored, k.changed, k.pause = k.proposal, false, true, true, 0
+	k.value, k.busy, k.stored, k.pause = k.proposal, false, true, 0
+	k.changed, k.observed = k.changed || k.rewrite || name == SlotsKey, nil
 	if name == SlotsKey {
 		l.slotsStored()
 	} else {
@@ -303,6 +305,7 @@ func (l *Loop) act(u *unit) {
 		late := l.clock.Uptime-u.planned > grantLimit || s.Until != 0 && l.clock.Wall > s.Until
 		if late || len(s.Uses) > 0 && !l.slots.held[s.Run] || s.Manual && u.request(s.Request) < 0 {
 			u.offer(s.Run)
+			u.changed = true
 			d.Answers = slices.DeleteFunc(d.Answers, func(a Answer) bool { return s.Manual && a.ID == s.Request })
 			continue
 		}
@@ -380,12 +383,17 @@ func (l *Loop) plan(u *unit, s State, token uint64) Decision {
 	}
 	slices.SortFunc(u.reported, compareRuns)
 	l.slots.want(u.wants, d.Wants)
-	u.wake, u.wants = d.Wake, d.Wants
+	if u.wake, u.wants, u.next = d.Wake, d.Wants, 0; d.Records {
+		u.next = d.State.Next
+	}
 	return d
 }
 
 // needsUpdate plans a chain from its newest copy, and reports whether that has to be written.
 func (l *Loop) needsUpdate(u *unit) bool {
+	if !u.changed && (u.next != 0 && u.next <= l.clock.Wall || u.unreported()) {
+		return true // a firing is due, or a run has ended
+	}
 	before, err := Decode(u.name, u.value)
 	if err != nil {
 		return u.chain.ownedBy(l.cluster) // Change reports the error

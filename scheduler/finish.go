@@ -55,7 +55,9 @@ func (s *supervisor) finish(inst *instance) {
 // ended tells the journal and the loop how a run has ended.
 func (s *supervisor) ended(inst *instance, result core.Result, at time.Time) {
 	if inst.run.Chain != "" {
-		s.write(inst, result, millis(at))
+		if name, value := inst.journalValue(result, millis(at)); name != "" {
+			s.d.history.SetValue(name, value)
+		}
 		s.d.loop.Ended(inst.run, result, millis(at))
 	}
 }

@@ -12,11 +12,17 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// The journal has each run from its grant until its state shows its end. It is on disk before the process
-// starts, so the next agent finds every run that may have started: it adopts the process, or reports the end.
+// The journal has each run from its grant until its state shows its end. It is written before the process starts,
+// so the next agent finds every run that may have started: it adopts the process, or reports the end.
+//
+// Only the local lane waits for a sync, which also covers its state. A power failure ends all processes, and
+// the loop takes a shared grant that is not in the journal for lost.
 
 // journalWait is how long a start waits for the disk at most. Jobs run even if it hangs or is full.
 const journalWait = 5 * time.Second
+
+// firstBatch is how many runs start before the others are written, unless they need a sync.
+const firstBatch = 8
 
 // journalPrefix begins the names of the journal's values in the history.
 const journalPrefix = "run "
@@ -31,13 +37,15 @@ func journalName(r core.Run) string {
 	return fmt.Sprintf("%s%d %d %d %s\x00%s", journalPrefix, r.Firing, r.Request, r.Attempt, r.Job, r.Chain)
 }
 
-// write adds a run to the journal, or its result. The alone lane has no states that outlive the agent.
-func (s *supervisor) write(inst *instance, result core.Result, at core.Time) {
-	if laneOf(inst.run.Chain) != alone {
-		entry := core.Entry{Run: inst.run, Uses: limitNames(inst.record.Uses), Result: result, EndedAt: at}
-		text, _ := json.Marshal(journaled{entry, inst.record.ID}) // it has only numbers and text
-		s.d.history.SetValue(journalName(inst.run), text)
+// journalValue returns the name and the value of a run in the journal. The alone lane has none, because its
+// states end with the agent.
+func (inst *instance) journalValue(result core.Result, at core.Time) (name string, value []byte) {
+	if laneOf(inst.run.Chain) == alone {
+		return "", nil
 	}
+	entry := core.Entry{Run: inst.run, Uses: limitNames(inst.record.Uses), Result: result, EndedAt: at}
+	value, _ = json.Marshal(journaled{entry, inst.record.ID}) // it has only numbers and text
+	return journalName(inst.run), value
 }
 
 // load returns what the previous agent has left: the states of the local lane, and the journal.
@@ -88,29 +96,36 @@ func (s *supervisor) enqueue(inst *instance) {
 // sync passes the queued instances to the launchers, after one write for each batch. It unlocks mu meanwhile.
 func (s *supervisor) sync() {
 	d := s.d
-	for len(s.unsynced) > 0 {
-		n := len(s.unsynced)
-		batch := s.unsynced[:n:n] // it stays queued, so that enqueue starts no second goroutine
-		runs, limit := make([]history.Run, n), time.Duration(0)
-		for i, inst := range batch {
-			runs[i] = inst.record
-			runs[i].StartedAt = d.now()
-			if limit = max(limit, min(journalWait, timeOf(inst.until).Sub(d.now())/2)); inst.until == 0 {
-				limit = journalWait
-			}
-			s.write(inst, 0, 0)
+	for n := firstBatch; len(s.unsynced) > 0; n *= 2 {
+		sync := slices.ContainsFunc(s.unsynced, func(inst *instance) bool { return laneOf(inst.run.Chain) == local })
+		if n = min(n, len(s.unsynced)); sync {
+			n = len(s.unsynced)
 		}
-		d.unlocked(func() {
-			ctx, cancel := context.WithTimeout(context.Background(), limit)
-			defer cancel()
-			if err := d.history.AddStarting(ctx, runs); err != nil {
-				d.log.Warn("starting jobs that are not on disk yet", "jobs", len(runs), "error", err)
-			}
-		})
+		batch := s.unsynced[:n:n] // it stays queued, so that enqueue starts no second goroutine
+		d.unlocked(func() { s.note(batch, sync) })
 		s.queue, s.unsynced = append(s.queue, batch...), s.unsynced[n:]
 		for ; s.workers < min(s.width, len(s.queue)); s.workers++ {
 			d.spawn(s.launchQueued)
 		}
 	}
 	s.unsynced = nil
+}
+
+// note writes granted runs to the journal. mu is not held.
+func (s *supervisor) note(batch []*instance, sync bool) {
+	d, now := s.d, s.d.now()
+	runs, limit := make([]history.Starting, len(batch)), time.Duration(0)
+	for i, inst := range batch {
+		runs[i].Run = inst.record
+		runs[i].StartedAt = now
+		runs[i].Name, runs[i].Value = inst.journalValue(0, 0)
+		if limit = max(limit, min(journalWait, timeOf(inst.until).Sub(now)/2)); inst.until == 0 {
+			limit = journalWait
+		}
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), limit)
+	defer cancel()
+	if err := d.history.AddStarting(ctx, runs, sync); err != nil {
+		d.log.Warn("starting jobs that are not on disk yet: a crash now could repeat them", "jobs", len(runs), "error", err)
+	}
 }

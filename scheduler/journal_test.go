@@ -43,7 +43,11 @@ func TestRunIsOnDiskBeforeItStarts(t *testing.T) {
 			h.begin(elect, stored.connect(leading()), job)
 			wait(time.Minute)
 			h.started("")
-			equal(t, "runs", h.history.of("j"), []string{"lost 1 the agent ended while the job was running"})
+			reason := "the agent ended while the job was running"
+			if elect { // only the cluster's store had to be synced
+				reason = "it was granted to node b, and there is no record of a start"
+			}
+			equal(t, "runs", h.history.of("j"), []string{"lost 1 " + reason})
 			for name := range h.history.Values() {
 				if strings.HasPrefix(name, journalPrefix) {
 					t.Errorf("the journal still has %q", name)

@@ -165,10 +165,10 @@ func (n *node) crash(down Time, d damage) {
 	}
 	n.agent = nil
 	if d == power || d == powerAndDisk {
-		n.disk.journal = slices.Clone(n.disk.synced)
-		for _, e := range n.disk.journal {
+		for _, e := range slices.Concat(n.disk.journal, n.disk.synced) {
 			n.interrupted[e.Run] = true
 		}
+		n.disk.journal = slices.Clone(n.disk.synced)
 		for _, p := range n.running {
 			if p.result == 0 {
 				p.result = core.Lost
@@ -229,7 +229,9 @@ func (a *agent) carryOut(e core.Effects) (alive bool) {
 		for _, start := range e.Start {
 			a.disk.journal = append(a.disk.journal, start.Entry)
 		}
-		a.disk.synced = slices.Clone(a.disk.journal)
+		if a.store == local || a.oneIn(2) { // else the sync comes later
+			a.disk.synced = slices.Clone(a.disk.journal)
+		}
 		for _, entry := range e.Start {
 			if a.survives() {
 				a.start(entry.Entry)

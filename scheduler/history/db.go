@@ -136,22 +136,36 @@ func (h *DB) changeDurably(do func()) error {
 	return h.Flush(context.Background())
 }
 
-// AddStarting notes runs whose processes are about to start, and waits for the disk like Flush. After a failed
-// write it does not wait, because the writer retries by itself. Only the next agent sees these runs, as if
-// they had been passed to AddStarted. AddStarted, AddRun or DropStarted replaces the note.
-func (h *DB) AddStarting(ctx context.Context, runs []Run) error {
-	if h.writer == nil {
-		return nil
-	}
-	failing := false
+// Starting is a run whose process is about to start, with a value for SetValue unless Name is "".
+type Starting struct {
+	Run
+	Name  string `json:"value_name,omitempty"`
+	Value []byte `json:"value,omitempty"`
+}
+
+// AddStarting notes runs for the next agent, which sees them as if they had been passed to AddStarted. AddStarted,
+// AddRun or DropStarted replaces the note. It waits until the notes would survive a crash of this process, and
+// with sync also one of the machine, like Flush. After a failed write it does not wait for that, because the
+// writer retries by itself.
+func (h *DB) AddStarting(ctx context.Context, runs []Starting, sync bool) error {
 	err := h.change(func() {
-		failing = h.writer.pending.failed
 		for i := range runs {
-			h.starting[runs[i].ID] = &runs[i]
-			h.writer.put(key{bucketStarted, runs[i].ID}, &runs[i])
+			s := &runs[i]
+			if s.Name != "" {
+				h.setValue(s.Name, s.Value)
+			}
+			if h.writer == nil {
+				continue
+			}
+			h.starting[s.ID] = &s.Run
+			if h.writer.put(key{bucketStarted, s.ID}, &s.Run); !sync {
+				h.writer.wal.add(s)
+			}
 		}
+		sync = sync && h.writer != nil && !h.writer.pending.failed
 	})
-	if err != nil || failing {
+	if err != nil || !sync {
+		h.writer.awaitWAL()
 		return err
 	}
 	return h.Flush(ctx)
@@ -188,13 +202,9 @@ func (h *DB) DropStarted(id string) error {
 		if k := h.own.started.end(id); k != nil {
 			h.publish(Entry{Number: h.nextNumber(), Run: &Run{ID: id, Job: k.value.Job}, Dropped: true})
 		}
-		drop := &Run{ID: id}
-		if noted := h.starting[id]; noted != nil {
-			drop.StartedAt = noted.StartedAt // it may be noted again
-		}
 		delete(h.starting, id)
 		h.writer.delete(key{bucketStarted, id})
-		h.writer.writeAhead(drop)
+		h.writer.writeAhead(&Run{ID: id})
 	})
 }
 

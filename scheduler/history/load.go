@@ -116,18 +116,20 @@ func (h *DB) replayWAL(started map[string]Run) error {
 		return err
 	}
 	for line := range bytes.Lines(text) {
-		var run Run
-		switch {
-		case json.Unmarshal(line, &run) != nil, run.ID == "", h.hasRun(run.Job, run.ID):
-		case run.Job == "" && !run.StartedAt.IsZero() && !run.StartedAt.Equal(started[run.ID].StartedAt):
-			// It was dropped while it waited for a slot, and passed to AddStarting again.
+		var note Starting
+		err := json.Unmarshal(line, &note)
+		if _, known := h.values[note.Name]; err == nil && note.Name != "" && !known {
+			h.setValue(note.Name, note.Value)
+		}
+		switch run := note.Run; {
+		case err != nil, run.ID == "", h.hasRun(run.Job, run.ID):
 		case run.Job == "": // see DropStarted
 			delete(started, run.ID)
 			h.writer.delete(key{bucketStarted, run.ID})
 		case run.Outcome != "":
 			delete(started, run.ID)
 			h.endRun(run, nil)
-		case run.Process != nil:
+		case run.Process != nil || started[run.ID].Process == nil:
 			started[run.ID] = run
 			h.writer.put(key{bucketStarted, run.ID}, run)
 		}

@@ -23,9 +23,9 @@ type wal struct {
 	done chan struct{}
 
 	mu     sync.Mutex // guards what follows
-	queue  []*Run
-	added  uint64 // lines that were ever queued
-	clear  bool   // the file must be emptied before the queue is written
+	queue  []any      // of *Run and *Starting
+	added  uint64     // lines that were ever queued
+	clear  bool       // the file must be emptied before the queue is written
 	closed bool
 	// waiting are closed when the lines before them are in the file or the database.
 	waiting []chan struct{}
@@ -45,7 +45,7 @@ func openWAL(path string) (*wal, error) {
 }
 
 // add queues the start or the end of a run, which must not change any more.
-func (l *wal) add(run *Run) {
+func (l *wal) add(run any) {
 	l.mu.Lock()
 	l.queue = append(l.queue, run)
 	l.added++

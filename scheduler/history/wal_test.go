@@ -162,9 +162,16 @@ func TestPublishedRunIsLogged(t *testing.T) {
 
 // The agent dies before it has recorded which of three runs have started.
 func TestStartingRunsSurviveACrash(t *testing.T) {
+	t.Run("synced", func(t *testing.T) { startingRunsSurviveACrash(t, true) })
+	t.Run("in the log only", func(t *testing.T) { startingRunsSurviveACrash(t, false) })
+}
+
+func startingRunsSurviveACrash(t *testing.T, sync bool) {
 	f, path := openUncommitted(t)
 	id := func(name string) string { return f.origin + name }
-	must(t, f.AddStarting(t.Context(), []Run{{ID: id("alive"), Job: "j"}, {ID: id("gone"), Job: "j"}, {ID: id("refused"), Job: "j"}}))
+	must(t, f.AddStarting(t.Context(), []Starting{
+		{Run{ID: id("alive"), Job: "j"}, "grant", []byte("value")}, {Run: Run{ID: id("gone"), Job: "j"}}, {Run: Run{ID: id("refused"), Job: "j"}},
+	}, sync))
 	if runs := f.ClusterStarted(); len(runs) > 0 {
 		t.Errorf("this agent shows %+v", runs)
 	}
@@ -179,25 +186,10 @@ func TestStartingRunsSurviveACrash(t *testing.T) {
 	if got := next.Started(); len(got) != 1 || got[0].ID != id("alive") || got[0].Process.PID != sleep.PID() {
 		t.Errorf("started: %+v", got)
 	}
-	if got := next.Runs("j"); len(got) != 1 || got[0].ID != id("gone") || got[0].Outcome != Lost {
-		t.Errorf("ended: %+v", got)
+	if got := string(next.Values()["grant"]); got != "value" {
+		t.Errorf("value: %q", got)
 	}
-}
-
-// A run that waits for a slot is dropped, and noted again before it starts. The log may still have the drop.
-func TestStartingRunOutlastsItsEarlierDrop(t *testing.T) {
-	f, path := openUncommitted(t)
-	must(t, f.AddStarting(t.Context(), []Run{{ID: "1", Job: "j", StartedAt: epoch}}))
-	must(t, f.DropStarted("1"))
-	f.writer.awaitWAL()
-	log, err := os.ReadFile(walPath(path))
-	must(t, err)
-	must(t, f.AddStarting(t.Context(), []Run{{ID: "1", Job: "j", StartedAt: epoch.Add(time.Second)}}))
-	path = crashed(t, path)
-	must(t, os.WriteFile(walPath(path), log, 0o600))
-	next := openPath(t, path)
-	defer next.Close()
-	if got := next.Runs("j"); len(got) != 1 || got[0].Outcome != Lost {
+	if got := next.Runs("j"); len(got) != 1 || got[0].ID != id("gone") || got[0].Outcome != Lost {
 		t.Errorf("ended: %+v", got)
 	}
 }
