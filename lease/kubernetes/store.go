@@ -18,7 +18,6 @@ import (
 type Store struct {
 	cfg         Config
 	id          string // this process's holderIdentity
-	started     time.Time
 	writeLock   writeLock
 	client      atomic.Pointer[client] // replaced with mu held
 	warnNoToken sync.Once
@@ -64,14 +63,11 @@ func New(cfg Config) (*Store, error) {
 	if cr.config.Insecure {
 		cfg.Logger.Warn("the certificate of the API server is not verified: the kubeconfig sets insecure-skip-tls-verify", "server", c.server())
 	}
-	s := &Store{cfg: cfg, id: holderID(cfg.HolderIdentity), started: time.Now(), writeLock: newWriteLock(), updated: make(chan struct{}, 1),
+	s := &Store{cfg: cfg, id: holderID(cfg.HolderIdentity), writeLock: newWriteLock(), updated: make(chan struct{}, 1),
 		statesChanged: make(chan struct{}, 1), states: new(states), changed: map[string]bool{}}
 	s.client.Store(c)
 	return s, nil
 }
-
-// now returns monotonic time since the Store was created.
-func (s *Store) now() time.Duration { return time.Since(s.started) }
 
 // Read gets the Lease from the API server, never from a cache.
 func (s *Store) Read(ctx context.Context) (lease.Snapshot, error) {

@@ -123,7 +123,7 @@ func checkLinearizable(ctx context.Context, stores []store.Store, fault func()) 
 			wg.Go(func() {
 				for !repaired.Load() {
 					h.update(ctx, client, keys, nil)
-					time.Sleep(10 * time.Millisecond) // keeps the history short
+					<-time.After(10 * time.Millisecond) // keeps the history short
 				}
 				for range 8 {
 					if !stuck.Load() && !poll(func() bool { return h.update(ctx, client, keys, nil) }) {

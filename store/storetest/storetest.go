@@ -214,7 +214,7 @@ func poll(done func() bool) bool {
 		if time.Now().After(end) {
 			return false
 		}
-		time.Sleep(pause)
+		<-time.After(pause)
 	}
 	return true
 }

@@ -36,7 +36,7 @@ func Estimate(keys []string, schedules int) int {
 	if !ok {
 		return 2 * Limit
 	}
-	return len(text) + len(keys)*(1+bits.Len(uint(schedules))) + growthReserve + grantReserve //nolint:gosec // a count
+	return len(text) + len(keys)*(1+bits.Len(uint(schedules))) + growthReserve + grantReserve
 }
 
 // Write replaces the value of a key. An empty Value removes it.
