@@ -192,7 +192,7 @@ func awaitAgreement(t testing.TB, c *testCluster, hosts []string) {
 	})
 }
 
-// awaitQuiet waits until no node's state has changed for a second.
+// awaitQuiet waits until the members of the store are agreed, and no node's state has changed for a second.
 func awaitQuiet(t testing.TB, c *testCluster, hosts []string) {
 	t.Helper()
 	var last uint64
@@ -201,6 +201,12 @@ func awaitQuiet(t testing.TB, c *testCluster, hosts []string) {
 		var sum uint64
 		for _, h := range hosts {
 			sum += c.nodes[h].table.reportNow().Version
+			settled := false
+			c.nodes[h].inside(func(r *Replica) { settled = r.node.Members().Version > 0 && r.idle() })
+			if !settled {
+				since = time.Time{}
+				return false
+			}
 		}
 		if now := time.Now(); sum != last || since.IsZero() {
 			last, since = sum, now

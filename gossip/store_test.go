@@ -120,10 +120,15 @@ func (n *storeNode) Rewrite(key string) {
 }
 
 // inside calls f on the goroutine of the replica.
-func (n *storeNode) inside(f func(*Replica)) {
+func (n *testNode) inside(f func(*Replica)) {
 	done := make(chan struct{})
 	n.replica.events <- func() { f(n.replica); close(done) }
 	<-done
+}
+
+// idle reports whether no beat is due soon.
+func (r *Replica) idle() bool {
+	return r.beatAt-r.now.Uptime > millis(paceInterval(len(r.m.links), beatLater))
 }
 
 func (n *storeNode) list() (list register.Members) {
@@ -583,7 +588,7 @@ func TestStoreBecomesIdle(t *testing.T) {
 		t.Helper()
 		wait(t, "no beat is due soon", func() bool {
 			return !slices.ContainsFunc(nodes, func(n *storeNode) (busy bool) {
-				n.inside(func(r *Replica) { busy = r.beatAt-r.now.Uptime < millis(beatIdle)/2 })
+				n.inside(func(r *Replica) { busy = !r.idle() })
 				return busy
 			})
 		})

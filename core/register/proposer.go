@@ -183,9 +183,11 @@ func (n *Node) expire() (next core.Time) {
 		if k.asking == a && a.deadline > n.now.Uptime {
 			return a.deadline
 		}
+		n.asking[0] = nil
 		if n.asking = n.asking[1:]; k.asking == a {
 			n.conclude(k)
 		}
 	}
+	n.asking = nil
 	return 0
 }
