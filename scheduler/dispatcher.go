@@ -57,6 +57,8 @@ type DispatcherConfig struct {
 // Coordinator is the cluster's backend: gossip, or a lease in a store. The agent owns its life cycle. All
 // methods are safe for concurrent use.
 type Coordinator interface {
+	store.Store // of the shared lane
+
 	// Start connects and begins to take part. An error means that this node has
 	// no coordination (the "no manager" rules apply) until a later Start.
 	Start(ctx context.Context) error
@@ -170,12 +172,11 @@ func NewDispatcher(cfg DispatcherConfig) (*Dispatcher, error) {
 // SetCoordinator sets the active coordinator, or nil when there is none ("no manager"). The Dispatcher
 // is the only reader of its Updates channel and reports updates as an Event of kind ViewChanged.
 func (d *Dispatcher) SetCoordinator(c Coordinator) {
-	shared, _ := c.(store.Store)
 	d.mu.Lock()
-	d.stores.coordinator, d.stores.shared = c, shared
+	d.stores.coordinator = c
 	d.mu.Unlock()
-	if shared != nil {
-		shared.Watch(watcher{d, shared})
+	if c != nil {
+		c.Watch(watcher{d, c})
 	}
 	d.wakeLoop()
 }

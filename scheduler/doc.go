@@ -4,7 +4,8 @@
 //
 //	plan.go     turns the configuration into chains
 //	roles.go    tells the loop what the election, the pauses and the other nodes say
-//	loop.go     calls the loop, and connects it to the stores
+//	loop.go     calls the loop
+//	stores.go   connects it to the stores
 //	launch.go   writes granted runs to the journal, and starts their processes
 //	finish.go   waits for the processes, and reports their ends to the loop
 //	outcome.go  writes the loop's outcomes to the history

@@ -1,0 +1,119 @@
+package scheduler
+
+import (
+	"cmp"
+	"hash/crc32"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/yacron2/yacron2/core"
+)
+
+// link divides the jobs into chains.
+func (p *planned) link() {
+	neighbours := make(map[*entry][]*entry)
+	connect := func(a, b *entry) { neighbours[a], neighbours[b] = append(neighbours[a], b), append(neighbours[b], a) }
+	dags := make(map[string]*entry)
+	for _, e := range p.jobs {
+		e.chain = nil
+		for _, name := range e.job.After {
+			if before := p.configured(name); before != nil {
+				connect(e, before)
+			}
+		}
+		if dag := e.job.DAG; dag != "" {
+			dags[dag] = cmp.Or(dags[dag], e)
+			connect(e, dags[dag])
+		}
+	}
+	var join func(*entry, *jobChain)
+	join = func(e *entry, c *jobChain) {
+		if e.chain == nil {
+			e.chain = c
+			for _, other := range neighbours[e] {
+				join(other, c)
+			}
+		}
+	}
+	p.chains = make([]*jobChain, 0, len(p.jobs))
+	for _, e := range p.jobs {
+		if e.job.step() {
+			continue
+		}
+		if e.chain == nil {
+			p.chains = append(p.chains, &jobChain{name: e.name})
+			join(e, p.chains[len(p.chains)-1])
+		}
+		c := e.chain
+		c.name, c.firsts = min(c.name, e.name), append(c.firsts, e)
+		c.members = slices.Clip(c.firsts)
+	}
+	listed := make(map[*entry]bool)
+	var list func(*entry)
+	list = func(e *entry) {
+		if e != nil && e.job.step() && e.chain != nil && !listed[e] {
+			listed[e] = true
+			for _, name := range e.job.After {
+				list(p.configured(name))
+			}
+			e.chain.members = append(e.chain.members, e)
+		}
+	}
+	for _, e := range p.jobs {
+		list(e)
+	}
+}
+
+// timetable returns the firings of a chain.
+func (c *jobChain) timetable() core.Timetable {
+	i := slices.IndexFunc(c.firsts, func(e *entry) bool { return !e.job.switchedOff() && !(e.job.Excluded && c.lane == local) })
+	if i < 0 || c.firsts[i].job.Schedule.Reboot() {
+		return core.Never
+	}
+	job := c.firsts[i].job
+	schedule, except, _ := strings.Cut(job.Schedule.Canonical(), " except ")
+	sum := max(crc32.ChecksumIEEE([]byte(schedule+"\x00"+job.zone())), uint32(core.Never.Sum)+1) //nolint:gosec // a small constant
+	return core.Timetable{Schedule: firings{job}, Sum: uint64(crc32.ChecksumIEEE([]byte(except)))<<32 | uint64(sum)}
+}
+
+// firings is the schedule of a job as a core.Schedule.
+type firings struct{ *Job }
+
+func (f firings) Next(after core.Time) core.Time {
+	return millis(f.Schedule.Next(time.UnixMilli(int64(after)), f.Location))
+}
+
+func (f firings) Prev(upTo core.Time) core.Time {
+	return millis(f.Schedule.Prev(time.UnixMilli(int64(upTo)), f.Location))
+}
+
+func (f firings) Count(after, upTo core.Time) int64 {
+	return f.Schedule.Count(time.UnixMilli(int64(after)), time.UnixMilli(int64(upTo)), f.Location)
+}
+
+// rules returns what the decisions on a job depend on.
+func (j *Job) rules(l lane) *core.Job {
+	ms := func(d time.Duration) core.Time { return core.Time((d + time.Millisecond - 1).Milliseconds()) }
+	out := &core.Job{
+		Name: j.Name, Disabled: j.switchedOff() || l == local && j.Excluded && !j.step(), Unable: !j.Enabled || j.Excluded && !j.Approval,
+		After: j.After, AllDone: j.TriggerRule == AllDone, Approval: j.Approval, SkipOnReject: j.OnReject == RejectSkip,
+		Deadline: ms(j.deadline()), MissedWithin: ms(j.MissedWithin), OnlyIfLastSucceeded: j.OnlyIfLastSucceeded,
+		CatchUpDelay: ms(time.Duration(float64(j.CatchupJitter) * float64(crc32.ChecksumIEEE([]byte(j.Name))) / (1 << 32))),
+		Retry:        core.Retry{Maximum: j.Retry.Maximum, InitialDelay: ms(j.Retry.InitialDelay), MaximumDelay: ms(j.Retry.MaximumDelay), Multiplier: j.Retry.Multiplier, Jitter: j.Retry.Jitter},
+		Concurrency:  concurrencies[j.ConcurrencyPolicy], OnMissed: catchUps[j.OnMissed], Uses: limitNames(j.Uses),
+	}
+	return out
+}
+
+var (
+	concurrencies = map[ConcurrencyPolicy]core.Concurrency{Forbid: core.Forbid, Replace: core.Replace}
+	catchUps      = map[OnMissed]core.OnMissed{MissedRunOnce: core.RunOnce, MissedRunAll: core.RunAll}
+)
+
+func limitNames(limits []Limit) (names []string) {
+	for _, l := range limits {
+		names = append(names, l.Name)
+	}
+	return names
+}

@@ -1,0 +1,251 @@
+package scheduler
+
+import (
+	"cmp"
+	"errors"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/store"
+)
+
+// stallLimit is how long writes to the shared store may fail before PreferLeader jobs and manual starts do
+// without it.
+const stallLimit = time.Second
+
+// firstKeys is how many keys of a large batch are written first on gossip, where a write is cheap. Their jobs
+// start while the others are being written.
+const firstKeys = 64
+
+// lane selects the store of a chain's state; see the package comment.
+type lane string
+
+const (
+	shared lane = ""
+	local  lane = "\x01"
+	alone  lane = "\x02"
+)
+
+func (l lane) key(name string) string { return string(l) + name }
+
+func laneOf(key string) lane {
+	if l := lane(key[:min(1, len(key))]); l == local || l == alone {
+		return l
+	}
+	return shared
+}
+
+// touch makes the loop plan a chain again, in all lanes. c may be nil.
+func (d *Dispatcher) touch(c *jobChain) {
+	if c != nil {
+		for _, l := range []lane{shared, local, alone} {
+			d.loop.Touch(l.key(c.name))
+		}
+	}
+}
+
+// stores connects the loop to the stores of the lanes.
+type stores struct {
+	d             *Dispatcher
+	coordinator   Coordinator
+	local, memory *store.Local
+
+	updates  int       // of the shared store, under way
+	granting int       // those that began while this node could grant work
+	waiting  time.Time // since when no update has succeeded; zero: the last one has
+	stalled  bool      // for longer than stallLimit
+	failure  error     // of the last update that failed
+}
+
+var (
+	errNoStore  = errors.New("the cluster backend is not running")
+	errNoLease  = errors.New("this process does not hold the lease")
+	errNoAnswer = errors.New("no majority has answered")
+)
+
+// trouble says why the shared store is of no use.
+func (s *stores) trouble() string { return cmp.Or(s.failure, errNoAnswer).Error() }
+
+// watchStall notices that the shared store has stopped or resumed answering. It returns when to call it again.
+func (s *stores) watchStall() time.Duration {
+	left := stallLimit - time.Since(s.waiting)
+	if stalled := !s.waiting.IsZero() && left <= 0; stalled != s.stalled {
+		s.stalled = stalled
+		s.d.roles.assign()
+	}
+	if s.waiting.IsZero() || s.stalled {
+		return forever
+	}
+	return left
+}
+
+// carryOut carries out the effects of the loop until there are none, and returns how long it may sleep.
+func (s *stores) carryOut() time.Duration {
+	d := s.d
+	for {
+		e := d.loop.Ready(d.reading())
+		for _, o := range e.Publish {
+			d.outcomes.publish(o)
+			d.plan.sweep(o.Chain)
+		}
+		d.runs.apply(&e)
+		if again := s.update(e.Update); !again && len(e.Publish)+len(e.Start) == 0 {
+			if e.Sleep == 0 {
+				return forever
+			}
+			return time.Duration(e.Sleep) * time.Millisecond
+		}
+	}
+}
+
+// update begins to update keys, and reports whether some are done already.
+func (s *stores) update(keys []string) (done bool) {
+	d := s.d
+	var remote, stored, volatile []string
+	for _, key := range keys {
+		switch l := laneOf(key); {
+		case l == local:
+			stored = append(stored, key)
+		case l == alone || !d.plan.elect:
+			volatile = append(volatile, key)
+		default:
+			remote = append(remote, key)
+		}
+	}
+	if v := d.roles.view; len(remote) > 2*firstKeys && v != nil && v.Lease() == nil {
+		s.updateShared(remote[:firstKeys], remote[firstKeys:])
+	} else {
+		s.updateShared(remote, nil)
+	}
+	s.concluded(stored, s.local.Update(d.ctx, stored, s.change))
+	s.concluded(volatile, s.memory.Update(d.ctx, volatile, s.change))
+	return len(stored)+len(volatile) > 0
+}
+
+// updateShared updates keys and then some more, in the background, so that a slow peer delays nothing else.
+func (s *stores) updateShared(keys, more []string) {
+	d, to, granting := s.d, s.coordinator, 0
+	if len(keys) == 0 {
+		return
+	}
+	if to == nil {
+		keys = slices.Concat(keys, more)
+		s.concluded(keys, slices.Repeat([]error{errNoStore}, len(keys)))
+		d.wakeLoop()
+		return
+	}
+	if d.phase == phaseRunning {
+		granting = 1
+	}
+	s.updates, s.granting, s.waiting = s.updates+1, s.granting+granting, cmp.Or(s.waiting, time.Now())
+	d.emit(Event{Kind: ClaimsAsked, At: d.now(), Asked: len(keys)})
+	d.workers.Go(func() {
+		errs := to.Update(d.ctx, keys, func(key string, read store.Read) ([]byte, error) {
+			d.mu.Lock()
+			defer d.mu.Unlock()
+			if l := d.roles.view; l != nil && l.Lease() != nil {
+				if l.Lease().Leading && read.Token == 0 && d.phase == phaseRunning {
+					return nil, errNoLease
+				}
+				read.Token = max(read.Token, 1) // the state has the token of the last leader
+			}
+			return s.change(key, read)
+		})
+		d.mu.Lock()
+		defer d.mu.Unlock()
+		s.concluded(keys, errs)
+		if i := slices.Index(errs, nil); i >= 0 {
+			s.waiting, s.failure = time.Time{}, nil
+		} else if d.ctx.Err() == nil {
+			if s.failure == nil {
+				d.log.Info("cannot write to the cluster's store; trying again", "error", errs[0])
+			}
+			s.failure = errs[0]
+		}
+		s.updateShared(more, nil)
+		s.watchStall()
+		s.carryOut() // here, so that no grant waits for another goroutine
+		s.updates, s.granting = s.updates-1, s.granting-granting
+		d.announce()
+		d.wakeLoop()
+	})
+}
+
+// change is the store.Change of all stores.
+func (s *stores) change(key string, read store.Read) ([]byte, error) {
+	read, err := s.d.upgrade.prepare(key, read)
+	if err != nil {
+		return nil, err
+	}
+	return s.d.loop.Change(key, read.Value, read.Fence, read.Token, s.d.reading())
+}
+
+// concluded tells the loop how an update has ended.
+func (s *stores) concluded(keys []string, errs []error) {
+	now := s.d.reading()
+	for i, key := range keys {
+		if errs[i] == nil {
+			s.d.loop.Stored(key, now)
+			continue
+		}
+		s.d.loop.Failed(key, now)
+		s.d.outcomes.unsettled(key, errs[i])
+	}
+}
+
+// watcher is the store.Watcher of the shared store. Its methods lock mu.
+type watcher struct {
+	d  *Dispatcher
+	of Coordinator
+}
+
+// tell calls the loop, unless the store was replaced or the key is not one of its own.
+func (w watcher) tell(key string, call func()) {
+	w.d.mu.Lock()
+	defer w.d.mu.Unlock()
+	if w.of == w.d.stores.coordinator && w.d.plan.elect && laneOf(key) == shared {
+		call()
+		w.d.wakeLoop()
+	}
+}
+
+// Observe implements store.Watcher.
+func (w watcher) Observe(key string, value []byte) {
+	w.tell(key, func() {
+		w.d.loop.Observe(key, value)
+		w.d.plan.observed(key)
+	})
+}
+
+// Rewrite implements store.Watcher.
+func (w watcher) Rewrite(key string) { w.tell(key, func() { w.d.loop.Rewrite(key) }) }
+
+// Owns implements store.Watcher.
+func (w watcher) Owns(key string) bool {
+	w.d.mu.Lock()
+	defer w.d.mu.Unlock()
+	return w.d.roles.Role(key, core.Name(key)) != core.Elsewhere
+}
+
+// Busy implements store.Watcher.
+func (w watcher) Busy() bool {
+	w.d.mu.Lock()
+	defer w.d.mu.Unlock()
+	return slices.ContainsFunc(w.d.loop.Tickets(), func(t core.Ticket) bool { return t.Holder == w.d.me }) ||
+		slices.ContainsFunc(slices.Collect(maps.Keys(w.d.runs.byRun)), func(run core.Run) bool { return laneOf(run.Chain) == shared })
+}
+
+// observed is called when another node has written a state.
+func (p *planned) observed(key string) {
+	p.sweep(key)
+	if s := p.d.loop.State(key); s.Imported != 0 {
+		p.d.upgrade.watch(key, &s)
+	}
+	// The role in a PreferLeader job depends on its state while this node does not speak for the cluster.
+	if e := p.configured(key); e != nil && e.owner.Action == election.Run && e.role != core.Here {
+		p.d.roles.stale = true
+	}
+}

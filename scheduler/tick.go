@@ -1,0 +1,82 @@
+package scheduler
+
+import (
+	"slices"
+	"time"
+
+	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/election"
+)
+
+// restartTicks makes each job wait for its first firing after an instant, unless an earlier one is due.
+func (r *roles) restartTicks(now time.Time) {
+	r.nextTick = time.Time{}
+	for _, e := range r.d.plan.jobs {
+		if e.next = (time.Time{}); !e.job.step() && !e.job.switchedOff() {
+			e.next = e.job.Schedule.Next(now, e.job.Location)
+		}
+		r.nextTick = earliest(r.nextTick, e.next)
+	}
+}
+
+// tick notes why this node does not start the firings that are due. The state says what becomes of them.
+func (r *roles) tick(now time.Time) {
+	if r.nextTick.IsZero() || now.Before(r.nextTick) {
+		return
+	}
+	r.nextTick = time.Time{}
+	for _, e := range r.d.plan.jobs {
+		if first := e.next; !first.IsZero() && !now.Before(first) {
+			v := Decided{First: first, Firing: first, Count: 1, Trigger: TriggerSchedule}
+			if e.next = e.job.Schedule.Next(first, e.job.Location); !e.next.IsZero() && !now.Before(e.next) {
+				v.Firing, e.next = e.job.Schedule.Prev(now, e.job.Location), e.job.Schedule.Next(now, e.job.Location)
+				v.Count += int(e.job.Schedule.Count(first, now, e.job.Location))
+			}
+			r.pass(e, v)
+		}
+		r.nextTick = earliest(r.nextTick, e.next)
+	}
+}
+
+// pass notes firings of a job that are due.
+func (r *roles) pass(e *entry, v Decided) {
+	d, why := r.d, e.owner
+	switch c := e.chain; {
+	case c.lane == local && e.job.Excluded && r.noNodeFor(e.job):
+		if !spansHave(r.Pauses(e.name), millis(v.Firing)) {
+			d.outcomes.miss(e, v.because(DecidedMissed, e.job.Nodes.Unavailable()))
+		}
+		return
+	case c.lane == local && !e.job.Excluded, c.isAlone(), why.Action == election.Run && e.held:
+		return
+	case e.role == core.Here && d.clock.setBack && d.loop.State(c.key()).Decided > millis(v.Firing):
+		why = election.Decision{Code: CodeAlreadyClaimed, Reason: "the clock was set back, and this firing was decided before"}
+		if last := e.decided.newest(); last == nil || last.Code != why.Code {
+			d.log.Warn("skipping firings that were decided before the clock was set back", "job", e.name, "firing", v.Firing.Format(time.RFC3339))
+		}
+	case e.role == core.Here && !d.stores.stalled:
+		return
+	case why.Action == election.Run && (!r.reachable || d.stores.stalled):
+		why = election.Decision{Code: CodeUnsettled, Reason: d.stores.trouble()}
+	case why.Action == election.Run:
+		why = election.Decision{Code: election.CodeNotOwner, Reason: "nodes with another job set run it"}
+	}
+	e.passed = v.Firing
+	d.outcomes.note(e, v.because(DecidedSkipped, why))
+}
+
+// noNodeFor reports whether this node has to record that no node runs a job that each matching node should.
+func (r *roles) noNodeFor(job *Job) bool {
+	v := r.view
+	if v == nil {
+		return !r.d.plan.elect
+	}
+	return v.Lease() == nil && v.Quorate() && v.IsAvailableLeader() && !job.catchesUp() && v.Among(job.Nodes).AvailableLeader() == "" &&
+		!slices.ContainsFunc(v.Peers(), func(p election.Peer) bool {
+			return p.Status.Fresh() && job.Nodes.Matches(p.NodeName, p.Tags) // with another job set
+		})
+}
+
+func spansHave(spans []core.Span, at core.Time) bool {
+	return slices.ContainsFunc(spans, func(s core.Span) bool { return s.First <= at && at <= s.Last })
+}
