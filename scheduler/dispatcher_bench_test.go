@@ -60,7 +60,7 @@ type benchAgent struct {
 	clock   atomic.Int64
 }
 
-func newBenchAgent(b *testing.B, runner Runner, elect bool, jobs int, change ...func(i int) func(*Job)) *benchAgent {
+func newBenchAgent(b *testing.B, runner Runner, elect bool, jobs int) *benchAgent {
 	a := &benchAgent{watch: &stopwatch{inner: runner}}
 	start := time.Date(2030, 1, 1, 0, 0, 1, 0, time.UTC)
 	a.clock.Store(start.UnixNano())
@@ -74,9 +74,6 @@ func newBenchAgent(b *testing.B, runner Runner, elect bool, jobs int, change ...
 	for i := range jobs {
 		plan.Jobs = append(plan.Jobs, testJob(b, strconv.Itoa(i), "* * * * *", leader,
 			func(j *Job) { j.Command = Command{Line: ":"}; j.CaptureStderr = false; j.FailsWhen = FailsWhen{} }))
-		for _, c := range change {
-			c(i)(plan.Jobs[i])
-		}
 	}
 	a.applied = plan
 	d.Apply(plan)
@@ -266,16 +263,25 @@ func BenchmarkBacklog(b *testing.B) {
 	for _, backlog := range backlogs {
 		for _, n := range []int{1000, 10000} {
 			b.Run(fmt.Sprintf("%s/jobs=%d", backlog.name, n), func(b *testing.B) {
+				jobs := make([]*Job, n)
+				for i := range jobs {
+					jobs[i] = testJob(b, strconv.Itoa(i), "0 12 1 1 *", backlog.job(i))
+				}
 				for b.Loop() {
-					runner, started := newFakeRunner(), make(chan struct{}, 2*n)
+					db, runner, started := history.NewMemory(), newFakeRunner(), make(chan struct{}, 2*n)
 					runner.behave = func(string, int) behaviour { started <- struct{}{}; return behaviour{} }
-					a := newBenchAgent(b, runner, false, n, backlog.job)
-					a.clock.Add(int64(2*time.Minute + 40*time.Second)) // two firings are overdue
-					a.wakeLoop()
-					for range 2 * n {
-						<-started
+					for _, years := range []int{0, 2} { // the second agent owes two firings of each job
+						offset := time.Until(time.Date(2030+years, 6, 1, 0, 0, 0, 0, time.UTC))
+						d, err := NewDispatcher(DispatcherConfig{Node: me, Runner: runner, History: db, Durable: true, Now: func() time.Time { return time.Now().Add(offset) }})
+						must(b, err)
+						d.Apply(Plan{Jobs: jobs})
+						must(b, d.Start(b.Context()))
+						d.pass()
+						for range years * n {
+							<-started
+						}
+						must(b, d.Stop(b.Context()))
 					}
-					must(b, a.Stop(b.Context()))
 				}
 				b.ReportMetric(float64(b.Elapsed().Microseconds())/float64(b.N*2*n), "µs/run")
 			})
