@@ -13,6 +13,7 @@ type clock struct {
 
 	suspended time.Duration // how long the machine has slept since it booted
 	slept     time.Duration // how much of that lies between the newest two readings
+	asleep    time.Duration // the highest value of suspended, which is too low if it is interrupted
 	began     time.Time     // monotonic
 	setBack   bool          // that has happened since
 }
@@ -57,7 +58,8 @@ func (d *Dispatcher) clockStepped(step time.Duration, now time.Time) {
 
 // reading returns the clocks as the loop needs them.
 func (d *Dispatcher) reading() core.Clock {
-	uptime := time.Since(d.clock.began) + suspended()
+	d.clock.asleep = max(d.clock.asleep, suspended())
+	uptime := time.Since(d.clock.began) + d.clock.asleep
 	return core.Clock{Wall: millis(d.now()), Uptime: core.Time(uptime.Milliseconds())}
 }
 
