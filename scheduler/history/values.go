@@ -32,7 +32,8 @@ func (h *DB) Values() map[string][]byte {
 // Backend says where the states of the cluster's jobs are kept.
 type Backend struct {
 	Name string `json:"name"` // "" without election
-	// Since is when this node changed to it from another one; zero if there was no other.
+	// Since is when this node changed to it from another one, or returned to one after running without; zero if
+	// there was no other.
 	Since time.Time `json:"since,omitzero"`
 }
 
@@ -40,7 +41,7 @@ type Backend struct {
 func (h *DB) UseBackend(name string, now time.Time) (b Backend) {
 	_ = h.change(func() {
 		if before := h.backend.Name; before != name {
-			if h.backend.Name = name; before != "" {
+			if h.backend.Name = name; before != "" || !h.backend.Since.IsZero() {
 				h.backend.Since = now
 			}
 			h.writer.put(clusterKey(kindBackend, ""), h.backend)

@@ -51,11 +51,11 @@ func TestValues(t *testing.T) {
 	})
 }
 
-// Only a change from one backend to another one has a time.
+// Each change after the first backend has a time.
 func TestUseBackend(t *testing.T) {
 	eachStore(t, DefaultLimits(), func(t *testing.T, s *DB, reopen func() *DB) {
 		at := func(hour int) time.Time { return epoch.Add(time.Duration(hour) * time.Hour) }
-		for hour, want := range []Backend{{}, {Name: "gossip"}, {Name: "gossip"}, {"etcd", at(3)}, {"etcd", at(3)}} {
+		for hour, want := range []Backend{{}, {Name: "gossip"}, {Name: "gossip"}, {"etcd", at(3)}, {"etcd", at(3)}, {"", at(5)}, {"etcd", at(6)}} {
 			if got := s.UseBackend(want.Name, at(hour)); got.Name != want.Name || !got.Since.Equal(want.Since) {
 				t.Errorf("hour %d: %+v, want %+v", hour, got, want)
 			}
