@@ -13,12 +13,6 @@ import (
 	"github.com/yacron2/yacron2/scheduler/schedule"
 )
 
-func (c *cluster) behave(f func(job string, n int) behaviour) {
-	for _, h := range c.nodes() {
-		h.runner.behave = f
-	}
-}
-
 // reported counts the events of a kind on all nodes.
 func (c *cluster) reported(kind EventKind, job string) int {
 	return c.a.kinds(kind, job) + c.b.kinds(kind, job) + c.c.kinds(kind, job)
@@ -325,4 +319,38 @@ func TestWithoutABackend(t *testing.T) {
 		h.started("prefer@00:30:00 prefer@01:00:00 j@01:00:10")
 		equal(t, "missed", append(h.history.missedOf("j"), h.history.missedOf("prefer")...), []string{"00:30:00 no-manager"})
 	})
+}
+
+// The cluster's state has stood still while its only node ran alone, for longer than the history reaches back.
+func TestReturnToAClusterRepeatsNothing(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		states, jobs := newSharedStore(), []*Job{testJob(t, "j", "* * * * *", leader, onMissed(MissedRunAll))}
+		must(t, h.Start(t.Context()))
+		for range 2 {
+			h.Apply(Plan{Jobs: jobs, Elect: true, Backend: "etcd"})
+			h.SetCoordinator(states.connect(leading()))
+			wait(70 * time.Second)
+			h.Apply(Plan{Jobs: jobs})
+			h.SetCoordinator(nil)
+			wait(time.Hour)
+		}
+		if starts := h.firings("j"); len(starts) != 122 || !slices.IsSorted(starts) {
+			t.Errorf("%d starts in 122 minutes: %v", len(starts), starts)
+		}
+	})
+}
+
+// A state that is older than a change of backend does not show what ran under the other one.
+func TestNoCatchUpAcrossAChangeOfBackend(t *testing.T) {
+	stores := map[string]*sharedStore{"gossip": newSharedStore(), "etcd": newSharedStore()}
+	life := func(backend string, want ...string) func(*harness) {
+		return func(h *harness) {
+			h.Apply(Plan{Elect: true, Backend: backend, Jobs: []*Job{testJob(t, "j", "30 * * * *", leader, onMissed(MissedRunAll))}})
+			h.SetCoordinator(stores[backend].connect(leading()))
+			must(t, h.Start(h.t.Context()))
+			wait(time.Minute)
+			equal(t, backend, h.firings("j"), want)
+		}
+	}
+	agents(t, time.Hour, life("gossip"), life("gossip", "00:30/1"), life("etcd"), life("etcd", "02:30/1"), life("gossip"))
 }

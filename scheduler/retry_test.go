@@ -256,3 +256,15 @@ func TestFailureWhileStoppingIsRetried(t *testing.T) {
 	}
 	agents(t, time.Second, failWhileStopping("00:01/1"), failWhileStopping("00:01/2"), failWhileStopping("00:01/3"))
 }
+
+func TestOnlyIfLastSucceeded(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		h.failsOnce()
+		h.begin(false, nil, testJob(t, "j", "* * * * *", func(j *Job) { j.OnlyIfLastSucceeded = true }))
+		wait(190 * time.Second)
+		must(t, h.StartJob(t.Context(), "j"))
+		wait(time.Minute)
+		equal(t, "starts", h.firings("j"), []string{"00:01/1", "none/1", "00:04/1"})
+		equal(t, "why", h.verdicts("j"), []string{"run election-off x1", "skipped last-failed x2", "run election-off x1"})
+	})
+}
