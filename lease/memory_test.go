@@ -187,7 +187,7 @@ func (s *memoryStore) Acquire(ctx context.Context, seen Record) (Hold, error) {
 }
 
 func (s *memoryStore) next() uint64 {
-	if s.index++; s.mutant == "indexes restart" && s.index > 40 {
+	if s.index++; s.mutant == "indexes restart" && s.index > 4 {
 		s.index = 1
 	}
 	return s.index
@@ -295,7 +295,7 @@ func (s *memoryStore) Commit(ctx context.Context, hold *Hold, writes []KeyWrite)
 	}
 	lost, revision := false, uint64(0)
 	err := s.delayed(ctx, func() {
-		if lost = hold != nil && !s.holds(*hold) && s.mutant != "writes without proof"; lost {
+		if lost = hold != nil && !s.holds(*hold); lost {
 			return
 		}
 		if slices.ContainsFunc(writes, func(w KeyWrite) bool { return w.If != nil && s.records[w.Key].version != revisions[w.Key] }) {

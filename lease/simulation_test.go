@@ -334,7 +334,7 @@ func TestSimulation(t *testing.T) {
 
 // The simulation detects each broken rule within a few runs.
 func TestSimulationFindsMutants(t *testing.T) {
-	for _, mutant := range []string{"writes without proof", "writes forgotten", "takes over early", "slow clock", "indexes restart"} {
+	for _, mutant := range []string{"writes forgotten", "takes over early", "slow clock", "indexes restart"} {
 		t.Run(mutant, func(t *testing.T) {
 			scenarios := rapid.Custom(drawSimulation)
 			for seed := range 300 {

@@ -241,6 +241,25 @@ func TestOnlyTheLeaderHasAToken(t *testing.T) {
 	})
 }
 
+// A leader that has not noticed the end of its hold writes nothing, even if no other process has written since.
+func TestWriteNeedsTheHold(t *testing.T) {
+	inWorld(t, func(t *testing.T, world *memory) {
+		a := join(t, world, 0)
+		defer a.stop(t)
+		pass(time.Millisecond)
+		world.mu.Lock()
+		token := world.holder.token
+		world.holder = nil
+		world.mu.Unlock()
+		if err := a.Update(t.Context(), []string{"job"}, set("granted"))[0]; !errors.Is(err, ErrLost) {
+			t.Errorf("the error is %v", err)
+		}
+		if read := a.swap(t, "job", ""); len(read.Value) > 0 || read.Token == token {
+			t.Errorf("the next update reads %+v", read)
+		}
+	})
+}
+
 func now() core.Time { return core.Time(time.Now().UnixMilli()) }
 
 // A process that notices a loss fences up to that time, also for processes that start later.
