@@ -69,7 +69,7 @@ func (f *fleet) keys() []string { return slices.Sorted(maps.Keys(f.chains)) }
 func (f *fleet) plan(keys []string, after core.Time) (started, refused []string) {
 	f.n.t.Helper()
 	decisions := map[string]core.Decision{}
-	errs := f.n.Update(f.n.ctx(), &f.hold, keys, func(key string, r store.Read) ([]byte, error) {
+	errs := f.n.Update(f.n.t.Context(), &f.hold, keys, func(key string, r store.Read) ([]byte, error) {
 		s, err := core.Decode(key, r.Value)
 		c := f.chains[key]
 		now := max(loaded, c.Timetable.Next(loaded)+after)
