@@ -265,12 +265,6 @@ func (a *Agent) backendPlan(cfg *config.Config) *backendPlan {
 	}
 }
 
-// needRunning reports whether a firing must wait for the peers to report if the job is still running.
-func (a *Agent) needRunning(job string) bool {
-	status, ok := a.dispatcher.Job(job)
-	return ok && status.Job.ConcurrencyPolicy != scheduler.Allow && status.Job.ClusterPolicy == election.Leader
-}
-
 // cleanupStack undoes setup steps in reverse order. A failed New, a failed Start and Stop all use it, so
 // there is a single shutdown path.
 type cleanupStack []func(context.Context) error
