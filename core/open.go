@@ -18,12 +18,14 @@ func (p *planner) open() bool {
 	}
 	lead := p.chain.lead()
 	at, owed := p.Backlog[0].First, false
+	// Of several firings that are all to run, one would skip or replace the other. So they take turns.
+	inTurn := owing || lead.OnMissed == RunAll && at != p.Backlog[len(p.Backlog)-1].Last
 	switch fresh := p.oldestFrom(p.Now - lead.Deadline); {
 	case !lead.catchesUp():
 		if waiting && lead.limited() && lead.Concurrency == Allow {
 			return false
 		}
-	case fresh != 0 && !lead.limited() && !(p.chain.Sole && fresh <= p.Started) && (lead.Concurrency == Allow || fresh == at && !owing):
+	case fresh != 0 && !lead.limited() && !(p.chain.Sole && fresh <= p.Started) && (lead.Concurrency == Allow || fresh == at && !inTurn):
 		at = fresh
 	case waiting || owing:
 		return false
