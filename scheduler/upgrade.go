@@ -4,6 +4,7 @@ import (
 	"errors"
 	"maps"
 	"math"
+	"math/rand/v2"
 	"slices"
 	"time"
 
@@ -21,6 +22,8 @@ const (
 	legacyHolder = core.Holder(math.MaxUint64)
 	// importWait is how long a new owner waits for the last records of the old one.
 	importWait = 2 * time.Second
+	// importPatience is how long it waits for a silent node instead, if work would be given up without its records.
+	importPatience = 10 * time.Second
 	// legacyKept is how long the progress of the old version is offered to the other nodes after states exist.
 	legacyKept = time.Minute
 )
@@ -30,9 +33,11 @@ var errImportWaits = errors.New("waiting for the last records of the previous ve
 // upgrade is the progress of the import.
 type upgrade struct {
 	d        *Dispatcher
-	usable   time.Time       // since when this node can use the states of its jobs; monotonic
-	leading  time.Time       // since when it leads, if it does
-	watching map[string]bool // the keys whose states have runs of the legacyHolder
+	usable   time.Time           // since when this node can use the states of its jobs; monotonic
+	leading  time.Time           // since when it leads, if it does
+	watching map[string]bool     // the keys whose states have runs of the legacyHolder
+	oneShots []*jobChain         // the @reboot jobs with retries; no firing makes the loop read their states
+	slots    map[string]core.Run // by run ID: the runs on nodes of the old version whose slots this node keeps
 }
 
 // review ends the import, and the runs of the old version. It returns how long the loop may sleep.
@@ -59,10 +64,39 @@ func (u *upgrade) review() time.Duration {
 			delete(u.watching, key)
 		}
 	}
-	if len(u.watching) > 0 {
+	u.oneShots = slices.DeleteFunc(u.oneShots, func(c *jobChain) bool {
+		pending := d.roles.Role(c.key(), c.name) != core.Elsewhere && u.legacy(c) != nil && unfinished(u.newest(c.name, time.Time{}))
+		if pending {
+			d.loop.Rewrite(c.key())
+		}
+		return pending || !u.usable.IsZero() && now.Sub(u.usable) > importPatience
+	})
+	if u.keepSlots(); len(u.watching)+len(u.slots) > 0 || len(u.oneShots) > 0 && !u.usable.IsZero() && d.cfg.Legacy() != nil {
 		return time.Second / 4
 	}
 	return forever
+}
+
+// keepSlots makes the leader hold the slots of the runs on old nodes, which can't write the state of the limits.
+func (u *upgrade) keepSlots() {
+	d := u.d
+	if len(u.slots) == 0 && (!d.roles.leads || d.cfg.Legacy() == nil) {
+		return
+	}
+	before, current := u.slots, slices.Collect(maps.Values(d.roles.heard))
+	u.slots = make(map[string]core.Run)
+	for _, r := range d.history.ClusterStarted() {
+		if run, kept := before[r.ID]; kept {
+			u.slots[r.ID] = run
+			delete(before, r.ID)
+		} else if len(r.Uses) > 0 && d.roles.leads && r.Node != d.node() && !slices.Contains(current, r.Node) {
+			u.slots[r.ID] = core.Run{Chain: alone.key(r.Job), Job: r.Job, Request: rand.Uint64() | 1, Attempt: 1} //nolint:gosec // no secret
+			d.loop.Adopt(core.Entry{Run: u.slots[r.ID], Uses: limitNames(r.Uses)})
+		}
+	}
+	for _, run := range before {
+		d.loop.Ended(run, core.Lost, millis(d.now()))
+	}
 }
 
 // begin finds the runs of the old version in the local states.
@@ -70,6 +104,8 @@ func (u *upgrade) begin() {
 	for _, c := range u.d.plan.chains {
 		if s := u.d.loop.State(c.key()); s.Imported != 0 {
 			u.watch(c.key(), &s)
+		} else if job := c.firsts[0].job; s.Timetable == 0 && job.Schedule.Reboot() && job.Retry.Maximum != 0 {
+			u.oneShots = append(u.oneShots, c)
 		}
 	}
 }
@@ -107,12 +143,25 @@ func (u *upgrade) endRuns(s *core.State) (ended, running bool) {
 	return ended, running
 }
 
+// newest returns the newest attempt of a job for a firing, or for its last boot if that is zero; nil: there is none.
 func (u *upgrade) newest(job string, at time.Time) *history.Run {
-	if e := u.d.plan.entries[job]; e != nil {
+	e := u.d.plan.entries[job]
+	switch {
+	case e == nil:
+		return nil
+	case !at.IsZero():
 		return u.d.history.Attempt(job, at, u.d.plan.scope(e.lastJob))
+	}
+	for _, r := range slices.Backward(u.runs(e.lastJob)) {
+		if r.Firing.IsZero() && r.Trigger != string(TriggerManual) {
+			return &r
+		}
 	}
 	return nil
 }
+
+// unfinished reports whether a run goes on, or has a retry. r may be nil.
+func unfinished(r *history.Run) bool { return r != nil && (r.Outcome == "" || !r.RetryAt.IsZero()) }
 
 // prepare returns what the loop is to see of a stored value.
 func (u *upgrade) prepare(key string, read store.Read) (store.Read, error) {
@@ -130,14 +179,25 @@ func (u *upgrade) prepare(key string, read store.Read) (store.Read, error) {
 	}
 	changed := s.Imported != 0 && u.watch(key, &s)
 	onLease := d.roles.view != nil && d.roles.view.Lease() != nil && e.chain.lane == shared
-	if (s.Timetable == 0 || onLease && read.Fence > max(s.Imported, s.Fence)) && d.roles.Role(key, e.name) != core.Elsewhere {
-		if old := u.legacy(e.chain, read.Fence); old != nil {
-			if e.chain.lane == shared && (time.Since(u.usable) < importWait || onLease && time.Since(u.leading) < importWait) {
-				return read, errImportWaits
+	if (s.Timetable == 0 || onLease && read.Fence > max(s.Imported, s.Fence)) && (read.Fence != 0 || e.chain.lane != shared) {
+		if old := u.legacy(e.chain); old != nil {
+			owns, waited := d.roles.Role(key, e.name) != core.Elsewhere, importPatience
+			if e.chain.lane == shared {
+				waited = time.Since(u.usable)
 			}
-			u.take(&s, e.chain, old, read.Fence)
-			u.watch(key, &s)
-			changed = true
+			if owns && onLease {
+				waited = min(waited, time.Since(u.leading))
+			}
+			switch {
+			case waited < importWait, !owns && s.Timetable == 0 && waited < importPatience: // its write would fence the state
+				return read, errImportWaits
+			case owns:
+				if certain := u.take(&s, e.chain, old, read.Fence); !certain && len(s.Backlog)+len(s.Rounds) > 0 && waited < importPatience {
+					return read, errImportWaits
+				}
+				u.watch(key, &s)
+				changed = true
+			}
 		}
 	}
 	if changed {
@@ -146,30 +206,25 @@ func (u *upgrade) prepare(key string, read store.Read) (store.Read, error) {
 	return read, nil
 }
 
-// legacy returns how far the old version had got with a chain, nil if that is not known.
-func (u *upgrade) legacy(c *jobChain, fence core.Time) *history.Legacy {
-	old, job := u.d.history.Legacy(), c.firsts[0].job
+// legacy returns how far the old version had got in the lane of a chain, nil if that is not known.
+func (u *upgrade) legacy(c *jobChain) *history.Legacy {
+	old := u.d.history.Legacy()
 	if c.lane == shared {
-		if old = u.d.cfg.Legacy(); fence == 0 {
-			return nil
-		}
+		old = u.d.cfg.Legacy()
 	}
-	switch {
-	case old == nil || old.Until.IsZero():
-		return nil
-	case old.Jobs != nil && !slices.Contains(old.Jobs, job.ScheduleSum()) && !job.Schedule.Reboot():
-		return nil // it is new, or has another schedule
-	case old.Jobs == nil && u.newestFiring(job).IsZero() && !slices.ContainsFunc(old.Owed, func(o history.Owed) bool { return o.Job == job.Name }):
+	if old == nil || old.Until.IsZero() {
 		return nil
 	}
 	return old
 }
 
-// runs returns the known runs of a job that count for this node.
+// runs returns the known runs of a job that count for this node: the ended ones, oldest first, and then the others.
 func (u *upgrade) runs(job *Job) []history.Run {
 	h, node := u.d.history, u.d.plan.scope(job)
-	return slices.DeleteFunc(append(h.ClusterRuns(job.Name, history.DefaultLimits().RunsPerJob), h.Running(job.Name)...),
-		func(r history.Run) bool { return node != "" && r.Node != node })
+	if node == "" {
+		return append(h.ClusterRuns(job.Name, history.DefaultLimits().RunsPerJob), h.Running(job.Name)...)
+	}
+	return append(h.Runs(job.Name), slices.DeleteFunc(h.Running(job.Name), func(r history.Run) bool { return r.Node != node })...)
 }
 
 // newestFiring returns the newest firing of a job that has a record.
@@ -187,104 +242,150 @@ func (u *upgrade) newestFiring(job *Job) (at time.Time) {
 	return at
 }
 
-// take replaces what the schedule has added to a state by what the old version has left.
-func (u *upgrade) take(s *core.State, c *jobChain, old *history.Legacy, fence core.Time) {
+// take replaces what the schedule has added to a state by what the old version has left. It reports whether it had
+// the records of all nodes. Without them, any work that was ready may have started.
+func (u *upgrade) take(s *core.State, c *jobChain, old *history.Legacy, fence core.Time) (certain bool) {
 	d, first := u.d, c.firsts[0].job
-	// Without the records of all nodes, any work that was ready may have started.
-	certain := c.lane != shared || d.cfg.Synced() && !slices.ContainsFunc(d.roles.view.Peers(), func(p election.Peer) bool {
+	certain = c.lane != shared || d.cfg.Synced() && !slices.ContainsFunc(d.roles.view.Peers(), func(p election.Peer) bool {
 		return p.Status != election.StatusSelf && !p.Status.Fresh()
 	})
 	if s.Imported = max(fence, 1); !certain {
 		s.Fence = max(s.Fence, fence)
 	}
-	until := millis(old.Until)
+	until, newest, owed := millis(old.Until), millis(u.newestFiring(first)), u.owed(c, old)
 	if c.lane == shared && d.roles.view.Lease() != nil {
 		until = min(until, fence) // a follower of that version did not record what no leader had claimed
 	}
-	s.Decided = max(s.Decided, until, millis(u.newestFiring(first)))
+	if known := slices.Contains(old.Jobs, first.ScheduleSum()) || old.Jobs == nil && (newest != 0 || owed[first.Name] != nil); !known && s.Timetable == 0 {
+		until = max(until, c.since) // the job is new, or has another schedule
+	}
+	s.Decided = max(s.Decided, until, newest)
 	s.Timetable, s.Since, s.Next, s.Backlog, s.Failing = c.table.Sum, s.Decided, c.table.Next(s.Decided), nil, nil
 	s.Rounds = slices.DeleteFunc(s.Rounds, func(r core.Round) bool { return r.Firing != 0 })
-	runs, done := u.runs(first), time.Time{}
-	if s.Unrun = nil; len(runs) < history.DefaultLimits().RunsPerJob { // the history shows all that ran
+	if s.Unrun = nil; len(u.runs(first)) < history.DefaultLimits().RunsPerJob { // the history shows all that ran
 		s.Unrun = core.Spans{{First: 1, Last: s.Decided}}
 	}
-	for _, r := range runs {
-		if r.Owed { // all older firings that were owed had run
-			done = later(done, r.Firing)
-		}
-	}
-	open := make(map[core.Time]bool)
-	for _, o := range old.Owed {
-		e := d.plan.configured(o.Job)
-		if e == nil || e.chain != c || e.job.ScheduleSum() != o.Schedule {
-			continue
-		}
-		for _, span := range o.Spans {
-			for at := span.First; e.job.step() && !at.After(span.Last) && len(open) < OwedLimit; at = at.Add(time.Second) {
-				open[millis(at)] = true
-			}
-			if from := max(millis(span.First), c.table.Next(millis(done))); e.job == first && from <= min(millis(span.Last), s.Decided) {
-				s.Backlog = append(s.Backlog, core.Span{First: from, Last: min(millis(span.Last), s.Decided)})
-			}
-		}
-	}
+	open, runs := make(map[core.Time]bool), make(map[string][]history.Run)
 	for _, e := range c.members {
-		known := u.runs(e.job)
-		for i, r := range known {
-			newest := i == len(known)-1 || r.Outcome == "" || e.job.step()
-			if newest && (r.Outcome == "" || !r.RetryAt.IsZero() || r.FinishedAt.After(old.Until)) && r.Trigger != string(TriggerManual) && !r.Firing.IsZero() {
+		for _, at := range owed[e.name] {
+			if e.job.step() || len(c.firsts) > 1 { // the backlog can't say which of several first jobs owe a firing
+				open[at] = true
+			} else if n := len(s.Backlog); n > 0 && c.table.Next(s.Backlog[n-1].Last) == at && at <= s.Decided {
+				s.Backlog[n-1].Last = at
+			} else if at <= s.Decided {
+				s.Backlog = append(s.Backlog, core.Span{First: at, Last: at})
+			}
+		}
+		runs[e.name] = u.runs(e.job)
+		failing := false
+		for i, r := range runs[e.name] {
+			if r.Outcome != "" {
+				failing = r.Outcome != history.Success
+			}
+			current := i == len(runs[e.name])-1 || r.Outcome == "" || len(c.members) > 1 // a newer run ends the retries of a single job
+			if current && (unfinished(&r) && unfinished(u.newest(e.name, r.Firing)) || r.FinishedAt.After(old.Until)) {
 				open[millis(r.Firing)] = true
 			}
 		}
-		if last := u.d.history.ClusterRuns(e.name, 1); e.job.OnlyIfLastSucceeded && len(last) > 0 && last[0].Outcome != history.Success {
+		if failing && e.job.OnlyIfLastSucceeded {
 			s.Failing = append(s.Failing, e.name)
 		}
 	}
+	if !first.Schedule.Reboot() || len(s.Rounds) > 0 {
+		delete(open, 0) // manual starts have no retries
+	}
 	for _, at := range slices.Sorted(maps.Keys(open)) {
-		if round := u.round(c, at, certain, fence); slices.ContainsFunc(round.Work, func(w core.Work) bool { return !w.Settled }) {
+		round := u.round(c, at, owed, runs)
+		for i := range round.Work {
+			if w := &round.Work[i]; !certain && !w.Settled && !mayHaveStarted(u.d.plan.entries[w.Job].job, &round, w, fence) {
+				w.Asked = max(w.Asked, fence+1) // it can't have started, so the fence does not apply
+			}
+		}
+		if slices.ContainsFunc(round.Work, func(w core.Work) bool { return !w.Settled }) {
 			s.Rounds = append(s.Rounds, round)
 		}
 	}
+	return certain
 }
 
-// round rebuilds a round from its records.
-func (u *upgrade) round(c *jobChain, at core.Time, certain bool, fence core.Time) core.Round {
+// owed returns the firings that each job of a chain had yet to run, in order.
+func (u *upgrade) owed(c *jobChain, old *history.Legacy) map[string][]core.Time {
+	owed := make(map[string][]core.Time)
+	for _, o := range old.Owed {
+		e := u.d.plan.configured(o.Job)
+		if e == nil || e.chain != c || e.job.ScheduleSum() != o.Schedule {
+			continue
+		}
+		previous, done, ran := c.table.Prev, core.Time(0), make(map[core.Time]bool)
+		if e.job.step() { // a round can begin at any second
+			previous = func(at core.Time) core.Time { return at - at%1000 }
+		}
+		for _, r := range u.runs(e.job) { // the list may be older than the records
+			if ran[millis(r.Firing)] = !e.job.step(); r.Owed && !e.job.step() {
+				done = max(done, millis(r.Firing)) // owed firings run in order
+			}
+		}
+		var list []core.Time
+		for _, span := range slices.Backward(o.Spans) {
+			for at := previous(millis(span.Last)); at >= millis(span.First) && at > done && len(list) < OwedLimit; at = previous(at - 1) {
+				if !ran[at] {
+					list = append(list, at)
+				}
+			}
+		}
+		slices.Reverse(list)
+		owed[o.Job] = list
+	}
+	return owed
+}
+
+// round rebuilds a round from the records.
+func (u *upgrade) round(c *jobChain, at core.Time, owed map[string][]core.Time, runs map[string][]history.Run) core.Round {
 	round, repeats := core.Round{Firing: at}, make(map[string]time.Time)
 	for _, e := range c.members {
-		w, job, ready := core.Work{Job: e.name, Attempt: 1}, e.job, true
+		w, job := core.Work{Job: e.name, Attempt: 1}, e.job
 		for _, name := range job.After {
-			before := round.Of(name)
-			repeats[e.name], ready = later(repeats[e.name], repeats[name]), ready && (before == nil || before.Settled)
+			repeats[e.name] = later(repeats[e.name], repeats[name])
 		}
 		r := u.newest(e.name, timeOf(at))
 		if r != nil && r.Repeat.Before(repeats[e.name]) {
 			r = nil
 		} else if r != nil {
-			repeats[e.name], w.Attempt = r.Repeat, r.Attempt
+			repeats[e.name], w.Attempt, w.Owed = r.Repeat, r.Attempt, r.Owed && !job.step()
+			w.Last = r.Trigger == string(TriggerManual) && len(c.members) == 1
 		}
+		if at == 0 && r != nil { // a boot is a request
+			w.Request, repeats[e.name] = 1, later(r.StartedAt, r.FinishedAt)
+		}
+		_, owes := slices.BinarySearch(owed[e.name], at)
 		switch w.Asked = millis(repeats[e.name]); {
 		case job.switchedOff():
 			continue
+		case r == nil && owes:
+			w.Owed = !job.step()
+		case r == nil && w.Asked == 0 && len(runs[e.name]) >= history.DefaultLimits().RunsPerJob && millis(runs[e.name][0].Firing) > at:
+			w.Result, w.Settled = core.Lost, true // it may have had a record
 		case r == nil && !job.step():
 			w.Result, w.Settled = core.Missed, true
 		case r == nil:
-			ready = ready && !job.Approval
-		case r.Outcome == "":
-			w.Holder, ready = legacyHolder, false
+		case r.Outcome == "", r.Outcome == history.Lost && r.RetryAt.IsZero() && len(c.members) > 1: // the loop decides on its retry
+			w.Holder = legacyHolder
 		case !r.RetryAt.IsZero():
-			w.Attempt, w.From = r.Attempt+1, millis(r.RetryAt)
-			ready = w.From <= fence
-		case r.Outcome == history.Lost && len(c.members) > 1: // the loop decides on its retry
-			w.Holder, ready = legacyHolder, false
+			w.Attempt, w.From, w.Last = r.Attempt+1, millis(r.RetryAt), false
 		case r.Outcome == history.Cancelled && job.Approval:
 			w.Result, w.Settled = core.Skipped, true
 		default:
 			w.Result, w.Settled = results[r.Outcome], true
 		}
-		if !certain && !ready && !w.Settled {
-			w.Asked = max(w.Asked, fence+1) // it can't have started, so the fence does not apply
-		}
 		round.Work = append(round.Work, w)
 	}
 	return round
+}
+
+// mayHaveStarted reports whether some work was ready by an instant.
+func mayHaveStarted(job *Job, round *core.Round, w *core.Work, by core.Time) bool {
+	return w.Holder == 0 && w.From <= by && !job.Approval && !slices.ContainsFunc(job.After, func(name string) bool {
+		before := round.Of(name)
+		return before != nil && !before.Settled
+	})
 }
