@@ -110,6 +110,28 @@ func (u *upgrade) begin() {
 	}
 }
 
+// leave stores the backlogs and the open rounds of the local lane for a downgrade. Version 0.2 finds retries in
+// the history.
+func (u *upgrade) leave() {
+	for _, c := range u.d.plan.chains {
+		s := u.d.loop.State(local.key(c.name))
+		for _, e := range c.members {
+			var spans []history.Span
+			for _, r := range s.Rounds {
+				if w := r.Of(e.name); w != nil && w.Waiting() && w.Attempt == 1 && (e.job.step() || w.Request == 0) {
+					spans = append(spans, history.Span{First: timeOf(r.Firing), Last: timeOf(r.Firing)})
+				}
+			}
+			for i := 0; i < len(s.Backlog) && !e.job.step(); i++ {
+				spans = append(spans, history.Span{First: timeOf(s.Backlog[i].First), Last: timeOf(s.Backlog[i].Last)})
+			}
+			if slices.SortFunc(spans, func(a, b history.Span) int { return a.First.Compare(b.First) }); len(spans) > 0 {
+				u.d.history.LeaveOwed(history.Owed{Job: e.name, Schedule: e.job.ScheduleSum(), Spans: spans})
+			}
+		}
+	}
+}
+
 // watch notes whether a state has runs of the old version.
 func (u *upgrade) watch(key string, s *core.State) (ended bool) {
 	ended, running := u.endRuns(s)

@@ -52,12 +52,10 @@ func (s Seen) Old() *Legacy {
 const legacyName = "legacy"
 
 // loadLegacy moves the progress of an old version into the values if that has written the file last. The other
-// values are outdated then. After a downgrade, the old version finds no progress, so it repeats nothing.
+// values are outdated then. After a downgrade, the old version finds only what LeaveOwed has
+// stored, so it repeats nothing.
 func (h *DB) loadLegacy(tx *bolt.Tx) error {
 	meta, cluster := bucket(tx, bucketMeta), bucket(tx, bucketCluster)
-	if bytes.Equal(meta.Get(keyStamp), meta.Get(keyAlive)) {
-		return nil
-	}
 	old := Legacy{Until: readTime(tx, []byte("watched"))}
 	var obsolete []string
 	err := read(tx, bucketCluster, func(name string, data []byte) (err error) {
@@ -76,9 +74,17 @@ func (h *DB) loadLegacy(tx *bolt.Tx) error {
 	for _, name := range obsolete {
 		err = cmp.Or(err, cluster.Delete([]byte(name)))
 	}
+	if bytes.Equal(meta.Get(keyStamp), meta.Get(keyAlive)) {
+		return err // there was no downgrade
+	}
 	text, _ := json.Marshal(old) // it was JSON before
 	return cmp.Or(err, meta.Delete([]byte("watched")), tx.DeleteBucket([]byte(bucketValues)), prepare(tx),
 		key{bucketValues, legacyName}.write(tx, text))
+}
+
+// LeaveOwed stores owed firings for version 0.2, in case that opens the file next. This version deletes them.
+func (h *DB) LeaveOwed(o Owed) {
+	_ = h.change(func() { h.writer.put(clusterKey('w', o.Job), &o) })
 }
 
 // Legacy returns the progress of an old version that used the file, or nil. It must not be changed.
