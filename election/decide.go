@@ -29,7 +29,7 @@ const (
 	Spread Distribution = "spread"
 )
 
-// Action is what a node does with one firing, retry or one-shot.
+// Action is what a node does with one firing or one-shot.
 type Action int
 
 // The actions.
@@ -37,11 +37,11 @@ const (
 	// Skip: not here, not now; the firing is over for this node unless it gains
 	// ownership within the starting deadline.
 	Skip Action = iota
-	// Run it here. A scheduled Leader firing under election still needs its claim.
+	// Run it here. A scheduled Leader firing under election still needs its grant.
 	Run
-	// Defer: ask again later (a retry or a pending @reboot one-shot).
+	// Defer: ask again later (a pending @reboot one-shot).
 	Defer
-	// Abandon drops the retry or one-shot permanently.
+	// Abandon drops the one-shot permanently.
 	Abandon
 )
 
@@ -98,24 +98,6 @@ func Decide(policy Policy, elect bool, v *View, job string) Decision {
 		return v.decidePreferLeader(job)
 	}
 	return Decision{Code: CodeUnknownPolicy, Reason: fmt.Sprintf("unknown cluster policy %q", policy)}
-}
-
-// DecideRetry asks the same before a retry is launched. The action is Run, Defer (the
-// cause is transient, ask again) or Abandon (another node positively owns the job, so
-// that running here could double).
-func DecideRetry(policy Policy, elect bool, v *View, job string) Decision {
-	d := Decide(policy, elect, v, job)
-	if d.Action == Run {
-		return d
-	}
-	d.Action = Defer
-	if v == nil || v.Conflict() || !v.Quorate() || !v.Settled() {
-		return d
-	}
-	if owner := v.AvailableOwner(v.spreadBy(job)); owner != "" && !v.isMe(owner) {
-		d.Action = Abandon
-	}
-	return d
 }
 
 // DecideReboot asks for a pending @reboot one-shot; ran is whether the cluster knows it

@@ -85,51 +85,6 @@ func TestDecide(t *testing.T) {
 	}
 }
 
-func TestDecideRetry(t *testing.T) {
-	const job = "tick-leader-only"
-	// A peer vouches for a better owner that this node can't confirm.
-	better := "yacron-x"
-	for rendezvous(job, []string{"yacron-c", better}) != better {
-		better += "x"
-	}
-	unconfirmed := converged("yacron-c", abc, func(s *State) {
-		spread(s)
-		s.Peers[0].QuorateVouched = []string{better}
-	})
-	for _, c := range []struct {
-		what   string
-		policy Policy
-		elect  bool
-		v      *View
-		want   Action
-	}{
-		{"election off", Leader, false, nil, Run},
-		{"leads", Leader, true, converged("yacron-a", abc, nil), Run},
-		{"another leads", Leader, true, converged("yacron-b", abc, nil), Abandon},
-		{"another leads", PreferLeader, true, converged("yacron-b", abc, nil), Abandon},
-		{"another owns", Leader, true, converged("yacron-a", abc, spread), Abandon},
-		{"an unconfirmed node owns", Leader, true, unconfirmed, Defer},
-		{"no manager", Leader, true, nil, Defer},
-		{"no manager", PreferLeader, true, nil, Run},
-		{"conflict", Leader, true, converged("yacron-b", abc, func(s *State) { s.Peers[0].DeclaredSize = 9 }), Defer},
-		{"hold", PreferLeader, true, converged("yacron-b", abc, func(s *State) {
-			s.Peers = append(s.Peers, Peer{Status: StatusUnknown})
-			s.ConfiguredSize = 3
-		}), Defer},
-		{"no quorum", Leader, true, NewView(State{NodeName: "b", InstanceID: "i", ElectLeader: true, ConfiguredSize: 3}), Defer},
-		{"stopping with a successor", Leader, true, converged("yacron-a", abc, func(s *State) { s.Stopping = true }), Abandon},
-		{"stopping alone", Leader, true, NewView(State{NodeName: "a", InstanceID: "i", ConfiguredSize: 1, Stopping: true}), Defer},
-		{"store gone", Leader, true, NewView(State{NodeName: "a", Lease: &Lease{Holder: "b"}}), Defer},
-		{"store gone", PreferLeader, true, NewView(State{NodeName: "a", Lease: &Lease{Holder: "b"}}), Run},
-		{"lease elsewhere", Leader, true, NewView(State{NodeName: "a", Lease: &Lease{Fresh: true, Holder: "b"}}), Abandon},
-		{"lease nowhere", Leader, true, NewView(State{NodeName: "a", Lease: &Lease{Fresh: true}}), Defer},
-	} {
-		if d := DecideRetry(c.policy, c.elect, c.v, job); d.Action != c.want || d.Code == "" || d.Reason == "" {
-			t.Errorf("%s, %s: %+v, want %s", c.policy, c.what, d, c.want)
-		}
-	}
-}
-
 func TestDecideReboot(t *testing.T) {
 	const job = "tick-leader-only"
 	lead, follow := converged("yacron-a", abc, nil), converged("yacron-b", abc, nil)

@@ -8,7 +8,7 @@
 // ones included, is an [Observation], and [Observe] is the only way in which a row
 // changes. The rows and a few facts about the node itself are a [State]; [NewView]
 // computes everything that follows from it once, and the [View] never changes
-// afterwards. [Decide], [DecideRetry] and [DecideReboot] are the only places that say
+// afterwards. [Decide] and [DecideReboot] are the only places that say
 // whether this node runs a job, always with a stable code and a reason in words.
 // A lease backend fills in [Lease] instead of rows.
 //

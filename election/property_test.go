@@ -18,7 +18,7 @@ func verdicts(v *View) map[string]any {
 	for _, policy := range []Policy{Leader, PreferLeader, EveryNode} {
 		for _, job := range []string{"a", "backup"} {
 			all[fmt.Sprint(policy, job)] = []Decision{
-				Decide(policy, true, v, job), DecideRetry(policy, true, v, job), DecideReboot(policy, true, v, job, false),
+				Decide(policy, true, v, job), DecideReboot(policy, true, v, job, false),
 			}
 		}
 	}
@@ -118,15 +118,15 @@ func checkView(t interface{ Errorf(string, ...any) }, v *View) {
 		t.Errorf("a held view takes itself for the available leader")
 	}
 	for _, policy := range []Policy{Leader, PreferLeader, EveryNode, ""} {
-		d, retry, boot := Decide(policy, true, v, "x"), DecideRetry(policy, true, v, "x"), DecideReboot(policy, true, v, "x", false)
-		for _, d := range []Decision{d, retry, boot} {
+		d, boot := Decide(policy, true, v, "x"), DecideReboot(policy, true, v, "x", false)
+		for _, d := range []Decision{d, boot} {
 			if d.Code == "" || d.Reason == "" || len(d.Reason) > 4096 {
 				t.Errorf("%s: decision %+v", policy, d)
 			}
 		}
-		if d.Action != Run && d.Action != Skip || retry.Action == Skip || boot.Action == Skip || boot.Action == Abandon ||
-			(d.Action == Run) != (retry.Action == Run) || boot.Action == Run && d.Action != Run {
-			t.Errorf("%s: %s, retry %s, @reboot %s", policy, d.Action, retry.Action, boot.Action)
+		if d.Action != Run && d.Action != Skip || boot.Action == Skip || boot.Action == Abandon ||
+			boot.Action == Run && d.Action != Run {
+			t.Errorf("%s: %s, @reboot %s", policy, d.Action, boot.Action)
 		}
 		if policy == Leader && d.Action == Run && (v.Conflict() || !v.Quorate()) {
 			t.Errorf("a Leader job runs in a conflict or without a quorum")

@@ -1,9 +1,12 @@
 package alarm
 
 import (
+	"maps"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/yacron2/yacron2/election"
 )
 
 // newCluster returns nodes that watch their cluster, which has been healthy for two minutes.
@@ -115,4 +118,22 @@ func TestExpiringCA(t *testing.T) {
 	w.expect("and on b", 5*time.Minute, "certificate c")
 	w.nodes[2].troubles = nil
 	w.expect("and on c", time.Minute, "certificate c over")
+}
+
+// An upgrade from a version before 0.3 is no trouble for a while, although the node has no quorum.
+func TestUpgradeIsGivenTime(t *testing.T) {
+	for older, want := range map[bool]map[string]time.Duration{
+		true:  {NoQuorum: holderGrace, JobsDiffer: upgradeGrace, MemberMissing: memberGrace},
+		false: {NoQuorum: 0, JobsDiffer: 0, MemberMissing: memberGrace},
+	} {
+		got := make(map[string]time.Duration)
+		for _, trouble := range FindingsOf("a", election.NewView(election.State{NodeName: "a", ElectLeader: true, Peers: []election.Peer{
+			{Host: "b:1", NodeName: "b", Status: election.StatusDrifted, Older: older}, {Host: "c:1", Status: election.StatusUnreachable},
+		}}), nil).Troubles {
+			got[trouble.Check] = trouble.Grace
+		}
+		if !maps.Equal(got, want) {
+			t.Errorf("older %v: %v, want %v", older, got, want)
+		}
+	}
 }

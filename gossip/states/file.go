@@ -181,7 +181,7 @@ func Parse(data []byte) (c Content, err error) {
 			}
 		}
 	}
-	if uint64(at) < synced { //nolint:gosec // not negative
+	if uint64(at) < synced {
 		return Content{}, fmt.Errorf("%w: only %d of %d bytes are intact", ErrDamaged, at, synced)
 	}
 	return c, nil

@@ -18,20 +18,6 @@ import (
 // fence is the time after its start in which an agent without stored states grants no firing.
 const fence = 2 * time.Second
 
-// decision returns a node's newest decision about a firing.
-func decision(n *testcluster.Node, job string, firing time.Time) (api.Decision, error) {
-	why, err := n.Why(job)
-	if err != nil {
-		return api.Decision{}, err
-	}
-	for _, d := range slices.Backward(why.Decisions) {
-		if !d.First.After(firing) && !d.Firing.Before(firing) {
-			return d, nil
-		}
-	}
-	return api.Decision{}, fmt.Errorf("%s has decided nothing about %s: %+v", n.NodeName, firing.Format(time.TimeOnly), why.Decisions)
-}
-
 // A firing does not run twice when the nodes that knew of it restart, and a node that has missed it takes over.
 // With stored states it reads the grant; without them it finds a fence.
 func TestRestartedMajority(t *testing.T) {
