@@ -87,3 +87,21 @@ func TestClocksOfPeers(t *testing.T) {
 	}
 	a.scrape().expect(t, map[string]string{series: "absent"})
 }
+
+// The others ignore the writes of a node whose clock is wrong. It must not stay their leader.
+func TestLeaderWithAWrongClockHandsOver(t *testing.T) {
+	t.Parallel()
+	for _, off := range []time.Duration{time.Minute, -time.Minute} {
+		var ahead atomic.Int64
+		agents := startCluster(t, 3, someJobs, "", func(i int, o *Options) {
+			if i == 0 {
+				o.now = func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
+			}
+		})
+		eventually(t, "node-a leads", func() bool { return awaitLeader(t, agents) == "node-a" })
+		ahead.Store(int64(off))
+		eventually(t, "node-b leads", func() bool { return awaitLeader(t, agents) == "node-b" })
+		ahead.Store(0)
+		eventually(t, "node-a leads again", func() bool { return awaitLeader(t, agents) == "node-a" })
+	}
+}

@@ -43,7 +43,7 @@ type Chain struct {
 	// Jobs has the first jobs, which have no After, and then each step after those that it follows. A chain
 	// that was removed has none.
 	Jobs []*Job
-	// Kept has earlier definitions for work that began before a reload. The keys have Attempt 0.
+	// Kept has earlier definitions for work that began before a reload. A key with Attempt 0 stands for all attempts.
 	Kept      map[Run]*Job
 	Timetable Timetable
 	Since     Time      // when this node loaded the Timetable
@@ -57,6 +57,9 @@ type Chain struct {
 
 	index map[string]int // of Jobs; see position
 }
+
+// MaxWork bounds the rounds that wait for a step, times their jobs, so that a state fits into every store.
+const MaxWork = 10_000
 
 // Concurrency says what a firing does while its job is running.
 type Concurrency uint8
@@ -178,8 +181,10 @@ func (c *Chain) work(r *Round, job string) *Work {
 
 // jobOf returns the definition that applies to some work, nil if its job was removed.
 func (c *Chain) jobOf(r *Round, w *Work) *Job {
-	if j := c.Kept[Run{c.Key, w.Job, r.Firing, w.Request, 0}]; j != nil {
-		return j
+	for _, attempt := range [...]int{w.Attempt, 0} {
+		if j := c.Kept[Run{c.Key, w.Job, r.Firing, w.Request, attempt}]; j != nil {
+			return j
+		}
 	}
 	return c.job(w.Job)
 }

@@ -12,7 +12,7 @@ const format = 1
 var ErrFormat = errors.New("the stored state cannot be read")
 
 // coder reads or writes a value, so that one function describes both directions. Numbers are varints. Each
-// instant is relative to the one before, and the name of a job is empty if it equals the key. Kubernetes keeps
+// instant is relative to the one before, and a name is spelled out at most once. Kubernetes keeps
 // the states of all jobs in one object, and these compress well.
 type coder struct {
 	data    []byte
@@ -20,6 +20,8 @@ type coder struct {
 	failed  bool
 	key     string
 	last    Time
+	texts   []string          // that were read
+	numbers map[string]uint64 // of the texts that were written
 }
 
 func number[T ~uint8 | ~uint32 | ~uint64 | ~int | ~int64](c *coder, v *T) {
@@ -97,21 +99,30 @@ func (c *coder) flags(flags ...*bool) {
 
 func (c *coder) name(s *string) { c.text(s, Name(c.key)) }
 
+// text codes 0 for the usual text, an odd number for one that has occurred before, or twice the length of a new one.
 func (c *coder) text(s *string, usual string) {
-	text := *s
-	if text == usual {
-		text = ""
+	var n uint64
+	if earlier, ok := c.numbers[*s]; ok && *s != usual {
+		n = 2*earlier + 1
+	} else if *s != usual {
+		n = 2 * uint64(len(*s))
 	}
-	n := uint64(len(text))
 	switch number(c, &n); {
-	case !c.reading:
-		c.data = append(c.data, text...)
-	case n > uint64(len(c.data)):
-		c.failed = true
-	case n == 0:
+	case n == 0 && c.reading:
 		*s = usual
+	case n == 0, n%2 == 1 && !c.reading:
+	case !c.reading:
+		if c.data = append(c.data, *s...); c.numbers == nil {
+			c.numbers = make(map[string]uint64)
+		}
+		c.numbers[*s] = uint64(len(c.numbers))
+	case n%2 == 1 && n/2 < uint64(len(c.texts)):
+		*s = c.texts[n/2]
+	case n%2 == 1 || n/2 > uint64(len(c.data)):
+		c.failed = true
 	default:
-		*s, c.data = string(c.data[:n]), c.data[n:]
+		*s, c.data = string(c.data[:n/2]), c.data[n/2:]
+		c.texts = append(c.texts, *s)
 	}
 }
 
@@ -156,7 +167,6 @@ func (s *State) code(c *coder) {
 		number(c, &o.Holder)
 		c.flags(&o.Final)
 	})
-	list(c, &s.Failing, c.name)
 	list(c, &s.Answered, func(r *Receipt) {
 		number(c, &r.ID)
 		c.times(&r.At, &r.Asked)

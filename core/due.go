@@ -73,12 +73,15 @@ func (p *planner) remove() {
 // chain was first loaded.
 func (p *planner) changeTimetable() {
 	c := p.chain
-	since := min(c.Since, p.Now)
+	since := min(max(c.Since, p.Outvoted(c.Key)), p.Now)
 	switch {
 	case p.Timetable == 0:
-		p.Unrun = Spans{{1, since}}
+		handled := p.Handled(c.Key, 0) // the jobs may have had another state
+		if len(handled) == 0 {
+			p.Unrun = Spans{{1, since}}
+		}
 		since = max(since, p.Now-Retention)
-		for _, s := range p.Handled(c.Key, since) { // the jobs may have had another state
+		for _, s := range handled {
 			since = max(since, min(s.Last, p.Now))
 		}
 	case p.Timetable == c.Before.Sum:
@@ -111,7 +114,6 @@ func (p *planner) replay() {
 	if first := t.Next(p.Gap.First - 1); first != 0 && first <= p.Now {
 		s := Span{first, t.Prev(p.Now)}
 		p.Unrun.cut(t, p.Gap.First, s.Last)
-		p.record(s, s.count(t), Withdrawn, 0)
 		p.Backlog.add(t, p.Since, s)
 		p.Gap.First = s.Last + 1
 	}
@@ -132,8 +134,10 @@ func (p *planner) trim(t Schedule) {
 			}
 		}
 	}
-	for _, s := range p.Handled(p.chain.Key, p.Backlog[0].First) {
-		p.Backlog.cut(t, s.First, s.Last)
+	if !p.chain.Sole {
+		for _, s := range p.Handled(p.chain.Key, p.Backlog[0].First) {
+			p.Backlog.cut(t, s.First, s.Last)
+		}
 	}
 	drop(0, p.Fence, Unknown, Fenced)
 	if len(p.chain.Jobs) == 0 {
@@ -182,7 +186,7 @@ func (p *planner) lateCause(j *Job) Cause {
 
 // record gives each first job one outcome for firings that have no round.
 func (p *planner) record(s Span, count int64, result Result, cause Cause) {
-	if s.First <= p.Fence && result != Withdrawn {
+	if s.First <= p.Fence {
 		result, cause = Unknown, Fenced
 	}
 	jobs := slices.DeleteFunc(slices.Clone(p.chain.firsts()), func(j *Job) bool { return j.Disabled })

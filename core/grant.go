@@ -1,7 +1,5 @@
 package core
 
-import "slices"
-
 // load is what a job has in all rounds.
 type load struct {
 	mine      []Run // held by this node
@@ -99,15 +97,15 @@ func (p *planner) verdict(r *Round, w *Work, j *Job, l *load) (Result, Cause) {
 		return Missed, Changed
 	case w.Until != 0 && p.Now > w.Until:
 		return Missed, p.lateCause(j)
-	case l.waiting >= p.chain.MaxWaiting:
+	case l.waiting >= p.chain.MaxWaiting, j.step() && l.waiting >= MaxWork/len(r.Work):
 		return Missed, Overflow
-	case j.step() && settled && j.OnlyIfLastSucceeded && slices.Contains(p.Failing, j.Name) && !l.running() && !l.retrying:
+	case j.step() && settled && j.OnlyIfLastSucceeded && p.LastFailed(j.Name) && !l.running() && !l.retrying:
 		return Missed, LastFailed
 	case j.step():
 	case w.Owed && j.OnMissed == RunOnce && (l.waiting > 0 || len(p.Backlog) > 0 && p.Backlog[len(p.Backlog)-1].Last > r.Firing):
 		return Missed, Superseded
 	case w.Owed && (l.running() || l.retrying):
-	case j.OnlyIfLastSucceeded && slices.Contains(p.Failing, j.Name):
+	case j.OnlyIfLastSucceeded && p.LastFailed(j.Name):
 		return Skipped, LastFailed
 	case w.Owed:
 	case j.Concurrency == Forbid && (l.running() || l.queued), j.Concurrency == Replace && l.elsewhere:

@@ -45,6 +45,7 @@ type key struct {
 	wake     Time   // by the wall clock; 0: none
 	retry    Time   // the uptime before which no update begins
 	pause    Time   // before that
+	failing  Time   // the uptime since which updates have failed, if pause is not 0
 	proposal []byte // of the newest Change
 	planned  Time   // the uptime then
 	observed []byte // the newest copy that arrived since
@@ -116,7 +117,7 @@ func (l *Loop) Adopt(e Entry) {
 // unit returns the unit of a key for a change. It is new if there was none.
 func (l *Loop) unit(name string) *unit {
 	if l.units[name] == nil {
-		u := &unit{key: key{name: name, changed: true}, chain: &Chain{Key: name, Timetable: Never, Since: l.started}}
+		u := &unit{key: key{name: name, changed: true}, chain: &Chain{Key: name, Timetable: Never, Since: l.started, MaxWaiting: MaxWork}}
 		i, _ := slices.BinarySearchFunc(l.ordered, name, func(u *unit, name string) int { return cmp.Compare(u.name, name) })
 		l.units[name], l.ordered = u, slices.Insert(l.ordered, i, u)
 	}
@@ -127,15 +128,24 @@ func (l *Loop) unit(name string) *unit {
 	return u
 }
 
-// Configure replaces the chains and the sizes of the shared limits.
+var noChain = new(Chain)
+
+// Configure replaces the chains and the sizes of the shared limits. A chain without jobs is removed like one that
+// is left out, but its open rounds go on with Chain.Kept.
 func (l *Loop) Configure(chains []*Chain, sizes map[string]int, now Clock) {
-	configured := make(map[string]bool, len(chains))
+	configured := make(map[string]*Chain, len(chains))
 	for _, c := range slices.SortedFunc(slices.Values(chains), func(a, b *Chain) int { return cmp.Compare(a.Key, b.Key) }) {
-		l.unit(c.Key).chain, configured[c.Key] = c, true
+		l.unit(c.Key)
+		configured[c.Key] = c
 	}
 	for _, u := range l.ordered {
-		if !configured[u.name] && len(u.chain.Jobs) > 0 {
-			u.chain = &Chain{Key: u.name, Timetable: Never, Since: now.Wall, Before: u.chain.Timetable}
+		c, old := cmp.Or(configured[u.name], noChain), u.chain
+		if u.chain = c; len(c.Jobs) > 0 {
+			continue
+		}
+		u.chain = &Chain{Key: u.name, Kept: c.Kept, Timetable: Never, Since: old.Since, Before: old.Before, MaxWaiting: MaxWork}
+		if len(old.Jobs) > 0 {
+			u.chain.Since, u.chain.Before = now.Wall, old.Timetable
 		}
 	}
 	l.slots.sizes = sizes
@@ -263,6 +273,9 @@ func (l *Loop) Change(name string, value []byte, fence Time, token uint64, now C
 // Failed says that the update of a key has failed, or that its result is unknown.
 func (l *Loop) Failed(name string, now Clock) {
 	k := l.key(name)
+	if k.pause == 0 {
+		k.failing = now.Uptime
+	}
 	k.pause = min(max(2*k.pause, retryMin), retryMax)
 	// Competing nodes pause for different times.
 	k.retry = now.Uptime + k.pause/2 + Time(uint64(l.me)*uint64(now.Uptime+1)%uint64(k.pause/2)) //nolint:gosec // any bits will do
@@ -348,7 +361,7 @@ func (l *Loop) change(u *unit, value []byte, fence Time, token uint64) ([]byte, 
 	if err != nil {
 		return nil, err
 	}
-	if fence > s.Imported {
+	if fence > max(s.Imported, s.Fence) {
 		s = s.Fenced(fence)
 	}
 	u.decision = new(l.plan(u, s, token))
@@ -472,11 +485,11 @@ func (l *Loop) review(k *key, needed func() bool) {
 
 // expire gives up the requests whose writes have kept failing. One that waits for a slot stays.
 func (l *Loop) expire(u *unit) {
-	if u.pause == 0 || u.busy {
+	if u.pause == 0 || u.busy || l.clock.Uptime-u.failing < RequestLimit/2 {
 		return
 	}
 	for _, q := range slices.Clone(u.requests) {
-		if l.clock.Wall > q.At+RequestLimit {
+		if l.clock.Wall > q.At+RequestLimit && !slices.ContainsFunc(u.wants, func(t Ticket) bool { return t.Request == q.ID }) {
 			l.answer(u, Answer{ID: q.ID, Reply: Unconfirmed})
 		}
 	}

@@ -39,6 +39,11 @@ type Cluster interface {
 	// Handled returns periods, from an instant on, whose firings were decided outside of a chain's state: without
 	// a majority, by an older version, or in a state that was lost. They are dropped without an outcome.
 	Handled(chain string, from Time) []Span
+	// LastFailed reports whether the newest run of a job did not succeed.
+	LastFailed(job string) bool
+	// Outvoted returns until when a node with other jobs may have planned a chain; 0: none has. A timetable that
+	// this node has loaded meanwhile applies from then on.
+	Outvoted(chain string) Time
 	// Holders returns the other nodes that may have taken slots before an instant, and may still have them.
 	Holders(before Time) []Holder
 }

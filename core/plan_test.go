@@ -27,6 +27,8 @@ func (sole) Busy(_, _ string) bool       { return false }
 func (sole) Handled(string, Time) []Span { return nil }
 func (sole) Presence(Holder) Presence    { return Alive }
 func (sole) Holders(Time) []Holder       { return nil }
+func (sole) LastFailed(string) bool      { return false }
+func (sole) Outvoted(string) Time        { return 0 }
 func (sole) Heard(Holder)                {}
 func (sole) Pauses(string) []Span        { return nil }
 

@@ -99,6 +99,9 @@ func (p *planner) repeated(q Request, applied Receipt) {
 // apply returns the work that an accepted request is about. The reply is 0 if the request has to wait.
 func (p *planner) apply(q Request) (*Work, Reply) {
 	j, decision := p.chain.job(q.Job), q.Action == Approve || q.Action == Reject
+	if r := p.Round(q.Firing); decision && r.Of(q.Job) != nil {
+		j = p.chain.jobOf(r, r.Of(q.Job))
+	}
 	switch {
 	case j == nil || j.Disabled || j.Approval != decision:
 		return nil, NoSuchJob

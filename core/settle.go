@@ -36,12 +36,6 @@ func (p *planner) conclude(r *Round, w *Work) {
 	retry := j.retries(w, w.Result, len(r.Work) > 1)
 	p.Outbox = append(p.Outbox, Outcome{Run: run, First: r.Firing, Count: 1, Asked: w.Asked,
 		Result: w.Result, Cause: w.Cause, Holder: w.Holder, Final: !retry})
-	if w.Holder != 0 && w.Result <= Lost {
-		p.Failing = slices.DeleteFunc(p.Failing, func(name string) bool { return name == w.Job })
-		if w.Result != Succeeded && j != nil && j.OnlyIfLastSucceeded {
-			p.Failing = append(p.Failing, w.Job)
-		}
-	}
 	if w.Settled = true; retry {
 		delay := j.Retry.delay(run)
 		next := Work{Job: w.Job, Request: w.Request, Asked: w.Asked, Attempt: w.Attempt + 1, From: w.From + delay, Owed: w.Owed}
@@ -50,6 +44,8 @@ func (p *planner) conclude(r *Round, w *Work) {
 			next.From = max(next.From, r.earliest(&next))
 		}
 		*w = next
+	} else {
+		w.Holder, w.Token, w.From, w.Until, w.Delays = min(w.Holder, 1), 0, 0, 0, 0 // these take most of its room
 	}
 }
 

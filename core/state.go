@@ -19,7 +19,6 @@ type State struct {
 	Rounds  []Round   // in the order of their firings
 	Outbox  []Outcome // outcomes that may not have reached the history
 
-	Failing  []string  // the jobs whose newest run did not succeed
 	Unrun    Spans     // some periods in which no firing has started; a backfill takes its firing from here
 	Gap      Span      // the longest recent such period, which is planned again if all clocks return into it
 	Fence    Time      // rounds up to here may have been granted in a state that was lost
@@ -46,7 +45,7 @@ type Work struct {
 	Manual      bool   // a person asked for this job to run
 	Last        bool   // no retry follows
 
-	Holder  Holder // 0 while it waits
+	Holder  Holder // 0 while it waits; 1 once it is settled, if it had one
 	Token   uint64
 	Result  Result // 0 until it has ended
 	Cause   Cause
@@ -75,12 +74,11 @@ const (
 	Succeeded Result = iota + 1
 	Failed
 	Cancelled
-	Lost      // it may have started, and its end is not known
-	Unknown   // it may have started under a state that was lost
-	Missed    // it should have started, and did not
-	Skipped   // it was not to start
-	Blocked   // a job before it did not succeed
-	Withdrawn // the clocks were set back: earlier outcomes of these firings no longer count
+	Lost    // it may have started, and its end is not known
+	Unknown // it may have started under a state that was lost
+	Missed  // it should have started, and did not
+	Skipped // it was not to start
+	Blocked // a job before it did not succeed
 )
 
 // Cause says why an attempt never started, or why its holder will not report its end.
@@ -133,7 +131,7 @@ type Receipt struct {
 // clone returns a copy that shares no memory with s.
 func (s State) clone() State {
 	s.Backlog, s.Unrun, s.Outbox = slices.Clone(s.Backlog), slices.Clone(s.Unrun), slices.Clone(s.Outbox)
-	s.Failing, s.Answered, s.Rounds = slices.Clone(s.Failing), slices.Clone(s.Answered), slices.Clone(s.Rounds)
+	s.Answered, s.Rounds = slices.Clone(s.Answered), slices.Clone(s.Rounds)
 	for i := range s.Rounds {
 		s.Rounds[i].Work = slices.Clone(s.Rounds[i].Work)
 	}
@@ -147,7 +145,7 @@ func (s State) Fenced(upTo Time) State {
 	s.Fence, s.Unrun, s.Gap = max(s.Fence, upTo), nil, Span{}
 	for i := range s.Outbox {
 		o := &s.Outbox[i]
-		if o.Holder == 0 && max(o.First, o.Asked) <= upTo && o.Result != Withdrawn {
+		if o.Holder == 0 && max(o.First, o.Asked) <= upTo {
 			o.Result, o.Cause = Unknown, Fenced
 		}
 	}

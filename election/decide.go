@@ -186,6 +186,9 @@ func (v *View) decideByOwner(owner string) Decision {
 
 func (v *View) stopping(owner string) Decision {
 	d := Decision{Code: CodeStopping, Reason: "this node is stopping", Owner: owner}
+	if v.astray {
+		d.Reason = "this node hands over, because its clock differs from those of the others"
+	}
 	if owner != "" {
 		d.Reason += "; " + owner + " takes over"
 	}

@@ -127,7 +127,6 @@ func (v *View) computeMutual() []*Peer {
 
 // stoppingNames returns the names of the nodes known to be stopping. Direct observations take precedence
 // over reports from others. A name stays electable if another process with that name is not stopping.
-// Stopping is irreversible.
 func (v *View) stoppingNames() names {
 	met, stopping := make(names), make(names) // instance ids
 	for i := range v.state.Peers {

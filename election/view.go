@@ -74,6 +74,7 @@ type View struct {
 	availableElectorate  []string // {me} ∪ mutual ∪ available contenders, likewise
 	twins                []twin   // lower instances of this node's name
 	settled              bool
+	astray               bool // it hands over like a stopping node, because its clock is wrong
 	unconfirmedMutual    bool // a mutual peer has not reported a quorum
 	conflictNames        []string
 	conflictingSizes     []int
@@ -91,12 +92,30 @@ func NewView(s State) *View {
 		return v
 	}
 	v.computeSize() // each step depends on the previous ones
+	v.astray = !s.Stopping && v.clockIsWrong()
+	v.state.Stopping = s.Stopping || v.astray
 	v.computeConflicts()
 	v.computeSets(v.computeMutual())
 	v.settled = v.converged()
 	v.computeTwins()
 	v.computeTags()
 	return v
+}
+
+// clockIsWrong reports whether a majority of the nodes have clocks that are too far from this one's, in one
+// direction. They ignore its writes, so it must not lead.
+func (v *View) clockIsWrong() bool {
+	ahead, behind := 0, 0
+	for _, p := range v.state.Peers {
+		switch s := p.Skew; {
+		case s == nil || !p.Status.Fresh() || s.Ahead.Abs()-s.Error <= ClockSkew:
+		case s.Ahead > 0:
+			ahead++
+		default:
+			behind++
+		}
+	}
+	return max(ahead, behind) >= v.quorum
 }
 
 // State returns the state from which the view was computed.
@@ -125,7 +144,7 @@ func (v *View) Distribution() Distribution {
 	return v.state.Distribution
 }
 
-// Stopping reports whether this node hands over.
+// Stopping reports whether this node hands over: it is stopping, or its clock is wrong.
 func (v *View) Stopping() bool { return v.state.Stopping }
 
 // Peers returns the peer rows in configured order; none on a lease backend.

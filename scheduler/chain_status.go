@@ -133,7 +133,7 @@ type rounds struct {
 	*jobChain
 	d     *Dispatcher
 	state core.State           // with the rounds of all lanes
-	keys  map[core.Time]string // of the rounds that are not in the chain's lane
+	keys  map[core.Time]string // of the rounds that are in other states
 	steps map[stepKey]*Step
 }
 
@@ -144,15 +144,12 @@ type stepKey struct {
 
 func (d *Dispatcher) rounds(c *jobChain) *rounds {
 	r := &rounds{jobChain: c, d: d, state: d.loop.State(c.key())}
-	for _, l := range []lane{shared, local, alone} {
-		if l == c.lane || l == shared && !d.plan.elect {
-			continue
-		}
-		for _, round := range d.loop.State(l.key(c.name)).Rounds {
+	for _, key := range c.keys()[1:] {
+		for _, round := range d.loop.State(key).Rounds {
 			if r.keys == nil {
 				r.keys = make(map[core.Time]string)
 			}
-			r.state.Rounds, r.keys[round.Firing] = append(r.state.Rounds, round), l.key(c.name)
+			r.state.Rounds, r.keys[round.Firing] = append(r.state.Rounds, round), key
 		}
 	}
 	if r.keys != nil {

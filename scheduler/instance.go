@@ -176,7 +176,7 @@ func (d *Dispatcher) IsRunning(name string) bool {
 // that ids sort by start, and 20 random ones.
 func newRunID(now time.Time) string {
 	var b [16]byte
-	binary.BigEndian.PutUint64(b[:], uint64(now.UnixMilli())<<16) //nolint:gosec // it is after 1970
-	rand.Read(b[6:])                                              // never fails
+	binary.BigEndian.PutUint64(b[:], uint64(now.UnixMilli())<<16)
+	rand.Read(b[6:]) // never fails
 	return hex.EncodeToString(b[:])
 }

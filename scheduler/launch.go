@@ -45,8 +45,8 @@ func (s *supervisor) granted(g core.Start) {
 	e, job, inst := d.plan.entries[g.Job], d.plan.jobFor(g.Run), s.asked[g.Request]
 	if e == nil || e.chain == nil || !e.job.Enabled || e.job.Excluded { // by a reload during the write
 		d.loop.Ended(g.Run, core.Missed, millis(d.now()))
-		if e != nil && !g.Manual {
-			d.outcomes.miss(e, decisionOn(g.Run).with(DecidedMissed, CodeRemoved, removedText))
+		if !g.Manual {
+			d.outcomes.miss(d.plan.recorded(g.Job), decisionOn(g.Run).with(DecidedMissed, CodeRemoved, removedText))
 		}
 		return
 	}

@@ -242,6 +242,7 @@ func (d *Dispatcher) answer(a core.Answer) {
 	default:
 		inst.refusal = &NotStartedError{removedText}
 	}
+	d.log.Info("manual start refused", "job", inst.entry.name, "run", inst.record.ID, "reason", inst.refusal)
 	d.runs.answered(inst)
 	close(inst.begun)
 	d.runs.remove(inst)

@@ -55,11 +55,7 @@ func (s *scribe) unsettled(key string, err error) {
 // publish records an outcome, unless the node that ran it does.
 func (s *scribe) publish(o core.Outcome) {
 	d := s.d
-	e := d.plan.entries[o.Job]
-	if e == nil {
-		e = &entry{name: o.Job, lastJob: &Job{Name: o.Job}}
-	}
-	v := decisionOn(o.Run)
+	e, v := d.plan.recorded(o.Job), decisionOn(o.Run)
 	if e.lastJob.step() && o.Attempt == 1 {
 		v.Trigger = TriggerAfter
 	}
@@ -69,7 +65,7 @@ func (s *scribe) publish(o core.Outcome) {
 	switch {
 	case o.Cause == core.Unheard:
 		s.infer(e, o)
-	case o.Holder != 0, o.Result == core.Succeeded, o.Cause == core.Rejected, o.Cause == core.Resolved, o.Result == core.Withdrawn:
+	case o.Holder != 0, o.Result == core.Succeeded, o.Cause == core.Rejected, o.Cause == core.Resolved:
 	case e.lastJob.Excluded && laneOf(o.Chain) == local && o.Attempt == 1: // the nodes that match run it
 	case o.Result == core.Skipped, o.Result == core.Blocked:
 		s.note(e, v.because(DecidedSkipped, s.whySkipped(e, o)))
@@ -219,7 +215,7 @@ func (s *scribe) addRun(e *entry, kind EventKind, r, failed *history.Run) {
 // miss records and reports firings that did not run, unless the history knows better.
 func (s *scribe) miss(e *entry, v Decided) {
 	d, job := s.d, e.lastJob
-	quiet := v.Code == CodeCovered || v.Code == CodeRemoved && v.Reason != changedText // nothing is lost
+	quiet := v.Code == CodeCovered || v.Code == CodeRemoved && (e.job == nil || !job.Enabled || e.retired) // nothing is lost
 	m := &history.Missed{
 		Job: e.name, Firing: v.Firing, At: d.now(), Code: v.Code, Reason: v.Reason, Node: d.node(),
 		Once: d.plan.shares(job), First: v.First, Count: int64(v.Count), Unreported: job.OnMiss != nil && !quiet,
@@ -236,7 +232,7 @@ func (s *scribe) miss(e *entry, v Decided) {
 }
 
 const (
-	fencedText  = "too many nodes had just started without their data, so whether another node ran it is not known"
+	fencedText  = "it was due before the cluster had a state for this job, or that was lost, so whether another node ran it is not known"
 	changedText = "the schedule was changed while no agent was running"
 )
 
@@ -294,7 +290,11 @@ func (s *scribe) whySkipped(e *entry, o core.Outcome) election.Decision {
 		return s.d.runs.stillRunning(e)
 	case o.Cause == core.LastFailed:
 		return election.Decision{Code: CodeLastFailed, Reason: "the newest run did not succeed, and onlyIfLastSucceeded is set: fix the cause and start the job manually"}
-	case o.Cause == core.Upstream && e.chain != nil:
+	case o.Cause == core.Upstream && len(e.lastJob.After) == 1 && o.Result == core.Blocked:
+		return election.Decision{Code: CodeUpstream, Reason: e.lastJob.After[0] + " did not succeed"}
+	case o.Cause == core.Upstream && len(e.lastJob.After) == 1:
+		return election.Decision{Code: CodeUpstream, Reason: e.lastJob.After[0] + " was skipped"}
+	case o.Cause == core.Upstream && e.chain != nil && len(e.chain.members) < 100: // or it takes long
 		return election.Decision{Code: CodeUpstream, Reason: s.d.rounds(e.chain).step(e.name, timeOf(o.Firing)).Reason}
 	case o.Cause == core.Upstream:
 		return election.Decision{Code: CodeUpstream, Reason: "a job before it did not succeed"}

@@ -38,8 +38,8 @@ type planned struct {
 	jobs    []*entry // in configuration order, and then the retired ones
 	entries map[string]*entry
 	chains  []*jobChain
-	// kept has the definitions with which the rounds began that were open at a reload; see core.Chain.Kept.
-	kept map[core.Run]*Job
+	// kept has, by key, the definitions with which the rounds began that were open at a reload; see core.Chain.Kept.
+	kept map[string]map[core.Run]*Job
 }
 
 // entry is the state of one job name. It remains after the job is removed while instances run.
@@ -67,7 +67,8 @@ type jobChain struct {
 	name    string   // the lowest among its first jobs
 	members []*entry // the first jobs, and then each step after the jobs that it follows
 	firsts  []*entry
-	lane    lane // in which it gets new firings, unless it is alone
+	formers []string // other keys that its jobs had before a reload, while those states have work
+	lane    lane     // in which it gets new firings, unless it is alone
 
 	table, before core.Timetable // see core.Chain
 	since         core.Time
@@ -76,6 +77,17 @@ type jobChain struct {
 }
 
 func (c *jobChain) key() string { return c.lane.key(c.name) }
+
+// keys returns the keys of all states that may have rounds of the chain, its own first.
+func (c *jobChain) keys() []string {
+	keys := []string{c.key()}
+	for _, l := range []lane{shared, local, alone} {
+		if l != c.lane {
+			keys = append(keys, l.key(c.name))
+		}
+	}
+	return append(keys, c.formers...)
+}
 
 // isAlone reports whether the chain gets its firings in the alone lane.
 func (c *jobChain) isAlone() bool { return c.alone.First != 0 && c.alone.Last == 0 }
@@ -101,9 +113,16 @@ func (d *Dispatcher) Apply(plan Plan) {
 	}
 	p.elect, p.jobSet, p.applied = plan.Elect, plan.JobSet, true
 	p.backend = d.history.UseBackend(plan.Backend, d.now())
-	previous := make(map[string]*jobChain, len(p.chains))
+	previous, keys := make(map[string]*jobChain, len(p.chains)), make(map[*entry][]string)
 	for _, c := range p.chains {
 		previous[c.key()] = c
+		for _, key := range append(slices.Clip(c.formers), c.key()) {
+			if s := d.loop.State(key); len(s.Rounds)+len(s.Outbox) > 0 {
+				for _, e := range c.members {
+					keys[e] = append(keys[e], key)
+				}
+			}
+		}
 	}
 	p.replaceJobs(plan.Jobs)
 	p.link()
@@ -112,6 +131,13 @@ func (d *Dispatcher) Apply(plan Plan) {
 		if p.shares(c.firsts[0].job) {
 			c.lane = shared
 		}
+		for _, e := range c.members {
+			for _, key := range keys[e] {
+				if core.Name(key) != c.name && !slices.Contains(c.formers, key) {
+					c.formers = append(c.formers, key)
+				}
+			}
+		}
 		c.table = c.timetable()
 		if old := previous[c.key()]; old != nil && !moved {
 			if c.before, c.alone = old.table, old.alone; old.table.Sum == c.table.Sum {
@@ -119,6 +145,7 @@ func (d *Dispatcher) Apply(plan Plan) {
 			}
 		}
 	}
+	p.retire()
 	d.roles.reloaded()
 	p.configure()
 }
@@ -126,35 +153,52 @@ func (d *Dispatcher) Apply(plan Plan) {
 // shares reports whether one node of the cluster runs the firings of a job.
 func (p *planned) shares(job *Job) bool { return p.elect && job.ClusterPolicy != election.EveryNode }
 
-// replaceJobs gives the entries their new definitions. Open rounds of chains keep the old ones, unless the job
-// is disabled or can no longer run here.
+// replaceJobs gives the entries their new definitions. Open rounds keep the old ones, unless the job is disabled
+// or can no longer run here.
 func (p *planned) replaceJobs(jobs []*Job) {
-	keys := make([]string, len(p.chains))
-	for i, c := range p.chains {
-		keys[i] = c.key()
-	}
-	kept := p.openWork(keys...)
-	before := p.entries
-	p.entries, p.jobs = make(map[string]*entry, len(jobs)), make([]*entry, 0, len(jobs))
-	for i, job := range jobs {
-		e := cmp.Or(before[job.Name], &entry{name: job.Name})
-		delete(before, job.Name)
-		e.job, e.lastJob, e.index, e.retired = job, job, i, false
-		p.entries[job.Name], p.jobs = e, append(p.jobs, e)
-	}
-	for run, old := range kept {
-		if e := before[run.Job]; e != nil && old.step() {
-			e.retired = true
-		} else if e := p.entries[run.Job]; e == nil || !e.job.Enabled || e.job.Excluded != old.Excluded || e.job.step() != old.step() {
-			delete(kept, run)
+	kept := make(map[string]map[core.Run]*Job)
+	for _, c := range p.chains {
+		for _, key := range append(slices.Clip(c.formers), c.key()) {
+			if open := p.openWork(key); len(open) > 0 {
+				kept[key] = open
+			}
 		}
 	}
-	p.kept = kept
-	for _, e := range slices.SortedFunc(maps.Values(before), func(a, b *entry) int { return strings.Compare(a.name, b.name) }) {
-		if e.retired {
-			p.entries[e.name], p.jobs = e, append(p.jobs, e)
-		} else {
-			p.entries[e.name] = e
+	for _, e := range p.jobs {
+		e.job, e.chain, e.retired = nil, nil, false
+	}
+	p.jobs, p.kept = make([]*entry, len(jobs)), kept
+	for i, job := range jobs {
+		e := cmp.Or(p.entries[job.Name], &entry{name: job.Name})
+		e.job, e.lastJob, e.index = job, job, i
+		p.entries[job.Name], p.jobs[i] = e, e
+	}
+	for _, open := range kept {
+		maps.DeleteFunc(open, func(run core.Run, old *Job) bool {
+			job := p.entries[run.Job].job
+			return job == nil && !old.step() || job != nil && (!job.Enabled || job.Excluded != old.Excluded)
+		})
+	}
+}
+
+// retire lists the removed steps that open rounds still need with the chain that has these rounds, and forgets
+// the other removed jobs.
+func (p *planned) retire() {
+	needed := make(map[string]bool)
+	for _, c := range p.chains {
+		for _, key := range c.keys() {
+			needed[key] = true
+			for _, run := range slices.SortedFunc(maps.Keys(p.kept[key]), func(a, b core.Run) int { return strings.Compare(a.Job, b.Job) }) {
+				if e := p.entries[run.Job]; e.job == nil {
+					e.job, e.chain, e.retired = p.kept[key][run], c, true
+					p.jobs, c.members = append(p.jobs, e), append(c.members, e)
+				}
+			}
+		}
+	}
+	maps.DeleteFunc(p.kept, func(key string, _ map[core.Run]*Job) bool { return !needed[key] })
+	for _, e := range p.entries {
+		if e.job == nil {
 			p.remove(e)
 		}
 	}
@@ -162,25 +206,30 @@ func (p *planned) replaceJobs(jobs []*Job) {
 
 // remove forgets a job that is no longer configured, as soon as it has no instances.
 func (p *planned) remove(e *entry) {
-	e.job, e.chain = nil, nil
+	e.job, e.chain, e.retired = nil, nil, false
 	if p.d.runs.logs.drop(e); len(e.instances) == 0 {
 		delete(p.entries, e.name)
 	}
 }
 
-// openWork returns the present definitions of the runs in progress, and of the work that is left in the open
-// rounds of chains.
-func (p *planned) openWork(keys ...string) map[core.Run]*Job {
-	open := make(map[core.Run]*Job)
-	for _, key := range keys {
-		for _, r := range p.d.loop.State(key).Rounds {
-			for _, w := range r.Work {
-				run := core.Run{Chain: key, Job: w.Job, Firing: r.Firing, Request: w.Request}
-				// The definition of a job that can't run on this node is incomplete: it lacks RunAs.
-				if job := p.jobFor(run); job != nil && job.Enabled && r.Firing != 0 && (w.Held() || !w.Settled && len(r.Work) > 1) {
-					open[run] = job
-				}
+// openWork returns the present definitions of a state's runs in progress, and of the work that is left in its
+// rounds with several jobs.
+func (p *planned) openWork(key string) (open map[core.Run]*Job) {
+	for _, r := range p.d.loop.State(key).Rounds {
+		for _, w := range r.Work {
+			run := core.Run{Chain: key, Job: w.Job, Firing: r.Firing, Request: w.Request, Attempt: w.Attempt}
+			// The definition of a job that can't run on this node is incomplete: it lacks RunAs.
+			job := p.jobFor(run)
+			if job == nil || !job.Enabled || r.Firing == 0 || w.Settled || !w.Held() && len(r.Work) == 1 {
+				continue
 			}
+			if len(r.Work) > 1 {
+				run.Attempt = 0
+			}
+			if open == nil {
+				open = make(map[core.Run]*Job)
+			}
+			open[run] = job
 		}
 	}
 	return open
@@ -188,37 +237,39 @@ func (p *planned) openWork(keys ...string) map[core.Run]*Job {
 
 // jobFor returns the definition that applies to a run, nil if its job is not known.
 func (p *planned) jobFor(run core.Run) *Job {
-	run.Attempt = 0
-	if e := p.entries[run.Job]; e != nil {
-		return cmp.Or(p.kept[run], e.lastJob)
+	e, kept := p.entries[run.Job], p.kept[run.Chain]
+	if e == nil {
+		return nil
 	}
-	return nil
+	exact := kept[run]
+	run.Attempt = 0
+	return cmp.Or(exact, kept[run], e.lastJob)
 }
 
-// sweep drops the definitions of a chain's rounds that have ended, and the retired steps that no round needs.
+// sweep drops the definitions of a state's rounds that have ended, and the retired steps that no round needs.
 func (p *planned) sweep(key string) {
-	if len(p.kept) == 0 {
+	kept := p.kept[key]
+	if len(kept) == 0 {
 		return
 	}
-	open, needed, before := p.openWork(key), make(map[string]bool), len(p.kept)
-	for run, job := range p.kept {
-		if run.Chain == key && open[run] == nil {
-			delete(p.kept, run)
-		} else if job.step() {
-			needed[run.Job] = true
-		}
+	open, ended := p.openWork(key), make(map[string]bool)
+	maps.DeleteFunc(kept, func(run core.Run, _ *Job) bool {
+		ended[run.Job] = ended[run.Job] || open[run] == nil
+		return open[run] == nil
+	})
+	if len(kept) == 0 {
+		delete(p.kept, key)
 	}
-	if len(p.kept) == before {
-		return
-	}
-	for _, e := range p.jobs {
-		if e.retired && !needed[e.name] {
-			if e.chain != nil {
-				e.chain.members = slices.DeleteFunc(slices.Clone(e.chain.members), func(m *entry) bool { return m == e })
-			}
-			p.remove(e)
-			p.jobs = slices.DeleteFunc(slices.Clone(p.jobs), func(m *entry) bool { return m == e })
+	for name, over := range ended {
+		e := p.entries[name]
+		if !over || e == nil || !e.retired || slices.ContainsFunc(e.chain.keys(), func(key string) bool {
+			return slices.ContainsFunc(slices.Collect(maps.Keys(p.kept[key])), func(run core.Run) bool { return run.Job == name })
+		}) {
+			continue
 		}
+		e.chain.members = slices.DeleteFunc(slices.Clone(e.chain.members), func(m *entry) bool { return m == e })
+		p.jobs = slices.DeleteFunc(slices.Clone(p.jobs), func(m *entry) bool { return m == e })
+		p.remove(e)
 	}
 }
 
@@ -228,6 +279,14 @@ func (p *planned) configured(name string) *entry {
 		return e
 	}
 	return nil
+}
+
+// recorded returns the entry with which an outcome of a job is recorded. The job may have been removed.
+func (p *planned) recorded(name string) *entry {
+	if e := p.entries[name]; e != nil {
+		return e
+	}
+	return &entry{name: name, lastJob: &Job{Name: name}}
 }
 
 // configure passes the chains to the loop.
@@ -245,6 +304,11 @@ func (p *planned) configure() {
 			for _, limit := range e.job.Uses {
 				sizes[limit.Name] = limit.Slots
 			}
+		}
+	}
+	for key := range p.kept {
+		if e := p.configured(core.Name(key)); (e == nil || e.chain.name != e.name) && !d.roles.abandons(laneOf(key)) {
+			chains = append(chains, &core.Chain{Key: key, Kept: p.keptRules(key)})
 		}
 	}
 	d.loop.Configure(chains, sizes, d.reading())
@@ -288,13 +352,17 @@ func (p *planned) chainIn(c *jobChain, l lane) *core.Chain {
 			out.Jobs = append(out.Jobs, e.job.rules(l))
 		}
 	}
-	for run, job := range p.kept {
-		if run.Chain == out.Key {
-			if out.Kept == nil {
-				out.Kept = make(map[core.Run]*core.Job)
-			}
-			out.Kept[run] = job.rules(l)
-		}
-	}
+	out.Kept = p.keptRules(out.Key)
 	return out
+}
+
+// keptRules returns core.Chain.Kept for a key.
+func (p *planned) keptRules(key string) (rules map[core.Run]*core.Job) {
+	for run, job := range p.kept[key] {
+		if rules == nil {
+			rules = make(map[core.Run]*core.Job, len(p.kept[key]))
+		}
+		rules[run] = job.rules(laneOf(key))
+	}
+	return rules
 }

@@ -29,7 +29,8 @@ type roles struct {
 	heard     map[core.Holder]string // with this node
 	reachable bool                   // the shared store answers
 	leads     bool
-	stale     bool // the roles of the jobs must be computed again
+	outvoted  core.Time // see core.Cluster
+	stale     bool      // the roles of the jobs must be computed again
 
 	roster  core.Roster
 	counted time.Time // when silence was last counted; zero: all are heard
@@ -167,16 +168,62 @@ func (d *Dispatcher) OnRemoteRecords(news []history.Entry) {
 }
 
 // Handled implements core.Cluster.
-func (r *roles) Handled(key string, from core.Time) []core.Span {
+func (r *roles) Handled(key string, from core.Time) (spans []core.Span) {
 	e := r.d.plan.configured(core.Name(key))
-	if e == nil || laneOf(key) == local {
+	if e == nil {
 		return nil
 	}
-	spans := spansOf(r.d.history.Handled(e.name, timeOf(from)))
-	if c := e.chain; c != nil && laneOf(key) == shared && c.alone.Last >= from {
+	c, since := e.chain, time.UnixMilli(int64(from))
+	for _, m := range c.members {
+		spans = append(spans, spansOf(r.d.history.Handled(m.name, since, r.d.plan.scope(m.job)))...)
+	}
+	for _, former := range c.formers { // its newest records may still be on their way
+		s := r.d.loop.State(former)
+		for _, round := range s.Rounds {
+			for _, w := range round.Work {
+				s.Outbox = append(s.Outbox, core.Outcome{Run: core.Run{Job: w.Job, Firing: round.Firing}, Holder: w.Holder})
+			}
+		}
+		for _, o := range s.Outbox {
+			if m := r.d.plan.configured(o.Job); o.Holder != 0 && o.Firing != 0 && m != nil && m.chain == c {
+				spans = append(spans, core.Span{First: o.Firing, Last: o.Firing})
+			}
+		}
+	}
+	if laneOf(key) == shared && c.alone.Last > max(from, 1) {
 		spans = append(spans, core.Span{First: c.alone.First + 1, Last: c.alone.Last})
 	}
 	return spans
+}
+
+// LastFailed implements core.Cluster.
+func (r *roles) LastFailed(job string) bool {
+	runs := r.d.history.RecentRuns(job, 1)
+	if e := r.d.plan.configured(job); e != nil && r.d.plan.shares(e.job) {
+		runs = r.d.history.ClusterRuns(job, 1)
+	}
+	return len(runs) > 0 && runs[0].Outcome != history.Success
+}
+
+// Outvoted implements core.Cluster.
+func (r *roles) Outvoted(key string) core.Time {
+	if laneOf(key) != shared {
+		return 0
+	}
+	return r.outvoted
+}
+
+// isOutvoted reports whether a node that may have other jobs speaks for the cluster in a view, which may be nil.
+func isOutvoted(v *election.View) bool {
+	if v == nil {
+		return false
+	}
+	if l := v.Lease(); l != nil {
+		return l.Fresh && l.Holder != "" && !l.Own
+	}
+	return !v.Quorate() && slices.ContainsFunc(v.Peers(), func(p election.Peer) bool {
+		return p.Status.Fresh() && !p.Older && p.DeclaredSize > 0 && len(p.MutualAgreeing)+1 >= election.Quorum(p.DeclaredSize)
+	})
 }
 
 // Holders implements core.Cluster. Only gossip can lose the state of the limits while their runs go on.
@@ -206,6 +253,9 @@ func (r *roles) update(view *election.View, heard map[core.Holder]string, reacha
 	d, sleep := r.d, forever
 	if view != r.view && view != nil && (r.view == nil || view.Quorate() && !r.view.Quorate()) {
 		r.returned, r.hurried = time.Now(), false
+	}
+	if isOutvoted(r.view) {
+		r.outvoted = millis(d.now().Add(-time.Second)) // that may have ended a moment ago
 	}
 	r.stale = r.stale || view != r.view || reachable != r.reachable
 	r.view, r.reachable = view, reachable

@@ -41,8 +41,8 @@ func laneOf(key string) lane {
 // touch makes the loop plan a chain again, in all lanes. c may be nil.
 func (d *Dispatcher) touch(c *jobChain) {
 	if c != nil {
-		for _, l := range []lane{shared, local, alone} {
-			d.loop.Touch(l.key(c.name))
+		for _, key := range c.keys() {
+			d.loop.Touch(key)
 		}
 	}
 }

@@ -282,7 +282,7 @@ func (u *upgrade) take(s *core.State, c *jobChain, old *history.Legacy, fence co
 		until = max(until, c.since) // the job is new, or has another schedule
 	}
 	s.Decided = max(s.Decided, until, newest)
-	s.Timetable, s.Since, s.Next, s.Backlog, s.Failing = c.table.Sum, s.Decided, c.table.Next(s.Decided), nil, nil
+	s.Timetable, s.Since, s.Next, s.Backlog = c.table.Sum, s.Decided, c.table.Next(s.Decided), nil
 	s.Rounds = slices.DeleteFunc(s.Rounds, func(r core.Round) bool { return r.Firing != 0 })
 	if s.Unrun = nil; len(u.runs(first)) < history.DefaultLimits().RunsPerJob { // the history shows all that ran
 		s.Unrun = core.Spans{{First: 1, Last: s.Decided}}
@@ -299,18 +299,11 @@ func (u *upgrade) take(s *core.State, c *jobChain, old *history.Legacy, fence co
 			}
 		}
 		runs[e.name] = u.runs(e.job)
-		failing := false
 		for i, r := range runs[e.name] {
-			if r.Outcome != "" {
-				failing = r.Outcome != history.Success
-			}
 			current := i == len(runs[e.name])-1 || r.Outcome == "" || len(c.members) > 1 // a newer run ends the retries of a single job
 			if current && (unfinished(&r) && unfinished(u.newest(e.name, r.Firing)) || r.FinishedAt.After(old.Until)) {
 				open[millis(r.Firing)] = true
 			}
-		}
-		if failing && e.job.OnlyIfLastSucceeded {
-			s.Failing = append(s.Failing, e.name)
 		}
 	}
 	if !first.Schedule.Reboot() || len(s.Rounds) > 0 {

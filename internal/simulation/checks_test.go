@@ -124,7 +124,7 @@ func (w *world) proposed(a *agent, key string, before, next []byte, fence Time, 
 			if x.Holder == a.disk.holder && x.Held() {
 				a.offered = append(a.offered, c.Run)
 			}
-			if _, known := w.claimed[c]; !known && x.Holder == a.disk.holder {
+			if _, known := w.claimed[c]; !known && x.Holder == a.disk.holder && !x.Settled {
 				w.claimed[c] = w.away[a.index]
 				w.check(a.roles[x.Job] == core.Here || x.Manual && x.Attempt == 1, "granted by another than the owner", c)
 			}

@@ -29,10 +29,6 @@ func (w *world) publish(by *node, outcomes []core.Outcome) {
 			old, known := w.outcomes[run]
 			// The outcomes of the time when all clocks were ahead are withdrawn, but arrive in any order.
 			provisional := w.ahead && run.Firing > w.excursion.First-deadline-skew && run.Request == 0 && o.Holder == 0 && run.Attempt == 1
-			if o.Result == core.Withdrawn {
-				w.check(w.ahead || w.clocks, "withdrawn without cause", o)
-				return
-			}
 			if provisional && !jobs[o.Job].step() && w.time < calmFrom-skew || w.ahead && o.Holder == 0 && o.Firing > w.time+2*skew {
 				return
 			}

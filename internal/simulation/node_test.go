@@ -81,6 +81,18 @@ func (a *agent) Holders(Time) (holders []core.Holder) {
 	return holders
 }
 
+func (a *agent) Outvoted(string) Time { return 0 }
+
+// LastFailed reads the history, which all nodes have at once here.
+func (a *agent) LastFailed(job string) bool {
+	for _, p := range slices.Backward(a.processes) {
+		if p.Job == job && p.result != 0 {
+			return p.result != core.Succeeded
+		}
+	}
+	return false
+}
+
 func (a *agent) Heard(h core.Holder) { a.roster.Heard(h) }
 
 func (a *agent) Pauses(job string) (spans []core.Span) {

@@ -87,7 +87,7 @@ func TestHandled(t *testing.T) {
 		here.AddStarted(Run{ID: "manual", Job: "j"}), there.AddStarted(Run{ID: "running", Job: "j", Firing: at(3)}), there.AddRun(alone)))
 	here.AddMissed(Missed{Job: "j", Firing: at(4), At: at(4)})
 	catchUp(t, here, there)
-	got := here.Handled("j", at(1))
+	got := here.Handled("j", at(1), "")
 	slices.SortFunc(got, func(a, b Span) int { return a.First.Compare(b.First) })
 	if want := []Span{{at(1), at(1)}, {at(3), at(3)}, {at(5).Add(time.Millisecond), at(8)}}; !slices.Equal(got, want) {
 		t.Errorf("handled %v, want %v", got, want)

@@ -66,13 +66,13 @@ func (h *DB) allRuns(job string) iter.Seq[*record[Run]] {
 	}
 }
 
-// Handled returns the firings of a job, from an instant on, that a run on any node stands for.
-func (h *DB) Handled(job string, from time.Time) (periods []Span) {
+// Handled returns the firings of a job, from an instant on, that a run stands for: on any node, or only on the one named.
+func (h *DB) Handled(job string, from time.Time, node string) (periods []Span) {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
 	for k := range h.allRuns(job) {
 		switch r := &k.value; {
-		case r.Firing.Before(from):
+		case r.Firing.Before(from), node != "" && r.Node != node:
 		case r.AloneSince.IsZero():
 			periods = append(periods, Span{r.Firing, r.Firing})
 		default:

@@ -1,0 +1,163 @@
+package scheduler
+
+import (
+	"errors"
+	"testing"
+	"time"
+)
+
+// The state of a chain is named after its lowest first job. These reloads give jobs another state.
+
+const everyMinute = "* * * * *"
+
+func TestRegroupingRepeatsNoFiring(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		c.begin(testJob(t, "dump", everyMinute, leader))
+		wait(50 * time.Second)
+		next := Plan{Elect: true, Jobs: []*Job{testJob(t, "prepare", everyMinute, leader), testJob(t, "dump", everyMinute, leader, after("prepare"))}}
+		c.cut(c.a)
+		c.a.Apply(next)
+		wait(20 * time.Second)
+		c.b.Apply(next)
+		c.c.Apply(next)
+		c.cut()
+		wait(time.Minute)
+		c.ran("dump", "a 00:02/1", "b 00:01/1")
+	})
+}
+
+func TestRegroupingKeepsOpenRounds(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		h.lasts("dump", 10*time.Minute)
+		h.begin(false, nil, testJob(t, "dump", everyHour), testJob(t, "upload", everyHour, after("dump")))
+		wait(65 * time.Minute)
+		h.Apply(Plan{Jobs: []*Job{testJob(t, "dump", everyHour), testJob(t, "assets", everyHour), testJob(t, "upload", everyHour, after("dump", "assets"))}})
+		wait(20 * time.Minute)
+		equal(t, "upload", h.runner.of("upload"), []string{"01:10:00"})
+	})
+}
+
+// The removed step still runs for the open round, but it no longer ties b to the schedule of a.
+func TestRemovedStepSplitsItsChain(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		h.lasts("a", 10*time.Minute)
+		h.begin(false, nil, testJob(t, "a", everyHour), testJob(t, "b", everyHour), testJob(t, "step", everyHour, after("a", "b")))
+		wait(65 * time.Minute)
+		h.Apply(Plan{Jobs: []*Job{testJob(t, "a", everyHour), testJob(t, "b", "30 2 * * *")}})
+		wait(4 * time.Hour)
+		equal(t, "b", h.runner.of("b"), []string{"01:00:00", "02:30:00"})
+		equal(t, "step", h.runner.of("step"), []string{"01:10:00"})
+	})
+}
+
+func TestRegroupingAllowsNoSecondBackfill(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		h.begin(false, nil, testJob(t, "j", everyMinute))
+		wait(70 * time.Minute) // the history no longer has the first runs
+		h.Apply(Plan{Jobs: []*Job{testJob(t, "j", everyMinute), testJob(t, "a", everyMinute), testJob(t, "step", everyMinute, after("a", "j"))}})
+		wait(time.Second)
+		_, err := h.StartFiring(t.Context(), "j", oneOClock.Add(-55*time.Minute), false, 0)
+		wantError(t, err, ErrRan)
+	})
+}
+
+func waitsForASlot(t *testing.T, h *harness, job string) {
+	t.Helper()
+	var waiting *WaitingError
+	if _, err := h.Dispatcher.StartJob(t.Context(), job, 0); !errors.As(err, &waiting) {
+		t.Fatalf("manual start of %s: %v", job, err)
+	}
+}
+
+func TestChainIsRemovedWhileARequestWaits(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		h.lasts("dump", 10*time.Minute)
+		h.begin(false, nil, testJob(t, "dump", everyHour, uses("db", 1)), testJob(t, "upload", everyHour, after("dump"), uses("db", 1)))
+		wait(65 * time.Minute)
+		waitsForASlot(t, h, "upload")
+		h.Apply(Plan{Jobs: []*Job{testJob(t, "other", everyHour)}})
+		wait(20 * time.Minute)
+		equal(t, "upload", h.runner.of("upload"), nil)
+	})
+}
+
+// A failure holds the job in whichever state its next firing is decided.
+func TestOnlyIfLastSucceededAcrossStates(t *testing.T) {
+	guarded := func(j *Job) { j.OnlyIfLastSucceeded = true }
+	t.Run("the key is added", func(t *testing.T) {
+		bubble(t, func(t *testing.T, h *harness) {
+			h.failsOnce()
+			h.begin(false, nil, testJob(t, "j", everyMinute))
+			wait(70 * time.Second)
+			h.Apply(Plan{Jobs: []*Job{testJob(t, "j", everyMinute, guarded)}})
+			wait(2 * time.Minute)
+			equal(t, "starts", h.firings("j"), []string{"00:01/1"})
+		})
+	})
+	for name, change := range map[string]func(c *cluster){
+		"no majority": func(c *cluster) { c.cut(c.nodes()...) },
+		"regrouped": func(c *cluster) {
+			for _, h := range c.nodes() {
+				h.Apply(Plan{Elect: true, Jobs: []*Job{c.jobs[0], testJob(c.t, "a", everyMinute, prefer), testJob(c.t, "step", everyMinute, prefer, after("a", "j"))}})
+			}
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inCluster(t, func(t *testing.T, c *cluster) {
+				c.a.failsOnce()
+				c.begin(testJob(t, "j", everyMinute, prefer, guarded))
+				wait(130 * time.Second)
+				change(c)
+				wait(2 * time.Minute)
+				c.ran("j", "a 00:01/1")
+			})
+		})
+	}
+}
+
+// The retry is a new attempt: it has the new definition, and waits for the slot that this names.
+func TestRetryAfterAReloadTakesItsNewSlot(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		h.runner.behave = func(job string, _ int) behaviour {
+			return map[string]behaviour{"long": {lasts: 50 * time.Minute}, "j": {lasts: 2 * time.Minute, code: 1}}[job]
+		}
+		long, again := testJob(t, "long", everyHour, uses("db", 1)), retries(1, time.Minute, time.Minute)
+		h.begin(false, nil, long, testJob(t, "j", everyHour, again))
+		wait(61 * time.Minute)
+		h.Apply(Plan{Jobs: []*Job{long, testJob(t, "j", everyHour, again, uses("db", 1))}})
+		wait(55 * time.Minute)
+		equal(t, "j", h.runner.of("j"), []string{"01:00:00", "01:50:00"})
+	})
+}
+
+// A store that has no value for a chain reports the same fence at every read.
+func TestOldFenceHidesNoMiss(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		c.fence = millis(time.Now().Add(-5 * time.Second))
+		c.begin(testJob(t, "j", everyMinute, leader))
+		wait(time.Second)
+		c.cut(c.nodes()...)
+		wait(160 * time.Second)
+		c.cut()
+		wait(5 * time.Second)
+		_, err := c.a.StartFiring(t.Context(), "j", oneOClock.Add(-59*time.Minute), false, 0)
+		must(t, err)
+	})
+}
+
+func TestWaitingRequestOutlastsAFailedWrite(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		c.a.lasts("long", 5*time.Minute)
+		c.begin(testJob(t, "long", "1 0 * * *", leader, uses("db", 1)), testJob(t, "j", "3 0 * * *", leader, uses("db", 1)))
+		wait(70 * time.Second)
+		waitsForASlot(t, c.a, "j")
+		wait(108 * time.Second)
+		c.a.co.stall(true)
+		wait(3 * time.Second)
+		c.a.co.stall(false)
+		wait(30 * time.Minute)
+		if starts := c.a.runner.of("j"); len(starts) != 2 {
+			t.Errorf("the request and the firing started at %v", starts)
+		}
+	})
+}
