@@ -68,7 +68,7 @@ func TestClocksOfPeers(t *testing.T) {
 	if skew := a.scrape().number(t, series); skew < 59 || skew > 61 {
 		t.Errorf("%s is %v", series, skew)
 	}
-	eventually(t, "the warning", func() bool { return logged("claims need clocks within 2s") })
+	eventually(t, "the warning", func() bool { return logged("Leader jobs need clocks within 2s") })
 
 	ahead.Store(-int64(time.Second))
 	e = a.await(f, api.EventMember)
