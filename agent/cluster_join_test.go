@@ -85,7 +85,9 @@ jobs:
 		known := j.counts(t, "tick")
 		for _, agent := range agents {
 			for _, m := range agent.history.Missed("tick", 1000) {
-				known[m.Firing.UTC().Format(time.RFC3339)]++
+				for i := range max(m.Count, 1) {
+					known[m.Firing.Add(-time.Duration(i)*time.Second).UTC().Format(time.RFC3339)]++
+				}
 			}
 		}
 		for at := first; !at.After(last); at = at.Add(time.Second) {

@@ -331,7 +331,9 @@ func TestStoreGrowsFromOneToFive(t *testing.T) {
 			n.boot(hosts...)
 		}
 		agree(strings.Join(slices.Sorted(slices.Values(hosts)), " "), nodes...)
-		connected(nodes...)
+		for _, n := range nodes {
+			n.holds(strconv.Itoa(i + 1))
+		}
 		nodes[len(nodes)-1].exact(strconv.Itoa(i+1), strconv.Itoa(i+2))
 	}
 	for _, n := range nodes {
@@ -380,7 +382,9 @@ func TestEditedPeersInAPartition(t *testing.T) {
 	b.edit(all...)
 	c.edit(all...)
 	agree("a b c d e", a, b, c, d, e)
-	connected(a, b, c, d, e)
+	for _, n := range []*storeNode{a, b, c, d, e} {
+		n.holds("2")
+	}
 	e.exact("2", "3")
 }
 
@@ -395,9 +399,12 @@ func TestEditedPeersAfterAMajorityIsGone(t *testing.T) {
 			c.refuses()
 			edited, nodes := core.Time(time.Now().UnixMilli()), []*storeNode{c}
 			for _, h := range strings.Fields(hosts)[1:] {
-				nodes = append(nodes, cluster.storeNode(h).boot(strings.Fields(hosts)...))
+				nodes = append(nodes, cluster.storeNode(h))
 			}
 			c.edit(strings.Fields(hosts)...)
+			for _, n := range nodes[1:] {
+				n.boot(strings.Fields(hosts)...)
+			}
 			agree(hosts, nodes...)
 			if fence := c.list().Fence; fence < edited+3000 {
 				t.Errorf("fenced until %d ms after the edit", fence-edited)

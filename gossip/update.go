@@ -50,10 +50,11 @@ func (c *call) conclude(i int, err error) {
 // keyUpdate is the update of one key of a call.
 type keyUpdate struct {
 	*call
-	index            int
-	changed, retried bool
-	err              error
-	next             *keyUpdate // of a later call, which waits for this one because that was abandoned
+	index   int
+	changed bool
+	retries int
+	err     error
+	next    *keyUpdate // of a later call, which waits for this one because that was abandoned
 }
 
 // Update implements store.Store. Without a majority it waits a second for one.
@@ -98,7 +99,7 @@ type updates struct {
 	parked   []*call       // not begun yet
 	calls    map[string]*keyUpdate
 	again    []string // keys of calls that begin with the next step
-	timedOut bool     // a prepare has failed twice
+	timedOut bool     // an update has failed since the last beat
 }
 
 // begin returns the keys whose update begins now. Without a majority, new calls wait or fail, and wait is the time
@@ -141,12 +142,12 @@ func (u *updates) Change(key string, value []byte, fence core.Time, _ core.Clock
 	return append([]byte{}, next...), k.err // nil would be a prepare
 }
 
-// Failed implements register.Client. A prepare is repeated once: the first one of a key only learns the epoch. An
-// accept is not, because it may have been stored.
+// Failed implements register.Client. A prepare is repeated: the first one of a key only learns the epoch, and a
+// node whose margin ends just then refuses the second. An accept is not, because it may have been stored.
 func (u *updates) Failed(key string, _ core.Clock) {
 	k := u.calls[key]
-	if !k.changed && !k.retried {
-		k.retried, u.again = true, append(u.again, key)
+	if !k.changed && k.retries < 2 {
+		k.retries, u.again = k.retries+1, append(u.again, key)
 		return
 	}
 	if k.err == nil {

@@ -83,7 +83,7 @@ func (l *loader) leaderJobs() {
 	case c.Kubernetes != nil:
 		l.leaseRoom()
 	case c.Gossip != nil && c.ElectLeader && found && l.cfg.DataDir == "":
-		l.note(l.clusterAt, "dataDir", "without dataDir a node loses its votes on restart: if most nodes restart within a few seconds, Leader jobs that are due then do not run",
+		l.note(l.clusterAt, "dataDir", "without dataDir a node loses the states of the jobs on restart: if most nodes restart within a few seconds, Leader jobs that are due then do not run",
 			"set dataDir on each node, or restart one node at a time, some seconds apart")
 	}
 }
