@@ -420,14 +420,14 @@ func TestStepIsLostWhileTheLeaderIsDown(t *testing.T) {
 	c := newTicking(t, nil, testcluster.Job{Name: "first", Schedule: manualOnly},
 		testcluster.Job{Name: "step", After: "first", Command: wait, More: retryAfter(20, 1)})
 	a, b := c.Nodes[0], c.Nodes[1]
-	startTicking(t, c)
-	a.Stop()
-	c.AwaitAgreement("yacron-b")
+	startAll(c.Nodes[1:]...)
+	awaitRun(t, c, "tick", testcluster.NextSecond())
 	mustSucceed(t, b, "chain", "run", "first")
 	awaitRun(t, c, "step", time.Time{})
 	startAll(a)
 	testcluster.Eventually(t, "the run", seesRunning(t, a, "step"))
 	a.Stop()
+	awaitTicks(t, c)
 	b.Kill()
 	remove(t, hold)
 	remove(t, b.DataDir)

@@ -24,11 +24,10 @@ type inheritance struct {
 
 	long, broken string // files: "long" runs while the first exists, and "check" and "fetch" fail while the second does
 
-	down, paused, held          time.Time // the first firing of the downtime; one before the pauses; one after "long" began
+	down, up, held              time.Time // the first and the last firing of a downtime; one after "long" began
 	approved, rejected, waiting time.Time // rounds of "prepare"
 	check, fetch                time.Time // the rounds in which these jobs are retried
 	history                     map[string]api.Runs
-	rebooted                    bool // all nodes of a cluster were down, so a new run of "boot" may take the place of its retry
 }
 
 // frozenJobs are paused on all nodes, which keeps their work pending for as long as the upgrade takes.
@@ -89,12 +88,12 @@ func newInheritance(t *testing.T, names ...string) *inheritance {
 	for _, n := range c.Nodes {
 		n.WriteFile("ask.yaml", "jobs: [{name: ask, after: [prepare], approval: true}]\n")
 	}
-	testcluster.SleepUntil(h.down.Add(3 * time.Second))
+	h.up = h.down.Add(3 * time.Second)
+	testcluster.SleepUntil(h.up)
 	h.start()
 	for _, job := range frozenJobs {
 		testcluster.Eventually(t, "a run of "+job, seesRunning(t, h.first, job))
 	}
-	h.paused = time.Now().Truncate(time.Second).Add(-time.Second)
 	for _, job := range frozenJobs {
 		h.do("job", "pause", "-cluster", job)
 	}
@@ -229,10 +228,7 @@ func (h *inheritance) mustContinue() {
 		h.do("job", "resume", "-cluster", job)
 	}
 	h.awaitAttempt("retry", h.Entries().Of("retry")[0].Firing, 2)
-	testcluster.Eventually(t, "the retry of boot", func() error {
-		ran := h.Entries().Of("boot")
-		return testcluster.Expect(fmt.Sprint("it is in ", ran), len(ran) > 1 && (ran[1].Attempt == 2 || h.rebooted), true)
-	})
+	h.awaitAttempt("boot", time.Time{}, 2)
 	h.awaitAttempt("load", h.check, 1)
 	h.awaitAttempt("store", h.fetch, 1)
 	h.decide(h.waiting)
@@ -241,7 +237,7 @@ func (h *inheritance) mustContinue() {
 	h.awaitAttempt("send", h.rejected, 1)
 	testcluster.Eventually(t, "the firings that were owed", func() error {
 		ran := h.Entries()
-		return errors.Join(ran.Of("backlog").Each(h.down, h.paused, 1, nil), ran.Of("right").Each(h.down, h.paused, 1, nil),
+		return errors.Join(ran.Of("backlog").Each(h.down, h.up, 1, nil), ran.Of("right").Each(h.down, h.up, 1, nil),
 			ran.Of("slot").Each(h.held, upgraded, 1, nil))
 	})
 	if paused := h.Entries().Of("backlog").Between(h.held, upgraded); len(paused) > 0 {
@@ -334,7 +330,6 @@ func TestStoredWorkOfACluster(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			h := newInheritance(t, "yacron-a", "yacron-b", "yacron-c")
-			h.rebooted = len(steps) == 1
 			for _, step := range steps {
 				for _, i := range step {
 					h.end(h.Nodes[i])
