@@ -139,7 +139,7 @@ function notes(cluster) {
   }
   const apart = cluster.peers.filter((peer) => peer.clock?.excessive);
   if (apart.length > 0) {
-    list.push([`The clock of ${apart.map((peer) => peer.node_name ?? peer.host).join(', ')} is too far from that of this node: claims of firings may be denied.`, 'bad']);
+    list.push([`The clock of ${apart.map((peer) => peer.node_name ?? peer.host).join(', ')} is too far from that of this node: Leader jobs need clocks within two seconds.`, 'bad']);
   }
   if (!cluster.elect_leader) {
     list.push(['Leader election is off: every node runs every job.', '']);

@@ -1514,7 +1514,7 @@ components:
       properties:
         ahead: {type: number, description: Negative if it is behind.}
         within: {type: number, minimum: 0, description: "The maximum error of that offset."}
-        excessive: {type: boolean, description: The clocks are further apart than claims of firings allow.}
+        excessive: {type: boolean, description: The clocks are further apart than Leader jobs allow.}
     NoFleet:
       type: object
       required: [enabled, nodes]

@@ -97,7 +97,7 @@ spec:
         - name: tmp
           emptyDir: {}
   volumeClaimTemplates:
-    # Votes and history outlive a pod.
+    # The states of jobs and the history outlive a pod.
     - metadata:
         name: data
       spec:

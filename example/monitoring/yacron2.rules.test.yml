@@ -301,7 +301,7 @@ tests:
           - exp_labels: {severity: warning, instance: "a:8080", host: "b:7946"}
             exp_annotations:
               summary: The clocks of a:8080 and b:7946 are 1.5s apart.
-              description: With two seconds or more, claims can be denied and firings missed. Check time synchronisation.
+              description: With two seconds or more, a node cannot run Leader jobs. Check time synchronisation.
 
   - name: a job fails for good on one of three nodes, and does not start
     interval: 1m
@@ -406,4 +406,4 @@ tests:
           - exp_labels: {severity: warning, job: yacron2}
             exp_annotations:
               summary: Jobs of yacron2 start up to 9.95s late.
-              description: The nodes are overloaded, or the cluster is slow to grant claims.
+              description: The nodes are overloaded, or the cluster is slow to store the states of jobs.

@@ -150,7 +150,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: The clocks of {{ $labels.instance }} and {{ $labels.host }} are {{ $value | humanizeDuration }} apart.
-          description: With two seconds or more, claims can be denied and firings missed. Check time synchronisation.
+          description: With two seconds or more, a node cannot run Leader jobs. Check time synchronisation.
 
   - name: yacron2-jobs
     rules:
@@ -205,4 +205,4 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: Jobs of {{ $labels.job }} start up to {{ $value | humanizeDuration }} late.
-          description: The nodes are overloaded, or the cluster is slow to grant claims.
+          description: The nodes are overloaded, or the cluster is slow to store the states of jobs.

@@ -87,7 +87,7 @@ func (h *DB) loadCluster(name string, data []byte) error {
 	switch kind, name := name[0], name[1:]; kind {
 	case kindBackend:
 		return json.Unmarshal(data, &h.backend)
-	case 'j', 'w', 's': // in the Dump of version 0.2.1; see loadLegacy
+	case 'j', 'w', 's': // see loadLegacy
 		return nil
 	case kindWatermark:
 		return into(h.others.marks)(name, data)

@@ -7,7 +7,7 @@
 #
 # "yacron2 validate -config-dir /etc/yacron2.d" checks all of them.
 
-# History, pauses and votes are stored here and survive restarts.
+# History, pauses and the states of jobs are stored here and survive restarts.
 dataDir: /var/lib/yacron2
 
 # The API for commands such as "yacron2 job list". Only root and its group can open the socket.
