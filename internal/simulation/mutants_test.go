@@ -41,7 +41,7 @@ var mutants = []mutant{
 	off("runs of a holder that is gone are lost", "settle.go", "p.Presence(w.Holder) == Gone", "store, disks lost, one dies"),
 	{"runs on other nodes count", "grant.go", "l.elsewhere = true", "l.elsewhere = !MUTANT", "gossip"},
 	on("steps need a success", "grant.go", "w.Result == Succeeded", "single"),
-	on("retries are bounded", "settle.go", "j.Retry.Maximum < 0", "single"),
+	on("retries are bounded", "chain.go", "j.Retry.Maximum < 0", "single"),
 	off("runs keep their slots", "loop.go", "len(e.Uses) > 0 && e.Result == 0", "single"),
 	off("a limit is full", "slots.go", "taken[limit] >= size", "single"),
 	off("a silent holder keeps its slots", "slots.go", "presence == Silent", "store"),
