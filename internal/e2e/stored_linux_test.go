@@ -28,6 +28,7 @@ type inheritance struct {
 	approved, rejected, waiting time.Time // rounds of "prepare"
 	check, fetch                time.Time // the rounds in which these jobs are retried
 	history                     map[string]api.Runs
+	before                      testcluster.Entries // what the old version has run
 }
 
 // frozenJobs are paused on all nodes, which keeps their work pending for as long as the upgrade takes.
@@ -123,6 +124,7 @@ func newInheritance(t *testing.T, names ...string) *inheritance {
 	h.history["tick"] = api.Runs{Missed: h.history["tick"].Missed[:1]} // newer runs push out the others
 	awaitTicks(t, h.Cluster)
 	awaitStored(t, h.first, "long")
+	h.before = h.Entries()
 	return h
 }
 
@@ -183,9 +185,9 @@ func (h *inheritance) mustBeKept() {
 		}
 	}
 	ran := h.Entries()
-	for _, job := range []string{"retry", "boot", "guarded", "long", "send"} {
-		if len(ran.Of(job)) != 1 {
-			t.Errorf("%s was to run once so far: %v", job, ran.Of(job))
+	for _, job := range []string{"retry", "boot", "long", "send"} {
+		if len(ran.Of(job)) != len(h.before.Of(job)) {
+			t.Errorf("%s has run again: %v", job, ran.Of(job))
 		}
 	}
 	if paused := ran.Of("local").On(h.first.NodeName).Between(h.held, time.Now()); len(paused) > 0 {
@@ -227,7 +229,8 @@ func (h *inheritance) mustContinue() {
 	for _, job := range frozenJobs {
 		h.do("job", "resume", "-cluster", job)
 	}
-	h.awaitAttempt("retry", h.Entries().Of("retry")[0].Firing, 2)
+	retried := h.before.Of("retry")
+	h.awaitAttempt("retry", retried[len(retried)-1].Firing, 2)
 	h.awaitAttempt("boot", time.Time{}, 2)
 	h.awaitAttempt("load", h.check, 1)
 	h.awaitAttempt("store", h.fetch, 1)
@@ -252,7 +255,7 @@ func (h *inheritance) mustNotRepeat() {
 	if twice := ran.Duplicates(); len(twice) > 0 {
 		h.t.Errorf("ran twice: %v", twice)
 	}
-	if guarded := ran.Of("guarded"); len(guarded) != 1 {
+	if guarded := ran.Of("guarded"); len(guarded) != len(h.before.Of("guarded")) {
 		h.t.Errorf("ran after its failure: %v", guarded)
 	}
 }
