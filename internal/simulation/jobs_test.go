@@ -40,7 +40,7 @@ const (
 var retry = core.Retry{Maximum: 2, InitialDelay: 300, MaximumDelay: 900, Multiplier: 2, Jitter: 0.5}
 
 // sizes are those of the shared limits, by edition.
-var sizes = [2]map[string]int{{"one": 1, "some": 2}, {"one": 1, "some": 3}}
+var sizes = [2]map[string]int{{"one": 1, "busy": 1, "some": 2}, {"one": 1, "busy": 1, "some": 3}}
 
 func after(names ...string) []string { return names }
 
@@ -57,6 +57,9 @@ var chains = []chain{
 	periodic(3000, &job{Job: core.Job{Name: "replace", Concurrency: core.Replace}, lasts: 3500}),
 	periodic(5000, &job{Job: core.Job{Name: "fussy", OnlyIfLastSucceeded: true}, lasts: 100, fails: 8}),
 	periodic(15_000, &job{Job: core.Job{Name: "long", Concurrency: core.Forbid, Uses: []string{"some"}}, lasts: 9000}),
+	// Two jobs that nearly always fill a limit, so that one waits while the node of the other has a fault.
+	periodic(10_000, &job{Job: core.Job{Name: "hog", Concurrency: core.Forbid, Uses: []string{"busy"}}, lasts: 7000}),
+	periodic(10_000, &job{Job: core.Job{Name: "rival", Concurrency: core.Forbid, Uses: []string{"busy"}}, lasts: 2000}),
 	periodic(8000, &job{Job: core.Job{Name: "slot", Uses: []string{"one"}}, lasts: 800}),
 	periodic(8000, &job{Job: core.Job{Name: "slots", Uses: []string{"one", "some"}, MissedWithin: 9000}, lasts: 800}),
 	{periods: [2]Time{2000, 3000}, jobs: []*job{{Job: core.Job{Name: "moving", OnMissed: core.RunAll}, lasts: 50, pinned: true}}},

@@ -46,7 +46,7 @@ var mutants = []mutant{
 	off("a limit is full", "slots.go", "taken[limit] >= size", "single"),
 	off("a silent holder keeps its slots", "slots.go", "presence == Silent", "store"),
 	off("a lost state frees no slots", "loop_slots.go", "fence != 0", wiped),
-	{"silence counts only with a majority", "roster.go", "case majority:", "case MUTANT || majority:", "gossip"},
+	{"silence counts only with a majority", "roster.go", "case majority:", "case MUTANT || majority:", wiped},
 	off("a request is applied once", "request.go", "r.ID == q.ID", "store"),
 	off("a backfill runs once", "request.go", "!p.unrun(q)", "single"),
 	off("the gap is planned again", "due.go", "p.Now+SetBack < p.Gap.Last", setBack),
