@@ -165,7 +165,7 @@ func (p *planner) ticket(r *Round, w *Work, j *Job) Ticket {
 func (p *planner) hold(r *Round, w *Work, j *Job) (ended bool) {
 	token := max(p.State.Token, p.Input.Token)
 	if p.Input.Token == 0 { // a lost state had only tokens from before the fence, and this work is after it
-		token = max(token+1, uint64(max(r.earliest(w), 0))*1000)
+		token = max(token+1, uint64(max(min(r.earliest(w), p.Now), 0))*1000)
 	}
 	w.Holder, w.Token, p.State.Token = p.Me, token, token
 	entry := Entry{Run: p.run(r, w), Asked: w.Asked, Token: token, Uses: j.Uses}

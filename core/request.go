@@ -69,6 +69,12 @@ func (p *planner) request(q Request) {
 		p.repeated(q, p.Answered[i])
 		return
 	}
+	for _, w := range p.all() {
+		if w.Request == q.ID && w.Job == q.Job { // a step of the clock has expired the receipt
+			p.repeated(q, Receipt{Asked: w.Asked})
+			return
+		}
+	}
 	w, reply := p.apply(q)
 	a := Answer{ID: q.ID, Reply: reply}
 	if reply == Accepted {
@@ -238,6 +244,9 @@ func (p *planner) add(q Request) *Round {
 
 // roundFor returns the round of a request, which it opens if necessary.
 func (p *planner) roundFor(q Request) *Round {
+	if t := p.chain.Timetable; q.Again && p.Timetable == t.Sum && q.Firing <= p.Now {
+		p.advance(t, q.Firing) // the owner may be behind, and the other jobs still owe this firing
+	}
 	if p.owes(q.Firing) {
 		p.begin(q.Firing, true)
 	}

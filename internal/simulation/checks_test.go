@@ -103,7 +103,8 @@ func (w *world) proposed(a *agent, key string, before, next []byte, fence Time, 
 	if fence > w.fence[key] {
 		// A member that has never had a key can't tell that from a loss, but its horizon is older than the key.
 		w.added[key] = cmp.Or(w.added[key], a.now())
-		lost := w.wiped != 0 || w.deaths > w.size/2 || fence <= w.emptied+15_000 || fence < w.added[key]
+		lost := w.wiped != 0 || w.deaths > w.size/2 || fence <= w.emptied+15_000 || fence < w.added[key] ||
+			w.ahead && fence-shift < w.added[key]
 		w.check(lost && (!w.quiet || w.time < faultsFrom), "fence without cause", key)
 		w.fence[key] = fence
 	}
@@ -248,6 +249,11 @@ func (w *world) checkOverlap(p *process, j *job) {
 		w.check(others(silentAfter, func(o *process) bool { return o.Job == p.Job && (anywhere || o.holder == p.holder) }) == 0, "overlap", p.Run)
 	}
 	for _, limit := range j.Uses {
-		w.check(others(goneAfter, func(o *process) bool { return slices.Contains(o.Uses, limit) }) < sizes[min(1, w.lastReload)][limit], "over the limit", p.Run)
+		uses := func(o *process) bool {
+			// A holder that was gone before it took a slot stays gone if the state that shows this is lost.
+			unseen := o.plan.at <= w.fence[core.SlotsKey] && p.node.agent.roster.Presence(o.holder) == core.Gone
+			return slices.Contains(o.Uses, limit) && !unseen
+		}
+		w.check(others(goneAfter, uses) < sizes[min(1, w.lastReload)][limit], "over the limit", p.Run)
 	}
 }

@@ -44,6 +44,9 @@ func TestEarlierFindings(t *testing.T) {
 	}{
 		{"a backfill while the clock was ahead closed the gap", "single, clock ahead and back", 0},
 		{"the earlier silence of a holder made its new run lost", "store", 26},
+		{"a request took the place of a firing that was not decided yet", "store, disks lost, one dies", 16},
+		{"a step of the clock let a request be applied twice", "store, all clocks ahead and back", 8},
+		{"a request for a future firing raised the token above the next fence", "gossip of 5, disks lost, two clocks wrong", 22},
 	} {
 		s := scenarios[slices.IndexFunc(scenarios, func(s scenario) bool { return s.name == c.scenario })]
 		if w := simulate(s, c.seed); len(w.violations) > 0 {
