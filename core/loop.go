@@ -413,9 +413,12 @@ func (l *Loop) needsUpdate(u *unit) bool {
 	}
 	d := l.plan(u, before, 0)
 	// A copy that is not known to be stored may vanish, with the firings that it shows as handled.
-	doubtful := !u.stored && d.Records &&
-		(len(before.Rounds) > 0 || slices.ContainsFunc(before.Outbox, func(o Outcome) bool { return !u.published[o] }))
-	if doubtful || u.rewrite || len(d.Starts)+len(d.Answers)+len(u.reported) > 0 {
+	doubtful := !u.stored && len(before.Rounds) > 0
+	unrecorded := slices.ContainsFunc(before.Outbox, func(o Outcome) bool {
+		delivered, known := u.published[o]
+		return !known || !delivered && !u.stored // it may have stored them before it became the owner
+	})
+	if d.Records && (doubtful || unrecorded) || u.rewrite || len(d.Starts)+len(d.Answers)+len(u.reported) > 0 {
 		return true
 	}
 	l.out.Cancel = append(l.out.Cancel, d.Cancels...)

@@ -44,6 +44,7 @@ func TestEarlierFindings(t *testing.T) {
 	}{
 		{"a backfill while the clock was ahead closed the gap", "single, clock ahead and back", 0},
 		{"the earlier silence of a holder made its new run lost", "store", 26},
+		{"a new owner did not record the outcomes that it had stored itself", "single", 57},
 		{"a request took the place of a firing that was not decided yet", "store, disks lost, one dies", 16},
 		{"a step of the clock let a request be applied twice", "store, all clocks ahead and back", 8},
 		{"a request for a future firing raised the token above the next fence", "gossip of 5, disks lost, two clocks wrong", 22},
