@@ -59,9 +59,9 @@ func nameHosts(self string, peers []election.Peer, before map[string]string, agr
 	return names
 }
 
-// reroute follows the view.
+// reroute follows the view that was computed last. In a large cluster, computing one for each event costs too much.
 func (r *Replica) reroute() {
-	peers := r.m.View().Peers()
+	peers := r.m.table.viewNow.Load().Peers()
 	if names := nameHosts(r.cfg.NodeName, peers, r.names, r.node.Members().Version > 0); !maps.Equal(names, r.names) {
 		r.names, r.renamed = names, true
 	}

@@ -29,8 +29,8 @@ const (
 	lockWait       = 5 * time.Second
 	storeLogEvery  = time.Minute // between two log lines about a disk that fails
 
-	// Beats follow a change of the connections soon, and other events a little later; both are scaled by
-	// paceInterval. While nothing happens, a beat only looks for keys to refill and is not sent.
+	// Beats follow a change of the connections soon, and other events a little later; both later in a large
+	// cluster. While nothing happens, a beat only looks for keys to refill and is not sent.
 	beatSoon, beatLater, beatIdle = 10 * time.Millisecond, 500 * time.Millisecond, 30 * time.Second
 )
 
@@ -249,7 +249,7 @@ func sameSet(list, sorted []string) bool {
 }
 
 func (r *Replica) beatWithin(d time.Duration) {
-	r.beatAt = min(r.beatAt, r.now.Uptime+millis(paceInterval(len(r.m.links), d)))
+	r.beatAt = min(r.beatAt, r.now.Uptime+millis(d+perExtraPeers(len(r.m.links), max(d, beatLater/4))))
 }
 
 // survey publishes whether a majority would answer a request now, and returns whether one is connected.
@@ -269,7 +269,7 @@ func (r *Replica) survey() (connected bool) {
 // owns implements register.Config.Owns. A list of members is agreed only if it has no placeholders.
 func (r *Replica) owns(key string) bool {
 	if key == register.MembersKey {
-		v := r.m.View()
+		v := r.m.table.viewNow.Load()
 		return r.complete && v.IsLeader() && !v.Conflict()
 	}
 	return r.watcher != nil && r.watcher.Owns(key)
