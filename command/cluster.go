@@ -146,7 +146,8 @@ is no leader, it explains why and suggests a fix.
 Exit codes: 0 there is a leader, 2 there is none or Leader jobs cannot run, as
 in a conflict, 1 the request failed. With distribution: spread, a quorum takes
 the place of the leader. An agent without a cluster or without electLeader has
-no leader.`)
+no leader. During an upgrade from 0.2 or earlier, the exit code is 0 as soon as
+the nodes of both versions together are a majority.`)
 	self := c.flags.Bool("self", false, "Exit with 0 only if the connected agent is the leader, otherwise with 2. Prints nothing with -format=table.")
 	c.formatFlag()
 	return func(ctx context.Context) error {
@@ -169,6 +170,7 @@ no leader.`)
 		if !yes && cluster.ElectLeader && !*self || len(result.Conflicts)+len(cluster.Troubles) > 0 {
 			result.Advice = advice(&cluster)
 		}
+		yes = yes || !*self && awaitsUpgrade(&cluster)
 		err = show(c, result, err, func(result leadership) {
 			if !*self && !c.clusterOff(&cluster) {
 				conflict := textIf(len(result.Conflicts) > 0, strings.Join(result.Conflicts, "; ")+": Leader jobs do not run")
@@ -181,6 +183,18 @@ no leader.`)
 		}
 		return err
 	}
+}
+
+// awaitsUpgrade reports whether a node lacks a majority only because peers have yet to be upgraded. Upgrade
+// scripts wait for the leader command before they go on to those peers.
+func awaitsUpgrade(c *api.Cluster) bool {
+	older := 0
+	for _, p := range c.Peers {
+		if p.OlderVersion && (p.Status == api.PeerDrifted || p.Status == api.PeerSyncing) {
+			older++
+		}
+	}
+	return c.ElectLeader && !c.Quorate && older > 0 && c.Agreeing+older >= c.Quorum
 }
 
 // leadership is the JSON output of leader.

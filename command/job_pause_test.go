@@ -19,6 +19,10 @@ func TestJobPause(t *testing.T) {
 		if err != nil {
 			t.Error(err)
 		}
+		if r.Method == http.MethodGet && r.URL.Path != "/jobs" { // is it a step?
+			_, _ = io.WriteString(w, map[bool]string{true: `{"after": ["dump"]}`, false: `{}`}[r.URL.Path == "/jobs/upload"])
+			return
+		}
 		asked, body = r.Method+" "+r.URL.EscapedPath(), string(data)
 		switch {
 		case r.URL.Query().Has("match"):
@@ -55,6 +59,7 @@ func TestJobPause(t *testing.T) {
 			t.Errorf("-for=%s sent %s, want %s", option, body, want)
 		}
 	}
+	run(t, env, "job", "pause", "upload").expect(t, exitOK, []string{"its rounds wait, and run after the pause.\n"}, nil)
 	run(t, env, "job", "pause", "-until=2026-03-01T20:00:00+01:00", "backup").expect(t, exitOK, []string{"Paused"}, nil)
 	if want := `{"seconds":25200,"by":"eve"}`; body != want {
 		t.Errorf("-until sent %s, want %s", body, want)

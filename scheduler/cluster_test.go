@@ -138,6 +138,20 @@ func TestStalledStore(t *testing.T) {
 	})
 }
 
+func TestSlowStoreDoesNotLetAManualStartPassForbid(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		c.a.lasts("j", 30*time.Second)
+		c.begin(testJob(t, "j", "1 0 * * *", leader, concurrency(Forbid)))
+		wait(61 * time.Second)
+		c.b.co.stall(true)
+		time.AfterFunc(3*time.Second, func() { c.b.co.stall(false) })
+		if _, err := c.b.Dispatcher.StartJob(t.Context(), "j", 0); err == nil || !strings.Contains(err.Error(), "still running on a") {
+			t.Errorf("manual start: %v", err)
+		}
+		c.ran("j", "a 00:01/1")
+	})
+}
+
 func TestForbidAndRetriesAcrossNodes(t *testing.T) {
 	for code, retried := range map[int][]string{0: nil, 1: {"b 01:00/2"}} {
 		inCluster(t, func(t *testing.T, c *cluster) {

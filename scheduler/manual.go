@@ -174,7 +174,8 @@ func (s *supervisor) admit(ctx context.Context, q core.Request) (*instance, erro
 func (s *supervisor) route(q *core.Request, e *entry) error {
 	d, c := s.d, e.chain
 	switch q.Chain = c.key(); {
-	case c.lane != shared, d.roles.reachable && !d.stores.stalled, e.job.limited():
+	case c.lane != shared, e.job.limited():
+	case d.roles.reachable && (!d.stores.stalled || e.job.ConcurrencyPolicy == Forbid): // a slow store still knows what runs
 	case q.Action == core.Backfill && !q.Again:
 		return &NotStartedError{"it is not known whether another node has run this firing: " + d.stores.trouble() + "; -again runs it anyway"}
 	case q.Firing != 0 && len(c.members) > 1 && !c.mayBeAlone():

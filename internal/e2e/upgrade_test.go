@@ -89,6 +89,12 @@ func awaitSides(t *testing.T, c *testcluster.Cluster) (leader string) {
 				if out, _, _ := n.Command("members"); !strings.Contains(out, "is being upgraded") || strings.Contains(out, "different jobs") {
 					t.Errorf("members on %s:\n%s", n.NodeName, out)
 				}
+				testcluster.Eventually(t, "the loop of the upgrade guide goes on", func() error {
+					if out, _, code := n.Command("leader"); code != 0 {
+						return errors.New(out)
+					}
+					return nil
+				})
 			default:
 				testcluster.Eventually(t, "drift from the new version", n.SeesPeer(other, api.PeerDrifted))
 			}
