@@ -56,9 +56,16 @@ func TestClocksOfPeers(t *testing.T) {
 	series := `yacron2_cluster_peer_clock_skew_seconds{host="` + host + `"}`
 
 	f := a.follow(api.EventFilter{Kinds: []string{api.EventMember}})
+	// The peer also hands over while its clock is wrong, which gives events of its own.
+	until := func(excessive bool) *api.Member {
+		for {
+			if m := a.await(f, api.EventMember).Member; m.Clock != nil && m.Clock.Excessive == excessive {
+				return m
+			}
+		}
+	}
 	ahead.Store(int64(time.Minute))
-	e := a.await(f, api.EventMember)
-	if m := e.Member; m.Host != host || m.Status != api.PeerAgreed || !about(m.Clock, 60) || !m.Clock.Excessive {
+	if m := until(true); m.Host != host || m.Status != api.PeerAgreed || !about(m.Clock, 60) {
 		t.Errorf("event: %+v, clock %+v", m, m.Clock)
 	}
 	eventually(t, "the clock is known as exactly as before", func() bool { return near("node-b", 60) })
@@ -71,8 +78,7 @@ func TestClocksOfPeers(t *testing.T) {
 	eventually(t, "the warning", func() bool { return logged("Leader jobs need clocks within 2s") })
 
 	ahead.Store(-int64(time.Second))
-	e = a.await(f, api.EventMember)
-	if m := e.Member; m.Host != host || m.Clock == nil || m.Clock.Excessive || m.Clock.Ahead > 0 {
+	if m := until(false); m.Host != host || m.Clock.Ahead > 0 {
 		t.Errorf("event: %+v, clock %+v", m, m.Clock)
 	}
 	eventually(t, "the recovery", func() bool { return logged("within the limit again") })

@@ -189,8 +189,13 @@ func (s *scribe) abandon(e *entry, o core.Outcome, v Decided) {
 	if failed != nil && failed.Attempt == o.Attempt && failed.Repeat.Equal(r.Repeat) && failed.Outcome == history.Cancelled {
 		return // an earlier owner has recorded it
 	}
-	if o.Attempt == 1 {
+	switch {
+	case o.Attempt == 1:
 		failed = nil
+	case o.Cause == core.Superseded:
+		s.note(e, v.with(DecidedAbandoned, CodeCovered, r.FailReason))
+	default:
+		s.note(e, v.with(DecidedAbandoned, CodeRemoved, r.FailReason))
 	}
 	s.d.log.Warn(r.FailReason, "job", e.name, "attempt", r.Attempt)
 	s.addRun(e, RunAbandoned, r, failed)

@@ -197,6 +197,9 @@ func TestRetries(t *testing.T) {
 					if h.kinds(RunAbandoned, "j") != 1 {
 						t.Error("nobody was told")
 					}
+					if name == "disabled" && h.lastDecision("j").Outcome != DecidedAbandoned {
+						t.Errorf("why: %v", h.verdicts("j"))
+					}
 				})
 			})
 		}

@@ -1,12 +1,14 @@
 package e2e
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/testcluster"
 )
 
@@ -44,7 +46,7 @@ func TestJobThatStartedDuringACrashIsAdopted(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	a := newAlone(t, testcluster.Options{Durable: true}, testcluster.Job{Name: "long", Schedule: manualOnly, More: captured,
-		Command: "kill -9 $PPID; cd " + dir + "; until [ -e end ]; do sleep 0.05; done; echo done"})
+		Command: "kill -9 $PPID; cd " + dir + "; until [ -e print ]; do sleep 0.05; done; echo done; until [ -e end ]; do sleep 0.05; done"})
 	a.begin()
 	_ = a.Client.Start(t.Context(), "long") // the agent may not live to answer
 	a.Await()
@@ -52,11 +54,11 @@ func TestJobThatStartedDuringACrashIsAdopted(t *testing.T) {
 	if job, err := a.Job("long"); err != nil || !job.Running {
 		t.Errorf("the job is not running: %+v, %v", job, err)
 	}
-	testcluster.Eventually(t, "the adoption", func() error {
-		if !strings.Contains(a.Log(), "a job of an earlier agent is still running") {
-			return os.ErrNotExist
-		}
-		return nil
+	write(t, filepath.Join(dir, "print"), "", 0o600)
+	testcluster.Eventually(t, "the output of the adopted job", func() error {
+		missing := os.ErrNotExist
+		_, err := a.Client.LogsSoFar(t.Context(), "long", func(api.LogLine) error { missing = nil; return nil })
+		return errors.Join(err, missing)
 	})
 	write(t, filepath.Join(dir, "end"), "", 0o600)
 	a.awaitRuns("long", 1)
