@@ -41,6 +41,8 @@ type Cluster interface {
 	Handled(chain string, from Time) []Span
 	// LastFailed reports whether the newest run of a job did not succeed.
 	LastFailed(job string) bool
+	// Mended returns when the newest run of a job ended, if that was a manual success without the store; else 0.
+	Mended(job string) Time
 	// Outvoted returns until when a node with other jobs may have planned a chain; 0: none has. A timetable that
 	// this node has loaded meanwhile applies from then on.
 	Outvoted(chain string) Time

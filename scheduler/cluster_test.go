@@ -152,6 +152,22 @@ func TestSlowStoreDoesNotLetAManualStartPassForbid(t *testing.T) {
 	})
 }
 
+func TestManualSuccessWithoutAMajorityEndsRetries(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		c.a.failsOnce()
+		c.begin(testJob(t, "j", "1 0 * * *", leader, retries(3, 20*time.Second, time.Minute)))
+		wait(61 * time.Second)
+		c.cut(c.nodes()...)
+		wait(time.Second)
+		must(t, c.b.StartJob(t.Context(), "j"))
+		wait(time.Minute)
+		c.cut()
+		wait(time.Minute)
+		equal(t, "a", c.a.runner.of("j"), []string{"00:01:00"})
+		equal(t, "b", c.b.runner.of("j"), []string{"00:01:02"})
+	})
+}
+
 func TestForbidAndRetriesAcrossNodes(t *testing.T) {
 	for code, retried := range map[int][]string{0: nil, 1: {"b 01:00/2"}} {
 		inCluster(t, func(t *testing.T, c *cluster) {

@@ -205,6 +205,16 @@ func (r *roles) LastFailed(job string) bool {
 	return len(runs) > 0 && runs[0].Outcome != history.Success
 }
 
+// Mended implements core.Cluster.
+func (r *roles) Mended(job string) core.Time {
+	for _, run := range r.d.history.ClusterRuns(job, 1) {
+		if run.Trigger == string(TriggerManual) && run.Outcome == history.Success && !run.AloneSince.IsZero() {
+			return millis(run.FinishedAt)
+		}
+	}
+	return 0
+}
+
 // Outvoted implements core.Cluster.
 func (r *roles) Outvoted(key string) core.Time {
 	if laneOf(key) != shared {
