@@ -14,14 +14,14 @@ const chaosTime = 2 * time.Minute
 
 // TestChaos injects random network and process faults, any number at a time. No Leader firing may run
 // twice, and each one that does not run must be explained. YACRON2_NETCHAOS_SEED repeats a run's
-// faults. Unlike package chaos, it cuts links in one direction, and its nodes have no dataDir.
+// faults. Unlike package chaos, it cuts links in one direction.
 func TestChaos(t *testing.T) {
 	t.Parallel()
-	chaos(t, testcluster.Options{Names: netcluster.Names(3)}, false)
+	chaos(t, testcluster.Options{Names: netcluster.Names(3), Durable: true}, false)
 }
 
-// TestChaosWithLoss adds packet loss and throttling. No firing may run twice; lost firings are only
-// logged.
+// TestChaosWithLoss adds packet loss and throttling, and its nodes have no dataDir. No firing may run twice.
+// Lost firings are only logged, because a majority without its data does not know what is unrecorded.
 func TestChaosWithLoss(t *testing.T) {
 	t.Parallel()
 	chaos(t, testcluster.Options{Names: netcluster.Names(3)}, true)
