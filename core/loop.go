@@ -28,11 +28,13 @@ type Clock struct {
 type Effects struct {
 	Answers []Answer
 	Publish []Outcome // add to the history, unless it has them, and then call Loop.Delivered
-	Start   []Start   // add to the journal, then start the processes; see the package comment
-	Cancel  []Run
-	Forget  []Run    // remove from the journal; this needs no sync
-	Update  []string // keys; see the package comment
-	Sleep   Time     // call Ready again after this time at the latest; 0: only after another call
+	// Inherited has the misses in Publish that were stored before. An earlier owner may have reported them.
+	Inherited map[Outcome]bool
+	Start     []Start // add to the journal, then start the processes; see the package comment
+	Cancel    []Run
+	Forget    []Run    // remove from the journal; this needs no sync
+	Update    []string // keys; see the package comment
+	Sleep     Time     // call Ready again after this time at the latest; 0: only after another call
 }
 
 // key is this node's side of one value in the store.
@@ -62,6 +64,7 @@ type unit struct {
 	published map[Outcome]bool // true once delivered
 	foreign   []Run            // what other nodes held in the value that was planned last
 	decision  *Decision        // of the newest Change, until that is stored
+	inherited []Outcome        // the outbox that this decision began with
 	next      Time             // the next firing, if this node plans it
 	touched   bool             // it is in Loop.touched
 	wants     []Ticket         // of the newest plan
@@ -309,11 +312,17 @@ func (l *Loop) act(u *unit) {
 		if published == nil {
 			published = make(map[Outcome]bool, len(d.State.Outbox))
 		}
-		if published[o] = delivered; !known {
-			l.out.Publish = append(l.out.Publish, o)
+		if published[o] = delivered; known {
+			continue
+		}
+		if l.out.Publish = append(l.out.Publish, o); o.Result == Missed && slices.Contains(u.inherited, o) {
+			if l.out.Inherited == nil {
+				l.out.Inherited = make(map[Outcome]bool)
+			}
+			l.out.Inherited[o] = true
 		}
 	}
-	u.published, u.decision, u.offered = published, nil, nil
+	u.published, u.decision, u.inherited, u.offered = published, nil, nil, nil
 	for _, s := range d.Starts {
 		late := l.clock.Uptime-u.planned > grantLimit || s.Until != 0 && l.clock.Wall > s.Until
 		if late || len(s.Uses) > 0 && !l.slots.held[s.Run] || s.Manual && u.request(s.Request) < 0 {
@@ -364,7 +373,7 @@ func (l *Loop) change(u *unit, value []byte, fence Time, token uint64) ([]byte, 
 	if fence > max(s.Imported, s.Fence) {
 		s = s.Fenced(fence)
 	}
-	u.decision = new(l.plan(u, s, token))
+	u.decision, u.inherited = new(l.plan(u, s, token)), s.Outbox
 	for _, start := range u.decision.Starts {
 		u.offer(start.Run)
 	}

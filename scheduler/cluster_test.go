@@ -168,6 +168,28 @@ func TestManualSuccessWithoutAMajorityEndsRetries(t *testing.T) {
 	})
 }
 
+// The job returns to its owner just after another node has reported a miss, whose record is still on its way.
+func TestNewOwnerAwaitsTheRecordOfAMiss(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		c.begin(testJob(t, "j", "1 0 * * *", leader))
+		wait(time.Second)
+		c.cut(c.nodes()...)
+		wait(2 * time.Minute)
+		c.cut(c.a)
+		for c.reported(FiringMissed, "j") == 0 {
+			wait(10 * time.Millisecond)
+		}
+		c.a.co.set(viewOf("a")) // it leads, but has not got any records
+		c.a.co.tell()
+		wait(time.Second)
+		c.cut()
+		wait(time.Minute)
+		if n := c.reported(FiringMissed, "j"); n != 1 {
+			t.Errorf("%d reports", n)
+		}
+	})
+}
+
 func TestForbidAndRetriesAcrossNodes(t *testing.T) {
 	for code, retried := range map[int][]string{0: nil, 1: {"b 01:00/2"}} {
 		inCluster(t, func(t *testing.T, c *cluster) {

@@ -16,6 +16,8 @@ const (
 	// deliverAfter is how long an outcome stays in a shared state after it was recorded here. If this node is lost
 	// before the record has reached the others, the next owner records it again.
 	deliverAfter = 2 * time.Second
+	// pageWait is how long a record may take to reach another node through a lease store.
+	pageWait = 5 * time.Second
 	// recordWait is how long the record of a run is awaited from a node that is alive.
 	recordWait = 30 * time.Second
 )
@@ -31,6 +33,7 @@ type scribe struct {
 type published struct {
 	core.Outcome
 	since, due time.Time
+	inherited  bool // it is not recorded yet
 }
 
 // note adds a decision to the recent ones of a job.
@@ -77,10 +80,16 @@ func (s *scribe) publish(o core.Outcome) {
 		s.miss(e, v.because(DecidedMissed, s.whyMissed(e, o)))
 	}
 	if now := time.Now(); laneOf(o.Chain) == shared {
-		s.pending = append(s.pending, published{o, now, now.Add(deliverAfter)})
+		s.pending = append(s.pending, published{Outcome: o, since: now, due: now.Add(deliverAfter)})
 	} else {
 		d.loop.Delivered([]core.Outcome{o}) // the state and the record share a file
 	}
+}
+
+// inherit publishes an outcome later, so that the record of an earlier owner can arrive and prevent a second report.
+func (s *scribe) inherit(o core.Outcome) {
+	now := time.Now()
+	s.pending = append(s.pending, published{Outcome: o, since: now, due: now.Add(deliverAfter), inherited: true})
 }
 
 // deliver releases the outcomes whose time has come. If the record of a run has not arrived by then and its node
@@ -90,6 +99,14 @@ func (s *scribe) deliver() {
 	for len(s.pending) > 0 && time.Until(s.pending[0].due) < deliverAfter/4 { // many share one pass
 		p := s.pending[0]
 		s.pending = s.pending[1:]
+		if v := d.roles.view; p.inherited && v != nil && v.Lease() != nil && time.Since(p.since) < pageWait {
+			p.due = time.Now().Add(deliverAfter)
+			s.pending = append(s.pending, p)
+			continue
+		} else if p.inherited {
+			s.publish(p.Outcome)
+			continue
+		}
 		ran := p.Result == core.Succeeded || p.Result == core.Failed || p.Result == core.Lost || p.Cause == core.Rejected
 		if e := d.plan.entries[p.Job]; ran && p.Firing != 0 && p.Holder != d.me && e != nil && !s.recorded(p.Outcome) {
 			if time.Since(p.since) < recordWait && (p.Holder == 0 || d.roles.heard[p.Holder] != "") {

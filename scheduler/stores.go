@@ -88,7 +88,11 @@ func (s *stores) carryOut() time.Duration {
 	for {
 		e := d.loop.Ready(d.reading())
 		for _, o := range e.Publish {
-			d.outcomes.publish(o)
+			if e.Inherited[o] && laneOf(o.Chain) == shared {
+				d.outcomes.inherit(o)
+			} else {
+				d.outcomes.publish(o)
+			}
 			d.plan.sweep(o.Chain)
 		}
 		d.runs.apply(&e)
