@@ -162,7 +162,7 @@ func (p *planner) trim(t Schedule) {
 	}
 	newest := p.Backlog[len(p.Backlog)-1].Last
 	if newestOnly && newest > overdue {
-		drop(0, newest-1, Missed, Superseded)
+		drop(min(p.Resumed, p.Now)+1, newest-1, Missed, Superseded) // all firings of a handover start late
 	}
 	if window := lead.until(0); window != 0 {
 		drop(0, p.Now-window-1, Missed, p.lateCause(lead))

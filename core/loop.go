@@ -77,6 +77,7 @@ type Loop struct {
 	me      Holder
 	cluster Cluster
 	started Time
+	resumed Time // see Input
 	clock   Clock
 	jumped  Span
 
@@ -104,7 +105,7 @@ func NewLoop(me Holder, cluster Cluster, journal []Entry, now Clock) *Loop {
 }
 
 // Continue says that the previous agent handed over at an instant, so that there was no downtime since.
-func (l *Loop) Continue(at Time) { l.started = min(l.started, at) }
+func (l *Loop) Continue(at Time) { l.started, l.resumed = min(l.started, at), l.started }
 
 // Adopt adds a run to the journal. One that no state has keeps its slots in this way.
 func (l *Loop) Adopt(e Entry) {
@@ -394,7 +395,7 @@ func (l *Loop) plan(u *unit, s State, token uint64) Decision {
 		}
 	}
 	d := Plan(u.chain, s, Input{
-		Cluster: l.cluster, Me: l.me, Now: l.clock.Wall, Started: l.started, Jumped: l.jumped, Token: token,
+		Cluster: l.cluster, Me: l.me, Now: l.clock.Wall, Started: l.started, Resumed: l.resumed, Jumped: l.jumped, Token: token,
 		Journal: u.journal, Offered: u.offered, Slots: l.slots.held, Delivered: u.published, Requests: u.requests,
 	})
 	u.reported = nil

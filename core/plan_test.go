@@ -148,3 +148,15 @@ func TestLoadedWhileTheClockWasAhead(t *testing.T) {
 		t.Errorf("ran %v, want %v", all, want)
 	}
 }
+
+func TestFiringsOfAHandoverAllStart(t *testing.T) {
+	c := hourly("j", 2)
+	c.Sole, c.Jobs[0].Deadline = true, 3*hour
+	var s State
+	drain(c, &s, owner(hour))
+	in := owner(4*hour + 1)
+	in.Started, in.Resumed = hour+1, in.Now
+	if ran, others := drain(c, &s, in); !slices.Equal(ran, []Time{2, 3, 4}) || others != nil {
+		t.Errorf("ran %v, others %v", ran, others)
+	}
+}

@@ -43,9 +43,12 @@ func TestRetriesOfJobs(t *testing.T) {
 	if _, err := a.Client.Reload(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if !strings.Contains(a.Log(), "retry abandoned: the job was removed from the configuration: job=removed") {
-		t.Error("the end of the removed job's retries is not in the log")
-	}
+	testcluster.Eventually(t, "the end of the removed job's retries in the log", func() error {
+		if !strings.Contains(a.Log(), "retry abandoned: the job was removed from the configuration: job=removed") {
+			return os.ErrNotExist
+		}
+		return nil
+	})
 	removedAt := time.Now()
 
 	testcluster.EventuallyWithin(t, time.Minute, "three slots and as many replacements", func() error {

@@ -25,18 +25,21 @@ func TestWholeClusterDown(t *testing.T) {
 		}
 		return jobs
 	}})
+	for _, n := range c.Nodes {
+		n.WriteFile("deadline.yaml", "startingDeadline: 3\n")
+	}
 	c.Start()
 	c.AwaitAgreement("yacron-a")
-	// Nodes that have never voted before grant nothing that was due until a second after their start.
+	// New nodes grant nothing that was due in their first two seconds.
 	testcluster.Eventually(t, "a first firing", c.Journal.RanOn("skip", "yacron-a", testcluster.NextSecond()))
 	from := testcluster.NextSecond()
 	testcluster.Eventually(t, "firings before the outage", c.Journal.RanOn("skip", "yacron-a", from.Add(2*time.Second)))
 	c.Kill()
 	down := testcluster.NextSecond()
-	testcluster.SleepUntil(down.Add(3500 * time.Millisecond)) // four firings without an agent
+	testcluster.SleepUntil(down.Add(6500 * time.Millisecond)) // four firings pass their deadline without an agent
 	last := down.Add(3 * time.Second)
 	c.Start()
-	testcluster.Eventually(t, "firings after the outage", c.Journal.RanOn("skip", "yacron-a", last.Add(time.Second)))
+	testcluster.Eventually(t, "firings after the outage", c.Journal.RanOn("skip", "yacron-a", testcluster.NextSecond()))
 	testcluster.Eventually(t, "each firing of run-all", func() error { return c.Entries().Of("run-all").Each(from, last, 1, nil) })
 
 	made := c.Entries().Of("run-all").Between(down, last)

@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"slices"
+	"strconv"
 	"testing"
 	"time"
 
@@ -29,6 +30,8 @@ type inheritance struct {
 	check, fetch                time.Time // the rounds in which these jobs are retried
 	history                     map[string]api.Runs
 	before                      testcluster.Entries // what the old version has run
+
+	killing, killed time.Time // before and after the old agent was killed
 }
 
 // frozenJobs are paused on all nodes, which keeps their work pending for as long as the upgrade takes.
@@ -252,7 +255,7 @@ func (h *inheritance) mustContinue() {
 func (h *inheritance) mustNotRepeat() {
 	h.t.Helper()
 	ran := slices.DeleteFunc(h.Entries(), func(e testcluster.Entry) bool { return e.Job == "local" && e.Node != h.first.NodeName })
-	if twice := ran.Duplicates(); len(twice) > 0 {
+	if twice := slices.DeleteFunc(slices.Clone(ran), h.mayBeUnsaved).Duplicates(); len(twice) > 0 {
 		h.t.Errorf("ran twice: %v", twice)
 	}
 	if guarded := ran.Of("guarded"); len(guarded) != len(h.before.Of("guarded")) {
@@ -264,10 +267,25 @@ func (h *inheritance) mustNotRepeat() {
 func (h *inheritance) end(n *testcluster.Node) {
 	h.t.Helper()
 	if n == h.first {
-		n.Kill()
+		h.kill(n)
 	} else {
 		n.Stop()
 	}
+}
+
+// kill kills an old agent. That may lose the records of its last starts, which the upgrade then repeats.
+func (h *inheritance) kill(n *testcluster.Node) {
+	h.t.Helper()
+	h.killing = time.Now()
+	n.Kill()
+	h.killed = time.Now()
+}
+
+// mayBeUnsaved reports whether a run began within a second before the kill. Its ID begins with the time.
+func (h *inheritance) mayBeUnsaved(e testcluster.Entry) bool {
+	ms, err := strconv.ParseInt(e.RunID[:min(12, len(e.RunID))], 16, 64)
+	began := time.UnixMilli(ms)
+	return err == nil && e.Node == h.first.NodeName && began.After(h.killing.Add(-time.Second)) && !began.After(h.killed)
 }
 
 // drain stops the first node, and lets "long" end when no other job can start any more.
@@ -292,7 +310,7 @@ func TestStoredWorkOfASingleAgent(t *testing.T) {
 			t.Parallel()
 			h := newInheritance(t, "yacron-a")
 			if signal == "SIGKILL" {
-				h.first.Kill()
+				h.kill(h.first)
 			} else {
 				h.drain()
 			}

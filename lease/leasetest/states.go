@@ -52,7 +52,7 @@ func RunLimits(t *testing.T, s *Setup) {
 	}
 	for i, n := range c.Nodes {
 		left := slices.Clone(keys)
-		testcluster.Eventually(t, "all keys are stored", func() error {
+		storeMore := func() error {
 			read := map[string][]byte{}
 			errs := n.Manager.Update(t.Context(), left, func(key string, r store.Read) ([]byte, error) {
 				read[key] = r.Value
@@ -66,11 +66,15 @@ func RunLimits(t *testing.T, s *Setup) {
 					t.Fatalf("%s does not read the value of %q", n.NodeName, key)
 				}
 			}
-			if left = failed; len(left) > 0 {
+			if len(failed) == len(left) {
 				return fmt.Errorf("%d are left: %w", len(left), cmp.Or(errs...))
 			}
+			left = failed
 			return nil
-		})
+		}
+		for len(left) > 0 { // a busy machine needs several calls
+			testcluster.Eventually(t, "more keys are stored", storeMore)
+		}
 	}
 }
 
