@@ -109,7 +109,7 @@ func (p *planner) apply(q Request) (*Work, Reply) {
 		j = p.chain.jobOf(r, r.Of(q.Job))
 	}
 	switch {
-	case j == nil || j.Disabled || j.Approval != decision:
+	case j == nil || j.Disabled || j.Approval != decision, q.Action == Backfill && q.Firing > p.Now: // a clock was ahead
 		return nil, NoSuchJob
 	case p.Now <= p.Fence && (!decision || q.Again):
 		p.wakeAfter(p.Fence)

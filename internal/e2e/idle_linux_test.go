@@ -10,7 +10,8 @@ import (
 
 // Memory and CPU time of an idle agent, standalone and as the leader of three.
 func BenchmarkIdle(b *testing.B) {
-	const window = 20 * time.Second
+	// At first an agent writes the state of each job, and then returns the memory that its start took.
+	const settling, window = 15 * time.Second, 20 * time.Second
 	for _, members := range []int{1, 3} {
 		for _, jobs := range []int{10, 10000} {
 			b.Run(fmt.Sprintf("members=%d/jobs=%d", members, jobs), func(b *testing.B) {
@@ -28,6 +29,7 @@ func BenchmarkIdle(b *testing.B) {
 					if members > 1 {
 						c.AwaitAgreement("yacron-a")
 					}
+					<-time.After(settling)
 					before := a.CPU()
 					<-time.After(window)
 					cpu := a.CPU() - before

@@ -149,7 +149,9 @@ func (n *node) boot() {
 		}
 	case gossip:
 		saved := n.disk.acceptor
-		saved.Cells = nil
+		if saved.Cells = nil; len(n.disk.cells) == 0 { // it has not taken part yet
+			n.emptied = n.time
+		}
 		for _, key := range slices.Sorted(maps.Keys(n.disk.cells)) {
 			saved.Cells = append(saved.Cells, n.disk.cells[key])
 		}
