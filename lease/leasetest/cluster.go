@@ -179,8 +179,10 @@ func (c *Cluster) work(ctx context.Context, n *Node) {
 			jobs = append(jobs, fmt.Sprintf("job-%d", tenth))
 		}
 		at, newest, tokens := now.Truncate(time.Second), c.ledger.newest(), map[string]uint64{}
+		fenced := map[string]bool{}
 		errs := n.Manager.Update(ctx, jobs, func(job string, read store.Read) ([]byte, error) {
 			next := at.Format(time.RFC3339)
+			fenced[job] = at.UnixMilli() <= int64(read.Fence)
 			if tokens[job] = read.Token; read.Token == 0 || next <= string(read.Value) {
 				return nil, errors.New("there is nothing to grant")
 			}
@@ -188,7 +190,7 @@ func (c *Cluster) work(ctx context.Context, n *Node) {
 		})
 		for i, job := range jobs {
 			if errs[i] == nil {
-				c.ledger.give(election.Firing{Job: job, At: at}, n.InstanceID, tokens[job], newest)
+				c.ledger.give(election.Firing{Job: job, At: at}, n.InstanceID, tokens[job], newest, fenced[job])
 			}
 		}
 	}
@@ -315,15 +317,15 @@ func (l *ledger) newest() uint64 {
 }
 
 // give records a grant. newest is the highest token at the start of the update: an older holder must not
-// get a grant after that.
-func (l *ledger) give(f election.Firing, instance string, token, newest uint64) {
+// get a grant after that. A firing that was read as fenced is only recorded, so that may repeat another.
+func (l *ledger) give(f election.Firing, instance string, token, newest uint64, fenced bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if token < newest {
 		l.t.Errorf("%s was given %s at %s with the token %d, after one with %d", instance, f.Job, f.At.Format(time.TimeOnly), token, newest)
 	}
 	l.top = max(l.top, token)
-	if other, taken := l.given[f]; taken {
+	if other, taken := l.given[f]; taken && !fenced {
 		l.t.Errorf("%s at %s was given to %s and to %s", f.Job, f.At.Format(time.TimeOnly), other, instance)
 	}
 	l.given[f] = instance
