@@ -329,6 +329,24 @@ func TestJoinAndLeaveACluster(t *testing.T) {
 	})
 }
 
+// The firings that wait for a majority get a record when their node leaves the cluster.
+func TestLeavingAClusterRecordsWhatIsPending(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		co, jobs := newFakeCoordinator(leading()), []*Job{testJob(t, "j", everyMinute, leader)}
+		must(t, h.Start(t.Context()))
+		h.Apply(Plan{Jobs: jobs, Elect: true, Backend: "gossip"})
+		h.SetCoordinator(co)
+		wait(70 * time.Second)
+		co.set(cutOff())
+		wait(time.Minute)
+		h.Apply(Plan{Jobs: jobs})
+		h.SetCoordinator(nil)
+		wait(time.Minute)
+		equal(t, "starts", h.firings("j"), []string{"00:01/1", "00:03/1"})
+		equal(t, "missed", h.history.missedOf("j"), []string{"00:02:00 " + CodeFenced})
+	})
+}
+
 // Each kind of reload arrives while the grant of a step is being written.
 func TestReloadDuringAGrant(t *testing.T) {
 	for name, next := range map[string]func(jobs []*Job) []*Job{

@@ -79,8 +79,8 @@ func (s *scribe) publish(o core.Outcome) {
 	case o.Firing != 0:
 		s.miss(e, v.because(DecidedMissed, s.whyMissed(e, o)))
 	}
-	if now := time.Now(); laneOf(o.Chain) == shared {
-		s.pending = append(s.pending, published{Outcome: o, since: now, due: now.Add(deliverAfter)})
+	if laneOf(o.Chain) == shared {
+		s.postpone(published{Outcome: o, since: time.Now()})
 	} else {
 		d.loop.Delivered([]core.Outcome{o}) // the state and the record share a file
 	}
@@ -88,8 +88,13 @@ func (s *scribe) publish(o core.Outcome) {
 
 // inherit publishes an outcome later, so that the record of an earlier owner can arrive and prevent a second report.
 func (s *scribe) inherit(o core.Outcome) {
-	now := time.Now()
-	s.pending = append(s.pending, published{Outcome: o, since: now, due: now.Add(deliverAfter), inherited: true})
+	s.postpone(published{Outcome: o, since: time.Now(), inherited: true})
+}
+
+// postpone queues an outcome for deliver. All wait equally long, so the queue stays in order.
+func (s *scribe) postpone(p published) {
+	p.due = time.Now().Add(deliverAfter)
+	s.pending = append(s.pending, p)
 }
 
 // deliver releases the outcomes whose time has come. If the record of a run has not arrived by then and its node
@@ -99,19 +104,18 @@ func (s *scribe) deliver() {
 	for len(s.pending) > 0 && time.Until(s.pending[0].due) < deliverAfter/4 { // many share one pass
 		p := s.pending[0]
 		s.pending = s.pending[1:]
-		if v := d.roles.view; p.inherited && v != nil && v.Lease() != nil && time.Since(p.since) < pageWait {
-			p.due = time.Now().Add(deliverAfter)
-			s.pending = append(s.pending, p)
-			continue
-		} else if p.inherited {
-			s.publish(p.Outcome)
+		if p.inherited {
+			if v := d.roles.view; v != nil && v.Lease() != nil && time.Since(p.since) < pageWait {
+				s.postpone(p)
+			} else {
+				s.publish(p.Outcome)
+			}
 			continue
 		}
 		ran := p.Result == core.Succeeded || p.Result == core.Failed || p.Result == core.Lost || p.Cause == core.Rejected
 		if e := d.plan.entries[p.Job]; ran && p.Firing != 0 && p.Holder != d.me && e != nil && !s.recorded(p.Outcome) {
 			if time.Since(p.since) < recordWait && (p.Holder == 0 || d.roles.heard[p.Holder] != "") {
-				p.due = time.Now().Add(deliverAfter)
-				s.pending = append(s.pending, p)
+				s.postpone(p)
 				continue
 			}
 			s.infer(e, p.Outcome)
@@ -253,7 +257,39 @@ func (s *scribe) miss(e *entry, v Decided) {
 	s.note(e, v)
 }
 
+// leave records the firings of a chain that are pending when a reload leaves its store, unless another owner is
+// known to have them.
+func (s *scribe) leave(c *jobChain) {
+	d, now := s.d, millis(s.d.now())
+	if c.lane != shared || c.isAlone() {
+		return
+	}
+	state := d.loop.State(c.key())
+	for _, e := range c.firsts {
+		if e.job.switchedOff() || e.role != core.Here && d.roles.reachable {
+			continue
+		}
+		var pending []core.Span
+		for _, r := range state.Rounds { // the copy may show a grant that was never stored
+			w, run := r.Of(e.name), core.Run{Chain: c.key(), Job: e.name, Firing: r.Firing, Attempt: 1}
+			if w != nil && w.Request == 0 && w.Attempt == 1 && (w.Waiting() || w.Held() && w.Holder == d.me && d.runs.byRun[run] == nil) {
+				pending = append(pending, core.Span{First: r.Firing, Last: r.Firing})
+			}
+		}
+		if state.Timetable == c.table.Sum && state.Next != 0 && state.Next <= now {
+			pending = append(pending, core.Span{First: state.Next, Last: c.table.Prev(now)})
+		}
+		for _, span := range pending {
+			if !spansHave(d.roles.Pauses(e.name), span.Last) {
+				v := Decided{First: timeOf(span.First), Firing: timeOf(span.Last), Count: int(1 + c.table.Count(span.First, span.Last)), Trigger: TriggerSchedule}
+				s.miss(e, v.with(DecidedMissed, CodeFenced, leftText))
+			}
+		}
+	}
+}
+
 const (
+	leftText    = "it was pending when this node left the cluster's backend, so whether another node ran it is not known"
 	fencedText  = "it was due before the cluster had a state for this job, or that was lost, so whether another node ran it is not known"
 	changedText = "the schedule was changed while no agent was running"
 )

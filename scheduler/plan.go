@@ -78,6 +78,9 @@ type jobChain struct {
 
 func (c *jobChain) key() string { return c.lane.key(c.name) }
 
+// keysOverTime returns the former keys of the chain, and then its own.
+func (c *jobChain) keysOverTime() []string { return append(slices.Clip(c.formers), c.key()) }
+
 // keys returns the keys of all states that may have rounds of the chain, its own first.
 func (c *jobChain) keys() []string {
 	keys := []string{c.key()}
@@ -109,6 +112,9 @@ func (d *Dispatcher) Apply(plan Plan) {
 	}
 	moved := p.applied && p.backend.Name != plan.Backend
 	if moved {
+		for _, c := range p.chains {
+			d.outcomes.leave(c)
+		}
 		d.loop.Reset(func(key string) bool { return laneOf(key) == shared })
 	}
 	p.elect, p.jobSet, p.applied = plan.Elect, plan.JobSet, true
@@ -116,7 +122,7 @@ func (d *Dispatcher) Apply(plan Plan) {
 	previous, keys := make(map[string]*jobChain, len(p.chains)), make(map[*entry][]string)
 	for _, c := range p.chains {
 		previous[c.key()] = c
-		for _, key := range append(slices.Clip(c.formers), c.key()) {
+		for _, key := range c.keysOverTime() {
 			if s := d.loop.State(key); len(s.Rounds)+len(s.Outbox) > 0 {
 				for _, e := range c.members {
 					keys[e] = append(keys[e], key)
@@ -158,7 +164,7 @@ func (p *planned) shares(job *Job) bool { return p.elect && job.ClusterPolicy !=
 func (p *planned) replaceJobs(jobs []*Job) {
 	kept := make(map[string]map[core.Run]*Job)
 	for _, c := range p.chains {
-		for _, key := range append(slices.Clip(c.formers), c.key()) {
+		for _, key := range c.keysOverTime() {
 			if open := p.openWork(key); len(open) > 0 {
 				kept[key] = open
 			}
