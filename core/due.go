@@ -29,7 +29,7 @@ func (p *planner) due() {
 	}
 	p.advance(t, p.Now)
 	p.wakeAt(p.Next)
-	if len(p.Unrun) > 0 && p.Unrun[0].First == 1 && p.Now+SetBack < p.Unrun[0].Last && !p.Gap.has(p.Now+SetBack) {
+	if len(p.Unrun) > 0 && p.Unrun[0].First == 1 && p.Now+SetBack < p.Unrun[0].Last && !p.Gap.Has(p.Now+SetBack) {
 		p.Gap = Span{p.Now + 1, p.Unrun[0].Last} // the chain was loaded while the clocks were ahead
 	}
 	if p.Now+SetBack < p.Gap.Last {

@@ -207,9 +207,9 @@ func (p *planner) wakeAfter(last Time) { p.wakeAt(last + 1) }
 // paused reports whether a job is paused at an instant, and asks for a call at the end of that pause.
 func (p *planner) paused(job string, at Time) bool {
 	return slices.ContainsFunc(p.Pauses(job), func(s Span) bool {
-		if s.has(at) {
+		if s.Has(at) {
 			p.wakeAfter(s.Last)
 		}
-		return s.has(at)
+		return s.Has(at)
 	})
 }

@@ -251,9 +251,9 @@ func (p *planner) roundFor(q Request) *Round {
 		p.begin(q.Firing, true)
 	}
 	p.Unrun.cut(p.chain.Timetable, q.Firing, q.Firing)
-	if g := &p.Gap; g.has(q.Firing) && q.Firing-g.First > g.Last-q.Firing { // the longer part stays
+	if g := &p.Gap; g.Has(q.Firing) && q.Firing-g.First > g.Last-q.Firing { // the longer part stays
 		g.Last = q.Firing - 1
-	} else if g.has(q.Firing) {
+	} else if g.Has(q.Firing) {
 		g.First = q.Firing + 1
 	}
 	if r := p.Round(q.Firing); r != nil {

@@ -8,7 +8,8 @@ import (
 // Span is the time from First to Last, both included. The zero value is empty.
 type Span struct{ First, Last Time }
 
-func (s Span) has(at Time) bool { return s.First <= at && at <= s.Last && at != 0 }
+// Has reports whether an instant is in the span. The instant 0 is in none.
+func (s Span) Has(at Time) bool { return s.First <= at && at <= s.Last && at != 0 }
 
 // reach ranks spans by how long they are worth keeping: a long one for as long again.
 func (s Span) reach() Time { return s.Last + (s.Last - s.First) }
@@ -21,7 +22,7 @@ func (s Span) count(t Schedule) int64 { return 1 + t.Count(s.First, s.Last) }
 type Spans []Span
 
 func (l Spans) has(at Time) bool {
-	return slices.ContainsFunc(l, func(s Span) bool { return s.has(at) })
+	return slices.ContainsFunc(l, func(s Span) bool { return s.Has(at) })
 }
 
 // add inserts firings that are not in the set. It joins spans only after since, when t came into force.

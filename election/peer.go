@@ -53,8 +53,8 @@ type Peer struct {
 	Status     Status
 	NodeName   string   // "" until first contact
 	InstanceID string   // 32 hex digits; kept over failures
-	Holder     uint64   // likewise; see State.Holder
-	Tags       []string // likewise; nil if it has none or is of a version without tags
+	Holder     uint64   // kept over failures; see State.Holder
+	Tags       []string // kept over failures; nil if it has none or is of a version without tags
 	JobSetID   string
 	// Older: it runs a version before 0.3, which does not share the states of the jobs. It counts as drifted.
 	Older          bool
@@ -95,14 +95,16 @@ type Skew struct {
 	Excessive bool
 }
 
+// TooFar reports whether the newest measurement proves an offset above ClockSkew. s may be nil.
+func (s *Skew) TooFar() bool { return s != nil && s.Ahead.Abs()-s.Error > ClockSkew }
+
 // Compare combines a new measurement with the previous one, before, which may be nil.
 func Compare(before *Skew, ahead, maxError time.Duration) *Skew {
 	s := &Skew{Ahead: ahead, Error: max(maxError, 0)}
-	apart := ahead.Abs()
 	if before != nil && before.Excessive {
-		s.Excessive = apart > skewRecovered
+		s.Excessive = ahead.Abs() > skewRecovered
 	} else {
-		s.Excessive = apart-s.Error > ClockSkew
+		s.Excessive = s.TooFar()
 	}
 	return s
 }

@@ -71,7 +71,7 @@ type View struct {
 	unconfirmed          []string
 	availableContenders  []string
 	electorate           []string // {me} ∪ eligible ∪ unconfirmed contenders without stopping nodes
-	availableElectorate  []string // {me} ∪ mutual ∪ available contenders, likewise
+	availableElectorate  []string // {me} ∪ mutual ∪ available contenders without stopping nodes
 	twins                []twin   // lower instances of this node's name
 	settled              bool
 	astray               bool // it hands over like a stopping node, because its clock is wrong
@@ -107,9 +107,9 @@ func NewView(s State) *View {
 func (v *View) clockIsWrong() bool {
 	ahead, behind := 0, 0
 	for _, p := range v.state.Peers {
-		switch s := p.Skew; {
-		case s == nil || !p.Status.Fresh() || s.Ahead.Abs()-s.Error <= ClockSkew:
-		case s.Ahead > 0:
+		switch {
+		case !p.Status.Fresh() || !p.Skew.TooFar():
+		case p.Skew.Ahead > 0:
 			ahead++
 		default:
 			behind++

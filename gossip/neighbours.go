@@ -75,8 +75,7 @@ func (r *Replica) reroute() {
 		case name == "":
 			name, r.complete = placeholder+p.Host, false
 		case p.Status.Fresh() && r.senders[p.InstanceID] == "":
-			skewed := p.Skew != nil && p.Skew.Ahead.Abs()-p.Skew.Error > election.ClockSkew
-			r.routes[name], r.senders[p.InstanceID] = route{r.m.links[i], p.InstanceID, skewed}, name
+			r.routes[name], r.senders[p.InstanceID] = route{r.m.links[i], p.InstanceID, p.Skew.TooFar()}, name
 		}
 		configured = append(configured, name)
 	}

@@ -22,7 +22,7 @@ const (
 )
 
 // generation precedes the job-set id between nodes. Versions before 0.3 take it for another scheme, and this one
-// takes its absence likewise. So the two see each other as drifted, and only one side can have a quorum.
+// does the same with an id without it. So the two see each other as drifted, and only one side can have a quorum.
 const generation = "0.3-"
 
 // wireState is the advertised state, sent through memberlist and served at /peer. Version counts changes

@@ -483,7 +483,7 @@ func TestNameHosts(t *testing.T) {
 		{"swapped", []election.Peer{up("1", "c"), up("2", "b")}, true, names{"1": "b", "2": "c"}, names{"1": "c", "2": "b"}},
 		{"twin", []election.Peer{up("1", "b"), up("2", "b")}, false, names{"2": "b"}, names{"2": "b"}},
 		{"twin of a member that is down", []election.Peer{down, up("2", "b")}, true, names{"1": "b"}, names{"1": "b"}},
-		{"likewise without an agreed list", []election.Peer{down, up("2", "b")}, false, names{"1": "b"}, names{"2": "b"}},
+		{"twin of a member that is down, without an agreed list", []election.Peer{down, up("2", "b")}, false, names{"1": "b"}, names{"2": "b"}},
 		{"twin of this node", []election.Peer{up("1", "a")}, false, names{"1": "b"}, names{}},
 	} {
 		if got := nameHosts("a", c.peers, c.before, c.agreed); !maps.Equal(got, c.want) {

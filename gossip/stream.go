@@ -28,7 +28,7 @@ type outlet struct {
 	instance string
 	queue    chan *register.Message
 	beat     *register.Beat // the newest that was queued, if it was quiet
-	version  uint64         // of the members, likewise
+	version  uint64         // of the members in the newest message that was queued
 }
 
 // send queues a message, and reports whether there was room and it had something new.

@@ -119,6 +119,11 @@ func (r *roles) Heard(h core.Holder) { r.roster.Heard(h) }
 // nodeOf returns the name of the node of a holder.
 func (r *roles) nodeOf(h core.Holder) string { return cmp.Or(r.heard[h], r.roster.Node(h)) }
 
+// hears reports whether a holder of a node is heard.
+func (r *roles) hears(node string) bool {
+	return slices.Contains(slices.Collect(maps.Values(r.heard)), node)
+}
+
 // Pauses implements core.Cluster.
 func (r *roles) Pauses(job string) []core.Span {
 	periods := r.d.history.PausedPeriods(job)
@@ -145,7 +150,7 @@ func (r *roles) Busy(key, job string) bool {
 // runsAloneOn returns another node that is heard and still runs a job that it started without a majority, or "".
 func (r *roles) runsAloneOn(job string) string {
 	for _, run := range r.d.history.Running(job) {
-		if !run.AloneSince.IsZero() && run.Node != r.d.node() && slices.Contains(slices.Collect(maps.Values(r.heard)), run.Node) {
+		if !run.AloneSince.IsZero() && run.Node != r.d.node() && r.hears(run.Node) {
 			return run.Node
 		}
 	}
@@ -198,10 +203,11 @@ func (r *roles) Handled(key string, from core.Time) (spans []core.Span) {
 
 // LastFailed implements core.Cluster.
 func (r *roles) LastFailed(job string) bool {
-	runs := r.d.history.RecentRuns(job, 1)
+	newest := r.d.history.RecentRuns
 	if e := r.d.plan.configured(job); e != nil && r.d.plan.shares(e.job) {
-		runs = r.d.history.ClusterRuns(job, 1)
+		newest = r.d.history.ClusterRuns
 	}
+	runs := newest(job, 1)
 	return len(runs) > 0 && runs[0].Outcome != history.Success
 }
 

@@ -78,5 +78,5 @@ func (r *roles) noNodeFor(job *Job) bool {
 }
 
 func spansHave(spans []core.Span, at core.Time) bool {
-	return slices.ContainsFunc(spans, func(s core.Span) bool { return s.First <= at && at <= s.Last })
+	return slices.ContainsFunc(spans, func(s core.Span) bool { return s.Has(at) })
 }

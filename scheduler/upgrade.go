@@ -83,13 +83,13 @@ func (u *upgrade) keepSlots() {
 	if len(u.slots) == 0 && (!d.roles.leads || d.cfg.Legacy() == nil) {
 		return
 	}
-	before, current := u.slots, slices.Collect(maps.Values(d.roles.heard))
+	before := u.slots
 	u.slots = make(map[string]core.Run)
 	for _, r := range d.history.ClusterStarted() {
 		if run, kept := before[r.ID]; kept {
 			u.slots[r.ID] = run
 			delete(before, r.ID)
-		} else if len(r.Uses) > 0 && d.roles.leads && r.Node != d.node() && !slices.Contains(current, r.Node) {
+		} else if len(r.Uses) > 0 && d.roles.leads && r.Node != d.node() && !d.roles.hears(r.Node) {
 			u.slots[r.ID] = core.Run{Chain: alone.key(r.Job), Job: r.Job, Request: rand.Uint64() | 1, Attempt: 1} //nolint:gosec // no secret
 			d.loop.Adopt(core.Entry{Run: u.slots[r.ID], Uses: limitNames(r.Uses)})
 		}

@@ -220,7 +220,7 @@ func encode(c Content) []byte {
 // seal fills in the first 12 bytes of a record.
 func seal(b []byte, names int) []byte {
 	binary.BigEndian.PutUint32(b, uint32(len(b)))    //nolint:gosec // the states are far below 4 GiB
-	binary.BigEndian.PutUint32(b[8:], uint32(names)) //nolint:gosec // likewise
+	binary.BigEndian.PutUint32(b[8:], uint32(names)) //nolint:gosec // the names are a part of them
 	binary.BigEndian.PutUint32(b[4:], checksum(b))
 	return b
 }

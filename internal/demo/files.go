@@ -98,8 +98,8 @@ func (d *demo) guide(leader string, agents []*agent) string {
 	return fmt.Sprintf(`
 A cluster of three runs, and %[1]s leads it. Every five seconds a job of each policy
 fires: tick-leader-only and tick-prefer-leader run on the leader, tick-every-node on all
-three. Their output appears here; the agents' logs are %[5]s/yacron-?/log. Nodes do not vote
-in their first two seconds, so the first firing of tick-leader-only may be missed. The
+three. Their output appears here; the agents' logs are %[5]s/yacron-?/log. New nodes wait
+for their first two seconds, so the first firing of tick-leader-only may be missed. The
 command "why" below shows that.
 
 Open the dashboard at %[2]s

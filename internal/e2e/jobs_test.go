@@ -25,7 +25,7 @@ func ticks(j testcluster.Journal) []testcluster.Job {
 }
 
 // awaitLeaderRun waits for a run of the Leader job. Agreement is not enough: agents grant no claims in
-// their first two seconds, because they might have voted before a restart.
+// their first two seconds, because they may have lost their data in a restart.
 func awaitLeaderRun(t testing.TB, c *testcluster.Cluster) {
 	t.Helper()
 	from := time.Now()

@@ -19,7 +19,7 @@ type fixture struct {
 	*testcluster.Cluster
 	links  map[string][]*realstore.Proxy // by node name
 	etcd   *realstore.Etcd               // nil on other stores
-	consul *realstore.Consul             // likewise
+	consul *realstore.Consul             // nil on other stores
 	kube   *realstore.Namespace          // nil on other stores
 
 	// These act on the store's processes.

@@ -123,22 +123,6 @@ func (s *Schedule) Count(after, until time.Time, loc *time.Location) int64 {
 	return s.firings.count(from, to, loc)
 }
 
-// Newest returns the firings in (after, until], ascending, but only the newest ones
-// if there are more than limit, and how many older ones were left out.
-func (s *Schedule) Newest(after, until time.Time, loc *time.Location, limit int) (at []time.Time, more int64) {
-	for t := s.Prev(until, loc); t.After(after) && len(at) < limit; t = s.Prev(t.Add(-time.Second), loc) {
-		at = append(at, t)
-	}
-	slices.Reverse(at)
-	if len(at) == limit {
-		if limit > 0 {
-			until = at[0].Add(-time.Second)
-		}
-		more = s.Count(after, until, loc)
-	}
-	return at, more
-}
-
 // NeverFires reports whether the schedule has no firing after the instant. It is
 // false for @reboot.
 func (s *Schedule) NeverFires(from time.Time, loc *time.Location) bool {

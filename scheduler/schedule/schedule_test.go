@@ -2,6 +2,7 @@ package schedule
 
 import (
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -432,6 +433,23 @@ func TestScheduleNearestWeekday(t *testing.T) {
 			t.Errorf("%q: %s, want %s", c.text, got, c.want)
 		}
 	}
+}
+
+// Newest returns the firings in (after, until], ascending, but only the newest ones
+// if there are more than limit, and how many older ones were left out. The tests check Prev
+// and Count through it.
+func (s *Schedule) Newest(after, until time.Time, loc *time.Location, limit int) (at []time.Time, more int64) {
+	for t := s.Prev(until, loc); t.After(after) && len(at) < limit; t = s.Prev(t.Add(-time.Second), loc) {
+		at = append(at, t)
+	}
+	slices.Reverse(at)
+	if len(at) == limit {
+		if limit > 0 {
+			until = at[0].Add(-time.Second)
+		}
+		more = s.Count(after, until, loc)
+	}
+	return at, more
 }
 
 func TestScheduleNewest(t *testing.T) {
