@@ -82,7 +82,8 @@ var mayImport = map[string][]string{
 	"internal/benchtable": {},
 	"internal/demo":       {"api"},
 	"internal/confdoc":    {"agent/config"},
-	"internal/site":       {},
+	"internal/hclform":    {"agent/config"},
+	"internal/site":       {"internal/hclform"},
 	"internal/release":    {"internal/version"},
 	"internal/peers":      {},
 
@@ -117,7 +118,7 @@ var testsMayImport = map[string][]string{
 	"agent/alarm":           {"scheduler/schedule"},
 	"agent/httpapi":         {"internal/openapi"},
 	"internal/openapi":      {"api"},
-	"internal/confdoc":      {"scheduler/report", "scheduler/run/cgroup"},
+	"internal/confdoc":      {"internal/hclform", "scheduler/report", "scheduler/run/cgroup"},
 	"scheduler/report":      {"internal/smtptest"},
 	"gossip":                {"store/storetest"},
 	"lease/etcd":            {"store", "lease/leasetest", "internal/notify", "internal/realstore", "internal/testcluster"},

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/internal/hclform"
 	"github.com/yacron2/yacron2/scheduler/report"
 	"github.com/yacron2/yacron2/scheduler/run/cgroup"
 )
@@ -18,20 +19,19 @@ import (
 // The documentation's configuration stands in fenced blocks with the language yaml, hcl
 // or crontab. A comment in the lines before a block says how it is to be read:
 //
-//	<!-- keys of web -->      the block is the inside of this section
 //	<!-- file: NAME -->       the block is this file, which later ones of the page may name
 //	<!-- refused: TEXT -->    it does not load, and an error or its hint holds the text
 //
-// All blocks without a line of other code between them form a group, and say the same.
-// A group that has YAML has HCL, and the other way round.
+// Each YAML block is compared with its generated HCL form, and with a crontab block before it.
+// Only hcl.md has blocks of HCL, which are compared with the YAML block before them.
 
 type snippet struct {
-	page, language, text   string
-	line                   int
-	section, file, refused string
+	page, language, text string
+	line                 int
+	file, refused        string
 }
 
-var directive = regexp.MustCompile(`^<!-- (keys of|file:|refused:) (.*) -->$`)
+var directive = regexp.MustCompile(`^<!-- (file:|refused:) (.*) -->$`)
 
 // snippetsOf returns the blocks of a page in order.
 func snippetsOf(t *testing.T, page string) []snippet {
@@ -60,8 +60,6 @@ func snippetsOf(t *testing.T, page string) []snippet {
 			}
 		case m != nil:
 			switch m[1] {
-			case "keys of":
-				next.section = m[2]
 			case "file:":
 				next.file = m[2]
 			case "refused:":
@@ -85,16 +83,15 @@ func (s snippet) name() string {
 // machineFiles moves the crontabs that a page names away from those of this machine.
 var machineFiles = strings.NewReplacer("/etc/cron", "/nonexistent/cron", "/var/spool/cron", "/nonexistent/cron")
 
-// whole is the text of a block as a file of its own.
-func (s snippet) whole() string {
-	if s.section == "" {
-		return machineFiles.Replace(s.text)
+// asHCL returns the generated form of a YAML block.
+func (s snippet) asHCL(t *testing.T) snippet {
+	t.Helper()
+	text, err := hclform.FromYAML(s.text)
+	if err != nil {
+		t.Errorf("%s:%d: %v", s.page, s.line, err)
 	}
-	inner := "  " + strings.ReplaceAll(strings.TrimRight(s.text, "\n"), "\n", "\n  ") + "\n"
-	if s.language == "hcl" {
-		return s.section + " {\n" + inner + "}\n"
-	}
-	return s.section + ":\n" + inner
+	s.language, s.text, s.file = "hcl", text, hclform.Name(s.file)
+	return s
 }
 
 func TestSnippets(t *testing.T) {
@@ -113,21 +110,19 @@ func TestSnippets(t *testing.T) {
 			all := snippetsOf(t, page)
 			count += len(all)
 			t.Chdir(t.TempDir())
-			var group []snippet
-			for _, s := range all {
-				if s.refused != "" {
+			for i, s := range all {
+				switch {
+				case s.refused != "":
 					checkRefused(t, s)
-					continue
+				case s.language == "crontab":
+					checkGroup(t, all[i:min(i+2, len(all))])
+				case s.language == "yaml":
+					checkGroup(t, []snippet{s, s.asHCL(t)})
+				case filepath.Base(page) == "hcl.md" && i > 0:
+					checkGroup(t, all[i-1:i+1])
+				default:
+					t.Errorf("%s:%d: show only YAML; the site generates the HCL form", s.page, s.line)
 				}
-				group = append(group, s)
-				// HCL closes its group. The README shows only YAML.
-				if s.language == "hcl" || filepath.Base(page) == "README.md" {
-					checkGroup(t, group)
-					group = nil
-				}
-			}
-			for _, s := range group {
-				t.Errorf("%s:%d: this has no counterpart in HCL", s.page, s.line)
 			}
 		})
 	}
@@ -138,7 +133,7 @@ func TestSnippets(t *testing.T) {
 
 func write(t *testing.T, s snippet) string {
 	t.Helper()
-	if err := os.WriteFile(s.name(), []byte(s.whole()), 0o600); err != nil {
+	if err := os.WriteFile(s.name(), []byte(machineFiles.Replace(s.text)), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	return s.name()
@@ -155,14 +150,11 @@ func checkRefused(t *testing.T, s snippet) {
 // checkGroup loads the blocks of a group, each from its own file, and compares them.
 func checkGroup(t *testing.T, group []snippet) {
 	t.Helper()
-	if group[0].language == "hcl" {
-		t.Errorf("%s:%d: this has no counterpart in YAML", group[0].page, group[0].line)
-	}
 	var first *config.Config
 	for _, s := range group {
 		cfg := load(t, config.Sources{Files: []string{write(t, s)}})
 		if cfg == nil {
-			t.Errorf("%s:%d does not load", s.page, s.line)
+			t.Errorf("%s:%d does not load:\n%s", s.page, s.line, s.text)
 			return
 		}
 		if first == nil {

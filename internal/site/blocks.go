@@ -8,6 +8,8 @@ import (
 	extast "github.com/yuin/goldmark/extension/ast"
 	"github.com/yuin/goldmark/renderer"
 	"github.com/yuin/goldmark/util"
+
+	"github.com/yacron2/yacron2/internal/hclform"
 )
 
 // blocks renders highlighted code, tabs for one example in several languages, and scrollable tables.
@@ -33,56 +35,60 @@ func (b *blocks) indented(w util.BufWriter, source []byte, n ast.Node, entering 
 	return ast.WalkSkipChildren, nil
 }
 
-// fenced renders a code block together with its equivalents in other languages, which follow it directly.
+// form is an example in one language.
+type form struct{ language, code string }
+
+// fenced renders a code block together with its equivalents in other languages: those that follow it
+// directly, and the generated HCL form of a YAML configuration.
 func (b *blocks) fenced(w util.BufWriter, source []byte, n ast.Node, entering bool) (ast.WalkStatus, error) {
 	block, ok := n.(*ast.FencedCodeBlock)
 	if !entering || !ok || joins(block, source) {
 		return ast.WalkSkipChildren, nil
 	}
-	same := []*ast.FencedCodeBlock{block}
+	forms := []form{{string(block.Language(source)), lines(block, source)}}
 	for next := follower(block); next != nil && joins(next, source); next = follower(next) {
-		same = append(same, next)
+		forms = append(forms, form{string(next.Language(source)), lines(next, source)})
 	}
-	if len(same) == 1 {
-		writeCode(w, block, source)
+	if last := forms[len(forms)-1]; last.language == "yaml" {
+		// Other YAML, such as a manifest, has no such form. internal/confdoc finds broken examples.
+		if code, err := hclform.FromYAML(last.code); err == nil {
+			forms = append(forms, form{"hcl", code})
+		}
+	}
+	if len(forms) == 1 {
+		forms[0].write(w)
 		return ast.WalkSkipChildren, nil
 	}
 	b.tabs++
 	fmt.Fprint(w, "<fieldset class=\"tabs\"><legend>The same in each language</legend>\n")
-	for i, s := range same {
+	for i, f := range forms {
 		checked := ""
 		if i == 0 {
 			checked = " checked"
 		}
 		fmt.Fprintf(w, "<input type=\"radio\" name=\"tabs-%d\" id=\"tabs-%d-%d\"%s><label for=\"tabs-%d-%d\">%s</label>\n",
-			b.tabs, b.tabs, i, checked, b.tabs, i, languageName(string(s.Language(source))))
+			b.tabs, b.tabs, i, checked, b.tabs, i, languageName(f.language))
 	}
-	for _, s := range same {
-		writeCode(w, s, source)
+	for _, f := range forms {
+		f.write(w)
 	}
 	fmt.Fprint(w, "</fieldset>\n")
 	return ast.WalkSkipChildren, nil
 }
 
-func writeCode(w util.BufWriter, n *ast.FencedCodeBlock, source []byte) {
-	language := string(n.Language(source))
+func (f form) write(w util.BufWriter) {
 	fmt.Fprintf(w, "<pre tabindex=\"0\" class=\"language-%s\"><code>%s</code></pre>\n",
-		html.EscapeString(language), coloured(language, lines(n, source)))
+		html.EscapeString(f.language), coloured(f.language, f.code))
 }
 
-// joins reports whether a block is an equivalent of the one before it. HCL is always the last of a group.
+// joins reports whether a block is an equivalent of the one before it. The order is crontab, YAML, HCL.
 func joins(n *ast.FencedCodeBlock, source []byte) bool {
 	before, ok := previous(n).(*ast.FencedCodeBlock)
-	return ok && isConfiguration(before, source) && isConfiguration(n, source) &&
-		string(before.Language(source)) != "hcl"
-}
-
-func isConfiguration(n *ast.FencedCodeBlock, source []byte) bool {
-	switch string(n.Language(source)) {
-	case "yaml", "hcl", "crontab":
-		return true
+	if !ok {
+		return false
 	}
-	return false
+	pair := string(before.Language(source)) + " " + string(n.Language(source))
+	return pair == "crontab yaml" || pair == "yaml hcl"
 }
 
 // previous returns the visible block before n, or nil.

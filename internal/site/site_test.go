@@ -229,6 +229,16 @@ func TestTabs(t *testing.T) {
 	}
 }
 
+func TestGeneratedHCLTab(t *testing.T) {
+	p, err := newPage("t.html", "website/t.md", []byte("# T\n\n```yaml\ndataDir: /a\n```\n\n```yaml\nlogLevel: info\n```\n"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if body := string(p.body); strings.Count(body, ">HCL</label>") != 2 || !strings.Contains(body, "<b>data_dir</b> = &#34;/a&#34;") {
+		t.Errorf("not two examples with their HCL:\n%s", body)
+	}
+}
+
 func TestWriteEmptiesOnlyWebsites(t *testing.T) {
 	dir := t.TempDir()
 	precious := filepath.Join(dir, "thesis.txt")
