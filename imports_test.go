@@ -27,7 +27,7 @@ var mayImport = map[string][]string{
 	"command": {"api", "election", "agent", "agent/config", "agent/httpapi", "scheduler", "scheduler/run", "scheduler/schedule", "internal/pki", "internal/readfile", "internal/version", "internal/notify"},
 
 	// Only the agent sees its parts together.
-	"agent": {"agent/...", "api", "election", "gossip/...", "lease/...", "ledger", "scheduler/...",
+	"agent": {"agent/...", "api", "election", "gossip/...", "lease/...", "ledger", "scheduler/...", "store",
 		"internal/notify", "internal/pki", "internal/readfile", "internal/version"},
 	"agent/httpapi": {"agent/config", "agent/feed", "agent/logging", "api", "ui", "election", "gossip", "scheduler/...",
 		"internal/bind", "internal/exposition", "internal/readfile", "internal/version"},
@@ -46,7 +46,7 @@ var mayImport = map[string][]string{
 	"election":         {},
 	"core":             {},
 	"core/register":    {"core"},
-	"store":            {"core"},
+	"store":            {"core", "internal/notify"},
 	"store/storetest":  {"store"},
 	"gossip/states":    {"core/...", "internal/boltfile"},
 	"gossip":           {"core/...", "election", "gossip/states", "store", "internal/bind", "internal/version", "internal/readfile", "internal/notify"},

@@ -27,6 +27,7 @@ import (
 	"github.com/yacron2/yacron2/ledger"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/store"
 )
 
 // Agent is one yacron2 process.
@@ -41,6 +42,7 @@ type Agent struct {
 
 	history      *history.DB
 	voting       voting
+	settings     *store.Settings
 	dispatcher   *scheduler.Dispatcher
 	ledger       *ledger.Ledger // the records of all nodes
 	coordination *coordination

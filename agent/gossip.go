@@ -15,12 +15,19 @@ import (
 	"github.com/yacron2/yacron2/gossip"
 	"github.com/yacron2/yacron2/ledger"
 	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/store"
 )
 
 // gossipBackend adapts a gossip manager to the backend interface.
 type gossipBackend struct {
 	*gossip.Manager
-	log hclog.Logger
+	log      hclog.Logger
+	settings *store.Settings
+}
+
+// Watch keeps the settings in the same store.
+func (b *gossipBackend) Watch(w store.Watcher) {
+	b.Manager.Watch(b.settings.Share(b.Manager, func() bool { return b.View().IsLeader() }, w))
 }
 
 // Adopt also rechecks the certificates, so that a reload picks up renewals.
@@ -72,7 +79,7 @@ func (a *Agent) newGossip(cluster *config.Cluster, set jobSet, replica *gossip.R
 	if err != nil {
 		return nil, err
 	}
-	return &gossipBackend{Manager: m, log: a.log}, nil
+	return &gossipBackend{Manager: m, log: a.log, settings: a.settings}, nil
 }
 
 // checkGossip checks that a manager for the section could start now. The port cannot be tested while the

@@ -152,6 +152,7 @@ func (a *Agent) reload(ctx context.Context) (config.Diagnostics, error) {
 // install puts a configuration into effect. Everything that can fail was done before.
 func (a *Agent) install(ctx context.Context, cfg *config.Config, plan *backendPlan, web httpapi.Settings) {
 	a.config.Store(cfg)
+	a.settings.SetAlone(cfg.Cluster == nil)
 	a.metrics.Apply(cfg, a.dispatcher.IsRunning)
 	a.alarms.Apply(alarm.Settings{
 		Jobs: cfg.Jobs, Elect: cfg.Cluster != nil && cfg.Cluster.ElectLeader, Cluster: cfg.OnTrouble != nil, Beats: cfg.Heartbeat != nil,

@@ -25,6 +25,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/report"
 	"github.com/yacron2/yacron2/scheduler/run"
+	"github.com/yacron2/yacron2/store"
 )
 
 // How long shutdown waits for reports to be delivered, and for peers to receive the newest records.
@@ -47,6 +48,12 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 	if err := a.prepareVoting(cfg, a.node()); err != nil {
 		return err
 	}
+	a.settings = store.NewSettings()
+	a.settings.SetAlone(cfg.Cluster == nil)
+	a.down.push("settings", func(context.Context) error {
+		a.settings.Close()
+		return nil
+	})
 	reporter := report.New(report.Config{
 		Logger: log, Version: version.Version, Stdout: fileOf(a.opts.Stdout), Stderr: fileOf(a.opts.Stderr),
 	})

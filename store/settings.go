@@ -1,0 +1,217 @@
+package store
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"math/rand/v2"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/yacron2/yacron2/internal/notify"
+)
+
+// settingPrefix begins the key of a Setting. Names of jobs are printable, and the scheduler's lanes use 1 and 2.
+const settingPrefix = "\x03"
+
+// A Setting whose value could not be read is read again after a random pause of up to these.
+const rereadMin, rereadMax = 50 * time.Millisecond, 2 * time.Second
+
+// ErrNoStore means that the agent is in a cluster whose store is not running, or can't keep a Setting.
+var ErrNoStore = errors.New("the cluster's store is not available")
+
+// Settings keeps values that the nodes agree on besides the states of the jobs, such as the list of members. They
+// share the scheduler's store, which does not see them. Its methods are safe for concurrent use.
+type Settings struct {
+	ctx     context.Context
+	cancel  context.CancelFunc
+	readers sync.WaitGroup
+
+	mu     sync.Mutex
+	alone  bool
+	store  Store // nil: none
+	leads  func() bool
+	byName map[string]*Setting
+}
+
+// Keeper has a node's own durable copy of a Setting. A value only moves forward, so it carries a version. The
+// methods are called one at a time, and must not call the Setting.
+type Keeper interface {
+	// Newest returns the newer of a stored value and the own copy. Either may be empty. So a value outlives its
+	// store, and goes with a single agent into its first cluster. It must return quickly.
+	Newest(stored []byte) []byte
+	// Agreed takes a value that is stored and not empty. It may be the same as before. Without a cluster, the value
+	// counts as stored only if Agreed makes it durable and returns nil. After an error it is called again.
+	Agreed(value []byte) error
+}
+
+// Setting is one agreed value.
+type Setting struct {
+	of    *Settings
+	key   string
+	stale chan struct{} // the value must be read again
+	turn  chan struct{} // full during an update
+
+	// Guarded by of.mu.
+	keeper Keeper // nil: none
+	agreed []byte
+}
+
+// NewSettings returns the settings of a single agent. Close must be called.
+func NewSettings() *Settings {
+	s := &Settings{alone: true, byName: make(map[string]*Setting)}
+	s.ctx, s.cancel = context.WithCancel(context.Background())
+	return s
+}
+
+// Close ends the calls of Keeper.Agreed in the background, and waits for them.
+func (s *Settings) Close() {
+	s.mu.Lock()
+	s.cancel()
+	s.mu.Unlock()
+	s.readers.Wait()
+}
+
+// SetAlone says whether the agent has no cluster. In a cluster, updates fail until Share is called.
+func (s *Settings) SetAlone(alone bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.alone = alone
+}
+
+// Share moves the settings into a store, and returns the Watcher for it, which passes all other keys to w. leads
+// reports whether this node is the one that refills the store.
+func (s *Settings) Share(store Store, leads func() bool, w Watcher) Watcher {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.store, s.leads = store, leads
+	for _, v := range s.byName {
+		notify.Send(v.stale)
+	}
+	return settingsWatcher{w, s}
+}
+
+// Keep returns the setting with a name, and passes its values to k from now on.
+func (s *Settings) Keep(name string, k Keeper) *Setting {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	v := s.setting(name)
+	v.keeper = k
+	notify.Send(v.stale)
+	return v
+}
+
+// setting is called with mu held. A node also refills the settings that it has no Keeper for.
+func (s *Settings) setting(name string) *Setting {
+	if s.byName[name] == nil {
+		v := &Setting{of: s, key: settingPrefix + name, stale: make(chan struct{}, 1), turn: make(chan struct{}, 1)}
+		if s.byName[name] = v; s.ctx.Err() == nil {
+			s.readers.Go(func() { v.follow(s.ctx) })
+		}
+	}
+	return s.byName[name]
+}
+
+// Update replaces the value with the result of change, and returns that once it is stored and Keeper.Agreed has
+// taken it. A nil change only reads. change may be called several times, and must return quickly. Its error is
+// returned, and nothing is written then. After another error the result may or may not be stored, also later.
+func (v *Setting) Update(ctx context.Context, change func(value []byte) ([]byte, error)) (value []byte, err error) {
+	select {
+	case v.turn <- struct{}{}:
+		defer func() { <-v.turn }()
+	case <-ctx.Done():
+		return nil, context.Cause(ctx)
+	}
+	s := v.of
+	s.mu.Lock()
+	alone, store, keeper := s.alone, s.store, v.keeper
+	s.mu.Unlock()
+	next := func(_ string, read Read) (_ []byte, err error) {
+		if value = read.Value; keeper != nil {
+			value = keeper.Newest(value)
+		}
+		if change != nil {
+			value, err = change(value)
+		}
+		return value, err
+	}
+	switch {
+	case alone:
+		_, err = next(v.key, Read{})
+	case store == nil:
+		err = ErrNoStore
+	default:
+		err = store.Update(ctx, []string{v.key}, next)[0]
+	}
+	if err == nil && keeper != nil && len(value) > 0 {
+		err = keeper.Agreed(value)
+	}
+	if err != nil {
+		return nil, err
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	v.agreed = value
+	return value, nil
+}
+
+// follow reads the value whenever it may have changed. A copy that was only observed may never be stored.
+func (v *Setting) follow(ctx context.Context) {
+	var again <-chan time.Time
+	for stale, pause := v.stale, rereadMin; ; {
+		select {
+		case <-ctx.Done():
+			return
+		case <-stale:
+		case <-again:
+		}
+		// All nodes read at the same moment, and may abort each other. So a failure is followed by the whole pause.
+		if _, err := v.Update(ctx, nil); err != nil {
+			stale, again, pause = nil, time.After(rand.N(pause)), min(2*pause, rereadMax) //nolint:gosec // no secret
+		} else {
+			stale, again, pause = v.stale, nil, rereadMin
+		}
+	}
+}
+
+// settingsWatcher takes the keys of the settings from a store's Watcher.
+type settingsWatcher struct {
+	Watcher
+	s *Settings
+}
+
+// handle reports whether a key is that of a setting, and makes this node read it if outdated says so.
+func (w settingsWatcher) handle(key string, outdated func(*Setting) bool) bool {
+	name, ok := strings.CutPrefix(key, settingPrefix)
+	if ok {
+		w.s.mu.Lock()
+		defer w.s.mu.Unlock()
+		if v := w.s.setting(name); outdated(v) {
+			notify.Send(v.stale)
+		}
+	}
+	return ok
+}
+
+func (w settingsWatcher) Observe(key string, value []byte) {
+	if !w.handle(key, func(v *Setting) bool { return v.keeper != nil && !bytes.Equal(v.agreed, value) }) {
+		w.Watcher.Observe(key, value)
+	}
+}
+
+func (w settingsWatcher) Rewrite(key string) {
+	if !w.handle(key, func(*Setting) bool { return true }) {
+		w.Watcher.Rewrite(key)
+	}
+}
+
+func (w settingsWatcher) Owns(key string) bool {
+	if !strings.HasPrefix(key, settingPrefix) {
+		return w.Watcher.Owns(key)
+	}
+	w.s.mu.Lock()
+	leads := w.s.leads
+	w.s.mu.Unlock()
+	return leads()
+}
