@@ -13,9 +13,9 @@ func contents() []chapter {
 		{"Get started", []string{"index", "install", "quickstart"}},
 		{"Migrate", []string{"from-cron", "from-yacron2", "from-others"}},
 		{"Jobs", []string{"jobs", "schedules", "chains", "resources", "configuration", "reload"}},
-		{"Clusters", []string{"cluster", "certificates", "backends", "fleet", "sizing", "guarantees"}},
+		{"Clusters", []string{"cluster", "certificates", "backends", "fleet", "sizing", "election", "guarantees"}},
 		{"Operate", []string{"reporting", "metrics", "dashboard", "upgrade", "shared-machines", "troubleshooting"}},
-		{"Reference", []string{"reference", "hcl", "crontab", "commands", "http-api", "go-api", "performance"}},
+		{"Reference", []string{"reference", "hcl", "crontab", "date-files", "commands", "http-api", "go-api", "performance"}},
 		{"Project", []string{"architecture", "contributing", "changelog"}},
 	}
 }
