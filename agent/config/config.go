@@ -99,6 +99,7 @@ const (
 	ScopeRead    Scope = "read"    // read everything
 	ScopeApprove Scope = "approve" // also decide on approvals
 	ScopeOperate Scope = "operate" // also start, cancel, reload
+	ScopeAdmin   Scope = "admin"   // also change the cluster
 )
 
 // Token is one bearer token of the API.

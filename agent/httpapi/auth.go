@@ -22,11 +22,15 @@ type scope int
 const (
 	scopeRead    scope = iota // GET and HEAD
 	scopeApprove              // also decisions on approvals
-	scopeOperate              // everything
+	scopeOperate              // also actions on jobs
+	scopeAdmin                // everything
 )
 
 // mayOnlyRead is the reason for which a token of scope read is refused.
 const mayOnlyRead = "this token may only read"
+
+// needsAdmin is the reason for which a request is refused by a route of scope admin.
+const needsAdmin = "this needs a token of the scope admin, or root or the agent's account on a unix socket without a token"
 
 // token is a bearer token. Digests are compared, so that the time does not depend on the length.
 type token struct {
@@ -68,6 +72,9 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	r.Body = http.MaxBytesReader(w, r.Body, maxBodyBytes)
 	g := s.guard.Load()
 	t, err := g.authenticate(w, r, s.failures)
+	if fromOwner(r) && s.routes.needsAdmin(r) {
+		t, err = &token{scope: scopeAdmin}, nil
+	}
 	// Pages of other sites can make a browser send requests that change something (CSRF).
 	if err == nil && http.NewCrossOriginProtection().Check(r) != nil {
 		err = bareError(http.StatusForbidden, "cross-origin request rejected")
@@ -125,7 +132,7 @@ func (g *guard) find(secret string) *token {
 	return found
 }
 
-// tokenOf returns the token of a request. Where none is needed, it has no name and may do everything.
+// tokenOf returns the token of a request. Where none is needed, it has no name and the scope operate.
 func tokenOf(r *http.Request) *token {
 	t, _ := r.Context().Value(tokenContext{}).(*token)
 	return cmp.Or(t, &token{scope: scopeOperate})

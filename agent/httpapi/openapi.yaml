@@ -15,6 +15,9 @@ info:
     dashboard needs one of them as bearer token, unless /metrics is made public. A token of the scope read may use GET
     and HEAD only. Clients that send too many invalid tokens get 429.
 
+    Routes of the scope admin need such a token even if no tokens are configured. On a unix socket, root and the
+    agent's account need none for them.
+
     Requests that change something are rejected with 403 if a browser marks them as cross-origin.
 
     Without tokens, the Host header of an http:// request must be an address, one of the agent's

@@ -3,6 +3,7 @@ package httpapi
 import (
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 )
 
@@ -51,7 +52,9 @@ func (rt router) serve(w http.ResponseWriter, r *http.Request) error {
 		}
 		if has := tokenOf(r).scope; route.scope > has {
 			reason := mayOnlyRead
-			if has == scopeApprove {
+			if route.scope == scopeAdmin {
+				reason = needsAdmin
+			} else if has == scopeApprove {
 				reason += " and approve"
 			}
 			return bareError(http.StatusForbidden, reason)
@@ -68,6 +71,13 @@ func (rt router) serve(w http.ResponseWriter, r *http.Request) error {
 		return bareStatus(http.StatusMethodNotAllowed)
 	}
 	return errNotFound
+}
+
+// needsAdmin reports whether a request is for a route of scope admin.
+func (rt router) needsAdmin(r *http.Request) bool {
+	path := strings.Split(r.URL.EscapedPath(), "/")
+	i := slices.IndexFunc(rt, func(route route) bool { return route.method == r.Method && route.matches(path) })
+	return i >= 0 && rt[i].scope == scopeAdmin
 }
 
 // matches compares the segments of a path with the pattern.

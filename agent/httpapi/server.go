@@ -40,6 +40,7 @@ const (
 type Server struct {
 	log         hclog.Logger
 	api         http.Handler
+	routes      router                // of api, for their scopes
 	guard       atomic.Pointer[guard] // has the settings in effect
 	failures    *failureLimit
 	connections *connections
@@ -61,7 +62,7 @@ type boundServer struct {
 // NewServer returns a server of api, without addresses.
 func NewServer(log hclog.Logger, api http.Handler) *Server {
 	s := &Server{
-		log: log, api: api, servers: make(map[config.Listener]*boundServer),
+		log: log, api: api, routes: new(handler).routes(), servers: make(map[config.Listener]*boundServer),
 		failures: newFailureLimit(log), connections: newConnections(log, connectionLimit()),
 	}
 	s.guard.Store(newGuard(Settings{}))
@@ -135,6 +136,7 @@ func (s *Server) newHTTPServer() *http.Server {
 			return context.WithValue(context.Background(), streamsContext{}, streams)
 		},
 		Handler:           s,
+		ConnContext:       withAccount,
 		ConnState:         s.connections.changed,
 		ReadHeaderTimeout: headerTimeout,
 		ReadTimeout:       requestTimeout,

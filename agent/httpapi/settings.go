@@ -25,7 +25,7 @@ type Settings struct {
 }
 
 // scopes maps configured scopes to permission levels. The default is scopeRead.
-var scopes = map[config.Scope]scope{config.ScopeApprove: scopeApprove, config.ScopeOperate: scopeOperate}
+var scopes = map[config.Scope]scope{config.ScopeApprove: scopeApprove, config.ScopeOperate: scopeOperate, config.ScopeAdmin: scopeAdmin}
 
 // NewSettings resolves the tokens of a web section; nil has none. If a token cannot be
 // resolved, the API must stay down: without it, the API would be open to everybody.

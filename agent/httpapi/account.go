@@ -1,0 +1,40 @@
+package httpapi
+
+import (
+	"context"
+	"net"
+	"net/http"
+	"os"
+	"slices"
+)
+
+// accountContext is the context key of the user ID at the other end of a unix socket.
+type accountContext struct{}
+
+// withAccount is the http.Server.ConnContext callback.
+func withAccount(ctx context.Context, conn net.Conn) context.Context {
+	if socket, ok := conn.(*net.UnixConn); ok {
+		if raw, err := socket.SyscallConn(); err == nil {
+			_ = raw.Control(func(fd uintptr) { // after an error the account is unknown
+				if uid, err := socketAccount(int(fd)); err == nil { //nolint:gosec // a descriptor is small
+					ctx = context.WithValue(ctx, accountContext{}, uid)
+				}
+			})
+		}
+	}
+	return ctx
+}
+
+// peerAccount returns the user ID of a client on a unix socket. A proxy passes on the requests of others, so its
+// account does not count.
+func peerAccount(r *http.Request) (uid uint32, ok bool) {
+	uid, ok = r.Context().Value(accountContext{}).(uint32)
+	has := func(header string) bool { return r.Header.Get(header) != "" }
+	return uid, ok && !slices.ContainsFunc([]string{"Forwarded", "Via", "X-Forwarded-For", "X-Real-Ip"}, has)
+}
+
+// fromOwner reports whether a request without a token comes from root or the agent's own account.
+func fromOwner(r *http.Request) bool {
+	uid, ok := peerAccount(r)
+	return ok && (uid == 0 || int64(uid) == int64(os.Geteuid())) && r.Header.Get("Authorization") == ""
+}
