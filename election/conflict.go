@@ -137,7 +137,7 @@ func (v *View) computeTwins() {
 // lowerTwin returns the twin that is the available owner of job according to its report, "" if none is.
 func (v *View) lowerTwin(job string) string {
 	for _, t := range v.twins {
-		if choose(job, t.electorate) == v.state.NodeName {
+		if v.choose(job, t.electorate) == v.state.NodeName {
 			return t.instanceID
 		}
 	}

@@ -54,6 +54,8 @@ const (
 	CodeEveryNode     = "every-node"     // the policy runs on every node
 	CodeNoManager     = "no-manager"     // election configured, but no coordination
 	CodeStopping      = "stopping"       // this node hands over
+	CodeNoVote        = "no-vote"        // this node is not a voting member
+	CodeDrained       = "drained"        // this node is drained, and does not know that no other can run the job
 	CodeConflict      = "conflict"       // a conflict pauses Leader jobs
 	CodeNoQuorum      = "no-quorum"      // no majority (gossip), no fresh read (lease)
 	CodeNoLeader      = "no-leader"      // quorate, but no node can lead or own
@@ -149,6 +151,8 @@ func (v *View) decidePreferLeader(job string) Decision {
 	switch l := v.Lease(); {
 	case v.Stopping():
 		return v.stopping(owner)
+	case v.Drained(v.NodeName()) && v.isMe(owner) && (!v.Quorate() || l != nil && !l.Leading):
+		return Decision{Code: CodeDrained, Reason: "this node is drained, and another one may be running"}
 	case v.heldElsewhere() && owner == v.NodeName():
 		return Decision{Code: CodeTwin, Reason: "another process with this node's name holds the lease", Owner: owner}
 	case l != nil && v.isMe(owner) && !l.Leading && !l.Fresh:
@@ -181,10 +185,18 @@ func (v *View) decideByOwner(owner string) Decision {
 	default:
 		d.Code, d.Reason = CodeNotLeader, owner+" leads"
 	}
+	if v.Drained(owner) {
+		d.Reason += ", although it is drained: no other node is available"
+	} else if v.Drained(v.NodeName()) {
+		d.Reason = "this node is drained; " + d.Reason
+	}
 	return d
 }
 
 func (v *View) stopping(owner string) Decision {
+	if v.state.Barred != "" {
+		return Decision{Code: CodeNoVote, Reason: v.state.Barred, Owner: owner}
+	}
 	d := Decision{Code: CodeStopping, Reason: "this node is stopping", Owner: owner}
 	if v.astray {
 		d.Reason = "this node hands over, because its clock differs from those of the others"

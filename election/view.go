@@ -21,6 +21,13 @@ type State struct {
 	Rounds         int  // scheduled rounds completed by this manager
 	Peers          []Peer
 	Lease          *Lease // nil on gossip
+
+	// Drained names the nodes that get only the jobs that no other node can run. They keep their votes.
+	Drained []string
+	// Barred says why this node has no vote, and is "" if it has one. It runs no Leader or PreferLeader job then.
+	Barred string
+	// Hold keeps the view from being settled, because the nodes are about to reconnect.
+	Hold bool
 }
 
 // Lease is what a lease backend knows of its store at one instant.
@@ -43,6 +50,8 @@ type Lease struct {
 	// Candidates are the leader and the live nodes with its job-set ID, sorted by name. There are none while the
 	// leader is unknown.
 	Candidates []Candidate
+	// Others are the other nodes whose last heartbeat says that they run, sorted by name. They may have crashed since.
+	Others []Candidate
 }
 
 // Candidate is a node that can own a job with a Selector on a lease backend.
@@ -93,10 +102,10 @@ func NewView(s State) *View {
 	}
 	v.computeSize() // each step depends on the previous ones
 	v.astray = !s.Stopping && v.clockIsWrong()
-	v.state.Stopping = s.Stopping || v.astray
+	v.state.Stopping = s.Stopping || v.astray || s.Barred != ""
 	v.computeConflicts()
 	v.computeSets(v.computeMutual())
-	v.settled = v.converged()
+	v.settled = !s.Hold && v.converged()
 	v.computeTwins()
 	v.computeTags()
 	return v
@@ -144,7 +153,7 @@ func (v *View) Distribution() Distribution {
 	return v.state.Distribution
 }
 
-// Stopping reports whether this node hands over: it is stopping, or its clock is wrong.
+// Stopping reports whether this node hands over: it is stopping, has no vote, or its clock is wrong.
 func (v *View) Stopping() bool { return v.state.Stopping }
 
 // Peers returns the peer rows in configured order; none on a lease backend.
@@ -186,7 +195,7 @@ func (v *View) Leader() string { return v.JobOwner("") }
 func (v *View) JobOwner(job string) string {
 	switch l := v.state.Lease; {
 	case l == nil && v.Quorate():
-		return choose(job, v.electorate)
+		return v.choose(job, v.electorate)
 	case l != nil && l.Leading:
 		return v.state.NodeName
 	case l != nil && l.Fresh:
@@ -213,7 +222,7 @@ func (v *View) AvailableLeader() string { return v.AvailableOwner("") }
 func (v *View) AvailableOwner(job string) string {
 	switch {
 	case v.state.Lease == nil:
-		return choose(job, v.availableElectorate)
+		return v.choose(job, v.availableElectorate)
 	case v.heldElsewhere():
 		return v.state.Lease.Holder
 	case v.state.Stopping:

@@ -1,6 +1,7 @@
 package gossip
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strings"
@@ -52,9 +53,11 @@ func (k *logKeeper) add(word string) bool {
 func TestSettings(t *testing.T) {
 	nodes := newTestCluster(t).storeNodes("a", "b", "c")
 	var keepers []*logKeeper
+	var first *store.Settings
 	for i, n := range nodes {
 		s, k := store.NewSettings(), &logKeeper{t: t}
 		t.Cleanup(s.Close)
+		first = cmp.Or(first, s)
 		k.Setting, keepers = s.Keep("log", k), append(keepers, k)
 		if i == 0 && !k.add("<alone>") {
 			t.Fatal("a single agent cannot change a setting")
@@ -79,6 +82,12 @@ func TestSettings(t *testing.T) {
 	}
 	writers.Wait()
 	all(4)
+	outside, late := store.NewSettings(), &logKeeper{t: t}
+	t.Cleanup(outside.Close)
+	outside.Keep("log", late)
+	wait(t, "a node without the store takes the value", func() bool {
+		return outside.Take(t.Context(), first.Values()) == nil && late.value() == keepers[0].value()
+	})
 	for i, n := range nodes {
 		if a, b := keepers[0].value(), keepers[i].value(); a != b {
 			t.Errorf("the nodes have %q and %q", a, b)

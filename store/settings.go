@@ -54,8 +54,9 @@ type Setting struct {
 	turn  chan struct{} // full during an update
 
 	// Guarded by of.mu.
-	keeper Keeper // nil: none
+	keeper Keeper
 	agreed []byte
+	seen   bool // the store has a value
 }
 
 // NewSettings returns the settings of a single agent. Close must be called.
@@ -102,10 +103,37 @@ func (s *Settings) Keep(name string, k Keeper) *Setting {
 	return v
 }
 
+// Values returns the newest agreed values by name, for Take on a node that has no access to the store.
+func (s *Settings) Values() map[string][]byte {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	values := make(map[string][]byte)
+	for name, v := range s.byName {
+		if len(v.agreed) > 0 {
+			values[name] = v.agreed
+		}
+	}
+	return values
+}
+
+// Take passes the Values of another node to the Keepers, and returns their errors.
+func (s *Settings) Take(ctx context.Context, values map[string][]byte) (err error) {
+	for name, value := range values {
+		s.mu.Lock()
+		v := s.byName[name]
+		s.mu.Unlock()
+		if v != nil {
+			_, failure := v.exchange(ctx, func(k Keeper) ([]byte, error) { return k.Newest(value), nil })
+			err = errors.Join(err, failure)
+		}
+	}
+	return err
+}
+
 // setting is called with mu held. A node also refills the settings that it has no Keeper for.
 func (s *Settings) setting(name string) *Setting {
 	if s.byName[name] == nil {
-		v := &Setting{of: s, key: settingPrefix + name, stale: make(chan struct{}, 1), turn: make(chan struct{}, 1)}
+		v := &Setting{of: s, key: settingPrefix + name, keeper: noKeeper{}, stale: make(chan struct{}, 1), turn: make(chan struct{}, 1)}
 		if s.byName[name] = v; s.ctx.Err() == nil {
 			s.readers.Go(func() { v.follow(s.ctx) })
 		}
@@ -116,45 +144,67 @@ func (s *Settings) setting(name string) *Setting {
 // Update replaces the value with the result of change, and returns that once it is stored and Keeper.Agreed has
 // taken it. A nil change only reads. change may be called several times, and must return quickly. Its error is
 // returned, and nothing is written then. After another error the result may or may not be stored, also later.
-func (v *Setting) Update(ctx context.Context, change func(value []byte) ([]byte, error)) (value []byte, err error) {
+func (v *Setting) Update(ctx context.Context, change func(value []byte) ([]byte, error)) ([]byte, error) {
+	return v.exchange(ctx, func(k Keeper) (value []byte, err error) {
+		next := func(_ string, read Read) (_ []byte, err error) {
+			if value = k.Newest(read.Value); change != nil {
+				value, err = change(value)
+			}
+			return value, err
+		}
+		v.of.mu.Lock()
+		alone, store := v.of.alone, v.of.store
+		v.of.mu.Unlock()
+		switch {
+		case alone:
+			return next(v.key, Read{})
+		case store == nil:
+			return nil, ErrNoStore
+		}
+		err = store.Update(ctx, []string{v.key}, next)[0]
+		return value, err
+	})
+}
+
+// exchange passes the value that agree returns to the Keeper. Calls take turns.
+func (v *Setting) exchange(ctx context.Context, agree func(Keeper) ([]byte, error)) ([]byte, error) {
 	select {
 	case v.turn <- struct{}{}:
 		defer func() { <-v.turn }()
 	case <-ctx.Done():
 		return nil, context.Cause(ctx)
 	}
-	s := v.of
-	s.mu.Lock()
-	alone, store, keeper := s.alone, s.store, v.keeper
-	s.mu.Unlock()
-	next := func(_ string, read Read) (_ []byte, err error) {
-		if value = read.Value; keeper != nil {
-			value = keeper.Newest(value)
-		}
-		if change != nil {
-			value, err = change(value)
-		}
-		return value, err
-	}
-	switch {
-	case alone:
-		_, err = next(v.key, Read{})
-	case store == nil:
-		err = ErrNoStore
-	default:
-		err = store.Update(ctx, []string{v.key}, next)[0]
-	}
-	if err == nil && keeper != nil && len(value) > 0 {
+	v.of.mu.Lock()
+	keeper := v.keeper
+	v.of.mu.Unlock()
+	value, err := agree(keeper)
+	if err == nil && len(value) > 0 {
 		err = keeper.Agreed(value)
 	}
 	if err != nil {
 		return nil, err
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
+	v.of.mu.Lock()
+	defer v.of.mu.Unlock()
 	v.agreed = value
 	return value, nil
 }
+
+// exists reports whether the store or this node is known to have a value. An unused setting costs no write.
+func (v *Setting) exists() bool {
+	v.turn <- struct{}{}
+	defer func() { <-v.turn }()
+	v.of.mu.Lock()
+	seen, keeper := v.seen, v.keeper
+	v.of.mu.Unlock()
+	return seen || len(keeper.Newest(nil)) > 0
+}
+
+// noKeeper is the Keeper of a setting that this node does not use.
+type noKeeper struct{}
+
+func (noKeeper) Newest(stored []byte) []byte { return stored }
+func (noKeeper) Agreed([]byte) error         { return nil }
 
 // follow reads the value whenever it may have changed. A copy that was only observed may never be stored.
 func (v *Setting) follow(ctx context.Context) {
@@ -165,6 +215,9 @@ func (v *Setting) follow(ctx context.Context) {
 			return
 		case <-stale:
 		case <-again:
+		}
+		if !v.exists() {
+			continue
 		}
 		// All nodes read at the same moment, and may abort each other. So a failure is followed by the whole pause.
 		if _, err := v.Update(ctx, nil); err != nil {
@@ -187,7 +240,8 @@ func (w settingsWatcher) handle(key string, outdated func(*Setting) bool) bool {
 	if ok {
 		w.s.mu.Lock()
 		defer w.s.mu.Unlock()
-		if v := w.s.setting(name); outdated(v) {
+		v := w.s.setting(name)
+		if v.seen = true; outdated(v) {
 			notify.Send(v.stale)
 		}
 	}
@@ -195,7 +249,7 @@ func (w settingsWatcher) handle(key string, outdated func(*Setting) bool) bool {
 }
 
 func (w settingsWatcher) Observe(key string, value []byte) {
-	if !w.handle(key, func(v *Setting) bool { return v.keeper != nil && !bytes.Equal(v.agreed, value) }) {
+	if !w.handle(key, func(v *Setting) bool { return v.keeper != noKeeper{} && !bytes.Equal(v.agreed, value) }) {
 		w.Watcher.Observe(key, value)
 	}
 }

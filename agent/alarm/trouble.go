@@ -61,6 +61,8 @@ func FindingsOf(node string, view *election.View, err error) Findings {
 		return f
 	}
 	switch {
+	case view.State().Barred != "":
+		return f // the voters report
 	case !view.Settled() || view.Stopping():
 	case leaderJobsRun(view):
 		f.Undecided = nil

@@ -1,0 +1,39 @@
+package election
+
+import "slices"
+
+// Drained reports whether an operator has taken a node out of service; see State.Drained.
+func (v *View) Drained(node string) bool { return slices.Contains(v.state.Drained, node) }
+
+// choose returns the owner of job among sorted nodes. A drained node gets it only if all are drained.
+func (v *View) choose(job string, nodes []string) string {
+	if len(v.state.Drained) > 0 {
+		if others := slices.DeleteFunc(slices.Clone(nodes), v.Drained); len(others) > 0 {
+			nodes = others
+		}
+	}
+	return choose(job, nodes)
+}
+
+// Knows reports whether a node is this one, or one that it has had contact with.
+func (v *View) Knows(node string) bool {
+	if l := v.state.Lease; l != nil && slices.ContainsFunc(l.Others, func(c Candidate) bool { return c.NodeName == node }) {
+		return true
+	}
+	return node == v.state.NodeName || slices.ContainsFunc(v.state.Peers, func(p Peer) bool { return p.NodeName == node })
+}
+
+// NeedsNode reports whether a node matches s, and no other that is available and not drained does.
+func (v *View) NeedsNode(node string, s Selector) bool {
+	nodes := []Candidate{{NodeName: v.state.NodeName, Tags: v.state.Tags}}
+	if l := v.state.Lease; l != nil {
+		nodes = append(nodes, l.Others...)
+	}
+	for _, name := range v.availableElectorate {
+		nodes = append(nodes, Candidate{NodeName: name, Tags: v.tags[name]})
+	}
+	nodes = slices.DeleteFunc(nodes, func(c Candidate) bool {
+		return !s.Matches(c.NodeName, c.Tags) || c.NodeName != node && v.Drained(c.NodeName)
+	})
+	return len(nodes) > 0 && !slices.ContainsFunc(nodes, func(c Candidate) bool { return c.NodeName != node })
+}

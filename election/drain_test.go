@@ -1,0 +1,93 @@
+package election
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+func drained(names ...string) func(*State) {
+	return func(s *State) { tagged(s); s.Drained = names }
+}
+
+func TestDrainedNodeIsTheLastResort(t *testing.T) {
+	for _, c := range []struct {
+		drained []string
+		nodes   Selector
+		owner   string
+	}{
+		{abc[:1], nil, "yacron-b"},
+		{abc[:2], nil, "yacron-c"},
+		{abc, nil, "yacron-a"},
+		{abc[1:2], Selector{"db"}, "yacron-c"},
+		{abc[1:], Selector{"db"}, "yacron-b"},
+	} {
+		for _, me := range abc {
+			v := converged(me, abc, drained(c.drained...))
+			for _, policy := range []Policy{Leader, PreferLeader} {
+				d := Decide(policy, true, v.Among(c.nodes), "j")
+				if d.Owner != c.owner || (d.Action == Run) != (me == c.owner) || strings.Contains(d.Reason, "drained") != (v.Drained(me) || v.Drained(c.owner)) {
+					t.Errorf("%+v: %s on %s: %+v", c, policy, me, d)
+				}
+			}
+			if !v.Quorate() || v.Size() != 3 {
+				t.Errorf("%+v: a drained node has lost its vote", c)
+			}
+		}
+	}
+}
+
+func TestDrainMovesOnlyTheJobsOfItsNode(t *testing.T) {
+	before, after := converged("yacron-a", abc, spread), converged("yacron-a", abc, func(s *State) { spread(s); s.Drained = abc[1:2] })
+	for i := range 50 {
+		job := fmt.Sprint(i)
+		if was, is := before.JobOwner(job), after.JobOwner(job); is == "yacron-b" || was != "yacron-b" && is != was {
+			t.Errorf("job %s moves from %s to %s", job, was, is)
+		}
+	}
+}
+
+func TestDrainedNodeStartsNothingAlone(t *testing.T) {
+	for name, s := range map[string]State{
+		"cut off":          {Peers: []Peer{{Status: StatusUnreachable}, {Status: StatusUnreachable}}},
+		"store is down":    {Lease: &Lease{}},
+		"lease has no one": {Lease: &Lease{Fresh: true}},
+	} {
+		s.NodeName = "a"
+		if d := Decide(PreferLeader, true, NewView(s), "j"); d.Action != Run {
+			t.Errorf("%s, not drained: %+v", name, d)
+		}
+		s.Drained = []string{"a"}
+		if d := Decide(PreferLeader, true, NewView(s), "j"); d.Action != Skip || d.Code != CodeDrained {
+			t.Errorf("%s: %+v", name, d)
+		}
+	}
+}
+
+func TestNeedsNode(t *testing.T) {
+	store := NewView(State{NodeName: "yacron-a", Drained: abc[2:], Lease: &Lease{
+		Others: []Candidate{{NodeName: "yacron-b", Tags: []string{"db"}}, {NodeName: "yacron-c", Tags: []string{"db"}}},
+	}})
+	for _, v := range []*View{converged("yacron-a", abc, drained("yacron-c")), store} {
+		got := fmt.Sprint(v.NeedsNode("yacron-b", nil), v.NeedsNode("yacron-b", Selector{"db"}), v.NeedsNode("yacron-a", Selector{"db"}),
+			v.NeedsNode("yacron-a", Selector{"!db"}), v.NeedsNode("yacron-a", Selector{"gpu"}), v.Knows("yacron-c"), v.Knows("x"))
+		if want := "false true false true false true false"; got != want {
+			t.Errorf("lease %v: got %s, want %s", v.Lease() != nil, got, want)
+		}
+	}
+}
+
+func TestNodeWithoutAVote(t *testing.T) {
+	v := converged("yacron-a", abc, func(s *State) { s.Barred = "it was removed" })
+	for _, policy := range []Policy{Leader, PreferLeader} {
+		if d := Decide(policy, true, v, "j"); d.Action != Skip || d.Code != CodeNoVote || d.Reason != "it was removed" {
+			t.Errorf("%s: %+v", policy, d)
+		}
+	}
+	if !v.Report(nil).Stopping {
+		t.Error("its peers may elect it")
+	}
+	if converged("yacron-a", abc, func(s *State) { s.Hold = true }).Settled() {
+		t.Error("a held view is settled")
+	}
+}
