@@ -75,7 +75,8 @@ type Web struct {
 	SocketMode *fs.FileMode // of unix sockets; nil leaves it to the umask
 	UI         bool         // the dashboard at /
 
-	RemoteStart bool // other nodes may start and cancel jobs here
+	ExternalURL string // of the dashboard, for links in reports; without a final slash. "": none
+	RemoteStart bool   // other nodes may start and cancel jobs here
 	Metrics     Metrics
 }
 

@@ -48,8 +48,33 @@ func (l *loader) web(n *node) *Web {
 			l.warn(m.pos, "web.socketMode", spell(m, "socketMode")+" "+quote(m.text)+" is not an octal mode and is ignored", "e.g. 0660")
 		}
 	}
+	w.ExternalURL = l.externalURL(n.get("externalUrl"))
 	l.listeners(n, w)
 	return w
+}
+
+// maxExternalURL leaves room for a report beside its link, in the shortest messages of the chat services.
+const maxExternalURL = 512
+
+// externalURL returns web.externalUrl in ASCII, without a final slash; "" if it is absent or invalid.
+func (l *loader) externalURL(n *node) string {
+	if !n.is(scalar) || n.blank() {
+		return ""
+	}
+	u, err := url.Parse(n.text)
+	problem := ""
+	switch {
+	case err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "" || strings.ContainsAny(u.Host, `<>"`):
+		problem = "is not an http or https URL"
+	case u.User != nil || strings.ContainsAny(n.text, "?#"):
+		problem = "must not have a login, a query or a fragment"
+	case len(u.String()) > maxExternalURL:
+		problem = "has more than " + strconv.Itoa(maxExternalURL) + " characters"
+	default:
+		return strings.TrimRight(u.String(), "/")
+	}
+	l.fail(n.pos, "web.externalUrl", spell(n, "externalUrl")+" "+problem, "write the address of the dashboard, such as https://cron.example.com")
+	return ""
 }
 
 // listeners reads web.listen. It skips invalid entries with a warning, so that the others still work,

@@ -116,6 +116,7 @@ func (r Sender) send(hook report.Hook, hooks *report.Hooks, e scheduler.Event, r
 		out.Stdout = report.Output{Captured: e.Result.Stdout.Captured, Text: e.Result.Stdout.Text}
 		out.Stderr = report.Output{Captured: e.Result.Stderr.Captured, Text: e.Result.Stderr.Text}
 	}
+	out.URL = r.link("job", e.Job.Name, "run", e.Run.ID)
 	out.RunID, out.Trigger, out.Attempt = e.RunID, string(e.Trigger), e.Attempt
 	out.Firing, out.StartedAt, out.FinishedAt = e.Firing, e.Run.StartedAt, e.Run.FinishedAt
 	r.deliver(e.Job, e.Run.Node, hooks, out)
@@ -129,7 +130,7 @@ func (r Sender) missed(e scheduler.Event) {
 	out := r.about(report.OnMiss, e.Job)
 	out.Receipt = r.receipt(e.Missed.Unreported, e.Missed.ReportKey())
 	defer out.Receipt.Release()
-	out.FailReason = e.Missed.Reason
+	out.FailReason, out.URL = e.Missed.Reason, r.link("job", e.Job.Name, "why")
 	out.Trigger = string(scheduler.TriggerSchedule)
 	if n := e.Missed.Count; n > 1 {
 		out.FailReason = fmt.Sprintf("%d firings from %s on: %s", n, e.Missed.First.Format(time.RFC3339), e.Missed.Reason)
@@ -142,13 +143,13 @@ func (r Sender) missed(e scheduler.Event) {
 func (r Sender) about(hook report.Hook, j *scheduler.Job) *report.Report {
 	return &report.Report{
 		Hook: hook, Job: j.Name, Line: j.Command.Line, Argv: j.Command.Argv, Shell: j.Shell,
-		Schedule: j.ScheduleText, Node: r.Node(),
+		Schedule: j.ScheduleText, Node: r.Node(), URL: r.link("job", j.Name),
 	}
 }
 
 // Alarm reports a problem with a job, or with the cluster if job is nil, or the end of the problem.
 func (r Sender) Alarm(job *scheduler.Job, what report.Alarm, reason string, done func()) {
-	out, hooks := &report.Report{Hook: report.OnTrouble, Node: r.Node()}, r.Config().OnTrouble
+	out, hooks := &report.Report{Hook: report.OnTrouble, Node: r.Node(), URL: r.link("nodes")}, r.Config().OnTrouble
 	if job != nil {
 		out, hooks = r.about(report.OnLate, job), job.OnLate
 	}

@@ -51,6 +51,7 @@ func (r *Report) variables() templateData {
 		"environment": orNil(environ(r.Environ), r.Environ != nil),
 		"run_id":      r.RunID,
 		"report_id":   r.ID(),
+		"url":         orNil(r.URL, r.URL != ""),
 		"node":        r.Node,
 		"trigger":     r.Trigger,
 		"attempt":     r.Attempt,

@@ -100,6 +100,9 @@ func (c *CronMail) sendmail(program string, report *Report, subject string) run.
 	header("Content-Type", c.contentType())
 	header("Content-Transfer-Encoding", "8bit")
 	header("Auto-Submitted", "auto-generated")
+	if report.URL != "" { // the body is the output alone, as with cron
+		header("X-Yacron2-URL", report.URL)
+	}
 	for _, v := range c.Variables {
 		header("X-Cron-Env", "<"+oneLine(v)+">")
 	}

@@ -75,7 +75,11 @@ func combine(list []*Report) *Report {
 	var names, lines []string
 	for _, r := range list[:min(len(list), maxGroup)] {
 		subject, _ := r.variables().text(nil, defaultSubject) // the built-in template cannot fail
-		names, lines = append(names, r.Job), append(lines, strings.TrimSuffix(oneLine(subject)+": "+r.FailReason, ": "))
+		line := strings.TrimSuffix(oneLine(subject)+": "+r.FailReason, ": ")
+		if r.URL != "" {
+			line += " " + r.URL
+		}
+		names, lines = append(names, r.Job), append(lines, line)
 	}
 	if more := len(list) - maxGroup; more > 0 {
 		lines = append(lines, fmt.Sprintf("and %d more", more))

@@ -30,6 +30,7 @@ func preparePing(o *outgoing) (sender, error) {
 		if body, err = withLastOutput(report).variables().text(nil, defaultBody); err != nil {
 			return nil, err
 		}
+		body = report.withLink(body)
 	}
 	send := o.httpSender(httpRequest{method: method, url: address, contentType: "text/plain; charset=utf-8", body: printable(body), repeatable: true})
 	return func(ctx context.Context) (string, error) {
@@ -65,7 +66,7 @@ func pingAddress(check string, report *Report) (string, error) {
 
 // withLastOutput returns a copy of the report with the end of its output.
 func withLastOutput(report *Report) *Report {
-	out, room := *report, maxPing
+	out, room := *report, maxPing-len(report.URL)
 	if report.Stdout.Text != "" && report.Stderr.Text != "" {
 		room /= 2
 	}

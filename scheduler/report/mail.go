@@ -36,8 +36,15 @@ func (m *Mail) prepare(o *outgoing) (sender, error) {
 	if o.report.Success && strings.TrimSpace(body) == "" {
 		return nil, nil
 	}
-	if m.HTML && m.Body == nil { // the default body is plain text
+	switch {
+	case m.Body != nil:
+	case m.HTML: // the default body is plain text
 		body = "<pre>" + html.EscapeString(body) + "</pre>\n"
+		if o.report.URL != "" {
+			body += `<p><a href="` + html.EscapeString(o.report.URL) + `">` + linkText + "</a></p>\n"
+		}
+	default:
+		body = o.report.withLink(body)
 	}
 	return m.transfer(o, subject, body)
 }

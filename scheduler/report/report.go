@@ -42,6 +42,7 @@ type Report struct {
 	Stderr     Output
 
 	RunID      string // "" for a missed firing
+	URL        string // of the dashboard's page about the run, the job or the cluster; "": none
 	Node       string
 	Trigger    string
 	Attempt    int       // from 1; 0 for a missed firing

@@ -66,6 +66,9 @@ func (s *Sentry) event(report *Report, version string) (object, error) {
 		"job": report.Job, "command": s.cut(report.Command()), "shell": report.Shell,
 		"success": orNil(report.Success, !report.Lost), "exit_code": report.ExitCode,
 	}
+	if report.URL != "" {
+		extra["url"] = report.URL
+	}
 	for _, e := range s.Extra {
 		if text, ok := e.Value.(string); ok {
 			e.Value = s.cut(text)

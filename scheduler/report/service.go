@@ -48,7 +48,7 @@ func service(kind string, compose func(*message) (httpRequest, error), keys ...S
 
 // teamsMessage posts the same card to Microsoft Teams, whatever the host of the workflow.
 func teamsMessage(m *message) (httpRequest, error) {
-	return httpRequest{url: m.secrets[0], body: fitChat(m.subject+"\n\n"+m.body, m.node, true)}, nil
+	return httpRequest{url: m.secrets[0], body: fitChat(m.subject+"\n\n"+m.body, m.report, true)}, nil
 }
 
 // slackMessage uses plain-text blocks, so that job output cannot create links or mentions. The
@@ -63,6 +63,11 @@ func slackMessage(m *message) (httpRequest, error) {
 			"type": "rich_text_preformatted", "elements": []object{{"type": "text", "text": shorten(m.body, maxSlackText-100)}},
 		}}})
 	}
+	if link := m.report.URL; link != "" {
+		blocks = append(blocks, object{"type": "rich_text", "elements": []object{{
+			"type": "rich_text_section", "elements": []object{{"type": "link", "url": link, "text": linkText}},
+		}}})
+	}
 	if m.node != "" {
 		blocks = append(blocks, object{"type": "context", "elements": []object{plain("Node: "+m.node, maxSlackText)}})
 	}
@@ -74,6 +79,9 @@ func slackMessage(m *message) (httpRequest, error) {
 func discordMessage(m *message) (httpRequest, error) {
 	const noPreviews = 1 << 2 // the flag of messages whose links have no previews
 	subject := "**" + punctuation.ReplaceAllString(first(m.subject, maxTitle), `\$0`) + "**"
+	if link := m.report.URL; link != "" && len(subject)+len(link) < maxDiscord-100 { // a long job name can fill the message
+		subject += "\n<" + link + ">"
+	}
 	content := fit(m.body, maxDiscord, func(content string) bool { return len(utf16.Encode([]rune(content))) <= maxDiscord },
 		func(text string) string {
 			if text == "" {
@@ -127,7 +135,11 @@ func ntfyMessage(m *message) (httpRequest, error) {
 		priority, tag = ntfyDefault, "white_check_mark"
 	}
 	body := fit(m.body, maxNtfy-100, func(body string) bool { return len(body) <= 2*maxNtfy }, func(text string) string {
-		return encode(object{"topic": topic, "title": first(m.subject, maxTitle), "message": text, "priority": priority, "tags": []string{tag}})
+		post := object{"topic": topic, "title": first(m.subject, maxTitle), "message": text, "priority": priority, "tags": []string{tag}}
+		if m.report.URL != "" {
+			post["click"] = m.report.URL
+		}
+		return encode(post)
 	})
 	q := httpRequest{url: server.String(), body: body}
 	if token := m.secrets[1]; token != "" {

@@ -78,7 +78,8 @@ func slackRules(t *testing.T) rules {
 				good = len(b.Elements) == 1 && check(b.Elements[0].slackText, 3000)
 			case "rich_text":
 				inner := b.Elements[0].Elements
-				good = b.Elements[0].Type == "rich_text_preformatted" && len(inner) == 1 && inner[0].Type == "text" &&
+				kind := map[string]string{"rich_text_preformatted": "text", "rich_text_section": "link"}[b.Elements[0].Type]
+				good = len(inner) == 1 && inner[0].Type == kind &&
 					inner[0].Text != "" && utf8.RuneCountInString(inner[0].Text) <= 3000
 			}
 			if !good {

@@ -83,6 +83,7 @@ func shellEnviron(base []string, report *Report) []string {
 		{"YACRON2_ATTEMPT", strconv.Itoa(report.Attempt)},
 		{"YACRON2_FIRING", rfc3339(report.Firing)},
 		{"YACRON2_REPORT_ID", report.ID()},
+		{"YACRON2_URL", report.URL},
 		{"YACRON2_TROUBLE", trouble},
 		{"YACRON2_SLA_CHECK", check},
 		{"YACRON2_RECOVERED", flag(late.Over)},

@@ -24,9 +24,9 @@ func (hook *Webhook) prepare(o *outgoing) (sender, error) {
 		return nil, err
 	}
 	if text := subject + "\n" + body; hook.Body == nil {
-		body = chatMessage(text, o.report.Node, o.secrets[0])
+		body = chatMessage(text, o.report, o.secrets[0])
 	} else {
-		w["default_text"] = text
+		w["default_text"] = o.report.withLink(text)
 		body, err = w.text(hook.Body, "")
 	}
 	q := httpRequest{method: hook.Method, url: o.secrets[0], contentType: hook.ContentType, headers: hook.Headers, body: body, timeout: hook.Timeout}
@@ -48,34 +48,36 @@ var teamsWorkflow = regexp.MustCompile(`(?i)^https://[^/]*\.(?:logic\.azure|powe
 
 // chatMessage returns the default body of webhooks, which Slack, Mattermost, Google Chat and
 // Microsoft Teams accept. A text that is too long loses its middle.
-func chatMessage(text, node, url string) string {
-	return fitChat(printable(text), printable(node), teamsWorkflow.MatchString(url))
+func chatMessage(text string, about *Report, url string) string {
+	return fitChat(printable(text), about, teamsWorkflow.MatchString(url))
 }
 
-func fitChat(text, node string, card bool) string {
+func fitChat(text string, about *Report, card bool) string {
 	return fit(text, maxChatMessage/2, func(body string) bool { return len(body) <= maxChatMessage }, func(text string) string {
-		return encodeChat(text, "Node: "+node, card)
+		return encodeChat(text, about, card)
 	})
 }
 
 // encodeChat returns an object with the text, and for workflows of Teams also with a card that
 // shows it: they read nothing else, and Google Chat rejects fields that it does not know.
-func encodeChat(text, origin string, card bool) string {
+func encodeChat(text string, about *Report, card bool) string {
 	// Unlike a TextBlock, this one shows Markdown and line breaks as they are.
 	block := func(text string) object {
 		return object{"type": "RichTextBlock", "inlines": []object{{"type": "TextRun", "text": text}}}
 	}
 	if !card {
-		return encode(object{"text": withoutMentions(text)})
+		return encode(object{"text": about.withLink(withoutMentions(text))})
+	}
+	content := object{
+		"$schema": "http://adaptivecards.io/schemas/adaptive-card.json",
+		"type":    "AdaptiveCard", "version": "1.2",
+		"body": []object{block(text), block("Node: " + printable(about.Node))},
+	}
+	if about.URL != "" {
+		content["actions"] = []object{{"type": "Action.OpenUrl", "title": linkText, "url": about.URL}}
 	}
 	return encode(object{"type": "message", "text": text, "attachments": []object{{
-		"contentType": "application/vnd.microsoft.card.adaptive",
-		"contentUrl":  nil,
-		"content": object{
-			"$schema": "http://adaptivecards.io/schemas/adaptive-card.json",
-			"type":    "AdaptiveCard", "version": "1.2",
-			"body": []object{block(text), block(origin)},
-		},
+		"contentType": "application/vnd.microsoft.card.adaptive", "contentUrl": nil, "content": content,
 	}}})
 }
 

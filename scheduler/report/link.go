@@ -1,0 +1,14 @@
+package report
+
+import "strings"
+
+// withLink appends the report's URL to a default text. Long texts lose their middle, so the URL stays.
+func (r *Report) withLink(text string) string {
+	if r.URL == "" {
+		return text
+	}
+	return strings.TrimRight(text, "\n") + "\n\n" + r.URL + "\n"
+}
+
+// linkText labels the URL for receivers that show links as buttons.
+const linkText = "Open in the dashboard"
