@@ -3,7 +3,6 @@
 package main
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -35,9 +34,9 @@ type part struct {
 	title string
 	path  string // of the mapping; "" is the top level
 	intro string
-	id    bool // whether the keys can be part of the job-set id
-	// skip are keys that are described elsewhere, and where.
+	// skip are keys whose own keys get no rows, with a text that is added to their meaning.
 	skip map[string]string
+	omit []string // keys that the intro covers
 }
 
 // page returns the whole page. It is an error if a key has no text.
@@ -46,7 +45,7 @@ func page() (string, error) {
 	for _, p := range parts {
 		w.part(p)
 	}
-	return w.text + tail, w.err
+	return w.text, w.err
 }
 
 type writer struct {
@@ -68,67 +67,76 @@ func (w *writer) part(p part) {
 	if p.intro != "" {
 		w.text += p.intro + "\n\n"
 	}
-	w.row(p, "key", "in HCL", "type", "default", "range", "id", "meaning")
-	w.row(p, slices.Repeat([]string{"---"}, 7)...)
-	w.keys(p, parent{Key: at})
+	w.row("Key", "Type", "Default", "Meaning")
+	w.row("---", "---", "---", "---")
+	w.keys(p, at.Keys, "")
 }
 
-// row writes one line of a table. The sixth cell is left out unless the table has the column id.
-func (w *writer) row(p part, cells ...string) {
-	for i, cell := range cells {
-		if i != 5 || p.id {
-			w.text += "| " + strings.ReplaceAll(cell, "|", `\|`) + " "
-		}
+func (w *writer) row(cells ...string) {
+	for _, cell := range cells {
+		w.text += "| " + strings.ReplaceAll(cell, "|", `\|`) + " "
 	}
 	w.text += "|\n"
 }
 
-// parent is the mapping that holds a key.
-type parent struct {
-	config.Key
-	shown, hcl string // prefixes of its keys
-}
-
-// keys writes one row for each key of a mapping, followed by the rows of the keys below it.
-func (w *writer) keys(p part, in parent) {
-	for _, k := range in.Keys {
-		shown, kind, fallback := in.shown+k.Name, k.Type, k.Absent
+// keys writes one row for each key, followed by the rows of the keys below it.
+func (w *writer) keys(p part, keys []config.Key, prefix string) {
+	for _, k := range keys {
+		path := prefix + k.Name
+		k.About = strings.TrimSuffix(k.About, ".")
 		if k.About == "" {
-			w.err = errors.Join(w.err, fmt.Errorf("the key %q of %q has no text", shown, p.path))
+			w.err = errors.Join(w.err, fmt.Errorf("the key %q of %q has no text", path, p.path))
 		}
-		if k.Required {
-			kind += ", required"
-		}
-		if k.Default != nil && *k.Default == "" {
-			fallback = "empty" // the shell on Windows
-		} else if k.Default != nil {
-			fallback = "`" + *k.Default + "`"
-		}
-		where, elsewhere := p.skip[shown]
-		w.row(p, "`"+shown+"`", inHCL(in, k), kind, fallback, k.Limits, cmp.Or(k.ID, "yes"), strings.TrimSpace(k.About+" "+where))
-		if !elsewhere {
-			w.keys(p, parent{k, shown + ".", in.hcl + cmp.Or(k.Block, k.HCL) + "."})
+		where, elsewhere := p.skip[path]
+		switch {
+		case slices.Contains(p.omit, path):
+		case elsewhere:
+			w.row("`"+path+"`", typeOf(k), defaultOf(k), sentences(k.About, where))
+		case k.Type == "mapping" && len(k.Keys) == 1 && k.Keys[0].Name == "report":
+			w.row("`"+path+".report`", "[report](#reports)", "", k.About)
+		case k.Type == "mapping" && len(k.Keys) == 1 && k.Keys[0].Type == "secret": // one row says it all
+			w.row("`"+path+"."+k.Keys[0].Name+"`", typeOf(k.Keys[0]), "", k.About)
+		default:
+			w.row("`"+path+"`", typeOf(k), defaultOf(k), sentences(k.About, notInID(k)))
+			w.keys(p, k.Keys, path+".")
 		}
 	}
 }
 
-// inHCL shows how HCL spells a key.
-func inHCL(in parent, k config.Key) string {
-	plain := "`" + in.hcl + k.HCL + "`"
-	block := "`" + in.hcl + k.Block + " { }`"
-	switch {
-	case in.Pairs:
-		return ""
-	case k.Name == in.Label:
-		return "label of the block"
-	case k.Block == "":
-		return plain
-	case k.Pairs:
-		return "`" + in.hcl + k.Block + " { NAME = \"VALUE\" }`"
-	case k.Label != "":
-		return "`" + in.hcl + k.Block + " \"" + strings.ToUpper(k.Label) + "\" { }`"
-	case strings.Contains(k.Type, " or "):
-		return plain + " or " + block
+// shortTypes replaces the words of error messages by the usual terms.
+var shortTypes = strings.NewReplacer("true or false", "boolean", "whole number", "integer", "list of strings", "strings", "list of mappings", "mappings")
+
+// typeOf returns the type of a key, with its range.
+func typeOf(k config.Key) string {
+	text := shortTypes.Replace(k.Type)
+	if k.Required {
+		text += ", required"
 	}
-	return block
+	if k.Limits != "" {
+		text += ": " + k.Limits
+	}
+	return text
+}
+
+func defaultOf(k config.Key) string {
+	switch {
+	case k.Default == nil && k.Absent == "none":
+		return ""
+	case k.Default == nil:
+		return k.Absent
+	case *k.Default == "":
+		return "empty" // the shell on Windows
+	}
+	return "`" + *k.Default + "`"
+}
+
+func notInID(k config.Key) string {
+	return map[string]string{"no": "Not in the job-set ID", "names": "Only names are in the job-set ID"}[k.ID]
+}
+
+func sentences(first, second string) string {
+	if second == "" {
+		return first
+	}
+	return first + ". " + second
 }
