@@ -363,7 +363,8 @@ func operationPath(op openapi.Operation) string {
 // too many wrong ones.
 func (x *contractRun) withTokens() {
 	t := x.t
-	a := startAgent(t, contractJobs, "    - http://127.0.0.1:0\n  tokens:\n    - {name: look, scope: read, value: reading}\n    - {name: work, scope: operate, value: secret}\n")
+	a := startAgent(t, contractJobs, "    - http://127.0.0.1:0\n  tokens:\n    - {name: look, scope: read, value: reading}\n    - {name: work, scope: operate, value: secret}\n"+
+		"    - {name: some, scope: read, value: limited, jobs: [long]}\n")
 	unix, tcp := a.transport(), &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
 		return (&net.Dialer{}).DialContext(ctx, "tcp", a.tcpAddress())
 	}}
@@ -390,6 +391,12 @@ func (x *contractRun) withTokens() {
 			return got.status == 429 && got.header.Get("Retry-After") != ""
 		})
 		if op.Method == "GET" && !slices.Contains(op.Statuses(), "403") {
+			continue
+		}
+		if got := x.exchange(unix, op.Method, path, bearer("limited"), ""); got.status != 403 {
+			t.Errorf("%s with a token for one job: %d", op, got.status)
+		}
+		if path == "/metrics" {
 			continue
 		}
 		if got := x.exchange(unix, op.Method, path, bearer("reading"), ""); got.status != 403 || got.body != "403: this token may only read" {

@@ -11,14 +11,16 @@ import (
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/httpapi"
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/scheduler"
 )
 
 // peerRequest is a request to another node. One of its fields is set.
 type peerRequest struct {
-	Jobs   config.JobSums `json:"jobs,omitempty"`   // in which jobs does the node differ?
-	Search string         `json:"search,omitempty"` // which lines of output have this text?
-	Tail   *httpapi.Tail  `json:"tail,omitempty"`   // what has a run printed since?
-	Order  *httpapi.Order `json:"order,omitempty"`  // start or cancel a job
+	Jobs   config.JobSums      `json:"jobs,omitempty"`   // in which jobs does the node differ?
+	Search string              `json:"search,omitempty"` // which lines of output have this text?
+	Among  httpapi.JobPatterns `json:"among,omitempty"`  // the jobs for Search
+	Tail   *httpapi.Tail       `json:"tail,omitempty"`   // what has a run printed since?
+	Order  *httpapi.Order      `json:"order,omitempty"`  // start or cancel a job
 }
 
 // reply is the response to a peerRequest.
@@ -40,7 +42,7 @@ func (a *Agent) answer(asked json.RawMessage) (json.RawMessage, error) {
 		out.Differences = new(config.Differ(a.config.Load().Jobs, q.Jobs))
 	}
 	if q.Search != "" {
-		out.Found = a.search(q.Search)
+		out.Found = a.search(q.Search, q.Among)
 	}
 	if q.Tail != nil {
 		out.Tail = q.Tail.Read(a.dispatcher, a.history)
@@ -109,12 +111,13 @@ func (r records) Differences(ctx context.Context, node string) (d config.JobDiff
 }
 
 // search finds text in the stored output of this node's runs.
-func (a *Agent) search(text string) []httpapi.Found {
-	return httpapi.SearchOutput(a.history, a.config.Load().Jobs, a.node(), text)
+func (a *Agent) search(text string, among httpapi.JobPatterns) []httpapi.Found {
+	jobs := slices.DeleteFunc(slices.Clone(a.config.Load().Jobs), func(j *scheduler.Job) bool { return !among.Match(j.Name) })
+	return httpapi.SearchOutput(a.history, jobs, a.node(), text)
 }
 
 // Search queries this node and all reachable peers concurrently. Peers that fail are skipped.
-func (r records) Search(ctx context.Context, text string) []httpapi.Found {
+func (r records) Search(ctx context.Context, text string, among httpapi.JobPatterns) []httpapi.Found {
 	var nodes []string
 	if view := r.coordination.View(); view != nil {
 		for _, p := range view.Peers() {
@@ -127,12 +130,12 @@ func (r records) Search(ctx context.Context, text string) []httpapi.Found {
 	var asked sync.WaitGroup
 	for i, node := range nodes {
 		asked.Go(func() {
-			if out, err := r.ask(ctx, node, peerRequest{Search: text}); err == nil {
+			if out, err := r.ask(ctx, node, peerRequest{Search: text, Among: among}); err == nil {
 				found[i+1] = out.Found
 			}
 		})
 	}
-	found[0] = r.search(text)
+	found[0] = r.search(text, among)
 	asked.Wait()
 	return slices.Concat(found...)
 }

@@ -79,6 +79,8 @@ func commands(env Env) (list []*command) {
 	add("tls cert", "", argSubcommand, group("Manage node certificates"))
 	add("tls cert create", sectionFiles, argNone, tlsCertCreateCommand)
 	add("tls inspect", sectionFiles, argPaths, tlsInspectCommand)
+	add("token", "", argSubcommand, group("Create tokens for the HTTP API"))
+	add("token create", sectionFiles, argNone, tokenCreateCommand)
 	add("size", sectionFiles, argNone, sizeCommand)
 	add("completion", sectionFiles, argShell, completionCommand)
 	add("version", sectionFiles, argNone, versionCommand)

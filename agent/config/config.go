@@ -108,6 +108,7 @@ type Token struct {
 	Name   string // unique; "authToken" for the section's authToken
 	Scope  Scope
 	Secret Secret
+	Jobs   []string // name patterns to which it is limited; none: all jobs
 }
 
 // Metrics is the Prometheus endpoint.

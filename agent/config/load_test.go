@@ -166,7 +166,7 @@ cluster:
 	wantWeb := &Web{
 		Listen:     []Listener{{"http", "127.0.0.1:8080"}, {"https", "[::1]:8443"}, {"unix", "/run/y.sock"}},
 		Headers:    []Header{{Name: "X-B", Value: "2"}, {Name: "X-A", Value: "1"}},
-		Tokens:     []Token{{"authToken", ScopeOperate, Secret{Value: "t0"}}, {"ro", ScopeRead, Secret{Value: "t1"}}},
+		Tokens:     []Token{{"authToken", ScopeOperate, Secret{Value: "t0"}, nil}, {"ro", ScopeRead, Secret{Value: "t1"}, nil}},
 		CertFile:   "c.pem",
 		KeyFile:    "k.pem",
 		SocketMode: &mode, RemoteStart: true,

@@ -5,8 +5,10 @@ import (
 	"math"
 	"net"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
+	"unicode"
 )
 
 // authTokenName is the name of the token that the key authToken gives.
@@ -36,6 +38,9 @@ func (l *loader) web(n *node) *Web {
 	l.tokens(n, w)
 	if a := n.get("anonymousScopes"); a != nil && len(a.items) > 0 {
 		w.Anonymous = true
+		if slices.ContainsFunc(w.Tokens, func(t Token) bool { return len(t.Jobs) > 0 }) {
+			l.warn(a.pos, "web.anonymousScopes", "a token is limited to some jobs, but requests without a token can read all", "remove "+spell(a, "anonymousScopes")+" to hide the other jobs")
+		}
 		if len(w.Tokens) == 0 {
 			l.warn(a.pos, "web.anonymousScopes", spell(a, "anonymousScopes")+" has no effect: without a token, everything is allowed", "set "+spell(a, "authToken")+" or tokens")
 		}
@@ -144,7 +149,7 @@ func parseListener(text string) (Listener, string) {
 // if the API cannot start.
 func (l *loader) tokens(n *node, w *Web) {
 	if a := n.get("authToken"); a.is(mapping) {
-		w.Tokens = append(w.Tokens, Token{authTokenName, ScopeOperate, secretOf(a)})
+		w.Tokens = append(w.Tokens, Token{Name: authTokenName, Scope: ScopeOperate, Secret: secretOf(a)})
 		l.tokenWarning(a, "web.authToken", spell(a, "authToken"))
 	}
 	tokens := n.get("tokens")
@@ -157,7 +162,7 @@ func (l *loader) tokens(n *node, w *Web) {
 			continue
 		}
 		key := "web.tokens[" + strconv.Itoa(i) + "]"
-		t := Token{item.str("name"), Scope(item.str("scope")), secretOf(item)}
+		t := Token{Name: item.str("name"), Scope: Scope(item.str("scope")), Secret: secretOf(item), Jobs: l.tokenJobs(item.get("jobs"), key+".jobs")}
 		switch {
 		case t.Name == "":
 			l.fail(item.pos, key+".name", "a token needs a name", "")
@@ -175,6 +180,26 @@ func (l *loader) tokens(n *node, w *Web) {
 		}
 		w.Tokens = append(w.Tokens, t)
 	}
+}
+
+// Scopes lists the scopes that a token can have.
+func Scopes() []string { return slices.Clone(webKeys.key("tokens").elem.key("scope").enum) }
+
+// maxTokenJobs is how many patterns a token can have.
+const maxTokenJobs = 1000
+
+// tokenJobs reads the job name patterns of a token.
+func (l *loader) tokenJobs(n *node, key string) (patterns []string) {
+	if n.is(list) && (len(n.items) == 0 || len(n.items) > maxTokenJobs) {
+		l.fail(n.pos, key, "jobs has "+strconv.Itoa(len(n.items))+" patterns", "write 1 to "+strconv.Itoa(maxTokenJobs)+", or remove the key for all jobs")
+	}
+	for i, item := range n.elements() {
+		if item.kind == scalar && (item.text == "" || strings.ContainsFunc(item.text, unicode.IsControl)) {
+			l.fail(item.pos, key+"["+strconv.Itoa(i)+"]", quote(item.text)+" is not a job name pattern", "write a name such as backup, or backup-* for all that begin like that")
+		}
+		patterns = append(patterns, item.text)
+	}
+	return patterns
 }
 
 // tokenWarning warns of a token that cannot be read, which keeps the API down.

@@ -37,6 +37,7 @@ type token struct {
 	name   string
 	digest [sha256.Size]byte
 	scope  scope
+	jobs   JobPatterns // to which it is limited
 }
 
 // anonymous is added to the tokens if requests without a token may read. No secret has its

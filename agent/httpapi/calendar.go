@@ -37,9 +37,9 @@ func (h *handler) calendar(w http.ResponseWriter, r *http.Request) error {
 	if wantsJSON(r) {
 		kind = contentTypeJSON
 	}
-	data, err := h.answers.get(strings.Join([]string{r.URL.Path, strconv.Itoa(days), match, kind}, " "), func() ([]byte, error) {
+	data, err := h.answers.get(sharingKey(r, r.URL.Path, strconv.Itoa(days), match, kind), func() ([]byte, error) {
 		now := time.Now()
-		c := calendarOf(h.Current().Jobs, match, now, now.AddDate(0, 0, days))
+		c := calendarOf(h.visibleJobs(r), match, now, now.AddDate(0, 0, days))
 		if kind == contentTypeJSON {
 			return api.Marshal(c)
 		}

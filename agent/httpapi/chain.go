@@ -16,11 +16,14 @@ func (h *handler) chain(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	c, ok := h.Dispatcher.Chain(jobName(r), at)
-	if !ok {
+	c, _ := h.Dispatcher.Chain(jobName(r), at)
+	if c.Steps = visibleSteps(r, c); len(c.Steps) == 0 {
 		return errNotFound
 	}
-	answer := api.Chain{Name: c.First, DAG: c.Steps[0].Job.DAG, Firing: api.At(c.At), Steps: each(c.Steps, apiStep)}
+	answer := api.Chain{Name: c.Steps[0].Job.Name, DAG: c.Steps[0].Job.DAG, Firing: api.At(c.At), Steps: each(c.Steps, apiStep)}
+	for i := range answer.Steps {
+		answer.Steps[i].After = visibleNames(r, answer.Steps[i].After)
+	}
 	answer.Rounds = append([]api.Instant{}, each(c.Rounds, api.At)...)
 	return h.json(w, answer)
 }
@@ -51,7 +54,7 @@ func (h *handler) startChain(w http.ResponseWriter, r *http.Request) error {
 func (h *handler) triggerDAG(w http.ResponseWriter, r *http.Request) error {
 	r = r.Clone(r.Context())
 	r.Header.Set("Accept", "application/json")
-	h.serve(w, r, h.startChain) // errors are in JSON too
+	h.serve(w, r, h.wholeChain(h.startChain)) // errors are in JSON too
 	return nil
 }
 
@@ -66,7 +69,11 @@ func (h *handler) taskDecision(w http.ResponseWriter, r *http.Request) error {
 	if err != nil || at.IsZero() {
 		return badRequest("the run key must be the timestamp of its round, such as 2026-01-31T06:00:00Z")
 	}
-	return h.decide(w, r, jobName(r)+"."+r.PathValue("id"), at)
+	task := jobName(r) + "." + r.PathValue("id")
+	if !tokenOf(r).sees(task) {
+		return errNotFound
+	}
+	return h.decide(w, r, task, at)
 }
 
 // decide decides on the round at an instant; if that is zero, on the round that the body names.

@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"context"
 	"maps"
 	"net/http"
 	"slices"
@@ -110,10 +109,10 @@ func apiClock(s *election.Skew) *api.Clock {
 
 // fleet serves the jobs of all nodes as last reported, without contacting peers.
 func (h *handler) fleet(w http.ResponseWriter, r *http.Request) error {
-	return h.largeJSON(w, r, func() any { return h.apiFleet() })
+	return h.largeJSON(w, r, func() any { return h.apiFleet(tokenOf(r)) })
 }
 
-func (h *handler) apiFleet() api.Fleet {
+func (h *handler) apiFleet(t *token) api.Fleet {
 	nodes, ok := h.Cluster.Fleet()
 	view, cluster := h.view(), h.Current().Cluster
 	if !ok || view == nil || cluster == nil || cluster.Gossip == nil {
@@ -126,11 +125,11 @@ func (h *handler) apiFleet() api.Fleet {
 		Distribution: string(view.Distribution()),
 		ElectLeader:  view.ElectLeader(),
 		Interval:     int(cluster.Gossip.Interval.Seconds()),
-		Nodes:        each(nodes, apiFleetNode),
+		Nodes:        each(nodes, func(n gossip.FleetNode) api.FleetNode { return apiFleetNode(n, t) }),
 	}
 }
 
-func apiFleetNode(n gossip.FleetNode) api.FleetNode {
+func apiFleetNode(n gossip.FleetNode, t *token) api.FleetNode {
 	out := api.FleetNode{
 		NodeName: api.NullString(n.NodeName), Host: api.NullString(n.Host), Self: n.Self,
 		Status: string(n.Status), AsOf: api.At(n.AsOf), Truncated: n.Truncated,
@@ -139,6 +138,9 @@ func apiFleetNode(n gossip.FleetNode) api.FleetNode {
 		out.Jobs = make(map[string]api.JobSummary, len(n.Jobs))
 	}
 	for name, j := range n.Jobs {
+		if !t.sees(name) {
+			continue
+		}
 		summary := api.JobSummary{Running: j.Running, Enabled: j.Enabled, ScheduledIn: j.ScheduledIn}
 		if last := j.Last; last != nil {
 			summary.Last = &api.LastSummary{
@@ -166,17 +168,17 @@ func (h *handler) differences(w http.ResponseWriter, r *http.Request) error {
 	}
 	var asked sync.WaitGroup
 	for i := range answer {
-		asked.Go(func() { answer[i] = h.compare(r.Context(), answer[i].Node) })
+		asked.Go(func() { answer[i] = h.compare(r, answer[i].Node) })
 	}
 	asked.Wait()
 	return h.json(w, answer)
 }
 
 // compare asks a node how its jobs differ from those of this one.
-func (h *handler) compare(ctx context.Context, node string) api.Differences {
-	d, err := h.Records.Differences(ctx, node)
-	out := api.Differences{Node: node, Missing: d.Missing, Extra: d.Extra, Error: errorText(err)}
-	jobs := h.Current().Jobs
+func (h *handler) compare(r *http.Request, node string) api.Differences {
+	d, err := h.Records.Differences(r.Context(), node)
+	out := api.Differences{Node: node, Missing: visibleNames(r, d.Missing), Extra: visibleNames(r, d.Extra), Error: errorText(err)}
+	jobs := h.visibleJobs(r)
 	for _, name := range slices.Sorted(maps.Keys(d.Changed)) {
 		if i := slices.IndexFunc(jobs, func(j *scheduler.Job) bool { return j.Name == name }); i >= 0 {
 			out.Changed = append(out.Changed, api.ChangedJob{Job: name, Keys: config.ChangedKeys(jobs[i], d.Changed[name])})

@@ -79,7 +79,7 @@ type Records interface {
 	// Tail returns the next lines of a run on a node, which may be this one.
 	Tail(ctx context.Context, node string, t Tail) (TailLines, error)
 	// Search returns runs of all nodes whose output has a text, with the first such line.
-	Search(ctx context.Context, text string) []Found
+	Search(ctx context.Context, text string, jobs JobPatterns) []Found
 }
 
 // handler serves the API routes from the agent's components.
@@ -134,12 +134,12 @@ func (h *handler) web() config.Web {
 // routes lists every route of the API.
 func (h *handler) routes() router {
 	return router{
-		{method: http.MethodGet, pattern: "/version", handler: h.version},
-		{method: http.MethodGet, pattern: "/job-set-id", handler: h.jobSetID},
-		{method: http.MethodGet, pattern: pathHealth, handler: h.health},
-		{method: http.MethodGet, pattern: pathReady, handler: h.readiness},
-		{method: http.MethodGet, pattern: "/status", handler: h.status},
-		{method: http.MethodGet, pattern: "/jobs", handler: scoped(h.jobs)},
+		{method: http.MethodGet, pattern: "/version", handler: h.version, limited: noJobs},
+		{method: http.MethodGet, pattern: "/job-set-id", handler: h.jobSetID, limited: noJobs},
+		{method: http.MethodGet, pattern: pathHealth, handler: h.health, limited: noJobs},
+		{method: http.MethodGet, pattern: pathReady, handler: h.readiness, limited: noJobs},
+		{method: http.MethodGet, pattern: "/status", handler: h.status, limited: filters},
+		{method: http.MethodGet, pattern: "/jobs", handler: scoped(h.jobs), limited: filters},
 		{method: http.MethodGet, pattern: "/jobs/{name}", handler: h.withScopedJob(h.job)},
 		{method: http.MethodGet, pattern: "/jobs/{name}/next", handler: h.withJob(h.next)},
 		{method: http.MethodGet, pattern: "/jobs/{name}/runs", handler: h.withScopedJob(h.runs)},
@@ -147,33 +147,33 @@ func (h *handler) routes() router {
 		{method: http.MethodGet, pattern: "/jobs/{name}/runs/{id}/logs", handler: h.withJob(h.runLogs)},
 		{method: http.MethodGet, pattern: "/jobs/{name}/logs", handler: h.withScopedJob(h.logs)},
 		{method: http.MethodGet, pattern: "/jobs/{name}/why", handler: h.withScopedJob(h.why)},
-		{method: http.MethodGet, pattern: "/schedule/next", handler: h.preview},
-		{method: http.MethodGet, pattern: "/calendar.ics", handler: h.calendar},
-		{method: http.MethodGet, pattern: "/output", handler: h.search},
+		{method: http.MethodGet, pattern: "/schedule/next", handler: h.preview, limited: filters},
+		{method: http.MethodGet, pattern: "/calendar.ics", handler: h.calendar, limited: filters},
+		{method: http.MethodGet, pattern: "/output", handler: h.search, limited: filters},
 		{method: http.MethodPost, pattern: "/jobs/{name}/start", handler: h.start},
-		{method: http.MethodPost, pattern: "/jobs/{name}/firings/{at}/start", handler: h.startFiring},
-		{method: http.MethodGet, pattern: "/jobs/{name}/chain", handler: h.chain},
-		{method: http.MethodPost, pattern: "/jobs/{name}/chain/start", handler: h.startChain},
+		{method: http.MethodPost, pattern: "/jobs/{name}/firings/{at}/start", handler: h.wholeChain(h.startFiring)},
+		{method: http.MethodGet, pattern: "/jobs/{name}/chain", handler: h.chain, limited: filters},
+		{method: http.MethodPost, pattern: "/jobs/{name}/chain/start", handler: h.wholeChain(h.startChain), limited: filters},
 		{method: http.MethodPost, pattern: "/jobs/{name}/decision", handler: h.decision, scope: scopeApprove},
-		{method: http.MethodPost, pattern: "/dags/{name}/trigger", handler: h.triggerDAG},
-		{method: http.MethodPost, pattern: "/dags/{name}/runs/{key}/tasks/{id}/decision", handler: h.taskDecision, scope: scopeApprove},
+		{method: http.MethodPost, pattern: "/dags/{name}/trigger", handler: h.triggerDAG, limited: filters},
+		{method: http.MethodPost, pattern: "/dags/{name}/runs/{key}/tasks/{id}/decision", handler: h.taskDecision, scope: scopeApprove, limited: filters},
 		{method: http.MethodPost, pattern: "/jobs/{name}/test-reports", handler: h.withJob(h.testReports)},
 		{method: http.MethodPost, pattern: "/jobs/{name}/cancel", handler: h.cancel},
 		{method: http.MethodPost, pattern: "/jobs/{name}/pause", handler: scoped(h.pause)},
 		{method: http.MethodPost, pattern: "/jobs/{name}/resume", handler: scoped(h.resume)},
-		{method: http.MethodPost, pattern: "/pause", handler: h.pauseMatching},
-		{method: http.MethodPost, pattern: "/resume", handler: h.resumeMatching},
-		{method: http.MethodGet, pattern: "/events", handler: scoped(h.events)},
+		{method: http.MethodPost, pattern: "/pause", handler: h.pauseMatching, limited: filters},
+		{method: http.MethodPost, pattern: "/resume", handler: h.resumeMatching, limited: filters},
+		{method: http.MethodGet, pattern: "/events", handler: scoped(h.events), limited: filters},
 		{method: http.MethodGet, pattern: "/monitor", handler: h.monitor, scope: scopeOperate},
-		{method: http.MethodGet, pattern: "/cluster", handler: h.cluster},
-		{method: http.MethodGet, pattern: "/cluster/differences", handler: h.differences},
-		{method: http.MethodGet, pattern: "/fleet", handler: h.fleet},
-		{method: http.MethodGet, pattern: "/openapi.yaml", handler: h.description},
-		{method: http.MethodGet, pattern: pathMetrics, handler: h.metrics, on: h.metricsOn},
-		{method: http.MethodGet, pattern: "/config/status", handler: h.configStatus},
+		{method: http.MethodGet, pattern: "/cluster", handler: h.cluster, limited: noJobs},
+		{method: http.MethodGet, pattern: "/cluster/differences", handler: h.differences, limited: filters},
+		{method: http.MethodGet, pattern: "/fleet", handler: h.fleet, limited: filters},
+		{method: http.MethodGet, pattern: "/openapi.yaml", handler: h.description, limited: noJobs},
+		{method: http.MethodGet, pattern: pathMetrics, handler: h.metrics, on: h.metricsOn, limited: refused},
+		{method: http.MethodGet, pattern: "/config/status", handler: h.configStatus, limited: filters},
 		{method: http.MethodPost, pattern: "/reload", handler: h.reloadConfig},
-		{method: http.MethodGet, pattern: pathPage, handler: h.dashboard, on: h.dashboardOn},
-		{method: http.MethodGet, pattern: pathFiles + "{file}", handler: h.dashboard, on: h.dashboardOn},
+		{method: http.MethodGet, pattern: pathPage, handler: h.dashboard, on: h.dashboardOn, limited: noJobs},
+		{method: http.MethodGet, pattern: pathFiles + "{file}", handler: h.dashboard, on: h.dashboardOn, limited: noJobs},
 	}
 }
 

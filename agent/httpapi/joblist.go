@@ -41,11 +41,14 @@ type jobVersion struct {
 
 func (h *handler) jobs(w http.ResponseWriter, r *http.Request) error {
 	list := &h.list
-	if clusterScope(r) {
+	switch {
+	case tokenOf(r).jobs != "":
+		list = &jobList{} // the entries of the others are by position
+	case clusterScope(r):
 		list = &h.all
 	}
 	return h.large(w, r, contentTypeJSON, func() ([]byte, error) {
-		return list.encode(h.Dispatcher.Jobs(), time.Now(), h.elects(), h.view(), h.runsOf(clusterScope(r)))
+		return list.encode(h.visibleStatus(r), time.Now(), h.elects(), h.view(), h.runsOf(clusterScope(r)))
 	})
 }
 

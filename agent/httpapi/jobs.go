@@ -22,7 +22,7 @@ const (
 func (h *handler) status(w http.ResponseWriter, r *http.Request) error {
 	list := func() []api.JobStatus {
 		now := time.Now()
-		return each(h.Dispatcher.Jobs(), func(j scheduler.JobStatus) api.JobStatus { return jobStatus(j, now) })
+		return each(h.visibleStatus(r), func(j scheduler.JobStatus) api.JobStatus { return jobStatus(j, now) })
 	}
 	if wantsJSON(r) {
 		return h.largeJSON(w, r, func() any { return append([]api.JobStatus{}, list()...) })

@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"compress/gzip"
+	"fmt"
 	"net/http"
 	"runtime"
 	"strconv"
@@ -40,11 +41,11 @@ func (l *largeResponses) get(what string, build func() ([]byte, error)) ([]byte,
 }
 
 // large answers 200 with the result of build, which may be shared with requests for the same
-// path, scope, content type and encoding.
+// path, scope, content type, encoding and job patterns.
 func (h *handler) large(w http.ResponseWriter, r *http.Request, contentType string, build func() ([]byte, error)) error {
 	what := r.URL.Path + " " + r.URL.Query().Get("scope") + " " + contentType
 	compress := contentType == contentTypeJSON && ui.AcceptsGzip(r.Header)
-	data, err := h.answers.get(what+" "+strconv.FormatBool(compress), func() ([]byte, error) {
+	data, err := h.answers.get(sharingKey(r, what, strconv.FormatBool(compress)), func() ([]byte, error) {
 		data, err := build()
 		if compress {
 			data = ui.Gzip(data, gzip.BestSpeed) // job entries are repetitive: this reduces them to a tenth
@@ -61,6 +62,11 @@ func (h *handler) large(w http.ResponseWriter, r *http.Request, contentType stri
 		w.Header().Set("Content-Encoding", "gzip")
 	}
 	return h.send(w, http.StatusOK, contentType, data)
+}
+
+// sharingKey is equal for requests that may share an answer.
+func sharingKey(r *http.Request, parts ...string) string {
+	return fmt.Sprintf("%q %q", tokenOf(r).jobs, parts)
 }
 
 // largeJSON is large for a JSON value.

@@ -188,7 +188,7 @@ func (t Tail) Read(d *scheduler.Dispatcher, records History) TailLines {
 	out := TailLines{After: t.After}
 	log, pending := d.RunLog(t.Job, t.Run)
 	if log == nil {
-		if out.Ended = !pending; out.Ended && t.After == 0 {
+		if out.Ended = !pending; out.Ended && t.After == 0 && isRunOf(records, t.Job, t.Run) {
 			out.Lines, _ = records.Output(t.Job, t.Run) // what can't be read is left out
 		}
 		return out
@@ -210,6 +210,11 @@ func (t Tail) Read(d *scheduler.Dispatcher, records History) TailLines {
 		out.Lines = append(out.Lines, history.Line(line))
 	}
 	return out
+}
+
+// isRunOf reports whether an ended run belongs to a job. The output of a run is stored by its ID alone.
+func isRunOf(records History, job, id string) bool {
+	return slices.ContainsFunc(records.ClusterRuns(job, 2*shownRuns), func(r history.Run) bool { return r.ID == id })
 }
 
 // runLogs streams the output of one run of any node until it ends. The parameter node is needed for a run

@@ -112,8 +112,12 @@ type LoadStatus struct {
 	Reloads, Failures int
 }
 
-func (h *handler) configStatus(w http.ResponseWriter, _ *http.Request) error {
-	return h.json(w, h.apiConfigStatus())
+func (h *handler) configStatus(w http.ResponseWriter, r *http.Request) error {
+	status := h.apiConfigStatus()
+	if tokenOf(r).jobs != "" { // a problem can quote any line of a file
+		status.Errors, status.Warnings = nil, nil
+	}
+	return h.json(w, status)
 }
 
 // reloadConfig reads the configuration again, and answers 422 if that failed.

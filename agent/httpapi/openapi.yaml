@@ -13,7 +13,8 @@ info:
 
     Where tokens are configured, everything but /health, /ready and the files of the
     dashboard needs one of them as bearer token, unless /metrics is made public. A token of the scope read may use GET
-    and HEAD only. Clients that send too many invalid tokens get 429.
+    and HEAD only. A token with jobs sees only the jobs that match: others are left out or answer 404.
+    Clients that send too many invalid tokens get 429.
 
     Routes of the scope admin need such a token even if no tokens are configured. On a unix socket, root and the
     agent's account need none for them.
@@ -207,6 +208,7 @@ paths:
             text/plain: {schema: {type: string}}
             application/openmetrics-text: {schema: {type: string}}
         "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
         "404": {$ref: "#/components/responses/NotFound"}
         "421": {$ref: "#/components/responses/Misdirected"}
         "429": {$ref: "#/components/responses/TooMany"}
@@ -910,7 +912,7 @@ components:
       description: No token, or a wrong one.
       content: *error
     Forbidden:
-      description: The token may only read, or the request is cross-origin.
+      description: The token lacks the scope or is limited to some jobs, or the request is cross-origin.
       content: *error
     NotFound:
       description: There is no such job, run or path.

@@ -23,7 +23,7 @@ func TestOpenAPIFollowsTheRouter(t *testing.T) {
 		if !ok {
 			t.Errorf("%s is described, and there is no such route", op)
 		}
-		if has := slices.Contains(op.Statuses(), "403"); has != (r.method == http.MethodPost || r.scope > scopeRead) {
+		if has := slices.Contains(op.Statuses(), "403"); has != (r.method == http.MethodPost || r.scope > scopeRead || r.limited == refused) {
 			t.Errorf("%s: status 403", op)
 		}
 		delete(routes, op.String())

@@ -63,7 +63,7 @@ func newPause(r *http.Request, job string) (history.Pause, error) {
 
 // pauseMatching pauses all jobs whose names match a pattern, on all nodes.
 func (h *handler) pauseMatching(w http.ResponseWriter, r *http.Request) error {
-	pattern, err := patternParam(r)
+	pattern, err := pausePattern(r)
 	if err != nil {
 		return err
 	}
@@ -80,7 +80,7 @@ func (h *handler) pauseMatching(w http.ResponseWriter, r *http.Request) error {
 
 // resumeMatching undoes pauseMatching for the same pattern.
 func (h *handler) resumeMatching(w http.ResponseWriter, r *http.Request) error {
-	pattern, err := patternParam(r)
+	pattern, err := pausePattern(r)
 	if err != nil {
 		return err
 	}
@@ -97,6 +97,15 @@ func patternParam(r *http.Request) (string, error) {
 		return "", badRequest(`match must be a job name pattern, such as backup-*, or * for all`)
 	}
 	return pattern, nil
+}
+
+// pausePattern is patternParam for a pause, which must not reach beyond the jobs of the token.
+func pausePattern(r *http.Request) (string, error) {
+	pattern, err := patternParam(r)
+	if err == nil && !tokenOf(r).sees(pattern) {
+		err = errLimited
+	}
+	return pattern, err
 }
 
 // replicatePause pauses jobs on all nodes, or resumes them there if over is true.

@@ -19,6 +19,7 @@ type route struct {
 	handler handlerFunc
 	on      func() bool // nil: always there
 	scope   scope       // that a token needs; by default read for GET, and operate for POST
+	limited limitedUse  // what a token with tokens[].jobs may do
 }
 
 // router matches a request against its routes in order.
@@ -63,6 +64,9 @@ func (rt router) serve(w http.ResponseWriter, r *http.Request) error {
 			if name, ok := strings.CutPrefix(segment, "{"); ok {
 				r.SetPathValue(strings.TrimSuffix(name, "}"), path[i])
 			}
+		}
+		if err := route.admitLimited(r); err != nil {
+			return err
 		}
 		return route.handler(w, r)
 	}

@@ -70,7 +70,7 @@ func (h *handler) preview(w http.ResponseWriter, r *http.Request) error {
 			given = append(given, config.Given{Key: key, Text: text})
 		}
 	}
-	answer, diags := Preview(given, h.Current().Jobs, from, n)
+	answer, diags := Preview(given, h.visibleJobs(r), from, n)
 	switch errs := diags.Errors(); {
 	case len(errs) == 0:
 		return h.json(w, answer)

@@ -34,7 +34,8 @@ func (h *handler) search(w http.ResponseWriter, r *http.Request) error {
 	if n := utf8.RuneCountInString(text); n < shortestSearch || n > longestSearch {
 		return badRequest("text must have 3 to 200 characters")
 	}
-	found := h.Records.Search(r.Context(), text)
+	// Older nodes search all jobs.
+	found := visible(r, h.Records.Search(r.Context(), text, tokenOf(r).jobs), func(f Found) string { return f.Job })
 	slices.SortStableFunc(found, func(a, b Found) int { return cmp.Compare(b.Line.At, a.Line.At) })
 	answer := make([]api.FoundLine, min(len(found), shownFound))
 	for i := range answer {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strings"
 
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/internal/readfile"
@@ -39,7 +40,9 @@ func NewSettings(web *config.Web, node string) (Settings, error) {
 			errs = append(errs, fmt.Errorf("web token %s: %w", t.Name, err))
 			continue
 		}
-		out.tokens = append(out.tokens, newToken(t.Name, secret, scopes[t.Scope]))
+		resolved := newToken(t.Name, secret, scopes[t.Scope])
+		resolved.jobs = JobPatterns(strings.Join(t.Jobs, "\n"))
+		out.tokens = append(out.tokens, resolved)
 	}
 	if web.Anonymous && len(out.tokens) > 0 {
 		out.tokens = append(out.tokens, anonymous)

@@ -123,8 +123,10 @@ func (h *handler) events(w http.ResponseWriter, r *http.Request) error {
 			kinds[kind] = true
 		}
 	}
+	t := tokenOf(r)
 	wants := func(m *feed.Message) bool {
-		return (cluster || !m.Remote) && (job == "" || job == m.Job) && (len(kinds) == 0 || kinds[m.Kind])
+		aboutNoJob := m.Job == "" && m.Kind != api.EventPaused && m.Kind != api.EventResumed // these have a pattern
+		return (cluster || !m.Remote) && (job == "" || job == m.Job) && (len(kinds) == 0 || kinds[m.Kind]) && (aboutNoJob || t.sees(m.Job))
 	}
 	last, err := lastParam(query, eventsKept)
 	if err != nil {

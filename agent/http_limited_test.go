@@ -1,0 +1,185 @@
+package agent
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/yacron2/yacron2/api"
+)
+
+// Everything about the jobs of others has the word "hidden" in it.
+const limitedJobs = `
+jobs:
+  - {name: hidden-job, command: "echo hidden output >&2; exit 1", schedule: "@daily"}
+  - {name: mine-job, command: "echo my output >&2", schedule: "@daily"}
+  - {name: mine-first, command: "true", schedule: "@yearly"}
+  - {name: hidden-step, command: "true", after: [mine-first]}
+  - {name: hidden-never, command: "true", schedule: "0 0 30 2 *"}
+dags:
+  - {name: hidden-dag, schedule: "@yearly", tasks: [{id: gate, type: approval}]}
+  - {name: etl, schedule: "@yearly", tasks: [{id: load, command: "true"}]}
+`
+
+const limitedTokens = `  tokens:
+    - {name: all, scope: operate, value: secret}
+    - {name: team, scope: operate, value: limited, jobs: [mine-*, etl.*]}
+`
+
+// limitedRequest returns the status and body of a request with the limited token; of a stream, its beginning.
+func (a *testAgent) limitedRequest(method, path string) (int, string) {
+	a.t.Helper()
+	ctx, cancel := context.WithCancel(a.t.Context())
+	defer cancel()
+	req, err := http.NewRequestWithContext(ctx, method, "http://agent"+path, nil)
+	if err != nil {
+		a.t.Fatal(err)
+	}
+	req.Header = http.Header{"Authorization": {"Bearer limited"}, "Accept": {"application/json"}}
+	resp, err := a.transport().RoundTrip(req)
+	if err != nil {
+		a.t.Fatal(err)
+	}
+	defer func() { _ = resp.Body.Close() }()
+	if resp.Header.Get("Content-Type") == "text/event-stream" {
+		defer time.AfterFunc(300*time.Millisecond, cancel).Stop() // TestLimitedTokenEvents does not depend on this
+	}
+	body, _ := io.ReadAll(resp.Body)
+	return resp.StatusCode, string(body)
+}
+
+// The test walks the API's description, which has every route. None may show or change another job.
+func TestLimitedTokenOnEveryRoute(t *testing.T) {
+	t.Parallel()
+	a := startAgent(t, limitedJobs, limitedTokens)
+	ctx := t.Context()
+	hidden, err := a.client.StartRun(ctx, "hidden-job")
+	if err == nil {
+		err = a.client.Start(ctx, "mine-job")
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	eventually(t, "both have run", func() bool {
+		return len(a.history.Runs("hidden-job")) == 1 && len(a.history.Runs("mine-job")) == 1
+	})
+	if resp, body := a.request("POST", "/pause?match=hidden-*", http.Header{"Authorization": {"Bearer secret"}}); resp.StatusCode != 200 {
+		t.Fatal(body)
+	}
+	a.write("broken.yaml", "jobs: [{name: hidden-broken}]")
+	if status, err := a.client.Reload(ctx); err != nil || status.State != api.ConfigFailed {
+		t.Fatalf("%+v, %v", status, err)
+	}
+	if _, err := a.client.Jobs(ctx); err != nil { // fills the cache
+		t.Fatal(err)
+	}
+
+	queries := map[string]string{
+		"/output": "text=output", "/schedule/next": "schedule=@daily", "/events": "last=100", "/pause": "match=*", "/resume": "match=hidden-*",
+	}
+	for _, op := range description(t).Operations() {
+		for _, name := range []string{"hidden-job", "hidden-dag", "hidden-step", "mine-job", "mine-first"} {
+			own, named := strings.HasPrefix(name, "mine"), strings.Contains(op.Path, "{name}")
+			if op.Public() || op.Path == "/openapi.yaml" || own && op.Method != "GET" || !named && name != "hidden-job" {
+				continue
+			}
+			path := strings.NewReplacer("{name}", name, "tasks/{id}", "tasks/gate", "{id}", hidden.RunID,
+				"{at}", "2026-01-01T00:00:00Z", "{key}", "2026-01-01T00:00:00Z").Replace(op.Path) + "?" + queries[op.Path]
+			if strings.Contains(op.Path, "{id}") {
+				path += "&node=node-a"
+			}
+			status, body := a.limitedRequest(op.Method, path)
+			if strings.Contains(body, "hidden") {
+				t.Errorf("%s %s shows another job: %s", op.Method, path, body)
+			}
+			if refused := status == 403 || status == 404; !own && !refused && (named || op.Method != "GET") {
+				t.Errorf("%s %s: %d %s", op.Method, path, status, body)
+			}
+		}
+	}
+
+	for _, c := range []struct {
+		method, path string
+		status       int
+		has          string
+	}{
+		{"GET", "/jobs", 200, "mine-job"},
+		{"GET", "/jobs?scope=cluster", 200, "etl.load"},
+		{"GET", "/status", 200, "mine-job"},
+		{"GET", "/calendar.ics", 200, "mine-job"},
+		{"GET", "/output?text=output", 200, "my output"},
+		{"GET", "/config/status", 200, api.ConfigFailed},
+		{"GET", "/cluster", 200, "enabled"},
+		{"GET", "/jobs/mine-first/chain", 200, "mine-first"},
+		{"GET", "/jobs/etl/chain", 200, "etl.load"},
+		{"GET", "/jobs/-/runs?name=hidden-job", 404, ""},
+		{"GET", "/metrics", 403, "limited to some jobs"},
+		{"POST", "/jobs/mine-job/start", 200, "started"},
+		{"POST", "/dags/etl/trigger", 200, "started"},
+		{"POST", "/jobs/mine-first/chain/start", 403, "all jobs of the chain"},
+		{"POST", "/jobs/mine-first/firings/2026-01-01T00:00:00Z/start", 403, "all jobs of the chain"},
+		{"POST", "/pause?match=mine-j*", 200, "mine-j*"},
+		{"POST", "/resume?match=mine-j*", 200, ""},
+		{"POST", "/pause?match=mi*", 403, "limited to some jobs"},
+	} {
+		if status, body := a.limitedRequest(c.method, c.path); status != c.status || !strings.Contains(body, c.has) {
+			t.Errorf("%s %s: %d %s", c.method, c.path, status, body)
+		}
+	}
+	if jobs, err := a.client.Jobs(ctx); err != nil || len(jobs) != 8 || jobs[0].Paused == nil || len(jobs[0].History) != 1 {
+		t.Errorf("the token for all jobs sees %+v, %v", jobs, err)
+	}
+}
+
+// Events and the fleet come from other nodes too.
+func TestLimitedTokenEvents(t *testing.T) {
+	t.Parallel()
+	agents := startCluster(t, 3, limitedJobs, "")
+	awaitLeader(t, agents)
+	ctx, here, there := t.Context(), agents[0], agents[1]
+	here.write("web.yaml", "web:\n  listen: [unix://"+here.socket+"]\n"+limitedTokens)
+	if err := here.Reload(ctx); err != nil {
+		t.Fatal(err)
+	}
+	if resp, body := here.request("POST", "/pause?match=hidden-*", http.Header{"Authorization": {"Bearer secret"}}); resp.StatusCode != 200 {
+		t.Fatal(body)
+	}
+	for _, job := range []string{"hidden-job", "mine-job"} {
+		if err := there.client.Start(ctx, job); err != nil {
+			t.Fatal(err)
+		}
+		eventually(t, "the record arrives", func() bool { return len(here.history.ClusterRuns(job, 1)) == 1 })
+	}
+	team, err := api.NewClient(api.ClientConfig{Address: "unix://" + here.socket, Token: "limited"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer team.Close()
+	seen := errors.New("seen")
+	err = team.AllNodes().Events(ctx, api.EventFilter{Last: 4096}, func(e api.Event) error {
+		switch {
+		case e.Pause != nil, e.Job != "" && e.Job != "mine-job":
+			t.Errorf("an event of another job: %+v", e)
+		case e.Kind == api.EventRunFinished:
+			return seen
+		}
+		return nil
+	})
+	if !errors.Is(err, seen) {
+		t.Error(err)
+	}
+	there.write("more.yaml", `jobs: [{name: hidden-new, command: "true", schedule: "@daily"}, {name: mine-new, command: "true", schedule: "@daily"}]`)
+	for _, path := range []string{"/fleet", "/cluster/differences"} {
+		eventually(t, path+" has the new job", func() bool {
+			_, body := here.limitedRequest("GET", path)
+			if strings.Contains(body, "hidden") {
+				t.Fatalf("%s shows another job: %s", path, body)
+			}
+			return strings.Contains(body, "mine-new")
+		})
+	}
+}

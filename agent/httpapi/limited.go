@@ -1,0 +1,107 @@
+package httpapi
+
+import (
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+// JobPatterns are job name patterns, one per line. The empty value matches all jobs. It is a string so that
+// tokens can be compared, and so that it can be part of a cache key.
+type JobPatterns string
+
+// Match reports whether a pattern matches a job name. Given another pattern, it reports whether one of them
+// matches all names that this does.
+func (p JobPatterns) Match(name string) bool {
+	for pattern := range strings.SplitSeq(string(p), "\n") {
+		if history.Match(pattern, name) {
+			return true
+		}
+	}
+	return p == ""
+}
+
+// limitedUse says how a route treats a token that is limited to some jobs.
+type limitedUse int
+
+const (
+	// byPath is the default. Below /jobs/{name} the job must match, and all other routes are refused. So a new
+	// route reveals nothing by mistake.
+	byPath  limitedUse = iota
+	refused            // the route concerns the whole agent
+	filters            // the handler leaves out or refuses the other jobs
+	noJobs             // the answer names no job
+)
+
+var errLimited = bareError(http.StatusForbidden, "this token is limited to some jobs")
+
+// admitLimited checks a request against the job patterns of its token. Other jobs appear not to exist.
+func (rt route) admitLimited(r *http.Request) error {
+	switch t := tokenOf(r); {
+	case t.jobs == "", rt.limited == filters, rt.limited == noJobs:
+		return nil
+	case rt.limited == refused || !rt.namesJob():
+		return errLimited
+	case !t.sees(jobName(r)):
+		return errNotFound
+	}
+	return nil
+}
+
+func (rt route) namesJob() bool { return strings.HasPrefix(rt.pattern, "/jobs/{name}") }
+
+// sees reports whether the token may be used for a job.
+func (t *token) sees(job string) bool { return t.jobs.Match(job) }
+
+// visible returns the elements of a list whose job the token of a request may see. It does not change the list.
+func visible[T any](r *http.Request, list []T, job func(T) string) []T {
+	t := tokenOf(r)
+	if t.jobs == "" {
+		return list
+	}
+	return slices.DeleteFunc(slices.Clone(list), func(element T) bool { return !t.sees(job(element)) })
+}
+
+// visibleNames is visible for job names.
+func visibleNames(r *http.Request, names []string) []string {
+	return visible(r, names, func(name string) string { return name })
+}
+
+// visibleJobs returns the configured jobs that the token of a request may see.
+func (h *handler) visibleJobs(r *http.Request) []*scheduler.Job {
+	return visible(r, h.Current().Jobs, func(j *scheduler.Job) string { return j.Name })
+}
+
+// visibleStatus returns the state of these jobs.
+func (h *handler) visibleStatus(r *http.Request) []scheduler.JobStatus {
+	return visible(r, h.Dispatcher.Jobs(), func(j scheduler.JobStatus) string { return j.Job.Name })
+}
+
+// wholeChain refuses a request that starts the steps of a chain, unless its token may start each of them.
+func (h *handler) wholeChain(next handlerFunc) handlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) error {
+		if t := tokenOf(r); t.jobs != "" {
+			c, _ := h.Dispatcher.Chain(jobName(r), time.Time{})
+			switch seen := visibleSteps(r, c); {
+			case len(seen) == 0:
+				return errNotFound
+			case len(seen) < len(c.Steps):
+				return bareError(http.StatusForbidden, "this token may not start all jobs of the chain")
+			}
+		}
+		return next(w, r)
+	}
+}
+
+// visibleSteps returns the steps of a chain that the token of a request may see. There are none if the request
+// names a job that it may not see.
+func visibleSteps(r *http.Request, c scheduler.Chain) []scheduler.Step {
+	if name := jobName(r); !tokenOf(r).sees(name) && !slices.ContainsFunc(c.Steps, func(s scheduler.Step) bool { return s.Job.DAG == name }) {
+		return nil
+	}
+	return visible(r, c.Steps, func(s scheduler.Step) string { return s.Job.Name })
+}
