@@ -133,6 +133,6 @@ func apiOwed(o *scheduler.OwedStatus) *api.Owed {
 
 // testReports sends a test to each receiver that a job has for its reports.
 func (h *handler) testReports(w http.ResponseWriter, r *http.Request, job scheduler.JobStatus) error {
-	h.logRequest(r, job.Job.Name)
+	h.recordAction(r, api.Action{Action: "test-reports", Job: job.Job.Name})
 	return h.json(w, h.TestReports(r.Context(), job.Job))
 }
