@@ -99,6 +99,8 @@ func (f *field) accepts(text string) bool {
 	case floatKind:
 		_, ok = parseFloat(text)
 		ok = ok || text == "null" && f.fallback == nil && !f.required // as if it was absent
+	case durationKind:
+		_, ok = parseSeconds(text)
 	case enumKind:
 		ok = slices.Contains(f.enum, text)
 	case identityKind:

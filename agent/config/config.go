@@ -32,6 +32,7 @@ type Config struct {
 	Web     *Web     // nil: no HTTP API is configured
 	Cluster *Cluster // nil: standalone
 	Logging Logging
+	History History
 
 	Heartbeat *report.Healthchecks // requested while there is a leader and a majority; nil: none
 	OnTrouble *report.Hooks        // of the cluster; nil: no reports

@@ -2,7 +2,6 @@ package config
 
 import (
 	"cmp"
-	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -113,9 +112,6 @@ func (b *jobBuilder) uses() {
 	slices.SortFunc(b.job.Uses, func(x, y scheduler.Limit) int { return strings.Compare(x.Name, y.Name) })
 }
 
-// sizeUnits are the letters after a number of bytes, as powers of 1,024.
-const sizeUnits = "KMGT"
-
 // resources reads the limits of a run.
 func (b *jobBuilder) resources() {
 	b.memoryLimit()
@@ -142,17 +138,8 @@ func (b *jobBuilder) memoryLimit() {
 	if !n.is(scalar) || n.text == "null" {
 		return
 	}
-	text := strings.ToUpper(strings.TrimSpace(n.text))
-	text = strings.TrimSuffix(strings.TrimSuffix(text, "B"), "I")
-	unit := 1.0
-	if text != "" {
-		if i := strings.IndexByte(sizeUnits, text[len(text)-1]); i >= 0 {
-			unit, text = math.Pow(1024, float64(i+1)), text[:len(text)-1]
-		}
-	}
-	number, ok := parseFloat(strings.TrimSpace(text))
-	if bytes := number * unit; ok && bytes >= cgroup.MinMemory && bytes < math.MaxInt64 {
-		b.job.MemoryLimit = int64(bytes)
+	if bytes, ok := parseBytes(n.text); ok && bytes >= cgroup.MinMemory {
+		b.job.MemoryLimit = bytes
 		return
 	}
 	b.must(n, "memoryLimit", "at least 1M, in bytes or with K, M, G or T, such as 512M")

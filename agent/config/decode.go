@@ -8,6 +8,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/yacron2/yacron2/internal/timetext"
 )
 
 // decode stores each key of a mapping, or its default, in the field of the same name of the struct
@@ -67,7 +69,9 @@ func (l *loader) store(n *node, k *field, path string, v reflect.Value) {
 		}
 	case *time.Duration:
 		x, ok := parseFloat(n.text)
-		if k.kind == intKind && ok {
+		if k.kind == durationKind {
+			x, ok = parseSeconds(n.text)
+		} else if k.kind == intKind && ok {
 			_, ok = parseInt(n.text)
 		}
 		if ok {
@@ -182,6 +186,14 @@ func parseFloat(text string) (float64, bool) {
 		return 0, false
 	}
 	return f, true
+}
+
+// parseSeconds reads a number of seconds, or a duration with units such as 1h30m.
+func parseSeconds(text string) (float64, bool) {
+	if d, err := timetext.ParseDuration(text); err == nil {
+		return d.Seconds(), true
+	}
+	return parseFloat(text)
 }
 
 // forever caps durations, so that adding one to a time cannot overflow.

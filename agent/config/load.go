@@ -207,6 +207,7 @@ func (l *loader) assemble(roots []*file) *Config {
 		}
 	}
 	cfg.Logging = l.logging(all)
+	l.history(all.get("history"))
 	if e := all.find("cluster"); e != nil {
 		l.clusterAt = e.pos
 		cfg.Cluster = l.cluster(e.value)

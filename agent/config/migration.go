@@ -33,7 +33,7 @@ var migrationHints = map[string]string{
 	"notify": "remove it, and alert on the metrics",
 	"pools":  "write limits: {NAME: SLOTS}, and uses: [NAME] in the jobs",
 
-	"state.maxRunsPerJob":      "remove it: dataDir has its own size limit",
+	"state.maxRunsPerJob":      "write history: {maxAge: 90d, maxSize: 1G}",
 	"state.jobApi":             "remove it, and let jobs keep their data in files",
 	"state.topology":           "remove it: each node has its own dataDir",
 	"state.deploymentId":       "remove it: each node has its own dataDir",

@@ -25,6 +25,7 @@ const (
 	secretKind                    // a mapping with value, fromFile or fromEnvVar
 	eitherKind                    // a scalar as in field.elem, or a list or mapping as in field.other
 	identityKind                  // a name or a number
+	durationKind                  // seconds, or numbers with units
 )
 
 // kindNames are what a value is called in messages and on the reference page.
@@ -39,6 +40,7 @@ var kindNames = [...]struct{ message, page string }{
 	listKind:     {"a list", "list of strings"},
 	secretKind:   {"a mapping", "secret"},
 	identityKind: {"a name or a number", "name or number"},
+	durationKind: {"a duration such as 90s, 1h30m or 7d", "duration"},
 }
 
 // field describes one key.
@@ -91,6 +93,7 @@ func boolean(name string) *field  { return newField(name, boolKind) }
 func integer(name string) *field  { return newField(name, intKind) }
 func float(name string) *field    { return newField(name, floatKind) }
 func identity(name string) *field { return newField(name, identityKind) }
+func duration(name string) *field { return newField(name, durationKind) }
 func freeMap(name string) *field  { return newField(name, freeMapKind) }
 func anything(name string) *field { return newField(name, anyKind) }
 

@@ -1,0 +1,54 @@
+package config
+
+import (
+	"math"
+	"strings"
+	"time"
+)
+
+// History limits what the data directory keeps of past runs.
+type History struct {
+	MaxAge    time.Duration // at least a minute
+	MaxSize   int64         // bytes of records and output together, at least 1 MiB; 0: the smaller of 1 GiB and a tenth of the file system
+	MaxOutput int64         // bytes of output of one run, at least 1 KiB
+}
+
+// history reads the sizes of the history section, which may be nil.
+func (l *loader) history(s *node) {
+	size := func(key, least string, to *int64) {
+		n := s.get(key)
+		if !n.is(scalar) {
+			return
+		}
+		low, _ := parseBytes(least)
+		if bytes, ok := parseBytes(n.text); ok && bytes >= low {
+			*to = bytes
+		} else {
+			l.must(n, "history."+key, "at least "+least+", in bytes or with K, M, G or T, such as 512M")
+		}
+	}
+	h := &l.cfg.History
+	h.MaxOutput, _ = parseBytes(*fileKeys.key("history").key("maxOutput").fallback)
+	size("maxSize", "1M", &h.MaxSize)
+	size("maxOutput", "1K", &h.MaxOutput)
+}
+
+// sizeUnits are the letters after a number of bytes, as powers of 1,024.
+const sizeUnits = "KMGT"
+
+// parseBytes reads a number of bytes with an optional binary unit, such as 512M or 1.5GiB.
+func parseBytes(text string) (int64, bool) {
+	text = strings.ToUpper(strings.TrimSpace(text))
+	text = strings.TrimSuffix(strings.TrimSuffix(text, "B"), "I")
+	unit := 1.0
+	if text != "" {
+		if i := strings.IndexByte(sizeUnits, text[len(text)-1]); i >= 0 {
+			unit, text = math.Pow(1024, float64(i+1)), text[:len(text)-1]
+		}
+	}
+	number, ok := parseFloat(strings.TrimSpace(text))
+	if bytes := number * unit; ok && bytes >= 0 && bytes < math.MaxInt64 {
+		return int64(bytes), true
+	}
+	return 0, false
+}
