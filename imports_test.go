@@ -24,13 +24,13 @@ const module = "github.com/yacron2/yacron2"
 var mayImport = map[string][]string{
 	".":       {"command"},
 	"api":     {}, // other programs import it: nothing internal
-	"command": {"api", "election", "agent", "agent/config", "agent/httpapi", "scheduler", "scheduler/run", "scheduler/schedule", "internal/pki", "internal/readfile", "internal/version", "internal/notify"},
+	"command": {"api", "election", "agent", "agent/config", "agent/httpapi", "scheduler", "scheduler/run", "scheduler/schedule", "internal/timetext", "internal/pki", "internal/readfile", "internal/version", "internal/notify"},
 
 	// Only the agent sees its parts together.
 	"agent": {"agent/...", "api", "election", "gossip/...", "lease/...", "ledger", "scheduler/...", "store",
 		"internal/notify", "internal/pki", "internal/readfile", "internal/version"},
 	"agent/httpapi": {"agent/config", "agent/feed", "agent/logging", "api", "ui", "election", "gossip", "scheduler/...",
-		"internal/bind", "internal/exposition", "internal/readfile", "internal/version"},
+		"internal/bind", "internal/exposition", "internal/timetext", "internal/readfile", "internal/version"},
 	"agent/metrics":   {"agent/config", "api", "election", "scheduler", "scheduler/history", "internal/exposition", "internal/version"},
 	"agent/alarm":     {"election", "scheduler", "scheduler/history", "scheduler/report", "internal/notify"},
 	"agent/logging":   {"agent/config", "agent/feed", "api"},
@@ -40,7 +40,7 @@ var mayImport = map[string][]string{
 	"agent/watch":     {"agent/config", "internal/readfile"},
 	"agent/feed":      {"api"},
 	"agent/pam":       {"scheduler/run"},
-	"agent/config":    {"agent/pam", "scheduler", "scheduler/run/cgroup", "scheduler/report", "scheduler/run", "scheduler/schedule", "gossip", "lease", "lease/kubernetes/packed", "election", "internal/readfile"},
+	"agent/config":    {"agent/pam", "scheduler", "scheduler/run/cgroup", "scheduler/report", "scheduler/run", "scheduler/schedule", "gossip", "lease", "lease/kubernetes/packed", "election", "internal/readfile", "internal/timetext"},
 
 	// Siblings may import election, but not each other. The agent connects them.
 	"election":         {},
@@ -58,7 +58,8 @@ var mayImport = map[string][]string{
 	"scheduler":        {"core", "election", "scheduler/...", "store", "internal/notify"},
 	"ledger":           {"election", "scheduler/history", "internal/notify"},
 
-	"lease/kubernetes/packed": {"core", "store"},
+	"lease/kubernetes/packed":   {"core", "store"},
+	"scheduler/history/archive": {"scheduler/history", "internal/boltfile", "internal/notify"},
 
 	"scheduler/run/cgroup": {},
 	"scheduler/run":        {"scheduler/run/cgroup"},
@@ -68,6 +69,7 @@ var mayImport = map[string][]string{
 
 	"ui":                  {},
 	"internal/bind":       {},
+	"internal/timetext":   {},
 	"internal/notify":     {},
 	"internal/exposition": {},
 	"internal/boltfile":   {},

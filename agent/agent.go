@@ -27,6 +27,7 @@ import (
 	"github.com/yacron2/yacron2/ledger"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/history/archive"
 	"github.com/yacron2/yacron2/store"
 )
 
@@ -41,6 +42,7 @@ type Agent struct {
 	instanceID string // of this process
 
 	history      *history.DB
+	archive      *archive.Archive
 	voting       voting
 	settings     *store.Settings
 	dispatcher   *scheduler.Dispatcher
@@ -155,6 +157,7 @@ func (a *Agent) Start(ctx context.Context) error {
 	}
 	a.reports.Resume(a.log)
 	a.alarms.Start()
+	a.archive.Start()
 	a.web.Start() // after the dispatcher: a client that gets an answer can start jobs
 	if !a.opts.Dev {
 		a.watch = watch.Start(a.log, a.fileMatters, a.reloadIfChanged)

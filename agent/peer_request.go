@@ -12,19 +12,23 @@ import (
 	"github.com/yacron2/yacron2/agent/httpapi"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history/archive"
 )
 
 // peerRequest is a request to another node. One of its fields is set.
 type peerRequest struct {
-	Jobs   config.JobSums      `json:"jobs,omitempty"`   // in which jobs does the node differ?
-	Search string              `json:"search,omitempty"` // which lines of output have this text?
-	Among  httpapi.JobPatterns `json:"among,omitempty"`  // the jobs for Search
-	Tail   *httpapi.Tail       `json:"tail,omitempty"`   // what has a run printed since?
-	Order  *httpapi.Order      `json:"order,omitempty"`  // start or cancel a job
+	Jobs    config.JobSums      `json:"jobs,omitempty"`    // in which jobs does the node differ?
+	Search  string              `json:"search,omitempty"`  // which lines of output have this text?
+	Among   httpapi.JobPatterns `json:"among,omitempty"`   // the jobs for Search
+	Tail    *httpapi.Tail       `json:"tail,omitempty"`    // what has a run printed since?
+	Order   *httpapi.Order      `json:"order,omitempty"`   // start or cancel a job
+	Archive *archive.Request    `json:"archive,omitempty"` // which older records does the node have?
 }
 
 // reply is the response to a peerRequest.
 type reply struct {
+	Archive archive.Reply `json:"archive,omitzero"`
+
 	Differences *config.JobDifferences `json:"differences,omitempty"`
 	Found       []httpapi.Found        `json:"found,omitempty"`
 	Tail        httpapi.TailLines      `json:"tail,omitzero"`
@@ -38,6 +42,12 @@ func (a *Agent) answer(asked json.RawMessage) (json.RawMessage, error) {
 		return nil, err
 	}
 	var out reply
+	if q.Archive != nil {
+		var err error
+		if out.Archive, err = a.archive.Answer(*q.Archive); err != nil {
+			return nil, err
+		}
+	}
 	if q.Jobs != nil {
 		out.Differences = new(config.Differ(a.config.Load().Jobs, q.Jobs))
 	}

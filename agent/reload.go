@@ -14,6 +14,7 @@ import (
 	"github.com/yacron2/yacron2/agent/httpapi"
 	"github.com/yacron2/yacron2/agent/watch"
 	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history/archive"
 )
 
 // Trigger is the reason for reading the configuration.
@@ -153,6 +154,7 @@ func (a *Agent) reload(ctx context.Context) (config.Diagnostics, error) {
 func (a *Agent) install(ctx context.Context, cfg *config.Config, plan *backendPlan, web httpapi.Settings) {
 	a.config.Store(cfg)
 	a.settings.SetAlone(cfg.Cluster == nil)
+	a.archive.SetLimits(archive.Limits{MaxAge: cfg.History.MaxAge, MaxSize: cfg.History.MaxSize})
 	a.metrics.Apply(cfg, a.dispatcher.IsRunning)
 	a.alarms.Apply(alarm.Settings{
 		Jobs: cfg.Jobs, Elect: cfg.Cluster != nil && cfg.Cluster.ElectLeader, Cluster: cfg.OnTrouble != nil, Beats: cfg.Heartbeat != nil,

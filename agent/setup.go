@@ -43,6 +43,8 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 	}
 	a.history = hist
 	a.down.push("history", func(context.Context) error { return hist.Close() })
+	a.archive = openArchive(a, log)
+	a.down.push("archive", func(context.Context) error { return a.archive.Close() })
 	// The replica may be opened later, and must be closed after the cluster has stopped.
 	a.down.push("replica", func(context.Context) error { return a.voting.close() })
 	if err := a.prepareVoting(cfg, a.node()); err != nil {
@@ -123,7 +125,7 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 		a.events.ViewChanged()
 	}, dispatcher.AwaitClaims)
 	a.ledger = ledger.New(ledger.Config{
-		Node: a.node, Store: hist, Logger: log, Output: a.output, Answer: a.answer,
+		Node: a.node, Store: hist, Logger: log, Output: a.output, Answer: a.answer, Compared: a.archive.CatchUp,
 		Removed: func(node string) bool { return scheduler.Removed(a.coordination.View(), node) },
 		Seen: func() *history.Seen {
 			return &history.Seen{Volatile: a.dataInUse == "", Until: time.Now(), Current: true, Legacy: hist.Legacy()}
@@ -147,6 +149,7 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 		Ready:        a.ready,
 		Dispatcher:   dispatcher,
 		History:      hist,
+		Archive:      a.archive,
 		Records:      records{a},
 		Cluster:      clusterState{a.coordination, a},
 		Certificates: a.certificates,

@@ -75,6 +75,9 @@ type Config struct {
 	Seen func() *history.Seen
 	// Answer answers the questions of other nodes, see Ledger.Question. May be nil.
 	Answer func(question json.RawMessage) (json.RawMessage, error)
+	// Compared is called when this node has the recent records of another one: after a connection was made, and
+	// then from time to time. It must not block. May be nil.
+	Compared func(node string)
 	// Removed reports whether a node is no longer a member, so that its runs are lost. May be nil.
 	Removed func(node string) bool
 	// Paused is called with new decisions on the pauses of all nodes. May be nil.

@@ -130,6 +130,7 @@ func (l *Ledger) Received(page []byte) error {
 	if json.Unmarshal(page, &m) != nil || m.Changes == nil {
 		return errors.New("malformed page")
 	}
+	m.Changes.Paged = true
 	missing, err := l.merge(m.Changes)
 	if err != nil {
 		return err

@@ -17,6 +17,7 @@ import (
 	"github.com/yacron2/yacron2/internal/exposition"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/history/archive"
 )
 
 // Config holds the dependencies of the handler.
@@ -29,6 +30,7 @@ type Config struct {
 	Ready        func() error // why the agent does not work; nil if it does
 	Dispatcher   *scheduler.Dispatcher
 	History      History
+	Archive      *archive.Archive
 	Records      Records
 	Cluster      Cluster
 	Certificates func() []api.Certificate // in use

@@ -35,6 +35,9 @@ func Guard(do func() error) (err error) {
 	return do()
 }
 
+// growth is how many bytes a file grows beyond what it needs. The default of 16 MiB would exceed small size limits.
+const growth = 128 << 10
+
 // File is an open and locked bbolt file.
 type File struct {
 	*bolt.DB
@@ -49,7 +52,6 @@ func Open(path string, flag int, lockWait time.Duration) (*File, error) {
 		f.DB, err = bolt.Open(path, 0o600, &bolt.Options{
 			Timeout:      max(lockWait, time.Millisecond), // 0 would wait forever
 			FreelistType: bolt.FreelistMapType,
-			NoStatistics: true,
 			OpenFile: func(name string, boltFlag int, mode os.FileMode) (_ *os.File, err error) {
 				f.Handle, err = os.OpenFile(name, boltFlag&^os.O_CREATE|flag, mode)
 				return f.Handle, err
@@ -63,6 +65,7 @@ func Open(path string, flag int, lockWait time.Duration) (*File, error) {
 	case err != nil:
 		return nil, err
 	}
+	f.AllocSize = growth
 	return f, nil
 }
 

@@ -38,6 +38,9 @@ func (h *DB) snapshot() map[key]any {
 			all[missedKey(k)] = &k.value
 		}
 	}
+	for k := range h.notes.all {
+		all[noteKey(k)] = &k.value
+	}
 	for id, k := range h.own.started.byID {
 		all[key{bucketStarted, id}] = &k.value
 	}
@@ -102,7 +105,7 @@ func (k key) write(tx *bolt.Tx, value any) error {
 // empty removes what a snapshot replaces. The output of retained runs stays, because only the newest is
 // in memory.
 func (b *batch) empty(tx *bolt.Tx) error {
-	for _, name := range []string{bucketRuns, bucketMissed, bucketStarted, bucketPauses, bucketCluster, bucketValues} {
+	for _, name := range []string{bucketRuns, bucketMissed, bucketStarted, bucketPauses, bucketCluster, bucketValues, bucketNotes} {
 		if err := tx.DeleteBucket([]byte(name)); err != nil {
 			return err
 		}

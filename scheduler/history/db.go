@@ -53,6 +53,8 @@ type DB struct {
 	others     others
 	recent     recent
 	alarms     map[string]*record[Alarm]
+	notes      *jobIndex[Note]   // of all nodes, by Note.list
+	sink       Sink              // nil: none
 	unreported map[string]any    // in place of bucketUnreported, without a file
 	values     map[string][]byte // see SetValue
 	backend    Backend
@@ -72,8 +74,9 @@ type others struct {
 
 // watermark says how much is known of the records of one origin.
 type watermark struct {
-	Node string `json:"node"`
-	Upto uint64 `json:"upto"`
+	Node string    `json:"node"`
+	Upto uint64    `json:"upto"`
+	At   time.Time `json:"at,omitzero"` // when Upto was reached
 }
 
 // sweepEvery is how often records are checked for their age.
@@ -98,6 +101,8 @@ func NewMemoryWith(limits Limits, now func() time.Time) *DB {
 	h.own = h.newRecords()
 	h.others = others{records: h.newRecords(), marks: make(map[string]watermark), pauses: make(map[string]ClusterPause)}
 	h.others.runs.compare, h.others.missed.compare = compareRuns, compareMissed
+	h.notes = newJobIndex(notesPerKind, notesInAll, func(k *record[Note]) { h.writer.delete(noteKey(k)) })
+	h.notes.compare = compareNotes
 	return h
 }
 
@@ -241,6 +246,7 @@ func (h *DB) endRun(run Run, output []Line) *record[Run] {
 // keepRun stores an ended run of any node; mu is held.
 func (h *DB) keepRun(k *record[Run], output []Line) {
 	h.writer.put(runKey(k), &k.value)
+	h.feed(Record{Run: &k.value})
 	if len(output) > 0 {
 		k.hasOutput = true
 		h.outputs.add(k.value.ID, output)
@@ -267,7 +273,7 @@ func (h *DB) Reported(keys ...string) {
 // AddMissed records a firing that did not run. It reports false if it has a run or such a record already.
 func (h *DB) AddMissed(missed Missed) (added bool) {
 	_ = h.change(func() {
-		same := func(k *record[Missed]) bool { return k.value.same(&missed) }
+		same := func(k *record[Missed]) bool { return k.value.Same(&missed) }
 		if h.ran(&missed) || slices.ContainsFunc(h.own.missed.of(missed.Job), same) || slices.ContainsFunc(h.others.missed.of(missed.Job), same) {
 			return
 		}
@@ -286,6 +292,7 @@ func (h *DB) AddMissed(missed Missed) (added bool) {
 // keepMissed stores a missed firing of any node; mu is held.
 func (h *DB) keepMissed(k *record[Missed]) {
 	h.writer.put(missedKey(k), &k.value)
+	h.feed(Record{Missed: &k.value})
 	h.recordsOf(k.origin).missed.add(k.value.Job, k)
 }
 
@@ -304,5 +311,6 @@ func (h *DB) sweep() {
 		r.runs.expire(func(run *Run) bool { return run.FinishedAt.Before(oldest) })
 		r.missed.expire(func(x *Missed) bool { return x.At.Before(oldest) })
 	}
+	h.notes.expire(func(n *Note) bool { return n.At.Before(oldest) })
 	h.expireAlarms(oldest)
 }

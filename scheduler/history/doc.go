@@ -8,6 +8,8 @@
 // background, survives a restart and detects interrupted runs. If a write fails, it logs the error,
 // continues in memory and retries.
 //
+// These are the recent records. Package archive keeps all of them for longer; see [DB.Feed].
+//
 // In a cluster, each DB numbers its own changes. [DB.Batch] exports them, and [DB.Merge] imports those
 // of other nodes.
 package history

@@ -52,7 +52,7 @@ func Restore(d *Dump) (*DB, error) {
 	started, outputs := make(map[string]Run), make(map[string][]Line)
 	decoders := map[string]func(name string, data []byte) error{
 		bucketRuns: h.loadRun, bucketMissed: h.loadMissed, bucketPauses: into(h.pauses), bucketCluster: h.loadCluster,
-		bucketValues: into(h.values), bucketStarted: into(started), bucketOutput: into(outputs),
+		bucketValues: into(h.values), bucketStarted: into(started), bucketOutput: into(outputs), bucketNotes: h.loadNote,
 		bucketUnreported: func(name string, data []byte) error {
 			h.unreported[name] = json.RawMessage(data)
 			return nil

@@ -20,6 +20,7 @@ type Entry struct {
 	Dropped bool `json:"dropped,omitempty"`
 	// Alarm is the state of a check.
 	Alarm *Alarm `json:"alarm,omitempty"`
+	Note  *Note  `json:"note,omitempty"`
 }
 
 func byNumber(a, b Entry) int { return cmp.Compare(a.Number, b.Number) }
@@ -35,6 +36,11 @@ type Batch struct {
 	// Whole: Running lists the IDs of all runs of the store that are in progress.
 	Whole   bool     `json:"whole,omitempty"`
 	Running []string `json:"running,omitempty"`
+
+	// Floor is set by Page: records with numbers up to it may have been left out.
+	Floor uint64 `json:"floor,omitempty"`
+	// Paged is set by the reader of a page, which has no other source for these records. Merge then notes gaps.
+	Paged bool `json:"-"`
 }
 
 func newOrigin() string {
@@ -186,6 +192,11 @@ func (h *DB) Page(limit, entryLimit int) Batch {
 	entries := h.recent.entries
 	if len(entries) < recentKept/2 {
 		entries = h.search("", 0, h.number)
+		h.eachOldest(func(origin string, number uint64, _ Record) {
+			if origin == "" {
+				b.Floor = max(b.Floor, number-1)
+			}
+		})
 	}
 	active, whole, reserved, text := h.activeRuns(""), limit, limit/4, min(MaxText, entryLimit/4)
 	for _, k := range active {
@@ -214,12 +225,15 @@ func (h *DB) Page(limit, entryLimit int) Batch {
 		for ; len(e.Output) > 0 && size > entryLimit; e.Output = e.Output[1:] {
 			size -= lineSize(e.Output[0])
 		}
+		if e.Note != nil && size > entryLimit {
+			continue // it would displace the records of runs
+		}
 		if size <= limit {
 			limit -= size
 			b.Entries = append(b.Entries, e)
 			continue
 		}
-		if b.After = max(b.After, e.Number); size <= whole {
+		if b.After, b.Floor = max(b.After, e.Number), max(b.Floor, e.Number); size <= whole {
 			break
 		}
 	}
@@ -259,6 +273,9 @@ func (h *DB) search(origin string, after, upto uint64) (entries []Entry) {
 	for _, k := range h.alarms {
 		add(k.origin, Entry{Number: k.number, Alarm: &k.value})
 	}
+	for k := range h.notes.all {
+		add(k.origin, Entry{Number: k.number, Note: &k.value})
+	}
 	slices.SortFunc(entries, byNumber)
 	return entries
 }
@@ -294,6 +311,9 @@ func (e *Entry) size() int {
 	}
 	if a := e.Alarm; a != nil {
 		n += 360 + textSize(a.Job, a.Node, a.Problem)
+	}
+	if note := e.Note; note != nil {
+		n += 100 + textSize(note.ID, note.Kind, note.Job, note.Node) + len(note.Data)
 	}
 	for _, line := range e.Output {
 		n += lineSize(line)

@@ -102,6 +102,11 @@ func openFile(cfg FileConfig) (*DB, error) {
 	if err != nil {
 		return nil, err
 	}
+	if used, size := file.Usage(); size-used > max(used, 1<<20) {
+		if file, err = file.Shrunk(); err != nil {
+			return nil, err
+		}
+	}
 	log, err := openWAL(cfg.Path)
 	if err != nil {
 		file.Close()

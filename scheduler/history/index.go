@@ -161,6 +161,19 @@ func (s *jobIndex[T]) all(yield func(*record[T]) bool) {
 	}
 }
 
+// oldestOfFull iterates over the oldest record of each job that is at a limit, and may have had older ones.
+func (s *jobIndex[T]) oldestOfFull(yield func(*record[T]) bool) {
+	full := s.perJob
+	if s.count >= s.total {
+		full = s.fullest().size - 1
+	}
+	for _, r := range s.byJob {
+		if r.size >= full && !yield(r.items[0]) {
+			return
+		}
+	}
+}
+
 func tail[T any](s []T, n int) []T { return s[max(0, len(s)-max(0, n)):] }
 
 func values[T any](records []*record[T]) []T {

@@ -24,6 +24,7 @@ const (
 	bucketUnreported = "unreported" // runs by ID and missed firings by ReportKey; not kept in memory
 	bucketCluster    = "cluster"    // by kind and name
 	bucketValues     = "values"     // see DB.SetValue
+	bucketNotes      = "notes"      // by origin and number
 )
 
 // The first byte of a key in bucketCluster.
@@ -52,6 +53,10 @@ func clusterKey(kind rune, name string) key { return key{bucketCluster, string(k
 
 func runKey(k *record[Run]) key       { return k.key(bucketRuns, kindRun) }
 func missedKey(k *record[Missed]) key { return k.key(bucketMissed, kindMissed) }
+
+func noteKey(k *record[Note]) key {
+	return key{bucketNotes, k.origin + string(encodeNumber(k.number))}
+}
 
 func (k *record[T]) key(ownBucket string, kind rune) key {
 	name := k.origin + string(encodeNumber(k.number))
@@ -84,7 +89,7 @@ func bucket(tx *bolt.Tx, name string) *bolt.Bucket { return tx.Bucket([]byte(nam
 
 // prepare creates missing buckets and checks the format.
 func prepare(tx *bolt.Tx) error {
-	for _, name := range []string{bucketMeta, bucketRuns, bucketMissed, bucketStarted, bucketOutput, bucketPauses, bucketUnreported, bucketCluster, bucketValues} {
+	for _, name := range []string{bucketMeta, bucketRuns, bucketMissed, bucketStarted, bucketOutput, bucketPauses, bucketUnreported, bucketCluster, bucketValues, bucketNotes} {
 		if _, err := tx.CreateBucketIfNotExists([]byte(name)); err != nil {
 			return err
 		}

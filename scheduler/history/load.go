@@ -31,6 +31,7 @@ func (h *DB) load(tx *bolt.Tx) error {
 	if err := cmp.Or(
 		read(tx, bucketRuns, h.loadRun),
 		read(tx, bucketMissed, h.loadMissed),
+		read(tx, bucketNotes, h.loadNote),
 		read(tx, bucketPauses, into(h.pauses)),
 		h.loadLegacy(tx),
 		read(tx, bucketCluster, h.loadCluster),

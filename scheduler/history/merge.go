@@ -14,6 +14,9 @@ func (h *DB) Merge(b Batch) (news []Entry, missing bool) {
 			return
 		}
 		known := h.others.marks[b.Origin]
+		if b.Paged {
+			h.noteGap(&b, known)
+		}
 		for _, e := range b.Entries {
 			if e.Number > known.Upto && h.mergeEntry(b.Origin, e) {
 				news = append(news, e)
@@ -27,7 +30,7 @@ func (h *DB) Merge(b Batch) (news []Entry, missing bool) {
 			}
 		}
 		if missing = known.Upto < b.After; !missing && b.Upto > known.Upto {
-			known = watermark{b.Node, b.Upto}
+			known = watermark{b.Node, b.Upto, h.now()}
 			h.others.marks[b.Origin] = known
 			h.writer.put(clusterKey(kindWatermark, b.Origin), known)
 		}
@@ -43,6 +46,8 @@ func (h *DB) mergeEntry(origin string, e Entry) bool {
 		return h.mergeMissed(&record[Missed]{origin: origin, number: e.Number, value: *e.Missed})
 	case e.Alarm != nil:
 		return h.mergeAlarm(&record[Alarm]{origin: origin, number: e.Number, value: *e.Alarm})
+	case e.Note != nil:
+		return Record{Note: e.Note}.Valid() && h.keepNote(&record[Note]{origin: origin, number: e.Number, value: *e.Note})
 	case e.Run == nil:
 		return false
 	case e.Dropped:
@@ -68,7 +73,7 @@ func (h *DB) mergeEntry(origin string, e Entry) bool {
 func (h *DB) outdated(k *record[Run]) bool {
 	for other := range h.allRuns(k.value.Job) {
 		// A store that began as a copy of this one has its runs too.
-		if k.value.same(&other.value) && (other.origin == "" && !other.value.Inferred || !replaces(k, other)) {
+		if k.value.Same(&other.value) && (other.origin == "" && !other.value.Inferred || !replaces(k, other)) {
 			return true
 		}
 	}
@@ -77,7 +82,7 @@ func (h *DB) outdated(k *record[Run]) bool {
 
 // dropOthers removes what a record supersedes, apart from this node's own runs; mu is held.
 func (h *DB) dropOthers(run *Run) {
-	same := func(other *record[Run]) bool { return run.same(&other.value) }
+	same := func(other *record[Run]) bool { return run.Same(&other.value) }
 	if i := slices.IndexFunc(h.others.started.byJob[run.Job], same); i >= 0 {
 		h.endRemote(h.others.started.byJob[run.Job][i].value.ID)
 	}
@@ -105,11 +110,11 @@ func replaces(k, other *record[Run]) bool {
 // firing; mu is held.
 func (h *DB) mergeMissed(k *record[Missed]) bool {
 	x := &k.value
-	earlier := func(other *record[Missed]) bool { return other.value.same(x) && compareMissed(&other.value, x) <= 0 }
+	earlier := func(other *record[Missed]) bool { return other.value.Same(x) && compareMissed(&other.value, x) <= 0 }
 	if h.ran(x) || slices.ContainsFunc(h.others.missed.of(x.Job), earlier) {
 		return false
 	}
-	h.others.missed.remove(x.Job, func(other *record[Missed]) bool { return other.value.same(x) })
+	h.others.missed.remove(x.Job, func(other *record[Missed]) bool { return other.value.Same(x) })
 	h.keepMissed(k)
 	return true
 }
@@ -143,7 +148,7 @@ func (h *DB) Lose(over func(node, origin string) bool) (lost []Run) {
 
 // dropMissed removes the records that say a firing was missed, since it ran; mu is held.
 func (h *DB) dropMissed(run *Run) {
-	wrong := func(k *record[Missed]) bool { return k.value.disproved(run) }
+	wrong := func(k *record[Missed]) bool { return k.value.Disproved(run) }
 	h.own.missed.remove(run.Job, wrong)
 	h.others.missed.remove(run.Job, wrong)
 }

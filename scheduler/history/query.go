@@ -46,7 +46,7 @@ func (h *DB) Missed(job string, n int) []Missed {
 // ran reports whether a run is known that shows that a firing was not missed; mu is held.
 func (h *DB) ran(x *Missed) bool {
 	for k := range h.allRuns(x.Job) {
-		if x.disproved(&k.value) {
+		if x.Disproved(&k.value) {
 			return true
 		}
 	}
@@ -151,7 +151,7 @@ func (h *DB) ClusterMissed(job string, n int) []Missed {
 	defer h.mu.RUnlock()
 	all := slices.Concat(h.own.missed.last(job, n), h.others.missed.last(job, n))
 	slices.SortFunc(all, func(a, b Missed) int { return compareMissed(&a, &b) })
-	all = slices.CompactFunc(all, func(a, b Missed) bool { return a.same(&b) })
+	all = slices.CompactFunc(all, func(a, b Missed) bool { return a.Same(&b) })
 	return tail(all, n)
 }
 
@@ -177,4 +177,12 @@ func (h *DB) RunsVersion(job string) [4]uint64 {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
 	return [4]uint64{h.own.runs.version(job), h.others.runs.version(job), h.own.missed.version(job), h.others.missed.version(job)}
+}
+
+// MissedEarlier reports whether the same firing has an earlier record, which another node has made.
+func (h *DB) MissedEarlier(x *Missed) bool {
+	h.mu.RLock()
+	defer h.mu.RUnlock()
+	earlier := func(k *record[Missed]) bool { return k.value.Same(x) && compareMissed(&k.value, x) < 0 }
+	return slices.ContainsFunc(h.own.missed.of(x.Job), earlier) || slices.ContainsFunc(h.others.missed.of(x.Job), earlier)
 }

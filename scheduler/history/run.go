@@ -100,8 +100,8 @@ func compareRuns(a, b *Run) int {
 	return cmp.Or(a.FinishedAt.Compare(b.FinishedAt), cmp.Compare(a.ID, b.ID))
 }
 
-// same reports whether two records of a job are about one run.
-func (r *Run) same(other *Run) bool {
+// Same reports whether two records of a job are about one run.
+func (r *Run) Same(other *Run) bool {
 	return r.ID == other.ID || (r.Inferred || other.Inferred) && r.Firing.Equal(other.Firing) && r.Repeat.Equal(other.Repeat) &&
 		r.Attempt == other.Attempt && (r.Node == other.Node || r.Node == "" || other.Node == "")
 }
@@ -143,8 +143,8 @@ func (x *Missed) Covers(firing time.Time) bool {
 	return x.Firing.Equal(firing) || x.Count > 0 && !firing.Before(x.First) && firing.Before(x.Firing)
 }
 
-// disproved reports whether a run of the same job shows that the firing was not missed.
-func (x *Missed) disproved(run *Run) bool {
+// Disproved reports whether a run of the same job shows that the firing was not missed.
+func (x *Missed) Disproved(run *Run) bool {
 	setBack := x.Covers(run.Firing) && !run.StartedAt.IsZero() && run.StartedAt.Add(time.Minute).Before(x.Firing) // the clocks were ahead
 	return (setBack || x.Count == 0 && x.Firing.Equal(run.Firing)) && !run.Firing.IsZero() && (x.once() || x.Node == run.Node)
 }
@@ -152,8 +152,8 @@ func (x *Missed) disproved(run *Run) bool {
 // once is Once, also for a record of version 0.1, which did not have it.
 func (x *Missed) once() bool { return x.Once || x.Code == "unclaimed" }
 
-// same reports whether two records of a job are about one missed firing.
-func (x *Missed) same(y *Missed) bool {
+// Same reports whether two records of a job are about one missed firing.
+func (x *Missed) Same(y *Missed) bool {
 	return x.Firing.Equal(y.Firing) && (x.once() && y.once() || x.Node == y.Node)
 }
 

@@ -1,0 +1,260 @@
+// Package archive keeps the records of all nodes for months, in archive.db beside the history.
+//
+// Package history holds the recent records in memory, and its file stays readable for older versions. The archive
+// receives each of its records, writes them in batches, and holds none in memory. At each start it adds what the
+// history has and it lacks. That repairs a crash and migrates the file of an older version in the same way.
+//
+// Nothing is decided by the archive, and nothing flows back from it. So neither a restored snapshot nor a failure
+// of this file can start or delay a job.
+//
+// Adding records is commutative and idempotent. Each archive numbers its records as they arrive, from any source.
+// A node reads these lists of its peers, and requests the records that it lacks and has not pruned.
+package archive
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/yacron2/yacron2/internal/boltfile"
+	"github.com/yacron2/yacron2/internal/notify"
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+const (
+	// writeEvery is the time between two writes. Until then, the history has the records.
+	writeEvery = 2 * time.Second
+	// maxPending bounds the records that wait while the file cannot be written.
+	maxPending = 50_000
+	// chunk is how many records one transaction adds or removes.
+	chunk = 1000
+)
+
+// ErrNoFile is returned for what needs a data directory.
+var ErrNoFile = errors.New("this agent has no dataDir")
+
+// Config holds the settings of Open.
+type Config struct {
+	Dir    string      // the data directory; "": the archive answers from History
+	Recent *history.DB // the source of the records
+	Logger hclog.Logger
+	Now    func() time.Time // nil: time.Now
+	// Ask sends a request to Archive.Answer of another node. It returns the zero Reply if that has no archive.
+	// It is needed only for CatchUp.
+	Ask func(ctx context.Context, node string, r Request) (Reply, error)
+}
+
+// Archive stores and finds records. Its methods are safe for concurrent use.
+type Archive struct {
+	cfg     Config
+	file    *file // nil: none
+	gaps    gaps
+	created time.Time
+	keeper  keeper
+	puller  puller
+
+	ctx    context.Context
+	cancel context.CancelFunc
+	done   sync.WaitGroup
+
+	flushing sync.Mutex  // held while the pending records are written
+	outdated bool        // the history has records that are not pending; guarded by flushing
+	failing  atomic.Bool // the last write has failed
+
+	mu      sync.Mutex // guards pending
+	pending []history.Record
+}
+
+var _ history.Sink = (*Archive)(nil)
+
+// New returns an archive without a file, which answers from the recent records.
+func New(recent *history.DB) *Archive { return Open(Config{Recent: recent}) }
+
+// Open opens or creates the archive. It never fails, because jobs must run without it: a damaged file is renamed
+// and replaced, and after another error the archive works without a file. Both are logged.
+func Open(cfg Config) *Archive {
+	if cfg.Now == nil {
+		cfg.Now = time.Now
+	}
+	if cfg.Logger == nil {
+		cfg.Logger = hclog.NewNullLogger()
+	}
+	a := &Archive{cfg: cfg, created: cfg.Now(), outdated: true}
+	a.keeper.Archive, a.keeper.wake = a, make(chan struct{}, 1)
+	a.puller.Archive, a.puller.wake = a, make(chan struct{}, 1)
+	a.ctx, a.cancel = context.WithCancel(context.Background())
+	a.gaps.began = a.created
+	if cfg.Dir != "" {
+		if err := a.open(filepath.Join(cfg.Dir, "archive.db")); err != nil {
+			cfg.Logger.Error("cannot open the archive: only recent records are kept until the next start", "error", err)
+		}
+	}
+	cfg.Recent.Feed(a)
+	return a
+}
+
+func (a *Archive) open(path string) error {
+	f, err := openFile(path, a.cfg.Now, a.loadGaps)
+	if damaged(err) {
+		a.cfg.Logger.Error("the archive is damaged and begins anew", "error", err, "moved_to", path+".damaged")
+		if err = os.Rename(path, path+".damaged"); err == nil {
+			f, err = openFile(path, a.cfg.Now, a.loadGaps)
+		}
+	}
+	if err != nil {
+		return fmt.Errorf("%s: %w", path, err)
+	}
+	a.file = f
+	return nil
+}
+
+// Start begins to write, prune and catch up in the background.
+func (a *Archive) Start() {
+	if a.cfg.Dir != "" {
+		a.done.Go(a.keeper.run)
+	}
+	if a.file != nil {
+		a.done.Go(a.puller.run)
+		a.done.Go(func() {
+			for a.pause(writeEvery, nil) {
+				_ = a.flush() // it logs errors
+			}
+		})
+	}
+}
+
+// Close writes the pending records and closes the file.
+func (a *Archive) Close() error {
+	a.cancel()
+	a.done.Wait()
+	if a.file == nil {
+		return nil
+	}
+	_ = a.flush() // the next agent finds the records in the history
+	return a.file.close()
+}
+
+// pause waits for d or a signal, and returns false after Close.
+func (a *Archive) pause(d time.Duration, signal <-chan struct{}) bool {
+	select {
+	case <-time.After(d):
+	case <-signal:
+	case <-a.ctx.Done():
+	}
+	return a.ctx.Err() == nil
+}
+
+// Keep queues a record for the file.
+func (a *Archive) Keep(r history.Record) {
+	if a.file == nil {
+		return
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.pending = append(a.pending, r)
+}
+
+// flush writes the pending records. After an error they stay pending, up to maxPending.
+func (a *Archive) flush() error {
+	a.flushing.Lock()
+	defer a.flushing.Unlock()
+	a.mu.Lock()
+	records := a.pending
+	a.pending = nil
+	a.mu.Unlock()
+	if a.outdated {
+		records, a.outdated = append(a.lacking(a.cfg.Recent.Records()), records...), false
+	}
+	err := a.saveGaps()
+	for err == nil && len(records) > 0 {
+		n := min(chunk, len(records))
+		if _, err = a.store(records[:n]); err == nil {
+			records = records[n:]
+		}
+	}
+	if extra := len(records) - maxPending; extra > 0 {
+		a.SetGap(history.Gap{ID: "unwritten " + a.created.String(), From: slices.MinFunc(records[:extra], byTime).Time(), To: a.cfg.Now()})
+		records, a.outdated = records[extra:], true
+	}
+	a.mu.Lock()
+	a.pending = slices.Concat(records, a.pending)
+	a.mu.Unlock()
+	switch failed := a.failing.Swap(err != nil); {
+	case err != nil && !failed:
+		a.cfg.Logger.Error("failed to write the archive, keeping new records in memory", "file", a.file.path, "error", err)
+	case err == nil && failed:
+		a.cfg.Logger.Info("archive writes have recovered", "file", a.file.path)
+	}
+	return err
+}
+
+func byTime(a, b history.Record) int { return a.Time().Compare(b.Time()) }
+
+// lacking returns those of the records that the file should have and lacks, oldest first.
+func (a *Archive) lacking(records []history.Record) []history.Record {
+	known := make([]bool, len(records))
+	_ = a.file.view(func(t *txn) error { // after an error, the write fails too
+		oldest := a.oldest(t)
+		for i, r := range records {
+			s, p := seriesOf(r), positionOf(r)
+			known[i] = t.has(s, p) || r.Note != nil && !r.Note.Standing && t.pruned(s, p, oldest)
+		}
+		return nil
+	})
+	var rest []history.Record
+	for i, r := range records {
+		if !known[i] {
+			rest = append(rest, r)
+		}
+	}
+	slices.SortFunc(rest, byTime)
+	return rest
+}
+
+// store adds records in one transaction, and returns how many were new.
+func (a *Archive) store(records []history.Record) (added int, err error) {
+	if len(records) == 0 {
+		return 0, nil
+	}
+	err = a.file.update(func(t *txn) error {
+		for _, r := range records {
+			if r.Valid() && t.add(r) {
+				added++
+			}
+		}
+		return nil
+	})
+	return added, err
+}
+
+// read runs a read transaction that sees all records that could be written.
+func (a *Archive) read(do func(*txn) error) error {
+	if !a.failing.Load() {
+		_ = a.flush() // Coverage reports the records that are left
+	}
+	return a.file.view(do)
+}
+
+// SetLimits replaces the limits, and applies them in the background. Nothing is pruned before the first call.
+func (a *Archive) SetLimits(l Limits) {
+	if before := a.keeper.limits.Swap(&l); before != nil && *before != l {
+		notify.Send(a.keeper.wake)
+	}
+}
+
+// SetOutputs makes the stored output part of the limits. It must be called before Start.
+func (a *Archive) SetOutputs(o Outputs) { a.keeper.outputs = o }
+
+// HasRoom reports whether more output may be stored. It is false while the disk is nearly full, or the output of
+// runs in progress exceeds the limit.
+func (a *Archive) HasRoom() bool { return !a.keeper.diskFull.Load() && !a.keeper.outputFull.Load() }
+
+func damaged(err error) bool { return errors.Is(err, boltfile.ErrDamaged) }

@@ -1,0 +1,188 @@
+package archive
+
+import (
+	"encoding/json"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+// Coverage says for which times the archive has all records.
+type Coverage struct {
+	Began      time.Time            // records of any job may be missing up to this time
+	Pruned     map[string]time.Time // the same for single jobs
+	Gaps       []history.Gap        // later periods with missing records, oldest first
+	CatchingUp bool                 // records of other nodes are still being copied
+}
+
+// Since returns the time after which the records of a job are complete, apart from the gaps.
+func (c Coverage) Since(job string) time.Time { return later(c.Began, c.Pruned[job]) }
+
+func later(a, b time.Time) time.Time {
+	if b.After(a) {
+		return b
+	}
+	return a
+}
+
+func earlier(a, b time.Time) time.Time {
+	if b.Before(a) {
+		return b
+	}
+	return a
+}
+
+// mark says up to when the records of a job are incomplete.
+type mark struct {
+	// Pruned is the time of the newest record that was removed, for successes and for the rest. Such records are
+	// not fetched again.
+	Pruned [2]time.Time `json:"pruned"`
+	// Absent is the same for the node or the snapshot from which older records were copied.
+	Absent time.Time `json:"absent,omitzero"`
+}
+
+func (m mark) until() time.Time { return later(later(m.Pruned[0], m.Pruned[1]), m.Absent) }
+
+func (t *txn) mark(job string) (m mark) {
+	t.getJSON(bucketMarks, []byte(job), &m)
+	return m
+}
+
+// pruned reports whether records like this one were removed up to its time. oldest is from Archive.oldest.
+func (t *txn) pruned(s series, p position, oldest time.Time) bool {
+	if class := s.class(); class != classNoJob {
+		oldest = later(oldest, t.mark(s.Job).Pruned[class])
+	}
+	return !p.time().After(oldest)
+}
+
+// marks returns mark.until for all jobs.
+func (t *txn) marks() map[string]time.Time {
+	all := make(map[string]time.Time)
+	for job, data := range t.from(bucketMarks, nil, nil) {
+		var m mark
+		t.fail(json.Unmarshal(data, &m))
+		all[string(job)] = m.until()
+	}
+	return all
+}
+
+// oldest returns the time up to which the records of all jobs are removed.
+func (a *Archive) oldest(t *txn) time.Time { return later(t.time(keyPruned), a.keeper.ageLimit()) }
+
+// Coverage returns for which times the records are complete.
+func (a *Archive) Coverage() (c Coverage, err error) {
+	if a.file == nil {
+		c.Pruned = a.cfg.Recent.Trimmed()
+		c.Began = later(a.created, c.Pruned[""])
+	} else {
+		err = a.read(func(t *txn) error {
+			c.Began, c.Pruned = later(t.time(keyBegan), a.oldest(t)), t.marks()
+			return nil
+		})
+	}
+	c.Gaps, c.CatchingUp = a.gaps.after(c.Began), a.puller.behind.Load()
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.failing.Load() && len(a.pending) > 0 {
+		c.Gaps = append(c.Gaps, history.Gap{From: slices.MinFunc(a.pending, byTime).Time(), To: a.cfg.Now()})
+	}
+	return c, err
+}
+
+// inherit extends the coverage into the past, after all records of another archive were added. That archive's
+// coverage c was true at the time until.
+func (a *Archive) inherit(c Coverage, until time.Time) error {
+	return a.file.update(func(t *txn) error {
+		began := t.time(keyBegan)
+		if c.Began = later(c.Began, a.keeper.ageLimit()); !c.Began.Before(began) {
+			return nil
+		}
+		for job, at := range c.Pruned {
+			if m := t.mark(job); job != "" && len(job) <= 4*history.MaxName {
+				m.Absent = later(m.Absent, earlier(at, began))
+				t.putJSON(bucketMarks, []byte(job), m)
+			}
+		}
+		for _, gap := range append(c.Gaps, history.Gap{ID: "restored", From: until, To: began}) {
+			gap.ID, gap.To = gap.ID+" "+began.String(), earlier(gap.To, began)
+			a.gaps.set(gap, c.Began)
+		}
+		t.setTime(keyBegan, c.Began)
+		t.putJSON(bucketMeta, keyGaps, a.gaps.after(time.Time{}))
+		return nil
+	})
+}
+
+// maxGaps bounds the list of gaps. Beyond it, the two oldest become one.
+const maxGaps = 200
+
+// gaps are the periods with missing records. They are kept in memory, because they change while the history is locked.
+type gaps struct {
+	mu      sync.Mutex
+	list    []history.Gap // oldest first
+	began   time.Time     // of this archive itself
+	unsaved bool
+}
+
+// SetGap implements history.Sink.
+func (a *Archive) SetGap(gap history.Gap) { a.gaps.set(gap, a.gaps.began) }
+
+// set replaces the gap with the same ID. It keeps the earlier beginning, and ignores the time before since.
+func (g *gaps) set(gap history.Gap, since time.Time) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if i := slices.IndexFunc(g.list, func(other history.Gap) bool { return other.ID == gap.ID }); i >= 0 {
+		gap.From = earlier(gap.From, g.list[i].From)
+		g.list, g.unsaved = slices.Delete(g.list, i, i+1), true
+	}
+	if gap.From = later(gap.From, since); !gap.To.After(gap.From) {
+		return
+	}
+	g.list, g.unsaved = append(g.list, gap), true
+	slices.SortStableFunc(g.list, func(a, b history.Gap) int { return a.From.Compare(b.From) })
+	if len(g.list) > maxGaps {
+		g.list[1] = history.Gap{ID: "merged", From: g.list[0].From, To: later(g.list[0].To, g.list[1].To)}
+		g.list = slices.Delete(g.list, 0, 1)
+	}
+}
+
+// after returns the gaps that end after a time.
+func (g *gaps) after(at time.Time) []history.Gap {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return slices.DeleteFunc(slices.Clone(g.list), func(gap history.Gap) bool { return !gap.To.After(at) })
+}
+
+// loadGaps reads the gaps. It adds the time in which a version without an archive has used the data directory.
+func (a *Archive) loadGaps(t *txn) error {
+	t.getJSON(bucketMeta, keyGaps, &a.gaps.list)
+	a.gaps.began = t.time(keyBegan)
+	if old, alive := a.cfg.Recent.Legacy(), t.time(keyAlive); old != nil && !alive.IsZero() && (old.Until.IsZero() || old.Until.After(alive)) {
+		a.SetGap(history.Gap{ID: "downgrade " + alive.String(), From: alive, To: a.created})
+		t.putJSON(bucketMeta, keyGaps, a.gaps.list)
+	}
+	return nil
+}
+
+// saveGaps writes the gaps if they have changed.
+func (a *Archive) saveGaps() error {
+	g := &a.gaps
+	g.mu.Lock()
+	unsaved := g.unsaved
+	g.unsaved = false
+	g.mu.Unlock()
+	if !unsaved {
+		return nil
+	}
+	err := a.file.update(func(t *txn) error {
+		t.putJSON(bucketMeta, keyGaps, g.after(a.oldest(t)))
+		return nil
+	})
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.unsaved = g.unsaved || err != nil
+	return err
+}

@@ -1,0 +1,142 @@
+package archive
+
+import (
+	"cmp"
+	"errors"
+	"os"
+	"path/filepath"
+	"sync/atomic"
+	"time"
+)
+
+// Limits bound the archive and the stored output. The runs and missed firings that the history retains stay regardless.
+type Limits struct {
+	MaxAge time.Duration // above 0
+	// MaxSize is in bytes, and includes the file of the history. 0 is the smaller of 1 GiB and a tenth of the file system.
+	MaxSize int64
+}
+
+// Shares of the space that the history leaves, in percent. The distance between them makes pruning rare, and lets
+// new records reuse the pages of pruned ones.
+const (
+	pruneAbove  = 85 // pages with records
+	pruneTo     = 75
+	shrinkAbove = 90 // the file; the rest is left for output
+)
+
+const (
+	checkEvery   = 2 * time.Second
+	releaseEvery = 20 * time.Second
+	retryAfter   = time.Minute
+)
+
+// keeper applies the limits.
+type keeper struct {
+	*Archive
+	limits  atomic.Pointer[Limits] // nil: none yet
+	outputs Outputs                // nil: none
+	wake    chan struct{}
+
+	diskFull, outputFull atomic.Bool
+
+	// The rest belongs to run.
+	applied Limits
+	expired time.Time // when the age was last checked
+	floor   int64     // the bytes that stayed when everything possible was pruned; 0: that was not necessary
+}
+
+func (k *keeper) run() {
+	for released, wait := time.Now(), time.Duration(0); k.pause(wait, k.wake); {
+		wait = checkEvery
+		if err := k.check(); err != nil && k.ctx.Err() == nil {
+			k.cfg.Logger.Error("failed to apply the limits of the history", "error", err)
+			wait = retryAfter
+		}
+		if k.file != nil && time.Since(released) >= releaseEvery {
+			k.file.release()
+			released = time.Now()
+		}
+	}
+}
+
+// ageLimit returns the time up to which records are too old; zero without limits.
+func (k *keeper) ageLimit() time.Time {
+	if l := k.limits.Load(); l != nil {
+		return k.cfg.Now().Add(-l.MaxAge)
+	}
+	return time.Time{}
+}
+
+// check removes what is too old or too much.
+func (k *keeper) check() error {
+	l, now := k.limits.Load(), k.cfg.Now()
+	if l == nil {
+		return nil
+	}
+	if *l != k.applied {
+		k.applied, k.expired, k.floor = *l, time.Time{}, 0
+	}
+	expire := now.Sub(k.expired).Abs() >= min(time.Hour, l.MaxAge/10)
+	if expire {
+		k.expired = now
+	}
+	d := diskOf(k.cfg.Dir)
+	if full := d.spare() < 0; k.diskFull.Swap(full) != full && full {
+		k.cfg.Logger.Warn("the disk is nearly full: no more output is stored, and new records replace old ones", "dir", k.cfg.Dir, "free_bytes", d.free)
+	}
+	limit := cmp.Or(l.MaxSize, min(1<<30, d.size/10))
+	room := limit
+	if info, err := os.Stat(filepath.Join(k.cfg.Dir, "history.db")); err == nil {
+		room = max(limit-info.Size(), limit/10)
+	}
+	var size int64
+	if k.file != nil {
+		_, size = k.file.usage()
+	}
+	// Output goes first, which also makes room for the copy that shrinks the file.
+	err := k.limitOutput(max(room-size, room*(100-shrinkAbove)/100), expire)
+	if k.file != nil {
+		err = errors.Join(err, k.limitRecords(room, expire))
+	}
+	return err
+}
+
+// limitRecords keeps the file within a number of bytes.
+func (k *keeper) limitRecords(room int64, expire bool) error {
+	if expire {
+		if err := k.pruneOld(); err != nil {
+			return err
+		}
+	}
+	used, size := k.file.usage()
+	if k.diskFull.Load() { // the rest of the disk is for the states of the jobs
+		room = min(room, max(size, 4<<20)*100/shrinkAbove)
+	}
+	if used > max(room/100*pruneAbove, k.floor+k.floor/10) {
+		enough, err := k.pruneShare(1 - float64(room/100*pruneTo)/float64(used))
+		if err != nil {
+			return err
+		}
+		used, size = k.file.usage()
+		if !enough && k.floor == 0 {
+			k.cfg.Logger.Warn("history.maxSize is too small for the newest records of each job, which are kept regardless")
+		}
+		if k.floor = 0; !enough {
+			k.floor = used
+		}
+	}
+	free := size - used
+	if (size > room/100*shrinkAbove && free > max(size/8, 128<<10) || free > max(used, 4<<20)) && diskOf(k.cfg.Dir).spare() > used {
+		return k.file.shrink(k.ctx)
+	}
+	return nil
+}
+
+// disk is the space of a file system, in bytes.
+type disk struct{ size, free int64 }
+
+// unknownDisk stands for a file system that cannot be measured.
+var unknownDisk = disk{size: 1 << 50, free: 1 << 50}
+
+// spare returns the free bytes above a reserve; below 0 the disk is nearly full.
+func (d disk) spare() int64 { return d.free - min(d.size/20, 256<<20) }

@@ -1,0 +1,179 @@
+package archive
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"encoding/json"
+	"fmt"
+	"math"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+// format is the version of the file layout.
+const format = "1"
+
+type bucket uint8
+
+// The buckets of the file. Numbers are big endian.
+const (
+	bucketMeta   bucket = iota
+	bucketLog           // number → record, see pack
+	bucketSeries        // series.key → series ID
+	bucketIndex         // series ID, position → entry. Each record is in the series of its job, and in that of all jobs
+	bucketLinks         // finds the records of one run or firing, see links
+	bucketMarks         // job → Mark
+)
+
+var bucketNames = [...]string{"meta", "log", "series", "index", "links", "marks"}
+
+// The keys in bucketMeta.
+var (
+	keyFormat = []byte("format")
+	keyID     = []byte("id")     // names the numbers of bucketLog
+	keyBegan  = []byte("began")  // since when records were kept, here or by a node whose records were copied
+	keyPruned = []byte("pruned") // up to when the records of all jobs were pruned
+	keyAlive  = []byte("alive")  // the last write
+	keyGaps   = []byte("gaps")
+	keyPeer   = []byte("peer ") // followed by a node name: how far its log was read
+)
+
+// series are the records that agree in everything by which a query can select, apart from the time.
+type series struct {
+	Job     string `json:"job,omitempty"`
+	Kind    string `json:"kind,omitempty"` // of notes
+	Status  string `json:"status,omitempty"`
+	Node    string `json:"node,omitempty"`
+	Trigger string `json:"trigger,omitempty"`
+}
+
+func seriesOf(r history.Record) series {
+	s := series{Job: r.Job(), Status: r.Status(), Node: r.Node()}
+	if r.Run != nil {
+		s.Trigger = r.Run.Trigger
+	} else if r.Note != nil {
+		s.Kind = r.Note.Kind
+	}
+	return s
+}
+
+// The first byte of a key in bucketSeries.
+const ofJob, ofAll = "j", "a"
+
+func (s series) key(scope string) []byte {
+	if scope == ofAll {
+		s.Job = ""
+	}
+	return []byte(scope + s.Job + "\x00" + s.Kind + "\x00" + s.Status + "\x00" + s.Node + "\x00" + s.Trigger)
+}
+
+func parseSeries(key []byte) (s series) {
+	rest := string(key[1:])
+	for _, field := range []*string{&s.Job, &s.Kind, &s.Status, &s.Node, &s.Trigger} {
+		*field, rest, _ = strings.Cut(rest, "\x00")
+	}
+	return s
+}
+
+// seriesID is the short name of a series in bucketIndex.
+type seriesID [4]byte
+
+// position orders records by their time, followed by a hash that tells records apart. It is the same on all nodes.
+type position [16]byte
+
+func positionOf(r history.Record) position {
+	var identity []byte
+	switch {
+	case r.Run != nil:
+		identity = fmt.Append(nil, r.Run.ID, r.Run.Inferred, nanos(r.Run.FinishedAt))
+	case r.Missed != nil:
+		identity = fmt.Append(nil, r.Missed.Code, nanos(r.Missed.At), r.Missed.Count)
+	default:
+		identity = []byte(r.Note.ID)
+	}
+	p, sum := startOf(r.Time()), sha256.Sum256(append(seriesOf(r).key(ofJob), identity...))
+	copy(p[8:], sum[:])
+	return p
+}
+
+// startOf returns the lowest position with a time.
+func startOf(at time.Time) (p position) {
+	binary.BigEndian.PutUint64(p[:], nanos(at))
+	return p
+}
+
+func (p position) time() time.Time {
+	return time.Unix(0, int64(decodeNumber(p[:])&math.MaxInt64)).UTC()
+}
+
+// nanos returns the nanoseconds since 1970, limited to the years up to 2262.
+func nanos(at time.Time) uint64 { return uint64(max(0, at.Sub(time.Unix(0, 0)))) }
+
+// entry is a value in bucketIndex: the number of the record, the ID of its job's series, and its amount.
+type entry []byte
+
+func (e entry) number() []byte   { return e[:8] }
+func (e entry) series() seriesID { return seriesID(e[8:12]) }
+
+func (e entry) amount() int64 {
+	n, _ := binary.Varint(e[12:])
+	return n
+}
+
+// amountOf returns what the index must know of a record: the microseconds of a run or -1 if they are unknown, the
+// number of missed firings, or 1 for a standing note.
+func amountOf(r history.Record) int64 {
+	switch {
+	case r.Run != nil:
+		if took, ok := r.Run.Duration(); ok {
+			return took.Microseconds()
+		}
+		return -1
+	case r.Missed != nil:
+		return max(1, r.Missed.Count)
+	case r.Note.Standing:
+		return 1
+	}
+	return 0
+}
+
+// phrases are stored as one byte each, which halves a record. JSON has no control characters of its own. The
+// position in this list is part of the format.
+var phrases = []string{
+	`{"run":{"id":"`, `","job":"`, `","firing":"20`, `","trigger":"schedule","attempt":1`, `,"node":"`,
+	`","outcome":"success","exit_code":0,"started":"20`, `","outcome":"failure","exit_code":`, `,"started":"20`,
+	`","finished":"20`, `","fail_reason":"`, `,"user_cpu":`, `,"system_cpu":`, `,"max_rss":`, `","trigger":"`,
+	`","attempt":`, `{"missed":{"job":"`, `","at":"20`, `","code":"`, `","reason":"`, `{"note":{"id":"`, `","kind":"`,
+}
+
+var replacers = sync.OnceValues(func() (shorten, expand *strings.Replacer) {
+	var there, back []string
+	for i, phrase := range phrases {
+		code := string(rune(i))
+		there, back = append(there, phrase, code), append(back, code, phrase)
+	}
+	return strings.NewReplacer(there...), strings.NewReplacer(back...)
+})
+
+// pack encodes a record, without what concerns only the agent that made it.
+func pack(r history.Record) ([]byte, error) {
+	if r.Run != nil {
+		r.Run = new(*r.Run)
+		r.Run.Process, r.Run.Token, r.Run.Uses, r.Run.Unreported = nil, 0, nil, false
+	} else if r.Missed != nil {
+		r.Missed = new(*r.Missed)
+		r.Missed.Unreported = false
+	}
+	data, err := json.Marshal(r)
+	shorten, _ := replacers()
+	return []byte(shorten.Replace(string(data))), err
+}
+
+// unpack returns the JSON of a packed record.
+func unpack(data []byte) []byte {
+	_, expand := replacers()
+	return []byte(expand.Replace(string(data)))
+}

@@ -1,0 +1,198 @@
+package archive
+
+import (
+	"bytes"
+	"cmp"
+	"crypto/sha256"
+	"encoding/binary"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/yacron2/yacron2/internal/boltfile"
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+// stored is a record with its key in bucketLog.
+type stored struct {
+	history.Record
+	number []byte
+}
+
+// load returns a record. If it is missing or damaged, the transaction fails.
+func (t *txn) load(number []byte) (s stored, ok bool) {
+	s.number = bytes.Clone(number)
+	if json.Unmarshal(unpack(t.get(bucketLog, number)), &s.Record) != nil || !s.Valid() {
+		t.fail(fmt.Errorf("%w: record %x cannot be read (stop the agent and move archive.db away)", boltfile.ErrDamaged, number))
+		return s, false
+	}
+	return s, true
+}
+
+// has reports whether exactly this record is stored.
+func (t *txn) has(s series, p position) bool {
+	id := t.get(bucketSeries, s.key(ofJob))
+	return id != nil && t.get(bucketIndex, join(id, p[:])) != nil
+}
+
+// add stores a record, unless it is known or a better one is, and removes those that it replaces.
+func (t *txn) add(r history.Record) bool {
+	if t.has(seriesOf(r), positionOf(r)) {
+		return false
+	}
+	var replaced []stored
+	for _, other := range t.related(r) {
+		switch {
+		case replaces(other.Record, r):
+			return false
+		case replaces(r, other.Record):
+			replaced = append(replaced, other)
+		}
+	}
+	for _, other := range replaced {
+		t.remove(other)
+	}
+	t.insert(r)
+	return true
+}
+
+// replaces reports whether a record makes another one of the same job obsolete.
+func replaces(a, b history.Record) bool {
+	switch {
+	case a.Run != nil && b.Missed != nil:
+		return b.Missed.Disproved(a.Run)
+	case a.Run != nil && b.Run != nil && a.Run.Same(b.Run):
+		if order := cmp.Or(cmp.Compare(certainty(a.Run), certainty(b.Run)), a.Run.FinishedAt.Compare(b.Run.FinishedAt)); order != 0 {
+			return order > 0
+		}
+	case a.Missed != nil && b.Missed != nil && a.Missed.Same(b.Missed):
+		if order := a.Missed.At.Compare(b.Missed.At); order != 0 {
+			return order < 0
+		}
+	case a.Note == nil || b.Note == nil || a.Note.ID != b.Note.ID:
+		return false
+	}
+	return comparePositions(positionOf(a), positionOf(b)) < 0 // all nodes keep the same one
+}
+
+// certainty ranks the records of one run: a known outcome first, then the record of the run's own node. Of a lost
+// run, the inferred record says more.
+func certainty(r *history.Run) int {
+	switch lost := r.Outcome == history.Lost; {
+	case lost && !r.Inferred:
+		return 0
+	case lost:
+		return 1
+	case r.Inferred:
+		return 2
+	}
+	return 3
+}
+
+// related returns the records that r may replace, or be replaced by.
+func (t *txn) related(r history.Record) (found []stored) {
+	add := func(key []byte) *stored {
+		s, ok := t.load(key[len(key)-8:])
+		if !ok || s.Job() != r.Job() {
+			return nil
+		}
+		if !slices.ContainsFunc(found, func(other stored) bool { return bytes.Equal(other.number, s.number) }) {
+			found = append(found, s)
+		}
+		return &s
+	}
+	var firing time.Time
+	if r.Missed != nil {
+		firing = r.Missed.Firing
+	} else {
+		for key := range t.from(bucketLinks, links(r)[0], nil) {
+			add(key)
+		}
+		if r.Run == nil || r.Run.Firing.IsZero() {
+			return found
+		}
+		firing = r.Run.Firing
+	}
+	for key, value := range t.from(bucketLinks, firingLink(r.Job(), firing), nil) {
+		if r.Run == nil || r.Run.Inferred || value[0] == linkInferred { // other runs are the same only by their IDs
+			add(key)
+		}
+	}
+	for key := range t.from(bucketLinks, missedLink(r.Job()), encodeNumber(nanos(firing))) {
+		if s := add(key); s == nil || s.Missed == nil || !s.Missed.Covers(firing) {
+			break
+		}
+	}
+	return found
+}
+
+// The values in bucketLinks.
+const linkPlain, linkInferred = 0, 1
+
+// links returns the keys of a record in bucketLinks, each without the number that follows. That of its ID is first.
+func links(r history.Record) [][]byte {
+	switch {
+	case r.Note != nil:
+		return [][]byte{idLink(r.Job(), r.Note.ID)}
+	case r.Missed != nil:
+		return [][]byte{join(missedLink(r.Job()), encodeNumber(nanos(r.Missed.Firing)))}
+	case r.Run.Firing.IsZero():
+		return [][]byte{idLink(r.Job(), r.Run.ID)}
+	}
+	return [][]byte{idLink(r.Job(), r.Run.ID), firingLink(r.Job(), r.Run.Firing)}
+}
+
+// idLink begins with the time that IDs begin with, so that new links share their pages.
+func idLink(job, id string) []byte { return join(fmt.Appendf(nil, "i%-9.9s", id), hash(job+id)) }
+
+func firingLink(job string, firing time.Time) []byte {
+	return join([]byte("f"), encodeNumber(nanos(firing)), hash(job))
+}
+
+func missedLink(job string) []byte { return join([]byte("m"), hash(job)) }
+
+func hash(text string) []byte {
+	sum := sha256.Sum256([]byte(text))
+	return sum[:6]
+}
+
+func (t *txn) insert(r history.Record) {
+	data, err := pack(r)
+	if err != nil {
+		return // a time beyond the year 9999
+	}
+	number, s, p := encodeNumber(t.next(bucketLog)), seriesOf(r), positionOf(r)
+	t.put(bucketLog, number, data)
+	own := t.seriesID(s.key(ofJob))
+	value := binary.AppendVarint(join(number, own), amountOf(r))
+	t.put(bucketIndex, join(own, p[:]), value)
+	t.put(bucketIndex, join(t.seriesID(s.key(ofAll)), p[:]), value)
+	kind := []byte{linkPlain}
+	if r.Run != nil && r.Run.Inferred {
+		kind[0] = linkInferred
+	}
+	for _, link := range links(r) {
+		t.put(bucketLinks, join(link, number), kind)
+	}
+}
+
+// seriesID returns the ID of a series, and creates it if necessary.
+func (t *txn) seriesID(key []byte) []byte {
+	id := t.get(bucketSeries, key)
+	if id == nil {
+		id = encodeNumber(t.next(bucketSeries))[8-len(seriesID{}):]
+		t.put(bucketSeries, key, id)
+	}
+	return id
+}
+
+func (t *txn) remove(r stored) {
+	s, p := seriesOf(r.Record), positionOf(r.Record)
+	t.delete(bucketLog, r.number)
+	t.delete(bucketIndex, join(t.get(bucketSeries, s.key(ofJob)), p[:]))
+	t.delete(bucketIndex, join(t.get(bucketSeries, s.key(ofAll)), p[:]))
+	for _, link := range links(r.Record) {
+		t.delete(bucketLinks, join(link, r.number))
+	}
+}

@@ -1,0 +1,88 @@
+package archive
+
+import (
+	"cmp"
+	"slices"
+	"time"
+)
+
+// Output is the stored output of a run that has ended.
+type Output struct {
+	Job, Run string
+	At       time.Time
+	Size     int64 // bytes on disk
+	Failed   bool  // the run did not succeed, or that is unknown
+}
+
+// Outputs are the files with the output of this node's runs.
+type Outputs interface {
+	// Size returns the bytes of all files, also of runs in progress. It is called every few seconds.
+	Size() int64
+	List() ([]Output, error)
+	Remove(Output) error
+}
+
+// limitOutput keeps the output within a number of bytes. With expire, it also removes what is too old.
+func (k *keeper) limitOutput(room int64, expire bool) error {
+	if k.outputs == nil {
+		return nil
+	}
+	size := k.outputs.Size()
+	if size <= room && !expire {
+		k.outputFull.Store(false)
+		return nil
+	}
+	all, err := k.outputs.List()
+	if err != nil {
+		return err
+	}
+	oldest, left := k.ageLimit(), size
+	remove := func(o Output) {
+		if failed := k.outputs.Remove(o); failed != nil {
+			err = cmp.Or(err, failed)
+		} else {
+			left -= o.Size
+		}
+	}
+	for _, o := range removalOrder(all, oldest) {
+		if k.ctx.Err() != nil || !o.At.Before(oldest) && (size <= room || left <= room/10*9) {
+			break
+		}
+		remove(o)
+	}
+	k.outputFull.Store(left > room)
+	return err
+}
+
+// removalOrder sorts output: what is older than a time, then successes, then failures. Within each, the oldest
+// output of the job that takes the most space is first.
+func removalOrder(all []Output, oldest time.Time) []Output {
+	type group struct {
+		job    string
+		failed bool
+	}
+	type ranked struct {
+		Output
+		class int
+		depth int64 // the size of this output and all newer ones of its group
+	}
+	slices.SortFunc(all, func(a, b Output) int { return b.At.Compare(a.At) })
+	sizes, order := make(map[group]int64), make([]ranked, len(all))
+	for i, o := range all {
+		g := group{o.Job, o.Failed}
+		sizes[g] += o.Size
+		order[i] = ranked{o, 1, sizes[g]}
+		if o.At.Before(oldest) {
+			order[i].class = 0
+		} else if o.Failed {
+			order[i].class = 2
+		}
+	}
+	slices.SortFunc(order, func(a, b ranked) int {
+		return cmp.Or(cmp.Compare(a.class, b.class), cmp.Compare(b.depth, a.depth), a.At.Compare(b.At))
+	})
+	for i, r := range order {
+		all[i] = r.Output
+	}
+	return all
+}

@@ -1,0 +1,240 @@
+package archive
+
+import (
+	"encoding/json"
+	"errors"
+	"maps"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/yacron2/yacron2/internal/notify"
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+// maxReply is about the largest Reply, in bytes of JSON. It leaves the connection free for the election.
+const maxReply = 200 << 10
+
+// Request is what one archive asks another. Without Want and Marks, it asks for the list of records after Cursor.
+type Request struct {
+	Cursor cursor   `json:"cursor,omitzero"`
+	Want   []uint64 `json:"want,omitempty"`  // asks for the records with these numbers
+	Marks  *string  `json:"marks,omitempty"` // asks for the coverage, with the jobs after this one
+}
+
+// cursor is a place in the log of an archive.
+type cursor struct {
+	Archive string `json:"archive"` // its ID
+	After   uint64 `json:"after"`
+}
+
+// Reply answers a Request.
+type Reply struct {
+	Cursor cursor    `json:"cursor,omitzero"` // after the last of Offers or Records
+	Began  time.Time `json:"began,omitzero"`  // see Coverage
+	More   bool      `json:"more,omitempty"`  // the answer was too long
+
+	Offers  []offer              `json:"offers,omitempty"`
+	Records []history.Record     `json:"records,omitempty"`
+	Pruned  map[string]time.Time `json:"pruned,omitempty"`
+	Gaps    []history.Gap        `json:"gaps,omitempty"`
+}
+
+// offer has what a node needs to tell whether it wants a record.
+type offer struct {
+	series
+	Number   uint64 `json:"n"`
+	Position []byte `json:"at"`
+	Standing bool   `json:"standing,omitempty"`
+}
+
+// Answer serves the request of another node. Without a file, it returns the zero Reply.
+func (a *Archive) Answer(q Request) (r Reply, err error) {
+	if a.file == nil {
+		return r, nil
+	}
+	room := maxReply
+	fits := func(value any) bool {
+		if r.More = room <= 0; !r.More {
+			data, _ := json.Marshal(value) // it was JSON before
+			room -= len(data)
+		}
+		return !r.More
+	}
+	err = a.read(func(t *txn) error {
+		r.Cursor.Archive, r.Began = string(t.get(bucketMeta, keyID)), later(t.time(keyBegan), a.oldest(t))
+		switch {
+		case q.Marks != nil:
+			r.Pruned, r.Gaps = make(map[string]time.Time), a.gaps.after(r.Began)
+			for job := range t.from(bucketMarks, nil, []byte(*q.Marks+"\x00")) {
+				until := t.mark(string(job)).until()
+				if !fits([]any{string(job), until}) {
+					break
+				}
+				r.Pruned[string(job)] = until
+			}
+		case q.Want != nil:
+			for _, n := range q.Want {
+				if number := encodeNumber(n); t.get(bucketLog, number) != nil { // otherwise pruned or replaced
+					s, ok := t.load(number)
+					if !ok || !fits(s.Shortened()) {
+						break
+					}
+					r.Records = append(r.Records, s.Shortened())
+				}
+				r.Cursor.After = n
+			}
+		default:
+			if q.Cursor.Archive == r.Cursor.Archive {
+				r.Cursor.After = q.Cursor.After
+			}
+			for number := range t.from(bucketLog, nil, encodeNumber(r.Cursor.After+1)) {
+				s, ok := t.load(number)
+				if !ok {
+					break
+				}
+				p := positionOf(s.Record)
+				o := offer{seriesOf(s.Record), decodeNumber(number), p[:], s.Note != nil && s.Note.Standing}
+				if !fits(o) {
+					break
+				}
+				r.Offers, r.Cursor.After = append(r.Offers, o), o.Number
+			}
+		}
+		return nil
+	})
+	return r, err
+}
+
+// puller copies the records that this node lacks, from one node at a time.
+type puller struct {
+	*Archive
+	wake   chan struct{}
+	behind atomic.Bool // see Coverage.CatchingUp
+
+	mu    sync.Mutex // guards what follows
+	queue []string   // of nodes
+	asked bool       // CatchUp was called before
+}
+
+// CatchUp copies the records that a node has and this one lacks, in the background.
+func (a *Archive) CatchUp(node string) {
+	p := &a.puller
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if a.file == nil || slices.Contains(p.queue, node) {
+		return
+	}
+	if !p.asked {
+		p.behind.Store(true)
+	}
+	p.queue, p.asked = append(p.queue, node), true
+	notify.Send(p.wake)
+}
+
+func (p *puller) run() {
+	for p.pause(time.Hour, p.wake) {
+		p.mu.Lock()
+		nodes := p.queue
+		p.queue = nil
+		p.mu.Unlock()
+		for _, node := range nodes {
+			if err := p.pull(node); err != nil {
+				p.cfg.Logger.Debug("cannot copy the archive of a node", "node", node, "error", err)
+			} else {
+				p.behind.Store(false)
+			}
+		}
+	}
+}
+
+var errMalformed = errors.New("malformed reply")
+
+// pull reads the log of a node to its end.
+func (p *puller) pull(node string) error {
+	var at cursor
+	var began time.Time
+	key := join(keyPeer, []byte(node))
+	err := p.file.view(func(t *txn) error {
+		t.getJSON(bucketMeta, key, &at)
+		began = t.time(keyBegan)
+		return nil
+	})
+	for err == nil {
+		start := time.Now()
+		var r Reply
+		if r, err = p.cfg.Ask(p.ctx, node, Request{Cursor: at}); err != nil || r.Cursor.Archive == "" {
+			return err
+		}
+		if r.More {
+			p.behind.Store(true)
+		}
+		if err = p.fetch(node, r.Offers); err == nil && len(r.Offers) > 0 {
+			at = r.Cursor
+			err = p.file.update(func(t *txn) error {
+				t.putJSON(bucketMeta, key, at)
+				return nil
+			})
+		}
+		switch {
+		case err != nil:
+		case !r.More && later(r.Began, p.keeper.ageLimit()).Before(began):
+			return p.pullCoverage(node)
+		case !r.More:
+			return nil
+		case !p.pause(time.Since(start), nil): // at most half of a core
+			return p.ctx.Err()
+		}
+	}
+	return err
+}
+
+// fetch requests and stores the offered records that this node lacks and has not pruned.
+func (p *puller) fetch(node string, offers []offer) error {
+	var want []uint64
+	err := p.read(func(t *txn) error {
+		oldest := p.oldest(t)
+		for _, o := range offers {
+			if len(o.Position) != len(position{}) {
+				return errMalformed
+			}
+			if at := position(o.Position); !t.has(o.series, at) && (o.Standing || !t.pruned(o.series, at, oldest)) {
+				want = append(want, o.Number)
+			}
+		}
+		return nil
+	})
+	for err == nil && len(want) > 0 {
+		if p.keeper.diskFull.Load() {
+			return ErrDiskFull
+		}
+		var r Reply
+		if r, err = p.cfg.Ask(p.ctx, node, Request{Want: want}); err != nil {
+			return err
+		}
+		done := slices.Index(want, r.Cursor.After)
+		if done < 0 {
+			return errMalformed
+		}
+		_, err = p.store(r.Records)
+		want = want[done+1:]
+	}
+	return err
+}
+
+// pullCoverage adopts the coverage of a node that has kept records for longer.
+func (p *puller) pullCoverage(node string) error {
+	c := Coverage{Pruned: make(map[string]time.Time)}
+	for after := ""; ; {
+		r, err := p.cfg.Ask(p.ctx, node, Request{Marks: &after})
+		if err != nil {
+			return err
+		}
+		maps.Copy(c.Pruned, r.Pruned)
+		if c.Began, c.Gaps = r.Began, r.Gaps; !r.More || len(r.Pruned) == 0 {
+			return p.inherit(c, p.cfg.Now())
+		}
+		after = slices.Max(slices.Collect(maps.Keys(r.Pruned)))
+	}
+}

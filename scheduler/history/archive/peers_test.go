@@ -1,0 +1,133 @@
+package archive
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+// pull lets a copy the records of another archive, and returns how many were sent.
+func pull(t *testing.T, a, from *Archive) (sent int) {
+	t.Helper()
+	a.cfg.Ask = func(_ context.Context, _ string, q Request) (r Reply, err error) {
+		var received Request
+		check(t, json.Unmarshal(must(json.Marshal(q)), &received))
+		data := must(json.Marshal(must(from.Answer(received))))
+		if len(data) > 2*maxReply {
+			t.Errorf("a reply has %d bytes", len(data))
+		}
+		err = json.Unmarshal(data, &r)
+		sent += len(r.Records)
+		return r, err
+	}
+	check(t, a.puller.pull(from.cfg.Dir))
+	return sent
+}
+
+func TestNewNodeCatchesUp(t *testing.T) {
+	old, fresh := openOld(t), open(t, Config{})
+	want := append(runs("a", 0, 3000, history.Success), missed("b", 1))
+	fill(t, old, append(want, note("action", "", 1, false))...)
+	fill(t, fresh, want[2950:]...)
+	old.SetGap(history.Gap{ID: "x", Node: "node-c", From: minute(1), To: minute(2)})
+	check(t, old.file.update(func(t *txn) error {
+		for n := range 6000 { // more than one reply
+			t.putJSON(bucketMarks, fmt.Append(nil, "pruned-", n), mark{Pruned: [2]time.Time{minute(7)}})
+		}
+		return nil
+	}))
+
+	if sent := pull(t, fresh, old); sent != 2951 {
+		t.Errorf("%d records were sent", sent)
+	}
+	wantRecords(t, all(t, fresh, Query{}), want...)
+	wantRecords(t, all(t, fresh, Query{Kind: "action"}), note("action", "", 1, false))
+	if c := must(fresh.Coverage()); !c.Since("a").Before(epoch) || len(c.Pruned) != 6000 || !c.Since("pruned-999").Equal(minute(7)) || len(c.Gaps) != 1 {
+		t.Errorf("began %v, with %d marks and the gaps %v", c.Began, len(c.Pruned), c.Gaps)
+	}
+	if back, again := pull(t, old, fresh), pull(t, fresh, old); back+again != 0 {
+		t.Errorf("%d and %d records were sent again", back, again)
+	}
+}
+
+func TestPrunedRecordsAreNotFetched(t *testing.T) {
+	large, small := openOld(t), openOld(t)
+	records := runs("noisy", 0, 5000, history.Success)
+	fill(t, large, records...)
+	fill(t, small, records...)
+	limit(t, small, Limits{MaxAge: today.Sub(minute(10)), MaxSize: 1 << 20})
+	kept := all(t, small, Query{})
+	failure := with(ran("noisy", 20, history.Failure), func(r *history.Run) { r.ID, r.Attempt = "retry", 2 })
+	fill(t, large, failure, ran("other", 5, history.Failure), note("plan", "a", 1, true))
+
+	if sent := pull(t, small, large); sent != 2 || len(kept) == len(records) {
+		t.Errorf("%d records were sent to a node that has kept %d", sent, len(kept))
+	}
+	wantRecords(t, all(t, small, Query{}), append(kept, failure)...)
+	if pull(t, large, small); !must(large.Coverage()).Since("noisy").Before(epoch) {
+		t.Error("the node with all records has adopted the mark")
+	}
+}
+
+func TestRecordsWithLongTextsAreShortened(t *testing.T) {
+	a, b := openOld(t), openOld(t)
+	fill(t, a, with(ran("a", 1, history.Failure), func(r *history.Run) { r.FailReason = strings.Repeat("x", 1<<20) }))
+	pull(t, b, a)
+	if got := all(t, b, Query{}); len(got) != 1 || len(got[0].Run.FailReason) > history.MaxText || pull(t, a, b) != 0 {
+		t.Errorf("got %.200s", texts(got))
+	}
+}
+
+// On a lease backend, a node has only the pages of the others.
+func TestGapsBetweenPages(t *testing.T) {
+	now := epoch
+	clock := func() time.Time { return now }
+	writer, a := history.NewMemoryWith(history.DefaultLimits(), clock), open(t, Config{Now: clock})
+	write := func(from, to int) {
+		for _, r := range runs("a", from, to, history.Success) {
+			check(t, writer.AddRun(*r.Run))
+		}
+		now = minute(to)
+	}
+	// read merges a page with the last n changes, or a whole one.
+	read := func(n int) (gaps []string) {
+		page := writer.Page(1<<20, 1<<20)
+		page.Node, page.Paged, page.After = "node-a", true, 0
+		if n > 0 {
+			page.Entries = page.Entries[len(page.Entries)-n:]
+			page.After = page.Entries[0].Number - 1
+		}
+		a.cfg.Recent.Merge(page)
+		for _, gap := range must(a.Coverage()).Gaps {
+			gaps = append(gaps, fmt.Sprint(gap.Node, " ", int(gap.From.Sub(epoch).Minutes()), "-", int(gap.To.Sub(epoch).Minutes())))
+		}
+		return gaps
+	}
+	for _, step := range []struct {
+		name           string
+		from, to, last int
+		want           []string
+	}{
+		{"the first page", 0, 10, 0, nil},
+		{"the next page", 10, 12, 2, nil},
+		{"a page was missed", 12, 20, 2, []string{"node-a 12-18"}},
+		{"a whole page has its records", 20, 21, 0, nil},
+		{"more were missed than a whole page has", 21, 100, 0, []string{"node-a 21-50"}},
+		{"later pages", 100, 101, 1, []string{"node-a 21-50"}},
+	} {
+		if write(step.from, step.to); !slices.Equal(read(step.last), step.want) {
+			t.Fatalf("%s: got %v, want %v", step.name, read(step.last), step.want)
+		}
+	}
+	wantRecords(t, all(t, a, Query{}), slices.Concat(runs("a", 0, 21, history.Success), runs("a", 50, 101, history.Success))...)
+	check(t, a.Close())
+	if c := must(open(t, Config{Dir: a.cfg.Dir, Now: clock}).Coverage()); len(c.Gaps) != 1 {
+		t.Errorf("gaps after a restart: %v", c.Gaps)
+	}
+}

@@ -1,0 +1,231 @@
+package archive
+
+import (
+	"bytes"
+	"iter"
+	"math"
+	"slices"
+	"sort"
+	"sync"
+	"time"
+
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+// The classes of records, in the order in which they are pruned.
+const (
+	classSuccess = iota
+	classOther   // of a job
+	classNoJob   // notes
+	classes
+)
+
+func (s series) class() int {
+	switch {
+	case s.Job == "":
+		return classNoJob
+	case s.Status == string(history.Success):
+		return classSuccess
+	}
+	return classOther
+}
+
+// group is the records of one class of a job.
+type group struct {
+	job   string
+	class int
+}
+
+// pruning finds the records to remove.
+type pruning struct {
+	*txn
+	groups   map[group]map[seriesID]string // with the status of each series
+	retained func() map[position]bool      // the runs and missed firings that the history has
+	numbers  []uint64                      // the result
+}
+
+// prune removes the records that choose selects, after note has stored the marks for them.
+func (k *keeper) prune(choose func(*pruning), note func(*txn)) error {
+	p := pruning{groups: make(map[group]map[seriesID]string), retained: sync.OnceValue(func() map[position]bool {
+		set := make(map[position]bool)
+		for _, r := range k.cfg.Recent.Records() {
+			if r.Note == nil {
+				set[positionOf(r)] = true
+			}
+		}
+		return set
+	})}
+	err := k.read(func(t *txn) error {
+		for key, id := range t.from(bucketSeries, []byte(ofJob), nil) {
+			s := parseSeries(key)
+			g := group{s.Job, s.class()}
+			if p.groups[g] == nil {
+				p.groups[g] = make(map[seriesID]string)
+			}
+			p.groups[g][seriesID(id)] = s.Status
+		}
+		p.txn = t
+		choose(&p)
+		return nil
+	})
+	if err != nil || len(p.numbers) == 0 {
+		return err
+	}
+	slices.Sort(p.numbers) // neighbours share their pages
+	note = once(note)
+	for numbers := range slices.Chunk(p.numbers, 2*chunk) {
+		err := k.file.update(func(t *txn) error {
+			note(t)
+			for _, n := range numbers {
+				if number := encodeNumber(n); t.get(bucketLog, number) == nil {
+					continue // replaced meanwhile
+				} else if r, ok := t.load(number); ok {
+					t.remove(r)
+				}
+			}
+			return k.ctx.Err()
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return k.file.update(dropUnused)
+}
+
+// once returns a function that calls do the first time.
+func once(do func(*txn)) func(*txn) {
+	var first sync.Once
+	return func(t *txn) { first.Do(func() { do(t) }) }
+}
+
+// upTo selects the records of a group up to a time.
+func (p *pruning) upTo(g group, at time.Time) {
+	for id, status := range p.groups[g] {
+		newest := true
+		for h := range p.merged(map[seriesID]string{id: status}, position{}, startOf(at.Add(1))) {
+			if standing := newest && status == "" && h.amount() == 1; !standing && !p.retained()[h.position] {
+				p.numbers = append(p.numbers, decodeNumber(h.number()))
+			}
+			newest = false
+		}
+	}
+}
+
+// removable yields the times of the records of a group that the history does not retain, newest first.
+func (p *pruning) removable(g group) iter.Seq[time.Time] {
+	return func(yield func(time.Time) bool) {
+		for h := range p.merged(p.groups[g], position{}, position{0xff}) {
+			if !p.retained()[h.position] && !yield(h.position.time()) {
+				return
+			}
+		}
+	}
+}
+
+// pruneOld removes the records that are too old.
+func (k *keeper) pruneOld() error {
+	if err := k.forgetFuture(); err != nil {
+		return err
+	}
+	limit := k.ageLimit()
+	return k.prune(func(p *pruning) {
+		for g := range p.groups {
+			p.upTo(g, limit)
+		}
+	}, func(t *txn) { t.setTime(keyPruned, later(t.time(keyPruned), limit)) })
+}
+
+// forgetFuture resets the times that a clock which was ahead has left. No records would be fetched before them.
+func (k *keeper) forgetFuture() error {
+	return k.file.update(func(t *txn) error {
+		for _, key := range [][]byte{keyBegan, keyPruned} {
+			t.setTime(key, earlier(t.time(key), k.cfg.Now()))
+		}
+		return nil
+	})
+}
+
+// pruneShare removes a share of all records, from 0 to 1: one class after the other, and within a class the oldest
+// records of the jobs that have the most. It reports whether there were enough that may be removed.
+func (k *keeper) pruneShare(share float64) (enough bool, err error) {
+	limits := make(map[group]time.Time)
+	err = k.prune(func(p *pruning) {
+		var counts [classes]map[group]int
+		for class := range counts {
+			counts[class] = make(map[group]int)
+		}
+		total := len(p.retained())
+		for g := range p.groups {
+			for range p.removable(g) {
+				counts[g.class][g]++
+				total++
+			}
+		}
+		goal := int(math.Ceil(share * float64(total)))
+		for _, count := range counts {
+			keep := level(count, goal-len(p.numbers))
+			for g, n := range count {
+				if n > keep {
+					limits[g] = nth(p.removable(g), keep)
+					p.upTo(g, limits[g])
+				}
+			}
+		}
+		enough = len(p.numbers) >= goal
+	}, func(t *txn) {
+		for g, at := range limits {
+			if g.class == classNoJob {
+				t.setTime(keyPruned, later(t.time(keyPruned), at))
+				continue
+			}
+			m := t.mark(g.job)
+			m.Pruned[g.class] = later(m.Pruned[g.class], at)
+			t.putJSON(bucketMarks, []byte(g.job), m)
+		}
+	})
+	return enough, err
+}
+
+// level returns the highest number of records that each group can keep, so that at least excess are removed in all.
+func level(counts map[group]int, excess int) int {
+	if excess <= 0 {
+		return math.MaxInt
+	}
+	return sort.Search(math.MaxInt32, func(keep int) bool {
+		removed := 0
+		for _, n := range counts {
+			removed += max(0, n-keep-1)
+		}
+		return removed < excess
+	})
+}
+
+func nth(times iter.Seq[time.Time], n int) (at time.Time) {
+	for at = range times {
+		if n--; n < 0 {
+			break
+		}
+	}
+	return at
+}
+
+// dropUnused removes the series without records, and the marks that the one of all jobs has passed.
+func dropUnused(t *txn) error {
+	var empty [][]byte
+	index := t.bucket(bucketIndex).Cursor()
+	for key, id := range t.from(bucketSeries, nil, nil) {
+		if first, _ := index.Seek(id); !bytes.HasPrefix(first, id) {
+			empty = append(empty, bytes.Clone(key))
+		}
+	}
+	for _, key := range empty {
+		t.delete(bucketSeries, key)
+	}
+	pruned := t.time(keyPruned)
+	for job, until := range t.marks() {
+		if !until.After(pruned) {
+			t.delete(bucketMarks, []byte(job))
+		}
+	}
+	return nil
+}

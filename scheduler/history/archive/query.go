@@ -1,0 +1,193 @@
+package archive
+
+import (
+	"encoding/hex"
+	"errors"
+	"iter"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+// ErrCursor means that a cursor was not returned by Page.
+var ErrCursor = errors.New("invalid cursor")
+
+// Query selects records. A field with its zero value selects all.
+type Query struct {
+	Job     string                // a pattern, see history.Match
+	Allow   func(job string) bool // narrows Job
+	Node    string
+	Status  []string  // see history.Record.Status
+	Trigger []string  // missed firings have none
+	Kind    string    // "" selects runs and missed firings, otherwise the notes of this kind
+	From    time.Time // the earliest history.Record.Time
+	To      time.Time // exclusive
+}
+
+// SelectsJob reports whether the query is about a job.
+func (q *Query) SelectsJob(job string) bool {
+	return (q.Job == "" || history.Match(q.Job, job)) && (q.Allow == nil || q.Allow(job))
+}
+
+func (q *Query) allJobs() bool { return strings.Trim(q.Job, "*") == "" && q.Allow == nil }
+
+// selectsKind checks all fields of a series except its job.
+func (q *Query) selectsKind(s series) bool {
+	return s.Kind == q.Kind && (q.Node == "" || q.Node == s.Node) &&
+		(len(q.Status) == 0 || slices.Contains(q.Status, s.Status)) && (len(q.Trigger) == 0 || slices.Contains(q.Trigger, s.Trigger))
+}
+
+// end returns the position below which the records of the query are.
+func (q *Query) end() position {
+	if q.To.IsZero() {
+		return position{0xff}
+	}
+	return startOf(q.To)
+}
+
+// Page returns up to limit records, newest first; limit is at least 1. cursor is "" for the first page, and then
+// the value of next, which is "" after the last page.
+func (a *Archive) Page(q Query, cursor string, limit int) (records []history.Record, next string, err error) {
+	below := q.end()
+	if cursor != "" {
+		data, err := hex.DecodeString(cursor)
+		if err != nil || len(data) != len(below) {
+			return nil, "", ErrCursor
+		}
+		below = slices.MinFunc([]position{below, position(data)}, comparePositions)
+	}
+	if a.file == nil {
+		records = a.recent(&q, below)
+	} else {
+		err = a.read(func(t *txn) error {
+			for h := range t.scan(&q, below) {
+				r, ok := t.load(h.number())
+				if records = append(records, r.Record); !ok || len(records) > limit {
+					break
+				}
+			}
+			return nil
+		})
+	}
+	if err != nil {
+		return nil, "", err
+	}
+	if len(records) > limit {
+		last := positionOf(records[limit-1])
+		return records[:limit], hex.EncodeToString(last[:]), nil
+	}
+	return records, "", nil
+}
+
+// All yields the records of all pages. An error ends it.
+func (a *Archive) All(q Query) iter.Seq2[history.Record, error] {
+	return func(yield func(history.Record, error) bool) {
+		limit := 5 * chunk
+		if a.file == nil {
+			limit = math.MaxInt
+		}
+		for cursor := ""; ; {
+			records, next, err := a.Page(q, cursor, limit)
+			if err != nil {
+				yield(history.Record{}, err)
+			}
+			for _, r := range records {
+				if !yield(r, nil) {
+					return
+				}
+			}
+			if cursor = next; next == "" {
+				return
+			}
+		}
+	}
+}
+
+// recent returns the records of the history that a query selects below a position, newest first.
+func (a *Archive) recent(q *Query, below position) []history.Record {
+	type placed struct {
+		history.Record
+		position position
+	}
+	var found []placed
+	for _, r := range a.cfg.Recent.Records() {
+		if !q.selectsKind(seriesOf(r)) || r.Time().Before(q.From) || !q.SelectsJob(r.Job()) {
+			continue
+		}
+		if p := positionOf(r); comparePositions(p, below) < 0 && !a.repeated(r) {
+			found = append(found, placed{r, p})
+		}
+	}
+	slices.SortFunc(found, func(a, b placed) int { return comparePositions(b.position, a.position) })
+	records := make([]history.Record, len(found))
+	for i, p := range found {
+		records[i] = p.Record
+	}
+	return records
+}
+
+// repeated reports whether another node has recorded the same missed firing earlier. The history keeps both.
+func (a *Archive) repeated(r history.Record) bool {
+	return r.Missed != nil && a.cfg.Recent.MissedEarlier(r.Missed)
+}
+
+// Run returns the record of an ended run, if the file has it.
+func (a *Archive) Run(job, id string) (run history.Run, found bool) {
+	if a.file == nil {
+		return run, false
+	}
+	_ = a.read(func(t *txn) error {
+		for key := range t.from(bucketLinks, idLink(job, id), nil) {
+			if r, ok := t.load(key[len(key)-8:]); ok && r.Run != nil && r.Run.ID == id && r.Run.Job == job {
+				run, found = *r.Run, true
+			}
+		}
+		return nil
+	})
+	return run, found
+}
+
+// Sum is the summary of the runs and missed firings in a period.
+type Sum struct {
+	Count map[string]int64 // by status; each firing counts, also if several have one record
+	// Timed is how many runs have a duration. The other fields are about these.
+	Timed           int64
+	Min, Max, Total time.Duration
+}
+
+// Summary divides the time from q.From on into n periods of a width above 0, and sums up each.
+func (a *Archive) Summary(q Query, width time.Duration, n int) ([]Sum, error) {
+	sums := make([]Sum, n)
+	add := func(at time.Time, status string, amount int64) {
+		s := &sums[min(int(max(0, at.Sub(q.From))/width), n-1)]
+		if s.Count == nil {
+			s.Count = make(map[string]int64)
+		}
+		if status == history.StatusMissed {
+			s.Count[status] += amount
+			return
+		}
+		s.Count[status]++
+		if took := time.Duration(amount) * time.Microsecond; amount >= 0 {
+			if s.Timed++; s.Timed == 1 {
+				s.Min = took
+			}
+			s.Min, s.Max, s.Total = min(s.Min, took), max(s.Max, took), s.Total+took
+		}
+	}
+	if a.file == nil {
+		for _, r := range a.recent(&q, q.end()) {
+			add(r.Time(), r.Status(), amountOf(r))
+		}
+		return sums, nil
+	}
+	return sums, a.read(func(t *txn) error {
+		for h := range t.scan(&q, q.end()) {
+			add(h.position.time(), h.status, h.amount())
+		}
+		return nil
+	})
+}

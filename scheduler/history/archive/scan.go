@@ -1,0 +1,123 @@
+package archive
+
+import (
+	"bytes"
+	"container/heap"
+	"iter"
+	"strings"
+
+	bolt "go.etcd.io/bbolt"
+)
+
+func comparePositions(a, b position) int { return bytes.Compare(a[:], b[:]) }
+
+// manySeries is the number of series from which a query first tries those of all jobs.
+const manySeries = 200
+
+// selected returns the series of jobs or of all jobs that a query selects, with their statuses.
+func (t *txn) selected(q *Query, scope string) map[seriesID]string {
+	prefix, found := scope, make(map[seriesID]string)
+	if scope == ofJob {
+		literal, _, pattern := strings.Cut(q.Job, "*")
+		if prefix += literal; !pattern && literal != "" {
+			prefix += "\x00"
+		}
+	}
+	for key, id := range t.from(bucketSeries, []byte(prefix), nil) {
+		if s := parseSeries(key); q.selectsKind(s) && (scope == ofAll || q.SelectsJob(s.Job)) {
+			found[seriesID(id)] = s.Status
+		}
+	}
+	return found
+}
+
+// hit is a record as the index has it.
+type hit struct {
+	position position
+	status   string
+	entry
+}
+
+// scan yields the records that a query selects below a position, newest first.
+func (t *txn) scan(q *Query, below position) iter.Seq[hit] {
+	from := startOf(q.From)
+	if q.allJobs() {
+		return t.merged(t.selected(q, ofAll), from, below)
+	}
+	wanted := t.selected(q, ofJob)
+	if len(wanted) < manySeries {
+		return t.merged(wanted, from, below)
+	}
+	return func(yield func(hit) bool) {
+		// Skipping the records of other jobs is cheaper than a search in each series, until they are too many.
+		budget := 10 * len(wanted)
+		for h := range t.merged(t.selected(q, ofAll), from, below) {
+			if _, ok := wanted[h.series()]; ok {
+				if !yield(h) {
+					return
+				}
+			} else if budget--; budget == 0 {
+				t.merged(wanted, from, h.position)(yield)
+				return
+			}
+		}
+	}
+}
+
+// merged yields the records of several series from one position to below another, newest first.
+func (t *txn) merged(series map[seriesID]string, from, below position) iter.Seq[hit] {
+	return func(yield func(hit) bool) {
+		var open readers
+		for id, status := range series {
+			r := &reader{cursor: t.bucket(bucketIndex).Cursor(), id: id, from: from, hit: hit{status: status}}
+			step := r.cursor.Prev
+			if key, _ := r.cursor.Seek(join(id[:], below[:])); key == nil {
+				step = r.cursor.Last
+			}
+			if r.take(step()) {
+				open = append(open, r)
+			}
+		}
+		heap.Init(&open)
+		for len(open) > 0 && yield(open[0].hit) {
+			if r := open[0]; r.take(r.cursor.Prev()) {
+				heap.Fix(&open, 0)
+			} else {
+				heap.Pop(&open)
+			}
+		}
+	}
+}
+
+// reader goes backwards through one series.
+type reader struct {
+	cursor *bolt.Cursor
+	id     seriesID
+	from   position
+	hit    hit
+}
+
+// take makes a key the current one, and reports whether it is within the series and the period.
+func (r *reader) take(key, value []byte) bool {
+	if key == nil || seriesID(key) != r.id {
+		return false
+	}
+	r.hit.position, r.hit.entry = position(key[len(r.id):]), value
+	return comparePositions(r.hit.position, r.from) >= 0
+}
+
+// readers is a heap with the newest record on top.
+type readers []*reader
+
+func (r readers) Len() int      { return len(r) }
+func (r readers) Swap(i, j int) { r[i], r[j] = r[j], r[i] }
+func (r *readers) Push(x any)   { *r = append(*r, x.(*reader)) }
+
+func (r readers) Less(i, j int) bool {
+	return bytes.Compare(r[i].hit.position[:], r[j].hit.position[:]) > 0
+}
+
+func (r *readers) Pop() any {
+	*r = (*r)[:len(*r)-1]
+	return nil
+}

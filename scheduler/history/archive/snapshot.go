@@ -1,0 +1,172 @@
+package archive
+
+import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"compress/gzip"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+// A snapshot is gzip with one JSON object per line: a header, the records, and a trailer. It has only ended runs,
+// missed firings and notes.
+const (
+	snapshotHeader = `{"yacron2_snapshot":1}`
+	maxLine        = 32 << 20 // bytes; the trailer has a time for each job
+)
+
+// trailer ends a snapshot.
+type trailer struct {
+	Records int                  `json:"records"` // their number
+	At      time.Time            `json:"at"`
+	Began   time.Time            `json:"began"` // this and the rest: see Coverage
+	Pruned  map[string]time.Time `json:"pruned,omitempty"`
+	Gaps    []history.Gap        `json:"gaps,omitempty"`
+}
+
+// ErrSnapshot means that a file is not a complete snapshot.
+var ErrSnapshot = errors.New("not a complete snapshot of yacron2")
+
+// ErrDiskFull means that the disk of the data directory is nearly full.
+var ErrDiskFull = errors.New("the disk of dataDir is nearly full")
+
+// Save writes a snapshot with all records that the archive has when it ends. A slow writer delays nothing else.
+func (a *Archive) Save(w io.Writer) error {
+	zip, _ := gzip.NewWriterLevel(w, gzip.BestSpeed) // the level is valid
+	lines := bytes.NewBufferString(snapshotHeader + "\n")
+	var end trailer
+	var err error
+	if a.file == nil {
+		end.At = a.cfg.Now()
+		for _, r := range a.cfg.Recent.Records() {
+			if data, err := pack(r); err == nil {
+				lines.Write(append(unpack(data), '\n'))
+				end.Records++
+			}
+		}
+	}
+	// A record that replaces another one gets a new number, so the log has it when it is read to its end.
+	for after, more := uint64(0), a.file != nil; more && err == nil; {
+		more, end.At = false, a.cfg.Now()
+		err = a.read(func(t *txn) error {
+			for number, data := range t.from(bucketLog, nil, encodeNumber(after+1)) {
+				if more = lines.Len() > 1<<20; more {
+					break
+				}
+				lines.Write(append(unpack(data), '\n'))
+				after, end.Records = decodeNumber(number), end.Records+1
+			}
+			return nil
+		})
+		if err == nil {
+			_, err = lines.WriteTo(zip)
+		}
+	}
+	c, failed := a.Coverage()
+	end.Began, end.Pruned, end.Gaps = c.Began, c.Pruned, c.Gaps
+	if err := cmp.Or(err, failed, json.NewEncoder(lines).Encode(map[string]trailer{"end": end})); err != nil {
+		return err // without the end of the gzip stream, so that the reader notices
+	}
+	_, err = lines.WriteTo(zip)
+	return cmp.Or(err, zip.Close())
+}
+
+// Restored counts the records of a snapshot.
+type Restored struct {
+	Records int // all of them
+	Added   int
+	TooOld  int // for Limits.MaxAge; the rest was known
+}
+
+// Restore adds the records of a snapshot. It checks all of it first: after ErrSnapshot, ErrNoFile and ErrDiskFull,
+// nothing has changed. After another error it can be repeated.
+func (a *Archive) Restore(ctx context.Context, snapshot io.Reader) (n Restored, err error) {
+	if a.file == nil {
+		return n, ErrNoFile
+	}
+	spool, err := os.CreateTemp(a.cfg.Dir, "snapshot-*")
+	if err != nil {
+		return n, err
+	}
+	if os.Remove(spool.Name()) != nil { // at once, so that a crash leaves nothing; Windows refuses that
+		defer os.Remove(spool.Name())
+	}
+	defer spool.Close()
+	upload := &io.LimitedReader{R: snapshot, N: max(0, diskOf(a.cfg.Dir).spare())}
+	end, err := readSnapshot(io.TeeReader(upload, spool), func([]history.Record) error { return ctx.Err() })
+	if upload.N == 0 {
+		return n, ErrDiskFull
+	}
+	if _, failed := spool.Seek(0, io.SeekStart); err != nil || failed != nil {
+		return n, cmp.Or(err, failed)
+	}
+	n.Records = end.Records
+	oldest := a.keeper.ageLimit()
+	_, err = readSnapshot(spool, func(records []history.Record) error {
+		if a.keeper.diskFull.Load() {
+			return errors.New("the disk has filled up: only a part of the snapshot was restored")
+		}
+		n.TooOld += len(records)
+		records = slices.DeleteFunc(records, func(r history.Record) bool {
+			return r.Time().Before(oldest) && (r.Note == nil || !r.Note.Standing)
+		})
+		n.TooOld -= len(records)
+		added, err := a.store(records)
+		n.Added += added
+		return cmp.Or(err, ctx.Err())
+	})
+	if err != nil {
+		return n, err
+	}
+	return n, a.inherit(Coverage{Began: end.Began, Pruned: end.Pruned, Gaps: end.Gaps}, end.At)
+}
+
+// readSnapshot passes the records of a snapshot to use, in chunks.
+func readSnapshot(r io.Reader, use func([]history.Record) error) (*trailer, error) {
+	invalid := func(format string, args ...any) (*trailer, error) {
+		return nil, fmt.Errorf("%w: "+format, append([]any{ErrSnapshot}, args...)...)
+	}
+	zip, err := gzip.NewReader(r)
+	if err != nil {
+		return invalid("it does not begin like one")
+	}
+	lines := bufio.NewScanner(zip)
+	lines.Buffer(nil, maxLine)
+	if !lines.Scan() || lines.Text() != snapshotHeader {
+		return invalid("it does not begin like one, or is from a newer version")
+	}
+	var records []history.Record
+	for n, size := 0, 0; lines.Scan() && lines.Err() == nil; n++ {
+		var line struct {
+			history.Record
+			End *trailer `json:"end"`
+		}
+		switch err := json.Unmarshal(lines.Bytes(), &line); {
+		case err != nil || line.End == nil && !line.Valid():
+			return invalid("line %d is not a record", n+2)
+		case line.End == nil:
+		case line.End.Records != n:
+			return invalid("it has %d records instead of %d", n, line.End.Records)
+		case lines.Scan() || lines.Err() != nil:
+			return invalid("its end is damaged")
+		default:
+			return line.End, use(records)
+		}
+		if records, size = append(records, line.Record), size+len(lines.Bytes()); len(records) == chunk || size > 1<<20 {
+			if err := use(records); err != nil {
+				return nil, err
+			}
+			records, size = records[:0], 0
+		}
+	}
+	return invalid("it is cut off or damaged: %v", cmp.Or(lines.Err(), io.ErrUnexpectedEOF))
+}

@@ -1,0 +1,75 @@
+package history
+
+import (
+	"cmp"
+	"crypto/rand"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"time"
+)
+
+// MaxNoteData is the largest Note.Data, in bytes.
+const MaxNoteData = 16 << 10
+
+// How many notes a DB retains: of one kind and job, and in all.
+const notesPerKind, notesInAll = 1000, 5000
+
+// Note is a record that the history stores and shares without knowing its meaning, such as an operator's action.
+// Versions before 0.3 ignore it.
+type Note struct {
+	ID   string    `json:"id"`   // notes with equal IDs are one note
+	Kind string    `json:"kind"` // says what Data is
+	Job  string    `json:"job,omitempty"`
+	Node string    `json:"node,omitempty"`
+	At   time.Time `json:"at"`
+	// Standing: the note applies until the next one with the same Kind, Job and Node. The archive keeps it until
+	// that one is pruned too.
+	Standing bool            `json:"standing,omitempty"`
+	Data     json.RawMessage `json:"data,omitempty"`
+}
+
+// list names the notes that share a limit.
+func (n *Note) list() string { return n.Kind + "\x00" + n.Job }
+
+func compareNotes(a, b *Note) int { return cmp.Or(a.At.Compare(b.At), cmp.Compare(a.ID, b.ID)) }
+
+// AddNote records a note, and gives it an ID if it has none. It returns an error if the note has no Kind, or if
+// Data is not JSON of at most MaxNoteData bytes.
+func (h *DB) AddNote(n Note) (err error) {
+	if n.ID == "" {
+		n.ID = fmt.Sprintf("%012x%s", n.At.UnixMilli(), rand.Text()[:16]) // IDs sort by time, like those of runs
+	}
+	if n.Data != nil {
+		n.Data, err = json.Marshal(n.Data) // its size as other nodes receive it
+	}
+	if err != nil || !(Record{Note: &n}).Valid() {
+		return fmt.Errorf("a note needs a kind, and JSON of at most %d bytes", MaxNoteData)
+	}
+	return h.change(func() {
+		if k := (&record[Note]{number: h.nextNumber(), value: n}); h.keepNote(k) {
+			h.publish(Entry{Number: k.number, Note: &k.value})
+		}
+	})
+}
+
+// keepNote stores a note of any node, and reports whether it was new; mu is held.
+func (h *DB) keepNote(k *record[Note]) bool {
+	n := &k.value
+	if slices.ContainsFunc(h.notes.of(n.list()), func(other *record[Note]) bool { return other.value.ID == n.ID }) {
+		return false
+	}
+	h.writer.put(noteKey(k), n)
+	h.feed(Record{Note: n})
+	h.notes.add(n.list(), k)
+	return true
+}
+
+func (h *DB) loadNote(name string, data []byte) error {
+	k := new(record[Note])
+	err := k.decode(name, data)
+	if err == nil {
+		h.notes.add(k.value.list(), k)
+	}
+	return err
+}

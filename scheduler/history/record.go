@@ -1,0 +1,157 @@
+package history
+
+import (
+	"slices"
+	"strings"
+	"time"
+)
+
+// Record is an ended run, a missed firing or a note. Exactly one field is set, and its value must not be changed.
+type Record struct {
+	Run    *Run    `json:"run,omitempty"`
+	Missed *Missed `json:"missed,omitempty"`
+	Note   *Note   `json:"note,omitempty"`
+}
+
+// StatusMissed is the status of a missed firing.
+const StatusMissed = "missed"
+
+// Job returns the name of the job; "" for a note that is about none.
+func (r Record) Job() string {
+	switch {
+	case r.Run != nil:
+		return r.Run.Job
+	case r.Missed != nil:
+		return r.Missed.Job
+	}
+	return r.Note.Job
+}
+
+// Node returns the node of a run, or the one that made another record.
+func (r Record) Node() string {
+	switch {
+	case r.Run != nil:
+		return r.Run.Node
+	case r.Missed != nil:
+		return r.Missed.Node
+	}
+	return r.Note.Node
+}
+
+// Status returns the outcome of a run, StatusMissed, or "" for a note.
+func (r Record) Status() string {
+	switch {
+	case r.Run != nil:
+		return string(r.Run.Outcome)
+	case r.Missed != nil:
+		return StatusMissed
+	}
+	return ""
+}
+
+// Time returns the start of a run, or its end if it had no start. For a missed firing it is the scheduled time.
+func (r Record) Time() time.Time {
+	switch {
+	case r.Note != nil:
+		return r.Note.At
+	case r.Missed != nil && r.Missed.Firing.IsZero():
+		return r.Missed.At
+	case r.Missed != nil:
+		return r.Missed.Firing
+	case r.Run.StartedAt.IsZero():
+		return r.Run.FinishedAt
+	}
+	return r.Run.StartedAt
+}
+
+// Valid reports whether a record from another node or a file is complete, and has names that can be indexed.
+func (r Record) Valid() bool {
+	var names []string
+	switch {
+	case r.Run != nil && r.Missed == nil && r.Note == nil && r.Run.ID != "" && r.Run.Job != "" && r.Run.Outcome != "":
+		names = []string{r.Run.ID, r.Run.Trigger}
+	case r.Run == nil && r.Missed != nil && r.Note == nil && r.Missed.Job != "":
+		names = []string{r.Missed.Code}
+	case r.Run == nil && r.Missed == nil && r.Note != nil && r.Note.ID != "" && r.Note.Kind != "" && len(r.Note.Data) <= MaxNoteData:
+		names = []string{r.Note.ID, r.Note.Kind}
+	default:
+		return false
+	}
+	return !slices.ContainsFunc(append(names, r.Job(), r.Node(), r.Status()), func(name string) bool {
+		return len(name) > 4*MaxName || strings.Contains(name, "\x00")
+	})
+}
+
+// Shortened returns a copy of the record with texts of at most MaxText bytes.
+func (r Record) Shortened() Record {
+	e := Entry{Run: r.Run, Missed: r.Missed}.shortened(MaxText)
+	return Record{e.Run, e.Missed, r.Note}
+}
+
+// Sink receives each record that a DB stores, to keep it for longer. Its methods must not block or call the DB.
+type Sink interface {
+	Keep(Record)
+	// SetGap replaces the gap with the same ID. A gap that does not end after its beginning is removed.
+	SetGap(Gap)
+}
+
+// Feed passes all later records to sink.
+func (h *DB) Feed(sink Sink) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.sink = sink
+}
+
+// feed passes a record to the sink, if there is one; mu is held.
+func (h *DB) feed(r Record) {
+	if h.sink != nil {
+		h.sink.Keep(r)
+	}
+}
+
+// Records returns the retained records of all nodes, unordered.
+func (h *DB) Records() []Record {
+	h.mu.RLock()
+	defer h.mu.RUnlock()
+	var all []Record
+	for _, r := range []records{h.own, h.others.records} {
+		for k := range r.runs.all {
+			all = append(all, Record{Run: &k.value})
+		}
+		for k := range r.missed.all {
+			all = append(all, Record{Missed: &k.value})
+		}
+	}
+	for k := range h.notes.all {
+		all = append(all, Record{Note: &k.value})
+	}
+	return all
+}
+
+// Trimmed returns, for each job that may have lost records to the limits, the time from which they are complete.
+func (h *DB) Trimmed() map[string]time.Time {
+	h.mu.RLock()
+	defer h.mu.RUnlock()
+	since := make(map[string]time.Time)
+	h.eachOldest(func(_ string, _ uint64, r Record) {
+		if r.Time().After(since[r.Job()]) {
+			since[r.Job()] = r.Time()
+		}
+	})
+	return since
+}
+
+// eachOldest visits the oldest record of each list that is at its limit; mu is held.
+func (h *DB) eachOldest(visit func(origin string, number uint64, r Record)) {
+	for _, r := range []records{h.own, h.others.records} {
+		for k := range r.runs.oldestOfFull {
+			visit(k.origin, k.number, Record{Run: &k.value})
+		}
+		for k := range r.missed.oldestOfFull {
+			visit(k.origin, k.number, Record{Missed: &k.value})
+		}
+	}
+	for k := range h.notes.oldestOfFull {
+		visit(k.origin, k.number, Record{Note: &k.value})
+	}
+}
