@@ -104,7 +104,7 @@ func (w *writer) keys(p part, keys []config.Key, prefix string) {
 }
 
 // shortTypes replaces the words of error messages by the usual terms.
-var shortTypes = strings.NewReplacer("true or false", "boolean", "whole number", "integer", "list of strings", "strings", "list of mappings", "mappings")
+var shortTypes = strings.NewReplacer("true or false", "boolean", "whole number", "integer")
 
 // typeOf returns the type of a key, with its range.
 func typeOf(k config.Key) string {

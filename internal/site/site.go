@@ -125,13 +125,16 @@ func readPages(root string) ([]*page, error) {
 
 // addPictures copies the pictures that pages may show.
 func (s *site) addPictures(root string) error {
-	names, err := filepath.Glob(filepath.Join(root, "website", "screenshots", "*.png"))
-	if err != nil {
-		return err
-	}
-	for _, name := range names {
-		if s.files["screenshots/"+filepath.Base(name)], err = os.ReadFile(name); err != nil {
+	website := os.DirFS(filepath.Join(root, "website"))
+	for _, pattern := range []string{"screenshots/*.png", "diagrams/*.svg"} {
+		names, err := fs.Glob(website, pattern)
+		if err != nil {
 			return err
+		}
+		for _, name := range names {
+			if s.files[name], err = fs.ReadFile(website, name); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
