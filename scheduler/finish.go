@@ -88,7 +88,7 @@ func (inst *instance) outcome(result run.Result, now time.Time) *history.Run {
 		}
 	}
 	for _, v := range inst.parameters {
-		record.Notes = append(record.Notes, "started with "+v.Key+"="+v.Value)
+		record.Notes = append(record.Notes, "started with "+v.Key+"="+run.Mask(v.Value, inst.secrets(nil)))
 	}
 	switch reason := failReason(inst.job.FailsWhen, result); {
 	case cancelled != nil:

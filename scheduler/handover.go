@@ -134,7 +134,7 @@ func (s *supervisor) adopt(r HandedRun) {
 	d, name := s.d, r.Record.Job
 	e := d.plan.entries[name]
 	if e == nil { // the job was removed since
-		e = &entry{name: name, lastJob: &Job{Name: name, FailsWhen: FailsWhen{NonzeroReturn: true}, KillTimeout: 30 * time.Second, MaxLineLength: 1 << 20}}
+		e = &entry{name: name, lastJob: &Job{Name: name, FailsWhen: FailsWhen{NonzeroReturn: true}, KillTimeout: 30 * time.Second, MaxLineLength: 1 << 20, MaskSecrets: true}}
 		d.plan.entries[name] = e
 	}
 	inst := s.add(e, e.lastJob, r.Record)

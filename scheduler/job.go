@@ -148,9 +148,11 @@ type Job struct {
 
 	CaptureStdout bool
 	CaptureStderr bool
-	SaveLimit     int    // lines retained per stream, ≥ 0
-	MaxLineLength int    // bytes without the newline, > 0
-	StreamPrefix  string // {job_name} and {stream_name} are replaced
+	SaveLimit     int      // lines retained per stream, ≥ 0
+	MaxLineLength int      // bytes without the newline, > 0
+	StreamPrefix  string   // {job_name} and {stream_name} are replaced
+	MaskSecrets   bool     // in captured output, and in the notes of runs
+	SecretEnv     []string // variables of the agent that the configuration reads secrets from
 
 	Environment      []EnvVar // env_file below defaults' and the job's environment, then the defaults of Parameters; jobs may share it
 	Parameters       []Parameter

@@ -63,6 +63,9 @@ func (inst *instance) spec(d *Dispatcher) run.Spec {
 		Stderr: d.cfg.Stderr,
 		Logger: d.log,
 	}
+	if job.MaskSecrets {
+		spec.Secrets = func() []string { return inst.secrets(d.cfg.Environ) }
+	}
 	if c := job.Crontab; c != nil {
 		spec.Input, spec.MergeStderr = c.Input, true
 		spec.SaveBytes = mailedBytes

@@ -57,6 +57,7 @@ func (b *jobBuilder) build() *scheduler.Job {
 	b.uses()
 	b.resources()
 	b.account()
+	b.job.SecretEnv = b.sourceEnv
 	if as := b.job.RunAs; as != nil && as.UID != nil && !b.host.IsSelf(*as.UID) {
 		b.job.WithheldEnv = b.secretEnv
 		b.warnWithheld()

@@ -100,6 +100,7 @@ type loader struct {
 	cfg        *Config       // the result so far
 	defaultJob scheduler.Job // with the built-in defaults
 	secretEnv  []string      // variables of the agent that hold secrets, sorted
+	sourceEnv  []string      // those of them that are sources of secret keys
 	limits     map[string]sharedLimit
 	clusterAt  pos // of the key cluster
 }
@@ -215,7 +216,7 @@ func (l *loader) assemble(roots []*file) *Config {
 	}
 	cfg.Heartbeat = receiver[report.Healthchecks](l, all, fileKeys, "heartbeat", nil)
 	l.defaultJob.StartingDeadline = cfg.StartingDeadline
-	l.secretEnv = secretVariables(jobs, all)
+	l.secretEnv, l.sourceEnv = secretVariables(jobs, all)
 	l.jobs(jobs)
 	cfg.Web = l.web(all.get("web"))
 	l.leaderJobs()

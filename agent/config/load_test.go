@@ -90,7 +90,7 @@ jobs:
 		Shell: "/bin/bash", ScheduleText: "5 * * * * 2050", DayMatch: schedule.DayMatchOr,
 		UTC: true, Timezone: "Asia/Kathmandu",
 		ConcurrencyPolicy: scheduler.Replace, ClusterPolicy: election.EveryNode,
-		CaptureStdout: true, SaveLimit: 1000, MaxLineLength: 20,
+		CaptureStdout: true, SaveLimit: 1000, MaxLineLength: 20, MaskSecrets: true,
 		Environment: []scheduler.EnvVar{{Key: "A", Value: "d"}, {Key: "E", Value: "x=y"}, {Key: "", Value: "odd"},
 			{Key: "F", Value: `"q"`}, {Key: "B", Value: "j"}, {Key: "C", Value: "j2"}},
 		User: &scheduler.Identity{Name: "alice"}, Group: &scheduler.Identity{ID: 7, IsID: true},

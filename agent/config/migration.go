@@ -15,7 +15,7 @@ var migrationHints = map[string]string{
 	"jobs.priority":              "write either nice, such as nice: 10, or one of idle, below-normal, normal, above-normal and high",
 	"jobs.monitorResources":      "remove it: the history records the CPU time and memory of each run",
 	"jobs.archiveOutput":         "remove it; saveLimit sets how many lines of output are kept",
-	"jobs.redactArchivedSecrets": "remove it: only output up to saveLimit is kept",
+	"jobs.redactArchivedSecrets": "remove it: secrets are masked unless maskSecrets is false",
 	"jobs.expand":                "write a task for each element, or one task whose command loops over them",
 	"jobs.type":                  "write command, sensor or approval",
 	"jobs.secrets":               "put the variables into an env_file that only the agent's account can read",

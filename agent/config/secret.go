@@ -38,17 +38,17 @@ func (l *loader) resolve(n *node, key string) error {
 }
 
 // secretVariables returns the sorted names of the agent's variables that contain secrets: those
-// referenced with fromEnvVar, and the CLI's token.
-func secretVariables(jobs []rawJob, top *node) []string {
-	names := map[string]bool{"YACRON2_HTTP_TOKEN": true}
-	visited := map[*node]bool{} // defaults are shared by many jobs
+// referenced with fromEnvVar, and the CLI's token. sources has those behind secret keys.
+func secretVariables(jobs []rawJob, top *node) (all, sources []string) {
+	names := map[string]bool{"YACRON2_HTTP_TOKEN": false} // true: a source
+	visited := map[*node]bool{}                           // defaults are shared by many jobs
 	var visit func(n *node)
 	visit = func(n *node) {
 		for _, e := range n.entries {
 			// Entries of environment also pass on ordinary variables, so their name decides.
 			if e.key == "fromEnvVar" && e.value.text != "" &&
 				(n.get("key") == nil || isSecretName(e.value.text)) {
-				names[e.value.text] = true
+				names[e.value.text] = names[e.value.text] || n.get("key") == nil
 			}
 			visit(e.value)
 		}
@@ -64,7 +64,13 @@ func secretVariables(jobs []rawJob, top *node) []string {
 		}
 	}
 	visit(top)
-	return slices.Sorted(maps.Keys(names))
+	all = slices.Sorted(maps.Keys(names))
+	for _, name := range all {
+		if names[name] {
+			sources = append(sources, name)
+		}
+	}
+	return all, sources
 }
 
 // warnIfPublic warns if a secret or key file is world-readable. If missing is true, it also warns if

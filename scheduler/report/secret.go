@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/url"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/yacron2/yacron2/internal/readfile"
@@ -111,4 +112,33 @@ func newRedactor(secrets ...string) *strings.Replacer {
 		}
 	}
 	return strings.NewReplacer(pairs...)
+}
+
+// SecretName reports whether the name of a variable or a header suggests a secret.
+func SecretName(name string) bool { return containsAny(name, "PASS", "SECRET", "TOKEN", "KEY") }
+
+// containsAny reports whether a name contains one of some upper-case words, in any case.
+func containsAny(name string, words ...string) bool {
+	name = strings.ToUpper(name)
+	return slices.ContainsFunc(words, func(word string) bool { return strings.Contains(name, word) })
+}
+
+// Secrets returns the secrets of the receivers, as far as they can be read. Of a webhook's headers it has only
+// those that carry credentials: masking the others would hide texts such as application/json. h may be nil.
+func (h *Hooks) Secrets() (values []string) {
+	for _, d := range h.deliveries("") {
+		if d.kind == "webhook" {
+			hook := *h.Webhook
+			hook.Headers = slices.DeleteFunc(slices.Clone(hook.Headers), func(h Header) bool {
+				return !SecretName(h.Name) && !containsAny(h.Name, "AUTH", "COOKIE", "SIGNATURE")
+			})
+			d.sources = hook.secrets()
+		}
+		for _, source := range d.sources {
+			if value, err := source.Resolve(); err == nil {
+				values = append(values, value)
+			}
+		}
+	}
+	return values
 }

@@ -62,6 +62,7 @@ type handedStream struct {
 	Discarded int      `json:"discarded,omitempty"`
 	Open      bool     `json:"open,omitempty"`
 	Pending   []byte   `json:"pending,omitempty"`
+	Held      []byte   `json:"held,omitempty"` // follows Pending, and may begin a secret
 	Skipping  bool     `json:"skipping,omitempty"`
 	TooLong   int      `json:"too_long,omitempty"`
 }

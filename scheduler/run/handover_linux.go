@@ -85,6 +85,9 @@ func (s *stream) detach() *handedStream {
 		if h.Skipping {
 			h.Pending = nil
 		}
+		if m := s.masker; m != nil {
+			h.Held = m.held[m.covered:]
+		}
 	case <-time.After(stuckWait): // the unfinished line is lost
 	}
 	s.log.mu.Lock()
@@ -112,6 +115,9 @@ func (s *stream) restore(h *handedStream) {
 	r.discarded += h.Discarded
 	r.open, s.pending, s.skipping, s.tooLong = h.Open, h.Pending, h.Skipping, h.TooLong
 	s.readAt = time.Now().UnixMilli()
+	if len(h.Held) > 0 {
+		s.take(h.Held)
+	}
 }
 
 // descriptors lists the descriptors that the run has.

@@ -61,6 +61,19 @@ func TestResumeAfterTheEnd(t *testing.T) {
 	}
 }
 
+func TestResumeMasksASplitSecret(t *testing.T) {
+	t.Parallel()
+	spec := shell(`printf 'ready\nhunter2'; until [ -e go ]; do sleep 0.01; done; echo hunter2`)
+	spec.Dir, spec.Secrets = t.TempDir(), func() []string { return []string{"hunter2hunter2"} }
+	p := Start(spec)
+	awaitLines(t, p, 1)
+	next := Resume(spec, detach(t, p))
+	touch(t, spec.Dir, "go")
+	if got := finish(t, next).Stdout.Text; got != "ready\n***\n" {
+		t.Errorf("the output is %q", got)
+	}
+}
+
 func TestResumeKillsACancelledRun(t *testing.T) {
 	t.Parallel()
 	p := Start(shell("trap '' TERM; echo ready; sleep 600"))

@@ -36,6 +36,10 @@ type Spec struct {
 	MaxLineLength int    // bytes without the newline; 0 or less: no limit
 	StreamPrefix  string // {job_name} and {stream_name} are replaced, {{ and }} are braces
 
+	// Secrets returns the texts to replace by *** in captured output; nil: none. It is called when a stream
+	// has its first output, so that silent runs do not pay for it.
+	Secrets func() []string
+
 	ExecutionTimeout time.Duration // 0: none
 	KillTimeout      time.Duration // from SIGTERM to SIGKILL of the group; 0: SIGKILL at once
 

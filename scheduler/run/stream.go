@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -56,6 +57,10 @@ type stream struct {
 	scratch  []byte // for decoding
 	readAt   int64  // of the newest chunk, see Line.At
 
+	// For masking; only the pump uses these.
+	secrets func() []string
+	masker  *masker // nil until the first chunk
+
 	// For long lines; only the pump uses these.
 	tempDir     string
 	spool       *spool // replaces pending; nil: the line is not long
@@ -80,6 +85,7 @@ func newStream(spec *Spec, tag uint8, p *Process) *stream {
 		done:     make(chan struct{}),
 		retained: newRetention(max(0, spec.SaveLimit), cmp.Or(spec.SaveBytes, defaultSaveBytes)),
 		tempDir:  spec.TempDir,
+		secrets:  spec.Secrets,
 	}
 }
 
@@ -104,9 +110,28 @@ func (s *stream) pump() {
 	}
 }
 
-// take handles one chunk of at most chunkSize bytes: lines first, then their re-emission in one Write.
+// take handles one chunk of at most chunkSize bytes.
 func (s *stream) take(b []byte) {
 	s.readAt = time.Now().UnixMilli()
+	if s.secrets == nil {
+		s.takeMasked(b)
+		return
+	}
+	s.mask(b, false)
+}
+
+// mask passes a chunk on without its secrets; last says that it ends the stream.
+func (s *stream) mask(b []byte, last bool) {
+	if s.masker == nil {
+		s.masker = newMasker(s.secrets())
+	}
+	for chunk := range slices.Chunk(s.masker.filter(b, last), chunkSize) {
+		s.takeMasked(chunk)
+	}
+}
+
+// takeMasked handles at most chunkSize bytes: lines first, then their re-emission in one Write.
+func (s *stream) takeMasked(b []byte) {
 	b = s.takeLong(b)
 	out := emission.Get().(*[]byte)
 	*out = s.feed((*out)[:0], b)
@@ -208,6 +233,9 @@ func (s *stream) finish() {
 	if s.handedOver.Load() {
 		close(s.done)
 		return
+	}
+	if s.masker != nil {
+		s.mask(nil, true)
 	}
 	if s.spool != nil {
 		s.endLong(false)

@@ -1,0 +1,53 @@
+package agent
+
+import (
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+
+	"github.com/yacron2/yacron2/agent/httpapi"
+)
+
+func TestSecretsAreMasked(t *testing.T) {
+	bodies := make(chan string, 2)
+	hook := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		bodies <- string(body)
+	}))
+	defer hook.Close()
+	t.Setenv("Cloud_Secret", "inherited-value")
+	t.Setenv("OTHER_HOOK", hook.URL+"/of-another-job")
+	a := startAgent(t, `
+defaults:
+  captureStdout: true
+  environment: [{key: db_password, value: configured-value}, {key: PIN_KEY, value: "1234567"}, {key: COLOUR, value: light-green}]
+  parameters: [{name: API_TOKEN}]
+  onSuccess:
+    report:
+      webhook:
+        url: {value: `+hook.URL+`/own}
+        headers: {Authorization: Bearer header-value, Accept: application/json}
+        body: "{{ stdout }}"
+jobs:
+  - name: masked
+    schedule: "@yearly"
+    command: &print echo $Cloud_Secret $db_password $API_TOKEN $OTHER_HOOK `+hook.URL+`/own header-value $PIN_KEY $COLOUR application/json
+  - {name: plain, schedule: "@yearly", command: *print, maskSecrets: false}
+  - {name: other, schedule: "@yearly", command: "true", healthchecks: {url: {fromEnvVar: OTHER_HOOK}}}
+`, "")
+	const public = " 1234567 light-green application/json\n"
+	for job, want := range map[string][2]string{
+		"masked": {"*** *** *** *** *** ***" + public, "***"},
+		"plain":  {"inherited-value configured-value parameter-value " + hook.URL + "/of-another-job " + hook.URL + "/own header-value" + public, "parameter-value"},
+	} {
+		httpapi.Order{Job: job, Parameters: map[string]string{"API_TOKEN": "parameter-value"}}.Execute(t.Context(), a.dispatcher)
+		if report := <-bodies; report != want[0] || a.output(job) != want[0] {
+			t.Errorf("%s: reported %q and kept %q, want %q", job, report, a.output(job), want[0])
+		}
+		if notes := strings.Join(a.runs(job)[0].Notes, ""); notes != "started with API_TOKEN="+want[1] {
+			t.Errorf("%s has the note %q", job, notes)
+		}
+	}
+}

@@ -1,0 +1,104 @@
+package run
+
+import (
+	"bytes"
+	"cmp"
+	"slices"
+	"strings"
+	"unicode/utf8"
+)
+
+const (
+	// minSecret is the length of the shortest secret that is masked, in characters. Shorter ones would hide
+	// ordinary words.
+	minSecret = 8
+
+	maskText = "***"
+)
+
+// masker replaces secrets in a stream, wherever its chunks end.
+type masker struct {
+	secrets [][]byte
+	held    []byte // the end of the last chunk, if it may begin a secret
+	covered int    // how many bytes of held belong to a secret that was masked already
+}
+
+// newMasker also masks each line of a secret by itself, because programs indent lines and change their ends.
+func newMasker(secrets []string) *masker {
+	var all []string
+	for _, secret := range secrets {
+		for _, part := range append(strings.Split(secret, "\n"), secret) {
+			if trimmed := strings.TrimSpace(part); utf8.RuneCountInString(trimmed) >= minSecret {
+				all = append(all, trimmed)
+			}
+		}
+	}
+	slices.Sort(all)
+	m := new(masker)
+	for _, secret := range slices.Compact(all) {
+		m.secrets = append(m.secrets, []byte(secret))
+	}
+	return m
+}
+
+// Mask replaces the secrets in a text, as in the output of a run.
+func Mask(text string, secrets []string) string {
+	return string(newMasker(secrets).filter([]byte(text), true))
+}
+
+// filter returns a chunk with its secrets replaced. Unless the chunk is the last one, an end that may begin a
+// secret is returned with the next. Secrets that overlap get one mask.
+func (m *masker) filter(chunk []byte, last bool) []byte {
+	if len(m.held) > 0 {
+		chunk = append(m.held, chunk...)
+	}
+	end := len(chunk)
+	if !last {
+		end = m.undecided(chunk)
+	}
+	var out []byte
+	done := m.covered
+	for _, found := range m.find(chunk, end) {
+		if found.from >= done {
+			out = append(append(out, chunk[done:found.from]...), maskText...)
+		}
+		done = max(done, found.to)
+	}
+	m.held, m.covered = bytes.Clone(chunk[end:]), max(0, done-end)
+	rest := chunk[min(done, end):end]
+	if out == nil {
+		return rest // without a copy
+	}
+	return append(out, rest...)
+}
+
+type match struct{ from, to int }
+
+// find returns the secrets that begin before end, in order.
+func (m *masker) find(text []byte, end int) (all []match) {
+	for _, secret := range m.secrets {
+		for at := 0; ; {
+			i := bytes.Index(text[at:], secret)
+			if i < 0 || at+i >= end {
+				break
+			}
+			all = append(all, match{at + i, at + i + len(secret)})
+			at += i + len(secret)
+		}
+	}
+	slices.SortFunc(all, func(a, b match) int { return cmp.Compare(a.from, b.from) })
+	return all
+}
+
+// undecided returns the first offset from which the text is an incomplete secret, or its length.
+func (m *masker) undecided(text []byte) int {
+	first := len(text)
+	for _, secret := range m.secrets {
+		for i := max(0, len(text)-len(secret)+1); i < first; i++ {
+			if text[i] == secret[0] && bytes.HasPrefix(secret, text[i:]) {
+				first = i
+			}
+		}
+	}
+	return first
+}
