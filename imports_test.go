@@ -29,11 +29,12 @@ var mayImport = map[string][]string{
 	// Only the agent sees its parts together.
 	"agent": {"agent/...", "api", "election", "gossip/...", "lease/...", "ledger", "scheduler/...", "store",
 		"internal/notify", "internal/pki", "internal/readfile", "internal/version"},
-	"agent/httpapi": {"agent/config", "agent/feed", "agent/logging", "api", "ui", "election", "gossip", "scheduler/...",
+	"agent/httpapi": {"agent/config", "agent/drain", "agent/feed", "agent/logging", "api", "ui", "election", "gossip", "scheduler/...",
 		"internal/bind", "internal/exposition", "internal/timetext", "internal/readfile", "internal/version"},
 	"agent/metrics":   {"agent/config", "api", "election", "scheduler", "scheduler/history", "internal/exposition", "internal/version"},
 	"agent/alarm":     {"election", "scheduler", "scheduler/history", "scheduler/report", "internal/notify"},
 	"agent/logging":   {"agent/config", "agent/feed", "api"},
+	"agent/drain":     {"election", "store", "internal/notify"},
 	"agent/boot":      {},
 	"agent/reporting": {"agent/config", "api", "election", "scheduler", "scheduler/history", "scheduler/report", "scheduler/run"},
 	"agent/tlscheck":  {"agent/config", "internal/pki", "internal/readfile"},

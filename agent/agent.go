@@ -17,6 +17,7 @@ import (
 	"github.com/yacron2/yacron2/agent/alarm"
 	"github.com/yacron2/yacron2/agent/boot"
 	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/agent/drain"
 	"github.com/yacron2/yacron2/agent/httpapi"
 	"github.com/yacron2/yacron2/agent/logging"
 	"github.com/yacron2/yacron2/agent/metrics"
@@ -45,6 +46,7 @@ type Agent struct {
 	archive      *archive.Archive
 	voting       voting
 	settings     *store.Settings
+	drains       *drain.List
 	dispatcher   *scheduler.Dispatcher
 	ledger       *ledger.Ledger // the records of all nodes
 	coordination *coordination
@@ -158,6 +160,7 @@ func (a *Agent) Start(ctx context.Context) error {
 	a.reports.Resume(a.log)
 	a.alarms.Start()
 	a.archive.Start()
+	a.drains.Start()
 	a.web.Start() // after the dispatcher: a client that gets an answer can start jobs
 	if !a.opts.Dev {
 		a.watch = watch.Start(a.log, a.fileMatters, a.reloadIfChanged)

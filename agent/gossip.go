@@ -79,6 +79,7 @@ func (a *Agent) newGossip(cluster *config.Cluster, set jobSet, replica *gossip.R
 	if err != nil {
 		return nil, err
 	}
+	a.drains.Attach(m.SetDrained)
 	return &gossipBackend{Manager: m, log: a.log, settings: a.settings}, nil
 }
 

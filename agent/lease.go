@@ -12,12 +12,19 @@ import (
 	"github.com/yacron2/yacron2/lease/etcd"
 	"github.com/yacron2/yacron2/lease/kubernetes"
 	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/store"
 )
 
 // leaseBackend adapts a lease manager to the backend interface.
 type leaseBackend struct {
 	*lease.Manager
-	log hclog.Logger
+	log      hclog.Logger
+	settings *store.Settings
+}
+
+// Watch keeps the settings in the same store.
+func (b *leaseBackend) Watch(w store.Watcher) {
+	b.Manager.Watch(b.settings.Share(b.Manager, func() bool { return b.View().IsLeader() }, w))
 }
 
 // Adopt also rechecks the credentials, so that a reload picks up renewals.
@@ -124,7 +131,8 @@ func (a *Agent) newLease(cluster *config.Cluster, set jobSet) (backend, error) {
 		_ = store.Close() // it holds nothing yet
 		return nil, err
 	}
-	return &leaseBackend{Manager: m, log: a.log}, nil
+	a.drains.Attach(m.SetDrained)
+	return &leaseBackend{Manager: m, log: a.log, settings: a.settings}, nil
 }
 
 // checkLease checks that the section's backend could start now. An unreachable store is not an error.

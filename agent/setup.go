@@ -15,6 +15,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent/alarm"
 	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/agent/drain"
 	"github.com/yacron2/yacron2/agent/httpapi"
 	"github.com/yacron2/yacron2/agent/metrics"
 	"github.com/yacron2/yacron2/agent/reporting"
@@ -124,6 +125,11 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 		dispatcher.SetCoordinator(c)
 		a.events.ViewChanged()
 	}, dispatcher.AwaitClaims)
+	const drainedValue = "drained"
+	a.drains = drain.New(drain.Config{
+		Settings: a.settings, Saved: hist.Values()[drainedValue], Save: func(list []byte) { hist.SetValue(drainedValue, list) },
+		Node: a.node, View: a.coordination.View, AwaitRuns: dispatcher.AwaitRuns, Logger: log.Named("cluster"),
+	})
 	a.ledger = ledger.New(ledger.Config{
 		Node: a.node, Store: hist, Logger: log, Output: a.output, Answer: a.answer, Compared: a.archive.CatchUp,
 		Removed: func(node string) bool { return scheduler.Removed(a.coordination.View(), node) },
@@ -152,6 +158,7 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 		Archive:      a.archive,
 		Records:      records{a},
 		Cluster:      clusterState{a.coordination, a},
+		Drains:       a.drains,
 		Certificates: a.certificates,
 		Events:       a.events,
 		Log:          a.logs,
@@ -173,6 +180,7 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 	})
 	a.down.push("scheduler", dispatcher.Stop)
 	a.down.push("alarms", a.alarms.Stop)
+	a.down.push("drains", a.drains.Stop)
 
 	web, err := httpapi.NewSettings(cfg.Web, a.node())
 	if err != nil {

@@ -46,6 +46,8 @@ type Cluster struct {
 	// Agreeing counts the nodes in mutual agreement, including this one. Quorum is based on this count,
 	// which is not the number of peers with status agreed.
 	Agreeing int `json:"agreeing,omitempty"`
+	// Drained lists the nodes that are out of service, whatever the backend.
+	Drained []Drain `json:"drained,omitempty"`
 	// Certificates are those that this node uses, whatever the backend.
 	Certificates []Certificate `json:"certificates,omitempty"`
 	// Troubles describes problems that keep this node from working, or soon will.

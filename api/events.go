@@ -67,6 +67,7 @@ type Role struct {
 	Quorate  bool       `json:"quorate"`
 	Conflict bool       `json:"conflict"`
 	Stopping bool       `json:"stopping,omitempty"`
+	Drained  []string   `json:"drained,omitempty"` // the names of all drained nodes
 
 	ConflictNames       []string `json:"conflict_names,omitempty"`
 	ConflictingSizes    []int    `json:"conflicting_sizes,omitempty"`

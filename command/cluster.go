@@ -37,7 +37,7 @@ configured cluster is not running, 2 invalid usage.`)
 		result := membership{
 			Enabled: cluster.Enabled, Error: cluster.Error, Backend: cluster.Backend, Node: cluster.NodeName,
 			ClusterSize: cluster.ClusterSize, Quorum: cluster.Quorum, Quorate: cluster.Quorate,
-			Leader: cluster.Leader, Members: members(&cluster), Advice: advice(&cluster),
+			Leader: cluster.Leader, Members: members(&cluster), Drained: cluster.Drained, Advice: advice(&cluster),
 		}
 		return cmp.Or(show(c, result, err, func(result membership) {
 			if !c.clusterOff(&cluster) {
@@ -58,6 +58,7 @@ type member struct {
 	LastSeen  api.Instant    `json:"last_seen"`
 	LastError api.NullString `json:"last_error"`
 	Stopping  bool           `json:"stopping"`
+	Drained   bool           `json:"drained,omitempty"`
 	Tags      []string       `json:"tags,omitempty"`
 	Clock     *api.Clock     `json:"clock"` // null while it is not known
 }
@@ -73,6 +74,7 @@ type membership struct {
 	Quorate     bool           `json:"quorate"`
 	Leader      api.NullString `json:"leader"`
 	Members     []member       `json:"members"`
+	Drained     []api.Drain    `json:"drained,omitempty"`
 	Advice      []string       `json:"advice,omitempty"` // what is wrong, and what to do
 }
 
@@ -95,6 +97,9 @@ func members(cluster *api.Cluster) []member {
 			LastSeen: p.LastSeen, LastError: p.LastError, Stopping: p.Stopping, Clock: p.Clock, Tags: p.Tags,
 		})
 	}
+	for i, m := range list {
+		list[i].Drained = drainOf(cluster, string(m.Node)) != nil
+	}
 	return list
 }
 
@@ -105,6 +110,7 @@ func (c *command) memberRow(m member) []string {
 	case m.Stopping:
 		m.Status += ", stopping"
 	}
+	m.Status += textIf(m.Drained, ", drained")
 	host, seen := string(m.Host), ago(m.LastSeen.Time, c.Now())
 	if m.Host == "" {
 		host, seen = "(asked)", "now"
@@ -125,6 +131,9 @@ func (c *command) printHeadline(cluster *api.Cluster) {
 		{"Asked", cluster.NodeName + ", backend " + cluster.Backend},
 		{"Quorum", quorumText(cluster)},
 		{"Leader", leaderText(cluster)},
+	}
+	for _, d := range cluster.Drained {
+		rows = append(rows, [2]string{"Drained", drainText(d)})
 	}
 	for _, text := range conflicts(cluster) {
 		rows = append(rows, [2]string{"CONFLICT", text})

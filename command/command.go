@@ -43,6 +43,7 @@ const (
 	argNone argument = iota
 	argJob
 	argJobs // one job, or none if options choose several
+	argNode // one node, or none
 	argPaths
 	argShell
 	argSubcommand

@@ -102,5 +102,6 @@ func roleText(r *api.Role) string {
 	case r.Leader != "":
 		text = string(r.Leader) + " leads"
 	}
-	return text + textIf(!r.Quorate, ", no quorum") + textIf(r.Conflict, ", CONFLICT") + textIf(r.Stopping, ", stopping")
+	return text + textIf(!r.Quorate, ", no quorum") + textIf(r.Conflict, ", CONFLICT") + textIf(r.Stopping, ", stopping") +
+		prefixed(", drained: ", strings.Join(r.Drained, ", "))
 }

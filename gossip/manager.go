@@ -266,6 +266,11 @@ func (m *Manager) SetTags(tags []string) {
 	m.table.update(func(s *ownState) { s.Tags = tags })
 }
 
+// SetDrained replaces election.State.Drained. The peers get that list from the store.
+func (m *Manager) SetDrained(nodes []string) {
+	m.table.update(func(s *ownState) { s.Drained = nodes })
+}
+
 func (m *Manager) count(name ...string) {
 	m.cfg.Metrics.IncrCounter(metricKey(name...), 1)
 }

@@ -241,7 +241,7 @@ func (m *Manager) observe(ctx context.Context) time.Duration {
 // when it may take over an unchanged record.
 func (m *Manager) nextRead() time.Duration {
 	at := m.read + m.cfg.Timing.Observe
-	if r := m.snapshot.Record; m.phase == running && r.TTL > 0 && r.Holder != "" {
+	if r := m.snapshot.Record; m.candidate() && r.TTL > 0 && r.Holder != "" {
 		return min(at, m.recordSince+r.TTL)
 	}
 	return at
@@ -251,7 +251,7 @@ func (m *Manager) nextRead() time.Duration {
 func (m *Manager) mayAcquire(now time.Duration) bool {
 	r := m.snapshot.Record
 	free := r.Holder == "" && now >= m.deletedHeldUntil || r.Own || r.TTL > 0 && now >= m.recordSince+r.TTL
-	return free && m.hold == nil && m.phase == running
+	return free && m.hold == nil && m.candidate()
 }
 
 // readRecord replaces the snapshot.
@@ -307,13 +307,14 @@ func (m *Manager) acquire(ctx context.Context) error {
 	return nil
 }
 
-// release frees the record after this process has resigned. It returns the pause after a failure, else 0.
+// release frees the record once this process no longer wants it. It returns the pause after a failure, else 0.
 func (m *Manager) release(ctx context.Context) time.Duration {
-	if m.phase == running {
+	if m.candidate() {
 		return 0
 	}
 	if hold := m.hold; hold != nil {
 		started := m.clock()
+		m.releasing = true
 		err := m.call(ctx, "release", func(ctx context.Context) error { return m.store.Release(ctx, *hold) })
 		if err != nil && !errors.Is(err, ErrLost) && m.clock() < m.renewed+hold.Duration {
 			return m.failed(ctx, "releasing the lease", err, started)
@@ -323,6 +324,8 @@ func (m *Manager) release(ctx context.Context) time.Duration {
 		m.hold, m.stale = nil, true
 		m.publish()
 	}
-	m.releasedOnce.Do(func() { close(m.released) })
+	if m.releasing = false; m.phase != running {
+		m.releasedOnce.Do(func() { close(m.released) })
+	}
 	return 0
 }

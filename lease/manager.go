@@ -53,9 +53,10 @@ type Manager struct {
 	expires      time.Duration // when view must be recomputed; 0: never
 	expiry       *time.Timer   // fires then
 
-	hold    *Hold
-	renewed time.Duration // when the newest successful renewal was sent
-	next    time.Duration // when the next renewal is due
+	releasing bool // a request to free hold was sent, and may have succeeded
+	hold      *Hold
+	renewed   time.Duration // when the newest successful renewal was sent
+	next      time.Duration // when the next renewal is due
 
 	snapshot Snapshot
 	read     time.Duration // when the newest successful read was sent

@@ -61,7 +61,10 @@ type presence struct {
 
 	heard     map[core.Holder]string // replaced, never changed
 	reachable bool
+	yields    bool          // this node leaves the lease to the others
 	listened  time.Duration // when these were worked out
+
+	drained []string
 }
 
 // saw takes the value of a heartbeat key.
@@ -132,6 +135,11 @@ func (m *Manager) listen(l *election.Lease, now time.Duration) (changed bool) {
 		}
 	}
 	slices.SortFunc(l.Candidates, func(a, b election.Candidate) int { return cmp.Compare(a.NodeName, b.NodeName) })
+	l.Others = p.others(me)
+	if yields := p.mustYield(me, l.Others, heard); yields != p.yields {
+		p.yields, m.stale = yields, true
+		m.wake()
+	}
 	reachable := l.Fresh && !l.Full && !m.unwritten && m.phase != stopped
 	changed = reachable != p.reachable || !maps.Equal(heard, p.heard)
 	p.heard, p.reachable, p.listened = heard, reachable, now
@@ -167,7 +175,7 @@ func (m *Manager) keepBeating(ctx context.Context) {
 		_, stored := p.beats[m.cfg.Identity.NodeName]
 		// A heartbeat also finds out whether a failing store accepts writes again.
 		needed := m.unwritten || !stored && now-p.sentAt < beatAge/2 || !reflect.DeepEqual(m.ownBeat(), p.sent)
-		due, placed, fresh := now-p.sentAt >= pause, m.jobs.Placed, m.view.Quorate()
+		due, placed, fresh := now-p.sentAt >= pause, m.jobs.Placed || len(p.drained) > 0, m.view.Quorate()
 		m.mu.Unlock()
 		if fresh && (needed || due && (placed || w != nil && w.Busy())) {
 			m.beat(ctx, false)
@@ -190,7 +198,9 @@ func (m *Manager) beat(ctx context.Context, final bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	p.sent, p.sentAt = b, now
-	p.saw(own, value, now)
+	if p.saw(own, value, now); p.yields {
+		m.publish()
+	}
 }
 
 // dropBeats removes the heartbeats of other nodes that have not changed for beatAge. mu is held.

@@ -2,6 +2,7 @@ package lease
 
 import (
 	"reflect"
+	"slices"
 	"time"
 
 	"github.com/yacron2/yacron2/election"
@@ -13,7 +14,7 @@ func (m *Manager) leadsUntil() time.Duration { return m.renewed + m.hold.Duratio
 
 // leads reports whether this process may act as the leader. mu is held.
 func (m *Manager) leads(now time.Duration) bool {
-	return m.phase == running && m.hold != nil && m.hold.Duration >= m.cfg.Timing.Floor && now < m.leadsUntil()
+	return m.candidate() && m.hold != nil && m.hold.Duration >= m.cfg.Timing.Floor && now < m.leadsUntil()
 }
 
 // publish recomputes the view. mu is held.
@@ -41,6 +42,9 @@ func (m *Manager) publish() {
 		m.expires = fresh
 	}
 	heard := m.listen(&l, now)
+	if l.Leading && m.presence.yields {
+		l.Leading, l.Expiry = false, time.Time{}
+	}
 	before, was := m.view, &election.Lease{Fresh: true}
 	if before != nil {
 		was = before.Lease()
@@ -53,6 +57,7 @@ func (m *Manager) publish() {
 		Tags:        m.jobs.Tags,
 		ElectLeader: true,
 		Stopping:    m.phase != running,
+		Drained:     m.presence.drained,
 		Lease:       &l,
 	})
 	m.report(was, &l)
@@ -81,7 +86,7 @@ func (m *Manager) expire() {
 // each renewal, cannot.
 func differs(a, b *election.View) bool {
 	x, y := *a.Lease(), *b.Lease()
-	return a.JobSetID() != b.JobSetID() || a.Stopping() != b.Stopping() ||
+	return a.JobSetID() != b.JobSetID() || a.Stopping() != b.Stopping() || !slices.Equal(a.State().Drained, b.State().Drained) ||
 		x.Fresh != y.Fresh || x.Leading != y.Leading || x.Own != y.Own || x.Full != y.Full || x.Holder != y.Holder || x.HolderID != y.HolderID ||
 		!reflect.DeepEqual(x.Candidates, y.Candidates)
 }
@@ -112,6 +117,8 @@ func (m *Manager) report(was, l *election.Lease) {
 			m.log.Info("this node leads now", "token", m.hold.Token, "expiry", l.Expiry.UTC().Format(time.RFC3339))
 		case m.phase != running:
 			m.log.Info("this node no longer leads: shutting down")
+		case m.presence.yields:
+			m.log.Info("this node no longer leads: it is drained")
 		default:
 			m.log.Warn("this node no longer leads", "holder", l.Holder)
 		}

@@ -3,7 +3,10 @@ package scheduler
 import (
 	"context"
 	"errors"
+	"maps"
 	"time"
+
+	"github.com/yacron2/yacron2/core"
 )
 
 // phase is the life-cycle state of a Dispatcher.
@@ -63,6 +66,21 @@ func (d *Dispatcher) Drain(ctx context.Context) error {
 }
 
 func (d *Dispatcher) drained() bool { return d.busy+d.stores.granting == 0 }
+
+// AwaitRuns takes in the newest view, and waits for the runs that this node has been granted until then, or for ctx.
+func (d *Dispatcher) AwaitRuns(ctx context.Context) error {
+	d.pass()
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if err := d.await(ctx, func() bool { return d.stores.granting == 0 }); err != nil {
+		return err
+	}
+	runs := maps.Clone(d.runs.byRun)
+	return d.await(ctx, func() bool {
+		maps.DeleteFunc(runs, func(run core.Run, inst *instance) bool { return d.runs.byRun[run] != inst })
+		return len(runs) == 0
+	})
+}
 
 // AwaitClaims waits until no grant is being written, or for ctx. It is called before the coordinator is
 // removed: work that is granted by then still starts here.

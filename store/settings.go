@@ -18,7 +18,7 @@ const settingPrefix = "\x03"
 // A Setting whose value could not be read is read again after a random pause of up to these.
 const rereadMin, rereadMax = 50 * time.Millisecond, 2 * time.Second
 
-// ErrNoStore means that the agent is in a cluster whose store is not running, or can't keep a Setting.
+// ErrNoStore means that the agent is in a cluster whose store is not running.
 var ErrNoStore = errors.New("the cluster's store is not available")
 
 // Settings keeps values that the nodes agree on besides the states of the jobs, such as the list of members. They

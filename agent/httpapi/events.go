@@ -134,11 +134,15 @@ func (e *Events) publish(event api.Event) {
 func (e *Events) ViewChanged() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	c := apiCluster(e.state())
+	view, failure := e.state()
+	c := apiCluster(view, failure)
 	at := api.At(time.Now())
 	role := api.Role{
 		Enabled: c.Enabled, Leader: c.Leader, IsLeader: c.IsLeader, Quorate: c.Quorate, Conflict: c.Conflict, Stopping: c.Stopping,
 		ConflictNames: c.ConflictNames, ConflictingSizes: c.ConflictingSizes, ConflictingPolicies: c.ConflictingPolicies, Error: c.Error,
+	}
+	if view != nil {
+		role.Drained = view.State().Drained
 	}
 	if !reflect.DeepEqual(role, e.role) {
 		e.role = role

@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/agent/drain"
 	"github.com/yacron2/yacron2/agent/logging"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
@@ -33,6 +34,7 @@ type Config struct {
 	Archive      *archive.Archive
 	Records      Records
 	Cluster      Cluster
+	Drains       *drain.List
 	Certificates func() []api.Certificate // in use
 	Events       *Events
 	Log          *logging.Log
@@ -173,6 +175,8 @@ func (h *handler) routes() router {
 		{method: http.MethodGet, pattern: "/openapi.yaml", handler: h.description, limited: noJobs},
 		{method: http.MethodGet, pattern: pathMetrics, handler: h.metrics, on: h.metricsOn, limited: refused},
 		{method: http.MethodGet, pattern: "/config/status", handler: h.configStatus, limited: filters},
+		{method: http.MethodPost, pattern: "/drain", handler: h.drain},
+		{method: http.MethodPost, pattern: "/undrain", handler: h.undrain},
 		{method: http.MethodPost, pattern: "/reload", handler: h.reloadConfig},
 		{method: http.MethodGet, pattern: pathPage, handler: h.dashboard, on: h.dashboardOn, limited: noJobs},
 		{method: http.MethodGet, pattern: pathFiles + "{file}", handler: h.dashboard, on: h.dashboardOn, limited: noJobs},

@@ -851,6 +851,41 @@ paths:
         "421": {$ref: "#/components/responses/Misdirected"}
         "429": {$ref: "#/components/responses/TooMany"}
 
+  /drain:
+    post:
+      operationId: drainNode
+      tags: [cluster]
+      summary: Take a node out of service. GET /cluster shows when it is done.
+      parameters:
+        - {name: node, in: query, description: The name of the node. The default is this one., schema: {type: string}}
+        - {name: force, in: query, description: Also if it is the last node that can run some job., schema: {type: boolean}}
+      responses:
+        "200": {description: The change is stored., content: {application/json: {schema: {$ref: "#/components/schemas/DrainResult"}}}}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/TooMany"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /undrain:
+    post:
+      operationId: undrainNode
+      tags: [cluster]
+      summary: Put a node back into service.
+      parameters:
+        - {name: node, in: query, description: The name of the node. The default is this one., schema: {type: string}}
+      responses:
+        "200": {description: The change is stored., content: {application/json: {schema: {$ref: "#/components/schemas/DrainResult"}}}}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/TooMany"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
   /fleet:
     get:
       operationId: getFleet
@@ -1358,6 +1393,7 @@ components:
         quorate: {type: boolean}
         conflict: {type: boolean}
         stopping: {type: boolean}
+        drained: {type: array, items: {type: string}}
         conflict_names: {type: array, items: {type: string}}
         conflicting_sizes: {type: array, items: {type: integer}}
         conflicting_policies: {type: array, items: {type: string}}
@@ -1473,11 +1509,32 @@ components:
             properties:
               use: {type: string, enum: [cluster, cluster_ca, web]}
               expires: {$ref: "#/components/schemas/Instant"}
+        drained: {$ref: "#/components/schemas/Drained"}
         troubles:
           type: array
           description: Problems that keep this node from working, or soon will. Absent if there are none.
           items: {type: string}
         error: {type: string}
+    Drained:
+      type: array
+      description: The nodes that are out of service. Absent if there are none.
+      items:
+        type: object
+        required: [node, since]
+        additionalProperties: false
+        properties:
+          node: {type: string}
+          since: {$ref: "#/components/schemas/Instant"}
+          by: {type: string}
+          done: {type: boolean, description: "The node has handed over, and the runs that it had then have ended."}
+          running: {type: array, items: {type: string}, description: The jobs that it runs until then.}
+    DrainResult:
+      type: object
+      required: [node]
+      additionalProperties: false
+      properties:
+        node: {type: string}
+        drained: {$ref: "#/components/schemas/Drained"}
     Peer:
       type: object
       required: [host, status, job_set_id, node_name, last_seen, last_error, mismatch_streak]

@@ -74,3 +74,12 @@ func TestUses(t *testing.T) {
 		f.check(t)
 	})
 }
+
+func TestDrain(t *testing.T) {
+	t.Parallel()
+	onEach(t, false, func(t *testing.T, build builder) {
+		f := build(t, steady, testcluster.DrainJobs).durable(3)
+		f.Start()
+		testcluster.CheckDrain(t, f.Cluster, f.awaitLeader(t, f.Nodes...))
+	})
+}

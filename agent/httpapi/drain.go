@@ -1,0 +1,99 @@
+package httpapi
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/yacron2/yacron2/agent/drain"
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+// drainTimeout is how long a change of the drained nodes waits for the cluster's store.
+const drainTimeout = 5 * time.Second
+
+// drain takes a node out of service.
+func (h *handler) drain(w http.ResponseWriter, r *http.Request) error {
+	view, node, err := h.drainTarget(r)
+	switch {
+	case err != nil:
+		return err
+	case !view.Knows(node):
+		return bareError(http.StatusNotFound, "no node "+quoteName(node)+" is known: see yacron2 members")
+	}
+	if jobs := h.jobsThatNeed(view, node); len(jobs) > 0 && !view.Drained(node) && r.URL.Query().Get("force") != "true" {
+		if len(jobs) > 5 {
+			jobs = append(jobs[:5], fmt.Sprintf("and %d more", len(jobs)-5))
+		}
+		return conflict(fmt.Sprintf("%s is the last node that can run %s: with -force it is drained, and goes on starting these jobs while it is up",
+			node, strings.Join(jobs, ", ")))
+	}
+	return h.changeDrains(w, r, "drain", node, func(ctx context.Context) error { return h.Drains.Drain(ctx, node, tokenOf(r).name) })
+}
+
+// undrain puts a node back into service.
+func (h *handler) undrain(w http.ResponseWriter, r *http.Request) error {
+	view, node, err := h.drainTarget(r)
+	switch {
+	case err != nil:
+		return err
+	case !view.Knows(node) && !view.Drained(node):
+		return bareError(http.StatusNotFound, "no node "+quoteName(node)+" is known: see yacron2 members")
+	}
+	return h.changeDrains(w, r, "undrain", node, func(ctx context.Context) error { return h.Drains.Undrain(ctx, node) })
+}
+
+// drainTarget returns the node that a request names, by default this one.
+func (h *handler) drainTarget(r *http.Request) (*election.View, string, error) {
+	view := h.view()
+	switch {
+	case !h.elects():
+		return nil, "", conflict("without leader election no other node takes over: use yacron2 job pause -all")
+	case view == nil:
+		return nil, "", unavailable("this agent's cluster is not running")
+	}
+	return view, cmp.Or(r.URL.Query().Get("node"), view.NodeName()), nil
+}
+
+// jobsThatNeed returns the jobs that only one node can take.
+func (h *handler) jobsThatNeed(view *election.View, node string) (names []string) {
+	for _, job := range h.Current().Jobs {
+		if job.Enabled && job.ClusterPolicy != election.EveryNode && view.NeedsNode(node, job.Nodes) {
+			names = append(names, job.Name)
+		}
+	}
+	return names
+}
+
+func (h *handler) changeDrains(w http.ResponseWriter, r *http.Request, action, node string, change func(context.Context) error) error {
+	ctx, cancel := context.WithTimeout(r.Context(), drainTimeout)
+	defer cancel()
+	if err := change(ctx); errors.Is(err, drain.ErrTooMany) {
+		return conflict(err.Error())
+	} else if err != nil {
+		return unavailable("the cluster has not confirmed the change, which may still take effect: " + err.Error())
+	}
+	h.logRequest(r, "")
+	_ = action
+	return h.json(w, api.DrainResult{Node: node, Drained: h.apiDrains()})
+}
+
+// apiDrains returns the drained nodes.
+func (h *handler) apiDrains() []api.Drain {
+	return each(h.Drains.Entries(), func(e drain.Entry) api.Drain {
+		d := api.Drain{Node: e.Node, Since: api.At(e.Since), By: e.By, Done: e.Done}
+		for _, job := range h.Current().Jobs {
+			if !e.Done && slices.ContainsFunc(h.History.Running(job.Name), func(r history.Run) bool { return r.Node == e.Node }) {
+				d.Running = append(d.Running, job.Name)
+			}
+		}
+		return d
+	})
+}

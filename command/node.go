@@ -1,0 +1,111 @@
+package command
+
+import (
+	"context"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/yacron2/yacron2/api"
+)
+
+// drainPoll is how often node drain asks whether the node is done.
+const drainPoll = 200 * time.Millisecond
+
+func nodeDrainCommand(c *command) action {
+	c.describe("Take a node out of service for maintenance", "[options] [NODE]", `
+Drains a node, by default the connected one, and waits until its runs have
+ended. The node keeps its vote, and hands over leadership and its jobs. It then
+starts only EveryNode jobs, manual starts, and jobs that no other node can run.
+It stays drained across restarts, until yacron2 node undrain.
+
+Exit codes: 0 drained, 1 the request failed or the node was not done in time,
+2 invalid usage.`)
+	deadline := c.flags.Duration("deadline", time.Hour, "How long to wait, as a `DURATION`; an hour by default. After that the node stays drained, and its runs continue.")
+	detach := c.flags.Bool("detach", false, "Do not wait for the node's runs.")
+	force := c.flags.Bool("force", false, "Drain the node even if it is the last one that can run some job.")
+	return func(ctx context.Context) error {
+		if *deadline <= 0 {
+			return usagef("-deadline=%s: must be positive; -detach does not wait", *deadline)
+		}
+		result, err := c.client.Drain(ctx, strings.Join(c.args, ""), *force)
+		if err != nil {
+			return drainError(err)
+		}
+		if *detach {
+			c.printf("Draining %s. yacron2 members shows when it is done.\n", plain(result.Node))
+			return nil
+		}
+		if err := c.awaitDrain(ctx, result.Node, *deadline); err != nil {
+			return err
+		}
+		c.printf("Drained %[1]s. After the maintenance, run: yacron2 node undrain %[1]s\n", plain(result.Node))
+		return nil
+	}
+}
+
+// awaitDrain waits until a node has confirmed its drain.
+func (c *command) awaitDrain(ctx context.Context, node string, limit time.Duration) error {
+	deadline, shown := time.After(limit), ""
+	for {
+		cluster, err := c.client.Cluster(ctx)
+		drain, waits := drainOf(&cluster, node), "it has not confirmed the handover"
+		switch {
+		case err != nil:
+			return err
+		case !cluster.Enabled: // a reload restarts the cluster
+		case drain == nil:
+			return failf("%s was undrained meanwhile", plain(node))
+		case drain.Done:
+			return nil
+		case slices.ContainsFunc(cluster.Peers, func(p api.Peer) bool { return string(p.NodeName) == node && p.Status == api.PeerUnreachable }):
+			return failf("%s is unreachable, so it is not known whether its runs have ended", plain(node)).withHint("it is drained when it returns")
+		case len(drain.Running) > 0:
+			if waits = "it still runs " + plain(strings.Join(drain.Running, ", ")); waits != shown {
+				c.hintf("waiting for %s: %s", plain(node), waits)
+			}
+			shown = waits
+		}
+		select {
+		case <-deadline:
+			return failf("%s is not done after %s: %s", plain(node), limit, waits).withHint("it stays drained; repeat the command to wait longer")
+		case <-time.After(drainPoll):
+		}
+	}
+}
+
+func nodeUndrainCommand(c *command) action {
+	c.describe("Put a drained node back into service", "[options] [NODE]", `
+Lets a node, by default the connected one, lead and run jobs again.
+
+Exit codes: 0 the node is in service, 1 the request failed, 2 invalid usage.`)
+	return func(ctx context.Context) error {
+		result, err := c.client.Undrain(ctx, strings.Join(c.args, ""))
+		if err == nil {
+			c.printf("%s is in service.\n", plain(result.Node))
+		}
+		return drainError(err)
+	}
+}
+
+func drainError(err error) error {
+	if api.StatusOf(err) == http.StatusNotFound {
+		return failf("the agent knows no such node, or is too old to drain nodes").withHint("yacron2 members lists the nodes")
+	}
+	return err
+}
+
+// drainOf returns nil unless a node is drained.
+func drainOf(cluster *api.Cluster, node string) *api.Drain {
+	if i := slices.IndexFunc(cluster.Drained, func(d api.Drain) bool { return d.Node == node }); i >= 0 {
+		return &cluster.Drained[i]
+	}
+	return nil
+}
+
+// drainText describes a drained node.
+func drainText(d api.Drain) string {
+	return d.Node + " since " + instantText(d.Since) + prefixed(" by ", d.By) + textIf(!d.Done, ", not done yet") +
+		prefixed(": it runs ", strings.Join(d.Running, ", "))
+}

@@ -1,0 +1,40 @@
+package lease
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/election"
+)
+
+// SetDrained replaces election.State.Drained. A drained node does not hold the lease while it hears one that is not.
+func (m *Manager) SetDrained(nodes []string) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.presence.drained = nodes; m.view != nil {
+		m.publish()
+	}
+}
+
+// candidate reports whether this process wants the lease. mu is held.
+func (m *Manager) candidate() bool { return m.phase == running && !m.presence.yields && !m.releasing }
+
+// others returns election.Lease.Others.
+func (p *presence) others(me string) (nodes []election.Candidate) {
+	for node, b := range p.beats {
+		if node != me && b.Phase == running {
+			nodes = append(nodes, election.Candidate{NodeName: node, Tags: b.Tags})
+		}
+	}
+	slices.SortFunc(nodes, func(a, b election.Candidate) int { return cmp.Compare(a.NodeName, b.NodeName) })
+	return nodes
+}
+
+// mustYield reports whether a node leaves the lease to others. Before its own first heartbeat, it may not have
+// read theirs.
+func (p *presence) mustYield(me string, others []election.Candidate, heard map[core.Holder]string) bool {
+	return slices.Contains(p.drained, me) && (p.sent.Count == 0 || slices.ContainsFunc(others, func(c election.Candidate) bool {
+		return heard[p.beats[c.NodeName].Holder] != "" && !slices.Contains(p.drained, c.NodeName)
+	}))
+}
