@@ -58,7 +58,7 @@ func TestDrainedNodeStartsNothingAlone(t *testing.T) {
 			t.Errorf("%s, not drained: %+v", name, d)
 		}
 		s.Drained = []string{"a"}
-		if d := Decide(PreferLeader, true, NewView(s), "j"); d.Action != Skip || d.Code != CodeDrained {
+		if d := Decide(PreferLeader, true, NewView(s), "j"); d.Action != Skip || d.Code != CodeDrained || s.Lease == nil && !NewView(s).Report(nil).Stopping {
 			t.Errorf("%s: %+v", name, d)
 		}
 	}

@@ -277,8 +277,10 @@ func (v *View) converging() bool {
 func (v *View) Report(ranReboot []string) Report {
 	s := &v.state
 	elect := s.ElectLeader
+	// Without a quorum a drained node starts nothing, and its peers may not know that it is drained.
+	stopping := s.Stopping || v.Drained(s.NodeName) && !v.Quorate()
 	members := make([]Member, 1, len(s.Peers)+1)
-	members[0] = Member{NodeName: s.NodeName, InstanceID: s.InstanceID, Agreed: true, Stopping: s.Stopping, Tags: s.Tags, Holder: s.Holder}
+	members[0] = Member{NodeName: s.NodeName, InstanceID: s.InstanceID, Agreed: true, Stopping: stopping, Tags: s.Tags, Holder: s.Holder}
 	for i := range s.Peers {
 		p := &s.Peers[i]
 		if p.Status == StatusSelf || !p.Status.Fresh() || p.NodeName == "" {
@@ -299,6 +301,6 @@ func (v *View) Report(ranReboot []string) Report {
 		MutualAgreeing: v.mutual,
 		QuorateVouched: v.eligible,
 		RanRebootJobs:  ranReboot,
-		Stopping:       s.Stopping,
+		Stopping:       stopping,
 	}
 }

@@ -15,7 +15,9 @@ import (
 
 // request sends the request of a step in the background, because its node may freeze before it answers.
 func (r *run) request(s step) {
-	if nodes := r.up(s.nodes); len(nodes) > 0 {
+	if s.request == judge.Drain {
+		r.background.Go(func() { r.drainInTurn(s) })
+	} else if nodes := r.up(s.nodes); len(nodes) > 0 {
 		r.background.Go(func() { _ = r.send(nodes[0], judge.Request{Action: s.request, Job: s.job, Length: s.length}) })
 	}
 }
@@ -38,6 +40,10 @@ func (r *run) send(n *testcluster.Node, q judge.Request) error {
 		_, err = n.Client.PauseAll(ctx, q.Job, api.PauseRequest{Seconds: new(q.Length.Seconds())})
 	case judge.Resume:
 		_, err = n.Client.ResumeAll(ctx, q.Job)
+	case judge.Drain:
+		_, err = n.Client.Drain(ctx, q.Target, true)
+	case judge.Undrain:
+		_, err = n.Client.Undrain(ctx, q.Target)
 	case judge.Start:
 		var start api.Start
 		if start, err = n.Client.StartRun(ctx, q.Job); start.State == api.StartStarted {

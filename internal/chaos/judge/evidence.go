@@ -112,9 +112,11 @@ type Fault struct {
 
 // The values of Request.Action, besides api.Approve and api.Reject.
 const (
-	Pause  = "pause" // on all nodes
-	Resume = "resume"
-	Start  = "start"
+	Pause   = "pause" // on all nodes
+	Resume  = "resume"
+	Start   = "start"
+	Drain   = "drain"
+	Undrain = "undrain"
 )
 
 // Request is a call of a node's API. One with an Error may still have had its effect.
@@ -124,6 +126,7 @@ type Request struct {
 	Error             string        `json:",omitempty"`
 	Length            time.Duration `json:",omitempty"` // of a pause
 	Firing            time.Time     `json:",omitzero"`  // of the round that is decided
+	Target            string        `json:",omitempty"` // the node that is drained
 	Again             bool          `json:",omitempty"` // the decision may replace another one
 	RunID             string        `json:",omitempty"` // of a manual start that has started
 }

@@ -84,7 +84,7 @@ func notRun(e *Evidence) []Finding {
 		case EveryNode:
 			possible = !e.hit(node, firing.Add(-slack), deadline, halts...) && !e.unsettled(node, firing, firing, downs...)
 		case PreferLeader:
-			possible = len(e.healthy(e.nodesOf(j), firing, deadline)) > 0 && !e.recorded(j, firing, node, api.OutcomeLost) &&
+			possible = len(e.inService(e.healthy(e.nodesOf(j), firing, deadline), firing, deadline)) > 0 && !e.recorded(j, firing, node, api.OutcomeLost) &&
 				!e.hit(anyNode, firing, firing.Add(slack), PowerOff, Wipe) &&
 				!slices.ContainsFunc(e.missed(j, firing, node), func(m api.Missed) bool { // its owner woke up before a failover
 					return m.Code == "superseded" && e.hit(m.Node, firing, m.At.Time, Freeze)

@@ -47,6 +47,7 @@ var rules = []rule{
 
 	{"ran-twice", false, ranTwice},
 	{"prefer-leader-twice", false, preferLeaderTwice},
+	{"drained-start", false, drainedStart},
 	{"wrong-start", false, wrongStart},
 	{"ran-in-pause", false, ranInPause},
 	{"forbid-overlap", false, forbidOverlap},
