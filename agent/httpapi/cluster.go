@@ -14,11 +14,11 @@ import (
 	"github.com/yacron2/yacron2/scheduler"
 )
 
-func (h *handler) cluster(w http.ResponseWriter, _ *http.Request) error {
+func (h *handler) cluster(w http.ResponseWriter, r *http.Request) error {
 	c := apiCluster(h.Cluster.State())
 	if c.Enabled {
 		c.Certificates, c.Troubles = h.Certificates(), h.Cluster.Troubles()
-		c.Drained = h.apiDrains()
+		c.Drained = h.apiDrains(r)
 		if h.Loaded().Failure != nil {
 			c.Troubles = append(c.Troubles, "the last reload failed, and the previous configuration stays in effect: run yacron2 reload to see the errors")
 		}

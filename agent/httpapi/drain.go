@@ -80,17 +80,17 @@ func (h *handler) changeDrains(w http.ResponseWriter, r *http.Request, action, n
 	} else if err != nil {
 		return unavailable("the cluster has not confirmed the change, which may still take effect: " + err.Error())
 	}
-	h.logRequest(r, "")
-	_ = action
-	return h.json(w, api.DrainResult{Node: node, Drained: h.apiDrains()})
+	h.recordAction(r, api.Action{Action: action, Target: node})
+	return h.json(w, api.DrainResult{Node: node, Drained: h.apiDrains(r)})
 }
 
 // apiDrains returns the drained nodes.
-func (h *handler) apiDrains() []api.Drain {
+func (h *handler) apiDrains(r *http.Request) []api.Drain {
 	return each(h.Drains.Entries(), func(e drain.Entry) api.Drain {
 		d := api.Drain{Node: e.Node, Since: api.At(e.Since), By: e.By, Done: e.Done}
 		for _, job := range h.Current().Jobs {
-			if !e.Done && slices.ContainsFunc(h.History.Running(job.Name), func(r history.Run) bool { return r.Node == e.Node }) {
+			if !e.Done && tokenOf(r).sees(job.Name) &&
+				slices.ContainsFunc(h.History.Running(job.Name), func(run history.Run) bool { return run.Node == e.Node }) {
 				d.Running = append(d.Running, job.Name)
 			}
 		}
