@@ -114,6 +114,7 @@ func TestContract(t *testing.T) {
 	x.withoutRoom()
 	x.withTooManyPauses()
 	x.whileStopping()
+	x.drains()
 	for _, op := range x.c.Operations() {
 		for _, status := range op.Statuses() {
 			if !x.seen[op.String()+" "+status] {
