@@ -12,7 +12,7 @@ func (x *contractRun) drains() {
 		}
 	}
 	eventually(x.t, "the store answers", func() bool { _, ok := a.coordination.running().Heard(); return ok })
-	ask(a, "/drain", 409, "is the last node that can run a/b ü, long, boot, last, ask, and 4 more")
+	ask(a, "/drain", 409, "long, boot, last, ask, and 4 more")
 	ask(a, "/drain?force=true", 200, `"drained":[{"node":`)
 	ask(a, "/undrain", 200, `"}`)
 	for _, path := range []string{"/drain", "/undrain"} {

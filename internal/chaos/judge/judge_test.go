@@ -112,7 +112,9 @@ func TestEachRuleCatchesAViolation(t *testing.T) {
 		{"agent-failed", func(w *world) { w.Problems = []string{"a had exited"} }},
 		{"ran-twice", func(w *world) { w.fault(Kill, 60, 61, "a").fault(Cut, 50, 70, "b").run("tick", "b", 60, 1, 62, 0) }},
 		{"prefer-leader-twice", func(w *world) { w.fault(Reload, 50, 70, "b").run("prefer", "b", 60, 1, 60, 0) }},
-		{"drained-start", func(w *world) { w.Requests = append(w.Requests, Request{Action: Drain, Target: "a", Sent: at(50), Done: at(50)}) }},
+		{"drained-start", func(w *world) {
+			w.Requests = append(w.Requests, Request{Action: Drain, Target: "a", Sent: at(50), Done: at(50)})
+		}},
 		{"wrong-start", func(w *world) { w.erase("pinned").run("pinned", "b", 60, 1, 60, 0) }},
 		{"wrong-start", func(w *world) { w.run("tick", "a", 61, 1, 61, 0) }},
 		{"wrong-start", func(w *world) { w.erase("tick").run("tick", "a", 60, 1, 80, 0) }},
