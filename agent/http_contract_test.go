@@ -220,6 +220,7 @@ func (x *contractRun) answers() {
 		{"GET", "/cluster/differences", nil, "", 200, mediaJSON, `[]`},
 		{"GET", "/fleet", nil, "", 200, mediaJSON, `{"enabled":false,"nodes":[]}`},
 		{"GET", "/config/status", nil, "", 200, mediaJSON, `{"state":"loaded","trigger":"start",`},
+		{"GET", "/config/jobs", nil, "", 200, mediaJSON, `{"node":"node-a",`},
 		{"POST", slash + "/start", nil, "ignored", 200, "application/octet-stream", ""},
 		{"POST", slash + "/firings/2026-01-01T00:00:00Z/start", nil, "", 200, "application/octet-stream", ""},
 		{"POST", slash + "/firings/2026-01-01T00:00:00Z/start?again=true", nil, "", 200, "application/octet-stream", ""},
@@ -397,7 +398,7 @@ func (x *contractRun) withTokens() {
 		if got := x.exchange(unix, op.Method, path, bearer("limited"), ""); got.status != 403 {
 			t.Errorf("%s with a token for one job: %d", op, got.status)
 		}
-		if path == "/metrics" {
+		if path == "/metrics" || path == "/config/jobs" {
 			continue
 		}
 		if got := x.exchange(unix, op.Method, path, bearer("reading"), ""); got.status != 403 || got.body != "403: this token may only read" {

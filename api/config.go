@@ -68,3 +68,47 @@ type Health struct {
 func (c *Client) Ready(ctx context.Context) (Health, error) {
 	return call[Health](ctx, c, http.MethodGet, "/ready", nil, http.StatusServiceUnavailable)
 }
+
+// Definitions is the response to GET /config/jobs: the jobs with which yacron2 plan compares files.
+type Definitions struct {
+	Node     string  `json:"node"`
+	Now      Instant `json:"now"`
+	Timezone string  `json:"timezone,omitempty"` // the IANA name of the node's own zone
+	// Salt is the key of DefinedValue.Sum. It is new in each response.
+	Salt string `json:"salt"`
+	// Apply is set if the agent has an apply section. Jobs are then those of the applied version, and HostJobs
+	// names the others.
+	Apply    bool         `json:"apply,omitempty"`
+	HostJobs []string     `json:"host_jobs,omitempty"`
+	Jobs     []Definition `json:"jobs"` // without those of the machine's crontabs
+}
+
+// Definition is a job's keys, and the work that waits for it.
+type Definition struct {
+	Name   string         `json:"name"`
+	Chain  string         `json:"chain"`          // the first job of its chain, which may be this one
+	Values []DefinedValue `json:"values"`         // without built-in defaults
+	Next   []Instant      `json:"next,omitempty"` // its next three firings after Definitions.Now
+	Work
+}
+
+// Work counts what waits for a job.
+type Work struct {
+	Backlog int64 `json:"backlog,omitempty"` // firings that were due and are still to run
+	Retries int   `json:"retries,omitempty"`
+	Rounds  int   `json:"rounds,omitempty"` // open rounds of its chain in which it has yet to start
+}
+
+// DefinedValue is one key of a job.
+type DefinedValue struct {
+	Key    string `json:"key"`
+	Text   string `json:"text"`
+	Secret bool   `json:"secret,omitempty"` // Text is masked with ***
+	// Sum is a keyed hash that is compared instead of Text. A secret has none below the scope operate.
+	Sum string `json:"sum,omitempty"`
+}
+
+// Definitions returns the keys of the agent's jobs. Agents before version 0.3 respond with 404.
+func (c *Client) Definitions(ctx context.Context) (Definitions, error) {
+	return get[Definitions](ctx, c, "/config/jobs")
+}

@@ -13,8 +13,8 @@ import (
 
 func membersCommand(c *command) action {
 	c.describe("List the cluster's nodes and their status", "[options]", `
-Lists the nodes as the connected agent sees them, followed by any problems and
-how to fix them.
+Lists the nodes as the connected agent sees them, followed by the jobs in which
+they differ, any problems, and how to fix them.
 
   unknown      not contacted yet
   self         the connected agent
@@ -39,10 +39,14 @@ configured cluster is not running, 2 invalid usage.`)
 			ClusterSize: cluster.ClusterSize, Quorum: cluster.Quorum, Quorate: cluster.Quorate,
 			Leader: cluster.Leader, Members: members(&cluster), Drained: cluster.Drained, Advice: advice(&cluster),
 		}
+		if slices.ContainsFunc(cluster.Peers, func(p api.Peer) bool { return p.Status == api.PeerSyncing || p.Status == api.PeerDrifted }) {
+			result.Differences, _ = c.client.Differences(ctx) // older agents cannot tell, and the list is useful without it
+		}
 		return cmp.Or(show(c, result, err, func(result membership) {
 			if !c.clusterOff(&cluster) {
 				c.printHeadline(&cluster)
 				table(c.Stdout, []string{"HOST", "NODE", "STATUS", "JOB SET", "LAST SEEN", "CLOCK", "TAGS", "LAST ERROR"}, each(result.Members, c.memberRow), "TAGS")
+				c.printDifferences(result.Differences)
 				c.advise(result.Advice)
 			}
 		}), failedIf(cluster.Error != ""))
@@ -76,6 +80,8 @@ type membership struct {
 	Members     []member       `json:"members"`
 	Drained     []api.Drain    `json:"drained,omitempty"`
 	Advice      []string       `json:"advice,omitempty"` // what is wrong, and what to do
+
+	Differences []api.Differences `json:"differences,omitempty"` // of the nodes with other jobs
 }
 
 // members returns the rows: the connected agent, unless it is among its own peers, and
@@ -116,6 +122,26 @@ func (c *command) memberRow(m member) []string {
 		host, seen = "(asked)", "now"
 	}
 	return []string{host, string(m.Node), m.Status, shortID(string(m.JobSetID)), seen, clockText(m.Clock), strings.Join(m.Tags, ","), string(m.LastError)}
+}
+
+// printDifferences lists the jobs in which nodes differ from the connected one.
+func (c *command) printDifferences(nodes []api.Differences) {
+	var rows [][]string
+	for _, d := range nodes {
+		for _, job := range d.Missing {
+			rows = append(rows, []string{d.Node, job, "missing on that node"})
+		}
+		for _, job := range d.Extra {
+			rows = append(rows, []string{d.Node, job, "only on that node"})
+		}
+		for _, job := range d.Changed {
+			rows = append(rows, []string{d.Node, job.Job, "differs in " + strings.Join(job.Keys, ", ")})
+		}
+		if d.Error != "" {
+			rows = append(rows, []string{d.Node, "", "not compared: " + d.Error})
+		}
+	}
+	c.printSection([]string{"NODE", "JOB", "DIFFERENCE"}, rows)
 }
 
 // clockText says by how much a clock is ahead, as exactly as that is known.

@@ -31,6 +31,8 @@ type command struct {
 	format  string
 	cluster *bool // -cluster; nil: not given
 	connection
+
+	misuseFails bool // invalid usage gives exitFailed, because exitMisuse has another meaning
 }
 
 // action runs a command after its options are parsed.
@@ -98,6 +100,9 @@ func wrap(text, indent string) string {
 
 // Run parses the arguments and executes the command.
 func (c *command) Run(args []string) int {
+	// Before parsing, which may stop at an earlier option or at a misspelling of this one.
+	c.misuseFails = c.flags.Lookup(detailedExitcode) != nil &&
+		slices.ContainsFunc(args, func(arg string) bool { return strings.HasPrefix(arg, "-") && strings.Contains(arg, "-detailed") })
 	if err := c.parse(args); err != nil {
 		return c.report(err)
 	}

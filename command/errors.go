@@ -73,6 +73,9 @@ func (c *command) report(err error) int {
 	default:
 		c.hintf("yacron2 %s -help lists the options", c.name)
 	}
+	if c.misuseFails {
+		return exitFailed
+	}
 	return f.code
 }
 

@@ -35,6 +35,10 @@ type JobStatus struct {
 	Waiting   string         // for which slot of a shared limit a start waits; "": none does
 	Pause     *history.Pause // in force now
 	Late      []string       // limits of the SLA that are passed
+
+	Chain      string // the name of its chain's first job, or its own
+	Retries    int    // that wait, whichever node owns them
+	OpenRounds int    // rounds with several jobs in which it has yet to start
 }
 
 // statusChunk is the number of jobs read per lock acquisition, so that readers do not delay a tick.
@@ -94,6 +98,16 @@ func (r *rounds) status(e *entry) JobStatus {
 	s := JobStatus{
 		Job: e.job, Chained: e.chained(), Running: len(e.instances) > 0, Instances: len(e.instances), NextAt: e.next,
 		Retry: r.retry(e), Owed: r.owed(e), Waiting: r.d.slotWait(e), Pause: r.d.pauseOf(e.name),
+	}
+	s.Chain = r.name
+	for _, round := range r.state.Rounds {
+		switch w := round.Of(e.name); {
+		case w == nil || !w.Waiting():
+		case w.Attempt > 1:
+			s.Retries++
+		case len(round.Work) > 1:
+			s.OpenRounds++
+		}
 	}
 	for _, inst := range e.instances {
 		if inst.process != nil {

@@ -33,7 +33,7 @@ func (b *jobBuilder) account() {
 	if gn != nil {
 		b.job.Group = identityOf(gn.text)
 	}
-	if b.job.Excluded {
+	if b.job.Excluded || b.portable {
 		return // only the nodes that run the job need its account
 	}
 	if runtime.GOOS == "windows" {

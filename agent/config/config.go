@@ -31,6 +31,7 @@ type Config struct {
 
 	Web     *Web     // nil: no HTTP API is configured
 	Cluster *Cluster // nil: standalone
+	Apply   *Apply   // nil: no versions can be applied
 	Logging Logging
 	History History
 
@@ -47,6 +48,8 @@ type Config struct {
 
 	// Explanation holds the origin of each value; nil unless Sources.Explain.
 	Explanation *Explanation
+
+	origin origin
 }
 
 // Logging configures the agent's log.

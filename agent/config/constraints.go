@@ -32,6 +32,9 @@ func (b *jobBuilder) nodes() {
 			b.job.Nodes = append(b.job.Nodes, item.text)
 		}
 	}
+	if b.portable {
+		return
+	}
 	if c := b.cfg.Cluster; c != nil {
 		b.job.Excluded = !b.job.Nodes.Matches(cmp.Or(b.sources.NodeName, c.NodeName), c.Tags)
 		return
@@ -122,7 +125,7 @@ func (b *jobBuilder) resources() {
 // checkLimit warns once for each key that this machine cannot enforce. It is not an error, because
 // the nodes of a cluster share their jobs, and files are validated on other machines.
 func (b *jobBuilder) checkLimit(key string, limit cgroup.Limits) {
-	if limit == (cgroup.Limits{}) || slices.Contains(b.checkedLimits, key) {
+	if limit == (cgroup.Limits{}) || b.portable || slices.Contains(b.checkedLimits, key) {
 		return
 	}
 	b.checkedLimits = append(b.checkedLimits, key)

@@ -75,7 +75,7 @@ func (b *jobBuilder) variable(item *node) (v scheduler.EnvVar, ok bool) {
 		b.failHidden(item.pos, "environment", "this variable is missing the key value")
 	default:
 		var set bool
-		if v.Value, set = os.LookupEnv(from.text); !set {
+		if v.Value, set = os.LookupEnv(from.text); !set && !b.portable {
 			b.warn(from.pos, "environment", "the agent has no variable "+quote(from.text)+": "+quote(key.text)+" is empty in the job", "set it in the agent's environment")
 		}
 	}
@@ -88,6 +88,13 @@ func (b *jobBuilder) envFile(n *node) []scheduler.EnvVar {
 	path := n.text
 	if path == "" {
 		b.fail(n.pos, "env_file", "env_file is blank", "remove the key")
+		return nil
+	}
+	if b.bundled() && !filepath.IsAbs(path) && path[0] != '/' {
+		b.fail(n.pos, "env_file", "env_file "+quote(path)+" is not applied with the jobs: each node reads its own", "write its absolute path on the nodes")
+		return nil
+	}
+	if b.portable || b.bundled() && b.job.Excluded {
 		return nil
 	}
 	if !filepath.IsAbs(path) && n.src != nil {

@@ -67,6 +67,10 @@ func (l *loader) exceptDates(n *node) *schedule.Dates {
 	for _, item := range n.oneOrMany() {
 		switch {
 		case item.bad || item.kind != scalar:
+		case n.src.bundle != nil && (filepath.IsAbs(item.text) || strings.ContainsFunc(item.text, unicode.IsLetter)):
+			if name := l.within(item, "except"); name != "" {
+				set.Merge(l.exceptFile(item, name))
+			}
 		case filepath.IsAbs(item.text):
 			set.Merge(l.exceptFile(item, filepath.Clean(item.text)))
 		case strings.ContainsFunc(item.text, unicode.IsLetter):
@@ -81,8 +85,15 @@ func (l *loader) exceptDates(n *node) *schedule.Dates {
 	return l.excepted.byText[key]
 }
 
-// exceptFile reads a file of dates once. n is the value that names it.
+// exceptFile reads a file of dates once. n is the value that names it. In a Bundle, path is its name there.
 func (l *loader) exceptFile(n *node, path string) *schedule.DateSet {
+	read := func() ([]byte, error) {
+		l.watch(path)
+		return l.content(path, readfile.Regular, schedule.MaxDateFile)
+	}
+	if b, name := n.src.bundle, path; b != nil {
+		path, read = b.shown(name), func() ([]byte, error) { return b.read(name, schedule.MaxDateFile) }
+	}
 	if set, known := l.excepted.files[path]; known {
 		return set
 	}
@@ -92,8 +103,7 @@ func (l *loader) exceptFile(n *node, path string) *schedule.DateSet {
 		return set
 	}
 	l.excepted.files[path] = set
-	l.watch(path)
-	text, err := readfile.Regular(path, schedule.MaxDateFile)
+	text, err := read()
 	if err != nil {
 		l.fail(n.pos, "except", "cannot read the except file "+quote(withoutLogin(n.text))+": "+reason(err),
 			"write a date such as 2030-12-25, or the path of a local file, relative to this file's directory")

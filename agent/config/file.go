@@ -49,8 +49,8 @@ type rawJob struct {
 	job      *scheduler.Job // set by build
 }
 
-// directory reads the files of one directory, by name.
-func (l *loader) directory(dir string) []*file {
+// directory reads the files of one directory, by name. Unless b is nil, they are packed into it.
+func (l *loader) directory(dir string, b *Bundle) []*file {
 	l.watch(dir)
 	l.checkWriters(absolute(dir), true)
 	entries, err := readfile.Dir(dir)
@@ -69,7 +69,11 @@ func (l *loader) directory(dir string) []*file {
 					"directories are not read recursively: rename it, or pass it on the command line")
 				continue
 			}
-			files = append(files, l.open(path, readfile.Regular, nil))
+			if b != nil {
+				files = append(files, l.openBundled(b, name, nil))
+			} else {
+				files = append(files, l.open(path, readfile.Regular, nil))
+			}
 		case isConfigName(strings.ToLower(name)):
 			l.warn(inFile(path), "", "this file is not read: the extension must be lower case", "")
 		case filepath.Ext(name) == "":
@@ -120,26 +124,33 @@ func (l *loader) open(name string, read func(path string, limit int64) ([]byte, 
 		return f
 	}
 	l.watch(path)
-	text, err := read(path, MaxFileSize)
+	text, err := l.content(path, read, MaxFileSize)
 	if err != nil {
-		if include != nil {
-			l.fail(include.pos, "include", "cannot read "+name+": "+reason(err), "the path is relative to this file's directory")
-		} else {
-			l.fail(inFile(name), "", "cannot read this file: "+reason(err), "")
-		}
-		l.files[path] = nil
+		l.unreadable(&source{name: name, path: path}, include, err)
 		return nil
 	}
 	l.checkWriters(path, false)
 	text = decodeUTF16(text)
 	info, err := l.stats.get(path, os.Stat)
-	src := &source{name: name, path: path, text: text, dialect: languageOf(filepath.Base(name), text), public: err == nil && readableByAll(info)}
+	src := &source{name: name, path: path, text: text, dialect: languageOf(filepath.Base(name), text), public: err == nil && readableByAll(info) && !l.portable}
 	f := l.read(src)
 	if src.secretAt.line > 0 {
 		l.warn(src.secretAt, "", "all users on this machine can read this file, and it contains a secret",
 			"chmod o-rwx "+name+", or move the secret to a separate file and use "+src.spell("fromFile"))
 	}
 	return f
+}
+
+// unreadable reports that a file cannot be read. include is the value that names it, if any.
+func (l *loader) unreadable(src *source, include *node, err error) {
+	switch l.files[src.path] = nil; {
+	case errors.Is(err, ErrBundleSize):
+		l.exceeded(src, err.Error())
+	case include != nil:
+		l.fail(include.pos, "include", "cannot read "+src.name+": "+reason(err), "the path is relative to this file's directory")
+	default:
+		l.fail(inFile(src.name), "", "cannot read this file: "+reason(err), "")
+	}
 }
 
 // readFile reads a regular file, following symbolic links.
@@ -210,6 +221,7 @@ func (l *loader) fill(f *file, root *node) {
 		switch {
 		case strings.HasPrefix(e.key, "x-"):
 			// An extension: a place for anchors.
+		case l.belongsToHost(f, e), l.portable && k != nil && !slices.Contains(bundleKeys, e.key):
 		case e.key == "state":
 			if c.check(e.value, stateKeys) {
 				f.sections = append(f.sections, entry{"dataDir", e.pos, e.value.get("path")})
@@ -300,7 +312,14 @@ func (l *loader) include(f *file, paths *node) {
 		if !filepath.IsAbs(name) {
 			name = filepath.Join(filepath.Dir(f.src.name), name)
 		}
-		if open := l.files[absolute(name)]; open != nil && open.depth > 0 {
+		path, bundled := absolute(name), ""
+		if f.src.bundle != nil {
+			if bundled = l.within(p, "include"); bundled == "" {
+				continue
+			}
+			path = bundledPath + bundled
+		}
+		if open := l.files[path]; open != nil && open.depth > 0 {
 			const shown = 10 // at each end of a long cycle
 			cycle := l.chain[open.depth-1:]
 			if len(cycle) > 2*shown {
@@ -309,7 +328,11 @@ func (l *loader) include(f *file, paths *node) {
 			l.fail(p.pos, "include", "include cycle: "+strings.Join(cycle, " → ")+" → "+name, "")
 			continue
 		}
-		f.includes = append(f.includes, cmp.Or(l.open(name, readfile.Regular, p), &file{}))
+		if bundled != "" {
+			f.includes = append(f.includes, cmp.Or(l.openBundled(f.src.bundle, bundled, p), &file{}))
+		} else {
+			f.includes = append(f.includes, cmp.Or(l.open(name, readfile.Regular, p), &file{}))
+		}
 	}
 }
 

@@ -26,6 +26,9 @@ type jobBuilder struct {
 func (l *loader) builder(r *rawJob) *jobBuilder {
 	r.job = new(l.defaultJob)
 	r.job.DAG, r.job.RetainRounds = r.dag, r.retain
+	if src := r.own.src; src != nil && src.bundle != nil {
+		r.job.Version = src.bundle.Version
+	}
 	return &jobBuilder{l, r, merged(r.defaults, r.own, jobKeys)}
 }
 
@@ -51,13 +54,14 @@ func (b *jobBuilder) build() *scheduler.Job {
 	b.zone()
 	b.schedule()
 	b.except()
+	b.nodes()
 	b.environment()
 	b.parameters()
-	b.nodes()
 	b.uses()
 	b.resources()
 	b.account()
 	b.job.SecretEnv = b.sourceEnv
+	b.checkMachine()
 	if as := b.job.RunAs; as != nil && as.UID != nil && !b.host.IsSelf(*as.UID) {
 		b.job.WithheldEnv = b.secretEnv
 		b.warnWithheld()

@@ -26,6 +26,9 @@ func (l *loader) jobs(raw []rawJob) {
 			if r.own.src.dialect == crontabDialect {
 				hint = "crontab jobs are named after their file and line: rename one of the files"
 			}
+			if r.own.src.bundle != first.own.src.bundle {
+				hint = "a job belongs either to the host or to the applied files: remove one of them"
+			}
 			l.out.add(r.own.get("name").pos, Diagnostic{Severity: Error, Job: r.job.Name, Key: "name",
 				Message: "duplicate job name, first defined at " + fileLine(first.own.get("name").pos), Hint: hint})
 		}
@@ -62,7 +65,7 @@ func (l *loader) warnNoDataDir(raw []rawJob) {
 	const hint = "set dataDir at the top level"
 	for _, r := range raw {
 		switch j := r.job; {
-		case l.cfg.DataDir != "":
+		case l.cfg.DataDir != "" || l.portable:
 			return
 		case len(j.After) > 0:
 			l.warn(r.own.get("after").pos, "after", "chains need a dataDir: without it, rounds in progress are lost when the agent restarts", hint)

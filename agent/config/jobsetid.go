@@ -167,6 +167,9 @@ func canonicalJob(j *scheduler.Job, variables []string) canonical {
 			Jitter:       number(j.Retry.Jitter),
 		},
 	}
+	if j.Version != 0 && len(j.Nodes) > 0 {
+		c.Environment = nil // only the nodes that run the job read its env_file
+	}
 	if j.OnMissed != scheduler.MissedSkip {
 		c.OnMissed = j.OnMissed
 	}

@@ -27,6 +27,17 @@ type Sources struct {
 	// NodeName is the name of this node if it is not the configured one.
 	NodeName string
 
+	// DataDir is the data directory if it is not the configured one.
+	DataDir string
+
+	// Applied returns the Bundle that is read last if there is an apply section. It and its result may be nil.
+	Applied func(dataDir string) *Bundle
+	// Trial makes it an error if a job of that Bundle lacks an account or a secret file on this node.
+	Trial bool
+
+	// Retain keeps the text of the files in the Config, for Config.Definitions.
+	Retain bool
+
 	// Explain fills Config.Explanation, at the price of memory.
 	Explain bool
 
@@ -48,21 +59,32 @@ type Inline struct{ Name, Text string }
 // if the diagnostics have errors.
 func Load(sources Sources) (*Config, Diagnostics) {
 	l := newLoader(sources)
-	var files []*file
-	for _, in := range sources.Inline {
-		files = append(files, l.read(&source{name: in.Name, path: in.Name, text: []byte(in.Text), dialect: languageOf(in.Name, []byte(in.Text))}))
-	}
-	for _, path := range sources.Files {
-		files = append(files, l.named(path))
-	}
-	for _, dir := range sources.Dirs {
-		files = append(files, l.directory(dir)...)
-	}
+	files := l.roots()
 	if l.full {
 		return nil, l.out.result(pos{})
 	}
 	cfg := l.assemble(files)
 	return cfg, l.out.result(l.clusterAt)
+}
+
+// roots reads the sources, and returns their files without those that are only included.
+func (l *loader) roots() (files []*file) {
+	for _, in := range l.sources.Inline {
+		files = append(files, l.read(&source{name: in.Name, path: in.Name, text: []byte(in.Text), dialect: languageOf(in.Name, []byte(in.Text))}))
+	}
+	for _, path := range l.sources.Files {
+		files = append(files, l.named(path))
+	}
+	for _, dir := range l.sources.Dirs {
+		files = append(files, l.directory(dir, nil)...)
+	}
+	l.origin.inline = l.sources.Inline
+	for _, f := range files[len(l.sources.Inline):] {
+		if f != nil {
+			l.origin.names = append(l.origin.names, f.src.name)
+		}
+	}
+	return files
 }
 
 // loader is the state of one Load.
@@ -80,6 +102,10 @@ type loader struct {
 	full      bool             // a limit was exceeded: nothing more is read
 	watched   map[string]bool  // becomes Config.Files
 
+	origin   origin
+	portable bool              // only jobs are read, and nothing is looked up on this machine
+	replay   map[string][]byte // unless nil, it replaces the disk; see origin.texts
+
 	// Lookups that many jobs share.
 	zones         memo[string, *time.Location]
 	hostZones     memo[string, bool]
@@ -96,6 +122,8 @@ type loader struct {
 	checkedLimits []string        // see checkLimit
 	excepted      exceptions
 
+	checkedSecrets map[*node]bool // see checkSecretFiles
+
 	// Settings that jobs depend on.
 	cfg        *Config       // the result so far
 	defaultJob scheduler.Job // with the built-in defaults
@@ -111,12 +139,14 @@ func newLoader(sources Sources) *loader {
 		host:      cmp.Or[Host](sources.Host, System{}),
 		out:       newCollector(),
 		cfg:       &Config{},
+		origin:    origin{texts: map[string][]byte{}},
 		files:     map[string]*file{},
 		watched:   map[string]bool{},
 		safePaths: map[string]bool{},
 		limits:    map[string]sharedLimit{},
 		excepted:  exceptions{byNode: map[*node]*schedule.Dates{}, byText: map[string]*schedule.Dates{}, files: map[string]*schedule.DateSet{}},
 	}
+	l.checkedSecrets = map[*node]bool{}
 	l.now, l.localZone = l.host.Now(), sync.OnceValues(l.loadLocalZone)
 	l.decode(nil, jobKeys, "", &l.defaultJob)
 	l.decode(nil, retryKeys, "", &l.defaultJob.Retry)
@@ -162,12 +192,11 @@ func absolute(path string) string {
 	return cmp.Or(abs, path)
 }
 
-// assemble turns everything that was read into the configuration. It returns nil after errors.
-func (l *loader) assemble(roots []*file) *Config {
-	var jobs []rawJob
-	var crontabDefaults *node // of the file with the crontabs section
+// gather returns the jobs and the other top-level keys of all files, those of the applied Bundle last, and the
+// defaults of the file with the crontabs section.
+func (l *loader) gather(roots []*file) (jobs []rawJob, all, crontabDefaults *node) {
 	limits := &node{kind: mapping}
-	all := &node{kind: mapping, entries: []entry{{key: "limits", value: limits}}} // the top-level keys of all files, but for jobs
+	all = &node{kind: mapping, entries: []entry{{key: "limits", value: limits}}}
 	done := map[*file]bool{}
 	var visit func(f *file)
 	visit = func(f *file) {
@@ -199,7 +228,19 @@ func (l *loader) assemble(roots []*file) *Config {
 	for _, f := range roots {
 		visit(f)
 	}
+	if all.get("apply") != nil && l.sources.Applied != nil {
+		if l.origin.bundle = l.sources.Applied(cmp.Or(l.sources.DataDir, all.str("dataDir"))); l.origin.bundle != nil {
+			for _, f := range l.bundle(l.origin.bundle) {
+				visit(f)
+			}
+		}
+	}
+	return jobs, all, crontabDefaults
+}
 
+// assemble turns everything that was read into the configuration. It returns nil after errors.
+func (l *loader) assemble(roots []*file) *Config {
+	jobs, all, crontabDefaults := l.gather(roots)
 	cfg := l.cfg
 	l.decode(all, fileKeys, "", cfg)
 	if n := all.get("shutdownTimeout"); n != nil {
@@ -214,6 +255,7 @@ func (l *loader) assemble(roots []*file) *Config {
 		cfg.Cluster = l.cluster(e.value)
 		cfg.OnTrouble = l.hooks("cluster.onTrouble", e.value.get("onTrouble"))
 	}
+	cfg.Apply = l.apply(all.find("apply"))
 	cfg.Heartbeat = receiver[report.Healthchecks](l, all, fileKeys, "heartbeat", nil)
 	l.defaultJob.StartingDeadline = cfg.StartingDeadline
 	l.secretEnv, l.sourceEnv = secretVariables(jobs, all)
@@ -228,6 +270,9 @@ func (l *loader) assemble(roots []*file) *Config {
 		return nil
 	}
 	cfg.JobSetID = JobSetID(cfg.Jobs)
+	if l.sources.Retain {
+		cfg.origin = l.origin
+	}
 	if l.sources.Explain {
 		cfg.Explanation = explain(cfg, jobs, all)
 	}

@@ -76,7 +76,7 @@ func secretVariables(jobs []rawJob, top *node) (all, sources []string) {
 // warnIfPublic warns if a secret or key file is world-readable. If missing is true, it also warns if
 // the file is inaccessible. An empty path is ignored.
 func (l *loader) warnIfPublic(at *node, key, path string, missing bool) {
-	if path == "" {
+	if path == "" || l.portable {
 		return
 	}
 	l.watch(path)
@@ -101,7 +101,7 @@ func readableByAll(info fs.FileInfo) bool {
 // This matters because the agent runs the file's commands. It warns about the topmost unsafe path. If
 // listed is true, the right to create files in the directory also counts.
 func (l *loader) checkWriters(path string, listed bool) bool {
-	if safe, known := l.safePaths[path]; known {
+	if safe, known := l.safePaths[path]; known || l.portable {
 		return safe
 	}
 	parent := filepath.Dir(path)

@@ -15,6 +15,7 @@ type source struct {
 	path    string // absolute, cleaned; the identity of the file in include chains
 	text    []byte
 	dialect dialect
+	bundle  *Bundle // nil: it is not part of one
 	starts  []int   // offsets of the lines, computed when first needed
 	parents []int32 // by line number: the line it is nested under, or 0; computed when first needed
 

@@ -177,6 +177,7 @@ func (h *handler) routes() router {
 		{method: http.MethodGet, pattern: "/config/status", handler: h.configStatus, limited: filters},
 		{method: http.MethodPost, pattern: "/drain", handler: h.drain, limited: refused},
 		{method: http.MethodPost, pattern: "/undrain", handler: h.undrain, limited: refused},
+		{method: http.MethodGet, pattern: "/config/jobs", handler: h.definitions, limited: refused},
 		{method: http.MethodPost, pattern: "/reload", handler: h.reloadConfig},
 		{method: http.MethodGet, pattern: pathPage, handler: h.dashboard, on: h.dashboardOn, limited: noJobs},
 		{method: http.MethodGet, pattern: pathFiles + "{file}", handler: h.dashboard, on: h.dashboardOn, limited: noJobs},

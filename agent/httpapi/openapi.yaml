@@ -132,6 +132,56 @@ paths:
         "421": {$ref: "#/components/responses/Misdirected"}
         "429": {$ref: "#/components/responses/TooMany"}
 
+  /config/jobs:
+    get:
+      operationId: getDefinitions
+      tags: [agent]
+      summary: The keys of the jobs, with which `yacron2 plan` compares files.
+      responses:
+        "200":
+          description: The jobs of the applied version or, without an `apply` section, all but those of the machine's crontabs.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [node, now, salt, jobs]
+                additionalProperties: false
+                properties:
+                  node: {type: string}
+                  now: {$ref: "#/components/schemas/Instant"}
+                  timezone: {type: string, description: The node's own time zone.}
+                  salt: {type: string, description: The key of the sums in this response.}
+                  apply: {type: boolean, description: The agent has an `apply` section.}
+                  host_jobs: {type: array, description: The jobs of the host beside the applied ones., items: {type: string}}
+                  jobs:
+                    type: array
+                    items:
+                      type: object
+                      required: [name, chain, values]
+                      additionalProperties: false
+                      properties:
+                        name: {type: string}
+                        chain: {type: string, description: The first job of its chain.}
+                        next: {type: array, description: The next three firings., items: {$ref: "#/components/schemas/Instant"}}
+                        backlog: {type: integer, description: Firings that were due and are still to run.}
+                        retries: {type: integer, description: Pending retries.}
+                        rounds: {type: integer, description: Open rounds in which it has yet to start.}
+                        values:
+                          type: array
+                          items:
+                            type: object
+                            required: [key, text]
+                            additionalProperties: false
+                            properties:
+                              key: {type: string}
+                              text: {type: string}
+                              secret: {type: boolean, description: The text is masked.}
+                              sum: {type: string, description: A keyed hash to compare instead of the text. A secret has none below the scope operate.}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/TooMany"}
+
   /reload:
     post:
       operationId: reload

@@ -1,0 +1,111 @@
+package config
+
+import (
+	"bytes"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"golang.org/x/crypto/ssh"
+
+	"github.com/yacron2/yacron2/internal/readfile"
+)
+
+// Apply is the apply section.
+type Apply struct {
+	Signers string // absolute path of the file with the Keys
+	Cluster string // the ID that versions must name; "": the agent derives one
+
+	Keys []Signer
+	// Unsafe says who else can change the file, and how to fix that. If it is not "", no key is to be trusted.
+	Unsafe string
+}
+
+// Signer is a key that may sign versions.
+type Signer struct {
+	Key  ssh.PublicKey
+	Name string // the key's comment; may be ""
+}
+
+// MaxSignersSize is the size limit of a file of signers, in bytes.
+const MaxSignersSize = 1 << 20
+
+var clusterID = lazyRegexp(`^[A-Za-z0-9][A-Za-z0-9_.:-]{0,127}$`)
+
+// apply reads the apply section, which may be nil.
+func (l *loader) apply(e *entry) *Apply {
+	if e == nil || !e.value.get("signers").is(scalar) {
+		return nil
+	}
+	const elsewhere = "use a ConfigMap or configuration management to change the jobs; yacron2 plan works without this section"
+	switch c := l.cfg.Cluster; {
+	case c != nil && c.Backend != backendGossip:
+		l.fail(e.pos, "apply", "apply works with a single agent or with gossip, not with the backend "+c.Backend, elsewhere)
+	case c != nil && !c.ElectLeader:
+		l.fail(e.pos, "apply", "apply needs nodes that agree on a version", "set cluster."+spell(e.value, "electLeader")+" to true")
+	case l.cfg.DataDir == "" && l.sources.DataDir == "":
+		l.warn(e.pos, "apply", "apply needs a dataDir: without it, the agent does not start", "set dataDir at the top level, or pass -data-dir")
+	}
+	n := e.value.get("signers")
+	a := &Apply{Signers: n.text, Cluster: e.value.str("cluster")}
+	if a.Cluster != "" && !clusterID().MatchString(a.Cluster) {
+		l.must(e.value.get("cluster"), "apply.cluster", "at most 128 letters, digits, _, ., : or -")
+	}
+	if !filepath.IsAbs(a.Signers) {
+		a.Signers = absolute(filepath.Join(filepath.Dir(n.src.path), a.Signers))
+	}
+	l.watch(a.Signers)
+	text, err := readfile.Regular(a.Signers, MaxSignersSize)
+	if err != nil {
+		l.fail(n.pos, "apply.signers", "cannot read "+quote(n.text)+": "+reason(err), "the path is relative to this file's directory")
+		return a
+	}
+	l.checkWriters(a.Signers, false)
+	if info, err := l.stats.get(a.Signers, os.Stat); err == nil {
+		if message, hint := othersCanChange(a.Signers, info, false); message != "" {
+			a.Unsafe = a.Signers + ": " + message + " (" + hint + ")"
+		}
+	}
+	a.Keys = l.signers(a.Signers, text)
+	return a
+}
+
+// ParseSigners reads the text of a file with one SSH public key per line. name appears in the diagnostics. Blank
+// lines and comments are skipped.
+func ParseSigners(name string, text []byte) ([]Signer, Diagnostics) {
+	l := newLoader(Sources{})
+	keys := l.signers(name, text)
+	return keys, l.out.result(pos{})
+}
+
+func (l *loader) signers(name string, text []byte) (keys []Signer) {
+	const hint = "write one key per line, as in a file KEY.pub"
+	at := inFile(name) // without its text: it may be a private key by mistake
+	text = bytes.TrimPrefix(unixLines(decodeUTF16(text)), []byte("\ufeff"))
+	if bytes.Contains(text, []byte("PRIVATE KEY-----")) {
+		l.fail(at, "apply.signers", "this is a private key", hint)
+		return nil
+	}
+	for line := range bytes.Lines(text) {
+		at.line++
+		if line = bytes.TrimSpace(line); len(line) == 0 || line[0] == '#' {
+			continue
+		}
+		key, comment, options, _, err := ssh.ParseAuthorizedKey(line)
+		switch {
+		case err != nil:
+			l.fail(at, "apply.signers", "this line is not an SSH public key", hint)
+		case len(options) > 0:
+			l.fail(at, "apply.signers", "options and principals before the key are not supported", hint)
+		case !slices.Contains(signerTypes, key.Type()):
+			l.fail(at, "apply.signers", "keys of the type "+quote(key.Type())+" are not supported", "use an Ed25519, ECDSA or RSA key without a certificate")
+		default:
+			keys = append(keys, Signer{key, comment})
+		}
+	}
+	return keys
+}
+
+var signerTypes = []string{
+	ssh.KeyAlgoED25519, ssh.KeyAlgoSKED25519, ssh.KeyAlgoECDSA256, ssh.KeyAlgoECDSA384, ssh.KeyAlgoECDSA521, ssh.KeyAlgoSKECDSA256, ssh.KeyAlgoRSA,
+}

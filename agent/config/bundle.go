@@ -1,0 +1,188 @@
+package config
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"maps"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+// Limits of a Bundle.
+const (
+	MaxBundleSize  = 16 << 20 // bytes in all files
+	MaxBundleFiles = 10_000
+)
+
+// ErrBundleSize means that a Bundle exceeds a limit.
+var ErrBundleSize = fmt.Errorf("the files are more than the limit of %d MiB or %d files", MaxBundleSize>>20, MaxBundleFiles)
+
+// bundleKeys are the top-level keys that a Bundle may have. All others belong to the host.
+var bundleKeys = []string{"jobs", "dags", "defaults", "limits", "include"}
+
+// Bundle is a directory of job files in memory. Its files refer only to each other, except for secrets.
+type Bundle struct {
+	Version int64             // becomes scheduler.Job.Version
+	Name    string            // stands for the directory in messages
+	Files   map[string][]byte // by relative path, with slashes
+
+	disk *os.Root // while it is being packed: where missing files come from
+	size int64    // of the files that came from there
+}
+
+// Pack reads the files of a directory as Load would, and what they include or name in except. Like Define, it
+// does not look at this machine. Of sources it uses Host and CheckTemplate. The results are nil if there are errors.
+func Pack(dir string, sources Sources) (*Bundle, []Definition, Diagnostics) {
+	l := newLoader(sources)
+	l.portable = true
+	disk, err := os.OpenRoot(dir)
+	if err != nil {
+		l.fail(inFile(dir), "", "cannot read this directory: "+reason(err), "")
+		return nil, nil, l.out.result(pos{})
+	}
+	defer disk.Close()
+	b := &Bundle{Name: dir, Files: map[string][]byte{}, disk: disk}
+	definitions, diags := l.define(l.directory(dir, b))
+	if b.disk = nil; diags.HasErrors() {
+		return nil, nil, diags
+	}
+	return b, definitions, diags
+}
+
+// read returns the content of a file of at most limit bytes.
+func (b *Bundle) read(name string, limit int) (text []byte, err error) {
+	text, ok := b.Files[name]
+	switch {
+	case !ok && b.disk == nil:
+		return nil, fs.ErrNotExist
+	case !ok:
+		text, err = b.add(name)
+	}
+	if len(text) > limit {
+		return nil, fmt.Errorf("it is larger than the limit of %d MiB", limit>>20)
+	}
+	return text, err
+}
+
+// add reads a file from the disk.
+func (b *Bundle) add(name string) ([]byte, error) {
+	info, err := b.disk.Stat(name) // opening a pipe would block
+	switch {
+	case err != nil && strings.Contains(err.Error(), "path escapes"): // package os does not export that error
+		return nil, errors.New("it is a link that is absolute or leaves the directory")
+	case err != nil:
+		return nil, err
+	case !info.Mode().IsRegular():
+		return nil, errors.New("it is not a regular file")
+	}
+	f, err := b.disk.Open(name)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	text, err := io.ReadAll(io.LimitReader(f, MaxBundleSize-b.size+1))
+	if b.size += int64(len(text)); b.size > MaxBundleSize || len(b.Files) == MaxBundleFiles {
+		return nil, ErrBundleSize
+	}
+	b.Files[name] = text
+	return text, err
+}
+
+// bundle reads the files at the top of a Bundle, by name.
+func (l *loader) bundle(b *Bundle) (files []*file) {
+	for _, name := range slices.Sorted(maps.Keys(b.Files)) {
+		if !strings.Contains(name, "/") && Loads(name) {
+			files = append(files, l.openBundled(b, name, nil))
+		}
+	}
+	return files
+}
+
+// bundledPath begins source.path of a file in a Bundle. No path on a disk does.
+const bundledPath = "\x00"
+
+// openBundled is open for a file of a Bundle.
+func (l *loader) openBundled(b *Bundle, name string, include *node) *file {
+	src := &source{name: b.shown(name), path: bundledPath + name, bundle: b, public: l.portable}
+	if f, ok := l.files[src.path]; ok || l.full {
+		return f
+	}
+	text, err := b.read(name, MaxFileSize)
+	if err != nil {
+		l.unreadable(src, include, err)
+		return nil
+	}
+	src.text = decodeUTF16(text)
+	src.dialect = languageOf(path.Base(name), src.text)
+	f := l.read(src)
+	if src.secretAt.line > 0 {
+		l.warn(src.secretAt, "", "this file contains a secret, which every node would store with the version",
+			"put it into a file on the nodes and use "+src.spell("fromFile")+" or "+src.spell("fromEnvVar"))
+	}
+	return f
+}
+
+// shown returns the name of a file in messages.
+func (b *Bundle) shown(name string) string { return filepath.Join(b.Name, filepath.FromSlash(name)) }
+
+// within returns the name of the file in a Bundle that the value of a key refers to. It reports a path that
+// leaves the Bundle, and returns "" then.
+func (l *loader) within(n *node, key string) string {
+	name := path.Join(path.Dir(strings.TrimPrefix(n.src.path, bundledPath)), n.text)
+	if path.IsAbs(n.text) || filepath.IsAbs(n.text) || strings.Contains(name, `\`) || !fs.ValidPath(name) {
+		l.fail(n.pos, key, key+": "+quote(withoutLogin(n.text))+" is not within the directory that is applied",
+			"move the file there, and write its relative path with /")
+		return ""
+	}
+	return name
+}
+
+// belongsToHost reports a top-level key that a Bundle must not have.
+func (l *loader) belongsToHost(f *file, e entry) bool {
+	if f.src.bundle == nil || slices.Contains(bundleKeys, e.key) || fileKeys.key(e.key) == nil && e.key != "state" {
+		return false
+	}
+	l.out.add(e.pos, Diagnostic{Severity: Error, Key: e.key, maskFrom: afterKey(e.pos),
+		Message: f.src.spell(e.key) + " belongs to the host, and cannot be applied",
+		Hint:    "move it to the configuration of each node; these files may have " + andList(bundleKeys)})
+	return true
+}
+
+// bundled reports whether the job is one of a Bundle.
+func (b *jobBuilder) bundled() bool { return b.own.src != nil && b.own.src.bundle != nil }
+
+// checkMachine rejects a job of a Bundle that this node would have to run, and cannot.
+func (b *jobBuilder) checkMachine() {
+	if j := b.job; !b.sources.Trial || !b.bundled() || j.Excluded || !j.Enabled && j.DisabledReason == "" {
+		return
+	}
+	if cause := b.job.DisabledReason; cause != "" {
+		b.fail(cmp.Or(b.all.get("user"), b.all.get("group")).pos, "user", cause, "add it, or restrict the job with nodes")
+	}
+	b.checkSecretFiles(b.all)
+}
+
+// checkSecretFiles reports the secret files in a value that cannot be read.
+func (b *jobBuilder) checkSecretFiles(n *node) {
+	if n.kind == scalar || b.checkedSecrets[n] {
+		return
+	}
+	b.checkedSecrets[n] = true // defaults are shared by many jobs
+	if file := n.get("fromFile"); file.is(scalar) && file.text != "" {
+		if _, err := (Secret{FromFile: file.text}).Resolve(); err != nil {
+			b.fail(file.pos, "fromFile", "cannot read the secret file "+quote(file.text)+": "+reason(err), "add it, or restrict the job with nodes")
+		}
+	}
+	for _, e := range n.entries {
+		b.checkSecretFiles(e.value)
+	}
+	for _, item := range n.items {
+		b.checkSecretFiles(item)
+	}
+}

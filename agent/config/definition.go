@@ -1,0 +1,210 @@
+package config
+
+import (
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/hex"
+	"io/fs"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/yacron2/yacron2/internal/timetext"
+	"github.com/yacron2/yacron2/scheduler"
+)
+
+// Definition is a job as its files define it, whatever the machine.
+type Definition struct {
+	// Job lacks what depends on the machine: its account, the variables of env_file, and Excluded.
+	Job *scheduler.Job
+	// Settings are the keys that do not have their built-in value, in the order of the reference.
+	Settings []Setting
+}
+
+// Setting is one key of a Definition.
+type Setting struct {
+	Key    string // such as onFailure.retry.jitter
+	Text   string // the value; *** stands for what may be a secret
+	Secret bool   // Text is masked, in whole or in part
+
+	meaning string // differs if and only if the job behaves differently; "": Text does
+}
+
+// Sum returns a keyed hash of the value, or "" if it is enough to compare Text. Whoever has the hash of a Secret
+// and the key can test guesses.
+func (s Setting) Sum(key string) string {
+	if s.meaning == "" {
+		return ""
+	}
+	mac := hmac.New(sha256.New, []byte(key))
+	mac.Write([]byte(s.meaning))
+	return hex.EncodeToString(mac.Sum(nil)[:8])
+}
+
+// Define reads the jobs of a configuration. It skips the other sections, and does not look at accounts, secret
+// files or variables, so it gives the same result on every machine. The result is nil if there are errors.
+func Define(sources Sources) ([]Definition, Diagnostics) {
+	l := newLoader(sources)
+	l.portable = true
+	return l.define(l.roots())
+}
+
+// origin holds the files from which a Config was loaded. Their text is far smaller than the Settings of their jobs.
+type origin struct {
+	inline []Inline
+	names  []string          // of the files that were not included
+	texts  map[string][]byte // by absolute path, also of includes and except files
+	bundle *Bundle
+}
+
+// Definitions parses the jobs again from the files as they were loaded with Sources.Retain. With an apply section
+// these are the jobs of the Bundle, and otherwise all but those of this machine's crontabs.
+func (c *Config) Definitions() ([]Definition, Diagnostics) {
+	l := newLoader(Sources{Inline: c.origin.inline, Files: c.origin.names})
+	l.portable, l.replay = true, c.origin.texts
+	switch {
+	case c.origin.bundle != nil:
+		return l.define(l.bundle(c.origin.bundle))
+	case c.Apply != nil:
+		return nil, nil
+	}
+	return l.define(l.roots())
+}
+
+// content reads a file from the disk and keeps it for Config.Definitions, or else takes it from there.
+func (l *loader) content(path string, read func(path string, limit int64) ([]byte, error), limit int64) ([]byte, error) {
+	if l.replay == nil {
+		text, err := read(path, limit)
+		l.origin.texts[absolute(path)] = text
+		return text, err
+	}
+	if text, ok := l.replay[absolute(path)]; ok {
+		return text, nil
+	}
+	return nil, fs.ErrNotExist
+}
+
+// define is the end of a portable load.
+func (l *loader) define(roots []*file) ([]Definition, Diagnostics) {
+	if l.full {
+		return nil, l.out.result(pos{})
+	}
+	jobs, _, _ := l.gather(roots)
+	if l.jobs(jobs); l.out.errors > 0 {
+		return nil, l.out.result(pos{})
+	}
+	list := make([]Definition, len(jobs))
+	for i, r := range jobs {
+		d := &list[i]
+		d.Job = r.job
+		all := merged(r.defaults, r.own, jobKeys)
+		for _, k := range jobKeys.keys {
+			d.addKey(k, all.get(k.name))
+		}
+		if r.retain > 0 {
+			d.add("retainRuns", strconv.Itoa(r.retain), false)
+		}
+	}
+	return list, l.out.result(pos{})
+}
+
+// addKey adds a key of the job. Some are compared by their effect, which depends on other files too.
+func (d *Definition) addKey(k *field, n *node) {
+	if n == nil {
+		return
+	}
+	times, dates, _ := strings.Cut(d.Job.Schedule.Canonical(), " except ")
+	switch k.name {
+	case "name":
+	case "schedule":
+		d.Settings = append(d.Settings, Setting{Key: k.name, Text: d.Job.ScheduleText, meaning: times})
+	case "except":
+		d.Settings = append(d.Settings, Setting{Key: k.name, Text: listText(texts(n.oneOrMany())), meaning: dates})
+	case "after", "nodes":
+		d.add(k.name, listText(slices.Sorted(slices.Values(texts(n.items)))), false)
+	case "uses":
+		for _, limit := range d.Job.Uses {
+			d.add("uses."+limit.Name, "1 of "+strconv.Itoa(limit.Slots), false)
+		}
+	default:
+		d.addValue(k.name, k, n)
+	}
+}
+
+// addValue adds the single values below a key.
+func (d *Definition) addValue(path string, f *field, n *node) {
+	switch form := f.compound(); {
+	case n == nil:
+	case n.kind == scalar:
+		if text := normalText(f, n.text); f.fallback == nil || text != normalText(f, *f.fallback) {
+			d.add(path, text, f.sensitive)
+		}
+	case f.pairs:
+		for _, item := range n.items {
+			for _, e := range item.entries {
+				if name := path + "." + item.str("key"); e.key == "value" {
+					d.add(name, e.value.text, true)
+				} else if e.key != "key" {
+					d.add(name+"."+e.key, e.value.text, false)
+				}
+			}
+		}
+	case n.kind == list:
+		elem := f
+		if f.kind != anyKind {
+			elem = f.listElem()
+		}
+		if !slices.ContainsFunc(n.items, func(item *node) bool { return item.kind != scalar }) {
+			d.add(path, listText(texts(n.items)), f.sensitive || elem.sensitive)
+			return
+		}
+		for i, item := range n.items {
+			d.addValue(path+"["+strconv.Itoa(i)+"]", elem, item)
+		}
+	case form.keys != nil:
+		for _, k := range form.keys {
+			d.addValue(path+"."+k.name, k, n.get(k.name))
+		}
+	default:
+		for _, e := range n.entries {
+			d.addValue(path+"."+e.key, &field{kind: anyKind, sensitive: f.sensitive || isSecretName(e.key)}, e.value)
+		}
+	}
+}
+
+func (d *Definition) add(key, text string, hidden bool) {
+	s := Setting{Key: key, Text: text}
+	if hidden {
+		s.Text = string(mask)
+	} else if strings.Contains(text, "://") {
+		s.Text = withoutLogin(text)
+	}
+	if s.Secret = hidden || s.Text != text; s.Secret {
+		s.meaning = d.Job.Name + "\x00" + key + "\x00" + text // equal secrets must not have equal sums
+	}
+	d.Settings = append(d.Settings, s)
+}
+
+// normalText returns one spelling for equal booleans, numbers and durations.
+func normalText(f *field, text string) string {
+	if on, ok := parseBool(text); ok && f.kind == boolKind {
+		return strconv.FormatBool(on)
+	}
+	if x, ok := parseFloat(text); ok && (f.kind == intKind || f.kind == floatKind) && !f.seconds {
+		return strconv.FormatFloat(x, 'f', -1, 64)
+	}
+	if x, ok := parseSeconds(text); ok && (f.kind == durationKind || f.seconds) && x >= 0 && x < forever.Seconds() {
+		return timetext.FormatDuration(seconds(x))
+	}
+	return text
+}
+
+// listText writes a list in one line. Entries are quoted where that is needed to tell them apart.
+func listText(items []string) string {
+	for i, item := range items {
+		if item == "" || strings.ContainsAny(item, ", \"") {
+			items[i] = strconv.Quote(item)
+		}
+	}
+	return "[" + strings.Join(items, ", ") + "]"
+}

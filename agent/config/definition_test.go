@@ -1,0 +1,138 @@
+package config
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// directoryWith returns a new directory with files, by their names with slashes.
+func directoryWith(t *testing.T, files map[string]string) string {
+	t.Helper()
+	dir := t.TempDir()
+	for name, text := range files {
+		path := filepath.Join(dir, filepath.FromSlash(name))
+		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return dir
+}
+
+// compared returns what a plan compares of some definitions.
+func compared(t *testing.T, list []Definition, diags Diagnostics) (lines []string) {
+	t.Helper()
+	if diags.HasErrors() {
+		t.Fatal(diags)
+	}
+	for _, d := range list {
+		for _, s := range d.Settings {
+			if sum := s.Sum("salt"); sum != "" {
+				s.Text = sum
+			}
+			lines = append(lines, d.Job.Name+" "+s.Key+" "+s.Text)
+		}
+	}
+	return lines
+}
+
+func TestDefinitionsIgnoreSpelling(t *testing.T) {
+	t.Parallel()
+	define := func(name, text string) []string {
+		list, diags := Define(Sources{Inline: []Inline{{name, text}}})
+		return compared(t, list, diags)
+	}
+	yaml := define("a.yaml", `
+defaults: {captureStdout: yes}
+jobs:
+  - {name: a, command: x, schedule: "@daily", concurrencyPolicy: Allow, executionTimeout: 60.0, nodes: [p, q], environment: [{key: A, value: b}]}
+`)
+	hcl := define("a.hcl", `
+job "a" {
+  command = "x"
+  schedule = "0 0 * * *"
+  capture_stdout = true
+  execution_timeout = 60
+  nodes = ["q", "p"]
+  environment = { A = "b" }
+}
+`)
+	if !slices.Equal(yaml, hcl) || len(yaml) != 6 {
+		t.Errorf("YAML: %q\nHCL:  %q", yaml, hcl)
+	}
+}
+
+func TestDefinitionsMaskSecrets(t *testing.T) {
+	t.Parallel()
+	list, diags := Define(Sources{Inline: []Inline{{"a.yaml", `
+jobs:
+  - name: a
+    command: [curl, "https://me:hunter2@example.com/"]
+    schedule: "@daily"
+    environment: [{key: A, value: hunter2}]
+    onFailure:
+      report:
+        webhook: {url: {value: "https://example.com/hunter2"}, headers: {X-Any: hunter2}}
+        sentry: {dsn: {value: "https://hunter2@example.com/1"}, extra: {password: hunter2}}
+`}}})
+	compared(t, list, diags)
+	secrets := 0
+	for _, s := range list[0].Settings {
+		if strings.Contains(s.Text, "hunter2") || s.Secret && s.Sum("a") == s.Sum("b") {
+			t.Errorf("%s is shown as %q, with the sum %q", s.Key, s.Text, s.Sum("a"))
+		}
+		if s.Secret {
+			secrets++
+		}
+	}
+	if secrets != 6 {
+		t.Errorf("%d secrets, want 6: %v", secrets, list[0].Settings)
+	}
+}
+
+func TestDefineDoesNotLookAtTheMachine(t *testing.T) {
+	t.Parallel()
+	_, diags := Define(Sources{Inline: []Inline{{"a.yaml", `
+web: {listen: ["https://127.0.0.1:1"], authToken: {fromFile: /does/not/exist}}
+jobs:
+  - {name: a, command: x, schedule: "@daily", user: no-such-user, env_file: /does/not/exist, memoryLimit: 1G, onMissed: run-all,
+     environment: [{key: A, fromEnvVar: NO_SUCH_VARIABLE}], onFailure: {report: {slack: {url: {fromFile: /does/not/exist}}}}}
+  - {name: b, command: x, schedule: "@daily", nodes: [elsewhere]}
+`}}})
+	if len(diags) > 0 {
+		t.Error(diags)
+	}
+}
+
+// The definitions are those in effect, whatever has happened to the files since.
+func TestDefinitionsOutliveTheFiles(t *testing.T) {
+	t.Parallel()
+	dir := directoryWith(t, map[string]string{
+		"a.yaml":     "include: [sub/d.yaml]\njobs: [{name: a, command: x, schedule: '@daily', except: days.txt}]",
+		"sub/d.yaml": "defaults: {captureStdout: true}", "days.txt": "2099-12-25\n", "c.crontab": "@daily y\n",
+	})
+	sources := Sources{Dirs: []string{dir}, Retain: true}
+	list, diags := Define(sources)
+	want := compared(t, list, diags)
+	cfg, diags := Load(sources)
+	if cfg == nil {
+		t.Fatal(diags)
+	}
+	if err := os.WriteFile(filepath.Join(dir, "days.txt"), []byte("2099-12-24\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if list, diags = Define(sources); slices.Equal(compared(t, list, diags), want) {
+		t.Error("another date in the except file makes no difference")
+	}
+	if err := os.RemoveAll(dir); err != nil {
+		t.Fatal(err)
+	}
+	if list, diags = cfg.Definitions(); !slices.Equal(compared(t, list, diags), want) {
+		t.Errorf("got %q, want %q", compared(t, list, diags), want)
+	}
+}

@@ -1,0 +1,67 @@
+package httpapi
+
+import (
+	"crypto/rand"
+	"net/http"
+	"strconv"
+	"time"
+
+	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/api"
+)
+
+// shownFirings is how many of a job's next firings a plan compares.
+const shownFirings = 3
+
+// definitions serves the keys of the jobs. The sum of a secret allows guessing it, so tokens that may only read
+// or approve get none.
+func (h *handler) definitions(w http.ResponseWriter, r *http.Request) error {
+	secrets := tokenOf(r).scope >= scopeOperate
+	body, err := h.answers.get("definitions "+strconv.FormatBool(secrets), func() ([]byte, error) {
+		cfg := h.Current()
+		list, diags := cfg.Definitions()
+		if diags.HasErrors() {
+			return nil, diags
+		}
+		out := api.Definitions{Node: h.Node(), Now: api.At(time.Now()), Salt: rand.Text(), Apply: cfg.Apply != nil, Jobs: make([]api.Definition, len(list))}
+		out.Timezone, _ = config.System{}.LocalZone() // if it has no name, no job uses it
+		for _, j := range cfg.Jobs {
+			if out.Apply && j.Version == 0 {
+				out.HostJobs = append(out.HostJobs, j.Name)
+			}
+		}
+		for i, d := range list {
+			out.Jobs[i] = Describe(d, out.Now.Time, out.Salt, secrets)
+			if s, ok := h.Dispatcher.Job(d.Job.Name); ok {
+				out.Jobs[i].Chain, out.Jobs[i].Work = s.Chain, api.Work{Retries: s.Retries, Rounds: s.OpenRounds}
+				if s.Owed != nil && len(d.Job.After) == 0 {
+					out.Jobs[i].Backlog = s.Owed.Count
+				}
+			}
+		}
+		return api.Marshal(out)
+	})
+	if err != nil {
+		return err
+	}
+	return h.send(w, http.StatusOK, contentTypeJSON, body)
+}
+
+// Describe converts a definition, with its firings after now and without its work. salt is the key of the sums;
+// secrets get one only if secrets is true.
+func Describe(d config.Definition, now time.Time, salt string, secrets bool) api.Definition {
+	j := d.Job
+	out := api.Definition{Name: j.Name, Chain: j.Name, Values: make([]api.DefinedValue, len(d.Settings))}
+	for i, s := range d.Settings {
+		if out.Values[i] = (api.DefinedValue{Key: s.Key, Text: s.Text, Secret: s.Secret}); secrets || !s.Secret {
+			out.Values[i].Sum = s.Sum(salt)
+		}
+	}
+	for j.Enabled && len(j.After) == 0 && len(out.Next) < shownFirings {
+		if now = j.Schedule.Next(now, j.Location); now.IsZero() {
+			break
+		}
+		out.Next = append(out.Next, api.At(now))
+	}
+	return out
+}

@@ -1,0 +1,285 @@
+package command
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/agent/httpapi"
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/report"
+)
+
+const detailedExitcode = "detailed-exitcode"
+
+func planCommand(c *command) action {
+	c.describe("Show how files would change the jobs", "[options] PATH...", `
+Compares the jobs in a directory, or in files, with those of the connected
+agent. Lists the jobs that would be added, changed or removed, how their next
+firings would move, and what work would be dropped. Nothing is sent to the agent.
+
+Other sections, and the contents of env_file and fromFile, are not compared.
+Possible secrets appear as ***. Comparing them needs the scope operate.
+
+Exit codes: 0 success, 1 invalid files or the request failed, 2 invalid usage.`)
+	detailed := c.flags.Bool(detailedExitcode, false, "Exit with 0 for no change, 2 for changes, and 1 for any error, including invalid usage.")
+	c.formatFlag()
+	return func(ctx context.Context) error {
+		if len(c.args) == 0 {
+			return usagef("a directory is required")
+		}
+		current, err := c.definitions(ctx)
+		if err != nil {
+			return err
+		}
+		var jobs []config.Definition
+		if current.Apply {
+			_, jobs, err = c.pack(&current)
+		} else {
+			jobs, err = c.define(&current)
+		}
+		if err != nil {
+			return err
+		}
+		p, err := c.plan(ctx, &current, jobs)
+		if err = show(c, p, err, c.printPlan); err == nil && *detailed && len(p.Jobs) > 0 {
+			return exitCode(exitNo)
+		}
+		return err
+	}
+}
+
+// definitions returns the agent's jobs.
+func (c *command) definitions(ctx context.Context) (api.Definitions, error) {
+	current, err := c.client.Definitions(ctx)
+	if api.StatusOf(err) == http.StatusNotFound {
+		return current, failf("the agent is too old to compare jobs").withHint("it needs version 0.3 or later")
+	}
+	return current, err
+}
+
+// agentHost is this machine in the time zone of an agent.
+type agentHost struct {
+	config.System
+	zone string
+}
+
+func (h agentHost) LocalZone() (string, error) { return cmp.Or(h.zone, "UTC"), nil }
+
+// define reads the jobs in the command's arguments, as an agent would from its own configuration.
+func (c *command) define(current *api.Definitions) ([]config.Definition, error) {
+	var s source
+	if err := s.resolve(c); err != nil {
+		return nil, err
+	}
+	jobs, diags := config.Define(config.Sources{Dirs: s.ConfigDirs, Files: s.ConfigFiles, Host: agentHost{zone: current.Timezone}, CheckTemplate: report.CheckTemplate})
+	return jobs, c.diagnosed(diags)
+}
+
+// pack reads the directory that is the command's argument, as a version to apply.
+func (c *command) pack(current *api.Definitions) (*config.Bundle, []config.Definition, error) {
+	if info, err := os.Stat(c.args[0]); len(c.args) > 1 || err == nil && !info.IsDir() {
+		return nil, nil, usagef("exactly one directory is required, because the agent has an apply section")
+	}
+	bundle, jobs, diags := config.Pack(c.args[0], config.Sources{Host: agentHost{zone: current.Timezone}, CheckTemplate: report.CheckTemplate})
+	if err := c.diagnosed(diags); err != nil {
+		return nil, nil, err
+	}
+	if len(bundle.Files) == 0 {
+		return nil, nil, failf("%s has no files that end in .yaml, .yml, .hcl or .crontab", c.args[0]).withHint("to remove all jobs, apply a file with jobs: []")
+	}
+	return bundle, jobs, nil
+}
+
+// diagnosed returns the errors of some files, or else prints their warnings.
+func (c *command) diagnosed(diags config.Diagnostics) error {
+	if diags.HasErrors() {
+		return diags
+	}
+	_ = diags.Warnings().Render(c.Stderr)
+	return nil
+}
+
+// plan is the JSON output of plan.
+type plan struct {
+	Node    string      `json:"node"` // the connected agent
+	Added   int         `json:"added"`
+	Changed int         `json:"changed"`
+	Removed int         `json:"removed"`
+	Jobs    []jobChange `json:"jobs"` // by name
+	// Uncompared counts the secrets that both sides have, and that the token may not compare.
+	Uncompared int `json:"uncompared,omitempty"`
+}
+
+// jobChange is what a plan does to one job.
+type jobChange struct {
+	Name       string        `json:"name"`
+	Action     string        `json:"action"` // add, change or remove
+	Keys       []keyChange   `json:"keys,omitempty"`
+	NextBefore []api.Instant `json:"next_before,omitempty"` // both are absent if they are equal
+	NextAfter  []api.Instant `json:"next_after,omitempty"`
+	Dropped    api.Work      `json:"dropped,omitzero"`
+}
+
+// The values of jobChange.Action.
+const (
+	actionAdd    = "add"
+	actionChange = "change"
+	actionRemove = "remove"
+)
+
+// keyChange is a key whose value changes. null stands for the built-in default.
+type keyChange struct {
+	Key    string  `json:"key"`
+	Before *string `json:"before"`
+	After  *string `json:"after"`
+}
+
+// plan compares jobs with those of the agent, and warns about what the result leaves out.
+func (c *command) plan(ctx context.Context, current *api.Definitions, jobs []config.Definition) (plan, error) {
+	own := make(map[string]bool, len(current.HostJobs))
+	for _, name := range current.HostJobs {
+		own[name] = true
+	}
+	if i := slices.IndexFunc(jobs, func(d config.Definition) bool { return own[d.Job.Name] }); i >= 0 {
+		return plan{}, failf("node %s has a job %q in its own configuration", current.Node, jobs[i].Job.Name).
+			withHint("a job belongs either to the host or to the applied files: remove one of them")
+	}
+	p := compareJobs(current, jobs)
+	if p.Uncompared > 0 {
+		c.warnf("%s of variables and secrets could not be compared: that needs the scope operate", count(p.Uncompared, "value"))
+	}
+	others, _ := c.client.Differences(ctx) // only for the warning
+	for _, d := range others {
+		c.warnf("this plan is for node %s, and node %s has other jobs: yacron2 members names them", current.Node, d.Node)
+	}
+	return p, nil
+}
+
+// compareJobs returns what it takes to turn the current jobs into others.
+func compareJobs(current *api.Definitions, jobs []config.Definition) plan {
+	p := plan{Node: current.Node, Jobs: []jobChange{}}
+	gone := make(map[string]api.Definition, len(current.Jobs))
+	for _, d := range current.Jobs {
+		gone[d.Name] = d
+	}
+	staying := map[string]bool{} // chains
+	for _, d := range jobs {
+		before, known := gone[d.Job.Name]
+		delete(gone, d.Job.Name)
+		staying[before.Chain] = true
+		after := httpapi.Describe(d, current.Now.Time, current.Salt, true)
+		change := jobChange{Name: after.Name, Action: actionChange, Keys: p.compareKeys(before.Values, after.Values)}
+		if !slices.EqualFunc(before.Next, after.Next, func(a, b api.Instant) bool { return a.Equal(b.Time) }) {
+			change.NextBefore, change.NextAfter = before.Next, after.Next
+		}
+		switch {
+		case !known:
+			p.Added, change.Action = p.Added+1, actionAdd
+		case len(change.Keys) == 0:
+			continue
+		default:
+			p.Changed, change.Dropped = p.Changed+1, dropped(before.Work, d.Job, change.Keys)
+		}
+		p.Jobs = append(p.Jobs, change)
+	}
+	for _, d := range gone {
+		if staying[d.Chain] && slices.ContainsFunc(d.Values, func(v api.DefinedValue) bool { return v.Key == "after" }) {
+			d.Work = api.Work{} // a removed step stays in the open rounds of its chain
+		}
+		p.Removed, p.Jobs = p.Removed+1, append(p.Jobs, jobChange{Name: d.Name, Action: actionRemove, NextBefore: d.Next, Dropped: d.Work})
+	}
+	slices.SortFunc(p.Jobs, func(a, b jobChange) int { return strings.Compare(a.Name, b.Name) })
+	return p
+}
+
+// compareKeys returns the keys whose values differ, those that are no longer set last.
+func (p *plan) compareKeys(before, after []api.DefinedValue) (changes []keyChange) {
+	unset := make(map[string]*api.DefinedValue, len(before))
+	for i := range before {
+		unset[before[i].Key] = &before[i]
+	}
+	for _, v := range after {
+		old := unset[v.Key]
+		delete(unset, v.Key)
+		switch {
+		case old == nil:
+			changes = append(changes, keyChange{v.Key, nil, &v.Text})
+		case old.Secret && old.Sum == "" && old.Text == v.Text:
+			p.Uncompared++
+		case old.Sum != v.Sum || v.Sum == "" && old.Text != v.Text:
+			changes = append(changes, keyChange{v.Key, &old.Text, &v.Text})
+		}
+	}
+	for _, v := range before {
+		if unset[v.Key] != nil {
+			changes = append(changes, keyChange{v.Key, &v.Text, nil})
+		}
+	}
+	return changes
+}
+
+// dropped returns the part of a job's work that is lost when some of its keys change.
+func dropped(work api.Work, next *scheduler.Job, keys []keyChange) api.Work {
+	switch {
+	case !next.Enabled:
+		return work
+	case !slices.ContainsFunc(keys, func(k keyChange) bool { return k.Key == "onMissed" || strings.HasPrefix(k.Key, "uses.") }):
+	case next.OnMissed == scheduler.MissedRunOnce:
+		return api.Work{Backlog: max(work.Backlog-1, 0)}
+	case next.OnMissed == scheduler.MissedSkip && len(next.Uses) == 0:
+		return api.Work{Backlog: work.Backlog}
+	}
+	return api.Work{}
+}
+
+func (c *command) printPlan(p plan) {
+	if len(p.Jobs) == 0 {
+		c.printf("No changes: node %s has these jobs.\n", plain(p.Node))
+		return
+	}
+	signs := map[string]string{actionAdd: "+", actionChange: "~", actionRemove: "-"}
+	for _, j := range p.Jobs {
+		c.printf("%s %s\n", signs[j.Action], plain(j.Name))
+		for _, k := range j.Keys {
+			before, after := settingText(k.Before), settingText(k.After)
+			switch {
+			case j.Action == actionAdd:
+				c.printf("    %s: %s\n", plain(k.Key), after)
+			case before == after:
+				c.printf("    %s: %s (changed)\n", plain(k.Key), after)
+			default:
+				c.printf("    %s: %s -> %s\n", plain(k.Key), before, after)
+			}
+		}
+		switch before, after := instantsText(j.NextBefore), instantsText(j.NextAfter); {
+		case before == after:
+		case j.Action == actionAdd:
+			c.printf("    next firings: %s\n", after)
+		default:
+			c.printf("    next firings: %s\n               -> %s\n", before, after)
+		}
+		if w := j.Dropped; w != (api.Work{}) {
+			c.printf("    DROPS %s\n", join(", ", textIf(w.Backlog > 0, "a backlog of "+count(int(w.Backlog), "firing")),
+				textIf(w.Retries > 0, count(w.Retries, "pending retry attempt")), textIf(w.Rounds > 0, "its work in "+count(w.Rounds, "open round"))))
+		}
+		c.printf("\n")
+	}
+	c.printf("Plan: %d to add, %d to change, %d to remove.\n", p.Added, p.Changed, p.Removed)
+}
+
+func settingText(text *string) string {
+	if text == nil {
+		return "(not set)"
+	}
+	return valueText(*text)
+}
+
+func instantsText(list []api.Instant) string {
+	return cmp.Or(strings.Join(each(list, instantText), ", "), "none")
+}

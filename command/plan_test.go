@@ -1,0 +1,170 @@
+package command
+
+import (
+	"context"
+	"encoding/json"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/yacron2/yacron2/agent"
+	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/agent/httpapi"
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/testutil"
+)
+
+// jobsDir returns a new directory with one file of jobs.
+func jobsDir(t *testing.T, text string) string {
+	t.Helper()
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, "jobs.yaml"), []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return dir
+}
+
+// runningAgent starts an agent with a configuration and a token for each scope, which is the scope's name. It
+// returns the environment for commands with the token operate.
+func runningAgent(t *testing.T, text string) map[string]string {
+	t.Helper()
+	a, err := agent.New(agent.Options{NodeName: "a", Stdout: io.Discard, Stderr: io.Discard, ConfigDirs: []string{jobsDir(t, text+`
+web:
+  listen: ["http://127.0.0.1:0"]
+  tokens:
+    - {name: read, scope: read, value: read}
+    - {name: operate, scope: operate, value: operate}
+`)}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		if err := a.Stop(context.Background()); err != nil {
+			t.Error(err)
+		}
+	})
+	if err := a.Start(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	return map[string]string{envAddress: a.Addresses()[0], envToken: "operate"}
+}
+
+const plannedJobs = `
+jobs:
+  - {name: backup, command: dump, schedule: "0 3 1 1 * 2098", environment: [{key: PASSWORD, value: hunter2}]}
+  - {name: report, command: mail, schedule: "0 3 1 1 * 2098"}
+`
+
+func TestPlan(t *testing.T) {
+	env := runningAgent(t, plannedJobs)
+	run(t, env, "plan", "-detailed-exitcode", jobsDir(t, plannedJobs)).expect(t, exitOK, []string{"No changes"}, nil)
+
+	next := jobsDir(t, `
+jobs:
+  - {name: backup, command: dump, schedule: "30 4 1 1 * 2098", concurrencyPolicy: Forbid, environment: [{key: PASSWORD, value: hunter3}]}
+  - {name: clean, command: [rm, "a b"], after: [backup]}
+`)
+	const want = `~ backup
+    schedule: 0 3 1 1 * 2098 -> 30 4 1 1 * 2098
+    concurrencyPolicy: (not set) -> Forbid
+    environment.PASSWORD: *** (changed)
+    next firings: 2098-01-01 03:00:00Z
+               -> 2098-01-01 04:30:00Z
+
++ clean
+    command: [rm, "a b"]
+    after: [backup]
+
+- report
+    next firings: 2098-01-01 03:00:00Z
+               -> none
+
+Plan: 1 to add, 1 to change, 1 to remove.
+`
+	run(t, env, "plan", next).expect(t, exitOK, []string{want}, nil)
+	r := run(t, env, "plan", next, "-format=json", "-detailed-exitcode")
+	var p plan
+	if err := json.Unmarshal([]byte(r.out), &p); err != nil || r.code != exitNo || len(p.Jobs) != 3 || p.Jobs[2].Action != "remove" || strings.Contains(r.out, "hunter") {
+		t.Errorf("exit code %d, %v:\n%s", r.code, err, r.out)
+	}
+
+	// A token that may only read gets nothing with which it could test guesses.
+	secret := jobsDir(t, strings.Replace(plannedJobs, "hunter2", "hunter3", 1))
+	run(t, env, "plan", "-detailed-exitcode", secret).expect(t, exitNo, []string{"environment.PASSWORD: *** (changed)"}, nil)
+	run(t, env, "plan", "-token=read", secret).expect(t, exitOK, []string{"No changes"}, []string{"1 value of variables and secrets could not be compared"})
+}
+
+func TestPlanFails(t *testing.T) {
+	env, dir := runningAgent(t, plannedJobs), jobsDir(t, plannedJobs)
+	for _, test := range []struct {
+		args []string
+		code int
+		err  string
+	}{
+		{nil, exitMisuse, "a directory is required"},
+		{[]string{"-nope", dir}, exitMisuse, "unknown option"},
+		{[]string{"-detailed-exitcode"}, exitFailed, "a directory is required"},
+		{[]string{"-nope", "-detailed-exitcode", dir}, exitFailed, "unknown option"},
+		{[]string{"-detailed-exit-code", dir}, exitFailed, "did you mean -detailed-exitcode"},
+		{[]string{"-detailed-exitcode", jobsDir(t, "jobs: [{name: a, comand: x}]")}, exitFailed, "jobs.yaml:1:18"},
+		{[]string{filepath.Join(dir, "absent")}, exitFailed, "cannot read"},
+		{[]string{"-address", nobody, dir}, exitFailed, "is it running?"},
+		{[]string{"-address", serve(t, nil), dir}, exitFailed, "too old"},
+	} {
+		run(t, env, append([]string{"plan"}, test.args...)...).expect(t, test.code, nil, []string{test.err})
+	}
+}
+
+func TestPlanShowsDroppedWork(t *testing.T) {
+	env := runningAgent(t, `
+jobs:
+  - {name: flaky, command: exit 1, after: [build], onFailure: {retry: {maximumRetries: 1, initialDelay: 3600, maximumDelay: 3600, backoffMultiplier: 1}}}
+  - {name: build, command: exit 0, schedule: "0 3 1 1 * 2098"}
+  - {name: gate, approval: true, after: [build]}
+`)
+	if r := run(t, env, "chain", "run", "build"); r.code != exitOK {
+		t.Fatal(r)
+	}
+	empty := jobsDir(t, "jobs: []")
+	testutil.Await(t, "a retry and a round in the plan", func() bool {
+		out := run(t, env, "plan", empty).out
+		return strings.Contains(out, "DROPS 1 pending retry attempt\n") && strings.Contains(out, "- gate\n    DROPS its work in 1 open round\n")
+	})
+	// A step that is removed from a chain stays in its open rounds.
+	run(t, env, "plan", jobsDir(t, `jobs: [{name: build, command: exit 0, schedule: "0 3 1 1 * 2098"}]`)).expect(t, exitOK, []string{"- flaky\n\n- gate\n\n"}, nil)
+}
+
+func TestPlanShowsDroppedBacklog(t *testing.T) {
+	define := func(keys string) []config.Definition {
+		jobs, diags := config.Define(config.Sources{Dirs: []string{jobsDir(t, "jobs: [{name: a, command: x, "+keys+"}]")}})
+		if diags.HasErrors() {
+			t.Fatal(diags)
+		}
+		return jobs
+	}
+	before := httpapi.Describe(define("schedule: '@daily', onMissed: run-all")[0], noon, "", true)
+	before.Backlog = 5
+	for keys, want := range map[string]int64{
+		"schedule: '@hourly', onMissed: run-all":                0,
+		"schedule: '@daily', onMissed: run-once":                4,
+		"schedule: '@daily'":                                    5,
+		"schedule: '@daily', onMissed: run-all, enabled: false": 5,
+	} {
+		if got := compareJobs(&api.Definitions{Now: api.At(noon), Jobs: []api.Definition{before}}, define(keys)).Jobs[0].Dropped.Backlog; got != want {
+			t.Errorf("%s: drops %d firings, want %d", keys, got, want)
+		}
+	}
+}
+
+func TestMembersNamesDifferingJobs(t *testing.T) {
+	c := threeNodes()
+	c.Peers[1].Status, c.Peers[1].JobSetID = api.PeerDrifted, "v1:00ff"
+	env := map[string]string{envAddress: serve(t, map[string]any{"/cluster": c, "/cluster/differences": []api.Differences{
+		{Node: "yacron-c", Missing: []string{"new"}, Extra: []string{"old"}, Changed: []api.ChangedJob{{Job: "backup", Keys: []string{"command", "schedule"}}}},
+	}})}
+	run(t, env, "members").expect(t, exitOK, []string{
+		"yacron-c  new     missing on that node\nyacron-c  old     only on that node\nyacron-c  backup  differs in command, schedule\n"}, nil)
+	run(t, env, "members", "-format=json").expect(t, exitOK, []string{`"differences": [`}, nil)
+}
