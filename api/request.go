@@ -98,17 +98,21 @@ func (c *Client) do(ctx context.Context, method, path, accept string, content an
 	return body, nil
 }
 
-// open sends a request with the non-empty headers, and with content as JSON unless it is nil. An
+// open sends a request with the non-empty headers, and with content as JSON unless it is nil or an upload. An
 // unsuccessful response is an *Error unless its status is expected, and a connection failure an *UnreachableError.
 func (c *Client) open(ctx context.Context, method, path string, headers map[string]string, content any, expected ...int) (resp *http.Response, err error) {
 	var body []byte
-	if content != nil {
+	var sent io.Reader
+	if file, ok := content.(upload); ok {
+		headers["Content-Type"], sent = snapshotType, file
+	} else if content != nil {
 		headers["Content-Type"] = "application/json"
 		if body, err = json.Marshal(content); err != nil {
 			return nil, err
 		}
+		sent = bytes.NewReader(body)
 	}
-	req, err := http.NewRequestWithContext(ctx, method, c.base+path, bytes.NewReader(body))
+	req, err := http.NewRequestWithContext(ctx, method, c.base+path, sent)
 	if err != nil {
 		return nil, fmt.Errorf("%s %s: %w", method, path, err)
 	}

@@ -29,6 +29,7 @@ type command struct {
 	args    []string // positional arguments
 	job     string   // the argument of a command that takes a job
 	format  string
+	csv     bool  // -format may be csv
 	cluster *bool // -cluster; nil: not given
 	connection
 
@@ -145,8 +146,8 @@ func (c *command) parse(args []string) error {
 	switch {
 	case len(c.args) > most:
 		return usagef("unexpected argument %q", c.args[most])
-	case c.flags.Lookup("format") != nil && c.format != formatTable && c.format != formatJSON:
-		return usagef("-format=%s: must be table or json", c.format)
+	case c.flags.Lookup("format") != nil && c.format != formatTable && c.format != formatJSON && (!c.csv || c.format != formatCSV):
+		return usagef("-format=%s: must be table%s or json", c.format, textIf(c.csv, ", csv"))
 	case c.takes == argJob && c.job == "":
 		return usagef("a job name is required")
 	}
@@ -174,6 +175,7 @@ func flagError(err error, fs *flag.FlagSet) string {
 const (
 	formatTable = "table"
 	formatJSON  = "json"
+	formatCSV   = "csv"
 )
 
 // formatFlag adds the choice between a table and JSON.

@@ -52,6 +52,7 @@ func commands(env Env) (list []*command) {
 	add("node drain", sectionCluster, argNode, nodeDrainCommand)
 	add("node undrain", sectionCluster, argNode, nodeUndrainCommand)
 	add("why", sectionCluster, argJob, whyCommand)
+	add("runs", sectionCluster, argNone, runsCommand)
 	add("events", sectionCluster, argNone, eventsCommand)
 	add("monitor", sectionCluster, argNone, monitorCommand)
 	add("reload", sectionCluster, argNone, reloadCommand)
@@ -73,6 +74,9 @@ func commands(env Env) (list []*command) {
 	add("chain run", sectionCluster, argJob, chainRunCommand)
 	add("chain retry", sectionCluster, argJob, chainRetryCommand)
 	add("chain approve", sectionCluster, argJob, chainApproveCommand)
+	add("snapshot", "", argSubcommand, group("Back up and restore the history"))
+	add("snapshot save", sectionCluster, argPaths, snapshotSaveCommand)
+	add("snapshot restore", sectionCluster, argPaths, snapshotRestoreCommand)
 	add("validate", sectionFiles, argPaths, validateCommand)
 	add("config", "", argSubcommand, group("Inspect a configuration"))
 	add("config show", sectionFiles, argPaths, configShowCommand)
@@ -143,7 +147,7 @@ func overview(all []*command) string {
 		text += "\n" + section + ":\n"
 		for _, c := range all {
 			if c.section == section {
-				text += fmt.Sprintf("  %-15s  %s\n", c.name, c.synopsis)
+				text += fmt.Sprintf("  %-16s  %s\n", c.name, c.synopsis)
 			}
 		}
 	}

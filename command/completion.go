@@ -75,6 +75,8 @@ func predictValue(f *flag.Flag) complete.Predictor {
 	switch value, _ := flag.UnquoteUsage(f); {
 	case value == "":
 		return complete.PredictNothing // of a switch
+	case f.Name == "format" && strings.Contains(f.Usage, formatCSV):
+		return complete.PredictSet(formatTable, formatJSON, formatCSV)
 	case f.Name == "format":
 		return complete.PredictSet(formatTable, formatJSON)
 	case f.Name == "log-format":

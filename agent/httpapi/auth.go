@@ -70,7 +70,9 @@ type (
 // ServeHTTP answers a request if it has a valid token or needs none. The check comes before the
 // router, so that others do not learn which paths exist.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	r.Body = http.MaxBytesReader(w, r.Body, maxBodyBytes)
+	if r.URL.EscapedPath() != pathRestore {
+		r.Body = http.MaxBytesReader(w, r.Body, maxBodyBytes)
+	}
 	g := s.guard.Load()
 	t, err := g.authenticate(w, r, s.failures)
 	if fromOwner(r) && s.routes.needsAdmin(r) {

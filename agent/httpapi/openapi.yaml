@@ -337,6 +337,94 @@ paths:
         "421": {$ref: "#/components/responses/Misdirected"}
         "429": {$ref: "#/components/responses/TooMany"}
 
+  /runs:
+    get:
+      operationId: queryRuns
+      tags: [jobs]
+      summary: The finished runs and missed firings of all jobs and nodes, newest first.
+      parameters:
+        - {$ref: "#/components/parameters/RunsJob"}
+        - {$ref: "#/components/parameters/RunsName"}
+        - {$ref: "#/components/parameters/RunsNode"}
+        - {$ref: "#/components/parameters/RunsStatus"}
+        - {$ref: "#/components/parameters/RunsTrigger"}
+        - {$ref: "#/components/parameters/RunsFrom"}
+        - {$ref: "#/components/parameters/RunsTo"}
+        - {name: limit, in: query, description: Records in the page., schema: {type: integer, minimum: 1, maximum: 1000, default: 100}}
+        - {name: cursor, in: query, description: The next_cursor of the page before., schema: {type: string}}
+      responses:
+        "200": {description: One page., content: {application/json: {schema: {$ref: "#/components/schemas/RunPage"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/TooMany"}
+
+  /runs/summary:
+    get:
+      operationId: getRunSummary
+      tags: [jobs]
+      summary: Results and durations for equal parts of a period, by default the last 24 hours.
+      parameters:
+        - {$ref: "#/components/parameters/RunsJob"}
+        - {$ref: "#/components/parameters/RunsName"}
+        - {$ref: "#/components/parameters/RunsNode"}
+        - {$ref: "#/components/parameters/RunsStatus"}
+        - {$ref: "#/components/parameters/RunsTrigger"}
+        - {$ref: "#/components/parameters/RunsFrom"}
+        - {$ref: "#/components/parameters/RunsTo"}
+        - {name: buckets, in: query, description: The number of parts., schema: {type: integer, minimum: 1, maximum: 1000, default: 100}}
+      responses:
+        "200": {description: The summary., content: {application/json: {schema: {$ref: "#/components/schemas/RunSummary"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/TooMany"}
+
+  /snapshot:
+    get:
+      operationId: saveSnapshot
+      tags: [agent]
+      summary: A backup of the history. Needs the scope operate.
+      responses:
+        "200": {description: The snapshot. The connection is aborted if it cannot be completed., content: {application/gzip: {schema: {type: string}}}}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/TooMany"}
+
+  /snapshot/restore:
+    post:
+      operationId: restoreSnapshot
+      tags: [agent]
+      summary: Add the records of a snapshot to the history. Nothing is started, paused or removed.
+      requestBody: {required: true, content: {application/gzip: {schema: {type: string}}}}
+      responses:
+        "200": {description: The records were added., content: {application/json: {schema: {$ref: "#/components/schemas/Restored"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "409":
+          description: The agent has no dataDir, or its disk is nearly full.
+          content: {text/plain: {schema: {type: string}}, application/json: {schema: {$ref: "#/components/schemas/Error"}}}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/TooMany"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /jobs/{name}/runs/{id}:
+    parameters:
+      - {$ref: "#/components/parameters/JobName"}
+      - {name: id, in: path, required: true, description: The run_id of a run on any node., schema: {type: string, minLength: 1}}
+    get:
+      operationId: getRun
+      tags: [jobs]
+      summary: One run, for as long as its record is kept.
+      responses:
+        "200": {description: The run., content: {application/json: {schema: {$ref: "#/components/schemas/RunRecord"}}}}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/TooMany"}
+
   /jobs/{name}/runs:
     parameters: [{$ref: "#/components/parameters/JobName"}]
     get:
@@ -976,6 +1064,13 @@ components:
         "cluster": all nodes of the cluster, and not this one alone. The answer then has the
         header Yacron2-Scope; agents that are too old to know of other nodes ignore the parameter.
       schema: {type: string, enum: [cluster]}
+    RunsJob: {name: job, in: query, description: "A job name pattern, in which * stands for any text.", schema: {type: string}}
+    RunsName: {name: name, in: query, description: "Exactly one job, instead of a pattern.", schema: {type: string}}
+    RunsNode: {name: node, in: query, description: "The node of a run, or the one that recorded a missed firing.", schema: {type: string}}
+    RunsStatus: {name: status, in: query, description: "A comma-separated list of success, failure, cancelled, lost and missed.", schema: {type: string}}
+    RunsTrigger: {name: trigger, in: query, description: A comma-separated list of triggers. Missed firings have none., schema: {type: string}}
+    RunsFrom: {name: from, in: query, description: "The earliest time: a duration ago such as 2h, a time of day, a date or RFC 3339. UTC unless it has an offset.", schema: {type: string}}
+    RunsTo: {name: to, in: query, description: "The end of the period, exclusive, written like from.", schema: {type: string}}
     LastEventID:
       name: Last-Event-ID
       in: header
@@ -1166,6 +1261,66 @@ components:
         retry_at: {$ref: "#/components/schemas/Instant"}
         cpu_seconds: {type: number, minimum: 0, description: Processor time in user and system mode.}
         max_rss_bytes: {type: integer, minimum: 0, description: Peak memory of any single process of the run.}
+    RunRecord:
+      type: object
+      required: [job, status, time]
+      additionalProperties: false
+      properties:
+        job: {type: string}
+        status: {type: string, enum: [success, failure, cancelled, lost, missed, running]}
+        time: {$ref: "#/components/schemas/Instant"}
+        run: {$ref: "#/components/schemas/Run"}
+        missed: {$ref: "#/components/schemas/Missed"}
+        running: {$ref: "#/components/schemas/RunningRun"}
+    RunPage:
+      type: object
+      required: [runs, complete_since]
+      additionalProperties: false
+      properties:
+        runs: {type: array, description: "Ordered by time: the start of a run, or when a missed firing was due.", items: {$ref: "#/components/schemas/RunRecord"}}
+        next_cursor: {type: string, description: Absent on the last page.}
+        complete_since: {$ref: "#/components/schemas/Instant"}
+        gaps: {type: array, description: Later periods for which this node may lack records., items: {$ref: "#/components/schemas/Gap"}}
+        catching_up: {type: boolean, description: This node is still copying older records.}
+    Gap:
+      type: object
+      required: [from, to]
+      additionalProperties: false
+      properties:
+        node: {type: string, description: "Whose records may be missing; absent: any node's."}
+        from: {$ref: "#/components/schemas/Instant"}
+        to: {$ref: "#/components/schemas/Instant"}
+    RunSummary:
+      type: object
+      required: [from, to, buckets]
+      additionalProperties: false
+      properties:
+        from: {$ref: "#/components/schemas/Instant"}
+        to: {$ref: "#/components/schemas/Instant"}
+        buckets:
+          type: array
+          items:
+            type: object
+            required: [from, success, failure, cancelled, lost, missed, min_duration, avg_duration, max_duration]
+            additionalProperties: false
+            properties:
+              from: {$ref: "#/components/schemas/Instant"}
+              success: {type: integer}
+              failure: {type: integer}
+              cancelled: {type: integer}
+              lost: {type: integer}
+              missed: {type: integer}
+              min_duration: {$ref: "#/components/schemas/NumberOrNull"}
+              avg_duration: {$ref: "#/components/schemas/NumberOrNull"}
+              max_duration: {$ref: "#/components/schemas/NumberOrNull"}
+    Restored:
+      type: object
+      required: [records, added, too_old]
+      additionalProperties: false
+      properties:
+        records: {type: integer}
+        added: {type: integer}
+        too_old: {type: integer, description: Left out because of history.maxAge.}
     Missed:
       type: object
       required: [firing, at, code, reason]

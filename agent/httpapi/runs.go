@@ -189,7 +189,7 @@ func (h *handler) findRun(job, id string) (history.Run, bool) {
 			return run, true
 		}
 	}
-	return history.Run{}, false
+	return h.Archive.Run(job, id)
 }
 
 func unknownRun(id string) error {

@@ -53,7 +53,7 @@ type DB struct {
 	others     others
 	recent     recent
 	alarms     map[string]*record[Alarm]
-	notes      *jobIndex[Note]   // of all nodes, by Note.list
+	notes      notes
 	sink       Sink              // nil: none
 	unreported map[string]any    // in place of bucketUnreported, without a file
 	values     map[string][]byte // see SetValue
@@ -101,8 +101,7 @@ func NewMemoryWith(limits Limits, now func() time.Time) *DB {
 	h.own = h.newRecords()
 	h.others = others{records: h.newRecords(), marks: make(map[string]watermark), pauses: make(map[string]ClusterPause)}
 	h.others.runs.compare, h.others.missed.compare = compareRuns, compareMissed
-	h.notes = newJobIndex(notesPerKind, notesInAll, func(k *record[Note]) { h.writer.delete(noteKey(k)) })
-	h.notes.compare = compareNotes
+	h.notes = newNotes(func(k *record[Note]) { h.writer.delete(noteKey(k)) })
 	return h
 }
 
@@ -311,6 +310,8 @@ func (h *DB) sweep() {
 		r.runs.expire(func(run *Run) bool { return run.FinishedAt.Before(oldest) })
 		r.missed.expire(func(x *Missed) bool { return x.At.Before(oldest) })
 	}
-	h.notes.expire(func(n *Note) bool { return n.At.Before(oldest) })
+	for _, index := range []*jobIndex[Note]{h.notes.general, h.notes.ofJobs} {
+		index.expire(func(n *Note) bool { return n.At.Before(oldest) })
+	}
 	h.expireAlarms(oldest)
 }

@@ -12,8 +12,32 @@ import (
 // MaxNoteData is the largest Note.Data, in bytes.
 const MaxNoteData = 16 << 10
 
-// How many notes a DB retains: of one kind and job, and in all.
-const notesPerKind, notesInAll = 1000, 5000
+// notes are the recent notes of all nodes, by Note.list. Those about jobs can be as frequent as runs, so they have
+// their own limits.
+type notes struct{ general, ofJobs *jobIndex[Note] }
+
+func newNotes(evicted func(*record[Note])) notes {
+	n := notes{newJobIndex(1000, 5000, evicted), newJobIndex(50, 20_000, evicted)}
+	n.general.compare, n.ofJobs.compare = compareNotes, compareNotes
+	return n
+}
+
+func (n notes) indexOf(note *Note) *jobIndex[Note] {
+	if note.Job == "" {
+		return n.general
+	}
+	return n.ofJobs
+}
+
+func (n notes) all(yield func(*record[Note]) bool) {
+	for _, index := range []*jobIndex[Note]{n.general, n.ofJobs} {
+		for k := range index.all {
+			if !yield(k) {
+				return
+			}
+		}
+	}
+}
 
 // Note is a record that the history stores and shares without knowing its meaning, such as an operator's action.
 // Versions before 0.3 ignore it.
@@ -56,12 +80,12 @@ func (h *DB) AddNote(n Note) (err error) {
 // keepNote stores a note of any node, and reports whether it was new; mu is held.
 func (h *DB) keepNote(k *record[Note]) bool {
 	n := &k.value
-	if slices.ContainsFunc(h.notes.of(n.list()), func(other *record[Note]) bool { return other.value.ID == n.ID }) {
+	if slices.ContainsFunc(h.notes.indexOf(n).of(n.list()), func(other *record[Note]) bool { return other.value.ID == n.ID }) {
 		return false
 	}
 	h.writer.put(noteKey(k), n)
 	h.feed(Record{Note: n})
-	h.notes.add(n.list(), k)
+	h.notes.indexOf(n).add(n.list(), k)
 	return true
 }
 
@@ -69,7 +93,7 @@ func (h *DB) loadNote(name string, data []byte) error {
 	k := new(record[Note])
 	err := k.decode(name, data)
 	if err == nil {
-		h.notes.add(k.value.list(), k)
+		h.notes.indexOf(&k.value).add(k.value.list(), k)
 	}
 	return err
 }

@@ -151,7 +151,9 @@ func (h *DB) eachOldest(visit func(origin string, number uint64, r Record)) {
 			visit(k.origin, k.number, Record{Missed: &k.value})
 		}
 	}
-	for k := range h.notes.oldestOfFull {
-		visit(k.origin, k.number, Record{Note: &k.value})
+	for _, index := range []*jobIndex[Note]{h.notes.general, h.notes.ofJobs} {
+		for k := range index.oldestOfFull {
+			visit(k.origin, k.number, Record{Note: &k.value})
+		}
 	}
 }

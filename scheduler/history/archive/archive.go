@@ -65,9 +65,9 @@ type Archive struct {
 	cancel context.CancelFunc
 	done   sync.WaitGroup
 
-	flushing sync.Mutex  // held while the pending records are written
-	outdated bool        // the history has records that are not pending; guarded by flushing
-	failing  atomic.Bool // the last write has failed
+	flushing sync.Mutex            // held while the pending records are written
+	outdated bool                  // the history has records that are not pending; guarded by flushing
+	failure  atomic.Pointer[error] // of the last write, or of Open; nil: none
 
 	mu      sync.Mutex // guards pending
 	pending []history.Record
@@ -95,6 +95,7 @@ func Open(cfg Config) *Archive {
 	if cfg.Dir != "" {
 		if err := a.open(filepath.Join(cfg.Dir, "archive.db")); err != nil {
 			cfg.Logger.Error("cannot open the archive: only recent records are kept until the next start", "error", err)
+			a.failure.Store(&err)
 		}
 	}
 	cfg.Recent.Feed(a)
@@ -103,7 +104,7 @@ func Open(cfg Config) *Archive {
 
 func (a *Archive) open(path string) error {
 	f, err := openFile(path, a.cfg.Now, a.loadGaps)
-	if damaged(err) {
+	if errors.Is(err, boltfile.ErrDamaged) {
 		a.cfg.Logger.Error("the archive is damaged and begins anew", "error", err, "moved_to", path+".damaged")
 		if err = os.Rename(path, path+".damaged"); err == nil {
 			f, err = openFile(path, a.cfg.Now, a.loadGaps)
@@ -187,7 +188,11 @@ func (a *Archive) flush() error {
 	a.mu.Lock()
 	a.pending = slices.Concat(records, a.pending)
 	a.mu.Unlock()
-	switch failed := a.failing.Swap(err != nil); {
+	var failure *error
+	if err != nil {
+		failure = &err
+	}
+	switch failed := a.failure.Swap(failure) != nil; {
 	case err != nil && !failed:
 		a.cfg.Logger.Error("failed to write the archive, keeping new records in memory", "file", a.file.path, "error", err)
 	case err == nil && failed:
@@ -237,7 +242,7 @@ func (a *Archive) store(records []history.Record) (added int, err error) {
 
 // read runs a read transaction that sees all records that could be written.
 func (a *Archive) read(do func(*txn) error) error {
-	if !a.failing.Load() {
+	if a.failure.Load() == nil {
 		_ = a.flush() // Coverage reports the records that are left
 	}
 	return a.file.view(do)
@@ -257,4 +262,21 @@ func (a *Archive) SetOutputs(o Outputs) { a.keeper.outputs = o }
 // runs in progress exceeds the limit.
 func (a *Archive) HasRoom() bool { return !a.keeper.diskFull.Load() && !a.keeper.outputFull.Load() }
 
-func damaged(err error) bool { return errors.Is(err, boltfile.ErrDamaged) }
+// Usage is the state of the data directory. Sizes are in bytes, and 0 without one.
+type Usage struct {
+	Used, Limit int64 // by records and output
+	Free        int64 // on the file system
+	DiskFull    bool  // see HasRoom
+	Err         error // why the archive cannot be written; nil if it can
+}
+
+// Usage returns the state of the data directory as it was a few seconds ago.
+func (a *Archive) Usage() (u Usage) {
+	if last := a.keeper.usage.Load(); last != nil {
+		u = *last
+	}
+	if err := a.failure.Load(); err != nil {
+		u.Err = *err
+	}
+	return u
+}

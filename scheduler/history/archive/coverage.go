@@ -86,7 +86,7 @@ func (a *Archive) Coverage() (c Coverage, err error) {
 	c.Gaps, c.CatchingUp = a.gaps.after(c.Began), a.puller.behind.Load()
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.failing.Load() && len(a.pending) > 0 {
+	if a.failure.Load() != nil && len(a.pending) > 0 {
 		c.Gaps = append(c.Gaps, history.Gap{From: slices.MinFunc(a.pending, byTime).Time(), To: a.cfg.Now()})
 	}
 	return c, err

@@ -38,6 +38,7 @@ type keeper struct {
 	wake    chan struct{}
 
 	diskFull, outputFull atomic.Bool
+	usage                atomic.Pointer[Usage]
 
 	// The rest belongs to run.
 	applied Limits
@@ -85,16 +86,20 @@ func (k *keeper) check() error {
 		k.cfg.Logger.Warn("the disk is nearly full: no more output is stored, and new records replace old ones", "dir", k.cfg.Dir, "free_bytes", d.free)
 	}
 	limit := cmp.Or(l.MaxSize, min(1<<30, d.size/10))
-	room := limit
+	var recent, size, output int64
 	if info, err := os.Stat(filepath.Join(k.cfg.Dir, "history.db")); err == nil {
-		room = max(limit-info.Size(), limit/10)
+		recent = info.Size()
 	}
-	var size int64
 	if k.file != nil {
 		_, size = k.file.usage()
 	}
+	if k.outputs != nil {
+		output = k.outputs.Size()
+	}
+	k.usage.Store(&Usage{Used: recent + size + output, Limit: limit, Free: d.free, DiskFull: k.diskFull.Load()})
+	room := max(limit-recent, limit/10)
 	// Output goes first, which also makes room for the copy that shrinks the file.
-	err := k.limitOutput(max(room-size, room*(100-shrinkAbove)/100), expire)
+	err := k.limitOutput(output, max(room-size, room*(100-shrinkAbove)/100), expire)
 	if k.file != nil {
 		err = errors.Join(err, k.limitRecords(room, expire))
 	}

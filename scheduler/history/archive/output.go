@@ -22,12 +22,11 @@ type Outputs interface {
 	Remove(Output) error
 }
 
-// limitOutput keeps the output within a number of bytes. With expire, it also removes what is too old.
-func (k *keeper) limitOutput(room int64, expire bool) error {
+// limitOutput reduces the output from size to room bytes. With expire, it also removes what is too old.
+func (k *keeper) limitOutput(size, room int64, expire bool) error {
 	if k.outputs == nil {
 		return nil
 	}
-	size := k.outputs.Size()
 	if size <= room && !expire {
 		k.outputFull.Store(false)
 		return nil

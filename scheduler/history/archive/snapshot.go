@@ -113,7 +113,7 @@ func (a *Archive) Restore(ctx context.Context, snapshot io.Reader) (n Restored, 
 	oldest := a.keeper.ageLimit()
 	_, err = readSnapshot(spool, func(records []history.Record) error {
 		if a.keeper.diskFull.Load() {
-			return errors.New("the disk has filled up: only a part of the snapshot was restored")
+			return errors.New("the disk has filled up")
 		}
 		n.TooOld += len(records)
 		records = slices.DeleteFunc(records, func(r history.Record) bool {

@@ -1,0 +1,127 @@
+package agent
+
+import (
+	"bytes"
+	"crypto/rand"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+func withDataDir(t *testing.T) func(*Options) {
+	return func(o *Options) { o.DataDir = t.TempDir() }
+}
+
+// addPastRuns records a run for each of the last n minutes. Every tenth has failed.
+func addPastRuns(t *testing.T, a *testAgent, job string, n int, reason func() string) {
+	t.Helper()
+	now := time.Now()
+	for i := n; i > 0; i-- {
+		at := now.Add(-time.Duration(i) * time.Minute)
+		r := history.Run{ID: fmt.Sprint("run-", i), Job: job, Node: "node-a", Trigger: "schedule", Attempt: 1, Outcome: history.Success, StartedAt: at, FinishedAt: at.Add(time.Second)}
+		if i%10 == 0 {
+			r.Outcome, r.FailReason = history.Failure, reason()
+		}
+		if err := a.history.AddRun(r); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+func TestRunsOfAllJobs(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		options func(*Options)
+		kept    int
+	}{"dataDir": {withDataDir(t), 120}, "memory": {func(*Options) {}, 50}} {
+		t.Run(name, func(t *testing.T) {
+			a := startNode(t, "node-a", "jobs: []\n", "", nil, c.options)
+			addPastRuns(t, a, "a*", 120, rand.Text)
+			addPastRuns(t, a, "ab", 5, rand.Text)
+			a.history.AddMissed(history.Missed{Job: "ab", Firing: time.Now(), At: time.Now(), Code: "late", Node: "node-b"})
+
+			var got []api.RunRecord
+			for q := (api.RunQuery{Limit: 7}); len(got) == 0 || q.Cursor != ""; {
+				page, err := a.client.QueryRuns(t.Context(), q)
+				if err != nil || len(page.Runs) == 0 {
+					t.Fatal(page, err)
+				}
+				got, q.Cursor = append(got, page.Runs...), page.NextCursor
+			}
+			oldest := fmt.Sprint("run-", c.kept)
+			if len(got) != c.kept+6 || got[0].Missed == nil || got[len(got)-1].Run.ID != oldest {
+				t.Fatalf("%d records, from %+v to %+v", len(got), got[0], got[len(got)-1])
+			}
+			if r, err := a.client.RunRecord(t.Context(), "a*", oldest); err != nil || r.Status != "failure" {
+				t.Errorf("the oldest run: %+v, %v", r, err)
+			}
+			for query, want := range map[string]int{
+				"job=a*": c.kept + 6, "name=a*": c.kept, "job=ab&status=success,missed": 6, "node=node-b": 1, "trigger=manual": 0,
+				"status=failure&from=45m&to=15m": 3, "to=2026-01-01T00:00:00+00:00&from=2025-01-01": 0,
+			} {
+				var page api.RunPage
+				if _, body := a.request("GET", "/runs?limit=1000&"+query, nil); json.Unmarshal([]byte(body), &page) != nil || len(page.Runs) != want {
+					t.Errorf("%s: want %d records, got %.300s", query, want, body)
+				}
+			}
+			var sum api.RunSummary
+			_, body := a.request("GET", "/runs/summary?name=a*&from=55m&to=15m&buckets=2", nil)
+			if json.Unmarshal([]byte(body), &sum) != nil || len(sum.Buckets) != 2 || sum.Buckets[1].Failure != 2 || *sum.Buckets[1].AvgDuration != 1 {
+				t.Errorf("summary: %s", body)
+			}
+			for path, want := range map[string]int{
+				"/runs?status=ok": 400, "/runs?trigger=x": 400, "/runs?from=x": 400, "/runs?from=1h&to=2h": 400, "/runs?limit=1001": 400, "/runs?cursor=zz": 400,
+				"/runs?job=a&name=a": 400, "/runs?job=" + strings.Repeat("*", 257): 400, "/runs/summary?buckets=0": 400, "/runs/summary?from=2200-01-01": 400,
+				"/jobs/ab/runs/" + oldest: 404,
+			} {
+				if resp, body := a.request("GET", path, nil); resp.StatusCode != want {
+					t.Errorf("%s: %d %s", path, resp.StatusCode, body)
+				}
+			}
+		})
+	}
+}
+
+func TestSnapshotThroughAPI(t *testing.T) {
+	t.Parallel()
+	from := startNode(t, "node-a", "jobs: []\n", "", nil, withDataDir(t))
+	addPastRuns(t, from, "a", 100, func() string {
+		noise := make([]byte, 150_000)
+		rand.Read(noise)
+		return fmt.Sprintf("%x", noise)
+	})
+	stream, err := from.client.Snapshot(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer stream.Close()
+	snapshot, err := io.ReadAll(stream)
+	if err != nil || len(snapshot) < 1<<20 {
+		t.Fatalf("%d bytes do not exceed the limit of other requests; %v", len(snapshot), err)
+	}
+
+	to := startNode(t, "node-b", "jobs: []\n", "", nil, withDataDir(t))
+	if _, err := to.client.Restore(t.Context(), bytes.NewReader(snapshot[:len(snapshot)-1])); api.StatusOf(err) != http.StatusBadRequest {
+		t.Errorf("a truncated file: %v", err)
+	}
+	if _, err := to.client.Restore(t.Context(), bytes.NewReader(snapshot)); err != nil {
+		t.Fatal(err)
+	}
+	if page, err := to.client.QueryRuns(t.Context(), api.RunQuery{Status: []string{"success"}}); err != nil || len(page.Runs) != 90 {
+		t.Errorf("%d runs, %v", len(page.Runs), err)
+	}
+	if _, err := startAgent(t, "jobs: []\n", "").client.Restore(t.Context(), bytes.NewReader(snapshot[:100])); api.StatusOf(err) != http.StatusConflict {
+		t.Errorf("without a dataDir: %v", err)
+	}
+	reader := startAgent(t, "jobs: []\n", "  tokens: [{name: r, scope: read, value: secret}]\n")
+	if _, err := reader.client.Snapshot(t.Context()); api.StatusOf(err) != http.StatusForbidden {
+		t.Errorf("with the scope read: %v", err)
+	}
+}

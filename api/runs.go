@@ -1,0 +1,135 @@
+package api
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+)
+
+// The values of RunRecord.Status beside the outcomes of runs.
+const (
+	RecordMissed  = "missed"
+	RecordRunning = "running" // only from Client.RunRecord
+)
+
+// RunRecord is a run or a missed firing of any job. One of Run, Missed and Running is set.
+type RunRecord struct {
+	Job    string `json:"job"`
+	Status string `json:"status"` // the outcome of Run, RecordMissed or RecordRunning
+	// Time is the start of a run, or its end if it had no start. For a missed firing it is the scheduled time.
+	Time    Instant     `json:"time"`
+	Run     *Run        `json:"run,omitempty"`
+	Missed  *Missed     `json:"missed,omitempty"`
+	Running *RunningRun `json:"running,omitempty"`
+}
+
+// RunQuery selects records. A field with its zero value selects all.
+type RunQuery struct {
+	Job      string // a pattern, in which * stands for any text
+	Node     string
+	Status   []string  // success, failure, cancelled, lost or missed
+	Trigger  []string  // see Run.Trigger; missed firings have none
+	From, To time.Time // From <= RunRecord.Time < To
+
+	Limit  int    // records in a page, 1 to 1,000; 0: 100
+	Cursor string // RunPage.NextCursor of the page before
+}
+
+// RunPage is the response to GET /runs.
+type RunPage struct {
+	Runs       []RunRecord `json:"runs"`                  // newest first
+	NextCursor string      `json:"next_cursor,omitempty"` // absent on the last page
+	// CompleteSince is the time before which records of the selected jobs may have been pruned, or were never kept.
+	CompleteSince Instant `json:"complete_since"`
+	// Gaps are later periods within the query for which this node may lack records.
+	Gaps []Gap `json:"gaps,omitempty"`
+	// CatchingUp is true while this node copies older records from the others.
+	CatchingUp bool `json:"catching_up,omitempty"`
+}
+
+// MarshalJSON implements json.Marshaler.
+func (p RunPage) MarshalJSON() ([]byte, error) {
+	p.Runs = orEmpty(p.Runs)
+	type wire RunPage // without methods
+	return encode(wire(p))
+}
+
+// Gap is a period for which a node may lack records.
+type Gap struct {
+	Node string  `json:"node,omitempty"` // whose records they are; absent: any node's
+	From Instant `json:"from"`
+	To   Instant `json:"to"`
+}
+
+// RunSummary is the response to GET /runs/summary.
+type RunSummary struct {
+	From    Instant     `json:"from"`
+	To      Instant     `json:"to"`
+	Buckets []RunBucket `json:"buckets"` // equally long, oldest first
+}
+
+// RunBucket sums up the records from one time until the next bucket.
+type RunBucket struct {
+	From      Instant `json:"from"`
+	Success   int64   `json:"success"`
+	Failure   int64   `json:"failure"`
+	Cancelled int64   `json:"cancelled"`
+	Lost      int64   `json:"lost"`
+	Missed    int64   `json:"missed"` // firings, of which one record can have several
+	// These are in seconds, and null if no run has a duration.
+	MinDuration *float64 `json:"min_duration"`
+	AvgDuration *float64 `json:"avg_duration"`
+	MaxDuration *float64 `json:"max_duration"`
+}
+
+// QueryRuns returns one page of the ended runs and missed firings of all nodes.
+func (c *Client) QueryRuns(ctx context.Context, q RunQuery) (RunPage, error) {
+	return get[RunPage](ctx, c, withQuery("/runs", "job", q.Job, "node", q.Node,
+		"status", strings.Join(q.Status, ","), "trigger", strings.Join(q.Trigger, ","),
+		"from", timeParam(q.From), "to", timeParam(q.To), "limit", countParam(q.Limit), "cursor", q.Cursor))
+}
+
+// RunRecord returns one run of any node by its ID, also if the job was removed.
+func (c *Client) RunRecord(ctx context.Context, job, id string) (RunRecord, error) {
+	return get[RunRecord](ctx, c, jobPath(job, "runs/"+url.PathEscape(id)))
+}
+
+// Restored is the response to POST /snapshot/restore.
+type Restored struct {
+	Records int `json:"records"` // in the snapshot
+	Added   int `json:"added"`
+	TooOld  int `json:"too_old"` // for history.maxAge; the agent had the rest already
+}
+
+// Snapshot returns a backup of the agent's history, which the caller must close. It is a gzip stream that
+// ends early if the agent fails.
+func (c *Client) Snapshot(ctx context.Context) (io.ReadCloser, error) {
+	resp, err := c.open(ctx, http.MethodGet, "/snapshot", map[string]string{}, nil)
+	if err != nil {
+		return nil, err
+	}
+	if media := resp.Header.Get("Content-Type"); media != snapshotType {
+		_ = resp.Body.Close()
+		return nil, fmt.Errorf("%s: %w: the snapshot has the type %q", c.address, ErrNotAgent, media)
+	}
+	return resp.Body, nil
+}
+
+const snapshotType = "application/gzip"
+
+// Restore adds the records of a snapshot to the agent's history. It waits for as long as ctx allows, because a
+// large snapshot takes minutes. After the status 400, nothing has changed.
+func (c *Client) Restore(ctx context.Context, snapshot io.Reader) (Restored, error) {
+	patient, transport := *c, c.http.Transport.(*http.Transport).Clone()
+	transport.ResponseHeaderTimeout = 0
+	patient.http = &http.Client{Transport: transport}
+	defer patient.Close()
+	return post[Restored](ctx, &patient, "/snapshot/restore", upload{snapshot})
+}
+
+// upload is a snapshot as the content of a request.
+type upload struct{ io.Reader }

@@ -1,0 +1,197 @@
+package command
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"encoding/csv"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"regexp"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+	"unicode/utf8"
+
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/timetext"
+)
+
+// runsPerPage is the most that an agent sends at once.
+const runsPerPage = 1000
+
+func runsCommand(c *command) action {
+	c.describe("List the runs and missed firings of all jobs", "[options]", `
+Lists the finished runs and missed firings of all jobs and nodes, newest first.
+A run is listed at its start, and a missed firing at its scheduled time.
+
+TIME is a duration ago (2h, 7d), a time of day (02:00), a date (2026-03-29) or
+RFC 3339. Without an offset it is in UTC. For example:
+
+  yacron2 runs -status=failure,lost -from=02:00 -to=04:00
+  yacron2 runs -job='backup-*' -from=30d -format=csv >backups.csv`)
+	var q api.RunQuery
+	c.flags.StringVar(&q.Job, "job", "", "Only jobs that match `PATTERN`, in which * stands for any text.")
+	c.flags.StringVar(&q.Node, "node", "", "Only records of the node `NAME`.")
+	c.listFlag(&q.Status, "status", "Only this comma-separated `LIST` of success, failure, cancelled, lost and missed.")
+	c.listFlag(&q.Trigger, "trigger", "Only runs with this comma-separated `LIST` of schedule, late, retry, reboot, manual and after.")
+	c.pastFlag(&q.From, "from", "Only from this `TIME` on.")
+	c.pastFlag(&q.To, "to", "Only before this `TIME`.")
+	n := c.flags.Int("n", 0, "Stop after `COUNT` records. By default all are listed.")
+	c.flags.StringVar(&c.format, "format", formatTable, "`FORMAT` of the output: table, json or csv.")
+	c.csv = true
+	return func(ctx context.Context) error {
+		if *n < 0 {
+			return usagef("-n=%d: must be a number above 0", *n)
+		}
+		out := &runPrinter{Writer: bufio.NewWriter(c.Stdout), format: c.format}
+		for {
+			if q.Limit = runsPerPage; *n > 0 {
+				q.Limit = min(q.Limit, *n-out.count)
+			}
+			page, err := c.client.QueryRuns(ctx, q)
+			if refused, ok := errors.AsType[*api.Error](err); ok && refused.StatusCode == http.StatusBadRequest {
+				return usagef("%s", refused.Message())
+			} else if api.StatusOf(err) == http.StatusNotFound {
+				return failf("the agent is too old to list the runs of all jobs").withHint("use yacron2 job history JOB")
+			} else if err != nil {
+				return err
+			}
+			last := page.NextCursor == "" || *n > 0 && out.count+len(page.Runs) >= *n
+			if err := out.print(page.Runs, last); err != nil {
+				return err
+			}
+			if q.Cursor = page.NextCursor; last {
+				c.noteCoverage(page, q.From)
+				return nil
+			}
+		}
+	}
+}
+
+// pastFlag adds an option that names an instant, also as a duration before now.
+func (c *command) pastFlag(at *time.Time, name, usage string) {
+	c.flags.Func(name, usage, func(value string) (err error) {
+		*at, err = timetext.ParseTime(value, c.Now().UTC())
+		return err
+	})
+}
+
+// noteCoverage says where the list that ends with a page may be incomplete.
+func (c *command) noteCoverage(page api.RunPage, from time.Time) {
+	if page.NextCursor != "" && len(page.Runs) > 0 {
+		from = page.Runs[len(page.Runs)-1].Time.Time
+	} else if !from.IsZero() && page.CompleteSince.After(from) {
+		c.hintf("records before %s may have been pruned, or were never kept", instantText(page.CompleteSince))
+	}
+	for _, gap := range page.Gaps {
+		if gap.To.After(from) {
+			c.warnf("records%s may be missing from %s", prefixed(" of node ", gap.Node), spanText(gap.From, gap.To))
+		}
+	}
+	if page.CatchingUp {
+		c.warnf("this node is still copying older records from the others")
+	}
+}
+
+// runPrinter prints records page by page, so that its memory does not depend on their number.
+type runPrinter struct {
+	*bufio.Writer
+	format string
+	count  int   // of the records so far
+	widths []int // of the table's columns
+}
+
+func (p *runPrinter) print(records []api.RunRecord, last bool) (err error) {
+	switch p.format {
+	case formatJSON:
+		err = p.json(records, last)
+	case formatCSV:
+		err = p.csv(records)
+	default:
+		p.table(records)
+	}
+	p.count += len(records)
+	return cmp.Or(err, p.Flush()) // it returns the errors of all writes
+}
+
+// json prints an array with one record per line.
+func (p *runPrinter) json(records []api.RunRecord, last bool) error {
+	for i, r := range records {
+		data, err := json.Marshal(r)
+		if err != nil {
+			return err
+		}
+		_, _ = p.WriteString(cmp.Or(textIf(p.count+i > 0, ",\n  "), "[\n  ") + string(asciiControls(data)))
+	}
+	_, err := p.WriteString(textIf(last, cmp.Or(textIf(p.count+len(records) > 0, "\n]\n"), "[]\n")))
+	return err
+}
+
+func (p *runPrinter) table(records []api.RunRecord) {
+	rows := each(records, runCells)
+	if p.count == 0 && len(rows) == 0 {
+		rows = [][]string{{"no runs"}}
+	} else if p.count == 0 {
+		rows = append([][]string{{"TIME", "JOB", "STATUS", "TOOK", "TRIGGER", "NODE", "RUN", "REASON"}}, rows...)
+		p.widths = []int{0, 0, 11, 6, 8, 0, 0} // so that later pages seldom need more
+	}
+	for _, row := range rows {
+		for i := range row {
+			if row[i] = cmp.Or(plain(row[i]), "-"); i < len(p.widths) {
+				p.widths[i] = max(p.widths[i], utf8.RuneCountInString(row[i]))
+			}
+		}
+	}
+	for _, row := range rows {
+		for i, width := range p.widths {
+			_, _ = fmt.Fprintf(p, "%-*s  ", width, row[i])
+		}
+		_, _ = fmt.Fprintln(p, row[len(row)-1])
+	}
+}
+
+func runCells(r api.RunRecord) []string {
+	if m := r.Missed; m != nil {
+		several := textIf(m.Count > 1, fmt.Sprintf(" (%d firings since %s)", m.Count, instantText(m.First)))
+		return []string{instantText(r.Time), r.Job, r.Status, "", "", m.Node, "", join(": ", m.Code, m.Reason) + several}
+	}
+	run := cmp.Or(r.Run, new(api.Run))
+	return []string{
+		instantText(r.Time), r.Job, exitText(r.Status, run.ExitCode), secondsText(run.Duration), triggerText(run.Trigger, run.Attempt), run.Node, run.ID,
+		join("; ", string(run.FailReason), strings.Join(run.Notes, "; ")),
+	}
+}
+
+func (p *runPrinter) csv(records []api.RunRecord) error {
+	var rows [][]string
+	if p.count == 0 {
+		rows = append(rows, strings.Fields("time job status node firing finished duration exit_code trigger attempt run_id by missed_code missed_count reason"))
+	}
+	for _, r := range records {
+		run, m := cmp.Or(r.Run, new(api.Run)), cmp.Or(r.Missed, new(api.Missed))
+		var took, exit string
+		if run.Duration != nil {
+			took = strconv.FormatFloat(*run.Duration, 'f', 3, 64)
+		}
+		if run.ExitCode != nil {
+			exit = strconv.Itoa(*run.ExitCode)
+		}
+		rows = append(rows, []string{
+			r.Time.String(), csvText(r.Job), csvText(r.Status), csvText(run.Node + m.Node), run.Firing.String() + m.Firing.String(), run.FinishedAt.String(),
+			took, exit, csvText(run.Trigger), textIf(run.Attempt > 0, strconv.Itoa(run.Attempt)), csvText(run.ID), csvText(run.By),
+			csvText(m.Code), textIf(r.Missed != nil, strconv.FormatInt(max(1, m.Count), 10)),
+			csvText(join("; ", m.Reason, string(run.FailReason), strings.Join(run.Notes, "; "))),
+		})
+	}
+	return csv.NewWriter(p).WriteAll(rows)
+}
+
+// formulaStart finds where a spreadsheet may begin a formula. In many locales, a semicolon begins a new cell.
+var formulaStart = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(^|;)([\pZ"]*[-+=@－＋＝＠])`) })
+
+// csvText returns text in one line, with an apostrophe before anything that a spreadsheet would evaluate.
+func csvText(text string) string { return formulaStart().ReplaceAllString(plain(text), "$1'$2") }

@@ -1,0 +1,127 @@
+package command
+
+import (
+	"cmp"
+	"compress/gzip"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"path/filepath"
+
+	"github.com/yacron2/yacron2/api"
+)
+
+func snapshotSaveCommand(c *command) action {
+	c.describe("Back up the history of a running agent", "[options] FILE", `
+Writes the agent's records of runs, missed firings and actions to FILE, or with
+- to standard output. Output of runs, pauses and the states of the jobs are not
+included. FILE is replaced only by a complete snapshot. Needs the scope operate.`)
+	return func(ctx context.Context) error {
+		path, err := c.snapshotFile()
+		if err != nil {
+			return err
+		}
+		if path == "-" && c.Terminal(c.Stdout) {
+			return usagef("a snapshot is not text: name a file, or redirect the output")
+		}
+		snapshot, err := c.client.Snapshot(ctx)
+		if err != nil {
+			return snapshotError(err)
+		}
+		defer snapshot.Close()
+		if path == "-" {
+			return copyWhole(c.Stdout, snapshot)
+		}
+		if err := replaceFile(path, func(w io.Writer) error { return copyWhole(w, snapshot) }); err != nil {
+			return err
+		}
+		c.printf("Saved the history of %s to %s\n", c.client.Address(), plain(path))
+		return nil
+	}
+}
+
+func snapshotRestoreCommand(c *command) action {
+	c.describe("Merge a backup into the history of a running agent", "[options] FILE", `
+Adds the records in FILE, or with - in standard input, to those that yacron2
+runs lists. Gossip passes them on to all nodes; with a lease backend, restore on
+each node. Nothing is started, paused or removed, and a damaged file changes
+nothing. Needs the scope operate, and an agent with a dataDir.`)
+	return func(ctx context.Context) error {
+		path, err := c.snapshotFile()
+		if err != nil {
+			return err
+		}
+		snapshot := c.Stdin
+		if path != "-" {
+			file, err := os.Open(path)
+			if err != nil {
+				return err
+			}
+			defer file.Close()
+			if info, err := file.Stat(); err == nil && info.IsDir() {
+				return failf("%s is a directory", path)
+			}
+			snapshot = file
+		}
+		n, err := c.client.Restore(ctx, snapshot)
+		if refused, ok := errors.AsType[*api.Error](err); ok && refused.StatusCode == http.StatusBadRequest {
+			return failf("%s: %s", path, refused.Message()).withHint("nothing was restored")
+		} else if err != nil {
+			return snapshotError(err)
+		}
+		c.printf("Added %d of %s\n", n.Added, count(n.Records, "record"))
+		if n.TooOld > 0 {
+			c.warnf("left out %s older than history.maxAge", count(n.TooOld, "record"))
+		}
+		return nil
+	}
+}
+
+// snapshotFile returns the one argument of the command.
+func (c *command) snapshotFile() (string, error) {
+	if len(c.args) != 1 || c.args[0] == "" {
+		return "", usagef("one file name is required")
+	}
+	return c.args[0], nil
+}
+
+func snapshotError(err error) error {
+	if api.StatusOf(err) == http.StatusNotFound {
+		return failf("the agent is too old for snapshots")
+	}
+	return err
+}
+
+// copyWhole copies a gzip stream, and fails unless it is complete.
+func copyWhole(w io.Writer, r io.Reader) error {
+	zip, err := gzip.NewReader(io.TeeReader(r, w))
+	if err == nil {
+		_, err = io.Copy(io.Discard, zip) //nolint:gosec // it is not kept
+	}
+	if err != nil {
+		return fmt.Errorf("the snapshot is incomplete: %w", err)
+	}
+	return nil
+}
+
+// replaceFile writes a file with mode 0600. After an error, an existing file is unchanged.
+func replaceFile(path string, write func(io.Writer) error) error {
+	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
+		return failf("%s is not a regular file", path).withHint("write - for standard output")
+	}
+	if target, err := filepath.EvalSymlinks(path); err == nil {
+		path = target
+	}
+	temp, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+"-*")
+	if err != nil {
+		return failf("cannot write %s: %v", path, errors.Unwrap(err))
+	}
+	defer os.Remove(temp.Name())
+	if err := cmp.Or(write(temp), temp.Sync(), temp.Close()); err != nil {
+		return err
+	}
+	return os.Rename(temp.Name(), path)
+}

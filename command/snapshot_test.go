@@ -1,0 +1,45 @@
+package command
+
+import (
+	"bytes"
+	"compress/gzip"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"testing"
+)
+
+func TestSnapshotSaveKeepsFileUnlessComplete(t *testing.T) {
+	var whole bytes.Buffer
+	if err := gzip.NewWriter(&whole).Close(); err != nil {
+		t.Fatal(err)
+	}
+	agent := func(data []byte) map[string]string {
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set("Content-Type", "application/gzip")
+			_, _ = w.Write(data)
+		}))
+		t.Cleanup(server.Close)
+		return map[string]string{envAddress: server.URL}
+	}
+	dir := t.TempDir()
+	path := filepath.Join(dir, "history.snap")
+	run(t, agent(whole.Bytes()), "snapshot", "save", path).expect(t, exitOK, []string{"Saved"}, nil)
+	run(t, agent(whole.Bytes()[:whole.Len()-1]), "snapshot", "save", path).expect(t, exitFailed, nil, []string{"incomplete"})
+	files, _ := os.ReadDir(dir)
+	if got, err := os.ReadFile(path); err != nil || !bytes.Equal(got, whole.Bytes()) || len(files) != 1 {
+		t.Errorf("the file has %q, %v; the directory has %v", got, err, files)
+	}
+	run(t, agent(whole.Bytes()), "snapshot", "save", "-").expect(t, exitOK, []string{whole.String()}, nil)
+	run(t, agent(whole.Bytes()), "snapshot", "save", dir).expect(t, exitFailed, nil, []string{"not a regular file"})
+}
+
+func TestSnapshotErrors(t *testing.T) {
+	env := map[string]string{envAddress: serve(t, nil), "TERM": "xterm"}
+	path := filepath.Join(t.TempDir(), "none")
+	run(t, env, "snapshot", "save").expect(t, exitMisuse, nil, []string{"one file name"})
+	run(t, env, "snapshot", "save", "-").expect(t, exitMisuse, nil, []string{"not text"})
+	run(t, env, "snapshot", "save", path).expect(t, exitFailed, nil, []string{"too old"})
+	run(t, env, "snapshot", "restore", path).expect(t, exitFailed, nil, []string{path})
+}
