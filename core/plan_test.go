@@ -160,3 +160,13 @@ func TestFiringsOfAHandoverAllStart(t *testing.T) {
 		t.Errorf("ran %v, others %v", ran, others)
 	}
 }
+
+func TestBootEndsTheRetryOfTheLastOne(t *testing.T) {
+	chain := &Chain{Key: "j", Jobs: []*Job{{Name: "j"}}, Timetable: Never, MaxWaiting: 1000}
+	s := State{Rounds: []Round{{Work: []Work{{Job: "j", Request: 1, Asked: 1, Attempt: 2, From: hour}}}}}
+	in := owner(2 * hour)
+	in.Requests = []Request{{ID: 2, Action: Boot, Job: "j"}}
+	if starts := Plan(chain, s, in).Starts; len(starts) != 1 || starts[0].Request != 2 {
+		t.Errorf("starts: %+v", starts)
+	}
+}

@@ -123,6 +123,7 @@ func (p *planner) apply(q Request) (*Work, Reply) {
 			}
 		}
 		r := p.insert(Round{Work: []Work{{Job: j.Name, Request: q.ID, Asked: p.Now, Attempt: 1}}})
+		p.endRetries(&r.Work[0], Superseded) // one that is due would start beside it
 		return &r.Work[0], Accepted
 	case q.Action != StartJob && !q.Again && !p.unrun(q):
 		return nil, MayHaveRun

@@ -31,6 +31,7 @@ type checker struct {
 	latest     int // edition
 	lastReload Time
 	configured int
+	edit       core.Span // while the newest list of members was on its way to the nodes
 
 	// The grounds for exceptions.
 	holders     map[core.Holder]*node

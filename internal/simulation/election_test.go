@@ -65,7 +65,11 @@ func (a *agent) elect(heard []*node) {
 	})
 	roles := make(map[string]core.Role)
 	decides := a.quorate(agreeing)
-	a.leads = decides && (agreeing[0] == a.node || a.rival == a.index)
+	owners := agreeing
+	if len(agreeing) > 1 {
+		owners = slices.DeleteFunc(slices.Clone(agreeing), func(o *node) bool { return o == a.drained })
+	}
+	a.leads = decides && (owners[0] == a.node || a.rival == a.index)
 	last := a.members[len(a.members)-1]
 	if a.quiet {
 		last = a.members[0] // a node that joins may not be up yet
@@ -73,7 +77,7 @@ func (a *agent) elect(heard []*node) {
 	for name, j := range jobs {
 		switch {
 		case !decides:
-		case j.pinned && a.name == last, !j.pinned && (agreeing[a.spread(name)%len(agreeing)] == a.node || a.rival == a.index):
+		case j.pinned && a.name == last, !j.pinned && (owners[a.spread(name)%len(owners)] == a.node || a.rival == a.index):
 			roles[name] = core.Here
 		case j.pinned && a.leads && !slices.ContainsFunc(agreeing, func(o *node) bool { return o.name == last }):
 			roles[name] = core.Nowhere

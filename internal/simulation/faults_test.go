@@ -18,6 +18,7 @@ type scenario struct {
 	ahead   bool     // all clocks are far ahead for some seconds
 	changes bool     // the configured members change again and again
 	become  []string // the configured members change once
+	drains  bool     // one node after the other is drained
 	rolling bool     // one node after the other restarts without its disk
 	quiet   bool     // nothing else goes wrong, and all must run on time throughout
 }
@@ -38,6 +39,11 @@ var scenarios = []scenario{
 	{name: "gossip, a majority dies", store: gossip, size: 3, deaths: 2},
 	{name: "quiet, grow from 1 to 3", store: gossip, size: 1, become: []string{"0", "1", "2"}, quiet: true},
 	{name: "quiet, grow from 3 to 5", store: gossip, size: 3, become: []string{"0", "1", "2", "3", "4"}, quiet: true},
+	{name: "quiet, shrink from 3 to 1", store: gossip, size: 3, become: []string{"0"}, quiet: true},
+	{name: "quiet, replace one of 3", store: gossip, size: 3, become: []string{"0", "1", "3"}, quiet: true},
+	{name: "quiet, drains", store: gossip, size: 3, drains: true, quiet: true},
+	{name: "gossip, members change, drains", store: gossip, size: 3, changes: true, drains: true},
+	{name: "store, drains", store: shared, size: 3, drains: true},
 	{name: "quiet, rolling restart without disks", store: gossip, size: 3, rolling: true, quiet: true},
 }
 
@@ -67,6 +73,9 @@ func (w *world) script() {
 	for i := 0; w.rolling && i < 3*w.size; i++ {
 		w.at(faultsFrom+Time(i)*6000+w.upTo(500), func() { w.nodes[i%w.size].crash(300, powerAndDisk) })
 	}
+	for at := faultsFrom; w.drains && at < faultsTo; at += 2000 + w.upTo(8000) {
+		w.at(at, w.drain)
+	}
 	if w.ahead {
 		from := begin + 30_000 + w.upTo(10_000)
 		w.excursion = core.Span{First: from, Last: from + 4000 + w.upTo(7000)}
@@ -94,6 +103,15 @@ func (w *world) die() {
 		n.dead, left = true, slices.DeleteFunc(left, func(name string) bool { return name == n.name })
 	}
 	w.at(faultsTo, func() { w.configure(left) })
+}
+
+// drain drains one node in place of the one before. Each node learns of that at another time.
+func (w *world) drain() {
+	target := w.member()
+	w.note("drain", target.name)
+	for _, n := range w.nodes {
+		w.after(w.upTo(300), nil, func() { n.drained = target })
+	}
 }
 
 // partition cuts the nodes whose bit is set off from the others.
@@ -207,6 +225,7 @@ func (w *world) configure(members []string) {
 	w.note("members", members)
 	w.configured++
 	turn := w.configured
+	w.edit = core.Span{First: w.time, Last: w.time + 2000}
 	for _, n := range w.nodes {
 		w.after(w.upTo(2000), nil, func() {
 			if turn != w.configured {

@@ -127,7 +127,11 @@ func (w *world) checkRound(c *chain, round core.Run) {
 		}
 		switch p, o := w.ran[first], w.outcomes[first]; {
 		case p != nil:
-			w.check(j.step() || len(j.Uses) > 0 || p.plan.at <= round.Firing+1500, "late", first)
+			due := round.Firing
+			if w.edit.Has(due) { // nodes with different lists pause their Leader jobs
+				due = w.edit.Last
+			}
+			w.check(j.step() || len(j.Uses) > 0 || p.plan.at <= due+1500, "late", first)
 		case j.Approval, o.Result == core.Blocked, o.Cause == core.Upstream:
 		default:
 			w.check(o.Cause == core.LastFailed || o.Cause == core.Running && j.Concurrency != core.Allow, "not run", []any{first, o})

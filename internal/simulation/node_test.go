@@ -21,6 +21,7 @@ type node struct {
 	running []*process // also those that have ended without an agent, until one adopts them
 
 	members          []string // in its configuration
+	drained          *node    // as far as it knows; nil: none
 	edition          int
 	loaded, reloaded Time
 	pauses           map[string][]pause // as far as they have reached it
