@@ -113,6 +113,7 @@ type Run struct {
 	FailReason NullString `json:"fail_reason"` // null on success
 
 	// The rest is absent where it is not known.
+	Cause   string   `json:"cause,omitempty"` // FailReason in words, such as "timed out after 10 m"
 	ID      string   `json:"run_id,omitempty"`
 	Firing  Instant  `json:"firing,omitzero"`   // scheduled instant
 	Trigger string   `json:"trigger,omitempty"` // schedule, late, retry, reboot, manual, after
@@ -259,8 +260,11 @@ var signalNames = map[int]string{
 	24: "SIGXCPU", 25: "SIGXFSZ", 31: "SIGSYS",
 }
 
-// ExitText formats an exit code: the name of the signal that ended the process, or else the number.
+// ExitText formats an exit code: the name of the signal that ended the process, "timeout", or else the number.
 func ExitText(code int) string {
+	if code == -100 {
+		return "timeout"
+	}
 	if name := signalNames[-code]; name != "" {
 		return name
 	}

@@ -84,7 +84,7 @@ func eventText(e *api.Event) (subject, text string) {
 func runEventText(e *api.Event) string {
 	text := triggerText(e.Trigger, e.Attempt) + textIf(e.PID != 0, ", pid "+strconv.Itoa(e.PID))
 	if r := e.Run; r != nil {
-		text += ", " + exitText(r.Outcome, r.ExitCode) + prefixed(" after ", secondsText(r.Duration)) + prefixed(": ", r.FailReason)
+		text += ", " + exitText(r.Outcome, r.ExitCode) + prefixed(" after ", secondsText(r.Duration)) + prefixed(": ", causeText(r))
 	}
 	return text + prefixed(", by ", e.By) + prefixed(", retry at ", instantText(e.RetryAt))
 }

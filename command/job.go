@@ -89,7 +89,7 @@ func (c *command) printJob(job *api.Job) {
 		add("Last run", "none yet")
 	} else {
 		add("Last run", runText(last, c.Now())+prefixed(", took ", secondsText(last.Duration)))
-		add("Reason", string(last.FailReason))
+		add("Reason", causeText(last))
 	}
 	pairs(c.Stdout, rows)
 }
@@ -124,14 +124,14 @@ func (c *command) printMissed(list []api.Missed) {
 
 // printRuns lists finished runs, if there are any.
 func (c *command) printRuns(runs []api.Run) {
-	c.printSection([]string{"ENDED", "OUTCOME", "EXIT", "TOOK", "CPU", "MEMORY", "TRIGGER", "NODE", "REASON"}, each(runs, func(r api.Run) []string {
+	c.printSection([]string{"SCHEDULED", "STARTED", "TOOK", "OUTCOME", "EXIT", "CPU", "MEMORY", "TRIGGER", "NODE", "REASON"}, each(runs, func(r api.Run) []string {
 		exit := ""
 		if r.ExitCode != nil {
 			exit = api.ExitText(*r.ExitCode)
 		}
 		memory := textIf(r.MaxRSSBytes != 0, fmt.Sprintf("%.1f MB", float64(r.MaxRSSBytes)/1e6))
-		reason := join("; ", string(r.FailReason), strings.Join(r.Notes, "; "))
-		return []string{instantText(r.FinishedAt), r.Outcome, exit, secondsText(r.Duration), secondsText(r.CPUSeconds), memory, triggerText(r.Trigger, r.Attempt), r.Node, reason}
+		return []string{instantText(r.Firing), instantText(r.StartedAt), secondsText(r.Duration), r.Outcome, exit, secondsText(r.CPUSeconds), memory,
+			triggerText(r.Trigger, r.Attempt), r.Node, reasonText(&r)}
 	}))
 }
 

@@ -98,7 +98,7 @@ func (c *jobRun) follow(ctx context.Context, start api.Start) int {
 	case run.Outcome == api.OutcomeSuccess:
 		return exitOK
 	}
-	c.errorf("%s%s: %s", prefix, exitText(run.Outcome, run.ExitCode), string(run.FailReason))
+	c.errorf("%s%s: %s", prefix, run.Outcome, causeText(run))
 	if run.ExitCode != nil && *run.ExitCode > 0 {
 		return *run.ExitCode
 	}

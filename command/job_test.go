@@ -17,7 +17,7 @@ import (
 func someJobs() []api.Job {
 	failed := api.Run{
 		Outcome: api.OutcomeFailure, ExitCode: new(3), StartedAt: api.At(noon.Add(-5 * time.Minute)), FinishedAt: api.At(noon.Add(-4 * time.Minute)),
-		Duration: new(60.0), FailReason: "failsWhen=nonzeroReturn and retcode=3",
+		Duration: new(60.0), FailReason: "failsWhen=nonzeroReturn and retcode=3", Cause: "exited with code 3",
 	}
 	fine := failed
 	fine.Outcome, fine.ExitCode, fine.FailReason, fine.Duration = api.OutcomeSuccess, new(0), "", new(0.0123)
@@ -94,7 +94,7 @@ func TestJobHistory(t *testing.T) {
 	}
 	address := serve(t, map[string]any{"/jobs/a%2Fb/runs": answer, "/jobs/new/runs": api.Runs{Name: "new"}, "/jobs": someJobs()})
 	r := run(t, nil, "job", "history", "a/b", "-address", address)
-	r.expect(t, exitOK, []string{"ENDED"}, nil)
+	r.expect(t, exitOK, []string{"SCHEDULED"}, nil)
 	golden(t, "job/history.txt", r.out)
 	r = run(t, nil, "job", "history", "-n=1", "a/b", "-address", address)
 	r.expect(t, exitOK, []string{"retry abandoned"}, nil)

@@ -91,6 +91,18 @@ func runText(r *api.Run, now time.Time) string {
 	return exitText(r.Outcome, r.ExitCode) + " " + ago(r.FinishedAt.Time, now) + prefixed(" on ", r.Node)
 }
 
+// causeText says why a run did not succeed. Agents before version 0.3 do not send it in words.
+func causeText(r *api.Run) string { return cmp.Or(r.Cause, string(r.FailReason)) }
+
+// reasonText is causeText with the notes of the run, except a first one that only repeats the cause.
+func reasonText(r *api.Run) string {
+	notes := r.Notes
+	if len(notes) > 0 && (notes[0] == r.Cause || strings.HasPrefix(r.Cause, "timed out after ")) {
+		notes = notes[1:]
+	}
+	return join("; ", causeText(r), strings.Join(notes, "; "))
+}
+
 // exitText names an outcome, with the exit code or signal unless the code is 0.
 func exitText(outcome string, code *int) string {
 	if code == nil || *code == 0 {

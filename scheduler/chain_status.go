@@ -341,6 +341,6 @@ func stateOfRun(step *Step, open bool) (state StepState, reason string) {
 	case run.Outcome == history.Cancelled && step.Job.Approval && run.Trigger == string(TriggerManual):
 		return StepSkipped, run.FailReason
 	default:
-		return StepFailed, cmp.Or(run.FailReason, string(run.Outcome))
+		return StepFailed, cmp.Or(run.Cause(), string(run.Outcome))
 	}
 }

@@ -106,13 +106,14 @@ func (inst *instance) outcome(result run.Result, now time.Time) *history.Run {
 	return record
 }
 
-// causeOf explains a failed start, timeout, OOM kill or signal; "" for a normal exit.
+// causeOf explains a failed start, timeout, OOM kill or signal; "" for a normal exit. history.Run.Cause
+// recognises these texts.
 func causeOf(job *Job, result run.Result) string {
 	switch {
 	case result.StartError != "":
 		return "not started: " + result.StartError
 	case result.TimedOut:
-		return "ended by its executionTimeout of " + job.ExecutionTimeout.String()
+		return history.TimeoutNote + job.ExecutionTimeout.String()
 	case result.OutOfMemory:
 		return fmt.Sprintf("out of memory: the kernel killed a process (memoryLimit is %d MiB)", job.MemoryLimit>>20)
 	case result.ExitCode < 0 && result.ExitCode != run.ExitUnknown:
@@ -151,9 +152,10 @@ func (inst *instance) logEnd(log hclog.Logger, record *history.Run) {
 		log.Info("job succeeded", args...)
 		return
 	}
-	args = append(args, "reason", record.FailReason)
-	if len(record.Notes) > 0 {
-		args = append(args, "notes", record.Notes)
+	cause, notes := record.Explain()
+	args = append(args, "reason", cause)
+	if len(notes) > 0 {
+		args = append(args, "notes", notes)
 	}
 	log.Warn("job "+map[history.Outcome]string{history.Failure: "failed", history.Cancelled: "cancelled", history.Lost: "ended"}[record.Outcome], args...)
 }

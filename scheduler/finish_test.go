@@ -40,6 +40,36 @@ func TestFailReason(t *testing.T) {
 	}
 }
 
+// The cause is derived from the texts that are recorded, so both are tested together.
+func TestCauseOfRecordedRuns(t *testing.T) {
+	text := run.Stream{Captured: true, Text: "x\n"}
+	usual := FailsWhen{ProducesStderr: true, NonzeroReturn: true}
+	for _, c := range []struct {
+		fails  FailsWhen
+		result run.Result
+		want   string
+	}{
+		{usual, run.Result{}, ""},
+		{usual, run.Result{ExitCode: 3, Stderr: text}, "exited with code 3"},
+		{usual, run.Result{ExitCode: run.ExitTimeout, TimedOut: true}, "timed out after 10 m"},
+		{usual, run.Result{ExitCode: -9}, "ended by signal 9 (" + run.SignalName(9) + ")"},
+		{usual, run.Result{ExitCode: -9, OutOfMemory: true}, "out of memory: the kernel killed a process (memoryLimit is 64 MiB)"},
+		{usual, run.Result{ExitCode: 127, StartError: "no such file"}, "not started: no such file"},
+		{usual, run.Result{Stderr: text}, "exited with code 0, but wrote to standard error; set failsWhen.producesStderr: false to allow that"},
+		{FailsWhen{ProducesStdout: true}, run.Result{Stdout: text}, "exited with code 0, but wrote to standard output; set failsWhen.producesStdout: false to allow that"},
+		{FailsWhen{Always: true}, run.Result{}, "exited with code 0, but failsWhen.always is set"},
+	} {
+		job := &Job{ExecutionTimeout: 10 * time.Minute, MemoryLimit: 64 << 20}
+		record := history.Run{ExitCode: &c.result.ExitCode, FailReason: failReason(c.fails, c.result), Notes: []string{"a note"}}
+		if note := causeOf(job, c.result); note != "" {
+			record.Notes = []string{note, "a note"}
+		}
+		if cause, notes := record.Explain(); cause != c.want || len(notes) != 1 || notes[0] != "a note" {
+			t.Errorf("%+v: %q and %q, want %q", c.result, cause, notes, c.want)
+		}
+	}
+}
+
 func TestRecordedRun(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
 		h.runner.behave = func(string, int) behaviour {

@@ -1251,6 +1251,7 @@ components:
         finished_at: {$ref: "#/components/schemas/Instant"}
         duration: {type: [number, "null"], description: "Null if it was not started, or if unknown."}
         fail_reason: {$ref: "#/components/schemas/StringOrNull"}
+        cause: {type: string, description: "Why it did not succeed, in words for people. The wording may change."}
         run_id: {type: string}
         firing: {$ref: "#/components/schemas/Instant"}
         trigger: {$ref: "#/components/schemas/Trigger"}

@@ -146,6 +146,7 @@ func apiRun(r history.Run) api.Run {
 		FinishedAt: api.At(r.FinishedAt),
 		Duration:   duration(r),
 		FailReason: api.NullString(r.FailReason),
+		Cause:      r.Cause(),
 		ID:         r.ID,
 		Firing:     api.At(r.Firing),
 		Trigger:    r.Trigger,

@@ -93,9 +93,7 @@ func (r Sender) abandoned(e scheduler.Event) {
 	receipt := r.receipt(e.Run.Unreported, e.Run.ID)
 	defer receipt.Release()
 	if last := e.Failed; last != nil {
-		about := *last
-		about.FailReason = e.Run.FailReason + "; the last attempt: " + last.FailReason
-		e.Run, e.Attempt = &about, last.Attempt
+		e.Attempt = last.Attempt
 	}
 	r.sendFinal(report.OnPermanentFailure, e.Job.OnPermanentFailure, e, receipt)
 }
@@ -104,13 +102,21 @@ func (r Sender) send(hook report.Hook, hooks *report.Hooks, e scheduler.Event, r
 	if hooks == nil {
 		return
 	}
-	out := r.about(hook, e.Job)
+	out, prefix := r.about(hook, e.Job), ""
+	if e.Failed != nil { // an abandoned retry is reported with the attempt before it
+		prefix, e.Run = e.Run.FailReason+"; the last attempt: ", e.Failed
+	}
 	out.Success, out.Lost = e.Run.Outcome == history.Success, e.Run.Outcome == history.Lost
 	out.Receipt = receipt
-	if !out.Success { // the text that the history shows
-		out.FailReason = strings.Join(append([]string{e.Run.FailReason}, e.Run.Notes...), "; ")
+	if !out.Success { // the texts that the history shows
+		cause, notes := e.Run.Explain()
+		out.FailReason = prefix + strings.Join(append([]string{e.Run.FailReason}, e.Run.Notes...), "; ")
+		out.Cause = prefix + strings.Join(append([]string{cause}, notes...), "; ")
 	}
-	out.ExitCode = e.Run.ExitCode
+	out.ExitCode, out.RanOn = e.Run.ExitCode, e.Run.Node
+	if e.Run.Inferred && e.Run.Node == "" {
+		out.RanOn = "unknown"
+	}
 	out.Environ = e.Environ
 	if e.Result != nil {
 		out.Stdout = report.Output{Captured: e.Result.Stdout.Captured, Text: e.Result.Stdout.Text}

@@ -1,22 +1,24 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/yacron2/yacron2/scheduler/run"
 )
 
 // The default templates.
 const (
 	defaultSubject = `{% if sample %}Test: {% endif %}{% if grouped %}{{ grouped }} more reports{% elif trouble %}Cluster: {{ fail_reason }}{% else %}Job {{ name }} {% if recovered %}is no longer overdue{% elif sla_check %}is overdue{% elif success %}completed{% elif missed %}did not run{% elif lost %}ended with an unknown result{% else %}failed{% endif %}{% endif %}`
 
-	defaultBody = `{% if grouped %}{{ fail_reason }}
-{% elif trouble %}Reported by node {{ node }}.
-{% elif sla_check %}{{ fail_reason }}
-{% elif missed %}The firing of {{ firing }} did not run: {{ fail_reason }}
-{% elif lost %}It is not known whether the job succeeded: {{ fail_reason }}
-{% elif not success %}The job failed: {{ fail_reason }}
+	defaultBody = `{% if grouped or sla_check %}{{ cause }}
+{% elif trouble %}{% elif missed %}The firing of {{ firing }} did not run: {{ cause }}
+{% elif lost %}It is not known whether the job succeeded: {{ cause }}
+{% elif not success %}The job failed: {{ cause }}
+{% endif %}{% if not grouped %}{{ details }}
 {% endif %}` + defaultOutput
 
 	defaultOutput = `{% if grouped or missed or sla_check or trouble %}{% elif stdout and stderr %}
@@ -45,6 +47,8 @@ func (r *Report) variables() templateData {
 		"sample":      r.Sample,
 		"grouped":     orNil(len(r.Group), len(r.Group) > 0),
 		"fail_reason": orNil(r.FailReason, r.FailReason != ""),
+		"cause":       orNil(r.cause(), r.cause() != ""),
+		"details":     r.details(),
 		"exit_code":   nil,
 		"stdout":      orNil(r.Stdout.plain(), r.Stdout.Captured),
 		"stderr":      orNil(r.Stderr.plain(), r.Stderr.Captured),
@@ -75,6 +79,26 @@ func (r *Report) variables() templateData {
 		v["exit_code"] = *r.ExitCode
 	}
 	return v
+}
+
+func (r *Report) cause() string { return cmp.Or(r.Cause, r.FailReason) }
+
+// details returns a sentence with the node and, for a run, its scheduled time, attempt and duration.
+func (r *Report) details() string {
+	if r.Attempt == 0 {
+		return "Reported by node " + r.Node + "."
+	}
+	text := "Node " + cmp.Or(r.RanOn, r.Node)
+	if r.Firing.IsZero() {
+		text += ", not scheduled (" + r.Trigger + ")"
+	} else {
+		text += ", scheduled for " + rfc3339(r.Firing)
+	}
+	text += fmt.Sprint(", attempt ", r.Attempt)
+	if !r.StartedAt.IsZero() && !r.Lost {
+		text += ", took " + run.DurationText(r.FinishedAt.Sub(r.StartedAt))
+	}
+	return text + "."
 }
 
 func orNil(value any, present bool) any {

@@ -72,19 +72,19 @@ func (r *Reporter) flushGroup(d delivery, key string, every time.Duration) {
 func combine(list []*Report) *Report {
 	out := &Report{Hook: list[0].Hook, Node: list[0].Node, Group: list, FinishedAt: list[len(list)-1].FinishedAt}
 	out.Success = !slices.ContainsFunc(list, func(r *Report) bool { return !r.Success })
-	var names, lines []string
+	var names, lines, causes []string
 	for _, r := range list[:min(len(list), maxGroup)] {
 		subject, _ := r.variables().text(nil, defaultSubject) // the built-in template cannot fail
-		line := strings.TrimSuffix(oneLine(subject)+": "+r.FailReason, ": ")
-		if r.URL != "" {
-			line += " " + r.URL
-		}
-		names, lines = append(names, r.Job), append(lines, line)
+		head := oneLine(subject) + ": "
+		names = append(names, r.Job)
+		lines = append(lines, strings.TrimSpace(strings.TrimSuffix(head+r.FailReason, ": ")+" "+r.URL))
+		causes = append(causes, strings.TrimSpace(strings.TrimSuffix(head+r.cause(), ": ")+". "+r.details()+" "+r.URL))
 	}
 	if more := len(list) - maxGroup; more > 0 {
-		lines = append(lines, fmt.Sprintf("and %d more", more))
+		rest := fmt.Sprintf("and %d more", more)
+		lines, causes = append(lines, rest), append(causes, rest)
 	}
-	out.Job, out.FailReason = strings.Join(names, ", "), strings.Join(lines, "\n")
+	out.Job, out.FailReason, out.Cause = strings.Join(names, ", "), strings.Join(lines, "\n"), strings.Join(causes, "\n")
 	out.Receipt = sharedReceipt(list)
 	return out
 }

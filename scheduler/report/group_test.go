@@ -45,7 +45,7 @@ func TestGroup(t *testing.T) {
 	if len(got) != 2 || !strings.HasPrefix(chatText(t, got[0]), "Job a failed\n") || !strings.Contains(chatText(t, got[0]), "out 1") {
 		t.Fatalf("%d requests, the first one %s", len(got), got[0].body)
 	}
-	const reason = " failed: failsWhen=nonzeroReturn and retcode=3\n"
+	const reason = " failed: exited with code 3. Node node-a, scheduled for 2031-03-01T03:00:00Z, attempt 1, took 2 s.\n"
 	if text := chatText(t, got[1]); text != "3 more reports\nJob b"+reason+"Job c"+reason+"Job d"+reason {
 		t.Errorf("the list is %q", text)
 	}

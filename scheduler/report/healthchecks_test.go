@@ -51,7 +51,7 @@ func TestHealthchecks(t *testing.T) {
 	if body := s.requests()[0].body; body != "" {
 		t.Errorf("the start came with %q", body)
 	}
-	if body := s.requests()[2].body; !strings.HasPrefix(body, "The job failed: failsWhen=nonzeroReturn and retcode=3\n") || !strings.Contains(body, "out 2\n") {
+	if body := s.requests()[2].body; !strings.HasPrefix(body, "The job failed: exited with code 3\nNode node-a, scheduled for 2031-03-01T03:00:00Z, attempt 1, took 2 s.\n") || !strings.Contains(body, "out 2\n") {
 		t.Errorf("the failure came with %q", body)
 	}
 }

@@ -57,7 +57,7 @@ func TestMailThroughAPlainRelay(t *testing.T) {
 	if subject != "Job nächtlich failed" {
 		t.Errorf("subject %q", subject)
 	}
-	want := "The job failed: failsWhen=nonzeroReturn and retcode=3\n\nStandard output:\nout 1\nout 2\n\n\nStandard error:\nerr ü\n\n"
+	want := "The job failed: exited with code 3\nNode node-a, scheduled for 2031-03-01T03:00:00Z, attempt 1, took 2 s.\n\nStandard output:\nout 1\nout 2\n\n\nStandard error:\nerr ü\n\n"
 	if strings.TrimRight(body, "\n") != strings.TrimRight(want, "\n") {
 		t.Errorf("body %q, want %q", body, want)
 	}

@@ -116,7 +116,7 @@ func failed(job string) *Report {
 	return &Report{
 		Hook: OnFailure, Job: job, Line: "make backup", Shell: "/bin/sh", Schedule: "0 3 * * *",
 		Environ:    []string{"HOSTNAME=h1", "A=b=c"},
-		FailReason: "failsWhen=nonzeroReturn and retcode=3", ExitCode: &code,
+		FailReason: "failsWhen=nonzeroReturn and retcode=3", Cause: "exited with code 3", ExitCode: &code,
 		Stdout: Output{Captured: true, Text: "\x1b[32mout\x1b[0m 1\nout 2\n"}, Stderr: Output{Captured: true, Text: "err ü\n"},
 		RunID: "r1", Node: "node-a", Trigger: "schedule", Attempt: 1,
 		Firing: time.Date(2031, 3, 1, 3, 0, 0, 0, time.UTC), StartedAt: time.Date(2031, 3, 1, 3, 0, 0, 5e6, time.UTC), FinishedAt: time.Date(2031, 3, 1, 3, 0, 2, 5e6, time.UTC),
@@ -126,7 +126,7 @@ func failed(job string) *Report {
 func succeeded(job string) *Report {
 	r := failed(job)
 	code := 0
-	r.Hook, r.Success, r.FailReason, r.ExitCode = OnSuccess, true, "", &code
+	r.Hook, r.Success, r.FailReason, r.Cause, r.ExitCode = OnSuccess, true, "", "", &code
 	return r
 }
 

@@ -37,13 +37,15 @@ type Report struct {
 	Success    bool
 	Lost       bool   // how the run ended is not known; Success is false
 	FailReason string // "" on success; for a missed firing why it did not run
+	Cause      string // FailReason in words; "": that is in words already
 	ExitCode   *int   // nil if no process ran
 	Stdout     Output
 	Stderr     Output
 
 	RunID      string // "" for a missed firing
 	URL        string // of the dashboard's page about the run, the job or the cluster; "": none
-	Node       string
+	Node       string // that reports
+	RanOn      string // the node of the run; "": Node
 	Trigger    string
 	Attempt    int       // from 1; 0 for a missed firing
 	Firing     time.Time // zero for manual and reboot runs

@@ -46,7 +46,7 @@ func TestSentry(t *testing.T) {
 	if event["level"] != "error" || event["server_name"] != "node-a" || event["release"] != "1.2.3" {
 		t.Errorf("event %v", event)
 	}
-	if m := event["message"].(string); !strings.HasPrefix(m, "Job j failed\nThe job failed: failsWhen=nonzeroReturn") {
+	if m := event["message"].(string); !strings.HasPrefix(m, "Job j failed\nThe job failed: exited with code 3") {
 		t.Errorf("message %q", m)
 	}
 	if f := event["fingerprint"].([]any); !slices.Equal(f, []any{"yacron2", "h1", "j"}) {

@@ -68,6 +68,7 @@ func shellEnviron(base []string, report *Report) []string {
 	}
 	own := [][2]string{
 		{"YACRON2_FAIL_REASON", report.FailReason},
+		{"YACRON2_CAUSE", report.cause()},
 		{"YACRON2_FAILED", flag(!report.Success)},
 		{"YACRON2_JOB_NAME", report.Job},
 		{"YACRON2_JOB_COMMAND", report.Command()},

@@ -78,7 +78,7 @@ func TestWebhook(t *testing.T) {
 	if err := json.Unmarshal([]byte(r.body), &body); err != nil {
 		t.Fatalf("%v in %q", err, r.body)
 	}
-	if !strings.HasPrefix(body.Text, "Job j\"x failed\nThe job failed: failsWhen=nonzeroReturn and retcode=3\n") || !strings.Contains(body.Text, "\nout 1\nout 2\n") || !strings.Contains(body.Text, "err ü\n") {
+	if !strings.HasPrefix(body.Text, "Job j\"x failed\nThe job failed: exited with code 3\nNode node-a, scheduled for 2031-03-01T03:00:00Z, attempt 1, took 2 s.\n") || !strings.Contains(body.Text, "\nout 1\nout 2\n") || !strings.Contains(body.Text, "err ü\n") {
 		t.Errorf("text %q", body.Text)
 	}
 }
@@ -112,15 +112,16 @@ func TestDefaultTextOfOtherOutcomes(t *testing.T) {
 	quiet := succeeded("j")
 	quiet.Stdout, quiet.Stderr = Output{}, Output{Captured: true}
 	b.send(&Hooks{Webhook: hookTo(s.URL)}, quiet)
-	missed := &Report{Hook: OnMiss, Job: "j", FailReason: "no quorum", Firing: quiet.Firing}
+	missed := &Report{Hook: OnMiss, Job: "j", FailReason: "no quorum", Firing: quiet.Firing, Node: "a"}
 	b.send(&Hooks{Webhook: hookTo(s.URL)}, missed)
-	lost := &Report{Hook: OnFailure, Job: "j", Lost: true, FailReason: "the agent ended while the job was running"}
+	lost := &Report{Hook: OnFailure, Job: "j", Lost: true, FailReason: "the agent ended while the job was running",
+		Node: "a", RanOn: "b", Trigger: "manual", Attempt: 1, StartedAt: quiet.StartedAt, FinishedAt: quiet.FinishedAt}
 	b.send(&Hooks{Webhook: hookTo(s.URL)}, lost)
 	b.wantNoFailure(t)
 	want := []string{
-		"Job j completed\n(no output was captured)\n",
-		"Job j did not run\nThe firing of 2031-03-01T03:00:00Z did not run: no quorum\n",
-		"Job j ended with an unknown result\nIt is not known whether the job succeeded: the agent ended while the job was running\n(no output was captured)\n",
+		"Job j completed\nNode node-a, scheduled for 2031-03-01T03:00:00Z, attempt 1, took 2 s.\n(no output was captured)\n",
+		"Job j did not run\nThe firing of 2031-03-01T03:00:00Z did not run: no quorum\nReported by node a.\n",
+		"Job j ended with an unknown result\nIt is not known whether the job succeeded: the agent ended while the job was running\nNode b, not scheduled (manual), attempt 1.\n(no output was captured)\n",
 	}
 	for i, r := range s.requests() {
 		var got map[string]string // nothing but text: Google Chat rejects other fields

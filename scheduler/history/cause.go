@@ -1,0 +1,66 @@
+package history
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/yacron2/yacron2/scheduler/run"
+)
+
+// TimeoutNote begins the first note of a run that has exceeded its executionTimeout. The timeout follows.
+const TimeoutNote = "ended by its executionTimeout of "
+
+// Cause says in words why the run did not succeed; "" if it did. It is derived from FailReason, whose text is
+// fixed for programs, so the records of older versions have one too.
+func (r *Run) Cause() string {
+	cause, _ := r.Explain()
+	return cause
+}
+
+// Explain returns Cause, and the notes that do not repeat it.
+func (r *Run) Explain() (cause string, notes []string) {
+	rule, byRule := strings.CutPrefix(r.FailReason, "failsWhen=")
+	if !byRule {
+		return r.FailReason, r.Notes
+	}
+	if len(r.Notes) > 0 {
+		if cause := causeInNote(r.Notes[0]); cause != "" {
+			return cause, r.Notes[1:]
+		}
+	}
+	exit := "ended"
+	switch {
+	case r.ExitCode == nil:
+	case *r.ExitCode == run.ExitTimeout:
+		exit = "timed out"
+	case *r.ExitCode < 0:
+		exit = fmt.Sprint("ended by signal ", -*r.ExitCode)
+	default:
+		exit = fmt.Sprint("exited with code ", *r.ExitCode)
+	}
+	switch key, _, _ := strings.Cut(rule, " "); key {
+	case "always":
+		exit += ", but failsWhen.always is set"
+	case "producesStdout":
+		exit += ", but wrote to standard output; set failsWhen.producesStdout: false to allow that"
+	case "producesStderr":
+		exit += ", but wrote to standard error; set failsWhen.producesStderr: false to allow that"
+	}
+	return exit, r.Notes
+}
+
+// causeInNote returns the cause that the first note of a run states, or "" if the note is about something else.
+func causeInNote(note string) string {
+	if text, ok := strings.CutPrefix(note, TimeoutNote); ok {
+		if limit, err := time.ParseDuration(text); err == nil {
+			return "timed out after " + run.DurationText(limit)
+		}
+	}
+	for _, prefix := range []string{"not started: ", "out of memory: ", "ended by signal "} {
+		if strings.HasPrefix(note, prefix) {
+			return note
+		}
+	}
+	return ""
+}
