@@ -24,7 +24,7 @@ const module = "github.com/yacron2/yacron2"
 var mayImport = map[string][]string{
 	".":       {"command"},
 	"api":     {}, // other programs import it: nothing internal
-	"command": {"api", "election", "agent", "agent/config", "agent/httpapi", "scheduler", "scheduler/report", "scheduler/run", "scheduler/schedule", "internal/timetext", "internal/pki", "internal/readfile", "internal/version", "internal/notify"},
+	"command": {"api", "election", "agent", "agent/config", "agent/httpapi", "scheduler", "scheduler/history", "scheduler/report", "scheduler/run", "scheduler/schedule", "internal/timetext", "internal/pki", "internal/readfile", "internal/version", "internal/notify"},
 
 	// Only the agent sees its parts together.
 	"agent": {"agent/...", "api", "election", "gossip/...", "lease/...", "ledger", "scheduler/...", "store",

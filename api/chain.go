@@ -42,6 +42,8 @@ type Step struct {
 	StartedAt Instant `json:"started_at,omitzero"`
 	// Approval is set if the job waits for a decision instead of running a command.
 	Approval bool `json:"approval,omitempty"`
+	// Awaiting is that of Job: it lists other rounds than this one too.
+	Awaiting []Instant `json:"awaiting,omitempty"`
 }
 
 // Chain returns the round of a job's chain that began at the given time, or the newest round if the time
@@ -55,7 +57,12 @@ func (c *Client) Chain(ctx context.Context, job string, at time.Time) (Chain, er
 
 // StartChain starts a round of a chain, which is named by a first job or by its DAG.
 func (c *Client) StartChain(ctx context.Context, job string) (Start, error) {
-	return c.start(ctx, jobPath(job, "chain/start"))
+	return c.StartChainWith(ctx, job, nil)
+}
+
+// StartChainWith is StartChain with values for parameters of the first jobs.
+func (c *Client) StartChainWith(ctx context.Context, job string, parameters map[string]string) (Start, error) {
+	return c.start(ctx, jobPath(job, "chain/start"), parameters)
 }
 
 // The possible decisions on a job that awaits approval.

@@ -54,6 +54,8 @@ type Job struct {
 	// Owed has the firings that could not run when they were due and are still to run; absent if there
 	// is none.
 	Owed *Owed `json:"owed,omitempty"`
+	// Awaiting lists the rounds that wait for a decision on this approval job, oldest first.
+	Awaiting []Instant `json:"awaiting,omitempty"`
 	// Parameters lists the parameters that a manual start can set; absent if empty.
 	Parameters []Parameter `json:"parameters,omitempty"`
 	// ConcurrencyPolicy applies to a start while the job is running: Allow, Forbid or Replace.

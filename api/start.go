@@ -28,7 +28,7 @@ type Start struct {
 
 // StartRun runs a job now on the agent and returns the result. A run that did not start is not an error.
 func (c *Client) StartRun(ctx context.Context, job string) (Start, error) {
-	return c.start(ctx, jobPath(job, "start"))
+	return c.start(ctx, jobPath(job, "start"), nil)
 }
 
 // StartRequest is the body of the routes that start a job. Jobs without parameters ignore it.
@@ -54,15 +54,24 @@ func (c *Client) CancelOn(ctx context.Context, job, node string) (Start, error) 
 // StartFiring runs a past firing on the agent. One that has already run is repeated only if again is
 // set. A version 0.1 agent responds as if the job did not exist.
 func (c *Client) StartFiring(ctx context.Context, job string, at time.Time, again bool) (Start, error) {
+	return c.StartFiringWith(ctx, job, at, again, nil)
+}
+
+// StartFiringWith is StartFiring with values for parameters of the job.
+func (c *Client) StartFiringWith(ctx context.Context, job string, at time.Time, again bool, parameters map[string]string) (Start, error) {
 	var params []string
 	if again {
 		params = []string{"again", "true"}
 	}
-	return c.start(ctx, jobPath(job, "firings/"+at.UTC().Format(time.RFC3339)+"/start", params...))
+	return c.start(ctx, jobPath(job, "firings/"+at.UTC().Format(time.RFC3339)+"/start", params...), parameters)
 }
 
-func (c *Client) start(ctx context.Context, path string) (Start, error) {
-	body, err := c.do(ctx, http.MethodPost, path, "application/json", nil)
+func (c *Client) start(ctx context.Context, path string, parameters map[string]string) (Start, error) {
+	var content any
+	if len(parameters) > 0 {
+		content = StartRequest{parameters}
+	}
+	body, err := c.do(ctx, http.MethodPost, path, "application/json", content)
 	switch {
 	case err != nil:
 		return Start{}, err

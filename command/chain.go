@@ -59,7 +59,8 @@ func chainText(chain *api.Chain) string {
 func chainShowCommand(c *command) action {
 	c.describe("Show a round of a chain", "[options] JOB", `
 Shows the latest round of the chain that contains JOB: the state and node of
-each job, and what pending jobs are waiting for.`)
+each job, and what pending jobs are waiting for. It also lists all rounds that
+wait for an approval.`)
 	at := c.timeFlag("at", "Show the round that began at this `TIME`, in RFC 3339 form or as the tables show it.")
 	c.formatFlag()
 	return func(ctx context.Context) error {
@@ -67,6 +68,13 @@ each job, and what pending jobs are waiting for.`)
 		return show(c, &chain, err, func(chain *api.Chain) {
 			pairs(c.Stdout, [][2]string{{"Chain", cmp.Or(chain.DAG, chain.Name)}, {"Round", instantText(chain.Firing)}, {"State", chainText(chain)}})
 			c.printSection([]string{"JOB", "STATE", "NODE", "STARTED", "TOOK", "REASON"}, chainRows(chain.Steps))
+			var waiting [][]string
+			for _, s := range chain.Steps {
+				for _, at := range s.Awaiting {
+					waiting = append(waiting, []string{instantText(at), shellJoin("yacron2", "chain", "approve", s.Name, "-at", at.UTC().Format(time.RFC3339))})
+				}
+			}
+			c.printSection([]string{"WAITING FOR APPROVAL", "TO APPROVE"}, waiting)
 		})
 	}
 }
@@ -121,7 +129,13 @@ Starts a round of a chain now. JOB is its first job, or the name of a DAG. Each
 job runs on the node that owns it.
 
 Exit codes: 0 started, 1 not started, 2 invalid usage.`)
-	return func(ctx context.Context) error { return c.printRound(c.client.StartChain(ctx, c.job)) }
+	set := c.setFlag("Set a parameter of the first job, as `NAME=VALUE`. Can be repeated.")
+	return func(ctx context.Context) error {
+		if err := c.checkParameters(ctx, set, true); err != nil {
+			return err
+		}
+		return c.printRound(c.client.StartChainWith(ctx, c.job, set))
+	}
 }
 
 // printRound prints the result of starting a job in a round.
@@ -186,21 +200,4 @@ func startingPoints(chain *api.Chain, from string) (steps []api.Step) {
 		}
 	}
 	return steps
-}
-
-func chainApproveCommand(c *command) action {
-	c.describe("Approve or reject a waiting round", "[options] JOB", `
-Approves the oldest round that is waiting for the approval job JOB, so that the
-following jobs run.`)
-	at := c.timeFlag("at", "Decide on the round that began at this `TIME`.")
-	reject := c.flags.Bool("reject", false, "Reject the round instead, so that the following jobs do not run.")
-	again := c.flags.Bool("again", false, "Replace a rejection, or a decision that was lost with its node. Use it with -at.")
-	reason := c.flags.String("reason", "", "`TEXT` to record as the reason.")
-	return func(ctx context.Context) error {
-		request, done := api.DecisionRequest{Decision: api.Approve, Reason: *reason, Firing: api.At(*at), Again: *again}, "Approved"
-		if *reject {
-			request.Decision, done = api.Reject, "Rejected"
-		}
-		return c.confirm(done, c.client.Decide(ctx, c.job, request))
-	}
 }

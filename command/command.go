@@ -188,18 +188,29 @@ func (c *command) formatFlag() {
 func (c *command) timeFlag(name, usage string) *time.Time {
 	at := new(time.Time)
 	c.flags.Func(name, usage, func(value string) (err error) {
-		for _, layout := range []string{time.RFC3339, "2006-01-02 15:04:05Z07:00", time.DateOnly} {
-			switch *at, err = time.Parse(layout, value); {
-			case err != nil:
-			case at.UTC().Year() <= 1: // the zero time would mean that the option was not given
-				return errors.New("must be after the year 1")
-			default:
-				return nil
-			}
-		}
-		return errors.New("expected a time such as 2026-03-29T01:30:00Z or 2026-03-29")
+		*at, err = parseInstant(value)
+		return err
 	})
 	return at
+}
+
+func parseInstant(value string) (time.Time, error) {
+	for _, layout := range []string{time.RFC3339, "2006-01-02 15:04:05Z07:00", time.DateOnly} {
+		switch at, err := time.Parse(layout, value); {
+		case err != nil:
+		case at.UTC().Year() <= 1: // the zero time would mean that the option was not given
+			return time.Time{}, errors.New("must be after the year 1")
+		default:
+			return at, nil
+		}
+	}
+	return time.Time{}, errors.New("expected a time such as 2026-03-29T01:30:00Z or 2026-03-29")
+}
+
+// given reports whether an option is on the command line.
+func (c *command) given(name string) (found bool) {
+	c.flags.Visit(func(f *flag.Flag) { found = found || f.Name == name })
+	return found
 }
 
 // switchFlag adds a boolean option that calls set if it is given.

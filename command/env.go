@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"runtime"
 	"time"
 )
 
@@ -32,14 +33,18 @@ func ProcessEnv() Env {
 	}
 }
 
-// isTerminal returns true for every character device: for /dev/null it makes no difference.
+// isTerminal returns true for every character device except the null device.
 func isTerminal(w io.Writer) bool {
 	file, ok := w.(*os.File)
 	if !ok {
 		return false
 	}
 	info, err := file.Stat()
-	return err == nil && info.Mode()&os.ModeCharDevice != 0
+	if err != nil || info.Mode()&os.ModeCharDevice == 0 {
+		return false
+	}
+	null, err := os.Stat(os.DevNull)
+	return err != nil || runtime.GOOS == "windows" || !os.SameFile(info, null) // on Windows, devices have no identity
 }
 
 // printf writes a result. Write errors are ignored: the reader has closed the pipe.

@@ -99,7 +99,7 @@ func jobHistoryCommand(c *command) action {
 Lists a job's finished runs on all nodes, oldest first, and its missed firings
 with their reasons. With -format=json, prints the response of GET
 /jobs/JOB/runs, which covers other nodes only with -cluster.`)
-	n := c.flags.Int("n", 10, "List the latest `COUNT` runs and missed firings, 10 by default.")
+	n := c.flags.Int("n", 10, "List the latest `COUNT` runs and missed firings, 10 by default, and all in JSON.")
 	c.clusterFlag()
 	c.formatFlag()
 	return func(ctx context.Context) error {
@@ -107,10 +107,18 @@ with their reasons. With -format=json, prints the response of GET
 			return usagef("-n=%d: must be a number above 0", *n)
 		}
 		runs, err := queryScoped(c, func(a *api.Client) (api.Runs, error) { return a.Runs(ctx, c.job) })
+		if c.format != formatJSON || c.given("n") {
+			runs.Runs, runs.Missed = runs.Runs[max(0, len(runs.Runs)-*n):], runs.Missed[max(0, len(runs.Missed)-*n):]
+		}
+		if err == nil && c.format == formatJSON && c.cluster == nil {
+			if cluster, _ := c.client.Cluster(ctx); cluster.Enabled && !cluster.IsLeader { // only for the hint
+				c.hintf("these are the runs of node %s only: -cluster covers all nodes", cluster.NodeName)
+			}
+		}
 		return show(c, runs, err, func(runs api.Runs) {
 			c.printf("%s: %s\n", plain(c.job), statsText(&runs.Stats))
-			c.printRuns(runs.Runs[max(0, len(runs.Runs)-*n):])
-			c.printMissed(runs.Missed[max(0, len(runs.Missed)-*n):])
+			c.printRuns(runs.Runs)
+			c.printMissed(runs.Missed)
 		})
 	}
 }
@@ -118,7 +126,7 @@ with their reasons. With -format=json, prints the response of GET
 // printMissed lists firings that did not run, if there are any.
 func (c *command) printMissed(list []api.Missed) {
 	c.printSection([]string{"MISSED", "CAUSE", "NODE", "REASON"}, each(list, func(m api.Missed) []string {
-		return []string{spanText(m.First, m.Firing) + textIf(m.Count > 1, fmt.Sprintf(" (%d)", m.Count)), m.Code, m.Node, m.Reason}
+		return []string{firingsText(m.First, m.Firing, m.Count), m.Code, m.Node, m.Reason}
 	}))
 }
 

@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/scheduler/history"
 )
 
 // maxPause is the limit of the API.
@@ -92,6 +94,9 @@ Exit codes: 0 paused, 1 the request failed, 2 invalid usage.`)
 			result, err = c.client.PauseAll(ctx, c.job, request)
 		default:
 			pause, err := c.client.Pause(ctx, c.job, request)
+			if cluster, _ := c.client.Cluster(ctx); err == nil && cluster.Enabled { // only for the warning
+				defer c.warnf("the other nodes are not paused, only %s: add -cluster to pause the job on all nodes", cluster.NodeName)
+			}
 			return show(c, pause, err, func(pause api.Pause) {
 				c.printLocalPause(pause)
 				c.explainPausedStep(ctx)
@@ -141,8 +146,8 @@ func jobResumeCommand(c *command) action {
 Ends a job's pause on the connected node, or all its pauses on all nodes with
 -cluster. The job runs again at its next scheduled time.
 
--all and -match end a pause that was created with the same option. Jobs that
-were also paused individually stay paused.
+-all and -match end a pause that was created with the same option. They list
+the other pauses of these jobs, which remain.
 
 Exit codes: 0 resumed, 1 the request failed or, without -cluster, the job was
 not paused, 2 invalid usage.`)
@@ -159,12 +164,50 @@ not paused, 2 invalid usage.`)
 		default:
 			return c.confirm("Resumed", c.client.Resume(ctx, c.job))
 		}
-		if err == nil {
+		switch {
+		case err != nil:
+			return err
+		case target.match != "":
+			err = c.printRemainingPauses(ctx, target.match, jobs)
+		default:
 			c.printf("Resumed %s on all nodes.\n", jobs)
-			c.warnUnreached(result.Unreached)
 		}
+		c.warnUnreached(result.Unreached)
 		return err
 	}
+}
+
+// printRemainingPauses confirms that the pause of a pattern has ended, and lists the other pauses of its jobs.
+func (c *command) printRemainingPauses(ctx context.Context, pattern, selected string) error {
+	jobs, err := c.client.Jobs(ctx)
+	if err != nil {
+		return fmt.Errorf("the pause of %s has ended, but other pauses could not be listed: %w", selected, err)
+	}
+	var rows [][]string
+	paused, listed := 0, map[string]bool{}
+	for _, j := range jobs {
+		if j.Paused == nil || !history.Match(pattern, j.Name) {
+			continue
+		}
+		paused++
+		end := shellJoin("yacron2", "job", "resume", "-cluster", j.Name)
+		if j.Paused.Match != "" {
+			end = shellJoin("yacron2", "job", "resume", "-match", j.Paused.Match)
+		}
+		if !listed[end] {
+			listed[end], rows = true, append(rows, []string{cmp.Or(j.Paused.Match, j.Name), instantText(j.Paused.Until), string(j.Paused.By), end})
+		}
+	}
+	if paused == 0 {
+		c.printf("Resumed %s on all nodes.\n", selected)
+	} else {
+		c.printf("No pause of %s is left, but other pauses keep %s paused:\n", selected, count(paused, "job"))
+		c.printSection([]string{"PAUSED", "UNTIL", "BY", "TO RESUME"}, rows)
+	}
+	if cluster, _ := c.client.Cluster(ctx); cluster.Enabled { // only for the hint
+		c.hintf("a pause that was made on another node without -cluster remains: yacron2 job resume -cluster JOB ends it")
+	}
+	return nil
 }
 
 // warnUnreached says which nodes do not know yet that a job was paused or resumed.

@@ -17,11 +17,12 @@ import (
 // jobRun starts a job now, or runs past firings.
 type jobRun struct {
 	*command
-	at, from, to *time.Time // zero: not given
-	again, wait  bool
-	set          map[string]string // parameters
-	node         string            // "": that of the connected agent
-	output       sync.Mutex        // held while runs are followed and something is printed
+	at          *time.Time // zero: not given
+	from, to    *bound
+	again, wait bool
+	set         map[string]string // parameters
+	node        string            // "": that of the connected agent
+	output      sync.Mutex        // held while runs are followed and something is printed
 }
 
 func jobRunCommand(c *command) action {
@@ -31,7 +32,8 @@ and prints the run ID. With concurrencyPolicy: Forbid, nothing starts while the
 job is running on any node.
 
 -at and -from run past firings that have not run on any node. The job receives
-the scheduled time in YACRON2_FIRING.
+the scheduled time in YACRON2_FIRING. A date such as 2026-03-29 in -from and -to
+is that whole day in the job's time zone.
 
 The command waits for the result only with -wait or -from. With -wait, Ctrl-C
 asks whether to cancel the job.
@@ -43,19 +45,12 @@ Exit codes:
   130  interrupted; the job continues
 
 With -wait, a failed job's own exit code is returned, or 1 if it is 0 or missing.`)
-	j := &jobRun{command: c, set: map[string]string{}}
+	j := &jobRun{command: c}
 	j.at = c.timeFlag("at", "Run the firing at this `TIME` in the past, in RFC 3339 form or as the tables show it.")
-	j.from = c.timeFlag("from", "With -to: run all firings from this `TIME` on, one after the other.")
-	j.to = c.timeFlag("to", "The `TIME` of the last firing to run. Now by default.")
+	j.from = c.boundFlag("from", "Run all firings from this `TIME` or date on, one after the other.")
+	j.to = c.boundFlag("to", "The `TIME` or date of the last firing to run. Now by default.")
 	c.flags.BoolVar(&j.again, "again", false, "Run past firings even if they have already run.")
-	c.flags.Func("set", "Set a parameter, as `NAME=VALUE`. Can be repeated.", func(text string) error {
-		name, value, ok := strings.Cut(text, "=")
-		if !ok || name == "" {
-			return errors.New("expected NAME=VALUE")
-		}
-		j.set[name] = value
-		return nil
-	})
+	j.set = c.setFlag("Set a parameter, as `NAME=VALUE`. Can be repeated.")
 	c.flags.StringVar(&j.node, "node", "", "Start the job on this `NODE`: a name, owner (where it is scheduled to run) or all (every matching node).")
 	c.flags.BoolVar(&j.wait, "wait", false, "Follow the captured output, and exit with the job's exit code.")
 	return j.execute
@@ -70,14 +65,16 @@ func (c *jobRun) execute(ctx context.Context) error {
 		return usagef("-to needs -from")
 	case c.again && !at && !from:
 		return usagef("-again needs -at or -from")
-	case (len(c.set) > 0 || c.node != "") && (at || from):
-		return usagef("-set and -node cannot be combined with -at or -from")
-	case len(c.set) > 0 && c.lacksParameters(ctx):
-		return failf("%s has no parameters", c.job)
-	case c.node == allNodes:
-		return c.runOnAll(ctx)
+	case c.node != "" && (at || from):
+		return usagef("-node cannot be combined with -at or -from")
 	case c.wait && from:
 		return usagef("-from already waits for each run: omit -wait")
+	}
+	switch err := c.checkParameters(ctx, c.set, at || from); {
+	case err != nil:
+		return err
+	case c.node == allNodes:
+		return c.runOnAll(ctx)
 	case from:
 		return c.backfill(ctx)
 	}
@@ -179,22 +176,39 @@ func matchingNodes(cluster *api.Cluster, selector election.Selector) (nodes []st
 	return slices.Compact(nodes), nil
 }
 
-// lacksParameters reports whether the job is known to have no parameters. The agent would ignore them.
-func (c *jobRun) lacksParameters(ctx context.Context) bool {
-	job, err := c.client.Job(ctx, c.job)
-	return err == nil && len(job.Parameters) == 0
-}
-
 // start starts the job, for a firing unless at is zero.
 func (c *jobRun) start(ctx context.Context, at time.Time) (api.Start, error) {
 	switch {
+	case !at.IsZero():
+		start, err := c.client.StartFiringWith(ctx, c.job, at, c.again, c.set)
+		return start, c.orTooOld(ctx, err, "run past firings")
 	case len(c.set) > 0 || c.node != "":
 		return c.client.StartWith(ctx, c.job, c.node, c.set)
-	case at.IsZero():
-		return c.client.StartRun(ctx, c.job)
 	}
-	start, err := c.client.StartFiring(ctx, c.job, at, c.again)
-	return start, c.orTooOld(ctx, err, "run past firings")
+	return c.client.StartRun(ctx, c.job)
+}
+
+// span returns the first and the last instant of -from and -to.
+func (c *jobRun) span(ctx context.Context) (from, to time.Time, err error) {
+	zone := time.UTC
+	if c.from.day || c.to.day {
+		job, err := c.client.Job(ctx, c.job)
+		if err != nil {
+			return from, to, err
+		}
+		// A zone without a name is that of the agent's machine, which is usually this one.
+		if zone, err = time.LoadLocation(cmp.Or(string(job.Timezone), "Local")); err != nil {
+			return from, to, failf("the time zone of %s is not known here: %v", c.job, err).withHint("give times instead of dates")
+		}
+	}
+	from, to = c.from.first(zone), c.to.last(zone)
+	if !to.IsZero() && to.Before(from) {
+		return from, to, usagef("-from is after -to: the range would run from %s back to %s", instantText(api.At(from)), instantText(api.At(to)))
+	}
+	if to.IsZero() || to.After(c.Now()) {
+		to = c.Now()
+	}
+	return from, to, nil
 }
 
 // maxBackfill is how many firings one call runs.
@@ -202,14 +216,15 @@ const maxBackfill = 1000
 
 // backfill lists the firings of a span and runs them, one after the other.
 func (c *jobRun) backfill(ctx context.Context) error {
-	if c.to.IsZero() || c.to.After(c.Now()) {
-		*c.to = c.Now()
-	}
-	next, err := c.client.Next(ctx, c.job, maxBackfill, c.from.Add(-time.Nanosecond))
+	from, to, err := c.span(ctx)
 	if err != nil {
 		return err
 	}
-	firings := slices.DeleteFunc(next.Firings, func(f api.Firing) bool { return f.At.After(*c.to) })
+	next, err := c.client.Next(ctx, c.job, maxBackfill, from.Add(-time.Nanosecond))
+	if err != nil {
+		return err
+	}
+	firings := slices.DeleteFunc(next.Firings, func(f api.Firing) bool { return f.At.After(to) })
 	switch {
 	case len(firings) == 0:
 		c.printf("%s was not due in that time.\n", plain(c.job))

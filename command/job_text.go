@@ -22,6 +22,8 @@ func stateText(j *api.Job) string {
 		return runningText(j)
 	case !j.Enabled:
 		return "disabled"
+	case len(j.Awaiting) > 0:
+		return "waiting for approval in " + count(len(j.Awaiting), "round")
 	case j.Owed != nil && len(j.After) > 0:
 		return "waiting in " + count(int(j.Owed.Count), "round")
 	case j.Owed != nil:
@@ -32,6 +34,8 @@ func stateText(j *api.Job) string {
 		return "waiting for the next round"
 	case j.ScheduledIn != nil:
 		return dueText(*j.ScheduledIn)
+	case j.Schedule == "manual":
+		return "only on request"
 	case strings.HasPrefix(strings.ToLower(strings.TrimSpace(j.Schedule)), "@reboot"):
 		return "once, at start"
 	}
@@ -61,8 +65,10 @@ func runningText(j *api.Job) string {
 // runningRow returns the node and start time of an active run.
 func runningRow(r api.RunningRun) [2]string {
 	text := fmt.Sprintf("on %s since %s, trigger %s", r.Node, instantText(r.StartedAt), triggerText(r.Trigger, r.Attempt))
-	return [2]string{"Runs now", text + textIf(r.Unreachable, "; the node can't be reached, so the run may have ended")}
+	return [2]string{"Runs now", text + textIf(r.Unreachable, unreachableText)}
 }
+
+const unreachableText = "; the node can't be reached, so the run may have ended"
 
 // ownerText returns the owner of a job, none if it lacks one, and "" if it needs none.
 func ownerText(j *api.Job, none string) string {

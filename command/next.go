@@ -32,7 +32,7 @@ Add a PATH to also see jobs with the same schedule or start times.`)
 	source := c.sourceFlags()
 	n := c.flags.Int("n", 10, "List `COUNT` firings, 10 by default.")
 	name := c.flags.String("job", "", "List only this `JOB`.")
-	from := c.timeFlag("from", "List firings after this `TIME`, in RFC 3339 form or as a date (midnight UTC). Now by default.")
+	from := c.boundFlag("from", "List firings after this `TIME` in RFC 3339 form, or from this date on in each job's zone. Now by default.")
 	var given []config.Given // a schedule to try; empty: none
 	keyFlag := func(option, key, usage string) {
 		c.flags.Func(option, usage, func(text string) error {
@@ -56,7 +56,7 @@ Add a PATH to also see jobs with the same schedule or start times.`)
 		case len(given) > 0 && *name != "":
 			return usagef("-job and -schedule are mutually exclusive")
 		case from.IsZero():
-			*from = c.Now()
+			from.Time = c.Now()
 		}
 		cfg := &config.Config{}
 		if len(given) == 0 || source.given() || len(c.args) > 0 {
@@ -65,7 +65,11 @@ Add a PATH to also see jobs with the same schedule or start times.`)
 			}
 		}
 		if len(given) > 0 {
-			preview, diags := httpapi.Preview(given, cfg.Jobs, *from, *n)
+			zone := time.UTC
+			if job, _ := config.Try(given, nil); job != nil { // Preview reports errors
+				zone = job.Location
+			}
+			preview, diags := httpapi.Preview(given, cfg.Jobs, from.exclusive(zone), *n)
 			if diags.HasErrors() {
 				_ = diags.Errors().Render(c.Stderr)
 				return exitCode(exitFailed)
@@ -111,11 +115,11 @@ func localText(local string) string {
 
 // nextFirings returns the first n firings of all jobs together, by instant and then in the
 // order of the jobs.
-func nextFirings(jobs []*scheduler.Job, from time.Time, n int) []firing {
+func nextFirings(jobs []*scheduler.Job, from bound, n int) []firing {
 	list := []firing{}
 	var cutoff time.Time // the list has enough firings up to this instant; zero: not yet
 	for _, j := range jobs {
-		for after, left := from, n; left > 0 && !j.Schedule.Reboot(); left-- {
+		for after, left := from.exclusive(j.Location), n; left > 0 && !j.Schedule.Reboot(); left-- {
 			next := schedule.Upcoming(j.Schedule, j.Location, after, 1)
 			if len(next) == 0 || !cutoff.IsZero() && !next[0].At.Before(cutoff) {
 				break

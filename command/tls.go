@@ -88,8 +88,8 @@ Then create the node certificates with yacron2 tls cert create.`)
 			{"Wrote " + certFile, "the CA certificate, for every node"},
 			{"Wrote " + keyFile, "its private key: keep it safe, no node needs it"},
 		})
-		c.printf("Valid until %s.\n\nNext, once for each node:\n\n  yacron2 tls cert create -ca %s -key %s -name NODE -dns HOST\n",
-			notAfter.UTC().Format(time.DateOnly), shellJoin(certFile), shellJoin(keyFile))
+		c.printf("Valid until %s.\n\nNext, once for each node:\n\n  yacron2 tls cert create%s -name NODE -dns HOST\n",
+			notAfter.UTC().Format(time.DateOnly), textIf(options.dir != ".", " -dir "+shellJoin(options.dir)))
 		return nil
 	}
 }
@@ -106,8 +106,8 @@ The certificate is valid for both client and server authentication.
 
 -dns or -ip must match the host that the other nodes list in cluster.peers.`)
 	var cert pki.CertOptions
-	caFile := c.flags.String("ca", "ca.pem", "`FILE` with the CA certificate, ca.pem by default.")
-	caKeyFile := c.flags.String("key", "ca-key.pem", "`FILE` with the CA's private key, ca-key.pem by default.")
+	caFile := c.flags.String("ca", "ca.pem", "`FILE` with the CA certificate. By default ca.pem in -dir, or else in the current directory.")
+	caKeyFile := c.flags.String("key", "ca-key.pem", "`FILE` with the CA's private key. By default ca-key.pem in the same way.")
 	c.flags.StringVar(&cert.CommonName, "name", "", "`NODE` that gets the certificate: its nodeName, and the name of the files. Required.")
 	c.commaFlag("dns", "`HOST` by which other nodes reach this one, as listed in their peers. May be repeated. If there is neither -dns nor -ip, the node's name.", func(name string) error {
 		switch {
@@ -141,6 +141,10 @@ The certificate is valid for both client and server authentication.
 			return usagef("-name=%s is not a host name: specify one with -dns or -ip", node)
 		case hosts == 0:
 			cert.DNSNames = []string{node}
+		}
+		// A directory for a node may have a copy of ca.pem, but never the key.
+		if _, err := os.Stat(filepath.Join(options.dir, *caKeyFile)); err == nil && !c.given("ca") && !c.given("key") {
+			*caFile, *caKeyFile = filepath.Join(options.dir, *caFile), filepath.Join(options.dir, *caKeyFile)
 		}
 		ca, err := pki.LoadCA(*caFile, *caKeyFile)
 		if err != nil {

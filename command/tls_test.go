@@ -134,6 +134,7 @@ func TestTLSFailures(t *testing.T) {
 // The suggested command can be pasted into a shell.
 func TestTLSCreateQuotesPaths(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "my certs")
-	want := "create -ca '" + filepath.Join(dir, "ca.pem") + "' -key '" + filepath.Join(dir, "ca-key.pem") + "' -name NODE"
+	want := "create -dir '" + dir + "' -name NODE"
 	run(t, nil, "tls", "ca", "create", "-dir", dir).expect(t, exitOK, []string{want}, nil)
+	run(t, nil, "tls", "cert", "create", "-dir", dir, "-name", "a").expect(t, exitOK, []string{"ca: " + filepath.Join(dir, "ca.pem")}, nil)
 }

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -11,63 +12,124 @@ import (
 
 func whyCommand(c *command) action {
 	c.describe("Explain why a job did or did not run", "[options] JOB", `
-Lists a job's missed firings, its runs on all nodes, and the connected node's
-decision for each firing. Consecutive firings with the same decision share a
-line. It also shows what would happen if the job were due now.
+Says what became of a job's latest firing, and what would happen if the job were
+due now. It then lists the latest runs and missed firings of all nodes, and the
+firings that the connected node skipped.
 
 Each node knows only its own decisions, so also run this on the job's owner.
 -format=json covers other nodes only with -cluster.
 
 Exit codes: 0 success, 1 unknown job or the request failed, 2 invalid usage.`)
 	at := c.timeFlag("at", "Explain only the firing at this `TIME`, in RFC 3339 form or as the tables show it.")
+	verbose := c.flags.Bool("verbose", false, "List all known runs and missed firings, and each decision of the connected node.")
 	c.clusterFlag()
 	c.formatFlag()
 	return func(ctx context.Context) error {
 		why, err := queryScoped(c, func(a *api.Client) (api.Why, error) { return a.Why(ctx, c.job, *at) })
-		return show(c, &why, err, func(why *api.Why) { c.printWhy(why, *at) })
+		return show(c, &why, err, func(why *api.Why) {
+			facts := factsOf(why)
+			c.printAnswer(why, facts, *at)
+			if *verbose {
+				c.printDecisions(why)
+			} else {
+				c.printFacts(facts)
+			}
+		})
 	}
+}
+
+// fact is what became of a firing, of consecutive firings, or of a manual start.
+type fact struct {
+	at                    time.Time // when that was known
+	firings, result, node string
+	reason                string
+}
+
+// factsOf merges the runs, the missed firings and the decisions that left no such record, oldest first. Runs in
+// progress come last.
+func factsOf(why *api.Why) (facts []fact) {
+	recorded := map[int64]bool{}
+	start := func(firing, started api.Instant, trigger string) string {
+		recorded[firing.Unix()] = true
+		if firing.IsZero() {
+			return join(" ", instantText(started), "("+trigger+")")
+		}
+		return instantText(firing)
+	}
+	attempt := func(n int) string { return textIf(n > 1, fmt.Sprint(" (attempt ", n, ")")) }
+	for _, r := range why.Runs {
+		facts = append(facts, fact{r.FinishedAt.Time, start(r.Firing, r.StartedAt, r.Trigger), r.Outcome + attempt(r.Attempt), r.Node, reasonText(&r)})
+	}
+	for _, m := range why.Missed {
+		recorded[m.Firing.Unix()] = true
+		facts = append(facts, fact{m.At.Time, firingsText(m.First, m.Firing, m.Count), "missed (" + m.Code + ")", "", m.Reason})
+	}
+	running := each(why.Running, func(r api.RunningRun) fact {
+		return fact{r.StartedAt.Time, start(r.Firing, r.StartedAt, r.Trigger), "running" + attempt(r.Attempt), r.Node,
+			"since " + instantText(r.StartedAt) + textIf(r.Unreachable, unreachableText)}
+	})
+	for _, d := range why.Decisions {
+		if !recorded[d.Firing.Unix()] || d.Firing.IsZero() && d.Outcome != "run" {
+			facts = append(facts, fact{d.At.Time, firingsText(d.First, d.Firing, int64(d.Count)), d.Outcome + " (" + d.Code + ")", why.Node, d.Reason})
+		}
+	}
+	slices.SortStableFunc(facts, func(a, b fact) int { return a.at.Compare(b.at) })
+	return append(facts, running...)
 }
 
 // clusterCodes are the causes of skipped firings that yacron2 members explains.
 var clusterCodes = []string{"no-quorum", "no-leader", "no-node", "no-manager", "conflict"}
 
-// printWhy explains the firing at an instant, or all if that is zero.
-func (c *command) printWhy(why *api.Why, at time.Time) {
-	head := [][2]string{{"Job", why.Name}, {"Node", why.Node}}
+// printAnswer says what became of the firing at an instant, or of the latest one if that is zero.
+func (c *command) printAnswer(why *api.Why, facts []fact, at time.Time) {
+	label, answer := "Latest", "the job has not run or been due yet"
 	if !at.IsZero() {
-		head = append(head, [2]string{"Firing", instantText(api.At(at))})
+		label, answer = "Firing", instantText(api.At(at))+": this node has no record of it: the job was not due, or the record has expired"
 	}
+	if len(facts) > 0 {
+		f := facts[len(facts)-1]
+		answer = f.firings + ": " + f.result + prefixed(" on ", f.node) + prefixed(": ", f.reason)
+	}
+	rows, hint := [][2]string{{label, answer}}, ""
 	if now := why.Now; now != nil {
 		owner := textIf(now.Owner != "" && string(now.Owner) != why.Node, ", "+string(now.Owner)+" owns it")
-		head = append(head, [2]string{"If due now", fmt.Sprintf("%s%s (%s): %s", now.Action, owner, now.Code, now.Reason)})
-		if now.Action != "run" && slices.Contains(clusterCodes, now.Code) {
-			head = append(head, [2]string{"Ask next", "yacron2 members lists the cluster's problems and suggested fixes"})
-		}
+		rows = append(rows, [2]string{"If due now", fmt.Sprintf("%s%s (%s): %s", now.Action, owner, now.Code, now.Reason)})
+		hint = textIf(now.Action != "run" && slices.Contains(clusterCodes, now.Code), "yacron2 members lists the cluster's problems and suggested fixes")
 	}
-	if why.Owed != nil {
-		head = append(head, [2]string{"Owed", owedText(why.Owed)})
+	rows = append(rows, [2]string{"Owed", owedText(why.Owed)}, [2]string{"Ask next", hint}, [2]string{"Job", why.Name + ", as node " + why.Node + " sees it"})
+	pairs(c.Stdout, slices.DeleteFunc(rows, func(row [2]string) bool { return row[1] == "" }))
+}
+
+// shownFacts keeps the output within a screen of 24 lines, also if some of them wrap.
+const shownFacts = 8
+
+func (c *command) printFacts(facts []fact) {
+	if len(facts) < 2 { // the answer has it
+		return
 	}
-	pairs(c.Stdout, append(head, each(why.Running, runningRow)...))
-	switch nothing := len(why.Decisions)+len(why.Missed)+len(why.Runs)+len(why.Running) == 0; {
-	case nothing && at.IsZero():
-		c.printf("\nThe job has not been due yet.\n")
-	case nothing:
-		c.printf("\nThis node has no record of this firing: the job was not due, or the record has expired.\n")
+	omitted := max(0, len(facts)-shownFacts)
+	c.printSection([]string{"FIRING", "RESULT", "NODE", "REASON"}, each(facts[omitted:], func(f fact) []string {
+		return []string{f.firings, f.result, f.node, f.reason}
+	}))
+	if omitted > 0 {
+		c.printf("\n-verbose lists %d more.\n", omitted)
+	}
+}
+
+// printDecisions lists everything in the answer.
+func (c *command) printDecisions(why *api.Why) {
+	if len(why.Running) > 0 {
+		c.printf("\n")
+		pairs(c.Stdout, each(why.Running, runningRow))
 	}
 	c.printSection([]string{"FIRING", "TRIGGER", "OUTCOME", "CAUSE", "OWNER", "REASON"}, each(why.Decisions, func(d api.Decision) []string {
-		return []string{firingsText(&d), d.Trigger, d.Outcome, d.Code, string(d.Owner), d.Reason}
+		return []string{firingsText(d.First, d.Firing, int64(d.Count)), d.Trigger, d.Outcome, d.Code, string(d.Owner), d.Reason}
 	}))
 	c.printMissed(why.Missed)
 	c.printRuns(why.Runs)
 }
 
-// firingsText formats a single firing or a range of firings.
-func firingsText(d *api.Decision) string {
-	switch {
-	case d.Firing.IsZero():
-		return "at start"
-	case d.Count < 2:
-		return instantText(d.Firing)
-	}
-	return fmt.Sprintf("%s to %s (%d)", instantText(d.First), instantText(d.Firing), d.Count)
+// firingsText formats a single firing, or a range of n firings.
+func firingsText(first, last api.Instant, n int64) string {
+	return cmp.Or(spanText(first, last), "at start") + textIf(n > 1, fmt.Sprintf(" (%d)", n))
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/yacron2/yacron2/core"
@@ -55,6 +56,36 @@ func (a *Approval) text() string {
 	return text
 }
 
+// Awaited is a round that waits for a decision on an approval.
+type Awaited struct {
+	At    time.Time // the firing with which it began
+	Asked time.Time // when a user started or repeated it; zero: the schedule started it
+	Local bool      // only this node knows it
+}
+
+// awaiting returns the rounds in which a job can be approved now, oldest first.
+func (r *rounds) awaiting(e *entry) (list []Awaited) {
+	if !e.job.Approval {
+		return nil
+	}
+	for _, round := range r.state.Rounds {
+		w, at := round.Of(e.name), timeOf(round.Firing)
+		if w == nil || !w.Waiting() {
+			continue
+		}
+		key := r.keyOf(at)
+		job := r.d.plan.jobFor(core.Run{Chain: key, Job: e.name, Firing: round.Firing, Request: w.Request})
+		holdsUp := func(name string) bool {
+			before := round.Of(name)
+			return before != nil && (!before.Settled || before.Result != core.Succeeded && job.TriggerRule != AllDone)
+		}
+		if job.Approval && !slices.ContainsFunc(job.After, holdsUp) {
+			list = append(list, Awaited{at, timeOf(w.Asked), laneOf(key) != shared})
+		}
+	}
+	return list
+}
+
 // decision is an Approval that waits for its answer.
 type decision struct {
 	entry  *entry
@@ -78,6 +109,9 @@ func (d *Dispatcher) Decide(ctx context.Context, a Approval) (at time.Time, err 
 	rounds := d.rounds(e.chain)
 	if at = a.At.UTC(); at.IsZero() {
 		at = rounds.oldestWaiting(a.Job)
+		if ready := rounds.awaiting(e); len(ready) > 0 { // an older round may not have come this far
+			at = ready[0].At
+		}
 	}
 	step := rounds.step(a.Job, at)
 	again := a.Again && step.Run != nil && step.State != StepSucceeded

@@ -68,7 +68,7 @@ func (p *planned) link() {
 // timetable returns the firings of a chain.
 func (c *jobChain) timetable() core.Timetable {
 	i := slices.IndexFunc(c.firsts, func(e *entry) bool { return !e.job.switchedOff() && !(e.job.Excluded && c.lane == local) })
-	if i < 0 || c.firsts[i].job.Schedule.Reboot() {
+	if i < 0 || !c.firsts[i].job.Schedule.Timed() {
 		return core.Never
 	}
 	job := c.firsts[i].job

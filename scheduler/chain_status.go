@@ -44,6 +44,8 @@ type Step struct {
 	State  StepState    // "" before the first round
 	Reason string       // explains State; may be ""
 	Run    *history.Run // the newest attempt, without an Outcome while it runs; nil: none
+	// Awaiting has all rounds that wait for its approval, not only this one.
+	Awaiting []Awaited
 
 	repeat time.Time // the newest history.Run.Repeat of this job and those before it
 	ready  time.Time // when the last job before it ended
@@ -86,6 +88,7 @@ func (d *Dispatcher) Chain(name string, at time.Time) (c Chain, ok bool) {
 		if known {
 			step = *r.step(member.name, c.At)
 		}
+		step.Awaiting = r.awaiting(member)
 		c.Steps = append(c.Steps, step)
 	}
 	return c, true

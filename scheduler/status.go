@@ -32,6 +32,7 @@ type JobStatus struct {
 	LastRun   *history.Run
 	Retry     *RetryStatus
 	Owed      *OwedStatus    // nil: nothing is owed
+	Awaiting  []Awaited      // the rounds that wait for its approval
 	Waiting   string         // for which slot of a shared limit a start waits; "": none does
 	Pause     *history.Pause // in force now
 	Late      []string       // limits of the SLA that are passed
@@ -97,7 +98,7 @@ func (d *Dispatcher) completeStatus(s *JobStatus) {
 func (r *rounds) status(e *entry) JobStatus {
 	s := JobStatus{
 		Job: e.job, Chained: e.chained(), Running: len(e.instances) > 0, Instances: len(e.instances), NextAt: e.next,
-		Retry: r.retry(e), Owed: r.owed(e), Waiting: r.d.slotWait(e), Pause: r.d.pauseOf(e.name),
+		Retry: r.retry(e), Owed: r.owed(e), Awaiting: r.awaiting(e), Waiting: r.d.slotWait(e), Pause: r.d.pauseOf(e.name),
 	}
 	s.Chain = r.name
 	for _, round := range r.state.Rounds {

@@ -44,6 +44,8 @@ func (b *jobBuilder) except() {
 	case s == nil:
 	case own && s.Reboot():
 		b.warn(n.pos, "except", "except has no effect on a job that runs @reboot", "remove it")
+	case own && s.Manual():
+		b.warn(n.pos, "except", "except has no effect on a job that runs only on request", "remove it")
 	default:
 		b.job.Schedule = s.Except(dates)
 		if b.job.Schedule.NeverFires(b.now, b.job.Location) && !s.NeverFires(b.now, b.job.Location) {

@@ -133,6 +133,8 @@ func (b *jobBuilder) key(key string, n *node) {
 	case "sla":
 		if strings.EqualFold(strings.TrimSpace(b.all.str("schedule")), "@reboot") {
 			b.noEffect(n, "sla.", "on a job that runs @reboot: it is never due", "remove it", "lateAfterSeconds")
+		} else if strings.TrimSpace(b.all.str("schedule")) == "manual" {
+			b.noEffect(b.own.get(key), "sla.", "on a job that runs only on request: it is never due", "remove it", "lateAfterSeconds")
 		}
 	case "healthchecks":
 		j.Healthchecks = receiver[report.Healthchecks](b.loader, b.all, jobKeys, key, nil)

@@ -46,7 +46,7 @@ func (l *loader) warnSimultaneous(raw []rawJob) {
 	groups := map[schedule.Key][]*node{}
 	total := 0
 	for _, r := range raw {
-		if j := r.job; j.Schedule != nil && len(j.After) == 0 && j.Enabled && !j.Schedule.Reboot() {
+		if j := r.job; j.Schedule != nil && len(j.After) == 0 && j.Enabled && j.Schedule.Timed() {
 			total++
 			if key := j.Schedule.Key(j.Timezone); j.Schedule.FixedTime() {
 				groups[key] = append(groups[key], r.own)
@@ -152,7 +152,7 @@ func (c *chains) link(r *rawJob) bool {
 		case job.Enabled && !before.Enabled && before.DisabledReason == "":
 			return refuse(quote(name)+" is disabled, so this job would never run", "disable this one too, or remove "+quote(name)+" from after")
 		case before.Schedule.Reboot():
-			return refuse(quote(name)+" runs @reboot and cannot start a chain", "give it a time-based schedule")
+			return refuse(quote(name)+" runs @reboot and cannot start a chain", "give it a time-based schedule, or schedule: manual")
 		case (before.ClusterPolicy == election.EveryNode) != (job.ClusterPolicy == election.EveryNode):
 			return refuse("this job and "+quote(name)+" must either both run on every node or both on a single node", "give them the same clusterPolicy")
 		case dag != "" && before.DAG != "" && dag != before.DAG:

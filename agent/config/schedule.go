@@ -216,5 +216,9 @@ func resolveHashedItem(element string, first, last, hash uint64) string {
 	if step == 0 || step > last-first {
 		return element
 	}
-	return fmt.Sprintf("%d-%d/%d", first+hash%step, last, step)
+	start := first + hash%step
+	if start+step > last { // the parser refuses a step that yields one value
+		return strconv.FormatUint(start, 10)
+	}
+	return fmt.Sprintf("%d-%d/%d", start, last, step)
 }

@@ -29,7 +29,7 @@ func (h *handler) chain(w http.ResponseWriter, r *http.Request) error {
 }
 
 func apiStep(s scheduler.Step) api.Step {
-	out := api.Step{Name: s.Job.Name, After: s.Job.After, Approval: s.Job.Approval, State: string(s.State), Reason: s.Reason}
+	out := api.Step{Name: s.Job.Name, After: s.Job.After, Approval: s.Job.Approval, State: string(s.State), Reason: s.Reason, Awaiting: apiAwaiting(s.Awaiting)}
 	if s.Run != nil {
 		out.Node, out.StartedAt = s.Run.Node, api.At(s.Run.StartedAt)
 		if s.Run.Outcome != "" {
@@ -37,6 +37,10 @@ func apiStep(s scheduler.Step) api.Step {
 		}
 	}
 	return out
+}
+
+func apiAwaiting(rounds []scheduler.Awaited) []api.Instant {
+	return each(rounds, func(a scheduler.Awaited) api.Instant { return api.At(a.At) })
 }
 
 // startChain starts a round of a chain.

@@ -84,6 +84,7 @@ func apiJob(j scheduler.JobStatus, now time.Time, elect bool, view *election.Vie
 		Paused:        apiPause(j.Pause),
 		RunningOn:     on,
 		Owed:          apiOwed(j.Owed),
+		Awaiting:      apiAwaiting(j.Awaiting),
 
 		ConcurrencyPolicy: string(j.Job.ConcurrencyPolicy),
 	}

@@ -1354,6 +1354,7 @@ components:
               after: {type: array, description: The jobs before it., items: {type: string}}
               state: {type: string, enum: [waiting, running, succeeded, retrying, failed, blocked, missed, unknown, lost, skipped]}
               approval: {type: boolean, description: It runs no command and waits for a decision.}
+              awaiting: {type: array, description: "All rounds that wait for this approval, oldest first.", items: {$ref: "#/components/schemas/Instant"}}
               node: {type: string}
               started_at: {$ref: "#/components/schemas/Instant"}
               reason: {type: string}
@@ -1429,6 +1430,7 @@ components:
         paused: {$ref: "#/components/schemas/Pause"}
         owed: {$ref: "#/components/schemas/Owed"}
         after: {type: array, description: The jobs before this one in its chain., items: {type: string}}
+        awaiting: {type: array, description: "The rounds that wait for a decision on this approval job, oldest first.", items: {$ref: "#/components/schemas/Instant"}}
         parameters:
           type: array
           description: The variables that a manual start can set.

@@ -61,6 +61,8 @@ func (h *handler) whyNow(job scheduler.JobStatus) *api.WhyNow {
 		return skip(scheduler.CodeDisabled, j.DisabledReason+": the job is disabled")
 	case !j.Enabled:
 		return skip("disabled", "the job is disabled")
+	case len(j.After) == 0 && j.Schedule.Manual():
+		return skip("on-request", "the job is never due: its schedule is manual, so it runs only on request")
 	case len(j.After) == 0 && j.Schedule.Excludes(now, j.Location):
 		return skip(codeExcept, exceptReason(j, now))
 	case paused && pause.Active(now):

@@ -87,7 +87,7 @@ type Key struct{ canonical, zone string }
 
 // Key returns the key of the schedule in a time zone.
 func (s *Schedule) Key(zone string) Key {
-	if _, every := s.firings.(interval); every || s.Reboot() {
+	if _, every := s.firings.(interval); every || !s.Timed() {
 		zone = "" // independent of the zone
 	}
 	return Key{s.canonical, zone}

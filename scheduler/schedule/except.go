@@ -5,7 +5,7 @@ import "time"
 // Except returns the schedule without the firings whose local date is one of dates. @reboot
 // is returned unchanged, as is any schedule if dates is nil.
 func (s *Schedule) Except(dates *Dates) *Schedule {
-	if dates == nil || s.Reboot() {
+	if dates == nil || !s.Timed() {
 		return s
 	}
 	return &Schedule{text: s.text, fixed: s.fixed, canonical: s.canonical + " except " + dates.sum, firings: &exception{s.firings, dates}}

@@ -102,7 +102,7 @@ func reversedHint(f *field, from, to string, lo, hi int) string {
 func nearestMacro(text string) string {
 	text = strings.ToLower(strings.Join(strings.Fields(text), ""))
 	best, least := "", 3
-	for _, m := range append(macros[:], macro{name: "@reboot"}) {
+	for _, m := range append(macros[:], macro{name: "@reboot"}, macro{name: manual}) {
 		if d := levenshtein.Distance(text, m.name, nil); d < least {
 			best, least = m.name, d
 		}

@@ -31,7 +31,8 @@ var macros = [...]macro{
 //   - @yearly, @annually, @monthly, @weekly, @daily, @midnight, @hourly;
 //   - @every and a duration of whole seconds such as 90s or 1h30m, counted from
 //     the start of 1970 in UTC;
-//   - @reboot.
+//   - @reboot;
+//   - manual, which never fires.
 //
 // A field is a comma-separated list of *, */step, value, value/step, low-high and
 // low-high/step; months and days of the week have three-letter names; the two day
@@ -87,6 +88,10 @@ func (p *parser) parse(dayMatch DayMatch) error {
 	words := split(p.text)
 	if len(words) == 0 {
 		return p.fail(nil, whole, "empty", `write five fields, such as "0 3 * * *" for every day at 03:00`)
+	}
+	if len(words) == 1 && words[0].text == manual {
+		p.s.firings, p.s.canonical = union(nil), manual
+		return nil
 	}
 	if strings.HasPrefix(words[0].text, "@") {
 		return p.macro(words)

@@ -77,6 +77,15 @@ func (s *Schedule) String() string { return s.text }
 // Reboot reports whether the schedule is @reboot, which has no firings in time.
 func (s *Schedule) Reboot() bool { return s.canonical == "@reboot" }
 
+// manual is the text of the schedule without firings.
+const manual = "manual"
+
+// Manual reports whether the schedule is that of a job that runs only on request.
+func (s *Schedule) Manual() bool { return s.canonical == manual }
+
+// Timed reports whether the schedule is neither @reboot nor manual.
+func (s *Schedule) Timed() bool { return !s.Reboot() && !s.Manual() }
+
 // FixedTime reports whether both hour and minute are fixed. A field is not fixed if
 // it holds "*" or an open step (*/5, 3/5), or if it lists every value. A union is fixed
 // if one of its schedules is.
@@ -117,16 +126,16 @@ func (s *Schedule) Prev(until time.Time, loc *time.Location) time.Time {
 // Count returns how many firings there are in (after, until], without visiting each.
 func (s *Schedule) Count(after, until time.Time, loc *time.Location) int64 {
 	from, to := max(after.Unix()+1, earliest), min(until.Unix(), latest-1)
-	if from > to || s.Reboot() {
+	if from > to || !s.Timed() {
 		return 0
 	}
 	return s.firings.count(from, to, loc)
 }
 
 // NeverFires reports whether the schedule has no firing after the instant. It is
-// false for @reboot.
+// false unless the schedule is Timed.
 func (s *Schedule) NeverFires(from time.Time, loc *time.Location) bool {
-	return !s.Reboot() && s.Next(from, loc).IsZero()
+	return s.Timed() && s.Next(from, loc).IsZero()
 }
 
 // Warnings returns human-readable descriptions of likely mistakes in the schedule.

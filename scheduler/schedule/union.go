@@ -17,7 +17,7 @@ const Separator = "; "
 
 // Union returns a schedule that fires whenever one of several results of Parse does, once for
 // each instant. Their order and repetitions make no difference. It returns an error for none
-// or more than MaxUnion, and if @reboot or @every is combined with another schedule.
+// or more than MaxUnion, and if @reboot, @every or manual is combined with another schedule.
 func Union(list ...*Schedule) (*Schedule, error) {
 	if len(list) == 0 || len(list) > MaxUnion {
 		return nil, fmt.Errorf("a list needs 1 to %d schedules, not %d", MaxUnion, len(list))
@@ -32,6 +32,9 @@ func Union(list ...*Schedule) (*Schedule, error) {
 	s := &Schedule{firings: specs}
 	var texts, canonicals []string
 	for i, p := range parts {
+		if p.Manual() {
+			return nil, errors.New("manual cannot be combined with other schedules")
+		}
 		if specs[i], _ = p.firings.(*spec); specs[i] == nil {
 			return nil, errors.New("@reboot and @every cannot be combined with other schedules")
 		}
@@ -42,7 +45,7 @@ func Union(list ...*Schedule) (*Schedule, error) {
 	return s, nil
 }
 
-// union combines schedules with fields. The empty union is @reboot.
+// union combines schedules with fields. The empty union is @reboot or manual.
 type union []*spec
 
 func (u union) next(t int64, loc *time.Location) (first int64, found bool) {

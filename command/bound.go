@@ -1,0 +1,55 @@
+package command
+
+import "time"
+
+// bound is one end of a range of firings: an instant, or a whole day in the zone of a job. It is zero if its
+// option was not given.
+type bound struct {
+	time.Time
+	day bool // only its date counts
+}
+
+// boundFlag adds an option that takes what timeFlag does, but for which a date is a whole day.
+func (c *command) boundFlag(name, usage string) *bound {
+	b := new(bound)
+	c.flags.Func(name, usage, func(value string) (err error) {
+		b.Time, err = parseInstant(value)
+		b.day = len(value) == len(time.DateOnly)
+		return err
+	})
+	return b
+}
+
+// first returns the first instant of the bound in a zone.
+func (b bound) first(zone *time.Location) time.Time {
+	if !b.day {
+		return b.Time
+	}
+	at := time.Date(b.Year(), b.Month(), b.Day(), 0, 0, 0, 0, zone)
+	// A clock change may skip or repeat midnight.
+	switch start, end := at.ZoneBounds(); {
+	case at.Day() != b.Day():
+		return end
+	case at.Sub(start) < 3*time.Hour && start.Add(-time.Second).Day() == b.Day():
+		before := start.Add(-time.Second)
+		_, offset := before.Zone()
+		return time.Date(b.Year(), b.Month(), b.Day(), 0, 0, 0, 0, time.FixedZone("", offset))
+	}
+	return at
+}
+
+// last returns the last instant of the bound in a zone.
+func (b bound) last(zone *time.Location) time.Time {
+	if !b.day {
+		return b.Time
+	}
+	return bound{b.AddDate(0, 0, 1), true}.first(zone).Add(-time.Nanosecond)
+}
+
+// exclusive returns the instant after which firings count: an instant itself is left out, a day is not.
+func (b bound) exclusive(zone *time.Location) time.Time {
+	if !b.day {
+		return b.Time
+	}
+	return b.first(zone).Add(-time.Nanosecond)
+}

@@ -1,0 +1,64 @@
+package command
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/yacron2/yacron2/api"
+)
+
+func chainApproveCommand(c *command) action {
+	c.describe("Approve or reject a waiting round", "[options] JOB", `
+Approves a round that is waiting for the approval job JOB, so that the following
+jobs run. If several rounds wait, a terminal asks which one; a script gets the
+oldest. yacron2 chain show lists them.`)
+	at := c.timeFlag("at", "Decide on the round that began at this `TIME`.")
+	reject := c.flags.Bool("reject", false, "Reject the round instead, so that the following jobs do not run.")
+	again := c.flags.Bool("again", false, "Replace a rejection, or a decision that was lost with its node. Use it with -at.")
+	reason := c.flags.String("reason", "", "`TEXT` to record as the reason.")
+	return func(ctx context.Context) (err error) {
+		request, done := api.DecisionRequest{Decision: api.Approve, Reason: *reason, Firing: api.At(*at), Again: *again}, "Approved"
+		if *reject {
+			request.Decision, done = api.Reject, "Rejected"
+		}
+		job, _ := c.client.Job(ctx, c.job) // if that fails, so does the decision
+		if at.IsZero() && len(job.Awaiting) > 0 {
+			if request.Firing, err = c.chooseRound(request.Decision, job.Awaiting); err != nil {
+				return err
+			}
+		}
+		if err := c.client.Decide(ctx, c.job, request); err != nil || request.Firing.IsZero() { // an older agent has chosen
+			return c.confirm(done, err)
+		}
+		c.printf("%s %s in the round of %s.\n", done, plain(c.job), instantText(request.Firing))
+		if rest := slices.DeleteFunc(job.Awaiting, func(i api.Instant) bool { return i.Equal(request.Firing.Time) }); len(rest) > 0 {
+			c.hintf("still waiting: %s; %s lists them", count(len(rest), "round"), shellJoin("yacron2", "chain", "show", c.job))
+		}
+		return nil
+	}
+}
+
+// chooseRound returns one of the waiting rounds: the one that the user picks on a terminal, or else the oldest.
+func (c *command) chooseRound(decision string, waiting []api.Instant) (api.Instant, error) {
+	if input, ok := c.Stdin.(io.Writer); len(waiting) == 1 || !ok || !c.Terminal(input) || !c.Terminal(c.Stderr) {
+		return waiting[0], nil
+	}
+	c.notef("%d rounds wait for %s:", len(waiting), c.job)
+	for i, at := range waiting {
+		c.notef("  %d  %s", i+1, instantText(at))
+	}
+	_, _ = fmt.Fprintf(c.Stderr, "Which one do you %s? [1-%d] ", decision, len(waiting))
+	answer, _ := bufio.NewReader(c.Stdin).ReadString('\n') // without input, nothing is chosen
+	n, err := strconv.Atoi(strings.TrimSpace(answer))
+	if err != nil || n < 1 || n > len(waiting) {
+		return api.Instant{}, failf("no round was chosen, so nothing was decided").
+			withHint("answer with a number, or name the round: -at %s", waiting[0].UTC().Format(time.RFC3339))
+	}
+	return waiting[n-1], nil
+}
