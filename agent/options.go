@@ -64,21 +64,23 @@ func sources(opts Options) config.Sources {
 // devConfig is the configuration of -dev: one in-memory node with sample jobs.
 const devConfig = `
 web:
-  listen:
-    - http://127.0.0.1:8080
+  listen: http://127.0.0.1:8080
+` + DevJobs
+
+// DevJobs is the YAML of the jobs of Options.Dev, with the settings that most people want.
+const DevJobs = `defaults:
+  captureStdout: true                 # keep standard output for "job logs"
+  failsWhen: {producesStderr: false}  # only the exit code makes a run fail
+  concurrencyPolicy: Forbid           # no new run while one is in progress
+  executionTimeout: 1h                # end a run that hangs
 jobs:
   - name: hello
     command: echo "hello from $YACRON2_NODE, firing $YACRON2_FIRING"
     schedule:
       second: "*/10"
-    captureStdout: true
   - name: sometimes-fails
     command: test $(( $(date +%s) / 60 % 2 )) -eq 0
     schedule: "* * * * *"
     onFailure:
-      retry:
-        maximumRetries: 2
-        initialDelay: 2
-        maximumDelay: 10
-        backoffMultiplier: 2
+      retry: {maximumRetries: 2, initialDelay: 2s}
 `

@@ -94,7 +94,7 @@ func (c *command) runAgent(ctx context.Context, options agent.Options) error {
 	if state != nil {
 		options.Handover = state
 	} else if options.Dev {
-		c.printf(devIntroduction, api.DefaultAddress)
+		c.printf(devIntroduction, api.DefaultAddress, agent.DevJobs)
 	}
 	a, err := agent.New(options)
 	if state != nil {
@@ -130,6 +130,8 @@ func (c *command) runAgent(ctx context.Context, options agent.Options) error {
 }
 
 const devIntroduction = `This is yacron2 in development mode: one node, everything in memory, two sample jobs.
+
+%[2]s
 Its API is on %[1]s. Try, in another terminal:
 
   yacron2 job list              or  curl %[1]s/status

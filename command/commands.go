@@ -80,6 +80,7 @@ func commands(env Env) (list []*command) {
 	add("validate", sectionFiles, argPaths, validateCommand)
 	add("config", "", argSubcommand, group("Inspect a configuration"))
 	add("config show", sectionFiles, argPaths, configShowCommand)
+	add("config schema", sectionFiles, argNone, configSchemaCommand)
 	add("next", sectionFiles, argPaths, nextCommand)
 	add("tls", "", argSubcommand, group("Create and inspect certificates"))
 	add("tls ca", "", argSubcommand, group("Manage the cluster's certificate authority"))

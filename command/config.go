@@ -164,6 +164,18 @@ Exit codes: 0 success, 1 invalid configuration or unknown job, 2 invalid usage.`
 	}
 }
 
+func configSchemaCommand(c *command) action {
+	c.describe("Print a JSON Schema of the YAML files", "", `
+Prints a JSON Schema with which editors complete and check YAML files. Save it,
+and name it in the first line of each file:
+
+  yacron2 config schema >yacron2.schema.json
+  # yaml-language-server: $schema=yacron2.schema.json
+
+It covers keys, types and ranges. yacron2 validate checks everything.`)
+	return func(context.Context) error { return c.json(config.JSONSchema(), "  ") }
+}
+
 // printValues lists values. They come last in their lines, since some are long.
 func (c *command) printValues(list []config.Value) {
 	table(c.Stdout, []string{"KEY", "FROM", "VALUE"}, each(list, func(v config.Value) []string {

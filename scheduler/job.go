@@ -187,6 +187,7 @@ type Job struct {
 	OnSuccess          *report.Hooks
 	OnMiss             *report.Hooks // a firing that was not run
 	OnLate             *report.Hooks // a limit of SLA that is passed, and the end of that
+	OnApproval         *report.Hooks // a round that waits for this Approval; nil for other jobs
 	Statsd             *report.Statsd
 	Healthchecks       *report.Healthchecks // start and end of each run; nil: nowhere
 }

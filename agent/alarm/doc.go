@@ -1,5 +1,5 @@
-// Package alarm detects overdue jobs and cluster problems, and reports each once. It also sends the
-// heartbeat.
+// Package alarm detects overdue jobs, waiting approvals and cluster problems, and reports each once. It also
+// sends the heartbeat.
 //
 // All nodes share the runs and Alarms in the history, so any node can report. The node that runs
 // PreferLeader jobs does so, because one exists as long as any node is up, even without a majority. It

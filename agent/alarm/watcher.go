@@ -48,6 +48,8 @@ type Config struct {
 	Report func(job *scheduler.Job, what report.Alarm, reason string, done func())
 	// Unfinished is scheduler.Dispatcher.Unfinished.
 	Unfinished func(job string) (round time.Time, cause string)
+	// Awaiting returns the rounds that wait for a decision on a job.
+	Awaiting func(job string) []scheduler.Awaited
 	// Beat pings the heartbeat URL without blocking.
 	Beat func()
 }
@@ -68,13 +70,14 @@ type Watcher struct {
 	cancel context.CancelFunc
 	done   sync.WaitGroup
 
-	mu       sync.Mutex // guards the fields below, and changes to Alarms
-	jobs     []*watched
-	byName   map[string]*watched
-	role     Role
-	since    time.Time // when the role last changed
-	settings Settings
-	beat     time.Time // the newest one
+	mu        sync.Mutex // guards the fields below, and changes to Alarms
+	jobs      []*watched
+	byName    map[string]*watched
+	approvals []*scheduler.Job // with OnApproval
+	role      Role
+	since     time.Time // when the role last changed
+	settings  Settings
+	beat      time.Time // the newest one
 
 	findings  map[troubleKey]finding
 	overruled map[alarmKey]overruled
@@ -120,8 +123,11 @@ func (w *Watcher) Apply(s Settings) {
 	defer w.mu.Unlock()
 	w.settings = s
 	before := w.byName
-	w.jobs, w.byName = nil, make(map[string]*watched)
+	w.jobs, w.byName, w.approvals = nil, make(map[string]*watched), nil
 	for _, job := range s.Jobs {
+		if job.OnApproval != nil {
+			w.approvals = append(w.approvals, job)
+		}
 		if job.SLA == (scheduler.SLA{}) {
 			continue
 		}
@@ -161,11 +167,11 @@ func (w *Watcher) run(ctx context.Context) {
 	}
 }
 
-// watching returns the settings, and whether any job has a limit.
+// watching returns the settings, and whether any job has a limit or reports approvals.
 func (w *Watcher) watching() (s Settings, jobs bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.settings, len(w.jobs) > 0
+	return w.settings, len(w.jobs)+len(w.approvals) > 0
 }
 
 // evaluate runs all checks once.
@@ -186,6 +192,7 @@ func (w *Watcher) evaluate(now time.Time) {
 	if w.settings.Cluster {
 		send = append(send, w.evaluateCluster(now, findings, reports)...)
 	}
+	send = append(send, w.evaluateApprovals(now, reports)...)
 	for _, j := range w.jobs {
 		node, may := "", reports && !role.Outvoted
 		if !j.shared {

@@ -160,7 +160,7 @@ func (c checker) mismatchHint(n *node, f *field) string {
 	case f.kind == mapKind && len(f.keys) <= 8:
 		return "valid keys: " + andList(f.keyNames(c.src.dialect))
 	case f.kind == listKind && f.elem.kind == textKind && !f.secret():
-		return "write [" + quote(n.text) + "]"
+		return "write a list in brackets, such as [a, b], and quote entries that contain a comma"
 	case f.seconds:
 		if d, err := time.ParseDuration(n.text); err == nil {
 			return "write the seconds without a unit: " + strconv.FormatFloat(d.Seconds(), 'f', -1, 64)

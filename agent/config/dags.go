@@ -38,7 +38,7 @@ func (l *loader) addDAGs(f *file, section checker, dags *node) {
 		if dag.get("schedule") == nil {
 			inherited = append(inherited, textEntry("schedule", dag.pos, manualOnly))
 		}
-		name, tasks := dag.get("name").text, dag.get("tasks").items
+		name, tasks := dag.get("name").text, listed(dag.get("tasks"), listOf("", taskKeys)).items
 		if slices.ContainsFunc(tasks, firstApproval) {
 			start := mappingOf(dag.pos, textEntry("id", dag.pos, startTask), textEntry("command", dag.pos, "exit 0"))
 			tasks = append(slices.Clip(tasks), start)
@@ -47,7 +47,7 @@ func (l *loader) addDAGs(f *file, section checker, dags *node) {
 		for k, task := range l.counted(f, tasks) {
 			c := c.at(step{key: "tasks"}, step{entry: k + 1})
 			if known, own := splitKeys(task, taskKeys); c.check(known, taskKeys) {
-				f.addJob(c, rawJob{own: taskJob(name, task, own, inherited), dag: name, retain: min(retain, math.MaxInt32)})
+				f.addJob(c, rawJob{own: listed(taskJob(name, task, own, inherited), jobKeys), dag: name, retain: min(retain, math.MaxInt32)})
 			}
 		}
 	}

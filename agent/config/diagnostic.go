@@ -11,8 +11,8 @@ import (
 	"unicode/utf8"
 )
 
-// Severity is Error if the configuration is rejected, Warning, or Note if it is valid but behaves
-// differently than in yacron2 1.2 or cron.
+// Severity is Error if the configuration is rejected, Warning, or Note if it is valid but may surprise, for
+// example because it behaves differently than in yacron2 1.2 or cron.
 type Severity string
 
 // The severities.

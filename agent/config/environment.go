@@ -246,6 +246,9 @@ func (b *jobBuilder) parameters() {
 			if len(p.Name)+len("=")+len(p.Default) >= maxVariable {
 				b.warn(v.pos, "parameters.default", "the default of "+p.Name+" is too long: Linux does not start a job with a variable of 128 KiB or more", "pass the data in a file")
 			}
+		} else if err := p.Check(""); err != nil && b.startsByItself() {
+			b.note(name.pos, "parameters.default", p.Name+" has no default, so scheduled runs get an empty value, which is not valid: "+err.Error(),
+				"set a default, or write schedule: manual")
 		}
 		b.job.Parameters = append(b.job.Parameters, p)
 		known[p.Name] = true
@@ -256,4 +259,10 @@ func (b *jobBuilder) parameters() {
 	for _, p := range b.job.Parameters {
 		b.job.Environment = append(b.job.Environment, scheduler.EnvVar{Key: p.Name, Value: p.Default})
 	}
+}
+
+// startsByItself reports whether the job has runs that no user starts.
+func (b *jobBuilder) startsByItself() bool {
+	j := b.job
+	return j.Enabled && (len(j.After) > 0 || j.Schedule != nil && !j.Schedule.Manual() && j.ScheduleText != manualOnly)
 }

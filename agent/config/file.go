@@ -218,6 +218,7 @@ func (l *loader) fill(f *file, root *node) {
 	var own *node
 	for _, e := range root.entries {
 		k, c := fileKeys.key(e.key), top.at(step{key: e.key})
+		e.value = listed(e.value, k)
 		switch {
 		case strings.HasPrefix(e.key, "x-"):
 			// An extension: a place for anchors.

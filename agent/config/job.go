@@ -119,6 +119,7 @@ func (b *jobBuilder) key(key string, n *node) {
 		}
 	case "onFailure":
 		b.overlay(n.get("retry"), retryKeys, "onFailure.retry.", &j.Retry)
+		b.partialRetry(n.get("retry"))
 		j.OnFailure = b.hooks(key, n)
 	case "onPermanentFailure":
 		j.OnPermanentFailure = b.hooks(key, n)
@@ -129,6 +130,12 @@ func (b *jobBuilder) key(key string, n *node) {
 	case "onLate":
 		if j.OnLate = b.hooks(key, n); j.SLA == (scheduler.SLA{}) && b.own.get(key) != nil {
 			b.fail(n.pos, key, spell(n, key)+" needs sla, which defines when the job is late", "add a limit, such as sla: {lateAfterSeconds: 600}")
+		}
+	case "onApproval":
+		if hooks := b.hooks(key, n); j.Approval {
+			j.OnApproval = hooks
+		} else {
+			b.noEffect(b.own, "", "on a job without approval", "set it for the job with approval: true", key)
 		}
 	case "sla":
 		if strings.EqualFold(strings.TrimSpace(b.all.str("schedule")), "@reboot") {
@@ -148,6 +155,17 @@ func (b *jobBuilder) key(key string, n *node) {
 }
 
 var retryKeys = jobKeys.key("onFailure").key("retry")
+
+// partialRetry notes where a default undoes what the keys of a retry section ask for.
+func (b *jobBuilder) partialRetry(n *node) {
+	switch r := &b.job.Retry; {
+	case len(n.members()) == 0:
+	case n.get("maximumRetries") == nil:
+		b.note(n.pos, "onFailure.retry", "the job is not retried, because "+spell(n, "maximumRetries")+" is 0 by default", "set it to the number of retries")
+	case n.get("maximumDelay") == nil && r.InitialDelay > r.MaximumDelay:
+		b.note(n.get("initialDelay").pos, "onFailure.retry", "no delay is longer than "+spell(n, "maximumDelay")+", which is "+number(r.MaximumDelay.Seconds())+" seconds by default", "set that too")
+	}
+}
 
 // commandOf reads a command: a line for the shell, or a list of arguments.
 func (l *loader) commandOf(n *node, key string) (line string, argv []string) {

@@ -111,6 +111,7 @@ type canonical struct {
 	Healthchecks        string                `json:"healthchecks,omitempty"`
 	SLA                 *scheduler.SLA        `json:"sla,omitempty"`
 	OnLate              *canonicalHooks       `json:"onLate,omitempty"`
+	OnApproval          *canonicalHooks       `json:"onApproval,omitempty"`
 }
 
 type canonicalParameter struct {
@@ -182,7 +183,7 @@ func canonicalJob(j *scheduler.Job, variables []string) canonical {
 	}
 	if len(j.After) > 0 {
 		c.After, c.TriggerRule, c.Approval = slices.Sorted(slices.Values(j.After)), j.TriggerRule, j.Approval
-		c.RejectSkips = j.OnReject == scheduler.RejectSkip
+		c.RejectSkips, c.OnApproval = j.OnReject == scheduler.RejectSkip, canonicalHook(j.OnApproval)
 	}
 	if j.SLA != (scheduler.SLA{}) {
 		c.SLA, c.OnLate = &j.SLA, canonicalHook(j.OnLate)

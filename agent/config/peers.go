@@ -118,6 +118,10 @@ func (l *loader) peers(c *Cluster, s *node) {
 	if len(alike) > 0 && size-len(alike) <= 2 {
 		l.warn(peers.pos, "cluster.peers", andList(alike)+plural(alike, " looks", " look")+" like this node itself; without it"+nodes(size-len(alike)), "list the other nodes only")
 	}
+	if size > 1 && s.get("electLeader") == nil {
+		l.note(peers.pos, "cluster.electLeader", "every node will run every job, because "+elect+" is false by default",
+			"set "+elect+": true, with at least three nodes, to run each job on one of them; or false to confirm this")
+	}
 	if c.Distribution == election.Spread && !c.ElectLeader {
 		l.warn(s.get("distribution").pos, "cluster.distribution", "distribution spread has no effect without "+elect, "set "+elect+": true")
 	}

@@ -153,10 +153,29 @@ func (r Sender) about(hook report.Hook, j *scheduler.Job) *report.Report {
 	}
 }
 
-// Alarm reports a problem with a job, or with the cluster if job is nil, or the end of the problem.
+// aboutApproval returns the report of a round that waits for an approval.
+func (r Sender) aboutApproval(j *scheduler.Job, round time.Time) *report.Report {
+	out, at := r.about(report.OnApproval, j), round.UTC().Format(time.RFC3339)
+	out.Firing, out.URL = round, r.link("chain", j.Name, at)
+	out.Cause = fmt.Sprintf("The round of %s waits. To continue it: yacron2 chain approve -at %s %s", at, at, shellWord(j.Name))
+	return out
+}
+
+// shellWord quotes a name for a command that people copy into a shell.
+func shellWord(name string) string {
+	const plain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-/"
+	if strings.Trim(name, plain) == "" {
+		return name
+	}
+	return "'" + strings.ReplaceAll(name, "'", `'\''`) + "'"
+}
+
+// Alarm reports a problem with a job, or with the cluster if job is nil, the end of the problem, or a waiting round.
 func (r Sender) Alarm(job *scheduler.Job, what report.Alarm, reason string, done func()) {
 	out, hooks := &report.Report{Hook: report.OnTrouble, Node: r.Node(), URL: r.link("nodes")}, r.Config().OnTrouble
-	if job != nil {
+	if what.Check == report.Approval {
+		out, hooks = r.aboutApproval(job, what.Round), job.OnApproval
+	} else if job != nil {
 		out, hooks = r.about(report.OnLate, job), job.OnLate
 	}
 	out.Alarm, out.Success, out.FailReason, out.FinishedAt = &what, what.Over, reason, time.Now()

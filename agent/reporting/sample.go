@@ -26,7 +26,7 @@ func (r Sender) Sample(ctx context.Context, job *scheduler.Job) []api.ReportAnsw
 		hooks *report.Hooks
 	}{
 		{report.OnFailure, job.OnFailure}, {report.OnPermanentFailure, job.OnPermanentFailure},
-		{report.OnMiss, job.OnMiss}, {report.OnLate, job.OnLate}, {report.OnSuccess, job.OnSuccess},
+		{report.OnMiss, job.OnMiss}, {report.OnLate, job.OnLate}, {report.OnApproval, job.OnApproval}, {report.OnSuccess, job.OnSuccess},
 		{report.OnStart, &report.Hooks{Healthchecks: job.Healthchecks}},
 	} {
 		out := r.about(h.hook, job)
@@ -36,7 +36,7 @@ func (r Sender) Sample(ctx context.Context, job *scheduler.Job) []api.ReportAnsw
 			out.FailReason = text
 		}
 		switch h.hook {
-		case report.OnMiss:
+		case report.OnMiss, report.OnApproval:
 		case report.OnLate:
 			out.Alarm = &report.Alarm{Check: "lateAfter", Problem: id, Limit: job.SLA.LateAfter}
 		default:

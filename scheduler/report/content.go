@@ -12,16 +12,16 @@ import (
 
 // The default templates.
 const (
-	defaultSubject = `{% if sample %}Test: {% endif %}{% if grouped %}{{ grouped }} more reports{% elif trouble %}Cluster: {{ fail_reason }}{% else %}Job {{ name }} {% if recovered %}is no longer overdue{% elif sla_check %}is overdue{% elif success %}completed{% elif missed %}did not run{% elif lost %}ended with an unknown result{% else %}failed{% endif %}{% endif %}`
+	defaultSubject = `{% if sample %}Test: {% endif %}{% if grouped %}{{ grouped }} more reports{% elif trouble %}Cluster: {{ fail_reason }}{% else %}Job {{ name }} {% if approval %}waits for approval{% elif recovered %}is no longer overdue{% elif sla_check %}is overdue{% elif success %}completed{% elif missed %}did not run{% elif lost %}ended with an unknown result{% else %}failed{% endif %}{% endif %}`
 
-	defaultBody = `{% if grouped or sla_check %}{{ cause }}
+	defaultBody = `{% if grouped or sla_check or approval %}{{ cause }}
 {% elif trouble %}{% elif missed %}The firing of {{ firing }} did not run: {{ cause }}
 {% elif lost %}It is not known whether the job succeeded: {{ cause }}
 {% elif not success %}The job failed: {{ cause }}
 {% endif %}{% if not grouped %}{{ details }}
 {% endif %}` + defaultOutput
 
-	defaultOutput = `{% if grouped or missed or sla_check or trouble %}{% elif stdout and stderr %}
+	defaultOutput = `{% if grouped or missed or sla_check or trouble or approval %}{% elif stdout and stderr %}
 Standard output:
 {{ stdout }}
 
@@ -44,6 +44,7 @@ func (r *Report) variables() templateData {
 		"success":     r.Success,
 		"lost":        r.Lost,
 		"missed":      r.Hook == OnMiss,
+		"approval":    r.Hook == OnApproval,
 		"sample":      r.Sample,
 		"grouped":     orNil(len(r.Group), len(r.Group) > 0),
 		"fail_reason": orNil(r.FailReason, r.FailReason != ""),
@@ -68,7 +69,7 @@ func (r *Report) variables() templateData {
 	}
 	if l := r.Alarm; r.Hook == OnTrouble && l != nil {
 		v["trouble"], v["recovered"] = l.Check, l.Over
-	} else if l != nil {
+	} else if l != nil && r.Hook != OnApproval {
 		v["sla_check"], v["recovered"], v["threshold_seconds"] = l.Check, l.Over, int(l.Limit.Seconds())
 		v["observed_seconds"], v["last_success_at"] = orNil(int(l.Observed.Seconds()), l.Observed > 0), instant(l.LastSuccess)
 	}

@@ -37,8 +37,8 @@ func TestLateJob(t *testing.T) {
 		got = append(got, r.body)
 	}
 	for i, want := range []string{
-		"Job j is overdue\nno run has succeeded\n", "maxTimeSinceSuccess False 3600 5400 2031-03-01T03:00:00Z",
-		"Job j is no longer overdue\nno run has succeeded\n", "maxTimeSinceSuccess True 3600 None 2031-03-01T03:00:00Z",
+		"Job j is overdue\nno run has succeeded\nReported by node a.\n", "maxTimeSinceSuccess False 3600 5400 2031-03-01T03:00:00Z",
+		"Job j is no longer overdue\nno run has succeeded\nReported by node a.\n", "maxTimeSinceSuccess True 3600 None 2031-03-01T03:00:00Z",
 		"None False None None None",
 	} {
 		if got[i] != want {

@@ -16,10 +16,11 @@ const (
 	OnPermanentFailure Hook = "onPermanentFailure"
 	OnSuccess          Hook = "onSuccess"
 	OnMiss             Hook = "onMiss"
-	OnLate             Hook = "onLate"    // Alarm is set
-	OnTrouble          Hook = "onTrouble" // of the cluster: Job is "", and Alarm is set
-	OnStart            Hook = "start"     // only for Healthchecks
-	OnHeartbeat        Hook = "heartbeat" // only for Healthchecks; Job is ""
+	OnLate             Hook = "onLate"     // Alarm is set
+	OnApproval         Hook = "onApproval" // Alarm is set
+	OnTrouble          Hook = "onTrouble"  // of the cluster: Job is "", and Alarm is set
+	OnStart            Hook = "start"      // only for Healthchecks
+	OnHeartbeat        Hook = "heartbeat"  // only for Healthchecks; Job is ""
 )
 
 // Report describes a run, or a firing that did not run. It must not be modified after it is passed to a
@@ -52,7 +53,7 @@ type Report struct {
 	StartedAt  time.Time // zero if nothing was started
 	FinishedAt time.Time
 
-	Alarm *Alarm // only for OnLate and OnTrouble
+	Alarm *Alarm // only for OnLate, OnApproval and OnTrouble
 	Alert *Alert // nil: PagerDuty gets the report in any case, under the name of the job
 
 	// Group has the reports that this one lists. Job has their names and FailReason a line for each.
@@ -64,12 +65,17 @@ type Report struct {
 	Receipt *Receipt // may be nil
 }
 
-// Alarm describes an exceeded job limit or a cluster problem, or the recovery from either.
+// Approval is the Alarm.Check of a round that waits for an approval.
+const Approval = "approval"
+
+// Alarm describes an exceeded job limit or a cluster problem, the recovery from either, or a waiting round.
 type Alarm struct {
 	Check   string // such as lateAfter, or no-quorum
 	Node    string // that it is about; "" if it is about all
 	Problem string // identifies the problem
 	Over    bool   // it is over; Success is true then, too
+
+	Round time.Time // of an Approval only
 
 	// Of limits only.
 	Limit       time.Duration
@@ -105,7 +111,9 @@ func (r *Report) ID() string {
 // subject returns a key for the thing that failed or recovered.
 func (r *Report) subject() string {
 	subject := r.Job
-	if r.Alarm != nil {
+	if r.Hook == OnApproval {
+		subject += ": approval of " + rfc3339(r.Firing)
+	} else if r.Alarm != nil {
 		subject = strings.TrimSpace(subject + ": " + r.Alarm.Check + " " + r.Alarm.Node)
 	} else if r.Alert != nil && r.Alert.Node != "" {
 		subject += ": node " + r.Alert.Node

@@ -63,13 +63,16 @@ func shellEnviron(base []string, report *Report) []string {
 	}
 	late := cmp.Or(report.Alarm, new(Alarm))
 	trouble, check := "", late.Check
-	if report.Hook == OnTrouble {
+	switch report.Hook {
+	case OnTrouble:
 		trouble, check = check, ""
+	case OnApproval:
+		check = ""
 	}
 	own := [][2]string{
 		{"YACRON2_FAIL_REASON", report.FailReason},
 		{"YACRON2_CAUSE", report.cause()},
-		{"YACRON2_FAILED", flag(!report.Success)},
+		{"YACRON2_FAILED", flag(!report.Success && report.Hook != OnApproval)},
 		{"YACRON2_JOB_NAME", report.Job},
 		{"YACRON2_JOB_COMMAND", report.Command()},
 		{"YACRON2_JOB_SCHEDULE", report.Schedule},

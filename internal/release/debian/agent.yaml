@@ -1,5 +1,12 @@
-# Settings of this machine's agent. Add jobs here or in other files in this directory:
+# Settings of this machine's agent. Add jobs here or in other files in this directory.
+# Most people want these defaults. They apply to the jobs of the file that has them:
 #
+#     defaults:
+#       captureStdout: true                 # keep standard output for "yacron2 job logs"
+#       failsWhen: {producesStderr: false}  # only the exit code makes a run fail
+#       concurrencyPolicy: Forbid           # no new run while one is in progress
+#       executionTimeout: 1h                # end a run that hangs
+#       timezone: Europe/Berlin             # otherwise schedules are in UTC
 #     jobs:
 #       - name: backup
 #         schedule: "15 3 * * *"

@@ -1,0 +1,85 @@
+package alarm
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/report"
+)
+
+// Each round that waits for an approval has one record, whose Check is approvalSlot and a number. Later rounds
+// reuse it, so a job has no more records than it ever had waiting rounds.
+const approvalSlot = "approval "
+
+// approvalRefresh is how often the record of a waiting round is renewed, because the history drops old ones.
+const approvalRefresh = 30 * time.Minute
+
+// evaluateApprovals returns the functions that report rounds which have begun to wait. mu is held.
+func (w *Watcher) evaluateApprovals(now time.Time, reports bool) (notify []func()) {
+	for _, job := range w.approvals {
+		var shared, local []scheduler.Awaited
+		for _, round := range w.cfg.Awaiting(job.Name) {
+			if round.Local {
+				local = append(local, round)
+			} else {
+				shared = append(shared, round)
+			}
+		}
+		// Without a majority, nobody can approve here, and the state and the records may be out of date.
+		if reports && w.role.Majority && !w.role.Outvoted {
+			notify = append(notify, w.announce(job, "", shared, now)...)
+		}
+		if now.Sub(w.began) >= startGrace {
+			notify = append(notify, w.announce(job, w.cfg.Node(), local, now)...)
+		}
+	}
+	return notify
+}
+
+// announce returns the functions that report those of the rounds of a node, or of all nodes for "", that no
+// process has reported. mu is held.
+func (w *Watcher) announce(job *scheduler.Job, node string, rounds []scheduler.Awaited, now time.Time) (notify []func()) {
+	if len(rounds) == 0 {
+		return nil
+	}
+	records := make(map[string]history.Alarm, len(rounds)) // by problem; zero: the round has none
+	for _, round := range rounds {
+		records[roundID(round)] = history.Alarm{}
+	}
+	taken := make(map[string]bool)
+	for _, r := range slices.DeleteFunc(w.cfg.Store.Alarms(job.Name), func(r history.Alarm) bool { return r.Node != node || !strings.HasPrefix(r.Check, approvalSlot) }) {
+		_, waits := records[r.Problem]
+		if taken[r.Check] = waits || w.sending[keyOf(r)]; waits {
+			records[r.Problem] = r
+		}
+	}
+	slot := 0
+	for _, round := range rounds {
+		id := roundID(round)
+		before := records[id]
+		for ; before.Check == ""; slot++ {
+			if check := fmt.Sprint(approvalSlot, slot); !taken[check] {
+				before = history.Alarm{Job: job.Name, Check: check, Node: node}
+			}
+		}
+		after, send := w.transition(before, &problem{id: id}, now)
+		if send || after.Told && now.Sub(after.At) >= approvalRefresh {
+			w.cfg.Store.SetAlarm(after)
+		}
+		if send {
+			what := report.Alarm{Check: report.Approval, Node: node, Problem: id, Round: round.At}
+			notify = append(notify, func() { w.cfg.Report(job, what, "", func() { w.markSent(after) }) })
+		}
+	}
+	return notify
+}
+
+// roundID identifies the wait of a round on all nodes. A round that is repeated waits anew.
+func roundID(round scheduler.Awaited) string {
+	return fmt.Sprint(instant(round.At), " ", cmp.Or(round.Asked, round.At).UnixMilli())
+}
