@@ -262,11 +262,8 @@ var signalNames = map[int]string{
 	24: "SIGXCPU", 25: "SIGXFSZ", 31: "SIGSYS",
 }
 
-// ExitText formats an exit code: the name of the signal that ended the process, "timeout", or else the number.
+// ExitText formats an exit code: the name of the signal that ended the process, or else the number.
 func ExitText(code int) string {
-	if code == -100 {
-		return "timeout"
-	}
 	if name := signalNames[-code]; name != "" {
 		return name
 	}

@@ -135,7 +135,7 @@ func (c *command) printRuns(runs []api.Run) {
 	c.printSection([]string{"SCHEDULED", "STARTED", "TOOK", "OUTCOME", "EXIT", "CPU", "MEMORY", "TRIGGER", "NODE", "REASON"}, each(runs, func(r api.Run) []string {
 		exit := ""
 		if r.ExitCode != nil {
-			exit = api.ExitText(*r.ExitCode)
+			exit = codeText(*r.ExitCode)
 		}
 		memory := textIf(r.MaxRSSBytes != 0, fmt.Sprintf("%.1f MB", float64(r.MaxRSSBytes)/1e6))
 		return []string{instantText(r.Firing), instantText(r.StartedAt), secondsText(r.Duration), r.Outcome, exit, secondsText(r.CPUSeconds), memory,
@@ -174,7 +174,15 @@ Exit codes: 0 success, 1 the request failed or was interrupted, 2 invalid usage.
 		case end.Node != "":
 			c.hintf("this run was on node %s", end.Node)
 		}
+		c.noteUncaptured(ctx)
 		return nil
+	}
+}
+
+// noteUncaptured says so if the standard output of the job is not captured.
+func (c *command) noteUncaptured(ctx context.Context) {
+	if job, err := c.client.Job(ctx, c.job); err == nil && !job.CaptureStdout {
+		c.hintf("the standard output of %s is not captured and goes to its agent's: set captureStdout: true to see it here", c.job)
 	}
 }
 

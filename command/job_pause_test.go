@@ -23,7 +23,9 @@ func TestJobPause(t *testing.T) {
 			_, _ = io.WriteString(w, map[bool]string{true: `{"after": ["dump"]}`, false: `{}`}[r.URL.Path == "/jobs/upload"])
 			return
 		}
-		asked, body = r.Method+" "+r.URL.EscapedPath(), string(data)
+		if r.Method == http.MethodPost {
+			asked, body = r.Method+" "+r.URL.EscapedPath(), string(data)
+		}
 		switch {
 		case r.URL.Query().Has("match"):
 			asked += "?" + r.URL.RawQuery

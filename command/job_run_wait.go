@@ -29,9 +29,7 @@ func (c *jobRun) await(ctx context.Context, runs ...api.Start) int {
 	interrupts := make(chan os.Signal, 1)
 	signal.Notify(interrupts, os.Interrupt)
 	defer signal.Stop(interrupts)
-	if job, err := c.client.Job(ctx, c.job); err == nil && !job.CaptureStdout {
-		c.hintf("the standard output of %s goes to its agent: set captureStdout to see it here", job.Name)
-	}
+	c.noteUncaptured(ctx)
 	var followers sync.WaitGroup
 	defer followers.Wait()
 	ctx, cancel := context.WithCancel(ctx)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	jobrun "github.com/yacron2/yacron2/scheduler/run"
 )
 
 func jobNames(jobs []api.Job) []string { return each(jobs, func(j api.Job) string { return j.Name }) }
@@ -109,12 +110,20 @@ func reasonText(r *api.Run) string {
 	return join("; ", causeText(r), strings.Join(notes, "; "))
 }
 
+// codeText formats an exit code, or says what it stands for.
+func codeText(code int) string {
+	if code == jobrun.ExitTimeout {
+		return "timeout"
+	}
+	return api.ExitText(code)
+}
+
 // exitText names an outcome, with the exit code or signal unless the code is 0.
 func exitText(outcome string, code *int) string {
 	if code == nil || *code == 0 {
 		return outcome
 	}
-	return outcome + " (" + api.ExitText(*code) + ")"
+	return outcome + " (" + codeText(*code) + ")"
 }
 
 // triggerText names a trigger, and the attempt from the second on.

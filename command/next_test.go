@@ -171,7 +171,7 @@ func BenchmarkNext(b *testing.B) {
 		b.Run(fmt.Sprint("n=", n), func(b *testing.B) {
 			from, jobs := time.Now(), hourlyJobs(n)
 			for b.Loop() {
-				nextFirings(jobs, from, n)
+				nextFirings(jobs, bound{Time: from}, n)
 			}
 		})
 	}

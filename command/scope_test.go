@@ -26,8 +26,8 @@ func TestTablesCoverTheCluster(t *testing.T) {
 	r.expect(t, exitOK, []string{"JOB"}, nil)
 	golden(t, "job/list-cluster.txt", r.out)
 	run(t, nil, "job", "show", "gone", "-address", address).expect(t, exitOK, []string{"Paused    on all nodes until 2026-03-01 13:00:00Z\n"}, nil)
-	run(t, nil, "why", "backup", "-address", address).expect(t, exitOK, []string{
-		"Runs now    on yacron-b since 2026-03-01 12:00:00Z, trigger retry 2; the node can't be reached, so the run may have ended\n", "no-quorum  yacron-c  1 of 3 nodes agree\n",
+	run(t, nil, "why", "backup", "-verbose", "-address", address).expect(t, exitOK, []string{
+		"Runs now  on yacron-b since 2026-03-01 12:00:00Z, trigger retry 2; the node can't be reached, so the run may have ended\n", "no-quorum  yacron-c  1 of 3 nodes agree\n",
 	}, nil)
 }
 

@@ -80,13 +80,14 @@ func TestWhy(t *testing.T) {
 	r := run(t, env, "why", "backup")
 	r.expect(t, exitOK, []string{"If due now  skip, yacron-b owns it (not-leader): yacron-b leads\n"}, nil)
 	golden(t, "job/why.txt", r.out)
+	golden(t, "job/why-verbose.txt", run(t, env, "why", "backup", "-verbose").out)
 	if asked != "/jobs/backup/why?scope=cluster" {
 		t.Errorf("asked for %s", asked)
 	}
 
 	for _, instant := range []string{"2026-03-01T11:00:00Z", "2026-03-01T12:00:00+01:00", "2026-03-01 11:00:00Z"} {
 		r = run(t, env, "why", "backup", "-at", instant)
-		r.expect(t, exitOK, []string{"Firing  2026-03-01 11:00:00Z\n", "This node has no record of this firing"}, nil)
+		r.expect(t, exitOK, []string{"Firing  2026-03-01 11:00:00Z: this node has no record of it"}, nil)
 		if asked != "/jobs/backup/why?at=2026-03-01T11%3A00%3A00Z&scope=cluster" {
 			t.Errorf("asked for %s", asked)
 		}
@@ -100,9 +101,24 @@ func TestWhy(t *testing.T) {
 	}
 }
 
+// On a follower, the answer is the run on the leader, and not that this node skipped the firing.
+func TestWhyFitsAScreen(t *testing.T) {
+	why := someReasons()
+	for i := range 50 {
+		at := api.At(noon.Add(time.Duration(i) * time.Minute))
+		why.Decisions = append(why.Decisions, api.Decision{First: at, Firing: at, Count: 1, At: api.At(at.Add(time.Second)), Outcome: "skipped", Code: "not-leader"})
+		why.Runs = append(why.Runs, api.Run{Outcome: api.OutcomeFailure, Firing: at, FinishedAt: at, Node: "yacron-b", Attempt: 2, Cause: "timed out after 10 m"})
+	}
+	r := run(t, nil, "why", "backup", "-address", serve(t, map[string]any{"/jobs/backup/why": why}))
+	const answer = "Latest      2026-03-01 12:49:00Z: failure (attempt 2) on yacron-b: timed out after 10 m\n"
+	if !strings.HasPrefix(r.out, answer) || strings.Count(r.out, "\n") > 20 || !strings.HasSuffix(r.out, "-verbose lists 46 more.\n") {
+		t.Errorf("it prints\n%s", r.out)
+	}
+}
+
 func TestWhyOfNothing(t *testing.T) {
 	address := serve(t, map[string]any{"/jobs": someJobs(), "/jobs/new/why": api.Why{Name: "new", Node: "yacron-a"}})
-	run(t, nil, "why", "new", "-address", address).expect(t, exitOK, []string{"The job has not been due yet.\n"}, nil)
+	run(t, nil, "why", "new", "-address", address).expect(t, exitOK, []string{"the job has not run or been due yet\n"}, nil)
 	run(t, nil, "why", "feeed", "-address", address).
 		expect(t, exitFailed, nil, []string{`error: the agent has no job "feeed", did you mean "feed"?`, "hint: yacron2 job list"})
 	run(t, nil, "why").expect(t, exitMisuse, nil, []string{"a job name is required"})

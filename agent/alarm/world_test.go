@@ -45,11 +45,12 @@ type world struct {
 	nodes  []*member
 	sent   []sentMessage
 	// excused counts by ID how often the sender of a message died, or was cut off, near its delivery.
-	excused map[string]int
-	missing map[time.Time]bool // firings that did not start
-	beats   []time.Time
-	changed time.Time // the condition of a node
-	cluster bool      // the nodes watch the cluster instead of the job
+	excused  map[string]int
+	missing  map[time.Time]bool // firings that did not start
+	beats    []time.Time
+	changed  time.Time // the condition of a node
+	awaiting []scheduler.Awaited
+	cluster  bool // the nodes watch the cluster instead of the job
 }
 
 // sentMessage is what a receiver got.
@@ -128,7 +129,8 @@ func (m *member) start() {
 		}
 	}
 	m.up, m.process, m.rows = true, fmt.Sprint(m.host(), m.now.Unix()), map[int]election.Peer{}
-	m.watcher = New(Config{Process: m.process, Node: m.name, Store: m.store, Role: m.role, Report: m.notify, Beat: m.heartbeat, Findings: m.findings})
+	m.watcher = New(Config{Process: m.process, Node: m.name, Store: m.store, Role: m.role, Report: m.notify, Beat: m.heartbeat, Findings: m.findings,
+		Awaiting: func(string) []scheduler.Awaited { return m.awaiting }})
 	m.watcher.began = m.now
 	m.look()
 	if m.cluster {

@@ -4,6 +4,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/yacron2/yacron2/scheduler/schedule"
 )
 
 // The numbers must never change: jobs would fire at other times, and nodes of two versions would not agree.
@@ -32,5 +34,17 @@ func TestResolveHashed(t *testing.T) {
 	cfg := mustLoad(t, testHost{}, yamlFile("jobs: [{name: backup, command: x, schedule: H 3 * * *}]"))
 	if j := cfg.Jobs[0]; j.ScheduleText != "H 3 * * *" || !strings.HasPrefix(j.Schedule.Canonical(), "0 ") {
 		t.Errorf("%q is %q", j.ScheduleText, j.Schedule.Canonical())
+	}
+}
+
+// Whether a schedule is valid does not depend on the name of the job.
+func TestHashedStepIsValidForEveryName(t *testing.T) {
+	for _, text := range []string{"H/45 * * * *", "H/59 H/23 * * *", "0 0 H/27 H/11 *", "0 0 * * H/6", "H(50-59)/9 * * * *", "H/45 * * * * * *"} {
+		for i := range 300 {
+			line := resolveHashed(text, "job-"+strconv.Itoa(i))
+			if _, err := schedule.Parse(line, schedule.DayMatchAnd); err != nil {
+				t.Fatalf("%q became %q: %v", text, line, err)
+			}
+		}
 	}
 }

@@ -118,7 +118,7 @@ func (l *loader) peers(c *Cluster, s *node) {
 	if len(alike) > 0 && size-len(alike) <= 2 {
 		l.warn(peers.pos, "cluster.peers", andList(alike)+plural(alike, " looks", " look")+" like this node itself; without it"+nodes(size-len(alike)), "list the other nodes only")
 	}
-	if size > 1 && s.get("electLeader") == nil {
+	if size > 1 && s.get("electLeader") == nil && l.out.errors == 0 {
 		l.note(peers.pos, "cluster.electLeader", "every node will run every job, because "+elect+" is false by default",
 			"set "+elect+": true, with at least three nodes, to run each job on one of them; or false to confirm this")
 	}

@@ -7,7 +7,7 @@ const head = `<!-- Written by "go generate ./internal/confdoc" from the schema. 
 This page lists each key with its type, range and default. Unknown keys are errors. For their spelling in HCL,
 see [HCL](hcl.md).
 
-- A *string* is used as written, quoted or not.
+- A *string* is used as written, quoted or not. A list of one string needs no brackets.
 - A *boolean* also accepts yes, on, 1, y and no, off, 0, n, in any case.
 - Times are in seconds. A *number* allows fractions, and ` + "`_`" + ` between digits.
 - A *secret* is [read from a file, a variable or the configuration](configuration.md#secrets).

@@ -1,0 +1,29 @@
+package command
+
+import (
+	"testing"
+	"time"
+)
+
+// A day begins at the first instant with its date, also where a clock change skips or repeats midnight.
+func TestDayBounds(t *testing.T) {
+	for _, name := range []string{"UTC", "Europe/Berlin", "America/Havana", "America/Santiago", "Asia/Beirut", "Atlantic/Azores", "Asia/Amman", "Pacific/Kiritimati"} {
+		zone, err := time.LoadLocation(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for day := time.Date(2020, 1, 1, 0, 0, 0, 0, time.UTC); day.Year() < 2022; day = day.AddDate(0, 0, 1) {
+			b := bound{day, true}
+			within := func(at time.Time) bool { return at.In(zone).Day() == day.Day() }
+			if first, last := b.first(zone), b.last(zone); !within(first) || within(first.Add(-1)) || !within(last) || within(last.Add(1)) {
+				t.Errorf("%s in %s is %s to %s", day.Format(time.DateOnly), name, first, last)
+			}
+		}
+	}
+}
+
+func TestDatesInRanges(t *testing.T) {
+	run(t, nil, "next", "-schedule=@daily", "-timezone=Asia/Tokyo", "-from=2026-03-01", "-n=1").expect(t, exitOK, []string{"Sun 2026-03-01 00:00:00 +09:00"}, nil)
+	run(t, nil, "job", "run", "j", "-from=2026-02-02T00:00:00Z", "-to=2026-02-01T00:00:00Z", "-address", nobody).
+		expect(t, exitMisuse, nil, []string{"-from is after -to"})
+}
