@@ -64,7 +64,7 @@ var mayImport = map[string][]string{
 
 	"scheduler/run/cgroup": {},
 	"scheduler/run":        {"scheduler/run/cgroup"},
-	"scheduler/schedule":   {},
+	"scheduler/schedule":   {"internal/timetext"},
 	"scheduler/history":    {"scheduler/run", "internal/boltfile", "internal/notify"},
 	"scheduler/report":     {"scheduler/run", "scheduler/history", "internal/readfile"},
 

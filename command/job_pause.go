@@ -5,11 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strconv"
 	"strings"
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/timetext"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
@@ -120,14 +120,8 @@ func (c *command) explainPausedStep(ctx context.Context) {
 	}
 }
 
-// parsePauseLength parses a duration, which may be given in days.
 func parsePauseLength(value string) (time.Duration, error) {
-	length, err := time.ParseDuration(value)
-	if text, ok := strings.CutSuffix(value, "d"); ok {
-		var days float64
-		days, err = strconv.ParseFloat(text, 64)
-		length = time.Duration(days * float64(24*time.Hour))
-	}
+	length, err := timetext.ParseDuration(strings.TrimPrefix(value, "+"))
 	if err != nil || length < time.Second || length > maxPause {
 		return 0, errors.New("must be 1s to 30d")
 	}

@@ -31,7 +31,7 @@ To try a schedule without a configuration:
 Add a PATH to also see jobs with the same schedule or start times.`)
 	source := c.sourceFlags()
 	n := c.flags.Int("n", 10, "List `COUNT` firings, 10 by default.")
-	name := c.flags.String("job", "", "List only this `JOB`.")
+	name := c.flags.String("job", "", "List only this `JOB`. With -schedule: the name from which H is derived.")
 	from := c.boundFlag("from", "List firings after this `TIME` in RFC 3339 form, or from this date on in each job's zone. Now by default.")
 	var given []config.Given // a schedule to try; empty: none
 	keyFlag := func(option, key, usage string) {
@@ -53,8 +53,8 @@ Add a PATH to also see jobs with the same schedule or start times.`)
 			return usagef("-n=%d: must be 1 to %d", *n, most)
 		case len(given) > 0 && !slices.ContainsFunc(given, func(g config.Given) bool { return g.Key == "schedule" }):
 			return usagef("-timezone, -utc and -day-match require -schedule: for jobs, set them in the configuration")
-		case len(given) > 0 && *name != "":
-			return usagef("-job and -schedule are mutually exclusive")
+		case len(given) > 0 && *name != "" && !slices.ContainsFunc(given, hashed):
+			return usagef("-job and -schedule are mutually exclusive, unless the schedule has an H")
 		case from.IsZero():
 			from.Time = c.Now()
 		}
@@ -65,6 +65,9 @@ Add a PATH to also see jobs with the same schedule or start times.`)
 			}
 		}
 		if len(given) > 0 {
+			if i := slices.IndexFunc(given, hashed); i >= 0 {
+				given[i].Text = config.ResolveHashed(given[i].Text, *name)
+			}
 			zone := time.UTC
 			if job, _ := config.Try(given, nil); job != nil { // Preview reports errors
 				zone = job.Location
@@ -91,6 +94,11 @@ Add a PATH to also see jobs with the same schedule or start times.`)
 			}), noFirings)
 		})
 	}
+}
+
+// hashed reports whether a value is a schedule that depends on the name of its job.
+func hashed(g config.Given) bool {
+	return g.Key == "schedule" && config.ResolveHashed(g.Text, "any") != strings.Join(strings.Fields(g.Text), " ")
 }
 
 const noFirings = "No upcoming firings."

@@ -157,7 +157,7 @@ func hourlyJobs(n int) (jobs []*scheduler.Job) {
 func TestNextMergesManyJobs(t *testing.T) {
 	from := time.Date(2026, 3, 27, 12, 0, 0, 0, time.UTC)
 	var got []string
-	for _, f := range nextFirings(hourlyJobs(180), from, 5) {
+	for _, f := range nextFirings(hourlyJobs(180), bound{Time: from}, 5) {
 		got = append(got, f.At.Format("15:04=")+f.Job)
 	}
 	if want := "12:01=58 12:01=118 12:01=178 12:02=57 12:02=117"; strings.Join(got, " ") != want {
@@ -175,4 +175,9 @@ func BenchmarkNext(b *testing.B) {
 			}
 		})
 	}
+}
+
+func TestNextTriesH(t *testing.T) {
+	run(t, nil, "next", "-schedule=H 3 * * *", "-job=backup", "-n=1").expect(t, exitOK, []string{"2026-03-02 03:27:00Z"}, nil)
+	run(t, nil, "next", "-schedule=H 3 * * *").expect(t, exitFailed, nil, []string{"H depends on the name of the job"})
 }

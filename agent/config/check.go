@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 	"unicode"
 	"unicode/utf8"
 )
@@ -98,9 +97,10 @@ func (f *field) accepts(text string) bool {
 		_, ok = parseInt(text)
 	case floatKind:
 		_, ok = parseFloat(text)
-		ok = ok || text == "null" && f.fallback == nil && !f.required // as if it was absent
+		ok = ok || f.nullable() && text == "null"
 	case durationKind:
-		_, ok = parseSeconds(text)
+		_, ok = f.seconds(text)
+		ok = ok || f.nullable() && text == "null"
 	case enumKind:
 		ok = slices.Contains(f.enum, text)
 	case identityKind:
@@ -108,6 +108,9 @@ func (f *field) accepts(text string) bool {
 	}
 	return ok
 }
+
+// nullable reports whether a number may be null, which is as if it was absent.
+func (f *field) nullable() bool { return f.fallback == nil && !f.required && f.name != "" }
 
 // nodeKind returns the kind of node that the field expects.
 func (f *field) nodeKind() kind {
@@ -161,10 +164,8 @@ func (c checker) mismatchHint(n *node, f *field) string {
 		return "valid keys: " + andList(f.keyNames(c.src.dialect))
 	case f.kind == listKind && f.elem.kind == textKind && !f.secret():
 		return "write a list in brackets, such as [a, b], and quote entries that contain a comma"
-	case f.seconds:
-		if d, err := time.ParseDuration(n.text); err == nil {
-			return "write the seconds without a unit: " + strconv.FormatFloat(d.Seconds(), 'f', -1, 64)
-		}
+	case f.kind == durationKind && !f.whole:
+		return "write seconds, or numbers with the units ms, s, m, h, d and w, without spaces"
 	}
 	return ""
 }

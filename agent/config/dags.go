@@ -20,8 +20,8 @@ const (
 var (
 	dagKeys  = object("", text("name").need(), integer("retainRuns").from(0), listOf("tasks", anything("")).need())
 	taskKeys = object("", text("id").need(), listOf("dependsOn", text("")),
-		integer("retries").from(0), float("retryDelaySeconds").inSeconds().from(0),
-		float("pokeIntervalSeconds").inSeconds().positive(), float("pokeTimeoutSeconds").inSeconds().from(0), float("pokeJitterSeconds").inSeconds().from(0))
+		integer("retries").from(0), duration("retryDelaySeconds").from(0),
+		duration("pokeIntervalSeconds").positive(), duration("pokeTimeoutSeconds").from(0), duration("pokeJitterSeconds").from(0))
 )
 
 // addDAGs adds the tasks of a `dags` section to a file as jobs.
@@ -119,7 +119,7 @@ func taskAfter(dag string, task *node) *node {
 // taskRetry returns the retry section of a task: a constant delay, regardless of defaults.
 func taskRetry(task *node, sensor bool) *node {
 	number := func(key string, fallback float64) float64 {
-		if x, ok := parseFloat(task.str(key)); ok {
+		if x, ok := parseSeconds(task.str(key)); ok {
 			return x
 		}
 		return fallback

@@ -48,7 +48,7 @@ func (l *loader) store(n *node, k *field, path string, v reflect.Value) {
 	inRange := func(x float64) float64 {
 		if k.high != 0 && !(x >= k.low && x <= k.high) { // also rejects NaN
 			be := cmp.Or(k.rangeText, k.numbers("above ", "at least "))
-			if k.seconds {
+			if k.kind == durationKind && isDigit(be, len(be)-1) {
 				be += " seconds"
 			}
 			l.must(n, key, be)
@@ -68,13 +68,7 @@ func (l *loader) store(n *node, k *field, path string, v reflect.Value) {
 			*to = inRange(x)
 		}
 	case *time.Duration:
-		x, ok := parseFloat(n.text)
-		if k.kind == durationKind {
-			x, ok = parseSeconds(n.text)
-		} else if k.kind == intKind && ok {
-			_, ok = parseInt(n.text)
-		}
-		if ok {
+		if x, ok := k.seconds(n.text); ok {
 			*to = seconds(inRange(x))
 		}
 	case **string:
@@ -191,9 +185,15 @@ func parseFloat(text string) (float64, bool) {
 // parseSeconds reads a number of seconds, or a duration with units such as 1h30m.
 func parseSeconds(text string) (float64, bool) {
 	if d, err := timetext.ParseDuration(text); err == nil {
-		return d.Seconds(), true
+		return float64(d) / float64(time.Second), true // unlike d.Seconds, it rounds as the number would
 	}
 	return parseFloat(text)
+}
+
+// seconds reads the value of a duration.
+func (f *field) seconds(text string) (float64, bool) {
+	x, ok := parseSeconds(text)
+	return x, ok && (!f.whole || math.Mod(x, 1) == 0)
 }
 
 // forever caps durations, so that adding one to a time cannot overflow.

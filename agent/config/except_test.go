@@ -42,7 +42,7 @@ func TestScheduleLists(t *testing.T) {
 	for a, b := range map[string]string{
 		"['@daily', '0 0 * * *']":           "'@daily'",
 		"['@weekly', {minute: 0, hour: 6}]": "['0 6 * * *', '@weekly']",
-		"['H 6 * * *', '@weekly']":          "['" + resolveHashed("H 6 * * *", "a") + "', '@weekly']",
+		"['H 6 * * *', '@weekly']":          "['" + ResolveHashed("H 6 * * *", "a") + "', '@weekly']",
 		"'H(5-5),H(35-35),50 6 * * *'":      "'5,35,50 6 * * *'",
 	} {
 		if id(a) != id(b) {

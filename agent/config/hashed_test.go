@@ -19,13 +19,13 @@ func TestResolveHashed(t *testing.T) {
 		"5 4 * * THU":          "5 4 * * THU",
 		"@hourly":              "@hourly",
 	} {
-		if got := resolveHashed(text, "backup"); got != want {
+		if got := ResolveHashed(text, "backup"); got != want {
 			t.Errorf("%q is %q, want %q", text, got, want)
 		}
 	}
 	minutes := map[string]bool{}
 	for i := range 1000 {
-		minute, _, _ := strings.Cut(resolveHashed("H 3 * * *", "job-"+strconv.Itoa(i)), " ")
+		minute, _, _ := strings.Cut(ResolveHashed("H 3 * * *", "job-"+strconv.Itoa(i)), " ")
 		minutes[minute] = true
 	}
 	if len(minutes) != 60 {
@@ -41,7 +41,7 @@ func TestResolveHashed(t *testing.T) {
 func TestHashedStepIsValidForEveryName(t *testing.T) {
 	for _, text := range []string{"H/45 * * * *", "H/59 H/23 * * *", "0 0 H/27 H/11 *", "0 0 * * H/6", "H(50-59)/9 * * * *", "H/45 * * * * * *"} {
 		for i := range 300 {
-			line := resolveHashed(text, "job-"+strconv.Itoa(i))
+			line := ResolveHashed(text, "job-"+strconv.Itoa(i))
 			if _, err := schedule.Parse(line, schedule.DayMatchAnd); err != nil {
 				t.Fatalf("%q became %q: %v", text, line, err)
 			}

@@ -150,13 +150,14 @@ func (f *field) scalarSchema() jsonObject {
 		return jsonObject{"enum": f.enum}
 	case boolKind:
 		return jsonObject{"type": []string{"boolean", "string", "integer"}, "pattern": boolPattern, "minimum": 0, "maximum": 1}
-	case intKind:
+	}
+	if f.kind == intKind || f.whole {
 		types[0], pattern = "integer", intPattern
 	}
 	if f.accepts("null") {
 		types = append(types, "null")
 	}
-	if f.seconds {
+	if f.kind == durationKind {
 		pattern += "|" + durationPattern
 	}
 	s := jsonObject{"type": types, "pattern": pattern}

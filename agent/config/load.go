@@ -244,7 +244,7 @@ func (l *loader) assemble(roots []*file) *Config {
 	cfg := l.cfg
 	l.decode(all, fileKeys, "", cfg)
 	if n := all.get("shutdownTimeout"); n != nil {
-		if v, ok := parseFloat(n.text); ok && !(v > 0) {
+		if v, ok := parseSeconds(n.text); ok && !(v > 0) {
 			l.fail(n.pos, "shutdownTimeout", spell(n, "shutdownTimeout")+" must be above 0 seconds, not "+quote(n.text), "remove the key to wait without a limit")
 		}
 	}

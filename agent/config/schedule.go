@@ -62,7 +62,7 @@ func (b *jobBuilder) oneSchedule(n *node) (*schedule.Schedule, string) {
 	if !ok {
 		return nil, ""
 	}
-	line := resolveHashed(text, b.job.Name)
+	line := ResolveHashed(text, b.job.Name)
 	if b.job.DayMatch != schedule.DayMatchOr {
 		b.job.DayMatch = schedule.DayMatchAnd // the checker reports other values
 	}
@@ -159,6 +159,9 @@ func (b *jobBuilder) scheduleError(n *node, text string, se *schedule.Error) {
 	if trimmed := strings.Trim(text, quotationMarks); trimmed != text && n.kind == scalar {
 		hint = "remove the quotes inside the value: write " + quote(trimmed)
 	}
+	if b.job.Name == "" && hashedItem().MatchString(se.Value) {
+		hint = "H depends on the name of the job: yacron2 next takes it as -job"
+	}
 	if strings.Contains(text, ";") {
 		hint = `write several schedules as a list: ["0 6 * * *", "0 12 * * sat"]`
 	}
@@ -168,9 +171,9 @@ func (b *jobBuilder) scheduleError(n *node, text string, se *schedule.Error) {
 // hashedItem is H, H(10-29) or H/15.
 var hashedItem = lazyRegexp(`^H(?:\((\d+)-(\d+)\))?(?:/(\d+))?$`)
 
-// resolveHashed replaces each H in a schedule by a value derived from a hash of the job name, so all nodes
+// ResolveHashed replaces each H in a schedule by a value derived from a hash of the job name, so all nodes
 // get the same result.
-func resolveHashed(text, job string) string {
+func ResolveHashed(text, job string) string {
 	if job == "" || !strings.Contains(text, "H") {
 		return text
 	}

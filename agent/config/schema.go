@@ -61,7 +61,7 @@ type field struct {
 	// for the mapping itself; label is the key that the block's label holds.
 	block, label string
 	pairs        bool // a list of {key, value} that is merged by key, and that HCL writes as an object
-	seconds      bool // a number of seconds
+	whole        bool // of durationKind: without fractions of a second
 
 	aliases []string // names in other programs, used only for suggestions
 
@@ -135,7 +135,7 @@ func (f *field) unless(other string) *field     { f.instead = other; return f }
 func (f *field) hide() *field                   { f.sensitive = true; return f }
 func (f *field) blocks(b, label string) *field  { f.block, f.label = b, label; return f }
 func (f *field) asPairs() *field                { f.pairs, f.block = true, f.hclName; return f }
-func (f *field) inSeconds() *field              { f.seconds = true; return f }
+func (f *field) wholeSeconds() *field           { f.whole = true; return f }
 func (f *field) knownAs(names ...string) *field { f.aliases = names; return f }
 func (f *field) or(text string) *field          { f.fallback = &text; return f }
 func (f *field) orEmpty() *field                { f.empty = true; return f }
@@ -242,6 +242,9 @@ func (f *field) noun() string {
 		return orList(f.enum)
 	case eitherKind:
 		return f.elem.noun() + " or " + f.other.noun()
+	}
+	if f.whole {
+		return "a duration in whole seconds, such as 15 or 2m"
 	}
 	return kindNames[f.kind].message
 }

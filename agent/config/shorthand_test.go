@@ -1,6 +1,7 @@
 package config
 
 import (
+	"fmt"
 	"reflect"
 	"strings"
 	"testing"
@@ -17,19 +18,35 @@ func TestShortForms(t *testing.T) {
 
 		"defaults: {onFailure: {retry: {initialDelay: 5}}}\n" + first + "after: a, onFailure: {retry: {maximumRetries: 3}}}": "defaults: {onFailure: {retry: {initialDelay: 5}}}\n" + first + "after: a, onFailure: {retry: {maximumRetries: 3, initialDelay: 5}}}",
 
-		"web: {listen: 'unix:///s', hosts: h, metrics: {durationBuckets: 5}}": "web: {listen: ['unix:///s'], hosts: [h], metrics: {durationBuckets: [5]}}",
+		first + "after: a, executionTimeout: 1h30m, killTimeout: 1100ms, sla: {maxTimeSinceSuccessSeconds: 7d}, onFailure: {retry: {initialDelay: 1.1s}}}": first + "after: a, executionTimeout: 5400, killTimeout: 1.1, sla: {maxTimeSinceSuccessSeconds: 604800}, onFailure: {retry: {initialDelay: 1.1}}}",
+
+		"jobs: [{name: a, command: x, schedule: '@every 1d12h'}]":                            "jobs: [{name: a, command: x, schedule: '@every 36h'}]",
+		"dags: [{name: d, tasks: [{id: a, command: x, retries: 1, retryDelaySeconds: 2m}]}]": "dags: [{name: d, tasks: [{id: a, command: x, retries: 1, retryDelaySeconds: 120}]}]",
+		"cluster: {backend: etcd, connectTimeout: 1m, etcd: {ttl: 0.5m}}":                    "cluster: {backend: etcd, connectTimeout: 60, etcd: {ttl: 30}}",
+
+		"web: {listen: 'unix:///s', hosts: h, metrics: {durationBuckets: 5s}}": "web: {listen: ['unix:///s'], hosts: [h], metrics: {durationBuckets: [5]}}",
 
 		// The anchor is a list in one place and stays a scalar in the other.
 		"dags: [{name: d, tasks: [{id: &x a, command: *x}, {id: b, command: x, dependsOn: *x, nodes: '!x'}]}]": "dags: [{name: d, tasks: [{id: a, command: a}, {id: b, command: x, dependsOn: [a], nodes: ['!x']}]}]",
 	} {
 		a, b := mustLoad(t, testHost{}, yamlFile(short)), mustLoad(t, testHost{}, yamlFile(long))
-		if a.JobSetID != b.JobSetID || !reflect.DeepEqual(a.Web, b.Web) {
+		if a.JobSetID != b.JobSetID || !reflect.DeepEqual(a.Web, b.Web) || !reflect.DeepEqual(a.Cluster, b.Cluster) {
 			t.Errorf("these differ:\n%s\n%s", short, long)
 		}
 	}
 	for _, value := range []string{"'a, b'", "null", "~", "''"} {
 		if cfg, ds := loadFiles(t, testHost{}, yamlFile(first+"after: a, nodes: "+value+"}")); cfg != nil || !strings.Contains(ds.Error(), "nodes must be a list") {
 			t.Errorf("nodes: %s gives %v", value, ds)
+		}
+	}
+}
+
+// The job-set ID holds nanoseconds, so both forms of a duration must round alike.
+func TestUnitsRoundAsNumbers(t *testing.T) {
+	for ms := range 100_000 {
+		unit, _ := parseSeconds(fmt.Sprint(ms, "ms"))
+		if number, _ := parseSeconds(fmt.Sprintf("%d.%03d", ms/1000, ms%1000)); unit != number {
+			t.Fatalf("%d ms are %v and %v", ms, unit, number)
 		}
 	}
 }

@@ -220,7 +220,7 @@ func (l *loader) metrics(n *node, m *Metrics) {
 	m.DurationBuckets = nil
 	last := 0.0
 	for i, item := range buckets.items {
-		v, ok := parseFloat(item.text)
+		v, ok := parseSeconds(item.text)
 		if !ok {
 			continue
 		}

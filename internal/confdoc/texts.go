@@ -9,7 +9,7 @@ see [HCL](hcl.md).
 
 - A *string* is used as written, quoted or not. A list of one string needs no brackets.
 - A *boolean* also accepts yes, on, 1, y and no, off, 0, n, in any case.
-- Times are in seconds. A *number* allows fractions, and ` + "`_`" + ` between digits.
+- A *duration* is a number of seconds, or has units: ` + "`90s`, `1h30m`, `7d`" + `. A *number* allows fractions, and ` + "`_`" + ` between digits.
 - A *secret* is [read from a file, a variable or the configuration](configuration.md#secrets).
 - *Required* keys must be set if their parent mapping is present.
 - The keys of jobs and their reports make up the [job-set ID](configuration.md#the-job-set-id).

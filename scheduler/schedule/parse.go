@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"github.com/yacron2/yacron2/internal/timetext"
 )
 
 // maxScheduleText bounds the text of a schedule, in bytes. Listing every value of
@@ -29,7 +31,7 @@ var macros = [...]macro{
 //   - six fields: the same and the year;
 //   - seven fields: second, then those six;
 //   - @yearly, @annually, @monthly, @weekly, @daily, @midnight, @hourly;
-//   - @every and a duration of whole seconds such as 90s or 1h30m, counted from
+//   - @every and a duration of whole seconds such as 90s, 1h30m or 7d, counted from
 //     the start of 1970 in UTC;
 //   - @reboot;
 //   - manual, which never fires.
@@ -141,13 +143,14 @@ func (p *parser) every(words []word) error {
 		return p.fail(nil, word{text: p.text}, "@every takes one duration", example)
 	}
 	w := words[0]
-	d, err := time.ParseDuration(w.text)
+	d, err := timetext.ParseDuration(w.text)
+	if err != nil {
+		d, err = time.ParseDuration(w.text) // it also takes a sign
+	}
 	if err != nil {
 		hint := example
 		if digits(w.text) {
 			hint = fmt.Sprintf("write %q", w.text+"s")
-		} else if days, ok := strings.CutSuffix(w.text, "d"); ok && digits(days) {
-			hint = "days are not supported: write hours, 24h for a day"
 		}
 		return p.fail(nil, w, "not a duration", hint)
 	}
