@@ -20,7 +20,7 @@ func someJobs() []api.Job {
 		Duration: new(60.0), FailReason: "failsWhen=nonzeroReturn and retcode=3", Cause: "exited with code 3",
 	}
 	fine := failed
-	fine.Outcome, fine.ExitCode, fine.FailReason, fine.Duration = api.OutcomeSuccess, new(0), "", new(0.0123)
+	fine.Outcome, fine.ExitCode, fine.FailReason, fine.Cause, fine.Duration = api.OutcomeSuccess, new(0), "", "", new(0.0123)
 	job := func(name, schedule string) api.Job {
 		return api.Job{Name: name, Enabled: true, Schedule: schedule, Command: "echo " + name, UTC: true, Timezone: "UTC", PIDs: []int{}, History: []api.HistoryEntry{}}
 	}

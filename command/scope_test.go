@@ -50,7 +50,7 @@ func TestScopeOfQuestions(t *testing.T) {
 	for options, want := range map[string]string{
 		"":                             "GET /jobs/a/runs?scope=cluster",
 		"-cluster=false":               "GET /jobs/a/runs",
-		"-format=json":                 "GET /jobs/a/runs",
+		"-format=json":                 "GET /jobs/a/runs, GET /cluster",
 		"-format=json -cluster":        "GET /jobs/a/runs?scope=cluster",
 		"-cluster -n=1 -format=table":  "GET /jobs/a/runs?scope=cluster",
 		"-format=json -cluster=false ": "GET /jobs/a/runs",
