@@ -162,7 +162,7 @@ func runCells(r api.RunRecord) []string {
 	run := cmp.Or(r.Run, new(api.Run))
 	return []string{
 		instantText(r.Time), r.Job, exitText(r.Status, run.ExitCode), secondsText(run.Duration), triggerText(run.Trigger, run.Attempt), run.Node, run.ID,
-		join("; ", string(run.FailReason), strings.Join(run.Notes, "; ")),
+		reasonText(run),
 	}
 }
 
@@ -184,7 +184,7 @@ func (p *runPrinter) csv(records []api.RunRecord) error {
 			r.Time.String(), csvText(r.Job), csvText(r.Status), csvText(run.Node + m.Node), run.Firing.String() + m.Firing.String(), run.FinishedAt.String(),
 			took, exit, csvText(run.Trigger), textIf(run.Attempt > 0, strconv.Itoa(run.Attempt)), csvText(run.ID), csvText(run.By),
 			csvText(m.Code), textIf(r.Missed != nil, strconv.FormatInt(max(1, m.Count), 10)),
-			csvText(join("; ", m.Reason, string(run.FailReason), strings.Join(run.Notes, "; "))),
+			csvText(join("; ", m.Reason, reasonText(run))),
 		})
 	}
 	return csv.NewWriter(p).WriteAll(rows)

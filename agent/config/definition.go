@@ -190,10 +190,10 @@ func normalText(f *field, text string) string {
 	if on, ok := parseBool(text); ok && f.kind == boolKind {
 		return strconv.FormatBool(on)
 	}
-	if x, ok := parseFloat(text); ok && (f.kind == intKind || f.kind == floatKind) && !f.seconds {
+	if x, ok := parseFloat(text); ok && (f.kind == intKind || f.kind == floatKind) {
 		return strconv.FormatFloat(x, 'f', -1, 64)
 	}
-	if x, ok := parseSeconds(text); ok && (f.kind == durationKind || f.seconds) && x >= 0 && x < forever.Seconds() {
+	if x, ok := parseSeconds(text); ok && f.kind == durationKind && x >= 0 && x < forever.Seconds() {
 		return timetext.FormatDuration(seconds(x))
 	}
 	return text
