@@ -47,7 +47,7 @@ func canAdopt(before, next *config.Cluster) bool {
 // jobSet holds the jobs and their fingerprint, for the backend.
 type jobSet struct {
 	id   string
-	jobs map[string]*scheduler.Job // by name
+	jobs []*scheduler.Job
 }
 
 // backendPlan describes a backend to run.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -61,7 +62,7 @@ func (a *Agent) gossipConfig(cluster *config.Cluster) gossip.Config {
 		ConnectTimeout:  cluster.ConnectTimeout,
 		ElectLeader:     cluster.ElectLeader,
 		Distribution:    cluster.Distribution,
-		Summaries:       a.summaries,
+		Summaries:       (&summarizer{config: a.config.Load, status: a.dispatcher.Job}).summaries,
 		Serve:           a.ledger.Serve,
 		Met:             a.ledger.Met,
 		Metrics:         a.metrics.Sink,
@@ -120,11 +121,34 @@ func (b *gossipBackend) Ask(ctx context.Context, process string, body json.RawMe
 	return answer, err
 }
 
-// summaries returns the job summaries that this node sends to its peers.
-func (a *Agent) summaries() map[string]gossip.JobSummary {
+// summarizer provides the job summaries that this node sends to its peers, every few seconds. Its cost does not
+// grow with the number of jobs.
+type summarizer struct {
+	config func() *config.Config
+	status func(job string) (scheduler.JobStatus, bool)
+
+	mu    sync.Mutex
+	of    *config.Config
+	names []string // that are sent of its jobs
+}
+
+func (z *summarizer) summaries() map[string]gossip.JobSummary {
+	z.mu.Lock()
+	defer z.mu.Unlock()
+	if cfg := z.config(); cfg != z.of {
+		names := make([]string, len(cfg.Jobs))
+		for i, job := range cfg.Jobs {
+			names[i] = job.Name
+		}
+		z.of, z.names = cfg, gossip.Summarized(names)
+	}
 	now := time.Now()
-	out := make(map[string]gossip.JobSummary)
-	for _, s := range a.dispatcher.Jobs() {
+	out := make(map[string]gossip.JobSummary, len(z.names))
+	for _, name := range z.names {
+		s, ok := z.status(name)
+		if !ok {
+			continue
+		}
 		j := gossip.JobSummary{Running: s.Running, Enabled: s.Job.Enabled}
 		if !s.Running && !s.NextAt.IsZero() {
 			j.ScheduledIn = new(max(s.NextAt.Sub(now), 0).Seconds())

@@ -589,7 +589,7 @@ func TestOddNames(t *testing.T) {
 		}
 	}
 	fleet := map[string]bool{}
-	for name := range a.summaries() {
+	for name := range (&summarizer{config: a.config.Load, status: a.dispatcher.Job}).summaries() {
 		fleet[name] = true
 	}
 	if got := slices.Sorted(maps.Keys(fleet)); len(got) != len(names) {

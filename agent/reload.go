@@ -164,11 +164,7 @@ func (a *Agent) install(ctx context.Context, cfg *config.Config, plan *backendPl
 		jobs.Elect, jobs.Backend = true, c.Backend
 	}
 	a.dispatcher.Apply(jobs)
-	set := jobSet{id: cfg.JobSetID, jobs: make(map[string]*scheduler.Job, len(cfg.Jobs))}
-	for _, j := range cfg.Jobs {
-		set.jobs[j.Name] = j
-	}
-	a.coordination.Apply(ctx, plan, set)
+	a.coordination.Apply(ctx, plan, jobSet{cfg.JobSetID, cfg.Jobs})
 	a.endVoting(cfg)
 	_ = a.web.Apply(web) // it logs addresses that cannot be bound
 }

@@ -129,6 +129,21 @@ func (m *Manager) cachedSummaries() *snapshot {
 	return m.summaries.Load()
 }
 
+// Summarized returns the jobs for which Config.Summaries has to provide a summary. It sorts names. If some are left
+// out, one of them is included, so that the others count as truncated.
+func Summarized(names []string) (needed []string) {
+	slices.Sort(names)
+	var omitted []string
+	for _, name := range names {
+		if len(needed) < maxSummaries && election.Printable(name, maxJobLen) {
+			needed = append(needed, name)
+		} else {
+			omitted = []string{name}
+		}
+	}
+	return append(needed, omitted...)
+}
+
 // capSummaries keeps the first maxSummaries valid job names, in sorted order.
 func capSummaries[T any](jobs map[string]T) (kept map[string]T, truncated bool) {
 	kept = make(map[string]T)

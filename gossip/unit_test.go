@@ -3,7 +3,10 @@ package gossip
 import (
 	"bytes"
 	"errors"
+	"fmt"
+	"maps"
 	"net"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -280,4 +283,22 @@ func TestShutdownEndsProbes(t *testing.T) {
 		t.Errorf("a ping after the shutdown: %v", err)
 	}
 	tr.deliver(to.Name, ping(9)) // must not block
+}
+
+func TestSummarizedJobsGiveTheSameSummaries(t *testing.T) {
+	for _, n := range []int{0, 3, maxSummaries, maxSummaries + 1, 2 * maxSummaries} {
+		for _, odd := range []string{"a", "\x00", "z\n"} {
+			all, some := map[string]bool{odd: true}, map[string]bool{}
+			for i := range n {
+				all[fmt.Sprint("job", i)] = true
+			}
+			for _, name := range Summarized(slices.Collect(maps.Keys(all))) {
+				some[name] = true
+			}
+			want, cut := capSummaries(all)
+			if got, truncated := capSummaries(some); !maps.Equal(got, want) || truncated != cut || len(some) > maxSummaries+1 {
+				t.Errorf("%d jobs and %q: %d summaries of %d, truncated %v", n, odd, len(got), len(some), truncated)
+			}
+		}
+	}
 }
