@@ -22,6 +22,7 @@ import (
 	"github.com/yacron2/yacron2/agent/logging"
 	"github.com/yacron2/yacron2/agent/metrics"
 	"github.com/yacron2/yacron2/agent/reporting"
+	"github.com/yacron2/yacron2/agent/roster"
 	"github.com/yacron2/yacron2/agent/watch"
 	"github.com/yacron2/yacron2/gossip"
 	"github.com/yacron2/yacron2/internal/version"
@@ -45,6 +46,7 @@ type Agent struct {
 	history      *history.DB
 	archive      *archive.Archive
 	voting       voting
+	members      *roster.Node
 	settings     *store.Settings
 	drains       *drain.List
 	dispatcher   *scheduler.Dispatcher
@@ -153,6 +155,7 @@ func (a *Agent) Start(ctx context.Context) error {
 		return err
 	}
 	a.coordination.Start()
+	a.members.Start()
 	a.dispatcher.SkipReboots(boot.Ran(a.log, a.dataInUse, a.config.Load().Crontabs))
 	if err := a.dispatcher.Start(context.WithoutCancel(ctx)); err != nil {
 		return fmt.Errorf("scheduler: %w", err)

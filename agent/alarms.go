@@ -100,7 +100,7 @@ func (a *Agent) certificates() []api.Certificate {
 	if b, ok := a.coordination.running().(*gossipBackend); ok {
 		own, authority = b.CertificateExpiry()
 	}
-	if c := a.config.Load().Cluster; own.IsZero() && c != nil && c.Gossip != nil {
+	if c := a.config.Load().Cluster; own.IsZero() && c != nil && c.Gossip != nil && c.Gossip.Advertise == "" {
 		own, authority = tlscheck.Expiry(c.Gossip.CertFile, c.Gossip.CAFile)
 	}
 	var list []api.Certificate

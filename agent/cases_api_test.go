@@ -31,15 +31,18 @@ func TestCaseDoorsLeftOpen(t *testing.T) {
 	const secret = "correct-horse"
 	a := startAgent(t, "dataDir: "+t.TempDir()+"\n"+strings.TrimPrefix(someJobs, "\n"), "  authToken: {value: "+secret+"}\n")
 	paths := []string{"/api/v1/jobs", "/debug/pprof/", "/debug/vars", "/jobs/", "/JOBS", "/jobs/long/../off", "//jobs", "/%6aobs", "/metrics/"}
-	routes := description(t).Operations()
+	routes, headers := description(t).Operations(), map[string]http.Header{}
 	for _, r := range routes {
 		if !r.Public() {
 			paths = append(paths, operationPath(r))
 		}
+		if r.Admin() {
+			headers[operationPath(r)] = proxied
+		}
 	}
 	for _, path := range paths {
 		for _, method := range []string{"GET", "HEAD", "POST", "PUT", "DELETE", "OPTIONS"} {
-			if resp, _ := a.request(method, path+"?token="+secret, nil); resp.StatusCode != 401 {
+			if resp, _ := a.request(method, path+"?token="+secret, headers[path]); resp.StatusCode != 401 {
 				t.Errorf("%s %s without a token: %d", method, path, resp.StatusCode)
 			}
 		}

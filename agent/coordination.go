@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/agent/roster"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/notify"
 	"github.com/yacron2/yacron2/scheduler"
@@ -53,6 +54,7 @@ type jobSet struct {
 // backendPlan describes a backend to run.
 type backendPlan struct {
 	cluster *config.Cluster
+	seat    roster.Seat // if the section has advertise
 	build   func(set jobSet) (backend, error)
 	// check tests, without side effects, that the new backend could replace one configured by before (nil if
 	// there was no cluster section).
@@ -199,7 +201,7 @@ func (c *coordination) Apply(ctx context.Context, plan *backendPlan, set jobSet)
 		}
 		c.uninstall()
 	case old == nil:
-	case canAdopt(before.cluster, plan.cluster):
+	case canAdopt(before.cluster, plan.cluster) && before.seat.Equal(plan.seat):
 		old.Adopt(plan.cluster, set)
 		return
 	default:

@@ -71,9 +71,9 @@ func (a *Agent) gossipConfig(cluster *config.Cluster) gossip.Config {
 	}
 }
 
-func (a *Agent) newGossip(cluster *config.Cluster, set jobSet, replica *gossip.Replica) (backend, error) {
+func (a *Agent) newGossip(cluster *config.Cluster, pinned *gossip.Pinned, set jobSet, replica *gossip.Replica) (backend, error) {
 	g := a.gossipConfig(cluster)
-	g.JobSetID, g.Voter, g.Replica = set.id, &a.voting.voter, replica
+	g.JobSetID, g.Voter, g.Replica, g.Pinned = set.id, &a.voting.voter, replica, pinned
 	origin, _ := a.history.Origin()
 	g.Holder = scheduler.HolderOf(origin)
 	m, err := gossip.New(g)
@@ -86,8 +86,9 @@ func (a *Agent) newGossip(cluster *config.Cluster, set jobSet, replica *gossip.R
 
 // checkGossip checks that a manager for the section could start now. The port cannot be tested while the
 // manager of the previous section (nil if none) is bound to it.
-func (a *Agent) checkGossip(before, cluster *config.Cluster) error {
+func (a *Agent) checkGossip(before, cluster *config.Cluster, pinned *gossip.Pinned) error {
 	g := a.gossipConfig(cluster)
+	g.Pinned = pinned
 	if err := g.Validate(); err != nil {
 		return err
 	}

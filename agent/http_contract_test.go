@@ -105,6 +105,9 @@ const mediaJSON = "application/json; charset=utf-8"
 
 var asJSON = http.Header{"Accept": {"application/json"}}
 
+// proxied keeps the account of the test from counting on the socket. It would have the scope admin.
+var proxied = http.Header{"X-Forwarded-For": {"192.0.2.1"}}
+
 // TestContract asks every route for every answer that is described.
 func TestContract(t *testing.T) {
 	x := &contractRun{t: t, c: description(t), seen: map[string]bool{}}
@@ -115,6 +118,7 @@ func TestContract(t *testing.T) {
 	x.withTooManyPauses()
 	x.whileStopping()
 	x.drains()
+	x.members()
 	for _, op := range x.c.Operations() {
 		for _, status := range op.Statuses() {
 			if !x.seen[op.String()+" "+status] {
@@ -385,7 +389,14 @@ func (x *contractRun) withTokens() {
 			}
 			continue
 		}
-		if got := x.exchange(unix, op.Method, path, nil, ""); got.status != 401 || got.body != "401: Unauthorized" || got.header.Get("WWW-Authenticate") != "" {
+		var header http.Header
+		if op.Admin() {
+			header = proxied
+			if got := x.exchange(unix, op.Method, path, bearer("secret"), ""); got.status != 403 {
+				t.Errorf("%s with a token of the scope operate: %d", op, got.status)
+			}
+		}
+		if got := x.exchange(unix, op.Method, path, header, ""); got.status != 401 || got.body != "401: Unauthorized" || got.header.Get("WWW-Authenticate") != "" {
 			t.Errorf("%s without a token: %d %q %v", op, got.status, got.body, got.header)
 		}
 		eventually(t, op.String()+" is refused for a while", func() bool {
@@ -487,7 +498,8 @@ func (x *contractRun) whileStopping() {
 	stopped := make(chan error, 1)
 	go func() { stopped <- a.Stop(context.Background()) }()
 	transport := a.transport()
-	for _, route := range []string{"GET /ready", "POST /jobs/other/start", "POST /jobs/other/firings/2026-01-01T00:00:00Z/start", "POST /jobs/other/chain/start", "POST /dags/other/trigger", "POST /reload"} {
+	for _, route := range []string{"GET /ready", "POST /jobs/other/start", "POST /jobs/other/firings/2026-01-01T00:00:00Z/start", "POST /jobs/other/chain/start", "POST /dags/other/trigger", "POST /reload",
+		"POST /cluster/invite", "POST /cluster/revoke", "POST /cluster/remove", "POST /cluster/recover"} {
 		method, path, _ := strings.Cut(route, " ")
 		eventually(t, route+" is refused", func() bool {
 			got := x.exchange(transport, method, path, nil, "")

@@ -17,7 +17,7 @@ import (
 
 // peerRequest is a request to another node. One of its fields is set.
 type peerRequest struct {
-	Jobs    config.JobSums      `json:"jobs,omitempty"`    // in which jobs does the node differ?
+	Jobs    config.JobSums      `json:"jobs,omitzero"`     // in which jobs does the node differ?
 	Search  string              `json:"search,omitempty"`  // which lines of output have this text?
 	Among   httpapi.JobPatterns `json:"among,omitempty"`   // the jobs for Search
 	Tail    *httpapi.Tail       `json:"tail,omitempty"`    // what has a run printed since?
@@ -100,7 +100,12 @@ func (r records) Tail(ctx context.Context, node string, t httpapi.Tail) (httpapi
 
 // ask sends a request to another node and decodes the reply.
 func (a *Agent) ask(ctx context.Context, node string, q peerRequest) (out reply, err error) {
-	data, err := a.ledger.Question(ctx, node, q)
+	var data json.RawMessage
+	if !a.members.Outside(node) {
+		data, err = a.ledger.Question(ctx, node, q)
+	} else if data, err = json.Marshal(q); err == nil {
+		data, err = a.members.Ask(ctx, node, data)
+	}
 	switch {
 	case err != nil:
 		return out, err

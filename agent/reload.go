@@ -171,6 +171,7 @@ func (a *Agent) install(ctx context.Context, cfg *config.Config, plan *backendPl
 
 // endVoting removes the replica if cfg, which is in effect, needs none.
 func (a *Agent) endVoting(cfg *config.Config) {
+	seating{a}.configure(cfg, a.node())
 	if err := a.voting.settle(cfg, a.dataInUse); err != nil {
 		a.log.Warn("states from an earlier election cannot be removed", "error", err)
 	}

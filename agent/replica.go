@@ -3,8 +3,10 @@ package agent
 import (
 	"errors"
 	"fmt"
+	"sync/atomic"
 
 	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/agent/roster"
 	"github.com/yacron2/yacron2/gossip"
 	"github.com/yacron2/yacron2/gossip/states"
 )
@@ -16,19 +18,23 @@ import (
 // removed, and the next election starts with a fence. Guarded by Agent.change.
 type voting struct {
 	voter   gossip.Voter
-	replica *gossip.Replica // nil: none
+	replica *gossip.Replica             // nil: none
+	seat    atomic.Pointer[roster.Seat] // in effect if the cluster section has advertise
 	dataDir string
 	idle    bool // the configuration in effect has no election by gossip
 }
 
-// votesOn reports whether cfg has an election by gossip.
-func votesOn(cfg *config.Config) bool {
+// votesOn reports whether cfg has an election by gossip, and this node a vote in it.
+func (v *voting) votesOn(cfg *config.Config) bool {
+	if advertised(cfg) {
+		return len(v.seat.Load().Voters) > 0
+	}
 	return cfg.Cluster != nil && cfg.Cluster.Gossip != nil && cfg.Cluster.ElectLeader
 }
 
 // prepare opens the replica, if cfg needs one. After an error the node must not take part in an election.
 func (v *voting) prepare(cfg *config.Config, replica gossip.ReplicaConfig) (err error) {
-	if !votesOn(cfg) || v.replica != nil && !v.idle {
+	if !v.votesOn(cfg) || v.replica != nil && !v.idle {
 		return nil
 	}
 	// A replica from a reload that failed is older than the jobs that ran since.
@@ -42,7 +48,7 @@ func (v *voting) prepare(cfg *config.Config, replica gossip.ReplicaConfig) (err 
 
 // settle notes that cfg is in effect, and removes the replica unless cfg needs it. No manager may use it then.
 func (v *voting) settle(cfg *config.Config, dataDir string) error {
-	if v.idle, v.dataDir = !votesOn(cfg), dataDir; v.idle {
+	if v.idle, v.dataDir = !v.votesOn(cfg), dataDir; v.idle {
 		return v.close()
 	}
 	return nil
@@ -61,5 +67,11 @@ func (v *voting) close() (err error) {
 
 // prepareVoting opens the replica of the node, if cfg needs one.
 func (a *Agent) prepareVoting(cfg *config.Config, node string) error {
-	return a.voting.prepare(cfg, gossip.ReplicaConfig{NodeName: node, DataDir: a.dataInUse, Logger: a.logs.Root, Now: a.opts.now})
+	if advertised(cfg) && !advertised(a.config.Load()) { // later, only seating.reseat changes the seat
+		seating{a}.configure(cfg, node)
+		a.voting.seat.Store(new(a.members.Seat()))
+	}
+	return a.voting.prepare(cfg, gossip.ReplicaConfig{
+		NodeName: node, DataDir: a.dataInUse, Logger: a.logs.Root, Now: a.opts.now, First: advertised(cfg) && a.voting.seat.Load().Founds,
+	})
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/yacron2/yacron2/agent/metrics"
 	"github.com/yacron2/yacron2/agent/reporting"
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/gossip"
 	"github.com/yacron2/yacron2/internal/version"
 	"github.com/yacron2/yacron2/ledger"
 	"github.com/yacron2/yacron2/scheduler"
@@ -48,15 +49,16 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 	a.down.push("archive", func(context.Context) error { return a.archive.Close() })
 	// The replica may be opened later, and must be closed after the cluster has stopped.
 	a.down.push("replica", func(context.Context) error { return a.voting.close() })
-	if err := a.prepareVoting(cfg, a.node()); err != nil {
-		return err
-	}
 	a.settings = store.NewSettings()
 	a.settings.SetAlone(cfg.Cluster == nil)
 	a.down.push("settings", func(context.Context) error {
 		a.settings.Close()
 		return nil
 	})
+	a.members = seating{a}.newRoster()
+	if err := a.prepareVoting(cfg, a.node()); err != nil {
+		return err
+	}
 	reporter := report.New(report.Config{
 		Logger: log, Version: version.Version, Stdout: fileOf(a.opts.Stdout), Stderr: fileOf(a.opts.Stderr),
 	})
@@ -163,6 +165,7 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 		Records:      records{a},
 		Cluster:      clusterState{a.coordination, a},
 		Drains:       a.drains,
+		Members:      a.members,
 		Certificates: a.certificates,
 		Events:       a.events,
 		Log:          a.logs,
@@ -176,6 +179,7 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 	a.web = httpapi.NewServer(log.Named("http"), handler)
 	a.down.push("http", a.web.Stop)
 	a.down.push("cluster", a.stopCluster)
+	a.down.push("members", a.members.Stop)
 	a.down.push("ledger", func(ctx context.Context) error {
 		ctx, cancel := context.WithTimeout(ctx, recordsLimit)
 		defer cancel()
@@ -273,11 +277,16 @@ func (a *Agent) backendPlan(cfg *config.Config) *backendPlan {
 		return nil
 	}
 	if cluster.Gossip != nil {
-		replica := a.voting.replica
+		replica, seat := a.voting.replica, *a.voting.seat.Load()
+		var pinned *gossip.Pinned
+		if advertised(cfg) {
+			cluster, pinned = seating{a}.seated(*cluster, seat)
+		}
 		return &backendPlan{
 			cluster: cluster,
-			build:   func(set jobSet) (backend, error) { return a.newGossip(cluster, set, replica) },
-			check:   func(before *config.Cluster) error { return a.checkGossip(before, cluster) },
+			seat:    seat,
+			build:   func(set jobSet) (backend, error) { return a.newGossip(cluster, pinned, set, replica) },
+			check:   func(before *config.Cluster) error { return a.checkGossip(before, cluster, pinned) },
 		}
 	}
 	return &backendPlan{

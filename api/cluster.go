@@ -52,6 +52,13 @@ type Cluster struct {
 	Certificates []Certificate `json:"certificates,omitempty"`
 	// Troubles describes problems that keep this node from working, or soon will.
 	Troubles []string `json:"troubles,omitempty"`
+
+	// ClusterID and Roster are those of a cluster that was made by "yacron2 cluster init". Roster has all members,
+	// with this node. Peers and the counts above have only those with a vote.
+	ClusterID string         `json:"cluster_id,omitempty"`
+	Roster    []RosterMember `json:"roster,omitempty"`
+	// NoVote says why this node has no vote there, and so runs no Leader or PreferLeader job.
+	NoVote string `json:"no_vote,omitempty"`
 }
 
 // Certificate holds the expiry time of a certificate in use.

@@ -16,6 +16,12 @@ func advice(c *api.Cluster) []string {
 		return nil
 	}
 	list := each(c.Troubles, func(text string) string { return "On this node: " + text + "." })
+	if c.NoVote != "" {
+		list = append(list, "No Leader or PreferLeader job runs here: "+c.NoVote+".")
+	}
+	for _, m := range c.Roster {
+		list = append(list, textIf(m.Note != "" && (m.Name != c.NodeName || c.NoVote == ""), m.Name+" ("+m.Address+") "+m.Note+"."))
+	}
 	for _, name := range c.ConflictNames {
 		list = append(list, adviceOnName(c, name))
 	}
@@ -29,6 +35,7 @@ func advice(c *api.Cluster) []string {
 	switch {
 	case c.Lease != nil && !c.Quorate:
 		list = append(list, "The store is not responding: check the store, the network and this agent's log. Until then, Leader jobs do not run here.")
+	case c.NoVote != "":
 	case c.Lease == nil && c.ElectLeader && !c.Quorate:
 		list = append(list, fmt.Sprintf("Leader jobs do not run on this node until it agrees with %s. PreferLeader and EveryNode jobs still run.",
 			count(max(c.Quorum-1, 1), "other node")))
@@ -126,6 +133,9 @@ func adviceOnPeer(c *api.Cluster, p *api.Peer) string {
 			return name + " runs a version before 0.3, so the cluster is being upgraded. Upgrade that node too: until then, only the version that has a majority runs Leader jobs."
 		}
 	case api.PeerUntrusted:
+		if c.ClusterID != "" {
+			return fmt.Sprintf("%s and this node don't trust each other: %s. Check its address, and run `yacron2 members` there.", name, p.LastError)
+		}
 		return fmt.Sprintf("%s and this node don't trust each other: %s. On both nodes, check the clock and run `yacron2 tls inspect` on the files of cluster.tls.",
 			name, cmp.Or(string(p.LastError), "unknown error"))
 	case api.PeerAgreed:

@@ -24,6 +24,8 @@ they differ, any problems, and how to fix them.
   unreachable  cannot be contacted
   untrusted    one side rejected the other's certificate
   conflict     has the same name as the connected agent
+  no vote      has joined, and waits for the cluster's jobs or for a third node
+  voter        has a vote, while the connected agent has none
 
 CLOCK shows how far a node's clock is ahead. Leader jobs need clocks within 2
 seconds of each other. A quorum needs agreement in both directions, so read the
@@ -39,7 +41,8 @@ configured cluster is not running, 2 invalid usage.`)
 			ClusterSize: cluster.ClusterSize, Quorum: cluster.Quorum, Quorate: cluster.Quorate,
 			Leader: cluster.Leader, Members: members(&cluster), Drained: cluster.Drained, Advice: advice(&cluster),
 		}
-		if slices.ContainsFunc(cluster.Peers, func(p api.Peer) bool { return p.Status == api.PeerSyncing || p.Status == api.PeerDrifted }) {
+		if slices.ContainsFunc(cluster.Peers, func(p api.Peer) bool { return p.Status == api.PeerSyncing || p.Status == api.PeerDrifted }) ||
+			slices.ContainsFunc(cluster.Roster, func(m api.RosterMember) bool { return m.JobSetID != "" && m.JobSetID != cluster.JobSetID }) {
 			result.Differences, _ = c.client.Differences(ctx) // older agents cannot tell, and the list is useful without it
 		}
 		return cmp.Or(show(c, result, err, func(result membership) {
@@ -102,6 +105,12 @@ func members(cluster *api.Cluster) []member {
 			Host: api.NullString(p.Host), Node: p.NodeName, Status: p.Status, JobSetID: p.JobSetID,
 			LastSeen: p.LastSeen, LastError: p.LastError, Stopping: p.Stopping, Clock: p.Clock, Tags: p.Tags,
 		})
+	}
+	for _, m := range cluster.Roster {
+		row := member{Host: api.NullString(m.Address), Node: api.NullString(m.Name), Status: cmp.Or(textIf(m.Vote, "voter"), "no vote"), JobSetID: api.NullString(m.JobSetID)}
+		if !slices.ContainsFunc(list, func(listed member) bool { return listed.Node == row.Node }) {
+			list = append(list, row)
+		}
 	}
 	for i, m := range list {
 		list[i].Drained = drainOf(cluster, string(m.Node)) != nil
@@ -252,6 +261,8 @@ type leadership struct {
 // quorumText says whether there is a majority, and by how much.
 func quorumText(c *api.Cluster) string {
 	switch {
+	case c.NoVote != "" && len(c.Peers) == 0:
+		return "this node has no vote"
 	case c.Lease != nil && c.Quorate:
 		return "the store is reachable"
 	case c.Lease != nil:
@@ -274,6 +285,8 @@ func leaderText(c *api.Cluster) string {
 		return "none, leader election is off: every node runs every job"
 	case c.Distribution == api.Spread:
 		return "none, jobs are spread over the nodes: each has its own owner"
+	case c.Leader == "" && c.NoVote != "":
+		return "not known to a node without a vote"
 	case c.Leader == "":
 		return "none"
 	case c.IsLeader:

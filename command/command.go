@@ -49,6 +49,7 @@ const (
 	argNode // one node, or none
 	argPaths
 	argShell
+	argToken
 	argSubcommand
 )
 

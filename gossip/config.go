@@ -43,6 +43,8 @@ type Config struct {
 	CAFile, CertFile, KeyFile string
 	// VerifyPeerNames refuses clients whose certificate names no configured peer.
 	VerifyPeerNames bool
+	// Pinned replaces the files if it is not nil.
+	Pinned *Pinned
 
 	// Interval is the time from one scheduled round to the next, DriftAfter the number
 	// of rounds after which another job set counts as drift. Retune replaces both.
@@ -122,7 +124,7 @@ func (c *Config) setDefaults() {
 func listenTCP(addr string) (net.Listener, error) { return net.Listen(bind.TCP(addr)) }
 
 func (c *Config) credentials() *credentials {
-	return &credentials{caFile: c.CAFile, certFile: c.CertFile, keyFile: c.KeyFile}
+	return &credentials{pinned: c.Pinned, caFile: c.CAFile, certFile: c.CertFile, keyFile: c.KeyFile}
 }
 
 // Validate reports everything that is wrong with c, one error each, joined.
@@ -154,7 +156,7 @@ func (c *Config) Validate() error {
 	for _, f := range []struct{ what, path string }{
 		{"CA", c.CAFile}, {"certificate", c.CertFile}, {"key", c.KeyFile},
 	} {
-		if f.path == "" {
+		if f.path == "" && c.Pinned == nil {
 			bad("no %s file", f.what)
 		}
 	}

@@ -42,6 +42,7 @@ type material struct {
 // never replace it.
 type credentials struct {
 	caFile, certFile, keyFile string
+	pinned                    *Pinned // if it is not nil, there are no files and no material
 
 	mu      sync.Mutex // one refresh at a time
 	newest  pemFiles   // valid or not; empty if unreadable
@@ -67,6 +68,9 @@ func (c *credentials) refresh() (changed bool, err error) {
 
 // load is refresh, but also returns an error that was returned before.
 func (c *credentials) load() error {
+	if c.pinned != nil {
+		return nil
+	}
 	_, _ = c.refresh()
 	return c.problem.load()
 }
@@ -146,6 +150,9 @@ func parsePool(data []byte) (pool *x509.CertPool, ends time.Time, err error) {
 // material, so rotation needs no restart. Resumption is disabled because it would skip the check
 // against the current CA.
 func (c *credentials) serverConfig(verify func(tls.ConnectionState) error) *tls.Config {
+	if c.pinned != nil {
+		return c.pinned.serverConfig()
+	}
 	return &tls.Config{MinVersion: tls.VersionTLS13, GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) {
 		m := c.get()
 		return &tls.Config{
@@ -160,9 +167,11 @@ func (c *credentials) serverConfig(verify func(tls.ConnectionState) error) *tls.
 	}}
 }
 
-// clientConfig returns the TLS configuration of one dial to a peer whose certificate
-// must name server.
-func (c *credentials) clientConfig(server string) *tls.Config {
+// clientConfig returns the TLS configuration of one dial to the configured peer at host.
+func (c *credentials) clientConfig(host string) *tls.Config {
+	if c.pinned != nil {
+		return c.pinned.clientConfig(host)
+	}
 	m := c.get()
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13,
@@ -170,16 +179,43 @@ func (c *credentials) clientConfig(server string) *tls.Config {
 		// which could then only complain that there is none.
 		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &m.cert, nil },
 		RootCAs:              m.pool,
-		ServerName:           server,
+		ServerName:           serverName(host),
 		NextProtos:           []string{protoGossip},
 	}
+}
+
+// own returns this node's certificate.
+func (c *credentials) own() []byte {
+	if c.pinned != nil {
+		return c.pinned.Certificate.Certificate[0]
+	}
+	return c.get().cert.Certificate[0]
+}
+
+// names reports whether a certificate that has been verified is that of the configured peer at host.
+func (c *credentials) names(leaf *x509.Certificate, host string) bool {
+	if c.pinned != nil {
+		return c.pinned.verify(leaf, host) == nil
+	}
+	return leaf.VerifyHostname(serverName(host)) == nil
+}
+
+// verify checks the certificates of the configured peer at host again, or those of a client if host is "".
+func (c *credentials) verify(chain []*x509.Certificate, host string) error {
+	switch {
+	case c.pinned != nil:
+		return c.pinned.verify(chain[0], host)
+	case host == "":
+		return verifyChain(chain, c.get().pool, "", x509.ExtKeyUsageClientAuth)
+	}
+	return verifyChain(chain, c.get().pool, serverName(host), x509.ExtKeyUsageServerAuth)
 }
 
 // ReloadCertificates checks the certificate files now and renews the sessions if they changed. If the
 // files are unusable, it changes nothing and returns an error.
 func (m *Manager) ReloadCertificates() error {
 	if m.creds.get() == nil {
-		return nil // Start will read them
+		return nil // Start will read them, or there are none
 	}
 	changed, err := m.creds.refresh()
 	if err != nil {
@@ -195,7 +231,7 @@ func (m *Manager) ReloadCertificates() error {
 }
 
 // CertificateExpiry returns the expiry of this node's current certificate and the earliest expiry of its
-// trusted CAs. Both are zero before Start.
+// trusted CAs. Both are zero before Start, and with Config.Pinned.
 func (m *Manager) CertificateExpiry() (own, authority time.Time) {
 	if c := m.creds.get(); c != nil && c.cert.Leaf != nil {
 		return c.cert.Leaf.NotAfter, c.poolExpiry

@@ -50,7 +50,7 @@ func (l *link) fallbackAddresses() []string {
 	var found []string
 	_, port, _ := net.SplitHostPort(l.host)
 	for _, s := range slices.Backward(l.m.registry.list(func(s *session) bool {
-		return !s.outgoing && s.certified(l.server)
+		return !s.outgoing && l.certified(s.chain[0])
 	})) {
 		host, _, err := net.SplitHostPort(s.remote)
 		if address := net.JoinHostPort(host, port); err == nil && len(found) < callers && !slices.Contains(found, address) {
@@ -72,7 +72,7 @@ func (l *link) connectTo(ctx context.Context, slot *slot, address string) error 
 		return err
 	}
 	slot.extend(slotHandshake)
-	conn := tls.Client(raw, l.m.creds.clientConfig(l.server))
+	conn := tls.Client(raw, l.m.creds.clientConfig(l.host))
 	instance, err := l.handshake(ctx, conn)
 	if err == nil {
 		err = l.admit(instance, conn.ConnectionState().PeerCertificates[0], address == l.host)
@@ -109,7 +109,7 @@ func (l *link) handshake(ctx context.Context, conn *tls.Conn) (string, error) {
 // two names would lower the quorum. resolved is false for a fallback address.
 func (l *link) admit(instance string, leaf *x509.Certificate, resolved bool) error {
 	if instance == l.m.cfg.InstanceID {
-		if !bytes.Equal(leaf.Raw, l.m.creds.get().cert.Certificate[0]) {
+		if !bytes.Equal(leaf.Raw, l.m.creds.own()) {
 			return &trustError{"it claims this node's instance ID"}
 		}
 		return errSelf
@@ -118,7 +118,7 @@ func (l *link) admit(instance string, leaf *x509.Certificate, resolved bool) err
 	// matches no other peer.
 	if !resolved && l.instance() != instance {
 		for _, other := range l.m.links {
-			if other != l && leaf.VerifyHostname(other.server) == nil {
+			if other != l && other.certified(leaf) {
 				return &trustError{"its certificate also matches peer " + other.host}
 			}
 		}
@@ -126,7 +126,7 @@ func (l *link) admit(instance string, leaf *x509.Certificate, resolved bool) err
 	// The instance ID of another host needs a certificate for that host too: both are then addresses of one
 	// process.
 	for _, s := range l.m.registry.list(func(s *session) bool { return s.outgoing && s.host != l.host && s.instance == instance }) {
-		if leaf.VerifyHostname(serverName(s.host)) != nil {
+		if !l.m.creds.names(leaf, s.host) {
 			return &trustError{"it claims the instance ID of " + s.host}
 		}
 	}

@@ -20,6 +20,8 @@
 //	    't'            questions of one byte for the time, 16 bytes in answer to each
 //	    's'            messages of the store, u32 length before each; one per session
 //
+// With [Pinned], a list of public keys replaces the CA, and ALPN has a third protocol, which keeps that list.
+//
 // The instance ID of a configured host comes only from the hello of the session dialled to that host.
 //
 // # Attestation

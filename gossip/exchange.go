@@ -45,6 +45,12 @@ func (l *link) exchange() error {
 			return err
 		}
 	}
+	if p, r := l.m.cfg.Pinned, &l.known.report; p != nil {
+		if r.NodeName != p.Names[l.host] {
+			return &trustError{"it has the key of " + p.Names[l.host] + ", but another name"}
+		}
+		r.Size = 0 // all nodes follow one list, so a peer with another size is only behind or ahead
+	}
 	l.m.count("exchange", "done")
 	l.failed = 0
 	if r := &l.known.report; len(r.RanRebootJobs) > 0 {

@@ -25,11 +25,10 @@ const (
 // link is this node's own connection to one configured peer: it keeps a session open,
 // exchanges state over it, and writes the peer's row.
 type link struct {
-	m      *Manager
-	row    int
-	host   string
-	server string       // the name that the certificate must carry
-	bound  atomic.Value // see instance
+	m     *Manager
+	row   int
+	host  string
+	bound atomic.Value // see instance
 
 	kick    chan struct{}   // dial now
 	want    chan struct{}   // an extra exchange
@@ -60,7 +59,7 @@ type roundCall struct {
 
 func newLink(m *Manager, row int, host string) *link {
 	return &link{
-		m: m, row: row, host: host, server: serverName(host), pace: newPace(len(m.cfg.Peers)),
+		m: m, row: row, host: host, pace: newPace(len(m.cfg.Peers)),
 		kick: make(chan struct{}, 1), want: make(chan struct{}, 1), renew: make(chan struct{}, 1),
 		compare: make(chan struct{}, 1), rounds: make(chan *roundCall, 1),
 	}
@@ -72,7 +71,13 @@ func (l *link) instance() string {
 	return id
 }
 
+// certified reports whether a verified certificate is that of the configured host.
+func (l *link) certified(leaf *x509.Certificate) bool { return l.m.creds.names(leaf, l.host) }
+
 func (l *link) bind(instance string, certExpiry time.Time) {
+	if l.m.cfg.Pinned != nil {
+		certExpiry = time.Time{} // it does not count
+	}
 	l.m.table.bind(l.row, certExpiry)
 	l.bound.Store(instance)
 }
@@ -190,7 +195,7 @@ func (l *link) serve(ctx context.Context) error {
 // one, so rotation leaves no gap. After an error there is no usable session.
 func (l *link) reverify(ctx context.Context) error {
 	chain := l.session.chain
-	bad := verifyChain(chain, l.m.creds.get().pool, l.server, x509.ExtKeyUsageServerAuth)
+	bad := l.m.creds.verify(chain, l.host)
 	if bad == nil && !l.stale && time.Until(chain[0].NotAfter) >= renewBefore {
 		return nil
 	}

@@ -95,14 +95,17 @@ func (l *listener) serve(ctx context.Context, raw net.Conn, config *tls.Config, 
 		linger(raw)
 		return
 	}
-	if conn.ConnectionState().NegotiatedProtocol == protoGossip {
+	switch conn.ConnectionState().NegotiatedProtocol {
+	case protoGossip:
 		l.m.serveInbound(conn, authenticated)
-		return
-	}
-	select {
-	case l.https <- conn:
-	case <-ctx.Done():
-		conn.Close()
+	case protoHTTP, "":
+		select {
+		case l.https <- conn:
+		case <-ctx.Done():
+			conn.Close()
+		}
+	default:
+		l.m.cfg.Pinned.Roster.Serve(l.m.ctx, conn)
 	}
 }
 
@@ -129,7 +132,7 @@ func (m *Manager) serveInbound(conn *tls.Conn, authenticated func()) {
 	m.registry.add(s)
 	// An incoming session proves that the peer is up, so dial it now.
 	for _, l := range m.links {
-		if s.certified(l.server) {
+		if l.certified(s.chain[0]) {
 			notify.Send(l.kick)
 		}
 	}
@@ -138,9 +141,8 @@ func (m *Manager) serveInbound(conn *tls.Conn, authenticated func()) {
 
 // reverifyInbound closes inbound sessions whose client certificate is no longer accepted.
 func (m *Manager) reverifyInbound() {
-	pool := m.creds.get().pool
 	for _, s := range m.registry.list(func(s *session) bool { return !s.outgoing }) {
-		err := verifyChain(s.chain, pool, "", x509.ExtKeyUsageClientAuth)
+		err := m.creds.verify(s.chain, "")
 		if err == nil {
 			err = m.checkNames(s.chain[0])
 		}
@@ -154,7 +156,7 @@ func (m *Manager) reverifyInbound() {
 // checkNames applies VerifyPeerNames to a client's certificate, which chains to the CA
 // already.
 func (m *Manager) checkNames(leaf *x509.Certificate) error {
-	if !m.cfg.VerifyPeerNames || slices.ContainsFunc(m.links, func(l *link) bool { return leaf.VerifyHostname(l.server) == nil }) {
+	if !m.cfg.VerifyPeerNames || slices.ContainsFunc(m.links, func(l *link) bool { return l.certified(leaf) }) {
 		return nil
 	}
 	return &trustError{"its certificate names none of the configured peers"}

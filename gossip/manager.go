@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sync/singleflight"
 
 	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/core/register"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/gossip/states"
 	"github.com/yacron2/yacron2/internal/notify"
@@ -35,7 +36,10 @@ type Manager struct {
 	voter    *Voter
 	replica  *Replica // nil without an election
 	holders  atomic.Pointer[map[core.Holder]string]
-	ranHere  sync.Map // set of the oneShot values passed to MarkRebootRan
+	// storeMembers and held are used with Config.Pinned.
+	storeMembers atomic.Pointer[register.Members]
+	held         chan struct{}
+	ranHere      sync.Map // set of the oneShot values passed to MarkRebootRan
 
 	dials, exchanges slots
 
@@ -83,11 +87,11 @@ func New(cfg Config) (*Manager, error) {
 	m := &Manager{
 		cfg: cfg, log: cfg.Logger.Named("gossip"), creds: cfg.credentials(), voter: cmp.Or(cfg.Voter, new(Voter)),
 		dials: make(slots, maxDials), exchanges: make(slots, maxExchanges),
-		updates: make(chan struct{}, 1), retuned: make(chan struct{}, 1),
+		updates: make(chan struct{}, 1), retuned: make(chan struct{}, 1), held: make(chan struct{}, 1),
 	}
 	m.summaries.Store(&snapshot{})
 	m.interval.Store(int64(cfg.Interval))
-	if cfg.ElectLeader {
+	if cfg.ElectLeader && cfg.Pinned.votes() {
 		m.replica = cmp.Or(cfg.Replica, newReplica(ReplicaConfig{NodeName: cfg.NodeName, Logger: cfg.Logger, Now: cfg.Now}, nil, states.Content{}))
 	}
 	m.voter.change(func(o *election.OneShots) { o.SetJobSet(cfg.JobSetID) })
@@ -117,6 +121,10 @@ func (m *Manager) Start(ctx context.Context) error {
 	if err := m.creds.load(); err != nil {
 		return fmt.Errorf("load the cluster certificates: %w", err)
 	}
+	if p := m.cfg.Pinned; p != nil && p.Certificate.PrivateKey == nil {
+		m.log.Error("this node runs no Leader or PreferLeader job", "reason", p.Barred)
+		return nil
+	}
 	ln, err := m.cfg.listen(m.cfg.Listen)
 	if err != nil {
 		return fmt.Errorf("listen for peers: %w", err)
@@ -138,6 +146,9 @@ func (m *Manager) Start(ctx context.Context) error {
 	m.wg.Go(func() { m.runRounds(ctx) })
 	m.wg.Go(func() { m.announce(ctx) })
 	m.wg.Go(func() { m.watch(ctx) })
+	if m.cfg.Pinned != nil {
+		m.wg.Go(func() { m.endHolds(ctx) })
+	}
 	if n := len(m.links) + 1; m.cfg.ElectLeader && n > 2 && n%2 == 0 {
 		m.log.Warn("an even number of nodes tolerates no more failures than one node less", "size", n)
 	}

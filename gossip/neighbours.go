@@ -62,7 +62,11 @@ func nameHosts(self string, peers []election.Peer, before map[string]string, agr
 // reroute follows the view that was computed last. In a large cluster, computing one for each event costs too much.
 func (r *Replica) reroute() {
 	peers := r.m.table.viewNow.Load().Peers()
-	if names := nameHosts(r.cfg.NodeName, peers, r.names, r.node.Members().Version > 0); !maps.Equal(names, r.names) {
+	names, pinned := nameHosts(r.cfg.NodeName, peers, r.names, r.node.Members().Version > 0), r.m.cfg.Pinned
+	if pinned != nil {
+		names = pinned.Names
+	}
+	if !maps.Equal(names, r.names) {
 		r.names, r.renamed = names, true
 	}
 	configured, before := []string{r.cfg.NodeName}, r.routes
@@ -78,6 +82,9 @@ func (r *Replica) reroute() {
 			r.routes[name], r.senders[p.InstanceID] = route{r.m.links[i], p.InstanceID, p.Skew.TooFar()}, name
 		}
 		configured = append(configured, name)
+	}
+	if pinned != nil {
+		configured = slices.Clone(pinned.Voters) // a peer that gives up its vote must answer until it has left
 	}
 	if slices.Sort(configured); !slices.Equal(configured, r.configured) {
 		r.configured = configured

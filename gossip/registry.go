@@ -38,7 +38,7 @@ func (r *registry) bound(instance string) bool { return len(r.linksTo(instance))
 // authentic reports whether the other end is the instance that a configured host is bound to. An inbound
 // session must show a certificate for that host, or any member could impersonate any other.
 func (r *registry) authentic(s *session) bool {
-	return slices.ContainsFunc(r.linksTo(s.instance), func(l *link) bool { return s.outgoing || s.certified(l.server) })
+	return slices.ContainsFunc(r.linksTo(s.instance), func(l *link) bool { return s.outgoing || l.certified(s.chain[0]) })
 }
 
 // add registers a session. If that exceeds a limit on inbound sessions, it closes the oldest one under

@@ -27,7 +27,8 @@ const (
 	roundTripLimit = time.Second
 	recoverAfter   = 15 * time.Second
 	lockWait       = 5 * time.Second
-	storeLogEvery  = time.Minute // between two log lines about a disk that fails
+	firstAge       = 24 * time.Hour // of the disk with ReplicaConfig.First: longer than any firing can be late
+	storeLogEvery  = time.Minute    // between two log lines about a disk that fails
 
 	// Beats follow a change of the connections soon, and other events a little later; both later in a large
 	// cluster. While nothing happens, a beat only looks for keys to refill and is not sent.
@@ -42,6 +43,8 @@ type ReplicaConfig struct {
 	DataDir  string           // "": it is kept in memory only
 	Logger   hclog.Logger     // nil: silent
 	Now      func() time.Time // the wall clock; nil is time.Now
+	// First is set for the only node of a new cluster. It has forgotten nothing, so it starts without a fence.
+	First bool
 
 	recoverAfter time.Duration // overridden by tests
 }
@@ -93,6 +96,9 @@ func newReplica(cfg ReplicaConfig, file *states.File, c states.Content) *Replica
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}
+	if cfg.First {
+		c.Age = max(c.Age, millis(firstAge))
+	}
 	r := &Replica{
 		cfg: cfg, log: cmp.Or(cfg.Logger, hclog.NewNullLogger()).Named("gossip"), started: time.Now(),
 		events: make(chan func(), maxEvents), viewChanged: make(chan struct{}, 1), file: file, aged: c.Age, stored: c.Age, logged: c.Members.Version,
@@ -137,7 +143,11 @@ func (r *Replica) attach(m *Manager) {
 	r.m, r.beatAt = m, 0
 	r.outlets, r.inlets = make(map[string]*outlet), make(map[string]*inlet)
 	r.readClock()
+	if p := m.cfg.Pinned; p != nil {
+		r.node.Receive(register.Message{Members: p.Store}, r.now)
+	}
 	r.reroute()
+	m.noteStoreMembers(r.node.Members())
 	if m.watcher != nil {
 		r.watcher = m.watcher
 		r.node.Replay()
@@ -255,7 +265,7 @@ func (r *Replica) beatWithin(d time.Duration) {
 // survey publishes whether a majority would answer a request now, and returns whether one is connected.
 func (r *Replica) survey() (connected bool) {
 	list := r.node.Members()
-	if list.Version != r.logged {
+	if r.m.noteStoreMembers(list); list.Version != r.logged {
 		r.logged = list.Version
 		r.log.Info("the members of the store have changed", "nodes", sanitize(strings.Join(slices.Sorted(slices.Values(list.Nodes)), ",")), "version", list.Version)
 	}

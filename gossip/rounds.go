@@ -52,7 +52,7 @@ func (m *Manager) check() {
 	if err := m.ReloadCertificates(); err != nil {
 		m.log.Warn("cannot reload certificates; keeping the previous ones", "error", err)
 	}
-	if ends, _ := m.CertificateExpiry(); time.Until(ends) < expiryWarning {
+	if ends, _ := m.CertificateExpiry(); !ends.IsZero() && time.Until(ends) < expiryWarning {
 		if _, ok := m.expiryLog.allow(time.Now(), expiryEvery); ok {
 			m.log.Warn("this node's certificate expires soon", "at", ends.UTC().Format(time.RFC3339))
 		}

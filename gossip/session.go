@@ -140,9 +140,6 @@ func (s *session) wait() { s.wg.Wait() }
 // over reports whether the session has ended.
 func (s *session) over() bool { return s.ctx.Err() != nil }
 
-// certified reports whether the other end's certificate is valid for a host.
-func (s *session) certified(host string) bool { return s.chain[0].VerifyHostname(host) == nil }
-
 // fail ends the session after an error of a stream or ping. If yamux has shut down, that caused the error,
 // and accept knows the reason.
 func (s *session) fail(err error) {

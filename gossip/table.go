@@ -58,8 +58,14 @@ func newTable(c *Config, ran func() *oneShots) *table {
 		reports: make([]wireState, reportsKept+len(c.Peers)),
 		newer:   make(chan struct{}),
 	}
+	var names map[string]string
+	if p := c.Pinned; p != nil {
+		if t.own.Barred, t.own.Hold, names = p.Barred, true, p.Names; !p.votes() {
+			t.own.ConfiguredSize = 2 // so it has no quorum
+		}
+	}
 	for _, host := range c.Peers {
-		t.rows = append(t.rows, row{peer: election.Peer{Host: host, Status: election.StatusUnknown}})
+		t.rows = append(t.rows, row{peer: election.Peer{Host: host, NodeName: names[host], Status: election.StatusUnknown}})
 	}
 	t.compute()
 	return t

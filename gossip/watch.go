@@ -26,6 +26,9 @@ func (m *Manager) watch(ctx context.Context) {
 			notify.Send(m.replica.viewChanged)
 		}
 		notify.Send(m.updates)
+		if p := m.cfg.Pinned; p != nil {
+			p.Roster.Changed()
+		}
 		w.logChanges(v)
 		sleep(ctx, perExtraPeers(n, viewGap))
 		select {

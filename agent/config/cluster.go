@@ -2,6 +2,7 @@ package config
 
 import (
 	"cmp"
+	"errors"
 	"slices"
 	"strconv"
 	"strings"
@@ -55,7 +56,7 @@ func (l *loader) cluster(s *node) *Cluster {
 	if c.Backend == backendKubernetes {
 		tlsHint = "remove the key: certificates come from the service account or the kubeconfig"
 	}
-	l.noEffect(s, "cluster.", when, "remove the key", "listen")
+	l.noEffect(s, "cluster.", when, "remove the key", "advertise", "listen")
 	l.noEffect(s, "cluster.", when, tlsHint, "tls")
 	l.noEffect(s, "cluster.", when, "remove the key", "peers", "interval", "driftAfter", "verifyPeerNames")
 	return c
@@ -79,10 +80,14 @@ func (l *loader) nodeName(c *Cluster, s *node) {
 func (l *loader) gossip(c *Cluster, s *node) {
 	g := &Gossip{}
 	c.Gossip = g
-	for _, key := range []string{"listen", "tls", "peers", "interval", "driftAfter"} {
+	for _, key := range []string{"advertise", "listen", "tls", "peers", "interval", "driftAfter"} {
 		if n := s.get(key); n != nil && n.kind != clusterKeys.key(key).nodeKind() {
 			return // further checks would report misleading errors
 		}
+	}
+	if s.get("advertise") != nil {
+		l.advertised(c, s)
+		return
 	}
 	for _, need := range [][2]string{
 		{"listen", "e.g. listen: 0.0.0.0:8443"},
@@ -106,6 +111,34 @@ func (l *loader) gossip(c *Cluster, s *node) {
 	l.watch(g.CAFile)
 	l.watch(g.CertFile)
 	l.peers(c, s)
+}
+
+// advertised reads the section of a node whose data directory has the peers and the key.
+func (l *loader) advertised(c *Cluster, s *node) {
+	g := c.Gossip
+	l.decode(s, clusterKeys, "cluster.", g)
+	for _, key := range []string{"tls", "peers"} {
+		if n := s.get(key); n != nil {
+			l.fail(n.pos, "cluster."+key, spell(n, key)+" cannot be combined with advertise: the dataDir has the members and their keys", "remove one of the two")
+		}
+	}
+	if n := s.get("electLeader"); n != nil && !c.ElectLeader {
+		l.fail(n.pos, "cluster.electLeader", "a cluster with advertise always elects a leader", "remove the key")
+	}
+	l.noEffect(s, "cluster.", "with advertise", "remove the key", "verifyPeerNames")
+	c.ElectLeader, g.VerifyPeerNames = true, false
+	host, port, err := splitHostPort(g.Advertise)
+	if err == nil && isWildcard(host) {
+		err = errors.New("other nodes cannot connect to a wildcard")
+	}
+	if err != nil {
+		l.fail(s.get("advertise").pos, "cluster.advertise", "advertise "+quote(g.Advertise)+": "+err.Error(), "e.g. node-a.example.com:9443")
+	}
+	if n := s.get("listen"); n == nil {
+		g.Listen = "*:" + strconv.Itoa(port)
+	} else if _, _, err := splitHostPort(g.Listen); err != nil {
+		l.fail(n.pos, "cluster.listen", "listen "+quote(g.Listen)+": "+err.Error(), "e.g. 0.0.0.0:9443")
+	}
 }
 
 // Limits of one tag and of all tags joined by spaces, in bytes. Peers reject longer ones.

@@ -150,6 +150,7 @@ type Cluster struct {
 // Gossip configures the gossip backend.
 type Gossip struct {
 	Listen          string   // host:port; the host may be a wildcard
+	Advertise       string   // host:port; if it is set, the data directory has the peers and the key
 	Peers           []string // host:port, without repeats and entries that are this node
 	CAFile          string
 	CertFile        string

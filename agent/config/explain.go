@@ -52,6 +52,8 @@ func explain(cfg *Config, jobs []rawJob, top *node) *Explanation {
 	x := explainer{}
 	if cfg.Cluster != nil && cfg.Cluster.Gossip == nil {
 		x.skip = map[string]bool{"cluster.interval": true, "cluster.driftAfter": true, "cluster.verifyPeerNames": true, "cluster.electLeader": true}
+	} else if cfg.Cluster != nil && cfg.Cluster.Gossip.Advertise != "" {
+		x.skip = map[string]bool{"cluster.verifyPeerNames": true, "cluster.electLeader": true}
 	}
 	x.value("", fileKeys.without("include", "defaults", "jobs"), top)
 	all := &Explanation{Settings: x.values}

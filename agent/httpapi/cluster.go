@@ -19,6 +19,7 @@ func (h *handler) cluster(w http.ResponseWriter, r *http.Request) error {
 	if c.Enabled {
 		c.Certificates, c.Troubles = h.Certificates(), h.Cluster.Troubles()
 		c.Drained = h.apiDrains(r)
+		addRoster(&c, h.Members.Status())
 		if h.Loaded().Failure != nil {
 			c.Troubles = append(c.Troubles, "the last reload failed, and the previous configuration stays in effect: run yacron2 reload to see the errors")
 		}
@@ -167,6 +168,11 @@ func (h *handler) differences(w http.ResponseWriter, r *http.Request) error {
 			}
 		}
 	}
+	for _, m := range h.Members.Status().Members {
+		if h.Members.Outside(m.Name) && m.JobSet != "" && m.JobSet != h.Current().JobSetID && len(answer) < maxCompared {
+			answer = append(answer, api.Differences{Node: m.Name})
+		}
+	}
 	var asked sync.WaitGroup
 	for i := range answer {
 		asked.Go(func() { answer[i] = h.compare(r, answer[i].Node) })
@@ -178,8 +184,15 @@ func (h *handler) differences(w http.ResponseWriter, r *http.Request) error {
 // compare asks a node how its jobs differ from those of this one.
 func (h *handler) compare(r *http.Request, node string) api.Differences {
 	d, err := h.Records.Differences(r.Context(), node)
-	out := api.Differences{Node: node, Missing: visibleNames(r, d.Missing), Extra: visibleNames(r, d.Extra), Error: errorText(err)}
-	jobs := h.visibleJobs(r)
+	d.Missing, d.Extra = visibleNames(r, d.Missing), visibleNames(r, d.Extra)
+	out := Differences(h.visibleJobs(r), d)
+	out.Node, out.Error = node, errorText(err)
+	return out
+}
+
+// Differences converts what another node has answered about the jobs of this one.
+func Differences(jobs []*scheduler.Job, d config.JobDifferences) api.Differences {
+	out := api.Differences{Missing: d.Missing, Extra: d.Extra}
 	for _, name := range slices.Sorted(maps.Keys(d.Changed)) {
 		if i := slices.IndexFunc(jobs, func(j *scheduler.Job) bool { return j.Name == name }); i >= 0 {
 			out.Changed = append(out.Changed, api.ChangedJob{Job: name, Keys: config.ChangedKeys(jobs[i], d.Changed[name])})

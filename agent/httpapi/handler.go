@@ -12,6 +12,7 @@ import (
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/drain"
 	"github.com/yacron2/yacron2/agent/logging"
+	"github.com/yacron2/yacron2/agent/roster"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/gossip"
@@ -35,6 +36,7 @@ type Config struct {
 	Records      Records
 	Cluster      Cluster
 	Drains       *drain.List
+	Members      *roster.Node
 	Certificates func() []api.Certificate // in use
 	Events       *Events
 	Log          *logging.Log
@@ -176,6 +178,11 @@ func (h *handler) routes() router {
 		{method: http.MethodGet, pattern: "/monitor", handler: h.monitor, scope: scopeOperate},
 		{method: http.MethodGet, pattern: "/cluster", handler: h.cluster, limited: filters},
 		{method: http.MethodGet, pattern: "/cluster/differences", handler: h.differences, limited: filters},
+		{method: http.MethodGet, pattern: "/cluster/invitations", handler: h.invitations, scope: scopeAdmin},
+		{method: http.MethodPost, pattern: "/cluster/invite", handler: changeOfMembers(h, "name, ttl and replace", h.invite), scope: scopeAdmin},
+		{method: http.MethodPost, pattern: "/cluster/revoke", handler: changeOfMembers(h, "name", h.revoke), scope: scopeAdmin},
+		{method: http.MethodPost, pattern: "/cluster/remove", handler: changeOfMembers(h, "name and force", h.remove), scope: scopeAdmin},
+		{method: http.MethodPost, pattern: "/cluster/recover", handler: changeOfMembers(h, "keep", h.recover), scope: scopeAdmin},
 		{method: http.MethodGet, pattern: "/fleet", handler: h.fleet, limited: filters},
 		{method: http.MethodGet, pattern: "/openapi.yaml", handler: h.description, limited: noJobs},
 		{method: http.MethodGet, pattern: pathMetrics, handler: h.metrics, on: h.metricsOn, limited: refused},

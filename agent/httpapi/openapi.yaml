@@ -954,6 +954,119 @@ paths:
         "421": {$ref: "#/components/responses/Misdirected"}
         "429": {$ref: "#/components/responses/TooMany"}
 
+  /cluster/invite:
+    post:
+      operationId: invite
+      tags: [cluster]
+      summary: Create a token with which one node can join.
+      description: Requires the scope admin.
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                name: {type: string}
+                ttl: {type: number, description: "Seconds, up to 30 days. The default is an hour."}
+                replace: {type: boolean, description: Remove the member of that name first.}
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Invitation"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "409": {$ref: "#/components/responses/Refused"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/TooMany"}
+        "503": {$ref: "#/components/responses/Unconfirmed"}
+
+  /cluster/invitations:
+    get:
+      operationId: getInvitations
+      tags: [cluster]
+      summary: The open invitations, without their tokens.
+      description: Requires the scope admin.
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Invitation"}}}}}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "409": {$ref: "#/components/responses/Refused"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/TooMany"}
+
+  /cluster/revoke:
+    post:
+      operationId: revoke
+      tags: [cluster]
+      summary: Withdraw an invitation.
+      description: Requires the scope admin.
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                name: {type: string}
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {type: object, additionalProperties: false}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "409": {$ref: "#/components/responses/Refused"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/TooMany"}
+        "503": {$ref: "#/components/responses/Unconfirmed"}
+
+  /cluster/remove:
+    post:
+      operationId: removeMember
+      tags: [cluster]
+      summary: Remove a member and revoke its key.
+      description: Requires the scope admin. behind names the members that still accept the key.
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                name: {type: string}
+                force: {type: boolean, description: Allows removing one of three voters.}
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {type: object, additionalProperties: false, properties: {behind: {type: array, items: {type: string}}}}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "409": {$ref: "#/components/responses/Refused"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/TooMany"}
+        "503": {$ref: "#/components/responses/Unconfirmed"}
+
+  /cluster/recover:
+    post:
+      operationId: recover
+      tags: [cluster]
+      summary: Continue with the reachable members after a majority is lost for good.
+      description: Requires the scope admin. If the lost nodes still run, jobs can run twice.
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                keep: {type: array, description: "The survivors of an earlier response. Without it, nothing is changed.", items: {type: string}}
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {type: object, required: [survivors], additionalProperties: false, properties: {survivors: {type: array, items: {type: string}}, lost: {type: array, items: {type: string}}}}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "409": {$ref: "#/components/responses/Refused"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/TooMany"}
+        "503": {$ref: "#/components/responses/Unconfirmed"}
+
   /cluster/differences:
     get:
       operationId: getDifferences
@@ -1099,6 +1212,12 @@ components:
       content: *error
     Conflict:
       description: The job is disabled, does not run, is not paused, or is paused on all nodes.
+      content: *error
+    Refused:
+      description: The change of members is not allowed, or the cluster was not made by yacron2 cluster init.
+      content: *error
+    Unconfirmed:
+      description: The agent is stopping, or no majority has confirmed the change of members, which may still take effect.
       content: *error
     Misdirected:
       description: Without tokens, the Host header is a name that is not this agent's.
@@ -1723,6 +1842,30 @@ components:
           description: Problems that keep this node from working, or soon will. Absent if there are none.
           items: {type: string}
         error: {type: string}
+        cluster_id: {type: string, description: Of a cluster that was made by yacron2 cluster init.}
+        no_vote: {type: string, description: "Why this node has no vote there, and runs no Leader or PreferLeader job."}
+        roster:
+          type: array
+          description: All members of such a cluster, with this node. peers and the counts have only those with a vote.
+          items:
+            type: object
+            required: [name, address, vote]
+            additionalProperties: false
+            properties:
+              name: {type: string}
+              address: {type: string}
+              vote: {type: boolean}
+              job_set_id: {type: string}
+              note: {type: string, description: "Why it has no vote, or that it is behind."}
+    Invitation:
+      type: object
+      required: [name, expires]
+      additionalProperties: false
+      properties:
+        name: {type: string}
+        expires: {$ref: "#/components/schemas/Instant"}
+        token: {type: string, description: Only when it is created.}
+        behind: {type: array, description: The members that still accept a replaced key., items: {type: string}}
     Drained:
       type: array
       description: The nodes that are out of service. Absent if there are none.

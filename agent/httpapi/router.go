@@ -53,7 +53,7 @@ func (rt router) serve(w http.ResponseWriter, r *http.Request) error {
 		}
 		if has := tokenOf(r).scope; route.scope > has {
 			reason := mayOnlyRead
-			if route.scope == scopeAdmin {
+			if has == scopeOperate {
 				reason = needsAdmin
 			} else if has == scopeApprove {
 				reason += " and approve"

@@ -24,7 +24,10 @@ exec 3>&1 1>&2
 ssh() (cd "$ROOT/$1"; shift; eval "$*")
 scp() { cp $(echo "$*" | sed "s|\([a-z-]*\):|$ROOT/\1/|"); }
 systemctl() { echo "${PWD##*/} $*" >&3; read -r _; }
-yacron2() { YACRON2_HTTP_ADDR="unix://$PWD/run/yacron2/api.sock" usr/bin/yacron2 "$@"; }
+yacron2() {
+	case "$1 $2" in "cluster init" | "cluster join") set -- "$@" -config-dir etc/yacron2.d -name "${PWD##*/}" ;; esac
+	YACRON2_HTTP_ADDR="unix://$PWD/run/yacron2/api.sock" usr/bin/yacron2 "$@"
+}
 `
 
 const (
@@ -132,7 +135,11 @@ func (m *machines) follow(machine string, blocks ...block) {
 func (m *machines) shell(machine string, b block) error {
 	ctx, cancel := context.WithTimeout(m.t.Context(), patience)
 	defer cancel()
-	script := hostName.ReplaceAllString(systemPath.ReplaceAllString(b.text, ".$0"), "localhost")
+	script := systemPath.ReplaceAllString(b.text, ".$0")
+	for from, to := range m.addresses {
+		script = strings.ReplaceAll(script, "-advertise "+from, "-advertise "+to+" -listen "+to)
+	}
+	script = hostName.ReplaceAllString(script, "localhost")
 	cmd := exec.CommandContext(ctx, "sh", "-ec", prelude+script)
 	var output strings.Builder
 	cmd.Dir, cmd.Stderr, cmd.WaitDelay = m.path(machine, ""), &output, time.Minute

@@ -34,11 +34,27 @@ func TestQuickStartAndGoProgram(t *testing.T) {
 	}
 }
 
+func TestCluster(t *testing.T) {
+	t.Parallel()
+	buildCluster(t, testcluster.Binary(t), readBlocks(t, "cluster.md"))
+}
+
+func TestClusterOfReadme(t *testing.T) {
+	t.Parallel()
+	blocks := slices.DeleteFunc(readBlocks(t, "../README.md"), func(b block) bool { return !strings.Contains(b.text, "cluster init") })
+	m := newMachines(t, testcluster.Binary(t))
+	for _, node := range nodes {
+		m.start(node)
+	}
+	m.follow(workstation, blocks...)
+	cluster{machines: m}.awaitVotes()
+}
+
 func TestCertificates(t *testing.T) {
 	t.Parallel()
-	c := buildCluster(t, testcluster.Binary(t))
+	c := buildByHand(t, testcluster.Binary(t))
 	oldCA := readFile(t, c.path(workstation, "tls/ca.pem"))
-	for _, b := range readBlocks(t, "certificates.md") {
+	for _, b := range slices.DeleteFunc(readBlocks(t, "certificates.md"), setsUp) {
 		c.follow(workstation, b)
 		c.awaitAgreement("gossip")
 	}
@@ -57,7 +73,7 @@ func TestUpgrade(t *testing.T) {
 	if !testing.Short() {
 		old = testcluster.ReleasedBinary(t)
 	}
-	c := buildCluster(t, old)
+	c := buildByHand(t, old)
 	must(t, os.Symlink(testcluster.Binary(t), c.path(workstation, "yacron2_"+version.Version+"_linux_amd64/yacron2")))
 	c.follow(workstation, readBlocks(t, "upgrade.md")...)
 	c.awaitAgreement("gossip")
@@ -75,7 +91,7 @@ func TestBackends(t *testing.T) {
 	for heading, start := range stores {
 		t.Run(heading, func(t *testing.T) {
 			t.Parallel()
-			c := buildCluster(t, testcluster.Binary(t))
+			c := buildCluster(t, testcluster.Binary(t), readBlocks(t, "cluster.md"))
 			start(c.machines)
 			otherStore := func(b block) bool { return stores[b.heading] != nil && b.heading != heading }
 			c.follow(workstation, slices.DeleteFunc(readBlocks(t, "backends.md"), otherStore)...)
@@ -108,17 +124,24 @@ func startConsul(m *machines) {
 	m.addresses["https://consul.example.org:8501"] = server.URL()
 }
 
-// cluster is the result of cluster.md, with an extra Leader job that fires every second.
+// cluster is the result of a page, with an extra Leader job that fires every second.
 type cluster struct {
 	*machines
 	journal testcluster.Journal
 }
 
-func buildCluster(t *testing.T, binary string) cluster {
+func setsUp(b block) bool { return b.heading == "Set up the nodes" }
+
+// buildByHand follows the beginning of certificates.md, which also works with the released versions.
+func buildByHand(t *testing.T, binary string) cluster {
+	return buildCluster(t, binary, slices.DeleteFunc(readBlocks(t, "certificates.md"), func(b block) bool { return !setsUp(b) }))
+}
+
+func buildCluster(t *testing.T, binary string, blocks []block) cluster {
 	m := newMachines(t, binary)
 	c := cluster{m, testcluster.Journal(m.path(workstation, "journal"))}
 	c.distribute("/etc/yacron2.d/tick.yaml", fmt.Sprintf(`jobs: [{name: tick, schedule: "* * * * * * *", command: %q}]`, c.journal.Write()))
-	c.follow(workstation, readBlocks(t, "cluster.md")...)
+	c.follow(workstation, blocks...)
 	c.awaitAgreement("gossip")
 	c.awaitFiring()
 	return c
@@ -135,6 +158,15 @@ func (c cluster) awaitAgreement(backend string) {
 				testcluster.Expect("troubles", strings.Join(view.Troubles, "; "), ""))
 		})
 	}
+}
+
+// awaitVotes waits until all nodes count for the quorum.
+func (c cluster) awaitVotes() {
+	client := c.client(nodes[0])
+	c.await("all nodes have a vote", func() error {
+		view, err := client.Cluster(c.t.Context())
+		return errors.Join(err, testcluster.Expect("agreeing", view.Agreeing, len(nodes)))
+	})
 }
 
 // awaitFiring waits for a new firing to run, and checks that none has run twice.

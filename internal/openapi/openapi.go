@@ -70,6 +70,12 @@ func (o Operation) Statuses() []string {
 // Public reports whether the operation needs no token.
 func (o Operation) Public() bool { return at(o.spec, "security") != nil }
 
+// Admin reports whether the description says that the operation needs the scope admin.
+func (o Operation) Admin() bool {
+	text, _ := at(o.spec, "description").(string)
+	return strings.Contains(text, "scope admin")
+}
+
 // Operations lists every operation.
 func (d *Description) Operations() []Operation {
 	var list []Operation

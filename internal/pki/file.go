@@ -29,15 +29,15 @@ func (p *Pair) Write(certFile, keyFile string, overwrite bool) error {
 			}
 		}
 	}
-	if err := writeFile(keyFile, keyPEM, keyMode); err != nil {
+	if err := WriteFile(keyFile, keyPEM, keyMode); err != nil {
 		return err
 	}
-	return writeFile(certFile, p.CertPEM(), certMode)
+	return WriteFile(certFile, p.CertPEM(), certMode)
 }
 
-// writeFile replaces name by a complete new file. The content is synced before the
+// WriteFile replaces name by a complete new file. The content is synced before the
 // rename: otherwise a crash could leave an empty file under the final name.
-func writeFile(name string, data []byte, mode fs.FileMode) (err error) {
+func WriteFile(name string, data []byte, mode fs.FileMode) (err error) {
 	f, err := os.CreateTemp(filepath.Dir(name), "."+filepath.Base(name)+".*")
 	if err != nil {
 		return err
@@ -51,5 +51,11 @@ func writeFile(name string, data []byte, mode fs.FileMode) (err error) {
 	if err = errors.Join(err, f.Chmod(mode), f.Sync(), f.Close()); err != nil {
 		return err
 	}
-	return os.Rename(f.Name(), name)
+	if err := os.Rename(f.Name(), name); err != nil {
+		return err
+	}
+	if dir, err := os.Open(filepath.Dir(name)); err == nil {
+		_, _ = dir.Sync(), dir.Close() // not all systems can sync a directory
+	}
+	return nil
 }

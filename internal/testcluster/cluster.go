@@ -30,6 +30,8 @@ type Options struct {
 	Web, Token string
 	// Durable gives each node a data directory.
 	Durable bool
+	// Joined leaves the cluster sections to Node.Init and Node.Join. The nodes are durable, and their API is on a socket.
+	Joined bool
 	// Store returns a node's Settings.Store; nil selects gossip.
 	Store func(name string) string
 	// Places returns the location of each node; nil puts them on the loopback interface.
@@ -77,11 +79,11 @@ func New(tb testing.TB, o Options) *Cluster {
 		s, prefix := place(name)
 		s.NodeName, s.ElectLeader, s.Distribution = name, !o.NoElection, o.Distribution
 		s.Web, s.Token = o.Web, o.Token
-		s.Interval, s.DriftAfter, s.Alone = o.Interval, o.DriftAfter, len(o.Names) == 1
+		s.Interval, s.DriftAfter, s.Alone = o.Interval, o.DriftAfter, len(o.Names) == 1 || o.Joined
 		if o.Store != nil {
 			s.Store = o.Store(name)
 		}
-		if o.Durable {
+		if o.Durable || o.Joined {
 			s.DataDir = filepath.Join(c.Dir, name, "data")
 		}
 		n := c.newNode(name, s)
@@ -104,7 +106,7 @@ func New(tb testing.TB, o Options) *Cluster {
 // place returns a function that gives each node its address and command prefix.
 func (o *Options) place(tb testing.TB) func(name string) (Settings, []string) {
 	tb.Helper()
-	if o.Places == nil {
+	if o.Places == nil && !o.Joined {
 		return func(string) (Settings, []string) {
 			ports := FreePorts(tb, 2)
 			return Settings{Listen: loopback(ports[0]), APIPort: ports[1]}, nil
@@ -121,6 +123,9 @@ func (o *Options) place(tb testing.TB) func(name string) (Settings, []string) {
 		}
 	})
 	return func(name string) (Settings, []string) {
+		if o.Places == nil {
+			return Settings{Listen: loopback(FreePorts(tb, 1)[0]), Socket: filepath.Join(dir, name)}, nil
+		}
 		p := o.Places(name)
 		return Settings{Listen: p.Listen, Address: p.Address, Socket: filepath.Join(dir, name)}, p.Prefix
 	}

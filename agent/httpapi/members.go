@@ -1,0 +1,93 @@
+package httpapi
+
+import (
+	"cmp"
+	"errors"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/yacron2/yacron2/agent/roster"
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/election"
+)
+
+// addRoster completes the view of a cluster that was made by "cluster init".
+func addRoster(c *api.Cluster, s roster.Status) {
+	c.ClusterID, c.NoVote, c.Troubles = s.ID, s.NoVote, append(c.Troubles, s.Troubles...)
+	voters := 0
+	for _, m := range s.Members {
+		c.Roster = append(c.Roster, api.RosterMember{Name: m.Name, Address: m.Address, Vote: m.Vote, JobSetID: m.JobSet, Note: m.Note})
+		if m.Vote {
+			voters++
+		}
+	}
+	if s.NoVote != "" && len(c.Peers) == 0 { // such a node knows nothing of the election
+		c.ClusterSize, c.Quorum, c.Agreeing, c.Stopping = max(voters, 1), election.Quorum(voters), 0, false
+	}
+}
+
+// changeOfMembers is a route whose body is a T. The action is recorded if it has a name.
+func changeOfMembers[T any](h *handler, keys string, change func(*http.Request, T) (any, api.Action, error)) handlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) error {
+		request, err := readBody[T](r.Body, keys)
+		if err != nil {
+			return err
+		}
+		if err := h.Ready(); err != nil {
+			return unavailable(err.Error())
+		}
+		answer, action, err := change(r, request)
+		switch {
+		case errors.As(err, new(roster.Refusal)):
+			return conflict(err.Error())
+		case err != nil:
+			return unavailable(err.Error())
+		case action.Action != "":
+			h.recordAction(r, action)
+		}
+		return h.json(w, answer)
+	}
+}
+
+func (h *handler) invite(r *http.Request, q api.InviteRequest) (any, api.Action, error) {
+	if h.Current().Cluster == nil {
+		_ = h.Reload(r.Context()) // the file of "cluster init" may be a moment old; Invite says if there is none
+	}
+	seconds := min(max(cmp.Or(q.TTL, time.Hour.Seconds()), 0), roster.MaxTTL.Seconds()+1)
+	token, expires, behind, err := h.Members.Invite(r.Context(), q.Name, time.Duration(seconds*float64(time.Second)), q.Replace)
+	action := api.Action{Action: "invite", Target: q.Name}
+	if q.Replace {
+		action.Action = "replace"
+	}
+	return api.Invitation{Name: q.Name, Expires: api.At(expires), Token: token, Behind: behind}, action, err
+}
+
+func (h *handler) invitations(w http.ResponseWriter, _ *http.Request) error {
+	open, err := h.Members.Invitations()
+	if err != nil {
+		return conflict(err.Error())
+	}
+	list := []api.Invitation{}
+	for _, i := range open {
+		list = append(list, api.Invitation{Name: i.Name, Expires: api.At(i.Expires)})
+	}
+	return h.json(w, list)
+}
+
+func (h *handler) revoke(r *http.Request, q api.RevokeRequest) (any, api.Action, error) {
+	return struct{}{}, api.Action{Action: "revoke", Target: q.Name}, h.Members.Revoke(r.Context(), q.Name)
+}
+
+func (h *handler) remove(r *http.Request, q api.RemoveRequest) (any, api.Action, error) {
+	behind, err := h.Members.Remove(r.Context(), q.Name, q.Force)
+	return api.Removal{Behind: behind}, api.Action{Action: "remove", Target: q.Name}, err
+}
+
+func (h *handler) recover(r *http.Request, q api.RecoverRequest) (_ any, action api.Action, _ error) {
+	survivors, lost, err := h.Members.Recover(r.Context(), q.Keep)
+	if len(q.Keep) > 0 {
+		action = api.Action{Action: "recover", Detail: "without " + strings.Join(lost, ", ")}
+	}
+	return api.Recovery{Survivors: survivors, Lost: lost}, action, err
+}

@@ -1,0 +1,247 @@
+package roster
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+)
+
+// The timing of exchanges. Voters that agree in gossip make them only after a change.
+const (
+	exchangeEvery = 5 * time.Second
+	roundWait     = 500 * time.Millisecond // for the exchanges of a round; slower ones continue
+)
+
+// result is what the newest exchange that this node began with a member has shown.
+type result struct {
+	err    error
+	roster *Roster // nil after an error, and before the first exchange
+	jobSet string
+	ahead  time.Duration // see message
+
+	told  bool // since the last change here
+	next  time.Time
+	pause time.Duration // after a failure
+	busy  bool
+}
+
+// contacts keeps the results by key. The zero value is empty.
+type contacts struct {
+	mu        sync.Mutex
+	results   map[Key]result
+	changes   uint64   // counts the calls of reset
+	farewells []Member // removed, and not told yet
+}
+
+// reset makes exchanges with all members due.
+func (c *contacts) reset(removed ...Member) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for key, r := range c.results {
+		r.told, r.next, r.pause = false, time.Time{}, 0
+		c.results[key] = r
+	}
+	for _, m := range removed {
+		delete(c.results, m.Key)
+	}
+	c.changes, c.farewells = c.changes+1, append(c.farewells, removed...)
+}
+
+// update passes the result for a key to change, with mu held, and returns the new one.
+func (c *contacts) update(key Key, change func(*result)) result {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.results == nil {
+		c.results = make(map[Key]result)
+	}
+	r := c.results[key]
+	change(&r)
+	c.results[key] = r
+	return r
+}
+
+func (c *contacts) get(key Key) result {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.results[key]
+}
+
+// round begins the exchanges that are due, and returns the time until the next one.
+func (n *Node) round(ctx context.Context) (pause time.Duration) {
+	s, agreed := n.state.Load(), n.cfg.Cluster().Agreed
+	if !s.IsMember() {
+		return 0
+	}
+	var tasks []func()
+	pause = exchangeEvery
+	for _, m := range s.Roster.Members {
+		n.contacts.update(m.Key, func(r *result) {
+			switch wait := time.Until(r.next); {
+			case m.Key == s.self, r.busy, r.told && slices.Contains(agreed, m.Name):
+			case wait > 0:
+				pause = min(pause, wait)
+			default:
+				r.busy, tasks = true, append(tasks, func() {
+					n.exchange(ctx, m)
+					n.contacts.update(m.Key, func(r *result) { r.busy = false })
+					n.Changed()
+				})
+			}
+		})
+	}
+	n.contacts.mu.Lock()
+	for _, m := range n.contacts.farewells {
+		tasks = append(tasks, func() { n.farewell(ctx, m) })
+	}
+	n.contacts.farewells = nil
+	n.contacts.mu.Unlock()
+
+	finished, late := make(chan struct{}, len(tasks)), time.After(roundWait)
+	for _, task := range tasks {
+		n.done.Go(func() {
+			task()
+			finished <- struct{}{}
+		})
+	}
+	for range tasks {
+		select {
+		case <-finished:
+		case <-late:
+			return pause
+		}
+	}
+	return pause
+}
+
+// farewell tells a node that it was removed. If that fails, the node learns it when it next asks a member.
+func (n *Node) farewell(ctx context.Context, m Member) {
+	ctx, cancel := context.WithTimeout(ctx, exchangeTimeout)
+	defer cancel()
+	_, _ = call(ctx, n.state.Load().cert, m.contact(), &message{Removed: true}, n.cfg.Now)
+}
+
+// exchange sends the roster to a member and takes in its answer. It reports whether there was one.
+func (n *Node) exchange(ctx context.Context, m Member) (ok bool) {
+	ctx, cancel := context.WithTimeout(ctx, exchangeTimeout)
+	defer cancel()
+	var changes uint64
+	n.contacts.update(m.Key, func(*result) { changes = n.contacts.changes })
+	request := new(message)
+	n.describe(request, &m)
+	answer, err := call(ctx, n.state.Load().cert, m.contact(), request, n.cfg.Now)
+	if err == nil {
+		n.take(ctx, answer)
+	}
+	n.contacts.update(m.Key, func(r *result) {
+		if r.err, r.roster, r.told = err, nil, false; err == nil {
+			r.roster, r.jobSet, r.ahead, r.pause = answer.Roster, answer.JobSet, answer.ahead, exchangeEvery
+		} else {
+			r.pause = min(max(2*r.pause, retryPause), exchangeEvery)
+		}
+		if changes == n.contacts.changes {
+			r.told, r.next = err == nil, time.Now().Add(r.pause)
+		}
+		if err == nil {
+			r.pause = 0
+		}
+	})
+	return err == nil
+}
+
+// describe fills in what this node tells a member.
+func (n *Node) describe(m *message, to *Member) {
+	s := n.state.Load()
+	if s.Identity == nil {
+		return
+	}
+	m.Roster, m.JobSet = s.Roster, s.JobSet
+	if own := s.Roster.byKey(s.self); own != nil && own.Vote && !to.Vote {
+		m.Settings = n.cfg.Settings.Values()
+	}
+}
+
+// take applies what a member has told.
+func (n *Node) take(ctx context.Context, m *message) {
+	_ = n.adopt(m.Roster, m.Removed) // Status reports it
+	if n.state.Load().IsMember() && m.Settings != nil {
+		_ = n.cfg.Settings.Take(ctx, m.Settings) // the next exchange has them again
+	}
+}
+
+// heard takes in a member's request. If it has news of that member, this node asks back at once: only that shows
+// that the member can be reached.
+func (n *Node) heard(ctx context.Context, from *Member, m *message) {
+	n.take(ctx, m)
+	n.contacts.update(from.Key, func(r *result) {
+		if r.err != nil || r.jobSet != m.JobSet {
+			r.told, r.next = false, time.Now().Add(min(time.Until(r.next), retryPause))
+			n.Changed()
+		}
+	})
+}
+
+// survey makes exchanges with all members now, and returns the job-set IDs of those that answer, and this node's.
+// Members restart their listeners after a change, so it asks those in expected again for a while.
+func (n *Node) survey(ctx context.Context, expected ...string) (jobSets map[string]string) {
+	s := n.state.Load()
+	jobSets = map[string]string{s.Node: s.JobSet}
+	if s.Identity == nil {
+		return jobSets
+	}
+	var mu sync.Mutex
+	var asked sync.WaitGroup
+	for _, m := range s.Roster.Members {
+		if m.Key == s.self {
+			continue
+		}
+		asked.Go(func() {
+			patience := 5 * retryPause
+			if slices.Contains(expected, m.Name) {
+				patience = exchangeTimeout
+			}
+			for began := time.Now(); !n.exchange(ctx, m); {
+				if time.Since(began) > patience || !sleep(ctx, retryPause) {
+					return
+				}
+			}
+			mu.Lock()
+			defer mu.Unlock()
+			jobSets[m.Name] = n.contacts.get(m.Key).jobSet
+		})
+	}
+	asked.Wait()
+	return jobSets
+}
+
+// Outside reports whether a node is a member that gossip does not connect with this one, because one of the two
+// has no vote.
+func (n *Node) Outside(name string) bool {
+	s := n.state.Load()
+	if !s.IsMember() || name == s.Name {
+		return false
+	}
+	m := s.Roster.byName(name)
+	return m != nil && (!m.Vote || !s.Roster.byKey(s.self).Vote)
+}
+
+// Ask sends body to a member, and returns what its Config.Answer makes of it. Each may have up to 4 MiB.
+func (n *Node) Ask(ctx context.Context, name string, body json.RawMessage) (json.RawMessage, error) {
+	s := n.state.Load()
+	if !s.IsMember() || s.Roster.byName(name) == nil {
+		return nil, errors.New("the cluster has no member " + name)
+	}
+	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
+	defer cancel()
+	answer, err := call(ctx, s.cert, s.Roster.byName(name).contact(), &message{Body: body}, n.cfg.Now)
+	if err == nil && answer.Removed {
+		err = errors.New("this node was removed")
+	}
+	if err != nil {
+		return nil, fmt.Errorf("node %s: %w", name, err)
+	}
+	return answer.Body, nil
+}

@@ -1,0 +1,28 @@
+// Package roster manages the members of a cluster that was made by "yacron2 cluster init".
+//
+// The [Roster] lists each member's name, address, public key and vote. It is an agreed value in the cluster's
+// store, and each node keeps its newest copy, with its private key, in its data directory ([Identity]). A [Node]
+// derives a [Seat] from it, which is what package gossip needs instead of peers and certificate files.
+//
+// # Trust
+//
+// There is no CA. A certificate only carries a key: each process signs its own, and nobody checks its names or
+// dates. TLS 1.3 proves that the other end has the key, and the roster says whose it is. Removal is revocation.
+//
+// # Protocol
+//
+// The cluster port has a second protocol, with one JSON message in each direction per connection. Members send
+// each other their rosters, which reaches the nodes that have no store or have missed a change. A removed key gets
+// only the answer "removed". An unknown key may only join, and only while an invitation is open.
+//
+// # Votes
+//
+// A node joins without a vote, and takes no part in gossip. The leader gives it a vote once it has the same jobs,
+// unless that would make two voters. The store follows the voters one node at a time (see package register), and
+// the next step waits for that. So one voter becomes three at once, and three become one in these steps:
+//
+//	roster                  store
+//	a, b                    a b c → a b
+//	a, b (leaving)          a b → a       b must still answer
+//	a, b (without a vote)   a
+package roster

@@ -1,0 +1,122 @@
+package roster
+
+import (
+	"crypto/ed25519"
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/yacron2/yacron2/internal/pki"
+	"github.com/yacron2/yacron2/internal/readfile"
+)
+
+// FileName is the name of the file with the Identity in a data directory.
+const FileName = "cluster.json"
+
+// Key is a public Ed25519 key in base64.
+type Key string
+
+func encodeKey(key ed25519.PublicKey) Key { return Key(base64.RawURLEncoding.EncodeToString(key)) }
+
+func (k Key) validate() error {
+	if raw, err := base64.RawURLEncoding.DecodeString(string(k)); err != nil || len(raw) != ed25519.PublicKeySize {
+		return errors.New("a public key is malformed")
+	}
+	return nil
+}
+
+// keyOf returns the key of a certificate; "" if it is of another type.
+func keyOf(leaf *x509.Certificate) Key {
+	key, _ := leaf.PublicKey.(ed25519.PublicKey)
+	return encodeKey(key)
+}
+
+// Identity is what a node keeps in its data directory.
+type Identity struct {
+	Name    string  `json:"name"`
+	Seed    []byte  `json:"private_key"`
+	Token   string  `json:"token,omitempty"`   // the hash of the secret with which it joined
+	Roster  *Roster `json:"roster,omitempty"`  // nil until it has joined
+	Removed bool    `json:"removed,omitempty"` // the members refuse its key
+}
+
+func newIdentity(name string) *Identity {
+	id := &Identity{Name: name, Seed: make([]byte, ed25519.SeedSize)}
+	rand.Read(id.Seed) // never fails
+	return id
+}
+
+// Found returns the identity of the only member of a new cluster.
+func Found(name, address string) (*Identity, error) {
+	id := newIdentity(name)
+	id.Roster = &Roster{ID: rand.Text(), Version: 1, Members: []Member{{Name: name, Key: id.key(), Address: address, Vote: true}}}
+	return id, id.Roster.validate()
+}
+
+// Load reads the identity in a data directory. The error matches fs.ErrNotExist if there is none.
+func Load(dataDir string) (*Identity, error) {
+	path := filepath.Join(dataDir, FileName)
+	data, err := readfile.Regular(path, readfile.MaxCredential)
+	if err != nil {
+		return nil, err
+	}
+	id, err := parseIdentity(data)
+	if err != nil {
+		return nil, fmt.Errorf("%s is damaged: %w", path, err)
+	}
+	return id, nil
+}
+
+func parseIdentity(data []byte) (*Identity, error) {
+	var id Identity
+	switch {
+	case json.Unmarshal(data, &id) != nil: // its error could quote the key
+		return nil, errors.New("it is not the JSON that yacron2 writes")
+	case len(id.Seed) != ed25519.SeedSize:
+		return nil, errors.New("it has no private key")
+	case id.Roster == nil:
+		return &id, nil
+	}
+	if m := id.Roster.byKey(id.key()); !id.Removed && (m == nil || m.Name != id.Name) {
+		return nil, errors.New("its key is not in its member list")
+	}
+	return &id, id.Roster.validate()
+}
+
+// Save stores the identity durably. Only its owner can read the file.
+func (id *Identity) Save(dataDir string) error {
+	data, err := json.MarshalIndent(id, "", "  ") //nolint:gosec // this is the file of the private key
+	if err != nil {
+		return err
+	}
+	if err := os.MkdirAll(dataDir, 0o700); err != nil {
+		return err
+	}
+	return pki.WriteFile(filepath.Join(dataDir, FileName), append(data, '\n'), 0o600)
+}
+
+// IsMember reports whether the node has joined a cluster, and was not removed. id may be nil.
+func (id *Identity) IsMember() bool { return id != nil && id.Roster != nil && !id.Removed }
+
+func (id *Identity) key() Key {
+	return encodeKey(ed25519.NewKeyFromSeed(id.Seed).Public().(ed25519.PublicKey))
+}
+
+// certificate returns a new self-signed certificate of the key. Its last date is that of RFC 5280 for no expiry.
+func (id *Identity) certificate() tls.Certificate {
+	key := ed25519.NewKeyFromSeed(id.Seed)
+	template := &x509.Certificate{
+		Subject: pkix.Name{CommonName: "yacron2"}, NotBefore: time.Unix(0, 0), NotAfter: time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC),
+		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
+	}
+	der, _ := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key) // the template is constant
+	return tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}
+}

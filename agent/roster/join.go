@@ -1,0 +1,192 @@
+package roster
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net"
+	"sync"
+	"time"
+
+	"github.com/yacron2/yacron2/core/register"
+	"github.com/yacron2/yacron2/election"
+)
+
+// retryPause is the pause between two attempts of a change or of a join.
+const retryPause = 100 * time.Millisecond
+
+// Applicant is a node that joins a cluster.
+type Applicant struct {
+	Token   *Token
+	Address string       // at which the members reach it
+	Port    net.Listener // bound to that address, so that they can try; Join closes it
+	// Earlier is the identity in the data directory; nil if there is none. If it is from an interrupted Join with
+	// the same token, its key is used again.
+	Earlier *Identity
+	Save    func(*Identity) error
+	Now     func() time.Time
+}
+
+// Admission is the result of Join.
+type Admission struct {
+	*Identity
+	Member       Member   // that has admitted the node
+	JobSet       string   // of that member
+	Distribution string   // of the cluster
+	Unchecked    []string // the members that could not be asked to connect back
+}
+
+// Resumes reports whether id is from an earlier Join with the token. id may be nil.
+func (t *Token) Resumes(id *Identity) bool {
+	return id != nil && !id.Removed && id.Token == hash(t.Secret)
+}
+
+// Join makes the node a member without a vote. It changes nothing, here or there, before all checks have passed.
+func (a *Applicant) Join(ctx context.Context) (*Admission, error) {
+	id := a.Earlier
+	if !a.Token.Resumes(id) {
+		id = newIdentity(a.Token.Name)
+		id.Token = hash(a.Token.Secret)
+	}
+	cert := id.certificate()
+	defer answerProbes(a.Port, cert)()
+	ask := func(to contact, commit bool) (*message, error) {
+		ctx, cancel := context.WithTimeout(ctx, changeTimeout+2*exchangeTimeout)
+		defer cancel()
+		answer, err := call(ctx, cert, to, &message{Join: &application{id.Name, a.Address, a.Token.Secret, commit}}, a.Now)
+		switch {
+		case errors.Is(err, errUnknown), err == nil && answer.Roster == nil:
+			return nil, errToken
+		case err == nil && !commit && answer.ahead.Abs() > election.ClockSkew:
+			return nil, refuse("the clocks of this machine and of %s differ by %v, and at most %v are allowed: synchronize them",
+				to.Address, answer.ahead.Abs().Round(100*time.Millisecond), election.ClockSkew)
+		}
+		return answer, err
+	}
+	_, answer, err := askAny(ctx, a.Token.Contacts, func(to contact) (*message, error) { return ask(to, false) })
+	if err != nil {
+		return nil, err
+	}
+	contacts, unchecked, err := checkAll(answer.Roster, func(to contact) (*message, error) { return ask(to, false) })
+	if err != nil {
+		return nil, err
+	}
+	// The key comes first: once the token is used up, only the key lets this node repeat the request.
+	if err := a.Save(id); err != nil {
+		return nil, err
+	}
+	member, answer, err := askAny(ctx, contacts, func(to contact) (*message, error) { return ask(to, true) })
+	if err != nil {
+		return nil, err
+	}
+	id.Roster = answer.Roster
+	via := cmp.Or(id.Roster.byKey(member.Key), new(Member))
+	return &Admission{id, *via, answer.JobSet, answer.Distribution, unchecked}, a.Save(id)
+}
+
+// askAny returns the first answer of one of the members. They restart their listeners after each change of the
+// voters, so it tries for a while.
+func askAny(ctx context.Context, members []contact, ask func(contact) (*message, error)) (contact, *message, error) {
+	for began := time.Now(); ; {
+		var refusal, failures error
+		for _, to := range members {
+			answer, err := ask(to)
+			switch {
+			case err == nil:
+				return to, answer, nil
+			case errors.Is(err, errToken): // this member may be behind
+				refusal = err
+			case errors.As(err, new(Refusal)):
+				return to, nil, err
+			case failures == nil:
+				failures = fmt.Errorf("cannot join through %s: %w", to.Address, err)
+			default:
+				failures = fmt.Errorf("%w; nor through %s: %w", failures, to.Address, err)
+			}
+		}
+		if refusal != nil || errors.Is(failures, errWrongKey) || time.Since(began) > exchangeTimeout || !sleep(ctx, 5*retryPause) {
+			return contact{}, nil, cmp.Or(refusal, failures)
+		}
+	}
+}
+
+// checkAll lets each voter check the application. It returns those that have, and the names of the others.
+func checkAll(r *Roster, check func(contact) (*message, error)) (passed []contact, unchecked []string, err error) {
+	voters := r.voters()
+	errs := make([]error, len(voters))
+	var checks sync.WaitGroup
+	for i, name := range voters {
+		checks.Go(func() {
+			_, _, errs[i] = askAny(context.Background(), []contact{r.byName(name).contact()}, check)
+		})
+	}
+	checks.Wait()
+	reached := make(map[string]bool)
+	for i, name := range voters {
+		switch {
+		case errs[i] == nil:
+			passed, reached[name] = append(passed, r.byName(name).contact()), true
+		case errors.As(errs[i], new(Refusal)) && !errors.Is(errs[i], errToken):
+			return nil, nil, errs[i]
+		default:
+			unchecked, err = append(unchecked, name), errs[i]
+		}
+	}
+	if !(register.Members{Nodes: voters}).Majority(func(name string) bool { return reached[name] }) {
+		return nil, nil, fmt.Errorf("no majority of the members accepts this node: %w", err)
+	}
+	return passed, unchecked, nil
+}
+
+func (m *Member) contact() contact { return contact{m.Address, m.Key} }
+
+// answerProbes shows the certificate to all who connect, until stop is called.
+func answerProbes(port net.Listener, cert tls.Certificate) (stop func()) {
+	ctx, cancel := context.WithCancel(context.Background())
+	config := serverConfig(cert, func(Key) error { return nil })
+	var served sync.WaitGroup
+	served.Go(func() {
+		for {
+			conn, err := port.Accept()
+			if err != nil {
+				return
+			}
+			served.Go(func() {
+				defer conn.Close()
+				_ = conn.SetDeadline(time.Now().Add(exchangeTimeout))
+				_ = tls.Server(conn, config).HandshakeContext(ctx) // the member reports errors
+			})
+		}
+	})
+	return func() {
+		cancel()
+		_ = port.Close()
+		served.Wait()
+	}
+}
+
+// Ask is Node.Ask, for the member that has admitted the node.
+func (a *Admission) Ask(ctx context.Context, body json.RawMessage) (json.RawMessage, error) {
+	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
+	defer cancel()
+	_, answer, err := askAny(ctx, []contact{a.Member.contact()}, func(to contact) (*message, error) {
+		return call(ctx, a.certificate(), to, &message{Body: body}, time.Now)
+	})
+	if err != nil {
+		return nil, err
+	}
+	return answer.Body, nil
+}
+
+// sleep reports whether d has passed before ctx ended.
+func sleep(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}

@@ -1,0 +1,316 @@
+package roster
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/core/register"
+	"github.com/yacron2/yacron2/election"
+)
+
+// The limits of a roster. A larger one would not fit into a message.
+const (
+	maxMembers     = 256
+	maxInvitations = 256
+	maxRemoved     = 1024 // older keys are refused like unknown ones
+	maxName        = 256  // characters, also of an address
+)
+
+// Roster is the list of members.
+type Roster struct {
+	ID          string       `json:"id"`      // of the cluster
+	Epoch       uint32       `json:"epoch"`   // counts the recoveries
+	Version     uint64       `json:"version"` // counts the changes
+	Members     []Member     `json:"members"`
+	Invitations []Invitation `json:"invitations,omitempty"`
+	Removed     []Key        `json:"removed,omitempty"` // oldest first
+	// Store is the store's own list of members when it last matched the voters. A node with an empty disk starts
+	// from it, so that new nodes cannot form a majority of their own.
+	Store register.Members `json:"store"`
+}
+
+// Member is one node.
+type Member struct {
+	Name string `json:"name"`
+	Key  Key    `json:"key"`
+	// Address is set by the member itself, which counts the changes in Moves. It needs no majority, because the
+	// member may be needed for one.
+	Address string `json:"address"`
+	Moves   uint64 `json:"moves,omitempty"`
+
+	Vote     bool `json:"vote,omitempty"`
+	Leaving  bool `json:"leaving,omitempty"`  // it loses its vote once the store does without it
+	Replaces bool `json:"replaces,omitempty"` // it took the name of a voter, and has no vote yet
+}
+
+// Invitation allows one node to join.
+type Invitation struct {
+	Name     string    `json:"name"`
+	Hash     string    `json:"hash"` // of the token's secret
+	Expires  time.Time `json:"expires"`
+	Replaces bool      `json:"replaces,omitempty"` // see Member
+}
+
+// Refusal is the error of a request that must not be repeated as it is.
+type Refusal string
+
+func (r Refusal) Error() string { return string(r) }
+
+func refuse(format string, args ...any) error { return Refusal(fmt.Sprintf(format, args...)) }
+
+const errToken = Refusal("the token is not valid: it was used or revoked, or has expired")
+
+// CheckName returns why a node cannot have a name.
+func CheckName(name string) error {
+	if !election.Printable(name, maxName) {
+		return refuse("the name %.40q must have 1 to %d printable characters", name, maxName)
+	}
+	return nil
+}
+
+// checkAddress returns why other nodes cannot dial an address.
+func checkAddress(address string) error {
+	host, port, err := net.SplitHostPort(address)
+	if n, _ := strconv.ParseUint(port, 10, 16); err != nil || host == "" || n == 0 || !election.Printable(address, maxName) {
+		return refuse("the address %.60q must be HOST:PORT", address)
+	}
+	return nil
+}
+
+// validate checks a roster from a file or another node.
+func (r *Roster) validate() error {
+	if !election.Printable(r.ID, maxName) || len(r.Members) > maxMembers || len(r.voters()) == 0 {
+		return errors.New("the member list has no ID, no voter or too many members")
+	}
+	names, keys := make(map[string]bool), make(map[Key]bool)
+	for _, m := range r.Members {
+		if err := errors.Join(CheckName(m.Name), checkAddress(m.Address), m.Key.validate()); err != nil {
+			return err
+		}
+		if names[m.Name] || keys[m.Key] {
+			return fmt.Errorf("the name or key of %s is listed twice", m.Name)
+		}
+		names[m.Name], keys[m.Key] = true, true
+	}
+	return nil
+}
+
+func (r *Roster) encode() []byte {
+	data, _ := json.Marshal(r) // its times are in range
+	return data
+}
+
+// decode returns nil unless data is a valid roster.
+func decode(data []byte) *Roster {
+	var r Roster
+	if json.Unmarshal(data, &r) != nil || r.validate() != nil {
+		return nil
+	}
+	return &r
+}
+
+func (r *Roster) clone() *Roster {
+	c := *r
+	c.Members, c.Invitations, c.Removed = slices.Clone(r.Members), slices.Clone(r.Invitations), slices.Clone(r.Removed)
+	return &c
+}
+
+func (r *Roster) compare(other *Roster) int {
+	return cmp.Or(cmp.Compare(r.Epoch, other.Epoch), cmp.Compare(r.Version, other.Version))
+}
+
+// merge returns a copy of the newer roster, with the newest address of each member. other may be nil, or of
+// another cluster. Two rosters have the same version only after the store has lost writes; one wins everywhere.
+func (r *Roster) merge(other *Roster) *Roster {
+	if other == nil || other.ID != r.ID {
+		return r.clone()
+	}
+	a, b := r.withAddresses(other), other.withAddresses(r)
+	if cmp.Or(a.compare(b), bytes.Compare(a.encode(), b.encode())) < 0 {
+		return b
+	}
+	return a
+}
+
+func (r *Roster) withAddresses(other *Roster) *Roster {
+	c := r.clone()
+	for _, m := range other.Members {
+		if own := c.byKey(m.Key); own != nil && cmp.Or(cmp.Compare(m.Moves, own.Moves), cmp.Compare(m.Address, own.Address)) > 0 {
+			own.Address, own.Moves = m.Address, m.Moves
+		}
+	}
+	return c
+}
+
+// find returns the first member that matches, or nil.
+func (r *Roster) find(match func(Member) bool) *Member {
+	if i := slices.IndexFunc(r.Members, match); i >= 0 {
+		return &r.Members[i]
+	}
+	return nil
+}
+
+func (r *Roster) byKey(key Key) *Member { return r.find(func(m Member) bool { return m.Key == key }) }
+
+func (r *Roster) byName(name string) *Member {
+	return r.find(func(m Member) bool { return m.Name == name })
+}
+
+func (r *Roster) byAddress(address string) *Member {
+	return r.find(func(m Member) bool { return m.Address == address })
+}
+
+// voters returns the sorted names of the members that have a vote and keep it.
+func (r *Roster) voters() (names []string) {
+	for _, m := range r.Members {
+		if m.Vote && !m.Leaving {
+			names = append(names, m.Name)
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
+// open returns the invitations that have not expired.
+func (r *Roster) open(now time.Time) []Invitation {
+	return slices.DeleteFunc(slices.Clone(r.Invitations), func(i Invitation) bool { return !now.Before(i.Expires) })
+}
+
+// revoke deletes the invitation for a name, and those that have expired. It returns the former.
+func (r *Roster) revoke(name string, now time.Time) (revoked Invitation, found bool) {
+	r.Invitations = r.open(now)
+	i := slices.IndexFunc(r.Invitations, func(i Invitation) bool { return i.Name == name })
+	if i >= 0 {
+		revoked = r.Invitations[i]
+		r.Invitations = slices.Delete(r.Invitations, i, i+1)
+	}
+	return revoked, i >= 0
+}
+
+// invite adds an invitation, instead of an earlier one for the name.
+func (r *Roster) invite(i Invitation, now time.Time) error {
+	if r.byName(i.Name) != nil {
+		return refuse("%s is already a member: to replace its machine or its key, use -replace", i.Name)
+	}
+	earlier, _ := r.revoke(i.Name, now)
+	if len(r.Invitations) >= maxInvitations {
+		return refuse("%d invitations are open: revoke some", len(r.Invitations))
+	}
+	i.Replaces = i.Replaces || earlier.Replaces
+	r.Invitations = append(r.Invitations, i)
+	return nil
+}
+
+// admit uses up an invitation, and adds a member without a vote. It does nothing if m is a member.
+func (r *Roster) admit(m Member, secret string, now time.Time) error {
+	if known := r.byKey(m.Key); known != nil && known.Name == m.Name {
+		return nil
+	}
+	invitation, found := r.revoke(m.Name, now)
+	switch other := r.byAddress(m.Address); {
+	case !found || invitation.Hash != hash(secret) || r.byKey(m.Key) != nil || slices.Contains(r.Removed, m.Key):
+		return errToken
+	case other != nil:
+		return refuse("%s is the address of the member %s", m.Address, other.Name)
+	case len(r.Members) >= maxMembers:
+		return refuse("the cluster has %d members, which is the limit", len(r.Members))
+	}
+	m.Replaces = invitation.Replaces
+	r.Members = append(r.Members, m)
+	return checkAddress(m.Address)
+}
+
+// drop removes the members that match, and revokes their keys.
+func (r *Roster) drop(match func(Member) bool) {
+	for _, m := range r.Members {
+		if match(m) {
+			r.Removed = append(r.Removed, m.Key)
+		}
+	}
+	r.Members, r.Removed = slices.DeleteFunc(r.Members, match), r.Removed[max(len(r.Removed)-maxRemoved, 0):]
+}
+
+// errBusy is not a Refusal: the change may be possible in a moment.
+var errBusy = errors.New("an earlier change of members has not finished: see yacron2 members")
+
+// remove takes out a member, unless the others could not continue. store is the store's present list, and jobSets
+// has the job-set ID of each member that answers.
+func (r *Roster) remove(name string, force bool, store register.Members, jobSets map[string]string) error {
+	m := r.byName(name)
+	if m == nil {
+		return refuse("the cluster has no member %q", name)
+	}
+	if m.Vote {
+		rest := register.Members{Nodes: slices.DeleteFunc(r.voters(), func(n string) bool { return n == name })}
+		agree := func(with string) bool {
+			return jobSets[with] != "" && rest.Majority(func(n string) bool { return jobSets[n] == jobSets[with] })
+		}
+		switch {
+		case len(rest.Nodes) == 0:
+			return refuse("%s is the only node with a vote", name)
+		case !slices.ContainsFunc(rest.Nodes, agree):
+			return refuse("without %s, no majority of the nodes with a vote would be reachable and have the same jobs: see yacron2 members", name)
+		case len(rest.Nodes) == 2 && !force:
+			return refuse("without %s only one node keeps its vote, and the cluster survives no failure: add a node first, or use -force", name)
+		case !store.Majority(func(n string) bool { return n != name && jobSets[n] != "" }):
+			return errBusy
+		}
+	}
+	r.drop(func(m Member) bool { return m.Name == name })
+	return nil
+}
+
+// awaitsReplacement reports whether a voter is being replaced. Two voters keep their votes meanwhile.
+func (r *Roster) awaitsReplacement(now time.Time) bool {
+	return slices.ContainsFunc(r.open(now), func(i Invitation) bool { return i.Replaces }) ||
+		slices.ContainsFunc(r.Members, func(m Member) bool { return m.Replaces })
+}
+
+// advance takes the next step of a change, if the store has followed the last one. self is the leader, and ready
+// reports whether a member without a vote answers and has the leader's jobs.
+func (r *Roster) advance(self string, store register.Members, ready func(Member) bool, now time.Time) {
+	voters := r.voters()
+	if store.Version == 0 || store.Version < r.Store.Version || !slices.Equal(slices.Sorted(slices.Values(store.Nodes)), voters) {
+		return
+	}
+	r.Store = store
+	var candidates []*Member
+	for i := range r.Members {
+		if m := &r.Members[i]; m.Leaving {
+			m.Vote, m.Leaving = false, false
+		} else if !m.Vote && ready(*m) {
+			candidates = append(candidates, m)
+		}
+	}
+	switch n := len(voters) + len(candidates); {
+	case n > 2:
+		for _, m := range candidates {
+			m.Vote, m.Replaces = true, false
+		}
+	case len(voters) == 2 && !r.awaitsReplacement(now):
+		r.find(func(m Member) bool { return m.Vote && m.Name != self }).Leaving = true
+	}
+}
+
+// recover keeps only the survivors, and replaces the store's list behind a fence. If none of them has a vote, self
+// gets one.
+func (r *Roster) recover(self string, survivors []string, now time.Time) {
+	r.drop(func(m Member) bool { return !slices.Contains(survivors, m.Name) })
+	for i := range r.Members {
+		r.Members[i].Leaving, r.Members[i].Replaces = false, false
+	}
+	if len(r.voters()) == 0 {
+		r.byName(self).Vote = true
+	}
+	r.Epoch, r.Version, r.Invitations = r.Epoch+1, r.Version+1, nil
+	// The version is above all that the lost nodes can have reached.
+	r.Store = register.Members{Version: uint64(r.Epoch) << 32, Nodes: r.voters(), Fence: core.Time(now.Add(election.ClockSkew).UnixMilli())}
+}

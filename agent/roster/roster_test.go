@@ -1,0 +1,134 @@
+package roster
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/yacron2/yacron2/core/register"
+)
+
+var noon = time.Date(2030, 1, 1, 12, 0, 0, 0, time.UTC)
+
+// rosterOf returns a roster with the voters and the other members that two words name by their letters.
+func rosterOf(voters, others string) *Roster {
+	r := &Roster{ID: "id", Version: 1}
+	for name := range strings.SplitSeq(voters+others, "") {
+		r.Members = append(r.Members, Member{Name: name, Key: newIdentity(name).key(), Address: name + ":1", Vote: strings.Contains(voters, name)})
+	}
+	return r
+}
+
+func storeOf(nodes string) register.Members {
+	return register.Members{Version: 7, Nodes: strings.Split(nodes, "")}
+}
+
+// votes writes a voter in upper case, and one that is leaving in brackets.
+func votes(r *Roster) (text string) {
+	for _, m := range r.Members {
+		switch {
+		case m.Leaving:
+			text += "[" + m.Name + "]"
+		case m.Vote:
+			text += strings.ToUpper(m.Name)
+		default:
+			text += m.Name
+		}
+	}
+	return text
+}
+
+func TestAdvance(t *testing.T) {
+	for _, tt := range []struct {
+		why, voters, others, ready string
+		stores, want               []string
+	}{
+		{"the second node waits", "a", "b", "b", []string{"a"}, []string{"Ab"}},
+		{"so do two, unless both are ready", "a", "bc", "c", []string{"a"}, []string{"Abc"}},
+		{"one voter becomes three", "a", "bc", "bc", []string{"a"}, []string{"ABC"}},
+		{"a fourth does not wait", "abc", "de", "d", []string{"cba"}, []string{"ABCDe"}},
+		{"a name returns only after it has left the store", "ab", "c", "c", []string{"abc", "ab"}, []string{"ABc", "ABC"}},
+		{"two voters become one", "ba", "", "", []string{"abc", "ab", "ab", "a"}, []string{"BA", "[b]A", "[b]A", "bA"}},
+	} {
+		r := rosterOf(tt.voters, tt.others)
+		for i, store := range tt.stores {
+			r.advance("a", storeOf(store), func(m Member) bool { return strings.Contains(tt.ready, m.Name) }, noon)
+			if got := votes(r); got != tt.want[i] {
+				t.Errorf("%s: %s with the store %s, want %s", tt.why, got, store, tt.want[i])
+			}
+		}
+	}
+
+	r := rosterOf("ab", "")
+	r.Invitations = []Invitation{{Name: "c", Expires: noon.Add(time.Hour), Replaces: true}}
+	if r.advance("a", storeOf("ab"), nil, noon); votes(r) != "AB" {
+		t.Errorf("during a replacement: %s", votes(r))
+	}
+	if r.advance("a", storeOf("ab"), nil, noon.Add(time.Hour)); votes(r) != "A[b]" {
+		t.Errorf("after its invitation has expired: %s", votes(r))
+	}
+}
+
+func TestRemove(t *testing.T) {
+	for _, tt := range []struct {
+		voters, store, answering, name string
+		force                          bool
+		refusal                        string
+	}{
+		{"abc", "abc", "abc", "x", false, "no member"},
+		{"abc", "abc", "", "z", false, ""},
+		{"a", "a", "a", "a", true, "only node"},
+		{"abc", "abc", "abc", "c", false, "-force"},
+		{"abc", "abc", "ab", "c", true, ""},
+		{"abc", "abc", "ac", "c", true, "no majority"},
+		{"abc", "abc", "aBc", "c", true, "no majority"}, // B has other jobs
+		{"abcd", "abcd", "abc", "d", false, ""},
+		{"abcd", "abcd", "abd", "d", false, "has not finished"}, // the store needs d
+		{"abcde", "abcde", "abce", "e", false, ""},
+		{"abcde", "abcde", "abe", "e", false, "no majority"},
+	} {
+		r, jobSets := rosterOf(tt.voters, "z"), map[string]string{}
+		for name := range strings.SplitSeq(tt.answering, "") {
+			jobSets[strings.ToLower(name)] = map[bool]string{true: "same", false: "other"}[name == strings.ToLower(name)]
+		}
+		before := r.clone()
+		switch err := r.remove(tt.name, tt.force, storeOf(tt.store), jobSets); {
+		case tt.refusal != "" && (err == nil || !strings.Contains(err.Error(), tt.refusal) || votes(r) != votes(before)):
+			t.Errorf("%+v: %v, %s", tt, err, votes(r))
+		case tt.refusal == "" && (err != nil || r.byName(tt.name) != nil || !slices.Equal(r.Removed, []Key{before.byName(tt.name).Key})):
+			t.Errorf("%+v: %v, %s, removed %v", tt, err, votes(r), r.Removed)
+		}
+	}
+}
+
+func TestMerge(t *testing.T) {
+	old := rosterOf("abc", "")
+	newer, moved, recovered, foreign := old.clone(), old.clone(), old.clone(), rosterOf("x", "")
+	newer.Version = 9
+	newer.drop(func(m Member) bool { return m.Name == "c" })
+	moved.Members[1].Address, moved.Members[1].Moves = "elsewhere:1", 1
+	recovered.recover("c", []string{"c"}, noon)
+	foreign.ID, foreign.Version = "other", 99
+
+	for _, r := range []*Roster{newer.merge(moved), moved.merge(newer), moved.merge(newer).merge(old).merge(foreign).merge(nil)} {
+		if got := r.String(); got != "a at a:1, b at elsewhere:1" || r.Version != 9 {
+			t.Errorf("version %d: %s", r.Version, got)
+		}
+	}
+	if r := newer.merge(recovered); votes(r) != "C" || len(r.Removed) != 2 || r.Store.Fence == 0 {
+		t.Errorf("a recovery must win over all changes of the lost nodes: %+v", r)
+	}
+	twin := newer.clone()
+	twin.Members[0].Vote = false
+	if a, b := newer.merge(twin), twin.merge(newer); votes(a) != votes(b) {
+		t.Errorf("two rosters of one version do not converge: %s, %s", votes(a), votes(b))
+	}
+}
+
+func TestRecoverWithoutAVoter(t *testing.T) {
+	r := rosterOf("a", "bc")
+	if r.recover("c", []string{"b", "c"}, noon); votes(r) != "bC" || !slices.Equal(r.Store.Nodes, []string{"c"}) {
+		t.Errorf("%s, with the store %v", votes(r), r.Store)
+	}
+}

@@ -1,0 +1,89 @@
+package roster
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/yacron2/yacron2/election"
+)
+
+// Status is the roster as one node sees it. It is the zero value without Options.Address.
+type Status struct {
+	ID       string // "" if the node is not a member
+	NoVote   string // why the node has none; "" if it has
+	Members  []MemberStatus
+	Troubles []string // of this node, for an operator
+}
+
+// MemberStatus is one member.
+type MemberStatus struct {
+	Member
+	JobSet string // "" if it has not answered
+	Note   string // why it has no vote, or that it is behind; "" if there is nothing to say
+}
+
+// Status returns what the newest exchanges have shown.
+func (n *Node) Status() (out Status) {
+	s := n.state.Load()
+	if !s.IsMember() {
+		return Status{NoVote: s.seat().Barred}
+	}
+	out.ID = s.Roster.ID
+	if s.unsaved != nil {
+		out.Troubles = append(out.Troubles, "cannot store the member list: "+s.unsaved.Error())
+	}
+	if other := s.Roster.byAddress(s.Address); other != nil && other.Key != s.self {
+		out.Troubles = append(out.Troubles, fmt.Sprintf("cluster.advertise is not in effect: %s is the address of the member %s", s.Address, other.Name))
+	}
+	results, jobSet := make(map[Key]result), ""
+	for _, m := range s.Roster.Members {
+		r := n.contacts.get(m.Key)
+		if m.Key == s.self {
+			r = result{roster: s.Roster, jobSet: s.JobSet}
+		}
+		if results[m.Key] = r; m.Vote && r.roster != nil && (jobSet == "" || m.Key == s.self) {
+			jobSet = r.jobSet
+		}
+	}
+	store := n.cfg.Cluster().Store
+	for _, m := range s.Roster.Members {
+		r := results[m.Key]
+		status := MemberStatus{Member: m, Note: s.note(m, r, jobSet)}
+		if r.roster != nil {
+			status.JobSet = r.jobSet
+		}
+		if m.Vote && status.Note == "" && store.Version > 0 && !slices.Contains(store.Nodes, m.Name) {
+			status.Note = "is getting its vote"
+		}
+		if m.Key == s.self && (!m.Vote || m.Leaving) {
+			out.NoVote = "this node " + status.Note
+		}
+		out.Members = append(out.Members, status)
+	}
+	return out
+}
+
+// note describes a member. jobSet is that of the voters; "" if none answers.
+func (s *state) note(m Member, r result, jobSet string) string {
+	switch {
+	case m.Leaving:
+		return "is giving up its vote, because two voters survive no more failures than one"
+	case r.err != nil && (!m.Vote || !s.Roster.byKey(s.self).Vote): // gossip reports on the others
+		return "is unreachable: " + r.err.Error()
+	case r.roster != nil && r.roster.compare(s.Roster) < 0:
+		return "is behind: it has an older member list"
+	case m.Vote:
+		return ""
+	case r.roster == nil:
+		return "has not answered yet"
+	case jobSet == "":
+		return "reaches no node with a vote"
+	case r.jobSet != jobSet:
+		return "gets no vote until it has the jobs of the cluster"
+	case r.ahead.Abs() > election.ClockSkew:
+		return "gets no vote until its clock is synchronized"
+	case len(s.Roster.voters()) == 1:
+		return "waits without a vote until a third node has joined"
+	}
+	return "is about to get its vote"
+}

@@ -1,0 +1,60 @@
+package roster
+
+import (
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"strings"
+)
+
+const (
+	tokenPrefix = "yacron2-join-1."
+	maxContacts = 3 // members in a token
+	// MaxToken is the size limit of a token, in bytes.
+	MaxToken = 16 << 10
+)
+
+// Token is an invitation as the invited node gets it.
+type Token struct {
+	Name     string    `json:"n"`
+	Secret   string    `json:"s"`
+	Contacts []contact `json:"m"`
+}
+
+// contact is a member's address, with the fingerprint that it must show: its whole public key.
+type contact struct {
+	Address string `json:"a"`
+	Key     Key    `json:"k"`
+}
+
+// encode returns the token as one word.
+func (t *Token) encode() string {
+	data, _ := json.Marshal(t) //nolint:gosec // only strings, and the secret is its purpose
+	return tokenPrefix + base64.RawURLEncoding.EncodeToString(data)
+}
+
+// ParseToken reads what "yacron2 cluster invite" has printed. The error does not quote it.
+func ParseToken(text string) (*Token, error) {
+	encoded, ok := strings.CutPrefix(strings.TrimSpace(text), tokenPrefix)
+	if !ok {
+		return nil, errors.New("this is not a token of yacron2 cluster invite: it must begin with " + tokenPrefix)
+	}
+	var t Token
+	data, err := base64.RawURLEncoding.DecodeString(encoded[:min(len(encoded), MaxToken)])
+	err = errors.Join(err, json.Unmarshal(data, &t))
+	for _, c := range t.Contacts {
+		err = errors.Join(err, checkAddress(c.Address), c.Key.validate())
+	}
+	if err != nil || CheckName(t.Name) != nil || t.Secret == "" || len(t.Contacts) == 0 || len(t.Contacts) > maxContacts {
+		return nil, errors.New("the token is incomplete or damaged: copy it again")
+	}
+	return &t, nil
+}
+
+// hash is what is stored of a secret. It needs no salt, because a secret has 128 random bits.
+func hash(secret string) string {
+	sum := sha256.Sum256([]byte(secret))
+	return hex.EncodeToString(sum[:])
+}

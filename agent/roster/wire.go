@@ -1,0 +1,144 @@
+package roster
+
+import (
+	"context"
+	"crypto/tls"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"strings"
+	"time"
+
+	"github.com/yacron2/yacron2/internal/version"
+)
+
+// Protocol is the name of the protocol in ALPN. Its messages have a version of their own, so that nodes can tell
+// why they do not fit.
+const Protocol = "yacron2-members"
+
+const protocolVersion = 1
+
+// The limits of one connection.
+const (
+	maxMessage      = 4 << 20 // bytes, of a member
+	maxGuestMessage = 8 << 10 // of an unknown key
+	exchangeTimeout = 3 * time.Second
+	changeTimeout   = 10 * time.Second // for a change, with all attempts
+)
+
+// message is a request or its answer.
+type message struct {
+	Protocol int    `json:"protocol"`
+	Program  string `json:"program,omitempty"` // its version, for errors
+	Removed  bool   `json:"removed,omitempty"` // the receiver is no longer a member
+
+	Roster   *Roster           `json:"roster,omitempty"`
+	JobSet   string            `json:"job_set,omitempty"`
+	Settings map[string][]byte `json:"settings,omitempty"` // from a node with a vote to one without
+	Body     json.RawMessage   `json:"body,omitempty"`     // see Node.Ask
+
+	Join         *application `json:"join,omitempty"`
+	Distribution string       `json:"distribution,omitempty"`
+
+	// Only in answers.
+	Error    string    `json:"error,omitempty"`
+	Refused  bool      `json:"refused,omitempty"` // Error is a Refusal
+	Received time.Time `json:"received,omitzero"`
+	Answered time.Time `json:"answered,omitzero"`
+
+	// ahead is how far the clock of the answering node is certainly ahead, or behind if it is negative.
+	ahead time.Duration
+}
+
+// application is the request of a node that wants to join. Its key is that of the connection.
+type application struct {
+	Name    string `json:"name"`
+	Address string `json:"address"`
+	Secret  string `json:"secret"`
+	Commit  bool   `json:"commit,omitempty"` // otherwise it is only checked
+}
+
+func (m *message) write(conn io.Writer) error {
+	if m.Protocol = protocolVersion; !m.Removed {
+		m.Program = version.Version
+	}
+	return json.NewEncoder(conn).Encode(m)
+}
+
+// readMessage reads at most limit bytes.
+func readMessage(conn io.Reader, limit int64) (*message, error) {
+	var m message
+	switch err := json.NewDecoder(io.LimitReader(conn, limit)).Decode(&m); {
+	case err != nil:
+		return nil, err
+	case m.Protocol != protocolVersion:
+		return nil, refuse("versions %s and %.20q of yacron2 do not fit: install the same on both nodes", version.Version, m.Program)
+	case m.Roster != nil:
+		return &m, m.Roster.validate()
+	}
+	return &m, nil
+}
+
+var (
+	errWrongKey = errors.New("the node at that address has another key than expected")
+	errUnknown  = errors.New("it does not know this node's key")
+)
+
+// dial connects to the node with a key. Nothing is sent to another.
+func dial(ctx context.Context, own tls.Certificate, to contact) (net.Conn, error) {
+	ctx, cancel := context.WithTimeout(ctx, exchangeTimeout)
+	defer cancel()
+	dialer := tls.Dialer{Config: &tls.Config{
+		MinVersion: tls.VersionTLS13, NextProtos: []string{Protocol}, Certificates: []tls.Certificate{own},
+		InsecureSkipVerify: true, //nolint:gosec // VerifyConnection compares the key
+		VerifyConnection: func(s tls.ConnectionState) error {
+			if keyOf(s.PeerCertificates[0]) != to.Key {
+				return errWrongKey
+			}
+			return nil
+		},
+	}}
+	conn, err := dialer.DialContext(ctx, "tcp", to.Address)
+	if errors.Is(err, context.DeadlineExceeded) {
+		err = errors.New("timed out")
+	}
+	return conn, err
+}
+
+// call sends a request and returns the answer. An answer with an error is returned as that.
+func call(ctx context.Context, own tls.Certificate, to contact, request *message, now func() time.Time) (*message, error) {
+	conn, err := dial(ctx, own, to)
+	if err != nil {
+		return nil, err
+	}
+	defer conn.Close()
+	defer context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Now()) })()
+	sent := now()
+	_ = request.write(conn) // the read has the better error: in TLS 1.3, a refusal of the key follows the handshake
+	answer, err := readMessage(conn, maxMessage)
+	switch {
+	case err != nil && strings.HasSuffix(err.Error(), "tls: bad certificate"): // package tls does not export its alerts
+		return nil, errUnknown
+	case err != nil && !errors.As(err, new(Refusal)):
+		return nil, fmt.Errorf("no answer: %w", err)
+	case err != nil:
+		return nil, err
+	case answer.Refused:
+		return nil, Refusal(answer.Error)
+	case answer.Error != "":
+		return nil, errors.New(answer.Error)
+	}
+	answer.ahead = max(answer.Answered.Sub(now()), 0) + min(answer.Received.Sub(sent), 0)
+	return answer, nil
+}
+
+// serverConfig returns the TLS configuration of a listener that accepts the keys for which admits returns nil.
+func serverConfig(own tls.Certificate, admits func(Key) error) *tls.Config {
+	return &tls.Config{
+		MinVersion: tls.VersionTLS13, NextProtos: []string{Protocol}, Certificates: []tls.Certificate{own},
+		ClientAuth: tls.RequireAnyClientCert, SessionTicketsDisabled: true,
+		VerifyConnection: func(s tls.ConnectionState) error { return admits(keyOf(s.PeerCertificates[0])) },
+	}
+}

@@ -1,0 +1,132 @@
+package command
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/yacron2/yacron2/api"
+)
+
+// adminHelp ends the help of the commands that change members.
+const adminHelp = `
+
+Needs a token of the scope admin, or root or the agent's account on the agent's
+Unix socket.`
+
+// changeError explains the error of a change of members. It may be nil.
+func changeError(err error) error {
+	response, ok := errors.AsType[*api.Error](err)
+	switch {
+	case !ok:
+		return err
+	case response.StatusCode == http.StatusNotFound:
+		return failf("the agent is too old to change members")
+	case response.StatusCode == http.StatusForbidden:
+		return failf("changing members needs the scope admin").
+			withHint("use a token of that scope, or run this as root or as the agent's account, without a token, on a unix:// address of web.listen")
+	case response.StatusCode == http.StatusConflict, response.StatusCode == http.StatusServiceUnavailable:
+		return failf("%s", response.Message())
+	}
+	return err
+}
+
+// warnBehind names the members that still accept a key.
+func (c *command) warnBehind(behind []string, name string) {
+	if len(behind) > 0 {
+		c.warnf("not reached, and still accepting the old key of %s until they hear from another member: %s", name, strings.Join(behind, ", "))
+	}
+}
+
+func clusterInviteCommand(c *command) action {
+	c.describe("Print a token with which a node can join", "[options] NAME", `
+Prints a token for "yacron2 cluster join", and nothing else, on standard output.
+It works once, and only for a node of that name. Keep it secret until then. A new
+token for a name replaces the earlier one.`+adminHelp)
+	ttl := c.flags.Duration("ttl", time.Hour, "`DURATION` after which the token expires, such as 10m or 48h. The default is 1h.")
+	replace := c.flags.Bool("replace", false, "Replace the member NAME, after its machine or dataDir was lost or its key was stolen. Its old key is refused from now on.")
+	list := c.flags.Bool("list", false, "List the open invitations instead.")
+	revoke := c.flags.Bool("revoke", false, "Withdraw the invitation for NAME instead.")
+	c.formatFlag()
+	return func(ctx context.Context) error {
+		switch {
+		case *list && (*revoke || *replace || len(c.args) > 0):
+			return usagef("-list takes no name, -replace or -revoke")
+		case *list:
+			open, err := c.client.Invitations(ctx)
+			return show(c, open, changeError(err), func(open []api.Invitation) {
+				c.printTable([]string{"NAME", "EXPIRES"}, each(open, func(i api.Invitation) []string { return []string{i.Name, instantText(i.Expires)} }), "No invitation is open.")
+			})
+		case len(c.args) == 0:
+			return usagef("the name of a node is required")
+		case *revoke && *replace:
+			return usagef("-revoke cannot be combined with -replace")
+		case *revoke:
+			return show(c, struct{}{}, changeError(c.client.Revoke(ctx, c.args[0])), func(struct{}) {
+				c.printf("The invitation for %s is revoked.\n", plain(c.args[0]))
+			})
+		case *ttl < time.Second:
+			return usagef("-ttl=%v: must be at least 1s", *ttl)
+		}
+		invitation, err := c.client.Invite(ctx, api.InviteRequest{Name: c.args[0], TTL: ttl.Seconds(), Replace: *replace})
+		return show(c, invitation, changeError(err), func(i api.Invitation) {
+			c.printf("%s\n", plain(i.Token))
+			c.warnBehind(i.Behind, i.Name)
+			c.notef("On the new node, before %s: yacron2 cluster join -name %s -advertise HOST:PORT TOKEN", instantText(i.Expires), shellJoin(i.Name))
+		})
+	}
+}
+
+func clusterRemoveCommand(c *command) action {
+	c.describe("Remove a node from the cluster", "[options] NAME", `
+Removes a running or dead node, and revokes its key. If it still runs, it starts
+no more Leader or PreferLeader jobs. Its running jobs continue, but the cluster
+records them as lost, so let them end first.
+
+The change is refused if no majority of the remaining nodes is reachable.`+adminHelp)
+	force := c.flags.Bool("force", false, "Remove one of three nodes. One of the other two then gives up its vote until a third joins.")
+	return func(ctx context.Context) error {
+		if len(c.args) == 0 {
+			return usagef("the name of a node is required")
+		}
+		removal, err := c.client.Remove(ctx, api.RemoveRequest{Name: c.args[0], Force: *force})
+		return show(c, removal, changeError(err), func(r api.Removal) {
+			c.printf("%s is removed, and its key is revoked.\n", plain(c.args[0]))
+			c.warnBehind(r.Behind, c.args[0])
+		})
+	}
+}
+
+func clusterRecoverCommand(c *command) action {
+	c.describe("Continue after a majority of the nodes is lost for good", "[options]", `
+Removes all members that the connected agent cannot reach, although they are the
+majority, and continues with the others. Start all surviving agents first, and
+run this on one of them. It shows both lists and asks before it changes anything.
+
+The lost nodes must stay down. If they still run, both sides start Leader jobs.
+Earlier firings without a record count as "may have run", and are not started.`+adminHelp)
+	yes := c.flags.Bool("yes", false, "Do not ask.")
+	return func(ctx context.Context) error {
+		plan, err := c.client.Recover(ctx, api.RecoverRequest{})
+		if err != nil {
+			return changeError(err)
+		}
+		c.notef("Continuing with: %s", strings.Join(plan.Survivors, ", "))
+		c.notef("Removing:        %s", strings.Join(plan.Lost, ", "))
+		c.notef("If the removed nodes still run behind a network fault, Leader jobs will run twice.")
+		c.notef("Earlier firings without a record will count as \"may have run\", and will not be started.")
+		if !*yes {
+			c.notef("Are these nodes down for good? Type yes to continue:")
+			if line, _ := bufio.NewReader(c.Stdin).ReadString('\n'); strings.TrimSpace(line) != "yes" {
+				return failf("not confirmed: nothing was changed")
+			}
+		}
+		done, err := c.client.Recover(ctx, api.RecoverRequest{Keep: plan.Survivors})
+		return show(c, done, changeError(err), func(r api.Recovery) {
+			c.printf("The cluster continues with %s. Add nodes with yacron2 cluster invite.\n", plain(strings.Join(r.Survivors, ", ")))
+		})
+	}
+}

@@ -1,0 +1,302 @@
+package command
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/yacron2/yacron2/agent"
+	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/agent/roster"
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/bind"
+	"github.com/yacron2/yacron2/internal/pki"
+)
+
+const defaultClusterPort = "9443"
+
+// nodeSetup is what "cluster init" and "cluster join" have in common.
+type nodeSetup struct {
+	source
+	name, advertise, listen string
+
+	cfg      *config.Config   // as it is before
+	port     string           // to listen on
+	dataDir  string           // of the agent
+	identity *roster.Identity // that dataDir has; nil: none, or a damaged one
+}
+
+func (c *command) nodeSetupFlags() *nodeSetup {
+	s := new(nodeSetup)
+	c.listFlag(&s.ConfigDirs, "config-dir", "`DIR` with the agent's configuration. The new file goes into the last one. Otherwise: "+strings.Join(c.ConfigDirs, ", or else ")+".")
+	c.flags.StringVar(&s.DataDir, "data-dir", "", "`DIR` for the key and the member list, if the configuration has no dataDir or the agent overrides it.")
+	c.flags.StringVar(&s.name, "name", "", "`NAME` of this node. The default is the host name.")
+	c.flags.StringVar(&s.advertise, "advertise", "", "`HOST:PORT` at which the other nodes reach this one. The default is an address of this machine, with port "+defaultClusterPort+".")
+	c.flags.StringVar(&s.listen, "listen", "", "`HOST:PORT` to listen on. The default is all addresses, with the port of -advertise.")
+	return s
+}
+
+// prepare reads the configuration and the data directory, and fills in the defaults. It changes nothing.
+func (s *nodeSetup) prepare(c *command) (err error) {
+	c.args = nil // they name no files
+	if s.cfg, err = s.load(c, agent.Load); err != nil {
+		return err
+	}
+	if s.dataDir = cmp.Or(s.DataDir, s.cfg.DataDir); s.dataDir == "" {
+		return failf("a node needs a dataDir for its key and the member list").
+			withHint("add dataDir: /var/lib/yacron2 to the configuration or use -data-dir, and restart the agent if it runs")
+	}
+	s.identity, _ = roster.Load(s.dataDir)
+	if section := s.cfg.Cluster; section != nil {
+		return s.follow(section)
+	}
+	if s.name == "" {
+		if s.name, err = os.Hostname(); err != nil {
+			return failf("cannot read the host name: %v", err).withHint("use -name")
+		}
+	}
+	if s.advertise == "" {
+		if s.advertise = guessAddress(); s.advertise == "" {
+			return failf("this machine has no address that other nodes could reach").withHint("use -advertise HOST:PORT")
+		}
+		c.notef("Guessed that other nodes reach this one at %s. If they do not, use -advertise.", s.advertise)
+	}
+	if _, _, err := net.SplitHostPort(s.advertise); err != nil && (net.ParseIP(s.advertise) != nil || !strings.Contains(s.advertise, ":")) {
+		s.advertise = net.JoinHostPort(s.advertise, defaultClusterPort)
+	}
+	check, diags := config.Load(config.Sources{Inline: []config.Inline{{Name: "options.yaml", Text: s.text("")}}})
+	if diags.HasErrors() {
+		return usagef("%s", diags.Errors()[0].Message)
+	}
+	s.port = check.Cluster.Gossip.Listen
+	return nil
+}
+
+// follow takes the settings from a cluster section that is already there.
+func (s *nodeSetup) follow(section *config.Cluster) error {
+	g := section.Gossip
+	if g == nil || g.Advertise == "" {
+		return failf("the configuration already has a cluster section").withHint("to leave that cluster, remove the section first")
+	}
+	for _, o := range [][3]string{{"name", s.name, section.NodeName}, {"advertise", s.advertise, g.Advertise}, {"listen", s.listen, g.Listen}} {
+		if o[1] != "" && o[1] != o[2] {
+			return failf("the configuration already has a cluster section, with %s instead of -%s=%s", o[2], o[0], o[1]).withHint("leave out the option, or edit the section")
+		}
+	}
+	s.name, s.advertise, s.port = section.NodeName, g.Advertise, g.Listen
+	return nil
+}
+
+// guessAddress returns the first global address of this machine, preferably of IPv4; "" if there is none.
+func guessAddress() (guess string) {
+	addresses, _ := net.InterfaceAddrs() // without any, the caller asks for one
+	for _, a := range addresses {
+		switch n, ok := a.(*net.IPNet); {
+		case !ok || !n.IP.IsGlobalUnicast():
+		case n.IP.To4() != nil:
+			return net.JoinHostPort(n.IP.String(), defaultClusterPort)
+		case guess == "":
+			guess = net.JoinHostPort(n.IP.String(), defaultClusterPort)
+		}
+	}
+	return guess
+}
+
+// text returns the configuration file.
+func (s *nodeSetup) text(distribution string) string {
+	text := "# This node's part in the cluster. Its key and the member list are in dataDir.\n" +
+		"# `yacron2 members` shows the members, and `yacron2 cluster` changes them.\n"
+	if s.cfg.DataDir == "" {
+		dir, _ := filepath.Abs(s.dataDir)
+		text += fmt.Sprintf("dataDir: %q\n", cmp.Or(dir, s.dataDir))
+	}
+	text += fmt.Sprintf("cluster:\n  nodeName: %q\n  # Where the other nodes reach this one. After an edit, the agent tells them.\n  advertise: %q\n", s.name, s.advertise)
+	if s.listen != "" {
+		text += fmt.Sprintf("  listen: %q\n", s.listen)
+	}
+	return text + textIf(distribution == api.Spread, "  distribution: spread\n")
+}
+
+// file returns a path for the configuration file that is not in use.
+func (s *nodeSetup) file() string {
+	dir := s.ConfigDirs[len(s.ConfigDirs)-1]
+	for n, name := 2, "cluster.yaml"; ; n, name = n+1, fmt.Sprintf("cluster-%d.yaml", n) {
+		if _, err := os.Lstat(filepath.Join(dir, name)); err != nil {
+			return filepath.Join(dir, name)
+		}
+	}
+}
+
+// bind checks that the configuration file can be written, and opens the node's port.
+func (s *nodeSetup) bind() (net.Listener, error) {
+	if s.cfg.Cluster == nil {
+		probe, err := os.CreateTemp(filepath.Dir(s.file()), ".yacron2-")
+		if err != nil {
+			return nil, failf("cannot write to the configuration directory: %v", errors.Unwrap(err))
+		}
+		if err := errors.Join(probe.Close(), os.Remove(probe.Name())); err != nil {
+			return nil, err
+		}
+	}
+	port, err := net.Listen(bind.TCP(s.port))
+	if err != nil {
+		return nil, failf("cannot listen for other nodes: %v", err).withHint("choose another port with -advertise, or an address with -listen")
+	}
+	return port, nil
+}
+
+// save stores an identity for the owner of the data directory, which need not be the caller.
+func (s *nodeSetup) save(id *roster.Identity) error {
+	if err := id.Save(s.dataDir); err != nil {
+		return err
+	}
+	info, err := os.Stat(s.dataDir)
+	if err != nil {
+		return err
+	}
+	if owner, ok := config.FileOwner(info); ok && os.Geteuid() == 0 {
+		return os.Chown(filepath.Join(s.dataDir, roster.FileName), int(owner), -1)
+	}
+	return nil
+}
+
+// finish writes the configuration file, unless there is a cluster section.
+func (s *nodeSetup) finish(c *command, distribution string) error {
+	if s.cfg.Cluster == nil {
+		path := s.file()
+		if err := pki.WriteFile(path, []byte(s.text(distribution)), 0o644); err != nil {
+			return err
+		}
+		c.printf("Wrote %s.\n", path)
+	}
+	c.printf("Start the agent. If it runs with the dataDir %s, it needs no restart.\n", s.dataDir)
+	web := cmp.Or(s.cfg.Web, &config.Web{})
+	if !slices.ContainsFunc(web.Listen, func(l config.Listener) bool { return l.Scheme == "unix" }) &&
+		!slices.ContainsFunc(web.Tokens, func(t config.Token) bool { return t.Scope == config.ScopeAdmin }) {
+		c.warnf("to invite and remove nodes here, add unix://%s to web.listen, or a token of the scope admin to web.tokens", packageSocket)
+	}
+	return nil
+}
+
+// alreadyMember is the error for a data directory that has a cluster.
+func (s *nodeSetup) alreadyMember() error {
+	return failf("this node is already a member of a cluster, with %s", s.identity.Roster).
+		withHint("to leave it, run yacron2 cluster remove %s on a member; if there is none, stop the agent and delete %s",
+			shellJoin(s.identity.Name), filepath.Join(s.dataDir, roster.FileName))
+}
+
+func clusterInitCommand(c *command) action {
+	c.describe("Make this node the first of a new cluster", "[options]", `
+Creates a key and a member list in dataDir, and writes a cluster section into the
+configuration directory. A running agent loads it, and keeps its jobs and its
+history. Then add nodes with "yacron2 cluster invite".`)
+	s := c.nodeSetupFlags()
+	return func(context.Context) error {
+		if err := s.prepare(c); err != nil {
+			return err
+		}
+		switch id := s.identity; {
+		case id.IsMember() && (s.cfg.Cluster != nil || id.Roster.Version > 1): // otherwise an init was interrupted
+			return s.alreadyMember()
+		case s.cfg.Cluster != nil:
+			return failf("the configuration already has a cluster section").
+				withHint("to return to that cluster, use yacron2 cluster join; to make a new one, remove the section first")
+		}
+		port, err := s.bind()
+		if err != nil {
+			return err
+		}
+		id, err := roster.Found(s.name, s.advertise)
+		if err = errors.Join(err, port.Close()); err == nil {
+			err = s.save(id)
+		}
+		if err != nil {
+			return err
+		}
+		c.printf("Created a cluster with the node %s at %s.\n", plain(s.name), plain(s.advertise))
+		if err := s.finish(c, ""); err != nil {
+			return err
+		}
+		c.printf("Then run yacron2 cluster invite NAME here for each further node. Three nodes survive the loss of one.\n")
+		return nil
+	}
+}
+
+func clusterJoinCommand(c *command) action {
+	c.describe("Join a cluster with a token", "[options] TOKEN", `
+Joins the cluster on which "yacron2 cluster invite" has printed the token. With -
+instead of the token, it is read from standard input, so other accounts cannot
+see it.
+
+It changes nothing unless the members can connect back, and clocks and versions
+fit. Then it creates a key in dataDir, and writes a cluster section into the
+configuration directory. If it is interrupted, run it again.
+
+The node gets its vote once its agent runs with the jobs of the cluster. The
+second node of a cluster also waits for a third.`)
+	s := c.nodeSetupFlags()
+	return func(ctx context.Context) error {
+		token, err := c.readToken()
+		if err != nil {
+			return err
+		}
+		if err := s.prepare(c); err != nil {
+			return err
+		}
+		switch {
+		case s.identity.IsMember() && (s.cfg.Cluster != nil || !token.Resumes(s.identity)):
+			if token.Resumes(s.identity) {
+				c.printf("This node has already joined with this token.\n")
+				return nil
+			}
+			return s.alreadyMember()
+		case s.name != token.Name:
+			return failf("the token is for the node %s, but this one is named %s", token.Name, s.name).
+				withHint("if this is the right machine, use -name %s", shellJoin(token.Name))
+		}
+		port, err := s.bind()
+		if err != nil {
+			return err
+		}
+		applicant := roster.Applicant{Token: token, Address: s.advertise, Port: port, Earlier: s.identity, Save: s.save, Now: c.Now}
+		admitted, err := applicant.Join(ctx)
+		if err != nil {
+			return err
+		}
+		c.printf("Joined the cluster. Its members: %s.\n", plain(admitted.Roster.String()))
+		if len(admitted.Unchecked) > 0 {
+			c.warnf("could not check that these members can connect to this node: %s", strings.Join(admitted.Unchecked, ", "))
+		}
+		if err := s.finish(c, admitted.Distribution); err != nil {
+			return err
+		}
+		if admitted.JobSet != s.cfg.JobSetID {
+			c.printf("This node gets no vote, and runs no Leader or PreferLeader job, until it has the jobs of the cluster.\n")
+			c.printDifferences([]api.Differences{agent.CompareJobs(ctx, admitted, s.cfg)})
+		} else if len(admitted.Roster.Members) == 2 {
+			c.printf("This node waits without a vote until a third has joined.\n")
+		}
+		c.printf("\nCheck the result with yacron2 members.\n")
+		return nil
+	}
+}
+
+// readToken returns the token of the command's argument.
+func (c *command) readToken() (*roster.Token, error) {
+	if len(c.args) == 0 {
+		return nil, usagef("a token is required").withHint("run yacron2 cluster invite NAME on a member")
+	}
+	text := c.args[0]
+	if text == "-" {
+		text, _ = bufio.NewReader(io.LimitReader(c.Stdin, roster.MaxToken)).ReadString('\n') // ParseToken notices what is missing
+	}
+	return roster.ParseToken(text)
+}

@@ -1,0 +1,119 @@
+package gossip
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"slices"
+	"time"
+
+	"github.com/yacron2/yacron2/core/register"
+	"github.com/yacron2/yacron2/internal/notify"
+)
+
+// holdTime is how long the view is not settled around a change of members. All managers restart then, and a node
+// that finds itself alone meanwhile must not run PreferLeader jobs.
+const holdTime = 2 * time.Second
+
+// Pinned replaces the CA by a list of members with their public keys. Names and dates in certificates do not count.
+type Pinned struct {
+	Roster      Roster
+	Certificate tls.Certificate   // of this node; without one, it does not listen
+	Names       map[string]string // of Config.Peers
+	// Voters are the sorted names that the store's members move toward. Without any, this node has no part in the
+	// store, and never a quorum.
+	Voters []string
+	// Store is a list that the store's members have agreed on; zero if there is none yet.
+	Store register.Members
+	// Barred is why this node runs no Leader or PreferLeader job; "" if it does once it is a member of the store.
+	Barred string
+}
+
+// Roster knows the members' keys, and has its own protocol on the listener. Only Serve may block.
+type Roster interface {
+	// NameOf returns the member that has the key of a certificate now; "" if there is none.
+	NameOf(leaf *x509.Certificate) string
+	// TLSConfig returns the configuration for a client of its protocol, and nil for others.
+	TLSConfig(*tls.ClientHelloInfo) *tls.Config
+	// Serve handles such a client, and closes the connection.
+	Serve(context.Context, *tls.Conn)
+	// Changed is called after the view or the result of Manager.StoreMembers has changed.
+	Changed()
+}
+
+// votes reports whether the node has a part in the store. p may be nil.
+func (p *Pinned) votes() bool { return p == nil || len(p.Voters) > 0 }
+
+func (p *Pinned) serverConfig() *tls.Config {
+	return &tls.Config{MinVersion: tls.VersionTLS13, GetConfigForClient: func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
+		return cmp.Or(p.Roster.TLSConfig(hello), &tls.Config{
+			MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{p.Certificate}, NextProtos: []string{protoGossip, protoHTTP},
+			ClientAuth: tls.RequireAnyClientCert, SessionTicketsDisabled: true,
+			VerifyConnection: func(s tls.ConnectionState) error { return p.verify(s.PeerCertificates[0], "") },
+		}), nil
+	}}
+}
+
+func (p *Pinned) clientConfig(host string) *tls.Config {
+	return &tls.Config{
+		MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{p.Certificate}, NextProtos: []string{protoGossip},
+		InsecureSkipVerify: true, //nolint:gosec // VerifyConnection compares the key
+		VerifyConnection:   func(s tls.ConnectionState) error { return p.verify(s.PeerCertificates[0], host) },
+	}
+}
+
+// verify checks that a certificate is that of the peer at host, or of any member if host is "".
+func (p *Pinned) verify(leaf *x509.Certificate, host string) error {
+	switch name := p.Roster.NameOf(leaf); {
+	case name == "":
+		return &trustError{"its key is not in this node's member list"}
+	case host != "" && name != p.Names[host]:
+		return &trustError{"it has the key of " + name + ", not that of " + p.Names[host]}
+	}
+	return nil
+}
+
+// Hold keeps the view from being settled for a while, because the members are about to change.
+func (m *Manager) Hold() {
+	m.table.update(func(s *ownState) { s.Hold = true })
+	notify.Send(m.held)
+}
+
+// endHolds ends each hold when its time is over.
+func (m *Manager) endHolds(ctx context.Context) {
+	for over := time.After(holdTime); ; {
+		select {
+		case <-ctx.Done():
+			return
+		case <-m.held:
+			over = time.After(holdTime)
+		case <-over:
+			m.table.update(func(s *ownState) { s.Hold = false })
+		}
+	}
+}
+
+// StoreMembers returns the newest list of the store's members that this node has heard of. It is kept only with
+// Config.Pinned.
+func (m *Manager) StoreMembers() (list register.Members) {
+	if p := m.storeMembers.Load(); p != nil {
+		list = *p
+	}
+	return list
+}
+
+// noteStoreMembers publishes a list. A new node leads only once it is in the list: before, it has no states.
+func (m *Manager) noteStoreMembers(list register.Members) {
+	p := m.cfg.Pinned
+	if before := m.storeMembers.Load(); p == nil || before != nil && before.Version == list.Version {
+		return
+	}
+	m.storeMembers.Store(new(list))
+	barred := p.Barred
+	if barred == "" && !slices.Contains(list.Nodes, m.cfg.NodeName) {
+		barred = "this node is getting its vote"
+	}
+	m.table.update(func(s *ownState) { s.Barred = barred })
+	p.Roster.Changed()
+}
