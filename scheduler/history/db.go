@@ -101,14 +101,14 @@ func NewMemoryWith(limits Limits, now func() time.Time) *DB {
 	h.own = h.newRecords()
 	h.others = others{records: h.newRecords(), marks: make(map[string]watermark), pauses: make(map[string]ClusterPause)}
 	h.others.runs.compare, h.others.missed.compare = compareRuns, compareMissed
-	h.notes = newNotes(func(k *record[Note]) { h.writer.delete(noteKey(k)) })
+	h.notes = newNotes(func(k *record[Note]) { h.evict(noteKey(k), Record{Note: &k.value}) })
 	return h
 }
 
 func (h *DB) newRecords() records {
 	return records{
 		runs:    newJobIndex(h.limits.RunsPerJob, h.limits.Runs, h.evictRun),
-		missed:  newJobIndex(h.limits.MissedPerJob, h.limits.Missed, func(k *record[Missed]) { h.writer.delete(missedKey(k)) }),
+		missed:  newJobIndex(h.limits.MissedPerJob, h.limits.Missed, func(k *record[Missed]) { h.evict(missedKey(k), Record{Missed: &k.value}) }),
 		started: startedRuns{byID: make(map[string]*record[Run]), byJob: make(map[string][]*record[Run])},
 	}
 }
@@ -256,7 +256,7 @@ func (h *DB) keepRun(k *record[Run], output []Line) {
 
 func (h *DB) evictRun(k *record[Run]) {
 	h.outputs.drop(k.value.ID)
-	h.writer.delete(runKey(k))
+	h.evict(runKey(k), Record{Run: &k.value})
 	h.writer.delete(key{bucketOutput, k.value.ID})
 }
 

@@ -451,3 +451,39 @@ func BenchmarkEmptyOutput(b *testing.B) {
 		f.Output("j", "j-0")
 	}
 }
+
+func TestOpenReturnsFreePages(t *testing.T) {
+	cfg := DefaultFileConfig(filepath.Join(t.TempDir(), "history.db"))
+	size := func(change func(*DB) error) int64 {
+		h, err := OpenFile(cfg)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := errors.Join(change(h), h.Close()); err != nil {
+			t.Fatal(err)
+		}
+		info, err := os.Stat(cfg.Path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return info.Size()
+	}
+	large := size(func(h *DB) error {
+		h.SetValue("large", make([]byte, 3<<20))
+		err := errors.Join(h.AddNote(Note{Kind: "action", At: time.Now()}), h.Flush(t.Context()))
+		h.SetValue("large", nil)
+		return err
+	})
+	small := size(func(h *DB) error {
+		if got := h.Records(); len(got) != 1 || got[0].Note.Kind != "action" {
+			t.Errorf("records: %v", got)
+		}
+		if _, err := OpenFile(cfg); !errors.Is(err, ErrLocked) {
+			t.Errorf("the new file is not locked: %v", err)
+		}
+		return nil
+	})
+	if large < 3<<20 || small > 1<<20 {
+		t.Errorf("from %d to %d bytes", large, small)
+	}
+}

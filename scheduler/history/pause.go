@@ -45,18 +45,18 @@ func (p Pause) outlasts(q Pause) bool {
 
 // Match reports whether a pattern covers the name of a job. Each * in it stands for any text.
 func Match(pattern, name string) bool {
-	parts := strings.Split(pattern, "*")
-	if len(parts) == 1 {
-		return pattern == name
+	part, pattern, more := strings.Cut(pattern, "*")
+	if !more {
+		return part == name
 	}
-	rest, ok := strings.CutPrefix(name, parts[0])
-	last := len(parts) - 1
-	for _, part := range parts[1:last] {
-		if ok {
-			_, rest, ok = strings.Cut(rest, part)
+	rest, ok := strings.CutPrefix(name, part)
+	for ok {
+		if part, pattern, more = strings.Cut(pattern, "*"); !more {
+			return strings.HasSuffix(rest, part)
 		}
+		_, rest, ok = strings.Cut(rest, part)
 	}
-	return ok && strings.HasSuffix(rest, parts[last])
+	return false
 }
 
 // Active reports whether the pause is in force.

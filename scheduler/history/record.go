@@ -91,6 +91,8 @@ func (r Record) Shortened() Record {
 // Sink receives each record that a DB stores, to keep it for longer. Its methods must not block or call the DB.
 type Sink interface {
 	Keep(Record)
+	// Evicted says that the DB no longer has a record.
+	Evicted(Record)
 	// SetGap replaces the gap with the same ID. A gap that does not end after its beginning is removed.
 	SetGap(Gap)
 }
@@ -106,6 +108,14 @@ func (h *DB) Feed(sink Sink) {
 func (h *DB) feed(r Record) {
 	if h.sink != nil {
 		h.sink.Keep(r)
+	}
+}
+
+// evict removes a record from the file, and tells the sink; mu is held.
+func (h *DB) evict(k key, r Record) {
+	h.writer.delete(k)
+	if h.sink != nil {
+		h.sink.Evicted(r)
 	}
 }
 

@@ -30,8 +30,10 @@ import (
 )
 
 const (
-	// writeEvery is the time between two writes. Until then, the history has the records.
-	writeEvery = 2 * time.Second
+	// writeEvery is the time between two writes. Until then the history has the records, or it calls Evicted.
+	writeEvery = 10 * time.Second
+	// writeGap is the least time between two writes in the background.
+	writeGap = 100 * time.Millisecond
 	// maxPending bounds the records that wait while the file cannot be written.
 	maxPending = 50_000
 	// chunk is how many records one transaction adds or removes.
@@ -69,8 +71,10 @@ type Archive struct {
 	outdated bool                  // the history has records that are not pending; guarded by flushing
 	failure  atomic.Pointer[error] // of the last write, or of Open; nil: none
 
-	mu      sync.Mutex // guards pending
+	mu      sync.Mutex // guards what follows
 	pending []history.Record
+	fresh   map[history.Record]bool // those for which no write has begun
+	urgent  chan struct{}           // the history has evicted one of them
 }
 
 var _ history.Sink = (*Archive)(nil)
@@ -87,7 +91,7 @@ func Open(cfg Config) *Archive {
 	if cfg.Logger == nil {
 		cfg.Logger = hclog.NewNullLogger()
 	}
-	a := &Archive{cfg: cfg, created: cfg.Now(), outdated: true}
+	a := &Archive{cfg: cfg, created: cfg.Now(), outdated: true, urgent: make(chan struct{}, 1)}
 	a.keeper.Archive, a.keeper.wake = a, make(chan struct{}, 1)
 	a.puller.Archive, a.puller.wake = a, make(chan struct{}, 1)
 	a.ctx, a.cancel = context.WithCancel(context.Background())
@@ -125,7 +129,7 @@ func (a *Archive) Start() {
 	if a.file != nil {
 		a.done.Go(a.puller.run)
 		a.done.Go(func() {
-			for a.pause(writeEvery, nil) {
+			for a.pause(writeGap, nil) && a.pause(writeEvery, a.urgent) {
 				_ = a.flush() // it logs errors
 			}
 		})
@@ -160,7 +164,19 @@ func (a *Archive) Keep(r history.Record) {
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.pending = append(a.pending, r)
+	if a.fresh == nil {
+		a.fresh = make(map[history.Record]bool)
+	}
+	a.pending, a.fresh[r] = append(a.pending, r), true
+}
+
+// Evicted writes the pending records soon if a crash would lose this one.
+func (a *Archive) Evicted(r history.Record) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.fresh[r] {
+		notify.Send(a.urgent)
+	}
 }
 
 // flush writes the pending records. After an error they stay pending, up to maxPending.
@@ -169,7 +185,7 @@ func (a *Archive) flush() error {
 	defer a.flushing.Unlock()
 	a.mu.Lock()
 	records := a.pending
-	a.pending = nil
+	a.pending, a.fresh = nil, nil
 	a.mu.Unlock()
 	if a.outdated {
 		records, a.outdated = append(a.lacking(a.cfg.Recent.Records()), records...), false

@@ -349,3 +349,13 @@ func TestShrinkKeepsConcurrentChanges(t *testing.T) {
 	fill(t, a, want[len(want)-1])
 	wantRecords(t, all(t, a, Query{}), want...)
 }
+
+// A crash must not lose a record that has left the history before the next regular write.
+func TestEvictionRequestsWrite(t *testing.T) {
+	a := open(t, Config{})
+	for n, r := range runs("a", 0, 51, history.Success) {
+		if check(t, a.cfg.Recent.AddRun(*r.Run)); (len(a.urgent) > 0) != (n == 50) {
+			t.Fatalf("after %d runs, %d writes are requested", n+1, len(a.urgent))
+		}
+	}
+}

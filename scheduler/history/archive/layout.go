@@ -30,6 +30,9 @@ const (
 
 var bucketNames = [...]string{"meta", "log", "series", "index", "links", "marks"}
 
+// fillPercent is how full a page is after a split. Only the log never gets keys between the existing ones.
+var fillPercent = [len(bucketNames)]float64{0.5, 1, 0.6, 0.65, 0.7, 0.6}
+
 // The keys in bucketMeta.
 var (
 	keyFormat = []byte("format")

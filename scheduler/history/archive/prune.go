@@ -39,14 +39,14 @@ type group struct {
 // pruning finds the records to remove.
 type pruning struct {
 	*txn
-	groups   map[group]map[seriesID]string // with the status of each series
-	retained func() map[position]bool      // the runs and missed firings that the history has
-	numbers  []uint64                      // the result
+	groups   map[group]selection
+	retained func() map[position]bool // the runs and missed firings that the history has
+	numbers  []uint64                 // the result
 }
 
 // prune removes the records that choose selects, after note has stored the marks for them.
 func (k *keeper) prune(choose func(*pruning), note func(*txn)) error {
-	p := pruning{groups: make(map[group]map[seriesID]string), retained: sync.OnceValue(func() map[position]bool {
+	p := pruning{groups: make(map[group]selection), retained: sync.OnceValue(func() map[position]bool {
 		set := make(map[position]bool)
 		for _, r := range k.cfg.Recent.Records() {
 			if r.Note == nil {
@@ -60,7 +60,7 @@ func (k *keeper) prune(choose func(*pruning), note func(*txn)) error {
 			s := parseSeries(key)
 			g := group{s.Job, s.class()}
 			if p.groups[g] == nil {
-				p.groups[g] = make(map[seriesID]string)
+				p.groups[g] = make(selection)
 			}
 			p.groups[g][seriesID(id)] = s.Status
 		}
@@ -102,7 +102,7 @@ func once(do func(*txn)) func(*txn) {
 func (p *pruning) upTo(g group, at time.Time) {
 	for id, status := range p.groups[g] {
 		newest := true
-		for h := range p.merged(map[seriesID]string{id: status}, position{}, startOf(at.Add(1))) {
+		for h := range p.merged(selection{id: status}, position{}, startOf(at.Add(1))) {
 			if standing := newest && status == "" && h.amount() == 1; !standing && !p.retained()[h.position] {
 				p.numbers = append(p.numbers, decodeNumber(h.number()))
 			}

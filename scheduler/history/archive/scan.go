@@ -14,18 +14,39 @@ func comparePositions(a, b position) int { return bytes.Compare(a[:], b[:]) }
 // manySeries is the number of series from which a query first tries those of all jobs.
 const manySeries = 200
 
-// selected returns the series of jobs or of all jobs that a query selects, with their statuses.
-func (t *txn) selected(q *Query, scope string) map[seriesID]string {
-	prefix, found := scope, make(map[seriesID]string)
+// selection is some series, with the status of each.
+type selection map[seriesID]string
+
+// selected returns the series of jobs or of all jobs that a query selects.
+func (t *txn) selected(q *Query, scope string) selection {
+	prefix, found := scope, make(selection)
 	if scope == ofJob {
 		literal, _, pattern := strings.Cut(q.Job, "*")
 		if prefix += literal; !pattern && literal != "" {
 			prefix += "\x00"
 		}
 	}
+	// There can be 100,000 series. Those of a job are neighbours, and the rest of their keys repeats.
+	var job []byte
+	var selected bool
+	kinds := make(map[string]*series) // nil: not selected
 	for key, id := range t.from(bucketSeries, []byte(prefix), nil) {
-		if s := parseSeries(key); q.selectsKind(s) && (scope == ofAll || q.SelectsJob(s.Job)) {
-			found[seriesID(id)] = s.Status
+		end := bytes.IndexByte(key, 0)
+		if !bytes.Equal(job, key[:end]) {
+			job, selected = key[:end], scope == ofAll || q.SelectsJob(string(key[1:end]))
+		}
+		if !selected {
+			continue
+		}
+		kind, known := kinds[string(key[end:])]
+		if !known {
+			if s := parseSeries(key); q.selectsKind(s) {
+				kind = &s
+			}
+			kinds[string(key[end:])] = kind
+		}
+		if kind != nil {
+			found[seriesID(id)] = kind.Status
 		}
 	}
 	return found
@@ -65,7 +86,7 @@ func (t *txn) scan(q *Query, below position) iter.Seq[hit] {
 }
 
 // merged yields the records of several series from one position to below another, newest first.
-func (t *txn) merged(series map[seriesID]string, from, below position) iter.Seq[hit] {
+func (t *txn) merged(series selection, from, below position) iter.Seq[hit] {
 	return func(yield func(hit) bool) {
 		var open readers
 		for id, status := range series {

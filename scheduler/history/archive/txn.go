@@ -32,7 +32,7 @@ func (t *txn) bucket(b bucket) *bolt.Bucket {
 			}
 		}
 		t.buckets[b] = t.tx.Bucket(name)
-		t.buckets[b].FillPercent = 0.95 // most keys are added at the end of their range
+		t.buckets[b].FillPercent = fillPercent[b]
 	}
 	return t.buckets[b]
 }
