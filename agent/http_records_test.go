@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/consuldouble"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
@@ -123,5 +124,42 @@ func TestSnapshotThroughAPI(t *testing.T) {
 	reader := startAgent(t, "jobs: []\n", "  tokens: [{name: r, scope: read, value: secret}]\n")
 	if _, err := reader.client.Snapshot(t.Context()); api.StatusOf(err) != http.StatusForbidden {
 		t.Errorf("with the scope read: %v", err)
+	}
+}
+
+func TestLeaseNodeNamesItsGap(t *testing.T) {
+	t.Parallel()
+	d, err := consuldouble.Start(consuldouble.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(d.Close)
+	start := func(name, dir string) *testAgent {
+		cluster := "cluster: {nodeName: " + name + ", backend: consul, consul: {address: '" + d.URL() + "'}}\ndataDir: '" + dir + "'\n"
+		return startNode(t, name, "jobs: []\n", "", map[string]string{"cluster.yaml": cluster})
+	}
+	dir := t.TempDir()
+	writer, reader := start("node-a", t.TempDir()), start("node-b", dir)
+	await := func(job string, n int) (page api.RunPage) {
+		eventually(t, "the runs of "+job, func() bool {
+			page, _ = reader.client.QueryRuns(t.Context(), api.RunQuery{Job: job})
+			return len(page.Runs) == n
+		})
+		return page
+	}
+	addPastRuns(t, writer, "seen", 5, rand.Text)
+	if page := await("seen", 5); len(page.Gaps) > 0 {
+		t.Errorf("gaps without an absence: %v", page.Gaps)
+	}
+	if err := reader.Stop(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	addPastRuns(t, writer, "unseen", 60, rand.Text)
+	if err := writer.Stop(t.Context()); err != nil { // its last page has the 50 recent runs
+		t.Fatal(err)
+	}
+	reader = start("node-b", dir)
+	if page := await("unseen", 50); len(page.Gaps) != 1 || page.Gaps[0].Node != "node-a" {
+		t.Errorf("gaps: %v", page.Gaps)
 	}
 }
