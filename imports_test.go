@@ -29,9 +29,11 @@ var mayImport = map[string][]string{
 	// Only the agent sees its parts together.
 	"agent": {"agent/...", "api", "election", "gossip/...", "lease/...", "ledger", "scheduler/...", "store",
 		"internal/notify", "internal/pki", "internal/readfile", "internal/version"},
-	"agent/httpapi": {"agent/config", "agent/drain", "agent/roster", "agent/feed", "agent/logging", "api", "ui", "election", "gossip", "scheduler/...",
+	"agent/httpapi": {"agent/account", "agent/config", "agent/drain", "agent/roster", "agent/feed", "agent/logging", "api", "ui", "election", "gossip", "scheduler/...",
 		"internal/bind", "internal/exposition", "internal/timetext", "internal/readfile", "internal/version"},
 	"agent/metrics":   {"agent/config", "api", "election", "scheduler", "scheduler/history", "internal/exposition", "internal/version"},
+	"agent/account":   {"agent/audit", "agent/config", "api", "election", "scheduler", "scheduler/history", "scheduler/history/archive"},
+	"agent/audit":     {"api", "election", "scheduler", "scheduler/history", "scheduler/schedule"},
 	"agent/alarm":     {"election", "scheduler", "scheduler/history", "scheduler/report", "internal/notify"},
 	"agent/logging":   {"agent/config", "agent/feed", "api"},
 	"agent/drain":     {"election", "store", "internal/notify"},

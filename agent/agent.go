@@ -14,6 +14,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/yacron2/yacron2/agent/account"
 	"github.com/yacron2/yacron2/agent/alarm"
 	"github.com/yacron2/yacron2/agent/boot"
 	"github.com/yacron2/yacron2/agent/config"
@@ -49,6 +50,8 @@ type Agent struct {
 	members      *roster.Node
 	settings     *store.Settings
 	drains       *drain.List
+	actions      account.Actions
+	schedules    *account.Schedules
 	dispatcher   *scheduler.Dispatcher
 	ledger       *ledger.Ledger // the records of all nodes
 	coordination *coordination
@@ -154,6 +157,8 @@ func (a *Agent) Start(ctx context.Context) error {
 	if err := a.takeOver(); err != nil { // first, since the runs count in the cluster too
 		return err
 	}
+	a.recordLoad(ctx, TriggerStart, nil, nil)
+	a.schedules.Start()
 	a.coordination.Start()
 	a.members.Start()
 	a.dispatcher.SkipReboots(boot.Ran(a.log, a.dataInUse, a.config.Load().Crontabs))

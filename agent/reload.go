@@ -47,7 +47,9 @@ func (a *Agent) reloadFor(ctx context.Context, trigger Trigger) error {
 		Trigger: string(trigger), By: scheduler.Origin(ctx), At: time.Now(), LoadedAt: before.LoadedAt,
 		Reloads: before.Reloads, Failures: before.Failures,
 	}
+	old := a.config.Load()
 	status.Problems, status.Failure = a.reload(ctx)
+	a.recordLoad(ctx, trigger, old, status.Failure)
 	if a.watch != nil {
 		a.watch.Watch(a.config.Load()) // before the reload is visible, so that a change after it is noticed
 	}
@@ -74,6 +76,19 @@ func (a *Agent) reloadFor(ctx context.Context, trigger Trigger) error {
 	a.metrics.Reloaded(status.At, !status.Problems.HasErrors(), status.Failure == nil)
 	a.events.Reloaded(status, a.config.Load())
 	return status.Failure
+}
+
+// recordLoad records an attempt to load the configuration as an action, if somebody has asked for it or jobs have
+// changed. old is the configuration before it, nil at the start.
+func (a *Agent) recordLoad(ctx context.Context, trigger Trigger, old *config.Config, failure error) {
+	action := httpapi.Actor(ctx)
+	action.Action, action.Via = "reload", cmp.Or(action.Via, string(trigger))
+	if failure != nil {
+		action.Detail = "failed: the previous configuration stays in effect"
+	}
+	if failure == nil && a.actions.Compare(&action, old, a.config.Load()) || trigger == TriggerAPI || trigger == TriggerSignal {
+		a.actions.Add(action)
+	}
 }
 
 // stampFiles returns the fingerprints of the files whose changes trigger a reload.
@@ -164,6 +179,7 @@ func (a *Agent) install(ctx context.Context, cfg *config.Config, plan *backendPl
 		jobs.Elect, jobs.Backend = true, c.Backend
 	}
 	a.dispatcher.Apply(jobs)
+	a.schedules.Apply(jobs.Jobs, jobs.Backend)
 	a.coordination.Apply(ctx, plan, jobSet{cfg.JobSetID, cfg.Jobs})
 	a.endVoting(cfg)
 	_ = a.web.Apply(web) // it logs addresses that cannot be bound

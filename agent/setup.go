@@ -13,6 +13,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/yacron2/yacron2/agent/account"
 	"github.com/yacron2/yacron2/agent/alarm"
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/drain"
@@ -47,6 +48,8 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 	a.down.push("history", func(context.Context) error { return hist.Close() })
 	a.archive = openArchive(a, log)
 	a.down.push("archive", func(context.Context) error { return a.archive.Close() })
+	notes := account.Records{Node: a.node, History: hist, Archive: a.archive, Logger: log.Named("history")}
+	a.actions, a.schedules = account.Actions{Records: notes}, &account.Schedules{Records: notes}
 	// The replica may be opened later, and must be closed after the cluster has stopped.
 	a.down.push("replica", func(context.Context) error { return a.voting.close() })
 	a.settings = store.NewSettings()
@@ -153,15 +156,19 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 		},
 	})
 	handler := httpapi.NewHandler(httpapi.Config{
-		Logger:       log.Named("http"),
-		Node:         a.node,
-		Current:      a.config.Load,
-		Loaded:       func() httpapi.LoadStatus { return *a.loaded.Load() },
-		Reload:       func(ctx context.Context) error { return a.reloadFor(ctx, TriggerAPI) },
-		Ready:        a.ready,
-		Dispatcher:   dispatcher,
-		History:      hist,
-		Archive:      a.archive,
+		Logger:     log.Named("http"),
+		Node:       a.node,
+		Current:    a.config.Load,
+		Loaded:     func() httpapi.LoadStatus { return *a.loaded.Load() },
+		Reload:     func(ctx context.Context) error { return a.reloadFor(ctx, TriggerAPI) },
+		Ready:      a.ready,
+		Dispatcher: dispatcher,
+		History:    hist,
+		Archive:    a.archive,
+		Actions:    a.actions,
+		Auditor: &account.Auditor{
+			Schedules: a.schedules, Progress: dispatcher.Progress, View: a.coordination.View, Synced: a.ledger.Synced, Durable: a.dataInUse != "",
+		},
 		Records:      records{a},
 		Cluster:      clusterState{a.coordination, a},
 		Drains:       a.drains,
@@ -186,6 +193,7 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 		a.ledger.Stop(ctx)
 		return nil
 	})
+	a.down.push("schedules", a.schedules.Stop)
 	a.down.push("scheduler", dispatcher.Stop)
 	a.down.push("alarms", a.alarms.Stop)
 	a.down.push("drains", a.drains.Stop)

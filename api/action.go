@@ -1,5 +1,10 @@
 package api
 
+import (
+	"context"
+	"time"
+)
+
 // Action is something that a person or a program has done to the jobs or to the cluster.
 type Action struct {
 	At Instant `json:"at"`
@@ -29,4 +34,25 @@ type Action struct {
 	Added   []string `json:"added,omitempty"`
 	Changed []string `json:"changed,omitempty"`
 	Removed []string `json:"removed,omitempty"`
+}
+
+// ActionPage is the response to GET /actions.
+type ActionPage struct {
+	Actions    []Action `json:"actions"`               // newest first; must not be nil when written
+	NextCursor string   `json:"next_cursor,omitempty"` // absent on the last page
+}
+
+// ActionQuery selects actions. A field with its zero value selects all.
+type ActionQuery struct {
+	Job               string // a name, or a pattern with *
+	Node, Action, Who string
+	From, To          time.Time // To is exclusive
+	Limit             int       // of a page, at most 1,000; 0 means 100
+	Cursor            string    // NextCursor of the page before
+}
+
+// Actions returns a page of the actions on all nodes.
+func (c *Client) Actions(ctx context.Context, q ActionQuery) (ActionPage, error) {
+	return get[ActionPage](ctx, c, withQuery("/actions", "job", q.Job, "node", q.Node, "action", q.Action, "who", q.Who,
+		"from", timeParam(q.From), "to", timeParam(q.To), "limit", countParam(q.Limit), "cursor", q.Cursor))
 }

@@ -53,6 +53,8 @@ func commands(env Env) (list []*command) {
 	add("node undrain", sectionCluster, argNode, nodeUndrainCommand)
 	add("why", sectionCluster, argJob, whyCommand)
 	add("runs", sectionCluster, argNone, runsCommand)
+	add("audit", sectionCluster, argNone, auditCommand)
+	add("actions", sectionCluster, argNone, actionsCommand)
 	add("events", sectionCluster, argNone, eventsCommand)
 	add("monitor", sectionCluster, argNone, monitorCommand)
 	add("reload", sectionCluster, argNone, reloadCommand)

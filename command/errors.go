@@ -120,6 +120,17 @@ func (c *command) orTooOld(ctx context.Context, err error, action string) error 
 	return err
 }
 
+// queryError explains the answers to a query whose options are invalid, or whose route the agent does not have.
+func queryError(err error, action string) error {
+	switch refused, _ := errors.AsType[*api.Error](err); api.StatusOf(err) {
+	case http.StatusBadRequest:
+		return usagef("%s", refused.Message())
+	case http.StatusNotFound:
+		return failf("the agent is too old to %s", action)
+	}
+	return err
+}
+
 // failedIf returns exitFailed as an error if failed is true.
 func failedIf(failed bool) error {
 	if failed {

@@ -68,10 +68,14 @@ func (s *scribe) publish(o core.Outcome) {
 	switch {
 	case o.Cause == core.Unheard:
 		s.infer(e, o)
+	case o.Holder != 0 && o.Result == core.Cancelled:
+		s.keepReplaced(e, o)
 	case o.Holder != 0, o.Result == core.Succeeded, o.Cause == core.Rejected, o.Cause == core.Resolved:
 	case e.lastJob.Excluded && laneOf(o.Chain) == local && o.Attempt == 1: // the nodes that match run it
 	case o.Result == core.Skipped, o.Result == core.Blocked:
-		s.note(e, v.because(DecidedSkipped, s.whySkipped(e, o)))
+		v = v.because(DecidedSkipped, s.whySkipped(e, o))
+		s.note(e, v)
+		s.keepSkip(e, o, v.Code)
 	case o.Attempt > 1 && o.Result == core.Unknown:
 		s.infer(e, o)
 	case o.Attempt > 1, e.lastJob.step() && (o.Cause == core.LastFailed || o.Cause == core.Changed && e.lastJob.DisabledReason != ""):

@@ -313,12 +313,15 @@ type JobSums map[string]string
 
 // Sums returns the fingerprints of the jobs that all nodes share.
 func Sums(jobs []*scheduler.Job) JobSums {
+	return AllSums(slices.DeleteFunc(slices.Clone(jobs), func(j *scheduler.Job) bool { return j.Crontab != nil }))
+}
+
+// AllSums is Sums, with the jobs of this machine's crontabs.
+func AllSums(jobs []*scheduler.Job) JobSums {
 	sums := make(JobSums, len(jobs))
 	for _, j := range jobs {
-		if j.Crontab == nil {
-			c := canonicalJob(j, variableNames(j))
-			sums[j.Name] = fingerprint(&c)
-		}
+		c := canonicalJob(j, variableNames(j))
+		sums[j.Name] = fingerprint(&c)
 	}
 	return sums
 }

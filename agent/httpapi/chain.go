@@ -99,7 +99,8 @@ func (h *handler) decide(w http.ResponseWriter, r *http.Request, name string, at
 	case at.IsZero():
 		at = request.Firing.Time
 	}
-	_, err = h.Dispatcher.Decide(r.Context(), scheduler.Approval{Job: name, At: at, Granted: request.Decision == api.Approve,
+	at, err = h.Dispatcher.Decide(r.Context(), scheduler.Approval{Job: name, At: at, Granted: request.Decision == api.Approve,
 		By: cmp.Or(request.By, tokenOf(r).name), Reason: request.Reason, Again: request.Again})
+	h.keepAction(r, api.Action{Action: request.Decision, Job: name, Firing: api.At(at), Claimed: request.By, Detail: request.Reason}, jobError(name, err))
 	return h.respondEmpty(w, r, name, err)
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/yacron2/yacron2/agent/account"
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/drain"
 	"github.com/yacron2/yacron2/agent/logging"
@@ -33,6 +34,8 @@ type Config struct {
 	Dispatcher   *scheduler.Dispatcher
 	History      History
 	Archive      *archive.Archive
+	Actions      account.Actions
+	Auditor      *account.Auditor
 	Records      Records
 	Cluster      Cluster
 	Drains       *drain.List
@@ -174,6 +177,8 @@ func (h *handler) routes() router {
 		{method: http.MethodPost, pattern: "/jobs/{name}/resume", handler: scoped(h.resume)},
 		{method: http.MethodPost, pattern: "/pause", handler: h.pauseMatching, limited: filters},
 		{method: http.MethodPost, pattern: "/resume", handler: h.resumeMatching, limited: filters},
+		{method: http.MethodGet, pattern: "/actions", handler: h.actions, limited: filters},
+		{method: http.MethodGet, pattern: "/audit", handler: h.audit, limited: filters},
 		{method: http.MethodGet, pattern: "/events", handler: scoped(h.events), limited: filters},
 		{method: http.MethodGet, pattern: "/monitor", handler: h.monitor, scope: scopeOperate},
 		{method: http.MethodGet, pattern: "/cluster", handler: h.cluster, limited: filters},

@@ -123,7 +123,7 @@ func (h *handler) configStatus(w http.ResponseWriter, r *http.Request) error {
 // reloadConfig reads the configuration again, and answers 422 if that failed.
 func (h *handler) reloadConfig(w http.ResponseWriter, r *http.Request) error {
 	// A reload must not stop half way if the client disconnects.
-	err := h.Reload(scheduler.WithOrigin(context.WithoutCancel(r.Context()), origin(r)))
+	err := h.Reload(withActor(context.WithoutCancel(r.Context()), r))
 	if errors.Is(err, scheduler.ErrStopping) {
 		return unavailable("the agent is stopping")
 	}

@@ -197,6 +197,44 @@ paths:
         "429": {$ref: "#/components/responses/TooMany"}
         "503": {$ref: "#/components/responses/Unavailable"}
 
+  /actions:
+    get:
+      operationId: listActions
+      tags: [cluster]
+      summary: What operators have done on all nodes, newest first.
+      parameters:
+        - {name: job, in: query, description: "A job name, or a pattern with *.", schema: {type: string}}
+        - {name: node, in: query, description: The node through which it was done., schema: {type: string}}
+        - {name: action, in: query, description: "A verb, such as pause.", schema: {type: string}}
+        - {name: who, in: query, description: The name of a token or account., schema: {type: string}}
+        - {name: from, in: query, description: "The earliest time: 2h (ago), a date or RFC 3339.", schema: {type: string}}
+        - {name: to, in: query, description: "The end, exclusive, in the same forms.", schema: {type: string}}
+        - {name: limit, in: query, description: The size of a page., schema: {type: integer, minimum: 1, maximum: 1000, default: 100}}
+        - {name: cursor, in: query, description: next_cursor of the page before., schema: {type: string}}
+      responses:
+        "200": {description: A page., content: {application/json: {schema: {$ref: "#/components/schemas/ActionPage"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/TooMany"}
+
+  /audit:
+    get:
+      operationId: getAudit
+      tags: [cluster]
+      summary: Compare the firings that were due with the records.
+      description: In a cluster the answer takes five seconds longer if a record is absent, because it may be on its way.
+      parameters:
+        - {name: job, in: query, description: "A job name, or a pattern with *.", schema: {type: string}}
+        - {name: from, in: query, description: "The earliest firing: 2h (ago), a date or RFC 3339.", schema: {type: string, default: 30d}}
+        - {name: to, in: query, description: "The end, exclusive, in the same forms.", schema: {type: string, default: now}}
+      responses:
+        "200": {description: The account of each job., content: {application/json: {schema: {$ref: "#/components/schemas/Audit"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/TooMany"}
+
   /events:
     get:
       operationId: followEvents
@@ -1258,6 +1296,81 @@ components:
       properties:
         job_set_id: {$ref: "#/components/schemas/Fingerprint"}
         jobs: {type: integer, minimum: 0}
+    ActionPage:
+      type: object
+      required: [actions]
+      additionalProperties: false
+      properties:
+        actions: {type: array, items: {$ref: "#/components/schemas/Action"}}
+        next_cursor: {type: string, description: Absent on the last page.}
+    Action:
+      type: object
+      required: [at, action, node]
+      additionalProperties: false
+      properties:
+        at: {$ref: "#/components/schemas/Instant"}
+        action: {type: string, description: "A verb: start, cancel, pause, resume, approve, reject, reload, or another one."}
+        node: {type: string, description: Through which it was done.}
+        job: {type: string}
+        match: {type: string, description: The job name pattern of a pause.}
+        target: {type: string, description: The node that was acted on.}
+        who: {type: string, description: "The name of the token, or else the account on a unix socket."}
+        auth: {type: string, enum: [token, socket]}
+        address: {type: string, description: "The client's IP address, or its account if it has used a token on a unix socket."}
+        via: {type: string, description: "The kind of client, or the trigger of a reload. Not verified."}
+        claimed: {type: string, description: The name that the client has sent. Not verified.}
+        run_id: {type: string}
+        firing: {$ref: "#/components/schemas/Instant"}
+        detail: {type: string}
+        added: {type: array, items: {type: string}, description: "Jobs, for a reload."}
+        changed: {type: array, items: {type: string}}
+        removed: {type: array, items: {type: string}}
+    Audit:
+      type: object
+      required: [node, from, to, jobs]
+      additionalProperties: false
+      properties:
+        node: {type: string, description: Whose records were read.}
+        from: {$ref: "#/components/schemas/Instant"}
+        to: {$ref: "#/components/schemas/Instant"}
+        jobs: {type: array, items: {$ref: "#/components/schemas/JobAudit"}}
+        not_judged: {type: array, items: {$ref: "#/components/schemas/AuditPeriod"}, description: For any job.}
+    JobAudit:
+      type: object
+      required: [name, due, ran, unknown, unaccounted, ran_twice]
+      additionalProperties: false
+      properties:
+        name: {type: string}
+        due: {type: integer, description: "The sum of ran, skipped, missed, unknown and unaccounted."}
+        ran: {type: integer}
+        skipped: {type: object, additionalProperties: {type: integer}, description: By cause.}
+        missed: {type: object, additionalProperties: {type: integer}, description: By cause.}
+        unknown: {type: integer, description: Recorded as lost or fenced.}
+        unaccounted: {type: integer, description: Without a record.}
+        ran_twice: {type: integer, description: Attempts of Leader firings with more than one run.}
+        findings: {type: array, items: {$ref: "#/components/schemas/AuditFinding"}, description: At most 100.}
+        not_judged: {type: array, items: {$ref: "#/components/schemas/AuditPeriod"}, description: At most 100. Not part of due.}
+    AuditFinding:
+      type: object
+      required: [kind, first, last, count]
+      additionalProperties: false
+      properties:
+        kind: {type: string, enum: [unaccounted, ran-twice]}
+        first: {$ref: "#/components/schemas/Instant"}
+        last: {$ref: "#/components/schemas/Instant"}
+        count: {type: integer}
+        node: {type: string, description: Of a job that each node runs by itself.}
+        runs: {type: array, items: {type: string}, description: The IDs of the runs.}
+    AuditPeriod:
+      type: object
+      required: [from, to, reason]
+      additionalProperties: false
+      properties:
+        from: {$ref: "#/components/schemas/Instant"}
+        to: {$ref: "#/components/schemas/Instant"}
+        count: {type: integer, description: Of the firings without a record.}
+        node: {type: string}
+        reason: {type: string}
     Problem:
       type: object
       required: [message]

@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"net/http"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -56,6 +58,28 @@ func (o Order) Execute(ctx context.Context, d *scheduler.Dispatcher) api.Start {
 	return answer
 }
 
+// action describes an order and its result.
+func (o Order) action(at time.Time, answer api.Start) api.Action {
+	a := api.Action{At: api.At(at), Action: "start", Job: o.Job, Target: answer.Node, RunID: answer.RunID, Firing: answer.Firing}
+	var details []string
+	switch {
+	case o.Cancel:
+		a.Action = "cancel"
+	case o.NewRound:
+		details = append(details, "a new round")
+	case o.Again:
+		details = append(details, "again")
+	}
+	if len(o.Parameters) > 0 { // the run's record has the values
+		details = append(details, "with "+strings.Join(slices.Sorted(maps.Keys(o.Parameters)), ", "))
+	}
+	if answer.Reason != "" {
+		details = append(details, answer.State+": "+answer.Reason)
+	}
+	a.Detail = strings.Join(details, "; ")
+	return a
+}
+
 // startOf converts the result of a start. It returns an error if the start could not be attempted.
 func startOf(id string, err error) (api.Start, error) {
 	answer := api.Start{RunID: id, State: api.StartStarted}
@@ -85,6 +109,7 @@ func (h *handler) dispatch(r *http.Request, o Order) (answer api.Start, err erro
 		node = h.ownerOf(job.Job)
 	}
 	o.By = origin(r)
+	asked := time.Now()
 	ctx, cancel := context.WithTimeout(r.Context(), startLimit)
 	defer cancel()
 	switch {
@@ -104,6 +129,9 @@ func (h *handler) dispatch(r *http.Request, o Order) (answer api.Start, err erro
 		answer, err = o.start(ctx, h.Dispatcher, 0)
 	}
 	answer.Node, answer.Firing = node, api.At(o.Firing)
+	if node != "" {
+		h.keepAction(r, o.action(asked, answer), jobError(o.Job, err))
+	}
 	return answer, err
 }
 
@@ -201,7 +229,10 @@ func (h *handler) cancel(w http.ResponseWriter, r *http.Request) error {
 		answer, err := h.dispatch(r, Order{Job: name, Cancel: true})
 		return h.respondOrder(w, r, answer, err)
 	}
-	return h.respondEmpty(w, r, name, h.Dispatcher.CancelJob(r.Context(), name, origin(r)))
+	action := api.Action{At: api.At(time.Now()), Action: "cancel", Job: name, Target: h.Node()}
+	err := h.Dispatcher.CancelJob(r.Context(), name, origin(r))
+	h.keepAction(r, action, jobError(name, err))
+	return h.respondEmpty(w, r, name, err)
 }
 
 // respondEmpty responds to a mutating request with an empty 200 or the reason for refusal.

@@ -42,7 +42,7 @@ func (h *handler) pause(w http.ResponseWriter, r *http.Request) error {
 	} else if err != nil {
 		return jobError(p.Job, err)
 	}
-	h.logRequest(r, p.Job)
+	h.recordAction(r, pauseAction(p, false, h.Node()))
 	h.Events.PauseChanged(p, false)
 	return h.json(w, answer)
 }
@@ -122,7 +122,7 @@ func (h *handler) replicatePause(w http.ResponseWriter, r *http.Request, p histo
 	if err != nil {
 		return jobError(p.Job, err)
 	}
-	h.logRequest(r, p.Job)
+	h.recordAction(r, pauseAction(p, over, ""))
 	answer := api.ClusterPause{Unreached: unreached}
 	if !over {
 		p.Everywhere = true
@@ -148,7 +148,20 @@ func (h *handler) resume(w http.ResponseWriter, r *http.Request) error {
 	if err == nil {
 		h.Events.PauseChanged(end, true)
 	}
+	h.keepAction(r, pauseAction(end, true, h.Node()), jobError(name, err))
 	return h.respondEmpty(w, r, name, err)
+}
+
+// pauseAction describes a pause, or its end if over is true. node is "" for all nodes.
+func pauseAction(p history.Pause, over bool, node string) api.Action {
+	a := api.Action{At: api.At(p.Since), Action: "resume", Job: p.Job, Target: node, Claimed: p.By}
+	if p.Pattern {
+		a.Job, a.Match = "", p.Job
+	}
+	if !over {
+		a.Action, a.Detail = "pause", strings.TrimSuffix("until "+p.Until.Format(time.RFC3339)+": "+p.Note, ": ")
+	}
+	return a
 }
 
 // pauseRequest reads the body of a request, which may be empty.

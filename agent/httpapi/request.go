@@ -107,15 +107,20 @@ func readBody[T any](body io.Reader, keys string) (request T, err error) {
 	return request, badRequest("the body must be JSON with " + keys + ": " + err.Error())
 }
 
-// origin names the kind of client and the token of a request, for the log and the history.
-func origin(r *http.Request) string {
-	text := "HTTP API"
+// clientKind names the kind of client of a request.
+func clientKind(r *http.Request) string {
 	switch {
 	case r.Header.Get("Origin") != "" || r.Header.Get("Sec-Fetch-Site") != "": // set by browsers alone
-		text = "web UI"
+		return "web UI"
 	case strings.HasPrefix(r.UserAgent(), api.CommandLine):
-		text = "command line"
+		return "command line"
 	}
+	return "HTTP API"
+}
+
+// origin names the kind of client and the token of a request, for the log and the history.
+func origin(r *http.Request) string {
+	text := clientKind(r)
 	if name := tokenOf(r).name; name != "" {
 		text += " with token " + quoteName(name)
 	}

@@ -94,6 +94,17 @@ func (r *run) collect(n *testcluster.Node, final bool) {
 	})
 }
 
+// audit adds a node's own audit of the judged firings to the evidence.
+func (r *run) audit(n *testcluster.Node) {
+	var from, to time.Time
+	r.note(func(e *judge.Evidence) { from, to = e.From, e.To })
+	ctx, cancel := context.WithTimeout(r.ctx, 30*time.Second)
+	defer cancel()
+	if result, err := n.Client.Audit(ctx, "", from, to); api.StatusOf(err) != http.StatusNotFound {
+		r.note(func(e *judge.Evidence) { e.Audits[n.NodeName] = result }) // after an error it is empty, which is a finding
+	}
+}
+
 // merge returns the old values whose keys are not among the fresh ones, followed by those.
 func merge[T any](old, fresh []T, key func(T) string) []T {
 	keys := map[string]bool{}

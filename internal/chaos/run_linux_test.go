@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/chaos/judge"
 	"github.com/yacron2/yacron2/internal/realstore"
 	"github.com/yacron2/yacron2/internal/testcluster"
@@ -51,7 +52,7 @@ type run struct {
 // newRun starts a cluster of agents, and waits until it runs jobs.
 func newRun(t *testing.T, s setup, binary string) *run {
 	r := &run{t: t, setup: s, jobs: workload(s), halted: map[string]bool{}}
-	r.evidence = judge.Evidence{Setup: s.Setup, Shown: map[string]judge.Records{}, Final: map[string]map[string]judge.Records{}}
+	r.evidence = judge.Evidence{Setup: s.Setup, Shown: map[string]judge.Records{}, Final: map[string]map[string]judge.Records{}, Audits: map[string]api.Audit{}}
 	for _, j := range r.jobs {
 		r.evidence.Jobs = append(r.evidence.Jobs, j.Job)
 	}
@@ -165,6 +166,7 @@ func (r *run) settle() (*judge.Evidence, []judge.Finding) {
 		for _, n := range r.cluster.Nodes {
 			r.expectRunning(n)
 			r.collect(n, true)
+			r.audit(n)
 		}
 		e := r.snapshot()
 		findings := judge.Judge(e)

@@ -27,6 +27,8 @@ type Evidence struct {
 	Shown map[string]Records
 	// Final has the records that each node shows after To, by node and job.
 	Final map[string]map[string]Records
+	// Audits has what yacron2 audit says on each node after To. It is empty for a version without that command.
+	Audits map[string]api.Audit
 }
 
 // Setup describes the cluster.

@@ -63,6 +63,7 @@ var rules = []rule{
 	{"false-record", true, falseRecord},
 	{"unrecorded-run", true, unrecordedRun},
 	{"nodes-disagree", true, nodesDisagree},
+	{"audit", true, auditFails},
 
 	{"chain-order", true, chainOrder},
 	{"chain-stalled", true, chainStalled},

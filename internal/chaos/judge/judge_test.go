@@ -90,6 +90,12 @@ func (w *world) late(second float64, recovered bool) *world {
 	return w
 }
 
+// audited adds an audit of the job tick.
+func (w *world) audited(j api.JobAudit) {
+	j.Name = "tick"
+	w.Audits = map[string]api.Audit{"a": {Jobs: []api.JobAudit{j}}}
+}
+
 // broken returns the rules with findings. Nodes show all records by default.
 func (w *world) broken() []string {
 	if w.Final == nil {
@@ -135,6 +141,12 @@ func TestEachRuleCatchesAViolation(t *testing.T) {
 		{"false-record", func(w *world) { w.Runs = w.Runs[1:] }},
 		{"unrecorded-run", func(w *world) { delete(w.Shown, "tick") }},
 		{"nodes-disagree", func(w *world) { w.Final = map[string]map[string]Records{"a": w.Shown, "b": w.Shown, "c": {}} }},
+		{"audit", func(w *world) {
+			w.audited(api.JobAudit{Due: 1, Findings: []api.AuditFinding{{Kind: api.AuditUnaccounted}}})
+		}},
+		{"audit", func(w *world) { w.audited(api.JobAudit{Due: 1, Findings: []api.AuditFinding{{Kind: api.AuditTwice}}}) }},
+		{"audit", func(w *world) { w.audited(api.JobAudit{}) }},
+		{"audit", func(w *world) { w.audited(api.JobAudit{Due: 2, Ran: 2}) }},
 		{"chain-order", func(w *world) { w.erase("first").run("first", "a", 60, 1, 60, 1) }},
 		{"chain-order", func(w *world) { w.erase("tidy").run("tidy", "a", 60, 1, 62.5, 0) }},
 		{"chain-order", func(w *world) { w.Requests[0].Action = api.Reject }},

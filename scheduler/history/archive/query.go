@@ -76,10 +76,15 @@ func (a *Archive) Page(q Query, cursor string, limit int) (records []history.Rec
 		return nil, "", err
 	}
 	if len(records) > limit {
-		last := positionOf(records[limit-1])
-		return records[:limit], hex.EncodeToString(last[:]), nil
+		return records[:limit], CursorAfter(records[limit-1]), nil
 	}
 	return records, "", nil
+}
+
+// CursorAfter returns the cursor of the page that follows a record.
+func CursorAfter(r history.Record) string {
+	p := positionOf(r)
+	return hex.EncodeToString(p[:])
 }
 
 // All yields the records of all pages. An error ends it.

@@ -43,6 +43,7 @@ var ErrDiskFull = errors.New("the disk of dataDir is nearly full")
 func (a *Archive) Save(w io.Writer) error {
 	zip, _ := gzip.NewWriterLevel(w, gzip.BestSpeed) // the level is valid
 	lines := bytes.NewBufferString(snapshotHeader + "\n")
+	running := a.cfg.Recent.ClusterStarted()
 	var end trailer
 	var err error
 	if a.file == nil {
@@ -70,6 +71,9 @@ func (a *Archive) Save(w io.Writer) error {
 		if err == nil {
 			_, err = lines.WriteTo(zip)
 		}
+	}
+	for _, r := range running {
+		end.At = earlier(end.At, r.StartedAt) // their records may be missing
 	}
 	c, failed := a.Coverage()
 	end.Began, end.Pruned, end.Gaps = c.Began, c.Pruned, c.Gaps

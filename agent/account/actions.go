@@ -1,0 +1,117 @@
+// Package account keeps what an agent needs to account for the past: the actions of operators, and the schedules
+// that were in force. Both are notes in the history, which stores and shares them.
+package account
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/history/archive"
+)
+
+// Records is where an agent writes and reads notes.
+type Records struct {
+	Node    func() string
+	History *history.DB
+	Archive *archive.Archive
+	Logger  hclog.Logger
+}
+
+// note stores a note of this node with a value as its data, and logs a failure.
+func (r Records) note(n history.Note, value any) {
+	data, err := json.Marshal(value)
+	if n.Node, n.Data = r.Node(), data; err == nil {
+		err = r.History.AddNote(n)
+	}
+	if err != nil {
+		r.Logger.Error("failed to write history", "kind", n.Kind, "error", err)
+	}
+}
+
+const actionKind = "action"
+
+// Actions records and finds the actions of operators.
+type Actions struct{ Records }
+
+// maxDetail is the length of Action.Detail in bytes, and of the other texts that a client chooses.
+const maxDetail = 1000
+
+// Add records an action. It sets Node, and At if that is zero. Long texts and lists of jobs are shortened.
+func (s Actions) Add(a api.Action) {
+	a.Node, a.At = s.Node(), api.At(cmp.Or(a.At.Time, time.Now()))
+	for _, text := range []*string{&a.Detail, &a.Target, &a.Job} {
+		if len(*text) > maxDetail {
+			*text = strings.ToValidUTF8((*text)[:maxDetail], "") + " …"
+		}
+	}
+	whole := a
+	for keep := history.MaxNoteData / 4; keep > 0 && size(&a) > history.MaxNoteData; keep = keep * 3 / 4 {
+		for _, names := range []*[]string{&a.Added, &a.Changed, &a.Removed} {
+			*names = (*names)[:min(len(*names), keep)]
+		}
+		a.Detail = strings.TrimPrefix(fmt.Sprintf("%s; not all jobs are named: %d added, %d changed, %d removed",
+			whole.Detail, len(whole.Added), len(whole.Changed), len(whole.Removed)), "; ")
+	}
+	s.note(history.Note{Kind: actionKind, At: a.At.Time}, &a)
+}
+
+func size(a *api.Action) int {
+	data, _ := json.Marshal(a) // Records.note reports an error
+	return len(data)
+}
+
+// scanned is how many actions are read at once.
+const scanned = 500
+
+// Page returns a page of q.Limit actions at most, which must be positive. Unless sees is nil, it has only the
+// actions on the jobs that sees accepts. The error may be archive.ErrCursor.
+func (s Actions) Page(q api.ActionQuery, sees func(job string) bool) (api.ActionPage, error) {
+	page := api.ActionPage{Actions: []api.Action{}}
+	query := archive.Query{Kind: actionKind, Node: q.Node, From: q.From, To: q.To}
+	for cursor := q.Cursor; ; {
+		records, next, err := s.Archive.Page(query, cursor, scanned)
+		for i, r := range records {
+			var a api.Action
+			if json.Unmarshal(r.Note.Data, &a) != nil || sees != nil && !narrow(&a, sees) || !selects(&q, &a) {
+				continue
+			}
+			if len(page.Actions) == q.Limit { // the next page begins with this one
+				if page.NextCursor = cursor; i > 0 {
+					page.NextCursor = archive.CursorAfter(records[i-1])
+				}
+				return page, nil
+			}
+			page.Actions = append(page.Actions, a)
+		}
+		if cursor = next; err != nil || next == "" {
+			return page, err
+		}
+	}
+}
+
+// narrow removes the jobs that sees rejects from an action, and reports whether one is left.
+func narrow(a *api.Action, sees func(job string) bool) bool {
+	if name := cmp.Or(a.Job, a.Match); name != "" {
+		return sees(name)
+	}
+	for _, names := range []*[]string{&a.Added, &a.Changed, &a.Removed} {
+		*names = slices.DeleteFunc(*names, func(name string) bool { return !sees(name) })
+	}
+	a.Detail = ""
+	return len(a.Added)+len(a.Changed)+len(a.Removed) > 0
+}
+
+func selects(q *api.ActionQuery, a *api.Action) bool {
+	matches := func(job string) bool { return job != "" && history.Match(q.Job, job) }
+	concerns := q.Job == "" || matches(a.Job) || matches(a.Match) || a.Match != "" && history.Match(a.Match, q.Job) ||
+		slices.ContainsFunc(slices.Concat(a.Added, a.Changed, a.Removed), matches)
+	return concerns && (q.Action == "" || q.Action == a.Action) && (q.Who == "" || q.Who == a.Who)
+}

@@ -1,0 +1,208 @@
+package account
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/yacron2/yacron2/agent/audit"
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/history/archive"
+)
+
+// Auditor collects the evidence for package audit.
+type Auditor struct {
+	*Schedules
+	Progress func(job string) *scheduler.Progress
+	View     func() *election.View // nil: no cluster is running
+	Synced   func() bool           // this node has the recent records of the peers that it reaches
+	Durable  bool                  // the archive has a file
+
+	turn sync.Mutex // an audit takes a processor
+}
+
+// recordWait is how long a record may take from another node. Without it, a firing that was decided a moment
+// ago would be unaccounted.
+const recordWait = 5 * time.Second
+
+// Audit audits the firings from one time on and before another, of the jobs that selected accepts. In a cluster it takes
+// some seconds longer if a record is absent.
+func (a *Auditor) Audit(ctx context.Context, from, to time.Time, selected func(job string) bool) (api.Audit, error) {
+	a.turn.Lock()
+	defer a.turn.Unlock()
+	timeline, now, err := a.timeline()
+	if err != nil {
+		return api.Audit{}, err
+	}
+	in := &inquiry{Auditor: a, timeline: timeline, period: audit.Period{From: from, To: earlier(to, now)}, now: now}
+	jobs := slices.DeleteFunc(timeline.Jobs(), func(job string) bool { return !selected(job) })
+	progress := make(map[string]*scheduler.Progress, len(jobs))
+	for _, job := range jobs {
+		progress[job] = a.Progress(job)
+	}
+	accounts := make([]api.JobAudit, len(jobs))
+	for again := false; ; again = true {
+		in.prepare()
+		absent := false
+		for i, job := range jobs {
+			if in.err = cmp.Or(in.err, ctx.Err()); in.err == nil && (!again || accounts[i].Unaccounted > 0) {
+				accounts[i] = in.audit(job, progress[job])
+				absent = absent || accounts[i].Unaccounted > 0
+			}
+		}
+		if again || !absent || a.View() == nil {
+			break
+		}
+		select {
+		case <-time.After(recordWait):
+		case <-ctx.Done():
+		}
+	}
+	// A removed job is of interest only if it had firings.
+	accounts = slices.DeleteFunc(accounts, func(j api.JobAudit) bool { return progress[j.Name] == nil && j.Due+j.Twice == 0 && j.NotJudged == nil })
+	return api.Audit{Node: a.Node(), From: api.At(from), To: api.At(in.period.To), Jobs: accounts, NotJudged: in.notJudged()}, in.err
+}
+
+// inquiry is one audit.
+type inquiry struct {
+	*Auditor
+	timeline *audit.Timeline
+	period   audit.Period
+	now      time.Time
+	err      error // the first one
+
+	coverage archive.Coverage
+	doubts   []nodeDoubt
+	inMemory map[string][]audit.Record // by job: the runs in progress, and without a file all records
+}
+
+// nodeDoubt is a doubt about the records of a node, or with "" of any node.
+type nodeDoubt struct {
+	audit.Doubt
+	node string
+}
+
+// prepare reads what applies to all jobs.
+func (in *inquiry) prepare() {
+	in.doubts, in.inMemory = nil, make(map[string][]audit.Record)
+	doubt := func(node string, from, to time.Time, reason string) {
+		in.doubts = append(in.doubts, nodeDoubt{audit.Doubt{Period: audit.Period{From: from, To: to}, Reason: reason}, node})
+	}
+	view := in.View()
+	coverage, err := in.Archive.Coverage()
+	if in.coverage, in.err = coverage, cmp.Or(in.err, err); view != nil && (coverage.CatchingUp || !in.Synced()) {
+		doubt(others, time.Time{}, in.now, "this node is still copying records")
+	}
+	for _, gap := range coverage.Gaps {
+		doubt(gap.Node, gap.From, gap.To, "this node has a gap in its records")
+	}
+	if view != nil {
+		for _, p := range view.Peers() {
+			if p.Status != election.StatusSelf && !p.Status.Fresh() {
+				doubt(cmp.Or(p.NodeName, others), p.LastSeen.Add(-recordWait), in.now, cmp.Or(p.NodeName, p.Host)+" cannot be reached, and may have their records")
+			}
+		}
+	}
+	for _, r := range in.History.ClusterStarted() {
+		in.inMemory[r.Job] = append(in.inMemory[r.Job], audit.RunRecord(&r))
+	}
+	if !in.Durable { // each query would read all records
+		in.scan("", func(job string, r audit.Record) { in.inMemory[job] = append(in.inMemory[job], r) })
+	}
+}
+
+// others stands for all nodes but this one. No node has this name.
+const others = "\x00"
+
+func (in *inquiry) audit(job string, progress *scheduler.Progress) api.JobAudit {
+	period, complete := in.period, in.coverage.Since(job)
+	period.From, period.To = later(period.From, complete.Add(1)), period.To.Add(-1)
+	out := in.timeline.Audit(job, audit.Evidence{
+		Period: period, Now: in.now, Node: in.Node(), Progress: progress, Records: in.records,
+		Doubts: func(node string) (list []audit.Doubt) {
+			for _, d := range in.doubts {
+				if node == "" || d.node == "" || d.node == node || d.node == others && node != in.Node() {
+					list = append(list, d.Doubt)
+				}
+			}
+			return list
+		},
+	})
+	if out.Unaccounted > 0 { // they may have been pruned meanwhile
+		coverage, err := in.Archive.Coverage()
+		pruned := func(f api.AuditFinding) bool { return !f.First.After(coverage.Since(job)) }
+		if in.err = cmp.Or(in.err, err); coverage.Since(job).After(complete) && slices.ContainsFunc(out.Findings, pruned) {
+			in.coverage = coverage
+			return in.audit(job, progress)
+		}
+	}
+	if from, to := later(in.period.From, in.coverage.Began), earlier(complete, period.To); from.Before(to) {
+		out.NotJudged = slices.Insert(out.NotJudged, 0, api.AuditPeriod{From: api.At(from), To: api.At(to), Reason: "records of that time are pruned"})
+	}
+	return out
+}
+
+func (in *inquiry) records(job string) []audit.Record {
+	list := slices.Clone(in.inMemory[job])
+	if in.Durable {
+		in.scan(job, func(of string, r audit.Record) {
+			if of == job { // its name may look like a pattern
+				list = append(list, r)
+			}
+		})
+	}
+	return list
+}
+
+// scan visits the runs, missed firings and skips of the jobs that match a pattern. A record can be much later than
+// its firing, so it reads up to the present.
+func (in *inquiry) scan(pattern string, visit func(job string, r audit.Record)) {
+	for _, kind := range []string{"", scheduler.SkipKind} {
+		for r, err := range in.Archive.All(archive.Query{Job: pattern, Kind: kind, From: in.period.From.Add(-time.Hour)}) {
+			if in.err = cmp.Or(in.err, err); err == nil {
+				visit(r.Job(), recordOf(r))
+			}
+		}
+	}
+}
+
+func recordOf(r history.Record) audit.Record {
+	switch {
+	case r.Run != nil:
+		return audit.RunRecord(r.Run)
+	case r.Missed != nil:
+		return audit.MissedRecord(r.Missed)
+	}
+	var skip scheduler.Skip
+	_ = json.Unmarshal(r.Note.Data, &skip) // without its data, the note still accounts for one firing
+	return audit.Record{Kind: audit.Skipped, First: cmp.Or(skip.First, r.Note.At), Last: r.Note.At, Node: r.Note.Node, Cause: skip.Code}
+}
+
+// notJudged returns the periods that cannot be judged for any job.
+func (in *inquiry) notJudged() (list []api.AuditPeriod) {
+	from := in.period.From
+	add := func(p audit.Period, reason string) {
+		if p.From, p.To = later(p.From, from), earlier(p.To, in.period.To); p.From.Before(p.To) {
+			list, from = append(list, api.AuditPeriod{From: api.At(p.From), To: api.At(p.To), Reason: reason}), p.To
+		}
+	}
+	if began := in.timeline.Began(); in.coverage.Began.After(began) {
+		add(audit.Period{To: in.coverage.Began}, "this node has no complete records of that time")
+	} else {
+		add(audit.Period{To: began}, "no schedules are recorded for that time")
+	}
+	for _, p := range in.timeline.Unknown() {
+		add(p, "the schedules of that time are lost")
+	}
+	return list
+}
+
+func earlier(a, b time.Time) time.Time { return slices.MinFunc([]time.Time{a, b}, time.Time.Compare) }
+
+func later(a, b time.Time) time.Time { return slices.MaxFunc([]time.Time{a, b}, time.Time.Compare) }

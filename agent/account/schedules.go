@@ -1,0 +1,170 @@
+package account
+
+import (
+	"bytes"
+	"compress/gzip"
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"io"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/yacron2/yacron2/agent/audit"
+	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/history/archive"
+)
+
+// The kinds of the notes on schedules.
+const (
+	loadKind = "load"      // has an audit.Load
+	setKind  = "schedules" // has a setPart
+)
+
+// setPart is a part of an audit.Set in compressed JSON. Nodes with the same set write the same notes.
+type setPart struct {
+	Set   string `json:"set"`
+	Index int    `json:"index"`
+	Data  []byte `json:"data"`
+}
+
+const (
+	partSize = 8 << 10   // bytes; with base64, a part fits a note
+	maxSet   = 256 << 20 // bytes of JSON
+)
+
+// Schedules notes which schedules this node has, as package audit describes.
+type Schedules struct {
+	Records
+
+	mu     sync.Mutex
+	id     string // of the set in force
+	packed []byte
+	day    time.Time   // on which that was last stored
+	timer  *time.Timer // nil unless it is started
+}
+
+// Apply notes the schedules of jobs that have just been put into effect. backend is "" without election.
+func (s *Schedules) Apply(jobs []*scheduler.Job, backend string) {
+	now := time.Now()
+	var packed bytes.Buffer
+	z := gzip.NewWriter(&packed)
+	_ = json.NewEncoder(z).Encode(audit.SetOf(jobs, backend)) // text and numbers, into memory
+	_ = z.Close()
+	sum := sha256.Sum256(packed.Bytes())
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if id := fmt.Sprintf("%x", sum[:12]); id != s.id {
+		if s.id, s.packed, s.day = id, packed.Bytes(), (time.Time{}); s.timer != nil {
+			s.write("", now)
+		}
+	}
+}
+
+// notedValue is the name of a value of the history. Versions without these notes remove it.
+const notedValue = "schedules noted"
+
+// Start notes the start of the agent, and then repeats the note until Stop.
+func (s *Schedules) Start() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	event := audit.Started
+	if s.History.Values()[notedValue] == nil {
+		event = audit.Fresh
+		s.History.SetValue(notedValue, []byte("true"))
+	}
+	s.write(event, time.Now())
+	s.timer = time.AfterFunc(audit.NoteEvery, func() {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		if s.timer != nil {
+			s.write("", time.Now())
+			s.timer.Reset(audit.NoteEvery)
+		}
+	})
+}
+
+// Stop notes the stop of the agent.
+func (s *Schedules) Stop(context.Context) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.timer != nil {
+		s.timer.Stop()
+		s.timer = nil
+		s.write(audit.Stopped, time.Now())
+	}
+	return nil
+}
+
+// write stores a load. It also stores the set once a day, so that pruning leaves a copy; mu is held.
+func (s *Schedules) write(event string, now time.Time) {
+	if day := now.Truncate(24 * time.Hour); !day.Equal(s.day) {
+		s.day = day
+		for i, part := range slices.Collect(slices.Chunk(s.packed, partSize)) {
+			s.note(history.Note{ID: fmt.Sprintf("%012x%s%d", day.UnixMilli(), s.id, i), Kind: setKind, At: now}, setPart{s.id, i, part})
+		}
+	}
+	s.note(history.Note{Kind: loadKind, At: now, Standing: true}, s.load(event, now))
+}
+
+// load returns the present load of this node; mu is held.
+func (s *Schedules) load(event string, now time.Time) audit.Load {
+	origin, _ := s.History.Origin()
+	return audit.Load{Node: s.Node(), At: now, Origin: origin, Set: s.id, Event: event}
+}
+
+// timeline returns the schedules of all nodes up to now.
+func (s *Schedules) timeline() (_ *audit.Timeline, now time.Time, err error) {
+	s.mu.Lock()
+	now = time.Now()
+	loads := []audit.Load{s.load("", now)}
+	parts := map[string]map[int][]byte{s.id: {0: s.packed}}
+	s.mu.Unlock()
+	used := map[string]bool{loads[0].Set: true}
+	for r, err := range s.Archive.All(archive.Query{Kind: loadKind}) {
+		if err != nil {
+			return nil, now, err
+		}
+		if l := (audit.Load{Node: r.Note.Node, At: r.Note.At}); json.Unmarshal(r.Note.Data, &l) == nil {
+			loads, used[l.Set] = append(loads, l), true
+		}
+	}
+	for r, err := range s.Archive.All(archive.Query{Kind: setKind}) {
+		if err != nil {
+			return nil, now, err
+		}
+		var p setPart
+		if json.Unmarshal(r.Note.Data, &p) != nil || !used[p.Set] || p.Set == loads[0].Set {
+			continue
+		}
+		if parts[p.Set] == nil {
+			parts[p.Set] = make(map[int][]byte)
+		}
+		parts[p.Set][p.Index] = p.Data
+	}
+	sets := make(map[string]audit.Set)
+	for id, parts := range parts {
+		if set, ok := unpack(parts); ok {
+			sets[id] = set
+		}
+	}
+	return audit.NewTimeline(loads, sets, now), now, nil
+}
+
+// unpack joins the parts of a set. ok is false if one is missing or damaged.
+func unpack(parts map[int][]byte) (set audit.Set, ok bool) {
+	var packed bytes.Buffer
+	for i := range len(parts) {
+		packed.Write(parts[i])
+	}
+	z, err := gzip.NewReader(&packed)
+	if err != nil {
+		return nil, false
+	}
+	data, err := io.ReadAll(io.LimitReader(z, maxSet))
+	ok = err == nil && json.Unmarshal(data, &set) == nil
+	return set, ok
+}

@@ -1,0 +1,263 @@
+package audit
+
+import (
+	"slices"
+	"sort"
+	"strings"
+	"time"
+
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/scheduler"
+)
+
+// Period is the instants from From to To, both included.
+type Period struct{ From, To time.Time }
+
+// Doubt is a period whose records may be absent for a harmless reason. These can be about earlier firings.
+type Doubt struct {
+	Period
+	Reason string
+}
+
+// Evidence is what is known about one job.
+type Evidence struct {
+	Period   // that is audited
+	Now      time.Time
+	Node     string              // that is asked
+	Progress *scheduler.Progress // read before the records; nil if Node does not have the job
+	// Doubts returns the doubts about the records of a node, or with "" about those of any node.
+	Doubts func(node string) []Doubt
+	// Records returns the records of a job whose firings are not before From, and perhaps others.
+	Records func(job string) []Record
+}
+
+// The reasons for which firings are not judged, besides those of Evidence.Doubts.
+const (
+	reasonPending = "they are not decided yet"
+	reasonFenced  = "the job's state was lost or upgraded after them"
+	reasonChange  = "the job was changed or an agent started around that time"
+	reasonWaiting = "they may have waited for their turn, or still do"
+	reasonAlone   = "a node decided them without a majority"
+	reasonFresh   = "the node ran an older version"
+	reasonZone    = "this node cannot compute their schedule"
+)
+
+// slack covers the way of a record to another node, and the difference between two clocks.
+const slack = 10
+
+// Audit returns the account of a job. It lists at most maxListed findings and periods.
+func (t *Timeline) Audit(job string, e Evidence) api.JobAudit {
+	out := api.JobAudit{Name: job}
+	loaded := make(map[string][]Record)
+	for _, s := range append([]*scope{t.cluster}, t.nodes...) {
+		eras, changes := t.eras(job, s)
+		if len(eras) == 0 {
+			continue
+		}
+		records := func(job string) []Record {
+			if _, ok := loaded[job]; !ok {
+				loaded[job] = e.Records(job)
+			}
+			return slices.DeleteFunc(slices.Clone(loaded[job]), func(r Record) bool { return s.node != "" && !s.names[r.Node] })
+		}
+		a := account{out: &out, node: s.node, book: newBook(records(job), s.node != "")}
+		a.weigh(e, s, eras[len(eras)-1], changes)
+		for i, era := range eras {
+			within := era.and(between(e.From, e.To))
+			if within.empty() {
+				continue
+			}
+			if strict := within; era.strict {
+				if i+1 == len(eras) && era.last < e.Now.Unix() || i+1 < len(eras) && !eras[i+1].strict {
+					strict.last = min(strict.last, era.last-1) // a node notes a new policy just after it applies it
+				}
+				a.findTwice(strict)
+			}
+			a.count(era, t.firingsOf(era.Definition, a.book, records), within)
+		}
+	}
+	return out
+}
+
+// firingsOf returns the firings of a definition; nil if they cannot be computed. A step is due when a job before
+// it has run.
+func (t *Timeline) firingsOf(d Definition, own *book, records func(job string) []Record) firings {
+	if d.After == "" {
+		if _, ok := t.tables[d]; !ok {
+			t.tables[d] = d.timetable()
+		}
+		return t.tables[d]
+	}
+	due := slices.Clone(own.scheduled)
+	for before := range strings.SplitSeq(d.After, "\n") {
+		for _, r := range records(before) {
+			if r.scheduled() && r.Kind <= Lost {
+				due = append(due, r.Last.Unix())
+			}
+		}
+	}
+	return sorted(due)
+}
+
+// account adds up the firings of a job in one scope.
+type account struct {
+	out  *api.JobAudit
+	node string // "" for the cluster
+	*book
+
+	doubts  []doubt // about firings
+	gaps    []doubt // about the time at which records were written
+	changes []span
+	sure    int64 // changes excuse nothing after this
+}
+
+type doubt struct {
+	span
+	reason string
+}
+
+// weigh collects the reasons that can excuse an absent record. latest is the job's newest era.
+func (a *account) weigh(e Evidence, s *scope, latest era, changes []span) {
+	add := func(s span, reason string) { a.doubts = append(a.doubts, doubt{s, reason}) }
+	a.sure = forever
+	if p := e.Progress; p != nil && latest.last >= e.Now.Unix() && (p.Shared && s.node == "" || !p.Shared && s.node == e.Node) {
+		for _, pending := range p.Pending {
+			add(between(pending.First, pending.Last), reasonPending)
+		}
+		add(span{always, p.Fenced.Unix()}, reasonFenced)
+		if !p.Since.IsZero() {
+			a.sure = max(p.Since.Unix(), changes[len(changes)-1].last)
+			changes = append(changes, span{p.Since.Unix(), p.Since.Unix()})
+		}
+	} else {
+		add(span{e.Now.Add(-latest.Deadline).Unix() - slack, forever}, reasonPending)
+	}
+	for _, d := range e.Doubts(s.node) {
+		a.gaps = append(a.gaps, doubt{span{d.From.Unix(), d.To.Unix() + slack}, d.Reason})
+	}
+	for _, fresh := range s.fresh {
+		add(fresh, reasonFresh)
+	}
+	for _, alone := range a.alone {
+		add(alone, reasonAlone)
+	}
+	a.changes = append(changes, span{latest.last + 1, forever})
+	for _, start := range s.starts {
+		a.changes = append(a.changes, span{start, start})
+	}
+}
+
+// count adds the firings of an era that lie within a span.
+func (a *account) count(era era, due firings, within span) {
+	if due == nil {
+		a.unjudged(within, 0, reasonZone)
+		return
+	}
+	from := sort.Search(len(a.entries), func(i int) bool { return a.entries[i].last >= within.first })
+	rest := within
+	for _, e := range a.entries[from:] {
+		if e.first > within.last {
+			break
+		}
+		var hole span
+		hole, rest = rest.around(e.span)
+		a.absent(era, due, hole)
+		if e.incomplete {
+			a.absent(era, due, e.span)
+		} else {
+			a.tally(e, due.count(e.and(within)))
+		}
+	}
+	a.absent(era, due, rest)
+}
+
+func (a *account) tally(e entry, n int64) {
+	add := func(to *map[string]int64) {
+		if *to == nil {
+			*to = make(map[string]int64)
+		}
+		(*to)[e.cause] += n
+	}
+	switch a.out.Due += n; {
+	case n == 0:
+	case e.kind == Ran:
+		a.out.Ran += n
+	case e.kind == Missed:
+		add(&a.out.Missed)
+	case e.kind == Skipped:
+		add(&a.out.Skipped)
+	default:
+		a.out.Unknown += n
+	}
+}
+
+// absent judges a span without records.
+func (a *account) absent(era era, due firings, hole span) {
+	if hole.empty() || due.count(hole) == 0 {
+		return
+	}
+	doubts, reach := slices.Clip(a.doubts), a.reach(hole)
+	for _, gap := range a.gaps {
+		if era.Deadline == 0 || gap.first <= reach.last {
+			doubts = append(doubts, doubt{span{always, gap.last}, gap.reason})
+		}
+	}
+	if slices.ContainsFunc(a.changes, func(c span) bool { return !c.and(reach).empty() }) {
+		doubts = append(doubts, doubt{span{always, a.sure}, reasonChange})
+	} else if era.Deadline == 0 {
+		doubts = append(doubts, doubt{span{always, a.sure}, reasonWaiting})
+	}
+	a.judge(due, hole, doubts)
+}
+
+// judge lists the firings of a span as not judged where they meet a doubt, and otherwise as unaccounted.
+func (a *account) judge(due firings, s span, doubts []doubt) {
+	if s.empty() || due.count(s) == 0 {
+		return
+	}
+	i := slices.IndexFunc(doubts, func(d doubt) bool { return !d.and(s).empty() })
+	if i < 0 {
+		n := due.count(s)
+		a.out.Due, a.out.Unaccounted = a.out.Due+n, a.out.Unaccounted+n
+		a.find(api.AuditUnaccounted, due.trim(s), n, nil)
+		return
+	}
+	before, after := s.around(doubts[i].span)
+	a.judge(due, before, doubts[i+1:])
+	if excused := s.and(doubts[i].span); due.count(excused) > 0 {
+		a.unjudged(due.trim(excused), due.count(excused), doubts[i].reason)
+	}
+	a.judge(due, after, doubts[i+1:])
+}
+
+func (a *account) findTwice(within span) {
+	for _, d := range a.doubles {
+		if within.has(d.at) {
+			a.out.Twice++
+			a.find(api.AuditTwice, span{d.at, d.at}, 1, d.runs)
+		}
+	}
+}
+
+// maxListed bounds the findings of a job, and its periods that are not judged.
+const maxListed = 100
+
+func (a *account) find(kind string, s span, n int64, runs []string) {
+	if len(a.out.Findings) < maxListed {
+		a.out.Findings = append(a.out.Findings, api.AuditFinding{Kind: kind, First: instant(s.first), Last: instant(s.last), Count: n, Node: a.node, Runs: runs})
+	}
+}
+
+// unjudged lists a span. Beyond maxListed it extends the last one.
+func (a *account) unjudged(s span, n int64, reason string) {
+	p := api.AuditPeriod{From: instant(s.first), To: instant(s.last), Count: n, Node: a.node, Reason: reason}
+	if last := len(a.out.NotJudged) - 1; last+1 == maxListed {
+		old := a.out.NotJudged[last]
+		both := span{min(old.From.Unix(), s.first), max(old.To.Unix(), s.last)}
+		a.out.NotJudged[last] = api.AuditPeriod{From: instant(both.first), To: instant(both.last), Count: old.Count + n, Reason: "there are several reasons"}
+		return
+	}
+	a.out.NotJudged = append(a.out.NotJudged, p)
+}
+
+func instant(seconds int64) api.Instant { return api.At(time.Unix(seconds, 0)) }

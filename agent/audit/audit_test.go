@@ -1,0 +1,288 @@
+package audit
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"testing"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/schedule"
+)
+
+// at returns a time in minutes after a midnight.
+func at(minutes float64) time.Time {
+	return time.Date(2026, 3, 2, 0, 0, 0, 0, time.UTC).Add(time.Duration(minutes * float64(time.Minute)))
+}
+
+func every(minutes int) Definition {
+	return Definition{Schedule: schedule.Saved{Text: fmt.Sprintf("@every %dm", minutes)}, Zone: "UTC", Backend: "gossip", Leader: true, Deadline: time.Minute}
+}
+
+// world is a cluster of a, b and c. Each has had the Leader job "tick" since minute 0.5, and a has run it each minute
+// from 1 to 20. It is asked at 20.5.
+type world struct {
+	loads    []Load
+	sets     map[string]Set
+	records  map[string][]Record
+	progress *scheduler.Progress
+	doubts   []Doubt
+	now      float64
+}
+
+func newWorld() *world {
+	w := &world{sets: map[string]Set{}, records: map[string][]Record{}, now: 20.5}
+	w.progress = &scheduler.Progress{Shared: true, Since: at(0.5), Pending: []history.Span{{First: at(20.1), Last: at(1e6)}}}
+	w.load(0.5, Fresh, every(1), "a", "b", "c")
+	for minute := 1; minute <= 20; minute++ {
+		w.run("tick", float64(minute), "a")
+	}
+	return w
+}
+
+// load gives nodes a definition of tick, and a step after it.
+func (w *world) load(minute float64, event string, d Definition, nodes ...string) {
+	id := fmt.Sprint(d)
+	w.sets[id] = Set{{d, []string{"tick"}}, {Definition{After: "tick", Backend: d.Backend, Leader: d.Leader}, []string{"step"}}}
+	for _, node := range nodes {
+		w.loads = append(w.loads, Load{Node: node, Origin: node, At: at(minute), Set: id, Event: event})
+	}
+}
+
+func (w *world) run(job string, minute float64, node string) *Record {
+	w.records[job] = append(w.records[job], Record{First: at(minute), Last: at(minute), Node: node, Attempt: 1, ID: fmt.Sprint(minute, node, len(w.records[job]))})
+	return &w.records[job][len(w.records[job])-1]
+}
+
+// remove removes the records of tick from one minute to another.
+func (w *world) remove(first, last float64) {
+	w.records["tick"] = slices.DeleteFunc(w.records["tick"], func(r Record) bool { return !r.Last.Before(at(first)) && !r.Last.After(at(last)) })
+}
+
+func (w *world) pass(kind Kind, cause string, first, last float64) {
+	w.records["tick"] = append(w.records["tick"], Record{Kind: kind, Cause: cause, First: at(first), Last: at(last), Node: "a"})
+}
+
+func (w *world) audit(job string) api.JobAudit {
+	return NewTimeline(w.loads, w.sets, at(w.now)).Audit(job, Evidence{
+		Period: Period{at(-100), at(w.now)}, Now: at(w.now), Node: "a", Progress: w.progress,
+		Doubts: func(string) []Doubt { return w.doubts }, Records: func(job string) []Record { return slices.Clone(w.records[job]) },
+	})
+}
+
+// summary has the numbers of an account that are not 0.
+func summary(a api.JobAudit) string {
+	numbers := map[string]int64{"ran": a.Ran, "unknown": a.Unknown, "UNACCOUNTED": a.Unaccounted, "TWICE": a.Twice}
+	maps.Copy(numbers, a.Missed)
+	maps.Copy(numbers, a.Skipped)
+	for _, p := range a.NotJudged {
+		numbers["not judged"] += p.Count
+	}
+	maps.DeleteFunc(numbers, func(_ string, n int64) bool { return n == 0 })
+	return fmt.Sprint(a.Due, " ", numbers)
+}
+
+func TestAudit(t *testing.T) {
+	perNode := every(1)
+	perNode.Backend, perNode.Leader = "", false
+	everyNode := func(w *world) {
+		w.loads, w.progress.Shared = nil, false
+		w.load(0.5, Fresh, perNode, "a", "b")
+		for minute := 1; minute <= 20; minute++ {
+			w.run("tick", float64(minute), "b")
+		}
+	}
+	for _, c := range []struct {
+		name, want string
+		change     func(*world)
+	}{
+		{"all ran", "20 map[ran:20]", func(*world) {}},
+		{"a record is removed", "20 map[UNACCOUNTED:1 ran:19]", func(w *world) { w.remove(7, 7) }},
+		{"the first", "20 map[UNACCOUNTED:1 ran:19]", func(w *world) { w.remove(1, 1) }},
+		{"the newest", "20 map[UNACCOUNTED:1 ran:19]", func(w *world) { w.remove(20, 20) }},
+		{"all", "20 map[UNACCOUNTED:20]", func(w *world) { w.remove(0, 20) }},
+		{"one under an earlier schedule", "19 map[UNACCOUNTED:1 ran:18]", func(w *world) {
+			w.load(18.5, "", every(2), "a", "b", "c")
+			w.progress.Since = at(18.5)
+			w.remove(7, 7)
+		}},
+		{"one before a retry", "20 map[UNACCOUNTED:1 ran:19]", func(w *world) { w.records["tick"][6].Attempt = 2 }},
+		{"one of a downtime", "20 map[UNACCOUNTED:5 ran:15]", func(w *world) {
+			w.load(5.5, Stopped, every(1), "a", "b", "c")
+			w.load(10.5, Started, every(1), "a", "b", "c")
+			w.remove(6, 10)
+		}},
+		{"a record is doubled", "20 map[TWICE:1 ran:20]", func(w *world) { w.run("tick", 7, "a") }},
+		{"three runs", "20 map[TWICE:1 ran:20]", func(w *world) { w.run("tick", 7, "b"); w.run("tick", 7, "c").Kind = Lost }},
+		{"an inferred run of another node", "20 map[TWICE:1 ran:20]", func(w *world) { w.run("tick", 7, "b").Inferred = true }},
+
+		{"a retry", "20 map[ran:20]", func(w *world) { w.run("tick", 7, "b").Attempt = 2 }},
+		{"again", "20 map[ran:20]", func(w *world) { w.run("tick", 7, "b").Repeat = at(9) }},
+		{"an inferred record of the same run", "20 map[ran:20]", func(w *world) { w.run("tick", 7, "a").Inferred = true }},
+		{"a run that ends during the audit", "20 map[ran:20]", func(w *world) { w.records["tick"] = append(w.records["tick"], w.records["tick"][6]) }},
+		{"PreferLeader on both sides", "20 map[ran:20]", func(w *world) {
+			d := every(1)
+			d.Leader, w.loads = false, nil
+			w.load(0.5, Fresh, d, "a", "b", "c")
+			w.run("tick", 7, "b")
+		}},
+		{"a node that was a single agent", "20 map[ran:20]", func(w *world) {
+			w.loads = w.loads[:2]
+			w.load(6.5, Fresh, perNode, "c")
+			w.load(6.9, Stopped, perNode, "c")
+		}},
+		{"causes", "20 map[down:3 paused:2 ran:12 unknown:3]", func(w *world) {
+			w.remove(2, 9)
+			w.pass(Missed, "down", 2, 5)
+			w.pass(Missed, "late", 3, 4)
+			w.run("tick", 3, "b").Kind = Lost
+			w.pass(Skipped, "paused", 6, 7.7)
+			w.pass(Fenced, "fenced", 8, 12)
+		}},
+		{"pending", "17 map[not judged:3 ran:17]", func(w *world) {
+			w.remove(7, 9)
+			w.progress.Pending = append(w.progress.Pending, history.Span{First: at(7), Last: at(9)})
+		}},
+		{"a gap", "19 map[UNACCOUNTED:2 not judged:1 ran:17]", func(w *world) {
+			w.remove(3, 3)
+			w.remove(7, 7)
+			w.remove(15, 15)
+			w.doubts = []Doubt{{Period{at(7.5), at(7.6)}, "gap"}}
+		}},
+		{"the cluster takes time to switch", "11 map[not judged:2 ran:11]", func(w *world) {
+			w.load(5.5, "", every(2), "a")
+			w.load(6.5, "", every(2), "b", "c")
+			w.progress.Since = at(8.5)
+			w.remove(6, 9)
+		}},
+		{"a backfill does not show when it switched", "12 map[not judged:1 ran:12]", func(w *world) {
+			w.load(5.5, "", every(2), "a", "b", "c")
+			w.progress.Since = at(8.5)
+			w.remove(6, 9)
+			w.run("tick", 6, "a").Repeat = at(15)
+		}},
+		{"a leader with another schedule", "18 map[not judged:2 ran:18]", func(w *world) {
+			w.load(5.5, "", every(2), "c")
+			w.load(10.5, "", every(1), "c")
+			w.progress.Since = at(10.5)
+			w.remove(7, 7)
+			w.remove(9, 9)
+		}},
+		{"its schedules are unknown", "19 map[not judged:1 ran:19]", func(w *world) {
+			w.loads[2].Set = "unknown"
+			w.remove(7, 7)
+		}},
+		{"a removed job", "5 map[ran:5]", func(w *world) {
+			w.load(5.5, "", Definition{}, "a", "b", "c")
+			w.progress = nil
+			w.remove(6, 20)
+		}},
+		{"a schedule that this version can't read", "0 map[]", func(w *world) {
+			w.loads = nil
+			w.load(0.5, Fresh, Definition{Schedule: schedule.Saved{Text: "@new"}, Backend: "gossip"}, "a")
+		}},
+		{"every node", "40 map[ran:40]", everyNode},
+		{"one node's record is removed", "40 map[UNACCOUNTED:1 ran:39]", func(w *world) {
+			everyNode(w)
+			w.records["tick"] = slices.Delete(w.records["tick"], 26, 27)
+		}},
+		{"another node has crashed", "30 map[not judged:10 ran:30]", func(w *world) {
+			everyNode(w)
+			w.records["tick"] = w.records["tick"][:30]
+		}},
+		{"a node with a new name", "20 map[ran:20]", func(w *world) {
+			w.loads, w.progress.Shared = nil, false
+			w.load(0.5, Fresh, perNode, "old")
+			w.load(10.5, Started, perNode, "a")
+			w.loads[0].Origin = "a"
+			for i := range 10 {
+				w.records["tick"][i].Node = "old"
+			}
+		}},
+		{"a downgrade", "39 map[not judged:1 ran:39]", func(w *world) {
+			everyNode(w)
+			w.load(3.5, Stopped, perNode, "b")
+			w.load(10.5, Fresh, perNode, "b")
+			w.records["tick"] = slices.Delete(w.records["tick"], 26, 27)
+		}},
+	} {
+		w := newWorld()
+		c.change(w)
+		if got := w.audit("tick"); summary(got) != c.want {
+			t.Errorf("%s: got %s, want %s\n%+v", c.name, summary(got), c.want, got)
+		}
+	}
+}
+
+// A step is due when the job before it has run.
+func TestStep(t *testing.T) {
+	w := newWorld()
+	w.remove(3, 4)
+	w.pass(Missed, "down", 3, 4)
+	for _, minute := range []float64{1, 2, 5, 6, 8} {
+		w.run("step", minute, "b")
+	}
+	w.records["step"] = append(w.records["step"], Record{Kind: Skipped, Cause: "upstream-failed", First: at(9), Last: at(9)})
+	w.remove(10, 20)
+	got := w.audit("step")
+	if summary(got) != "7 map[UNACCOUNTED:1 ran:5 upstream-failed:1]" || len(got.Findings) != 1 || !got.Findings[0].First.Equal(at(7)) {
+		t.Errorf("%s\n%+v", summary(got), got)
+	}
+}
+
+// Any complete record is clean, whatever its gaps and overlaps. Removing what covers a firing is always found.
+func TestAuditProperty(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		w := newWorld()
+		w.records = map[string][]Record{}
+		for minute := 1.0; minute <= 20; minute++ {
+			switch kind := Kind(rapid.IntRange(0, int(Fenced)).Draw(t, "kind")); kind {
+			case Ran, Lost:
+				w.run("tick", minute, "a").Kind = kind
+			default:
+				first := minute - float64(rapid.IntRange(0, 3).Draw(t, "overlap"))
+				minute += float64(rapid.IntRange(0, 3).Draw(t, "length"))
+				w.pass(kind, fmt.Sprint(kind), first, minute)
+			}
+		}
+		if got := w.audit("tick"); got.Due != 20 || got.Unaccounted+got.Twice != 0 || got.NotJudged != nil {
+			t.Fatalf("complete: %+v", got)
+		}
+		w.records["tick"] = slices.DeleteFunc(w.records["tick"], func(Record) bool { return rapid.IntRange(0, 3).Draw(t, "remove") == 0 })
+		var absent, ran int64
+		for minute := 1.0; minute <= 20; minute++ {
+			covers := func(r Record) bool { return !at(minute).Before(r.First) && !at(minute).After(r.Last) }
+			if !slices.ContainsFunc(w.records["tick"], covers) {
+				absent++
+			} else if slices.ContainsFunc(w.records["tick"], func(r Record) bool { return covers(r) && r.Kind == Ran }) {
+				ran++
+			}
+		}
+		if got := w.audit("tick"); got.Due != 20 || got.Unaccounted != absent || got.Ran != ran {
+			t.Fatalf("want %d unaccounted and %d runs: %+v", absent, ran, got)
+		}
+	})
+}
+
+// BenchmarkAudit audits 90 days of a job that runs each minute in a zone with daylight saving time.
+func BenchmarkAudit(b *testing.B) {
+	w, d := newWorld(), every(1)
+	d.Schedule.Text, d.Zone, w.now, w.loads = "* * * * *", "Europe/Berlin", 90*24*60+0.5, nil
+	w.progress.Pending = nil
+	for minute := 21.0; minute < w.now; minute++ {
+		w.run("tick", minute, "a")
+	}
+	for minute := 0.5; minute <= w.now; minute += 60 {
+		w.load(minute, "", d, "a", "b", "c")
+	}
+	for b.Loop() {
+		if got := w.audit("tick"); got.Ran != 90*24*60 {
+			b.Fatal(summary(got))
+		}
+	}
+}

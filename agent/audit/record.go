@@ -1,0 +1,193 @@
+package audit
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+// Kind is what a record says about a firing. Of several records, that with the lowest kind counts.
+type Kind uint8
+
+// The kinds.
+const (
+	Ran  Kind = iota
+	Lost      // it was granted, and its end is not known
+	Skipped
+	Missed
+	Fenced // it may have run
+)
+
+// Record is what the audit needs of a run, or of some firings that were missed or skipped.
+type Record struct {
+	Kind        Kind
+	First, Last time.Time // the oldest and the newest firing
+	Node        string
+	Cause       string // of Skipped and Missed
+
+	// The rest is set for runs.
+	ID         string
+	Attempt    int
+	Repeat     time.Time // as in history.Run, like the next two
+	AloneSince time.Time
+	Inferred   bool
+	Manual     bool
+}
+
+// RunRecord returns the record of a run, which may be in progress.
+func RunRecord(r *history.Run) Record {
+	out := Record{
+		First: r.Firing, Last: r.Firing, Node: r.Node, ID: r.ID, Attempt: r.Attempt, Repeat: r.Repeat, AloneSince: r.AloneSince,
+		Inferred: r.Inferred, Manual: r.Trigger == string(scheduler.TriggerManual),
+	}
+	switch {
+	case r.Outcome == history.Lost:
+		out.Kind = Lost
+	case r.Outcome == history.Cancelled && r.StartedAt.IsZero() && !r.Inferred:
+		out.Kind, out.Cause = Missed, string(history.Cancelled)
+	}
+	return out
+}
+
+// MissedRecord returns the record of missed firings.
+func MissedRecord(m *history.Missed) Record {
+	out := Record{Kind: Missed, First: cmp.Or(m.First, m.Firing), Last: m.Firing, Node: m.Node, Cause: m.Code}
+	if m.Code == scheduler.CodeFenced {
+		out.Kind = Fenced
+	}
+	return out
+}
+
+// scheduled reports whether the schedule has caused a record, and not a request.
+func (r *Record) scheduled() bool { return r.Repeat.IsZero() && !r.Manual && !r.Last.IsZero() }
+
+// book has the records of a job by firing.
+type book struct {
+	entries   []entry  // in order, without overlaps
+	scheduled instants // the ends of the records that the schedule has caused
+	alone     []span   // see history.Run.AloneSince
+	doubles   []double
+}
+
+// entry says what became of the firings in a span.
+type entry struct {
+	span
+	kind       Kind
+	cause      string
+	incomplete bool // a retry has a record, and an attempt before it has none
+}
+
+// double is an attempt with several runs.
+type double struct {
+	at   int64
+	runs []string
+}
+
+// newBook sorts records. With perNode, runs on different nodes are no doubles.
+func newBook(records []Record, perNode bool) *book {
+	records = slices.DeleteFunc(records, func(r Record) bool { return r.Last.IsZero() })
+	slices.SortFunc(records, func(a, b Record) int {
+		return cmp.Or(a.First.Compare(b.First), a.Repeat.Compare(b.Repeat), cmp.Compare(a.Attempt, b.Attempt), cmp.Compare(a.ID, b.ID), cmp.Compare(a.Kind, b.Kind))
+	})
+	b := &book{}
+	var runs []Record
+	var ranges, points []entry
+	for _, r := range records {
+		if r.scheduled() {
+			b.scheduled = append(b.scheduled, r.First.Unix(), r.Last.Unix())
+		}
+		if !r.AloneSince.IsZero() {
+			b.alone = append(b.alone, between(r.AloneSince, r.Last))
+		}
+		e := entry{span: between(r.First, r.Last), kind: r.Kind, cause: r.Cause}
+		if last := len(ranges) - 1; last >= 0 {
+			e.first = max(e.first, ranges[last].last+1)
+		}
+		if r.ID != "" {
+			runs = append(runs, r)
+		} else if !e.empty() {
+			ranges = append(ranges, e)
+		}
+	}
+	for len(runs) > 0 {
+		n := 1
+		for n < len(runs) && runs[n].Last.Equal(runs[0].Last) {
+			n++
+		}
+		points, runs = append(points, b.firing(runs[:n], perNode)), runs[n:]
+	}
+	b.scheduled, b.entries = sorted(b.scheduled), overlay(ranges, points)
+	return b
+}
+
+// firing returns the entry for the sorted runs of one firing, and notes its doubles.
+func (b *book) firing(runs []Record, perNode bool) entry {
+	at := runs[0].Last.Unix()
+	e, attempts := entry{span: span{at, at}, kind: Fenced}, 0
+	for i, r := range runs {
+		if r.Kind < e.kind {
+			e.kind, e.cause = r.Kind, r.Cause
+		}
+		if r.scheduled() {
+			e.incomplete, attempts = e.incomplete || r.Attempt > attempts+1, r.Attempt
+		}
+		ids := []string{r.ID}
+		for _, other := range runs[i+1:] {
+			if other.Attempt != r.Attempt || !other.Repeat.Equal(r.Repeat) {
+				break
+			}
+			if r.doubles(&other) && (!perNode || r.Node == other.Node) && !slices.Contains(ids, other.ID) {
+				ids = append(ids, other.ID)
+			}
+		}
+		if last := len(b.doubles) - 1; len(ids) > 1 && (last < 0 || !slices.Contains(b.doubles[last].runs, r.ID)) {
+			b.doubles = append(b.doubles, double{at, ids})
+		}
+	}
+	return e
+}
+
+// doubles reports whether two records of one attempt stand for two starts that should have been one.
+func (r *Record) doubles(other *Record) bool {
+	started := func(r *Record) bool {
+		requested := r.Manual && r.Repeat.IsZero() // older versions gave manual starts a firing
+		return (r.Kind == Ran || r.Kind == Lost && !r.Inferred) && r.AloneSince.IsZero() && !requested
+	}
+	if (r.Inferred || other.Inferred) && (r.Node == other.Node || r.Node == "" || other.Node == "") {
+		return false // one stands in for the other
+	}
+	return started(r) && started(other)
+}
+
+// overlay returns the points, and what they leave of the ranges. All are in order.
+func overlay(ranges, points []entry) []entry {
+	out := make([]entry, 0, len(ranges)+len(points))
+	for _, p := range points {
+		for len(ranges) > 0 && ranges[0].first <= p.first {
+			before := ranges[0]
+			if before.span, ranges[0].span = before.around(p.span); !before.empty() {
+				out = append(out, before)
+			}
+			if ranges[0].empty() {
+				ranges = ranges[1:]
+			}
+		}
+		out = append(out, p)
+	}
+	return append(out, ranges...)
+}
+
+// reach extends a span up to the nearest records that the schedule has caused.
+func (b *book) reach(s span) span {
+	out := span{always, forever}
+	if before := b.scheduled.within(span{always, s.first - 1}); len(before) > 0 {
+		out.first = before[len(before)-1]
+	}
+	if after := b.scheduled.within(span{s.last + 1, forever}); len(after) > 0 {
+		out.last = after[0]
+	}
+	return out
+}

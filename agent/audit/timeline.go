@@ -1,0 +1,220 @@
+package audit
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+)
+
+// NoteEvery is how often a running agent repeats its Load.
+const NoteEvery = time.Hour
+
+// Load notes that a node has a set of schedules. Its JSON form is stored.
+type Load struct {
+	Node   string    `json:"-"`
+	At     time.Time `json:"-"`
+	Origin string    `json:"origin"` // identifies the node's data directory, which outlasts a change of its name
+	Set    string    `json:"set"`
+	Event  string    `json:"event,omitempty"`
+}
+
+// The values of Load.Event.
+const (
+	Started = "start"
+	Fresh   = "fresh" // a start whose data directory is new, or was last used by a version without these notes
+	Stopped = "stop"
+)
+
+// Timeline says which schedules were in force when.
+type Timeline struct {
+	sets    map[string]map[string]Definition // by ID and job
+	tables  map[Definition]firings
+	cluster *scope
+	nodes   []*scope
+}
+
+// scope is the nodes that share the firings of a job: all, or a single one.
+type scope struct {
+	node     string          // "" for all
+	names    map[string]bool // that the node has had
+	segments []segment
+	starts   []int64
+	fresh    []span // in which an older version may have used the data directory
+}
+
+// tenure is a time in which one agent had one set.
+type tenure struct {
+	span
+	set string
+}
+
+// segment is a time in which the same agents were running, with the same sets.
+type segment struct {
+	span
+	sets []string // in the order in which they were loaded
+}
+
+// NewTimeline returns the timeline up to now. sets has the sets by ID; some may be missing.
+func NewTimeline(loads []Load, sets map[string]Set, now time.Time) *Timeline {
+	t := &Timeline{sets: make(map[string]map[string]Definition), tables: make(map[Definition]firings), cluster: &scope{}}
+	for id, set := range sets {
+		t.sets[id] = make(map[string]Definition)
+		for _, g := range set {
+			for _, job := range g.Jobs {
+				t.sets[id][job] = g.Definition
+			}
+		}
+	}
+	loads = slices.SortedStableFunc(slices.Values(loads), func(a, b Load) int { return a.At.Compare(b.At) })
+	newestName, byNode := make(map[string]string), make(map[string][]Load)
+	for _, l := range loads {
+		newestName[l.Origin] = l.Node
+	}
+	for _, l := range loads {
+		byNode[newestName[l.Origin]] = append(byNode[newestName[l.Origin]], l)
+	}
+	var all []tenure
+	for _, node := range slices.Sorted(maps.Keys(byNode)) {
+		s := &scope{node: node, names: make(map[string]bool)}
+		tenures := s.read(byNode[node], now)
+		s.segments = segments(tenures)
+		t.nodes, all, t.cluster.starts = append(t.nodes, s), append(all, tenures...), append(t.cluster.starts, s.starts...)
+	}
+	t.cluster.segments = segments(all)
+	return t
+}
+
+// read takes in the loads of one node, oldest first, and returns its tenures.
+func (s *scope) read(loads []Load, now time.Time) (tenures []tenure) {
+	for i, l := range loads {
+		s.names[l.Node] = true
+		from, to := l.At.Unix()+1, min(now.Unix(), l.At.Add(NoteEvery+time.Minute).Unix()) // it may have crashed
+		if i+1 < len(loads) {
+			next := loads[i+1]
+			if to = min(to, next.At.Unix()); next.Event != Started && next.Event != Fresh {
+				to = next.At.Unix()
+			} else if next.Event == Fresh && next.Origin == l.Origin {
+				s.fresh = append(s.fresh, span{l.At.Unix(), next.At.Unix()})
+			}
+		}
+		if l.Event == Started || l.Event == Fresh {
+			s.starts = append(s.starts, from)
+		}
+		switch last := len(tenures) - 1; {
+		case l.Event == Stopped:
+		case last >= 0 && tenures[last].set == l.Set && tenures[last].last+1 == from:
+			tenures[last].last = to
+		default:
+			tenures = append(tenures, tenure{span{from, to}, l.Set})
+		}
+	}
+	return tenures
+}
+
+// segments divides the time from the first to the last tenure. No agent runs in a segment without sets.
+func segments(tenures []tenure) []segment {
+	slices.SortStableFunc(tenures, func(a, b tenure) int { return cmp.Compare(a.first, b.first) })
+	var edges instants
+	for _, t := range tenures {
+		edges = append(edges, t.first, t.last+1)
+	}
+	edges = sorted(edges)
+	list := make([]segment, max(0, len(edges)-1))
+	for i := range list {
+		list[i].span = span{edges[i], edges[i+1] - 1}
+	}
+	for _, t := range tenures {
+		for i, _ := slices.BinarySearch(edges, t.first); i < len(list) && list[i].last <= t.last; i++ {
+			list[i].sets = append(list[i].sets, t.set)
+		}
+	}
+	return list
+}
+
+// Began returns the first instant at which a schedule is known; zero if there is none.
+func (t *Timeline) Began() time.Time {
+	if len(t.cluster.segments) == 0 {
+		return time.Time{}
+	}
+	return time.Unix(t.cluster.segments[0].first, 0)
+}
+
+// Unknown returns the periods in which no set of any running agent is known.
+func (t *Timeline) Unknown() (periods []Period) {
+	for _, s := range t.cluster.segments {
+		if len(s.sets) > 0 && !slices.ContainsFunc(s.sets, func(id string) bool { return t.sets[id] != nil }) {
+			periods = append(periods, Period{time.Unix(s.first, 0), time.Unix(s.last, 0)})
+		}
+	}
+	return periods
+}
+
+// Jobs returns the sorted names of all jobs that have had firings.
+func (t *Timeline) Jobs() []string {
+	names := make(map[string]Definition)
+	for _, set := range t.sets {
+		maps.Copy(names, set)
+	}
+	return slices.Sorted(maps.Keys(names))
+}
+
+// era is a time in which most nodes of a scope had one definition of a job.
+type era struct {
+	span
+	Definition
+	strict bool // all of them had it as a Leader job
+}
+
+// eras returns the definitions of a job over time, and the times at which they changed or the nodes disagreed.
+func (t *Timeline) eras(job string, s *scope) (eras []era, changes []span) {
+	var current era
+	for _, seg := range s.segments {
+		next, disputed := current, false
+		if len(seg.sets) > 0 {
+			next, disputed = t.vote(job, s, seg.sets)
+		}
+		if disputed {
+			changes = append(changes, seg.span)
+		} else if next.Definition != current.Definition {
+			changes = append(changes, span{seg.first - 1, seg.first - 1})
+		}
+		same := next.Definition == current.Definition && next.strict == current.strict
+		switch current, next.span = next, seg.span; {
+		case next.Definition == Definition{}:
+		case same:
+			eras[len(eras)-1].last = seg.last
+		default:
+			eras = append(eras, next)
+		}
+	}
+	return eras, changes
+}
+
+// vote returns the definition that most sets have, or else the newest. It is zero if they lack the job.
+func (t *Timeline) vote(job string, s *scope, sets []string) (winner era, disputed bool) {
+	var known []Definition
+	for _, id := range sets {
+		switch d := t.sets[id][job]; {
+		case t.sets[id] == nil:
+		case (d.Backend != "") == (s.node == ""):
+			known = append(known, d)
+		default: // it belongs to another scope
+			known = append(known, Definition{})
+		}
+	}
+	most, strict := 0, true
+	for _, d := range known {
+		votes := 0
+		for _, other := range known {
+			if other == d {
+				votes++
+			}
+		}
+		if strict = strict && d.Leader; votes >= most {
+			most, winner.Definition = votes, d
+		}
+	}
+	winner.strict = strict && most > 0
+	return winner, most < len(sets)
+}

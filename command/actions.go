@@ -1,0 +1,60 @@
+package command
+
+import (
+	"cmp"
+	"context"
+	"strings"
+
+	"github.com/yacron2/yacron2/api"
+)
+
+func actionsCommand(c *command) action {
+	c.describe("List who started, paused or changed what", "[options]", `
+Lists what was done to the jobs and the cluster through any node, newest first.
+WHO is the name of the token, or the account on a unix socket. A name that the
+client has merely sent appears in DETAIL. Reloads name the jobs that were added,
+changed and removed.`)
+	var q api.ActionQuery
+	c.flags.StringVar(&q.Job, "job", "", "List only the actions on jobs that match this `PATTERN`, such as backup-*.")
+	c.flags.StringVar(&q.Node, "node", "", "List only what was done through this `NODE`.")
+	c.flags.StringVar(&q.Action, "action", "", "List only this `ACTION`, such as start, cancel, pause, resume, approve or reload.")
+	c.flags.StringVar(&q.Who, "who", "", "List only the actions of the token or account with this `NAME`.")
+	most := c.flags.Int("n", 0, "Stop after `COUNT` actions.")
+	c.pastFlag(&q.From, "from", "List only from this `TIME` on: a duration ago such as 2h, a date or RFC 3339.")
+	c.pastFlag(&q.To, "to", "List only before this `TIME`.")
+	c.formatFlag()
+	return func(ctx context.Context) error {
+		if *most < 0 {
+			return usagef("-n=%d: must not be negative", *most)
+		}
+		list := []api.Action{}
+		for more := true; more; more = q.Cursor != "" && len(list) != *most {
+			q.Limit = min(runsPerPage, cmp.Or(max(0, *most-len(list)), runsPerPage))
+			page, err := c.client.Actions(ctx, q)
+			if err != nil {
+				return queryError(err, "list actions")
+			}
+			list, q.Cursor = append(list, page.Actions...), page.NextCursor
+		}
+		return show(c, list, nil, func(list []api.Action) {
+			c.printTable([]string{"TIME", "WHO", "ACTION", "JOB", "THROUGH", "DETAIL"}, each(list, actionRow), "No actions are recorded.")
+		})
+	}
+}
+
+// namedJobs is how many of the jobs of a reload a table names in each list.
+const namedJobs = 20
+
+func actionRow(a api.Action) []string {
+	who := cmp.Or(a.Who, "unknown") + prefixed(" from ", a.Address)
+	switch {
+	case a.Auth != "":
+		who = a.Who + " (" + join(", ", strings.Replace(a.Auth, "socket", "account", 1), a.Address) + ")"
+	case a.Address == "":
+		who = textIf(a.Via != "", "("+a.Via+")")
+	}
+	detail := join("; ", prefixed("on ", a.Target), prefixed("firing ", instantText(a.Firing)), a.Detail, prefixed("run ", a.RunID),
+		prefixed("added ", namesText(a.Added, namedJobs)), prefixed("changed ", namesText(a.Changed, namedJobs)),
+		prefixed("removed ", namesText(a.Removed, namedJobs)), prefixed("claims to be ", a.Claimed))
+	return []string{instantText(a.At), who, a.Action, cmp.Or(a.Job, a.Match), a.Node, detail}
+}

@@ -1,0 +1,54 @@
+package command
+
+import (
+	"testing"
+	"time"
+
+	"github.com/yacron2/yacron2/api"
+)
+
+func TestAudit(t *testing.T) {
+	hour := func(n time.Duration) api.Instant { return api.At(noon.Add(-n * time.Hour)) }
+	pending := []api.AuditPeriod{{From: hour(0), To: hour(0), Count: 1, Reason: "they are not decided yet"}}
+	answer := api.Audit{
+		Node: "a", From: hour(24), To: hour(0), NotJudged: []api.AuditPeriod{{From: hour(24), To: hour(20), Reason: "no schedules are recorded for that time"}},
+		Jobs: []api.JobAudit{
+			{Name: "backup", Due: 20, Ran: 15, Skipped: map[string]int64{"paused": 1}, Missed: map[string]int64{"late": 1, "down": 2}, Unknown: 1, NotJudged: pending},
+			{Name: "sync", Due: 20, Ran: 20, NotJudged: pending},
+		},
+	}
+	audit := func(args ...string) result {
+		return run(t, map[string]string{envAddress: serve(t, map[string]any{"/audit": answer})}, append([]string{"audit"}, args...)...)
+	}
+	audit("-from=1d").expect(t, exitOK, []string{"40 due firings: none is unaccounted"}, nil)
+	sync := &answer.Jobs[1]
+	sync.Twice, sync.Findings = 1, []api.AuditFinding{{Kind: api.AuditTwice, First: hour(5), Last: hour(5), Count: 1, Runs: []string{"r1", "r2"}}}
+	audit("-format=json").expect(t, exitFailed, []string{`"ran_twice": 1`}, nil)
+	sync.Twice, sync.Ran, sync.Unaccounted = 0, 18, 2
+	sync.Findings = []api.AuditFinding{{Kind: api.AuditUnaccounted, First: hour(3), Last: hour(2), Count: 2, Node: "b"}}
+	r := audit()
+	r.expect(t, exitFailed, []string{"2 unaccounted"}, nil)
+	golden(t, "audit.txt", r.out)
+
+	answer.Jobs = nil
+	audit("-job=typo").expect(t, exitFailed, nil, []string{`no job with a schedule matches "typo"`})
+	audit("-from=soon").expect(t, exitMisuse, nil, []string{"-from"})
+	run(t, map[string]string{envAddress: serve(t, nil)}, "audit").expect(t, exitFailed, nil, []string{"too old to audit"})
+	run(t, map[string]string{envAddress: nobody}, "audit").expect(t, exitFailed, nil, []string{"cannot reach an agent"})
+}
+
+func TestActions(t *testing.T) {
+	page := api.ActionPage{NextCursor: "more", Actions: []api.Action{
+		{At: api.At(noon), Action: "pause", Node: "a", Match: "backup-*", Who: "root", Auth: "socket", Claimed: "\x1b[1mann", Detail: "disk full"},
+		{At: api.At(noon), Action: "start", Node: "a", Job: "sync", Target: "b", RunID: "r1", Who: "ci", Auth: "token", Address: "10.0.0.7"},
+		{At: api.At(noon), Action: "cancel", Node: "b", Job: "sync", Address: "10.0.0.8", Via: "web UI"},
+		{At: api.At(noon), Action: "reload", Node: "c", Via: "file", Added: []string{"export"}, Removed: []string{"a", "b"}},
+	}}
+	env := map[string]string{envAddress: serve(t, map[string]any{"/actions": page})}
+	r := run(t, env, "actions", "-n=8") // two pages
+	r.expect(t, exitOK, []string{"WHO"}, nil)
+	golden(t, "actions.txt", r.out)
+	run(t, env, "actions", "-n=-1").expect(t, exitMisuse, nil, []string{"-n=-1"})
+	run(t, map[string]string{envAddress: serve(t, map[string]any{"/actions": api.ActionPage{}})}, "actions", "-format=json").expect(t, exitOK, []string{"[]"}, nil)
+	run(t, map[string]string{envAddress: nobody}, "actions").expect(t, exitFailed, nil, []string{"cannot reach an agent"})
+}

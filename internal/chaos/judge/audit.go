@@ -1,0 +1,31 @@
+package judge
+
+import (
+	"slices"
+	"time"
+
+	"github.com/yacron2/yacron2/api"
+)
+
+// auditFails checks that each node's own audit judges firings, raises no alarm, and counts no more runs than
+// there were. The other rules say whether an alarm is false.
+func auditFails(e *Evidence) []Finding {
+	var fs findings
+	for _, node := range e.Setup.Nodes {
+		audit, asked := e.Audits[node]
+		if asked && !slices.ContainsFunc(audit.Jobs, func(j api.JobAudit) bool { return j.Due > 0 }) {
+			fs.add("", time.Time{}, node, e.To, "the audit has judged no firing")
+		}
+		for _, a := range audit.Jobs {
+			for _, f := range a.Findings {
+				fs.add(a.Name, f.First.Time, node, f.First.Time, "the audit finds %d %s, up to %s %s %v", f.Count, f.Kind, f.Last.Time, f.Node, f.Runs)
+			}
+			j := e.job(a.Name)
+			// A process can be killed before it has described itself.
+			if ran := len(e.runsOf(a.Name)); j.Name != "" && !j.Approval && int(a.Ran) > ran+len(e.Faults) {
+				fs.add(a.Name, time.Time{}, node, e.To, "the audit counts %d runs, but there were %d", a.Ran, ran)
+			}
+		}
+	}
+	return fs
+}

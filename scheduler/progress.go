@@ -1,0 +1,55 @@
+package scheduler
+
+import (
+	"time"
+
+	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+// Progress says which firings of a job must have a record by now, according to this node's copy of its state.
+type Progress struct {
+	Shared bool // the state is that of the cluster, and not of this node alone
+	// Since is the instant after which each firing of the present schedule has an outcome, or is pending. It is
+	// zero if the state has another schedule.
+	Since   time.Time
+	Pending []history.Span // firings that are not decided, or whose records may not be written yet
+	// Fenced is the instant up to which firings were decided in a state that was lost, or by an older version.
+	Fenced time.Time
+}
+
+// Progress returns the progress of a job, nil if it is not configured.
+func (d *Dispatcher) Progress(job string) *Progress {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	e := d.plan.configured(job)
+	if e == nil || e.chain == nil {
+		return nil
+	}
+	c, own := e.chain, d.loop.State(e.chain.key())
+	p := &Progress{Shared: c.lane == shared, Fenced: timeOf(max(own.Fence, own.Imported))}
+	if own.Timetable == c.table.Sum {
+		p.Since = timeOf(own.Since)
+	}
+	add := func(first, last core.Time) {
+		p.Pending = append(p.Pending, history.Span{First: timeOf(first), Last: timeOf(last)})
+	}
+	add(own.Decided+1, millis(d.now().AddDate(100, 0, 0)))
+	for _, key := range c.keys() {
+		s := d.loop.State(key)
+		for _, span := range s.Backlog {
+			add(span.First, span.Last)
+		}
+		for _, r := range s.Rounds {
+			if w := r.Of(job); w != nil && !w.Settled {
+				add(r.Firing, r.Firing)
+			}
+		}
+		for _, o := range s.Outbox {
+			if o.Job == job {
+				add(o.First, o.Firing)
+			}
+		}
+	}
+	return p
+}
