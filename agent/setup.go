@@ -165,6 +165,7 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 		Dispatcher: dispatcher,
 		History:    hist,
 		Archive:    a.archive,
+		Durable:    a.dataInUse != "",
 		Actions:    a.actions,
 		Auditor: &account.Auditor{
 			Schedules: a.schedules, Progress: dispatcher.Progress, View: a.coordination.View, Synced: a.ledger.Synced, Durable: a.dataInUse != "",

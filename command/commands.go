@@ -45,6 +45,7 @@ func commands(env Env) (list []*command) {
 		list = append(list, c)
 	}
 	add("agent", sectionRun, argNone, agentCommand)
+	add("status", sectionCluster, argNone, statusCommand)
 	add("members", sectionCluster, argNone, membersCommand)
 	add("leader", sectionCluster, argNone, leaderCommand)
 	add("fleet", sectionCluster, argNone, fleetCommand)

@@ -34,6 +34,7 @@ type Config struct {
 	Dispatcher   *scheduler.Dispatcher
 	History      History
 	Archive      *archive.Archive
+	Durable      bool // the agent has a dataDir
 	Actions      account.Actions
 	Auditor      *account.Auditor
 	Records      Records
@@ -191,6 +192,7 @@ func (h *handler) routes() router {
 		{method: http.MethodGet, pattern: "/fleet", handler: h.fleet, limited: filters},
 		{method: http.MethodGet, pattern: "/openapi.yaml", handler: h.description, limited: noJobs},
 		{method: http.MethodGet, pattern: pathMetrics, handler: h.metrics, on: h.metricsOn, limited: refused},
+		{method: http.MethodGet, pattern: "/node", handler: h.node, limited: noJobs},
 		{method: http.MethodGet, pattern: "/config/status", handler: h.configStatus, limited: filters},
 		{method: http.MethodPost, pattern: "/drain", handler: h.drain, limited: refused},
 		{method: http.MethodPost, pattern: "/undrain", handler: h.undrain, limited: refused},

@@ -73,6 +73,15 @@ func (h *handler) respondHealth(w http.ResponseWriter, r *http.Request, err erro
 	}
 }
 
+// node serves what the agent needs from its machine.
+func (h *handler) node(w http.ResponseWriter, _ *http.Request) error {
+	out := api.Node{Name: h.Node(), Certificates: h.Certificates()}
+	if u := h.Archive.Usage(); h.Durable {
+		out.Disk = &api.Disk{Used: u.Used, Limit: u.Limit, Free: u.Free, Full: u.DiskFull, Error: errorText(u.Err)}
+	}
+	return h.json(w, out)
+}
+
 func (h *handler) metricsOn() bool { return h.web().Metrics.Enabled }
 
 func (h *handler) metrics(w http.ResponseWriter, r *http.Request) error {

@@ -121,6 +121,17 @@ paths:
         "421": {$ref: "#/components/responses/Misdirected"}
         "429": {$ref: "#/components/responses/TooMany"}
 
+  /node:
+    get:
+      operationId: getNode
+      tags: [agent]
+      summary: The certificates and the disk of this agent.
+      responses:
+        "200": {description: The state., content: {application/json: {schema: {$ref: "#/components/schemas/Node"}}}}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/TooMany"}
+
   /config/status:
     get:
       operationId: getConfigStatus
@@ -1296,6 +1307,32 @@ components:
       properties:
         job_set_id: {$ref: "#/components/schemas/Fingerprint"}
         jobs: {type: integer, minimum: 0}
+    Node:
+      type: object
+      required: [name]
+      additionalProperties: false
+      properties:
+        name: {type: string}
+        certificates: {type: array, items: {$ref: "#/components/schemas/Certificate"}}
+        disk: {$ref: "#/components/schemas/Disk"}
+    Certificate:
+      type: object
+      required: [use, expires]
+      additionalProperties: false
+      properties:
+        use: {type: string, enum: [cluster, cluster_ca, web]}
+        expires: {$ref: "#/components/schemas/Instant"}
+    Disk:
+      type: object
+      description: Absent without a dataDir.
+      required: [used_bytes, limit_bytes, free_bytes, nearly_full]
+      additionalProperties: false
+      properties:
+        used_bytes: {type: integer, description: By records and output.}
+        limit_bytes: {type: integer}
+        free_bytes: {type: integer, description: On the file system.}
+        nearly_full: {type: boolean, description: No more output is stored.}
+        error: {type: string, description: Why records cannot be written.}
     ActionPage:
       type: object
       required: [actions]
@@ -1942,13 +1979,7 @@ components:
         certificates:
           type: array
           description: When the certificates that this node uses expire. Absent if it uses none.
-          items:
-            type: object
-            required: [use, expires]
-            additionalProperties: false
-            properties:
-              use: {type: string, enum: [cluster, cluster_ca, web]}
-              expires: {$ref: "#/components/schemas/Instant"}
+          items: {$ref: "#/components/schemas/Certificate"}
         drained: {$ref: "#/components/schemas/Drained"}
         troubles:
           type: array

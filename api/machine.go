@@ -1,0 +1,22 @@
+package api
+
+import "context"
+
+// Node is the response to GET /node: what an agent needs from its machine, with or without a cluster.
+type Node struct {
+	Name         string        `json:"name"`
+	Certificates []Certificate `json:"certificates,omitempty"` // in use
+	Disk         *Disk         `json:"disk,omitempty"`         // absent without a dataDir
+}
+
+// Disk is the state of the data directory, as it was a few seconds ago. Sizes are in bytes.
+type Disk struct {
+	Used  int64  `json:"used_bytes"`      // by records and output
+	Limit int64  `json:"limit_bytes"`     // of Used
+	Free  int64  `json:"free_bytes"`      // on the file system
+	Full  bool   `json:"nearly_full"`     // so no more output is stored
+	Error string `json:"error,omitempty"` // why records cannot be written
+}
+
+// Node returns the agent's certificates and disk.
+func (c *Client) Node(ctx context.Context) (Node, error) { return get[Node](ctx, c, "/node") }

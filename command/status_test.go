@@ -1,0 +1,67 @@
+package command
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"testing"
+	"time"
+
+	"github.com/yacron2/yacron2/api"
+)
+
+func TestStatus(t *testing.T) {
+	inDays := func(days int) api.Instant { return api.At(noon.AddDate(0, 0, days)) }
+	job := func(j api.Job) []api.Job {
+		j.Name, j.Enabled = "backup", true
+		return []api.Job{j}
+	}
+	failed := &api.Run{Outcome: api.OutcomeFailure, Cause: "exited with code 3", Node: "b", FinishedAt: api.At(noon.Add(-5 * time.Minute))}
+	cluster := func(change func(*api.Cluster)) api.Cluster {
+		c := threeNodes()
+		change(&c)
+		return c
+	}
+	var many []api.Job
+	for i := range 60 {
+		many = append(many, api.Job{Name: fmt.Sprint("job-", i), Enabled: true, Overdue: []string{fmt.Sprint("limit ", i)}, Paused: &api.Pause{Match: "*"}})
+	}
+	for _, c := range []struct {
+		path   string
+		answer any
+		code   int
+		want   string
+	}{
+		{"/jobs", job(api.Job{}), exitOK, "All is well."},
+		{"/jobs", job(api.Job{Paused: &api.Pause{By: "ann"}}), exitOK, "paused  backup  until it is resumed by ann"},
+		{"/jobs", job(api.Job{Awaiting: []api.Instant{inDays(-1)}}), exitOK, "1 to approve"},
+		{"/jobs", []api.Job{{Name: "off", LastRun: failed}}, exitOK, "All is well."},
+		{"/jobs", job(api.Job{LastRun: failed}), exitFailed, "failing  backup  5m ago on b: exited with code 3\n\nAsk next: yacron2 why backup"},
+		{"/jobs", job(api.Job{LastRun: &api.Run{Outcome: api.OutcomeSuccess}, FailingOn: []string{"c"}}), exitFailed, "failing  backup  on c"},
+		{"/jobs", job(api.Job{Missed: &api.Missed{Firing: inDays(0), Reason: "no quorum"}}), exitFailed, "Z: no quorum"},
+		{"/jobs", many, exitFailed, "52 more"},
+		{"/cluster", troubled(), exitTrouble, "The cluster is in trouble."},
+		{"/cluster", api.Cluster{}, exitOK, "none"},
+		{"/cluster", byLease(), exitOK, "the store is reachable"},
+		{"/cluster", api.Cluster{Error: "port in use"}, exitTrouble, "not running: port in use"},
+		{"/cluster", cluster(func(c *api.Cluster) { c.Leader = "" }), exitTrouble, "There is no leader"},
+		{"/cluster", cluster(func(c *api.Cluster) { c.Peers[0].Status = api.PeerUnknown }), exitTrouble, "(unknown)"},
+		{"/cluster", cluster(func(c *api.Cluster) { c.Peers[0].CertificateExpires = inDays(3) }), exitTrouble, "expires in 3 days"},
+		{"/node", api.Node{Certificates: []api.Certificate{{Use: "web", Expires: inDays(-1)}}}, exitTrouble, "that of the API has expired"},
+		{"/node", api.Node{Certificates: []api.Certificate{{Use: "web", Expires: inDays(15)}}}, exitOK, "expires in 15 days"},
+		{"/node", api.Node{Disk: &api.Disk{Free: 1 << 20, Full: true}}, exitTrouble, "nearly full"},
+		{"/node", api.Node{Disk: &api.Disk{Error: "read-only file system"}}, exitTrouble, "read-only file system"},
+		{"/ready", api.Health{Reason: "the agent is stopping"}, exitTrouble, "stopping"},
+	} {
+		answers := map[string]any{"/cluster": threeNodes(), "/jobs": job(api.Job{}), "/ready": api.Health{OK: true}, "/config/status": api.ConfigStatus{}}
+		maps.Copy(answers, map[string]any{c.path: c.answer})
+		env := map[string]string{envAddress: serve(t, answers)}
+		run(t, env, "status").expect(t, c.code, []string{c.want}, nil)
+		var got overall
+		if r := run(t, env, "status", "-format=json"); json.Unmarshal([]byte(r.out), &got) != nil || r.code != c.code || (got.State == stateOK) != (c.code == exitOK) {
+			t.Errorf("%s: %+v", c.want, r)
+		}
+	}
+	run(t, map[string]string{envAddress: nobody}, "status").expect(t, exitTrouble, nil, []string{"cannot reach an agent"})
+	run(t, map[string]string{envAddress: nobody}, "status", "-format=json").expect(t, exitTrouble, []string{`"state": "trouble"`}, []string{"cannot reach an agent"})
+}
