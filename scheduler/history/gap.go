@@ -34,7 +34,7 @@ func (h *DB) noteGap(page *Batch, known watermark) {
 			}
 		}
 		if !gap.From.IsZero() && !gap.To.After(gap.From) { // the clocks differ
-			gap.From = gap.To.Add(-time.Second)
+			gap.From, gap.To = gap.To, h.now()
 		}
 	}
 	h.sink.SetGap(gap)
