@@ -56,6 +56,8 @@ configured cluster is not running, 2 invalid usage.`)
 	}
 }
 
+const statusNoVote = "no vote"
+
 // member is one row of the list.
 type member struct {
 	Host      api.NullString `json:"host"` // null for the connected agent
@@ -66,6 +68,7 @@ type member struct {
 	LastError api.NullString `json:"last_error"`
 	Stopping  bool           `json:"stopping"`
 	Drained   bool           `json:"drained,omitempty"`
+	NoVote    bool           `json:"no_vote,omitempty"`
 	Tags      []string       `json:"tags,omitempty"`
 	Clock     *api.Clock     `json:"clock"` // null while it is not known
 }
@@ -107,9 +110,11 @@ func members(cluster *api.Cluster) []member {
 		})
 	}
 	for _, m := range cluster.Roster {
-		row := member{Host: api.NullString(m.Address), Node: api.NullString(m.Name), Status: cmp.Or(textIf(m.Vote, "voter"), "no vote"), JobSetID: api.NullString(m.JobSetID)}
-		if !slices.ContainsFunc(list, func(listed member) bool { return listed.Node == row.Node }) {
+		row := member{Host: api.NullString(m.Address), Node: api.NullString(m.Name), Status: cmp.Or(textIf(m.Vote, "voter"), statusNoVote), JobSetID: api.NullString(m.JobSetID), NoVote: !m.Vote}
+		if i := slices.IndexFunc(list, func(listed member) bool { return listed.Node == row.Node }); i < 0 {
 			list = append(list, row)
+		} else if m.Note != "" && (list[i].Stopping || !m.Vote) { // peers report such a node as stopping
+			list[i].Stopping, list[i].NoVote = false, true
 		}
 	}
 	for i, m := range list {
@@ -125,7 +130,7 @@ func (c *command) memberRow(m member) []string {
 	case m.Stopping:
 		m.Status += ", stopping"
 	}
-	m.Status += textIf(m.Drained, ", drained")
+	m.Status += textIf(m.NoVote && m.Status != statusNoVote, ", "+statusNoVote) + textIf(m.Drained, ", drained")
 	host, seen := string(m.Host), ago(m.LastSeen.Time, c.Now())
 	if m.Host == "" {
 		host, seen = "(asked)", "now"

@@ -8,7 +8,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/yacron2/yacron2/agent/roster"
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/timetext"
 )
 
 // adminHelp ends the help of the commands that change members.
@@ -46,7 +48,13 @@ func clusterInviteCommand(c *command) action {
 Prints a token for "yacron2 cluster join", and nothing else, on standard output.
 It works once, and only for a node of that name. Keep it secret until then. A new
 token for a name replaces the earlier one.`+adminHelp)
-	ttl := c.flags.Duration("ttl", time.Hour, "`DURATION` after which the token expires, such as 10m or 48h. The default is 1h.")
+	ttl := time.Hour
+	c.flags.Func("ttl", "`DURATION` after which the token expires, such as 10m or 2d. The default is 1h.", func(text string) (err error) {
+		if ttl, err = timetext.ParseDuration(text); err == nil && (ttl < time.Second || ttl > roster.MaxTTL) {
+			err = errors.New("must be from 1s to 30d")
+		}
+		return err
+	})
 	replace := c.flags.Bool("replace", false, "Replace the member NAME, after its machine or dataDir was lost or its key was stolen. Its old key is refused from now on.")
 	list := c.flags.Bool("list", false, "List the open invitations instead.")
 	revoke := c.flags.Bool("revoke", false, "Withdraw the invitation for NAME instead.")
@@ -68,8 +76,6 @@ token for a name replaces the earlier one.`+adminHelp)
 			return show(c, struct{}{}, changeError(c.client.Revoke(ctx, c.args[0])), func(struct{}) {
 				c.printf("The invitation for %s is revoked.\n", plain(c.args[0]))
 			})
-		case *ttl < time.Second:
-			return usagef("-ttl=%v: must be at least 1s", *ttl)
 		}
 		invitation, err := c.client.Invite(ctx, api.InviteRequest{Name: c.args[0], TTL: ttl.Seconds(), Replace: *replace})
 		return show(c, invitation, changeError(err), func(i api.Invitation) {

@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/yacron2/yacron2/agent"
 	"github.com/yacron2/yacron2/agent/config"
@@ -21,7 +22,10 @@ import (
 	"github.com/yacron2/yacron2/internal/pki"
 )
 
-const defaultClusterPort = "9443"
+const (
+	defaultClusterPort = "9443"
+	portWait           = 5 * time.Second
+)
 
 // nodeSetup is what "cluster init" and "cluster join" have in common.
 type nodeSetup struct {
@@ -55,6 +59,9 @@ func (s *nodeSetup) prepare(c *command) (err error) {
 			withHint("add dataDir: /var/lib/yacron2 to the configuration or use -data-dir, and restart the agent if it runs")
 	}
 	s.identity, _ = roster.Load(s.dataDir)
+	if net.ParseIP(s.advertise) != nil || s.advertise != "" && !strings.Contains(s.advertise, ":") {
+		s.advertise = net.JoinHostPort(s.advertise, defaultClusterPort)
+	}
 	if section := s.cfg.Cluster; section != nil {
 		return s.follow(section)
 	}
@@ -68,9 +75,6 @@ func (s *nodeSetup) prepare(c *command) (err error) {
 			return failf("this machine has no address that other nodes could reach").withHint("use -advertise HOST:PORT")
 		}
 		c.notef("Guessed that other nodes reach this one at %s. If they do not, use -advertise.", s.advertise)
-	}
-	if _, _, err := net.SplitHostPort(s.advertise); err != nil && (net.ParseIP(s.advertise) != nil || !strings.Contains(s.advertise, ":")) {
-		s.advertise = net.JoinHostPort(s.advertise, defaultClusterPort)
 	}
 	check, diags := config.Load(config.Sources{Inline: []config.Inline{{Name: "options.yaml", Text: s.text("")}}})
 	if diags.HasErrors() {
@@ -147,6 +151,11 @@ func (s *nodeSetup) bind() (net.Listener, error) {
 		}
 	}
 	port, err := net.Listen(bind.TCP(s.port))
+	// An agent that has just been removed is about to close it.
+	for began := time.Now(); err != nil && s.identity != nil && s.cfg.Cluster != nil && time.Since(began) < portWait; {
+		<-time.After(portWait / 100)
+		port, err = net.Listen(bind.TCP(s.port))
+	}
 	if err != nil {
 		return nil, failf("cannot listen for other nodes: %v", err).withHint("choose another port with -advertise, or an address with -listen")
 	}
@@ -251,12 +260,11 @@ second node of a cluster also waits for a third.`)
 		if err := s.prepare(c); err != nil {
 			return err
 		}
-		switch {
-		case s.identity.IsMember() && (s.cfg.Cluster != nil || !token.Resumes(s.identity)):
-			if token.Resumes(s.identity) {
-				c.printf("This node has already joined with this token.\n")
-				return nil
-			}
+		switch member, resumes := s.identity.IsMember(), token.Resumes(s.identity); {
+		case member && resumes && s.cfg.Cluster != nil:
+			c.printf("This node has already joined with this token.\n")
+			return nil
+		case member && !resumes && !token.Supersedes(ctx, s.identity):
 			return s.alreadyMember()
 		case s.name != token.Name:
 			return failf("the token is for the node %s, but this one is named %s", token.Name, s.name).

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"sync"
 	"time"
 
@@ -42,6 +43,16 @@ type Admission struct {
 // Resumes reports whether id is from an earlier Join with the token. id may be nil.
 func (t *Token) Resumes(id *Identity) bool {
 	return id != nil && !id.Removed && id.Token == hash(t.Secret)
+}
+
+// Supersedes reports whether the cluster of the token has removed the key of id. A node that was down does not know.
+func (t *Token) Supersedes(ctx context.Context, id *Identity) bool {
+	return slices.ContainsFunc(t.Contacts, func(to contact) bool {
+		ctx, cancel := context.WithTimeout(ctx, exchangeTimeout)
+		defer cancel()
+		answer, err := call(ctx, id.certificate(), to, new(message), time.Now)
+		return err == nil && answer.Removed
+	})
 }
 
 // Join makes the node a member without a vote. It changes nothing, here or there, before all checks have passed.

@@ -32,7 +32,11 @@ func (r *run) perform(s step) {
 		r.reload(s)
 	default:
 		for _, n := range r.up(s.nodes) {
-			if r.expectRunning(n) {
+			switch {
+			case !r.expectRunning(n):
+			case r.setup.join && s.fault == judge.Wipe:
+				r.leave(n, s)
+			default:
 				s.nodes = []string{n.NodeName}
 				r.during(s, func() func() { return r.halt(n, s.fault) })
 			}
@@ -120,6 +124,7 @@ func (r *run) halt(n *testcluster.Node, kind judge.Kind) (undo func()) {
 // start starts an agent and waits until it answers. Before that, it may have no signal handlers.
 func (r *run) start(n *testcluster.Node) {
 	n.Start()
+	r.pids.Store(n.NodeName, n.PID())
 	if err := testcluster.Poll(testcluster.Patience, 20*time.Millisecond, func() error { _, err := n.Cluster(); return err }); err != nil {
 		r.problem("%s does not answer after its start: %v", n.NodeName, err)
 	}

@@ -39,7 +39,9 @@ type run struct {
 	links   []*link
 	webhook string // URL
 	extra   bool   // the newest job set has the extra job
+	out     bool   // a node is not a member
 	agenda  []task
+	pids    sync.Map // of the newest agents, by node
 
 	ctx        context.Context // of the background goroutines
 	background sync.WaitGroup
@@ -64,7 +66,7 @@ func newRun(t *testing.T, s setup, binary string) *run {
 	t.Cleanup(webhook.Close)
 	r.webhook = webhook.URL
 
-	r.cluster = testcluster.New(t, testcluster.Options{Names: s.Nodes, Durable: true, Binary: binary, OmitLogs: true})
+	r.cluster = testcluster.New(t, testcluster.Options{Names: s.Nodes, Durable: true, Joined: s.join, Binary: binary, OmitLogs: true})
 	r.must(os.WriteFile(r.file(journalFile), nil, 0o600))
 	for _, n := range r.cluster.Nodes {
 		r.configure(n)
@@ -79,7 +81,14 @@ func newRun(t *testing.T, s setup, binary string) *run {
 			r.killJobs(name)
 		}
 	})
-	r.cluster.Start()
+	if s.join {
+		for _, n := range r.cluster.Nodes {
+			r.advertise(n)
+		}
+		r.form()
+	} else {
+		r.cluster.Start()
+	}
 	r.background.Go(r.watchStalls)
 	r.awaitStart()
 	r.background.Go(r.approve)

@@ -15,6 +15,7 @@ import (
 type setup struct {
 	judge.Setup
 	spread, wipe bool
+	join         bool // its members come and go with commands; a wipe is then the loss of a member
 }
 
 // parseSetup reads a name such as gossip5+spread+wipe.
@@ -40,8 +41,10 @@ func parseSetup(name string) (setup, error) {
 			s.spread = true
 		case option == "wipe" && !s.single():
 			s.wipe = true
+		case option == "join" && s.gossip():
+			s.join, s.wipe = true, true
 		default:
-			return s, fmt.Errorf("setup %q: the options are +spread for gossip and +wipe for any cluster", name)
+			return s, fmt.Errorf("setup %q: the options are +spread and +join for gossip and +wipe for any cluster", name)
 		}
 	}
 	return s, nil

@@ -11,6 +11,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -33,7 +34,7 @@ type demo struct {
 	apiPorts     []int
 	clusterPorts []int
 	out          io.Writer
-	token        string // needed to start jobs; "" if the agents do not run as root
+	token        string // of the scope admin
 }
 
 func (d *demo) run(ctx context.Context) error {
@@ -46,19 +47,21 @@ func (d *demo) run(ctx context.Context) error {
 	if d.dir, err = filepath.Abs(d.dir); err != nil {
 		return err
 	}
-	if os.Geteuid() == 0 {
-		d.token = rand.Text()
-	}
-	if err := d.writeFiles(ctx); err != nil {
+	d.token = rand.Text()
+	if err := d.writeFiles(); err != nil {
 		return err
 	}
 
 	out := &lineWriter{w: d.out}
 	var agents []*agent
+	var leader string
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	defer func() { stopAll(agents) }()
 	for i, name := range names {
+		if err := d.enrol(ctx, i, out); err != nil {
+			return err
+		}
 		a, err := startAgent(d.binary, filepath.Join(d.dir, name), name, out)
 		if err != nil {
 			return err
@@ -69,13 +72,14 @@ func (d *demo) run(ctx context.Context) error {
 			out.printf("-- %s has ended: %v (its log: %s)", name, a.state(), d.relative(a.logFile))
 		})
 		out.printf("-- %s started as process %d, API on %s", name, a.pid(), d.address(i))
-	}
-	leader, err := d.awaitLeader(ctx, agents)
-	if ctx.Err() != nil {
-		return nil // Ctrl-C
-	}
-	if err != nil {
-		return err
+		if i > 0 && i < len(names)-1 {
+			continue // the second node gets its vote with the third
+		}
+		if leader, err = d.awaitLeader(ctx, agents); ctx.Err() != nil {
+			return nil // Ctrl-C
+		} else if err != nil {
+			return err
+		}
 	}
 	out.printf("%s", d.guide(leader, agents))
 	<-ctx.Done()
@@ -115,7 +119,7 @@ func (d *demo) awaitLeader(ctx context.Context, agents []*agent) (string, error)
 	tick := time.NewTicker(pollEvery)
 	defer tick.Stop()
 	for {
-		if leader := d.leader(ctx); leader != "" {
+		if leader := d.leader(ctx, len(agents)); leader != "" {
 			return leader, nil
 		}
 		for _, a := range agents {
@@ -133,19 +137,19 @@ func (d *demo) awaitLeader(ctx context.Context, agents []*agent) (string, error)
 	}
 }
 
-// leader returns the leader that all nodes agree on, or "".
-func (d *demo) leader(ctx context.Context) string {
+// leader returns the leader that the first n nodes agree on once all of them have a vote, or "".
+func (d *demo) leader(ctx context.Context, n int) string {
 	ctx, cancel := context.WithTimeout(ctx, requestLimit)
 	defer cancel()
 	leader := ""
-	for i := range names {
+	for i := range n {
 		client, err := api.NewClient(api.ClientConfig{Address: d.address(i)})
 		if err != nil {
 			return ""
 		}
 		c, err := client.Cluster(ctx)
 		client.Close()
-		if err != nil || c.Leader == "" || leader != "" && leader != string(c.Leader) {
+		if err != nil || c.Leader == "" || c.Agreeing != n || c.Stopping || leader != "" && leader != string(c.Leader) {
 			return ""
 		}
 		leader = string(c.Leader)
@@ -153,11 +157,14 @@ func (d *demo) leader(ctx context.Context) string {
 	return leader
 }
 
-// command runs the agent's binary for one of its short commands.
-func (d *demo) command(ctx context.Context, args ...string) error {
-	out, err := exec.CommandContext(ctx, d.binary, args...).CombinedOutput()
+// command runs the agent's binary for one of its short commands, and returns its standard output.
+func (d *demo) command(ctx context.Context, input string, args ...string) (string, error) {
+	var stderr strings.Builder
+	cmd := exec.CommandContext(ctx, d.binary, args...)
+	cmd.Env, cmd.Stdin, cmd.Stderr = append(os.Environ(), "YACRON2_HTTP_TOKEN="+d.token), strings.NewReader(input), &stderr
+	out, err := cmd.Output()
 	if err != nil {
-		return fmt.Errorf("%s %v: %w\n%s", d.binary, args, err, out)
+		return "", fmt.Errorf("%s %v: %w\n%s", d.binary, args, err, &stderr)
 	}
-	return nil
+	return string(out), nil
 }

@@ -2,10 +2,10 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
-	"strings"
 )
 
 // jobs are the same on all nodes: one job of each cluster policy.
@@ -27,31 +27,21 @@ jobs: # seven fields in a schedule: the first one is the second
     command: echo "$YACRON2_JOB_NAME, ${YACRON2_FIRING:+the firing of }${YACRON2_FIRING:-started by hand}"
 `
 
-// writeFiles makes the certificates and the three configuration directories.
-func (d *demo) writeFiles(ctx context.Context) error {
-	tls := filepath.Join(d.dir, "tls")
-	for _, old := range append([]string{"tls"}, names...) {
-		if err := os.RemoveAll(filepath.Join(d.dir, old)); err != nil {
-			return err
-		}
-	}
-	if err := os.MkdirAll(tls, 0o700); err != nil {
-		return err
-	}
-	if err := d.command(ctx, "tls", "ca", "create", "-dir", tls); err != nil {
-		return err
-	}
+// writeFiles makes the three configuration directories, without a cluster.
+func (d *demo) writeFiles() error {
 	for i, name := range names {
-		if err := d.command(ctx, "tls", "cert", "create", "-ca", filepath.Join(tls, "ca.pem"),
-			"-key", filepath.Join(tls, "ca-key.pem"), "-dir", tls, "-name", name, "-ip", "127.0.0.1"); err != nil {
+		dir := filepath.Join(d.dir, name)
+		if err := errors.Join(os.RemoveAll(dir), os.MkdirAll(filepath.Join(dir, "config"), 0o700)); err != nil {
 			return err
 		}
-		config := filepath.Join(d.dir, name, "config")
-		if err := os.MkdirAll(config, 0o700); err != nil {
-			return err
-		}
-		for file, content := range map[string]string{"jobs.yaml": jobs, "cluster.yaml": d.cluster(i, tls)} {
-			if err := os.WriteFile(filepath.Join(config, file), []byte(content), 0o600); err != nil {
+		settings := fmt.Sprintf(`dataDir: %q
+web:
+  listen: [%q]
+  tokens: [{name: demo, scope: admin, value: %s}]
+  anonymousScopes: [view]
+`, filepath.Join(dir, "data"), d.address(i), d.token)
+		for file, content := range map[string]string{"jobs.yaml": jobs, "agent.yaml": settings} {
+			if err := os.WriteFile(filepath.Join(dir, "config", file), []byte(content), 0o600); err != nil {
 				return err
 			}
 		}
@@ -59,48 +49,31 @@ func (d *demo) writeFiles(ctx context.Context) error {
 	return nil
 }
 
-// cluster returns the part of the configuration that differs from node to node.
-func (d *demo) cluster(node int, tls string) string {
-	var peers strings.Builder
-	for i := range names {
-		if i != node {
-			fmt.Fprintf(&peers, "    - host: 127.0.0.1:%d\n", d.clusterPorts[i])
-		}
+// enrol makes the first node a cluster, and lets the others join it once its agent runs.
+func (d *demo) enrol(ctx context.Context, node int, out *lineWriter) (err error) {
+	address := fmt.Sprintf("127.0.0.1:%d", d.clusterPorts[node])
+	options := []string{"-config-dir", filepath.Join(d.dir, names[node], "config"), "-name", names[node], "-advertise", address, "-listen", address}
+	if node == 0 {
+		out.printf("-- %s: yacron2 cluster init", names[0])
+		_, err = d.command(ctx, "", append([]string{"cluster", "init"}, options...)...)
+		return err
 	}
-	token := ""
-	if d.token != "" {
-		token = "\n  authToken: {value: " + d.token + "}\n  anonymousScopes: [view]"
+	out.printf("-- %s: yacron2 cluster invite %s; %[2]s: yacron2 cluster join TOKEN", names[0], names[node])
+	token, err := d.command(ctx, "", "cluster", "invite", "-address", d.address(0), names[node])
+	if err == nil {
+		_, err = d.command(ctx, token, append([]string{"cluster", "join", "-"}, options...)...)
 	}
-	return fmt.Sprintf(`web:
-  listen:
-    - %q%s
-cluster:
-  nodeName: %s
-  listen: 127.0.0.1:%d
-  electLeader: true
-  tls:
-    ca: %q
-    cert: %q
-    key: %q
-  peers:
-%s`, d.address(node), token, names[node], d.clusterPorts[node],
-		filepath.Join(tls, "ca.pem"), filepath.Join(tls, names[node]+".pem"), filepath.Join(tls, names[node]+"-key.pem"),
-		peers.String())
+	return err
 }
 
 // guide prints suggestions for exploring the running cluster.
 func (d *demo) guide(leader string, agents []*agent) string {
 	a, b, dir := d.address(0), d.address(1), d.relative(d.dir)
-	token := ""
-	if d.token != "" {
-		token = "\n  export YACRON2_HTTP_TOKEN=" + d.token + "   # needed to start jobs as root, also in the browser"
-	}
+	token := "\n  export YACRON2_HTTP_TOKEN=" + d.token + "   # needed to start jobs, also in the browser"
 	return fmt.Sprintf(`
 A cluster of three runs, and %[1]s leads it. Every five seconds a job of each policy
 fires: tick-leader-only and tick-prefer-leader run on the leader, tick-every-node on all
-three. Their output appears here; the agents' logs are %[5]s/yacron-?/log. New nodes wait
-for their first two seconds, so the first firing of tick-leader-only may be missed. The
-command "why" below shows that.
+three. Their output appears here; the agents' logs are %[5]s/yacron-?/log.
 
 Open the dashboard at %[2]s
 The other nodes are at %[3]s and %[7]s

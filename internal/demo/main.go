@@ -1,6 +1,5 @@
-// Command demo runs a cluster of three agents on loopback. It creates temporary certificates and three
-// configuration directories, starts the agents, prints commands to try, and stops everything on
-// Ctrl-C.
+// Command demo runs a cluster of three agents on loopback. It builds it with "cluster init", "invite" and "join",
+// prints commands to try, and stops everything on Ctrl-C.
 package main
 
 import (

@@ -3,7 +3,6 @@ package e2e
 import (
 	"fmt"
 	"net"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
@@ -70,17 +69,15 @@ func TestDemo(t *testing.T) {
 			t.Errorf("leader at port %d: exit code %d, %q, %q", port, code, stdout, stderr)
 		}
 	}
-	// As root, the agents start jobs only with the token that the demo prints.
+	// The agents start jobs only with the token that the demo prints.
 	run := []string{"job", "run", "-address", fmt.Sprintf("127.0.0.1:%d", ports[0]), "tick-leader-only"}
-	if os.Geteuid() == 0 {
-		if _, stderr, code := testcluster.Command(t, run...); code == 0 {
-			t.Errorf("a job of root was started without a token: %s", stderr)
-		}
-		if m := regexp.MustCompile(`YACRON2_HTTP_TOKEN=(\w+)`).FindStringSubmatch(out.String()); m == nil {
-			t.Error("the demo prints no token")
-		} else {
-			run = append(run, "-token", m[1])
-		}
+	if _, stderr, code := testcluster.Command(t, run...); code == 0 {
+		t.Errorf("a job was started without a token: %s", stderr)
+	}
+	if m := regexp.MustCompile(`YACRON2_HTTP_TOKEN=(\w+)`).FindStringSubmatch(out.String()); m == nil {
+		t.Error("the demo prints no token")
+	} else {
+		run = append(run, "-token", m[1])
 	}
 	if _, stderr, code := testcluster.Command(t, run...); code != 0 {
 		t.Errorf("job run: exit code %d, %q", code, stderr)

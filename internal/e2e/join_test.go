@@ -151,7 +151,10 @@ func TestJoinReplaceAndMove(t *testing.T) {
 	to := testcluster.NextSecond()
 	testcluster.Eventually(t, "each firing runs once", func() error { return cluster.Entries().Of("leader").Each(from, to, 1, nil) })
 
+	c.Join(a.Invite(c, "-replace")) // while it runs
+	testcluster.Eventually(t, "it votes with a new key", testcluster.Vote(a, b, c))
 	c.Stop()
+	c.Join(a.Invite(c, "-replace")) // it has not heard that its key was revoked
 	if err := os.WriteFile(filepath.Join(c.DataDir, "cluster.json"), stolen, 0o600); err != nil {
 		t.Fatal(err)
 	}

@@ -36,6 +36,8 @@ type Settings struct {
 	DataDir string
 	// Alone leaves the cluster section out.
 	Alone bool
+	// Advertises writes advertise instead of tls and peers.
+	Advertises bool
 }
 
 // API returns the base URL of the node's HTTP interface.
@@ -89,6 +91,10 @@ func (s Settings) yaml(tls string) string {
 	}
 	if s.DriftAfter != 0 {
 		line(1, "driftAfter", strconv.Itoa(s.DriftAfter))
+	}
+	if s.Advertises {
+		line(1, "advertise", strconv.Quote(s.PeerAddress()))
+		return b.String()
 	}
 	b.WriteString("  tls:\n")
 	line(2, "ca", strconv.Quote(filepath.Join(tls, "ca.pem")))

@@ -1,0 +1,80 @@
+package command
+
+import (
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/yacron2/yacron2/agent"
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/testutil"
+)
+
+func TestClusterInit(t *testing.T) {
+	dir, data := t.TempDir(), filepath.Join(t.TempDir(), "new")
+	port := testutil.FreePorts(t, 1)[0]
+	address := fmt.Sprintf("127.0.0.1:%d", port)
+	write := func(text string) {
+		if err := os.WriteFile(filepath.Join(dir, "cluster.yaml"), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	initWith := func(options ...string) result {
+		return run(t, nil, append([]string{"cluster", "init", "-config-dir", dir, "-name", `a "1"`, "-advertise", "a.example.org", "-listen", address}, options...)...)
+	}
+	write("cluster: {backend: etcd}")
+	initWith("-data-dir", data).expect(t, exitFailed, nil, []string{"already has a cluster section"})
+	write("jobs: []")
+	initWith().expect(t, exitFailed, nil, []string{"needs a dataDir"})
+	initWith("-data-dir", data, "-advertise", "0.0.0.0:1").expect(t, exitMisuse, nil, []string{"wildcard"})
+	initWith("-data-dir", data, "-advertise", "http://a:1").expect(t, exitMisuse, nil, []string{"unexpected URL"})
+	initWith("-data-dir", data, "-name", "a\nb").expect(t, exitMisuse, nil, []string{"printable"})
+	taken, err := net.Listen("tcp", address)
+	if err != nil {
+		t.Fatal(err)
+	}
+	initWith("-data-dir", data).expect(t, exitFailed, nil, []string{"cannot listen"})
+	taken.Close()
+	if files, _ := os.ReadDir(dir); len(files) != 1 {
+		t.Errorf("failed commands have left %v", files)
+	}
+	if _, err := os.Stat(data); err == nil {
+		t.Error("failed commands have made the data directory")
+	}
+
+	initWith("-data-dir", data).expect(t, exitOK, []string{"cluster-2.yaml", "cluster invite NAME"}, []string{"scope admin"})
+	cfg, diags := agent.Load(agent.Options{ConfigDirs: []string{dir}})
+	if len(diags) > 0 || cfg.DataDir != data || cfg.Cluster.NodeName != `a "1"` || !cfg.Cluster.ElectLeader || cfg.Cluster.Gossip.Advertise != "a.example.org:9443" {
+		t.Errorf("the configuration is %+v, %v", cfg, diags)
+	}
+	initWith().expect(t, exitFailed, nil, []string{"already a member"})
+}
+
+func TestClusterJoinMisuse(t *testing.T) {
+	run(t, nil, "cluster", "join").expect(t, exitMisuse, nil, []string{"a token is required"})
+	run(t, nil, "cluster", "join", "secret").expect(t, exitFailed, nil, []string{"not a token"})
+	if r := run(t, nil, "cluster", "join", "yacron2-join-1.c2VjcmV0"); r.code != exitFailed || !strings.Contains(r.err, "incomplete") || strings.Contains(r.err, "c2VjcmV0") {
+		t.Errorf("a damaged token: %+v", r)
+	}
+}
+
+func TestClusterChanges(t *testing.T) {
+	invitation := api.Invitation{Name: "b", Expires: api.At(noon), Token: "yacron2-join-1.abc"}
+	env := map[string]string{envAddress: serve(t, map[string]any{
+		"/cluster/invite": invitation, "/cluster/invitations": []api.Invitation{invitation}, "/cluster/revoke": "{}",
+		"/cluster/remove": api.Removal{Behind: []string{"d", "e"}},
+	})}
+	if r := run(t, env, "cluster", "invite", "b"); r.out != invitation.Token+"\n" || strings.Contains(r.err, invitation.Token) {
+		t.Errorf("invite: %+v", r)
+	}
+	run(t, env, "cluster", "invite", "-list").expect(t, exitOK, []string{"b", "2026-03-01"}, nil)
+	run(t, env, "cluster", "invite", "-revoke", "b").expect(t, exitOK, []string{"revoked"}, nil)
+	run(t, env, "cluster", "remove", "c").expect(t, exitOK, []string{"c is removed"}, []string{"old key of c", ": d, e"})
+	run(t, env, "cluster", "recover").expect(t, exitFailed, nil, []string{"too old"})
+	for _, args := range []string{"invite", "invite -list b", "invite -revoke -replace b", "invite -ttl 0 b", "invite -ttl soon b", "remove"} {
+		run(t, env, strings.Fields("cluster "+args)...).expect(t, exitMisuse, nil, []string{"error: "})
+	}
+}
