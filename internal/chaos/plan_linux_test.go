@@ -22,6 +22,7 @@ type step struct {
 	atLeader bool
 	// A cut separates the nodes from all others, or only from each other if oneLink is set. It resets
 	// connections if reset is set, and otherwise holds their data back.
+	// With +join, reset makes a wipe remove its node while that still runs.
 	oneLink, reset bool
 
 	request, job string
@@ -130,6 +131,15 @@ func (p planner) pauses(duration time.Duration) []step {
 			}
 			at += length
 		}
+	}
+	return steps
+}
+
+// leaves returns losses of members, independent of the other faults so that they overlap.
+func (p planner) leaves(duration time.Duration) []step {
+	var steps []step
+	for at := p.between(1, 5); p.setup.join && at < duration; at += p.between(5, 12) {
+		steps = append(steps, step{at: at, length: p.between(0.2, 3), fault: judge.Wipe, nodes: p.shuffled()[:1], atLeader: p.IntN(2) == 0, reset: p.IntN(2) == 0})
 	}
 	return steps
 }
