@@ -37,7 +37,9 @@ func (s seating) newRoster() *roster.Node {
 				b.Hold()
 			}
 		},
-		Joined: func(name, address string) { s.log.Info("a node has joined", "node", name, "address", address) },
+		Joined: func(name, address string) {
+			s.actions.Add(api.Action{Action: "join", Target: name, Detail: "at " + address})
+		},
 	})
 }
 

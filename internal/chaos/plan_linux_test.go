@@ -37,7 +37,7 @@ type planner struct {
 // plan returns the steps of a run, in order. They depend only on the arguments.
 func plan(s setup, seed uint64, duration time.Duration) []step {
 	p := planner{rand.New(rand.NewPCG(seed, 0)), s}
-	steps := slices.Concat(p.faults(duration), p.pauses(duration), p.starts(duration), p.drains(duration))
+	steps := slices.Concat(p.faults(duration), p.pauses(duration), p.starts(duration), p.drains(duration), p.leaves(duration))
 	slices.SortStableFunc(steps, func(a, b step) int { return cmp.Compare(a.at, b.at) })
 	return steps
 }

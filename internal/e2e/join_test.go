@@ -109,6 +109,7 @@ func TestJoinAndRemove(t *testing.T) {
 	b.Join(c.Invite(b)) // while its agent runs
 	testcluster.Eventually(t, "three nodes vote again", testcluster.Vote(m, b, c))
 	ranOnce(t, cluster, from)
+	testcluster.Eventually(t, "the changes are recorded", says(c, "actions", "invite", "join", "remove"))
 }
 
 // A node loses its disk and is replaced, and another one moves.
