@@ -39,7 +39,7 @@ var mayImport = map[string][]string{
 	"agent/drain":     {"election", "store", "internal/notify"},
 	"agent/roster":    {"core/...", "election", "store", "internal/notify", "internal/pki", "internal/readfile", "internal/version"},
 	"agent/boot":      {},
-	"agent/reporting": {"agent/config", "api", "election", "scheduler", "scheduler/history", "scheduler/report", "scheduler/run"},
+	"agent/reporting": {"agent/config", "api", "election", "scheduler", "scheduler/history", "scheduler/output", "scheduler/report", "scheduler/run"},
 	"agent/tlscheck":  {"agent/config", "internal/pki", "internal/readfile"},
 	"agent/watch":     {"agent/config", "internal/readfile"},
 	"agent/feed":      {"api"},
@@ -69,6 +69,7 @@ var mayImport = map[string][]string{
 	"scheduler/run":        {"scheduler/run/cgroup"},
 	"scheduler/schedule":   {"internal/timetext"},
 	"scheduler/history":    {"scheduler/run", "internal/boltfile", "internal/notify"},
+	"scheduler/output":     {"scheduler/run", "scheduler/history", "internal/notify"},
 	"scheduler/report":     {"scheduler/run", "scheduler/history", "internal/readfile"},
 
 	"ui":                  {},

@@ -31,6 +31,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/history/archive"
+	"github.com/yacron2/yacron2/scheduler/output"
 	"github.com/yacron2/yacron2/store"
 )
 
@@ -46,6 +47,7 @@ type Agent struct {
 
 	history      *history.DB
 	archive      *archive.Archive
+	stored       *output.Store // nil without a data directory
 	voting       voting
 	members      *roster.Node
 	settings     *store.Settings

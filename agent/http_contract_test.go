@@ -264,6 +264,10 @@ func (x *contractRun) answers() {
 		{"POST", "/dags/etl/runs/2026-01-01T00:00:00Z/tasks/none/decision", asJSON, `{"decision": "approve"}`, 404, mediaJSON, `{"error":"Not Found"}`},
 		{"POST", "/dags/etl/runs/2026-01-02T00:00:00Z/tasks/gate/decision", asJSON, `{"decision": "approve"}`, 409, mediaJSON, `{"error":"'etl.gate': the job is not waiting`},
 		{"GET", "/jobs/off/runs/old/logs?node=node-a", nil, "", 200, "text/event-stream", ""},
+		{"GET", "/jobs/long/runs/going/logs?all=true&follow=false", nil, "", 200, "text/event-stream", "id: going-0\nevent: line\ndata: {\"stream\":\"agent\""},
+		{"GET", "/jobs/off/runs/failed/logs?all=true&follow=1", nil, "", 400, "text/plain; charset=utf-8", "follow must be"},
+		{"GET", "/jobs/long/runs/going/output.txt", nil, "", 200, "text/plain; charset=utf-8", "[... output may be missing: node node-b is not reachable from this node ...]\n"},
+		{"GET", "/jobs/off/runs/none/output.txt", asJSON, "", 404, mediaJSON, `{"error":"no run 'none'`},
 		{"GET", "/jobs/off/runs/none/logs", asJSON, "", 404, mediaJSON, `{"error":"no run 'none'`},
 		{"GET", "/jobs/long/runs/going/logs", asJSON, "", 503, mediaJSON, `{"error":"node node-b is not reachable`},
 		{"GET", "/jobs/last/chain", nil, "", 200, mediaJSON, `{"name":"a/b \u00fc","firing":"`},
@@ -477,7 +481,7 @@ func (x *contractRun) withTooManyPauses() {
 func (x *contractRun) withoutRoom() {
 	a := startNode(x.t, "node-a", contractJobs, "", nil, func(o *Options) { o.maxStreams = 1 })
 	f := a.follow(api.EventFilter{})
-	for _, path := range []string{"/events", "/monitor", "/jobs/long/logs"} {
+	for _, path := range []string{"/events", "/monitor", "/jobs/long/logs", "/jobs/off/runs/1/output.txt?node=node-a"} {
 		if got := x.exchange(a.transport(), "GET", path, asJSON, ""); got.status != 503 || got.header.Get("Retry-After") == "" {
 			x.t.Errorf("%s without room: %d", path, got.status)
 		}

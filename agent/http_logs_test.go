@@ -28,7 +28,7 @@ jobs:
     captureStdout: true
 `, "")
 	ctx := t.Context()
-	end, err := a.client.Logs(ctx, "talker", func(l api.LogLine) error { t.Errorf("a job that never ran said %q", l); return nil })
+	end, err := a.client.Logs(ctx, "talker", func(l api.LogLine) error { t.Errorf("a job that never ran said %+v", l); return nil })
 	if err != nil || end.Reason != api.LogEndNoOutput {
 		t.Fatalf("before the first run: %+v, %v", end, err)
 	}
@@ -80,7 +80,7 @@ jobs:
 	slices.SortFunc(got, sortLines)
 	slices.SortFunc(want, sortLines)
 	if !slices.Equal(got, want) {
-		t.Errorf("got  %q\nwant %q", got, want)
+		t.Errorf("got  %+v\nwant %+v", got, want)
 	}
 
 	var replay []api.LogLine
@@ -188,15 +188,15 @@ jobs:
 	a.startAgain()
 	lines := a.lines("counter", "", nil)
 	if len(lines) != 6 || !slices.ContainsFunc(lines, func(l api.LogLine) bool { return l.Stream == "stderr" && l.Line == "six" }) {
-		t.Fatalf("got %q", lines)
+		t.Fatalf("got %+v", lines)
 	}
 	if rest := a.lines("counter", lines[3].ID, nil); len(rest) != 2 || rest[0] != lines[4] {
-		t.Errorf("after the fourth line: %q", rest)
+		t.Errorf("after the fourth line: %+v", rest)
 	}
 	// The history keeps only the last lines of a run, so the position of the fourth is unknown.
 	live := strings.Replace(lines[3].ID, "+", "-", 1)
 	if all := a.lines("counter", live, nil); live == lines[3].ID || len(all) != 6 {
-		t.Errorf("after %q, which was read before the restart: %q", live, all)
+		t.Errorf("after %q, which was read before the restart: %+v", live, all)
 	}
 }
 

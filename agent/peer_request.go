@@ -23,6 +23,8 @@ type peerRequest struct {
 	Tail    *httpapi.Tail       `json:"tail,omitempty"`    // what has a run printed since?
 	Order   *httpapi.Order      `json:"order,omitempty"`   // start or cancel a job
 	Archive *archive.Request    `json:"archive,omitempty"` // which older records does the node have?
+
+	Output *httpapi.OutputQuery `json:"output,omitempty"` // as Tail, for the whole output
 }
 
 // reply is the response to a peerRequest.
@@ -32,6 +34,7 @@ type reply struct {
 	Differences *config.JobDifferences `json:"differences,omitempty"`
 	Found       []httpapi.Found        `json:"found,omitempty"`
 	Tail        httpapi.TailLines      `json:"tail,omitzero"`
+	Output      *httpapi.OutputPage    `json:"output,omitempty"`
 	Start       *api.Start             `json:"start,omitempty"` // result of Order
 }
 
@@ -55,7 +58,14 @@ func (a *Agent) answer(asked json.RawMessage) (json.RawMessage, error) {
 		out.Found = a.search(q.Search, q.Among)
 	}
 	if q.Tail != nil {
-		out.Tail = q.Tail.Read(a.dispatcher, a.history)
+		out.Tail = q.Tail.Read(a.dispatcher, a.history, a.stored)
+	}
+	if q.Output != nil {
+		page, err := q.Output.Read(a.dispatcher, a.stored)
+		if err != nil {
+			return nil, err
+		}
+		out.Output = &page
 	}
 	if q.Order != nil {
 		out.Start = new(a.executeOrder(*q.Order))
@@ -92,10 +102,13 @@ func (r records) Order(ctx context.Context, node string, o httpapi.Order) (api.S
 // Tail returns the next output lines of a run on any node.
 func (r records) Tail(ctx context.Context, node string, t httpapi.Tail) (httpapi.TailLines, error) {
 	if node == r.node() {
-		return t.Read(r.dispatcher, r.history), nil
+		return t.Read(r.dispatcher, r.history, r.stored), nil
 	}
 	out, err := r.ask(ctx, node, peerRequest{Tail: &t})
-	return out.Tail, err
+	if err != nil && r.stored.Has(t.Job, t.Run) { // see OutputPage
+		return t.Read(r.dispatcher, r.history, r.stored), nil
+	}
+	return out.Tail, r.explain(node, err)
 }
 
 // ask sends a request to another node and decodes the reply.

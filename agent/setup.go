@@ -48,6 +48,7 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 	a.down.push("history", func(context.Context) error { return hist.Close() })
 	a.archive = openArchive(a, log)
 	a.down.push("archive", func(context.Context) error { return a.archive.Close() })
+	a.stored = openOutput(a, log)
 	notes := account.Records{Node: a.node, History: hist, Archive: a.archive, Logger: log.Named("history")}
 	a.actions, a.schedules = account.Actions{Records: notes}, &account.Schedules{Records: notes}
 	// The replica may be opened later, and must be closed after the cluster has stopped.
@@ -90,7 +91,7 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 		return view, err
 	})
 	a.reports = reporting.Sender{
-		Reporter: reporter, History: hist, Config: a.config.Load, Node: a.node, Durable: a.dataInUse != "",
+		Reporter: reporter, History: hist, Output: a.stored, Config: a.config.Load, Node: a.node, Durable: a.dataInUse != "",
 		NextAttempt: func(r *history.Run) time.Time { return a.dispatcher.NextAttempt(r) },
 	}
 	a.alarms = alarm.New(alarm.Config{
@@ -110,6 +111,7 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 		Stdout:  a.opts.Stdout,
 		Stderr:  a.opts.Stderr,
 		TempDir: a.dataInUse,
+		Output:  a.stored,
 
 		ClockSet: a.watchClock(log.Named("scheduler")),
 		Synced:   func() bool { return a.ledger.Synced() },

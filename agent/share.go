@@ -29,7 +29,8 @@ func (a *Agent) share(c scheduler.Coordinator) {
 type records struct{ *Agent }
 
 func (r records) Output(ctx context.Context, run history.Run) ([]history.Line, error) {
-	return r.ledger.Output(ctx, run)
+	lines, err := r.ledger.Output(ctx, run)
+	return lines, r.explain(run.Node, err)
 }
 
 // Pause pauses or resumes jobs on all nodes. With a lease backend, nodes read the pause from the

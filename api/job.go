@@ -127,6 +127,7 @@ type Run struct {
 	// Resource usage of the process and the children that it waited for.
 	CPUSeconds  *float64 `json:"cpu_seconds,omitempty"`
 	MaxRSSBytes int64    `json:"max_rss_bytes,omitempty"` // of the largest of them; known if it is above the agent's own
+	OutputLines uint64   `json:"output_lines,omitempty"`  // how many were captured; 0 also if that is not known
 }
 
 // Missed is a firing that did not run, and why.

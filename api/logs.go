@@ -10,6 +10,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"strconv"
 	"strings"
 )
 
@@ -25,6 +26,9 @@ const (
 	LogEndRunning  = "running"   // the run is still active, but was not followed or is on another node
 )
 
+// StreamAgent is the Stream of a note that replaces missing lines; see WholeLogs.
+const StreamAgent = "agent"
+
 // LogLine is one captured line.
 type LogLine struct {
 	ID     string `json:"-"`      // for resuming with LogsAfter
@@ -32,6 +36,8 @@ type LogLine struct {
 	Line   string `json:"line"`   // without the newline
 	// At is when the line was printed; absent if it is not known.
 	At Instant `json:"at,omitzero"`
+	// Partial is set by WholeLogs if a long line continues in the next LogLine.
+	Partial bool `json:"partial,omitempty"`
 }
 
 // LogEnd marks the end of a run's output.
@@ -39,6 +45,8 @@ type LogEnd struct {
 	Reason string `json:"reason,omitempty"`
 	// Node is set if the run is on another node.
 	Node string `json:"node,omitempty"`
+	// Error is set by WholeLogs if output may be missing because that node could not be asked.
+	Error string `json:"error,omitempty"`
 }
 
 // maxEventSize bounds one line of an event stream, in bytes.
@@ -65,6 +73,12 @@ func (c *Client) LogsSoFar(ctx context.Context, job string, take func(LogLine) e
 // LogEndRunning if that node stops answering.
 func (c *Client) RunLogs(ctx context.Context, job, run, node string, take func(LogLine) error) (LogEnd, error) {
 	return c.logs(ctx, jobPath(job, "runs/"+url.PathEscape(run)+"/logs", "node", node), "", take)
+}
+
+// WholeLogs streams all that is kept of the output of a run on any node, from its first line. With follow it returns
+// when the run ends, otherwise after the output so far. Agents before 0.3 answer as for RunLogs.
+func (c *Client) WholeLogs(ctx context.Context, job, run string, follow bool, take func(LogLine) error) (LogEnd, error) {
+	return c.logs(ctx, jobPath(job, "runs/"+url.PathEscape(run)+"/logs", "all", "true", "follow", strconv.FormatBool(follow)), "", take)
 }
 
 func (c *Client) logs(ctx context.Context, path, id string, take func(LogLine) error) (LogEnd, error) {

@@ -143,63 +143,6 @@ func (c *command) printRuns(runs []api.Run) {
 	}))
 }
 
-func jobLogsCommand(c *command) action {
-	c.describe("Show or follow a job's output", "[options] JOB", `
-Prints the last captured lines of a job's latest run on any node, to standard
-output and standard error. With -f, follows a run on the connected node until it
-ends.
-
-On a terminal, control sequences appear as text such as \x1b[1m, so that a job
-cannot control your terminal. Files and pipes get the output unchanged.
-
-Exit codes: 0 success, 1 the request failed or was interrupted, 2 invalid usage.`)
-	follow := c.flags.Bool("f", false, "Follow the output until the run ends.")
-	raw := c.flags.Bool("raw", false, "Pass control sequences, such as colours, to the terminal.")
-	c.clusterFlag()
-	return func(ctx context.Context) error {
-		write := func(line api.LogLine) error { return c.printLine(line, *raw) }
-		end, err := queryScoped(c, func(a *api.Client) (api.LogEnd, error) {
-			if *follow {
-				return a.Logs(ctx, c.job, write)
-			}
-			return a.LogsSoFar(ctx, c.job, write)
-		})
-		switch {
-		case err != nil:
-			return err
-		case end.Reason == api.LogEndNoOutput:
-			c.hintf("%s has not run at %s yet", c.job, c.client.Address())
-		case end.Node != "" && end.Reason == api.LogEndRunning:
-			c.hintf("%s is running on node %s: only the agent there can follow it", c.job, end.Node)
-		case end.Node != "":
-			c.hintf("this run was on node %s", end.Node)
-		}
-		c.noteUncaptured(ctx)
-		return nil
-	}
-}
-
-// noteUncaptured says so if the standard output of the job is not captured.
-func (c *command) noteUncaptured(ctx context.Context) {
-	if job, err := c.client.Job(ctx, c.job); err == nil && !job.CaptureStdout {
-		c.hintf("the standard output of %s is not captured and goes to its agent's: set captureStdout: true to see it here", c.job)
-	}
-}
-
-// printLine writes a line of a job's output to the same stream of the command. On a terminal it escapes
-// control sequences unless raw is true.
-func (c *command) printLine(line api.LogLine, raw bool) error {
-	w := c.Stdout
-	if line.Stream == "stderr" {
-		w = c.Stderr
-	}
-	if !raw && c.Terminal(w) {
-		line.Line = escapeControls(line.Line)
-	}
-	_, err := fmt.Fprintln(w, line.Line)
-	return err
-}
-
 func jobCancelCommand(c *command) action {
 	c.describe("Cancel a running job", "[options] JOB", `
 Terminates all runs of a job on the connected node, or on -node, and waits for

@@ -18,6 +18,7 @@ import (
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/notify"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/output"
 	"github.com/yacron2/yacron2/store"
 )
 
@@ -38,6 +39,8 @@ type DispatcherConfig struct {
 	Environ []string
 	// Stdout and Stderr receive the jobs' output; nil means the agent's own.
 	Stdout, Stderr io.Writer
+	// Output stores the whole captured output of runs; nil: only their last lines are kept.
+	Output *output.Store
 	// TempDir is the directory for very long lines of output; "" means the system's.
 	TempDir string
 	// Synced reports whether this node has the records and pauses of all reachable nodes. Legacy returns the

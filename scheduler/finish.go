@@ -25,6 +25,7 @@ func (s *supervisor) finish(inst *instance) {
 		result = inst.process.Result()
 	}
 	record := inst.outcome(result, d.now())
+	inst.output.Finish(record == nil || record.Outcome == history.Success)
 	var environ []string
 	if inst.job.reported() && len(inst.job.Environment) > 0 {
 		environ = inst.environment(d)
@@ -82,7 +83,7 @@ func (inst *instance) outcome(result run.Result, now time.Time) *history.Run {
 		record.FinishedAt = record.StartedAt.Add(result.Duration())
 		record.Notes = result.Notes
 		record.UserCPU, record.SystemCPU, record.MaxRSS = result.UserCPU, result.SystemCPU, result.MaxRSS
-		record.Output = history.LastLines(inst.process.Log())
+		record.Output, record.Lines = history.LastLines(inst.process.Log()), new(inst.process.Log().Lines())
 		if cause := causeOf(inst.job, result); cause != "" {
 			record.Notes = append([]string{cause}, record.Notes...)
 		}

@@ -95,6 +95,7 @@ func (s *supervisor) handedOver(inst *instance) bool {
 	if r.Process == nil {
 		return false
 	}
+	inst.output.Close()
 	r.Record.Process = &r.Process.Identity
 	if cause := context.Cause(inst.ctx); cause != nil {
 		r.Cancelled = cause.Error()
@@ -152,6 +153,7 @@ func (s *supervisor) adopt(r HandedRun) {
 		inst.cancel(errors.New(r.Cancelled))
 	}
 	d.workers.Go(func() {
+		inst.output = d.cfg.Output.Resume(name, r.Record.ID)
 		if r.Process != nil {
 			s.attach(inst, run.Resume(inst.spec(d), r.Process), r.Record.StartedAt)
 		} else {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/output"
 )
 
 // Trigger says why a run was started.
@@ -56,9 +57,10 @@ type instance struct {
 	run     core.Run      // zero unless it is in the journal
 	until   core.Time     // see core.Start
 
-	process Process       // nil until it was started
-	begun   chan struct{} // closed when process is set or will never be
-	done    chan struct{} // closed when it is recorded and gone
+	process Process        // nil until it was started
+	output  *output.Writer // set before process; nil: the output is not stored
+	begun   chan struct{}  // closed when process is set or will never be
+	done    chan struct{}  // closed when it is recorded and gone
 
 	// cancel ends the instance early. The first cause is recorded as the reason.
 	ctx    context.Context

@@ -188,7 +188,7 @@ func (s *supervisor) start(inst *instance) {
 		return
 	}
 	d, r := s.d, inst.record
-	r.StartedAt = d.now()
+	r.StartedAt, inst.output = d.now(), d.cfg.Output.Create(r.Job, r.ID)
 	process := d.cfg.Runner.Start(inst.spec(d))
 	e := inst.event(RunStarted, r.StartedAt)
 	e.PID = process.GivenPID() // it may be gone already

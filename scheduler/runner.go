@@ -63,6 +63,9 @@ func (inst *instance) spec(d *Dispatcher) run.Spec {
 		Stderr: d.cfg.Stderr,
 		Logger: d.log,
 	}
+	if inst.output != nil {
+		spec.Recorder = inst.output
+	}
 	if job.MaskSecrets {
 		spec.Secrets = func() []string { return inst.secrets(d.cfg.Environ) }
 	}

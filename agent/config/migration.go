@@ -14,7 +14,7 @@ var migrationHints = map[string]string{
 	"jobs.concurrencyScope":      "remove it: with an elected leader, concurrencyPolicy covers the previous leader's runs too",
 	"jobs.priority":              "write either nice, such as nice: 10, or one of idle, below-normal, normal, above-normal and high",
 	"jobs.monitorResources":      "remove it: the history records the CPU time and memory of each run",
-	"jobs.archiveOutput":         "remove it; saveLimit sets how many lines of output are kept",
+	"jobs.archiveOutput":         "remove it: with a dataDir, all captured output is stored",
 	"jobs.redactArchivedSecrets": "remove it: secrets are masked unless maskSecrets is false",
 	"jobs.expand":                "write a task for each element, or one task whose command loops over them",
 	"jobs.type":                  "write command, sensor or approval",

@@ -88,6 +88,8 @@ type Records interface {
 	Order(ctx context.Context, node string, o Order) (api.Start, error)
 	// Tail returns the next lines of a run on a node, which may be this one.
 	Tail(ctx context.Context, node string, t Tail) (TailLines, error)
+	// OutputPage returns the next page of the whole output of a run, from its node.
+	OutputPage(ctx context.Context, run history.Run, q OutputQuery) (OutputPage, error)
 	// Search returns runs of all nodes whose output has a text, with the first such line.
 	Search(ctx context.Context, text string, jobs JobPatterns) []Found
 }
@@ -159,7 +161,8 @@ func (h *handler) routes() router {
 		{method: http.MethodGet, pattern: "/jobs/{name}/runs/{id}", handler: h.runRecord},
 		{method: http.MethodGet, pattern: "/jobs/{name}/runs", handler: h.withScopedJob(h.runs)},
 		{method: http.MethodGet, pattern: "/jobs/{name}/runs/{id}/output", handler: h.withJob(h.output)},
-		{method: http.MethodGet, pattern: "/jobs/{name}/runs/{id}/logs", handler: h.withJob(h.runLogs)},
+		{method: http.MethodGet, pattern: "/jobs/{name}/runs/{id}/logs", handler: h.runLogs},
+		{method: http.MethodGet, pattern: "/jobs/{name}/runs/{id}/output.txt", handler: h.download},
 		{method: http.MethodGet, pattern: "/jobs/{name}/logs", handler: h.withScopedJob(h.logs)},
 		{method: http.MethodGet, pattern: "/jobs/{name}/why", handler: h.withScopedJob(h.why)},
 		{method: http.MethodGet, pattern: "/schedule/next", handler: h.preview, limited: filters},

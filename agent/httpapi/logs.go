@@ -16,6 +16,7 @@ import (
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/output"
 	"github.com/yacron2/yacron2/scheduler/run"
 )
 
@@ -29,7 +30,7 @@ func (h *handler) logs(w http.ResponseWriter, r *http.Request, job scheduler.Job
 		return err
 	}
 	if newest, ok := h.remoteRun(r, name); ok {
-		lines, err := h.Records.Output(r.Context(), newest)
+		lines, err := h.lastLines(r.Context(), newest)
 		if err != nil {
 			return unavailable(err.Error())
 		}
@@ -48,7 +49,8 @@ func (h *handler) logs(w http.ResponseWriter, r *http.Request, job scheduler.Job
 			s.add("", api.EventEnd, feed.JSON(api.LogEnd{Reason: api.LogEndNoOutput}))
 			return s.flush()
 		}
-		lines, err := h.History.Output(name, runs[0].ID)
+		runs[0].Node = h.Node() // it may have had another name
+		lines, err := h.lastLines(s.ctx, runs[0])
 		if err != nil {
 			return errors.Join(err, s.flush())
 		}
@@ -184,16 +186,46 @@ type TailLines struct {
 }
 
 // Read returns the available lines of a local run without blocking.
-func (t Tail) Read(d *scheduler.Dispatcher, records History) TailLines {
-	out := TailLines{After: t.After}
+func (t Tail) Read(d *scheduler.Dispatcher, records History, stored *output.Store) TailLines {
 	log, pending := d.RunLog(t.Job, t.Run)
-	if log == nil {
-		if out.Ended = !pending; out.Ended && t.After == 0 && isRunOf(records, t.Job, t.Run) {
-			out.Lines, _ = records.Output(t.Job, t.Run) // what can't be read is left out
-		}
+	if log != nil {
+		return t.fillGap(tailOf(log, t.After), stored)
+	}
+	out := TailLines{After: t.After, Ended: !pending}
+	if pending || t.After > 0 {
 		return out
 	}
-	subscription := log.SubscribeAfter(t.After)
+	if isRunOf(records, t.Job, t.Run) {
+		out.Lines, _ = records.Output(t.Job, t.Run) // what can't be read is left out
+	}
+	if len(out.Lines) == 0 {
+		out.Lines = stored.Last(t.Job, t.Run)
+	}
+	return out
+}
+
+// fillGap replaces an answer by stored lines if a follower has fallen behind the lines in memory.
+func (t Tail) fillGap(recent TailLines, stored *output.Store) TailLines {
+	if t.After == 0 || recent.After <= t.After {
+		return recent
+	}
+	page, _ := stored.Read(t.Job, t.Run, output.Cursor{Position: output.Position{Line: t.After}}) // else the gap stays
+	out := TailLines{After: page.From.Line}
+	for _, piece := range page.Pieces {
+		if piece.Partial || page.From.Offset > 0 {
+			break
+		}
+		out.Lines = append(out.Lines, piece.Line)
+	}
+	if len(out.Lines) == 0 {
+		return recent
+	}
+	return out
+}
+
+// tailOf returns the next lines in memory after a number of lines.
+func tailOf(log *run.Log, after uint64) (out TailLines) {
+	subscription := log.SubscribeAfter(after)
 	defer subscription.Close()
 	expired, cancel := context.WithCancel(context.Background())
 	cancel()
@@ -217,15 +249,17 @@ func isRunOf(records History, job, id string) bool {
 	return slices.ContainsFunc(records.ClusterRuns(job, 2*shownRuns), func(r history.Run) bool { return r.ID == id })
 }
 
-// runLogs streams the output of one run of any node until it ends. The parameter node is needed for a run
-// that has no record yet.
-func (h *handler) runLogs(w http.ResponseWriter, r *http.Request, job scheduler.JobStatus) error {
-	tail := Tail{Job: job.Job.Name, Run: r.PathValue("id")}
-	run, _ := h.findRun(tail.Job, tail.Run)
-	node := cmp.Or(run.Node, r.URL.Query().Get("node"))
-	if node == "" || strings.ContainsAny(tail.Run, "\r\n") {
-		return unknownRun(tail.Run)
+// runLogs streams the output of one run of any node until it ends: its last lines, or with all=true all of them.
+func (h *handler) runLogs(w http.ResponseWriter, r *http.Request) error {
+	run, err := h.requestedRun(r)
+	all, errAll := boolParam(r, "all", false)
+	if err = cmp.Or(err, errAll); err != nil {
+		return err
 	}
+	if all {
+		return h.wholeLogs(w, r, run)
+	}
+	tail, node := Tail{Job: run.Job, Run: run.ID}, run.Node
 	tail.After = newCursor(r, tail.Run+liveLine).position
 	first, err := h.Records.Tail(r.Context(), node, tail)
 	if err != nil {

@@ -653,8 +653,10 @@ paths:
       summary: Stream the output of one run, on any node.
       description: >
         Server-sent events as in /jobs/{name}/logs. The end has the reason running if the node
-        stops answering. Lines from another node are cut at 100 KiB.
+        stops answering. Lines from another node are cut at 100 KiB, unless all is set.
       parameters:
+        - {name: all, in: query, description: "Send the whole output, from the first line. Notes of the stream agent replace what is missing.", schema: {type: boolean, default: false}}
+        - {name: follow, in: query, description: "With all: false ends the stream after the output so far.", schema: {type: boolean, default: true}}
         - {name: node, in: query, description: The node of the run. Needed until the run is in the history., schema: {type: string}}
         - {$ref: "#/components/parameters/LastEventID"}
       responses:
@@ -666,6 +668,28 @@ paths:
                 anyOf:
                   - {$ref: "#/components/schemas/LogLine"}
                   - {$ref: "#/components/schemas/LogEnd"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/TooMany"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /jobs/{name}/runs/{id}/output.txt:
+    parameters:
+      - {$ref: "#/components/parameters/JobName"}
+      - {name: id, in: path, required: true, description: The run_id of a run on any node., schema: {type: string, minLength: 1}}
+    get:
+      operationId: downloadOutput
+      tags: [jobs]
+      summary: The whole output of a run so far, as a file.
+      description: >
+        A line such as "[... 12 lines left out: not kept ...]" replaces output that is not stored,
+        or whose node cannot be asked.
+      parameters:
+        - {name: node, in: query, description: The node of the run. Needed until the run is in the history., schema: {type: string}}
+      responses:
+        "200": {description: Both streams in the order of their arrival., content: {text/plain: {schema: {type: string}}}}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "404": {$ref: "#/components/responses/NotFound"}
         "421": {$ref: "#/components/responses/Misdirected"}
@@ -1531,6 +1555,7 @@ components:
         retry_at: {$ref: "#/components/schemas/Instant"}
         cpu_seconds: {type: number, minimum: 0, description: Processor time in user and system mode.}
         max_rss_bytes: {type: integer, minimum: 0, description: Peak memory of any single process of the run.}
+        output_lines: {type: integer, minimum: 1, description: How many lines were captured. Absent if none were or if that is not known.}
     RunRecord:
       type: object
       required: [job, status, time]
@@ -1847,8 +1872,9 @@ components:
       required: [stream, line]
       additionalProperties: false
       properties:
-        stream: {type: string, enum: [stdout, stderr]}
+        stream: {type: string, enum: [stdout, stderr, agent], description: "agent: a note on missing output; only with all=true."}
         line: {type: string}
+        partial: {type: boolean, description: The line continues in the next event; only with all=true.}
         at: {$ref: "#/components/schemas/Instant"} # when it was printed
     LogEnd:
       type: object
@@ -1859,6 +1885,7 @@ components:
           enum: [no-output, running]
           description: "no-output: the job has never run; running: the run is active, but was not followed or is on another node. Absent: the run has ended."
         node: {type: string, description: The node of the run if it is not this one.}
+        error: {type: string, description: Why the run's node could not send the rest; only with all=true.}
     Role:
       type: object
       required: [enabled, leader, is_leader, quorate, conflict]

@@ -158,6 +158,7 @@ func apiRun(r history.Run) api.Run {
 		RetryAt:     api.At(r.RetryAt),
 		MaxRSSBytes: r.MaxRSS,
 	}
+	out.OutputLines, _ = r.Printed()
 	if cpu := r.UserCPU + r.SystemCPU; cpu > 0 {
 		out.CPUSeconds = new(cpu.Seconds())
 	}
@@ -203,7 +204,7 @@ func (h *handler) output(w http.ResponseWriter, r *http.Request, job scheduler.J
 	if !ok {
 		return unknownRun(r.PathValue("id"))
 	}
-	lines, err := h.Records.Output(r.Context(), run)
+	lines, err := h.lastLines(r.Context(), run)
 	switch {
 	case err != nil:
 		return unavailable(err.Error())

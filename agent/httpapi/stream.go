@@ -44,6 +44,11 @@ type eventStream struct {
 // stream responds with an event stream that send writes. The first flush sends the header. An error
 // from send only ends the stream.
 func (h *handler) stream(w http.ResponseWriter, r *http.Request, send func(*eventStream) error) error {
+	return h.streamAs(w, r, "text/event-stream", send)
+}
+
+// streamAs is stream for any type of content.
+func (h *handler) streamAs(w http.ResponseWriter, r *http.Request, contentType string, send func(*eventStream) error) error {
 	select {
 	case h.streams <- struct{}{}:
 		defer func() { <-h.streams }()
@@ -65,7 +70,7 @@ func (h *handler) stream(w http.ResponseWriter, r *http.Request, send func(*even
 	// Compression would also make it buffer them.
 	head.Set("Content-Encoding", "identity")
 	setHeaders(head, h.web().Headers)
-	head.Set("Content-Type", "text/event-stream")
+	head.Set("Content-Type", contentType)
 	if r.Method == http.MethodHead {
 		send = (*eventStream).flush
 	}

@@ -9,13 +9,15 @@ import (
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/output"
 	"github.com/yacron2/yacron2/scheduler/report"
 )
 
-// Sender sends the reports of one node. All fields are required.
+// Sender sends the reports of one node. Its fields are required unless they say otherwise.
 type Sender struct {
 	Reporter *report.Reporter
 	History  *history.DB
+	Output   *output.Store         // may be nil
 	Config   func() *config.Config // in effect
 	Node     func() string
 	Durable  bool // History survives a restart

@@ -30,7 +30,7 @@ func (r Sender) Resume(log hclog.Logger) {
 		}
 		last.Unreported = true
 		e := r.storedEvent(job, &last)
-		e.Result = output(r.History, &last)
+		e.Result = r.storedResult(&last)
 		if last.Outcome == history.Cancelled {
 			r.abandoned(e)
 		} else {
@@ -52,9 +52,12 @@ func (r Sender) storedEvent(job *scheduler.Job, of *history.Run) scheduler.Event
 	return scheduler.Event{Job: job, RunID: of.ID, Trigger: scheduler.Trigger(of.Trigger), Firing: of.Firing, Attempt: of.Attempt, Run: of, RetryAt: r.NextAttempt(of)}
 }
 
-// output rebuilds the output of a run from the history.
-func output(store *history.DB, last *history.Run) *run.Result {
-	lines, _ := store.Output(last.Job, last.ID) // a report without output is better than none
+// storedResult rebuilds the output of a run from its last lines. The history has none of a lost run.
+func (r Sender) storedResult(last *history.Run) *run.Result {
+	lines, _ := r.History.Output(last.Job, last.ID) // a report without output is better than none
+	if len(lines) == 0 {
+		lines = r.Output.Last(last.Job, last.ID)
+	}
 	if len(lines) == 0 {
 		return nil
 	}

@@ -214,7 +214,7 @@ func (h *DB) DropStarted(id string) error {
 
 // AddRun records a finished run. An inferred one is dropped if a better record of it has arrived.
 func (h *DB) AddRun(run Run) error {
-	output := lastOutput(run.Output)
+	output := LastOutput(run.Output)
 	run.Output = nil
 	return h.change(func() {
 		if run.Inferred && h.outdated(&record[Run]{value: run}) {

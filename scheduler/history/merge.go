@@ -63,7 +63,7 @@ func (h *DB) mergeEntry(origin string, e Entry) bool {
 		h.writer.put(runKey(k), &k.value)
 		h.others.started.add(k)
 	} else {
-		h.keepRun(k, lastOutput(e.Output))
+		h.keepRun(k, LastOutput(e.Output))
 	}
 	h.dropMissed(&k.value)
 	return true

@@ -43,6 +43,9 @@ type Run struct {
 	SystemCPU time.Duration `json:"system_cpu,omitempty"`
 	MaxRSS    int64         `json:"max_rss,omitempty"` // bytes; 0: not known
 
+	// Lines is how many lines of output were captured; see Printed.
+	Lines *uint64 `json:"lines,omitempty"`
+
 	// Owed: the firing could not run when it was due.
 	Owed bool `json:"owed,omitempty"`
 	// AloneSince is set if the run started without a majority: its node has decided all firings after that
@@ -93,6 +96,15 @@ func (r *Run) Duration() (time.Duration, bool) {
 		return 0, false
 	}
 	return max(0, r.FinishedAt.Sub(r.StartedAt)), true
+}
+
+// Printed is how many lines of output were captured. That is not known of runs in progress, of lost runs and of
+// those of versions before 0.3.
+func (r *Run) Printed() (lines uint64, known bool) {
+	if r.Lines == nil {
+		return 0, r.Outcome != "" && r.StartedAt.IsZero() && !r.Inferred
+	}
+	return *r.Lines, true
 }
 
 // compareRuns orders runs by their end.
@@ -168,11 +180,11 @@ func LastLines(log *run.Log) []Line {
 	if log == nil {
 		return nil
 	}
-	return lastOutput(log.Last(OutputLines))
+	return LastOutput(log.Last(OutputLines))
 }
 
-// lastOutput cuts lines down to the last ones within the limits.
-func lastOutput(lines []Line) []Line {
+// LastOutput cuts lines down to the last ones within the limits.
+func LastOutput(lines []Line) []Line {
 	size, from := 0, len(lines)
 	for from > 0 && len(lines)-from < OutputLines {
 		size += len(lines[from-1].Text) + len(lines[from-1].Stream)

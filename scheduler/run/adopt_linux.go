@@ -22,6 +22,9 @@ const reapWait = 5 * time.Second
 // is if the process has ended before.
 func Adopt(spec Spec, id Identity) *Process {
 	p := newProcess(&spec)
+	if spec.Recorder != nil {
+		p.log.restore(spec.Recorder.Last())
+	}
 	p.result.PID = id.PID
 	p.result.StartedAt = time.Now().Add(id.After - sinceBoot())
 	p.child = &child{pid: id.PID, after: id.After, before: id.Before, adopted: &id, pidfd: pollable(openPidfd(id.PID))}

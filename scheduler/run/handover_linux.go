@@ -168,10 +168,7 @@ func Resume(spec Spec, h *Handover) *Process {
 	p.result.PID, p.result.Notes = id.PID, h.Notes
 	p.result.StartedAt = time.Now().Add(id.After - sinceBoot())
 	p.timedOut, p.cancelled = h.TimedOut, h.Cancelled
-	for _, line := range h.Log {
-		p.log.push(line)
-	}
-	p.log.next = max(p.log.next, h.Lines)
+	p.log.restore(h.Log, h.Lines)
 
 	c := &child{pid: id.PID, after: id.After, before: id.Before, floor: h.Floor, onReaped: h.onReaped}
 	if !h.Child {
@@ -226,4 +223,12 @@ func Resume(spec Spec, h *Handover) *Process {
 	}
 	p.watch()
 	return p
+}
+
+// restore fills a new log with the last lines of a run, which has had count lines so far.
+func (l *Log) restore(last []Line, count uint64) {
+	for _, line := range last {
+		l.push(line)
+	}
+	l.next = max(l.next, count)
 }

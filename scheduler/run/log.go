@@ -49,6 +49,16 @@ func (l *Log) Last(n int) []Line {
 	return slices.Clone(lines[len(lines)-max(0, min(n, LogLines, len(lines))):])
 }
 
+// Lines returns how many lines the run has had. l may be nil.
+func (l *Log) Lines() uint64 {
+	if l == nil {
+		return 0
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.next
+}
+
 // Size returns the memory that the lines take, in bytes.
 func (l *Log) Size() int {
 	l.mu.Lock()

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"runtime"
 	"sync"
+	"unicode/utf8"
 	"weak"
 )
 
@@ -61,6 +62,7 @@ func (s *stream) endLong(terminated bool) {
 	s.log.mu.Lock()
 	if !s.detached {
 		s.retained.add(retainedLine{text: retained, omitted: s.spool.size() - len(retained)}, terminated)
+		s.recordLong()
 		s.log.push(Line{Stream: s.name, Text: logged, At: s.readAt})
 		s.log.signal()
 	}
@@ -86,6 +88,29 @@ func (s *stream) endLong(terminated bool) {
 	}
 	s.stopForwarding(err)
 	runtime.KeepAlive(buffer)
+}
+
+// recordLong passes the spooled line to the Recorder, in pieces of whole characters; log.mu is held.
+func (s *stream) recordLong() {
+	if s.record == nil {
+		return
+	}
+	buffer := make([]byte, RecordedPiece+1) // the last byte shows whether a character begins there
+	for at, partial := 0, true; partial; {
+		piece := buffer[:min(len(buffer), s.spool.size()-at)]
+		if s.spool.read(piece, at) != nil {
+			piece = []byte("[... the rest of the line cannot be read ...]")
+		}
+		if partial = len(piece) == len(buffer); partial {
+			end := RecordedPiece
+			for !utf8.RuneStart(piece[end]) {
+				end--
+			}
+			piece = piece[:end]
+		}
+		s.record.Record(s.log.next, Line{Stream: s.name, Text: string(piece), At: s.readAt}, partial)
+		at += len(piece)
+	}
 }
 
 func (s *stream) closeSpool() {

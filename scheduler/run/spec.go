@@ -39,6 +39,8 @@ type Spec struct {
 	// Secrets returns the texts to replace by *** in captured output; nil: none. It is called when a stream
 	// has its first output, so that silent runs do not pay for it.
 	Secrets func() []string
+	// Recorder gets every captured line; it may be nil.
+	Recorder Recorder
 
 	ExecutionTimeout time.Duration // 0: none
 	KillTimeout      time.Duration // from SIGTERM to SIGKILL of the group; 0: SIGKILL at once
@@ -52,6 +54,18 @@ type Spec struct {
 
 	// Logger gets warnings about dropped lines and pipes left open; it may be nil.
 	Logger hclog.Logger
+}
+
+// RecordedPiece is the size of the pieces in which a Recorder gets a line of more than 1 MiB, in bytes.
+const RecordedPiece = 32 << 10
+
+// Recorder stores the whole output of a run.
+type Recorder interface {
+	// Record takes the line that follows a number of others or, if partial is set, a piece of it that is not
+	// the last. The calls are in order and do not overlap. The run's output waits for them.
+	Record(number uint64, line Line, partial bool)
+	// Last returns some of the last lines that it has, and the number of all. An adopted run continues after them.
+	Last() (lines []Line, count uint64)
 }
 
 // Credential is the user a run switches to. It needs root.

@@ -44,6 +44,7 @@ type stream struct {
 	out    io.Writer
 	log    *Log // its mutex guards the fields marked below
 	logger logger
+	record Recorder      // may be nil; called with log.mu held
 	file   *os.File      // the read end of the pipe; nil reads like a closed one
 	inode  uint64        // of the pipe, for Identity
 	done   chan struct{} // closed at the end of the stream
@@ -86,6 +87,7 @@ func newStream(spec *Spec, tag uint8, p *Process) *stream {
 		retained: newRetention(max(0, spec.SaveLimit), cmp.Or(spec.SaveBytes, defaultSaveBytes)),
 		tempDir:  spec.TempDir,
 		secrets:  spec.Secrets,
+		record:   spec.Recorder,
 	}
 }
 
@@ -198,6 +200,9 @@ func (s *stream) line(out, text []byte, terminated bool) []byte {
 	if !s.detached {
 		line := Line{Stream: s.name, Text: string(text), At: s.readAt}
 		s.retained.add(retainedLine{text: line.Text}, terminated)
+		if s.record != nil {
+			s.record.Record(s.log.next, line, false)
+		}
 		s.log.push(line)
 	}
 	if !s.forwards() {

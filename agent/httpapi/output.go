@@ -1,0 +1,248 @@
+package httpapi
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"mime"
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/yacron2/yacron2/agent/feed"
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/output"
+)
+
+// OutputQuery asks a node for the next page of the whole output of one of its runs.
+type OutputQuery struct {
+	Job    string        `json:"job"`
+	Run    string        `json:"run"`
+	Cursor output.Cursor `json:"cursor"`
+}
+
+// OutputPage is the answer to an OutputQuery.
+type OutputPage struct {
+	output.Page
+	Printed uint64 `json:"printed,omitempty"` // lines so far; 0 if the run is no longer in memory
+	Ended   bool   `json:"ended,omitempty"`   // the run has ended, and its node has no more of it
+}
+
+// Read returns the available output of a local run without waiting. The lines in memory stand in for those that
+// are not stored: the node may have no data directory, or a full disk.
+func (q OutputQuery) Read(d *scheduler.Dispatcher, stored *output.Store) (out OutputPage, err error) {
+	log, pending := d.RunLog(q.Job, q.Run)
+	recent := TailLines{Ended: !pending}
+	if log != nil {
+		recent, out.Printed = tailOf(log, q.Cursor.Begun()), log.Lines()
+	}
+	out.Next = q.Cursor
+	if log == nil || q.Cursor.Line < out.Printed { // a follower of a silent run costs no disk access
+		if out.Page, err = stored.Read(q.Job, q.Run, q.Cursor); err != nil || len(out.Pieces) > 0 {
+			return out, err
+		}
+	}
+	at := output.Position{Line: recent.After}
+	for _, line := range recent.Lines {
+		if !out.Add(at, output.Piece{Line: line}) {
+			break
+		}
+		at.Line++
+	}
+	out.Ended = recent.Ended
+	return out, nil
+}
+
+// requestedRun returns the run that a request names, also if its job is no longer configured. A run that has no
+// record yet needs the parameter node.
+func (h *handler) requestedRun(r *http.Request) (history.Run, error) {
+	job, id, node := jobName(r), r.PathValue("id"), r.URL.Query().Get("node")
+	run, found := h.findRun(job, id)
+	if _, configured := h.Dispatcher.Job(job); !found && !configured {
+		return run, errNotFound
+	}
+	if !found && node == "" || strings.ContainsAny(id, "\r\n") {
+		return run, unknownRun(id)
+	}
+	run.Job, run.ID, run.Node = job, id, cmp.Or(run.Node, node, h.Node())
+	return run, nil
+}
+
+// download serves the whole output of a run so far as a text file.
+func (h *handler) download(w http.ResponseWriter, r *http.Request) error {
+	run, err := h.requestedRun(r)
+	if err != nil {
+		return err
+	}
+	return h.streamAs(w, r, contentTypeText, func(s *eventStream) error {
+		head := w.Header()
+		head.Set("X-Content-Type-Options", "nosniff")
+		head.Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": run.Job + "-" + run.ID + ".txt"}))
+		c := outputCopy{handler: h, run: run, to: s, write: func(piece output.Piece, _ output.Position) {
+			if s.buf.WriteString(piece.Text); !piece.Partial {
+				s.buf.WriteByte('\n')
+			}
+		}}
+		if _, err := c.copy(false); err != nil { // the connection must break, or the client takes the file for complete
+			return errors.Join(err, http.NewResponseController(w).SetWriteDeadline(time.Now()))
+		}
+		return s.flush()
+	})
+}
+
+// wholeLogs streams the output of a run from its first line. The ID of an event is that of the other log streams;
+// within a long line, a dot and the bytes so far follow.
+func (h *handler) wholeLogs(w http.ResponseWriter, r *http.Request, run history.Run) error {
+	follow, err := boolParam(r, "follow", true)
+	if err != nil {
+		return err
+	}
+	prefix := run.ID + liveLine
+	id := func(p output.Position) string {
+		return prefix + strings.TrimSuffix(fmt.Sprintf("%d.%d", p.Line, p.Offset), ".0")
+	}
+	return h.stream(w, r, func(s *eventStream) error {
+		c := outputCopy{handler: h, run: run, to: s, write: func(piece output.Piece, after output.Position) {
+			line := apiLine(piece.Line)
+			line.Partial = piece.Partial
+			s.add(id(after), api.EventLine, func() ([]byte, error) { return api.Marshal(line) })
+		}}
+		if last, ok := strings.CutPrefix(r.Header.Get("Last-Event-ID"), prefix); ok {
+			line, offset, _ := strings.Cut(last, ".")
+			c.cursor.Line, _ = strconv.ParseUint(line, 10, 63) // as in the other streams, another ID starts anew
+			c.cursor.Offset, _ = strconv.ParseUint(offset, 10, 63)
+		}
+		end, err := c.copy(follow)
+		if err != nil {
+			return err
+		}
+		s.add(id(c.cursor.Position), api.EventEnd, feed.JSON(end))
+		return s.flush()
+	})
+}
+
+// outputCopy sends the whole output of a run to one client, page by page. A note replaces what is missing.
+type outputCopy struct {
+	*handler
+	run    history.Run
+	to     *eventStream
+	write  func(piece output.Piece, after output.Position) // into the buffer of to
+	cursor output.Cursor
+	stream string // of the last piece
+}
+
+// copy sends the output until the run ends or, unless follow is set, what the run has printed so far.
+func (c *outputCopy) copy(follow bool) (api.LogEnd, error) {
+	ctx, sent := c.to.ctx, time.Now()
+	for until := uint64(0); ctx.Err() == nil; {
+		page, err := c.Records.OutputPage(ctx, c.run, OutputQuery{c.run.Job, c.run.ID, c.cursor})
+		if err != nil || page.Ended {
+			return c.finish(err), ctx.Err()
+		}
+		if len(page.Pieces) > 0 {
+			c.send(page.Page)
+		} else if !follow {
+			return api.LogEnd{Reason: api.LogEndRunning}, nil
+		}
+		if until = cmp.Or(until, page.Printed); !follow && until > 0 && c.cursor.Line > until {
+			return api.LogEnd{Reason: api.LogEndRunning}, nil
+		}
+		if time.Since(sent) > pingInterval && c.to.buf.Len() == 0 {
+			c.to.comment("ping")
+		}
+		if c.to.buf.Len() > 0 {
+			sent = time.Now()
+		}
+		if err := c.to.flush(); err != nil {
+			return api.LogEnd{}, err
+		}
+		if len(page.Pieces) == 0 || follow && c.cursor.Line == page.Printed { // each request makes the node write a block
+			select {
+			case <-ctx.Done():
+			case <-time.After(tailEvery):
+			}
+		}
+	}
+	return api.LogEnd{}, ctx.Err()
+}
+
+func (c *outputCopy) send(page output.Page) {
+	c.skipTo(page.From, "")
+	for _, piece := range page.Pieces {
+		c.cursor.Position, c.stream = c.cursor.After(piece), piece.Stream
+		c.write(piece, c.cursor.Position)
+	}
+	c.cursor = page.Next
+}
+
+// skipTo moves the cursor, and says how much it has skipped. why is the error of the run's node, if any.
+func (c *outputCopy) skipTo(to output.Position, why string) {
+	from := c.cursor.Position
+	if to.Compare(from) <= 0 {
+		return
+	}
+	var missing []string
+	if lines := to.Line - min(to.Line, from.Begun()); lines == 1 {
+		missing = append(missing, "1 line")
+	} else if lines > 1 {
+		missing = append(missing, fmt.Sprintf("%d lines", lines))
+	}
+	if from.Offset > 0 || to.Offset > 0 {
+		missing = append(missing, "a part of a long line")
+	}
+	c.note(to, strings.Join(missing, " and ")+" left out: "+cmp.Or(why, "not kept"))
+}
+
+// note sends a line of the agent in place of the output up to a position.
+func (c *outputCopy) note(to output.Position, text string) {
+	if c.cursor.Offset > 0 {
+		c.write(output.Piece{Line: history.Line{Stream: cmp.Or(c.stream, api.StreamAgent)}}, c.cursor.Position) // ends the line
+	}
+	c.cursor.Position = to
+	c.write(output.Piece{Line: history.Line{Stream: api.StreamAgent, Text: "[... " + text + " ...]"}}, to)
+}
+
+// finish sends the last lines from the history, as far as the run's node has not sent them. failed is why that node
+// could not be asked, or nil.
+func (c *outputCopy) finish(failed error) (end api.LogEnd) {
+	run, found := c.findRun(c.run.Job, c.run.ID) // it may have ended meanwhile
+	total, known := run.Printed()
+	var last []history.Line
+	if found && (c.cursor.Line < total || !known && c.cursor.Begun() == 0) {
+		last, _ = c.Records.Output(c.to.ctx, run) // the notes say what is missing
+	}
+	count := uint64(len(last))
+	first := total - min(total, count) // how many lines precede them
+	if failed != nil && (!known || first > c.cursor.Line) {
+		end = api.LogEnd{Node: c.run.Node, Error: failed.Error()}
+		if run.Outcome == "" {
+			end.Reason = api.LogEndRunning
+		}
+		if !known {
+			c.note(c.cursor.Position, "output may be missing: "+end.Error)
+		}
+	} else if !known && count == history.OutputLines {
+		c.note(c.cursor.Position, "earlier lines are not kept")
+	}
+	c.skipTo(output.Position{Line: max(first, c.cursor.Begun())}, end.Error)
+	for _, line := range last[min(count, c.cursor.Line-first):] {
+		c.cursor.Line++
+		c.write(output.Piece{Line: line}, c.cursor.Position)
+	}
+	return end
+}
+
+// lastLines returns the last lines of a run on any node. If the history has none, the run's node may have stored them.
+func (h *handler) lastLines(ctx context.Context, run history.Run) ([]history.Line, error) {
+	lines, err := h.Records.Output(ctx, run)
+	if printed, _ := run.Printed(); len(lines) == 0 && (printed > 0 || run.Outcome == history.Lost) {
+		if stored, _ := h.Records.Tail(ctx, run.Node, Tail{Job: run.Job, Run: run.ID}); len(stored.Lines) > 0 {
+			return stored.Lines, nil
+		}
+	}
+	return lines, err
+}

@@ -1,0 +1,172 @@
+package command
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"io"
+	"net/http"
+	"slices"
+
+	"github.com/yacron2/yacron2/api"
+)
+
+// jobLogs holds the options of `job logs`.
+type jobLogs struct {
+	*command
+	run                 string
+	failed, follow, raw bool
+}
+
+func jobLogsCommand(base *command) action {
+	c := &jobLogs{command: base}
+	c.describe("Show or follow a job's output", "[options] JOB", `
+Prints the last captured lines of a job's latest run on any node, to standard
+output and standard error. With -run or -failed, prints the whole output of one
+run. A note on standard error replaces lines that are not kept.
+
+On a terminal, control sequences appear as text such as \x1b[1m, so that a job
+cannot control your terminal. Files and pipes get the output unchanged.
+
+Exit codes: 0 success, 1 the request failed or was interrupted, or the node with
+the output cannot be asked, 2 invalid usage.`)
+	c.flags.StringVar(&c.run, "run", "", "Print the whole output of the run with this `ID`.")
+	c.flags.BoolVar(&c.failed, "failed", false, "Print the whole output of the newest run that failed.")
+	c.flags.BoolVar(&c.follow, "f", false, "Follow the output until the run ends.")
+	c.flags.BoolVar(&c.raw, "raw", false, "Pass control sequences, such as colours, to the terminal.")
+	c.clusterFlag()
+	return func(ctx context.Context) (err error) {
+		hasRun := false
+		c.flags.Visit(func(f *flag.Flag) { hasRun = hasRun || f.Name == "run" })
+		switch {
+		case hasRun && c.failed:
+			return usagef("-run and -failed exclude each other")
+		case hasRun && c.run == "":
+			return usagef("-run needs the ID of a run")
+		case c.failed:
+			if c.run, err = c.newestFailure(ctx); err != nil {
+				return err
+			}
+		}
+		if c.run == "" {
+			err = c.printLatest(ctx)
+		} else {
+			err = c.printRun(ctx)
+		}
+		if err == nil {
+			c.noteUncaptured(ctx)
+		}
+		return err
+	}
+}
+
+// newestFailure returns the ID of the newest run of the job that failed.
+func (c *jobLogs) newestFailure(ctx context.Context) (string, error) {
+	q := api.RunQuery{Job: c.job, Status: []string{api.OutcomeFailure}}
+	if c.cluster != nil && !*c.cluster {
+		return "", usagef("-failed covers all nodes: leave out -cluster=false")
+	}
+	for {
+		page, err := c.client.QueryRuns(ctx, q)
+		if api.StatusOf(err) == http.StatusNotFound {
+			return "", failf("the agent at %s is too old for -failed", c.client.Address())
+		} else if err != nil {
+			return "", err
+		}
+		// A name with * is also a pattern.
+		if i := slices.IndexFunc(page.Runs, func(r api.RunRecord) bool { return r.Job == c.job }); i >= 0 {
+			run := page.Runs[i].Run
+			c.notef("run %s failed on node %s at %s", run.ID, run.Node, instantText(run.FinishedAt))
+			return run.ID, nil
+		}
+		if q.Cursor = page.NextCursor; q.Cursor == "" {
+			break
+		}
+	}
+	if _, err := c.client.Job(ctx, c.job); err != nil {
+		return "", err
+	}
+	return "", failf("the history has no failed run of %s", c.job)
+}
+
+// printRun prints the whole output of one run.
+func (c *jobLogs) printRun(ctx context.Context) error {
+	end, err := c.client.WholeLogs(ctx, c.job, c.run, c.follow, c.print)
+	refusal, _ := errors.AsType[*api.Error](err)
+	switch {
+	case api.StatusOf(err) == http.StatusNotFound && refusal.Message() != http.StatusText(http.StatusNotFound):
+		return failf("%s has no run %q in the history", c.job, c.run) // unlike an unknown job
+	case err != nil:
+		return err
+	case end.Error != "":
+		return failf("the output is incomplete: %s", end.Error)
+	case end.Reason == api.LogEndRunning:
+		c.hintf("the run has not ended: -f follows it")
+	}
+	return nil
+}
+
+// printLatest prints the last lines of the latest run.
+func (c *jobLogs) printLatest(ctx context.Context) error {
+	if followed, err := c.followRunning(ctx); followed {
+		return err
+	}
+	end, err := queryScoped(c.command, func(a *api.Client) (api.LogEnd, error) {
+		if c.follow {
+			return a.Logs(ctx, c.job, c.print)
+		}
+		return a.LogsSoFar(ctx, c.job, c.print)
+	})
+	switch {
+	case err != nil:
+		return err
+	case end.Reason == api.LogEndNoOutput:
+		c.hintf("%s has not run at %s yet", c.job, c.client.Address())
+	case end.Node != "" && end.Reason == api.LogEndRunning:
+		c.hintf("%s is running on node %s", c.job, end.Node)
+	case end.Node != "":
+		c.hintf("this run was on node %s", end.Node)
+	}
+	return nil
+}
+
+// followRunning follows the newest run in progress on any node, if the options ask for that and there is one.
+func (c *jobLogs) followRunning(ctx context.Context) (followed bool, err error) {
+	if !c.follow || c.cluster != nil && !*c.cluster {
+		return false, nil
+	}
+	job, _ := c.client.AllNodes().Job(ctx, c.job) // the next request reports the error
+	running := slices.DeleteFunc(job.RunningOn, func(r api.RunningRun) bool { return r.Unreachable })
+	if len(running) == 0 {
+		return false, nil
+	}
+	run := slices.MaxFunc(running, func(a, b api.RunningRun) int { return a.StartedAt.Compare(b.StartedAt.Time) })
+	end, err := c.client.RunLogs(ctx, c.job, run.ID, run.Node, c.print)
+	if err == nil && end.Reason == api.LogEndRunning {
+		err = failf("node %s is not responding: run %s may continue", run.Node, run.ID)
+	}
+	return true, err
+}
+
+// noteUncaptured says so if the standard output of the job is not captured.
+func (c *command) noteUncaptured(ctx context.Context) {
+	if job, err := c.client.Job(ctx, c.job); err == nil && !job.CaptureStdout {
+		c.hintf("the standard output of %s is not captured and goes to its agent's: set captureStdout: true to see it here", c.job)
+	}
+}
+
+func (c *jobLogs) print(line api.LogLine) error { return c.printLine(line, c.raw) }
+
+// printLine writes a line of a job's output to the same stream of the command, and a note to standard error. On a
+// terminal it escapes control sequences unless raw is true.
+func (c *command) printLine(line api.LogLine, raw bool) error {
+	w := c.Stdout
+	if line.Stream == "stderr" || line.Stream == api.StreamAgent {
+		w = c.Stderr
+	}
+	if !raw && c.Terminal(w) {
+		line.Line = escapeControls(line.Line)
+	}
+	_, err := io.WriteString(w, line.Line+textIf(!line.Partial, "\n"))
+	return err
+}

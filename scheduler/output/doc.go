@@ -1,0 +1,22 @@
+// Package output stores the whole captured output of runs, on the node that runs them.
+//
+// # Files
+//
+// Each job has a folder. All files are sequences of gzip members, so zcat prints the output:
+//
+//	RUN.gz         the beginning of a run's output: up to half of the limit
+//	RUN.more/N.gz  the rest, in parts; the oldest are removed to keep the limit
+//	DAY.gz         the short outputs of the runs that started on a day
+//
+// The name of a file ends in .ok.gz if its runs have succeeded, so that pruning need not open it.
+//
+// A run creates nothing until it prints, and holds no descriptor. Its lines reach the file within
+// flushDelay, without a sync: they survive a crash of the agent, but not always a power failure. A run that
+// ends sooner only appends to the file of its day, because a file of its own would occupy 4 KiB.
+//
+// # Blocks
+//
+// A member is a block of at most blockSize bytes of text. Its header has the run, the Position of its first
+// byte, and the streams and times of its lines. Readers skip blocks without decompressing them, and find
+// missing output by comparing positions.
+package output

@@ -1,0 +1,350 @@
+package output
+
+import (
+	"bytes"
+	"compress/gzip"
+	"encoding/json"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"unicode/utf8"
+
+	"github.com/hashicorp/go-hclog"
+	"go.uber.org/goleak"
+	"pgregory.net/rapid"
+
+	"github.com/yacron2/yacron2/internal/testutil"
+	"github.com/yacron2/yacron2/scheduler/run"
+)
+
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+
+// testStore is a Store whose disk can be full.
+type testStore struct {
+	*Store
+	full atomic.Bool
+	log  testutil.Buffer
+}
+
+func open(tb testing.TB, dir string, limit int64) *testStore {
+	s := new(testStore)
+	s.Store = Open(Config{
+		Dir: dir, Limit: func() int64 { return limit }, HasRoom: func() bool { return !s.full.Load() },
+		Logger: hclog.New(&hclog.LoggerOptions{Output: &s.log}),
+	})
+	tb.Cleanup(s.Close)
+	return s
+}
+
+func runID(n int) string { return fmt.Sprintf("019b78000000%020x", n) }
+
+// record adds the lines with the numbers from first to last, in blocks of every lines.
+func record(w *Writer, first, last, every int) {
+	for n := first; n <= last; n++ {
+		if w.Record(uint64(n), run.Line{Stream: run.StdoutName, Text: fmt.Sprint("line ", n), At: int64(n)}, false); (n+1)%every == 0 {
+			w.flushIdle()
+		}
+	}
+}
+
+func numbered(first, last int) (text string) {
+	var b strings.Builder
+	for n := first; n <= last; n++ {
+		fmt.Fprintln(&b, "line", n)
+	}
+	return b.String()
+}
+
+// pieces reads all that is stored of a run.
+func (s *Store) pieces(t rapid.TB, id string, take func(Position, Piece)) {
+	for c := (Cursor{}); ; {
+		page, err := s.Read("job", id, c)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if len(page.Pieces) == 0 {
+			return
+		}
+		if data, _ := json.Marshal(page); len(data) > pageBytes || page.From.Compare(c.Position) < 0 {
+			t.Fatalf("a page of %d bytes from %v, after %v", len(data), page.From, c)
+		}
+		at := page.From
+		for _, piece := range page.Pieces {
+			take(at, piece)
+			at = at.After(piece)
+		}
+		c = page.Next
+	}
+}
+
+// text returns the output of a run, with a line "gap" where some is missing.
+func (s *Store) text(t rapid.TB, id string) string {
+	var b strings.Builder
+	var end Position
+	s.pieces(t, id, func(at Position, piece Piece) {
+		if at != end {
+			b.WriteString("gap\n")
+		}
+		if b.WriteString(piece.Text); !piece.Partial {
+			b.WriteByte('\n')
+		}
+		end = at.After(piece)
+	})
+	return b.String()
+}
+
+// files lists the files below a folder, in order.
+func files(dir string) (paths []string) {
+	_ = filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
+		if err == nil && !e.IsDir() {
+			paths = append(paths, path)
+		}
+		return nil
+	})
+	return paths
+}
+
+func gunzip(t *testing.T, path string) (text string, size int) {
+	t.Helper()
+	data, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	z, err := gzip.NewReader(bytes.NewReader(data))
+	if err != nil {
+		t.Fatal(err)
+	}
+	plain, err := io.ReadAll(z)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(plain), len(data)
+}
+
+// Whatever a run prints, and wherever agents change, the store has both ends of it and keeps the limit.
+func TestKeepsBothEnds(t *testing.T) {
+	var limit int64
+	s, n := open(t, t.TempDir(), 0), 0
+	s.cfg.Limit = func() int64 { return limit }
+	rapid.Check(t, func(t *rapid.T) {
+		limit, n = rapid.SampledFrom([]int64{1, 1000, 100_000, 1 << 30}).Draw(t, "limit"), n+1
+		w, total := s.Create("job", runID(n)), int64(0)
+		lines := make([]run.Line, rapid.IntRange(1, 30).Draw(t, "lines"))
+		for i := range lines {
+			unit, size := rapid.SampledFrom([]string{"x", "€", "\x00"}).Draw(t, "unit"), rapid.SampledFrom([]int64{0, 1, 40, 40_000}).Draw(t, "size")
+			lines[i] = run.Line{
+				Stream: rapid.SampledFrom([]string{run.StdoutName, run.StderrName}).Draw(t, "stream"),
+				Text:   strings.Repeat(unit, int(min(size, limit/2))), At: rapid.Int64Range(0, 2).Draw(t, "at"),
+			}
+			w.Record(uint64(i), lines[i], false)
+			total += int64(len(lines[i].Text)) + 1
+			switch rapid.IntRange(0, 9).Draw(t, "event") {
+			case 0:
+				w.Close()
+				w = s.Resume("job", runID(n))
+			case 1, 2:
+				w.flushIdle()
+			}
+		}
+		w.Finish(rapid.Bool().Draw(t, "success"))
+
+		var end Position
+		var kept, head int64
+		gaps := 0
+		s.pieces(t, runID(n), func(at Position, piece Piece) {
+			want := lines[at.Line]
+			rest, found := strings.CutPrefix(want.Text[at.Offset:], piece.Text)
+			if !found || piece.Partial != (rest != "") || piece.Stream != want.Stream || piece.At != want.At || !utf8.ValidString(piece.Text) {
+				t.Fatalf("the piece at %v is wrong", at)
+			}
+			if at != end {
+				gaps, head = gaps+1, kept
+			}
+			if end, kept = at.After(piece), kept+int64(len(piece.Text)); !piece.Partial {
+				kept++
+			}
+		})
+		if end != (Position{Line: uint64(len(lines))}) || total <= limit && kept != total {
+			t.Fatalf("%d of %d bytes are kept, up to %v", kept, total, end)
+		}
+		if total > limit && limit > 1 && (gaps != 1 || kept > limit || min(head, kept-head) < limit*3/8-1) {
+			t.Fatalf("%d gaps; %d bytes are kept, %d of the beginning", gaps, kept, head)
+		}
+	})
+}
+
+func TestShortOutputsShareAFile(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "output")
+	s := open(t, dir, 1<<20)
+	s.Create("job", runID(0)).Finish(true)
+	if _, err := os.Stat(dir); err == nil {
+		t.Fatal("a silent run has created the folder")
+	}
+	const runs = 600 // more than find reads at once
+	for n := 1; n <= runs; n++ {
+		w := s.Create("job", runID(n))
+		record(w, 0, n%3, 1+n%50)
+		w.Finish(n > 1)
+	}
+	all := files(dir)
+	if len(all) != 2 || s.Size() > runs*200 {
+		t.Fatalf("%d bytes in %q", s.Size(), all)
+	}
+	data, _ := os.ReadFile(all[1])
+	if err := os.WriteFile(all[1], data[20:], 0o600); err != nil { // damages the first success
+		t.Fatal(err)
+	}
+	for n := 1; n <= runs; n++ {
+		if got := s.text(t, runID(n)); n != 2 && got != numbered(0, n%3) || n == 2 && got != "" {
+			t.Fatalf("run %d has %q", n, got)
+		}
+	}
+	if s.Has("Job", runID(1)) || s.Has("job", "../"+runID(1)[3:]) || !s.Has("job", runID(1)) {
+		t.Error("a run is found by other names than its own")
+	}
+}
+
+// A line reaches the disk by itself. The blocks of a slow job are merged at its end, and zcat reads both forms.
+func TestSlowOutput(t *testing.T) {
+	dir := t.TempDir()
+	s := open(t, dir, 1<<20)
+	w := s.Create("job", runID(1))
+	record(w, 0, 0, 2)
+	later := open(t, dir, 1<<20)
+	testutil.Await(t, "the line on disk", func() bool { return later.text(t, runID(1)) == "line 0\n" })
+	record(w, 1, 9999, 20)
+	before, large := gunzip(t, files(dir)[0])
+	w.Finish(true)
+	after, small := gunzip(t, files(dir)[0])
+	if want := numbered(0, 9999); before != want || after != want || s.text(t, runID(1)) != want || small > large/2 || len(files(dir)) != 1 {
+		t.Errorf("%d bytes of text in %d, then %d in %d; files %q", len(before), large, len(after), small, files(dir))
+	}
+	if last := s.Last("job", runID(1)); len(last) != 100 || last[99].Text != "line 9999" {
+		t.Errorf("the last lines are %v", last)
+	}
+}
+
+// After a crash at any byte of a block, the earlier blocks can be read, and the run continues.
+func TestResumeAfterACrash(t *testing.T) {
+	dir := t.TempDir()
+	s := open(t, dir, 1<<20)
+	w := s.Create("job", runID(1))
+	record(w, 0, 9, 10)
+	path := files(dir)[0]
+	_, whole := gunzip(t, path)
+	record(w, 10, 19, 10)
+	w.Close()
+	data, _ := os.ReadFile(path)
+	for size := whole; size < len(data); size++ {
+		if err := os.WriteFile(path, data[:size], 0o600); err != nil {
+			t.Fatal(err)
+		}
+		w := s.Resume("job", runID(1))
+		if last, count := w.Last(); len(last) != 10 || count != 10 {
+			t.Fatalf("with %d bytes: %d lines, the last are %v", size, count, last)
+		}
+		record(w, 10, 11, 10)
+		w.Close()
+		if got := s.text(t, runID(1)); got != numbered(0, 11) {
+			t.Fatalf("with %d bytes: %q", size, got)
+		}
+	}
+}
+
+func TestFullDiskLeavesAGap(t *testing.T) {
+	s := open(t, t.TempDir(), 1<<20)
+	w := s.Create("job", runID(1))
+	for i, full := range []bool{false, true, false} {
+		s.full.Store(full)
+		record(w, 10*i, 10*i+9, 5)
+	}
+	w.Finish(false)
+	if got := s.text(t, runID(1)); got != numbered(0, 9)+"gap\n"+numbered(20, 29) {
+		t.Errorf("got %q", got)
+	}
+	if n := strings.Count(s.log.String(), "output of jobs is not stored"); n != 1 {
+		t.Errorf("%d warnings in %s", n, s.log.String())
+	}
+}
+
+func TestListAndRemove(t *testing.T) {
+	dir := t.TempDir()
+	s := open(t, dir, 100_000)
+	s.Size()
+	for n, lines := range []int{1, 1, 5000, 50_000, 50_000} {
+		w := s.Create("a/../b", runID(n))
+		if record(w, 0, lines, 1000); n < 4 {
+			w.Finish(n%2 == 1)
+		} else {
+			w.flushIdle()
+		}
+	}
+	counted := s.Size()
+	list, err := s.List()
+	var got []string
+	for _, f := range list {
+		got = append(got, fmt.Sprint(strings.TrimPrefix(f.Run, runID(0)[:31]), " ", f.Failed))
+	}
+	if want := []string{"2 true", "3 false", "2026-01-01.gz true", "2026-01-01.ok.gz false"}; err != nil || !slices.Equal(got, want) {
+		t.Fatalf("listed %q, %v", got, err)
+	}
+	if folders := s.Size() - counted; folders != 3*4096 {
+		t.Errorf("counted %d bytes, and found %d", counted, s.Size())
+	}
+	size := s.Size()
+	for _, f := range list {
+		if size -= f.Size; s.Remove(f) != nil || s.Size() != size {
+			t.Errorf("%d bytes are left without %v, want %d", s.Size(), f, size)
+		}
+	}
+	for _, path := range files(dir) {
+		if !strings.Contains(path, runID(4)) {
+			t.Errorf("%s is left", path)
+		}
+	}
+}
+
+// Reading ends, and stays within the size of a page, whatever the file has.
+func FuzzRead(f *testing.F) {
+	var b block
+	b.add(Position{}, Piece{Line: run.Line{Text: "one"}})
+	b.add(Position{Line: 1}, Piece{run.Line{Stream: run.StderrName, Text: "two", At: 5}, true})
+	f.Add(bytes.Repeat(b.encode(runID(1)), 2), int64(0))
+	f.Add(b.encode(runID(1))[:70], int64(-1))
+	f.Fuzz(func(t *testing.T, data []byte, hint int64) {
+		file := bytes.NewReader(data)
+		find(file, runID(1))
+		var page Page
+		page.fill(new(decoder).blocks(file, runID(1), Cursor{Block: hint}), 0, Position{})
+		if text, _ := json.Marshal(page); len(text) > pageBytes {
+			t.Errorf("a page of %d bytes", len(text))
+		}
+	})
+}
+
+func BenchmarkShortRun(b *testing.B) {
+	s := open(b, b.TempDir(), 16<<20)
+	for n := 0; b.Loop(); n++ {
+		w := s.Create("job", runID(n))
+		record(w, 0, 2, 10)
+		w.Finish(true)
+	}
+}
+
+func BenchmarkRecord(b *testing.B) {
+	w := open(b, b.TempDir(), 16<<20).Create("job", runID(1))
+	lines := make([]run.Line, 4096)
+	for i := range lines {
+		lines[i].Text = fmt.Sprintf("2026-01-01T00:00:00Z INFO copied file %08x to the bucket in %5d ms", uint32(i)*2654435761, i)
+	}
+	b.SetBytes(int64(len(lines[0].Text)) + 1)
+	for n := uint64(0); b.Loop(); n++ {
+		w.Record(n, lines[n%4096], false)
+	}
+}

@@ -1,0 +1,198 @@
+package output
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"io/fs"
+	"iter"
+	"math"
+	"os"
+
+	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/run"
+)
+
+// Cursor is where a reader continues. The zero value is the beginning. Its JSON form is sent to other nodes.
+type Cursor struct {
+	Position
+	// Part and Block say where the search for Position may begin. Wrong values are harmless.
+	Part  int   `json:"part,omitempty"`
+	Block int64 `json:"block,omitempty"`
+}
+
+// Page is consecutive output. Its JSON form is sent to other nodes.
+type Page struct {
+	From   Position `json:"from"` // of the first piece; after the cursor if output is missing there
+	Pieces []Piece  `json:"pieces,omitempty"`
+	Next   Cursor   `json:"next"`
+
+	size int // of the JSON, at most
+}
+
+// pageBytes bounds the JSON of a page, so that it fits into one message between nodes.
+const pageBytes = 700 << 10
+
+// Add appends a piece at a position. It returns false if the page is full, or the piece does not follow its last one.
+func (p *Page) Add(at Position, piece Piece) bool {
+	size := 6*len(piece.Text) + 64 // with every byte escaped
+	if len(p.Pieces) == 0 {
+		p.From = at
+	} else if at != p.Next.Position || p.size+size > pageBytes {
+		return false
+	}
+	p.Pieces, p.size, p.Next.Position = append(p.Pieces, piece), p.size+size, at.After(piece)
+	return true
+}
+
+// Read returns the next output of a run from a cursor on. The page has no pieces if no more is stored yet.
+// Damaged blocks are left out.
+func (s *Store) Read(job, id string, c Cursor) (Page, error) {
+	page := Page{From: c.Position, Next: c}
+	if s == nil || !validID(id) {
+		return page, nil
+	}
+	if w := s.writer(id); w != nil {
+		w.flushIdle()
+	}
+	p, d := s.place(job, id), new(decoder)
+	for _, n := range p.parts() {
+		if n < c.Part {
+			continue
+		}
+		f, err := p.open(n)
+		if errors.Is(err, fs.ErrNotExist) {
+			continue
+		} else if err != nil {
+			return page, err
+		}
+		more := page.fill(d.blocks(f, id, c), n, c.Position)
+		if f.Close(); !more {
+			break
+		}
+	}
+	return page, nil
+}
+
+// fill adds the pieces of a part from a position on, and reports whether the page takes more.
+func (p *Page) fill(blocks iter.Seq2[*block, header], part int, from Position) bool {
+	for b, h := range blocks {
+		for at, piece := range b.pieces {
+			if at.Compare(from) < 0 {
+				continue
+			}
+			if !p.Add(at, piece) {
+				return false
+			}
+			p.Next.Part, p.Next.Block = part, h.at
+		}
+	}
+	return true
+}
+
+// partFile is a file that has one part, or a section of the file of a day.
+type partFile struct {
+	io.ReaderAt
+	io.Closer
+}
+
+// open opens a part.
+func (p place) open(n int) (partFile, error) {
+	f, err := os.Open(p.part(n))
+	if n == 0 && errors.Is(err, fs.ErrNotExist) {
+		f, err = os.Open(p.file(suffixSuccess))
+	}
+	if n > 0 || !errors.Is(err, fs.ErrNotExist) {
+		return partFile{f, f}, err
+	}
+	for _, suffix := range []string{suffixOther, suffixSuccess} {
+		if f, err = os.Open(p.day(suffix)); errors.Is(err, fs.ErrNotExist) {
+			continue
+		} else if err != nil {
+			return partFile{}, err
+		}
+		if h, ok := find(f, p.id); ok {
+			return partFile{io.NewSectionReader(f, h.at, h.size), f}, nil
+		}
+		f.Close()
+	}
+	return partFile{}, fs.ErrNotExist
+}
+
+// find returns the block of a run in the file of a day. It searches for the ID, so that it also finds the blocks
+// after a damaged one.
+func find(file io.ReaderAt, id string) (header, bool) {
+	buffer := make([]byte, 64<<10)
+	for at := int64(0); ; {
+		n, err := file.ReadAt(buffer, at)
+		if i := bytes.Index(buffer[:n], []byte(id)); i >= 0 {
+			if h, ok := readHeader(file, at+int64(i)-idAt, id); ok {
+				return h, true
+			}
+			at += int64(i) + 1
+		} else if err != nil {
+			return header{}, false
+		} else {
+			at += int64(n - idLength)
+		}
+	}
+}
+
+// blocks yields the blocks of a file, beginning with the one that has the position of the cursor.
+func (d *decoder) blocks(file io.ReaderAt, id string, c Cursor) iter.Seq2[*block, header] {
+	return func(yield func(*block, header) bool) {
+		h, ok := readHeader(file, c.Block, id)
+		if !ok || h.from.Compare(c.Position) > 0 {
+			h, ok = readHeader(file, 0, id)
+		}
+		for ok {
+			next, more := readHeader(file, h.at+h.size, id)
+			if !more || next.from.Compare(c.Position) > 0 {
+				if b, err := d.decode(file, h); err == nil && !yield(b, h) {
+					return
+				}
+			}
+			h, ok = next, more
+		}
+	}
+}
+
+// Last returns the last stored lines of a run, within the limits of the history. What cannot be read is left out.
+func (s *Store) Last(job, id string) (lines []run.Line) {
+	if s == nil || !validID(id) {
+		return nil
+	}
+	p, c := s.place(job, id), Cursor{}
+	for _, n := range p.parts() {
+		if f, err := p.open(n); err == nil {
+			for b := range new(decoder).blocks(f, id, Cursor{Position: Position{Line: math.MaxUint64}}) {
+				c.Line = b.from.Line - min(b.from.Line, history.OutputLines)
+			}
+			f.Close()
+		}
+	}
+	for {
+		page, _ := s.Read(job, id, c)
+		if len(page.Pieces) == 0 {
+			return lines
+		}
+		if page.From != c.Position {
+			lines = nil
+		}
+		for _, piece := range page.Pieces {
+			if !piece.Partial { // of a long line, only the end
+				lines = append(lines, piece.Line)
+			}
+		}
+		lines, c = history.LastOutput(lines), page.Next
+	}
+}
+
+// Has reports whether the beginning of the output of a run is stored.
+func (s *Store) Has(job, id string) bool {
+	if s == nil || !validID(id) {
+		return false
+	}
+	f, err := s.place(job, id).open(0)
+	return err == nil && f.Close() == nil
+}

@@ -1,0 +1,250 @@
+package output
+
+import (
+	"os"
+	"slices"
+	"sync"
+	"unicode/utf8"
+
+	"github.com/yacron2/yacron2/scheduler/run"
+)
+
+const (
+	// shortOutput is the most text that goes into the file of a day, in bytes.
+	shortOutput = 32 << 10
+	// smallBlock is the average size of blocks below which a finished part is compressed again.
+	smallBlock = 8 << 10
+	// tailParts is into how many parts the second half of the limit is divided.
+	tailParts = 4
+)
+
+// Writer stores the output of one run. It is safe for concurrent use, and never fails: what cannot be written is
+// missing for readers. Finish and Close accept a nil Writer.
+type Writer struct {
+	store   *Store
+	job, id string
+	limit   int64
+
+	mu     sync.Mutex // guards what follows
+	parts  []part     // the beginning, then the newest; empty until the run prints
+	text   int64      // bytes in all parts
+	block  block      // belongs to the last part, and is not written yet
+	end    Position
+	queued bool // in Store.dirty
+	closed bool
+}
+
+var _ run.Recorder = (*Writer)(nil)
+
+// part is one file of a run.
+type part struct {
+	number int
+	text   int64 // bytes
+	blocks int64 // in the file
+}
+
+// Create returns the Writer of a new run; nil if its output cannot be stored.
+func (s *Store) Create(job, id string) *Writer {
+	if s == nil || !validID(id) {
+		return nil
+	}
+	return &Writer{store: s, job: job, id: id, limit: s.cfg.Limit()}
+}
+
+// Resume is Create for a run of an earlier agent. It removes a last block that is incomplete.
+func (s *Store) Resume(job, id string) *Writer {
+	w := s.Create(job, id)
+	if w == nil {
+		return nil
+	}
+	var d decoder
+	for _, n := range w.place().parts() {
+		p, path, whole := part{number: n}, w.place().part(n), int64(0)
+		if f, err := os.Open(path); err == nil {
+			for b, h := range d.blocks(f, id, Cursor{}) {
+				for at, piece := range b.pieces {
+					w.end = at.After(piece)
+				}
+				p.text, p.blocks, whole = p.text+h.text, p.blocks+1, h.at+h.size
+			}
+			f.Close()
+			_ = os.Truncate(path, whole) // otherwise readers stop there
+		}
+		w.parts, w.text = append(w.parts, p), w.text+p.text
+	}
+	s.flushSoon(w) // from now on List leaves it out
+	return w
+}
+
+func (w *Writer) place() place { return w.store.place(w.job, w.id) }
+
+func (w *Writer) last() *part { return &w.parts[len(w.parts)-1] }
+
+// Last implements run.Recorder.
+func (w *Writer) Last() (lines []run.Line, count uint64) {
+	lines = w.store.Last(w.job, w.id)
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return lines, w.end.Begun()
+}
+
+// Record implements run.Recorder.
+func (w *Writer) Record(number uint64, line run.Line, partial bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.closed {
+		return
+	}
+	if len(w.parts) == 0 {
+		w.parts = make([]part, 1)
+	}
+	for longest := int(min(run.RecordedPiece, max(w.limit/2/tailParts-1, utf8.UTFMax))); len(line.Text) > longest; {
+		cut := longest
+		for cut > 1 && !utf8.RuneStart(line.Text[cut]) {
+			cut--
+		}
+		w.add(number, Piece{run.Line{Stream: line.Stream, Text: line.Text[:cut], At: line.At}, true})
+		line.Text = line.Text[cut:]
+	}
+	w.add(number, Piece{line, partial})
+	if !w.queued {
+		w.queued = true
+		w.store.flushSoon(w)
+	}
+}
+
+// add appends a piece of a line, and removes the oldest parts after the first to keep the limit.
+func (w *Writer) add(number uint64, piece Piece) {
+	at, room := w.end, w.limit/2
+	if at.Line != number {
+		at = Position{Line: number}
+	}
+	if w.last().number > 0 {
+		room /= tailParts
+	}
+	if w.last().text+int64(len(piece.Text)) >= room {
+		w.finishPart()
+		w.parts = append(w.parts, part{number: w.last().number + 1})
+	} else if !w.block.takes(w.end, at, piece) {
+		w.flush()
+	}
+	size := int64(w.block.add(at, piece))
+	w.last().text += size
+	w.text, w.end = w.text+size, at.After(piece)
+	for w.text > w.limit && len(w.parts) > 2 {
+		_ = w.store.remove(w.place().part(w.parts[1].number)) // at the latest, it goes with the run
+		w.text -= w.parts[1].text
+		w.parts = slices.Delete(w.parts, 1, 2)
+	}
+}
+
+// flush writes the block to the last part, or drops it.
+func (w *Writer) flush() {
+	if len(w.block.spans) == 0 {
+		return
+	}
+	if p := w.last(); w.store.append(w.place().part(p.number), w.encode) {
+		p.blocks++
+	} else {
+		p.text -= int64(len(w.block.text))
+		w.text -= int64(len(w.block.text))
+	}
+	w.block.reset()
+}
+
+func (w *Writer) encode() []byte { return w.block.encode(w.id) }
+
+// flushIdle is flush for other goroutines than the run's. It frees the buffers, since the run may stay silent.
+func (w *Writer) flushIdle() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.flush()
+	w.block, w.queued = block{}, false
+}
+
+// finishPart completes the last part. A job that prints slowly leaves a block for each line, which is larger
+// than the line. Such blocks are merged.
+func (w *Writer) finishPart() {
+	w.flush()
+	p, path, temp := w.last(), w.place().part(w.last().number), w.place().file(suffixTemp)
+	if p.blocks <= 1+p.text/smallBlock || w.store.remove(temp) != nil {
+		return
+	}
+	before, _ := usage(path)
+	if blocks, ok := w.merge(path, temp); ok && os.Rename(temp, path) == nil {
+		p.blocks = blocks
+		w.store.size.Add(-before)
+	} else {
+		_ = w.store.remove(temp)
+	}
+}
+
+// merge copies the pieces of a file into as few blocks as possible, and returns their number.
+func (w *Writer) merge(from, to string) (blocks int64, ok bool) {
+	f, err := os.Open(from)
+	if err != nil {
+		return 0, false
+	}
+	defer f.Close()
+	defer w.block.reset()
+	var end Position
+	for b := range new(decoder).blocks(f, w.id, Cursor{}) {
+		for at, piece := range b.pieces {
+			if !w.block.takes(end, at, piece) {
+				if blocks++; !w.store.append(to, w.encode) {
+					return 0, false
+				}
+				w.block.reset()
+			}
+			w.block.add(at, piece)
+			end = at.After(piece)
+		}
+	}
+	return blocks + 1, len(w.block.spans) > 0 && w.store.append(to, w.encode)
+}
+
+// Finish stores the rest of the output of a run that has ended.
+func (w *Writer) Finish(success bool) {
+	w.close(func() {
+		p, suffix := w.place(), suffixOther
+		if success {
+			suffix = suffixSuccess
+		}
+		short := len(w.parts) == 1 && w.text <= shortOutput
+		if short && w.last().blocks == 0 {
+			if len(w.block.spans) > 0 {
+				w.store.append(p.day(suffix), w.encode)
+			}
+			return
+		}
+		// Readers look for the files in the order in which they are replaced here.
+		if w.finishPart(); short && w.last().blocks == 1 {
+			member, err := os.ReadFile(p.part(0))
+			if err == nil && w.store.append(p.day(suffix), func() []byte { return member }) && w.store.remove(p.part(0)) == nil {
+				return
+			}
+		}
+		if success {
+			_ = os.Rename(p.part(0), p.file(suffix)) // otherwise it is only pruned later
+		}
+	})
+}
+
+// Close stores the output so far of a run that the next agent resumes.
+func (w *Writer) Close() { w.close(w.flush) }
+
+// close calls write, unless the run has printed nothing.
+func (w *Writer) close(write func()) {
+	if w == nil {
+		return
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if !w.closed && len(w.parts) > 0 {
+		write()
+		w.store.mu.Lock()
+		delete(w.store.active, w.id)
+		w.store.mu.Unlock()
+	}
+	w.block, w.closed = block{}, true
+}
