@@ -37,6 +37,8 @@ type part struct {
 	// skip are keys whose own keys get no rows, with a text that is added to their meaning.
 	skip map[string]string
 	omit []string // keys that the intro covers
+	// plain are mappings that get no row, because the rows of their keys say everything.
+	plain []string
 }
 
 // page returns the whole page. It is an error if a key has no text.
@@ -90,6 +92,8 @@ func (w *writer) keys(p part, keys []config.Key, prefix string) {
 		where, elsewhere := p.skip[path]
 		switch {
 		case slices.Contains(p.omit, path):
+		case slices.Contains(p.plain, path):
+			w.keys(p, k.Keys, path+".")
 		case elsewhere:
 			w.row("`"+path+"`", typeOf(k), defaultOf(k), sentences(k.About, where))
 		case k.Type == "mapping" && len(k.Keys) == 1 && k.Keys[0].Name == "report":
