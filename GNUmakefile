@@ -210,6 +210,12 @@ containers: ## Run podman's image IMAGE, alone and as clusters; needs Linux and 
 	YACRON2_IMAGE=$(IMAGE) sh scripts/containers $(GO) test -count=1 -v -parallel 1 -timeout 30m \
 		-run '^Test(Image|Compose(Cluster|Acme|Large)$$)' ./internal/deploy
 
+.PHONY: lines
+lines: ## Count the lines of Go that the binary links, without blanks and comments, by package
+	@$(GO) list -deps -f '{{if and .Module .Module.Main}}{{.ImportPath}}{{range .GoFiles}} {{$$.Dir}}/{{.}}{{end}}{{end}}' . | \
+		while read -r package files; do echo "$$(cat $$files | grep -cvE '^[[:space:]]*(//|$$)') $$package"; done | \
+		sort -n | awk '{ print; sum += $$1 } END { print sum, "in all" }'
+
 .PHONY: licenses
 licenses: ## List the licenses of all linked modules
 	@$(GO) run ./internal/release -licenses
