@@ -105,10 +105,15 @@ func (c *command) clusterFlag() {
 		func(on bool) { c.cluster = &on })
 }
 
+// nodeOnly reports whether the options ask about the connected node alone.
+func (c *command) nodeOnly() bool {
+	return c.cluster != nil && !*c.cluster || c.cluster == nil && c.format == formatJSON
+}
+
 // queryScoped queries jobs, with cluster scope if the options request it or the output is a table. An agent that
 // lacks cluster scope answers for its own node, unless -cluster is given.
 func queryScoped[T any](c *command, query func(*api.Client) (T, error)) (T, error) {
-	if c.cluster != nil && !*c.cluster || c.cluster == nil && c.format == formatJSON {
+	if c.nodeOnly() {
 		return query(c.client)
 	}
 	answer, err := query(c.client.AllNodes())

@@ -3,7 +3,6 @@ package command
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"strings"
 
 	"github.com/yacron2/yacron2/api"
@@ -92,55 +91,6 @@ func (c *command) printJob(job *api.Job) {
 		add("Reason", causeText(last))
 	}
 	pairs(c.Stdout, rows)
-}
-
-func jobHistoryCommand(c *command) action {
-	c.describe("List a job's runs and missed firings", "[options] JOB", `
-Lists a job's finished runs on all nodes, oldest first, and its missed firings
-with their reasons. With -format=json, prints the response of GET
-/jobs/JOB/runs, which covers other nodes only with -cluster.`)
-	n := c.flags.Int("n", 10, "List the latest `COUNT` runs and missed firings, 10 by default, and all in JSON.")
-	c.clusterFlag()
-	c.formatFlag()
-	return func(ctx context.Context) error {
-		if *n < 1 {
-			return usagef("-n=%d: must be a number above 0", *n)
-		}
-		runs, err := queryScoped(c, func(a *api.Client) (api.Runs, error) { return a.Runs(ctx, c.job) })
-		if c.format != formatJSON || c.given("n") {
-			runs.Runs, runs.Missed = runs.Runs[max(0, len(runs.Runs)-*n):], runs.Missed[max(0, len(runs.Missed)-*n):]
-		}
-		if err == nil && c.format == formatJSON && c.cluster == nil {
-			if cluster, _ := c.client.Cluster(ctx); cluster.Enabled && !cluster.IsLeader { // only for the hint
-				c.hintf("these are the runs of node %s only: -cluster covers all nodes", cluster.NodeName)
-			}
-		}
-		return show(c, runs, err, func(runs api.Runs) {
-			c.printf("%s: %s\n", plain(c.job), statsText(&runs.Stats))
-			c.printRuns(runs.Runs)
-			c.printMissed(runs.Missed)
-		})
-	}
-}
-
-// printMissed lists firings that did not run, if there are any.
-func (c *command) printMissed(list []api.Missed) {
-	c.printSection([]string{"MISSED", "CAUSE", "NODE", "REASON"}, each(list, func(m api.Missed) []string {
-		return []string{firingsText(m.First, m.Firing, m.Count), m.Code, m.Node, m.Reason}
-	}))
-}
-
-// printRuns lists finished runs, if there are any.
-func (c *command) printRuns(runs []api.Run) {
-	c.printSection([]string{"SCHEDULED", "STARTED", "TOOK", "OUTCOME", "EXIT", "CPU", "MEMORY", "TRIGGER", "NODE", "REASON"}, each(runs, func(r api.Run) []string {
-		exit := ""
-		if r.ExitCode != nil {
-			exit = codeText(*r.ExitCode)
-		}
-		memory := textIf(r.MaxRSSBytes != 0, fmt.Sprintf("%.1f MB", float64(r.MaxRSSBytes)/1e6))
-		return []string{instantText(r.Firing), instantText(r.StartedAt), secondsText(r.Duration), r.Outcome, exit, secondsText(r.CPUSeconds), memory,
-			triggerText(r.Trigger, r.Attempt), r.Node, reasonText(&r)}
-	}))
 }
 
 func jobCancelCommand(c *command) action {

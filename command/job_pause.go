@@ -195,7 +195,7 @@ func (c *command) printRemainingPauses(ctx context.Context, pattern, selected st
 	if paused == 0 {
 		c.printf("Resumed %s on all nodes.\n", selected)
 	} else {
-		c.printf("No pause of %s is left, but other pauses keep %s paused:\n", selected, count(paused, "job"))
+		c.printf("Resumed %s, except %s that other pauses cover:\n", selected, count(paused, "job"))
 		c.printSection([]string{"PAUSED", "UNTIL", "BY", "TO RESUME"}, rows)
 	}
 	if cluster, _ := c.client.Cluster(ctx); cluster.Enabled { // only for the hint

@@ -1,12 +1,14 @@
 package e2e
 
 import (
+	"encoding/json"
 	"fmt"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/testcluster"
 )
 
@@ -19,10 +21,11 @@ func TestCommandsSayWhatTheyDid(t *testing.T) {
 	n.WriteConfig()
 	n.WriteFile("jobs.yaml", fmt.Sprintf(`
 jobs:
-  - {name: prepare, schedule: "0 6 1 * *", command: "true"}
+  - {name: prepare, schedule: "0 6 1 * * 2020", command: "true"}
   - {name: checked, after: prepare, approval: true}
   - {name: send, after: checked, command: "true"}
-  - {name: daily, schedule: "0 0,23 * * *", timezone: Asia/Tokyo, command: %[1]q, parameters: [{name: MODE, default: full}]}
+  - {name: daily, schedule: "0 0,23 * * * 2020", timezone: Asia/Tokyo, command: %[1]q, parameters: [{name: MODE, default: full}]}
+  - {name: many*, schedule: "0 0 * * * 2020", command: "true"}
   - {name: deploy, schedule: manual, command: %[1]q, parameters: [{name: MODE, pattern: "[a-z]+"}]}
   - {name: noisy, after: deploy, command: "echo note >&2"}
   - {name: backup-db, schedule: manual, command: "exec sleep 60", executionTimeout: 0.1}
@@ -31,8 +34,7 @@ jobs:
 	n.AwaitAPI()
 
 	// The round that is shown is not the only one that waits.
-	month := time.Now().UTC().AddDate(0, 0, 1-time.Now().UTC().Day())
-	older, newer := month.AddDate(0, -2, 0).Format(time.DateOnly), month.AddDate(0, -1, 0).Format(time.DateOnly)
+	const older, newer = "2020-01-01", "2020-02-01"
 	for _, day := range []string{newer, older} {
 		mustPrint(t, n, "Started prepare", "job", "run", "prepare", "-at", day+"T06:00:00Z", "-again")
 		testcluster.Eventually(t, "the round", prints(n, "yacron2 chain approve checked -at "+day, "chain", "show", "prepare"))
@@ -42,6 +44,17 @@ jobs:
 	// 00:00 in Tokyo is on the day before in UTC.
 	mustPrint(t, n, "4 firings of daily, from 2020-01-31 15:00:00Z to 2020-02-02 14:00:00Z", "job", "run", "daily", "-from", "2020-02-01", "-to", "2020-02-02", "-again", "-set", "MODE=quick")
 	mustPrint(t, n, "-from is after -to", "job", "run", "daily", "-from", "2020-02-02", "-to", "2020-02-01")
+
+	// The route of the latest runs has only 50.
+	mustPrint(t, n, "[60/60]", "job", "run", "many*", "-from", "2020-02-01", "-to", "2020-03-31", "-again")
+	testcluster.Eventually(t, "the older runs", func() error {
+		text, _, _ := n.Command("job", "history", "many*", "-n=55", "-format=json")
+		var history api.Runs
+		if err := json.Unmarshal([]byte(text), &history); err != nil || len(history.Runs) != 55 {
+			return fmt.Errorf("%d runs, %w", len(history.Runs), err)
+		}
+		return testcluster.Expect("the oldest", history.Runs[0].Firing.Format(time.DateOnly), "2020-02-06")
+	})
 
 	mustPrint(t, n, "only on request", "job", "show", "deploy")
 	mustPrint(t, n, "MODE must match", "chain", "run", "deploy", "-set", "MODE=1")
@@ -59,7 +72,7 @@ jobs:
 
 	mustPrint(t, n, "Paused", "job", "pause", "-match", "backup-*")
 	mustPrint(t, n, "Paused", "job", "pause", "daily")
-	mustPrint(t, n, "other pauses keep 2 jobs paused", "job", "resume", "-all")
+	mustPrint(t, n, "except 2 jobs that other pauses cover", "job", "resume", "-all")
 	mustPrint(t, n, "yacron2 job resume -match 'backup-*'", "job", "resume", "-all")
 	mustPrint(t, n, "Resumed the jobs that match", "job", "resume", "-match", "backup-*")
 	mustPrint(t, n, "Resumed daily", "job", "resume", "-cluster", "daily")

@@ -1,0 +1,107 @@
+package command
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/yacron2/yacron2/api"
+)
+
+func jobHistoryCommand(c *command) action {
+	c.describe("List a job's runs and missed firings", "[options] JOB", `
+Lists a job's finished runs on all nodes, oldest first, and its missed firings
+with their reasons. With -format=json, prints the response of GET
+/jobs/JOB/runs, which covers other nodes only with -cluster.`)
+	n := c.flags.Int("n", 10, "List the latest `COUNT` runs and missed firings, 10 by default, and 50 in JSON.")
+	c.clusterFlag()
+	c.formatFlag()
+	return func(ctx context.Context) error {
+		if *n < 1 {
+			return usagef("-n=%d: must be a number above 0", *n)
+		}
+		runs, err := queryScoped(c, func(a *api.Client) (api.Runs, error) { return a.Runs(ctx, c.job) })
+		if err == nil && *n > recentRecords && max(len(runs.Runs), len(runs.Missed)) >= recentRecords {
+			err = c.addOlder(ctx, &runs, *n)
+		}
+		if c.format != formatJSON || c.given("n") {
+			runs.Runs, runs.Missed = runs.Runs[max(0, len(runs.Runs)-*n):], runs.Missed[max(0, len(runs.Missed)-*n):]
+		}
+		if err == nil && c.format == formatJSON && c.cluster == nil {
+			if cluster, _ := c.client.Cluster(ctx); cluster.Enabled && !cluster.IsLeader { // only for the hint
+				c.hintf("these are the runs of node %s only: -cluster covers all nodes", cluster.NodeName)
+			}
+		}
+		return show(c, runs, err, func(runs api.Runs) {
+			c.printf("%s: %s\n", plain(c.job), statsText(&runs.Stats))
+			c.printRuns(runs.Runs)
+			c.printMissed(runs.Missed)
+		})
+	}
+}
+
+// recentRecords is how many runs, and how many missed firings, GET /jobs/JOB/runs has at most.
+const recentRecords = 50
+
+// addOlder replaces the recent runs and missed firings of the job with up to n of each from the whole history.
+func (c *command) addOlder(ctx context.Context, recent *api.Runs, n int) error {
+	all, q := api.Runs{Name: recent.Name}, api.RunQuery{Job: c.job, Limit: runsPerPage}
+	if c.nodeOnly() {
+		why, err := c.client.Why(ctx, c.job, time.Time{})
+		if q.Node = why.Node; err != nil {
+			return err
+		}
+	}
+	for _, q.Status = range [][]string{{api.OutcomeSuccess, api.OutcomeFailure, api.OutcomeCancelled, api.OutcomeLost}, {api.RecordMissed}} {
+		for left := n; left > 0; {
+			page, err := c.client.QueryRuns(ctx, q)
+			if api.StatusOf(err) == http.StatusNotFound { // an agent before version 0.3 has no more
+				return nil
+			} else if err != nil {
+				return err
+			}
+			for _, r := range page.Runs {
+				switch {
+				case r.Job != c.job || left == 0: // a name with * is a pattern too
+					continue
+				case r.Run != nil:
+					all.Runs = append(all.Runs, *r.Run)
+				case r.Missed != nil:
+					all.Missed = append(all.Missed, *r.Missed)
+				}
+				left--
+			}
+			if q.Cursor = page.NextCursor; q.Cursor == "" {
+				break
+			}
+		}
+		q.Cursor = ""
+	}
+	slices.Reverse(all.Runs)
+	slices.Reverse(all.Missed)
+	all.Stats = all.Sum()
+	*recent = all
+	return nil
+}
+
+// printMissed lists firings that did not run, if there are any.
+func (c *command) printMissed(list []api.Missed) {
+	c.printSection([]string{"MISSED", "CAUSE", "NODE", "REASON"}, each(list, func(m api.Missed) []string {
+		return []string{firingsText(m.First, m.Firing, m.Count), m.Code, m.Node, m.Reason}
+	}))
+}
+
+// printRuns lists finished runs, if there are any.
+func (c *command) printRuns(runs []api.Run) {
+	c.printSection([]string{"SCHEDULED", "STARTED", "TOOK", "OUTCOME", "EXIT", "CPU", "MEMORY", "TRIGGER", "NODE", "REASON"}, each(runs, func(r api.Run) []string {
+		exit := ""
+		if r.ExitCode != nil {
+			exit = codeText(*r.ExitCode)
+		}
+		memory := textIf(r.MaxRSSBytes != 0, fmt.Sprintf("%.1f MB", float64(r.MaxRSSBytes)/1e6))
+		return []string{instantText(r.Firing), instantText(r.StartedAt), secondsText(r.Duration), r.Outcome, exit, secondsText(r.CPUSeconds), memory,
+			triggerText(r.Trigger, r.Attempt), r.Node, reasonText(&r)}
+	}))
+}
