@@ -525,3 +525,16 @@ func TestMomentFires(t *testing.T) {
 		}
 	})
 }
+
+func TestManual(t *testing.T) {
+	s, now := mustParse(t, "manual", DayMatchAnd), time.Unix(1e9, 0)
+	if !s.Manual() || s.Reboot() || s.Timed() || s.NeverFires(now, nil) || s.Key("UTC") != s.Key("Asia/Tokyo") {
+		t.Errorf("%+v", s)
+	}
+	if !s.Next(now, nil).IsZero() || !s.Prev(now, nil).IsZero() || s.Count(time.Time{}, now, nil) != 0 || At(now).Fires(s, time.UTC) {
+		t.Error("it fires")
+	}
+	if _, err := Union(s, mustParse(t, "@daily", DayMatchAnd)); err == nil {
+		t.Error("it can be combined")
+	}
+}
