@@ -75,7 +75,7 @@ func TestHistoryOfAKilledAgent(t *testing.T) {
 		t.Error("the log does not name the lost run")
 	}
 	stdout, _, code := a.Command("job", "history", "long")
-	if code != 0 || !strings.Contains(stdout, "1 lost") || !strings.Contains(stdout, "lost     -     -") {
+	if code != 0 || !strings.Contains(stdout, "1 lost") || !strings.Contains(strings.Join(strings.Fields(stdout), " "), "Z - lost -") {
 		t.Errorf("job history: %d\n%s", code, stdout)
 	}
 	stdout, _, _ = a.Command("job", "history", "talks")
