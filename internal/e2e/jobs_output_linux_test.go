@@ -3,11 +3,13 @@ package e2e
 import (
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
 
+	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/testcluster"
 )
 
@@ -56,5 +58,34 @@ func TestOutputSurvivesACrash(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 		testcluster.Eventually(t, "the last lines of "+name, prints(name, want[len(want)-400:]))
+	}
+}
+
+// A job that prints more than the disk holds leaves room for the journal and the history.
+func TestOutputDoesNotFillTheDisk(t *testing.T) {
+	t.Parallel()
+	asRoot(t)
+	if out, err := exec.Command("unshare", "-m", "mount", "-t", "tmpfs", "none", t.TempDir()).CombinedOutput(); err != nil {
+		t.Skipf("no mount namespaces here: %s", out)
+	}
+	// $4 is the agent's configuration directory.
+	const smallDisk = `d=$4/../data; mkdir -p "$d" && mount -t tmpfs -o size=40m none "$d" && head -c 36M /dev/zero >"$d/other" && exec "$@"`
+	a := newAlone(t, testcluster.Options{Durable: true, OmitLogs: true, Places: func(string) testcluster.Place {
+		return testcluster.Place{Prefix: []string{"unshare", "-m", "sh", "-c", smallDisk, "sh"}}
+	}},
+		testcluster.Job{Name: "loud", Schedule: manualOnly, Command: "head -c 5000000 /dev/urandom | base64; echo last", More: captured},
+		testcluster.Job{Name: "next", Schedule: manualOnly, Command: "true"})
+	a.begin()
+	loud := a.run("loud")
+	if next := a.run("next"); loud.Outcome != api.OutcomeSuccess || next.Outcome != api.OutcomeSuccess {
+		t.Errorf("the runs are %+v and %+v", loud, next)
+	}
+	awaitStored(t, a.Node, "next")
+	out, notes, code := a.Command("job", "logs", "loud", "-run", loud.ID)
+	if code != 0 || !strings.HasSuffix(out, "\nlast\n") || !strings.Contains(notes, "lines left out: not kept") {
+		t.Errorf("exit status %d, %d bytes: %s", code, len(out), notes)
+	}
+	if log := a.Log(); strings.Contains(log, "no space left") || !strings.Contains(log, "output of jobs is not stored") {
+		t.Error("the disk was full, or the log has no warning")
 	}
 }

@@ -275,8 +275,10 @@ func (a *Archive) SetLimits(l Limits) {
 func (a *Archive) SetOutputs(o Outputs) { a.keeper.outputs = o }
 
 // HasRoom reports whether more output may be stored. It is false while the disk is nearly full, or the output of
-// runs in progress exceeds the limit.
-func (a *Archive) HasRoom() bool { return !a.keeper.diskFull.Load() && !a.keeper.outputFull.Load() }
+// runs in progress exceeds the limit. It measures the disk each time, because a job can fill it between two checks.
+func (a *Archive) HasRoom() bool {
+	return !a.keeper.outputFull.Load() && diskOf(a.keeper.cfg.Dir).spare() >= 0
+}
 
 // Usage is the state of the data directory. Sizes are in bytes, and 0 without one.
 type Usage struct {
