@@ -24,12 +24,12 @@ const module = "github.com/yacron2/yacron2"
 var mayImport = map[string][]string{
 	".":       {"command"},
 	"api":     {}, // other programs import it: nothing internal
-	"command": {"api", "election", "agent", "agent/config", "agent/httpapi", "agent/roster", "internal/bind", "scheduler", "scheduler/history", "scheduler/report", "scheduler/run", "scheduler/schedule", "internal/timetext", "internal/pki", "internal/readfile", "internal/version", "internal/notify"},
+	"command": {"api", "election", "agent", "agent/bundle", "agent/config", "agent/httpapi", "agent/roster", "internal/bind", "scheduler", "scheduler/history", "scheduler/report", "scheduler/run", "scheduler/schedule", "internal/timetext", "internal/pki", "internal/readfile", "internal/version", "internal/notify"},
 
 	// Only the agent sees its parts together.
 	"agent": {"agent/...", "api", "election", "gossip/...", "lease/...", "ledger", "scheduler/...", "store",
 		"internal/notify", "internal/pki", "internal/readfile", "internal/version"},
-	"agent/httpapi": {"agent/account", "agent/config", "agent/drain", "agent/roster", "agent/feed", "agent/logging", "api", "ui", "election", "gossip", "scheduler/...",
+	"agent/httpapi": {"agent/account", "agent/apply", "agent/bundle", "agent/config", "agent/drain", "agent/roster", "agent/feed", "agent/logging", "api", "ui", "election", "gossip", "scheduler/...",
 		"internal/bind", "internal/exposition", "internal/timetext", "internal/readfile", "internal/version"},
 	"agent/metrics":   {"agent/config", "api", "election", "scheduler", "scheduler/history", "internal/exposition", "internal/version"},
 	"agent/account":   {"agent/audit", "agent/config", "api", "election", "scheduler", "scheduler/history", "scheduler/history/archive"},
@@ -38,6 +38,8 @@ var mayImport = map[string][]string{
 	"agent/logging":   {"agent/config", "agent/feed", "api"},
 	"agent/drain":     {"election", "store", "internal/notify"},
 	"agent/roster":    {"core/...", "election", "store", "internal/notify", "internal/pki", "internal/readfile", "internal/version"},
+	"agent/apply":     {"agent/bundle", "agent/config", "api", "election", "store", "internal/notify", "internal/pki"},
+	"agent/bundle":    {"agent/config", "api"},
 	"agent/boot":      {},
 	"agent/reporting": {"agent/config", "api", "election", "scheduler", "scheduler/history", "scheduler/output", "scheduler/report", "scheduler/run"},
 	"agent/tlscheck":  {"agent/config", "internal/pki", "internal/readfile"},

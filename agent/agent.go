@@ -16,6 +16,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent/account"
 	"github.com/yacron2/yacron2/agent/alarm"
+	"github.com/yacron2/yacron2/agent/apply"
 	"github.com/yacron2/yacron2/agent/boot"
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/drain"
@@ -51,6 +52,7 @@ type Agent struct {
 	voting       voting
 	members      *roster.Node
 	settings     *store.Settings
+	applied      *apply.Node
 	drains       *drain.List
 	actions      account.Actions
 	schedules    *account.Schedules
@@ -90,8 +92,8 @@ func New(opts Options) (*Agent, error) {
 	if err != nil {
 		return nil, err
 	}
-	cfg, diags := Load(opts)
-	if diags.HasErrors() {
+	cfg, diags := loadAtStart(opts)
+	if cfg == nil {
 		return nil, diags.Errors()
 	}
 	seen := opts.stampFiles(cfg)
@@ -115,8 +117,14 @@ func New(opts Options) (*Agent, error) {
 		return nil, errors.Join(err, a.down.unwind(context.Background()), logs.Close())
 	}
 	now := time.Now()
-	a.loaded.Store(&httpapi.LoadStatus{Trigger: string(TriggerStart), At: now, LoadedAt: now, Problems: diags})
-	a.metrics.Loaded(now, true)
+	status := httpapi.LoadStatus{Trigger: string(TriggerStart), At: now, LoadedAt: now, Problems: diags}
+	if diags.HasErrors() {
+		status.Failure = diags.Errors()
+		a.logProblems(status.Failure)
+		a.log.Error("starting without the applied jobs, which cannot be loaded")
+	}
+	a.loaded.Store(&status)
+	a.metrics.Loaded(now, status.Failure == nil)
 	a.metrics.Restore(a.history.Runs)
 	a.logWarnings(diags)
 	a.log.Info("yacron2", "version", version.Version, "node", node, "jobs", len(cfg.Jobs), "job-set-id", cfg.JobSetID)
@@ -163,6 +171,9 @@ func (a *Agent) Start(ctx context.Context) error {
 	a.schedules.Start()
 	a.coordination.Start()
 	a.members.Start()
+	if err := (applyLink{a}).catchUp(ctx); err != nil {
+		return err
+	}
 	a.dispatcher.SkipReboots(boot.Ran(a.log, a.dataInUse, a.config.Load().Crontabs))
 	if err := a.dispatcher.Start(context.WithoutCancel(ctx)); err != nil {
 		return fmt.Errorf("scheduler: %w", err)

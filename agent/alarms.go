@@ -76,6 +76,9 @@ func (c clusterState) Troubles() (list []string) {
 	if b, ok := c.running().(interface{ Troubles() []string }); ok {
 		list = b.Troubles()
 	}
+	if trouble := c.agent.applied.Trouble(); trouble != "" {
+		list = append(list, trouble)
+	}
 	if trouble := c.agent.dataDirTrouble(); trouble != "" {
 		list = append(list, trouble)
 	}

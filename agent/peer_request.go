@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/yacron2/yacron2/agent/apply"
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/httpapi"
 	"github.com/yacron2/yacron2/api"
@@ -17,11 +18,12 @@ import (
 
 // peerRequest is a request to another node. One of its fields is set.
 type peerRequest struct {
-	Jobs    config.JobSums      `json:"jobs,omitzero"`     // in which jobs does the node differ?
-	Search  string              `json:"search,omitempty"`  // which lines of output have this text?
-	Among   httpapi.JobPatterns `json:"among,omitempty"`   // the jobs for Search
-	Tail    *httpapi.Tail       `json:"tail,omitempty"`    // what has a run printed since?
-	Order   *httpapi.Order      `json:"order,omitempty"`   // start or cancel a job
+	Jobs    config.JobSums      `json:"jobs,omitzero"`    // in which jobs does the node differ?
+	Search  string              `json:"search,omitempty"` // which lines of output have this text?
+	Among   httpapi.JobPatterns `json:"among,omitempty"`  // the jobs for Search
+	Tail    *httpapi.Tail       `json:"tail,omitempty"`   // what has a run printed since?
+	Order   *httpapi.Order      `json:"order,omitempty"`  // start or cancel a job
+	Apply   *apply.Request      `json:"apply,omitempty"`
 	Archive *archive.Request    `json:"archive,omitempty"` // which older records does the node have?
 
 	Output *httpapi.OutputQuery `json:"output,omitempty"` // as Tail, for the whole output
@@ -36,6 +38,7 @@ type reply struct {
 	Tail        httpapi.TailLines      `json:"tail,omitzero"`
 	Output      *httpapi.OutputPage    `json:"output,omitempty"`
 	Start       *api.Start             `json:"start,omitempty"` // result of Order
+	Apply       *apply.Reply           `json:"apply,omitempty"`
 }
 
 // answer handles a request from another node; see ledger.Config.
@@ -69,6 +72,13 @@ func (a *Agent) answer(asked json.RawMessage) (json.RawMessage, error) {
 	}
 	if q.Order != nil {
 		out.Start = new(a.executeOrder(*q.Order))
+	}
+	if q.Apply != nil {
+		r, err := a.applied.Answer(*q.Apply)
+		if err != nil {
+			return nil, err
+		}
+		out.Apply = &r
 	}
 	return json.Marshal(out)
 }

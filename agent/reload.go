@@ -27,6 +27,7 @@ const (
 	TriggerAPI    Trigger = "api"
 	TriggerFile   Trigger = "file"  // a file changed
 	TriggerCheck  Trigger = "check" // the check every minute
+	TriggerApply  Trigger = "apply" // a new version was applied
 )
 
 // Reload reads the configuration again. On an error the old one stays in effect; if the files
@@ -121,7 +122,7 @@ func (a *Agent) reloadIfChanged(ctx context.Context, periodic bool) {
 
 // reload performs every step that can fail before it applies any change.
 func (a *Agent) reload(ctx context.Context) (config.Diagnostics, error) {
-	cfg, diags := Load(a.opts)
+	cfg, diags := a.loadWith(a.applied.Files, false)
 	if diags.HasErrors() {
 		return diags, diags.Errors()
 	}
@@ -130,6 +131,8 @@ func (a *Agent) reload(ctx context.Context) (config.Diagnostics, error) {
 	switch {
 	case err != nil:
 		return diags, err
+	case cfg.Apply != nil && a.dataInUse == "":
+		return diags, errApplyNeedsDataDir
 	case node != a.node() && old.Cluster != nil && cfg.Cluster != nil:
 		return diags, fmt.Errorf("cluster.nodeName: the name cannot change from %q to %q while the agent is in a cluster: a restart is required", a.node(), node)
 	}
@@ -182,6 +185,7 @@ func (a *Agent) install(ctx context.Context, cfg *config.Config, plan *backendPl
 	a.schedules.Apply(jobs.Jobs, jobs.Backend)
 	a.coordination.Apply(ctx, plan, jobSet{cfg.JobSetID, cfg.Jobs})
 	a.endVoting(cfg)
+	a.applied.Configured()
 	_ = a.web.Apply(web) // it logs addresses that cannot be bound
 }
 

@@ -15,6 +15,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent/account"
 	"github.com/yacron2/yacron2/agent/alarm"
+	"github.com/yacron2/yacron2/agent/apply"
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/drain"
 	"github.com/yacron2/yacron2/agent/httpapi"
@@ -63,6 +64,10 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 	if err := a.prepareVoting(cfg, a.node()); err != nil {
 		return err
 	}
+	if cfg.Apply != nil && a.dataInUse == "" {
+		return errApplyNeedsDataDir
+	}
+	a.applied = apply.New(applyLink{a}.dependencies())
 	reporter := report.New(report.Config{
 		Logger: log, Version: version.Version, Stdout: fileOf(a.opts.Stdout), Stderr: fileOf(a.opts.Stderr),
 	})
@@ -133,6 +138,9 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 	a.dispatcher = dispatcher
 	a.coordination = newCoordination(log.Named("cluster"), func(c scheduler.Coordinator) {
 		a.share(c)
+		if c != nil {
+			c = switching{c, a.applied}
+		}
 		dispatcher.SetCoordinator(c)
 		a.events.ViewChanged()
 	}, dispatcher.AwaitClaims)
@@ -165,6 +173,7 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 		Reload:     func(ctx context.Context) error { return a.reloadFor(ctx, TriggerAPI) },
 		Ready:      a.ready,
 		Dispatcher: dispatcher,
+		Apply:      a.applied,
 		History:    hist,
 		Archive:    a.archive,
 		Durable:    a.dataInUse != "",
@@ -198,6 +207,7 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 	})
 	a.down.push("schedules", a.schedules.Stop)
 	a.down.push("scheduler", dispatcher.Stop)
+	a.down.push("apply", a.applied.Stop)
 	a.down.push("alarms", a.alarms.Stop)
 	a.down.push("drains", a.drains.Stop)
 

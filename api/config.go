@@ -15,7 +15,7 @@ const (
 // to load the configuration.
 type ConfigStatus struct {
 	State string `json:"state"`
-	// Trigger is the cause of the latest attempt: start, signal, api, file or check.
+	// Trigger is the cause of the latest attempt: start, signal, api, file, check or apply.
 	Trigger  string    `json:"trigger"`
 	By       string    `json:"by,omitempty"` // who requested it through the API
 	At       Instant   `json:"at"`           // of the newest attempt

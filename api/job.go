@@ -124,6 +124,7 @@ type Run struct {
 	By      string   `json:"by,omitempty"` // who asked for a manual start
 	Notes   []string `json:"notes,omitempty"`
 	RetryAt Instant  `json:"retry_at,omitzero"` // when the next attempt is due after this failure
+	Version int64    `json:"version,omitempty"` // of the applied files that defined its job
 	// Resource usage of the process and the children that it waited for.
 	CPUSeconds  *float64 `json:"cpu_seconds,omitempty"`
 	MaxRSSBytes int64    `json:"max_rss_bytes,omitempty"` // of the largest of them; known if it is above the agent's own

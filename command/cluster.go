@@ -45,6 +45,13 @@ configured cluster is not running, 2 invalid usage.`)
 			slices.ContainsFunc(cluster.Roster, func(m api.RosterMember) bool { return m.JobSetID != "" && m.JobSetID != cluster.JobSetID }) {
 			result.Differences, _ = c.client.Differences(ctx) // older agents cannot tell, and the list is useful without it
 		}
+		if cluster.Enabled && cluster.Lease == nil {
+			status, _ := c.client.ApplyStatus(ctx) // as above
+			result.Version, result.Behind = status.Version, slices.DeleteFunc(status.Nodes, func(n api.ApplyNode) bool { return !n.Behind })
+			for _, text := range behind(result.Version, result.Behind) {
+				result.Advice = append(result.Advice, text+".")
+			}
+		}
 		return cmp.Or(show(c, result, err, func(result membership) {
 			if !c.clusterOff(&cluster) {
 				c.printHeadline(&cluster)
@@ -88,6 +95,8 @@ type membership struct {
 	Advice      []string       `json:"advice,omitempty"` // what is wrong, and what to do
 
 	Differences []api.Differences `json:"differences,omitempty"` // of the nodes with other jobs
+	Version     int64             `json:"version,omitempty"`     // the newest that was applied
+	Behind      []api.ApplyNode   `json:"behind,omitempty"`      // the nodes that are not known to run it
 }
 
 // members returns the rows: the connected agent, unless it is among its own peers, and

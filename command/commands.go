@@ -60,6 +60,7 @@ func commands(env Env) (list []*command) {
 	add("monitor", sectionCluster, argNone, monitorCommand)
 	add("reload", sectionCluster, argNone, reloadCommand)
 	add("plan", sectionCluster, argPaths, planCommand)
+	add("apply", sectionCluster, argPaths, applyCommand)
 	add("report", "", argSubcommand, group("Test notifications"))
 	add("report test", sectionCluster, argJob, reportTestCommand)
 	add("job", "", argSubcommand, group("Inspect, start, cancel and pause jobs"))

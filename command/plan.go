@@ -71,13 +71,20 @@ type agentHost struct {
 
 func (h agentHost) LocalZone() (string, error) { return cmp.Or(h.zone, "UTC"), nil }
 
+// sourcesFor returns the settings with which files are read for an agent.
+func sourcesFor(current *api.Definitions) config.Sources {
+	return config.Sources{Host: agentHost{zone: current.Timezone}, CheckTemplate: report.CheckTemplate}
+}
+
 // define reads the jobs in the command's arguments, as an agent would from its own configuration.
 func (c *command) define(current *api.Definitions) ([]config.Definition, error) {
 	var s source
 	if err := s.resolve(c); err != nil {
 		return nil, err
 	}
-	jobs, diags := config.Define(config.Sources{Dirs: s.ConfigDirs, Files: s.ConfigFiles, Host: agentHost{zone: current.Timezone}, CheckTemplate: report.CheckTemplate})
+	sources := sourcesFor(current)
+	sources.Dirs, sources.Files = s.ConfigDirs, s.ConfigFiles
+	jobs, diags := config.Define(sources)
 	return jobs, c.diagnosed(diags)
 }
 
@@ -86,7 +93,7 @@ func (c *command) pack(current *api.Definitions) (*config.Bundle, []config.Defin
 	if info, err := os.Stat(c.args[0]); len(c.args) > 1 || err == nil && !info.IsDir() {
 		return nil, nil, usagef("exactly one directory is required, because the agent has an apply section")
 	}
-	bundle, jobs, diags := config.Pack(c.args[0], config.Sources{Host: agentHost{zone: current.Timezone}, CheckTemplate: report.CheckTemplate})
+	bundle, jobs, diags := config.Pack(c.args[0], sourcesFor(current))
 	if err := c.diagnosed(diags); err != nil {
 		return nil, nil, err
 	}

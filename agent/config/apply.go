@@ -2,6 +2,7 @@ package config
 
 import (
 	"bytes"
+	"cmp"
 	"os"
 	"path/filepath"
 	"slices"
@@ -31,6 +32,23 @@ type Signer struct {
 const MaxSignersSize = 1 << 20
 
 var clusterID = lazyRegexp(`^[A-Za-z0-9][A-Za-z0-9_.:-]{0,127}$`)
+
+// applied reads the files of the applied Bundle, if the top-level keys have an apply section.
+func (l *loader) applied(all *node) []*file {
+	section := all.find("apply")
+	if section == nil || l.sources.Applied == nil {
+		return nil
+	}
+	b, err := l.sources.Applied(cmp.Or(l.sources.DataDir, all.str("dataDir")))
+	if err != nil {
+		l.fail(section.pos, "apply", err.Error(), "apply the files again")
+	}
+	if b == nil {
+		return nil
+	}
+	l.origin.bundle, l.cfg.Version = b, b.Version
+	return l.bundle(b)
+}
 
 // apply reads the apply section, which may be nil.
 func (l *loader) apply(e *entry) *Apply {

@@ -55,6 +55,13 @@ func Pack(dir string, sources Sources) (*Bundle, []Definition, Diagnostics) {
 	return b, definitions, diags
 }
 
+// Define returns the jobs of the Bundle, as Pack does.
+func (b *Bundle) Define(sources Sources) ([]Definition, Diagnostics) {
+	l := newLoader(sources)
+	l.portable = true
+	return l.define(l.bundle(b))
+}
+
 // read returns the content of a file of at most limit bytes.
 func (b *Bundle) read(name string, limit int) (text []byte, err error) {
 	text, ok := b.Files[name]

@@ -24,6 +24,7 @@ import (
 type Config struct {
 	Jobs     []*scheduler.Job // in order of the files, includes first, then those of this machine's crontabs; never nil elements
 	JobSetID string           // JobSetID(Jobs)
+	Version  int64            // of the applied Bundle; 0: none
 
 	Crontabs []string // absolute paths of the machine's crontabs, as configured
 	// AbsentAccounts are named in crontabs but do not exist on this machine.

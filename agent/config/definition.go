@@ -60,14 +60,14 @@ type origin struct {
 // Definitions parses the jobs again from the files as they were loaded with Sources.Retain. With an apply section
 // these are the jobs of the Bundle, and otherwise all but those of this machine's crontabs.
 func (c *Config) Definitions() ([]Definition, Diagnostics) {
-	l := newLoader(Sources{Inline: c.origin.inline, Files: c.origin.names})
-	l.portable, l.replay = true, c.origin.texts
 	switch {
 	case c.origin.bundle != nil:
-		return l.define(l.bundle(c.origin.bundle))
+		return c.origin.bundle.Define(Sources{})
 	case c.Apply != nil:
 		return nil, nil
 	}
+	l := newLoader(Sources{Inline: c.origin.inline, Files: c.origin.names})
+	l.portable, l.replay = true, c.origin.texts
 	return l.define(l.roots())
 }
 

@@ -31,7 +31,7 @@ type Sources struct {
 	DataDir string
 
 	// Applied returns the Bundle that is read last if there is an apply section. It and its result may be nil.
-	Applied func(dataDir string) *Bundle
+	Applied func(dataDir string) (*Bundle, error)
 	// Trial makes it an error if a job of that Bundle lacks an account or a secret file on this node.
 	Trial bool
 
@@ -228,12 +228,8 @@ func (l *loader) gather(roots []*file) (jobs []rawJob, all, crontabDefaults *nod
 	for _, f := range roots {
 		visit(f)
 	}
-	if all.get("apply") != nil && l.sources.Applied != nil {
-		if l.origin.bundle = l.sources.Applied(cmp.Or(l.sources.DataDir, all.str("dataDir"))); l.origin.bundle != nil {
-			for _, f := range l.bundle(l.origin.bundle) {
-				visit(f)
-			}
-		}
+	for _, f := range l.applied(all) {
+		visit(f)
 	}
 	return jobs, all, crontabDefaults
 }

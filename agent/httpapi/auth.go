@@ -71,7 +71,7 @@ type (
 // router, so that others do not learn which paths exist.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if r.URL.EscapedPath() != pathRestore {
-		r.Body = http.MaxBytesReader(w, r.Body, maxBodyBytes)
+		r.Body = http.MaxBytesReader(w, r.Body, bodyLimit(r))
 	}
 	g := s.guard.Load()
 	t, err := g.authenticate(w, r, s.failures)

@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/yacron2/yacron2/agent/account"
+	"github.com/yacron2/yacron2/agent/apply"
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/drain"
 	"github.com/yacron2/yacron2/agent/logging"
@@ -32,6 +33,7 @@ type Config struct {
 	Reload       func(context.Context) error
 	Ready        func() error // why the agent does not work; nil if it does
 	Dispatcher   *scheduler.Dispatcher
+	Apply        *apply.Node
 	History      History
 	Archive      *archive.Archive
 	Durable      bool // the agent has a dataDir
@@ -200,6 +202,9 @@ func (h *handler) routes() router {
 		{method: http.MethodPost, pattern: "/drain", handler: h.drain, limited: refused},
 		{method: http.MethodPost, pattern: "/undrain", handler: h.undrain, limited: refused},
 		{method: http.MethodGet, pattern: "/config/jobs", handler: h.definitions, limited: refused},
+		{method: http.MethodGet, pattern: pathApply, handler: h.applyStatus, limited: refused},
+		{method: http.MethodPost, pattern: pathApply, handler: h.apply, limited: refused},
+		{method: http.MethodGet, pattern: "/apply/versions/{version}", handler: h.appliedVersion, scope: scopeAdmin, limited: refused},
 		{method: http.MethodPost, pattern: "/reload", handler: h.reloadConfig},
 		{method: http.MethodGet, pattern: pathPage, handler: h.dashboard, on: h.dashboardOn, limited: noJobs},
 		{method: http.MethodGet, pattern: pathFiles + "{file}", handler: h.dashboard, on: h.dashboardOn, limited: noJobs},

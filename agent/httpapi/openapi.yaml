@@ -193,6 +193,78 @@ paths:
         "421": {$ref: "#/components/responses/Misdirected"}
         "429": {$ref: "#/components/responses/TooMany"}
 
+  /apply:
+    get:
+      operationId: getApplyStatus
+      tags: [agent]
+      summary: The applied versions, and the version of each node.
+      responses:
+        "200":
+          description: Without an `apply` section, it has only `enabled`.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [enabled]
+                additionalProperties: false
+                properties:
+                  enabled: {type: boolean}
+                  cluster: {type: string, description: The ID that a statement must name.}
+                  version: {type: integer, description: The newest that was agreed on.}
+                  hash: {type: string, description: "Of that version: the SHA-256 of its statement followed by its signature."}
+                  signers: {type: array, description: The fingerprints of the accepted keys., items: {type: string}}
+                  nodes: {type: array, items: {$ref: "#/components/schemas/ApplyNode"}}
+                  versions:
+                    type: array
+                    description: At most 20, the newest first.
+                    items:
+                      type: object
+                      required: [version, time, key, statement, signature]
+                      additionalProperties: false
+                      properties:
+                        version: {type: integer}
+                        time: {$ref: "#/components/schemas/Instant"}
+                        key: {type: string, description: The fingerprint of the signer's key.}
+                        signer: {type: string, description: The comment of that key.}
+                        note: {type: string}
+                        statement: {type: string}
+                        signature: {type: string}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/TooMany"}
+    post:
+      operationId: apply
+      tags: [agent]
+      summary: Switch all nodes to a signed version.
+      description: The status is also 403 if the key is not a signer, or if the statement names another cluster.
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Bundle"}}}}
+      responses:
+        "200": {description: It was committed., content: {application/json: {schema: {$ref: "#/components/schemas/ApplyResult"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "409": {$ref: "#/components/responses/Conflict", description: "It is not the next version, or the agent has no `apply` section."}
+        "422": {description: A node rejects it; nothing has changed., content: {application/json: {schema: {$ref: "#/components/schemas/ApplyResult"}}}}
+        "503": {$ref: "#/components/responses/Unavailable", description: No majority answers. The text says whether it may have been committed.}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/TooMany"}
+
+  /apply/versions/{version}:
+    get:
+      operationId: getBundle
+      tags: [agent]
+      summary: A kept version with its files. Needs the scope admin.
+      parameters:
+        - {name: version, in: path, required: true, schema: {type: integer, minimum: 1}}
+      responses:
+        "200": {description: The version., content: {application/json: {schema: {$ref: "#/components/schemas/Bundle"}}}}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/TooMany"}
+
   /reload:
     post:
       operationId: reload
@@ -1445,13 +1517,46 @@ components:
         message: {type: string}
         hint: {type: string}
         source: {type: string, description: "The line, with possible secrets masked."}
+    Bundle:
+      type: object
+      required: [statement, signature]
+      additionalProperties: false
+      properties:
+        statement:
+          type: string
+          description: >-
+            A JSON object with `cluster`, `version`, `previous` (the hash of the version before), `content` (the SHA-256
+            of the archive), `time`, `deadline` (at most ten minutes later) and an optional `note`.
+        signature: {type: string, description: "Of the statement, as `ssh-keygen -Y sign -n yacron2-apply` writes it."}
+        content: {type: string, description: "A tar archive of regular files with gzip, in base64. Optional if a kept version has the same."}
+    ApplyResult:
+      type: object
+      required: [applied, version, nodes]
+      additionalProperties: false
+      properties:
+        applied: {type: boolean}
+        version: {type: integer}
+        nodes: {type: array, items: {$ref: "#/components/schemas/ApplyNode"}}
+    ApplyNode:
+      type: object
+      required: [node, version]
+      additionalProperties: false
+      properties:
+        node: {type: string}
+        version: {type: integer, description: In effect; 0 if none or unknown.}
+        unreachable: {type: boolean}
+        behind: {type: boolean, description: It is not known to run the newest version.}
+        error: {type: string, description: "Why it does not, or why it rejects a new one."}
+        job_set_id: {$ref: "#/components/schemas/Fingerprint"}
+        errors: {type: array, items: {$ref: "#/components/schemas/Problem"}}
+        warnings: {type: array, items: {$ref: "#/components/schemas/Problem"}}
     ConfigStatus:
       type: object
       required: [state, trigger, at, loaded_at, job_set_id, jobs, reloads, failures, errors, warnings]
       additionalProperties: false
       properties:
         state: {type: string, enum: [loaded, failed]}
-        trigger: {type: string, enum: [start, signal, api, file, check]}
+        trigger: {type: string, enum: [start, signal, api, file, check, apply]}
         by: {type: string, description: "Who requested it through the API."}
         at: {$ref: "#/components/schemas/Instant"}
         loaded_at: {$ref: "#/components/schemas/Instant"}
@@ -1553,6 +1658,7 @@ components:
         by: {type: string, description: Who asked for a manual start.}
         notes: {type: array, items: {type: string}}
         retry_at: {$ref: "#/components/schemas/Instant"}
+        version: {type: integer, minimum: 1, description: Of the applied files that defined the job.}
         cpu_seconds: {type: number, minimum: 0, description: Processor time in user and system mode.}
         max_rss_bytes: {type: integer, minimum: 0, description: Peak memory of any single process of the run.}
         output_lines: {type: integer, minimum: 1, description: How many lines were captured. Absent if none were or if that is not known.}

@@ -154,6 +154,7 @@ func apiRun(r history.Run) api.Run {
 		Node:       r.Node,
 		By:         r.By,
 		Notes:      r.Notes,
+		Version:    r.Version,
 
 		RetryAt:     api.At(r.RetryAt),
 		MaxRSSBytes: r.MaxRSS,

@@ -2,7 +2,11 @@
 package tlscheck
 
 import (
+	"bytes"
+	"cmp"
+	"crypto/sha256"
 	"crypto/x509"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -103,6 +107,19 @@ func Expiry(certFile, caFile string) (own, authority time.Time) {
 		authority = slices.MinFunc(b.Certificates, byExpiry).NotAfter
 	}
 	return own, authority
+}
+
+// AuthorityID returns a short hash of the key of the oldest certificate in a CA file, or "" if it cannot be read.
+func AuthorityID(caFile string) string {
+	b, err := readBundle(caFile)
+	if err != nil || len(b.Certificates) == 0 {
+		return ""
+	}
+	oldest := slices.MinFunc(b.Certificates, func(a, b *x509.Certificate) int {
+		return cmp.Or(a.NotBefore.Compare(b.NotBefore), bytes.Compare(a.Raw, b.Raw))
+	})
+	sum := sha256.Sum256(oldest.RawSubjectPublicKeyInfo)
+	return "ca-" + hex.EncodeToString(sum[:12])
 }
 
 func readBundle(path string) (*pki.Bundle, error) {

@@ -38,6 +38,7 @@ type Run struct {
 	FailReason string    `json:"fail_reason,omitempty"` // "" on success
 	RetryAt    time.Time `json:"retry_at,omitzero"`     // of the next attempt; zero: none follows
 	Notes      []string  `json:"notes,omitempty"`
+	Version    int64     `json:"version,omitempty"` // of the applied files that defined the job; 0: the host did
 
 	UserCPU   time.Duration `json:"user_cpu,omitempty"`
 	SystemCPU time.Duration `json:"system_cpu,omitempty"`

@@ -1,0 +1,124 @@
+package agent
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+
+	"github.com/yacron2/yacron2/agent/apply"
+	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/agent/tlscheck"
+	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/scheduler"
+)
+
+// errApplyNeedsDataDir rejects an apply section. Versions in memory would be lost when all nodes restart.
+var errApplyNeedsDataDir = errors.New("apply needs a data directory: set dataDir or -data-dir, and restart the agent")
+
+// storedFiles returns the applied files in a data directory. Other accounts than the agent's can check the host's
+// own files without them.
+func storedFiles(dataDir string) (*config.Bundle, error) {
+	files, err := apply.Stored(dataDir)
+	if errors.Is(err, fs.ErrPermission) {
+		return nil, nil
+	}
+	return files, err
+}
+
+// loadAtStart is Load for a new agent. If only the applied files keep the configuration from loading, it returns
+// one without them beside the errors: the version that repairs them can reach a running agent only.
+func loadAtStart(opts Options) (*config.Config, config.Diagnostics) {
+	s, applied := sources(opts), false
+	s.Applied = func(dataDir string) (*config.Bundle, error) {
+		files, err := apply.Stored(dataDir)
+		applied = files != nil || err != nil
+		return files, err
+	}
+	cfg, diags := config.Load(s)
+	if cfg == nil && applied {
+		s.Applied = nil
+		cfg, _ = config.Load(s)
+	}
+	return cfg, diags
+}
+
+// loadWith is Load for a running agent, with some applied files. See config.Sources for trial.
+func (a *Agent) loadWith(files func() (*config.Bundle, error), trial bool) (*config.Config, config.Diagnostics) {
+	s := sources(a.opts)
+	s.Applied, s.Trial = func(string) (*config.Bundle, error) { return files() }, trial
+	return config.Load(s)
+}
+
+// applyLink connects package apply to the other parts of the agent.
+type applyLink struct{ *Agent }
+
+func (a applyLink) dependencies() apply.Config {
+	return apply.Config{
+		DataDir: a.dataInUse, Logger: a.logs.Root.Named("apply"), Settings: a.settings, Name: a.node, Current: a.config.Load,
+		ClusterID: a.clusterID, Peers: a.peers, Ask: a.askPeer,
+		Try: func(files *config.Bundle) (*config.Config, config.Diagnostics) {
+			return a.loadWith(func() (*config.Bundle, error) { return files, nil }, true)
+		},
+		Reload: func(ctx context.Context) error { return a.reloadFor(ctx, TriggerApply) },
+	}
+}
+
+func (a applyLink) clusterID() (shared, derived string) {
+	if c := a.config.Load().Cluster; c != nil && c.Gossip != nil {
+		derived = tlscheck.AuthorityID(c.Gossip.CAFile)
+	}
+	return "", derived
+}
+
+func (a applyLink) peers() (peers []apply.Peer, majority int) {
+	view := a.coordination.View()
+	if view == nil {
+		if a.config.Load().Cluster != nil {
+			return nil, 2 // more than this node, while its cluster does not run
+		}
+		return nil, 1
+	}
+	for _, p := range view.Peers() {
+		if p.Status != election.StatusSelf && p.Status != election.StatusConflict {
+			peers = append(peers, apply.Peer{Name: cmp.Or(p.NodeName, p.Host), Reachable: p.Status.Fresh()})
+		}
+	}
+	return peers, view.Quorum()
+}
+
+func (a applyLink) askPeer(ctx context.Context, node string, q apply.Request) (apply.Reply, error) {
+	out, err := a.ask(ctx, node, peerRequest{Apply: &q})
+	switch {
+	case err != nil:
+		return apply.Reply{}, err
+	case out.Apply != nil:
+		return *out.Apply, nil
+	case q.Read || q.Commit != "":
+		return apply.Reply{}, fmt.Errorf("node %s runs a version that cannot apply", node)
+	}
+	return apply.Reply{Error: "it runs a version of yacron2 that cannot apply"}, nil
+}
+
+// catchUp puts the agreed version into effect during Start. It releases change meanwhile, for the reload.
+func (a applyLink) catchUp(ctx context.Context) error {
+	if a.opts.Handover == nil { // an upgrade in place has missed nothing, and has running jobs to attend to
+		a.change.Unlock()
+		a.applied.CatchUp(ctx)
+		a.change.Lock()
+	}
+	if a.stopped {
+		return scheduler.ErrStopping
+	}
+	a.applied.Start()
+	return nil
+}
+
+// switching is a coordinator whose view does not change while the nodes switch to a new version.
+type switching struct {
+	scheduler.Coordinator
+	applied *apply.Node
+}
+
+func (s switching) View() *election.View { return s.applied.View(s.Coordinator.View()) }

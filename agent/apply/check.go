@@ -1,0 +1,135 @@
+package apply
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/yacron2/yacron2/agent/bundle"
+	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/api"
+)
+
+const (
+	// checkLimit is how long the check on all nodes may take.
+	checkLimit = 25 * time.Second
+	// clockTolerance is how far the signer's clock may be ahead.
+	clockTolerance = 5 * time.Minute
+
+	maxChecks   = 8    // at a time, on one node
+	maxProblems = 20   // of each severity in a Reply
+	maxSums     = 1000 // jobs in a Reply
+)
+
+// checks holds the checks that other nodes have asked for. One can take longer than a request may.
+type checks struct {
+	mu      sync.Mutex
+	running map[string]*check // by the hash of the version
+	trial   sync.Mutex        // held during a trial load, which takes much memory
+}
+
+type check struct {
+	done  chan struct{}
+	reply Reply
+	began time.Time
+}
+
+// admit checks what can be known of a new version without its files.
+func (n *Node) admit(b api.Bundle) (version, error) {
+	s, err := bundle.Parse(b)
+	if err != nil {
+		return version{}, fmt.Errorf("%w: %w", ErrInvalid, err)
+	}
+	v, err := n.trust(s)
+	if err != nil {
+		return v, err
+	}
+	return v, inTime(s)
+}
+
+// inTime checks the deadline of a version.
+func inTime(s *bundle.Signed) error {
+	switch now := time.Now().UTC(); {
+	case now.After(s.Deadline):
+		return fmt.Errorf("%w: its signature expired at %s, and it is %s here", ErrInvalid, s.Deadline.Format(time.RFC3339), now.Format(time.RFC3339))
+	case s.Time.Sub(now) > clockTolerance:
+		return fmt.Errorf("%w: it was signed at %s, and it is only %s here: check the clocks", ErrInvalid, s.Time.Format(time.RFC3339), now.Format(time.RFC3339))
+	}
+	return nil
+}
+
+// awaitCheck begins the check of a version unless it is under way, and waits for it until ctx ends.
+func (n *Node) awaitCheck(ctx context.Context, b api.Bundle, from string) Reply {
+	v, err := n.admit(b)
+	if err == nil {
+		err = n.follows(v.Signed)
+	}
+	if err != nil {
+		return Reply{Error: err.Error()}
+	}
+	all := &n.checks
+	all.mu.Lock()
+	maps.DeleteFunc(all.running, func(_ string, c *check) bool { return time.Since(c.began) > checkLimit })
+	c := all.running[v.Hash]
+	if c == nil && len(all.running) < maxChecks {
+		c = &check{done: make(chan struct{}), began: time.Now()}
+		all.running[v.Hash] = c
+		n.spawn(func() {
+			defer close(c.done)
+			c.reply = n.check(v, from)
+		})
+	}
+	all.mu.Unlock()
+	if c == nil {
+		return Reply{Pending: true}
+	}
+	select {
+	case <-ctx.Done():
+		return Reply{Pending: true}
+	case <-c.done:
+	}
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	delete(all.running, v.Hash)
+	return c.reply
+}
+
+// check stores a trusted version and loads it on trial.
+func (n *Node) check(v version, from string) Reply {
+	ctx, cancel := context.WithTimeout(n.ctx, checkLimit)
+	defer cancel()
+	archive, err := n.store(ctx, v, []string{from})
+	if err != nil {
+		return Reply{Error: err.Error()}
+	}
+	n.checks.trial.Lock()
+	defer n.checks.trial.Unlock()
+	files, err := v.Unpack(archive)
+	if err != nil {
+		return Reply{Error: err.Error()}
+	}
+	cfg, diags := n.cfg.Try(files)
+	r := Reply{Errors: problems(diags.Errors(), ""), Warnings: problems(diags.Warnings(), files.Name)}
+	if diags.HasErrors() {
+		r.Error = "the configuration would not be valid"
+		return r
+	}
+	if r.JobSetID = cfg.JobSetID; len(cfg.Jobs) <= maxSums {
+		r.Sums = config.Sums(cfg.Jobs)
+	}
+	n.window.open(time.Now(), n.cfg.Current().JobSetID, cfg.JobSetID)
+	return r
+}
+
+// problems converts the first diagnostics of the files whose names have a prefix.
+func problems(diags config.Diagnostics, prefix string) (list []api.Problem) {
+	for _, d := range diags {
+		if strings.HasPrefix(d.File, prefix) && len(list) < maxProblems {
+			list = append(list, api.Problem{File: d.File, Line: d.Line, Column: d.Column, Job: d.Job, Key: d.Key, Message: d.Message, Hint: d.Hint, Source: d.Source})
+		}
+	}
+	return list
+}

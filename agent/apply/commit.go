@@ -1,0 +1,224 @@
+package apply
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/yacron2/yacron2/agent/bundle"
+	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/store"
+)
+
+// How long the steps of Apply may take, besides checkLimit. Clients wait for a minute.
+const (
+	readLimit   = 5 * time.Second
+	commitLimit = 10 * time.Second
+	switchLimit = 10 * time.Second
+)
+
+// Apply checks a version on all reachable nodes, commits it, and waits until they have switched. A failed check is
+// no error. Nothing has changed after ErrDisabled, ErrInvalid, ErrUntrusted or ErrConflict; any other error says
+// whether something may have.
+func (n *Node) Apply(ctx context.Context, b api.Bundle) (api.ApplyResult, error) {
+	v, err := n.admit(b)
+	if err == nil {
+		err = n.succeedsHead(ctx, v.Signed)
+	}
+	if err == nil {
+		err = n.receive(v, b.Content)
+	}
+	if err != nil {
+		return api.ApplyResult{}, err
+	}
+	result := api.ApplyResult{Version: v.Version, Nodes: n.checkAll(ctx, v.Wire)}
+	checked := 0
+	for _, node := range result.Nodes {
+		if node.Error != "" {
+			if err := n.succeedsHead(ctx, v.Signed); errors.Is(err, ErrConflict) { // which is why the node has refused
+				return api.ApplyResult{}, err
+			}
+			return result, nil
+		}
+		if !node.Unreachable {
+			checked++
+		}
+	}
+	if _, majority := n.cfg.Peers(); checked < majority || ctx.Err() != nil {
+		return api.ApplyResult{}, fmt.Errorf("nothing has changed: %w", cmp.Or(ctx.Err(), errNoMajority))
+	}
+	if err := n.commit(v.Signed); err != nil {
+		return api.ApplyResult{}, err
+	}
+	result.Applied = true
+	n.awaitSwitch(ctx, &result)
+	return result, nil
+}
+
+// succeedsHead checks that a version is the next one.
+func (n *Node) succeedsHead(ctx context.Context, s *bundle.Signed) error {
+	ctx, cancel := context.WithTimeout(ctx, readLimit)
+	defer cancel()
+	var h head
+	var err error
+	repeat(ctx, func() bool {
+		if !n.hasMajority() {
+			err = errNoMajority
+			return true
+		}
+		h, err = n.readHead(ctx)
+		return err == nil
+	})
+	switch {
+	case err != nil:
+		return fmt.Errorf("nothing has changed: %w", err)
+	case !h.precedes(s):
+		return conflict(h)
+	}
+	return nil
+}
+
+func (h head) precedes(s *bundle.Signed) bool {
+	return s.Version == h.Version+1 && s.Previous == h.Hash
+}
+
+func conflict(h head) error { return fmt.Errorf("%w: the current one is %d", ErrConflict, h.Version) }
+
+// receive stores a version that a client has sent. Its archive may be that of a kept version instead.
+func (n *Node) receive(v version, archive []byte) (err error) {
+	if len(archive) == 0 {
+		archive, _ = n.shelf.archive(v.Signed) // the hash shows that it is missing
+	}
+	if len(archive) > bundle.MaxArchive {
+		return fmt.Errorf("%w: %w", ErrInvalid, config.ErrBundleSize)
+	}
+	if _, err := v.Unpack(archive); err != nil {
+		return fmt.Errorf("%w: %w", ErrInvalid, err)
+	}
+	if err := n.shelf.put(v, archive); err != nil {
+		return fmt.Errorf("nothing has changed: %w", err)
+	}
+	return nil
+}
+
+// checkAll has each reachable node check a version, and returns the results, that of this node first.
+func (n *Node) checkAll(ctx context.Context, b api.Bundle) []api.ApplyNode {
+	ctx, cancel := context.WithTimeout(ctx, checkLimit)
+	defer cancel()
+	peers, _ := n.cfg.Peers()
+	peers = slices.Insert(peers, 0, Peer{n.cfg.Name(), true})
+	nodes, sums := make([]api.ApplyNode, len(peers)), make([]config.JobSums, len(peers))
+	var asked sync.WaitGroup
+	for i, p := range peers {
+		asked.Go(func() {
+			var r Reply
+			var err error
+			repeat(ctx, func() bool {
+				if i == 0 {
+					r = n.awaitCheck(ctx, b, "")
+				} else if p.Reachable = slices.Contains(n.reachable(), p.Name); p.Reachable {
+					r, err = n.cfg.Ask(ctx, p.Name, Request{Check: &b, From: peers[0].Name})
+				}
+				return !p.Reachable || err == nil && !r.Pending
+			})
+			switch {
+			case !p.Reachable:
+				r = Reply{}
+			case err != nil:
+				r.Error = "it cannot be asked: " + err.Error()
+			case r.Pending:
+				r.Error = "its check has not ended within " + checkLimit.String()
+			}
+			sums[i] = r.Sums
+			nodes[i] = api.ApplyNode{Node: p.Name, Unreachable: !p.Reachable, Error: r.Error, JobSetID: r.JobSetID, Errors: r.Errors, Warnings: r.Warnings}
+		})
+	}
+	asked.Wait()
+	for i := range nodes {
+		if id := nodes[i].JobSetID; id != "" && nodes[0].JobSetID != "" && id != nodes[0].JobSetID {
+			nodes[i].Error = "it would have another job set than node " + nodes[0].Node + differing(sums[0], sums[i]) +
+				": compare the hosts' own jobs, the names in env_file, and the local time zones"
+		}
+	}
+	return nodes
+}
+
+// differing names some of the jobs that differ, for a message.
+func differing(a, b config.JobSums) string {
+	const most = 10
+	all := config.JobSums{}
+	maps.Copy(all, a)
+	maps.Copy(all, b)
+	names := slices.DeleteFunc(slices.Sorted(maps.Keys(all)), func(name string) bool { return a[name] == b[name] })
+	if len(names) == 0 || len(all) >= maxSums { // one of the nodes may have sent none
+		return ""
+	}
+	if len(names) > most {
+		names = append(names[:most], "…")
+	}
+	return " (in " + strings.Join(names, ", ") + ")"
+}
+
+// commit makes a checked version the agreed one. It goes on if the client disconnects.
+func (n *Node) commit(s *bundle.Signed) error {
+	ctx, cancel := context.WithTimeout(n.ctx, commitLimit)
+	defer cancel()
+	var h head
+	var err error
+	repeat(ctx, func() bool {
+		if h, err = n.swap(ctx, s); errors.Is(err, store.ErrNoStore) {
+			if r, ok := n.askAny(ctx, Request{Commit: s.Hash}); ok {
+				h, err = r.Agreed, nil
+				_ = n.cfg.Settings.Take(ctx, map[string][]byte{settingName: h.encode()}) // in a cluster it cannot fail
+			}
+		}
+		return err == nil
+	})
+	later, _ := n.shelf.get(h.Hash) // may follow an attempt whose result was lost
+	switch {
+	case err != nil:
+		return fmt.Errorf("it is not known whether version %d was applied; all nodes will have it, or none: %w", s.Version, err)
+	case h.Hash == s.Hash, later.Signed != nil && later.Previous == s.Hash:
+		return nil
+	case h.precedes(s):
+		return cmp.Or(inTime(s), ErrConflict)
+	}
+	return conflict(h)
+}
+
+// swap makes a version the head if it is the next one and in time, and returns the head after that.
+func (n *Node) swap(ctx context.Context, s *bundle.Signed) (head, error) {
+	value, err := n.setting().Update(ctx, func(value []byte) ([]byte, error) {
+		if decodeHead(value).precedes(s) && inTime(s) == nil {
+			return headOf(s).encode(), nil
+		}
+		return value, nil // it is written again, so that it is certainly stored
+	})
+	return decodeHead(value), err
+}
+
+// awaitSwitch waits until each reachable node runs the version or has failed to, and adds that to the result.
+func (n *Node) awaitSwitch(ctx context.Context, result *api.ApplyResult) {
+	waiting, cancel := context.WithTimeout(ctx, switchLimit)
+	defer cancel()
+	var nodes []api.ApplyNode
+	repeat(waiting, func() bool {
+		nodes, _ = n.survey(ctx)
+		return !slices.ContainsFunc(nodes, func(s api.ApplyNode) bool { return s.Version < result.Version && !s.Unreachable && s.Error == "" })
+	})
+	for i := range nodes {
+		s := &nodes[i]
+		s.Behind = s.Version < result.Version
+		if k := slices.IndexFunc(result.Nodes, func(checked api.ApplyNode) bool { return checked.Node == s.Node }); k >= 0 {
+			s.JobSetID, s.Warnings = result.Nodes[k].JobSetID, result.Nodes[k].Warnings
+		}
+	}
+	result.Nodes = nodes
+}

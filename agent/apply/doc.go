@@ -1,0 +1,18 @@
+// Package apply switches all nodes to a signed version of the jobs.
+//
+// # Path of a version
+//
+//	commit.go   the node that was asked has each reachable node check the version, and then commits it
+//	check.go    a node verifies the signature, fetches the archive, stores it, and loads it on trial
+//	head.go     the commit is one compare-and-swap of an agreed value, which names the version by its hash
+//	follow.go   each node learns that value, fetches what it lacks, and reloads
+//	switch.go   meanwhile the nodes count as having the same jobs
+//
+// The commit is the only step that decides anything. Before it, a majority has the version on disk. So after a
+// crash at any point, either no node switches, or each does as soon as it reaches the others.
+//
+// # Trust
+//
+// Other nodes and the agreed value only say which version to look for. A node loads a version only if a key in
+// its own file of signers has signed it for this cluster, and if it is higher than the one that the node has.
+package apply

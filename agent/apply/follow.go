@@ -1,0 +1,229 @@
+package apply
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/yacron2/yacron2/agent/bundle"
+	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/internal/notify"
+)
+
+// How long a starting node waits: for peers to connect, for a connected majority to answer, and for the archive.
+const (
+	connectWait  = time.Second
+	majorityWait = 10 * time.Second
+	fetchWait    = 30 * time.Second
+)
+
+// A version that could not be fetched or verified is tried again after a pause that grows between these.
+const retryMin, retryMax = 250 * time.Millisecond, 10 * time.Second
+
+// CatchUp puts the agreed version into effect, before the first job starts. Without a majority it returns within
+// seconds, and the node keeps its version.
+func (n *Node) CatchUp(ctx context.Context) {
+	if !n.enabled() {
+		return
+	}
+	began := time.Now()
+	reading, cancel := context.WithTimeout(ctx, majorityWait)
+	defer cancel()
+	var err error
+	repeat(reading, func() bool {
+		if !n.hasMajority() {
+			err = errNoMajority
+			return time.Since(began) > connectWait
+		}
+		_, err = n.readHead(reading)
+		return err == nil
+	})
+	if err != nil {
+		n.cfg.Logger.Warn("cannot ask a majority for the current version: running the last verified one", "version", n.cfg.Current().Version, "error", err)
+		return
+	}
+	fetching, cancel := context.WithTimeout(ctx, fetchWait)
+	defer cancel()
+	// The peers that have the version may be the last to connect.
+	repeat(fetching, func() bool { return !errors.Is(n.sync(fetching), errNotFetched) || time.Since(began) > majorityWait })
+}
+
+// Start follows the agreed version in the background.
+func (n *Node) Start() {
+	if current, _, _ := n.shelf.newest(); n.enabled() && current.Signed != nil && current.Version != n.cfg.Current().Version {
+		n.mu.Lock()
+		n.changed = true // the agent has started without it, and the reload will tell why
+		n.mu.Unlock()
+	}
+	n.spawn(func() {
+		var again <-chan time.Time
+		for pause := retryMin; ; {
+			select {
+			case <-n.ctx.Done():
+				return
+			case <-n.wake:
+			case <-again:
+			}
+			if n.enabled() && n.sync(n.ctx) != nil {
+				again, pause = time.After(pause), min(2*pause, retryMax)
+			} else if again, pause = nil, retryMin; n.enabled() {
+				n.fetchHistory(n.ctx)
+			}
+		}
+	})
+}
+
+// sync fetches the agreed version and puts it into effect. Only an error in fetching or verifying is returned: the
+// agent repeats a failed reload itself.
+func (n *Node) sync(ctx context.Context) error {
+	n.mu.Lock()
+	h := n.agreed
+	n.mu.Unlock()
+	err := n.adopt(ctx, h)
+
+	n.mu.Lock()
+	if err != nil && h == n.agreed && ctx.Err() == nil {
+		if n.failure == nil || n.failure.Error() != err.Error() {
+			n.cfg.Logger.Error("cannot get the current version; trying again", "version", h.Version, "error", err)
+		}
+		n.failure = err
+	}
+	changed := n.changed
+	n.changed = false
+	n.mu.Unlock()
+	if !changed {
+		return err
+	}
+	failure := n.cfg.Reload(context.WithoutCancel(ctx))
+	if diags, ok := errors.AsType[config.Diagnostics](failure); ok {
+		failure = diags[0] // the log has all
+	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if err == nil && h == n.agreed {
+		n.failure = failure
+	}
+	return err
+}
+
+// adopt makes the version that a head names the current one.
+func (n *Node) adopt(ctx context.Context, h head) error {
+	if current, _, damage := n.shelf.newest(); h.Version == 0 || damage == nil && current.Signed != nil && current.Hash == h.Hash {
+		return nil
+	}
+	s, from, err := n.find(ctx, h.Hash)
+	if err != nil {
+		return err
+	}
+	v, err := n.trust(s)
+	if err == nil {
+		err = n.follows(s)
+	}
+	if err == nil {
+		_, err = n.store(ctx, v, from)
+	}
+	if err != nil {
+		return err
+	}
+	return n.advance(v)
+}
+
+// advance makes a stored version the current one, unless that is the same or newer.
+func (n *Node) advance(v version) error {
+	n.moving.Lock()
+	defer n.moving.Unlock()
+	if current, _, damage := n.shelf.newest(); damage == nil && current.Signed != nil && current.Hash == v.Hash {
+		return nil
+	}
+	if err := n.follows(v.Signed); err != nil {
+		return err
+	}
+	files, err := n.shelf.unpack(v.Signed)
+	if err == nil {
+		err = n.shelf.advance(v, files)
+	}
+	if err != nil {
+		return err
+	}
+	n.cfg.Logger.Info("switching to a new version", "version", v.Version, "signer", v.signer, "key", v.Fingerprint(), "note", v.Note)
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.changed = true
+	notify.Send(n.wake)
+	return nil
+}
+
+var errNotFetched = errors.New("no reachable node has sent it")
+
+// find returns the statement of a version from the shelf or from another node, and the nodes to ask for its archive.
+func (n *Node) find(ctx context.Context, hash string) (s *bundle.Signed, from []string, err error) {
+	from = n.reachable()
+	if v, ok := n.shelf.get(hash); ok {
+		return v.Signed, from, nil
+	}
+	for i, node := range from {
+		if r, err := n.cfg.Ask(ctx, node, Request{Fetch: hash, Offset: -1}); err == nil && r.Bundle != nil {
+			if s, err := bundle.Parse(*r.Bundle); err == nil && s.Hash == hash {
+				return s, from[i:], nil
+			}
+		}
+	}
+	return nil, nil, errNotFetched
+}
+
+// store puts a version on the shelf, and returns its archive. Unless that is here, it tries some nodes for it.
+func (n *Node) store(ctx context.Context, v version, from []string) ([]byte, error) {
+	archive, err := n.shelf.archive(v.Signed)
+	if _, stored := n.shelf.get(v.Hash); err == nil && stored {
+		return archive, nil
+	} else if err != nil {
+		err = errNotFetched
+	}
+	for i := 0; err != nil && i < len(from); i++ {
+		if archive, err = n.download(ctx, from[i], v.Signed); err != nil {
+			err = fmt.Errorf("%w: node %s: %w", errNotFetched, from[i], err)
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+	return archive, n.shelf.put(v, archive)
+}
+
+// download fetches the archive of a version from a node.
+func (n *Node) download(ctx context.Context, node string, s *bundle.Signed) (archive []byte, err error) {
+	for len(archive) <= bundle.MaxArchive {
+		r, err := n.cfg.Ask(ctx, node, Request{Fetch: s.Hash, Offset: int64(len(archive))})
+		if err != nil {
+			return nil, err
+		}
+		if archive = append(archive, r.Chunk...); len(r.Chunk) < chunkSize {
+			break
+		}
+	}
+	if bundle.Hash(archive) != s.Content {
+		return nil, bundle.ErrContent
+	}
+	return archive, nil
+}
+
+// fetchHistory fetches the versions before the current one that this node has missed, until there is other work.
+// Each is vouched for by the hash in the next, so its signer may have been removed.
+func (n *Node) fetchHistory(ctx context.Context) {
+	for range keptVersions {
+		list := n.shelf.history()
+		if len(list) == 0 || len(list) == keptVersions || list[len(list)-1].Version == 1 || len(n.wake) > 0 {
+			return
+		}
+		s, from, err := n.find(ctx, list[len(list)-1].Previous)
+		section := n.cfg.Current().Apply
+		if err != nil || section == nil {
+			return
+		}
+		signer, _ := s.Among(section.Keys)
+		if _, err := n.store(ctx, version{s, signer.Name}, from); err != nil {
+			return
+		}
+	}
+}

@@ -1,0 +1,103 @@
+package apply
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"math/rand/v2"
+	"time"
+
+	"github.com/yacron2/yacron2/agent/bundle"
+	"github.com/yacron2/yacron2/internal/notify"
+	"github.com/yacron2/yacron2/store"
+)
+
+const settingName = "apply"
+
+// head is the agreed value: it names the current version of the cluster. It is zero before the first.
+type head struct {
+	Cluster string `json:"cluster"`
+	Version int64  `json:"version"`
+	Hash    string `json:"hash"`
+}
+
+func headOf(s *bundle.Signed) head { return head{s.Cluster, s.Version, s.Hash} }
+
+// decodeHead takes a value that cannot be read for none, so that it is replaced.
+func decodeHead(value []byte) (h head) {
+	if json.Unmarshal(value, &h) != nil {
+		return head{}
+	}
+	return h
+}
+
+func (h head) encode() []byte {
+	data, _ := json.Marshal(h) // strings and numbers cannot fail
+	return data
+}
+
+// keeper is the store.Keeper of the head.
+type keeper struct{ *Node }
+
+// Newest implements store.Keeper. A node that comes from another cluster does not impose its version.
+func (k keeper) Newest(stored []byte) []byte {
+	h := decodeHead(stored)
+	if own, _, _ := k.shelf.newest(); own.Signed != nil && (h.Version == 0 || h.Cluster == own.Cluster && h.Version < own.Version) {
+		return headOf(own.Signed).encode()
+	}
+	return stored
+}
+
+// Agreed implements store.Keeper. A version that this node has checked becomes its current one at once, because
+// that is the commit of a single agent.
+func (k keeper) Agreed(value []byte) error {
+	h := decodeHead(value)
+	if v, ok := k.shelf.get(h.Hash); ok && k.awaitsCommit(v) {
+		if err := k.advance(v); err != nil && k.cfg.Current().Cluster == nil {
+			return err
+		}
+	}
+	k.learn(h)
+	return nil
+}
+
+// awaitsCommit reports whether a stored version is a new one whose check still counts. So a signer that is removed
+// during the commit does not split the nodes.
+func (n *Node) awaitsCommit(v version) bool {
+	id, err := n.clusterID()
+	return err == nil && v.Cluster == id && time.Now().Before(v.Deadline) && n.follows(v.Signed) == nil
+}
+
+// learn notes the agreed head.
+func (n *Node) learn(h head) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if h != n.agreed {
+		n.agreed, n.failure = h, nil
+		n.window.close(time.Now())
+		notify.Send(n.wake)
+	}
+}
+
+// readHead returns the head that a majority has. A node without a vote takes the word of the others.
+func (n *Node) readHead(ctx context.Context) (head, error) {
+	value, err := n.setting().Update(ctx, nil)
+	if errors.Is(err, store.ErrNoStore) {
+		if r, ok := n.askAny(ctx, Request{Read: true}); ok {
+			return r.Agreed, n.cfg.Settings.Take(ctx, map[string][]byte{settingName: r.Agreed.encode()})
+		}
+	}
+	return decodeHead(value), err
+}
+
+// repeat calls try until it reports that it is done, or until ctx ends. The pauses are random, because nodes that
+// use the head at the same moment abort each other.
+func repeat(ctx context.Context, try func() (done bool)) {
+	for pause := 20 * time.Millisecond; !try(); pause = min(2*pause, 400*time.Millisecond) {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(pause/2 + rand.N(pause)): //nolint:gosec // no secret
+		}
+	}
+}

@@ -1,0 +1,214 @@
+package apply
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+
+	"github.com/hashicorp/go-hclog"
+	"golang.org/x/crypto/ssh"
+
+	"github.com/yacron2/yacron2/agent/bundle"
+	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/notify"
+	"github.com/yacron2/yacron2/store"
+)
+
+// Config holds the dependencies of a Node.
+type Config struct {
+	DataDir  string // "" only if no configuration has an apply section
+	Logger   hclog.Logger
+	Settings *store.Settings
+	Name     func() string         // of this node
+	Current  func() *config.Config // the configuration in effect
+
+	// ClusterID returns the ID that the members share, and one that follows from their CA. Each may be "".
+	ClusterID func() (shared, derived string)
+	// Peers returns the other nodes, and how many nodes are a majority, with this one.
+	Peers func() (peers []Peer, majority int)
+	// Ask passes a request to Node.Answer of another node.
+	Ask func(ctx context.Context, node string, q Request) (Reply, error)
+
+	// Try loads the host's files with those of a version, without putting them into effect.
+	Try func(*config.Bundle) (*config.Config, config.Diagnostics)
+	// Reload loads the host's files with those of Node.Files, and puts them into effect.
+	Reload func(context.Context) error
+}
+
+// Peer is another node.
+type Peer struct {
+	Name      string // its address while the name is unknown
+	Reachable bool
+}
+
+// Node is one agent's part in applying versions. It is idle without an apply section. Its methods are safe for
+// concurrent use.
+type Node struct {
+	cfg     Config
+	shelf   *shelf
+	setting func() *store.Setting
+	checks  checks
+	window  window
+
+	ctx     context.Context
+	cancel  context.CancelFunc
+	workers sync.WaitGroup
+	wake    chan struct{}
+	moving  sync.Mutex // held while the current version is replaced
+
+	mu      sync.Mutex
+	agreed  head  // the newest that is known
+	failure error // why that is not in effect
+	changed bool  // the current version has changed since the last Reload
+}
+
+// New reads the stored versions. Stop must be called.
+func New(cfg Config) *Node {
+	n := &Node{cfg: cfg, shelf: openShelf(cfg.DataDir), wake: make(chan struct{}, 1)}
+	n.checks.running = map[string]*check{}
+	n.ctx, n.cancel = context.WithCancel(context.Background())
+	n.setting = sync.OnceValue(func() *store.Setting { return cfg.Settings.Keep(settingName, keeper{n}) })
+	if current, _, _ := n.shelf.newest(); current.Signed != nil {
+		n.agreed = headOf(current.Signed)
+	}
+	return n
+}
+
+// Stop ends all work in the background, and waits for it. It returns nil.
+func (n *Node) Stop(context.Context) error {
+	n.mu.Lock()
+	n.cancel()
+	n.mu.Unlock()
+	n.workers.Wait()
+	return nil
+}
+
+// spawn runs f in the background, unless the Node has stopped.
+func (n *Node) spawn(f func()) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.ctx.Err() == nil {
+		n.workers.Go(f)
+	}
+}
+
+// Configured is called after a configuration was put into effect. It may have other signers.
+func (n *Node) Configured() {
+	if n.enabled() {
+		n.setting()
+		notify.Send(n.wake)
+	}
+}
+
+func (n *Node) enabled() bool { return n.cfg.Current().Apply != nil }
+
+// Files returns the files of the current version, or nil before the first.
+func (n *Node) Files() (*config.Bundle, error) {
+	_, files, err := n.shelf.newest()
+	return files, err
+}
+
+// clusterID returns the ID that a version must name. It never comes from another node's version.
+func (n *Node) clusterID() (string, error) {
+	var configured, stored string
+	if section := n.cfg.Current().Apply; section != nil {
+		configured = section.Cluster
+	}
+	if current, _, _ := n.shelf.newest(); current.Signed != nil {
+		stored = current.Cluster // so the ID outlives a CA
+	}
+	shared, derived := n.cfg.ClusterID()
+	if id := cmp.Or(configured, shared, stored, derived); id != "" {
+		return id, nil
+	}
+	return n.shelf.id()
+}
+
+// The kinds of errors of Node.Apply and Node.Bundle.
+var (
+	ErrDisabled  = errors.New("this node has no apply section")
+	ErrInvalid   = errors.New("invalid version")
+	ErrUntrusted = errors.New("untrusted version")
+	ErrConflict  = errors.New("another version was applied meanwhile")
+	ErrUnknown   = errors.New("this node does not keep that version")
+)
+
+// trust checks that a version was signed for this cluster by one of this node's signers.
+func (n *Node) trust(s *bundle.Signed) (version, error) {
+	section := n.cfg.Current().Apply
+	if section == nil {
+		return version{}, ErrDisabled
+	}
+	id, err := n.clusterID()
+	switch signer, known := s.Among(section.Keys); {
+	case err != nil:
+		return version{}, err
+	case section.Unsafe != "":
+		return version{}, fmt.Errorf("%w: no signer is accepted while others can add keys: %s", ErrUntrusted, section.Unsafe)
+	case !known:
+		return version{}, fmt.Errorf("%w: the key %s is not in %s", ErrUntrusted, s.Fingerprint(), section.Signers)
+	case s.Cluster != id:
+		return version{}, fmt.Errorf("%w: it is signed for the cluster %q, and this node is in %q: if that is the same cluster, set apply.cluster on all nodes",
+			ErrUntrusted, s.Cluster, id)
+	default:
+		return version{s, signer.Name}, nil
+	}
+}
+
+// follows checks that a trusted version may come after the current one.
+func (n *Node) follows(s *bundle.Signed) error {
+	const fix = "if this node has a version that the cluster has lost, stop it and remove "
+	switch current, _, _ := n.shelf.newest(); {
+	case current.Signed == nil || current.Hash == s.Hash || current.Cluster != s.Cluster:
+	case s.Version <= current.Version:
+		return fmt.Errorf("this node has version %d, and never goes back; %s%s", current.Version, fix, n.shelf.dir)
+	case s.Version == current.Version+1 && s.Previous != current.Hash:
+		return fmt.Errorf("version %d follows another version %d than this node has; %s%s", s.Version, current.Version, fix, n.shelf.dir)
+	}
+	return nil
+}
+
+// Status returns the kept versions, and asks each reachable node for its state.
+func (n *Node) Status(ctx context.Context) (api.ApplyStatus, error) {
+	section := n.cfg.Current().Apply
+	if section == nil {
+		return api.ApplyStatus{}, nil
+	}
+	id, err := n.clusterID()
+	out := api.ApplyStatus{Enabled: true, Cluster: id}
+	var newest head
+	out.Nodes, newest = n.survey(ctx)
+	out.Version, out.Hash = newest.Version, newest.Hash
+	for _, signer := range section.Keys {
+		out.Signers = append(out.Signers, ssh.FingerprintSHA256(signer.Key))
+	}
+	for _, v := range n.shelf.history() {
+		out.Versions = append(out.Versions, api.AppliedVersion{
+			Version: v.Version, Time: api.At(v.Time), Key: v.Fingerprint(), Signer: v.signer, Note: v.Note, Bundle: v.Wire,
+		})
+	}
+	return out, err
+}
+
+// Bundle returns a kept version with its archive, or ErrUnknown.
+func (n *Node) Bundle(number int64) (b api.Bundle, err error) {
+	for _, v := range n.shelf.history() {
+		if v.Version == number && n.enabled() {
+			b = v.Wire
+			b.Content, err = n.shelf.archive(v.Signed)
+			return b, err
+		}
+	}
+	return b, ErrUnknown
+}
+
+// Trouble says why this node does not run the agreed version, or returns "".
+func (n *Node) Trouble() string {
+	if s := n.state(); s.Error != "" && n.enabled() {
+		return fmt.Sprintf("version %d of the applied jobs is not in effect: %s", s.Agreed.Version, s.Error)
+	}
+	return ""
+}

@@ -1,0 +1,165 @@
+package apply
+
+import (
+	"context"
+	"errors"
+	"io"
+	"os"
+	"sync"
+	"time"
+
+	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/api"
+)
+
+const (
+	// chunkSize is how many bytes of an archive fit into one reply.
+	chunkSize = 512 << 10
+	// answerLimit is how long a node works on a request before it replies. The other waits longer.
+	answerLimit = 2 * time.Second
+)
+
+// Request is a request to another node. The zero value asks for its state.
+type Request struct {
+	Check *api.Bundle `json:"check,omitempty"` // check this version, whose archive is on the node From
+	From  string      `json:"from,omitempty"`
+
+	Fetch  string `json:"fetch,omitempty"`  // send the archive of the version with this hash
+	Offset int64  `json:"offset,omitempty"` // from this byte; negative: its statement instead
+
+	// These come from a node without a vote.
+	Read   bool   `json:"read,omitempty"`   // read the head from a majority
+	Commit string `json:"commit,omitempty"` // commit the checked version with this hash, and send the head after that
+}
+
+// Reply is the response to a Request.
+type Reply struct {
+	Version int64  `json:"version,omitempty"` // in effect
+	Agreed  head   `json:"agreed,omitzero"`
+	Error   string `json:"error,omitempty"` // why Agreed is not in effect, or why a checked version is rejected
+
+	Pending  bool           `json:"pending,omitempty"` // the check is not finished: ask again
+	JobSetID string         `json:"job_set_id,omitempty"`
+	Sums     config.JobSums `json:"sums,omitempty"` // absent if there are too many
+	Errors   []api.Problem  `json:"errors,omitempty"`
+	Warnings []api.Problem  `json:"warnings,omitempty"`
+
+	Bundle *api.Bundle `json:"bundle,omitempty"`
+	Chunk  []byte      `json:"chunk,omitempty"` // shorter than chunkSize at the end
+}
+
+// Answer handles a request from another node, within a few seconds.
+func (n *Node) Answer(q Request) (r Reply, err error) {
+	ctx, cancel := context.WithTimeout(n.ctx, answerLimit)
+	defer cancel()
+	switch {
+	case !n.enabled() && (q.Read || q.Commit != ""):
+		return r, ErrDisabled
+	case !n.enabled():
+		return Reply{Error: ErrDisabled.Error()}, nil
+	case q.Check != nil:
+		return n.awaitCheck(ctx, *q.Check, q.From), nil
+	case q.Fetch != "":
+		return n.send(q.Fetch, q.Offset)
+	case q.Read:
+		value, err := n.setting().Update(ctx, nil)
+		return Reply{Agreed: decodeHead(value)}, err
+	case q.Commit != "":
+		v, ok := n.shelf.get(q.Commit)
+		if !ok {
+			return r, ErrUnknown
+		}
+		r.Agreed, err = n.swap(ctx, v.Signed)
+		return r, err
+	}
+	return n.state(), nil
+}
+
+// state returns what this node runs and what it should.
+func (n *Node) state() Reply {
+	r := Reply{Version: n.cfg.Current().Version}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	r.Agreed = n.agreed
+	// A reload that failed may have succeeded since.
+	current, _, damage := n.shelf.newest()
+	if inEffect := damage == nil && current.Signed != nil && current.Hash == n.agreed.Hash && current.Version == r.Version; !inEffect && n.failure != nil {
+		r.Error = n.failure.Error()
+	}
+	return r
+}
+
+// send returns a version's statement, or a chunk of its archive.
+func (n *Node) send(hash string, offset int64) (Reply, error) {
+	v, ok := n.shelf.get(hash)
+	switch {
+	case !ok:
+		return Reply{}, ErrUnknown
+	case offset < 0:
+		return Reply{Bundle: &v.Wire}, nil
+	}
+	f, err := os.Open(n.shelf.path(v.Content + archiveSuffix))
+	if err != nil {
+		return Reply{}, err
+	}
+	defer f.Close()
+	chunk, err := io.ReadAll(io.NewSectionReader(f, offset, chunkSize))
+	return Reply{Chunk: chunk}, err
+}
+
+// reachable returns the names of the other nodes that can be asked.
+func (n *Node) reachable() (names []string) {
+	peers, _ := n.cfg.Peers()
+	for _, p := range peers {
+		if p.Reachable {
+			names = append(names, p.Name)
+		}
+	}
+	return names
+}
+
+var errNoMajority = errors.New("this node does not reach a majority")
+
+func (n *Node) hasMajority() bool {
+	_, majority := n.cfg.Peers()
+	return 1+len(n.reachable()) >= majority
+}
+
+// askAny returns the reply of the first node that can answer.
+func (n *Node) askAny(ctx context.Context, q Request) (Reply, bool) {
+	for _, node := range n.reachable() {
+		if r, err := n.cfg.Ask(ctx, node, q); err == nil {
+			return r, true
+		}
+	}
+	return Reply{}, false
+}
+
+// survey returns the state of each node, this one first, and the newest head that one of them knows.
+func (n *Node) survey(ctx context.Context) (nodes []api.ApplyNode, newest head) {
+	ctx, cancel := context.WithTimeout(ctx, answerLimit)
+	defer cancel()
+	peers, _ := n.cfg.Peers()
+	nodes, replies := make([]api.ApplyNode, 1+len(peers)), make([]Reply, 1+len(peers))
+	nodes[0].Node, replies[0] = n.cfg.Name(), n.state()
+	var asked sync.WaitGroup
+	for i, p := range peers {
+		if nodes[i+1] = (api.ApplyNode{Node: p.Name, Unreachable: !p.Reachable}); p.Reachable {
+			asked.Go(func() {
+				var err error
+				replies[i+1], err = n.cfg.Ask(ctx, p.Name, Request{})
+				nodes[i+1].Unreachable = err != nil
+			})
+		}
+	}
+	asked.Wait()
+	for _, r := range replies {
+		if r.Agreed.Version > newest.Version && (newest.Version == 0 || r.Agreed.Cluster == newest.Cluster) {
+			newest = r.Agreed
+		}
+	}
+	for i, r := range replies {
+		nodes[i].Version, nodes[i].Error, nodes[i].Behind = r.Version, r.Error, r.Version != newest.Version || r.Error != ""
+	}
+	return nodes, newest
+}

@@ -1,0 +1,219 @@
+package apply
+
+import (
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/yacron2/yacron2/agent/bundle"
+	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/pki"
+)
+
+const (
+	// keptVersions is how many versions a node keeps, with the current one.
+	keptVersions = 20
+	// keptCandidates is how long after its deadline a version is kept that may have been committed unnoticed.
+	keptCandidates = 24 * time.Hour
+)
+
+// The files in the directory of a shelf.
+const (
+	currentFile     = "current" // the hash of the current version
+	idFile          = "id"      // the cluster ID of a single agent
+	statementSuffix = ".json"   // after the hash of a version
+	archiveSuffix   = ".tar.gz" // after the hash of an archive
+)
+
+// version is a version on a shelf.
+type version struct {
+	*bundle.Signed
+	signer string // the comment of its key when it was stored
+}
+
+// storedVersion is the content of a version's file.
+type storedVersion struct {
+	api.Bundle
+	Signer string `json:"signer,omitempty"`
+}
+
+// shelf keeps verified versions in a directory, which it creates when it first writes. Its methods are safe for
+// concurrent use.
+type shelf struct {
+	dir string
+
+	mu       sync.Mutex
+	versions map[string]version // by hash
+	current  version            // the newest agreed one that is here; zero: none
+	files    *config.Bundle     // of current
+	damage   error              // why current could not be read
+}
+
+// openShelf reads the versions in a data directory. It skips damaged ones, which other nodes can replace.
+func openShelf(dataDir string) *shelf {
+	s := &shelf{dir: filepath.Join(dataDir, "apply"), versions: map[string]version{}}
+	if dataDir == "" {
+		return s
+	}
+	entries, _ := os.ReadDir(s.dir) // reading currentFile reports the error
+	for _, e := range entries {
+		var stored storedVersion
+		if !strings.HasSuffix(e.Name(), statementSuffix) {
+			continue
+		}
+		if data, err := os.ReadFile(s.path(e.Name())); err != nil || json.Unmarshal(data, &stored) != nil {
+			continue
+		}
+		if signed, err := bundle.Parse(stored.Bundle); err == nil {
+			s.versions[signed.Hash] = version{signed, stored.Signer}
+		}
+	}
+	hash, err := os.ReadFile(s.path(currentFile))
+	if errors.Is(err, fs.ErrNotExist) {
+		return s
+	}
+	if s.current = s.versions[strings.TrimSpace(string(hash))]; err == nil && s.current.Signed == nil {
+		err = errors.New("its statement is missing or damaged")
+	}
+	if err == nil {
+		s.files, err = s.unpack(s.current.Signed)
+	}
+	if err != nil {
+		s.damage = fmt.Errorf("the applied version in %s cannot be read: %w", s.dir, err)
+	}
+	return s
+}
+
+// Stored returns the files of the current version in a data directory, or nil if there is none. It is for commands
+// that run beside the agent.
+func Stored(dataDir string) (*config.Bundle, error) {
+	_, files, err := openShelf(dataDir).newest()
+	return files, err
+}
+
+func (s *shelf) path(name string) string { return filepath.Join(s.dir, name) }
+
+func (s *shelf) write(name string, data []byte) error {
+	if err := os.MkdirAll(s.dir, 0o700); err != nil {
+		return err
+	}
+	return pki.WriteFile(s.path(name), data, 0o600)
+}
+
+// newest returns the current version with its files, or why they cannot be read. All are zero before the first.
+func (s *shelf) newest() (version, *config.Bundle, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.current, s.files, s.damage
+}
+
+// get returns a version by its hash.
+func (s *shelf) get(hash string) (version, bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	v, ok := s.versions[hash]
+	return v, ok
+}
+
+// archive returns the archive of a version, if this or another version has brought it.
+func (s *shelf) archive(v *bundle.Signed) ([]byte, error) {
+	data, err := os.ReadFile(s.path(v.Content + archiveSuffix))
+	if err == nil && bundle.Hash(data) != v.Content {
+		return nil, bundle.ErrContent
+	}
+	return data, err
+}
+
+func (s *shelf) unpack(v *bundle.Signed) (*config.Bundle, error) {
+	archive, err := s.archive(v)
+	if err != nil {
+		return nil, err
+	}
+	return v.Unpack(archive)
+}
+
+// put stores a version durably.
+func (s *shelf) put(v version, archive []byte) error {
+	data, err := json.Marshal(storedVersion{v.Wire, v.signer})
+	if err != nil {
+		return err
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.prune()
+	if err := s.write(v.Content+archiveSuffix, archive); err != nil {
+		return err
+	}
+	if err := s.write(v.Hash+statementSuffix, data); err != nil {
+		return err
+	}
+	s.versions[v.Hash] = v
+	return nil
+}
+
+// advance durably makes a stored version the current one.
+func (s *shelf) advance(v version, files *config.Bundle) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if err := s.write(currentFile, []byte(v.Hash+"\n")); err != nil {
+		return err
+	}
+	s.current, s.files, s.damage = v, files, nil
+	s.prune()
+	return nil
+}
+
+// history returns the current version and those before it, up to the first that is missing.
+func (s *shelf) history() []version {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.chain()
+}
+
+func (s *shelf) chain() (list []version) {
+	for v := s.current; v.Signed != nil && len(list) < keptVersions; v = s.versions[v.Previous] {
+		list = append(list, v)
+	}
+	return list
+}
+
+// prune removes the versions that are too old or can no longer be committed, and what a crash has left.
+func (s *shelf) prune() {
+	keep := map[string]bool{currentFile: true, idFile: true}
+	for _, v := range s.chain() {
+		keep[v.Hash+statementSuffix] = true
+	}
+	for hash, v := range s.versions {
+		passed := s.current.Signed != nil && v.Cluster == s.current.Cluster && v.Version <= s.current.Version
+		if keep[hash+statementSuffix] || s.damage != nil || !passed && time.Since(v.Deadline) < keptCandidates {
+			keep[hash+statementSuffix], keep[v.Content+archiveSuffix] = true, true
+		} else {
+			delete(s.versions, hash)
+		}
+	}
+	entries, _ := os.ReadDir(s.dir) // what is not removed now is removed the next time
+	for _, e := range entries {
+		if !keep[e.Name()] {
+			_ = os.Remove(s.path(e.Name()))
+		}
+	}
+}
+
+// id returns a random ID that lasts as long as the directory.
+func (s *shelf) id() (string, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if text, err := os.ReadFile(s.path(idFile)); !errors.Is(err, fs.ErrNotExist) {
+		return strings.TrimSpace(string(text)), err
+	}
+	id := strings.ToLower(rand.Text())
+	return id, s.write(idFile, []byte(id+"\n"))
+}

@@ -1,0 +1,94 @@
+package apply
+
+import (
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/yacron2/yacron2/election"
+)
+
+// How long the job sets of a switch count as one: after the check if no commit follows, and after the commit.
+const (
+	windowAfterCheck  = time.Minute
+	windowAfterCommit = 10 * time.Second
+)
+
+// window is the time in which the nodes switch from one job set to another.
+//
+// They cannot do so at the same instant, and the election takes nodes with different job sets for drifted. It would
+// move the jobs between them, and each node without a quorum would run PreferLeader jobs by itself. So within the
+// window the election does not see the difference: each job keeps its owner, which reloads like a single agent.
+type window struct {
+	mu    sync.Mutex
+	sets  []string // job-set IDs
+	until time.Time
+
+	real, joined *election.View // the last argument and result of View
+}
+
+// open adds job sets to the window, or begins a new one.
+func (w *window) open(now time.Time, sets ...string) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if now.After(w.until) {
+		w.sets = nil
+	}
+	w.sets = slices.Compact(slices.Sorted(slices.Values(append(sets, w.sets...))))
+	w.until, w.real = now.Add(windowAfterCheck), nil
+}
+
+// close ends the window soon, so that a node that cannot switch counts as drifted.
+func (w *window) close(now time.Time) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if end := now.Add(windowAfterCommit); end.Before(w.until) {
+		w.until = end
+	}
+}
+
+// View returns the view by which the jobs are assigned to the nodes. Except during a switch, that is v.
+func (n *Node) View(v *election.View) *election.View { return n.window.view(time.Now(), v) }
+
+func (w *window) view(now time.Time, v *election.View) *election.View {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if now.After(w.until) || v == nil || !slices.Contains(w.sets, v.JobSetID()) {
+		return v
+	}
+	if v != w.real {
+		w.real, w.joined = v, joined(v, w.sets)
+	}
+	return w.joined
+}
+
+// joined returns a view as it would be if all nodes with one of some job sets had the same.
+func joined(v *election.View, sets []string) *election.View {
+	s := v.State()
+	s.Peers = slices.Clone(s.Peers)
+	alike := map[string]bool{s.InstanceID: true}
+	for i := range s.Peers {
+		p := &s.Peers[i]
+		if (p.Status == election.StatusSyncing || p.Status == election.StatusDrifted) && !p.Older && slices.Contains(sets, p.JobSetID) {
+			p.Status = election.StatusAgreed
+		}
+		if p.Status == election.StatusAgreed {
+			alike[p.InstanceID] = true
+		}
+	}
+	for i := range s.Peers {
+		p := &s.Peers[i]
+		if p.Status != election.StatusAgreed {
+			continue
+		}
+		p.Members, p.MutualAgreeing = slices.Clone(p.Members), slices.Clone(p.MutualAgreeing)
+		for k := range p.Members {
+			if m := &p.Members[k]; alike[m.InstanceID] && m.InstanceID != p.InstanceID {
+				m.Agreed, p.MutualAgreeing = true, append(p.MutualAgreeing, m.NodeName)
+			}
+		}
+		slices.Sort(p.MutualAgreeing)
+		p.MutualAgreeing = slices.Compact(p.MutualAgreeing)
+	}
+	return election.NewView(s)
+}

@@ -1,0 +1,76 @@
+package api
+
+import (
+	"context"
+	"net/http"
+	"strconv"
+)
+
+// Bundle is a signed version of the jobs: the body of POST /apply, and the response to GET /apply/versions/{version}.
+type Bundle struct {
+	// Statement is the signed text: a JSON object that names the cluster, the version and the hash of Content.
+	Statement string `json:"statement"`
+	Signature string `json:"signature"` // of Statement, as ssh-keygen -Y sign -n yacron2-apply writes it
+	// Content has the files as a tar archive with gzip. A request can omit it if a kept version has the same.
+	Content []byte `json:"content,omitempty"`
+}
+
+// ApplyStatus is the response to GET /apply. Without an apply section, all its fields are zero.
+type ApplyStatus struct {
+	Enabled bool   `json:"enabled"`
+	Cluster string `json:"cluster,omitempty"` // the ID that a Statement must name
+	Version int64  `json:"version,omitempty"` // the newest that was agreed on; absent before the first
+	Hash    string `json:"hash,omitempty"`    // of that version, which the next Statement must name
+	// Signers are the SHA-256 fingerprints of the keys that the answering node accepts.
+	Signers  []string         `json:"signers,omitempty"`
+	Versions []AppliedVersion `json:"versions,omitempty"` // at most 20, the newest first
+	Nodes    []ApplyNode      `json:"nodes,omitempty"`    // the answering node first
+}
+
+// AppliedVersion is a version that a node keeps.
+type AppliedVersion struct {
+	Version int64   `json:"version"`
+	Time    Instant `json:"time"`             // when it was signed
+	Key     string  `json:"key"`              // the SHA-256 fingerprint of the signer's key
+	Signer  string  `json:"signer,omitempty"` // the comment of that key in the node's file of signers
+	Note    string  `json:"note,omitempty"`
+	Bundle          // without Content
+}
+
+// ApplyNode is the state of one node.
+type ApplyNode struct {
+	Node        string `json:"node"`    // its address while the name is unknown
+	Version     int64  `json:"version"` // in effect; 0: none, or not known
+	Unreachable bool   `json:"unreachable,omitempty"`
+	Behind      bool   `json:"behind,omitempty"` // it is not known to run the newest version
+	Error       string `json:"error,omitempty"`  // why it does not, or why it rejects a new one
+
+	// The rest is the result of its check of a new version.
+	JobSetID string    `json:"job_set_id,omitempty"`
+	Errors   []Problem `json:"errors,omitempty"`
+	Warnings []Problem `json:"warnings,omitempty"`
+}
+
+// ApplyResult is the response to POST /apply.
+type ApplyResult struct {
+	Applied bool        `json:"applied"` // if false, a check has failed and nothing has changed
+	Version int64       `json:"version"` // of the request
+	Nodes   []ApplyNode `json:"nodes"`
+}
+
+// ApplyStatus returns the applied versions and the state of each node. Agents before version 0.3 respond with 404.
+func (c *Client) ApplyStatus(ctx context.Context) (ApplyStatus, error) {
+	return get[ApplyStatus](ctx, c, "/apply")
+}
+
+// Apply makes a version the current one on all nodes. A failed check on a node does not cause an error. The error
+// has the status 409 if another version was applied meanwhile; after 503 or a connection failure, ApplyStatus
+// shows whether the version was applied.
+func (c *Client) Apply(ctx context.Context, b Bundle) (ApplyResult, error) {
+	return call[ApplyResult](ctx, c, http.MethodPost, "/apply", b, http.StatusUnprocessableEntity)
+}
+
+// Bundle returns a kept version with its files. It needs the scope admin.
+func (c *Client) Bundle(ctx context.Context, version int64) (Bundle, error) {
+	return get[Bundle](ctx, c, "/apply/versions/"+strconv.FormatInt(version, 10))
+}

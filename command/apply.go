@@ -1,0 +1,252 @@
+package command
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+
+	"golang.org/x/crypto/ssh"
+
+	"github.com/yacron2/yacron2/agent/bundle"
+	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/api"
+)
+
+// applying is a run of the apply command.
+type applying struct {
+	*command
+	keys              keyring
+	note, pinned      string
+	approved          bool
+	rollback          int64 // 0: not given
+	signers, exportTo string
+
+	status api.ApplyStatus
+}
+
+func applyCommand(c *command) action {
+	c.describe("Change the jobs of all nodes", "[options] DIR", `
+Shows the plan for the jobs in DIR, asks, signs the files with an SSH key, and
+sends them to the connected agent. Each node checks the signature and the jobs.
+Then all nodes switch together, or none does. The nodes need an apply section.
+
+  yacron2 apply -history           list the last 20 versions
+  yacron2 apply -rollback VERSION  apply the files of that version again
+  yacron2 apply -export DIR        write the current files (scope admin)
+
+Exit codes: 0 applied or nothing to change, 1 not applied, 2 invalid usage.`)
+	a := &applying{command: c, keys: keyring{Env: &c.Env}}
+	c.flags.StringVar(&a.keys.file, "key", "", "Sign with the private SSH key in `FILE`. If that is a public key, ssh-agent signs. "+
+		"By default, the first key in ssh-agent that the node accepts is used.")
+	c.flags.StringVar(&a.note, "m", "", "`NOTE` for the history, at most 500 characters.")
+	c.flags.StringVar(&a.pinned, "cluster", "", "Sign only for the cluster with this `ID`, which -history shows.")
+	c.flags.BoolVar(&a.approved, "auto-approve", false, "Do not ask.")
+	history := c.flags.Bool("history", false, "List the versions and the state of the nodes.")
+	c.flags.Func("rollback", "Sign the files of an earlier `VERSION` as a new one. It must have been signed with your key, or one in -signers.", func(text string) (err error) {
+		if a.rollback, err = strconv.ParseInt(text, 10, 64); err != nil || a.rollback < 1 {
+			return errors.New("must be the number of a version")
+		}
+		return nil
+	})
+	c.flags.StringVar(&a.signers, "signers", "", "With -rollback: `FILE` with other public keys that you trust.")
+	c.flags.StringVar(&a.exportTo, "export", "", "Write the files of the current version to `DIR`, which must be new or empty.")
+	c.formatFlag()
+	return func(ctx context.Context) (err error) {
+		if err := a.checkUsage(); err != nil {
+			return err
+		}
+		a.status, err = c.client.ApplyStatus(ctx)
+		switch {
+		case api.StatusOf(err) == http.StatusNotFound:
+			return failf("the agent is too old to apply jobs").withHint("it needs version 0.3 or later")
+		case err != nil:
+			return err
+		case !a.status.Enabled:
+			return failf("the agent has no apply section").withHint("add apply: {signers: FILE} to the configuration of each node")
+		case a.pinned != "" && a.pinned != a.status.Cluster:
+			return failf("the agent is in the cluster %q, not in %q", a.status.Cluster, a.pinned)
+		case *history:
+			return show(c, a.status, nil, c.printVersions)
+		case a.exportTo != "":
+			return a.export(ctx)
+		}
+		defer a.keys.close()
+		return a.apply(ctx)
+	}
+}
+
+// checkUsage checks that the options fit together.
+func (a *applying) checkUsage() error {
+	modes := len(a.args)
+	a.flags.Visit(func(f *flag.Flag) {
+		if slices.Contains([]string{"history", "rollback", "export"}, f.Name) && f.Value.String() != "false" {
+			modes++
+		}
+	})
+	switch signs := len(a.args) > 0 || a.rollback != 0; {
+	case modes != 1 || !signs && a.exportTo == "" && a.flags.Lookup("history").Value.String() != "true":
+		return usagef("exactly one of a directory, -history, -rollback and -export is required")
+	case a.signers != "" && a.rollback == 0:
+		return usagef("-signers requires -rollback")
+	case utf8.RuneCountInString(a.note) > bundle.MaxNote:
+		return usagef("-m: the note is longer than %d characters", bundle.MaxNote)
+	case signs && a.format == formatJSON && !a.approved:
+		return usagef("-format=json requires -auto-approve")
+	}
+	return nil
+}
+
+// proposal is what is about to be signed.
+type proposal struct {
+	content string // the hash of the archive
+	archive []byte // nil: the nodes have it
+	plan    *plan  // nil: not known
+}
+
+// applied is the JSON output of apply. If there was nothing to change, Applied is false and Version the current one.
+type applied struct {
+	api.ApplyResult
+	Plan *plan `json:"plan,omitempty"`
+}
+
+// apply shows the plan, asks, signs and sends.
+func (a *applying) apply(ctx context.Context) error {
+	key, err := a.keys.signer(a.status.Signers)
+	if err != nil {
+		return err
+	}
+	p, err := a.propose(ctx, key.PublicKey())
+	if err != nil {
+		return err
+	}
+	a.warnBehind(a.status.Version, a.status.Nodes)
+	if a.isCurrent(p.content) {
+		return show(a.command, applied{api.ApplyResult{Version: a.status.Version, Nodes: a.status.Nodes}, p.plan}, nil, func(applied) {
+			a.printf("No changes: version %d has these files.\n", a.status.Version)
+		})
+	}
+	next := bundle.Statement{Cluster: a.status.Cluster, Version: a.status.Version + 1, Previous: a.status.Hash, Content: p.content, Note: a.note}
+	switch {
+	case a.format == formatJSON || p.plan == nil:
+	case len(p.plan.Jobs) == 0:
+		a.printf("No job changes, as far as it was compared. The files are signed as a new version.\n")
+	default:
+		a.printPlan(*p.plan)
+	}
+	if !a.approved && !a.confirm(fmt.Sprintf("Apply this as version %d of the cluster %s?", next.Version, next.Cluster)) {
+		return failf("cancelled: nothing has changed")
+	}
+	signed, err := bundle.Sign(next, key, a.Now())
+	if err != nil {
+		return err
+	}
+	signed.Content = p.archive
+	result, err := a.client.Apply(ctx, signed)
+	switch _, lost := errors.AsType[*api.UnreachableError](err); {
+	case api.StatusOf(err) == http.StatusConflict:
+		return a.explain(err).withHint("plan again, with the files of the other change")
+	case lost:
+		return failf("%v", err).withHint("all nodes will have version %d, or none: yacron2 apply -history on another node shows which", next.Version)
+	}
+	return cmp.Or(show(a.command, applied{result, p.plan}, err, a.printApplied), failedIf(!result.Applied))
+}
+
+// propose reads the directory, or the version of -rollback.
+func (a *applying) propose(ctx context.Context, own ssh.PublicKey) (p proposal, err error) {
+	current, err := a.definitions(ctx)
+	if err != nil {
+		return p, err
+	}
+	var jobs []config.Definition
+	if a.rollback != 0 {
+		var files *config.Bundle
+		if p.content, files, err = a.earlier(ctx, own); err != nil || files == nil {
+			return p, err
+		}
+		var diags config.Diagnostics
+		jobs, diags = files.Define(sourcesFor(&current))
+		err = a.diagnosed(diags)
+	} else {
+		var files *config.Bundle
+		if files, jobs, err = a.pack(&current); err == nil {
+			p.archive, err = bundle.Pack(files.Files)
+			p.content = bundle.Hash(p.archive)
+		}
+	}
+	if err != nil {
+		return p, err
+	}
+	plan, err := a.plan(ctx, &current, jobs)
+	p.plan = &plan
+	return p, err
+}
+
+// isCurrent reports whether the current version has some content, and no node needs it signed again.
+func (a *applying) isCurrent(content string) bool {
+	if len(a.status.Versions) == 0 || slices.ContainsFunc(a.status.Nodes, func(n api.ApplyNode) bool { return n.Error != "" }) {
+		return false
+	}
+	s, err := bundle.Parse(a.status.Versions[0].Bundle)
+	return err == nil && s.Hash == a.status.Hash && s.Content == content && s.Cluster == a.status.Cluster && slices.Contains(a.status.Signers, s.Fingerprint())
+}
+
+// confirm asks a question on standard error, and reports whether the answer is yes.
+func (a *applying) confirm(question string) bool {
+	_, _ = fmt.Fprintf(a.Stderr, "\n%s Type yes: ", plain(question))
+	answer, err := bufio.NewReader(a.Stdin).ReadString('\n')
+	if err != nil && answer == "" {
+		a.notef("")
+		a.hintf("there is no input: pass -auto-approve to apply without asking")
+	}
+	return strings.TrimSpace(answer) == "yes"
+}
+
+func (a *applying) printApplied(r applied) {
+	var switched []string
+	for _, n := range r.Nodes {
+		if len(n.Warnings) > 0 || !r.Applied && n.Error != "" {
+			a.notef("node %s: %s", n.Node, cmp.Or(textIf(!r.Applied, n.Error), count(len(n.Warnings), "warning")))
+			a.writeProblems(config.Error, n.Errors)
+			if len(n.Errors) == 0 {
+				a.writeProblems(config.Warning, n.Warnings)
+			}
+		}
+		if !n.Behind {
+			switched = append(switched, n.Node)
+		}
+	}
+	if !r.Applied {
+		a.errorf("version %d was rejected: nothing has changed on any node", r.Version)
+		return
+	}
+	a.printf("Applied version %d%s.\n", r.Version, prefixed(" on ", plain(strings.Join(switched, ", "))))
+	a.warnBehind(r.Version, r.Nodes)
+}
+
+func (c *command) warnBehind(version int64, nodes []api.ApplyNode) {
+	for _, text := range behind(version, nodes) {
+		c.warnf("%s", text)
+	}
+}
+
+// behind describes the nodes that are not known to run a version.
+func behind(version int64, nodes []api.ApplyNode) (list []string) {
+	for _, n := range nodes {
+		switch {
+		case !n.Behind || version == 0:
+		case n.Unreachable:
+			list = append(list, fmt.Sprintf("%s is unreachable and may be behind: it fetches version %d when it is back", n.Node, version))
+		default:
+			list = append(list, fmt.Sprintf("%s is behind: it runs version %d, not %d%s", n.Node, n.Version, version, prefixed(": ", n.Error)))
+		}
+	}
+	return list
+}

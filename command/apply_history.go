@@ -1,0 +1,121 @@
+package command
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net/http"
+	"os"
+	"path"
+	"slices"
+	"strconv"
+
+	"golang.org/x/crypto/ssh"
+
+	"github.com/yacron2/yacron2/agent/bundle"
+	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/readfile"
+)
+
+func (c *command) printVersions(s api.ApplyStatus) {
+	c.printf("Cluster %s\n\n", plain(s.Cluster))
+	c.printTable([]string{"VERSION", "TIME", "SIGNER", "KEY", "NOTE"}, each(s.Versions, func(v api.AppliedVersion) []string {
+		return []string{strconv.FormatInt(v.Version, 10), instantText(v.Time), v.Signer, v.Key, v.Note}
+	}), "No version was applied yet.")
+	c.warnBehind(s.Version, s.Nodes)
+}
+
+// earlier verifies the version of -rollback, and returns the hash of its archive. The agent is not trusted: it could
+// offer any files for signing. files is nil if the token may not read them.
+func (a *applying) earlier(ctx context.Context, own ssh.PublicKey) (content string, files *config.Bundle, err error) {
+	trusted := []config.Signer{{Key: own}}
+	if a.signers != "" {
+		text, err := readfile.Any(a.signers, config.MaxSignersSize)
+		if err != nil {
+			return "", nil, failf("-signers: %v", err)
+		}
+		others, diags := config.ParseSigners(a.signers, text)
+		if diags.HasErrors() {
+			return "", nil, diags
+		}
+		trusted = append(trusted, others...)
+	}
+	i := slices.IndexFunc(a.status.Versions, func(v api.AppliedVersion) bool { return v.Version == a.rollback })
+	if i < 0 {
+		return "", nil, failf("the agent does not keep version %d", a.rollback).withHint("yacron2 apply -history lists the versions")
+	}
+	s, err := bundle.Parse(a.status.Versions[i].Bundle)
+	if err != nil {
+		return "", nil, failf("version %d: %v", a.rollback, err)
+	}
+	if _, ok := s.Among(trusted); !ok {
+		return "", nil, failf("version %d was signed with the key %s, which is not yours", a.rollback, s.Fingerprint()).
+			withHint("if you trust that key, pass -signers with your own copy of it")
+	}
+	if s.Version != a.rollback || s.Cluster != a.status.Cluster {
+		return "", nil, failf("what the agent lists as version %d was signed as version %d of the cluster %q", a.rollback, s.Version, s.Cluster)
+	}
+	a.note = cmp.Or(a.note, fmt.Sprintf("rollback to version %d", s.Version))
+	a.notef("Version %d was signed at %s with %s%s", s.Version, instantText(api.At(s.Time)), s.Fingerprint(), prefixed(": ", s.Note))
+	b, err := a.client.Bundle(ctx, a.rollback)
+	switch {
+	case api.StatusOf(err) == http.StatusForbidden:
+		a.warnf("there is no plan: reading the files of a version needs the scope admin")
+		return s.Content, nil, nil
+	case err == nil:
+		files, err = s.Unpack(b.Content)
+	}
+	return s.Content, files, err
+}
+
+// export writes the files of the current version.
+func (a *applying) export(ctx context.Context) error {
+	if a.status.Version == 0 {
+		return failf("no version was applied yet")
+	}
+	if entries, err := os.ReadDir(a.exportTo); len(entries) > 0 || err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return failf("%s is not an empty directory", a.exportTo).withHint("export to a new one, so that no other files are mixed in")
+	}
+	b, err := a.client.Bundle(ctx, a.status.Version)
+	if api.StatusOf(err) == http.StatusNotFound {
+		return failf("the agent does not have version %d yet", a.status.Version).withHint("ask another node")
+	} else if err != nil {
+		return err
+	}
+	s, err := bundle.Parse(b)
+	if err != nil {
+		return err
+	}
+	files, err := s.Unpack(b.Content)
+	if err == nil {
+		err = writeFiles(a.exportTo, files.Files)
+	}
+	result := struct {
+		Version int64  `json:"version"`
+		Key     string `json:"key"`
+	}{s.Version, s.Fingerprint()}
+	return show(a.command, any(result), err, func(any) {
+		a.printf("Wrote %s of version %d, signed with %s, to %s.\n", count(len(files.Files), "file"), result.Version, result.Key, a.exportTo)
+	})
+}
+
+// writeFiles writes files below a directory. Only the owner can read them, because they may contain secrets.
+func writeFiles(dir string, files map[string][]byte) error {
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return err
+	}
+	root, err := os.OpenRoot(dir)
+	if err != nil {
+		return err
+	}
+	defer root.Close()
+	for name, text := range files {
+		if err := cmp.Or(root.MkdirAll(path.Dir(name), 0o700), root.WriteFile(name, text, 0o600)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
