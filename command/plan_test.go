@@ -36,6 +36,7 @@ web:
   tokens:
     - {name: read, scope: read, value: read}
     - {name: operate, scope: operate, value: operate}
+    - {name: admin, scope: admin, value: admin}
 `)}})
 	if err != nil {
 		t.Fatal(err)

@@ -1,0 +1,187 @@
+package apply
+
+import (
+	"context"
+	"crypto/ed25519"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+	"golang.org/x/crypto/ssh"
+
+	"github.com/yacron2/yacron2/agent/bundle"
+	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/store"
+)
+
+func must[T any](value T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return value
+}
+
+func newKey() ssh.Signer {
+	_, key, _ := ed25519.GenerateKey(nil)
+	return must(ssh.NewSignerFromKey(key))
+}
+
+// testNode is a Node of a single agent, or one whose peer offers a version.
+type testNode struct {
+	*Node
+	key     ssh.Signer
+	config  atomic.Pointer[config.Config]
+	offered *api.Bundle // nil: there is no peer
+	chunks  int         // that the peer was asked for
+}
+
+func newTestNode(t *testing.T, dataDir string, key ssh.Signer) *testNode {
+	t.Helper()
+	n, settings := &testNode{key: key}, store.NewSettings()
+	n.config.Store(&config.Config{Apply: &config.Apply{Cluster: "prod", Keys: []config.Signer{{Key: key.PublicKey()}}}})
+	n.Node = New(Config{
+		DataDir: dataDir, Logger: hclog.NewNullLogger(), Settings: settings, Name: func() string { return "a" }, Current: n.config.Load,
+		ClusterID: func() (string, string) { return "", "" },
+		Peers:     func() ([]Peer, int) { return []Peer{{"b", n.offered != nil}}, 1 },
+		Ask: func(_ context.Context, _ string, q Request) (Reply, error) {
+			if q.Offset < 0 {
+				return Reply{Bundle: n.offered}, nil
+			}
+			n.chunks++
+			return Reply{Chunk: n.offered.Content}, nil
+		},
+		Try: func(*config.Bundle) (*config.Config, config.Diagnostics) { return &config.Config{}, nil },
+		Reload: func(context.Context) error {
+			next := *n.config.Load()
+			next.Version = must(n.Files()).Version
+			n.config.Store(&next)
+			return nil
+		},
+	})
+	t.Cleanup(func() {
+		_ = n.Stop(context.Background())
+		settings.Close()
+	})
+	return n
+}
+
+// next returns the version after the current one, as signed at some time after an edit.
+func (n *testNode) next(key ssh.Signer, at time.Time, edit func(*bundle.Statement)) api.Bundle {
+	s := bundle.Statement{Cluster: "prod", Version: 1}
+	if current, _, _ := n.shelf.newest(); current.Signed != nil {
+		s.Version, s.Previous = current.Version+1, current.Hash
+	}
+	archive := must(bundle.Pack(map[string][]byte{"a.yaml": fmt.Append(nil, "# ", s.Version)}))
+	if s.Content = bundle.Hash(archive); edit != nil {
+		edit(&s)
+	}
+	b := must(bundle.Sign(s, key, at))
+	b.Content = archive
+	return b
+}
+
+// follow lets the agreed value name a version that the peer has.
+func (n *testNode) follow(ctx context.Context, b api.Bundle) error {
+	n.offered = &b
+	defer func() { n.offered = nil }()
+	return errors.Join(keeper{n.Node}.Agreed(headOf(must(bundle.Parse(b))).encode()), n.sync(ctx))
+}
+
+// Neither the agreed value nor a peer can make a node load what its signers have not signed as its next version.
+func TestNodeVerifiesWhatPeersOffer(t *testing.T) {
+	t.Parallel()
+	n, now := newTestNode(t, t.TempDir(), newKey()), time.Now()
+	first := n.next(n.key, now, nil)
+	if err := n.follow(t.Context(), first); err != nil {
+		t.Fatal(err)
+	}
+	loser := n.next(n.key, now, func(s *bundle.Statement) { s.Note = "loser" })
+	if err := n.follow(t.Context(), n.next(n.key, now.Add(-time.Hour), nil)); err != nil { // it may have been down
+		t.Fatal(err)
+	}
+	swapped := n.next(n.key, now, nil)
+	swapped.Content = first.Content
+	for _, test := range []struct {
+		b      api.Bundle
+		want   string
+		chunks int
+	}{
+		{n.next(newKey(), now, nil), "is not in", 0},
+		{n.next(n.key, now, func(s *bundle.Statement) { s.Cluster = "staging" }), `signed for the cluster "staging"`, 0},
+		{n.next(n.key, now, func(s *bundle.Statement) { s.Previous = bundle.Hash(nil) }), "follows another version 2", 0},
+		{first, "never goes back", 0},
+		{loser, "never goes back", 0},
+		{swapped, "do not match the signed hash", 1},
+	} {
+		n.chunks = 0
+		err := n.follow(t.Context(), test.b)
+		if err == nil || !strings.Contains(n.Trouble(), test.want) || n.config.Load().Version != 2 || n.chunks != test.chunks {
+			t.Errorf("%s: %v; it runs version %d after %d requests for files", test.want, err, n.config.Load().Version, n.chunks)
+		}
+	}
+	if got := decodeHead(keeper{n.Node}.Newest(nil)); got.Version != 2 {
+		t.Errorf("it would refill a lost store with %+v", got)
+	}
+}
+
+func TestApplyRejects(t *testing.T) {
+	t.Parallel()
+	n, now := newTestNode(t, t.TempDir(), newKey()), time.Now()
+	n.Start()
+	first := n.next(n.key, now, nil)
+	if result, err := n.Apply(t.Context(), first); err != nil || !result.Applied || result.Nodes[0].Version != 1 {
+		t.Fatalf("%+v, %v", result, err)
+	}
+	for _, test := range []struct {
+		b    api.Bundle
+		want error
+	}{
+		{first, ErrConflict},
+		{n.next(n.key, now, func(s *bundle.Statement) { s.Version++ }), ErrConflict},
+		{n.next(n.key, now, func(s *bundle.Statement) { s.Previous = bundle.Hash(nil) }), ErrConflict},
+		{n.next(n.key, now, func(s *bundle.Statement) { s.Content = bundle.Hash(nil) }), ErrInvalid},
+		{n.next(n.key, now.Add(-bundle.Validity-time.Second), nil), ErrInvalid},
+		{n.next(n.key, now.Add(time.Hour), nil), ErrInvalid},
+		{n.next(n.key, now, func(s *bundle.Statement) { s.Cluster = "staging" }), ErrUntrusted},
+		{n.next(newKey(), now, nil), ErrUntrusted},
+	} {
+		if _, err := n.Apply(t.Context(), test.b); !errors.Is(err, test.want) || must(n.Files()).Version != 1 {
+			t.Errorf("%s: got %v, want %v", test.b.Statement, err, test.want)
+		}
+	}
+}
+
+func TestShelfKeepsTwentyVersions(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	n := newTestNode(t, dir, newKey())
+	for range keptVersions + 2 {
+		if err := n.follow(t.Context(), n.next(n.key, time.Now(), nil)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	restarted := newTestNode(t, dir, newKey()) // its signer was removed
+	list, files := must(restarted.Status(t.Context())).Versions, must(os.ReadDir(n.shelf.dir))
+	if len(list) != keptVersions || list[0].Version != 22 || must(restarted.Files()).Version != 22 || len(files) != 2*keptVersions+1 {
+		t.Errorf("%d versions in %d files", len(list), len(files))
+	}
+
+	// A damaged archive is an error, and a peer replaces it.
+	current := must(n.Bundle(22))
+	if err := os.WriteFile(n.shelf.path(bundle.Hash(current.Content)+archiveSuffix), []byte("x"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	damaged := newTestNode(t, dir, n.key)
+	if _, err := damaged.Files(); !errors.Is(err, bundle.ErrContent) {
+		t.Errorf("a damaged archive: %v", err)
+	}
+	if err := damaged.follow(t.Context(), current); err != nil || must(damaged.Files()).Version != 22 {
+		t.Errorf("it is not repaired: %v", err)
+	}
+}

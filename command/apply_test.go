@@ -1,0 +1,158 @@
+package command
+
+import (
+	"bytes"
+	"encoding/json"
+	"io"
+	"os"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/testutil"
+)
+
+// applyingAgent starts an agent with a job of its own that accepts some keys. It returns the environment for
+// commands, and the file of signers.
+func applyingAgent(t *testing.T, keys ...string) (env map[string]string, signers string) {
+	t.Helper()
+	signers = filepath.Join(t.TempDir(), "signers")
+	if err := os.WriteFile(signers, []byte(testutil.PublicKeys(t, keys...)), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return runningAgent(t, "dataDir: "+t.TempDir()+"\napply: {signers: "+signers+"}\njobs: [{name: own, command: x, schedule: '0 3 1 1 * 2098'}]\n"), signers
+}
+
+// runApply runs the command at the real time, which signatures need, with some input.
+func runApply(env map[string]string, input string, args ...string) result {
+	var out, err bytes.Buffer
+	code := Run(append([]string{"apply"}, args...), Env{
+		Stdin: strings.NewReader(input), Stdout: &out, Stderr: &err, Now: time.Now,
+		Getenv: func(name string) string { return env[name] }, Terminal: func(io.Writer) bool { return false },
+	})
+	return result{code, out.String(), err.String()}
+}
+
+const (
+	oneJob  = "jobs: [{name: one, command: exit 0, schedule: '0 3 1 1 * 2098'}]\n"
+	twoJobs = "jobs: [{name: one, command: exit 0, schedule: '0 4 1 1 * 2098'}, {name: two, command: x, after: [one]}]\n"
+)
+
+func TestApply(t *testing.T) {
+	ann, bob := testutil.SSHKey(t, "ann"), testutil.SSHKey(t, "bob", "-t", "rsa", "-b", "2048")
+	env, signers := applyingAgent(t, ann, bob)
+	one, two := jobsDir(t, oneJob), jobsDir(t, twoJobs)
+	runApply(env, "", "-history").expect(t, exitOK, []string{"No version was applied yet"}, nil)
+	runApply(env, "no\n", "-key", ann, one).expect(t, exitFailed, []string{"+ one"}, []string{"Type yes", "cancelled"})
+	runApply(env, "", "-key", ann, one).expect(t, exitFailed, []string{"+ one"}, []string{"pass -auto-approve"})
+	runApply(env, "yes\n", "-key", ann, "-m", "first \x1b[2J", one).expect(t, exitOK, []string{"1 to add, 0 to change, 0 to remove", "Applied version 1 on a.\n"}, []string{"as version 1"})
+	runApply(env, "", "-key", ann, one).expect(t, exitOK, []string{"No changes: version 1"}, nil)
+	run(t, env, "plan", "-detailed-exitcode", one).expect(t, exitOK, []string{"No changes"}, nil)
+	if r := run(t, env, "job", "run", "-wait", "one"); r.code != exitOK {
+		t.Error(r)
+	}
+	run(t, env, "job", "history", "-format=json", "one").expect(t, exitOK, []string{`"version": 1`}, nil)
+
+	// ssh-agent has a key that the node does not accept, and then one that it does.
+	env[envSSHAgent] = testutil.SSHAgent(t, testutil.SSHKey(t, "other"), bob)
+	runApply(env, "", "-auto-approve", "-format=json", two).expect(t, exitOK, []string{`"applied": true`, `"action": "add"`}, nil)
+	run(t, env, "job", "list").expect(t, exitOK, []string{"own", "one", "two"}, nil)
+	runApply(env, "", "-history").expect(t, exitOK, []string{"Cluster ", "bob     SHA256:", `first \x1b[2J`}, nil)
+
+	runApply(env, "", "-auto-approve", "-rollback=1").expect(t, exitFailed, nil, []string{"which is not yours"})
+	runApply(env, "", "-auto-approve", "-rollback=9").expect(t, exitFailed, nil, []string{"does not keep version 9"})
+	runApply(env, "", "-auto-approve", "-rollback=1", "-signers", signers).expect(t, exitOK, []string{"Applied version 3"}, []string{"there is no plan"})
+	runApply(env, "", "-auto-approve", "-rollback=2", "-token=admin", "-key", bob+".pub").expect(t, exitOK, []string{"+ two", "Applied version 4"}, []string{"Version 2 was signed"})
+
+	dir := filepath.Join(t.TempDir(), "new")
+	runApply(env, "", "-export", dir).expect(t, exitFailed, nil, []string{"admin"})
+	runApply(env, "", "-token=admin", "-export", dir).expect(t, exitOK, []string{"Wrote 1 file of version 4"}, nil)
+	runApply(env, "", "-token=admin", "-export", dir).expect(t, exitFailed, nil, []string{"not an empty directory"})
+	if text, err := os.ReadFile(filepath.Join(dir, "jobs.yaml")); string(text) != twoJobs {
+		t.Errorf("exported %q, %v", text, err)
+	}
+
+	// Without its signer the version stays, and the same files can be signed again.
+	if err := os.WriteFile(signers, []byte(testutil.PublicKeys(t, ann)), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	run(t, env, "reload").expect(t, exitOK, []string{"3 jobs"}, []string{""})
+	runApply(env, "", "-auto-approve", two).expect(t, exitFailed, nil, []string{"none of the 2 keys in ssh-agent fits"})
+	runApply(env, "", "-auto-approve", "-key", ann, two).expect(t, exitOK, []string{"No job changes", "Applied version 5"}, nil)
+}
+
+func TestApplyFails(t *testing.T) {
+	ann, locked := testutil.SSHKey(t, "ann"), testutil.SSHKey(t, "locked", "-N", "passphrase", "-a", "1")
+	env, signers := applyingAgent(t, ann, locked)
+	one := jobsDir(t, oneJob)
+	for _, test := range []struct {
+		args []string
+		code int
+		err  string
+	}{
+		{nil, exitMisuse, "exactly one of"},
+		{[]string{one, one}, exitMisuse, "exactly one of"},
+		{[]string{"-history", one}, exitMisuse, "exactly one of"},
+		{[]string{"-rollback=0"}, exitMisuse, "number of a version"},
+		{[]string{"-signers=x", one}, exitMisuse, "requires -rollback"},
+		{[]string{"-m", strings.Repeat("x", 501), one}, exitMisuse, "500 characters"},
+		{[]string{"-format=json", one}, exitMisuse, "requires -auto-approve"},
+		{[]string{"-key", ann, filepath.Join(one, "jobs.yaml")}, exitMisuse, "exactly one directory"},
+		{[]string{"-address", nobody, one}, exitFailed, "is it running?"},
+		{[]string{"-address", serve(t, nil), one}, exitFailed, "too old"},
+		{[]string{"-address", runningAgent(t, oneJob)[envAddress], one}, exitFailed, "no apply section"},
+		{[]string{"-cluster=staging", one}, exitFailed, `not in "staging"`},
+		{[]string{one}, exitFailed, "SSH_AUTH_SOCK is not set"},
+		{[]string{"-key", signers + "x", one}, exitFailed, "-key"},
+		{[]string{"-key", filepath.Join(one, "jobs.yaml"), one}, exitFailed, "not an SSH key"},
+		{[]string{"-key", locked, one}, exitFailed, "it has a passphrase"},
+		{[]string{"-key", ann + ".pub", one}, exitFailed, "must be in ssh-agent"},
+		{[]string{"-key", testutil.SSHKey(t, "other"), one}, exitFailed, "does not accept the key"},
+		{[]string{"-key", ann, t.TempDir()}, exitFailed, "has no files"},
+		{[]string{"-key", ann, jobsDir(t, "logLevel: debug")}, exitFailed, "belongs to the host"},
+		{[]string{"-key", ann, jobsDir(t, strings.Replace(oneJob, "one", "own", 1))}, exitFailed, `has a job "own" in its own configuration`},
+		{[]string{"-token=admin", "-export", t.TempDir()}, exitFailed, "no version"},
+	} {
+		runApply(env, "yes\n", test.args...).expect(t, test.code, nil, []string{test.err})
+	}
+
+	missing := jobsDir(t, "defaults: {onFailure: {report: {slack: {url: {fromFile: /does/not/exist}}}}}\n"+oneJob)
+	runApply(env, "yes\n", "-key", ann, missing).expect(t, exitFailed, []string{"+ one"}, []string{"node a:", "jobs.yaml:1:", "cannot read the secret file", "nothing has changed"})
+	if runtime.GOOS != "windows" {
+		if err := os.Chmod(signers, 0o666); err != nil {
+			t.Fatal(err)
+		}
+		run(t, env, "reload").expect(t, exitOK, []string{"1 job"}, []string{"every account on this machine can change this file"})
+		runApply(env, "yes\n", "-key", ann, one).expect(t, exitFailed, []string{"+ one"}, []string{"while others can add keys"})
+	}
+	var status api.ApplyStatus
+	if err := json.Unmarshal([]byte(runApply(env, "", "-history", "-format=json").out), &status); err != nil || !status.Enabled || status.Version != 0 {
+		t.Errorf("%+v, %v", status, err)
+	}
+}
+
+// An agent could offer any files as an earlier version, to have them signed.
+func TestRollbackDoesNotTrustTheAgent(t *testing.T) {
+	ann := testutil.SSHKey(t, "ann")
+	env, _ := applyingAgent(t, ann)
+	for _, jobs := range []string{oneJob, twoJobs} {
+		runApply(env, "", "-auto-approve", "-key", ann, jobsDir(t, jobs)).expect(t, exitOK, []string{"Applied"}, nil)
+	}
+	for want, edit := range map[string]func(*api.ApplyStatus){
+		"was signed as version 2":    func(s *api.ApplyStatus) { s.Versions[1].Bundle = s.Versions[0].Bundle },
+		"signed as version 1 of the": func(s *api.ApplyStatus) { s.Cluster = "other" },
+		"signature is not valid":     func(s *api.ApplyStatus) { s.Versions[1].Statement += " " },
+		"do not match the signed":    func(*api.ApplyStatus) {},
+	} {
+		var status api.ApplyStatus
+		if err := json.Unmarshal([]byte(runApply(env, "", "-history", "-format=json").out), &status); err != nil {
+			t.Fatal(err)
+		}
+		edit(&status)
+		address := serve(t, map[string]any{"/apply": status, "/config/jobs": api.Definitions{}, "/apply/versions/1": api.Bundle{Content: []byte("other")}})
+		runApply(env, "yes\n", "-address", address, "-key", ann, "-rollback=1").expect(t, exitFailed, nil, []string{want})
+	}
+}
