@@ -65,6 +65,9 @@ func (k keeper) Agreed(value []byte) error {
 // during the commit does not split the nodes.
 func (n *Node) awaitsCommit(v version) bool {
 	id, err := n.clusterID()
+	if current, _, _ := n.shelf.newest(); current.Signed != nil && current.Hash == v.Hash {
+		return false
+	}
 	return err == nil && v.Cluster == id && time.Now().Before(v.Deadline) && n.follows(v.Signed) == nil
 }
 

@@ -112,7 +112,7 @@ func (l *loader) bundle(b *Bundle) (files []*file) {
 }
 
 // bundledPath begins source.path of a file in a Bundle. No path on a disk does.
-const bundledPath = "\x00"
+const bundledPath = "\x00/"
 
 // openBundled is open for a file of a Bundle.
 func (l *loader) openBundled(b *Bundle, name string, include *node) *file {

@@ -140,7 +140,7 @@ func TestTrialNeedsWhatEligibleJobsNeed(t *testing.T) {
 	env := filepath.Join(directoryWith(t, map[string]string{"env": "A=b"}), "env")
 	files := map[string]string{"a.yaml": fmt.Sprintf(bundledJob, ", nodes: [db], env_file: "+env)}
 	id := func(tag string) string {
-		cfg, diags := loadApplied(t, "cluster: {listen: ':1', electLeader: true, peers: [], tls: {ca: a, cert: b, key: c}, tags: ["+tag+"]}", true, files)
+		cfg, diags := loadApplied(t, "cluster: {listen: '127.0.0.1:1', electLeader: true, peers: [], tls: {ca: a, cert: b, key: c}, tags: ["+tag+"]}", true, files)
 		if cfg == nil {
 			t.Fatal(diags)
 		}
@@ -155,7 +155,7 @@ func TestApplySection(t *testing.T) {
 	t.Parallel()
 	for host, want := range map[string]string{
 		"cluster: {backend: etcd, etcd: {endpoints: ['http://127.0.0.1:1']}}": "ConfigMap or configuration management",
-		"cluster: {listen: ':1', peers: [], tls: {ca: a, cert: b, key: c}}":   "electLeader",
+		"cluster: {listen: '127.0.0.1:1', peers: [], tls: {ca: a, cert: b, key: c}}":   "electLeader",
 	} {
 		_, diags := loadApplied(t, host, false, nil)
 		wantProblem(t, diags.Errors(), want)

@@ -2,9 +2,12 @@ package e2e
 
 import (
 	"crypto/rand"
+	"errors"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -305,4 +308,30 @@ func TestApplyOnASingleAgentAfterARestart(t *testing.T) {
 	}
 	c.mustApply(n, 2, c.files(2, ""))
 	awaitLeaderRun(t, c.Cluster)
+}
+
+// The steps of the example run as a CI runner would run them.
+func TestApplyExample(t *testing.T) {
+	t.Parallel()
+	const dir = "../../example/ci"
+	c := startApplyCluster(t, testcluster.Options{Names: []string{"alone"}})
+	workflow, err := os.ReadFile(dir + "/workflow.yml")
+	key, keyErr := os.ReadFile(c.key)
+	status, statusErr := c.Nodes[0].Client.ApplyStatus(t.Context())
+	if err := errors.Join(err, keyErr, statusErr); err != nil {
+		t.Fatal(err)
+	}
+	var out []byte
+	for _, step := range regexp.MustCompile(`(?m)^ +run: (.*)`).FindAllStringSubmatch(string(workflow), -1) {
+		cmd := exec.Command("bash", "-eo", "pipefail", "-c", `yacron2() { "$BINARY" "$@"; }; `+step[1])
+		cmd.Dir, cmd.Env = dir, append(os.Environ(), "BINARY="+testcluster.Binary(t), "YACRON2_HTTP_ADDR="+c.Nodes[0].API(),
+			"SIGNING_KEY="+string(key), "CLUSTER="+status.Cluster, "GITHUB_SHA=0abc", "GITHUB_STEP_SUMMARY="+os.DevNull)
+		text, err := cmd.CombinedOutput()
+		if out = append(out, text...); err != nil {
+			t.Fatalf("%s: %v: %s", step[1], err, out)
+		}
+	}
+	if !strings.HasPrefix(string(out), "    + backup\n") || !strings.Contains(string(out), "Applied version 1") {
+		t.Errorf("the steps print:\n%s", out)
+	}
 }

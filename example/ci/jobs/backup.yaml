@@ -1,0 +1,4 @@
+jobs:
+  - name: backup
+    command: echo "backing up"
+    schedule: "0 4 * * *"
