@@ -57,7 +57,7 @@ type applyLink struct{ *Agent }
 func (a applyLink) dependencies() apply.Config {
 	return apply.Config{
 		DataDir: a.dataInUse, Logger: a.logs.Root.Named("apply"), Settings: a.settings, Name: a.node, Current: a.config.Load,
-		ClusterID: a.clusterID, Peers: a.peers, Ask: a.askPeer,
+		ClusterID: a.clusterID, Cluster: a.cluster, Ask: a.askPeer,
 		Try: func(files *config.Bundle) (*config.Config, config.Diagnostics) {
 			return a.loadWith(func() (*config.Bundle, error) { return files, nil }, true)
 		},
@@ -65,27 +65,53 @@ func (a applyLink) dependencies() apply.Config {
 	}
 }
 
-func (a applyLink) clusterID() (shared, derived string) {
-	if c := a.config.Load().Cluster; c != nil && c.Gossip != nil {
-		derived = tlscheck.AuthorityID(c.Gossip.CAFile)
+func (a applyLink) clusterID() string {
+	if c := a.config.Load().Cluster; c != nil && c.Gossip != nil && c.Gossip.Advertise == "" {
+		return tlscheck.AuthorityID(c.Gossip.CAFile)
 	}
-	return "", derived
+	return a.members.ID()
 }
 
-func (a applyLink) peers() (peers []apply.Peer, majority int) {
-	view := a.coordination.View()
-	if view == nil {
-		if a.config.Load().Cluster != nil {
-			return nil, 2 // more than this node, while its cluster does not run
-		}
-		return nil, 1
+// cluster lists the peers of gossip, and the members that this node has no session with because one has no vote.
+func (a applyLink) cluster() (c apply.Cluster) {
+	if a.config.Load().Cluster == nil {
+		return c
 	}
-	for _, p := range view.Peers() {
-		if p.Status != election.StatusSelf && p.Status != election.StatusConflict {
-			peers = append(peers, apply.Peer{Name: cmp.Or(p.NodeName, p.Host), Reachable: p.Status.Fresh()})
+	roster, voters := a.members.Status(), 0
+	c.Needed, c.NoVote = 1, roster.NoVote != ""
+	if view := a.coordination.View(); view != nil && !c.NoVote {
+		c.Needed = view.Quorum() - 1
+		for _, p := range view.Peers() {
+			if p.Status != election.StatusSelf && p.Status != election.StatusConflict {
+				c.Peers = append(c.Peers, apply.Peer{Name: cmp.Or(p.NodeName, p.Host), Vote: true, Reachable: p.Status.Fresh()})
+			}
 		}
 	}
-	return peers, view.Quorum()
+	for _, m := range roster.Members {
+		if m.Vote {
+			voters++
+		}
+		if m.Name != a.node() && (c.NoVote || !m.Vote) {
+			c.Peers = append(c.Peers, apply.Peer{Name: m.Name, Vote: m.Vote, Reachable: true, Assumed: true})
+		}
+	}
+	if c.NoVote {
+		c.Needed = election.Quorum(voters)
+	}
+	return c
+}
+
+// signers returns what a node that joins needs for its apply section: the file of signers, and the cluster's ID.
+func (a applyLink) signers() (file []byte, cluster string, err error) {
+	switch section := a.config.Load().Apply; {
+	case section == nil:
+		return nil, "", nil
+	case section.Unsafe != "":
+		return nil, "", errors.New(section.Unsafe)
+	default:
+		cluster, err = a.applied.ClusterID()
+		return section.Text, cluster, err
+	}
 }
 
 func (a applyLink) askPeer(ctx context.Context, node string, q apply.Request) (apply.Reply, error) {
@@ -95,7 +121,7 @@ func (a applyLink) askPeer(ctx context.Context, node string, q apply.Request) (a
 		return apply.Reply{}, err
 	case out.Apply != nil:
 		return *out.Apply, nil
-	case q.Read || q.Commit != "":
+	case q.Update:
 		return apply.Reply{}, fmt.Errorf("node %s runs a version that cannot apply", node)
 	}
 	return apply.Reply{Error: "it runs a version of yacron2 that cannot apply"}, nil

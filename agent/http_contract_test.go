@@ -119,6 +119,7 @@ func TestContract(t *testing.T) {
 	x.whileStopping()
 	x.drains()
 	x.members()
+	x.applies()
 	for _, op := range x.c.Operations() {
 		for _, status := range op.Statuses() {
 			if !x.seen[op.String()+" "+status] {
@@ -418,7 +419,7 @@ func (x *contractRun) withTokens() {
 		if got := x.exchange(unix, op.Method, path, bearer("limited"), ""); got.status != 403 {
 			t.Errorf("%s with a token for one job: %d", op, got.status)
 		}
-		if path == "/metrics" || path == "/config/jobs" {
+		if path == "/metrics" || path == "/config/jobs" || op.String() == "GET /apply" {
 			continue
 		}
 		if got := x.exchange(unix, op.Method, path, bearer("reading"), ""); got.status != 403 || got.body != "403: this token may only read" {

@@ -2,6 +2,7 @@ package command
 
 import (
 	"bufio"
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -14,12 +15,15 @@ import (
 	"strings"
 	"time"
 
+	"golang.org/x/crypto/ssh"
+
 	"github.com/yacron2/yacron2/agent"
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/roster"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/bind"
 	"github.com/yacron2/yacron2/internal/pki"
+	"github.com/yacron2/yacron2/internal/readfile"
 )
 
 const (
@@ -36,6 +40,10 @@ type nodeSetup struct {
 	port     string           // to listen on
 	dataDir  string           // of the agent
 	identity *roster.Identity // that dataDir has; nil: none, or a damaged one
+
+	signers []byte // the file for a new apply section
+	applyID string // its key cluster; may be ""
+	applies bool   // there is to be such a section
 }
 
 func (c *command) nodeSetupFlags() *nodeSetup {
@@ -129,10 +137,10 @@ func (s *nodeSetup) text(distribution string) string {
 	return text + textIf(distribution == api.Spread, "  distribution: spread\n")
 }
 
-// file returns a path for the configuration file that is not in use.
-func (s *nodeSetup) file() string {
+// file returns a path in the configuration directory that is not in use.
+func (s *nodeSetup) file(base, extension string) string {
 	dir := s.ConfigDirs[len(s.ConfigDirs)-1]
-	for n, name := 2, "cluster.yaml"; ; n, name = n+1, fmt.Sprintf("cluster-%d.yaml", n) {
+	for n, name := 2, base+extension; ; n, name = n+1, fmt.Sprintf("%s-%d%s", base, n, extension) {
 		if _, err := os.Lstat(filepath.Join(dir, name)); err != nil {
 			return filepath.Join(dir, name)
 		}
@@ -142,7 +150,7 @@ func (s *nodeSetup) file() string {
 // bind checks that the configuration file can be written, and opens the node's port.
 func (s *nodeSetup) bind() (net.Listener, error) {
 	if s.cfg.Cluster == nil {
-		probe, err := os.CreateTemp(filepath.Dir(s.file()), ".yacron2-")
+		probe, err := os.CreateTemp(s.ConfigDirs[len(s.ConfigDirs)-1], ".yacron2-")
 		if err != nil {
 			return nil, failf("cannot write to the configuration directory: %v", errors.Unwrap(err))
 		}
@@ -179,8 +187,11 @@ func (s *nodeSetup) save(id *roster.Identity) error {
 
 // finish writes the configuration file, unless there is a cluster section.
 func (s *nodeSetup) finish(c *command, distribution string) error {
+	if err := s.writeApply(c); err != nil {
+		return err
+	}
 	if s.cfg.Cluster == nil {
-		path := s.file()
+		path := s.file("cluster", ".yaml")
 		if err := pki.WriteFile(path, []byte(s.text(distribution)), 0o644); err != nil {
 			return err
 		}
@@ -193,6 +204,50 @@ func (s *nodeSetup) finish(c *command, distribution string) error {
 		c.warnf("to invite and remove nodes here, add unix://%s to web.listen, or a token of the scope admin to web.tokens", packageSocket)
 	}
 	return nil
+}
+
+// readSigners reads the public keys of -signer.
+func (s *nodeSetup) readSigners(files []string) error {
+	if s.applies = len(files) > 0; s.applies && s.cfg.Apply != nil {
+		return failf("the configuration already has an apply section").withHint("add the key to %s instead", s.cfg.Apply.Signers)
+	}
+	for _, file := range files {
+		text, err := readfile.Any(file, config.MaxSignersSize)
+		if err != nil {
+			return failf("-signer: %v", err)
+		}
+		keys, diags := config.ParseSigners(file, text)
+		switch {
+		case diags.HasErrors():
+			return diags
+		case len(keys) == 0:
+			return failf("-signer: %s has no key", file)
+		}
+		for _, k := range keys {
+			s.signers = fmt.Appendf(s.signers, "%s%s\n", bytes.TrimSpace(ssh.MarshalAuthorizedKey(k.Key)), prefixed(" ", k.Name))
+		}
+	}
+	return nil
+}
+
+// writeApply writes the file of signers and an apply section, unless there is one.
+func (s *nodeSetup) writeApply(c *command) error {
+	if own := s.cfg.Apply; own != nil || !s.applies {
+		if s.applies && !bytes.Equal(own.Text, s.signers) {
+			c.warnf("this node keeps its own apply.signers, which differs from that of the cluster: %s", own.Signers)
+		}
+		return nil
+	}
+	signers, section := s.file("signers", ""), s.file("apply", ".yaml")
+	text := fmt.Sprintf("# The SSH keys in this file may define the jobs with `yacron2 apply`.\napply:\n  signers: %q\n", filepath.Base(signers))
+	if s.applyID != "" {
+		text += fmt.Sprintf("  cluster: %q\n", s.applyID)
+	}
+	if err := pki.WriteFile(signers, s.signers, 0o644); err != nil {
+		return err
+	}
+	c.printf("Wrote %s and %s.\n", signers, section)
+	return pki.WriteFile(section, []byte(text), 0o644)
 }
 
 // alreadyMember is the error for a data directory that has a cluster.
@@ -208,6 +263,8 @@ Creates a key and a member list in dataDir, and writes a cluster section into th
 configuration directory. A running agent loads it, and keeps its jobs and its
 history. Then add nodes with "yacron2 cluster invite".`)
 	s := c.nodeSetupFlags()
+	var signers []string
+	c.listFlag(&signers, "signer", "`FILE` with an SSH public key that may define the jobs with \"yacron2 apply\", also on the nodes that join. May be repeated.")
 	return func(context.Context) error {
 		if err := s.prepare(c); err != nil {
 			return err
@@ -219,13 +276,16 @@ history. Then add nodes with "yacron2 cluster invite".`)
 			return failf("the configuration already has a cluster section").
 				withHint("to return to that cluster, use yacron2 cluster join; to make a new one, remove the section first")
 		}
+		if err := s.readSigners(signers); err != nil {
+			return err
+		}
 		port, err := s.bind()
 		if err != nil {
 			return err
 		}
 		id, err := roster.Found(s.name, s.advertise)
 		if err = errors.Join(err, port.Close()); err == nil {
-			err = s.save(id)
+			s.applyID, err = id.Roster.ID, s.save(id)
 		}
 		if err != nil {
 			return err
@@ -283,10 +343,13 @@ second node of a cluster also waits for a third.`)
 		if len(admitted.Unchecked) > 0 {
 			c.warnf("could not check that these members can connect to this node: %s", strings.Join(admitted.Unchecked, ", "))
 		}
+		s.applies, s.signers, s.applyID = token.Signers != "", admitted.Signers, token.Cluster
 		if err := s.finish(c, admitted.Distribution); err != nil {
 			return err
 		}
-		if admitted.JobSet != s.cfg.JobSetID {
+		if admitted.JobSet != s.cfg.JobSetID && s.applies {
+			c.printf("The agent fetches the applied jobs, and gets its vote once it has all jobs of the cluster.\n")
+		} else if admitted.JobSet != s.cfg.JobSetID {
 			c.printf("This node gets no vote, and runs no Leader or PreferLeader job, until it has the jobs of the cluster.\n")
 			c.printDifferences([]api.Differences{agent.CompareJobs(ctx, admitted, s.cfg)})
 		} else if len(admitted.Roster.Members) == 2 {

@@ -14,7 +14,6 @@ import (
 	"github.com/yacron2/yacron2/agent/bundle"
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/store"
 )
 
 // How long the steps of Apply may take, besides checkLimit. Clients wait for a minute.
@@ -39,19 +38,16 @@ func (n *Node) Apply(ctx context.Context, b api.Bundle) (api.ApplyResult, error)
 		return api.ApplyResult{}, err
 	}
 	result := api.ApplyResult{Version: v.Version, Nodes: n.checkAll(ctx, v.Wire)}
-	checked := 0
-	for _, node := range result.Nodes {
-		if node.Error != "" {
-			if err := n.succeedsHead(ctx, v.Signed); errors.Is(err, ErrConflict) { // which is why the node has refused
-				return api.ApplyResult{}, err
-			}
-			return result, nil
+	if slices.ContainsFunc(result.Nodes, func(node api.ApplyNode) bool { return node.Error != "" }) {
+		if err := n.succeedsHead(ctx, v.Signed); errors.Is(err, ErrConflict) { // which is why a node has refused
+			return api.ApplyResult{}, err
 		}
-		if !node.Unreachable {
-			checked++
-		}
+		return result, nil
 	}
-	if _, majority := n.cfg.Peers(); checked < majority || ctx.Err() != nil {
+	checked := func(p Peer) bool {
+		return slices.ContainsFunc(result.Nodes, func(node api.ApplyNode) bool { return node.Node == p.Name && !node.Unreachable })
+	}
+	if !n.cfg.Cluster().isMajority(checked) || ctx.Err() != nil {
 		return api.ApplyResult{}, fmt.Errorf("nothing has changed: %w", cmp.Or(ctx.Err(), errNoMajority))
 	}
 	if err := n.commit(v.Signed); err != nil {
@@ -112,8 +108,7 @@ func (n *Node) receive(v version, archive []byte) (err error) {
 func (n *Node) checkAll(ctx context.Context, b api.Bundle) []api.ApplyNode {
 	ctx, cancel := context.WithTimeout(ctx, checkLimit)
 	defer cancel()
-	peers, _ := n.cfg.Peers()
-	peers = slices.Insert(peers, 0, Peer{n.cfg.Name(), true})
+	peers := append([]Peer{{Name: n.cfg.Name(), Reachable: true}}, n.cfg.Cluster().Peers...)
 	nodes, sums := make([]api.ApplyNode, len(peers)), make([]config.JobSums, len(peers))
 	var asked sync.WaitGroup
 	for i, p := range peers {
@@ -125,6 +120,7 @@ func (n *Node) checkAll(ctx context.Context, b api.Bundle) []api.ApplyNode {
 					r = n.awaitCheck(ctx, b, "")
 				} else if p.Reachable = slices.Contains(n.reachable(), p.Name); p.Reachable {
 					r, err = n.cfg.Ask(ctx, p.Name, Request{Check: &b, From: peers[0].Name})
+					p.Reachable = err == nil || !p.Assumed
 				}
 				return !p.Reachable || err == nil && !r.Pending
 			})
@@ -173,12 +169,7 @@ func (n *Node) commit(s *bundle.Signed) error {
 	var h head
 	var err error
 	repeat(ctx, func() bool {
-		if h, err = n.swap(ctx, s); errors.Is(err, store.ErrNoStore) {
-			if r, ok := n.askAny(ctx, Request{Commit: s.Hash}); ok {
-				h, err = r.Agreed, nil
-				_ = n.cfg.Settings.Take(ctx, map[string][]byte{settingName: h.encode()}) // in a cluster it cannot fail
-			}
-		}
+		h, err = n.updateHead(ctx, s)
 		return err == nil
 	})
 	later, _ := n.shelf.get(h.Hash) // may follow an attempt whose result was lost
@@ -191,17 +182,6 @@ func (n *Node) commit(s *bundle.Signed) error {
 		return cmp.Or(inTime(s), ErrConflict)
 	}
 	return conflict(h)
-}
-
-// swap makes a version the head if it is the next one and in time, and returns the head after that.
-func (n *Node) swap(ctx context.Context, s *bundle.Signed) (head, error) {
-	value, err := n.setting().Update(ctx, func(value []byte) ([]byte, error) {
-		if decodeHead(value).precedes(s) && inTime(s) == nil {
-			return headOf(s).encode(), nil
-		}
-		return value, nil // it is written again, so that it is certainly stored
-	})
-	return decodeHead(value), err
 }
 
 // awaitSwitch waits until each reachable node runs the version or has failed to, and adds that to the result.

@@ -3,13 +3,11 @@ package apply
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"math/rand/v2"
 	"time"
 
 	"github.com/yacron2/yacron2/agent/bundle"
 	"github.com/yacron2/yacron2/internal/notify"
-	"github.com/yacron2/yacron2/store"
 )
 
 const settingName = "apply"
@@ -64,7 +62,7 @@ func (k keeper) Agreed(value []byte) error {
 // awaitsCommit reports whether a stored version is a new one whose check still counts. So a signer that is removed
 // during the commit does not split the nodes.
 func (n *Node) awaitsCommit(v version) bool {
-	id, err := n.clusterID()
+	id, err := n.ClusterID()
 	if current, _, _ := n.shelf.newest(); current.Signed != nil && current.Hash == v.Hash {
 		return false
 	}
@@ -82,15 +80,34 @@ func (n *Node) learn(h head) {
 	}
 }
 
-// readHead returns the head that a majority has. A node without a vote takes the word of the others.
-func (n *Node) readHead(ctx context.Context) (head, error) {
-	value, err := n.setting().Update(ctx, nil)
-	if errors.Is(err, store.ErrNoStore) {
-		if r, ok := n.askAny(ctx, Request{Read: true}); ok {
-			return r.Agreed, n.cfg.Settings.Take(ctx, map[string][]byte{settingName: r.Agreed.encode()})
+// readHead returns the head that a majority has.
+func (n *Node) readHead(ctx context.Context) (head, error) { return n.updateHead(ctx, nil) }
+
+// updateHead makes a checked version the head if it is the next one and in time, and returns the head after that.
+// With nil it only reads. A node without a vote has another do that.
+func (n *Node) updateHead(ctx context.Context, s *bundle.Signed) (head, error) {
+	c := n.cfg.Cluster()
+	if !c.NoVote {
+		value, err := n.setting().Update(ctx, func(value []byte) ([]byte, error) {
+			if s != nil && decodeHead(value).precedes(s) && inTime(s) == nil {
+				return headOf(s).encode(), nil
+			}
+			return value, nil
+		})
+		return decodeHead(value), err
+	}
+	q := Request{Update: true}
+	if s != nil {
+		q.Commit = s.Hash
+	}
+	for _, p := range c.Peers {
+		if p.Vote {
+			if r, err := n.cfg.Ask(ctx, p.Name, q); err == nil {
+				return r.Agreed, n.cfg.Settings.Take(ctx, map[string][]byte{settingName: r.Agreed.encode()})
+			}
 		}
 	}
-	return decodeHead(value), err
+	return head{}, errNoMajority
 }
 
 // repeat calls try until it reports that it is done, or until ctx ends. The pauses are random, because nodes that

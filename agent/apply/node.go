@@ -25,10 +25,9 @@ type Config struct {
 	Name     func() string         // of this node
 	Current  func() *config.Config // the configuration in effect
 
-	// ClusterID returns the ID that the members share, and one that follows from their CA. Each may be "".
-	ClusterID func() (shared, derived string)
-	// Peers returns the other nodes, and how many nodes are a majority, with this one.
-	Peers func() (peers []Peer, majority int)
+	// ClusterID returns an ID that the nodes share apart from any version, or "" on a single agent.
+	ClusterID func() string
+	Cluster   func() Cluster
 	// Ask passes a request to Node.Answer of another node.
 	Ask func(ctx context.Context, node string, q Request) (Reply, error)
 
@@ -38,10 +37,19 @@ type Config struct {
 	Reload func(context.Context) error
 }
 
+// Cluster is what a node knows of the others. It is the zero value on a single agent.
+type Cluster struct {
+	Peers  []Peer
+	Needed int  // how many peers with a vote make a majority, with this node if it has one
+	NoVote bool // this node has none, and so no access to the store
+}
+
 // Peer is another node.
 type Peer struct {
 	Name      string // its address while the name is unknown
+	Vote      bool
 	Reachable bool
+	Assumed   bool // there is no standing connection, so it counts as Reachable until a request fails
 }
 
 // Node is one agent's part in applying versions. It is idle without an apply section. Its methods are safe for
@@ -111,17 +119,16 @@ func (n *Node) Files() (*config.Bundle, error) {
 	return files, err
 }
 
-// clusterID returns the ID that a version must name. It never comes from another node's version.
-func (n *Node) clusterID() (string, error) {
+// ClusterID returns the ID that a version must name. It never comes from another node's version.
+func (n *Node) ClusterID() (string, error) {
 	var configured, stored string
 	if section := n.cfg.Current().Apply; section != nil {
 		configured = section.Cluster
 	}
 	if current, _, _ := n.shelf.newest(); current.Signed != nil {
-		stored = current.Cluster // so the ID outlives a CA
+		stored = current.Cluster // so the ID outlives a CA, and goes with a single agent into its cluster
 	}
-	shared, derived := n.cfg.ClusterID()
-	if id := cmp.Or(configured, shared, stored, derived); id != "" {
+	if id := cmp.Or(configured, stored, n.cfg.ClusterID()); id != "" {
 		return id, nil
 	}
 	return n.shelf.id()
@@ -142,7 +149,7 @@ func (n *Node) trust(s *bundle.Signed) (version, error) {
 	if section == nil {
 		return version{}, ErrDisabled
 	}
-	id, err := n.clusterID()
+	id, err := n.ClusterID()
 	switch signer, known := s.Among(section.Keys); {
 	case err != nil:
 		return version{}, err
@@ -177,7 +184,7 @@ func (n *Node) Status(ctx context.Context) (api.ApplyStatus, error) {
 	if section == nil {
 		return api.ApplyStatus{}, nil
 	}
-	id, err := n.clusterID()
+	id, err := n.ClusterID()
 	out := api.ApplyStatus{Enabled: true, Cluster: id}
 	var newest head
 	out.Nodes, newest = n.survey(ctx)

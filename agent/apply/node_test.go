@@ -47,8 +47,8 @@ func newTestNode(t *testing.T, dataDir string, key ssh.Signer) *testNode {
 	n.config.Store(&config.Config{Apply: &config.Apply{Cluster: "prod", Keys: []config.Signer{{Key: key.PublicKey()}}}})
 	n.Node = New(Config{
 		DataDir: dataDir, Logger: hclog.NewNullLogger(), Settings: settings, Name: func() string { return "a" }, Current: n.config.Load,
-		ClusterID: func() (string, string) { return "", "" },
-		Peers:     func() ([]Peer, int) { return []Peer{{"b", n.offered != nil}}, 1 },
+		ClusterID: func() string { return "" },
+		Cluster:   func() Cluster { return Cluster{Peers: []Peer{{Name: "b", Reachable: n.offered != nil}}} },
 		Ask: func(_ context.Context, _ string, q Request) (Reply, error) {
 			if q.Offset < 0 {
 				return Reply{Bundle: n.offered}, nil

@@ -27,9 +27,8 @@ type Request struct {
 	Fetch  string `json:"fetch,omitempty"`  // send the archive of the version with this hash
 	Offset int64  `json:"offset,omitempty"` // from this byte; negative: its statement instead
 
-	// These come from a node without a vote.
-	Read   bool   `json:"read,omitempty"`   // read the head from a majority
-	Commit string `json:"commit,omitempty"` // commit the checked version with this hash, and send the head after that
+	Update bool   `json:"update,omitempty"` // send the head that a majority has, for a node without a vote
+	Commit string `json:"commit,omitempty"` // after committing the checked version with this hash
 }
 
 // Reply is the response to a Request.
@@ -53,23 +52,20 @@ func (n *Node) Answer(q Request) (r Reply, err error) {
 	ctx, cancel := context.WithTimeout(n.ctx, answerLimit)
 	defer cancel()
 	switch {
-	case !n.enabled() && (q.Read || q.Commit != ""):
-		return r, ErrDisabled
+	case q.Update && (!n.enabled() || n.cfg.Cluster().NoVote):
+		return r, errNoMajority
 	case !n.enabled():
 		return Reply{Error: ErrDisabled.Error()}, nil
 	case q.Check != nil:
 		return n.awaitCheck(ctx, *q.Check, q.From), nil
 	case q.Fetch != "":
 		return n.send(q.Fetch, q.Offset)
-	case q.Read:
-		value, err := n.setting().Update(ctx, nil)
-		return Reply{Agreed: decodeHead(value)}, err
-	case q.Commit != "":
+	case q.Update:
 		v, ok := n.shelf.get(q.Commit)
-		if !ok {
+		if !ok && q.Commit != "" {
 			return r, ErrUnknown
 		}
-		r.Agreed, err = n.swap(ctx, v.Signed)
+		r.Agreed, err = n.updateHead(ctx, v.Signed)
 		return r, err
 	}
 	return n.state(), nil
@@ -109,8 +105,7 @@ func (n *Node) send(hash string, offset int64) (Reply, error) {
 
 // reachable returns the names of the other nodes that can be asked.
 func (n *Node) reachable() (names []string) {
-	peers, _ := n.cfg.Peers()
-	for _, p := range peers {
+	for _, p := range n.cfg.Cluster().Peers {
 		if p.Reachable {
 			names = append(names, p.Name)
 		}
@@ -120,26 +115,26 @@ func (n *Node) reachable() (names []string) {
 
 var errNoMajority = errors.New("this node does not reach a majority")
 
-func (n *Node) hasMajority() bool {
-	_, majority := n.cfg.Peers()
-	return 1+len(n.reachable()) >= majority
-}
-
-// askAny returns the reply of the first node that can answer.
-func (n *Node) askAny(ctx context.Context, q Request) (Reply, bool) {
-	for _, node := range n.reachable() {
-		if r, err := n.cfg.Ask(ctx, node, q); err == nil {
-			return r, true
+// isMajority reports whether the peers with a vote for which ok holds are a majority, with this node.
+func (c Cluster) isMajority(ok func(Peer) bool) bool {
+	votes := 0
+	for _, p := range c.Peers {
+		if p.Vote && ok(p) {
+			votes++
 		}
 	}
-	return Reply{}, false
+	return votes >= c.Needed
+}
+
+func (n *Node) hasMajority() bool {
+	return n.cfg.Cluster().isMajority(func(p Peer) bool { return p.Reachable })
 }
 
 // survey returns the state of each node, this one first, and the newest head that one of them knows.
 func (n *Node) survey(ctx context.Context) (nodes []api.ApplyNode, newest head) {
 	ctx, cancel := context.WithTimeout(ctx, answerLimit)
 	defer cancel()
-	peers, _ := n.cfg.Peers()
+	peers := n.cfg.Cluster().Peers
 	nodes, replies := make([]api.ApplyNode, 1+len(peers)), make([]Reply, 1+len(peers))
 	nodes[0].Node, replies[0] = n.cfg.Name(), n.state()
 	var asked sync.WaitGroup

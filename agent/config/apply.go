@@ -17,6 +17,7 @@ type Apply struct {
 	Signers string // absolute path of the file with the Keys
 	Cluster string // the ID that versions must name; "": the agent derives one
 
+	Text []byte // of that file
 	Keys []Signer
 	// Unsafe says who else can change the file, and how to fix that. If it is not "", no key is to be trusted.
 	Unsafe string
@@ -84,7 +85,7 @@ func (l *loader) apply(e *entry) *Apply {
 			a.Unsafe = a.Signers + ": " + message + " (" + hint + ")"
 		}
 	}
-	a.Keys = l.signers(a.Signers, text)
+	a.Text, a.Keys = text, l.signers(a.Signers, text)
 	return a
 }
 

@@ -154,8 +154,8 @@ func TestTrialNeedsWhatEligibleJobsNeed(t *testing.T) {
 func TestApplySection(t *testing.T) {
 	t.Parallel()
 	for host, want := range map[string]string{
-		"cluster: {backend: etcd, etcd: {endpoints: ['http://127.0.0.1:1']}}": "ConfigMap or configuration management",
-		"cluster: {listen: '127.0.0.1:1', peers: [], tls: {ca: a, cert: b, key: c}}":   "electLeader",
+		"cluster: {backend: etcd, etcd: {endpoints: ['http://127.0.0.1:1']}}":        "ConfigMap or configuration management",
+		"cluster: {listen: '127.0.0.1:1', peers: [], tls: {ca: a, cert: b, key: c}}": "electLeader",
 	} {
 		_, diags := loadApplied(t, host, false, nil)
 		wantProblem(t, diags.Errors(), want)

@@ -10,6 +10,7 @@ import (
 	"net"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/yacron2/yacron2/core/register"
@@ -38,6 +39,7 @@ type Admission struct {
 	JobSet       string   // of that member
 	Distribution string   // of the cluster
 	Unchecked    []string // the members that could not be asked to connect back
+	Signers      []byte   // the file that Token.Signers names
 }
 
 // Resumes reports whether id is from an earlier Join with the token. id may be nil.
@@ -64,6 +66,7 @@ func (a *Applicant) Join(ctx context.Context) (*Admission, error) {
 	}
 	cert := id.certificate()
 	defer answerProbes(a.Port, cert)()
+	var signers atomic.Pointer[[]byte]
 	ask := func(to contact, commit bool) (*message, error) {
 		ctx, cancel := context.WithTimeout(ctx, changeTimeout+2*exchangeTimeout)
 		defer cancel()
@@ -74,6 +77,8 @@ func (a *Applicant) Join(ctx context.Context) (*Admission, error) {
 		case err == nil && !commit && answer.ahead.Abs() > election.ClockSkew:
 			return nil, refuse("the clocks of this machine and of %s differ by %v, and at most %v are allowed: synchronize them",
 				to.Address, answer.ahead.Abs().Round(100*time.Millisecond), election.ClockSkew)
+		case err == nil && hash(string(answer.Signers)) == a.Token.Signers:
+			signers.Store(&answer.Signers)
 		}
 		return answer, err
 	}
@@ -85,6 +90,9 @@ func (a *Applicant) Join(ctx context.Context) (*Admission, error) {
 	if err != nil {
 		return nil, err
 	}
+	if a.Token.Signers != "" && signers.Load() == nil {
+		return nil, refuse("no member has the file of apply.signers that the invitation names: if it was edited since, invite this node again")
+	}
 	// The key comes first: once the token is used up, only the key lets this node repeat the request.
 	if err := a.Save(id); err != nil {
 		return nil, err
@@ -95,7 +103,7 @@ func (a *Applicant) Join(ctx context.Context) (*Admission, error) {
 	}
 	id.Roster = answer.Roster
 	via := cmp.Or(id.Roster.byKey(member.Key), new(Member))
-	return &Admission{id, *via, answer.JobSet, answer.Distribution, unchecked}, a.Save(id)
+	return &Admission{id, *via, answer.JobSet, answer.Distribution, unchecked, *cmp.Or(signers.Load(), new([]byte))}, a.Save(id)
 }
 
 // askAny returns the first answer of one of the members. They restart their listeners after each change of the

@@ -41,6 +41,9 @@ type Config struct {
 	Reseat   func(context.Context)
 	// Answer serves Node.Ask.
 	Answer func(body json.RawMessage) (json.RawMessage, error)
+	// Signers returns the file of apply.signers and the cluster ID that they sign for, which is "" without an apply
+	// section. It may be nil.
+	Signers func() (file []byte, cluster string, err error)
 	// Joined is called on the node that has admitted a member.
 	Joined func(name, address string)
 }

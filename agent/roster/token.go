@@ -21,12 +21,25 @@ type Token struct {
 	Name     string    `json:"n"`
 	Secret   string    `json:"s"`
 	Contacts []contact `json:"m"`
+
+	// Signers is the hash of the inviting node's apply.signers, so that no other member can add a key to the copy of
+	// the new node. Cluster is the ID that they sign for. Both are "" without an apply section.
+	Signers string `json:"h,omitempty"`
+	Cluster string `json:"c,omitempty"`
 }
 
 // contact is a member's address, with the fingerprint that it must show: its whole public key.
 type contact struct {
 	Address string `json:"a"`
 	Key     Key    `json:"k"`
+}
+
+// signers returns the result of Config.Signers.
+func (n *Node) signers() (file []byte, cluster string, err error) {
+	if n.cfg.Signers == nil {
+		return nil, "", nil
+	}
+	return n.cfg.Signers()
 }
 
 // encode returns the token as one word.

@@ -41,6 +41,7 @@ type message struct {
 
 	Join         *application `json:"join,omitempty"`
 	Distribution string       `json:"distribution,omitempty"`
+	Signers      []byte       `json:"signers,omitempty"` // see Token.Signers
 
 	// Only in answers.
 	Error    string    `json:"error,omitempty"`

@@ -171,7 +171,7 @@ func TestMigration(t *testing.T) {
 // Every example is covered by a test.
 func TestEveryExampleIsTested(t *testing.T) {
 	tested := []string{"acme-platform", "cluster", "consul", "crontab", "docker", "etcd", "kubernetes", "migrate-from-yacron2", "systemd",
-		"monitoring", "team.d"} // the last two by other packages
+		"ci", "monitoring", "team.d"} // the last three by other packages
 	entries, err := fs.ReadDir(os.DirFS(filepath.Join(root, "example")), ".")
 	if err != nil {
 		t.Fatal(err)

@@ -335,3 +335,36 @@ func TestApplyExample(t *testing.T) {
 		t.Errorf("the steps print:\n%s", out)
 	}
 }
+
+func TestApplyInAClusterThatNodesJoin(t *testing.T) {
+	t.Parallel()
+	c := applyCluster{testcluster.New(t, testcluster.Options{Joined: true, Durable: true}), t, testutil.SSHKey(t, "ann")}
+	a, b, third := c.Nodes[0], c.Nodes[1], c.Nodes[2]
+	a.MustCommand(a.SetupArgs("init", "-signer", c.key+".pub")...)
+	a.Start()
+	a.AwaitAPI()
+	c.mustApply(a, 1, c.files(1, ""))
+
+	// An invitation is for the signers that there were.
+	token := a.Invite(b)
+	a.WriteFile("signers", testutil.PublicKeys(t, c.key, testutil.SSHKey(t, "bob")))
+	a.MustCommand("reload")
+	if _, stderr, code := b.Command(b.SetupArgs("join", token)...); code != 1 || !strings.Contains(stderr, "apply.signers") {
+		t.Errorf("exit code %d: %s", code, stderr)
+	}
+	b.Join(a.Invite(b))
+	b.Start()
+	c.awaitVersion(1)
+
+	// The second node has no vote. It checks and applies like any other.
+	if out := c.mustApply(b, 2, c.files(2, "")); !strings.Contains(out, "Applied version 2 on yacron-b, yacron-a") {
+		t.Errorf("not all nodes are listed:\n%s", out)
+	}
+	c.mustApply(a, 3, c.files(3, ""))
+	third.Join(a.Invite(third))
+	third.Start()
+	testcluster.Eventually(t, "all nodes have a vote", testcluster.Vote(c.Nodes...))
+	c.mustApply(third, 4, c.files(4, ""))
+	awaitLeaderRun(t, c.Cluster)
+	mustNotRunTwice(t, c.Cluster, leaderJob)
+}
