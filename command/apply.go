@@ -127,7 +127,7 @@ func (a *applying) apply(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	a.warnBehind(a.status.Version, a.status.Nodes)
+	a.warnOutdated(a.status.Version, a.status.Nodes)
 	if a.isCurrent(p.content) {
 		return show(a.command, applied{api.ApplyResult{Version: a.status.Version, Nodes: a.status.Nodes}, p.plan}, nil, func(applied) {
 			a.printf("No changes: version %d has these files.\n", a.status.Version)
@@ -228,10 +228,10 @@ func (a *applying) printApplied(r applied) {
 		return
 	}
 	a.printf("Applied version %d%s.\n", r.Version, prefixed(" on ", plain(strings.Join(switched, ", "))))
-	a.warnBehind(r.Version, r.Nodes)
+	a.warnOutdated(r.Version, r.Nodes)
 }
 
-func (c *command) warnBehind(version int64, nodes []api.ApplyNode) {
+func (c *command) warnOutdated(version int64, nodes []api.ApplyNode) {
 	for _, text := range behind(version, nodes) {
 		c.warnf("%s", text)
 	}

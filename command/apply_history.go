@@ -25,7 +25,7 @@ func (c *command) printVersions(s api.ApplyStatus) {
 	c.printTable([]string{"VERSION", "TIME", "SIGNER", "KEY", "NOTE"}, each(s.Versions, func(v api.AppliedVersion) []string {
 		return []string{strconv.FormatInt(v.Version, 10), instantText(v.Time), v.Signer, v.Key, v.Note}
 	}), "No version was applied yet.")
-	c.warnBehind(s.Version, s.Nodes)
+	c.warnOutdated(s.Version, s.Nodes)
 }
 
 // earlier verifies the version of -rollback, and returns the hash of its archive. The agent is not trusted: it could
