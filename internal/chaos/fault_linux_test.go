@@ -29,7 +29,9 @@ func (r *run) perform(s step) {
 	case judge.StoreDown:
 		r.during(s, func() func() { r.store.pause(); return r.store.resume })
 	case judge.Reload:
-		r.reload(s)
+		if !r.setup.apply {
+			r.reload(s)
+		}
 	default:
 		for _, n := range r.up(s.nodes) {
 			switch {

@@ -86,6 +86,8 @@ func newRun(t *testing.T, s setup, binary string) *run {
 			r.advertise(n)
 		}
 		r.form()
+	} else if s.apply {
+		r.startApplying()
 	} else {
 		r.cluster.Start()
 	}
@@ -166,6 +168,9 @@ func (r *run) play(steps []step) (*judge.Evidence, []judge.Finding) {
 	to := healed.Add(r.setup.Failover + calmTime)
 	r.note(func(e *judge.Evidence) { e.Healed, e.To = healed, to })
 	testcluster.SleepUntil(to)
+	if r.setup.apply {
+		r.expectOneVersion()
+	}
 	return r.settle()
 }
 

@@ -16,6 +16,7 @@ type setup struct {
 	judge.Setup
 	spread, wipe bool
 	join         bool // its members come and go with commands; a wipe is then the loss of a member
+	apply        bool // its jobs come from yacron2 apply, which replaces the reloads
 }
 
 // parseSetup reads a name such as gossip5+spread+wipe.
@@ -43,9 +44,14 @@ func parseSetup(name string) (setup, error) {
 			s.wipe = true
 		case option == "join" && s.gossip():
 			s.join, s.wipe = true, true
+		case option == "apply" && s.Store == "":
+			s.apply = true
 		default:
-			return s, fmt.Errorf("setup %q: the options are +spread and +join for gossip and +wipe for any cluster", name)
+			return s, fmt.Errorf("setup %q: the options are +spread and +join for gossip, +wipe for any cluster, and +apply without a store", name)
 		}
+	}
+	if s.apply && s.wipe {
+		return s, fmt.Errorf("setup %q: the rules expect a wiped node to keep its jobs, which it does not with +apply", name)
 	}
 	return s, nil
 }
