@@ -168,12 +168,12 @@ func (a *Agent) Start(ctx context.Context) error {
 		return err
 	}
 	a.recordLoad(ctx, TriggerStart, nil, nil)
-	a.schedules.Start()
 	a.coordination.Start()
 	a.members.Start()
 	if err := (applyLink{a}).catchUp(ctx); err != nil {
 		return err
 	}
+	a.schedules.Start() // after that, so that a new node does not note that it has no jobs
 	a.dispatcher.SkipReboots(boot.Ran(a.log, a.dataInUse, a.config.Load().Crontabs))
 	if err := a.dispatcher.Start(context.WithoutCancel(ctx)); err != nil {
 		return fmt.Errorf("scheduler: %w", err)

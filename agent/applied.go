@@ -58,11 +58,17 @@ func (a applyLink) dependencies() apply.Config {
 	return apply.Config{
 		DataDir: a.dataInUse, Logger: a.logs.Root.Named("apply"), Settings: a.settings, Name: a.node, Current: a.config.Load,
 		ClusterID: a.clusterID, Cluster: a.cluster, Ask: a.askPeer,
-		Try: func(files *config.Bundle) (*config.Config, config.Diagnostics) {
-			return a.loadWith(func() (*config.Bundle, error) { return files, nil }, true)
-		},
+		Try:    a.try,
 		Reload: func(ctx context.Context) error { return a.reloadFor(ctx, TriggerApply) },
 	}
+}
+
+// try also fails while reloads are refused for a reason other than errors in the files.
+func (a applyLink) try(files *config.Bundle) (*config.Config, config.Diagnostics) {
+	if err := a.loaded.Load().Failure; err != nil && !errors.As(err, new(config.Diagnostics)) {
+		return nil, config.Diagnostics{{Severity: config.Error, Message: "its last reload has failed: " + err.Error()}}
+	}
+	return a.loadWith(func() (*config.Bundle, error) { return files, nil }, true)
 }
 
 func (a applyLink) clusterID() string {

@@ -121,7 +121,27 @@ func (n *Node) check(v version, from string) Reply {
 		r.Sums = config.Sums(cfg.Jobs)
 	}
 	n.window.open(time.Now(), n.cfg.Current().JobSetID, cfg.JobSetID)
+	n.spawn(func() { n.settle(v) })
 	return r
+}
+
+// settle reads the head if no commit has followed a check. The node that committed may have crashed with the only
+// copy of the new head. After a majority has written the head again, that copy cannot take effect hours later.
+func (n *Node) settle(v version) {
+	select {
+	case <-n.ctx.Done():
+		return
+	case <-time.After(checkLimit + commitLimit):
+	}
+	ctx, cancel := context.WithDeadline(n.ctx, v.Deadline)
+	defer cancel()
+	repeat(ctx, func() bool {
+		if n.state().Agreed.Version >= v.Version {
+			return true
+		}
+		_, err := n.readHead(ctx)
+		return err == nil
+	})
 }
 
 // problems converts the first diagnostics of the files whose names have a prefix.

@@ -28,6 +28,9 @@ func (n *Node) CatchUp(ctx context.Context) {
 		return
 	}
 	began := time.Now()
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	defer context.AfterFunc(n.ctx, stop)()
 	reading, cancel := context.WithTimeout(ctx, majorityWait)
 	defer cancel()
 	var err error
@@ -63,12 +66,12 @@ func (n *Node) Start() {
 			case <-n.ctx.Done():
 				return
 			case <-n.wake:
+				pause = retryMin
 			case <-again:
 			}
-			if n.enabled() && n.sync(n.ctx) != nil {
+			// No node may have an earlier version any more, so those are asked for a few times only.
+			if again = nil; n.enabled() && (n.sync(n.ctx) != nil || !n.fetchHistory(n.ctx) && pause < retryMax) {
 				again, pause = time.After(pause), min(2*pause, retryMax)
-			} else if again, pause = nil, retryMin; n.enabled() {
-				n.fetchHistory(n.ctx)
 			}
 		}
 	})
@@ -208,22 +211,23 @@ func (n *Node) download(ctx context.Context, node string, s *bundle.Signed) (arc
 	return archive, nil
 }
 
-// fetchHistory fetches the versions before the current one that this node has missed, until there is other work.
-// Each is vouched for by the hash in the next, so its signer may have been removed.
-func (n *Node) fetchHistory(ctx context.Context) {
-	for range keptVersions {
+// fetchHistory fetches the versions before the current one that this node has missed, until there is other work,
+// and reports whether it has all. The hash in the next version identifies each, so its signer may have been removed.
+func (n *Node) fetchHistory(ctx context.Context) bool {
+	for len(n.wake) == 0 {
 		list := n.shelf.history()
-		if len(list) == 0 || len(list) == keptVersions || list[len(list)-1].Version == 1 || len(n.wake) > 0 {
-			return
+		if len(list) == 0 || len(list) == keptVersions || list[len(list)-1].Version == 1 {
+			return true
 		}
 		s, from, err := n.find(ctx, list[len(list)-1].Previous)
 		section := n.cfg.Current().Apply
 		if err != nil || section == nil {
-			return
+			break
 		}
 		signer, _ := s.Among(section.Keys)
 		if _, err := n.store(ctx, version{s, signer.Name}, from); err != nil {
-			return
+			break
 		}
 	}
+	return false
 }

@@ -61,7 +61,7 @@ func TestJSONSchemaAcceptsExamples(t *testing.T) {
 				return err
 			}
 			text, err := os.ReadFile(path)
-			if ext != ".md" && ours.Match(text) {
+			if ext != ".md" && ours.Match(text) && filepath.Base(path) != "workflow.yml" { // GitHub has jobs too
 				accept(path, string(text))
 			}
 			for _, m := range block.FindAllStringSubmatch(string(text), -1) {

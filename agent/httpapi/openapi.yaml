@@ -254,7 +254,8 @@ paths:
     get:
       operationId: getBundle
       tags: [agent]
-      summary: A kept version with its files. Needs the scope admin.
+      summary: A kept version with its files.
+      description: Needs the scope admin.
       parameters:
         - {name: version, in: path, required: true, schema: {type: integer, minimum: 1}}
       responses:

@@ -99,7 +99,7 @@ func TestApplyLosesAndDoublesNoFiring(t *testing.T) {
 		t.Run(distribution, func(t *testing.T) {
 			t.Parallel()
 			if distribution != "" {
-				testutil.Long(t)
+				testutil.Long(t, "it repeats a scenario of several seconds")
 			}
 			c := startApplyCluster(t, testcluster.Options{Distribution: distribution})
 			c.mustApply(c.Nodes[1], 1, c.files(1, ""))
@@ -227,7 +227,7 @@ func TestApplyReachesNodesThatWereAway(t *testing.T) {
 // Each round kills some nodes once the version is on a disk, or once a node has begun to switch.
 func TestApplySurvivesKills(t *testing.T) {
 	t.Parallel()
-	testutil.Long(t)
+	testutil.Long(t, "it restarts nodes eight times")
 	c := startApplyCluster(t, testcluster.Options{})
 	c.mustApply(c.Nodes[0], 1, c.files(1, ""))
 	version := int64(1)
@@ -357,8 +357,11 @@ func TestApplyInAClusterThatNodesJoin(t *testing.T) {
 	c.awaitVersion(1)
 
 	// The second node has no vote. It checks and applies like any other.
-	if out := c.mustApply(b, 2, c.files(2, "")); !strings.Contains(out, "Applied version 2 on yacron-b, yacron-a") {
-		t.Errorf("not all nodes are listed:\n%s", out)
+	c.mustApply(b, 2, c.files(2, ""))
+	for _, n := range c.Running() {
+		if s, err := n.Client.ApplyStatus(t.Context()); err != nil || len(s.Nodes) != 2 {
+			t.Errorf("%s lists %+v, %v", n.NodeName, s.Nodes, err)
+		}
 	}
 	c.mustApply(a, 3, c.files(3, ""))
 	third.Join(a.Invite(third))
