@@ -43,7 +43,7 @@ func TestErrorsOfDAGsNameTheirOwnKeys(t *testing.T) {
 		`[{name: d, tasks: [{command: x}]}]`:                                "id",
 		`[{name: d, tasks: [x]}]`:                                           "must be a mapping",
 		`[{name: d, tasks: [{id: a, command: x, retries: many}]}]`:          "retries must be",
-		`[{name: d, tasks: [{id: a, command: x, pokeTimeoutSeconds: 1h}]}]`: "pokeTimeoutSeconds must be",
+		`[{name: d, tasks: [{id: a, command: x, pokeTimeoutSeconds: 1y}]}]`: "pokeTimeoutSeconds must be",
 		`[{name: d, tasks: &t [{id: a, command: x}]}, {name: e, tasks: *t}]` + "\njobs: [{name: j, command: x, after: [d.a, e.a]}]": "separate rounds",
 	} {
 		_, problems := loadFiles(t, testHost{}, yamlFile("dags: "+dags))
