@@ -179,7 +179,8 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 		Durable:    a.dataInUse != "",
 		Actions:    a.actions,
 		Auditor: &account.Auditor{
-			Schedules: a.schedules, Progress: dispatcher.Progress, View: a.coordination.View, Synced: a.ledger.Synced, Durable: a.dataInUse != "",
+			Schedules: a.schedules, Progress: dispatcher.Progress, View: a.coordination.View, Synced: a.ledger.Synced,
+			Volatile: a.ledger.Volatile, Durable: a.dataInUse != "",
 		},
 		Records:      records{a},
 		Cluster:      clusterState{a.coordination, a},

@@ -22,6 +22,7 @@ type Auditor struct {
 	Progress func(job string) *scheduler.Progress
 	View     func() *election.View // nil: no cluster is running
 	Synced   func() bool           // this node has the recent records of the peers that it reaches
+	Volatile func() int            // how many peers have no data directory
 	Durable  bool                  // the archive has a file
 
 	turn sync.Mutex // an audit takes a processor
@@ -79,6 +80,7 @@ type inquiry struct {
 
 	coverage archive.Coverage
 	doubts   []nodeDoubt
+	trimmed  map[string]time.Time      // by job: what this node has missed before that time, its peers may not keep
 	inMemory map[string][]audit.Record // by job: the runs in progress, and without a file all records
 }
 
@@ -109,6 +111,9 @@ func (in *inquiry) prepare() {
 			}
 		}
 	}
+	if view != nil && in.Volatile() > 0 {
+		in.trimmed = in.History.Trimmed()
+	}
 	for _, r := range in.History.ClusterStarted() {
 		in.inMemory[r.Job] = append(in.inMemory[r.Job], audit.RunRecord(&r))
 	}
@@ -130,6 +135,9 @@ func (in *inquiry) audit(job string, progress *scheduler.Progress) api.JobAudit 
 				if node == "" || d.node == "" || d.node == node || d.node == others && node != in.Node() {
 					list = append(list, d.Doubt)
 				}
+			}
+			if until, ok := in.trimmed[job]; ok && node != in.Node() {
+				list = append(list, audit.Doubt{Period: audit.Period{To: until}, Reason: "nodes without a dataDir keep only their newest records"})
 			}
 			return list
 		},

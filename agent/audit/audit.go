@@ -35,14 +35,14 @@ type Evidence struct {
 const (
 	reasonPending = "they are not decided yet"
 	reasonFenced  = "the job's state was lost or upgraded after them"
-	reasonChange  = "the job was changed or an agent started around that time"
+	reasonChange  = "an agent started or changed its jobs around that time"
 	reasonWaiting = "they may have waited for their turn, or still do"
 	reasonAlone   = "a node decided them without a majority"
 	reasonFresh   = "the node ran an older version"
 	reasonZone    = "this node cannot compute their schedule"
 )
 
-// slack covers the way of a record to another node, and the difference between two clocks.
+// slack, in seconds, covers the way of a record to another node and the difference between two clocks.
 const slack = 10
 
 // Audit returns the account of a job. It lists at most maxListed findings and periods.
@@ -60,7 +60,10 @@ func (t *Timeline) Audit(job string, e Evidence) api.JobAudit {
 			}
 			return slices.DeleteFunc(slices.Clone(loaded[job]), func(r Record) bool { return s.node != "" && !s.names[r.Node] })
 		}
-		a := account{out: &out, node: s.node, book: newBook(records(job), s.node != "")}
+		a := account{out: &out, book: newBook(records(job), s.node != "")}
+		if len(t.nodes) > 1 {
+			a.node = s.node
+		}
 		a.weigh(e, s, eras[len(eras)-1], changes)
 		for i, era := range eras {
 			within := era.and(between(e.From, e.To))
@@ -91,7 +94,8 @@ func (t *Timeline) firingsOf(d Definition, own *book, records func(job string) [
 	due := slices.Clone(own.scheduled)
 	for before := range strings.SplitSeq(d.After, "\n") {
 		for _, r := range records(before) {
-			if r.scheduled() && r.Kind <= Lost {
+			// A round without a majority is kept in memory only.
+			if r.Kind <= Lost && !r.Last.IsZero() && r.Repeat.IsZero() && r.AloneSince.IsZero() {
 				due = append(due, r.Last.Unix())
 			}
 		}
@@ -102,7 +106,7 @@ func (t *Timeline) firingsOf(d Definition, own *book, records func(job string) [
 // account adds up the firings of a job in one scope.
 type account struct {
 	out  *api.JobAudit
-	node string // "" for the cluster
+	node string // "" for the cluster, and for a single agent
 	*book
 
 	doubts  []doubt // about firings
@@ -248,16 +252,19 @@ func (a *account) find(kind string, s span, n int64, runs []string) {
 	}
 }
 
-// unjudged lists a span. Beyond maxListed it extends the last one.
+// unjudged lists a span. It extends the last period instead if both are pending, or if the list is full.
 func (a *account) unjudged(s span, n int64, reason string) {
-	p := api.AuditPeriod{From: instant(s.first), To: instant(s.last), Count: n, Node: a.node, Reason: reason}
-	if last := len(a.out.NotJudged) - 1; last+1 == maxListed {
-		old := a.out.NotJudged[last]
-		both := span{min(old.From.Unix(), s.first), max(old.To.Unix(), s.last)}
-		a.out.NotJudged[last] = api.AuditPeriod{From: instant(both.first), To: instant(both.last), Count: old.Count + n, Reason: "there are several reasons"}
-		return
+	list, node := a.out.NotJudged, a.node
+	if len(list) > 0 {
+		last := list[len(list)-1]
+		if same := last.Reason == reason && last.Node == node; same && reason == reasonPending || len(list) == maxListed {
+			s, n, list = span{min(last.From.Unix(), s.first), max(last.To.Unix(), s.last)}, last.Count+n, list[:len(list)-1]
+			if !same {
+				node, reason = "", "there are several reasons"
+			}
+		}
 	}
-	a.out.NotJudged = append(a.out.NotJudged, p)
+	a.out.NotJudged = append(list, api.AuditPeriod{From: instant(s.first), To: instant(s.last), Count: n, Node: node, Reason: reason})
 }
 
 func instant(seconds int64) api.Instant { return api.At(time.Unix(seconds, 0)) }

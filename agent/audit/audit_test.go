@@ -131,10 +131,11 @@ func TestAudit(t *testing.T) {
 			w.load(0.5, Fresh, d, "a", "b", "c")
 			w.run("tick", 7, "b")
 		}},
-		{"a node that was a single agent", "20 map[ran:20]", func(w *world) {
+		{"a node that was a single agent", "21 map[ran:21]", func(w *world) {
 			w.loads = w.loads[:2]
 			w.load(6.5, Fresh, perNode, "c")
-			w.load(6.9, Stopped, perNode, "c")
+			w.load(7.5, Stopped, perNode, "c")
+			w.run("tick", 7, "c")
 		}},
 		{"causes", "20 map[down:3 paused:2 ran:12 unknown:3]", func(w *world) {
 			w.remove(2, 9)

@@ -39,8 +39,8 @@ type scope struct {
 	node     string          // "" for all
 	names    map[string]bool // that the node has had
 	segments []segment
-	starts   []int64
-	fresh    []span // in which an older version may have used the data directory
+	starts   []int64 // of agents, and of sets: a change of other jobs can move a job to another state
+	fresh    []span  // in which an older version may have used the data directory
 }
 
 // tenure is a time in which one agent had one set.
@@ -98,7 +98,7 @@ func (s *scope) read(loads []Load, now time.Time) (tenures []tenure) {
 				s.fresh = append(s.fresh, span{l.At.Unix(), next.At.Unix()})
 			}
 		}
-		if l.Event == Started || l.Event == Fresh {
+		if l.Event == Started || l.Event == Fresh || i > 0 && l.Set != loads[i-1].Set {
 			s.starts = append(s.starts, from)
 		}
 		switch last := len(tenures) - 1; {

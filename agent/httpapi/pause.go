@@ -158,8 +158,11 @@ func pauseAction(p history.Pause, over bool, node string) api.Action {
 	if p.Pattern {
 		a.Job, a.Match = "", p.Job
 	}
+	if node == "" {
+		a.Detail = "on all nodes"
+	}
 	if !over {
-		a.Action, a.Detail = "pause", strings.TrimSuffix("until "+p.Until.Format(time.RFC3339)+": "+p.Note, ": ")
+		a.Action, a.Detail = "pause", strings.TrimSuffix(strings.TrimSpace(a.Detail+" until "+p.Until.Format(time.RFC3339))+": "+p.Note, ": ")
 	}
 	return a
 }

@@ -9,7 +9,7 @@ import (
 )
 
 // absent calls found for each firing that did not run, unless a pause or Forbid may have skipped it. Skips
-// leave no record. For an EveryNode job it is called for each node, and otherwise with anyNode.
+// are not among the records that nodes show. For an EveryNode job it is called for each node, and otherwise with anyNode.
 func (e *Evidence) absent(found func(j Job, firing time.Time, node string)) {
 	for _, j := range e.Jobs {
 		nodes := []string{anyNode}
