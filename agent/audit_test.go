@@ -119,6 +119,21 @@ func TestAuditOfOneAgent(t *testing.T) {
 	}
 }
 
+// A round that a person starts is not due, for any of its steps.
+func TestAuditLeavesOutManualRounds(t *testing.T) {
+	t.Parallel()
+	a := startAgent(t, `jobs: [{name: tick, command: "true", schedule: "@every 1s"}, {name: first, command: "false", schedule: manual},
+  {name: step, command: "true", after: [first]}]`, "")
+	a.awaitAudit("the audited period has begun", func(jobs map[string]api.JobAudit) bool { return jobs["tick"].Ran > 0 })
+	if _, err := a.client.StartChain(t.Context(), "first"); err != nil {
+		t.Fatal(err)
+	}
+	eventually(t, "the step is skipped", func() bool { return len(a.dispatcher.Decisions("step")) > 0 })
+	if jobs := a.audit(); jobs["first"].Due+jobs["step"].Due != 0 {
+		t.Errorf("%+v", jobs)
+	}
+}
+
 // The records of an agent are audited on its successor, which has them from a snapshot that lacks one.
 func TestAuditFindsRemovedRecord(t *testing.T) {
 	t.Parallel()

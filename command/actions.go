@@ -53,7 +53,11 @@ func actionRow(a api.Action) []string {
 	case a.Address == "":
 		who = textIf(a.Via != "", "("+a.Via+")")
 	}
-	detail := join("; ", textIf(a.Target != a.Node || a.Job == "", prefixed("on ", a.Target)), prefixed("firing ", instantText(a.Firing)), a.Detail, prefixed("run ", a.RunID),
+	target := prefixed("node ", a.Target)
+	if a.Job != "" {
+		target = textIf(a.Target != a.Node, prefixed("on ", a.Target))
+	}
+	detail := join("; ", target, prefixed("firing ", instantText(a.Firing)), a.Detail, prefixed("run ", a.RunID),
 		prefixed("added ", namesText(a.Added, namedJobs)), prefixed("changed ", namesText(a.Changed, namedJobs)),
 		prefixed("removed ", namesText(a.Removed, namedJobs)), prefixed("claims to be ", a.Claimed))
 	return []string{instantText(a.At), who, a.Action, cmp.Or(a.Job, a.Match), a.Node, detail}

@@ -74,6 +74,7 @@ type overall struct {
 type jobNote struct {
 	Job    string `json:"job"`
 	Detail string `json:"detail"`
+	Chain  bool   `json:"in_chain,omitempty"`
 }
 
 func (c *command) fetchStatus(ctx context.Context) (*overall, error) {
@@ -163,8 +164,16 @@ func expiryText(cert api.Certificate, now time.Time) string {
 
 func (s *overall) addJobs(jobs []api.Job, now time.Time) {
 	s.Jobs = len(jobs)
+	hasSteps := make(map[string]bool)
 	for _, j := range jobs {
-		add := func(list *[]jobNote, detail string) { *list = append(*list, jobNote{j.Name, detail}) }
+		for _, before := range j.After {
+			hasSteps[before] = true
+		}
+	}
+	for _, j := range jobs {
+		add := func(list *[]jobNote, detail string) {
+			*list = append(*list, jobNote{j.Name, detail, hasSteps[j.Name] || len(j.After) > 0})
+		}
 		if j.Running {
 			s.Running++
 		}
@@ -226,6 +235,9 @@ func (c *command) printStatus(s *overall) {
 	c.advise(s.Troubles)
 	if broken := slices.Concat(s.Failing, s.Missed, s.Overdue); len(broken) > 0 {
 		c.printf("\nAsk next: %s\n", plain(shellJoin("yacron2", "why", broken[0].Job)))
+	}
+	if i := slices.IndexFunc(s.Failing, func(n jobNote) bool { return n.Chain }); i >= 0 {
+		c.printf("Once the cause is fixed: %s\n", plain(shellJoin("yacron2", "chain", "retry", s.Failing[i].Job)))
 	}
 }
 

@@ -15,8 +15,9 @@ const SkipKind = "skip"
 
 // Skip is the data of such a note.
 type Skip struct {
-	First time.Time `json:"first,omitzero"` // the oldest firing, if there are several
-	Code  string    `json:"code"`
+	First  time.Time `json:"first,omitzero"`  // the oldest firing, if there are several
+	Repeat time.Time `json:"repeat,omitzero"` // as in history.Run
+	Code   string    `json:"code"`
 }
 
 // keepSkip stores a skip, so that an audit can tell it from a firing that has disappeared.
@@ -24,7 +25,7 @@ func (s *scribe) keepSkip(e *entry, o core.Outcome, code string) {
 	if o.Firing == 0 || o.Attempt != 1 {
 		return
 	}
-	skip := Skip{Code: code}
+	skip := Skip{Code: code, Repeat: timeOf(o.Asked)}
 	if o.First != o.Firing {
 		skip.First = timeOf(o.First)
 	}

@@ -189,7 +189,7 @@ func recordOf(r history.Record) audit.Record {
 	}
 	var skip scheduler.Skip
 	_ = json.Unmarshal(r.Note.Data, &skip) // without its data, the note still accounts for one firing
-	return audit.Record{Kind: audit.Skipped, First: cmp.Or(skip.First, r.Note.At), Last: r.Note.At, Node: r.Note.Node, Cause: skip.Code}
+	return audit.Record{Kind: audit.Skipped, First: cmp.Or(skip.First, r.Note.At), Last: r.Note.At, Node: r.Note.Node, Cause: skip.Code, Repeat: skip.Repeat}
 }
 
 // notJudged returns the periods that cannot be judged for any job.

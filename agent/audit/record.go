@@ -26,13 +26,13 @@ type Record struct {
 	Kind        Kind
 	First, Last time.Time // the oldest and the newest firing
 	Node        string
-	Cause       string // of Skipped and Missed
+	Cause       string    // of Skipped and Missed
+	Repeat      time.Time // as in history.Run
 
 	// The rest is set for runs.
 	ID         string
 	Attempt    int
-	Repeat     time.Time // as in history.Run, like the next two
-	AloneSince time.Time
+	AloneSince time.Time // this and the next as in history.Run
 	Inferred   bool
 	Manual     bool
 }

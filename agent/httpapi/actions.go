@@ -119,7 +119,7 @@ func (h *handler) audit(w http.ResponseWriter, r *http.Request) error {
 	}
 	result, err := h.Auditor.Audit(r.Context(), cmp.Or(q.From, to.Add(-auditedByDefault)), to, q.SelectsJob)
 	switch {
-	case r.Context().Err() != nil:
+	case errors.Is(err, context.Canceled): // the client has left
 		return nil
 	case err != nil:
 		return err
