@@ -47,10 +47,11 @@ type supervisor struct {
 
 // instance is one run of a job, from its request or grant until its end is recorded.
 type instance struct {
-	entry      *entry
-	job        *Job        // as it was started
-	record     history.Run // the fields that the records of its start and its end have in common
-	parameters []EnvVar
+	entry       *entry
+	job         *Job        // as it was started
+	record      history.Run // the fields that the records of its start and its end have in common
+	parameters  []EnvVar
+	startedWith []string // the environment of an adopted process, for its secrets
 
 	request *core.Request // of a manual start, until that is answered
 	refusal error         // why the request was not accepted

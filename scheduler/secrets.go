@@ -1,7 +1,9 @@
 package scheduler
 
 import (
+	"os"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/yacron2/yacron2/scheduler/report"
@@ -15,7 +17,7 @@ func (inst *instance) secrets(inherited []string) (values []string) {
 		return nil
 	}
 	if job.Crontab == nil {
-		for _, pair := range inherited {
+		for _, pair := range slices.Concat(inherited, inst.startedWith) {
 			if name, value, _ := strings.Cut(pair, "="); report.SecretName(name) || slices.Contains(job.SecretEnv, name) {
 				values = append(values, value)
 			}
@@ -30,4 +32,11 @@ func (inst *instance) secrets(inherited []string) (values []string) {
 		values = append(values, hooks.Secrets()...)
 	}
 	return values
+}
+
+// environOf returns the variables that an earlier agent gave to a process, except those that it set itself; none if
+// the system does not show them. A crash loses the parameters of a run, and the configuration may have changed.
+func environOf(pid int) []string {
+	text, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/environ")
+	return withoutVariables(strings.FieldsFunc(string(text), func(r rune) bool { return r == 0 }), ownNames)
 }

@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"syscall"
 	"testing"
@@ -13,14 +14,16 @@ import (
 	"github.com/yacron2/yacron2/internal/testcluster"
 )
 
-// What a job has printed survives a kill of its agent, whether the job survives it too or is lost.
+// What a job has printed survives a kill of its agent, whether the job survives it too or is lost. The next
+// agent masks the same secrets.
 func TestOutputSurvivesACrash(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	script := "cd " + dir + "; echo $$ >$YACRON2_JOB_NAME; seq 2000; until [ -e go ]; do sleep 0.05; done; echo last; exit 1"
+	script := "cd " + dir + "; echo $$ >$YACRON2_JOB_NAME; seq 2000; until [ -e go ]; do sleep 0.05; done; echo $API_TOKEN; exit 1"
+	more := captured + "parameters: [{name: API_TOKEN}]\n"
 	a := newAlone(t, testcluster.Options{Durable: true},
-		testcluster.Job{Name: "adopted", Schedule: manualOnly, Command: script, More: captured},
-		testcluster.Job{Name: "lost", Schedule: manualOnly, Command: script, More: captured})
+		testcluster.Job{Name: "adopted", Schedule: manualOnly, Command: script, More: more},
+		testcluster.Job{Name: "lost", Schedule: manualOnly, Command: script, More: more})
 	a.begin()
 	var before strings.Builder
 	for n := 1; n <= 2000; n++ {
@@ -37,12 +40,11 @@ func TestOutputSurvivesACrash(t *testing.T) {
 		}
 	}
 	for _, name := range []string{"adopted", "lost"} {
-		start, err := a.Client.StartRun(t.Context(), name)
-		if err != nil {
-			t.Fatal(err)
+		started, hint, _ := a.Command("job", "run", name, "-set", "API_TOKEN=only-for-this-run")
+		if ids[name] = regexp.MustCompile(`[0-9a-f]{32}`).FindString(started); ids[name] == "" {
+			t.Fatalf("%s did not start: %s%s", name, started, hint)
 		}
-		ids[name] = start.RunID
-		testcluster.Eventually(t, "the output so far", prints(name, before.String(), "-run", start.RunID))
+		testcluster.Eventually(t, "the output so far", prints(name, before.String(), "-run", ids[name]))
 		awaitStored(t, a.Node, name)
 	}
 	a.Kill()
@@ -53,7 +55,7 @@ func TestOutputSurvivesACrash(t *testing.T) {
 	}
 	a.restart()
 	write(t, filepath.Join(dir, "go"), "", 0o600)
-	for name, want := range map[string]string{"adopted": before.String() + "last\n", "lost": before.String()} {
+	for name, want := range map[string]string{"adopted": before.String() + "***\n", "lost": before.String()} {
 		if err := prints(name, want, "-run", ids[name], "-f")(); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
