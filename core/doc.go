@@ -9,8 +9,8 @@
 //  3. Write, then act. A process starts only after the state that grants it is stored, and only in the agent that
 //     wrote it. A [Holder] is a node's journal, from which the next agent reports the end. A grant that is not in
 //     the journal is lost, so the journal needs no sync.
-//  4. The history is for people. It never causes a start, although it can prevent one ([Cluster.Handled]). No
-//     decision depends on how long a message takes.
+//  4. The history is for people. It never adds work, although it can prevent a start ([Cluster.Handled]) and
+//     tell the end of a run whose journal is gone ([Cluster.Reported]). No decision depends on how long a message takes.
 //
 // # Path of a firing
 //

@@ -32,6 +32,9 @@ type Cluster interface {
 	Presence(Holder) Presence
 	// Heard says that a state shows a new grant or slot of a holder. Its earlier silence must not count against that.
 	Heard(Holder)
+	// Reported returns Succeeded or Failed if the holder of a run has shared a record of that end; else 0. It stands
+	// in for the journal of a holder that is gone. For asked, see Work.
+	Reported(run Run, asked Time) Result
 	// Pauses returns when the job was or is paused, in any order.
 	Pauses(job string) []Span
 	// Busy reports whether a job runs outside of a chain's state.

@@ -30,6 +30,7 @@ func (sole) Holders(Time) []Holder       { return nil }
 func (sole) LastFailed(string) bool      { return false }
 func (sole) Outvoted(string) Time        { return 0 }
 func (sole) Mended(string) Time          { return 0 }
+func (sole) Reported(Run, Time) Result   { return 0 }
 func (sole) Heard(Holder)                {}
 func (sole) Pauses(string) []Span        { return nil }
 
@@ -168,5 +169,30 @@ func TestBootEndsTheRetryOfTheLastOne(t *testing.T) {
 	in.Requests = []Request{{ID: 2, Action: Boot, Job: "j"}}
 	if starts := Plan(chain, s, in).Starts; len(starts) != 1 || starts[0].Request != 2 {
 		t.Errorf("starts: %+v", starts)
+	}
+}
+
+// bereft is the owner after all other holders are gone.
+type bereft struct {
+	sole
+	record Result
+}
+
+func (bereft) Presence(Holder) Presence    { return Gone }
+func (b bereft) Reported(Run, Time) Result { return b.record }
+
+func TestRecordStandsInForALostJournal(t *testing.T) {
+	chain := hourly("first", 2)
+	chain.Jobs[0].Retry.Maximum = 1
+	chain.Jobs = append(chain.Jobs, &Job{Name: "step", After: []string{"first"}})
+	for record, want := range map[Result]Run{0: {"first", "first", hour, 0, 2}, Succeeded: {"first", "step", hour, 0, 1}} {
+		s := State{Timetable: 2, Decided: hour, Next: 2 * hour, Rounds: []Round{{Firing: hour, Work: []Work{
+			{Job: "first", Attempt: 1, Holder: 7}, {Job: "step", Attempt: 1},
+		}}}}
+		in := owner(hour + 1000)
+		in.Cluster = bereft{record: record}
+		if starts := Plan(chain, s, in).Starts; len(starts) != 1 || starts[0].Run != want {
+			t.Errorf("with the record %v, %+v start, want %+v", record, starts, want)
+		}
 	}
 }

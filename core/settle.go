@@ -4,9 +4,11 @@ import "slices"
 
 // settle turns ended work into outcomes and retries, and removes the rounds that are over.
 func (p *planner) settle() {
-	for _, w := range p.all() {
+	for r, w := range p.all() {
 		if w.Held() && w.Holder != p.Me && p.Presence(w.Holder) == Gone {
-			w.Result, w.Cause, w.From = Lost, Unheard, p.Now
+			if w.Result, w.From = p.Reported(p.run(r, w), w.Asked), p.Now; w.Result == 0 {
+				w.Result, w.Cause = Lost, Unheard
+			}
 		}
 		// In a chain, only runs of the same round count.
 		if !w.Settled && w.Holder != 0 && len(p.chain.Jobs) == 1 && (w.Manual && w.Result == Succeeded || w.Result == Cancelled) {

@@ -116,6 +116,15 @@ func (r *roles) Presence(h core.Holder) core.Presence {
 // Heard implements core.Cluster.
 func (r *roles) Heard(h core.Holder) { r.roster.Heard(h) }
 
+// Reported implements core.Cluster.
+func (r *roles) Reported(run core.Run, asked core.Time) core.Result {
+	record := r.d.outcomes.recordOf(core.Outcome{Run: run, Asked: asked})
+	if run.Firing == 0 || laneOf(run.Chain) != shared || record == nil || record.Outcome != history.Success && record.Outcome != history.Failure {
+		return 0
+	}
+	return results[record.Outcome]
+}
+
 // nodeOf returns the name of the node of a holder.
 func (r *roles) nodeOf(h core.Holder) string { return cmp.Or(r.heard[h], r.roster.Node(h)) }
 

@@ -95,6 +95,14 @@ func (a *agent) LastFailed(job string) bool {
 	return false
 }
 
+// Reported knows the ends of some runs: the other records were lost with their nodes.
+func (a *agent) Reported(run core.Run, _ Time) core.Result {
+	if p := a.ran[run]; p != nil && run.Firing/1000%4 == 0 && (p.result == core.Succeeded || p.result == core.Failed) {
+		return p.result
+	}
+	return 0
+}
+
 func (a *agent) Heard(h core.Holder) { a.roster.Heard(h) }
 
 func (a *agent) Pauses(job string) (spans []core.Span) {
