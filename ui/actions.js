@@ -3,10 +3,11 @@
 /** @import {Approval, Job, Start} from './types.js' */
 import { chainAddress, startAddress } from './addresses.js';
 import * as api from './api.js';
-import { open } from './dialog.js';
+import { confirmed } from './dialog.js';
 import { h, isolated } from './dom.js';
 import { count, errorText, when } from './format.js';
 import { activeRuns } from './health.js';
+import { stoppedRound } from './repair.js';
 import { store } from './store.js';
 import { toast } from './toasts.js';
 
@@ -39,20 +40,22 @@ async function attempt(failed, act) {
 export const overlaps = (job, node) => job.concurrencyPolicy !== 'Allow' && !store.everywhere(job) && activeRuns(job).some((one) => one.node !== node);
 
 /**
- * Warns if a start would overlap a run on another node. Except under Forbid, the user can confirm it.
+ * Warns if a start would overlap a run on another node, or leave a round stopped. The user can confirm
+ * it, except for an overlap under Forbid.
  * @param {Job} job
  * @param {string} node
  * @returns {Promise<boolean>}
  */
-export async function confirmCopy(job, node) {
-  return !overlaps(job, node) || new Promise((resolve) => {
-    open('The job is already running', 'double-dialog', [
+export async function confirmStart(job, node) {
+  if (overlaps(job, node)) {
+    return confirmed('The job is already running', 'double-dialog', [
       h('p', {}, isolated(job.name, 'name'), ` already runs on ${activeRuns(job).map((one) => one.node).join(', ')}, and allows one copy at a time (concurrencyPolicy: ${job.concurrencyPolicy}).`),
-    ], job.concurrencyPolicy === 'Forbid' ? '' : 'Start a second copy', () => {
-      resolve(true);
-      return true;
-    }).addEventListener('close', () => resolve(false));
-  });
+    ], job.concurrencyPolicy === 'Forbid' ? '' : 'Start a second copy');
+  }
+  const round = await stoppedRound(job);
+  return !round || confirmed('The chain will not continue', 'alone-dialog', [
+    h('p', {}, 'This starts only ', isolated(job.name, 'name'), `. The round of ${when(round.firing ?? '', store.now(), true)} stays stopped, even if the run succeeds. To continue the round, use "Retry from here".`),
+  ], 'Run only this job');
 }
 
 /**
@@ -74,7 +77,7 @@ export async function run(name) {
   const job = store.entries.get(name)?.job;
   if (!job || job.parameters || !store.allows(job, store.node)) {
     location.hash = startAddress(name);
-  } else if (await confirmCopy(job, store.node)) {
+  } else if (await confirmStart(job, store.node)) {
     await actOnJob(name, 'started', () => api.start(name, ''));
   }
 }

@@ -6,7 +6,7 @@ import { button, find, h, isolated, replace, setText } from './dom.js';
 import * as format from './format.js';
 import { ignoreClickAfterMove } from './steady.js';
 import { store } from './store.js';
-import { pausedWords, pauses } from './verdict.js';
+import { pausedWords, pauses, unhealthyPeers } from './verdict.js';
 
 /**
  * @typedef {object} Alert
@@ -73,7 +73,7 @@ function connectionAlerts() {
     return [{ id: 'locked-banner', kind: 'warning', title: 'Token needed', text: 'This agent requires a token.', acts: [['Enter token', () => document.dispatchEvent(new CustomEvent('locked'))]] }];
   }
   if (store.link === 'paused') {
-    return [{ id: 'paused-banner', kind: 'warning', title: 'Paused', text: 'Updates are turned off in the settings.' }];
+    return [{ id: 'paused-banner', kind: 'warning', title: 'Paused', text: 'Updates are turned off in the settings.', acts: [['Refresh', () => store.refresh()]] }];
   }
   if (!store.loaded && (store.link === 'lost' || store.linkError)) {
     return [{ id: 'stale-banner', kind: 'alarm', title: 'NO SIGNAL', text: `${store.linkError || 'the agent does not answer'}. Trying again.` }];
@@ -110,10 +110,27 @@ function agentAlerts() {
       id: 'reload-banner', kind: 'bad', title: 'RELOAD FAILED',
       text: `The configuration of ${format.when(config.at, store.now())} has ${format.count(config.errors.length, 'error')}. The one loaded at ${format.when(config.loaded_at, store.now())} stays in effect.`,
       problems: config.errors,
-      acts: [['Reload', () => void actions.reload()]],
+      acts: store.may('operate') ? [['Reload', () => void actions.reload()]] : [],
     });
   }
   return list;
+}
+
+/**
+ * Nodes that do not answer. Failing jobs are named while there is a pause, which must not look like the most
+ * important news.
+ * @returns {Alert[]}
+ */
+function problemAlerts() {
+  const nodes = unhealthyPeers().filter((peer) => peer.status === 'unreachable').map((peer) => peer.node_name ?? peer.host);
+  const jobs = pauses().length > 0 ? store.list().filter((entry) => entry.failing).map((entry) => entry.job.name) : [];
+  const [title, text = ''] = [
+    nodes.length > 0 && `${format.listed(nodes)} ${nodes.length > 1 ? 'do' : 'does'} not answer.`,
+    jobs.length > 0 && `${format.count(jobs.length, 'job is', 'jobs are')} failing.`,
+  ].filter((words) => words !== false);
+  return title ? [{ id: 'problem-banner', kind: 'bad', title, text, acts: [['Show', () => {
+    location.hash = '#jobs';
+  }]] }] : [];
 }
 
 /** What is paused on all nodes. @returns {Alert[]} */
@@ -128,7 +145,7 @@ function pauseAlerts() {
   return [{
     id: 'maintenance-banner', kind: 'note', title: words,
     text: [note && `${note}.`.replace('..', '.'), by && `Set by ${by}.`, list.length > 1 && `${format.count(list.length - 1, 'more pause')}.`].filter(Boolean).join(' '),
-    acts: [['Change', () => {
+    acts: [[store.may('operate') ? 'Change' : 'Show', () => {
       location.hash = '#pause';
     }]],
   }];
@@ -145,7 +162,7 @@ class AlertBar extends HTMLElement {
     for (const part of [this, find(document, 'main', HTMLElement)]) {
       part.addEventListener('click', (event) => ignoreClickAfterMove(event, this.#movedAt), { capture: true });
     }
-    for (const topic of /** @type {const} */ (['link', 'cluster', 'config', 'jobs', 'tick'])) {
+    for (const topic of /** @type {const} */ (['link', 'cluster', 'config', 'access', 'jobs', 'tick'])) {
       store.on(topic, () => this.#draw());
     }
   }
@@ -157,6 +174,7 @@ class AlertBar extends HTMLElement {
       ...connectionAlerts(),
       ...(store.cluster ? clusterAlerts(store.cluster) : []),
       ...agentAlerts(),
+      ...problemAlerts(),
       ...pauseAlerts(),
     ].sort((a, b) => weight[a.kind] - weight[b.kind]);
     document.body.classList.toggle('stale', alerts.some((alert) => alert.id === 'stale-banner'));

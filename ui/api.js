@@ -1,7 +1,7 @@
 // The client of the HTTP API: requests with the token, and server-sent events read by
 // fetch, since EventSource can't send a token.
 
-/** @import {AgentEvent, Approval, Calendar, Chain, Cluster, ClusterPause, ConfigStatus, Differences, FoundLine, Job, LogLine, Next, Problem, RunOutput, Runs, SchedulePreview, Start, Why} from './types.js' */
+/** @import {Access, AgentEvent, Approval, Calendar, Chain, Cluster, ClusterPause, ConfigStatus, Differences, FoundLine, Job, LogLine, Next, Problem, RunOutput, Runs, SchedulePreview, Start, Why} from './types.js' */
 
 const tokenKey = 'yacron2.token';
 // In milliseconds. It does not apply to streams.
@@ -191,6 +191,8 @@ export const cluster = () => get('cluster');
 export const differences = () => get('cluster/differences');
 /** @returns {Promise<ConfigStatus>} */
 export const configStatus = () => get('config/status');
+/** @returns {Promise<Access>} */
+export const access = () => get('token');
 
 /** Why the agent is not ready, '' if it is. */
 export async function notReady() {

@@ -119,6 +119,9 @@ const onSubject = (what) => () => {
   }
 };
 
+/** @param {(name: string) => void} what */
+const operate = (what) => onSubject((name) => store.may('operate') && what(name));
+
 /** @param {number} by */
 const move = (by) => () => {
   if (view === 'jobs') {
@@ -142,9 +145,9 @@ startKeys({
   k: move(-1),
   ArrowUp: move(-1),
   Enter: onSubject((name) => go(jobAddress(name))),
-  r: onSubject((name) => void actions.run(name)),
-  x: onSubject((name) => void actions.cancel(name)),
-  p: onSubject((name) => (store.entries.get(name)?.job.paused ? void actions.resume({ job: name }) : go(`#pause/${encodeURIComponent(name)}`))),
+  r: operate((name) => void actions.run(name)),
+  x: operate((name) => void actions.cancel(name)),
+  p: operate((name) => (store.entries.get(name)?.job.paused ? void actions.resume({ job: name }) : go(`#pause/${encodeURIComponent(name)}`))),
   c: onSubject((name) => void actions.copy(store.entries.get(name)?.job.command ?? '', 'the command')),
   g: () => store.refresh(),
   t: () => {

@@ -5,12 +5,14 @@ import * as actions from './actions.js';
 import { chainAddress, jobAddress, segments } from './addresses.js';
 import { plain } from './ansi.js';
 import * as api from './api.js';
-import { downstream, needsApproval, roundWords, stages, stepLook, stepState, stopped } from './chains.js';
+import { needsApproval, roundWords, stages, stepLook, stepState, stopped } from './chains.js';
 import { open } from './dialog.js';
 import { actionButton, button, h, isolated, redraw } from './dom.js';
 import { duration, errorText, listed, when } from './format.js';
 import { unusual, usual } from './health.js';
+import { explanation } from './job-words.js';
 import { mark } from './marks.js';
+import { askRetry } from './repair.js';
 import { store } from './store.js';
 
 // Each earlier round costs a request.
@@ -78,7 +80,7 @@ class ChainPage extends HTMLElement {
         h('nav', { class: 'crumbs', 'aria-label': 'Breadcrumb' }, h('a', { href: '#chains' }, 'Chains'), ' / ', isolated(chain.dag ?? chain.name)),
         h('h1', {}, isolated(headline)), h('p', { class: 'lead' }, isolated(this.#error || lead)),
         h('div', { class: 'acts' },
-          actionButton('Run the chain', () => void actions.runChain(chain.name), { id: 'run-chain' }),
+          actionButton('Run the chain', () => void actions.runChain(chain.name), { id: 'run-chain', class: 'operates' }),
           chain.firing !== chain.rounds[0] && h('a', { href: chainAddress(chain.name) }, 'Show the newest round')),
         h('h2', {}, chain.firing ? h('a', { href: chainAddress(chain.name, chain.firing) }, `Round of ${when(chain.firing, now, true)}`) : 'Steps'),
         h('ol', { class: 'stages' }, ...stages(chain.steps).map((stage, i, all) => h('li', {},
@@ -100,8 +102,8 @@ function stepBox(chain, step, branched, now) {
   const job = store.entries.get(name)?.job;
   const running = job?.running_on?.find((one) => one.firing === chain.firing);
   const shown = running ?? run;
-  const lastLine = run && run.run_id === job?.last_run?.run_id && job?.last_error;
-  const detail = needsApproval(step) || state === 'running' ? '' : plain(lastLine || step.reason || run?.notes?.join('; ') || '');
+  const failure = run?.outcome === 'failure' && explanation(run, job);
+  const detail = needsApproval(step) || state === 'running' ? '' : plain(failure || step.reason || run?.notes?.join('; ') || '');
   const action = (/** @type {string} */ label, /** @type {() => void} */ act, /** @type {string} */ look) => button(label, act, { class: look, 'aria-label': `${label}: ${name}` });
   return h('div', { class: `step${stopped(step) || needsApproval(step) ? ' attention' : ''}`, 'data-testid': 'step', 'data-job': name, 'data-state': state },
     h('div', { class: 'track' }, mark(stepLook(step), true)),
@@ -111,22 +113,10 @@ function stepBox(chain, step, branched, now) {
     branched && h('p', {}, 'after ', isolated(listed(step.after ?? []))),
     detail && h(stopped(step) ? 'code' : 'p', {}, isolated(detail)),
     h('div', { class: 'acts' },
-      needsApproval(step) && action('Approve', () => askDecision(chain, step, 'Approve'), 'primary'),
-      needsApproval(step) && action('Reject', () => askDecision(chain, step, 'Reject'), 'danger'),
+      needsApproval(step) && action('Approve', () => askDecision(chain, step, 'Approve'), 'primary approves'),
+      needsApproval(step) && action('Reject', () => askDecision(chain, step, 'Reject'), 'danger approves'),
       // An approval has no command that could run again.
-      job?.command && (stopped(step) || state === 'succeeded') && action('Retry from here', () => askRetry(chain, step), stopped(step) ? 'primary' : 'small')));
-}
-
-/** @param {Chain} chain @param {Step} step */
-function askRetry({ firing = '', steps }, { name, state }) {
-  const following = downstream(steps, name).map((step) => step.name);
-  open(`Retry from ${name}?`, 'retry-dialog', [
-    h('p', {}, isolated(`Runs ${name} again in the round of ${when(firing, store.now(), true)}${following.length > 0 ? `, then ${listed(following)}` : ''}. Other steps keep their results.`)),
-    state === 'unknown' && h('p', { class: 'remark' }, 'Its node does not respond. The step may still be running there.'),
-  ], 'Retry', () => {
-    void actions.retryStep(name, firing);
-    return true;
-  });
+      job?.command && (stopped(step) || state === 'succeeded') && action('Retry from here', () => askRetry(chain, name), `operates ${stopped(step) ? 'primary' : 'small'}`)));
 }
 
 /** @param {Chain} chain @param {Step} step @param {'Approve'|'Reject'} verb */

@@ -3,13 +3,13 @@
 /** @import {Cluster, Peer} from './types.js' */
 import * as actions from './actions.js';
 import { conflictWords } from './alert-bar.js';
-import { button, h, isolated, replace, setText } from './dom.js';
+import { button, h, isolated, redraw, replace, setText } from './dom.js';
 import * as format from './format.js';
 import { leaseGraph, membersGraph } from './members-graph.js';
 import { remaining, role, statuses } from './members.js';
 import './node-differences.js';
 import { store } from './store.js';
-import { agreement } from './verdict.js';
+import { agreement, unhealthyPeers } from './verdict.js';
 
 // A graph with more nodes is unreadable.
 const maxDrawn = 12;
@@ -18,13 +18,14 @@ class ClusterPanel extends HTMLElement {
   #drawn = '';
   #head = h('h1');
   #summary = h('p', { class: 'lead', 'data-testid': 'cluster-summary' });
+  #idents = h('p', { class: 'dim' });
   #body = h('div', { class: 'panel-body' });
 
   connectedCallback() {
     this.dataset['testid'] = 'cluster-panel';
     this.setAttribute('role', 'region');
     this.setAttribute('aria-label', 'Cluster');
-    this.append(this.#head, this.#summary, this.#body);
+    this.append(this.#head, this.#summary, this.#idents, this.#body);
     this.#body.before(document.createElement('node-differences'));
     this.#body.after(document.createElement('cluster-story'));
     store.on('cluster', () => this.#draw());
@@ -35,6 +36,11 @@ class ClusterPanel extends HTMLElement {
 
   #draw() {
     const { cluster } = store;
+    const id = store.config?.job_set_id ?? '';
+    redraw(this.#idents, [store.version, id], () => [
+      'Version', button(store.version || '–', () => void actions.copy(store.version, 'the version'), { class: 'plain small mono' }),
+      'Job set', button(format.shortID(id), () => void actions.copy(id, 'the job-set id'), { class: 'plain small mono', title: id }),
+    ]);
     this.classList.toggle('old', store.trouble.cluster !== '');
     if (!cluster?.enabled) {
       this.#drawn = '';
@@ -104,9 +110,6 @@ function summary(cluster, owned) {
   const parts = [h('span', {}, isolated(cluster.node_name ?? ''), ...tags(cluster))];
   if (cluster.lease) {
     parts.push(h('span', {}, cluster.backend ?? ''));
-  } else {
-    const others = cluster.peers.filter((peer) => peer.status !== 'self');
-    parts.push(h('span', {}, `${others.filter((peer) => peer.status === 'agreed').length}/${others.length} agreed`));
   }
   if (cluster.elect_leader) {
     if (!cluster.lease) {
@@ -135,7 +138,7 @@ function notes(cluster) {
     list.push([`⚠ On this node: ${words}`, 'bad']);
   }
   if (cluster.elect_leader && !cluster.lease && !cluster.conflict && !cluster.quorate) {
-    list.push([`${cluster.agreeing ?? 1} of ${cluster.cluster_size} nodes are in mutual agreement, ${cluster.quorum} are needed: Leader jobs wait, PreferLeader jobs run on the first available node.`, 'bad']);
+    list.push([`${cluster.quorum} nodes must agree with each other. Until then, Leader jobs wait, PreferLeader jobs run on the first available node.`, 'bad']);
   }
   const apart = cluster.peers.filter((peer) => peer.clock?.excessive);
   if (apart.length > 0) {
@@ -157,7 +160,7 @@ function peerTable(cluster, owned) {
   const heads = ['Peer', 'Node', owned ? 'Owns' : '', 'Status', 'Job set', 'Seen', skews ? 'Clock' : '', certs ? 'Certificate' : ''].filter(Boolean);
   return h('div', { class: 'scrolled', tabindex: '0', role: 'group', 'aria-label': 'Peers' }, h('table', { class: 'list', 'data-testid': 'peer-table' },
     h('thead', {}, h('tr', {}, ...heads.map((label) => h('th', { scope: 'col' }, label)))),
-    h('tbody', {}, ...cluster.peers.map((peer) => peerRow(peer, cluster, owned, skews, certs)))));
+    h('tbody', {}, ...[...new Set([...unhealthyPeers(), ...cluster.peers])].map((peer) => peerRow(peer, cluster, owned, skews, certs)))));
 }
 
 /**

@@ -39,3 +39,18 @@ export function open(title, testid, content, submit, act) {
   dialog.showModal();
   return dialog;
 }
+
+/**
+ * Asks for a confirmation. The parameters are those of open.
+ * @param {string} title
+ * @param {string} testid
+ * @param {Child[]} content
+ * @param {string} submit
+ * @returns {Promise<boolean>}
+ */
+export const confirmed = (title, testid, content, submit) => new Promise((resolve) => {
+  open(title, testid, content, submit, () => {
+    resolve(true);
+    return true;
+  }).addEventListener('close', () => resolve(false));
+});

@@ -1,9 +1,8 @@
 // The page header: node name, navigation and connection state.
 
 import { token } from './api.js';
-import * as actions from './actions.js';
 import { button, h, isolated, setAttribute, setText } from './dom.js';
-import { age, coarse, count, shortID, time, utc } from './format.js';
+import { age, coarse, count, time, utc } from './format.js';
 import { openHelp } from './help-sheet.js';
 import { openPalette } from './palette.js';
 import { openSettings } from './settings-dialog.js';
@@ -25,8 +24,6 @@ const zone = (Intl.DateTimeFormat().resolvedOptions().timeZone ?? '').split('/')
 
 class HeaderBar extends HTMLElement {
   #node = h('span', { class: 'node' }, isolated(''));
-  #version = button('', () => void actions.copy(store.version, 'the version'), { class: 'small plain', title: 'Version of the agent', hidden: true });
-  #set = button('', () => void actions.copy(store.config?.job_set_id ?? '', 'the job-set id'), { class: 'small plain', hidden: true });
   #views = views.map(([id, label]) => h('a', { href: `#${id}`, 'data-testid': `view-${id}` }, label));
   #light = h('span', { class: 'light', 'data-testid': 'link-state' });
   #clock = h('time', { class: 'clock mono dim', title: "The agent's clock" });
@@ -36,16 +33,14 @@ class HeaderBar extends HTMLElement {
     this.append(
       h('a', { class: 'brand', href: '#jobs' }, this.#node, h('span', { class: 'product' }, 'yacron2')),
       h('nav', { class: 'views', 'aria-label': 'Views' }, ...this.#views),
-      h('div', { class: 'idents' }, this.#version, this.#set),
       h('div', { class: 'state' }, this.#light, this.#clock),
       h('div', { class: 'tools' },
-        button('⌕', () => openPalette(), { 'aria-label': 'Command palette', title: 'Command palette  Ctrl-K', 'data-testid': 'palette-button' }),
-        button('◷', () => { location.hash = 'sandbox'; }, { 'aria-label': 'Try a schedule', title: 'Try a schedule  s', 'data-testid': 'sandbox-button' }),
-        button('↻', () => store.refresh(), { 'aria-label': 'Refresh', title: 'Refresh  g' }),
+        button('Commands', () => openPalette(), { title: 'Command palette  Ctrl-K', 'data-testid': 'palette-button' }),
+        button('Try a schedule', () => { location.hash = 'sandbox'; }, { class: 'extra', title: 'Try a schedule  s', 'data-testid': 'sandbox-button' }),
         this.#token,
-        button('⚙', () => openSettings(), { 'aria-label': 'Settings', title: 'Settings', 'data-testid': 'settings-button' }),
-        button('?', () => openHelp(), { 'aria-label': 'Keys', title: 'Keys  ?' })));
-    for (const topic of /** @type {const} */ (['link', 'cluster', 'config', 'events'])) {
+        button('Settings', () => openSettings(), { 'data-testid': 'settings-button' }),
+        button('Keys', () => openHelp(), { class: 'extra', title: 'Keys  ?' })));
+    for (const topic of /** @type {const} */ (['link', 'cluster', 'access', 'events'])) {
       store.on(topic, () => this.#draw());
     }
     store.on('jobs', () => this.#title());
@@ -62,13 +57,9 @@ class HeaderBar extends HTMLElement {
   #draw() {
     setText(/** @type {Element} */ (this.#node.firstElementChild), store.node || 'yacron2');
     /** @type {HTMLElement} */ (this.querySelector('.product')).hidden = store.node === '';
-    this.#version.hidden = store.version === '';
-    setText(this.#version, store.version);
-    const id = store.config?.job_set_id ?? '';
-    this.#set.hidden = id === '';
-    setText(this.#set, `#${shortID(id)}`);
-    this.#set.title = `Job-set ID, the same on all nodes of a cluster\n${id}`;
-    this.#token.hidden = token() === '' && store.link !== 'locked';
+    const limited = store.access !== null && !store.may('operate');
+    this.#token.hidden = token() === '' && store.link !== 'locked' && !limited;
+    setText(this.#token, limited ? `Token: ${store.access?.scope}` : 'Token');
     this.#light.className = `light ${store.stale ? 'is-failed off' : (lightKinds[store.link] ?? 'dim')}`;
     setText(this.#light, store.stale ? 'no signal' : (lights[store.link] ?? store.link));
     this.#title();

@@ -10,7 +10,7 @@
  */
 export const healths = {
   failed: 'Failing', missed: 'Missed', late: 'Late', lost: 'Lost', running: 'Running', paused: 'Paused',
-  cancelled: 'Cancelled', pending: 'Waiting', ok: 'Fine', disabled: 'Off',
+  cancelled: 'Cancelled', pending: 'Not run yet', ok: 'Succeeded', disabled: 'Off',
 };
 
 /** @type {Record<string, Health>} */
@@ -73,6 +73,9 @@ export function runningFor(job, now) {
 export function failing(job) {
   return job.enabled && (job.last_run?.outcome === 'failure' || (job.failing_on ?? []).length > 0);
 }
+
+/** The icon of a job. A failure stays visible during the next run. @param {{health: Health, failing: boolean}} entry */
+export const lookOf = (entry) => (entry.failing ? 'failed' : entry.health);
 
 /** Whether the reason for which a step waits is a missing approval. @param {string} [reason] */
 export const isApproval = (reason) => reason === 'it waits for an approval';

@@ -11,6 +11,8 @@ const groups = [
   ['In the output', [['Enter  Shift-Enter', 'next, previous match'], ['End', 'follow']]],
 ];
 
+const operates = ['r', 'x', 'p'];
+
 export function openHelp() {
   if (document.querySelector('[data-testid="help-sheet"]')) {
     return;
@@ -18,6 +20,6 @@ export function openHelp() {
   open('Keys', 'help-sheet', [h('div', { class: 'key-groups' }, ...groups.map(([title, keys]) => h('section', {},
     h('h3', {}, title),
     h('dl', { class: 'keys' }, ...keys.flatMap(([key, what]) => [
-      h('dt', {}, ...key.split(/\s+/).flatMap((k, i) => [i > 0 ? ' ' : null, h('kbd', {}, k)])), h('dd', {}, what),
+      h('dt', { class: operates.includes(key) && 'operates' }, ...key.split(/\s+/).flatMap((k, i) => [i > 0 ? ' ' : null, h('kbd', {}, k)])), h('dd', { class: operates.includes(key) && 'operates' }, what),
     ])))))]);
 }

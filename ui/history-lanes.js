@@ -3,6 +3,7 @@
 /** @import {AgentEvent, PeerStatus, Run} from './types.js' */
 /** @import {Entry} from './store.js' */
 import { healthOfOutcome } from './health.js';
+import { cause } from './job-words.js';
 import { statuses } from './members.js';
 
 /**
@@ -92,7 +93,7 @@ export function jobLanes(entries, events, from, to) {
     if (lane && !lane.ids.has(id) && run.started_at !== null && end >= from) {
       lane.ids.add(id);
       lane.newest = Math.max(lane.newest, end);
-      lane.intervals.push({ from: Date.parse(run.started_at), to: end, kind: `is-${healthOfOutcome(run.outcome)}`, words: `${run.outcome}${run.fail_reason ? `: ${run.fail_reason}` : ''}` });
+      lane.intervals.push({ from: Date.parse(run.started_at), to: end, kind: `is-${healthOfOutcome(run.outcome)}`, words: `${run.outcome}${cause(run) && `: ${cause(run)}`}` });
     }
   };
   for (const event of events) {

@@ -1,17 +1,18 @@
 // All jobs of the cluster, those with problems first. Only visible rows are rendered, so the DOM
 // stays small with 10,000 jobs.
 
+/** @import {Health} from './health.js' */
 /** @import {Entry} from './store.js' */
 /** @import {Peer} from './types.js' */
 import { jobAddress } from './addresses.js';
 import { plain } from './ansi.js';
 import { drawDayLine } from './day-line.js';
-import { button, h, isolated, replace, setAttribute, setText } from './dom.js';
+import { button, h, isolated, redraw, replace, setAttribute, setText } from './dom.js';
 import { coarse, count, when } from './format.js';
 import { FoundLines } from './found-lines.js';
-import { runningFor, unusual, usual } from './health.js';
+import { healths, lookOf, runningFor, unusual, usual } from './health.js';
 import { detail, sentence } from './job-words.js';
-import { mark } from './marks.js';
+import { labelled, mark } from './marks.js';
 import { statuses } from './members.js';
 import { openMitigation } from './mitigation.js';
 import { openTail } from './multi-tail.js';
@@ -41,6 +42,8 @@ const margin = 400;
 const reorderDelay = 1500;
 // Up to this many nodes are drawn as squares.
 const fewNodes = 5;
+// On a phone, a name with more characters gets the whole width.
+const shortName = 18;
 
 /**
  * Identifies the current problem of a job, for acknowledging it.
@@ -57,7 +60,7 @@ function next({ job, nextAt }, now) {
     return [job.paused.until ? when(job.paused.until, now) : '', 'after pause'];
   }
   if (nextAt === null) {
-    return ['', job.schedule === '@reboot' ? 'at boot' : job.after ? job.schedule : 'never'];
+    return ['', job.schedule === '@reboot' ? 'at boot' : job.after ? job.schedule : job.schedule === 'manual' ? 'on request' : 'never'];
   }
   const left = (nextAt - now) / 1000;
   return left <= 0 ? ['now', ''] : [when(nextAt, now), left < 3600 ? `in ${coarse(Math.ceil(left))}` : ''];
@@ -98,8 +101,8 @@ class JobRow {
 
   /** @param {string} name */
   constructor(name) {
-    this.element = h('li', { class: 'row', 'data-testid': 'job-row', 'data-job': name },
-      this.#sign, h('a', { class: 'name', href: jobAddress(name) }, isolated(name)),
+    this.element = h('li', { class: name.length > shortName ? 'row long' : 'row', 'data-testid': 'job-row', 'data-job': name },
+      this.#sign, h('a', { class: 'name', href: jobAddress(name), title: name }, isolated(name)),
       h('p', { class: 'what' }, this.#text, this.#detail), this.#nodes.element,
       h('span', { class: 'took' }, this.#trend, this.#ratio), h('span', { class: 'next' }, this.#at, ' ', this.#left));
   }
@@ -110,8 +113,8 @@ class JobRow {
       return;
     }
     [this.entry, this.#cluster] = [entry, store.cluster];
-    const { job, health, failing } = entry;
-    const look = failing ? 'failed' : health;
+    const { job } = entry;
+    const look = lookOf(entry);
     if (this.#health !== look) {
       this.#health = look;
       replace(this.#sign, mark(look));
@@ -133,7 +136,7 @@ class JobRow {
       setText(this.#text, text);
       this.#text.title = text;
       const times = unusual(runningFor(job, now) ?? job.last_run?.duration, usual(job.history));
-      setText(this.#ratio, times === null ? '' : `${times.toFixed(1)} ×`);
+      setText(this.#ratio, times === null ? '' : `${times.toFixed(1)} × usual`);
       const [at, left] = next(this.entry, now);
       setText(this.#at, at);
       setText(this.#left, left);
@@ -149,7 +152,7 @@ class NodeRow {
   draw({ peer }) {
     if (peer) {
       const { words } = statuses[peer.status];
-      replace(this.element, h('span', { class: 'sign' }, mark('lost')), h('a', { class: 'name', href: '#nodes' }, isolated(peer.node_name ?? peer.host)),
+      replace(this.element, h('span', { class: 'sign' }, mark('failed')), h('a', { class: 'name', href: '#nodes' }, isolated(peer.node_name ?? peer.host)),
         h('p', { class: 'what' }, isolated(`This node ${words}.`, 'text'), peer.last_error ? h('code', {}, isolated(peer.last_error)) : null));
     }
   }
@@ -197,7 +200,8 @@ export class JobList extends HTMLElement {
   #shows = Object.entries(shows).map(([show, [label]]) => button(label, () => this.set({ show }), { class: 'show', 'aria-pressed': 'false', 'data-testid': `show-${show}` }));
   #node = h('select', { 'aria-label': 'Node', 'data-testid': 'node-select', onchange: () => this.set({ node: this.#node.value }) });
   #tail = button('Tail', () => openTail(this.#failing()), { title: 'Follow the output of failing jobs', 'data-testid': 'tail-button' });
-  #mitigate = button('Start or stop …', () => openMitigation(this.#failing()), { title: 'Start or cancel failing jobs one by one', 'data-testid': 'mitigate-button' });
+  #mitigate = button('Start or stop …', () => openMitigation(this.#failing()), { class: 'operates', title: 'Start or cancel failing jobs one by one', 'data-testid': 'mitigate-button' });
+  #legend = h('span', { class: 'marks', 'data-testid': 'legend' });
   #rowsAt = h('ul', { class: 'rows', 'aria-label': 'Jobs', 'data-testid': 'job-table' });
   #empty = h('p', { class: 'empty', hidden: true });
   #found = new FoundLines();
@@ -206,7 +210,7 @@ export class JobList extends HTMLElement {
     this.append(this.#head, this.#lead, this.#day,
       h('div', { class: 'filters', role: 'toolbar', 'aria-label': 'Filter' }, this.#filter,
         h('div', { class: 'shows', role: 'group', 'aria-label': 'Show' }, ...this.#shows), this.#node, h('span', { class: 'acts' }, this.#tail, this.#mitigate)),
-      h('div', { class: 'columns', 'aria-hidden': 'true' }, h('span', {}, 'Ran on'), h('span', {}, 'Last runs'), h('span', {}, 'Next run')),
+      h('div', { class: 'columns', 'aria-hidden': 'true' }, this.#legend, h('span', {}, 'Ran on'), h('span', {}, 'Last runs'), h('span', {}, 'Next run')),
       this.#rowsAt, this.#empty, this.#found);
     document.addEventListener('scroll', () => this.#requestDraw(), { passive: true });
     new ResizeObserver(() => this.#arrange()).observe(this.#head);
@@ -345,7 +349,7 @@ export class JobList extends HTMLElement {
       .filter((entry) => wanted(entry) && (!node || (store.everywhere(entry.job) && store.allows(entry.job, node)) || entry.nodes.includes(node)) && words.every((word) => entry.text.includes(word)))
       .map((entry) => ({ entry, group: this.#group(entry) }))
       .sort((a, b) => a.group - b.group
-        || (a.group < 2 ? ranks.indexOf(a.entry.failing ? 'failed' : a.entry.health) - ranks.indexOf(b.entry.failing ? 'failed' : b.entry.health) : 0)
+        || (a.group < 2 ? ranks.indexOf(lookOf(a.entry)) - ranks.indexOf(lookOf(b.entry)) : 0)
         || a.entry.order - b.entry.order);
     this.shown = list.map(({ entry }) => entry);
 
@@ -362,17 +366,16 @@ export class JobList extends HTMLElement {
     };
     let [group, at] = [0, 0];
     const peers = show === 'all' && !text ? unhealthyPeers().filter((peer) => !node || peer.node_name === node) : [];
-    const nodes = () => peers.splice(0).forEach((peer) => put({ key: `node ${peer.host}`, height: tall ?? 0, peer }));
+    peers.forEach((peer) => put({ key: `node ${peer.host}`, height: tall ?? 0, peer }));
     for (const one of list) {
       if (one.group !== group) {
-        nodes();
         group = one.group;
         put({ key: `group ${group}`, height: title ?? 0, title: group === 2 && items.length === 0 ? 'Jobs' : groups[group] });
       }
       put({ key: one.entry.job.name, height: (group < 2 ? tall : low) ?? 0, entry: one.entry, at: ++at });
     }
-    nodes();
     this.#items = items;
+    this.style.setProperty('--letters', String(store.list().reduce((most, { job }) => Math.max(most, job.name.length), 0)));
     this.#rowsAt.style.height = `${top}px`;
     this.#empty.hidden = items.length > 0 || !store.loaded;
     setText(this.#empty, store.entries.size === 0 ? 'No jobs are configured.' : 'No job matches the filter.');
@@ -387,8 +390,13 @@ export class JobList extends HTMLElement {
     const [bad, seen] = [0, 1].map((group) => list.filter((entry) => this.#group(entry) === group).length);
     setText(this.#head, headline(bad ?? 0, seen ?? 0));
     drawDayLine(this.#day, list, store.now());
-    const fine = list.filter((entry) => entry.health === 'ok' || entry.health === 'pending').length;
-    setText(this.#lead, !store.loaded ? '' : `${count(fine, 'job')} ${fine === 1 ? 'is' : 'are'} fine. ${agreement().replace(/.$/, '$&.')}`.trim());
+    const [fine = 0, pending = 0] = ['ok', 'pending'].map((health) => list.filter((entry) => entry.health === health).length);
+    setText(this.#lead, [
+      fine > 0 && `${count(fine, 'job is', 'jobs are')} fine.`, pending > 0 && `${count(pending, 'job has', 'jobs have')} not run yet.`, agreement().replace(/.$/, '$&.'),
+    ].filter(Boolean).join(' '));
+    const used = new Set(list.map(lookOf));
+    const looks = /** @type {Health[]} */ (Object.keys(healths)).filter((look) => used.has(look));
+    redraw(this.#legend, looks, () => looks.map((look) => labelled(look)));
     Object.entries(shows).forEach(([show, [label, fits]], i) => {
       const b = /** @type {HTMLElement} */ (this.#shows[i]);
       const n = list.filter(fits).length;

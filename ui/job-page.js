@@ -2,16 +2,17 @@
 // that works on every node.
 
 /** @import {Entry} from './store.js' */
-/** @import {Run, Runs} from './types.js' */
+/** @import {Chain, Run, Runs} from './types.js' */
 import * as actions from './actions.js';
 import { chainAddress, jobAddress, startAddress } from './addresses.js';
 import * as api from './api.js';
 import { plain } from './ansi.js';
 import { actionButton, button, h, isolated, replace, setAttribute, setText } from './dom.js';
 import * as format from './format.js';
-import { healthOfOutcome, isApproval, unusual, usual } from './health.js';
-import { detail, outcome, sentence, starter } from './job-words.js';
+import { healthOfOutcome, isApproval, lookOf, unusual, usual } from './health.js';
+import { cause, detail, explanation, outcome, sentence, starter } from './job-words.js';
 import { mark } from './marks.js';
+import { askRetry, chained, stoppedRound } from './repair.js';
 import { describe } from './schedule-words.js';
 import { store } from './store.js';
 
@@ -32,6 +33,8 @@ export class JobPage extends HTMLElement {
   section = 'output';
   /** @type {Runs|null} */
   #runs = null;
+  /** The round that has stopped at this job. @type {Chain|null} */
+  #round = null;
   #asked = 0;
   #drawn = '';
 
@@ -40,11 +43,13 @@ export class JobPage extends HTMLElement {
   #name = h('h1', { tabindex: '-1', id: 'job-name' }, isolated(''));
   #lead = h('p', { class: 'lead' }, isolated(''));
   #error = h('code', { class: 'last' }, isolated(''));
+  #retry = button('Retry from here', () => this.#round && askRetry(this.#round, this.job), { class: 'primary operates', hidden: true, 'data-testid': 'retry-button' });
+  #repair = h('p', { class: 'dim repair operates', hidden: true }, 'The chain has stopped here. "Run now" starts only this job: the chain will not continue.');
   // Buttons keep their position in every state, so that none moves under the pointer.
-  #start = actionButton('Run now', () => void actions.run(this.job), { class: 'primary', 'data-testid': 'run-button' });
-  #pause = actionButton('Pause', () => this.pauseOrResume(), { 'data-testid': 'pause-button' });
-  #stop = button('Stop', () => void actions.cancel(this.job), { class: 'danger apart', 'data-testid': 'cancel-button' });
-  #form = button('Run on …', () => { location.hash = startAddress(this.job); }, { 'data-testid': 'start-button' });
+  #start = actionButton('Run now', () => void actions.run(this.job), { class: 'primary operates', 'data-testid': 'run-button' });
+  #pause = actionButton('Pause', () => this.pauseOrResume(), { class: 'operates', 'data-testid': 'pause-button' });
+  #stop = button('Stop', () => void actions.cancel(this.job), { class: 'danger apart operates', 'data-testid': 'cancel-button' });
+  #form = button('Run on …', () => { location.hash = startAddress(this.job); }, { class: 'operates', 'data-testid': 'start-button' });
   #chain = h('a', { 'data-testid': 'chain-link' }, 'Chain');
   #parts = parts.map(([id, label]) => h('a', { 'data-testid': `tab-${id}` }, label));
   #attempts = h('div', { class: 'attempts', role: 'group', 'aria-label': 'Attempts' });
@@ -57,10 +62,10 @@ export class JobPage extends HTMLElement {
     this.append(
       h('nav', { class: 'crumbs', 'aria-label': 'Breadcrumb' }, h('a', { href: '#jobs' }, 'Jobs'), ' / ', this.#where),
       h('div', { class: 'title' }, this.#sign, this.#name), this.#lead, this.#error,
-      h('div', { class: 'acts' }, this.#start, this.#form, this.#pause,
+      h('div', { class: 'acts' }, this.#retry, this.#start, this.#form, this.#pause,
         button('Copy link', () => this.#copyLink()),
         button('Copy command', () => void actions.copy(store.entries.get(this.job)?.job.command ?? '', 'the command')), this.#stop),
-      this.#attempts,
+      this.#repair, this.#attempts,
       h('div', { class: 'split' },
         h('section', { class: 'main' }, h('nav', { class: 'parts', 'aria-label': 'About the job' }, ...this.#parts, this.#chain), ...Object.values(this.#views)),
         h('aside', {}, this.#facts, this.#list)));
@@ -81,6 +86,9 @@ export class JobPage extends HTMLElement {
   show(job, run, section) {
     if (this.job !== job) {
       this.#runs = null;
+    }
+    if (this.job !== job || this.run !== run) {
+      this.#round = null;
     }
     [this.job, this.run, this.section] = [job, run, section];
     if (job === '') {
@@ -111,19 +119,19 @@ export class JobPage extends HTMLElement {
 
   /** Loads the current section once the job is known to exist. */
   #fill() {
-    const there = store.entries.has(this.job);
+    const there = store.entries.get(this.job);
     parts.forEach(([id], i) => {
       const link = /** @type {HTMLElement} */ (this.#parts[i]);
       setAttribute(link, 'href', jobAddress(this.job, id === 'output' ? '' : id));
       setAttribute(link, 'aria-current', id === this.section ? 'true' : undefined);
       this.#views[id].hidden = id !== this.section;
     });
-    this.#chain.hidden = !store.list().some(({ job }) => job.after && (job.name === this.job || job.after.includes(this.job)));
+    this.#chain.hidden = !there || !chained(there.job);
     if (there) {
       const view = this.#views[this.section];
       setAttribute(view, 'run', this.run || undefined);
       view.setAttribute('job', this.job);
-      void this.#ask();
+      void this.#ask(there);
     }
     if (!there || this.section !== 'output') {
       this.#views.output.setAttribute('job', '');
@@ -131,12 +139,14 @@ export class JobPage extends HTMLElement {
     this.#draw();
   }
 
-  async #ask() {
-    const [asked, job] = [++this.#asked, this.job];
+  /** @param {Entry} entry */
+  async #ask({ job }) {
+    const asked = ++this.#asked;
     try {
-      const runs = await api.runs(job);
-      if (asked === this.#asked && job === this.job) {
-        this.#runs = runs;
+      const runs = await api.runs(job.name);
+      const round = await stoppedRound(job, runs.runs.find((run) => run.run_id === this.run)?.firing);
+      if (asked === this.#asked && job.name === this.job) {
+        [this.#runs, this.#round] = [runs, round];
         this.#draw();
       }
     } catch {
@@ -164,20 +174,22 @@ export class JobPage extends HTMLElement {
       return;
     }
     this.classList.toggle('gone', false);
-    const { job, health, failing } = entry;
+    const { job } = entry;
     const now = store.now();
     const run = this.#shown(entry);
     const older = this.run !== '' && run?.outcome !== undefined;
-    const look = older ? healthOfOutcome(run.outcome ?? '') : failing ? 'failed' : health;
+    const look = older ? healthOfOutcome(run.outcome ?? '') : lookOf(entry);
     if (this.#sign.dataset['look'] !== look) {
       this.#sign.dataset['look'] = look;
       replace(this.#sign, mark(look));
     }
     setText(/** @type {Element} */ (this.#lead.firstElementChild), older ? outcome(/** @type {Run} */ (run), now, usual(job.history)) : `${sentence(job, now)}${elsewhere(entry)}`);
-    const message = older ? plain((run.run_id === job.last_run?.run_id && job.last_error) || (run.fail_reason ?? '')) : plain(detail(job));
+    const message = plain(older ? explanation(run, job) : detail(job));
     setText(/** @type {Element} */ (this.#error.firstElementChild), message);
     this.#error.classList.toggle('is-failed', look === 'failed');
     this.#chain.href = chainAddress(this.job, this.run ? run?.firing : isApproval(job.owed?.waits) ? job.owed?.first : '');
+    this.#retry.hidden = this.#repair.hidden = !this.#round;
+    this.#start.classList.toggle('primary', !this.#round);
     this.#start.disabled = !job.enabled || !job.command;
     // Not hidden: the cluster may become known later, and the other buttons would move.
     this.#form.disabled = this.#start.disabled || store.cluster?.backend !== 'gossip';
@@ -222,7 +234,7 @@ function facts(entry, run) {
     if (run.outcome) {
       const times = unusual(run.duration, usual(job.history));
       list.push(['Took', `${format.duration(run.duration)}${times === null ? '' : `, ${times.toFixed(1)} times as long as usual`}`, '']);
-      list.push(['Ended', run.outcome === 'failure' ? format.exit(run.exit_code) : run.fail_reason ?? run.outcome, run.fail_reason ?? '']);
+      list.push(['Ended', cause(run) || run.outcome, '']);
     }
     if (run.attempt && run.attempt > 1) {
       list.push(['Attempt', String(run.attempt), '']);
@@ -233,11 +245,13 @@ function facts(entry, run) {
     if (run.max_rss_bytes) {
       list.push(['Peak memory', format.bytes(run.max_rss_bytes), '']);
     }
-    if (run.notes?.length) {
-      list.push(['Notes', run.notes.join('; '), '']);
+    // After a timeout or a signal, the first note is the cause.
+    const notes = run.notes?.slice((run.exit_code ?? 0) < 0 ? 1 : 0).filter((note) => note !== run.cause);
+    if (notes?.length) {
+      list.push(['Notes', notes.join('; '), '']);
     }
   }
-  list.push(['Schedule', job.after ? job.schedule : describe(job.schedule, zone) || `${job.schedule}, ${zone}`, job.schedule]);
+  list.push(['Schedule', job.after ? job.schedule : job.schedule === 'manual' ? 'Only on request.' : describe(job.schedule, zone) || `${job.schedule}, ${zone}`, job.schedule]);
   if (entry.nextAt !== null && job.enabled) {
     list.push(['Next run', format.when(entry.nextAt, store.now()), format.utc(entry.nextAt)]);
   }
@@ -286,7 +300,7 @@ function runList({ job }, answer, shown) {
       return h('li', {}, mark(healthOfOutcome(run.outcome)),
         h('a', { href: jobAddress(job.name, `run/${run.run_id}`), 'aria-current': run.run_id === shown?.run_id ? 'true' : undefined, title: format.utc(run.finished_at) }, format.when(run.started_at ?? run.finished_at, now)),
         h('span', { class: 'dim' }, isolated(run.node && store.nodes.length > 1 ? run.node : '')),
-        h('span', {}, format.duration(run.duration), times === null ? null : h('strong', {}, ` ${times.toFixed(1)} ×`)));
+        h('span', {}, format.duration(run.duration), times === null ? null : h('strong', {}, ` ${times.toFixed(1)} × usual`)));
     })),
   ];
 }

@@ -1,7 +1,7 @@
 // Describes the state of a job in a sentence.
 
 /** @import {Job, Run} from './types.js' */
-import { count, coarse, duration, exit, span, when } from './format.js';
+import { count, coarse, duration, span, when } from './format.js';
 import { failing, activeRuns, healthOf, isApproval, runningFor, unusual, usual } from './health.js';
 
 /** @param {string|null|undefined} text */
@@ -104,14 +104,28 @@ export function outcome(run, now, typical) {
   return `${verbs[run.outcome] ?? run.outcome} at ${when(run.finished_at, now)}${run.duration === null ? '' : ` in ${duration(run.duration)}`}${odd}.`;
 }
 
+/** Why a run did not succeed. @param {Partial<Run>} run */
+export const cause = (run) => run.cause ?? run.fail_reason ?? '';
+
 /**
- * The last line of the error, or why a firing was missed or is waiting.
+ * What explains a run best: its last line if the program chose to fail, otherwise the cause. After a
+ * timeout or a signal, the last line is only how far the program got.
+ * @param {Partial<Run>} run
+ * @param {Job} [job] knows the last line of its newest run
+ */
+export function explanation(run, job) {
+  const chose = (run.exit_code ?? 0) > 0 && !run.fail_reason?.endsWith('(out of memory)');
+  return (chose && run.run_id === job?.last_run?.run_id && job?.last_error) || cause(run);
+}
+
+/**
+ * Why a job fails, or why a firing was missed or is waiting.
  * @param {Job} job
  */
 export function detail(job) {
   const last = job.last_run;
   if (last && failing(job)) {
-    return job.last_error || `${exit(last.exit_code)}${last.fail_reason ? `: ${last.fail_reason}` : ''}`;
+    return last.outcome === 'failure' ? explanation(last, job) : job.last_error ?? ''; // it failed on another node
   }
   return job.waiting ?? job.missed?.reason ?? (job.paused || isApproval(job.owed?.waits) ? '' : job.owed?.waits ?? '');
 }

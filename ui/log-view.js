@@ -48,8 +48,9 @@ class LogView extends HTMLElement {
   #text = h('div', { class: 'lines', role: 'log', 'aria-live': 'off', 'aria-label': 'Output', tabindex: '0', 'data-testid': 'log-lines' });
   #cut = h('p', { class: 'dim' });
   #note = h('div', { class: 'log-note dim', role: 'status', 'data-testid': 'log-note' });
+  #uncaptured = h('p', { class: 'dim', 'data-testid': 'uncaptured' });
   #search = h('input', { type: 'search', placeholder: 'Search', 'aria-label': 'Search in the output', spellcheck: 'false', maxlength: maxPattern, 'data-testid': 'log-search' });
-  #regex = toggle('.*', 'Search is a regular expression', false, () => this.#searched());
+  #regex = toggle('Regex', 'Search is a regular expression', false, () => this.#searched());
   #only = toggle('Matches only', 'Show only lines that match', false, (on) => this.#text.classList.toggle('only', on));
   #hits = h('span', { class: 'dim', role: 'status' });
   #followButton = toggle('Follow', 'Scroll to new lines', true, (on) => this.#setFollow(on));
@@ -70,7 +71,7 @@ class LogView extends HTMLElement {
         flag('stamps', 'Times', 'Show when each line was printed'),
         button('Download', () => this.#download()),
         button('Clear', () => this.#clear())),
-      this.#cut, this.#text, this.#note);
+      this.#cut, this.#text, this.#note, this.#uncaptured);
     this.#search.addEventListener('input', () => {
       this.#current(-1);
       this.#searched();
@@ -120,6 +121,7 @@ class LogView extends HTMLElement {
     if (job) {
       this.#setFollow(run === '');
       this.#read();
+      this.#live();
     }
   }
 
@@ -165,20 +167,22 @@ class LogView extends HTMLElement {
   #end(reason) {
     this.#show();
     this.#ended = true;
-    const job = store.entries.get(this.#job)?.job;
-    if (job && !job.captureStdout && !job.captureStderr) {
-      this.#setNote('The output of this job is not captured: set captureStdout or captureStderr to see it here.');
-    } else if (reason === 'no-output') {
+    if (reason === 'no-output') {
       this.#setNote('This job has not run yet.');
     } else {
-      const said = this.#number === 0 ? 'This run printed nothing, or its output is no longer stored.' : 'End of the output of this run.';
+      const said = this.#number === 0 ? 'This run has no captured output, or it is no longer stored.' : 'End of the output of this run.';
       this.#setNote(`${said}${this.#number === keptLines ? ` Only the last ${keptLines} lines are stored.` : ''}${this.#run ? '' : ' The next run will appear here.'}`);
     }
   }
 
-  /** Shows the "Live" indicator while the job runs. */
+  /** Says which streams are not captured, and shows the "Live" indicator while the job runs. */
   #live() {
-    if (!this.#ended && this.#reading && store.entries.get(this.#job)?.job.running) {
+    const job = store.entries.get(this.#job)?.job;
+    setText(this.#uncaptured, [
+      job?.captureStdout === false && 'Standard output is not captured: set captureStdout: true.',
+      job?.captureStderr === false && 'Standard error is not captured: set captureStderr: true.',
+    ].filter(Boolean).join(' '));
+    if (!this.#ended && this.#reading && job?.running) {
       this.#setNote('● Live', 'is-running');
     }
   }

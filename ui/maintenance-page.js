@@ -51,7 +51,8 @@ class MaintenancePage extends HTMLElement {
       });
     });
     this.append(this.#head, h('p', { class: 'lead' }, 'A pause applies to all nodes and ends automatically. Skipped runs are not caught up.'), this.#list,
-      h('div', { class: 'halves' }, form, this.#preview));
+      h('p', { class: 'remark cannot-operate' }, 'Pausing and resuming need a token with the scope "operate".'),
+      h('div', { class: 'halves operates' }, form, this.#preview));
     document.addEventListener('route', () => this.#read());
     store.on('jobs', () => this.#draw());
     store.on('tick', () => this.#draw());
@@ -100,7 +101,7 @@ class MaintenancePage extends HTMLElement {
     replace(this.#names, ...store.list().slice(0, 1000).map((entry) => h('option', { value: entry.job.name })));
     replace(this.#list, ...held.map((pause) => h('li', {}, mark('paused', true),
       h('span', {}, isolated(pausedWords(pause), 'name'), `${pause.pause.until ? ` until ${when(pause.pause.until, now)}` : ''}${pause.pause.note ? `: ${pause.pause.note}` : ''}${pause.pause.by ? ` (${pause.pause.by})` : ''}`),
-      button('Resume', () => void actions.resume(pause.match === undefined ? { job: pause.job ?? '' } : { match: pause.match })))));
+      button('Resume', () => void actions.resume(pause.match === undefined ? { job: pause.job ?? '' } : { match: pause.match }), { class: 'operates' }))));
     const length = seconds % hour === 0 ? `${seconds / hour}h` : `${Math.round(seconds / 60)}m`;
     const what = match === '*' ? '-all' : job === undefined ? `-match=${shellWord(match ?? '')}` : `-cluster ${shellWord(job)}`;
     replace(this.#preview, h('h2', {}, 'What this does'),

@@ -2,7 +2,7 @@
 
 /** @import {Health} from './health.js' */
 /** @import {Props} from './dom.js' */
-import { svg } from './dom.js';
+import { h, svg } from './dom.js';
 import { healths } from './health.js';
 
 /** @type {Record<Health, ['circle'|'path', Props][]>} */
@@ -15,7 +15,7 @@ const shapes = {
   paused: [['path', { d: 'M4 3h3v10H4zM9 3h3v10H9z' }]],
   cancelled: [['path', { d: 'M4 4h8v8H4z' }]],
   pending: [['circle', { class: 'ring', cx: 8, cy: 8, r: 3.2 }]],
-  ok: [['circle', { cx: 8, cy: 8, r: 3 }]],
+  ok: [['path', { class: 'ring', d: 'M2.5 8.5l3.7 3.7 7.3-8' }]],
   disabled: [['path', { class: 'ring', d: 'M4 8h8' }]],
 };
 
@@ -25,5 +25,8 @@ const shapes = {
  */
 export function mark(health, quiet = false) {
   return svg('svg', { class: `mark is-${health}`, viewBox: '0 0 16 16', role: quiet ? undefined : 'img', 'aria-label': quiet ? undefined : healths[health], 'aria-hidden': quiet ? 'true' : undefined },
-    ...shapes[health].map(([tag, props]) => svg(tag, props)));
+    !quiet && svg('title', {}, healths[health]), ...shapes[health].map(([tag, props]) => svg(tag, props)));
 }
+
+/** An icon with its label. @param {Health} health @param {string} [label] */
+export const labelled = (health, label = healths[health]) => h('span', { class: 'labelled' }, mark(health, true), ' ', label);

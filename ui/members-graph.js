@@ -40,10 +40,9 @@ export function membersGraph(cluster) {
   const at = new Map(list.map((member, i) => [member.key, place(i, list.length)]));
   /** @type {(member: Member) => [number, number]} */
   const where = (member) => at.get(member.key) ?? [0, 0];
-  const agreed = list.filter((member) => member.status === 'agreed').length;
   return svg('svg', {
     class: 'graph', viewBox: `0 0 ${width} ${height}`, role: 'img', 'data-testid': 'members-graph',
-    'aria-label': `${list.length} members; ${agreed} of ${list.length - 1} peers agree with this node. The table beside says the same.`,
+    'aria-label': 'Which nodes agree with each other. The table beside says the same.',
   },
   svg('defs', {}, svg('marker', { id: 'arrow', viewBox: '0 0 8 8', refX: 7, refY: 4, markerWidth: 7, markerHeight: 7, orient: 'auto-start-reverse' }, svg('path', { d: 'M0 0L8 4L0 8z', fill: 'context-stroke' }))),
   ...links(list).map((link) => drawLink(link, where(link.from), where(link.to))),

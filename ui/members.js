@@ -29,7 +29,7 @@ export const statuses = {
   drifted: { kind: 'is-failed', glyph: '◧', words: 'has had different jobs for several checks' },
   untrusted: { kind: 'is-failed', glyph: '✗', words: 'fails the certificate check' },
   conflict: { kind: 'is-failed', glyph: '⚠', words: 'has the same name as another node' },
-  unreachable: { kind: 'is-pending', glyph: '○', words: 'does not answer' },
+  unreachable: { kind: 'is-failed', glyph: '○', words: 'does not answer' },
   unknown: { kind: 'is-disabled', glyph: '◌', words: 'has not been contacted yet' },
 };
 

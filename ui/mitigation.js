@@ -6,6 +6,8 @@ import { open } from './dialog.js';
 import { button, h, isolated, setText } from './dom.js';
 import * as format from './format.js';
 import { withSameError } from './health.js';
+import { detail } from './job-words.js';
+import { chained } from './repair.js';
 import { store } from './store.js';
 import { toast } from './toasts.js';
 
@@ -26,7 +28,7 @@ export function openMitigation(names) {
     const job = store.entries.get(name)?.job;
     const twice = job !== undefined && overlaps(job, store.node);
     const box = h('input', { type: 'checkbox', checked: !twice, onchange: () => draw() });
-    const status = h('span', { class: 'dim' }, twice ? 'runs on another node' : '');
+    const status = h('span', { class: 'dim' }, twice ? 'runs on another node' : job && chained(job) ? 'its chain will not continue' : '');
     return { name, box, status, item: h('li', { 'data-job': name }, h('label', { class: 'check' }, box, isolated(name, 'name')), status) };
   });
   /** @typedef {typeof rows[number]} Row */
@@ -140,7 +142,7 @@ function summary(names) {
     `# ${format.count(jobs.length, 'job')} failing on ${store.node || 'this node'}, ${format.utc(store.now())}`, '',
     ...(same.length > 0 ? [`${same.length} ended with the same line: ${quote(same[0]?.last_error ?? '')}`, ''] : []),
     '| job | exit | finished | took | reason |', '| --- | --- | --- | --- | --- |',
-    ...jobs.map(({ name, last_run: last, last_error: error }) => `| ${quote(name)} | ${format.exit(last?.exit_code)} | ${format.utc(last?.finished_at)} | ${format.duration(last?.duration)} | ${quote(error || (last?.fail_reason ?? ''))} |`), '',
+    ...jobs.map((job) => `| ${quote(job.name)} | ${format.exit(job.last_run?.exit_code)} | ${format.utc(job.last_run?.finished_at)} | ${format.duration(job.last_run?.duration)} | ${quote(detail(job))} |`), '',
     `Job set ${format.shortID(store.config?.job_set_id)}, agent ${store.version}.`, '',
   ].join('\n');
 }

@@ -1,7 +1,7 @@
 // Optional desktop notifications of failures.
 
 /** @import {AgentEvent} from './types.js' */
-import { exit } from './format.js';
+import { cause } from './job-words.js';
 import { pref } from './prefs.js';
 import { store } from './store.js';
 
@@ -18,7 +18,7 @@ export function startNotices() {
     }
     for (const event of fresh) {
       if (event.kind === 'run-finished' && event.run?.outcome === 'failure' && event.permanent) {
-        const note = new Notification(`✗ ${event.job}`, { body: `${exit(event.run.exit_code)}${event.run.fail_reason ? `: ${event.run.fail_reason}` : ''}`, tag: `yacron2 ${event.job}` });
+        const note = new Notification(`✗ ${event.job}`, { body: cause(event.run), tag: `yacron2 ${event.job}` });
         note.onclick = () => {
           window.focus();
           location.hash = `#job/${encodeURIComponent(event.job ?? '')}`;

@@ -12,7 +12,7 @@ import { openSettings } from './settings-dialog.js';
 import { themes } from './theme.js';
 import { store } from './store.js';
 
-/** @typedef {{label: string, hint: string, job?: string, act: () => void}} Command */
+/** @typedef {{label: string, hint: string, job?: string, operates?: boolean, act: () => void}} Command */
 
 const limit = 30;
 
@@ -63,7 +63,7 @@ function commands() {
   };
   return [
     { label: 'Refresh', hint: 'g', act: () => store.refresh() },
-    { label: 'Reload the configuration of the agent', hint: '', act: () => void actions.reload() },
+    { label: 'Reload the configuration of the agent', hint: '', operates: true, act: () => void actions.reload() },
     { label: pref('density') === 'compact' ? 'Comfortable rows' : 'Compact rows', hint: '', act: () => setPref('density', pref('density') === 'compact' ? 'comfortable' : 'compact') },
     ...themes.map(([theme, label]) => ({ label: `Theme: ${label}`, hint: 't', act: () => setPref('theme', theme) })),
     ...[['jobs', '1', 'jobs'], ['chains', '5', 'chains'], ['nodes', '2', 'nodes'], ['pause', '3', 'maintenance: pause jobs'], ['timeline/runs', '4', 'timeline'], ['timeline/outcomes', '', 'outcomes of days (heat map)'], ['timeline/next', '', 'next firings (radar)'], ['timeline/week', '', 'calendar of the week'], ['tv', 'w', 'wallboard']].map(([view = '', hint = '', name = '']) => ({ label: `Go to ${name}`, hint, act: () => go(`#${view}`) })),
@@ -72,7 +72,7 @@ function commands() {
     { label: 'Keys', hint: '?', act: openHelp },
     ...[{ what: 'fail', names: named((entry) => entry.failing) }, { what: 'run', names: named((entry) => entry.job.running) }].filter(({ names }) => names.length > 0).flatMap(({ what, names }) => [
       { label: `Tail the jobs that ${what}`, hint: `${names.length}`, act: () => openTail(names) },
-      { label: `Start or cancel the jobs that ${what} …`, hint: `${names.length}`, act: () => openMitigation(names) },
+      { label: `Start or cancel the jobs that ${what} …`, hint: `${names.length}`, operates: true, act: () => openMitigation(names) },
     ]),
   ];
 }
@@ -87,15 +87,15 @@ function jobCommands() {
     /** @type {Command[]} */
     const list = [{ label: 'Open', hint: healths[failing ? 'failed' : health], job: name, act: go('') }];
     if (job.enabled) {
-      list.push({ label: 'Run', hint: '', job: name, act: () => void actions.run(name) });
+      list.push({ label: 'Run', hint: '', job: name, operates: true, act: () => void actions.run(name) });
     }
     if (job.running) {
-      list.push({ label: 'Stop', hint: '', job: name, act: () => void actions.cancel(name) });
+      list.push({ label: 'Stop', hint: '', job: name, operates: true, act: () => void actions.cancel(name) });
     }
     if (job.paused) {
-      list.push({ label: 'Resume', hint: '', job: name, act: () => void actions.resume({ job: name }) });
+      list.push({ label: 'Resume', hint: '', job: name, operates: true, act: () => void actions.resume({ job: name }) });
     } else if (job.enabled) {
-      list.push({ label: 'Pause', hint: '', job: name, act: () => {
+      list.push({ label: 'Pause', hint: '', job: name, operates: true, act: () => {
         location.hash = `#pause/${encodeURIComponent(name)}`;
       } });
     }
@@ -111,7 +111,7 @@ export function openPalette() {
   if (document.querySelector('[data-testid="palette"][open]')) {
     return;
   }
-  const all = [...commands(), ...jobCommands()];
+  const all = [...commands(), ...jobCommands()].filter((command) => !command.operates || store.may('operate'));
   const input = h('input', {
     type: 'text', placeholder: 'Type a command or a job', 'aria-label': 'Command', autocomplete: 'off', spellcheck: 'false', autofocus: true,
     role: 'combobox', 'aria-expanded': 'true', 'aria-controls': 'palette-list', 'data-testid': 'palette-input',

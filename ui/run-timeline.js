@@ -11,6 +11,7 @@ import { button, h, isolated, replace, setAttribute, setText, svg } from './dom.
 import * as format from './format.js';
 import { withSameError, healthOfOutcome } from './health.js';
 import { jobLanes, memberIntervals, roleIntervals } from './history-lanes.js';
+import { cause } from './job-words.js';
 import { mark } from './marks.js';
 import { store } from './store.js';
 
@@ -161,10 +162,10 @@ class RunTimeline extends HTMLElement {
           const health = healthOfOutcome(run.outcome);
           return h('tr', { class: same.has(job.name) ? 'alike' : undefined, title: same.has(job.name) ? 'ended with the same line as the others that are marked' : undefined },
             h('td', {}, h('button', { type: 'button', class: 'plain', 'data-open': job.name }, isolated(job.name))),
-            h('td', { class: `tight is-${health}` }, mark(health, true), ' ', run.outcome === 'failure' ? `failed, ${format.exit(run.exit_code)}` : run.outcome),
+            h('td', { class: `tight is-${health}` }, mark(health, true), ' ', run.outcome),
             h('td', { class: 'tight', title: format.utc(at) }, format.age(now - at)),
             h('td', { class: 'tight' }, format.duration(run.duration)),
-            h('td', {}, isolated(run.fail_reason ?? '')));
+            h('td', {}, isolated(cause(run))));
         }))));
   }
 }

@@ -1,7 +1,7 @@
 // The form that starts a job with parameters on a chosen node.
 
 /** @import {Job, Parameter} from './types.js' */
-import { confirmCopy } from './actions.js';
+import { confirmStart } from './actions.js';
 import { jobAddress, segments } from './addresses.js';
 import * as api from './api.js';
 import { h, isolated, redraw, replace, setText } from './dom.js';
@@ -43,14 +43,14 @@ class StartPage extends HTMLElement {
   #error = h('p', { class: 'is-failed', role: 'alert' });
   #send = h('button', { type: 'submit', class: 'primary', 'data-testid': 'start-submit' });
   #preview = h('div', { class: 'preview' });
-  #body = h('div', { class: 'halves' },
+  #body = h('div', { class: 'halves operates' },
     h('form', { oninput: () => this.#draw(), onsubmit: (/** @type {Event} */ event) => void this.#submit(event) }, this.#fields, this.#nodes, h('div', {}, this.#send), this.#error),
     this.#preview);
   /** Counts the visits: each starts with the defaults. */
   #visit = 0;
 
   connectedCallback() {
-    this.append(this.#head, this.#body);
+    this.append(this.#head, h('p', { class: 'remark cannot-operate' }, 'Starting a job needs a token with the scope "operate".'), this.#body);
     store.on('jobs', () => this.#draw());
     store.on('cluster', () => this.#draw());
     document.addEventListener('route', () => {
@@ -125,7 +125,7 @@ class StartPage extends HTMLElement {
   async #submit(event) {
     event.preventDefault();
     const [job, visit] = [this.#job, this.#visit];
-    if (!job || !await confirmCopy(job, this.#node || store.node)) {
+    if (!job || !await confirmStart(job, this.#node || store.node)) {
       return;
     }
     const nodes = this.#node === 'all' ? nodeTargets(job).filter((node) => !node.disabled).map((node) => node.value) : [this.#node];

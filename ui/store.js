@@ -1,6 +1,6 @@
 // Fetches and caches the state that views share. Views subscribe to its changes.
 
-/** @import {AgentEvent, Cluster, ConfigStatus, Job} from './types.js' */
+/** @import {Access, AgentEvent, Cluster, ConfigStatus, Job} from './types.js' */
 /** @import {Health} from './health.js' */
 import * as api from './api.js';
 import { failing, activeRuns, healthOf } from './health.js';
@@ -23,7 +23,7 @@ import { onPref, pref } from './prefs.js';
 /**
  * jobs: passes the changed names, or null if the list changed; link: the connection state changed;
  * tick: once a second.
- * @typedef {'jobs'|'cluster'|'config'|'link'|'events'|'tick'} Topic
+ * @typedef {'jobs'|'cluster'|'config'|'access'|'link'|'events'|'tick'} Topic
  */
 
 /** @typedef {'starting'|'live'|'polling'|'paused'|'lost'|'locked'} Link */
@@ -67,6 +67,8 @@ class Store {
   cluster = null;
   /** @type {ConfigStatus|null} */
   config = null;
+  /** @type {Access|null} */
+  access = null;
   /** @type {AgentEvent[]} oldest first */
   events = [];
   /** Why the agent is not ready, '' if it is. */
@@ -81,7 +83,7 @@ class Store {
   goodAt = 0;
   loaded = false;
   /** The error of the last request for each, or ''. */
-  trouble = { cluster: '', config: '' };
+  trouble = { cluster: '', config: '', access: '' };
 
   /** @type {Map<Topic, Set<(changed: Set<string>|null) => void>>} */
   #listeners = new Map();
@@ -92,7 +94,7 @@ class Store {
   #streaming = false;
   /** Events before this time are replayed history, in milliseconds of the agent's clock. */
   #streamFrom = 0;
-  #latest = { cluster: new Latest(), config: new Latest() };
+  #latest = { cluster: new Latest(), config: new Latest(), access: new Latest() };
   /** Sequence number of the last request for one or all jobs. */
   #asked = 0;
   /** @type {Set<string>} */
@@ -156,6 +158,13 @@ class Store {
     return this.cluster?.node_name ?? this.events.at(-1)?.node ?? '';
   }
 
+  /** Whether the token allows actions of a scope. The agent checks them again. @param {'approve'|'operate'} needed */
+  may(needed) {
+    // If the scope cannot be read, for example through a restrictive proxy, actions are offered.
+    const scope = this.access?.scope ?? (this.trouble.access ? 'operate' : 'read');
+    return scope !== 'read' && (scope !== 'approve' || needed === 'approve');
+  }
+
   /** Whether each node runs a job. @param {Job} job */
   everywhere(job) {
     return this.cluster?.enabled === true && (job.clusterPolicy ?? 'EveryNode') === 'EveryNode';
@@ -217,6 +226,7 @@ class Store {
   /** Fetches everything, and opens the stream if necessary. */
   refresh() {
     this.#setLink(this.link === 'paused' || this.link === 'locked' ? 'starting' : this.link, '');
+    void this.#ask('access');
     void this.#fetchJobs();
     void this.#ask('config');
     if (!this.version) {
@@ -319,6 +329,7 @@ class Store {
         this.#tryRequest(async () => this.#setReady(await api.notReady())),
         jobsDue ? this.#fetchJobs() : undefined,
         this.#streaming ? undefined : this.#ask('config'),
+        jobsDue || this.trouble.access ? this.#ask('access') : undefined,
       ]);
     }
     clearTimeout(this.#pollTimer); // two polls may have overlapped
@@ -329,10 +340,10 @@ class Store {
     }
   }
 
-  /** @param {'cluster'|'config'} what */
+  /** @param {'cluster'|'config'|'access'} what */
   async #ask(what) {
     /** @type {() => Promise<any>} */
-    const ask = { cluster: api.cluster, config: api.configStatus }[what];
+    const ask = { cluster: api.cluster, config: api.configStatus, access: api.access }[what];
     const trouble = await this.#tryRequest(() => this.#latest[what].run(ask, (answer) => {
       this[what] = answer;
       this.clusterAt = what === 'cluster' ? Date.now() : this.clusterAt;
@@ -429,6 +440,7 @@ class Store {
     }
     if (config) {
       void this.#ask('config');
+      void this.#ask('access');
     }
     if (this.events.length > eventsKept) {
       this.events.splice(0, this.events.length - eventsKept);

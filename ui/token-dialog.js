@@ -33,8 +33,12 @@ export function askToken() {
   });
 }
 
-/** Opens the dialog whenever the agent requires a token. */
+/** Opens the dialog whenever the agent requires a token, and hides the actions that the token does not allow. */
 export function startTokens() {
+  store.on('access', () => {
+    document.body.classList.toggle('may-operate', store.may('operate'));
+    document.body.classList.toggle('may-approve', store.may('approve'));
+  });
   store.on('link', () => {
     if (store.link === 'locked') {
       askToken();

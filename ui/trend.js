@@ -3,7 +3,7 @@
 /** @import {HistoryEntry} from './types.js' */
 import { healthOfOutcome, healths } from './health.js';
 import { count } from './format.js';
-import { setAttribute, svg } from './dom.js';
+import { setAttribute, setText, svg } from './dom.js';
 
 const limit = 20;
 const height = 20;
@@ -13,7 +13,7 @@ const kinds = /** @type {const} */ (['ok', 'failed', 'cancelled', 'lost']);
 /** Makes the drawing, empty. One path per outcome keeps thousands of rows cheap. */
 export function trend() {
   return svg('svg', { class: 'trend', viewBox: `0 0 ${limit * step} ${height}`, role: 'img' },
-    ...kinds.map((kind) => svg('path', { class: `is-${kind}` })));
+    ...kinds.map((kind) => svg('path', { class: `is-${kind}` })), svg('title'));
 }
 
 /**
@@ -43,5 +43,5 @@ export function drawTrend(drawing, history) {
     }
   });
   const words = kinds.filter((kind) => counts[kind]).map((kind) => `${counts[kind]} ${healths[kind].toLowerCase()}`);
-  setAttribute(drawing, 'aria-label', shown.length ? `last ${count(shown.length, 'run')}: ${words.join(', ')}` : 'no runs yet');
+  setText(drawing.children[kinds.length], shown.length ? `Durations of the last ${count(shown.length, 'run')}: ${words.join(', ')}` : 'No runs yet');
 }

@@ -12,6 +12,7 @@
  * @property {string} finished_at
  * @property {number|null} duration
  * @property {string|null} fail_reason
+ * @property {string} [cause] why it did not succeed, in words
  * @property {string} [run_id]
  * @property {string} [firing]
  * @property {string} [trigger]
@@ -228,6 +229,8 @@
  * @property {{state: string, trigger: string, by?: string, jobs: number, errors: number, warnings: number}} [reload]
  * @property {number} [lost]
  */
+
+/** @typedef {{name?: string, scope: string}} Access what the token of a request allows */
 
 /** @typedef {{stream: 'stdout'|'stderr', line: string, at?: string}} LogLine */
 /** @typedef {{run_id: string, node: string, lines: LogLine[]}} RunOutput */

@@ -8,8 +8,9 @@ import { store } from './store.js';
 /** Whether a job needs attention. @param {Entry} entry */
 export const needsAttention = ({ health, failing }) => failing || health === 'missed' || health === 'late' || health === 'lost';
 
-/** @returns {Peer[]} */
-export const unhealthyPeers = () => (store.cluster?.enabled ? store.cluster.peers.filter((peer) => !['self', 'agreed', 'unknown'].includes(peer.status)) : []);
+/** The peers with a problem, those that do not answer first. @returns {Peer[]} */
+export const unhealthyPeers = () => (store.cluster?.enabled ? store.cluster.peers.filter((peer) => !['self', 'agreed', 'unknown'].includes(peer.status)) : [])
+  .sort((a, b) => Number(b.status === 'unreachable') - Number(a.status === 'unreachable'));
 
 /** Why the data is out of date, or ''. */
 export function staleness() {
@@ -30,7 +31,7 @@ export function staleness() {
 /** Describes agreement and leader; '' if unknown. */
 export function agreement() {
   const { cluster } = store;
-  const agree = cluster?.enabled && !cluster.lease ? `${1 + cluster.peers.filter((peer) => peer.status === 'agreed').length} of ${cluster.cluster_size} nodes agree` : '';
+  const agree = cluster?.enabled && !cluster.lease ? `${cluster.agreeing ?? 1 + cluster.peers.filter((peer) => peer.status === 'agreed').length} of ${cluster.cluster_size} nodes agree` : '';
   return [agree, cluster?.leader && !cluster.conflict ? `${cluster.leader} leads` : ''].filter(Boolean).join(', ');
 }
 
@@ -79,19 +80,19 @@ export function headline(jobs, seen) {
   if (!store.loaded) {
     return store.link === 'lost' ? 'The agent does not answer' : 'Loading …';
   }
-  const all = pauses().find((pause) => pause.match === '*');
   if (staleness()) {
     return 'This data is out of date';
   }
-  if (all) {
-    return `Everything is paused${all.pause.until ? ` until ${when(all.pause.until, store.now())}` : ''}`;
-  }
   const nodes = unhealthyPeers().length;
   if (jobs + nodes > 0) {
-    return `${[jobs > 0 && count(jobs, 'job'), nodes > 0 && count(nodes, 'node')].filter(Boolean).join(' and ')} need${jobs + nodes === 1 ? 's' : ''} a look`;
+    return `${[nodes > 0 && count(nodes, 'node'), jobs > 0 && count(jobs, 'job')].filter(Boolean).join(' and ')} need${jobs + nodes === 1 ? 's' : ''} a look`;
   }
   if (!canAssignJobs()) {
     return 'The cluster cannot decide who runs the jobs';
+  }
+  const all = pauses().find((pause) => pause.match === '*');
+  if (all) {
+    return `Everything is paused${all.pause.until ? ` until ${when(all.pause.until, store.now())}` : ''}`;
   }
   return seen > 0 ? 'Nothing new needs a look' : store.entries.size === 0 ? 'No jobs are configured' : 'All is well';
 }

@@ -4,7 +4,7 @@
 /** @import {Entry} from './store.js' */
 import { h, isolated, replace, setText } from './dom.js';
 import * as format from './format.js';
-import { healths } from './health.js';
+import { healths, lookOf } from './health.js';
 import { sentence } from './job-words.js';
 import { mark } from './marks.js';
 import { pref } from './prefs.js';
@@ -107,8 +107,8 @@ export function openWallboard(closed) {
 
 /** @param {Entry} entry @param {number} now */
 function tile(entry, now) {
-  const { job, health, failing, nextAt } = entry;
-  const look = failing ? 'failed' : health;
+  const { job, health, nextAt } = entry;
+  const look = lookOf(entry);
   const words = needsAttention(entry) || health === 'paused' ? sentence(job, now) : job.running ? 'running' : nextAt === null ? healths[health] : format.countdown(nextAt - now);
   return h('div', { class: `wall-tile is-${look}`, 'data-job': job.name },
     h('span', { class: 'sign' }, mark(look, true)), isolated(job.name, 'name'), h('span', { class: 'words', text: words }));

@@ -188,7 +188,7 @@ func TestOneList(t *testing.T) {
 	p.SeeText(logView, "no space left", "End of the output of this run.")
 	p.Visit(c.Nodes[2].API() + "/" + browser.Eval[string](p, "location.hash"))
 	p.SeeText(logView, "no space left")
-	p.SeeText(jobPage, "Failed at", "yacron-b", "exit 3", "command line")
+	p.SeeText(jobPage, "Failed at", "yacron-b", "exited with code 3", "command line")
 
 	// The end of a failed run's output is still there when its node is gone.
 	p.Expect(refused)

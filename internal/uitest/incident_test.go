@@ -63,7 +63,7 @@ func TestAcknowledge(t *testing.T) {
 		testcluster.Job{Name: "second", Schedule: never, Command: "exit 2"})
 	p := open(t, n, browser.Options{})
 	press(p, "first", "run-button")
-	p.SeeText(row("first"), "Failed at", "exit 1")
+	p.SeeText(row("first"), "Failed at", "exited with code 1")
 	p.SeeText(headline, "1 job needs a look")
 	p.Press("a")
 	p.SeeText(headline, "Nothing new needs a look")

@@ -134,7 +134,7 @@ func TestSearchLog(t *testing.T) {
 	p.Await("only matches", "all("+browser.Quote(browser.TestID("log-lines")+" .line")+").filter(visible).length === 4")
 	p.ClickButton(logView, "Matches only")
 
-	p.ClickButton(logView, ".*")
+	p.ClickButton(logView, "Regex")
 	p.Type(search, "order [13]|open")
 	marked(3, "3 matches")
 	p.Type(search, "(order")

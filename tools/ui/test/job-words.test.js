@@ -40,7 +40,11 @@ for (const [want, j] of Object.entries(cases)) {
 
 test("the detail gives the reason", () => {
   assert.equal(detail(job(run("failure", "02:09"), { last_error: "disk full" })), "disk full");
-  assert.equal(detail(job(run("failure", "02:09", { fail_reason: "retcode=3" }))), "exit 3: retcode=3");
+  assert.equal(detail(job(run("failure", "02:09", { fail_reason: "retcode=3", cause: "exited with code 3" }))), "exited with code 3");
+  for (const more of [{ exit_code: -100 }, { exit_code: -9 }, { exit_code: 0 }, { exit_code: 137, fail_reason: "retcode=137 (out of memory)" }]) {
+    assert.equal(detail(job(run("failure", "02:09", { ...more, cause: "the cause" }), { last_error: "copying part 7" })), "the cause");
+  }
+  assert.equal(detail(job(run("success", "02:09"), { failing_on: ["db1"], last_error: "disk full" })), "disk full");
   assert.equal(detail(cases["Missed at 05:15."]), "no majority");
   assert.equal(detail(cases["Done at 04:09 in 12 s."]), "");
 });
