@@ -156,6 +156,7 @@ func (x *contractRun) answers() {
 		body         string // begins with
 	}{
 		{"GET", "/version", nil, "", 200, "text/plain; charset=utf-8", ""},
+		{"GET", "/token", nil, "", 200, mediaJSON, `{"scope":"operate"}`},
 		{"GET", "/health", nil, "", 200, "text/plain; charset=utf-8", "ok"},
 		{"GET", "/ready", asJSON, "", 200, mediaJSON, `{"ok":true}`},
 		{"GET", "/job-set-id", nil, "", 200, "text/plain; charset=utf-8", "v1:"},

@@ -195,6 +195,7 @@ func (h *handler) routes() router {
 		{method: http.MethodPost, pattern: "/cluster/remove", handler: changeOfMembers(h, "name and force", h.remove), scope: scopeAdmin},
 		{method: http.MethodPost, pattern: "/cluster/recover", handler: changeOfMembers(h, "keep", h.recover), scope: scopeAdmin},
 		{method: http.MethodGet, pattern: "/fleet", handler: h.fleet, limited: filters},
+		{method: http.MethodGet, pattern: "/token", handler: h.access, limited: noJobs},
 		{method: http.MethodGet, pattern: "/openapi.yaml", handler: h.description, limited: noJobs},
 		{method: http.MethodGet, pattern: pathMetrics, handler: h.metrics, on: h.metricsOn, limited: refused},
 		{method: http.MethodGet, pattern: "/node", handler: h.node, limited: noJobs},

@@ -29,6 +29,18 @@ func (h *handler) version(w http.ResponseWriter, _ *http.Request) error {
 	return h.text(w, version.Version)
 }
 
+// access tells a client what its token allows, so that it offers no action that would be refused.
+func (h *handler) access(w http.ResponseWriter, r *http.Request) error {
+	t := tokenOf(r)
+	answer := api.Access{Name: t.name, Scope: string(config.ScopeRead)}
+	for name, level := range scopes {
+		if level == t.scope {
+			answer.Scope = string(name)
+		}
+	}
+	return h.json(w, answer)
+}
+
 func (h *handler) jobSetID(w http.ResponseWriter, r *http.Request) error {
 	c := h.Current()
 	if wantsJSON(r) {

@@ -105,6 +105,27 @@ paths:
             text/plain: {schema: {type: string}}
             application/json: {schema: {$ref: "#/components/schemas/Health"}}
 
+  /token:
+    get:
+      operationId: getToken
+      tags: [agent]
+      summary: What the token of this request allows.
+      responses:
+        "200":
+          description: Its name, if it has one, and its scope. An API without tokens answers with operate.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [scope]
+                additionalProperties: false
+                properties:
+                  name: {type: string}
+                  scope: {enum: [read, approve, operate, admin]}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/TooMany"}
+
   /job-set-id:
     get:
       operationId: getJobSetID

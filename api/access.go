@@ -1,0 +1,7 @@
+package api
+
+// Access is the response to GET /token: what the token of the request allows.
+type Access struct {
+	Name  string `json:"name,omitempty"` // of the token; empty if it has none, or the API needs no token
+	Scope string `json:"scope"`          // read, approve, operate or admin
+}
