@@ -4,6 +4,7 @@
 import * as actions from './actions.js';
 import { button, find, h, isolated, replace, setText } from './dom.js';
 import * as format from './format.js';
+import { standbys } from './members.js';
 import { ignoreClickAfterMove } from './steady.js';
 import { store } from './store.js';
 import { pausedWords, pauses, unhealthyPeers } from './verdict.js';
@@ -55,6 +56,8 @@ function clusterAlerts(cluster) {
       id: 'conflict-banner', kind: 'alarm', title: 'CLUSTER ALERT — conflict',
       text: `${conflictWords(cluster).join('; ')} — Leader jobs paused on this node until this is resolved.`, acts: look,
     });
+  } else if (cluster.no_vote) {
+    list.push({ id: 'vote-banner', kind: 'warning', title: 'This node has no vote', text: cluster.no_vote, acts: look });
   } else if (cluster.elect_leader && !cluster.quorate) {
     list.push(cluster.backend === 'gossip' ? {
       id: 'quorum-banner', kind: 'alarm', title: 'CLUSTER ALERT — no quorum',
@@ -99,7 +102,7 @@ function agentAlerts() {
       text: `Could not load the cluster state (${trouble.cluster}). The page shows the last known state.`,
     });
   }
-  if (cluster?.stopping || notReady) {
+  if ((cluster?.stopping && !cluster.no_vote) || notReady) {
     list.push({
       id: 'stopping-banner', kind: 'bad', title: 'AGENT STOPPING',
       text: `${cluster?.stopping ? 'This node starts no new runs and waits for its running jobs' : notReady}.`,
@@ -131,6 +134,14 @@ function problemAlerts() {
   return title ? [{ id: 'problem-banner', kind: 'bad', title, text, acts: [['Show', () => {
     location.hash = '#jobs';
   }]] }] : [];
+}
+
+/** Nodes that are drained or have no vote, which is easy to forget. @returns {Alert[]} */
+function standbyAlerts() {
+  const [first, ...more] = standbys(store.cluster, store.now()).filter(({ name, label }) => name !== store.node || label !== 'no vote');
+  return first ? [{
+    id: 'standby-banner', kind: 'note', title: first.words, text: format.listed(more.map(({ name, label }) => `${name}: ${label}`)), acts: look,
+  }] : [];
 }
 
 /** What is paused on all nodes. @returns {Alert[]} */
@@ -175,6 +186,7 @@ class AlertBar extends HTMLElement {
       ...(store.cluster ? clusterAlerts(store.cluster) : []),
       ...agentAlerts(),
       ...problemAlerts(),
+      ...standbyAlerts(),
       ...pauseAlerts(),
     ].sort((a, b) => weight[a.kind] - weight[b.kind]);
     document.body.classList.toggle('stale', alerts.some((alert) => alert.id === 'stale-banner'));

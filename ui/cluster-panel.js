@@ -6,7 +6,7 @@ import { conflictWords } from './alert-bar.js';
 import { button, h, isolated, redraw, replace, setText } from './dom.js';
 import * as format from './format.js';
 import { leaseGraph, membersGraph } from './members-graph.js';
-import { remaining, role, statuses } from './members.js';
+import { remaining, role, standbys, statuses } from './members.js';
 import './node-differences.js';
 import { store } from './store.js';
 import { agreement, unhealthyPeers } from './verdict.js';
@@ -54,7 +54,7 @@ class ClusterPanel extends HTMLElement {
     const key = JSON.stringify([cluster, owned && [...owned]], (name, value) => (name === 'last_seen' || name === 'ahead' || name === 'within' || name === 'expiry' ? undefined : value));
     if (key !== this.#drawn) {
       this.#drawn = key;
-      setText(this.#head, agreement() || 'There is no leader');
+      setText(this.#head, cluster.no_vote ? 'This node waits without a vote' : agreement() || 'There is no leader');
       replace(this.#summary, ...summary(cluster, owned));
       replace(this.#body,
         cluster.peers.length > maxDrawn ? null
@@ -88,7 +88,10 @@ class ClusterPanel extends HTMLElement {
 }
 
 /** @param {Cluster|Peer} node */
-const tags = (node) => (node.tags ?? []).map((tag) => h('bdi', { class: 'chip dim', title: 'Tag' }, tag));
+const tags = (node) => [
+  ...(node.tags ?? []).map((tag) => h('bdi', { class: 'chip dim', title: 'Tag' }, tag)),
+  ...standbys(store.cluster, store.now()).filter(({ name }) => name === node.node_name).map(({ label }) => h('span', { class: 'chip is-warning' }, label)),
+];
 
 /** How many jobs each node owns. */
 function owners() {
@@ -111,7 +114,7 @@ function summary(cluster, owned) {
   if (cluster.lease) {
     parts.push(h('span', {}, cluster.backend ?? ''));
   }
-  if (cluster.elect_leader) {
+  if (cluster.elect_leader && !cluster.no_vote) {
     if (!cluster.lease) {
       parts.push(h('span', { class: cluster.quorate ? 'is-ok' : 'is-failed' }, `quorum ${cluster.quorate ? 'ok' : 'lost'} (need ${cluster.quorum})`));
     }
@@ -137,12 +140,15 @@ function notes(cluster) {
   for (const words of cluster.troubles ?? []) {
     list.push([`⚠ On this node: ${words}`, 'bad']);
   }
-  if (cluster.elect_leader && !cluster.lease && !cluster.conflict && !cluster.quorate) {
+  if (cluster.elect_leader && !cluster.lease && !cluster.conflict && !cluster.quorate && !cluster.no_vote) {
     list.push([`${cluster.quorum} nodes must agree with each other. Until then, Leader jobs wait, PreferLeader jobs run on the first available node.`, 'bad']);
   }
   const apart = cluster.peers.filter((peer) => peer.clock?.excessive);
   if (apart.length > 0) {
     list.push([`The clock of ${apart.map((peer) => peer.node_name ?? peer.host).join(', ')} is too far from that of this node: Leader jobs need clocks within two seconds.`, 'bad']);
+  }
+  for (const { words } of standbys(cluster, store.now())) {
+    list.push([words, '']);
   }
   if (!cluster.elect_leader) {
     list.push(['Leader election is off: every node runs every job.', '']);

@@ -78,7 +78,7 @@ class HeaderBar extends HTMLElement {
   #title() {
     const bad = store.list().filter(needsAttention).length;
     const { cluster } = store;
-    const halted = cluster?.enabled && cluster.elect_leader && (cluster.conflict || !cluster.quorate);
+    const halted = cluster?.enabled && cluster.elect_leader && !cluster.no_vote && (cluster.conflict || !cluster.quorate);
     const worst = store.link === 'lost' ? 'no signal · ' : halted ? `${cluster.conflict ? 'conflict' : 'no quorum'} · ` : bad > 0 ? `✗ ${count(bad, 'job')} · ` : '';
     const title = `${worst}${store.node || 'yacron2'}`;
     if (document.title !== title) {

@@ -3,7 +3,7 @@
 /** @import {Cluster} from './types.js' */
 /** @import {Link, Member} from './members.js' */
 import { svg } from './dom.js';
-import { links, members, statuses } from './members.js';
+import { links, members, standbys, statuses } from './members.js';
 
 const [width, height] = [480, 220];
 const radius = 15;
@@ -80,7 +80,7 @@ function drawMember(member, [x, y], cluster) {
   const marks = [
     self ? 'this node' : member.status,
     member.leader && cluster.elect_leader ? 'leader' : '',
-    member.stopping ? 'stopping' : '',
+    standbys(cluster, 0).find(({ name }) => name === member.name)?.label ?? (member.stopping ? 'stopping' : ''),
   ].filter(Boolean).join(' · ');
   return svg('g', { class: `member ${kind}${self ? ' self' : ''}${member.leader ? ' leads' : ''}`, 'data-testid': 'member-node', 'data-node': member.name, 'data-status': member.status },
     svg('title', {}, `${member.name}${member.host ? ` (${member.host})` : ''}: ${words}`),

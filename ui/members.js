@@ -2,6 +2,7 @@
 // Everything is pure.
 
 /** @import {Cluster, Peer, PeerStatus} from './types.js' */
+import { listed, when } from './format.js';
 
 /**
  * @typedef {object} Member
@@ -103,6 +104,24 @@ export function links(list) {
     }
   });
   return found;
+}
+
+/**
+ * The nodes that take no new Leader jobs by design: those that are drained, or have no vote.
+ * @param {Cluster|null} cluster
+ * @param {number} now
+ * @returns {{name: string, label: string, words: string}[]}
+ */
+export function standbys(cluster, now) {
+  return [
+    ...(cluster?.drained ?? []).map(({ node, since, by, done, running }) => ({
+      name: node, label: done ? 'drained' : 'draining',
+      words: `${node} is ${done ? 'drained' : 'draining'} since ${when(since, now)}${by ? ` (${by})` : ''}${running ? `, and waits for ${listed(running)}` : ''}.`,
+    })),
+    ...(cluster?.roster ?? []).filter((member) => !member.vote).map(({ name, note }) => ({
+      name, label: 'no vote', words: `${name} has no vote${note ? `: ${note.replace(/\.$/, '')}` : ''}.`,
+    })),
+  ];
 }
 
 /**

@@ -170,6 +170,9 @@
  * @property {number} [agreeing]
  * @property {Certificate[]} [certificates]
  * @property {string[]} [troubles]
+ * @property {{node: string, since: string, by?: string, done?: boolean, running?: string[]}[]} [drained] done: its runs have ended
+ * @property {string} [no_vote] why this node has no vote
+ * @property {{name: string, address: string, vote: boolean, note?: string}[]} [roster] all members; peers has only those with a vote
  */
 
 /**

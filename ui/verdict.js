@@ -31,7 +31,7 @@ export function staleness() {
 /** Describes agreement and leader; '' if unknown. */
 export function agreement() {
   const { cluster } = store;
-  const agree = cluster?.enabled && !cluster.lease ? `${cluster.agreeing ?? 1 + cluster.peers.filter((peer) => peer.status === 'agreed').length} of ${cluster.cluster_size} nodes agree` : '';
+  const agree = cluster?.enabled && !cluster.lease && !cluster.no_vote ? `${cluster.agreeing ?? 1 + cluster.peers.filter((peer) => peer.status === 'agreed').length} of ${cluster.cluster_size} nodes agree` : '';
   return [agree, cluster?.leader && !cluster.conflict ? `${cluster.leader} leads` : ''].filter(Boolean).join(', ');
 }
 
@@ -86,6 +86,9 @@ export function headline(jobs, seen) {
   const nodes = unhealthyPeers().length;
   if (jobs + nodes > 0) {
     return `${[nodes > 0 && count(nodes, 'node'), jobs > 0 && count(jobs, 'job')].filter(Boolean).join(' and ')} need${jobs + nodes === 1 ? 's' : ''} a look`;
+  }
+  if (store.cluster?.no_vote) {
+    return 'This node waits without a vote';
   }
   if (!canAssignJobs()) {
     return 'The cluster cannot decide who runs the jobs';
