@@ -42,6 +42,8 @@ const margin = 400;
 const reorderDelay = 1500;
 // Up to this many nodes are drawn as squares.
 const fewNodes = 5;
+// More nodes with problems would push the failing jobs off the screen.
+const listedNodes = 3;
 // On a phone, a name with more characters gets the whole width.
 const shortName = 18;
 
@@ -366,7 +368,10 @@ export class JobList extends HTMLElement {
     };
     let [group, at] = [0, 0];
     const peers = show === 'all' && !text ? unhealthyPeers().filter((peer) => !node || peer.node_name === node) : [];
-    peers.forEach((peer) => put({ key: `node ${peer.host}`, height: tall ?? 0, peer }));
+    peers.slice(0, listedNodes).forEach((peer) => put({ key: `node ${peer.host}`, height: tall ?? 0, peer }));
+    if (peers.length > listedNodes) {
+      put({ key: 'more nodes', height: low ?? 0, title: `… and ${count(peers.length - listedNodes, 'more node')}` });
+    }
     for (const one of list) {
       if (one.group !== group) {
         group = one.group;

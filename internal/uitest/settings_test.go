@@ -118,7 +118,7 @@ func TestNotices(t *testing.T) {
 	press(p, "again", "run-button")
 	p.SeeText(row("again"), "failed")
 	p.Await("a notification", "yacron2TestNotices.length > 0")
-	if got := browser.Eval[[]string](p, "yacron2TestNotices"); len(got) != 1 || got[0] != "✗ again: exit 4: failsWhen=nonzeroReturn and retcode=4" {
+	if got := browser.Eval[[]string](p, "yacron2TestNotices"); len(got) != 1 || got[0] != "✗ again: exited with code 4" {
 		t.Errorf("the notifications are %q", got)
 	}
 

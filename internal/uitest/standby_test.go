@@ -25,9 +25,34 @@ func TestDrained(t *testing.T) {
 	p.SeeText(headline, "All is well")
 
 	p.Visit(c.Nodes[0].API() + "/#nodes")
-	p.SeeText(member("yacron-b"), "drained")
+	p.Await("the graph marks the node", "one("+browser.Quote(member("yacron-b"))+")?.textContent.includes('drained')")
 	p.SeeText(browser.TestID("peer-table"), "drained")
 	examineEverywhere(t, p, "drained")
 	command(t, b, "node", "undrain")
 	p.Gone(banner("standby"))
+}
+
+// The second node of a cluster waits without a vote. Both nodes say so, and neither raises an alarm.
+func TestNoVote(t *testing.T) {
+	long(t)
+	t.Parallel()
+	browser.Require(t)
+	c := testcluster.New(t, testcluster.Options{Names: []string{"first", "second"}, Joined: true, Jobs: func(testcluster.Journal) []testcluster.Job {
+		return []testcluster.Job{{Name: "backup", Schedule: never, Command: "true"}}
+	}})
+	first, second := c.Nodes[0], c.Nodes[1]
+	testcluster.Form(first)
+	second.Join(first.Invite(second))
+	second.Start()
+	p := openAt(t, first, "/#nodes", browser.Options{})
+	p.SeeText(banner("standby"), "second has no vote", "third")
+	p.SeeText(panel, "second has no vote")
+	examine(t, p, "no-vote-first", "light")
+
+	second.AwaitAPI()
+	p.Visit(second.API() + "/#nodes")
+	p.SeeText(banner("vote"), "no vote", "third")
+	p.SeeText(panel+" h1", "waits without a vote")
+	p.Gone(".alert.alarm, .alert.bad")
+	examineEverywhere(t, p, "no-vote")
 }

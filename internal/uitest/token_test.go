@@ -44,7 +44,7 @@ func TestToken(t *testing.T) {
 	}
 
 	// The token can be removed.
-	p.ClickButton("header-bar", "Token")
+	p.ClickButton("header-bar", "Token: read")
 	p.ClickButton(tokenBox, "Forget the token")
 	p.SeeText(tokenBox, "requires a token")
 	p.Press("\x1b")

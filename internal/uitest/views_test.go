@@ -170,6 +170,7 @@ func examineEverywhere(t *testing.T, p *browser.Page, name string) {
 	if !testing.Short() {
 		browser.Eval[string](p, "document.documentElement.dataset.theme = 'dark'")
 		examine(t, p, "phone-"+name, "dark")
+		browser.Eval[string](p, "document.documentElement.dataset.theme = 'system'")
 	}
 	p.Resize(browser.Desktop)
 }
