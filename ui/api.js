@@ -1,7 +1,7 @@
 // The client of the HTTP API: requests with the token, and server-sent events read by
 // fetch, since EventSource can't send a token.
 
-/** @import {Access, AgentEvent, Approval, Calendar, Chain, Cluster, ClusterPause, ConfigStatus, Differences, FoundLine, Job, LogLine, Next, Problem, RunOutput, Runs, SchedulePreview, Start, Why} from './types.js' */
+/** @import {Access, ActionPage, AgentEvent, Approval, Calendar, Chain, Cluster, ClusterPause, ConfigStatus, Differences, FoundLine, Job, LogLine, Next, Problem, RunOutput, RunPage, RunRecord, Runs, RunSummary, SchedulePreview, Start, Why} from './types.js' */
 
 const tokenKey = 'yacron2.token';
 // In milliseconds. It does not apply to streams.
@@ -175,6 +175,14 @@ export const job = (name) => get(jobPath(name, '', everywhere));
 export const runs = (name) => get(jobPath(name, 'runs', everywhere));
 /** @param {string} name @param {string} run @param {AbortSignal} signal @returns {Promise<RunOutput>} */
 export const output = (name, run, signal) => get(jobPath(name, `runs/${encodeURIComponent(run)}/output`), signal);
+/** @param {string} name @param {string} run @returns {Promise<RunRecord>} */
+export const record = (name, run) => get(jobPath(name, `runs/${encodeURIComponent(run)}`));
+/** @param {URLSearchParams} query @returns {Promise<RunPage>} */
+export const history = (query) => get(`runs?${query}`);
+/** @param {URLSearchParams} query @returns {Promise<RunSummary>} */
+export const summary = (query) => get(`runs/summary?${query}`);
+/** @param {URLSearchParams} query @returns {Promise<ActionPage>} */
+export const actions = (query) => get(`actions?${query}`);
 /** @param {string} name @param {number} n @returns {Promise<Next>} */
 export const next = (name, n) => get(jobPath(name, 'next', `n=${n}`));
 /** @param {string} text @param {AbortSignal} signal @returns {Promise<FoundLine[]>} */
@@ -193,6 +201,27 @@ export const differences = () => get('cluster/differences');
 export const configStatus = () => get('config/status');
 /** @returns {Promise<Access>} */
 export const access = () => get('token');
+
+/** Requests the whole output of a run as text. @param {string} name @param {string} run @param {AbortSignal} [signal] */
+export async function wholeOutput(name, run, signal) {
+  const response = await request(jobPath(name, `runs/${encodeURIComponent(run)}/output.txt`), { signal });
+  if (!response.ok) {
+    throw await responseError(response);
+  }
+  return response;
+}
+
+/**
+ * Reads a response as pieces of text. Not all browsers can iterate over a stream.
+ * @param {Response} response
+ * @returns {AsyncGenerator<string>}
+ */
+export async function* chunks(response) {
+  const reader = response.body?.pipeThrough(new TextDecoderStream()).getReader();
+  for (let chunk = await reader?.read(); chunk?.done === false; chunk = await reader?.read()) {
+    yield chunk.value;
+  }
+}
 
 /** Why the agent is not ready, '' if it is. */
 export async function notReady() {

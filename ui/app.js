@@ -1,10 +1,12 @@
 // Starts the page: views, addresses and keys.
 
+import './action-list.js';
 import './alert-bar.js';
 import './chain-list.js';
 import './chain-page.js';
 import './cluster-panel.js';
 import './cluster-story.js';
+import './job-history.js';
 import './job-schedule.js';
 import './job-why.js';
 import './log-view.js';
@@ -30,7 +32,7 @@ import { openWallboard } from './wallboard.js';
 /** The views by their addresses, and the elements that show them. @type {Record<string, string>} */
 const views = {
   jobs: 'job-list', job: 'job-page', start: 'start-page', chains: 'chain-list', chain: 'chain-page',
-  nodes: 'cluster-panel', timeline: 'run-timeline', pause: 'maintenance-page',
+  nodes: 'cluster-panel', timeline: 'run-timeline', pause: 'maintenance-page', actions: 'action-list',
 };
 let view = '';
 // The fragment to return to when an overlay closes, and the scroll position of the job list.
@@ -65,7 +67,7 @@ function route() {
     const other = page.job !== job;
     list.chosen = job;
     show('job');
-    page.show(job, part === 'run' ? run : '', part === 'schedule' || part === 'why' ? part : 'output');
+    page.show(job, part === 'run' ? run : '', part === 'history' || part === 'schedule' || part === 'why' ? part : 'output');
     if (other) {
       page.focusName();
     }
@@ -167,6 +169,7 @@ startKeys({
   3: () => go('#pause'),
   4: () => go('#timeline'),
   5: () => go('#chains'),
+  6: () => go('#actions'),
   Escape: () => view !== 'jobs' && go('#jobs'),
 });
 

@@ -14,7 +14,7 @@ export const healths = {
 };
 
 /** @type {Record<string, Health>} */
-const outcomes = { success: 'ok', failure: 'failed', cancelled: 'cancelled', lost: 'lost' };
+const outcomes = { success: 'ok', failure: 'failed', cancelled: 'cancelled', lost: 'lost', missed: 'missed' };
 
 /**
  * @param {string} outcome

@@ -1,13 +1,13 @@
-// The page of one job: state, output, attempts, runs, schedule and decisions. Each run has a URL
+// The page of one job: state, output, attempts, history, schedule and decisions. Each run has a URL
 // that works on every node.
 
 /** @import {Entry} from './store.js' */
-/** @import {Chain, Run, Runs} from './types.js' */
+/** @import {Chain, Job, Run, Runs} from './types.js' */
 import * as actions from './actions.js';
 import { chainAddress, jobAddress, startAddress } from './addresses.js';
 import * as api from './api.js';
 import { plain } from './ansi.js';
-import { actionButton, button, h, isolated, replace, setAttribute, setText } from './dom.js';
+import { actionButton, button, h, isolated, redraw, replace, setAttribute, setText } from './dom.js';
 import * as format from './format.js';
 import { healthOfOutcome, isApproval, lookOf, unusual, usual } from './health.js';
 import { cause, detail, explanation, outcome, sentence, starter } from './job-words.js';
@@ -16,9 +16,9 @@ import { askRetry, chained, stoppedRound } from './repair.js';
 import { describe } from './schedule-words.js';
 import { store } from './store.js';
 
-/** @typedef {'output'|'schedule'|'why'} Part */
+/** @typedef {'output'|'history'|'schedule'|'why'} Part */
 /** @type {[Part, string][]} */
-const parts = [['output', 'Output'], ['schedule', 'Schedule'], ['why', 'Why']];
+const parts = [['output', 'Output'], ['history', 'History'], ['schedule', 'Schedule'], ['why', 'Why']];
 
 /** A finished or active run. @typedef {Partial<Run> & {run_id?: string, node?: string, started_at: string|null}} Any */
 
@@ -33,6 +33,8 @@ export class JobPage extends HTMLElement {
   section = 'output';
   /** @type {Runs|null} */
   #runs = null;
+  /** The run that the URL names; null if it is not stored. @type {Any|null|undefined} */
+  #named;
   /** The round that has stopped at this job. @type {Chain|null} */
   #round = null;
   #asked = 0;
@@ -53,9 +55,12 @@ export class JobPage extends HTMLElement {
   #chain = h('a', { 'data-testid': 'chain-link' }, 'Chain');
   #parts = parts.map(([id, label]) => h('a', { 'data-testid': `tab-${id}` }, label));
   #attempts = h('div', { class: 'attempts', role: 'group', 'aria-label': 'Attempts' });
-  #views = { output: document.createElement('log-view'), schedule: document.createElement('job-schedule'), why: document.createElement('job-why') };
+  #views = { output: document.createElement('log-view'), history: document.createElement('job-history'), schedule: document.createElement('job-schedule'), why: document.createElement('job-why') };
   #facts = h('dl', { class: 'pairs' });
   #list = h('div', { class: 'runs', 'data-testid': 'run-list' });
+  #split = h('div', { class: 'split' },
+    h('section', { class: 'main' }, h('nav', { class: 'parts', 'aria-label': 'About the job' }, ...this.#parts, this.#chain), ...Object.values(this.#views)),
+    h('aside', {}, this.#facts, this.#list));
 
   connectedCallback() {
     this.dataset['testid'] = 'job-page';
@@ -66,9 +71,7 @@ export class JobPage extends HTMLElement {
         button('Copy link', () => this.#copyLink()),
         button('Copy command', () => void actions.copy(store.entries.get(this.job)?.job.command ?? '', 'the command')), this.#stop),
       this.#repair, this.#attempts,
-      h('div', { class: 'split' },
-        h('section', { class: 'main' }, h('nav', { class: 'parts', 'aria-label': 'About the job' }, ...this.#parts, this.#chain), ...Object.values(this.#views)),
-        h('aside', {}, this.#facts, this.#list)));
+      this.#split);
     store.on('jobs', (changed) => {
       if (this.job && (changed === null || changed.has(this.job))) {
         this.#fill();
@@ -88,7 +91,7 @@ export class JobPage extends HTMLElement {
       this.#runs = null;
     }
     if (this.job !== job || this.run !== run) {
-      this.#round = null;
+      [this.#round, this.#named] = [null, undefined];
     }
     [this.job, this.run, this.section] = [job, run, section];
     if (job === '') {
@@ -104,8 +107,7 @@ export class JobPage extends HTMLElement {
 
   /** The link names the run, so that it still shows that run after the next one. */
   #copyLink() {
-    const entry = store.entries.get(this.job);
-    const id = entry && this.section === 'output' && this.#shown(entry)?.run_id;
+    const id = this.section === 'output' && this.#shown(store.entries.get(this.job)?.job)?.run_id;
     void actions.copy(id ? new URL(jobAddress(this.job, `run/${id}`), location.href).href : location.href, 'the link');
   }
 
@@ -117,36 +119,42 @@ export class JobPage extends HTMLElement {
     }
   }
 
-  /** Loads the current section once the job is known to exist. */
+  /** Loads the current section. The runs of a removed job can still be read. */
   #fill() {
     const there = store.entries.get(this.job);
     parts.forEach(([id], i) => {
       const link = /** @type {HTMLElement} */ (this.#parts[i]);
       setAttribute(link, 'href', jobAddress(this.job, id === 'output' ? '' : id));
       setAttribute(link, 'aria-current', id === this.section ? 'true' : undefined);
+      link.hidden = !there && id !== 'history' && id !== this.section;
       this.#views[id].hidden = id !== this.section;
     });
     this.#chain.hidden = !there || !chained(there.job);
-    if (there) {
+    const readable = there !== undefined || (store.loaded && (this.run !== '' || this.section === 'history'));
+    this.classList.toggle('gone', !there);
+    this.#split.hidden = !readable;
+    if (readable) {
       const view = this.#views[this.section];
       setAttribute(view, 'run', this.run || undefined);
       view.setAttribute('job', this.job);
-      void this.#ask(there);
+      void this.#ask(there?.job);
     }
-    if (!there || this.section !== 'output') {
+    if (!readable || this.section !== 'output') {
       this.#views.output.setAttribute('job', '');
     }
     this.#draw();
   }
 
-  /** @param {Entry} entry */
-  async #ask({ job }) {
-    const asked = ++this.#asked;
+  /** @param {Job} [job] */
+  async #ask(job) {
+    const [asked, name, id] = [++this.#asked, this.job, this.run];
     try {
-      const runs = await api.runs(job.name);
-      const round = await stoppedRound(job, runs.runs.find((run) => run.run_id === this.run)?.firing);
-      if (asked === this.#asked && job.name === this.job) {
-        [this.#runs, this.#round] = [runs, round];
+      const runs = job ? await api.runs(name) : null;
+      const named = !id ? undefined : runs?.runs.find((run) => run.run_id === id)
+        ?? await api.record(name, id).then((record) => record.run, (error) => (error.status === 404 ? null : undefined));
+      const round = job ? await stoppedRound(job, named?.firing) : null;
+      if (asked === this.#asked && name === this.job) {
+        [this.#runs, this.#named, this.#round] = [runs, named, round];
         this.#draw();
       }
     } catch {
@@ -154,11 +162,10 @@ export class JobPage extends HTMLElement {
     }
   }
 
-  /** The run that is shown. @param {Entry} entry @returns {Any|null} */
-  #shown({ job }) {
-    /** @type {Any[]} */
-    const all = [...(this.#runs?.runs ?? []), ...(job.running_on ?? [])];
-    return this.run ? all.find((run) => run.run_id === this.run) ?? null : job.running_on?.at(-1) ?? job.last_run;
+  /** The run that is shown. @param {Job} [job] @returns {Any|null} */
+  #shown(job) {
+    const active = job?.running_on ?? [];
+    return (this.run ? [...this.#runs?.runs ?? [], ...active].find((run) => run.run_id === this.run) ?? this.#named : active.at(-1) ?? job?.last_run) ?? null;
   }
 
   #draw() {
@@ -168,23 +175,24 @@ export class JobPage extends HTMLElement {
     const entry = store.entries.get(this.job);
     setText(/** @type {Element} */ (this.#name.firstElementChild), this.job);
     setText(/** @type {Element} */ (this.#where.firstElementChild), this.job);
+    const now = store.now();
+    const run = this.#shown(entry?.job);
+    const notStored = this.#named === null && 'This run is not stored. It may have been pruned.';
     if (!entry) {
-      setText(/** @type {Element} */ (this.#lead.firstElementChild), store.loaded ? 'There is no such job. It may have been renamed.' : 'Loading …');
-      this.classList.toggle('gone', true);
+      const ended = run?.outcome ? outcome(/** @type {Run} */ (run), now, null) : notStored;
+      setText(/** @type {Element} */ (this.#lead.firstElementChild), store.loaded ? `${ended || ''} There is no such job. It may have been renamed or removed.` : 'Loading …');
+      redraw(this.#facts, run, () => pairs(runFacts(run, null)));
       return;
     }
-    this.classList.toggle('gone', false);
     const { job } = entry;
-    const now = store.now();
-    const run = this.#shown(entry);
     const older = this.run !== '' && run?.outcome !== undefined;
     const look = older ? healthOfOutcome(run.outcome ?? '') : lookOf(entry);
     if (this.#sign.dataset['look'] !== look) {
       this.#sign.dataset['look'] = look;
       replace(this.#sign, mark(look));
     }
-    setText(/** @type {Element} */ (this.#lead.firstElementChild), older ? outcome(/** @type {Run} */ (run), now, usual(job.history)) : `${sentence(job, now)}${elsewhere(entry)}`);
-    const message = plain(older ? explanation(run, job) : detail(job));
+    setText(/** @type {Element} */ (this.#lead.firstElementChild), older ? outcome(/** @type {Run} */ (run), now, usual(job.history)) : notStored || `${sentence(job, now)}${elsewhere(entry)}`);
+    const message = plain(older ? explanation(run, job) : notStored ? '' : detail(job));
     setText(/** @type {Element} */ (this.#error.firstElementChild), message);
     this.#error.classList.toggle('is-failed', look === 'failed');
     this.#chain.href = chainAddress(this.job, this.run ? run?.firing : isApproval(job.owed?.waits) ? job.owed?.first : '');
@@ -197,11 +205,12 @@ export class JobPage extends HTMLElement {
     this.#stop.disabled = !job.running;
     setText(this.#pause, job.paused ? 'Resume' : 'Pause');
     this.#pause.disabled = !job.enabled && !job.paused;
+    const facts = [...runFacts(run, usual(job.history)), ...jobFacts(entry)];
+    redraw(this.#facts, facts, () => pairs(facts));
     // Redraw only if the data has changed, and not during a click.
-    const key = JSON.stringify([this.job, this.run, this.#runs?.runs.at(-1)?.run_id, this.#runs?.runs.length, run, job.running_on, facts(entry, run)]);
+    const key = JSON.stringify([this.job, this.run, this.#runs?.runs.at(-1)?.run_id, this.#runs?.runs.length, run, job.running_on]);
     if (this.#drawn !== key && !this.#list.matches(':active')) {
       this.#drawn = key;
-      replace(this.#facts, ...facts(entry, run).flatMap(([name, value, title]) => [h('dt', { text: name }), h('dd', { title }, isolated(value))]));
       replace(this.#list, ...runList(entry, this.#runs, run));
       replace(this.#attempts, ...attempts(this.job, [...(this.#runs?.runs ?? []), ...(job.running_on ?? [])], run, now));
     }
@@ -213,16 +222,18 @@ function elsewhere({ job, nodes }) {
   return job.running && store.nodes.length > 1 && nodes.length > 0 ? ` It runs on ${format.listed(nodes)}.` : '';
 }
 
+/** @typedef {[name: string, value: string, title: string]} Fact */
+
+/** @param {Fact[]} facts */
+const pairs = (facts) => facts.flatMap(([name, value, title]) => [h('dt', { text: name }), h('dd', { title }, isolated(value))]);
+
 /**
- * @param {Entry} entry
  * @param {Any|null} run
- * @returns {[string, string, string][]}
+ * @param {number|null} typical duration in seconds
  */
-function facts(entry, run) {
-  const { job } = entry;
-  /** @type {[string, string, string][]} */
+function runFacts(run, typical) {
+  /** @type {Fact[]} */
   const list = [];
-  const zone = zoneOf(entry);
   if (run) {
     list.push(['Started by', starter(run), '']);
     if (run.node) {
@@ -232,7 +243,7 @@ function facts(entry, run) {
       list.push(['Started', format.when(run.started_at, store.now(), true), format.utc(run.started_at)]);
     }
     if (run.outcome) {
-      const times = unusual(run.duration, usual(job.history));
+      const times = unusual(run.duration, typical);
       list.push(['Took', `${format.duration(run.duration)}${times === null ? '' : `, ${times.toFixed(1)} times as long as usual`}`, '']);
       list.push(['Ended', cause(run) || run.outcome, '']);
     }
@@ -251,6 +262,15 @@ function facts(entry, run) {
       list.push(['Notes', notes.join('; '), '']);
     }
   }
+  return list;
+}
+
+/** @param {Entry} entry */
+function jobFacts(entry) {
+  const { job } = entry;
+  const zone = zoneOf(entry);
+  /** @type {Fact[]} */
+  const list = [];
   list.push(['Schedule', job.after ? job.schedule : job.schedule === 'manual' ? 'Only on request.' : describe(job.schedule, zone) || `${job.schedule}, ${zone}`, job.schedule]);
   if (entry.nextAt !== null && job.enabled) {
     list.push(['Next run', format.when(entry.nextAt, store.now()), format.utc(entry.nextAt)]);
@@ -273,7 +293,7 @@ const longest = 120;
 const shownBars = 50;
 
 /**
- * The runs that are kept, as a chart and as a list with the newest on top.
+ * The recent runs, as a chart and as a list with the newest on top.
  * @param {Entry} entry
  * @param {Runs|null} answer
  * @param {Any|null} shown
@@ -287,7 +307,7 @@ function runList({ job }, answer, shown) {
   const slowest = Math.max(0.001, ...runs.map((run) => run.duration ?? 0));
   const now = store.now();
   return [
-    h('h2', {}, 'Runs', h('span', { class: 'dim' }, typical === null ? '' : ` usually ${format.duration(typical)}`)),
+    h('h2', {}, 'Recent runs', h('span', { class: 'dim' }, typical === null ? '' : ` usually ${format.duration(typical)}`)),
     runs.length === 0 ? h('p', { class: 'dim' }, 'No run has ended yet.') : h('p', { class: 'dim' }, `${stats.success} of the last ${stats.total} succeeded${stats.missed ? `, ${stats.missed} missed` : ''}`),
     runs.length === 0 ? null : h('div', { class: 'bars', role: 'img', 'aria-label': `Durations of the last ${format.count(runs.length, 'run')}; the longest took ${format.duration(slowest)}` },
       ...runs.slice(-shownBars).map((run) => {

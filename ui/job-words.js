@@ -131,7 +131,7 @@ export function detail(job) {
 }
 
 /** @type {Record<string, string>} */
-const triggers = { schedule: 'the schedule', late: 'the schedule, late', retry: 'a retry', reboot: 'the start of the agent', manual: 'a manual start', after: 'its chain' };
+export const triggers = { schedule: 'the schedule', late: 'the schedule, late', retry: 'a retry', reboot: 'the start of the agent', manual: 'a manual start', after: 'its chain' };
 
 /** Who or what started a run. @param {{trigger?: string, by?: string}} run */
 export const starter = ({ trigger, by }) => by || (triggers[trigger ?? ''] ?? trigger ?? '–');

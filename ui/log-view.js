@@ -1,25 +1,30 @@
-// Shows the stored output of a job's newest run, then follows that run and later ones.
+// Shows the end of the output of a job's newest run, then follows that run and later ones. The search
+// and the download cover the whole output.
 
 /** @import {LogLine} from './types.js' */
 import * as api from './api.js';
 import { pieces, plain } from './ansi.js';
 import { button, h, setAttribute, setText } from './dom.js';
+import { excerpt } from './excerpt.js';
 import { followOutput, readRun } from './follow-output.js';
 import * as format from './format.js';
 import { highlight } from './highlight.js';
 import { pref, setPref } from './prefs.js';
 import { store } from './store.js';
+import { toast } from './toasts.js';
 
 const maxLines = 5000;
-// How many lines the agent keeps of a finished run.
-const keptLines = 100;
+// How many lines are shown from the part of the output that is not loaded.
+const excerptLines = 1000;
+// Milliseconds between the last keystroke and a search in the whole output.
+const debounce = 300;
 // Lines are grouped in blocks. The browser skips off-screen blocks, and old lines are removed one
 // block at a time.
 const blockLines = 100;
 const maxPattern = 200;
 const maxSearched = 2000;
 
-/** @typedef {{element: HTMLElement, raw: string, text: string}} Shown */
+/** @typedef {{element: HTMLElement, text: string}} Shown */
 
 class LogView extends HTMLElement {
   static observedAttributes = ['job', 'run'];
@@ -39,19 +44,23 @@ class LogView extends HTMLElement {
   #ended = false;
   /** @type {[LogLine, number][]} lines that wait for the next frame */
   #waiting = [];
-  /** @type {((text: string) => boolean)|null} */
-  #matches = null;
+  /** Whether the stream has left out lines of the current run. */
+  #skipped = false;
+  /** @type {AbortController|null} while lines of the whole output are loaded or shown */
+  #excerpting = null;
   /** @type {Shown[]} */
   #found = [];
   #at = -1;
 
   #text = h('div', { class: 'lines', role: 'log', 'aria-live': 'off', 'aria-label': 'Output', tabindex: '0', 'data-testid': 'log-lines' });
-  #cut = h('p', { class: 'dim' });
+  #excerpt = h('div', { class: 'lines', role: 'group', 'aria-label': 'Lines of the whole output', tabindex: '0', hidden: true, 'data-testid': 'log-excerpt' });
+  #cut = h('span', { class: 'dim' });
+  #beginning = toggle('Show the beginning', `The first ${excerptLines} lines`, false, () => this.#searched());
   #note = h('div', { class: 'log-note dim', role: 'status', 'data-testid': 'log-note' });
   #uncaptured = h('p', { class: 'dim', 'data-testid': 'uncaptured' });
   #search = h('input', { type: 'search', placeholder: 'Search', 'aria-label': 'Search in the output', spellcheck: 'false', maxlength: maxPattern, 'data-testid': 'log-search' });
   #regex = toggle('Regex', 'Search is a regular expression', false, () => this.#searched());
-  #only = toggle('Matches only', 'Show only lines that match', false, (on) => this.#text.classList.toggle('only', on));
+  #only = toggle('Matches only', 'Show only lines that match', false, () => this.#applyPrefs());
   #hits = h('span', { class: 'dim', role: 'status' });
   #followButton = toggle('Follow', 'Scroll to new lines', true, (on) => this.#setFollow(on));
 
@@ -69,9 +78,9 @@ class LogView extends HTMLElement {
         flag('wrap', 'Wrap', 'Break long lines'),
         flag('colours', 'Colours', 'Show the colours that the job prints'),
         flag('stamps', 'Times', 'Show when each line was printed'),
-        button('Download', () => this.#download()),
+        button('Download', () => void this.#download(), { title: 'The whole output of the run' }),
         button('Clear', () => this.#clear())),
-      this.#cut, this.#text, this.#note, this.#uncaptured);
+      h('p', { class: 'log-tools' }, this.#cut, this.#beginning), this.#excerpt, this.#text, this.#note, this.#uncaptured);
     this.#search.addEventListener('input', () => {
       this.#current(-1);
       this.#searched();
@@ -126,8 +135,11 @@ class LogView extends HTMLElement {
   }
 
   #applyPrefs() {
-    this.#text.classList.toggle('wrap', pref('wrap'));
-    this.#text.classList.toggle('monochrome', !pref('colours'));
+    for (const { classList } of [this.#text, this.#excerpt]) {
+      classList.toggle('wrap', pref('wrap'));
+      classList.toggle('monochrome', !pref('colours'));
+      classList.toggle('only', pressed(this.#only) && this.#search.value !== '');
+    }
     this.#text.classList.toggle('stamped', pref('stamps'));
   }
 
@@ -171,8 +183,29 @@ class LogView extends HTMLElement {
       this.#setNote('This job has not run yet.');
     } else {
       const said = this.#number === 0 ? 'This run has no captured output, or it is no longer stored.' : 'End of the output of this run.';
-      this.#setNote(`${said}${this.#number === keptLines ? ` Only the last ${keptLines} lines are stored.` : ''}${this.#run ? '' : ' The next run will appear here.'}`);
+      this.#setNote(`${said}${this.#run ? '' : ' The next run will appear here.'}`);
+      if (this.#excerpting) {
+        this.#searched(); // the output has grown
+      } else if (this.#number > 0 && !this.#skipped) {
+        void this.#renumber(this.#lastID);
+      }
     }
+  }
+
+  /** The stored last lines of a run count from 1. Its record says how many came before. @param {string} lastID */
+  async #renumber(lastID) {
+    const printed = await api.record(this.#job, api.runOf(lastID)).then(({ run }) => run?.output_lines ?? 0, () => 0);
+    const missing = printed - this.#number;
+    if (missing > 0 && this.#lastID === lastID) {
+      this.#lines.slice(-this.#number).reverse().forEach(({ element }, i) => element.firstElementChild?.setAttribute('data-n', String(printed - i)));
+      [this.#skipped, this.#dropped] = [true, this.#dropped + missing];
+      this.#show();
+    }
+  }
+
+  /** Whether the current run has lines that are not shown. */
+  get #partial() {
+    return this.#skipped || this.#lines.length < this.#number;
   }
 
   /** Says which streams are not captured, and shows the "Live" indicator while the job runs. */
@@ -191,13 +224,14 @@ class LogView extends HTMLElement {
   #take(lines, lastID) {
     if (api.runOf(lastID) !== api.runOf(this.#lastID)) {
       this.#rule('end of run output');
-      this.#number = 0;
+      [this.#number, this.#skipped] = [0, false];
     }
     this.#lastID = lastID;
     // Lines may have been dropped by the agent or in the stream.
     const missing = api.linesAt(lastID) - lines.length - this.#number - this.#waiting.length;
     if (missing > 0) {
-      this.#rule(`${format.count(missing, 'line')} before ${missing === 1 ? 'is' : 'are'} no longer kept`, true);
+      this.#rule(`${format.count(missing, 'line')} not shown`);
+      this.#skipped = true;
       this.#number += missing;
       this.#dropped += missing;
     }
@@ -225,7 +259,7 @@ class LogView extends HTMLElement {
         block = h('div', { class: 'block' });
         this.#text.append(block);
       }
-      const shown = this.#line(line, at);
+      const shown = drawLine(line, ++this.#number, at);
       this.#lines.push(shown);
       block.append(shown.element);
     }
@@ -237,7 +271,8 @@ class LogView extends HTMLElement {
       gone.remove();
     }
     setText(this.#cut, this.#dropped > 0 ? `${format.count(this.#dropped, 'earlier line')} not shown.` : '');
-    if (this.#matches) {
+    this.#beginning.hidden = !this.#partial;
+    if (this.#search.value && !this.#excerpting) {
       this.#searched();
     }
     if (this.#follow) {
@@ -245,23 +280,10 @@ class LogView extends HTMLElement {
     }
   }
 
-  /**
-   * @param {LogLine} line
-   * @param {number} at
-   * @returns {Shown}
-   */
-  #line(line, at) {
-    const element = h('div', { class: `line ${line.stream}` },
-      h('span', { class: 'number', 'aria-hidden': 'true', 'data-n': ++this.#number }),
-      h('time', { class: 'stamp', 'data-at': format.time(line.at ?? at), title: format.utc(line.at ?? at) }),
-      h('span', { class: 'said', dir: 'auto' }, ...pieces(line.line).map(({ text, classes }) => (classes ? h('span', { class: classes, text }) : text))));
-    return { element, raw: line.line, text: plain(line.line) };
-  }
-
-  /** Appends a separator. @param {string} text @param {boolean} [first] even if there is no output yet */
-  #rule(text, first = false) {
+  /** Appends a separator. @param {string} text */
+  #rule(text) {
     this.#show();
-    if (this.#lines.length === 0 && !first) {
+    if (this.#lines.length === 0) {
       return;
     }
     this.#text.append(h('div', { class: 'block rule' }, h('span', { text })));
@@ -275,7 +297,10 @@ class LogView extends HTMLElement {
     this.#found = [];
     this.#text.replaceChildren();
     setText(this.#cut, '');
-    highlight([]);
+    this.#skipped = false;
+    this.#beginning.hidden = true;
+    setAttribute(this.#beginning, 'aria-pressed', false);
+    this.#searched();
     this.#setNote('');
   }
 
@@ -299,10 +324,10 @@ class LogView extends HTMLElement {
     const text = this.#search.value.slice(0, maxPattern);
     /** @type {RegExp|null} */
     let pattern = null;
+    const regex = pressed(this.#regex);
     this.#search.setCustomValidity('');
     if (text) {
       try {
-        const regex = this.#regex.getAttribute('aria-pressed') === 'true';
         // Nested quantifiers can backtrack exponentially and freeze the page.
         if (regex && /[+*}|][^()]*\)[+*{]/.test(text)) {
           throw new Error();
@@ -312,27 +337,59 @@ class LogView extends HTMLElement {
         this.#search.setCustomValidity(error instanceof SyntaxError ? 'invalid expression' : 'expression too complex');
       }
     }
-    this.#matches = pattern ? (line) => /** @type {RegExp} */ (pattern).test(line) : null;
-    this.#found = [];
-    for (const line of this.#lines) {
-      if (pattern) {
-        pattern.lastIndex = 0;
-      }
-      const match = this.#matches?.(line.text.slice(0, maxSearched)) ?? false;
-      line.element.classList.toggle('match', match);
-      if (match) {
-        this.#found.push(line);
+    setAttribute(this.#search, 'aria-invalid', this.#search.validity.customError ? 'true' : undefined);
+    this.#applyPrefs();
+    // An expression can take quadratic time, so it gets only the beginning of a line.
+    const matches = (/** @type {string} */ line) => pattern !== null && (regex ? line.slice(0, maxSearched) : line).search(pattern) >= 0;
+    this.#excerpting?.abort();
+    this.#excerpting = this.#partial && (pattern || pressed(this.#beginning)) ? new AbortController() : null;
+    if (this.#excerpting) {
+      const { signal } = this.#excerpting;
+      setText(this.#hits, 'Reading the whole output …');
+      setTimeout(() => signal.aborted || void this.#showExcerpt(pattern, regex, matches, signal), pattern ? debounce : 0);
+    } else {
+      [this.#text.hidden, this.#excerpt.hidden] = [false, true];
+      this.#excerpt.replaceChildren();
+      this.#markMatches(this.#lines, pattern, matches);
+    }
+  }
+
+  /**
+   * Shows the matches in the whole output instead of its end, or without a search its first lines.
+   * @param {RegExp|null} pattern
+   * @param {boolean} regex
+   * @param {(line: string) => boolean} matches
+   * @param {AbortSignal} signal
+   */
+  async #showExcerpt(pattern, regex, matches, signal) {
+    try {
+      const response = await api.wholeOutput(this.#job, api.runOf(this.#lastID), signal);
+      const { lines, total } = await excerpt(api.chunks(response), (line) => !pattern || matches(plain(line)), excerptLines);
+      signal.throwIfAborted();
+      const shown = lines.map(({ number, text }) => drawLine({ line: shorten(text, regex ? null : pattern) }, number));
+      shown.forEach(({ element }, i) => element.classList.toggle('apart', i > 0 && lines[i].number !== lines[i - 1].number + 1));
+      this.#excerpt.replaceChildren(...shown.map((line) => line.element));
+      [this.#text.hidden, this.#excerpt.hidden, this.#excerpt.scrollTop] = [true, false, 0];
+      this.#markMatches(shown, pattern, matches);
+      setText(this.#hits, !pattern ? `The first ${format.count(lines.length, 'line')}`
+        : `${format.count(total, 'match', 'matches')} in the whole output${total > this.#found.length ? `; the first ${this.#found.length} are shown` : ''}`);
+    } catch (error) {
+      if (!signal.aborted) {
+        setText(this.#hits, `Could not read the whole output: ${format.errorText(error)}`);
       }
     }
-    this.#text.classList.toggle('searching', pattern !== null);
-    highlight(pattern ? this.#found.map((line) => line.element) : [], pattern);
-    setAttribute(this.#search, 'aria-invalid', this.#search.validity.customError ? 'true' : undefined);
-    setText(this.#hits, this.#search.validationMessage || (text ? format.count(this.#found.length, 'match', 'matches') : ''));
+  }
+
+  /** @param {Shown[]} lines @param {RegExp|null} pattern @param {(line: string) => boolean} matches */
+  #markMatches(lines, pattern, matches) {
+    this.#found = lines.filter((line) => line.element.classList.toggle('match', matches(line.text)));
+    highlight(this.#found.map((line) => line.element), pattern);
+    setText(this.#hits, this.#search.validationMessage || (pattern ? format.count(this.#found.length, 'match', 'matches') : ''));
   }
 
   /** @param {number} at of the matches; -1: none */
   #current(at) {
-    this.#text.querySelector('.current')?.classList.remove('current');
+    this.querySelector('.current')?.classList.remove('current');
     this.#at = at;
     this.#found[at]?.element.classList.add('current');
   }
@@ -345,17 +402,54 @@ class LogView extends HTMLElement {
     this.#setFollow(false);
     this.#current((Math.max(this.#at, by > 0 ? -1 : 0) + by + this.#found.length) % this.#found.length);
     this.#found[this.#at]?.element.scrollIntoView({ block: 'center' });
-    setText(this.#hits, `${this.#at + 1} of ${format.count(this.#found.length, 'match', 'matches')}`);
+    setText(this.#hits, `${this.#at + 1} of ${this.#hits.textContent?.replace(/^\d+ of /, '')}`);
   }
 
-  #download() {
-    const head = this.#dropped > 0 ? [`(${format.count(this.#dropped, 'older line')} left out)`] : [];
-    const blob = new Blob([[...head, ...this.#lines.map((line) => line.raw)].join('\n'), '\n'], { type: 'text/plain' });
-    const link = h('a', { href: URL.createObjectURL(blob), download: `${this.#job.replace(/[^\w.-]+/g, '_')}.log` });
-    link.click();
-    setTimeout(() => URL.revokeObjectURL(link.href), 1000);
+  /** A plain link could not send the token. */
+  async #download() {
+    const run = this.#run || api.runOf(this.#lastID);
+    if (!run) {
+      toast('There is no output to download.');
+      return;
+    }
+    try {
+      const blob = await (await api.wholeOutput(this.#job, run)).blob();
+      const link = h('a', { href: URL.createObjectURL(blob), download: `${`${this.#job}-${run}`.replace(/[^\w.-]+/g, '_')}.log` });
+      link.click();
+      setTimeout(() => URL.revokeObjectURL(link.href), 1000);
+    } catch (error) {
+      toast(`The output was not downloaded: ${format.errorText(error)}`, 'bad');
+    }
   }
 }
+
+/**
+ * @param {{line: string, stream?: string, at?: string}} line
+ * @param {number} number
+ * @param {number} [received] the time to show if the line has none
+ * @returns {Shown}
+ */
+function drawLine({ line, stream = '', at }, number, received) {
+  const time = at ?? received;
+  const element = h('div', { class: `line ${stream}` },
+    h('span', { class: 'number', 'aria-hidden': 'true', 'data-n': number || '' }),
+    time && h('time', { class: 'stamp', 'data-at': format.time(time), title: format.utc(time) }),
+    h('span', { class: 'said', dir: 'auto' }, ...pieces(line).map(({ text, classes }) => (classes ? h('span', { class: classes, text }) : text))));
+  return { element, text: plain(line) };
+}
+
+/** Cuts a long line to the part around the first match. @param {string} line @param {RegExp|null} pattern */
+function shorten(line, pattern) {
+  if (line.length <= maxSearched) {
+    return line;
+  }
+  const text = plain(line);
+  const from = Math.max(0, (pattern ? text.search(pattern) : 0) - maxSearched / 2);
+  return `${from > 0 ? '… ' : ''}${text.slice(from, from + maxSearched)} …`;
+}
+
+/** @param {Element} control */
+const pressed = (control) => control.getAttribute('aria-pressed') === 'true';
 
 /**
  * A button that is on or off.
@@ -366,12 +460,11 @@ class LogView extends HTMLElement {
  */
 function toggle(label, title, on, changed) {
   const b = button(label, () => {
-    const now = b.getAttribute('aria-pressed') !== 'true';
+    const now = !pressed(b);
     setAttribute(b, 'aria-pressed', now);
     changed(now);
   }, { 'aria-pressed': on, title });
   return b;
 }
-
 
 customElements.define('log-view', LogView);

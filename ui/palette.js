@@ -66,7 +66,7 @@ function commands() {
     { label: 'Reload the configuration of the agent', hint: '', operates: true, act: () => void actions.reload() },
     { label: pref('density') === 'compact' ? 'Comfortable rows' : 'Compact rows', hint: '', act: () => setPref('density', pref('density') === 'compact' ? 'comfortable' : 'compact') },
     ...themes.map(([theme, label]) => ({ label: `Theme: ${label}`, hint: 't', act: () => setPref('theme', theme) })),
-    ...[['jobs', '1', 'jobs'], ['chains', '5', 'chains'], ['nodes', '2', 'nodes'], ['pause', '3', 'maintenance: pause jobs'], ['timeline/runs', '4', 'timeline'], ['timeline/outcomes', '', 'outcomes of days (heat map)'], ['timeline/next', '', 'next firings (radar)'], ['timeline/week', '', 'calendar of the week'], ['tv', 'w', 'wallboard']].map(([view = '', hint = '', name = '']) => ({ label: `Go to ${name}`, hint, act: () => go(`#${view}`) })),
+    ...[['jobs', '1', 'jobs'], ['chains', '5', 'chains'], ['nodes', '2', 'nodes'], ['actions', '6', 'actions'], ['pause', '3', 'maintenance: pause jobs'], ['timeline/runs', '4', 'timeline'], ['timeline/outcomes', '', 'outcomes of days (heat map)'], ['timeline/next', '', 'next firings (radar)'], ['timeline/week', '', 'calendar of the week'], ['tv', 'w', 'wallboard']].map(([view = '', hint = '', name = '']) => ({ label: `Go to ${name}`, hint, act: () => go(`#${view}`) })),
     { label: 'Try a schedule', hint: 's', act: () => go('#sandbox') },
     { label: 'Settings', hint: '', act: openSettings },
     { label: 'Keys', hint: '?', act: openHelp },
@@ -100,6 +100,7 @@ function jobCommands() {
       } });
     }
     list.push(
+      { label: 'History of', hint: '', job: name, act: go('history') },
       { label: 'Schedule of', hint: '', job: name, act: go('schedule') },
       { label: 'Why', hint: '', job: name, act: go('why') },
       { label: 'Copy the command of', hint: '', job: name, act: () => void actions.copy(job.command, 'the command') });

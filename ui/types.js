@@ -23,6 +23,7 @@
  * @property {string} [retry_at]
  * @property {number} [cpu_seconds]
  * @property {number} [max_rss_bytes]
+ * @property {number} [output_lines] how many lines it printed
  */
 
 /** @typedef {{since: string, until: string|null, note: string|null, by: string|null, warning?: string, everywhere?: boolean, match?: string}} Pause */
@@ -88,6 +89,32 @@
  */
 
 /** @typedef {{name: string, runs: Run[], missed?: Missed[], stats: Stats}} Runs */
+/** @typedef {{job: string, status: string, time: string, run?: Run, missed?: Missed}} RunRecord */
+/** @typedef {{runs: RunRecord[], next_cursor?: string, complete_since?: string, gaps?: {node: string, from: string, to: string}[], catching_up?: boolean}} RunPage */
+/** @typedef {Record<Outcome|'missed', number> & {from: string, avg_duration: number|null, max_duration: number|null}} Bucket */
+/** @typedef {{buckets: Bucket[]}} RunSummary */
+/** @typedef {{actions: Action[], next_cursor?: string}} ActionPage */
+
+/**
+ * @typedef {object} Action
+ * @property {string} at
+ * @property {string} action
+ * @property {string} node through which it was requested
+ * @property {string} [job]
+ * @property {string} [match]
+ * @property {string} [target] the node that is acted on
+ * @property {string} [who]
+ * @property {string} [claimed] the name that the client sent, which is not verified
+ * @property {string} [via]
+ * @property {string} [address]
+ * @property {string} [run_id]
+ * @property {string} [firing]
+ * @property {string} [detail]
+ * @property {string[]} [added]
+ * @property {string[]} [changed]
+ * @property {string[]} [removed]
+ */
+
 /** @typedef {{at: string, local: string, note: string|null}} Firing */
 /** @typedef {{name: string, enabled: boolean, schedule: string, timezone: string|null, firings: Firing[], concurrencyPolicy?: string, dayMatch?: string}} Next */
 /** @typedef {{schedule: string, canonical: string, timezone: string|null, firings: Firing[], warnings: Problem[], jobs: string[], jobs_total: number}} SchedulePreview */
