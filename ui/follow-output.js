@@ -33,7 +33,7 @@ export async function readRun(name, run, { signal, open, take, ended, failed }) 
           throw error;
         }
         // Its node cannot be reached, but this one may have a copy of the last lines.
-        take((await api.output(name, run, signal)).lines, run);
+        take((await api.output(name, run, signal)).lines, `${run}+0`);
       });
       ended('');
       return;

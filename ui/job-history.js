@@ -89,7 +89,7 @@ function coverage({ runs, next_cursor: next, complete_since: since, gaps = [], c
   const at = (/** @type {string} */ instant) => when(instant, store.now());
   return [
     runs.length === 0 && 'No run matches.', catchingUp && 'This node is still fetching older records.',
-    gaps.length > 0 && `Records may be missing: ${listed(gaps.map((gap) => `${gap.node} from ${at(gap.from)} to ${at(gap.to)}`))}.`,
+    gaps.length > 0 && `Records may be missing ${listed(gaps.map((gap) => `${gap.node ? `of ${gap.node} ` : ''}from ${at(gap.from)} to ${at(gap.to)}`))}.`,
     !next && since && `Records from before ${at(since)} may be missing.`,
   ].filter(Boolean).join(' ');
 }

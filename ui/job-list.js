@@ -155,7 +155,7 @@ class NodeRow {
     if (peer) {
       const { words } = statuses[peer.status];
       replace(this.element, h('span', { class: 'sign' }, mark('failed')), h('a', { class: 'name', href: '#nodes' }, isolated(peer.node_name ?? peer.host)),
-        h('p', { class: 'what' }, isolated(`This node ${words}.`, 'text'), peer.last_error ? h('code', {}, isolated(peer.last_error)) : null));
+        h('p', { class: 'what' }, isolated(`The node ${words}.`, 'text'), peer.last_error ? h('code', {}, isolated(peer.last_error)) : null));
     }
   }
 

@@ -90,7 +90,7 @@
 
 /** @typedef {{name: string, runs: Run[], missed?: Missed[], stats: Stats}} Runs */
 /** @typedef {{job: string, status: string, time: string, run?: Run, missed?: Missed}} RunRecord */
-/** @typedef {{runs: RunRecord[], next_cursor?: string, complete_since?: string, gaps?: {node: string, from: string, to: string}[], catching_up?: boolean}} RunPage */
+/** @typedef {{runs: RunRecord[], next_cursor?: string, complete_since?: string, gaps?: {node?: string, from: string, to: string}[], catching_up?: boolean}} RunPage */
 /** @typedef {Record<Outcome|'missed', number> & {from: string, avg_duration: number|null, max_duration: number|null}} Bucket */
 /** @typedef {{buckets: Bucket[]}} RunSummary */
 /** @typedef {{actions: Action[], next_cursor?: string}} ActionPage */

@@ -27,12 +27,12 @@ func pastRuns(t *testing.T) string {
 		at := newest.Add(time.Duration(-2*i) * time.Hour)
 		took, result := time.Duration(200-i/8+i*7%40)*time.Second, `"outcome":"success","exit_code":0`
 		if i%100 == 99 {
-			took, result = 5*time.Minute, `"outcome":"failure","exit_code":-100,"notes":["timed out after 5 m"],"fail_reason":"failsWhen=nonzeroReturn and retcode=-100"`
+			took, result = 5*time.Minute, `"outcome":"failure","exit_code":-100,"notes":["ended by its executionTimeout of 5m0s"],"fail_reason":"failsWhen=nonzeroReturn and retcode=-100"`
 		}
 		fmt.Fprintf(zip, `{"run":{"id":"old-%d","job":"export","node":"solo","trigger":"schedule","attempt":1,"firing":%q,"started":%[2]q,"finished":%q,%s}}`+"\n", i, text(at), text(at.Add(took)), result)
 	}
 	fmt.Fprintf(zip, `{"missed":{"job":"export","node":"solo","firing":%q,"at":%[1]q,"code":"down","reason":"the agent was not running"}}`+"\n", text(newest.Add(-5*time.Hour)))
-	fmt.Fprintf(zip, `{"end":{"records":%d,"at":%q,"began":%q}}`+"\n", runs+1, text(newest), text(newest.Add(-2*runs*time.Hour)))
+	fmt.Fprintf(zip, `{"end":{"records":%d,"at":%q,"began":%q}}`+"\n", runs+1, text(time.Now()), text(newest.Add(-2*runs*time.Hour)))
 	if err := zip.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -62,7 +62,6 @@ func TestHistory(t *testing.T) {
 	p.SeeText(tab+" tbody", "Missed", "the agent was not running")
 	p.ClickButton(tab, "90 days")
 	p.SeeText(plot, "951 succeeded", "9 failed", "1 missed", "5 min")
-	examineEverywhere(t, p, "history")
 
 	p.ClickButton(tab, "Older")
 	rows(50, "old-49")
@@ -88,6 +87,9 @@ func TestHistory(t *testing.T) {
 	// New runs appear.
 	command(t, n, "job", "run", "export")
 	p.SeeText(plot, "952 succeeded")
+	p.SeeText(jobPage, "Done at")
+	browser.Eval[bool](p, "scrollTo(0, 0), true")
+	examineEverywhere(t, p, "history")
 
 	p.Expect("status 404|status of 404")
 	p.Visit(n.API() + "/?again#job/export/run/none")
