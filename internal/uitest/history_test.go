@@ -29,9 +29,9 @@ func pastRuns(t *testing.T) string {
 		if i%100 == 99 {
 			took, result = 5*time.Minute, `"outcome":"failure","exit_code":-100,"notes":["ended by its executionTimeout of 5m0s"],"fail_reason":"failsWhen=nonzeroReturn and retcode=-100"`
 		}
-		fmt.Fprintf(zip, `{"run":{"id":"old-%d","job":"export","node":"solo","trigger":"schedule","attempt":1,"firing":%q,"started":%[2]q,"finished":%q,%s}}`+"\n", i, text(at), text(at.Add(took)), result)
+		fmt.Fprintf(zip, `{"run":{"id":"old-%d","job":"export","node":"yacron-a","trigger":"schedule","attempt":1,"firing":%q,"started":%[2]q,"finished":%q,%s}}`+"\n", i, text(at), text(at.Add(took)), result)
 	}
-	fmt.Fprintf(zip, `{"missed":{"job":"export","node":"solo","firing":%q,"at":%[1]q,"code":"down","reason":"the agent was not running"}}`+"\n", text(newest.Add(-5*time.Hour)))
+	fmt.Fprintf(zip, `{"missed":{"job":"export","node":"yacron-a","firing":%q,"at":%[1]q,"code":"down","reason":"the agent was not running"}}`+"\n", text(newest.Add(-5*time.Hour)))
 	fmt.Fprintf(zip, `{"end":{"records":%d,"at":%q,"began":%q}}`+"\n", runs+1, text(time.Now()), text(newest.Add(-2*runs*time.Hour)))
 	if err := zip.Close(); err != nil {
 		t.Fatal(err)
@@ -47,7 +47,9 @@ func pastRuns(t *testing.T) string {
 func TestHistory(t *testing.T) {
 	long(t)
 	t.Parallel()
-	n := start(t, testcluster.Options{Names: []string{"solo"}, Durable: true}, testcluster.Job{Name: "export", Schedule: never, Command: "true"}).Nodes[0]
+	c := start(t, testcluster.Options{Interval: 1, Durable: true}, testcluster.Job{Name: "export", Schedule: never, Command: "true"})
+	c.AwaitAgreement("yacron-a")
+	n := c.Nodes[0]
 	command(t, n, "snapshot", "restore", pastRuns(t))
 	p := openAt(t, n, "/#job/export", browser.Options{})
 	const tab = "job-history"
