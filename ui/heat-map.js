@@ -111,7 +111,7 @@ function row(name, runs, from, to) {
   return h('div', { class: 'lane', 'data-job': name },
     h('button', { type: 'button', class: 'plain', 'data-open': name }, isolated(name)),
     svg('svg', { class: 'strip', viewBox: `0 0 ${heatBuckets * 10} 16`, preserveAspectRatio: 'none', role: 'img', 'aria-label': `${name}: ${format.count(sum('n'), 'run')} in this time, ${sum('failed')} failed` },
-      unknown > 0 && svg('rect', { class: 'not-kept', width: unknown * 10, y: 1, height: 14 }, svg('title', {}, 'older runs are no longer kept')),
+      unknown > 0 && svg('rect', { class: 'not-kept', width: unknown * 10, y: 1, height: 14 }, svg('title', {}, "older runs are in the job's history")),
       ...cells.map(({ n, failed, kind }, i) => n > 0 && svg('rect', {
         class: `heat is-${kind}`, x: i * 10 + 0.5, y: kind === 'ok' ? 5 : 1, width: 9, height: kind === 'ok' ? 6 : 14, 'data-bucket': i, 'data-runs': n, 'fill-opacity': (0.4 + (0.6 * n) / busiest).toFixed(2),
       }, svg('title', {}, `${format.utc(from + (i * (to - from)) / heatBuckets)}: ${format.count(n, 'run')}, ${failed} failed`)))));

@@ -72,7 +72,7 @@ class LogView extends HTMLElement {
     });
     this.append(
       h('div', { class: 'log-tools', role: 'toolbar', 'aria-label': 'Output' },
-        this.#search, this.#regex, this.#only, this.#hits,
+        this.#search, this.#regex, this.#only,
         h('span', { class: 'gap' }),
         this.#followButton,
         flag('wrap', 'Wrap', 'Break long lines'),
@@ -80,7 +80,7 @@ class LogView extends HTMLElement {
         flag('stamps', 'Times', 'Show when each line was printed'),
         button('Download', () => void this.#download(), { title: 'The whole output of the run' }),
         button('Clear', () => this.#clear())),
-      h('p', { class: 'log-tools' }, this.#cut, this.#beginning), this.#excerpt, this.#text, this.#note, this.#uncaptured);
+      h('p', { class: 'log-tools' }, this.#cut, this.#beginning, this.#hits), this.#excerpt, this.#text, this.#note, this.#uncaptured);
     this.#search.addEventListener('input', () => {
       this.#current(-1);
       this.#searched();
@@ -348,7 +348,7 @@ class LogView extends HTMLElement {
       setText(this.#hits, 'Reading the whole output …');
       setTimeout(() => signal.aborted || void this.#showExcerpt(pattern, regex, matches, signal), pattern ? debounce : 0);
     } else {
-      [this.#text.hidden, this.#excerpt.hidden] = [false, true];
+      [this.#text.hidden, this.#cut.hidden, this.#excerpt.hidden] = [false, false, true];
       this.#excerpt.replaceChildren();
       this.#markMatches(this.#lines, pattern, matches);
     }
@@ -369,7 +369,7 @@ class LogView extends HTMLElement {
       const shown = lines.map(({ number, text }) => drawLine({ line: shorten(text, regex ? null : pattern) }, number));
       shown.forEach(({ element }, i) => element.classList.toggle('apart', i > 0 && lines[i].number !== lines[i - 1].number + 1));
       this.#excerpt.replaceChildren(...shown.map((line) => line.element));
-      [this.#text.hidden, this.#excerpt.hidden, this.#excerpt.scrollTop] = [true, false, 0];
+      [this.#text.hidden, this.#cut.hidden, this.#excerpt.hidden, this.#excerpt.scrollTop] = [true, true, false, 0];
       this.#markMatches(shown, pattern, matches);
       setText(this.#hits, !pattern ? `The first ${format.count(lines.length, 'line')}`
         : `${format.count(total, 'match', 'matches')} in the whole output${total > this.#found.length ? `; the first ${this.#found.length} are shown` : ''}`);

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
@@ -36,9 +37,17 @@ func behind(t *testing.T, n *testcluster.Node) *proxy {
 	if err != nil {
 		t.Fatal(err)
 	}
+	var transport http.RoundTripper
+	if n.Socket != "" {
+		target = &url.URL{Scheme: "http", Host: "localhost"}
+		transport = &http.Transport{DisableKeepAlives: true, DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
+			return new(net.Dialer).DialContext(ctx, "unix", n.Socket)
+		}}
+	}
 	p := &proxy{}
 	s := httptest.NewServer(&httputil.ReverseProxy{
 		Rewrite:        func(r *httputil.ProxyRequest) { r.SetURL(target) },
+		Transport:      transport,
 		FlushInterval:  -1, // forward events immediately
 		ModifyResponse: p.hold,
 		ErrorHandler:   func(http.ResponseWriter, *http.Request, error) { /* the agent or the page is gone */ },

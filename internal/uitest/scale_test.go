@@ -85,7 +85,7 @@ func TestHundredNodes(t *testing.T) {
 	isBounded(t, p, "the list")
 	p.Accessible("the list of many problems")
 	p.Press("2")
-	p.SeeText(panel, "3 of 100 nodes agree")
+	p.SeeText(panel, "1 of 100 nodes agree") // the two that answer have another cluster size
 	isBounded(t, p, "the nodes")
 	p.Accessible("a hundred nodes")
 }

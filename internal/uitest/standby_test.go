@@ -44,13 +44,15 @@ func TestNoVote(t *testing.T) {
 	testcluster.Form(first)
 	second.Join(first.Invite(second))
 	second.Start()
-	p := openAt(t, first, "/#nodes", browser.Options{})
+	second.AwaitAPI()
+	atFirst, atSecond := behind(t, first), behind(t, second) // their API is on a socket
+	p := browser.Open(t, browser.Options{})
+	p.Visit(atFirst.URL + "/#nodes")
 	p.SeeText(banner("standby"), "second has no vote", "third")
 	p.SeeText(panel, "second has no vote")
 	examine(t, p, "no-vote-first", "light")
 
-	second.AwaitAPI()
-	p.Visit(second.API() + "/#nodes")
+	p.Visit(atSecond.URL + "/#nodes")
 	p.SeeText(banner("vote"), "no vote", "third")
 	p.SeeText(panel+" h1", "waits without a vote")
 	p.Gone(".alert.alarm, .alert.bad")
