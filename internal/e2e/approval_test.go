@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -12,15 +11,6 @@ import (
 	"github.com/yacron2/yacron2/internal/testcluster"
 	"github.com/yacron2/yacron2/internal/testutil"
 )
-
-// hasLines returns the condition that a file has exactly these lines, in any order.
-func hasLines(file string, want ...string) func() error {
-	return func() error {
-		text, _ := os.ReadFile(file)
-		got := strings.Split(strings.TrimSuffix(string(text), "\n"), "\n")
-		return testcluster.Expect("lines", strings.Join(slices.Sorted(slices.Values(got)), "\n"), strings.Join(slices.Sorted(slices.Values(want)), "\n"))
-	}
-}
 
 // Each round of a manual chain is announced once, although the leader changes and all nodes restart.
 func TestWaitingRoundsAreAnnouncedOnce(t *testing.T) {
@@ -35,31 +25,43 @@ jobs:
   - {name: ask, after: prepare, approval: true, onApproval: {report: {shell: {command: %q}}}}
 `, `echo "$YACRON2_HOOK $YACRON2_FAILED $YACRON2_FIRING $YACRON2_URL" >> `+told))
 	}
-	var want []string
-	// A later round is announced in the same pass as any repeated message about an earlier one, or after it.
-	startRound := func(leader string) {
+	messages := func(line string) int {
+		text, _ := os.ReadFile(told)
+		return strings.Count(string(text), line+"\n")
+	}
+	announce := func() (line string) {
 		t.Helper()
-		awaitVotes(c, leader)
 		start, err := c.Node("yacron-c").Client.StartChain(t.Context(), "prepare")
 		if err != nil || start.Firing.IsZero() {
 			t.Fatalf("%+v, %v", start, err)
 		}
 		at := start.Firing.UTC().Format(time.RFC3339)
-		want = append(want, "onApproval 0 "+at+" https://cron.example.com/#chain/ask/"+strings.ReplaceAll(at, ":", "%3A"))
-		testcluster.Eventually(t, "the announcement", hasLines(told, want...))
+		line = "onApproval 0 " + at + " https://cron.example.com/#chain/ask/" + strings.ReplaceAll(at, ":", "%3A")
+		testcluster.Eventually(t, "the announcement", func() error { return testcluster.Expect(line, messages(line) > 0, true) })
+		return line
+	}
+	// A node that stops right after a message may not have told the others, so the newest one can be repeated.
+	// Each leader therefore announces a second round, which takes it another check.
+	var once []string
+	lead := func(leader string) {
+		t.Helper()
+		awaitVotes(c, leader)
+		once = append(once, announce())
+		announce()
 	}
 	c.Start()
-	startRound("yacron-a")
-	c.Node("yacron-a").Stop()
-	startRound("yacron-b")
+	lead("yacron-a")
+	c.Node("yacron-a").Kill()
+	lead("yacron-b")
 	for _, n := range c.Running() {
 		n.Stop()
 	}
 	c.Start()
-	startRound("yacron-a")
-	mustPrint(t, c.Node("yacron-b"), "waiting for approval in 3 rounds", "job", "list")
-	c.Node("yacron-a").Stop() // it waits for its reports
-	if err := hasLines(told, want...)(); err != nil {
-		t.Error(err)
+	lead("yacron-a")
+	testcluster.Eventually(t, "all rounds", prints(c.Node("yacron-b"), "waiting for approval in 6 rounds", "job", "list"))
+	for _, line := range once {
+		if n := messages(line); n != 1 {
+			t.Errorf("sent %d times: %s", n, line)
+		}
 	}
 }

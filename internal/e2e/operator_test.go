@@ -3,7 +3,9 @@ package e2e
 import (
 	"encoding/json"
 	"fmt"
+	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -11,6 +13,15 @@ import (
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/testcluster"
 )
+
+// hasLines returns the condition that a file has exactly these lines, in any order.
+func hasLines(file string, want ...string) func() error {
+	return func() error {
+		text, _ := os.ReadFile(file)
+		got := strings.Split(strings.TrimSuffix(string(text), "\n"), "\n")
+		return testcluster.Expect("lines", strings.Join(slices.Sorted(slices.Values(got)), "\n"), strings.Join(slices.Sorted(slices.Values(want)), "\n"))
+	}
+}
 
 // The commands that an operator uses on a bad night say what they did, and what they left undone.
 func TestCommandsSayWhatTheyDid(t *testing.T) {
