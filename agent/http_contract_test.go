@@ -112,6 +112,7 @@ var proxied = http.Header{"X-Forwarded-For": {"192.0.2.1"}}
 func TestContract(t *testing.T) {
 	x := &contractRun{t: t, c: description(t), seen: map[string]bool{}}
 	x.answers()
+	x.withRecords()
 	x.withTokens()
 	x.byAnotherName()
 	x.withoutRoom()
