@@ -112,8 +112,8 @@ func (a applyLink) signers() (file []byte, cluster string, err error) {
 	switch section := a.config.Load().Apply; {
 	case section == nil:
 		return nil, "", nil
-	case section.Unsafe != "":
-		return nil, "", errors.New(section.Unsafe)
+	case section.Unusable != "":
+		return nil, "", errors.New(section.Unusable)
 	default:
 		cluster, err = a.applied.ClusterID()
 		return section.Text, cluster, err

@@ -33,6 +33,9 @@ func (k *keyring) close() {
 // signer returns the key of -key or, without that option, the first key in ssh-agent that has one of the accepted
 // fingerprints.
 func (k *keyring) signer(accepted []string) (ssh.Signer, error) {
+	if len(accepted) == 0 {
+		return nil, failf("the agent accepts no key").withHint("its file of apply.signers is empty or cannot be read")
+	}
 	if k.file == "" {
 		signer, err := k.fromAgent(accepted...)
 		if err != nil {

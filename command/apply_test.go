@@ -126,7 +126,7 @@ func TestApplyFails(t *testing.T) {
 			t.Fatal(err)
 		}
 		run(t, env, "reload").expect(t, exitOK, []string{"1 job"}, []string{"every account on this machine can change this file"})
-		runApply(env, "yes\n", "-key", ann, one).expect(t, exitFailed, []string{"+ one"}, []string{"while others can add keys"})
+		runApply(env, "yes\n", "-key", ann, one).expect(t, exitFailed, []string{"+ one"}, []string{"no key is accepted"})
 	}
 	var status api.ApplyStatus
 	if err := json.Unmarshal([]byte(runApply(env, "", "-history", "-format=json").out), &status); err != nil || !status.Enabled || status.Version != 0 {

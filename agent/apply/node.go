@@ -153,8 +153,8 @@ func (n *Node) trust(s *bundle.Signed) (version, error) {
 	switch signer, known := s.Among(section.Keys); {
 	case err != nil:
 		return version{}, err
-	case section.Unsafe != "":
-		return version{}, fmt.Errorf("%w: no signer is accepted while others can add keys: %s", ErrUntrusted, section.Unsafe)
+	case section.Unusable != "":
+		return version{}, fmt.Errorf("%w: no key is accepted: %s", ErrUntrusted, section.Unusable)
 	case !known:
 		return version{}, fmt.Errorf("%w: the key %s is not in %s", ErrUntrusted, s.Fingerprint(), section.Signers)
 	case s.Cluster != id:

@@ -19,8 +19,8 @@ type Apply struct {
 
 	Text []byte // of that file
 	Keys []Signer
-	// Unsafe says who else can change the file, and how to fix that. If it is not "", no key is to be trusted.
-	Unsafe string
+	// Unusable says that the file cannot be read, or who else can change it. If it is not "", no key is to be trusted.
+	Unusable string
 }
 
 // Signer is a key that may sign versions.
@@ -66,26 +66,29 @@ func (l *loader) apply(e *entry) *Apply {
 		l.warn(e.pos, "apply", "apply needs a dataDir: without it, the agent does not start", "set dataDir at the top level, or pass -data-dir")
 	}
 	n := e.value.get("signers")
-	a := &Apply{Signers: n.text, Cluster: e.value.str("cluster")}
+	a := &Apply{Cluster: e.value.str("cluster")}
 	if a.Cluster != "" && !clusterID().MatchString(a.Cluster) {
 		l.must(e.value.get("cluster"), "apply.cluster", "at most 128 letters, digits, _, ., : or -")
 	}
-	if !filepath.IsAbs(a.Signers) {
-		a.Signers = absolute(filepath.Join(filepath.Dir(n.src.path), a.Signers))
+	name := n.text
+	if !filepath.IsAbs(name) {
+		name = filepath.Join(filepath.Dir(n.src.name), name)
 	}
+	a.Signers = absolute(name)
 	l.watch(a.Signers)
 	text, err := readfile.Regular(a.Signers, MaxSignersSize)
 	if err != nil {
-		l.fail(n.pos, "apply.signers", "cannot read "+quote(n.text)+": "+reason(err), "the path is relative to this file's directory")
+		l.warn(n.pos, "apply.signers", "cannot read "+quote(n.text)+", so no key is accepted: "+reason(err), "the path is relative to this file's directory")
+		a.Unusable = a.Signers + ": " + reason(err)
 		return a
 	}
 	l.checkWriters(a.Signers, false)
 	if info, err := l.stats.get(a.Signers, os.Stat); err == nil {
 		if message, hint := othersCanChange(a.Signers, info, false); message != "" {
-			a.Unsafe = a.Signers + ": " + message + " (" + hint + ")"
+			a.Unusable = a.Signers + ": " + message + " (" + hint + ")"
 		}
 	}
-	a.Text, a.Keys = text, l.signers(a.Signers, text)
+	a.Text, a.Keys = text, l.signers(name, text)
 	return a
 }
 

@@ -162,7 +162,7 @@ func TestApplySection(t *testing.T) {
 	}
 	dir := directoryWith(t, map[string]string{"host.yaml": "apply: {signers: signers}"})
 	_, diags := Load(Sources{Dirs: []string{dir}})
-	wantProblem(t, diags.Errors(), `cannot read "signers"`)
+	wantProblem(t, diags.Warnings(), `cannot read "signers"`)
 	wantProblem(t, diags.Warnings(), "needs a dataDir")
 }
 
