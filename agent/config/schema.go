@@ -81,7 +81,7 @@ type Doc struct {
 	About  string
 	Limits string // allowed values, beyond what the type implies
 	Absent string // describes a default that is not a single value
-	ID     string // of jobs: part of the job-set id; "" is yes
+	ID     string // "no" or "names" if the job-set ID leaves out the key of a job, or its values
 }
 
 func newField(name string, k valueKind) *field {
