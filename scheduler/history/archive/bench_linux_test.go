@@ -117,6 +117,7 @@ func BenchmarkMillion(b *testing.B) {
 						check(b, cmp.Or(recent.AddStarted(started), recent.AddRun(r)))
 					}
 				}
+				must(a.Coverage()) // writes the records of these ten seconds, if the background has not yet
 			}
 			b.ReportMetric(100*(cpuTime()-began).Seconds()/b.Elapsed().Seconds(), "cpu-%")
 			b.ReportMetric(2, "goal:cpu-%")
