@@ -28,7 +28,7 @@ func ParseDuration(text string) (time.Duration, error) {
 		unit := strings.TrimLeftFunc(text, numeric)
 		number := text[:len(text)-len(unit)]
 		text = strings.TrimLeftFunc(unit, func(r rune) bool { return !numeric(r) })
-		unit, factor := unit[:len(unit)-len(text)], time.Duration(1)
+		unit, factor := unit[:len(unit)-len(text)], int64(1)
 		switch unit {
 		case "d":
 			unit, factor = "h", 24
@@ -39,10 +39,10 @@ func ParseDuration(text string) (time.Duration, error) {
 			return 0, errDuration
 		}
 		part, err := time.ParseDuration(number + unit)
-		if err != nil || part > (math.MaxInt64-total)/factor {
+		if err != nil || int64(part) > int64(math.MaxInt64-total)/factor {
 			return 0, errTooLong
 		}
-		total += part * factor
+		total += time.Duration(int64(part) * factor)
 	}
 	return total, nil
 }

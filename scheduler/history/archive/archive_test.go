@@ -3,6 +3,7 @@ package archive
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -195,7 +196,7 @@ func TestPagesAgreeWithFilter(t *testing.T) {
 			}
 		}
 	})
-	if _, _, err := file.Page(Query{}, "abc", 1); err != ErrCursor { //nolint:errorlint // it is not wrapped
+	if _, _, err := file.Page(Query{}, "abc", 1); !errors.Is(err, ErrCursor) {
 		t.Errorf("a bad cursor gives %v", err)
 	}
 }

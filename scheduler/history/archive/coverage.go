@@ -50,6 +50,14 @@ func (t *txn) mark(job string) (m mark) {
 	return m
 }
 
+// markAbsent raises mark.Absent of a job that another node or a snapshot has named.
+func (t *txn) markAbsent(job string, at time.Time) {
+	if m := t.mark(job); job != "" && len(job) <= 4*history.MaxName {
+		m.Absent = later(m.Absent, at)
+		t.putJSON(bucketMarks, []byte(job), m)
+	}
+}
+
 // pruned reports whether records like this one were removed up to its time. oldest is from Archive.oldest.
 func (t *txn) pruned(s series, p position, oldest time.Time) bool {
 	if class := s.class(); class != classNoJob {
@@ -101,10 +109,7 @@ func (a *Archive) inherit(c Coverage, until time.Time) error {
 			return nil
 		}
 		for job, at := range c.Pruned {
-			if m := t.mark(job); job != "" && len(job) <= 4*history.MaxName {
-				m.Absent = later(m.Absent, earlier(at, began))
-				t.putJSON(bucketMarks, []byte(job), m)
-			}
+			t.markAbsent(job, earlier(at, began))
 		}
 		for _, gap := range append(c.Gaps, history.Gap{ID: "restored", From: until, To: began}) {
 			gap.ID, gap.To = gap.ID+" "+began.String(), earlier(gap.To, began)
@@ -159,7 +164,7 @@ func (g *gaps) after(at time.Time) []history.Gap {
 // loadGaps reads the gaps. It adds the time in which a version without an archive has used the data directory.
 func (a *Archive) loadGaps(t *txn) error {
 	t.getJSON(bucketMeta, keyGaps, &a.gaps.list)
-	a.gaps.began = t.time(keyBegan)
+	a.gaps.began, a.puller.synced = t.time(keyBegan), later(t.time(keyBegan), t.time(keyAlive))
 	if old, alive := a.cfg.Recent.Legacy(), t.time(keyAlive); old != nil && !alive.IsZero() && (old.Until.IsZero() || old.Until.After(alive)) {
 		a.SetGap(history.Gap{ID: "downgrade " + alive.String(), From: alive, To: a.created})
 		t.putJSON(bucketMeta, keyGaps, a.gaps.list)

@@ -16,6 +16,9 @@ import (
 // maxReply is about the largest Reply, in bytes of JSON. It leaves the connection free for the election.
 const maxReply = 200 << 10
 
+// absence is the time without a comparison after which a node asks what the others have pruned meanwhile.
+const absence = time.Minute
+
 // Request is what one archive asks another. Without Want and Marks, it asks for the list of records after Cursor.
 type Request struct {
 	Cursor cursor   `json:"cursor,omitzero"`
@@ -113,6 +116,11 @@ type puller struct {
 	wake   chan struct{}
 	behind atomic.Bool // see Coverage.CatchingUp
 
+	// synced is when this node last had all records of another one, or was last running. What a node has pruned
+	// after that may never have arrived here. Both fields belong to run.
+	synced  time.Time
+	drained bool // this process has read a log to its end
+
 	mu    sync.Mutex // guards what follows
 	queue []string   // of nodes
 	asked bool       // CatchUp was called before
@@ -179,10 +187,15 @@ func (p *puller) pull(node string) error {
 		}
 		switch {
 		case err != nil:
-		case !r.More && later(r.Began, p.keeper.ageLimit()).Before(began):
-			return p.pullCoverage(node)
 		case !r.More:
-			return nil
+			now := p.cfg.Now()
+			if !p.drained || now.Sub(p.synced) > absence || later(r.Began, p.keeper.ageLimit()).Before(began) {
+				err = p.pullCoverage(node)
+			}
+			if err == nil {
+				p.synced, p.drained = now, true
+			}
+			return err
 		case !p.pause(time.Since(start), nil): // at most half of a core
 			return p.ctx.Err()
 		}
@@ -223,7 +236,7 @@ func (p *puller) fetch(node string, offers []offer) error {
 	return err
 }
 
-// pullCoverage adopts the coverage of a node that has kept records for longer.
+// pullCoverage adopts the coverage of a node for the times in which this one did not receive the records.
 func (p *puller) pullCoverage(node string) error {
 	c := Coverage{Pruned: make(map[string]time.Time)}
 	for after := ""; ; {
@@ -233,8 +246,20 @@ func (p *puller) pullCoverage(node string) error {
 		}
 		maps.Copy(c.Pruned, r.Pruned)
 		if c.Began, c.Gaps = r.Began, r.Gaps; !r.More || len(r.Pruned) == 0 {
-			return p.inherit(c, p.cfg.Now())
+			return errors.Join(p.inherit(c, p.cfg.Now()), p.missedMarks(c.Pruned))
 		}
 		after = slices.Max(slices.Collect(maps.Keys(r.Pruned)))
 	}
+}
+
+// missedMarks adopts the marks that another node has set for records from after synced.
+func (p *puller) missedMarks(pruned map[string]time.Time) error {
+	return p.file.update(func(t *txn) error {
+		for job, at := range pruned {
+			if at.After(p.synced) {
+				t.markAbsent(job, at)
+			}
+		}
+		return nil
+	})
 }

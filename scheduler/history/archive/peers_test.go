@@ -57,7 +57,8 @@ func TestNewNodeCatchesUp(t *testing.T) {
 }
 
 func TestPrunedRecordsAreNotFetched(t *testing.T) {
-	large, small := openOld(t), openOld(t)
+	large, small, away := openOld(t), openOld(t), openOld(t)
+	pull(t, large, small)
 	records := runs("noisy", 0, 5000, history.Success)
 	fill(t, large, records...)
 	fill(t, small, records...)
@@ -72,6 +73,9 @@ func TestPrunedRecordsAreNotFetched(t *testing.T) {
 	wantRecords(t, all(t, small, Query{}), append(kept, failure)...)
 	if pull(t, large, small); !must(large.Coverage()).Since("noisy").Before(epoch) {
 		t.Error("the node with all records has adopted the mark")
+	}
+	if pull(t, away, small); !must(away.Coverage()).Since("noisy").Equal(must(small.Coverage()).Since("noisy")) {
+		t.Error("the node that was away claims to have the pruned records")
 	}
 }
 
