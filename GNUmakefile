@@ -23,7 +23,7 @@ PARALLEL    ?= 6
 SLOW        := ./internal/e2e ./lease/kubernetes ./lease/etcd ./lease/consul ./internal/storetest ./agent ./gossip \
 	./scheduler/run ./internal/monitoring ./internal/uitest
 # Packages whose goroutines share data: their long tests run under the race detector.
-RACED       ?= ./internal/e2e ./lease/... ./agent ./agent/apply ./agent/feed ./agent/httpapi ./agent/logging ./agent/metrics ./agent/watch ./api ./command ./gossip/... ./ledger
+RACED       ?= ./internal/e2e ./lease/... ./agent ./agent/apply ./agent/feed ./agent/httpapi ./agent/logging ./agent/metrics ./agent/roster ./agent/watch ./api ./command ./gossip/... ./ledger
 # Packages that run only their short tests under the race detector, since the long ones take minutes there.
 RACEDSHORT  ?= ./scheduler/...
 # Packages with long tests that only compute: they pass however little CPU time they get.

@@ -90,10 +90,10 @@ func clusterRemoveCommand(c *command) action {
 	c.describe("Remove a node from the cluster", "[options] NAME", `
 Removes a running or dead node, and revokes its key. If it still runs, it starts
 no more Leader or PreferLeader jobs. Its running jobs continue, but the cluster
-records them as lost, so let them end first.
+records them as lost, so use "yacron2 node drain" first.
 
 The change is refused if no majority of the remaining nodes is reachable.`+adminHelp)
-	force := c.flags.Bool("force", false, "Remove one of three nodes. One of the other two then gives up its vote until a third joins.")
+	force := c.flags.Bool("force", false, "Remove one of three nodes. One of the other two then gives up its vote until a third joins. Its running jobs also count as lost.")
 	return func(ctx context.Context) error {
 		if len(c.args) == 0 {
 			return usagef("the name of a node is required")

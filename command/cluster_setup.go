@@ -180,7 +180,7 @@ func (s *nodeSetup) save(id *roster.Identity) error {
 		return err
 	}
 	if owner, ok := config.FileOwner(info); ok && os.Geteuid() == 0 {
-		return os.Chown(filepath.Join(s.dataDir, roster.FileName), int(owner), -1)
+		return os.Lchown(filepath.Join(s.dataDir, roster.FileName), int(owner), -1)
 	}
 	return nil
 }

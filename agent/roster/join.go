@@ -86,7 +86,13 @@ func (a *Applicant) Join(ctx context.Context) (*Admission, error) {
 	if err != nil {
 		return nil, err
 	}
-	contacts, unchecked, err := checkAll(answer.Roster, func(to contact) (*message, error) { return ask(to, false) })
+	contacts, unchecked, err := checkAll(ctx, answer.Roster, func(to contact) (*message, error) {
+		answer, err := ask(to, false)
+		if errors.Is(err, errToken) { // another member has accepted it, so it is worth asking again
+			err = errors.New("it does not have the invitation")
+		}
+		return answer, err
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -133,13 +139,13 @@ func askAny(ctx context.Context, members []contact, ask func(contact) (*message,
 }
 
 // checkAll lets each voter check the application. It returns those that have, and the names of the others.
-func checkAll(r *Roster, check func(contact) (*message, error)) (passed []contact, unchecked []string, err error) {
+func checkAll(ctx context.Context, r *Roster, check func(contact) (*message, error)) (passed []contact, unchecked []string, err error) {
 	voters := r.voters()
 	errs := make([]error, len(voters))
 	var checks sync.WaitGroup
 	for i, name := range voters {
 		checks.Go(func() {
-			_, _, errs[i] = askAny(context.Background(), []contact{r.byName(name).contact()}, check)
+			_, _, errs[i] = askAny(ctx, []contact{r.byName(name).contact()}, check)
 		})
 	}
 	checks.Wait()
@@ -148,7 +154,7 @@ func checkAll(r *Roster, check func(contact) (*message, error)) (passed []contac
 		switch {
 		case errs[i] == nil:
 			passed, reached[name] = append(passed, r.byName(name).contact()), true
-		case errors.As(errs[i], new(Refusal)) && !errors.Is(errs[i], errToken):
+		case errors.As(errs[i], new(Refusal)):
 			return nil, nil, errs[i]
 		default:
 			unchecked, err = append(unchecked, name), errs[i]

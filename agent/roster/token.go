@@ -10,8 +10,8 @@ import (
 )
 
 const (
-	tokenPrefix = "yacron2-join-1."
-	maxContacts = 3 // members in a token
+	tokenPrefix = "yacron2-join-1." //nolint:gosec // not a secret
+	maxContacts = 3                 // members in a token
 	// MaxToken is the size limit of a token, in bytes.
 	MaxToken = 16 << 10
 )
@@ -52,7 +52,7 @@ func (t *Token) encode() string {
 func ParseToken(text string) (*Token, error) {
 	encoded, ok := strings.CutPrefix(strings.TrimSpace(text), tokenPrefix)
 	if !ok {
-		return nil, errors.New("this is not a token of yacron2 cluster invite: it must begin with " + tokenPrefix)
+		return nil, errors.New("this is not a token of yacron2 cluster invite: it must begin with yacron2-join")
 	}
 	var t Token
 	data, err := base64.RawURLEncoding.DecodeString(encoded[:min(len(encoded), MaxToken)])

@@ -183,10 +183,12 @@ func (r *run) until(what string, try func() error, next func()) {
 	result := make(chan error, 1)
 	r.background.Go(func() {
 		result <- testcluster.Poll(rejoinLimit, 200*time.Millisecond, func() error {
-			if r.ctx.Err() != nil {
+			select {
+			case <-r.ctx.Done():
 				return nil
+			default:
+				return try()
 			}
-			return try()
 		})
 	})
 	var look func()
