@@ -6,8 +6,9 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"runtime"
 	"time"
+
+	"golang.org/x/term"
 )
 
 // Env is the process environment of a command.
@@ -33,18 +34,9 @@ func ProcessEnv() Env {
 	}
 }
 
-// isTerminal returns true for every character device except the null device.
 func isTerminal(w io.Writer) bool {
 	file, ok := w.(*os.File)
-	if !ok {
-		return false
-	}
-	info, err := file.Stat()
-	if err != nil || info.Mode()&os.ModeCharDevice == 0 {
-		return false
-	}
-	null, err := os.Stat(os.DevNull)
-	return err != nil || runtime.GOOS == "windows" || !os.SameFile(info, null) // on Windows, devices have no identity
+	return ok && term.IsTerminal(int(file.Fd()))
 }
 
 // printf writes a result. Write errors are ignored: the reader has closed the pipe.
