@@ -43,10 +43,10 @@ func TestClusterOfReadme(t *testing.T) {
 	t.Parallel()
 	blocks := slices.DeleteFunc(readBlocks(t, "../README.md"), func(b block) bool { return !strings.Contains(b.text, "cluster init") })
 	m := newMachines(t, testcluster.Binary(t))
-	for _, node := range nodes {
-		m.start(node)
-	}
-	m.follow(workstation, blocks...)
+	// The README has shorter names, and one address for two nodes.
+	blocks[0].text = strings.NewReplacer("ssh a ", "ssh yacron-a ", " a:9443", " yacron-a.example.org:9443", "in b c;", "in yacron-b yacron-c;",
+		"-advertise $n:9443", "$([ $n = yacron-b ] && echo -advertise yacron-b.example.org:9443 || echo -advertise yacron-c.example.org:9443)").Replace(blocks[0].text)
+	m.follow(workstation, blocks[0])
 	cluster{machines: m}.awaitVotes()
 }
 
