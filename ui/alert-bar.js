@@ -57,7 +57,7 @@ function clusterAlerts(cluster) {
       text: `${conflictWords(cluster).join('; ')} — Leader jobs paused on this node until this is resolved.`, acts: look,
     });
   } else if (cluster.no_vote) {
-    list.push({ id: 'vote-banner', kind: 'warning', title: 'This node has no vote', text: cluster.no_vote, acts: look });
+    list.push({ id: 'vote-banner', kind: 'warning', title: 'NO VOTE', text: cluster.no_vote, acts: look });
   } else if (cluster.elect_leader && !cluster.quorate) {
     list.push(cluster.backend === 'gossip' ? {
       id: 'quorum-banner', kind: 'alarm', title: 'CLUSTER ALERT — no quorum',

@@ -54,7 +54,7 @@ class ClusterPanel extends HTMLElement {
     const key = JSON.stringify([cluster, owned && [...owned]], (name, value) => (name === 'last_seen' || name === 'ahead' || name === 'within' || name === 'expiry' ? undefined : value));
     if (key !== this.#drawn) {
       this.#drawn = key;
-      setText(this.#head, cluster.no_vote ? 'This node waits without a vote' : agreement() || 'There is no leader');
+      setText(this.#head, cluster.no_vote ? 'This node has no vote' : agreement() || 'There is no leader');
       replace(this.#summary, ...summary(cluster, owned));
       replace(this.#body,
         cluster.peers.length > maxDrawn ? null
@@ -87,7 +87,7 @@ class ClusterPanel extends HTMLElement {
   }
 }
 
-/** @param {Cluster|Peer} node */
+/** @param {{node_name?: string|null, tags?: string[]}} node */
 const tags = (node) => [
   ...(node.tags ?? []).map((tag) => h('bdi', { class: 'chip dim', title: 'Tag' }, tag)),
   ...standbys(store.cluster, store.now()).filter(({ name }) => name === node.node_name).map(({ label }) => h('span', { class: 'chip is-warning' }, label)),
@@ -164,9 +164,14 @@ function peerTable(cluster, owned) {
   const skews = cluster.peers.some((peer) => peer.clock);
   const certs = cluster.peers.some((peer) => peer.certificate_expires);
   const heads = ['Peer', 'Node', owned ? 'Owns' : '', 'Status', 'Job set', 'Seen', skews ? 'Clock' : '', certs ? 'Certificate' : ''].filter(Boolean);
+  // A node without a vote and the others are not peers of each other.
+  const others = (cluster.roster ?? []).filter(({ name, vote }) => name !== cluster.node_name && (!vote || cluster.no_vote) && !cluster.peers.some((peer) => peer.node_name === name));
   return h('div', { class: 'scrolled', tabindex: '0', role: 'group', 'aria-label': 'Peers' }, h('table', { class: 'list', 'data-testid': 'peer-table' },
     h('thead', {}, h('tr', {}, ...heads.map((label) => h('th', { scope: 'col' }, label)))),
-    h('tbody', {}, ...[...new Set([...unhealthyPeers(), ...cluster.peers])].map((peer) => peerRow(peer, cluster, owned, skews, certs)))));
+    h('tbody', {}, ...[...new Set([...unhealthyPeers(), ...cluster.peers])].map((peer) => peerRow(peer, cluster, owned, skews, certs)),
+      ...others.map(({ name, address, vote, note }) => h('tr', {},
+        h('td', { class: 'tight' }, isolated(address, 'mono')), h('td', { class: 'tight' }, isolated(name), ...tags({ node_name: name })),
+        h('td', { colspan: heads.length - 2 }, isolated(note ?? (vote ? 'has a vote' : ''))))))));
 }
 
 /**

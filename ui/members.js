@@ -118,8 +118,8 @@ export function standbys(cluster, now) {
       name: node, label: done ? 'drained' : 'draining',
       words: `${node} is ${done ? 'drained' : 'draining'} since ${when(since, now)}${by ? ` (${by})` : ''}${running ? `, and waits for ${listed(running)}` : ''}.`,
     })),
-    ...(cluster?.roster ?? []).filter((member) => !member.vote).map(({ name, note }) => ({
-      name, label: 'no vote', words: `${name} has no vote${note ? `: ${note.replace(/\.$/, '')}` : ''}.`,
+    ...(cluster?.roster ?? []).filter((member) => !member.vote).map(({ name, note = '' }) => ({
+      name, label: 'no vote', words: `${name} ${note.includes('vote') ? note : `has no vote${note && `, and ${note}`}`}.`,
     })),
   ];
 }

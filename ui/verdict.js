@@ -88,7 +88,7 @@ export function headline(jobs, seen) {
     return `${[nodes > 0 && count(nodes, 'node'), jobs > 0 && count(jobs, 'job')].filter(Boolean).join(' and ')} need${jobs + nodes === 1 ? 's' : ''} a look`;
   }
   if (store.cluster?.no_vote) {
-    return 'This node waits without a vote';
+    return 'This node has no vote';
   }
   if (!canAssignJobs()) {
     return 'The cluster cannot decide who runs the jobs';

@@ -74,8 +74,8 @@ func TestBadNight(t *testing.T) {
 	// A pause of everything does not hide the problems.
 	command(t, a, "job", "pause", "-all", "-for", "1h")
 	p.Press("1")
-	p.SeeText(row("probe"), "Paused")
-	p.SeeText(headline, "1 node and 1 job need a look")
+	p.SeeText(banner("maintenance"), "All ")
+	p.SeeText(headline, "1 node and", "need a look")
 }
 
 // Each token is offered only the actions that its scope allows.

@@ -48,13 +48,14 @@ func TestNoVote(t *testing.T) {
 	atFirst, atSecond := behind(t, first), behind(t, second) // their API is on a socket
 	p := browser.Open(t, browser.Options{})
 	p.Visit(atFirst.URL + "/#nodes")
-	p.SeeText(banner("standby"), "second has no vote", "third")
-	p.SeeText(panel, "second has no vote")
+	p.SeeText(banner("standby"), "second waits without a vote", "third")
+	p.SeeText(browser.TestID("peer-table"), "second", "no vote")
 	examine(t, p, "no-vote-first", "light")
 
 	p.Visit(atSecond.URL + "/#nodes")
 	p.SeeText(banner("vote"), "no vote", "third")
-	p.SeeText(panel+" h1", "waits without a vote")
+	p.SeeText(panel+" h1", "This node has no vote")
+	p.SeeText(browser.TestID("peer-table"), "first")
 	p.Gone(".alert.alarm, .alert.bad")
 	examineEverywhere(t, p, "no-vote")
 }
