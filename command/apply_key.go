@@ -79,9 +79,9 @@ func (k *keyring) fromFile() (ssh.Signer, error) {
 		}
 	}
 	switch in, _ := k.Stdin.(*os.File); {
-	case locked != nil && in != nil && term.IsTerminal(int(in.Fd())): //nolint:gosec // a file descriptor
+	case locked != nil && in != nil && term.IsTerminal(int(in.Fd())):
 		_, _ = fmt.Fprintf(k.Stderr, "Passphrase of %s: ", k.file)
-		passphrase, err := term.ReadPassword(int(in.Fd())) //nolint:gosec // a file descriptor
+		passphrase, err := term.ReadPassword(int(in.Fd()))
 		if k.notef(""); err != nil {
 			return nil, err
 		}

@@ -173,6 +173,7 @@ func TestApplyIsCheckedOnEachNode(t *testing.T) {
 
 func TestApplyReachesNodesThatWereAway(t *testing.T) {
 	t.Parallel()
+	testutil.Long(t, "it restarts nodes five times")
 	c := startApplyCluster(t, testcluster.Options{})
 	a, b, away := c.Nodes[0], c.Nodes[1], c.Nodes[2]
 	c.mustApply(a, 1, c.files(1, "  - {name: old, command: 'true', schedule: '* * * * * * *', clusterPolicy: EveryNode}\n"))

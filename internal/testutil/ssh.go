@@ -18,7 +18,7 @@ func OpenSSH(tb testing.TB, program string, args ...string) *exec.Cmd {
 	} else if err != nil {
 		tb.Skipf("needs Debian's package openssh-client: %v", err)
 	}
-	return exec.CommandContext(tb.Context(), path, args...)
+	return exec.CommandContext(tb.Context(), path, args...) //nolint:gosec // the test names the program
 }
 
 // SSHKey has ssh-keygen make a key with a comment, and returns the file of the private key. That of the public
