@@ -131,6 +131,13 @@ func TestAudit(t *testing.T) {
 			w.load(0.5, Fresh, d, "a", "b", "c")
 			w.run("tick", 7, "b")
 		}},
+		{"two nodes that got the job later", "20 map[ran:20]", func(w *world) {
+			w.loads, w.sets["empty"] = w.loads[:1], Set{}
+			for _, node := range []string{"b", "c"} {
+				w.loads = append(w.loads, Load{Node: node, Origin: node, At: at(0.5), Set: "empty", Event: Fresh})
+			}
+			w.load(10.5, "", every(1), "b", "c")
+		}},
 		{"a node that was a single agent", "21 map[ran:21]", func(w *world) {
 			w.loads = w.loads[:2]
 			w.load(6.5, Fresh, perNode, "c")

@@ -191,7 +191,8 @@ func (t *Timeline) eras(job string, s *scope) (eras []era, changes []span) {
 	return eras, changes
 }
 
-// vote returns the definition that most sets have, or else the newest. It is zero if they lack the job.
+// vote returns the definition that most sets have, or else the newest. It is zero if all lack the job: nodes without
+// it may have no vote yet.
 func (t *Timeline) vote(job string, s *scope, sets []string) (winner era, disputed bool) {
 	var known []Definition
 	for _, id := range sets {
@@ -211,7 +212,7 @@ func (t *Timeline) vote(job string, s *scope, sets []string) (winner era, disput
 				votes++
 			}
 		}
-		if strict = strict && d.Leader; votes >= most {
+		if strict = strict && d.Leader; votes >= most && (d != Definition{} || votes == len(known)) {
 			most, winner.Definition = votes, d
 		}
 	}
