@@ -48,7 +48,7 @@ func (c *command) checkParameters(ctx context.Context, set map[string]string, in
 		return failf("%s has no parameters", c.job)
 	}
 	if len(chain.Steps) > 1 {
-		c.warnf("-set applies to the first attempt of %s only: retries and later steps get their defaults", strings.Join(started, ", "))
+		c.warnf("-set applies to %s only, without retries: later steps get their defaults", strings.Join(started, ", "))
 	}
 	return nil
 }

@@ -39,6 +39,8 @@ type Request struct {
 	// Again: the firing may have run. For a decision: it replaces the one whose Work.Asked is Replaces.
 	Again    bool
 	Replaces Time
+	// Once: the job is not retried, because only this request has the values of its parameters.
+	Once bool
 	// Ended has the results of the other jobs in the round of Firing, in case the state no longer has it.
 	Ended map[string]Result
 }
@@ -137,7 +139,7 @@ func (p *planner) apply(q Request) (*Work, Reply) {
 	}
 	// The work is held in the same write, so that Forbid sees it.
 	w := r.Of(j.Name)
-	w.Manual, w.Last = true, q.Action == StartJob || len(p.chain.Jobs) == 1
+	w.Manual, w.Last = true, q.Once || q.Action == StartJob || len(p.chain.Jobs) == 1
 	p.hold(r, w, j)
 	return w, Accepted
 }

@@ -166,6 +166,21 @@ func TestManualRoundOfADAGRetriesItsFirstJobs(t *testing.T) {
 	})
 }
 
+func TestStartWithValuesIsNotRetriedWithDefaults(t *testing.T) {
+	agents(t, 0, func(h *harness) {
+		h.runner.behave = func(string, int) behaviour { return behaviour{code: 1} }
+		dated := func(j *Job) { j.Parameters = []Parameter{{Name: "DAY"}} }
+		h.begin(false, nil, testJob(t, "first", everyHour, dated, retries(1, time.Second, time.Second)), testJob(t, "step", everyHour, after("first")))
+		wait(time.Minute)
+		at, _, err := h.NewRound("first")
+		must(t, err)
+		_, err = h.StartRound(WithParameters(h.t.Context(), map[string]string{"DAY": "monday"}), "first", at, 0)
+		must(t, err)
+		wait(time.Minute)
+		equal(t, "starts", h.firings("first"), []string{"00:01/1"})
+	})
+}
+
 func TestRoundIsRepeatedFromAStepOn(t *testing.T) {
 	agents(t, 0, func(h *harness) {
 		h.lasts("check", time.Minute)

@@ -159,6 +159,7 @@ func (s *supervisor) admit(ctx context.Context, q core.Request) (*instance, erro
 	if err != nil {
 		return nil, err
 	}
+	q.Once = len(parameters) > 0
 	if q.Action == core.Backfill && e.chained() {
 		// The state knows only that the round has begun, once that is over.
 		q.Again, q.Ended = q.Again || rounds.state.Round(q.Firing) == nil && rounds.began(at), rounds.results(at)
