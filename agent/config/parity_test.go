@@ -149,7 +149,11 @@ func TestParity(t *testing.T) {
 		if fromYAML.JobSetID != fromHCL.JobSetID {
 			t.Errorf("%s: another job-set id from\n%s", name, w.b.String())
 		}
-		fromYAML.Files, fromHCL.Files = nil, nil
+		for _, cfg := range []*Config{fromYAML, fromHCL} { // each was loaded from a directory of its own
+			if cfg.Files = nil; cfg.Apply != nil {
+				cfg.Apply.Signers = filepath.Base(cfg.Apply.Signers)
+			}
+		}
 		if !reflect.DeepEqual(fromYAML, fromHCL) {
 			t.Errorf("%s: another configuration from\n%s", name, w.b.String())
 		}

@@ -16,7 +16,7 @@ func withAccount(ctx context.Context, conn net.Conn) context.Context {
 	if socket, ok := conn.(*net.UnixConn); ok {
 		if raw, err := socket.SyscallConn(); err == nil {
 			_ = raw.Control(func(fd uintptr) { // after an error the account is unknown
-				if uid, err := socketAccount(int(fd)); err == nil { //nolint:gosec // a descriptor is small
+				if uid, err := socketAccount(int(fd)); err == nil {
 					ctx = context.WithValue(ctx, accountContext{}, uid)
 				}
 			})

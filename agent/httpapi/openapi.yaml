@@ -263,9 +263,9 @@ paths:
       responses:
         "200": {description: It was committed., content: {application/json: {schema: {$ref: "#/components/schemas/ApplyResult"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
-        "409": {$ref: "#/components/responses/Conflict", description: "It is not the next version, or the agent has no `apply` section."}
+        "409": {description: "It is not the next version, or the agent has no `apply` section.", content: {text/plain: {schema: {type: string}}, application/json: {schema: {$ref: "#/components/schemas/Error"}}}}
         "422": {description: A node rejects it; nothing has changed., content: {application/json: {schema: {$ref: "#/components/schemas/ApplyResult"}}}}
-        "503": {$ref: "#/components/responses/Unavailable", description: No majority answers. The text says whether it may have been committed.}
+        "503": {description: No majority answers. The text says whether it may have been committed., content: {text/plain: {schema: {type: string}}, application/json: {schema: {$ref: "#/components/schemas/Error"}}}}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
         "421": {$ref: "#/components/responses/Misdirected"}
@@ -1378,7 +1378,7 @@ components:
       description: There is no such job, run or path.
       content: *error
     Conflict:
-      description: The job is disabled, does not run, is not paused, or is paused on all nodes.
+      description: The state of the job or the cluster does not allow it. The text says why.
       content: *error
     Refused:
       description: The change of members is not allowed, or the cluster was not made by yacron2 cluster init.
@@ -1394,7 +1394,7 @@ components:
       headers: {Retry-After: {description: Seconds to wait., schema: {type: integer}}}
       content: *error
     Unavailable:
-      description: The agent is stopping, too many streams are open, or the node that has the output cannot be asked.
+      description: The agent is stopping, too many streams are open, or the other nodes cannot be asked.
       content: *error
 
   schemas:

@@ -49,7 +49,7 @@ func write(w http.ResponseWriter, status int, contentType string, body []byte, e
 	head.Set("Content-Length", strconv.Itoa(len(body)))
 	limitWrite(w)
 	w.WriteHeader(status)
-	_, _ = w.Write(body) //nolint:gosec // plain text or JSON, and nosniff keeps browsers from seeing more in it
+	_, _ = w.Write(body) //nolint:gosec,nolintlint // plain text or JSON, with nosniff; gosec reports it only in some runs
 }
 
 // limitWrite limits the time for the next write to a client.

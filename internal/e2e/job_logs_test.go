@@ -25,7 +25,7 @@ func TestJobLogsOfOtherNodes(t *testing.T) {
 	c.AwaitAgreement("yacron-a")
 	runner, asked := c.Nodes[0], c.Nodes[1]
 	mustPrint(t, asked, "no failed run of work", "job", "logs", "work", "-failed")
-	mustPrint(t, asked, `no job "wrok"`, "job", "logs", "wrok", "-failed")
+	mustPrint(t, asked, `no job "wirk"`, "job", "logs", "wirk", "-failed")
 	mustPrint(t, asked, `work has no run "1"`, "job", "logs", "work", "-run", "1")
 	mustPrint(t, runner, "work", "job", "run", "work")
 	testcluster.Eventually(t, "the record of the start", func() error {
