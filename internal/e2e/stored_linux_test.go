@@ -32,6 +32,7 @@ type inheritance struct {
 	before                      testcluster.Entries // what the old version has run
 
 	killing, killed time.Time // before and after the old agent was killed
+	rebooted        bool      // all nodes of a cluster were down at once
 }
 
 // frozenJobs are paused on all nodes, which keeps their work pending for as long as the upgrade takes.
@@ -234,7 +235,13 @@ func (h *inheritance) mustContinue() {
 	}
 	retried := h.before.Of("retry")
 	h.awaitAttempt("retry", retried[len(retried)-1].Firing, 2)
-	h.awaitAttempt("boot", time.Time{}, 2)
+	if h.rebooted { // the new boot run ends the retry, unless that has started
+		testcluster.Eventually(t, "a run of boot", func() error {
+			return testcluster.Expect("it ran again", len(h.Entries().Of("boot")) > len(h.before.Of("boot")), true)
+		})
+	} else {
+		h.awaitAttempt("boot", time.Time{}, 2)
+	}
 	h.awaitAttempt("load", h.check, 1)
 	h.awaitAttempt("store", h.fetch, 1)
 	h.decide(h.waiting)
@@ -351,6 +358,7 @@ func TestStoredWorkOfACluster(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			h := newInheritance(t, "yacron-a", "yacron-b", "yacron-c")
+			h.rebooted = len(steps) == 1
 			for _, step := range steps {
 				for _, i := range step {
 					h.end(h.Nodes[i])
