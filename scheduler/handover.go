@@ -124,14 +124,23 @@ func (d *Dispatcher) Resume(h *Handover) {
 			d.log.Info("a job of an earlier agent is still running", "job", r.Job, "run", r.ID, "pid", r.Process.PID, "started", r.StartedAt)
 		}
 	}
+	var unread []*instance
 	slices.SortFunc(runs, func(a, b HandedRun) int { return a.Record.StartedAt.Compare(b.Record.StartedAt) })
 	for _, r := range runs {
-		d.runs.adopt(r)
+		if inst := d.runs.adopt(r); r.Process == nil {
+			unread = append(unread, inst)
+		}
 	}
+	// No agent has the pipes of these open. What they hold is lost if the process ends first.
+	d.unlocked(func() {
+		for _, inst := range unread {
+			<-inst.begun
+		}
+	})
 }
 
 // adopt takes over a process of an earlier agent.
-func (s *supervisor) adopt(r HandedRun) {
+func (s *supervisor) adopt(r HandedRun) *instance {
 	d, name := s.d, r.Record.Job
 	e := d.plan.entries[name]
 	if e == nil { // the job was removed since
@@ -164,6 +173,7 @@ func (s *supervisor) adopt(r HandedRun) {
 		close(inst.begun)
 		s.finish(inst)
 	})
+	return inst
 }
 
 // begin ends the runs in the journal that could not be adopted, and submits the manual starts again that were
