@@ -100,13 +100,17 @@ func TestJoinAndRemove(t *testing.T) {
 
 	isRefused(t, b, "-force", "cluster", "remove", "b")
 	b.MustCommand("cluster", "remove", "-force", "b")
-	testcluster.Eventually(t, "one node votes", testcluster.All(testcluster.Vote(c), says(m, "members", "waits without a vote until a third")))
+	voter, waiter := c, m
+	testcluster.Eventually(t, "one node votes", func() error {
+		voter, waiter = waiter, voter // the one that leads during the change keeps its vote
+		return testcluster.All(testcluster.Vote(voter), says(waiter, "members", "waits without a vote until a third"))()
+	})
 	b.Stop()
 	b.Start()
 	testcluster.Eventually(t, "the removed node says why it is idle", says(b, "why prefer", "was removed"))
-	isRefused(t, c, "only node with a vote", "cluster", "remove", "-force", "c")
+	isRefused(t, voter, "only node with a vote", "cluster", "remove", "-force", voter.NodeName)
 
-	b.Join(c.Invite(b)) // while its agent runs
+	b.Join(voter.Invite(b)) // while its agent runs
 	testcluster.Eventually(t, "three nodes vote again", testcluster.Vote(m, b, c))
 	ranOnce(t, cluster, from)
 	testcluster.Eventually(t, "the changes are recorded", says(c, "actions", "invite", "join", "remove"))
