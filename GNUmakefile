@@ -29,8 +29,9 @@ RACEDSHORT  ?= ./scheduler/...
 # Packages with long tests that only compute: they pass however little CPU time they get.
 COMPUTING   := ./core ./internal/simulation ./election ./agent/alarm ./scheduler/schedule ./internal/release
 # Tests that measure the memory of agents, need goroutines in their usual order, or build agents
-# themselves: the race detector would falsify the first two and slow down the last.
-UNRACED     := ^Test(MutantsAreCaught|ARunIsItsScenario|ManyRunsLeaveNothing|ReadersAndReloadsLeaveNothing|JobFloodsItsOutput|LongLinesStayBelow150MB)$$
+# themselves: the race detector would falsify the first two and slow down the last. It also makes a write of
+# 10,000 states outlast the store's time limit.
+UNRACED     := ^Test(MutantsAreCaught|ARunIsItsScenario|ManyRunsLeaveNothing|ReadersAndReloadsLeaveNothing|JobFloodsItsOutput|LongLinesStayBelow150MB|LargestStates)$$
 # Packages with tests that have a long version: they ask testing.Short, some of them through
 # testutil, rapid, leasetest or realstore.
 LONG        ?= $(shell grep -rlE --include='*_test.go' 'testing\.Short\(\)|rapid\.(Make)?Check|leasetest\.Run|testutil\.Long|StartAPIServer' . | xargs -n 1 dirname | sort -u)
@@ -115,7 +116,7 @@ test-cpu: ## Run the long tests that only compute: simulations, mutants, reprodu
 
 .PHONY: test-long
 test-long: ## Run the long tests that test-cpu, race and netns leave out
-	$(GOTEST) -run '$(UNRACED)' ./internal/e2e
+	$(GOTEST) -run '$(UNRACED)' ./internal/e2e ./lease/etcd ./lease/consul
 	$(GOTEST) -p 3 $(filter-out $(shell $(GO) list $(RACED) $(COMPUTING) $(NETPKGS)),$(shell $(GO) list $(LONG)))
 
 .PHONY: race

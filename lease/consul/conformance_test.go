@@ -189,13 +189,17 @@ func (r *remote) setup(t *testing.T) *leasetest.Setup {
 	}
 }
 
+func TestLargestStates(t *testing.T) {
+	t.Parallel()
+	leasetest.RunLimits(t, realConsul(t).setup(t))
+}
+
 func TestStates(t *testing.T) {
 	t.Parallel()
 	t.Run("double", func(t *testing.T) { leasetest.RunStates(t, newDouble(t, doubles["late"]).setup(t)) })
 	t.Run("real", func(t *testing.T) {
 		r := realConsul(t)
 		leasetest.RunStates(t, r.setup(t))
-		leasetest.RunLimits(t, r.setup(t))
 		leasetest.RunFences(t, r.setup(t), func(s lease.Store) *lease.Records { return s.(*Store).Records })
 	})
 }

@@ -30,8 +30,17 @@ func TestStates(t *testing.T) {
 			t.Parallel()
 			e := newEtcd(t, realstore.EtcdOptions{Flavour: flavour, Users: []realstore.EtcdUser{user()}})
 			leasetest.RunStates(t, e.record(patient))
-			leasetest.RunLimits(t, e.record(patient))
 			leasetest.RunFences(t, e.record(patient), func(s lease.Store) *lease.Records { return s.(*Store).Records })
+		})
+	}
+}
+
+func TestLargestStates(t *testing.T) {
+	t.Parallel()
+	for _, flavour := range realstore.Flavours() {
+		t.Run(string(flavour), func(t *testing.T) {
+			e := newEtcd(t, realstore.EtcdOptions{Flavour: flavour, Users: []realstore.EtcdUser{user()}})
+			leasetest.RunLimits(t, e.record(patient))
 		})
 	}
 }
